@@ -262,6 +262,8 @@ static void
 configure_views(struct catalogd *c)
 {
 	views_correct(c->views, c->cat.serve_gossip);
+	if (c->conf.use_acl)
+		views_guard(c->views);
 	route_set_views(c->route, c->views,
 	    (uint64_t)(c->cat.serve_stale / NS_PER_MS));
 }
@@ -283,6 +285,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	catalogd_rights_configure(c);
 	agent_configure(c->agent, &c->conf, &c->cat);
 	configure_views(c);
+	leader_tell_dns(c);
 	notes_changed(c);
 	roots_review(c);
 	agent_files_begin(c->agent);
@@ -460,7 +463,8 @@ start_agent(struct catalogd *c)
 		.call = route_call, .cancel = route_cancel,
 		.send = catalogd_view, .now = view_now,
 		.changed = view_changed, .arg = c, .node = c->conf.node_name,
-		.member = catalogd_member, .may = catalogd_dns_may_alone
+		.member = catalogd_member, .may = catalogd_may_alone,
+		.learn = catalogd_learn_rights
 	};
 	struct alias_ops	 lops = {
 		.call = route_call, .cancel = route_cancel, .now = view_now,

@@ -67,6 +67,7 @@ struct catalogd {
 	struct agent_api	*api;
 	struct sync		*sync;
 	struct route_call	*sync_call;
+	uint64_t		 sync_ms;	/* when that began */
 	struct origin		*origin;	/* of a new log; NULL: none */
 	struct server		*server;	/* NULL on a client */
 	struct exchanges	*exchanges;	/* of snapshots */
@@ -137,8 +138,9 @@ enum rights_found catalogd_judge(const char *secret, const struct acl **,
 /* May DNS tell that there is such a name? */
 bool catalogd_dns_may(const struct catalogd *, enum view_kind,
     const char *name);
-/* The same on any agent, by what it knows without a server. */
-bool catalogd_dns_may_alone(enum view_kind, const char *name, void *);
+/* For struct views_ops: what a reader may, on any agent, without a server. */
+void catalogd_learn_rights(const char *token, void *);
+overlay_may_fn catalogd_may_alone;
 
 /* catalogd_standby.c: a client that is to become a server. */
 void standby_start(struct catalogd *);
@@ -190,6 +192,8 @@ void leader_stop(struct catalogd *);
 void leader_doubt(struct catalogd *);
 /* None is known for longer than an election takes. */
 bool leader_is_away(const struct catalogd *);
+/* Says so to each dnsd. */
+void leader_tell_dns(struct catalogd *);
 /* Says so, in Consul's section. */
 void leader_stats(const struct catalogd *, struct strmap *);
 /* Tells what is known without one, if answers follow gossip. */

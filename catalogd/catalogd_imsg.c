@@ -59,6 +59,14 @@ is_server(const struct catalogd *c, const struct member *m)
 	    strcmp(dc, str_or(c->conf.datacenter, "")) == 0;
 }
 
+/* May this server ask for a token or a certificate of who registers? */
+static bool
+is_guard(const struct member *m)
+{
+	return strcmp(str_or(strmap_get(&m->tags, "acls"), "0"), "0") != 0 ||
+	    strmap_get(&m->tags, "use_tls") != NULL;
+}
+
 static void
 server_up(struct catalogd *c)
 {
@@ -100,6 +108,8 @@ peer_update(struct catalogd *c, const struct member *m)
 	if (server && p->server && (before != hash || consul != p->consul))
 		server_up(c);
 	p->consul = consul;
+	if (server && is_guard(m))
+		views_guard(c->views);
 	steps_look(p, m);
 	roots_look(c, p, m);
 	if (server == p->server)
@@ -622,6 +632,7 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 		break;
 	case PROC_DNSD:
 		send_names(c, l);
+		leader_tell_dns(c);
 		break;
 	case PROC_DISCOD:
 	case PROC_CATALOGD:

@@ -49,6 +49,19 @@ next_look(struct catalogd *c)
 	return ms / 2 + rng_below(&l->rng, (uint32_t)ms);
 }
 
+void
+leader_tell_dns(struct catalogd *c)
+{
+	uint8_t		 source = SOURCE_SERVERS;
+	unsigned	 i;
+
+	if (leader_is_away(c))
+		source = c->cat.serve_gossip ? SOURCE_AGENTS : SOURCE_LAST;
+	for (i = 0; i < c->ndns; i++)
+		if (c->dns[i] != NULL)
+			ipc_send(c->dns[i], IMSG_SOURCE, 0, &source, 1, -1);
+}
+
 static void
 set_away(struct catalogd *c, bool away)
 {
@@ -60,6 +73,7 @@ set_away(struct catalogd *c, bool away)
 		    "and what agents know");
 	else
 		log_info("the servers have a leader again, and the last word");
+	leader_tell_dns(c);
 	notes_names(c);
 	notes_changed(c);
 	catalogd_wake(c);

@@ -3,7 +3,8 @@
  * what they say (catalogd/views/said.h).
  *
  *	no server takes it for	-> each service that is out of sync is said, as
- *	ALONE_MS		   it is now
+ *	ALONE_MS, or one takes	   it is now
+ *	longer than SLOW_MS
  *	a server has taken it	-> for HOLD_MS it is said still: agents hear of
  *				   it from the servers before we take it back
  *
@@ -16,6 +17,7 @@
 #include "common/log.h"
 
 #define ALONE_MS	1000	/* so that a start or an election is no news */
+#define SLOW_MS		200	/* gossip reaches all in about that time */
 #define HOLD_MS		3000
 #define SAID_MAX	500	/* services; those beyond it are not said */
 
@@ -110,19 +112,21 @@ get(struct notes_own *o, const char *id)
 }
 
 static void
-say(struct catalogd *c, struct local_service *s, bool alone)
+say(struct catalogd *c, struct local_service *s, bool late)
 {
-	struct said_one		*i = alone ? get(c->notes, s->svc.id) :
-				    find(c->notes, s->svc.id);
+	struct said_one		*i;
 	struct view_entry	 e;
 
+	/* Gossip is no way around the servers' refusal. */
+	if (s->refused != 0)
+		return;
+	i = late ? get(c->notes, s->svc.id) : find(c->notes, s->svc.id);
 	if (i == NULL || i->seen)
 		return;
 	i->seen = true;
 	i->until = 0;
-	wb_reset(&i->value);
 	if (s->deleted) {
-		said_write(NULL, &i->value);
+		said_write_end(s->svc.service, &i->value);
 		return;
 	}
 	notes_instance(c, s, &e);
@@ -132,27 +136,27 @@ say(struct catalogd *c, struct local_service *s, bool alone)
 
 /* Services that are out of sync themselves, or a check of theirs or the node's. */
 static void
-say_untold(struct catalogd *c, bool alone)
+say_untold(struct catalogd *c, bool late)
 {
 	struct agent		*a = c->agent;
 	struct local_service	*s;
 	struct local_check	*chk;
 	bool			 all = false;
 
-	if (!alone && c->notes->n == 0)
+	if (!late && c->notes->n == 0)
 		return;
 	TAILQ_FOREACH(chk, &a->checks_out, out)
 		all |= str_empty(chk->chk.service_id);
 	if (all) {
 		RB_FOREACH(s, local_services, &a->services)
-			say(c, s, alone);
+			say(c, s, late);
 		return;
 	}
 	TAILQ_FOREACH(s, &a->services_out, out)
-		say(c, s, alone);
+		say(c, s, late);
 	TAILQ_FOREACH(chk, &a->checks_out, out)
 		if ((s = agent_service_find(a, chk->chk.service_id)) != NULL)
-			say(c, s, alone);
+			say(c, s, late);
 }
 
 /* Takes back what servers have known for long enough.  When the next is due. */
@@ -209,24 +213,29 @@ tell_gossipd(struct catalogd *c)
 	schema_clear(&msg_notes_schema, &m);
 }
 
-static bool
-is_alone(struct catalogd *c, uint64_t now)
+/* From when on the servers are not waited for.  UINT64_MAX: they keep up. */
+static uint64_t
+late_at(struct catalogd *c, uint64_t now)
 {
 	struct notes_own	*o = c->notes;
+	bool			 silent = !c->cat.serve_gossip || c->leaving;
+	uint64_t		 at = UINT64_MAX;
 
-	if (!c->cat.serve_gossip || c->leaving || (c->nservers > 0 &&
-	    sync_heard(c->sync) != SYNC_ALONE && !leader_is_away(c)))
+	if (silent || (c->nservers > 0 && sync_heard(c->sync) != SYNC_ALONE &&
+	    !leader_is_away(c)))
 		o->alone_at = 0;
 	else if (o->alone_at == 0)
 		o->alone_at = now + ALONE_MS;
-	return o->alone_at != 0 && now >= o->alone_at;
+	if (!silent && c->sync_call != NULL)
+		at = c->sync_ms + SLOW_MS;
+	return o->alone_at != 0 && o->alone_at < at ? o->alone_at : at;
 }
 
 uint64_t
 notes_run(struct catalogd *c, uint64_t now)
 {
 	struct notes_own	*o = c->notes;
-	bool			 alone;
+	uint64_t		 at;
 
 	if (!o->changed && now < o->at)
 		return o->at;
@@ -235,13 +244,13 @@ notes_run(struct catalogd *c, uint64_t now)
 	if (c->npeers < 2 || (c->nservers > 0 &&
 	    sync_heard(c->sync) == SYNC_UNTRIED))
 		return UINT64_MAX;
-	alone = is_alone(c, now);
-	say_untold(c, alone);
+	at = late_at(c, now);
+	say_untold(c, now >= at);
 	o->at = take_back(o, now);
-	if (o->alone_at > now && o->alone_at < o->at)
-		o->at = o->alone_at;
+	if (at > now && at < o->at)
+		o->at = at;
 	/* What gossipd has from before a restart of ours may hold still. */
-	if (o->told || alone || o->alone_at == 0)
+	if (o->told || now >= at || o->alone_at == 0)
 		tell_gossipd(c);
 	return o->at;
 }

@@ -128,19 +128,34 @@ catalogd_dns_may(const struct catalogd *c, enum view_kind kind,
 	    acl_allows(c->dns_acl, ACL_NODE, MAY_READ, name);
 }
 
-bool
-catalogd_dns_may_alone(enum view_kind kind, const char *name, void *arg)
+/* ---- without servers ---- */
+
+static const char *
+reader_token(const struct catalogd *c, const char *token)
+{
+	return token != NULL ? token : tokens_get(c->tokens, TOKEN_DEFAULT);
+}
+
+void
+catalogd_learn_rights(const char *token, void *arg)
 {
 	struct catalogd		*c = arg;
-	const struct acl	*acl = NULL;
+	const struct acl	*acl;
 	const char		*why;
-	bool			 may;
 
-	if (rights_find(c->rights, tokens_get(c->tokens, TOKEN_DEFAULT), &acl,
-	    &why) != RIGHTS_KNOWN)
-		return false;
-	may = acl_allows(acl, kind == VIEW_NODE ? ACL_NODE : ACL_SERVICE,
-	    MAY_READ, name);
-	acl_drop(acl);
-	return may;
+	if (rights_find(c->rights, reader_token(c, token), &acl, &why) ==
+	    RIGHTS_KNOWN)
+		acl_drop(acl);
+}
+
+bool
+catalogd_may_alone(const char *token, enum view_kind kind, const char *name,
+    void *arg)
+{
+	struct catalogd		*c = arg;
+	const struct acl	*acl = rights_last(c->rights,
+				    reader_token(c, token));
+
+	return acl != NULL && acl_allows(acl, kind == VIEW_NODE ? ACL_NODE :
+	    ACL_SERVICE, MAY_READ, name);
 }

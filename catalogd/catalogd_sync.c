@@ -33,6 +33,8 @@ sync_call(const char *method, struct schema *s, const void *body, void *arg)
 {
 	struct catalogd	*c = arg;
 
+	c->sync_ms = ev_now(c->ev);
+	notes_changed(c);
 	c->sync_call = route_call(method, s, body, SYNC_MS, on_sync_answer, c,
 	    c->route);
 }

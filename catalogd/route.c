@@ -10,8 +10,8 @@
  * A call that came over a link is remembered by peer and id until it is
  * answered, cancelled, or its link is gone.
  *
- * Without a server or a leader, health/service with ?stale or ?cached is answered
- * by what was known last and what agents know since.
+ * Without a server or a leader, health/service is answered by what was known last
+ * and what agents know since, if the caller takes that (views/health.h).
  *
  * apid speaks for users.  Who has no token has the agent's default one; root on
  * this node may do all that this node's tokens allow.  What this node answers is
@@ -61,9 +61,10 @@ struct link_call {
 	struct agent_wait	*wait;
 	/* While the servers are asked what its token may. */
 	struct rights_wait	*judging;
-	bool			 old;		/* without a server the last
-						   answer will do */
-	bool			 waits;		/* for news */
+	struct service_request	*old;		/* without a server the last
+						   answer to it will do */
+	bool			 led;		/* a server with a leader has
+						   given that answer just now */
 	uint64_t		 known;		/* number of the answer that the
 						   caller has */
 	struct ev_timer		*timer;		/* until it gets that answer */
@@ -423,6 +424,9 @@ link_call_free(struct link_call *c)
 		rights_wait_cancel(c->judging);
 	ev_timer_free(c->timer);
 	schema_clear(&msg_call_schema, &c->head);
+	if (c->old != NULL)
+		schema_clear(&service_request_schema, c->old);
+	free(c->old);
 	free(c->body);
 	free(c);
 }
@@ -461,21 +465,36 @@ static void
 note_old(struct link_call *c, const struct method *m,
     const struct msg_call *head, const uint8_t *body, size_t len)
 {
-	if (c->route->views == NULL || c->peer != PROC_APID ||
+	struct service_request	q;
+
+	if (c->old != NULL || c->route->views == NULL || c->peer != PROC_APID ||
 	    strcmp(m->name, "Health.ServiceNodes") != 0 ||
-	    !health_takes_old(body, len, &c->waits))
+	    schema_decode_all(&service_request_schema, body, len, &q,
+	    NULL) == -1)
 		return;
-	c->old = true;
+	if (!health_takes_old(&q)) {
+		schema_clear(&service_request_schema, &q);
+		return;
+	}
+	/* Root has no token either, and his answers are not everybody's. */
+	if (str_empty(q.token))
+		str_set(&q.token, route_user_token(c->route,
+		    (head->flags & CALL_ADMIN) != 0));
+	c->old = xmalloc(sizeof(q));
+	*c->old = q;
 	keep_request(c, m, head, body, len);
 }
 
-/* False: there is none, or it is too old or too long. */
-static bool
+/* One that is too long is none. */
+static enum health_found
 make_old(struct link_call *c, struct wbuf *w)
 {
+	enum health_found	found;
+
 	wb_init(w, CALL_BODY_MAX);
-	return views_last_answer(c->route->views, c->body, c->len,
-	    c->route->old_ms, w) && !w->err;
+	found = views_last_answer(c->route->views, c->old, c->led,
+	    c->route->old_ms, w);
+	return w->err ? HEALTH_NONE : found;
 }
 
 static void
@@ -484,7 +503,7 @@ answer_old(void *arg)
 	struct link_call	*c = arg;
 	struct wbuf		 w;
 
-	if (make_old(c, &w))
+	if (make_old(c, &w) != HEALTH_NONE)
 		call_answer_status(c->ipc, c->id, CALL_OK, NULL, w.p, w.len);
 	else
 		call_error(c->ipc, c->id, NO_SERVERS);
@@ -500,18 +519,25 @@ static bool
 take_old(struct link_call *c, enum call_status status, const char *error,
     const uint8_t *body, size_t len)
 {
-	struct wbuf	w;
-	bool		have;
+	struct route		*r = c->route;
+	struct wbuf		 w;
+	enum health_found	 found;
+	bool			 usual, have;
 
 	c->call = NULL;
+	c->led = status == CALL_OK && !r->frozen;
+	usual = c->led && !views_recovering(r->views);
 	/* A server has all of them, until it is without a leader. */
-	if (status == CALL_OK && (c->route->server == NULL || c->route->frozen))
-		views_answered(c->route->views, c->body, c->len, body, len);
-	if ((status == CALL_OK && !c->route->frozen) ||
-	    is_refusal(str_or(error, "")))
+	if (status == CALL_OK && (r->server == NULL || !usual))
+		views_answered(r->views, c->old, c->led, body, len);
+	if (usual || is_refusal(str_or(error, "")))
 		return false;
-	have = make_old(c, &w);
-	if (have && c->waits) {
+	/* What a server has kept is of an earlier time without a leader. */
+	if (status != CALL_OK && r->server != NULL && !r->frozen)
+		return false;
+	found = make_old(c, &w);
+	have = c->led ? found == HEALTH_CORRECTED : found != HEALTH_NONE;
+	if (have && c->old->min_query_index > 0) {
 		c->timer = ev_timer_new(c->route->ev, answer_old, c);
 		ev_timer_set(c->timer, OLD_WAIT_MS);
 	} else if (have) {
@@ -533,7 +559,7 @@ on_link_answer(enum call_status status, const char *error,
 	uint32_t		 id = c->id;
 	uint64_t		 known = c->known;
 
-	if (c->old && take_old(c, status, error, body, len))
+	if (c->old != NULL && take_old(c, status, error, body, len))
 		return;
 	if (c->acl != NULL && status == CALL_ERROR)
 		log_refusal(c, error);
@@ -675,8 +701,8 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 		head->target = CALL_ANY_SERVER;
 	note_old(c, m, head, body, len);
 	wb_init(&w, 0);
-	if (c->old && c->waits && r->frozen) {
-		health_at_once(body, len, &w);
+	if (c->old != NULL && r->frozen) {
+		health_at_once(c->old, &w);
 		body = w.p;
 		len = w.len;
 	}
@@ -700,7 +726,7 @@ route_frozen(struct route *r, bool frozen)
 	r->frozen = frozen;
 	/* Those who wait would go on waiting for a server's news. */
 	RB_FOREACH(c, link_calls, &r->link_calls) {
-		if (!frozen || !c->old || !c->waits || c->call == NULL)
+		if (!frozen || c->old == NULL || c->call == NULL)
 			continue;
 		route_cancel(c->call, r);
 		start(c, c->method, &c->head, c->body, c->len);

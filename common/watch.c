@@ -355,6 +355,8 @@ watch_path(const struct watch *w, unsigned long long index)
 		put_query(&b, "dc", w->datacenter);
 	if (w->stale)
 		put_query(&b, "stale", NULL);
+	else if (w->type == WATCH_SERVICE)
+		put_query(&b, "or-stale", NULL);
 	if (index > 0) {
 		snprintf(number, sizeof(number), "%llu", index);
 		put_query(&b, "index", number);

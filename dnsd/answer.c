@@ -58,6 +58,27 @@ refuse(struct answering *a)
 
 /* ---- by kind of name ---- */
 
+/* The TXT record of the domain says whose word the answers are. */
+static void
+answer_source(struct answering *a)
+{
+	static const char *const texts[] = {
+		[SOURCE_SERVERS] = "source=servers",
+		[SOURCE_AGENTS] = "source=agents",
+		[SOURCE_LAST] = "source=last-known"
+	};
+	const char	*text = texts[a->env->source];
+	uint8_t		 len = (uint8_t)strlen(text);
+	struct dw_mark	 m = dw_mark(&a->w);
+
+	put_owner(a, &a->self);
+	dw_fixed(&a->w, DNS_T_TXT, 0, 1 + len);
+	dw_bytes(&a->w, &len, 1);
+	dw_bytes(&a->w, text, len);
+	if (!record_done(a, ANSWERS, m))
+		mark_cut(a);
+}
+
 /*
  * A name with others below it is there (RFC 8020): a resolver that asks label
  * by label (RFC 9156) would not go on below one that is denied.
@@ -269,7 +290,10 @@ answer_ours(struct answering *a, enum answer_end *end)
 		negative(a, DNS_NXDOMAIN);
 		break;
 	case Q_ABOVE:
-		answer_above(a);
+		if (a->question.apex && a->q.qtype == DNS_T_TXT)
+			answer_source(a);
+		else
+			answer_above(a);
 		break;
 	case Q_SERVICE:
 	case Q_QUERY:

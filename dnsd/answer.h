@@ -50,6 +50,7 @@ struct answerer {
 	void			*arg;
 	uint32_t		 now;	/* seconds since 1970 */
 	uint32_t		 serial;	/* of the SOA */
+	enum view_source	 source;
 	size_t			 udp_max;	/* bytes to this client */
 	struct answer_slot	*slots;	/* grows with the largest view */
 	size_t			 nslots;

@@ -3,6 +3,7 @@
  *
  *	catalogd	NAMES_BEGIN, NAME, NAMES_END: the list of names
  *			WATCH, UNWATCH, VIEW, LAST_VIEW: one name
+ *			SOURCE: whose word the answers are
  *			UNANSWERED: the recursors are silent
  *	gossipd, checkd	RESOLVE, RESOLVED: a host's addresses
  *	discod		DNS_LOG: which queries are to be logged
@@ -174,6 +175,20 @@ dnsd_view(const struct msg_view *mv, void *arg)
 	return v;
 }
 
+/* Gives catalogd the last view of a name back.  False: none was kept. */
+static bool
+send_last(struct dnsd *d, enum view_kind kind, const char *name)
+{
+	size_t		 len;
+	const uint8_t	*raw = names_last(serve_names(d->serve), kind, name,
+			    &len);
+
+	if (raw != NULL)
+		ipc_send(child_link(d->child, PROC_CATALOGD), IMSG_LAST_VIEW, 0,
+		    raw, len, -1);
+	return raw != NULL;
+}
+
 /*
  * catalogd has no answer: it gets the last one, to correct it.  Where there is
  * none, but agents have such a service, it gets an empty one, and the name goes
@@ -188,13 +203,8 @@ no_answer(struct dnsd *d, const struct msg_view *mv, const char *name)
 	struct msg_view	 none = {
 		.kind = mv->kind, .name = mv->name, .datacenter = mv->datacenter
 	};
-	const uint8_t	*raw;
-	size_t		 len;
 
-	raw = names_last(ns, kind, name, &len);
-	if (raw != NULL)
-		ipc_send(l, IMSG_LAST_VIEW, 0, raw, len, -1);
-	else if (mv->alone && d->dns.serve_stale > 0) {
+	if (!send_last(d, kind, name) && mv->alone && d->dns.serve_stale > 0) {
 		ipc_send_schema(l, IMSG_LAST_VIEW, 0, &msg_view_schema, &none);
 		return;
 	}
@@ -211,6 +221,10 @@ take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
 
 	if (!names_watched(ns, kind, name)) {
 		log_debug("dns: view of %s: not watched", name);
+		return;
+	}
+	if (mv->recall) {
+		(void)send_last(d, kind, name);
 		return;
 	}
 	if (!str_empty(mv->error) && (!no_path(mv) ||
@@ -261,6 +275,12 @@ catalogd_msg(struct dnsd *d, const struct imsg *m)
 		break;
 	case IMSG_VIEW:
 		on_view(d, m);
+		break;
+	case IMSG_SOURCE:
+		if (m->body[0] > SOURCE_LAST)
+			imsg_fault(m, "no such source");
+		else
+			serve_source(d->serve, (enum view_source)m->body[0]);
 		break;
 	default:
 		imsg_fault(m, NULL);

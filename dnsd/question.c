@@ -361,7 +361,7 @@ question_read(struct question *q, const struct dns_zone *z,
 	q->kind = Q_FOREIGN;
 	q->name_len = q->tag_len = q->addr_len = 0;
 	q->name[0] = q->tag[0] = '\0';
-	q->other_dc = false;
+	q->other_dc = q->apex = false;
 	main_zone = below(qname, len, z->domain, z->domain_len, &off);
 	alt_zone = below(qname, len, z->alt, z->alt_len, &alt);
 	if (!main_zone && !alt_zone) {
@@ -375,6 +375,7 @@ question_read(struct question *q, const struct dns_zone *z,
 	}
 	q->kind = Q_NOTHING;
 	q->part_off = off;
+	q->apex = off == 0;
 	split(&l, qname);
 	while (l.n > 0 && l.at[l.n - 1] >= qname + off)
 		l.n--;

@@ -36,6 +36,7 @@ enum question_kind {
 };
 struct question {
 	enum question_kind kind;
+	bool	 apex;		/* Q_ABOVE: the domain itself */
 	/* folded, labels with dots; of another datacenter a space and its
 	 * label behind it, for no name that DNS asks for has a space */
 	char	 name[DNS_NAME_MAX + 1];

@@ -229,6 +229,12 @@ static const struct names_ops names_ops = {
 	.wake = on_wake,
 };
 
+void
+serve_source(struct serve *s, enum view_source source)
+{
+	s->answerer.source = source;
+}
+
 struct names *
 serve_names(struct serve *s)
 {

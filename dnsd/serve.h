@@ -27,6 +27,8 @@ struct serve;
 struct serve *serve_new(const struct serve_ops *, void *arg, uint64_t seed);
 void serve_free(struct serve *);
 struct names *serve_names(struct serve *);
+/* What the TXT record of the domain says. */
+void serve_source(struct serve *, enum view_source);
 /*
  * The caller keeps the configuration until the next call.  recurse: networks
  * that may recurse, besides loopback; NULL: this host alone, whose addresses

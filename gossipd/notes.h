@@ -12,10 +12,9 @@
 #ifndef GOSSIPD_NOTES_H
 #define GOSSIPD_NOTES_H
 
+#include "common/schema/msg.h"
 #include "gossipd/codec.h"
 
-#define NOTE_MAX	600		/* bytes of key and value: one fits into
-					   a query of 1,024 */
 #define NOTES_MAX	1024		/* of one author */
 #define NOTES_BYTES_MAX	(4u << 20)	/* of all */
 

@@ -145,6 +145,10 @@ on() { # NODE COMMAND...
 	ip netns exec "$(ns "$n")" "$@"
 }
 
+# mute NODE: its calls to servers are lost, while it gossips as before.
+mute() { on "$1" nft 'add table inet mute; add chain inet mute out { type filter hook output priority 0; }; add rule inet mute out tcp dport 8300 drop'; }
+unmute() { on "$1" nft delete table inet mute; }
+
 cleanup() {
 	local n
 	for n in $NODES sw; do
@@ -246,6 +250,7 @@ put() { # NODE KEY VALUE: acknowledged within PUT_S seconds?
 	[ "$(on "$1" curl -s -m "${PUT_S:-60}" -X PUT --data-binary "$3" "http://127.0.0.1:8500/v1/kv/$2")" = true ]
 }
 session() { api "$1" PUT /v1/session/create "$2" | jq -r .ID; }
+web_ttl() { api "$1" PUT "/v1/agent/check/$2/service:web" >/dev/null; }	# NODE pass|fail
 put_web() { # NODE ADDRESS [STATUS]: an instance that is nobody's agent's
 	api "$1" PUT /v1/catalog/register "{ \"Node\": \"ext\", \"Address\": \"$2\",
 	    \"Service\": { \"Service\": \"web\", \"Port\": 80 },
@@ -286,6 +291,7 @@ dns_is() { # VIEWER NAME [ADDRESS...]
 	[ $# -gt 0 ] || want=
 	[ "$got" = "$want" ] || { echo "got '$got', want '$want'"; return 1; }
 }
+source_is() { is "\"source=$2\"" digq "$1" consul TXT +short; }	# VIEWER servers|agents
 # record NODE NAME FILE: writes each answer that differs from the one before it,
 # until the file is gone.
 record() {

@@ -350,18 +350,42 @@ lasts_ms(const struct rights *r)
 	    (uint64_t)(ns / NS_PER_MS);
 }
 
+/* Does what servers said last go on while none answers? */
+static bool
+is_extended(const struct found *f)
+{
+	const char	*policy = str_or(f->rights->conf.down_policy, "");
+
+	return strcmp(policy, "allow") != 0 && strcmp(policy, "deny") != 0 &&
+	    (f->acl != NULL || f->why != NULL);
+}
+
 /* No server could say: the down policy decides. */
 static void
 go_on_without(struct found *f)
 {
 	struct rights	*r = f->rights;
-	const char	*policy = str_or(r->conf.down_policy, "");
-	bool		 extend = strcmp(policy, "allow") != 0 &&
-			    strcmp(policy, "deny") != 0;
 
-	if (!extend || (f->acl == NULL && f->why == NULL))
+	if (!is_extended(f))
 		set(f, acl_hold(r->down), NULL);
 	f->until_ms = ev_now(r->ev) + DOWN_RETRY_MS;
+}
+
+const struct acl *
+rights_last(struct rights *r, const char *secret)
+{
+	struct found	*f;
+
+	if (!r->conf.enabled)
+		return r->manager;
+	if (str_empty(secret))
+		secret = ACL_SECRET_ANONYMOUS;
+	f = remember(r, secret);
+	if (find_here(f, secret))
+		return f->acl;
+	if (is_over(r, f->expires_ns))
+		return NULL;
+	return ev_now(r->ev) < f->until_ms || is_extended(f) ? f->acl : r->down;
 }
 
 void

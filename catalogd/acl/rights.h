@@ -64,6 +64,11 @@ enum rights_found rights_find(struct rights *, const char *secret,
 /* The same for what this agent answers: its master token is known there. */
 enum rights_found rights_find_own(struct rights *, const char *secret,
     const struct acl **acl, const char **why);
+/*
+ * What the owner may do if no server answers, by the down policy; nobody is asked.
+ * Lent until the next call.  NULL: nothing.
+ */
+const struct acl *rights_last(struct rights *, const char *secret);
 /* The secret of a token that may do everything, from a server's own tables; "":
  * there is none yet, or this is a client. */
 const char *rights_admin_secret(struct rights *);

@@ -5,6 +5,7 @@
 #include <bsd/sys/queue.h>
 
 #include "catalogd/views/health.h"
+#include "catalogd/views/views_build.h"
 #include "common/util.h"
 
 #define ANSWERS_MAX	128
@@ -17,6 +18,8 @@ struct old {
 	struct wbuf		 key, body;	/* no body: no server has
 						   answered it */
 	uint64_t		 at;
+	bool			 led;		/* and servers had a leader since */
+	uint64_t		 until;		/* is corrected though they have */
 	uint64_t		 hash;		/* as it was corrected last */
 	uint64_t		 turn;		/* its index then */
 };
@@ -25,6 +28,7 @@ struct health {
 	TAILQ_HEAD(olds, old)	 olds;
 	size_t			 n, bytes;
 	char			*dc;
+	uint64_t		 until;		/* the latest of theirs */
 };
 
 struct health *
@@ -62,57 +66,45 @@ health_free(struct health *h)
 /* ---- questions ---- */
 
 bool
-health_takes_old(const uint8_t *p, size_t len, bool *wait)
+health_takes_old(const struct service_request *q)
 {
-	struct service_request	q;
-	bool			old;
-
-	if (schema_decode_all(&service_request_schema, p, len, &q, NULL) == -1)
-		return false;
-	old = q.allow_stale && !q.require_consistent;
-	*wait = q.min_query_index > 0;
-	schema_clear(&service_request_schema, &q);
-	return old;
+	return (q->allow_stale || q->stale_if_error > 0) &&
+	    !q->require_consistent;
 }
 
 void
-health_at_once(const uint8_t *p, size_t len, struct wbuf *w)
+health_at_once(const struct service_request *q, struct wbuf *w)
 {
-	struct service_request	q;
+	struct service_request	now = *q;
 
-	if (schema_decode_all(&service_request_schema, p, len, &q, NULL) == -1)
-		return;
-	q.min_query_index = 0;
-	schema_encode(&service_request_schema, &q, w);
-	schema_clear(&service_request_schema, &q);
+	now.min_query_index = 0;
+	now.allow_stale = true;
+	schema_encode(&service_request_schema, &now, w);
 }
 
-char *
-health_service(const uint8_t *p, size_t len)
+bool
+health_recovering(const struct health *h, uint64_t now)
 {
-	struct service_request	q;
-	char			*name;
+	return now < h->until;
+}
 
-	if (schema_decode_all(&service_request_schema, p, len, &q, NULL) == -1)
-		return NULL;
-	name = xstrdup(str_or(q.service_name, ""));
-	schema_clear(&service_request_schema, &q);
-	return name;
+static bool
+is_ours(const struct health *h, const struct service_request *q)
+{
+	return str_empty(q->datacenter) || strcasecmp(q->datacenter, h->dc) == 0;
 }
 
 /* The question without what does not change its answer. */
-static bool
-read_key(const uint8_t *p, size_t len, struct service_request *q,
-    struct wbuf *key)
+static void
+write_key(const struct service_request *q, struct wbuf *key)
 {
-	if (schema_decode_all(&service_request_schema, p, len, q, NULL) == -1)
-		return false;
-	q->min_query_index = 0;
-	q->max_query_time = 0;
-	q->max_stale_duration = 0;
+	struct service_request	bare = *q;
+
+	bare.min_query_index = 0;
+	bare.max_query_time = 0;
+	bare.max_stale_duration = 0;
 	wb_init(key, 0);
-	schema_encode_lean(&service_request_schema, q, key);
-	return true;
+	schema_encode_lean(&service_request_schema, &bare, key);
 }
 
 static struct old *
@@ -157,23 +149,53 @@ make_room(struct health *h)
 		old_free(h, TAILQ_LAST(&h->olds, olds));
 }
 
-void
-health_keep(struct health *h, const uint8_t *p, size_t len,
-    const uint8_t *body, size_t body_len, uint64_t now)
+/* An answer that does not decode has no instances. */
+static void
+read_view(const uint8_t *body, size_t len, struct msg_view *v)
 {
-	struct service_request	 q;
-	struct wbuf		 key;
-	struct old		*o;
+	struct indexed_check_service_nodes	 a;
 
-	if (!read_key(p, len, &q, &key))
+	memset(v, 0, sizeof(*v));
+	if (schema_decode_all(&indexed_check_service_nodes_schema, body, len, &a,
+	    NULL) == -1)
 		return;
-	schema_clear(&service_request_schema, &q);
+	view_service(&a, v);
+	schema_clear(&indexed_check_service_nodes_schema, &a);
+}
+
+static void
+overtake(const struct overlay *ov, const char *service, const struct old *o,
+    const uint8_t *body, size_t len)
+{
+	struct msg_view	 before, now;
+
+	if (!overlay_concerns(ov, service))
+		return;
+	read_view(o->body.p, o->body.len, &before);
+	read_view(body, len, &now);
+	overlay_overtake(ov, service, &before, &now);
+	schema_clear(&msg_view_schema, &before);
+	schema_clear(&msg_view_schema, &now);
+}
+
+void
+health_keep(struct health *h, const struct service_request *q,
+    const struct health_known *k, const uint8_t *body, size_t len)
+{
+	struct wbuf	 key;
+	struct old	*o;
+	bool		 led = k->overlay.mode != OVERLAY_ALONE;
+
+	write_key(q, &key);
 	o = get(h, &key);
+	if (led && o->led && k->now < o->until && is_ours(h, q))
+		overtake(&k->overlay, q->service_name, o, body, len);
 	h->bytes -= o->body.len;
 	wb_reset(&o->body);
-	wb_bytes(&o->body, body, body_len);
-	h->bytes += body_len;
-	o->at = now;
+	wb_bytes(&o->body, body, len);
+	h->bytes += len;
+	o->at = k->now;
+	o->led = led;
 	make_room(h);
 }
 
@@ -188,7 +210,7 @@ set_check(struct health_check *c, const char *status, const char *output)
 
 /* As a leader does it.  False: the node is gone. */
 static bool
-correct_node(struct check_service_node *n, overlay_fn *member, void *arg)
+correct_node(struct check_service_node *n, const struct overlay *o)
 {
 	enum member_status	status;
 	bool			was = false;
@@ -197,7 +219,7 @@ correct_node(struct check_service_node *n, overlay_fn *member, void *arg)
 	for (i = 0; i < n->checks.n; i++)
 		was = was || strcmp(str_or(n->checks.item[i].check_id, ""),
 		    SERF_HEALTH) == 0;
-	status = member(str_or(n->node.node, ""), was, NULL, arg);
+	status = o->member(str_or(n->node.node, ""), was, NULL, o->arg);
 	if (status != MEMBER_ALIVE && status != MEMBER_FAILED)
 		return status != MEMBER_LEFT;
 	for (i = 0; i < n->checks.n; i++) {
@@ -237,9 +259,8 @@ set_health(struct check_service_node *n, const struct view_entry *e,
 		"passing", "warning", "critical"
 	};
 	struct health_check		*c;
-	size_t				 i, kept = 0, health;
+	size_t				 i, kept = 0;
 
-	health = e->own_health > 0 ? e->own_health - 1 : e->health;
 	for (i = 0; i < n->checks.n; i++)
 		if (strcmp(str_or(n->checks.item[i].check_id, ""),
 		    SERF_HEALTH) == 0)
@@ -250,7 +271,7 @@ set_health(struct check_service_node *n, const struct view_entry *e,
 	c = add_check(n, "_health", "Health of the instance");
 	str_set(&c->service_id, e->service_id);
 	str_set(&c->service_name, service);
-	set_check(c, status[health < NELEM(status) ? health : 2],
+	set_check(c, status[view_own_health(e)],
 	    "no server answers: the worst of its checks");
 }
 
@@ -265,12 +286,6 @@ set_service(struct node_service *s, const struct view_entry *e,
 	strs_clear(&s->tags);
 	strs_copy(&s->tags, &e->tags);
 }
-
-struct adding {
-	struct indexed_check_service_nodes	*a;
-	const struct service_request		*q;
-	size_t					 n;	/* the servers' */
-};
 
 /* Would the servers have given an instance with these tags? */
 static bool
@@ -290,97 +305,109 @@ is_asked_for(const struct service_request *q, const struct view_entry *e)
 }
 
 static void
-add_instance(struct adding *x, const struct view_entry *e, const char *service)
+add_instance(struct indexed_check_service_nodes *a,
+    const struct service_request *q, const struct view_entry *e)
 {
+	const char			*service = str_empty(e->service) ?
+					    q->service_name : e->service;
 	struct check_service_node	*n;
 
-	if (!is_asked_for(x->q, e))
+	if (!is_asked_for(q, e))
 		return;
-	n = VEC_ADD(&x->a->nodes);
+	n = VEC_ADD(&a->nodes);
 	str_set(&n->node.node, e->node);
 	str_set(&n->node.address, e->address);
-	str_set(&n->node.datacenter, x->q->datacenter);
+	str_set(&n->node.datacenter, q->datacenter);
 	strmap_copy(&n->node.meta, &e->node_meta);
-	set_check(add_check(n, SERF_HEALTH, "Serf Health Status"), "passing",
-	    "");
+	if (e->member)
+		set_check(add_check(n, SERF_HEALTH, "Serf Health Status"),
+		    "passing", "");
 	set_service(&n->service, e, service);
 	set_health(n, e, service);
 }
 
-static void
-add_said(const struct view_entry *e, void *arg)
+/*
+ * What a filter or a node's metadata leaves out cannot be told of a new one:
+ * then only what the servers gave is corrected.
+ */
+static bool
+may_add(const struct service_request *q)
 {
-	struct adding			*x = arg;
-	const struct check_service_node	*have;
-	size_t				 i;
-
-	for (i = 0; i < x->n; i++) {
-		have = &x->a->nodes.item[i];
-		if (strcmp(str_or(have->node.node, ""), e->node) == 0 &&
-		    strcmp(str_or(have->service.id, ""), e->service_id) == 0)
-			return;
-	}
-	add_instance(x, e, e->service);
+	return str_empty(q->filter) && q->node_meta_filters.n == 0 &&
+	    !q->connect && !q->ingress;
 }
 
 /*
- * What a filter or a node's metadata leaves out cannot be told of a new one,
- * and neither can a token's rights: then only what the servers gave is
- * corrected.
+ * Makes an instance what its agent says.  False: it is not part of the answer any
+ * more.  have: the answer as a view.
  */
 static bool
-may_add(const struct service_request *q, const struct health_known *k)
+correct_instance(struct check_service_node *n, const struct service_request *q,
+    const struct overlay *o, const struct msg_view *have)
 {
-	return k->may && str_empty(q->filter) && q->node_meta_filters.n == 0 &&
-	    str_empty(q->token) && !q->connect && !q->ingress;
+	const struct said_note	*note = overlay_note(o, n->node.node,
+				    n->service.id);
+
+	if (note == NULL)
+		return true;
+	if (overlay_ends(note, n->service.service))
+		return false;
+	if (view_same_instance(view_find(have, &note->e), &note->e))
+		return true;
+	set_health(n, &note->e, note->e.service);
+	if (note->kind == SAID_HEALTH)
+		return true;
+	set_service(&n->service, &note->e, note->e.service);
+	return is_asked_for(q, &note->e);
 }
 
 static void
 correct(struct indexed_check_service_nodes *a, const struct service_request *q,
-    const struct health_known *k)
+    const struct overlay *o)
 {
-	struct adding			 x = { a, q, 0 };
 	struct check_service_node	*n;
-	const struct view_entry		*e;
-	const char			*node;
+	struct said_note		*note = NULL;
+	struct msg_view			 have = { 0 };
 	size_t				 i, kept = 0;
 
+	view_service(a, &have);
+	while (may_add(q) &&
+	    (note = said_next(o->said, q->service_name, note)) != NULL)
+		if (view_find(&have, &note->e) == NULL && overlay_adds(o, note))
+			add_instance(a, q, &note->e);
 	for (i = 0; i < a->nodes.n; i++) {
 		n = &a->nodes.item[i];
-		node = str_or(n->node.node, "");
-		e = said_find(k->said, node, str_or(n->service.id, ""));
-		if (e != NULL && !str_empty(e->service)) {
-			set_service(&n->service, e, e->service);
-			set_health(n, e, e->service);
-		}
-		if ((e == NULL || !str_empty(e->service)) &&
-		    correct_node(n, k->member, k->arg))
+		if (correct_instance(n, q, o, &have) && correct_node(n, o))
 			a->nodes.item[kept++] = *n;
 		else
 			schema_clear(&check_service_node_schema, n);
 	}
-	a->nodes.n = x.n = kept;
-	if (may_add(q, k))
-		said_each(k->said, str_or(q->service_name, ""), add_said, &x);
-	for (i = x.n; i < a->nodes.n; i++)
-		(void)correct_node(&a->nodes.item[i], k->member, k->arg);
+	a->nodes.n = kept;
+	schema_clear(&msg_view_schema, &have);
 }
 
-/* Begins with what DNS has. */
+/*
+ * Begins with what DNS has, or with nothing.  That may be a part of the instances,
+ * which is not good enough for who would rather have asked the leader.
+ */
 static bool
 begin_with_view(const struct service_request *q, const struct health_known *k,
     struct indexed_check_service_nodes *a)
 {
+	const struct overlay	*o = &k->overlay;
 	const struct msg_view	*v = k->view;
-	struct adding		 x = { a, q, 0 };
+	const char		*service = str_or(q->service_name, "");
 	size_t			 i;
 
 	memset(a, 0, sizeof(*a));
-	if (!may_add(q, k) || (v == NULL &&
-	    !said_has(k->said, str_or(q->service_name, ""))))
+	if (!q->allow_stale || !may_add(q) ||
+	    !overlay_may(o, VIEW_SERVICE, service))
 		return false;
-	for (i = 0; v != NULL && i < v->entries.n; i++)
-		add_instance(&x, &v->entries.item[i], q->service_name);
+	if (v == NULL)
+		return overlay_knows(o, VIEW_SERVICE, service);
+	for (i = 0; i < v->entries.n; i++)
+		if (overlay_may(o, VIEW_NODE, v->entries.item[i].node))
+			add_instance(a, q, &v->entries.item[i]);
 	return true;
 }
 
@@ -399,58 +426,66 @@ hash_nodes(struct indexed_check_service_nodes *a)
 }
 
 /* Corrects an answer, and gives it an index of its own if that changes it. */
-static void
+static enum health_found
 correct_old(struct old *o, struct indexed_check_service_nodes *a,
-    const struct service_request *q, const struct health_known *k)
+    const struct service_request *q, const struct overlay *ov)
 {
 	uint64_t	 before = hash_nodes(a), hash;
 
-	correct(a, q, k);
+	correct(a, q, ov);
 	hash = hash_nodes(a);
 	if (o->body.len > 0 && hash == before)
-		return;
+		return HEALTH_SAME;
 	if (hash != o->hash || o->turn == 0)
 		o->turn = o->turn % TURNS + 1;
 	o->hash = hash;
 	a->index = o->turn;
+	return HEALTH_CORRECTED;
 }
 
-bool
-health_last(struct health *h, const uint8_t *p, size_t len,
-    const struct health_known *k, uint64_t now, uint64_t max_ms,
-    struct wbuf *out)
+/* Reads what there is to be corrected.  NULL: nothing. */
+static struct old *
+begin(struct health *h, const struct service_request *q,
+    const struct health_known *k, uint64_t max_ms,
+    struct indexed_check_service_nodes *a)
 {
-	struct service_request			 q;
-	struct indexed_check_service_nodes	 a;
-	struct wbuf				 key;
-	struct old				*o;
-	uint64_t				 ago = 0;
-	bool					 have, ours;
+	struct wbuf	 key;
+	struct old	*o;
 
-	if (!read_key(p, len, &q, &key))
-		return false;
-	ours = str_empty(q.datacenter) || strcasecmp(q.datacenter, h->dc) == 0;
+	write_key(q, &key);
 	o = find(h, &key);
-	if (o != NULL && o->body.len > 0) {
-		ago = now - o->at;
-		have = ago <= max_ms && schema_decode_all(
-		    &indexed_check_service_nodes_schema, o->body.p,
-		    o->body.len, &a, NULL) == 0;
-	} else
-		have = ours && max_ms > 0 && begin_with_view(&q, k, &a);
-	if (!have) {
-		wb_free(&key);
-		schema_clear(&service_request_schema, &q);
-		return false;
+	if ((o == NULL || o->body.len == 0) && is_ours(h, q) && max_ms > 0 &&
+	    k->overlay.mode == OVERLAY_ALONE && begin_with_view(q, k, a))
+		return get(h, &key);
+	wb_free(&key);
+	if (o == NULL || o->body.len == 0 || k->now - o->at > max_ms ||
+	    schema_decode_all(&indexed_check_service_nodes_schema, o->body.p,
+	    o->body.len, a, NULL) == -1)
+		return NULL;
+	a->last_contact += (int64_t)(k->now - o->at) * NS_PER_MS;
+	return o;
+}
+
+enum health_found
+health_last(struct health *h, const struct service_request *q,
+    const struct health_known *k, uint64_t max_ms, struct wbuf *out)
+{
+	struct indexed_check_service_nodes	 a;
+	struct old				*o;
+	enum health_found			 found = HEALTH_SAME;
+
+	if ((o = begin(h, q, k, max_ms, &a)) == NULL)
+		return HEALTH_NONE;
+	if (k->overlay.mode == OVERLAY_ALONE) {
+		a.known_leader = o->led = false;
+		h->until = o->until = k->now + OVERLAY_AFTER_MS;
 	}
-	o = get(h, &key);
-	if (ours)
-		correct_old(o, &a, &q, k);
+	if (is_ours(h, q) && k->now < o->until) {
+		found = correct_old(o, &a, q, &k->overlay);
+		str_set(&a.consistency_level, CONSISTENCY_AGENTS);
+	}
 	make_room(h);
-	a.known_leader = false;
-	a.last_contact += (int64_t)ago * NS_PER_MS;
 	schema_encode(&indexed_check_service_nodes_schema, &a, out);
 	schema_clear(&indexed_check_service_nodes_schema, &a);
-	schema_clear(&service_request_schema, &q);
-	return true;
+	return found;
 }

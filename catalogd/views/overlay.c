@@ -1,11 +1,29 @@
 /* See overlay.h. */
+#include <strings.h>
+
 #include "catalogd/views/overlay.h"
+#include "catalogd/views/views_build.h"
 #include "common/util.h"
 
+bool
+overlay_may(const struct overlay *o, enum view_kind kind, const char *name)
+{
+	return o->may == NULL ||
+	    o->may(o->token, kind, str_or(name, ""), o->arg);
+}
+
+/* ---- members ---- */
+
+static enum member_status
+status_of(const struct overlay *o, const struct view_entry *e)
+{
+	return o->member(str_or(e->node, ""), e->member, NULL, o->arg);
+}
 
 /* Makes an instance what it is now.  False: it is not there any more. */
 static bool
-correct(enum view_kind kind, struct view_entry *e, enum member_status status)
+follow_member(enum view_kind kind, struct view_entry *e,
+    enum member_status status)
 {
 	switch (status) {
 	case MEMBER_NONE:
@@ -32,44 +50,181 @@ correct(enum view_kind kind, struct view_entry *e, enum member_status status)
 	return kind != VIEW_QUERY;
 }
 
-bool
-overlay_has_node(const char *name, overlay_fn *status, void *arg)
+/* The address of a node that the catalog would have and show, or NULL. */
+static const char *
+node_address(const struct overlay *o, const char *name)
 {
-	enum member_status	 s = status(name, false, NULL, arg);
+	const char		*address = NULL;
+	enum member_status	 s = o->member(name, false, &address, o->arg);
 
-	return s != MEMBER_NONE && s != MEMBER_LEFT;
+	return s != MEMBER_NONE && s != MEMBER_LEFT &&
+	    overlay_may(o, VIEW_NODE, name) ? address : NULL;
 }
 
 /* A node that came after the last view, or of which there is none. */
 static void
-add_node(struct msg_view *v, overlay_fn *status, void *arg)
+add_node(const struct overlay *o, struct msg_view *v)
 {
-	const char		*address = NULL;
+	const char		*address = node_address(o, str_or(v->name, ""));
 	struct view_entry	*e;
 
-	if (!overlay_has_node(str_or(v->name, ""), status, arg))
+	if (address == NULL)
 		return;
-	(void)status(v->name, false, &address, arg);
 	e = VEC_ADD(&v->entries);
 	str_set(&e->node, v->name);
 	str_set(&e->address, address);
 }
 
+/* ---- notes ---- */
+
+static bool
+holds(const struct overlay *o, const struct said_note *n)
+{
+	return n != NULL && (o->mode == OVERLAY_ALONE || !n->overtaken);
+}
+
+const struct said_note *
+overlay_note(const struct overlay *o, const char *node, const char *service_id)
+{
+	const struct said_note	*n = said_find(o->said, node, service_id);
+
+	return holds(o, n) ? n : NULL;
+}
+
+bool
+overlay_concerns(const struct overlay *o, const char *service)
+{
+	struct said_note	*n = NULL;
+
+	while ((n = said_next(o->said, service, n)) != NULL)
+		if (holds(o, n))
+			return true;
+	return false;
+}
+
+bool
+overlay_ends(const struct said_note *n, const char *service)
+{
+	return n->kind == SAID_ENDED ||
+	    (!str_empty(service) && strcasecmp(n->e.service, service) != 0);
+}
+
+bool
+overlay_adds(const struct overlay *o, const struct said_note *n)
+{
+	return holds(o, n) && n->kind == SAID_WHOLE &&
+	    o->mode != OVERLAY_GUARDED &&
+	    overlay_may(o, VIEW_SERVICE, n->e.service) &&
+	    overlay_may(o, VIEW_NODE, n->e.node);
+}
+
 void
-overlay_members(struct msg_view *v, overlay_fn *status, void *arg)
+overlay_overtake(const struct overlay *o, const char *service,
+    const struct msg_view *before, const struct msg_view *now)
+{
+	struct said_note	*n = NULL;
+
+	/* Who is gone cannot take a note back. */
+	while ((n = said_next(o->said, service, n)) != NULL)
+		if (before == NULL || (o->mode >= OVERLAY_AHEAD &&
+		    status_of(o, &n->e) != MEMBER_ALIVE) ||
+		    !view_same_instance(view_find(before, &n->e),
+		    view_find(now, &n->e)))
+			n->overtaken = true;
+}
+
+/* Copies an instance; what the view knows of its node is kept. */
+static void
+replace(struct view_entry *e, const struct view_entry *by)
+{
+	struct view_entry	old = *e, both = *by;
+
+	both.node_tagged = old.node_tagged;
+	both.node_meta = old.node_meta;
+	both.service = NULL;
+	schema_copy(&view_entry_schema, e, &both);
+	schema_clear(&view_entry_schema, &old);
+}
+
+/* As follow_member(). */
+static bool
+follow_note(const struct overlay *o, const struct msg_view *v,
+    struct view_entry *e, const struct said_note *n)
+{
+	if (overlay_ends(n, v->kind == VIEW_QUERY ? v->service : v->name))
+		return false;
+	if (n->kind == SAID_WHOLE && o->mode != OVERLAY_GUARDED)
+		replace(e, &n->e);
+	else {
+		e->health = n->e.health;
+		e->weight = n->e.weight;
+		e->own_health = 0;
+	}
+	return v->kind != VIEW_QUERY || e->health != VIEW_CRITICAL;
+}
+
+/* Adds the instances that only their agents know. */
+static void
+add_instances(const struct overlay *o, struct msg_view *v)
+{
+	struct msg_view		 sorted = *v;
+	struct said_note	*n = NULL;
+
+	while ((n = said_next(o->said, v->name, n)) != NULL) {
+		sorted.entries.item = v->entries.item;
+		if (view_find(&sorted, &n->e) == NULL && overlay_adds(o, n))
+			replace(VEC_ADD(&v->entries), &n->e);
+	}
+	view_sort(v);
+}
+
+/* ---- both ---- */
+
+static bool
+correct(const struct overlay *o, const struct msg_view *v, struct view_entry *e)
+{
+	const struct said_note	*n = NULL;
+
+	if (v->kind == VIEW_SERVICE || v->kind == VIEW_QUERY)
+		n = overlay_note(o, e->node, e->service_id);
+	/* This view cannot overtake a note about another service. */
+	if (o->mode >= OVERLAY_AHEAD &&
+	    (n == NULL || strcasecmp(n->e.service, v->name) != 0))
+		return true;
+	return (n == NULL || follow_note(o, v, e, n)) &&
+	    follow_member((enum view_kind)v->kind, e, status_of(o, e));
+}
+
+void
+overlay_view(const struct overlay *o, struct msg_view *v)
 {
 	struct view_entry	*e;
 	size_t			 i, n = 0;
 
+	if (v->kind == VIEW_SERVICE)
+		add_instances(o, v);
 	for (i = 0; i < v->entries.n; i++) {
 		e = &v->entries.item[i];
-		if (correct((enum view_kind)v->kind, e,
-		    status(str_or(e->node, ""), e->member, NULL, arg)))
+		if (correct(o, v, e))
 			v->entries.item[n++] = *e;
 		else
 			schema_clear(&view_entry_schema, e);
 	}
 	v->entries.n = n;
 	if (v->kind == VIEW_NODE && n == 0)
-		add_node(v, status, arg);
+		add_node(o, v);
+	v->exists = v->exists || v->entries.n > 0;
+}
+
+bool
+overlay_knows(const struct overlay *o, enum view_kind kind, const char *name)
+{
+	struct said_note	*n = NULL;
+
+	if (kind != VIEW_SERVICE)
+		return kind == VIEW_NODE && node_address(o, name) != NULL;
+	while ((n = said_next(o->said, name, n)) != NULL)
+		if (overlay_adds(o, n))
+			return true;
+	return false;
 }

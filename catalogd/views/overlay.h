@@ -1,25 +1,70 @@
 /*
- * What gossip knows of nodes, laid over the last view that a server has
- * confirmed.  Pure.  What agents say of their services is said.h's.
+ * What agents know, laid over the last view that a server has confirmed.  Pure.
  *
  * It does what a leader would do to the catalog: the services of a member that
  * failed are critical, those of one that left are gone, and one that came is
  * there.  A node that gossip never had is somebody else's, and stays as it is.
+ * An instance is what the note of its agent says (said.h).
+ *
+ * While servers have a leader, a note holds until they say something new of its
+ * instance.  Then it is overtaken, for theirs may be the later word.
  */
 #ifndef CATALOGD_OVERLAY_H
 #define CATALOGD_OVERLAY_H
 
-#include "common/schema/msg.h"
+#include "catalogd/views/said.h"
+
+/* A server that is back is behind gossip for this long at most. */
+#define OVERLAY_AFTER_MS	30000
 
 /*
  * What gossip says of a node, and if asked its address.  MEMBER_NONE: nothing.
  * member: it has had that node, so that one it does not know now has failed.
  */
-typedef enum member_status overlay_fn(const char *node, bool member,
+typedef enum member_status overlay_member_fn(const char *node, bool member,
     const char **address, void *arg);
+/* May the token read of that service or node?  NULL: the one of DNS. */
+typedef bool overlay_may_fn(const char *token, enum view_kind, const char *name,
+    void *arg);
 
-/* Would the catalog have that node? */
-bool overlay_has_node(const char *name, overlay_fn *, void *arg);
-void overlay_members(struct msg_view *, overlay_fn *, void *arg);
+/* What counts, from most to least. */
+enum overlay_mode {
+	OVERLAY_ALONE,	/* no leader answers: members and all notes */
+	OVERLAY_AFTER,	/* one does again: members, notes not overtaken */
+	OVERLAY_AHEAD,	/* as usual: notes not overtaken */
+	OVERLAY_GUARDED	/* as usual where servers ask who registers: of these
+			   notes only health and ends */
+};
+
+struct overlay {
+	enum overlay_mode	 mode;
+	struct said		*said;
+	const char		*token;		/* of the reader */
+	overlay_member_fn	*member;
+	overlay_may_fn		*may;		/* NULL: he is judged later */
+	void			*arg;
+};
+
+void overlay_view(const struct overlay *, struct msg_view *);
+/* May the reader know of that service or node? */
+bool overlay_may(const struct overlay *, enum view_kind, const char *name);
+/* Does a note about the service hold? */
+bool overlay_concerns(const struct overlay *, const char *service);
+/* Would an empty view of that name get an entry? */
+bool overlay_knows(const struct overlay *, enum view_kind, const char *name);
+/*
+ * Servers with a leader have said `now` of a service, after `before`: marks the
+ * notes that this overtakes.  Without `before` that is all of them.
+ */
+void overlay_overtake(const struct overlay *, const char *service,
+    const struct msg_view *before, const struct msg_view *now);
+
+/* For answers that are no views: the note that holds for an instance, or NULL; */
+const struct said_note *overlay_note(const struct overlay *, const char *node,
+    const char *service_id);
+/* whether the instance is not one of that service any more; */
+bool overlay_ends(const struct said_note *, const char *service);
+/* whether the reader is shown an instance that the servers did not give him. */
+bool overlay_adds(const struct overlay *, const struct said_note *);
 
 #endif

@@ -1,68 +1,47 @@
-/* See said.h. */
+/* See said.h.  Each note is in two trees: by its author, and by its service. */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <bsd/sys/tree.h>
 
 #include "catalogd/views/said.h"
 #include "catalogd/views/views_build.h"
 #include "common/util.h"
 
-#define NIL		0xc0	/* msgpack's, where an instance would be */
+#define ENDED_MARK	0xc0	/* is the whole value */
+#define HEALTH_MARK	0xc3	/* stands before the instance */
 
-struct speaker {
-	RB_ENTRY(speaker)	 entry;
-	char			*node;
-	uint64_t		 hash;		/* of what it said */
-	bool			 heard;		/* since said_begin() */
-	struct view_entry_vec	 said;		/* without service: it ended */
+struct said {
+	RB_HEAD(node_notes, said_note)		 by_node;
+	RB_HEAD(service_notes, said_note)	 by_service;
 };
-RB_HEAD(speakers, speaker);
-
-struct said { struct speakers speakers; };
 
 static int
-speaker_cmp(const struct speaker *a, const struct speaker *b)
+node_cmp(const struct said_note *a, const struct said_note *b)
 {
-	return strcmp(a->node, b->node);
+	return view_entry_cmp(&a->e, &b->e);
+}
+
+static int
+service_cmp(const struct said_note *a, const struct said_note *b)
+{
+	int	c = strcasecmp(a->e.service, b->e.service);
+
+	return c != 0 ? c : node_cmp(a, b);
 }
 
 /* RB_GENERATE_STATIC needs an __unused that glibc has not. */
-RB_GENERATE_INTERNAL(speakers, speaker, entry, speaker_cmp,
+RB_GENERATE_INTERNAL(node_notes, said_note, by_node, node_cmp,
+    static __attribute__((unused)))
+RB_GENERATE_INTERNAL(service_notes, said_note, by_service, service_cmp,
     static __attribute__((unused)))
 
-static struct speakers *
-all(const struct said *s)
-{
-	return (struct speakers *)(uintptr_t)&s->speakers;
-}
-
-static struct speaker *
-speaker_find(const struct said *s, const char *node)
-{
-	struct speaker	key = { .node = (char *)(uintptr_t)node };
-
-	return RB_FIND(speakers, all(s), &key);
-}
-
 static void
-forget_said(struct speaker *p)
+note_free(struct said *s, struct said_note *n)
 {
-	size_t	i;
-
-	for (i = 0; i < p->said.n; i++)
-		schema_clear(&view_entry_schema, &p->said.item[i]);
-	free(p->said.item);
-	memset(&p->said, 0, sizeof(p->said));
-}
-
-static void
-speaker_free(struct said *s, struct speaker *p)
-{
-	RB_REMOVE(speakers, &s->speakers, p);
-	forget_said(p);
-	free(p->node);
-	free(p);
+	RB_REMOVE(node_notes, &s->by_node, n);
+	RB_REMOVE(service_notes, &s->by_service, n);
+	schema_clear(&view_entry_schema, &n->e);
+	free(n);
 }
 
 struct said *
@@ -70,241 +49,197 @@ said_new(void)
 {
 	struct said	*s = xcalloc(1, sizeof(*s));
 
-	RB_INIT(&s->speakers);
+	RB_INIT(&s->by_node);
+	RB_INIT(&s->by_service);
 	return s;
 }
 
 void
 said_free(struct said *s)
 {
-	struct speaker	*p;
-
-	while (s != NULL && (p = RB_ROOT(&s->speakers)) != NULL)
-		speaker_free(s, p);
+	while (s != NULL && !RB_EMPTY(&s->by_node))
+		note_free(s, RB_ROOT(&s->by_node));
 	free(s);
 }
 
-/* ---- hearing ---- */
+/* ---- finding ---- */
+
+static struct said_note *
+note_find(struct said *s, const char *node, const char *service_id)
+{
+	struct said_note	key;
+
+	key.e.node = (char *)(uintptr_t)node;
+	key.e.service_id = (char *)(uintptr_t)service_id;
+	return RB_FIND(node_notes, &s->by_node, &key);
+}
+
+const struct said_note *
+said_find(struct said *s, const char *node, const char *service_id)
+{
+	return note_find(s, node, service_id);
+}
+
+/* The notes of a node, one after the other; begin with NULL. */
+static struct said_note *
+next_of_node(struct said *s, const char *node, struct said_note *n)
+{
+	struct said_note	key = { .e.node = (char *)(uintptr_t)node };
+
+	n = n != NULL ? RB_NEXT(node_notes, &s->by_node, n) :
+	    RB_NFIND(node_notes, &s->by_node, &key);
+	return n != NULL && strcmp(n->e.node, node) == 0 ? n : NULL;
+}
+
+struct said_note *
+said_next(struct said *s, const char *service, struct said_note *n)
+{
+	struct said_note	key = {
+		.e.service = (char *)(uintptr_t)str_or(service, "")
+	};
+
+	n = n != NULL ? RB_NEXT(service_notes, &s->by_service, n) :
+	    RB_NFIND(service_notes, &s->by_service, &key);
+	return n != NULL && strcasecmp(n->e.service, key.e.service) == 0 ? n :
+	    NULL;
+}
+
+void
+said_names(struct said *s, said_name_fn *fn, void *arg)
+{
+	struct said_note	*n;
+	const char		*last = "";
+
+	RB_FOREACH(n, service_notes, &s->by_service) {
+		if (n->kind != SAID_WHOLE || strcasecmp(n->e.service, last) == 0)
+			continue;
+		last = n->e.service;
+		fn(last, arg);
+	}
+}
+
+/* ---- values ---- */
 
 void
 said_write(const struct view_entry *e, struct wbuf *w)
 {
-	if (e == NULL)
-		wb_u8(w, NIL);
-	else
-		schema_encode_lean(&view_entry_schema, e, w);
+	struct view_entry	brief = {
+		.service = e->service, .health = e->health, .weight = e->weight
+	};
+
+	wb_reset(w);
+	schema_encode_lean(&view_entry_schema, e, w);
+	if (strlen(str_or(e->service_id, "")) + w->len <= NOTE_MAX)
+		return;
+	wb_reset(w);
+	wb_u8(w, HEALTH_MARK);
+	schema_encode_lean(&view_entry_schema, &brief, w);
 }
 
-/* The node is who says it, whatever it says. */
-static void
-take(struct speaker *p, const struct msg_note *n)
+void
+said_write_end(const char *service, struct wbuf *w)
 {
-	struct view_entry	 e;
-	const char		*why;
+	struct view_entry	e = { .ended = (char *)(uintptr_t)service };
 
-	memset(&e, 0, sizeof(e));
-	if ((n->value.n != 1 || n->value.p[0] != NIL) &&
-	    schema_decode_all(&view_entry_schema, n->value.p, n->value.n, &e,
-	    &why) == -1)
-		return;
-	if (e.health > VIEW_CRITICAL)
-		e.health = VIEW_CRITICAL;
-	e.own_health = 0;
-	str_set(&e.node, p->node);
-	str_set(&e.service_id, n->key);
-	*(struct view_entry *)VEC_ADD(&p->said) = e;
+	wb_reset(w);
+	schema_encode_lean(&view_entry_schema, &e, w);
+}
+
+/* NULL: it makes no sense.  The node is who says it, whatever it says. */
+static struct said_note *
+note_read(const char *node, const struct msg_note *m)
+{
+	struct said_note	*n = xcalloc(1, sizeof(*n));
+	const struct bytes	*v = &m->value;
+	size_t			 mark = v->n > 0 && v->p[0] == HEALTH_MARK;
+
+	if (v->n == 0 || ((v->n > 1 || v->p[0] != ENDED_MARK) &&
+	    schema_decode_all(&view_entry_schema, v->p + mark, v->n - mark,
+	    &n->e, NULL) == -1)) {
+		free(n);
+		return NULL;
+	}
+	n->kind = mark > 0 ? SAID_HEALTH : SAID_WHOLE;
+	if (str_empty(n->e.service)) {
+		n->kind = SAID_ENDED;
+		str_set(&n->e.service, str_or(n->e.ended, ""));
+	}
+	if (n->e.health > VIEW_CRITICAL)
+		n->e.health = VIEW_CRITICAL;
+	n->e.own_health = 0;
+	n->e.member = true;
+	str_set(&n->e.ended, NULL);
+	str_set(&n->e.node, node);
+	str_set(&n->e.service_id, str_or(m->key, ""));
+	return n;
+}
+
+/* ---- hearing ---- */
+
+/* Returns the note if it is new. */
+static struct said_note *
+hear(struct said *s, const char *node, const struct msg_note *m)
+{
+	struct said_note	*n, *old = note_find(s, node, m->key);
+	uint64_t		 hash = hash_bytes(m->value.p, m->value.n, 0);
+
+	if (old != NULL && old->hash == hash) {
+		old->heard = true;
+		return NULL;
+	}
+	if ((n = note_read(node, m)) == NULL)
+		return NULL;
+	if (old != NULL)
+		note_free(s, old);
+	n->hash = hash;
+	n->heard = true;
+	RB_INSERT(node_notes, &s->by_node, n);
+	RB_INSERT(service_notes, &s->by_service, n);
+	return n;
 }
 
 bool
-said_set(struct said *s, const struct msg_notes *m)
+said_set(struct said *s, const struct msg_notes *m, said_name_fn *fn, void *arg)
 {
-	struct speaker	*p = speaker_find(s, str_or(m->node, ""));
-	struct wbuf	 w;
-	uint64_t	 hash;
-	size_t		 i;
+	const char		*node = str_or(m->node, "");
+	struct said_note	*n, *next;
+	bool			 changed = false;
+	size_t			 i;
 
-	if (m->notes.n == 0) {
-		if (p != NULL)
-			speaker_free(s, p);
-		return p != NULL;
+	for (n = NULL; (n = next_of_node(s, node, n)) != NULL;)
+		n->heard = false;
+	for (i = 0; i < m->notes.n; i++) {
+		if ((n = hear(s, node, &m->notes.item[i])) == NULL)
+			continue;
+		changed = true;
+		if (fn != NULL)
+			fn(n->e.service, arg);
 	}
-	wb_init(&w, 0);
-	schema_encode(&msg_notes_schema, m, &w);
-	hash = hash_bytes(w.p, w.len, 0);
-	wb_free(&w);
-	if (p == NULL) {
-		p = xcalloc(1, sizeof(*p));
-		p->node = xstrdup(str_or(m->node, ""));
-		RB_INSERT(speakers, &s->speakers, p);
+	for (n = next_of_node(s, node, NULL); n != NULL; n = next) {
+		next = next_of_node(s, node, n);
+		if (!n->heard) {
+			note_free(s, n);
+			changed = true;
+		}
 	}
-	p->heard = true;
-	if (p->hash == hash)
-		return false;
-	p->hash = hash;
-	forget_said(p);
-	for (i = 0; i < m->notes.n; i++)
-		take(p, &m->notes.item[i]);
-	return true;
+	return changed;
 }
 
 void
 said_begin(struct said *s, const char *self)
 {
-	struct speaker	*p;
+	struct said_note	*n;
 
-	RB_FOREACH(p, speakers, &s->speakers)
-		p->heard = strcmp(p->node, self) == 0;
+	RB_FOREACH(n, node_notes, &s->by_node)
+		n->heard = strcmp(n->e.node, self) == 0;
 }
 
 void
 said_end(struct said *s)
 {
-	struct speaker	*p, *next;
+	struct said_note	*n, *next;
 
-	RB_FOREACH_SAFE(p, speakers, &s->speakers, next)
-		if (!p->heard)
-			speaker_free(s, p);
-}
-
-/* ---- what follows from it ---- */
-
-static bool
-is_of(const struct view_entry *e, const char *service)
-{
-	return !str_empty(e->service) &&
-	    strcasecmp(e->service, str_or(service, "")) == 0;
-}
-
-void
-said_each(const struct said *s, const char *service,
-    void (*fn)(const struct view_entry *, void *), void *arg)
-{
-	struct speaker	*p;
-	size_t		 i;
-
-	RB_FOREACH(p, speakers, all(s))
-		for (i = 0; i < p->said.n; i++)
-			if (is_of(&p->said.item[i], service))
-				fn(&p->said.item[i], arg);
-}
-
-void
-said_names(const struct said *s, void (*fn)(const char *, void *), void *arg)
-{
-	struct speaker	*p;
-	size_t		 i;
-
-	RB_FOREACH(p, speakers, all(s))
-		for (i = 0; i < p->said.n; i++)
-			if (!str_empty(p->said.item[i].service))
-				fn(p->said.item[i].service, arg);
-}
-
-static void
-found(const struct view_entry *e, void *arg)
-{
-	(void)e;
-	*(bool *)arg = true;
-}
-
-bool
-said_has(const struct said *s, const char *service)
-{
-	bool	has = false;
-
-	said_each(s, service, found, &has);
-	return has;
-}
-
-const struct view_entry *
-said_find(const struct said *s, const char *node, const char *service_id)
-{
-	const struct speaker	*p = speaker_find(s, node);
-	size_t			 i;
-
-	for (i = 0; p != NULL && i < p->said.n; i++)
-		if (strcmp(p->said.item[i].service_id, service_id) == 0)
-			return &p->said.item[i];
-	return NULL;
-}
-
-/* Copies an instance; what the view knows of its node is kept. */
-static void
-replace(struct view_entry *e, const struct view_entry *by)
-{
-	struct view_entry	n;
-
-	schema_copy(&view_entry_schema, &n, by);
-	strmap_clear(&n.node_tagged);
-	strmap_clear(&n.node_meta);
-	n.node_tagged = e->node_tagged;
-	n.node_meta = e->node_meta;
-	memset(&e->node_tagged, 0, sizeof(e->node_tagged));
-	memset(&e->node_meta, 0, sizeof(e->node_meta));
-	schema_clear(&view_entry_schema, e);
-	str_set(&n.service, NULL);
-	*e = n;
-}
-
-static void
-correct(const struct said *s, struct msg_view *v)
-{
-	const struct view_entry	*by;
-	struct view_entry	*e;
-	size_t			 i, n = 0;
-
-	for (i = 0; i < v->entries.n; i++) {
-		e = &v->entries.item[i];
-		by = said_find(s, str_or(e->node, ""),
-		    str_or(e->service_id, ""));
-		if (by != NULL && (v->kind == VIEW_QUERY ?
-		    by->health == VIEW_CRITICAL || str_empty(by->service) :
-		    !is_of(by, v->name))) {
-			schema_clear(&view_entry_schema, e);
-			continue;
-		}
-		if (by != NULL)
-			replace(e, by);
-		v->entries.item[n++] = *e;
-	}
-	v->entries.n = n;
-}
-
-static bool
-is_there(const struct msg_view *v, const struct view_entry *e)
-{
-	size_t	i;
-
-	for (i = 0; i < v->entries.n; i++)
-		if (strcmp(str_or(v->entries.item[i].node, ""), e->node) == 0 &&
-		    strcmp(str_or(v->entries.item[i].service_id, ""),
-		    e->service_id) == 0)
-			return true;
-	return false;
-}
-
-static void
-add(const struct view_entry *said, void *arg)
-{
-	struct msg_view		*v = arg;
-	struct view_entry	*e;
-
-	if (is_there(v, said))
-		return;
-	e = VEC_ADD(&v->entries);
-	schema_copy(&view_entry_schema, e, said);
-	str_set(&e->service, NULL);
-}
-
-void
-said_overlay(const struct said *s, struct msg_view *v)
-{
-	if (RB_EMPTY(&s->speakers) ||
-	    (v->kind != VIEW_SERVICE && v->kind != VIEW_QUERY))
-		return;
-	correct(s, v);
-	if (v->kind != VIEW_SERVICE)
-		return;
-	said_each(s, v->name, add, v);
-	view_sort(v);
+	RB_FOREACH_SAFE(n, node_notes, &s->by_node, next)
+		if (!n->heard)
+			note_free(s, n);
 }

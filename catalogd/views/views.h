@@ -12,7 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "catalogd/views/overlay.h"
+#include "catalogd/views/health.h"
 #include "catalogd/views/views_build.h"
 #include "common/call.h"
 #include "common/util.h"
@@ -35,9 +35,10 @@ struct views_ops {
 	void	(*changed)(void *arg);
 	void	*arg;
 	const char *node;	/* ours, for queries sorted by distance */
-	overlay_fn *member;	/* what gossip says of a node */
-	/* May DNS tell that there is such a name? */
-	bool	(*may)(enum view_kind, const char *name, void *arg);
+	overlay_member_fn *member;
+	overlay_may_fn *may;
+	/* Finds out what a token may, for a time when no server can say. */
+	void	(*learn)(const char *token, void *arg);
 };
 
 /* max: names followed at once; each is an open call for most of its time. */
@@ -65,7 +66,7 @@ void views_lost(struct views *);
  * until there is one again.
  */
 void views_frozen(struct views *, bool);
-/* What a worker had before it was told of an error. */
+/* What a worker had before it was told of an error, or when it was asked. */
 void views_last(struct views *, unsigned worker, const struct msg_view *);
 /* ops.member() says something else now. */
 void views_members(struct views *);
@@ -75,22 +76,27 @@ void views_said(struct views *, const struct msg_notes *);
 void views_said_begin(struct views *);
 void views_said_end(struct views *);
 /* The name of each service that an agent has said. */
-void views_said_names(const struct views *, void (*)(const char *service,
-    void *arg), void *arg);
+void views_said_names(const struct views *, said_name_fn *, void *arg);
 /*
  * While no server leads: the view of each service of ours that DNS has here, and
- * of each that agents have said, as DNS answers it.
+ * of each that agents have said.  The caller leaves out what may not be read.
  */
 void views_known(struct views *, void (*)(const struct msg_view *, void *arg),
     void *arg);
 /*
  * For users of the API (health.h): what a server has answered, and without one
- * what holds as far as agents know, if it is not older than max_ms.
+ * what holds as far as agents know, if it is not older than max_ms.  led: a server
+ * with a leader has answered.
  */
-void views_answered(struct views *, const uint8_t *request, size_t len,
-    const uint8_t *body, size_t body_len);
-bool views_last_answer(struct views *, const uint8_t *request, size_t len,
-    uint64_t max_ms, struct wbuf *body);
+void views_answered(struct views *, const struct service_request *, bool led,
+    const uint8_t *body, size_t len);
+enum health_found views_last_answer(struct views *,
+    const struct service_request *, bool led, uint64_t max_ms,
+    struct wbuf *body);
+/* As health_recovering(). */
+bool views_recovering(const struct views *);
+/* Servers ask who registers: from now on see OVERLAY_GUARDED. */
+void views_guard(struct views *);
 /* Are views corrected by what agents know? */
 void views_correct(struct views *, bool);
 /*

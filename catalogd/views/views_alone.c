@@ -1,11 +1,13 @@
 /*
- * Views while no server answers: the last that one said, corrected by what
- * agents know since (overlay.h).
+ * Views while agents know more than servers: the last that one said, corrected
+ * by what agents know since (overlay.h).
  *
  *	VIEW with an error ---> dnsd's LAST_VIEW ---> VIEW, corrected
  *	news from gossip   ---> VIEW, if that changes it
- *	a server answers   ---> for AFTER_MS what it says is corrected, too
+ *	a server answers   ---> for a while what it says is corrected, too
  *	it has no leader   ---> as long as that lasts
+ *	a note is faster   ---> VIEW that recalls ---> LAST_VIEW ---> VIEW,
+ *	than the servers	corrected until they have caught up
  *
  * What no server has is told with index 0: only that grows old in dnsd.
  *
@@ -15,13 +17,11 @@
  * the dead back.
  */
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
 #include "catalogd/views/views_i.h"
 
 #define NO_TIME		UINT64_MAX
-#define AFTER_MS	30000
 
 static void
 set_base(struct views *vs, struct view *v, const struct msg_view *m)
@@ -35,6 +35,7 @@ set_base(struct views *vs, struct view *v, const struct msg_view *m)
 void
 alone_forget(struct views *vs, struct view *v)
 {
+	v->recalled = false;
 	if (v->base == NULL)
 		return;
 	schema_clear(&msg_view_schema, v->base);
@@ -50,27 +51,57 @@ is_ours(const struct views *vs, const char *dc)
 	return str_empty(dc) || strcasecmp(dc, vs->dc) == 0;
 }
 
-static void
-correct(const struct views *vs, struct msg_view *m)
+static struct overlay
+overlay_of(const struct views *vs, enum overlay_mode mode)
 {
-	if (!vs->corrects || !is_ours(vs, m->datacenter) ||
-	    !is_ours(vs, m->answered_by))
-		return;
-	said_overlay(vs->said, m);
-	overlay_members(m, vs->ops.member, vs->ops.arg);
-	m->exists = m->exists || m->entries.n > 0;
+	return (struct overlay){ .mode = mode, .said = vs->said,
+	    .member = vs->ops.member, .may = vs->ops.may, .arg = vs->ops.arg };
+}
+
+static enum overlay_mode
+mode_of(const struct views *vs, const struct view *v)
+{
+	if (v->alone)
+		return OVERLAY_ALONE;
+	if (v->until != 0)
+		return OVERLAY_AFTER;
+	return vs->guarded ? OVERLAY_GUARDED : OVERLAY_AHEAD;
+}
+
+static void
+correct(const struct views *vs, const struct view *v, struct msg_view *m)
+{
+	struct overlay	o = overlay_of(vs, mode_of(vs, v));
+
+	if (vs->corrects && is_ours(vs, m->datacenter) &&
+	    is_ours(vs, m->answered_by))
+		overlay_view(&o, m);
 }
 
 /* Do agents know such a name, of which dnsd may never have heard? */
 static bool
 is_said(const struct views *vs, const struct view *v)
 {
-	bool	known = v->kind == VIEW_SERVICE ?
-		    said_has(vs->said, v->name) : v->kind == VIEW_NODE &&
-		    overlay_has_node(v->name, vs->ops.member, vs->ops.arg);
+	struct overlay	o = overlay_of(vs, OVERLAY_ALONE);
 
-	return known && vs->corrects && is_ours(vs, v->dc) &&
-	    vs->ops.may(v->kind, v->name, vs->ops.arg);
+	return vs->corrects && is_ours(vs, v->dc) &&
+	    overlay_knows(&o, v->kind, v->name);
+}
+
+static bool
+takes_notes(const struct views *vs, const struct view *v)
+{
+	return vs->corrects && v->kind == VIEW_SERVICE && is_ours(vs, v->dc);
+}
+
+/* May agents know more of the name than the servers have said? */
+static bool
+is_behind(const struct views *vs, const struct view *v)
+{
+	struct overlay	o = overlay_of(vs, mode_of(vs, v));
+
+	return o.mode <= OVERLAY_AFTER ||
+	    (takes_notes(vs, v) && overlay_concerns(&o, v->name));
 }
 
 static void
@@ -82,7 +113,7 @@ tell_corrected(struct views *vs, struct view *v)
 	m.alone = v->alone;
 	if (v->alone && !v->frozen)
 		m.index = 0;
-	correct(vs, &m);
+	correct(vs, v, &m);
 	view_tell(vs, v, &m);
 	schema_clear(&msg_view_schema, &m);
 }
@@ -101,139 +132,190 @@ alone_failed(struct views *vs, struct view *v, const char *error)
 	v->frozen = false;
 }
 
+static void
+set_due(struct views *vs, const struct view *v)
+{
+	if (mode_of(vs, v) == OVERLAY_AFTER && v->until < vs->due)
+		vs->due = v->until;
+}
+
 void
 alone_answered(struct views *vs, struct view *v, struct msg_view *m)
 {
-	uint64_t	 now = vs->ops.now(vs->ops.arg);
+	struct overlay	o = overlay_of(vs, mode_of(vs, v));
 
+	if (vs->corrects)
+		vs->ops.learn(NULL, vs->ops.arg);
 	if (v->alone)
-		v->until = now + AFTER_MS;
+		v->until = vs->ops.now(vs->ops.arg) + OVERLAY_AFTER_MS;
+	else if (!vs->frozen && takes_notes(vs, v))
+		overlay_overtake(&o, v->name, v->base, m);
 	v->alone = v->frozen = vs->frozen && is_ours(vs, v->dc);
 	alone_forget(vs, v);
-	if (!v->alone && now >= v->until)
+	if (!is_behind(vs, v))
 		return;
 	if (v->frozen && m->index == 0)
 		m->index = 1;
 	set_base(vs, v, m);
 	m->alone = v->frozen;
-	correct(vs, m);
-	if (!v->alone && v->until < vs->due)
-		vs->due = v->until;
+	correct(vs, v, m);
+	set_due(vs, v);
 	vs->ops.changed(vs->ops.arg);
+}
+
+static struct view *
+find(struct views *vs, enum view_kind kind, const char *name, char *dc)
+{
+	struct view	 key = {
+		.kind = kind, .name = (char *)(uintptr_t)str_or(name, ""),
+		.dc = dc
+	};
+
+	return RB_FIND(view_tree, &vs->tree, &key);
 }
 
 void
 views_last(struct views *vs, unsigned worker, const struct msg_view *m)
 {
-	struct view	 key, *v;
+	struct view	*v = find(vs, (enum view_kind)m->kind, m->name,
+			    m->datacenter);
 
-	memset(&key, 0, sizeof(key));
-	key.kind = (enum view_kind)m->kind;
-	key.name = (char *)(uintptr_t)str_or(m->name, "");
-	key.dc = m->datacenter;
-	v = RB_FIND(view_tree, &vs->tree, &key);
+	if (v == NULL)
+		return;
+	v->recalled = false;
 	/* Another may have sent its own, or a server has answered since. */
-	if (v == NULL || !v->alone || v->base != NULL ||
-	    (v->failed >> worker & 1) == 0)
+	if (v->base != NULL || !is_behind(vs, v))
+		return;
+	if (v->alone ? (v->failed >> worker & 1) == 0 : view_hash(m) != v->hash)
 		return;
 	set_base(vs, v, m);
 	tell_corrected(vs, v);
 }
 
-void
-views_answered(struct views *vs, const uint8_t *p, size_t len,
-    const uint8_t *body, size_t body_len)
-{
-	if (vs->corrects)
-		health_keep(vs->health, p, len, body, body_len,
-		    vs->ops.now(vs->ops.arg));
-}
-
 /* What DNS has of a service of ours, while no server answers; or NULL. */
 static const struct msg_view *
-last_view(struct views *vs, char *service)
+last_view(struct views *vs, const char *service)
 {
-	struct view	 key, *v;
+	struct view	*v = find(vs, VIEW_SERVICE, service, NULL);
 
-	memset(&key, 0, sizeof(key));
-	key.kind = VIEW_SERVICE;
-	key.name = service;
-	v = service == NULL ? NULL : RB_FIND(view_tree, &vs->tree, &key);
 	return v != NULL && v->alone ? v->base : NULL;
 }
 
-bool
-views_last_answer(struct views *vs, const uint8_t *p, size_t len,
-    uint64_t max_ms, struct wbuf *body)
+/* ---- users of the API ---- */
+
+static struct health_known
+known_for(struct views *vs, const struct service_request *q, bool led)
 {
-	struct health_known	 k = {
-		.said = vs->said, .member = vs->ops.member, .arg = vs->ops.arg
+	struct health_known	k = {
+		.overlay = overlay_of(vs, led ? OVERLAY_AFTER : OVERLAY_ALONE),
+		.view = last_view(vs, q->service_name),
+		.now = vs->ops.now(vs->ops.arg)
 	};
-	char			*service;
-	bool			 have;
+
+	k.overlay.token = str_or(q->token, "");
+	return k;
+}
+
+bool
+views_recovering(const struct views *vs)
+{
+	return health_recovering(vs->health, vs->ops.now(vs->ops.arg));
+}
+
+void
+views_answered(struct views *vs, const struct service_request *q, bool led,
+    const uint8_t *body, size_t len)
+{
+	struct health_known	k = known_for(vs, q, led);
 
 	if (!vs->corrects)
-		return false;
-	service = health_service(p, len);
-	k.view = last_view(vs, service);
-	k.may = vs->ops.may(VIEW_SERVICE, str_or(service, ""), vs->ops.arg);
-	have = health_last(vs->health, p, len, &k,
-	    vs->ops.now(vs->ops.arg), max_ms, body);
-	free(service);
-	return have;
+		return;
+	vs->ops.learn(k.overlay.token, vs->ops.arg);
+	health_keep(vs->health, q, &k, body, len);
+}
+
+enum health_found
+views_last_answer(struct views *vs, const struct service_request *q, bool led,
+    uint64_t max_ms, struct wbuf *body)
+{
+	struct health_known	k = known_for(vs, q, led);
+
+	return vs->corrects ? health_last(vs->health, q, &k, max_ms, body) :
+	    HEALTH_NONE;
+}
+
+struct telling {
+	struct views	*vs;
+	void		(*fn)(const struct msg_view *, void *);
+	void		*arg;
+};
+
+static void
+tell_known(const struct telling *t, const struct msg_view *base)
+{
+	struct overlay	 o = overlay_of(t->vs, OVERLAY_ALONE);
+	struct msg_view	 m;
+
+	o.may = NULL;
+	schema_copy(&msg_view_schema, &m, base);
+	overlay_view(&o, &m);
+	t->fn(&m, t->arg);
+	schema_clear(&msg_view_schema, &m);
 }
 
 static void
-add_name(const char *service, void *arg)
+tell_unasked(const char *service, void *arg)
 {
-	struct strs	*names = arg;
+	const struct telling	*t = arg;
+	struct msg_view		 none = {
+		.kind = VIEW_SERVICE, .name = (char *)(uintptr_t)service
+	};
 
-	if (!strs_has(names, service))
-		strs_add(names, service);
+	if (last_view(t->vs, service) == NULL)
+		tell_known(t, &none);
 }
 
 void
 views_known(struct views *vs, void (*fn)(const struct msg_view *, void *),
     void *arg)
 {
-	struct strs	 names = { 0 };
-	struct msg_view	 m;
+	struct telling	 t = { vs, fn, arg };
 	struct view	*v;
-	size_t		 i;
 
-	RB_FOREACH(v, view_tree, &vs->tree) {
-		if (v->kind != VIEW_SERVICE || !v->alone || v->base == NULL ||
-		    !is_ours(vs, v->dc))
-			continue;
-		schema_copy(&msg_view_schema, &m, v->base);
-		correct(vs, &m);
-		fn(&m, arg);
-		schema_clear(&msg_view_schema, &m);
-	}
-	said_names(vs->said, add_name, &names);
-	for (i = 0; i < names.n; i++) {
-		if (last_view(vs, names.item[i]) != NULL)
-			continue;
-		memset(&m, 0, sizeof(m));
-		m.kind = VIEW_SERVICE;
-		str_set(&m.name, names.item[i]);
-		correct(vs, &m);
-		fn(&m, arg);
-		schema_clear(&msg_view_schema, &m);
-	}
-	strs_clear(&names);
+	RB_FOREACH(v, view_tree, &vs->tree)
+		if (v->kind == VIEW_SERVICE && v->alone && v->base != NULL &&
+		    is_ours(vs, v->dc))
+			tell_known(&t, v->base);
+	said_names(vs->said, tell_unasked, &t);
+}
+
+/* ---- news from gossip ---- */
+
+/* Asks one worker for the view that it has, in order to correct it. */
+static void
+recall(const char *service, void *arg)
+{
+	struct views	*vs = arg;
+	struct view	*v = find(vs, VIEW_SERVICE, service, NULL);
+	struct msg_view	 m = { .kind = VIEW_SERVICE, .recall = true };
+
+	if (v == NULL || v->alone || v->base != NULL || v->recalled ||
+	    v->sent == 0 || !vs->corrects)
+		return;
+	m.name = v->name;
+	v->recalled = true;
+	vs->ops.send(&m, v->sent & -v->sent, vs->ops.arg);
 }
 
 void
 views_said(struct views *vs, const struct msg_notes *m)
 {
-	if (said_set(vs->said, m))
+	if (said_set(vs->said, m, recall, vs))
 		views_members(vs);
 }
 
 void
-views_said_names(const struct views *vs, void (*fn)(const char *, void *),
-    void *arg)
+views_said_names(const struct views *vs, said_name_fn *fn, void *arg)
 {
 	said_names(vs->said, fn, arg);
 }
@@ -259,6 +341,12 @@ views_correct(struct views *vs, bool corrects)
 }
 
 void
+views_guard(struct views *vs)
+{
+	vs->guarded = true;
+}
+
+void
 views_members(struct views *vs)
 {
 	if (vs->nbase == 0)
@@ -271,7 +359,7 @@ uint64_t
 alone_run(struct views *vs, uint64_t now)
 {
 	struct view	*v;
-	bool		 news = vs->news;
+	bool		 over, news = vs->news;
 
 	if (!news && now < vs->due)
 		return vs->due;
@@ -280,15 +368,15 @@ alone_run(struct views *vs, uint64_t now)
 	RB_FOREACH(v, view_tree, &vs->tree) {
 		if (v->base == NULL)
 			continue;
-		if (!v->alone && now >= v->until) {
+		over = mode_of(vs, v) == OVERLAY_AFTER && now >= v->until;
+		if (over)
+			v->until = 0;
+		if (!is_behind(vs, v)) {
 			view_tell(vs, v, v->base);
 			alone_forget(vs, v);
-			continue;
-		}
-		if (news)
+		} else if (news || over)
 			tell_corrected(vs, v);
-		if (!v->alone && v->until < vs->due)
-			vs->due = v->until;
+		set_due(vs, v);
 	}
 	return vs->due;
 }

@@ -122,8 +122,8 @@ put_service(struct view_entry *e, const struct node_service *s)
 	put_tagged(e, &s->tagged_addresses);
 }
 
-static int
-entry_cmp(const void *a, const void *b)
+int
+view_entry_cmp(const void *a, const void *b)
 {
 	const struct view_entry	*x = a, *y = b;
 	int			 c;
@@ -138,7 +138,50 @@ view_sort(struct msg_view *v)
 {
 	if (v->entries.n > 1)
 		qsort(v->entries.item, v->entries.n, sizeof(*v->entries.item),
-		    entry_cmp);
+		    view_entry_cmp);
+}
+
+const struct view_entry *
+view_find(const struct msg_view *v, const struct view_entry *e)
+{
+	return v->entries.n == 0 ? NULL : bsearch(e, v->entries.item,
+	    v->entries.n, sizeof(*e), view_entry_cmp);
+}
+
+unsigned
+view_own_health(const struct view_entry *e)
+{
+	uint64_t	h = e->own_health > 0 ? e->own_health - 1 : e->health;
+
+	return h < VIEW_CRITICAL ? (unsigned)h : VIEW_CRITICAL;
+}
+
+/* What the agent of an instance decides; the copy owns nothing. */
+static struct view_entry
+own_part(const struct view_entry *e)
+{
+	struct view_entry	own = {
+		.port = e->port, .health = view_own_health(e),
+		.weight = e->own_health > 0 ? e->own_weight : e->weight
+	};
+
+	if (!str_empty(e->service_address))
+		own.service_address = e->service_address;
+	if (e->tags.n > 0)
+		own.tags = e->tags;
+	return own;
+}
+
+bool
+view_same_instance(const struct view_entry *a, const struct view_entry *b)
+{
+	struct view_entry	x, y;
+
+	if (a == NULL || b == NULL)
+		return a == b;
+	x = own_part(a);
+	y = own_part(b);
+	return schema_equal(&view_entry_schema, &x, &y);
 }
 
 static void

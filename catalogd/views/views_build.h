@@ -13,6 +13,15 @@ void view_instance(const struct node_service *, const struct health_check_vec *,
     struct view_entry *);
 /* Sorts the entries by node and service. */
 void view_sort(struct msg_view *);
+/* That order, of two struct view_entry: by node, then by ID. */
+int view_entry_cmp(const void *, const void *);
+/* The entry of a sorted view that has this one's node and ID, or NULL. */
+const struct view_entry *view_find(const struct msg_view *,
+    const struct view_entry *);
+/* The health of an instance if its node had not failed. */
+unsigned view_own_health(const struct view_entry *);
+/* Are they the same, as far as their agent decides?  NULL: there is none. */
+bool view_same_instance(const struct view_entry *, const struct view_entry *);
 /* These fill in entries and exists; kind, name and index are the caller's. */
 void view_service(const struct indexed_check_service_nodes *,
     struct msg_view *);

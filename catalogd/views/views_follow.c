@@ -56,11 +56,11 @@ follow_new(struct views *vs, enum follow_kind kind, struct view *view)
 void
 follow_lost(struct follow *f)
 {
+	f->index = 0;
 	if (f->call == NULL)
 		return;
 	f->vs->ops.cancel(f->call, f->vs->ops.route);
 	f->call = NULL;
-	f->index = 0;
 	wait_until(f, 0);
 }
 
@@ -74,7 +74,6 @@ follow_again(struct follow *f)
 	if (f->call != NULL && f->index == 0)
 		return;
 	follow_lost(f);
-	f->index = 0;
 	f->failures = 0;
 	wait_until(f, 0);
 }

@@ -50,7 +50,8 @@ struct view {
 						   answers */
 	bool			 frozen;	/* one does, without a leader */
 	uint64_t		 until;		/* one does again: is corrected
-						   that long */
+						   that long; 0: that is over */
+	bool			 recalled;	/* dnsd is asked for its own */
 };
 RB_HEAD(view_tree, view);
 
@@ -69,6 +70,7 @@ struct views {
 	struct said		*said;
 	struct health		*health;
 	bool			 corrects;	/* views_correct() */
+	bool			 guarded;	/* views_guard() */
 	bool			 frozen;	/* views_frozen() */
 	bool			 news;		/* of agents, not looked at */
 	uint64_t		 due;		/* when the next view needs no
@@ -82,7 +84,7 @@ RB_PROTOTYPE(view_tree, view, entry, view_cmp)
 struct follow *follow_new(struct views *, enum follow_kind, struct view *);
 void follow_free(struct follow *);
 void follow_start(struct follow *, uint64_t now);
-/* The call under way will not be answered: asks again. */
+/* No news will come: asks from the beginning, now or after the pause. */
 void follow_lost(struct follow *);
 /* Asks again without an index, so that the answer comes at once. */
 void follow_again(struct follow *);

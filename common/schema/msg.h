@@ -102,8 +102,9 @@ SCHEMA_DECLARE(msg_event, MSG_EVENT)
 
 /*
  * NOTES: all that an agent says of itself by gossip; to gossipd this node, to
- * catalogd another.  value: as catalogd_notes.c writes it.
+ * catalogd another.  value: as catalogd/views/said.c writes it.
  */
+#define NOTE_MAX 600	/* bytes of key and value: fits into a query of 1,024 */
 #define MSG_NOTE(F, T)							\
 	F(T, STR, , key, "key", 0, NULL)				\
 	F(T, BYTES, , value, "value", 0, NULL)
@@ -281,6 +282,13 @@ enum run_end { RUN_EXIT, RUN_SIGNAL, RUN_TIMEOUT, RUN_REFUSED, RUN_FAILED };
 	F(T, STR, , error, "error", S_OPT, NULL)
 SCHEMA_DECLARE(msg_exited, MSG_EXITED)
 
+/* SOURCE: whose word the answers of this node are. */
+enum view_source {
+	SOURCE_SERVERS,
+	SOURCE_AGENTS,	/* no leader: the last views, and what agents know */
+	SOURCE_LAST	/* no leader, and serve_gossip is off */
+};
+
 enum view_kind {
 	VIEW_SERVICE = 1, VIEW_NODE, VIEW_REVERSE, VIEW_QUERY,
 	VIEW_OUTSIDE	/* dnsd's own: a recursor's answer; never asked for */
@@ -313,7 +321,9 @@ enum view_health { VIEW_PASSING, VIEW_WARNING, VIEW_CRITICAL };
 	F(T, UINT, , own_health, "own_health", S_OPT, NULL)		\
 	F(T, INT, , own_weight, "own_weight", S_OPT, NULL)		\
 	F(T, BOOL, , member, "member", S_OPT, NULL) /* gossip has had its
-					node */
+					node */				\
+	F(T, STR, , ended, "ended", S_OPT, NULL) /* in a note: it is no
+					instance of this service any more */
 SCHEMA_DECLARE(view_entry, VIEW_ENTRY)
 #define MSG_VIEW(F, T)							\
 	F(T, UINT, , kind, "kind", 0, NULL)	/* enum view_kind */	\
@@ -329,6 +339,8 @@ SCHEMA_DECLARE(view_entry, VIEW_ENTRY)
 	F(T, BOOL, , ordered, "ordered", S_OPT, NULL)			\
 	F(T, BOOL, , alone, "alone", S_OPT, NULL) /* no server has confirmed \
 				it: the last view, and what agents know */ \
+	F(T, BOOL, , recall, "recall", S_OPT, NULL) /* says nothing, and asks \
+				for LAST_VIEW */			\
 	F(T, STR, , error, "error", S_OPT, NULL) /* no server: SERVFAIL, or
 					what dnsd has */		\
 	F(T, LIST, view_entry, entries, "entries", 0, NULL)

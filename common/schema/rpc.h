@@ -29,6 +29,9 @@
 	F(T, BOOL, , known_leader, "KnownLeader", S_NOJSON, NULL)	\
 	F(T, STR, , consistency_level, "ConsistencyLevel", S_NOJSON, NULL)
 
+/* The level of an answer that this node has made of what agents know. */
+#define CONSISTENCY_AGENTS "agents"
+
 #define WRITE_REQUEST(F, T)						\
 	F(T, STR, , token, "Token", S_SECRET, NULL)
 

@@ -20,22 +20,14 @@ on_member(const char *node, bool member, const char **address, void *arg)
 	return strcmp(node, "n1") == 0 ? n1 : MEMBER_ALIVE;
 }
 
-static void
-question(struct wbuf *w, const char *tag, const char *dc, uint64_t index,
-    bool stale)
+/* Only the token "none" may read nothing. */
+static bool
+on_may(const char *token, enum view_kind kind, const char *name, void *arg)
 {
-	struct service_request	 q = {
-		.service_name = (char *)(uintptr_t)"web",
-		.datacenter = (char *)(uintptr_t)dc,
-		.min_query_index = index, .allow_stale = stale,
-		.tag_filter = tag != NULL
-	};
-
-	if (tag != NULL)
-		strs_add(&q.service_tags, tag);
-	wb_init(w, 0);
-	schema_encode(&service_request_schema, &q, w);
-	strs_clear(&q.service_tags);
+	(void)kind;
+	(void)name;
+	(void)arg;
+	return strcmp(str_or(token, ""), "none") != 0;
 }
 
 static void
@@ -57,211 +49,301 @@ add_instance(struct indexed_check_service_nodes *a, const char *node)
 	c->status = xstrdup("passing");
 }
 
-/* A server has said that n1 and n2 have it, at 1000. */
-static struct health *
-kept(const struct wbuf *q)
-{
-	struct indexed_check_service_nodes	 a;
-	struct health				*h = health_new("dc1");
-	struct wbuf				 w;
+struct asking {
+	struct health				*h;
+	struct health_known			 k;
+	struct service_request			 q;
+	struct indexed_check_service_nodes	 a;	/* the last answer */
+};
 
-	memset(&a, 0, sizeof(a));
-	add_instance(&a, "n1");
-	add_instance(&a, "n2");
-	a.index = 7;
-	a.known_leader = true;
-	wb_init(&w, 0);
-	schema_encode(&indexed_check_service_nodes_schema, &a, &w);
-	health_keep(h, q->p, q->len, w.p, w.len, 1000);
-	wb_free(&w);
-	schema_clear(&indexed_check_service_nodes_schema, &a);
-	return h;
+/* Somebody asks for "web" with ?stale. */
+static void
+setup(struct asking *s)
+{
+	memset(s, 0, sizeof(*s));
+	s->h = health_new("dc1");
+	s->k.overlay.said = said_new();
+	s->k.overlay.member = on_member;
+	s->k.overlay.may = on_may;
+	s->k.now = 1000;
+	str_set(&s->q.service_name, "web");
+	str_set(&s->q.datacenter, "dc1");
+	s->q.allow_stale = true;
+	n1 = MEMBER_ALIVE;
 }
 
-/* False: there is no answer. */
-static const struct msg_view	*dns;	/* what it has of "web" */
-static bool			 may = true;	/* who has no token read of it */
-
-static bool
-ask(struct health *h, const struct wbuf *q, const struct said *said,
-    uint64_t now, struct indexed_check_service_nodes *a)
+static void
+teardown(struct asking *s)
 {
-	struct health_known	 k = {
-		.said = said, .view = dns, .may = may, .member = on_member
+	schema_clear(&indexed_check_service_nodes_schema, &s->a);
+	schema_clear(&service_request_schema, &s->q);
+	said_free(s->k.overlay.said);
+	health_free(s->h);
+}
+
+/* A server with a leader says that n1 has it, and n2 with that status. */
+static void
+server_says(struct asking *s, const char *status)
+{
+	struct indexed_check_service_nodes	 a = {
+		.index = 7, .known_leader = true
 	};
+	struct wbuf				 w;
+
+	add_instance(&a, "n1");
+	add_instance(&a, "n2");
+	str_set(&a.nodes.item[1].checks.item[1].status, status);
+	wb_init(&w, 0);
+	schema_encode(&indexed_check_service_nodes_schema, &a, &w);
+	s->k.overlay.mode = OVERLAY_AFTER;
+	health_keep(s->h, &s->q, &s->k, w.p, w.len);
+	wb_free(&w);
+	schema_clear(&indexed_check_service_nodes_schema, &a);
+}
+
+/* The node's only note: an instance on port 81, critical, without tags. */
+static void
+agent_says(struct asking *s, const char *node, const char *id,
+    const char *service)
+{
+	struct view_entry	 e = {
+		.service = (char *)(uintptr_t)service, .port = 81,
+		.health = VIEW_CRITICAL
+	};
+	struct msg_notes	 m = { 0 };
+	struct msg_note		*n = VEC_ADD(&m.notes);
 	struct wbuf		 w;
-	bool			 rc;
 
 	wb_init(&w, 0);
-	rc = health_last(h, q->p, q->len, &k, now, 5000, &w);
-	if (rc)
-		ck_assert_int_eq(schema_decode_all(
-		    &indexed_check_service_nodes_schema, w.p, w.len, a, NULL),
-		    0);
+	said_write(&e, &w);
+	str_set(&m.node, node);
+	str_set(&n->key, id);
+	bytes_set(&n->value, w.p, w.len);
+	ck_assert(said_set(s->k.overlay.said, &m, NULL, NULL));
 	wb_free(&w);
-	return rc;
+	schema_clear(&msg_notes_schema, &m);
+}
+
+static enum health_found
+ask(struct asking *s, enum overlay_mode mode)
+{
+	enum health_found	 found;
+	struct wbuf		 w;
+
+	wb_init(&w, 0);
+	schema_clear(&indexed_check_service_nodes_schema, &s->a);
+	s->k.overlay.mode = mode;
+	s->k.overlay.token = s->q.token;
+	if ((found = health_last(s->h, &s->q, &s->k, 5000, &w)) != HEALTH_NONE)
+		ck_assert_int_eq(schema_decode_all(
+		    &indexed_check_service_nodes_schema, w.p, w.len, &s->a,
+		    NULL), 0);
+	wb_free(&w);
+	return found;
+}
+
+/* Instances in the answer without servers; -1: there is no answer. */
+static int
+count(struct asking *s)
+{
+	return ask(s, OVERLAY_ALONE) == HEALTH_NONE ? -1 : (int)s->a.nodes.n;
+}
+
+static const char *
+status(const struct asking *s, size_t instance, size_t check)
+{
+	return s->a.nodes.item[instance].checks.item[check].status;
 }
 
 START_TEST(last_answer_follows_gossip_and_says_how_old_it_is)
 {
-	static const struct { enum member_status s; size_t n; const char *is; }
+	static const struct { enum member_status s; int n; const char *is; }
 	t[] = {
 		{ MEMBER_ALIVE, 2, "passing" }, { MEMBER_FAILED, 2, "critical" },
 		{ MEMBER_NONE, 2, "passing" }, { MEMBER_LEFT, 1, "passing" },
 	};
-	struct indexed_check_service_nodes	 a;
-	struct said				*said = said_new();
-	struct health				*h;
-	struct wbuf				 q, again;
-	uint64_t				 last = 0;
-	size_t					 i;
+	struct asking	s;
+	uint64_t	last = 0;
+	size_t		i;
 
-	question(&q, NULL, "dc1", 0, true);
-	question(&again, NULL, "dc1", 7, true);
-	h = kept(&q);
+	setup(&s);
+	server_says(&s, "passing");
+	s.q.min_query_index = 7;
+	s.k.now = 3000;
 	for (i = 0; i < NELEM(t); i++) {
 		n1 = t[i].s;
-		ck_assert(ask(h, &again, said, 3000, &a));
-		ck_assert_uint_eq(a.nodes.n, t[i].n);
-		ck_assert_str_eq(a.nodes.item[0].checks.item[0].status,
-		    t[i].is);
+		ck_assert_int_eq(count(&s), t[i].n);
+		ck_assert_str_eq(status(&s, 0, 0), t[i].is);
 		/* Who waits for another than 7 hears of each correction. */
 		if (t[i].s == MEMBER_NONE || t[i].s == MEMBER_ALIVE)
-			ck_assert_uint_eq(a.index, 7);
+			ck_assert_uint_eq(s.a.index, 7);
 		else {
-			ck_assert_uint_lt(a.index, 7);
-			ck_assert_uint_ne(a.index, last);
-			last = a.index;
+			ck_assert_uint_lt(s.a.index, 7);
+			ck_assert_uint_ne(s.a.index, last);
+			last = s.a.index;
 		}
-		ck_assert(!a.known_leader);
-		ck_assert_int_eq(a.last_contact, 2 * NS_PER_S);
-		schema_clear(&indexed_check_service_nodes_schema, &a);
+		ck_assert(!s.a.known_leader);
+		ck_assert_str_eq(s.a.consistency_level, CONSISTENCY_AGENTS);
+		ck_assert_int_eq(s.a.last_contact, 2 * NS_PER_S);
 	}
-	ck_assert(!ask(h, &q, said, 6001, &a));	/* too old */
-	wb_free(&q);
-	question(&q, "v1", "dc1", 0, true);
-	ck_assert(!ask(h, &q, said, 3000, &a));	/* never asked */
-	wb_free(&q);
-	wb_free(&again);
-	health_free(h);
-	said_free(said);
+	s.k.now = 6001;
+	ck_assert_int_eq(count(&s), -1);	/* too old */
+	s.k.now = 3000;
+	strs_add(&s.q.service_tags, "v1");
+	ck_assert_int_eq(count(&s), -1);	/* never asked */
+	teardown(&s);
 }
 END_TEST
 
 START_TEST(agents_tell_of_theirs_and_other_datacenters_stay)
 {
-	static const char *const		 dcs[] = { "dc1", "dc2" };
-	struct indexed_check_service_nodes	 a;
-	struct view_entry			 e;
-	struct msg_notes			 m;
-	struct msg_note				*n;
-	struct said				*said = said_new();
-	struct health				*h;
-	struct wbuf				 q, w;
-	size_t					 i;
+	struct asking	s;
 
-	memset(&m, 0, sizeof(m));
-	memset(&e, 0, sizeof(e));
-	str_set(&m.node, "n2");
-	str_set(&e.service, "web");
-	str_set(&e.address, "10.0.0.2");
-	e.port = 81;
-	e.health = 2;
-	wb_init(&w, 0);
-	said_write(&e, &w);
-	n = VEC_ADD(&m.notes);
-	n->key = xstrdup("web");
-	bytes_set(&n->value, w.p, w.len);
-	n = VEC_ADD(&m.notes);
-	n->key = xstrdup("web2");
-	bytes_set(&n->value, w.p, w.len);
-	(void)said_set(said, &m);
+	setup(&s);
+	agent_says(&s, "n2", "web", "web");
+	agent_says(&s, "n3", "web2", "web");
+	server_says(&s, "passing");
+	ck_assert_int_eq(count(&s), 3);
+	ck_assert_int_eq(s.a.nodes.item[1].service.port, 81);
+	ck_assert_str_eq(status(&s, 1, 1), "critical");
+	ck_assert_str_eq(s.a.nodes.item[2].service.id, "web2");
+	str_set(&s.q.datacenter, "dc2");
+	server_says(&s, "passing");
+	ck_assert_int_eq(count(&s), 2);
+	ck_assert_int_eq(s.a.nodes.item[1].service.port, 80);
+	ck_assert_str_eq(status(&s, 1, 1), "passing");
+	teardown(&s);
+}
+END_TEST
+
+START_TEST(new_instance_is_shown_to_tokens_that_may_read_it)
+{
+	struct asking	s;
+
+	setup(&s);
+	agent_says(&s, "n3", "web", "web");
+	str_set(&s.q.token, "some");
+	server_says(&s, "passing");
+	ck_assert_int_eq(count(&s), 3);
+	str_set(&s.q.token, "none");
+	server_says(&s, "passing");
+	ck_assert_int_eq(count(&s), 2);
+	teardown(&s);
+}
+END_TEST
+
+START_TEST(instance_goes_with_its_name_its_tag_or_its_node)
+{
+	struct asking	s;
+
+	setup(&s);
+	server_says(&s, "passing");
+	agent_says(&s, "n2", "web", "db");
+	ck_assert_int_eq(count(&s), 1);
+	agent_says(&s, "n1", "web2", "web");
+	n1 = MEMBER_LEFT;
+	ck_assert_int_eq(count(&s), 0);
 	n1 = MEMBER_ALIVE;
-	for (i = 0; i < NELEM(dcs); i++) {
-		question(&q, NULL, dcs[i], 0, true);
-		h = kept(&q);
-		ck_assert(ask(h, &q, said, 3000, &a));
-		ck_assert_uint_eq(a.nodes.n, i == 0 ? 3 : 2);
-		ck_assert_int_eq(a.nodes.item[1].service.port,
-		    i == 0 ? 81 : 80);
-		ck_assert_str_eq(a.nodes.item[1].checks.item[1].status,
-		    i == 0 ? "critical" : "passing");
-		if (i == 0)
-			ck_assert_str_eq(a.nodes.item[2].service.id, "web2");
-		schema_clear(&indexed_check_service_nodes_schema, &a);
-		wb_free(&q);
-		health_free(h);
-	}
-	wb_free(&w);
-	schema_clear(&msg_notes_schema, &m);
-	schema_clear(&view_entry_schema, &e);
-	said_free(said);
+	strs_add(&s.q.service_tags, "v1");
+	s.q.tag_filter = true;
+	server_says(&s, "passing");
+	agent_says(&s, "n2", "web", "web");
+	ck_assert_int_eq(count(&s), 1);
+	teardown(&s);
+}
+END_TEST
+
+START_TEST(server_that_is_back_is_corrected_until_it_has_caught_up)
+{
+	struct asking	s;
+
+	setup(&s);
+	server_says(&s, "passing");
+	ck_assert(!health_recovering(s.h, s.k.now));
+	agent_says(&s, "n2", "web", "web");
+	ck_assert_int_eq(ask(&s, OVERLAY_ALONE), HEALTH_CORRECTED);
+	ck_assert(health_recovering(s.h, s.k.now));
+	server_says(&s, "passing");
+	ck_assert_int_eq(ask(&s, OVERLAY_AFTER), HEALTH_CORRECTED);
+	ck_assert_str_eq(status(&s, 1, 1), "critical");
+	ck_assert(s.a.known_leader);
+	server_says(&s, "warning");
+	ck_assert_int_eq(ask(&s, OVERLAY_AFTER), HEALTH_SAME);
+	n1 = MEMBER_FAILED;
+	ck_assert_int_eq(ask(&s, OVERLAY_AFTER), HEALTH_CORRECTED);
+	s.k.now += OVERLAY_AFTER_MS;
+	server_says(&s, "warning");
+	ck_assert_int_eq(ask(&s, OVERLAY_AFTER), HEALTH_SAME);
+	ck_assert(!health_recovering(s.h, s.k.now));
+	teardown(&s);
 }
 END_TEST
 
 START_TEST(what_dns_has_answers_a_question_that_is_new)
 {
-	struct indexed_check_service_nodes	 a;
-	struct said				*said = said_new();
-	struct health				*h = health_new("dc1");
-	struct msg_view				 v;
-	struct view_entry			*e;
-	struct wbuf				 q, far;
+	struct msg_view		 v = { 0 };
+	struct view_entry	*e = VEC_ADD(&v.entries);
+	struct asking		 s;
 
-	memset(&v, 0, sizeof(v));
-	e = VEC_ADD(&v.entries);
+	setup(&s);
 	str_set(&e->node, "n1");
 	str_set(&e->service_id, "web1");
-	e->health = 1;
+	e->health = VIEW_WARNING;
 	e->port = 81;
-	question(&q, NULL, "dc1", 0, true);
-	ck_assert(!ask(h, &q, said, 3000, &a));
-	dns = &v;
-	may = false;
-	ck_assert(!ask(h, &q, said, 3000, &a));
-	may = true;
-	question(&far, NULL, "dc2", 0, true);
-	ck_assert(!ask(h, &far, said, 3000, &a));
-	wb_free(&far);
+	e->member = true;
+	ck_assert_int_eq(count(&s), -1);
+	s.k.view = &v;
+	str_set(&s.q.token, "none");
+	ck_assert_int_eq(count(&s), -1);
+	str_set(&s.q.token, NULL);
+	str_set(&s.q.datacenter, "dc2");
+	ck_assert_int_eq(count(&s), -1);
+	str_set(&s.q.datacenter, "dc1");
 	n1 = MEMBER_FAILED;
-	ck_assert(ask(h, &q, said, 3000, &a));
-	ck_assert_uint_eq(a.nodes.n, 1);
-	ck_assert_str_eq(a.nodes.item[0].service.service, "web");
-	ck_assert_int_eq(a.nodes.item[0].service.port, 81);
-	ck_assert_str_eq(a.nodes.item[0].checks.item[0].status, "critical");
-	ck_assert_str_eq(a.nodes.item[0].checks.item[1].status, "warning");
-	schema_clear(&indexed_check_service_nodes_schema, &a);
-	dns = NULL;
+	ck_assert_int_eq(count(&s), 1);
+	ck_assert_str_eq(s.a.nodes.item[0].service.service, "web");
+	ck_assert_int_eq(s.a.nodes.item[0].service.port, 81);
+	ck_assert_str_eq(status(&s, 0, 0), "critical");
+	ck_assert_str_eq(status(&s, 0, 1), "warning");
+	/* A node without an agent does not fail by gossip. */
+	e->member = false;
+	ck_assert_int_eq(count(&s), 1);
+	ck_assert_uint_eq(s.a.nodes.item[0].checks.n, 1);
+	s.q.allow_stale = false;
+	s.q.stale_if_error = 1;
+	ck_assert_int_eq(count(&s), -1);
 	schema_clear(&msg_view_schema, &v);
-	wb_free(&q);
-	health_free(h);
-	said_free(said);
+	teardown(&s);
 }
 END_TEST
 
 START_TEST(only_who_takes_stale_answers_gets_an_old_one)
 {
-	struct wbuf	q, now;
-	bool		wait;
+	struct service_request	q = { .min_query_index = 7 }, now;
+	struct wbuf		w;
 
-	question(&q, NULL, "dc1", 0, false);
-	ck_assert(!health_takes_old(q.p, q.len, &wait));
-	wb_free(&q);
-	question(&q, NULL, "dc1", 7, true);
-	ck_assert(health_takes_old(q.p, q.len, &wait));
-	ck_assert(wait);
-	wb_init(&now, 0);
-	health_at_once(q.p, q.len, &now);
-	ck_assert(health_takes_old(now.p, now.len, &wait));
-	ck_assert(!wait);
-	wb_free(&now);
-	ck_assert(!health_takes_old(q.p, 3, &wait));
-	wb_free(&q);
+	ck_assert(!health_takes_old(&q));
+	q.stale_if_error = 1;
+	ck_assert(health_takes_old(&q));
+	wb_init(&w, 0);
+	health_at_once(&q, &w);
+	ck_assert_int_eq(schema_decode_all(&service_request_schema, w.p, w.len,
+	    &now, NULL), 0);
+	ck_assert_uint_eq(now.min_query_index, 0);
+	now.stale_if_error = 0;
+	ck_assert(health_takes_old(&now));
+	q.require_consistent = true;
+	ck_assert(!health_takes_old(&q));
+	schema_clear(&service_request_schema, &now);
+	wb_free(&w);
 }
 END_TEST
 
 UNIT_MAIN("catalogd_health",
     last_answer_follows_gossip_and_says_how_old_it_is,
     agents_tell_of_theirs_and_other_datacenters_stay,
+    new_instance_is_shown_to_tokens_that_may_read_it,
+    instance_goes_with_its_name_its_tag_or_its_node,
+    server_that_is_back_is_corrected_until_it_has_caught_up,
     what_dns_has_answers_a_question_that_is_new,
     only_who_takes_stale_answers_gets_an_old_one)

@@ -33,10 +33,10 @@ START_TEST(each_type_asks_its_question)
 		    "/v1/catalog/services?dc=dc2" },
 		{ "\"type\":\"nodes\"", "/v1/catalog/nodes" },
 		{ "\"type\":\"service\",\"service\":\"w\",\"tag\":\"a&b\"",
-		    "/v1/health/service/w?tag=a%26b" },
+		    "/v1/health/service/w?tag=a%26b&or-stale" },
 		{ "\"type\":\"service\",\"service\":\"w\",\"tag\":[\"a\",\"b\"],"
 		    "\"passingonly\":\"true\"",
-		    "/v1/health/service/w?tag=a&tag=b&passing=1" },
+		    "/v1/health/service/w?tag=a&tag=b&passing=1&or-stale" },
 		{ "\"type\":\"checks\"", "/v1/health/state/any" },
 		{ "\"type\":\"checks\",\"state\":\"critical\"",
 		    "/v1/health/state/critical" },
