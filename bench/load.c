@@ -12,7 +12,8 @@
  * a hundred to a node and a hundred to a service; with a SALT in an order that
  * leaps, and another port in each.  `names` is for bench/dns: instances ten to a
  * service, on a thousand nodes.  `news` registers one of MODULUS instances of the
- * service big, then reads PATH, and so on; that is for one connection.
+ * service big, then reads PATH, and so on; that is for one connection.  With a
+ * MODULUS `get` puts each number below it behind PATH in turn.
  *
  * Readers wait, all of them, for one key or one service to change; then it is
  * written.  Printed for the median round: us from sending the write to its
@@ -158,8 +159,10 @@ write_name(struct http *h, struct conn *c, const struct opts *o, size_t i)
 static void
 read_path(struct http *h, struct conn *c, const struct opts *o, size_t i)
 {
-	(void)i;
-	http_send(h, c, "GET", o->path, NULL);
+	char path[256];
+
+	snprintf(path, sizeof(path), "%s%zu", o->path, i % o->modulus);
+	http_send(h, c, "GET", o->modulus > 1 ? path : o->path, NULL);
 }
 
 /* Every other request is the read, of what the one before it has changed. */
@@ -170,7 +173,7 @@ read_news(struct http *h, struct conn *c, const struct opts *o, size_t i)
 	char body[512];
 
 	if (i % 2 == 1) {
-		read_path(h, c, o, i);
+		http_send(h, c, "GET", o->path, NULL);
 		return;
 	}
 	snprintf(body, sizeof(body),
