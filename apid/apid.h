@@ -6,6 +6,7 @@
 #define APID_APID_H
 
 #include <bsd/sys/queue.h>
+#include <bsd/sys/tree.h>
 #include <microhttpd.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -96,11 +97,12 @@ struct list_rows {
 	bool			 set;
 };
 
-#define SAME_SLOTS 64
+#define SAME_SLOTS 256	/* answers, at most */
 /* The last answers to reads, and what they were made of: same.c. */
 struct same {
-	struct given		*slot[SAME_SLOTS];	/* by their questions */
-	size_t			 bytes;		/* of all of them */
+	RB_HEAD(given_tree, given) by_hash;
+	TAILQ_HEAD(, given)	 by_use;	/* the oldest first; if n > 0 */
+	size_t			 n, bytes;	/* of all of them */
 	struct wbuf		 asked;		/* the question of now */
 	const uint8_t		*body;		/* a crowd gets the answer to this
 						   message: */
@@ -563,6 +565,9 @@ void monitor_line(struct apid *, const uint8_t *line, size_t len);
 
 /* An answer that was given, with its question and catalogd's message. */
 struct given {
+	RB_ENTRY(given)		 by_hash;
+	TAILQ_ENTRY(given)	 by_use;
+	uint64_t		 hash;		/* of question and asker */
 	answered_fn		*fn;
 	struct asker		 asker;		/* who got it */
 	struct wbuf		 question;
@@ -595,7 +600,7 @@ void same_take_text(struct apid *, uint8_t *text, size_t cap);
 
 /* ---- rows.c: lists ---- */
 
-/* Makes a row as it is shown; false: it is not. */
+/* Is the row shown?  Only what far.h does may change it. */
 typedef bool show_fn(const struct request *, void *row);
 /*
  * Replies with the rows of an answer, whose struct begins with them.  JSON is made

@@ -64,6 +64,14 @@ asker_same(const struct asker *a, const struct asker *b)
 	    strcmp(str_or(a->token, ""), str_or(b->token, "")) == 0;
 }
 
+uint64_t
+asker_hash(const struct asker *a, uint64_t question)
+{
+	const char	*token = str_or(a->token, "");
+
+	return hash_bytes(token, strlen(token), question + a->admin);
+}
+
 bool
 asker_refused(const char *error)
 {

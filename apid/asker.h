@@ -6,6 +6,7 @@
 #define APID_ASKER_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct asker {
 	char	*token;		/* NULL: came without one, or with "" */
@@ -24,6 +25,8 @@ void asker_copy(struct asker *to, const struct asker *from);
 /* Also wipes the token. */
 void asker_clear(struct asker *);
 bool asker_same(const struct asker *, const struct asker *);
+/* The hash of a question, made that of who asks it, too. */
+uint64_t asker_hash(const struct asker *, uint64_t question);
 /* Does this error of a call say that the asker may not have the answer? */
 bool asker_refused(const char *error);
 

@@ -94,6 +94,25 @@ same_asked(const struct request *a, const struct request *b)
 
 /* ---- what is kept ---- */
 
+static int
+given_cmp(const struct given *a, const struct given *b)
+{
+	return a->hash < b->hash ? -1 : a->hash > b->hash;
+}
+
+/* RB_GENERATE_STATIC needs an __unused that glibc has not. */
+RB_GENERATE_INTERNAL(given_tree, given, by_hash, given_cmp,
+    static __attribute__((unused)))
+
+static struct given *
+find(struct same *s, uint64_t hash)
+{
+	struct given key;
+
+	key.hash = hash;
+	return RB_FIND(given_tree, &s->by_hash, &key);
+}
+
 static size_t
 bytes_of(const struct given *g)
 {
@@ -123,13 +142,13 @@ same_take_text(struct apid *a, uint8_t *text, size_t cap)
 }
 
 static void
-forget(struct apid *a, struct given **slot)
+forget(struct apid *a, struct given *g)
 {
-	struct given *g = *slot;
-
 	if (g == NULL)
 		return;
-	*slot = NULL;
+	RB_REMOVE(given_tree, &a->same.by_hash, g);
+	TAILQ_REMOVE(&a->same.by_use, g, by_use);
+	a->same.n--;
 	if (a->same.numbered[g->asked % SAME_SLOTS] == g)
 		a->same.numbered[g->asked % SAME_SLOTS] = NULL;
 	a->same.bytes -= bytes_of(g);
@@ -152,10 +171,8 @@ free_spare(struct same *s)
 void
 same_forget(struct apid *a)
 {
-	size_t i;
-
-	for (i = 0; i < SAME_SLOTS; i++)
-		forget(a, &a->same.slot[i]);
+	while (a->same.n > 0)
+		forget(a, TAILQ_FIRST(&a->same.by_use));
 	free_spare(&a->same);
 	response_forget_brief(a);
 }
@@ -164,36 +181,27 @@ static void
 on_timer(void *arg)
 {
 	struct apid *a = arg;
-	struct given **slot = a->same.slot;
-	size_t i;
+	struct given *g;
 
-	for (i = 0; i < SAME_SLOTS; i++)
-		if (slot[i] != NULL &&
-		    ev_now(a->ev) - slot[i]->used_ms >= UNUSED_MS)
-			forget(a, &slot[i]);
+	while ((g = TAILQ_FIRST(&a->same.by_use)) != NULL &&
+	    ev_now(a->ev) - g->used_ms >= UNUSED_MS)
+		forget(a, g);
 	free_spare(&a->same);
 	if (a->same.bytes > 0)
 		ev_timer_set(a->same.forget, UNUSED_MS);
 }
 
-/* Forgets those that were used longest ago, until the rest is not too much. */
+/*
+ * Forgets those that were used longest ago, until the rest is not too much.  The
+ * newest stays in any case: a crowd may wait for it.
+ */
 static void
-make_fit(struct apid *a, const struct given *newest)
+make_fit(struct apid *a)
 {
-	struct given **slot = a->same.slot, **oldest;
-	size_t i;
+	struct same *s = &a->same;
 
-	while (a->same.bytes > SAME_MAX) {
-		oldest = NULL;
-		for (i = 0; i < SAME_SLOTS; i++)
-			if (slot[i] != NULL && slot[i] != newest &&
-			    (oldest == NULL ||
-			    slot[i]->used_ms < (*oldest)->used_ms))
-				oldest = &slot[i];
-		if (oldest == NULL)
-			break;		/* a crowd waits for this one */
-		forget(a, oldest);
-	}
+	while (s->n > SAME_SLOTS || (s->bytes > SAME_MAX && s->n > 1))
+		forget(a, TAILQ_FIRST(&s->by_use));
 }
 
 /* Notes by which number catalogd knows the message, which it has just sent. */
@@ -218,10 +226,10 @@ same_message(const struct apid *a, uint64_t question)
 	    shared_hold(g->message) : NULL;
 }
 
-/* Keeps the reply that fn has just made. */
-static void
+/* Keeps the reply that fn has just made.  NULL: it is none to be kept. */
+static struct given *
 keep(struct request *r, answered_fn *fn, const uint8_t *body, size_t len,
-    struct given **slot)
+    uint64_t hash)
 {
 	struct apid *a = r->apid;
 	struct same *s = &a->same;
@@ -231,9 +239,14 @@ keep(struct request *r, answered_fn *fn, const uint8_t *body, size_t len,
 	if (!r->answered || r->status != 200 ||
 	    (len + r->answer.len > SAME_MAX && !a->crowd) ||
 	    response_share(r) == NULL)
-		return;
-	forget(a, slot);
-	*slot = g = xcalloc(1, sizeof(*g));
+		return NULL;
+	forget(a, find(s, hash));
+	if (s->n++ == 0)
+		TAILQ_INIT(&s->by_use);
+	g = xcalloc(1, sizeof(*g));
+	g->hash = hash;
+	RB_INSERT(given_tree, &s->by_hash, g);
+	TAILQ_INSERT_TAIL(&s->by_use, g, by_use);
 	g->answer = r->response;
 	g->answer->refs++;
 	g->fn = fn;
@@ -253,11 +266,12 @@ keep(struct request *r, answered_fn *fn, const uint8_t *body, size_t len,
 	g->used_ms = ev_now(a->ev);
 	s->bytes += bytes_of(g);
 	note_number(s, g, body);
-	make_fit(a, g);
+	make_fit(a);
 	if (s->forget == NULL)
 		s->forget = ev_timer_new(a->ev, on_timer, a);
 	if (!ev_timer_pending(s->forget))
 		ev_timer_set(s->forget, UNUSED_MS);
+	return g;
 }
 
 /* ---- replies ---- */
@@ -269,6 +283,8 @@ give(struct request *r, struct given *g)
 	r->response = g->answer;
 	r->response->refs++;
 	g->used_ms = ev_now(r->apid->ev);
+	TAILQ_REMOVE(&r->apid->same.by_use, g, by_use);
+	TAILQ_INSERT_TAIL(&r->apid->same.by_use, g, by_use);
 	reply_done(r, 200);
 }
 
@@ -288,7 +304,8 @@ same_answer(struct request *r, answered_fn *fn, const uint8_t *body, size_t len)
 {
 	struct apid *a = r->apid;
 	struct same *s = &a->same;
-	struct given **slot, *g;
+	struct given *g;
+	uint64_t hash;
 
 	if (!can_share(r)) {
 		fn(r, body, len);
@@ -300,8 +317,9 @@ same_answer(struct request *r, answered_fn *fn, const uint8_t *body, size_t len)
 		return;
 	}
 	question(r, &s->asked);
-	slot = &s->slot[hash_bytes(s->asked.p, s->asked.len, 0) % SAME_SLOTS];
-	g = is_same(*slot, r, fn) ? *slot : NULL;
+	hash = asker_hash(&r->asker, hash_bytes(s->asked.p, s->asked.len, 0));
+	if (!is_same(g = find(s, hash), r, fn))
+		g = NULL;
 	if (g != NULL && g->message->len == len && (g->message->p == body ||
 	    len == 0 || memcmp(g->message->p, body, len) == 0)) {
 		note_number(s, g, body);
@@ -310,8 +328,8 @@ same_answer(struct request *r, answered_fn *fn, const uint8_t *body, size_t len)
 		r->before = g;
 		fn(r, body, len);
 		r->before = NULL;
-		keep(r, fn, body, len, slot);
+		g = keep(r, fn, body, len, hash);
 	}
 	s->body = body;
-	s->given = r->response != NULL ? *slot : NULL;
+	s->given = g;
 }

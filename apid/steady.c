@@ -477,10 +477,8 @@ is_its_turn(struct steady *s)
 static struct steady **
 fresh_slot(const struct steady *s)
 {
-	const char	*token = str_or(s->asker.token, "");
-
-	return &s->apid->fresh_by[hash_bytes(token, strlen(token),
-	    s->question + s->asker.admin) % FRESH_SLOTS];
+	return &s->apid->fresh_by[asker_hash(&s->asker, s->question) %
+	    FRESH_SLOTS];
 }
 
 static void

@@ -18,7 +18,7 @@
 #include "catalogd/server/server_i.h"
 #include "common/spare.h"
 
-#define KEPT_MAX 128
+#define KEPT_MAX 256
 #define KEPT_BYTES_MAX (16u << 20)
 #define UNUSED_MS 5000
 #define SENDING_MS 50		/* how often large ones are looked at */
