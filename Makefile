@@ -134,6 +134,8 @@ $(call seldom,catalogd/agent/*.c catalogd/ca/*.c catalogd/catalogd*.c $(patsubst
 	server_snapshot server_ticket server_history server_told server_quiet server_recover \
 	server_session server_status server server_auto_config server_backup server_failover \
 	server_save server_usage snap_files state_check) \
+	$(patsubst %,catalogd/views/%.c,health overlay said views views_alone) \
+	$(patsubst %,catalogd/raft/%.c,raft_disk_load raft_recover raft_start) \
 	$(patsubst %,catalogd/store/%.c,store_acl* store_history store_keep \
 	store_prepared store_restore store_session store_txn)): CFLAGS_catalogd = $(RAFT_CFLAGS) $(SMALL)
 $(call seldom,$(patsubst %,gossipd/%.c,consul gossipd_calls gossipd_clash \

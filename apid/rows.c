@@ -11,6 +11,7 @@
 #include "common/util.h"
 
 #define NIL 0xc0
+#define ROW_USUAL 16384	/* bytes of a decoded row, at most */
 #define SHIFT_MAX 4	/* rows that have come or gone between two looks */
 
 struct list {
@@ -77,14 +78,28 @@ copy_row(struct list *l, const struct list_row *old)
 		    old->text_len - (size_t)(start - from));
 }
 
+/*
+ * A row has some 70 texts, and to allocate and free each took a quarter of the time
+ * of a new answer.  So it stands on the stack, unless it is too large for that or
+ * show() has addresses to change.
+ */
 static void
 make_row(struct list *l)
 {
-	if (schema_decode(l->schema, &l->rb, l->row) == -1)
+	uint64_t	room[ROW_USUAL / sizeof(uint64_t)];
+	struct rbuf	rb = l->rb;
+	bool		lent = !l->r->apid->agent.translate_wan &&
+			    schema_decode_in(l->schema, &rb, l->row, room,
+			    sizeof(room)) == 0;
+
+	if (lent)
+		l->rb = rb;
+	else if (schema_decode(l->schema, &l->rb, l->row) == -1)
 		return;
 	if (l->show(l->r, l->row))
 		schema_json_encode(l->schema, l->row, l->jw);
-	schema_clear(l->schema, l->row);
+	if (!lent)
+		schema_clear(l->schema, l->row);
 }
 
 static void
@@ -159,6 +174,8 @@ reply_list(struct request *r, struct schema *s, const uint8_t *body, size_t len,
 		jw_reserve(l.jw, &r->apid->same.text,
 		    r->before->plain.p != NULL ? r->before->plain.len :
 		    r->before->answer->len);
+	else if (len < ROW_USUAL)	/* JSON has the unset fields, too */
+		jw_reserve(l.jw, &r->apid->same.text, len + len / 2);
 	jw_arr(l.jw);
 	if (find_value(&l.rb, s->fields[0].name)) {
 		rows = l.rb.p;

@@ -64,6 +64,8 @@ void jw_end_obj(struct jw *);
 void jw_arr(struct jw *);
 void jw_end_arr(struct jw *);
 void jw_key(struct jw *, const char *);
+/* A key that is known to need no escape. */
+void jw_plain_key(struct jw *, const char *, size_t);
 void jw_null(struct jw *);
 void jw_bool(struct jw *, bool);
 void jw_int(struct jw *, int64_t);

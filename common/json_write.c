@@ -64,13 +64,20 @@ jw_keeps_nil(const struct jw *w)
 
 /* ---- layout ---- */
 
+static inline void
+put_char(struct jw *w, char c)
+{
+	uint8_t	*p = wb_reserve(&w->out, 1);
+
+	if (p != NULL)
+		*p = (uint8_t)c;
+}
+
 static void
 new_line(struct jw *w)
 {
 	uint8_t	*p;
 
-	if (!w->pretty)
-		return;
 	if ((p = wb_reserve(&w->out, 1 + INDENT * (size_t)w->depth)) == NULL)
 		return;
 	p[0] = '\n';
@@ -78,28 +85,23 @@ new_line(struct jw *w)
 }
 
 /* In front of a value, or of a key. */
-static void
+static inline void
 begin(struct jw *w)
 {
 	uint8_t	*next = &w->next[w->depth];
 
-	switch ((enum next)*next) {
-	case TOP:
-		break;
-	case VALUE:
+	if (*next == VALUE) {
 		*next = KEY;
-		break;
-	case ITEM:
-	case KEY:
-		wb_u8(&w->out, ',');
-		new_line(w);
-		break;
-	case FIRST_ITEM:
-	case FIRST_KEY:
-		++*next;
-		new_line(w);
-		break;
+		return;
 	}
+	if (*next == TOP)
+		return;
+	if (*next == ITEM || *next == KEY)
+		put_char(w, ',');
+	else
+		++*next;
+	if (w->pretty)
+		new_line(w);
 }
 
 static void
@@ -146,7 +148,7 @@ open_level(struct jw *w, char c, enum next next)
 		return;
 	}
 	begin(w);
-	wb_u8(&w->out, (uint8_t)c);
+	put_char(w, c);
 	w->next[++w->depth] = next;
 }
 
@@ -161,9 +163,9 @@ close_level(struct jw *w, char c)
 		return;
 	}
 	w->depth--;
-	if (next != FIRST_ITEM && next != FIRST_KEY)
+	if (w->pretty && next != FIRST_ITEM && next != FIRST_KEY)
 		new_line(w);
-	wb_u8(&w->out, (uint8_t)c);
+	put_char(w, c);
 	end(w);
 }
 
@@ -293,6 +295,38 @@ is_plain(unsigned char c)
 	return c >= 0x20 && c < 0x80 && !special[c];
 }
 
+#define EACH(c)	(UINT64_C(0x0101010101010101) * (c))
+
+/*
+ * The same of eight bytes at once.  To subtract more than a byte has sets its top
+ * bit.  '"' and '&' differ in one bit, and so do '<' and '>'.
+ */
+static inline bool
+are_plain(const char *s)
+{
+	uint64_t	x;
+
+	memcpy(&x, s, sizeof(x));
+	return ((x | (x - EACH(' ')) | ((x ^ EACH('\\')) - EACH(1)) |
+	    (((x | EACH('"' ^ '&')) ^ EACH('&')) - EACH(1)) |
+	    (((x | EACH('<' ^ '>')) ^ EACH('>')) - EACH(1))) & EACH(0x80)) == 0;
+}
+
+/* How many bytes at the front are plain. */
+static inline size_t
+count_plain(const char *s, size_t n)
+{
+	size_t	i = 0;
+
+	while (n - i >= 8 && are_plain(s + i))
+		i += 8;
+	if (n >= 8 && n - i < 8 && are_plain(s + n - 8))
+		return n;
+	while (i < n && is_plain((unsigned char)s[i]))
+		i++;
+	return i;
+}
+
 static bool
 is_line_separator(const char *s, size_t len)
 {
@@ -336,42 +370,49 @@ static void
 put_escaped(struct wbuf *w, const char *s, size_t n)
 {
 	char	*copy = NULL;
-	size_t	 i, from = 0;
+	size_t	 i = 0, run;
 
 	if (utf8_good(s, n) != n)
 		s = copy = utf8_dup(s, n, &n);
 	wb_u8(w, '"');
-	for (i = 0; i < n;) {
-		if (is_plain((unsigned char)s[i])) {
-			i++;
-			continue;
-		}
-		wb_bytes(w, s + from, i - from);
-		i += escape(w, s + i, n - i);
-		from = i;
+	while (i < n) {
+		run = count_plain(s + i, n - i);
+		wb_bytes(w, s + i, run);
+		if ((i += run) < n)
+			i += escape(w, s + i, n - i);
 	}
-	wb_bytes(w, s + from, n - from);
 	wb_u8(w, '"');
 	free(copy);
 }
 
-static void
-put_text(struct wbuf *w, const char *s, size_t n)
+static inline void
+put_quoted(struct wbuf *w, const char *s, size_t n)
 {
-	uint8_t	*p;
-	size_t	 i;
+	uint8_t	*p = wb_reserve(w, n + 2);
 
-	for (i = 0; i < n && is_plain((unsigned char)s[i]); i++)
-		;
-	if (i < n) {
-		put_escaped(w, s, n);
+	if (p == NULL)
 		return;
-	}
-	if ((p = wb_reserve(w, n + 2)) == NULL)
+	p[0] = p[n + 1] = '"';
+	copy_short(p + 1, s, n);
+}
+
+static inline void
+end_key(struct jw *w)
+{
+	put_char(w, ':');
+	if (w->pretty)
+		wb_u8(&w->out, ' ');
+	w->next[w->depth] = VALUE;
+}
+
+void
+jw_plain_key(struct jw *w, const char *key, size_t n)
+{
+	if (w->skipped > 0)
 		return;
-	p[0] = '"';
-	memcpy(p + 1, s, n);
-	p[n + 1] = '"';
+	begin(w);
+	put_quoted(&w->out, key, n);
+	end_key(w);
 }
 
 /* A value; where a key has to stand, a key. */
@@ -384,23 +425,23 @@ jw_strn(struct jw *w, const char *s, size_t n)
 	if (w->skipped > 0)
 		return;
 	begin(w);
-	put_text(&w->out, s, n);
-	if (!key) {
+	if (count_plain(s, n) == n)
+		put_quoted(&w->out, s, n);
+	else
+		put_escaped(&w->out, s, n);
+	if (key)
+		end_key(w);
+	else
 		end(w);
-		return;
-	}
-	wb_u8(&w->out, ':');
-	if (w->pretty)
-		wb_u8(&w->out, ' ');
-	*next = VALUE;
 }
 
 void
 jw_str(struct jw *w, const char *s)
 {
 	if (s == NULL)
-		s = "";
-	jw_strn(w, s, strlen(s));
+		jw_strn(w, "", 0);
+	else
+		jw_strn(w, s, strlen(s));
 }
 
 void

@@ -83,8 +83,7 @@ mp_raw_short(struct wbuf *w, const void *p, size_t n)
 	if (to == NULL)
 		return;
 	*to = MP_FIXRAW | (uint8_t)n;
-	if (n > 0)
-		memcpy(to + 1, p, n);
+	copy_short(to + 1, p, n);
 }
 
 void

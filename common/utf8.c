@@ -2,6 +2,7 @@
  * UTF-8 by the table of RFC 3629.
  */
 #include <stdint.h>
+#include <string.h>
 
 #include "common/utf8.h"
 #include "common/util.h"
@@ -44,12 +45,26 @@ utf8_char(const char *s, size_t n)
 	return len;
 }
 
+/* Eight bytes at once. */
+static bool
+are_ascii(const char *s)
+{
+	uint64_t	x;
+
+	memcpy(&x, s, sizeof(x));
+	return (x & UINT64_C(0x8080808080808080)) == 0;
+}
+
 size_t
 utf8_good(const char *s, size_t n)
 {
 	size_t	 i = 0, len;
 
 	while (i < n) {
+		if (n - i >= sizeof(uint64_t) && are_ascii(s + i)) {
+			i += sizeof(uint64_t);
+			continue;
+		}
 		if ((unsigned char)s[i] < 0x80) {
 			i++;
 			continue;

@@ -192,8 +192,8 @@ wb_bytes(struct wbuf *w, const void *p, size_t n)
 {
 	uint8_t	*to = wb_reserve(w, n);
 
-	if (to != NULL && n > 0)
-		memcpy(to, p, n);
+	if (to != NULL)
+		copy_short(to, p, n);
 }
 
 void

@@ -11,6 +11,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /* Reading.  `err` is NULL, or the first reason that made it stop. */
 struct rbuf {
@@ -70,6 +71,31 @@ char *wb_detach_str(struct wbuf *);
 /* The slow ways: there are not so many bytes left; there is no room for them. */
 const uint8_t *rb_short(struct rbuf *);
 bool wb_grow(struct wbuf *, size_t n);
+
+/*
+ * memcpy() for names and the like, where its call would be most of the work: two
+ * moves that may overlap.  With n == 0, from may be NULL.
+ */
+static inline void
+copy_short(void *to, const void *from, size_t n)
+{
+	uint8_t		*t = to;
+	const uint8_t	*f = from;
+
+	if (n > 16)
+		memcpy(t, f, n);
+	else if (n >= 8) {
+		memcpy(t, f, 8);
+		memcpy(t + n - 8, f + n - 8, 8);
+	} else if (n >= 4) {
+		memcpy(t, f, 4);
+		memcpy(t + n - 4, f + n - 4, 4);
+	} else if (n > 0) {
+		t[0] = f[0];
+		t[n / 2] = f[n / 2];
+		t[n - 1] = f[n - 1];
+	}
+}
 
 static inline bool
 rb_ok(const struct rbuf *r)

@@ -13,9 +13,11 @@
 #include "common/delta.h"
 #include "common/mp.h"
 
+#define LIST_USUAL 4096	/* bytes of a few instances */
+
 struct lister {
-	const struct server	*srv;
 	struct reply		*r;
+	struct check_service_node row;
 	size_t			 run_at, run;	/* bytes of before that follow
 						   what the body has */
 	size_t			 fresh;		/* from there on the body has
@@ -47,16 +49,15 @@ find_old(const struct listed *before, struct instances *in)
 	}
 }
 
-/* Its checks are the caller's to free. */
+/* The list of checks is used again for the next row; the caller frees it. */
 static void
-make_row(const struct server *srv, const struct instance *x,
-    struct check_service_node *row)
+make_row(const struct instance *x, struct check_service_node *row)
 {
-	memset(row, 0, sizeof(*row));
 	row->node = *x->node;
 	row->service = *x->service;
-	store_each_instance_check(srv->store, x->node->node, x->service->id,
-	    checks_add, &row->checks);
+	row->checks.n = 0;
+	row->checks.set = false;
+	store_each_instance_check(x->service, checks_add, &row->checks);
 }
 
 /* Hides what the caller may not see.  How many rows are left for the filter? */
@@ -85,10 +86,9 @@ hide_unseen(const struct reply *r, struct instances *in)
 
 /* False: that is too much work. */
 static bool
-hide_unwanted(const struct server *srv, struct reply *r, struct instances *in,
-    size_t n)
+hide_unwanted(struct reply *r, struct instances *in, size_t n)
 {
-	struct check_service_node row;
+	struct check_service_node row = { 0 };
 	struct instance *x;
 
 	if (r->filter == NULL)
@@ -98,10 +98,10 @@ hide_unwanted(const struct server *srv, struct reply *r, struct instances *in,
 	for (x = in->item; x < in->item + in->n; x++) {
 		if (x->old != NULL || x->hidden)
 			continue;
-		make_row(srv, x, &row);
+		make_row(x, &row);
 		x->hidden = !filter_match(r->filter, &row);
-		free(row.checks.item);
 	}
+	free(row.checks.item);
 	return reply_filter_end(r);
 }
 
@@ -145,17 +145,14 @@ copy_row(struct lister *l, const struct list_row *old)
 static void
 put_row(struct lister *l, const struct instance *x)
 {
-	struct check_service_node row;
-
 	if (x->old != NULL) {
 		copy_row(l, x->old);
 		return;
 	}
 	if (l->run > 0)
 		end_run(l);
-	make_row(l->srv, x, &row);
-	encode(l->r, &check_service_node_schema, &row);
-	free(row.checks.item);
+	make_row(x, &l->row);
+	encode(l->r, &check_service_node_schema, &l->row);
 }
 
 /* What stands in front of the rows, whose list is the last field. */
@@ -180,18 +177,19 @@ void
 reply_instances(struct server *srv, const struct query_meta *meta,
     struct instances *in, struct reply *r)
 {
-	struct lister l = { .srv = srv, .r = r };
+	struct lister l = { .r = r };
 	struct list_row *row;
 	size_t i, at;
 
 	find_old(r->before, in);
-	if (!hide_unwanted(srv, r, in, hide_unseen(r, in)))
+	if (!hide_unwanted(r, in, hide_unseen(r, in)))
 		return;
 	if (r->before != NULL) {
 		share_reserve(srv, &r->body, r->before->answer->len);
 		/* A difference that is longer saves nothing. */
 		wb_init(&r->delta, r->before->answer->len / 2 + 1);
-	}
+	} else if (in->n > 0)
+		share_reserve(srv, &r->body, LIST_USUAL);
 	r->listed.applied = store_applied(srv->store);
 	r->listed.item = xcalloc(in->n + 1, sizeof(*r->listed.item));
 	r->listed.n = in->n;
@@ -206,4 +204,5 @@ reply_instances(struct server *srv, const struct query_meta *meta,
 		row->len = (uint32_t)(r->body.len + l.run - at);
 	}
 	end_run(&l);
+	free(l.row.checks.item);
 }

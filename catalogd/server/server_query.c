@@ -300,7 +300,7 @@ add_instance(const struct node *n, const struct node_service *s, void *arg)
 	e->service = *s;
 	x->now = e;
 	x->sick = false;
-	store_each_instance_check(x->srv->store, n->node, s->id, add_check, x);
+	store_each_instance_check(s, add_check, x);
 	if (x->sick) {
 		free(e->checks.item);
 		x->out.nodes.n--;

@@ -32,8 +32,9 @@ see_instance(const struct node *n, const struct node_service *s, void *arg)
 {
 	struct usage	*u = arg;
 
+	(void)n;
 	u->good = true;
-	store_each_instance_check(u->store, n->node, s->id, see_check, u);
+	store_each_instance_check(s, see_check, u);
 	return !u->good;
 }
 

@@ -249,9 +249,12 @@ void store_each_check(const struct store *, const char *node,
 /* The checks of a service's instances, by node and check id. */
 void store_each_service_check(const struct store *, const char *service,
     store_check_fn *, void *arg);
-/* The checks that decide an instance's health: its node's, then its own. */
-void store_each_instance_check(const struct store *, const char *node,
-    const char *service_id, store_check_fn *, void *arg);
+/*
+ * The checks that decide an instance's health: its node's, then its own.  Only of
+ * one that the store lends.
+ */
+void store_each_instance_check(const struct node_service *, store_check_fn *,
+    void *arg);
 /*
  * Which entry changed last what those who ask for an instance are told: itself,
  * its node, or a check of either.  Only of one that the store lends.

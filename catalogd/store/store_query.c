@@ -201,21 +201,24 @@ store_each_service_check(const struct store *s, const char *service,
 	}
 }
 
-void
-store_each_instance_check(const struct store *s, const char *node,
-    const char *service_id, store_check_fn *fn, void *arg)
+static struct service_row *
+row_of(const struct node_service *s)
 {
-	struct node_row *n;
-	struct service_row *svc;
+	return (struct service_row *)((uintptr_t)s -
+	    offsetof(struct service_row, s));
+}
+
+void
+store_each_instance_check(const struct node_service *s, store_check_fn *fn,
+    void *arg)
+{
+	struct service_row *svc = row_of(s);
+	struct node_row *n = svc->node;
 	struct check_row *c;
 
-	if ((n = node_find(s, node)) == NULL)
-		return;
 	RB_FOREACH(c, check_group, &n->own_checks)
 		if (!fn(&n->n, &c->c, arg))
 			return;
-	if ((svc = service_find(n, service_id)) == NULL)
-		return;
 	RB_FOREACH(c, check_group, &svc->checks)
 		if (!fn(&n->n, &c->c, arg))
 			return;
@@ -224,9 +227,7 @@ store_each_instance_check(const struct store *s, const char *node,
 uint64_t
 store_instance_touched(const struct node_service *s)
 {
-	const char *row = (const char *)s - offsetof(struct service_row, s);
-
-	return ((const struct service_row *)(const void *)row)->touched;
+	return row_of(s)->touched;
 }
 
 static bool

@@ -73,14 +73,25 @@ vec_part(struct any_vec *v, enum schema_kind kind, const struct schema *sub,
 }
 
 char *
+text_copy(char *s, const void *p, size_t n)
+{
+	size_t	i;
+
+	copy_short(s, p, n);
+	s[n] = '\0';
+	if (n == 0 || memchr(p, '\0', n) == NULL)
+		return s;
+	/* Cut short it would be another, perhaps valid, name. */
+	for (i = 0; i < n; i++)
+		if (s[i] == '\0')
+			s[i] = '?';
+	return s;
+}
+
+char *
 text_dup(const void *p, size_t n)
 {
-	char	*s = xmemdup_str(p, n), *nul;
-
-	/* Cut short it would be another, perhaps valid, name. */
-	for (nul = s; (nul = memchr(nul, '\0', n - (size_t)(nul - s))) != NULL;)
-		*nul++ = '?';
-	return s;
+	return text_copy(xmalloc(n + 1), p, n);
 }
 
 /* ---- freeing ---- */
@@ -362,25 +373,35 @@ map_sorted(const struct any_vec *v, size_t size)
 	return p;
 }
 
+bool
+map_ascends(const struct any_vec *v, size_t size)
+{
+	size_t	i;
+
+	for (i = 1; i < v->n; i++)
+		if (strcmp(*pair_key(item_at(v, i - 1, size)),
+		    *pair_key(item_at(v, i, size))) >= 0)
+			return false;
+	return true;
+}
+
 void
-map_unique(enum schema_kind kind, struct schema *sub, struct any_vec *v)
+map_unique(enum schema_kind kind, struct schema *sub, struct any_vec *v,
+    bool owned)
 {
 	size_t	  size = item_size(kind, sub), i, n = 0;
 	void	**p, *pair;
 
-	for (i = 1; i < v->n; i++) {
-		if (strcmp(*pair_key(item_at(v, i - 1, size)),
-		    *pair_key(item_at(v, i, size))) >= 0)
-			break;
-	}
-	if (i >= v->n)		/* ascending: no two are the same */
+	if (map_ascends(v, size))
 		return;
 	p = map_sorted(v, size);
 	for (i = 1; i < v->n; i++) {
 		if (strcmp(*pair_key(p[i - 1]), *pair_key(p[i])) != 0)
 			continue;
-		value_clear(kinds[kind].elem, sub, pair_value(p[i - 1]));
-		free(*pair_key(p[i - 1]));
+		if (owned) {
+			value_free(kinds[kind].elem, sub, pair_value(p[i - 1]));
+			free(*pair_key(p[i - 1]));
+		}
 		*pair_key(p[i - 1]) = NULL;
 		p[i - 1] = p[i];
 	}

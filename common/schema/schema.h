@@ -87,6 +87,7 @@ struct schema_field {
 	uint32_t		 off;
 	unsigned		 flags : 16;
 	enum schema_kind	 kind : 8;
+	unsigned		 len : 8;	/* of name */
 };
 
 /* A field by its place in msgpack; its name's first bytes and length. */
@@ -155,7 +156,7 @@ struct schema {
 
 #define SCHEMA_ROW(T, kind, sub, member, wire, flags, aliases)		\
 	{ wire, aliases, SS_##kind(sub), offsetof(struct T, member),	\
-	    flags, K_##kind },
+	    flags, K_##kind, sizeof(wire) - 1 },
 #define SCHEMA_OF(tag, fields)						\
 	{ #tag, fields, sizeof(struct tag),				\
 	    sizeof(fields) / sizeof(fields[0]), NULL }
@@ -183,6 +184,12 @@ int schema_decode(struct schema *, struct rbuf *r, void *obj);
 /* The same, and nothing may be left over. */
 int schema_decode_all(struct schema *, const void *p, size_t n, void *obj,
     const char **err);
+/*
+ * As schema_decode(), for a struct that is looked at and dropped: all that it points
+ * to is in room, so it is neither changed nor cleared.  -1 also if it does not fit.
+ */
+int schema_decode_in(struct schema *, struct rbuf *r, void *obj, uint64_t *room,
+    size_t bytes);
 
 /* JSON. */
 void schema_json_encode(struct schema *, const void *obj, struct jw *);

@@ -36,19 +36,16 @@ static void
 map_json(enum schema_kind kind, struct schema *sub, unsigned flags,
     const struct any_vec *v, struct jw *w)
 {
-	size_t	  i;
-	void	**p;
+	size_t	  i, size = item_size(kind, sub);
+	void	**p = map_ascends(v, size) ? NULL : map_sorted(v, size), *pair;
 
 	jw_obj(w);
-	if (v->n > 0) {
-		p = map_sorted(v, item_size(kind, sub));
-		for (i = 0; i < v->n; i++) {
-			jw_key(w, *pair_key(p[i]));
-			value_json(kinds[kind].elem, sub, flags,
-			    pair_value(p[i]), w);
-		}
-		free(p);
+	for (i = 0; i < v->n; i++) {
+		pair = p != NULL ? p[i] : item_at(v, i, size);
+		jw_key(w, *pair_key(pair));
+		value_json(kinds[kind].elem, sub, flags, pair_value(pair), w);
 	}
+	free(p);
 	jw_end_obj(w);
 }
 
@@ -140,17 +137,21 @@ schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 {
 	const struct schema_field	*f;
 	const void			*p;
-	size_t				 i;
+	unsigned			 skip = S_NOJSON;
 
+	if (is_zeroed(s, obj))
+		skip |= S_OMIT;
 	jw_obj(w);
-	for (i = 0; i < s->nfields; i++) {
-		f = &s->fields[i];
+	for (f = s->fields; f < s->fields + s->nfields; f++) {
 		p = (const char *)obj + f->off;
-		if ((f->flags & S_NOJSON) ||
+		if ((f->flags & skip) ||
 		    ((f->flags & S_OMIT) && value_empty(f->kind, f->sub, p)))
 			continue;
-		jw_key(w, f->name);
-		value_json(f->kind, f->sub, f->flags, p, w);
+		jw_plain_key(w, f->name, f->len);
+		if (f->kind == K_STR)	/* most are */
+			jw_str(w, *(char *const *)p);
+		else
+			value_json(f->kind, f->sub, f->flags, p, w);
 	}
 	jw_end_obj(w);
 }
@@ -412,7 +413,7 @@ vec_input(const struct input *in, const struct step *step,
 			*(char **)item = xstrdup("");
 	}
 	if (map)
-		map_unique(kind, sub, v);
+		map_unique(kind, sub, v, true);
 	return 0;
 }
 

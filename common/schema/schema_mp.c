@@ -30,16 +30,20 @@ key_order(const void *a, const void *b, void *arg)
 	    s->fields[((const struct schema_key *)b)->field].name);
 }
 
-/* The first bytes of a key as a number: such numbers have the keys' order. */
+/* The first bytes of a key as a number, which tells most keys apart. */
 static uint64_t
 key_front(const uint8_t *key, size_t n)
 {
-	uint8_t		 front[sizeof(uint64_t)] = { 0 };
-	uint64_t	 v;
+	uint64_t	 v = 0;
+	size_t		 i;
 
-	memcpy(front, key, n < sizeof(front) ? n : sizeof(front));
-	memcpy(&v, front, sizeof(v));
-	return be64toh(v);
+	if (n >= sizeof(v)) {
+		memcpy(&v, key, sizeof(v));
+		return be64toh(v);
+	}
+	for (i = 0; i < n; i++)
+		v |= (uint64_t)key[i] << (56 - 8 * i);
+	return v;
 }
 
 static void
@@ -54,7 +58,7 @@ make_keys(struct schema *s)
 		k = &s->keys[i];
 		name = s->fields[i].name;
 		k->field = (uint16_t)i;
-		k->len = (uint16_t)strlen(name);
+		k->len = s->fields[i].len;
 		k->front = key_front((const uint8_t *)name, k->len);
 	}
 	qsort_r(s->keys, s->nfields, sizeof(*s->keys), key_order, s);
@@ -213,10 +217,20 @@ whole_encode(struct schema *s, const void *obj, struct wbuf *w)
 	}
 }
 
-/*
- * Without the fields that are unset: how many are left.  A zero of a double
- * has a sign, and stays.
- */
+/* A zero of a double has a sign, and stays. */
+static inline bool
+is_left_out(const struct schema_field *f, const void *p)
+{
+	if (f->flags & S_NOWIRE)
+		return true;
+	if (f->kind == K_STR)		/* most are */
+		return *(char *const *)p == NULL || **(char *const *)p == '\0';
+	if (f->kind == K_STRUCT)
+		return is_zeroed(f->sub, p);
+	return f->kind != K_DOUBLE && value_unset(f->kind, f->sub, p);
+}
+
+/* Without the fields that are unset: how many are left. */
 static size_t
 lean_encode(struct schema *s, const void *obj, struct wbuf *w)
 {
@@ -229,13 +243,13 @@ lean_encode(struct schema *s, const void *obj, struct wbuf *w)
 	for (k = keys; k < keys + s->nfields; k++) {
 		f = &s->fields[k->field];
 		p = (const char *)obj + f->off;
-		if (f->flags & S_NOWIRE || (f->kind == K_STRUCT ?
-		    is_zeroed(f->sub, p) : f->kind != K_DOUBLE &&
-		    value_unset(f->kind, f->sub, p)))
+		if (is_left_out(f, p))
 			continue;
 		start = w->len;
 		mp_raw(w, f->name, k->len);
-		if (f->kind != K_STRUCT)
+		if (f->kind == K_STR)
+			mp_str(w, *(char *const *)p);
+		else if (f->kind != K_STRUCT)
 			value_encode(f->kind, f->sub, p, EXTENT_LEAN, w);
 		else if (lean_encode(f->sub, p, w) == 0) {
 			w->len = start;
@@ -274,32 +288,59 @@ schema_encode_lean(struct schema *s, const void *obj, struct wbuf *w)
 struct decode {
 	struct rbuf	*r;
 	size_t		 budget;	/* bytes of memory still allowed */
+	uint64_t	*room;		/* where they are; NULL: on the heap */
 };
 
 static void value_decode(struct decode *, enum schema_kind, struct schema *,
     void *);
 static void struct_decode(struct decode *, struct schema *, void *);
 
+/* Bytes that are not initialised.  NULL: the cursor has failed. */
+static inline void *
+decode_take(struct decode *d, size_t n)
+{
+	size_t	 words = n / sizeof(*d->room) + 1;
+
+	if (d->room == NULL)
+		return xmalloc(n);
+	if (words > d->budget / sizeof(*d->room)) {
+		rb_fail(d->r, "no room");
+		return NULL;
+	}
+	d->budget -= words * sizeof(*d->room);
+	d->room += words;
+	return d->room - words;
+}
+
 static void *
 decode_alloc(struct decode *d, size_t n, size_t size)
 {
+	void	*p;
+
 	if (n > d->budget / size) {
 		rb_fail(d->r, "more elements than bytes account for");
 		return NULL;
 	}
-	d->budget -= n * size;
-	return xcalloc(n, size);
+	if (d->room == NULL) {
+		d->budget -= n * size;
+		return xcalloc(n, size);
+	}
+	p = decode_take(d, n * size);
+	return p == NULL ? NULL : memset(p, 0, n * size);
 }
 
-/* Never NULL unless the cursor failed. */
+/* NULL: the cursor has failed, or it is "" and that need not be kept. */
 static char *
-text_decode(struct rbuf *r)
+text_decode(struct decode *d, bool keep_empty)
 {
-	const uint8_t	*p;
 	size_t		 n;
+	const uint8_t	*p = mp_get_raw(d->r, &n);
+	char		*s;
 
-	p = mp_get_raw(r, &n);
-	return rb_ok(r) ? text_dup(p, n) : NULL;
+	if (!rb_ok(d->r) || (n == 0 && !keep_empty) ||
+	    (s = decode_take(d, n + 1)) == NULL)
+		return NULL;
+	return text_copy(s, p, n);
 }
 
 static void
@@ -322,32 +363,22 @@ vec_decode(struct decode *d, enum schema_kind kind, struct schema *sub,
 		v->n = i + 1;
 		item = item_at(v, i, size);
 		if (map) {
-			*pair_key(item) = text_decode(d->r);
+			*pair_key(item) = text_decode(d, true);
 			item = pair_value(item);
 		}
 		if (kinds[kind].elem == K_STR)
-			*(char **)item = text_decode(d->r);
+			*(char **)item = text_decode(d, true);
 		else
 			value_decode(d, kinds[kind].elem, sub, item);
 	}
 	if (map && rb_ok(d->r))
-		map_unique(kind, sub, v);
+		map_unique(kind, sub, v, d->room == NULL);
 }
 
 static void
-str_decode(struct rbuf *r, char **s)
+bytes_decode(struct decode *d, enum schema_kind kind, struct bytes *b)
 {
-	const uint8_t	*p;
-	size_t		 n;
-
-	p = mp_get_raw(r, &n);
-	if (n > 0)		/* "" is NULL: most fields of most structs */
-		*s = text_dup(p, n);
-}
-
-static void
-bytes_decode(struct rbuf *r, enum schema_kind kind, struct bytes *b)
-{
+	struct rbuf	*r = d->r;
 	const uint8_t	*p = r->p;
 	size_t		 n;
 
@@ -358,8 +389,12 @@ bytes_decode(struct rbuf *r, enum schema_kind kind, struct bytes *b)
 		n = (size_t)(r->p - p);
 	} else
 		p = mp_get_raw(r, &n);
-	if (rb_ok(r))
-		bytes_set(b, p, n);
+	if (!rb_ok(r) || (b->p = decode_take(d, n + 1)) == NULL)
+		return;
+	copy_short(b->p, p, n);
+	b->p[n] = '\0';		/* as bytes_set() has it */
+	b->n = n;
+	b->set = true;
 }
 
 static void
@@ -389,7 +424,7 @@ value_decode(struct decode *d, enum schema_kind kind, struct schema *sub,
 {
 	switch (kind) {
 	case K_STR:
-		str_decode(d->r, p);
+		*(char **)p = text_decode(d, false);
 		break;
 	case K_BOOL:
 		*(bool *)p = mp_get_bool(d->r);
@@ -406,7 +441,7 @@ value_decode(struct decode *d, enum schema_kind kind, struct schema *sub,
 		break;
 	case K_BYTES:
 	case K_ANY:
-		bytes_decode(d->r, kind, p);
+		bytes_decode(d, kind, p);
 		break;
 	case K_TIME:
 		time_decode(d->r, p);
@@ -431,48 +466,28 @@ value_decode(struct decode *d, enum schema_kind kind, struct schema *sub,
 	}
 }
 
-static int
-key_cmp(const struct schema *s, const struct schema_key *k, uint64_t front,
-    const uint8_t *key, size_t n)
-{
-	size_t	 both = n < k->len ? n : k->len;
-	int	 c = 0;
-
-	if (k->front != front)
-		return k->front < front ? -1 : 1;
-	if (both > sizeof(front))
-		c = memcmp(s->fields[k->field].name, key, both);
-	return c != 0 ? c : (k->len > n) - (k->len < n);
-}
-
 /*
- * The field of that name.  Peers write keys in order, so *next, the place
- * after the last one found, mostly has it.
+ * The field of that name.  Peers write keys in order, so it is looked for from
+ * *next on, the place after the last one found.
  */
 static const struct schema_field *
 field_find(struct schema *s, const uint8_t *key, size_t n, size_t *next)
 {
-	const struct schema_key	*k = schema_keys(s);
-	size_t			 lo = 0, hi = s->nfields, mid = *next;
-	uint64_t		 front;
-	int			 c;
+	const struct schema_key		*k = schema_keys(s);
+	const struct schema_field	*f;
+	uint64_t			 front = key_front(key, n);
+	size_t				 i = *next, left;
 
-	if (n == 0)
-		return NULL;
-	front = key_front(key, n);
-	if (mid >= hi)
-		mid = hi / 2;
-	while (lo < hi) {
-		c = key_cmp(s, &k[mid], front, key, n);
-		if (c == 0) {
-			*next = mid + 1;
-			return &s->fields[k[mid].field];
+	for (left = s->nfields; left > 0; left--, i++) {
+		if (i == s->nfields)
+			i = 0;
+		if (k[i].front != front || k[i].len != n)
+			continue;
+		f = &s->fields[k[i].field];
+		if (n <= sizeof(front) || memcmp(f->name, key, n) == 0) {
+			*next = i + 1;
+			return f;
 		}
-		if (c < 0)
-			lo = mid + 1;
-		else
-			hi = mid;
-		mid = lo + (hi - lo) / 2;
 	}
 	return NULL;
 }
@@ -483,6 +498,7 @@ struct_decode(struct decode *d, struct schema *s, void *obj)
 {
 	const struct schema_field	*f;
 	const uint8_t			*key;
+	void				*p;
 	size_t				 i, n, len, last = 0, next = 0;
 
 	n = mp_get_map(d->r);
@@ -493,19 +509,36 @@ struct_decode(struct decode *d, struct schema *s, void *obj)
 			mp_skip(d->r);
 			continue;
 		}
+		p = (char *)obj + f->off;
 		/* A key may come twice, which is possible only out of order. */
-		if (next <= last)
-			value_clear(f->kind, f->sub, (char *)obj + f->off);
-		else
+		if (next > last)
 			last = next;
-		value_decode(d, f->kind, f->sub, (char *)obj + f->off);
+		else if (d->room == NULL)
+			value_clear(f->kind, f->sub, p);
+		else
+			memset(p, 0, kind_size(f->kind, f->sub));
+		if (f->kind == K_STR)	/* most are */
+			*(char **)p = text_decode(d, false);
+		else
+			value_decode(d, f->kind, f->sub, p);
 	}
+}
+
+int
+schema_decode_in(struct schema *s, struct rbuf *r, void *obj, uint64_t *room,
+    size_t bytes)
+{
+	struct decode	 d = { r, bytes, room };
+
+	memset(obj, 0, s->size);
+	struct_decode(&d, s, obj);
+	return rb_ok(r) ? 0 : -1;
 }
 
 int
 schema_decode(struct schema *s, struct rbuf *r, void *obj)
 {
-	struct decode	 d = { r, 0 };
+	struct decode	 d = { r, 0, NULL };
 
 	if (__builtin_mul_overflow(r->n, (size_t)DECODE_MEM_EACH, &d.budget))
 		d.budget = SIZE_MAX / 2;

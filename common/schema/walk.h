@@ -89,10 +89,14 @@ bool value_empty(enum schema_kind, const struct schema *sub, const void *);
  * stood; n pointers that the caller frees.
  */
 void **map_sorted(const struct any_vec *, size_t size);
-/* Of pairs with one key the last stays. */
-void map_unique(enum schema_kind, struct schema *sub, struct any_vec *);
+/* Are they in that order already, with no key twice? */
+bool map_ascends(const struct any_vec *, size_t size);
+/* Of pairs with one key the last stays; owned: the others are freed. */
+void map_unique(enum schema_kind, struct schema *sub, struct any_vec *,
+    bool owned);
 /* Text as we hold it: NUL-ended, and NULs in it become '?'. */
 char *text_dup(const void *, size_t n);
+char *text_copy(char *to, const void *, size_t n);	/* into n + 1 bytes */
 
 /* A K_ANY nests at most so deep, and what it stands in no more than the rest
  * of what a reader of msgpack or JSON takes. */

@@ -78,6 +78,27 @@ check_again(struct schema *s, const void *obj)
 	wb_free(&v);
 }
 
+/* Decoded in a room it is obj, too, unless it does not fit. */
+static void
+check_in_room(struct schema *s, const void *obj, const uint8_t *p, size_t n)
+{
+	uint64_t	 room[256];
+	void		*lent = xmalloc(s->size);
+	struct wbuf	 w = { 0 }, v = { 0 };
+	struct rbuf	 r;
+
+	rb_init(&r, p, n);
+	if (schema_decode_in(s, &r, lent, room, sizeof(room)) == 0) {
+		schema_encode(s, obj, &w);
+		schema_encode(s, lent, &v);
+		if (v.len != w.len || memcmp(v.p, w.p, v.len) != 0)
+			abort();
+	}
+	wb_free(&w);
+	wb_free(&v);
+	free(lent);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -93,8 +114,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	if (schema_decode(s, &r, obj) == 0) {
 		check_again(s, obj);
 		check_json(s, obj);
-		schema_clear(s, obj);
 	}
+	check_in_room(s, obj, data + 1, size - 1);
+	schema_clear(s, obj);
 	free(obj);
 	return 0;
 }

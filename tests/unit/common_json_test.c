@@ -150,6 +150,44 @@ START_TEST(text_is_escaped_as_go_does)
 }
 END_TEST
 
+/* The byte is written there as it is when it stands alone. */
+static bool
+is_escaped_at(char byte, int at, int len)
+{
+	static const char	 a[] = "aaaaaaaaaaaaaaaaaaaaaaaa";
+	struct jw		*alone = jw_new(false), *w = jw_new(false);
+	char			 text[sizeof(a)], *want;
+	const char		*quoted;
+	size_t			 n;
+	bool			 same;
+
+	jw_strn(alone, &byte, 1);
+	quoted = jw_text(alone, &n);
+	xasprintf(&want, "\"%.*s%.*s%.*s\"", at, a, (int)n - 2, quoted + 1,
+	    len - at - 1, a);
+	memcpy(text, a, sizeof(a));
+	text[at] = byte;
+	jw_strn(w, text, (size_t)len);
+	same = strcmp(jw_text(w, NULL), want) == 0;
+	free(want);
+	jw_free(alone);
+	jw_free(w);
+	return same;
+}
+
+START_TEST(each_byte_is_escaped_wherever_it_stands)
+{
+	int	byte, len, at;
+
+	for (byte = 0; byte <= UINT8_MAX; byte++)
+		for (len = 1; len <= 20; len++)
+			for (at = 0; at < len; at++)
+				if (!is_escaped_at((char)byte, at, len))
+					ck_abort_msg("%d at %d of %d", byte, at,
+					    len);
+}
+END_TEST
+
 START_TEST(keys_are_escaped_as_values_are)
 {
 	struct jw	*w = jw_new(false);
@@ -492,6 +530,7 @@ UNIT_MAIN("common_json",
     bad_utf8_is_replaced,
     texts_of_a_node_can_be_replaced,
     text_is_escaped_as_go_does,
+    each_byte_is_escaped_wherever_it_stands,
     keys_are_escaped_as_values_are,
     a_lone_value_ends_its_line_when_pretty,
     too_deep_a_value_is_left_out,
