@@ -60,6 +60,7 @@ struct serf {
 	struct serf_member	*member;	/* by number of the name */
 	uint32_t		 nmember;
 	struct node_ids		 node_ids;
+	uint64_t		 healing_until;	/* serf_reconnect() */
 	size_t			 count[MEMBER_FAILED + 1];
 	TAILQ_HEAD(intent_list, intent) intents;
 	RB_HEAD(intent_tree, intent) intent_names;

@@ -9,6 +9,8 @@
 
 #define LEAVING_MS 60000	/* leaving takes no longer */
 #define RETRY_S 30	/* between two tries of a failed member */
+#define HEALING_NS	(15 * NS_PER_S)	/* after a cut, failed members are */
+#define HEALING_PER_S	3		/* tried so often by all together */
 
 /* ---- members ---- */
 
@@ -434,7 +436,8 @@ serf_reap(struct serf *s)
  * Now and then exchanges state with a random failed member, which may be back:
  * together all who live try each about every RETRY_S.  Where no more live than
  * have failed the network may be cut, and they try one a second, too, so that
- * both parts find each other soon after the cut.
+ * both parts find each other soon after the cut.  Then all refute at once, and who
+ * misses one of them would wait for the next exchange: so they try more for a while.
  */
 void
 serf_reconnect(struct serf *s)
@@ -448,8 +451,11 @@ serf_reconnect(struct serf *s)
 
 	if (nfailed == 0 || s->step != LEAVE_NOT)
 		return;
-	if (nfailed >= nalive)
+	if (nfailed >= nalive) {
 		tries += past_s;
+		s->healing_until = s->now + HEALING_NS;
+	} else if (s->now < s->healing_until)
+		tries += past_s * HEALING_PER_S;
 	if (rng_double(&s->rng) > tries / (nalive > 0 ? (double)nalive : 1))
 		return;
 	pick = rng_below(&s->rng, (uint32_t)nfailed);

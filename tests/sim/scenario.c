@@ -87,6 +87,22 @@ flicker_run(struct sim *s)
 }
 
 static void
+halves_run(struct sim *s)
+{
+	uint32_t	i, round;
+
+	sim_prime(s, s->n);
+	for (round = 0; round < 200; round++) {
+		for (i = 0; i < s->n; i++)
+			sim_cut(s, i, i % 2);
+		sim_run_ms(s, 45000 + rng_below(&s->rng, 15000));
+		sim_heal(s);
+		(void)check_agree(s, 15 * second);
+		sim_run(s, 30 * second);
+	}
+}
+
+static void
 loss_conf(struct sim_conf *c)
 {
 	c->loss = 0.2;
@@ -361,6 +377,8 @@ const struct scenario scenarios[] = {
 	    "two parts reap each other, then the network heals" },
 	{ "flicker", 100, NULL, flicker_run,
 	    "short cuts into four parts, again and again" },
+	{ "halves", 10, NULL, halves_run,
+	    "cut in the middle, and one again within 15 s, each time" },
 	{ "loss", 150, loss_conf, loss_run,
 	    "20 % loss: nobody fails by that; 30 %: all agree afterwards" },
 	{ "slow", 128, slow_conf, slow_run,
