@@ -126,18 +126,19 @@ CFLAGS_execd = $(SMALL)
 seldom	 = $(patsubst %.c,$(BUILD)/%.o,$(wildcard $(1)))
 $(call seldom,apid/ep_*.c $(patsubst %,apid/%.c,browser gauges go_types https metrics options telemetry)): CFLAGS_apid = $(SMALL)
 $(call seldom,common/child.c common/definition*.c common/hcl*.c common/regex_syntax.c \
-	common/sandbox*.c $(patsubst %,common/%.c,acl_rules acl_scan acl_translate archive_* \
-	bolt call crt errand filter_parse json jwt* log memory peers proc protobuf proxy_judge reach \
+	common/sandbox*.c $(patsubst %,common/%.c,acl_rules acl_scan acl_translate \
+	alone archive_* file hosts pem bolt call crt errand filter_parse json jwt* log memory peers proc protobuf proxy_judge reach \
 	stream_life ticket tls watch)): CFLAGS_common = $(SMALL)
 $(call seldom,catalogd/agent/*.c catalogd/ca/*.c catalogd/catalogd*.c $(patsubst %,catalogd/server/%.c,consul_* datacenters origin* \
 	server_acl* server_ca server_ca_* exchange gossip* grant server_leader server_membership \
 	server_snapshot server_ticket server_history server_told server_quiet server_recover \
 	server_session server_status server server_auto_config server_backup server_failover \
-	server_save server_usage snap_files state_check) \
+	server_boot server_coordinate server_save server_usage snap_files state_check) \
 	$(patsubst %,catalogd/views/%.c,health overlay said views views_alone) \
-	$(patsubst %,catalogd/raft/%.c,raft_disk_load raft_recover raft_start) \
+	$(patsubst %,catalogd/acl/%.c,rights_ask rights_make tokens) \
+	$(patsubst %,catalogd/raft/%.c,raft_disk_fork raft_disk_load raft_recover raft_snapshot raft_start) \
 	$(patsubst %,catalogd/store/%.c,store_acl* store_history store_keep \
-	store_prepared store_restore store_session store_txn)): CFLAGS_catalogd = $(RAFT_CFLAGS) $(SMALL)
+	store_prepared store_restore store_session store_txn template)): CFLAGS_catalogd = $(RAFT_CFLAGS) $(SMALL)
 $(call seldom,$(patsubst %,gossipd/%.c,consul gossipd_calls gossipd_clash \
 	gossipd_files gossipd_join gossipd_retry ident lines node_ids notes pool pool_ops serf \
 	serf_* snapshot swim_state swim_suspect tags)): CFLAGS_gossipd = $(SMALL)
