@@ -79,9 +79,9 @@ copy_row(struct list *l, const struct list_row *old)
 }
 
 /*
- * A row has some 70 texts, and to allocate and free each took a quarter of the time
- * of a new answer.  So it stands on the stack, unless it is too large for that or
- * show() has addresses to change.
+ * A row has dozens of texts, each of which would be allocated and freed.  So it
+ * stands on the stack, unless it is too large for that or show() has addresses to
+ * change.
  */
 static void
 make_row(struct list *l)

@@ -12,7 +12,7 @@
  * What no server has is told with index 0: only that grows old in dnsd.
  *
  * dnsd has the last view, also from before it was started, so nothing is kept
- * here as long as servers answer.  One that comes back has the catalog as it
+ * here as long as servers keep up.  One that comes back has the catalog as it
  * was: until it has heard from gossip who has gone since, its word would bring
  * the dead back.
  */
