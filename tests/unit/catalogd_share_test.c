@@ -752,13 +752,13 @@ START_TEST(those_not_asked_for_again_make_room_and_go)
 	world_setup(&w);
 	put_service(&w, "n1", "web1", "web", NULL);
 	first = given_service(&w, "web", 0);
-	for (i = 0; i < 127; i++) {
+	for (i = 0; i < 255; i++) {
 		snprintf(name, sizeof(name), "s%d", i);
 		shared_drop(given_service(&w, name, 0));
 	}
 	ck_assert_uint_eq(first->holders, 2);
 	shared_drop(given_service(&w, "web", 0));	/* now the latest */
-	for (i = 127; i < 254; i++) {
+	for (i = 255; i < 510; i++) {
 		snprintf(name, sizeof(name), "s%d", i);
 		shared_drop(given_service(&w, name, 0));
 	}

@@ -110,7 +110,9 @@ world_init(struct world *w, const char *dir)
 	w->agent.advertise_addr = xstrdup("10.77.0.1");
 	w->agent.port_rpc = 8300;
 	w->agent.bootstrap = w->agent.server = true;
-	w->conf.rpc_hold_timeout = 200 * NS_PER_MS;
+	/* With a log on disk it leads when that has been written. */
+	w->conf.rpc_hold_timeout = (*dir != '\0' ? UNIT_HANG_MS : 200) *
+	    NS_PER_MS;
 	w->conf.autopilot = (struct autopilot_config){
 	    .cleanup_dead_servers = true,
 	    .last_contact_threshold = 200 * NS_PER_MS,
