@@ -142,16 +142,27 @@ forget(struct share *s, struct kept *k)
 	free(k);
 }
 
+/* Forgets the large ones that nobody is being sent any more. */
+static void
+forget_sent(struct share *s)
+{
+	struct kept *k, *next;
+
+	if (s->nlarge == 0)
+		return;
+	TAILQ_FOREACH_SAFE(k, &s->by_use, by_use, next)
+		if (k->large && !shared_needed(k->answer))
+			forget(s, k);
+}
+
 static void
 on_timer(void *arg)
 {
 	struct share *s = arg;
 	uint64_t now = ev_now(s->srv->ev);
-	struct kept *k, *next;
+	struct kept *k;
 
-	TAILQ_FOREACH_SAFE(k, &s->by_use, by_use, next)
-		if (k->large && !shared_needed(k->answer))
-			forget(s, k);
+	forget_sent(s);
 	while ((k = TAILQ_LAST(&s->by_use, kept_list)) != NULL &&
 	    now - k->used_ms >= UNUSED_MS)
 		forget(s, k);
@@ -265,6 +276,7 @@ share_keep(const struct server_call *c, const struct query_meta *meta,
 	struct kept *k;
 
 	note_delta(r);
+	forget_sent(s);		/* each new answer puts the timer off */
 	if ((k = find(c)) != NULL)
 		forget(s, k);
 	k = xcalloc(1, sizeof(*k));
