@@ -1,11 +1,12 @@
-# Three hosts, one server and two clients, from the image of make image:
+# A cluster of one server and two clients.  Build the image with "make image",
+# then run:
 #
-#	podman-compose up -d		or docker compose up -d
-#	podman exec node1 consul members
+#	docker compose up -d		(or podman-compose up -d)
+#	docker exec node1 consul members
 #
-# A host's services and checks go into a file of its own in place of
-# /srv/consul.json; its state is in the volume.  A client that finds no server yet
-# ends, and is started again.
+# To define a node's services and checks, mount a file at /srv/consul.json.  Each
+# node keeps its state in a volume.  A client that starts before the server
+# exits, and the engine restarts it.
 
 x-host: &host
   image: localhost/disco

@@ -7,10 +7,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "apid/apid.h"
-#include "apid/browser.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "apid/http/csrf.h"
+#include "apid/http/server.h"
+#include "apid/rpc/response_cache.h"
+#include "apid/rpc/retry.h"
+#include "apid/setup.h"
+#include "apid/telemetry.h"
+#include "apid/v1/agent_monitor.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
 #define SOCKETS_MAX 16
 
@@ -23,26 +28,13 @@ struct start {
 	size_t		nsockets;
 };
 
-static struct calls **
-calls_of(struct apid *a, enum proc peer)
-{
-	switch ((int)peer) {
-	case PROC_CATALOGD:
-		return &a->catalogd;
-	case PROC_GOSSIPD:
-		return &a->gossipd;
-	case PROC_DISCOD:
-		return &a->discod;
-	}
-	return NULL;
-}
-
 static void
 on_prepare(struct child *c, void *arg)
 {
 	struct start	*st = arg;
 
-	(void)c;
+	st->apid.child = c;
+	apid_setup(&st->apid, child_ev(c));
 	browser_own_names(&st->apid.own_names);
 }
 
@@ -53,7 +45,8 @@ on_socket(struct child *c, const struct msg_socket *s, int fd, void *arg)
 
 	(void)c;
 	if (st->nsockets == SOCKETS_MAX) {
-		log_warnx("socket %s: more than %d", s->text, SOCKETS_MAX);
+		log_warnx("cannot use socket %s: the limit is %d sockets",
+		    s->text, SOCKETS_MAX);
 		close(fd);
 		return;
 	}
@@ -61,37 +54,17 @@ on_socket(struct child *c, const struct msg_socket *s, int fd, void *arg)
 	st->socket[st->nsockets++].kind = (enum socket_kind)s->kind;
 }
 
-/* Runs once, before the first link: links need the tables of open calls. */
-static void
-make_calls(struct apid *a, struct child *c)
-{
-	if (a->ev != NULL)
-		return;
-	a->child = c;
-	a->ev = child_ev(c);
-	a->catalogd = calls_new(a->ev);
-	a->gossipd = calls_new(a->ev);
-	a->discod = calls_new(a->ev);
-	a->peers = peers_new(0);
-	turns_init(a);
-	a->away = 1u << PROC_CATALOGD | 1u << PROC_GOSSIPD;
-	routes_set(a);
-	count_start(a);
-	LIST_INIT(&a->monitors);
-	a->monitor_level = LOG_LEVEL_NONE;
-}
-
 static void
 on_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 {
-	struct apid	 *a = arg;
-	struct calls	**calls = calls_of(a, peer);
+	struct apid	*a = arg;
+	struct calls	*calls = retry_calls(a->retry, peer);
 
-	make_calls(a, c);
+	(void)c;
 	if (calls == NULL)
 		return;
-	calls_link(*calls, ipc);
-	steady_link(a, peer, ipc != NULL);
+	calls_link(calls, ipc);
+	retry_link(a->retry, peer, ipc != NULL);
 }
 
 /* Wipes the private key, once the HTTP library has read it. */
@@ -116,22 +89,20 @@ on_conf_item(struct child *c, enum conf_kind kind, struct rbuf *r, void *arg)
 	switch ((int)kind) {
 	case CONF_AGENT:
 		if (schema_decode(&conf_agent_schema, r, &agent) == -1)
-			fatalx("configuration: %s", r->err);
+			fatalx("cannot decode the configuration: %s", r->err);
 		schema_clear(&conf_agent_schema, &a->agent);
 		a->agent = agent;
 		same_forget(a);
 		break;
 	case CONF_HTTP:
 		if (schema_decode(&conf_http_schema, r, &http) == -1)
-			fatalx("configuration: %s", r->err);
+			fatalx("cannot decode the configuration: %s", r->err);
 		schema_clear(&conf_http_schema, &a->http);
 		a->http = http;
 		(void)nets_set(&a->may_write, &http.allow_write_from);
 		same_forget(a);
-		if (!SLIST_EMPTY(&a->listeners)) {
-			listeners_renew(a);
+		if (listeners_renew(a))
 			forget_key(a);
-		}
 		break;
 	}
 }
@@ -143,8 +114,7 @@ on_start(struct child *c, void *arg)
 	struct apid	*a = &st->apid;
 	size_t		 i;
 
-	make_calls(a, c);
-	calls_link(a->discod, child_parent(c));
+	calls_link(retry_calls(a->retry, PROC_DISCOD), child_parent(c));
 	for (i = 0; i < st->nsockets; i++)
 		if (st->socket[i].kind == SOCK_STATSD ||
 		    st->socket[i].kind == SOCK_DOGSTATSD)
@@ -152,7 +122,7 @@ on_start(struct child *c, void *arg)
 			    st->socket[i].kind == SOCK_DOGSTATSD);
 		else if (listener_open(a, st->socket[i].fd, st->socket[i].kind)
 		    == -1)
-			fatalx("cannot serve HTTP");
+			fatalx("cannot start the HTTP server");
 	forget_key(a);
 }
 
@@ -160,14 +130,15 @@ static void
 on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
     void *arg)
 {
-	struct calls	**calls = calls_of(arg, peer);
+	struct apid	*a = arg;
+	struct calls	*calls = retry_calls(a->retry, peer);
 
 	(void)c;
 	(void)ipc;
 	if (m->type == IMSG_LOG_LINE)
-		monitor_line(arg, m->body, m->len);
+		monitor_line(a, m->body, m->len);
 	if (m->type == IMSG_ANSWER && calls != NULL)
-		(void)calls_answer(*calls, m);	/* drops late answers */
+		(void)calls_answer(calls, m);	/* drops late answers */
 }
 
 static void
@@ -203,11 +174,5 @@ main(int argc, char **argv)
 {
 	static struct start	st;
 
-	SLIST_INIT(&st.apid.listeners);
-	TAILQ_INIT(&st.apid.parked);
-	TAILQ_INIT(&st.apid.quiet);
-	TAILQ_INIT(&st.apid.excess);
-	TAILQ_INIT(&st.apid.waiting);
-	TAILQ_INIT(&st.apid.giving);
 	return child_main(argc, argv, &ops, &st);
 }

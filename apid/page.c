@@ -5,8 +5,9 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "apid/apid.h"
-#include "common/util.h"
+#include "apid/http/reply.h"
+#include "apid/page.h"
+#include "common/base/util.h"
 
 /*
  * Puts a file of apid/page/ into the program, from page_SYM to page_SYM_end, as

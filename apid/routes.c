@@ -4,13 +4,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apid/apid.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "apid/http/peer.h"
+#include "apid/http/reply.h"
+#include "apid/http/route.h"
+#include "apid/http/server.h"
+#include "apid/page.h"
+#include "apid/routes.h"
+#include "apid/rpc/authz.h"
+#include "apid/v1/handlers.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 
-/* Words of the column that says who may have a route: apid.h. */
+/* The permission that a route requires when ACLs are enabled.  0 denies all. */
 enum {
-	JUDGED = BY_METHODS,	/* its methods are */
+	JUDGED = METHOD_NAMES,	/* each method that it calls is authorized */
 	ANYBODY = METHOD_ANYBODY,
 	ACL_READ = METHOD_NEEDS(ACL_ACL, MAY_READ),
 	AGENT_READ = METHOD_NEEDS(ACL_AGENT, MAY_READ),
@@ -39,11 +47,11 @@ static const struct route routes[] = {
 	{ "/v1/agent/check/deregister/", M_PUT, JUDGED,
 	    ep_agent_deregister_check, NULL },
 	{ "/v1/agent/check/pass/", M_PUT, JUDGED, ep_agent_check_status,
-	    "passing" },
+	    HEALTH_PASSING },
 	{ "/v1/agent/check/warn/", M_PUT, JUDGED, ep_agent_check_status,
-	    "warning" },
+	    HEALTH_WARNING },
 	{ "/v1/agent/check/fail/", M_PUT, JUDGED, ep_agent_check_status,
-	    "critical" },
+	    HEALTH_CRITICAL },
 	{ "/v1/agent/check/update/", M_PUT, JUDGED, ep_agent_check_update,
 	    NULL },
 	{ "/v1/agent/maintenance", M_PUT | R_LOGGED, JUDGED,
@@ -62,12 +70,19 @@ static const struct route routes[] = {
 	{ "/v1/agent/monitor", M_GET, AGENT_READ, ep_agent_monitor, NULL },
 	{ "/v1/agent/host", M_GET, JUDGED, ep_agent_host, NULL },
 	{ "/v1/agent/version", M_GET, AGENT_READ, ep_agent_version, NULL },
+	{ "/v1/disco/caller", M_GET, ANYBODY, ep_disco_caller, NULL },
 	{ "/v1/disco/status", M_GET, JUDGED, ep_disco_status, NULL },
 	{ "/v1/disco/dns/log", M_PUT, JUDGED, ep_disco_dns_log, NULL },
 	{ "/v1/disco/checks", M_GET, JUDGED, ep_disco_checks, NULL },
 	{ "/v1/disco/checks/", M_GET, JUDGED, ep_disco_checks, NULL },
-	{ "/v1/disco/alone", M_GET, JUDGED, ep_disco_alone, NULL },
-	{ "/v1/disco/untold", M_GET, JUDGED, ep_disco_untold, NULL },
+	{ "/v1/disco/degraded", M_GET | R_ALIASED, JUDGED, ep_disco_alone,
+	    "/v1/disco/alone" },
+	{ "/v1/disco/alone", M_GET | R_ALIASED, JUDGED, ep_disco_alone,
+	    "/v1/disco/degraded" },
+	{ "/v1/disco/unsynced", M_GET | R_ALIASED, JUDGED, ep_disco_untold,
+	    "/v1/disco/untold" },
+	{ "/v1/disco/untold", M_GET | R_ALIASED, JUDGED, ep_disco_untold,
+	    "/v1/disco/unsynced" },
 	{ "/v1/disco/history", M_GET | R_READ, JUDGED, ep_disco_history, NULL },
 	{ "/v1/catalog/register", M_PUT, JUDGED, ep_catalog_register, NULL },
 	{ "/v1/catalog/deregister", M_PUT, JUDGED, ep_catalog_deregister,
@@ -134,7 +149,8 @@ static const struct route routes[] = {
 	    ep_disco_keyring_rotate, NULL },
 	{ "/v1/disco/ca/rotate", M_PUT | R_LOGGED, JUDGED, ep_disco_ca_rotate,
 	    NULL },
-	{ "/v1/disco/secure", M_PUT | R_LOGGED, JUDGED, ep_disco_secure, NULL },
+	{ "/v1/disco/secure", M_GET | M_PUT | R_LOGGED, JUDGED, ep_disco_secure,
+	    NULL },
 	{ "/v1/disco/ticket", M_GET | M_PUT | R_LOGGED, JUDGED, ep_disco_ticket,
 	    NULL },
 	{ "/v1/disco/ticket/", M_DELETE | R_LOGGED, JUDGED, ep_disco_ticket,
@@ -153,14 +169,18 @@ static const struct route routes[] = {
 	    ep_snapshot, NULL },
 	{ "/v1/acl/bootstrap", M_PUT | R_LOGGED, JUDGED, ep_acl_bootstrap,
 	    NULL },
-	{ "/v1/acl/create", M_PUT, JUDGED, ep_old_acl_set, "create" },
-	{ "/v1/acl/update", M_PUT, JUDGED, ep_old_acl_set, "update" },
-	{ "/v1/acl/destroy/", M_PUT, JUDGED, ep_old_acl_destroy, NULL },
+	{ "/v1/acl/create", M_PUT | R_LOGGED, JUDGED, ep_old_acl_set,
+	    "create" },
+	{ "/v1/acl/update", M_PUT | R_LOGGED, JUDGED, ep_old_acl_set,
+	    "update" },
+	{ "/v1/acl/destroy/", M_PUT | R_LOGGED | R_SECRET_TAIL, JUDGED,
+	    ep_old_acl_destroy, NULL },
 	{ "/v1/acl/info/", M_GET | R_READ, JUDGED, ep_old_acl_info, NULL },
-	{ "/v1/acl/clone/", M_PUT, JUDGED, ep_old_acl_clone, NULL },
+	{ "/v1/acl/clone/", M_PUT | R_LOGGED | R_SECRET_TAIL, JUDGED,
+	    ep_old_acl_clone, NULL },
 	{ "/v1/acl/list", M_GET | R_READ, JUDGED, ep_old_acl_list, NULL },
-	{ "/v1/acl/login", M_POST, JUDGED, ep_acl_login, NULL },
-	{ "/v1/acl/logout", M_POST, JUDGED, ep_acl_logout, NULL },
+	{ "/v1/acl/login", M_POST | R_LOGGED, JUDGED, ep_acl_login, NULL },
+	{ "/v1/acl/logout", M_POST | R_LOGGED, JUDGED, ep_acl_logout, NULL },
 	{ "/v1/acl/replication", M_GET, JUDGED, ep_acl_replication, NULL },
 	{ "/v1/acl/policies", M_GET | R_READ, JUDGED, ep_acl_list, "policy" },
 	{ "/v1/acl/policy/name/", M_GET | R_READ, JUDGED, ep_acl_by_name,
@@ -245,28 +265,10 @@ routes_set(struct apid *a)
 	a->nroutes = NELEM(routes);
 }
 
-static bool
-route_fits(const struct route *t, const char *path)
+const char *
+routes_path(size_t route)
 {
-	size_t	n = strlen(t->path);
-
-	if (t->path[n - 1] == '/')
-		return strncmp(path, t->path, n) == 0;
-	return strcmp(path, t->path) == 0;
-}
-
-/* The first route that fits, or NULL.  Behind the version most differ at once. */
-static const struct route *
-route_find(const char *path)
-{
-	size_t	i, at = strlen("/v1/");
-	bool	long_enough = strnlen(path, at) == at;
-
-	for (i = 0; i < NELEM(routes); i++)
-		if ((!long_enough || routes[i].path[at] == path[at]) &&
-		    route_fits(&routes[i], path))
-			return &routes[i];
-	return NULL;
+	return routes[route].path;
 }
 
 static void
@@ -288,13 +290,13 @@ allow_header(struct request *r)
 
 /* Is this path closed by http_config.block_endpoints? */
 static bool
-blocked(const struct request *r)
+blocked(const struct request *r, const char *path)
 {
 	const struct strs	*list = &r->apid->http.block_endpoints;
 	size_t			 i;
 
 	for (i = 0; i < list->n; i++)
-		if (strncmp(r->path, list->item[i], strlen(list->item[i])) == 0)
+		if (strncmp(path, list->item[i], strlen(list->item[i])) == 0)
 			return true;
 	return false;
 }
@@ -337,60 +339,6 @@ namespace_asked(const struct request *r)
 		return "header: \"X-Consul-Namespace\"";
 	return str_empty(params_get(&r->params, "ns")) ? NULL :
 	    "query parameter: \"ns\"";
-}
-
-/*
- * Are there routes below the path, and none for itself?  Go's server redirects
- * to the path with a slash then.
- */
-static bool
-is_folder(const char *path)
-{
-	size_t	i, n = strlen(path);
-
-	for (i = 0; i < NELEM(routes); i++)
-		if (strcmp(routes[i].path, path) == 0)
-			return false;
-	for (i = 0; i < NELEM(routes); i++)
-		if (strncmp(routes[i].path, path, n) == 0 &&
-		    strcmp(routes[i].path + n, "/") == 0)
-			return true;
-	return false;
-}
-
-/* Sends the client to path and end, with the same query. */
-static void
-redirect_query(struct request *r, const char *path, const char *end)
-{
-	struct wbuf	b;
-
-	wb_init(&b, 0);
-	path_write(path, &b);
-	wb_str(&b, end);
-	params_write(&r->params, &b);
-	wb_u8(&b, 0);
-	reply_moved(r, (char *)b.p);
-	wb_free(&b);
-}
-
-bool
-reply_clean(struct request *r)
-{
-	char	*clean = path_clean(r->path);
-
-	if (clean == NULL)
-		return false;
-	redirect_query(r, clean, is_folder(clean) ? "/" : "");
-	free(clean);
-	return true;
-}
-
-bool
-dispatch_streams(const struct request *r)
-{
-	const struct route	*t = route_find(r->path);
-
-	return t != NULL && (t->flags & R_STREAMED) != 0;
 }
 
 /* Replies to a path that no route has to see; false: go on. */
@@ -436,11 +384,8 @@ dispatch(struct request *r)
 
 	if (refuse_foreign_page(r) || reply_early(r) || page_reply(r))
 		return;
-	if ((t = route_find(r->path)) == NULL) {
-		if (is_folder(r->path))
-			redirect_query(r, r->path, "/");
-		else
-			reply_empty(r, 404);
+	if ((t = route_find(r->apid, r->path)) == NULL) {
+		reply_no_route(r);
 		return;
 	}
 	r->route = t;
@@ -448,7 +393,8 @@ dispatch(struct request *r)
 	r->tail = r->path + strlen(t->path);
 	client_identify(r);
 	add_header(r, "Vary", "Accept-Encoding");
-	if (blocked(r)) {
+	if (blocked(r, r->path) ||
+	    ((t->flags & R_ALIASED) != 0 && blocked(r, t->arg))) {
 		reply_text(r, 403,
 		    "Endpoint is blocked by agent configuration");
 		return;
@@ -474,6 +420,7 @@ dispatch(struct request *r)
 		return;
 	}
 	if (r->method != M_GET && (r->route->flags & R_LOGGED) != 0)
-		client_log(r, "%s %s", r->method_text, r->path);
+		client_log(r, "%s %s", r->method_text,
+		    (t->flags & R_SECRET_TAIL) != 0 ? t->path : r->path);
 	run_route(r);
 }

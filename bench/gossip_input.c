@@ -10,11 +10,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "gossipd/consul.h"
-#include "gossipd/serf.h"
-#include "gossipd/tags.h"
+#include "gossipd/serf/serf.h"
+#include "gossipd/swim/tags.h"
 
 #define MEMBERS	10000u
 #define FILL	1350		/* of a packet, before compression */

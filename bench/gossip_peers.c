@@ -22,9 +22,12 @@
 #include <unistd.h>
 
 #include "bench/peers.h"
-#include "common/acceptor.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/net/acceptor.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 
 #define FILL		1350		/* of a packet, before compression */
 #define TICK_MS		10

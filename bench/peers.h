@@ -10,9 +10,10 @@
 #ifndef BENCH_PEERS_H
 #define BENCH_PEERS_H
 
-#include "common/stream.h"
-#include "gossipd/packet.h"
-#include "gossipd/swim.h"
+#include "common/base/rng.h"
+#include "common/net/stream.h"
+#include "gossipd/swim/packet.h"
+#include "gossipd/swim/swim.h"
 
 #define AGENTS_MAX	16
 #define RELAYS		1024		/* indirect pings remembered */

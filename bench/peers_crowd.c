@@ -8,10 +8,12 @@
 #include <bsd/stdlib.h>
 
 #include "bench/peers.h"
-#include "common/log.h"
-#include "common/mp.h"
-#include "common/util.h"
-#include "gossipd/tags.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/codec/msgpack.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "gossipd/swim/tags.h"
 
 /* ---- who they are ---- */
 

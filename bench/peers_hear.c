@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "bench/peers.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 
 static void
 on_ping(struct peers *x, struct rbuf *r)

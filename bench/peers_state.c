@@ -7,9 +7,10 @@
 #include <bsd/stdlib.h>
 
 #include "bench/peers.h"
-#include "common/log.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 
 struct talk {
 	struct peers		*x;

@@ -11,7 +11,7 @@
 #include <time.h>
 
 #include "catalogd/store/store.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 static size_t
 heap(void)

@@ -8,11 +8,22 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/known_servers.h"
 #include "catalogd/save.h"
+#include "catalogd/server/cluster/bootstrap.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/members.h"
+#include "catalogd/server/rpc/auto_config.h"
+#include "catalogd/server/rpc/usage.h"
 #include "catalogd/sign.h"
-#include "common/errand.h"
-#include "common/log.h"
-#include "common/replica_dir.h"
+#include "common/base/digest.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/privsep/helper.h"
+#include "common/snapshot/raft_dir.h"
+
+#define DEREGISTER_MS	3000	/* how long a leave waits to deregister */
 
 /* Names followed for dnsd.  On an agent each has a call open to rpcd, whose
  * window anti-entropy and apid need as well. */
@@ -99,6 +110,32 @@ api_pushing(void *arg)
 }
 
 static void
+api_stored(void *arg, int error)
+{
+	struct catalogd	*c = arg;
+
+	agent_api_stored(c->api, error, ev_now(c->ev));
+	catalogd_wake(c);
+}
+
+static int
+api_commit(void *arg)
+{
+	struct catalogd	*c = arg;
+
+	return agent_files_commit(c->files, api_stored, c);
+}
+
+static void
+api_end_commit(bool applied, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	agent_files_end_commit(c->files, applied, c->agent, ev_now(c->ev),
+	    ev_wall_ns());
+}
+
+static void
 api_new_token(void *arg)
 {
 	struct catalogd	*c = arg;
@@ -176,7 +213,7 @@ on_conf_item(struct child *child, enum conf_kind kind, struct rbuf *r,
 		take(&check_def_schema, r, VEC_ADD(&c->checks));
 		break;
 	default:
-		fatalx("configuration of kind %d is not for catalogd",
+		fatalx("unexpected configuration message of kind %d",
 		    (int)kind);
 	}
 }
@@ -263,7 +300,7 @@ configure_views(struct catalogd *c)
 {
 	views_correct(c->views, c->cat.serve_gossip);
 	if (c->conf.use_acl)
-		views_guard(c->views);
+		views_guard(c->views, true);
 	route_set_views(c->route, c->views,
 	    (uint64_t)(c->cat.serve_stale / NS_PER_MS));
 }
@@ -287,7 +324,9 @@ on_conf_done(struct child *child, bool first, void *arg)
 	configure_views(c);
 	leader_tell_dns(c);
 	notes_changed(c);
+	steps_changed(c);
 	roots_review(c);
+	known_servers_review(c);
 	agent_files_begin(c->agent);
 	file_services(c, now);
 	file_checks(c, now);
@@ -343,6 +382,15 @@ addresses(struct strs *gossip, struct strs *rpc, void *arg)
 	server_addresses(c->server, gossip, rpc);
 }
 
+static const struct member *
+member_named(const char *node, void *arg)
+{
+	struct catalogd		*c = arg;
+	struct member_row	*row = member_find(c->server, node);
+
+	return row != NULL ? &row->m : NULL;
+}
+
 /* No call comes before there is a gossip half. */
 static bool
 datacenter_known(const char *name, void *arg)
@@ -378,6 +426,15 @@ on_prepare(struct child *child, void *arg)
 		c->origin = origin_open(s->restore, s->restore_found);
 }
 
+/* Only a new process can load the backup, so discod restarts this one. */
+static void
+on_restore_allowed(void *arg)
+{
+	struct catalogd	*c = arg;
+
+	ipc_send(child_parent(c->child), IMSG_PROMOTE, 0, NULL, 0, -1);
+}
+
 /* Opens the log, or begins one.  -1 and why not. */
 static int
 open_log(struct catalogd *c, char *err, size_t errlen)
@@ -388,7 +445,17 @@ open_log(struct catalogd *c, char *err, size_t errlen)
 	if (c->origin != NULL)
 		state = origin_state(c->origin, c->conf.node_id, err, errlen);
 	if (c->origin == NULL || state != NULL) {
-		server_begin_with(c->server, state);
+		/* discod has seen other servers (discod/founding.c). */
+		if (state != NULL && !c->conf.bootstrap &&
+		    c->conf.bootstrap_expect == 1) {
+			log_warnx("restore: other servers are running; if they "
+			    "have a cluster, this server ignores the backup and "
+			    "joins them; then remove -restore and, in a secure "
+			    "cluster, enroll this server again");
+			bootstrap_defer_restore(c->server, on_restore_allowed,
+			    c);
+		} else
+			server_begin_with(c->server, state);
 		rc = server_start(c->server, err, errlen);
 	}
 	if (c->origin != NULL)
@@ -396,6 +463,29 @@ open_log(struct catalogd *c, char *err, size_t errlen)
 	origin_free(c->origin);
 	c->origin = NULL;
 	return rc;
+}
+
+static void
+on_file_removed(void *arg, int error)
+{
+	if (error != 0)
+		log_warnx("cannot remove %s: %s", (char *)arg,
+		    writer_strerror(error));
+	free(arg);
+}
+
+static void
+remove_file(const char *path, void *arg)
+{
+	struct catalogd		*c = arg;
+	struct writer_file	 file = { .op = WRITER_REMOVE, .path = path };
+	char			*shown = xstrdup(path);
+	int			 error;
+
+	error = writer_change(child_writer(c->child), &file, on_file_removed,
+	    shown);
+	if (error != 0)
+		on_file_removed(shown, error);
 }
 
 /* 0, or -1: the suite is being stopped. */
@@ -413,9 +503,10 @@ start_server(struct catalogd *c)
 	memset(&env, 0, sizeof(env));
 	env.fire = catalogd_fire;
 	env.name = catalogd_name;
-	env.names = catalogd_names;
+	env.names = catalogd_store_changed;
 	env.rights = catalogd_rights_changed;
 	env.roots = roots_review;
+	env.phase = steps_changed;
 	env.replication_token = catalogd_replication_token;
 	env.call = server_calls;
 	env.call_cancel = server_cancels;
@@ -424,6 +515,7 @@ start_server(struct catalogd *c)
 	env.fetch = catalogd_fetch;
 	env.force_leave = catalogd_force_leave;
 	env.open_log = catalogd_open_log;
+	env.remove_file = remove_file;
 	env.arg = c;
 	c->server = server_new(c->ev, &c->conf, &c->cat,
 	    str_or(child_dir(c->child), ""), &env);
@@ -450,10 +542,11 @@ start_agent(struct catalogd *c)
 	struct coord_send_ops	 cops = catalogd_coord_ops;
 	struct exchange_env	 xenv = { catalogd_dial_snapshot, NULL };
 	struct gossip_remote	 remote = { server_calls, server_cancels,
-				    leader_name, addresses, steps_is_member,
+				    leader_name, addresses, member_named,
 				    catalogd_report, c };
 	struct agent_api_ops	 aops = {
 		.push = api_push, .pushing = api_pushing,
+		.commit = api_commit, .end_commit = api_end_commit,
 		.new_token = api_new_token, .judge = catalogd_judge,
 		.stats = api_stats, .alone = leader_alone,
 		.call = route_call, .cancel = route_cancel,
@@ -464,7 +557,8 @@ start_agent(struct catalogd *c)
 		.send = catalogd_view, .now = view_now,
 		.changed = view_changed, .arg = c, .node = c->conf.node_name,
 		.member = catalogd_member, .may = catalogd_may_alone,
-		.learn = catalogd_learn_rights
+		.learn = catalogd_learn_rights, .token = catalogd_token_state,
+		.not_found = catalogd_token_not_found
 	};
 	struct alias_ops	 lops = {
 		.call = route_call, .cancel = route_cancel, .now = view_now,
@@ -481,6 +575,7 @@ start_agent(struct catalogd *c)
 	c->route = route_new(c->ev, c->server, c->gossip);
 	aops.route = vops.route = lops.route = c->route;
 	catalogd_rights_start(c);
+	ops.token = catalogd_alias_token;
 	ops.arg = c;
 	notes_start(c);
 	c->agent = agent_new(&ops, c->tokens, seed());
@@ -517,10 +612,11 @@ on_start(struct child *child, void *arg)
 
 	c->child = child;
 	c->ev = child_ev(child);
-	c->files = agent_files_open(str_or(child_dir(child), ""));
+	c->files = agent_files_open(str_or(child_dir(child), ""),
+	    child_writer(child));
 	if (c->files == NULL) {
-		child_refuse(child, "catalogd: cannot keep services and "
-		    "checks in its directory (its log says why)");
+		child_refuse(child, "catalogd: cannot store services and "
+		    "checks in the data directory; see the log for the cause");
 		return;
 	}
 	if (c->conf.server && start_server(c) == -1)
@@ -549,6 +645,43 @@ on_handed_over(void *arg)
 	child_left(c->child);
 }
 
+static void
+on_deregistered(enum call_status status, const char *error,
+    const uint8_t *body, size_t len, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	(void)body;
+	(void)len;
+	c->leave_call = NULL;
+	if (status != CALL_OK)
+		log_warnx("leave: cannot deregister this node: %s; the leader "
+		    "will remove it later", str_or(error, "no response"));
+	child_left(c->child);
+}
+
+/* Returns true if the catalog's node is this host, and not a namesake. */
+static bool
+owns_node(const struct catalogd *c)
+{
+	return c->agent->node_in_sync && c->agent->node_refused == 0;
+}
+
+/* With ACLs, the leader does not act at once on a leave that is gossiped. */
+static void
+deregister_self(struct catalogd *c)
+{
+	char				 why[] = "left";
+	struct deregister_request	 q = {
+		.datacenter = c->conf.datacenter, .node = c->conf.node_name,
+		.token = agent_token(c->agent, TOKEN_AGENT), .cause.why = why
+	};
+
+	c->leave_call = route_call("Catalog.Deregister",
+	    &deregister_request_schema, &q, DEREGISTER_MS, on_deregistered, c,
+	    c->route);
+}
+
 /* Nothing may be registered again after the leader has removed this node. */
 static void
 on_leave(struct child *child, void *arg)
@@ -562,6 +695,8 @@ on_leave(struct child *child, void *arg)
 	coord_send_stop(c->coord);
 	if (c->server != NULL)
 		server_leave(c->server, on_handed_over, c);
+	else if (c->conf.use_acl && c->nservers > 0 && owns_node(c))
+		deregister_self(c);
 	else
 		child_left(child);
 }
@@ -579,6 +714,8 @@ on_stop(struct child *child, void *arg)
 	c->job = NULL;
 	ev_timer_free(c->timer);
 	ev_timer_free(c->alive);
+	if (c->leave_call != NULL)
+		route_cancel(c->leave_call, c->route);
 	standby_stop(c);
 	leader_stop(c);
 	steps_stop(c);
@@ -639,10 +776,13 @@ main(int argc, char **argv)
 {
 	struct catalogd	 c;
 
+	libcrypto_init();
 	if (argc > 1 && strcmp(argv[1], "-save") == 0)
 		return save_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], ERRAND_ARG) == 0)
 		return sign_main(argc, argv);
+	if (argc > 1 && strcmp(argv[1], ERRAND_BACKUP_ARG) == 0)
+		return sign_backup_main(argc, argv);
 	memset(&c, 0, sizeof(c));
 	RB_INIT(&c.peers);
 	return child_main(argc, argv, &catalogd_ops, &c);

@@ -11,16 +11,16 @@
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/alias.h"
 #include "catalogd/agent/coord_send.h"
-#include "catalogd/server/exchange.h"
-#include "catalogd/server/gossip.h"
+#include "catalogd/server/snapshot/rpc.h"
+#include "catalogd/server/pool/pool.h"
 #include "catalogd/route.h"
-#include "catalogd/server/origin.h"
+#include "catalogd/server/snapshot/import.h"
 #include "catalogd/server/server.h"
-#include "catalogd/server/snap_files.h"
+#include "catalogd/server/snapshot/periodic.h"
 #include "catalogd/agent/sync.h"
 #include "catalogd/views/said.h"
 #include "catalogd/views/views.h"
-#include "common/child.h"
+#include "common/privsep/child.h"
 
 /* A member of the LAN, as far as this half cares. */
 struct peer {
@@ -28,13 +28,15 @@ struct peer {
 	char		*name;
 	bool		 server;	/* one that can be asked */
 	bool		 consul;	/* and is Consul's */
+	bool		 was_server;	/* when it was last alive */
+	uint16_t	 gossip_port;
 	enum member_status status;
 	char		*address;
 	uint64_t	 id;		/* hash of its node id: another has
 					   lost what the last one knew */
-	uint64_t	 order;		/* a server's, of common/steps.h */
+	uint64_t	 order;		/* a server's, of common/pki/secure_phase.h */
 	uint16_t	 port;		/* where it answers calls */
-	char		*roots;		/* of its CA: common/steps.h */
+	char		*roots;		/* of its CA: common/pki/secure_phase.h */
 	bool		 seen;		/* in the list that is arriving */
 	bool		 named;		/* to DNS, without a leader */
 	uint64_t	 lost;		/* since when gossip does not know it;
@@ -60,12 +62,17 @@ struct catalogd {
 	struct rights		*rights;	/* what tokens may */
 	/* What DNS may tell: the default token's, held; NULL: not known yet. */
 	const struct acl	*dns_acl;
-	struct rights_wait	*dns_wait;
+	/* The body of the last DNS_RULES; empty until a server has confirmed. */
+	struct wbuf		 dns_rules;
+	uint64_t		 dns_token;	/* a hash of the default token */
+	struct ev_timer		*review;	/* catalogd_rights_changed() */
+	uint64_t		 review_ms;	/* when it is due, if pending */
 
 	struct agent		*agent;
 	struct agent_files	*files;
 	struct agent_api	*api;
 	struct sync		*sync;
+	struct route_call	*leave_call;	/* deregisters this node */
 	struct route_call	*sync_call;
 	uint64_t		 sync_ms;	/* when that began */
 	struct origin		*origin;	/* of a new log; NULL: none */
@@ -78,9 +85,9 @@ struct catalogd {
 	struct call		*coord_ask;	/* gossipd is asked */
 	struct route_call	*coord_call;	/* a server is told */
 	struct standby		*standby;	/* NULL: this node is none */
-	struct ev_timer		*follow;	/* a server that is ahead */
-	uint64_t		 follow_ms;	/* until the next attempt */
+	struct steps		*steps;		/* NULL until started */
 	struct ev_timer		*roots;		/* the files' CA is another */
+	bool			 servers_changed; /* see known_servers.h */
 	uint64_t		 roots_ms;	/* until the next attempt */
 	bool			 strange;	/* no server knows this one's */
 	struct views		*views;
@@ -129,8 +136,15 @@ enum member_status catalogd_member(const char *node, bool member,
 void catalogd_rights_start(struct catalogd *);
 void catalogd_rights_configure(struct catalogd *);
 void catalogd_rights_stop(struct catalogd *);
-/* The default token, or what it may, may be another now: tells DNS. */
+/*
+ * Checks the tokens that have cached data, and drops what they may no longer
+ * read.  Call it when a token or the ACL tables may have changed.
+ */
 void catalogd_rights_changed(void *);
+/* The same after the server has caught up or replaced its store. */
+void catalogd_store_changed(void *);
+/* Sends the permissions of DNS to a dnsd, if they are known. */
+void catalogd_send_dns_rules(struct catalogd *, struct ipc *);
 const char *catalogd_replication_token(void *);
 /* What a user of this node may do; "" has the default token.  As rights_find(). */
 enum rights_found catalogd_judge(const char *secret, const struct acl **,
@@ -141,6 +155,11 @@ bool catalogd_dns_may(const struct catalogd *, enum view_kind,
 /* For struct views_ops: what a reader may, on any agent, without a server. */
 void catalogd_learn_rights(const char *token, void *);
 overlay_may_fn catalogd_may_alone;
+views_token_fn catalogd_token_state;
+/* As token() in struct agent_ops. */
+enum rights_found catalogd_alias_token(const char *secret, const struct acl **,
+    void *);
+void catalogd_token_not_found(const char *token, void *);
 
 /* catalogd_standby.c: a client that is to become a server. */
 void standby_start(struct catalogd *);
@@ -152,12 +171,11 @@ void standby_review(struct catalogd *);
 void steps_start(struct catalogd *);
 void steps_stop(struct catalogd *);
 /* Reads what a member says of it. */
-void steps_look(struct peer *, const struct member *);
+void steps_look(struct catalogd *, struct peer *, const struct member *);
 /* The members have changed. */
 void steps_review(struct catalogd *);
-/* As in struct gossip_remote. */
-bool steps_is_member(const char *node, const char *from, bool server,
-    void *arg);
+/* The log or the files have changed; as env.phase() in struct server_env. */
+void steps_changed(void *catalogd);
 
 /* catalogd_roots.c: the CA of a secure cluster, and what the files have of it. */
 void roots_start(struct catalogd *);

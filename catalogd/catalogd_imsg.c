@@ -7,9 +7,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/catalogd.h"
 #include "catalogd/agent/user_event.h"
-#include "common/log.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/known_servers.h"
+#include "catalogd/server/acl/jwks.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/history_log.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
 
 #define NEW_LEADER	"consul:new-leader"
 #define GONE_KEPT_MS	(24 * 3600 * 1000ull)	/* as long as a view serves */
@@ -32,6 +37,7 @@ peer_free(struct catalogd *c, struct peer *p)
 	RB_REMOVE(peers, &c->peers, p);
 	c->npeers--;
 	c->nservers -= p->server;
+	c->servers_changed |= p->was_server;
 	free(p->name);
 	free(p->address);
 	free(p->roots);
@@ -59,12 +65,17 @@ is_server(const struct catalogd *c, const struct member *m)
 	    strcmp(dc, str_or(c->conf.datacenter, "")) == 0;
 }
 
+static bool
+uses_acls(const struct member *m)
+{
+	return strcmp(str_or(strmap_get(&m->tags, "acls"), "0"), "0") != 0;
+}
+
 /* May this server ask for a token or a certificate of who registers? */
 static bool
 is_guard(const struct member *m)
 {
-	return strcmp(str_or(strmap_get(&m->tags, "acls"), "0"), "0") != 0 ||
-	    strmap_get(&m->tags, "use_tls") != NULL;
+	return uses_acls(m) || strmap_get(&m->tags, "use_tls") != NULL;
 }
 
 static void
@@ -101,6 +112,10 @@ peer_update(struct catalogd *c, const struct member *m)
 	p->lost = 0;
 	p->status = m->status;
 	str_set(&p->address, m->addr);
+	p->gossip_port = (uint16_t)m->port;
+	c->servers_changed |= server || p->was_server;
+	if (m->status == MEMBER_ALIVE)
+		p->was_server = server;
 	before = p->id;
 	p->id = hash;
 	consul = server && strmap_get(&m->tags, "disco") == NULL;
@@ -109,8 +124,8 @@ peer_update(struct catalogd *c, const struct member *m)
 		server_up(c);
 	p->consul = consul;
 	if (server && is_guard(m))
-		views_guard(c->views);
-	steps_look(p, m);
+		views_guard(c->views, uses_acls(m));
+	steps_look(c, p, m);
 	roots_look(c, p, m);
 	if (server == p->server)
 		return;
@@ -151,6 +166,7 @@ members_counted(struct catalogd *c)
 	standby_review(c);
 	steps_review(c);
 	roots_review(c);
+	known_servers_review(c);
 	catalogd_wake(c);
 }
 
@@ -241,8 +257,8 @@ on_reported(enum call_status status, const char *error, const uint8_t *body,
 	(void)len;
 	(void)arg;
 	if (status != CALL_OK)
-		log_debug("what this node did is not in the history: %s",
-		    str_or(error, "no answer"));
+		log_debug("cannot record this node's event in the history: %s",
+		    str_or(error, "no response"));
 }
 
 void
@@ -297,7 +313,8 @@ on_event(struct catalogd *c, const struct imsg *im)
 		agent_api_event(c->api, &e);
 		catalogd_wake(c);
 	} else
-		log_debug("event %s: nobody's", str_or(e.name, ""));
+		log_debug("event %s: ignored: unknown event type",
+		    str_or(e.name, ""));
 	schema_clear(&msg_event_schema, &e);
 }
 
@@ -561,7 +578,7 @@ catalogd_view(const struct msg_view *v, uint64_t workers, void *arg)
 	struct catalogd	*c = arg;
 	struct msg_view	 m;
 	struct wbuf	 w;
-	char		 large[] = "more instances than a view can hold";
+	char		 large[] = "too many instances for one view";
 	unsigned	 i;
 
 	wb_init(&w, VIEW_BYTES_MAX);
@@ -592,7 +609,7 @@ on_watch(struct catalogd *c, const struct imsg *im)
 	unsigned	 worker = child_peer_worker(c->child);
 
 	if (kind < VIEW_SERVICE || kind > VIEW_QUERY)
-		imsg_fault(im, "no such kind of view");
+		imsg_fault(im, "unknown view kind");
 	else if (im->type == IMSG_WATCH)
 		views_watch(c->views, worker, kind, name, dc);
 	else
@@ -632,6 +649,7 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 		break;
 	case PROC_DNSD:
 		send_names(c, l);
+		catalogd_send_dns_rules(c, l);
 		leader_tell_dns(c);
 		break;
 	case PROC_DISCOD:
@@ -738,7 +756,7 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_SNAPSHOT:
 		if (m->fd != -1)
-			exchanges_serve(c->exchanges, m->fd, "this node's API",
+			exchanges_serve(c->exchanges, m->fd, "the local API",
 			    route_user_token(c->route, m->body[0] == 1));
 		break;
 	case IMSG_DIALED:
@@ -772,25 +790,28 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 
 /* ---- the agent's effects ---- */
 
-static int
-save_service(const struct local_service *s, void *arg)
+static void
+stage_service(const char *id, const struct local_service *s, void *arg)
 {
 	struct catalogd	*c = arg;
 
-	return agent_files_save_service(c->files, s);
+	agent_files_stage_service(c->files, id, s);
 }
 
-static int
-save_check(const struct local_check *chk, void *arg)
+static void
+stage_check(const char *id, const struct local_check *chk, void *arg)
 {
 	struct catalogd	*c = arg;
-	uint64_t	 now = ev_now(c->ev);
-	int64_t		 until = 0;
 
-	if (chk->until != AGENT_NEVER)
-		until = (ev_wall_ns() + (int64_t)(chk->until > now ?
-		    chk->until - now : 0) * NS_PER_MS) / NS_PER_S;
-	return agent_files_save_check(c->files, chk, until);
+	agent_files_stage_check(c->files, id, chk, ev_now(c->ev), ev_wall_ns());
+}
+
+static void
+stage_tokens(const char *text, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	agent_files_stage_tokens(c->files, text);
 }
 
 static void
@@ -853,8 +874,9 @@ say(bool warning, const char *text, void *arg)
 const struct agent_ops catalogd_agent_ops = {
 	.check_set = send_check,
 	.check_remove = send_check_remove,
-	.save_service = save_service,
-	.save_check = save_check,
+	.stage_service = stage_service,
+	.stage_check = stage_check,
+	.stage_tokens = stage_tokens,
 	.drop_service = drop_service,
 	.drop_check = drop_check,
 	.save_state = save_state,

@@ -15,8 +15,12 @@
 #include <time.h>
 
 #include "catalogd/catalogd.h"
-#include "common/log.h"
-#include "common/mp.h"
+#include "catalogd/server/core/dispatch.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/codec/msgpack.h"
+#include "common/types/names.h"
 
 #define NONE_MS		5000
 #define LOOK_MS		1000
@@ -69,10 +73,11 @@ set_away(struct catalogd *c, bool away)
 		return;
 	c->leader->away = away;
 	if (away)
-		log_warnx("no server knows a leader: answers are the last ones, "
-		    "and what agents know");
+		log_warnx("no cluster leader; entering degraded mode, which "
+		    "serves cached results and gossiped health state");
 	else
-		log_info("the servers have a leader again, and the last word");
+		log_info("the cluster has a leader again; leaving degraded "
+		    "mode");
 	leader_tell_dns(c);
 	notes_names(c);
 	notes_changed(c);
@@ -176,7 +181,7 @@ add_instance(struct agent_alone *out, const struct view_entry *e,
     const char *service)
 {
 	static const char *const	 status[] = {
-		"passing", "warning", "critical"
+		HEALTH_PASSING, HEALTH_WARNING, HEALTH_CRITICAL
 	};
 	struct agent_instance		*i = VEC_ADD(&out->instances);
 

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "common/log.h"
+#include "common/base/log.h"
 
 #define ALONE_MS	1000	/* so that a start or an election is no news */
 #define SLOW_MS		200	/* gossip reaches all in about that time */
@@ -98,8 +98,9 @@ get(struct notes_own *o, const char *id)
 		return i;
 	if (o->n == SAID_MAX) {
 		if (!o->full)
-			log_warnx("without a server others hear of %d services "
-			    "of this node, not of more", SAID_MAX);
+			log_warnx("only %d services of this node fit in the "
+			    "gossiped health state; other nodes will not see "
+			    "changes to the rest in degraded mode", SAID_MAX);
 		o->full = true;
 		return NULL;
 	}
@@ -111,21 +112,45 @@ get(struct notes_own *o, const char *id)
 	return i;
 }
 
+/* Have the servers denied the service or one of its checks? */
+static bool
+is_denied(struct agent *a, const struct local_service *s)
+{
+	struct local_check	*chk = NULL;
+
+	while ((chk = agent_check_of(a, s->svc.id, chk)) != NULL)
+		if (chk->refused != 0 && !chk->deleted)
+			return true;
+	return s->refused != 0;
+}
+
+static bool
+has_failed(struct agent *a, const struct local_service *s)
+{
+	struct local_check	*chk = NULL;
+
+	while ((chk = agent_check_of(a, s->svc.id, chk)) != NULL)
+		if (agent_check_failing(chk))
+			return true;
+	return false;
+}
+
 static void
 say(struct catalogd *c, struct local_service *s, bool late)
 {
 	struct said_one		*i;
 	struct view_entry	 e;
+	bool			 denied = is_denied(c->agent, s);
 
-	/* Gossip is no way around the servers' refusal. */
-	if (s->refused != 0)
+	/* Gossip is no way around a denial, so it can only end the instance. */
+	if (denied && !s->deleted && !has_failed(c->agent, s))
 		return;
 	i = late ? get(c->notes, s->svc.id) : find(c->notes, s->svc.id);
 	if (i == NULL || i->seen)
 		return;
 	i->seen = true;
 	i->until = 0;
-	if (s->deleted) {
+	if (s->deleted || denied) {
 		said_write_end(s->svc.service, &i->value);
 		return;
 	}

@@ -1,11 +1,20 @@
 /*
  * Access control in catalogd: who judges, with which tokens, and what DNS may
  * tell, which is what the default token may read.
+ *
+ * Cached data outlives the calls that fetched it, so no denial may ever arrive
+ * for it.  The tokens that have cached data are therefore resolved again before
+ * their TTL is over, whether or not a request uses them.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "common/util.h"
+#include "catalogd/server/core/authz.h"
+#include "common/acl/catalog_rules.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
 static int64_t
 wall_ns(void *arg)
@@ -34,6 +43,25 @@ catalogd_judge(const char *secret, const struct acl **acl, const char **why,
 	    tokens_get(c->tokens, TOKEN_DEFAULT) : secret, acl, why);
 }
 
+/* Makes the next review run no later than at_ms, a time of ev_now(). */
+static void
+review_by(struct catalogd *c, uint64_t at_ms)
+{
+	uint64_t	now = ev_now(c->ev);
+
+	if (at_ms == UINT64_MAX ||
+	    (ev_timer_pending(c->review) && c->review_ms <= at_ms))
+		return;
+	c->review_ms = at_ms;
+	ev_timer_set(c->review, at_ms > now ? at_ms - now : 0);
+}
+
+static void
+review_soon(void *arg)
+{
+	review_by(arg, 0);
+}
+
 void
 catalogd_rights_start(struct catalogd *c)
 {
@@ -45,6 +73,9 @@ catalogd_rights_start(struct catalogd *c)
 	ops.cancel = route_cancel;
 	ops.route = c->route;
 	ops.wall_ns = wall_ns;
+	ops.resolved = review_soon;
+	ops.resolved_arg = c;
+	c->review = ev_timer_new(c->ev, catalogd_rights_changed, c);
 	c->tokens = tokens_new(str_or(child_dir(c->child), ""));
 	c->rights = rights_new(c->ev, &ops, c->tokens);
 	catalogd_rights_configure(c);
@@ -69,52 +100,173 @@ catalogd_rights_configure(struct catalogd *c)
 void
 catalogd_rights_stop(struct catalogd *c)
 {
-	if (c->dns_wait != NULL)
-		rights_wait_cancel(c->dns_wait);
+	ev_timer_free(c->review);
+	wb_free(&c->dns_rules);
 	acl_drop(c->dns_acl);
 	c->dns_acl = NULL;
-	c->dns_wait = NULL;
 	rights_free(c->rights);
 	tokens_free(c->tokens);
 }
 
-/* ---- DNS ---- */
+/* ---- revocation ---- */
+
+static const char *
+reader_token(const struct catalogd *c, const char *token)
+{
+	return token != NULL ? token : tokens_get(c->tokens, TOKEN_DEFAULT);
+}
+
+/* The tables of a server that is catching up may lack a valid token. */
+static enum token_state
+follow(struct catalogd *c, const char *token, const struct acl **acl,
+    uint64_t *next_ms)
+{
+	enum rights_found	found;
+
+	found = rights_follow(c->rights, reader_token(c, token), acl, next_ms);
+	if (found == RIGHTS_ASKING || (rights_enabled(c->rights) &&
+	    c->server != NULL && !server_names_known(c->server)))
+		return TOKEN_UNCONFIRMED;
+	return found == RIGHTS_KNOWN ? TOKEN_VALID : TOKEN_DENIED;
+}
+
+void
+catalogd_send_dns_rules(struct catalogd *c, struct ipc *l)
+{
+	if (l != NULL && c->dns_rules.len > 0 && rights_enabled(c->rights))
+		ipc_send(l, IMSG_DNS_RULES, 0, c->dns_rules.p, c->dns_rules.len,
+		    -1);
+}
 
 static void
-on_answer(void *arg)
+set_dns_acl(struct catalogd *c, const struct acl *acl)
 {
-	struct catalogd	*c = arg;
+	const struct acl	*old = c->dns_acl;
 
-	c->dns_wait = NULL;
-	catalogd_rights_changed(c);
+	c->dns_acl = acl != NULL ? acl_hold(acl) : NULL;
+	acl_drop(old);
+}
+
+/* acl is NULL for a denied token.  Returns true if the rules have changed. */
+static bool
+set_dns_rules(struct catalogd *c, const struct acl *acl)
+{
+	struct wbuf	w;
+	bool		same;
+
+	if (acl == c->dns_acl && c->dns_rules.len > 0)
+		return false;
+	set_dns_acl(c, acl);
+	wb_init(&w, 0);
+	acl_catalog_encode(acl, &w);
+	same = w.len == c->dns_rules.len &&
+	    memcmp(w.p, c->dns_rules.p, w.len) == 0;
+	wb_free(&c->dns_rules);
+	c->dns_rules = w;
+	return !same;
 }
 
 /*
- * A server's list of names decides whether there is one, so it has only what may
- * be told.  An agent asks the servers for each.
+ * A server's list of names decides whether a name exists, so it has only the
+ * names that DNS may read.
  */
+static void
+review_dns(struct catalogd *c, uint64_t *next_ms)
+{
+	const char		*token = reader_token(c, NULL);
+	const struct acl	*acl;
+	uint64_t		 hash = hash_bytes(token, strlen(token), 0);
+	unsigned		 i;
+
+	/* Blocking queries would otherwise keep using the previous token. */
+	if (hash != c->dns_token && c->started)
+		views_lost(c->views);
+	c->dns_token = hash;
+	if (follow(c, NULL, &acl, next_ms) == TOKEN_UNCONFIRMED) {
+		if (c->dns_rules.len == 0)
+			set_dns_acl(c, rights_last(c->rights, token));
+		return;
+	}
+	if (!set_dns_rules(c, acl) || !c->started)
+		return;
+	if (acl == NULL)
+		log_warnx("acl: the servers do not recognize "
+		    "acl.tokens.default; DNS answers no queries for the "
+		    "catalog until you set a valid token");
+	catalogd_names(c);
+	for (i = 0; i < c->ndns; i++)
+		catalogd_send_dns_rules(c, c->dns[i]);
+	views_refetch(c->views);
+}
+
+struct review {
+	struct catalogd	*c;
+	uint64_t	 next_ms;
+};
+
+static bool
+keeps_answers(const char *token, void *arg)
+{
+	struct review		*v = arg;
+	const struct acl	*acl;
+
+	return follow(v->c, token, &acl, &v->next_ms) != TOKEN_DENIED;
+}
+
 void
 catalogd_rights_changed(void *arg)
 {
-	struct catalogd		*c = arg;
-	const char		*secret = tokens_get(c->tokens, TOKEN_DEFAULT);
-	const struct acl	*acl = NULL;
-	const char		*why;
+	struct catalogd	*c = arg;
+	struct review	 v = { c, UINT64_MAX };
 
-	if (c->server == NULL || c->dns_wait != NULL)
+	if (c->rights == NULL)
 		return;
-	if (rights_find(c->rights, secret, &acl, &why) == RIGHTS_ASKING) {
-		c->dns_wait = rights_wait(c->rights, secret, on_answer, c);
-		return;
+	review_dns(c, &v.next_ms);
+	if (c->started && rights_enabled(c->rights)) {
+		views_prune_answers(c->views,
+		    (uint64_t)(c->cat.serve_stale / NS_PER_MS), keeps_answers,
+		    &v);
+		agent_aliases(c->agent, ev_now(c->ev));
 	}
-	if (acl == c->dns_acl) {
-		acl_drop(acl);
-		return;
-	}
-	acl_drop(c->dns_acl);
-	c->dns_acl = acl;
-	catalogd_names(c);
+	review_by(c, v.next_ms);
 }
+
+void
+catalogd_store_changed(void *arg)
+{
+	catalogd_rights_changed(arg);
+	catalogd_names(arg);
+}
+
+enum token_state
+catalogd_token_state(const char *token, const struct acl **acl, void *arg)
+{
+	return follow(arg, token, acl, NULL);
+}
+
+enum rights_found
+catalogd_alias_token(const char *secret, const struct acl **acl, void *arg)
+{
+	uint64_t		next_ms = UINT64_MAX;
+	enum token_state	state;
+
+	state = follow(arg, str_empty(secret) ? NULL : secret, acl, &next_ms);
+	review_by(arg, next_ms);
+	if (state == TOKEN_UNCONFIRMED)
+		return RIGHTS_ASKING;
+	return state == TOKEN_VALID ? RIGHTS_KNOWN : RIGHTS_REFUSED;
+}
+
+void
+catalogd_token_not_found(const char *token, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	rights_not_found(c->rights, reader_token(c, token));
+	review_soon(c);
+}
+
+/* ---- DNS ---- */
 
 bool
 catalogd_dns_may(const struct catalogd *c, enum view_kind kind,
@@ -130,22 +282,12 @@ catalogd_dns_may(const struct catalogd *c, enum view_kind kind,
 
 /* ---- without servers ---- */
 
-static const char *
-reader_token(const struct catalogd *c, const char *token)
-{
-	return token != NULL ? token : tokens_get(c->tokens, TOKEN_DEFAULT);
-}
-
 void
 catalogd_learn_rights(const char *token, void *arg)
 {
-	struct catalogd		*c = arg;
-	const struct acl	*acl;
-	const char		*why;
+	struct catalogd	*c = arg;
 
-	if (rights_find(c->rights, reader_token(c, token), &acl, &why) ==
-	    RIGHTS_KNOWN)
-		acl_drop(acl);
+	rights_accepted(c->rights, reader_token(c, token));
 }
 
 bool

@@ -5,7 +5,7 @@
  *	a server	compares its files with its own catalog
  *	a client	compares its tag with those of living servers
  *
- * Where they differ discod is told, and renews the files (discod/secure.c): a
+ * Where they differ discod is told, and renews the files (discod/provision/secure.c): a
  * server's with the CA that comes along, a client's by asking that server.  It
  * reads them again, and so the tag changes.
  */
@@ -14,11 +14,14 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "common/crt.h"
-#include "common/log.h"
-#include "common/schema/ticket.h"
-#include "common/steps.h"
-#include "common/util.h"
+#include "catalogd/server/ca/cluster_ca.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/pki/secure_phase.h"
+#include "common/pki/x509.h"
+#include "common/types/ticket.h"
 
 /* Between attempts, twice as long each time: discod's log says why not. */
 #define AGAIN_MS	2000
@@ -114,10 +117,10 @@ warn_strange(struct catalogd *c)
 		    is_strange(c);
 
 	if (strange && !c->strange)
-		log_warnx("no other server knows the root that signed this "
-		    "one's certificate: if it was away while the cluster got "
-		    "other roots, stop it, remove secure/ in its data "
-		    "directory, and start it with a ticket for servers");
+		log_warnx("no other server trusts the root CA that signed this "
+		    "server's certificate; if this server was down during a CA "
+		    "rotation, start it with a new ticket from \"discoctl "
+		    "ticket -server -node=%s\"", c->conf.node_name);
 	c->strange = strange;
 }
 

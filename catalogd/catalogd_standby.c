@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "common/log.h"
-#include "common/mp.h"
+#include "common/base/log.h"
+#include "common/codec/msgpack.h"
 
 #define ASK_MS		5000	/* for one server to answer */
 #define AGAIN_MS	500	/* none of them knew a leader */
@@ -55,12 +55,12 @@ on_leader(enum call_status status, const char *error, const uint8_t *body,
 	rb_init(&r, body, status == CALL_OK ? len : 0);
 	(void)mp_get_raw(&r, &n);
 	if (!rb_ok(&r) || n == 0) {
-		log_debug("standby: server %s knows no leader: %s", s->asked,
-		    str_or(error, "it says so"));
+		log_debug("standby: server %s reports no leader: %s", s->asked,
+		    str_or(error, "empty response"));
 		ev_timer_set(s->timer, AGAIN_MS);
 		return;
 	}
-	log_info("standby: server %s knows a leader: this node can join",
+	log_info("standby: server %s reports a leader; this node can join",
 	    s->asked);
 	ipc_send(child_parent(c->child), IMSG_PROMOTE, 0, NULL, 0, -1);
 	ev_timer_set(s->timer, PROMOTED_MS);

@@ -1,86 +1,253 @@
 /*
- * An open cluster becomes a secure one step by step (common/steps.h).  A
- * server's tag says how far it is.  When one is ahead of this node, discod is
- * told, and goes there, too: it asks that server, for a tag can be anybody's.
+ * Keeps this node in the security phase of its cluster
+ * (common/pki/secure_phase.h), by telling discod when it has to move.
+ *
+ * A server takes the phase from its own log.  A gossip tag with a later phase
+ * is only a reason to ask a server, because any member can set one:
+ *
+ *	a node with keys	discod asks that server over TLS, and accepts the
+ *				response only from a server of its own CA
+ *	a node without keys	cannot verify a server, so it first has the
+ *				leader confirm the phase and that server's address
+ *
+ * That confirmation is not authenticated either, so discod takes its first keys
+ * in this way only if the node has no security settings (secure_obstacle()).
+ *
+ * The leader also keeps the gossip key in the log, for backups.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "common/steps.h"
+#include "catalogd/server/rpc/secure_phase.h"
+#include "common/base/addr.h"
+#include "common/base/rng.h"
+#include "common/pki/secure_phase.h"
+#include "common/types/errors.h"
+#include "common/types/phase.h"
 
-/* Between attempts, twice as long each time: discod's log says why not. */
+/* The backoff between attempts.  discod logs why an attempt failed. */
 #define AGAIN_MS	1000
 #define AGAIN_MAX_MS	300000
+#define CALL_MS		10000
+/* Any member can change the gossip key without telling the leader. */
+#define RECORD_MS	5000
 
-void
-steps_look(struct peer *p, const struct member *m)
+struct steps {
+	struct ev_timer		*follow;
+	uint64_t		 backoff_ms;
+	uint64_t		 due;		/* phase_due() when last seen */
+	struct route_call	*phase_call;	/* Disco.Phase */
+	struct ev_timer		*record;
+	struct call		*key_call;	/* Gossip.Keyring */
+};
+
+/* Returns this node's order, or 0 if it has no keys. */
+static uint64_t
+own_order(const struct catalogd *c)
 {
-	p->order = strtoull(str_or(strmap_get(&m->tags, TAG_SECURE), ""),
-	    NULL, 10);
-	p->port = (uint16_t)strtoul(str_or(strmap_get(&m->tags, "port"), ""),
-	    NULL, 10);
+	return strtoull(str_or(c->conf.secure, ""), NULL, 10);
+}
+
+/* ---- following ---- */
+
+static bool
+peer_address(const struct peer *p, char addr[ADDR_TEXT_MAX])
+{
+	struct sockaddr_storage	a;
+
+	if (addr_parse(str_or(p->address, ""), p->port, &a) == -1)
+		return false;
+	addr_text(&a, addr, ADDR_TEXT_MAX);
+	return true;
+}
+
+/*
+ * Chooses a server whose tag is ahead of this node, among the allowed addresses
+ * unless that is NULL.  The choice is random, so that a false tag cannot hide a
+ * true one.  Returns false if there is none.
+ */
+static bool
+choose_ahead(struct catalogd *c, const struct strs *allowed,
+    char chosen[ADDR_TEXT_MAX])
+{
+	struct peer	*p;
+	struct rng	 rng;
+	char		 addr[ADDR_TEXT_MAX];
+	uint64_t	 own = own_order(c);
+	uint32_t	 n = 0;
+
+	RB_FOREACH(p, peers, &c->peers) {
+		if (!p->server || p->order <= own || !peer_address(p, addr) ||
+		    (allowed != NULL && !strs_has(allowed, addr)))
+			continue;
+		if (n == 0)
+			rng_seed_os(&rng);
+		if (rng_below(&rng, ++n) == 0)
+			memcpy(chosen, addr, sizeof(addr));
+	}
+	return n > 0;
+}
+
+static void
+follow_server(struct catalogd *c, const struct strs *allowed)
+{
+	char	addr[ADDR_TEXT_MAX];
+
+	if (choose_ahead(c, allowed, addr))
+		ipc_send(child_parent(c->child), IMSG_AHEAD, 0, addr,
+		    strlen(addr), -1);
+}
+
+/* Servers of 0.4 have no phase in their log, so their tag has to be enough. */
+static void
+on_phase(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct catalogd		*c = arg;
+	struct phase_status	 a;
+
+	c->steps->phase_call = NULL;
+	if (status == CALL_ERROR && err_is_unknown_method(error))
+		follow_server(c, NULL);
+	if (status != CALL_OK ||
+	    schema_decode_all(&phase_status_schema, body, len, &a, NULL) == -1)
+		return;
+	if (a.order != 0)
+		follow_server(c, &a.servers);
+	schema_clear(&phase_status_schema, &a);
 }
 
 static void
 on_follow(void *arg)
 {
 	struct catalogd		*c = arg;
-	struct peer		*p, *first = NULL;
-	uint64_t		 best = strtoull(str_or(c->conf.secure, ""),
-				    NULL, 10);
-	struct sockaddr_storage	 a;
+	struct steps		*s = c->steps;
+	struct dc_request	 q = { .datacenter = c->conf.datacenter };
+	struct secure_request	 due = { 0 };
 	char			 addr[ADDR_TEXT_MAX];
 
-	RB_FOREACH(p, peers, &c->peers)
-		if (p->server && p->order > best) {
-			first = p;
-			best = p->order;
-		}
-	if (first == NULL || addr_parse(str_or(first->address, ""),
-	    first->port, &a) == -1) {
-		c->follow_ms = 0;
+	if (c->server != NULL && (due.order = phase_due(c->server)) != 0)
+		ipc_send_schema(child_parent(c->child), IMSG_PHASE, 0,
+		    &secure_request_schema, &due);
+	else if (!choose_ahead(c, NULL, addr)) {
+		s->backoff_ms = 0;
 		return;
-	}
-	addr_text(&a, addr, sizeof(addr));
-	ipc_send(child_parent(c->child), IMSG_AHEAD, 0, addr, strlen(addr),
-	    -1);
-	c->follow_ms = c->follow_ms == 0 ? AGAIN_MS :
-	    c->follow_ms < AGAIN_MAX_MS / 2 ? 2 * c->follow_ms : AGAIN_MAX_MS;
-	ev_timer_set(c->follow, c->follow_ms);
+	} else if (own_order(c) != 0)
+		follow_server(c, NULL);
+	else if (s->phase_call == NULL)
+		s->phase_call = route_call("Disco.Phase", &dc_request_schema,
+		    &q, CALL_MS, on_phase, c, c->route);
+	s->backoff_ms = s->backoff_ms == 0 ? AGAIN_MS :
+	    s->backoff_ms < AGAIN_MAX_MS / 2 ? 2 * s->backoff_ms : AGAIN_MAX_MS;
+	ev_timer_set(s->follow, s->backoff_ms);
+}
+
+/* A false tag must not delay a real change by having raised the backoff. */
+static void
+reset_backoff(struct steps *s)
+{
+	if (s->backoff_ms > AGAIN_MS)
+		ev_timer_set(s->follow, AGAIN_MS);
+	s->backoff_ms = 0;
+}
+
+void
+steps_look(struct catalogd *c, struct peer *p, const struct member *m)
+{
+	uint64_t	before = p->order;
+
+	p->order = strtoull(str_or(strmap_get(&m->tags, TAG_SECURE), ""),
+	    NULL, 10);
+	p->port = (uint16_t)strtoul(str_or(strmap_get(&m->tags, "port"), ""),
+	    NULL, 10);
+	if (c->steps != NULL && p->server && p->order != before)
+		reset_backoff(c->steps);
 }
 
 void
 steps_review(struct catalogd *c)
 {
-	if (c->follow != NULL && !ev_timer_pending(c->follow))
-		ev_timer_set(c->follow, 0);
+	if (c->steps != NULL && !ev_timer_pending(c->steps->follow))
+		ev_timer_set(c->steps->follow, 0);
 }
 
-bool
-steps_is_member(const char *node, const char *from, bool server, void *arg)
+/* ---- recording ---- */
+
+static void
+on_key(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
 {
 	struct catalogd		*c = arg;
-	struct peer		 key, *p;
-	struct sockaddr_storage	 a, b;
+	struct keyring_response	 k = { 0 };
 
-	key.name = (char *)(uintptr_t)node;
-	p = RB_FIND(peers, &c->peers, &key);
-	return p != NULL && p->status == MEMBER_ALIVE &&
-	    (p->server || !server) && addr_parse(from, 0, &a) == 0 &&
-	    addr_parse(str_or(p->address, ""), 0, &b) == 0 &&
-	    addr_equal_ip(&a, &b);
+	(void)error;
+	c->steps->key_call = NULL;
+	if (status == CALL_OK)
+		(void)schema_decode_all(&keyring_response_schema, body, len, &k,
+		    NULL);
+	phase_record(c->server,
+	    k.primary_keys.n > 0 ? k.primary_keys.item[0].key : NULL);
+	schema_clear(&keyring_response_schema, &k);
 }
+
+static void
+on_record(void *arg)
+{
+	struct catalogd		*c = arg;
+	struct steps		*s = c->steps;
+	char			 own[] = "own";
+	struct gossip_keyring	 q = { .operation = own };
+
+	if (own_order(c) == 0 || !server_is_leader(c->server))
+		return;
+	ev_timer_set(s->record, RECORD_MS);
+	if (s->key_call == NULL)
+		s->key_call = gossip_ask(c->gossip, "Gossip.Keyring",
+		    &gossip_keyring_schema, &q, CALL_MS, on_key, c);
+}
+
+void
+steps_changed(void *arg)
+{
+	struct catalogd	*c = arg;
+	struct steps	*s = c->steps;
+	uint64_t	 due;
+
+	if (s == NULL || c->server == NULL)
+		return;
+	ev_timer_set(s->record, 0);
+	if ((due = phase_due(c->server)) != 0 && due != s->due) {
+		s->backoff_ms = 0;
+		ev_timer_set(s->follow, 0);
+	}
+	s->due = due;
+}
+
+/* ---- the module ---- */
 
 void
 steps_start(struct catalogd *c)
 {
-	c->follow = ev_timer_new(c->ev, on_follow, c);
+	c->steps = xcalloc(1, sizeof(*c->steps));
+	c->steps->follow = ev_timer_new(c->ev, on_follow, c);
+	c->steps->record = ev_timer_new(c->ev, on_record, c);
+	steps_changed(c);
 }
 
 void
 steps_stop(struct catalogd *c)
 {
-	ev_timer_free(c->follow);
-	c->follow = NULL;
+	struct steps	*s = c->steps;
+
+	if (s == NULL)
+		return;
+	if (s->phase_call != NULL)
+		route_cancel(s->phase_call, c->route);
+	if (s->key_call != NULL)
+		call_cancel(s->key_call);
+	ev_timer_free(s->follow);
+	ev_timer_free(s->record);
+	free(s);
+	c->steps = NULL;
 }

@@ -3,7 +3,7 @@
  * coordinate.
  */
 #include "catalogd/catalogd.h"
-#include "common/log.h"
+#include "common/base/log.h"
 
 #define SYNC_MS		60000	/* a server that does not answer is no server */
 #define COORD_ASK_MS	5000
@@ -19,7 +19,7 @@ on_sync_answer(enum call_status status, const char *error, const uint8_t *p,
 
 	c->sync_call = NULL;
 	if (status != CALL_OK && error == NULL)
-		error = "no answer";
+		error = "no response";
 	sync_answer(c->sync, status == CALL_OK ? NULL : error, p, len,
 	    ev_now(c->ev));
 	if (sync_heard(c->sync) == SYNC_ALONE)
@@ -91,7 +91,7 @@ on_coord_sent(enum call_status status, const char *error, const uint8_t *p,
 	(void)len;
 	c->coord_call = NULL;
 	if (status != CALL_OK && error == NULL)
-		error = "no answer";
+		error = "no response";
 	coord_send_done(c->coord, status == CALL_OK ? NULL : error,
 	    ev_now(c->ev));
 	catalogd_wake(c);

@@ -26,13 +26,15 @@
 
 #include "catalogd/agent/refusal.h"
 #include "catalogd/route.h"
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/result_cache.h"
 #include "catalogd/views/health.h"
-#include "common/deadline.h"
-#include "common/log.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/net/deadline.h"
+#include "common/types/errors.h"
 
-#define NO_SERVERS	"No known Consul servers"
 #define OLD_WAIT_MS	1000
 
 enum way { WAY_ERROR, WAY_SERVER, WAY_GOSSIP, WAY_RPCD };
@@ -253,7 +255,7 @@ on_end(struct deadline *d, void *arg)
 	(void)arg;
 	c = (struct route_call *)((char *)d - offsetof(struct route_call, end));
 	if (c->way == WAY_ERROR) {
-		on_answer(CALL_ERROR, NO_SERVERS, NULL, 0, c);
+		on_answer(CALL_ERROR, ERR_NO_SERVERS, NULL, 0, c);
 		return;
 	}
 	server_call_cancel(c->server);
@@ -364,7 +366,7 @@ route_call(const char *method, struct schema *s, const void *obj,
 	memset(&m, 0, sizeof(m));
 	m.method = (char *)(uintptr_t)method;
 	m.target = r->server != NULL ? CALL_HERE : CALL_ANY_SERVER;
-	m.flags = CALL_LEAN;
+	m.flags = CALL_LEAN | CALL_RESYNC;
 	wb_init(&w, 0);
 	schema_encode(s, obj, &w);
 	c = call_with_token(r, &m, w.p, w.len, timeout_ms, fn, arg);
@@ -448,14 +450,11 @@ keep_request(struct link_call *c, const struct method *m,
 static void
 log_refusal(const struct link_call *c, const char *error)
 {
-	static const char	 denied[] = "403 Permission denied";
-	const char		*why;
+	const char	*why = err_agent_denial(error);
 
-	if (strncmp(error, denied, sizeof(denied) - 1) != 0)
-		return;
-	why = strstr(error, "Missing");
-	rights_log_error(c->route->rights, c->acl, c->method->name,
-	    why != NULL ? why : "Permission denied");
+	if (why != NULL)
+		rights_log_error(c->route->rights, c->acl, c->method->name,
+		    why);
 }
 
 /* ---- without servers ---- */
@@ -497,18 +496,40 @@ make_old(struct link_call *c, struct wbuf *w)
 	return w->err ? HEALTH_NONE : found;
 }
 
+static void	 start(struct link_call *, const struct method *,
+		    struct msg_call *, const uint8_t *, size_t);
+
+static void
+send_old(struct link_call *c, enum health_found found, const struct wbuf *w)
+{
+	if (found == HEALTH_NONE)
+		call_error(c->ipc, c->id, ERR_NO_SERVERS);
+	else if (found == HEALTH_DENIED)
+		call_error(c->ipc, c->id, ERR_ACL_NOT_FOUND);
+	else
+		call_answer_status(c->ipc, c->id, CALL_OK, NULL, w->p, w->len);
+}
+
+/*
+ * Ends the pause of a blocking query.  If the servers have learned of a change
+ * meanwhile, the correction is gone and their last response is out of date.
+ */
 static void
 answer_old(void *arg)
 {
 	struct link_call	*c = arg;
 	struct wbuf		 w;
+	enum health_found	 found = make_old(c, &w);
 
-	if (make_old(c, &w) != HEALTH_NONE)
-		call_answer_status(c->ipc, c->id, CALL_OK, NULL, w.p, w.len);
-	else
-		call_error(c->ipc, c->id, NO_SERVERS);
+	if (c->led && found != HEALTH_CORRECTED) {
+		ev_timer_free(c->timer);
+		c->timer = NULL;
+		start(c, c->method, &c->head, c->body, c->len);
+	} else {
+		send_old(c, found, &w);
+		link_call_free(c);
+	}
 	wb_free(&w);
-	link_call_free(c);
 }
 
 /*
@@ -530,18 +551,23 @@ take_old(struct link_call *c, enum call_status status, const char *error,
 	/* A server has all of them, until it is without a leader. */
 	if (status == CALL_OK && (r->server == NULL || !usual))
 		views_answered(r->views, c->old, c->led, body, len);
-	if (usual || is_refusal(str_or(error, "")))
+	if (err_is_denial(error))
+		views_denied(r->views, c->old, error);
+	if (usual || err_is_denial(error))
 		return false;
 	/* What a server has kept is of an earlier time without a leader. */
 	if (status != CALL_OK && r->server != NULL && !r->frozen)
 		return false;
 	found = make_old(c, &w);
+	/* A server that has just accepted the token knows better. */
+	if (found == HEALTH_DENIED && status == CALL_OK)
+		found = HEALTH_NONE;
 	have = c->led ? found == HEALTH_CORRECTED : found != HEALTH_NONE;
 	if (have && c->old->min_query_index > 0) {
 		c->timer = ev_timer_new(c->route->ev, answer_old, c);
 		ev_timer_set(c->timer, OLD_WAIT_MS);
 	} else if (have) {
-		call_answer_status(c->ipc, c->id, CALL_OK, NULL, w.p, w.len);
+		send_old(c, found, &w);
 		link_call_free(c);
 	}
 	wb_free(&w);
@@ -568,7 +594,7 @@ on_link_answer(enum call_status status, const char *error,
 	if (!c->inside)
 		link_call_free(c);
 	if (len > CALL_BODY_MAX) {
-		call_error(ipc, id, "answer too large: %zu bytes", len);
+		call_error(ipc, id, "response too large: %zu bytes", len);
 		return;
 	}
 	if (server != NULL && status == CALL_OK)
@@ -590,12 +616,9 @@ admit(const struct route *r, enum proc peer, const char *name,
 	if (peer != PROC_RPCD || r->server != NULL)
 		return method_admit(name, body, len, method_callers(peer), err,
 		    errlen);
-	(void)snprintf(err, errlen, "rpc: can't find service %s", name);
+	(void)snprintf(err, errlen, ERR_CANNOT_FIND "service %s", name);
 	return NULL;
 }
-
-static void	 start(struct link_call *, const struct method *,
-		    struct msg_call *, const uint8_t *, size_t);
 
 /* The servers have said what the call's token may. */
 static void
@@ -629,7 +652,7 @@ judge(struct link_call *c, const struct method *m,
 	const char		*secret = str_empty(head->token) ?
 				    tokens_get(r->tokens, TOKEN_DEFAULT) :
 				    head->token;
-	const char		*why = "Permission denied";
+	const char		*why = ERR_PERMISSION_DENIED;
 	enum acl_resource	 resource;
 	enum acl_access		 access;
 	enum rights_found	 found = RIGHTS_KNOWN;
@@ -761,10 +784,13 @@ route_link_call(struct route *r, enum proc peer, struct ipc *ipc,
 	/* It is this process's number, and means nothing to who is asked next. */
 	c->known = head.known;
 	head.known = 0;
+	/* Only apid can identify an administrator, by its Unix socket. */
+	if (peer != PROC_APID)
+		head.flags &= ~(uint64_t)CALL_ADMIN;
 	if (RB_INSERT(link_calls, &r->link_calls, c) == NULL)
 		start(c, m, &head, body, len);
 	else {
-		imsg_fault(im, "an id that is in use");
+		imsg_fault(im, "duplicate call ID");
 		free(c);
 	}
 	schema_clear(&msg_call_schema, &head);

@@ -8,12 +8,12 @@
 
 #include "catalogd/acl/rights.h"
 #include "catalogd/agent/agent_api.h"
-#include "catalogd/server/gossip.h"
+#include "catalogd/server/pool/pool.h"
 #include "catalogd/server/server.h"
 #include "catalogd/views/views.h"
-#include "common/call.h"
-#include "common/ev.h"
-#include "common/ipc.h"
+#include "common/privsep/call.h"
+#include "common/net/ev.h"
+#include "common/privsep/ipc.h"
 
 struct route;
 struct route_call;

@@ -7,9 +7,9 @@
 #include <stdlib.h>
 
 #include "catalogd/server/server.h"
-#include "common/log.h"
-#include "common/sandbox.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/privsep/sandbox.h"
+#include "common/base/util.h"
 
 #define OUT_FD 3
 

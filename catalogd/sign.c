@@ -3,11 +3,12 @@
  * before it has one.
  */
 
-#include "catalogd/server/grant.h"
+#include "catalogd/server/ca/node_cert.h"
+#include "catalogd/server/snapshot/settings.h"
 #include "catalogd/sign.h"
-#include "common/errand.h"
-#include "common/ev.h"
-#include "common/util.h"
+#include "common/privsep/helper.h"
+#include "common/net/ev.h"
+#include "common/base/util.h"
 
 static void
 on_errand(struct errand *e)
@@ -30,4 +31,20 @@ sign_main(int argc, char **argv)
 	};
 
 	return errand_main(&role, argc, argv, on_errand);
+}
+
+static void
+on_backup(struct errand *e)
+{
+	backup_settings(ERRAND_BACKUP_FD, e);
+}
+
+int
+sign_backup_main(int argc, char **argv)
+{
+	static const struct sandbox_role	 role = {
+		.name = "catalogd " ERRAND_BACKUP_ARG
+	};
+
+	return errand_main(&role, argc, argv, on_backup);
 }

@@ -7,5 +7,7 @@
 
 /* argv as errand_main() has it.  Returns the exit status. */
 int sign_main(int argc, char **argv);
+/* The same to take the CA and the other security settings from a backup. */
+int sign_backup_main(int argc, char **argv);
 
 #endif

@@ -6,8 +6,9 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "checkd/checkd.h"
 
 /* Nothing beyond sockets, which every child may use. */
@@ -69,7 +70,7 @@ on_conf_done(struct child *c, bool first, void *arg)
 	(void)first;
 	k->prober.output_max = k->conf.output_max_size;
 	if (nets_set(&k->prober.net.allow, &k->conf.allow_targets) == -1)
-		fatalx("check_allow_targets: a network that is none");
+		fatalx("check_allow_targets contains an invalid network");
 	trust_configure(k->prober.net.trust, &k->conf.tls);
 	if (k->conf.tls.key != NULL)
 		explicit_bzero(k->conf.tls.key, strlen(k->conf.tls.key));

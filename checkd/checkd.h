@@ -4,7 +4,7 @@
 #ifndef CHECKD_CHECKD_H
 #define CHECKD_CHECKD_H
 
-#include "common/child.h"
+#include "common/privsep/child.h"
 #include "checkd/checks.h"
 #include "checkd/fetch.h"
 

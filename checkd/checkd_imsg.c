@@ -4,8 +4,8 @@
  */
 #include <stdlib.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "checkd/checkd.h"
 
 static void

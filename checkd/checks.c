@@ -7,9 +7,11 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "common/check_kind.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/model/check_kind.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/log_output.h"
+#include "common/base/util.h"
 #include "checkd/checks.h"
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
@@ -155,8 +157,8 @@ report(struct check *c, const char *status, const char *output)
 		return;
 	if (str_empty(c->last.id) || strcmp(c->last.status, status) != 0)
 		log_info("check %s: %s%s%.*s", c->def.id, status,
-		    *output == '\0' ? "" : ": ", check_reason_len(output),
-		    output);
+		    *output == '\0' ? "" : LOG_OUTPUT,
+		    check_reason_len(output), output);
 	str_set(&c->last.id, c->def.id);
 	str_set(&c->last.status, status);
 	str_set(&c->last.output, output);
@@ -194,8 +196,8 @@ on_result(const char *status, const char *output, void *arg)
 	if (reached != NULL)
 		report(c, reached, output);
 	else if (status != NULL)
-		log_debug("check %s: %s, not yet often enough", c->def.id,
-		    status);
+		log_debug("check %s: %s, but the threshold is not reached yet",
+		    c->def.id, status);
 	arm(cs);
 }
 

@@ -14,8 +14,8 @@
 #include "checkd/conn.h"
 #include "checkd/outcome.h"
 #include "checkd/secure.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 
 #define READ_MAX	16384
 #define READS_PER_TURN	8	/* so that a flood does not stop the rest */

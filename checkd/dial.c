@@ -10,7 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
 #include "checkd/dial.h"
 #include "checkd/outcome.h"
 

@@ -5,8 +5,8 @@
 #ifndef CHECKD_DIAL_H
 #define CHECKD_DIAL_H
 
-#include "common/ev.h"
-#include "common/nets.h"
+#include "common/net/ev.h"
+#include "common/model/cidr.h"
 #include "checkd/resolver.h"
 
 struct dial;

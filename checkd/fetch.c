@@ -15,8 +15,8 @@
 #include "checkd/fetch.h"
 #include "checkd/h1.h"
 #include "checkd/target.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 
 #define REDIRECTS_MAX	3
 #define FETCHES_MAX	16	/* at once */
@@ -69,7 +69,8 @@ on_deadline(void *arg)
 {
 	struct fetch	*f = arg;
 	struct fetches	*all = f->all;
-	const char	*error = f->over ? f->error : "no answer in time";
+	const char	*error = f->over ? f->error :
+	    "timed out waiting for a response";
 
 	all->fn(f->id, error, f->body.p, f->body.len, all->arg);
 	fetch_free(f);
@@ -101,14 +102,14 @@ redirect(struct fetch *f)
 	conn_free(f->conn);
 	f->conn = NULL;
 	if (next == NULL)
-		over(f, xstrdup("a redirect to what is no URL"));
+		over(f, xstrdup("redirected to an invalid URL"));
 	else if (++f->redirects > REDIRECTS_MAX)
 		over(f, xstrdup("too many redirects"));
 	else
 		ask(f, next);
 	/* Whoever asked for a secure way relies on it. */
 	if (tls && !f->target.tls)
-		over(f, xstrdup("a redirect from https to http"));
+		over(f, xstrdup("refusing a redirect from https to http"));
 	free(next);
 }
 
@@ -121,7 +122,8 @@ answered(struct fetch *f)
 	    !str_empty(f->answer.location))
 		redirect(f);
 	else if (f->answer.code != 200) {
-		xasprintf(&why, "the answer is %s", f->answer.status);
+		xasprintf(&why, "the server responded with %s",
+		    f->answer.status);
 		over(f, why);
 	} else if (f->body.err)
 		over(f, xstrdup("the document is too long"));
@@ -222,7 +224,7 @@ fetch_start(struct fetches *all, uint32_t id, const struct msg_fetch *m)
 		trust_configure(f->own, &tls);
 	}
 	if (++all->n > FETCHES_MAX)
-		over(f, xstrdup("too many are being fetched"));
+		over(f, xstrdup("too many downloads are in progress"));
 	else
 		ask(f, str_or(m->url, ""));
 }

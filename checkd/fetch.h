@@ -5,7 +5,7 @@
 #define CHECKD_FETCH_H
 
 #include "checkd/conn.h"
-#include "common/schema/msg.h"
+#include "common/types/msg.h"
 
 #define FETCH_BYTES_MAX	(512u << 10)	/* key sets have 2,000 to 20,000 */
 #define FETCH_MS	5000

@@ -14,8 +14,8 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "checkd/health.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
@@ -129,8 +129,8 @@ grpc_answered(struct grpc_probe *p)
 	char		*text;
 
 	if (p->code != 200)
-		grpc_fail(p, "Unknown", "the server answered HTTP status %ld",
-		    p->code);
+		grpc_fail(p, "Unknown",
+		    "the server responded with HTTP status %ld", p->code);
 	else if (p->grpc_status > 0)
 		grpc_fail(p, health_code(p->grpc_status), "%s",
 		    str_or(p->message, ""));
@@ -139,8 +139,8 @@ grpc_answered(struct grpc_probe *p)
 		    "sending trailers");
 	else if (p->too_long ||
 	    health_answer(p->body, p->body_len, &status) == -1)
-		grpc_fail(p, "Internal", "the answer is no "
-		    "HealthCheckResponse");
+		grpc_fail(p, "Internal",
+		    "the response is not a HealthCheckResponse");
 	else if (status != HEALTH_SERVING)
 		grpc_end(p, critical, xstrdup("gRPC application didn't report "
 		    "service healthy"));
@@ -459,7 +459,7 @@ multi_make(struct grpcs *g)
 {
 	if (curl_global_init(CURL_GLOBAL_NOTHING) != 0 ||
 	    (g->multi = curl_multi_init()) == NULL)
-		fatalx("libcurl: cannot start");
+		fatalx("cannot initialize libcurl");
 	curl_multi_setopt(g->multi, CURLMOPT_SOCKETFUNCTION, on_watch);
 	curl_multi_setopt(g->multi, CURLMOPT_SOCKETDATA, g);
 	curl_multi_setopt(g->multi, CURLMOPT_TIMERFUNCTION, on_set_timer);

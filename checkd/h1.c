@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "checkd/h1.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 #define LENGTH_MAX	(UINT64_C(1) << 62)
 

@@ -44,7 +44,7 @@ on_frame(struct h2 *h, struct wbuf *out)
 	uint8_t	 type = h->head[3], flags = h->head[4];
 
 	if (!h->settled && (type != F_SETTINGS || flags & FLAG_ACK)) {
-		bad(h, "the server speaks no HTTP/2");
+		bad(h, "the server does not support HTTP/2");
 		return;
 	}
 	h->settled = true;
@@ -66,7 +66,8 @@ on_frame(struct h2 *h, struct wbuf *out)
 		break;
 	}
 	if (++h->nframes > FRAMES_MAX && h->state == H2_WAITS)
-		bad(h, "the server answers everything but the PING");
+		bad(h, "the server sent too many frames without acknowledging "
+		    "the PING");
 }
 
 /* The header of a frame, byte by byte; the number of bytes taken. */
@@ -86,7 +87,7 @@ feed_head(struct h2 *h, const uint8_t *p, size_t n)
 	h->payload_len = 0;
 	if (h->left > H2_FRAME_MAX)
 		bad(h, h->settled ? "a frame is too long" :
-		    "the server speaks no HTTP/2");
+		    "the server does not support HTTP/2");
 	return k;
 }
 

@@ -5,7 +5,7 @@
 #ifndef CHECKD_H2_H
 #define CHECKD_H2_H
 
-#include "common/wire.h"
+#include "common/base/buf.h"
 
 #define H2_FRAME_MAX	16384	/* we announce no larger one */
 

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "checkd/h2.h"
 #include "checkd/hostport.h"
 #include "checkd/outcome.h"

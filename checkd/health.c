@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "checkd/health.h"
-#include "common/protobuf.h"
-#include "common/util.h"
+#include "common/schema/schema_protobuf.h"
+#include "common/base/util.h"
 
 #define SERVICE_MAX	1024
 #define MESSAGE_MAX	1024

@@ -5,7 +5,7 @@
 #ifndef CHECKD_HEALTH_H
 #define CHECKD_HEALTH_H
 
-#include "common/wire.h"
+#include "common/base/buf.h"
 
 #define HEALTH_ANSWER_MAX	4096	/* bytes of one that we read */
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "checkd/hostport.h"
 #include "checkd/target.h"
 
@@ -48,7 +48,7 @@ on_deadline(void *arg)
 	else if (conn_dialling(p->conn, text, sizeof(text)))
 		p->ops->fail(p, text);
 	else
-		p->ops->fail(p, p->up ? "no answer in time" :
+		p->ops->fail(p, p->up ? "timed out waiting for a response" :
 		    "tls: handshake: i/o timeout");
 }
 

@@ -18,8 +18,8 @@
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
 #include "checkd/target.h"
-#include "common/url.h"
-#include "common/util.h"
+#include "common/base/url_redact.h"
+#include "common/base/util.h"
 
 #define REQUESTS_MAX	10
 #define READ_BODY_MAX	(4u << 20)	/* read of one answer */

@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
 

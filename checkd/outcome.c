@@ -6,12 +6,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 #include "checkd/outcome.h"
 
-const char	passing[] = "passing";
-const char	warning[] = "warning";
-const char	critical[] = "critical";
+const char	passing[] = HEALTH_PASSING;
+const char	warning[] = HEALTH_WARNING;
+const char	critical[] = HEALTH_CRITICAL;
 
 const char *
 threshold_count(struct threshold *t, const char *status)

@@ -9,8 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/schema/msg.h"
-#include "common/tail.h"
+#include "common/types/msg.h"
+#include "common/base/tailbuf.h"
 
 #define OUTPUT_DEFAULT	4096
 #define OUTPUT_MAX	(512u << 10)	/* a message between daemons is 1 MB */

@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "checkd/poller.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
 #define BATCH	64
 

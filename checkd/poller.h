@@ -6,7 +6,7 @@
 #ifndef CHECKD_POLLER_H
 #define CHECKD_POLLER_H
 
-#include "common/ev.h"
+#include "common/net/ev.h"
 
 struct poller;
 

@@ -3,7 +3,8 @@
  */
 #include <stdlib.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
 

@@ -4,10 +4,10 @@
 #ifndef CHECKD_PROBE_H
 #define CHECKD_PROBE_H
 
-#include "common/check_kind.h"
-#include "common/ev.h"
-#include "common/ipc.h"
-#include "common/schema/msg.h"
+#include "common/model/check_kind.h"
+#include "common/net/ev.h"
+#include "common/privsep/ipc.h"
+#include "common/types/msg.h"
 #include "checkd/conn.h"
 
 /*

@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/schema/msg.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/types/msg.h"
+#include "common/base/util.h"
 #include "checkd/resolver.h"
 
 struct lookup {

@@ -4,8 +4,8 @@
 #ifndef CHECKD_RESOLVER_H
 #define CHECKD_RESOLVER_H
 
-#include "common/hosts.h"
-#include "common/ipc.h"
+#include "common/base/hosts.h"
+#include "common/privsep/ipc.h"
 
 #define RESOLVER_ADDRS_MAX 16
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "checkd/schedule.h"
+#include "common/base/rng.h"
 
 #define EARLY	10	/* a tenth of the interval */
 

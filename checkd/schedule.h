@@ -15,7 +15,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/util.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 
 /* Embedded in what is scheduled. */
 struct sched_entry {

@@ -13,8 +13,9 @@
 
 #include "checkd/outcome.h"
 #include "checkd/secure.h"
-#include "common/ev.h"
-#include "common/util.h"
+#include "common/net/ev.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
 
 struct secure {
 	SSL		*ssl;

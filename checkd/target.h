@@ -23,9 +23,6 @@ void target_clear(struct target *);
  * which is the caller's. */
 int target_url(const char *url, const char *method, struct target *,
     char **err);
-/* The same for one that is more than a host and a path; *t is empty. */
-int target_any_url(const char *url, const char *method, struct target *t,
-    char **err);
 /* Sets the host, with or without brackets.  -1: it is none. */
 int target_host(struct target *, const char *);
 /* A URL that stands in an answer to `base`, made whole; NULL: it is none.  The

@@ -8,9 +8,9 @@
 #include <unistd.h>
 
 #include "checkd/trust.h"
-#include "common/log.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 
 #define CA_MAX	(4u << 20)
 
@@ -90,7 +90,7 @@ read_bundle(int fd, struct wbuf *w)
 		w->len -= 65536 - (n > 0 ? (size_t)n : 0);
 	} while (n > 0);
 	if (n == -1)
-		log_warn("certificates: read");
+		log_warn("cannot read the CA certificates");
 }
 
 static X509_STORE *
@@ -138,7 +138,8 @@ trust_identify(struct trust *t, SSL_CTX *ctx)
 	if (t->cert != NULL && t->key != NULL &&
 	    (SSL_CTX_use_certificate(ctx, t->cert) != 1 ||
 	    SSL_CTX_use_PrivateKey(ctx, t->key) != 1))
-		log_warnx("certificate for checks: cannot be used");
+		log_warnx("cannot use the agent's certificate for checks; "
+		    "check cert_file and key_file");
 }
 
 SSL_CTX *

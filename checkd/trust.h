@@ -7,7 +7,7 @@
 
 #include <openssl/ssl.h>
 
-#include "common/schema/conf.h"
+#include "common/types/conf.h"
 
 struct trust;
 

@@ -8,7 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
 #include "checkd/target.h"

@@ -8,8 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/util.h"
-#include "discoctl/ctl.h"
+#include "common/base/util.h"
+#include "discoctl/complete.h"
+#include "discoctl/lib/ctl.h"
 
 #define RC_MAX	(1u << 20)	/* bytes of a start-up file */
 
@@ -76,7 +77,7 @@ change(const char *file, const char *line, bool install)
 	if (failed || (at != NULL) == install) {
 		(void)fclose(f);
 		fprintf(stderr, "Error executing CLI: 1 error occurred:\n\t* "
-		    "%s %s\n\n\n", failed ? "too long:" : install ?
+		    "%s %s\n\n\n", failed ? "file too large:" : install ?
 		    "already installed in" : "does not installed in", file);
 		return 1;
 	}

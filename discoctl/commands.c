@@ -1,414 +1,753 @@
 /*
- * The table of commands, in the order of their names.  A row without a function
- * stands in the list for all whose names begin with its own.
+ * The table of commands, with their help texts, in the order in which the help
+ * lists them.  A row without a function stands in the main list for all
+ * commands whose names begin with its name.
  */
-#include "common/util.h"
-#include "discoctl/ctl.h"
+#include <string.h>
+
+#include "common/base/util.h"
+#include "discoctl/acl/cmd.h"
+#include "discoctl/cmd/cmd.h"
+#include "discoctl/commands.h"
+#include "discoctl/complete.h"
+#include "discoctl/lib/ctl.h"
+#include "discoctl/why/cmd.h"
 
 const struct command commands[] = {
-	{ "acl", 0, "", "Tokens, policies, roles: who may do what", "", NULL },
-	{ "acl auth-method create", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -type TYPE -name NAME", "Create an ACL auth method",
-	  "Has the datacenter trust the tokens of somebody else, whose owners "
-	  "can then log in.",
-	  cmd_method_create },
-	{ "acl auth-method delete", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -name NAME", "Delete an ACL auth method",
-	  "Deletes an auth method, and with it the tokens that it made.",
-	  cmd_acl_delete },
-	{ "acl auth-method list", CMD_HTTP | CMD_DC | CMD_NS, "[options]",
-	  "Lists ACL auth methods", "Lists the auth methods.", cmd_acl_list },
-	{ "acl auth-method read", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -name NAME", "Read an ACL auth method",
-	  "Shows an auth method with its configuration.", cmd_acl_read },
-	{ "acl auth-method update", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -name NAME", "Update an ACL auth method",
-	  "Changes an auth method.  What is not given stays as it is.",
-	  cmd_method_update },
-	{ "acl binding-rule create", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -method NAME -bind-name NAME",
-	  "Create an ACL binding rule",
-	  "Says what those get who log in by an auth method.",
-	  cmd_rule_create },
-	{ "acl binding-rule delete", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -id ID", "Delete an ACL binding rule",
-	  "Deletes a binding rule; tokens that it gave something keep it.",
-	  cmd_acl_delete },
-	{ "acl binding-rule list", CMD_HTTP | CMD_DC | CMD_NS, "[options]",
-	  "Lists ACL binding rules",
-	  "Lists the binding rules, of all auth methods or one.",
-	  cmd_acl_list },
-	{ "acl binding-rule read", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -id ID", "Read an ACL binding rule",
-	  "Shows a binding rule.", cmd_acl_read },
-	{ "acl binding-rule update", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -id ID", "Update an ACL binding rule",
-	  "Changes a binding rule.  What is not given stays as it is.",
-	  cmd_rule_update },
-	{ "acl bootstrap", CMD_HTTP | CMD_DC, "[options]",
-	  "Bootstrap Consul's ACL system",
-	  "Makes the first token, which may do everything, and shows it.  That "
-	  "works once.",
-	  cmd_acl_bootstrap },
-	{ "acl explain", CMD_HTTP | CMD_DC,
-	  "[options] TOKEN METHOD|RIGHT [NAME]",
-	  "Says whether a token may do something, and why",
-	  "Says yes or no, and which rule of which policy decides, as in\n\n"
-	  "    discoctl acl explain 6a1f KVS.Apply app/config\n"
-	  "    discoctl acl explain 6a1f service:write web\n\n"
-	  "TOKEN is a secret, an accessor or the beginning of one.  Exits with "
-	  "2 for no.",
-	  cmd_acl_explain },
-	{ "acl policy create", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -name NAME", "Create an ACL policy",
-	  "Makes a policy: rules that tokens and roles are given by its name.",
-	  cmd_policy_create },
-	{ "acl policy delete", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -id ID", "Delete an ACL policy",
-	  "Deletes a policy, which its tokens and roles lose.", cmd_acl_delete },
-	{ "acl policy list", CMD_HTTP | CMD_DC | CMD_NS, "[options]",
-	  "Lists ACL policies", "Lists the policies.", cmd_acl_list },
-	{ "acl policy read", CMD_HTTP | CMD_DC | CMD_NS, "[options] -id ID",
-	  "Read an ACL policy", "Shows a policy with its rules.",
-	  cmd_acl_read },
-	{ "acl policy update", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -id ID", "Update an ACL policy",
-	  "Changes a policy.  What is not given stays as it is.",
-	  cmd_policy_update },
-	{ "acl role create", CMD_HTTP | CMD_DC | CMD_NS,
-	  "[options] -name NAME", "Create an ACL role",
-	  "Makes a role: policies and identities under one name.",
-	  cmd_role_create },
-	{ "acl role delete", CMD_HTTP | CMD_DC | CMD_NS, "[options] -id ID",
-	  "Delete an ACL role", "Deletes a role, which its tokens lose.",
-	  cmd_acl_delete },
-	{ "acl role list", CMD_HTTP | CMD_DC | CMD_NS, "[options]",
-	  "Lists ACL roles", "Lists the roles.", cmd_acl_list },
-	{ "acl role read", CMD_HTTP | CMD_DC | CMD_NS, "[options] -id ID",
-	  "Read an ACL role", "Shows a role.", cmd_acl_read },
-	{ "acl role update", CMD_HTTP | CMD_DC | CMD_NS, "[options] -id ID",
-	  "Update an ACL role",
-	  "Changes a role.  What is not given stays as it is.",
-	  cmd_role_update },
-	{ "acl set-agent-token", CMD_HTTP | CMD_DC, "[options] TYPE TOKEN",
-	  "Assign tokens for the Consul Agent's usage",
-	  "Gives the running agent a token.  TYPE is\n\n"
-	  "    default        for questions of this host that come without one, "
-	  "DNS's too\n"
-	  "    agent          for what the agent does itself; default by "
-	  "default\n"
-	  "    master         opens the agent's own API when no server answers\n"
-	  "    replication    for copying tokens and policies from the primary "
-	  "datacenter\n\n"
-	  "TOKEN is its secret, @FILE, or - for standard input.",
-	  cmd_set_agent_token },
-	{ "acl token clone", CMD_HTTP | CMD_DC | CMD_NS, "[options] -id ID",
-	  "Clone an ACL token",
-	  "Makes another token that may do the same.", cmd_token_clone },
-	{ "acl token create", CMD_HTTP | CMD_DC | CMD_NS, "[options]",
-	  "Create an ACL token",
-	  "Makes a token with policies, roles or identities, and shows its "
-	  "secret.",
-	  cmd_token_create },
-	{ "acl token delete", CMD_HTTP | CMD_DC | CMD_NS, "[options] -id ID",
-	  "Delete an ACL token",
-	  "Deletes a token: its owners may do no more than anybody.",
-	  cmd_acl_delete },
-	{ "acl token list", CMD_HTTP | CMD_DC | CMD_NS, "[options]",
-	  "List ACL tokens", "Lists the tokens, without their secrets.",
-	  cmd_acl_list },
-	{ "acl token read", CMD_HTTP | CMD_DC | CMD_NS, "[options] -id ID",
-	  "Read an ACL token", "Shows a token with its secret.",
-	  cmd_acl_read },
-	{ "acl token update", CMD_HTTP | CMD_DC | CMD_NS, "[options] -id ID",
-	  "Update an ACL token",
-	  "Changes a token.  Its policies, roles and identities become those "
-	  "that are\ngiven, unless a -merge option keeps the old ones.",
-	  cmd_token_update },
-	{ "acl translate-rules", CMD_HTTP | CMD_DC, "[options] TRANSLATE",
-	  "Translate the legacy rule syntax into the current syntax",
-	  "Prints rules as policies have them today.  TRANSLATE is the old "
-	  "rules, @FILE, -\nfor standard input, or a token that has them.",
-	  cmd_translate_rules },
-	{ "adopt", CMD_HTTP, "[options]",
-	  "Moves the datacenter from Consul to disco, or back",
-	  "Shows which servers are Consul's, who leads, what would have no "
-	  "effect with disco,\nand the step for each host, in order.  With -run it "
-	  "does them, one by one: the\ncommand is run by a shell with NODE, ADDRESS "
-	  "and STEP in its environment, as in\n\n"
-	  "    discoctl adopt -run 'ssh root@$ADDRESS disco-move $STEP'\n\n"
-	  "and a step that fails is undone.",
-	  cmd_adopt },
-	{ "agent", 0, "[options]", "Runs an agent: discod in the foreground",
-	  "Runs the suite in the foreground.  The options are those of discod.",
-	  cmd_agent },
-	{ "catalog datacenters", CMD_HTTP | CMD_DC, "[options]",
-	  "Lists all known datacenters",
-	  "Retrieves the list of all known datacenters.",
-	  cmd_catalog_datacenters },
-	{ "catalog nodes", CMD_HTTP | CMD_DC | CMD_TABLE, "[options]",
-	  "Lists all nodes in the given datacenter",
-	  "Retrieves the list of nodes registered in a given datacenter.",
-	  cmd_catalog_nodes },
-	{ "catalog services", CMD_HTTP | CMD_DC | CMD_NS | CMD_TABLE, "[options]",
-	  "Lists all registered services in a datacenter",
-	  "Retrieves the list of services registered in a given datacenter.",
-	  cmd_catalog_services },
-	{ "checks", CMD_HTTP, "[options] [CHECK]",
-	  "Shows this agent's checks and their runs",
-	  "Lists the checks of this agent: state, how long the last run took, "
-	  "how long ago it\nwas and when the next one is.  With an ID: that "
-	  "check with its output and its last\nchanges.",
-	  cmd_checks },
-	{ "dns log", CMD_HTTP, "[options] on | off",
-	  "Logs DNS queries while the agent runs",
-	  "Has dnsd write its queries, or with -every a part of them, to its "
-	  "log: who asked\nwhat, and what came.  At most 100 a second are "
-	  "written; the others are counted.",
-	  cmd_dns_log },
-	{ "completion", 0, "[options] bash|zsh|fish",
-	  "Prints what a shell needs to complete commands",
-	  "Prints what a shell has to be told to complete commands and "
-	  "options, as in\n\n    eval \"$(discoctl completion bash)\"",
-	  cmd_completion },
-	{ "connect ca get-config", CMD_HTTP | CMD_DC, "[options]",
-	  "Display the current Connect Certificate Authority (CA) configuration",
-	  "Displays the configuration of the CA that signs for agents and "
-	  "services.  A private\nkey in it is hidden.",
-	  cmd_ca_get },
-	{ "connect ca set-config", CMD_HTTP | CMD_DC, "[options]",
-	  "Modify the current Connect CA configuration",
-	  "Modifies the configuration of the CA.  With another PrivateKey it "
-	  "gets another root,\nwhich the old one signs, too.  Who writes back "
-	  "a hidden key keeps it.",
-	  cmd_ca_set },
-	{ "event", CMD_HTTP, "[options] [payload]", "Fire a new event",
-	  "Sends a user event to all nodes of the datacenter, or to those that "
-	  "the\nexpressions match.  The payload may have about 400 bytes.",
-	  cmd_event },
-	{ "exec", CMD_HTTP | CMD_DC, "[options] [-|command...]",
-	  "Executes a command on Consul nodes",
-	  "Runs a command on the agents that allow it: those of Consul whose "
-	  "disable_remote_exec\nis false, never those of disco.  - takes a "
-	  "script from standard input.",
-	  cmd_exec },
-	{ "force-leave", CMD_HTTP, "[options] name",
-	  "Forces a member of the cluster to enter the \"left\" state",
-	  "Forces a member of the cluster to enter the \"left\" state.  If it "
-	  "is still alive,\nit will rejoin.",
-	  cmd_force_leave },
-	{ "history", CMD_HTTP | CMD_DC | CMD_TABLE, "[options]",
-	  "Shows what happened in the datacenter",
-	  "Members that failed, left or came back, checks that changed, services, "
-	  "leaders and\nmaintenance: when, why, and who did it where that is "
-	  "known.  The newest is last.",
-	  cmd_history },
-	{ "info", CMD_HTTP, "[options]",
-	  "Provides debugging information for operators",
-	  "Figures of the agent: membership, consensus, checks.",
-	  cmd_info },
-	{ "join", CMD_HTTP, "[options] address ...",
-	  "Tell an agent to join a cluster",
-	  "Tells a running agent to join the cluster by at least one existing "
-	  "member.",
-	  cmd_join },
-	{ "keygen", 0, "", "Generates a new encryption key",
-	  "Prints a new key of 32 bytes for the gossip, as encrypt takes it.",
-	  cmd_keygen },
-	{ "keyring", CMD_HTTP, "[options]",
-	  "Manages gossip layer encryption keys",
-	  "Lists, installs, changes and removes the keys of the gossip on all "
-	  "members, of\nthe LAN and the WAN.  Asks a server.  Exits with 1 "
-	  "when a member failed or was silent.",
-	  cmd_keyring },
-	{ "kv delete", CMD_HTTP | CMD_DC | CMD_NS, "[options] KEY_OR_PREFIX",
-	  "Removes data from the KV store",
-	  "Removes a key, or with -recurse all keys that begin so.",
-	  cmd_kv_delete },
-	{ "kv export", CMD_HTTP | CMD_DC | CMD_NS, "[options] [PREFIX]",
-	  "Exports a tree from the KV store as JSON",
-	  "Prints keys, flags and values as JSON, as kv import takes it.",
-	  cmd_kv_export },
-	{ "kv get", CMD_HTTP | CMD_DC | CMD_NS, "[options] [KEY_OR_PREFIX]",
-	  "Retrieves or lists data from the KV store",
-	  "Prints the value of a key, or with -recurse all keys that begin so.",
-	  cmd_kv_get },
-	{ "kv import", CMD_HTTP | CMD_DC | CMD_NS, "[options] DATA",
-	  "Imports a tree stored as JSON to the KV store",
-	  "Writes keys as kv export printed them.  DATA is JSON, @FILE, or - "
-	  "for\nstandard input.",
-	  cmd_kv_import },
-	{ "kv put", CMD_HTTP | CMD_DC | CMD_NS, "[options] KEY [DATA]",
-	  "Sets or updates data in the KV store",
-	  "Writes a key.  DATA is the value, @FILE, or - for standard input; "
-	  "none is\nan empty value.",
-	  cmd_kv_put },
-	{ "leave", CMD_HTTP, "[options]",
-	  "Gracefully leaves the cluster and shuts down",
-	  "Causes the agent to gracefully leave the cluster and stop.",
-	  cmd_leave },
-	{ "lock", CMD_HTTP | CMD_DC, "[options] PREFIX COMMAND...",
-	  "Execute a command holding a lock",
-	  "Takes the lock, or with -n one place of several, at PREFIX, and runs "
-	  "the command\nwhile it is held.  The command is told to end when the "
-	  "lock is lost.",
-	  cmd_lock },
-	{ "login", CMD_HTTP | CMD_DC | CMD_NS, "[options]",
-	  "Login to Consul using an auth method",
-	  "Gets a token for one that an auth method knows, and writes its "
-	  "secret to a file.",
-	  cmd_login },
-	{ "logout", CMD_HTTP | CMD_DC, "[options]",
-	  "Destroy a Consul token created with login",
-	  "Destroys the token that it is called with, if login made it.",
-	  cmd_logout },
-	{ "maint", CMD_HTTP, "[options]",
-	  "Controls node or service maintenance mode",
-	  "Takes a node, or with -service one service, out of DNS and of "
-	  "healthy answers.\nWithout options: shows what is in maintenance.",
-	  cmd_maint },
-	{ "members", CMD_HTTP | CMD_TABLE, "[options]",
-	  "Lists the members of a cluster",
-	  "Outputs the members as the agent knows them.",
-	  cmd_members },
-	{ "monitor", CMD_HTTP, "[options]", "Stream logs from a Consul agent",
-	  "Shows the log of the agent as it is written, also lines of levels "
-	  "that its own log\nleaves out.",
-	  cmd_monitor },
-	{ "operator autopilot get-config", CMD_HTTP | CMD_DC, "[options]",
-	  "Display the current Autopilot configuration",
-	  "Displays the current Autopilot configuration.",
-	  cmd_autopilot_get },
-	{ "operator autopilot set-config", CMD_HTTP | CMD_DC, "[options]",
-	  "Modify the current Autopilot configuration",
-	  "Modifies the current Autopilot configuration.  What is not given "
-	  "stays as it is.",
-	  cmd_autopilot_set },
-	{ "operator raft list-peers", CMD_HTTP | CMD_DC | CMD_TABLE, "[options]",
-	  "Display the current Raft peer configuration",
-	  "Displays the current Raft peer configuration.",
-	  cmd_list_peers },
-	{ "operator raft recover", CMD_HTTP, "[options]",
-	  "Goes on with one server when the others are lost",
-	  "On a server whose majority is lost for good: shows what is there, "
-	  "and with -yes\nmakes this server go on alone.  Refuses while a "
-	  "majority, or a server with more of\nthe log, is alive.  Others may "
-	  "join again with an empty catalog/raft directory.",
-	  cmd_recover },
-	{ "operator raft remove-peer", CMD_HTTP | CMD_DC, "[options]",
-	  "Remove a Consul server from the Raft configuration",
-	  "Removes the server with the given -address or -id from the Raft "
-	  "configuration.  One that is alive is added again.",
-	  cmd_remove_peer },
-	{ "reload", CMD_HTTP, "",
-	  "Triggers the agent to reload configuration files",
-	  "Causes the agent to read its configuration again, as SIGHUP does.",
-	  cmd_reload },
-	{ "rtt", CMD_HTTP, "[options] node1 [node2]",
-	  "Estimates network round trip time between nodes",
-	  "Estimates the round trip between two nodes, or a node and the "
-	  "agent's own, by\ntheir network coordinates.",
-	  cmd_rtt },
-	{ "secure", CMD_HTTP | CMD_TABLE, "[options]",
-	  "Encrypts and closes a cluster that is running open",
-	  "On a server.  Shows how far the hosts are on the way, or takes them "
-	  "on, step by\nstep, as in\n\n"
-	  "    discoctl secure -to=demand\n\n"
-	  "All hosts follow by themselves, and nothing is interrupted.  Before "
-	  "a step that\nwould shut somebody out it stops, and says whom.",
-	  cmd_secure },
-	{ "services deregister", CMD_HTTP | CMD_DC | CMD_NS, "[options] [FILE...]",
-	  "Deregister services with the local agent",
-	  "Deregisters services, by definition files or by -id.",
-	  cmd_services_deregister },
-	{ "services register", CMD_HTTP | CMD_DC | CMD_NS, "[options] [FILE...]",
-	  "Register services with the local agent",
-	  "Registers services, by definition files or by options.",
-	  cmd_services_register },
-	{ "snapshot consul", 0, "[options] FILE DIR",
-	  "Has a Consul server begin with a snapshot",
-	  "Makes of a snapshot what a server of Consul starts from, in its data "
-	  "directory\nDIR: it leads at once, alone, with that state, and others "
-	  "join it.  DIR has the\nserver's node-id; a raft directory that is "
-	  "there gets another name.",
-	  cmd_snapshot_consul },
-	{ "snapshot inspect", 0, "[options] FILE",
-	  "Displays information about a snapshot file",
-	  "Displays information about a snapshot file on disk.",
-	  cmd_snapshot_inspect },
-	{ "snapshot restore", CMD_HTTP | CMD_DC, "[options] FILE",
-	  "Restores a snapshot of the state of the servers",
-	  "Puts the state that is in a snapshot file in the place of what the "
-	  "servers have: catalog, keys, sessions, prepared queries.  Services "
-	  "and checks of agents that are running come back by themselves.",
-	  cmd_snapshot_restore },
-	{ "snapshot save", CMD_HTTP | CMD_DC, "[options] FILE",
-	  "Saves a snapshot of the state of the servers",
-	  "Writes the state of the servers, as of one moment, to a file that "
-	  "only its owner can read, and verifies it.",
-	  cmd_snapshot_save },
-	{ "status", CMD_HTTP | CMD_TABLE, "[options]",
-	  "Shows the daemons of this node",
-	  "A table of the daemons: pid, user, state, restarts, uptime, memory, "
-	  "sandbox.",
+	/* Monitor and diagnose */
+	{ "status", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE,
+	  "[options]",
+	  "Show the state of this node's daemons",
+	  "Lists the daemons of this node with their process ID, user, state, "
+	  "restart count, uptime, memory use, event loop lag, sync latency "
+	  "and sandbox. The last lines report stalled disks, dropped log "
+	  "lines, hangs, and whether queries are answered by the servers or "
+	  "in degraded mode.",
+	  "discoctl status\n",
 	  cmd_status },
-	{ "ticket", CMD_HTTP | CMD_TABLE, "[options]",
-	  "Makes a ticket, with which a host joins a secure cluster",
-	  "Prints one line.  On another host, discod -ticket takes it, and "
-	  "gets a certificate,\nthe gossip key and a token.  Root needs no "
-	  "token on a server; others need the\nrights acl:write and "
-	  "operator:write.",
-	  cmd_ticket },
-	{ "tls ca create", 0, "[options]", "Create a new consul CA",
-	  "Makes a CA for the certificates of agents, in the files\n"
-	  "consul-agent-ca.pem and consul-agent-ca-key.pem of this directory.",
-	  cmd_tls_ca_create },
-	{ "tls cert create", 0, "[options]", "Create a new certificate",
-	  "Makes a certificate signed by such a CA, in files of this "
-	  "directory:\ndc1-server-consul-0.pem and "
-	  "dc1-server-consul-0-key.pem, or the next number.\nOne of -server, "
-	  "-client and -cli says for whom.",
-	  cmd_tls_cert_create },
-	{ "tls list", CMD_HTTP | CMD_TABLE, "[options]",
-	  "Shows the roots of the servers' CA",
-	  "A table: each root, whether it signs certificates, until when it is "
-	  "valid, and\nhow many hosts of a secure cluster have one of it.  "
-	  "Below are those who have\nnot followed yet.",
-	  cmd_tls_list },
-	{ "tls rotate", CMD_HTTP, "[options]",
-	  "Gives the servers' CA another root",
-	  "The old root signs the new one, so nobody is refused.  Hosts of a "
-	  "secure cluster\nget certificates of the new one by themselves, and "
-	  "the old one goes when all have.\nThis takes the right "
-	  "operator:write.",
-	  cmd_tls_rotate },
-	{ "top", CMD_HTTP, "[options]",
-	  "Shows members, services and daemons, live",
-	  "Members, services, the leader and the daemons of this node with "
-	  "their CPU and\nmemory, drawn again as time passes; q ends it.  "
-	  "Not on a terminal: once.",
-	  cmd_top },
-	{ "validate", 0, "[options] FILE_OR_DIRECTORY...",
-	  "Validate config files and directories",
-	  "Checks configuration files as a starting agent does.",
-	  cmd_validate },
-	{ "version", 0, "[options]", "Prints the version", "Prints the version.",
-	  cmd_version },
-	{ "watch", CMD_HTTP | CMD_DC, "[options] [child...]",
-	  "Watch for changes in Consul",
-	  "Follows keys, services, nodes, checks or events.  Without a child "
-	  "shows them once;\nelse runs it at each change, with what is there "
-	  "now as JSON on its standard input\nand the index in CONSUL_INDEX.",
-	  cmd_watch },
-	{ "why", CMD_HTTP | CMD_DC | CMD_TABLE, "[options] NAME",
-	  "Says why a name is answered, or is not",
-	  "Says of a service, a node, a name of DNS or a key whether it is "
-	  "answered, and\nwhat decides it, as in\n\n"
-	  "    discoctl why web\n"
-	  "    discoctl why v1.web.service.dc2.consul\n\n"
-	  "Exits with 0 when it is, with 1 when it is not, and with 2 when that "
-	  "cannot be\nfound out.",
+	{ "why", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options] NAME",
+	  "Explain why a name does or does not resolve",
+	  "Reports whether a service, node or DNS name resolves, and which "
+	  "check, setting or failure decides it. For a key, it reports who "
+	  "holds the lock.\n\n"
+	  "The exit status is 0 if the name resolves or the key exists, 1 if "
+	  "not, and 2 if the state is unknown.",
+	  "discoctl why web\n"
+	  "discoctl why -watch v1.web.service.dc2.consul\n",
 	  cmd_why },
+	{ "history", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options]",
+	  "Show recent changes in the datacenter",
+	  "Lists changes to members, services, checks, maintenance and the "
+	  "leader, oldest first. Each line has the time and, where known, the "
+	  "reason and the author.",
+	  "discoctl history -service=web -since=2h\n",
+	  cmd_history },
+	{ "checks", TASK_DIAGNOSE, CMD_HTTP,
+	  "[options] [CHECK]",
+	  "Show this agent's health checks",
+	  "Lists this agent's checks with their status, the duration and age "
+	  "of the last run, and the time until the next run. Given a check "
+	  "ID, it shows that check's full output and recent status changes.",
+	  "discoctl checks\n"
+	  "discoctl checks -json service:web\n",
+	  cmd_checks },
+	{ "top", TASK_DIAGNOSE, CMD_HTTP,
+	  "[options]",
+	  "Show a live view of members, services and daemons",
+	  "Shows the leader, the members, the services, and the CPU and "
+	  "memory use of this node's daemons. Problems are listed first. "
+	  "Press q to quit. If the output is not a terminal, the view is "
+	  "printed once.",
+	  "discoctl top -interval=5s\n",
+	  cmd_top },
+	{ "dns log", TASK_DIAGNOSE, CMD_HTTP,
+	  "[options] on|off",
+	  "Turn DNS query logging on or off",
+	  "Makes dnsd log the client, name and result of each query. Each "
+	  "dnsd process logs at most 100 queries per second and counts the "
+	  "rest. Logging is off again after the agent restarts.",
+	  "discoctl dns log -every=10 on\n",
+	  cmd_dns_log },
+	{ "monitor", TASK_DIAGNOSE, CMD_HTTP,
+	  "[options]",
+	  "Follow the agent's log",
+	  "Prints the agent's log messages as they occur, until you interrupt "
+	  "it. You can select a more detailed level than the agent writes to "
+	  "its own log.",
+	  "discoctl monitor -log-level=debug\n",
+	  cmd_monitor },
+	{ "info", TASK_DIAGNOSE, CMD_HTTP,
+	  "[options]",
+	  "Show the agent's internal counters",
+	  "Prints counters and state for the agent, gossip and Raft, by "
+	  "section.",
+	  "discoctl info\n",
+	  cmd_info },
+	{ "rtt", TASK_DIAGNOSE, CMD_HTTP,
+	  "[options] NODE1 [NODE2]",
+	  "Estimate the round-trip time between two nodes",
+	  "Computes the estimate from the network coordinates that agents "
+	  "measure. NODE2 defaults to the agent's own node.",
+	  "discoctl rtt node1 node2\n",
+	  cmd_rtt },
+
+	/* Secure a cluster */
+	{ "secure", TASK_SECURE, CMD_HTTP | CMD_TABLE,
+	  "[options]",
+	  "Turn on encryption and access control",
+	  "Secures a running cluster in five phases, without downtime: keys, "
+	  "encrypt, demand, tokens and closed. Run it on a server. Without "
+	  "-to, it shows the security phase of each node.\n\n"
+	  "Nodes follow automatically. If the next phase would lock out a "
+	  "node, the command stops and names that node.",
+	  "discoctl secure\n"
+	  "discoctl secure -to=demand\n",
+	  cmd_secure },
+	{ "ticket", TASK_SECURE, CMD_HTTP | CMD_TABLE,
+	  "[options]",
+	  "Create, list or revoke join tokens",
+	  "Prints a ticket, which is a join token for a secure cluster. A new "
+	  "host passes it to \"discod -ticket\" and receives a certificate, "
+	  "the gossip key and an ACL token.\n\n"
+	  "On a server, root needs no token. Other users need the permissions "
+	  "acl:write and operator:write.",
+	  "discoctl ticket -uses=10 -for=24h -network=10.0.0.0/8\n"
+	  "discoctl ticket -list\n",
+	  cmd_ticket },
+	{ "tls list", TASK_SECURE, CMD_HTTP | CMD_TABLE,
+	  "[options]",
+	  "List the root certificates of the cluster's CA",
+	  "Shows for each root whether it is the active one, when it expires, "
+	  "and how many nodes have a certificate from it. Nodes that do not "
+	  "use the active root yet are listed after the table.",
+	  "discoctl tls list\n",
+	  cmd_tls_list },
+	{ "tls rotate", TASK_SECURE, CMD_HTTP,
+	  "[options]",
+	  "Replace the root certificate of the cluster's CA",
+	  "Creates a new root and signs it with the old one, so that no node "
+	  "is rejected. Nodes of a secure cluster renew their certificates "
+	  "automatically, and the old root is removed when no node needs it. "
+	  "Requires operator:write.",
+	  "discoctl tls rotate\n",
+	  cmd_tls_rotate },
+	{ "tls ca create", TASK_SECURE, 0,
+	  "[options]",
+	  "Create a CA for manually managed certificates",
+	  "Writes a CA certificate and its private key to DOMAIN-agent-ca.pem "
+	  "and DOMAIN-agent-ca-key.pem in the current directory. It needs no "
+	  "agent and never overwrites a file.",
+	  "discoctl tls ca create -days=3650\n",
+	  cmd_tls_ca_create },
+	{ "tls cert create", TASK_SECURE, 0,
+	  "[options]",
+	  "Create a certificate with a manually managed CA",
+	  "Writes a certificate and its private key to numbered files in the "
+	  "current directory, such as dc1-server-consul-0.pem and "
+	  "dc1-server-consul-0-key.pem. Specify one of -server, -client and "
+	  "-cli.",
+	  "discoctl tls cert create -server -dc=dc1\n",
+	  cmd_tls_cert_create },
+	{ "keygen", TASK_SECURE, 0,
+	  "[options]",
+	  "Generate a gossip encryption key",
+	  "Prints a random 32-byte key in Base64, for the \"encrypt\" setting "
+	  "in disco.conf(5).",
+	  "discoctl keygen\n",
+	  cmd_keygen },
+	{ "keyring", TASK_SECURE, CMD_HTTP,
+	  "[options]",
+	  "List or change the gossip encryption keys",
+	  "Manages the gossip keys of all members of the LAN and WAN pools. "
+	  "Run it on a server. The exit status is 1 if a member reports an "
+	  "error or does not respond.",
+	  "discoctl keyring -list\n"
+	  "discoctl keyring -rotate\n",
+	  cmd_keyring },
+	{ "connect ca get-config", TASK_SECURE, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Show the configuration of the cluster's CA",
+	  "Prints the configuration of the CA that signs certificates for "
+	  "agents and services, as JSON. The private key is hidden.",
+	  "discoctl connect ca get-config\n",
+	  cmd_ca_get },
+	{ "connect ca set-config", TASK_SECURE, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Change the configuration of the cluster's CA",
+	  "Replaces the CA's configuration. A different PrivateKey creates a "
+	  "new root, which the old root signs. If you send back the hidden "
+	  "value from get-config, the current key is kept.",
+	  "discoctl connect ca set-config -config-file=ca.json\n",
+	  cmd_ca_set },
+
+	/* Migrate */
+	{ "adopt", TASK_MIGRATE, CMD_HTTP,
+	  "[options]",
+	  "Migrate a datacenter from Consul to disco, or back",
+	  "Shows which agent each host runs, which stored entries disco would "
+	  "ignore, and the migration steps in order.\n\n"
+	  "With -run, it carries out the steps for the servers, one at a "
+	  "time. The shell command receives NODE, ADDRESS and STEP in its "
+	  "environment. If a step fails, the migration is rolled back. If a "
+	  "new server may already have acknowledged writes, it stops instead "
+	  "and prints the commands that finish it.",
+	  "discoctl adopt\n"
+	  "discoctl adopt -run='ssh root@$ADDRESS disco-move $STEP'\n",
+	  cmd_adopt },
+	{ "snapshot consul", TASK_MIGRATE, 0,
+	  "[options] FILE DIR",
+	  "Seed a Consul data directory from a snapshot",
+	  "Prepares the data directory DIR so that a Consul server starts "
+	  "with the state in FILE, as the only voter. Other servers can then "
+	  "join it. DIR must contain the server's node-id file. An existing "
+	  "raft directory is renamed, not deleted.",
+	  "discoctl snapshot consul -address=10.0.0.2:8300 backup.snap "
+	  "/var/lib/consul\n",
+	  cmd_snapshot_consul },
+
+	/* Register and find services */
+	{ "services register", TASK_SERVICES, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] [FILE...]",
+	  "Add services to this agent",
+	  "Registers the services that the files define, or one service "
+	  "described by options. The file format is described in "
+	  "disco.conf(5).",
+	  "discoctl services register -name=web -port=8080 -tag=v1\n"
+	  "discoctl services register web.json\n",
+	  cmd_services_register },
+	{ "services deregister", TASK_SERVICES, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] [FILE...]",
+	  "Remove services from this agent",
+	  "Removes the services that the files define, or the instance given "
+	  "by -id.",
+	  "discoctl services deregister -id=web\n",
+	  cmd_services_deregister },
+	{ "maint", TASK_SERVICES, CMD_HTTP,
+	  "[options]",
+	  "Start, end or show maintenance",
+	  "Excludes all services of this node, or one of them, from DNS "
+	  "answers and from queries for healthy instances. Without options, "
+	  "it shows what is in maintenance.",
+	  "discoctl maint -enable -service=web -for=30m -reason='new disk'\n"
+	  "discoctl maint -disable -service=web\n",
+	  cmd_maint },
+	{ "catalog services", TASK_SERVICES,
+	  CMD_HTTP | CMD_DC | CMD_NS | CMD_TABLE,
+	  "[options]",
+	  "List the services in the catalog",
+	  "Prints the name of every service in the datacenter, whatever its "
+	  "health.",
+	  "discoctl catalog services -tags\n",
+	  cmd_catalog_services },
+	{ "catalog nodes", TASK_SERVICES, CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options]",
+	  "List the nodes in the catalog",
+	  "Prints the name, ID, address and datacenter of each node in the "
+	  "catalog.",
+	  "discoctl catalog nodes -service=web\n",
+	  cmd_catalog_nodes },
+	{ "catalog datacenters", TASK_SERVICES, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "List the datacenters",
+	  "Prints the agent's own datacenter, followed by the others in order "
+	  "of round-trip time.",
+	  "discoctl catalog datacenters\n",
+	  cmd_catalog_datacenters },
+
+	/* Use keys, locks and events */
+	{ "kv get", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] [KEY_OR_PREFIX]",
+	  "Read a key, or all keys with a prefix",
+	  "Prints the value of a key. With -recurse or -keys, it lists the "
+	  "keys that start with a prefix.",
+	  "discoctl kv get app/port\n"
+	  "discoctl kv get -recurse app/\n",
+	  cmd_kv_get },
+	{ "kv put", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] KEY [DATA]",
+	  "Write a key",
+	  "Creates a key or replaces its value. DATA is literal text, @FILE, "
+	  "or - for standard input. Without DATA, the value is empty.",
+	  "discoctl kv put app/port 8080\n"
+	  "discoctl kv put -cas -modify-index=42 app/config @config.json\n",
+	  cmd_kv_put },
+	{ "kv delete", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] KEY_OR_PREFIX",
+	  "Delete a key, or all keys with a prefix",
+	  "Deletes one key. With -recurse, it deletes every key that starts "
+	  "with the prefix.",
+	  "discoctl kv delete -recurse app/\n",
+	  cmd_kv_delete },
+	{ "kv export", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] [PREFIX]",
+	  "Print keys and values as JSON",
+	  "Prints the name, flags and Base64 value of every key with the "
+	  "prefix, in the format that \"kv import\" reads.",
+	  "discoctl kv export app/ >app.json\n",
+	  cmd_kv_export },
+	{ "kv import", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] DATA",
+	  "Write keys from JSON",
+	  "Writes the keys from the output of \"kv export\". DATA is literal "
+	  "JSON, @FILE, or - for standard input. If any entry is invalid, "
+	  "nothing is written.",
+	  "discoctl kv import @app.json\n",
+	  cmd_kv_import },
+	{ "lock", TASK_KEYS, CMD_HTTP | CMD_DC,
+	  "[options] PREFIX COMMAND...",
+	  "Run a command while holding a lock",
+	  "Acquires the lock at the key prefix PREFIX, runs the command, and "
+	  "releases the lock when the command exits. If the lock is lost, the "
+	  "command receives SIGTERM, and SIGKILL 5 seconds later.",
+	  "discoctl lock -timeout=1m locks/backup ./backup.sh\n",
+	  cmd_lock },
+	{ "watch", TASK_KEYS, CMD_HTTP | CMD_DC,
+	  "[options] [COMMAND...]",
+	  "Run a command when data changes",
+	  "Watches keys, services, nodes, checks or events. The command runs "
+	  "once at the start and after each change, with the current data as "
+	  "JSON on standard input and the index in CONSUL_INDEX. Without a "
+	  "command, the data is printed once.",
+	  "discoctl watch -type=service -service=web ./update-proxy.sh\n",
+	  cmd_watch },
+	{ "event", TASK_KEYS, CMD_HTTP,
+	  "[options] [PAYLOAD]",
+	  "Send an event to the nodes",
+	  "Sends a user event by gossip to all nodes in the datacenter, or to "
+	  "those that match the filters. The payload can be about 400 bytes "
+	  "long.",
+	  "discoctl event -name=deploy -service=web v1.4\n",
+	  cmd_event },
+	{ "exec", TASK_KEYS, CMD_HTTP | CMD_DC,
+	  "[options] [-|COMMAND...]",
+	  "Run a command on the remaining Consul agents",
+	  "Runs a command on the Consul agents in the cluster that have "
+	  "disable_remote_exec set to false. disco agents never run such "
+	  "commands. With -, the script is read from standard input.",
+	  "discoctl exec -node='^web' uptime\n",
+	  cmd_exec },
+
+	/* Run an agent and manage membership */
+	{ "agent", TASK_AGENT, CMD_EXEC,
+	  "[options]",
+	  "Run an agent in the foreground",
+	  "Runs discod in the foreground. The options are those of discod(8).",
+	  "discoctl agent -server -bootstrap-expect=1 "
+	  "-data-dir=/var/lib/disco\n",
+	  cmd_agent },
+	{ "validate", TASK_AGENT, 0,
+	  "[options] FILE_OR_DIRECTORY...",
+	  "Check configuration files for errors",
+	  "Applies the same checks as a starting agent. It does not need a "
+	  "running agent.",
+	  "discoctl validate /etc/disco\n",
+	  cmd_validate },
+	{ "reload", TASK_AGENT, CMD_HTTP,
+	  "[options]",
+	  "Make the agent reread its configuration",
+	  "Has the same effect as sending SIGHUP to discod. disco.conf(5) "
+	  "lists the settings that a reload can change.",
+	  "discoctl reload\n",
+	  cmd_reload },
+	{ "members", TASK_AGENT, CMD_HTTP | CMD_TABLE,
+	  "[options]",
+	  "List the cluster's members",
+	  "Lists the members and their status as this agent sees them through "
+	  "gossip. The exit status is 2 if no member matches.",
+	  "discoctl members -status=failed\n",
+	  cmd_members },
+	{ "join", TASK_AGENT, CMD_HTTP,
+	  "[options] ADDRESS...",
+	  "Join this agent to a cluster",
+	  "Contacts existing members at the given addresses. One reachable "
+	  "member is enough.",
+	  "discoctl join 10.0.0.2 10.0.0.3\n",
+	  cmd_join },
+	{ "leave", TASK_AGENT, CMD_HTTP,
+	  "[options]",
+	  "Leave the cluster and stop the agent",
+	  "Announces that this node is leaving, then stops the agent. The "
+	  "other members show the node as left instead of failed.",
+	  "discoctl leave\n",
+	  cmd_leave },
+	{ "force-leave", TASK_AGENT, CMD_HTTP,
+	  "[options] NODE",
+	  "Mark a failed member as having left",
+	  "Use this for a node that will not come back. A node that is still "
+	  "running rejoins the cluster.",
+	  "discoctl force-leave -prune node3\n",
+	  cmd_force_leave },
+
+	/* Back up and manage the servers */
+	{ "snapshot save", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	  "[options] FILE",
+	  "Back up the servers' state to a file",
+	  "Saves a consistent copy of the servers' state and verifies it. The "
+	  "file contains secrets, so only its owner can read it.",
+	  "discoctl snapshot save backup.snap\n",
+	  cmd_snapshot_save },
+	{ "snapshot restore", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	  "[options] FILE",
+	  "Replace the servers' state with a backup",
+	  "Replaces the whole state of the servers, including the catalog, "
+	  "keys, sessions and prepared queries. Running agents then register "
+	  "their services and checks again.",
+	  "discoctl snapshot restore backup.snap\n",
+	  cmd_snapshot_restore },
+	{ "snapshot inspect", TASK_SERVERS, 0,
+	  "[options] FILE",
+	  "Verify a backup and show its metadata",
+	  "Verifies the file's checksums and prints its ID, size, Raft index, "
+	  "term and format version. It does not need an agent.",
+	  "discoctl snapshot inspect backup.snap\n",
+	  cmd_snapshot_inspect },
+	{ "operator raft leader", TASK_SERVERS, CMD_HTTP,
+	  "[options]",
+	  "Print the address of the leader",
+	  "Prints the Raft address of the leader, and fails if there is none. "
+	  "This command needs no token.",
+	  "discoctl operator raft leader\n",
+	  cmd_raft_leader },
+	{ "operator raft list-peers", TASK_SERVERS,
+	  CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options]",
+	  "List the servers and show the leader",
+	  "Lists the servers that replicate the catalog, and shows which ones "
+	  "are voters. Use -stale if the cluster has no leader.",
+	  "discoctl operator raft list-peers -stale\n",
+	  cmd_list_peers },
+	{ "operator raft remove-peer", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Remove a server from the Raft peers",
+	  "Removes the server given by -address or -id. A server that is "
+	  "still running is added again automatically.",
+	  "discoctl operator raft remove-peer -address=10.0.0.4:8300\n",
+	  cmd_remove_peer },
+	{ "operator raft recover", TASK_SERVERS, CMD_HTTP,
+	  "[options]",
+	  "Continue with one server after losing quorum",
+	  "Run this on a surviving server when the quorum is permanently "
+	  "lost. It shows the plan; with -yes, this server becomes the only "
+	  "voter. The command refuses if there is a leader, a quorum, or a "
+	  "running server with a longer log.\n\n"
+	  "Other servers can rejoin after you move their catalog/raft "
+	  "directory away.",
+	  "discoctl operator raft recover\n"
+	  "discoctl operator raft recover -yes\n",
+	  cmd_recover },
+	{ "operator autopilot get-config", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Show the autopilot settings",
+	  "Autopilot decides when a server is healthy, when a new server "
+	  "becomes a voter, and when a failed server is removed. This command "
+	  "prints its settings.",
+	  "discoctl operator autopilot get-config\n",
+	  cmd_autopilot_get },
+	{ "operator autopilot set-config", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Change the autopilot settings",
+	  "Changes the settings that you specify and keeps the others.",
+	  "discoctl operator autopilot set-config -min-quorum=3\n",
+	  cmd_autopilot_set },
+
+	/* Control access */
+	{ "acl", TASK_ACCESS, 0,
+	  "",
+	  "Manage tokens, policies, roles and auth methods",
+	  "",
+	  "",
+	  NULL },
+	{ "acl bootstrap", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Create the first management token",
+	  "Creates and prints a token that has every permission. This works "
+	  "only once.",
+	  "discoctl acl bootstrap\n",
+	  cmd_acl_bootstrap },
+	{ "acl enable-dns", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Allow DNS queries for all nodes and services",
+	  "DNS queries carry no token. This command creates the policy "
+	  "dns-lookup, which may read all nodes and services, and adds it to "
+	  "the anonymous token. Requests to the HTTP API without a token get "
+	  "the same permissions. Running it again changes nothing.",
+	  "discoctl acl enable-dns\n",
+	  cmd_acl_enable_dns },
+	{ "acl service-token", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	  "[options] SERVICE",
+	  "Print the token that registers a service",
+	  "Prints the secret of a token that may register the service and "
+	  "look up other services. The token is created the first time, and "
+	  "the same secret is printed after that. Put it in the \"token\" "
+	  "field of the service's definition.",
+	  "discoctl acl service-token web\n",
+	  cmd_acl_service_token },
+	{ "acl explain", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	  "[options] TOKEN METHOD|PERMISSION [NAME]",
+	  "Explain whether a token has a permission",
+	  "Prints yes or no, and the policy and rule that decide. TOKEN is a "
+	  "secret, an accessor ID or a prefix of an accessor ID. The second "
+	  "argument is an RPC method or a permission, and NAME is the key, "
+	  "service or other resource.\n\n"
+	  "Your own token needs acl:read. The exit status is 2 for no.",
+	  "discoctl acl explain 6a1f service:write web\n"
+	  "discoctl acl explain 6a1f KVS.Apply app/config\n",
+	  cmd_acl_explain },
+	{ "acl set-agent-token", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	  "[options] TYPE TOKEN",
+	  "Set one of the running agent's tokens",
+	  "TOKEN is the secret, @FILE, or - for standard input. TYPE is one "
+	  "of:\n\n"
+	  "    default      for DNS queries and for requests without a token\n"
+	  "    agent        for the agent's own requests; falls back to "
+	  "default\n"
+	  "    master       for the agent's own API when no server is "
+	  "reachable\n"
+	  "    replication  for copying ACLs from the primary datacenter",
+	  "discoctl acl set-agent-token default @dns.token\n",
+	  cmd_set_agent_token },
+	{ "acl token create", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options]",
+	  "Create a token",
+	  "Creates a token with the given policies, roles and identities, and "
+	  "prints it with its secret.",
+	  "discoctl acl token create -description='web servers' "
+	  "-service-identity=web\n",
+	  cmd_token_create },
+	{ "acl token list", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options]",
+	  "List the tokens",
+	  "Lists all tokens, without their secrets.",
+	  "discoctl acl token list -format=json\n",
+	  cmd_acl_list },
+	{ "acl token read", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Show a token",
+	  "Prints one token, including its secret.",
+	  "discoctl acl token read -self\n",
+	  cmd_acl_read },
+	{ "acl token update", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Change a token",
+	  "The policies, roles and identities that you give replace the "
+	  "token's current ones. Use the -merge options to add to them "
+	  "instead.",
+	  "discoctl acl token update -id=6a1f -merge-policies "
+	  "-policy-name=app\n",
+	  cmd_token_update },
+	{ "acl token clone", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Copy a token",
+	  "Creates a token with the same permissions and a new secret.",
+	  "discoctl acl token clone -id=6a1f -description=staging\n",
+	  cmd_token_clone },
+	{ "acl token delete", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Delete a token",
+	  "Deletes a token. Requests that still use it fail with \"ACL not "
+	  "found\".",
+	  "discoctl acl token delete -id=6a1f\n",
+	  cmd_acl_delete },
+	{ "acl policy create", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -name NAME",
+	  "Create a policy",
+	  "Creates a policy, which is a named set of rules that you can "
+	  "attach to tokens and roles.",
+	  "discoctl acl policy create -name=app -rules=@app.hcl\n",
+	  cmd_policy_create },
+	{ "acl policy list", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options]",
+	  "List the policies",
+	  "Lists all policies, without their rules.",
+	  "discoctl acl policy list\n",
+	  cmd_acl_list },
+	{ "acl policy read", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Show a policy",
+	  "Prints one policy, including its rules.",
+	  "discoctl acl policy read -name=app\n",
+	  cmd_acl_read },
+	{ "acl policy update", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Change a policy",
+	  "Changes the fields that you specify and keeps the others.",
+	  "discoctl acl policy update -name=app -rules=@app.hcl\n",
+	  cmd_policy_update },
+	{ "acl policy delete", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Delete a policy",
+	  "Deletes a policy. Tokens and roles that used it lose its rules.",
+	  "discoctl acl policy delete -name=app\n",
+	  cmd_acl_delete },
+	{ "acl role create", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -name NAME",
+	  "Create a role",
+	  "Creates a role, which is a named set of policies and identities "
+	  "that several tokens can share.",
+	  "discoctl acl role create -name=deploy -policy-name=app\n",
+	  cmd_role_create },
+	{ "acl role list", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options]",
+	  "List the roles",
+	  "Lists all roles with their policies and identities.",
+	  "discoctl acl role list\n",
+	  cmd_acl_list },
+	{ "acl role read", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Show a role",
+	  "Prints one role with its policies and identities.",
+	  "discoctl acl role read -name=deploy\n",
+	  cmd_acl_read },
+	{ "acl role update", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Change a role",
+	  "Adds the given policies and identities to a role. With -no-merge, "
+	  "they replace its current ones.",
+	  "discoctl acl role update -id=9c2e -service-identity=web\n",
+	  cmd_role_update },
+	{ "acl role delete", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Delete a role",
+	  "Deletes a role. Tokens that had it lose its permissions.",
+	  "discoctl acl role delete -name=deploy\n",
+	  cmd_acl_delete },
+	{ "acl auth-method create", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -type TYPE -name NAME",
+	  "Create an auth method",
+	  "Creates an auth method, which lets users and programs log in with "
+	  "a JWT from an issuer that you trust.",
+	  "discoctl acl auth-method create -type=jwt -name=ci "
+	  "-config=@ci.json\n",
+	  cmd_method_create },
+	{ "acl auth-method list", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options]",
+	  "List the auth methods",
+	  "Lists all auth methods, without their configuration.",
+	  "discoctl acl auth-method list\n",
+	  cmd_acl_list },
+	{ "acl auth-method read", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -name NAME",
+	  "Show an auth method",
+	  "Prints one auth method, including its configuration.",
+	  "discoctl acl auth-method read -name=ci\n",
+	  cmd_acl_read },
+	{ "acl auth-method update", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -name NAME",
+	  "Change an auth method",
+	  "Changes the fields that you specify and keeps the others.",
+	  "discoctl acl auth-method update -name=ci -max-token-ttl=1h\n",
+	  cmd_method_update },
+	{ "acl auth-method delete", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -name NAME",
+	  "Delete an auth method",
+	  "Deletes an auth method and all tokens that were created through it.",
+	  "discoctl acl auth-method delete -name=ci\n",
+	  cmd_acl_delete },
+	{ "acl binding-rule create", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -method NAME -bind-name NAME",
+	  "Create a binding rule",
+	  "Creates a binding rule, which grants a role or a service identity "
+	  "to logins through an auth method.",
+	  "discoctl acl binding-rule create -method=ci -bind-name=web\n",
+	  cmd_rule_create },
+	{ "acl binding-rule list", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options]",
+	  "List the binding rules",
+	  "Lists the binding rules of all auth methods, or of one.",
+	  "discoctl acl binding-rule list -method=ci\n",
+	  cmd_acl_list },
+	{ "acl binding-rule read", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Show a binding rule",
+	  "Prints one binding rule.",
+	  "discoctl acl binding-rule read -id=41d7\n",
+	  cmd_acl_read },
+	{ "acl binding-rule update", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Change a binding rule",
+	  "Changes the fields that you specify and keeps the others.",
+	  "discoctl acl binding-rule update -id=41d7 -bind-name=release\n",
+	  cmd_rule_update },
+	{ "acl binding-rule delete", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options] -id ID",
+	  "Delete a binding rule",
+	  "Deletes a binding rule. Existing tokens keep what the rule granted "
+	  "them.",
+	  "discoctl acl binding-rule delete -id=41d7\n",
+	  cmd_acl_delete },
+	{ "acl translate-rules", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	  "[options] RULES",
+	  "Convert legacy ACL rules",
+	  "Prints legacy rules in the syntax that policies use. RULES is "
+	  "literal text, @FILE, or - for standard input. With -token-accessor "
+	  "or -token-secret, it names a legacy token instead.",
+	  "discoctl acl translate-rules @legacy.hcl\n",
+	  cmd_translate_rules },
+	{ "login", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
+	  "[options]",
+	  "Exchange a JWT for an ACL token",
+	  "Logs in through an auth method and writes the secret of the new "
+	  "token to a file that only its owner can read.",
+	  "discoctl login -method=ci -bearer-token-file=ci.jwt "
+	  "-token-sink-file=token\n",
+	  cmd_login },
+	{ "logout", TASK_ACCESS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Delete a token that was created by login",
+	  "Deletes the token that this command is run with. It works only for "
+	  "tokens from \"login\".",
+	  "discoctl logout -token-file=token\n",
+	  cmd_logout },
+
+	/* Other commands */
+	{ "completion", TASK_OTHER, 0,
+	  "[options] bash|zsh|fish",
+	  "Print a shell completion script",
+	  "Prints the commands that make a shell complete command names and "
+	  "options. You need this only if the installed completions for bash "
+	  "and zsh are not loaded, or for fish.",
+	  "discoctl completion bash >>~/.bashrc\n",
+	  cmd_completion },
+	{ "version", TASK_OTHER, 0,
+	  "[options]",
+	  "Show the version",
+	  "Prints the version of disco and the protocol versions that it "
+	  "supports.",
+	  "discoctl version\n",
+	  cmd_version },
 };
 
 const size_t ncommands = NELEM(commands);
+
+/* Returns the number of words in name if argv begins with them, otherwise 0. */
+static int
+words_match(const char *name, int argc, char **argv)
+{
+	const char	*p = name;
+	size_t		 n;
+	int		 words = 0;
+
+	while (*p != '\0') {
+		n = strcspn(p, " ");
+		if (words >= argc || strlen(argv[words]) != n ||
+		    strncmp(argv[words], p, n) != 0)
+			return 0;
+		words++;
+		p += n + (p[n] == ' ');
+	}
+	return words;
+}
+
+const struct command *
+command_find(int argc, char **argv, int *words)
+{
+	size_t	i;
+
+	for (i = 0; i < ncommands; i++)
+		if (commands[i].run != NULL &&
+		    (*words = words_match(commands[i].name, argc, argv)) > 0)
+			return &commands[i];
+	return NULL;
+}

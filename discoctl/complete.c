@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "discoctl/ctl.h"
+#include "common/base/util.h"
+#include "discoctl/commands.h"
+#include "discoctl/complete.h"
+#include "discoctl/lib/ctl.h"
 
 /* The next word of each command that goes on as the words so far do. */
 static void
@@ -41,33 +43,16 @@ next_words(const struct strs *words, const char *start)
 	free(text);
 }
 
-/* The command that the words begin with, and the longest such. */
-static const struct command *
-command_of(const struct strs *words)
-{
-	const struct command	*found = NULL;
-	size_t			 i;
-	int			 n, longest = 0;
-
-	for (i = 0; i < ncommands; i++) {
-		n = words_match(commands[i].name, (int)words->n, words->item);
-		if (n > longest) {
-			longest = n;
-			found = &commands[i];
-		}
-	}
-	return found;
-}
-
 /* The command itself knows its options: options() prints them. */
 static void
-its_options(const char *prog, const struct command *cmd, const char *start)
+its_options(const char *prog, const struct strs *words, const char *start)
 {
-	struct ctl	 c = { .prog = prog, .cmd = cmd, .complete = start };
+	struct ctl	 c = { .prog = prog, .complete = start };
+	int		 n;
 
-	if (strncmp(cmd->synopsis, "[options]", 9) == 0 &&
-	    strcmp(cmd->name, "agent") != 0)
-		(void)cmd->run(&c, 0, NULL);
+	c.cmd = command_find((int)words->n, words->item, &n);
+	if (c.cmd != NULL && !(c.cmd->flags & CMD_EXEC))
+		(void)c.cmd->run(&c, 0, NULL);
 }
 
 bool
@@ -76,11 +61,11 @@ complete_line(const char *prog)
 	const char	*env = getenv("COMP_LINE"), *start;
 	struct strs	 words = { 0 };
 	char		*line, *rest, *word, *last = NULL;
-	bool		 open;
+	bool		 open, help = false;
 
 	if (env == NULL)
 		return false;
-	rest = line = xstrdup(env);
+	rest = line = xstrdup(env + strspn(env, " "));
 	open = *env != '\0' && env[strlen(env) - 1] != ' ';
 	(void)strsep(&rest, " ");		/* the program */
 	while (rest != NULL && (word = strsep(&rest, " ")) != NULL) {
@@ -88,15 +73,18 @@ complete_line(const char *prog)
 			continue;
 		if (rest == NULL && open)
 			last = word;
+		else if (words.n == 0 && strcmp(word, "help") == 0)
+			help = true;	/* a command's name follows */
 		else
 			strs_add(&words, word);
 	}
 	start = last == NULL ? "" : last;
-	if (*start == '-') {
-		if (command_of(&words) != NULL)
-			its_options(prog, command_of(&words), start);
-	} else
+	if (*start == '-')
+		its_options(prog, &words, start);
+	else
 		next_words(&words, start);
+	if (words.n == 0 && !help && strncmp("help", start, strlen(start)) == 0)
+		printf("help\n");
 	strs_clear(&words);
 	free(line);
 	return true;
@@ -130,7 +118,7 @@ cmd_completion(struct ctl *c, int argc, char **argv)
 		if (argc == a + 1 && strcmp(argv[a], scripts[i].shell) == 0)
 			break;
 	if (i == NELEM(scripts)) {
-		fprintf(stderr, "Must specify a shell: bash, zsh or fish\n");
+		fprintf(stderr, "Specify a shell: bash, zsh or fish\n");
 		return 1;
 	}
 	for (p = scripts[i].text; *p != '\0'; p++)

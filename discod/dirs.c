@@ -4,7 +4,6 @@
  * whole file system.
  */
 #include <errno.h>
-#include <dirent.h>
 #include <fcntl.h>
 #include <pwd.h>
 #include <stdio.h>
@@ -14,30 +13,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
-#include "discod/parent.h"
-
-static const char *const subdirs[PROC_MAX] = {
-	[PROC_GOSSIPD] = "serf",
-	[PROC_CATALOGD] = "catalog",
-	[PROC_DNSD] = "dns",
-};
-
-const char *
-dirs_name(enum proc proc)
-{
-	return subdirs[proc];
-}
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "discod/config/data_dir.h"
+#include "discod/dirs.h"
+#include "discod/provision/owner.h"
+#include "discod/rundir_gc.h"
+#include "discod/start.h"
 
 static char *
 data_of(const struct parent *p, enum proc proc)
 {
 	char	*path;
 
-	if (p->cfg.data_dir == NULL || subdirs[proc] == NULL)
+	if (p->cfg.data_dir == NULL || dirs_name(proc) == NULL)
 		return NULL;
-	xasprintf(&path, "%s/%s", p->cfg.data_dir, subdirs[proc]);
+	xasprintf(&path, "%s/%s", p->cfg.data_dir, dirs_name(proc));
 	return path;
 }
 
@@ -56,13 +47,13 @@ make_again(const struct parent *p, const char *path, mode_t mode,
 	if (path_make(path, mode) == -1 ||
 	    (fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC))
 	    == -1) {
-		log_warn("%s is gone, and cannot be made again", path);
+		log_warn("cannot recreate the missing directory %s", path);
 		return;
 	}
 	if (pw != NULL && fchown(fd, pw->pw_uid, pw->pw_gid) == -1)
-		log_warn("%s: give it to %s", path, user);
+		log_warn("cannot change the owner of %s to %s", path, user);
 	close(fd);
-	log_warnx("%s was gone: made it again", path);
+	log_warnx("recreated the missing directory %s", path);
 }
 
 char *
@@ -77,37 +68,6 @@ dirs_of(const struct parent *p, enum proc proc)
 	return path;
 }
 
-/* Not what is known by another name, too: that might be anybody's. */
-static void
-give_one(int dir, const char *name, uid_t uid, gid_t gid)
-{
-	struct stat	 st;
-	int		 fd;
-
-	fd = openat(dir, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
-	if (fd == -1)
-		return;
-	if (fstat(fd, &st) == 0 && (S_ISDIR(st.st_mode) || st.st_nlink == 1))
-		(void)!fchownat(fd, "", uid, gid, AT_EMPTY_PATH);
-	close(fd);
-}
-
-/* A data directory of Consul's is taken over: what is in it changes hands. */
-void
-dirs_give(int dir, uid_t uid, gid_t gid)
-{
-	struct dirent	*e;
-	DIR		*d;
-	int		 fd = dup(dir);
-
-	if (fd == -1 || (d = fdopendir(fd)) == NULL)
-		return;
-	while ((e = readdir(d)) != NULL)
-		if (strcmp(e->d_name, ".") != 0 && strcmp(e->d_name, "..") != 0)
-			give_one(dir, e->d_name, uid, gid);
-	closedir(d);
-}
-
 static void
 make_data(struct parent *p, enum proc proc, const char *path)
 {
@@ -118,18 +78,21 @@ make_data(struct parent *p, enum proc proc, const char *path)
 	if (path_make(path, 0700) == -1 ||
 	    (fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC))
 	    == -1 || fstat(fd, &st) == -1)
-		start_fail(p, "data_dir: %s: %s", path, strerror(errno));
+		start_fail(p, "data_dir: cannot create or open %s: %s", path,
+		    strerror(errno));
 	if (p->as_root && (pw = getpwnam(proc_user(proc))) != NULL &&
 	    st.st_uid != pw->pw_uid) {
 		if (fchown(fd, pw->pw_uid, pw->pw_gid) == -1)
-			start_fail(p, "data_dir: %s: give it to %s: %s", path,
-			    pw->pw_name, strerror(errno));
+			start_fail(p,
+			    "data_dir: cannot change the owner of %s to %s: %s",
+			    path, pw->pw_name, strerror(errno));
 		dirs_give(fd, pw->pw_uid, pw->pw_gid);
 	}
 	close(fd);
 	if (!p->as_root && access(path, R_OK | W_OK | X_OK) == -1)
-		start_fail(p, "data_dir: %s: %s (run as its owner, or give "
-		    "another -data-dir)", path, strerror(errno));
+		start_fail(p, "data_dir: cannot use %s: %s; run discod as its "
+		    "owner, or choose another -data-dir", path,
+		    strerror(errno));
 }
 
 /* Two agents on one data directory would be one node under two names. */
@@ -140,8 +103,8 @@ lock_data_dir(struct parent *p)
 	if (p->data_fd == -1 || flock(p->data_fd, LOCK_EX | LOCK_NB) == 0 ||
 	    errno != EWOULDBLOCK)	/* file systems without locks */
 		return;
-	start_fail(p, "data_dir: %s: another agent is using it; a second node "
-	    "on this machine needs its own -data-dir", p->cfg.data_dir);
+	start_fail(p, "data_dir: %s is in use by another agent; a second agent "
+	    "on this host needs its own -data-dir", p->cfg.data_dir);
 }
 
 static void
@@ -154,8 +117,9 @@ make_data_dirs(struct parent *p)
 		return;
 	if (path_make(p->cfg.data_dir, 0755) == -1 ||
 	    access(p->cfg.data_dir, W_OK | X_OK) == -1)
-		start_fail(p, "data_dir: %s: %s (run as its owner, or give "
-		    "another -data-dir)", p->cfg.data_dir, strerror(errno));
+		start_fail(p, "data_dir: cannot write to %s: %s; run discod as "
+		    "its owner, or choose another -data-dir", p->cfg.data_dir,
+		    strerror(errno));
 	lock_data_dir(p);
 	for (i = 0; i < PROC_MAX; i++) {
 		if ((path = data_of(p, (enum proc)i)) == NULL)
@@ -174,15 +138,16 @@ make_run_dir(struct parent *p)
 	if (p->cfg.run_temporary) {
 		leftover_remove(p->cfg.run_dir);
 		if (mkdir(p->cfg.run_dir, 0755) == -1)
-			start_fail(p, "run directory %s: %s (give another "
-			    "-run-dir%s)", p->cfg.run_dir, strerror(errno),
-			    errno == EROFS ? ", or mount a tmpfs there" : "");
+			start_fail(p, "cannot create the run directory %s: %s; "
+			    "choose another -run-dir%s", p->cfg.run_dir,
+			    strerror(errno), errno == EROFS ?
+			    ", or mount a tmpfs there" : "");
 		p->run_made = true;
 	}
 	if (path_make(p->cfg.run_dir, 0755) == -1 ||
 	    access(p->cfg.run_dir, W_OK | X_OK) == -1)
-		start_fail(p, "run directory %s: %s (give another -run-dir)",
-		    p->cfg.run_dir, strerror(errno));
+		start_fail(p, "cannot write to the run directory %s: %s; "
+		    "choose another -run-dir", p->cfg.run_dir, strerror(errno));
 	if (!p->as_root)
 		return;
 	xasprintf(&p->empty_dir, "%s/empty", p->cfg.run_dir);
@@ -192,8 +157,8 @@ make_run_dir(struct parent *p)
 	/* It becomes the root of processes of ours. */
 	if (!S_ISDIR(st.st_mode) || st.st_uid != 0 ||
 	    (st.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-		start_fail(p, "%s: not a directory of root's that nobody else "
-		    "may write to: remove it, or give another -run-dir",
+		start_fail(p, "%s must be a directory that root owns and only "
+		    "root can write to; remove it, or choose another -run-dir",
 		    p->empty_dir);
 }
 
@@ -233,21 +198,21 @@ lock_pid_file(struct parent *p)
 		xasprintf(&p->pid_path, "%s/discod.pid", p->cfg.run_dir);
 	if (open_pid_file(p) == -1) {
 		if (p->pid_fd == -1)
-			start_fail(p, "pid_file: %s: %s", p->pid_path,
-			    strerror(errno));
+			start_fail(p, "pid_file: cannot open %s: %s",
+			    p->pid_path, strerror(errno));
 		n = read(p->pid_fd, old, sizeof(old) - 1);
 		old[n > 0 ? n : 0] = '\0';
 		old[strcspn(old, "\n")] = '\0';
 		close(p->pid_fd);
 		p->pid_fd = -1;
-		start_fail(p, "already running with pid %s (%s); a second "
-		    "node on this machine needs its own -run-dir", old,
+		start_fail(p, "an agent is already running with pid %s (%s); a "
+		    "second agent on this host needs its own -run-dir", old,
 		    p->pid_path);
 	}
 	len = snprintf(text, sizeof(text), "%ld\n", (long)getpid());
 	if (ftruncate(p->pid_fd, 0) == -1 ||
 	    write(p->pid_fd, text, (size_t)len) != len)
-		start_fail(p, "pid_file: %s: %s", p->pid_path,
+		start_fail(p, "pid_file: cannot write %s: %s", p->pid_path,
 		    strerror(errno));
 }
 
@@ -257,11 +222,14 @@ dirs_make(struct parent *p)
 	make_run_dir(p);
 	lock_pid_file(p);
 	make_data_dirs(p);
-	standby_init(p);
-	takeover(p);
+}
+
+void
+dirs_make_log(struct parent *p)
+{
 	if (p->cfg.log_dir != NULL && path_make(p->cfg.log_dir, 0750) == -1)
-		start_fail(p, "log directory %s: %s", p->cfg.log_dir,
-		    strerror(errno));
+		start_fail(p, "cannot create the log directory %s: %s",
+		    p->cfg.log_dir, strerror(errno));
 }
 
 void
@@ -277,6 +245,6 @@ dirs_remove(struct parent *p)
 	if (p->empty_dir != NULL)
 		(void)rmdir(p->empty_dir);
 	if (rmdir(p->cfg.run_dir) == -1)
-		log_warn("%s", p->cfg.run_dir);
+		log_warn("cannot remove the run directory %s", p->cfg.run_dir);
 	p->run_made = false;
 }

@@ -7,28 +7,109 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/memory.h"
-#include "common/sandbox.h"
-#include "common/util.h"
-#include "discod/parent.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/malloc_tune.h"
+#include "common/privsep/sandbox.h"
+#include "common/base/util.h"
+#include "common/base/version.h"
+#include "discod/auto_reload.h"
+#include "discod/children.h"
+#include "discod/dirs.h"
+#include "discod/discod_imsg.h"
+#include "discod/founding.h"
+#include "discod/lifecycle.h"
+#include "discod/listen.h"
+#include "discod/logfile.h"
+#include "discod/programs.h"
+#include "discod/provision/auto_config.h"
+#include "discod/provision/backup.h"
+#include "discod/provision/consul_import.h"
+#include "discod/provision/enroll.h"
+#include "discod/provision/secure.h"
+#include "discod/reload.h"
+#include "discod/renew.h"
+#include "discod/save.h"
+#include "discod/sd_notify.h"
+#include "discod/socket_acl.h"
+#include "discod/standby.h"
+#include "discod/start.h"
+#include "discod/watchdog.h"
+
+/* Removes the sockets and files of a start that failed. */
+static void
+undo(struct parent *p)
+{
+	listen_close(p);
+	dirs_remove(p);
+}
+
+/* Runs a step that writes more configuration, or exits. */
+static void
+provision(struct parent *p, char *(*step)(const struct provision *),
+    const char *key)
+{
+	struct provision	 pv;
+	char			*why;
+
+	programs_check(p);
+	pv = programs_provision(p);
+	if ((why = step(&pv)) != NULL)
+		start_fail(p, "%s: %s", key, why);
+}
+
+/*
+ * Enrolls the host if it has a ticket, or exits.  Returns a message for the log,
+ * which the caller frees, or NULL.
+ */
+static char *
+enroll(struct parent *p, int argc, char **argv)
+{
+	struct provision	 pv;
+	enum enroll_result	 res;
+	char			*message, *line = NULL;
+
+	if (!config_load_ticket(argc, argv, &p->cfg))
+		return NULL;
+	programs_check(p);
+	pv = programs_provision(p);
+	if ((res = enroll_host(&pv, &message)) == ENROLL_FAILED)
+		start_fail(p, "ticket: %s", message);
+	if (message != NULL) {
+		xasprintf(&line, "ticket: %s%s", res == ENROLL_SKIPPED ?
+		    "not used, so this host keeps its earlier credentials: " :
+		    "", message);
+		fprintf(stderr, "discod: %s\n", line);
+	}
+	free(message);
+	config_clear(&p->cfg);
+	return line;
+}
 
 /* Reads the configuration, or ends. */
 static void
 configure(struct parent *p, int argc, char **argv)
 {
-	char	err[4096];
+	enum config_result	res;
+	char			err[4096];
 
-	switch (config_load(argc, argv, &p->cfg, err, sizeof(err))) {
+	res = config_load(argc, argv, &p->cfg, err, sizeof(err));
+	if ((res == CONFIG_RUN || res == CONFIG_SECURE) &&
+	    backup_is_due(&p->cfg)) {
+		provision(p, backup_provision, "restore");
+		config_clear(&p->cfg);
+		res = config_load(argc, argv, &p->cfg, err, sizeof(err));
+	}
+	switch (res) {
 	case CONFIG_RUN:
 		break;
 	case CONFIG_SECURE:
-		secure_make(p);
+		provision(p, secure_make, "secure");
 		config_clear(&p->cfg);
 		configure(p, argc, argv);
 		return;
 	case CONFIG_ASK:
-		auto_config_ask(p);
+		provision(p, auto_config_ask, "auto_config");
 		config_clear(&p->cfg);
 		configure(p, argc, argv);
 		return;
@@ -56,6 +137,17 @@ args_free(char **args)
 }
 
 static void
+import_consul(struct parent *p)
+{
+	struct provision	 pv = programs_provision(p);
+	char			*why;
+
+	takeover_find_state(&p->cfg);
+	if ((why = takeover(&pv)) != NULL)
+		start_fail(p, "%s", why);
+}
+
+static void
 log_start(struct parent *p)
 {
 	size_t	i;
@@ -63,22 +155,23 @@ log_start(struct parent *p)
 	log_info("disco " DISCO_VERSION " starting: node %s (%s), datacenter "
 	    "%s, %s", p->cfg.agent.node_name, p->cfg.agent.node_id,
 	    p->cfg.agent.datacenter,
-	    p->standby ? "standby: a client until a server of disco has a "
-	    "log that it can join" : p->cfg.agent.server ? "server" : "client");
+	    p->standby ? "standby (runs as a client until it can join a "
+	    "cluster of disco servers)" : p->cfg.agent.server ? "server" :
+	    "client");
 	suite_log_warnings(&p->cfg);
 	suite_watch_expiry(p);
-	follow_files(p);
+	reload_init(p);
 	if (!p->as_root)
-		log_warnx("started without root's rights: the daemons run as this user "
-		    "(%lu), without users of their own and without chroot",
-		    (unsigned long)geteuid());
+		log_warnx("not running as root: all daemons run as uid %lu, "
+		    "without separate users and without chroot", (unsigned
+		    long)geteuid());
 	for (i = 0; i < p->nbound; i++)
 		if (p->bound[i].worker == 0 && !p->bound[i].waiting)
 			log_info("listening on %s %s (%s)",
 			    bound_proto(&p->bound[i]), p->bound[i].text,
 			    p->bound[i].key);
 	if (p->cfg.dns_workers > 1)
-		log_info("%u processes of dnsd", p->cfg.dns_workers);
+		log_info("running %u dnsd processes", p->cfg.dns_workers);
 }
 
 static void
@@ -87,16 +180,17 @@ clear(struct parent *p)
 	size_t	i;
 
 	listen_close(p);
+	dirs_remove(p);
+	watchdog_free(p);
 	sinks_close(p);
 	kids_clear(p);
-	dirs_remove(p);
 	for (i = 0; i < NELEM(p->signals); i++)
 		if (p->signals[i] != NULL)
 			ev_signal_free(p->signals[i]);
 	ev_timer_free(p->timer);
 	ev_timer_free(p->expiry);
 	ev_timer_free(p->renewer);
-	ev_timer_free(p->follower);
+	auto_reload_free(p->auto_reload);
 	ev_free(p->ev);
 	config_clear(&p->cfg);
 	free(p->bin_dir);
@@ -109,33 +203,42 @@ int
 main(int argc, char **argv)
 {
 	struct parent	p = { .waiter = -1, .pid_fd = -1, .data_fd = -1,
-		    .exit_status = 1 };
-	char		**args;
+		    .exit_status = 1, .undo = undo };
+	char		**args, *enrolled;
 
 	memory_start();
 	start_stdio();
 	log_init("discod");
 	/* The keys of all daemons pass through here. */
 	if (sandbox_keep_memory() == -1)
-		log_warn("core files and ptrace");
-	args = secure_hide_ticket(argc, argv);
+		log_warn("cannot disable core dumps and ptrace");
+	args = config_hide_secrets(argc, argv);
+	enrolled = enroll(&p, argc, args);
 	configure(&p, argc, args);
 	args_free(args);
-	notify_init(&p);
-	start_find_programs(&p);
-	start_check_users(&p);
+	p.notify_path = notify_init();
+	p.keepalive_ms = notify_keepalive_ms();
+	programs_check(&p);
 	start_detach(&p);
 
 	p.started_ms = ev_hrtime() / NS_PER_MS;
 	p.ev = ev_new();
-	kids_init(&p);
+	kids_init(&p, &discod_hooks);
 	dirs_make(&p);
+	standby_init(&p);
+	import_consul(&p);
+	founding_configure(&p);
+	dirs_make_log(&p);
 	listen_all(&p);
-	admins_admit(&p);
+	admins_admit(&p.cfg);
 	sinks_open(&p);
+	watchdog_start(&p);
 	suite_signals(&p);
 	start_banner(&p);
 	log_start(&p);
+	if (enrolled != NULL)
+		log_warnx("%s", enrolled);
+	free(enrolled);
 	p.log_pending = p.cfg.agent.server && !p.cfg.agent.dev &&
 	    !standby_has_log(&p);
 	p.join_pending = p.log_pending || p.cfg.gossip.start_join.n > 0 ||
@@ -143,7 +246,11 @@ main(int argc, char **argv)
 	kids_start(&p);
 	ev_run(p.ev);
 
+	secure_finish_storing(&p);
+	founding_abort(&p);
 	log_info("stopped, exit status %d", p.exit_status);
+	if (p.waiter != -1)
+		sinks_flush(&p);
 	start_done(&p, p.exit_status);
 	clear(&p);
 	return p.exit_status;

@@ -1,5 +1,6 @@
 /*
- * What discod answers, to apid alone: the methods Parent.*.
+ * Dispatch of the children's messages, and the methods Parent.*, which only
+ * apid may call.
  */
 #include <fcntl.h>
 #include <pwd.h>
@@ -7,11 +8,25 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/hosts.h"
-#include "common/log.h"
-#include "common/util.h"
-#include "discod/parent.h"
-#include "discod/status.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/hosts.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/base/version.h"
+#include "common/privsep/call.h"
+#include "discod/children.h"
+#include "discod/discod_imsg.h"
+#include "discod/founding.h"
+#include "discod/host.h"
+#include "discod/lifecycle.h"
+#include "discod/log_monitor.h"
+#include "discod/logfile.h"
+#include "discod/procstat.h"
+#include "discod/reload.h"
+#include "discod/renew.h"
+#include "discod/standby.h"
+#include "discod/watchdog.h"
 
 #define PROC_TEXT_MAX 65536
 
@@ -41,7 +56,7 @@ static void
 from_proc(struct daemon_status *d, pid_t pid, bool chrooted)
 {
 	struct proc_status	st;
-	uint64_t		ticks;
+	struct proc_stat	times;
 	char			buf[64], *text;
 
 	if ((text = proc_file(pid, "status")) != NULL &&
@@ -59,8 +74,9 @@ from_proc(struct daemon_status *d, pid_t pid, bool chrooted)
 		(void)smaps_parse(text, &d->memory, &d->anonymous);
 	free(text);
 	if ((text = proc_file(pid, "stat")) != NULL &&
-	    stat_parse(text, &ticks) == 0 && sysconf(_SC_CLK_TCK) > 0)
-		d->cpu = ticks * (NS_PER_S / (uint64_t)sysconf(_SC_CLK_TCK));
+	    stat_parse(text, &times) == 0 && sysconf(_SC_CLK_TCK) > 0)
+		d->cpu = times.ticks *
+		    (NS_PER_S / (uint64_t)sysconf(_SC_CLK_TCK));
 	free(text);
 }
 
@@ -79,6 +95,7 @@ add_daemon(struct parent *p, struct parent_status *s, struct kid *k)
 	str_set(&d->state, self ? "running" : kid_state_name(k->state));
 	d->pid = pid;
 	d->restarts = k->restarts;
+	watchdog_describe(k, d);
 	if (pid == 0)
 		return;
 	since = self ? p->started_ms : k->started_ms;
@@ -127,56 +144,20 @@ on_parent_host(void *arg, struct ipc *l, uint32_t id, void *body)
 	schema_clear(&parent_host_schema, &h);
 }
 
-/* Once, with its outcome for each call. */
-static void
-reload_for(struct parent *p, struct ipc *l, const uint32_t *id, size_t n)
-{
-	char	err[1024];
-	int	rc = suite_reload(p, err, sizeof(err));
-	size_t	i;
-
-	for (i = 0; i < n && l != NULL; i++)
-		if (rc == -1)
-			call_error(l, id[i], "%s", err);
-		else
-			call_answer(l, id[i], NULL, 0);
-}
-
 static void
 on_parent_reload(void *arg, struct ipc *l, uint32_t id, void *body)
 {
 	const struct reload_request	*q = body;
-	struct parent			*p = arg;
 
-	str_set(&p->reload_by, q->by);
-	if (p->phase == SUITE_STARTING &&
-	    p->nreload_calls < NELEM(p->reload_call)) {
-		p->reload_call[p->nreload_calls++] = id;
-		p->reload_due = true;
-		return;
-	}
-	reload_for(p, l, &id, 1);
+	reload_for_call(arg, l, id, q->by);
 }
 
-void
-discod_reload_due(struct parent *p)
-{
-	size_t	n = p->nreload_calls;
-
-	if (!p->reload_due)
-		return;
-	p->reload_due = false;
-	p->nreload_calls = 0;
-	reload_for(p, p->kids[PROC_APID].ipc, p->reload_call, n);
-}
-
-/* Answered when it has begun: the tag says when it is done. */
 static void
 on_parent_secure(void *arg, struct ipc *l, uint32_t id, void *body)
 {
-	const struct secure_request	*q = body;
-	const char			*why = secure_order(arg, q->order);
+	const char	*why = secure_refusal(arg);
 
+	(void)body;
 	if (why != NULL)
 		call_error(l, id, "%s", why);
 	else
@@ -191,58 +172,16 @@ on_parent_leave(void *arg, struct ipc *l, uint32_t id, void *body)
 
 	(void)body;
 	if (p->phase != SUITE_STARTING && p->phase != SUITE_RUNNING) {
-		call_error(l, id, "already leaving or stopping");
+		call_error(l, id, "the agent is already leaving or stopping");
 		return;
 	}
 	p->leave_asked = true;
 	p->leave_call = id;
 	if (suite_leave(p) == -1) {
 		p->leave_asked = false;
-		call_error(l, id, "not now: the suite is starting");
+		call_error(l, id,
+		    "the agent is still starting; try again later");
 	}
-}
-
-void
-discod_left(struct parent *p)
-{
-	if (p->leave_asked)
-		call_answer(p->kids[PROC_APID].ipc, p->leave_call, NULL, 0);
-}
-
-/* The first line without what stands in quotes: that may be a secret of the file,
- * and others read the history.  The caller frees it. */
-static char *
-first_reason(const char *err)
-{
-	struct wbuf	 w;
-	bool		 quoted = false;
-
-	wb_init(&w, 0);
-	for (; *err != '\0' && *err != '\n'; err++) {
-		if (*err == '"') {
-			wb_str(&w, quoted ? "...\"" : "\"");
-			quoted = !quoted;
-		} else if (!quoted)
-			wb_u8(&w, (uint8_t)*err);
-	}
-	return wb_detach_str(&w);
-}
-
-void
-discod_tell_reloaded(struct parent *p, const char *refused)
-{
-	struct ipc		*l = p->kids[PROC_CATALOGD].ipc;
-	char			*why = NULL;
-	struct history_report	 m = { .by = p->reload_by,
-				     .refused = refused != NULL };
-
-	if (refused != NULL)
-		m.why = why = first_reason(refused);
-	if (l != NULL)
-		ipc_send_schema(l, IMSG_RELOADED, 0, &history_report_schema,
-		    &m);
-	free(why);
-	str_set(&p->reload_by, NULL);
 }
 
 static void
@@ -254,13 +193,6 @@ send_dns_log(struct kid *k)
 			    (uint8_t)every };
 
 	ipc_send(k->ipc, IMSG_DNS_LOG, 0, body, sizeof(body), -1);
-}
-
-void
-discod_tell_dns_log(struct kid *k)
-{
-	if (k->parent->dns_log > 0)
-		send_dns_log(k);
 }
 
 /* One that is away hears of it when it is READY. */
@@ -282,7 +214,7 @@ on_parent_dns_log(void *arg, struct ipc *l, uint32_t id, void *body)
 static const struct call_handler handlers[METHODS] = {
 #define BY_DISCOD(id, name, access, door, right, request, ...)		\
 	[METHOD_##id] = { request, on_##id },
-#include "common/method.def"
+#include "common/privsep/method.def"
 };
 
 static void
@@ -307,6 +239,15 @@ on_ahead(struct parent *p, const struct imsg *m)
 }
 
 static void
+on_phase(struct parent *p, const struct imsg *m)
+{
+	struct secure_request	 q;
+
+	if (imsg_read(m, &secure_request_schema, &q))
+		secure_order(p, q.order);
+}
+
+static void
 on_roots(struct parent *p, const struct imsg *m)
 {
 	struct errand	 e;
@@ -317,20 +258,105 @@ on_roots(struct parent *p, const struct imsg *m)
 	schema_clear(&errand_schema, &e);
 }
 
-void
-discod_msg(struct ipc *l, const struct imsg *m, void *arg)
+static void
+on_servers(struct parent *p, const struct imsg *m)
 {
-	if (m->type == IMSG_MONITOR)
-		monitor_set(arg, m->body[0]);
-	else if (m->type == IMSG_AHEAD)
-		on_ahead(arg, m);
-	else if (m->type == IMSG_ROOTS)
-		on_roots(arg, m);
-	else if (m->type == IMSG_HOST_ASK)
-		send_host_files(l);
-	else if (m->type == IMSG_CALL && ipc_peer(l) != PROC_APID)
-		call_error(l, m->id, "discod answers apid alone");
-	else if (m->type == IMSG_CALL)
-		call_handle(handlers, l, m, arg);
-	/* Else an ANSWER: discod asks nothing. */
+	struct secure_state	 list;
+
+	if (!imsg_read(m, &secure_state_schema, &list))
+		return;
+	schema_clear(&secure_state_schema, &p->servers);
+	p->servers = list;
+	secure_store_servers(p);
 }
+
+static void
+on_message(struct kid *k, const struct imsg *m)
+{
+	struct parent	*p = k->parent;
+
+	switch ((int)m->type) {
+	case IMSG_JOINED:
+		if (m->body[0] != 0)
+			founding_defer(p);
+		kids_joined(p);
+		suite_check_ready(p);
+		break;
+	case IMSG_LEFT:
+		suite_kid_left(p, k);
+		break;
+	case IMSG_PONG:
+		watchdog_pong(k, m);
+		break;
+	case IMSG_HISTORY_ASK:
+		sink_history(p);
+		break;
+	case IMSG_PROMOTE:
+		founding_restore(p);
+		standby_promote(p);
+		break;
+	case IMSG_MONITOR:
+		monitor_set(p, m->body[0]);
+		break;
+	case IMSG_AHEAD:
+		on_ahead(p, m);
+		break;
+	case IMSG_PHASE:
+		on_phase(p, m);
+		break;
+	case IMSG_ROOTS:
+		on_roots(p, m);
+		break;
+	case IMSG_SERVERS:
+		on_servers(p, m);
+		break;
+	case IMSG_HOST_ASK:
+		send_host_files(k->ipc);
+		break;
+	case IMSG_CALL:
+		if (k->proc == PROC_APID)
+			call_handle(handlers, k->ipc, m, p);
+		else
+			call_error(k->ipc, m->id,
+			    "discod accepts calls only from apid");
+		break;
+	default:	/* an ANSWER, but discod makes no calls */
+		break;
+	}
+}
+
+static void
+on_ready(struct kid *k)
+{
+	if (k->proc == PROC_DNSD && k->parent->dns_log > 0)
+		send_dns_log(k);
+	suite_check_ready(k->parent);
+}
+
+static void
+on_link_closed(struct kid *k)
+{
+	if (k->proc == PROC_APID)
+		monitor_set(k->parent, LOG_LEVEL_NONE);
+}
+
+static void
+on_gone(struct kid *k)
+{
+	suite_kid_left(k->parent, k);
+	suite_kid_gone(k->parent);
+}
+
+static void
+on_failed(struct parent *p)
+{
+	suite_stop(p, 1);
+}
+
+const struct kid_hooks discod_hooks = {
+	.ready = on_ready,
+	.message = on_message,
+	.link_closed = on_link_closed,
+	.gone = on_gone,
+	.failed = on_failed
+};

@@ -8,8 +8,9 @@
 
 #include <string.h>
 
-#include "common/util.h"
-#include "discod/parent.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "discod/host.h"
 
 #define TEXT_MAX (4u << 20)	/* a processor has 2 kB of cpuinfo */
 

@@ -16,9 +16,12 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
-#include "discod/parent.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "discod/listen.h"
+#include "discod/start.h"
+#include "discod/statsd_socket.h"
 
 /* Bursts of datagrams wait here while the process is busy; the kernel cuts it
  * down to net.core.rmem_max. */
@@ -46,10 +49,10 @@ remedy(int err, const struct listen_addr *a)
 	switch (err) {
 	case EADDRINUSE:
 		return a->port == 0 ? "another agent is using it" :
-		    "another agent or program is using it: `ss -lnptu` shows "
-		    "which; choose another port or address";
+		    "another agent or program is using it; find it with `ss "
+		    "-lnptu`, or choose another port or address";
 	case EADDRNOTAVAIL:
-		return "no interface of this machine has that address";
+		return "no interface of this host has that address";
 	case EACCES:
 		return a->port != 0 && a->port < 1024 ?
 		    "ports below 1024 need root" : "permission denied";
@@ -174,7 +177,8 @@ owner_id(struct parent *p, const struct listen_addr *a, const char *name,
 	if (group ? (gr = getgrnam(name)) != NULL :
 	    (pw = getpwnam(name)) != NULL)
 		return group ? (long)gr->gr_gid : (long)pw->pw_uid;
-	start_fail(p, "unix_sockets.%s: there is no %s for %s",
+	start_fail(p,
+	    "unix_sockets.%s: cannot find %s, the configured owner of %s",
 	    group ? "group" : "user", name, a->path);
 }
 
@@ -205,9 +209,9 @@ bind_unix(struct parent *p, const struct listen_addr *a)
 	int			fd, rc;
 
 	if (strlen(a->path) >= sizeof(sun.sun_path))
-		start_fail(p, "%s: %s: longer than the %zu characters of a "
-		    "Unix socket's name (give a shorter -run-dir)", a->key,
-		    a->path, sizeof(sun.sun_path) - 1);
+		start_fail(p, "%s: the socket path %s is longer than %zu "
+		    "characters; choose a shorter -run-dir", a->key, a->path,
+		    sizeof(sun.sun_path) - 1);
 	memcpy(sun.sun_path, a->path, strlen(a->path));
 	if (is_stale(&sun))
 		(void)unlink(a->path);
@@ -261,7 +265,7 @@ listen_one(struct parent *p, const struct listen_addr *a, unsigned worker)
 	if (a->path != NULL)
 		fd = bind_unix(p, a);
 	else if (addr_parse(a->ip, a->port, &ss) == -1)
-		start_fail(p, "%s: %s is no IP address", a->key, a->ip);
+		start_fail(p, "%s: %s is not an IP address", a->key, a->ip);
 	else {
 		addr_set_port(&ss, a->port);
 		text = addr_text(&ss, ip, sizeof(ip));
@@ -297,7 +301,8 @@ listen_other_family(struct parent *p, const struct listen_addr *a,
 	(void)addr_text(&ss, text, sizeof(text));
 	fd = bind_ip(p, &other, worker, &ss);
 	if (fd == -1)
-		log_debug("%s: not on %s: %s", a->key, text, strerror(errno));
+		log_debug("%s: not listening on %s: %s", a->key, text,
+		    strerror(errno));
 	else
 		add_bound(p, &other, worker, fd, text);
 }
@@ -375,7 +380,7 @@ send_one(struct kid *k, const struct bound *b)
 	int			fd;
 
 	if ((fd = fcntl(b->fd, F_DUPFD_CLOEXEC, 0)) == -1)
-		fatal("%s: socket %s", k->name, b->text);
+		fatal("%s: cannot pass the socket for %s", k->name, b->text);
 	wb_init(&w, 0);
 	schema_encode(&msg_socket_schema, &m, &w);
 	ipc_send(k->ipc, IMSG_SOCKET, 0, w.p, w.len, fd);

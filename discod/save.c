@@ -11,8 +11,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/util.h"
-#include "discod/parent.h"
+#include "common/base/util.h"
+#include "discod/config/data_dir.h"
+#include "discod/programs.h"
+#include "discod/save.h"
+#include "discod/start.h"
 
 #define OUT_FD	3	/* in catalogd */
 
@@ -22,11 +25,11 @@ not_in_use(struct parent *p)
 	int	fd = open(p->cfg.data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
 	if (fd == -1)
-		start_fail(p, "data_dir: %s: %s", p->cfg.data_dir,
+		start_fail(p, "data_dir: cannot open %s: %s", p->cfg.data_dir,
 		    strerror(errno));
 	if (flock(fd, LOCK_SH | LOCK_NB) == -1 && errno == EWOULDBLOCK)
-		start_fail(p, "data_dir: %s: an agent is running on it: have "
-		    "it save by discoctl snapshot save", p->cfg.data_dir);
+		start_fail(p, "data_dir: %s is in use by a running agent; use "
+		    "\"discoctl snapshot save\" instead", p->cfg.data_dir);
 	p->data_fd = fd;	/* none starts meanwhile */
 }
 
@@ -53,7 +56,8 @@ run_catalogd(struct parent *p, int out)
 	while (pid != -1 && waitpid(pid, &status, 0) == -1 && errno == EINTR)
 		;
 	if (pid == -1 || WIFSIGNALED(status) || WEXITSTATUS(status) == 126)
-		fprintf(stderr, "discod: save: %s did not do it\n", path);
+		fprintf(stderr,
+		    "discod: save: %s could not be run, or was killed\n", path);
 	free(path);
 	free(dir);
 	return status == 0;
@@ -67,22 +71,22 @@ save_state(struct parent *p)
 	bool		 ok;
 	int		 fd;
 
-	start_find_programs(p);
-	start_check_users(p);
+	programs_check(p);
 	not_in_use(p);
 	xasprintf(&temp, "%s.unverified", file);
 	fd = open(temp, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
 	    0600);
 	if (fd == -1)
-		start_fail(p, "save: %s: %s", temp, strerror(errno));
+		start_fail(p, "save: cannot create %s: %s", temp,
+		    strerror(errno));
 	ok = run_catalogd(p, fd);
 	if (ok && (fsync(fd) == -1 || rename(temp, file) == -1)) {
-		fprintf(stderr, "discod: save: %s: %s\n", file,
+		fprintf(stderr, "discod: save: cannot write %s: %s\n", file,
 		    strerror(errno));
 		ok = false;
 	}
 	if (ok)
-		printf("Saved and verified what %s has to %s\n",
+		printf("Saved and verified a snapshot of %s to %s\n",
 		    p->cfg.data_dir, file);
 	else
 		(void)unlink(temp);

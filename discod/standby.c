@@ -11,10 +11,13 @@
  */
 #include <stdlib.h>
 
-#include "common/log.h"
-#include "common/replica_dir.h"
-#include "common/util.h"
-#include "discod/parent.h"
+#include "common/base/log.h"
+#include "common/snapshot/raft_dir.h"
+#include "common/base/util.h"
+#include "discod/children.h"
+#include "discod/config/data_dir.h"
+#include "discod/listen.h"
+#include "discod/standby.h"
 
 /* What is another program on a server than on a client. */
 static const enum proc changing[] = { PROC_GOSSIPD, PROC_RPCD, PROC_CATALOGD };
@@ -63,8 +66,8 @@ standby_promote(struct parent *p)
 	if (!p->standby || p->phase != SUITE_RUNNING ||
 	    listen_as_server(p) == -1)
 		return;
-	log_info("standby: a server of disco leads here, and none of Consul's "
-	    "is left: this node is a server from now on");
+	log_info("standby: a disco server is the leader and no Consul server "
+	    "remains; this node is now a server");
 	p->standby = false;
 	p->cfg.agent.standby = false;
 	p->cfg.agent.server = true;

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/above.h"
 
 void

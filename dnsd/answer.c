@@ -336,7 +336,7 @@ begin(struct answering *a, const uint8_t *q, uint8_t *out)
 static void
 put_stale(struct answering *a, uint8_t *opt_len)
 {
-	static const char	 why[] = "no leader answers: as agents know it";
+	static const char	 why[] = "no leader; using the agents' data";
 	size_t			 len = 2 + sizeof(why) - 1;
 	uint8_t			*p = dw_room(&a->w, 4 + len);
 

@@ -5,8 +5,9 @@
 #ifndef DNSD_ANSWER_H
 #define DNSD_ANSWER_H
 
-#include "common/schema/conf.h"
-#include "common/util.h"
+#include "common/types/conf.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "dnsd/dns_packet.h"
 #include "dnsd/question.h"
 #include "dnsd/view.h"

@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "common/wire.h"
+#include "common/base/buf.h"
 #include "dnsd/dns_packet.h"
 
 /* Jumps while one name is read: each must go backwards, so this is ample. */

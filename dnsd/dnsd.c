@@ -9,8 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/errand.h"
-#include "common/log.h"
+#include "common/base/duration.h"
+#include "common/base/rng.h"
+#include "common/privsep/helper.h"
+#include "common/base/log.h"
 #include "dnsd/dnsd.h"
 #include "dnsd/lookup.h"
 
@@ -279,8 +281,8 @@ set_nets(struct nets *a, const struct strs *list, const char *key)
 	nets_clear(a);
 	for (i = 0; i < list->n; i++)
 		if (nets_add(a, list->item[i]) == -1)
-			log_warnx("dns_config.%s: %s: left out: no network",
-			    key, list->item[i]);
+			log_warnx("dns_config.%s: ignoring %s, which is not a "
+			    "valid network", key, list->item[i]);
 }
 
 /* At the start, loads the views that were kept on disk. */
@@ -291,8 +293,8 @@ conf_keep(struct dnsd *d, bool first)
 
 	names_stale(serve_names(d->serve), ms);
 	if (first && child_dir(d->child) != NULL)
-		d->keep = keep_new(d->ev, child_dir(d->child),
-		    serve_names(d->serve), d->worker == 0);
+		d->keep = keep_new(d->ev, child_writer(d->child),
+		    child_dir(d->child), serve_names(d->serve), d->worker == 0);
 	if (d->keep == NULL)
 		return;
 	keep_conf(d->keep, ms);
@@ -300,10 +302,18 @@ conf_keep(struct dnsd *d, bool first)
 		keep_load(d->keep, dnsd_view, d);
 }
 
+void
+dnsd_reset_zone(struct dnsd *d)
+{
+	static const struct strs none;
+
+	xfr_conf(d->xfr, &d->conf, d->worker == 0 ? &d->dns.secondaries : &none,
+	    serve_names(d->serve));
+}
+
 static void
 conf_done(struct child *c, bool first, void *arg)
 {
-	static const struct strs none;
 	struct dnsd		*d = arg;
 	struct answer_conf	 new;
 
@@ -320,9 +330,8 @@ conf_done(struct child *c, bool first, void *arg)
 	    &d->recurse : NULL, &d->own,
 	    (uint32_t)d->dns.responses_per_second);
 	resolver_conf(d->resolver, &d->conf, &d->dns);
-	if (first || d->conf_changed)	/* xfr_conf() makes the zone anew */
-		xfr_conf(d->xfr, &d->conf, d->worker == 0 ?
-		    &d->dns.secondaries : &none, serve_names(d->serve));
+	if (first || d->conf_changed)
+		dnsd_reset_zone(d);
 	d->conf_changed = false;
 	if (!first)
 		names_each(serve_names(d->serve), set_ttl, d);

@@ -5,7 +5,7 @@
 #ifndef DNSD_DNSD_H
 #define DNSD_DNSD_H
 
-#include "common/child.h"
+#include "common/privsep/child.h"
 #include "dnsd/answer.h"
 #include "dnsd/keep.h"
 #include "dnsd/resolve.h"
@@ -57,5 +57,7 @@ void dnsd_worker_link(struct dnsd *, struct ipc *);
 void dnsd_worker_msg(struct dnsd *, const struct imsg *);
 /* dnsd.c: sets the timer for names_tick(), unless it is set for earlier. */
 void dnsd_arm(struct dnsd *);
+/* Builds the zone again.  Transfers in progress end, and no history is kept. */
+void dnsd_reset_zone(struct dnsd *);
 
 #endif

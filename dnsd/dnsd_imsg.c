@@ -3,6 +3,7 @@
  *
  *	catalogd	NAMES_BEGIN, NAME, NAMES_END: the list of names
  *			WATCH, UNWATCH, VIEW, LAST_VIEW: one name
+ *			DNS_RULES: which views may stay in the cache
  *			SOURCE: whose word the answers are
  *			UNANSWERED: the recursors are silent
  *	gossipd, checkd	RESOLVE, RESOLVED: a host's addresses
@@ -20,7 +21,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
+#include "common/acl/catalog_rules.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/types/errors.h"
 #include "dnsd/dnsd.h"
 #include "dnsd/outside.h"
 
@@ -156,8 +160,7 @@ on_names_end(struct dnsd *d)
 static bool
 no_path(const struct msg_view *mv)
 {
-	return !str_empty(mv->datacenter) &&
-	    strstr(str_or(mv->error, ""), "No path to datacenter") != NULL;
+	return !str_empty(mv->datacenter) && err_is_no_dc_path(mv->error);
 }
 
 /* SRV records point to nodes, which resolvers then ask for label by label. */
@@ -212,6 +215,17 @@ no_answer(struct dnsd *d, const struct msg_view *mv, const char *name)
 }
 
 static void
+on_denial(struct dnsd *d, enum view_kind kind, const char *name)
+{
+	struct names	*ns = serve_names(d->serve);
+
+	if (d->keep != NULL && names_has_view(ns, kind, name))
+		keep_soon(d->keep);
+	xfr_view(d->xfr, kind, name, NULL);
+	names_denied(ns, kind, name, ev_now(d->ev));
+}
+
+static void
 take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
     const struct imsg *m)
 {
@@ -225,6 +239,11 @@ take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
 	}
 	if (mv->recall) {
 		(void)send_last(d, kind, name);
+		return;
+	}
+	if (err_is_denial(mv->error)) {
+		log_debug("dns: %s: %s", name, mv->error);
+		on_denial(d, kind, name);
 		return;
 	}
 	if (!str_empty(mv->error) && (!no_path(mv) ||
@@ -260,6 +279,54 @@ on_view(struct dnsd *d, const struct imsg *m)
 	schema_clear(&msg_view_schema, &mv);
 }
 
+static bool
+may_read_service(const struct acl *acl, const char *name)
+{
+	return str_empty(name) || acl_allows(acl, ACL_SERVICE, MAY_READ, name);
+}
+
+/* Only a view that has its message can be checked.  Others are fetched again. */
+static bool
+may_read_view(const struct view *v, void *arg)
+{
+	const struct acl	*acl = arg;
+	const struct view_entry	*e;
+	struct msg_view		 mv;
+	size_t			 i;
+	bool			 ok;
+
+	if (acl == NULL || v->raw == NULL || schema_decode_all(&msg_view_schema,
+	    v->raw, v->raw_len, &mv, NULL) == -1)
+		return false;
+	ok = may_read_service(acl, mv.kind == VIEW_SERVICE ? mv.name :
+	    mv.service);
+	for (i = 0; ok && i < mv.entries.n; i++) {
+		e = &mv.entries.item[i];
+		ok = acl_allows(acl, ACL_NODE, MAY_READ, e->node) &&
+		    may_read_service(acl, e->service);
+	}
+	schema_clear(&msg_view_schema, &mv);
+	return ok;
+}
+
+/* Also covers the views that nobody watches, and those loaded from the disk. */
+static void
+on_rules(struct dnsd *d, const struct imsg *m)
+{
+	struct acl	*acl = acl_catalog_decode(m->body, m->len);
+	size_t		 n;
+
+	n = names_prune(serve_names(d->serve), may_read_view, acl);
+	acl_drop(acl);
+	if (n == 0)
+		return;
+	log_info("dns: dropped %zu cached names after a check of the default "
+	    "token's permissions", n);
+	dnsd_reset_zone(d);
+	if (d->keep != NULL)
+		keep_soon(d->keep);
+}
+
 static void
 catalogd_msg(struct dnsd *d, const struct imsg *m)
 {
@@ -275,6 +342,9 @@ catalogd_msg(struct dnsd *d, const struct imsg *m)
 		break;
 	case IMSG_VIEW:
 		on_view(d, m);
+		break;
+	case IMSG_DNS_RULES:
+		on_rules(d, m);
 		break;
 	case IMSG_SOURCE:
 		if (m->body[0] > SOURCE_LAST)
@@ -328,9 +398,9 @@ on_log(struct dnsd *d, const struct imsg *m)
 			    dns_get16(m->body + 2);
 
 	if (every == 0)
-		log_info("dns: queries are not logged any more");
+		log_info("dns: query logging is off");
 	else
-		log_info("dns: one query of %u is logged", every);
+		log_info("dns: logging 1 in %u queries", every);
 	serve_log(d->serve, every);
 }
 
@@ -382,8 +452,8 @@ dnsd_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 	if (ipc == NULL) {
 		names_unlinked(serve_names(d->serve), ev_now(d->ev));
 		if (!d->catalog_gone)
-			log_warnx("dns: catalogd is away: answering from the "
-			    "views that are here");
+			log_warnx("dns: catalogd is down; answering from "
+			    "cached data");
 		d->catalog_gone = true;
 		return;
 	}

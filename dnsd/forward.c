@@ -4,7 +4,7 @@
  */
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/resolve.h"
 
 #define OPT_LEN 11

@@ -5,17 +5,17 @@
  *	each: u64 ms that nobody had confirmed it, u32 length, a VIEW's body
  *	u64 hash of all that
  *
- * The file is written in slices, so that answers do not wait, and not synced:
- * the hash tells one that a power failure cut.
+ * The file is synced only when dnsd stops.  The hash reveals a file that a power
+ * failure has cut.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "common/log.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
 #include "dnsd/keep.h"
 
 #define MAGIC "disco views 1\n"
@@ -24,20 +24,17 @@
 #define HASH_LEN 8
 #define LOOK_MS 5000		/* how often it looks for changes */
 #define BYTES_MS 1000		/* so many a millisecond, over time */
-#define SLICE (1u << 20)
 #define FRESH 16		/* parts of the time that a view serves */
 
 struct keep {
 	struct ev	*ev;
 	struct names	*names;
 	struct ev_timer	*timer;
-	char		*path, *tmp;
+	struct writer	*writer;
+	char		*path;
 	uint64_t	 stale_ms;
 	uint64_t	 next;		/* it is not written before */
 	uint64_t	 collected;	/* when what it has was so; 0: never */
-	struct wbuf	 out;		/* what is being written */
-	size_t		 done;
-	int		 fd;		/* -1: nothing is */
 	bool		 warned;
 	bool		 writes;	/* it is not another process's file */
 };
@@ -91,7 +88,7 @@ keep_read(const uint8_t *p, size_t len, uint64_t *wall_ms, keep_fn *fn,
 	uint64_t	 age;
 	uint32_t	 count, i, n;
 
-	*why = "not a file of views";
+	*why = "not a DNS cache file";
 	if (len < COUNT_OFF + 4 + HASH_LEN || memcmp(p, MAGIC, MAGIC_LEN) != 0)
 		return -1;
 	*why = "damaged";
@@ -123,48 +120,48 @@ put_one(const uint8_t *raw, size_t len, uint64_t age_ms, void *arg)
 	keep_put(arg, raw, len, age_ms);
 }
 
+/* Logs a failure once, and has the file written again. */
 static void
-out_clear(struct keep *k)
+on_written(void *arg, int error)
 {
-	wb_free(&k->out);
-	wb_init(&k->out, 0);
-}
+	struct keep	*k = arg;
 
-/*
- * Writes all views to k->out; false: nothing has changed since the last file.
- */
-static bool
-collect(struct keep *k)
-{
-	out_clear(k);
-	keep_begin(&k->out, wall_ms());
-	if (!names_each_kept(k->names, ev_now(k->ev), put_one, &k->out)) {
-		out_clear(k);
-		return false;
+	if (error != 0 && !k->warned)
+		log_warnx("dns: cannot save the cache to %s: %s", k->path,
+		    writer_strerror(error));
+	k->warned = error != 0;
+	if (error != 0) {
+		names_changed(k->names);
+		keep_wake(k);
 	}
-	keep_end(&k->out);
-	k->collected = ev_now(k->ev);
-	return true;
 }
 
-/* The file could not be written: logs it once, and has it tried again. */
 static void
-failed(struct keep *k, const char *path)
+change(struct keep *k, enum writer_op op, const void *data, size_t len)
 {
-	if (!k->warned)
-		log_warn("dns: views are not kept on disk: %s", path);
-	k->warned = true;
-	names_changed(k->names);
+	struct writer_file	 file = { op, k->path, data, len, 0600 };
+	int			 error;
+
+	if ((error = writer_change(k->writer, &file, on_written, k)) != 0)
+		on_written(k, error);
 }
 
-/* Closes the file that is being written, and frees its bytes. */
+/* Writes all views, unless nothing has changed since the last file. */
 static void
-close_file(struct keep *k)
+save(struct keep *k, enum writer_op op)
 {
-	if (k->fd != -1)
-		close(k->fd);
-	k->fd = -1;
-	out_clear(k);
+	uint64_t	 now = ev_now(k->ev);
+	struct wbuf	 out;
+
+	wb_init(&out, 0);
+	keep_begin(&out, wall_ms());
+	if (names_each_kept(k->names, now, put_one, &out)) {
+		keep_end(&out);
+		k->collected = now;
+		k->next = now + LOOK_MS + out.len / BYTES_MS;
+		change(k, op, out.p, out.len);
+	}
+	wb_free(&out);
 }
 
 static void
@@ -177,39 +174,7 @@ begin(struct keep *k)
 	/* Views count as unconfirmed since the file was written: renew it. */
 	if (k->collected != 0 && now - k->collected >= k->stale_ms / FRESH)
 		names_changed(k->names);
-	if (!collect(k))
-		return;
-	k->next = now + LOOK_MS + k->out.len / BYTES_MS;
-	k->done = 0;
-	k->fd = open(k->tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC |
-	    O_NOFOLLOW, 0600);
-	if (k->fd == -1) {
-		failed(k, k->tmp);
-		out_clear(k);
-	}
-}
-
-static void
-slice(struct keep *k)
-{
-	size_t	n = k->out.len - k->done;
-	ssize_t	rc;
-
-	rc = write(k->fd, k->out.p + k->done, n > SLICE ? SLICE : n);
-	if (rc == -1 && errno != EINTR) {
-		failed(k, k->tmp);
-		close_file(k);
-		return;
-	}
-	if (rc > 0)
-		k->done += (size_t)rc;
-	if (k->done < k->out.len)
-		return;
-	if (rename(k->tmp, k->path) == -1)
-		failed(k, k->path);
-	else
-		k->warned = false;
-	close_file(k);
+	save(k, WRITER_REPLACE_LAZY);
 }
 
 static void
@@ -219,13 +184,8 @@ on_timer(void *arg)
 
 	if (k->stale_ms == 0)
 		return;
-	if (k->fd == -1)
-		begin(k);
-	else
-		slice(k);
-	if (k->fd != -1)
-		ev_timer_set(k->timer, 0);
-	else if (names_due(k->names) != 0 || ev_now(k->ev) < k->next)
+	begin(k);
+	if (names_due(k->names) != 0 || ev_now(k->ev) < k->next)
 		ev_timer_set(k->timer, LOOK_MS);
 }
 
@@ -239,13 +199,16 @@ keep_wake(struct keep *k)
 void
 keep_write(struct keep *k)
 {
-	if (k->fd != -1)
-		names_changed(k->names);
-	close_file(k);
-	if (k->writes && k->stale_ms > 0 && collect(k) && file_write_atomic(k->path,
-	    k->out.p, k->out.len, 0600) == -1)
-		failed(k, k->path);
-	out_clear(k);
+	if (k->writes && k->stale_ms > 0)
+		save(k, WRITER_REPLACE);
+}
+
+void
+keep_soon(struct keep *k)
+{
+	k->next = 0;
+	if (k->writes && k->stale_ms > 0)
+		ev_timer_set(k->timer, 0);
 }
 
 /* ---- reading ---- */
@@ -295,19 +258,19 @@ keep_load(struct keep *k, struct view *(*view)(const struct msg_view *,
 		return;
 	if ((p = file_read(k->path, KEEP_FILE_MAX, &len)) == NULL) {
 		if (errno != ENOENT)
-			log_warn("dns: views of before: %s", k->path);
+			log_warn("dns: cannot read the saved cache %s",
+			    k->path);
 		return;
 	}
 	/* Check all of the file before any view is taken from it. */
 	n = keep_read((uint8_t *)p, len, &then, NULL, NULL, &why);
 	if (n == -1)
-		log_warnx("dns: views of before: %s: %s: it is not used",
-		    k->path, why);
+		log_warnx("dns: ignoring the saved cache %s: %s", k->path, why);
 	else {
 		l.more_ms = wall_ms() > then ? wall_ms() - then : 0;
 		(void)keep_read((uint8_t *)p, len, &then, load_one, &l, &why);
-		log_info("dns: %d views of %llu s ago", n,
-		    (unsigned long long)(l.more_ms / 1000));
+		log_info("dns: loaded %d cached names that were saved %llu s "
+		    "ago", n, (unsigned long long)(l.more_ms / 1000));
 	}
 	free(p);
 }
@@ -320,27 +283,24 @@ keep_conf(struct keep *k, uint64_t stale_ms)
 	k->stale_ms = stale_ms;
 	if (!k->writes)
 		return;
-	if (stale_ms == 0) {
-		close_file(k);
-		(void)unlink(k->path);
-		(void)unlink(k->tmp);
-	} else
+	if (stale_ms == 0)
+		change(k, WRITER_REMOVE_LAZY, NULL, 0);
+	else
 		keep_wake(k);
 }
 
 struct keep *
-keep_new(struct ev *ev, const char *dir, struct names *names, bool writes)
+keep_new(struct ev *ev, struct writer *writer, const char *dir,
+    struct names *names, bool writes)
 {
 	struct keep	*k = xcalloc(1, sizeof(*k));
 
 	k->ev = ev;
 	k->names = names;
 	k->writes = writes;
-	k->fd = -1;
+	k->writer = writer;
 	xasprintf(&k->path, "%s/views", strcmp(dir, "/") == 0 ? "" : dir);
-	xasprintf(&k->tmp, "%s.new", k->path);
 	k->timer = ev_timer_new(ev, on_timer, k);
-	wb_init(&k->out, 0);
 	return k;
 }
 
@@ -349,9 +309,8 @@ keep_free(struct keep *k)
 {
 	if (k == NULL)
 		return;
-	close_file(k);
+	(void)writer_wait(k->writer, 0);
 	ev_timer_free(k->timer);
 	free(k->path);
-	free(k->tmp);
 	free(k);
 }

@@ -6,8 +6,9 @@
 #ifndef DNSD_KEEP_H
 #define DNSD_KEEP_H
 
-#include "common/ev.h"
-#include "common/wire.h"
+#include "common/net/ev.h"
+#include "common/base/buf.h"
+#include "common/net/writer.h"
 #include "dnsd/names.h"
 
 #define KEEP_FILE_MAX (128u << 20)
@@ -27,13 +28,16 @@ int keep_read(const uint8_t *, size_t, uint64_t *wall_ms, keep_fn *fn,
 
 struct keep;
 /* The file is in dir; writes: this process also writes it. */
-struct keep *keep_new(struct ev *, const char *dir, struct names *,
-    bool writes);
+struct keep *keep_new(struct ev *, struct writer *, const char *dir,
+    struct names *, bool writes);
+/* Waits for the writer first. */
 void keep_free(struct keep *);
 /* stale_ms 0: nothing is kept, and what was is removed. */
 void keep_conf(struct keep *, uint64_t stale_ms);
 /* There are names: from now on it looks for changes, as long as there are. */
 void keep_wake(struct keep *);
+/* Views were revoked: rewrites the file without the usual delay. */
+void keep_soon(struct keep *);
 /* Adds the file's views to names, as old ones; view() makes each. */
 void keep_load(struct keep *, struct view *(*view)(const struct msg_view *,
     void *), void *arg);

@@ -9,8 +9,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/errand.h"
-#include "common/util.h"
+#include "common/privsep/helper.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
 #include "dnsd/lookup.h"
 #include "dnsd/resolve.h"
 

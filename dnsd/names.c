@@ -415,6 +415,45 @@ names_failed(struct names *ns, enum view_kind kind, const char *name,
 		give_up(ns, e, true, now);
 }
 
+void
+names_denied(struct names *ns, enum view_kind kind, const char *name,
+    uint64_t now)
+{
+	if (names_watched(ns, kind, name))
+		give_up(ns, name_by_text(ns, kind, name), true, now);
+}
+
+/* A name that is waiting stays watched, because queries are parked at it. */
+static void
+drop_view(struct names *ns, struct name *e)
+{
+	name_set_view(ns, e, NULL);
+	if (e->state == NAME_LIVE)
+		name_stop_watch(ns, e, NAME_IDLE);
+	else if (e->state == NAME_KEPT)
+		name_set_state(ns, e, NAME_IDLE);
+	name_release(ns, e);
+}
+
+size_t
+names_prune(struct names *ns, bool (*keep)(const struct view *, void *),
+    void *arg)
+{
+	struct name	*e, *next;
+	size_t		 i, n = 0;
+
+	for (i = 0; i < ns->nbuckets; i++)
+		for (e = ns->bucket[i]; e != NULL; e = next) {
+			next = e->next;
+			if (e->view == NULL || e->kind == VIEW_OUTSIDE ||
+			    keep(e->view, arg))
+				continue;
+			drop_view(ns, e);
+			n++;
+		}
+	return n;
+}
+
 bool
 names_watched(struct names *ns, enum view_kind kind, const char *name)
 {

@@ -26,7 +26,7 @@
 
 #include <bsd/sys/queue.h>
 
-#include "common/schema/msg.h"
+#include "common/types/msg.h"
 #include "dnsd/answer.h"
 
 #define NAMES_WAIT_MS 5000	/* a query waits that long for its view */
@@ -136,6 +136,12 @@ const uint8_t *names_last(struct names *, enum view_kind, const char *name,
  */
 void names_failed(struct names *, enum view_kind, const char *name,
     uint64_t now);
+/* The servers deny the query: drops the view, and fails the waiting queries. */
+void names_denied(struct names *, enum view_kind, const char *name,
+    uint64_t now);
+/* Drops the catalog's views for which keep() is false, and returns how many. */
+size_t names_prune(struct names *, bool (*keep)(const struct view *, void *arg),
+    void *arg);
 bool names_watched(struct names *, enum view_kind, const char *name);
 bool names_has_view(struct names *, enum view_kind, const char *name);
 void names_tick(struct names *, uint64_t now);

@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/query_log.h"
 
 static const struct { uint16_t type; const char *name; } types[] = {

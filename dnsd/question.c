@@ -14,7 +14,7 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/question.h"
 
 #define LABELS_MAX 128		/* DNS_NAME_MAX / 2, rounded up */

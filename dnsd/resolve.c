@@ -16,8 +16,10 @@
 #include <unbound.h>
 #include <unbound-event.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "dnsd/resolve.h"
 #include "dnsd/upstream.h"
 
@@ -321,7 +323,7 @@ lookup(struct resolver *r, enum upstream_use use, const char *name,
 	else if (dns_name_from_text(name, wire) < 2)
 		answer_now(NULL, "not a host name", fn, arg);
 	else if (r->nlookups >= RESOLVE_MAX)
-		answer_now(NULL, "too many lookups at once", fn, arg);
+		answer_now(NULL, "too many concurrent lookups", fn, arg);
 	else {
 		j = job_new(r, use, lookup_late, RESOLVE_MS);
 		j->fn.resolved = fn;
@@ -644,7 +646,7 @@ resolver_free(struct resolver *r)
 		if (j->forward)
 			forward_done(j, NULL, 0, DNS_SERVFAIL);
 		else
-			lookup_done(j, "dnsd stops");
+			lookup_done(j, "dnsd is stopping");
 		job_release(j);
 	}
 	upstream_free(r->up);

@@ -5,9 +5,9 @@
 #ifndef DNSD_RESOLVE_H
 #define DNSD_RESOLVE_H
 
-#include "common/ev.h"
-#include "common/hosts.h"
-#include "common/schema/msg.h"
+#include "common/net/ev.h"
+#include "common/base/hosts.h"
+#include "common/types/msg.h"
 #include "dnsd/answer.h"
 #include "dnsd/names.h"
 

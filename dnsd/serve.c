@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
 #include "dnsd/query_log.h"
 #include "dnsd/rrl.h"
 #include "dnsd/serve.h"
@@ -97,7 +99,7 @@ log_answer(struct serve *s, const struct origin *o, const uint8_t *p,
 	if (!query_log_take(&s->log, s->ops.now(s->arg), &left_out))
 		return;
 	if (left_out > 0)
-		log_info("query: %llu more were not logged",
+		log_info("query: %llu more queries were not logged",
 		    (unsigned long long)left_out);
 	addr = origin_ip(o, &len);
 	if (addr_from_bytes(addr, len, 0, &ss) == -1)

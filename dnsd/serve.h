@@ -6,7 +6,7 @@
 #ifndef DNSD_SERVE_H
 #define DNSD_SERVE_H
 
-#include "common/nets.h"
+#include "common/model/cidr.h"
 #include "dnsd/answer.h"
 #include "dnsd/names.h"
 

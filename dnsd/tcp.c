@@ -16,10 +16,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/acceptor.h"
-#include "common/log.h"
-#include "common/stream.h"
-#include "common/util.h"
+#include "common/net/acceptor.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/net/stream.h"
+#include "common/base/util.h"
 #include "dnsd/tcp.h"
 
 #define TCP_SOCKETS_MAX 64
@@ -274,8 +275,8 @@ make_room(struct tcp *t)
 		return;
 	if (t->full_ms == 0 || ev_now(t->ev) - t->full_ms >= FULL_LINE_MS) {
 		t->full_ms = ev_now(t->ev);
-		log_warnx("dns: %d TCP connections: those that are quiet for "
-		    "longest are closed", TCP_CONNS_MAX);
+		log_warnx("dns: reached the limit of %d TCP connections; "
+		    "closing those that have been idle longest", TCP_CONNS_MAX);
 	}
 	conn_free(quietest(t, NULL, &n));
 }

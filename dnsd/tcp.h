@@ -6,7 +6,7 @@
 #ifndef DNSD_TCP_H
 #define DNSD_TCP_H
 
-#include "common/ev.h"
+#include "common/net/ev.h"
 #include "dnsd/names.h"
 
 #define TCP_CONNS_MAX 1024	/* then the longest idle one is closed */

@@ -12,8 +12,8 @@
 #include <unbound.h>
 #include <unbound-event.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "dnsd/ub_loop.h"
 
 typedef void ub_fn(int fd, short bits, void *arg);

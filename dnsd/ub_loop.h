@@ -4,7 +4,7 @@
 #ifndef DNSD_UB_LOOP_H
 #define DNSD_UB_LOOP_H
 
-#include "common/ev.h"
+#include "common/net/ev.h"
 
 struct ub_event_base;
 

@@ -14,8 +14,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "dnsd/udp.h"
 
 #define UDP_BATCH 128
@@ -299,8 +301,8 @@ udp_send(struct udp *u, const struct sockaddr_storage *to, const uint8_t *p,
 		if (sendto(u->socket[i]->fd, p, n, MSG_DONTWAIT,
 		    (const struct sockaddr *)to, addr_len(to)) == (ssize_t)n)
 			return;
-	log_debug("dns: nothing could be sent to %s: %s",
-	    addr_ip(to, ip, sizeof(ip)), strerror(errno));
+	log_debug("dns: cannot send to %s: %s", addr_ip(to, ip, sizeof(ip)),
+	    strerror(errno));
 }
 
 void

@@ -6,7 +6,7 @@
 
 #include <sys/socket.h>
 
-#include "common/ev.h"
+#include "common/net/ev.h"
 #include "dnsd/names.h"
 
 /*

@@ -6,7 +6,9 @@
 #include <sys/stat.h>
 #include <unbound-event.h>
 
-#include "common/log.h"
+#include "common/base/addr.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
 #include "dnsd/resolve.h"
 #include "dnsd/ub_loop.h"
 #include "dnsd/upstream.h"
@@ -96,7 +98,7 @@ static void
 set_option(struct ub_ctx *ctx, const char *name, const char *value)
 {
 	if (ub_ctx_set_option(ctx, name, value) != 0)
-		log_warnx("dns: libunbound: option %s %s: refused", name,
+		log_warnx("dns: libunbound rejected the option %s %s", name,
 		    value);
 }
 
@@ -111,7 +113,7 @@ set_validation(const struct upstream *u, struct ub_ctx *ctx)
 		return;
 	for (i = 0; i < u->anchors.n; i++)
 		if (ub_ctx_add_ta(ctx, u->anchors.item[i]) != 0)
-			log_warnx("dns: trust_anchors: %s: refused",
+			log_warnx("dns: trust_anchors: libunbound rejected %s",
 			    u->anchors.item[i]);
 	for (i = 0; u->anchors.n == 0 && i < NELEM(root_anchors); i++)
 		(void)ub_ctx_add_ta(ctx, root_anchors[i]);
@@ -156,7 +158,7 @@ upstream_ctx(struct upstream *u, enum upstream_use use)
 	if (u->base == NULL)
 		u->base = ub_loop_new(u->ev);
 	if ((ctx = ub_ctx_create_ub_event(u->base)) == NULL) {
-		log_warnx("dns: libunbound: no context");
+		log_warnx("dns: cannot initialize libunbound");
 		return NULL;
 	}
 	for (i = 0; i < NELEM(options); i++)

@@ -8,10 +8,10 @@
 
 #include <unbound.h>
 
-#include "common/ev.h"
-#include "common/hosts.h"
-#include "common/schema/conf.h"
-#include "common/util.h"
+#include "common/net/ev.h"
+#include "common/base/hosts.h"
+#include "common/types/conf.h"
+#include "common/base/util.h"
 
 /* Addresses may change before the TTL of their name is over; who looks a name up
  * again has often found that none of them answers. */

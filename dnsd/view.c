@@ -11,7 +11,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "dnsd/view.h"
 
 #define TXT_RAW "rfc1035-"	/* key of metadata that is shown without it */

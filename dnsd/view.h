@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/schema/msg.h"
+#include "common/types/msg.h"
 #include "dnsd/question.h"
 
 enum { INST_V4 = 1, INST_V6 = 2, INST_HOST = 4 };

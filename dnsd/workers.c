@@ -17,7 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
+#include "common/base/log.h"
 #include "dnsd/dnsd.h"
 #include "dnsd/workers.h"
 

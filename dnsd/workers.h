@@ -5,7 +5,7 @@
 #ifndef DNSD_WORKERS_H
 #define DNSD_WORKERS_H
 
-#include "common/wire.h"
+#include "common/base/buf.h"
 #include "dnsd/answer.h"
 #include "dnsd/names.h"
 

@@ -19,8 +19,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "dnsd/xfr_i.h"
 
 #define OPCODE_NOTIFY 0x2000

@@ -5,8 +5,8 @@
 #ifndef DNSD_XFR_H
 #define DNSD_XFR_H
 
-#include "common/ev.h"
-#include "common/nets.h"
+#include "common/net/ev.h"
+#include "common/model/cidr.h"
 #include "dnsd/names.h"
 
 #define XFR_MAX 16		/* transfers at once */

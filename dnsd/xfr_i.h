@@ -5,6 +5,7 @@
 #ifndef DNSD_XFR_I_H
 #define DNSD_XFR_I_H
 
+#include "common/base/rng.h"
 #include "dnsd/xfr.h"
 #include "dnsd/zone.h"
 

@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "dnsd/xfr_i.h"
 
 void
@@ -214,9 +215,9 @@ start(struct xfr *x, const struct origin *o, const struct dns_query *q,
 	put_items(x, t);
 	TAILQ_INSERT_TAIL(&x->transfers, t, entry);
 	x->ntransfers++;
-	log_info("dns: zone: serial %u to %s: %s, %zu records",
+	log_info("dns: zone: sending serial %u to %s: %s, %zu records",
 	    (unsigned)t->diff.to, addr_ip(&ss, ip, sizeof(ip)),
-	    t->diff.from != 0 ? "what changed" : "all", t->n);
+	    t->diff.from != 0 ? "incremental" : "full", t->n);
 	transfer_go(x, t);
 }
 

@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/zone.h"
 
 #define BUCKETS_MIN 1024

@@ -15,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/zone.h"
 
 #define DNAME 39
@@ -105,6 +105,21 @@ add_instances(struct adding *a, const uint8_t *owner, size_t len,
 	}
 }
 
+/*
+ * Returns true if a query for owner asks for this service and tag.  It does not
+ * if the service is called "web.db", for example: that is db with the tag web.
+ */
+static bool
+owner_selects(const struct adding *a, const uint8_t *owner, size_t len,
+    const char *name, const char *tag)
+{
+	struct question	q;
+
+	question_read(&q, &a->c->zone, owner, len, DNS_T_SRV);
+	return q.kind == Q_SERVICE && strcmp(q.name, name) == 0 &&
+	    strcmp(q.tag, tag == NULL ? "" : tag) == 0;
+}
+
 /* Both names of a service, or of it with a tag. */
 static void
 add_names(struct adding *a, const char *name, const char *tag)
@@ -117,14 +132,13 @@ add_names(struct adding *a, const char *name, const char *tag)
 		snprintf(text, sizeof(text), "%s.service", name);
 	else
 		snprintf(text, sizeof(text), "%s.%s.service", tag, name);
-	if ((len = below(a->c, text, owner)) > 0)
+	if ((len = below(a->c, text, owner)) > 0 &&
+	    owner_selects(a, owner, len, name, tag))
 		add_instances(a, owner, len, tag, true);
-	if (strchr(name, '.') != NULL ||
-	    (tag != NULL && strchr(tag, '.') != NULL))
-		return;
 	snprintf(text, sizeof(text), "_%s._%s.service", name,
 	    tag == NULL ? "tcp" : tag);
-	if ((len = below(a->c, text, owner)) > 0)
+	if ((len = below(a->c, text, owner)) > 0 &&
+	    owner_selects(a, owner, len, name, tag))
 		add_instances(a, owner, len, tag, false);
 }
 

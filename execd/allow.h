@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "common/schema/conf.h"
+#include "common/types/conf.h"
 
 bool exec_allowed(const struct conf_exec *, const struct strs *args);
 

@@ -12,7 +12,7 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "execd/crowd.h"
 
 #define PASSES	4	/* for processes that fork meanwhile */

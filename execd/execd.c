@@ -7,8 +7,8 @@
  */
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "execd/execd.h"
 #include "execd/spawn.h"
 

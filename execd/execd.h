@@ -6,7 +6,7 @@
 
 #include <bsd/sys/queue.h>
 
-#include "common/child.h"
+#include "common/privsep/child.h"
 #include "execd/run.h"
 #include "execd/watches.h"
 

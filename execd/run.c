@@ -27,9 +27,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/tail.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/tailbuf.h"
+#include "common/base/util.h"
 #include "execd/crowd.h"
 #include "execd/run.h"
 #include "execd/spawn.h"
@@ -245,7 +246,7 @@ on_timer(void *arg)
 		ev_timer_set(r->timer, KILL_MS);
 		break;
 	case RS_TERMINATING:
-		run_set_state(r, RS_KILLING, "did not end by itself");
+		run_set_state(r, RS_KILLING, "did not exit after SIGTERM");
 		kill_group(r, SIGKILL);
 		ev_timer_set(r->timer, GIVE_UP_MS);
 		break;

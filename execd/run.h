@@ -8,8 +8,8 @@
 #include <stdbool.h>
 #include <sys/types.h>
 
-#include "common/ev.h"
-#include "common/schema/msg.h"
+#include "common/net/ev.h"
+#include "common/types/msg.h"
 
 #define RUN_TIMEOUT_MS	30000	/* default */
 #define RUN_OUTPUT	4096	/* default; bytes kept of the output */

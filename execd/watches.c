@@ -23,9 +23,12 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
-#include "common/watch.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/log_output.h"
+#include "common/base/util.h"
+#include "common/model/watch.h"
+#include "common/types/errors.h"
 #include "execd/spawn.h"
 #include "execd/watches.h"
 
@@ -100,10 +103,11 @@ static void
 flush_line(struct watch_run *w)
 {
 	w->line[w->len] = '\0';
-	if (strncmp(w->line, "Error ", 6) == 0)
-		log_warnx("watch %s: %s", w->title, w->line);
+	if (err_is_watch_failure(w->line))
+		log_warnx("watch %s: failed" LOG_OUTPUT "%s", w->title,
+		    w->line);
 	else if (w->len > 0)
-		log_debug("watch %s: %s", w->title, w->line);
+		log_debug("watch %s" LOG_OUTPUT "%s", w->title, w->line);
 	w->len = 0;
 }
 
@@ -304,14 +308,14 @@ on_reaped(pid_t pid, int status, void *arg)
 	if (ev_now(ws->ev) - w->started_ms > OLD_MS)
 		w->retry_ms = 0;
 	later(w);
-	log_warnx("watch %s: pid %d ended with status %#x: again in %u ms",
-	    w->title, (int)pid, (unsigned)status, w->retry_ms);
+	log_warnx("watch %s: pid %d exited with status %#x; restarting in %u "
+	    "ms", w->title, (int)pid, (unsigned)status, w->retry_ms);
 }
 
 static void
 end(struct watch_run *w)
 {
-	log_info("watch %s: not in the configuration any more", w->title);
+	log_info("watch %s: removed from the configuration", w->title);
 	if (w->state == WS_WAITING) {
 		watch_run_free(w);
 		return;

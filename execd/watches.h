@@ -5,8 +5,8 @@
 #ifndef EXECD_WATCHES_H
 #define EXECD_WATCHES_H
 
-#include "common/ev.h"
-#include "common/schema/conf.h"
+#include "common/net/ev.h"
+#include "common/types/conf.h"
 #include "execd/run.h"
 
 struct watches;

@@ -5,11 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/steps.h"
-#include "common/util.h"
-#include "common/who.h"
+#include "common/pki/secure_phase.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/base/version.h"
+#include "common/model/node_identity.h"
 #include "gossipd/consul.h"
-#include "gossipd/tags.h"
+#include "gossipd/swim/tags.h"
 
 const uint8_t consul_vsn[VSN_LEN] = { 1, 5, 2, 2, 5, 4 };
 
@@ -37,6 +39,8 @@ make_tags(const struct conf_agent *a, bool wan, struct strmap *tags)
 		strmap_put(tags, TAG_SECURE, a->secure);
 	if (!str_empty(a->roots) && !wan)
 		strmap_put(tags, TAG_ROOTS, a->roots);
+	if (!str_empty(a->claim) && !wan)
+		strmap_put(tags, TAG_CLAIM, a->claim);
 	if (a->server) {
 		tags_put_number(tags, "port", a->port_rpc);
 		strmap_put(tags, "raft_vsn", "3");
@@ -144,8 +148,8 @@ consul_server_clash(const struct consul_rules *c, const struct swim_said *a)
 	    (span_is(a->name, c->name) && gaddr_same(&a->addr, &c->addr)))
 		return NULL;
 	if (consul_foreign_server(a->meta, c->dc))
-		return "it is a Consul server: all servers of a datacenter "
-		    "must be disco's, or all Consul's";
+		return "it is a Consul server, and a datacenter cannot mix "
+		    "disco servers with Consul servers";
 	return NULL;
 }
 
@@ -224,10 +228,10 @@ admit_wan(const struct consul_rules *c, const struct swim_said *a, size_t n)
 
 	for (i = 0; i < n; i++) {
 		if (!consul_valid_server(a[i].meta))
-			return "it is no server";
+			return "it is not a server";
 		if (n == 1 && !named_for_wan(&a[i]))
-			return "its name does not end in its datacenter: it is "
-			    "of a LAN pool";
+			return "its name does not end with its datacenter, so "
+			    "it belongs to a LAN pool";
 		if (n == 1 && (why = consul_server_clash(c, a)) != NULL)
 			return why;
 	}
@@ -242,7 +246,7 @@ admit_one(const struct consul_rules *c, const struct swim_said *a,
 	bool		in_dc = tag_is(a->meta, "dc", c->dc);
 
 	if (id.n > 0 && span_is(id, c->id) && !span_is(a->name, c->name))
-		return "it has this node's id under another name: " WHO_COPY;
+		return "it has this node's ID under another name: " WHO_COPY;
 	if (tag_is(a->meta, "role", "node") && !in_dc)
 		return "it belongs to another datacenter";
 	if (consul_valid_server(a->meta) && !in_dc)
@@ -275,7 +279,7 @@ admit_lan(const struct consul_rules *c, const struct swim_said *a, size_t n)
 			ids[nids++] = id;
 	}
 	if (why == NULL && nids > 1 && ids_repeat(ids, nids))
-		why = "two members have one id";
+		why = "two members have the same node ID";
 	free(ids);
 	return why;
 }

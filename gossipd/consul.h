@@ -5,8 +5,8 @@
 #ifndef GOSSIPD_CONSUL_H
 #define GOSSIPD_CONSUL_H
 
-#include "common/schema/conf.h"
-#include "gossipd/swim.h"
+#include "common/types/conf.h"
+#include "gossipd/swim/swim.h"
 
 /* Marks a server of disco's; the value is its version. */
 #define TAG_DISCO "disco"

@@ -15,8 +15,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "gossipd/gossipd.h"
 
 /* ---- the clock ---- */
@@ -41,8 +41,8 @@ warn_of_half(const struct gossipd *g)
 	bool	lan = pool_encrypted(&g->lan);
 
 	if (lan != pool_encrypted(&g->wan))
-		log_warnx("only the %s pool is encrypted: the other has no "
-		    "keyring file, and encrypt is not set",
+		log_warnx("only the %s pool is encrypted; the other pool has "
+		    "no keyring file and encrypt is not set",
 		    lan ? "LAN" : "WAN");
 }
 
@@ -113,7 +113,7 @@ on_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 	imsg_link(arg, peer, ipc);
 }
 
-/* But the CA of a secure cluster gets other roots. */
+/* A reload can change two tags: the roots of the CA, and the claim. */
 static void
 take_roots(struct gossipd *g, struct rbuf *r)
 {
@@ -121,7 +121,9 @@ take_roots(struct gossipd *g, struct rbuf *r)
 
 	if (schema_decode(&conf_agent_schema, r, &a) == -1)
 		fatalx("configuration: %s", r->err);
-	if (strcmp(str_or(a.roots, ""), str_or(g->agent.roots, "")) != 0) {
+	if (strcmp(str_or(a.roots, ""), str_or(g->agent.roots, "")) != 0 ||
+	    strcmp(str_or(a.claim, ""), str_or(g->agent.claim, "")) != 0) {
+		str_set(&g->agent.claim, a.claim);
 		str_set(&g->agent.roots, a.roots);
 		pool_retag(&g->lan);
 	}
@@ -219,6 +221,7 @@ main(int argc, char **argv)
 {
 	static struct gossipd	g;
 
+	crypt_init();
 	pool_init(&g, &g.lan, false);
 	pool_init(&g, &g.wan, true);
 	TAILQ_INIT(&g.link_calls);

@@ -9,6 +9,7 @@
  *	gossipd_join.c	joining: from names to exchanges of state
  *	gossipd_retry.c	joins that no call asked for, and their repetition
  *	gossipd_clash.c	Consul's servers among the members
+ *	founding.c	an existing cluster, seen by a server that would create one
  *	gossipd_imsg.c	messages to and from the other daemons
  *	gossipd_calls.c	the methods that they call
  *	gossipd_files.c	snapshots and keyrings on disk
@@ -19,15 +20,17 @@
 #include <bsd/sys/queue.h>
 #include <sys/socket.h>
 
-#include "common/call.h"
-#include "common/child.h"
-#include "common/hosts.h"
-#include "common/nets.h"
-#include "common/stream.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/privsep/call.h"
+#include "common/privsep/child.h"
+#include "common/base/hosts.h"
+#include "common/model/cidr.h"
+#include "common/net/stream.h"
 #include "gossipd/consul.h"
 #include "gossipd/lines.h"
-#include "gossipd/serf.h"
-#include "gossipd/snapshot.h"
+#include "gossipd/serf/serf.h"
+#include "gossipd/serf/snapshot.h"
 
 struct gossipd;
 struct pool;
@@ -37,7 +40,7 @@ struct joins;
 
 /* Log lines limited to one a minute for each address. */
 enum say { SAY_SEND, SAY_DROP, SAY_FULL, SAY_STREAM, SAY_CLASH,
-	SAY_HEARD };
+	SAY_HEARD, SAY_FOREIGN };
 #define SAY_NS (60 * NS_PER_S)
 struct said_of { uint64_t hash, until; };
 
@@ -89,10 +92,11 @@ struct pool {
 	struct net		*net;
 
 	struct snapshot		*snapshot;
-	int			 snapshot_fd;	/* -1: kept in memory only */
+	bool			 snapshot_kept;	/* it has a file */
 	bool			 snapshot_torn;	/* has to be written anew */
 	size_t			 snapshot_size;
 	struct ev_timer		*snapshot_timer;
+	void			(*keys_saved)(void *, const char *);
 	bool			 keyring_new;	/* its file was made in this
 						   life and not changed since */
 
@@ -105,6 +109,11 @@ struct pool {
 	bool			 reached;	/* another was, in this life */
 	char			 clash[NAME_MAX_LEN + 128]; /* a server that we
 						looked at and cannot be with */
+	bool			 reached_itself; /* by a join address */
+	/* The last hosts with an unknown key that we called and that called. */
+	char			 foreign_peer[ADDR_TEXT_MAX];
+	char			 foreign_caller[ADDR_TEXT_MAX];
+	uint64_t		 foreign_until_ns; /* the caller is reported */
 	struct seen		 seen;
 	struct lines		 lines;
 	struct gaddr		 from;		/* whose message is being taken;
@@ -151,6 +160,7 @@ struct gossipd {
 	bool			 pool_seen;	/* a member of the LAN has told who
 						   there is */
 	bool			 leaving;
+	bool			 refused;	/* IMSG_REFUSE was sent */
 	bool			 has_log;	/* a server's, of an earlier
 						   life */
 	unsigned		 link_epoch[PROC_MAX]; /* counts links */
@@ -286,6 +296,8 @@ char *clash_in(struct pool *, const struct sockaddr_storage *, const uint8_t *,
 void imsg_link(struct gossipd *, enum proc, struct ipc *);
 void imsg_msg(struct gossipd *, enum proc, struct ipc *, const struct imsg *);
 void imsg_member(struct pool *, const struct serf_member *);
+/* Tells rpcd that a server became a suspect, or refuted that. */
+void imsg_suspicion(struct pool *, const struct serf_member *);
 void imsg_event(struct gossipd *, const struct sf_event *);
 void imsg_notes(struct gossipd *, struct span author);
 /* Tells the list anew to who reads again after it had not for long. */
@@ -304,8 +316,9 @@ void methods_stop(struct gossipd *);
 /* gossipd_files.c */
 /* 0, or -1 after child_refuse(). */
 int files_keyring(struct pool *);
-/* Writes the keyring to disk.  NULL, or why not. */
-const char *files_save_keys(struct pool *);
+/* Writes a keyring, and calls done(pool, why).  why is NULL on success. */
+void files_save_keys(struct pool *, const struct keyring *,
+    void (*done)(void *pool, const char *why));
 /*
  * The start fails: removes a keyring file that this start has made, or its key
  * would be used at the next start.

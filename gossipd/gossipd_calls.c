@@ -6,10 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
-#include "gossipd/tags.h"
+#include "gossipd/swim/tags.h"
 
 #define RELAY_MAX	5	/* as peers bound it */
 #define KEY_TEXT_MAX	64	/* base64 of the longest key, and then some */
@@ -116,6 +117,8 @@ stats_of(struct pool *p, struct strmap *st)
 	tags_put_number(st, "event_time", c.event);
 	tags_put_number(st, "failed", serf_count(p->serf, MEMBER_FAILED));
 	tags_put_number(st, "failed_servers", failed_servers(p));
+	if (founding_foreign_caller(p) != NULL)
+		strmap_put(st, "foreign_caller", founding_foreign_caller(p));
 	tags_put_number(st, "health_score", swim_health(swim));
 	tags_put_number(st, "intent_queue", bcast_count(b, BC_INTENT));
 	tags_put_number(st, "left", serf_count(p->serf, MEMBER_LEFT));
@@ -187,7 +190,7 @@ on_gossip_join(void *arg, struct ipc *ipc, uint32_t id, void *body)
 		return;
 	}
 	if (joins_running(a->g) >= JOINS_MAX) {
-		call_error(ipc, id, "too many joins are under way");
+		call_error(ipc, id, "too many joins are in progress");
 		return;
 	}
 	join_start(p, &req->addrs, false, join_done, link_call_keep(&who));
@@ -208,7 +211,7 @@ leave_wan_too(struct gossipd *g, const char *node, bool prune)
 	if (serf_force_leave(wan->serf, gossipd_now(), span_str(name),
 	    prune) == 0)
 		log_info("WAN: member %s: forced to leave%s", name,
-		    prune ? " and forgotten" : "");
+		    prune ? " and removed from the member list" : "");
 	free(name);
 }
 
@@ -238,7 +241,7 @@ on_gossip_force_leave(void *arg, struct ipc *ipc, uint32_t id, void *body)
 		return;
 	}
 	log_info("%smember %s: forced to leave%s", p->prefix, node,
-	    req->prune ? " and forgotten" : "");
+	    req->prune ? " and removed from the member list" : "");
 	if (!p->wan)
 		leave_wan_too(a->g, node, req->prune);
 	call_answer(ipc, id, NULL, 0);
@@ -269,7 +272,8 @@ put_missing(struct keyring_response *out, const struct serf_keys *k)
 		strmap_put(&out->messages, k->missing[i].node,
 		    k->missing[i].text);
 	if (k->nmissing > 0 && out->error == NULL)
-		xasprintf(&out->error, "%zu nodes are missing", k->nmissing);
+		xasprintf(&out->error, "%zu nodes did not respond",
+		    k->nmissing);
 }
 
 static void
@@ -383,7 +387,7 @@ on_gossip_keyring(void *arg, struct ipc *ipc, uint32_t id, void *body)
 	why = serf_keys(p->serf, gossipd_now(), op, raw, (size_t)n,
 	    (unsigned)req->relay_factor, keyring_done, keep);
 	explicit_bzero(raw, sizeof(raw));
-	log_info("%skeyring: %s was asked of all members%s%s", p->prefix,
+	log_info("%skeyring: %s request to all members%s%s", p->prefix,
 	    req->operation, why != NULL ? ": not sent: " : "", str_or(why, ""));
 	if (why != NULL) {
 		link_call_free(keep);
@@ -449,7 +453,7 @@ on_gossip_coordinates(void *arg, struct ipc *ipc, uint32_t id, void *body)
 static const struct call_handler handlers[METHODS] = {
 #define BY_GOSSIPD(id, name, access, door, right, request, ...)		\
 	[METHOD_##id] = { request, on_##id },
-#include "common/method.def"
+#include "common/privsep/method.def"
 };
 
 void

@@ -17,9 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/replica_dir.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/snapshot/raft_dir.h"
+#include "common/base/util.h"
 #include "gossipd/gossipd.h"
 
 bool
@@ -52,7 +52,7 @@ static void
 clash_say(struct pool *p, const struct swim_said *a)
 {
 	if (pool_take_line(p, SAY_CLASH, &a->addr))
-		log_errorx("%smember %.*s: %s; it is not let in", p->prefix,
+		log_errorx("%smember %.*s: rejected: %s", p->prefix,
 		    (int)a->name.n, (const char *)a->name.p,
 		    consul_server_clash(&p->rules, a));
 }

@@ -4,14 +4,14 @@
  * and "remote" for the WAN pool.
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "common/json.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/codec/json.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/net/writer.h"
 #include "gossipd/gossipd.h"
 
 #define SNAPSHOT_MAX	(64u << 20)
@@ -45,6 +45,23 @@ path_of(const struct pool *p, enum file file)
 	return path;
 }
 
+/* Queues a change.  done is always called, at once if the queue is full. */
+static void
+change(struct pool *p, enum file file, enum writer_op op, const struct wbuf *w,
+    writer_done_fn *done)
+{
+	char			*path = path_of(p, file);
+	struct writer_file	 f = { op, path, w->p, w->len,
+				    file == FILE_KEYRING ? 0600 : 0644 };
+	int			 error = 0;
+
+	if (path != NULL)
+		error = writer_change(child_writer(p->g->child), &f, done, p);
+	if (path == NULL || error != 0)
+		done(p, error);
+	free(path);
+}
+
 /* ---- keyring ---- */
 
 static const char *
@@ -55,7 +72,7 @@ add_key(struct keyring *ring, const char *text)
 	int		 n;
 
 	if (text == NULL || (n = base64_decode(text, key, sizeof(key))) == -1)
-		return "a key is not base64 of 16, 24 or 32 bytes";
+		return "each key must be 16, 24 or 32 bytes, encoded as base64";
 	why = keyring_add(ring, key, (size_t)n);
 	explicit_bzero(key, sizeof(key));
 	return why;
@@ -74,7 +91,7 @@ read_keys(struct keyring *ring, const char *text, size_t n)
 	    j->type != JSON_ARRAY)
 		why = "it is not a JSON list of keys";
 	else if (j->child == NULL)	/* not the same as no encryption */
-		why = "there are no keys in it";
+		why = "it contains no keys";
 	for (k = why == NULL ? j->child : NULL; k != NULL && why == NULL;
 	    k = k->next)
 		why = add_key(ring, k->type == JSON_STRING ? k->str : NULL);
@@ -101,37 +118,55 @@ write_keys(const struct keyring *ring, struct wbuf *w)
 	wb_str(w, "\n]");
 }
 
-const char *
-files_save_keys(struct pool *p)
+static void
+on_keyring_changed(void *arg, int error)
 {
-	char		*path = path_of(p, FILE_KEYRING);
-	const char	*why = NULL;
+	struct pool	*p = arg;
+
+	if (error != 0)
+		log_warnx("%skeyring: cannot change %s: %s", p->prefix,
+		    file_name(p, FILE_KEYRING), writer_strerror(error));
+}
+
+static void
+write_keyring(struct pool *p, const struct keyring *ring, writer_done_fn *done)
+{
 	struct wbuf	 w;
 
-	if (path == NULL)
-		return NULL;
 	wb_init(&w, 0);
-	write_keys(p->ring, &w);
-	if (file_write_atomic(path, w.p, w.len, 0600) == -1) {
-		why = strerror(errno);
-		log_warn("%skeyring: %s", p->prefix, path);
-	} else
-		p->keyring_new = false;
+	write_keys(ring, &w);
+	change(p, FILE_KEYRING, WRITER_REPLACE, &w, done);
 	explicit_bzero(w.p, w.len);
 	wb_free(&w);
-	free(path);
-	return why;
+}
+
+static void
+on_keys_saved(void *arg, int error)
+{
+	struct pool	*p = arg;
+
+	on_keyring_changed(p, error);
+	p->keys_saved(p, error == 0 ? NULL : writer_strerror(error));
+}
+
+void
+files_save_keys(struct pool *p, const struct keyring *ring,
+    void (*done)(void *, const char *))
+{
+	p->keyring_new = false;
+	p->keys_saved = done;
+	write_keyring(p, ring, on_keys_saved);
 }
 
 void
 files_keyring_undo(struct pool *p)
 {
-	char	*path = p->keyring_new ? path_of(p, FILE_KEYRING) : NULL;
+	static const struct wbuf	 nothing;
 
+	if (p->keyring_new)
+		change(p, FILE_KEYRING, WRITER_REMOVE, &nothing,
+		    on_keyring_changed);
 	p->keyring_new = false;
-	if (path != NULL && file_remove(path) == -1)
-		log_warn("%skeyring: %s", p->prefix, path);
-	free(path);
 }
 
 /* The keyring file counts, not `encrypt`: warns if the key there is another. */
@@ -168,7 +203,8 @@ load_keyring(struct pool *p, const char *text, size_t n)
 		    file_name(p, FILE_KEYRING), why);
 		return -1;
 	}
-	if (!str_empty(p->g->conf.encrypt))
+	/* A secure node's key is its first one, from secure/state.json. */
+	if (!str_empty(p->g->conf.encrypt) && str_empty(p->g->agent.secure))
 		warn_of_other_key(p);
 	return 0;
 }
@@ -185,7 +221,10 @@ first_key(struct pool *p)
 		    "Invalid key: %s", why);
 		return -1;
 	}
-	p->keyring_new = files_save_keys(p) == NULL;
+	write_keyring(p, p->ring, on_keyring_changed);
+	p->keyring_new = true;
+	if (child_dir(p->g->child) != NULL)
+		(void)writer_wait(child_writer(p->g->child), 0);
 	return 0;
 }
 
@@ -217,32 +256,33 @@ files_keyring(struct pool *p)
 
 /* ---- snapshot ---- */
 
-/*
- * Writes the snapshot anew, to append to it from there.  Tries again later if
- * that fails.
- */
+/* After a failure the file can end in half a line, and must be rewritten. */
+static void
+on_snapshot_written(void *arg, int error)
+{
+	struct pool	*p = arg;
+
+	if (error == 0 || p->snapshot_torn)
+		return;
+	p->snapshot_torn = true;
+	log_warnx("%ssnapshot: cannot write %s: %s (retrying within %d s)",
+	    p->prefix, file_name(p, FILE_SNAPSHOT), writer_strerror(error),
+	    REWRITE_MS / 1000);
+	ev_timer_set(p->snapshot_timer, REWRITE_MS);
+}
+
+/* Writes the snapshot anew, to append to it from there. */
 static void
 rewrite(struct pool *p)
 {
-	char		*path = path_of(p, FILE_SNAPSHOT);
 	struct wbuf	 w;
 
-	if (p->snapshot_fd != -1)
-		close(p->snapshot_fd);
-	p->snapshot_fd = -1;
 	wb_init(&w, 0);
 	snapshot_write(p->snapshot, &w);
-	p->snapshot_torn = file_write_atomic(path, w.p, w.len, 0644) == -1 ||
-	    (p->snapshot_fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC)) ==
-	    -1;
-	if (p->snapshot_torn) {
-		log_warn("%ssnapshot: %s: next try in %d s", p->prefix, path,
-		    REWRITE_MS / 1000);
-		ev_timer_set(p->snapshot_timer, REWRITE_MS);
-	}
+	p->snapshot_torn = false;
 	p->snapshot_size = w.len;
+	change(p, FILE_SNAPSHOT, WRITER_REPLACE, &w, on_snapshot_written);
 	wb_free(&w);
-	free(path);
 }
 
 void
@@ -252,7 +292,7 @@ files_snapshot_open(struct pool *p)
 	size_t	 n;
 
 	p->snapshot = snapshot_new();
-	p->snapshot_fd = -1;
+	p->snapshot_kept = path != NULL;
 	if (path == NULL)
 		return;
 	if ((text = file_read(path, SNAPSHOT_MAX, &n)) != NULL) {
@@ -276,21 +316,6 @@ last_seen(struct pool *p)
 	return c;
 }
 
-/*
- * Appends lines.  If only a part could be written the file ends in half a line,
- * and has to be written anew.
- */
-static void
-append(struct pool *p, const struct wbuf *w)
-{
-	ssize_t	n = write(p->snapshot_fd, w->p, w->len);
-
-	if (n == -1)
-		log_warn("%ssnapshot: write", p->prefix);
-	p->snapshot_torn = n == -1 || (size_t)n != w->len;
-	p->snapshot_size += w->len;
-}
-
 void
 files_snapshot_flush(void *arg)
 {
@@ -299,12 +324,12 @@ files_snapshot_flush(void *arg)
 	struct serf_clocks	 last = last_seen(p);
 
 	snapshot_clock(p->snapshot, &last);
-	if (p->snapshot_fd != -1 && w->len > 0)
-		append(p, w);
-	if (p->snapshot_torn ||
-	    (p->snapshot_fd != -1 &&
+	p->snapshot_size += w->len;
+	if (p->snapshot_torn || (p->snapshot_kept &&
 	    snapshot_grown(p->snapshot, p->snapshot_size)))
 		rewrite(p);
+	else if (w->len > 0)
+		change(p, FILE_SNAPSHOT, WRITER_APPEND, w, on_snapshot_written);
 	wb_reset(w);
 }
 
@@ -315,9 +340,8 @@ files_snapshot_close(struct pool *p)
 		return;
 	if (p->serf != NULL)
 		files_snapshot_flush(p);
-	if (p->snapshot_fd != -1)
-		close(p->snapshot_fd);
-	p->snapshot_fd = -1;
+	if (p->snapshot_kept)
+		(void)writer_wait(child_writer(p->g->child), 0);
 	snapshot_free(p->snapshot);
 	p->snapshot = NULL;
 }

@@ -9,11 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "gossipd/gossipd.h"
-#include "gossipd/notes.h"
-#include "gossipd/tags.h"
+#include "gossipd/serf/notes.h"
+#include "gossipd/swim/tags.h"
 
 #define LINK_HIGH	(4u << 20)	/* bytes that wait for a daemon */
 #define EARLY_MAX	1024		/* calls that wait for the members */
@@ -44,6 +45,8 @@ imsg_member_of(struct pool *p, const struct serf_member *m,
 	out->dcur = m->id->vsn[VSN_DCUR];
 	out->wan = p->wan;
 	out->self = m->id->num == swim_self(serf_swim(p->serf))->num;
+	out->suspect = swim_lookup(serf_swim(p->serf), ident_name_span(m->id),
+	    NULL) == SWIM_SUSPECT;
 }
 
 static void
@@ -127,9 +130,9 @@ on_notes(struct gossipd *g, const struct imsg *im)
 	}
 	left = serf_notes_set(g->lan.serf, gossipd_now(), list, m.notes.n);
 	if (left > 0)
-		log_warnx("%zu of this node's services have too long names, "
-		    "tags or addresses for gossip: without a server others do "
-		    "not hear of them", left);
+		log_warnx("%zu of this node's services have names, tags or "
+		    "addresses that are too long for gossip; other agents will "
+		    "not learn of them while no server is reachable", left);
 	free(list);
 	schema_clear(&msg_notes_schema, &m);
 }
@@ -185,7 +188,7 @@ imsg_catch_up(struct gossipd *g)
 		    ipc_held(ipc) > 0)
 			continue;
 		g->behind[listeners[i]] = false;
-		log_info("%s reads again: it gets the list of members",
+		log_info("%s is reading again; resending the member list",
 		    proc_name(listeners[i]));
 		send_list(g, ipc);
 	}
@@ -198,7 +201,8 @@ keep_early(struct gossipd *g, enum proc peer, struct ipc *ipc,
 	struct early	*e;
 
 	if (g->nearly == EARLY_MAX) {
-		call_error(ipc, m->id, "too many calls wait for gossipd");
+		call_error(ipc, m->id,
+		    "too many calls are waiting for gossipd");
 		return;
 	}
 	g->nearly++;
@@ -258,25 +262,32 @@ imsg_members_ready(struct gossipd *g)
 	take_early(g);
 }
 
-void
-imsg_member(struct pool *p, const struct serf_member *m)
+static void
+send_change(struct pool *p, enum proc to, const struct serf_member *m)
 {
 	struct gossipd	*g = p->g;
-	struct ipc	*ipc;
-	struct member	 out;
-	size_t		 i;
+	struct ipc	*ipc = child_link(g->child, to);
 
 	if (!g->members_ready)
 		return;
-	imsg_member_of(p, m, &out);
-	for (i = 0; i < NELEM(listeners); i++) {
-		ipc = child_link(g->child, listeners[i]);
-		g->behind[listeners[i]] |= is_full(ipc);
-		if (!g->behind[listeners[i]])
-			ipc_send_schema(ipc, IMSG_MEMBER, 0, &member_schema,
-			    &out);
-	}
-	schema_clear(&member_schema, &out);
+	g->behind[to] |= is_full(ipc);
+	if (!g->behind[to])
+		send_member(p, ipc, m);
+}
+
+void
+imsg_member(struct pool *p, const struct serf_member *m)
+{
+	size_t	i;
+
+	for (i = 0; i < NELEM(listeners); i++)
+		send_change(p, listeners[i], m);
+}
+
+void
+imsg_suspicion(struct pool *p, const struct serf_member *m)
+{
+	send_change(p, PROC_RPCD, m);
 }
 
 void
@@ -289,8 +300,8 @@ imsg_event(struct gossipd *g, const struct sf_event *e)
 	if (is_full(ipc)) {
 		if (now >= g->untold_at) {
 			g->untold_at = now + SAY_NS;
-			log_warnx("event %.*s: dropped: catalogd does not read",
-			    (int)e->name.n, (const char *)e->name.p);
+			log_warnx("event %.*s: dropped because catalogd is not "
+			    "reading", (int)e->name.n, (const char *)e->name.p);
 		}
 		return;
 	}

@@ -15,9 +15,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/join_exec.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/model/join_exec.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "gossipd/gossipd.h"
 
 #define PARALLEL	8	/* attempts under way at once */
@@ -201,6 +203,7 @@ attempt_done(void *arg, const char *why)
 	if (why == NULL) {
 		j->joined++;
 		j->itself += j->p->seen.itself;
+		j->p->reached_itself |= j->p->seen.itself;
 	} else
 		add_error(j, "join", addr_ip(&a->to, ip, sizeof(ip)), why);
 	if (j->one && j->joined > 0)
@@ -280,8 +283,8 @@ lookup_timeout(void *arg)
 {
 	struct lookup	*l = arg;
 
-	lookup_fail(l, l->runs ? "no answer from execd" :
-	    "no answer from the resolver");
+	lookup_fail(l, l->runs ? "no response from execd" :
+	    "no response from the resolver");
 }
 
 static struct lookup *
@@ -357,8 +360,8 @@ fail_one(struct gossipd *g, bool runs)
 
 	TAILQ_FOREACH(l, &g->joins->lookups, link)
 		if (l->runs == runs) {
-			lookup_fail(l, runs ? "execd went away" :
-			    "the resolver went away");
+			lookup_fail(l, runs ? "execd exited" :
+			    "dnsd exited during the lookup");
 			return true;
 		}
 	return false;

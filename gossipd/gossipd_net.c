@@ -15,9 +15,13 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/acceptor.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/net/acceptor.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
 
 #define STREAMS_MAX	127		/* incoming, as for peers */
@@ -153,7 +157,7 @@ static void
 session_finish(struct session *s, const struct wbuf *msg)
 {
 	if (msg != NULL && !write_frame(s, true, msg))
-		complain(s, "the answer is too large");
+		complain(s, "the response is too large");
 	if (stream_queued(s->stream) == 0) {
 		session_end(s, NULL);
 		return;
@@ -226,7 +230,7 @@ answer_exchange(struct session *s)
 	wb_reset(w);
 	swim_state_write(serf_swim(p->serf), h.join, false, w);
 	if (!write_frame(s, true, w))
-		complain(s, "the answer is too large");
+		complain(s, "the response is too large");
 	give_back(w);
 	why = serf_merge(p->serf, gossipd_now(), false, m, n);
 	if (why != NULL) {
@@ -331,7 +335,7 @@ got_answer(struct session *s)
 	else if (s->kind != SESS_PING && type == ML_PUSHPULL)
 		got_state(s);
 	else
-		session_end(s, "the answer is of another kind");
+		session_end(s, "the response has an unexpected type");
 }
 
 /* ---- the stream's callbacks ---- */
@@ -359,6 +363,8 @@ on_frame(struct session *s, enum frame_result result)
 	if (result == FRAME_BAD) {
 		s->p->bad_streams += s->kind == SESS_IN;
 		complain(s, s->frame.why);
+		if (s->frame.unknown_key)
+			founding_note_key(s->p, &s->addr, s->kind == SESS_IN);
 		if (s->kind == SESS_IN)
 			answer_error(s, s->frame.why);
 		else
@@ -381,7 +387,7 @@ on_data(struct stream *st, const uint8_t *m, size_t n, void *arg)
 	session_buffered(s, n);
 	if (s->kind == SESS_IN && (p->net->buffered > STREAM_BYTES_MAX ||
 	    share_of(p->net, &s->addr).bytes > SOURCE_BYTES_MAX)) {
-		complain(s, "closed: too much is being received at once");
+		complain(s, "closed: too much incoming data is buffered");
 		session_end(s, NULL);
 		return 0;
 	}
@@ -423,7 +429,7 @@ on_connected(struct stream *st, void *arg)
 		    s->what == NET_LOOK, w);
 	}
 	if (!write_frame(s, false, w))
-		session_end(s, "our state is too large");
+		session_end(s, "the local state is too large");
 	give_back(&p->net->msg);
 }
 
@@ -444,11 +450,9 @@ on_closed(struct stream *st, const char *why, void *arg)
 	struct session	*s = arg;
 	char		 text[256], lower[128];
 
-	(void)st;
 	if (why == NULL)
 		(void)snprintf(text, sizeof(text), "EOF");
-	else if (strcmp(why, "timed out") == 0 ||
-	    strcmp(why, strerror(ETIMEDOUT)) == 0)
+	else if (stream_cause(st) == STREAM_TIMED_OUT)
 		(void)snprintf(text, sizeof(text), "%s tcp %s: i/o timeout",
 		    s->connected ? "read" : "dial", s->peer);
 	else {
@@ -496,8 +500,9 @@ on_accept(int fd, const struct sockaddr_storage *ss, void *arg)
 
 	if (full || share_of(p->net, ss).streams >= SOURCE_STREAMS_MAX) {
 		if (pool_take_line(p, SAY_FULL, &from))
-			log_warnx("%sstream from %s: closed: %u at once%s",
-			    p->prefix, addr_text(ss, text, sizeof(text)),
+			log_warnx("%sstream from %s: closed: the limit is %u "
+			    "concurrent streams%s", p->prefix,
+			    addr_text(ss, text, sizeof(text)),
 			    full ? STREAMS_MAX : SOURCE_STREAMS_MAX,
 			    full ? "" : " from this address");
 		close(fd);

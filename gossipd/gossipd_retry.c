@@ -8,7 +8,9 @@
  *			that limit if the suite was up already.  Lists often
  *			name this node, too, which does not count.  On a client
  *			again, when all servers are gone: others may have taken
- *			their place, under the names in the list
+ *			their place, under the names in the list.  If it reaches
+ *			no member, the servers that a secure node remembers are
+ *			added to it
  *	earlier life	until somebody is reached, or REJOIN_TRIES times
  *	met		a node that lost its disk is still known to those that
  *			ping it: it joins one of them
@@ -21,13 +23,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
+#include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
-#include "gossipd/tags.h"
+#include "gossipd/swim/tags.h"
 
 #define READY_MS	3000	/* then the lists are told anyway */
+#define FOUNDING_MS	15000	/* the same on a founder: longer than a join */
 #define REJOIN_TRIES	10
 #define RETRY_MS	30000	/* unless configured */
 #define FLOOD_MS	60000
@@ -52,12 +59,42 @@ set_settled(struct pool *p)
 		imsg_members_ready(p->g);
 }
 
+/* Refuses to start, and removes the files that this start has made. */
+static void
+refuse(struct pool *p, const char *text)
+{
+	struct pool	*wan = pool_of(p->g, true);
+
+	files_keyring_undo(&p->g->lan);
+	if (wan != NULL)
+		files_keyring_undo(wan);
+	child_refuse(p->g->child, "%s", text);
+}
+
+/* Returns true if this server would create a second cluster, and has refused. */
+static bool
+refuse_founding(struct gossipd *g, bool final)
+{
+	char	*why;
+
+	if (!g->refused && (why = founding_obstacle(g, final)) != NULL) {
+		g->refused = true;
+		refuse(&g->lan, why);
+		free(why);
+	}
+	return g->refused;
+}
+
 /* One of those has ended for which discod waits. */
 static void
 start_join_ended(struct gossipd *g)
 {
-	if (--g->start_joins == 0)
-		ipc_send(child_parent(g->child), IMSG_JOINED, 0, NULL, 0, -1);
+	uint8_t	servers;
+
+	if (refuse_founding(g, g->start_joins == 1) || --g->start_joins > 0)
+		return;
+	servers = founding_other_server(g) != NULL;
+	ipc_send(child_parent(g->child), IMSG_JOINED, 0, &servers, 1, -1);
 }
 
 static void
@@ -78,18 +115,6 @@ on_ready_timer(void *arg)
 		look_ended(g);
 }
 
-/* Refuses to start, and removes the files that this start has made. */
-static void
-refuse(struct pool *p, const char *text)
-{
-	struct pool	*wan = pool_of(p->g, true);
-
-	files_keyring_undo(&p->g->lan);
-	if (wan != NULL)
-		files_keyring_undo(wan);
-	child_refuse(p->g->child, "%s", text);
-}
-
 /*
  * A server without a log that finds Consul's servers when it joins does not
  * start.  Once it has reached others, or was up before, it stays.
@@ -103,8 +128,8 @@ refuse_clash(struct pool *p, unsigned others)
 	if (p->clash[0] == '\0' || p->reached || p->g->has_log ||
 	    child_setup(p->g->child)->restarts > 0)
 		return false;
-	(void)xasprintf(&text, "%s: with -standby this server waits as a "
-	    "client until Consul's are gone", p->clash);
+	(void)xasprintf(&text, "%s; use -standby to run this server as a "
+	    "client until the Consul servers are gone", p->clash);
 	refuse(p, text);
 	free(text);
 	return true;
@@ -135,11 +160,12 @@ give_up(struct retry *r, const char *errors)
 	char	*text;
 
 	if (!r->fatal) {
-		log_warnx("%s: nobody reached, given up", r->what);
+		log_warnx("%s: no member could be reached; giving up", r->what);
 		return;
 	}
-	(void)xasprintf(&text, "%s: nobody reached after %u tries: %s",
-	    r->what, r->tries, errors);
+	(void)xasprintf(&text,
+	    "%s: no member could be reached after %u attempts: %s", r->what,
+	    r->tries, errors);
 	refuse(r->p, text);
 	free(text);
 }
@@ -153,7 +179,7 @@ wait_for_others(struct retry *r)
 {
 	r->itself = true;
 	if (r->tries == 0)
-		log_info("%s: reached only this node itself: goes on",
+		log_info("%s: reached only this node itself; will keep trying",
 		    r->what);
 	r->tries++;
 	if (r->max == 0 || r->tries < r->max)
@@ -185,6 +211,20 @@ retry_server_gone(struct pool *p)
 		ev_timer_set(r->timer, r->interval_ms);
 }
 
+/* Adds the remembered servers to retry_join.  Returns false if it has all. */
+static bool
+add_fallback(struct pool *p)
+{
+	const struct strs	*known = &p->g->conf.fallback_join;
+	struct strs		*addrs = &p->retry_join.addrs;
+	size_t			 i, before = addrs->n;
+
+	for (i = 0; i < known->n; i++)
+		if (!strs_has(addrs, known->item[i]))
+			strs_add(addrs, known->item[i]);
+	return addrs->n > before;
+}
+
 static void
 retry_done(struct pool *p, unsigned joined, unsigned others, const char *text,
     void *arg)
@@ -194,8 +234,14 @@ retry_done(struct pool *p, unsigned joined, unsigned others, const char *text,
 
 	if (r == &p->rejoin)
 		set_settled(p);
-	if (refuse_clash(p, others))
+	if (refuse_clash(p, others) || refuse_founding(p->g, false))
 		return;
+	if (others == 0 && r == &p->g->lan.retry_join && add_fallback(p)) {
+		log_info("%s: also trying the servers that this node remembers",
+		    r->what);
+		ev_timer_set(r->timer, 0);
+		return;
+	}
 	if (r->looks)
 		look_ended(p->g);
 	r->looks = false;
@@ -217,8 +263,9 @@ retry_done(struct pool *p, unsigned joined, unsigned others, const char *text,
 	if (r->max > 0 && r->tries >= r->max)
 		give_up(r, errors);
 	else {
-		log_warnx("%s: nobody reached, next try in %llu ms: %s",
-		    r->what, (unsigned long long)r->interval_ms, errors);
+		log_warnx("%s: no member could be reached; retrying in %llu "
+		    "ms: %s", r->what, (unsigned long long)r->interval_ms,
+		    errors);
 		ev_timer_set(r->timer, r->interval_ms);
 	}
 	free(errors);
@@ -310,22 +357,25 @@ start_join_done(struct pool *p, unsigned joined, unsigned others,
 	char		*errors, *line;
 
 	(void)arg;
-	if (refuse_clash(p, others))
+	if (refuse_clash(p, others) || refuse_founding(p->g, false))
 		return;
 	if (joined > 0)
 		log_info("%s: reached %u", what, joined);
 	else if (p->clash[0] != '\0')
-		log_errorx("%s: reached nobody but %s", what, p->clash);
+		log_errorx("%s: no member could be reached except %s", what,
+		    p->clash);
 	else {
 		errors = join_errors(str_or(text, ""));
-		(void)xasprintf(&line, "%s: reached nobody: %s", what, errors);
+		(void)xasprintf(&line, "%s: no member could be reached: %s",
+		    what, errors);
 		free(errors);
 		if (child_setup(p->g->child)->restarts > 0)
 			log_warnx("%s", line);
 		else {
 			errors = line;
-			(void)xasprintf(&line, "%s (-retry-join%s would go on "
-			    "trying)", errors, p->wan ? "-wan" : "");
+			(void)xasprintf(&line,
+			    "%s (use -retry-join%s to keep trying)", errors,
+			    p->wan ? "-wan" : "");
 			free(errors);
 			refuse(p, line);
 			free(line);
@@ -373,8 +423,8 @@ met_done(struct pool *p, unsigned joined, unsigned others, const char *text,
 	(void)arg;
 	/* What failed may be anybody's doing. */
 	if (!refuse_clash(p, others) && others > 0)
-		log_info("%sjoined one that knows this node from before",
-		    p->prefix);
+		log_info("%srejoined through a member that still knew this "
+		    "node", p->prefix);
 }
 
 void
@@ -408,7 +458,7 @@ flood_done(struct pool *p, unsigned joined, unsigned others, const char *text,
 	if (joined > 0)
 		return;
 	errors = join_errors(str_or(text, ""));
-	log_debug("WAN: a server of the LAN pool was not reached: %s", errors);
+	log_debug("WAN: cannot reach a server of the LAN pool: %s", errors);
 	free(errors);
 }
 
@@ -479,7 +529,6 @@ retry_start(struct gossipd *g)
 	struct pool	*wan = pool_of(g, true);
 
 	g->ready_timer = ev_timer_new(g->ev, on_ready_timer, g);
-	ev_timer_set(g->ready_timer, READY_MS);
 	if (wan != NULL) {
 		g->flood_timer = ev_timer_new(g->ev, on_flood_timer, g);
 		ev_timer_set(g->flood_timer, FLOOD_MS);
@@ -487,6 +536,8 @@ retry_start(struct gossipd *g)
 	/* One for the look, which has a first round of its own: this one. */
 	g->start_joins++;
 	g->looks++;
+	ev_timer_set(g->ready_timer, founding_is_pending(g) ||
+	    founding_is_restore(g) ? FOUNDING_MS : READY_MS);
 	pool_joins(&g->lan);
 	if (wan != NULL)
 		pool_joins(wan);

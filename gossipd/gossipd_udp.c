@@ -12,8 +12,11 @@
 #include <string.h>
 #include <bsd/stdlib.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "gossipd/gossipd.h"
 
 #define UDP_BATCH	8
@@ -80,7 +83,8 @@ on_readable(struct ev_io *io, int fd, int events, void *arg)
 		n = recvmmsg(fd, u->hdr, UDP_BATCH, MSG_DONTWAIT, NULL);
 		if (n == -1 && errno != EAGAIN && errno != EINTR &&
 		    errno != ECONNREFUSED)
-			log_warn("%sUDP socket: receive", p->prefix);
+			log_warn("%scannot receive on the UDP socket",
+			    p->prefix);
 		for (i = 0; i < n; i++) {
 			on_datagram(p, &u->from[i], u->iov[i].iov_base,
 			    u->hdr[i].msg_len, now);
@@ -136,7 +140,7 @@ udp_send(struct pool *p, const struct gaddr *to, bool crc, const uint8_t *m,
 	/* With a full queue the packet is lost; other errors are logged. */
 	if (errno != EAGAIN && errno != ENOBUFS &&
 	    pool_take_line(p, SAY_SEND, to))
-		log_warn("%sUDP to %s", p->prefix,
+		log_warn("%scannot send UDP to %s", p->prefix,
 		    addr_text(&ss, text, sizeof(text)));
 }
 

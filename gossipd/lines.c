@@ -2,7 +2,8 @@
  * Who may cause how many log lines.
  */
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "gossipd/lines.h"
 
 #define ONCE_NS		(60 * NS_PER_S)

@@ -14,7 +14,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "gossipd/ident.h"
+#include "gossipd/swim/ident.h"
 
 #define LINES_ADDRS	64
 #define LINES_BURST	1000

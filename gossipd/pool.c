@@ -6,11 +6,14 @@
 #include <string.h>
 #include <bsd/stdlib.h>
 
-#include "common/log.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 #include "gossipd/gossipd.h"
-#include "gossipd/tags.h"
+#include "gossipd/swim/tags.h"
 
 #define SNAPSHOT_MS	500		/* between writes */
 #define LAN_HEARD_MS	15000		/* a member is probed once a second */
@@ -50,8 +53,8 @@ pool_take_news(struct pool *p)
 	if (untold > 0) {
 		if (gaddr_to_sockaddr(&p->from, &ss) == 0)
 			(void)addr_ip(&ss, from, sizeof(from));
-		log_warnx("%s%u lines were left out before this one: %s causes "
-		    "too many", p->prefix, untold, from);
+		log_warnx("%ssuppressed %u log lines because %s caused too "
+		    "many", p->prefix, untold, from);
 	}
 	return true;
 }
@@ -76,9 +79,9 @@ on_heard_timer(void *arg)
 	struct swim	*swim = serf_swim(p->serf);
 
 	if (!swim_pinged(swim) && swim_count_alive(swim) > 0)
-		log_warnx("%sjoined, but nobody has probed this node in %u ms: "
-		    "it may have been refused (datacenter, node id or name of "
-		    "another member), or UDP port %u does not reach it",
+		log_warnx("%sjoined, but no member has probed this node in %u "
+		    "ms; check that its datacenter is right, that its node ID "
+		    "and name are unique, and that UDP port %u is open",
 		    p->prefix, p->wan ? WAN_HEARD_MS : LAN_HEARD_MS,
 		    swim_self(swim)->addr.port);
 }
@@ -108,7 +111,7 @@ snapshot_is_behind(struct pool *p)
 	struct serf_clocks	now = serf_clocks(p->serf);
 	struct serf_clocks	then = snapshot_clocks(p->snapshot);
 
-	return p->snapshot_fd != -1 &&
+	return p->snapshot_kept &&
 	    (snapshot_pending(p->snapshot)->len > 0 ||
 	    now.member > then.member + 1 || now.event > then.event + 1 ||
 	    now.query > then.query + 1);
@@ -197,8 +200,8 @@ read_allowed(struct pool *p)
 	for (i = 0; i < list->n; i++)
 		if (nets_add(&p->allowed, list->item[i]) == -1) {
 			child_refuse(p->g->child, "serf_%s_allowed_cidrs: %s "
-			    "is no network", p->wan ? "wan" : "lan",
-			    list->item[i]);
+			    "is not a network in CIDR notation",
+			    p->wan ? "wan" : "lan", list->item[i]);
 			return -1;
 		}
 	return 0;
@@ -266,7 +269,8 @@ make_name(struct pool *p)
 	if (strlen(p->name) <= NAME_MAX_LEN)
 		return 0;
 	child_refuse(p->g->child, "node_name: %slonger than %d bytes",
-	    p->wan ? "with the datacenter's name " : "", NAME_MAX_LEN);
+	    p->wan ? "together with the datacenter's name it is " : "",
+	    NAME_MAX_LEN);
 	return -1;
 }
 
@@ -277,7 +281,7 @@ pool_init(struct gossipd *g, struct pool *p, bool wan)
 	p->wan = wan;
 	p->what = wan ? "WAN" : "LAN";
 	p->prefix = wan ? "WAN: " : "";
-	p->udp_fd = p->tcp_fd = p->snapshot_fd = -1;
+	p->udp_fd = p->tcp_fd = -1;
 	p->source_allowed = true;
 	p->timer_at = SWIM_NEVER;
 	arc4random_buf(&p->lines.seed, sizeof(p->lines.seed));
@@ -296,7 +300,8 @@ pool_start(struct pool *p)
 		fatalx("no sockets for the %s pool", p->what);
 	p->port = (uint16_t)(p->wan ? a->port_wan : a->port_lan);
 	if (addr_parse(str_or(addr, ""), p->port, &ss) == -1) {
-		child_refuse(g->child, "advertise_addr%s: %s is no address",
+		child_refuse(g->child,
+		    "advertise_addr%s: %s is not an IP address",
 		    p->wan ? "_wan" : "", str_or(addr, ""));
 		return -1;
 	}

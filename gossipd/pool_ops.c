@@ -2,13 +2,15 @@
  * The callbacks of a pool's Serf core: what it wants done, and who is let in.
  */
 #include <string.h>
+#include <strings.h>
 
-#include "common/log.h"
-#include "common/util.h"
-#include "common/who.h"
-#include "common/wire.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/model/node_identity.h"
+#include "common/base/buf.h"
 #include "gossipd/gossipd.h"
-#include "gossipd/tags.h"
+#include "gossipd/swim/tags.h"
 
 /*
  * Takes this minute's log line about a member.  False: it was taken already, or
@@ -75,8 +77,8 @@ say_refused(struct pool *p, const struct swim_said *a, size_t n,
 		return;
 	if (gaddr_to_sockaddr(&a->addr, &ss) == 0)
 		(void)addr_text(&ss, addr, sizeof(addr));
-	log_warnx("%smember %.*s (%s): not let in: %s", p->prefix,
-	    (int)a->name.n, (const char *)a->name.p, addr, why);
+	log_warnx("%smember %.*s (%s): rejected: %s", p->prefix, (int)a->name.n,
+	    (const char *)a->name.p, addr, why);
 }
 
 /*
@@ -100,6 +102,29 @@ is_twin(const struct pool *p, const struct swim_said *a)
 	return false;
 }
 
+/*
+ * Returns true if a live member has the name of this newcomer in another case.
+ * The catalog would take them for one node.
+ */
+static bool
+is_namesake(const struct pool *p, const struct swim_said *a)
+{
+	const struct serf_member	*m = serf_member_find(p->serf, a->name);
+	struct span			 name;
+	uint32_t			 i = 0;
+
+	if (p->wan || (m != NULL && m->status == MEMBER_ALIVE))
+		return false;
+	while ((m = serf_member_next(p->serf, &i)) != NULL) {
+		name = ident_name_span(m->id);
+		if (m->status == MEMBER_ALIVE && name.n == a->name.n &&
+		    strncasecmp((const char *)name.p, (const char *)a->name.p,
+		    name.n) == 0)
+			return true;
+	}
+	return false;
+}
+
 static const char *
 on_admit(void *arg, const struct swim_said *a, size_t n, bool join)
 {
@@ -114,8 +139,10 @@ on_admit(void *arg, const struct swim_said *a, size_t n, bool join)
 	else
 		why = consul_admit(&p->rules, a, n);
 	if (why == NULL && n == 1 && is_twin(p, a))
-		why = "another member, which is alive, has its node id: "
-		    WHO_COPY;
+		why = "another live member has its node ID: " WHO_COPY;
+	if (why == NULL && n == 1 && is_namesake(p, a))
+		why = "a live member has its name, which is not "
+		    "case-sensitive; rename one of them";
 	if (why != NULL && clash == NULL)
 		say_refused(p, a, n, why);
 	return why;
@@ -148,7 +175,7 @@ on_pushpull_done(void *arg, const char *why)
 	struct pool	*p = arg;
 
 	if (why != NULL)
-		log_debug("%sexchange of state: %s", p->prefix, why);
+		log_debug("%sstate exchange: %s", p->prefix, why);
 }
 
 static void
@@ -203,6 +230,13 @@ on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 		retry_server_gone(p);
 }
 
+static void
+on_suspicion(void *arg, const struct serf_member *m)
+{
+	if (consul_valid_server(ident_meta(m->id)))
+		imsg_suspicion(arg, m);
+}
+
 /* User events concern one datacenter, so those of the WAN pool are dropped. */
 static void
 on_event(void *arg, const struct sf_event *e)
@@ -223,10 +257,18 @@ on_notes(void *arg, struct span author)
 	imsg_notes(p->g, author);
 }
 
-static const char *
-on_save_keys(void *arg)
+static void
+on_keys_saved(void *arg, const char *why)
 {
-	return files_save_keys(arg);
+	struct pool	*p = arg;
+
+	serf_keys_saved(p->serf, why);
+}
+
+static void
+on_save_keys(void *arg, const struct keyring *ring)
+{
+	files_save_keys(arg, ring, on_keys_saved);
 }
 
 static bool
@@ -269,7 +311,7 @@ const struct serf_ops pool_serf_ops = {
 	.send = on_send, .tcp_ping = on_tcp_ping, .met = on_met,
 	.pushpull = on_pushpull,
 	.admit = on_admit, .member = on_member, .event = on_event,
-	.notes = on_notes,
+	.suspicion = on_suspicion, .notes = on_notes,
 	.save_keys = on_save_keys, .sealed = on_sealed, .left = on_left,
 	.note = on_note,
 };

@@ -1,9 +1,12 @@
-# Alerts about clusters of disco, for rule_files of prometheus.yml.  One job is one
-# datacenter.  docs/metrics.md says what each number is.
+# Prometheus alert rules for disco.  List this file under rule_files in
+# prometheus.yml, and use one scrape job per datacenter.  See
+# docs/guides/monitoring.md for the setup and docs/reference/metrics.md for the
+# metrics.  The manual is installed in /usr/share/doc/disco.
 groups:
   - name: disco
     rules:
-      # Servers that are gone say nothing; then clients know none that they could ask.
+      # If all servers are down, they report nothing. The second condition
+      # detects that from the clients, which then know no server.
       - alert: DiscoNoLeader
         expr: >-
           max by (job) (consul_raft_has_leader) == 0
@@ -11,12 +14,14 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.job }}: no server leads"
+          summary: "{{ $labels.job }}: the cluster has no leader"
           description: >-
-            Nothing can be registered, locked or written. More than half of the servers must be alive and reach
-            each other; if they are gone for good, see lost-quorum.md.
+            Writes, registrations and locks fail. More than half of the servers
+            must be running and connected. If they are permanently lost, see
+            docs/guides/lost-quorum.md.
 
-      # Agents may be cut off and see all others fail: what half of them see counts.
+      # An isolated agent sees all others as failed, so this rule and the next
+      # use the median of all agents.
       - alert: DiscoServerMissing
         expr: >-
           quantile by (job) (0.5, consul_serf_lan_failed_servers) > 0
@@ -25,62 +30,72 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.job }}: a server has failed"
-          description: The others go on, but may lose fewer of them now. "discoctl members" names it.
+          description: >-
+            The cluster still has a leader, but tolerates fewer failures. Run
+            "discoctl members" to find the server.
 
       - alert: DiscoNodeFailed
         expr: quantile by (job) (0.5, consul_serf_lan_failed - consul_serf_lan_failed_servers) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }}: nodes have failed: {{ $value }}"
+          summary: "{{ $labels.job }}: {{ $value }} client node(s) have failed"
           description: >-
-            The others do not reach their agents. "discoctl members" names them; "discoctl force-leave" ends this
-            for one that does not come back.
+            Their agents do not respond. Run "discoctl members" to find them,
+            and "discoctl force-leave NODE" for a node that will not return.
 
       - alert: DiscoServiceDown
         expr: max by (job, service) (consul_state_service_down) == 1
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.job }}: no instance of {{ $labels.service }} passes"
-          description: DNS and health queries have nobody to name. "discoctl why {{ $labels.service }}" gives the reason.
+          summary: "{{ $labels.job }}: {{ $labels.service }} has no healthy instance"
+          description: >-
+            Every instance is critical, so DNS returns no address. Run "discoctl
+            why {{ $labels.service }}" for the cause.
 
       - alert: DiscoRegistrationRefused
         expr: consul_agent_refused > 0
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: the servers refuse {{ $value }} of its registrations"
+          summary: "{{ $labels.instance }}: the servers reject {{ $value }} registration(s)"
           description: >-
-            A token lacks a right, so nobody finds what it registered. "discoctl why SERVICE" on that node names the
-            token and the right.
+            A token lacks a permission, so these registrations do not reach the
+            catalog. Run "discoctl why SERVICE" on that node to see the token
+            and the permission.
 
       - alert: DiscoMaintenanceForgotten
         expr: consul_agent_endless_maintenance > 0
         for: 1d
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: in maintenance for a day, without an end"
+          summary: "{{ $labels.instance }}: maintenance mode has been on for a day and has no end time"
           description: >-
-            "discoctl maint" on that node says what and why; with -disable it ends. With -enable -for=2h the next one
-            ends by itself.
+            Run "discoctl maint" on that node to see the reason, and add
+            -disable to end it. Maintenance that is started with "-enable
+            -for=2h" ends automatically.
 
       - alert: DiscoCertificateEnds
         expr: consul_agent_tls_cert_expiry < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: a certificate ends in {{ $value | humanizeDuration }}"
-          description: Renew it, then reload. discod.log names its file.
+          summary: "{{ $labels.instance }}: a certificate expires in {{ $value | humanizeDuration }}"
+          description: >-
+            Renew the certificate and run "discoctl reload". The log of discod
+            names the file.
 
       - alert: DiscoDiskFull
         expr: consul_disk_free_bytes < 2e9 and consul_disk_free_bytes / consul_disk_size_bytes < 0.05
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }}: {{ $value | humanize1024 }}B are left for the data"
-          description: A server without space hands over, or refuses writes when it is alone.
+          summary: "{{ $labels.instance }}: only {{ $value | humanize1024 }}B are free for the data directory"
+          description: >-
+            Free some space. A leader with a full disk transfers its leadership,
+            and a single server rejects writes.
 
-      # Somewhere there are entries that this server does not carry out.  For want of space it cannot.
+      # A full disk also stops the log, but has its own alert.
       - alert: DiscoLogStuck
         expr: >-
           consul_raft_applied_index < on (job) group_left () max by (job) (consul_raft_last_log_index)
@@ -90,20 +105,23 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }}: the log does not advance"
-          description: It stands at {{ $value }}, and other servers are further. Its catalogd.log says why.
+          summary: "{{ $labels.instance }}: the server is not applying the Raft log"
+          description: >-
+            It is stuck at index {{ $value }}, although the log has later
+            entries. See the log of catalogd on that server.
 
       - alert: DiscoKeysDiffer
         expr: sum by (job) (increase(consul_serf_lan_undecrypted[5m])) > 0
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.job }}: gossip comes that no key opens"
+          summary: "{{ $labels.job }}: agents receive gossip that they cannot decrypt"
           description: >-
-            Some agent has another gossip key, and the others do not hear it. "discoctl keyring -list" says how
-            many have which; gossipd.log names the sender.
+            An agent has a different gossip key or none. Run "discoctl keyring
+            -list" to compare the keys. The log of gossipd names the sender.
 
-      # On a server that is cut off it is the whole catalog that is old.
+      # A server without a leader has no stale views, because it answers from
+      # its own copy of the catalog. The second condition covers that case.
       - alert: DiscoDNSOld
         expr: >-
           (consul_dns_stale_views > 0 or consul_raft_has_leader == 0)
@@ -111,16 +129,73 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: DNS answers with what was true once"
-          description: This agent does not reach the servers, or not the one that leads.
+          summary: "{{ $labels.instance }}: DNS is serving stale answers"
+          description: >-
+            The cluster has a leader, but this agent cannot reach it or the
+            other servers. Check its connection to port 8300.
 
-      # A single name that fails, asked again and again, is soon followed by others that do not.
+      # Any answer resets the count, so one failing name does not fire this.
       - alert: DiscoRecursorsSilent
         expr: consul_dns_unanswered >= 10
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: recursors do not answer"
+          summary: "{{ $labels.instance }}: the DNS recursors do not respond"
           description: >-
-            DNS has no names of others any more. "discoctl why www.example.com" on that node asks them, and names
-            them.
+            The agent cannot resolve names in other domains. Run "discoctl why
+            www.example.com" on that node to test the recursors.
+
+      - alert: DiscoDiskStalled
+        expr: max by (job, instance) (consul_daemon_disk_stall_seconds) > 5
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }}: a write has been waiting for the disk for {{ $value | humanizeDuration }}"
+          description: >-
+            The disk of the data directory or of the log files does not respond.
+            Run "discoctl status" on that node to see which daemon waits.
+
+      - alert: DiscoDiskSlow
+        expr: >-
+          max by (job, instance) (consul_daemon_sync_latency_seconds) > 1
+          unless on (job, instance) ALERTS{alertname="DiscoDiskStalled"}
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: writes to the disk take up to {{ $value | humanizeDuration }}"
+          description: >-
+            Writes and registrations wait for the disk. Reduce its other load,
+            or move the data directory to a faster disk.
+
+      - alert: DiscoLoopLag
+        expr: >-
+          max by (job, instance) (consul_daemon_loop_lag_seconds) > 1
+          unless on (job, instance) ALERTS{alertname="DiscoDiskStalled"}
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: a daemon responds up to {{ $value | humanizeDuration }} late"
+          description: >-
+            The host is short of processor time or memory, or the daemon is
+            overloaded. Run "discoctl status" on that node to find the daemon.
+
+      - alert: DiscoDaemonHung
+        expr: increase(consul_daemon_watchdog_restarts[1h]) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $labels.daemon }} hung and was restarted"
+          description: >-
+            The log of discod says how it hung. Unless it was stopped with a
+            signal, this is a bug in disco.
+
+      - alert: DiscoLogLinesDropped
+        expr: >-
+          sum by (job, instance) (increase(consul_daemon_log_dropped[10m])) > 0
+          unless on (job, instance) ALERTS{alertname=~"DiscoDiskStalled|DiscoDiskFull"}
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: log lines are being dropped"
+          description: >-
+            Check the syslog daemon, the disk of the log files, and the program
+            that reads the agent's standard error.

@@ -21,12 +21,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/crt.h"
-#include "common/ev.h"
-#include "common/mp.h"
-#include "common/protobuf.h"
-#include "common/schema/auto_config_client.h"
-#include "common/util.h"
+#include "common/pki/x509.h"
+#include "common/net/ev.h"
+#include "common/codec/msgpack.h"
+#include "common/schema/schema_protobuf.h"
+#include "common/types/auto_config_client.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 #include "rpcd/auto_config.h"
 #include "rpcd/cert.h"
 #include "rpcd/incoming.h"
@@ -35,7 +38,6 @@
 
 #define ANSWER_MS	15000	/* a server without a leader waits for one */
 #define ANSWER_MAX	(1u << 20)
-#define DENIED		"Permission denied"
 
 struct asker {
 	struct auto_config_task	 task;
@@ -76,7 +78,7 @@ request_failed(struct asker *a, bool answered, const char *why)
 		    a->server.name, why);
 	a->answered = a->answered || answered;
 	a->task.refused = a->task.refused || (answered &&
-	    strstr(why, DENIED) != NULL);
+	    err_is_permission_denied(why));
 	request_clear(a);
 	try_next(a);
 }
@@ -185,7 +187,7 @@ on_configuration(struct asker *a, const uint8_t *body, size_t len, char *err,
 	p = mp_get_raw(&r, &n);
 	if (!rb_done(&r) || pb_decode(&auto_config_answer_schema, p, n,
 	    &got) == -1) {
-		(void)strlcpy(err, "malformed answer", errlen);
+		(void)strlcpy(err, "malformed response", errlen);
 		return -1;
 	}
 	schema_clear(&kept_config_schema, k);
@@ -235,7 +237,7 @@ on_answer(struct asker *a)
 	size_t			 len, i;
 
 	if (rpc_reader_header(&r, &h) == -1) {
-		request_failed(a, true, "malformed answer");
+		request_failed(a, true, "malformed response");
 		return;
 	}
 	rpc_reader_init(&a->reader);
@@ -262,7 +264,7 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 	(void)s;
 	res = rpc_reader_feed(&a->reader, p, n, &used);
 	if (res == RPC_BAD || a->reader.buf.len > ANSWER_MAX)
-		request_failed(a, true, "malformed answer");
+		request_failed(a, true, "malformed response");
 	else if (res == RPC_MESSAGE)
 		on_answer(a);
 	return n;
@@ -272,7 +274,8 @@ static void
 on_closed(struct stream *s, const char *why, void *arg)
 {
 	(void)s;
-	request_failed(arg, false, str_or(why, "closed without an answer"));
+	request_failed(arg, false,
+	    str_or(why, "the connection closed without a response"));
 }
 
 static const struct stream_ops stream_ops = {
@@ -385,7 +388,7 @@ auto_config_get(struct errand *e, char *err, size_t errlen)
 	sandbox_no_ring();
 	a.dialler.ev = ev_new();
 	if (prepare(&a, e->from) == 0) {
-		(void)strlcpy(err, "there is no server to ask", errlen);
+		(void)strlcpy(err, "no server is configured", errlen);
 		try_next(&a);
 		ev_run(a.dialler.ev);
 	}

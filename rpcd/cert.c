@@ -12,9 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/crt.h"
-#include "common/schema/connect.h"
-#include "common/util.h"
+#include "common/pki/identity.h"
+#include "common/pki/x509.h"
+#include "common/types/connect.h"
+#include "common/base/util.h"
 #include "rpcd/cert.h"
 
 #define DUMMY_DOMAIN	"dummy.trustdomain"
@@ -24,25 +25,16 @@
 
 /* ---- the request ---- */
 
-static char *
-spiffe_id(const struct cert_who *who)
-{
-	struct wbuf	 w;
-
-	wb_init(&w, 0);
-	wb_printf(&w, "spiffe://" DUMMY_DOMAIN "/agent/client/dc/");
-	wb_escaped(&w, who->datacenter, "");
-	wb_printf(&w, "/id/");
-	wb_escaped(&w, who->node, "");
-	return wb_detach_str(&w);
-}
-
 static bool
 add_names(GENERAL_NAMES *names, const struct cert_who *who)
 {
-	char	*id = spiffe_id(who);
-	bool	 ok;
-	size_t	 i;
+	struct identity	 agent = {
+		.role = IDENTITY_CLIENT, .name = (char *)(uintptr_t)who->node,
+		.datacenter = (char *)(uintptr_t)who->datacenter
+	};
+	char		*id = identity_uri(&agent, DUMMY_DOMAIN);
+	bool		 ok;
+	size_t		 i;
 
 	ok = crt_push_name(names, GEN_URI, id, strlen(id)) &&
 	    crt_push_name(names, GEN_DNS, "localhost", 9);
@@ -67,9 +59,10 @@ cert_request(const struct cert_who *who, char **key, char **csr, char *err,
 	ok = names != NULL && add_names(names, who) &&
 	    crt_request(who->node, CN_END, names, key, csr);
 	if (!ok)
-		(void)snprintf(err, errlen, "no request for a certificate: %s",
+		(void)snprintf(err, errlen,
+		    "cannot create a certificate request: %s",
 		    str_or(ERR_reason_error_string(ERR_peek_last_error()),
-		    "a name is not fit for one"));
+		    "a name is not valid in a certificate"));
 	ERR_clear_error();
 	GENERAL_NAMES_free(names);
 	return ok ? 0 : -1;
@@ -164,11 +157,11 @@ cert_take(const struct sign_answer *a, const char *key, struct cert *c,
 	c->roots = copy_cas(a, &n);
 	c->verify_name = a->verify_name;
 	if (x == NULL)
-		why = "no certificate is in the answer";
+		why = "the response contains no certificate";
 	else if (!crt_get_time(X509_get0_notBefore(x), &c->from_s) ||
 	    !crt_get_time(X509_get0_notAfter(x), &c->to_s) ||
 	    c->from_s >= c->to_s)
-		why = "the certificate is never valid";
+		why = "the certificate expires before it becomes valid";
 	else if (key != NULL && !key_fits(x, key))
 		why = "the certificate is for another key";
 	X509_free(x);
@@ -189,7 +182,7 @@ cert_answer(const uint8_t *p, size_t len, const char *key, struct cert *c,
 
 	memset(c, 0, sizeof(*c));
 	if (schema_decode_all(&sign_answer_schema, p, len, &a, &why) == -1) {
-		(void)snprintf(err, errlen, "malformed answer: %s",
+		(void)snprintf(err, errlen, "malformed response: %s",
 		    str_or(why, "?"));
 		return -1;
 	}

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/schema/connect.h"
+#include "common/types/connect.h"
 
 struct cert_who {
 	const char		*datacenter, *node;

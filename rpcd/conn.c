@@ -14,8 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/privsep/call.h"
 #include "rpcd/conn.h"
 #include "rpcd/incoming.h"
 
@@ -122,8 +123,8 @@ on_message(struct pool_stream *ps)
 	bool			 failed;
 
 	if (rpc_reader_header(&ps->reader, &h) == -1) {
-		log_warnx("server %s: bad answer to %s", ps->conn->id.name,
-		    c->method);
+		log_warnx("server %s: invalid response to %s",
+		    ps->conn->id.name, c->method);
 		yamux_reset(ps->stream);
 		ps->stream = NULL;
 		call_end(c, POOL_LOST, "EOF", NULL, 0);
@@ -166,8 +167,8 @@ on_data(struct yamux_stream *s, const uint8_t *p, size_t n, void *arg)
 		return;
 	}
 	log_warnx("server %s: %s on a stream", conn->id.name,
-	    ps->call == NULL || res == RPC_MESSAGE ? "unasked bytes" :
-	    "malformed answer");
+	    ps->call == NULL || res == RPC_MESSAGE ? "unexpected data" :
+	    "malformed response");
 	if (ps->call == NULL)
 		pool_stream_take(ps);
 	yamux_reset(s);
@@ -221,6 +222,22 @@ send_call(struct conn *conn, struct pool_call *c, struct pool_stream *ps,
 	wb_free(&w);
 }
 
+/*
+ * Returns a stream for the call, or NULL if the call has to wait.
+ *
+ * The kernel accepts connections for a server that is frozen or still starting.
+ * A call for the leader waits until the server has shown that it is running.
+ * Until then it can be given to another leader, even if it is a write.
+ */
+static struct pool_stream *
+stream_for(struct conn *conn, const struct pool_call *c)
+{
+	if (conn->heard || (c->via & CALL_VIA_SERVER) == 0)
+		return pool_stream_get(conn);
+	mux_ping(conn->mux);
+	return NULL;
+}
+
 /* Sends the calls that wait, for as many as there are streams. */
 static void
 send_waiting(void *arg)
@@ -230,7 +247,7 @@ send_waiting(void *arg)
 	struct pool_stream		*ps;
 
 	while ((c = TAILQ_FIRST(&conn->waiting)) != NULL) {
-		if ((ps = pool_stream_get(conn)) == NULL)
+		if ((ps = stream_for(conn, c)) == NULL)
 			break;
 		TAILQ_REMOVE(&conn->waiting, c, entry);
 		send_call(conn, c, ps, c->body, c->len);
@@ -254,7 +271,7 @@ conn_call(struct conn *conn, struct pool_call *c, const void *body, size_t len)
 	c->conn = conn;
 	ev_timer_stop(conn->idle_timer);
 	if (conn->mux != NULL && TAILQ_EMPTY(&conn->waiting))
-		ps = pool_stream_get(conn);
+		ps = stream_for(conn, c);
 	if (ps != NULL) {
 		send_call(conn, c, ps, body, len);
 		mux_flush(conn->mux);
@@ -349,13 +366,20 @@ conn_end(struct conn *conn, enum pool_result res, const char *error)
 	conn_free(conn);
 }
 
+void
+conn_drop(struct conn *conn, const char *why)
+{
+	log_info("server %s: connection closed: %s", conn->id.name, why);
+	if (conn->mux == NULL)
+		conn_end(conn, POOL_DIAL, why);
+	else
+		conn_end(conn, POOL_LOST, "EOF");
+}
+
 static void
 on_dead(const char *why, void *arg)
 {
-	struct conn	*conn = arg;
-
-	log_info("server %s: connection closed: %s", conn->id.name, why);
-	conn_end(conn, POOL_LOST, "EOF");
+	conn_drop(arg, why);
 }
 
 static const struct yamux_ops yamux_ops = {
@@ -367,11 +391,16 @@ on_stream_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 {
 	struct conn		*conn = arg;
 	struct pool_call	*c;
+	bool			 first = !conn->heard;
 
 	(void)s;
+	conn->heard = true;
 	n = mux_data(conn->mux, p, n);
-	if (!yamux_ending(mux_yamux(conn->mux)))
+	if (!yamux_ending(mux_yamux(conn->mux))) {
+		if (first)
+			send_waiting(conn);
 		return n;
+	}
 	/* The server said go-away: calls that wait will get no stream. */
 	while ((c = TAILQ_FIRST(&conn->waiting)) != NULL)
 		call_end(c, POOL_LOST, "EOF", NULL, 0);
@@ -412,7 +441,7 @@ on_dialled(struct stream *s, const char *why, void *arg)
 
 	conn->dial = NULL;
 	if (s == NULL) {
-		log_warnx("server %s: no connection: %s", conn->id.name, why);
+		log_warnx("server %s: cannot connect: %s", conn->id.name, why);
 		conn_end(conn, POOL_DIAL, why);
 		return;
 	}

@@ -6,7 +6,7 @@
 
 #include <bsd/sys/queue.h>
 
-#include "common/stream.h"
+#include "common/net/stream.h"
 #include "rpcd/mux.h"
 #include "rpcd/outgoing.h"
 #include "rpcd/pool.h"
@@ -57,6 +57,7 @@ struct conn {
 	struct pool_streams	 idle;		/* of past calls */
 	size_t			 nidle;
 	struct ev_timer		*idle_timer;
+	bool			 heard;		/* the server has sent bytes */
 	bool			 closing;
 };
 
@@ -69,5 +70,7 @@ bool conn_usable(const struct conn *);
 /* Sends the call, or keeps it until there is a stream. */
 void conn_call(struct conn *, struct pool_call *, const void *body, size_t);
 void conn_cancel(struct pool_call *);
+/* Ends all calls and frees the connection.  See pool_drop(). */
+void conn_drop(struct conn *, const char *why);
 
 #endif

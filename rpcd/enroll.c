@@ -15,10 +15,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/crt.h"
-#include "common/log.h"
-#include "common/schema/connect.h"
-#include "common/util.h"
+#include "common/pki/x509.h"
+#include "common/base/log.h"
+#include "common/types/connect.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "rpcd/cert.h"
 #include "rpcd/enroll.h"
 #include "rpcd/incoming.h"
@@ -91,8 +92,8 @@ say_failure(struct enroll *e, const char *text)
 		return;
 	}
 	str_set(&e->why, text);
-	log_warnx("%s%s", text, e->key != NULL ? ": the one there is stays" :
-	    "");
+	log_warnx("%s%s", text, e->key != NULL ?
+	    "; keeping the current certificate" : "");
 }
 
 static void
@@ -101,8 +102,8 @@ request_failed(struct enroll *e, const char *why)
 	char	*text;
 	bool	 ended = false;
 
-	xasprintf(&text, "no certificate from server %s: %.300s", e->server,
-	    why);
+	xasprintf(&text, "cannot get a certificate from server %s: %.300s",
+	    e->server, why);
 	request_clear(e);
 	servers_failed(e->servers, e->server);
 	if (++e->nasked < servers_count(e->servers))
@@ -144,11 +145,13 @@ static void
 judge_clock(const struct cert *c, int64_t now)
 {
 	if (now < c->from_s)
-		log_warnx("this host's clock is %lld min or more behind the "
-		    "servers': set it", (long long)(c->from_s - now) / 60);
+		log_warnx("this host's clock is at least %lld min behind the "
+		    "servers' clocks; correct it",
+		    (long long)(c->from_s - now) / 60);
 	else if (now >= c->to_s)
-		log_warnx("this host's clock is %lld min or more ahead of the "
-		    "servers': set it", (long long)(now - c->to_s) / 60);
+		log_warnx("this host's clock is at least %lld min ahead of the "
+		    "servers' clocks; correct it",
+		    (long long)(now - c->to_s) / 60);
 }
 
 /* When it is renewed depends on its life alone: this host's clock may be off. */
@@ -190,7 +193,7 @@ on_answer(struct enroll *e)
 	size_t			 len;
 
 	if (rpc_reader_header(&e->reader, &h) == -1) {
-		request_failed(e, "malformed answer");
+		request_failed(e, "malformed response");
 		return;
 	}
 	body = rpc_reader_body(&e->reader, &len);
@@ -214,7 +217,7 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 	(void)s;
 	res = rpc_reader_feed(&e->reader, p, n, &used);
 	if (res == RPC_BAD || e->reader.buf.len > ANSWER_MAX)
-		request_failed(e, "malformed answer");
+		request_failed(e, "malformed response");
 	else if (res == RPC_MESSAGE)
 		on_answer(e);
 	return n;
@@ -224,7 +227,8 @@ static void
 on_closed(struct stream *s, const char *why, void *arg)
 {
 	(void)s;
-	request_failed(arg, str_or(why, "closed without an answer"));
+	request_failed(arg, str_or(why,
+	    "the connection closed without a response"));
 }
 
 static const struct stream_ops stream_ops = {
@@ -330,14 +334,14 @@ enroll_refused(struct enroll *e, const char *server, enum tls_refusal why)
 		if (why == TLS_UNKNOWN_CA)
 			return false;
 		if (!e->doubted)
-			log_warnx("server %s does not take the certificate "
-			    "that the servers have just given: set its clock, "
-			    "if that differs from theirs", server);
+			log_warnx("server %s rejects a certificate that was "
+			    "just issued; check that its clock agrees with the "
+			    "other servers", server);
 		e->doubted = true;
 		return false;
 	}
-	log_info("server %s does not take the certificate any more: another is "
-	    "asked for", server);
+	log_info("server %s no longer accepts the certificate; requesting a "
+	    "new one", server);
 	enroll_again(e);
 	e->young_ms = now + YOUNG_MS;
 	e->awaited = true;

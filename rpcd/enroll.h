@@ -5,8 +5,8 @@
 #ifndef RPCD_ENROLL_H
 #define RPCD_ENROLL_H
 
-#include "common/ev.h"
-#include "common/schema/conf.h"
+#include "common/net/ev.h"
+#include "common/types/conf.h"
 #include "rpcd/outgoing.h"
 #include "rpcd/servers.h"
 

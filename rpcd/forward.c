@@ -6,17 +6,39 @@
  * known; no connection (nothing was sent, so each other server is tried once);
  * the call failed in a way that allows another try within the hold time; the
  * call's time is up; catalogd cancels it, or goes away.
+ *
+ * A server that is frozen or unplugged causes none of these failures for a long
+ * time.  Its calls therefore move to another server as soon as gossip suspects
+ * it.  A write that was sent never moves, because it may be in the log.
  */
 #include <bsd/sys/tree.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/model/query_wait.h"
+#include "common/types/errors.h"
 #include "rpcd/forward.h"
 
 #define HOLD_MS		7000
 #define HOLD_FRACTION	16	/* a retry waits up to hold / 16 */
+/*
+ * A write for the leader that is still unsent after this time is returned to
+ * catalogd, which may know another leader by now.  catalogd waits at least twice
+ * as long for a former leader before it reports an unknown outcome.
+ */
+#define UNSENT_MS	500
+/*
+ * The next server may have been restored from a backup.  The index of a blocking
+ * query then comes from a history that was lost, and the query would sleep through
+ * every change until the new indexes pass it.  A query with CALL_RESYNC that is
+ * sent again therefore waits no longer than this.  It does wait, so that a server
+ * that is merely behind can catch up before it responds.
+ */
+#define RESYNC_NS	(10 * NS_PER_S)
 
 struct link_call {
 	RB_ENTRY(link_call)	 entry;
@@ -30,11 +52,13 @@ struct link_call {
 	size_t		 len;
 	unsigned	 via;		/* CALL_VIA_ */
 	bool		 write;
+	bool		 resync;	/* CALL_RESYNC */
 	size_t		 nservers;	/* that may answer */
 	size_t		 ndials;	/* servers that could not be dialled */
-	uint64_t	 first_ms;
+	uint64_t	 first_ms;	/* the hold time starts here */
+	uint64_t	 sent_ms;	/* of the last try */
 	struct pool_call *call;		/* NULL: waits for retry */
-	struct ev_timer	*retry;
+	struct ev_timer	*retry;		/* or UNSENT_MS, during a try */
 	struct ev_timer	*deadline;	/* NULL: none */
 };
 RB_HEAD(link_calls, link_call);
@@ -146,11 +170,8 @@ answer(struct link_call *c, enum call_status status, const char *error,
 bool
 forward_retryable(const char *error, bool is_write)
 {
-	if (strstr(error, "No cluster leader") != NULL)
-		return true;
-	return !is_write && (strcmp(error, "EOF") == 0 ||
-	    strstr(error, "stream closed") != NULL ||
-	    strstr(error, "session shutdown") != NULL);
+	return err_is_no_leader(error) ||
+	    (!is_write && err_is_connection_lost(error));
 }
 
 /* Sets the timer for another try, if the time allows one. */
@@ -187,12 +208,16 @@ on_result(enum pool_result res, const char *error, const uint8_t *body,
 	char		*text;
 
 	c->call = NULL;
+	ev_timer_stop(c->retry);
 	if (res == POOL_OK) {
 		answer(c, CALL_OK, NULL, body, len);
 		return;
 	}
 	if (c->fixed == NULL)
 		servers_failed(c->f->servers, c->server);
+	/* The time that a blocking query has waited is not hold time. */
+	if (res == POOL_LOST && ev_now(c->f->ev) - c->sent_ms >= c->f->hold_ms)
+		c->first_ms = ev_now(c->f->ev);
 	/* There may soon be another certificate, or it may soon be known. */
 	if (res == POOL_REFUSED && try_later(c))
 		return;
@@ -201,12 +226,12 @@ on_result(enum pool_result res, const char *error, const uint8_t *body,
 			ev_timer_set(c->retry, 0);
 			return;
 		}
-		xasprintf(&text, "rpc error getting client: "
+		xasprintf(&text, ERR_DIAL_PREFIX
 		    "failed to get conn: %s", error);
 	} else {
 		if (retry(c, error))
 			return;
-		xasprintf(&text, "rpc error making call: %s", error);
+		xasprintf(&text, ERR_CALL_PREFIX "%s", error);
 	}
 	answer(c, CALL_ERROR, text, NULL, 0);
 	free(text);
@@ -217,7 +242,7 @@ choose(struct link_call *c, const char **why)
 {
 	struct forward	*f = c->f;
 
-	*why = "No known Consul servers";
+	*why = ERR_NO_SERVERS;
 	if (c->dc != NULL)
 		return servers_remote(f->servers, c->dc, ev_now(f->ev),
 		    &f->rng, &c->nservers, why);
@@ -227,9 +252,8 @@ choose(struct link_call *c, const char **why)
 }
 
 static void
-try_call(void *arg)
+try_call(struct link_call *c)
 {
-	struct link_call		*c = arg;
 	const struct server_id	*id;
 	const char		*why;
 
@@ -242,9 +266,57 @@ try_call(void *arg)
 			answer(c, CALL_ERROR, c->f->barrier, NULL, 0);
 		return;
 	}
+	if (!c->write && c->server != NULL) {
+		query_wait_shorten(c->body, &c->len,
+		    ev_now(c->f->ev) - c->sent_ms);
+		if (c->resync)
+			query_wait_limit(c->body, &c->len, RESYNC_NS);
+	}
+	c->sent_ms = ev_now(c->f->ev);
 	str_set(&c->server, id->name);
 	c->call = pool_call(c->f->pool, id, c->method, c->via, c->body,
 	    c->len, on_result, c);
+	if (c->write && (c->via & CALL_VIA_SERVER) != 0 &&
+	    !pool_call_sent(c->call))
+		ev_timer_set(c->retry, UNSENT_MS);
+}
+
+static void
+on_retry(void *arg)
+{
+	struct link_call	*c = arg;
+
+	if (c->call == NULL)
+		try_call(c);
+	else if (!pool_call_sent(c->call))
+		answer(c, CALL_ERROR, ERR_DIAL_PREFIX "failed to get conn: "
+		    "the leader does not respond", NULL, 0);
+}
+
+static bool
+should_move(const struct link_call *c)
+{
+	return c->call != NULL && c->fixed == NULL &&
+	    (!c->write || !pool_call_sent(c->call)) &&
+	    servers_have_better(c->f->servers, c->dc, c->server);
+}
+
+void
+forward_fail_over(struct forward *f)
+{
+	struct link_call	*c;
+
+	RB_FOREACH(c, link_calls, &f->calls) {
+		if (!should_move(c))
+			continue;
+		log_debug("call %s: moving away from server %s", c->method,
+		    c->server);
+		pool_cancel(c->call);
+		c->call = NULL;
+		c->first_ms = ev_now(f->ev);
+		c->ndials = 0;
+		ev_timer_set(c->retry, 0);
+	}
 }
 
 static void
@@ -252,7 +324,7 @@ on_deadline(void *arg)
 {
 	struct link_call	*c = arg;
 
-	answer(c, CALL_TIMEOUT, "rpc error making call: i/o deadline reached",
+	answer(c, CALL_TIMEOUT, ERR_CALL_PREFIX "i/o deadline reached",
 	    NULL, 0);
 }
 
@@ -276,12 +348,13 @@ forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
 	if (m->target == CALL_DC)
 		c->dc = xstrdup(str_or(m->datacenter, ""));
 	c->write = what == NULL || !what->read;
+	c->resync = (m->flags & CALL_RESYNC) != 0;
 	c->via = m->flags & (CALL_VIA_SERVER | CALL_VIA_DC);
 	c->body = xmalloc(len > 0 ? len : 1);
 	memcpy(c->body, body, len);
 	c->len = len;
 	c->first_ms = ev_now(f->ev);
-	c->retry = ev_timer_new(f->ev, try_call, c);
+	c->retry = ev_timer_new(f->ev, on_retry, c);
 	if (m->timeout_ms > 0) {
 		c->deadline = ev_timer_new(f->ev, on_deadline, c);
 		ev_timer_set(c->deadline, m->timeout_ms);

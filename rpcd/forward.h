@@ -5,7 +5,7 @@
 #ifndef RPCD_FORWARD_H
 #define RPCD_FORWARD_H
 
-#include "common/call.h"
+#include "common/privsep/call.h"
 #include "rpcd/pool.h"
 #include "rpcd/servers.h"
 
@@ -29,6 +29,12 @@ void forward_set_barrier(struct forward *, const char *why);
 bool forward_call(struct forward *, uint32_t id, const struct msg_call *,
     const uint8_t *body, size_t len);
 void forward_cancel(struct forward *, uint32_t id);
+/*
+ * Call this after the list of servers has changed.  It moves reads and unsent
+ * writes away from servers for which servers_have_better() is true.  No
+ * callback runs from within this.
+ */
+void forward_fail_over(struct forward *);
 /* Drops all calls, without callbacks: catalogd is away. */
 void forward_cancel_all(struct forward *);
 

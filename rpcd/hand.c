@@ -11,8 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 #include "rpcd/hand.h"
 #include "rpcd/incoming.h"
 #include "rpcd/relay.h"
@@ -20,14 +23,19 @@
 #define UNACKED_MS 3000
 #define LINGER_MS 10000		/* catalogd is done with it, the peer silent */
 
-/* A connection that catalogd wants and that is being dialled. */
+/*
+ * A connection that catalogd wants and that is being dialled.  For a snapshot
+ * transfer, this lasts as long as the connection.
+ */
 struct dial {
 	LIST_ENTRY(dial)	 entry;
 	struct hand		*hand;
 	uint32_t		 id;
+	uint8_t			 type;		/* RPC_TYPE_ */
 	char			*name;		/* of a known server, or NULL */
 	struct outgoing		*out;
 	struct stream		*stream;	/* its type byte is going out */
+	struct relay		*relay;		/* of a snapshot transfer */
 };
 
 struct hand {
@@ -63,6 +71,8 @@ dial_free(struct dial *d)
 	LIST_REMOVE(d, entry);
 	outgoing_free(d->out);
 	stream_free(d->stream);
+	if (d->relay != NULL)
+		relay_free(d->relay);
 	free(d->name);
 	free(d);
 }
@@ -102,10 +112,10 @@ hand_in(struct stream *s, uint8_t type, const char *from,
 
 	if (h->ipc == NULL) {
 		stream_free(s);
-		return "catalogd is away";
+		return "catalogd is not running";
 	}
 	if ((fd = relay_fd(h->relays, s, relay)) == -1)
-		return "no descriptor for it";
+		return "cannot allocate a file descriptor";
 	wb_init(&w, 0);
 	wb_u8(&w, type);
 	wb_str(&w, from);
@@ -133,6 +143,30 @@ dial_failed(struct dial *d, const char *why)
 	ipc_send(h->ipc, IMSG_DIAL_FAILED, id, why, strlen(why), -1);
 }
 
+void
+hand_drop(struct hand *h, const char *server, const char *why)
+{
+	struct dial	*d, *next;
+
+	LIST_FOREACH_SAFE(d, &h->dials, entry, next) {
+		if (d->name == NULL || strcmp(d->name, server) != 0)
+			continue;
+		if (d->relay != NULL)
+			dial_free(d);
+		else
+			dial_failed(d, why);
+	}
+}
+
+static void
+on_relay_end(void *arg)
+{
+	struct dial	*d = arg;
+
+	d->relay = NULL;
+	dial_free(d);
+}
+
 static void
 on_sent(struct stream *s, void *arg)
 {
@@ -143,12 +177,17 @@ on_sent(struct stream *s, void *arg)
 	int		 fd;
 
 	d->stream = NULL;
-	fd = relay_fd(h->relays, s, &relay);
+	fd = d->type == RPC_TYPE_SNAPSHOT ?
+	    relay_through(h->relays, s, &d->relay) :
+	    relay_fd(h->relays, s, &relay);
 	if (fd == -1) {
-		dial_failed(d, "no descriptor for it");
+		dial_failed(d, "cannot allocate a file descriptor");
 		return;
 	}
-	dial_free(d);
+	if (d->relay != NULL)
+		relay_on_end(d->relay, on_relay_end, d);
+	else
+		dial_free(d);
 	ipc_send(h->ipc, IMSG_DIALED, id, NULL, 0, fd);
 }
 
@@ -157,7 +196,7 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 {
 	(void)s;
 	(void)p;
-	dial_failed(arg, "unasked bytes");
+	dial_failed(arg, "unexpected data");
 	return n;
 }
 
@@ -195,7 +234,7 @@ static const char *
 choose_server(struct hand *h, const char *address, struct server_id *to)
 {
 	const struct server_id	*known = NULL;
-	const char		*why = "No known Consul servers";
+	const char		*why = ERR_NO_SERVERS;
 	size_t			 n;
 
 	memset(to, 0, sizeof(*to));
@@ -213,6 +252,7 @@ choose_server(struct hand *h, const char *address, struct server_id *to)
 		return "no address";
 	known = servers_at(h->servers, &to->addr);
 	to->use_tls = known != NULL && known->use_tls;
+	to->name = known != NULL ? known->name : NULL;
 	return NULL;
 }
 
@@ -232,7 +272,9 @@ hand_dial(struct hand *h, uint32_t id, uint8_t type, const char *address)
 	d = xcalloc(1, sizeof(*d));
 	d->hand = h;
 	d->id = id;
-	d->name = xstrdup(to.name);
+	d->type = type;
+	if (type == RPC_TYPE_SNAPSHOT)
+		d->name = xstrdup(to.name);
 	LIST_INSERT_HEAD(&h->dials, d, entry);
 	d->out = outgoing_new(h->dialler, &to, type, on_dialled, d);
 }

@@ -7,8 +7,8 @@
 
 #include <stdint.h>
 
-#include "common/ipc.h"
-#include "common/relay.h"
+#include "common/privsep/ipc.h"
+#include "common/net/relay.h"
 #include "rpcd/known.h"
 #include "rpcd/outgoing.h"
 #include "rpcd/servers.h"
@@ -29,6 +29,11 @@ const char *hand_in(struct stream *, uint8_t type, const char *from,
     struct relay **, void *hand);
 /* catalogd's DIAL; the answer, DIALED or DIAL_FAILED, has the same id. */
 void hand_dial(struct hand *, uint32_t id, uint8_t type, const char *address);
+/*
+ * Ends the snapshot transfers with a server, and the dials for them.  Raft has
+ * its own failure detection, so its connections stay.
+ */
+void hand_drop(struct hand *, const char *server, const char *why);
 
 /*
  * There is TLS from now on: has catalogd end what it speaks in clear, and dial it

@@ -9,15 +9,16 @@
  *
  * Failures close the connection: no byte in time; TLS when this server has no
  * certificate; no TLS when verify_incoming is set; TLS within TLS; a client
- * without a certificate, or with one that the CA has not signed.
+ * without a certificate, with one that the CA has not signed, or with the leaf
+ * certificate of a service.
  */
 #include <bsd/string.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "rpcd/incoming.h"
 
 #define TYPE_LAST	7	/* above it: the first byte of a TLS record */
@@ -77,6 +78,11 @@ on_secured(struct stream *s, void *arg)
 	const char	*alpn = tls_layer_alpn(stream_layer(s));
 	size_t		 i;
 
+	if (tls_layer_is_service(stream_layer(s))) {
+		incoming_fail(e, "TLS: the client's certificate belongs to a "
+		    "service, not to an agent");
+		return;
+	}
 	if (e->outer == RPC_TYPE_TLS)
 		return;		/* the type byte follows */
 	if (e->outer == RPC_TYPE_ANYBODY) {
@@ -88,7 +94,7 @@ on_secured(struct stream *s, void *arg)
 			incoming_done(e, protocols[i].type);
 			return;
 		}
-	incoming_fail(e, "TLS: no protocol of ours was asked for");
+	incoming_fail(e, "TLS: the client requested no supported protocol");
 }
 
 /* NULL, or why there is no TLS to be had. */
@@ -99,7 +105,7 @@ begin_tls(struct incoming *e, uint8_t type)
 	void		*layer;
 
 	if (!tls_set_serves(e->tls->set))
-		return "TLS, but cert_file is not set";
+		return "the client uses TLS, but cert_file is not set";
 	e->outer = type;
 	layer = tls_layer_serve(e->tls->set, type == RPC_TYPE_ANYBODY,
 	    type > TYPE_LAST ? type : -1, err, sizeof(err));
@@ -127,7 +133,8 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 		return 1;
 	}
 	if (!chooses_tls && tls_set_requires(e->tls->set))
-		incoming_fail(e, "not TLS, but verify_incoming is set");
+		incoming_fail(e,
+		    "the client does not use TLS, but verify_incoming is set");
 	else if (!chooses_tls)
 		incoming_done(e, type);
 	else if ((why = begin_tls(e, type)) != NULL)
@@ -141,7 +148,7 @@ on_closed(struct stream *s, const char *why, void *arg)
 	struct incoming	*e = arg;
 	char		 text[320];
 
-	if (stream_is_secure(s) && why != NULL && strncmp(why, "TLS", 3) == 0)
+	if (stream_cause(s) == STREAM_LAYER_FAILED)
 		(void)strlcpy(text, why, sizeof(text));
 	else
 		(void)snprintf(text, sizeof(text), "%s: %s",

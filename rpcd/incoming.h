@@ -7,8 +7,8 @@
 
 #include <stdint.h>
 
-#include "common/ev.h"
-#include "common/stream.h"
+#include "common/net/ev.h"
+#include "common/net/stream.h"
 #include "rpcd/tls.h"
 
 enum rpc_type {

@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/pki/identity.h"
 #include "rpcd/known.h"
 
 #define DIALLED_MAX	64		/* as many servers as a log names */
@@ -96,7 +98,7 @@ is_server(const struct known *k, const struct member *m,
 	const char	*dc = strmap_get(&m->tags, "dc");
 
 	return !m->self && role != NULL && strcmp(role, "consul") == 0 &&
-	    dc != NULL && (m->wan || strcmp(dc, k->dc) == 0) &&
+	    identity_is_datacenter(dc) && (m->wan || strcmp(dc, k->dc) == 0) &&
 	    (m->status == MEMBER_ALIVE || m->status == MEMBER_LEAVING ||
 	    m->status == MEMBER_FAILED) &&
 	    addr_parse(str_or(m->addr, ""), 0, addr) == 0;

@@ -12,7 +12,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "common/schema/msg.h"
+#include "common/types/msg.h"
 
 struct known;
 

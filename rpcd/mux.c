@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "rpcd/mux.h"
 
 #define PING_MS		30000
@@ -34,13 +34,20 @@ on_ping_timer(void *arg)
 	struct mux	*m = arg;
 
 	if (m->waiting) {
-		mux_fail(m, "no answer to a ping");
+		mux_fail(m, "no response to a ping");
 		return;
 	}
 	m->waiting = true;
 	yamux_ping(m->yamux, m->ping_value);
 	mux_flush(m);
 	ev_timer_set(m->ping, PONG_MS);
+}
+
+void
+mux_ping(struct mux *m)
+{
+	if (!m->waiting && m->why == NULL)
+		on_ping_timer(m);
 }
 
 static void
@@ -120,7 +127,7 @@ mux_flush(struct mux *m)
 		end_later(m, yamux_error(m->yamux));
 	else if (yamux_replies(m->yamux) - m->replies_seen > REPLIES_MAX &&
 	    stream_queued(m->stream) > 0)
-		mux_fail(m, "peer does not read");
+		mux_fail(m, "the peer is not reading");
 }
 
 size_t

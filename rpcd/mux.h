@@ -8,8 +8,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/ev.h"
-#include "common/stream.h"
+#include "common/net/ev.h"
+#include "common/net/stream.h"
 #include "rpcd/yamux.h"
 
 struct mux;
@@ -30,6 +30,8 @@ size_t mux_data(struct mux *, const uint8_t *, size_t);
 void mux_drained(struct mux *);
 /* After anything was done to the session from outside its callbacks. */
 void mux_flush(struct mux *);
+/* Sends the next ping now, unless one is waiting for its response. */
+void mux_ping(struct mux *);
 void mux_fail(struct mux *, const char *why);
 /* Bytes on their way out. */
 size_t mux_queued(struct mux *);

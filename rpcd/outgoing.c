@@ -12,8 +12,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 #include "rpcd/incoming.h"
 #include "rpcd/outgoing.h"
 
@@ -56,35 +58,19 @@ dialler_refused(const struct dialler *d, struct stream *s, const char *server)
 	return true;
 }
 
-/* Writes why a dial failed, in the words of Consul's agents. */
+/* Reports a failed dial, in the words of Consul's agents, and frees it. */
 static void
-dial_error(const struct outgoing *o, const char *why, char *buf, size_t len)
-{
-	char	 from[ADDR_TEXT_MAX] = "<nil>", to[ADDR_TEXT_MAX];
-	char	 reason[320];
-
-	if (o->from->has_local)
-		addr_text(&o->from->local, from, sizeof(from));
-	if (why == NULL || strcmp(why, "timed out") == 0)
-		(void)strlcpy(reason, why == NULL ? "EOF" : "i/o timeout",
-		    sizeof(reason));
-	else if (strncmp(why, "TLS", 3) == 0)
-		(void)strlcpy(reason, why, sizeof(reason));
-	else
-		(void)snprintf(reason, sizeof(reason), "connect: %c%s",
-		    tolower((unsigned char)*why), why + 1);
-	(void)snprintf(buf, len, "dial tcp %s->%s: %s", from,
-	    addr_text(&o->to, to, sizeof(to)), reason);
-}
-
-static void
-outgoing_fail(struct outgoing *o, const char *why)
+outgoing_fail(struct outgoing *o, const char *reason)
 {
 	outgoing_fn	*fn = o->fn;
 	void		*arg = o->arg;
+	char		 from[ADDR_TEXT_MAX] = "<nil>", to[ADDR_TEXT_MAX];
 	char		 error[512];
 
-	dial_error(o, why, error, sizeof(error));
+	if (o->from->has_local)
+		addr_text(&o->from->local, from, sizeof(from));
+	(void)snprintf(error, sizeof(error), "dial tcp %s->%s: %s", from,
+	    addr_text(&o->to, to, sizeof(to)), reason);
 	outgoing_free(o);
 	fn(NULL, error, arg);
 }
@@ -138,7 +124,7 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 {
 	(void)s;
 	(void)p;
-	outgoing_fail(arg, "unasked bytes");
+	outgoing_fail(arg, "connect: the server sent unexpected data");
 	return n;
 }
 
@@ -146,11 +132,20 @@ static void
 on_closed(struct stream *s, const char *why, void *arg)
 {
 	struct outgoing	*o = arg;
+	char		 text[320];
 
 	(void)dialler_refused(o->from, s, o->name);
 	/* A server that closes during the handshake refuses it so. */
-	if (stream_is_secure(s) && why == NULL)
-		why = "TLS: closed during the handshake";
+	if (why == NULL)
+		why = stream_is_secure(s) ? "TLS: closed during the handshake" :
+		    ERR_EOF;
+	else if (stream_cause(s) == STREAM_TIMED_OUT)
+		why = "i/o timeout";
+	else if (stream_cause(s) != STREAM_LAYER_FAILED) {
+		(void)snprintf(text, sizeof(text), "connect: %c%s",
+		    tolower((unsigned char)*why), why + 1);
+		why = text;
+	}
 	outgoing_fail(o, why);
 }
 

@@ -8,8 +8,8 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "common/ev.h"
-#include "common/stream.h"
+#include "common/net/ev.h"
+#include "common/net/stream.h"
 #include "rpcd/servers.h"
 #include "rpcd/tls.h"
 

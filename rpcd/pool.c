@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
 #include "rpcd/conn.h"
 
 TAILQ_HEAD(conns, conn);
@@ -109,6 +110,22 @@ void
 pool_cancel(struct pool_call *c)
 {
 	conn_cancel(c);
+}
+
+bool
+pool_call_sent(const struct pool_call *c)
+{
+	return c->stream != NULL;
+}
+
+void
+pool_drop(struct pool *p, const char *server, const char *why)
+{
+	struct conn	*conn, *next;
+
+	TAILQ_FOREACH_SAFE(conn, &p->conns, entry, next)
+		if (strcmp(conn->id.name, server) == 0)
+			conn_drop(conn, why);
 }
 
 void

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/ev.h"
+#include "common/net/ev.h"
 #include "rpcd/outgoing.h"
 #include "rpcd/servers.h"
 
@@ -46,6 +46,14 @@ struct pool_call *pool_call(struct pool *, const struct server_id *,
     const char *method, unsigned via, const void *body, size_t len, pool_fn *,
     void *arg);
 void pool_cancel(struct pool_call *);
+/* Returns false while no byte of the call can have reached the server. */
+bool pool_call_sent(const struct pool_call *);
+/*
+ * Closes the connections to a server.  Their calls end from within this, with
+ * POOL_DIAL and the given text if the dial had not ended, or with POOL_LOST.
+ * The callbacks must not call that server again.
+ */
+void pool_drop(struct pool *, const char *server, const char *why);
 size_t pool_nconns(const struct pool *);
 
 #endif

@@ -6,8 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "rpcd/rebalance.h"
 
 #define PING_LIMIT_MS	10000
@@ -62,11 +63,12 @@ on_pong(enum pool_result res, const char *error, const uint8_t *body,
 	b->ping = NULL;
 	if (res == POOL_OK) {
 		servers_adopt(b->servers, &b->order);
-		log_debug("servers: %s is first now", b->order.item[0]);
+		log_debug("servers: now preferring %s", b->order.item[0]);
 		run_end(b);
 		return;
 	}
-	log_debug("server %s: no answer to ping: %s", b->order.item[0], error);
+	log_debug("server %s: no response to ping: %s", b->order.item[0],
+	    error);
 	ping_failed(b);
 }
 

@@ -6,7 +6,7 @@
 #ifndef RPCD_REBALANCE_H
 #define RPCD_REBALANCE_H
 
-#include "common/ev.h"
+#include "common/net/ev.h"
 #include "rpcd/pool.h"
 #include "rpcd/servers.h"
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "common/log.h"
+#include "common/base/log.h"
 #include "rpcd/relay.h"
 
 /* The relay sets its own before anything happens on this end. */
@@ -15,11 +15,17 @@ static const struct stream_ops no_ops;
 int
 relay_fd(struct relays *all, struct stream *s, struct relay **relay)
 {
+	*relay = NULL;
+	return stream_is_secure(s) ? relay_through(all, s, relay) :
+	    stream_detach(s);
+}
+
+int
+relay_through(struct relays *all, struct stream *s, struct relay **relay)
+{
 	int	sv[2];
 
 	*relay = NULL;
-	if (!stream_is_secure(s))
-		return stream_detach(s);
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
 	    sv) == -1) {
 		log_debug("relay: socketpair: %s", strerror(errno));

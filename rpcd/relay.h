@@ -5,7 +5,7 @@
 #ifndef RPCD_RELAY_H
 #define RPCD_RELAY_H
 
-#include "common/relay.h"
+#include "common/net/relay.h"
 
 /*
  * Takes the stream, of which nothing has been read ahead and nothing is left
@@ -14,5 +14,7 @@
  * carries its bytes, or NULL.
  */
 int relay_fd(struct relays *, struct stream *, struct relay **relay);
+/* Like relay_fd(), but always relays, so that rpcd can end the connection. */
+int relay_through(struct relays *, struct stream *, struct relay **);
 
 #endif

@@ -8,13 +8,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/schema/connect.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/types/connect.h"
+#include "common/base/util.h"
 #include "rpcd/cert.h"
 #include "rpcd/roots.h"
 #include "rpcd/tls.h"
 
+#define BLOCK_NS	(300 * NS_PER_S)
 #define AGAIN_MS	2000
 
 struct roots {
@@ -39,7 +41,7 @@ take(struct roots *r, const struct ca_roots *a)
 	}
 	free(r->certs);
 	r->certs = certs;
-	log_info("TLS: certificates of Connect's CA are taken: %zu roots",
+	log_info("TLS: accepting certificates from the Connect CA (%zu roots)",
 	    a->roots.n);
 	r->fn(r->arg);
 }
@@ -54,8 +56,8 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	r->call = NULL;
 	if (status != CALL_OK || schema_decode_all(&ca_roots_schema, body, len,
 	    &a, NULL) == -1) {
-		log_debug("roots of Connect's CA: %s", str_or(error,
-		    "no answer"));
+		log_debug("cannot fetch the roots of the Connect CA: %s",
+		    str_or(error, "no response"));
 		r->index = 0;
 		ev_timer_set(r->timer, AGAIN_MS);
 		return;
@@ -73,11 +75,12 @@ ask(void *arg)
 	struct roots		*r = arg;
 	struct msg_call		 m = {
 		.method = (char *)(uintptr_t)"ConnectCA.Roots",
-		.target = CALL_HERE, .flags = CALL_LEAN
+		.target = CALL_HERE, .flags = CALL_LEAN | CALL_RESYNC
 	};
 	struct dc_request	 q = {
 		.datacenter = r->datacenter,
-		.allow_stale = true, .min_query_index = r->index
+		.allow_stale = true, .min_query_index = r->index,
+		.max_query_time = BLOCK_NS
 	};
 	struct wbuf		 w;
 

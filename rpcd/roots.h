@@ -5,8 +5,8 @@
 #ifndef RPCD_ROOTS_H
 #define RPCD_ROOTS_H
 
-#include "common/call.h"
-#include "common/schema/conf.h"
+#include "common/privsep/call.h"
+#include "common/types/conf.h"
 
 struct roots;
 

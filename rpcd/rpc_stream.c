@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/call.h"
-#include "common/util.h"
+#include "common/privsep/call.h"
+#include "common/base/util.h"
 #include "rpcd/rpc_stream.h"
 
 #define VIA_MASK	(CALL_VIA_SERVER | CALL_VIA_DC)
@@ -292,21 +292,4 @@ rpc_put_answer(struct wbuf *w, uint64_t seq, const char *method,
 	mp_uint(w, seq);
 	mp_str(w, "ServiceMethod");
 	mp_str(w, method);
-}
-
-/* ---- what names and errors mean to this layer ---- */
-
-bool
-rpc_error_closes(const char *error)
-{
-	static const char *const starts[] = {
-		"rpc: can't find ", "rpc: service/method request ill-formed",
-		"codec.decoder: "
-	};
-	size_t			 i;
-
-	for (i = 0; i < NELEM(starts); i++)
-		if (strncmp(error, starts[i], strlen(starts[i])) == 0)
-			return true;
-	return false;
 }

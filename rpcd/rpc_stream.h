@@ -11,8 +11,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/mp.h"
-#include "common/wire.h"
+#include "common/codec/msgpack.h"
+#include "common/base/buf.h"
 
 #define RPC_MESSAGE_MAX	(63u << 20)	/* with its header below BODY_MAX */
 #define RPC_HEADER_MAX	65536		/* error texts are in it */
@@ -70,8 +70,5 @@ void rpc_put_request(struct wbuf *, uint64_t seq, const char *method,
     unsigned via);
 void rpc_put_answer(struct wbuf *, uint64_t seq, const char *method,
     const char *error);
-
-/* Does a server close the stream after answering this? */
-bool rpc_error_closes(const char *error);
 
 #endif

@@ -7,9 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/errand.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/privsep/helper.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "rpcd/rpcd.h"
 #include "rpcd/ticket.h"
 
@@ -90,14 +92,14 @@ load_tls(struct rpcd *r, bool first)
 		child_refuse(r->child, "TLS: %s", err);
 		r->refused = true;
 	} else if (rc == -1)
-		log_errorx("TLS: %s: certificates stay as they were", err);
+		log_errorx("TLS: %s; keeping the previous certificates", err);
 	else if (r->tls.set != NULL)
 		log_info("TLS: certificates %s", first ? "loaded" :
-		    "loaded anew");
+		    "reloaded");
 	if (rc == 0 && !first && r->agent.server && r->tls.set != NULL)
-		hand_end_clear(r->hand, "this server has TLS");
-	if (rc == 0 && !first && tls_set_requires(r->tls.set))
-		serve_end_clear(r->serve);
+		hand_end_clear(r->hand, "this server now uses TLS");
+	if (rc == 0 && !first)
+		serve_end_unverified(r->serve);
 	/* The contexts have copies of what they need; certificates that are
 	 * still to come go with what is here. */
 	if (!r->conf.enroll.wanted && !r->conf.trusts_ca)
@@ -112,8 +114,8 @@ on_enrolled(const char *why, void *arg)
 	char		 err[256];
 
 	if (why == NULL && join_tls(r, err, sizeof(err)) == -1) {
-		log_errorx("TLS: %s: the servers' certificate is not used",
-		    err);
+		log_errorx("TLS: %s; not using the certificate that the "
+		    "servers issued", err);
 		why = err;
 	}
 	forward_set_barrier(r->forward, why);
@@ -125,8 +127,8 @@ on_refused(const char *server, enum tls_refusal why, void *arg)
 	struct rpcd	*r = arg;
 
 	if (enroll_refused(r->enroll, server, why))
-		forward_set_barrier(r->forward, "the servers do not take this "
-		    "host's certificate, and have given no other yet");
+		forward_set_barrier(r->forward, "the servers reject this "
+		    "host's certificate and have not issued a new one yet");
 }
 
 /* Connect's CA has other roots than before. */
@@ -137,7 +139,8 @@ on_roots(void *arg)
 	char		 err[256];
 
 	if (join_tls(r, err, sizeof(err)) == -1)
-		log_errorx("TLS: %s: Connect's CA stays as it was", err);
+		log_errorx("TLS: %s; keeping the previous roots of the Connect "
+		    "CA", err);
 }
 
 static void
@@ -166,7 +169,8 @@ set_enroll(struct rpcd *r)
 	}
 	r->enroll = enroll_new(pool_dialler(r->pool), r->servers, &r->agent,
 	    &r->conf.enroll, on_enrolled, r);
-	forward_set_barrier(r->forward, "no certificate from the servers yet");
+	forward_set_barrier(r->forward,
+	    "the servers have not issued a certificate yet");
 }
 
 static void

@@ -4,8 +4,8 @@
 #ifndef RPCD_RPCD_H
 #define RPCD_RPCD_H
 
-#include "common/call.h"
-#include "common/child.h"
+#include "common/privsep/call.h"
+#include "common/privsep/child.h"
 #include "rpcd/enroll.h"
 #include "rpcd/forward.h"
 #include "rpcd/hand.h"

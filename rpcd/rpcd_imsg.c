@@ -4,8 +4,8 @@
  */
 #include <stdlib.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "rpcd/rpcd.h"
 
 /* Is there a server of that name, with TLS or without? */
@@ -16,6 +16,28 @@ has_server(const struct rpcd *r, const char *name, bool tls)
 				    ""));
 
 	return id != NULL && id->use_tls == tls;
+}
+
+/*
+ * Stops waiting for a server that gossip suspects or has declared failed.  If
+ * no other server could take over, waiting is still the best chance.
+ */
+static void
+fail_over(struct rpcd *r, const struct member *m)
+{
+	const char	*dc = NULL;
+
+	if (str_empty(m->name) ||
+	    strcmp(str_or(strmap_get(&m->tags, "role"), ""), "consul") != 0)
+		return;
+	forward_fail_over(r->forward);
+	if (m->wan)
+		dc = str_or(strmap_get(&m->tags, "dc"), "");
+	if (m->status == MEMBER_FAILED &&
+	    servers_have_better(r->servers, dc, m->name)) {
+		pool_drop(r->pool, m->name, "the server has failed");
+		hand_drop(r->hand, m->name, "the server has failed");
+	}
 }
 
 static void
@@ -31,8 +53,9 @@ on_member(struct rpcd *r, const struct imsg *m)
 	known_member(r->known, &member);
 	if (clear && has_server(r, member.name, true) &&
 	    r->agent.server && r->tls.set != NULL)
-		hand_end_clear(r->hand, "another server has TLS");
+		hand_end_clear(r->hand, "another server now uses TLS");
 	enroll_servers(r->enroll);
+	fail_over(r, &member);
 	schema_clear(&member_schema, &member);
 }
 
@@ -46,7 +69,7 @@ on_call(struct rpcd *r, const struct imsg *m)
 	if (call_read(m, &call, &body, &len) == -1)
 		return;
 	if (!forward_call(r->forward, m->id, &call, body, len))
-		imsg_fault(m, "an id that is in use");
+		imsg_fault(m, "the call ID is already in use");
 	schema_clear(&msg_call_schema, &call);
 }
 
@@ -89,6 +112,7 @@ rpcd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 	case IMSG_MEMBERS_END:
 		servers_end(r->servers);
 		known_end(r->known);
+		forward_fail_over(r->forward);
 		break;
 	case IMSG_EVENT:
 		/* User events are catalogd's. */

@@ -14,8 +14,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "rpcd/serve_i.h"
 
 #define CONNS_MAX	8192		/* of 20,000 descriptors */
@@ -35,6 +36,7 @@
  */
 #define HANDED_MS	5000
 #define WARN_MS		60000		/* between lines of one kind */
+#define UNVERIFIED	"it connected before verify_incoming was set"
 
 /* Closes it after this turn of the loop, for callers still hold it. */
 static void
@@ -64,7 +66,8 @@ drop_largest(struct serve *s)
 		if (most == NULL || c->accounted > most->accounted)
 			most = c;
 	if (most != NULL && most->stream != NULL)
-		end_soon(most, "memory for requests and answers is full");
+		end_soon(most,
+		    "the memory limit for requests and responses is reached");
 }
 
 void
@@ -89,8 +92,8 @@ client_say(const struct client *c, uint64_t hidden, const char *fmt, va_list ap)
 
 	xvasprintf(&text, fmt, ap);
 	if (hidden > 0)
-		log_info("client %s: %s (and %llu lines about it were not "
-		    "logged)", c->text, text, (unsigned long long)hidden);
+		log_info("client %s: %s (%llu earlier lines about it were "
+		    "suppressed)", c->text, text, (unsigned long long)hidden);
 	else
 		log_info("client %s: %s", c->text, text);
 	free(text);
@@ -332,6 +335,14 @@ hand_over(struct client *c, struct stream *s, uint8_t type)
 	}
 }
 
+/* Returns true if the connection lacks a certificate that is now required. */
+static bool
+is_unverified(const struct client *c)
+{
+	return tls_set_requires(c->serve->tls->set) && !c->certified &&
+	    !c->anybody;
+}
+
 static void
 on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 {
@@ -345,10 +356,17 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 	}
 	c->stream = s;
 	stream_set_ops(s, &stream_ops, c);
+	c->anybody = type == RPC_TYPE_ANYBODY;
+	c->certified = stream_is_secure(s) &&
+	    tls_layer_certified(stream_layer(s));
+	/* Its handshake can have begun before a reload. */
+	if (is_unverified(c)) {
+		client_log(c, "closed: " UNVERIFIED);
+		client_drop(c);
+		return;
+	}
 	switch (type) {
 	case RPC_TYPE_ANYBODY:
-		c->anybody = true;
-		/* FALLTHROUGH */
 	case RPC_TYPE_PLAIN:
 		plain_new(c);
 		break;
@@ -358,8 +376,9 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 		break;
 	case RPC_TYPE_RAFT:
 		if (c->serve->hand != NULL && !client_is_own_server(c)) {
-			client_log_refusal(c, "closed: it speaks raft, and is "
-			    "no server of this datacenter that we know");
+			client_log_refusal(c, "closed: it opened a Raft "
+			    "connection, but is not a known server of this "
+			    "datacenter");
 			client_drop(c);
 			break;
 		}
@@ -371,7 +390,8 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 		}
 		/* FALLTHROUGH */
 	default:
-		client_log(c, "closed: type %u is not served", type);
+		client_log(c, "closed: connection type %u is not supported",
+		    type);
 		client_drop(c);
 		break;
 	}
@@ -440,13 +460,22 @@ serve_new(struct ev *ev, struct calls *calls, const struct rpc_tls *tls)
 }
 
 void
-serve_end_clear(struct serve *s)
+serve_end_unverified(struct serve *s)
 {
-	struct client	*c;
+	struct client	*c, *next;
 
-	TAILQ_FOREACH(c, &s->clients, link)
-		if (c->stream != NULL && !stream_is_secure(c->stream))
-			end_soon(c, "not TLS, but verify_incoming is set");
+	TAILQ_FOREACH_SAFE(c, &s->clients, link, next) {
+		if (!is_unverified(c))
+			continue;
+		if (c->stream != NULL)
+			end_soon(c, stream_is_secure(c->stream) ? UNVERIFIED :
+			    "the client does not use TLS, but verify_incoming "
+			    "is set");
+		else if (c->relay != NULL) {
+			client_log(c, "closed: " UNVERIFIED);
+			client_drop(c);
+		}
+	}
 }
 
 void

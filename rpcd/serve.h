@@ -8,9 +8,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/call.h"
-#include "common/ev.h"
-#include "common/relay.h"
+#include "common/privsep/call.h"
+#include "common/net/ev.h"
+#include "common/net/relay.h"
 #include "rpcd/known.h"
 #include "rpcd/tls.h"
 
@@ -29,8 +29,11 @@ struct serve_limits {
 struct serve *serve_new(struct ev *, struct calls *, const struct rpc_tls *);
 void serve_free(struct serve *);
 void serve_set_limits(struct serve *, const struct serve_limits *);
-/* From now on TLS is demanded: ends the connections in clear that are open. */
-void serve_end_clear(struct serve *);
+/*
+ * If verify_incoming is set, closes the connections without a client
+ * certificate, except those for enrollment.  Call this after a reload.
+ */
+void serve_end_unverified(struct serve *);
 /* Where servers are known to be; without it no address is a server's. */
 void serve_set_known(struct serve *, const struct known *);
 /* A listening socket; takes it. */

@@ -17,8 +17,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 #include "rpcd/serve_i.h"
 
 #define HOLD_MS		2000
@@ -236,7 +237,7 @@ serve_call_answer(struct serve_call *sc, const char *error, const uint8_t *body,
 	serve_call_write(sc, w.p, w.len);
 	wb_free(&w);
 	serve_call_flush(sc);
-	if (error != NULL && rpc_error_closes(error))
+	if (error != NULL && err_is_bad_request(error))
 		serve_call_close(sc);
 	else
 		serve_call_next(sc);
@@ -258,7 +259,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		serve_call_answer(sc, str_or(error, "unknown error"), NULL, 0);
 		break;
 	case CALL_BUSY:
-		serve_call_answer(sc, "RPC rate limit exceeded", NULL, 0);
+		serve_call_answer(sc, ERR_RATE_LIMITED, NULL, 0);
 		break;
 	case CALL_LOST:
 	case CALL_TIMEOUT:
@@ -287,7 +288,8 @@ serve_call_start(struct serve_call *sc)
 	size_t		 len;
 
 	if (!peer_call_begin(s->peers, sc->client->peer)) {
-		client_log(sc->client, "refused: it has too many calls open");
+		client_log(sc->client,
+		    "refused: it has too many calls in progress");
 		serve_call_taken(sc);
 		/* Refuse later, not from here: the next request would be read
 		 * and refused within this call, and thousands may follow. */
@@ -321,7 +323,7 @@ serve_call_hold_expired(void *arg)
 		}
 		serve_call_unhold(sc);
 		serve_call_taken(sc);
-		serve_call_answer(sc, "No cluster leader", NULL, 0);
+		serve_call_answer(sc, ERR_NO_LEADER, NULL, 0);
 	}
 }
 

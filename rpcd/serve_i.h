@@ -10,10 +10,11 @@
 
 #include <bsd/sys/queue.h>
 
-#include "common/acceptor.h"
-#include "common/peers.h"
-#include "common/stream.h"
-#include "common/util.h"
+#include "common/net/acceptor.h"
+#include "common/net/conn_limit.h"
+#include "common/net/stream.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
 #include "rpcd/incoming.h"
 #include "rpcd/mux.h"
 #include "rpcd/rpc_stream.h"
@@ -52,6 +53,7 @@ struct client {
 	struct mux		*mux;		/* NULL: plain, or no type */
 	struct serve_call	*plain;
 	bool			 anybody;	/* came without a certificate */
+	bool			 certified;	/* presented a certificate */
 	struct sockaddr_storage	 addr;
 	char			 text[ADDR_TEXT_MAX];
 	struct serve_calls	 calls;		/* of each stream */

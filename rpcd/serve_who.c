@@ -7,7 +7,8 @@
  *							known at its address
  *
  * Without verify_server_hostname nobody had to put that name into certificates,
- * so there the address still counts.
+ * so there the address still counts.  The same holds without verify_incoming,
+ * because clients are then not asked for a certificate.
  */
 #include "rpcd/serve_i.h"
 
@@ -16,7 +17,7 @@ certified_for(const struct client *c, const char *dc)
 {
 	char	 name[RPC_TLS_NAME_MAX];
 
-	return tls_layer_names(stream_layer(c->stream),
+	return tls_layer_is_server(stream_layer(c->stream),
 	    rpc_tls_name(c->serve->tls, dc, name));
 }
 
@@ -42,8 +43,7 @@ is_server(const struct client *c, bool own)
 
 	if (c->anybody || c->stream == NULL)
 		return false;
-	if (stream_is_secure(c->stream) &&
-	    tls_layer_certified(stream_layer(c->stream))) {
+	if (c->certified) {
 		if (certified(c, own))
 			return true;
 		if (tls_set_checks_names(s->tls->set))

@@ -5,7 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/addr.h"
+#include "common/base/rng.h"
+#include "common/pki/identity.h"
 #include "common/schema/schema.h"
+#include "common/types/errors.h"
 #include "rpcd/servers.h"
 
 #define REBALANCE_MS		120000
@@ -245,7 +249,20 @@ entry_set(struct entry *e, const struct member *m,
 	e->id.disco = strmap_get(&m->tags, "disco") != NULL;
 	e->id.use_tls = strmap_get(&m->tags, "use_tls") != NULL &&
 	    e->id.disco;
+	e->id.suspect = m->suspect;
 	e->seen = true;
+}
+
+/* Returns the entry that gets new calls, or NULL if the list is empty. */
+static struct entry *
+entry_preferred(const struct entries *list)
+{
+	struct entry	*e;
+
+	TAILQ_FOREACH(e, list, entry)
+		if (!e->id.suspect)
+			return e;
+	return TAILQ_FIRST(list);
 }
 
 /* ---- other datacenters ---- */
@@ -322,7 +339,7 @@ remote_member(struct servers *s, const struct member *m)
 	struct entry		*e = NULL;
 	bool			 alive = m->status == MEMBER_ALIVE;
 
-	if (dc != NULL && strcmp(dc, s->dc) != 0 && !m->self &&
+	if (identity_is_datacenter(dc) && strcmp(dc, s->dc) != 0 && !m->self &&
 	    (alive || m->status == MEMBER_FAILED) &&
 	    parse(m, dc, &addr, &why)) {
 		r = remote_get(s, dc);
@@ -374,7 +391,7 @@ servers_remote(struct servers *s, const char *dc, uint64_t now_ms,
 
 	*n = 0;
 	if (r == NULL || TAILQ_EMPTY(&r->alive)) {
-		*why = r == NULL ? "No path to datacenter" :
+		*why = r == NULL ? ERR_NO_DC_PATH :
 		    "Remote DC has no server currently reachable";
 		return NULL;
 	}
@@ -385,7 +402,7 @@ servers_remote(struct servers *s, const char *dc, uint64_t now_ms,
 	}
 	TAILQ_FOREACH(e, &r->alive, entry)
 		(*n)++;
-	return &TAILQ_FIRST(&r->alive)->id;
+	return &entry_preferred(&r->alive)->id;
 }
 
 /* ---- the list ---- */
@@ -463,7 +480,7 @@ servers_nodes(const struct servers *s)
 const struct server_id *
 servers_first(const struct servers *s)
 {
-	struct entry	*e = TAILQ_FIRST(&s->list);
+	struct entry	*e = entry_preferred(&s->list);
 
 	return e == NULL ? NULL : &e->id;
 }
@@ -491,7 +508,7 @@ servers_at(const struct servers *s, const struct sockaddr_storage *addr)
 static void
 first_to_last(struct entries *list, const char *name)
 {
-	struct entry	*e = TAILQ_FIRST(list);
+	struct entry	*e = entry_preferred(list);
 
 	if (e == NULL || strcmp(e->id.name, name) != 0)
 		return;
@@ -507,6 +524,23 @@ servers_failed(struct servers *s, const char *name)
 	first_to_last(&s->list, name);
 	TAILQ_FOREACH(r, &s->remotes, entry)
 		first_to_last(&r->alive, name);
+}
+
+bool
+servers_have_better(const struct servers *s, const char *dc, const char *name)
+{
+	const struct entries	*list = &s->list;
+	const struct remote	*r;
+	const struct entry	*e;
+
+	if (dc != NULL) {
+		if ((r = remote_find(s, dc)) == NULL)
+			return false;
+		list = &r->alive;
+	}
+	if ((e = entry_in(list, name)) != NULL && !e->id.suspect)
+		return false;
+	return (e = entry_preferred(list)) != NULL && !e->id.suspect;
 }
 
 void

@@ -11,8 +11,9 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
-#include "common/schema/msg.h"
-#include "common/util.h"
+#include "common/types/msg.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 
 struct server_id {
 	char			*name;		/* another datacenter's: in
@@ -21,6 +22,7 @@ struct server_id {
 	struct sockaddr_storage	 addr;		/* of its RPC port */
 	bool			 use_tls;	/* says so in its tags */
 	bool			 disco;		/* not Consul's */
+	bool			 suspect;	/* it has missed a probe */
 };
 
 struct servers;
@@ -43,13 +45,23 @@ bool servers_parse(const struct member *, const char *datacenter,
 
 size_t servers_count(const struct servers *);
 size_t servers_nodes(const struct servers *);	/* alive LAN members */
-/* Pointers hold until the next change. */
+/*
+ * Returns the first server that gossip does not suspect, or else the first one,
+ * or NULL.  Pointers hold until the next change.
+ */
 const struct server_id *servers_first(const struct servers *);
 const struct server_id *servers_find(const struct servers *, const char *name);
 const struct server_id *servers_at(const struct servers *,
     const struct sockaddr_storage *);
-/* A call to the server failed: the first of its datacenter becomes the last. */
+/* A call to the server failed.  If it is the preferred one, it goes last. */
 void servers_failed(struct servers *, const char *name);
+/*
+ * Returns true if gossip suspects the named server or no longer lists it as
+ * alive, and another server of its datacenter is alive and not suspected.  dc
+ * is NULL for the LAN pool.
+ */
+bool servers_have_better(const struct servers *, const char *dc,
+    const char *name);
 
 /*
  * The server to call in another datacenter; *n is how many there are.  They are

@@ -7,13 +7,13 @@
  * server's and is the one that the ticket knows, and the server's is signed by
  * it, valid now, and a server's.  Only then the secret goes out, with a request
  * for a certificate in the datacenter that the server's own names.  A node that
- * renews its certificate says its token instead, and knows the CA by its file:
- * if there is another root since, the old one has signed that.
+ * renews its certificate sends a proof and its token instead, and knows the CA
+ * by its file: if there is another root since, the old one has signed that.
  *
  * A member of an open cluster that is being secured has no ticket.  It follows
  * a server that is ahead, at first one that it cannot know: so open the cluster
- * still is.  Once it has a certificate it may be told nothing but the order
- * that is in force.
+ * still is.  It sends its claim (common/pki/enrollment.h).  Once it has a
+ * certificate it may be told nothing but the order that is in force.
  *
  * Failures: nobody there, another CA, a refusal.  Whoever refuses speaks for
  * all of them, so the next one is asked only where none answered.
@@ -34,10 +34,14 @@
 #include <tls.h>
 #include <unistd.h>
 
-#include "common/crt.h"
-#include "common/errand.h"
-#include "common/ticket.h"
-#include "common/util.h"
+#include "common/pki/enrollment.h"
+#include "common/pki/identity.h"
+#include "common/pki/x509.h"
+#include "common/privsep/helper.h"
+#include "common/pki/ticket.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 #include "rpcd/auto_config.h"
 #include "rpcd/cert.h"
 #include "rpcd/incoming.h"
@@ -47,9 +51,9 @@
 #define WAIT_MS		10000		/* for each thing that a server does */
 #define ANSWER_MAX	65536
 #define CERTS_MAX	32		/* behind a server's own */
-#define COME_ANEW	"stop this host, remove secure/ in its data " \
-			"directory, and start it with a ticket"
-#define SERVER_NAME	"server."	/* so begins a server's name */
+#define ALIVE_WAIT_S	60		/* for gossip to notice a stopped node */
+#define COME_ANEW	"start this agent with a new ticket from " \
+			"\"discoctl ticket -node=NAME\""
 
 struct door {
 	int		 fd;
@@ -57,7 +61,7 @@ struct door {
 	const char	*server;	/* its address */
 	const char	*from;		/* ours that others know, or NULL */
 	const char	*roots;		/* that this node has; or NULL */
-	char		*dc, *domain;	/* as its certificate has them */
+	char		*dc;		/* as its certificate has it */
 	bool		 refused;	/* others will say the same */
 	char		*err;
 	size_t		 errlen;
@@ -77,7 +81,7 @@ await(struct door *d, short events)
 {
 	struct pollfd	 p = { .fd = d->fd, .events = events };
 
-	return poll(&p, 1, WAIT_MS) == 1 ? 0 : fail(d, "it does not answer");
+	return poll(&p, 1, WAIT_MS) == 1 ? 0 : fail(d, "it does not respond");
 }
 
 /* Members are known by their address.  Behind NAT it is none of this host's. */
@@ -204,31 +208,23 @@ verify(STACK_OF(X509) *roots, STACK_OF(X509) *chain)
 	return why;
 }
 
-/* "server.dc1.consul": the datacenter and the domain, from the certificate. */
+/*
+ * A member accepts only the servers of its own datacenter and domain.
+ * A new host learns both from the server; the CA reserves the server names of
+ * all domains for that reason.
+ */
 static bool
-read_name(struct door *d, X509 *x)
+is_server(struct door *d, const X509 *x, const struct secure_state *own)
 {
-	GENERAL_NAMES		*names;
-	const ASN1_STRING	*s;
-	char			*text, *dot;
-	int			 i;
+	struct identity	 id;
+	bool		 joined = d->roots != NULL;
 
-	names = X509_get_ext_d2i(x, NID_subject_alt_name, NULL, NULL);
-	for (i = 0; i < sk_GENERAL_NAME_num(names) && d->dc == NULL; i++) {
-		if (sk_GENERAL_NAME_value(names, i)->type != GEN_DNS)
-			continue;
-		s = sk_GENERAL_NAME_value(names, i)->d.dNSName;
-		text = xmemdup_str(ASN1_STRING_get0_data(s),
-		    (size_t)ASN1_STRING_length(s));
-		if (strncmp(text, SERVER_NAME, strlen(SERVER_NAME)) == 0 &&
-		    (dot = strchr(text + strlen(SERVER_NAME), '.')) != NULL) {
-			*dot = '\0';
-			d->dc = xstrdup(text + strlen(SERVER_NAME));
-			d->domain = xstrdup(dot + 1);
-		}
-		free(text);
-	}
-	GENERAL_NAMES_free(names);
+	identity_from_cert(x, joined ? str_or(own->domain, "consul") : NULL,
+	    &id);
+	if (id.role == IDENTITY_SERVER && (!joined ||
+	    strcasecmp(id.datacenter, str_or(own->datacenter, "")) == 0))
+		d->dc = xstrdup(id.datacenter);
+	identity_clear(&id);
 	return d->dc != NULL;
 }
 
@@ -240,9 +236,9 @@ verify_by_roots(const struct door *d, STACK_OF(X509) *chain)
 	const char	*why = verify(roots, chain);
 
 	sk_X509_pop_free(roots, X509_free);
-	return why == NULL ? NULL : "its certificate is of no CA that this "
-	    "host knows: if it was away while the cluster got other roots, "
-	    COME_ANEW;
+	return why == NULL ? NULL : "its certificate is not signed by a CA "
+	    "that this host knows; if this host was down while the cluster's "
+	    "CA was rotated, " COME_ANEW;
 }
 
 static const char *
@@ -253,8 +249,8 @@ verify_by_ticket(const struct ticket *t, STACK_OF(X509) *chain)
 	const char	*why = "out of memory";
 
 	if (ca == NULL)
-		return "it is none of the cluster that made the ticket: its CA "
-		    "has another fingerprint";
+		return "it does not belong to the cluster that issued the "
+		    "ticket: the CA fingerprint differs";
 	if ((one = sk_X509_new_null()) != NULL && sk_X509_push(one, ca) > 0)
 		why = verify(one, chain);
 	sk_X509_free(one);
@@ -262,7 +258,7 @@ verify_by_ticket(const struct ticket *t, STACK_OF(X509) *chain)
 }
 
 static int
-know(struct door *d, const struct ticket *t)
+know(struct door *d, const struct ticket *t, const struct secure_state *own)
 {
 	STACK_OF(X509)	*chain;
 	const char	*why, *pem;
@@ -274,8 +270,8 @@ know(struct door *d, const struct ticket *t)
 	chain = read_certs(pem, len);
 	why = d->roots != NULL ? verify_by_roots(d, chain) :
 	    verify_by_ticket(t, chain);
-	if (why == NULL && !read_name(d, sk_X509_value(chain, 0)))
-		why = "its certificate is not a server's";
+	if (why == NULL && !is_server(d, sk_X509_value(chain, 0), own))
+		why = "its certificate is not a server certificate";
 	sk_X509_pop_free(chain, X509_free);
 	return why == NULL ? 0 : fail(d, why);
 }
@@ -314,7 +310,7 @@ hear(struct door *d, struct rpc_reader *r)
 		if (!again)
 			res = rpc_reader_feed(r, buf, (size_t)n, &used);
 	}
-	return res == RPC_MESSAGE ? 0 : fail(d, "malformed answer");
+	return res == RPC_MESSAGE ? 0 : fail(d, "malformed response");
 }
 
 /* The node has all that it needs, and hears which order is in force. */
@@ -324,8 +320,8 @@ take_order(struct door *d, uint64_t order, struct errand *e)
 	crt_key_free(e->certs.key);
 	e->certs.key = NULL;
 	if (str_empty(e->certs.ca))
-		return fail(d, "the cluster is not open any more: this node "
-		    "needs a ticket");
+		return fail(d,
+		    "the cluster is no longer open; this node needs a ticket");
 	e->state.order = order;
 	return 0;
 }
@@ -341,12 +337,13 @@ take_answer(struct door *d, const struct rpc_reader *r, struct errand *e)
 	int			 rc;
 
 	if (rpc_reader_header(r, &h) == -1)
-		return fail(d, "malformed answer");
+		return fail(d, "malformed response");
 	d->refused = !str_empty(h.error);
 	if (d->refused)
 		(void)snprintf(d->err, d->errlen, "%s%s", h.error, d->roots !=
-		    NULL && strstr(h.error, "ACL not found") != NULL ? ": the "
-		    "servers do not know its token: " COME_ANEW : "");
+		    NULL && err_is_acl_not_found(h.error) ?
+		    "; the servers do not know this node's token: "
+		    COME_ANEW : "");
 	rpc_header_clear(&h);
 	if (d->refused)
 		return -1;
@@ -361,6 +358,11 @@ take_answer(struct door *d, const struct rpc_reader *r, struct errand *e)
 	}
 	a.certs.key = e->certs.key;
 	e->certs.key = NULL;
+	/* The response to a renewal omits the secrets that the node has. */
+	if (str_empty(a.state.encrypt))
+		str_set(&a.state.encrypt, e->state.encrypt);
+	if (str_empty(a.state.agent))
+		str_set(&a.state.agent, e->state.agent);
 	schema_clear(&secure_state_schema, &e->state);
 	schema_clear(&secure_certs_schema, &e->certs);
 	e->state = a.state;
@@ -388,21 +390,29 @@ ask(struct door *d, const struct ticket *t, struct errand *e)
 	struct ticket_join	 q = {
 		.secret = { (uint8_t *)(uintptr_t)t->secret,
 		    sizeof(t->secret), true },
-		.node = e->node, .server = e->state.server,
+		.node = e->node, .server = e->state.server, .claim = e->claim,
 		/* A server's is the administrator's, not its node's. */
 		.token = e->state.server ? NULL : e->state.agent
 	};
+	struct enrollment_proof	 proof = { 0 };
 	struct rpc_reader	 r;
 	struct wbuf		 w;
 	int			 rc;
 
 	if (make_key(d->dc, e->node, e, d->err, d->errlen) == -1)
 		return -1;
+	if (!str_empty(e->held) && !enrollment_prove(e->held, e->csr, &proof))
+		return fail(d, "secure/node.pem lacks this node's certificate, "
+		    "its issuer or its key; " COME_ANEW);
+	q.cert = proof.certs;
+	q.proof = proof.signature;
 	q.csr = e->csr;
 	q.secret.n = str_empty(e->ticket) ? 0 : sizeof(t->secret);
 	wb_init(&w, 0);
 	rpc_put_request(&w, 1, "Ticket.Join", 0);
 	schema_encode(&ticket_join_schema, &q, &w);
+	free(proof.certs);
+	free(proof.signature.p);
 	rpc_reader_init(&r);
 	rc = say(d, &w) == 0 && hear(d, &r) == 0 ? take_answer(d, &r, e) : -1;
 	rpc_reader_clear(&r);
@@ -424,15 +434,14 @@ try_server(const char *server, const struct ticket *t, struct errand *e,
 	};
 	bool		 done;
 
-	done = dial(&d) == 0 && secure(&d) == 0 && know(&d, t) == 0 &&
-	    ask(&d, t, e) == 0;
+	done = dial(&d) == 0 && secure(&d) == 0 &&
+	    know(&d, t, &e->state) == 0 && ask(&d, t, e) == 0;
 	if (done)
 		*err = '\0';
 	tls_free(d.tls);
 	if (d.fd != -1)
 		close(d.fd);
 	free(d.dc);
-	free(d.domain);
 	return done || d.refused;
 }
 
@@ -453,12 +462,25 @@ find_servers(const struct errand *e, struct ticket *t, char *err,
 	return 0;
 }
 
+/* An agent that was restarted with a ticket still counts as alive for a while. */
+static void
+try_servers(const struct ticket *t, struct errand *e, char *err, size_t errlen)
+{
+	for (int waited_s = 0;; waited_s++) {
+		for (size_t i = 0; i < t->servers.n; i++)
+			if (try_server(t->servers.item[i], t, e, err, errlen))
+				break;
+		if (!err_is_node_still_alive(err) || waited_s == ALIVE_WAIT_S)
+			return;
+		(void)poll(NULL, 0, 1000);
+	}
+}
+
 static void
 on_errand(struct errand *e)
 {
 	struct ticket	 t;
 	char		 err[512] = "";
-	size_t		 i;
 
 	if (e->auto_config.n > 0)
 		auto_config_get(e, err, sizeof(err));
@@ -467,10 +489,7 @@ on_errand(struct errand *e)
 		(void)make_key(e->state.datacenter, e->node, e, err,
 		    sizeof(err));
 	else if (find_servers(e, &t, err, sizeof(err)) == 0) {
-		for (i = 0; i < t.servers.n; i++)
-			if (try_server(t.servers.item[i], &t, e, err,
-			    sizeof(err)))
-				break;
+		try_servers(&t, e, err, sizeof(err));
 		ticket_clear(&t);
 	}
 	if (*err != '\0')

@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
+#include "common/pki/identity.h"
 #include "rpcd/tls.h"
 
 void
@@ -31,11 +32,14 @@ const char *
 rpc_tls_name(const struct rpc_tls *t, const char *dc,
     char buf[RPC_TLS_NAME_MAX])
 {
+	char	*name;
+
 	if (dc == NULL)
 		return t->name;
+	name = identity_server_name(dc, t->domain);
 	/* A name that is cut off here matches no certificate. */
-	(void)snprintf(buf, RPC_TLS_NAME_MAX, "server.%s.%s", dc,
-	    str_or(t->domain, ""));
+	(void)snprintf(buf, RPC_TLS_NAME_MAX, "%s", name);
+	free(name);
 	return buf;
 }
 
@@ -54,7 +58,7 @@ rpc_tls_load(struct rpc_tls *t, const struct conf_tls *conf, const char *dc,
 	if (n > 0 && domain[n - 1] == '.')
 		n--;
 	fresh.domain = xmemdup_str(domain, n);
-	xasprintf(&fresh.name, "server.%s.%s", dc, fresh.domain);
+	fresh.name = identity_server_name(dc, domain);
 	rpc_tls_clear(t);
 	*t = fresh;
 	return 0;

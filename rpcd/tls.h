@@ -5,7 +5,7 @@
 #ifndef RPCD_TLS_H
 #define RPCD_TLS_H
 
-#include "common/tls.h"
+#include "rpcd/tls_stream.h"
 
 /* The protocols of native TLS, and the type bytes that they stand for. */
 #define RPC_ALPN "consul/rpc-single,consul/raft,consul/rpc-multi," \

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 #include "rpcd/yamux.h"
 
 /*
@@ -501,7 +501,7 @@ on_go_away(struct yamux *y, const struct yamux_frame *f)
 		y->err = "peer reports an internal error";
 		break;
 	default:
-		y->err = "peer says go-away for an unknown reason";
+		y->err = "peer sent go-away for an unknown reason";
 		break;
 	}
 }

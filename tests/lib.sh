@@ -7,10 +7,17 @@
 
 set -u
 
-[ "$(id -u)" -eq 0 ] || {
-	echo "SKIPPED $0: namespaces need root"
-	exit 0
+# skip REASON: reports a part of the test that cannot run here.  tests/run counts
+# these lines, so do not call it inside check or eventually, which hide output.
+skip() { echo "skipped - $*"; }
+# skip_all REASON: skips the rest of the test.  Status 77 means that nothing ran.
+skip_all() {
+	skip "$@"
+	[ "${COUNT:-0}" -gt 0 ] || exit 77
+	finish
 }
+
+[ "$(id -u)" -eq 0 ] || skip_all "needs root for network namespaces"
 
 # In a plain chroot the root is no mount point, which `ip netns exec` needs:
 # make it one, for this test alone.
@@ -26,6 +33,11 @@ fi
 
 BUILD=${BUILD:-build}
 BIN=$(cd "$BUILD/bin" && pwd) || exit 1
+# mk/deps puts the programs that the system's Debian does not have here.
+PEERS=$PWD/build/peers
+[ ! -x "$PEERS/bullseye/usr/bin/consul" ] || : "${CONSUL=$PEERS/bullseye/usr/bin/consul}"
+[ ! -x "$PEERS/bullseye/usr/bin/prometheus" ] || : "${PROMETHEUS=$PEERS/bullseye/usr/bin/prometheus}"
+export CONSUL PROMETHEUS
 # What mk/deps installs comes before what else the machine has of that name.
 PATH=$PWD/tests/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PATH
 T=$(mktemp -d "${TMPDIR:-/tmp}/disco-test.XXXXXX")
@@ -42,6 +54,15 @@ START=$(date +%s)
 say() { printf '# %s\n' "$*"; }
 pass() { COUNT=$((COUNT + 1)); echo "ok $COUNT - $*"; }
 fail() { COUNT=$((COUNT + 1)); FAILED=1; echo "not ok $COUNT - $*"; }
+
+# have PROGRAM [PACKAGE]: is the program installed?  If not, reports a skip.
+have() {
+	command -v "$1" >/dev/null && return
+	skip "$1 is not installed (package ${2:-$1})"
+	return 1
+}
+# need PROGRAM [PACKAGE]: skips the rest of the test without the program.
+need() { command -v "$1" >/dev/null || skip_all "$1 is not installed (package ${2:-$1})"; }
 
 # check DESCRIPTION COMMAND...: once.
 check() {
@@ -102,7 +123,7 @@ always() {
 said() {
 	local verdict what n=$COUNT
 	while read -r verdict what; do
-		case $verdict in ok) pass "$what" ;; no) fail "$what" ;; *) say "$verdict $what" ;; esac
+		case $verdict in ok) pass "$what" ;; no) fail "$what" ;; skip) skip "$what" ;; *) say "$verdict $what" ;; esac
 	done <"$1"
 	[ "$COUNT" -gt "$n" ] || fail "${1##*/}: it said something"
 }
@@ -151,9 +172,8 @@ unmute() { on "$1" nft delete table inet mute; }
 
 cleanup() {
 	local n
-	for n in $NODES sw; do
-		ip netns pids "$TAG$n" 2>/dev/null | xargs -r kill -9 2>/dev/null
-	done
+	for n in $NODES; do crash_host "$n"; done
+	crash_host sw
 	for n in $NODES sw; do
 		ip netns del "$TAG$n" 2>/dev/null
 		rm -rf "/etc/netns/$TAG$n"
@@ -169,13 +189,51 @@ finish() {
 	if grep -l 'AddressSanitizer\|runtime error:' "$T"/*/log/*.log "$T"/*/discod.out 2>/dev/null; then
 		fail "no sanitizer report in a log"
 	fi
-	if [ "$FAILED" -ne 0 ]; then
+	if [ "$FAILED" -ne 0 ] && [ "${LOGLINES:-}" != 0 ]; then
 		for f in "$T"/*/log/*.log "$T"/*/consul.log "$T"/*/serf.log; do
 			[ -s "$f" ] && { echo "# --- ${f#"$T"/}"; tail -n "${LOGLINES:-15}" "$f" | cut -c1-300 | sed 's/^/#   /'; }
 		done
 	fi
 	echo "# $0: $COUNT checks, $(($(date +%s) - START)) s, $([ "$FAILED" -eq 0 ] && echo passed || echo FAILED)"
 	exit "$FAILED"
+}
+
+# ---- processes ----
+
+# stopped PID...: have all of these processes ended?  Anything but a process ID,
+# such as the empty result of a failed lookup, is an error.
+stopped() {
+	local p
+	for p in "${@:-}"; do
+		case $p in '' | *[!0-9]*) echo "'$p' is not a process ID"; return 1 ;; esac
+		[ ! -e "/proc/$p" ] || return 1
+	done
+}
+
+# kill_wait [-SIGNAL] PID...: sends the signal (default TERM) and returns when the
+# processes have ended, and so have released their ports and locks.  The test
+# fails if none of them was running or one does not end.
+kill_wait() {
+	local signal=-TERM
+	case ${1:-} in -*) signal=$1; shift ;; esac
+	kill "$signal" "$@" 2>/dev/null || { fail "kill $signal $*: the process is running"; return 1; }
+	wait_stopped "$@"
+}
+wait_stopped() { # PID...
+	local end=$((SECONDS + HANGS_S))
+	until stopped "$@"; do
+		[ "$SECONDS" -lt "$end" ] || { fail "process $* ends"; return 1; }
+		sleep 0.02
+	done
+}
+
+# crash_host NODE: kills every process in the host's namespace, and waits.
+crash_host() {
+	local pids
+	while pids=$(ip netns pids "$(ns "$1")" 2>/dev/null) && [ -n "$pids" ]; do
+		kill -KILL $pids 2>/dev/null
+		wait_stopped $pids || return 1
+	done
 }
 
 # ---- agents ----
@@ -200,27 +258,15 @@ child_pid() { # NODE PROGRAM
 	p=$(pid_of "$1") || return 1
 	pgrep -P "$p" -x "$2" | head -n 1
 }
-stopped() { ! kill -0 "$1" 2>/dev/null; }
 # Has the discod of a node ended?  By its directory: another test's nodes have the same names.
-ended() { ! pgrep -f "^$BIN/discod .*-data-dir $T/$1/data " >/dev/null; }
-# stop_agent NODE [SIGNAL]: and waits until it is gone.
-stop_agent() {
-	local p i
-	p=$(pid_of "$1")
-	[ -n "$p" ] || { fail "$1: has a pid file"; return 1; }
-	kill -"${2:-TERM}" "$p"
-	for i in $(seq 1 $((HANGS_S * 10))); do
-		stopped "$p" && return 0
-		sleep 0.1
-	done
-	fail "$1: stops on ${2:-TERM}"
-	return 1
-}
-# As a crash of the whole host: every process of the node's suite at once.
+ended() { no_process -f "^$BIN/discod .*-data-dir $T/$1/data "; }
+# stop_agent NODE [SIGNAL]: signals discod and waits until it has ended.
+stop_agent() { kill_wait "-${2:-TERM}" "$(pid_of "$1")"; }
+# crash_agent NODE: kills discod and its daemons at once, as a power failure would.
 crash_agent() {
 	local p
 	p=$(pid_of "$1")
-	kill -9 "$p" $(pgrep -P "$p")
+	kill_wait -KILL "$p" $(pgrep -P "$p")
 }
 
 # run_on NODE LOG COMMAND...: a real program in the background; its pid in $!.
@@ -257,11 +303,12 @@ put_web() { # NODE ADDRESS [STATUS]: an instance that is nobody's agent's
 	    \"Check\": { \"CheckID\": \"c\", \"ServiceID\": \"web\", \"Status\": \"${3:-passing}\" } }"
 }
 
-# Is a command's output this?
-is() { # WANT COMMAND...
+# is WANT COMMAND...: is this the command's output?  A command that is to print
+# nothing must also succeed.
+is() {
 	local want=$1 got
 	shift
-	got=$("$@")
+	got=$("$@") || [ -n "$want" ] || { echo "it failed: $*"; return 1; }
 	[ "$got" = "$want" ] || { echo "'$got', not '$want': $*"; return 1; }
 }
 like() { # JQ-EXPRESSION COMMAND...
@@ -275,6 +322,53 @@ says() { # TEXT COMMAND...
 	shift
 	got=$("$@" 2>&1)
 	case $got in *"$want"*) ;; *) echo "'$got' has no '$want'"; return 1 ;; esac
+}
+
+# The conditions below say that something is absent.  Use them instead of
+# `! COMMAND` or `test -z "$(COMMAND)"`, which also succeed when the command, the
+# file or the agent is missing.
+
+# exits STATUS COMMAND...: does the command end with exactly this status?
+exits() {
+	local want=$1 got=0
+	shift
+	"$@" || got=$?
+	[ "$got" -eq "$want" ] || { echo "status $got, not $want: $*"; return 1; }
+}
+# fails_with TEXT COMMAND...: does the command fail, and print this text?
+fails_with() {
+	local want=$1 got
+	shift
+	got=$("$@" 2>&1) && { echo "$got"; echo "it did not fail: $*"; return 1; }
+	case $got in *"$want"*) ;; *) echo "'$got' has no '$want'"; return 1 ;; esac
+}
+# no_match GREP-ARGUMENT...: can grep read all the files, and does no line match?
+no_match() { exits 1 grep "$@"; }
+# not_logged TEXT LOG...: can the daemons write this text, but have not?  The first
+# half keeps the check from passing for ever after the message is reworded.
+not_logged() {
+	grep -qaF -e "$1" "$BIN"/* || { echo "no program contains the text '$1'"; return 1; }
+	no_match -F -e "$@"
+}
+# no_process PGREP-ARGUMENT...: does pgrep work, and find nothing?
+no_process() { exits 1 pgrep "$@"; }
+# omits REGEX COMMAND...: does the command succeed, and print no line that matches
+# the extended regular expression?  `omits . COMMAND...` demands no output.
+omits() {
+	local regex=$1 got
+	shift
+	got=$("$@") || { echo "status $?: $*"; return 1; }
+	no_match -E -e "$regex" <<<"$got"
+}
+# differ A B: are both values there, and not the same?
+differ() { [ -n "$1" ] && [ -n "$2" ] && [ "$1" != "$2" ] || { echo "'$1' and '$2'"; return 1; }; }
+# no_file PATH...: does the directory of each path exist, but not the path itself?
+no_file() {
+	local f
+	for f in "${@:?}"; do
+		[ -d "$(dirname "$f")" ] || { echo "the directory of $f does not exist"; return 1; }
+		[ ! -e "$f" ] && [ ! -L "$f" ] || { echo "$f exists"; return 1; }
+	done
 }
 
 # members NODE: "node1 alive server" lines.
@@ -309,6 +403,7 @@ times_gone() { awk -v a="$2 " '{ now = index(" " $0, " " a) > 0; n += was && !no
 # no_flap FILE: do these answers leave nobody out more often than an agent saw him fail?
 no_flap() {
 	local n seen gone
+	grep -q '[0-9]' "$1" || { echo "$1: no address was recorded"; return 1; }
 	for n in $NODES; do
 		gone=$(times_gone "$1" "$(ip_of "$n")")
 		seen=$(grep -hc "member $n: failed" "$T"/*/log/gossipd.log | sort -n | tail -n 1)

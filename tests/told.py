@@ -1,6 +1,6 @@
 """
 What a test in Python says, a line for each check: "ok WHAT", or "no WHAT" with
-what came instead.  said() of tests/lib.sh reads it.
+what came instead, or "skip REASON".  said() of tests/lib.sh reads it.
 """
 import time
 
@@ -9,6 +9,11 @@ DEADLINE_S = 180
 
 def told(ok, what, got=""):
     print("%s %s%s" % ("ok" if ok else "no", what, "" if ok or got == "" else ": %r" % (got,)), flush=True)
+
+
+def skip(reason):
+    """Reports a check that cannot run here."""
+    print("skip %s" % reason, flush=True)
 
 
 def within(what, fn, besides=lambda: ""):

@@ -34,7 +34,7 @@ function nodesOf(members, instances, frozen) {
 
 		n.Services = [...n.Services.filter(o => o.ID !== s.ID), s];
 		n.Checks = [...n.Checks.filter(c => c.ServiceID !== s.ID),
-			check(i.Node, "service:" + s.ID, "Health", i.Status, "the worst of its checks", s)];
+			check(i.Node, "service:" + s.ID, "Health", i.Status, "This is the worst status among the checks of the instance.", s)];
 	}
 	for (const m of members) {
 		const n = node(m.Name, m.Addr), bad = m.Status === FAILED;
@@ -103,9 +103,11 @@ function say({ Alone, Since }, members, frozen) {
 		return;
 	said = text;
 	line.hidden = !Alone;
-	put(line, !Alone ? [] : ["No server ", Since ? ["has led since ", time(Since)] : "leads", away ? " (away: " + away + ")" : "",
-		", so nothing can be registered. Shown is what this agent knows now: who is alive by gossip, its own services, " +
-		"and those that its DNS was asked for.", frozen.length > 0 ? " Others are as the servers had them last." : ""]);
+	put(line, !Alone ? [] : ["Degraded mode: the cluster has ", Since ? ["had no leader since ", time(Since)] : "no leader",
+		", so the catalog cannot be updated. ", away ? "Unreachable servers: " + away + ". " : "",
+		"This page shows what this agent knows: node health from gossip, its own services, and the services that " +
+		"clients have looked up through its DNS server.",
+		frozen.length > 0 ? " Other services show the last state that the servers recorded." : ""]);
 }
 
 /* Asks whether the servers have a leader, for as long as there is the page. */
@@ -113,7 +115,7 @@ export async function watchAlone() {
 	const asked = performance.now();
 
 	try {
-		const known = await get(path("disco", "alone"));
+		const known = await get(path("disco", "degraded"));
 		const members = known.Alone ? await get(path("agent", "members")) : [];
 		/* A server that is left has the catalog still. */
 		const frozen = isHome() && members.some(m => isServer(m) && m.Status === ALIVE) ?

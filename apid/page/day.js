@@ -124,13 +124,13 @@ export function spans(rows, { own, count = 1, status, since, from, now }) {
 	return all;
 }
 
-/* "passing since 03:25; failing 03:10 to 03:25, disk full" */
+/* "passing since 03:25; failing from 03:10 to 03:25 (disk full)" */
 export function words(day) {
 	const first = day[0], last = day.at(-1);
 	const told = day.filter(s => s.state !== "passing" || s === last).reverse(), more = told.length - SHOWN;
 
 	return told.slice(0, SHOWN).map(s => (s.state === "critical" ? "failing" : s.state) +
-		(s === last ? s === first ? " all day" : " since " + clock(s.from) :
-			s === first ? " until " + clock(s.to) : " " + clock(s.from) + " to " + clock(s.to)) +
-		(s.why ? ", " + s.why : "")).join("; ") + (more > 0 ? "; and " + more + " more" : "");
+		(s === last ? s === first ? " throughout" : " since " + clock(s.from) :
+			s === first ? " until " + clock(s.to) : " from " + clock(s.from) + " to " + clock(s.to)) +
+		(s.why ? " (" + s.why + ")" : "")).join("; ") + (more > 0 ? "; and " + more + " more" : "");
 }

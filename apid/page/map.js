@@ -1,6 +1,6 @@
 /*
  * A map of the nodes: as far from each other as the network makes them, by the
- * coordinates that their agents measure (docs/protocol/gossip.md).
+ * coordinates that their agents measure (docs/internals/protocol/gossip.md).
  */
 import { follow, here, known, path } from "./api.js";
 import { compare, count, el, hash, put, svg } from "./dom.js";
@@ -100,8 +100,8 @@ function draw(nodes) {
 	const dots = (some, kind) => svg("path", { class: kind, d: some.map(n => "M" + at(n).join(" ") + "h0").join("") });
 
 	return svg("svg", { viewBox: "0 0 " + WIDTH + " " + HEIGHT, class: "map", role: "img",
-		"aria-label": "Map of " + count(nodes.length, "node") + ", " + far.length + " far from the others: " +
-			"the table below has the numbers" },
+		"aria-label": "Map of " + count(nodes.length, "node") + ", " + far.length + " with high latency. " +
+			"The table below lists the round-trip times." },
 		dots(nodes.filter(n => !n.far), "near"), dots(far, "far"),
 		names(nodes, at, ...LETTER.map(p => innerWidth < PHONE ? p * 1.7 : p)),
 		svg("path", { class: "bar", d: "M" + EDGE + " " + (HEIGHT - 20) + "h" + bar * scale }),
@@ -110,16 +110,16 @@ function draw(nodes) {
 
 export async function map(v) {
 	const from = v.rest.join("/");
-	const at = el("div", {}, el("p", { class: "dim asking" }, "Asking …"));
+	const at = el("div", {}, el("p", { class: "dim asking" }, "Loading …"));
 	const rows = list([
 		{ name: "Node", cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
-		{ name: "To the others", n: true, cell: n => el("span", { class: n.far ? "state bad" : null }, showMs(n.usual)) },
-		{ name: "From " + (from || "here"), n: true, cell: n => n.from === null ? "" : showMs(n.from) },
-		{ name: "", cell: n => el("a", { href: hash("map", n.Node) }, "from " + n.Node) },
+		{ name: "Median round trip", n: true, cell: n => el("span", { class: n.far ? "state bad" : null }, showMs(n.usual)) },
+		{ name: "From " + (from || "this node"), n: true, cell: n => n.from === null ? "" : showMs(n.from) },
+		{ name: "", cell: n => el("a", { href: hash("map", n.Node) }, "Measure from " + n.Node) },
 	], n => n.Node, v.signal);
 	let was = new Map();
 
-	v.main.append(el("h1", {}, "Map"), at, rows.element);
+	v.main.append(el("h1", {}, "Latency map"), at, rows.element);
 	rows.element.hidden = true;
 	await known;
 	return follow(path("coordinate", "nodes"), all => {
@@ -128,7 +128,7 @@ export async function map(v) {
 
 		rows.element.hidden = nodes.length < 2;
 		if (nodes.length < 2)
-			return put(at, el("p", {}, "There are no distances yet: agents measure them while they ping each other."));
+			return put(at, el("p", {}, "There are no round-trip times yet. The map needs at least two agents, which measure them as they probe each other."));
 		nodes.forEach((n, i) => {
 			n.peers = peersOf(nodes, i);
 			n.ms = n.peers.map(p => distance(n.Coord, p.Coord));
@@ -143,8 +143,9 @@ export async function map(v) {
 		was = new Map(nodes.map(n => [n.Node, n]));
 		nodes.sort((a, b) => b.usual - a.usual || compare(a.Node, b.Node));
 		put(at, draw(nodes),
-			el("p", { class: "dim" }, "Usual round trip: " + showMs(usual) + ". Nodes as far apart as their pings take."));
-		rows.set(count(nodes.length, "node") + ", the farthest first", nodes.map(n =>
+			el("p", { class: "dim" }, "The distance between two nodes shows their estimated round-trip time. " +
+				"The median is " + showMs(usual) + "."));
+		rows.set(count(nodes.length, "node") + ", highest latency first", nodes.map(n =>
 			({ Node: n.Node, usual: n.usual, far: n.far, from: n.from })));
 	}, { ...v, params: { stale: "" }, every: POLL_MS });
 }

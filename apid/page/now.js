@@ -20,7 +20,7 @@ const worst = checks => checks.reduce((a, c) => a === null || weight(c) > weight
 
 function reason(c) {
 	if (c.CheckID === "serfHealth")
-		return "the other nodes do not reach its agent";
+		return "the agent is unreachable";
 	if (c.CheckID.startsWith("_"))
 		return "in maintenance" + (c.Notes ? ": " + c.Notes : "");
 	return c.Name + ": " + ((c.Output || "").trim().split("\n")[0] || "no output");
@@ -61,8 +61,8 @@ function problems(critical, bad, good) {
 		const cause = worst(causes);
 
 		rows.push({ view: "services", name, order: down ? 0 : 2, status: down ? "critical" : "warning",
-			text: down ? "no instance passes" : b === undefined ? "fails" : b.InstanceCount + " of " +
-				(b.InstanceCount + g) + " fail", why: cause.Node + ": " + reason(cause), since: latest(causes) });
+			text: down ? "no healthy instances" : b === undefined ? "failing" : b.InstanceCount + " of " +
+				(b.InstanceCount + g) + " failing", why: cause.Node + ": " + reason(cause), since: latest(causes) });
 	}
 	for (const [name, causes] of nodes)
 		rows.push({ view: "nodes", name, order: 1, status: "critical",
@@ -79,18 +79,18 @@ export const CHECKS = [
 	{ name: "Service", cell: c => c.ServiceName ?
 		[el("a", { href: hash("services", c.ServiceName) }, c.ServiceName),
 			c.ServiceID === c.ServiceName ? "" : " " + c.ServiceID] : "" },
-	{ name: "Output", cell: c => el("pre", {}, c.Output || "no output yet") },
+	{ name: "Output", cell: c => el("pre", {}, c.Output || "No output yet.") },
 	{ name: "Since", cell: c => showSince(c.more) },
 ];
 export const checkKey = c => c.Node + "/" + c.CheckID;
 
-/* "2 services and 1 node fail" */
+/* "2 services and 1 node are failing" */
 function headline(rows) {
 	const some = ["service", "node"].map(w => [rows.filter(p => p.view === w + "s").length, w]).filter(n => n[0] > 0);
 
 	if (some.length === 0)
-		return here.judged ? "Nothing fails that this token may see" : "No service or node fails";
-	return some.map(n => count(...n)).join(" and ") + (rows.length === 1 ? " fails" : " fail");
+		return here.judged ? "No failures are visible with your permissions" : "No services or nodes are failing";
+	return some.map(n => count(...n)).join(" and ") + (rows.length === 1 ? " is failing" : " are failing");
 }
 
 /* Says what is new to those who do not see it.  was, is: the rows by name. */
@@ -100,34 +100,34 @@ function announce(was, is, say) {
 			say(p.name + ": " + p.text);
 	for (const [k, p] of was)
 		if (!is.has(k))
-			say(p.name + " passes again");
+			say(p.name + " has recovered");
 }
 
 export async function now(v) {
-	const title = el("h1", { class: "asking" }, "Asking …");
+	const title = el("h1", { class: "asking" }, "Loading …");
 	const wrong = el("div", {}), behind = el("section", { hidden: true }), own = el("section", {});
 	const past = el("section", { hidden: true });
 	const failing = list([
-		{ name: "What", cell: p => el("a", { href: hash(p.view, p.name) }, p.name) },
-		{ name: "State", cell: p => state(p.status, p.text) },
-		{ name: "Why", cell: p => p.why },
+		{ name: "Name", cell: p => el("a", { href: hash(p.view, p.name) }, p.name) },
+		{ name: "Status", cell: p => state(p.status, p.text) },
+		{ name: "Reason", cell: p => p.why },
 		{ name: "Since", cell: p => showSince(p.since) },
 	], p => p.view + "/" + p.name, v.signal);
 	const outputs = list(CHECKS, checkKey, v.signal, since);
 	let critical = null, warning = [], bad = null, good = null, before = null, led = true;
 
-	behind.append(el("h2", {}, "Checks and their last output"), outputs.element);
+	behind.append(el("h2", {}, "Critical and warning checks"), outputs.element);
 	v.main.append(title, wrong, failing.element, behind, own, past);
 	failing.element.hidden = true;
 
 	function draw() {
 		if (critical === null) {
 			if (!led)
-				title.textContent = "No server leads";
+				title.textContent = "The cluster has no leader";
 			return;
 		}
 		const rows = problems(critical, bad, good), names = new Map(rows.map(p => [p.view + "/" + p.name, p]));
-		const checks = [...critical, ...warning], text = led ? headline(rows) : "No server leads";
+		const checks = [...critical, ...warning], text = led ? headline(rows) : "The cluster has no leader";
 
 		title.className = "";
 		title.textContent = text;
@@ -135,9 +135,9 @@ export async function now(v) {
 		announce(before || names, names, v.say);
 		before = names;
 		failing.element.hidden = rows.length === 0;
-		failing.set("the worst first", rows);
+		failing.set("Most severe first", rows);
 		behind.hidden = checks.length === 0;
-		outputs.set(count(critical.length, "check") + " critical, " + warning.length + " warning", checks);
+		outputs.set(critical.length + " critical, " + warning.length + " warning", checks);
 	}
 
 	/* Whose eyes are these?  Not seeing anything that fails may mean little. */
@@ -167,12 +167,12 @@ export async function now(v) {
 /* What happened of late; fn(): since when is known better now. */
 function hour(v, at, fn) {
 	const rows = list([
-		{ name: "When", cell: r => time(r.Time) },
-		{ name: "What", cell: r => [r.Kind, " ", r.CheckID ? r.CheckID + (r.Service ? " of " : " on ") : "",
+		{ name: "Time", cell: r => time(r.Time) },
+		{ name: "Subject", cell: r => [r.Kind, " ", r.CheckID ? r.CheckID + (r.Service ? " of " : " on ") : "",
 			r.Service ? [el("a", { href: hash("services", r.Service) }, r.Service), " on "] : "",
 			r.Node ? el("a", { href: hash("nodes", r.Node) }, r.Node) : ""] },
 		{ name: "Change", cell: r => change(r.From, r.To) },
-		{ name: "Why", cell: r => [r.Why, r.By ? " by " + r.By : ""] },
+		{ name: "Reason", cell: r => [r.Why, r.By ? " by " + r.By : ""] },
 	], r => [r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID].join("/"), v.signal);
 
 	const clock = setInterval(draw, MINUTE_MS);
@@ -182,10 +182,10 @@ function hour(v, at, fn) {
 		const late = all.filter(r => Date.parse(r.Time) > Date.now() - HOUR_MS);
 
 		at.hidden = late.length === 0;
-		rows.set(count(late.length, "change") + ", the newest first", late);
+		rows.set(count(late.length, "change") + ", newest first", late);
 	}
 	v.signal.addEventListener("abort", () => clearInterval(clock));
-	at.append(el("h2", {}, "The last hour"), rows.element);
+	at.append(el("h2", {}, "Changes in the last hour"), rows.element);
 	followHistory(v, found => {
 		all = found;
 		draw();
@@ -207,9 +207,10 @@ function servers(v, at, tell) {
 			return;
 		const away = all.filter(m => m.Tags.role === "consul" && m.Status === FAILED).map(m => m.Name);
 
-		put(at, el("p", { class: "error" }, state("critical", "What is below may be old"),
-			", and nothing can be registered. ",
-			away.length > 0 ? "Away: " + away.join(", ") + ". " : "", "More than half of the servers must be alive."));
+		put(at, el("p", { class: "error" }, state("critical", "This data may be out of date."),
+			" The catalog cannot be updated without a leader. ",
+			away.length > 0 ? "Unreachable servers: " + away.join(", ") + ". " : "",
+			"Electing a leader requires more than half of the servers."));
 	}, { ...v, params: {}, every: POLL_MS, aside: true });
 }
 
@@ -222,17 +223,17 @@ function agent(v, at) {
 		const said = s.Certificates.map(c => ["Certificate", c]);
 
 		if (s.DiskSize > 0 && s.DiskFree < s.DiskSize * DISK_LOW)
-			said.push(["Disk", (s.DiskFree / 1048576).toFixed(0) + " MB are left for the data"]);
+			said.push(["Disk", (s.DiskFree / 1048576).toFixed(0) + " MB free in the data directory"]);
 		for (const d of s.Daemons.filter(d => d.State !== "running"))
 			said.push(["Process", d.Name + " is " + d.State]);
-		put(own, said.length === 0 ? [] : [el("h2", {}, "This agent, " + here.node), table("what it needs", [
-			{ name: "What", cell: r => r[0] }, { name: "Why", cell: r => r[1] }], said)]);
+		put(own, said.length === 0 ? [] : [el("h2", {}, "Problems on this agent"), table(count(said.length, "problem"), [
+			{ name: "Component", cell: r => r[0] }, { name: "Details", cell: r => r[1] }], said)]);
 	}, { ...v, params: {}, every: POLL_MS, aside: true });
-	follow(path("disco", "untold"), all => put(untold, all.length === 0 ? [] : [
-		el("h2", {}, "What the servers do not take from " + here.node),
-		table(count(all.length, "registration"), [
-			{ name: "What", cell: u => u.Kind + " " + u.ID },
-			{ name: "Why", cell: u => (u.Ending ? "its end: " : "") + u.Why },
+	follow(path("disco", "unsynced"), all => put(untold, all.length === 0 ? [] : [
+		el("h2", {}, "Unsynced registrations on this agent"),
+		table("The servers have not accepted " + count(all.length, "registration") + ".", [
+			{ name: "Registration", cell: u => u.Kind + " " + u.ID },
+			{ name: "Reason", cell: u => (u.Ending ? "deregistration failed: " : "") + u.Why },
 			{ name: "Since", cell: u => time(u.Since) },
 		], all)]), { ...v, params: {}, every: POLL_MS, aside: true });
 }

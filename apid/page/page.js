@@ -96,7 +96,7 @@ document.querySelector(".skip").addEventListener("click", e => {
 });
 
 watchLink(error => {
-	link.textContent = error === null ? "" : "no answer: " + error.message;
+	link.textContent = error === null ? "" : "Request failed: " + error.message;
 	link.className = error === null ? "" : "off";
 });
 

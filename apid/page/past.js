@@ -77,13 +77,13 @@ const is = duration => duration && duration !== "0s";
 /* A line on its runs, and its last changes. */
 export function showRun(run) {
 	const said = [
-		is(run.Latency) ? "took " + short(run.Latency) : null,
-		is(run.LastRunAgo) ? short(run.LastRunAgo) + " ago" : null,
-		is(run.NextRunIn) ? "next in " + short(run.NextRunIn) : null,
-		run.InRow > 0 ? run.LastFound + " " + run.InRow + " in a row" : null,
+		is(run.LastRunAgo) ? "Last run: " + short(run.LastRunAgo) + " ago." : null,
+		is(run.Latency) ? "Duration: " + short(run.Latency) + "." : null,
+		is(run.NextRunIn) ? "Next run: in " + short(run.NextRunIn) + "." : null,
+		run.InRow > 0 ? "Consecutive " + run.LastFound + " results: " + run.InRow + "." : null,
 	].filter(t => t !== null);
 
-	return [said.length > 0 ? el("p", { class: "dim" }, said.join(", ")) : null,
+	return [said.length > 0 ? el("p", { class: "dim" }, said.join(" ")) : null,
 		run.Changes.length > 0 ? el("ul", { class: "changes" }, run.Changes
 			.sort((a, b) => Date.parse(b.At) - Date.parse(a.At)).slice(0, CHANGES)
 			.map(c => el("li", {}, time(c.At), " ", state(c.Status)))) : null];

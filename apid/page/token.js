@@ -56,9 +56,9 @@ function ask(text) {
 /* Says once in a view that it is not all there. */
 function note(text) {
 	for (const e of main.querySelectorAll(".asking"))
-		e.textContent = "Nothing to see.";
+		e.textContent = "This view cannot be displayed.";
 	if (document.getElementById("refused") === null)
-		main.append(el("p", { id: "refused", class: "error" }, "Refused: " + text));
+		main.append(el("p", { id: "refused", class: "error" }, "The agent denied the request: " + text));
 }
 
 /* restart(): all views are asked anew, with nothing left of what they showed. */

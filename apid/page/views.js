@@ -14,7 +14,7 @@ const SLOW_POLL_MS = 5000;
 const MB = 1048576;
 
 /* What the navigation has, in its order. */
-export const NAMES = { now: "Now", services: "Services", nodes: "Nodes", map: "Map", checks: "Checks", kv: "Keys",
+export const NAMES = { now: "Overview", services: "Services", nodes: "Nodes", map: "Map", checks: "Checks", kv: "Keys",
 	members: "Members", servers: "Servers" };
 
 /* The worst of some checks, in Consul's order. */
@@ -32,7 +32,7 @@ function worst(checks) {
 function listView(v, title, what, columns, { matches, key, more, extra = [] }) {
 	const field = el("input", { type: "search", id: "filter", autocomplete: "off", value: v.params.get("filter"),
 		oninput: () => { v.remember("filter", field.value); draw(); } });
-	const asking = el("p", { class: "dim asking" }, "Asking …");
+	const asking = el("p", { class: "dim asking" }, "Loading …");
 	const rows = list(columns, key, v.signal, more);
 	let data = null;
 
@@ -57,7 +57,7 @@ function listView(v, title, what, columns, { matches, key, more, extra = [] }) {
 
 /* ---- services ---- */
 
-const DAY = { name: "Last day", cell: row => strip(row.more) };
+const DAY = { name: "Last 24 hours", cell: row => strip(row.more) };
 const status = s => s.ChecksCritical > 0 ? "critical" : s.ChecksWarning > 0 ? "warning" : "passing";
 
 function summary(s) {
@@ -87,7 +87,7 @@ function services(v) {
 			const was = bad.get(s.Name), now = s.ChecksCritical;
 
 			if (was !== undefined && was !== now)
-				v.say(s.Name + ": " + (now > 0 ? count(now, "check") + " critical" : "no check critical"));
+				v.say(s.Name + ": " + (now > 0 ? count(now, "check") + " critical" : "no critical checks"));
 			bad.set(s.Name, now);
 		}
 		take(all);
@@ -102,7 +102,7 @@ function checkList(checks) {
 			el("summary", { onclick: e => { e.currentTarget.parentElement.dataset.touched = "1"; } },
 				state(c.Status), " " + c.Name),
 			c.Notes ? el("p", {}, c.Notes) : null,
-			el("pre", {}, c.Output || "no output yet"),
+			el("pre", {}, c.Output || "No output yet."),
 			run === null ? null : showRun(run));
 	});
 }
@@ -111,7 +111,7 @@ function service(v, name) {
 	const take = listView(v, name, ["instance"], [
 		{ name: "Instance", cell: i => i.Service.ID },
 		{ name: "Health", cell: i => state(worst(i.Checks)) },
-		{ name: "Last day", cell: i => strip(i.more[1]) },
+		{ name: "Last 24 hours", cell: i => strip(i.more[1]) },
 		{ name: "Node", cell: i => el("a", { href: hash("nodes", i.Node.Node) }, i.Node.Node) },
 		{ name: "Address", cell: i => el("span", { class: "mono" }, address(i)) },
 		{ name: "Tags", cell: i => tags(i.Service.Tags) },
@@ -169,8 +169,8 @@ function node(v, name) {
 			return;
 		const own = here.node === "" || (isHome() && last.Node === here.node);
 
-		put(checks, checkList(last.Checks), own ? [] : el("p", { class: "dim" }, "How long they take and when they ran, " +
-			"the page of " + last.Node + " itself shows, or \"discoctl checks\" there."));
+		put(checks, checkList(last.Checks), own ? [] : el("p", { class: "dim" }, "To see when these checks ran and " +
+			"how long they took, open the web UI of " + last.Node + " or run \"discoctl checks\" on that node."));
 	}
 	function drawDay() {
 		put(day, last === null ? [] : stripAndWords(dayOfNode(last.Node, worst(last.Checks))));
@@ -181,7 +181,7 @@ function node(v, name) {
 		last = n;
 		drawDay();
 		if (n === null) {
-			put(at, el("p", { class: "error" }, "No node of this name is registered."));
+			put(at, el("p", { class: "error" }, "No node with this name is registered."));
 			return;
 		}
 		drawChecks();
@@ -193,8 +193,8 @@ function node(v, name) {
 				{ name: "Tags", cell: s => tags(s.Tags) },
 			], n.Services),
 			el("h2", {}, "Checks"), checks,
-			el("h2", {}, "Metadata"), table("as the node gave it", [
-				{ name: "Name", cell: m => m[0] }, { name: "Value", cell: m => m[1] },
+			el("h2", {}, "Metadata"), table("Key/value pairs set on the node", [
+				{ name: "Key", cell: m => m[0] }, { name: "Value", cell: m => m[1] },
 			], Object.entries(n.Meta || {})));
 	}, v);
 }
@@ -222,7 +222,7 @@ function checks(v) {
 function trail(key) {
 	const parts = key.split("/").slice(0, key.endsWith("/") ? -2 : -1);
 
-	return el("p", {}, el("a", { href: "#/kv" }, "all keys"),
+	return el("p", {}, el("a", { href: "#/kv" }, "All keys"),
 		parts.map((p, i) => [" / ", el("a", { href: hash("kv", parts.slice(0, i + 1).join("/") + "/") }, p)]));
 }
 
@@ -259,7 +259,7 @@ function textOf(base64) {
 
 function value(v, key) {
 	const text = el("textarea", { id: "value", spellcheck: "false", oninput: () => { changed = true; } });
-	const facts = el("p", { class: "dim asking" }, "Asking …");
+	const facts = el("p", { class: "dim asking" }, "Loading …");
 	const done = el("p", { role: "status" });
 	let latest = null, modified = 0, changed = false;
 
@@ -279,7 +279,7 @@ function value(v, key) {
 
 		await answered(async () => {
 			if (!await send("PUT", path("kv", key), { params: { cas: modified }, body }))
-				return "Not saved: somebody else has changed it. Reload shows what it is now.";
+				return "Not saved: another client changed this key. Select Reload to see the current value.";
 			changed = text.value !== body;
 			return "Saved.";
 		});
@@ -287,7 +287,7 @@ function value(v, key) {
 	async function remove() {
 		if (confirm("Delete " + key + "?"))
 			await answered(async () => await send("DELETE", path("kv", key), { params: { cas: modified } }) ?
-				"Deleted." : "Not deleted: somebody else changed it.");
+				"Deleted." : "Not deleted: another client changed this key. Select Reload to see the current value.");
 	}
 	async function answered(fn) {
 		done.className = "";
@@ -311,10 +311,10 @@ function value(v, key) {
 		latest = row;
 		if (!changed)
 			load();
-		put(facts, row === null ? "No such key yet." : [
-			"Index " + row.ModifyIndex + ", flags " + row.Flags,
+		put(facts, row === null ? "This key does not exist. Select Save to create it." : [
+			"Modify index " + row.ModifyIndex + ", flags " + row.Flags,
 			row.Session ? [", locked by session ", el("code", {}, row.Session)] : "",
-			textOf(row.Value) === null ? ". The value is binary, " + count(atob(row.Value).length, "byte") + ", and not shown." : ".",
+			textOf(row.Value) === null ? ". The value is binary (" + count(atob(row.Value).length, "byte") + ") and cannot be displayed." : ".",
 		]);
 	}, v);
 }
@@ -343,29 +343,30 @@ function servers(v) {
 	v.main.append(el("h1", {}, "Servers"), el("h2", {}, "Raft"), raft, el("h2", {}, "Autopilot"), health,
 		el("h2", {}, "This agent's processes"), daemons);
 	follow(path("operator", "raft", "configuration"), c => put(raft, table(
-		count(c.Servers.length, "server") + " in the membership", [
+		count(c.Servers.length, "server") + " in the Raft configuration", [
 			{ name: "Server", cell: s => s.Node },
 			{ name: "Role", cell: s => s.Leader ? "leader" : "follower" },
-			{ name: "Vote", cell: s => s.Voter ? "yes" : "no" },
+			{ name: "Voter", cell: s => s.Voter ? "yes" : "no" },
 			{ name: "Address", cell: s => el("span", { class: "mono" }, s.Address) },
 			{ name: "ID", cell: s => el("span", { class: "mono" }, s.ID) },
 		], c.Servers)), { ...v, every: SLOW_POLL_MS });
 	follow(path("operator", "autopilot", "health"), h => put(health, table(
-		(h.Healthy ? "all healthy" : "not healthy") + ", " + h.FailureTolerance + " may fail", [
+		(h.Healthy ? "All servers are healthy. " : "Some servers are unhealthy. ") +
+		"The cluster can tolerate " + count(h.FailureTolerance, "server failure") + ".", [
 			{ name: "Server", cell: s => s.Name },
 			{ name: "Health", cell: s => state(s.Healthy ? "healthy" : "unhealthy") },
 			{ name: "Last contact", cell: s => s.LastContact },
 			{ name: "Term", n: true, cell: s => s.LastTerm },
-			{ name: "Index", n: true, cell: s => s.LastIndex },
+			{ name: "Last index", n: true, cell: s => s.LastIndex },
 		], h.Servers)), { ...v, every: SLOW_POLL_MS, accept: [429] });
-	follow(path("disco", "status"), s => put(daemons, table("one job each", [
+	follow(path("disco", "status"), s => put(daemons, table(count(s.Daemons.length, "process", "processes"), [
 		{ name: "Process", cell: d => d.Name },
 		{ name: "State", cell: d => state(d.State) },
-		{ name: "Pid", n: true, cell: d => d.Pid || "" },
+		{ name: "PID", n: true, cell: d => d.Pid || "" },
 		{ name: "User", cell: d => d.User },
 		{ name: "Restarts", n: true, cell: d => d.Restarts },
 		{ name: "Memory", n: true, cell: d => (d.Memory / MB).toFixed(1) + " MB" },
-		{ name: "Confined by", cell: d => d.Sandbox },
+		{ name: "Sandbox", cell: d => d.Sandbox },
 	], s.Daemons)), { ...v, every: SLOW_POLL_MS });
 }
 

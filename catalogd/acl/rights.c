@@ -6,20 +6,25 @@
  * tables change or the token expires; on an agent for the configured times.
  */
 #include <openssl/crypto.h>
-#include <sha2.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/acl/rights_i.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/digest.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 
 #define FOUND_MAX	4096
+#define SECRET_MAX	65536	/* bytes; a longer one is not sent to a server */
 #define DOWN_RETRY_MS	1000	/* after no server could say */
+#define FOLLOW_RETRY_MS	5000	/* the same for a refresh in the background */
+#define FOLLOW_MIN_MS	500	/* between two refreshes, however short the TTL */
 #define LASTS_MIN_MS	50	/* whoever waited has to find it */
 #define LINES_MAX	5	/* about one accessor's refusals in a minute */
 
-static const char not_found[] = "ACL not found";
+static const char not_found[] = ERR_ACL_NOT_FOUND;
 
 static int
 found_cmp(const struct found *a, const struct found *b)
@@ -63,15 +68,20 @@ found_free(struct found *f)
 	free(f);
 }
 
+/*
+ * What the servers reported is only marked as outdated, because an outage must
+ * not make this agent forget a denial.
+ */
 static void
-forget_all(struct rights *r)
+invalidate_all(struct rights *r)
 {
 	struct found	*f, *next;
 
-	/* Those that are being asked for have somebody who waits. */
 	TAILQ_FOREACH_SAFE(f, &r->by_use, by_use, next)
-		if (f->ask == NULL)
+		if (f->changed != 0 && f->ask == NULL)
 			found_free(f);
+		else
+			f->until_ms = f->refresh_ms = 0;
 }
 
 void
@@ -122,7 +132,7 @@ rights_configure(struct rights *r, const struct conf_agent *agent,
 	    "allow") == 0 ? ACL_DEFAULT_ALLOW : ACL_DEFAULT_DENY);
 	acl_drop(r->master);
 	r->master = rights_make_master(r);
-	forget_all(r);
+	invalidate_all(r);
 }
 
 bool
@@ -138,16 +148,13 @@ digest_of(struct rights *r, const char *secret, uint8_t digest[DIGEST_LEN])
 {
 	struct last_digest	*l = &r->last;
 	size_t			 len = strlen(secret);
-	SHA2_CTX		 ctx;
 
 	if (len > 0 && len == l->len && CRYPTO_memcmp(l->secret, secret,
 	    len) == 0) {
 		memcpy(digest, l->digest, DIGEST_LEN);
 		return;
 	}
-	SHA256Init(&ctx);
-	SHA256Update(&ctx, (const uint8_t *)secret, len);
-	SHA256Final(digest, &ctx);
+	digest_sha256(secret, len, digest);
 	if (len > sizeof(l->secret))
 		return;
 	memcpy(l->secret, secret, len);
@@ -197,11 +204,25 @@ set(struct found *f, const struct acl *acl, const char *why)
 	acl_drop(f->acl);
 	f->acl = acl;
 	f->why = why;
+	f->down = false;
+}
+
+/* Records that the token no longer exists.  The next caller checks again. */
+static void
+set_not_found(struct found *f)
+{
+	set(f, NULL, not_found);
+	f->changed = f->until_ms = 0;
+	f->expires_ns = 0;
 }
 
 static enum rights_found
 tell(const struct found *f, const struct acl **acl, const char **why)
 {
+	if (f->down) {
+		*acl = acl_hold(f->rights->down);
+		return RIGHTS_KNOWN;
+	}
 	if (f->acl == NULL) {
 		*why = f->why;
 		return RIGHTS_REFUSED;
@@ -243,8 +264,13 @@ find_here(struct found *f, const char *secret)
 	if (f->changed == changed && !is_over(r, f->expires_ns))
 		return true;
 	t = r->ops.token(secret, r->ops.arg);
-	if (t == NULL && !tables_decide(r))
+	/* A global token that replication left behind may be revoked by now. */
+	if ((t == NULL || !t->local) && !tables_decide(r)) {
+		/* A local token was deleted. */
+		if (f->changed != 0)
+			set_not_found(f);
 		return false;
+	}
 	f->changed = changed;
 	f->expires_ns = t == NULL ? 0 : gotime_ns(&t->expires);
 	stamp = t == NULL ? 0 : rights_stamp(t, &src);
@@ -272,14 +298,22 @@ find_by_asking(struct found *f, const char *secret, const struct acl **acl,
     const char **why)
 {
 	struct rights	*r = f->rights;
-	bool		 known = f->acl != NULL || f->why != NULL;
+	bool		 known = f->acl != NULL || f->why != NULL || f->down;
 
-	if (known && ev_now(r->ev) < f->until_ms && !is_over(r, f->expires_ns))
+	/* A server would refuse the request, which looks like an outage. */
+	if (strlen(secret) > SECRET_MAX) {
+		*why = not_found;
+		return RIGHTS_REFUSED;
+	}
+	if (is_over(r, f->expires_ns))
+		set_not_found(f);
+	if (known && ev_now(r->ev) < f->until_ms)
 		return tell(f, acl, why);
 	if (f->ask == NULL)
 		f->ask = ask_start(f, secret);
+	f->background = false;
 	if (known && strcmp(str_or(r->conf.down_policy, ""), "async-cache") ==
-	    0 && !is_over(r, f->expires_ns))
+	    0)
 		return tell(f, acl, why);
 	return RIGHTS_ASKING;
 }
@@ -336,6 +370,10 @@ rights_manager(const struct rights *r)
 
 /* ---- waiting for servers ---- */
 
+/*
+ * Returns how long a resolved token is cached.  That is a little less than the
+ * TTL, which leaves time to act on a revocation before the TTL is over.
+ */
 static uint64_t
 lasts_ms(const struct rights *r)
 {
@@ -346,29 +384,50 @@ lasts_ms(const struct rights *r)
 	/* 0, the default, is no time of its own. */
 	if (r->conf.role_ttl > 0 && r->conf.role_ttl < ns)
 		ns = r->conf.role_ttl;
+	ns -= ns / 15;
 	return ns < LASTS_MIN_MS * NS_PER_MS ? LASTS_MIN_MS :
 	    (uint64_t)(ns / NS_PER_MS);
 }
 
-/* Does what servers said last go on while none answers? */
+/* Does what servers said last go on while none answers?  A denial always does. */
 static bool
 is_extended(const struct found *f)
 {
 	const char	*policy = str_or(f->rights->conf.down_policy, "");
 
-	return strcmp(policy, "allow") != 0 && strcmp(policy, "deny") != 0 &&
-	    (f->acl != NULL || f->why != NULL);
+	return f->why != NULL || (f->acl != NULL &&
+	    strcmp(policy, "allow") != 0 && strcmp(policy, "deny") != 0);
 }
 
 /* No server could say: the down policy decides. */
 static void
 go_on_without(struct found *f)
 {
-	struct rights	*r = f->rights;
+	uint64_t	now = ev_now(f->rights->ev);
 
-	if (!is_extended(f))
-		set(f, acl_hold(r->down), NULL);
-	f->until_ms = ev_now(r->ev) + DOWN_RETRY_MS;
+	f->refresh_ms = now + FOLLOW_RETRY_MS;
+	if (f->background)
+		return;
+	f->down = !is_extended(f);
+	f->until_ms = now + DOWN_RETRY_MS;
+}
+
+/*
+ * A refresh in the background does not extend the time for which callers use
+ * the cache, so it never delays a permission that was just granted.
+ */
+static void
+set_resolved(struct found *f, const struct acl *acl, const char *why,
+    int64_t expires_ns)
+{
+	uint64_t	now = ev_now(f->rights->ev), ms = lasts_ms(f->rights);
+
+	set(f, acl, why);
+	f->expires_ns = expires_ns;
+	f->fresh_ms = now + ms;
+	f->refresh_ms = now + (ms < FOLLOW_MIN_MS ? FOLLOW_MIN_MS : ms - ms / 8);
+	if (!f->background)
+		f->until_ms = f->fresh_ms;
 }
 
 const struct acl *
@@ -384,24 +443,26 @@ rights_last(struct rights *r, const char *secret)
 	if (find_here(f, secret))
 		return f->acl;
 	if (is_over(r, f->expires_ns))
-		return NULL;
-	return ev_now(r->ev) < f->until_ms || is_extended(f) ? f->acl : r->down;
+		set_not_found(f);
+	if (is_extended(f))
+		return f->acl;
+	return !f->down && ev_now(r->ev) < f->fresh_ms ? f->acl : r->down;
 }
 
 void
 rights_asked(struct found *f, const struct acl *acl, const char *why,
     int64_t expires_ns)
 {
+	struct rights		*r = f->rights;
 	struct rights_wait	*w;
 
 	f->ask = NULL;
 	if (acl == NULL && why == NULL)
 		go_on_without(f);
-	else {
-		set(f, acl, why);
-		f->expires_ns = expires_ns;
-		f->until_ms = ev_now(f->rights->ev) + lasts_ms(f->rights);
-	}
+	else
+		set_resolved(f, acl, why, expires_ns);
+	if (r->ops.resolved != NULL)
+		r->ops.resolved(r->ops.resolved_arg);
 	while ((w = LIST_FIRST(&f->waits)) != NULL) {
 		void	(*fn)(void *) = w->fn;
 		void	*arg = w->arg;
@@ -430,6 +491,91 @@ rights_wait_cancel(struct rights_wait *w)
 {
 	LIST_REMOVE(w, entry);
 	free(w);
+}
+
+/* ---- tokens that have cached data ---- */
+
+static void
+lower(uint64_t *next_ms, uint64_t ms)
+{
+	if (next_ms != NULL && ms < *next_ms)
+		*next_ms = ms;
+}
+
+static void
+refresh(struct found *f, const char *secret, uint64_t *next_ms)
+{
+	if (is_over(f->rights, f->expires_ns))
+		set_not_found(f);
+	if (f->ask != NULL)
+		return;
+	if (ev_now(f->rights->ev) < f->refresh_ms) {
+		lower(next_ms, f->refresh_ms);
+		return;
+	}
+	f->background = true;
+	f->ask = ask_start(f, secret);
+}
+
+enum rights_found
+rights_follow(struct rights *r, const char *secret, const struct acl **acl,
+    uint64_t *next_ms)
+{
+	struct found	*f;
+	int64_t		 left_ns;
+
+	*acl = r->manager;
+	if (!r->conf.enabled)
+		return RIGHTS_KNOWN;
+	if (str_empty(secret))
+		secret = ACL_SECRET_ANONYMOUS;
+	f = remember(r, secret);
+	if (!find_here(f, secret))
+		refresh(f, secret, next_ms);
+	if ((*acl = f->acl) == NULL)
+		return f->why != NULL ? RIGHTS_REFUSED : RIGHTS_ASKING;
+	if (f->expires_ns != 0) {
+		left_ns = f->expires_ns - r->ops.wall_ns(r->ops.arg);
+		lower(next_ms, ev_now(r->ev) + 1 +
+		    (left_ns > 0 ? (uint64_t)(left_ns / NS_PER_MS) : 0));
+	}
+	return RIGHTS_KNOWN;
+}
+
+/* Returns the token's entry, or NULL unless other servers decide about it. */
+static struct found *
+remote_entry(struct rights *r, const char *secret)
+{
+	struct found	*f;
+
+	if (!r->conf.enabled)
+		return NULL;
+	f = remember(r, secret);
+	return find_here(f, secret) ? NULL : f;
+}
+
+void
+rights_accepted(struct rights *r, const char *secret)
+{
+	struct found	*f;
+
+	if (str_empty(secret))
+		secret = ACL_SECRET_ANONYMOUS;
+	if ((f = remote_entry(r, secret)) == NULL)
+		return;
+	if (f->acl == NULL)
+		f->refresh_ms = 0;
+	refresh(f, secret, NULL);
+}
+
+void
+rights_not_found(struct rights *r, const char *secret)
+{
+	struct found	*f;
+
+	f = remote_entry(r, str_empty(secret) ? ACL_SECRET_ANONYMOUS : secret);
+	if (f != NULL && f->why == NULL)
+		set_not_found(f);
 }
 
 /* ---- judging ---- */
@@ -479,10 +625,10 @@ rights_log_error(struct rights *r, const struct acl *acl, const char *method,
 
 	if (!take_line(r, accessor, &hidden))
 		return;
-	log_info("refused: %s by token %s: %s", method, who, error);
+	log_info("acl: denied %s for token %s: %s", method, who, error);
 	if (hidden > 0)
-		log_info("refused: token %s: %u more lines in the last minute",
-		    who, hidden);
+		log_info("acl: token %s: %u more denials in the last minute "
+		    "were not logged", who, hidden);
 }
 
 void

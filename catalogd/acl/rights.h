@@ -14,12 +14,12 @@
 #include <stdint.h>
 
 #include "catalogd/acl/tokens.h"
-#include "common/acl.h"
-#include "common/call.h"
-#include "common/ev.h"
-#include "common/method.h"
-#include "common/schema/acl.h"
-#include "common/schema/conf.h"
+#include "common/acl/acl.h"
+#include "common/privsep/call.h"
+#include "common/net/ev.h"
+#include "common/privsep/method.h"
+#include "common/types/acl.h"
+#include "common/types/conf.h"
 
 struct rights;
 
@@ -40,6 +40,9 @@ struct rights_ops {
 	void	*route;
 	int64_t	(*wall_ns)(void *arg);
 	void	*arg;
+	/* Called after each attempt to resolve a token remotely; or NULL. */
+	void	(*resolved)(void *resolved_arg);
+	void	*resolved_arg;
 };
 
 struct rights *rights_new(struct ev *, const struct rights_ops *,
@@ -69,6 +72,21 @@ enum rights_found rights_find_own(struct rights *, const char *secret,
  * Lent until the next call.  NULL: nothing.
  */
 const struct acl *rights_last(struct rights *, const char *secret);
+/*
+ * For the owners of cached data.  Returns what the servers last reported about
+ * a token, without waiting and whatever the down policy is: RIGHTS_KNOWN with
+ * *acl borrowed until the next call, RIGHTS_REFUSED, or RIGHTS_ASKING if no
+ * server has reported anything.
+ *
+ * Refreshes the token in the background, well before acl.token_ttl is over.
+ * For that, call again after ops.resolved() and at *next_ms, a time of ev_now()
+ * that this function only lowers.  next_ms may be NULL.
+ */
+enum rights_found rights_follow(struct rights *, const char *secret,
+    const struct acl **acl, uint64_t *next_ms);
+/* Report that a server of this datacenter accepted a token, or did not know it. */
+void rights_accepted(struct rights *, const char *secret);
+void rights_not_found(struct rights *, const char *secret);
 /* The secret of a token that may do everything, from a server's own tables; "":
  * there is none yet, or this is a client. */
 const char *rights_admin_secret(struct rights *);
@@ -82,7 +100,7 @@ struct rights_wait *rights_wait(struct rights *, const char *secret,
 void rights_wait_cancel(struct rights_wait *);
 
 /*
- * Does a method's fixed right (common/method.def) hold?  For rights that depend
+ * Does a method's fixed right (common/privsep/method.def) hold?  For rights that depend
  * on names it is true: the method's own judge follows.  A method without a right
  * is refused.  node: this node's name, of which "agent" rules speak.
  */

@@ -10,15 +10,17 @@
  *				<-------------- policies
  *
  * A failure on the way ends it.  "ACL not found" is an answer; whatever else
- * went wrong leaves the decision to the down policy.  Servers of which ACLs are
- * off are believed, for a while.
+ * went wrong leaves the decision to the down policy.  A client whose own servers
+ * have ACLs disabled allows everything, for a while.  For a server, a primary
+ * datacenter with ACLs disabled is an outage.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/acl/rights_i.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 
 #define ASK_MS	10000
 
@@ -64,21 +66,29 @@ end(struct ask *a, const struct acl *acl, const char *why)
 	rights_asked(f, acl, why, expires);
 }
 
+/* Returns true if a client's own server reports that it has ACLs disabled. */
+static bool
+own_server_is_open(const struct rights *r, const char *error)
+{
+	return !r->server && err_is_acl_disabled_there(error);
+}
+
 /* The end of a call that failed: what its error says of the token. */
 static void
 fail(struct ask *a, const char *error)
 {
 	const struct rights	*r = a->found->rights;
 
-	if (strstr(error, "ACL not found") != NULL)
-		end(a, NULL, "ACL not found");
-	else if (strstr(error, "Permission denied") != NULL)
-		end(a, NULL, "Permission denied");
-	else if (strstr(error, "ACL support disabled") != NULL)
+	if (err_is_acl_not_found(error))
+		end(a, NULL, ERR_ACL_NOT_FOUND);
+	else if (err_is_permission_denied(error))
+		end(a, NULL, ERR_PERMISSION_DENIED);
+	else if (own_server_is_open(r, error))
 		end(a, acl_hold(r->manager), NULL);
 	else {
-		log_warnx("ACLs: no server could say what a token may: %s",
-		    error);
+		if (!a->found->background)
+			log_warnx("acl: cannot resolve a token on any server: "
+			    "%s", error);
 		end(a, NULL, NULL);
 	}
 }
@@ -101,7 +111,7 @@ answered(struct ask *a, enum call_status status, const char *error,
 	if (status == CALL_OK && schema_decode_all(s, body, len, out,
 	    &error) == 0)
 		return 0;
-	fail(a, str_or(error, "no answer"));
+	fail(a, str_or(error, "no response"));
 	return -1;
 }
 
@@ -214,6 +224,25 @@ ask_roles(struct ask *a)
 	strs_clear(&req.ids);
 }
 
+/* A local token is valid only in the datacenter that stores it. */
+static bool
+is_foreign(const struct ask *a)
+{
+	return a->token.acl->local &&
+	    strcmp(str_or(a->token.source_dc, ""), a->found->rights->dc) != 0;
+}
+
+/*
+ * Returns true if the token is known not to exist, and the server that still
+ * has it knows no leader, and so may have missed the deletion.
+ */
+static bool
+is_revived(const struct ask *a)
+{
+	return a->found->why != NULL && err_is_acl_not_found(a->found->why) &&
+	    !a->token.known_leader;
+}
+
 static void
 on_token(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -223,8 +252,8 @@ on_token(enum call_status status, const char *error, const uint8_t *body,
 	if (answered(a, status, error, &acl_token_answer_schema, body, len,
 	    &a->token) == -1)
 		return;
-	if (a->token.acl == NULL)
-		end(a, NULL, "ACL not found");
+	if (a->token.acl == NULL || is_foreign(a) || is_revived(a))
+		end(a, NULL, ERR_ACL_NOT_FOUND);
 	else
 		ask_roles(a);
 }

@@ -33,6 +33,10 @@ struct found {
 	uint64_t		 stamp;		/* of the rows */
 	int64_t			 expires_ns;	/* the token does; 0: never */
 	uint64_t		 until_ms;	/* servers: ask again then */
+	uint64_t		 fresh_ms;	/* acl or why is current until */
+	uint64_t		 refresh_ms;	/* rights_follow() asks then */
+	bool			 down;		/* the down policy overrides acl */
+	bool			 background;	/* no caller waits for the ask */
 	struct ask		*ask;		/* under way, or NULL */
 	LIST_HEAD(, rights_wait) waits;
 };

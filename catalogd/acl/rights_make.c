@@ -2,14 +2,18 @@
  * From a token to what it may: its policies, those of its roles, and the
  * policies that stand for its identities.  A policy that names datacenters
  * counts in these alone.
+ *
+ * A policy that cannot be parsed may contain deny rules, so a token with such a
+ * policy has no permissions.  Management tokens are exempt, because one is
+ * needed to repair the policy.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/acl/rights_i.h"
-#include "common/json.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/codec/json.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
 struct part_vec {
 	struct acl_part	*item;
@@ -23,6 +27,7 @@ struct make {
 	struct part_vec		 parts;
 	struct strs		 seen;		/* ids of policies */
 	bool			 management;
+	bool			 invalid;	/* a policy did not parse */
 };
 
 /* Takes the rules. */
@@ -43,11 +48,13 @@ add_text(struct make *m, const char *name, const char *text,
 	char			*why = NULL;
 
 	/* It was checked when it was written, maybe by another version. */
-	if ((rules = acl_rules_parse(str_or(text, ""), syntax, &why)) == NULL)
-		log_warnx("ACL policy %s: its rules count for nothing: %s",
-		    name, str_or(why, "?"));
-	else
+	if ((rules = acl_rules_parse(str_or(text, ""), syntax, &why)) != NULL)
 		add_rules(m, name, rules);
+	else {
+		log_warnx("acl: policy %s has invalid rules, so its tokens are "
+		    "denied everything: %s", name, str_or(why, "?"));
+		m->invalid = true;
+	}
 	free(why);
 }
 
@@ -166,6 +173,8 @@ rights_make(const struct rights *r, const struct acl_token *t,
 	if ((m.management && m.parts.n == 1) || (m.parts.n == 0 &&
 	    strcmp(str_or(t->type, ""), "management") == 0))
 		acl = acl_new_manager(t->accessor);
+	else if (m.invalid && !m.management)
+		acl = acl_new(t->accessor, NULL, 0, ACL_DEFAULT_DENY);
 	else
 		acl = acl_new(t->accessor, m.parts.item, m.parts.n,
 		    rights_default(r));

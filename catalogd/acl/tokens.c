@@ -9,10 +9,10 @@
 #include <string.h>
 
 #include "catalogd/acl/tokens.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
-#define FILE_NAME	"acl-tokens.json"
 #define FILE_BYTES_MAX	65536		/* four tokens of any length */
 
 /* In the order in which Consul writes them; later versions call one anew. */
@@ -54,7 +54,7 @@ tokens_new(const char *dir)
 
 	/* "/" would make "//acl-tokens.json". */
 	if (!str_empty(dir))
-		xasprintf(&t->path, "%s/" FILE_NAME,
+		xasprintf(&t->path, "%s/" TOKENS_FILE,
 		    strcmp(dir, "/") == 0 ? "" : dir);
 	return t;
 }
@@ -100,37 +100,41 @@ read_kept(const struct tokens *t, struct kept_tokens *k)
 		return;
 	if ((text = file_read(t->path, FILE_BYTES_MAX, &len)) == NULL) {
 		if (errno != ENOENT)
-			log_warn("cannot read %s: tokens that the API set are "
-			    "not in force", t->path);
+			log_warn("ignoring the tokens set through the API: "
+			    "cannot read %s", t->path);
 		return;
 	}
 	if ((j = json_parse(text, len, err, sizeof(err))) == NULL ||
 	    schema_json_decode(&kept_tokens_schema, j, 0, k, err, sizeof(err),
 	    NULL) == -1)
-		log_warnx("%s: %s: tokens that the API set are not in force",
-		    t->path, err);
+		log_warnx("cannot parse %s: %s; ignoring the tokens set "
+		    "through the API", t->path, err);
 	json_free(j);
 	explicit_bzero(text, len);
 	free(text);
 }
 
-static int
-write_kept(const struct tokens *t)
+char *
+tokens_file_with(const struct tokens *t, enum own_token which,
+    const char *secret)
 {
 	struct kept_tokens	 k = { 0 };
-	struct jw		*w = jw_new(false);
-	const char		*text;
+	struct jw		*w;
+	char			*text;
 	size_t			 i, len;
-	int			 rc;
 
+	if (!t->persist || t->path == NULL)
+		return NULL;
 	for (i = 0; i < OWN_TOKENS; i++)
 		if (t->token[i].by_api)
 			*kept_member(&k, i) = t->token[i].secret; /* borrowed */
+	if (which != OWN_TOKENS)
+		*kept_member(&k, which) = (char *)(uintptr_t)secret;
+	w = jw_new(false);
 	schema_json_encode(&kept_tokens_schema, &k, w);
-	text = jw_text(w, &len);
-	rc = file_write_atomic(t->path, text, len, 0600);
+	text = xstrdup(jw_text(w, &len));
 	jw_free(w);
-	return rc;
+	return text;
 }
 
 /* ---- the tokens ---- */
@@ -150,8 +154,8 @@ tokens_configure(struct tokens *t, const struct conf_acl *c)
 		conf = configured(c, i);
 		t->token[i].by_api = *kept != '\0';
 		if (*kept != '\0' && *conf != '\0')
-			log_warnx("acl.tokens.%s: the token that the API set "
-			    "is in force, not this one", own[i].name);
+			log_warnx("acl.tokens.%s is overridden by a token set "
+			    "through the API", own[i].name);
 		now = *kept != '\0' ? kept : conf;
 		others |= (i == TOKEN_DEFAULT || i == TOKEN_AGENT) &&
 		    strcmp(str_or(t->token[i].secret, ""), now) != 0;
@@ -169,18 +173,11 @@ tokens_get(const struct tokens *t, enum own_token which)
 	return str_or(t->token[which].secret, "");
 }
 
-bool
-tokens_set(struct tokens *t, enum own_token which, const char *secret,
-    char *err, size_t errlen)
+void
+tokens_set(struct tokens *t, enum own_token which, const char *secret)
 {
 	str_set(&t->token[which].secret, secret);
 	t->token[which].by_api = true;
-	if (!t->persist || t->path == NULL || write_kept(t) == 0)
-		return true;
-	(void)snprintf(err, errlen, "%s", strerror(errno));
-	log_warn("cannot write %s: the token that the API set is in force "
-	    "until a restart", t->path);
-	return false;
 }
 
 int

@@ -8,7 +8,9 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "common/schema/conf.h"
+#include "common/types/conf.h"
+
+#define TOKENS_FILE	"acl-tokens.json"
 
 enum own_token {
 	TOKEN_DEFAULT,		/* of calls that come without one, and DNS */
@@ -31,9 +33,15 @@ void tokens_free(struct tokens *);
 bool tokens_configure(struct tokens *, const struct conf_acl *);
 /* "" is unset.  Valid until the next change. */
 const char *tokens_get(const struct tokens *, enum own_token);
-/* By the API.  False: it is in force, but could not be kept: err says why. */
-bool tokens_set(struct tokens *, enum own_token, const char *secret,
-    char *err, size_t errlen);
+/* Sets a token as the API does.  The caller has stored the file. */
+void tokens_set(struct tokens *, enum own_token, const char *secret);
+/*
+ * Returns the text of TOKENS_FILE as it would be after tokens_set(), or as it
+ * is now if the token is OWN_TOKENS.  The caller frees it.  Returns NULL if
+ * tokens are not persisted.
+ */
+char *tokens_file_with(const struct tokens *, enum own_token,
+    const char *secret);
 /* "default", "agent", "agent_master" and "acl_token" ...; -1: no such name. */
 int tokens_find(const char *name);
 

@@ -9,20 +9,33 @@
 
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/alias.h"
+#include "common/base/duration.h"
+#include "common/base/log_output.h"
+#include "common/base/rng.h"
+#include "common/types/names.h"
 
 #define LOG_LINE_MAX	512
 #define EXPIRED		"TTL expired"
 
+/* IDs that differ only in case are neighbours; agent_judge.c relies on it. */
+static int
+id_cmp(const char *a, const char *b)
+{
+	int	c = strcasecmp(a, b);
+
+	return c != 0 ? c : strcmp(a, b);
+}
+
 int
 local_service_cmp(const struct local_service *a, const struct local_service *b)
 {
-	return strcmp(a->svc.id, b->svc.id);
+	return id_cmp(a->svc.id, b->svc.id);
 }
 
 int
 local_check_cmp(const struct local_check *a, const struct local_check *b)
 {
-	return strcmp(a->chk.check_id, b->chk.check_id);
+	return id_cmp(a->chk.check_id, b->chk.check_id);
 }
 
 RB_GENERATE(local_services, local_service, entry, local_service_cmp)
@@ -189,6 +202,7 @@ void
 agent_check_put(struct agent *a, struct local_check *c)
 {
 	RB_INSERT(local_checks, &a->checks, c);
+	a->nchecks++;
 	RB_INSERT(service_checks, &a->service_checks, c);
 }
 
@@ -243,6 +257,13 @@ agent_check_synced(struct agent *a, struct local_check *c, bool synced)
 		c->out.tqe_prev = NULL;
 	} else if (!synced && !listed)
 		TAILQ_INSERT_TAIL(&a->checks_out, c, out);
+}
+
+bool
+agent_check_failing(const struct local_check *c)
+{
+	return !c->deleted && c->found &&
+	    strcmp(str_or(c->chk.status, ""), HEALTH_CRITICAL) == 0;
 }
 
 void
@@ -386,7 +407,7 @@ set_state(struct agent *a, struct local_check *c, const char *status,
 	bool	 first = !c->found;
 
 	c->found = true;
-	set_critical(c, strcmp(status, "critical") == 0, now);
+	set_critical(c, strcmp(status, HEALTH_CRITICAL) == 0, now);
 	if (a->cat.discard_check_output)
 		output = "";
 	if (same && strcmp(str_or(c->chk.output, ""), output) == 0)
@@ -419,7 +440,7 @@ agent_set_state(struct agent *a, struct local_check *c, const char *status,
 {
 	if (set_state(a, c, status, output, now) && !check_kind_probed(c->kind))
 		agent_say(a, false, "check %s: %s%s%.*s", c->chk.check_id,
-		    status, *output == '\0' ? "" : ": ",
+		    status, *output == '\0' ? "" : LOG_OUTPUT,
 		    check_reason_len(output), output);
 }
 
@@ -431,7 +452,7 @@ probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
 	check_def_msg(&c->def, c->chk.check_id, c->chk.status,
 	    a->cat.check_output_max_size, m);
 	m->failing = c->found && strcmp(str_or(c->chk.status, ""),
-	    "passing") != 0;
+	    HEALTH_PASSING) != 0;
 }
 
 void
@@ -544,7 +565,7 @@ ttl_expired(struct agent *a, struct local_check *c, uint64_t now)
 	char	*text = NULL;
 
 	c->ttl_at = AGENT_NEVER;
-	agent_say(a, true, "check %s: critical: missed its TTL",
+	agent_say(a, true, "check %s: critical: TTL expired",
 	    c->chk.check_id);
 	/* One that was registered again may say so already. */
 	if (strncmp(str_or(c->chk.output, ""), EXPIRED, strlen(EXPIRED)) == 0)
@@ -554,7 +575,7 @@ ttl_expired(struct agent *a, struct local_check *c, uint64_t now)
 	else
 		xasprintf(&text, EXPIRED " (last output before timeout "
 		    "follows): %s", c->chk.output);
-	(void)set_state(a, c, "critical", text, now);
+	(void)set_state(a, c, HEALTH_CRITICAL, text, now);
 	a->ops.drop_state(c->chk.check_id, a->ops.arg);
 	free(text);
 }
@@ -627,8 +648,8 @@ is_maintenance(const struct local_check *c)
 {
 	const char	*id = c->chk.check_id;
 
-	return strcmp(id, AGENT_NODE_MAINT) == 0 || strncmp(id,
-	    AGENT_SERVICE_MAINT, strlen(AGENT_SERVICE_MAINT)) == 0;
+	return strcmp(id, NODE_MAINTENANCE) == 0 || strncmp(id,
+	    SERVICE_MAINTENANCE, strlen(SERVICE_MAINTENANCE)) == 0;
 }
 
 void
@@ -661,6 +682,7 @@ agent_service_forget(struct agent *a, struct local_service *s)
 {
 	agent_service_synced(a, s, true);
 	RB_REMOVE(local_services, &a->services, s);
+	a->nservices--;
 	service_free(s);
 }
 
@@ -669,6 +691,7 @@ agent_check_forget(struct agent *a, struct local_check *c)
 {
 	agent_check_synced(a, c, true);
 	RB_REMOVE(local_checks, &a->checks, c);
+	a->nchecks--;
 	RB_REMOVE(service_checks, &a->service_checks, c);
 	check_free(c);
 }
@@ -684,6 +707,7 @@ agent_service_stray(struct agent *a, const char *id)
 	s->svc.id = xstrdup(id);
 	s->deleted = true;
 	RB_INSERT(local_services, &a->services, s);
+	a->nservices++;
 	agent_service_touch(a, s);
 }
 

@@ -3,7 +3,7 @@
  * API), what state each check is in, and whether the servers know it.
  *
  * Pure: time is an argument in monotonic milliseconds, effects leave through
- * struct agent_ops.  common/definition.c knows what a definition may say,
+ * struct agent_ops.  common/model/definition.c knows what a definition may say,
  * agent_api.c the methods Agent.*, agent_files.c the disk, sync.c the servers.
  */
 #ifndef CATALOGD_AGENT_H
@@ -15,16 +15,16 @@
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
 
+#include "catalogd/acl/rights.h"
 #include "catalogd/acl/tokens.h"
 #include "catalogd/agent/agent_defs.h"
-#include "common/acl.h"
-#include "common/schema/agent.h"
-#include "common/schema/conf.h"
-#include "common/schema/msg.h"
-#include "common/util.h"
+#include "common/acl/acl.h"
+#include "common/types/agent.h"
+#include "common/types/conf.h"
+#include "common/types/msg.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 
-#define AGENT_NODE_MAINT	"_node_maintenance"
-#define AGENT_SERVICE_MAINT	"_service_maintenance:"
 #define AGENT_NEVER		UINT64_MAX
 
 #define AGENT_PAST_MAX		8	/* changes remembered of a check */
@@ -91,6 +91,8 @@ struct local_check {
 	uint64_t		 until;		/* maintenance: ends by itself */
 	bool			 found;		/* its status was found: by a
 						   run, by alias.c, or told */
+	bool			 restored;	/* from disk, and its token has
+						   not been resolved since */
 	struct check_past	*past;		/* the last changes; or NULL */
 };
 
@@ -98,13 +100,23 @@ RB_HEAD(local_services, local_service);
 RB_HEAD(local_checks, local_check);
 RB_HEAD(service_checks, local_check);
 
+/* Is the check critical because of a result, and not only initially? */
+bool agent_check_failing(const struct local_check *);
+
 struct agent_ops {
 	/* checkd is to run this, or no longer. */
 	void	(*check_set)(const struct msg_check *, void *arg);
 	void	(*check_remove)(const char *id, void *arg);
-	/* The disk.  0, or -1 when it could not be kept. */
-	int	(*save_service)(const struct local_service *, void *arg);
-	int	(*save_check)(const struct local_check *, void *arg);
+	/*
+	 * While `staging` is set: what a request will leave on disk for an ID.
+	 * The row is borrowed; NULL means that the file is removed.
+	 */
+	void	(*stage_service)(const char *id, const struct local_service *,
+		    void *arg);
+	void	(*stage_check)(const char *id, const struct local_check *,
+		    void *arg);
+	void	(*stage_tokens)(const char *text, void *arg);
+	/* Removes a file that is no longer needed.  No request waits for it. */
 	void	(*drop_service)(const char *id, void *arg);
 	void	(*drop_check)(const char *id, void *arg);
 	/* Last state of a check; ttl_ns 0: it does not expire by itself. */
@@ -113,6 +125,13 @@ struct agent_ops {
 	void	(*drop_state)(const char *id, void *arg);
 	/* Something is out of sync, or a deadline moved. */
 	void	(*changed)(void *arg);
+	/*
+	 * Resolves the token of an alias check as rights_follow() does; ""
+	 * is the default token.  The owner calls agent_aliases() when the
+	 * result may have changed.  NULL: aliases may read every check.
+	 */
+	enum rights_found (*token)(const char *secret, const struct acl **,
+		    void *arg);
 	/* warning: something a person should look at. */
 	void	(*log)(bool warning, const char *text, void *arg);
 	void	*arg;
@@ -126,6 +145,7 @@ struct agent {
 	struct conf_catalog	 cat;
 	struct local_services	 services;
 	struct local_checks	 checks;
+	size_t			 nservices, nchecks;	/* with deleted ones */
 	struct service_checks	 service_checks; /* the same, by service */
 	/* What is not in sync, in the order in which it came to be so. */
 	TAILQ_HEAD(, local_service) services_out;
@@ -136,6 +156,7 @@ struct agent {
 	uint64_t		 node_gen;
 	char			*by;		/* who asked for what is being done
 						   now; NULL: nobody, or unknown */
+	bool			 staging;	/* see agent_change.c */
 	uint64_t		 wake_at;	/* no later than due */
 	uint64_t		 reap_at;
 	uint64_t		 gen;
@@ -198,7 +219,11 @@ int agent_file_check(struct agent *, const struct check_def *, uint64_t now,
     char *err, size_t errlen);
 void agent_files_end(struct agent *, uint64_t now);
 
-/* The API.  0, or -1 with "CODE text" in err.  acl: what the caller may do. */
+/*
+ * The API.  0, or -1 with "CODE text" in err.  acl: what the caller may do.
+ * While `staging` is set, all but agent_update_check() change nothing.  They
+ * validate the request and report its files to the stage_* callbacks.
+ */
 int agent_register_service(struct agent *, const struct agent_register *,
     const struct acl *acl, uint64_t now, char *err, size_t errlen);
 int agent_register_check(struct agent *, const struct check_def *,
@@ -213,6 +238,8 @@ int agent_maintenance(struct agent *, const struct agent_maintenance *,
 
 /* What checkd found; an unknown id is ignored (it was just removed). */
 void agent_result(struct agent *, const struct msg_result *, uint64_t now);
+/* Updates the aliases of this node's checks, after any change. */
+void agent_aliases(struct agent *, uint64_t now);
 /* What an alias of another node's checks shows (alias.c). */
 void agent_alias_set(struct agent *, const char *id, const char *status,
     const char *output, uint64_t now);

@@ -1,5 +1,5 @@
 /*
- * The methods Agent.*.  See agent_api.h, and common/schema/agent.h for bodies.
+ * The methods Agent.*.  See agent_api.h, and common/types/agent.h for bodies.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,9 +7,12 @@
 
 #include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_judge.h"
-#include "common/authorize.h"
-#include "common/crt.h"
-#include "common/log.h"
+#include "catalogd/acl/authorize.h"
+#include "common/base/duration.h"
+#include "common/base/rng.h"
+#include "common/pki/x509.h"
+#include "common/base/log.h"
+#include "common/types/errors.h"
 
 #define TOLD_MS		3000	/* a write is answered then, told or not */
 #define ASKING_MS	100	/* servers say what a caller may do */
@@ -173,7 +176,7 @@ service_answer(struct api_request *r, const struct agent_id *id)
 		    "unknown service ID: %s", str_or(id->id, ""));
 	if (!may_read_service(r->acl, s))
 		return def_error(r->err, sizeof(r->err), 403,
-		    "Permission denied");
+		    ERR_PERMISSION_DENIED);
 	show_service(&s->svc, &out);
 	hash = hash_text(&out);
 	if (!str_empty(id->hash) && strcmp(id->hash, hash) == 0) {
@@ -291,8 +294,8 @@ answer_told(struct agent_wait *w, uint64_t now)
  * What clients count on: who has registered something finds it in the catalog,
  * or the servers could not be told just now.
  */
-static int
-done_when_told(struct api_request *r, int rc)
+int
+api_answer_when_synced(struct api_request *r, int rc)
 {
 	struct agent_api	*api = r->api;
 
@@ -306,6 +309,15 @@ done_when_told(struct api_request *r, int rc)
 	return 0;
 }
 
+void
+api_wait_until_synced(struct agent_wait *w, uint64_t now)
+{
+	w->until = now + TOLD_MS;
+	w->over = told;
+	w->answer = answer_told;
+	w->api->ops.push(w->api->ops.arg);
+}
+
 /*
  * The servers are told of it on behalf of whoever registered it.  A token that
  * the definition names counts for those who need none themselves.
@@ -317,28 +329,28 @@ keep_token(const struct api_request *r, char **token)
 		str_set(token, r->caller->secret);
 }
 
-int
-on_agent_register_service(struct api_request *r)
+static int
+register_service(struct api_request *r)
 {
 	struct agent_register	*q = r->body;
 
 	keep_token(r, &q->service.token);
-	return done_when_told(r, agent_register_service(r->api->agent, q,
-	    r->acl, r->now, r->err, sizeof(r->err)));
+	return agent_register_service(r->api->agent, q, r->acl, r->now, r->err,
+	    sizeof(r->err));
 }
 
-int
-on_agent_register_check(struct api_request *r)
+static int
+register_check(struct api_request *r)
 {
 	struct check_def	*q = r->body;
 
 	keep_token(r, &q->token);
-	return done_when_told(r, agent_register_check(r->api->agent, q,
-	    r->acl, r->now, r->err, sizeof(r->err)));
+	return agent_register_check(r->api->agent, q, r->acl, r->now, r->err,
+	    sizeof(r->err));
 }
 
-int
-on_agent_deregister_service(struct api_request *r)
+static int
+deregister_service(struct api_request *r)
 {
 	const struct agent_id	*q = r->body;
 
@@ -346,11 +358,11 @@ on_agent_deregister_service(struct api_request *r)
 	    sizeof(r->err)) == -1)
 		return -1;
 	agent_deregister_service(r->api->agent, str_or(q->id, ""), r->now);
-	return done_when_told(r, 0);
+	return 0;
 }
 
-int
-on_agent_deregister_check(struct api_request *r)
+static int
+deregister_check(struct api_request *r)
 {
 	const struct agent_id	*q = r->body;
 
@@ -358,7 +370,7 @@ on_agent_deregister_check(struct api_request *r)
 	    sizeof(r->err)) == -1)
 		return -1;
 	agent_deregister_check(r->api->agent, str_or(q->id, ""), r->now);
-	return done_when_told(r, 0);
+	return 0;
 }
 
 int
@@ -370,12 +382,12 @@ on_agent_update_check(struct api_request *r)
 	if (check_status_valid(q->status) && judge_check_change(r->api->agent,
 	    r->acl, q->id, r->err, sizeof(r->err)) == -1)
 		return -1;
-	return done_when_told(r, agent_update_check(r->api->agent, q, r->now,
-	    r->err, sizeof(r->err)));
+	return api_answer_when_synced(r, agent_update_check(r->api->agent, q,
+	    r->now, r->err, sizeof(r->err)));
 }
 
-int
-on_agent_maintenance(struct api_request *r)
+static int
+set_maintenance(struct api_request *r)
 {
 	const struct agent_maintenance	*q = r->body;
 	struct agent			*a = r->api->agent;
@@ -385,12 +397,11 @@ on_agent_maintenance(struct api_request *r)
 	if (str_empty(q->service_id) && !acl_allows(r->acl, ACL_NODE,
 	    MAY_WRITE, a->conf.node_name))
 		return def_error(r->err, sizeof(r->err), 403,
-		    "Permission denied");
+		    ERR_PERMISSION_DENIED);
 	if (!str_empty(q->service_id) && judge_service_change(a, r->acl,
 	    q->service_id, r->err, sizeof(r->err)) == -1)
 		return -1;
-	return done_when_told(r, agent_maintenance(a, q, token, r->now, r->err,
-	    sizeof(r->err)));
+	return agent_maintenance(a, q, token, r->now, r->err, sizeof(r->err));
 }
 
 int
@@ -411,33 +422,53 @@ on_agent_authorize(struct api_request *r)
 	return -1;
 }
 
-int
-on_agent_token(struct api_request *r)
+static int
+set_token(struct api_request *r)
 {
 	const struct agent_token	*q = r->body;
 	struct agent			*a = r->api->agent;
 	const char			*name = str_or(q->name, "");
-	char				 why[256];
+	char				*text;
 	int				 which = tokens_find(name);
-	bool				 kept;
 
 	if (!a->cat.acl.enabled || a->tokens == NULL)
 		return def_error(r->err, sizeof(r->err), 401,
-		    "ACL support disabled");
+		    ERR_ACL_DISABLED);
 	if (which == -1)
 		return def_error(r->err, sizeof(r->err), 404,
 		    "Token \"%s\" is unknown", name);
-	kept = tokens_set(a->tokens, (enum own_token)which, q->token, why,
-	    sizeof(why));
-	log_info("acl: the API set this agent's token \"%s\"", name);
+	if (a->staging) {
+		text = tokens_file_with(a->tokens, (enum own_token)which,
+		    q->token);
+		if (text != NULL)
+			a->ops.stage_tokens(text, a->ops.arg);
+		free(text);
+		return 0;
+	}
+	tokens_set(a->tokens, (enum own_token)which, q->token);
+	log_info("acl: the agent's \"%s\" token was set through the API", name);
 	if (which == TOKEN_DEFAULT || which == TOKEN_AGENT)
 		r->api->ops.new_token(r->api->ops.arg);
-	if (!kept)
-		return def_error(r->err, sizeof(r->err), 500,
-		    "Failed to persist tokens - %s", why);
-	answer_empty(r);
 	return 0;
 }
+
+#define DURABLE(id, run, failure)					\
+int									\
+on_##id(struct api_request *r)						\
+{									\
+	static const struct api_change	 kind = { run, failure };	\
+									\
+	return api_change(r, &kind);					\
+}
+
+DURABLE(agent_register_service, register_service, "failed persisting service: ")
+DURABLE(agent_register_check, register_check, "failed persisting check: ")
+DURABLE(agent_deregister_service, deregister_service,
+    "cannot remove the stored service: ")
+DURABLE(agent_deregister_check, deregister_check,
+    "cannot remove the stored check: ")
+DURABLE(agent_maintenance, set_maintenance, "failed persisting check: ")
+DURABLE(agent_token, set_token, "Failed to persist tokens - ")
 
 static const struct handler {
 	struct schema	*request;
@@ -445,7 +476,7 @@ static const struct handler {
 } handlers[METHODS] = {
 #define BY_AGENT(id, name, access, door, right, request, ...)		\
 	[METHOD_##id] = { request, on_##id },
-#include "common/method.def"
+#include "common/privsep/method.def"
 };
 
 /* ---- the door ---- */
@@ -459,6 +490,7 @@ agent_api_new(struct agent *a, const struct agent_api_ops *ops)
 	api->ops = *ops;
 	TAILQ_INIT(&api->waits);
 	TAILQ_INIT(&api->leaves);
+	TAILQ_INIT(&api->changes);
 	return api;
 }
 
@@ -508,6 +540,8 @@ agent_api_cancel(struct agent_wait *w)
 {
 	if (w->call != NULL)
 		w->api->ops.cancel(w->call, w->api->ops.route);
+	if (w->change != NULL)
+		api_change_detach(w->change);
 	TAILQ_REMOVE(&w->api->waits, w, entry);
 	acl_drop(w->acl);
 	free(w->secret);
@@ -517,6 +551,7 @@ agent_api_cancel(struct agent_wait *w)
 	schema_clear(&user_event_schema, &w->event);
 	schema_clear(&leaf_request_schema, &w->leaf);
 	crt_key_free(w->key);
+	free(w->root);
 	free(w);
 }
 
@@ -529,6 +564,7 @@ agent_api_free(struct agent_api *api)
 		return;
 	while ((w = TAILQ_FIRST(&api->waits)) != NULL)
 		agent_api_cancel(w);
+	api_changes_free(api);
 	agent_leaves_free(api);
 	user_events_clear(&api->events);
 	schema_clear(&msg_check_runs_schema, &api->runs);
@@ -547,8 +583,11 @@ handle(struct api_request *r, const struct handler *h, const uint8_t *p,
 		return h->fn(r);
 	r->body = xcalloc(1, h->request->size);
 	if (schema_decode_all(h->request, p, len, r->body, &why) == 0) {
+		r->schema = h->request;
+		r->len = len;
 		rc = h->fn(r);
-		schema_clear(h->request, r->body);
+		if (r->body != NULL)	/* api_change() can take it */
+			schema_clear(h->request, r->body);
 	} else
 		rc = def_error(r->err, sizeof(r->err), 400,
 		    "Request decode failed: %s", why);
@@ -583,10 +622,10 @@ agent_api_call(struct agent_api *api, const char *method, const uint8_t *p,
 	    r.err, sizeof(r.err));
 	if (caller->acl == NULL)
 		(void)def_error(r.err, sizeof(r.err), 403,
-		    "Permission denied");
+		    ERR_PERMISSION_DENIED);
 	else if (m != NULL && m->by != METHOD_BY_AGENT)
-		(void)snprintf(r.err, sizeof(r.err), "%s is not for an agent "
-		    "to answer", m->name);
+		(void)snprintf(r.err, sizeof(r.err),
+		    "%s is not an agent method", m->name);
 	else if (m != NULL) {
 		api->agent->by = m->read ? NULL : who_asks(caller);
 		done = handle(&r, &handlers[m->id], p, len) == 0;
@@ -634,7 +673,7 @@ uint64_t
 agent_api_run(struct agent_api *api, uint64_t now)
 {
 	struct agent_wait	*w;
-	uint64_t		 next = AGENT_NEVER;
+	uint64_t		 next = agent_leaves_run(api, now);
 again:
 	/* An answer may lead to another being cancelled: start over. */
 	TAILQ_FOREACH(w, &api->waits, entry)

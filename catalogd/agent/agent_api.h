@@ -6,9 +6,9 @@
 
 #include "catalogd/acl/rights.h"
 #include "catalogd/agent/agent.h"
-#include "common/acl.h"
-#include "common/call.h"
-#include "common/schema/acl.h"
+#include "common/acl/acl.h"
+#include "common/privsep/call.h"
+#include "common/types/acl.h"
 
 struct agent_api;
 struct agent_wait;
@@ -17,6 +17,14 @@ struct agent_api_ops {
 	/* Tells the servers what changed; is that still under way? */
 	void	(*push)(void *arg);
 	bool	(*pushing)(void *arg);
+	/*
+	 * Starts to write what the agent has staged.  Returns EINPROGRESS if
+	 * agent_api_stored() will follow, 0 if nothing needs to be written, or
+	 * an errno value.  NULL: nothing is stored.
+	 */
+	int	(*commit)(void *arg);
+	/* Follows each write.  If !applied, the files must be put back. */
+	void	(*end_commit)(bool applied, void *arg);
 	/* This agent has another token: servers may take what they refused. */
 	void	(*new_token)(void *arg);
 	/* More for Agent.Stats. */
@@ -63,6 +71,11 @@ struct agent_wait *agent_api_call(struct agent_api *, const char *method,
     const uint8_t *body, size_t len, const struct agent_caller *,
     uint64_t now, call_fn *, void *arg);
 void agent_api_cancel(struct agent_wait *);
+/*
+ * Reports the result of ops.commit: 0, an errno value, or EAGAIN if the files
+ * have changed meanwhile and the request must be staged again.
+ */
+void agent_api_stored(struct agent_api *, int error, uint64_t now);
 /* A user event "consul:event:NAME" that gossip brought. */
 void agent_api_event(struct agent_api *, const struct msg_event *);
 /* What checkd answered.  Takes its elements. */

@@ -9,7 +9,8 @@
 
 #include "catalogd/agent/agent_api.h"
 #include "catalogd/agent/user_event.h"
-#include "common/schema/connect.h"
+#include "common/base/duration.h"
+#include "common/types/connect.h"
 
 #define API_ERR_MAX	2048	/* a filter may be in it */
 #define API_WAIT_MAX_NS	(600 * NS_PER_S)
@@ -35,6 +36,8 @@ struct agent_wait {
 	char			*secret;
 	bool			 reads;		/* to be judged again */
 	bool			 asking;	/* what he may do */
+	/* A durable change: its write */
+	struct agent_change	*change;
 	/* Agent.Service: another hash */
 	char			*id, *hash;
 	/* Agent.EventList: another index; Agent.CheckRuns: another answer */
@@ -46,7 +49,15 @@ struct agent_wait {
 	/* Agent.Leaf: the servers' answer, or what there is at that time */
 	struct leaf_request	 leaf;
 	char			*key;
+	char			*root;		/* the ID of the active root */
 	uint64_t		 asked_ms, end_ms;
+};
+
+/* The blocking query for the CA's roots, while any leaf is cached. */
+struct root_watch {
+	void		*call;
+	uint64_t	 index;		/* of the last response; 0: none */
+	uint64_t	 next_ms;	/* the earliest start of a query */
 };
 
 struct agent_api {
@@ -58,11 +69,16 @@ struct agent_api {
 	TAILQ_HEAD(, agent_wait) waits;
 	TAILQ_HEAD(leaves, leaf) leaves;	/* agent_leaf.c */
 	size_t			 nleaves;
+	struct root_watch	 roots;
+	TAILQ_HEAD(, agent_change) changes;	/* the first is being written */
+	size_t			 nchanges, change_bytes;
 };
 
 struct api_request {
 	struct agent_api	*api;
 	void			*body;	/* by the method's schema */
+	struct schema		*schema;
+	size_t			 len;	/* of the encoded body */
 	const struct agent_caller *caller;	/* NULL: it has waited */
 	const struct acl	*acl;	/* what he may do */
 	uint64_t		 now;
@@ -82,8 +98,29 @@ void api_judge_again(struct agent_wait *, const struct api_request *);
 /* The end of a wait: it becomes a request again, to be answered. */
 void api_resume(struct agent_wait *, uint64_t now, struct api_request *);
 
+/*
+ * After a write has been applied, these answer once the servers have it, or
+ * after three seconds.  The first passes on an rc of -1 and does nothing else.
+ */
+int api_answer_when_synced(struct api_request *, int rc);
+void api_wait_until_synced(struct agent_wait *, uint64_t now);
+
+/* agent_change.c */
+struct api_change {
+	/* Obeys agent->staging.  Returns 0, or -1 with the error set. */
+	int		(*run)(struct api_request *);
+	const char	*failure;	/* starts the error of a failed write */
+};
+/* Stores and then applies a request.  Returns like a handler. */
+int api_change(struct api_request *, const struct api_change *);
+/* The caller has gone.  Its change is still made. */
+void api_change_detach(struct agent_change *);
+void api_changes_free(struct agent_api *);
+
 /* agent_leaf.c */
 void agent_leaves_free(struct agent_api *);
+/* Keeps the query for the roots open.  Returns when to call again. */
+uint64_t agent_leaves_run(struct agent_api *, uint64_t now);
 
 /* content_hash.c */
 uint64_t content_hash(const struct agent_service *);
@@ -93,6 +130,6 @@ uint64_t content_hash(const struct agent_service *);
  * error is set.
  */
 #define BY_AGENT(id, ...) int on_##id(struct api_request *);
-#include "common/method.def"
+#include "common/privsep/method.def"
 
 #endif

@@ -7,7 +7,7 @@
 
 #include <stddef.h>
 
-#include "common/definition.h"
+#include "common/model/definition.h"
 
 /* "400 Invalid ...": writes it and returns -1. */
 int def_error(char *err, size_t errlen, int code, const char *fmt, ...)

@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_api_int.h"
-#include "common/log.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/types/errors.h"
 
 #define FIRE_TIMEOUT_MS	30000
 #define REMOTE_EXEC	"_rexec"	/* not run here, whoever asks */
@@ -82,7 +84,7 @@ on_agent_event_fire(struct api_request *r)
 		return -1;
 	if (!acl_allows(r->acl, ACL_EVENT, MAY_WRITE, q->event.name))
 		return def_error(r->err, sizeof(r->err), 403,
-		    "Permission denied");
+		    ERR_PERMISSION_DENIED);
 	fire(r, q);
 	return 0;
 }
@@ -190,10 +192,18 @@ agent_api_event(struct agent_api *api, const struct msg_event *m)
 		log_warnx("event %s: dropped: %s", str_or(m->name, ""), why);
 		return;
 	}
+	/* A server of 0.4 or of Consul authorizes only the outer name. */
+	if (strcmp(m->name + strlen(USER_EVENT_PREFIX),
+	    str_or(e.name, "")) != 0) {
+		log_warnx("event %s: dropped: its payload has another name",
+		    m->name);
+		schema_clear(&user_event_schema, &e);
+		return;
+	}
 	e.ltime = m->ltime;
 	if (e.version > USER_EVENT_VERSION)
-		log_warnx("event %s: version %llu may say more than is "
-		    "understood here", str_or(e.name, ""),
+		log_warnx("event %s: version %llu is newer than this agent "
+		    "supports; some fields may be ignored", str_or(e.name, ""),
 		    (unsigned long long)e.version);
 	if (strcmp(str_or(e.name, ""), REMOTE_EXEC) == 0)
 		log_info("event %s: ignored: remote execution is not "

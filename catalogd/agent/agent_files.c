@@ -5,15 +5,16 @@
  */
 #include <dirent.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/agent_persist.h"
-#include "common/log.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/file_batch.h"
+#include "common/base/log.h"
 
 #define FILE_BYTES_MAX	(1u << 20)	/* a definition is a few hundred */
 #define FILES_MAX	100000
@@ -28,8 +29,23 @@ static const char *const subdir[NDIRS] = {
 struct text { char *name, *text; size_t len; };
 struct clocks { uint64_t now_ms; int64_t wall_s; };
 
+/* The files of one request. */
+struct commit {
+	struct agent_files	*files;
+	struct file_batch	 batch;
+	struct strs		 services, checks;	/* their IDs */
+	bool			 tokens;
+};
+
 struct agent_files {
-	char	*dir;			/* NULL: nothing is kept */
+	char		*dir;		/* NULL: nothing is kept */
+	struct writer	*writer;
+	struct commit	*staged;	/* being collected, or NULL */
+	struct commit	*written;	/* until agent_files_end_commit() */
+	bool		 outdated;	/* a file was dropped during that */
+	writer_done_fn	*done;
+	void		*arg;
+	int		 last_error;	/* of background writes */
 };
 
 /* ---- reading a directory ---- */
@@ -101,7 +117,7 @@ path_of(const struct agent_files *f, int which, const char *id)
 }
 
 struct agent_files *
-agent_files_open(const char *dir)
+agent_files_open(const char *dir, struct writer *writer)
 {
 	struct agent_files	*f = xcalloc(1, sizeof(*f));
 	char			*path;
@@ -109,12 +125,13 @@ agent_files_open(const char *dir)
 
 	if (str_empty(dir))
 		return f;
+	f->writer = writer;
 	/* "/" would make "//services". */
 	f->dir = xstrdup(strcmp(dir, "/") == 0 ? "" : dir);
 	for (i = 0; i < NDIRS; i++) {
 		xasprintf(&path, "%s/%s", f->dir, subdir[i]);
 		if (dir_make(path, 0700) == -1) {
-			log_warn("cannot make %s", path);
+			log_warn("cannot create %s", path);
 			free(path);
 			agent_files_free(f);
 			return NULL;
@@ -129,110 +146,250 @@ agent_files_free(struct agent_files *f)
 {
 	if (f == NULL)
 		return;
+	if (f->dir != NULL)
+		(void)writer_wait(f->writer, 0);
 	free(f->dir);
 	free(f);
 }
 
-/* ---- writing ---- */
+/* ---- writes that a request waits for ---- */
 
-static int
-save(struct agent_files *f, int which, const char *id, struct schema *schema,
-    const void *obj)
+static struct commit *
+staged(struct agent_files *f)
 {
-	size_t	 len;
-	char	*text, *path;
-	int	 rc;
-
-	if (f->dir == NULL)
-		return 0;
-	text = persist_encode(schema, obj, &len);
-	path = path_of(f, which, id);
-	if ((rc = file_write_atomic(path, text, len, 0600)) == -1)
-		log_warn("cannot write %s for %s", path, id);
-	free(path);
-	free(text);
-	return rc;
+	if (f->staged == NULL) {
+		f->staged = xcalloc(1, sizeof(*f->staged));
+		f->staged->files = f;
+	}
+	return f->staged;
 }
 
-/* A deregistration is acknowledged: it is not to come back after a crash.  A
- * state may. */
+/* obj is NULL to remove the file. */
+static void
+stage(struct agent_files *f, int which, const char *id, struct schema *schema,
+    const void *obj)
+{
+	struct commit	*c;
+	size_t		 len;
+	char		*text = NULL, *path;
+
+	if (f->dir == NULL)
+		return;
+	c = staged(f);
+	if (obj != NULL)
+		text = persist_encode(schema, obj, &len);
+	path = path_of(f, which, id);
+	file_batch_add(&c->batch, path, text);
+	strs_add(which == DIR_SERVICES ? &c->services : &c->checks, id);
+	free(path);
+	free(text);
+}
+
+void
+agent_files_stage_service(struct agent_files *f, const char *id,
+    const struct local_service *s)
+{
+	char				 remote[] = "remote";
+	struct persisted_service	 p = { .source = remote };
+
+	if (s != NULL) {
+		p.token = s->token;
+		p.service = s->svc;	/* borrowed */
+	}
+	stage(f, DIR_SERVICES, id, &persisted_service_schema,
+	    s == NULL ? NULL : &p);
+}
+
+void
+agent_files_stage_check(struct agent_files *f, const char *id,
+    const struct local_check *c, uint64_t now, int64_t wall_ns)
+{
+	char			 remote[] = "remote";
+	struct persisted_check	 p = { .source = remote };
+	struct check_def	 def;
+
+	if (c != NULL) {
+		def = c->def;		/* borrowed */
+		p.check = c->chk;
+		p.chk_type = c->kind == CHECK_NONE ? NULL : &def;
+		p.token = c->token;
+	}
+	if (c != NULL && c->until != AGENT_NEVER)
+		p.until = (wall_ns + (int64_t)(c->until > now ?
+		    c->until - now : 0) * NS_PER_MS) / NS_PER_S;
+	stage(f, DIR_CHECKS, id, &persisted_check_schema,
+	    c == NULL ? NULL : &p);
+}
+
+void
+agent_files_stage_tokens(struct agent_files *f, const char *text)
+{
+	char	*path;
+
+	if (f->dir == NULL)
+		return;
+	xasprintf(&path, "%s/" TOKENS_FILE, f->dir);
+	file_batch_add(&staged(f)->batch, path, text);
+	f->staged->tokens = true;
+	free(path);
+}
+
+static void
+commit_free(struct commit *c)
+{
+	file_batch_clear(&c->batch);
+	strs_clear(&c->services);
+	strs_clear(&c->checks);
+	free(c);
+}
+
+static int
+commit_work(void *arg)
+{
+	struct commit	*c = arg;
+
+	return file_batch_commit(&c->batch);
+}
+
+/* Passes the staged files to the writer.  Returns 0 or an errno value. */
+static int
+commit_start(struct agent_files *f, writer_done_fn *done)
+{
+	struct commit	*c = f->staged;
+	int		 error;
+
+	f->staged = NULL;
+	error = writer_run(f->writer, commit_work, done, c, c->batch.bytes);
+	if (error != 0)
+		commit_free(c);
+	return error;
+}
+
+static void
+on_commit(void *arg, int error)
+{
+	struct commit		*c = arg;
+	struct agent_files	*f = c->files;
+
+	if (error != 0)
+		log_warnx("cannot store a change to this agent in the data "
+		    "directory: %s", writer_strerror(error));
+	f->written = c;
+	f->done(f->arg, error == 0 && f->outdated ? EAGAIN : error);
+}
+
+int
+agent_files_commit(struct agent_files *f, writer_done_fn *done, void *arg)
+{
+	int	error;
+
+	if (f->staged == NULL)
+		return 0;
+	f->outdated = false;
+	f->done = done;
+	f->arg = arg;
+	return (error = commit_start(f, on_commit)) == 0 ? EINPROGRESS : error;
+}
+
+static void
+log_undo_failure(int error)
+{
+	if (error != 0)
+		log_warnx("cannot undo a failed change in the data directory: "
+		    "%s; it can take effect at the next start",
+		    writer_strerror(error));
+}
+
+static void
+on_undo(void *arg, int error)
+{
+	log_undo_failure(error);
+	commit_free(arg);
+}
+
+/* Rewrites the files of a commit from the agent's current state. */
+static void
+undo(struct agent_files *f, const struct commit *c, struct agent *a,
+    uint64_t now, int64_t wall_ns)
+{
+	const struct local_service	*s;
+	const struct local_check	*chk;
+	char				*text;
+	size_t				 i;
+
+	for (i = 0; i < c->services.n; i++) {
+		s = agent_service_find(a, c->services.item[i]);
+		agent_files_stage_service(f, c->services.item[i],
+		    s != NULL && s->source == AGENT_REMOTE ? s : NULL);
+	}
+	for (i = 0; i < c->checks.n; i++) {
+		chk = agent_check_find(a, c->checks.item[i]);
+		agent_files_stage_check(f, c->checks.item[i], chk != NULL &&
+		    chk->source == AGENT_REMOTE ? chk : NULL, now, wall_ns);
+	}
+	if (c->tokens) {
+		text = tokens_file_with(a->tokens, OWN_TOKENS, NULL);
+		agent_files_stage_tokens(f, text);
+		free(text);
+	}
+	log_undo_failure(commit_start(f, on_undo));
+}
+
+void
+agent_files_end_commit(struct agent_files *f, bool applied, struct agent *a,
+    uint64_t now, int64_t wall_ns)
+{
+	if (!applied && f->written->batch.began)
+		undo(f, f->written, a, now, wall_ns);
+	commit_free(f->written);
+	f->written = NULL;
+}
+
+/* ---- background writes ---- */
+
+/* Logs a run of equal errors once. */
+static void
+on_change(void *arg, int error)
+{
+	struct agent_files	*f = arg;
+
+	if (error != 0 && error != f->last_error)
+		log_warnx("cannot update the stored services and checks: %s",
+		    writer_strerror(error));
+	f->last_error = error;
+}
+
+/* Frees path. */
+static void
+change(struct agent_files *f, enum writer_op op, char *path, const char *text)
+{
+	struct writer_file	 file = { op, path, text,
+				    text == NULL ? 0 : strlen(text), 0600 };
+	int			 error;
+
+	if ((error = writer_change(f->writer, &file, on_change, f)) != 0)
+		on_change(f, error);
+	free(path);
+}
+
 static void
 drop(struct agent_files *f, int which, const char *id)
 {
-	char	*path;
-	int	 rc;
-
 	if (f->dir == NULL)
 		return;
-	path = path_of(f, which, id);
-	rc = which == DIR_STATE ? unlink(path) : file_remove(path);
-	if (rc == -1 && errno != ENOENT)
-		log_warn("cannot remove %s of %s", path, id);
-	free(path);
+	f->outdated |= which != DIR_STATE;
+	change(f, which == DIR_STATE ? WRITER_REMOVE_LAZY : WRITER_REMOVE,
+	    path_of(f, which, id), NULL);
 }
 
 /* Without fsync: a lost state costs a check its memory and nothing else. */
-static void
-write_plain(const char *path, const char *text, size_t len)
-{
-	char	*tmp;
-	ssize_t	 n;
-	int	 fd;
-
-	xasprintf(&tmp, "%s.new", path);
-	fd = open(tmp, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-	if (fd == -1) {
-		log_warn("cannot write %s", tmp);
-		free(tmp);
-		return;
-	}
-	n = write(fd, text, len);
-	if (n == -1 || (size_t)n != len)
-		log_warn("cannot write %s", tmp);
-	else if (rename(tmp, path) == -1)
-		log_warn("cannot rename %s", tmp);
-	close(fd);
-	free(tmp);
-}
-
-int
-agent_files_save_service(struct agent_files *f, const struct local_service *s)
-{
-	struct persisted_service	 p;
-	char				 remote[] = "remote";
-
-	memset(&p, 0, sizeof(p));
-	p.token = s->token;
-	p.service = s->svc;	/* borrowed */
-	p.source = remote;
-	return save(f, DIR_SERVICES, s->svc.id, &persisted_service_schema, &p);
-}
-
-int
-agent_files_save_check(struct agent_files *f, const struct local_check *c,
-    int64_t until_s)
-{
-	struct persisted_check	 p;
-	struct check_def	 def = c->def;	/* borrowed */
-	char			 remote[] = "remote";
-
-	memset(&p, 0, sizeof(p));
-	p.check = c->chk;
-	p.chk_type = c->kind == CHECK_NONE ? NULL : &def;
-	p.token = c->token;
-	p.source = remote;
-	p.until = until_s;
-	return save(f, DIR_CHECKS, c->chk.check_id, &persisted_check_schema,
-	    &p);
-}
-
 void
 agent_files_save_state(struct agent_files *f, const char *id,
     const char *status, const char *output, int64_t expires_s)
 {
 	struct persisted_state	 p;
 	size_t			 len;
-	char			*text, *path;
+	char			*text;
 
 	if (f->dir == NULL)
 		return;
@@ -241,9 +398,7 @@ agent_files_save_state(struct agent_files *f, const char *id,
 	p.output = (char *)(uintptr_t)output;
 	p.expires = expires_s;
 	text = persist_encode(&persisted_state_schema, &p, &len);
-	path = path_of(f, DIR_STATE, id);
-	write_plain(path, text, len);
-	free(path);
+	change(f, WRITER_REPLACE_LAZY, path_of(f, DIR_STATE, id), text);
 	free(text);
 }
 
@@ -269,14 +424,12 @@ void
 agent_files_alive(struct agent_files *f, int64_t wall_s)
 {
 	char	*path, text[32];
-	int	 n;
 
 	if (f->dir == NULL)
 		return;
-	n = snprintf(text, sizeof(text), "%lld\n", (long long)wall_s);
+	(void)snprintf(text, sizeof(text), "%lld\n", (long long)wall_s);
 	xasprintf(&path, "%s/alive", f->dir);
-	write_plain(path, text, (size_t)n);
-	free(path);
+	change(f, WRITER_REPLACE_LAZY, path, text);
 }
 
 /* ---- loading ---- */

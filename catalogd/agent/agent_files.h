@@ -13,6 +13,7 @@
 #define CATALOGD_AGENT_FILES_H
 
 #include "catalogd/agent/agent.h"
+#include "common/net/writer.h"
 
 #define ALIVE_EVERY_MS	60000
 
@@ -22,7 +23,8 @@ struct agent_files;
  * Makes what is missing; NULL when it cannot (logged).  dir "": nothing is
  * kept, everything succeeds.
  */
-struct agent_files *agent_files_open(const char *dir);
+struct agent_files *agent_files_open(const char *dir, struct writer *);
+/* Waits for the writer first. */
 void agent_files_free(struct agent_files *);
 
 /* What was stored: states first, services after those in files, then checks. */
@@ -31,12 +33,27 @@ void agent_files_services(struct agent_files *, struct agent *, uint64_t now);
 void agent_files_checks(struct agent_files *, struct agent *, uint64_t now,
     int64_t wall_s);
 
-void agent_files_alive(struct agent_files *, int64_t wall_s);
-int agent_files_save_service(struct agent_files *,
+/*
+ * These collect the files of one request, as struct agent_ops describes.  now
+ * and wall_ns are the same moment on the monotonic and the wall clock.
+ */
+void agent_files_stage_service(struct agent_files *, const char *id,
     const struct local_service *);
-/* until_s: when a maintenance mode ends; 0: it does not. */
-int agent_files_save_check(struct agent_files *, const struct local_check *,
-    int64_t until_s);
+void agent_files_stage_check(struct agent_files *, const char *id,
+    const struct local_check *, uint64_t now, int64_t wall_ns);
+void agent_files_stage_tokens(struct agent_files *, const char *text);
+/*
+ * Starts to write them.  Returns 0 if there are none, an errno value, or
+ * EINPROGRESS.  In that case done is called later as agent_api_stored()
+ * describes, and must call agent_files_end_commit().  That puts the files back
+ * to the agent's state unless the request was applied.
+ */
+int agent_files_commit(struct agent_files *, writer_done_fn *done, void *arg);
+void agent_files_end_commit(struct agent_files *, bool applied, struct agent *,
+    uint64_t now, int64_t wall_ns);
+
+/* These queue a change in the background.  A failure is logged. */
+void agent_files_alive(struct agent_files *, int64_t wall_s);
 void agent_files_save_state(struct agent_files *, const char *id,
     const char *status, const char *output, int64_t expires_s);
 void agent_files_drop_service(struct agent_files *, const char *id);

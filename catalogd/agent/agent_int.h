@@ -31,8 +31,6 @@ void agent_check_replace(struct agent *, struct local_check *,
 /* Status at once, output alone with delay. */
 void agent_set_state(struct agent *, struct local_check *, const char *status,
     const char *output, uint64_t now);
-/* Alias checks of this node, after anything else changed. */
-void agent_aliases(struct agent *, uint64_t now);
 /* Service name and tags are the service's, as the servers will have it. */
 void agent_check_bind(struct agent *, struct health_check *);
 void agent_probe_start(struct agent *, struct local_check *);

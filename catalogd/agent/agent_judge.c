@@ -2,11 +2,18 @@
  * Who may change this node's services and checks, and read them.  See
  * agent_judge.h; the errors are Consul's.
  */
+#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "catalogd/agent/agent_judge.h"
+#include "common/types/errors.h"
+#include "common/types/limits.h"
 
-#define NO_RIGHT	"Permission denied: Missing %s:write on %s"
+#define NO_RIGHT	ERR_PERMISSION_DENIED ": Missing %s:write on %s"
+#define NO_ROOM		"this agent has too many %s (limit: %d); deregister " \
+			"those that are no longer used"
 
 /* service empty: it is the node's. */
 static int
@@ -22,19 +29,52 @@ may_write(const struct agent *a, const struct acl *acl, const char *service,
 	    def_error(err, errlen, 403, NO_RIGHT, "service", service);
 }
 
+/* Returns the spelling of an ID that sorts first.  The caller frees it. */
+static char *
+first_spelling(const char *id)
+{
+	char	*copy = xstrdup(id);
+
+	for (char *p = copy; *p != '\0'; p++)
+		*p = (char)toupper((unsigned char)*p);
+	return copy;
+}
+
+/*
+ * The catalog ignores the case of IDs, so an ID stands for every local service
+ * that has it in any case.  "consul" is the leader's entry for a server.
+ */
+static bool
+may_replace_service(struct agent *a, const struct acl *acl, const char *id)
+{
+	struct local_service	*s, key = { .svc.id = first_spelling(id) };
+
+	s = RB_NFIND(local_services, &a->services, &key);
+	free(key.svc.id);
+	for (; s != NULL && strcasecmp(s->svc.id, id) == 0;
+	    s = RB_NEXT(local_services, &a->services, s))
+		if (!s->deleted &&
+		    !acl_allows(acl, ACL_SERVICE, MAY_WRITE, s->svc.service))
+			return false;
+	return strcasecmp(id, "consul") != 0 ||
+	    acl_allows(acl, ACL_SERVICE, MAY_WRITE, "consul");
+}
+
 int
 judge_service(struct agent *a, const struct acl *acl,
     const struct node_service *svc, char *err, size_t errlen)
 {
-	struct local_service	*old = agent_service_find(a, svc->id);
-	const char		*of = svc->proxy.destination_service_name;
+	const char	*of = svc->proxy.destination_service_name;
 
 	if (may_write(a, acl, svc->service, err, errlen) == -1)
 		return -1;
-	if (old != NULL && !acl_allows(acl, ACL_SERVICE, MAY_WRITE,
-	    old->svc.service))
+	if (!may_replace_service(a, acl, str_or(svc->id, "")))
 		return def_error(err, errlen, 403, NO_RIGHT, "service",
 		    svc->service);
+	if (a->nservices >= QUOTA_NODE_SERVICES && !acl_is_manager(acl) &&
+	    agent_service_find(a, svc->id) == NULL)
+		return def_error(err, errlen, 400, NO_ROOM, "services",
+		    QUOTA_NODE_SERVICES);
 	/* Who asks for that service may be given its proxy. */
 	if (strcmp(str_or(svc->kind, ""), "connect-proxy") == 0 &&
 	    !acl_allows(acl, ACL_SERVICE, MAY_WRITE, str_or(of, "")))
@@ -47,10 +87,29 @@ int
 judge_check_id(struct agent *a, const struct acl *acl, const char *id,
     char *err, size_t errlen)
 {
-	struct local_check	*old = agent_check_find(a, id);
+	struct local_check	*c, key = { 0 };
+	struct local_service	*s;
+	const char		*owner;
 
-	return old == NULL ? 0 :
-	    may_write(a, acl, old->chk.service_name, err, errlen);
+	if (acl_is_manager(acl) || id == NULL)
+		return 0;
+	if (a->nchecks >= QUOTA_NODE_CHECKS && agent_check_find(a, id) == NULL)
+		return def_error(err, errlen, 400, NO_ROOM, "checks",
+		    QUOTA_NODE_CHECKS);
+	/* As for services, case is ignored, and the leader has an entry. */
+	key.chk.check_id = first_spelling(id);
+	c = RB_NFIND(local_checks, &a->checks, &key);
+	free(key.chk.check_id);
+	for (; c != NULL && strcasecmp(c->chk.check_id, id) == 0;
+	    c = RB_NEXT(local_checks, &a->checks, c))
+		if (!c->deleted &&
+		    may_write(a, acl, c->chk.service_name, err, errlen) == -1)
+			return -1;
+	if ((owner = check_id_reserved_for(id)) == NULL)
+		return 0;
+	s = agent_service_find(a, owner);
+	return may_write(a, acl, s == NULL ? NULL : s->svc.service, err,
+	    errlen);
 }
 
 int
@@ -78,17 +137,19 @@ judge_service_change(struct agent *a, const struct acl *acl, const char *id,
 	if (s != NULL)
 		return may_write(a, acl, s->svc.service, err, errlen);
 	return !a->cat.acl.enabled ? 0 : def_error(err, errlen, 500,
-	    "Unknown service {\"%s\" {}}", str_or(id, ""));
+	    ERR_UNKNOWN_SERVICE " {\"%s\" {}}", str_or(id, ""));
 }
 
 int
 judge_check_change(struct agent *a, const struct acl *acl, const char *id,
     char *err, size_t errlen)
 {
-	if (agent_check_find(a, id) != NULL)
-		return judge_check_id(a, acl, id, err, errlen);
+	struct local_check	*c = agent_check_find(a, id);
+
+	if (c != NULL)
+		return may_write(a, acl, c->chk.service_name, err, errlen);
 	return !a->cat.acl.enabled ? 0 : def_error(err, errlen, 500,
-	    "Unknown check \"%s\"", str_or(id, ""));
+	    ERR_UNKNOWN_CHECK " \"%s\"", str_or(id, ""));
 }
 
 bool

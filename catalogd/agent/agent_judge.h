@@ -7,7 +7,7 @@
 #define CATALOGD_AGENT_JUDGE_H
 
 #include "catalogd/agent/agent.h"
-#include "common/acl.h"
+#include "common/acl/acl.h"
 
 /* 0, or -1 with "CODE text" in err. */
 

@@ -6,21 +6,28 @@
  *	else           -> the trust domain is asked for -> the servers sign
  *
  * A certificate is kept for who asked with the same token, until half of its
- * life is over.
+ * life is over or the CA has another active root.
  */
 #include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/agent_api_int.h"
-#include "common/crt.h"
+#include "common/base/duration.h"
+#include "common/pki/identity.h"
+#include "common/pki/x509.h"
+#include "common/types/errors.h"
 
 #define CALL_MS		30000
+#define EARLY_MS	60000	/* to keep a certificate that is not valid yet */
 #define KEPT_MAX	256
+#define WATCH_MS	300000	/* how long a query for the roots blocks */
+#define WATCH_GAP_MS	2000	/* between the starts of two such queries */
 
 struct leaf {
 	TAILQ_ENTRY(leaf)	 entry;		/* the newest first */
 	char			*service, *secret;
+	char			*root;		/* the ID of its root */
 	struct issued_cert	 issued;
 	uint64_t		 renew_ms;
 };
@@ -32,13 +39,69 @@ leaf_free(struct agent_api *api, struct leaf *l)
 	api->nleaves--;
 	schema_clear(&issued_cert_schema, &l->issued);
 	free(l->service);
+	free(l->root);
 	crt_key_free(l->secret);
 	free(l);
 }
 
+/* ---- changes of the root ---- */
+
+static void
+watch_reset(struct agent_api *api)
+{
+	if (api->roots.call != NULL)
+		api->ops.cancel(api->roots.call, api->ops.route);
+	api->roots.call = NULL;
+	api->roots.index = 0;
+}
+
+static void
+on_roots(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct agent_api	*api = arg;
+	struct ca_roots		 a;
+	struct leaf		*l;
+
+	(void)error;
+	api->roots.call = NULL;
+	api->roots.index = 0;
+	api->agent->ops.changed(api->agent->ops.arg);
+	if (status != CALL_OK ||
+	    schema_decode_all(&ca_roots_schema, body, len, &a, NULL) == -1)
+		return;
+	api->roots.index = a.index;
+	TAILQ_FOREACH(l, &api->leaves, entry)
+		if (!str_empty(a.active) && strcmp(l->root, a.active) != 0)
+			l->renew_ms = 0;
+	schema_clear(&ca_roots_schema, &a);
+}
+
+uint64_t
+agent_leaves_run(struct agent_api *api, uint64_t now)
+{
+	struct dc_request	 q = {
+		.datacenter = api->agent->conf.datacenter,
+		.min_query_index = api->roots.index,
+		.max_query_time = WATCH_MS * NS_PER_MS
+	};
+
+	if (api->nleaves == 0 || api->roots.call != NULL)
+		return AGENT_NEVER;
+	if (now < api->roots.next_ms)
+		return api->roots.next_ms;
+	api->roots.next_ms = now + WATCH_GAP_MS;
+	api->roots.call = api->ops.call("ConnectCA.Roots", &dc_request_schema,
+	    &q, WATCH_MS + CALL_MS, on_roots, api, api->ops.route);
+	return AGENT_NEVER;
+}
+
+/* ---- the cache ---- */
+
 void
 agent_leaves_free(struct agent_api *api)
 {
+	watch_reset(api);
 	while (!TAILQ_EMPTY(&api->leaves))
 		leaf_free(api, TAILQ_FIRST(&api->leaves));
 }
@@ -70,11 +133,25 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 	l = xcalloc(1, sizeof(*l));
 	l->service = xstrdup(w->leaf.service);
 	l->secret = xstrdup(w->secret);
+	l->root = xstrdup(w->root);
 	l->issued = *issued;
 	l->renew_ms = w->asked_ms + (uint64_t)((gotime_ns(&issued->to) - from) /
 	    2 / NS_PER_MS);
 	TAILQ_INSERT_HEAD(&api->leaves, l, entry);
 	api->nleaves++;
+	/* The root may have changed while the servers were signing. */
+	watch_reset(api);
+	api->agent->ops.changed(api->agent->ops.arg);
+}
+
+/* Replaces a certificate soon if the leader's clock was ahead when it signed. */
+static void
+leaf_check_clock(const struct agent_api *api, struct leaf *l, uint64_t now)
+{
+	if (l != NULL && api->ops.wall_ns != NULL &&
+	    gotime_ns(&l->issued.from) > api->ops.wall_ns(api->ops.arg) &&
+	    l->renew_ms > now + EARLY_MS)
+		l->renew_ms = now + EARLY_MS;
 }
 
 /* ---- a new one ---- */
@@ -104,7 +181,7 @@ on_signed(enum call_status status, const char *error, const uint8_t *body,
 	}
 	if (schema_decode_all(&issued_cert_schema, body, len, &issued, NULL) ==
 	    -1) {
-		fail(w, CALL_ERROR, "malformed answer of ConnectCA.Sign");
+		fail(w, CALL_ERROR, "malformed response to ConnectCA.Sign");
 		return;
 	}
 	w->call = NULL;
@@ -121,16 +198,13 @@ make_request(const char *service, const char *datacenter, const char *domain,
     char **key, char **csr)
 {
 	GENERAL_NAMES	*names = GENERAL_NAMES_new();
-	struct wbuf	 w;
-	char		*uri;
+	struct identity	 id = {
+		.role = IDENTITY_SERVICE, .name = (char *)(uintptr_t)service,
+		.datacenter = (char *)(uintptr_t)datacenter
+	};
+	char		*uri = identity_uri(&id, domain);
 	bool		 ok;
 
-	wb_init(&w, 0);
-	wb_printf(&w, "spiffe://%s/ns/default/dc/", domain);
-	wb_escaped(&w, datacenter, "");
-	wb_str(&w, "/svc/");
-	wb_escaped(&w, service, "");
-	uri = wb_detach_str(&w);
 	ok = names != NULL && crt_push_name(names, GEN_URI, uri, strlen(uri)) &&
 	    crt_request(service, ".svc.default", names, key, csr);
 	free(uri);
@@ -154,9 +228,10 @@ on_domain(enum call_status status, const char *error, const uint8_t *body,
 		return;
 	}
 	if (schema_decode_all(&ca_roots_schema, body, len, &a, NULL) == -1) {
-		fail(w, CALL_ERROR, "malformed answer of ConnectCA.Roots");
+		fail(w, CALL_ERROR, "malformed response to ConnectCA.Roots");
 		return;
 	}
+	str_set(&w->root, str_or(a.active, ""));
 	crt_key_free(w->key);
 	w->key = NULL;
 	if (make_request(w->leaf.service, str_or(q.datacenter, ""),
@@ -164,8 +239,8 @@ on_domain(enum call_status status, const char *error, const uint8_t *body,
 		w->call = api->ops.call("ConnectCA.Sign", &sign_request_schema,
 		    &q, CALL_MS, on_signed, w, api->ops.route);
 	else
-		fail(w, CALL_ERROR, "no request for a certificate could be "
-		    "made");
+		fail(w, CALL_ERROR,
+		    "cannot create a certificate signing request");
 	free(q.csr);
 	schema_clear(&ca_roots_schema, &a);
 }
@@ -175,7 +250,7 @@ renew(struct agent_wait *w, uint64_t now)
 {
 	struct agent_api	*api = w->api;
 	struct dc_request	 q = {
-		.datacenter = api->agent->conf.datacenter, .allow_stale = true
+		.datacenter = api->agent->conf.datacenter
 	};
 
 	w->until = AGENT_NEVER;
@@ -208,10 +283,17 @@ leaf_answer(struct agent_wait *w, uint64_t now)
 {
 	const struct leaf	*l;
 	struct api_request	 r;
+	bool			 allowed;
 
 	l = leaf_find(w->api, w->leaf.service, w->secret);
+	allowed = acl_allows(w->acl, ACL_SERVICE, MAY_WRITE, w->leaf.service);
 	api_resume(w, now, &r);
-	api_answer(&r, &issued_cert_schema, &l->issued);
+	if (allowed) {
+		api_answer(&r, &issued_cert_schema, &l->issued);
+		return;
+	}
+	(void)def_error(r.err, sizeof(r.err), 403, ERR_PERMISSION_DENIED);
+	api_error(&r);
 }
 
 int
@@ -219,7 +301,7 @@ on_agent_leaf(struct api_request *r)
 {
 	const struct leaf_request	*q = r->body;
 	const char			*secret = str_or(r->caller->shown, "");
-	const struct leaf		*l;
+	struct leaf			*l;
 	struct agent_wait		*w;
 	int64_t				 ns = API_WAIT_MAX_NS;
 
@@ -228,8 +310,9 @@ on_agent_leaf(struct api_request *r)
 		    "URI must be either service or agent");
 	if (!acl_allows(r->acl, ACL_SERVICE, MAY_WRITE, q->service))
 		return def_error(r->err, sizeof(r->err), 403,
-		    "Permission denied");
+		    ERR_PERMISSION_DENIED);
 	l = leaf_find(r->api, q->service, secret);
+	leaf_check_clock(r->api, l, r->now);
 	if (l != NULL && r->now < l->renew_ms &&
 	    (q->index == 0 || l->issued.modify_index > q->index)) {
 		api_answer(r, &issued_cert_schema, &l->issued);
@@ -239,7 +322,8 @@ on_agent_leaf(struct api_request *r)
 		ns = q->wait;
 	w = api_wait(r, AGENT_NEVER, leaf_over, leaf_answer);
 	schema_copy(&leaf_request_schema, &w->leaf, q);
-	w->secret = xstrdup(secret);
+	api_judge_again(w, r);
+	str_set(&w->secret, secret);
 	w->end_ms = r->now + (uint64_t)(ns / NS_PER_MS);
 	if (l == NULL || r->now >= l->renew_ms)
 		renew(w, r->now);

@@ -4,14 +4,14 @@
  * difference must survive), and durations are numbers.  Ours have a checksum
  * more, and of a check's definition only what it says.
  */
-#include <md5.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
 
 #include "catalogd/agent/agent_persist.h"
-#include "common/util.h"
+#include "common/base/digest.h"
+#include "common/base/util.h"
 
 /* The rows of the common list, with nil shown as null. */
 #define NULL_ROW(T, kind, sub, member, wire, flags, aliases)		\
@@ -120,7 +120,7 @@ decode(struct schema *s, const char *text, size_t len, void *obj, char *err,
 
 	memset(obj, 0, s->size);
 	if (sum_wrong(text, len)) {
-		snprintf(err, errlen, "it does not check out");
+		snprintf(err, errlen, "checksum mismatch");
 		return -1;
 	}
 	if ((j = json_parse(text, len, err, errlen)) == NULL)
@@ -141,7 +141,7 @@ persist_decode_service(const char *text, size_t len,
 	if (!str_empty(p->service.service))
 		return 0;
 	schema_clear(&persisted_service_schema, p);
-	snprintf(err, errlen, "no service name in it");
+	snprintf(err, errlen, "the file has no service name");
 	return -1;
 }
 
@@ -154,7 +154,7 @@ persist_decode_check(const char *text, size_t len, struct persisted_check *p,
 	if (!str_empty(p->check.check_id))
 		return 0;
 	schema_clear(&persisted_check_schema, p);
-	snprintf(err, errlen, "no check id in it");
+	snprintf(err, errlen, "the file has no check ID");
 	return -1;
 }
 
@@ -167,18 +167,15 @@ persist_decode_state(const char *text, size_t len, struct persisted_state *p,
 	if (!str_empty(p->check_id))
 		return 0;
 	schema_clear(&persisted_state_schema, p);
-	snprintf(err, errlen, "no check id in it");
+	snprintf(err, errlen, "the file has no check ID");
 	return -1;
 }
 
 void
 persist_name(const char *id, char out[PERSIST_NAME_LEN])
 {
-	MD5_CTX	 ctx;
-	uint8_t	 sum[MD5_DIGEST_LENGTH];
+	uint8_t	 sum[DIGEST_MD5_LEN];
 
-	MD5Init(&ctx);
-	MD5Update(&ctx, (const uint8_t *)id, strlen(id));
-	MD5Final(sum, &ctx);
+	digest_md5(id, strlen(id), sum);
 	hex_encode(sum, sizeof(sum), out);
 }

@@ -6,8 +6,8 @@
 #ifndef CATALOGD_AGENT_PERSIST_H
 #define CATALOGD_AGENT_PERSIST_H
 
-#include "common/schema/conf.h"
-#include "common/schema/rpc.h"
+#include "common/types/conf.h"
+#include "common/types/rpc.h"
 
 #define PERSISTED_SERVICE(F, T)						\
 	F(T, STR, , token, "Token", 0, NULL)				\

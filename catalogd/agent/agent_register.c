@@ -10,6 +10,8 @@
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/alias.h"
+#include "common/base/duration.h"
+#include "common/types/names.h"
 
 #define NODE_MAINT_DEFAULT						\
 	"Maintenance mode is enabled for this node, but no reason was "	\
@@ -62,7 +64,7 @@ check_initial(struct agent *a, struct local_check *old, struct add *n)
 	enum check_kind		 kind = check_def_kind(&n->def);
 
 	if (str_empty(n->chk.status))
-		str_set(&n->chk.status, "critical");
+		str_set(&n->chk.status, HEALTH_CRITICAL);
 	str_set(&n->chk.output, "");
 	if (old != NULL && !old->deleted) {
 		str_set(&n->chk.status, old->chk.status);
@@ -99,7 +101,7 @@ check_begin(struct agent *a, struct local_check *c, uint64_t left_ms,
 		agent_wake_by(a, c->ttl_at);
 	} else if (c->kind == CHECK_DOCKER)
 		str_set(&c->chk.output,
-		    "Docker checks are not run by this agent");
+		    "This agent does not support Docker checks");
 	/* The caller looks at all aliases when it is done. */
 	agent_probe_start(a, c);
 }
@@ -111,7 +113,7 @@ ttl_start(struct agent *a, struct local_check *c, bool update, uint64_t now)
 	c->ttl_at = now + (uint64_t)(c->def.ttl / NS_PER_MS);
 	agent_wake_by(a, c->ttl_at);
 	/* Without a state on disk it is critical after a restart anyway. */
-	if (!update && strcmp(c->chk.status, "critical") == 0)
+	if (!update && strcmp(c->chk.status, HEALTH_CRITICAL) == 0)
 		return;
 	a->ops.save_state(c->chk.check_id, c->chk.status,
 	    str_or(c->chk.output, ""), c->def.ttl, a->ops.arg);
@@ -150,6 +152,11 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 	} else {
 		if (!c->deleted)
 			agent_probe_stop(a, c);
+		else {
+			/* Any token may take the ID of a deleted check. */
+			agent_past_free(c);
+			agent_untold_set(&c->untold, NULL, now);
+		}
 		if (c->source == AGENT_REMOTE && n->source == AGENT_FILE)
 			a->ops.drop_check(c->chk.check_id, a->ops.arg);
 		agent_check_replace(a, c, &n->chk);
@@ -163,6 +170,7 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 	c->deleted = false;
 	c->seen = true;
 	c->critical = false;
+	c->restored = false;
 	c->found = found;
 	c->ttl_at = c->defer_at = c->until = AGENT_NEVER;
 	agent_check_touch(a, c);
@@ -170,6 +178,37 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 	if (c->kind == CHECK_TTL && source == AGENT_REMOTE && left_ms == 0)
 		ttl_start(a, c, false, now);
 	return c;
+}
+
+/* ---- staging ---- */
+
+/* Clears n.  svc is the service that the check will belong to, or NULL. */
+static void
+stage_check(struct agent *a, struct add *n, const struct node_service *svc,
+    uint64_t until)
+{
+	struct local_check	 c = { .token = (char *)(uintptr_t)n->token,
+				    .until = until };
+
+	check_def_raise(&n->def);
+	check_initial(a, agent_check_any(a, n->chk.check_id), n);
+	str_set(&n->chk.node, a->conf.node_name);
+	c.chk = n->chk;
+	c.def = n->def;
+	c.kind = check_def_kind(&c.def);
+	if (svc != NULL) {
+		c.chk.service_name = svc->service;
+		c.chk.service_tags = svc->tags;
+	}
+	a->ops.stage_check(c.chk.check_id, &c, a->ops.arg);
+	add_clear(n);
+}
+
+static void
+stage_check_removal(struct agent *a, const struct local_check *c)
+{
+	if (!c->deleted && c->source == AGENT_REMOTE)
+		a->ops.stage_check(c->chk.check_id, NULL, a->ops.arg);
 }
 
 /* ---- judging ---- */
@@ -189,7 +228,7 @@ on_fault(const struct def_fault *f, void *arg)
 {
 	struct verdict	*v = arg;
 
-	if (!f->refused && v->place == DEF_API)
+	if (!f->refused && v->place == DEF_API && !v->agent->staging)
 		agent_say(v->agent, true, "%s %s: %s", v->kind, v->name,
 		    f->why);
 	if (!f->refused || v->refused)
@@ -227,19 +266,70 @@ check_judge(struct agent *a, const struct check_def *d, enum def_place place,
 	return v.refused ? -1 : 0;
 }
 
+/* On another service, such a check would block that one's maintenance mode. */
+static int
+validate_maintenance_id(const char *id, const char *service_id, char *err,
+    size_t errlen)
+{
+	size_t	 n = strlen(SERVICE_MAINTENANCE);
+
+	if (strncasecmp(id, SERVICE_MAINTENANCE, n) != 0 ||
+	    strcmp(id + n, str_or(service_id, "")) == 0)
+		return 0;
+	return def_error(err, errlen, 400, "the check ID \"%s\" is reserved "
+	    "for the maintenance mode of the service \"%s\"", id, id + n);
+}
+
 /* ---- services ---- */
 
-/* Its checks carry the service's name and tags. */
+/*
+ * When an ID passes to a service with another name, a check from the API stays
+ * only if it has the token of that service.  Any other token was authorized
+ * for the old name alone, and cannot be resolved here without a server.
+ */
+static bool
+check_loses_service(const struct agent *a, const struct health_check *chk,
+    const char *check_token, const char *name, const char *token)
+{
+	return a->cat.acl.enabled && !str_empty(chk->service_name) &&
+	    strcmp(chk->service_name, name) != 0 &&
+	    strcmp(str_or(check_token, ""), str_or(token, "")) != 0;
+}
+
+static bool
+is_left_behind(const struct agent *a, const struct local_check *c,
+    const struct node_service *svc, const char *token)
+{
+	return !c->deleted && c->source == AGENT_REMOTE &&
+	    check_loses_service(a, &c->chk, c->token, svc->service, token);
+}
+
+static void
+log_left_behind(struct agent *a, const struct health_check *chk,
+    const char *name)
+{
+	agent_say(a, true, "check %s: deregistered: it belongs to the service "
+	    "%s, and the ID %s now belongs to %s, which has another token",
+	    chk->check_id, chk->service_name, chk->service_id, name);
+}
+
+/*
+ * Updates the checks of a service that has changed.  Call it after the checks
+ * that came with the service are added: dropping one removes its file.
+ */
 static void
 rebind_checks(struct agent *a, struct local_service *s)
 {
 	struct local_check	*c;
 
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;) {
-		if (c->deleted)
-			continue;
-		agent_check_bind(a, &c->chk);
-		agent_check_touch(a, c);
+		if (is_left_behind(a, c, &s->svc, s->token)) {
+			log_left_behind(a, &c->chk, s->svc.service);
+			agent_check_drop(a, c);
+		} else if (!c->deleted) {
+			agent_check_bind(a, &c->chk);
+			agent_check_touch(a, c);
+		}
 	}
 }
 
@@ -254,6 +344,7 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 		s = xcalloc(1, sizeof(*s));
 		s->svc = *svc;
 		RB_INSERT(local_services, &a->services, s);
+		a->nservices++;
 		agent_service_touch(a, s);
 	} else {
 		if (s->source == AGENT_REMOTE && source == AGENT_FILE)
@@ -263,9 +354,10 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 		    !schema_equal(&node_service_schema, &s->svc, svc)) {
 			schema_clear(&node_service_schema, &s->svc);
 			s->svc = *svc;
+			if (s->deleted)
+				agent_untold_set(&s->untold, NULL, 0);
 			s->deleted = false;
 			agent_service_touch(a, s);
-			rebind_checks(a, s);
 		} else
 			schema_clear(&node_service_schema, svc);
 	}
@@ -291,9 +383,45 @@ judge_all(struct agent *a, const struct acl *acl,
 		memset(&chk, 0, sizeof(chk));
 		service_check_resolve(svc, defs[i], i, n, &chk);
 		rc = judge_check_id(a, acl, chk.check_id, err, errlen);
+		if (rc == 0)
+			rc = validate_maintenance_id(chk.check_id, svc->id, err,
+			    errlen);
 		schema_clear(&health_check_schema, &chk);
 	}
 	return rc;
+}
+
+/*
+ * The order is for a crash in between: the service is never restored with fewer
+ * checks than its old or its new registration has.  The exception is a check
+ * that must not pass to the new service, which is removed first.
+ */
+static void
+stage_service(struct agent *a, const struct node_service *svc, char *token,
+    const struct check_def **defs, size_t ndefs, bool replace)
+{
+	struct local_service	 s = { .svc = *svc, .token = token };
+	struct local_check	*c;
+	struct add		 n;
+	size_t			 i;
+
+	for (c = NULL; (c = agent_check_of(a, svc->id, c)) != NULL;)
+		c->seen = !replace && !is_left_behind(a, c, svc, token);
+	for (i = 0; i < ndefs; i++) {
+		n = (struct add){ .token = token };
+		schema_copy(&check_def_schema, &n.def, defs[i]);
+		service_check_resolve(svc, defs[i], i, ndefs, &n.chk);
+		if ((c = agent_check_any(a, n.chk.check_id)) != NULL)
+			c->seen = true;
+		stage_check(a, &n, svc, AGENT_NEVER);
+	}
+	for (c = NULL; (c = agent_check_of(a, svc->id, c)) != NULL;)
+		if (!c->seen && is_left_behind(a, c, svc, token))
+			stage_check_removal(a, c);
+	a->ops.stage_service(svc->id, &s, a->ops.arg);
+	for (c = NULL; (c = agent_check_of(a, svc->id, c)) != NULL;)
+		if (!c->seen && !is_left_behind(a, c, svc, token))
+			stage_check_removal(a, c);
 }
 
 /* acl: the caller's; NULL: a file's definition, which nobody judges. */
@@ -310,6 +438,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 	struct local_check	 *c;
 	struct add		  n;
 	size_t			  i, ndefs;
+	uint64_t		  gen;
 	int			  rc = 0;
 
 	if (service_judge(a, d, source == AGENT_FILE ? DEF_FILE : DEF_API,
@@ -317,17 +446,18 @@ service_def_add(struct agent *a, const struct service_def *d,
 		return -1;
 	ndefs = service_def_checks(d, &defs);
 	service_def_resolve(d, &svc);
-	if (acl != NULL && judge_all(a, acl, &svc, defs, ndefs, err,
-	    errlen) == -1) {
+	if (acl != NULL)
+		rc = judge_all(a, acl, &svc, defs, ndefs, err, errlen);
+	if (rc == 0 && a->staging)
+		stage_service(a, &svc, d->token, defs, ndefs, replace);
+	if (rc == -1 || a->staging) {
 		schema_clear(&node_service_schema, &svc);
 		free(defs);
-		return -1;
+		return rc;
 	}
+	s = agent_service_any(a, svc.id);
+	gen = s == NULL ? 0 : s->gen;
 	s = service_add(a, &svc, d->token, source);
-	if (source == AGENT_REMOTE &&
-	    a->ops.save_service(s, a->ops.arg) == -1)
-		rc = def_error(err, errlen, 500,
-		    "failed persisting service \"%s\"", s->svc.id);
 	if (replace)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 			c->seen = false;
@@ -340,19 +470,16 @@ service_def_add(struct agent *a, const struct service_def *d,
 		c = check_add(a, &n, now);
 		str_set(&c->token, d->token);
 		c->source = source;
-		if (source == AGENT_REMOTE &&
-		    a->ops.save_check(c, a->ops.arg) == -1)
-			rc = def_error(err, errlen, 500,
-			    "failed persisting check \"%s\"",
-			    c->chk.check_id);
 	}
 	if (replace)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 			if (!c->seen && !c->deleted)
 				agent_check_drop(a, c);
+	if (gen != 0 && s->gen != gen)
+		rebind_checks(a, s);
 	free(defs);
 	agent_aliases(a, now);
-	return rc;
+	return 0;
 }
 
 /* ---- files ---- */
@@ -384,6 +511,7 @@ check_def_add(struct agent *a, const struct check_def *d,
 	enum agent_source	 source = acl == NULL ? AGENT_FILE :
 				    AGENT_REMOTE;
 	const char		*id = str_empty(d->id) ? d->name : d->id;
+	struct local_service	*s = NULL;
 	struct local_check	*c;
 	struct add		 n;
 
@@ -391,8 +519,11 @@ check_def_add(struct agent *a, const struct check_def *d,
 	    err, errlen) == -1 || (acl != NULL &&
 	    judge_check(a, acl, id, d->service_id, err, errlen) == -1))
 		return -1;
+	if (acl != NULL &&
+	    validate_maintenance_id(id, d->service_id, err, errlen) == -1)
+		return -1;
 	if (!str_empty(d->service_id) &&
-	    agent_service_find(a, d->service_id) == NULL)
+	    (s = agent_service_find(a, d->service_id)) == NULL)
 		return def_error(err, errlen, 500,
 		    "ServiceID \"%s\" does not exist", d->service_id);
 	memset(&n, 0, sizeof(n));
@@ -406,13 +537,14 @@ check_def_add(struct agent *a, const struct check_def *d,
 	str_set(&n.chk.type, source == AGENT_FILE ? "" : check_def_type(d));
 	n.token = d->token;
 	n.source = source;
+	if (a->staging) {
+		stage_check(a, &n, s == NULL ? NULL : &s->svc, AGENT_NEVER);
+		return 0;
+	}
 	c = check_add(a, &n, now);
 	str_set(&c->token, d->token);
 	c->source = source;
 	agent_aliases(a, now);
-	if (source == AGENT_REMOTE && a->ops.save_check(c, a->ops.arg) == -1)
-		return def_error(err, errlen, 500,
-		    "failed persisting check \"%s\"", c->chk.check_id);
 	return 0;
 }
 
@@ -475,6 +607,7 @@ agent_restore_check(struct agent *a, struct health_check *chk,
     struct check_def *def, const char *token, uint64_t left_ms, uint64_t now,
     char *err, size_t errlen)
 {
+	struct local_service	*s;
 	struct local_check	*c;
 	struct check_def	 named;
 	struct add		 n;
@@ -497,7 +630,7 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	named.name = n.chk.name;
 	maint = check_def_empty(&n.def);
 	if (str_empty(n.chk.check_id))
-		rc = def_error(err, errlen, 400, "no check id");
+		rc = def_error(err, errlen, 400, "missing check ID");
 	else if (!maint)
 		rc = check_judge(a, &named, DEF_DISK, err, errlen);
 	if (rc == 0 && !str_empty(n.chk.service_id) &&
@@ -507,13 +640,24 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 		add_clear(&n);
 		return -1;
 	}
+	/* A file can have taken the service's ID while the agent was down. */
+	s = agent_service_find(a, n.chk.service_id);
+	if (s != NULL && s->source == AGENT_FILE &&
+	    check_loses_service(a, &n.chk, token, s->svc.service, s->token)) {
+		log_left_behind(a, &n.chk, s->svc.service);
+		a->ops.drop_check(n.chk.check_id, a->ops.arg);
+		a->ops.drop_state(n.chk.check_id, a->ops.arg);
+		add_clear(&n);
+		return 0;
+	}
 	n.token = token;
 	n.source = AGENT_REMOTE;
 	/* Critical until known better: nothing unhealthy joins a pool. */
-	str_set(&n.chk.status, "critical");
+	str_set(&n.chk.status, HEALTH_CRITICAL);
 	c = check_add(a, &n, now);
 	str_set(&c->token, token);
 	c->source = AGENT_REMOTE;
+	c->restored = true;
 	if (maint && left_ms > 0)
 		maintenance_until(a, c, now + left_ms);
 	agent_aliases(a, now);
@@ -541,9 +685,18 @@ void
 agent_deregister_service(struct agent *a, const char *id, uint64_t now)
 {
 	struct local_service	*s = agent_service_find(a, id);
+	struct local_check	*c = NULL;
 
+	if (a->staging) {
+		if (s != NULL && s->source == AGENT_REMOTE)
+			a->ops.stage_service(id, NULL, a->ops.arg);
+		while (s != NULL && (c = agent_check_of(a, id, c)) != NULL)
+			stage_check_removal(a, c);
+		return;
+	}
 	if (s == NULL) {
-		agent_say(a, true, "service %s: not deregistered: unknown", id);
+		agent_say(a, true,
+		    "cannot deregister service %s: it is not registered", id);
 		return;
 	}
 	agent_service_drop(a, s);
@@ -557,6 +710,10 @@ agent_deregister_check(struct agent *a, const char *id, uint64_t now)
 
 	if (c == NULL)
 		return;
+	if (a->staging) {
+		stage_check_removal(a, c);
+		return;
+	}
 	agent_check_drop(a, c);
 	agent_aliases(a, now);
 }
@@ -594,27 +751,31 @@ agent_update_check(struct agent *a, const struct agent_update *u,
 }
 
 /* Maintenance is on already: only its end changes. */
-static int
+static void
 maintenance_on(struct agent *a, struct local_service *s, const char *id,
     const struct agent_maintenance *m, const char *token, uint64_t now)
 {
 	const char		*reason = m->reason;
 	int64_t			 lasts = m->lasts;
-	uint64_t		 until = now + (uint64_t)(lasts / NS_PER_MS);
-	struct local_check	*c;
+	uint64_t		 until = lasts <= 0 ? AGENT_NEVER :
+				    now + (uint64_t)(lasts / NS_PER_MS);
+	struct local_check	*c, extended;
 	struct add		 n;
 
 	if ((c = agent_check_find(a, id)) != NULL) {
-		if (lasts <= 0)
-			return 0;
-		maintenance_until(a, c, until);
-		return a->ops.save_check(c, a->ops.arg);
+		extended = *c;
+		extended.until = until;
+		if (lasts > 0 && a->staging)
+			a->ops.stage_check(id, &extended, a->ops.arg);
+		else if (lasts > 0)
+			maintenance_until(a, c, until);
+		return;
 	}
 	memset(&n, 0, sizeof(n));
 	str_set(&n.chk.check_id, id);
 	str_set(&n.chk.name, s != NULL ? "Service Maintenance Mode" :
 	    "Node Maintenance Mode");
-	str_set(&n.chk.status, "critical");
+	str_set(&n.chk.status, HEALTH_CRITICAL);
 	if (str_empty(reason))
 		reason = s != NULL ? SERVICE_MAINT_DEFAULT :
 		    NODE_MAINT_DEFAULT;
@@ -626,6 +787,10 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 		token = s->token;
 	n.token = token;
 	n.source = AGENT_REMOTE;
+	if (a->staging) {
+		stage_check(a, &n, s == NULL ? NULL : &s->svc, until);
+		return;
+	}
 	c = check_add(a, &n, now);
 	str_set(&c->token, token);
 	c->source = AGENT_REMOTE;
@@ -634,13 +799,12 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 	agent_say(a, false, "%s %s: entered maintenance mode",
 	    s != NULL ? "service" : "node",
 	    s != NULL ? s->svc.id : a->conf.node_name);
-	return a->ops.save_check(c, a->ops.arg);
 }
 
 void
 agent_maintenance_off(struct agent *a, struct local_check *c)
 {
-	bool	 node = strcmp(c->chk.check_id, AGENT_NODE_MAINT) == 0;
+	bool	 node = strcmp(c->chk.check_id, NODE_MAINTENANCE) == 0;
 
 	agent_say(a, false, "%s %s: left maintenance mode",
 	    node ? "node" : "service",
@@ -655,7 +819,6 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 	struct local_service	*s = NULL;
 	struct local_check	*c;
 	char			*id = NULL;
-	int			 rc = 0;
 
 	if (!str_empty(m->service_id) &&
 	    (s = agent_service_find(a, m->service_id)) == NULL)
@@ -663,19 +826,20 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 		    "No service registered with ID \"%s\"", m->service_id);
 	if (m->lasts < 0 || m->lasts > MAINT_MAX_NS)
 		return def_error(err, errlen, 400,
-		    "Invalid duration of maintenance");
+		    "Invalid maintenance duration");
 	if (s != NULL)
-		xasprintf(&id, AGENT_SERVICE_MAINT "%s", s->svc.id);
+		xasprintf(&id, SERVICE_MAINTENANCE "%s", s->svc.id);
 	else
-		id = xstrdup(AGENT_NODE_MAINT);
+		id = xstrdup(NODE_MAINTENANCE);
+	c = agent_check_find(a, id);
 	if (m->enable)
-		rc = maintenance_on(a, s, id, m, token, now);
-	else if ((c = agent_check_find(a, id)) != NULL)
+		maintenance_on(a, s, id, m, token, now);
+	else if (c != NULL && a->staging)
+		stage_check_removal(a, c);
+	else if (c != NULL)
 		agent_maintenance_off(a, c);
-	if (rc == -1)
-		(void)def_error(err, errlen, 500,
-		    "failed persisting check \"%s\"", id);
 	free(id);
-	agent_aliases(a, now);
-	return rc;
+	if (!a->staging)
+		agent_aliases(a, now);
+	return 0;
 }

@@ -9,6 +9,7 @@
 
 #include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_judge.h"
+#include "common/base/duration.h"
 
 #define ASK_MS		3000
 #define YEAR1_TO_UNIX	62135596800ll	/* seconds */

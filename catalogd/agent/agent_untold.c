@@ -5,6 +5,7 @@
 
 #include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_judge.h"
+#include "common/base/duration.h"
 
 static void
 add(struct api_request *r, struct agent_all_untold *out, const char *kind,

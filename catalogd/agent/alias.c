@@ -8,6 +8,9 @@
 
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/alias.h"
+#include "common/base/duration.h"
+#include "common/types/errors.h"
+#include "common/types/names.h"
 
 #define BLOCK_NS	(60 * NS_PER_S)
 #define ANSWER_MS	90000
@@ -15,15 +18,26 @@
 #define RETRY_MIN_MS	1000
 #define RETRY_MAX_MS	60000
 
+#define FAILURE		"Failure checking aliased node or service: "
+#define WITHHELD	"The output is withheld until a server confirms the " \
+			"token of this check."
+
 /* ---- the verdict ---- */
 
 void
 alias_begin(struct alias_sum *s, const char *service)
 {
 	s->service = str_or(service, "");
-	s->status = "passing";
+	s->status = HEALTH_PASSING;
 	s->text = NULL;
 	s->found = false;
+}
+
+static bool
+alias_covers(const struct alias_sum *s, const struct health_check *c)
+{
+	return str_empty(c->service_id) ||
+	    strcmp(c->service_id, s->service) == 0;
 }
 
 void
@@ -32,15 +46,15 @@ alias_add(struct alias_sum *s, const struct health_check *c)
 	const char	*id = str_or(c->service_id, "");
 	const char	*status = str_or(c->status, "");
 
-	if (*id != '\0' && strcmp(id, s->service) != 0)
+	if (!alias_covers(s, c))
 		return;
 	s->found |= *id != '\0';
-	if (strcmp(s->status, "critical") == 0)
+	if (strcmp(s->status, HEALTH_CRITICAL) == 0)
 		return;
-	if (strcmp(status, "critical") == 0)
-		s->status = "critical";
-	else if (strcmp(status, "warning") == 0)
-		s->status = "warning";
+	if (strcmp(status, HEALTH_CRITICAL) == 0)
+		s->status = HEALTH_CRITICAL;
+	else if (strcmp(status, HEALTH_WARNING) == 0)
+		s->status = HEALTH_WARNING;
 	else {
 		if (s->text == NULL)
 			s->text = xstrdup("All checks passing.");
@@ -59,7 +73,7 @@ alias_end(struct alias_sum *s, bool exists, const char *node)
 		xasprintf(&s->text,
 		    "Service %s could not be found on node %s", s->service,
 		    node);
-		s->status = "critical";
+		s->status = HEALTH_CRITICAL;
 	}
 	if (s->text == NULL)
 		s->text = xstrdup("No checks found.");
@@ -79,13 +93,93 @@ struct own_alias {
 	struct local_check	*check;
 	const char		*status;
 	char			*text;		/* NULL: not yet looked at */
+	enum rights_found	 token;
+	const struct acl	*acl;		/* held; NULL: no restriction */
 };
+
+/*
+ * Returns false if the alias must keep its state until its token is resolved.
+ * After a restart it follows the status meanwhile, so that a healthy instance
+ * stays in service even if no server can be reached.
+ */
+static bool
+own_alias_init(struct agent *a, struct local_check *c, struct own_alias *al)
+{
+	const struct acl	*acl = NULL;
+
+	*al = (struct own_alias){ c, HEALTH_PASSING, NULL, RIGHTS_KNOWN, NULL };
+	if (c->source == AGENT_FILE || a->ops.token == NULL)
+		return true;
+	al->token = a->ops.token(str_or(c->token, ""), &acl, a->ops.arg);
+	if (al->token == RIGHTS_ASKING)
+		return c->restored;
+	c->restored = false;
+	if (al->token == RIGHTS_KNOWN)
+		al->acl = acl_hold(acl);
+	return true;
+}
+
+/*
+ * Returns true if c was registered with a proxy for that service.  Its token
+ * then had service:write for it.
+ */
+static bool
+is_sidecar_of(struct agent *a, const struct local_check *c, const char *service)
+{
+	const struct local_service *s;
+
+	s = agent_service_find(a, c->chk.service_id);
+	return s != NULL && !str_empty(service) &&
+	    strcmp(str_or(s->svc.kind, ""), "connect-proxy") == 0 &&
+	    strcmp(str_or(s->token, ""), str_or(c->token, "")) == 0 &&
+	    strcmp(str_or(s->svc.proxy.destination_service_name, ""),
+	    service) == 0;
+}
+
+/*
+ * Returns true if the alias may see the checks of a service, or those of the
+ * node if service is empty.  A sidecar outlives its token as its parent does.
+ */
+static bool
+own_alias_sees(struct agent *a, const struct own_alias *al, const char *service)
+{
+	if (al->token == RIGHTS_REFUSED)
+		return is_sidecar_of(a, al->check, service);
+	if (al->acl == NULL)
+		return true;
+	return str_empty(service) ?
+	    acl_allows(al->acl, ACL_NODE, MAY_READ, a->conf.node_name) :
+	    acl_allows(al->acl, ACL_SERVICE, MAY_READ, service);
+}
+
+/* Finishes a sum.  A hidden service gives the same result as a missing one. */
+static void
+own_alias_end(struct agent *a, const struct own_alias *al, struct alias_sum *s)
+{
+	const struct local_service *target = agent_service_find(a, s->service);
+	bool visible;
+
+	if (*s->service == '\0')
+		visible = own_alias_sees(a, al, "");
+	else
+		visible = target != NULL &&
+		    own_alias_sees(a, al, target->svc.service);
+	alias_end(s, visible, a->conf.node_name);
+	if (al->token == RIGHTS_ASKING)
+		str_set(&s->text, WITHHELD);
+	else if (!visible && al->token == RIGHTS_REFUSED)
+		str_set(&s->text, FAILURE ERR_ACL_NOT_FOUND);
+	else if (!visible && *s->service == '\0')
+		str_set(&s->text, FAILURE ERR_PERMISSION_DENIED);
+	if (!visible)
+		s->status = HEALTH_CRITICAL;
+}
 
 static int
 badness(const char *status)
 {
-	return strcmp(status, "critical") == 0 ? 2 :
-	    strcmp(status, "warning") == 0;
+	return strcmp(status, HEALTH_CRITICAL) == 0 ? 2 :
+	    strcmp(status, HEALTH_WARNING) == 0;
 }
 
 /* Both are in the order of their ids; one does not look at itself. */
@@ -105,11 +199,12 @@ own_alias_look(struct agent *a, struct own_alias *all, struct own_alias *al)
 			shown.output = other->text;
 			other++;
 		}
-		if (!c->deleted && c != al->check)
+		if (!c->deleted && c != al->check &&
+		    alias_covers(&s, &shown) &&
+		    own_alias_sees(a, al, c->chk.service_name))
 			alias_add(&s, &shown);
 	}
-	alias_end(&s, agent_service_find(a, al->check->def.alias_service) !=
-	    NULL, a->conf.node_name);
+	own_alias_end(a, al, &s);
 	if (al->text != NULL && badness(s.status) <= badness(al->status)) {
 		free(s.text);
 		return false;
@@ -139,7 +234,8 @@ agent_aliases(struct agent *a, uint64_t now)
 			continue;
 		/* One more than there are: the end. */
 		all = xreallocarray(all, n + 2, sizeof(*all));
-		all[n++] = (struct own_alias){ c, "passing", NULL };
+		if (own_alias_init(a, c, &all[n]))
+			n++;
 		memset(&all[n], 0, sizeof(*all));
 	}
 	do {
@@ -151,6 +247,7 @@ agent_aliases(struct agent *a, uint64_t now)
 		agent_set_state(a, all[i].check, all[i].status, all[i].text,
 		    now);
 		free(all[i].text);
+		acl_drop(all[i].acl);
 	}
 	free(all);
 }
@@ -160,7 +257,7 @@ agent_aliases(struct agent *a, uint64_t now)
 struct alias {
 	TAILQ_ENTRY(alias)	 entry;
 	struct aliases		*as;
-	char			*check_id, *node, *service;
+	char			*check_id, *node, *service, *token;
 	void			*call;
 	uint64_t		 index, at;
 	unsigned		 failures;
@@ -208,6 +305,7 @@ alias_free(struct alias *al)
 	free(al->check_id);
 	free(al->node);
 	free(al->service);
+	free(al->token);
 	free(al);
 }
 
@@ -246,9 +344,8 @@ alias_failed(struct alias *al, const char *error)
 	/* Once is a server, or a daemon of ours, that was started again. */
 	if (al->failures < 2)
 		return;
-	xasprintf(&text, "Failure checking aliased node or service: %s",
-	    error);
-	agent_alias_set(al->as->agent, al->check_id, "critical", text,
+	xasprintf(&text, FAILURE "%s", error);
+	agent_alias_set(al->as->agent, al->check_id, HEALTH_CRITICAL, text,
 	    alias_now(al));
 	free(text);
 }
@@ -301,7 +398,7 @@ on_services(enum call_status status, const char *error, const uint8_t *p,
 	al->call = NULL;
 	if (status != CALL_OK || schema_decode_all(
 	    &indexed_node_services_schema, p, len, &a, &why) == -1) {
-		alias_failed(al, str_or(why, "no answer"));
+		alias_failed(al, str_or(why, "no response"));
 		return;
 	}
 	for (i = 0; a.node_services != NULL &&
@@ -324,7 +421,7 @@ on_checks(enum call_status status, const char *error, const uint8_t *p,
 	al->call = NULL;
 	if (status != CALL_OK || schema_decode_all(
 	    &indexed_health_checks_schema, p, len, &a, &why) == -1) {
-		alias_failed(al, str_or(why, "no answer"));
+		alias_failed(al, str_or(why, "no response"));
 		return;
 	}
 	/* An index that went back is another history; zero does not block. */
@@ -346,12 +443,11 @@ ask(struct alias *al, const char *method, uint64_t index, call_fn *fn)
 {
 	struct node_request	 r;
 	struct agent		*a = al->as->agent;
-	struct local_check	*c = agent_check_find(a, al->check_id);
 
 	memset(&r, 0, sizeof(r));
 	r.datacenter = a->conf.datacenter;
 	r.node = al->node;
-	r.token = agent_token_of(a, c != NULL ? c->token : NULL);
+	r.token = agent_token_of(a, al->token);
 	r.allow_stale = true;
 	r.min_query_index = index;
 	r.max_query_time = BLOCK_NS;
@@ -369,6 +465,7 @@ alias_find(struct aliases *as, const struct local_check *c)
 	TAILQ_FOREACH(al, &as->all, entry)
 		if (strcmp(al->check_id, c->chk.check_id) == 0 &&
 		    strcmp(al->node, c->def.alias_node) == 0 &&
+		    strcmp(al->token, str_or(c->token, "")) == 0 &&
 		    strcmp(al->service, str_or(c->def.alias_service,
 		    "")) == 0)
 			return al;
@@ -397,6 +494,7 @@ refresh(struct aliases *as)
 			al->as = as;
 			al->check_id = xstrdup(c->chk.check_id);
 			al->node = xstrdup(c->def.alias_node);
+			al->token = xstrdup(str_or(c->token, ""));
 			al->service = xstrdup(str_or(c->def.alias_service,
 			    ""));
 			TAILQ_INSERT_TAIL(&as->all, al, entry);

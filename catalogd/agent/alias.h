@@ -2,12 +2,16 @@
  * Alias checks: what they show is the worst of the node's own checks and those
  * of one service, other aliases among them.  For this node agent.c has the
  * checks; for another they are followed with a blocking query.
+ *
+ * An alias that was registered through the API sees only what its token may
+ * read.  This is decided at each update and not at registration, because both
+ * the target and the token's permissions can change.
  */
 #ifndef CATALOGD_ALIAS_H
 #define CATALOGD_ALIAS_H
 
 #include "catalogd/agent/agent.h"
-#include "common/call.h"
+#include "common/privsep/call.h"
 
 /* Fed with checks one by one, then read. */
 struct alias_sum {

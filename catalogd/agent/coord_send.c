@@ -8,6 +8,8 @@
 
 #include "catalogd/agent/coord_send.h"
 #include "catalogd/agent/refusal.h"
+#include "common/base/rng.h"
+#include "common/types/errors.h"
 
 #define INTERVAL_MIN_MS	15000
 #define RATE_PER_S	64	/* of the whole cluster */
@@ -101,14 +103,16 @@ coord_send_done(struct coord_send *s, const char *error, uint64_t now)
 		return;
 	schedule(s, now);
 	if (error != NULL && !s->failed) {
-		if (is_refusal(error))
+		if (err_is_denial(error))
 			refusal_text(&r, why, sizeof(why));
 		else
 			(void)snprintf(why, sizeof(why), "%s", error);
-		snprintf(text, sizeof(text), "coordinate: not sent: %s", why);
+		snprintf(text, sizeof(text),
+		    "cannot send the network coordinate: %s", why);
 		s->ops.log(true, text, s->ops.arg);
 	} else if (error == NULL && s->failed)
-		s->ops.log(false, "coordinate: sent again", s->ops.arg);
+		s->ops.log(false, "network coordinate updates have resumed",
+		    s->ops.arg);
 	s->failed = error != NULL;
 }
 

@@ -6,16 +6,9 @@
 #include <string.h>
 
 #include "catalogd/agent/refusal.h"
+#include "common/types/errors.h"
 
-#define DENIED	"Permission denied"
-#define UNKNOWN	"ACL not found"
 #define UNTOLD_MAX	512	/* bytes: servers may say much */
-
-bool
-is_refusal(const char *error)
-{
-	return strstr(error, DENIED) != NULL || strstr(error, UNKNOWN) != NULL;
-}
 
 void
 refusal_text(const struct refusal *r, char *buf, size_t len)
@@ -30,13 +23,13 @@ refusal_text(const struct refusal *r, char *buf, size_t len)
 			    "the token that it was registered with";
 
 	/* A long name may cut it. */
-	if (strstr(r->error, UNKNOWN) != NULL)
-		(void)snprintf(buf, len, UNKNOWN ": %s is none that the "
-		    "servers know", token);
+	if (err_is_acl_not_found(r->error))
+		(void)snprintf(buf, len, ERR_ACL_NOT_FOUND
+		    ": the servers do not recognize %s", token);
 	else
-		(void)snprintf(buf, len, DENIED ": %s needs %s:write on \"%s\"",
-		    token, acl_resource_names[r->resource], str_or(r->name,
-		    ""));
+		(void)snprintf(buf, len, ERR_PERMISSION_DENIED
+		    ": %s needs %s:write on \"%s\"", token,
+		    acl_resource_names[r->resource], str_or(r->name, ""));
 }
 
 void
@@ -47,7 +40,8 @@ agent_untold_set(struct untold *u, const char *why, uint64_t now)
 	if (why != NULL && old != NULL && strncmp(old, why, UNTOLD_MAX) == 0)
 		return;
 	u->why = why == NULL ? NULL : strndup(why, UNTOLD_MAX);
-	u->since_ms = now;
+	if (old == NULL)
+		u->since_ms = now;
 	free(old);
 }
 

@@ -6,10 +6,7 @@
 #define CATALOGD_REFUSAL_H
 
 #include "catalogd/agent/agent.h"
-#include "common/acl.h"
-
-/* Is that error about rights? */
-bool is_refusal(const char *error);
+#include "common/acl/acl.h"
 
 struct refusal {
 	const char		*error;

@@ -10,6 +10,9 @@
 
 #include "catalogd/agent/refusal.h"
 #include "catalogd/agent/sync_int.h"
+#include "common/base/duration.h"
+#include "common/base/rng.h"
+#include "common/types/errors.h"
 
 #define INTERVAL_MS	60000
 #define RETRY_MS	15000
@@ -228,9 +231,8 @@ sync_heard(const struct sync *s)
 static enum sync_heard
 heard(const char *error)
 {
-	return error == NULL || is_refusal(error) ||
-	    strstr(error, "rpc: can't find") != NULL ? SYNC_ANSWERED :
-	    SYNC_ALONE;
+	return error == NULL || err_is_denial(error) ||
+	    err_is_unimplemented(error) ? SYNC_ANSWERED : SYNC_ALONE;
 }
 
 void
@@ -248,8 +250,7 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 		sync_told(s, error, now);
 		return;
 	case READ_SERVICES:
-		if (error != NULL && !s->old_method &&
-		    strstr(error, "rpc: can't find method") != NULL) {
+		if (!s->old_method && err_is_unknown_method(error)) {
 			s->old_method = true;
 			ask(s, READ_SERVICES);
 			return;
@@ -274,7 +275,7 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 		sync_next(s, now);
 		break;
 	}
-	if (error != NULL && is_refusal(error))
+	if (error != NULL && err_is_denial(error))
 		sync_unread(s, error, now);
 	else if (error != NULL)
 		sync_failed(s, error, now);

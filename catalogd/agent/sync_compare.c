@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "catalogd/agent/sync_int.h"
-#include "common/proxy.h"
+#include "common/model/proxy.h"
+#include "common/types/names.h"
 
 bool
 sync_service_same(const struct node_service *l, struct node_service *r)
@@ -36,6 +37,8 @@ compare_node(struct agent *a, const struct node *n)
 {
 	a->node_in_sync = n != NULL &&
 	    strcmp(str_or(n->id, ""), str_or(a->conf.node_id, "")) == 0 &&
+	    (!a->conf.use_acl || strcmp(str_or(n->address, ""),
+	    str_or(a->conf.advertise_addr, "")) == 0) &&
 	    strmap_equal(&n->tagged_addresses, &a->conf.tagged_addresses) &&
 	    strmap_equal(&n->meta, &a->conf.node_meta);
 }

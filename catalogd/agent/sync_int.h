@@ -6,12 +6,17 @@
 #define CATALOGD_SYNC_INT_H
 
 #include "catalogd/agent/sync.h"
+#include "common/base/rng.h"
 
 #define SERVER_UP_MS	3000
 #define LOG_LINE_MAX	512
 
 enum phase { IDLE, READ_SERVICES, READ_CHECKS, PUSH };
-enum push { PUSH_NODE, PUSH_SERVICE, PUSH_CHECK };
+enum push {
+	PUSH_NODE, PUSH_SERVICE, PUSH_CHECK,
+	PUSH_FAILURE,	/* a critical check, with the agent's token */
+	PUSH_WITHDRAWAL	/* the deregistration of that check's instance */
+};
 
 struct sync {
 	struct agent	*agent;

@@ -8,6 +8,8 @@
 
 #include "catalogd/agent/refusal.h"
 #include "catalogd/agent/sync_int.h"
+#include "common/types/errors.h"
+#include "common/types/names.h"
 
 #define HELD_TRIES	5	/* soon after each other, while another has our
 				   name or id */
@@ -17,7 +19,7 @@ static char *
 check_token(const struct sync *s, const struct local_check *c)
 {
 	return str_empty(c->token) &&
-	    strcmp(c->chk.check_id, AGENT_NODE_MAINT) == 0 ?
+	    strcmp(c->chk.check_id, NODE_MAINTENANCE) == 0 ?
 	    agent_token(s->agent, TOKEN_AGENT) :
 	    agent_token_of(s->agent, c->token);
 }
@@ -244,7 +246,7 @@ pushed_check(struct sync *s)
 
 	memset(&key, 0, sizeof(key));
 	key.chk.check_id = s->id;
-	c = s->push != PUSH_CHECK ? NULL :
+	c = s->push == PUSH_NODE || s->push == PUSH_SERVICE ? NULL :
 	    RB_FIND(local_checks, &s->agent->checks, &key);
 	return c != NULL && c->gen == s->gen ? c : NULL;
 }
@@ -330,6 +332,9 @@ registered(struct sync *s, bool refused)
 		c = agent_check_find(a, s->sent[i].id);
 		if (c == NULL || c->gen != s->sent[i].gen)
 			continue;
+		/* It is sent again separately: see report_failure(). */
+		if (refused && s->push == PUSH_SERVICE && agent_check_failing(c))
+			continue;
 		agent_check_synced(a, c, true);
 		str_set(&c->by, NULL);
 		c->refused = refused ? c->refused : 0;
@@ -373,8 +378,8 @@ say_refused(struct sync *s, const struct refusal *r, const char *why,
 {
 	if (!refusal_new(s->agent, r, last))
 		return;
-	sync_say(s, true, "%s %s: the servers refuse its %s: %s", kind, id,
-	    s->deregister ? "end" : "registration", why);
+	sync_say(s, true, "%s %s: the servers rejected its %s: %s", kind, id,
+	    s->deregister ? "deregistration" : "registration", why);
 }
 
 /*
@@ -436,37 +441,105 @@ push_failed(struct sync *s)
 		c->failures++;
 }
 
+/* ---- failures of services whose token has ended ---- */
+
 /*
- * Has the catalog another host under this node's name or id?  A host that was
- * recreated or renamed is told so until gossip has noticed, within seconds.
+ * An instance that has failed must leave DNS even if its own token is denied.
+ * The agent's token may set the check to critical, but never back to passing.
  */
 static bool
-is_held(const char *error)
+report_failure(struct sync *s)
 {
-	return strstr(error, "is reserved by node") != NULL ||
-	    strstr(error, "is that of node") != NULL;
+	struct local_check	*c = pushed_check(s);
+	struct register_request	 r;
+
+	if (s->deregister || c == NULL ||
+	    str_empty(c->chk.service_id) || !agent_check_failing(c))
+		return false;
+	push_begin(s, PUSH_FAILURE, c->chk.check_id, c->gen, false);
+	request_node(s, &r);
+	r.check = &c->chk;
+	r.token = agent_token(s->agent, TOKEN_AGENT);
+	send_register(s, &r);
+	return true;
+}
+
+/*
+ * Consul's servers and those before 0.5 deny that report, but let the agent's
+ * token deregister the instance.  A service with another token than its check
+ * is left alone, because the next full sync could register it again.
+ */
+static bool
+withdraw_instance(struct sync *s, struct local_check *c)
+{
+	struct agent			*a = s->agent;
+	struct local_service		*l;
+	struct deregister_request	 r = {
+		.datacenter = a->conf.datacenter, .node = a->conf.node_name,
+		.service_id = c->chk.service_id,
+		.token = agent_token(a, TOKEN_AGENT)
+	};
+
+	l = agent_service_find(a, c->chk.service_id);
+	if (l == NULL ||
+	    strcmp(agent_token_of(a, l->token), check_token(s, c)) != 0)
+		return false;
+	s->push = PUSH_WITHDRAWAL;
+	s->ops.call("Catalog.Deregister", &deregister_request_schema, &r,
+	    s->ops.arg);
+	return true;
+}
+
+/* Handles the response to report_failure() or withdraw_instance(). */
+static void
+failure_told(struct sync *s, const char *error, uint64_t now)
+{
+	struct local_check	*c = pushed_check(s);
+
+	if (error == NULL)
+		sync_say(s, false, "check %s: %s with the agent's token", s->id,
+		    s->push == PUSH_FAILURE ? "reported as critical" :
+		    "deregistered its failing instance");
+	else if (err_is_denial(error)) {
+		if (s->push == PUSH_FAILURE && c != NULL &&
+		    withdraw_instance(s, c))
+			return;
+	} else if (!err_is_not_registered(error)) {
+		if (c != NULL)
+			agent_check_synced(s->agent, c, false);
+		push_failed(s);
+		sync_failed(s, error, now);
+		return;
+	}
+	sync_next(s, now);
 }
 
 void
 sync_told(struct sync *s, const char *error, uint64_t now)
 {
+	if (s->push == PUSH_FAILURE || s->push == PUSH_WITHDRAWAL) {
+		failure_told(s, error, now);
+		return;
+	}
 	if (error == NULL) {
 		s->held = 0;
 		if (s->deregister)
 			deregistered(s);
 		else
 			registered(s, false);
-	} else if (is_refusal(error)) {
+	} else if (err_is_denial(error)) {
 		if (end_as_agent(s))
 			return;
 		refused(s, error, now);
-	} else if (s->deregister && (strstr(error, "Unknown service") != NULL ||
-	    strstr(error, "Unknown check") != NULL))
+		if (report_failure(s))
+			return;
+	} else if (s->deregister && err_is_not_registered(error))
 		deregistered(s);
 	else {
 		push_failed(s);
 		keep_why(s, error, now);
-		if (is_held(error) && s->held++ < HELD_TRIES)
+		/* For a recreated or renamed host, this ends in seconds. */
+		if (err_is_node_conflict(error) && s->held++ < HELD_TRIES)
 			s->up_at = now + sync_stagger(s, SERVER_UP_MS);
 		sync_failed(s, error, now);
 		return;
@@ -490,8 +563,9 @@ sync_unread(struct sync *s, const char *error, uint64_t now)
 
 	if (refusal_new(s->agent, &r, &s->unread)) {
 		refusal_text(&r, why, sizeof(why));
-		sync_say(s, true, "anti-entropy: the servers do not say what "
-		    "they have: %s", why);
+		sync_say(s, true,
+		    "anti-entropy: cannot read this node's catalog entries: %s",
+		    why);
 	}
 	RB_FOREACH(l, local_services, &s->agent->services)
 		if (l->refused != 0)

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "catalogd/agent/user_event.h"
-#include "common/mp.h"
-#include "common/regex.h"
+#include "common/codec/msgpack.h"
+#include "common/codec/regex.h"
 
 /* What is read; written it is in another dialect than schema_encode()'s. */
 #define EVENT_PAYLOAD(F, T)						\
@@ -62,14 +62,14 @@ user_event_decode(const uint8_t *p, size_t n, struct user_event *out,
 
 	memset(out, 0, sizeof(*out));
 	if (n > USER_EVENT_MAX) {
-		*why = "too long";
+		*why = "the event is too large";
 		return -1;
 	}
 	if (schema_decode_all(&event_payload_schema, p, n, &m, why) == -1)
 		return -1;
 	/* Its index is made of it. */
 	if (m.id == NULL || !uuid_valid(m.id)) {
-		*why = "the ID is no UUID";
+		*why = "the ID is not a UUID";
 		schema_clear(&event_payload_schema, &m);
 		return -1;
 	}

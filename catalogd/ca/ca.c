@@ -1,7 +1,7 @@
 /*
  * Roots, leaves, cross-signed roots, and what certificates say.
  */
-#include "common/time64.h"
+#include "common/base/time64.h"
 
 #include <bsd/string.h>
 
@@ -17,8 +17,8 @@
 
 #include "catalogd/ca/ca.h"
 #include "catalogd/ca/ca_i.h"
-#include "common/crt.h"
-#include "common/util.h"
+#include "common/pki/x509.h"
+#include "common/base/util.h"
 
 #define ROOT_YEARS	10
 #define SLOW_CLOCK_S	7200	/* others' clocks may be behind by that, */
@@ -48,6 +48,12 @@ ca_fail(char *err, size_t errlen, const char *what)
 
 /* ---- parts ---- */
 
+static int64_t
+backdate(int64_t from_s)
+{
+	return from_s < CA_BACKDATE_S ? from_s : CA_BACKDATE_S;
+}
+
 static bool
 begin(X509 *x, uint64_t serial, int64_t from_s, int64_t to_s)
 {
@@ -75,6 +81,50 @@ cert_text(X509 *x)
 
 	(void)PEM_write_bio_X509(b, x);
 	return crt_text(b);
+}
+
+static char *
+key_text(EVP_PKEY *key)
+{
+	BIO	*b = crt_bio();
+
+	(void)PEM_write_bio_PrivateKey_traditional(b, key, NULL, NULL, 0, NULL,
+	    NULL);
+	return crt_text(b);
+}
+
+char *
+ca_certs_only(const char *text)
+{
+	BIO	*in, *out;
+	X509	*x;
+
+	if (strstr(text, "PRIVATE KEY") == NULL)
+		return xstrdup(text);
+	in = BIO_new_mem_buf(text, -1);
+	out = crt_bio();
+	while (in != NULL &&
+	    (x = PEM_read_bio_X509(in, NULL, NULL, crt_no_phrase)) != NULL) {
+		(void)PEM_write_bio_X509(out, x);
+		X509_free(x);
+	}
+	BIO_free(in);
+	ERR_clear_error();
+	return crt_text(out);
+}
+
+char *
+ca_key_only(const char *text)
+{
+	EVP_PKEY	*key;
+	char		*only;
+
+	if (strstr(text, "CERTIFICATE-----") == NULL ||
+	    (key = crt_read_key(text)) == NULL)
+		return xstrdup(text);
+	only = key_text(key);
+	EVP_PKEY_free(key);
+	return only;
 }
 
 /* ---- a root ---- */
@@ -134,7 +184,7 @@ make_root(X509 *x, EVP_PKEY *key, const char *cluster, uint64_t serial,
 		CRT_USE_SIGN, CRT_USE_CERT_SIGN, CRT_USE_CRL_SIGN
 	};
 
-	return begin(x, serial, now_s - ROOT_EARLY_S,
+	return begin(x, serial, backdate(now_s - ROOT_EARLY_S),
 	    years_after(now_s, ROOT_YEARS)) &&
 	    X509_set_pubkey(x, key) == 1 && name_root(x, cluster) &&
 	    crt_add_use(x, use, NELEM(use)) && crt_add_basic(x, true) &&
@@ -148,20 +198,17 @@ ca_make(const char *cluster, uint64_t serial, int64_t now_s, const char *key,
 {
 	EVP_PKEY	*pkey = key != NULL ? crt_read_key(key) : crt_key_new();
 	X509		*x = X509_new();
-	BIO		*b;
 	int		 rc = -1;
 
 	memset(out, 0, sizeof(*out));
 	if (pkey == NULL)
-		(void)strlcpy(err, key != NULL ? "the private key is no PEM of "
-		    "one" : "no key could be made", errlen);
+		(void)strlcpy(err, key != NULL ?
+		    "the private key is not a valid PEM-encoded key" :
+		    "cannot generate a private key", errlen);
 	else if (x == NULL || !make_root(x, pkey, cluster, serial, now_s))
 		(void)ca_fail(err, errlen, "error generating CA certificate");
 	else {
-		b = crt_bio();
-		(void)PEM_write_bio_PrivateKey_traditional(b, pkey, NULL, NULL,
-		    0, NULL, NULL);
-		out->key = crt_text(b);
+		out->key = key_text(pkey);
 		out->cert = cert_text(x);
 		rc = 0;
 	}
@@ -192,13 +239,13 @@ signer_open(const struct ca *ca, struct signer *s, char *err, size_t errlen)
 	s->cert = crt_read(str_or(ca->cert, ""));
 	s->key = crt_read_key(str_or(ca->key, ""));
 	if (s->cert == NULL)
-		why = "the CA's certificate cannot be read";
+		why = "cannot parse the CA certificate";
 	else if (s->key == NULL)
-		why = "the CA's key cannot be read";
+		why = "cannot parse the CA key";
 	else if (X509_check_private_key(s->cert, s->key) != 1)
-		why = "the CA's key is not that of its certificate";
+		why = "the CA key does not match the CA certificate";
 	else if (X509_check_ca(s->cert) == 0)
-		why = "the CA's certificate is not for signing others";
+		why = "the certificate is not a CA certificate";
 	ERR_clear_error();
 	if (why == NULL)
 		return 0;
@@ -232,9 +279,9 @@ name_leaf(X509 *x, const struct ca_request *req, const char *cluster)
 	char	 end[64];
 
 	(void)snprintf(end, sizeof(end), ".%s.%.*s" CA_DOMAIN_END,
-	    req->whose == CA_AGENT ? "agnt" : "svc.default", DOMAIN_SHORT,
-	    cluster);
-	return crt_add_short_cn(X509_get_subject_name(x), req->name, end);
+	    req->id.role == IDENTITY_SERVICE ? "svc.default" : "agnt",
+	    DOMAIN_SHORT, cluster);
+	return crt_add_short_cn(X509_get_subject_name(x), req->id.name, end);
 }
 
 static bool
@@ -251,14 +298,15 @@ make_leaf(X509 *x, const struct signer *s, const struct ca_request *req,
 	int64_t				 from_s = begins(t);
 	GENERAL_NAMES			*names;
 
-	return begin(x, t->serial, from_s, from_s + t->life_s) &&
+	return begin(x, t->serial, t->backdated ? backdate(from_s) : from_s,
+	    from_s + t->life_s) &&
 	    X509_set_pubkey(x, X509_REQ_get0_pubkey(req->csr)) == 1 &&
 	    name_leaf(x, req, t->cluster) &&
 	    X509_set_issuer_name(x, X509_get_subject_name(s->cert)) == 1 &&
 	    crt_add_use(x, use, NELEM(use)) &&
 	    crt_add_purposes(x, purposes, NELEM(purposes)) &&
 	    crt_add_basic(x, false) && crt_add_key_ids(x, s->cert) &&
-	    (names = ca_request_names(req, t->cluster, t->server)) != NULL &&
+	    (names = ca_request_names(req, t)) != NULL &&
 	    add_names(x, names) && X509_sign(x, s->key, EVP_sha256()) > 0;
 }
 
@@ -289,7 +337,7 @@ sign_again(X509 *x, const struct signer *s, const struct ca_terms *t)
 {
 	int64_t	 from_s = begins(t);
 
-	return begin(x, t->serial, from_s, from_s + t->life_s) &&
+	return begin(x, t->serial, backdate(from_s), from_s + t->life_s) &&
 	    X509_set_issuer_name(x, X509_get_subject_name(s->cert)) == 1 &&
 	    crt_add_issuer_id(x, s->cert) &&
 	    X509_sign(x, s->key, EVP_sha256()) > 0;
@@ -357,7 +405,7 @@ ca_look(const char *pem, struct ca_facts *f, char *err, size_t errlen)
 	    !crt_get_time(X509_get0_notAfter(x), &f->to_s)) {
 		X509_free(x);
 		ERR_clear_error();
-		(void)strlcpy(err, "no certificate that can be read", errlen);
+		(void)strlcpy(err, "cannot parse the certificate", errlen);
 		return -1;
 	}
 	ca_put_hex(f->id, sizeof(f->id), hash, n);

@@ -14,6 +14,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/pki/identity.h"
 #include "common/schema/schema.h"
 
 /* A certificate and its key. */
@@ -26,26 +27,35 @@ void ca_clear(struct ca *);		/* wipes the key */
 #define CA_DOMAIN_END ".consul"
 
 /*
- * A root for ten years, valid since yesterday.  key: one that it is to have, or
- * NULL for a new one on P-256.
+ * Roots, cross-signed roots and node certificates are valid from this time,
+ * 2025-01-01.  A cluster cannot work without them, so they must also be valid
+ * if the clock was ahead when they were signed.
+ */
+#define CA_BACKDATE_S	1735689600
+
+/*
+ * A root for the next ten years.  key: one that it is to have, or NULL for a
+ * new one on P-256.
  */
 int ca_make(const char *cluster, uint64_t serial, int64_t now_s,
     const char *key, struct ca *, char *err, size_t errlen);
 /* The certificate as it is, with its key: do they belong together? */
 int ca_check(const struct ca *, char *err, size_t errlen);
+/*
+ * These split a PEM text that has both certificates and a private key, and copy
+ * any other text unchanged.  The caller frees the result, a key with
+ * crt_key_free().
+ */
+char *ca_certs_only(const char *);
+char *ca_key_only(const char *);
 
 /* ---- requests ---- */
 
-enum ca_whose { CA_AGENT, CA_SERVICE };
-
-/* What a request is for, as its SPIFFE ID says it. */
+/* What a request asks for.  None of it has been authorized. */
 struct ca_request {
-	enum ca_whose	 whose;
-	char		*name;		/* of the node or the service */
-	char		*datacenter;
-	char		*domain;	/* as it came: an agent may not know */
-	char		*path;		/* of the SPIFFE ID, escaped */
-	struct strs	 dns;		/* names that it wants besides */
+	struct identity	 id;		/* a client's or a service's */
+	struct strs	 dns, ip;	/* without the loopback names */
+	bool		 loopback;	/* it has a loopback name */
 	void		*csr;		/* libcrypto's */
 };
 
@@ -57,12 +67,11 @@ int ca_request_read(const char *pem, struct ca_request *, char *err,
     size_t errlen);
 void ca_request_clear(struct ca_request *);
 /*
- * The first of its DNS names that agents take for a server's of any datacenter,
- * "server.dc1.consul" or a wildcard, or NULL.  Who is no server must not get a
- * certificate with one.  domain: "consul", without dots around it.
+ * Returns 0 if a caller that is not a server may have the DNS names and
+ * addresses in a request.  A service gets none.  An agent gets no wildcard and
+ * no server name in any domain, because a joining host accepts any domain.
  */
-const char *ca_request_server_name(const struct ca_request *,
-    const char *domain);
+int ca_request_check_names(const struct ca_request *, char *err, size_t errlen);
 
 /* The SPIFFE ID that its certificate has in that cluster; the caller frees. */
 char *ca_request_uri(const struct ca_request *, const char *cluster);
@@ -75,11 +84,14 @@ struct ca_terms {
 					   server's: "server.dc1.consul" */
 	uint64_t	 serial;
 	int64_t		 now_s, life_s;	/* since 1970; for how long */
+	bool		 backdated;	/* it is valid from CA_BACKDATE_S */
+	const struct strs *dns, *ip;	/* further names, or NULL */
 };
 
 /*
- * The certificate that a request asks for.  Whether who asks may have it, and
- * the names in request->dns, has been judged by the caller.  A tenth of its life
+ * Signs the key of a request for its identity, which the caller has authorized.
+ * The certificate has the SPIFFE ID, the names in the terms and, for an agent,
+ * the loopback names.  Other names in the request are ignored.  A tenth of its life
  * is over already, but two hours at most: the clocks of those who are to believe
  * it may be so much behind this one.
  */

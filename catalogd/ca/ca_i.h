@@ -13,12 +13,8 @@
 int ca_fail(char *err, size_t errlen, const char *what);
 /* "f2:8b:..."; what does not fit is "". */
 void ca_put_hex(char *to, size_t size, const uint8_t *, size_t);
-/*
- * The names that a certificate for the request has, its SPIFFE ID in the
- * cluster's domain among them.  server: one more, or NULL.  NULL: libcrypto
- * fails.
- */
-GENERAL_NAMES *ca_request_names(const struct ca_request *, const char *cluster,
-    const char *server);
+/* Returns the names of the certificate that ca_sign() makes, or NULL. */
+GENERAL_NAMES *ca_request_names(const struct ca_request *,
+    const struct ca_terms *);
 
 #endif

@@ -11,9 +11,10 @@
 
 #include "catalogd/ca/ca_i.h"
 #include "catalogd/ca/ca_options.h"
-#include "common/crt.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/pki/x509.h"
+#include "common/codec/msgpack.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 
 #define HOUR_NS		(3600 * NS_PER_S)
 #define TEXT_MAX	65536
@@ -85,7 +86,7 @@ read_text(const struct option *o, const char *text, void *to, char *err,
 		return 0;
 	}
 	return end != text && *end == '\0' ? 0 :
-	    bad_value(o, "it is no number", err, errlen);
+	    bad_value(o, "expected a number", err, errlen);
 }
 
 static int
@@ -106,7 +107,8 @@ read_value(const struct option *o, struct rbuf *r, struct ca_options *c,
 	case MP_RAW:
 		p = mp_get_raw(r, &n);
 		if (n > TEXT_MAX)
-			return bad_value(o, "it is too long", err, errlen);
+			return bad_value(o, "the value is too long", err,
+			    errlen);
 		text = xmemdup_str(p, n);
 		rc = read_text(o, text, to, err, errlen);
 		crt_key_free(text);
@@ -132,7 +134,7 @@ read_value(const struct option *o, struct rbuf *r, struct ca_options *c,
 	default:
 		break;
 	}
-	return bad_value(o, "it is of another type", err, errlen);
+	return bad_value(o, "the value has the wrong type", err, errlen);
 }
 
 /* Its rules, in Consul's words. */
@@ -140,8 +142,8 @@ static const char *
 life_fault(const struct ca_options *c)
 {
 	if (c->unbounded)
-		return c->leaf_ns < NS_PER_S ? "leaf cert TTL must be a second "
-		    "at least" : NULL;
+		return c->leaf_ns < NS_PER_S ?
+		    "leaf cert TTL must be at least one second" : NULL;
 	if (c->leaf_ns < HOUR_NS)
 		return "leaf cert TTL must be greater or equal than 1h0m0s";
 	if (c->leaf_ns > 365 * 24 * HOUR_NS)
@@ -168,8 +170,8 @@ fault(const struct ca_options *c)
 	    bits != 384 && bits != 521)
 		return "EC key length must be one of (224, 256, 384, 521) bits";
 	if (c->key == NULL && (strcmp(type, "ec") != 0 || bits != 256))
-		return "disco makes keys on P-256 alone: give another one as "
-		    "PrivateKey";
+		return "disco generates only P-256 keys; supply any other key "
+		    "as PrivateKey";
 	if (c->key == NULL && c->cert != NULL)
 		return "must provide a private key when providing a root cert";
 	if (!(c->per_second >= 0))
@@ -198,7 +200,7 @@ ca_options_read(const struct bytes *b, struct ca_options *c, char *err,
 		else if (read_value(o, &r, c, err, errlen) == -1)
 			goto fail;
 	}
-	why = rb_ok(&r) ? fault(c) : "it is no map";
+	why = rb_ok(&r) ? fault(c) : "expected a map";
 	if (why == NULL)
 		return 0;
 	(void)snprintf(err, errlen, "%s", why);
@@ -291,6 +293,28 @@ is_of_root(const struct option *o)
 	    strcmp(o->name, "RootCert") == 0;
 }
 
+/* Copies the value of RootCert, without a private key that is in its text. */
+static void
+put_root_cert(struct wbuf *w, const uint8_t *value, size_t len)
+{
+	const uint8_t	*p;
+	struct rbuf	 r;
+	size_t		 n;
+	char		*text, *certs;
+
+	rb_init(&r, value, len);
+	if (mp_peek(&r) != MP_RAW || (p = mp_get_raw(&r, &n)) == NULL ||
+	    memmem(p, n, "PRIVATE KEY", strlen("PRIVATE KEY")) == NULL) {
+		wb_bytes(w, value, len);
+		return;
+	}
+	text = xmemdup_str(p, n);
+	certs = ca_certs_only(text);
+	mp_str(w, certs);
+	free(certs);
+	crt_key_free(text);
+}
+
 struct bytes
 ca_options_rekey(const struct bytes *b, const char *text)
 {
@@ -318,6 +342,8 @@ ca_options_rekey(const struct bytes *b, const char *text)
 		    strcmp(o->name, "PrivateKey") == 0 &&
 		    *from != 0xa0 && *from != 0xc0)	/* "", nil */
 			mp_str(&w, text);
+		else if (o != NULL && strcmp(o->name, "RootCert") == 0)
+			put_root_cert(&w, from, (size_t)(r.p - from));
 		else
 			wb_bytes(&w, from, (size_t)(r.p - from));
 	}

@@ -33,8 +33,11 @@ void ca_options_clear(struct ca_options *);
 void ca_options_id(const struct ca_options *, char id[CA_KEY_ID_MAX]);
 /* Do both maps say the same, in whatever order? */
 bool ca_options_same(const struct bytes *, const struct bytes *);
-/* A copy of the map with another text for PrivateKey, if it has one.  NULL: with
- * nothing that says what the root is to be. */
+/*
+ * Copies the map with another text for PrivateKey, if it has one, and without a
+ * private key in RootCert.  If the text is NULL, the copy has no options that
+ * select a root.
+ */
 struct bytes ca_options_rekey(const struct bytes *, const char *key);
 
 #endif

@@ -1,10 +1,7 @@
 /*
- * Requests for certificates (CSR, RFC 2986), which anybody may send.  Of what
- * they say only this gets into a certificate: the key, one SPIFFE ID, DNS names
- * and addresses.
- *
- *	spiffe://DOMAIN/agent/client/dc/DATACENTER/id/NODE
- *	spiffe://DOMAIN/ns/default/dc/DATACENTER/svc/SERVICE
+ * Certificate signing requests (CSR, RFC 2986), which any peer can send.  Only
+ * the key is copied from a request into a certificate.  The names are built
+ * from the identity and from the caller's terms.
  */
 #include <bsd/string.h>
 
@@ -16,94 +13,30 @@
 
 #include "catalogd/ca/ca.h"
 #include "catalogd/ca/ca_i.h"
-#include "common/crt.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/pki/identity.h"
+#include "common/pki/x509.h"
+#include "common/base/util.h"
 
 #define PEM_MAX		65536
 #define NAMES_MAX	256
 #define DNS_MAX		253	/* RFC 1035 */
 #define RSA_BITS_MIN	2048
 #define RSA_BITS_MAX	8192	/* verifying more takes too long */
-#define SCHEME		"spiffe://"
-
-struct ids {
-	const char	*before, *between;	/* parts of a path */
-	enum ca_whose	 whose;
-};
-static const struct ids ids[] = {
-	{ "/agent/client/dc/", "/id/", CA_AGENT },
-	{ "/ns/default/dc/", "/svc/", CA_SERVICE }
-};
 
 /* ---- the SPIFFE ID ---- */
-
-/* A part of a path, as it was before it was escaped; NULL: it cannot be. */
-static char *
-unescape(const char *p, size_t n)
-{
-	char	*out = xcalloc(1, n + 1), *to = out;
-	uint8_t	 c;
-	size_t	 i;
-
-	for (i = 0; i < n; i++) {
-		c = (uint8_t)p[i];
-		if (c == '%') {
-			if (n - i < 3 || hex_decode(p + i + 1, 2, &c) == -1)
-				break;
-			i += 2;
-		}
-		if (c == '\0' || p[i] == '/')
-			break;
-		*to++ = (char)c;
-	}
-	if (i == n && n > 0)
-		return out;
-	free(out);
-	return NULL;
-}
-
-static bool
-read_path(const struct ids *id, const char *path, struct ca_request *r)
-{
-	const char	*dc, *end;
-
-	if (strncmp(path, id->before, strlen(id->before)) != 0)
-		return false;
-	dc = path + strlen(id->before);
-	if ((end = strstr(dc, id->between)) == NULL)
-		return false;
-	r->whose = id->whose;
-	r->datacenter = unescape(dc, (size_t)(end - dc));
-	end += strlen(id->between);
-	r->name = unescape(end, strlen(end));
-	return r->datacenter != NULL && r->name != NULL;
-}
 
 static int
 read_id(const char *uri, struct ca_request *r, char *err, size_t errlen)
 {
-	const char	*path;
-	size_t		 i;
-
-	if (strncmp(uri, SCHEME, strlen(SCHEME)) != 0) {
+	if (identity_from_uri(uri, &r->id) == 0)
+		return 0;
+	if (strncmp(uri, IDENTITY_SCHEME, strlen(IDENTITY_SCHEME)) != 0)
 		(void)strlcpy(err, "SPIFFE ID must have 'spiffe' scheme",
 		    errlen);
-		return -1;
-	}
-	path = strchr(uri + strlen(SCHEME), '/');
-	for (i = 0; path != NULL && i < NELEM(ids); i++) {
-		if (read_path(&ids[i], path, r)) {
-			uri += strlen(SCHEME);
-			r->domain = xstrndup(uri, (size_t)(path - uri));
-			r->path = xstrdup(path);
-			return 0;
-		}
-		free(r->datacenter);
-		free(r->name);
-		r->datacenter = r->name = NULL;
-	}
-	(void)snprintf(err, errlen, "SPIFFE ID is not in the expected format: "
-	    "%.200s", uri);
+	else
+		(void)snprintf(err, errlen,
+		    "SPIFFE ID is not in the expected format: %.200s", uri);
 	return -1;
 }
 
@@ -135,13 +68,28 @@ name_text(const ASN1_STRING *s)
 }
 
 static const char *
+read_address(const ASN1_OCTET_STRING *ip, struct ca_request *r)
+{
+	struct sockaddr_storage	 address;
+	char			 text[ADDR_TEXT_MAX];
+
+	if (addr_from_bytes(ip->data, (size_t)ip->length, 0, &address) == -1)
+		return "the CSR contains an invalid IP address";
+	addr_ip(&address, text, sizeof(text));
+	if (strcmp(text, "127.0.0.1") == 0 || strcmp(text, "::1") == 0)
+		r->loopback = true;
+	else
+		strs_add(&r->ip, text);
+	return NULL;
+}
+
+static const char *
 read_name(const GENERAL_NAME *g, struct ca_request *r, char **uri)
 {
 	char	*text;
 
 	if (g->type == GEN_IPADD)
-		return g->d.ip->length == 4 || g->d.ip->length == 16 ? NULL :
-		    "an address in the CSR is none";
+		return read_address(g->d.ip, r);
 	if (g->type != GEN_DNS && g->type != GEN_URI)
 		return NULL;	/* it is left out of the certificate */
 	if (g->type == GEN_DNS && g->d.ia5->length > DNS_MAX)
@@ -149,12 +97,15 @@ read_name(const GENERAL_NAME *g, struct ca_request *r, char **uri)
 	if (g->type == GEN_URI && *uri != NULL)
 		return "the CSR has more than one URI";
 	if ((text = name_text(g->d.ia5)) == NULL)
-		return "a name in the CSR has characters that are in no name";
+		return "a name in the CSR contains invalid characters";
 	if (g->type == GEN_URI) {
 		*uri = text;
 		return NULL;
 	}
-	strs_add(&r->dns, text);
+	if (strcmp(text, "localhost") == 0)
+		r->loopback = true;
+	else
+		strs_add(&r->dns, text);
 	free(text);
 	return NULL;
 }
@@ -172,7 +123,7 @@ read_names(struct ca_request *r, char *err, size_t errlen)
 	for (i = 0; why == NULL && i < n; i++)
 		why = read_name(sk_GENERAL_NAME_value(names, i), r, &uri);
 	if (why == NULL && uri == NULL)
-		why = "the CSR has no URI to say whose it is";
+		why = "the CSR has no URI that identifies its subject";
 	if (why != NULL)
 		(void)strlcpy(err, why, errlen);
 	else
@@ -182,63 +133,78 @@ read_names(struct ca_request *r, char *err, size_t errlen)
 	return rc;
 }
 
-/* "server.dc1.consul", and what stands for it: "*.dc1.consul". */
-static bool
-is_server_name(const char *name, const char *domain)
+int
+ca_request_check_names(const struct ca_request *r, char *err, size_t errlen)
 {
-	const char	*dc = strchr(name, '.'), *end;
+	const char	*name, *why;
+	size_t		 i;
 
-	if (dc == NULL || (end = strchr(++dc, '.')) == NULL)
-		return false;
-	return (*name == '*' || strncasecmp(name, "server.", 7) == 0) &&
-	    strncasecmp(end + 1, domain, strlen(domain)) == 0 &&
-	    (end[1 + strlen(domain)] == '\0' || end[1 + strlen(domain)] == '.');
-}
-
-const char *
-ca_request_server_name(const struct ca_request *r, const char *domain)
-{
-	size_t	 i;
-
-	for (i = 0; i < r->dns.n; i++)
-		if (is_server_name(r->dns.item[i], domain))
-			return r->dns.item[i];
-	return NULL;
+	if (r->id.role == IDENTITY_SERVICE &&
+	    (r->dns.n > 0 || r->ip.n > 0 || r->loopback)) {
+		(void)strlcpy(err, "the CSR of a service must not contain DNS "
+		    "names or IP addresses", errlen);
+		return -1;
+	}
+	for (i = 0; i < r->dns.n; i++) {
+		name = r->dns.item[i];
+		if (strchr(name, '*') != NULL)
+			why = "is a wildcard";
+		else if (identity_is_server_name(name, NULL))
+			why = "is reserved for servers";
+		else
+			continue;
+		(void)snprintf(err, errlen,
+		    "the CSR must not contain %s, which %s", name, why);
+		return -1;
+	}
+	return 0;
 }
 
 char *
 ca_request_uri(const struct ca_request *r, const char *cluster)
 {
-	char	*uri;
+	char	*domain, *uri;
 
-	xasprintf(&uri, SCHEME "%s" CA_DOMAIN_END "%s", cluster, r->path);
+	xasprintf(&domain, "%s" CA_DOMAIN_END, cluster);
+	uri = identity_uri(&r->id, domain);
+	free(domain);
 	return uri;
 }
 
-GENERAL_NAMES *
-ca_request_names(const struct ca_request *r, const char *cluster,
-    const char *server)
+static bool
+push_dns(GENERAL_NAMES *to, const char *name)
 {
-	GENERAL_NAMES		*from = names_of(r), *to = GENERAL_NAMES_new();
-	const GENERAL_NAME	*g;
-	char			*uri = ca_request_uri(r, cluster);
-	int			 i, pass, n = sk_GENERAL_NAME_num(from);
-	bool			 ok = to != NULL;
+	return crt_push_name(to, GEN_DNS, name, strlen(name));
+}
 
-	if (ok && server != NULL)
-		ok = crt_push_name(to, GEN_DNS, server, strlen(server));
-	/* In Go's order. */
-	for (pass = 0; pass < 2; pass++)
-		for (i = 0; ok && i < n; i++) {
-			g = sk_GENERAL_NAME_value(from, i);
-			if (g->type == (pass == 0 ? GEN_DNS : GEN_IPADD))
-				ok = crt_push_name(to, g->type,
-				    ASN1_STRING_get0_data(g->d.ia5),
-				    (size_t)ASN1_STRING_length(g->d.ia5));
-		}
-	ok = ok && crt_push_name(to, GEN_URI, uri, strlen(uri));
+/* DNS names come before addresses, as in Consul's certificates. */
+static bool
+push_agent_names(GENERAL_NAMES *to, const struct ca_terms *t)
+{
+	bool	 ok;
+
+	ok = (t->server == NULL || push_dns(to, t->server)) &&
+	    push_dns(to, "localhost");
+	for (size_t i = 0; ok && t->dns != NULL && i < t->dns->n; i++)
+		ok = push_dns(to, t->dns->item[i]);
+	ok = ok && crt_push_address(to, "127.0.0.1") &&
+	    crt_push_address(to, "::1");
+	for (size_t i = 0; ok && t->ip != NULL && i < t->ip->n; i++)
+		ok = crt_push_address(to, t->ip->item[i]);
+	return ok;
+}
+
+GENERAL_NAMES *
+ca_request_names(const struct ca_request *r, const struct ca_terms *t)
+{
+	GENERAL_NAMES	*to = GENERAL_NAMES_new();
+	char		*uri = ca_request_uri(r, t->cluster);
+	bool		 ok;
+
+	ok = to != NULL &&
+	    (r->id.role == IDENTITY_SERVICE || push_agent_names(to, t)) &&
+	    crt_push_name(to, GEN_URI, uri, strlen(uri));
 	free(uri);
-	GENERAL_NAMES_free(from);
 	if (ok)
 		return to;
 	GENERAL_NAMES_free(to);
@@ -290,8 +256,8 @@ ca_request_read(const char *pem, struct ca_request *r, char *err,
 	else if ((r->csr = read_pem(pem)) == NULL)
 		why = "first PEM-block should be CERTIFICATE REQUEST type";
 	else if (!key_is_fit(key = X509_REQ_get0_pubkey(r->csr)))
-		why = "the CSR's key is neither on an elliptic curve nor RSA "
-		    "of 2048 to 8192 bits";
+		why = "the CSR's key must be an elliptic curve key or an RSA "
+		    "key of 2048 to 8192 bits";
 	else if (X509_REQ_verify(r->csr, key) != 1)
 		why = "the CSR is not signed with its own key";
 	if (why != NULL)
@@ -307,11 +273,9 @@ ca_request_read(const char *pem, struct ca_request *r, char *err,
 void
 ca_request_clear(struct ca_request *r)
 {
-	free(r->name);
-	free(r->datacenter);
-	free(r->domain);
-	free(r->path);
+	identity_clear(&r->id);
 	strs_clear(&r->dns);
+	strs_clear(&r->ip);
 	X509_REQ_free(r->csr);
 	memset(r, 0, sizeof(*r));
 }

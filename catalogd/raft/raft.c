@@ -6,12 +6,20 @@
 
 #include <bsd/string.h>
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/raft/raft_recover.h"
-#include "common/log.h"
+#include "common/base/log.h"
+#include "common/net/writer.h"
+
+/* A write that takes this long is stalled.  A slow disk stays well below. */
+#define STALL_MS	3000
+/* After a failed write, the other voters have this long to commit without us. */
+#define FAILING_MS	1000
+#define BACKLOG_MAX	(128u << 20)	/* bytes of entries that await a sync */
 
 /* ---- addresses: "NODE-ID 10.0.0.1:8300" ---- */
 
@@ -146,6 +154,7 @@ tell_changes(struct replica *r)
 	}
 	if (established != r->established) {
 		r->established = established;
+		r->lagging = false;
 		r->ops.established(established, r->ops.arg);
 	}
 	if (r->confirmed != rcore_confirmed(r->core)) {
@@ -166,34 +175,116 @@ replica_on_turn(void *arg)
 	replica_settle(r);
 }
 
-/*
- * With a full disk this server hands leadership over, if there is anybody else,
- * and does not stand for election.  Alone it goes on to answer reads.  True: it
- * is not to take part in elections.
- */
+/* ---- a disk in trouble ---- */
+
+/* Returns true while a write is stalled, and logs each change of that. */
 static bool
-stand_aside(struct replica *r)
+check_stall(struct replica *r)
 {
-	if (!r->full)
-		return false;
-	if (rcore_state(r->core) == RCORE_LEADER &&
-	    rcore_nservers(r->core) > 1)
-		(void)rcore_transfer(r->core, ev_now(r->ev), 0);
-	return rcore_state(r->core) != RCORE_LEADER;
+	struct writer_stats st = { 0 };
+	bool stalled;
+
+	if (!disk_in_memory(r->disk))
+		writer_stats(disk_writer(r->disk), &st);
+	stalled = st.busy_ms >= STALL_MS;
+	if (stalled && !r->stalled)
+		log_warnx("raft: the disk has stalled; a write has been "
+		    "waiting for %llu ms", (unsigned long long)st.busy_ms);
+	else if (!stalled && r->stalled)
+		log_info("raft: the disk responds again");
+	return r->stalled = stalled;
+}
+
+/*
+ * A leader whose disk fails or stalls transfers leadership, but only if the
+ * others have shown that they can commit without it.  Otherwise it remains the
+ * leader and serves reads.  A follower needs no such care, because it starts no
+ * election while it has unsynced data.
+ */
+static void
+check_disk(struct replica *r)
+{
+	uint64_t to;
+
+	if (!check_stall(r) && disk_error(r->disk) == 0)
+		return;
+	if (replica_write_error(r) != 0)
+		r->ops.unwritable(r->ops.arg);
+	if (rcore_transferring(r->core) || (to = rcore_successor(r->core)) == 0)
+		return;
+	if (rcore_transfer(r->core, ev_now(r->ev), to) == 0)
+		log_warnx("raft: transferring leadership because this server "
+		    "cannot write its log");
 }
 
 void
-replica_on_full(bool full, void *arg)
+replica_on_disk_error(void *arg)
 {
 	struct replica *r = arg;
+	int error = disk_error(r->disk);
 
-	r->full = full;
-	if (full)
-		log_errorx("raft: the disk is full: writes are refused");
+	r->error_ms = ev_now(r->ev);
+	if (error == ENOSPC || error == EDQUOT)
+		log_errorx("raft: the disk is full; rejecting writes until "
+		    "space is freed");
+	else if (error != 0)
+		log_errorx("raft: the disk is failing; rejecting writes until "
+		    "it works again");
 	else
-		log_info("raft: there is space on the disk again");
-	(void)stand_aside(r);
+		log_info("raft: the disk is writable again; accepting writes");
+	if (!r->running)
+		return;
+	check_disk(r);
 	replica_settle(r);
+}
+
+bool
+replica_congested(const struct replica *r)
+{
+	return disk_backlog(r->disk) >= BACKLOG_MAX;
+}
+
+int
+replica_write_error(const struct replica *r)
+{
+	if (replica_congested(r))
+		return WRITER_EFULL;
+	/* A leader that is about to hand over does not need its own disk. */
+	if (disk_error(r->disk) == 0 || rcore_successor(r->core) != 0)
+		return 0;
+	if (!replica_alone(r) && ev_now(r->ev) - r->error_ms < FAILING_MS)
+		return 0;
+	return disk_error(r->disk);
+}
+
+void
+replica_note_commit(struct replica *r, uint64_t commit)
+{
+	bool was = r->lagging;
+
+	if (rcore_applied(r->core) >= commit)
+		r->lagging = false;
+	else if (check_stall(r) || disk_error(r->disk) != 0)
+		r->lagging = true;
+	if (!r->lagging)
+		r->level_ms = ev_now(r->ev);
+	if (r->lagging == was)
+		return;
+	if (!r->lagging) {
+		log_info("raft: caught up with the leader");
+		return;
+	}
+	log_warnx("raft: behind the leader because this server cannot write "
+	    "its log; forwarding stale reads");
+	r->ops.unwritable(r->ops.arg);
+}
+
+bool
+replica_lagging(const struct replica *r)
+{
+	uint64_t leader = rcore_leader(r->core);
+
+	return r->lagging && leader != 0 && leader != r->meta.id;
 }
 
 void
@@ -203,13 +294,10 @@ replica_on_timeout(void *arg)
 
 	if (!r->running)
 		return;
-	if (stand_aside(r)) {
-		ev_timer_set(r->timeout, r->heartbeat_ms);
-		return;
-	}
 	rcore_tick(r->core, ev_now(r->ev));
 	/* Proposals that waited for a transfer which has failed. */
 	rcore_flush(r->core, ev_now(r->ev));
+	check_disk(r);
 	replica_settle(r);
 }
 
@@ -353,20 +441,15 @@ replica_transfer(struct replica *r, uint64_t to)
 	return rc;
 }
 
-int
-replica_recover_alone(struct replica *r, const char *record)
+void
+replica_recover_alone(struct replica *r, const char *record,
+    void (*done)(void *, int), void *arg)
 {
-	return disk_in_memory(r->disk) ? -1 : recover_alone(r->dir,
-	    r->node_id, r->address, record);
+	recover_alone(disk_writer(r->disk), r->dir, r->node_id, r->address,
+	    record, done, arg);
 }
 
 /* ---- looking ---- */
-
-bool
-replica_full(const struct replica *r)
-{
-	return r->full;
-}
 
 bool
 replica_established(const struct replica *r)
@@ -414,7 +497,8 @@ replica_current(const struct replica *r)
 bool
 replica_last_contact(const struct replica *r, uint64_t *ms)
 {
-	uint64_t heard = rcore_leader_heard(r->core);
+	uint64_t heard = r->lagging && r->level_ms != 0 ? r->level_ms :
+	    rcore_leader_heard(r->core);
 
 	*ms = 0;
 	if (r->established)

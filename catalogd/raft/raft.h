@@ -14,8 +14,8 @@
  *			    entry may be forgotten
  *
  * If the leader loses leadership first, and the next one does not commit the entry
- * within a second, the proposer gets lost() instead: it may still be committed, or
- * not.
+ * within a second (five after a transfer), the proposer gets lost() instead: it may
+ * still be committed, or not.
  *
  *	raft.c		what the server half calls, and what it is told
  *	raft_parts.c	puts core, disk, connections and time together
@@ -34,9 +34,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/ev.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/net/ev.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 
 struct replica;
 
@@ -65,8 +66,12 @@ struct replica_ops {
 	 */
 	void	(*apply)(uint64_t index, const uint8_t *, size_t, void *tag,
 		    void *arg);
-	/* This server will not learn what became of its proposal. */
-	void	(*lost)(void *tag, void *arg);
+	/*
+	 * This server will not apply its proposal with that tag.  If logged is
+	 * false, the proposal never entered the log and may be made again.
+	 * Otherwise it may still be committed.
+	 */
+	void	(*lost)(void *tag, bool logged, void *arg);
 	/*
 	 * True: this server leads and has applied all that was committed
 	 * before.  False: it no longer leads.
@@ -81,6 +86,11 @@ struct replica_ops {
 	 * this number or a lower one.
 	 */
 	void	(*confirmed)(uint64_t number, void *arg);
+	/*
+	 * The disk holds this server up, so replica_write_error() or
+	 * replica_lagging() is set.  This call can be repeated.
+	 */
+	void	(*unwritable)(void *arg);
 	/* Writes the whole state, for a snapshot. */
 	void	(*dump)(struct wbuf *, void *arg);
 	/* Replaces the whole state by that of a snapshot.  -1 and why. */
@@ -117,8 +127,11 @@ void replica_free(struct replica *);
 #define REPLICA_ENTRY_MAX (8u << 20)
 int replica_propose(struct replica *, const uint8_t *, size_t, void *tag);
 void replica_flush(struct replica *);
-/* Has its disk no space?  Then what is proposed may wait for ever. */
-bool replica_full(const struct replica *);
+/*
+ * Returns 0, or why nothing should be proposed now: the errno value of the
+ * log's last write, or WRITER_EFULL if too much is waiting for the disk.
+ */
+int replica_write_error(const struct replica *);
 /*
  * Asks the other servers whether this one still leads.  Returns the number that
  * confirmed() will reach if it does, never from within.
@@ -168,11 +181,13 @@ int replica_change(struct replica *, const struct replica_server *, size_t n);
 int replica_transfer(struct replica *, uint64_t to);
 
 /*
- * Writes peers.json, by which this server goes on alone from its next start on:
- * for when the others are lost for good.  record is kept in recovery.log.  -1:
- * errno.
+ * Writes peers.json, so that this server continues alone from its next start.
+ * Use it when the others are lost for good.  record is copied to recovery.log.
+ * done gets 0 or an errno value, at the latest within replica_free().  The
+ * replica must have a directory.
  */
-int replica_recover_alone(struct replica *, const char *record);
+void replica_recover_alone(struct replica *, const char *record,
+    void (*done)(void *arg, int error), void *arg);
 
 /* Another server has connected to this one.  Takes the descriptor. */
 void replica_accept(struct replica *, int fd, const char *from);
@@ -194,6 +209,11 @@ bool replica_leader(const struct replica *, struct replica_server *);
  * Before that its state is older than what clients may have read already.
  */
 bool replica_current(const struct replica *);
+/*
+ * Returns true if there is a leader, and a failing or stalled disk keeps this
+ * server from applying what that leader has committed.
+ */
+bool replica_lagging(const struct replica *);
 /* How long ago the leader was heard; 0 on the leader.  False: never any. */
 bool replica_last_contact(const struct replica *, uint64_t *ms);
 

@@ -18,7 +18,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
+#include "catalogd/raft/raft_disk.h"
+#include "common/base/log.h"
 
 #define RETRY_MIN_MS 50
 #define RETRY_MAX_MS 1000
@@ -77,7 +78,6 @@ out_get(struct conns *p, uint64_t id)
 	o = xcalloc(1, sizeof(*o));
 	o->peers = p;
 	o->id = id;
-	o->fd = -1;
 	wb_init(&o->waiting, 0);
 	LIST_INSERT_HEAD(&p->outs, o, entry);
 	return o;
@@ -86,9 +86,8 @@ out_get(struct conns *p, uint64_t id)
 static void
 snap_end(struct out *o)
 {
-	if (o->fd != -1)
-		close(o->fd);
-	o->fd = -1;
+	disk_reader_free(o->reader);
+	o->reader = NULL;
 }
 
 /* There is no connection: sets the time of the next try. */
@@ -96,7 +95,7 @@ static void
 out_down(struct out *o, const char *why)
 {
 	if (!o->said)
-		log_warnx("raft: server %s: no connection: %s", o->address,
+		log_warnx("raft: no connection to server %s: %s", o->address,
 		    why);
 	o->said = true;
 	o->state = OUT_IDLE;
@@ -151,44 +150,38 @@ out_dial(struct out *o)
 	p->ops.dial(o->dial, o->address, p->ops.arg);
 }
 
-/* Sends the next pieces of a snapshot while there is room for them. */
+static void snap_pump(struct out *);
+
+static void
+on_snap_read(const uint8_t *p, size_t n, int error, void *arg)
+{
+	struct out *o = arg;
+	struct peer_msg m = { .type = PEER_SNAP_DATA, .offset = o->offset,
+	    .data = p, .len = n };
+
+	if (error != 0) {
+		log_warnx("raft: server %s: cannot read the snapshot to send: "
+		    "%s", o->address, strerror(error));
+		snap_end(o);
+		return;
+	}
+	conns_send(o->peers, o->id, &m);
+	if ((o->offset += n) < o->size) {
+		snap_pump(o);
+		return;
+	}
+	snap_end(o);
+	o->sent_ms = ev_now(o->peers->ev);
+	log_info("raft: server %s: sent the snapshot at index %llu",
+	    o->address, (unsigned long long)o->snap_index);
+}
+
+/* Requests the next piece of a snapshot if there is room for it. */
 static void
 snap_pump(struct out *o)
 {
-	struct peer_msg m;
-	struct wbuf w;
-	uint8_t *buf;
-	ssize_t n;
-
-	if (o->fd == -1 || o->state != OUT_UP)
-		return;
-	buf = xmalloc(PEER_CHUNK);
-	while (o->fd != -1 && stream_queued(o->stream) < SNAP_LOW) {
-		n = pread(o->fd, buf, PEER_CHUNK, (off_t)o->offset);
-		if (n <= 0) {
-			log_warnx("raft: server %s: snapshot cannot be read",
-			    o->address);
-			snap_end(o);
-			break;
-		}
-		memset(&m, 0, sizeof(m));
-		m.type = PEER_SNAP_DATA;
-		m.offset = o->offset;
-		m.data = buf;
-		m.len = (size_t)n;
-		wb_init(&w, 0);
-		peer_msg_encode(&w, &m);
-		stream_write(o->stream, w.p, w.len);
-		wb_free(&w);
-		o->offset += (uint64_t)n;
-		if (o->offset < o->size)
-			continue;
-		snap_end(o);
-		o->sent_ms = ev_now(o->peers->ev);
-		log_info("raft: server %s: snapshot at index %llu sent",
-		    o->address, (unsigned long long)o->snap_index);
-	}
-	free(buf);
+	if (o->reader != NULL && stream_queued(o->stream) < SNAP_LOW)
+		disk_reader_next(o->reader, PEER_CHUNK, on_snap_read, o);
 }
 
 static void
@@ -210,15 +203,16 @@ on_out_closed(struct stream *s, const char *why, void *arg)
 		o->pause_ms = 0;
 		o->said = o->said_up = false;
 	} else if (why == NULL)
-		why = "closed by the other side at once: its log says why";
-	out_down(o, why == NULL ? "closed by the other side" : why);
+		why = "closed by the peer immediately; see the peer's log for "
+		    "the cause";
+	out_down(o, why == NULL ? "closed by the peer" : why);
 }
 
 static size_t
 on_out_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 {
 	(void)p;
-	on_out_closed(s, "it said something, unasked", arg);
+	on_out_closed(s, "the peer sent unexpected data", arg);
 	return n;
 }
 
@@ -236,7 +230,7 @@ end_clear(struct conns *p, const char *why)
 	LIST_FOREACH(o, &p->outs, entry) {
 		if (o->state != OUT_UP || !conns_is_clear(o->stream))
 			continue;
-		log_info("raft: server %s: dialled anew: %s", o->address, why);
+		log_info("raft: server %s: reconnecting: %s", o->address, why);
 		stream_free(o->stream);
 		o->stream = NULL;
 		o->said = true;		/* it is no failure */
@@ -293,7 +287,7 @@ conns_dials_lost(struct conns *p)
 
 	LIST_FOREACH(o, &p->outs, entry)
 		if (o->state == OUT_DIALING)
-			out_down(o, "rpcd is away");
+			out_down(o, "rpcd is not running");
 }
 
 void
@@ -333,25 +327,25 @@ conns_snapshot_busy(struct conns *p, uint64_t to, uint64_t index)
 {
 	struct out *o = out_find(p, to);
 
-	return o == NULL || o->state != OUT_UP || o->fd != -1 ||
+	return o == NULL || o->state != OUT_UP || o->reader != NULL ||
 	    (o->sent_ms != 0 && o->snap_index == index &&
 	    ev_now(p->ev) - o->sent_ms < SNAP_AGAIN_MS);
 }
 
 void
 conns_send_snapshot(struct conns *p, uint64_t to,
-    const struct peer_msg *begin, int fd)
+    const struct peer_msg *begin, struct disk_reader *reader)
 {
 	struct out *o = out_get(p, to);
 
 	if (conns_snapshot_busy(p, to, begin->index)) {
-		close(fd);
+		disk_reader_free(reader);
 		return;
 	}
-	log_info("raft: server %s: sending it the snapshot at index %llu, "
-	    "%llu bytes", o->address, (unsigned long long)begin->index,
+	log_info("raft: server %s: sending the snapshot at index %llu, %llu "
+	    "bytes", o->address, (unsigned long long)begin->index,
 	    (unsigned long long)begin->size);
-	o->fd = fd;
+	o->reader = reader;
 	o->snap_index = begin->index;
 	o->size = begin->size;
 	o->offset = 0;

@@ -10,9 +10,10 @@
 #define CATALOGD_RAFT_CONNS_H
 
 #include "catalogd/raft/raft_wire.h"
-#include "common/ev.h"
+#include "common/net/ev.h"
 
 struct conns;
+struct disk_reader;
 
 struct conns_ops {
 	/* Asks for a connection.  conns_dialed() answers. */
@@ -65,11 +66,10 @@ void conns_connect(struct conns *, uint64_t to);
  */
 bool conns_snapshot_busy(struct conns *, uint64_t to, uint64_t index);
 /*
- * Sends the snapshot in that file in between other messages.  Takes the
- * descriptor.
+ * Sends a snapshot in between other messages.  Takes the reader.
  */
 void conns_send_snapshot(struct conns *, uint64_t to,
-    const struct peer_msg *begin, int fd);
+    const struct peer_msg *begin, struct disk_reader *);
 
 /* Another server has connected to this one.  Takes the descriptor. */
 void conns_accept(struct conns *, int fd, const char *from);

@@ -10,8 +10,9 @@
 #include <bsd/sys/queue.h>
 
 #include "catalogd/raft/raft_conns.h"
-#include "common/stream.h"
-#include "common/util.h"
+#include "common/net/stream.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
 
 enum out_state { OUT_IDLE, OUT_DIALING, OUT_UP };
 
@@ -30,7 +31,7 @@ struct out {
 	char		 address[ADDR_TEXT_MAX];
 	struct wbuf	 waiting;	/* messages, while dialling */
 	/* a snapshot on its way */
-	int		 fd;		/* -1: none */
+	struct disk_reader *reader;	/* NULL: none */
 	uint64_t	 snap_index, size, offset;
 	uint64_t	 sent_ms;	/* the end of the last one; 0: none */
 };

@@ -19,7 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
+#include "common/base/log.h"
 
 #define HELLO_MS 5000
 #define GUESTS_MAX 32
@@ -93,16 +93,19 @@ static const char *
 refusal(const struct conns *p, const struct peer_hello *h)
 {
 	if (strcmp(h->datacenter, p->self.datacenter) != 0)
-		return "it is of another datacenter";
+		return "the peer is in another datacenter";
 	if (h->to != p->self.from)
-		return "it is for the server that was here before";
+		return "the peer expects the server that previously had this "
+		    "address";
 	if (h->from == p->self.from)
-		return "it has this server's own id";
+		return "the peer has the same Raft ID as this server";
 	if (h->cluster != 0 && p->self.cluster != 0 &&
 	    h->cluster != p->self.cluster)
-		return "its servers began apart from ours, with another log";
+		return "the peer belongs to a cluster that was bootstrapped "
+		    "separately";
 	if (h->cluster == 0 && p->self.cluster != 0 && !is_member(p, h->from))
-		return "it has no log, and ours does not name it";
+		return "the peer has no log and is not in the Raft "
+		    "configuration";
 	return NULL;
 }
 
@@ -115,7 +118,7 @@ say_refused(struct conns *p, const char *who, const char *why)
 	if (p->refused_ms != 0 && now - p->refused_ms < REFUSED_MS)
 		return;
 	p->refused_ms = now;
-	log_warnx("raft: connection from %s: closed: %s", who, why);
+	log_warnx("raft: closed the connection from %s: %s", who, why);
 }
 
 /* A server of the membership may be silent: it speaks up when it must. */
@@ -147,8 +150,8 @@ on_hello(struct in *i, const uint8_t *p, size_t n)
 
 	if ((took = peer_hello_decode(p, n, &h)) == 0)
 		return 0;
-	why = took == -1 ? "it is no server of disco, or of another version" :
-	    refusal(peers, &h);
+	why = took == -1 ? "the peer is not a disco server, or uses an "
+	    "incompatible protocol version" : refusal(peers, &h);
 	if (why != NULL) {
 		say_refused(peers, i->text, why);
 		return -1;
@@ -172,7 +175,7 @@ on_snap_begin(struct in *i, const struct peer_msg *m)
 	struct in *j;
 
 	if (m->size == 0 || m->size > SNAP_MAX)
-		return "a snapshot of impossible size";
+		return "invalid snapshot size";
 	if ((why = p->ops.refuses(i->from, m->term, p->ops.arg)) != NULL)
 		return why;
 	/*
@@ -183,12 +186,12 @@ on_snap_begin(struct in *i, const struct peer_msg *m)
 		in_snap_drop(j);
 	i->snap = i->peers->ops.snap_begin(m->size, i->peers->ops.arg);
 	if (i->snap == NULL)
-		return "there is no room for its snapshot";
+		return "cannot store the peer's snapshot";
 	i->snap_size = m->size;
 	i->snap_len = 0;
 	i->snap_term = m->term;
-	log_info("raft: snapshot at index %llu coming from %s: %llu bytes",
-	    (unsigned long long)m->index, i->text,
+	log_info("raft: receiving the snapshot at index %llu from %s: %llu "
+	    "bytes", (unsigned long long)m->index, i->text,
 	    (unsigned long long)m->size);
 	return NULL;
 }
@@ -200,9 +203,9 @@ on_snap_data(struct in *i, const struct peer_msg *m)
 
 	if (i->snap == NULL || m->offset != i->snap_len ||
 	    m->len > i->snap_size - i->snap_len)
-		return "a piece of a snapshot that is not the next";
+		return "snapshot chunk is out of order";
 	if (i->peers->ops.snap_add(i->snap, m->data, m->len) == -1)
-		return "its snapshot cannot be written";
+		return "cannot write the peer's snapshot";
 	i->snap_len += m->len;
 	if (i->snap_len < i->snap_size)
 		return NULL;
@@ -265,7 +268,7 @@ on_in_closed(struct stream *s, const char *why, void *arg)
 	struct in *i = arg;
 
 	(void)s;
-	log_debug("raft: connection from %s: closed: %s", i->text,
+	log_debug("raft: closed the connection from %s: %s", i->text,
 	    str_or(why, "EOF"));
 	conns_in_free(i);
 }
@@ -291,8 +294,8 @@ make_room(struct conns *p, const struct in *host, size_t max)
 	}
 	if (n <= max)
 		return;
-	say_refused(p, oldest->text, "too many connections of hosts that are "
-	    "not in the membership");
+	say_refused(p, oldest->text, "too many connections from hosts that are "
+	    "not in the Raft configuration");
 	conns_in_free(oldest);
 }
 

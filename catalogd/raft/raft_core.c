@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
 _Static_assert(RAFT_VERSION_NUMBER == 2201, "libraft 0.22.1, see mk/libraft");
 
@@ -25,6 +25,34 @@ _Static_assert(RAFT_VERSION_NUMBER == 2201, "libraft 0.22.1, see mk/libraft");
  */
 #define INSTALL_MS 10000
 #define SUCCESSOR_MS 1000	/* for the next leader to commit what this one had */
+#define TRANSFEREE_MS 5000	/* the same for one that has all of it */
+
+/* ---- term and vote ---- */
+
+static void
+write_meta(struct rcore *c, uint64_t term, uint64_t vote)
+{
+	c->meta_pending = !c->ops.meta(term, vote, c->ops.arg);
+}
+
+void
+rcore_meta_write(struct rcore *c)
+{
+	write_meta(c, c->core.current_term, c->core.voted_for);
+}
+
+void
+rcore_meta_stored(struct rcore *c, uint64_t now)
+{
+	c->now = now;
+	if (!c->meta_pending)
+		return;
+	c->meta_pending = false;
+	/* The election starts only now, so it gets its full time. */
+	if (c->core.state != RAFT_LEADER)
+		c->core.election_timer_start = now;
+	rcore_send_held(c);
+}
 
 /* ---- updates ---- */
 
@@ -96,7 +124,7 @@ drop_batch(struct rcore *c)
 		s = c->batch.item[c->batch.head++];
 		free(s.p);
 		if (s.tag != NULL)
-			c->ops.lost(s.tag, c->ops.arg);
+			c->ops.lost(s.tag, false, c->ops.arg);
 	}
 }
 
@@ -122,9 +150,10 @@ on_deposed(struct rcore *c)
 	/* We led until now, so the leader was last heard now. */
 	if (c->led_term != 0)
 		c->leader_heard = c->now;
+	c->give_up_at = c->now + (c->led_term != 0 &&
+	    c->led_term == c->transfer_term ? TRANSFEREE_MS : SUCCESSOR_MS);
 	c->led_term = 0;
 	c->round_open = c->round_again = false;
-	c->give_up_at = c->now + SUCCESSOR_MS;
 	drop_batch(c);
 }
 
@@ -165,11 +194,9 @@ handle_update(struct rcore *c, const struct raft_update *u)
 {
 	unsigned i;
 
-	/* Term and vote are durable before anything relies on them. */
 	if ((u->flags & ((RAFT_UPDATE_CURRENT_TERM) |
 	    (RAFT_UPDATE_VOTED_FOR))) != 0)
-		c->ops.meta(raft_current_term(&c->core),
-		    raft_voted_for(&c->core), c->ops.arg);
+		rcore_meta_write(c);
 	if ((u->flags & (RAFT_UPDATE_ENTRIES)) != 0)
 		keep_entries(c, u);
 	if ((u->flags & (RAFT_UPDATE_MESSAGES)) != 0)
@@ -345,7 +372,7 @@ rcore_start(struct rcore *c, uint64_t now, uint64_t term, uint64_t vote,
 	}
 	if ((n > 0 || snap != NULL) && starts_alone(c, snap, e, n)) {
 		vote = c->conf.id;
-		c->ops.meta(++term, vote, c->ops.arg);
+		write_meta(c, ++term, vote);
 	}
 	start_core(c, term, vote, snap != NULL ? &m : NULL, e, n);
 	return 0;
@@ -402,7 +429,7 @@ before_timeout(struct rcore *c)
 	    core->last_stored == raft_last_index(core)) {
 		core->current_term++;
 		core->voted_for = c->conf.id;
-		c->ops.meta(core->current_term, core->voted_for, c->ops.arg);
+		rcore_meta_write(c);
 	} else if (core->state == RAFT_CANDIDATE) {
 		core->candidate_state.in_pre_vote = true;
 		core->candidate_state.disrupt_leader = false;
@@ -422,6 +449,13 @@ rcore_tick(struct rcore *c, uint64_t now)
 		give_up(c);
 	if (now < raft_timeout(&c->core))
 		return;
+	/* Each new election would only queue another write. */
+	if (c->meta_pending && c->core.state != RAFT_LEADER) {
+		if (c->core.state == RAFT_FOLLOWER)
+			forget_leader(&c->core);
+		c->core.election_timer_start = now;
+		return;
+	}
 	before_timeout(c);
 	memset(&e, 0, sizeof(e));
 	e.type = RAFT_TIMEOUT;
@@ -520,6 +554,7 @@ rcore_transfer(struct rcore *c, uint64_t now, uint64_t to)
 	memset(&e, 0, sizeof(e));
 	e.type = RAFT_TRANSFER;
 	e.transfer.server_id = to;
+	c->transfer_term = c->led_term;
 	rcore_step(c, &e);
 	return rcore_transferring(c) ? 0 : -1;
 }
@@ -550,7 +585,8 @@ rcore_snapshot(struct rcore *c, uint64_t now, const struct log_snapshot *snap)
 	e.snapshot.metadata.configuration_index = snap->conf_index;
 	if (rcore_conf_decode(snap->conf, snap->conf_len,
 	    &e.snapshot.metadata.configuration) == -1)
-		fatalx("raft: a membership of our own cannot be read");
+		fatalx("raft: cannot decode this server's own Raft "
+		    "configuration");
 	e.snapshot.trailing = (unsigned)trailing;
 	rcore_step(c, &e);
 }
@@ -602,13 +638,14 @@ rcore_install(struct rcore *c, uint64_t now, uint64_t from, uint64_t term,
 	e.time = c->now;
 	e.receive.message = &m;
 	if (raft_step(&c->core, &e, &u) != 0) {
-		c->broken = "a snapshot could not be begun";
+		c->broken = "cannot start installing a snapshot";
 		return false;
 	}
 	if ((u.flags & (RAFT_UPDATE_SNAPSHOT)) != 0) {
 		c->install = u.snapshot.metadata;
 		if (snap->index < c->applied)
-			c->broken = "a snapshot would undo what is applied";
+			c->broken =
+			    "a snapshot would roll back applied entries";
 		rcore_conf_keep(c, snap->conf_index, snap->conf,
 		    snap->conf_len);
 		on_deposed(c);

@@ -39,8 +39,12 @@ struct rcore_conf {
 };
 
 struct rcore_ops {
-	/* Writes term and vote, which are durable when it returns. */
-	void	(*meta)(uint64_t term, uint64_t vote, void *arg);
+	/*
+	 * Writes term and vote, ahead of all entries that are appended later.
+	 * Returns true if they are durable.  Otherwise rcore_meta_stored()
+	 * follows.
+	 */
+	bool	(*meta)(uint64_t term, uint64_t vote, void *arg);
 	/*
 	 * Writes these entries, in place of all from the first's index on.
 	 * rcore_persisted() tells when they are durable.
@@ -60,8 +64,8 @@ struct rcore_ops {
 	 */
 	void	(*apply)(uint64_t index, const uint8_t *, size_t, void *tag,
 		    void *arg);
-	/* This server will not learn what became of its proposal. */
-	void	(*lost)(void *tag, void *arg);
+	/* Gives up a proposal; see lost() in raft.h. */
+	void	(*lost)(void *tag, bool logged, void *arg);
 	void	*arg;
 };
 
@@ -103,6 +107,13 @@ const char *rcore_receive(struct rcore *, uint64_t now, uint64_t from,
 /* NULL, or why nothing is taken from that server, in that term. */
 const char *rcore_refusal(const struct rcore *, uint64_t now, uint64_t from,
     uint64_t term);
+/*
+ * Has term and vote written.  Until they are durable, this server holds back
+ * its votes, starts no election, and acknowledges only committed entries.
+ */
+void rcore_meta_write(struct rcore *);
+/* Reports that the term and vote of the last ops.meta() are durable. */
+void rcore_meta_stored(struct rcore *, uint64_t now);
 /* All entries up to that index are durable. */
 void rcore_persisted(struct rcore *, uint64_t now, uint64_t index);
 
@@ -167,6 +178,12 @@ void rcore_server(const struct rcore *, unsigned i, struct rcore_server *);
 /* Is the newest membership not committed yet? */
 bool rcore_changing(const struct rcore *);
 bool rcore_transferring(const struct rcore *);
+bool rcore_meta_pending(const struct rcore *);
+/*
+ * Returns the most current other voter if this server is the leader and a
+ * quorum has committed entries that its own disk lacks.  Otherwise returns 0.
+ */
+uint64_t rcore_successor(const struct rcore *);
 /* Does that server alone have a vote, in an encoded membership? */
 bool rcore_votes_alone(const uint8_t *, size_t, uint64_t id);
 /*

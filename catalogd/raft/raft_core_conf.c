@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
 int
 rcore_conf_decode(const uint8_t *p, size_t len,
@@ -100,7 +100,7 @@ rcore_conf_apply(struct rcore *c, const struct slot *s)
 	e.type = RAFT_CONFIGURATION;
 	e.configuration.index = s->index;
 	if (rcore_conf_decode(s->p, s->len, &e.configuration.conf) == -1) {
-		c->broken = "a membership in the log cannot be read";
+		c->broken = "cannot decode a Raft configuration in the log";
 		return;
 	}
 	rcore_conf_keep(c, s->index, s->p, s->len);

@@ -38,6 +38,12 @@ struct heard {
 };
 #define HEARD_MAX 64
 
+/* A vote, or a request for one, that waits until term and vote are durable. */
+struct held_vote {
+	uint64_t	 to;
+	struct peer_msg	 msg;
+};
+
 struct rcore {
 	struct raft	 core;
 	bool		 started;
@@ -45,6 +51,10 @@ struct rcore {
 	struct rcore_conf conf;
 	struct rcore_ops ops;
 	uint64_t	 now, started_ms;
+
+	bool		 meta_pending;	/* term or vote is not yet durable */
+	struct held_vote held[HEARD_MAX];
+	size_t		 nheld;
 
 	struct slots	 batch;		/* proposed, not yet submitted */
 	struct slots	 log;
@@ -54,6 +64,7 @@ struct rcore {
 	uint64_t	 applied_conf_index;
 	uint64_t	 established_at;	/* once this index is applied */
 	uint64_t	 led_term;	/* the term of established_at */
+	uint64_t	 transfer_term;	/* in which a transfer began last */
 
 	struct heard	 heard[HEARD_MAX];
 	size_t		 nheard;
@@ -98,6 +109,7 @@ void rcore_conf_settle(struct rcore *);
 /* What is known of that server; NULL when there are too many. */
 struct heard *rcore_heard_of(struct rcore *, uint64_t id);
 void rcore_send_message(struct rcore *, const struct raft_message *);
+void rcore_send_held(struct rcore *);
 void rcore_round_tick(struct rcore *);
 void rcore_round_check(struct rcore *);
 void rcore_tell_check(struct rcore *);

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 
 struct slot *
 rcore_slots_add(struct slots *s)
@@ -72,7 +72,7 @@ rcore_lose_tag(struct rcore *c, struct slot *s)
 
 	s->tag = NULL;
 	if (tag != NULL)
-		c->ops.lost(tag, c->ops.arg);
+		c->ops.lost(tag, true, c->ops.arg);
 }
 
 /* Drops all entries from that index on: the leader has others there. */

@@ -120,6 +120,30 @@ rcore_transferring(const struct rcore *c)
 	return raft_transferee(&c->core) != 0;
 }
 
+bool
+rcore_meta_pending(const struct rcore *c)
+{
+	return c->meta_pending;
+}
+
+uint64_t
+rcore_successor(const struct rcore *c)
+{
+	struct rcore_server s, best = { 0 };
+	unsigned i;
+
+	if (c->core.state != RAFT_LEADER ||
+	    c->core.commit_index <= c->core.last_stored)
+		return 0;
+	for (i = 0; i < rcore_nservers(c); i++) {
+		rcore_server(c, i, &s);
+		if (s.voter && s.id != c->conf.id && (s.match > best.match ||
+		    (s.match == best.match && s.heard_ms > best.heard_ms)))
+			best = s;
+	}
+	return best.id;
+}
+
 const uint8_t *
 rcore_conf_bytes(const struct rcore *c, size_t *len, uint64_t *index)
 {

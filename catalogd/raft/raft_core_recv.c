@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
 static void
 feed(struct rcore *c, struct raft_message *rm, uint64_t from)
@@ -107,6 +107,13 @@ on_appended(struct rcore *c, uint64_t from, const struct peer_msg *m)
 	if (c->core.state == RAFT_LEADER && m->term == c->core.current_term &&
 	    (h = rcore_heard_of(c, from)) != NULL)
 		h->ms = c->now;
+	/*
+	 * libraft asks the successor to take over after its first response.  It
+	 * declines while it is still writing, so it is asked again now.
+	 */
+	if (raft_transferee(&c->core) == from &&
+	    m->index == raft_last_index(&c->core))
+		c->core.leader_state.transferring = false;
 	memset(&rm, 0, sizeof(rm));
 	rm.type = RAFT_APPEND_ENTRIES_RESULT;
 	rm.append_entries_result.term = m->term;
@@ -234,7 +241,7 @@ term_refusal(const struct rcore *c, uint64_t term)
 {
 	return term > c->core.current_term &&
 	    term - c->core.current_term > RCORE_TERM_JUMP ?
-	    "its term is absurdly far ahead of ours" : NULL;
+	    "the peer's term is implausibly far ahead of this server's" : NULL;
 }
 
 /* Was a leader heard within an election timeout, or can none have been yet? */
@@ -269,7 +276,7 @@ rcore_refusal(const struct rcore *c, uint64_t now, uint64_t from,
 	const char *why = term_refusal(c, term);
 
 	return why != NULL || hears(c, now, from) ? why :
-	    "the membership does not name it";
+	    "the peer is not in the Raft configuration";
 }
 
 /* Answers count only from those who may have been asked. */
@@ -293,8 +300,8 @@ rcore_receive(struct rcore *c, uint64_t now, uint64_t from,
 		return why;
 	if (is_answer(m) ? !rcore_is_member(c, from) :
 	    !hears(c, now, from)) {
-		log_debug("raft: nothing is heard from server %llu: it is not "
-		    "in the membership", (unsigned long long)from);
+		log_debug("raft: ignoring a message from server %llu, which is "
+		    "not in the Raft configuration", (unsigned long long)from);
 		return NULL;
 	}
 	switch (m->type) {

@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 
 #define TELL_MS	1
 
@@ -136,6 +136,53 @@ send_append(struct rcore *c, uint64_t to, const struct raft_append_entries *a)
 	free(e);
 }
 
+/* A newer vote replaces an older one, which the network could lose as well. */
+static void
+hold_vote(struct rcore *c, uint64_t to, const struct peer_msg *m)
+{
+	size_t i;
+
+	for (i = 0; i < c->nheld && c->held[i].to != to; i++)
+		continue;
+	if (i == NELEM(c->held))
+		return;
+	if (i == c->nheld)
+		c->nheld++;
+	c->held[i] = (struct held_vote){ to, *m };
+}
+
+void
+rcore_send_held(struct rcore *c)
+{
+	size_t i;
+
+	for (i = 0; i < c->nheld; i++)
+		c->ops.send(c->held[i].to, &c->held[i].msg, c->ops.arg);
+	c->nheld = 0;
+}
+
+/*
+ * Sends a message that relies on nothing that a crash could undo.  A server
+ * that forgets its term can vote twice, or let an older leader replace entries
+ * that are not committed.  It still answers heartbeats, so that a server with a
+ * frozen disk keeps up with the cluster.
+ */
+static void
+send_durable(struct rcore *c, uint64_t to, struct peer_msg *m)
+{
+	bool vote = (m->flags & PEER_PRE_VOTE) == 0 && (m->type == PEER_VOTE ||
+	    (m->type == PEER_VOTED && (m->flags & PEER_GRANTED) != 0));
+
+	if (c->meta_pending && vote) {
+		hold_vote(c, to, m);
+		return;
+	}
+	if (c->meta_pending && m->type == PEER_APPENDED && m->rejected == 0 &&
+	    m->index > c->core.commit_index)
+		m->index = c->core.commit_index;
+	c->ops.send(to, m, c->ops.arg);
+}
+
 void
 rcore_send_message(struct rcore *c, const struct raft_message *rm)
 {
@@ -149,7 +196,9 @@ rcore_send_message(struct rcore *c, const struct raft_message *rm)
 	memset(&m, 0, sizeof(m));
 	switch (rm->type) {
 	case RAFT_APPEND_ENTRIES:
-		send_append(c, rm->server_id, &rm->append_entries);
+		/* A sole voter is leader before its term is durable. */
+		if (!c->meta_pending)
+			send_append(c, rm->server_id, &rm->append_entries);
 		return;
 	case RAFT_INSTALL_SNAPSHOT:
 		c->ops.send_snapshot(rm->server_id, c->ops.arg);
@@ -184,7 +233,7 @@ rcore_send_message(struct rcore *c, const struct raft_message *rm)
 		m.index_term = t->last_log_term;
 		break;
 	}
-	c->ops.send(rm->server_id, &m, c->ops.arg);
+	send_durable(c, rm->server_id, &m);
 }
 
 /* ---- confirming leadership ---- */

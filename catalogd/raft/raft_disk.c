@@ -1,377 +1,369 @@
 /*
- * The loop's side of the log's files: queues what the thread is to write, and
- * reports what has become durable.  See raft_disk.h.
+ * The queue of the Raft log's writes.  See raft_disk.h.
+ *
+ * The writer has at most one step at a time.  Entries that arrive meanwhile are
+ * collected in a frame, so that they share the next sync.
  */
-#include "catalogd/raft/raft_disk_i.h"
-
-#include <sys/eventfd.h>
-#include <sys/stat.h>
+#include "catalogd/raft/raft_disk_int.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/net/writer.h"
 
-#define RESERVE_BYTES 65536	/* for term and vote on a full disk */
-#define LEAVE_TO_THREAD 64	/* after a write that held somebody up */
-#define STALL_NS (20 * NS_PER_MS)	/* a disk that takes longer may do so again: */
-#define LEAVE_STALLED 1024
+#define RETRY_MS	500	/* after a failed write */
 
-/*
- * Makes a file that is given up when the disk is full and term or vote have to
- * be written.
- */
-static void
-reserve_make(struct disk *d)
+void
+disk_run(struct disk *d, int (*work)(void *), void (*done)(void *, int),
+    void *arg)
 {
-	uint8_t zero[4096] = { 0 };
-	size_t n;
-	int fd;
-
-	fd = openat(d->dirfd, "reserve", O_WRONLY | O_CREAT | O_TRUNC |
-	    O_CLOEXEC, 0600);
-	if (fd == -1)
-		return;
-	for (n = 0; n < RESERVE_BYTES; n += sizeof(zero))
-		if (fd_write_all(fd, zero, sizeof(zero)) == -1)
-			break;
-	(void)fdatasync(fd);
-	close(fd);
-}
-
-/* Tells what has become durable, and what has failed. */
-static void
-report(struct disk *d)
-{
-	uint64_t persisted, snapshotted;
-	bool bad, full, snap_failed;
-
-	pthread_mutex_lock(&d->lock);
-	persisted = d->persisted;
-	snapshotted = d->snapshotted;
-	d->snapshotted = 0;
-	full = d->full;
-	snap_failed = d->snap_failed;
-	d->snap_failed = false;
-	bad = d->error[0] != '\0';
-	pthread_mutex_unlock(&d->lock);
-	/* Nothing that is not on disk may ever be acknowledged. */
-	if (bad)
-		fatalx("%s", d->error);
-	if (persisted != d->reported) {
-		d->reported = persisted;
-		d->ops.persisted(persisted, d->ops.arg);
-	}
-	if (snap_failed)
-		log_warnx("%s: no space left for a snapshot", d->shown);
-	if (snapshotted != 0 || snap_failed)
-		d->ops.snapshotted(snapshotted, d->ops.arg);
-	if (full == d->reported_full)
-		return;
-	d->reported_full = full;
-	if (!full)
-		reserve_make(d);
-	d->ops.full(full, d->ops.arg);
-}
-
-static void
-on_event(struct ev_io *io, int fd, int events, void *arg)
-{
-	uint64_t n;
-
-	(void)io;
-	(void)events;
-	if (read(fd, &n, sizeof(n)) != -1)
-		report(arg);
-}
-
-/*
- * ---- a write without the thread ----
- *
- * Whoever writes one thing after the other would wait for the thread to be
- * woken, and for the loop to hear of it, with each.  So the loop syncs a single
- * entry itself.  If something else has happened meanwhile, it has kept somebody
- * waiting: then the thread has the next ones.
- */
-
-/* Takes the only frame there is, if the thread is at rest. */
-static struct frame_job *
-take_single(struct disk *d)
-{
-	struct frame_job *j;
-
-	pthread_mutex_lock(&d->lock);
-	j = TAILQ_FIRST(&d->jobs);
-	if (j != NULL && (d->busy || d->full || d->snap != NULL ||
-	    TAILQ_NEXT(j, entry) != NULL || !disk_has_room(d, j)))
-		j = NULL;
-	if (j != NULL)
-		TAILQ_REMOVE(&d->jobs, j, entry);
-	pthread_mutex_unlock(&d->lock);
-	return j;
-}
-
-static void
-on_here(void *arg)
-{
-	struct disk *d = arg;
-	struct frame_job *j;
-	uint64_t began;
-
-	/* What this turn sends goes first: followers write meanwhile. */
-	d->yielded = !d->yielded;
-	if (d->yielded) {
-		ev_job_set(d->here);
-		return;
-	}
-	if ((j = take_single(d)) != NULL) {
-		began = ev_hrtime();
-		(void)disk_write_queued(d, j);
-		if (ev_hrtime() - began > STALL_NS)
-			d->leave = LEAVE_STALLED;
-		else if (ev_waiting(d->ev))
-			d->leave = LEAVE_TO_THREAD;
-		report(d);
-	}
-	/* There is nothing left for it, as a rule. */
-	if (j == NULL || d->reported_full)
-		pthread_cond_signal(&d->cond);
+	if (writer_run(d->writer, work, done, arg, 0) != 0)
+		fatalx("raft: the writer refused a job");
 }
 
 void
-disk_start(struct disk *d, struct ev *ev, const struct disk_ops *ops)
+disk_describe(const struct disk *d, const struct disk_fault *f, int error,
+    char *buf, size_t len)
 {
-	sigset_t all, old;
-
-	d->ev = ev;
-	d->ops = *ops;
-	d->reported = d->persisted;
-	if (d->dirfd == -1)
-		return;
-	reserve_make(d);
-	if ((d->evfd = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) == -1)
-		fatal("eventfd");
-	d->here = ev_job_new(ev, on_here, d);
-	d->io = ev_io_new(ev, d->evfd, on_event, d);
-	ev_io_set(d->io, EV_READ);
-	/* The thread takes no signals: they are for the loop. */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	if ((errno = pthread_create(&d->thread, NULL, disk_thread, d)) != 0)
-		fatal("pthread_create");
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	d->running = true;
+	(void)snprintf(buf, len, "cannot %s %s/%s: %s", f->verb, d->shown,
+	    f->name, strerror(error));
 }
 
-uint64_t
-disk_stop(struct disk *d)
+static void
+frame_free(struct disk *d, struct frame_job *j)
 {
-	if (!d->running)
+	d->backlog -= j->bytes;
+	wb_free(&j->w);
+	free(j);
+}
+
+static void
+drop_frames(struct disk *d)
+{
+	struct frame_job	*j, *next;
+
+	TAILQ_FOREACH_SAFE(j, &d->frames, entry, next)
+		frame_free(d, j);
+	TAILQ_INIT(&d->frames);
+}
+
+/* ---- steps ---- */
+
+static bool
+has_work(const struct disk *d)
+{
+	return d->meta_due || d->install != NULL || !TAILQ_EMPTY(&d->frames) ||
+	    d->error != 0;
+}
+
+static void
+step_begin(struct disk *d)
+{
+	struct log_step	*s = &d->step;
+
+	wb_reset(&s->meta);
+	if (d->meta_due)
+		log_meta_encode(&s->meta, &d->meta);
+	d->meta_due = s->meta_stored = false;
+	s->install = d->install;
+	d->install = NULL;
+	if ((s->frame = TAILQ_FIRST(&d->frames)) == NULL)
+		return;
+	TAILQ_REMOVE(&d->frames, s->frame, entry);
+	if (!s->frame->ended)
+		log_frame_end(&s->frame->w, s->frame->count);
+	s->frame->ended = true;
+}
+
+static int
+step_work(void *arg)
+{
+	struct disk	*d = arg;
+	int		 error;
+
+	if ((error = log_files_step(&d->files, &d->step)) != 0)
+		d->step.fault = d->files.fault;
+	return error;
+}
+
+/* Puts the unfinished parts of a failed step back into the queue. */
+static void
+step_requeue(struct disk *d)
+{
+	struct log_step	*s = &d->step;
+
+	if (s->meta.len > 0 && !s->meta_stored)
+		d->meta_due = true;
+	if (s->frame != NULL && d->install != NULL)
+		frame_free(d, s->frame);
+	else if (s->frame != NULL)
+		TAILQ_INSERT_HEAD(&d->frames, s->frame, entry);
+	if (s->install != NULL)
+		d->install = s->install;
+	s->install = NULL;
+}
+
+/* Returns the index up to which the log is now durable, or 0 for no news. */
+static uint64_t
+step_end(struct disk *d, int error)
+{
+	struct frame_job	*j = d->step.frame;
+	uint64_t		 index = 0;
+
+	d->error = error;
+	if (error != 0) {
+		step_requeue(d);
 		return 0;
-	pthread_mutex_lock(&d->lock);
-	d->stop = true;
-	pthread_cond_signal(&d->cond);
-	pthread_mutex_unlock(&d->lock);
-	pthread_join(d->thread, NULL);
-	d->running = false;
-	if (d->error[0] != '\0')
-		log_errorx("%s", d->error);
-	return d->error[0] == '\0' && TAILQ_EMPTY(&d->jobs) ? d->next - 1 : 0;
-}
-
-void
-disk_close(struct disk *d)
-{
-	struct frame_job *j;
-
-	if (d == NULL)
-		return;
-	(void)disk_stop(d);
-	disk_writer_leave(d);
-	ev_io_free(d->io);
-	ev_job_free(d->here);
-	while ((j = TAILQ_FIRST(&d->jobs)) != NULL) {
-		TAILQ_REMOVE(&d->jobs, j, entry);
-		disk_frame_free(j);
 	}
-	disk_snapshot_free(d->snap);
-	if (d->evfd != -1)
-		close(d->evfd);
-	disk_segment_end(d);
-	if (d->dirfd != -1)
-		close(d->dirfd);
-	pthread_cond_destroy(&d->cond);
-	pthread_mutex_destroy(&d->lock);
-	free(d->seg);
-	free(d->dir);
-	free(d->shown);
-	free(d);
+	if (j == NULL)
+		return 0;
+	/* If entries were replaced meanwhile, the new ones are still queued. */
+	if (j->epoch == d->epoch)
+		index = j->first + j->count - 1;
+	d->log_bytes += j->w.len;
+	frame_free(d, j);
+	return index;
 }
+
+static void	 on_step(void *, int);
+
+static void
+step_start(void *arg)
+{
+	struct disk	*d = arg;
+
+	if (d->writer == NULL || d->stepping || !has_work(d))
+		return;
+	step_begin(d);
+	d->stepping = true;
+	disk_run(d, step_work, on_step, d);
+}
+
+static void
+log_fault(const struct disk *d)
+{
+	char	text[512];
+
+	disk_describe(d, &d->step.fault, d->error, text, sizeof(text));
+	log_errorx("raft: %s", text);
+}
+
+static void
+on_step(void *arg, int error)
+{
+	struct disk		*d = arg;
+	struct snapshot_job	*installed;
+	uint64_t		 index;
+	bool			 changed = error != d->error, meta_stored;
+
+	d->stepping = false;
+	index = step_end(d, error);
+	installed = d->step.install;
+	meta_stored = d->step.meta_stored && !d->meta_due;
+	if (error != 0 && changed)
+		log_fault(d);
+	/* The disk works on the next step while the callbacks run. */
+	if (error == 0)
+		step_start(d);
+	else if (!d->stopped)
+		ev_timer_set(d->retry, RETRY_MS);
+	if (!d->stopped) {
+		if (meta_stored)
+			d->ops.meta_stored(d->ops.arg);
+		if (changed)
+			d->ops.error_changed(d->ops.arg);
+		if (installed != NULL)
+			d->ops.snapshotted(installed->index, installed->size,
+			    d->ops.arg);
+		if (index != 0)
+			d->ops.persisted(index, d->ops.arg);
+	}
+	disk_snapshot_free(installed);
+}
+
+/* ---- the queue ---- */
 
 void
 disk_meta_write(struct disk *d, const struct log_meta *m)
 {
-	struct wbuf w;
-	char *path;
-
-	if (d->dirfd == -1)
+	if (disk_in_memory(d))
 		return;
-	wb_init(&w, 0);
-	log_meta_encode(&w, m);
-	xasprintf(&path, "%s/meta", d->dir);
-	if (file_write_atomic(path, w.p, w.len, 0600) == -1 &&
-	    (!disk_no_space() || unlinkat(d->dirfd, "reserve", 0) == -1 ||
-	    file_write_atomic(path, w.p, w.len, 0600) == -1))
-		fatal("write %s/meta", d->shown);
-	free(path);
-	wb_free(&w);
+	d->meta = *m;
+	d->meta_due = true;
+	step_start(d);
+}
+
+/* Returns the frame that the entry with this index goes into. */
+static struct frame_job *
+frame_for(struct disk *d, uint64_t index)
+{
+	struct frame_job	*j = TAILQ_LAST(&d->frames, frame_jobs);
+
+	if (j != NULL && !j->ended && j->w.len < LOG_FRAME_FULL &&
+	    j->epoch == d->epoch && index == j->first + j->count)
+		return j;
+	j = xcalloc(1, sizeof(*j));
+	j->first = index;
+	j->epoch = d->epoch;
+	wb_init(&j->w, 0);
+	log_frame_begin(&j->w, index);
+	TAILQ_INSERT_TAIL(&d->frames, j, entry);
+	return j;
 }
 
 void
 disk_append(struct disk *d, const struct log_entry *e, size_t n)
 {
-	struct frame_job *j;
-	size_t i;
+	struct frame_job	*j;
+	size_t			 i;
 
 	if (n == 0)
 		return;
-	pthread_mutex_lock(&d->lock);
-	if (e[0].index < d->queued) {
+	if (e[0].index < d->queued)
 		d->epoch++;
-		if (d->persisted >= e[0].index)
-			d->persisted = e[0].index - 1;
-		if (d->reported >= e[0].index)
-			d->reported = e[0].index - 1;
-	}
 	d->queued = e[n - 1].index + 1;
 	for (i = 0; i < n; i++) {
-		j = TAILQ_LAST(&d->jobs, frame_jobs);
-		if (j == NULL || j->ended || j->w.len >= LOG_FRAME_FULL ||
-		    j->epoch != d->epoch ||
-		    e[i].index != j->first + j->count) {
-			j = xcalloc(1, sizeof(*j));
-			j->first = e[i].index;
-			j->epoch = d->epoch;
-			wb_init(&j->w, 0);
-			log_frame_begin(&j->w, j->first);
-			TAILQ_INSERT_TAIL(&d->jobs, j, entry);
-		}
+		j = frame_for(d, e[i].index);
 		log_frame_add(&j->w, &e[i]);
 		j->count++;
+		d->backlog += j->w.len - j->bytes;
+		j->bytes = j->w.len;
 	}
-	/* Signalled after unlocking: else the thread wakes and waits. */
-	pthread_mutex_unlock(&d->lock);
-	if (d->here != NULL && d->leave == 0)
-		ev_job_set(d->here);
-	else {
-		d->leave -= d->leave > 0;
-		pthread_cond_signal(&d->cond);
-	}
+	if (d->error == 0)
+		step_start(d);
 }
 
 void
-disk_append_sync(struct disk *d, const struct log_entry *e, size_t n)
+disk_queue_install(struct disk *d, struct snapshot_job *j)
 {
-	struct frame_job *j;
-
-	disk_append(d, e, n);
-	while ((j = TAILQ_FIRST(&d->jobs)) != NULL) {
-		TAILQ_REMOVE(&d->jobs, j, entry);
-		if (disk_write_frame(d, j) != 0)
-			fatalx("%s", d->error[0] != '\0' ? d->error :
-			    "no space for the log");
-		disk_frame_free(j);
-	}
-}
-
-void
-disk_snapshot_write(struct disk *d, const struct log_snapshot *s,
-    struct wbuf *data)
-{
-	struct snapshot_job *j;
-
-	j = xcalloc(1, sizeof(*j));
-	j->index = s->index;
-	j->term = s->term;
-	j->fd = -1;
-	wb_init(&j->head, 0);
-	log_snapshot_head(&j->head, s);
-	j->data = *data;
-	memset(data, 0, sizeof(*data));
-	pthread_mutex_lock(&d->lock);
-	d->snap = j;
-	pthread_cond_signal(&d->cond);
-	pthread_mutex_unlock(&d->lock);
-}
-
-void
-disk_install(struct disk *d, const struct log_snapshot *s,
-    const struct disk_incoming *in)
-{
-	struct snapshot_job *j;
-	struct frame_job *f;
-
-	j = xcalloc(1, sizeof(*j));
-	j->index = s->index;
-	j->term = s->term;
-	j->fd = in->fd;
-	j->install = in;
-	wb_init(&j->head, 0);
-	wb_init(&j->data, 0);
-	pthread_mutex_lock(&d->lock);
-	while ((f = TAILQ_FIRST(&d->jobs)) != NULL) {
-		TAILQ_REMOVE(&d->jobs, f, entry);
-		disk_frame_free(f);
-	}
-	/* The entries that waited for space are gone. */
-	d->full = false;
+	drop_frames(d);
 	d->epoch++;
-	d->queued = s->index + 1;
-	d->reported = d->persisted = s->index;
-	d->snap = j;
-	pthread_cond_signal(&d->cond);
-	pthread_mutex_unlock(&d->lock);
+	d->queued = j->index + 1;
+	d->install = j;
+	step_start(d);
 }
+
+/* ---- start and stop ---- */
 
 int
-disk_snapshot_open(struct disk *d, uint64_t index, uint64_t term,
-    uint64_t *size)
+disk_sync(struct disk *d, char *err, size_t errlen)
 {
-	char name[64];
-	struct stat st;
-	int fd;
+	if (disk_in_memory(d))
+		return 0;
+	do {
+		step_begin(d);
+		(void)step_end(d, step_work(d));
+	} while (d->error == 0 && has_work(d));
+	if (d->error == 0)
+		return 0;
+	disk_describe(d, &d->step.fault, d->error, err, errlen);
+	errno = d->error;
+	return -1;
+}
 
-	if (d->dirfd == -1)
-		return -1;
-	disk_snapshot_name(name, sizeof(name), index, term);
-	fd = openat(d->dirfd, name, O_RDONLY | O_CLOEXEC);
-	if (fd == -1 || fstat(fd, &st) == -1) {
-		if (fd != -1)
-			close(fd);
-		return -1;
+void
+disk_start(struct disk *d, struct ev *ev, const struct disk_ops *ops)
+{
+	d->ev = ev;
+	d->ops = *ops;
+	if (disk_in_memory(d))
+		return;
+	d->writer = writer_new(ev, SIZE_MAX);
+	d->retry = ev_timer_new(ev, step_start, d);
+	step_start(d);
+}
+
+/* Makes one more attempt at what is queued, and waits until it has ended. */
+static void
+drain(struct disk *d)
+{
+	d->stopped = true;
+	ev_timer_stop(d->retry);
+	step_start(d);
+	(void)writer_wait(d->writer, 0);
+}
+
+void
+disk_stop(struct disk *d, const struct log_meta *meta)
+{
+	struct log_meta	m = *meta;
+
+	if (d->writer == NULL)
+		return;
+	drain(d);
+	/* The writer is idle, so the loop may read its state. */
+	if (d->error != 0 || (m.last = d->files.next - 1) == 0)
+		return;
+	disk_meta_write(d, &m);
+	drain(d);
+}
+
+static int
+close_work(void *arg)
+{
+	log_files_close_segment(arg);
+	return 0;
+}
+
+void
+disk_close(struct disk *d)
+{
+	if (d == NULL)
+		return;
+	if (d->writer != NULL) {
+		drain(d);
+		disk_run(d, close_work, NULL, &d->files);
+		writer_free(d->writer);
 	}
-	*size = (uint64_t)st.st_size;
-	return fd;
+	log_files_close_segment(&d->files);
+	ev_timer_free(d->retry);
+	drop_frames(d);
+	disk_snapshot_free(d->snap);
+	disk_snapshot_free(d->install);
+	wb_free(&d->step.meta);
+	if (d->files.dirfd != -1)
+		close(d->files.dirfd);
+	free(d->files.meta_path);
+	free(d->files.seg);
+	free(d->files.tail);
+	free(d->dir);
+	free(d->shown);
+	free(d);
+}
+
+/* ---- status ---- */
+
+int
+disk_error(const struct disk *d)
+{
+	return d->error;
+}
+
+size_t
+disk_backlog(const struct disk *d)
+{
+	return d->backlog;
+}
+
+uint64_t
+disk_log_bytes(const struct disk *d)
+{
+	return d->log_bytes;
+}
+
+struct writer *
+disk_writer(const struct disk *d)
+{
+	return d->writer;
 }
 
 bool
 disk_in_memory(const struct disk *d)
 {
-	return d->dirfd == -1;
-}
-
-uint64_t
-disk_log_bytes(struct disk *d)
-{
-	uint64_t n;
-
-	pthread_mutex_lock(&d->lock);
-	n = d->log_bytes;
-	pthread_mutex_unlock(&d->lock);
-	return n;
+	return d->files.dirfd == -1;
 }

@@ -1,36 +1,45 @@
 /*
- * The files of one server's log: loads them at start, then appends entries and
- * writes snapshots and metadata.  A thread of its own writes entries and
- * snapshots, and the loop hears when they are durable.  An entry that comes alone
- * the loop writes itself, unless somebody would wait for that.  A failed write
- * or fsync ends the process; a full disk is waited for.  Without a directory
- * everything counts as durable at once, and is forgotten.
+ * The files of one server's Raft log: entries, metadata and snapshots.
+ *
+ * disk_open() loads them and blocks.  From disk_start() on, all I/O runs on a
+ * writer (common/net/writer.h) or in a forked process, and the callbacks report
+ * what has become durable.  Metadata is durable before any entry or installed
+ * snapshot that was queued after it.
+ *
+ * After a failed write or sync, the log is cut back to its last synced record,
+ * and the data is written again from memory until that succeeds.
+ *
+ * Without a directory, metadata is discarded and nothing else may be written.
  */
 #ifndef CATALOGD_RAFT_DISK_H
 #define CATALOGD_RAFT_DISK_H
 
 #include "catalogd/raft/raft_log.h"
-#include "common/ev.h"
+#include "common/net/ev.h"
 
 struct disk;
+struct disk_reader;
+struct writer;
 
+/* The callbacks run on the loop, never within a call to this module. */
 struct disk_ops {
+	/* The metadata of the last disk_meta_write() is durable. */
+	void	(*meta_stored)(void *arg);
 	/* All entries up to this index are durable. */
 	void	(*persisted)(uint64_t index, void *arg);
+	/* disk_snapshot_stage() has ended.  A failure has been logged. */
+	void	(*staged)(bool ok, void *arg);
 	/*
-	 * The snapshot up to index is durable and older files are gone.  0: it
-	 * was not written, for a reason that was logged.
+	 * The snapshot at index is durable, and has size bytes.  An index of 0
+	 * means that it was not written, for a reason that has been logged.
 	 */
-	void	(*snapshotted)(uint64_t index, void *arg);
-	/*
-	 * True: there is no space for the log.  False: there is again.  Nothing
-	 * is lost, for what is queued is tried again.
-	 */
-	void	(*full)(bool, void *arg);
+	void	(*snapshotted)(uint64_t index, uint64_t size, void *arg);
+	/* disk_error() has changed. */
+	void	(*error_changed)(void *arg);
 	void	*arg;
 };
 
-/* What was found at start.  Freed by disk_found_clear(). */
+/* What was found at start.  disk_found_clear() frees it. */
 struct disk_found {
 	bool			 has_meta;
 	struct log_meta		 meta;
@@ -42,76 +51,98 @@ struct disk_found {
 	uint64_t		 cut;		/* length of a torn write */
 };
 
+/* ---- start and stop; these functions block ---- */
+
 /*
- * Reads everything in dir ("": there are no files).  shown: the directory's
- * name in messages, where dir is inside a chroot.  NULL and err: one line that
- * names the file and what to do.
+ * Reads everything in dir, or keeps no files if dir is "".  Messages call the
+ * directory `shown`, because dir is inside a chroot.  On failure, returns NULL
+ * and writes a line to err that names the file and the remedy.
+ *
+ * What was read may exist only in the page cache.  It is durable once
+ * disk_sync() has succeeded or a callback has reported a write.
  */
 struct disk *disk_open(const char *dir, const char *shown,
     struct disk_found *, char *err, size_t errlen);
-/* The same of a server that is stopped, without changing anything. */
+/* Does the same for a stopped server, and changes nothing. */
 struct disk *disk_look(const char *dir, const char *shown,
     struct disk_found *, char *err, size_t errlen);
 void disk_found_clear(struct disk_found *);
-/* Starts the thread.  To be called before the sandbox closes. */
-void disk_start(struct disk *, struct ev *, const struct disk_ops *);
 /*
- * Writes what is queued and ends the thread.  Returns the index of the last
- * record; 0: not all of it could be written.
+ * Writes everything that is queued, before disk_start().  Returns 0, or -1 with
+ * errno set and a message in err; the rest then stays queued.
  */
-uint64_t disk_stop(struct disk *);
-void disk_close(struct disk *);
-
-/* Writes the metadata, which are durable when it returns. */
-void disk_meta_write(struct disk *, const struct log_meta *);
-/* Writes entries at once.  Only before disk_start(). */
-void disk_append_sync(struct disk *, const struct log_entry *, size_t n);
+int disk_sync(struct disk *, char *err, size_t errlen);
 /*
- * Writes a snapshot at once, behind which an empty log begins.  Only before
- * disk_start().  -1 and err.
+ * Writes a snapshot that an empty log follows, before disk_start().  Returns 0,
+ * or -1 with a message in err.
  */
 int disk_snapshot_sync(struct disk *, const struct log_snapshot *, char *err,
     size_t errlen);
-/* Queues entries of rising index, in place of all from the first's index on. */
-void disk_append(struct disk *, const struct log_entry *, size_t n);
+/* Starts the writer.  Call it before the system call filter is installed. */
+void disk_start(struct disk *, struct ev *, const struct disk_ops *);
 /*
- * Has a process of its own make the records of the state as it is now, and
- * write them.  One at a time.  -1: no process can be had.
+ * Writes what is queued, without further callbacks.  If that succeeds, it
+ * writes the given metadata with the index of the last entry, which marks a
+ * clean shutdown.
+ */
+void disk_stop(struct disk *, const struct log_meta *);
+/* Frees the disk.  All readers must have been freed.  NULL is allowed. */
+void disk_close(struct disk *);
+
+/* ---- the log ---- */
+
+/* Queues the metadata, in place of any that is still waiting. */
+void disk_meta_write(struct disk *, const struct log_meta *);
+/* Queues consecutive entries, which replace all from the first one's index. */
+void disk_append(struct disk *, const struct log_entry *, size_t n);
+
+/* ---- snapshots; only one may be in progress ---- */
+
+/*
+ * Forks a process that calls dump and writes the result as a snapshot.  Returns
+ * 0, or -1 with errno set if there can be no process.
  */
 typedef void disk_dump_fn(struct wbuf *, void *arg);
 int disk_snapshot_fork(struct disk *, const struct log_snapshot *,
     disk_dump_fn *, void *arg);
-/* Writes a snapshot of records that are made already.  Takes their memory. */
+/* Writes a snapshot whose data is in the buffer.  Takes the buffer's memory. */
 void disk_snapshot_write(struct disk *, const struct log_snapshot *,
     struct wbuf *data);
 /*
- * A snapshot of that size that another server sends in pieces, each of which
- * goes to a file; space is taken for all of it.  NULL, -1: errno.  To be freed,
- * whether it was installed or not, before disk_close().
+ * Writes and syncs an encoded snapshot from another server, under a temporary
+ * name.  The bytes are borrowed until staged() or disk_stop().  After success,
+ * call one of the next two functions.
  */
-struct disk_incoming;
-struct disk_incoming *disk_incoming_new(struct disk *, uint64_t size);
-int disk_incoming_add(struct disk_incoming *, const uint8_t *, size_t n);
-uint64_t disk_incoming_len(const struct disk_incoming *);
-/* Maps its bytes, until it is freed.  NULL: errno. */
-const uint8_t *disk_incoming_map(struct disk_incoming *);
-void disk_incoming_free(struct disk_incoming *);
+void disk_snapshot_stage(struct disk *, const struct log_snapshot *,
+    const uint8_t *, size_t);
 /*
- * Makes a complete incoming snapshot the newest one.  Once it is durable the
- * log begins anew behind it, and snapshotted() says so; until then the caller
- * must not free it.
+ * Replaces the log and its queued entries with the staged snapshot.  This is
+ * retried until it succeeds, and snapshotted() then reports it.
  */
-void disk_install(struct disk *, const struct log_snapshot *,
-    const struct disk_incoming *);
-/* Opens a snapshot's file to be read.  -1: it is not there. */
-int disk_snapshot_open(struct disk *, uint64_t index, uint64_t term,
-    uint64_t *size);
-/*
- * Bytes of the entries that no snapshot covered at the start, and of the log that was
- * written since.
- */
-uint64_t disk_log_bytes(struct disk *);
-/* Is there no directory?  Then nothing may be appended or written. */
+void disk_snapshot_install(struct disk *);
+void disk_snapshot_discard(struct disk *);
+
+/* Delivers borrowed bytes, or an errno value if the file cannot be read. */
+typedef void disk_read_fn(const uint8_t *, size_t, int error, void *arg);
+/* Returns a reader for a snapshot's file, or NULL if there are too many. */
+struct disk_reader *disk_reader_new(struct disk *, uint64_t index,
+    uint64_t term);
+/* Requests the next 1 to max bytes, unless a request is in progress. */
+void disk_reader_next(struct disk_reader *, size_t max, disk_read_fn *,
+    void *arg);
+/* Cancels the callback and frees the reader.  NULL is allowed. */
+void disk_reader_free(struct disk_reader *);
+
+/* ---- status ---- */
+
+/* Returns the errno value of the log's last write, or 0 if it succeeded. */
+int disk_error(const struct disk *);
+/* Returns the bytes of entries that are queued and not yet durable. */
+size_t disk_backlog(const struct disk *);
+/* Returns the bytes of log that no snapshot covered at start, or came since. */
+uint64_t disk_log_bytes(const struct disk *);
+/* Returns the borrowed writer, or NULL in memory and before disk_start(). */
+struct writer *disk_writer(const struct disk *);
 bool disk_in_memory(const struct disk *);
 
 #endif

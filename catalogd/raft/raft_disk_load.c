@@ -1,8 +1,8 @@
 /*
- * Reads and checks what is on disk when a server starts, and cuts what a crash
- * tore.  See raft_disk.h.
+ * Reads and checks what is on disk when a server starts.  The first write
+ * then cuts off what a crash tore.  See raft_disk.h.
  */
-#include "catalogd/raft/raft_disk_i.h"
+#include "catalogd/raft/raft_disk_int.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,7 +12,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 
 #define SEGMENT_READ_MAX (64u << 20)	/* a full segment and one frame more */
 /* 4 GB, or what a process of 32 bits can hold. */
@@ -49,8 +50,8 @@ damaged(const struct disk *d, const char *file, size_t at, const char *why,
     char *err, size_t errlen)
 {
 	snprintf(err, errlen, "%s/%s: %s (at byte %zu); to start without this "
-	    "server's copy of the catalog: mv %s %s.damaged", d->shown, file,
-	    why, at, d->shown, d->shown);
+	    "server's copy of the catalog, run: mv %s %s.damaged", d->shown,
+	    file, why, at, d->shown, d->shown);
 	return -1;
 }
 
@@ -88,7 +89,7 @@ list_files(struct loader *l)
 	DIR *dir;
 	int fd, n, rc;
 
-	fd = openat(l->d->dirfd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	fd = openat(l->d->files.dirfd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd == -1 || (dir = fdopendir(fd)) == NULL) {
 		if (fd != -1)
 			close(fd);
@@ -96,10 +97,9 @@ list_files(struct loader *l)
 	}
 	while (errno = 0, (de = readdir(dir)) != NULL) {
 		n = 0;
-		/* A snapshot from another server that was not complete. */
-		if (!l->d->looks && strncmp(de->d_name, DISK_INCOMING,
-		    strlen(DISK_INCOMING)) == 0)
-			(void)unlinkat(l->d->dirfd, de->d_name, 0);
+		if (!l->d->looks && strncmp(de->d_name, DISK_TEMP,
+		    strlen(DISK_TEMP)) == 0)
+			(void)unlinkat(l->d->files.dirfd, de->d_name, 0);
 		if (sscanf(de->d_name, "log-%16llx%n", &a, &n) == 1 &&
 		    de->d_name[n] == '\0') {
 			l->first = xreallocarray(l->first, l->nfirst + 1,
@@ -129,20 +129,22 @@ load_meta(struct loader *l)
 		if (errno != ENOENT)
 			return failed(l->d, "meta", l->err, l->errlen);
 		if (l->nfirst > 0 || l->snap_index > 0)
-			return damaged(l->d, "meta", 0, "the file is missing "
-			    "beside a log", l->err, l->errlen);
+			return damaged(l->d, "meta", 0,
+			    "the file is missing, but a log exists", l->err,
+			    l->errlen);
 		return 0;
 	}
 	f->has_meta = true;
 	if (log_meta_decode((uint8_t *)p, len, &f->meta) == -1) {
 		free(p);
-		return damaged(l->d, "meta", 0, "it does not check out",
+		return damaged(l->d, "meta", 0, "the file is corrupt",
 		    l->err, l->errlen);
 	}
 	free(p);
 	if ((f->meta.flags & META_HAS_LOG) != 0 && l->nfirst == 0)
-		return damaged(l->d, "meta", 0, "the log beside it is missing",
-		    l->err, l->errlen);
+		return damaged(l->d, "meta", 0,
+		    "the log that this file refers to is missing", l->err,
+		    l->errlen);
 	return 0;
 }
 
@@ -161,7 +163,7 @@ load_snapshot(struct loader *l)
 		return failed(l->d, name, l->err, l->errlen);
 	if (log_snapshot_decode((uint8_t *)f->snapshot_file, len,
 	    &f->snapshot) == -1 || f->snapshot.index != l->snap_index)
-		return damaged(l->d, name, 0, "it does not check out", l->err,
+		return damaged(l->d, name, 0, "the file is corrupt", l->err,
 		    l->errlen);
 	f->has_snapshot = true;
 	return 0;
@@ -189,30 +191,24 @@ load_entry(const struct log_entry *e, void *arg)
 	x->p = memcpy(xmalloc(e->len + 1), e->p, e->len);
 }
 
-/* Cuts what a crash tore: it was never acknowledged. */
-static int
-cut_tail(struct loader *l, const char *name, size_t good, size_t len)
+/*
+ * After a crash, the last record may exist only in the page cache, where a
+ * failed sync leaves it marked clean.  Keeps a copy, to write it again.  Every
+ * earlier record was synced before its successor was written.
+ */
+static void
+keep_tail(struct log_files *f, const uint8_t *p, size_t good)
 {
-	int fd;
+	size_t at = log_last_frame(p, good);
 
-	if (l->d->looks)
-		return 0;
-	if (good == 0)
-		return unlinkat(l->d->dirfd, name, 0);
-	fd = openat(l->d->dirfd, name, O_WRONLY | O_CLOEXEC);
-	if (fd == -1)
-		return -1;
-	if (ftruncate(fd, (off_t)good) == -1 || fsync(fd) == -1) {
-		close(fd);
-		return -1;
-	}
-	l->found->cut = len - good;
-	return close(fd);
+	f->tail_len = good - at;
+	f->tail = memcpy(xmalloc(f->tail_len + 1), p + at, f->tail_len);
 }
 
 static int
 load_segment(struct loader *l, size_t i)
 {
+	struct log_files *f = &l->d->files;
 	bool last = i + 1 == l->nfirst;
 	enum log_result res;
 	const char *why;
@@ -227,24 +223,22 @@ load_segment(struct loader *l, size_t i)
 	/* Records that the snapshot covers need not be there. */
 	if (l->first[i] > l->next && l->first[i] > l->base) {
 		free(p);
-		return damaged(l->d, name, 0, "records before it are missing",
+		return damaged(l->d, name, 0, "earlier records are missing",
 		    l->err, l->errlen);
 	}
 	l->next = l->first[i];
 	res = log_scan(p, len, l->first[i], last, load_entry, l, &good, &why);
+	if (last && f->suspect)
+		keep_tail(f, p, good);
 	free(p);
 	/* After an orderly stop no write can be torn: it is damage. */
 	if (res == LOG_DAMAGED ||
 	    (res == LOG_TORN && l->found->meta.last != 0))
 		return damaged(l->d, name, good, why, l->err, l->errlen);
-	if (res == LOG_TORN && cut_tail(l, name, good, len) == -1)
-		return failed(l->d, name, l->err, l->errlen);
-	if (good == 0)
-		return 0;
-	l->d->seg = xreallocarray(l->d->seg, l->d->nseg + 1,
-	    sizeof(*l->d->seg));
-	l->d->seg[l->d->nseg].first = l->first[i];
-	l->d->seg[l->d->nseg++].size = good;
+	if (res == LOG_TORN && good > 0)
+		l->found->cut = len - good;
+	f->seg = xreallocarray(f->seg, f->nseg + 1, sizeof(*f->seg));
+	f->seg[f->nseg++] = (struct segment){ l->first[i], good };
 	return 0;
 }
 
@@ -272,9 +266,8 @@ lost_end(struct loader *l)
 
 	disk_segment_name(name, sizeof(name),
 	    l->nfirst > 0 ? l->first[l->nfirst - 1] : l->next);
-	snprintf(why, sizeof(why), "records %llu to %llu, which were there "
-	    "when the server was stopped, are missing",
-	    (unsigned long long)l->next,
+	snprintf(why, sizeof(why), "records %llu to %llu existed when the "
+	    "server stopped, but are now missing", (unsigned long long)l->next,
 	    (unsigned long long)l->found->meta.last);
 	return damaged(l->d, name, 0, why, l->err, l->errlen);
 }
@@ -287,8 +280,7 @@ load(struct loader *l)
 	if (list_files(l) == -1 || load_meta(l) == -1 ||
 	    load_snapshot(l) == -1)
 		return -1;
-	if (!l->d->looks)
-		(void)unlinkat(l->d->dirfd, "snap.tmp", 0);
+	l->d->files.suspect = l->found->meta.last == 0;
 	l->base = l->snap_index + 1;
 	l->next = l->base;
 	for (i = 0; i < l->nfirst; i++)
@@ -297,9 +289,8 @@ load(struct loader *l)
 	if (l->next <= l->found->meta.last)
 		return lost_end(l);
 	drop_stale(l);
-	l->d->next = l->next;
-	l->d->persisted = l->base - 1 + l->found->n;
-	l->d->queued = l->d->persisted + 1;
+	l->d->files.next = l->next;
+	l->d->queued = l->base + l->found->n;
 	return 0;
 }
 
@@ -313,13 +304,14 @@ open_disk(const char *dir, const char *shown, bool looks,
 
 	memset(found, 0, sizeof(*found));
 	d = xcalloc(1, sizeof(*d));
-	d->dirfd = d->segfd = d->evfd = -1;
+	d->files.dirfd = d->files.segfd = -1;
+	d->files.reserve_due = true;
+	xasprintf(&d->files.meta_path, "%s/meta", dir);
 	d->dir = xstrdup(dir);
 	d->shown = xstrdup(shown);
 	d->looks = looks;
-	TAILQ_INIT(&d->jobs);
-	pthread_mutex_init(&d->lock, NULL);
-	pthread_cond_init(&d->cond, NULL);
+	TAILQ_INIT(&d->frames);
+	wb_init(&d->step.meta, 0);
 	if (str_empty(dir))
 		return d;
 
@@ -331,7 +323,7 @@ open_disk(const char *dir, const char *shown, bool looks,
 	/* dir_make() syncs the parent, so a new directory survives a crash. */
 	if (!looks && dir_make(dir, 0700) == -1)
 		rc = failed(d, "", err, errlen);
-	else if ((d->dirfd = open(dir, O_RDONLY | O_DIRECTORY |
+	else if ((d->files.dirfd = open(dir, O_RDONLY | O_DIRECTORY |
 	    O_CLOEXEC)) == -1)
 		rc = failed(d, "", err, errlen);
 	else

@@ -1,518 +1,426 @@
 /*
- * The thread that writes the log: frames of entries, and between them a
- * snapshot piece by piece.  See raft_disk_i.h.
+ * Blocking operations on the Raft log's files.  They run on the writer's
+ * thread, or during start-up.  See raft_disk_int.h.
+ *
+ * When a sync fails, Linux marks the pages clean and keeps them in the cache.
+ * They can still be read, and no later sync writes them.  Only bytes that were
+ * written after the failure can therefore be trusted.
  */
-#include "catalogd/raft/raft_disk_i.h"
+#include "catalogd/raft/raft_disk_int.h"
+
+#include <bsd/string.h>
+#include <sys/stat.h>
 
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 
-#define SEGMENT_FULL (4u << 20)
-#define SNAPSHOT_CHUNK (1u << 20)	/* between two looks for log writes */
-#define FULL_PAUSE_MS 500	/* between two tries on a full disk */
-#define FRAMES_PER_CHUNK 8	/* then a snapshot has its turn */
+#define SEGMENT_FULL	(4u << 20)
 /*
- * Space taken ahead of a segment's end: as much as it has already.  Little at
- * first, for a full disk is to be noticed when it is full.
+ * A segment preallocates as much space as it already has.  It starts with
+ * little, so that a full disk is noticed early.
  */
-#define AHEAD_MIN 16384
-#define AHEAD_MAX (1u << 18)
-#define AHEAD_ZEROS 65536	/* at once; and for a frame this small */
+#define AHEAD_MIN	16384
+#define AHEAD_MAX	(1u << 18)
+#define ZEROS		65536	/* bytes of zeros in one write */
+/* This file is given up when a full disk has no room for the metadata. */
+#define RESERVE		"reserve"
+#define RESERVE_BYTES	65536
 
-__attribute__((format(printf, 2, 3))) static int
-thread_failed(struct disk *d, const char *fmt, ...)
+/* Records the operation that set errno, and returns errno. */
+static int
+fault(struct log_files *f, const char *verb, const char *name)
 {
-	int e = errno;
-	va_list ap;
-	size_t n;
+	int	error = errno;
 
-	pthread_mutex_lock(&d->lock);
-	va_start(ap, fmt);
-	vsnprintf(d->error, sizeof(d->error) - 64, fmt, ap);
-	va_end(ap);
-	n = strlen(d->error);
-	snprintf(d->error + n, sizeof(d->error) - n, ": %s", strerror(e));
-	pthread_mutex_unlock(&d->lock);
-	return -1;
-}
-
-static void
-thread_report(struct disk *d)
-{
-	uint64_t one = 1;
-
-	/* Fails only if the counter is full, and then the loop wakes anyway. */
-	if (write(d->evfd, &one, sizeof(one)) == -1)
-		return;
-}
-
-bool
-disk_no_space(void)
-{
-	return errno == ENOSPC || errno == EDQUOT;
+	f->fault.verb = verb;
+	(void)strlcpy(f->fault.name, name, sizeof(f->fault.name));
+	return error;
 }
 
 static int
-segment_drop(struct disk *d, size_t i)
+segment_fault(struct log_files *f, const char *verb, uint64_t first)
 {
-	char name[64];
+	char	name[DISK_NAME_MAX];
+	int	error = errno;
 
-	disk_segment_name(name, sizeof(name), d->seg[i].first);
-	if (unlinkat(d->dirfd, name, 0) == -1 && errno != ENOENT)
-		return thread_failed(d, "remove %s/%s", d->shown, name);
-	memmove(d->seg + i, d->seg + i + 1,
-	    (d->nseg - i - 1) * sizeof(*d->seg));
-	d->nseg--;
-	return 0;
+	disk_segment_name(name, sizeof(name), first);
+	errno = error;
+	return fault(f, verb, name);
 }
 
-/* Closes the open segment, and gives back the space taken ahead. */
-void
-disk_segment_end(struct disk *d)
-{
-	if (d->segfd == -1)
-		return;
-	/* If this fails zeros stay, which do no harm: see raft_log.h. */
-	if (d->nseg > 0 && d->ahead > d->seg[d->nseg - 1].size)
-		(void)!ftruncate(d->segfd, (off_t)d->seg[d->nseg - 1].size);
-	close(d->segfd);
-	d->segfd = -1;
-	d->ahead = 0;
-}
-
-/*
- * Writes zeros instead of reserving blocks with fallocate(): the first write to
- * a reserved block changes metadata again.
- */
 static int
-zeros_ahead(struct disk *d, size_t at, size_t n)
+sync_directory(struct log_files *f)
 {
-	/*
-	 * Never written to, these take no memory; constants would take as much
-	 * room in the program.
-	 */
-	static uint8_t zeros[AHEAD_ZEROS];
-	size_t off, part;
+	return fsync(f->dirfd) == -1 ? fault(f, "sync", "") : 0;
+}
 
-	for (off = 0; off < n; off += part) {
-		part = n - off < sizeof(zeros) ? n - off : sizeof(zeros);
-		if (pwrite(d->segfd, zeros, part, (off_t)(at + off)) ==
-		    (ssize_t)part)
-			continue;
-		(void)!ftruncate(d->segfd, (off_t)at);
-		return -1;
+/* Returns 0, or -1 with errno set. */
+static int
+write_at(int fd, const uint8_t *p, size_t len, size_t offset)
+{
+	ssize_t	n;
+	size_t	done;
+
+	for (done = 0; done < len; done += (size_t)n) {
+		n = pwrite(fd, p + done, len - done, (off_t)(offset + done));
+		if (n == 0)
+			errno = EIO;
+		if (n <= 0)
+			return -1;
 	}
 	return 0;
 }
 
+static int
+write_zeros(int fd, size_t len, size_t offset)
+{
+	/* This is not const, because it would then take room in the program. */
+	static uint8_t	zeros[ZEROS];
+	size_t		done, n;
+
+	for (done = 0; done < len; done += n) {
+		n = len - done < sizeof(zeros) ? len - done : sizeof(zeros);
+		if (write_at(fd, zeros, n, offset + done) == -1)
+			return -1;
+	}
+	return 0;
+}
+
+/* ---- segments ---- */
+
+static struct segment *
+last_segment(struct log_files *f)
+{
+	return &f->seg[f->nseg - 1];
+}
+
+void
+log_files_close_segment(struct log_files *f)
+{
+	if (f->segfd == -1)
+		return;
+	/* If this fails, zeros remain, which the format allows. */
+	if (f->ahead > last_segment(f)->size)
+		(void)!ftruncate(f->segfd, (off_t)last_segment(f)->size);
+	close(f->segfd);
+	f->segfd = -1;
+	f->ahead = 0;
+}
+
+static int
+segment_open(struct log_files *f)
+{
+	char	name[DISK_NAME_MAX];
+
+	if (f->segfd != -1)
+		return 0;
+	disk_segment_name(name, sizeof(name), last_segment(f)->first);
+	f->segfd = openat(f->dirfd, name, O_WRONLY | O_CLOEXEC);
+	return f->segfd == -1 ? fault(f, "open", name) : 0;
+}
+
+/* The caller syncs the directory. */
+static int
+segment_remove(struct log_files *f, size_t i)
+{
+	char	name[DISK_NAME_MAX];
+
+	if (i == f->nseg - 1)
+		log_files_close_segment(f);
+	disk_segment_name(name, sizeof(name), f->seg[i].first);
+	if (unlinkat(f->dirfd, name, 0) == -1 && errno != ENOENT)
+		return fault(f, "remove", name);
+	f->nseg--;
+	memmove(f->seg + i, f->seg + i + 1, (f->nseg - i) * sizeof(*f->seg));
+	return 0;
+}
+
 /*
- * Takes room for a frame and some more.  Where the file has its size and blocks
- * beforehand a sync writes the data and no metadata.  If there is no space the
- * write of the frame will find that out.
+ * Removes the segments that start after this index.  Each removal is synced, so
+ * that a crash neither leaves a gap nor brings replaced entries back.
+ */
+static int
+remove_segments_after(struct log_files *f, uint64_t index)
+{
+	int	error;
+
+	while (f->nseg > 0 && last_segment(f)->first > index)
+		if ((error = segment_remove(f, f->nseg - 1)) != 0 ||
+		    (error = sync_directory(f)) != 0)
+			return error;
+	return 0;
+}
+
+/*
+ * The new segment is listed as soon as its file exists, with a size of 0 until
+ * its header is durable.  repair() removes one that is left like that.
+ */
+static int
+segment_new(struct log_files *f, uint64_t first)
+{
+	uint8_t		head[LOG_SEGMENT_HEAD];
+	char		name[DISK_NAME_MAX];
+	struct wbuf	w;
+
+	log_files_close_segment(f);
+	disk_segment_name(name, sizeof(name), first);
+	f->segfd = openat(f->dirfd, name,
+	    O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (f->segfd == -1)
+		return fault(f, "create", name);
+	f->seg = xreallocarray(f->seg, f->nseg + 1, sizeof(*f->seg));
+	f->seg[f->nseg++] = (struct segment){ .first = first };
+	wb_init_in(&w, head, sizeof(head));
+	log_segment_head(&w, first);
+	if (write_at(f->segfd, w.p, w.len, 0) == -1 || fsync(f->segfd) == -1 ||
+	    fsync(f->dirfd) == -1)
+		return fault(f, "write", name);
+	last_segment(f)->size = LOG_SEGMENT_HEAD;
+	return 0;
+}
+
+/* Opens the segment for a frame that starts at this index. */
+static int
+segment_for(struct log_files *f, uint64_t first)
+{
+	int	error;
+
+	if ((error = remove_segments_after(f, first)) != 0)
+		return error;
+	/* A snapshot that is ahead of the log leaves a gap before the frame. */
+	if (f->nseg == 0 || (first > last_segment(f)->first &&
+	    (last_segment(f)->size >= SEGMENT_FULL || first > f->next)))
+		return segment_new(f, first);
+	return segment_open(f);
+}
+
+/*
+ * Preallocates room for a frame and more, so that later syncs write no file
+ * metadata.  For small frames it writes zeros, because the first write to a
+ * block from fallocate() changes metadata again.  A failure is not an error
+ * here: the frame itself may still fit.
  */
 static void
-segment_ahead(struct disk *d, size_t frame)
+segment_ahead(struct log_files *f, size_t frame)
 {
-	size_t size = d->seg[d->nseg - 1].size, n = size;
+	size_t	size = last_segment(f)->size, n = size;
 
-	if (size + frame <= d->ahead)
+	if (size + frame <= f->ahead)
 		return;
 	if (n > AHEAD_MAX)
 		n = AHEAD_MAX;
 	if (n < AHEAD_MIN)
 		n = AHEAD_MIN;
 	n += frame;
-	if (frame <= AHEAD_ZEROS) {
-		d->ahead = zeros_ahead(d, size, n) == 0 ? size + n : 0;
+	if (frame <= ZEROS) {
+		f->ahead = write_zeros(f->segfd, n, size) == 0 ? size + n : 0;
+		if (f->ahead == 0)
+			(void)!ftruncate(f->segfd, (off_t)size);
+	} else if (!f->no_ahead) {
+		if (fallocate(f->segfd, 0, (off_t)size, (off_t)n) == 0)
+			f->ahead = size + n;
+		else
+			f->no_ahead = errno == EOPNOTSUPP;
+	}
+}
+
+static int
+write_frame(struct log_files *f, const struct frame_job *j)
+{
+	struct segment	*s;
+	int		 error;
+
+	if ((error = segment_for(f, j->first)) != 0)
+		return error;
+	s = last_segment(f);
+	segment_ahead(f, j->w.len);
+	if (write_at(f->segfd, j->w.p, j->w.len, s->size) == -1 ||
+	    fdatasync(f->segfd) == -1)
+		return segment_fault(f, "write", s->first);
+	s->size += j->w.len;
+	f->next = j->first + j->count;
+	return 0;
+}
+
+/* Cuts the last segment after its last record, and rewrites the tail. */
+static int
+repair_segment(struct log_files *f)
+{
+	struct segment	*s = last_segment(f);
+	int		 error;
+
+	if ((error = segment_open(f)) != 0)
+		return error;
+	f->ahead = 0;
+	if (ftruncate(f->segfd, (off_t)s->size) == -1 ||
+	    write_at(f->segfd, f->tail, f->tail_len,
+	    s->size - f->tail_len) == -1 || fsync(f->segfd) == -1)
+		return segment_fault(f, "write", s->first);
+	return 0;
+}
+
+/* Makes the files on disk equal to what this struct says about them. */
+static int
+repair(struct log_files *f)
+{
+	int	error = 0;
+
+	if (f->nseg > 0 && last_segment(f)->size == 0)
+		error = segment_remove(f, f->nseg - 1);
+	if (error == 0 && f->nseg > 0)
+		error = repair_segment(f);
+	if (error != 0 || (error = sync_directory(f)) != 0)
+		return error;
+	free(f->tail);
+	f->tail = NULL;
+	f->tail_len = 0;
+	f->suspect = false;
+	return 0;
+}
+
+/* ---- metadata ---- */
+
+/* On a full disk this keeps as much space as it can get. */
+static void
+reserve_make(struct log_files *f)
+{
+	struct stat	st;
+	int		fd;
+
+	f->reserve_due = false;
+	fd = openat(f->dirfd, RESERVE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (fd == -1)
 		return;
+	if (fstat(fd, &st) == 0 && st.st_size < RESERVE_BYTES) {
+		(void)write_zeros(fd, RESERVE_BYTES, 0);
+		(void)fdatasync(fd);
 	}
-	if (d->no_ahead)
-		return;
-	if (fallocate(d->segfd, 0, (off_t)size, (off_t)n) == 0)
-		d->ahead = size + n;
-	else if (!disk_no_space())
-		d->no_ahead = true;
+	close(fd);
 }
 
-/* 0, 1 when there is no space for it, or -1. */
 static int
-segment_new(struct disk *d, uint64_t first)
+write_meta(struct log_files *f, const uint8_t *p, size_t len)
 {
-	struct wbuf w;
-	char name[64];
-	int rc = 0;
+	int	error;
 
-	disk_segment_end(d);
-	disk_segment_name(name, sizeof(name), first);
-	d->segfd = openat(d->dirfd, name,
-	    O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-	if (d->segfd == -1)
-		return disk_no_space() ? 1 : thread_failed(d, "create %s/%s",
-		    d->shown, name);
-	wb_init(&w, 0);
-	log_segment_head(&w, first);
-	if (fd_write_all(d->segfd, w.p, w.len) == -1 ||
-	    fsync(d->segfd) == -1 || fsync(d->dirfd) == -1)
-		rc = disk_no_space() ? 1 : thread_failed(d, "write %s/%s",
-		    d->shown, name);
-	wb_free(&w);
-	if (rc == 1) {
-		close(d->segfd);
-		d->segfd = -1;
-		(void)unlinkat(d->dirfd, name, 0);
-		return 1;
-	}
-	d->seg = xreallocarray(d->seg, d->nseg + 1, sizeof(*d->seg));
-	d->seg[d->nseg].first = first;
-	d->seg[d->nseg++].size = LOG_SEGMENT_HEAD;
-	return rc;
-}
-
-/* Goes to the end of the last record, behind which zeros may follow. */
-static int
-segment_seek(struct disk *d)
-{
-	return lseek(d->segfd, (off_t)d->seg[d->nseg - 1].size, SEEK_SET) ==
-	    -1 ? -1 : 0;
-}
-
-/*
- * Opens the segment for a frame that begins at `first`.  0, 1 when there is no
- * space, or -1.
- */
-static int
-segment_for(struct disk *d, uint64_t first)
-{
-	char name[64];
-	struct segment *s;
-
-	while (d->nseg > 0 && first < d->seg[d->nseg - 1].first) {
-		disk_segment_end(d);
-		if (segment_drop(d, d->nseg - 1) == -1)
-			return -1;
-	}
-	if (d->nseg == 0)
-		return segment_new(d, first);
-	s = &d->seg[d->nseg - 1];
-	/* A snapshot from another server leaves a gap before `first`. */
-	if ((s->size >= SEGMENT_FULL && first > s->first) || first > d->next)
-		return segment_new(d, first);
-	if (d->segfd != -1)
+	if (file_write_atomic(f->meta_path, p, len, 0600) == 0)
 		return 0;
-	disk_segment_name(name, sizeof(name), s->first);
-	d->segfd = openat(d->dirfd, name, O_WRONLY | O_CLOEXEC);
-	if (d->segfd == -1 || segment_seek(d) == -1)
-		return thread_failed(d, "open %s/%s", d->shown, name);
-	return 0;
+	error = fault(f, "write", "meta");
+	if ((error != ENOSPC && error != EDQUOT) ||
+	    unlinkat(f->dirfd, RESERVE, 0) == -1)
+		return error;
+	f->reserve_due = true;
+	/* Some file systems release the blocks only with the next commit. */
+	(void)fsync(f->dirfd);
+	return file_write_atomic(f->meta_path, p, len, 0600) == 0 ? 0 : errno;
 }
 
-bool
-disk_has_room(const struct disk *d, const struct frame_job *j)
-{
-	size_t size;
+/* ---- snapshots ---- */
 
-	if (d->segfd == -1 || j->first != d->next)
-		return false;
-	size = d->seg[d->nseg - 1].size;
-	return size < SEGMENT_FULL && size + j->w.len + 1 <= d->ahead;
-}
-
-/* 0, 1 when there is no space for it, or -1. */
 int
-disk_write_frame(struct disk *d, struct frame_job *j)
+log_files_publish(struct log_files *f, struct snapshot_job *j)
 {
-	struct segment *s;
-	int rc;
+	char		name[DISK_NAME_MAX];
+	struct stat	st;
 
-	if (!j->ended)
-		log_frame_end(&j->w, j->count);
-	j->ended = true;
-	if ((rc = segment_for(d, j->first)) != 0)
-		return rc;
-	s = &d->seg[d->nseg - 1];
-	segment_ahead(d, j->w.len);
-	rc = fd_write_all(d->segfd, j->w.p, j->w.len);
-	/* A part of the frame would look like damage once more follows. */
-	if (rc == -1 && disk_no_space() &&
-	    ftruncate(d->segfd, (off_t)s->size) == 0 &&
-	    segment_seek(d) == 0) {
-		d->ahead = 0;
-		return 1;
+	disk_snapshot_name(name, sizeof(name), j->index, j->term);
+	if (j->temp[0] != '\0') {
+		if (fstatat(f->dirfd, j->temp, &st, 0) == -1 ||
+		    renameat(f->dirfd, j->temp, f->dirfd, name) == -1)
+			return fault(f, "rename", j->temp);
+		j->size = (uint64_t)st.st_size;
+		j->temp[0] = '\0';
 	}
-	if (rc == -1 || fdatasync(d->segfd) == -1)
-		return thread_failed(d, "write %s/log-%016llx", d->shown,
-		    (unsigned long long)s->first);
-	d->seg[d->nseg - 1].size += j->w.len;
-	d->next = j->first + j->count;
-	pthread_mutex_lock(&d->lock);
-	d->log_bytes += j->w.len;
-	/* Unless entries were replaced meanwhile: the new ones are queued. */
-	if (j->epoch == d->epoch)
-		d->persisted = j->first + j->count - 1;
-	pthread_mutex_unlock(&d->lock);
-	return 0;
+	return sync_directory(f);
 }
 
-/* Removes segments that the snapshot covers, and older snapshots. */
 static int
-prune(struct disk *d, uint64_t index, const char *keep)
+remove_other_snapshots(struct log_files *f, const struct snapshot_job *j)
 {
-	struct dirent *de;
-	DIR *dir;
-	int fd;
+	char		 keep[DISK_NAME_MAX];
+	struct dirent	*de;
+	DIR		*dir;
+	int		 fd, error;
 
-	while (d->nseg > 1 && d->seg[1].first <= index + 1)
-		if (segment_drop(d, 0) == -1)
-			return -1;
-	fd = openat(d->dirfd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	if (fd == -1 || (dir = fdopendir(fd)) == NULL) {
-		if (fd != -1)
-			close(fd);
-		return thread_failed(d, "read %s", d->shown);
+	disk_snapshot_name(keep, sizeof(keep), j->index, j->term);
+	fd = openat(f->dirfd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd == -1)
+		return fault(f, "read", "");
+	if ((dir = fdopendir(fd)) == NULL) {
+		error = fault(f, "read", "");
+		close(fd);
+		return error;
 	}
 	while ((de = readdir(dir)) != NULL)
 		if (strncmp(de->d_name, "snap-", 5) == 0 &&
 		    strcmp(de->d_name, keep) != 0)
-			(void)unlinkat(d->dirfd, de->d_name, 0);
+			(void)unlinkat(f->dirfd, de->d_name, 0);
 	closedir(dir);
 	return 0;
 }
 
+int
+log_files_prune(struct log_files *f, const struct snapshot_job *j)
+{
+	int	error;
+
+	/* A segment of size 0 does not count, because repair() removes it. */
+	while (f->nseg > 1 && f->seg[1].first <= j->index + 1 &&
+	    f->seg[1].size > 0)
+		if ((error = segment_remove(f, 0)) != 0)
+			return error;
+	if ((error = remove_other_snapshots(f, j)) != 0)
+		return error;
+	return sync_directory(f);
+}
+
 /*
- * Begins the log anew behind a snapshot from another server, and removes all
- * that was there.
+ * Makes a snapshot from another server the newest one, and starts an empty log
+ * after it.  It can be repeated after a failure at any point.
  */
 static int
-log_restart(struct disk *d, uint64_t index)
+install(struct log_files *f, struct snapshot_job *j)
 {
-	size_t i;
+	uint64_t	first = j->index + 1;
+	int		error;
 
-	for (i = d->nseg; i > 0; i--)
-		if (d->seg[i - 1].first == index + 1 &&
-		    segment_drop(d, i - 1) == -1)
-			return -1;
-	if (segment_new(d, index + 1) != 0)
-		return thread_failed(d, "create %s/log-%016llx", d->shown,
-		    (unsigned long long)index + 1);
-	while (d->nseg > 1)
-		if (segment_drop(d, 0) == -1)
-			return -1;
-	d->next = index + 1;
-	pthread_mutex_lock(&d->lock);
-	d->persisted = index;
-	pthread_mutex_unlock(&d->lock);
-	return 0;
-}
-
-static int
-snapshot_finish(struct disk *d, struct snapshot_job *j)
-{
-	char name[64];
-
-	disk_snapshot_name(name, sizeof(name), j->index, j->term);
-	if (fsync(j->fd) == -1 || renameat(d->dirfd, j->install != NULL ?
-	    j->install->name : "snap.tmp", d->dirfd, name) == -1 ||
-	    fsync(d->dirfd) == -1)
-		return thread_failed(d, "write %s/%s", d->shown, name);
-	if (j->install != NULL && log_restart(d, j->index) == -1)
-		return -1;
-	return prune(d, j->index, name);
-}
-
-/* There is no space for the snapshot: drops what is written of it. */
-static int
-snapshot_restart(struct disk *d, struct snapshot_job *j)
-{
-	if (j->fd != -1)
-		close(j->fd);
-	j->fd = -1;
-	j->done = 0;
-	(void)unlinkat(d->dirfd, "snap.tmp", 0);
-	return 2;
-}
-
-/* Writes one piece.  1: the snapshot is finished, 2: there is no space. */
-static int
-snapshot_step(struct disk *d, struct snapshot_job *j)
-{
-	size_t n = j->data.len - j->done;
-
-	/* A snapshot from another server is written already. */
-	if (j->install != NULL)
-		return snapshot_finish(d, j) == -1 ? -1 : 1;
-	if (j->fd == -1) {
-		j->fd = openat(d->dirfd, "snap.tmp",
-		    O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
-		if (j->fd == -1 ||
-		    fd_write_all(j->fd, j->head.p, j->head.len) == -1)
-			return disk_no_space() ? snapshot_restart(d, j) :
-			    thread_failed(d, "write %s/snap.tmp", d->shown);
-	}
-	if (n > SNAPSHOT_CHUNK)
-		n = SNAPSHOT_CHUNK;
-	if (fd_write_all(j->fd, j->data.p + j->done, n) == -1 ||
-	    fdatasync(j->fd) == -1)
-		return disk_no_space() ? snapshot_restart(d, j) :
-		    thread_failed(d, "write %s/snap.tmp", d->shown);
-	j->done += n;
-	if (j->done < j->data.len)
-		return 0;
-	return snapshot_finish(d, j) == -1 ? -1 : 1;
+	if ((error = log_files_publish(f, j)) != 0)
+		return error;
+	if (f->nseg == 0 || last_segment(f)->first != first ||
+	    last_segment(f)->size != LOG_SEGMENT_HEAD)
+		if ((error = remove_segments_after(f, j->index)) != 0 ||
+		    (error = segment_new(f, first)) != 0)
+			return error;
+	f->next = first;
+	return log_files_prune(f, j);
 }
 
 int
-disk_snapshot_sync(struct disk *d, const struct log_snapshot *s, char *err,
-    size_t errlen)
+log_files_step(struct log_files *f, struct log_step *s)
 {
-	struct snapshot_job j;
-	int rc;
+	int	error = 0;
 
-	memset(&j, 0, sizeof(j));
-	j.index = s->index;
-	j.term = s->term;
-	j.fd = -1;
-	wb_init(&j.head, 0);
-	log_snapshot_head(&j.head, s);
-	j.data.p = (uint8_t *)(uintptr_t)s->data;
-	j.data.len = s->data_len;
-	while ((rc = snapshot_step(d, &j)) == 0)
-		;
-	if (rc != 1)
-		snprintf(err, errlen, "%s", rc == -1 ? d->error :
-		    "no space left for the state");
-	if (j.fd != -1)
-		close(j.fd);
-	wb_free(&j.head);
-	d->next = d->queued = s->index + 1;
-	d->persisted = s->index;
-	return rc == 1 ? 0 : -1;
-}
-
-void
-disk_snapshot_free(struct snapshot_job *j)
-{
-	if (j == NULL)
-		return;
-	if (j->fd != -1 && j->install == NULL)
-		close(j->fd);
-	wb_free(&j->head);
-	wb_free(&j->data);
-	free(j);
-}
-
-void
-disk_frame_free(struct frame_job *j)
-{
-	wb_free(&j->w);
-	free(j);
-}
-
-int
-disk_write_queued(struct disk *d, struct frame_job *j)
-{
-	int rc = disk_write_frame(d, j);
-	bool again;
-
-	pthread_mutex_lock(&d->lock);
-	/*
-	 * A frame that found no space is tried again, unless a snapshot from
-	 * another server is about to replace it.
-	 */
-	again = rc == 1 && (d->snap == NULL || d->snap->install == NULL);
-	d->full = again;
-	/* One at a time takes from the front, so the order stays. */
-	if (again)
-		TAILQ_INSERT_HEAD(&d->jobs, j, entry);
-	pthread_mutex_unlock(&d->lock);
-	if (!again)
-		disk_frame_free(j);
-	return rc == -1 ? -1 : 0;
-}
-
-/* Writes a frame, or a piece of a snapshot.  -1 ends the thread. */
-static int
-thread_turn(struct disk *d, struct frame_job *j, struct snapshot_job *snap)
-{
-	int rc;
-
-	if (j != NULL) {
-		rc = disk_write_queued(d, j);
-		thread_report(d);
-		return rc;
+	if (f->suspect)
+		error = repair(f);
+	if (error == 0 && s->meta.len > 0) {
+		error = write_meta(f, s->meta.p, s->meta.len);
+		s->meta_stored = error == 0;
 	}
-	if ((rc = snapshot_step(d, snap)) == 0)
-		return 0;
-	pthread_mutex_lock(&d->lock);
-	d->snap_failed = rc == 2;
-	d->snap = NULL;
-	if (rc == 1)
-		d->snapshotted = snap->index;
-	pthread_mutex_unlock(&d->lock);
-	disk_snapshot_free(snap);
-	thread_report(d);
-	return rc == -1 ? -1 : 0;
-}
-
-/* Waits on a full disk.  A stop or a new job ends the wait early. */
-static void
-full_pause(struct disk *d)
-{
-	struct timespec at;
-
-	clock_gettime(CLOCK_REALTIME, &at);
-	at.tv_nsec += FULL_PAUSE_MS * NS_PER_MS;
-	if (at.tv_nsec >= NS_PER_S) {
-		at.tv_nsec -= NS_PER_S;
-		at.tv_sec++;
-	}
-	(void)pthread_cond_timedwait(&d->cond, &d->lock, &at);
-}
-
-void *
-disk_thread(void *arg)
-{
-	struct disk *d = arg;
-	struct snapshot_job *snap;
-	struct frame_job *j;
-	unsigned frames = 0;
-	bool stop;
-
-	for (;;) {
-		pthread_mutex_lock(&d->lock);
-		d->busy = false;
-		while (TAILQ_EMPTY(&d->jobs) && d->snap == NULL && !d->stop)
-			pthread_cond_wait(&d->cond, &d->lock);
-		if (d->full && !d->stop)
-			full_pause(d);
-		snap = d->snap;
-		stop = d->stop;
-		/* Entries go first, but cannot hold a snapshot up for ever. */
-		j = NULL;
-		if (snap == NULL || stop || frames < FRAMES_PER_CHUNK)
-			j = TAILQ_FIRST(&d->jobs);
-		if (j != NULL)
-			TAILQ_REMOVE(&d->jobs, j, entry);
-		frames = j != NULL ? frames + 1 : 0;
-		d->busy = true;
-		pthread_mutex_unlock(&d->lock);
-		/* At a stop queued entries are written, a snapshot is not. */
-		if (j == NULL && stop)
-			return NULL;
-		if (thread_turn(d, j, snap) == -1) {
-			thread_report(d);
-			return NULL;
-		}
-		/* Entries that find no space now were never acknowledged. */
-		if (stop && d->full)
-			return NULL;
-	}
+	if (error == 0 && s->install != NULL)
+		error = install(f, s->install);
+	if (error == 0 && s->frame != NULL)
+		error = write_frame(f, s->frame);
+	if (error != 0)
+		f->suspect = f->reserve_due = true;
+	else if (f->reserve_due)
+		reserve_make(f);
+	return error;
 }

@@ -10,6 +10,8 @@
 #include "catalogd/raft/raft_disk.h"
 #include "catalogd/raft/raft_conns.h"
 
+struct incoming;
+
 struct replica {
 	struct ev	*ev;
 	struct ev_timer	*timeout;
@@ -32,10 +34,13 @@ struct replica {
 	struct wbuf	 taking_conf;
 	bool		 want_snapshot;
 	uint64_t	 snap_retry_ms;	/* no attempt before this */
-	bool		 full;		/* the disk is full */
-	struct disk_incoming *install_file;	/* waits for `taking` */
+	uint64_t	 refuse_until_ms;	/* takes no leader's snapshot */
+	bool		 stalled;	/* a stall of the disk was logged */
+	uint64_t	 error_ms;	/* when disk_error() last changed */
+	bool		 lagging;	/* the disk keeps it behind the leader */
+	uint64_t	 level_ms;	/* the last contact before that */
+	struct incoming	*received;	/* complete; may wait for `taking` */
 	struct log_snapshot installing;	/* index != 0: under way */
-	struct disk_incoming *install_data;	/* its file */
 	uint64_t	 install_from, install_term;
 	struct log_entry *boot;		/* the first entry, if booting */
 	uint8_t		*first_conf;	/* of the log that began here */
@@ -63,7 +68,11 @@ struct replica {
 void replica_settle(struct replica *);
 void replica_on_turn(void *);
 void replica_on_timeout(void *);
-void replica_on_full(bool, void *);
+void replica_on_disk_error(void *);
+/* Call this with the commit index in each message from the leader. */
+void replica_note_commit(struct replica *, uint64_t commit);
+/* Is so much waiting for the disk that no more entries are accepted? */
+bool replica_congested(const struct replica *);
 /* Encodes a membership.  The caller frees. */
 uint8_t *replica_encode(const struct replica_server *, size_t n, size_t *len);
 /* A server of the core's membership, as the rest of catalogd knows it. */
@@ -78,7 +87,7 @@ void replica_make_core(struct replica *, const struct replica_conf *);
 /* raft_snapshot.c */
 /* Takes note of a newer snapshot, which covers so many of disk_log_bytes(). */
 void replica_note_snapshot(struct replica *, uint64_t index, uint64_t term,
-    uint64_t log);
+    uint64_t size, uint64_t log);
 void replica_maybe_snapshot(struct replica *);
 void replica_send_snapshot(uint64_t to, void *);
 /* For struct conns_ops: a snapshot comes from the leader, in pieces. */
@@ -86,6 +95,7 @@ void *replica_snap_begin(uint64_t size, void *);
 int replica_snap_add(void *snap, const uint8_t *, size_t);
 void replica_snap_drop(void *snap);
 void replica_take_snapshot(uint64_t from, uint64_t term, void *snap, void *);
-void replica_on_snapshotted(uint64_t index, void *);
+void replica_on_staged(bool ok, void *);
+void replica_on_snapshotted(uint64_t index, uint64_t size, void *);
 
 #endif

@@ -160,7 +160,7 @@ judge(const uint8_t *p, size_t n, size_t at, bool last, const char **why)
 
 	if (used == at)
 		return LOG_OK;
-	*why = "a record does not check out";
+	*why = "a record is corrupt";
 	if (!last || frame_follows(p, n, at + 1))
 		return LOG_DAMAGED;
 	head = frame_head(p + at, n - at, &f);
@@ -218,7 +218,7 @@ log_scan(const uint8_t *p, size_t n, uint64_t first, bool last,
 	    ((uint32_t)p[20] << 24 | (uint32_t)p[21] << 16 |
 	    (uint32_t)p[22] << 8 | p[23]) ||
 	    memcmp(p, SEGMENT_MAGIC, 8) != 0) {
-		*why = "the header does not check out";
+		*why = "the header is corrupt";
 		return last && used_to(p, n, 0) == 0 ? LOG_TORN : LOG_DAMAGED;
 	}
 	for (at = LOG_SEGMENT_HEAD; *good = at, at < n;
@@ -235,6 +235,18 @@ log_scan(const uint8_t *p, size_t n, uint64_t first, bool last,
 		next = f.first + f.count;
 	}
 	return LOG_OK;
+}
+
+size_t
+log_last_frame(const uint8_t *p, size_t good)
+{
+	struct frame f;
+	size_t at, last = 0;
+
+	for (at = LOG_SEGMENT_HEAD; at < good &&
+	    frame_head(p + at, good - at, &f); at += LOG_FRAME_HEAD + f.body)
+		last = at;
+	return last;
 }
 
 /* ---- metadata and snapshots ---- */
@@ -293,6 +305,12 @@ log_snapshot_head(struct wbuf *w, const struct log_snapshot *s)
 	wb_u32(w, (uint32_t)sum);
 	wb_u32(w, crc(w->p, SNAPSHOT_HEAD - 4));
 	wb_bytes(w, s->conf, s->conf_len);
+}
+
+uint64_t
+log_snapshot_size(const struct log_snapshot *s)
+{
+	return (uint64_t)SNAPSHOT_HEAD + s->conf_len + s->data_len;
 }
 
 int

@@ -28,7 +28,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/wire.h"
+#include "common/base/buf.h"
 
 /*
  * No log or term gets that far.  A greater number is refused wherever one comes
@@ -68,6 +68,11 @@ typedef void log_entry_fn(const struct log_entry *, void *arg);
  */
 enum log_result log_scan(const uint8_t *, size_t, uint64_t first, bool last,
     log_entry_fn *, void *arg, size_t *good, const char **why);
+/*
+ * Returns the offset of the last frame in the bytes that log_scan() found good,
+ * or 0 if there is only the segment's header.
+ */
+size_t log_last_frame(const uint8_t *, size_t good);
 
 /*
  * last: the index of the last record at an orderly stop, so that a log which
@@ -94,6 +99,8 @@ struct log_snapshot {
 };
 /* Encodes everything but the data, which follows it in the file. */
 void log_snapshot_head(struct wbuf *, const struct log_snapshot *);
+/* Returns the size of its file. */
+uint64_t log_snapshot_size(const struct log_snapshot *);
 int log_snapshot_decode(const uint8_t *, size_t, struct log_snapshot *);
 
 #endif

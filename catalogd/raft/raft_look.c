@@ -38,7 +38,7 @@ uint64_t
 replica_look(const char *dir, const char *shown,
     const struct replica_ops *ops, uint64_t *term, char *err, size_t errlen)
 {
-	const char *why = "no server has begun a log here";
+	const char *why = "the directory contains no Raft log";
 	struct disk_found found;
 	uint64_t index;
 	struct disk *d;

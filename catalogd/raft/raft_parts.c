@@ -6,6 +6,7 @@
  *	disk: entries are durable -> core
  */
 #include "catalogd/raft/raft_i.h"
+#include "common/base/rng.h"
 
 #include <bsd/string.h>
 
@@ -24,7 +25,7 @@
 
 /* ---- the core's effects ---- */
 
-static void
+static bool
 core_meta(uint64_t term, uint64_t vote, void *arg)
 {
 	struct replica *r = arg;
@@ -32,6 +33,7 @@ core_meta(uint64_t term, uint64_t vote, void *arg)
 	r->meta.term = term;
 	r->meta.vote = vote;
 	disk_meta_write(r->disk, &r->meta);
+	return disk_in_memory(r->disk);
 }
 
 static void
@@ -73,11 +75,11 @@ core_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 }
 
 static void
-core_lost(void *tag, void *arg)
+core_lost(void *tag, bool logged, void *arg)
 {
 	struct replica *r = arg;
 
-	r->ops.lost(tag, r->ops.arg);
+	r->ops.lost(tag, logged, r->ops.arg);
 }
 
 /* ---- connections ---- */
@@ -149,19 +151,25 @@ static const char *
 peer_receive(uint64_t from, const struct peer_msg *m, void *arg)
 {
 	struct replica *r = arg;
+	struct peer_msg heartbeat;
 	const char *why;
 
 	if (!r->running)
 		return NULL;
-	/* With a full disk they would only pile up; the leader repeats them. */
-	if (r->full && m->n > 0)
-		return NULL;
+	/* The entries would only pile up.  The leader sends them again. */
+	if (m->n > 0 && replica_congested(r)) {
+		heartbeat = *m;
+		heartbeat.n = 0;
+		m = &heartbeat;
+	}
 	why = rcore_receive(r->core, ev_now(r->ev), from, m);
 	if (!r->current && m->type == PEER_APPEND &&
 	    m->term != r->goal_term && rcore_leader(r->core) == from) {
 		r->goal_term = m->term;
 		r->goal = m->commit;
 	}
+	if (m->type == PEER_APPEND && rcore_leader(r->core) == from)
+		replica_note_commit(r, m->commit);
 	replica_settle(r);
 	return why;
 }

@@ -15,9 +15,10 @@
 
 #include "catalogd/raft/raft_core.h"
 #include "catalogd/raft/raft_core_i.h"
-#include "common/json.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/codec/json.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 
 #define FILE_MAX 65536
 #define PEERS_MAX 64
@@ -76,9 +77,10 @@ read_peer(const struct json *j, const struct raft_configuration *conf,
 	    (address = text_of(j, "address")) == NULL)
 		return "each server needs \"id\" and \"address\"";
 	if (strlen(id) + strlen(address) + 2 > sizeof(p->address))
-		return "an id or address is too long";
+		return "an ID or address is too long";
 	if ((p->id = known_id(conf, id)) == 0)
-		return "it names a server that was not a member";
+		return "the file lists a server that was not in the Raft "
+		    "configuration";
 	snprintf(p->address, sizeof(p->address), "%s %s", id, address);
 	v = json_get(j, "non_voter");
 	p->voter = v == NULL || !v->truth;
@@ -94,18 +96,18 @@ read_peers(const struct json *tree, const struct raft_configuration *conf,
 	bool self = false;
 
 	if (tree->type != JSON_ARRAY || tree->child == NULL)
-		return "it is no list of servers";
+		return "the file is not a JSON array of servers";
 	*n = 0;
 	for (j = tree->child; j != NULL; j = j->next) {
 		if (*n == PEERS_MAX)
-			return "it names too many servers";
+			return "the file lists too many servers";
 		if ((why = read_peer(j, conf, &p[*n])) != NULL)
 			return why;
 		self = self || (p[*n].voter &&
 		    strcmp(text_of(j, "id"), node_id) == 0);
 		(*n)++;
 	}
-	return self ? NULL : "this server is not among its voters";
+	return self ? NULL : "the file does not list this server as a voter";
 }
 
 static uint8_t *
@@ -137,7 +139,7 @@ entry_is_there(const struct disk_found *f, const uint8_t *conf, size_t len)
 }
 
 /*
- * Writes the metadata, then the entry; the caller renames the file last.
+ * Queues the metadata, then the entry; the caller renames the file last.
  * Repeated after a crash this gives the same cluster and one entry, as on the
  * servers that did not crash.
  */
@@ -166,7 +168,7 @@ take_effect(struct disk *d, struct disk_found *f, struct log_meta *m,
 		m->flags |= META_HAS_LOG | META_RECOVERED;
 		disk_meta_write(d, m);
 	}
-	disk_append_sync(d, &e, 1);
+	disk_append(d, &e, 1);
 	f->entry = xreallocarray(f->entry, f->n + 1, sizeof(*f->entry));
 	f->entry[f->n++] = e;
 }
@@ -197,11 +199,11 @@ recover(struct disk *d, struct disk_found *f, struct log_meta *m,
 		return err;
 	if (found_membership(f, &conf) == -1) {
 		json_free(tree);
-		return "there is no log to go on with";
+		return "there is no Raft log to recover from";
 	}
 	why = read_peers(tree, &conf, node_id, p, &n);
 	if (why == NULL && (bytes = encode(p, n, &len)) == NULL)
-		why = "it names a server twice";
+		why = "the file lists a server twice";
 	raft_configuration_close(&conf);
 	json_free(tree);
 	if (why == NULL)
@@ -231,15 +233,17 @@ recover_at_start(struct disk *d, struct disk_found *f, struct log_meta *m,
 	} else if ((why = recover(d, f, m, text, len, node_id)) != NULL) {
 		snprintf(err, errlen, "%s/peers.json: %s", shown, why);
 		rc = -1;
+	} else if (disk_sync(d, err, errlen) == -1) {
+		rc = -1;
 	} else if (rename(path, done) == -1) {
-		snprintf(err, errlen, "%s/peers.json: rename: %s", shown,
+		snprintf(err, errlen, "cannot rename %s/peers.json: %s", shown,
 		    strerror(errno));
 		rc = -1;
 	} else {
 		recovery_over(d, m);
-		log_warnx("raft: recovered by %s/peers.json, now "
-		    "peers.json.used: servers that are not in it can only come "
-		    "back with an empty directory", shown);
+		log_warnx("raft: recovered from %s/peers.json and renamed it "
+		    "to peers.json.used; servers that it does not list can "
+		    "rejoin only with an empty Raft directory", shown);
 	}
 	free(text);
 	free(path);
@@ -247,23 +251,50 @@ recover_at_start(struct disk *d, struct disk_found *f, struct log_meta *m,
 	return rc;
 }
 
-int
-recover_alone(const char *dir, const char *node_id, const char *address,
-    const char *record)
-{
-	char *path, *text;
-	int rc;
+struct recovery_job {
+	char		*record_path, *record, *peers_path, *peers;
+	writer_done_fn	*done;
+	void		*arg;
+};
 
-	xasprintf(&path, "%s/recovery.log", dir);
-	rc = file_write_atomic(path, record, strlen(record), 0600);
-	free(path);
-	if (rc == -1)
-		return -1;
-	xasprintf(&path, "%s/peers.json", dir);
-	xasprintf(&text, "[\n  { \"id\": \"%s\", \"address\": \"%s\" }\n]\n",
-	    node_id, address);
-	rc = file_write_atomic(path, text, strlen(text), 0600);
-	free(text);
-	free(path);
-	return rc;
+static int
+recovery_work(void *arg)
+{
+	const struct recovery_job *j = arg;
+
+	if (file_write_atomic(j->record_path, j->record, strlen(j->record),
+	    0600) == -1 || file_write_atomic(j->peers_path, j->peers,
+	    strlen(j->peers), 0600) == -1)
+		return errno;
+	return 0;
+}
+
+static void
+recovery_done(void *arg, int error)
+{
+	struct recovery_job *j = arg;
+
+	j->done(j->arg, error);
+	free(j->record_path);
+	free(j->record);
+	free(j->peers_path);
+	free(j->peers);
+	free(j);
+}
+
+void
+recover_alone(struct writer *w, const char *dir, const char *node_id,
+    const char *address, const char *record, writer_done_fn *done, void *arg)
+{
+	struct recovery_job *j = xcalloc(1, sizeof(*j));
+
+	xasprintf(&j->record_path, "%s/recovery.log", dir);
+	j->record = xstrdup(record);
+	xasprintf(&j->peers_path, "%s/peers.json", dir);
+	xasprintf(&j->peers,
+	    "[\n  { \"id\": \"%s\", \"address\": \"%s\" }\n]\n", node_id,
+	    address);
+	j->done = done;
+	j->arg = arg;
+	(void)writer_run(w, recovery_work, recovery_done, j, 0);
 }

@@ -12,6 +12,7 @@
 #define CATALOGD_RAFT_RECOVER_H
 
 #include "catalogd/raft/raft_disk.h"
+#include "common/net/writer.h"
 
 /*
  * If there is such a file, adds the entry to what was found and changes the
@@ -21,10 +22,10 @@ int recover_at_start(struct disk *, struct disk_found *, struct log_meta *,
     const char *dir, const char *shown, const char *node_id, char *err,
     size_t errlen);
 /*
- * Writes a file that names that server alone, and `record` to recovery.log.
- * -1: errno.
+ * Has the writer save `record` in recovery.log, and then a file that names only
+ * that server.  The strings are copied.  The writer's queue must be unbounded.
  */
-int recover_alone(const char *dir, const char *node_id, const char *address,
-    const char *record);
+void recover_alone(struct writer *, const char *dir, const char *node_id,
+    const char *address, const char *record, writer_done_fn *, void *arg);
 
 #endif

@@ -5,11 +5,13 @@
  */
 #include "catalogd/raft/raft_i.h"
 
+#include <sys/mman.h>
+
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "common/log.h"
+#include "common/base/log.h"
 
 /*
  * A snapshot is due after so many entries, or bytes, of log, but not before the
@@ -20,6 +22,17 @@
 #define SNAPSHOT_BYTES (64u << 20)
 #define SNAPSHOT_PART 4
 #define SNAPSHOT_RETRY_MS 30000	/* after one found no space */
+#define REFUSE_MS 10000		/* after the leader's could not be written */
+
+/*
+ * A snapshot from the leader is received and loaded in memory, like the one on
+ * disk at start.  The connection therefore never waits for the disk, and the
+ * heartbeats on it get through.
+ */
+struct incoming {
+	uint8_t	*p;		/* NULL: the bytes are discarded */
+	size_t	 size, len;
+};
 
 /*
  * Nothing was applied since the last snapshot, so a follower that needs older
@@ -45,7 +58,7 @@ dump_here(struct replica *r)
 {
 	struct wbuf data;
 
-	log_warn("snapshot: no process to write it");
+	log_warn("snapshot: cannot start the writer process");
 	wb_init(&data, 0);
 	r->ops.dump(&data, r->ops.arg);
 	r->taking.data = data.p;
@@ -55,14 +68,9 @@ dump_here(struct replica *r)
 
 void
 replica_note_snapshot(struct replica *r, uint64_t index, uint64_t term,
-    uint64_t log)
+    uint64_t size, uint64_t log)
 {
-	int fd = disk_snapshot_open(r->disk, index, term, &r->snap_bytes);
-
-	if (fd == -1)
-		r->snap_bytes = 0;
-	else
-		close(fd);
+	r->snap_bytes = size;
 	r->snap_index = index;
 	r->snap_term = term;
 	r->snap_log = log;
@@ -88,6 +96,7 @@ replica_maybe_snapshot(struct replica *r)
 
 	if (disk_in_memory(r->disk) || r->taking.index != 0 ||
 	    r->installing.index != 0 || rcore_installing(r->core) ||
+	    rcore_meta_pending(r->core) ||
 	    applied < RCORE_SNAPSHOT_MIN || ev_now(r->ev) < r->snap_retry_ms)
 		return;
 	if (applied == r->snap_index) {
@@ -120,84 +129,110 @@ static void
 forget_install(struct replica *r)
 {
 	memset(&r->installing, 0, sizeof(r->installing));
-	disk_incoming_free(r->install_data);
-	r->install_data = NULL;
+	replica_snap_drop(r->received);
+	r->received = NULL;
 }
 
-/*
- * Installs the snapshot that came from the leader, unless one of our own is
- * being written.
- */
+/* Has the leader's snapshot written, unless one of our own is in progress. */
 static void
 try_install(struct replica *r)
 {
 	struct log_snapshot *s = &r->installing;
-	const uint8_t *p;
+	const struct incoming *in = r->received;
 
-	if (r->install_file == NULL || r->taking.index != 0 || s->index != 0)
+	if (in == NULL || r->taking.index != 0 || s->index != 0)
 		return;
-	r->install_data = r->install_file;
-	r->install_file = NULL;
-	p = disk_incoming_map(r->install_data);
-	if (p == NULL || log_snapshot_decode(p, (size_t)disk_incoming_len(
-	    r->install_data), s) == -1 || s->index == 0) {
-		log_warnx("raft: a snapshot from the leader does not check "
-		    "out: it is asked for again");
+	if (log_snapshot_decode(in->p, in->len, s) == -1 || s->index == 0) {
+		log_warnx("raft: the snapshot from the leader is corrupt; "
+		    "requesting it again");
 		forget_install(r);
-	} else if (!rcore_install(r->core, ev_now(r->ev), r->install_from,
-	    r->install_term, s)) {
+	} else
+		disk_snapshot_stage(r->disk, s, in->p, in->len);
+}
+
+void
+replica_on_staged(bool ok, void *arg)
+{
+	struct replica *r = arg;
+
+	if (!ok) {
+		r->refuse_until_ms = ev_now(r->ev) + REFUSE_MS;
+		forget_install(r);
+	} else if (!r->running || !rcore_install(r->core, ev_now(r->ev),
+	    r->install_from, r->install_term, &r->installing)) {
+		disk_snapshot_discard(r->disk);
 		forget_install(r);
 	} else {
-		log_info("snapshot: from the leader: index %llu, %llu bytes",
-		    (unsigned long long)s->index, (unsigned long long)
-		    disk_incoming_len(r->install_data));
-		disk_install(r->disk, s, r->install_data);
+		log_info("snapshot: received from the leader: index %llu, %zu "
+		    "bytes", (unsigned long long)r->installing.index,
+		    r->received->len);
+		disk_snapshot_install(r->disk);
 	}
+	replica_settle(r);
 }
 
 void *
 replica_snap_begin(uint64_t size, void *arg)
 {
 	struct replica *r = arg;
-	struct disk_incoming *in = disk_incoming_new(r->disk, size);
+	struct incoming *in;
+	void *p = NULL;
 
-	if (in == NULL)
-		log_warn("raft: no file for a snapshot of %llu bytes",
-		    (unsigned long long)size);
+	if (disk_in_memory(r->disk) || size > SIZE_MAX / 2 ||
+	    ev_now(r->ev) < r->refuse_until_ms)
+		return NULL;
+	/* The leader repeats a snapshot that takes long to install. */
+	if (r->received == NULL && (p = mmap(NULL, (size_t)size, PROT_READ |
+	    PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0)) == MAP_FAILED) {
+		log_warn("raft: cannot allocate %llu bytes for the leader's "
+		    "snapshot", (unsigned long long)size);
+		return NULL;
+	}
+	in = xcalloc(1, sizeof(*in));
+	in->p = p;
+	in->size = (size_t)size;
 	return in;
 }
 
 int
 replica_snap_add(void *snap, const uint8_t *p, size_t n)
 {
-	int rc = disk_incoming_add(snap, p, n);
+	struct incoming *in = snap;
 
-	if (rc == -1)
-		log_warn("raft: a snapshot from the leader");
-	return rc;
+	if (n > in->size - in->len) {
+		errno = EFBIG;
+		return -1;
+	}
+	if (in->p != NULL && n > 0)
+		memcpy(in->p + in->len, p, n);
+	in->len += n;
+	return 0;
 }
 
 void
 replica_snap_drop(void *snap)
 {
-	disk_incoming_free(snap);
+	struct incoming *in = snap;
+
+	if (in != NULL && in->p != NULL)
+		munmap(in->p, in->size);
+	free(in);
 }
 
 void
 replica_take_snapshot(uint64_t from, uint64_t term, void *snap, void *arg)
 {
 	struct replica *r = arg;
+	struct incoming *in = snap;
 
-	if (!r->running || r->installing.index != 0) {
-		disk_incoming_free(snap);
+	if (!r->running || in->p == NULL || r->received != NULL) {
+		replica_snap_drop(in);
 		return;
 	}
-	disk_incoming_free(r->install_file);
-	r->install_file = snap;
+	r->received = in;
 	r->install_from = from;
 	r->install_term = term;
 	try_install(r);
-	replica_settle(r);
 }
 
 static void
@@ -208,9 +243,10 @@ finish_install(struct replica *r)
 
 	if (r->ops.restore(s->index, s->data, s->data_len, &why,
 	    r->ops.arg) == -1)
-		fatalx("snapshot from the leader at index %llu: %s",
+		fatalx("cannot load the leader's snapshot at index %llu: %s",
 		    (unsigned long long)s->index, why);
-	replica_note_snapshot(r, s->index, s->term, disk_log_bytes(r->disk));
+	replica_note_snapshot(r, s->index, s->term, r->received->len,
+	    disk_log_bytes(r->disk));
 	log_info("snapshot: installed: index %llu",
 	    (unsigned long long)s->index);
 	forget_install(r);
@@ -218,12 +254,12 @@ finish_install(struct replica *r)
 }
 
 void
-replica_on_snapshotted(uint64_t index, void *arg)
+replica_on_snapshotted(uint64_t index, uint64_t size, void *arg)
 {
 	struct replica *r = arg;
 
 	if (index == 0) {
-		log_warnx("snapshot: index %llu: not written: again in %d s",
+		log_warnx("snapshot: cannot write index %llu; retrying in %d s",
 		    (unsigned long long)r->taking.index,
 		    SNAPSHOT_RETRY_MS / 1000);
 		r->taking.index = 0;
@@ -232,7 +268,8 @@ replica_on_snapshotted(uint64_t index, void *arg)
 	} else if (r->installing.index == index)
 		finish_install(r);
 	else {
-		replica_note_snapshot(r, index, r->taking.term, r->taking_log);
+		replica_note_snapshot(r, index, r->taking.term, size,
+		    r->taking_log);
 		log_info("snapshot: written: index %llu",
 		    (unsigned long long)index);
 		rcore_snapshot(r->core, ev_now(r->ev), &r->taking);
@@ -247,8 +284,8 @@ void
 replica_send_snapshot(uint64_t to, void *arg)
 {
 	struct replica *r = arg;
+	struct disk_reader *reader;
 	struct peer_msg m;
-	int fd;
 
 	if (r->snap_index == 0) {
 		r->want_snapshot = true;
@@ -261,11 +298,8 @@ replica_send_snapshot(uint64_t to, void *arg)
 	m.term = rcore_term(r->core);
 	m.index = r->snap_index;
 	m.index_term = r->snap_term;
-	fd = disk_snapshot_open(r->disk, r->snap_index, r->snap_term, &m.size);
-	if (fd == -1) {
-		log_warn("raft: snapshot at index %llu cannot be opened",
-		    (unsigned long long)r->snap_index);
-		return;
-	}
-	conns_send_snapshot(r->peers, to, &m, fd);
+	m.size = r->snap_bytes;
+	reader = disk_reader_new(r->disk, r->snap_index, r->snap_term);
+	if (reader != NULL)
+		conns_send_snapshot(r->peers, to, &m, reader);
 }

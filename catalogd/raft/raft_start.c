@@ -6,12 +6,14 @@
 
 #include <bsd/string.h>
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/raft/raft_recover.h"
-#include "common/log.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
 
 static uint64_t
 cluster_of(const uint8_t *p, size_t n)
@@ -64,21 +66,26 @@ describe_self(const struct replica *r, struct replica_server *s)
  * one: after a crash in between the server starts over.  A state that the log
  * begins with is written first, and the entry after a crash then.
  */
-static void
-bootstrap_alone(struct replica *r, struct disk_found *f)
+static int
+bootstrap_alone(struct replica *r, struct disk_found *f, char *err,
+    size_t errlen)
 {
 	struct replica_server self;
 
 	describe_self(r, &self);
 	if ((f->entry = first_entry(f->snapshot.index + 1, &self, 1)) == NULL)
-		fatalx("raft: no first entry for %s", r->node_id);
+		fatalx("raft: cannot create the first log entry for %s",
+		    r->node_id);
 	f->n = 1;
 	r->meta.term = 1;
 	r->meta.cluster = cluster_of(f->entry->p, f->entry->len);
 	disk_meta_write(r->disk, &r->meta);
 	if (!disk_in_memory(r->disk))
-		disk_append_sync(r->disk, f->entry, f->n);
-	log_info("raft: bootstrapped: this server alone");
+		disk_append(r->disk, f->entry, f->n);
+	if (disk_sync(r->disk, err, errlen) == -1)
+		return -1;
+	log_info("raft: bootstrapped a single-server cluster");
+	return 0;
 }
 
 static void
@@ -91,7 +98,7 @@ start_core(struct replica *r, const struct log_snapshot *snap,
 	r->running = true;
 	if (rcore_start(r->core, now, r->meta.term, r->meta.vote, snap, e,
 	    n) == -1)
-		fatalx("raft: the membership on disk cannot be read");
+		fatalx("raft: cannot decode the Raft configuration on disk");
 	replica_settle(r);
 }
 
@@ -120,8 +127,17 @@ replica_bootstrap(struct replica *r, const struct replica_server *s, size_t n)
 		r->meta.term = 1;
 	replica_save_cluster(r, cluster_of(r->boot->p, r->boot->len));
 	disk_append(r->disk, r->boot, 1);
-	log_info("raft: bootstrapping: %zu servers", n);
+	log_info("raft: bootstrapping a cluster of %zu servers", n);
 	return 0;
+}
+
+static void
+on_meta_stored(void *arg)
+{
+	struct replica *r = arg;
+
+	rcore_meta_stored(r->core, ev_now(r->ev));
+	replica_settle(r);
 }
 
 static void
@@ -146,17 +162,17 @@ static int
 restore_snapshot(struct replica *r, const struct disk_found *f,
     const char *shown, char *err, size_t errlen)
 {
-	const char *why = "no membership";
+	const char *why = "no Raft configuration";
 
 	if (peer_conf_valid(f->snapshot.conf, f->snapshot.conf_len) &&
 	    r->ops.restore(f->snapshot.index, f->snapshot.data,
 	    f->snapshot.data_len, &why, r->ops.arg) == 0) {
 		replica_note_snapshot(r, f->snapshot.index, f->snapshot.term,
-		    0);
+		    log_snapshot_size(&f->snapshot), 0);
 		return 0;
 	}
 	snprintf(err, errlen, "%s: snapshot at index %llu: %s; to start "
-	    "without this server's copy of the catalog: mv %s %s.damaged",
+	    "without this server's copy of the catalog, run: mv %s %s.damaged",
 	    shown, (unsigned long long)f->snapshot.index, why, shown, shown);
 	return -1;
 }
@@ -192,7 +208,8 @@ begin_with(struct replica *r, const struct replica_conf *c,
 
 	describe_self(r, &self);
 	if ((r->first_conf = replica_encode(&self, 1, &len)) == NULL)
-		fatalx("raft: no membership for %s", r->node_id);
+		fatalx("raft: cannot create a Raft configuration for %s",
+		    r->node_id);
 	snap->index = snap->conf_index = s->index;
 	snap->term = 1;
 	snap->conf = r->first_conf;
@@ -214,9 +231,9 @@ begin_with(struct replica *r, const struct replica_conf *c,
  * without an entry behind it, in which this server is alone, is one that a log
  * was about to begin with.
  */
-static void
+static int
 prepare_log(struct replica *r, const struct replica_conf *c,
-    struct disk_found *f)
+    struct disk_found *f, char *err, size_t errlen)
 {
 	bool begun = f->has_snapshot && f->n == 0 &&
 	    (r->meta.flags & META_HAS_LOG) == 0 && rcore_votes_alone(
@@ -224,18 +241,20 @@ prepare_log(struct replica *r, const struct replica_conf *c,
 	bool had_log = f->n > 0 || f->has_snapshot;
 
 	if (begun || (!had_log && c->bootstrap)) {
-		bootstrap_alone(r, f);
+		if (bootstrap_alone(r, f, err, errlen) == -1)
+			return -1;
 		had_log = true;
 	}
 	if (!had_log || ((r->meta.flags & META_HAS_LOG) != 0 &&
 	    r->meta.cluster != 0))
-		return;
+		return 0;
 	/* The log is from a version that knew one server alone. */
 	if (r->meta.cluster == 0)
 		r->meta.cluster = cluster_of((uint8_t *)&r->meta.id,
 		    sizeof(r->meta.id));
 	r->meta.flags |= META_HAS_LOG;
 	disk_meta_write(r->disk, &r->meta);
+	return 0;
 }
 
 /* The snapshot that is there, or the state that a new log begins with. */
@@ -250,12 +269,38 @@ load_state(struct replica *r, const struct replica_conf *c,
 	    begin_with(r, c, f, err, errlen);
 }
 
+/*
+ * Makes what was loaded durable.  A full disk does not prevent the start,
+ * because the server can still serve reads.
+ */
+static int
+sync_log(struct replica *r, const struct replica_conf *c, struct disk_found *f,
+    char *err, size_t errlen)
+{
+	if (f->cut > 0)
+		log_warnx("%s: discarded %llu bytes of an incomplete write at "
+		    "the end of the log", c->shown, (unsigned long long)f->cut);
+	if (prepare_log(r, c, f, err, errlen) == -1)
+		return -1;
+	if (!disk_in_memory(r->disk) && recover_at_start(r->disk, f, &r->meta,
+	    c->dir, c->shown, r->node_id, err, errlen) == -1)
+		return -1;
+	if (disk_sync(r->disk, err, errlen) == 0)
+		return 0;
+	if (errno != ENOSPC && errno != EDQUOT)
+		return -1;
+	log_errorx("raft: %s", err);
+	replica_on_disk_error(r);
+	return 0;
+}
+
 struct replica *
 replica_start(struct ev *ev, const struct replica_conf *c,
     const struct replica_ops *ops, char *err, size_t errlen)
 {
-	struct disk_ops dops = { on_persisted, replica_on_snapshotted,
-	    replica_on_full, NULL };
+	struct disk_ops dops = { on_meta_stored, on_persisted,
+	    replica_on_staged, replica_on_snapshotted, replica_on_disk_error,
+	    NULL };
 	struct disk_found found;
 	struct replica *r;
 
@@ -267,19 +312,10 @@ replica_start(struct ev *ev, const struct replica_conf *c,
 	r->dir = xstrdup(c->dir);
 	wb_init(&r->taking_conf, 0);
 	r->disk = disk_open(c->dir, c->shown, &found, err, errlen);
-	if (r->disk == NULL || load_state(r, c, &found, err, errlen) == -1) {
+	if (r->disk == NULL || load_state(r, c, &found, err, errlen) == -1 ||
+	    sync_log(r, c, &found, err, errlen) == -1) {
 		if (r->disk != NULL)
 			disk_found_clear(&found);
-		replica_free(r);
-		return NULL;
-	}
-	if (found.cut > 0)
-		log_warnx("%s: log: %llu bytes of an unfinished write cut off",
-		    c->shown, (unsigned long long)found.cut);
-	prepare_log(r, c, &found);
-	if (!disk_in_memory(r->disk) && recover_at_start(r->disk, &found,
-	    &r->meta, c->dir, c->shown, r->node_id, err, errlen) == -1) {
-		disk_found_clear(&found);
 		replica_free(r);
 		return NULL;
 	}
@@ -288,6 +324,9 @@ replica_start(struct ev *ev, const struct replica_conf *c,
 	replica_make_core(r, c);
 	start_core(r, found.has_snapshot ? &found.snapshot : NULL,
 	    found.entry, found.n);
+	/* The log is not known to be durable before a write has succeeded. */
+	if (disk_error(r->disk) != 0)
+		rcore_meta_write(r->core);
 	disk_found_clear(&found);
 	return r;
 }
@@ -299,11 +338,10 @@ replica_free(struct replica *r)
 		return;
 	if (r->core != NULL)
 		replica_flush(r);
-	if (r->disk != NULL && (r->meta.last = disk_stop(r->disk)) != 0)
-		disk_meta_write(r->disk, &r->meta);
+	if (r->disk != NULL)
+		disk_stop(r->disk, &r->meta);
 	conns_free(r->peers);
-	disk_incoming_free(r->install_file);
-	disk_incoming_free(r->install_data);
+	replica_snap_drop(r->received);
 	disk_close(r->disk);
 	ev_timer_free(r->timeout);
 	ev_job_free(r->turn);

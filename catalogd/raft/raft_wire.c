@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 
 #define HELLO_MAGIC "DISCORFT"
 #define HELLO_HEAD 35
@@ -182,10 +182,10 @@ get_entries(struct rbuf *r, struct peer_msg *m)
 		if (e->term == 0 || e->term > m->term ||
 		    e->len > LOG_ENTRY_MAX || e->type < RAFT_COMMAND ||
 		    e->type > RAFT_CHANGE)
-			rb_fail(r, "bad entry");
+			rb_fail(r, "invalid entry");
 		else if (e->type == RAFT_CHANGE &&
 		    !peer_conf_valid(e->p, e->len))
-			rb_fail(r, "bad membership");
+			rb_fail(r, "invalid Raft configuration");
 	}
 }
 
@@ -205,7 +205,7 @@ peer_msg_decode(const uint8_t *p, size_t n, struct peer_msg *m,
 	rb_init(&r, p, n);
 	len = rb_u32(&r);
 	type = rb_u8(&r);
-	*why = "a length or type that is none";
+	*why = "invalid message length or type";
 	if (len == 0 || len > PEER_MSG_MAX || type == 0 ||
 	    type >= NELEM(fields))
 		return -1;
@@ -229,7 +229,7 @@ peer_msg_decode(const uint8_t *p, size_t n, struct peer_msg *m,
 	    m->term | m->index_term | m->rejected | m->number) <
 	    LOG_NUMBER_MAX)
 		return 4 + (long)len;
-	*why = r.err != NULL ? r.err : "a malformed message";
+	*why = r.err != NULL ? r.err : "malformed message";
 	peer_msg_clear(m);
 	return -1;
 }

@@ -28,7 +28,7 @@
 #define CATALOGD_RAFT_WIRE_H
 
 #include "catalogd/raft/raft_log.h"
-#include "common/wire.h"
+#include "common/base/buf.h"
 
 #define PEER_VERSION 1
 #define PEER_HEAD 5		/* length and type */

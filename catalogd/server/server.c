@@ -2,111 +2,65 @@
  * The server half's frame: its life, the callbacks of the log, which feed the
  * store, and the functions that catalogd calls.
  */
-#include "catalogd/server/server_i.h"
-
 #include <bsd/string.h>
 
-#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/mp.h"
+#include "catalogd/server/acl/jwks.h"
+#include "catalogd/server/acl/leader.h"
+#include "catalogd/server/ca/leader.h"
+#include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/acl_filter.h"
+#include "catalogd/server/core/audit.h"
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/backpressure.h"
+#include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/claims.h"
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/forward.h"
+#include "catalogd/server/core/history.h"
+#include "catalogd/server/core/history_log.h"
+#include "catalogd/server/core/members.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/result_cache.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/methods.h"
+#include "catalogd/server/rpc/coordinate.h"
+#include "catalogd/server/rpc/secure_phase.h"
+#include "catalogd/server/rpc/session.h"
+#include "catalogd/server/rpc/unsupported.h"
+#include "catalogd/server/server.h"
+#include "catalogd/server/snapshot/snapshot.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/codec/msgpack.h"
 
 #define LEAVE_MS 3000	/* how long another server may take to take over */
 #define LEAVE_LOOK_MS 20
-#define FILTER_WORK_MAX 20000000	/* comparisons: half a second */
 
-/* ---- replies ---- */
+/* The state that only this file uses. */
+struct server_life {
+	const struct replica_state *begin;	/* until started, or NULL */
+	struct ev_timer		*tidy;		/* frees deleted keys */
+	void			(*left)(void *);
+	void			*left_arg;
+	struct ev_timer		*left_timer;
+	uint64_t		 leave_end_ms;	/* for confirming a leave */
+};
 
-void
-reply_error(struct reply *r, const char *fmt, ...)
-{
-	struct wbuf w;
-	va_list ap;
-	char buf[1024];
-
-	if (r->error != NULL)
-		return;
-	va_start(ap, fmt);
-	vsnprintf(buf, sizeof(buf), fmt, ap);
-	va_end(ap);
-	wb_init(&w, 0);
-	wb_str(&w, buf);
-	r->error = wb_detach_str(&w);
-}
-
-void
-reply_empty(struct reply *r)
-{
-	mp_map(&r->body, 0);
-}
-
-static void
-reply_too_much(struct reply *r)
-{
-	reply_error(r, FILTER_TOO_MUCH);
-}
-
-bool
-reply_filter_begin(struct reply *r, size_t rows)
-{
-	if (r->filter == NULL || filter_begin(r->filter, rows, FILTER_WORK_MAX))
-		return true;
-	reply_too_much(r);
-	return false;
-}
-
-bool
-reply_filter_end(struct reply *r)
-{
-	if (r->filter == NULL || !filter_ran_out(r->filter))
-		return true;
-	reply_too_much(r);
-	return false;
-}
-
-void
-reply_schema(struct reply *r, struct schema *s, void *obj)
-{
-	struct filter_cuts cuts = { .most = FILTER_WORK_MAX };
-	struct row_cuts unseen = { 0 };
-
-	if (r->rows)
-		rows_judge(r->acl, s, obj, &unseen);
-	if (r->filter != NULL)
-		filter_rows(r->filter, s, obj, &cuts);
-	if (cuts.too_many)
-		reply_too_much(r);
-	else if (r->lean)
-		schema_encode_lean(s, obj, &r->body);
-	else
-		schema_encode(s, obj, &r->body);
-	filter_restore(&cuts);
-	rows_restore(&unseen);
-}
-
-void
-rpc_addr_text(const char *ip, unsigned port, char *buf, size_t len)
-{
-	bool v6 = strchr(str_or(ip, ""), ':') != NULL;
-
-	snprintf(buf, len, v6 ? "[%s]:%u" : "%s:%u", str_or(ip, ""), port);
-}
-
-void
-server_rpc_addr(const struct server *srv, char *buf, size_t len)
-{
-	rpc_addr_text(srv->agent.advertise_addr, (unsigned)srv->agent.port_rpc,
-	    buf, len);
-}
-
-bool
-server_established(const struct server *srv)
-{
-	return srv->replica != NULL && replica_established(srv->replica);
-}
+static const struct server_upcalls upcalls = {
+	.handlers = server_handlers,
+	.unsupported = quiet_refusal,
+	.peer_minor = membership_peer_minor,
+	.acl_being_made = acl_being_made
+};
 
 /* ---- the log's side ---- */
 
@@ -122,7 +76,10 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	uint8_t brief[16];
 	size_t i;
 
-	if (len == 0 || snapshot_apply(srv, index, entry, len))
+	if (len == 0)
+		return;
+	claims_applied(srv, entry[0]);
+	if (snapshot_apply(srv, index, entry, len))
 		return;
 	index = snapshot_index(srv, index);
 	memset(&ch, 0, sizeof(ch));
@@ -131,17 +88,20 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 		watch_wake(srv, &ch.item[i], call_wake);
 		if (ch.item[i].kind == WATCH_CA_ROOTS)
 			ca_changed(srv);
+		else if (ch.item[i].kind == WATCH_SECURITY)
+			phase_changed(srv);
 	}
 	session_applied(srv, index, &ch);
 	leader_applied(srv, &ch);
 	judge_applied(srv);
+	audit_applied(srv, index, entry, len, &ch);
 	history_tell(srv);
 	for (i = 0; srv->started && i < ch.nnames; i++)
 		srv->env.name(ch.name[i].kind, ch.name[i].name,
 		    ch.name[i].exists, srv->env.arg);
 	changes_clear(&ch);
-	if (store_tidy(srv->store) && !ev_timer_pending(srv->tidy))
-		ev_timer_set(srv->tidy, 0);
+	if (store_tidy(srv->store) && !ev_timer_pending(srv->life->tidy))
+		ev_timer_set(srv->life->tidy, 0);
 	if (tag == NULL) {
 		if (a.error != NULL)
 			log_warnx("log entry %llu: %s",
@@ -162,7 +122,7 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	} else if (r.error == NULL && r.body.len == 0)
 		reply_empty(&r);
 	else if (r.error == NULL)
-		rows_judge_answer(tag, &r.body);
+		rows_judge_answer(tag, &r);
 	call_end(tag, &r);
 }
 
@@ -172,14 +132,17 @@ on_tidy(void *arg)
 	struct server *srv = arg;
 
 	if (store_tidy(srv->store))
-		ev_timer_set(srv->tidy, NEXT_TURN_MS);
+		ev_timer_set(srv->life->tidy, NEXT_TURN_MS);
 }
 
 static void
-on_lost(void *tag, void *arg)
+on_lost(void *tag, bool logged, void *arg)
 {
 	(void)arg;
-	call_fail(tag, "leadership lost while committing log");
+	if (logged)
+		call_fail(tag, "leadership lost while committing log");
+	else
+		call_restart(tag);
 }
 
 static void
@@ -189,12 +152,15 @@ on_established(bool established, void *arg)
 
 	if (established)
 		srv->leader_ns = ev_wall_ns();
+	claims_reset(srv);
 	snapshot_set_established(srv, established);
 	history_set_established(srv, established);
 	leader_set_established(srv, established);
 	session_set_established(srv, established);
 	acl_set_established(srv, established);
 	ca_set_established(srv, established);
+	phase_record(srv, NULL);
+	phase_changed(srv);
 	calls_reconsider(srv);
 	membership_review(srv);
 }
@@ -206,6 +172,7 @@ on_current(void *arg)
 
 	srv->env.names(srv->env.arg);
 	ca_changed(srv);
+	phase_changed(srv);
 	calls_requeue(srv, CALL_HELD);
 }
 
@@ -229,15 +196,15 @@ on_dial(uint32_t id, const char *address, void *arg)
 static bool
 on_where(const char *node_id, char *buf, size_t len, void *arg)
 {
-	return membership_node_address(arg, node_id, buf, len);
-}
+	struct server *srv = arg;
 
-void
-server_propose(struct server *srv, const struct wbuf *entry)
-{
-	if (srv->replica != NULL && !replica_full(srv->replica) &&
-	    entry->len <= REPLICA_ENTRY_MAX && entry_fits(srv, entry, NULL))
-		(void)replica_propose(srv->replica, entry->p, entry->len, NULL);
+	/*
+	 * Gossip knows where a peer has moved, but a forged address must not
+	 * keep Raft from the configured one.  With ACLs, try both.
+	 */
+	if (srv->conf.acl.enabled && rng_below(&srv->rng, 2) == 0)
+		return false;
+	return membership_node_address(srv, node_id, buf, len);
 }
 
 /* ---- life ---- */
@@ -248,7 +215,6 @@ server_new(struct ev *ev, const struct conf_agent *agent,
     const struct server_env *env)
 {
 	struct server *srv;
-	size_t i;
 
 	srv = xcalloc(1, sizeof(*srv));
 	srv->ev = ev;
@@ -257,27 +223,29 @@ server_new(struct ev *ev, const struct conf_agent *agent,
 	srv->env = *env;
 	srv->dir = xstrdup(str_or(dir, ""));
 	rng_seed_os(&srv->rng);
-	for (i = 0; i < NELEM(srv->list); i++)
-		TAILQ_INIT(&srv->list[i]);
-	RB_INIT(&srv->watches);
+	srv->upcalls = &upcalls;
+	srv->life = xcalloc(1, sizeof(*srv->life));
+	dispatch_init(srv);
+	watch_init(srv);
+	claims_init(srv);
 	RB_INIT(&srv->members);
-	RB_INIT(&srv->coords);
+	leader_init(srv);
+	coordinate_init(srv);
 	session_init(srv);
 	srv->store = store_new();
-	srv->turn = ev_timer_new(ev, calls_turn, srv);
-	srv->tidy = ev_timer_new(ev, on_tidy, srv);
+	srv->life->tidy = ev_timer_new(ev, on_tidy, srv);
 	share_init(srv);
 	room_init(srv);
-	srv->start_ns = ev_wall_ns();
 	membership_init(srv);
 	snapshot_init(srv);
+	told_init(srv);
 	return srv;
 }
 
 void
 server_begin_with(struct server *srv, const struct replica_state *state)
 {
-	srv->begin = state;
+	srv->life->begin = state;
 }
 
 int
@@ -287,6 +255,7 @@ server_start(struct server *srv, char *err, size_t errlen)
 		.apply = server_apply, .lost = on_lost,
 		.established = on_established, .current = on_current,
 		.changed = on_changed, .confirmed = calls_confirmed,
+		.unwritable = calls_unwritable,
 		.dump = snapshot_dump, .restore = snapshot_restore,
 		.dial = on_dial, .where = on_where, .arg = srv
 	};
@@ -307,14 +276,13 @@ server_start(struct server *srv, char *err, size_t errlen)
 	rc.dir = str_or(dir, "");
 	rc.shown = str_or(shown, rc.dir);
 	rc.node_id = srv->agent.node_id;
-	rc.bootstrap = srv->agent.bootstrap || srv->agent.dev ||
-	    srv->agent.bootstrap_expect == 1;
-	rc.state = srv->begin;
+	rc.bootstrap = srv->agent.bootstrap || srv->agent.dev;
+	rc.state = srv->life->begin;
 	rc.multiplier = (unsigned)srv->conf.raft_multiplier;
 	rc.address = addr;
 	rc.datacenter = srv->agent.datacenter;
 	srv->replica = replica_start(srv->ev, &rc, &ops, err, errlen);
-	srv->begin = NULL;
+	srv->life->begin = NULL;
 	free(dir);
 	free(shown);
 	if (srv->replica == NULL)
@@ -322,11 +290,15 @@ server_start(struct server *srv, char *err, size_t errlen)
 	srv->started = true;
 	replica_stats(srv->replica, &st);
 	if (st.servers == 0 && srv->agent.bootstrap_expect > 1)
-		log_info("raft: no log: bootstrapping when %llu servers are "
-		    "there", (unsigned long long)srv->agent.bootstrap_expect);
+		log_info("raft: no log yet; waiting for %llu servers before "
+		    "bootstrapping",
+		    (unsigned long long)srv->agent.bootstrap_expect);
+	else if (st.servers == 0 && srv->agent.bootstrap_expect == 1)
+		log_info("raft: no log yet; asking the other servers whether a "
+		    "cluster exists before bootstrapping");
 	else if (st.servers == 0)
-		log_info("raft: no log and not told to bootstrap: waiting for "
-		    "a leader to add this server");
+		log_info("raft: no log yet and bootstrapping is not "
+		    "configured; waiting for a leader to add this server");
 	membership_review(srv);
 	return 0;
 }
@@ -351,21 +323,15 @@ server_configure(struct server *srv, const struct conf_catalog *conf)
 void
 server_free(struct server *srv)
 {
-	struct server_call *c;
-	size_t i;
-
 	if (srv == NULL)
 		return;
 	srv->started = false;
-	/* No callback is called any more. */
-	for (i = 0; i < NELEM(srv->list); i++)
-		TAILQ_FOREACH(c, &srv->list[i], entry)
-			c->fn = NULL;
+	dispatch_mute(srv);
 	replica_free(srv->replica);
 	srv->replica = NULL;
-	for (i = 0; i < NELEM(srv->list); i++)
-		while ((c = TAILQ_FIRST(&srv->list[i])) != NULL)
-			call_free(c);
+	dispatch_free(srv);
+	watch_free(srv);
+	claims_free(srv);
 	membership_free(srv);
 	leader_free(srv);
 	acl_lead_free(srv);
@@ -377,13 +343,12 @@ server_free(struct server *srv)
 	told_free(srv);
 	share_free(srv);
 	room_free(srv);
-	ev_timer_free(srv->turn);
-	ev_timer_free(srv->tidy);
-	ev_timer_free(srv->left_timer);
+	ev_timer_free(srv->life->tidy);
+	ev_timer_free(srv->life->left_timer);
 	store_free(srv->store);
-	store_free(srv->unusable);
 	schema_clear(&conf_agent_schema, &srv->agent);
 	schema_clear(&conf_catalog_schema, &srv->conf);
+	free(srv->life);
 	free(srv->dir);
 	free(srv);
 }
@@ -480,40 +445,44 @@ server_dials_lost(struct server *srv)
 
 /*
  * Waits until another server leads, for at most LEAVE_MS.  The next leader sees
- * in gossip that this server has left, and removes it.
+ * in gossip that this server has left, and removes it.  With ACLs, it needs
+ * this server's own confirmation, so that is awaited too.
  */
 static void
 on_left(void *arg)
 {
 	struct server *srv = arg;
 	struct replica_server leader;
+	uint64_t now = ev_now(srv->ev);
 
-	if (srv->replica != NULL && ev_now(srv->ev) < srv->left_ms &&
+	if (srv->replica != NULL && ((now < srv->transfer_end_ms &&
 	    (!replica_leader(srv->replica, &leader) || leader.self ||
-	    !TAILQ_EMPTY(&srv->list[CALL_PROPOSED]))) {
-		ev_timer_set(srv->left_timer, LEAVE_LOOK_MS);
+	    !TAILQ_EMPTY(&srv->list[CALL_PROPOSED]))) ||
+	    (now < srv->life->leave_end_ms && membership_leave_pending(srv)))) {
+		ev_timer_set(srv->life->left_timer, LEAVE_LOOK_MS);
 		return;
 	}
-	srv->left(srv->left_arg);
+	srv->life->left(srv->life->left_arg);
 }
 
 void
 server_leave(struct server *srv, void (*done)(void *), void *arg)
 {
 	srv->leaving = true;
-	srv->left = done;
-	srv->left_arg = arg;
+	srv->life->left = done;
+	srv->life->left_arg = arg;
+	srv->life->leave_end_ms = ev_now(srv->ev) + LEAVE_MS;
 	if (srv->replica != NULL) {
 		replica_flush(srv->replica);
 		if (server_established(srv) &&
 		    replica_transfer(srv->replica, 0) == 0) {
-			log_info("leaving: leadership is being handed over");
-			srv->left_ms = ev_now(srv->ev) + LEAVE_MS;
+			log_info("transferring leadership before leaving");
+			srv->transfer_end_ms = ev_now(srv->ev) + LEAVE_MS;
 		}
 	}
-	if (srv->left_timer == NULL)
-		srv->left_timer = ev_timer_new(srv->ev, on_left, srv);
-	ev_timer_set(srv->left_timer, 0);
+	if (srv->life->left_timer == NULL)
+		srv->life->left_timer = ev_timer_new(srv->ev, on_left, srv);
+	ev_timer_set(srv->life->left_timer, 0);
 }
 
 static void
@@ -553,6 +522,7 @@ server_stats(const struct server *srv, struct strmap *m)
 {
 	struct replica_server leader;
 	struct replica_stats st;
+	const char *foreign;
 	char addr[80] = "", text[32];
 	uint64_t ms;
 
@@ -567,6 +537,8 @@ server_stats(const struct server *srv, struct strmap *m)
 	strmap_put(m, "consul.leader_addr", addr);
 	if (srv->replica == NULL)
 		return;
+	if ((foreign = autopilot_foreign_server(srv)) != NULL)
+		strmap_put(m, "consul.foreign_server", foreign);
 	replica_stats(srv->replica, &st);
 	strmap_put(m, "raft.state", st.state);
 	put_stat(m, "raft.term", st.term);

@@ -13,6 +13,7 @@
  *	store_txn.c		transactions, store_part.c: trying them
  *	store_snapshot.c	writing snapshots, store_restore.c: reading them
  *	store_keep.c		Connect's CA, and what Consul has beyond that
+ *	store_security.c	the security phase, tickets and enrollment
  *	store_history.c		what happened to the catalog
  */
 #include "catalogd/store/store.h"
@@ -22,8 +23,9 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "catalogd/store/store_security.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 
 /* More in one batch would be our own bug. */
 #define COORDINATES_MAX 4096
@@ -222,6 +224,7 @@ changes_clear(struct changes *c)
 	free(c->item);
 	free(c->name);
 	free(c->delay);
+	strs_clear(&c->acl);
 	memset(c, 0, sizeof(*c));
 }
 
@@ -280,6 +283,7 @@ store_new(void)
 	RB_INIT(&s->node_sessions);
 	RB_INIT(&s->queries);
 	RB_INIT(&s->query_names);
+	RB_INIT(&s->security);
 	TAILQ_INIT(&s->kept);
 	RB_INIT(&s->named);
 	history_init(&s->history);
@@ -320,6 +324,7 @@ store_free(struct store *s)
 	catalog_clear(s);
 	schema_clear(&autopilot_config_schema, &s->autopilot);
 	acl_clear(s);
+	security_clear(s);
 	history_clear(&s->history);
 	while ((k = TAILQ_FIRST(&s->kept)) != NULL)
 		kept_drop(s, k);
@@ -408,6 +413,13 @@ store_entry_autopilot(struct wbuf *w, const struct autopilot_request *r)
 }
 
 static void
+malformed(struct store_answer *a, const char *why)
+{
+	xasprintf(&a->error, "invalid log entry: %s", why);
+	a->malformed = true;
+}
+
+static void
 entry_coordinates(struct store *s, uint64_t index, struct rbuf *r,
     struct store_answer *a, struct changes *ch)
 {
@@ -424,8 +436,7 @@ entry_coordinates(struct store *s, uint64_t index, struct rbuf *r,
 		if (schema_decode(&coordinate_update_schema, r, &u[got]) == -1)
 			break;
 	if (!rb_done(r))
-		xasprintf(&a->error, "bad entry: %s",
-		    str_or(r->err, "left over"));
+		malformed(a, str_or(r->err, "trailing data"));
 	else
 		for (i = 0; i < n; i++)
 			coordinate_put(s, index, u[i].node, u[i].segment,
@@ -477,6 +488,7 @@ union request {
 	struct txn_request		txn;
 	struct autopilot_request	autopilot;
 	struct history_note		history;
+	struct security_change		security;
 	union acl_entry			acl;
 };
 
@@ -524,6 +536,8 @@ entry_schema(enum store_entry type)
 		return &acl_auth_methods_set_schema;
 	case ENTRY_ACL_AUTH_METHODS_DELETE:
 		return &acl_auth_methods_delete_schema;
+	case ENTRY_SECURITY:
+		return &security_change_schema;
 	case ENTRY_NOOP:
 		return &history_note_schema;
 	case ENTRY_COORDINATES:
@@ -536,7 +550,8 @@ entry_schema(enum store_entry type)
 bool
 store_has_entry(uint8_t type)
 {
-	return type != ENTRY_NOOP && (type == ENTRY_COORDINATES ||
+	return type != ENTRY_NOOP && type != ENTRY_SECURITY &&
+	    (type == ENTRY_COORDINATES ||
 	    entry_schema((enum store_entry)type) != NULL);
 }
 
@@ -586,6 +601,10 @@ apply_request(struct store *s, uint64_t index, enum store_entry type,
 	case ENTRY_ACL_AUTH_METHODS_DELETE:
 		apply_acl(s, index, type, &r->acl, a, ch);
 		break;
+	case ENTRY_SECURITY:
+		history_begin(s, &r->security.cause);
+		apply_security(s, index, &r->security, a, ch);
+		break;
 	case ENTRY_NOOP:
 		apply_history(s, index, &r->history, ch);
 		break;
@@ -614,18 +633,18 @@ store_apply(struct store *s, uint64_t index, const uint8_t *entry, size_t len,
 	rb_init(&r, entry, len);
 	type = (enum store_entry)rb_u8(&r);
 	if (!rb_ok(&r)) {
-		a->error = xstrdup("bad entry: empty");
+		malformed(a, "empty");
 	} else if (type == ENTRY_NOOP && r.n == 0) {
 		return;
 	} else if (type == ENTRY_COORDINATES) {
 		entry_coordinates(s, index, &r, a, ch);
 	} else if (type == ENTRY_CA) {
 		if (!apply_ca(s, index, r.p, r.n, a, ch))
-			a->error = xstrdup("bad entry: of the CA");
+			malformed(a, "malformed CA change");
 	} else if ((schema = entry_schema(type)) == NULL) {
-		a->error = xstrdup("bad entry: unknown type");
+		malformed(a, "unknown type");
 	} else if (schema_decode_all(schema, r.p, r.n, &req, &err) == -1) {
-		xasprintf(&a->error, "bad entry: %s", err);
+		malformed(a, err);
 	} else {
 		apply_request(s, index, type, &req, a, ch);
 		schema_clear(schema, &req);

@@ -14,11 +14,11 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/schema/acl.h"
-#include "common/schema/connect.h"
-#include "common/schema/msg.h"
-#include "common/schema/state.h"
-#include "common/wire.h"
+#include "common/types/acl.h"
+#include "common/types/connect.h"
+#include "common/types/msg.h"
+#include "common/types/kv_session.h"
+#include "common/base/buf.h"
 
 struct store;
 
@@ -37,7 +37,7 @@ enum store_entry {
 	ENTRY_TXN = 8,
 	ENTRY_AUTOPILOT = 9,
 	ENTRY_CA = 13,		/* a ca_change */
-	/* Bodies are common/schema/acl.h's. */
+	/* Bodies are common/types/acl.h's. */
 	ENTRY_ACL_OLD = 4,	/* an old_acl_set */
 	ENTRY_ACL_BOOTSTRAP = 11,
 	ENTRY_ACL_TOKENS = 17,
@@ -50,6 +50,7 @@ enum store_entry {
 	ENTRY_ACL_BINDING_RULES_DELETE = 26,
 	ENTRY_ACL_AUTH_METHODS = 27,
 	ENTRY_ACL_AUTH_METHODS_DELETE = 28,
+	ENTRY_SECURITY = 124,	/* see store_security.h */
 	ENTRY_NOOP = 127	/* nothing but a history_note, which servers
 				   before 0.4 pass over */
 };
@@ -78,6 +79,7 @@ enum watch_kind {
 	WATCH_ACL_AUTH_METHODS,
 	WATCH_CA_ROOTS,
 	WATCH_HISTORY,		/* any row of it */
+	WATCH_SECURITY,		/* any row of the security table */
 	/* Names of these are keys, in which case matters. */
 	WATCH_KEY,		/* a key */
 	WATCH_PREFIX		/* any key that begins so; as a change: all of
@@ -110,6 +112,7 @@ struct changes {
 	size_t			 nnames, names_cap;
 	struct lock_delay	*delay;
 	size_t			 ndelays, delays_cap;
+	struct strs		 acl;		/* "role a (ID): deleted" */
 	bool			 tombstones;	/* new ones: reap them later */
 };
 void changes_clear(struct changes *);	/* frees, then zeroes */
@@ -123,6 +126,7 @@ struct store_answer {
 	char		*error;
 	struct wbuf	 body;
 	bool		 refused;
+	bool		 malformed;	/* the entry could not be decoded */
 };
 void store_answer_clear(struct store_answer *);
 
@@ -154,6 +158,11 @@ bool store_tidy(struct store *);
 /* Encode an entry from a request that was checked. */
 void store_entry_register(struct wbuf *, const struct register_request *);
 void store_entry_deregister(struct wbuf *, const struct deregister_request *);
+/* Returns true if the registration would create or change its node's row. */
+bool store_register_writes_node(const struct store *,
+    const struct register_request *);
+/* Returns true if op is an operation that an ENTRY_KV can have. */
+bool store_kv_op_known(const char *op);
 /* Are all its numbers finite?  Others are refused, here and in the log. */
 bool coordinate_finite(const struct coordinate *);
 void store_entry_coordinates(struct wbuf *, const struct coordinate_update *,
@@ -215,9 +224,16 @@ uint64_t store_service_index(const struct store *, const char *service);
 size_t store_count_nodes(const struct store *);
 size_t store_count_services(const struct store *);	/* instances */
 size_t store_count_checks(const struct store *);
+size_t store_count_queries(const struct store *);
+/* These count the rows of one node or session, or return 0 if it is unknown. */
+size_t store_node_services(const struct store *, const char *node);
+size_t store_node_checks(const struct store *, const char *node);
+size_t store_node_sessions(const struct store *, const char *node);
+size_t store_session_queries(const struct store *, const char *session);
 
 /* Rows, or NULL.  Names compare without regard to case. */
 const struct node *store_node(const struct store *, const char *node);
+const struct node *store_node_with_id(const struct store *, const char *id);
 const struct node_service *store_service(const struct store *,
     const char *node, const char *service_id);
 const struct health_check *store_check(const struct store *,
@@ -276,9 +292,8 @@ const struct dir_entry *store_key(const struct store *, const char *key);
 uint64_t store_keys_index(const struct store *);
 uint64_t store_prefix_index(const struct store *, const char *prefix);
 /*
- * Keys that begin so are disco's, as tickets are.  Whoever asks for keys
- * neither sees nor changes them, but in the log, in snapshots and backups they
- * are keys like others, so that no server has to know what they mean.
+ * The prefix of reserved keys, which KV requests can neither read nor set.
+ * Version 0.4 stores tickets there; see store_security.h.
  */
 #define STORE_OWN_KEYS	"\001disco/"
 /* Is it one, or as far as it goes the beginning of one? */
@@ -354,6 +369,12 @@ const struct acl_binding_rule *store_acl_binding_rule(const struct store *,
     const char *id);
 const struct acl_auth_method *store_acl_auth_method(const struct store *,
     const char *name);
+/*
+ * Returns the index that a reset of the ACL bootstrap must name, or 0 if the
+ * bootstrap is open.  A management token closes it, wherever it came from.
+ * This is for the leader: applying an entry looks only at acl_bootstrap.
+ */
+uint64_t store_acl_reset_index(const struct store *);
 /* Has it what tokens of before Consul 1.4 could not have? */
 bool acl_token_is_new(const struct acl_token *);
 /* In the order of Consul's lists. */
@@ -373,6 +394,9 @@ void store_each_acl_binding_rule(const struct store *,
     store_acl_binding_rule_fn *, void *arg);
 void store_each_acl_auth_method(const struct store *,
     store_acl_auth_method_fn *, void *arg);
+/* Those whose accessor begins with the prefix, in any case. */
+void store_each_acl_accessor(const struct store *, const char *prefix,
+    store_acl_token_fn *, void *arg);
 /*
  * Those that expire, the next one first: of this datacenter alone (local), or
  * of all.  And those of before Consul 1.4 that have no accessor yet.
@@ -411,6 +435,7 @@ uint64_t store_ca_index(const struct store *);		/* of the roots */
 #define HISTORY_SNAPSHOT	"snapshot"
 #define HISTORY_CONFIG		"configuration"
 #define HISTORY_KEYRING		"keyring"	/* what was done with a key */
+#define HISTORY_SECURITY	"security"	/* the security phase */
 #define HISTORY_CA		"CA"		/* Connect's */
 
 void store_entry_history(struct wbuf *, const struct history_note *);
@@ -432,6 +457,11 @@ void store_move_history(struct store *to, struct store *from);
 
 /* ---- transactions, autopilot ---- */
 
+/* The errors of a get, as formats.  The last argument is the node's name. */
+#define TXN_NO_NODE	"node \"%s\" doesn't exist"
+#define TXN_NO_SERVICE	"service \"%s\" on " TXN_NO_NODE
+#define TXN_NO_CHECK	"check \"%s\" on " TXN_NO_NODE
+
 /* Bytes of all results of one transaction; encoded they fit an answer. */
 #define STORE_RESULTS_MAX (48u << 20)
 /* Are the keys that these operations read within that? */
@@ -442,6 +472,28 @@ bool store_txn_fits(const struct store *, const struct txn_op_vec *);
  */
 bool store_txn_read(const struct store *, struct txn_op_vec *,
     struct txn_response *);
+enum txn_effect {
+	TXN_READS,
+	TXN_WRITES,	/* at least one operation writes */
+	TXN_FAILS	/* at least one verb is unknown */
+};
+/* Classifies a transaction by its verbs.  Only TXN_WRITES needs a log entry. */
+enum txn_effect store_txn_effect(const struct txn_op_vec *);
+/*
+ * For TXN_FAILS: sets the response to the errors that applying the transaction
+ * would give.  The caller clears it.
+ */
+void store_txn_errors(const struct store *, const struct txn_op_vec *,
+    struct txn_response *);
+/*
+ * Tries the operations without changing the store.  Before operation i it calls
+ * fn with a temporary store, in which the rows that the operation refers to are
+ * as the earlier operations left them.  If fn returns false, the operation is
+ * skipped.  fn must not change the names or IDs in an operation.
+ */
+typedef bool store_txn_step_fn(const struct store *, size_t i, void *arg);
+void store_txn_preview(const struct store *, const struct txn_op_vec *,
+    store_txn_step_fn *, void *arg);
 /* The autopilot's configuration; NULL: it was never set. */
 const struct autopilot_config *store_autopilot(const struct store *);
 

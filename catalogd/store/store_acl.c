@@ -7,9 +7,9 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/acl.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/acl/acl.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 
 void
 store_entry_acl(struct wbuf *w, enum store_entry type, struct schema *s,
@@ -364,5 +364,6 @@ apply_acl(struct store *s, uint64_t index, enum store_entry type,
 		return;
 	}
 	answer(s, type, &a->body);
+	acl_describe_steps(s, ch);
 	acl_commit(s, index, ch);
 }

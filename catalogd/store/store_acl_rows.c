@@ -6,13 +6,13 @@
  * whoever reads sees it with the present name, and not at all while there is
  * nothing at its end.
  */
-#include <sha2.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/util.h"
+#include "common/base/digest.h"
+#include "common/base/util.h"
 
 static struct schema *const schemas[ACL_KINDS] = {
 	[ACL_TOKENS] = &acl_token_schema,
@@ -88,11 +88,7 @@ tables(const struct store *s)
 static void
 digest(const char *secret, uint8_t out[32])
 {
-	SHA2_CTX	 c;
-
-	SHA256Init(&c);
-	SHA256Update(&c, (const uint8_t *)secret, strlen(secret));
-	SHA256Final(out, &c);
+	digest_sha256(secret, strlen(secret), out);
 }
 
 struct acl_row *
@@ -517,6 +513,22 @@ store_each_acl_auth_method(const struct store *s,
     store_acl_auth_method_fn *fn, void *arg)
 {
 	EACH(ACL_AUTH_METHODS, acl_auth_method)
+}
+
+void
+store_each_acl_accessor(const struct store *s, const char *prefix,
+    store_acl_token_fn *fn, void *arg)
+{
+	struct acl_row	 want = { .kind = ACL_TOKENS, .id = "",
+			    .name = prefix };
+	struct acl_row	*row;
+	size_t		 len = strlen(prefix);
+
+	for (row = RB_NFIND(acl_name_tree, &tables(s)->names[ACL_TOKENS],
+	    &want); row != NULL && strncasecmp(row->name, prefix, len) == 0;
+	    row = RB_NEXT(acl_name_tree, NULL, row))
+		if (!fn(acl_view(s, row), arg))
+			return;
 }
 
 void

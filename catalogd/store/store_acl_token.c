@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/acl.h"
-#include "common/mp.h"
-#include "common/schema/acl_hash.h"
-#include "common/util.h"
+#include "common/acl/acl.h"
+#include "common/codec/msgpack.h"
+#include "catalogd/store/store_acl_hash.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 
 /* How tokens are set. */
 struct how {
@@ -178,6 +179,56 @@ acl_tokens_delete(struct store *s, const struct acl_tokens_delete *e)
 
 /* ---- the first token ---- */
 
+static bool
+links_management(const struct acl_link_vec *policies)
+{
+	for (size_t i = 0; i < policies->n; i++)
+		if (strcmp(str_or(policies->item[i].id, ""),
+		    ACL_POLICY_MANAGEMENT) == 0)
+			return true;
+	return false;
+}
+
+static bool
+is_management(const struct store *s, const struct acl_token *t)
+{
+	const struct acl_role	*role;
+
+	for (size_t i = 0; i < t->roles.n; i++) {
+		role = store_acl_role(s, str_or(t->roles.item[i].id, ""));
+		if (role != NULL && links_management(&role->policies))
+			return true;
+	}
+	return links_management(&t->policies) ||
+	    strcmp(str_or(t->type, ""), "management") == 0;
+}
+
+struct manager_search {
+	const struct store	*store;
+	uint64_t		 index;	/* of the oldest one so far, or 0 */
+};
+
+static bool
+note_manager(const struct acl_token *t, void *arg)
+{
+	struct manager_search	*x = arg;
+	uint64_t		 index = t->create_index;
+
+	if (is_management(x->store, t) && (x->index == 0 || index < x->index))
+		x->index = index != 0 ? index : 1;
+	return true;
+}
+
+uint64_t
+store_acl_reset_index(const struct store *s)
+{
+	struct manager_search	 x = { s, s->index.acl_bootstrap };
+
+	if (x.index == 0)
+		store_each_acl_token(s, note_manager, &x);
+	return x.index;
+}
+
 static char *
 bootstrap(struct store *s, struct acl_token *t, uint64_t reset,
     const struct how *h)
@@ -185,7 +236,7 @@ bootstrap(struct store *s, struct acl_token *t, uint64_t reset,
 	char	*err, *why;
 
 	if (s->index.acl_bootstrap != 0 && reset == 0)
-		return xstrdup("ACL bootstrap no longer allowed");
+		return xstrdup(ERR_ACL_BOOTSTRAPPED);
 	if (s->index.acl_bootstrap != 0 && reset != s->index.acl_bootstrap)
 		return xstrdup("Invalid ACL bootstrap reset index");
 	if ((why = set(s, t, h)) != NULL) {

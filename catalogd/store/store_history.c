@@ -13,16 +13,14 @@
 #include <strings.h>
 
 #include "catalogd/store/store_snapshot.h"
-#include "common/utf8.h"
-#include "common/util.h"
+#include "common/base/utf8.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 
 #define THING_ROWS	16	/* eight times down and up again */
 #define CLASS_ROWS	8192	/* some 2 MB, for names are mostly short: */
 #define CLASS_BYTES	(4u << 20)
 #define TEXT_MAX_LEN	200	/* bytes of an output's first line, a reason */
-
-#define NODE_MAINT	"_node_maintenance"
-#define SERVICE_MAINT	"_service_maintenance:"
 
 /* The texts of a row, which stand behind it one after the other. */
 static const size_t texts[] = {
@@ -275,7 +273,8 @@ is_member(const struct node_row *n)
 static const char *
 member_state(const char *status)
 {
-	return status == NULL ? "" : strcmp(status, "passing") == 0 ? "alive" :
+	return status == NULL ? "" : strcmp(status, HEALTH_PASSING) == 0 ?
+	    "alive" :
 	    "failed";
 }
 
@@ -293,9 +292,9 @@ history_check(struct store *s, uint64_t index, const struct check_row *c,
 		.from = TEXT(from), .to = TEXT(to), .why = c->c.output
 	};
 	const char		*id = str_or(c->c.check_id, "");
-	bool			 maint = strcmp(id, NODE_MAINT) == 0 ||
-				    strncmp(id, SERVICE_MAINT,
-				    strlen(SERVICE_MAINT)) == 0;
+	bool			 maint = strcmp(id, NODE_MAINTENANCE) == 0 ||
+				    strncmp(id, SERVICE_MAINTENANCE,
+				    strlen(SERVICE_MAINTENANCE)) == 0;
 
 	if (s->history.cause == NULL || s->history.within > 0)
 		return;
@@ -316,10 +315,11 @@ history_check(struct store *s, uint64_t index, const struct check_row *c,
 		r.check_id = NULL;
 		if (strcmp(r.to, "failed") != 0)
 			r.why = NULL;
-	} else if (from == NULL && strcmp(str_or(to, ""), "passing") == 0) {
+	} else if (from == NULL && strcmp(str_or(to, ""),
+	    HEALTH_PASSING) == 0) {
 		return;		/* its service has come, which is told */
 	} else if (to == NULL) {
-		if (strcmp(str_or(from, ""), "passing") == 0)
+		if (strcmp(str_or(from, ""), HEALTH_PASSING) == 0)
 			return;
 		r.to = TEXT("deregistered");
 		r.why = NULL;
@@ -343,7 +343,7 @@ history_service(struct store *s, uint64_t index, const struct service_row *svc,
 	if (s->history.cause == NULL)
 		return;
 	if (s->history.within > 0)
-		r.why = TEXT("with its node");
+		r.why = TEXT("its node was deregistered");
 	xasprintf(&r.address, strchr(ip, ':') != NULL ? "[%s]:%lld" : "%s:%lld",
 	    ip, (long long)svc->s.port);
 	note(s, index, &r, false, ch);
@@ -387,6 +387,16 @@ history_ca(struct store *s, uint64_t index, const struct ca_change *c,
 	xasprintf(&r.to, root != NULL ? "root %s" : "configured", root);
 	note(s, index, &r, false, ch);
 	free(r.to);
+}
+
+void
+history_event(struct store *s, uint64_t index, const struct history_row *event,
+    struct changes *ch)
+{
+	struct history_row	 r = *event;
+
+	if (s->history.cause != NULL && !str_empty(r.kind))
+		note(s, index, &r, false, ch);
 }
 
 /* ---- entries of its own ---- */

@@ -8,7 +8,7 @@
 #include "catalogd/store/store.h"
 #include "catalogd/store/template.h"
 #include "catalogd/store/trie.h"
-#include "common/acl.h"
+#include "common/acl/acl.h"
 
 struct node_row;
 struct service_row;
@@ -75,6 +75,7 @@ struct node_row {
 	uint64_t		 touched;	/* all its services, by that
 						   entry */
 	struct coord_list	 coords;
+	size_t			 nservices, nchecks;
 	struct node		 n;
 };
 RB_HEAD(node_tree, node_row);
@@ -224,6 +225,12 @@ struct history {
 						   what is on it, too */
 };
 
+/* ---- the security table: store_security.c ---- */
+
+struct security_change;
+struct security_node;
+RB_HEAD(security_tree, security_node);		/* by kind, then name */
+
 struct store {
 	struct node_tree	 nodes;
 	struct node_id_tree	 node_ids;
@@ -240,12 +247,13 @@ struct store {
 	struct autopilot_config	 autopilot;
 	bool			 autopilot_set;
 	struct acl_tables	 acl;
+	struct security_tree	 security;
 	struct kept_list	 kept;
 	struct named_tree	 named;
 	struct history		 history;
 	struct store_index	 index;
 	uint64_t		 applied;
-	size_t			 nnodes, nservices, nchecks;
+	size_t			 nnodes, nservices, nchecks, nqueries;
 	size_t			 nunknown;	/* records left out, */
 	uint8_t			 unknown_type;	/* the last one's type */
 	uint64_t		 restored;	/* the highest index that came */
@@ -276,6 +284,8 @@ struct session_row *session_find(const struct store *, const char *id);
 struct query_row *query_find(const struct store *, const char *id);
 /* Finds the index of that name, or makes it. */
 struct named_index *named_get(struct store *, const char *name);
+/* Returns the value of the index of that name, or 0 if there is none. */
+uint64_t named_value(const struct store *, const char *name);
 /* The first session of a node; the next of the same node. */
 struct session_row *session_first(const struct store *, const char *node);
 struct session_row *session_next(struct session_row *);
@@ -321,6 +331,9 @@ void history_node_gone(struct store *, uint64_t index, const struct node_row *,
     struct changes *);
 /* The CA has another configuration, or another root. */
 void history_ca(struct store *, uint64_t index, const struct ca_change *,
+    struct changes *);
+/* Records an event that an entry describes itself.  The row is borrowed. */
+void history_event(struct store *, uint64_t index, const struct history_row *,
     struct changes *);
 void history_restore(struct store *, const struct history_note *);
 
@@ -394,6 +407,9 @@ void apply_autopilot(struct store *, uint64_t index,
     struct autopilot_request *, struct store_answer *);
 void apply_history(struct store *, uint64_t index, struct history_note *,
     struct changes *);
+void apply_security(struct store *, uint64_t index, struct security_change *,
+    struct store_answer *, struct changes *);
+void security_clear(struct store *);
 
 /* ---- access control ---- */
 
@@ -429,6 +445,8 @@ void acl_remove_of_method(struct store *, enum acl_kind, const char *method,
     bool local);
 /* After an entry: keeps what _put() and _remove() did, or undoes it. */
 void acl_commit(struct store *, uint64_t index, struct changes *);
+/* Adds the current entry's steps to changes->acl.  Call it before the commit. */
+void acl_describe_steps(const struct store *, struct changes *);
 void acl_undo(struct store *);
 void acl_clear(struct store *);
 /* Of a snapshot: takes over the object, as it is. */

@@ -11,8 +11,8 @@
 #include <string.h>
 
 #include "catalogd/store/store_snapshot.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 
 static const struct kind {
 	enum record	 record;	/* the entry's type, too */
@@ -471,8 +471,7 @@ apply_ca(struct store *s, uint64_t index, const uint8_t *p, size_t len,
 	return ok;
 }
 
-/* The value of an index by its name, without making it. */
-static uint64_t
+uint64_t
 named_value(const struct store *s, const char *name)
 {
 	struct named_index	 want = { .name = (char *)(uintptr_t)name };

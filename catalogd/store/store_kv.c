@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 
 #define KV_ROW(l) ((struct kv_row *)(void *)((char *)(l) - \
 	offsetof(struct kv_row, leaf)))
@@ -365,6 +365,23 @@ static const char *const kv_ops[KV_OP_MAX] = {
 	"set", "cas", "lock", "unlock", "delete", "delete-cas", "delete-tree"
 };
 
+static unsigned
+kv_op_find(const char *name)
+{
+	unsigned op;
+
+	for (op = 0; op < KV_OP_MAX; op++)
+		if (strcmp(kv_ops[op], name) == 0)
+			break;
+	return op;
+}
+
+bool
+store_kv_op_known(const char *op)
+{
+	return kv_op_find(op) != KV_OP_MAX;
+}
+
 void
 apply_kv(struct store *s, uint64_t index, struct kvs_request *req,
     struct store_answer *a, struct changes *ch)
@@ -372,11 +389,8 @@ apply_kv(struct store *s, uint64_t index, struct kvs_request *req,
 	struct dir_entry *e = &req->entry;
 	const char *name = str_or(req->op, "");
 	bool done = false;
-	unsigned op;
+	unsigned op = kv_op_find(name);
 
-	for (op = 0; op < KV_OP_MAX; op++)
-		if (strcmp(kv_ops[op], name) == 0)
-			break;
 	if (op < KV_DELETE_TREE && str_empty(e->key)) {
 		a->error = xstrdup("Must provide key");
 		return;

@@ -6,7 +6,8 @@
 #include <string.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/util.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 
 static struct node_row *
 copy_node(struct store *to, const struct node_row *from)

@@ -7,8 +7,8 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 
 static int
 query_cmp(struct query_row *a, struct query_row *b)
@@ -61,6 +61,7 @@ query_link(struct store *s, struct query_row *row)
 		RB_INSERT(query_name_tree, &s->query_names, row);
 	else if (template_is(&row->q))
 		s->any_query = row;
+	s->nqueries++;
 	s->ntemplates += template_is(&row->q);
 	row->bound = str_empty(row->q.session) ? NULL :
 	    session_find(s, row->q.session);
@@ -76,6 +77,7 @@ query_free(struct store *s, struct query_row *row)
 		RB_REMOVE(query_name_tree, &s->query_names, row);
 	if (s->any_query == row)
 		s->any_query = NULL;
+	s->nqueries--;
 	s->ntemplates -= template_is(&row->q);
 	if (row->bound != NULL)
 		LIST_REMOVE(row, bound_entry);
@@ -256,6 +258,27 @@ query_restore(struct store *s, struct prepared_query *src)
 }
 
 /* ---- reading ---- */
+
+size_t
+store_count_queries(const struct store *s)
+{
+	return s->nqueries;
+}
+
+/* Named queries do not count, as they need no permission on the session. */
+size_t
+store_session_queries(const struct store *s, const char *session)
+{
+	const struct session_row *x = session_find(s, session);
+	const struct query_row *row;
+	size_t n = 0;
+
+	if (x != NULL)
+		LIST_FOREACH(row, &x->bound, bound_entry)
+			if (str_empty(row->q.name) && !template_is(&row->q))
+				n++;
+	return n;
+}
 
 const struct prepared_query *
 store_query(const struct store *s, const char *id)

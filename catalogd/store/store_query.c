@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 /* RB_FOREACH wants a head that is not const. */
 #define WALK(x, tree, head)						\
@@ -53,6 +53,14 @@ store_node(const struct store *s, const char *node)
 	struct node_row *n;
 
 	n = node_find(s, node);
+	return n != NULL ? &n->n : NULL;
+}
+
+const struct node *
+store_node_with_id(const struct store *s, const char *id)
+{
+	const struct node_row *n = node_find_id(s, id);
+
 	return n != NULL ? &n->n : NULL;
 }
 

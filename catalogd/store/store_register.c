@@ -9,7 +9,9 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/util.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
+#include "common/types/names.h"
 
 /* What a request will do, found out before anything changes. */
 struct plan {
@@ -25,7 +27,8 @@ is_alive(const struct node_row *n)
 	const struct check_row *c;
 
 	c = check_find(n, SERF_HEALTH);
-	return c != NULL && strcmp(str_or(c->c.status, ""), "critical") != 0;
+	return c != NULL && strcmp(str_or(c->c.status, ""),
+	    HEALTH_CRITICAL) != 0;
 }
 
 /*
@@ -42,7 +45,7 @@ name_taken(const struct register_request *req, const struct node_row *holder,
 	    (may_adopt && str_empty(holder->n.id)))
 		return false;
 	xasprintf(error, "failed inserting node: Error while renaming Node ID: "
-	    "\"%s\": Node name %s is reserved by node %s with name %s (%s)",
+	    "\"%s\": Node name %s " ERR_NAME_RESERVED " %s with name %s (%s)",
 	    str_or(req->id, ""), str_or(req->node, ""),
 	    str_or(holder->n.id, ""), str_or(holder->n.node, ""),
 	    str_or(holder->n.address, ""));
@@ -62,6 +65,20 @@ node_differs(const struct register_request *req, const struct node *n)
 }
 
 static bool
+writes_node(const struct register_request *req, const struct node_row *target)
+{
+	return target == NULL ||
+	    (!req->skip_node_update && node_differs(req, &target->n));
+}
+
+bool
+store_register_writes_node(const struct store *s,
+    const struct register_request *req)
+{
+	return writes_node(req, node_find(s, req->node));
+}
+
+static bool
 plan_node(const struct store *s, const struct register_request *req,
     struct plan *p, char **error)
 {
@@ -69,8 +86,7 @@ plan_node(const struct store *s, const struct register_request *req,
 
 	memset(p, 0, sizeof(*p));
 	p->target = node_find(s, req->node);
-	if (p->target != NULL && (req->skip_node_update ||
-	    !node_differs(req, &p->target->n)))
+	if (!writes_node(req, p->target))
 		return true;
 	p->write_node = true;
 	if (str_empty(req->id))
@@ -220,7 +236,7 @@ apply_register(struct store *s, uint64_t index, struct register_request *req,
 		c = &req->checks.item[i];
 		c->create_index = 0;
 		if (str_empty(c->status))
-			str_set(&c->status, "critical");
+			str_set(&c->status, HEALTH_CRITICAL);
 		if ((svc = service_of(c, p.target, registered)) != NULL)
 			take_service(svc, c);
 		check_put(s, index, p.target, svc, c, ch);

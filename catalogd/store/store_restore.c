@@ -11,9 +11,10 @@
 #include <strings.h>
 
 #include "catalogd/store/store_snapshot.h"
-#include "common/mp.h"
-#include "common/schema/acl_hash.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "catalogd/store/store_acl_hash.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 
 struct restore {
 	struct store	*s;
@@ -88,7 +89,7 @@ restore_check(struct restore *r, struct node_row *n, struct health_check *c)
 		return;
 	}
 	if (str_empty(c->status))
-		str_set(&c->status, "critical");
+		str_set(&c->status, HEALTH_CRITICAL);
 	if (svc != NULL && str_empty(c->service_name)) {
 		str_set(&c->service_name, svc->s.service);
 		strs_clear(&c->service_tags);
@@ -355,6 +356,11 @@ restore_index(struct restore *r)
 	if (i < SNAP_TABLES) {
 		*snap_table_index(r->s, i) = x.value;
 		r->seen |= 1u << i;
+	} else if (strncmp(key, SECURITY_RECORD,
+	    strlen(SECURITY_RECORD)) == 0) {
+		if (!security_restore(r->s, key + strlen(SECURITY_RECORD),
+		    x.value))
+			refuse(r, "a row of the security table is damaged");
 	} else if (strncmp(key, "service.", 8) != 0) {
 		named_get(r->s, key)->value = x.value;
 	} else if ((set = set_find(r->s, key + 8)) != NULL) {
@@ -533,9 +539,13 @@ restore_record(struct restore *r)
 	}
 }
 
-/* Of the trees and the allocator, for a row and for a value in it. */
+/*
+ * Bytes that the trees and the allocator take for a row and for an index.  The
+ * values in a record are not counted: the decoder limits their memory, as it
+ * does for the write that stored them.
+ */
 #define ROW_COST 300
-#define VALUE_COST 40
+#define INDEX_COST 100
 
 struct store_load {
 	struct restore	 r;
@@ -577,18 +587,17 @@ load_header(struct store_load *l)
 	l->begun = true;
 }
 
-/* The values of a record that begins there; 0: it is not there as a whole. */
-static size_t
-record_values(const struct store_load *l, const uint8_t *p, size_t len)
+/* Returns true if all bytes of the next record are there. */
+static bool
+record_is_complete(const struct store_load *l, const uint8_t *p, size_t len)
 {
 	struct rbuf r;
-	size_t n;
 
 	rb_init(&r, p + l->off, len - l->off);
 	if (l->begun)
 		(void)rb_u8(&r);	/* its type */
-	n = mp_skip_within(&r, MP_DEPTH_MAX);
-	return rb_ok(&r) ? n : 0;
+	mp_skip(&r);
+	return rb_ok(&r);
 }
 
 /* What is left may be part of a record: that is found out at the end. */
@@ -597,10 +606,10 @@ store_load_some(struct store_load *l, const uint8_t *p, size_t len,
     size_t most, const char **why)
 {
 	struct restore *r = &l->r;
-	size_t n, from = l->off;
+	size_t from = l->off;
 
 	while (l->off < len && l->off - from < most) {
-		if ((n = record_values(l, p, len)) == 0)
+		if (!record_is_complete(l, p, len))
 			return 0;
 		rb_init(&r->rb, p + l->off, len - l->off);
 		if (l->begun)
@@ -612,7 +621,8 @@ store_load_some(struct store_load *l, const uint8_t *p, size_t len,
 			*why = r->rb.err;
 			return -1;
 		}
-		l->cost += ROW_COST + n * VALUE_COST + (len - r->rb.n) - l->off;
+		l->cost += p[l->off] == REC_INDEX ? INDEX_COST : ROW_COST;
+		l->cost += (len - r->rb.n) - l->off;
 		l->off = len - r->rb.n;
 	}
 	return l->off < len;

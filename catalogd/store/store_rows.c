@@ -8,7 +8,8 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/util.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 
 /* ---- nodes ---- */
 
@@ -127,6 +128,22 @@ node_remove(struct store *s, uint64_t index, struct node_row *n,
 	free(n);
 }
 
+size_t
+store_node_services(const struct store *s, const char *node)
+{
+	const struct node_row *n = node_find(s, node);
+
+	return n != NULL ? n->nservices : 0;
+}
+
+size_t
+store_node_checks(const struct store *s, const char *node)
+{
+	const struct node_row *n = node_find(s, node);
+
+	return n != NULL ? n->nchecks : 0;
+}
+
 /* ---- services ---- */
 
 static struct named_index *
@@ -231,6 +248,7 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 			svc->s.create_index = index;
 		RB_INSERT(service_tree, &n->services, svc);
 		s->nservices++;
+		n->nservices++;
 		set_join(s, svc, ch);
 	} else {
 		if (src->create_index == 0)
@@ -281,6 +299,7 @@ service_remove(struct store *s, uint64_t index, struct service_row *svc,
 	set_part(s, index, svc, ch);
 	RB_REMOVE(service_tree, &n->services, svc);
 	s->nservices--;
+	n->nservices--;
 	/* Consul's checks have a new index, too, even if it had none. */
 	s->index.services = s->index.checks = index;
 	changes_add(ch, WATCH_SERVICES, "");
@@ -335,7 +354,7 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 	char *was = NULL;
 
 	/* A critical check ends sessions, even if it was critical before. */
-	if (strcmp(str_or(src->status, ""), "critical") == 0)
+	if (strcmp(str_or(src->status, ""), HEALTH_CRITICAL) == 0)
 		sessions_end(s, index, n->n.node, str_or(src->check_id, ""),
 		    ch);
 	c = check_find(n, src->check_id);
@@ -347,6 +366,7 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 			c->c.create_index = index;
 		RB_INSERT(check_tree, &n->checks, c);
 		s->nchecks++;
+		n->nchecks++;
 	} else {
 		if (src->create_index == 0)
 			src->create_index = c->c.create_index;
@@ -387,6 +407,7 @@ check_remove(struct store *s, uint64_t index, struct check_row *c,
 	RB_REMOVE(check_group, group_of(c), c);
 	RB_REMOVE(check_tree, &c->node->checks, c);
 	s->nchecks--;
+	c->node->nchecks--;
 	schema_clear(&health_check_schema, &c->c);
 	free(c);
 }

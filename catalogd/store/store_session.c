@@ -11,8 +11,10 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 
 #define LOCK_DELAY_MAX_NS (60 * NS_PER_S)
 #define ID_LEN 36
@@ -210,7 +212,7 @@ check_stands(const struct node_row *n, const char *id, char **error)
 	if (c == NULL)
 		xasprintf(error, "Missing check '%s' registration",
 		    str_or(id, ""));
-	else if (strcmp(str_or(c->c.status, ""), "critical") == 0)
+	else if (strcmp(str_or(c->c.status, ""), HEALTH_CRITICAL) == 0)
 		xasprintf(error, "Check '%s' is in critical state",
 		    str_or(id, ""));
 	return *error == NULL;
@@ -348,6 +350,17 @@ session_link(struct store *s)
 }
 
 /* ---- reading ---- */
+
+size_t
+store_node_sessions(const struct store *s, const char *node)
+{
+	struct session_row *row;
+	size_t n = 0;
+
+	for (row = session_first(s, node); row != NULL; row = session_next(row))
+		n++;
+	return n;
+}
 
 const struct session *
 store_session(const struct store *s, const char *id)

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 
 SCHEMA_DEFINE(snap_header, SNAP_HEADER)
 SCHEMA_DEFINE(snap_index, SNAP_INDEX)
@@ -266,6 +266,7 @@ store_dump(const struct store *cs, struct wbuf *w)
 		    &s->autopilot);
 	put_kept(w, s);
 	put_indexes(w, s);
+	security_dump(s, w);
 	wb_u8(w, REC_CHUNKING);
 	mp_map(w, 1);
 	mp_str(w, "ChunkMap");

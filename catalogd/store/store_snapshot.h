@@ -54,6 +54,14 @@ extern const struct snap_table snap_tables[SNAP_TABLES];
 /* Among Consul's indexes, and none: the last serial number of Connect's CA. */
 #define CA_SERIAL "connect-ca-builtin-serial"
 
+/* The name of an index record that holds a row of the security table. */
+#define SECURITY_RECORD "disco-security."
+
+/* Writes the security table as index records. */
+void security_dump(const struct store *, struct wbuf *);
+/* Loads a row from the rest of such a name.  Returns false if it is invalid. */
+bool security_restore(struct store *, const char *hex, uint64_t index);
+
 /* Keeps a record that means nothing here, to be written back. */
 void store_keep(struct store *, enum record, const uint8_t *, size_t);
 

@@ -13,7 +13,8 @@
 #include <string.h>
 
 #include "catalogd/store/store_i.h"
-#include "common/util.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 
 struct run {
 	struct store		*s;
@@ -22,6 +23,7 @@ struct run {
 	struct changes		*ch;
 	struct txn_response	*out;
 	bool			 trial;		/* nobody reads the results */
+	bool			 preview;	/* index is a lower bound */
 	size_t			 results;	/* their bytes, */
 	bool			 too_large;	/* and not all are there */
 	char			*error;		/* of the current operation */
@@ -161,6 +163,43 @@ verb_of(struct run *r, const char *what, const char *name, unsigned allowed)
 	return (enum verb)v;
 }
 
+/* Returns the operation's verb, or V_MAX after it has failed the operation. */
+static enum verb
+op_verb(struct run *r, const struct txn_op *op)
+{
+	if (op->kv != NULL)
+		return verb_of(r, "KV", op->kv->verb, VERBS_KV);
+	if (op->node != NULL)
+		return verb_of(r, "Node", op->node->verb, VERBS_ROW);
+	if (op->service != NULL)
+		return verb_of(r, "Service", op->service->verb, VERBS_ROW);
+	if (op->check != NULL)
+		return verb_of(r, "Check", op->check->verb, VERBS_ROW);
+	if (op->session != NULL)
+		return verb_of(r, "Session", op->session->verb, VERB(V_DELETE));
+	fail(r, "no operation specified");
+	return V_MAX;
+}
+
+enum txn_effect
+store_txn_effect(const struct txn_op_vec *ops)
+{
+	enum txn_effect effect = TXN_READS;
+	struct run r = { 0 };
+	enum verb v;
+	size_t i;
+
+	for (i = 0; i < ops->n; i++) {
+		if ((v = op_verb(&r, &ops->item[i])) == V_MAX) {
+			free(r.error);
+			return TXN_FAILS;
+		}
+		if ((VERBS_READ & VERB(v)) == 0)
+			effect = TXN_WRITES;
+	}
+	return effect;
+}
+
 /* ---- keys ---- */
 
 static bool
@@ -240,14 +279,11 @@ kv_write(struct run *r, enum verb v, const struct dir_entry *want)
 }
 
 static void
-op_kv(struct run *r, const struct txn_kv *op)
+op_kv(struct run *r, enum verb v, const struct txn_kv *op)
 {
 	const struct dir_entry *e = &op->entry;
-	enum verb v;
 
-	v = verb_of(r, "KV", op->verb, VERBS_KV);
-	if (v != V_MAX && v != V_DELETE_TREE && v != V_GET_TREE &&
-	    str_empty(e->key)) {
+	if (v != V_DELETE_TREE && v != V_GET_TREE && str_empty(e->key)) {
 		fail(r, "Must provide key");
 		return;
 	}
@@ -294,19 +330,15 @@ op_kv(struct run *r, const struct txn_kv *op)
 static void
 put_registration(struct run *r, struct register_request *req)
 {
-	static const char prefix[] = "failed inserting ";
 	struct store_answer a;
-	const char *text, *end;
+	const char *text;
+	size_t len;
 
 	memset(&a, 0, sizeof(a));
 	apply_register(r->s, r->index, req, &a, r->ch);
 	if (a.error != NULL) {
-		text = strncmp(a.error, prefix, sizeof(prefix) - 1) == 0 ?
-		    strstr(a.error, ": ") : NULL;
-		text = text != NULL ? text + 2 : a.error;
-		if ((end = strstr(text, " on node \"")) == NULL)
-			end = strchr(text, '\0');
-		fail(r, "%.*s", (int)(end - text), text);
+		text = err_registration_reason(a.error, &len);
+		fail(r, "%.*s", (int)len, text);
 	}
 	store_answer_clear(&a);
 	schema_clear(&register_request_schema, req);
@@ -337,30 +369,33 @@ node_set(struct run *r, const struct node *n)
 		result_node(r, row);
 }
 
-/* Has the row changed since the index `want` was read?  0: there was no row. */
+/*
+ * Has the row changed since the index `want` was read?  0: there was no row.
+ * A preview does not know which index its own writes will have.  It assumes a
+ * match, because otherwise the transaction fails and changes nothing.
+ */
 static bool
-is_stale(const void *row, uint64_t have, uint64_t want)
+is_stale(const struct run *r, const void *row, uint64_t have, uint64_t want)
 {
+	if (r->preview && have == r->index && want >= have)
+		return false;
 	return want != (row != NULL ? have : 0);
 }
 
 static void
-op_node(struct run *r, const struct txn_node *op)
+op_node(struct run *r, enum verb v, const struct txn_node *op)
 {
-	enum verb v = verb_of(r, "Node", op->verb, VERBS_ROW);
 	const char *name = str_or(op->node.node, "");
 	struct node_row *row = node_find(r->s, name);
 	bool stale;
 
-	stale = is_stale(row, row != NULL ? row->n.modify_index : 0,
+	stale = is_stale(r, row, row != NULL ? row->n.modify_index : 0,
 	    op->node.modify_index);
-	if (v == V_MAX) {
-		return;
-	} else if (v == V_GET) {
+	if (v == V_GET) {
 		if ((row = node_of(r, &op->node)) != NULL)
 			result_node(r, row);
 		else
-			fail(r, "node \"%s\" doesn't exist", name);
+			fail(r, TXN_NO_NODE, name);
 	} else if (v == V_CAS && stale) {
 		fail(r, "failed to set node \"%s\", index is stale", name);
 	} else if (v == V_SET || v == V_CAS) {
@@ -392,25 +427,21 @@ service_set(struct run *r, const char *node, const struct node_service *s)
 }
 
 static void
-op_service(struct run *r, const struct txn_service *op)
+op_service(struct run *r, enum verb v, const struct txn_service *op)
 {
-	enum verb v = verb_of(r, "Service", op->verb, VERBS_ROW);
 	const char *node = str_or(op->node, "");
 	const char *id = str_or(op->service.id, "");
 	struct node_row *n = node_find(r->s, node);
 	struct service_row *row = n != NULL ? service_find(n, id) : NULL;
 	bool stale;
 
-	stale = is_stale(row, row != NULL ? row->s.modify_index : 0,
+	stale = is_stale(r, row, row != NULL ? row->s.modify_index : 0,
 	    op->service.modify_index);
-	if (v == V_MAX) {
-		return;
-	} else if (v == V_GET) {
+	if (v == V_GET) {
 		if (row != NULL)
 			result_service(r, row);
 		else
-			fail(r, "service \"%s\" on node \"%s\" doesn't exist",
-			    id, node);
+			fail(r, TXN_NO_SERVICE, id, node);
 	} else if (v == V_CAS && stale) {
 		fail(r, "failed to set service \"%s\" on node \"%s\", index "
 		    "is stale", id, node);
@@ -447,25 +478,21 @@ check_set(struct run *r, const struct health_check *c)
 }
 
 static void
-op_check(struct run *r, const struct txn_check *op)
+op_check(struct run *r, enum verb v, const struct txn_check *op)
 {
-	enum verb v = verb_of(r, "Check", op->verb, VERBS_ROW);
 	const char *node = str_or(op->check.node, "");
 	const char *id = str_or(op->check.check_id, "");
 	struct node_row *n = node_find(r->s, node);
 	struct check_row *row = n != NULL ? check_find(n, id) : NULL;
 	bool stale;
 
-	stale = is_stale(row, row != NULL ? row->c.modify_index : 0,
+	stale = is_stale(r, row, row != NULL ? row->c.modify_index : 0,
 	    op->check.modify_index);
-	if (v == V_MAX) {
-		return;
-	} else if (v == V_GET) {
+	if (v == V_GET) {
 		if (row != NULL)
 			result_check(r, row);
 		else
-			fail(r, "check \"%s\" on node \"%s\" doesn't exist",
-			    id, node);
+			fail(r, TXN_NO_CHECK, id, node);
 	} else if (v == V_CAS && stale) {
 		fail(r, "failed to set check \"%s\" on node \"%s\", index is "
 		    "stale", id, node);
@@ -484,37 +511,41 @@ op_session(struct run *r, const struct txn_session *op)
 {
 	struct session_row *row;
 
-	if (verb_of(r, "Session", op->verb, VERB(V_DELETE)) == V_MAX)
-		return;
 	if ((row = session_find(r->s, op->session.id)) != NULL)
 		session_end(r->s, r->index, row, r->ch);
 }
 
 /* ---- one after another ---- */
 
+static void
+run_op(struct run *r, const struct txn_op *op)
+{
+	enum verb v = op_verb(r, op);
+
+	if (v == V_MAX)
+		return;
+	if (op->kv != NULL)
+		op_kv(r, v, op->kv);
+	else if (op->node != NULL)
+		op_node(r, v, op->node);
+	else if (op->service != NULL)
+		op_service(r, v, op->service);
+	else if (op->check != NULL)
+		op_check(r, v, op->check);
+	else
+		op_session(r, op->session);
+}
+
 /* False: at least one operation failed; the response then has errors alone. */
 static bool
 run_all(struct run *r, const struct txn_op_vec *ops)
 {
 	struct txn_error *e;
-	const struct txn_op *op;
 	size_t i;
 
 	memset(r->out, 0, sizeof(*r->out));
 	for (i = 0; i < ops->n; i++) {
-		op = &ops->item[i];
-		if (op->kv != NULL)
-			op_kv(r, op->kv);
-		else if (op->node != NULL)
-			op_node(r, op->node);
-		else if (op->service != NULL)
-			op_service(r, op->service);
-		else if (op->check != NULL)
-			op_check(r, op->check);
-		else if (op->session != NULL)
-			op_session(r, op->session);
-		else
-			fail(r, "no operation specified");
+		run_op(r, &ops->item[i]);
 		if (r->error == NULL)
 			continue;
 		e = VEC_ADD(&r->out->errors);
@@ -556,6 +587,33 @@ rehearse(const struct store *s, uint64_t index, const struct txn_op_vec *ops,
 }
 
 void
+store_txn_errors(const struct store *s, const struct txn_op_vec *ops,
+    struct txn_response *out)
+{
+	(void)rehearse(s, s->applied + 1, ops, out);
+}
+
+void
+store_txn_preview(const struct store *s, const struct txn_op_vec *ops,
+    store_txn_step_fn *fn, void *arg)
+{
+	struct changes ch = { 0 };
+	struct run r = { .index = s->applied + 1, .trial = true,
+	    .preview = true, .ch = &ch };
+	size_t i;
+
+	r.s = store_part(s, ops);
+	for (i = 0; i < ops->n; i++) {
+		if (fn(r.s, i, arg))
+			run_op(&r, &ops->item[i]);
+		free(r.error);
+		r.error = NULL;
+	}
+	changes_clear(&ch);
+	store_free(r.s);
+}
+
+void
 apply_txn(struct store *s, uint64_t index, struct txn_request *req,
     struct store_answer *a, struct changes *ch)
 {
@@ -574,8 +632,8 @@ apply_txn(struct store *s, uint64_t index, struct txn_request *req,
 		run_all(&r, &req->ops);
 		/* store_txn_fits() was asked before; meanwhile keys came. */
 		if (r.too_large)
-			a->error = xstrdup("the transaction is done, but its "
-			    "results are too large for an answer");
+			a->error = xstrdup("the transaction was committed, but "
+			    "its results are too large to return");
 	}
 	a->refused = out.errors.n > 0;
 	schema_encode(&txn_response_schema, &out, &a->body);

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/regex.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/codec/regex.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 
 #define TEXT_MAX 16384	/* a text, filled in; real ones are far shorter */
 

@@ -9,7 +9,7 @@
 
 #include <stdbool.h>
 
-#include "common/schema/state.h"
+#include "common/types/kv_session.h"
 
 struct template;
 

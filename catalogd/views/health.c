@@ -6,7 +6,9 @@
 
 #include "catalogd/views/health.h"
 #include "catalogd/views/views_build.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 
 #define ANSWERS_MAX	128
 #define BYTES_MAX	(8u << 20)	/* of all, and their questions */
@@ -17,6 +19,7 @@ struct old {
 	TAILQ_ENTRY(old)	 entry;		/* the last used first */
 	struct wbuf		 key, body;	/* no body: no server has
 						   answered it */
+	char			*token, *dc;	/* of the question */
 	uint64_t		 at;
 	bool			 led;		/* and servers had a leader since */
 	uint64_t		 until;		/* is corrected though they have */
@@ -49,6 +52,8 @@ old_free(struct health *h, struct old *o)
 	h->bytes -= o->key.len + o->body.len;
 	wb_free(&o->key);
 	wb_free(&o->body);
+	free(o->token);
+	free(o->dc);
 	free(o);
 }
 
@@ -125,7 +130,7 @@ find(struct health *h, const struct wbuf *key)
 
 /* The one with that key, which is taken. */
 static struct old *
-get(struct health *h, struct wbuf *key)
+get(struct health *h, const struct service_request *q, struct wbuf *key)
 {
 	struct old	*o = find(h, key);
 
@@ -135,6 +140,8 @@ get(struct health *h, struct wbuf *key)
 	}
 	o = xcalloc(1, sizeof(*o));
 	o->key = *key;
+	o->token = xstrdup(str_or(q->token, ""));
+	o->dc = xstrdup(str_or(q->datacenter, ""));
 	wb_init(&o->body, 0);
 	TAILQ_INSERT_HEAD(&h->olds, o, entry);
 	h->n++;
@@ -187,7 +194,7 @@ health_keep(struct health *h, const struct service_request *q,
 	bool		 led = k->overlay.mode != OVERLAY_ALONE;
 
 	write_key(q, &key);
-	o = get(h, &key);
+	o = get(h, q, &key);
 	if (led && o->led && k->now < o->until && is_ours(h, q))
 		overtake(&k->overlay, q->service_name, o, body, len);
 	h->bytes -= o->body.len;
@@ -197,6 +204,50 @@ health_keep(struct health *h, const struct service_request *q,
 	o->at = k->now;
 	o->led = led;
 	make_room(h);
+}
+
+/* ---- revocation ---- */
+
+void
+health_forget(struct health *h, const struct service_request *q)
+{
+	struct old	*o, *next;
+
+	for (o = TAILQ_FIRST(&h->olds); o != NULL; o = next) {
+		next = TAILQ_NEXT(o, entry);
+		if (strcmp(o->token, str_or(q->token, "")) == 0 &&
+		    strcasecmp(o->dc, str_or(q->datacenter, "")) == 0)
+			old_free(h, o);
+	}
+}
+
+void
+health_prune(struct health *h, uint64_t now, uint64_t max_ms,
+    health_token_fn *keep, void *arg)
+{
+	struct old	*o, *next;
+
+	for (o = TAILQ_FIRST(&h->olds); o != NULL; o = next) {
+		next = TAILQ_NEXT(o, entry);
+		if ((o->body.len > 0 && now - o->at > max_ms) ||
+		    !keep(o->token, arg))
+			old_free(h, o);
+	}
+}
+
+static bool
+may_read_all(const struct acl *acl, const struct check_service_node_vec *v)
+{
+	const struct check_service_node	*n;
+	size_t				 i;
+
+	for (i = 0; acl != NULL && i < v->n; i++) {
+		n = &v->item[i];
+		if (!acl_allows(acl, ACL_NODE, MAY_READ, n->node.node) ||
+		    !acl_allows(acl, ACL_SERVICE, MAY_READ, n->service.service))
+			return false;
+	}
+	return true;
 }
 
 /* ---- answers ---- */
@@ -210,16 +261,12 @@ set_check(struct health_check *c, const char *status, const char *output)
 
 /* As a leader does it.  False: the node is gone. */
 static bool
-correct_node(struct check_service_node *n, const struct overlay *o)
+correct_node(struct check_service_node *n, const struct overlay *o,
+    const struct view_entry *e)
 {
-	enum member_status	status;
-	bool			was = false;
+	enum member_status	status = overlay_status(o, e);
 	size_t			i;
 
-	for (i = 0; i < n->checks.n; i++)
-		was = was || strcmp(str_or(n->checks.item[i].check_id, ""),
-		    SERF_HEALTH) == 0;
-	status = o->member(str_or(n->node.node, ""), was, NULL, o->arg);
 	if (status != MEMBER_ALIVE && status != MEMBER_FAILED)
 		return status != MEMBER_LEFT;
 	for (i = 0; i < n->checks.n; i++) {
@@ -227,10 +274,10 @@ correct_node(struct check_service_node *n, const struct overlay *o)
 		    SERF_HEALTH) != 0)
 			continue;
 		if (status == MEMBER_ALIVE)
-			set_check(&n->checks.item[i], "passing",
+			set_check(&n->checks.item[i], HEALTH_PASSING,
 			    "Agent alive and reachable");
 		else
-			set_check(&n->checks.item[i], "critical",
+			set_check(&n->checks.item[i], HEALTH_CRITICAL,
 			    "Agent not live or unreachable");
 	}
 	return true;
@@ -256,7 +303,7 @@ set_health(struct check_service_node *n, const struct view_entry *e,
     const char *service)
 {
 	static const char *const	 status[] = {
-		"passing", "warning", "critical"
+		HEALTH_PASSING, HEALTH_WARNING, HEALTH_CRITICAL
 	};
 	struct health_check		*c;
 	size_t				 i, kept = 0;
@@ -268,11 +315,12 @@ set_health(struct check_service_node *n, const struct view_entry *e,
 		else
 			schema_clear(&health_check_schema, &n->checks.item[i]);
 	n->checks.n = kept;
-	c = add_check(n, "_health", "Health of the instance");
+	c = add_check(n, "_health", "Instance health");
 	str_set(&c->service_id, e->service_id);
 	str_set(&c->service_name, service);
 	set_check(c, status[view_own_health(e)],
-	    "no server answers: the worst of its checks");
+	    "No server is reachable; this is the worst status of the "
+	    "instance's checks");
 }
 
 static void
@@ -321,7 +369,7 @@ add_instance(struct indexed_check_service_nodes *a,
 	strmap_copy(&n->node.meta, &e->node_meta);
 	if (e->member)
 		set_check(add_check(n, SERF_HEALTH, "Serf Health Status"),
-		    "passing", "");
+		    HEALTH_PASSING, "");
 	set_service(&n->service, e, service);
 	set_health(n, e, service);
 }
@@ -339,23 +387,22 @@ may_add(const struct service_request *q)
 
 /*
  * Makes an instance what its agent says.  False: it is not part of the answer any
- * more.  have: the answer as a view.
+ * more.  e: the instance as a view has it.
  */
 static bool
 correct_instance(struct check_service_node *n, const struct service_request *q,
-    const struct overlay *o, const struct msg_view *have)
+    const struct overlay *o, const struct view_entry *e)
 {
-	const struct said_note	*note = overlay_note(o, n->node.node,
-				    n->service.id);
+	const struct said_note	*note = overlay_note(o, e);
 
 	if (note == NULL)
 		return true;
 	if (overlay_ends(note, n->service.service))
 		return false;
-	if (view_same_instance(view_find(have, &note->e), &note->e))
+	if (view_same_instance(e, &note->e))
 		return true;
 	set_health(n, &note->e, note->e.service);
-	if (note->kind == SAID_HEALTH)
+	if (!overlay_trusts(o, note))
 		return true;
 	set_service(&n->service, &note->e, note->e.service);
 	return is_asked_for(q, &note->e);
@@ -368,6 +415,8 @@ correct(struct indexed_check_service_nodes *a, const struct service_request *q,
 	struct check_service_node	*n;
 	struct said_note		*note = NULL;
 	struct msg_view			 have = { 0 };
+	struct view_entry		 key = { .member = true };
+	const struct view_entry		*e;
 	size_t				 i, kept = 0;
 
 	view_service(a, &have);
@@ -377,7 +426,12 @@ correct(struct indexed_check_service_nodes *a, const struct service_request *q,
 			add_instance(a, q, &note->e);
 	for (i = 0; i < a->nodes.n; i++) {
 		n = &a->nodes.item[i];
-		if (correct_instance(n, q, o, &have) && correct_node(n, o))
+		key.node = n->node.node;
+		key.service_id = n->service.id;
+		/* An instance that the servers did not have is from a note. */
+		if ((e = view_find(&have, &key)) == NULL)
+			e = &key;
+		if (correct_instance(n, q, o, e) && correct_node(n, o, e))
 			a->nodes.item[kept++] = *n;
 		else
 			schema_clear(&check_service_node_schema, n);
@@ -456,12 +510,18 @@ begin(struct health *h, const struct service_request *q,
 	o = find(h, &key);
 	if ((o == NULL || o->body.len == 0) && is_ours(h, q) && max_ms > 0 &&
 	    k->overlay.mode == OVERLAY_ALONE && begin_with_view(q, k, a))
-		return get(h, &key);
+		return get(h, q, &key);
 	wb_free(&key);
 	if (o == NULL || o->body.len == 0 || k->now - o->at > max_ms ||
+	    k->unconfirmed ||
 	    schema_decode_all(&indexed_check_service_nodes_schema, o->body.p,
 	    o->body.len, a, NULL) == -1)
 		return NULL;
+	if (!may_read_all(k->acl, &a->nodes)) {
+		schema_clear(&indexed_check_service_nodes_schema, a);
+		old_free(h, o);
+		return NULL;
+	}
 	a->last_contact += (int64_t)(k->now - o->at) * NS_PER_MS;
 	return o;
 }

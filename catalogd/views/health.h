@@ -13,7 +13,8 @@
 #define CATALOGD_HEALTH_H
 
 #include "catalogd/views/overlay.h"
-#include "common/schema/rpc.h"
+#include "common/acl/acl.h"
+#include "common/types/rpc.h"
 
 struct health;
 /* Of other datacenters gossip knows nothing: theirs is answered as it was. */
@@ -31,6 +32,12 @@ struct health_known {
 	const struct msg_view	*view;	/* DNS has it, for a question that was
 					   never asked; or NULL */
 	uint64_t		 now;
+	/*
+	 * The token's current permissions, borrowed; NULL allows everything.  A
+	 * cached answer is used only if they are confirmed and allow all of it.
+	 */
+	const struct acl	*acl;
+	bool			 unconfirmed;
 };
 /* A server has answered. */
 void health_keep(struct health *, const struct service_request *,
@@ -38,12 +45,19 @@ void health_keep(struct health *, const struct service_request *,
 
 enum health_found {
 	HEALTH_NONE,		/* there is none, or it is older than max_ms */
+	HEALTH_DENIED,		/* the token was deleted or has expired */
 	HEALTH_SAME,		/* agents know no better */
 	HEALTH_CORRECTED
 };
 /* Writes the last answer. */
 enum health_found health_last(struct health *, const struct service_request *,
     const struct health_known *, uint64_t max_ms, struct wbuf *out);
+/* Drops the answers for the token and the datacenter of this request. */
+void health_forget(struct health *, const struct service_request *);
+/* Drops the answers older than max_ms, and those of tokens that keep() rejects. */
+typedef bool health_token_fn(const char *token, void *arg);
+void health_prune(struct health *, uint64_t now, uint64_t max_ms,
+    health_token_fn *keep, void *arg);
 /* Was one given without a leader so lately that servers may be behind it? */
 bool health_recovering(const struct health *, uint64_t now);
 

@@ -1,9 +1,10 @@
 /* See overlay.h. */
+#include <string.h>
 #include <strings.h>
 
 #include "catalogd/views/overlay.h"
 #include "catalogd/views/views_build.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 bool
 overlay_may(const struct overlay *o, enum view_kind kind, const char *name)
@@ -12,12 +13,29 @@ overlay_may(const struct overlay *o, enum view_kind kind, const char *name)
 	    o->may(o->token, kind, str_or(name, ""), o->arg);
 }
 
+/* Returns true if what gossip reports about the node may be forged. */
+static bool
+is_doubted(const struct overlay *o, const char *node)
+{
+	return o->acls && strcmp(str_or(node, ""), str_or(o->self, "")) != 0;
+}
+
 /* ---- members ---- */
 
-static enum member_status
-status_of(const struct overlay *o, const struct view_entry *e)
+enum member_status
+overlay_status(const struct overlay *o, const struct view_entry *e)
 {
-	return o->member(str_or(e->node, ""), e->member, NULL, o->arg);
+	const char		*address = NULL;
+	enum member_status	 s;
+
+	s = o->member(str_or(e->node, ""), e->member, &address, o->arg);
+	if (!o->acls)
+		return s;
+	/* A namesake at another address does not revive the node. */
+	if (!e->member || (s == MEMBER_ALIVE &&
+	    strcmp(str_or(address, ""), str_or(e->address, "")) != 0))
+		return MEMBER_NONE;
+	return s;
 }
 
 /* Makes an instance what it is now.  False: it is not there any more. */
@@ -57,7 +75,7 @@ node_address(const struct overlay *o, const char *name)
 	const char		*address = NULL;
 	enum member_status	 s = o->member(name, false, &address, o->arg);
 
-	return s != MEMBER_NONE && s != MEMBER_LEFT &&
+	return s != MEMBER_NONE && s != MEMBER_LEFT && !is_doubted(o, name) &&
 	    overlay_may(o, VIEW_NODE, name) ? address : NULL;
 }
 
@@ -84,11 +102,18 @@ holds(const struct overlay *o, const struct said_note *n)
 }
 
 const struct said_note *
-overlay_note(const struct overlay *o, const char *node, const char *service_id)
+overlay_note(const struct overlay *o, const struct view_entry *e)
 {
-	const struct said_note	*n = said_find(o->said, node, service_id);
+	const struct said_note	*n = said_find(o->said, e->node, e->service_id);
 
-	return holds(o, n) ? n : NULL;
+	return holds(o, n) && (e->member || !is_doubted(o, e->node)) ? n : NULL;
+}
+
+bool
+overlay_trusts(const struct overlay *o, const struct said_note *n)
+{
+	return n->kind == SAID_WHOLE && o->mode != OVERLAY_GUARDED &&
+	    !is_doubted(o, n->e.node);
 }
 
 bool
@@ -112,8 +137,7 @@ overlay_ends(const struct said_note *n, const char *service)
 bool
 overlay_adds(const struct overlay *o, const struct said_note *n)
 {
-	return holds(o, n) && n->kind == SAID_WHOLE &&
-	    o->mode != OVERLAY_GUARDED &&
+	return holds(o, n) && overlay_trusts(o, n) &&
 	    overlay_may(o, VIEW_SERVICE, n->e.service) &&
 	    overlay_may(o, VIEW_NODE, n->e.node);
 }
@@ -127,7 +151,7 @@ overlay_overtake(const struct overlay *o, const char *service,
 	/* Who is gone cannot take a note back. */
 	while ((n = said_next(o->said, service, n)) != NULL)
 		if (before == NULL || (o->mode >= OVERLAY_AHEAD &&
-		    status_of(o, &n->e) != MEMBER_ALIVE) ||
+		    o->member(n->e.node, true, NULL, o->arg) != MEMBER_ALIVE) ||
 		    !view_same_instance(view_find(before, &n->e),
 		    view_find(now, &n->e)))
 			n->overtaken = true;
@@ -153,7 +177,7 @@ follow_note(const struct overlay *o, const struct msg_view *v,
 {
 	if (overlay_ends(n, v->kind == VIEW_QUERY ? v->service : v->name))
 		return false;
-	if (n->kind == SAID_WHOLE && o->mode != OVERLAY_GUARDED)
+	if (overlay_trusts(o, n))
 		replace(e, &n->e);
 	else {
 		e->health = n->e.health;
@@ -186,13 +210,13 @@ correct(const struct overlay *o, const struct msg_view *v, struct view_entry *e)
 	const struct said_note	*n = NULL;
 
 	if (v->kind == VIEW_SERVICE || v->kind == VIEW_QUERY)
-		n = overlay_note(o, e->node, e->service_id);
+		n = overlay_note(o, e);
 	/* This view cannot overtake a note about another service. */
 	if (o->mode >= OVERLAY_AHEAD &&
 	    (n == NULL || strcasecmp(n->e.service, v->name) != 0))
 		return true;
 	return (n == NULL || follow_note(o, v, e, n)) &&
-	    follow_member((enum view_kind)v->kind, e, status_of(o, e));
+	    follow_member((enum view_kind)v->kind, e, overlay_status(o, e));
 }
 
 void

@@ -8,6 +8,10 @@
  *
  * While servers have a leader, a note holds until they say something new of its
  * instance.  Then it is overtaken, for theirs may be the later word.
+ *
+ * Any holder of the gossip key can write a note in any member's name.  With
+ * ACLs, another node's note can therefore only remove an instance or change its
+ * health, in every mode, and gossip does not affect external nodes.
  */
 #ifndef CATALOGD_OVERLAY_H
 #define CATALOGD_OVERLAY_H
@@ -38,6 +42,8 @@ enum overlay_mode {
 
 struct overlay {
 	enum overlay_mode	 mode;
+	bool			 acls;		/* the servers use ACLs */
+	const char		*self;		/* this node's name */
 	struct said		*said;
 	const char		*token;		/* of the reader */
 	overlay_member_fn	*member;
@@ -59,9 +65,15 @@ bool overlay_knows(const struct overlay *, enum view_kind, const char *name);
 void overlay_overtake(const struct overlay *, const char *service,
     const struct msg_view *before, const struct msg_view *now);
 
+/* Returns the gossip status that applies to the node of an instance. */
+enum member_status overlay_status(const struct overlay *,
+    const struct view_entry *);
+/* Returns true if the note can change the instance's address, port and tags. */
+bool overlay_trusts(const struct overlay *, const struct said_note *);
+
 /* For answers that are no views: the note that holds for an instance, or NULL; */
-const struct said_note *overlay_note(const struct overlay *, const char *node,
-    const char *service_id);
+const struct said_note *overlay_note(const struct overlay *,
+    const struct view_entry *);
 /* whether the instance is not one of that service any more; */
 bool overlay_ends(const struct said_note *, const char *service);
 /* whether the reader is shown an instance that the servers did not give him. */

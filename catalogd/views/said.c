@@ -5,7 +5,7 @@
 
 #include "catalogd/views/said.h"
 #include "catalogd/views/views_build.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 #define ENDED_MARK	0xc0	/* is the whole value */
 #define HEALTH_MARK	0xc3	/* stands before the instance */

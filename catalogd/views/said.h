@@ -2,15 +2,15 @@
  * What agents say of their own services while the servers have not taken it.
  * Pure.  overlay.h says what follows from it.
  *
- * The key of a note is the service's ID; docs/protocol/gossip.md has the values.
+ * The key of a note is the service's ID; docs/internals/protocol/gossip.md has the values.
  */
 #ifndef CATALOGD_SAID_H
 #define CATALOGD_SAID_H
 
 #include <bsd/sys/tree.h>
 
-#include "common/schema/msg.h"
-#include "common/wire.h"
+#include "common/types/msg.h"
+#include "common/base/buf.h"
 
 enum said_kind {
 	SAID_WHOLE,		/* the instance as a view has it */

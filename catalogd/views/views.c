@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "catalogd/views/views_i.h"
+#include "common/base/rng.h"
 
 int
 view_cmp(const struct view *a, const struct view *b)
@@ -46,13 +47,19 @@ views_translate(struct views *vs, bool translate)
 	vs->translate = translate;
 }
 
+void
+reverse_forget(struct views *vs)
+{
+	schema_clear(&indexed_nodes_schema, &vs->nodes);
+	vs->have_nodes = false;
+}
+
 static void
 nodes_stop(struct views *vs)
 {
 	follow_free(vs->nodes_follow);
 	vs->nodes_follow = NULL;
-	schema_clear(&indexed_nodes_schema, &vs->nodes);
-	vs->have_nodes = false;
+	reverse_forget(vs);
 }
 
 /* Frees a view that is not in the tree. */
@@ -156,7 +163,8 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 	}
 	if (vs->n >= vs->max || (kind == VIEW_REVERSE && v->dc != NULL)) {
 		view_error(vs, v, vs->n >= vs->max ? "too many views" :
-		    "reverse names are this datacenter's", false);
+		    "reverse lookups are limited to the local datacenter",
+		    false);
 		view_drop(v);
 		return;
 	}
@@ -215,6 +223,19 @@ views_lost(struct views *vs)
 			follow_lost(v->follow);
 	if (vs->nodes_follow != NULL)
 		follow_lost(vs->nodes_follow);
+}
+
+void
+views_refetch(struct views *vs)
+{
+	struct view	*v;
+
+	RB_FOREACH(v, view_tree, &vs->tree) {
+		alone_forget(vs, v);
+		v->failed = v->hash = 0;
+	}
+	reverse_forget(vs);
+	views_lost(vs);
 }
 
 void

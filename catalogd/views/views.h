@@ -14,10 +14,16 @@
 
 #include "catalogd/views/health.h"
 #include "catalogd/views/views_build.h"
-#include "common/call.h"
-#include "common/util.h"
+#include "common/privsep/call.h"
+#include "common/base/util.h"
 
 struct views;
+
+/* What the servers last reported about a token. */
+enum token_state { TOKEN_VALID, TOKEN_DENIED, TOKEN_UNCONFIRMED };
+/* Lends the permissions of a valid token.  A NULL token is the one of DNS. */
+typedef enum token_state views_token_fn(const char *token, const struct acl **,
+    void *arg);
 
 struct views_ops {
 	/*
@@ -39,6 +45,9 @@ struct views_ops {
 	overlay_may_fn *may;
 	/* Finds out what a token may, for a time when no server can say. */
 	void	(*learn)(const char *token, void *arg);
+	views_token_fn *token;
+	/* A server of this datacenter does not know the token. */
+	void	(*not_found)(const char *token, void *arg);
 };
 
 /* max: names followed at once; each is an open call for most of its time. */
@@ -61,6 +70,8 @@ void views_forget(struct views *, unsigned worker);	/* the worker is gone */
 void views_retry(struct views *);
 /* No server is left: does not wait until each connection shows it. */
 void views_lost(struct views *);
+/* The permissions of DNS have changed: drops all data and fetches it again. */
+void views_refetch(struct views *);
 /*
  * The servers have no leader: what they say is the last view, to be corrected,
  * until there is one again.
@@ -93,10 +104,19 @@ void views_answered(struct views *, const struct service_request *, bool led,
 enum health_found views_last_answer(struct views *,
     const struct service_request *, bool led, uint64_t max_ms,
     struct wbuf *body);
+/* The servers have denied a request: drops the answers cached for its token. */
+void views_denied(struct views *, const struct service_request *,
+    const char *error);
+/* As health_prune(). */
+void views_prune_answers(struct views *, uint64_t max_ms, health_token_fn *,
+    void *arg);
 /* As health_recovering(). */
 bool views_recovering(const struct views *);
-/* Servers ask who registers: from now on see OVERLAY_GUARDED. */
-void views_guard(struct views *);
+/*
+ * Reports that the servers authenticate registrations, with ACLs or only with
+ * TLS.  That limits gossip from now on; see overlay.h.
+ */
+void views_guard(struct views *, bool acls);
 /* Are views corrected by what agents know? */
 void views_correct(struct views *, bool);
 /*

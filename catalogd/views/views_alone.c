@@ -20,6 +20,7 @@
 #include <strings.h>
 
 #include "catalogd/views/views_i.h"
+#include "common/types/errors.h"
 
 #define NO_TIME		UINT64_MAX
 
@@ -55,6 +56,7 @@ static struct overlay
 overlay_of(const struct views *vs, enum overlay_mode mode)
 {
 	return (struct overlay){ .mode = mode, .said = vs->said,
+	    .acls = vs->acls, .self = vs->ops.node,
 	    .member = vs->ops.member, .may = vs->ops.may, .arg = vs->ops.arg };
 }
 
@@ -132,6 +134,15 @@ alone_failed(struct views *vs, struct view *v, const char *error)
 	v->frozen = false;
 }
 
+void
+alone_denied(struct views *vs, struct view *v, const char *error)
+{
+	alone_forget(vs, v);
+	v->alone = v->frozen = false;
+	v->until = v->sent = v->failed = v->hash = 0;
+	view_error(vs, v, error, false);
+}
+
 static void
 set_due(struct views *vs, const struct view *v)
 {
@@ -144,8 +155,7 @@ alone_answered(struct views *vs, struct view *v, struct msg_view *m)
 {
 	struct overlay	o = overlay_of(vs, mode_of(vs, v));
 
-	if (vs->corrects)
-		vs->ops.learn(NULL, vs->ops.arg);
+	vs->ops.learn(NULL, vs->ops.arg);
 	if (v->alone)
 		v->until = vs->ops.now(vs->ops.arg) + OVERLAY_AFTER_MS;
 	else if (!vs->frozen && takes_notes(vs, v))
@@ -239,9 +249,30 @@ views_last_answer(struct views *vs, const struct service_request *q, bool led,
     uint64_t max_ms, struct wbuf *body)
 {
 	struct health_known	k = known_for(vs, q, led);
+	enum token_state	state;
 
+	state = vs->ops.token(k.overlay.token, &k.acl, vs->ops.arg);
+	if (state == TOKEN_DENIED)
+		return HEALTH_DENIED;
+	k.unconfirmed = state == TOKEN_UNCONFIRMED;
 	return vs->corrects ? health_last(vs->health, q, &k, max_ms, body) :
 	    HEALTH_NONE;
+}
+
+void
+views_denied(struct views *vs, const struct service_request *q,
+    const char *error)
+{
+	health_forget(vs->health, q);
+	if (err_is_acl_not_found(error) && is_ours(vs, q->datacenter))
+		vs->ops.not_found(str_or(q->token, ""), vs->ops.arg);
+}
+
+void
+views_prune_answers(struct views *vs, uint64_t max_ms, health_token_fn *keep,
+    void *arg)
+{
+	health_prune(vs->health, vs->ops.now(vs->ops.arg), max_ms, keep, arg);
 }
 
 struct telling {
@@ -341,8 +372,9 @@ views_correct(struct views *vs, bool corrects)
 }
 
 void
-views_guard(struct views *vs)
+views_guard(struct views *vs, bool acls)
 {
+	vs->acls = vs->acls || acls;
 	vs->guarded = true;
 }
 

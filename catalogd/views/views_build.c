@@ -4,14 +4,16 @@
 #include <string.h>
 
 #include "catalogd/views/views_build.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
 
 static unsigned
 health_of(const char *status)
 {
-	if (strcmp(str_or(status, ""), "passing") == 0)
+	if (strcmp(str_or(status, ""), HEALTH_PASSING) == 0)
 		return VIEW_PASSING;
-	if (strcmp(str_or(status, ""), "warning") == 0)
+	if (strcmp(str_or(status, ""), HEALTH_WARNING) == 0)
 		return VIEW_WARNING;
 	return VIEW_CRITICAL;
 }

@@ -2,9 +2,9 @@
 #ifndef CATALOGD_VIEWS_BUILD_H
 #define CATALOGD_VIEWS_BUILD_H
 
-#include "common/schema/msg.h"
-#include "common/schema/rpc.h"
-#include "common/schema/state.h"
+#include "common/types/msg.h"
+#include "common/types/rpc.h"
+#include "common/types/kv_session.h"
 
 /* Worst of the checks: 0 passing, 1 warning, 2 critical (or unknown). */
 unsigned view_health(const struct health_check_vec *);

@@ -6,6 +6,8 @@
  *	                +-- error: VIEW with error (once), again later
  *	                    (views_alone.c)
  *
+ * After a denial, dnsd drops its view instead of serving it as in an outage.
+ *
  * A service or a node is a query of its own.  All reverse names share one list
  * of nodes; an address that no node has is looked for among the services, by a
  * query of its own.
@@ -14,7 +16,10 @@
 #include <string.h>
 
 #include "catalogd/views/views_i.h"
-#include "common/reach.h"
+#include "common/base/duration.h"
+#include "common/base/rng.h"
+#include "common/model/translate_addr.h"
+#include "common/types/errors.h"
 
 #define BLOCK_NS	(600 * NS_PER_S)
 #define ANSWER_MS	(660 * 1000)	/* blocking time, 1/16, some more */
@@ -246,6 +251,15 @@ reverse_update(struct views *vs, struct view *v)
 }
 
 static void
+view_failed(struct views *vs, struct view *v, const char *error)
+{
+	if (err_is_denial(error))
+		alone_denied(vs, v, error);
+	else
+		alone_failed(vs, v, error);
+}
+
+static void
 each_reverse(struct views *vs, const char *error)
 {
 	struct view	*v;
@@ -254,7 +268,7 @@ each_reverse(struct views *vs, const char *error)
 		if (v->kind != VIEW_REVERSE)
 			continue;
 		if (error != NULL)
-			alone_failed(vs, v, error);
+			view_failed(vs, v, error);
 		else
 			reverse_update(vs, v);
 	}
@@ -444,8 +458,14 @@ follow_failed(struct follow *f, const char *error)
 	f->index = 0;
 	wait_until(f, vs->ops.now(vs->ops.arg) + ms / 2 +
 	    rng_below(&vs->rng, (uint32_t)ms / 2 + 1));
+	/* The token that a prepared query lacks can be the query's own. */
+	if (err_is_acl_not_found(error) && f->kind != FOLLOW_QUERY &&
+	    strcmp(follow_dc(f), vs->dc) == 0)
+		vs->ops.not_found(NULL, vs->ops.arg);
+	if (f->view == NULL && err_is_denial(error))
+		reverse_forget(vs);
 	if (f->view != NULL)
-		alone_failed(vs, f->view, error);
+		view_failed(vs, f->view, error);
 	else
 		each_reverse(vs, error);
 }
@@ -457,7 +477,7 @@ static bool
 no_such_query(const struct follow *f, const char *error)
 {
 	return (f->kind == FOLLOW_EXPLAIN || f->kind == FOLLOW_QUERY) &&
-	    strstr(str_or(error, ""), "Query not found") != NULL;
+	    err_is_query_not_found(error);
 }
 
 static void
@@ -478,8 +498,7 @@ query_gone(struct follow *f)
 static bool
 unread_query(struct follow *f, const char *error)
 {
-	if (f->kind != FOLLOW_EXPLAIN ||
-	    strstr(str_or(error, ""), "Permission denied") == NULL)
+	if (f->kind != FOLLOW_EXPLAIN || !err_is_permission_denied(error))
 		return false;
 	f->ordered = true;
 	f->kind = FOLLOW_QUERY;
@@ -514,7 +533,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		return;
 	}
 	if (status != CALL_OK) {
-		follow_failed(f, str_or(error, "no answer"));
+		follow_failed(f, str_or(error, "no response"));
 		return;
 	}
 	if (take[kind](f, body, len, &n, &why) == -1) {

@@ -11,6 +11,7 @@
 #include "catalogd/views/health.h"
 #include "catalogd/views/said.h"
 #include "catalogd/views/views.h"
+#include "common/base/rng.h"
 
 enum follow_kind {
 	FOLLOW_SERVICE, FOLLOW_NODE, FOLLOW_NODES, FOLLOW_ADDR,
@@ -70,7 +71,7 @@ struct views {
 	struct said		*said;
 	struct health		*health;
 	bool			 corrects;	/* views_correct() */
-	bool			 guarded;	/* views_guard() */
+	bool			 guarded, acls;	/* views_guard() */
 	bool			 frozen;	/* views_frozen() */
 	bool			 news;		/* of agents, not looked at */
 	uint64_t		 due;		/* when the next view needs no
@@ -95,12 +96,16 @@ void follow_again(struct follow *);
 void view_error(struct views *, struct view *, const char *error, bool said);
 /* Sends a view to the workers that do not have it yet. */
 void view_tell(struct views *, struct view *, const struct msg_view *);
+/* Drops the list of nodes that reverse views are made of. */
+void reverse_forget(struct views *);
 /* Updates a reverse view from the list of nodes. */
 void reverse_update(struct views *, struct view *);
 
 /* views_alone.c */
 /* There is no answer: tells what agents know, or the error. */
 void alone_failed(struct views *, struct view *, const char *error);
+/* A server has denied the query: there is nothing left to correct. */
+void alone_denied(struct views *, struct view *, const char *error);
 /* A server has answered with m, which is corrected if that is needed. */
 void alone_answered(struct views *, struct view *, struct msg_view *m);
 void alone_forget(struct views *, struct view *);

@@ -2,7 +2,8 @@
  * Values that are no struct of ours: anything, between JSON and msgpack; and
  * instants, between their numbers and RFC 3339.
  */
-#include "common/time64.h"
+#include "common/base/duration.h"
+#include "common/base/time64.h"
 
 #include <errno.h>
 #include <stdio.h>
@@ -10,9 +11,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/mp.h"
+#include "common/codec/msgpack.h"
 #include "common/schema/walk.h"
-#include "common/util.h"
 
 /* From 0001-01-01 to 1970-01-01. */
 #define YEAR1_TO_UNIX 62135596800ll

@@ -1,6 +1,6 @@
 /*
  * Structs by their tables: freeing, copying, comparing, and small hands for
- * the containers.  The encodings are in schema_mp.c and schema_json.c.
+ * the containers.  The encodings are in schema_msgpack.c and schema_json.c.
  */
 #include <malloc.h>
 #include <stdlib.h>
@@ -8,7 +8,7 @@
 
 #include "common/schema/schema.h"
 #include "common/schema/walk.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 const struct kind_info kinds[] = {
 	[K_STR] =	{ SHAPE_VALUE, K_STR, sizeof(char *) },

@@ -25,8 +25,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/json.h"
-#include "common/wire.h"
+#include "common/codec/json.h"
+#include "common/base/buf.h"
 
 /*
  * nil is kept apart from empty: `set` is false for nil.  (An agent compares

@@ -11,7 +11,8 @@
 
 #include "common/schema/schema.h"
 #include "common/schema/walk.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 
 /* ---- out ---- */
 
@@ -528,6 +529,7 @@ refuse_key(const struct input *in, const struct step *step,
 
 	if (!(in->flags & SJ_FOLD))
 		return refuse(in, step, j, "unknown key");
+	/* Clients and err_is_unknown_field() match on this text. */
 	snprintf(why, sizeof(why), "json: unknown field \"%s\"", j->key);
 	return refuse(in, step, j, why);
 }

@@ -29,7 +29,7 @@ WRITERS = 16
 SMALL, BIG = 18000, 120         # beyond the entries of a snapshot; two more segments
 BIG_BYTES = 60000
 OWN = re.compile(r"catalog/(services|checks)/")
-ANOTHER = "another host has its name"
+ANOTHER = "replaced by another host with the same name"
 REMEDY = re.compile(r"\bmv |\brm |remove|delete|give |discoctl |-data-dir", re.I)
 KIDS = ("gossipd", "rpcd", "catalogd", "checkd", "dnsd", "apid", "execd")
 

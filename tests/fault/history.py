@@ -30,6 +30,7 @@ LOCKS = 3
 TTL_S, DELAY_S = 4, 1
 SESSION_NODE = "anchor"     # the caller registers it
 DNS_EVERY_S, DNS_TIMEOUT_S = 0.05, 10
+HEADERS = {"X-Consul-Token": os.environ.get("CONSUL_HTTP_TOKEN", "")}
 
 
 def now():
@@ -54,7 +55,7 @@ class Client:
                 self.conn = None
                 raise Refused
         try:
-            self.conn.request(method, path, body)
+            self.conn.request(method, path, body, HEADERS)
             r = self.conn.getresponse()
             return r.status, r.read()
         except (OSError, http.client.HTTPException):

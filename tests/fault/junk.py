@@ -36,7 +36,7 @@ def links(pid):
 
 
 def number(name):
-    with open("common/imsg.def") as f:
+    with open("common/privsep/imsg.def") as f:
         return int(re.search(rf"^IMSG\({name},\s*(\d+),", f.read(), re.M)[1])
 
 

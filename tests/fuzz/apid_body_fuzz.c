@@ -6,12 +6,12 @@
  */
 #include <stdlib.h>
 
-#include "apid/spelling.h"
-#include "apid/syntax.h"
-#include "common/schema/acl.h"
-#include "common/schema/agent.h"
-#include "common/schema/rpc.h"
-#include "common/util.h"
+#include "apid/v1/agent_register_keys.h"
+#include "apid/http/json_errors.h"
+#include "common/types/acl.h"
+#include "common/types/agent.h"
+#include "common/types/rpc.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -10,10 +10,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apid/apid.h"
-#include "apid/head.h"
-#include "common/schema/state.h"
-#include "common/util.h"
+#include "apid/http/header_check.h"
+#include "apid/http/response.h"
+#include "apid/http/server.h"
+#include "apid/routes.h"
+#include "apid/rpc/coalesce.h"
+#include "apid/rpc/response_cache.h"
+#include "apid/rpc/retry.h"
+#include "apid/setup.h"
+#include "common/base/util.h"
+#include "common/types/kv_session.h"
 
 #define ROUTE "/v1/kv/"
 
@@ -28,7 +34,14 @@ static struct {
 	void		*arg;
 } asked;
 
-/* In place of common/call.c's. */
+/* In place of common/privsep/call.c's. */
+struct calls *
+calls_new(struct ev *ev)
+{
+	(void)ev;
+	return NULL;
+}
+
 struct call *
 call_start(struct calls *calls, const struct msg_call *m, const void *body,
     size_t len, uint64_t timeout_ms, call_fn *fn, void *arg)
@@ -133,15 +146,6 @@ request_clear(struct request *r)
 	wb_free(&r->answer);
 	free(r->path);
 	free(r->method_text);
-}
-
-static void
-apid_clear(struct apid *a)
-{
-	ev_job_free(a->fresh_job);
-	ev_timer_free(a->same.forget);
-	same_forget(a);
-	wb_free(&a->same.asked);
 }
 
 /* ---- what is asked for ---- */
@@ -294,9 +298,8 @@ check_reply(const struct request *r)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
-	static struct ev	*ev;
+	static struct apid	 a;
 	const uint8_t		*end = memchr(data, '\n', n);
-	struct apid		 a = { 0 };
 	struct listener		 l = { .kind = SOCK_HTTP_TCP };
 	struct request		 r;
 	char			*line, *uri;
@@ -310,14 +313,15 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 		free(line);
 		return 0;
 	}
-	if (ev == NULL)
-		ev = ev_new();
-	a.ev = ev;
+	if (a.ev == NULL) {
+		apid_setup(&a, ev_new());
+		retry_link(a.retry, PROC_CATALOGD, true);
+	}
 	end = end == NULL ? data + n : end + 1;
 	request_init(&r, &a, line, end, (size_t)(data + n - end));
 	r.listener = &l;
 	dispatch(&r);
-	steady_ask(&a);
+	coalescer_flush(a.coalescer);
 	if ((asked.n > 0) == r.answered)
 		abort();
 	if (asked.n > 0) {
@@ -329,7 +333,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	}
 	check_reply(&r);
 	request_clear(&r);
-	apid_clear(&a);
+	same_forget(&a);
 	free(line);
 	return 0;
 }

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apid/asker.h"
-#include "apid/params.h"
-#include "common/util.h"
+#include "apid/http/caller.h"
+#include "apid/http/params.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

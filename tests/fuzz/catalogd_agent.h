@@ -14,22 +14,6 @@ static void no_check(const struct msg_check *m, void *a) { (void)m; (void)a; }
 static void no_id(const char *id, void *a) { (void)id; (void)a; }
 static void nothing(void *a) { (void)a; }
 
-static int
-saved_service(const struct local_service *s, void *a)
-{
-	(void)s;
-	(void)a;
-	return 0;
-}
-
-static int
-saved_check(const struct local_check *c, void *a)
-{
-	(void)c;
-	(void)a;
-	return 0;
-}
-
 static void
 no_state(const char *id, const char *status, const char *output, int64_t ttl,
     void *a)
@@ -53,8 +37,10 @@ static inline struct agent *
 agent_make(void)
 {
 	static const struct agent_ops	 ops = {
-		no_check, no_id, saved_service, saved_check, no_id, no_id,
-		no_state, no_id, nothing, no_log, NULL
+		.check_set = no_check, .check_remove = no_id,
+		.drop_service = no_id, .drop_check = no_id,
+		.save_state = no_state, .drop_state = no_id,
+		.changed = nothing, .log = no_log
 	};
 	struct conf_catalog		 cat = { .script_checks_http = true };
 	struct conf_agent		 conf = { .node_name = NULL };

@@ -9,12 +9,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/consul_log.h"
-#include "catalogd/server/consul_parts.h"
+#include "catalogd/server/snapshot/consul_raftdb.h"
+#include "catalogd/server/snapshot/consul_chunks.h"
 #include "catalogd/store/store.h"
-#include "common/log.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 
 #define PAGE 4096
 #define META 16

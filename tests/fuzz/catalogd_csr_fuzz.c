@@ -5,7 +5,7 @@
 #include <stdlib.h>
 
 #include "catalogd/ca/ca.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 #define CLUSTER "f1979616-f962-7096-a1a2-ba7692c48296"
 
@@ -15,7 +15,10 @@ static void
 sign(const struct ca_request *r)
 {
 	static struct ca	 ca;
-	struct ca_terms		 t = { CLUSTER, NULL, 9, 1766390400, 3600 };
+	struct ca_terms		 t = {
+		.cluster = CLUSTER, .serial = 9,
+		.now_s = 1766390400, .life_s = 3600
+	};
 	struct ca_facts		 f;
 	char			*cert, err[256];
 
@@ -36,11 +39,11 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	char			*pem = xmemdup_str(p, n), err[256] = "";
 
 	if (ca_request_read(pem, &r, err, sizeof(err)) == 0) {
-		if (str_empty(r.name) || str_empty(r.datacenter))
+		if (str_empty(r.id.name) || str_empty(r.id.datacenter))
 			abort();
-		(void)ca_request_server_name(&r, "consul");
+		(void)ca_request_check_names(&r, err, sizeof(err));
 		sign(&r);
-	} else if (*err == '\0' || r.csr != NULL || r.name != NULL)
+	} else if (*err == '\0' || r.csr != NULL || r.id.name != NULL)
 		abort();
 	ca_request_clear(&r);
 	free(pem);

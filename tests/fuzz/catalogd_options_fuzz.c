@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "catalogd/ca/ca_options.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/duration.h"
 
 #define HIDDEN "<hidden>"
 

@@ -10,7 +10,7 @@
 #include <zlib.h>
 
 #include "catalogd/store/store.h"
-#include "common/archive.h"
+#include "common/snapshot/archive.h"
 
 #define STATE_MAX (1u << 20)
 

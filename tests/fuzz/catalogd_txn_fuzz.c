@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "catalogd/store/store.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -11,12 +11,13 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
-static void
+static bool
 on_meta(uint64_t term, uint64_t vote, void *arg)
 {
 	(void)term;
 	(void)vote;
 	(void)arg;
+	return true;
 }
 
 static void
@@ -63,8 +64,9 @@ on_apply(uint64_t index, const uint8_t *p, size_t n, void *tag, void *arg)
 }
 
 static void
-on_lost(void *tag, void *arg)
+on_lost(void *tag, bool logged, void *arg)
 {
+	(void)logged;
 	(void)tag;
 	(void)arg;
 }

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "checkd/h1.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

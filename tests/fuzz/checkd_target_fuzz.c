@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/url.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/url_redact.h"
 #include "checkd/outcome.h"
 #include "checkd/target.h"
 

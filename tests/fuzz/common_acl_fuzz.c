@@ -6,8 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/acl.h"
-#include "common/util.h"
+#include "common/acl/acl.h"
+#include "common/acl/catalog_rules.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -76,6 +77,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct acl	*old;
 
 	ask_pieces(acl_of(text, ACL_SYNTAX_CURRENT), text);
+	ask_pieces(acl_catalog_decode(data, size), text);
+	free(acl_rules_warning(text, ACL_SYNTAX_CURRENT));
 	old = acl_of(text, ACL_SYNTAX_OLD);
 	current = acl_rules_translate(text, &why);
 	if ((current == NULL) != (why != NULL) || (old != NULL && why != NULL))

@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "common/delta.h"
+#include "common/base/delta.h"
 
 #define RESULT_MAX 65536
 

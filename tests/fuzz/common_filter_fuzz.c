@@ -4,10 +4,10 @@
  */
 #include <stdlib.h>
 
-#include "common/filter.h"
-#include "common/schema/agent.h"
-#include "common/schema/rpc.h"
-#include "common/util.h"
+#include "common/filter/filter.h"
+#include "common/types/agent.h"
+#include "common/types/rpc.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/hcl.h"
+#include "common/codec/hcl.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "common/frame.h"
+#include "common/privsep/frame.h"
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -24,7 +24,7 @@ on_frame(const struct imsg *m, void *arg)
 	const char	*why;
 
 	if (imsg_check(m->type, c->peer, c->self, m->len, m->fd != -1,
-	    &why) == -1)
+	    &why) != IMSG_CHECK_OK)
 		abort();
 	if (m->fd != -1)
 		close(m->fd);

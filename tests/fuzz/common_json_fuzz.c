@@ -4,12 +4,12 @@
  */
 #include <stdlib.h>
 
-#include "common/json.h"
-#include "common/schema/agent.h"
-#include "common/schema/conf.h"
-#include "common/schema/rpc.h"
+#include "common/codec/json.h"
+#include "common/types/agent.h"
+#include "common/types/conf.h"
+#include "common/types/rpc.h"
 #include "common/schema/walk.h"
-#include "common/util.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -4,8 +4,8 @@
  */
 #include <stdlib.h>
 
-#include "common/json.h"
-#include "common/mp.h"
+#include "common/codec/json.h"
+#include "common/codec/msgpack.h"
 #include "common/schema/walk.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

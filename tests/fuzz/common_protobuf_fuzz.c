@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/protobuf.h"
-#include "common/schema/auto_config.h"
-#include "common/util.h"
+#include "common/schema/schema_protobuf.h"
+#include "common/types/auto_config.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/proxy.h"
-#include "common/util.h"
+#include "common/model/proxy.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/regex.h"
-#include "common/util.h"
+#include "common/codec/regex.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -5,12 +5,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
-#include "common/schema/agent.h"
-#include "common/schema/conf.h"
-#include "common/schema/msg.h"
-#include "common/schema/rpc.h"
-#include "common/util.h"
+#include "common/codec/json.h"
+#include "common/types/agent.h"
+#include "common/types/conf.h"
+#include "common/types/msg.h"
+#include "common/types/rpc.h"
+#include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "discod/config.h"
-#include "discod/config_parts.h"
+#include "common/base/util.h"
+#include "discod/config/config.h"
+#include "discod/config/config_int.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/rng.h"
 #include "dnsd/answer.h"
 #include "dnsd/outside.h"
 

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/keep.h"
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);

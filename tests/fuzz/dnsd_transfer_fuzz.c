@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/query_log.h"
 #include "dnsd/rrl.h"
 #include "dnsd/xfr.h"

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossipd/lzw.h"
+#include "gossipd/swim/lzw.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

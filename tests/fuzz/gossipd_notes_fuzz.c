@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "gossipd/notes.h"
+#include "gossipd/serf/notes.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -2,6 +2,7 @@
  * Datagrams into a node of three: layers, bodies, what they change, and what
  * it sends because of them.  The clock moves with the input.
  */
+#include "common/base/duration.h"
 #include "tests/fuzz/gossipd_world.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

@@ -4,7 +4,8 @@
  *
  * Records of a byte, what it is, a u16, how long, and as many bytes.
  */
-#include "gossipd/tags.h"
+#include "common/base/duration.h"
+#include "gossipd/swim/tags.h"
 #include "tests/fuzz/gossipd_world.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

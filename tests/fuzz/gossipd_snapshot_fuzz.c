@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "gossipd/snapshot.h"
+#include "common/base/util.h"
+#include "gossipd/serf/snapshot.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

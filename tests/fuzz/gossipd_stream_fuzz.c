@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "gossipd/packet.h"
-#include "gossipd/swim.h"
+#include "common/base/util.h"
+#include "gossipd/swim/packet.h"
+#include "gossipd/swim/swim.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -8,12 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "gossipd/consul.h"
-#include "gossipd/notes.h"
-#include "gossipd/packet.h"
-#include "gossipd/serf.h"
+#include "gossipd/serf/notes.h"
+#include "gossipd/swim/packet.h"
+#include "gossipd/serf/serf.h"
 
 struct world {
 	struct idents	*idents;
@@ -168,12 +169,13 @@ world_left(void *arg)
 	(void)arg;
 }
 
-static const char *
-world_save_keys(void *arg)
+static void
+world_save_keys(void *arg, const struct keyring *ring)
 {
 	struct world	*w = arg;
 
-	return ++w->saves % 3 == 0 ? "disk full" : NULL;
+	(void)ring;
+	serf_keys_saved(w->serf, ++w->saves % 3 == 0 ? "disk full" : NULL);
 }
 
 static void

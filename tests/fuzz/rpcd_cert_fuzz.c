@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "common/tls.h"
+#include "rpcd/tls_stream.h"
 #include "rpcd/cert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

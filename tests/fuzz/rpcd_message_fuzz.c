@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "common/mp.h"
+#include "common/codec/msgpack.h"
 #include "rpcd/rpc_stream.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

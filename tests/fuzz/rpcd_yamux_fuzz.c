@@ -5,7 +5,7 @@
  */
 #include <stdlib.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "rpcd/yamux.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

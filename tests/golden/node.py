@@ -137,7 +137,7 @@ class Node:
             try:
                 self.process.wait(STOP_S)
             except subprocess.TimeoutExpired:
-                self.process.kill()
+                self.kill()
         self.out.close()
 
     def kill(self):
@@ -148,6 +148,11 @@ class Node:
         for pid in pids:
             os.kill(pid, signal.SIGKILL)
         self.process.wait(STOP_S)
+        end = time.monotonic() + STOP_S     # The children hold ports, too.
+        while any(os.path.exists(f"/proc/{pid}") for pid in pids):
+            if time.monotonic() > end:
+                raise RuntimeError(f"a daemon has not ended within {STOP_S} s")
+            time.sleep(0.02)
         self.out.close()
 
     def tail(self):

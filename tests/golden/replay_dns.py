@@ -242,7 +242,8 @@ class Replay:
         finally:
             # the answers are there: nobody has to take leave
             for node in nodes.values():
-                node.process.kill()
+                if node.process.poll() is None:
+                    node.kill()
             for node in nodes.values():
                 node.stop()
                 self.done(node)

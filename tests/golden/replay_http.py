@@ -94,9 +94,11 @@ class Replay:
                       self.filled(record["path"]))
 
     def filled(self, text):
-        """{NAME.KEY} with what NAME was answered."""
+        """Adapts recorded text to this node, then fills in each {NAME.KEY}.
+        The order matters: a value from this node can look like a port."""
         return re.sub(r"\{([\w-]+)\.(\w+)\}",
-                      lambda m: str(self.answers.get(m[1], {}).get(m[2], "")), text)
+                      lambda m: str(self.answers.get(m[1], {}).get(m[2], "")),
+                      compare.localise(text, self.node))
 
     def body(self, record):
         if "repeat" in record:
@@ -107,7 +109,7 @@ class Replay:
         if "body_base64" in record:
             return base64.b64decode(record["body_base64"])
         body = record.get("body")
-        return compare.localise(self.filled(body), self.node) if body else body
+        return self.filled(body) if body else body
 
     def remember(self, name, text):
         self.texts[name] = text
@@ -122,7 +124,7 @@ class Replay:
     def send(self, record):
         node = self.others.get(record.get("on"), self.node)
         return node.request(
-            record["method"], compare.localise(self.path(record), self.node),
+            record["method"], self.path(record),
             self.body(record), record.get("headers"), record.get("gives_up", 90),
             record.get("lines"), record.get("unix", False))
 

@@ -1,5 +1,5 @@
 /*
- * common/acl.c for tests/interop/acl-rules: reads questions in JSON, one a
+ * common/acl/acl.c for tests/interop/acl-rules: reads questions in JSON, one a
  * line, and answers each with a line.
  *
  *	{"parse": TEXT, "old": BOOL}	the error, or null
@@ -15,9 +15,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/acl.h"
-#include "common/json.h"
-#include "common/util.h"
+#include "common/acl/acl.h"
+#include "common/codec/json.h"
+#include "common/base/util.h"
 
 #define PARTS_MAX 16
 

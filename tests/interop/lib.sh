@@ -1,6 +1,6 @@
 # What the tests with real Consul share.  Sourced after tests/lib.sh, by bash.
 
-[ -n "${CONSUL:-}" ] && [ -x "$CONSUL" ] || { echo "SKIPPED $0: CONSUL= does not name a Consul 1.8.7"; exit 0; }
+[ -n "${CONSUL:-}" ] && [ -x "$CONSUL" ] || skip_all "CONSUL= does not name a Consul 1.8.7"
 
 # consul_agent NODE ARGS...: in the background; its pid in CONSULPID.  Whom it is to
 # join may not listen yet, and Consul's next try would be half a minute later.

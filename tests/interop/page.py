@@ -74,11 +74,11 @@ return [...wrong];
 
 
 def views():
-    for view, word in (("now", "No service or node fails"), ("map", "from node2"), ("services", "web"), ("nodes", "node2"), ("checks", "serf"), ("kv", "Keys"),
+    for view, word in (("now", "No services or nodes are failing"), ("map", "from node2"), ("services", "web"), ("nodes", "node2"), ("checks", "serf"), ("kv", "Keys"),
                        ("members", "alive"), ("servers", "gossipd"), ("services/web", "8080"), ("nodes/node2", "web")):
         b.go("/ui/#/" + view)
         b.js("location.reload()")
-        within("%s is shown" % view, lambda: word.lower() in b.text().lower() and "Asking" not in b.text())
+        within("%s is shown" % view, lambda: word.lower() in b.text().lower() and "Loading" not in b.text())
         wrong = b.js(OUTLINE)
         told.told(wrong == [], "%s can be read aloud" % view, wrong)
         for width, height in (360, 740), (400, 800), (1200, 900):
@@ -168,16 +168,16 @@ def rows():
 def live(pid):
     b.go("/ui/")
     b.js("location.reload()")
-    within("first of all it says that nothing fails", lambda: "No service or node fails" in b.text())
+    within("first of all it says that nothing fails", lambda: "No services or nodes are failing" in b.text())
     b.js("window.mark = 1")
     os.kill(pid, signal.SIGTERM)
     within("a service fails, and the page says so by itself, with the reason", lambda:
-           "1 service fails" in b.text() and "no instance passes" in b.text() and "connection refused" in b.text())
+           "1 service is failing" in b.text() and "no healthy instances" in b.text() and "connection refused" in b.text())
     told.told(b.js("return window.mark") == 1, "without being loaded again")
     told.told(b.js("return document.querySelector('main time') !== null") and "before" not in b.text(),
               "and since when", b.text()[:300])
-    told.told(b.js("return document.title").startswith("1 service fails"), "as its title does")
-    within("the last hour has it, too", lambda: "The last hour" in b.text() and "passing → " in b.text())
+    told.told(b.js("return document.title").startswith("1 service is failing"), "as its title does")
+    within("the last hour has it, too", lambda: "Changes in the last hour" in b.text() and "passing → " in b.text())
     b.go("/ui/#/services/web")
     within("the instance has the check's output", lambda: "connection refused" in b.text())
     within("and the service's day in words", lambda: "failing since" in b.text() and "unknown until" in b.text())
@@ -201,7 +201,7 @@ def own():
         b.go("/ui/#/" + view)
         within("latency and last runs: %s" % view, lambda: b.js(
             "document.querySelectorAll('summary').forEach(s => { if (!s.parentElement.open) s.click(); });"
-            "return /took .*s, .* ago, next in .*passing \\d+ in a row/.test(document.getElementById('main').innerText)"))
+            "return /Last run: .* ago. Duration: .*s. Next run: in .*passing results: \\d+/.test(document.getElementById('main').innerText)"))
     agent("PUT", "/v1/agent/service/deregister/own")
 
 

@@ -34,11 +34,11 @@ try:
     b.js("window.mark = 1")
     within("with a server all pass", lambda: line() == "" and all(has("node%d" % n, "passing") for n in (1, 2, 3)))
 
-    within("without one a line says so, and since when", lambda: "No server has led since " in line() and "node1" in line())
+    within("without one a line says so, and since when", lambda: "has had no leader since " in line() and "node1" in line())
     within("a server that died has failed", lambda: has("node1", "critical") and has("node3", "passing"))
     within("and so has a client", lambda: has("node3", "critical") and has("node2", "passing"))
     b.go("/ui/#/now")
-    within("the first view sums it up", lambda: "1 service and 2 nodes fail" in b.text() and has("web", "1 of 2 fail"))
+    within("the first view sums it up", lambda: "1 service and 2 nodes are failing" in b.text() and has("web", "1 of 2 failing"))
     b.go("/ui/#/services")
     within("its service has an instance that fails", lambda: has("web", "critical") and has("own", "passing"))
 

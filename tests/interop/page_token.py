@@ -45,7 +45,7 @@ def limited():
 
 def nothing():
     b.go("/ui/")
-    within("who sees nothing is not told that all is well", lambda: "Nothing fails that this token may see" in b.text())
+    within("who sees nothing is not told that all is well", lambda: "No failures are visible with your permissions" in b.text())
 
 
 def refused():
@@ -83,7 +83,7 @@ def another(secret):
     by_keyboard(secret)
     within("what the next token may not see is gone", lambda: "hidden value" not in
            b.js("return document.documentElement.outerHTML + (document.getElementById('value')?.value || '')"))
-    within("which is said", lambda: "Refused" in b.text())
+    within("which is said", lambda: "denied the request" in b.text())
     b.keys("Escape")
     b.go("/ui/#/kv/app/")
     within("what it may see is shown", lambda: "one" in b.text())

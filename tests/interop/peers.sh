@@ -2,6 +2,6 @@
 
 # peer NAME: it is in PATH or where `mk/deps peers` puts it; else its test is left out.
 peer() {
-	PATH=$PATH:$(cd "$BUILD" && pwd)/peers/conda/bin
-	command -v "$1" >/dev/null || { echo "SKIPPED $0: no $1 (mk/deps peers)"; exit 0; }
+	PATH=$PATH:$PEERS/conda/bin
+	command -v "$1" >/dev/null || skip_all "no $1 (mk/deps peers)"
 }

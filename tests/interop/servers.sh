@@ -36,7 +36,7 @@ start() { # NODE
 	fi
 }
 kill9() { # NODE
-	if [ "$(kind_of "$1")" = disco ]; then crash_agent "$1"; else kill -9 "$(cat "$T/$1/consul.pid")"; fi
+	if [ "$(kind_of "$1")" = disco ]; then crash_agent "$1"; else kill_wait -KILL "$(cat "$T/$1/consul.pid")"; fi
 }
 has_ended() { # NODE
 	if [ "$(kind_of "$1")" = disco ]; then ended "$1"; else stopped "$(cat "$T/$1/consul.pid")"; fi
@@ -243,14 +243,14 @@ if [ "$SERVERS" = consul ]; then
 fi
 
 say "checks and maintenance"
-kill "$(cat "$T/node4/web.pid")"
+kill_wait "$(cat "$T/node4/web.pid")"
 eventually "HTTP: critical" check_is node4 web critical
 eventually "the API's, too" check_is node4 api critical
 eventually "not in DNS any more" dns_are web.service.consul 10.0.0.6
 python3_web node4
 eventually "and back" check_is node4 web passing
 eventually "in DNS" dns_are web.service.consul 10.0.0.5 10.0.0.6
-kill "$(cat "$T/node5/web.pid")"
+kill_wait "$(cat "$T/node5/web.pid")"
 eventually "TCP: critical" check_is node5 db critical
 eventually "HTTP, too" check_is node5 web critical
 python3_web node5
@@ -305,7 +305,7 @@ kill9 node5
 eventually "it is critical" check_is node5 serfHealth critical
 eventually "as who waits for it sees" saw "CHECK node5/serfHealth critical"
 eventually "out of DNS" dns_are web.service.consul 10.0.0.5
-eventually "its locks are free" sh -c "! ip netns exec $(ns node4) curl -s '127.0.0.1:8500/v1/kv/lk/?recurse' | grep -q $FIVE"
+eventually "its locks are free" omits "$FIVE" on node4 curl -sf '127.0.0.1:8500/v1/kv/lk/?recurse'
 check "its session has ended" is "[]" api node4 GET "/v1/session/info/$FIVE"
 eventually "as failed it was seen" saw "MEMBER node5 failed"
 start node5
@@ -326,7 +326,7 @@ say "an agent and a server leave, and come back"
 explained 30
 check "leave of an agent" cmd node5 leave
 eventually "it has ended" has_ended node5
-eventually "out of the catalog" is "" sh -c "ip netns exec $(ns node4) curl -s 127.0.0.1:8500/v1/catalog/nodes | jq -r '.[] | select(.Node == \"node5\").Node'"
+eventually "out of the catalog" like 'all(.Node != "node5")' http node4 /v1/catalog/nodes
 eventually "out of DNS" dns_are db.service.consul
 for n in node4 $VIEW; do check "left, as $n has it" members_are $n "node5 left" 1; done
 for s in "MEMBER node5 left" "CHECK node5/serfHealth gone" "SERVICE node5/web gone" "NODE node5 gone"; do eventually "which was seen: $s" saw "$s"; done
@@ -336,7 +336,7 @@ explained 30
 check "leave of a server" cmd "$F" leave
 eventually "it has ended" has_ended "$F"
 eventually "the others have a leader" one_leader "$VIEW" "$L"
-eventually "out of the catalog" is "" sh -c "ip netns exec $(ns node4) curl -s 127.0.0.1:8500/v1/catalog/nodes | jq -r '.[] | select(.Node == \"$F\").Node'"
+eventually "out of the catalog" like "all(.Node != \"$F\")" http node4 /v1/catalog/nodes
 for s in "MEMBER $F left" "CHECK $F/serfHealth gone" "SERVICE $F/consul gone" "NODE $F gone"; do eventually "which was seen: $s" saw "$s"; done
 start "$F"
 eventually "back, it is one of them" one_leader node1 node2 node3
@@ -412,8 +412,8 @@ say "logs"
 cat >"$T/allowed" <<'E'
 window	No known Consul servers	an agent that was just started has not met one
 window	No cluster leader	there is none until the others have elected one, or the one that was asked is leaving
-window	no server knows a leader	the same
-window	rpc error making call: (EOF|stream closed)	what was asked of the one that was killed, or passed on to it; a write is not sent twice
+window	no cluster leader; entering degraded mode	the same
+window	rpc error making call: (EOF|stream closed|session shutdown)	what was asked of the one that was killed, or passed on to it; a write is not sent twice
 window	failed to get conn: (dial tcp .*connection refused|rpc error: lead thread)	the one that was killed, until another leads
 window	broken pipe	what Consul's agents still wrote to the one that was killed
 window	agent.server.raft: .*(connection refused|broken pipe|reset by peer|EOF)	Consul's servers, about the one that is down
@@ -422,18 +422,17 @@ window	agent.server.raft: peer has newer term, stopping replication	a Consul ser
 window	agent.server.rpc: multiplex conn accept failed: .*(reset by peer|EOF)	Consul's servers, about calls of the one that was killed
 window	memberlist: .*use of closed network connection	a Consul server that leaves
 window	memberlist: .*(connection refused|reset by peer|EOF|i/o timeout)	Consul's agents, about the one that is down
-window	dnsd: .*catalogd is away	of the suite that was killed, or stops, catalogd was the first to go
+window	dnsd: .*catalogd is down	of the suite that was killed, or stops, catalogd was the first to go
 window	(leadership lost while committing log|node is not the leader)	a Consul leader that leaves, or that others have replaced
-window	raft: server .*: no connection	disco's servers, about the one that is down
-window	coordinate: not sent	there is no leader
+window	raft: no connection to server	disco's servers, about the one that is down
+window	cannot send the network coordinate	there is no leader
 window	anti-entropy: failed to sync remote state: rpc error	the same
-window	rpcd: server .*: no connection: .*connection refused	the one that was killed, until gossip knows
+window	rpcd: server .*: cannot connect: .*connection refused	the one that was killed, until gossip knows
 window	suspect -> failed	the one that was killed
-window	discod is gone: stopping	the children of the one that was killed, if they live to see it
+window	lost the link to discod; stopping	the children of the one that was killed, if they live to see it
 window	refuted	by the one that came back: what the others still said of it
 always	anti-entropy sync of federation state: .*(context canceled|not the leader|leadership lost)	Consul's servers among themselves; agents have no part in it
-always	missed its TTL	the schedule stops its heartbeat
-always	bootstrap_expect > 0: expecting 3 servers	as in Consul, at each start
+always	critical: TTL expired	the schedule stops its heartbeat
 E
 # On busy processors agents miss each other's pings, too.  One that stops answering
 # fails for the others, and that is judged above.

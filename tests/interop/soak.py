@@ -385,7 +385,7 @@ class Run:
             own = r"member %s: .*not refuted in" if a.kind == "disco" else "Marking %s as failed"
             if re.search(own % member, line):
                 who.add(a)
-            said = re.search(r"member %s: .* -> failed: by word of (\S+)" % member, line)
+            said = re.search(r"member %s: .* -> failed: according to (\S+)" % member, line)
             if said and said.group(1) in self.by_name:
                 who.add(self.by_name[said.group(1)])
         return who, lines
@@ -451,7 +451,7 @@ class Run:
             if any(d[0] <= when <= (d[1] or when) + LEARN_S for d in a.down):
                 continue
             mine = [l for b, _, l in self.lines_about(member, when - 30, when + 2) if b is a]
-            if not any(re.search(r"suspected by|by word of|not refuted", l) for l in mine):
+            if not any(re.search(r"suspected by|according to|not refuted", l) for l in mine):
                 self.error("%s shows %s failed and its log does not say who suspected it"
                            % (a.name, member))
 

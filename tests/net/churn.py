@@ -20,6 +20,7 @@ from told import told
 SECONDS, ROUNDS, DAEMONS = float(sys.argv[1]), int(sys.argv[2]), sys.argv[3]
 AGENTS = ("10.0.0.2", "10.0.0.3")       # a server and a client
 HANGS_S = 180
+CLOSE_WAIT = "08"                       # in /proc/net/tcp
 # What an allocator keeps of its own accord; a leak passes it in time.
 SLACK_KB, SLACK_FDS = 256, 8
 
@@ -147,7 +148,21 @@ class Daemon:
         self.name, self.pid = "%s of %s" % (program, node), int(pid)
         self.kb, self.fds = [], []
 
+    def abandoned(self):
+        """Does its host have an HTTP connection that only the client has closed?"""
+        for table in ("tcp", "tcp6"):
+            with open("/proc/%d/net/%s" % (self.pid, table)) as f:
+                if any(x[1].endswith(":%04X" % 8500) and x[3] == CLOSE_WAIT for x in map(str.split, f)):
+                    return True
+        return False
+
     def look(self):
+        # An agent notices only after a second that a waiting reader has left.
+        deadline = time.monotonic() + HANGS_S
+        while self.abandoned():
+            if time.monotonic() > deadline:
+                raise RuntimeError("%s: the connections of readers that left stay open" % self.name)
+            time.sleep(0.05)
         with open("/proc/%d/smaps_rollup" % self.pid) as f:
             self.kb.append(sum(int(x.split()[1]) for x in f if x.startswith("Anonymous:")))
         self.fds.append(len(os.listdir("/proc/%d/fd" % self.pid)))

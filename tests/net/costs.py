@@ -1,7 +1,7 @@
 """
 Agents that ask the servers for more than anybody needs, by the network's own
 calls: costs.py HOST CASE.  A call is a header and a body of msgpack, one after
-the other on a connection that began with a zero byte (docs/protocol/rpc.md).
+the other on a connection that began with a zero byte (docs/internals/protocol/rpc.md).
 """
 import gzip
 import hashlib
@@ -141,12 +141,19 @@ def archive(state):
     return gzip.compress(out.getvalue(), 9)
 
 
+def oversized():
+    """The start of an archive that announces more state than the limit."""
+    info = tarfile.TarInfo("state.bin")
+    info.size = 2**30 + 1
+    return gzip.compress(info.tobuf(tarfile.USTAR_FORMAT) + bytes(50 * MB), 9)
+
+
 def restores():
     header = b"\x81\xa9LastIndex\x01"
-    for what, state, words in (
-            ("300 MB of zeros", header + bytes(300 * MB), "expands"),
-            ("records of a few bytes", header + b"".join(b"\x02\x81\xa3Key\xa6%06x" % i for i in range(3000000)), "more records")):
-        b = archive(state)
+    short = b"".join(b"\x02\x81\xa3Key\xa6%06x" % i for i in range(3000000))
+    for what, b, words in (
+            ("more than 1 GiB of state", oversized(), "larger than"),
+            ("records of a few bytes", archive(header + short), "too many records")):
         status, text = http_ask("PUT", "/v1/snapshot", b)
         told(status == 500 and words in text, "refused: %s in %d kB" % (what, len(b) // 1024), (status, text[:200]))
     told(http_ask("GET", "/v1/kv/t/1?raw")[0] == 200, "what was there is there")

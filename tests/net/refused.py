@@ -13,11 +13,12 @@ import sys
 sys.path.append("tests")
 import told
 
-ROW = re.compile(r'\t\{ (PATH_KV|"[^"]+"),\s+([A-Z_ |\s]+?),\s+([A-Z_]+),\s+(ep_\w+),\s+(?:NULL|"[^"]+") \},')
+ROW = re.compile(r'\t\{ (PATH_KV|"[^"]+"),\s+([A-Z_ |\s]+?),\s+([A-Z_]+),\s+(ep_\w+),\s+(?:[A-Z_]+|"[^"]+") \},')
 WORD = re.compile("hidden")
 SESSION = "hidden-session"
 # What all may know: who leads, which datacenters there are; and what nobody has here.
-OPEN = {"/v1/status/leader", "/v1/status/peers", "/v1/catalog/datacenters", "/v1/coordinate/datacenters"}
+OPEN = {"/v1/status/leader", "/v1/status/peers", "/v1/catalog/datacenters", "/v1/coordinate/datacenters",
+        "/v1/disco/caller"}
 # Ends of paths that lead to what is there.
 ENDS = {"/v1/agent/service/": "hidden-id", "/v1/agent/service/deregister/": "hidden-id",
         "/v1/agent/service/maintenance/": "hidden-id?enable=true", "/v1/agent/health/service/id/": "hidden-id",

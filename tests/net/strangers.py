@@ -38,6 +38,8 @@ def connect(kind):
 
 
 def text(t):
+    if len(t) > 255:
+        return b"\xda" + struct.pack(">H", len(t)) + t
     return (bytes([0xa0 | len(t)]) if len(t) < 32 else bytes([0xd9, len(t)])) + t
 
 
@@ -53,8 +55,8 @@ def call(method, request):
     s.sendall(packed({"Seq": 1, "ServiceMethod": method}) + packed(json.loads(request)))
     answer = s.recv(4096)
     at = answer.index(text(b"Error")) + 6
-    wide = answer[at] == 0xd9
-    n = answer[at + 1] if wide else answer[at] & 0x1f
+    wide = {0xd9: 1, 0xda: 2}.get(answer[at], 0)
+    n = int.from_bytes(answer[at + 1:at + 1 + wide], "big") if wide else answer[at] & 0x1f
     print(answer[at + 1 + wide:at + 1 + wide + n].decode())
 
 

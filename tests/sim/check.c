@@ -11,6 +11,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/duration.h"
 #include "tests/sim/sim.h"
 
 #define QUEUE_MAX	4096	/* or twice the members */

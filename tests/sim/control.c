@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "common/base/duration.h"
 #include "gossipd/consul.h"
 #include "tests/sim/sim.h"
 

@@ -11,9 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/duration.h"
+#include "common/base/rng.h"
 #include "common/schema/schema.h"
 #include "gossipd/consul.h"
-#include "gossipd/tags.h"
+#include "gossipd/swim/tags.h"
 #include "tests/sim/sim.h"
 
 #define CLOCK_START	(1000 * NS_PER_S)

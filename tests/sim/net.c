@@ -13,6 +13,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/duration.h"
+#include "common/base/rng.h"
 #include "tests/sim/sim.h"
 
 #define CRC_BYTES	5

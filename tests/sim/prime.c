@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "common/base/rng.h"
 #include "tests/sim/sim.h"
 
 static void

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/duration.h"
+#include "common/base/rng.h"
 #include "tests/sim/sim.h"
 
 static const uint64_t second = NS_PER_S;

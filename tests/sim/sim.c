@@ -10,6 +10,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/base/duration.h"
 #include "tests/sim/sim.h"
 
 #define JOBS_MAX 64

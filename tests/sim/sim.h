@@ -25,10 +25,12 @@
 #include <stdint.h>
 #include <bsd/sys/queue.h>
 
-#include "common/util.h"
-#include "gossipd/packet.h"
-#include "gossipd/serf_int.h"
-#include "gossipd/swim_int.h"
+#include "common/base/duration.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "gossipd/swim/packet.h"
+#include "gossipd/serf/serf_int.h"
+#include "gossipd/swim/swim_int.h"
 
 #define SIM_HOSTS_MAX	20000u
 #define NOBODY		UINT32_MAX

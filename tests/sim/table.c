@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/duration.h"
+#include "common/base/rng.h"
 #include "tests/sim/sim.h"
 
 #define SETTLE_MS	8000	/* until nobody repeats the last thing */

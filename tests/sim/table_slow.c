@@ -15,6 +15,7 @@
  */
 #include <stdio.h>
 
+#include "common/base/duration.h"
 #include "tests/sim/sim.h"
 
 struct variant { const char *name; bool lifeguard, disco; };

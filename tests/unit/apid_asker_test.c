@@ -2,8 +2,8 @@
  * Whose token a request has.
  */
 
-#include "apid/asker.h"
-#include "common/util.h"
+#include "apid/http/caller.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 /* Each as Consul 1.8.7 found it, or did not. */

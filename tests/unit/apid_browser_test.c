@@ -3,8 +3,8 @@
  */
 #include <stdbool.h>
 
-#include "apid/browser.h"
-#include "common/util.h"
+#include "apid/http/csrf.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define CHROME .connection = "keep-alive", .language = "en-US,en;q=0.9"

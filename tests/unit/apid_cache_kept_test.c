@@ -1,6 +1,7 @@
 /*
  * ?cached: what is kept apart, for how long, and how much of it.
  */
+#include "common/base/duration.h"
 #include "tests/unit/apid_cache_unit.h"
 
 #define ENTRIES 128

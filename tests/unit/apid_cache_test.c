@@ -2,6 +2,7 @@
  * ?cached: who is answered at once, with which age; what is asked anew, and
  * when.
  */
+#include "common/base/duration.h"
 #include "tests/unit/apid_cache_unit.h"
 
 START_TEST(first_waits_and_the_next_is_served_at_once)

@@ -9,10 +9,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apid/apid.h"
-#include "common/mp.h"
-#include "common/schema/rpc.h"
-#include "common/util.h"
+#include "apid/http/reply.h"
+#include "apid/http/response.h"
+#include "apid/rpc/agent_cache.h"
+#include "apid/rpc/coalesce.h"
+#include "apid/rpc/query_options.h"
+#include "apid/rpc/response_cache.h"
+#include "apid/rpc/retry.h"
+#include "apid/rpc/throttle.h"
+#include "common/codec/msgpack.h"
+#include "common/types/rpc.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define MINUTE_MS 60000
@@ -86,7 +94,7 @@ ev_timer_free(struct ev_timer *t)
 	free(t);
 }
 
-/* There are no turns here: a test ends them with steady_ask(). */
+/* There are no turns here: a test ends them with coalescer_flush(). */
 struct ev_job *
 ev_job_new(struct ev *ev, ev_timer_fn *fn, void *arg)
 {
@@ -136,6 +144,13 @@ struct call {
 };
 static TAILQ_HEAD(call_list, call) open_calls = TAILQ_HEAD_INITIALIZER(open_calls);
 UNUSED size_t nstarted;
+
+struct calls *
+calls_new(struct ev *ev)
+{
+	(void)ev;
+	return NULL;
+}
 
 struct call *
 call_start(struct calls *calls, const struct msg_call *m, const void *body,
@@ -269,6 +284,39 @@ same_answer(struct request *r, answered_fn *fn, const uint8_t *body, size_t len)
 	fn(r, body, len);
 }
 
+static const struct same_origin	*origin;
+
+void
+same_set_origin(struct apid *a, const struct same_origin *o)
+{
+	(void)a;
+	origin = o;
+}
+
+void
+same_set_coalesced(struct apid *a, bool coalesced)
+{
+	(void)a;
+	(void)coalesced;
+}
+
+void
+same_reserve_message(struct apid *a, struct wbuf *w, size_t len)
+{
+	(void)a;
+	(void)w;
+	(void)len;
+}
+
+static size_t	unread;		/* bytes of responses */
+
+size_t
+response_unread(const struct apid *a)
+{
+	(void)a;
+	return unread;
+}
+
 UNUSED size_t	ndirect;
 UNUSED uint64_t	direct_index;
 
@@ -334,7 +382,11 @@ setup(void)
 	apid.ev = &loop;
 	loop.now = 1000;
 	TAILQ_INIT(&loop.timers);
-	turns_init(&apid);
+	apid.retry = retry_new(&apid);
+	apid.throttle = throttle_new(&apid);
+	apid.coalescer = coalescer_new(&apid);
+	retry_link(apid.retry, PROC_CATALOGD, true);
+	retry_link(apid.retry, PROC_GOSSIPD, true);
 }
 
 /* Nobody asks for an hour: nothing may be left. */
@@ -350,6 +402,9 @@ teardown(void)
 		ev_timer_free(t);
 	}
 	free(apid.cache);
+	free(apid.retry);
+	free(apid.throttle);
+	free(apid.coalescer);
 }
 
 UNUSED void

@@ -4,7 +4,7 @@
 #include <check.h>
 #include <math.h>
 
-#include "apid/metrics.h"
+#include "apid/metrics/metrics.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(shows_the_last_whole_interval)

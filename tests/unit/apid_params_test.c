@@ -3,8 +3,8 @@
  */
 #include <stdlib.h>
 
-#include "apid/params.h"
-#include "common/util.h"
+#include "apid/http/params.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(first_of_repeated_keys_wins)

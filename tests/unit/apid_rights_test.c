@@ -2,7 +2,8 @@
  * Nobody gets what another token's owner was told: neither from the cache nor
  * by waiting beside him.
  */
-#include "apid/steady.h"
+#include "apid/rpc/coalesce.h"
+#include "common/base/duration.h"
 #include "tests/unit/apid_cache_unit.h"
 
 #define LARGE (1u << 20)
@@ -10,13 +11,6 @@
 static struct asker	one = { .token = (char []){ "one" } };
 static struct asker	two = { .token = (char []){ "two" } };
 static struct asker	root = { .admin = true };
-
-static void
-begin(void)
-{
-	setup();
-	TAILQ_INIT(&apid.parked);
-}
 
 static void
 ask_as(struct request *r, const struct asker *who, const char *name,
@@ -46,7 +40,7 @@ START_TEST(each_token_has_cached_answers_of_its_own)
 {
 	struct request	r;
 
-	begin();
+	setup();
 	ask_as(&r, &one, "web", 0);
 	ck_assert_str_eq(newest()->token, "one");
 	answer(7, "for one");
@@ -78,7 +72,7 @@ START_TEST(cached_answer_is_gone_when_its_token_is_refused)
 	size_t				 i;
 
 	for (i = 0; i < NELEM(errors); i++) {
-		begin();
+		setup();
 		ask_as(&r, &one, "web", 0);
 		answer(7, "secret");
 		ck_said(&r, "secret", "MISS", "none");
@@ -103,7 +97,7 @@ START_TEST(cached_answers_are_judged_anew_each_half_minute)
 {
 	struct request	r;
 
-	begin();
+	setup();
 	apid.http.acl = true;
 	ask_as(&r, &one, "web", 0);
 	answer(7, "text");
@@ -139,18 +133,20 @@ alike(const void *a, const void *b)
 
 static bool	each_turn;	/* has one question */
 
-static void
+static struct rpc_call *
 start(const struct asker *who, const char *name)
 {
 	struct service_request	q = { 0 };
+	struct rpc_call		*c;
 
 	str_set(&q.service_name, name);
-	(void)steady_start_shared(&apid, who, PROC_CATALOGD,
+	c = rpc_call_start(&apid, who, PROC_CATALOGD,
 	    "Health.ServiceNodes", &service_request_schema, &q, 60000, on_end,
 	    NULL, alike);
 	schema_clear(&service_request_schema, &q);
 	if (each_turn)
-		steady_ask(&apid);
+		coalescer_flush(apid.coalescer);
+	return c;
 }
 
 START_TEST(large_answer_is_shared_by_those_with_the_same_token)
@@ -158,7 +154,7 @@ START_TEST(large_answer_is_shared_by_those_with_the_same_token)
 	static const char *const	names[] = { "a", "b", "c" };
 	size_t				i;
 
-	begin();
+	setup();
 	each_turn = true;
 	for (i = 0; i < NELEM(names); i++) {	/* now known as large */
 		start(&one, names[i]);
@@ -188,18 +184,18 @@ END_TEST
 
 START_TEST(who_asks_in_the_same_turn_shares_with_the_same_token)
 {
-	begin();
+	setup();
 	start(&one, "a");
 	start(&two, "a");
 	start(&one, "a");
 	start(&one, "b");
 	start(&root, "a");
 	ck_assert_uint_eq(nopen(), 0);
-	steady_ask(&apid);
+	coalescer_flush(apid.coalescer);
 	ck_assert_uint_eq(nopen(), 4);
 	/* Who comes later is not told what was true before he asked. */
 	start(&one, "a");
-	steady_ask(&apid);
+	coalescer_flush(apid.coalescer);
 	ck_assert_uint_eq(nopen(), 5);
 	answer(1, "text");
 	ck_assert_uint_eq(nended, 2);
@@ -209,13 +205,37 @@ START_TEST(who_asks_in_the_same_turn_shares_with_the_same_token)
 }
 END_TEST
 
+START_TEST(shared_call_lasts_until_its_last_caller_cancels)
+{
+	struct rpc_call	*leader, *follower;
+
+	setup();
+	leader = start(&one, "a");
+	(void)start(&one, "a");
+	coalescer_flush(apid.coalescer);
+	rpc_call_cancel(leader);
+	answer(1, "text");
+	ck_assert_uint_eq(nended, 1);
+
+	leader = start(&one, "a");
+	follower = start(&one, "a");
+	coalescer_flush(apid.coalescer);
+	rpc_call_cancel(leader);
+	ck_assert_uint_eq(nopen(), 1);
+	rpc_call_cancel(follower);
+	ck_assert_uint_eq(nopen(), 0);
+	ck_assert_uint_eq(nended, 1);
+	teardown();
+}
+END_TEST
+
 START_TEST(only_catalogd_is_told_the_token)
 {
 	struct service_request	 q = { 0 };
 
-	begin();
-	(void)steady_start(&apid, &one, PROC_GOSSIPD, "Health.ServiceNodes",
-	    &service_request_schema, &q, 60000, on_end, NULL);
+	setup();
+	(void)rpc_call_start(&apid, &one, PROC_GOSSIPD, "Health.ServiceNodes",
+	    &service_request_schema, &q, 60000, on_end, NULL, NULL);
 	ck_assert_str_eq(newest()->token, "");
 	answer(1, "text");
 }
@@ -227,4 +247,5 @@ UNIT_MAIN("apid_rights",
     cached_answers_are_judged_anew_each_half_minute,
     large_answer_is_shared_by_those_with_the_same_token,
     who_asks_in_the_same_turn_shares_with_the_same_token,
+    shared_call_lasts_until_its_last_caller_cancels,
     only_catalogd_is_told_the_token)

@@ -5,20 +5,26 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apid/apid.h"
-#include "common/schema/acl.h"
-#include "common/util.h"
+#include "apid/http/caller.h"
+#include "apid/http/request.h"
+#include "apid/http/server.h"
+#include "apid/routes.h"
+#include "apid/rpc/coalesce.h"
+#include "apid/setup.h"
+#include "common/base/util.h"
+#include "common/types/acl.h"
+#include "common/types/agent.h"
 #include "tests/unit/common_unit.h"
 
 /* ---- the call that a request waits for ---- */
 
-struct steady {
+struct rpc_call {
 	const char	*method;
 	char		 asked[128];	/* "agent:read node1, ..." */
 	call_fn		*fn;
 	void		*arg;
 };
-static struct steady	call;
+static struct rpc_call	call;
 
 static void
 note_asked(const struct acl_authorize *q)
@@ -34,58 +40,48 @@ note_asked(const struct acl_authorize *q)
 	}
 }
 
-struct steady *
-steady_start(struct apid *a, const struct asker *asker, enum proc peer,
+struct rpc_call *
+rpc_call_start(struct apid *a, const struct asker *asker, enum proc peer,
     const char *method, struct schema *schema, const void *obj,
-    uint64_t timeout_ms, call_fn *fn, void *arg)
+    uint64_t timeout_ms, call_fn *fn, void *arg, coalesce_fn *can_share)
 {
+	(void)can_share;
 	(void)a;
 	(void)asker;
 	(void)peer;
 	(void)timeout_ms;
 	ck_assert_ptr_null(call.method);
-	call = (struct steady){ .method = method, .fn = fn, .arg = arg };
+	call = (struct rpc_call){ .method = method, .fn = fn, .arg = arg };
 	if (schema == &acl_authorize_schema)
 		note_asked(obj);
 	return &call;
 }
 
-struct steady *
-steady_start_shared(struct apid *a, const struct asker *asker, enum proc peer,
-    const char *method, struct schema *schema, const void *obj,
-    uint64_t timeout_ms, call_fn *fn, void *arg, steady_alike_fn *alike)
+struct coalescer *
+coalescer_new(struct apid *a)
 {
-	(void)alike;
-	return steady_start(a, asker, peer, method, schema, obj, timeout_ms,
-	    fn, arg);
+	(void)a;
+	return NULL;
 }
 
 void
-steady_cancel(struct steady *s)
+rpc_call_cancel(struct rpc_call *s)
 {
 	(void)s;
 }
 
 uint64_t
-steady_failed_ms(const struct steady *s)
+rpc_call_failed_ms(const struct rpc_call *s)
 {
 	(void)s;
 	return 0;
-}
-
-void
-steady_link(struct apid *a, enum proc peer, bool up)
-{
-	(void)a;
-	(void)peer;
-	(void)up;
 }
 
 static void
 end(enum call_status status, const char *error, struct schema *schema,
     const void *obj)
 {
-	struct steady	s = call;
+	struct rpc_call	s = call;
 	struct wbuf	w;
 
 	ck_assert_ptr_nonnull(s.method);
@@ -131,8 +127,7 @@ get(struct request *r, const char *path)
 static void
 done(struct request *r)
 {
-	rights_forget(r);
-	free(r->api_call);
+	request_cancel(r);
 	free(r->method_text);
 	free(r->path);
 	wb_free(&r->answer);
@@ -160,9 +155,7 @@ begin(bool acl)
 	apid.agent.node_name = node;
 	apid.agent.datacenter = dc;
 	apid.agent.server = true;
-	routes_set(&apid);
-	apid.ev = ev_new();
-	count_start(&apid);
+	apid_setup(&apid, ev_new());
 }
 
 START_TEST(each_route_says_who_may_have_it)

@@ -5,9 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apid/apid.h"
-#include "common/schema/rpc.h"
-#include "common/util.h"
+#include "apid/http/reply.h"
+#include "apid/http/response.h"
+#include "apid/rpc/decode.h"
+#include "apid/rpc/response_cache.h"
+#include "apid/rpc/response_cache_int.h"
+#include "apid/rpc/response_rows.h"
+#include "common/base/util.h"
+#include "common/types/rpc.h"
 #include "tests/unit/common_unit.h"
 
 #define BODY (const uint8_t *)"what catalogd said"
@@ -60,10 +65,31 @@ done(struct request *r)
 }
 
 static void
+ignore_answered(struct request *r)
+{
+	(void)r;
+}
+
+static void
+ignore_drained(struct apid *a)
+{
+	(void)a;
+}
+
+static const struct http_hooks hooks = {
+	.answered = ignore_answered,
+	.drained = ignore_drained,
+	.recycle = same_take_text
+};
+
+static void
 begin(struct apid *a)
 {
 	memset(a, 0, sizeof(*a));
 	a->ev = ev_new();
+	a->hooks = &hooks;
+	a->responses = responses_new();
+	a->same = same_new();
 	nmade = 0;
 }
 
@@ -71,9 +97,11 @@ static void
 done_all(struct apid *a)
 {
 	same_forget(a);
-	ck_assert_uint_eq(a->same.bytes, 0);
-	wb_free(&a->same.asked);
+	ck_assert_uint_eq(a->same->bytes, 0);
+	wb_free(&a->same->asked);
 	ev_free(a->ev);
+	free(a->same);
+	free(a->responses);
 }
 
 /* The first one's answer is kept. */
@@ -234,11 +262,10 @@ say(struct apid *a, const char *path, uint64_t question, uint64_t number)
 	struct request	 r;
 
 	asks(&r, a, path, NULL, NULL);
-	a->same.said.body = BODY;
-	a->same.said.question = question;
-	a->same.said.number = number;
+	same_set_origin(a, &(struct same_origin){ .body = BODY,
+	    .question = question, .number = number });
 	same_answer(&r, handler, BODY, LEN);
-	a->same.said.body = NULL;
+	same_set_origin(a, NULL);
 	done(&r);
 }
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apid/spelling.h"
-#include "common/util.h"
+#include "apid/v1/agent_register_keys.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static struct json *

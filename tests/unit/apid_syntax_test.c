@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "apid/syntax.h"
-#include "common/util.h"
+#include "apid/http/json_errors.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static const struct { const char *text, *says; } faulty[] = {

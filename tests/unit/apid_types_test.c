@@ -3,8 +3,8 @@
  */
 #include <string.h>
 
-#include "apid/apid.h"
-#include "common/schema/conf.h"
+#include "apid/http/body.h"
+#include "common/types/conf.h"
 #include "tests/unit/common_unit.h"
 
 static bool

@@ -5,10 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/server_i.h"
-#include "catalogd/server/server_membership_i.h"
-#include "common/authorize.h"
-#include "common/util.h"
+#include "catalogd/acl/authorize.h"
+#include "catalogd/server/cluster/autopilot_int.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/reply.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 
 #define MASTER "aaaaaaaa-0000-4000-8000-00000000000a"
@@ -140,6 +146,33 @@ START_TEST(writes_nothing_while_access_control_is_off)
 }
 END_TEST
 
+START_TEST(an_update_does_not_undo_a_deletion)
+{
+	struct acl_token t = { .accessor = S(A1), .secret = S(A2) };
+	struct acl_token_delete del = { .datacenter = DC, .id = S(A1),
+	    .token = S(MASTER) };
+	struct acl_token_set set = { .datacenter = DC, .acl = t,
+	    .token = S(MASTER) };
+	struct answer deleted, updated;
+	struct world w;
+
+	start(&w);
+	write_token(&w, &t);
+	while (store_acl_token(w.srv->store, A2) == NULL)
+		world_run(&w, 10);
+	begin(&w, "ACL.TokenDelete", &acl_token_delete_schema, &del, &deleted);
+	begin(&w, "ACL.TokenSet", &acl_token_set_schema, &set, &updated);
+	await(&deleted);
+	await(&updated);
+	ck_assert_ptr_null(deleted.error);
+	ck_assert_pstr_eq(updated.error, "Cannot find token \"" A1 "\"");
+	ck_assert_ptr_null(store_acl_token(w.srv->store, A2));
+	answer_clear(&deleted);
+	answer_clear(&updated);
+	world_clear(&w);
+}
+END_TEST
+
 /* ---- an older server ---- */
 
 /* node2, which says who it is, and is then called by the log. */
@@ -239,8 +272,8 @@ START_TEST(waits_for_servers_that_do_not_know_it)
 	wb_init(&b, 0);
 	wb_u8(&b, ENTRY_ACL_TOKENS);
 	ck_assert(!entry_fits(w.srv, &b, &r));
-	ck_assert_str_eq(r.error, "access control needs disco 0.3 on all "
-	    "servers: upgrade node2");
+	ck_assert_str_eq(r.error, "access control requires disco 0.3 or later "
+	    "on all servers; upgrade node2");
 	ck_assert_ptr_null(server_older(w.srv, 2));
 	tell_server(&w, "node2", "10.77.0.2", A2, "0.3.0");
 	ck_assert(entry_fits(w.srv, &b, NULL));
@@ -321,4 +354,5 @@ END_TEST
 UNIT_MAIN("catalogd_acl_lead", makes_what_has_to_be_there,
     deletes_tokens_that_have_expired, gives_legacy_tokens_an_accessor,
     writes_nothing_while_access_control_is_off,
+    an_update_does_not_undo_a_deletion,
     waits_for_servers_that_do_not_know_it, answers_what_somebody_may_do)

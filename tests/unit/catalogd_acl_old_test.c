@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/server_i.h"
-#include "common/util.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 
 #define MASTER "aaaaaaaa-0000-4000-8000-00000000000a"
@@ -46,8 +46,8 @@ START_TEST(refuses_in_words_of_consul)
 	    "Cannot use legacy endpoint to modify a non-legacy token");
 	ck_assert_str_eq(ERR("set", "", "client",
 	    "key \"a\" { policy = \"bogus\" }"), "ACL rule compilation failed: "
-	    "Invalid key policy: &acl.KeyRule{Prefix:\"a\", Policy:\"bogus\", "
-	    "EnterpriseRule:acl.EnterpriseRule{}}");
+	    "Invalid key policy: the rule key \"a\" sets \"policy\" to "
+	    "\"bogus\"; it must be read, list, write or deny");
 	ck_assert_str_eq(ERR("delete", "", "", ""), "Missing ACL ID");
 	ck_assert_str_eq(ERR("delete", "anonymous", "", ""),
 	    "Permission denied: Cannot delete anonymous token");

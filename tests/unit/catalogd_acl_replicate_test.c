@@ -6,7 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "catalogd/server/core/dispatch.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_acl_stage.h"
 
 #define PUMP_MS	2
@@ -239,7 +241,101 @@ START_TEST(a_primary_that_is_away_is_asked_again_later)
 }
 END_TEST
 
+START_TEST(clients_are_not_told_that_the_primary_has_acls_disabled)
+{
+	struct pair	 p;
+
+	pair_start(&p, false);
+	p.one.w.conf.acl.enabled = false;
+	server_configure(p.one.w.srv, &p.one.w.conf);
+	stage_start(&p.two);
+	say(&p.two, &TOKEN_READ, "{\"TokenID\":\"guess\","
+	    "\"TokenIDType\":\"secret\"}");
+	ck_has(&p.two, "ACLs are not enabled in the primary datacenter");
+	ck_hasnt(&p.two, "ACL support disabled");
+	pair_clear(&p);
+}
+END_TEST
+
+#define ACCESSOR	"bbbbbbbb-0000-4000-8000-00000000000b"
+#define OLD_SECRET	"cccccccc-0000-4000-8000-000000000001"
+#define NEW_SECRET	"cccccccc-0000-4000-8000-000000000002"
+#define TOKEN_WITH(secret) "{\"Create\":true,\"ACLToken\":{"		\
+    "\"AccessorID\":\"" ACCESSOR "\",\"SecretID\":\"" secret "\"}}"
+
+START_TEST(a_recreated_token_gets_its_new_secret)
+{
+	struct pair	 p;
+
+	pair_start(&p, true);
+	say(&p.one, &TOKEN_SET, TOKEN_WITH(OLD_SECRET));
+	stage_start(&p.two);
+	until(&p, &REPLICATION, "\"ReplicatedTokenIndex\":0", false);
+	/* The secondary does not run in between, so it misses the deletion. */
+	say(&p.one, &TOKEN_DELETE, "{\"TokenID\":\"" ACCESSOR "\"}");
+	say(&p.one, &TOKEN_SET, TOKEN_WITH(NEW_SECRET));
+	say(&p.one, &TOKEN_SET, "{\"ACLToken\":{\"Description\":\"last\"}}");
+	until(&p, &TOKEN_LIST, "\"Description\":\"last\"", true);
+	say(&p.two, &TOKEN_BATCH, "{\"AccessorIDs\":[\"" ACCESSOR "\"]}");
+	ck_has(&p.two, NEW_SECRET);
+	pair_clear(&p);
+}
+END_TEST
+
+/* Creates a policy or role if id is empty.  The caller frees the result. */
+static char *
+set_name(struct pair *p, bool role, const char *id, const char *name)
+{
+	char	*text;
+
+	xasprintf(&text, "{\"%s\":{\"ID\":\"%s\",\"Name\":\"%s\"}}",
+	    role ? "Role" : "Policy", id, name);
+	say(&p->one, role ? &ROLE_SET : &POLICY_SET, text);
+	free(text);
+	return member_of(&p->one, "ID");
+}
+
+static void
+swap_names(struct pair *p, bool role)
+{
+	const struct how	*list = role ? &ROLE_LIST : &POLICY_LIST;
+	char			*a = set_name(p, role, "", "a");
+	char			*b = set_name(p, role, "", "b");
+	char			*want;
+
+	until(p, list, a, true);
+	until(p, list, b, true);
+	free(set_name(p, role, a, "spare"));
+	free(set_name(p, role, b, "a"));
+	free(set_name(p, role, a, "b"));
+	xasprintf(&want, "\"ID\":\"%s\",\"Name\":\"b\"", a);
+	until(p, list, want, true);
+	free(want);
+	xasprintf(&want, "\"ID\":\"%s\",\"Name\":\"a\"", b);
+	until(p, list, want, true);
+	free(want);
+	free(a);
+	free(b);
+}
+
+START_TEST(swapped_names_are_replicated)
+{
+	struct pair	 p;
+
+	pair_start(&p, true);
+	stage_start(&p.two);
+	until(&p, &TOKEN_LIST, p.one.accessor, true);
+	until(&p, &POLICY_LIST, "global-management", true);
+	swap_names(&p, false);
+	swap_names(&p, true);
+	pair_clear(&p);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_acl_replicate",
+    swapped_names_are_replicated,
+    a_recreated_token_gets_its_new_secret,
+    clients_are_not_told_that_the_primary_has_acls_disabled,
     policies_roles_and_global_tokens_are_followed,
     local_tokens_stay_and_global_ones_are_made_in_the_primary,
     thousands_are_followed, hidden_secrets_are_not_copied,

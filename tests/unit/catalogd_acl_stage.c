@@ -7,8 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mp.h"
-#include "common/util.h"
+#include "catalogd/server/core/authz.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
 
 #define HOW(id, name, req, ans) const struct how id = {			\
 	name, &req##_schema, ans						\

@@ -6,7 +6,7 @@
 #define TESTS_UNIT_CATALOGD_ACL_STAGE_H
 
 #include "catalogd/acl/rights.h"
-#include "common/schema/acl.h"
+#include "common/types/acl.h"
 #include "tests/unit/catalogd_world.h"
 
 struct stage {

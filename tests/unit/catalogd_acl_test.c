@@ -8,7 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "common/types/autopilot.h"
 #include "tests/unit/catalogd_acl_stage.h"
 
 #define NONE	"11111111-2222-3333-4444-555555555555"
@@ -165,7 +170,7 @@ START_TEST(wrong_tokens_are_refused_in_consuls_words)
 		    "the node name field on this token" },
 		{ TOKEN("\"NodeIdentities\":[{\"NodeName\":\"x\"}]"), "Node "
 		    "identity is missing the datacenter field on this token" },
-		{ TOKEN("\"NodeIdentities\":[{\"NodeName\":\"X\","
+		{ TOKEN("\"NodeIdentities\":[{\"NodeName\":\"x*\","
 		    "\"Datacenter\":\"a\"}]"), "Node identity has an invalid "
 		    "name. Only alphanumeric characters, '-' and '_' are "
 		    "allowed" },
@@ -416,9 +421,9 @@ START_TEST(wrong_policies_are_refused_in_consuls_words)
 		    "for the builtin global-management policy is not "
 		    "permitted" },
 		{ POLICY("\"Name\":\"p2\",\"Rules\":\"key \\\"x\\\" { policy = "
-		    "\\\"admin\\\" }\""), "Invalid key policy: &acl.KeyRule{"
-		    "Prefix:\"x\", Policy:\"admin\", EnterpriseRule:"
-		    "acl.EnterpriseRule{}}" }
+		    "\\\"admin\\\" }\""), "Invalid key policy: the rule "
+		    "key \"x\" sets \"policy\" to \"admin\"; it must be read, "
+		    "list, write or deny" }
 	};
 	struct stage	 t;
 
@@ -535,6 +540,83 @@ START_TEST(agents_are_told_the_policies_of_the_token_alone)
 }
 END_TEST
 
+START_TEST(get_tree_obeys_the_key_list_policy)
+{
+	static const struct how	 apply = { "Txn.Apply", &txn_request_schema,
+				    &txn_response_schema };
+	struct stage		 t;
+	char			*secret;
+
+	stage_init(&t, "");
+	t.w.conf.acl.key_list = true;
+	stage_start(&t);
+	stage_bootstrap(&t);
+	secret = token_that(&t, "p", "key_prefix \\\"r/\\\" { policy = "
+	    "\\\"read\\\" } key_prefix \\\"l/\\\" { policy = \\\"list\\\" }");
+	say_as(&t, secret, &apply, "{\"Ops\":[{\"KV\":{\"Verb\":\"get-tree\","
+	    "\"DirEnt\":{\"Key\":\"r/\"}}}]}");
+	ck_has(&t, "Permission denied");
+	say_as(&t, secret, &apply, "{\"Ops\":[{\"KV\":{\"Verb\":\"get-tree\","
+	    "\"DirEnt\":{\"Key\":\"l/\"}}}]}");
+	ck_has(&t, "\"Results\"");
+	ck_hasnt(&t, "Permission denied");
+	free(secret);
+	stage_clear(&t);
+}
+END_TEST
+
+extern const struct server_method operator_autopilot_set_method;
+
+START_TEST(the_autopilot_entry_does_not_contain_the_callers_token)
+{
+	struct autopilot_request	req = { .token = xstrdup(CONFIGURED) };
+	struct reply			r = { 0 };
+	struct wbuf			entry;
+
+	wb_init(&entry, 0);
+	operator_autopilot_set_method.write(NULL, &req, &entry, &r);
+	ck_assert_uint_gt(entry.len, 0);
+	ck_assert_ptr_null(memmem(entry.p, entry.len, CONFIGURED,
+	    strlen(CONFIGURED)));
+	wb_free(&entry);
+}
+END_TEST
+
+START_TEST(a_replicated_management_token_closes_the_bootstrap)
+{
+	struct acl_link		 link = { .id = S(ACL_POLICY_MANAGEMENT) };
+	struct acl_token	 token = { .accessor = S(NONE),
+				    .secret = S(CONFIGURED),
+				    .policies = { &link, 1, true } };
+	struct acl_tokens_set	 set = { .tokens = { &token, 1, true } };
+	struct dc_request	 dc = { .datacenter = DC };
+	struct stage		 t;
+	struct wbuf		 entry;
+	char			 dir[64];
+
+	unit_dir_make(dir, sizeof(dir));
+	stage_init(&t, dir);
+	stage_start(&t);
+	while (store_acl_token(t.w.srv->store, ACL_SECRET_ANONYMOUS) == NULL)
+		world_run(&t.w, 1);
+	wb_init(&entry, 0);
+	store_entry_acl(&entry, ENTRY_ACL_TOKENS, &acl_tokens_set_schema, &set);
+	server_propose(t.w.srv, &entry);
+	wb_free(&entry);
+	while (store_acl_token(t.w.srv->store, CONFIGURED) == NULL)
+		world_run(&t.w, 1);
+	ck_error(&t.w, "ACL.Bootstrap", &dc_request_schema, &dc,
+	    "ACL bootstrap no longer allowed");
+	say_as(&t, "", &BOOTSTRAP, "{}");
+	ck_has(&t, "ACL bootstrap no longer allowed (reset index: ");
+	put_file(dir, "acl-bootstrap-reset", strstr(t.said, "index: ") + 7);
+	say_as(&t, "", &BOOTSTRAP, "{}");
+	ck_has(&t, "\"SecretID\"");
+	stage_clear(&t);
+	unit_dir_remove(dir);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_acl", there_is_one_first_token,
     the_configured_token_is_waited_for_while_it_is_made,
     a_file_allows_another_first_token_once,
@@ -546,4 +628,7 @@ UNIT_MAIN("catalogd_acl", there_is_one_first_token,
     tokens_are_deleted_but_ones_own_and_the_anonymous_one,
     wrong_policies_are_refused_in_consuls_words,
     wrong_roles_are_refused_in_consuls_words,
-    an_id_is_one_in_any_case, agents_are_told_the_policies_of_the_token_alone)
+    an_id_is_one_in_any_case, agents_are_told_the_policies_of_the_token_alone,
+    get_tree_obeys_the_key_list_policy,
+    the_autopilot_entry_does_not_contain_the_callers_token,
+    a_replicated_management_token_closes_the_bootstrap)

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/method.h"
-#include "common/schema/connect.h"
+#include "common/privsep/method.h"
+#include "common/types/connect.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static const struct { const char *name, *rules; } people[] = {
@@ -26,7 +26,7 @@ static const struct { const char *name, *rules; } people[] = {
 static struct schema *const requests[METHODS] = {
 #define BY_AGENT(id, name, access, door, right, request, ...)			\
 	[METHOD_##id] = request,
-#include "common/method.def"
+#include "common/privsep/method.def"
 };
 
 static struct effects		 e;
@@ -170,6 +170,9 @@ ask(const char *who, const char *method, const char *json, uint64_t now)
 #define CHECK		"Agent.RegisterCheck"
 #define UPDATE		"Agent.UpdateCheck"
 #define MAINT		"Agent.Maintenance"
+#define RESERVED	"400 the check ID \"_service_maintenance:db\" is " \
+			"reserved for the maintenance mode of the service " \
+			"\"db\""
 
 /* In this order, on one agent. */
 static const struct { const char *who, *method, *json, *error; } asked[] = {
@@ -238,6 +241,27 @@ static const struct { const char *who, *method, *json, *error; } asked[] = {
 	/* Not Consul's: a service's check does not take another's id. */
 	{ "web", REGISTER, "{\"Service\":{\"Name\":\"web\",\"Check\":"
 	    "{\"CheckID\":\"n\",\"TTL\":\"1h\"}}}", NO("node:write on node1") },
+	/* The catalog ignores the case of IDs, and has the leader's rows. */
+	{ "web", REGISTER, "{\"Service\":{\"Name\":\"web\",\"ID\":\"I1\"}}",
+	    NO("service:write on web") },
+	{ "web", REGISTER, "{\"Service\":{\"Name\":\"web\",\"ID\":\"consul\"}}",
+	    NO("service:write on web") },
+	{ "x", CHECK, "{\"Name\":\"N\",\"ServiceID\":\"i1\",\"TTL\":\"1h\"}",
+	    NO("node:write on node1") },
+	{ "x", CHECK, "{\"Name\":\"_node_maintenance\",\"ServiceID\":\"i1\","
+	    "\"TTL\":\"1h\"}", NO("node:write on node1") },
+	{ "x", CHECK, "{\"Name\":\"_service_maintenance:later\",\"ServiceID\":"
+	    "\"i1\",\"TTL\":\"1h\"}", NO("node:write on node1") },
+	{ "x", CHECK, "{\"Name\":\"serfHealth\",\"ServiceID\":\"i1\",\"TTL\":"
+	    "\"1h\"}", NO("node:write on node1") },
+	/* A maintenance check belongs to the service that its ID names. */
+	{ "x", REGISTER, "{\"Service\":{\"Name\":\"x\",\"ID\":\"db\"}}", "" },
+	{ "x", CHECK, "{\"Name\":\"_service_maintenance:db\",\"ServiceID\":"
+	    "\"i1\",\"TTL\":\"1h\"}", RESERVED },
+	{ "x", REGISTER, "{\"Service\":{\"Name\":\"x\",\"Check\":{\"CheckID\":"
+	    "\"_service_maintenance:db\",\"TTL\":\"1h\"}}}", RESERVED },
+	{ "x", CHECK, "{\"Name\":\"_service_maintenance:db\",\"ServiceID\":"
+	    "\"db\",\"TTL\":\"1h\"}", "" },
 	{ "x", "Agent.DeregisterService", "{\"ID\":\"i1\"}", "" },
 };
 
@@ -392,6 +416,98 @@ START_TEST(what_is_registered_keeps_its_owners_token)
 }
 END_TEST
 
+/* The token of web registers the ID db, with the checks "own" and "extra". */
+static void
+web_takes_the_id_db(void)
+{
+	ask("web", REGISTER, "{\"Service\":{\"Name\":\"web\",\"ID\":\"db\","
+	    "\"Check\":{\"CheckID\":\"own\",\"TTL\":\"1h\"}}}", 0);
+	ask("web", CHECK, "{\"Name\":\"extra\",\"ServiceID\":\"db\","
+	    "\"TTL\":\"1h\"}", 0);
+	ck_assert_ptr_nonnull(agent_check_find(a, "extra"));
+	effects_clear(&e);
+}
+
+static void
+define_in_file(const char *json)
+{
+	struct service_def	 d;
+	char			 err[256];
+
+	from_json(&service_def_schema, json, &d);
+	ck_assert_int_eq(agent_file_service(a, &d, 0, err, sizeof(err)), 0);
+	schema_clear(&service_def_schema, &d);
+}
+
+START_TEST(checks_do_not_pass_to_a_service_with_another_token)
+{
+	char	 err[256];
+
+	web_takes_the_id_db();
+	register_service(a, "{\"Name\":\"db\",\"Token\":\"other\",\"Check\":"
+	    "{\"CheckID\":\"own\",\"TTL\":\"1h\"}}", false, 0, err,
+	    sizeof(err));
+	/* The new check "own" keeps its file. */
+	expect(&e, "save check own\nunsave check extra\nsave service db\n"
+	    "drop check extra\nforget extra\n");
+	ck_assert_ptr_null(agent_check_find(a, "extra"));
+	ck_assert_str_eq(agent_check_find(a, "own")->token, "other");
+}
+END_TEST
+
+START_TEST(checks_do_not_pass_to_a_service_in_a_file)
+{
+	struct health_check	 chk;
+	struct check_def	 def;
+	char			 err[256];
+
+	web_takes_the_id_db();
+	define_in_file("{\"Name\":\"db\"}");
+	ck_assert_ptr_null(agent_check_find(a, "extra"));
+	ck_assert_ptr_null(agent_check_find(a, "own"));
+	/* The same holds for a check that a restart finds on disk. */
+	from_json(&health_check_schema, "{\"CheckID\":\"stored\","
+	    "\"Name\":\"s\","
+	    "\"ServiceID\":\"db\",\"ServiceName\":\"web\"}", &chk);
+	from_json(&check_def_schema, "{\"TTL\":\"1h\"}", &def);
+	effects_clear(&e);
+	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "secret", 0, 0, err,
+	    sizeof(err)), 0);
+	ck_assert_ptr_null(agent_check_find(a, "stored"));
+	expect(&e, "drop check stored\nforget stored\n");
+}
+END_TEST
+
+START_TEST(checks_survive_a_rename_with_one_token_and_a_new_token)
+{
+	web_takes_the_id_db();
+	ask("web", REGISTER, "{\"Service\":{\"Name\":\"web2\",\"ID\":\"db\"}}",
+	    0);
+	ck_assert_str_eq(agent_check_find(a, "extra")->chk.service_name,
+	    "web2");
+	ask_with("web", "rotated", false, REGISTER,
+	    "{\"Service\":{\"Name\":\"web2\",\"ID\":\"db\"}}", 0);
+	ck_assert_ptr_nonnull(agent_check_find(a, "extra"));
+	a->cat.acl.enabled = false;
+	define_in_file("{\"Name\":\"db\"}");
+	ck_assert_str_eq(agent_check_find(a, "extra")->chk.service_name, "db");
+}
+END_TEST
+
+START_TEST(a_reused_check_id_does_not_show_earlier_output)
+{
+	web_takes_the_id_db();
+	ck_assert_int_eq(update_check(a, "extra", "passing", "private", 0), 0);
+	ask("web", "Agent.CheckRuns", "{\"ID\":\"extra\"}", 0);
+	ck_assert_ptr_nonnull(memmem(got.body.p, got.body.len, "private", 7));
+	ask("web", "Agent.DeregisterCheck", "{\"ID\":\"extra\"}", 0);
+	ask("node", CHECK, "{\"Name\":\"extra\",\"TTL\":\"1h\"}", 0);
+	ask("node", "Agent.CheckRuns", "{\"ID\":\"extra\"}", 0);
+	ck_assert_int_eq(got.status, CALL_OK);
+	ck_assert_ptr_null(memmem(got.body.p, got.body.len, "private", 7));
+}
+END_TEST
+
 /* Waits for another hash of x, which comes while its rights are changed. */
 static void
 wait_and_change(void)
@@ -496,6 +612,11 @@ main(void)
 	tcase_add_test(tc,
 	    without_servers_too_who_may_read_both_sees_an_instance);
 	tcase_add_test(tc, what_is_registered_keeps_its_owners_token);
+	tcase_add_test(tc, checks_do_not_pass_to_a_service_with_another_token);
+	tcase_add_test(tc, checks_do_not_pass_to_a_service_in_a_file);
+	tcase_add_test(tc,
+	    checks_survive_a_rename_with_one_token_and_a_new_token);
+	tcase_add_test(tc, a_reused_check_id_does_not_show_earlier_output);
 	tcase_add_test(tc, who_has_waited_is_judged_again);
 	tcase_add_test(tc, answers_what_the_caller_may);
 	tcase_add_test(tc, a_token_that_the_api_sets_is_used_at_once);

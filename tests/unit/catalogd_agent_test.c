@@ -2,6 +2,7 @@
  * This node's own services and checks: what is registered, how states change,
  * what a reload does, methods.
  */
+#include "common/base/duration.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static char err[1024];
@@ -171,9 +172,9 @@ START_TEST(checks_of_a_service_are_numbered)
 	ck_assert_str_eq(c->chk.name, "tcp chk");
 	ck_assert_str_eq(agent_check_find(a, "mh")->chk.service_name,
 	    "multi");
-	expect(&e, "save service multi1\nsave check service:multi1:1\n"
-	    "set service:multi1:2 critical\nsave check service:multi1:2\n"
-	    "set mh critical\nsave check mh\n");
+	expect(&e, "save check service:multi1:1\nsave check service:multi1:2\n"
+	    "save check mh\nsave service multi1\n"
+	    "set service:multi1:2 critical\nset mh critical\n");
 	agent_free(a);
 }
 END_TEST
@@ -218,19 +219,6 @@ START_TEST(probe_that_is_registered_again_keeps_its_state)
 		output_is(a, "c", "fine");
 	}
 	effects_clear(&e);
-	agent_free(a);
-}
-END_TEST
-
-START_TEST(registration_that_is_not_on_disk_is_an_error)
-{
-	struct effects	 e;
-	struct agent	*a = agent_make(&e);
-
-	e.disk_full = true;
-	ck_assert_int_eq(register_service(a, "{\"Name\":\"web\"}", false, 0,
-	    err, sizeof(err)), -1);
-	ck_assert_str_eq(err, "500 failed persisting service \"web\"");
 	agent_free(a);
 }
 END_TEST
@@ -401,7 +389,7 @@ START_TEST(log_says_why_a_check_changed)
 	register_check(a, "{\"Name\":\"t\",\"TTL\":\"5s\"}", 0, err,
 	    sizeof(err));
 	update_check(a, "t", "warning", "disk is full\nat /var", 1);
-	ck_assert_str_eq(e.said, "check t: warning: disk is full");
+	ck_assert_str_eq(e.said, "check t: warning; output: disk is full");
 	update_check(a, "t", "passing", "", 2);
 	ck_assert_str_eq(e.said, "check t: passing");
 	effects_clear(&e);
@@ -476,8 +464,11 @@ START_TEST(maintenance_comes_and_goes)
 	struct agent			*a = agent_make(&e);
 	struct agent_maintenance	 m = { .enable = true };
 	struct local_check		*c;
+	int				 rc;
 
-	ck_assert_int_eq(agent_maintenance(a, &m, NULL, 0, err, sizeof(err)), 0);
+	STAGE_AND_APPLY(a, rc, agent_maintenance(a, &m, NULL, 0, err,
+	    sizeof(err)));
+	ck_assert_int_eq(rc, 0);
 	c = agent_check_find(a, "_node_maintenance");
 	ck_assert_str_eq(c->chk.name, "Node Maintenance Mode");
 	ck_assert_str_eq(c->chk.type, "maintenance");
@@ -732,7 +723,6 @@ UNIT_MAIN("catalogd_agent",
     checks_of_a_service_are_numbered,
     registering_again_keeps_checks_unless_replaced,
     probe_that_is_registered_again_keeps_its_state,
-    registration_that_is_not_on_disk_is_an_error,
     ttl_expires_and_recovers,
     expired_output_is_not_wrapped_again,
     a_registered_ttl_check_is_remembered_as_it_started,

@@ -11,6 +11,7 @@
 
 #include "catalogd/agent/agent.h"
 #include "catalogd/agent/agent_api.h"
+#include "common/base/duration.h"
 #include "tests/unit/common_unit.h"
 
 #define SEC 1000u	/* milliseconds */
@@ -19,7 +20,6 @@
 struct effects {
 	char	*text;
 	int	 changes;
-	bool	 disk_full;
 	int64_t	 ttl_ns;
 	char	 said[512];	/* the last line of the log */
 };
@@ -51,22 +51,16 @@ fx_remove(const char *id, void *arg)
 	note(arg, "remove %s", id);
 }
 
-static int
-fx_save_service(const struct local_service *s, void *arg)
+static void
+fx_stage_service(const char *id, const struct local_service *s, void *arg)
 {
-	struct effects	*e = arg;
-
-	if (e->disk_full)
-		return -1;
-	note(e, "save service %s", s->svc.id);
-	return 0;
+	note(arg, "%s service %s", s != NULL ? "save" : "unsave", id);
 }
 
-static int
-fx_save_check(const struct local_check *c, void *arg)
+static void
+fx_stage_check(const char *id, const struct local_check *c, void *arg)
 {
-	note(arg, "save check %s", c->chk.check_id);
-	return 0;
+	note(arg, "%s check %s", c != NULL ? "save" : "unsave", id);
 }
 
 static void
@@ -132,7 +126,8 @@ agent_make(struct effects *e)
 {
 	struct agent_ops	 ops = {
 		.check_set = fx_set, .check_remove = fx_remove,
-		.save_service = fx_save_service, .save_check = fx_save_check,
+		.stage_service = fx_stage_service,
+		.stage_check = fx_stage_check,
 		.drop_service = fx_drop_service, .drop_check = fx_drop_check,
 		.save_state = fx_save_state, .drop_state = fx_drop_state,
 		.changed = fx_changed, .log = fx_log, .arg = e
@@ -187,6 +182,15 @@ from_json(struct schema *s, const char *text, void *obj)
 	json_free(j);
 }
 
+/* Sets rc to the result of a request, which runs as in agent_change.c. */
+#define STAGE_AND_APPLY(a, rc, request) do {				\
+	(a)->staging = true;						\
+	(rc) = (request);						\
+	(a)->staging = false;						\
+	if ((rc) == 0)							\
+		(rc) = (request);					\
+} while (0)
+
 static inline int
 register_service(struct agent *a, const char *json, bool replace,
     uint64_t now, char *err, size_t errlen)
@@ -198,7 +202,8 @@ register_service(struct agent *a, const char *json, bool replace,
 	memset(&r, 0, sizeof(r));
 	from_json(&service_def_schema, json, &r.service);
 	r.replace_existing_checks = replace;
-	rc = agent_register_service(a, &r, acl, now, err, errlen);
+	STAGE_AND_APPLY(a, rc, agent_register_service(a, &r, acl, now, err,
+	    errlen));
 	acl_drop(acl);
 	schema_clear(&agent_register_schema, &r);
 	return rc;
@@ -213,7 +218,8 @@ register_check(struct agent *a, const char *json, uint64_t now, char *err,
 	int			 rc;
 
 	from_json(&check_def_schema, json, &d);
-	rc = agent_register_check(a, &d, acl, now, err, errlen);
+	STAGE_AND_APPLY(a, rc, agent_register_check(a, &d, acl, now, err,
+	    errlen));
 	acl_drop(acl);
 	schema_clear(&check_def_schema, &d);
 	return rc;

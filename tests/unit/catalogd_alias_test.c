@@ -103,6 +103,72 @@ START_TEST(aliases_of_each_other_recover)
 }
 END_TEST
 
+/* ---- tokens ---- */
+
+static enum rights_found token_state;
+
+static enum rights_found
+resolve(const char *secret, const struct acl **acl, void *arg)
+{
+	(void)secret;
+	(void)acl;
+	(void)arg;
+	return token_state;
+}
+
+START_TEST(alias_waits_for_its_token_unless_it_was_restored)
+{
+	struct effects		 e;
+	struct agent		*a = agent_make(&e);
+	struct health_check	 chk = { 0 };
+	struct check_def	 def = { 0 };
+
+	a->ops.token = resolve;
+	token_state = RIGHTS_ASKING;
+	register_service(a, "{\"Name\":\"db\",\"Check\":{\"TTL\":\"1h\"}}",
+	    false, 0, err, sizeof(err));
+	str_set(&chk.check_id, "old");
+	str_set(&chk.name, "old");
+	str_set(&def.alias_service, "db");
+	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "t", 0, 0, err,
+	    sizeof(err)), 0);
+	register_service(a, "{\"Name\":\"web\",\"Check\":{\"CheckID\":\"new\","
+	    "\"AliasService\":\"db\"}}", false, 0, err, sizeof(err));
+	update_check(a, "service:db", "warning", "secret", 1);
+	status_is(a, "new", "critical");
+	output_is(a, "new", "");
+	status_is(a, "old", "warning");
+	output_is(a, "old", "The output is withheld until a server confirms "
+	    "the token of this check.");
+	token_state = RIGHTS_REFUSED;
+	agent_aliases(a, 2);
+	status_is(a, "old", "critical");
+	/* A token that the agent has forgotten is not trusted again. */
+	token_state = RIGHTS_ASKING;
+	update_check(a, "service:db", "passing", "", 3);
+	status_is(a, "old", "critical");
+	effects_clear(&e);
+	agent_free(a);
+}
+END_TEST
+
+START_TEST(check_does_not_inherit_the_history_of_a_deleted_one)
+{
+	struct effects	 e;
+	struct agent	*a = agent_make(&e);
+	const char	*def = "{\"Name\":\"c\",\"TTL\":\"1h\"}";
+
+	register_check(a, def, 0, err, sizeof(err));
+	update_check(a, "c", "warning", "secret", 1);
+	ck_assert(agent_check_find(a, "c")->past != NULL);
+	agent_deregister_check(a, "c", 2);
+	register_check(a, def, 3, err, sizeof(err));
+	ck_assert(agent_check_find(a, "c")->past == NULL);
+	effects_clear(&e);
+	agent_free(a);
+}
+END_TEST
+
 /* ---- aliases of another node ---- */
 
 struct far { int n; char *method, *token; call_fn *fn; void *arg; uint64_t index;
@@ -228,7 +294,7 @@ START_TEST(another_node_is_asked_with_the_checks_token)
 	struct tokens		*t = tokens_new("");
 
 	a->tokens = t;
-	ck_assert(tokens_set(t, TOKEN_DEFAULT, "default", err, sizeof(err)));
+	tokens_set(t, TOKEN_DEFAULT, "default");
 	register_check(a, "{\"Name\":\"al\",\"AliasNode\":\"node2\","
 	    "\"Token\":\"own\"}", 0, err, sizeof(err));
 	aliases_run(as, 0);
@@ -288,6 +354,8 @@ UNIT_MAIN("catalogd_alias",
     alias_of_nothing_passes,
     alias_of_an_alias_shows_what_that_shows,
     aliases_of_each_other_recover,
+    alias_waits_for_its_token_unless_it_was_restored,
+    check_does_not_inherit_the_history_of_a_deleted_one,
     alias_of_another_node_is_followed,
     another_node_is_asked_with_the_checks_token,
     alias_that_was_gone_is_asked_for_at_once)

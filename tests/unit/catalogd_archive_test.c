@@ -8,9 +8,10 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "common/archive.h"
-#include "common/json.h"
-#include "common/util.h"
+#include "common/snapshot/archive.h"
+#include "common/codec/json.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define DIR	"tests/vectors/snapshot/"
@@ -501,26 +502,27 @@ START_TEST(a_state_beyond_the_bound)
 }
 END_TEST
 
-/* A hundred kilobytes that would be a hundred megabytes. */
-START_TEST(a_state_that_was_made_to_expand)
+START_TEST(a_state_that_compresses_a_thousandfold_is_read)
 {
 	struct archive_meta	 m = { .version = 1 };
 	struct archive_in	*in = archive_in_new(ARCHIVE_STATE_MAX);
 	struct archive_out	*a;
 	struct wbuf		 state, out;
+	const uint8_t		*p;
+	size_t			 len;
 
 	wb_init(&state, 0);
 	wb_init(&out, 0);
-	memset(wb_reserve(&state, 100u << 20), 0, 100u << 20);
+	memset(wb_reserve(&state, 50u << 20), 0, 50u << 20);
 	a = archive_out_new(&m, &state, 1);
 	while (archive_out_next(a, &out))
 		;
 	archive_out_free(a);
-	ck_assert_uint_lt(out.len, 200000);
-	ck_assert_int_eq(archive_in_feed(in, out.p, out.len), -1);
-	ck_assert_str_eq(archive_in_error(in), "failed to read snapshot file: "
-	    "failed to read or write snapshot data: it expands more than 200 "
-	    "times");
+	ck_assert_uint_lt(out.len, 60000);
+	ck_assert_int_eq(archive_in_feed(in, out.p, out.len), 0);
+	ck_assert_int_eq(archive_in_end(in, &m, &p, &len), 0);
+	ck_assert_uint_eq(len, 50u << 20);
+	archive_meta_clear(&m);
 	archive_in_free(in);
 	wb_free(&out);
 }
@@ -562,7 +564,7 @@ main(void)
 	tcase_add_loop_test(t, accepts_and_refuses_as_consul, 0, NELEM(made));
 	tcase_add_test(t, junk_behind_the_stream);
 	tcase_add_test(t, a_state_beyond_the_bound);
-	tcase_add_test(t, a_state_that_was_made_to_expand);
+	tcase_add_test(t, a_state_that_compresses_a_thousandfold_is_read);
 	tcase_add_test(t, what_inspecting_does_not_look_at);
 	return unit_case_run("catalogd_archive", t);
 }

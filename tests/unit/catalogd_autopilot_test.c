@@ -3,7 +3,7 @@
  * of it when the API or a later start says otherwise.
  */
 
-#include "common/util.h"
+#include "common/base/duration.h"
 #include "tests/unit/catalogd_world.h"
 
 static void

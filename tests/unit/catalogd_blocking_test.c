@@ -3,7 +3,9 @@
  */
 #include <string.h>
 
-#include "common/util.h"
+#include "catalogd/server/core/dispatch.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 
 static void

@@ -8,8 +8,9 @@
 #include <string.h>
 
 #include "catalogd/ca/ca.h"
-#include "common/crt.h"
-#include "common/util.h"
+#include "common/pki/identity.h"
+#include "common/pki/x509.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_certs.h"
 #include "tests/unit/common_unit.h"
 
@@ -33,7 +34,10 @@ root(uint64_t serial)
 static char *
 leaf(const struct ca *ca, const char *names, const char *server)
 {
-	struct ca_terms		 t = { CLUSTER, server, 10, NOW, 3 * DAY };
+	struct ca_terms		 t = {
+		.cluster = CLUSTER, .server = server, .serial = 10,
+		.now_s = NOW, .life_s = 3 * DAY
+	};
 	struct ca_request	 r;
 	char			*csr = certs_request(names), *cert;
 
@@ -86,7 +90,7 @@ START_TEST(root_is_that_of_consul)
 	ck_assert_uint_eq(strlen(f.key_id), 95);
 	ck_assert_uint_eq(f.serial, 8);
 	ck_assert_str_eq(f.serial_hex, "08");
-	ck_assert_int_eq(f.from_s, NOW - DAY);
+	ck_assert_int_eq(f.from_s, CA_BACKDATE_S);
 	ck_assert_str_eq(f.key_type, "ec");
 	ck_assert_int_eq(f.key_bits, 256);
 	ck_assert(f.is_ca);
@@ -108,7 +112,7 @@ START_TEST(root_has_the_key_that_is_given)
 	a = root(3);
 	b.key = xstrdup(a.key);
 	ck_assert_int_eq(ca_check(&b, err, sizeof(err)), -1);
-	ck_assert_str_eq(err, "the CA's key is not that of its certificate");
+	ck_assert_str_eq(err, "the CA key does not match the CA certificate");
 	ca_clear(&b);
 	ca_clear(&a);
 	ck_assert_int_eq(ca_make(CLUSTER, 2, NOW, "x", &b, err, sizeof(err)),
@@ -140,7 +144,7 @@ START_TEST(marks_name_the_certificates_of_a_text)
 }
 END_TEST
 
-START_TEST(agent_gets_its_names_and_the_trust_domain)
+START_TEST(agent_gets_only_the_names_of_its_identity)
 {
 	struct ca	 ca = root(8);
 	char		*cert = leaf(&ca, "URI:spiffe://dummy.trustdomain/"
@@ -157,7 +161,8 @@ START_TEST(agent_gets_its_names_and_the_trust_domain)
 	says(text, "TLS Web Client Authentication, TLS Web Server "
 	    "Authentication");
 	says(text, "CA:FALSE");
-	says(text, "DNS:localhost, DNS:a.example, IP Address:10.1.1.1, "
+	says(text, "DNS:localhost, IP Address:127.0.0.1, "
+	    "IP Address:0:0:0:0:0:0:0:1, "
 	    "URI:spiffe://" CLUSTER ".consul/agent/client/dc/dc1/id/"
 	    "My_Node.2\n");
 	ck_assert(certs_trusted(cert, ca.cert, NULL, NOW));
@@ -191,7 +196,7 @@ refused(const char *names, const char *why)
 
 	ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), -1);
 	ck_assert_msg(strstr(err, why) != NULL, "%s: %s", names, err);
-	ck_assert(r.csr == NULL && r.name == NULL && r.dns.n == 0);
+	ck_assert(r.csr == NULL && r.id.name == NULL && r.dns.n == 0);
 	free(csr);
 }
 
@@ -232,34 +237,116 @@ START_TEST(request_says_whose_it_is)
 				    "a%2Fb%C3%A4");
 
 	ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), 0);
-	ck_assert_int_eq(r.whose, CA_SERVICE);
-	ck_assert_str_eq(r.name, "a/b\xc3\xa4");
-	ck_assert_str_eq(r.datacenter, "dc1");
-	ck_assert_str_eq(r.domain, CLUSTER ".consul");
+	ck_assert_int_eq(r.id.role, IDENTITY_SERVICE);
+	ck_assert_str_eq(r.id.name, "a/b\xc3\xa4");
+	ck_assert_str_eq(r.id.datacenter, "dc1");
+	ck_assert_str_eq(r.id.trust_domain, CLUSTER ".consul");
 	ca_request_clear(&r);
 	free(csr);
 }
 END_TEST
 
-START_TEST(names_of_servers_are_found)
+#define OF_AGENT	"URI:spiffe://x/agent/client/dc/dc1/id/n1,"
+#define OF_SERVICE	"URI:spiffe://x/ns/default/dc/dc1/svc/web,"
+
+START_TEST(reserved_names_are_refused)
 {
-	static const struct { const char *name; bool server; } t[] = {
-		{ "server.dc1.consul", true }, { "SERVER.dc2.Consul.", true },
-		{ "*.dc1.consul", true }, { "server.dc1.example", false },
-		{ "web.dc1.consul", false }, { "server.consul", false },
-		{ "server.dc1.consulting", false }, { "localhost", false }
+	static const struct { const char *names; bool refused; } t[] = {
+		{ OF_AGENT "DNS:a.example,DNS:server.dc1.consul", true },
+		{ OF_AGENT "DNS:SERVER.dc2.Consul.", true },
+		{ OF_AGENT "DNS:*.dc1.consul", true },
+		{ OF_AGENT "DNS:s*.dc1.consul", true },
+		{ OF_AGENT "DNS:*.example.com", true },
+		{ OF_AGENT "DNS:server.dc1.example", true },
+		{ OF_AGENT "DNS:server.dc1.consulting", true },
+		{ OF_AGENT "DNS:server.dc1.", true },
+		{ OF_AGENT "DNS:server.dc1.node.consul", true },
+		{ OF_AGENT "DNS:web.dc1.consul", false },
+		{ OF_AGENT "DNS:server.consul", false },
+		{ OF_AGENT "DNS:localhost,IP:10.0.0.3", false },
+		{ OF_SERVICE "DNS:localhost", true },
+		{ OF_SERVICE "IP:127.0.0.1", true },
+		{ "URI:spiffe://x/ns/default/dc/dc1/svc/web", false }
 	};
 	struct ca_request	 r;
+	char			*csr;
 	size_t			 i;
 
 	for (i = 0; i < NELEM(t); i++) {
-		memset(&r, 0, sizeof(r));
-		strs_add(&r.dns, "a.example");
-		strs_add(&r.dns, t[i].name);
-		ck_assert_msg((ca_request_server_name(&r, "consul") != NULL) ==
-		    t[i].server, "%s", t[i].name);
-		strs_clear(&r.dns);
+		csr = certs_request(t[i].names);
+		ck_assert_int_eq(ca_request_read(csr, &r, err, sizeof(err)), 0);
+		ck_assert_msg((ca_request_check_names(&r, err,
+		    sizeof(err)) == -1) == t[i].refused, "%s", t[i].names);
+		ca_request_clear(&r);
+		free(csr);
 	}
+}
+END_TEST
+
+/* Returns an unsigned certificate with names that the CA would not sign. */
+static X509 *
+with_names(const char *names)
+{
+	X509		*x = X509_new();
+	X509_EXTENSION	*ext;
+
+	ext = X509V3_EXT_conf_nid(NULL, NULL, NID_subject_alt_name, names);
+	ck_assert_int_eq(X509_add_ext(x, ext, -1), 1);
+	X509_EXTENSION_free(ext);
+	return x;
+}
+
+START_TEST(only_the_exact_name_and_role_make_a_server)
+{
+	static const struct { const char *names; bool member, new; } t[] = {
+		{ OF_AGENT "DNS:localhost,DNS:server.dc1.consul", true, true },
+		{ OF_AGENT "DNS:Server.DC1.Consul", true, true },
+		{ OF_AGENT "DNS:server.dc1.example", false, true },
+		{ OF_AGENT "DNS:server.dc1.consul.example", false, true },
+		{ OF_AGENT "DNS:server.dc2.consul", false, false },
+		{ OF_AGENT "DNS:*.dc1.consul", false, false },
+		{ OF_AGENT "DNS:localhost", false, false },
+		{ OF_SERVICE "DNS:server.dc1.consul", false, false },
+		{ "URI:spiffe://x/agent/client/dc/dc2/id/n1,"
+		    "DNS:server.dc2.consul", false, true },
+		/* The administrator's own CA. */
+		{ "DNS:server.dc2.consul,DNS:server.dc1.consul", true, true },
+		{ "DNS:*.dc1.consul", true, false },
+		{ "DNS:client.dc1.consul", false, false },
+		{ "URI:spiffe://x/agent/client/dc/dc1/id/server", false, false }
+	};
+	struct identity	 id;
+	X509		*x;
+	size_t		 i;
+
+	for (i = 0; i < NELEM(t); i++) {
+		x = with_names(t[i].names);
+		ck_assert_msg(identity_is_server(x, "server.dc1.consul") ==
+		    t[i].member, "%s", t[i].names);
+		identity_from_cert(x, NULL, &id);
+		ck_assert_msg((id.role == IDENTITY_SERVER) == t[i].new, "%s",
+		    t[i].names);
+		identity_clear(&id);
+		X509_free(x);
+	}
+}
+END_TEST
+
+START_TEST(a_datacenter_with_a_dot_has_no_servers)
+{
+	static const char *const names[] = {
+		OF_AGENT "DNS:server.dc1.node.consul",
+		"DNS:server.dc1.node.consul", "DNS:server..consul"
+	};
+	char	*name = identity_server_name("dc1.node", "consul");
+	X509	*x;
+
+	for (size_t i = 0; i < NELEM(names); i++) {
+		x = with_names(names[i]);
+		ck_assert_msg(!identity_is_server(x, name), "%s", names[i]);
+		X509_free(x);
+	}
+	free(name);
 }
 END_TEST
 
@@ -287,7 +374,9 @@ START_TEST(new_root_is_trusted_through_the_old_one)
 END_TEST
 
 UNIT_MAIN("catalogd_ca", root_is_that_of_consul, root_has_the_key_that_is_given,
-    agent_gets_its_names_and_the_trust_domain, server_gets_one_name_more,
+    a_datacenter_with_a_dot_has_no_servers,
+    agent_gets_only_the_names_of_its_identity, server_gets_one_name_more,
     requests_that_are_refused, request_says_whose_it_is,
-    marks_name_the_certificates_of_a_text, names_of_servers_are_found,
+    marks_name_the_certificates_of_a_text, reserved_names_are_refused,
+    only_the_exact_name_and_role_make_a_server,
     new_root_is_trusted_through_the_old_one)

@@ -4,7 +4,7 @@
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 
-#include "common/crt.h"
+#include "common/pki/x509.h"
 #include "tests/unit/catalogd_certs.h"
 #include "tests/unit/common_unit.h"
 

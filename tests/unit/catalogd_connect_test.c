@@ -8,13 +8,19 @@
 #include <string.h>
 
 #include "catalogd/ca/ca.h"
-#include "catalogd/server/grant.h"
-#include "catalogd/server/server_i.h"
-#include "common/crt.h"
-#include "common/mp.h"
-#include "common/schema/connect.h"
-#include "common/steps.h"
-#include "common/util.h"
+#include "catalogd/server/ca/cluster_ca.h"
+#include "catalogd/server/ca/leader.h"
+#include "catalogd/server/ca/node_cert.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/reply.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/snapshot/snapshot.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/pki/secure_phase.h"
+#include "common/pki/x509.h"
+#include "common/types/connect.h"
 #include "tests/unit/catalogd_certs.h"
 #include "tests/unit/catalogd_world.h"
 
@@ -197,13 +203,20 @@ START_TEST(what_is_not_signed)
 
 	setup(&w);
 	ck_assert_str_eq(sign_error(&w, "AutoEncrypt.Sign", AGENT
-	    ",DNS:server.dc1.consul"), "server.dc1.consul is a name of "
-	    "servers: the CSR may not have it");
+	    ",DNS:server.dc1.consul"), "the CSR must not contain "
+	    "server.dc1.consul, which is reserved for servers");
 	ck_assert(strstr(sign_error(&w, "ConnectCA.Sign", "URI:spiffe://other"
 	    ".consul/ns/default/dc/dc1/svc/web"), "SPIFFE ID in CSR from a "
 	    "different trust domain: other.consul, we are ") != NULL);
 	ck_assert(strstr(sign_error(&w, "ConnectCA.Sign", "DNS:a"),
 	    "no URI") != NULL);
+	ck_assert(strstr(sign_error(&w, "ConnectCA.Sign", "URI:spiffe://x/"
+	    "agent/client/dc/dc2/id/node7"), "different datacenter") != NULL);
+	ck_assert_str_eq(sign_error(&w, "AutoEncrypt.Sign", AGENT
+	    ",DNS:server.example.com"), "the CSR must not contain "
+	    "server.example.com, which is reserved for servers");
+	ck_assert_str_eq(sign_error(&w, "AutoEncrypt.Sign", AGENT
+	    ",DNS:host.example.com,IP:10.0.0.3"), "");
 	w.srv->conf.ca.for_agents = false;
 	ck_assert_str_eq(sign_error(&w, "AutoEncrypt.Sign", AGENT),
 	    "AutoEncrypt.AllowTLS must be enabled in order to use this "
@@ -292,6 +305,45 @@ START_TEST(a_new_root_is_believed_by_who_knows_the_old_one)
 }
 END_TEST
 
+START_TEST(a_combined_pem_does_not_publish_the_key)
+{
+	struct dc_request	 q = { .datacenter = DC };
+	const char		*with[] = { "PrivateKey", NULL, "RootCert",
+				    NULL };
+	struct ca_tables	 t;
+	struct ca_config	 c;
+	struct ca_roots		 a;
+	struct world		 w;
+	struct ca		 own;
+	char			 err[256], *both;
+
+	ck_assert_int_eq(ca_make("f1979616-f962-7096-a1a2-ba7692c48296", 99,
+	    ev_wall_ns() / NS_PER_S, NULL, &own, err, sizeof(err)), 0);
+	xasprintf(&both, "%s%s", own.cert, own.key);
+	with[1] = with[3] = both;
+	setup(&w);
+	ck_assert_str_eq(configure(&w, "consul", with, NELEM(with)), "");
+	roots(&w, &a);
+	ck_assert_str_eq(active(&a)->cert, own.cert);
+	store_ca(w.srv->store, &t);
+	for (size_t i = 0; i < t.states.n; i++) {
+		ck_assert_ptr_null(strstr(t.states.item[i].cert, "PRIVATE"));
+		ck_assert_ptr_null(strstr(t.states.item[i].key, "CERTIFICATE"));
+	}
+	ask(&w, "ConnectCA.ConfigurationGet", &dc_request_schema, &q,
+	    &ca_config_schema, &c);
+	ck_assert(memmem(c.config.p, c.config.n, "CERTIFICATE", 11) != NULL);
+	ck_assert(memmem(c.config.p, c.config.n, "PRIVATE", 7) == NULL);
+	ck_assert_str_eq(sign_error(&w, "AutoEncrypt.Sign", AGENT), "");
+	schema_clear(&ca_config_schema, &c);
+	schema_clear(&ca_tables_schema, &t);
+	schema_clear(&ca_roots_schema, &a);
+	crt_key_free(both);
+	ca_clear(&own);
+	world_clear(&w);
+}
+END_TEST
+
 START_TEST(configurations_that_are_refused)
 {
 	const char *const	 no_time[] = { "LeafCertTTL", "foo" };
@@ -303,8 +355,8 @@ START_TEST(configurations_that_are_refused)
 	ck_assert_str_eq(configure(&w, "nix", NULL, 0), "could not initialize "
 	    "provider: unknown CA provider \"nix\"");
 	ck_assert_str_eq(configure(&w, "vault", NULL, 0), "could not "
-	    "initialize provider: disco's servers have no CA provider "
-	    "\"vault\": \"consul\" is the only one");
+	    "initialize provider: disco does not support the CA provider "
+	    "\"vault\"; use \"consul\"");
 	ck_assert_str_eq(configure(&w, "consul", no_time, 2), "error "
 	    "configuring provider: error decoding config: 1 error(s) decoding:"
 	    "\n\n* error decoding 'LeafCertTTL': time: invalid duration "
@@ -313,7 +365,8 @@ START_TEST(configurations_that_are_refused)
 	    "configuring provider: leaf cert TTL must be greater or equal than "
 	    "1h0m0s");
 	ck_assert_str_eq(configure(&w, "consul", no_key, 2), "error generating "
-	    "CA root certificate: the private key is no PEM of one");
+	    "CA root certificate: the private key is not a valid PEM-encoded "
+	    "key");
 	world_clear(&w);
 }
 END_TEST
@@ -380,7 +433,8 @@ START_TEST(a_backup_brings_the_ca)
 	server_snapshot(w.srv, &meta, &state);
 	world_clear(&w);
 	setup(&v);
-	server_restore(v.srv, meta.index, state.p, state.len, restored, &done);
+	server_restore(v.srv, meta.index, state.p, state.len, NULL, restored,
+	    &done);
 	while (!done)
 		world_run(&v, 10);
 	enroll(&v, &there);
@@ -457,6 +511,92 @@ START_TEST(hosts_have_the_ca_of_the_catalog)
 	ck_assert_str_eq(c.ca_key, w.conf.certs.ca_key);
 	schema_clear(&secure_certs_schema, &c);
 	schema_clear(&ca_roots_schema, &a);
+	world_clear(&w);
+}
+END_TEST
+
+#define OTHERS	",DNS:node8.node.consul,DNS:node8.example,IP:10.0.0.8,IP:fd00::1"
+#define OWN	",DNS:node7.node.consul,DNS:Node7.example,IP:10.0.0.7"
+
+/* Returns true if the certificate has this DNS name or IP address. */
+static bool
+has_name(const char *cert, const char *name)
+{
+	X509	*x = crt_read(cert);
+	bool	 has = X509_check_host(x, name, 0, 0, NULL) == 1 ||
+		    X509_check_ip_asc(x, name, 0) == 1;
+
+	X509_free(x);
+	return has;
+}
+
+START_TEST(a_ticket_gives_only_local_names)
+{
+	struct conf_catalog	 conf = { .secure.datacenter = xstrdup(DC) };
+	char			*csr = certs_request(AGENT OTHERS), err[256];
+
+	make_files(&conf);
+	ck_assert(!grant_fits(&conf.secure, "node8", csr, err, sizeof(err)));
+	ck_assert_int_eq(grant_sign(&conf.secure, &conf.certs, "node7", false,
+	    csr, err, sizeof(err)), 0);
+	ck_assert(has_name(conf.certs.cert, "localhost"));
+	ck_assert(!has_name(conf.certs.cert, "node8.example"));
+	ck_assert(!has_name(conf.certs.cert, "10.0.0.8"));
+	schema_clear(&conf_catalog_schema, &conf);
+	free(csr);
+}
+END_TEST
+
+/* Requests OWN and OTHERS for node7, and checks which names it gets. */
+static void
+ck_names(struct world *w, bool allowed)
+{
+	struct sign_request	 q = { .datacenter = DC,
+				    .csr = certs_request(AGENT OWN OTHERS) };
+	struct issued_cert	 a;
+
+	ask(w, "ConnectCA.Sign", &sign_request_schema, &q, &issued_cert_schema,
+	    &a);
+	ck_assert(has_name(a.cert, "node7.node.consul"));
+	ck_assert(has_name(a.cert, "node7.example") == allowed);
+	ck_assert(has_name(a.cert, "10.0.0.7") == allowed);
+	ck_assert(!has_name(a.cert, "node8.node.consul"));
+	ck_assert(!has_name(a.cert, "node8.example"));
+	ck_assert(!has_name(a.cert, "10.0.0.8"));
+	ck_assert(!has_name(a.cert, "fd00::1"));
+	schema_clear(&issued_cert_schema, &a);
+	free(q.csr);
+}
+
+START_TEST(an_agent_gets_no_name_of_another_host)
+{
+	struct register_request	 other = {
+		.datacenter = DC, .node = S("node8"), .address = S("10.0.0.8")
+	};
+	struct world		 w;
+
+	setup(&w);
+	ck_error(&w, "Catalog.Register", &register_request_schema, &other,
+	    NULL);
+	ck_names(&w, false);
+	strs_add(&w.conf.ca.allow_dns, "${node}.example");
+	strs_add(&w.conf.ca.allow_ip, "10.0.0.0/24");
+	server_configure(w.srv, &w.conf);
+	ck_names(&w, true);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(a_secure_cluster_signs_for_agents_only_if_enabled)
+{
+	struct world	 w;
+
+	setup_secure(&w);
+	ck_assert_str_eq(sign_error(&w, "ConnectCA.Sign", AGENT), "");
+	w.conf.ca.for_agents = false;
+	server_configure(w.srv, &w.conf);
+	ck_assert_ptr_nonnull(strstr(sign_error(&w, "ConnectCA.Sign", AGENT),
+	    "only for tickets"));
 	world_clear(&w);
 }
 END_TEST
@@ -602,6 +742,9 @@ END_TEST
 
 UNIT_MAIN("catalogd_connect", without_connect_calls_are_refused,
     leader_makes_a_ca, agent_gets_a_certificate, what_is_not_signed,
+    an_agent_gets_no_name_of_another_host,
+    a_secure_cluster_signs_for_agents_only_if_enabled,
+    a_ticket_gives_only_local_names,
     too_many_requests_at_once_are_refused,
     a_new_root_is_believed_by_who_knows_the_old_one,
     configurations_that_are_refused,
@@ -610,4 +753,5 @@ UNIT_MAIN("catalogd_connect", without_connect_calls_are_refused,
     who_has_the_old_files_believes_a_server_with_new_ones,
     an_old_root_stays_until_every_host_has_moved,
     another_ca_in_the_catalog_is_signed_by_that_of_the_hosts,
-    who_is_behind_knows_another_ca_as_well)
+    who_is_behind_knows_another_ca_as_well,
+    a_combined_pem_does_not_publish_the_key)

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_api_int.h"
-#include "common/json.h"
+#include "common/codec/json.h"
 #include "tests/unit/common_unit.h"
 
 static const struct {

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/datacenters.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "catalogd/server/core/datacenters.h"
+#include "catalogd/server/core/dispatch.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/catalogd_world.h"
-
 
 /* ---- which there are ---- */
 
@@ -54,6 +54,7 @@ START_TEST(datacenters_are_those_of_members_that_have_not_left)
 	tell(d, "b.dc2", "dc2", "consul", MEMBER_ALIVE);
 	tell(d, "c.dc2", "dc2", "consul", MEMBER_ALIVE);
 	tell(d, "d.dc4", "dc4", "node", MEMBER_ALIVE);
+	tell(d, "g.dc1.node", "dc1.node", "consul", MEMBER_ALIVE);
 	tell(d, "e.dc1", "dc1", "consul", MEMBER_ALIVE);
 	datacenters_names(d, &l);
 	ck_list(&l, "dc1 dc2 dc3 ");

@@ -8,8 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/server_i.h"
-#include "common/util.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/members.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 
 #define SERVERS 3
@@ -344,7 +349,7 @@ START_TEST(read_whose_time_ends_when_nobody_leads_waits_for_a_leader)
 	set_up(&c);
 	old = leader(&c);
 	begin_to_wait(old, 200 * NS_PER_MS, &a);
-	while (RB_EMPTY(&old->w.srv->watches))
+	while (TAILQ_EMPTY(&old->w.srv->list[CALL_BLOCKED]))
 		run(&c);
 	for (i = 0; i < SERVERS; i++)
 		c.node[i].frozen = &c.node[i] != old;

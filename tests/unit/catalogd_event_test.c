@@ -4,6 +4,7 @@
  */
 #include "catalogd/agent/agent_api.h"
 #include "catalogd/agent/user_event.h"
+#include "common/base/duration.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 /* Of an event that Consul 1.8.7 sent (tests/vectors/gossip). */
@@ -65,7 +66,7 @@ START_TEST(refuses_what_is_no_event)
 		ck_assert_ptr_nonnull(why);
 	}
 	ck_assert_int_eq(user_event_decode(p, sizeof(p), &e, &why), -1);
-	ck_assert_str_eq(why, "too long");
+	ck_assert_str_eq(why, "the event is too large");
 }
 END_TEST
 
@@ -327,7 +328,7 @@ list(struct bench *b, const char *name, uint64_t index, int64_t wait,
 
 /* As it comes from gossip. */
 static void
-arrive(struct bench *b, const char *name, unsigned i)
+arrive_as(struct bench *b, const char *outer, const char *name, unsigned i)
 {
 	struct user_event	 e;
 	struct msg_event	 m;
@@ -340,12 +341,19 @@ arrive(struct bench *b, const char *name, unsigned i)
 	user_event_encode(&e, &w);
 	schema_clear(&user_event_schema, &e);
 	memset(&m, 0, sizeof(m));
-	m.name = (char *)(uintptr_t)USER_EVENT_PREFIX "x";
+	xasprintf(&m.name, USER_EVENT_PREFIX "%s", outer);
 	m.payload.p = w.p;
 	m.payload.n = w.len;
 	m.ltime = i;
 	agent_api_event(b->api, &m);
+	free(m.name);
 	wb_free(&w);
+}
+
+static void
+arrive(struct bench *b, const char *name, unsigned i)
+{
+	arrive_as(b, name, name, i);
 }
 
 START_TEST(fires_by_a_server_and_answers_the_event)
@@ -418,6 +426,8 @@ START_TEST(lists_what_arrived_once_by_name)
 	arrive(&b, "other", 2);
 	arrive(&b, "other", 2);
 	arrive(&b, "_rexec", 3);
+	/* An event whose two names differ is dropped. */
+	arrive_as(&b, "other", "deploy", 4);
 	(void)list(&b, NULL, 0, 0, 0);
 	ck_assert_uint_eq(b.list.events.n, 2);
 	ck_assert_uint_eq(b.list.index, 2);

@@ -9,9 +9,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "catalogd/server/exchange.h"
-#include "catalogd/server/server_i.h"
-#include "common/mp.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/snapshot/rpc.h"
+#include "catalogd/server/snapshot/snapshot.h"
+#include "common/base/file.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/catalogd_world.h"
 
 #define VECTORS "tests/vectors/"
@@ -416,6 +419,48 @@ START_TEST(a_client_joins_it_to_a_server)
 }
 END_TEST
 
+START_TEST(a_relayed_save_ends_its_request_before_the_response)
+{
+	struct wbuf out;
+	struct bench b;
+	uint8_t buf[256];
+	int sv[2];
+
+	setup(&b, false);
+	wb_init(&out, 0);
+	put_request(&out, "dc1", false, SNAPSHOT_SAVE);
+	open_one(&b);
+	ck_assert_int_eq(write(b.fd, out.p, out.len), (ssize_t)out.len);
+	shutdown(b.fd, SHUT_WR);
+	while (b.dialled == 0)
+		world_run(&b.w, 1);
+	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
+	    sv), 0);
+	exchanges_dialed(b.all, b.dialled, sv[1], NULL);
+	ck_assert_int_eq(unit_recv(b.w.ev, sv[0], buf, sizeof(buf)),
+	    (ssize_t)out.len);
+	ck_assert_int_eq(unit_recv(b.w.ev, sv[0], buf, sizeof(buf)), 0);
+	ck_assert_int_eq(write(sv[0], "answer", 6), 6);
+	close(sv[0]);
+	ck_assert_int_eq(unit_recv(b.w.ev, b.fd, buf, sizeof(buf)), 6);
+	ck_assert_int_eq(unit_recv(b.w.ev, b.fd, buf, sizeof(buf)), 0);
+	wb_free(&out);
+	teardown(&b);
+}
+END_TEST
+
+/* The exchange tries three times before it reports the error. */
+static void
+fail_dials(struct bench *b, const char *why)
+{
+	int i;
+
+	for (i = 0; i < 3; i++) {
+		exchanges_dialed(b->all, b->dialled, -1, why);
+		world_run(&b->w, 20);
+	}
+}
+
 START_TEST(a_server_that_is_not_reached_is_an_answer)
 {
 	struct wbuf out;
@@ -428,8 +473,7 @@ START_TEST(a_server_that_is_not_reached_is_an_answer)
 	open_one(&b);
 	ck_assert_int_eq(write(b.fd, out.p, out.len), (ssize_t)out.len);
 	world_run(&b.w, 20);
-	exchanges_dialed(b.all, b.dialled, -1, "No known Consul servers");
-	world_run(&b.w, 20);
+	fail_dials(&b, "No known Consul servers");
 	ck_assert_int_gt(read(b.fd, buf, sizeof(buf)), 0);
 	ck_assert_ptr_nonnull(memmem(buf, sizeof(buf),
 	    "No known Consul servers", 23));
@@ -451,8 +495,7 @@ START_TEST(another_datacenters_is_asked_of_a_server_of_it)
 	ck_assert_int_eq(write(b.fd, out.p, out.len), (ssize_t)out.len);
 	world_run(&b.w, 20);
 	ck_assert_str_eq(b.address, "*dc2");
-	exchanges_dialed(b.all, b.dialled, -1, "No path to datacenter");
-	world_run(&b.w, 20);
+	fail_dials(&b, "No path to datacenter");
 	ck_assert_int_gt(read(b.fd, buf, sizeof(buf)), 0);
 	ck_assert_ptr_nonnull(memmem(buf, sizeof(buf),
 	    "No path to datacenter", 21));
@@ -669,7 +712,7 @@ START_TEST(one_host_leaves_room_for_others)
 	setup(&b, true);
 	ck_assert_uint_eq(open_from(&b, "10.0.0.9:4000", fd, 40), 16);
 	ck_assert_uint_eq(open_from(&b, "10.0.0.8:4000", fd + 40, 1), 17);
-	ck_assert_uint_eq(open_from(&b, "this node's API", fd + 41, 19), 32);
+	ck_assert_uint_eq(open_from(&b, "the local API", fd + 41, 19), 32);
 	for (i = 0; i < NELEM(fd); i++)
 		close(fd[i]);
 	world_run(&b.w, 50);
@@ -722,6 +765,7 @@ main(void)
 	tcase_add_loop_test(t, refuses_requests, 0, NELEM(requests));
 	tcase_add_test(t, what_is_no_request_is_closed);
 	tcase_add_test(t, a_client_joins_it_to_a_server);
+	tcase_add_test(t, a_relayed_save_ends_its_request_before_the_response);
 	tcase_add_test(t, a_server_that_is_not_reached_is_an_answer);
 	tcase_add_test(t, another_datacenters_is_asked_of_a_server_of_it);
 	tcase_add_test(t, a_snapshot_of_the_log_in_the_middle_of_a_restore);

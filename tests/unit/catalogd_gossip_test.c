@@ -5,8 +5,8 @@
 #include <sys/socket.h>
 
 #include "catalogd/agent/coord_send.h"
-#include "catalogd/server/gossip.h"
-#include "common/mp.h"
+#include "catalogd/server/pool/pool.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 struct bench {
@@ -384,10 +384,9 @@ START_TEST(what_is_done_with_keys_is_reported_but_no_key)
 	call_error(b.there, b.id, "no such key: k==");
 	unit_await(b.ev);
 	text = wb_detach_str(&told);
-	ck_assert_str_eq(text, "install by user 7, token t\n"
-	    "use by user 7, token t\nremove by user 7, token t\n"
-	    "rotate by user 7, token t\n"
-	    "remove not by all members by , token \n");
+	ck_assert_str_eq(text, "install by user 7, token t\nuse by user 7, "
+	    "token t\nremove by user 7, token t\nrotate by user 7, token "
+	    "t\nremove failed on some members by , token \n");
 	free(text);
 	bench_free(&b);
 }
@@ -426,16 +425,17 @@ START_TEST(rotation_stops_at_a_silent_member_and_goes_on_later)
 	ck_assert_uint_eq(r.n, 1);
 	rotate(&b, &r, "use");
 	ck_assert_str_eq(r.log, " list install list use");
-	ck_assert_ptr_nonnull(strstr(b.error, "stopped at use: dc1 (LAN): "
-	    "2/3 nodes reported success, node3: it does not answer; the old"));
+	ck_assert_ptr_nonnull(strstr(b.error, "stopped at the use step: "
+	    "dc1 (LAN): 2/3 nodes reported success, node3: it does not "
+	    "answer; the old"));
 	ck_assert_uint_eq(r.n, 2);
 	strcpy(key, r.key[0]);
 	rotate(&b, &r, NULL);
-	ck_assert_str_eq(r.log, " list remove list");
+	ck_assert_str_eq(r.log, " list install list use list remove list "
+	    "remove list");
 	ck_assert_int_eq(b.status, CALL_OK);
 	ck_assert_uint_eq(r.n, 1);
-	ck_assert_str_eq(r.key[0], key);
-	rotate(&b, &r, NULL);
+	/* The silent member has received that key. */
 	ck_assert_str_ne(r.key[0], key);
 	bench_free(&b);
 }

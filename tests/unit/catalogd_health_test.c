@@ -5,7 +5,8 @@
 #include <string.h>
 
 #include "catalogd/views/health.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static enum member_status	n1;	/* what gossip says of it */

@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "common/base/duration.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 #define MINUTE (60 * NS_PER_S)
@@ -206,14 +207,10 @@ START_TEST(members_come_fail_and_leave_with_what_they_had)
 	leads(&p, "s1");
 	leads(&p, "s2");
 	ck_lines(&p,
-	    "service n w1  >registered /\n"
-	    "member n   >alive /\n"
-	    "check n w1 c >critical /\n"
-	    "member n   alive>failed unreachable/\n"
-	    "member n   >left /\n"
-	    "service n w1  >deregistered with its node/\n"
-	    "leader s1   > /\n"
-	    "leader s2   s1> /\n");
+	    "service n w1  >registered /\nmember n   >alive /\ncheck n w1 c "
+	    ">critical /\nmember n   alive>failed unreachable/\nmember n   "
+	    ">left /\nservice n w1  >deregistered its node was "
+	    "deregistered/\nleader s1   > /\nleader s2   s1> /\n");
 	teardown(&p.f);
 }
 END_TEST

@@ -3,18 +3,25 @@
  * unknown one, and with an administrator's.  A method that is new, and needs
  * names to be judged by, has to be added to `requests`.
  */
+#include <sys/socket.h>
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/acl/rights.h"
-#include "common/json.h"
-#include "common/schema/agent.h"
-#include "common/schema/auto_config.h"
-#include "common/schema/connect.h"
-#include "common/schema/intention.h"
-#include "common/schema/msg.h"
-#include "common/schema/state.h"
-#include "common/util.h"
+#include "catalogd/route.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/pool/pool.h"
+#include "common/codec/json.h"
+#include "common/types/agent.h"
+#include "common/types/auto_config.h"
+#include "common/types/connect.h"
+#include "common/types/intention.h"
+#include "common/types/phase.h"
+#include "common/types/msg.h"
+#include "common/types/kv_session.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 
 static const struct known {
 	const char	*name;
@@ -22,7 +29,7 @@ static const struct known {
 } methods[METHODS] = {
 #define BY_STORE(id, name, access, door, right, request, ...)		\
 	[METHOD_##id] = { name, request },
-#include "common/method.def"
+#include "common/privsep/method.def"
 };
 
 /* It has a macro of the same name as method.def. */
@@ -111,10 +118,42 @@ static struct acl_policy	 management = {
 	.id = S(ACL_POLICY_MANAGEMENT), .name = S("global-management"),
 	.rules = S("acl = \"write\"") };
 
+/* Tokens with one policy each.  The name is the secret and the policy's ID. */
+#define HOLDER(who, text) {						\
+	{ .accessor = S(who), .secret = S(who),				\
+	  .policies = { &(struct acl_link){ .id = S(who) }, 1, true } },\
+	{ .id = S(who), .name = S(who), .rules = S(text) } }
+#define WRITES(what, name) what " \"" name "\" { policy = \"write\" } "
+static struct {
+	struct acl_token	token;
+	struct acl_policy	policy;
+} holders[] = {
+	HOLDER("web", WRITES("service", "web")),
+	HOLDER("events", WRITES("event", "e")),
+	HOLDER("n2", WRITES("node", "n2")),
+	HOLDER("N3", WRITES("node", "N3")),
+	HOLDER("deploy", WRITES("node_prefix", "n") WRITES("service", "web")),
+	HOLDER("sessions", WRITES("session", "n-unseen")),
+	HOLDER("N3-sessions", WRITES("session", "N3")),
+	HOLDER("node1", WRITES("node", "node1")),
+	HOLDER("queries", WRITES("query_prefix", "")),
+	HOLDER("keyring", "keyring = \"read\""),
+	HOLDER("reader", "service_prefix \"\" { policy = \"read\" } "
+	    "node \"n2\" { policy = \"read\" }"),
+	HOLDER("most", WRITES("node_prefix", "") WRITES("service_prefix", "")
+	    "node \"ext\" { policy = \"deny\" } "
+	    "service \"pay\" { policy = \"deny\" }")
+};
+
 static const struct acl_token *
 token_of(const char *secret, void *arg)
 {
+	size_t	i;
+
 	(void)arg;
+	for (i = 0; i < NELEM(holders); i++)
+		if (strcmp(secret, holders[i].token.secret) == 0)
+			return &holders[i].token;
 	return strcmp(secret, ADMIN) == 0 ? &admin : NULL;
 }
 
@@ -129,7 +168,12 @@ role_of(const char *id, void *arg)
 static const struct acl_policy *
 policy_of(const char *id, void *arg)
 {
+	size_t	i;
+
 	(void)arg;
+	for (i = 0; i < NELEM(holders); i++)
+		if (strcmp(id, holders[i].policy.id) == 0)
+			return &holders[i].policy;
 	return strcmp(id, ACL_POLICY_MANAGEMENT) == 0 ? &management : NULL;
 }
 
@@ -189,6 +233,9 @@ closed_init(struct closed *c)
 	c->w.conf.ca.enabled = c->w.conf.ca.for_agents = true;
 	c->w.conf.history_retain = 3600 * NS_PER_S;
 	world_start(&c->w);
+	/* The tests count log entries, and creating the CA takes two. */
+	while (store_ca_index(c->w.srv->store) == 0)
+		world_run(&c->w, 10);
 	fill(c);
 	c->tokens = tokens_new("");
 	c->rights = rights_new(c->w.ev, &ops, c->tokens);
@@ -222,15 +269,11 @@ is_elsewhere(const char *method)
 
 /* The JSON of a request, with the ids of this run. */
 static char *
-request_text(const struct closed *c, const char *method, const char *token)
+request_text(const struct closed *c, const char *json, const char *token)
 {
-	const char	*json = "{}", *at;
+	const char	*at;
 	char		*text, *out;
-	size_t		 i;
 
-	for (i = 0; i < NELEM(requests); i++)
-		if (strcmp(requests[i].method, method) == 0)
-			json = requests[i].json;
 	xasprintf(&text, "{\"Datacenter\":\"dc1\",\"Token\":\"%s\"%s%s", token,
 	    json[1] == '}' ? "" : ",", json + 1);
 	if ((at = strstr(text, "SESSION")) == NULL &&
@@ -243,8 +286,8 @@ request_text(const struct closed *c, const char *method, const char *token)
 }
 
 static void
-ask_as(struct closed *c, const struct known *m, const char *token,
-    struct answer *a)
+ask_json(struct closed *c, const struct known *m, const char *token,
+    const char *json, struct answer *a)
 {
 	char		*text, err[256] = "";
 	struct json	*j;
@@ -255,7 +298,7 @@ ask_as(struct closed *c, const struct known *m, const char *token,
 		await(a);
 		return;
 	}
-	text = request_text(c, m->name, token);
+	text = request_text(c, json, token);
 	j = json_parse(text, strlen(text), err, sizeof(err));
 	ck_assert_msg(j != NULL, "%s: %s", m->name, err);
 	req = xcalloc(1, m->request->size);
@@ -267,6 +310,19 @@ ask_as(struct closed *c, const struct known *m, const char *token,
 	free(req);
 	json_free(j);
 	free(text);
+}
+
+static void
+ask_as(struct closed *c, const struct known *m, const char *token,
+    struct answer *a)
+{
+	const char	*json = "{}";
+	size_t		 i;
+
+	for (i = 0; i < NELEM(requests); i++)
+		if (strcmp(requests[i].method, m->name) == 0)
+			json = requests[i].json;
+	ask_json(c, m, token, json, a);
 }
 
 static bool
@@ -328,6 +384,8 @@ START_TEST(an_unknown_token_is_refused_by_all_that_judge)
 	size_t			 i = 0;
 
 	closed_init(&c);
+	/* The leader is there by now.  Each call waits this long for its token. */
+	c.w.srv->conf.rpc_hold_timeout = 200 * NS_PER_MS;
 	while ((m = next_method(&i)) != NULL) {
 		ask_as(&c, m, "11111111-1111-4111-8111-111111111111", &a);
 		if (method_find(m->name)->right != METHOD_ANYBODY)
@@ -364,6 +422,455 @@ START_TEST(an_administrator_sees_and_may_change_all)
 }
 END_TEST
 
-UNIT_MAIN("catalogd_judge", nobody_sees_or_changes_anything,
+/* ---- the rows that a write touches ---- */
+
+/* In these requests, an apostrophe stands for a double quote. */
+#define ID3		"33333333-3333-4333-8333-333333333333"
+#define REG		METHOD_catalog_register
+#define DEREG		METHOD_catalog_deregister
+#define TXN(ops)	METHOD_txn_apply, "{'Ops':[" ops "]}"
+#define OP_NODE(verb, f) "{'Node':{'Verb':'" verb "','Node':{" f "}}}"
+#define OP_CHECK(verb, f) "{'Check':{'Verb':'" verb "','Check':{" f "}}}"
+#define OP_SERVICE(verb, node, f)					\
+	"{'Service':{'Verb':'" verb "','Node':'" node "','Service':{" f "}}}"
+#define ON_EXT(f)	"{'Node':'ext','SkipNodeUpdate':true," f "}"
+#define END_SESSION							\
+	"{'Session':{'Verb':'delete','Session':{'ID':'SESSION'}}}"
+#define FAILING_UP							\
+	"'Node':'n2','CheckID':'up','ServiceID':'pay','Status':'critical'"
+#define DENIED		"Permission denied"
+#define ID_TAKEN	"which the token may not write"
+
+struct write {
+	const char	*token;
+	int		 method;
+	const char	*json;
+	const char	*says;		/* part of the error or the response */
+};
+
+static const struct write scene[] = {
+	{ ADMIN, REG, "{'Node':'ext','Address':'10.0.0.9','Service':"
+	    "{'Service':'pay'},'Checks':[{'CheckID':'up','ServiceID':'pay'},"
+	    "{'CheckID':'disk'}]}", NULL },
+	{ ADMIN, REG, ON_EXT("'Service':{'Service':'web'}"), NULL },
+	/* The check "stale" keeps the name that its instance had at first. */
+	{ ADMIN, REG, ON_EXT("'Service':{'ID':'moved','Service':'web'},"
+	    "'Check':{'CheckID':'stale','ServiceID':'moved'}"), NULL },
+	{ ADMIN, REG, ON_EXT("'Service':{'ID':'moved','Service':'pay'}"),
+	    NULL },
+	{ ADMIN, REG, "{'Node':'n2','Address':'10.0.0.2','Service':"
+	    "{'Service':'pay'},'Check':{'CheckID':'up','ServiceID':'pay'}}",
+	    NULL },
+	{ ADMIN, REG, "{'Node':'n3','Address':'10.0.0.3','ID':'" ID3 "'}",
+	    NULL }
+};
+
+static const struct write unlogged[] = {
+	{ "web", TXN(OP_SERVICE("delete", "ext", "'ID':'pay','Service':'web'")),
+	    DENIED },
+	{ "web", TXN(OP_SERVICE("set", "EXT", "'ID':'PAY','Service':'web'")),
+	    DENIED },
+	{ "web", TXN(OP_SERVICE("set", "ext", "'ID':'p','Service':'web','Port':1,"
+	    "'Kind':'connect-proxy','Proxy':{'DestinationServiceName':'pay'}")),
+	    DENIED },
+	{ "web", TXN(OP_CHECK("set", "'Node':'ext','CheckID':'new',"
+	    "'ServiceID':'pay','ServiceName':'web'")), DENIED },
+	{ "web", TXN(OP_CHECK("delete", "'Node':'ext','Name':'disk',"
+	    "'ServiceID':'web','ServiceName':'web'")), DENIED },
+	{ "web", TXN(OP_SERVICE("set", "ext", "'ID':'w2','Service':'web'") ","
+	    OP_CHECK("set", "'Node':'ext','CheckID':'UP','ServiceID':'w2',"
+	    "'ServiceName':'web'")), DENIED },
+	{ "web", REG, ON_EXT("'Check':{'Name':'SerfHealth','ServiceID':'web'}"),
+	    DENIED },
+	{ "web", TXN(OP_CHECK("set", "'Node':'ext','ServiceID':'web',"
+	    "'CheckID':'_service_maintenance:pay'")), DENIED },
+	{ "web", REG, ON_EXT("'Check':{'CheckID':'up','ServiceID':'web'}"),
+	    DENIED },
+	{ "web", REG, ON_EXT("'Check':{'Name':'disk','ServiceID':'web'}"),
+	    DENIED },
+	{ "web", DEREG, "{'Node':'ext','CheckID':'stale'}", DENIED },
+	{ "n2", TXN(OP_NODE("delete", "'Node':'n2'") ","
+	    OP_NODE("set", "'Node':'n2','Address':'10.0.0.2','ID':'" ID3 "'")),
+	    ID_TAKEN },
+	{ "n2", REG, "{'Node':'n2','Address':'10.0.0.2','ID':'" ID3 "'}",
+	    ID_TAKEN },
+	{ "N3", DEREG, "{'Node':'N3'}", DENIED },
+	{ "N3-sessions", METHOD_session_apply,
+	    "{'Op':'create','Session':{'Node':'N3'}}", DENIED },
+	/* The deletion succeeds if the caller has guessed the entry's index. */
+	{ "n2", TXN(OP_CHECK("set", FAILING_UP ",'Output':'new'") ","
+	    OP_CHECK("delete-cas", FAILING_UP ",'ModifyIndex':999") ","
+	    OP_CHECK("set", FAILING_UP)), DENIED },
+	{ "most", DEREG, "{'Node':'EXT'}", DENIED },
+	{ "most", REG, "{'Node':'n2','SkipNodeUpdate':true,'Service':"
+	    "{'ID':'new','Service':'PAY'}}", DENIED },
+	{ "", TXN(END_SESSION), DENIED },
+	{ "", TXN(OP_SERVICE("delete", "ext", "'ID':'no','Service':'no'")),
+	    DENIED },
+	{ "", TXN("{}"), "no operation specified" },
+	{ "", TXN("{'KV':{'Verb':'getx','DirEnt':{'Key':'a'}}}"),
+	    "unknown KV verb" },
+	{ "", TXN(OP_NODE("get", "'Node':'ext'")), "doesn't exist" },
+	{ ADMIN, TXN(OP_NODE("get", "'Node':'ext'")), "10.0.0.9" },
+	{ "", METHOD_txn_apply, "{}", "Results" },
+	{ "", METHOD_kvs_apply, "{'Op':'get','DirEnt':{'Key':'a'}}",
+	    "Invalid KVS operation 'get'" },
+	{ "", METHOD_session_apply, "{'Op':'destroy','Session':{'ID':'x'}}",
+	    "failed session lookup" },
+	{ "", REG, ON_EXT("'NodeMeta':{'a':'b'}"), "\x80" }
+};
+
+static const struct write permitted[] = {
+	/* What an agent sends with the token of a service, or of its node. */
+	{ "web", REG, "{'Node':'ext','Address':'10.0.0.9','Service':"
+	    "{'Service':'web'},'Check':{'CheckID':'w','ServiceID':'web'}}",
+	    NULL },
+	{ "web", REG, ON_EXT("'Check':{'CheckID':'w','ServiceID':'web',"
+	    "'Status':'passing'}"), NULL },
+	{ "web", DEREG, "{'Node':'ext','CheckID':'w'}", NULL },
+	{ "n2", REG, "{'Node':'n2','Address':'10.0.0.22'}", NULL },
+	{ "n2", DEREG, "{'Node':'n2','CheckID':'up'}", NULL },
+	/* Later operations find the rows that earlier ones leave. */
+	{ "deploy", TXN(OP_NODE("set", "'Node':'n4','Address':'10.0.0.4'") ","
+	    OP_SERVICE("set", "n4", "'Service':'web'") ","
+	    OP_CHECK("set", "'Node':'n4','Name':'c','ServiceID':'web'")), NULL },
+	{ "deploy", TXN(OP_SERVICE("delete", "n2", "'Service':'pay'") ","
+	    OP_SERVICE("set", "n2", "'ID':'pay','Service':'web'")), NULL },
+	{ "deploy", REG, "{'Node':'n5','Address':'10.0.0.3','ID':'" ID3 "'}",
+	    NULL },
+	{ "sessions", TXN(END_SESSION), NULL }
+};
+
+/* A write that has no text to look for must succeed, through the log. */
+static void
+ck_write(struct closed *c, const struct write *w)
+{
+	uint64_t		 before = store_applied(c->w.srv->store);
+	char			*json = xstrdup(w->json), *p;
+	struct txn_response	 out;
+	struct answer		 a;
+
+	while ((p = strchr(json, '\'')) != NULL)
+		*p = '"';
+	ask_json(c, &methods[w->method], w->token, json, &a);
+	free(json);
+	ck_assert_msg(w->says == NULL ? a.error == NULL : shows(&a, w->says) ||
+	    strstr(str_or(a.error, ""), w->says) != NULL, "%s: %s", w->json,
+	    str_or(a.error, "answered"));
+	ck_assert_msg((store_applied(c->w.srv->store) > before) ==
+	    (w->says == NULL), "%s: wrong length of the log", w->json);
+	if (w->says != NULL || w->method != METHOD_txn_apply) {
+		answer_clear(&a);
+		return;
+	}
+	answer_decode(&a, &txn_response_schema, &out);
+	ck_assert_msg(out.errors.n == 0, "%s: failed", w->json);
+	schema_clear(&txn_response_schema, &out);
+}
+
+static void
+ck_writes(const struct write *w, size_t n)
+{
+	struct closed	 c;
+	size_t		 i;
+
+	closed_init(&c);
+	for (i = 0; i < NELEM(scene); i++)
+		ck_write(&c, &scene[i]);
+	for (i = 0; i < n; i++)
+		ck_write(&c, &w[i]);
+	closed_clear(&c);
+}
+
+START_TEST(only_permitted_writes_reach_the_log)
+{
+	ck_writes(unlogged, NELEM(unlogged));
+}
+END_TEST
+
+START_TEST(permission_for_every_touched_row_is_enough)
+{
+	ck_writes(permitted, NELEM(permitted));
+}
+END_TEST
+
+START_TEST(a_write_is_authorized_against_earlier_uncommitted_ones)
+{
+	struct node_service	 svc = { .id = S("new"), .service = S("pay") };
+	struct register_request	 req = { .datacenter = DC, .node = S("ext"),
+				    .skip_node_update = true, .service = &svc,
+				    .token = S(ADMIN) };
+	struct answer		 first, second;
+	struct closed		 c;
+
+	closed_init(&c);
+	ck_write(&c, &scene[0]);
+	begin(&c.w, "Catalog.Register", &register_request_schema, &req, &first);
+	svc.id = S("NEW");
+	svc.service = req.token = S("web");
+	begin(&c.w, "Catalog.Register", &register_request_schema, &req,
+	    &second);
+	await(&first);
+	await(&second);
+	ck_assert_ptr_null(first.error);
+	ck_assert_str_eq(str_or(second.error, ""), DENIED);
+	answer_clear(&first);
+	answer_clear(&second);
+	closed_clear(&c);
+}
+END_TEST
+
+START_TEST(nameless_queries_need_a_permission_and_have_a_quota)
+{
+	struct write	 w = { "", METHOD_query_apply, "{'Op':'create','Query':"
+			    "{'Session':'SESSION','Service':{'Service':'a'}}}",
+			    DENIED };
+	struct closed	 c;
+
+	closed_init(&c);
+	ck_write(&c, &w);
+	/* A named query does not count, for any token can bind one. */
+	ck_write(&c, &(struct write){ "queries", METHOD_query_apply,
+	    "{'Op':'create','Query':{'Name':'named','Session':'SESSION',"
+	    "'Service':{'Service':'a'}}}", NULL });
+	w.token = "sessions";
+	w.says = NULL;
+	for (int i = 0; i < 64; i++)
+		ck_write(&c, &w);
+	w.says = "too many prepared queries";
+	ck_write(&c, &w);
+	closed_clear(&c);
+}
+END_TEST
+
+START_TEST(a_transaction_is_authorized_after_the_callers_earlier_writes)
+{
+	struct register_request	 req = node_request("n4", "10.0.0.4");
+	struct answer		 first;
+	struct closed		 c;
+
+	closed_init(&c);
+	req.token = S("deploy");
+	begin(&c.w, "Catalog.Register", &register_request_schema, &req, &first);
+	ck_write(&c, &(struct write){ "deploy",
+	    TXN(OP_SERVICE("set", "n4", "'Service':'web'") ","
+	    OP_CHECK("set", "'Node':'n4','Name':'c','ServiceID':'web'")),
+	    NULL });
+	ck_assert(first.there);
+	answer_clear(&first);
+	closed_clear(&c);
+}
+END_TEST
+
+START_TEST(a_certificate_needs_permission_for_the_stored_name)
+{
+	struct closed	 c;
+
+	closed_init(&c);
+	ck_write(&c, &(struct write){ "node1", METHOD_connect_sign,
+	    CSR_OF_NODE1, NULL });
+	ck_write(&c, &(struct write){ ADMIN, DEREG, "{'Node':'node1'}", NULL });
+	ck_write(&c, &(struct write){ ADMIN, REG,
+	    "{'Node':'NODE1','Address':'10.0.0.7'}", NULL });
+	ck_write(&c, &(struct write){ "node1", METHOD_connect_sign,
+	    CSR_OF_NODE1, DENIED });
+	closed_clear(&c);
+}
+END_TEST
+
+static void
+on_rotated(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct answer	*a = arg;
+
+	(void)body;
+	(void)len;
+	a->there = true;
+	a->status = status;
+	str_set(&a->error, error);
+}
+
+START_TEST(a_rotation_needs_keyring_write_whatever_its_operation)
+{
+	struct keyring_request	 q = { .operation = S("list"),
+				    .token = S("keyring") };
+	struct msg_call		 m = { .method = S("Internal.KeyringRotate") };
+	struct answer		 a = { 0 };
+	struct closed		 c;
+	struct gossip		*g;
+	struct wbuf		 w;
+
+	closed_init(&c);
+	g = gossip_new(c.w.ev, &c.w.agent);
+	gossip_set_rights(g, c.rights);
+	wb_init(&w, 0);
+	schema_encode(&keyring_request_schema, &q, &w);
+	gossip_call(g, &m, w.p, w.len, on_rotated, &a);
+	while (!a.there)
+		world_run(&c.w, 1);
+	ck_assert_str_eq(a.error, "Modifying keyring denied due to ACLs");
+	free(a.error);
+	wb_free(&w);
+	gossip_free(g);
+	closed_clear(&c);
+}
+END_TEST
+
+static bool
+reader_sees(struct closed *c, int method, const char *json, const char *what)
+{
+	struct answer	 a;
+	bool		 seen;
+
+	ask_json(c, &methods[method], "reader", json, &a);
+	ck_assert_msg(a.error == NULL, "%s: %s", json, a.error);
+	seen = shows(&a, what);
+	answer_clear(&a);
+	return seen;
+}
+
+START_TEST(hidden_rows_take_no_part_in_a_selection)
+{
+	struct closed	 c;
+	size_t		 i;
+
+	closed_init(&c);
+	for (i = 0; i < NELEM(scene); i++)
+		ck_write(&c, &scene[i]);
+	ck_assert(reader_sees(&c, METHOD_catalog_list_services, "{}", "web"));
+	ck_assert(reader_sees(&c, METHOD_catalog_list_services,
+	    "{\"Filter\":\"Node == n2\"}", "pay"));
+	ck_assert(!reader_sees(&c, METHOD_catalog_list_services,
+	    "{\"Filter\":\"Node == ext\"}", "pay"));
+	/* The instances are shuffled, and two of the three are hidden. */
+	for (i = 0; i < 20; i++)
+		ck_assert(reader_sees(&c, METHOD_query_execute_remote,
+		    "{\"Limit\":1,\"Query\":{\"Service\":{\"Service\":\"pay\","
+		    "\"IgnoreCheckIDs\":[\"up\",\"disk\",\"stale\"]}}}",
+		    "10.0.0.2"));
+	closed_clear(&c);
+}
+END_TEST
+
+START_TEST(an_event_cannot_carry_another_name_in_its_payload)
+{
+	static const struct { const char *hex; bool allowed; } payloads[] = {
+		{ "82a16ea165a17601", true },		/* {n: e, v: 1} */
+		{ "81a16ea178", false },		/* {n: x} */
+		{ "81a16ec40178", false },		/* x as binary */
+		{ "82a16ea165a16ea178", false },	/* {n: e, n: x} */
+		{ "82a16ea178a16ea165", false },	/* {n: x, n: e} */
+		{ "81a16ea3650078", false },		/* e, NUL, x */
+		{ "81a17601", false },			/* no name */
+		{ "92a0a178", false },			/* an array */
+		{ "82a16ea165", false },		/* truncated */
+	};
+	uint8_t				 p[16];
+	struct event_fire_request	 q = { .datacenter = DC,
+					    .token = S("events"),
+					    .name = S("e") };
+	struct closed			 c;
+	const char			*error;
+	size_t				 i, n;
+
+	closed_init(&c);
+	for (i = 0; i < NELEM(payloads); i++) {
+		n = strlen(payloads[i].hex);
+		ck_assert_int_eq(hex_decode(payloads[i].hex, n, p), 0);
+		q.payload = (struct bytes){ p, n / 2, true };
+		c.w.fired[0] = '\0';
+		error = error_of(&c.w, "Internal.EventFire",
+		    &event_fire_request_schema, &q);
+		ck_assert_msg((error == NULL) == payloads[i].allowed, "%s: %s",
+		    payloads[i].hex, str_or(error, "allowed"));
+		ck_assert_str_eq(c.w.fired,
+		    payloads[i].allowed ? "consul:event:e" : "");
+	}
+	closed_clear(&c);
+}
+END_TEST
+
+/* The two ends of a link to the server, and the error of the last answer. */
+struct link {
+	struct ev		*ev;
+	struct route		*route;
+	struct msg_answer	 answer;
+	bool			 answered;
+};
+
+static void
+on_link(struct ipc *ipc, const struct imsg *m, void *arg)
+{
+	struct link	*l = arg;
+	struct rbuf	 r;
+
+	ck_assert_ptr_nonnull(m);
+	if (m->type == IMSG_CALL) {
+		route_link_call(l->route, ipc_peer(ipc), ipc, m);
+		return;
+	}
+	rb_init(&r, m->body, m->len);
+	ck_assert_int_eq(schema_decode(&msg_answer_schema, &r, &l->answer), 0);
+	l->answered = true;
+	ev_stop(l->ev);
+}
+
+/* Returns true if a daemon's call as an administrator needs no token. */
+static bool
+may_claim_admin(struct closed *c, enum proc peer)
+{
+	struct msg_call		 m = { .flags = CALL_ADMIN };
+	struct dc_request	 q = { .datacenter = DC };
+	struct link		 l = { .ev = c->w.ev };
+	struct ipc		*here, *there;
+	struct wbuf		 w;
+	int			 fd[2];
+	bool			 allowed;
+
+	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
+	    fd), 0);
+	l.route = route_new(l.ev, c->w.srv, NULL);
+	route_set_rights(l.route, c->rights, c->tokens, "node1");
+	here = ipc_new(l.ev, fd[0], PROC_CATALOGD, peer, on_link, &l);
+	there = ipc_new(l.ev, fd[1], peer, PROC_CATALOGD, on_link, &l);
+	m.method = S("Operator.RaftGetConfiguration");
+	wb_init(&w, 0);
+	schema_encode(&msg_call_schema, &m, &w);
+	schema_encode(&dc_request_schema, &q, &w);
+	ipc_send(there, IMSG_CALL, 1, w.p, w.len, -1);
+	wb_free(&w);
+	while (!l.answered)
+		unit_await(l.ev);
+	allowed = l.answer.status == CALL_OK;
+	schema_clear(&msg_answer_schema, &l.answer);
+	route_free(l.route);
+	ipc_free(here);
+	ipc_free(there);
+	return allowed;
+}
+
+START_TEST(only_apid_can_call_as_an_administrator)
+{
+	struct closed	c;
+
+	closed_init(&c);
+	ck_assert(may_claim_admin(&c, PROC_APID));
+	ck_assert(!may_claim_admin(&c, PROC_RPCD));
+	closed_clear(&c);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
+    an_event_cannot_carry_another_name_in_its_payload,
+    hidden_rows_take_no_part_in_a_selection,
+    a_write_is_authorized_against_earlier_uncommitted_ones,
+    nameless_queries_need_a_permission_and_have_a_quota,
+    a_transaction_is_authorized_after_the_callers_earlier_writes,
+    a_certificate_needs_permission_for_the_stored_name,
+    a_rotation_needs_keyring_write_whatever_its_operation,
+    only_permitted_writes_reach_the_log,
+    permission_for_every_touched_row_is_enough,
+    nobody_sees_or_changes_anything,
     an_unknown_token_is_refused_by_all_that_judge,
     an_administrator_sees_and_may_change_all)

@@ -1,6 +1,7 @@
 /*
  * Keys, locks and sessions as a function of entries.
  */
+#include "common/base/duration.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 static const struct dir_entry *

@@ -3,8 +3,9 @@
  * until half of its life is over.
  */
 #include "catalogd/ca/ca.h"
-#include "common/crt.h"
-#include "common/schema/connect.h"
+#include "common/base/duration.h"
+#include "common/pki/x509.h"
+#include "common/types/connect.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 #define CLUSTER	"f1979616-f962-7096-a1a2-ba7692c48296"
@@ -15,6 +16,7 @@ static struct servers {
 	struct ca	 ca;
 	uint64_t	 index;
 	unsigned	 nsigned;
+	char		 root[2];		/* the active one's ID */
 	char		*method, *csr;		/* of the call under way */
 	call_fn		*fn;
 	void		*arg;
@@ -61,7 +63,7 @@ static void
 answer_roots(void)
 {
 	char		 domain[] = CLUSTER CA_DOMAIN_END;
-	struct ca_roots	 r = { .domain = domain };
+	struct ca_roots	 r = { .domain = domain, .active = servers.root };
 
 	ck_assert_str_eq(servers.method, "ConnectCA.Roots");
 	answer(&ca_roots_schema, &r);
@@ -70,7 +72,10 @@ answer_roots(void)
 static void
 answer_signed(void)
 {
-	struct ca_terms		 t = { CLUSTER, NULL, 1, 1766390400, LIFE_S };
+	struct ca_terms		 t = {
+		.cluster = CLUSTER, .serial = 1,
+		.now_s = 1766390400, .life_s = LIFE_S
+	};
 	struct issued_cert	 c = { 0 };
 	struct ca_request	 q;
 	char			 err[256];
@@ -78,9 +83,9 @@ answer_signed(void)
 	ck_assert_str_eq(servers.method, "ConnectCA.Sign");
 	ck_assert_msg(ca_request_read(servers.csr, &q, err, sizeof(err)) == 0,
 	    "%s", err);
-	ck_assert_str_eq(q.name, "web/1");
-	ck_assert_str_eq(q.datacenter, "dc1");
-	ck_assert_str_eq(q.domain, CLUSTER CA_DOMAIN_END);
+	ck_assert_str_eq(q.id.name, "web/1");
+	ck_assert_str_eq(q.id.datacenter, "dc1");
+	ck_assert_str_eq(q.id.trust_domain, CLUSTER CA_DOMAIN_END);
 	ck_assert_int_eq(ca_sign(&servers.ca, &q, &t, &c.cert, err,
 	    sizeof(err)), 0);
 	c.from = gotime_of(t.now_s * NS_PER_S);
@@ -92,12 +97,24 @@ answer_signed(void)
 	ca_request_clear(&q);
 }
 
+static int64_t	 wall_s;
+
+static int64_t
+wall_ns(void *arg)
+{
+	(void)arg;
+	return wall_s * NS_PER_S;
+}
+
 static void
 setup(void)
 {
-	struct agent_api_ops	 ops = { .call = call, .cancel = cancel };
+	struct agent_api_ops	 ops = {
+		.call = call, .cancel = cancel, .wall_ns = wall_ns
+	};
 	char			 err[256];
 
+	wall_s = 1766390400;
 	memset(&got, 0, sizeof(got));
 	memset(&servers, 0, sizeof(servers));
 	ck_assert_int_eq(ca_make(CLUSTER, 1, 1766390400, NULL, &servers.ca,
@@ -202,6 +219,33 @@ START_TEST(who_has_it_waits_for_the_next)
 }
 END_TEST
 
+START_TEST(another_root_ends_the_wait)
+{
+	setup();
+	servers.root[0] = 'a';
+	(void)ask("one", 0, 1000);
+	answer_roots();
+	answer_signed();
+	is_leaf(1);
+	ck_assert(ask("one", 1, 1000) != NULL);
+	/* Neither the same root nor an outage renews it. */
+	(void)agent_api_run(api, 1000);
+	answer_roots();
+	ck_assert_uint_eq(agent_api_run(api, 1000), 3000);
+	(void)agent_api_run(api, 3000);
+	servers.fn(CALL_ERROR, "No cluster leader", NULL, 0, servers.arg);
+	(void)agent_api_run(api, 5000);
+	servers.root[0] = 'b';
+	answer_roots();
+	ck_assert_uint_eq(got.body.len, 0);
+	(void)agent_api_run(api, 5000);
+	answer_roots();
+	answer_signed();
+	is_leaf(2);
+	teardown();
+}
+END_TEST
+
 START_TEST(what_the_servers_refuse_is_said)
 {
 	setup();
@@ -213,5 +257,25 @@ START_TEST(what_the_servers_refuse_is_said)
 }
 END_TEST
 
+START_TEST(a_certificate_from_the_future_is_kept_for_a_minute)
+{
+	setup();
+	wall_s -= 86400;
+	ck_assert(ask("one", 0, 1000) != NULL);
+	answer_roots();
+	answer_signed();
+	is_leaf(1);
+	ck_assert(ask("one", 0, 1000) == NULL);
+	is_leaf(1);
+	ck_assert(ask("one", 0, 1000 + 60 * SEC) != NULL);
+	answer_roots();
+	answer_signed();
+	is_leaf(2);
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("catalogd_leaf", a_certificate_is_kept_for_half_of_its_life,
-    who_has_it_waits_for_the_next, what_the_servers_refuse_is_said)
+    a_certificate_from_the_future_is_kept_for_a_minute,
+    who_has_it_waits_for_the_next, another_root_ends_the_wait,
+    what_the_servers_refuse_is_said)

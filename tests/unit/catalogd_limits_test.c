@@ -7,8 +7,11 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#include "common/mp.h"
-#include "common/util.h"
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/result_cache.h"
+#include "catalogd/server/snapshot/snapshot.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/catalogd_world.h"
 
 #define MB (1u << 20)
@@ -29,6 +32,7 @@ cap_memory(size_t mb)
 	ck_assert_int_eq(setrlimit(RLIMIT_AS, &r), 0);
 #else
 	(void)mb;
+	(void)unit_skip_if(true, "sanitizers need unlimited address space");
 #endif
 }
 
@@ -177,11 +181,11 @@ END_TEST
 static void
 put_tree(struct world *w, size_t mb)
 {
-	char	key[16];
+	char	key[32];
 
 	for (; mb > 0; mb--) {
 		snprintf(key, sizeof(key), "t/%zu", mb);
-		ck_assert_ptr_null(put_key(w, "set", key, MB));
+		ck_assert_pstr_eq(put_key(w, "set", key, MB), NULL);
 	}
 }
 
@@ -217,7 +221,7 @@ START_TEST(an_answer_stops_growing_at_its_limit)
 	q.datacenter = DC;
 	q.key = S("t/");
 	ck_error(&w, "KVS.List", &key_request_schema, &q,
-	    "answer too large (limit: 67043328 bytes)");
+	    "response too large (limit: 67043328 bytes)");
 	world_clear(&w);
 }
 END_TEST
@@ -343,7 +347,8 @@ restore(struct world *w, uint64_t index, const struct wbuf *state)
 	static char	 text[256];
 	struct answer	 a = { .w = w };
 
-	server_restore(w->srv, index, state->p, state->len, on_restored, &a);
+	server_restore(w->srv, index, state->p, state->len, NULL, on_restored,
+	    &a);
 	if (!a.there)
 		await(&a);
 	snprintf(text, sizeof(text), "%s", str_or(a.error, ""));
@@ -381,8 +386,8 @@ START_TEST(a_state_of_nothing_but_short_records_is_refused)
 	ck_assert_uint_eq(count_nodes(&w), 0);
 	put_short_keys(&state, 1000000, 1);
 	cap_memory(160);		/* of 400 that it would take */
-	ck_assert_pstr_eq(restore(&w, 5, &state), "failed to restore "
-	    "snapshot: it has more records than a state of its size can have");
+	ck_assert_pstr_eq(restore(&w, 5, &state), "failed to restore snapshot: "
+	    "the snapshot has too many records for its size");
 	wb_free(&state);
 	world_clear(&w);
 }
@@ -411,7 +416,7 @@ START_TEST(others_are_answered_while_a_state_is_read)
 		    "have them, so that nobody could say it was made up", 90);
 	}
 	a.w = &w;
-	server_restore(w.srv, 5, state.p, state.len, on_restored, &a);
+	server_restore(w.srv, 5, state.p, state.len, NULL, on_restored, &a);
 	wb_free(&state);
 	for (i = 0; i < 5; i++) {
 		ck_assert_uint_eq(count_nodes(&w), 0);
@@ -440,12 +445,12 @@ START_TEST(what_follows_a_restore_has_a_higher_index)
 	for (i = 0; i < NELEM(bad); i++) {
 		put_short_keys(&state, 2, 7);
 		ck_assert_ptr_nonnull(strstr(restore(&w, bad[i], &state),
-		    "is too high to count on"));
+		    "is too high"));
 		wb_free(&state);
 		/* In a row, whatever the description says. */
 		put_short_keys(&state, 2, bad[i]);
 		ck_assert_ptr_nonnull(strstr(restore(&w, 7, &state),
-		    "is too high to count on"));
+		    "is too high"));
 		wb_free(&state);
 	}
 	put_short_keys(&state, 2, UINT64_MAX / 8);

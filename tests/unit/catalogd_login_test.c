@@ -8,9 +8,14 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/schema/acl.h"
+#include "catalogd/server/acl/auth_method.h"
+#include "catalogd/server/acl/jwks.h"
+#include "catalogd/server/acl/subject.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/duration.h"
+#include "common/types/acl.h"
+#include "tests/unit/catalogd_jwt.h"
 #include "tests/unit/catalogd_world.h"
-#include "tests/unit/common_jwt.h"
 
 #define ALL "\"ClaimMappings\":{\"sub\":\"user\",\"n\":\"n\"}," \
 	"\"ListClaimMappings\":{\"groups\":\"groups\"}"
@@ -32,7 +37,6 @@ enter(struct place *p)
 	p->key = key_new("P-256");
 	world_init(&p->w, "");
 	p->w.conf.acl.enabled = true;
-	p->w.conf.rpc_hold_timeout = UNIT_HANG_MS * NS_PER_MS;
 	p->w.env.fetch = fetch;
 	world_start(&p->w);
 	pem = key_pem(p->key);
@@ -118,8 +122,8 @@ START_TEST(checks_auth_methods)
 		{ "{\"Name\":\"a\",\"Type\":\"oidc\"}",
 		    "Type should be one of: [jwt]" },
 		{ "{\"Name\":\"a\",\"Type\":\"kubernetes\"}", "type "
-		    "\"kubernetes\" needs the API of Kubernetes, which disco "
-		    "does not ask" },
+		    "\"kubernetes\" is not supported, because disco does not "
+		    "call the Kubernetes API" },
 		{ "{\"Name\":\"a\",\"Type\":\"jwt\"}", "exactly one of "
 		    "'JWTValidationPubKeys', 'JWKSURL', or 'OIDCDiscoveryURL' "
 		    "must be set for type \"jwt\"" },
@@ -207,7 +211,7 @@ START_TEST(checks_binding_rules)
 		{ "role", "${list.groups}", "", "Invalid Binding Rule: invalid "
 		    "BindName: 1:3: unknown variable accessed: list.groups" },
 		{ "role", "${value.user", "", "Invalid Binding Rule: invalid "
-		    "BindName: parse error: only variables are possible, such "
+		    "BindName: parse error: only variables are supported, such "
 		    "as ${value.user}" },
 		{ "role", "A", "\"admin\" in list.groups", "" },
 		{ "role", "${ value.user }-x", "value[\"user\"] == x", "" },
@@ -364,6 +368,32 @@ START_TEST(refuses_tokens_of_others)
 }
 END_TEST
 
+START_TEST(refuses_metadata_that_is_too_long)
+{
+	char value[2048] = "";
+	struct str_pair meta = { S("a"), value };
+	struct acl_login_params auth = { .auth_method = S("ab"),
+	    .meta = { &meta, 1, true } };
+	struct acl_login req = { .datacenter = DC, .auth = &auth };
+	struct place p;
+
+	enter(&p);
+	ck_assert_str_eq(set_config(&p, "", ""), "");
+	set_rule(&p, "service", "web", "");
+	auth.bearer = bearer(&p, "");
+	memset(value, 'x', 2015);
+	ck_assert_ptr_null(error_of(&p.w, "ACL.Login", &acl_login_schema,
+	    &req));
+	/* JSON needs six bytes for this character. */
+	value[0] = '<';
+	ck_error(&p.w, "ACL.Login", &acl_login_schema, &req, "Meta is too "
+	    "long: the token's description would have 2053 bytes (limit: "
+	    "2048)");
+	free(auth.bearer);
+	leave(&p);
+}
+END_TEST
+
 static const char *
 logout(struct place *p, const char *secret)
 {
@@ -372,6 +402,105 @@ logout(struct place *p, const char *secret)
 	return str_or(error_of(&p->w, "ACL.Logout", &acl_logout_schema, &req),
 	    "");
 }
+
+START_TEST(limits_the_tokens_of_one_subject)
+{
+	char value[2016] = "";
+	struct str_pair meta = { S("a"), value };
+	struct acl_login_params auth = { .auth_method = S("ab"),
+	    .meta = { &meta, 1, true } };
+	struct acl_login req = { .datacenter = DC, .auth = &auth };
+	struct acl_token first;
+	struct place p;
+
+	enter(&p);
+	ck_assert_str_eq(set_config(&p, "", ""), "");
+	set_rule(&p, "service", "web", "");
+	auth.bearer = bearer(&p, "\"sub\":\"web\"");
+	/* Each description has 2048 bytes. */
+	memset(value, 'x', sizeof(value) - 1);
+	ask(&p.w, "ACL.Login", &acl_login_schema, &req, &acl_token_schema,
+	    &first);
+	for (unsigned i = 1; i < QUOTA_SUBJECT_BYTES / 2048; i++)
+		ck_assert_ptr_null(error_of(&p.w, "ACL.Login",
+		    &acl_login_schema, &req));
+	/* A new JWT does not help, but other subjects are not affected. */
+	ck_assert_ptr_nonnull(strstr(login(&p, "\"sub\":\"web\",\"n\":1"),
+	    "this subject has too many tokens"));
+	ck_assert_str_eq(login(&p, "\"sub\":\"db\""), " s:web");
+	ck_assert_str_eq(logout(&p, first.secret), "");
+	ck_assert_str_eq(login(&p, "\"sub\":\"web\""), " s:web");
+	schema_clear(&acl_token_schema, &first);
+	free(auth.bearer);
+	leave(&p);
+}
+END_TEST
+
+START_TEST(counts_a_jwt_without_a_subject_by_its_signed_text)
+{
+	struct acl_token first, padded, other;
+	struct place p;
+	char *jwt, *longer;
+
+	enter(&p);
+	ck_assert_str_eq(set_config(&p, "", ""), "");
+	set_rule(&p, "service", "web", "");
+	jwt = bearer(&p, "\"n\":1");
+	xasprintf(&longer, " %s 1", jwt);
+	ck_assert_str_eq(login_with(&p, jwt, &first), "");
+	ck_assert_str_eq(login_with(&p, longer, &padded), "");
+	ck_assert_str_eq(login_with(&p, bearer(&p, "\"n\":2"), &other), "");
+	/* Tokens share a quota if their accessors begin alike. */
+	ck_assert_int_eq(strncmp(first.accessor, padded.accessor, 13), 0);
+	ck_assert_int_ne(strncmp(first.accessor, other.accessor, 13), 0);
+	schema_clear(&acl_token_schema, &first);
+	schema_clear(&acl_token_schema, &padded);
+	schema_clear(&acl_token_schema, &other);
+	leave(&p);
+}
+END_TEST
+
+START_TEST(limits_the_number_of_logins)
+{
+	struct acl_login_params auth = { .auth_method = S("ab") };
+	struct acl_login req = { .datacenter = DC, .auth = &auth };
+	struct acl_token t;
+	struct acl_token_set copy = { .datacenter = DC };
+	struct answer batch[100];
+	size_t pending = 0;
+	struct place p;
+
+	enter(&p);
+	ck_assert_str_eq(set_config(&p, "", ""), "");
+	set_rule(&p, "service", "web", "");
+	auth.bearer = bearer(&p, "\"sub\":\"web\"");
+	ask(&p.w, "ACL.Login", &acl_login_schema, &req, &acl_token_schema, &t);
+	/*
+	 * Real logins would take too long.  A token counts against a subject if
+	 * its accessor begins like those of the subject's tokens.
+	 */
+	copy.create = true;
+	copy.acl.accessor = t.accessor;
+	for (unsigned i = 2; i < QUOTA_SUBJECT_TOKENS; i++) {
+		(void)snprintf(t.accessor + 24, 13, "%012x", i);
+		begin(&p.w, "ACL.TokenSet", &acl_token_set_schema, &copy,
+		    &batch[pending++]);
+		if (pending < NELEM(batch) && i + 1 < QUOTA_SUBJECT_TOKENS)
+			continue;
+		while (pending > 0) {
+			await(&batch[--pending]);
+			ck_assert_ptr_null(batch[pending].error);
+			answer_clear(&batch[pending]);
+		}
+	}
+	ck_assert_str_eq(login(&p, "\"sub\":\"web\""), " s:web");
+	ck_assert_ptr_nonnull(strstr(login(&p, "\"sub\":\"web\""),
+	    "this subject has too many tokens"));
+	schema_clear(&acl_token_schema, &t);
+	free(auth.bearer);
+	leave(&p);
+}
+END_TEST
 
 START_TEST(makes_a_token_that_only_a_logout_ends)
 {
@@ -467,8 +596,11 @@ static struct {
 static void
 on_site(void *arg)
 {
-	static const char found[] = "{\"issuer\":\"" PROVIDER "\","
+	static const char plain[] = "{\"issuer\":\"" PROVIDER "\","
 	    "\"jwks_uri\":\"" PROVIDER "/keys\"}";
+	static const char mixed[] = "{\"issuer\":\"https://provider.test\","
+	    "\"jwks_uri\":\"" PROVIDER "/keys\"}";
+	const char *found = strstr(site.url, "https:") != NULL ? mixed : plain;
 	bool first = strstr(site.url, "/.well-known/") != NULL;
 	const char *text = first ? found : str_or(site.keys, "");
 
@@ -564,8 +696,6 @@ START_TEST(fetches_keys_anew_when_it_lacks_one)
 	set_rule(&p, "service", "web", "");
 	site.n = 0;
 	ck_assert_str_eq(login_as(&p, p.key, "1", ""), "");
-	ck_assert_str_eq(login_as(&p, other, "1", ""), "error verifying token: "
-	    "failed to verify id token signature");
 	ck_assert_uint_eq(site.n, 0);
 	publish(other, "2");
 	ck_assert_str_eq(login_as(&p, other, "2", ""), "");
@@ -573,6 +703,54 @@ START_TEST(fetches_keys_anew_when_it_lacks_one)
 	ck_assert_str_eq(login_as(&p, other, "3", ""), "error verifying token: "
 	    "failed to verify id token signature");
 	ck_assert_uint_eq(site.n, 1);
+	EVP_PKEY_free(other);
+	leave_site(&p);
+}
+END_TEST
+
+static void
+enter_with_key_set(struct place *p)
+{
+	enter_site(p);
+	publish(p->key, "1");
+	ck_assert_str_eq(set_method(p, "{\"Name\":\"ab\",\"Type\":\"jwt\","
+	    "\"Config\":{\"JWKSURL\":\"" PROVIDER "/keys\"}}"), "");
+	set_rule(p, "service", "web", "");
+	site.n = 0;
+}
+
+START_TEST(fetches_keys_anew_when_a_signature_fails)
+{
+	struct place p;
+	EVP_PKEY *other = key_new("P-256");
+
+	enter_with_key_set(&p);
+	publish(other, "1");
+	ck_assert_str_eq(login_as(&p, other, "1", ""), "");
+	ck_assert_str_eq(login_as(&p, p.key, "1", ""), "error verifying token: "
+	    "failed to verify id token signature");
+	ck_assert_uint_eq(site.n, 1);
+	EVP_PKEY_free(other);
+	leave_site(&p);
+}
+END_TEST
+
+START_TEST(trusts_a_withdrawn_key_for_ten_minutes_at_most)
+{
+	const struct jwt_config c = { .keys_url = S(PROVIDER "/keys") };
+	const struct jwt_keys *keys;
+	const char *why;
+	struct place p;
+	EVP_PKEY *other = key_new("P-256");
+
+	enter_with_key_set(&p);
+	publish(other, "2");
+	ck_assert_str_eq(login_as(&p, p.key, "1", ""), "");
+	ck_assert_int_eq(key_set_find(p.w.srv, &c, ev_now(p.w.ev) + 600000,
+	    &keys, &why), KEYS_COMING);
+	ck_assert_str_eq(login_as(&p, p.key, "1", ""), "error verifying token: "
+	    "failed to verify id token signature");
+	ck_assert_str_eq(login_as(&p, other, "2", ""), "");
 	EVP_PKEY_free(other);
 	leave_site(&p);
 }
@@ -594,8 +772,8 @@ START_TEST(waits_for_no_answer_that_cannot_come)
 	ck_assert(!a.there);
 	server_fetches_lost(p.w.srv);
 	await(&a);
-	ck_assert_str_eq(a.error, "Invalid Auth Method: error checking JWKSURL: "
-	    "checkd ended while it fetched them");
+	ck_assert_str_eq(a.error, "Invalid Auth Method: error checking "
+	    "JWKSURL: checkd exited while fetching the keys");
 	answer_clear(&a);
 	schema_clear(&acl_auth_method_schema, &req.method);
 	leave_site(&p);
@@ -614,6 +792,11 @@ START_TEST(finds_keys_by_their_provider)
 	    "did not match the issuer returned by provider, expected "
 	    "\"http://other.test\" got \"" PROVIDER "\"");
 	ck_assert_str_eq(set_method(&p, "{\"Name\":\"ab\",\"Type\":\"jwt\","
+	    "\"Config\":{\"OIDCDiscoveryURL\":\"https://provider.test\"}}"),
+	    "Invalid Auth Method: error checking OIDCDiscoveryURL: the "
+	    "provider uses HTTPS, but the jwks_uri in its discovery document "
+	    "does not");
+	ck_assert_str_eq(set_method(&p, "{\"Name\":\"ab\",\"Type\":\"jwt\","
 	    "\"Config\":{\"OIDCDiscoveryURL\":\"" PROVIDER "\"}}"), "");
 	ck_assert_str_eq(site.url, PROVIDER "/keys");
 	set_rule(&p, "service", "web", "");
@@ -625,7 +808,47 @@ START_TEST(finds_keys_by_their_provider)
 }
 END_TEST
 
+START_TEST(deleting_a_changed_method_deletes_all_its_tokens)
+{
+	struct acl_auth_method_delete del = { .datacenter = DC,
+	    .name = S("ab") };
+	struct acl_token t[2];
+	struct place p;
+	char *json;
+
+	/* The first round changes the locality, the second also the name. */
+	for (int round = 0; round < 2; round++) {
+		enter(&p);
+		ck_assert_str_eq(set_config(&p, "", ""), "");
+		set_rule(&p, "service", "web", "");
+		ck_assert_str_eq(login_with(&p, bearer(&p, ""), &t[0]), "");
+		ck_assert_str_eq(set_config(&p,
+		    ",\"TokenLocality\":\"global\"", ""), "");
+		ck_assert_str_eq(login_with(&p, bearer(&p, ""), &t[1]), "");
+		xasprintf(&json, "{\"Name\":\"AB\",\"Config\":{"
+		    "\"JWTValidationPubKeys\":[\"%s\"]}}", p.pem);
+		if (round == 1)
+			ck_assert_str_eq(set_method(&p, json), "");
+		free(json);
+		ck_error(&p.w, "ACL.AuthMethodDelete",
+		    &acl_auth_method_delete_schema, &del, NULL);
+		for (size_t i = 0; i < NELEM(t); i++) {
+			ck_assert_ptr_null(store_acl_token(p.w.srv->store,
+			    t[i].secret));
+			schema_clear(&acl_token_schema, &t[i]);
+		}
+		leave(&p);
+	}
+}
+END_TEST
+
 UNIT_MAIN("catalogd_login", fetches_keys_anew_when_it_lacks_one,
+    fetches_keys_anew_when_a_signature_fails,
+    trusts_a_withdrawn_key_for_ten_minutes_at_most,
     waits_for_no_answer_that_cannot_come, finds_keys_by_their_provider, checks_auth_methods, checks_binding_rules,
     gives_what_the_rules_bind_to_a_bearer, refuses_tokens_of_others,
-    makes_a_token_that_only_a_logout_ends, answers_lists_and_single_ones)
+    refuses_metadata_that_is_too_long, limits_the_tokens_of_one_subject,
+    limits_the_number_of_logins,
+    counts_a_jwt_without_a_subject_by_its_signed_text,
+    makes_a_token_that_only_a_logout_ends, answers_lists_and_single_ones,
+    deleting_a_changed_method_deletes_all_its_tokens)

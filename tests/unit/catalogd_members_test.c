@@ -6,8 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/server_membership_i.h"
-#include "common/util.h"
+#include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/autopilot_int.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/members.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/types/ticket.h"
 #include "tests/unit/catalogd_world.h"
 
 #define OLD "22222222-2222-4222-8222-222222222222"
@@ -461,6 +466,58 @@ START_TEST(server_in_anothers_place_waits_until_gossip_knows_it)
 }
 END_TEST
 
+START_TEST(a_forged_member_does_not_speak_for_a_server)
+{
+	struct other o = { .says = OLD };
+	struct world w;
+	char dir[64];
+
+	unit_dir_make(dir, sizeof(dir));
+	world_init(&w, dir);
+	w.own = &o;
+	w.env.call = on_call;
+	w.env.call_cancel = on_call_cancel;
+	w.env.dial = on_dial;
+	o.answer = ev_timer_new(w.ev, on_answer, &w);
+	world_start(&w);
+	tell_server(&w, "node1", "10.77.0.1", w.agent.node_id);
+	tell_server(&w, "node2", "10.77.0.2", OLD);
+	server_members_end(w.srv);
+	world_until(&w, &o.ndialled, 1);
+	w.srv->conf.acl.enabled = true;
+	tell_server(&w, "first", "10.77.0.8", OLD);
+	tell_server(&w, "other", "10.77.0.9", OLD);
+	ck_assert_str_eq(membership_by_id(w.srv, OLD)->name, "node2");
+	membership_ask(w.srv, &member_find(w.srv, "first")->m, 0);
+	ck_assert_str_eq(membership_ident(w.srv, OLD)->asked_at,
+	    "10.77.0.2:8300");
+	ev_timer_free(o.answer);
+	world_clear(&w);
+	unit_dir_remove(dir);
+}
+END_TEST
+
+START_TEST(a_tag_cannot_lower_the_version_once_the_security_table_is_used)
+{
+	struct ticket_set q = { .datacenter = DC };
+	struct world w;
+
+	world_init(&w, "");
+	w.conf.certs.ca_key = xstrdup("the leader has one");
+	world_start(&w);
+	w.srv->conf.acl.enabled = true;
+	ck_assert_uint_eq(membership_peer_minor(w.srv, OLD, 2), 2);
+	w.srv->conf.acl.enabled = false;
+	q.ticket.hash = S("11111111111111111111111111111111"
+	    "11111111111111111111111111111111");
+	ck_error(&w, "Ticket.Set", &ticket_set_schema, &q, NULL);
+	ck_assert_uint_eq(membership_peer_minor(w.srv, OLD, 2), 2);
+	w.srv->conf.acl.enabled = true;
+	ck_assert_uint_eq(membership_peer_minor(w.srv, OLD, 2), 5);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_members",
     members_are_registered_marked_and_removed,
     a_gossipd_that_forgot_the_dead_costs_no_registration,
@@ -471,4 +528,6 @@ UNIT_MAIN("catalogd_members",
     member_is_registered_without_loss_of_what_it_said,
     a_recreated_host_takes_the_place_of_the_one_before,
     a_clone_does_not_remove_the_original,
-    server_in_anothers_place_waits_until_gossip_knows_it)
+    server_in_anothers_place_waits_until_gossip_knows_it,
+    a_forged_member_does_not_speak_for_a_server,
+    a_tag_cannot_lower_the_version_once_the_security_table_is_used)

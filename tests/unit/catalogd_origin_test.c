@@ -12,10 +12,11 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "catalogd/server/origin.h"
+#include "catalogd/server/snapshot/import.h"
 #include "catalogd/store/store.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define RECORDED	"tests/vectors/consul"
@@ -325,13 +326,13 @@ START_TEST(damaged_log_is_refused)
 	make_copy(dir, sizeof(dir));
 	in_dir(path, sizeof(path), dir, "raft/raft.db");
 	ck_assert_int_eq(truncate(path, 20000), 0);
-	refused(dir, "raft.db: its end is missing");
+	refused(dir, "raft.db: the file is truncated");
 	ck_assert_int_eq(truncate(path, 0), 0);
 	refused(dir, "raft.db is empty");
 	ck_assert_int_eq(truncate(path, 20000), 0);
-	refused(dir, "it is no BoltDB file");
+	refused(dir, "not a BoltDB file");
 	drop(dir, "raft/raft.db");
-	refused(dir, "no Consul server's data directory");
+	refused(dir, "not the data directory of a Consul server");
 	unit_dir_remove(dir);
 }
 END_TEST
@@ -345,7 +346,7 @@ START_TEST(directory_in_use_is_refused)
 	in_dir(path, sizeof(path), dir, "raft/raft.db");
 	ck_assert_int_ne(fd = open(path, O_RDWR), -1);
 	ck_assert_int_eq(flock(fd, LOCK_EX), 0);
-	refused(dir, "Consul is running on it");
+	refused(dir, "Consul is still using this directory");
 	close(fd);
 	unit_dir_remove(dir);
 }

@@ -624,7 +624,7 @@ START_TEST(notes_neither_add_nor_move_what_servers_guard)
 	struct bench	b;
 
 	begin_passing(&b);
-	views_guard(b.vs);
+	views_guard(b.vs, false);
 	say(&b, "n1", "web0", 81, VIEW_PASSING);
 	ck_assert_uint_eq(b.last.entries.n, 2);
 	say(&b, "n1", "web1", 81, VIEW_WARNING);

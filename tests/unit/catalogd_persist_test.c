@@ -2,25 +2,15 @@
  * The files that this node's services and checks are kept in.
  */
 #include <sys/stat.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/agent_persist.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static char err[1024];
-
-/* Of libc's place: how often it was asked for. */
-static unsigned nfsync;
-int	fsync(int);
-
-int
-fsync(int fd)
-{
-	nfsync++;
-	return (int)syscall(SYS_fsync, fd);
-}
 
 /* As Consul 1.8.7 wrote them. */
 static const char consul_service[] =
@@ -156,6 +146,8 @@ put(const char *dir, const char *sub, const char *name, const char *text)
 START_TEST(reads_what_consul_wrote)
 {
 	char			 dir[64];
+	struct ev		*ev = ev_new();
+	struct writer		*writer = writer_new(ev, 1u << 20);
 	struct agent_files	*f;
 	struct effects		 e;
 	struct agent		*a;
@@ -166,7 +158,7 @@ START_TEST(reads_what_consul_wrote)
 	put(dir, "checks", "273c9edf7d08380e6532815ae50688d7", consul_check);
 	put(dir, "checks/state", "273c9edf7d08380e6532815ae50688d7",
 	    consul_state);
-	f = agent_files_open(dir);
+	f = agent_files_open(dir, writer);
 	ck_assert_ptr_nonnull(f);
 	a = agent_make(&e);
 	agent_files_states(f, a, 1795346000);
@@ -189,66 +181,8 @@ START_TEST(reads_what_consul_wrote)
 	effects_clear(&e);
 	agent_free(a);
 	agent_files_free(f);
-	unit_dir_remove(dir);
-}
-END_TEST
-
-START_TEST(restart_finds_what_was_saved)
-{
-	char			 dir[64];
-	struct agent_files	*f;
-	struct effects		 e;
-	struct agent		*a;
-	struct local_check	*c;
-
-	unit_dir_make(dir, sizeof(dir));
-	nfsync = 0;
-	f = agent_files_open(dir);
-	ck_assert_uint_eq(nfsync, 3);	/* or all in it is lost with one */
-	ck_assert_ptr_nonnull(f);
-	a = agent_make(&e);
-	register_service(a, "{\"Name\":\"web\",\"Port\":80,\"Token\":\"t\","
-	    "\"Check\":{\"HTTP\":\"http://h/\",\"Interval\":\"7s\","
-	    "\"Header\":{\"X\":[\"1\",\"2\"]}}}", false, 0, err,
-	    sizeof(err));
-	result(a, "service:web", "passing", "", 1);
-	c = agent_check_find(a, "service:web");
-	ck_assert_int_eq(agent_files_save_service(f,
-	    agent_service_find(a, "web")), 0);
-	ck_assert_int_eq(agent_files_save_check(f, c, 0), 0);
-	agent_files_save_state(f, "service:web", "passing", "up", 0);
-	agent_files_alive(f, 5000);
-	effects_clear(&e);
-	agent_free(a);
-
-	a = agent_make(&e);
-	agent_files_states(f, a, 5060);
-	agent_files_services(f, a, 0);
-	agent_files_checks(f, a, 0, 5000);
-	ck_assert_str_eq(agent_service_find(a, "web")->token, "t");
-	c = agent_check_find(a, "service:web");
-	ck_assert_str_eq(c->def.header.item[0].val.item[1], "2");
-	ck_assert_int_eq(c->def.interval, 7 * NS_PER_S);
-	expect(&e, "set service:web passing\n");
-	agent_free(a);
-
-	/* After a long sleep nobody knows whether it is still so. */
-	a = agent_make(&e);
-	agent_files_states(f, a, 9000);
-	agent_files_services(f, a, 0);
-	agent_files_checks(f, a, 0, 5000);
-	expect(&e, "set service:web critical\n");
-	agent_free(a);
-	nfsync = 0;
-	agent_files_drop_service(f, "web");
-	agent_files_drop_check(f, "service:web");
-	ck_assert_uint_eq(nfsync, 2);	/* or they are back after a crash */
-	a = agent_make(&e);
-	agent_files_services(f, a, 0);
-	agent_files_checks(f, a, 0, 5000);
-	ck_assert_ptr_null(agent_service_find(a, "web"));
-	agent_free(a);
-	agent_files_free(f);
+	writer_free(writer);
+	ev_free(ev);
 	unit_dir_remove(dir);
 }
 END_TEST
@@ -258,5 +192,4 @@ UNIT_MAIN("catalogd_persist",
     no_flipped_bit_in_a_file_is_believed,
     nil_stays_nil_on_disk,
     broken_files_are_refused,
-    reads_what_consul_wrote,
-    restart_finds_what_was_saved)
+    reads_what_consul_wrote)

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 
 #define UNKNOWN "11111111-2222-4333-8444-555555555555"

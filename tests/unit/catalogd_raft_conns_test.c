@@ -12,8 +12,8 @@
 #include <unistd.h>
 
 #include "catalogd/raft/raft_conns.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define SELF 7

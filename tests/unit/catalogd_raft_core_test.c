@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "catalogd/raft/raft_core.h"
-#include "common/util.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define COMMAND RAFT_COMMAND
@@ -25,16 +25,17 @@ struct world {
 	uint64_t	 kept;
 	uint64_t	 behind;	/* what server 3 was sent last; 0: no more */
 	void		*done;		/* the last tag that was applied */
-	size_t		 nlost;
+	size_t		 nlost, nunlogged;
 };
 
-static void
+static bool
 on_meta(uint64_t term, uint64_t vote, void *arg)
 {
 	struct world *w = arg;
 
 	w->term = term;
 	w->vote = vote;
+	return true;
 }
 
 static void
@@ -84,12 +85,13 @@ on_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 }
 
 static void
-on_lost(void *tag, void *arg)
+on_lost(void *tag, bool logged, void *arg)
 {
 	struct world *w = arg;
 
 	(void)tag;
-	w->nlost++;
+	w->nlost += logged;
+	w->nunlogged += !logged;
 }
 
 static uint8_t *
@@ -527,6 +529,28 @@ START_TEST(proposer_hears_that_the_next_leader_has_not)
 }
 END_TEST
 
+START_TEST(proposal_during_a_transfer_comes_back_unlogged)
+{
+	struct log_entry e = command(2);
+	struct world w;
+
+	propose_alone(&w);
+	ck_assert_int_eq(rcore_transfer(w.c, w.now, 2), 0);
+	ck_assert_int_eq(rcore_propose(w.c, e.p, e.len, &w), 0);
+	rcore_flush(w.c, ++w.now);
+	append(&w, 2, 3, 3, 2, 1, NULL, 0);
+	ck_assert_uint_eq(w.nunlogged, 1);
+	/* The earlier one is in the log, and waits for the new leader. */
+	w.now += 1000;
+	rcore_tick(w.c, w.now);
+	ck_assert_uint_eq(w.nlost, 0);
+	w.now += 4000;
+	rcore_tick(w.c, w.now);
+	ck_assert_uint_eq(w.nlost, 1);
+	rcore_free(w.c);
+}
+END_TEST
+
 /* Figure 8 of the paper. */
 START_TEST(entries_of_older_terms_are_not_committed_by_counting)
 {
@@ -883,4 +907,5 @@ UNIT_MAIN("catalogd_raft_core",
     answers_of_the_impossible_change_nothing,
     proposer_hears_that_the_next_leader_has_committed,
     proposer_hears_that_the_next_leader_has_not,
+    proposal_during_a_transfer_comes_back_unlogged,
     lost_snapshot_is_sent_again_though_there_is_a_newer_one)

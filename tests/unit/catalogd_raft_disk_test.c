@@ -3,7 +3,8 @@
  * server.
  */
 #include <sys/stat.h>
-#include <sys/syscall.h>
+#include <sys/uio.h>
+#include <sys/wait.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -16,8 +17,10 @@
 #include "bsd/string.h"
 #include "catalogd/raft/raft_disk.h"
 #include "catalogd/raft/raft_log.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/net/writer.h"
 #include "tests/unit/common_unit.h"
 
 #define FRAMES 40
@@ -33,12 +36,6 @@ struct bench {
 	size_t		 ends;
 	uint64_t	 index;		/* of the last end; 0: none written */
 	bool		 full;
-	/* of single entries */
-	uint64_t	 last;
-	bool		 appended;
-	uint64_t	 at_end;	/* persisted when the turn ended */
-	int		 pipe[2];	/* another's request comes on it */
-	bool		 asks;
 };
 
 static void
@@ -84,10 +81,11 @@ on_persisted(uint64_t index, void *arg)
 }
 
 static void
-on_snapshotted(uint64_t index, void *arg)
+on_snapshotted(uint64_t index, uint64_t size, void *arg)
 {
 	struct bench *w = arg;
 
+	(void)size;
 	ck_assert_uint_eq(index, 1);
 	w->at_snapshot = w->persisted;
 	if (w->persisted == FRAMES)
@@ -157,116 +155,14 @@ START_TEST(snapshot_gets_on_under_a_load_that_never_pauses)
 }
 END_TEST
 
-/* ---- a single entry ---- */
-
-static void
-count_persisted(uint64_t index, void *arg)
-{
-	struct bench *w = arg;
-
-	w->persisted = index;
-}
-
-static void
-append_one(void *arg)
-{
-	struct bench *w = arg;
-	struct log_entry e = { .index = ++w->last, .term = 1,
-	    .p = (const uint8_t *)"entry", .len = 5 };
-
-	disk_append(w->d, &e, 1);
-	w->appended = true;
-	if (w->asks)
-		ck_assert_int_eq(write(w->pipe[1], "?", 1), 1);
-}
-
-static void
-on_asked(struct ev_io *io, int fd, int events, void *arg)
-{
-	char c;
-
-	(void)io;
-	(void)events;
-	(void)arg;
-	ck_assert_int_eq(read(fd, &c, 1), 1);
-}
-
-static void
-on_turn_end(void *arg)
-{
-	struct bench *w = arg;
-
-	if (!w->appended)
-		return;
-	w->appended = false;
-	w->at_end = w->persisted;
-	ev_stop(w->ev);
-}
-
-/* In that turn, without the thread? */
-static bool
-written_at_once(struct bench *w, struct ev_timer *t)
-{
-	ev_timer_set(t, 0);
-	unit_await(w->ev);
-	while (w->persisted < w->last)
-		unit_loop(w->ev, 1);
-	return w->at_end == w->last;
-}
-
-/* A disk or a processor that was slow once has the thread write for a while. */
-static void
-write_until_at_once(struct bench *w, struct ev_timer *t)
-{
-	while (!written_at_once(w, t))
-		;
-}
-
-START_TEST(single_entry_is_written_at_once_until_that_holds_somebody_up)
-{
-	struct log_entry first = { .index = 1, .term = 1,
-	    .p = (const uint8_t *)"entry", .len = 5 };
-	struct log_meta m = { .id = 1, .term = 1, .flags = META_HAS_LOG };
-	struct bench w;
-	struct disk_ops ops = { .persisted = count_persisted, .arg = &w };
-	struct ev_timer *t;
-	struct ev_io *io;
-
-	setup(&w);
-	disk_begin(&w);
-	disk_meta_write(w.d, &m);
-	disk_append_sync(w.d, &first, 1);
-	w.last = 1;
-	disk_start(w.d, w.ev, &ops);
-	ck_assert_int_eq(pipe(w.pipe), 0);
-	io = ev_io_new(w.ev, w.pipe[0], on_asked, &w);
-	ev_io_set(io, EV_READ);
-	t = ev_timer_new(w.ev, append_one, &w);
-	ev_after(w.ev, on_turn_end, &w);
-	write_until_at_once(&w, t);
-	w.asks = true;
-	write_until_at_once(&w, t);
-	w.asks = false;
-	ck_assert(!written_at_once(&w, t));
-	ev_timer_free(t);
-	ev_io_free(io);
-	close(w.pipe[0]);
-	close(w.pipe[1]);
-	disk_end(&w);
-	disk_begin(&w);
-	ck_assert_uint_eq(w.found.n, w.last);
-	disk_end(&w);
-	teardown(&w);
-}
-END_TEST
-
 /* ---- a snapshot by another process ---- */
 
 static void
-on_fork_end(uint64_t index, void *arg)
+on_fork_end(uint64_t index, uint64_t size, void *arg)
 {
 	struct bench *w = arg;
 
+	(void)size;
 	w->ends++;
 	w->index = index;
 	ev_stop(w->ev);
@@ -309,6 +205,7 @@ START_TEST(snapshot_by_another_process_ends_well_or_leaves_nothing)
 	unit_loop(w.ev, UNIT_HANG_MS);
 	ck_assert_uint_eq(w.ends, 1);
 	ck_assert_uint_eq(w.index, 0);
+	(void)writer_wait(disk_writer(w.d), 0);
 	ck_assert_uint_eq(unit_dir_files(w.dir, "snap", NULL, 0), 0);
 	ck_assert_int_eq(disk_snapshot_fork(w.d, &snap, dump_descriptors, NULL),
 	    0);
@@ -321,8 +218,8 @@ START_TEST(snapshot_by_another_process_ends_well_or_leaves_nothing)
 	ck_assert_uint_eq(read.index, 5);
 	ck_assert_uint_eq(read.conf_len, 4);
 	ck_assert_uint_eq(read.data_len, 1);
-	/* The file, and what it reports on. */
-	ck_assert_uint_eq(read.data[0], 2);
+	/* It has only the directory. */
+	ck_assert_uint_eq(read.data[0], 1);
 	free(p);
 	disk_end(&w);
 	teardown(&w);
@@ -342,6 +239,7 @@ START_TEST(stop_while_another_process_writes_leaves_no_snapshot)
 	ck_assert_int_eq(disk_snapshot_fork(w.d, &snap, dump_descriptors, NULL),
 	    0);
 	disk_end(&w);
+	ck_assert_int_ne(wait(NULL), -1);
 	disk_begin(&w);
 	ck_assert(!w.found.has_snapshot);
 	ck_assert_uint_eq(w.ends, 0);
@@ -359,11 +257,28 @@ on_persisted_nothing(uint64_t index, void *arg)
 	(void)arg;
 }
 
+static void
+on_staged(bool ok, void *arg)
+{
+	struct bench *w = arg;
+
+	ck_assert(ok);
+	disk_snapshot_install(w->d);
+}
+
+static void
+sync_disk(struct bench *w)
+{
+	char err[256];
+
+	ck_assert_msg(disk_sync(w->d, err, sizeof(err)) == 0, "%s", err);
+}
+
 static const struct log_snapshot elsewhere = { .index = 5, .term = 3,
     .conf_index = 1, .conf = (const uint8_t *)"conf", .conf_len = 4,
     .data = (const uint8_t *)"state", .data_len = 5 };
 
-START_TEST(snapshot_from_elsewhere_goes_to_its_file_as_it_comes)
+START_TEST(snapshot_from_elsewhere_replaces_the_log)
 {
 	struct log_snapshot snap = elsewhere;
 	struct log_entry e = { .index = 1, .term = 1,
@@ -371,38 +286,21 @@ START_TEST(snapshot_from_elsewhere_goes_to_its_file_as_it_comes)
 	struct log_meta m = { .id = 1, .term = 3, .flags = META_HAS_LOG };
 	struct bench w;
 	struct disk_ops ops = { .persisted = on_persisted_nothing,
-	    .snapshotted = on_fork_end, .arg = &w };
-	struct disk_incoming *in, *dropped;
-	struct log_snapshot s;
+	    .snapshotted = on_fork_end, .staged = on_staged, .arg = &w };
 	struct wbuf file;
-	size_t i;
 
 	setup(&w);
 	disk_begin(&w);
 	disk_meta_write(w.d, &m);
-	disk_append_sync(w.d, &e, 1);
+	disk_append(w.d, &e, 1);
+	sync_disk(&w);
 	disk_start(w.d, w.ev, &ops);
 	wb_init(&file, 0);
 	log_snapshot_head(&file, &snap);
 	wb_bytes(&file, snap.data, snap.data_len);
-	dropped = disk_incoming_new(w.d, file.len);
-	in = disk_incoming_new(w.d, file.len);
-	ck_assert_ptr_nonnull(dropped);
-	ck_assert_ptr_nonnull(in);
-	for (i = 0; i < file.len; i++) {
-		ck_assert_uint_eq(disk_incoming_len(in), i);
-		ck_assert_int_eq(disk_incoming_add(in, file.p + i, 1), 0);
-	}
-	/* No more than was said. */
-	ck_assert_int_eq(disk_incoming_add(in, file.p, 1), -1);
-	disk_incoming_free(dropped);
-	ck_assert_int_eq(log_snapshot_decode(disk_incoming_map(in),
-	    (size_t)disk_incoming_len(in), &s), 0);
-	disk_install(w.d, &s, in);
+	disk_snapshot_stage(w.d, &snap, file.p, file.len);
 	unit_loop(w.ev, UNIT_HANG_MS);
 	ck_assert_uint_eq(w.index, 5);
-	ck_assert_mem_eq(s.data, "state", 5);	/* until it is let go */
-	disk_incoming_free(in);
 	disk_end(&w);
 	ck_assert_uint_eq(unit_dir_files(w.dir, "snap", NULL, 0), 1);
 	disk_begin(&w);
@@ -421,20 +319,22 @@ END_TEST
 static size_t room = SIZE_MAX;
 
 ssize_t
-write(int fd, const void *p, size_t n)
+pwrite(int fd, const void *p, size_t n, off_t offset)
 {
+	struct iovec v = { (void *)(uintptr_t)p, n };
+
 	if (n <= room)
-		return syscall(SYS_write, fd, p, n);
+		return pwritev(fd, &v, 1, offset);
 	errno = ENOSPC;
 	return -1;
 }
 
 static void
-on_full(bool full, void *arg)
+on_full(void *arg)
 {
 	struct bench *w = arg;
 
-	w->full = full;
+	w->full = disk_error(w->d) == ENOSPC;
 	ev_stop(w->ev);
 }
 
@@ -444,17 +344,17 @@ START_TEST(snapshot_from_elsewhere_ends_the_wait_for_space)
 	static uint8_t large[4096];
 	struct log_meta m = { .id = 1, .term = 3, .flags = META_HAS_LOG };
 	struct log_entry e = { .index = 1, .term = 1, .p = large, .len = 8 };
-	struct log_snapshot s;
 	struct bench w;
 	struct disk_ops ops = { .persisted = on_persisted_nothing,
-	    .snapshotted = on_fork_end, .full = on_full, .arg = &w };
-	struct disk_incoming *in;
+	    .snapshotted = on_fork_end, .staged = on_staged,
+	    .error_changed = on_full, .arg = &w };
 	struct wbuf file;
 
 	setup(&w);
 	disk_begin(&w);
 	disk_meta_write(w.d, &m);
-	disk_append_sync(w.d, &e, 1);
+	disk_append(w.d, &e, 1);
+	sync_disk(&w);
 	disk_start(w.d, w.ev, &ops);
 	room = 1024;
 	e.index = 2;
@@ -465,19 +365,13 @@ START_TEST(snapshot_from_elsewhere_ends_the_wait_for_space)
 	wb_init(&file, 0);
 	log_snapshot_head(&file, &elsewhere);
 	wb_bytes(&file, elsewhere.data, elsewhere.data_len);
-	in = disk_incoming_new(w.d, file.len);
-	ck_assert_ptr_nonnull(in);
-	ck_assert_int_eq(disk_incoming_add(in, file.p, file.len), 0);
-	ck_assert_int_eq(log_snapshot_decode(disk_incoming_map(in), file.len,
-	    &s), 0);
-	disk_install(w.d, &s, in);
+	disk_snapshot_stage(w.d, &elsewhere, file.p, file.len);
 	while (w.ends == 0)
 		unit_loop(w.ev, UNIT_HANG_MS);
 	while (w.full)
 		unit_loop(w.ev, 100);
 	ck_assert(!w.full);
 	room = SIZE_MAX;
-	disk_incoming_free(in);
 	disk_end(&w);
 	wb_free(&file);
 	teardown(&w);
@@ -486,8 +380,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_raft_disk",
     snapshot_gets_on_under_a_load_that_never_pauses,
-    single_entry_is_written_at_once_until_that_holds_somebody_up,
     snapshot_by_another_process_ends_well_or_leaves_nothing,
     stop_while_another_process_writes_leaves_no_snapshot,
-    snapshot_from_elsewhere_goes_to_its_file_as_it_comes,
+    snapshot_from_elsewhere_replaces_the_log,
     snapshot_from_elsewhere_ends_the_wait_for_space)

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "catalogd/raft/raft_log.h"
-#include "common/util.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 struct seen { size_t n; uint64_t last; size_t bytes; };

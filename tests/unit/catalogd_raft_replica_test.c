@@ -5,6 +5,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -14,8 +15,9 @@
 
 #include "catalogd/raft/raft.h"
 #include "catalogd/raft/raft_log.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 struct bench {
@@ -47,9 +49,10 @@ on_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 }
 
 static void
-on_lost(void *tag, void *arg)
+on_lost(void *tag, bool logged, void *arg)
 {
 	(void)tag;
+	(void)logged;
 	(void)arg;
 	ck_abort_msg("lost");
 }
@@ -101,7 +104,7 @@ try_start(struct bench *w, char *err, size_t len)
 {
 	struct replica_ops ops = { .apply = on_apply, .lost = on_lost,
 	    .established = on_established, .current = on_changed,
-	    .changed = on_changed,
+	    .changed = on_changed, .unwritable = on_changed,
 	    .dump = on_dump, .restore = on_restore, .arg = w };
 	struct replica_conf c = { .dir = w->dir, .shown = w->dir,
 	    .node_id = "me", .bootstrap = w->state == NULL,
@@ -472,37 +475,31 @@ START_TEST(interrupted_recovery_makes_the_same_cluster)
 }
 END_TEST
 
-/* Nothing is acknowledged that did not reach the disk. */
-START_TEST(failed_write_ends_the_process)
+START_TEST(failed_write_is_acknowledged_only_after_its_retry)
 {
 	static const uint8_t entry[400];
-	struct rlimit small = { 300, 300 };
-	int status, fds[2];
+	struct rlimit usual, small;
 	struct bench w;
-	char c;
-	pid_t pid;
 
 	setup(&w);
-	ck_assert_int_eq(pipe(fds), 0);
-	if ((pid = fork()) == 0) {
-		close(fds[0]);
-		start(&w);
-		signal(SIGXFSZ, SIG_IGN);
-		setrlimit(RLIMIT_FSIZE, &small);
-		replica_propose(w.r, entry, sizeof(entry), &w);
-		unit_loop(w.ev, 5000);
-		if (w.acked > 0)
-			(void)!write(fds[1], "a", 1);
-		_exit(0);
-	}
-	close(fds[1]);
-	ck_assert_int_eq(read(fds[0], &c, 1), 0);
-	close(fds[0]);
-	ck_assert_int_eq(waitpid(pid, &status, 0), pid);
-	ck_assert(WIFEXITED(status) && WEXITSTATUS(status) == 1);
-	/* What was torn is cut at the next start. */
 	start(&w);
-	ck_assert_uint_eq(w.n, 0);
+	write_entries(&w, 1, 10);
+	ck_assert_int_eq(getrlimit(RLIMIT_FSIZE, &usual), 0);
+	small = usual;
+	small.rlim_cur = 300;
+	ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &small), 0);
+	replica_propose(w.r, entry, sizeof(entry), &w);
+	while (replica_write_error(w.r) == 0)
+		unit_loop(w.ev, 10);
+	ck_assert_int_eq(setrlimit(RLIMIT_FSIZE, &usual), 0);
+	ck_assert_int_eq(replica_write_error(w.r), EFBIG);
+	ck_assert_uint_eq(w.acked, 1);
+	while (w.acked < 2)
+		unit_loop(w.ev, 10);
+	ck_assert_int_eq(replica_write_error(w.r), 0);
+	stop(&w);
+	start(&w);
+	ck_assert_uint_eq(w.n, 2);
 	teardown(&w);
 }
 END_TEST
@@ -602,7 +599,7 @@ START_TEST(without_bootstrap_nobody_leads)
 	struct replica_conf c = { .dir = "", .shown = "", .node_id = "me" };
 	struct replica_ops ops = { .apply = on_apply, .lost = on_lost,
 	    .established = on_established, .current = on_changed,
-	    .changed = on_changed,
+	    .changed = on_changed, .unwritable = on_changed,
 	    .dump = on_dump, .restore = on_restore };
 	struct replica_server s;
 	struct bench w;
@@ -629,7 +626,7 @@ UNIT_MAIN("catalogd_raft_replica",
     interrupted_bootstrap_starts_over,
     log_begins_behind_a_state,
     interrupted_recovery_makes_the_same_cluster,
-    failed_write_ends_the_process,
+    failed_write_is_acknowledged_only_after_its_retry,
     snapshot_replaces_old_segments,
     large_state_is_not_written_for_a_little_log,
     without_bootstrap_nobody_leads)

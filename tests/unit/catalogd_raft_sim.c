@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "catalogd/raft/raft_core_i.h"
+#include "common/base/rng.h"
 #include "tests/unit/catalogd_raft_sim_i.h"
 
 bool

@@ -7,7 +7,8 @@
 #define TESTS_UNIT_CATALOGD_RAFT_SIM_I_H
 
 #include "catalogd/raft/raft_core.h"
-#include "common/util.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_raft_sim.h"
 
 #define NODES_MAX 7
@@ -65,6 +66,8 @@ struct node {
 	struct snap snap;
 	/* in memory */
 	struct job *jobs;
+	uint64_t next_term, next_vote;
+	uint64_t meta_at;	/* they are durable then; 0: none waits */
 	uint64_t epoch, queued, disk_busy;
 	uint64_t applied, hash, commit;
 	struct snap *install;	/* being written until install_at */

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/rng.h"
 #include "tests/unit/catalogd_raft_sim_i.h"
 
 /* ---- disk ---- */
@@ -48,12 +49,26 @@ job_free(struct job *j)
 	free(j);
 }
 
+static void
+store_meta(struct node *n)
+{
+	if (n->meta_at == 0)
+		return;
+	n->term = n->next_term;
+	n->vote = n->next_vote;
+	n->meta_at = 0;
+	rcore_meta_stored(n->c, n->sim->now);
+}
+
 void
 node_disk_run(struct node *n)
 {
 	struct job *j;
 	size_t i;
 
+	if (n->meta_at > n->sim->now)
+		return;
+	store_meta(n);
 	while (n->up && (j = n->jobs) != NULL && j->at <= n->sim->now) {
 		n->jobs = j->next;
 		for (i = 0; i < j->n; i++)
@@ -78,17 +93,26 @@ snap_set(struct snap *to, const struct snap *from)
 
 /* ---- ops ---- */
 
-static void
+/* With faults, term and vote take a while, and a crash can lose them. */
+static bool
 op_meta(uint64_t term, uint64_t vote, void *arg)
 {
 	struct node *n = arg;
+	struct sim *s = n->sim;
 
 	if (term < n->term)
 		sim_broken(n->sim, "a term went back");
 	if (term == n->term && n->vote != 0 && vote != n->vote)
 		sim_broken(n->sim, "two votes in one term");
+	if (s->conf.faults || n->meta_at != 0) {
+		n->next_term = term;
+		n->next_vote = vote;
+		n->meta_at = s->now + 1 + rng_below(&s->rng, 40);
+		return false;
+	}
 	n->term = term;
 	n->vote = vote;
+	return true;
 }
 
 static void
@@ -219,9 +243,10 @@ op_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 }
 
 static void
-op_lost(void *tag, void *arg)
+op_lost(void *tag, bool logged, void *arg)
 {
 	(void)tag;
+	(void)logged;
 	(void)arg;
 }
 
@@ -287,10 +312,11 @@ node_crash(struct node *n)
 {
 	struct sim *s = n->sim;
 	struct job *j;
-	bool keep = true;
+	bool keep = n->meta_at == 0;
 	size_t i;
 
 	s->res->crashes++;
+	n->meta_at = 0;
 	while ((j = n->jobs) != NULL) {
 		n->jobs = j->next;
 		for (i = 0; keep && i < j->n; i++) {
@@ -324,7 +350,7 @@ node_snapshot(struct node *n)
 
 	n->want_snapshot = false;
 	if (n->applied < RCORE_SNAPSHOT_MIN || n->install != NULL ||
-	    rcore_installing(n->c))
+	    rcore_installing(n->c) || rcore_meta_pending(n->c))
 		return;
 	memset(&sn, 0, sizeof(sn));
 	memset(&ls, 0, sizeof(ls));
@@ -372,6 +398,7 @@ node_install_begin(struct node *n, const struct packet *p)
 void
 node_install_end(struct node *n)
 {
+	store_meta(n);
 	snap_set(&n->snap, n->install);
 	/* A crash may come before the old log is gone. */
 	if (!sim_chance(n->sim, 4))

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 
 #define VECTORS "tests/vectors/rpc/"
@@ -198,7 +199,7 @@ START_TEST(features_that_nobody_has_answer_with_nothing)
 		    "11111111-2222-4333-8444-555555555555", NULL,
 		    "Intention not found" },
 		{ "Intention.Apply", "\x81" DC1, NULL,
-		    "disco's servers do not have intentions" },
+		    "disco's servers do not support intentions" },
 		/* Inside a raw string: how many, the kind, then the rest. */
 		{ "ConfigEntry.List", "\x82" DC1 KIND "\xb0service-defaults",
 		    "\x00\xb0service-defaults\x86", NULL },
@@ -208,7 +209,7 @@ START_TEST(features_that_nobody_has_answer_with_nothing)
 		{ "ConfigEntry.Get", "\x82" DC1 KIND "\xb0service-defaults",
 		    "\xa0\x84", NULL },
 		{ "ConfigEntry.Apply", "\xa0", NULL,
-		    "disco's servers do not have configuration entries" },
+		    "disco's servers do not support configuration entries" },
 		{ "FederationState.List", "\x81" DC1, "\xa6States\x90",
 		    NULL },
 		{ "FederationState.Get", "\x81" DC1, "\xa5State\xc0", NULL },

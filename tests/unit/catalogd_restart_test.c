@@ -11,7 +11,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/util.h"
+#include "catalogd/server/core/history_log.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 
 START_TEST(restart_brings_everything_back)
@@ -126,7 +129,8 @@ START_TEST(history_log_has_each_row_once_whatever_happens)
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_DGRAM, 0, fd), 0);
 	server_history_log(w.srv, fd[0], true);
 	put_service(&w, "n1", "web5", "web", "v1");
-	n = recv(fd[1], text, sizeof(text) - 1, MSG_DONTWAIT);
+	while ((n = recv(fd[1], text, sizeof(text) - 1, MSG_DONTWAIT)) == -1)
+		world_run(&w, 10);
 	ck_assert_int_gt(n, 0);
 	text[n] = '\0';
 	ck_assert_int_eq(strncmp(text, "<30>disco: {\"Time\":", 19), 0);

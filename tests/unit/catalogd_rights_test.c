@@ -6,7 +6,8 @@
 #include <string.h>
 
 #include "catalogd/acl/rights.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define S(text) ((char *)(uintptr_t)(text))
@@ -24,6 +25,7 @@ struct bench {
 	struct acl_policy	 policy;
 	struct acl_role		 role;
 	bool			 known;		/* is there such a token? */
+	bool			 cut_off;	/* the server has no leader */
 	const char		*error;		/* of all calls */
 	unsigned		 asked, woken;
 	uint64_t		 changed;
@@ -39,6 +41,8 @@ answer_token(struct bench *b, struct wbuf *w)
 {
 	struct acl_token_answer	 a = { .acl = b->known ? &b->token : NULL };
 
+	a.source_dc = S("dc1");
+	a.known_leader = !b->cut_off;
 	schema_encode(&acl_token_answer_schema, &a, w);
 }
 
@@ -349,6 +353,20 @@ START_TEST(the_down_policy_decides_without_servers)
 }
 END_TEST
 
+START_TEST(a_huge_secret_does_not_trigger_the_down_policy)
+{
+	static char		 secret[1100 * 1024];
+	const struct acl	*acl;
+	struct bench		 b;
+
+	memset(secret, 'a', sizeof(secret) - 1);
+	setup(&b, false, "allow");
+	b.error = "request too large";
+	ck_assert_str_eq(find(&b, secret, &acl), "ACL not found");
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(the_master_token_needs_no_servers)
 {
 	const struct acl	*acl;
@@ -455,9 +473,168 @@ START_TEST(without_acls_all_is_allowed)
 }
 END_TEST
 
-UNIT_MAIN("catalogd_rights", an_agent_asks_once_for_a_while,
+/* ---- revocation ---- */
+
+START_TEST(no_down_policy_revives_a_deleted_or_expired_token)
+{
+	static const char *const policies[] = {
+		"extend-cache", "async-cache", "allow", "deny"
+	};
+	const struct acl	*acl;
+	struct bench		 b;
+	size_t			 i;
+
+	for (i = 0; i < 2 * NELEM(policies); i++) {
+		setup(&b, false, policies[i / 2]);
+		b.token.expires = gotime_of(1001 * NS_PER_S);
+		ck_assert(reads(&b, "the-secret", "a/b"));
+		if (i % 2 == 0)
+			rights_not_found(b.rights, "the-secret");
+		else
+			b.wall_ns = 1002 * NS_PER_S;
+		b.error = "No known Consul servers";
+		forget_soon(&b);
+		ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+		ck_assert_ptr_null(rights_last(b.rights, "the-secret"));
+		teardown(&b);
+	}
+}
+END_TEST
+
+START_TEST(a_server_without_a_leader_does_not_revive_a_token)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+
+	setup(&b, false, "extend-cache");
+	b.cut_off = true;
+	ck_assert(reads(&b, "the-secret", "a/b"));
+	rights_not_found(b.rights, "the-secret");
+	ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	/* A restore can bring the token back. */
+	b.cut_off = false;
+	forget_soon(&b);
+	ck_assert(reads(&b, "the-secret", "a/b"));
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(a_background_refresh_does_not_delay_a_new_token)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+
+	setup(&b, false, "extend-cache");
+	b.known = false;
+	while (rights_follow(b.rights, "the-secret", &acl, NULL) !=
+	    RIGHTS_REFUSED)
+		pass(&b, 2);
+	b.known = true;
+	ck_assert(reads(&b, "the-secret", "a/b"));
+	teardown(&b);
+}
+END_TEST
+
+/* The decoder turns a NUL byte into a question mark. */
+START_TEST(a_policy_that_does_not_parse_denies_everything)
+{
+	struct bench	b;
+
+	setup(&b, true, "extend-cache");
+	b.conf.default_allow = true;
+	rights_configure(b.rights, &b.agent, &b.conf);
+	b.policy.rules = S("? key_prefix \"a\" { policy = \"deny\" }");
+	ck_assert(!reads(&b, "the-secret", "a/b"));
+	teardown(&b);
+}
+END_TEST
+
+/* ---- secondary datacenters ---- */
+
+static void
+move_to_secondary(struct bench *b)
+{
+	b->agent.datacenter = S("dc2");
+	b->agent.primary_datacenter = S("dc1");
+	rights_configure(b->rights, &b->agent, &b->conf);
+}
+
+START_TEST(a_local_token_is_valid_only_in_its_datacenter)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+
+	for (int server = 0; server <= 1; server++) {
+		setup(&b, server, "extend-cache");
+		b.token.local = true;
+		ck_assert(reads(&b, "the-secret", "a/b"));
+		move_to_secondary(&b);
+		/* The primary has this secret, and the local tables do not. */
+		ck_assert_str_eq(find(&b, "remote", &acl), "ACL not found");
+		b.token.local = false;
+		ck_assert(reads(&b, "global", "a/b"));
+		teardown(&b);
+	}
+}
+END_TEST
+
+START_TEST(only_a_client_believes_that_acls_are_disabled)
+{
+	static const struct {
+		const char	*error;
+		bool		 server, allowed;
+	} t[] = {
+		{ "rpc error making call: ACL support disabled", false, true },
+		{ "rpc error making call: ACL support disabled", true, false },
+		{ "ACL support disabled", true, false },
+		{ "rpc error making call: rpc error making call: "
+		    "ACL support disabled", false, false },
+		{ "invalid token \"ACL support disabled\"", false, false }
+	};
+	struct bench	b;
+
+	for (size_t i = 0; i < NELEM(t); i++) {
+		setup(&b, t[i].server, "extend-cache");
+		move_to_secondary(&b);
+		b.error = t[i].error;
+		ck_assert_int_eq(reads(&b, "guess", "a/b"), t[i].allowed);
+		teardown(&b);
+	}
+}
+END_TEST
+
+START_TEST(copied_tokens_do_not_count_once_replication_is_off)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+
+	setup(&b, true, "extend-cache");
+	b.conf.replicate_tokens = true;
+	move_to_secondary(&b);
+	b.error = "ACL not found";
+	ck_assert(reads(&b, "the-secret", "a/b"));
+	b.conf.replicate_tokens = false;
+	rights_configure(b.rights, &b.agent, &b.conf);
+	ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	b.token.local = true;
+	b.changed++;
+	ck_assert(reads(&b, "the-secret", "a/b"));
+	teardown(&b);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_rights",
+    copied_tokens_do_not_count_once_replication_is_off,
+    only_a_client_believes_that_acls_are_disabled,
+    a_local_token_is_valid_only_in_its_datacenter,
+    no_down_policy_revives_a_deleted_or_expired_token,
+    a_server_without_a_leader_does_not_revive_a_token,
+    a_background_refresh_does_not_delay_a_new_token,
+    a_policy_that_does_not_parse_denies_everything,
+    an_agent_asks_once_for_a_while,
     a_role_brings_its_policies, an_unknown_token_is_refused_by_name,
     servers_without_acls_are_believed, the_down_policy_decides_without_servers,
+    a_huge_secret_does_not_trigger_the_down_policy,
     the_master_token_needs_no_servers, a_server_knows_by_itself,
     rights_are_others_only_when_their_rows_are, a_token_ends_at_its_time,
     a_policy_of_another_datacenter_counts_for_nothing,

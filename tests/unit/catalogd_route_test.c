@@ -243,9 +243,9 @@ START_TEST(what_nobody_answers_here_is_refused_at_once)
 		{ "Catalog.Nope", "rpc: can't find method Catalog.Nope" },
 		{ "Ping", "rpc: service/method request ill-formed: Ping" },
 		{ "Gossip.Members",
-		    "Gossip.Members is not for an agent to answer" },
+		    "Gossip.Members is not an agent method" },
 		{ "Agent.RaftRecover",
-		    "Agent.RaftRecover is not for an agent to answer" },
+		    "Agent.RaftRecover is not an agent method" },
 	};
 	struct bench	 b;
 	size_t		 i;

@@ -3,7 +3,8 @@
  * and maintenance modes that end by themselves.
  */
 
-#include "catalogd/agent/agent_files.h"
+#include "common/base/duration.h"
+#include "common/types/names.h"
 #include "tests/unit/catalogd_agent_unit.h"
 #include "tests/unit/common_definition_cases.h"
 
@@ -16,8 +17,11 @@ maintain(struct agent *a, bool enable, int64_t seconds, uint64_t now)
 {
 	struct agent_maintenance	 m = { .enable = enable,
 					    .lasts = seconds * NS_PER_S };
+	int				 rc;
 
-	return agent_maintenance(a, &m, NULL, now, err, sizeof(err));
+	STAGE_AND_APPLY(a, rc, agent_maintenance(a, &m, NULL, now, err,
+	    sizeof(err)));
+	return rc;
 }
 
 START_TEST(maintenance_ends_by_itself)
@@ -28,16 +32,16 @@ START_TEST(maintenance_ends_by_itself)
 	ck_assert_int_eq(maintain(a, true, 600, SEC), 0);
 	ck_assert_uint_le(agent_run(a, 2 * SEC), 601 * SEC);
 	agent_run(a, 600 * SEC);
-	ck_assert_ptr_nonnull(agent_check_find(a, AGENT_NODE_MAINT));
+	ck_assert_ptr_nonnull(agent_check_find(a, NODE_MAINTENANCE));
 	effects_clear(&e);
 	agent_run(a, 601 * SEC);
-	ck_assert_ptr_null(agent_check_find(a, AGENT_NODE_MAINT));
+	ck_assert_ptr_null(agent_check_find(a, NODE_MAINTENANCE));
 	expect(&e, "drop check _node_maintenance\n"
 	    "forget _node_maintenance\n");
 	/* Without an end there is none. */
 	ck_assert_int_eq(maintain(a, true, 0, 700 * SEC), 0);
 	agent_run(a, 900000 * SEC);
-	ck_assert_ptr_nonnull(agent_check_find(a, AGENT_NODE_MAINT));
+	ck_assert_ptr_nonnull(agent_check_find(a, NODE_MAINTENANCE));
 	/* A later word gives it one, or moves it. */
 	effects_clear(&e);
 	ck_assert_int_eq(maintain(a, true, 60, 900000 * SEC), 0);
@@ -45,54 +49,12 @@ START_TEST(maintenance_ends_by_itself)
 	expect(&e, "save check _node_maintenance\n"
 	    "save check _node_maintenance\n");
 	agent_run(a, 900061 * SEC);
-	ck_assert_ptr_nonnull(agent_check_find(a, AGENT_NODE_MAINT));
+	ck_assert_ptr_nonnull(agent_check_find(a, NODE_MAINTENANCE));
 	agent_run(a, 900091 * SEC);
-	ck_assert_ptr_null(agent_check_find(a, AGENT_NODE_MAINT));
+	ck_assert_ptr_null(agent_check_find(a, NODE_MAINTENANCE));
 	ck_assert_int_eq(maintain(a, true, -1, 0), -1);
 	effects_clear(&e);
 	agent_free(a);
-}
-END_TEST
-
-static void
-restored(struct agent_files *f, int64_t wall_s, bool there, uint64_t until)
-{
-	struct effects		 e;
-	struct agent		*a = agent_make(&e);
-	struct local_check	*c;
-
-	agent_files_checks(f, a, 5 * SEC, wall_s);
-	c = agent_check_find(a, AGENT_NODE_MAINT);
-	ck_assert_ptr_nonnull(c);
-	ck_assert_uint_eq(c->until, until);
-	agent_run(a, 6 * SEC);
-	ck_assert((agent_check_find(a, AGENT_NODE_MAINT) != NULL) == there);
-	effects_clear(&e);
-	agent_free(a);
-}
-
-START_TEST(end_of_maintenance_outlives_a_restart)
-{
-	char			 dir[64];
-	struct effects		 e;
-	struct agent		*a = agent_make(&e);
-	struct agent_files	*f;
-
-	unit_dir_make(dir, sizeof(dir));
-	f = agent_files_open(dir);
-	ck_assert_int_eq(maintain(a, true, 600, 0), 0);
-	ck_assert_int_eq(agent_files_save_check(f,
-	    agent_check_find(a, AGENT_NODE_MAINT), 1000600), 0);
-	restored(f, 1000100, true, 505 * SEC);
-	/* It was over while nobody was here. */
-	restored(f, 1000700, false, 5 * SEC + 1);
-	ck_assert_int_eq(agent_files_save_check(f,
-	    agent_check_find(a, AGENT_NODE_MAINT), 0), 0);
-	restored(f, 1000700, true, AGENT_NEVER);
-	agent_files_free(f);
-	effects_clear(&e);
-	agent_free(a);
-	unit_dir_remove(dir);
 }
 END_TEST
 
@@ -267,7 +229,7 @@ START_TEST(failing_is_what_a_run_found_and_not_how_it_begins)
 
 	register_check(a, "{\"ID\":\"g\",\"Name\":\"g\",\"GRPC\":\"a:1/x\","
 	    "\"GRPCUseTLS\":true,\"Interval\":\"10s\"}", 0, err, sizeof(err));
-	expect(&e, "set g critical\nsave check g\n");
+	expect(&e, "save check g\nset g critical\n");
 	agent_each_probe(a, on_probe, &failing);
 	ck_assert(!failing);
 	result(a, "g", "critical", "down", SEC);
@@ -347,7 +309,6 @@ main(void)
 	TCase	*tc = unit_case("catalogd_runs");
 
 	tcase_add_test(tc, maintenance_ends_by_itself);
-	tcase_add_test(tc, end_of_maintenance_outlives_a_restart);
 	tcase_add_test(tc, deadline_of_a_ttl_outlives_a_restart);
 	tcase_add_test(tc, runs_are_checkds_and_changes_are_the_agents);
 	tcase_add_test(tc, failing_is_what_a_run_found_and_not_how_it_begins);

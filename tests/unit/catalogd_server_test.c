@@ -6,9 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/definition.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/model/definition.h"
+#include "common/codec/msgpack.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 #include "tests/unit/common_definition_cases.h"
 
@@ -43,6 +44,7 @@ START_TEST(without_a_leader_calls_are_held_then_refused)
 
 	world_init(&w, "");
 	w.agent.bootstrap = false;
+	w.conf.rpc_hold_timeout = 200 * NS_PER_MS;
 	world_start(&w);
 	memset(&q, 0, sizeof(q));
 	q.datacenter = DC;

@@ -7,10 +7,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/server_i.h"
-#include "common/delta.h"
-#include "common/shared.h"
-#include "common/util.h"
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/result_cache.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/snapshot/snapshot.h"
+#include "common/base/delta.h"
+#include "common/base/refbuf.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_acl_stage.h"
 #include "tests/unit/catalogd_world.h"
 

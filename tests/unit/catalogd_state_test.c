@@ -2,16 +2,20 @@
  * Keys, sessions and transactions through the server half: what it judges
  * before the log, what time does, whom a write wakes.
  */
+#include <errno.h>
 #include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
+#include "catalogd/raft/raft_disk_int.h"
 #include "catalogd/raft/raft_i.h"
-#include "catalogd/server/server_i.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/rpc/session_int.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/catalogd_world.h"
 
 #define MANY 10000
@@ -365,21 +369,21 @@ START_TEST(session_ends_however_long_the_disk_was_full)
 	setup(&w);
 	put_node(&w, "n1", "10.0.0.1");
 	id = session(&w, "1h", 0);
-	replica_on_full(true, w.srv->replica);
+	w.srv->replica->disk->error = ENOSPC;
 	for (i = 0; i < 20; i++) {
-		t = RB_ROOT(&w.srv->session_timers);
+		t = RB_ROOT(&w.srv->sessions->timers);
 		ck_assert_ptr_nonnull(t);
 		ev_timer_set(t->timer, 0);
 		world_run(&w, 1);
 	}
 	ck_assert_uint_eq(sessions(&w, "Session.Get", id), 1);
-	replica_on_full(false, w.srv->replica);
-	t = RB_ROOT(&w.srv->session_timers);
+	w.srv->replica->disk->error = 0;
+	t = RB_ROOT(&w.srv->sessions->timers);
 	ck_assert_ptr_nonnull(t);
 	ev_timer_set(t->timer, 0);
 	while (sessions(&w, "Session.Get", id) > 0)
 		world_run(&w, 1);
-	ck_assert_ptr_null(RB_ROOT(&w.srv->session_timers));
+	ck_assert_ptr_null(RB_ROOT(&w.srv->sessions->timers));
 	free(id);
 	world_clear(&w);
 }

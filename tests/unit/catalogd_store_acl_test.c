@@ -4,8 +4,9 @@
  */
 #include <stdio.h>
 
-#include "catalogd/server/consul_log.h"
-#include "common/log.h"
+#include "catalogd/server/snapshot/consul_raftdb.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 #define CONSUL "tests/vectors/consul"

@@ -8,8 +8,9 @@
 #include <string.h>
 
 #include "catalogd/store/store.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define UNUSED __attribute__((unused)) static

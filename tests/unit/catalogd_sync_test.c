@@ -3,6 +3,7 @@
  */
 #include "catalogd/agent/agent_api.h"
 #include "catalogd/agent/sync.h"
+#include "common/base/duration.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static char err[1024];
@@ -488,18 +489,18 @@ START_TEST(a_refusal_is_said_once_with_the_token_that_lacks_the_right)
 		idle(&b);
 	}
 	ck_assert_int_eq(nwarned, 1);
-	ck_assert_str_eq(warned, "service w1: the servers refuse its "
+	ck_assert_str_eq(warned, "service w1: the servers rejected its "
 	    "registration: Permission denied: acl.tokens.default needs "
 	    "service:write on \"web\"");
 	/* Another token is another case. */
-	ck_assert(tokens_set(t, TOKEN_DEFAULT, "new", err, sizeof(err)));
+	tokens_set(t, TOKEN_DEFAULT, "new");
 	full(&b, &h);
 	called(&b, "Catalog.Register");
 	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
 	ck_assert_int_eq(nwarned, 2);
-	ck_assert_str_eq(warned, "service w1: the servers refuse its "
-	    "registration: ACL not found: acl.tokens.default is none that the "
-	    "servers know");
+	ck_assert_str_eq(warned, "service w1: the servers rejected its "
+	    "registration: ACL not found: the servers do not recognize "
+	    "acl.tokens.default");
 	/* Once it was taken, the next one is said again. */
 	full(&b, &h);
 	called(&b, "Catalog.Register");
@@ -546,7 +547,7 @@ START_TEST(what_the_servers_say_is_kept_until_they_take_it)
 	longer[sizeof(longer) - 1] = '\0';
 	sync_answer(b.s, longer, NULL, 0, b.now);
 	ck_assert_uint_eq(strlen(l->untold.why), 512);
-	ck_assert_uint_eq(l->untold.since_ms, 6000);
+	ck_assert_uint_eq(l->untold.since_ms, 5000);
 	full(&b, &h);
 	called(&b, "Catalog.Register");
 	answer_ok(&b);
@@ -605,7 +606,7 @@ START_TEST(what_has_lost_its_token_is_ended_with_the_agents)
 
 	setup(&b);
 	b.a->tokens = t;
-	ck_assert(tokens_set(t, TOKEN_AGENT, "agent", err, sizeof(err)));
+	tokens_set(t, TOKEN_AGENT, "agent");
 	held_node(&h, &b);
 	register_service(b.a, "{\"Name\":\"web\",\"Token\":\"login\"}", false, 0,
 	    err, sizeof(err));
@@ -625,9 +626,9 @@ START_TEST(what_has_lost_its_token_is_ended_with_the_agents)
 	sync_answer(b.s, "Permission denied", NULL, 0, b.now);
 	idle(&b);
 	ck_assert_int_eq(nwarned, 1);
-	ck_assert_str_eq(warned, "service web: the servers refuse its end: "
-	    "Permission denied: acl.tokens.agent needs node:write on "
-	    "\"node1\"");
+	ck_assert_str_eq(warned, "service web: the servers rejected its "
+	    "deregistration: Permission denied: acl.tokens.agent needs "
+	    "node:write on \"node1\"");
 	full(&b, &h);
 	called(&b, "Catalog.Deregister");
 	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
@@ -756,7 +757,7 @@ START_TEST(tokens_are_the_items_own_else_the_default)
 
 	setup(&b);
 	held_node(&h, &b);
-	ck_assert(tokens_set(t, TOKEN_DEFAULT, "def", err, sizeof(err)));
+	tokens_set(t, TOKEN_DEFAULT, "def");
 	b.a->tokens = t;
 	register_service(b.a, "{\"Name\":\"a\",\"Token\":\"own\"}", false, 0,
 	    err, sizeof(err));
@@ -784,8 +785,8 @@ START_TEST(what_concerns_the_node_has_the_agents_token)
 	struct tokens		*t = tokens_new("");
 
 	setup(&b);
-	ck_assert(tokens_set(t, TOKEN_DEFAULT, "def", err, sizeof(err)));
-	ck_assert(tokens_set(t, TOKEN_AGENT, "agent", err, sizeof(err)));
+	tokens_set(t, TOKEN_DEFAULT, "def");
+	tokens_set(t, TOKEN_AGENT, "agent");
 	b.a->tokens = t;
 	sync_run(b.s, b.now);
 	called(&b, "Catalog.NodeServiceList");
@@ -1090,7 +1091,53 @@ START_TEST(answer_that_is_garbage_fails_the_run)
 }
 END_TEST
 
+START_TEST(failing_instance_is_withdrawn_if_servers_deny_the_report)
+{
+	struct bench		 b;
+	struct held		 h;
+	struct register_request	 r;
+	struct deregister_request d;
+	struct tokens		*t = tokens_new("");
+
+	setup(&b);
+	b.a->tokens = t;
+	tokens_set(t, TOKEN_AGENT, "agent");
+	held_node(&h, &b);
+	register_service(b.a, "{\"Name\":\"web\",\"Token\":\"login\","
+	    "\"Check\":{\"TTL\":\"1h\"}}", false, 0, err, sizeof(err));
+	/* A check that is only initially critical is not reported. */
+	full(&b, &h);
+	called(&b, "Catalog.Register");
+	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	idle(&b);
+	agent_check_find(b.a, "service:web")->found = true;
+	full(&b, &h);
+	registered_is(&b, "web");
+	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	registered_is(&b, "web");
+	sync_answer(b.s, "ACL not found", NULL, 0, b.now);
+	called(&b, "Catalog.Register");
+	body(&b, &register_request_schema, &r);
+	ck_assert_str_eq(r.token, "agent");
+	ck_assert_ptr_null(r.service);
+	schema_clear(&register_request_schema, &r);
+	sync_answer(b.s, "Permission denied", NULL, 0, b.now);
+	called(&b, "Catalog.Deregister");
+	body(&b, &deregister_request_schema, &d);
+	ck_assert_str_eq(d.token, "agent");
+	ck_assert_str_eq(d.service_id, "web");
+	schema_clear(&deregister_request_schema, &d);
+	answer_ok(&b);
+	idle(&b);
+	ck_assert_ptr_nonnull(agent_service_find(b.a, "web"));
+	held_clear(&h);
+	teardown(&b);
+	tokens_free(t);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_sync",
+    failing_instance_is_withdrawn_if_servers_deny_the_report,
     fresh_node_registers_itself_first,
     one_check_goes_in_check,
     nothing_is_pushed_when_all_is_the_same,

@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/schema/ticket.h"
-#include "common/util.h"
+#include "common/types/ticket.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
 
 static char	 hash1[] = "11111111111111111111111111111111"
@@ -58,13 +59,63 @@ START_TEST(is_good_once_unless_it_says_more)
 	ck_make(&w, q, NULL);
 	ck_assert_ptr_null(use(&w, hash1, "n1", "10.0.0.9:1", false));
 	ck_assert_str_eq(use(&w, hash1, "n2", "10.0.0.9:1", false),
-	    "the ticket has been used, last by n1: ask for another one");
+	    "the ticket has been used, most recently by n1; create a new one "
+	    "with \"discoctl ticket\"");
 	q.ticket.hash = hash2;
 	q.ticket.uses = 2;
 	ck_make(&w, q, NULL);
 	ck_assert_ptr_null(use(&w, hash2, "n2", "10.0.0.9:1", false));
 	ck_assert_ptr_null(use(&w, hash2, "n3", "10.0.0.9:1", false));
 	ck_assert_ptr_nonnull(use(&w, hash2, "n4", "10.0.0.9:1", false));
+	world_clear(&w);
+}
+END_TEST
+
+static const char *
+use_with_claim(struct world *w, char *hash, const char *node, char *claim)
+{
+	struct ticket_use	 q = {
+		.datacenter = DC, .hash = hash, .node = S(node), .claim = claim
+	};
+
+	return error_of(w, "Ticket.Use", &ticket_use_schema, &q);
+}
+
+START_TEST(a_host_that_repeats_its_join_is_counted_once)
+{
+	struct ticket_set	 q = new_ticket(hash1);
+	struct world		 w;
+
+	start(&w);
+	q.ticket.uses = 2;
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_null(use_with_claim(&w, hash1, "n1", hash1));
+	ck_assert_ptr_null(use_with_claim(&w, hash1, "n1", hash1));
+	ck_assert_ptr_null(use_with_claim(&w, hash1, "n2", NULL));
+	ck_assert_ptr_null(use_with_claim(&w, hash1, "n1", hash1));
+	/* Only that host can repeat it, and only under that name. */
+	ck_assert_ptr_nonnull(use_with_claim(&w, hash1, "n1", hash2));
+	ck_assert_ptr_nonnull(use_with_claim(&w, hash1, "n3", hash1));
+	ck_assert_ptr_nonnull(use_with_claim(&w, hash1, "n2", NULL));
+	/* A host that has been replaced cannot come back this way. */
+	q = new_ticket(hash2);
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_null(use_with_claim(&w, hash2, "n1", hash2));
+	ck_assert_ptr_nonnull(use_with_claim(&w, hash1, "n1", hash1));
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(a_name_that_no_token_can_have_costs_no_ticket)
+{
+	struct ticket_set	 q = new_ticket(hash1);
+	struct world		 w;
+
+	start(&w);
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_nonnull(strstr(use(&w, hash1, "web 1", "", false),
+	    "must consist of letters"));
+	ck_assert_ptr_null(use(&w, hash1, "Web1.example.com", "", false));
 	world_clear(&w);
 }
 END_TEST
@@ -80,12 +131,83 @@ START_TEST(is_for_whom_it_says)
 	q.ticket.network = S("10.1.0.0/16");
 	ck_make(&w, q, NULL);
 	ck_assert_str_eq(use(&w, hash1, "n1", "10.1.0.9:1", false),
-	    "the ticket is for a server: start discod with -server");
+	    "the ticket is for a server; start discod with -server");
 	ck_assert_str_eq(use(&w, hash1, "n2", "10.1.0.9:1", true),
-	    "the ticket is for the node n1");
+	    "the ticket is valid only for the node n1");
 	ck_assert_str_eq(use(&w, hash1, "n1", "10.2.0.9:1", true),
-	    "the ticket is for hosts in 10.1.0.0/16");
+	    "the ticket is valid only for hosts in 10.1.0.0/16");
 	ck_assert_ptr_null(use(&w, hash1, "N1", "10.1.0.9:1", true));
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(takes_an_external_node_only_by_name)
+{
+	struct ticket_set	 q = new_ticket(hash1);
+	struct world		 w;
+
+	start(&w);
+	put_node(&w, "db", "10.0.0.50");
+	put_node(&w, "web", "10.0.0.51");
+	put_check(&w, "web", "serfHealth", NULL, "critical");
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_nonnull(strstr(use(&w, hash1, "DB", "", false),
+	    "an external node named DB"));
+	ck_assert_ptr_null(use(&w, hash1, "web", "", false));
+	q.ticket.hash = hash2;
+	q.ticket.node = S("db");
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_null(use(&w, hash2, "db", "", false));
+	world_clear(&w);
+}
+END_TEST
+
+static void
+put_agent(struct world *w, const char *node, const char *id)
+{
+	struct register_request	 r = node_request(node, "10.0.0.51");
+
+	r.id = S(id);
+	ck_error(w, "Catalog.Register", &register_request_schema, &r, NULL);
+	put_check(w, node, "serfHealth", NULL, "critical");
+}
+
+START_TEST(takes_a_registered_node_only_by_name)
+{
+	struct ticket_set	 q = new_ticket(hash1);
+	struct world		 w;
+
+	start(&w);
+	put_agent(&w, "web", "22222222-2222-4222-8222-222222222222");
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_nonnull(strstr(use(&w, hash1, "WEB", "", false),
+	    "discoctl ticket -node=WEB"));
+	q.ticket.hash = hash2;
+	q.ticket.node = S("web");
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_null(use(&w, hash2, "web", "", false));
+	/* The refusal did not use up the first ticket. */
+	drop_node(&w, "web");
+	ck_assert_ptr_null(use(&w, hash1, "web", "", false));
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(a_client_never_takes_the_name_of_a_server)
+{
+	struct ticket_set	 q = new_ticket(hash1);
+	struct world		 w;
+
+	start(&w);
+	put_agent(&w, "node1", w.agent.node_id);
+	q.ticket.node = S("node1");
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_nonnull(strstr(use(&w, hash1, "node1", "", false),
+	    "is in the Raft configuration"));
+	q.ticket.hash = hash2;
+	q.ticket.role = S("server");
+	ck_make(&w, q, NULL);
+	ck_assert_ptr_null(use(&w, hash2, "node1", "", true));
 	world_clear(&w);
 }
 END_TEST
@@ -100,11 +222,12 @@ START_TEST(ends_by_the_clock_or_when_it_is_revoked)
 	q.ticket.lasts = 1;
 	ck_make(&w, q, NULL);
 	ck_assert_str_eq(use(&w, hash1, "n1", "", false),
-	    "the ticket has expired: ask for another one");
+	    "the ticket has expired; create a new one with \"discoctl "
+	    "ticket\"");
 	q.ticket.hash = hash2;
 	q.ticket.lasts = 0;
 	ck_make(&w, q, NULL);
-	ck_make(&w, gone, "several tickets begin so");
+	ck_make(&w, gone, "ambiguous ticket prefix");
 	gone.remove = S("12");
 	ck_make(&w, gone, NULL);
 	ck_make(&w, gone, "there is no such ticket");
@@ -120,20 +243,21 @@ START_TEST(what_makes_no_sense_is_refused)
 	struct world		 w;
 
 	start(&w);
-	ck_make(&w, q, "a ticket needs the SHA-256 of its secret");
+	ck_make(&w, q, "a ticket requires the SHA-256 hash of its secret");
 	q.ticket.hash = hash1;
 	q.ticket.role = S("king");
-	ck_make(&w, q, "a ticket's role is client or server");
+	ck_make(&w, q, "a ticket's role must be client or server");
 	q.ticket.role = NULL;
 	q.ticket.network = S("10.0.0.0/99");
-	ck_make(&w, q, "a ticket's network is written as 10.0.0.0/8");
+	ck_make(&w, q,
+	    "a ticket's network must be in CIDR notation, such as 10.0.0.0/8");
 	q.ticket.network = NULL;
 	q.ticket.lasts = 31 * 24 * 3600 * NS_PER_S;
-	ck_make(&w, q, "a ticket lasts 30 days at most");
+	ck_make(&w, q, "a ticket can be valid for at most 30 days");
 	world_clear(&w);
 	world_setup(&w);
-	ck_make(&w, q, "tickets need a secure cluster: discoctl secure makes one "
-	    "of this");
+	ck_make(&w, q,
+	    "tickets require a secure cluster; run \"discoctl secure\" first");
 	world_clear(&w);
 }
 END_TEST
@@ -155,7 +279,7 @@ START_TEST(nobody_sees_or_writes_it_as_a_key)
 	ck_error(&w, "KVS.Apply", &kvs_request_schema, &set, NULL);
 	set.entry.key = S("\001disco/ticket/x");
 	ck_error(&w, "KVS.Apply", &kvs_request_schema, &set,
-	    "the key is disco's own");
+	    "the key is reserved for disco's internal use");
 	ask(&w, "KVS.List", &key_request_schema, &all,
 	    &indexed_dir_entries_schema, &keys);
 	ck_assert_uint_eq(keys.entries.n, 1);
@@ -172,5 +296,10 @@ START_TEST(nobody_sees_or_writes_it_as_a_key)
 END_TEST
 
 UNIT_MAIN("catalogd_ticket", is_good_once_unless_it_says_more,
-    is_for_whom_it_says, ends_by_the_clock_or_when_it_is_revoked,
+    a_host_that_repeats_its_join_is_counted_once,
+    a_name_that_no_token_can_have_costs_no_ticket,
+    is_for_whom_it_says, takes_an_external_node_only_by_name,
+    takes_a_registered_node_only_by_name,
+    a_client_never_takes_the_name_of_a_server,
+    ends_by_the_clock_or_when_it_is_revoked,
     what_makes_no_sense_is_refused, nobody_sees_or_writes_it_as_a_key)

@@ -8,10 +8,11 @@
 #include <sys/stat.h>
 
 #include "catalogd/acl/tokens.h"
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
-static char	 dir[64], path[96], err[256];
+static char	 dir[64], path[96];
 
 static void
 setup(void)
@@ -37,6 +38,19 @@ start(bool persist, const char *agent)
 	return t;
 }
 
+/* Stores the file and then sets the token, as the API does. */
+static void
+set(struct tokens *t, enum own_token which, const char *secret)
+{
+	char	*text = tokens_file_with(t, which, secret);
+
+	if (text != NULL)
+		ck_assert_int_eq(file_write_atomic(path, text, strlen(text),
+		    0600), 0);
+	free(text);
+	tokens_set(t, which, secret);
+}
+
 static void
 file_is(const char *want)
 {
@@ -57,7 +71,7 @@ START_TEST(the_agents_is_the_default_ones_where_there_is_none)
 	ck_assert_str_eq(tokens_get(t, TOKEN_DEFAULT), "d");
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "d");
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT_MASTER), "");
-	ck_assert(tokens_set(t, TOKEN_AGENT, "a", err, sizeof(err)));
+	set(t, TOKEN_AGENT, "a");
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "a");
 	tokens_free(t);
 }
@@ -69,12 +83,12 @@ START_TEST(what_the_api_sets_is_kept_as_consul_keeps_it)
 	struct tokens	*t = start(true, "of a file");
 	struct stat	 st;
 
-	ck_assert(tokens_set(t, TOKEN_DEFAULT, "1", err, sizeof(err)));
-	ck_assert(tokens_set(t, TOKEN_AGENT_MASTER, "2", err, sizeof(err)));
-	ck_assert(tokens_set(t, TOKEN_REPLICATION, "", err, sizeof(err)));
+	set(t, TOKEN_DEFAULT, "1");
+	set(t, TOKEN_AGENT_MASTER, "2");
+	set(t, TOKEN_REPLICATION, "");
 	/* The configured one is not the API's. */
 	file_is("{\"agent_master\":\"2\",\"default\":\"1\"}");
-	ck_assert(tokens_set(t, TOKEN_AGENT, "3", err, sizeof(err)));
+	set(t, TOKEN_AGENT, "3");
 	file_is("{\"agent_master\":\"2\",\"default\":\"1\",\"agent\":\"3\"}");
 	ck_assert_int_eq(stat(path, &st), 0);
 	ck_assert_int_eq(st.st_mode & 0777, 0600);
@@ -85,7 +99,7 @@ START_TEST(what_the_api_sets_is_kept_as_consul_keeps_it)
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "3");
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT_MASTER), "2");
 	/* Taken away by the API, the configured one is back at a start. */
-	ck_assert(tokens_set(t, TOKEN_AGENT, "", err, sizeof(err)));
+	set(t, TOKEN_AGENT, "");
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "1");
 	tokens_free(t);
 	t = start(true, "of a file");
@@ -100,7 +114,7 @@ START_TEST(nothing_is_kept_unless_it_is_asked_for)
 	struct conf_acl	 c = { .agent = (char[]){ "of a file" } };
 	struct stat	 st;
 
-	ck_assert(tokens_set(t, TOKEN_AGENT, "api", err, sizeof(err)));
+	set(t, TOKEN_AGENT, "api");
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "api");
 	ck_assert_int_eq(stat(path, &st), -1);
 	/* A reload goes by the files, and tells whether that is another. */
@@ -134,19 +148,6 @@ START_TEST(a_damaged_file_leaves_what_is_configured)
 }
 END_TEST
 
-START_TEST(one_that_cannot_be_kept_is_in_force_and_says_so)
-{
-	struct tokens	*t = start(true, NULL);
-
-	unit_dir_remove(dir);
-	ck_assert(!tokens_set(t, TOKEN_AGENT, "x", err, sizeof(err)));
-	ck_assert_str_eq(err, "No such file or directory");
-	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "x");
-	tokens_free(t);
-	setup();
-}
-END_TEST
-
 START_TEST(each_has_the_names_of_the_api)
 {
 	ck_assert_int_eq(tokens_find("default"), TOKEN_DEFAULT);
@@ -174,7 +175,6 @@ main(void)
 	tcase_add_test(tc, what_the_api_sets_is_kept_as_consul_keeps_it);
 	tcase_add_test(tc, nothing_is_kept_unless_it_is_asked_for);
 	tcase_add_test(tc, a_damaged_file_leaves_what_is_configured);
-	tcase_add_test(tc, one_that_cannot_be_kept_is_in_force_and_says_so);
 	tcase_add_test(tc, each_has_the_names_of_the_api);
 	return unit_case_run("catalogd_tokens", tc);
 }

@@ -5,7 +5,8 @@
 #include <string.h>
 
 #include "catalogd/store/trie.h"
-#include "common/util.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define KEYS 400

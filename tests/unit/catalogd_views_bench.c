@@ -99,12 +99,22 @@ on_learn(const char *token, void *arg)
 	(void)arg;
 }
 
+static enum token_state
+on_token(const char *token, const struct acl **acl, void *arg)
+{
+	(void)token;
+	(void)arg;
+	*acl = NULL;
+	return TOKEN_VALID;
+}
+
 void
 bench_setup(struct bench *b)
 {
 	struct views_ops	 ops = { on_call, on_cancel, b, on_send,
 				    on_now, on_changed, b, "here",
-				    bench_member, on_may, on_learn };
+				    bench_member, on_may, on_learn, on_token,
+				    on_learn };
 
 	memset(b, 0, sizeof(*b));
 	b->now = 1000;

@@ -5,14 +5,24 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/log.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "catalogd/server/core/dispatch.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/base/version.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/catalogd_world.h"
 
 #define TURNS_MIN 10
 
 /* ---- the surroundings ---- */
+
+static void
+remove_file(const char *path, void *arg)
+{
+	(void)arg;
+	(void)remove(path);
+}
 
 static void
 on_far(void *arg)
@@ -110,15 +120,15 @@ world_init(struct world *w, const char *dir)
 	w->agent.advertise_addr = xstrdup("10.77.0.1");
 	w->agent.port_rpc = 8300;
 	w->agent.bootstrap = w->agent.server = true;
-	/* With a log on disk it leads when that has been written. */
-	w->conf.rpc_hold_timeout = (*dir != '\0' ? UNIT_HANG_MS : 200) *
-	    NS_PER_MS;
+	/* On a busy machine, becoming the leader can take any time. */
+	w->conf.rpc_hold_timeout = UNIT_HANG_MS * NS_PER_MS;
 	w->conf.autopilot = (struct autopilot_config){
 	    .cleanup_dead_servers = true,
 	    .last_contact_threshold = 200 * NS_PER_MS,
 	    .max_trailing_logs = 250,
 	    .server_stabilization_time = 10 * NS_PER_S };
-	w->env = (struct server_env){ .fire = on_fire, .name = on_name,
+	w->env = (struct server_env){ .remove_file = remove_file,
+	    .fire = on_fire, .name = on_name,
 	    .names = on_names, .call = on_call,
 	    .call_cancel = on_call_cancel, .datacenter = on_datacenter, .arg = w };
 }

@@ -9,8 +9,8 @@
 #define TESTS_UNIT_CATALOGD_WORLD_H
 
 #include "catalogd/server/server.h"
-#include "common/schema/rpc.h"
-#include "common/schema/state.h"
+#include "common/types/rpc.h"
+#include "common/types/kv_session.h"
 #include "tests/unit/common_unit.h"
 
 #define S(text) ((char *)(uintptr_t)(text))

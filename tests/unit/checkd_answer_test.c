@@ -5,7 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
 #include "checkd/dial.h"
 #include "checkd/h1.h"
 #include "checkd/h2.h"

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "checkd/fetch.h"
-#include "common/util.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define LONG (FETCH_BYTES_MAX + 1)
@@ -170,7 +170,7 @@ END_TEST
 START_TEST(says_why_there_is_none)
 {
 	static const struct { const char *url, *why; } all[] = {
-		{ "/none", "error: the answer is 404 Not Found" },
+		{ "/none", "error: the server responded with 404 Not Found" },
 		{ "/loop", "error: too many redirects" },
 		{ "/long", "error: the document is too long" },
 		{ "/part", "error: " }, { "/hangup", "error: " },

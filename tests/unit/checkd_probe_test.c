@@ -16,8 +16,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "checkd/checks.h"
 #include "checkd/outcome.h"
 #include "tests/unit/common_unit.h"
@@ -473,8 +474,8 @@ START_TEST(a_connection_to_itself_is_none)
 	char		 text[64];
 	FILE		*f;
 
-	if (!own_network())
-		return;			/* needs root */
+	if (unit_skip_if(!own_network(), "needs root for a network namespace"))
+		return;
 	world_init(&w);
 	memset(&c, 0, sizeof(c));
 	/* A client gets the port that it connects to. */

@@ -6,6 +6,7 @@
 
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
+#include "common/base/rng.h"
 #include "tests/unit/common_unit.h"
 
 #define NENTRIES 500

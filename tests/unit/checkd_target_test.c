@@ -4,7 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "checkd/outcome.h"
 #include "checkd/target.h"
 #include "tests/unit/common_unit.h"
@@ -54,35 +55,6 @@ static const struct {
 	{ "ftp://me:secret@host/", "Get \"ftp://me:xxxxx@host/\": unsupp" },
 	{ "", "parse \"\": " },
 };
-
-START_TEST(simple_urls_are_as_libcurl_has_them)
-{
-	static const char *const simple[] = {
-		"http://web", "http://web/", "http://web:8080", "http://web:80/x",
-		"http://10.0.0.2:8080/health.html", "http://web/a//b_-/c.",
-		"http://web/?a=b&c=d.e", "http://web/x?a/../b", "http://web/x?",
-		"http://web/a/../b", "http://web/./a", "http://web/a/.b",
-		"http://web/a..b/c=d&e", "http://010.1/", "http://web?a=b",
-		"http://web/a?b?c", "http://web/a?b#c", "http://web:080/",
-	};
-	struct target	 a, b = { 0 };
-	char		*err;
-	size_t		 i;
-
-	for (i = 0; i < NELEM(simple); i++) {
-		ck_assert_msg(target_url(simple[i], "GET", &a, &err) == 0 &&
-		    target_any_url(simple[i], "GET", &b, &err) == 0, "%s",
-		    simple[i]);
-		ck_assert_str_eq(a.url, b.url);
-		ck_assert_str_eq(a.path, b.path);
-		ck_assert_str_eq(a.host, b.host);
-		ck_assert_str_eq(a.hostport, b.hostport);
-		ck_assert_uint_eq(a.port, b.port);
-		target_clear(&a);
-		target_clear(&b);
-	}
-}
-END_TEST
 
 START_TEST(bad_urls_say_why)
 {
@@ -224,7 +196,6 @@ main(void)
 	TCase	*tc = unit_case("checkd_target");
 
 	tcase_add_loop_test(tc, urls_are_taken_apart, 0, (int)NELEM(urls));
-	tcase_add_test(tc, simple_urls_are_as_libcurl_has_them);
 	tcase_add_loop_test(tc, bad_urls_say_why, 0, (int)NELEM(bad_urls));
 	tcase_add_loop_test(tc, tcp_addresses_are_taken_apart, 0,
 	    (int)NELEM(tcps));

@@ -5,9 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/acl.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/acl/acl.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 #include "tests/unit/common_unit.h"
 
 static struct acl_rules *
@@ -109,6 +110,41 @@ START_TEST(rule_in_capitals_gives_way_to_any_other)
 }
 END_TEST
 
+START_TEST(another_case_neither_escapes_a_rule_nor_gains_one)
+{
+	struct acl	*a = denied_but("service_prefix \"\" { policy = "
+	    "\"write\" } service \"db\" { policy = \"deny\" }"
+	    "service_prefix \"pay\" { policy = \"read\" }"
+	    "node \"n1\" { policy = \"write\" }");
+	char		*why;
+
+	ck_assert_str_eq(may(a, ACL_SERVICE, "DB"), "---");
+	ck_assert_str_eq(may(a, ACL_INTENTION, "DB"), "---");
+	ck_assert_str_eq(may(a, ACL_SERVICE, "PayRoll"), "r--");
+	ck_assert_str_eq(may(a, ACL_SERVICE, "Web"), "rlw");
+	ck_assert_str_eq(may(a, ACL_NODE, "N1"), "---");
+	acl_drop(a);
+	a = token(ACL_DEFAULT_ALLOW, (const char *const []){
+	    "node \"Ext\" { policy = \"deny\" }"
+	    "session \"Ext\" { policy = \"deny\" }"
+	    "query \"Ext\" { policy = \"deny\" }"
+	    "key \"Ext\" { policy = \"deny\" }"
+	    "service_prefix \"\" { policy = \"deny\" }"
+	    "service \"Web\" { policy = \"write\" }", NULL });
+	ck_assert_str_eq(may(a, ACL_NODE, "ext"), "---");
+	ck_assert_str_eq(may(a, ACL_SESSION, "EXT"), "---");
+	ck_assert_str_eq(may(a, ACL_QUERY, "ext"), "---");
+	ck_assert_str_eq(may(a, ACL_KEY, "Ext"), "---");
+	ck_assert_str_eq(may(a, ACL_KEY, "ext"), "rlw");
+	ck_assert_str_eq(may(a, ACL_SERVICE, "Web"), "rlw");
+	ck_assert_str_eq(may(a, ACL_SERVICE, "web"), "---");
+	why = acl_explain(a, ACL_NODE, MAY_READ, "EXT");
+	ck_assert_str_eq(why, "policy p sets node \"ext\" to deny");
+	free(why);
+	acl_drop(a);
+}
+END_TEST
+
 START_TEST(default_allows_all_but_acls)
 {
 	struct acl	*a = token(ACL_DEFAULT_ALLOW, (const char *const []){
@@ -144,6 +180,20 @@ START_TEST(prefix_of_keys_is_writable_if_all_below_it_is)
 	    "key \"a/b\" { policy = \"read\" }", NULL });
 	ck_assert(!acl_allows_key_prefix(a, ""));
 	ck_assert(acl_allows_key_prefix(a, "a/c"));
+	acl_drop(a);
+}
+END_TEST
+
+START_TEST(reading_a_prefix_needs_every_name_below_it)
+{
+	struct acl	*a = denied_but("node \"\" { policy = \"read\" }"
+	    "service_prefix \"\" { policy = \"read\" }"
+	    "service \"Db1\" { policy = \"deny\" }");
+
+	ck_assert(!acl_reads_prefix(a, ACL_NODE, ""));
+	ck_assert(!acl_reads_prefix(a, ACL_SERVICE, ""));
+	ck_assert(!acl_reads_prefix(a, ACL_SERVICE, "db"));
+	ck_assert(acl_reads_prefix(a, ACL_SERVICE, "web"));
 	acl_drop(a);
 }
 END_TEST
@@ -261,23 +311,23 @@ START_TEST(names_of_the_old_syntax_are_prefixes)
 }
 END_TEST
 
-/* What Consul 1.8.7 answered. */
+/* What Consul 1.8.7 answered, except that rules are described in words. */
 static const struct { const char *text, *why; } refused[] = {
-	{ "key \"x\" { policy = \"admin\" }", "Invalid key policy: "
-	  "&acl.KeyRule{Prefix:\"x\", Policy:\"admin\", "
-	  "EnterpriseRule:acl.EnterpriseRule{}}" },
+	{ "key \"x\" { policy = \"admin\" }", "Invalid key policy: the rule "
+	  "key \"x\" sets \"policy\" to \"admin\"; it must be read, list, "
+	  "write or deny" },
 	{ "service \"x\" { policy = \"read\" intentions=\"q\" }", "Invalid "
-	  "service intentions policy: &acl.ServiceRule{Name:\"x\", "
-	  "Policy:\"read\", Intentions:\"q\", "
-	  "EnterpriseRule:acl.EnterpriseRule{}}" },
-	{ "agent \"x\" { policy = \"list\" }", "Invalid agent policy: "
-	  "&acl.AgentRule{Node:\"x\", Policy:\"list\"}" },
-	{ "query \"x\" { policy = 1 }", "Invalid query policy: "
-	  "&acl.PreparedQueryRule{Prefix:\"x\", Policy:\"1\"}" },
+	  "service intentions policy: the rule service \"x\" sets "
+	  "\"intentions\" to \"q\"; it must be read, write or deny" },
+	{ "agent \"x\" { policy = \"list\" }", "Invalid agent policy: the rule "
+	  "agent \"x\" sets \"policy\" to \"list\"; it must be read, write or "
+	  "deny" },
+	{ "query \"x\" { policy = 1 }", "Invalid query policy: the rule query "
+	  "\"x\" sets \"policy\" to \"1\"; it must be read, write or deny" },
 	{ "keyring = \"list\"", "Invalid keyring policy: \"list\"" },
-	{ "key \"a\" \"b\" { policy = \"read\" }", "Invalid key policy: "
-	  "&acl.KeyRule{Prefix:\"a\", Policy:\"\", "
-	  "EnterpriseRule:acl.EnterpriseRule{}}" },
+	{ "key \"a\" \"b\" { policy = \"read\" }", "Invalid key policy: the "
+	  "rule key \"a\" does not set \"policy\"; check the spelling, and set "
+	  "it to read, list, write or deny" },
 	{ "key \"a\" {", "Failed to parse ACL rules: At 1:11: object expected "
 	  "closing RBRACE got: EOF" },
 	{ "key \"a\" { policy = read }", "Failed to parse ACL rules: At 1:20: "
@@ -448,20 +498,21 @@ START_TEST(explanation_names_policy_and_rule)
 	struct acl	*a = acl_new("", part, 2, ACL_DEFAULT_DENY);
 
 	ck_explained(a, ACL_SERVICE, MAY_READ, "web/a",
-	    "policy web: service \"web/a\" is read");
+	    "policy web sets service \"web/a\" to read");
 	ck_explained(a, ACL_SERVICE, MAY_READ, "web/a2",
-	    "policy ops: service_prefix \"web\" is deny");
+	    "policy ops sets service_prefix \"web\" to deny");
 	ck_explained(a, ACL_INTENTION, MAY_READ, "web/a",
-	    "policy web: intentions of service \"web/a\" are read");
+	    "policy web sets intentions of service \"web/a\" to read");
 	ck_explained(a, ACL_OPERATOR, MAY_WRITE, NULL,
-	    "policy ops: operator is read");
-	ck_explained(a, ACL_KEY, MAY_READ, "x", "no rule: denied by default");
+	    "policy ops sets operator to read");
+	ck_explained(a, ACL_KEY, MAY_READ, "x",
+	    "no rule matches, and the default is to deny");
 	acl_drop(a);
 	acl_rules_drop(part[0].rules);
 	acl_rules_drop(part[1].rules);
 	a = acl_new_manager("");
 	ck_explained(a, ACL_KEY, MAY_READ, "x",
-	    "management: anything is allowed");
+	    "a management token is allowed to do everything");
 	acl_drop(a);
 }
 END_TEST
@@ -566,12 +617,32 @@ START_TEST(search_finds_what_a_look_at_all_rules_finds)
 }
 END_TEST
 
+START_TEST(a_level_in_capitals_gets_a_warning)
+{
+	char	*w;
+
+	ck_assert_ptr_null(acl_rules_warning("key \"A\" { policy = \"deny\" }",
+	    ACL_SYNTAX_CURRENT));
+	w = acl_rules_warning("key \"a\" { policy = \"Deny\" }",
+	    ACL_SYNTAX_CURRENT);
+	ck_assert_ptr_nonnull(strstr(w, "in lower case"));
+	free(w);
+	w = acl_rules_warning("operator = \"Deny\" kye = \"read\"",
+	    ACL_SYNTAX_CURRENT);
+	ck_assert_ptr_nonnull(strstr(w, "in lower case"));
+	ck_assert_ptr_nonnull(strstr(w, "\"kye\""));
+	free(w);
+}
+END_TEST
+
 UNIT_MAIN("common_acl",
     exact_rule_decides_before_the_longest_prefix,
     of_several_policies_deny_wins_then_write_then_list,
     rule_in_capitals_gives_way_to_any_other,
     default_allows_all_but_acls,
+    another_case_neither_escapes_a_rule_nor_gains_one,
     prefix_of_keys_is_writable_if_all_below_it_is,
+    reading_a_prefix_needs_every_name_below_it,
     intentions_follow_from_services,
     who_has_no_limit_is_a_manager,
     identities_have_rules,
@@ -582,4 +653,5 @@ UNIT_MAIN("common_acl",
     old_rules_are_translated_as_consul_prints_them,
     explanation_names_policy_and_rule,
     rules_that_hold_can_be_listed,
-    search_finds_what_a_look_at_all_rules_finds)
+    search_finds_what_a_look_at_all_rules_finds,
+    a_level_in_capitals_gets_a_warning)

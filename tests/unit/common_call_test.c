@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "common/call.h"
-#include "common/util.h"
+#include "common/privsep/call.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 struct t {
@@ -211,7 +211,7 @@ START_TEST(an_answer_that_fits_no_message_is_an_error)
 	start(&t, "Big", 0);
 	ev_run(t.ev);
 	ck_assert_int_eq(t.status, CALL_ERROR);
-	ck_assert(strncmp(t.error, "answer too large", 16) == 0);
+	ck_assert(strncmp(t.error, "response too large", 18) == 0);
 	teardown(&t);
 }
 END_TEST
@@ -237,7 +237,7 @@ START_TEST(a_shared_answer_is_one_like_any_other)
 	start(&t, "Shared 68157440", 0);
 	ev_run(t.ev);
 	ck_assert_int_eq(t.status, CALL_ERROR);
-	ck_assert(strncmp(t.error, "answer too large", 16) == 0);
+	ck_assert(strncmp(t.error, "response too large", 18) == 0);
 	teardown(&t);
 }
 END_TEST

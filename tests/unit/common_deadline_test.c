@@ -1,7 +1,7 @@
 /*
  * Deadlines: each is over once, in order, and never within the call that sets it.
  */
-#include "common/deadline.h"
+#include "common/net/deadline.h"
 #include "tests/unit/common_unit.h"
 
 #define N 4

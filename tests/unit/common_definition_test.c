@@ -6,9 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/definition.h"
-#include "common/json.h"
-#include "common/util.h"
+#include "common/model/definition.h"
+#include "common/codec/json.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/common_definition_cases.h"
 #include "tests/unit/common_unit.h"
 

@@ -3,8 +3,8 @@
  */
 #include <string.h>
 
-#include "common/delta.h"
-#include "common/util.h"
+#include "common/base/delta.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static const char	old[] = "one two three four";

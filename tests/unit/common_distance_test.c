@@ -5,7 +5,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "common/distance.h"
+#include "common/model/rtt.h"
 #include "tests/unit/common_unit.h"
 
 static struct coordinate

@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/ev.h"
+#include "common/net/ev.h"
 #include "tests/unit/common_unit.h"
 
 struct t {

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/filter.h"
-#include "common/schema/agent.h"
-#include "common/util.h"
+#include "common/filter/filter.h"
+#include "common/types/agent.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static const char row_json[] =

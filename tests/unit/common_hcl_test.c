@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/hcl.h"
-#include "common/util.h"
+#include "common/codec/hcl.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static struct json *
@@ -60,6 +60,8 @@ static const struct { const char *hcl, *json; } same[] = {
 	{ "a = <<-E\n\tone\n two\n\tE\n", "{\"a\":\"\\tone\\n two\\n\"}" },
 	{ "a = [<<E\nx\nE\n, 2]", "{\"a\":[\"x\\n\",2]}" },
 	{ " \n{\"a\": [{\"b\": null}]}", "{\"a\":[{\"b\":null}]}" },
+	{ "true = \"${\\q}\"", "{\"true\":\"${\\\\q}\"}" },
+	{ "a = <<E\r\nx\r\nE\r\n", "{\"a\":\"x\\r\\n\"}" },
 	{ "a.b-c_1 = \"\xff\"", "{\"a.b-c_1\":\"\xef\xbf\xbd\"}" },
 };
 
@@ -77,31 +79,43 @@ START_TEST(text_becomes_the_tree_of_json)
 END_TEST
 
 static const struct { const char *hcl, *err; } bad[] = {
-	{ "a = \n", "line 2, column 1: expected a value, found the end" },
-	{ "a = yes", "line 1, column 5: expected a value (text stands in "
+	{ "a = \n", "line 2, column 1: expected a value, found the end of the "
+	  "input" },
+	{ "a = yes", "line 1, column 5: expected a value (strings need "
 	  "quotes), found \"yes\"" },
 	{ "a 1", "line 1, column 3: expected \"=\" or \"{\", found \"1\"" },
-	{ "a = 1\n}", "line 2, column 1: expected a key, found }" },
+	{ "a b = 1", "line 1, column 5: expected \"{\", found \"=\"" },
+	{ "a = 1\n}", "line 2, column 1: expected a key, found \"}\"" },
 	{ "a {\n b = 1\n", "line 3, column 1: expected a key or \"}\", found "
-	  "the end" },
+	  "the end of the input" },
+	{ "a { b = } }", "line 1, column 9: expected a value, found \"}\"" },
 	{ "a = [1 2]", "line 1, column 8: expected \",\" or \"]\", found "
 	  "\"2\"" },
-	{ "a = [1,,2]", "line 1, column 8: expected a value, found ," },
-	{ "a = \"x\nb = 1", "line 1, column 5: string is not closed" },
-	{ "a = \"\\q\"", "line 1, column 6: no such escape in a string" },
-	{ "a = \"\\u12\"", "line 1, column 6: no such escape in a string" },
-	{ "a = \"${x\"", "line 1, column 6: \"${\" is not closed" },
-	{ "/* x", "line 1, column 1: comment is not closed" },
-	{ "a = <<E\nx\n", "line 1, column 5: heredoc: there is no line with E "
-	  "alone" },
-	{ "a = << E\n", "line 1, column 5: heredoc: a word and the end of the "
-	  "line must follow <<" },
-	{ "a = 1x", "line 1, column 5: \"1x\" is no number" },
-	{ "a = 1.2.3", "line 1, column 5: \"1.2.3\" is no number" },
+	{ "a = [1,,2]", "line 1, column 8: expected a value, found \",\"" },
+	{ "a = \"x\nb = 1", "line 1, column 5: the string has no closing "
+	  "quote" },
+	{ "a = \"\\q\"", "line 1, column 5: the string has an invalid escape "
+	  "sequence" },
+	{ "a = \"\\u12\"", "line 1, column 5: the string has an invalid escape "
+	  "sequence" },
+	{ "a = \"\\400\"", "line 1, column 5: the string has an invalid escape "
+	  "sequence" },
+	{ "a = \"${x\"", "line 1, column 5: the string has a \"${\" without a "
+	  "\"}\"" },
+	{ "/* x", "line 1, column 1: the comment has no closing */" },
+	{ "a = <<E\nx\n", "line 1, column 5: the heredoc has no closing line" },
+	{ "a = << E\n", "line 1, column 5: a heredoc must begin with <<, a "
+	  "word and a newline" },
+	{ "a = 1x", "line 1, column 5: \"1x\" is not a valid number" },
+	{ "a = abcd1234-1111", "line 1, column 5: expected a value (strings "
+	  "need quotes), found a word" },
+	{ "a = 1234abcd-1111-4111-8111-111111111111", "line 1, column 5: the "
+	  "value is not a valid number; strings need quotes" },
+	{ "a = 1.2.3", "line 1, column 5: \"1.2.3\" is not a valid number" },
 	{ "a = 99999999999999999999", "line 1, column 5: "
-	  "\"99999999999999999999\" is no number" },
-	{ "a = ;", "line 1, column 5: unexpected ';'" },
-	{ "a = null", "line 1, column 5: expected a value (text stands in "
+	  "\"99999999999999999999\" is not a valid number" },
+	{ "a = ;", "line 1, column 5: unexpected character: ;" },
+	{ "a = null", "line 1, column 5: expected a value (strings need "
 	  "quotes), found \"null\"" },
 	{ "{\"a\": }", "line 1, column 7: parse error: unallowed token at "
 	  "this point in JSON text" },
@@ -143,6 +157,8 @@ START_TEST(nesting_is_bounded)
 			strcat(text, open[0]);
 		for (k = 0; k < 200; k++)
 			strcat(text, open[i]);
+		if (i == 3)
+			strcat(text, "{}");
 		ck_assert_ptr_null(hcl_parse(text, strlen(text), err,
 		    sizeof(err)));
 		ck_assert_ptr_nonnull(strstr(err, "nested too deep"));

@@ -8,14 +8,14 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/frame.h"
-#include "common/ipc.h"
-#include "common/schema/acl.h"
-#include "common/schema/agent.h"
-#include "common/schema/conf.h"
-#include "common/schema/connect.h"
-#include "common/schema/msg.h"
-#include "common/util.h"
+#include "common/privsep/frame.h"
+#include "common/privsep/ipc.h"
+#include "common/types/acl.h"
+#include "common/types/agent.h"
+#include "common/types/conf.h"
+#include "common/types/connect.h"
+#include "common/types/msg.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 /* ---- the table ---- */
@@ -25,7 +25,8 @@ refusal(enum imsg_type type, enum proc from, enum proc to, size_t len, int fd)
 {
 	const char	*why;
 
-	return imsg_check(type, from, to, len, fd, &why) == -1 ? why : "";
+	return imsg_check(type, from, to, len, fd, &why) != IMSG_CHECK_OK ?
+	    why : "";
 }
 
 START_TEST(check_refuses_direction_size_and_descriptor)
@@ -33,16 +34,16 @@ START_TEST(check_refuses_direction_size_and_descriptor)
 	ck_assert_str_eq(refusal(IMSG_READY, PROC_GOSSIPD, PROC_DISCOD, 0, 0),
 	    "");
 	ck_assert_str_eq(refusal(IMSG_READY, PROC_DISCOD, PROC_GOSSIPD, 0, 0),
-	    "not from there");
+	    "the sender may not send this message");
 	ck_assert_str_eq(refusal(IMSG_MEMBER, PROC_GOSSIPD, PROC_APID, 9, 0),
-	    "not to here");
+	    "the receiver does not accept this message");
 	ck_assert_str_eq(refusal(IMSG_MEMBER, PROC_GOSSIPD, PROC_CHECKD, 9, 0),
 	    "no such link");
 	ck_assert_str_eq(refusal(IMSG_READY, PROC_GOSSIPD, PROC_DISCOD, 1, 0),
 	    "body too long");
 	ck_assert_str_eq(refusal(IMSG_SETUP, PROC_DISCOD, PROC_DNSD, 0, 0),
-	    IMSG_TOO_SHORT);
-	ck_assert_str_eq(refusal(IMSG_LOGFILE, PROC_DISCOD, PROC_DNSD, 0, 0),
+	    "body too short");
+	ck_assert_str_eq(refusal(IMSG_HOST_FILE, PROC_DISCOD, PROC_DNSD, 1, 0),
 	    "descriptor missing");
 	ck_assert_str_eq(refusal(IMSG_SETUP, PROC_DISCOD, PROC_DNSD, 9, 1),
 	    "unexpected descriptor");
@@ -75,7 +76,7 @@ START_TEST(every_message_has_senders_receivers_and_a_limit)
 #define B(p) PROC_BIT(PROC_##p)
 #define IMSG(name, value, from, to, min, max, fd, body)			\
 	row_is_whole(#name, from, to, min, max, fd, body);
-#include "common/imsg.def"
+#include "common/privsep/imsg.def"
 #undef IMSG
 #undef B
 }
@@ -229,8 +230,8 @@ START_TEST(bad_frames_are_refused)
 	refused(IMSG_MEMBER, 0, IPC_CHUNK + 1, "frame too long");
 	refused(IMSG_MEMBER, 8, 1, "unknown frame flag");
 	refused(IMSG_MEMBER, IPC_MORE, 0, "empty chunk");
-	refused(IMSG_MEMBER, 0, 0, IMSG_TOO_SHORT);
-	refused(IMSG_FIRE, 0, 1, "not from there");
+	refused(IMSG_MEMBER, 0, 0, "body too short");
+	refused(IMSG_FIRE, 0, 1, "the sender may not send this message");
 	refused(999, 0, 1, "unknown message type");
 	refused(IMSG_MEMBERS_END, 0, 1, "body too long");
 	refused(IMSG_MEMBERS_END, IPC_MORE, 1, "body too long");
@@ -265,7 +266,7 @@ START_TEST(descriptor_and_frame_must_match)
 	int		fd = open("/dev/null", O_RDONLY);
 
 	start(&g, PROC_DNSD, PROC_DISCOD, &b);
-	frame(&b, IMSG_LOGFILE, 0, IPC_FD, NULL, 0);
+	frame(&b, IMSG_HOST_FILE, 0, IPC_FD, "", 1);
 	ck_assert_str_eq(feed(&g, &b, 1000), "descriptor missing");
 	done(&g, &b);
 
@@ -277,7 +278,7 @@ START_TEST(descriptor_and_frame_must_match)
 
 	start(&g, PROC_DNSD, PROC_DISCOD, &b);
 	ck_assert_int_eq(frames_fd(&g.f, fd), 0);
-	frame(&b, IMSG_LOGFILE, 0, IPC_FD, NULL, 0);
+	frame(&b, IMSG_HOST_FILE, 0, IPC_FD, "", 1);
 	ck_assert_str_eq(feed(&g, &b, 1000), "");
 	ck_assert_int_eq(g.fd, fd);
 	close(fd);
@@ -286,7 +287,7 @@ START_TEST(descriptor_and_frame_must_match)
 	/* The kernel had no room for it in this process. */
 	start(&g, PROC_DNSD, PROC_DISCOD, &b);
 	g.f.lost = 1;
-	frame(&b, IMSG_LOGFILE, 0, IPC_FD, NULL, 0);
+	frame(&b, IMSG_HOST_FILE, 0, IPC_FD, "", 1);
 	ck_assert_str_eq(feed(&g, &b, 1000), "");
 	ck_assert_int_eq(g.n, 1);
 	ck_assert_int_eq(g.fd, -1);
@@ -447,7 +448,7 @@ START_TEST(descriptors_travel_with_their_message)
 		ck_assert_int_eq(write(p[1], &c, 1), 1);
 		close(p[1]);
 		ipc_send(a.ipc, IMSG_CONF_BEGIN, 0, NULL, 0, -1);
-		ipc_send(a.ipc, IMSG_LOGFILE, 0, NULL, 0, p[0]);
+		ipc_send(a.ipc, IMSG_HOST_FILE, 0, "", 1, p[0]);
 	}
 	b.stop_at = 40;
 	ev_run(ev);
@@ -546,7 +547,7 @@ START_TEST(who_breaks_the_rules_is_not_heard_any_more)
 	frame(&w, IMSG_MEMBERS_END, 0, 0, NULL, 0);
 	says_until_the_end(&e, &w);
 	ck_assert_int_eq(e.n, 1);
-	ck_assert_str_eq(ipc_fault(e.ipc), "link from gossipd: not from there");
+	ck_assert_str_eq(ipc_fault(e.ipc), "link from gossipd: the sender may not send this message");
 	ipc_free(e.ipc);
 	ev_free(e.ev);
 	wb_free(&w);

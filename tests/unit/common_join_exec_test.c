@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/join_exec.h"
-#include "common/util.h"
+#include "common/model/join_exec.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static char *

@@ -4,11 +4,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
-#include "common/mp.h"
-#include "common/schema/agent.h"
-#include "common/schema/conf.h"
-#include "common/util.h"
+#include "common/codec/json.h"
+#include "common/codec/msgpack.h"
+#include "common/types/agent.h"
+#include "common/types/conf.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static struct json *

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/ipc.h"
-#include "common/method.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/privsep/ipc.h"
+#include "common/privsep/method.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(every_method_is_found_by_its_name)
@@ -194,8 +194,8 @@ START_TEST(a_request_has_the_length_that_its_method_takes)
 	char			 want[128];
 
 	ck_assert_str_eq(refusal(m->name, max, METHOD_FROM_WIRE), "");
-	(void)snprintf(want, sizeof(want), "request too large: %zu bytes, and "
-	    "Catalog.ListNodes takes at most %zu", max + 1, max);
+	(void)snprintf(want, sizeof(want), "request too large: %zu bytes, but "
+	    "Catalog.ListNodes accepts at most %zu", max + 1, max);
 	ck_assert_str_eq(refusal(m->name, max + 1, METHOD_FROM_WIRE), want);
 	ck_assert_str_eq(refusal(m->name, max + 1, METHOD_FROM_HTTP), want);
 	/* A value may be as long as the log takes it. */
@@ -230,8 +230,9 @@ START_TEST(a_request_has_the_values_that_its_method_takes)
 
 	/* The list itself is one. */
 	ck_assert_str_eq(refusal_of_list("Catalog.ListNodes", asked - 1), "");
-	(void)snprintf(want, sizeof(want), "request too large: "
-	    "Catalog.ListNodes takes at most %zu values", asked);
+	(void)snprintf(want, sizeof(want),
+	    "request too large: Catalog.ListNodes accepts at most %zu values",
+	    asked);
 	ck_assert_str_eq(refusal_of_list("Catalog.ListNodes", asked), want);
 	ck_assert_str_eq(refusal_of_list("Catalog.Register", put - 1), "");
 	ck_assert_str_ne(refusal_of_list("Catalog.Register", put), "");

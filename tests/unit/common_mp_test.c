@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 /* Bytes as hex: how rpc.md 2.1 says it. */

@@ -1,7 +1,7 @@
 /*
  * Networks and the addresses in them.
  */
-#include "common/nets.h"
+#include "common/model/cidr.h"
 #include "tests/unit/common_unit.h"
 
 static const uint8_t ten[4] = { 10, 0, 0, 7 }, other[4] = { 10, 0, 1, 7 };

@@ -3,8 +3,8 @@
  */
 #include <stdio.h>
 
-#include "common/peers.h"
-#include "common/util.h"
+#include "common/net/conn_limit.h"
+#include "common/base/addr.h"
 #include "tests/unit/common_unit.h"
 
 static struct sockaddr_storage

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/protobuf.h"
-#include "common/schema/auto_config.h"
-#include "common/util.h"
+#include "common/schema/schema_protobuf.h"
+#include "common/types/auto_config.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define ANSWER "tests/vectors/consul/auto-config.pb"

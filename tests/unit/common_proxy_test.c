@@ -4,8 +4,8 @@
  */
 #include <string.h>
 
-#include "common/proxy.h"
-#include "common/util.h"
+#include "common/model/proxy.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static void

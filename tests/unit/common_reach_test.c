@@ -3,8 +3,8 @@
  */
 #include <stdlib.h>
 
-#include "common/reach.h"
-#include "common/util.h"
+#include "common/model/translate_addr.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static void

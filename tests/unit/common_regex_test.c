@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/regex.h"
-#include "common/util.h"
+#include "common/codec/regex.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static bool

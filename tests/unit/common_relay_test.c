@@ -5,8 +5,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/relay.h"
-#include "common/util.h"
+#include "common/net/relay.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define STILL_MS 60

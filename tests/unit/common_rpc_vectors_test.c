@@ -5,12 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
-#include "common/mp.h"
-#include "common/schema/acl.h"
-#include "common/schema/rpc.h"
-#include "common/schema/state.h"
-#include "common/util.h"
+#include "common/codec/json.h"
+#include "common/codec/msgpack.h"
+#include "common/types/acl.h"
+#include "common/types/rpc.h"
+#include "common/types/kv_session.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define DIR "tests/vectors/rpc/"

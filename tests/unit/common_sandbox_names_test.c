@@ -3,8 +3,8 @@
  */
 #include <seccomp.h>
 
-#include "common/sandbox_names.h"
-#include "common/util.h"
+#include "common/privsep/sandbox_names.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static bool

@@ -23,9 +23,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/ev.h"
-#include "common/sandbox.h"
-#include "common/util.h"
+#include "common/net/ev.h"
+#include "common/privsep/sandbox.h"
+#include "common/base/file.h"
 #include "tests/unit/common_unit.h"
 
 /* A sanitizer needs more calls; those tests are for the real thing. */
@@ -41,6 +41,12 @@ __asan_default_options(void)
 #else
 #define SANITIZED false
 #endif
+
+static bool
+skip_if_sanitized(void)
+{
+	return unit_skip_if(SANITIZED, "sanitizers need a wider sandbox");
+}
 
 static const struct sandbox_role plain = { .name = "plain" };
 static const struct sandbox_role files = { .name = "files", .files = true };
@@ -129,7 +135,7 @@ START_TEST(forbidden_call_kills)
 	killed(&plain, do_mount);
 	killed(&plain, do_hostname);
 	killed(&files, do_ptrace);
-	if (!SANITIZED)
+	if (!skip_if_sanitized())
 		killed(&plain, do_kill_other);
 }
 END_TEST
@@ -257,7 +263,7 @@ END_TEST
 START_TEST(role_that_forks_does_nothing_else_of_the_kind)
 {
 	works(&forks, NULL, do_fork);
-	if (SANITIZED)
+	if (skip_if_sanitized())
 		return;
 	killed(&plain, do_fork);
 	killed(&forks, do_thread);
@@ -296,7 +302,7 @@ refusals(void)
 
 START_TEST(probes_get_an_error)
 {
-	if (!SANITIZED)
+	if (!skip_if_sanitized())
 		works(&plain, NULL, refusals);
 }
 END_TEST
@@ -400,7 +406,7 @@ START_TEST(role_with_files_works_in_its_directory)
 	works(&files, dir, write_own);
 	status = in_sandbox(&files, dir, open_elsewhere);
 	ck_assert(WIFEXITED(status));
-	if (landlock_abi() > 0)
+	if (!unit_skip_if(landlock_abi() < 1, "the kernel lacks Landlock 1"))
 		ck_assert_int_eq(WEXITSTATUS(status), 0);
 	snprintf(path, sizeof(path), "%s/a", dir);
 	unlink(path);
@@ -425,8 +431,10 @@ connect_errno(void)
 
 START_TEST(who_does_not_dial_cannot_connect)
 {
-	int	refused = landlock_abi() >= 4 ? EACCES : ECONNREFUSED;
+	int	refused = EACCES;
 
+	if (unit_skip_if(landlock_abi() < 4, "the kernel lacks Landlock 4"))
+		refused = ECONNREFUSED;
 	ck_assert_int_eq(WEXITSTATUS(in_sandbox(&plain, NULL, connect_errno)),
 	    refused);
 	ck_assert_int_eq(WEXITSTATUS(in_sandbox(&dials, NULL, connect_errno)),
@@ -446,7 +454,7 @@ START_TEST(no_signal_reaches_another_process)
 {
 	int	status;
 
-	if (landlock_abi() < 6)
+	if (unit_skip_if(landlock_abi() < 6, "the kernel lacks Landlock 6"))
 		return;
 	outside = getpid();
 	status = in_sandbox(&signals, NULL, signal_errno);
@@ -540,8 +548,8 @@ START_TEST(user_and_chroot_change)
 	pid_t			pid;
 	int			status;
 
-	if (geteuid() != 0)
-		return;		/* only root can */
+	if (unit_skip_if(geteuid() != 0, "needs root to change the user"))
+		return;
 	if ((pid = fork()) == 0) {
 		if (sandbox_privs(&p, err, sizeof(err)) == -1) {
 			fprintf(stderr, "%s\n", err);

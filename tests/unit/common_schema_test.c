@@ -6,12 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/mp.h"
-#include "common/schema/agent.h"
-#include "common/schema/conf.h"
-#include "common/schema/msg.h"
+#include "common/codec/msgpack.h"
+#include "common/types/agent.h"
+#include "common/types/conf.h"
+#include "common/types/msg.h"
 #include "common/schema/walk.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 /* One field of every kind. */
@@ -322,7 +323,7 @@ START_TEST(bad_input_is_refused_and_leaves_nothing)
 	}
 	ck_assert_int_eq(schema_decode_all(&service_address_schema,
 	    "\x80\x00", 2, &a, &err), -1);
-	ck_assert_str_eq(err, "bytes left over");
+	ck_assert_str_eq(err, "trailing bytes");
 }
 END_TEST
 
@@ -341,7 +342,8 @@ START_TEST(a_list_asks_for_no_more_memory_than_its_bytes_account_for)
 	rb_init(&r, w.p, w.len);
 	ck_assert_int_eq(schema_decode(&indexed_check_service_nodes_schema,
 	    &r, &l), -1);
-	ck_assert_str_eq(r.err, "more elements than bytes account for");
+	ck_assert_str_eq(r.err,
+	    "the element count exceeds the remaining bytes");
 	wb_free(&w);
 }
 END_TEST

@@ -1,8 +1,8 @@
 /*
  * Memory that is used again.
  */
-#include "common/spare.h"
-#include "common/util.h"
+#include "common/base/bufcache.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 #define PIECE (256u << 10)

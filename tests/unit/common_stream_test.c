@@ -8,9 +8,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/acceptor.h"
-#include "common/stream.h"
-#include "common/util.h"
+#include "common/net/acceptor.h"
+#include "common/net/stream.h"
+#include "common/base/addr.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 struct t {

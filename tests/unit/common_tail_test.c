@@ -2,8 +2,8 @@
  * common/tail: the last bytes, whatever the pieces.
  */
 
-#include "common/tail.h"
-#include "common/util.h"
+#include "common/base/rng.h"
+#include "common/base/tailbuf.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(keeps_the_last_bytes_of_any_pieces)

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/text.h"
-#include "common/util.h"
+#include "common/base/charset.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static const struct {

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/ticket.h"
-#include "common/util.h"
+#include "common/pki/ticket.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static char *
@@ -55,7 +55,7 @@ START_TEST(any_other_character_is_noticed)
 		was = text[i];
 		text[i] = was == 'A' ? 'B' : 'A';
 		ck_assert_int_eq(ticket_parse(text, &t, err, sizeof(err)), -1);
-		ck_assert_ptr_nonnull(strstr(err, "cut off or mistyped"));
+		ck_assert_ptr_nonnull(strstr(err, "truncated or mistyped"));
 		text[i] = was;
 	}
 	for (i = 0; i < n; i++) {
@@ -66,7 +66,7 @@ START_TEST(any_other_character_is_noticed)
 	}
 	ck_assert_int_eq(ticket_parse("/root/ticket", &t, err, sizeof(err)),
 	    -1);
-	ck_assert_ptr_nonnull(strstr(err, "it is no ticket"));
+	ck_assert_ptr_nonnull(strstr(err, "this is not a ticket"));
 	free(text);
 }
 END_TEST

@@ -36,11 +36,22 @@ left_out(const char *test)
 	for (; p != NULL && *p != '\0'; p += n + (p[n] != '\0')) {
 		n = strcspn(p, " ");
 		if (n == strlen(test) && strncmp(p, test, n) == 0) {
-			printf("left out: %s\n", test);
+			printf("skipped - %s is listed in WITHOUT\n", test);
 			return true;
 		}
 	}
 	return false;
+}
+
+bool
+unit_skip_if(bool condition, const char *reason)
+{
+	if (condition) {
+		/* Each test is a process that ends without flushing. */
+		printf("skipped - %s\n", reason);
+		fflush(stdout);
+	}
+	return condition;
 }
 
 bool

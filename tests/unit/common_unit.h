@@ -11,7 +11,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/ev.h"
+#include "common/net/ev.h"
 
 #define UNIT_MAIN(name, ...)						\
 int									\
@@ -33,6 +33,12 @@ int unit_run(const char *name, const TTest *const *, size_t n);
 /* For loops and fixtures: a case that main() fills, and its exit status. */
 TCase *unit_case(const char *name);
 int unit_case_run(const char *name, TCase *);
+
+/*
+ * Returns the condition.  If it is true, reports the reason as a skip, which
+ * tests/run counts; the caller then leaves out what cannot run.
+ */
+bool unit_skip_if(bool condition, const char *reason);
 
 /* What has not come by then hangs; a busy machine is only slow. */
 #define UNIT_HANG_MS 120000

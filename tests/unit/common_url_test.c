@@ -3,8 +3,8 @@
  */
 #include <stdlib.h>
 
-#include "common/url.h"
-#include "common/util.h"
+#include "common/base/url_redact.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 static const struct { const char *url, *shown; } urls[] = {
@@ -39,5 +39,28 @@ START_TEST(passwords_are_not_shown)
 }
 END_TEST
 
-UNIT_MAIN("common_url",
+START_TEST(an_origin_has_no_user_path_or_query)
+{
+	static const char *const cases[][2] = {
+		{ "http://host", "http://host" },
+		{ "https://[::1]:80/", "https://[::1]:80/" },
+		{ "http://secret@host:80/", "http://host:80/" },
+		{ "http://me:sec@ret@host/secret", "http://host/hidden" },
+		{ "http://host?secret", "http://host/hidden" },
+		{ "http://me:1/ret@host/", "hidden" },
+		{ "host/secret?next=http://other", "hidden" },
+		{ "secret", "hidden" },
+	};
+	char	*shown;
+	size_t	 i;
+
+	for (i = 0; i < NELEM(cases); i++) {
+		shown = url_origin(cases[i][0]);
+		ck_assert_str_eq(shown, cases[i][1]);
+		free(shown);
+	}
+}
+END_TEST
+
+UNIT_MAIN("common_url", an_origin_has_no_user_path_or_query,
     passwords_are_not_shown)

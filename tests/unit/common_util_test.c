@@ -7,8 +7,12 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/hosts.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/hosts.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(durations_read_as_go_does)

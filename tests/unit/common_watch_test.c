@@ -5,8 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "common/watch.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/model/watch.h"
 #include "tests/unit/common_unit.h"
 
 static int
@@ -99,11 +100,12 @@ START_TEST(what_is_wrong_is_said_as_consul_does)
 		    "https URL", true },
 		{ "{\"type\":\"nodes\",\"http_handler_config\":{\"path\":"
 		    "\"http://x\",\"timeout\":\"soon\"}}",
-		    "http_handler_config: timeout \"soon\" is no duration",
+		    "http_handler_config: timeout \"soon\" is not a duration",
 		    true },
 		{ "{\"type\":\"nodes\",\"http_handler_config\":{\"path\":"
 		    "\"http://x\",\"header\":{\"a\":[\"b\\nc\"]}}}",
-		    "http_handler_config: a header has a line break", true },
+		    "http_handler_config: a header contains a line break",
+		    true },
 	};
 	char		 err[256];
 	struct watch	 w;

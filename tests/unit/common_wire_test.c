@@ -3,7 +3,7 @@
  */
 #include <stdlib.h>
 
-#include "common/wire.h"
+#include "common/base/buf.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(reads_big_endian_integers_in_order)

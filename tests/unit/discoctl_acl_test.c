@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "discoctl/acl.h"
+#include "discoctl/acl/acl.h"
 #include "tests/unit/common_unit.h"
 
 static struct json *
@@ -149,7 +149,7 @@ END_TEST
 
 START_TEST(a_secret_is_taken_out_of_the_arguments)
 {
-	static const struct command cmd = { "x", CMD_HTTP, "", "", "", NULL };
+	static const struct command cmd = { .name = "x", .flags = CMD_HTTP };
 	struct ctl	 c = { .prog = "discoctl", .cmd = &cmd };
 	char		 one[] = "-token=abc", two[] = "-token", value[] = "def";
 	char		*argv[] = { one, two, value };

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "common/wire.h"
-#include "discoctl/adopt.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
+#include "discoctl/cmd/adopt_plan.h"
 #include "tests/unit/common_unit.h"
 
 /* Members by a letter each, node1 and so on: C, D a server of Consul, of disco;
@@ -116,7 +116,7 @@ START_TEST(nothing_is_done_to_servers_that_are_not_well)
 	obstacle_is("CCxc", "10.0.0.2:8300", "node3 has failed");
 	obstacle_is("CCC", "", "no leader");
 	obstacle_is("Cdd", "", NULL);
-	obstacle_is("CDd", "10.0.0.2:8300", "beside each other");
+	obstacle_is("CDd", "10.0.0.2:8300", "both Consul servers and disco");
 	obstacle_is("DDD", "", NULL);
 }
 END_TEST

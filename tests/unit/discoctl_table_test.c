@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "discoctl/ctl.h"
+#include "discoctl/lib/ctl.h"
 #include "tests/unit/common_unit.h"
 
 static char *
@@ -77,7 +77,7 @@ nothing(struct ctl *c, int argc, char **argv)
 }
 
 static const struct command cmd = {
-	"test", CMD_HTTP, "", "", "", nothing
+	"test", TASK_OTHER, CMD_HTTP, "", "", "", "", nothing
 };
 
 START_TEST(options_take_one_dash_or_two_and_a_value_either_way)

@@ -4,8 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "discoctl/ctl.h"
+#include "common/base/util.h"
+#include "discoctl/lib/ctl.h"
+#include "discoctl/lib/history_format.h"
 #include "tests/unit/common_unit.h"
 
 static const struct { const char *text, *shown; } texts[] = {
@@ -34,5 +35,21 @@ START_TEST(control_characters_are_shown_and_not_sent)
 }
 END_TEST
 
-UNIT_MAIN("discoctl_terminal",
+START_TEST(a_name_cannot_begin_a_line_of_the_history)
+{
+	static const char	 row[] = "{\"Kind\":\"node\",\"Node\":"
+				    "\"a\\nb\\r\\n\",\"To\":\"deregistered\"}";
+	char			 err[128], *got;
+	struct json		*j;
+
+	j = json_parse(row, strlen(row), err, sizeof(err));
+	ck_assert_ptr_nonnull(j);
+	got = history_line(j);
+	ck_assert_str_eq(got, "node a\\u000ab\\u000d\\u000a (): deregistered");
+	free(got);
+	json_free(j);
+}
+END_TEST
+
+UNIT_MAIN("discoctl_terminal", a_name_cannot_begin_a_line_of_the_history,
     control_characters_are_shown_and_not_sent)

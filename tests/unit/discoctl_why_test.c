@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "discoctl/why.h"
+#include "common/base/util.h"
+#include "discoctl/why/diagnose.h"
 #include "tests/unit/common_unit.h"
 
 /* "kind tag name datacenter" */
@@ -94,7 +94,7 @@ START_TEST(instances_that_are_left_out_come_first)
 	judge(&w, "web", "[" INSTANCE("n1", CHECK("n1", "c", "warning")) ","
 	    INSTANCE("n2", CHECK("n2", "c", "critical")) "]", "[]");
 	ck_assert_int_eq(w.status, WHY_ANSWERED);
-	ck_assert_str_eq(w.verdict, "web is answered: 1 of 2 instances");
+	ck_assert_str_eq(w.verdict, "web resolves to 1 of 2 instances");
 	ck_assert_str_eq(w.item[0].node, "n2");
 	ck_assert_str_eq(w.item[0].why, "check \"c\" on n2 is critical: refused");
 	ck_assert(w.item[1].answered);
@@ -109,7 +109,7 @@ START_TEST(a_dead_node_explains_its_checks)
 	judge(&w, "web", "[" INSTANCE("n2", CHECK("n2", "c", "critical") ","
 	    CHECK("n2", "serfHealth", "critical")) "]", "[]");
 	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
-	ck_assert_str_eq(w.item[0].why, "n2 has failed: the other nodes do not "
+	ck_assert_str_eq(w.item[0].why, "n2 has failed: the other nodes cannot "
 	    "reach its agent");
 	why_clear(&w);
 }
@@ -140,7 +140,8 @@ START_TEST(an_instance_without_the_tag_does_not_count)
 
 	judge(&w, "v2.web.service.consul", "[" INSTANCE("n1", "") "]", "[]");
 	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
-	ck_assert_str_eq(w.item[0].why, "it has no tag \"v2\", only v1");
+	ck_assert_str_eq(w.item[0].why,
+	    "it does not have the tag \"v2\" (its tags: v1)");
 	why_clear(&w);
 	judge(&w, "V1.web.service.consul", "[" INSTANCE("n1", "") "]", "[]");
 	ck_assert_int_eq(w.status, WHY_ANSWERED);
@@ -206,8 +207,8 @@ START_TEST(without_servers_it_says_who_is_away_and_what_was_last)
 	f.old = (struct why_answer){ 200, old, NULL };
 	why_judge(&f, &w);
 	ck_assert_int_eq(w.status, WHY_NOT_KNOWN);
-	ck_assert_ptr_nonnull(strstr(w.verdict, "no server leads"));
-	ck_assert_ptr_nonnull(strstr(w.hints.item[0], "1 of 2 servers: s2 "));
+	ck_assert_ptr_nonnull(strstr(w.verdict, "has no leader"));
+	ck_assert_ptr_nonnull(strstr(w.hints.item[0], "(1 of 2): s2 "));
 	ck_assert_uint_eq(w.n, 1);
 	why_clear(&w);
 	why_name_clear(&n);
@@ -219,7 +220,7 @@ END_TEST
 START_TEST(a_certificate_that_is_over_explains_missing_servers)
 {
 	struct json		*certs = tree("[\"a: expires in 9 days\","
-				    "\"b: expired at 2026-01-02: renew it\"]");
+				    "\"b: expired at 2026-01-02; renew it\"]");
 	struct why_name		 n = { .kind = WHY_SERVICE };
 	struct why_facts	 f = { .asked = "web", .name = &n, .node = "n1",
 				     .certificates = certs };
@@ -229,7 +230,7 @@ START_TEST(a_certificate_that_is_over_explains_missing_servers)
 	why_judge(&f, &w);
 	ck_assert_int_eq(w.status, WHY_NOT_KNOWN);
 	ck_assert_uint_eq(w.hints.n, 2);
-	ck_assert_str_eq(w.hints.item[0], "b: expired at 2026-01-02: renew it");
+	ck_assert_str_eq(w.hints.item[0], "b: expired at 2026-01-02; renew it");
 	ck_assert_str_eq(w.hints.item[1], "EOF");
 	why_clear(&w);
 	json_free(certs);
@@ -248,9 +249,10 @@ START_TEST(a_service_of_another_datacenter_is_found_there)
 	f.main = (struct why_answer){ 200, none, NULL };
 	why_judge(&f, &w);
 	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
-	ck_assert_str_eq(w.verdict, "web is not answered: it is in datacenter "
-	    "dc2, not in this one");
-	ck_assert_str_eq(w.hints.item[0], "Ask for web.service.dc2.consul.");
+	ck_assert_str_eq(w.verdict, "web does not resolve in this datacenter, "
+	    "but it is registered in dc2");
+	ck_assert_str_eq(w.hints.item[0],
+	    "Use the name web.service.dc2.consul.");
 	why_clear(&w);
 	why_name_clear(&n);
 	json_free(none);
@@ -273,8 +275,8 @@ START_TEST(what_the_servers_do_not_take_is_quoted)
 	f.main = (struct why_answer){ 200, none, NULL };
 	why_judge(&f, &w);
 	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
-	ck_assert_str_eq(w.hints.item[0], "no (service \"1\" of n1, since "
-	    "2026-01-02 03:04:05 UTC)");
+	ck_assert_str_eq(w.hints.item[0], "no (service \"1\" on n1, "
+	    "unsynced since 2026-01-02 03:04:05 UTC)");
 	why_clear(&w);
 	why_name_clear(&n);
 	json_free(none);
@@ -286,13 +288,13 @@ END_TEST
 START_TEST(names_of_others_are_the_recursors)
 {
 	static const struct { int dns, status; const char *says; } cases[] = {
-		{ 0, WHY_ANSWERED, "n1 has it from its recursors, 10.0.0.3" },
-		{ 3, WHY_NOT_ANSWERED, "10.0.0.3, know no such name" },
-		{ 2, WHY_NOT_ANSWERED, "of n1 give no answer: 10.0.0.3" },
-		{ 5, WHY_NOT_ANSWERED, "asks no recursor for this host" },
-		{ WHY_DNS_SILENT, WHY_NOT_ANSWERED, "give no answer" },
-		{ WHY_DNS_EMPTY, WHY_NOT_ANSWERED, "know no address of it" },
-		{ WHY_DNS_UNASKED, WHY_NOT_KNOWN, "answer for it, 10.0.0.3" }
+		{ 0, WHY_ANSWERED, "through the recursors of n1 (10.0.0.3)" },
+		{ 3, WHY_NOT_ANSWERED, "that the name does not exist" },
+		{ 2, WHY_NOT_ANSWERED, "of n1 (10.0.0.3) did not answer" },
+		{ 5, WHY_NOT_ANSWERED, "refuses recursive queries" },
+		{ WHY_DNS_SILENT, WHY_NOT_ANSWERED, "did not answer" },
+		{ WHY_DNS_EMPTY, WHY_NOT_ANSWERED, "that it has no address" },
+		{ WHY_DNS_UNASKED, WHY_NOT_KNOWN, "its recursors (10.0.0.3)" }
 	};
 	struct json		*recursors = tree("[\"10.0.0.3\"]");
 	struct why_name		 n = { .kind = WHY_OUTSIDE };

@@ -3,7 +3,8 @@
  */
 #include <stdlib.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/discod_config_got.h"
 
 START_TEST(a_present_name_counts_before_a_former_one)

@@ -3,7 +3,7 @@
  */
 
 #include "discod/backoff.h"
-#include "discod/status.h"
+#include "discod/procstat.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(first_death_is_answered_at_once)
@@ -85,13 +85,15 @@ END_TEST
 
 START_TEST(cpu_time_is_read_whatever_the_name)
 {
-	uint64_t ticks = 0;
+	struct proc_stat st;
 
 	ck_assert_int_eq(stat_parse("12 (a) b) S 1 2 3 4 5 6 7 8 9 10 11 22 "
-	    "0 0 20 0", &ticks), 0);
-	ck_assert_uint_eq(ticks, 33);
-	ck_assert_int_eq(stat_parse("12 (a) S 1 2", &ticks), -1);
-	ck_assert_int_eq(stat_parse("", &ticks), -1);
+	    "0 0 20 0 1 0 500 9000 44 0", &st), 0);
+	ck_assert_int_eq(st.state, 'S');
+	ck_assert_uint_eq(st.ticks, 33);
+	ck_assert_uint_eq(st.rss_pages, 44);
+	ck_assert_int_eq(stat_parse("12 (a) S 1 2", &st), -1);
+	ck_assert_int_eq(stat_parse("", &st), -1);
 }
 END_TEST
 

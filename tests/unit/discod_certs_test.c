@@ -6,8 +6,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/util.h"
-#include "discod/certs.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "discod/config/cert_check.h"
 #include "tests/unit/common_unit.h"
 
 static char	 dir[64];
@@ -90,25 +91,25 @@ static const struct {
 	const char	*line;
 } wrong[] = {
 	{ "ca.key", "server.pem", "server.key", true, true,
-	    "CA: not PEM: there is no certificate in it" },
+	    "CA: the file contains no PEM certificate" },
 	{ "ca.pem", "server.key", "server.key", true, true,
-	    "CERT: not PEM: there is no certificate in it" },
+	    "CERT: the file contains no PEM certificate" },
 	{ "ca.pem", "server.pem", "server.pem", true, true,
-	    "KEY: not PEM: there is no private key in it" },
+	    "KEY: the file contains no PEM private key" },
 	{ "ca.pem", "server.pem", "locked.key", true, true,
-	    "KEY: the key has a passphrase" },
+	    "KEY: the key is protected by a passphrase" },
 	{ "ca.pem", "server.pem", "client.key", true, true,
-	    "KEY: the key does not belong to the certificate of CERT" },
+	    "KEY: the key does not match the certificate in CERT" },
 	{ "ca.pem", "expired.pem", "expired.key", true, false,
 	    "CERT: expired at 2" },
 	{ "ca.pem", "early.pem", "early.key", true, false,
 	    "CERT: not valid before 2" },
 	{ "ca.pem", "stranger.pem", "stranger.key", true, false,
-	    "CERT: not signed by the CA of CA: unable to get local issuer" },
+	    "CERT: not signed by the CA in CA: unable to get local issuer" },
 	{ "ca.pem", "elsewhere.pem", "elsewhere.key", true, false,
-	    "CERT: not for the name server.dc1.consul" },
+	    "CERT: not valid for the name server.dc1.consul" },
 	{ "ca.pem", "serveronly.pem", "serveronly.key", true, false,
-	    "being a TLS client is not among its uses" },
+	    "does not allow use as a TLS client" },
 };
 
 START_TEST(each_way_to_be_wrong_has_its_line)
@@ -136,7 +137,8 @@ START_TEST(a_damaged_one_is_said_to_be_that)
 	memset(strstr(b, "-----\n") + 6 + 100, '%', 20);
 	certs_check(&c, &hard, &soft);
 	ck_assert_uint_eq(hard.n, 1);
-	ck_assert_str_eq(hard.item[0], "CERT: a certificate in it is damaged");
+	ck_assert_str_eq(hard.item[0],
+	    "CERT: the file contains a damaged certificate");
 	strs_clear(&hard);
 	strs_clear(&soft);
 	free(b);

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "tests/unit/discod_config_got.h"
 
 #define IFACE(name, ip, bits, flags)					\

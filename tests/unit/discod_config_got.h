@@ -5,8 +5,8 @@
 #ifndef TESTS_UNIT_DISCOD_CONFIG_GOT_H
 #define TESTS_UNIT_DISCOD_CONFIG_GOT_H
 
-#include "discod/config.h"
-#include "discod/config_parts.h"
+#include "discod/config/config.h"
+#include "discod/config/config_int.h"
 #include "tests/unit/common_unit.h"
 
 /* What no configuration does without. */

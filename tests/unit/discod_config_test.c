@@ -2,11 +2,13 @@
  * Configuration: defaults, how sources merge, addresses, what is shown and
  * what each child is given.
  */
+#include <stdio.h>
 #include <net/if.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
 #include "tests/unit/discod_config_got.h"
 
 START_TEST(defaults_are_consuls)
@@ -55,7 +57,7 @@ START_TEST(a_server_listens_for_rpc_and_stays_on_sigterm)
 	ck_assert_uint_eq(listener(&g.c, SOCK_RPC_TCP, 0)->port, 8300);
 	ck_assert(!g.c.leave_on_terminate);
 	ck_assert(g.c.skip_leave_on_interrupt);
-	ck_assert(any_line(&g.c.warnings, "same as Bootstrap mode"));
+	ck_assert_uint_eq(g.c.warnings.n, 0);
 	got_clear(&g);
 }
 END_TEST
@@ -88,7 +90,7 @@ START_TEST(https_without_a_certificate_is_a_warning)
 
 	build_ok(&g, "{" BASE ", \"ports\": {\"https\": 8501}}");
 	ck_assert_ptr_null(listener(&g.c, SOCK_HTTPS_TCP, 0));
-	ck_assert(any_line(&g.c.warnings, "ports.https: no certificate"));
+	ck_assert(any_line(&g.c.warnings, "ports.https: HTTPS is disabled"));
 	got_clear(&g);
 }
 END_TEST
@@ -526,6 +528,45 @@ START_TEST(secrets_are_not_shown)
 }
 END_TEST
 
+#define SECRET_CHECKS							\
+	"[{\"name\": \"h\", \"interval\": \"1s\", \"body\": \"AAAA\", "	\
+	"\"http\": \"http://AAAA@a:81/AAAA?key=AAAA\"}, {\"name\": \"s\", " \
+	"\"interval\": \"1s\", \"args\": [\"/bin/probe\", \"-pAAAA\"]}]"
+
+START_TEST(debug_config_hides_bodies_arguments_and_urls)
+{
+	static const char *const kept[] = {
+		"\"Body\":\"hidden\"", "\"HTTP\":\"http://a:81/hidden\"",
+		"\"ScriptArgs\":[\"/bin/probe\",\"hidden\"]",
+		"\"args\":[\"/bin/handle\",\"hidden\"]",
+		"\"handler\":\"hidden\"", "\"path\":\"https://hook/hidden\"",
+		"\"RetryJoinLAN\":[\"10.0.0.3\",\"exec=hidden\"]",
+		"\"path\":\"/meta\""
+	};
+	struct got g;
+	char *text;
+	size_t i;
+
+	build_ok(&g, "{" BASE ", \"enable_local_script_checks\": true, "
+	    "\"retry_join\": [\"10.0.0.3\", \"exec=/bin/find AAAA\"], "
+	    "\"checks\": " SECRET_CHECKS ", \"services\": [{\"name\": \"a\", "
+	    "\"meta\": {\"path\": \"/meta\"}, \"checks\": " SECRET_CHECKS "}, "
+	    "{\"name\": \"b\", \"check\": {\"interval\": \"1s\", "
+	    "\"http\": \"http://b/?AAAA\", \"body\": \"AAAA\"}}], "
+	    "\"watches\": [{\"type\": \"nodes\", \"handler\": \"run AAAA\"}, "
+	    "{\"type\": \"nodes\", \"args\": [\"/bin/handle\", \"AAAA\"]}, "
+	    "{\"type\": \"nodes\", \"handler_type\": \"http\", "
+	    "\"http_handler_config\": {\"header\": {\"A\": [\"AAAA\"]}, "
+	    "\"path\": \"https://me:AAAA@hook/AAAA\"}}]}");
+	text = config_debug(&g.v, &g.c);
+	ck_assert_ptr_null(strstr(text, "AAAA"));
+	for (i = 0; i < NELEM(kept); i++)
+		ck_assert_msg(strstr(text, kept[i]) != NULL, "%s", kept[i]);
+	free(text);
+	got_clear(&g);
+}
+END_TEST
+
 START_TEST(debug_config_has_the_recorded_names_in_order)
 {
 	char err[128], *text;
@@ -586,7 +627,24 @@ START_TEST(a_child_gets_its_own_items_only)
 }
 END_TEST
 
+START_TEST(an_odd_bootstrap_expect_causes_no_warning)
+{
+	struct got	g;
+	char		text[160];
+	int		n;
+
+	for (n = 1; n <= 5; n++) {
+		snprintf(text, sizeof(text), "{" BASE ", \"server\": true, "
+		    "\"bootstrap_expect\": %d}", n);
+		build_ok(&g, text);
+		ck_assert_uint_eq(g.c.warnings.n, n % 2 == 0);
+		got_clear(&g);
+	}
+}
+END_TEST
+
 UNIT_MAIN("discod_config",
+    an_odd_bootstrap_expect_causes_no_warning,
     defaults_are_consuls,
     a_server_listens_for_rpc_and_stays_on_sigterm,
     keys_have_any_case_and_a_list_of_one_is_its_element,
@@ -611,5 +669,6 @@ UNIT_MAIN("discod_config",
     what_n_prints_is_read_back_to_the_same,
     the_place_of_the_key_is_shown,
     secrets_are_not_shown,
+    debug_config_hides_bodies_arguments_and_urls,
     debug_config_has_the_recorded_names_in_order,
     a_child_gets_its_own_items_only)

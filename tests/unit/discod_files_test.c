@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "bsd/string.h"
-#include "common/util.h"
+#include "common/base/util.h"
 #include "tests/unit/discod_config_got.h"
 
 static char dir[64];
@@ -59,6 +59,94 @@ load(struct config *c, char *err, size_t errlen, const char *line)
 	res = config_load(argc, argv, c, err, errlen);
 	return res;
 }
+
+#define START	"discod -bind 127.0.0.1 -data-dir %/data -config-file %/a.hcl"
+
+static void
+put_hcl(const char *before, const char *file, const char *after)
+{
+	char *text;
+
+	xasprintf(&text, "%s = \"%s/%s\" %s", before, dir, file, after);
+	put("a.hcl", text);
+	free(text);
+}
+
+START_TEST(a_secret_file_is_trimmed_hidden_and_read_again)
+{
+	char err[1024], *shown;
+	struct config c, next;
+
+	put("token", "\357\273\277first-secret\r\n");
+	put_hcl("acl { tokens { agent = \"earlier\" agent_file", "token", "} }");
+	ck_assert_int_eq(load(&c, err, sizeof(err), START), CONFIG_RUN);
+	ck_assert_str_eq(c.catalog.acl.agent, "first-secret");
+	shown = config_show(c.values, &c);
+	ck_assert_ptr_nonnull(strstr(shown, "\"agent_file\""));
+	ck_assert_ptr_null(strstr(shown, "first-secret"));
+	ck_assert_ptr_null(strstr(c.http.debug_config, "first-secret"));
+	free(shown);
+	put("token", "second-secret\n");
+	ck_assert_int_eq(config_reload(&c, &next, err, sizeof(err)),
+	    CONFIG_RUN);
+	ck_assert_str_eq(next.catalog.acl.agent, "second-secret");
+	config_clear(&next);
+	config_clear(&c);
+}
+END_TEST
+
+START_TEST(the_circonus_submission_url_is_hidden)
+{
+	char err[1024], *shown;
+	struct config c;
+
+	put("a.hcl", "telemetry { circonus_submission_url = \"http://a/hush\" }");
+	ck_assert_int_eq(load(&c, err, sizeof(err), START), CONFIG_RUN);
+	shown = config_show(c.values, &c);
+	ck_assert_ptr_null(strstr(shown, "hush"));
+	ck_assert_ptr_null(strstr(c.http.debug_config, "hush"));
+	free(shown);
+	config_clear(&c);
+}
+END_TEST
+
+START_TEST(a_credential_applies_unless_the_key_is_set)
+{
+	char err[1024];
+	struct config c;
+
+	put("disco.acl.tokens.agent", "from-systemd\n");
+	put("disco.acl.tokens.default", "from-systemd\n");
+	put("a.hcl", "acl { tokens { default = \"configured\" } }");
+	setenv("CREDENTIALS_DIRECTORY", dir, 1);
+	ck_assert_int_eq(load(&c, err, sizeof(err), START), CONFIG_RUN);
+	unsetenv("CREDENTIALS_DIRECTORY");
+	ck_assert_str_eq(c.catalog.acl.agent, "from-systemd");
+	ck_assert_str_eq(c.catalog.acl.default_token, "configured");
+	config_clear(&c);
+}
+END_TEST
+
+START_TEST(errors_about_secret_files_quote_no_secret)
+{
+	static const char *const texts[] = { "", "hush\nhush\n", "hush\n" };
+	char err[1024];
+	struct config c;
+	size_t i;
+
+	put_hcl("encrypt_file", "key", "");
+	ck_assert_int_eq(load(&c, err, sizeof(err), START), CONFIG_BAD);
+	ck_assert_ptr_nonnull(strstr(err, "No such file"));
+	for (i = 0; i < NELEM(texts); i++) {
+		put("key", texts[i]);
+		ck_assert_int_eq(load(&c, err, sizeof(err), START), CONFIG_BAD);
+		ck_assert_ptr_null(strstr(err, "hush"));
+	}
+	put("a.hcl", "encrypt_file = \"hush\"");
+	ck_assert_int_eq(load(&c, err, sizeof(err), START), CONFIG_BAD);
+	ck_assert_ptr_null(strstr(err, "hush"));
+}
+END_TEST
 
 /* In a directory Consul passes it over; who names a file means it. */
 START_TEST(a_named_file_may_be_in_capitals)
@@ -146,11 +234,11 @@ START_TEST(bad_files_are_named_with_line_and_column)
 	put("a.json", "{\n  \"server\": true,\n}");
 	ck_assert_int_eq(load(&c, err, sizeof(err), "discod -dev -config-file "
 	    "%/a.json"), CONFIG_BAD);
-	ck_assert_ptr_nonnull(strstr(err, "a.json: not JSON: line 3"));
+	ck_assert_ptr_nonnull(strstr(err, "a.json: invalid JSON: line 3"));
 	put("a.hcl", "server = true\nports {\n  http 1\n}\n");
 	ck_assert_int_eq(load(&c, err, sizeof(err), "discod -dev -config-file "
 	    "%/a.hcl"), CONFIG_BAD);
-	ck_assert_ptr_nonnull(strstr(err, "a.hcl: not HCL: line 3, column 8"));
+	ck_assert_ptr_nonnull(strstr(err, "a.hcl: invalid HCL: line 3, column 8"));
 	put("a.hcl", "ports {\n  htp = 1\n}\n");
 	ck_assert_int_eq(load(&c, err, sizeof(err), "discod -dev -config-file "
 	    "%/a.hcl"), CONFIG_BAD);
@@ -220,11 +308,11 @@ START_TEST(watches_go_to_execd_with_whom_they_ask)
 	    "%/w.hcl -client 0.0.0.0") == CONFIG_RUN, "%s", err);
 	ck_assert_str_eq(c.exec.watch_api, "127.0.0.1:8500");
 	config_clear(&c);
-	if (geteuid() != 0)
+	if (unit_skip_if(geteuid() != 0, "needs root to run watches"))
 		return;
 	ck_assert_int_eq(load(&c, err, sizeof(err), "discod -dev -config-file "
 	    "%/w.hcl -http-port -1"), CONFIG_BAD);
-	ck_assert_ptr_nonnull(strstr(err, "no HTTP listener"));
+	ck_assert_ptr_nonnull(strstr(err, "require an HTTP listener"));
 }
 END_TEST
 
@@ -262,7 +350,8 @@ START_TEST(the_node_id_is_made_once_and_kept)
 	put("data/node-id", "rubbish");
 	ck_assert_int_eq(load(&c, err, sizeof(err), "discod -bind 127.0.0.1 "
 	    "-data-dir %/data"), CONFIG_BAD);
-	ck_assert_ptr_nonnull(strstr(err, "node-id: it holds no UUID"));
+	ck_assert_ptr_nonnull(strstr(err,
+	    "node-id: the file does not contain a UUID"));
 }
 END_TEST
 
@@ -322,10 +411,14 @@ START_TEST(a_reload_takes_what_can_change_and_keeps_the_rest)
 	ck_assert_uint_eq(n.dns_workers, 1);
 	ck_assert_int_eq(n.log_level, LOG_L_DEBUG);
 	ck_assert_uint_eq(n.services.n, 2);
-	ck_assert(any_line(&n.warnings, "node_name cannot change while"));
-	ck_assert(any_line(&n.warnings, "ports.http cannot change while"));
-	ck_assert(any_line(&n.warnings, "encrypt cannot change while"));
-	ck_assert(any_line(&n.warnings, "dns_workers cannot change while"));
+	ck_assert(any_line(&n.warnings,
+	    "node_name cannot be changed by a reload"));
+	ck_assert(any_line(&n.warnings,
+	    "ports.http cannot be changed by a reload"));
+	ck_assert(any_line(&n.warnings,
+	    "encrypt cannot be changed by a reload"));
+	ck_assert(any_line(&n.warnings,
+	    "dns_workers cannot be changed by a reload"));
 	ck_assert(!any_line(&n.warnings, "data_dir"));
 	config_clear(&n);
 
@@ -371,5 +464,9 @@ main(void)
 	tcase_add_test(tc, an_impossible_data_directory_is_named);
 	tcase_add_test(tc, relative_paths_hold_after_a_change_of_directory);
 	tcase_add_test(tc, a_reload_takes_what_can_change_and_keeps_the_rest);
+	tcase_add_test(tc, a_secret_file_is_trimmed_hidden_and_read_again);
+	tcase_add_test(tc, the_circonus_submission_url_is_hidden);
+	tcase_add_test(tc, a_credential_applies_unless_the_key_is_set);
+	tcase_add_test(tc, errors_about_secret_files_quote_no_secret);
 	return unit_case_run("discod_files", tc);
 }

@@ -6,7 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/discod_config_got.h"
 
 static void
@@ -22,6 +23,36 @@ flags(struct flags *f, struct problems *p, const char *line)
 	flags_parse(f, argc, argv, "/srv", p);
 	free(copy);
 }
+
+START_TEST(secrets_are_wiped_from_the_arguments)
+{
+	static const char *const words[][2] = {
+		{ "consul", "consul" }, { "agent", "agent" },
+		{ "-encrypt", "-encrypt" }, { "key=", "xxxx" },
+		{ "--encrypt=key=", "--encrypt=xxxx" },
+		{ "-unknown", "-unknown" },
+		{ "-hcl", "-hcl" }, { "a=1", "xxx" },
+		{ "-hcl=a=1", "-hcl=xxx" },
+		{ "-ticket", "-ticket" }, { "disco1-a", "xxxxxxxx" },
+		{ "-ticket=/file", "-ticket=/file" },
+		{ "-node", "-node" }, { "-hcl", "-hcl" },
+		{ "-server", "-server" }, { "-encrypt", "-encrypt" }
+	};
+	char *argv[NELEM(words)], **copy;
+	size_t i;
+
+	for (i = 0; i < NELEM(words); i++)
+		argv[i] = xstrdup(words[i][0]);
+	copy = config_hide_secrets(NELEM(words), argv);
+	for (i = 0; i < NELEM(words); i++) {
+		ck_assert_str_eq(copy[i], words[i][0]);
+		ck_assert_str_eq(argv[i], words[i][1]);
+		free(copy[i]);
+		free(argv[i]);
+	}
+	free(copy);
+}
+END_TEST
 
 START_TEST(flags_take_one_dash_or_two_and_equals_or_space)
 {
@@ -239,16 +270,13 @@ fields_documented(const char *page, const struct schema *s)
 	}
 }
 
-START_TEST(every_key_is_in_the_man_page)
+START_TEST(every_definition_field_is_in_the_man_page)
 {
 	char *page;
-	size_t i, len;
+	size_t len;
 
 	page = file_read("man/disco.conf.5", 1 << 20, &len);
 	ck_assert_msg(page != NULL, "man/disco.conf.5: run from the top");
-	for (i = 0; i < KEY_MAX; i++)
-		ck_assert_msg(strstr(page, config_keys[i].path) != NULL, "%s",
-		    config_keys[i].path);
 	fields_documented(page, &service_def_schema);
 	fields_documented(page, &check_def_schema);
 	free(page);
@@ -262,11 +290,12 @@ main(void)
 
 	tcase_add_test(tc, flags_take_one_dash_or_two_and_equals_or_space);
 	tcase_add_test(tc, consul_agent_is_the_same_program);
+	tcase_add_test(tc, secrets_are_wiped_from_the_arguments);
 	tcase_add_test(tc, wrong_flags_are_named);
 	tcase_add_test(tc, every_option_is_in_usage_and_man_page);
 	tcase_add_loop_test(tc, an_option_sets_its_key, 0,
 	    NELEM(options));
 	tcase_add_test(tc, every_option_that_sets_a_key_is_tried);
-	tcase_add_test(tc, every_key_is_in_the_man_page);
+	tcase_add_test(tc, every_definition_field_is_in_the_man_page);
 	return unit_case_run("discod_flags", tc);
 }

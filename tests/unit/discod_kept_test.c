@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/discod_config_got.h"
 
 #define FILE_OF_CONSUL "tests/vectors/consul/auto-config.json"
@@ -97,10 +99,56 @@ START_TEST(a_certificate_is_used_until_it_ends)
 	kept_certs(&h.k, end, &t);
 	ck_assert_ptr_null(t.cert);
 	ck_assert_ptr_nonnull(strstr(t.ca, "BEGIN CERTIFICATE"));
+	kept_certs(&h.k, gotime_ns(&h.k.cert->from) / NS_PER_S - 1, &t);
+	ck_assert_ptr_null(t.cert);
 	kept_certs(&h.k, end - 1, &t);
 	ck_assert_str_eq(t.cert, h.k.cert->cert);
 	ck_assert_str_eq(t.key, h.k.cert->key);
 	schema_clear(&conf_tls_schema, &t);
+	has_clear(&h);
+}
+END_TEST
+
+#define JOINS "[ \"exec=/bin/true\", \"10.0.0.2:8301\", \"{{ x }}\", " \
+	"\"provider=aws\", \"[::1]:8301\", \"a.test\" ]"
+
+START_TEST(auto_config_names_only_hosts_to_join)
+{
+	struct has		 h;
+	const struct strs	*list = &h.v.v[KEY_RETRY_JOIN].list;
+
+	has_init(&h, "{ \"Config\": { \"Gossip\": { \"RetryJoinLAN\": " JOINS
+	    " } } }");
+	ck_assert(kept_defaults(&h.v, h.dir, &h.k, &h.p));
+	ck_assert_uint_eq(list->n, 3);
+	ck_assert_str_eq(list->item[0], "10.0.0.2:8301");
+	ck_assert_str_eq(list->item[1], "[::1]:8301");
+	ck_assert_str_eq(list->item[2], "a.test");
+	has_clear(&h);
+}
+END_TEST
+
+START_TEST(a_secure_state_names_only_addresses_to_join)
+{
+	static const char	 text[] = "{ \"retry_join\": " JOINS " }";
+	struct has		 h;
+	const struct strs	*list = &h.v.v[KEY_RETRY_JOIN].list;
+	struct secure_state	 s = { 0 };
+	char			*dir, *path;
+
+	has_init(&h, "{}");
+	dir = config_secure_path(h.dir, "");
+	path = config_secure_path(h.dir, "state.json");
+	ck_assert_int_eq(path_make(dir, 0700), 0);
+	ck_assert_int_eq(file_write_atomic(path, text, strlen(text), 0600), 0);
+	ck_assert(secure_defaults(&h.v, h.dir, &s, &h.p));
+	ck_assert_uint_eq(s.join.n, 2);
+	ck_assert_uint_eq(list->n, 2);
+	ck_assert_str_eq(list->item[0], "10.0.0.2:8301");
+	ck_assert_str_eq(list->item[1], "[::1]:8301");
+	schema_clear(&secure_state_schema, &s);
+	free(path);
+	free(dir);
 	has_clear(&h);
 }
 END_TEST
@@ -121,7 +169,7 @@ START_TEST(a_client_that_cannot_ask_hears_why)
 {
 #define ON "\"auto_config\": { \"enabled\": true"
 	static const struct { const char *text, *why; } bad[] = {
-		{ "{ " BASE ", " ON " } }", "give ca_file or ca_path" },
+		{ "{ " BASE ", " ON " } }", "set ca_file or ca_path" },
 		{ "{ " BASE ", \"server\": true, " ON " } }",
 		    "cannot be set to true for server agents" },
 		{ "{ " BASE ", \"auto_encrypt\": { \"tls\": true }, " ON
@@ -143,4 +191,6 @@ END_TEST
 UNIT_MAIN("discod_kept", consuls_file_makes_defaults,
     what_is_set_counts_first_and_lists_together,
     a_certificate_is_used_until_it_ends, a_file_that_is_none_is_named,
+    auto_config_names_only_hosts_to_join,
+    a_secure_state_names_only_addresses_to_join,
     a_client_that_cannot_ask_hears_why)

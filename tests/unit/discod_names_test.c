@@ -1,11 +1,13 @@
 /*
- * Names that other versions of Consul have for keys, and what disco.conf(5)
- * says of them and of keys without effect.
+ * Aliases of configuration keys, and agreement between disco.conf(5) and the
+ * tables of keys and aliases.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
 #include "tests/unit/discod_config_got.h"
 
 static char	*page;
@@ -52,19 +54,18 @@ row_of(const struct key_name *k)
 	char	*row;
 
 	if (k->key != KEY_MAX)
-		xasprintf(&row, "\n.It Li %s Ta as Cm %s%s\n", k->path,
+		xasprintf(&row, "\n.It Li %s Ta Cm %s%s\n", k->path,
 		    config_keys[k->key].path, k->kind == NAME_OLD ?
-		    " , with a warning" : "");
+		    " Pq warns" : "");
 	else
 		xasprintf(&row, "\n.It Li %s Ta %s\n", k->path,
-		    k->kind == NAME_WARN ? "no effect, with a warning" :
-		    "no effect");
+		    k->kind == NAME_WARN ? "ignored (warns)" : "ignored");
 	return row;
 }
 
 START_TEST(the_page_has_each_name_and_what_becomes_of_it)
 {
-	char	*table = part("\n.Ss Keys of other versions of Consul", ".El");
+	char	*table = part("\n.Ss Keys of other Consul versions", ".El");
 	char	*row;
 	size_t	 n;
 
@@ -78,29 +79,110 @@ START_TEST(the_page_has_each_name_and_what_becomes_of_it)
 }
 END_TEST
 
-/* Are exactly the keys with that flag in the list? */
-static void
-flag_is(unsigned flag, const char *from, const char *to)
+/* Returns the name that the page uses for a type. */
+static const char *
+type_name(enum key_type type)
 {
-	char	*list = part(from, to), *item;
-	size_t	 i, n = 0;
+	static const char *const names[] = {
+		[T_BOOL] = "boolean",
+		[T_INT] = "integer",
+		[T_UINT] = "unsigned integer",
+		[T_FLOAT] = "number",
+		[T_PORT] = "port",
+		[T_STR] = "string",
+		[T_DUR] = "duration",
+		[T_STRS] = "list of strings",
+		[T_STRMAP] = "map of strings",
+		[T_DURMAP] = "map of durations",
+		[T_OBJ] = "object",
+		[T_LIST] = "list of objects",
+		[T_WATCHES] = "list of objects",
+		[T_SERVICE] = "object",
+		[T_SERVICES] = "list of objects",
+		[T_CHECK] = "object",
+		[T_CHECKS] = "list of objects",
+	};
 
-	for (i = 0; i < KEY_MAX; i++) {
-		if (!(config_keys[i].flags & flag))
-			continue;
-		n++;
-		xasprintf(&item, "\n.Cm %s ", config_keys[i].path);
-		ck_assert_msg(strstr(list, item) != NULL, "not there:%s", item);
-		free(item);
-	}
-	ck_assert_uint_eq(count(list, "\n.Cm "), n);
-	free(list);
+	ck_assert_uint_lt(type, NELEM(names));
+	return names[type];
 }
 
-START_TEST(the_page_lists_keys_without_effect)
+/* Returns the title of the part of the page that must describe a key. */
+static const char *
+section_of(const struct key_info *k, const char **next)
 {
-	flag_is(KF_WARN, "\n.Ss Keys without effect", "\nThe others:");
-	flag_is(KF_IDLE, "\nThe others:", "\n.Ss Keys of other versions");
+	if (k->flags & KF_WARN) {
+		*next = "\n.Ss Keys ignored silently";
+		return "\n.Ss Keys ignored with a warning";
+	}
+	if (k->flags & KF_IDLE) {
+		*next = "\n.Ss Keys of other Consul versions";
+		return "\n.Ss Keys ignored silently";
+	}
+	*next = "\n.Sh SERVICE DEFINITIONS";
+	return "\n.Sh CONFIGURATION KEYS";
+}
+
+/*
+ * A default in the table must appear literally, in quotes if it is a string.
+ * Without one, the page has "none" or describes how the value is computed.
+ */
+static void
+assert_default(const struct key_info *k, const char *shown)
+{
+	char	*want;
+
+	if (k->def == NULL) {
+		ck_assert_msg(strcmp(shown, "none.") == 0 ||
+		    strncmp(shown, "the ", strlen("the ")) == 0 ||
+		    strncmp(shown, "depends ", strlen("depends ")) == 0,
+		    "%s: the table has no default, the page has %s", k->path,
+		    shown);
+		return;
+	}
+	xasprintf(&want, k->type == T_STR ? "\"%s\"." : "%s.", k->def);
+	ck_assert_msg(strcmp(shown, want) == 0,
+	    "%s: the default is %s, the page has %s", k->path, k->def, shown);
+	free(want);
+}
+
+static void
+assert_entry(const struct key_info *k)
+{
+	const char	*next, *from = section_of(k, &next), *reload;
+	char		*section = part(from, next), *head, *entry;
+	char		 type[32], def[80], shown[32], text[80];
+
+	xasprintf(&head, "\n.It Cm %s\n", k->path);
+	entry = strstr(section, head);
+	ck_assert_msg(entry != NULL, "%s: no entry under%s", k->path, from);
+	ck_assert_msg(sscanf(entry + strlen(head), "Type: %31[^.].\n"
+	    "Default: %79[^\n]\nReload: %31[^.].\n.br\n%79[^\n]", type, def,
+	    shown, text) == 4, "%s: malformed entry", k->path);
+	ck_assert_msg(strcmp(type, type_name(k->type)) == 0,
+	    "%s: the type is %s, the page has %s", k->path, type_name(k->type),
+	    type);
+	assert_default(k, def);
+	if (k->flags & (KF_IDLE | KF_WARN))
+		reload = "not applicable";
+	else
+		reload = k->flags & KF_FIXED ? "no" : "yes";
+	ck_assert_msg(strcmp(shown, reload) == 0,
+	    "%s: reload is \"%s\", the page has \"%s\"", k->path, reload,
+	    shown);
+	ck_assert_msg(text[0] != '.', "%s: no description", k->path);
+	free(head);
+	free(section);
+}
+
+START_TEST(the_page_has_type_default_and_reload_of_each_key)
+{
+	size_t	i;
+
+	for (i = 0; i < KEY_MAX; i++)
+		assert_entry(&config_keys[i]);
+	/* No entry is repeated or describes a key that does not exist. */
+	ck_assert_uint_eq(count(page, "\nType: "), KEY_MAX);
 }
 END_TEST
 
@@ -189,10 +271,10 @@ START_TEST(telemetry_is_taken_or_said_to_be_ignored)
 	ck_assert_uint_eq(g.p.line.n, 0);
 	ck_assert_uint_eq(g.c.warnings.n, 2);
 	ck_assert(any_line(&g.c.warnings, "telemetry.circonus_api_token is "
-	    "accepted, but this version does not act on it: metrics go to "
+	    "accepted, but has no effect: send metrics to "
 	    "telemetry.statsd_address"));
-	ck_assert(any_line(&g.c.warnings, "telemetry.prefix_filter: \"b\" is "
-	    "left out: begin it with + or -"));
+	ck_assert(any_line(&g.c.warnings, "telemetry.prefix_filter: ignoring "
+	    "\"b\"; a filter must begin with + or -"));
 	ck_assert_str_eq(g.c.http.metrics.prefix, "site");
 	ck_assert_ptr_null(g.c.http.metrics.host);
 	ck_assert(!g.c.http.metrics.rest);
@@ -216,8 +298,8 @@ START_TEST(a_cloud_beside_addresses_is_let_be)
 	ck_assert_uint_eq(g.c.gossip.retry_join.n, 1);
 	ck_assert_str_eq(g.c.gossip.retry_join.item[0], "10.0.0.3");
 	ck_assert(any_line(&g.c.warnings, "Name=tag:role,Values=consul "));
-	ck_assert(any_line(&g.c.warnings, "until then only the addresses beside "
-	    "it are joined"));
+	ck_assert(any_line(&g.c.warnings,
+	    "this entry is ignored, and the other addresses are used"));
 	got_clear(&g);
 
 	/* What it names may be secret. */
@@ -250,7 +332,7 @@ main(void)
 
 	tcase_add_checked_fixture(tc, setup, teardown);
 	tcase_add_test(tc, the_page_has_each_name_and_what_becomes_of_it);
-	tcase_add_test(tc, the_page_lists_keys_without_effect);
+	tcase_add_test(tc, the_page_has_type_default_and_reload_of_each_key);
 	tcase_add_test(tc, names_without_a_key_do_what_the_table_says);
 	tcase_add_test(tc, later_names_set_the_key);
 	tcase_add_test(tc, telemetry_is_taken_or_said_to_be_ignored);

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "tests/unit/common_definition_cases.h"
 #include "tests/unit/discod_config_got.h"
 
@@ -31,9 +31,9 @@ static const struct { const char *text, *want; } bad[] = {
 	{ "{\"encrypt_rotate\": \"1s\"}",
 	    "encrypt_rotate must be 0s or at least 10s" },
 	{ "{\"history_log\": \"history.log\"}", "history_log: \"history.log\" "
-	    "is neither \"syslog\" nor a file from / on" },
+	    "must be \"syslog\" or an absolute path" },
 	{ "{\"encrypt_rotate\": \"24h\", \"disable_keyring_file\": true}",
-	    "encrypt_rotate needs keyring files" },
+	    "encrypt_rotate requires keyring files" },
 	{ "{\"advertise_addr_wan_ipv6\": \"::1\"}", "invalid config key" },
 	/* types */
 	{ "{\"server\": \"yes\"}", "server: expected true or false" },
@@ -52,11 +52,12 @@ static const struct { const char *text, *want; } bad[] = {
 	{ "{\"service\": {\"name\": \"w\", \"port\": 80.5}}",
 	    "service.port: expected a whole number, got 80.5" },
 	{ "{\"service\": {\"name\": \"w\", \"socket_path\": \"/s\"}}",
-	    "key service.socket_path: a service has an address and a port" },
+	    "key service.socket_path: Unix sockets are not supported" },
 	{ "{\"check\": {\"name\": \"c\", \"os_service\": \"web\"}}",
-	    "invalid config key check.os_service: no such checks are run" },
+	    "invalid config key check.os_service: this check type is not "
+	    "supported" },
 	{ "{\"service\": {\"name\": \"w\", \"namespace\": \"a\"}}",
-	    "key service.namespace: only Consul Enterprise has it" },
+	    "key service.namespace: it is a Consul Enterprise feature" },
 	{ "{\"check\": {\"name\": \"c\", \"http\": \"x\", \"interval\": 10}}",
 	    "check.interval: expected a string with a unit" },
 	{ "{\"check\": {\"name\": \"c\", \"header\": {\"X\": \"a\"}}}",
@@ -107,9 +108,9 @@ static const struct { const char *text, *want; } bad[] = {
 	{ "{" BASE ", \"client_addr\": \"0.0.0.0\", \"ports\": "
 	    "{\"http\": 8301}}", "already configured for Serf LAN" },
 	{ "{" BASE ", \"ports\": {\"serf_lan\": -1}}",
-	    "ports.serf_lan: cannot be switched off" },
+	    "ports.serf_lan: this port cannot be disabled" },
 	{ "{" BASE ", \"unix_sockets\": {\"mode\": \"rw\"}}",
-	    "unix_sockets.mode: \"rw\" is no octal mode" },
+	    "unix_sockets.mode: \"rw\" is not an octal mode" },
 	/* rules */
 	{ "{}", "data_dir cannot be empty" },
 	{ "{\"data_dir\": \"/etc/passwd\"}", "is not a directory" },
@@ -123,6 +124,8 @@ static const struct { const char *text, *want; } bad[] = {
 	    "'bootstrap_expect > 0' requires 'server = true'" },
 	{ "{" BASE ", \"server\": true, \"bootstrap\": true, "
 	    "\"bootstrap_expect\": 3}", "mutually exclusive" },
+	{ "{" BASE ", \"server\": true, \"bootstrap_expect\": 17}",
+	    "bootstrap_expect = 17: at most 16 servers" },
 	{ "{" BASE ", \"server\": true, \"bootstrap_expect\": -1}",
 	    "bootstrap_expect cannot be -1. Must be greater than or equal" },
 	{ "{" BASE ", \"encrypt\": \"abc\"}", "encrypt has invalid key" },
@@ -130,7 +133,8 @@ static const struct { const char *text, *want; } bad[] = {
 	    "key size must be 16, 24 or 32 bytes, not 15" },
 	{ "{" BASE ", \"datacenter\": \"Bad DC\"}",
 	    "datacenter cannot be \"bad dc\". Please use only [a-z0-9-_]" },
-	{ "{" BASE ", \"domain\": \"x y\"}", "domain: \"x y\" is no DNS" },
+	{ "{" BASE ", \"domain\": \"x y\"}",
+	    "domain: \"x y\" is not a valid DNS" },
 	{ "{" BASE ", \"log_level\": \"loud\"}", "Invalid log level: loud." },
 	{ "{" BASE ", \"node_id\": \"abc\"}", "NodeID is invalid: \"abc\"" },
 	{ "{" BASE ", \"node_meta\": {\"consul-x\": \"v\"}}",
@@ -155,63 +159,65 @@ static const struct { const char *text, *want; } bad[] = {
 	{ "{" BASE ", \"ui\": true, \"ui_dir\": \"/x\"}",
 	    "Both the ui and ui-dir flags were specified" },
 	{ "{" BASE ", \"acl\": {\"default_policy\": \"maybe\"}}",
-	    "acl.default_policy: \"maybe\" is none of: allow deny" },
+	    "acl.default_policy: \"maybe\" is not valid; use one of: allow "
+	    "deny" },
 	{ "{" BASE ", \"acl\": {\"down_policy\": \"maybe\"}}",
-	    "acl.down_policy: \"maybe\" is none of: allow deny extend-cache" },
+	    "acl.down_policy: \"maybe\" is not valid; use one of: allow deny "
+	    "extend-cache" },
 	{ "{" BASE ", \"acl\": {\"enabled\": \"yes\"}}",
 	    "acl.enabled: expected true or false" },
 	{ "{" BASE ", \"auto_encrypt\": {\"tls\": true}}",
-	    "auto_encrypt.tls: and no CA to know the servers by" },
+	    "auto_encrypt.tls requires a CA to verify the servers" },
 	{ "{" BASE ", \"server\": true, \"auto_encrypt\": {\"tls\": true}}",
 	    "auto_encrypt.tls can only be used on a client" },
 	{ "{" BASE ", \"auto_encrypt\": {\"ip_san\": [\"10.0.0.1:80\"]}}",
-	    "auto_encrypt.ip_san: '10.0.0.1:80' is no IP address" },
+	    "auto_encrypt.ip_san: '10.0.0.1:80' is not an IP address" },
 	{ "{" BASE ", \"server\": true, \"connect\": {\"ca_config\": "
 	    "{\"leaf_cert_ttl\": \"10m\"}}}",
-	    "connect.ca_config.leaf_cert_ttl: use 1h to 8760h" },
+	    "connect.ca_config.leaf_cert_ttl must be between 1h and 8760h" },
 	{ "{" BASE ", \"server\": true, \"connect\": {\"ca_config\": "
 	    "{\"root_cert\": \"x\"}}}",
-	    "connect.ca_config.root_cert: and no private_key of it" },
+	    "connect.ca_config.root_cert requires private_key" },
 	{ "{" BASE ", \"tls\": {\"https\": {\"verify_incoming\": true}}}",
-	    "tls.https.verify_incoming: VerifyIncoming set, and no CA" },
+	    "tls.https.verify_incoming requires a CA" },
 	{ "{" BASE ", \"tls\": {\"internal_rpc\": {\"verify_server_hostname\": "
-	    "true}}}", "tls.internal_rpc.verify_server_hostname: "
-	    "VerifyOutgoing set, and no CA" },
+	    "true}}}",
+	    "tls.internal_rpc.verify_server_hostname requires a CA" },
 	{ "{" BASE ", \"tls\": {\"internal_rpc\": {\"tls_min_version\": "
-	    "\"1.2\"}}}", "tls.internal_rpc.tls_min_version: \"1.2\" is none "
-	    "of" },
+	    "\"1.2\"}}}", "tls.internal_rpc.tls_min_version: \"1.2\" is not "
+	    "valid; use one of" },
 	{ "{" BASE ", \"tls\": {\"bogus\": 1}}", "invalid config key tls.bogus" },
 	{ "{" BASE ", \"verify_incoming_https\": true}",
-	    "verify_incoming_https: VerifyIncoming set, and no CA certificate" },
+	    "verify_incoming_https requires a CA certificate" },
 	{ "{" BASE ", \"verify_incoming\": true}",
-	    "verify_incoming: VerifyIncoming set, and no CA certificate" },
+	    "verify_incoming requires a CA certificate" },
 	{ "{" BASE ", \"verify_incoming_rpc\": true}",
-	    "verify_incoming_rpc: VerifyIncoming set, and no Cert/Key pair" },
+	    "verify_incoming_rpc requires a certificate and a key" },
 	{ "{" BASE ", \"verify_outgoing\": true}",
-	    "verify_outgoing: VerifyOutgoing set, and no CA certificate" },
+	    "verify_outgoing requires a CA certificate" },
 	{ "{" BASE ", \"verify_server_hostname\": true}",
-	    "verify_server_hostname: VerifyOutgoing set, and no CA" },
+	    "verify_server_hostname requires a CA" },
 	{ "{" BASE ", \"ca_file\": \"/nonexistent.pem\"}",
 	    "ca_file /nonexistent.pem: No such file or directory" },
 	{ "{" BASE ", \"ca_path\": \"/nonexistent\"}",
 	    "ca_path /nonexistent: No such file or directory" },
 	{ "{" BASE ", \"ca_file\": \"/etc/passwd\"}",
-	    "ca_file /etc/passwd: not PEM: there is no certificate in it" },
+	    "ca_file /etc/passwd: the file contains no PEM certificate" },
 	{ "{" BASE ", \"cert_file\": \"/etc/passwd\"}",
-	    "cert_file: and no key_file with its key" },
+	    "cert_file requires key_file" },
 	{ "{" BASE ", \"tls_cipher_suites\": \"TLS_RSA_WITH_ROT13\"}",
-	    "tls_cipher_suites: TLS_RSA_WITH_ROT13 is not known" },
+	    "tls_cipher_suites: unknown cipher suite TLS_RSA_WITH_ROT13" },
 	{ "{" BASE ", \"disco\": {\"sandbox\": \"maybe\"}}",
-	    "disco.sandbox: \"maybe\" is none of" },
+	    "disco.sandbox: \"maybe\" is not valid; use one of" },
 	{ "{" BASE ", \"start_join_wan\": [\"a\"]}",
-	    "start_join_wan: only a server with a port for it" },
+	    "start_join_wan: only a server with ports.serf_wan enabled" },
 	{ "{" BASE ", \"retry_join\": [\"provider=aws tag_key=x\"]}",
-	    "retry_join: provider=aws: disco asks no cloud itself: give a "
+	    "retry_join: provider=aws: disco has no cloud auto-join; use a "
 	    "program that prints the addresses, \"exec=/usr/bin/aws ec2 "
 	    "describe-instances --region REGION --filters "
 	    "Name=tag:x,Values=TAG_VALUE " },
 	{ "{" BASE ", \"retry_join\": [\"exec=\"]}",
-	    "retry_join: \"exec=\" names no program" },
+	    "retry_join: \"exec=\" has no program name" },
 	{ "{" BASE ", \"watches\": [{\"key\": \"x\"}]}",
 	    "watch type must be specified" },
 	{ "{" BASE ", \"watches\": [{\"type\": \"bogus\", \"args\": [\"x\"]}]}",
@@ -339,8 +345,8 @@ START_TEST(a_sidecar_is_not_dropped_in_silence)
 
 	build_ok(&g, "{" BASE ", \"service\": {\"name\": \"web\", \"port\": 80, "
 	    "\"connect\": {\"sidecar_service\": {}}}}");
-	ck_assert(any_line(&g.c.warnings, "service \"web\": there is no "
-	    "Connect, so its sidecar_service is not registered"));
+	ck_assert(any_line(&g.c.warnings, "service \"web\": disco has no "
+	    "service mesh, so sidecar_service is not registered"));
 	got_clear(&g);
 }
 END_TEST
@@ -353,10 +359,10 @@ START_TEST(connect_says_what_there_is_of_it)
 	    "true, \"ca_config\": {\"leaf_cert_ttl\": \"90m\", "
 	    "\"rotation_period\": \"1h\"}}, \"auto_encrypt\": "
 	    "{\"allow_tls\": true}}");
-	ck_assert(any_line(&g.c.warnings, "there are no proxies, intentions "
-	    "and discovery chains"));
-	ck_assert(any_line(&g.c.warnings, "clients get no certificates: it "
-	    "needs connect.enabled, cert_file and ca_file"));
+	ck_assert(any_line(&g.c.warnings,
+	    "disco has no proxies or discovery chains"));
+	ck_assert(any_line(&g.c.warnings, "clients will get no certificates; "
+	    "set connect.enabled, cert_file and ca_file"));
 	ck_assert(g.c.catalog.ca.enabled && !g.c.catalog.ca.for_agents);
 	ck_assert(memmem(g.c.catalog.ca.config.p, g.c.catalog.ca.config.n,
 	    "1h30m0s", 7) != NULL);
@@ -364,8 +370,8 @@ START_TEST(connect_says_what_there_is_of_it)
 	build_ok(&g, "{" BASE ", \"server\": true, \"connect\": {\"enabled\": "
 	    "true, \"ca_provider\": \"vault\", \"ca_config\": {\"address\": "
 	    "\"http://x\"}}}");
-	ck_assert(any_line(&g.c.warnings, "there is no provider \"vault\", and "
-	    "so no CA"));
+	ck_assert(any_line(&g.c.warnings,
+	    "the CA is disabled because provider \"vault\" is not supported"));
 	ck_assert(!g.c.catalog.ca.enabled);
 	got_clear(&g);
 }

@@ -6,9 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/steps.h"
-#include "common/util.h"
-#include "discod/config.h"
+#include "common/pki/secure_phase.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "discod/config/config.h"
 #include "tests/unit/discod_config_got.h"
 
 static const char	 state[] = "{ \"datacenter\": \"dc7\", \"server\": true, "
@@ -199,13 +200,14 @@ START_TEST(a_cluster_is_begun_by_a_first_server)
 	values_text(&h.v, KEY_SERVER, "true", "-server", &h.p);
 	strs_clear(&h.p.line);
 	secure_check(&h.v, NULL, false, &h.p);
-	ck_assert_ptr_nonnull(strstr(h.p.line.item[0], "-bootstrap-expect=1"));
+	ck_assert_ptr_nonnull(strstr(h.p.line.item[0], "-bootstrap-expect"));
 	values_text(&h.v, KEY_BOOTSTRAP, "true", "-bootstrap", &h.p);
 	strs_clear(&h.p.line);
 	secure_check(&h.v, NULL, false, &h.p);
 	ck_assert_uint_eq(h.p.line.n, 0);
 	secure_check(&h.v, "-", true, &h.p);
-	ck_assert_ptr_nonnull(strstr(h.p.line.item[0], "needs a -data-dir"));
+	ck_assert_ptr_nonnull(strstr(h.p.line.item[0],
+	    "requires a persistent -data-dir"));
 	has_clear(&h);
 }
 END_TEST

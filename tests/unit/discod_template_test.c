@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
-#include "discod/template.h"
+#include "common/base/util.h"
+#include "discod/config/sockaddr.h"
 #include "tests/unit/common_unit.h"
 
 #define IFACE(name, ip, bits, flags, gateway)				\
@@ -78,20 +78,20 @@ static const char *const rows[][2] = {
 	{ "{{ attr \"address\" GetPrivateInterfaces }}", "10.9.0.1" },
 	{ "{{ attr \"address\" (GetPrivateInterfaces) }}", "10.9.0.1" },
 	{ "{{ (GetPrivateInterfaces | limit 1) | attr \"name\" }}", "eth0" },
-	{ "{{ GetAllInterfaces }}", "!it ends with a list" },
+	{ "{{ GetAllInterfaces }}", "!the result is a list" },
 	{ "{{ GetPrivateIP", "!{{ without }}" },
-	{ "{{ }}", "!no function" },
-	{ "{{ GetIP }}", "!there is no function GetIP" },
+	{ "{{ }}", "!expected a function" },
+	{ "{{ GetIP }}", "!unknown function GetIP" },
 	{ "{{ GetInterfaceIP }}", "!GetInterfaceIP takes 1 arguments" },
-	{ "{{ GetInterfaceIP \"eth0 }}", "!text without its closing quote" },
+	{ "{{ GetInterfaceIP \"eth0 }}", "!a string has no closing quote" },
 	{ "{{ GetPrivateIP | attr \"address\" }}", "!attr needs a list" },
 	{ "{{ sort \"name\" }}", "!sort needs a list" },
 	{ "{{ GetAllInterfaces | include \"colour\" \"red\" | attr \"name\" "
-	    "}}", "!nothing can be selected by" },
+	    "}}", "!cannot select by" },
 	{ "{{ GetAllInterfaces | include \"name\" \"[\" | attr \"name\" }}",
 	    "!error parsing regexp" },
 	{ "{{ GetAllInterfaces | include \"rfc\" \"1\" | attr \"name\" }}",
-	    "!RFC" },
+	    "!unknown RFC" },
 	{ "{{ GetAllInterfaces | offset 100 | attr \"name\" }}", "!offset" },
 	{ "{{ GetPrivateIP }} }} ", "10.9.0.1 }} " },
 };

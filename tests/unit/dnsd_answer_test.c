@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "dnsd/answer.h"
 #include "dnsd/outside.h"
 #include "tests/unit/common_unit.h"
@@ -71,7 +72,7 @@ instances(struct world *w, enum view_kind kind, bool ordered,
 {
 	struct msg_view	 m = { .kind = kind, .ordered = ordered };
 	struct view_entry *e;
-	char		 addr[16];
+	char		 addr[32];
 	size_t		 i;
 
 	for (i = 0; i < n; i++) {
@@ -281,7 +282,7 @@ nodes_with_metadata(struct world *w, size_t n)
 {
 	struct msg_view		 m = { .kind = VIEW_SERVICE };
 	struct view_entry	*e;
-	char			 text[24];
+	char			 text[48];
 	size_t			 i;
 
 	for (i = 0; i < n; i++) {
@@ -489,7 +490,7 @@ END_TEST
 START_TEST(what_no_server_has_said_is_marked_where_there_is_room)
 {
 	static const int	 one[] = { 1 };
-	static const uint8_t	 ede[] = { 0, DNS_OPTION_EDE, 0, 38, 0,
+	static const uint8_t	 ede[] = { 0, DNS_OPTION_EDE, 0, 35, 0,
 				    DNS_EDE_STALE, 'n', 'o' };
 	struct world		 w;
 

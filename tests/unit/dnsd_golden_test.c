@@ -14,7 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
+#include "common/base/duration.h"
+#include "common/base/rng.h"
+#include "common/codec/json.h"
 #include "dnsd/answer.h"
 #include "tests/unit/common_unit.h"
 

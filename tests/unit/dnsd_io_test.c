@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
 #include "dnsd/tcp.h"
 #include "dnsd/udp.h"
 #include "tests/unit/common_unit.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/util.h"
 #include "dnsd/query_log.h"
 #include "dnsd/rrl.h"
 #include "tests/unit/common_unit.h"

@@ -481,21 +481,25 @@ START_TEST(views_that_could_not_be_written_are_written_later)
 {
 	char		 base[] = "/tmp/disco-keep.XXXXXX", dir[64], file[80];
 	struct ev	*ev = ev_new();
+	struct writer	*writer = writer_new(ev, 1u << 20);
 	struct keep	*k;
 
 	ck_assert_ptr_nonnull(mkdtemp(base));
 	snprintf(dir, sizeof(dir), "%s/dns", base);
 	snprintf(file, sizeof(file), "%s/views", dir);
 	live_and_kept("web");
-	k = keep_new(ev, dir, w.ns, true);
+	k = keep_new(ev, writer, dir, w.ns, true);
 	keep_conf(k, 10000);
 	keep_write(k);
+	writer_wait(writer, 0);
 	ck_assert_int_eq(mkdir(dir, 0700), 0);
 	keep_write(k);
+	writer_wait(writer, 0);
 	ck_assert_int_eq(unlink(file), 0);
 	ck_assert_int_eq(rmdir(dir), 0);
 	ck_assert_int_eq(rmdir(base), 0);
 	keep_free(k);
+	writer_free(writer);
 	ev_free(ev);
 }
 END_TEST

@@ -4,7 +4,8 @@
  */
 #include <string.h>
 
-#include "common/util.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "dnsd/zone.h"
 #include "tests/unit/common_unit.h"
 
@@ -202,6 +203,7 @@ service(const char *address)
 	e->weight = 1;
 	strs_add(&e->tags, "v1.2");
 	strs_add(&e->tags, "blue");
+	strs_add(&e->tags, "_db");
 	v = view_new(&m, &conf.zone);
 	schema_clear(&msg_view_schema, &m);
 	return v;
@@ -224,6 +226,23 @@ START_TEST(a_service_is_there_under_each_of_its_names)
 	ck_assert(!has_record("_web._tcp.service.consul", DNS_T_A));
 	ck_assert(has_record("0a000009.addr.dc1.consul", DNS_T_A));
 	ck_assert(has_record("service.dc1.consul", 39));
+	zone_drop(z, &p);
+	view_free(v);
+}
+END_TEST
+
+START_TEST(a_service_cannot_appear_under_the_names_of_another)
+{
+	struct zone_part	p = { 0 };
+	struct view		*v = service("10.0.0.9");
+
+	zone_add_view(z, &p, &conf, v, "web.db");
+	zone_add_view(z, &p, &conf, v, "_tcp");
+	zone_commit(z, 1);
+	ck_assert(!has_record("web.db.service.consul", DNS_T_A));
+	ck_assert(!has_record("blue.web.db.service.consul", DNS_T_A));
+	ck_assert(has_record("blue._tcp.service.consul", DNS_T_SRV));
+	ck_assert(!has_record("_db._tcp.service.consul", DNS_T_SRV));
 	zone_drop(z, &p);
 	view_free(v);
 }
@@ -257,6 +276,7 @@ main(void)
 	tcase_add_test(c, a_serial_that_never_was_needs_all);
 	tcase_add_test(c, records_stay_while_they_are_read);
 	tcase_add_test(c, a_service_is_there_under_each_of_its_names);
+	tcase_add_test(c, a_service_cannot_appear_under_the_names_of_another);
 	tcase_add_test(c, a_name_as_address_stands_alone);
 	return unit_case_run("dnsd_zone", c);
 }

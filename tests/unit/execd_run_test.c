@@ -9,8 +9,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "execd/allow.h"
 #include "execd/crowd.h"
 #include "execd/run.h"

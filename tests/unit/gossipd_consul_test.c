@@ -4,8 +4,10 @@
  */
 #include <stdlib.h>
 
+#include "common/base/duration.h"
+#include "common/base/version.h"
 #include "gossipd/gossipd.h"
-#include "gossipd/tags.h"
+#include "gossipd/swim/tags.h"
 #include "tests/unit/common_unit.h"
 
 /* gossipd.c's, which is not linked here. */
@@ -82,7 +84,7 @@ START_TEST(one_that_is_no_server_keeps_a_whole_list_out_of_the_wan_pool)
 
 	a[0] = said("s2.dc2", &w[0], TAGS(SERVER, "dc", "dc2"));
 	a[1] = said("c", &w[1], TAGS("role", "node", "dc", "dc2"));
-	ck_assert_str_eq(consul_admit(&us, a, 2), "it is no server");
+	ck_assert_str_eq(consul_admit(&us, a, 2), "it is not a server");
 	wb_free(&w[1]);
 	/* One of a LAN pool among them is for each of us to leave out. */
 	a[1] = said("s3", &w[1], TAGS(SERVER, "dc", "dc2"));

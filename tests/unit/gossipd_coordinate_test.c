@@ -4,7 +4,8 @@
  */
 #include <math.h>
 
-#include "common/json.h"
+#include "common/base/file.h"
+#include "common/codec/json.h"
 #include "tests/unit/gossipd_mesh.h"
 #include "tests/unit/common_unit.h"
 

@@ -7,15 +7,22 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/net/writer.h"
 #include "gossipd/gossipd.h"
 #include "tests/unit/common_unit.h"
 
 #define KEY "q6urq6urq6urq6urq6urqw=="
 
-/* In place of common/child.c's. */
-struct child { char dir[64], refused[512]; };
+/* In place of common/privsep/child.c's. */
+struct child { char dir[64], refused[512]; struct writer *writer; };
+
+struct writer *
+child_writer(struct child *c)
+{
+	return c->writer;
+}
 
 const char *
 child_dir(struct child *c)
@@ -49,6 +56,7 @@ start(void)
 	ck_assert_ptr_nonnull(mkdtemp(child.dir));
 	g.child = &child;
 	g.ev = ev_new();
+	child.writer = writer_new(g.ev, 1u << 20);
 	p->g = &g;
 	p->prefix = "";
 	p->idents = idents_new();
@@ -73,6 +81,7 @@ stop(void)
 	serf_free(p->serf);
 	idents_free(p->idents);
 	ev_timer_free(p->snapshot_timer);
+	writer_free(child.writer);
 	ev_free(g.ev);
 	(void)unlink(path_of("local.keyring"));
 	(void)unlink(path_of("local.snapshot"));
@@ -95,7 +104,7 @@ START_TEST(a_keyring_file_without_keys_is_not_taken_for_no_encryption)
 	g.conf.encrypt = key;
 	ck_assert_int_eq(files_keyring(p), -1);
 	ck_assert_ptr_nonnull(strstr(child.refused, "local.keyring"));
-	ck_assert_ptr_nonnull(strstr(child.refused, "no keys in it"));
+	ck_assert_ptr_nonnull(strstr(child.refused, "contains no keys"));
 	stop();
 }
 END_TEST
@@ -116,10 +125,18 @@ START_TEST(the_keyring_file_counts_and_is_written_when_there_is_none)
 	ck_assert_uint_eq(keyring_count(p->ring), 1);
 	ck_assert_int_eq(access(path_of("local.keyring"), R_OK), 0);
 	files_keyring_undo(p);
+	writer_wait(child.writer, 0);
 	ck_assert_int_eq(access(path_of("local.keyring"), F_OK), -1);
 	stop();
 }
 END_TEST
+
+static void
+saved(void *pool, const char *why)
+{
+	ck_assert_ptr_eq(pool, p);
+	ck_assert_ptr_null(why);
+}
 
 /* A start may fail late, when the pool has other keys by now. */
 START_TEST(keys_that_the_pool_gave_stay_when_the_start_fails)
@@ -131,8 +148,9 @@ START_TEST(keys_that_the_pool_gave_stay_when_the_start_fails)
 	g.conf.encrypt = key;
 	ck_assert_int_eq(files_keyring(p), 0);
 	ck_assert_ptr_null(keyring_add(p->ring, other, sizeof(other)));
-	ck_assert_ptr_null(files_save_keys(p));
+	files_save_keys(p, p->ring, saved);
 	files_keyring_undo(p);
+	writer_wait(child.writer, 0);
 	ck_assert_int_eq(access(path_of("local.keyring"), R_OK), 0);
 	stop();
 }
@@ -157,6 +175,7 @@ START_TEST(a_snapshot_that_cannot_be_written_anew_is_so_later)
 
 	start();
 	files_snapshot_open(p);
+	writer_wait(child.writer, 0);
 	(void)snprintf(away, sizeof(away), "%s.away", child.dir);
 	ck_assert_int_eq(rename(child.dir, away), 0);
 	for (i = 0; i < 10000; i++) {
@@ -165,13 +184,16 @@ START_TEST(a_snapshot_that_cannot_be_written_anew_is_so_later)
 		snapshot_gone(p->snapshot, name);
 	}
 	files_snapshot_flush(p);
+	writer_wait(child.writer, 0);
 	ck_assert_int_eq(rename(away, child.dir), 0);
 	snapshot_alive(p->snapshot, "late", "10.0.0.2:8301");
 	files_snapshot_flush(p);
+	writer_wait(child.writer, 0);
 	ck_assert(remembered("alive: late 10.0.0.2:8301\n"));
 	ck_assert(!remembered("member-9999"));
 	snapshot_alive(p->snapshot, "later", "10.0.0.3:8301");
 	files_snapshot_flush(p);
+	writer_wait(child.writer, 0);
 	ck_assert(remembered("alive: later 10.0.0.3:8301\n"));
 	stop();
 }

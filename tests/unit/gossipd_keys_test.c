@@ -1,6 +1,7 @@
 /*
  * The keys of a pool, changed by one member for all, while messages flow.
  */
+#include "common/base/duration.h"
 #include "tests/unit/gossipd_mesh.h"
 #include "tests/unit/common_unit.h"
 
@@ -137,7 +138,7 @@ START_TEST(a_query_in_clear_changes_no_key_and_is_not_passed_on)
 	ck_assert_uint_eq(keyring_count(m.node[1].ring), 1);
 	ck_assert_uint_eq(keyring_count(m.node[2].ring), 1);
 	ck_assert_ptr_nonnull(strstr(m.node[1].notes, "install-key in the name "
-	    "of n0: ignored: it came unencrypted"));
+	    "of n0: ignored because the request was not encrypted"));
 	r = keys(&m.node[0], KEY_LIST, NULL, 0);
 	ck_assert_uint_eq(r.answers, 1);
 	/* The same question, encrypted, is another matter. */
@@ -232,6 +233,26 @@ START_TEST(what_cannot_be_written_down_is_undone)
 }
 END_TEST
 
+START_TEST(changes_wait_for_a_stalled_disk_in_order)
+{
+	struct result	r;
+
+	encrypted_cluster(3);
+	m.node[1].disk_stalls = true;
+	r = keys(&m.node[0], KEY_INSTALL, key2, sizeof(key2));
+	ck_assert_str_eq(r.error, "2/3 nodes reported success");
+	ck_assert_uint_eq(keyring_count(m.node[1].ring), 1);
+	(void)keys(&m.node[0], KEY_REMOVE, key2, sizeof(key2));
+	serf_keys_saved(m.node[1].serf, NULL);
+	ck_assert_uint_eq(keyring_count(m.node[1].ring), 2);
+	serf_keys_saved(m.node[1].serf, NULL);
+	ck_assert_uint_eq(keyring_count(m.node[1].ring), 1);
+	/* One that still waits at the end is freed. */
+	(void)keys(&m.node[0], KEY_INSTALL, key2, sizeof(key2));
+	mesh_free(&m);
+}
+END_TEST
+
 START_TEST(a_silent_member_is_waited_for_and_told)
 {
 	struct result	r;
@@ -294,6 +315,7 @@ UNIT_MAIN("gossipd_keys",
     refusals_are_told_in_the_words_of_peers,
     without_encryption_there_is_nothing_to_change,
     what_cannot_be_written_down_is_undone,
+    changes_wait_for_a_stalled_disk_in_order,
     a_silent_member_is_waited_for_and_told,
     a_long_list_is_cut_to_fit_and_says_so,
     a_core_that_ends_calls_nobody)

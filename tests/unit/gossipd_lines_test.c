@@ -1,7 +1,7 @@
 /*
  * How many log lines an address may cause.
  */
-#include "common/util.h"
+#include "common/base/duration.h"
 #include "gossipd/lines.h"
 #include "tests/unit/common_unit.h"
 

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "gossipd/gossipd.h"
 #include "tests/unit/common_unit.h"
 
@@ -28,6 +28,13 @@ child_link(struct child *c, enum proc peer)
 
 struct ipc *
 child_parent(struct child *c)
+{
+	(void)c;
+	return NULL;
+}
+
+struct writer *
+child_writer(struct child *c)
 {
 	(void)c;
 	return NULL;

@@ -2,7 +2,8 @@
  * How long members and words about them are remembered, and forms in which
  * they come.
  */
-#include "common/mp.h"
+#include "common/base/duration.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/gossipd_mesh.h"
 #include "tests/unit/common_unit.h"
 
@@ -205,8 +206,8 @@ START_TEST(who_comes_back_after_it_left_is_not_told_that_it_failed)
 	mesh_run(&m, 3000);
 	ck_assert_int_eq(mesh_status(&m.node[0], x), MEMBER_ALIVE);
 	ck_assert_uint_eq(x->warnings, 0);
-	ck_assert_ptr_nonnull(strstr(x->notes, "an earlier life of this node "
-	    "left: refuted with incarnation 2"));
+	ck_assert_ptr_nonnull(strstr(x->notes, "a previous run of this node "
+	    "left the pool: refuted with incarnation 2"));
 	mesh_free(&m);
 }
 END_TEST

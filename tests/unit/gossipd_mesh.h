@@ -12,12 +12,14 @@
 
 #include <bsd/string.h>
 
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
 #include "gossipd/consul.h"
-#include "gossipd/packet.h"
-#include "gossipd/serf_int.h"
-#include "gossipd/swim_int.h"
-#include "gossipd/tags.h"
+#include "gossipd/swim/packet.h"
+#include "gossipd/serf/serf_int.h"
+#include "gossipd/swim/swim_int.h"
+#include "gossipd/swim/tags.h"
 
 #define MESH_MAX 16
 
@@ -40,6 +42,7 @@ struct peer {
 	struct keyring	*ring;
 	unsigned	 saves, unreadable;
 	const char	*save_error;	/* what writing the keys says */
+	bool		 disk_stalls;
 };
 struct pkt {
 	TAILQ_ENTRY(pkt) link;
@@ -206,13 +209,15 @@ mesh_note(void *arg, enum swim_note level, const char *text)
 	(void)strlcpy(x->last_note, text, sizeof(x->last_note));
 }
 
-static const char *
-mesh_save_keys(void *arg)
+static void
+mesh_save_keys(void *arg, const struct keyring *ring)
 {
 	struct peer	*x = arg;
 
+	(void)ring;
 	x->saves++;
-	return x->save_error;
+	if (!x->disk_stalls)
+		serf_keys_saved(x->serf, x->save_error);
 }
 
 static bool

@@ -14,9 +14,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/log.h"
-#include "common/mp.h"
-#include "common/util.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
 #include "gossipd/gossipd.h"
 #include "tests/unit/common_unit.h"
 

@@ -3,7 +3,7 @@
  */
 #include <stdio.h>
 
-#include "gossipd/node_ids.h"
+#include "gossipd/serf/node_ids.h"
 #include "tests/unit/common_unit.h"
 
 static struct node_ids ids;

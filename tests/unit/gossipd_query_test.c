@@ -2,7 +2,8 @@
  * Queries of our own: who answers, how often that counts, when it is over; and
  * what nobody gets out of a cluster by asking.
  */
-#include "common/mp.h"
+#include "common/base/duration.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/gossipd_mesh.h"
 #include "tests/unit/common_unit.h"
 

@@ -1,7 +1,8 @@
 /*
  * Intents, events, queries.
  */
-#include "common/mp.h"
+#include "common/base/duration.h"
+#include "common/codec/msgpack.h"
 #include "tests/unit/gossipd_mesh.h"
 #include "tests/unit/common_unit.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossipd/snapshot.h"
+#include "gossipd/serf/snapshot.h"
 #include "tests/unit/common_unit.h"
 
 static void

@@ -2,6 +2,7 @@
  * How members behave towards each other: cores in memory, a clock that only
  * the test moves.
  */
+#include "common/base/duration.h"
 #include "tests/unit/gossipd_mesh.h"
 #include "tests/unit/common_unit.h"
 
@@ -530,10 +531,10 @@ START_TEST(a_second_node_of_a_name_is_kept_out_until_the_first_is_gone)
 	mesh_run(&m, 3000);
 	ck_assert(gaddr_equal(&serf_member_find(m.node[0].serf,
 	    span_str("n1"))->id->addr, &m.node[1].addr));
-	ck_assert_ptr_nonnull(strstr(m.node[0].notes, "member n1: two nodes "
-	    "have this name, at 10.0.0.2:8301 and 10.0.0.4:8301"));
-	ck_assert_ptr_nonnull(strstr(thief->notes, "another node has the "
-	    "name of this one, n1, at 10.0.0.2:8301"));
+	ck_assert_ptr_nonnull(strstr(m.node[0].notes, "member n1: the nodes "
+	    "at 10.0.0.2:8301 and 10.0.0.4:8301 both use this name"));
+	ck_assert_ptr_nonnull(strstr(thief->notes, "this node's name n1 is "
+	    "also used by the node at 10.0.0.2:8301"));
 	mesh_stop(thief);
 
 	/* Dead for longer than the reclaim time, the name is free. */
@@ -589,9 +590,9 @@ START_TEST(the_log_explains_a_flap)
 	mesh_run(&m, 30000);
 	/* Who noticed, how, and who else. */
 	ck_assert(noted(&m.node[0], "member n4: alive -> suspect: "));
-	ck_assert(noted(&m.node[0], "member n4: suspected by n") ||
-	    noted(&m.node[1], "member n4: suspected by n") ||
-	    noted(&m.node[2], "member n4: suspected by n"));
+	ck_assert(noted(&m.node[0], "member n4: also suspected by n") ||
+	    noted(&m.node[1], "member n4: also suspected by n") ||
+	    noted(&m.node[2], "member n4: also suspected by n"));
 	ck_assert(noted(&m.node[0],
 	    "member n4: suspect -> failed: ") ||
 	    noted(&m.node[0], "member n4: alive -> failed: "));
@@ -605,7 +606,7 @@ START_TEST(the_log_explains_a_flap)
 	ck_assert_int_eq(mesh_state(&m.node[0], &m.node[3]), SWIM_ALIVE);
 	ck_assert(noted(&m.node[0], "member n3: suspect -> alive: refuted "
 	    "after "));
-	ck_assert(noted(&m.node[0], " with incarnation 2, told by 10.0.0."));
+	ck_assert(noted(&m.node[0], " with incarnation 2, reported by 10.0.0."));
 	mesh_free(&m);
 }
 END_TEST
@@ -659,7 +660,7 @@ START_TEST(a_storm_of_failures_is_told_in_few_lines)
 	m.now += 2 * NS_PER_S;
 	m.node[0].notes[0] = '\0';
 	mesh_accuse(&m.node[0], "x7", "z", 1);
-	ck_assert(noted(&m.node[0], "960 more changes of members than can"));
+	ck_assert(noted(&m.node[0], "960 more member changes were not"));
 	mesh_free(&m);
 }
 END_TEST

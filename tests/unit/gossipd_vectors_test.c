@@ -9,11 +9,14 @@
 
 #include <openssl/evp.h>
 
-#include "common/json.h"
-#include "common/mp.h"
-#include "common/util.h"
-#include "gossipd/packet.h"
-#include "gossipd/swim.h"
+#include "common/codec/json.h"
+#include "common/codec/msgpack.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "gossipd/swim/packet.h"
+#include "gossipd/swim/swim.h"
 #include "tests/unit/common_unit.h"
 
 #define DIR "tests/vectors/gossip/"

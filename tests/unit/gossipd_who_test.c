@@ -1,8 +1,8 @@
 /*
  * Who is who in gossip: what a name or a node id is worth that turns up at
- * another address (docs/who.md).
+ * another address (docs/guides/node-identity.md).
  */
-#include "common/who.h"
+#include "common/model/node_identity.h"
 #include "gossipd/gossipd.h"
 #include "tests/unit/gossipd_mesh.h"
 #include "tests/unit/common_unit.h"
@@ -90,7 +90,7 @@ START_TEST(a_host_that_moved_is_there_in_seconds)
 	x = second_n3("d");
 	mesh_run(&m, 12000);
 	ck_all_have_it_at(&x->addr);
-	ck_assert_ptr_null(strstr(m.node[0].notes, "two nodes have this name"));
+	ck_assert_ptr_null(strstr(m.node[0].notes, "both use this name"));
 	mesh_free(&m);
 }
 END_TEST
@@ -102,8 +102,7 @@ START_TEST(a_copy_of_the_disk_does_not_displace_one_that_lives)
 	mesh_run(&m, 90000);
 	ck_all_have_it_at(&m.node[3].addr);
 	ck_assert_uint_eq(m.node[0].events[SERF_FAILED], 0);
-	ck_assert_ptr_nonnull(strstr(m.node[0].notes, "two nodes have this "
-	    "name"));
+	ck_assert_ptr_nonnull(strstr(m.node[0].notes, "both use this name"));
 	mesh_free(&m);
 }
 END_TEST

@@ -10,11 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/acceptor.h"
-#include "common/crt.h"
-#include "common/log.h"
-#include "common/schema/connect.h"
-#include "common/util.h"
+#include "common/net/acceptor.h"
+#include "common/pki/x509.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/types/connect.h"
+#include "common/base/util.h"
 #include "rpcd/cert.h"
 #include "rpcd/enroll.h"
 #include "rpcd/incoming.h"
@@ -136,7 +137,7 @@ START_TEST(request_refuses_an_address_that_is_none)
 
 	strs_add(&addrs, "10.0.0.300");
 	ck_assert_int_eq(cert_request(&who, &key, &csr, err, sizeof(err)), -1);
-	ck_assert(strstr(err, "a name is not fit") != NULL);
+	ck_assert(strstr(err, "a name is not valid") != NULL);
 	strs_clear(&addrs);
 }
 END_TEST
@@ -235,7 +236,7 @@ END_TEST
 START_TEST(answer_that_is_no_good_says_why)
 {
 	static const char *const	 whys[] = {
-		"another key", "no certificate is in the answer", "malformed"
+		"another key", "contains no certificate", "malformed"
 	};
 	char		*key, *csr, *other, *csr2, err[256];
 	struct wbuf	 w;
@@ -483,7 +484,7 @@ START_TEST(says_why_there_is_none_and_tries_again)
 	struct conf_tls	 t = { 0 };
 
 	world_run(&w, "ca.pem", 1);
-	ck_assert_str_eq(w.why, "no certificate from server s1: Permission "
+	ck_assert_str_eq(w.why, "cannot get a certificate from server s1: Permission "
 	    "denied");
 	enroll_apply(w.enroll, &t);
 	ck_assert(t.cert == NULL && t.ca == NULL);

@@ -2,18 +2,23 @@
  * Calls of the agent's own to its servers.
  */
 #include <arpa/inet.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/types/errors.h"
 #include "tests/unit/common_unit.h"
 #include "tests/unit/rpcd_world.h"
 
-/* A port at which nobody listens. */
-static uint16_t
-closed_port(void)
+/* Returns a socket that is bound to a free port. */
+static int
+bound_socket(uint16_t *port)
 {
 	struct sockaddr_in	 addr = {
 		.sin_family = AF_INET, .sin_addr = { htonl(INADDR_LOOPBACK) }
@@ -23,8 +28,18 @@ closed_port(void)
 
 	ck_assert_int_eq(bind(fd, (struct sockaddr *)&addr, len), 0);
 	ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&addr, &len), 0);
-	close(fd);
-	return ntohs(addr.sin_port);
+	*port = ntohs(addr.sin_port);
+	return fd;
+}
+
+/* A port at which nobody listens. */
+static uint16_t
+closed_port(void)
+{
+	uint16_t	 port;
+
+	close(bound_socket(&port));
+	return port;
 }
 
 START_TEST(echo_comes_back)
@@ -248,8 +263,7 @@ START_TEST(whence_a_call_comes_is_said_to_disco_alone)
 {
 	struct world	*w = world_new();
 
-	world_call(w, 1, ECHO_WRITE, CALL_SERVER, CALL_VIA_SERVER,
-	    "\x80", 1);
+	world_call(w, 1, ECHO, CALL_SERVER, CALL_VIA_SERVER, "\x80", 1);
 	world_run(w, 1);
 	ck_assert_uint_eq(w->flags, CALL_VIA_SERVER);
 	world_call(w, 2, ECHO, CALL_SERVER, 0, "\x80", 1);
@@ -424,6 +438,154 @@ START_TEST(client_that_goes_away_cancels_its_calls)
 }
 END_TEST
 
+/* Replaces all servers with one that accepts connections and never reads. */
+static int
+frozen_server(struct world *w, const char *dc, const char *name, uint16_t *port)
+{
+	int	 fd = bound_socket(port);
+
+	ck_assert_int_eq(listen(fd, 4), 0);
+	servers_begin(w->servers);
+	servers_end(w->servers);
+	world_server(w, dc, name, *port);
+	return fd;
+}
+
+/* Runs the loop until the first call has been written to a frozen server. */
+static int
+await_request(struct world *w, int listener)
+{
+	struct pollfd	 p = { listener, POLLIN, 0 };
+	char		 buf[64];
+
+	while (poll(&p, 1, 0) == 0)
+		unit_loop(w->ev, 10);
+	p.fd = accept(listener, NULL, NULL);
+	while (recv(p.fd, buf, sizeof(buf), MSG_PEEK | MSG_DONTWAIT) < 32)
+		unit_loop(w->ev, 10);
+	return p.fd;
+}
+
+static void
+suspect_server(struct world *w, const char *dc, const char *name, uint16_t port)
+{
+	w->suspect = true;
+	world_server(w, dc, name, port);
+	w->suspect = false;
+	forward_fail_over(w->forward);
+}
+
+static void
+check_fail_over(const char *dc, enum call_target target)
+{
+	struct world	*w = world_new();
+	uint16_t	 port;
+	int		 listener = frozen_server(w, dc, "frozen", &port), fd;
+
+	world_call(w, 1, ECHO, target, 0, "\x80", 1);
+	world_call(w, 2, ECHO_WRITE, target, 0, "\x80", 1);
+	fd = await_request(w, listener);
+	/* Without another server, there is nowhere to go. */
+	suspect_server(w, dc, "frozen", port);
+	ck_assert(!servers_have_better(w->servers, dc, "frozen"));
+	world_server(w, dc, "good", w->port);
+	forward_fail_over(w->forward);
+	world_call(w, 3, ECHO_WRITE, target, 0, "\x80", 1);
+	world_run(w, 2);
+	ck_assert_int_eq(w->answers[1].status, CALL_OK);
+	ck_assert_int_eq(w->answers[3].status, CALL_OK);
+	ck_assert(!w->answers[2].there);
+	pool_drop(w->pool, "frozen", "it failed");
+	ck_assert_str_eq(w->answers[2].error, "rpc error making call: EOF");
+	ck_assert_uint_eq(w->nasked, 2);
+	close(fd);
+	close(listener);
+	world_free(w);
+}
+
+START_TEST(read_leaves_a_suspect_and_a_sent_write_does_not)
+{
+	check_fail_over(NULL, CALL_ANY_SERVER);
+	check_fail_over("dc2", CALL_DC);
+}
+END_TEST
+
+START_TEST(unsent_write_leaves_a_suspect)
+{
+	struct world	*w = world_new();
+	uint16_t	 port;
+	int		 listener = frozen_server(w, NULL, "frozen", &port);
+
+	world_server(w, NULL, "good", w->port);
+	world_call(w, 1, ECHO_WRITE, CALL_ANY_SERVER, 0, "\x80", 1);
+	suspect_server(w, NULL, "frozen", port);
+	world_run(w, 1);
+	ck_assert_int_eq(w->answers[1].status, CALL_OK);
+	close(listener);
+	world_free(w);
+}
+END_TEST
+
+START_TEST(write_for_a_silent_leader_comes_back_unsent)
+{
+	struct world	*w = world_new();
+	uint16_t	 port;
+	int		 listener = frozen_server(w, NULL, "s1", &port);
+
+	world_call(w, 1, ECHO_WRITE, CALL_SERVER, CALL_VIA_SERVER, "\x80", 1);
+	world_run(w, 1);
+	ck_assert(err_is_not_executed(w->answers[1].error));
+	close(listener);
+	world_free(w);
+}
+END_TEST
+
+/* Returns the wait time with which a moved query reaches the second server. */
+static int64_t
+wait_after_move(int64_t wait_ns, unsigned flags)
+{
+	struct world	*w = world_new();
+	struct query_head head = { .min_query_index = 7,
+			    .max_query_time = wait_ns };
+	struct wbuf	 body;
+	uint16_t	 port;
+	int		 listener = frozen_server(w, NULL, "frozen", &port);
+
+	world_server(w, NULL, "good", w->port);
+	wb_init(&body, 0);
+	schema_encode(&query_head_schema, &head, &body);
+	world_call(w, 1, ECHO, CALL_ANY_SERVER, flags, body.p, body.len);
+	unit_loop(w->ev, 100);
+	suspect_server(w, NULL, "frozen", port);
+	world_run(w, 1);
+	ck_assert_int_eq(schema_decode_all(&query_head_schema,
+	    w->answers[1].body, w->answers[1].len, &head, NULL), 0);
+	ck_assert_uint_eq(head.min_query_index, 7);
+	wait_ns = head.max_query_time;
+	schema_clear(&query_head_schema, &head);
+	wb_free(&body);
+	close(listener);
+	world_free(w);
+	return wait_ns;
+}
+
+START_TEST(moved_query_waits_only_for_the_rest_of_its_time)
+{
+	int64_t	left_ns = wait_after_move(600 * NS_PER_S, 0);
+
+	ck_assert_int_gt(left_ns, 300 * NS_PER_S);
+	ck_assert_int_le(left_ns, 600 * NS_PER_S - 50 * NS_PER_MS);
+}
+END_TEST
+
+/* Its index may come from before a restore. */
+START_TEST(moved_query_of_the_agent_itself_waits_briefly)
+{
+	ck_assert_int_eq(wait_after_move(600 * NS_PER_S, CALL_RESYNC),
+	    10 * NS_PER_S);
+}
+END_TEST
+
 UNIT_MAIN("rpcd_forward",
     echo_comes_back,
     a_request_that_is_too_long_is_refused_and_the_next_is_not,
@@ -444,4 +606,9 @@ UNIT_MAIN("rpcd_forward",
     requests_held_meanwhile_are_served,
     lost_write_is_not_repeated,
     lost_read_is_repeated,
+    read_leaves_a_suspect_and_a_sent_write_does_not,
+    unsent_write_leaves_a_suspect,
+    write_for_a_silent_leader_comes_back_unsent,
+    moved_query_waits_only_for_the_rest_of_its_time,
+    moved_query_of_the_agent_itself_waits_briefly,
     client_that_goes_away_cancels_its_calls)

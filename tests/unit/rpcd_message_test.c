@@ -6,8 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
-#include "common/util.h"
+#include "common/codec/json.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
 #include "rpcd/rpc_stream.h"
 #include "tests/unit/common_unit.h"
 
@@ -188,8 +190,8 @@ END_TEST
 
 START_TEST(errors_that_end_the_stream_are_known)
 {
-	ck_assert(rpc_error_closes("rpc: can't find method Status.Pong"));
-	ck_assert(!rpc_error_closes("No cluster leader"));
+	ck_assert(err_is_bad_request("rpc: can't find method Status.Pong"));
+	ck_assert(!err_is_bad_request("No cluster leader"));
 }
 END_TEST
 

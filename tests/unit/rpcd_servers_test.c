@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/addr.h"
+#include "common/base/rng.h"
 #include "rpcd/forward.h"
 #include "rpcd/servers.h"
 #include "tests/unit/common_unit.h"
@@ -242,6 +244,8 @@ START_TEST(servers_of_the_wan_pool_are_their_datacenters)
 	/* Our own servers are asked by the LAN. */
 	ck_assert_str_eq(remote(s, "dc1", 0, &n), no_path);
 	ck_assert_str_eq(remote(s, "dc3", 0, &n), no_path);
+	tell_wan(s, "c.dc1.node", "dc1.node", MEMBER_ALIVE);
+	ck_assert_str_eq(remote(s, "dc1.node", 0, &n), no_path);
 	ck_assert_str_eq(remote(s, "", 0, &n), no_path);
 	ck_assert_uint_eq(n, 0);
 	servers_free(s);

@@ -11,9 +11,10 @@
 #include <tls.h>
 #include <unistd.h>
 
-#include "common/acceptor.h"
-#include "common/log.h"
-#include "common/util.h"
+#include "common/net/acceptor.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "rpcd/incoming.h"
 #include "rpcd/outgoing.h"
 #include "rpcd/relay.h"
@@ -366,15 +367,15 @@ static const struct {
 	const char	*in, *out;
 } refusals[] = {
 	{ "ca", "server", true, NULL, NULL, false, false,
-	    "not TLS, but verify_incoming is set", NULL },
+	    "the client does not use TLS, but verify_incoming is set", NULL },
 	{ "ca", "server", true, "ca", NULL, true, false, NO_CERT,
-	    "TLS: handshake failed: the server wants a certificate" },
+	    "TLS: handshake failed: the server requires a client certificate" },
 	{ "ca", "server", true, "ca", "stranger", true, false, BAD_CERT,
-	    "the other end does not know the CA of our certificate" },
+	    "the peer does not trust the CA of this node's certificate" },
 	{ "ca", "server", true, "ca", "expired", true, false, BAD_CERT,
-	    "the other end says that our certificate is expired" },
+	    "the peer reports that this node's certificate has expired" },
 	{ "ca", "server", true, "ca", "early", true, false, BAD_CERT,
-	    "the other end does not take our certificate" },
+	    "the peer rejects this node's certificate" },
 	{ "ca", "stranger", false, "ca", "client", true, false,
 	    NULL, "TLS: certificate verification failed: unable to get local "
 	    "issuer certificate" },
@@ -490,6 +491,28 @@ START_TEST(one_half_ends_while_the_other_goes_on)
 	run(&w, in_eof);
 	ck_assert_uint_eq(w.in.got.len, 5);
 	say(&w.in, &w.out, out_5);
+	world_clear(&w);
+}
+END_TEST
+
+/* libtls reports this failure as a write of no bytes. */
+START_TEST(a_write_to_a_peer_that_has_closed_ends_the_stream)
+{
+	struct world	 w;
+	uint8_t		*bulk = xcalloc(1, BULK);
+
+	world_init(&w);
+	load(&w.server, "ca", "server", true, true, true);
+	load(&w.client, "ca", "client", true, true, true);
+	dial(&w, RPC_TYPE_RAFT);
+	run(&w, both_up);
+	stream_on_eof(w.in.stream, on_eof);
+	stream_free(w.out.stream);
+	w.out.stream = NULL;
+	run(&w, in_eof);
+	stream_write(w.in.stream, bulk, BULK);
+	run(&w, in_over);
+	free(bulk);
 	world_clear(&w);
 }
 END_TEST
@@ -640,11 +663,11 @@ END_TEST
 
 /* A byte at a time and garbage, from a plain socket. */
 static const struct { const char *bytes; size_t n; const char *why; } raw[] = {
-	{ "\x03garbage that is no record", 26, "TLS: handshake failed: what came is no" },
+	{ "\x03garbage that is no record", 26, "TLS: handshake failed: the peer does not use" },
 	{ "\x16\x03\x01\x00\x05hello", 10, "TLS: handshake failed" },
 	{ "\x07", 1, "TLS: handshake failed: EOF" },
 	{ "\x03", 1, "TLS: handshake failed: EOF" },
-	{ "\x04", 1, "not TLS, but verify_incoming is set" },
+	{ "\x04", 1, "the client does not use TLS, but verify_incoming is set" },
 	{ "", 0, "no type byte: EOF" },
 };
 
@@ -683,6 +706,7 @@ main(void)
 	tcase_add_test(t, bytes_by_the_megabyte_both_ways);
 	tcase_add_test(t, an_end_is_told_from_a_cut);
 	tcase_add_test(t, one_half_ends_while_the_other_goes_on);
+	tcase_add_test(t, a_write_to_a_peer_that_has_closed_ends_the_stream);
 	tcase_add_test(t, a_relay_speaks_for_the_socket);
 	tcase_add_test(t, new_certificates_leave_connections_alone);
 	tcase_add_test(t, new_certificates_leave_a_handshake_alone);

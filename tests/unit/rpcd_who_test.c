@@ -6,11 +6,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
-#include "common/log.h"
-#include "common/util.h"
+#include "common/base/addr.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
 #include "rpcd/incoming.h"
 #include "rpcd/outgoing.h"
+#include "rpcd/relay.h"
 #include "rpcd/serve.h"
 #include "tests/unit/common_unit.h"
 
@@ -136,6 +140,8 @@ struct world {
 	struct outgoing	*outgoing;
 	struct stream	*stream;
 	int		 handed;	/* the type, or -1: closed */
+	struct relays	*relays;
+	int		 relayed;	/* catalogd's end of the relay */
 };
 
 static const char *
@@ -188,6 +194,23 @@ on_outgoing(struct stream *s, const char *why, void *arg)
 	stream_set_ops(s, &stream_ops, w);
 }
 
+/* Returns a listening socket on loopback, and gives the server its address. */
+static int
+listen_as(struct server_id *id)
+{
+	struct sockaddr_in	*sin = (struct sockaddr_in *)&id->addr;
+	socklen_t		 len = sizeof(*sin);
+	int			 fd;
+
+	sin->sin_family = AF_INET;
+	sin->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+	fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+	ck_assert_int_eq(bind(fd, (struct sockaddr *)sin, len), 0);
+	ck_assert_int_eq(listen(fd, 8), 0);
+	getsockname(fd, (struct sockaddr *)sin, &len);
+	return fd;
+}
+
 static const struct who {
 	const char	*server, *client;	/* certificates; NULL: no TLS */
 	bool		 verify_name, known;
@@ -214,13 +237,10 @@ START_TEST(servers_alone_speak_raft)
 	struct world		 w = { .ev = ev_new() };
 	struct rpc_tls		 server = { 0 }, client = { 0 };
 	struct server_id	 id = { .use_tls = true };
-	struct sockaddr_in	*sin = (struct sockaddr_in *)&id.addr;
 	struct dialler		 dialler = { .ev = w.ev, .tls = &client };
 	struct calls		*calls = calls_new(w.ev);
 	struct known		*k = known_new("dc1");
-	socklen_t		 len = sizeof(*sin);
 	struct serve		*serve;
-	int			 fd;
 
 	log_init("test");
 	log_set_level(LOG_L_ERR);
@@ -231,16 +251,10 @@ START_TEST(servers_alone_speak_raft)
 	if (who->known)
 		tell(k, "s2", "127.0.0.1", "consul", "dc1", false,
 		    MEMBER_ALIVE);
-	sin->sin_family = AF_INET;
-	sin->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-	fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
-	ck_assert_int_eq(bind(fd, (struct sockaddr *)sin, len), 0);
-	ck_assert_int_eq(listen(fd, 8), 0);
-	getsockname(fd, (struct sockaddr *)sin, &len);
 	serve = serve_new(w.ev, calls, &server);
 	serve_set_known(serve, k);
 	serve_set_hand(serve, on_hand, &w);
-	serve_listen(serve, fd);
+	serve_listen(serve, listen_as(&id));
 	w.outgoing = outgoing_new(&dialler, &id, (uint8_t)who->type,
 	    on_outgoing, &w);
 	unit_await(w.ev);
@@ -258,6 +272,96 @@ START_TEST(servers_alone_speak_raft)
 }
 END_TEST
 
+static const char *
+on_hand_relay(struct stream *s, uint8_t type, const char *from,
+    struct relay **relay, void *arg)
+{
+	struct world	*w = arg;
+
+	(void)type;
+	(void)from;
+	w->relayed = relay_fd(w->relays, s, relay);
+	ck_assert_ptr_nonnull(*relay);
+	return NULL;
+}
+
+static void
+on_outgoing_stop(struct stream *s, const char *why, void *arg)
+{
+	struct world	*w = arg;
+
+	on_outgoing(s, why, w);
+	ev_stop(w->ev);
+}
+
+static void
+on_timer(void *ev)
+{
+	ev_stop(ev);
+}
+
+static void
+run_briefly(struct world *w)
+{
+	struct ev_timer	*timer = ev_timer_new(w->ev, on_timer, w->ev);
+
+	ev_timer_set(timer, 50);
+	unit_await(w->ev);
+	ev_timer_free(timer);
+}
+
+static const struct reload {
+	int	type;
+	bool	verified;	/* verify_incoming was set from the start */
+	bool	stays;
+} reloads[] = {
+	{ RPC_TYPE_PLAIN, false, false }, { RPC_TYPE_PLAIN, true, true },
+	{ RPC_TYPE_MULTIPLEX, false, false },
+	{ RPC_TYPE_SNAPSHOT, false, false }, { RPC_TYPE_SNAPSHOT, true, true },
+	{ RPC_TYPE_ANYBODY, false, true }
+};
+
+/* The reload comes during the handshake, or after it. */
+START_TEST(verify_incoming_closes_unverified_connections)
+{
+	const struct reload	*t = &reloads[_i / 2];
+	struct world		 w = { .ev = ev_new(), .relayed = -1 };
+	struct rpc_tls		 server = { 0 }, client = { 0 };
+	struct server_id	 id = { .use_tls = true };
+	struct dialler		 dialler = { .ev = w.ev, .tls = &client };
+	struct calls		*calls = calls_new(w.ev);
+	struct serve		*serve = serve_new(w.ev, calls, &server);
+
+	log_init("test");
+	log_set_level(LOG_L_ERR);
+	load(&server, "server", t->verified, false);
+	load(&client, "client", false, false);
+	w.relays = relays_new(w.ev, 60000, true);
+	serve_set_hand(serve, on_hand_relay, &w);
+	serve_listen(serve, listen_as(&id));
+	w.outgoing = outgoing_new(&dialler, &id, (uint8_t)t->type,
+	    on_outgoing_stop, &w);
+	unit_await(w.ev);
+	if (_i % 2 == 1)
+		run_briefly(&w);
+	load(&server, "server", true, false);
+	serve_end_unverified(serve);
+	do
+		run_briefly(&w);
+	while (!t->stays && w.handed == 0);
+	ck_assert_int_eq(w.handed, t->stays ? 0 : -1);
+	stream_free(w.stream);
+	serve_free(serve);
+	relays_free(w.relays);
+	if (w.relayed != -1)
+		close(w.relayed);
+	calls_free(calls);
+	rpc_tls_clear(&server);
+	rpc_tls_clear(&client);
+	ev_free(w.ev);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -269,6 +373,8 @@ main(void)
 	tcase_add_test(tc, failed_server_stays_known_and_one_that_left_does_not);
 	tcase_add_test(tc, address_that_the_log_names_is_known_before_gossip);
 	tcase_add_loop_test(tc, servers_alone_speak_raft, 0, NELEM(whos));
+	tcase_add_loop_test(tc, verify_incoming_closes_unverified_connections,
+	    0, 2 * NELEM(reloads));
 	rc = unit_case_run("rpcd_who", tc);
 	unit_dir_remove(dir);
 	return rc;

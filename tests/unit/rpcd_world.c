@@ -8,7 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/log.h"
+#include "common/base/log.h"
 #include "tests/unit/common_unit.h"
 #include "tests/unit/rpcd_world.h"
 
@@ -99,6 +99,7 @@ world_server(struct world *w, const char *dc, const char *name,
 	strmap_put(&m.tags, "role", "consul");
 	strmap_put(&m.tags, "dc", str_or(dc, "dc1"));
 	m.wan = dc != NULL;
+	m.suspect = w->suspect;
 	strmap_put(&m.tags, "port", text);
 	strmap_put(&m.tags, "vsn", "2");
 	strmap_put(&m.tags, "build", "1.8.7:x");

@@ -45,6 +45,7 @@ struct world {
 	size_t		 nanswers, want;
 	size_t		 ncancelled, nasked;
 	bool		 consul;	/* servers are Consul's */
+	bool		 suspect;	/* gossip suspects them */
 	unsigned	 flags;		/* of the last call that arrived */
 	uint32_t	 asked;		/* its id */
 };

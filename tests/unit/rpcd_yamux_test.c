@@ -6,9 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/json.h"
-#include "common/util.h"
-#include "common/wire.h"
+#include "common/codec/json.h"
+#include "common/base/file.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
 #include "rpcd/yamux.h"
 #include "tests/unit/common_unit.h"
 

@@ -1,0 +1,76 @@
+/*
+ * JSON bodies of requests, decoded by schema or refused in Consul's words.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "apid/http/body.h"
+#include "apid/http/json_errors.h"
+#include "apid/http/reply.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
+
+static const char *
+blame_of(const struct request *r)
+{
+	return str_or(r->blame, "Request decode failed: ");
+}
+
+struct json *
+body_tree(struct request *r)
+{
+	struct json	*tree;
+	char		 err[512];
+
+	tree = syntax_parse((const char *)r->body.p, r->body.len, err,
+	    sizeof(err));
+	if (tree == NULL)
+		reply_text(r, 400, "%s%s", blame_of(r), err);
+	return tree;
+}
+
+/* Why: what Consul's catalog adds to such an error, and our own reasons. */
+static const char *
+error_suffix(const struct request *r, const char *err)
+{
+	if (err_is_unknown_field(err, "Ports"))
+		return " - disco supports one port per service; register a "
+		    "separate service for each port";
+	if (err_is_unknown_field(err, "SocketPath"))
+		return " - disco does not support Unix sockets for services; "
+		    "use Address and Port";
+	return (strncmp(r->path, "/v1/catalog/", 12) == 0 ||
+	    strncmp(r->path, "/v1/acl/", 8) == 0) &&
+	    err_is_unknown_field(err, "Namespace") ?
+	    " - Namespaces are a Consul Enterprise feature" : "";
+}
+
+int
+tree_json(struct request *r, struct json *tree, struct schema *schema,
+    unsigned flags, void *obj)
+{
+	const struct json	*at;
+	char			 err[1024];
+
+	if (tree->type == JSON_NULL)
+		memset(obj, 0, schema->size);
+	else if (not_object(schema, tree, err, sizeof(err)) ||
+	    schema_json_decode(schema, tree, flags, obj, err, sizeof(err),
+	    &at) == -1) {
+		reply_text(r, 400, "%s%s%s", blame_of(r), err,
+		    error_suffix(r, err));
+		json_free(tree);
+		return -1;
+	}
+	json_free(tree);
+	return 0;
+}
+
+int
+body_json(struct request *r, struct schema *schema, unsigned flags, void *obj)
+{
+	struct json	*tree = body_tree(r);
+
+	return tree == NULL ? -1 : tree_json(r, tree, schema, flags, obj);
+}

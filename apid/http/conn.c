@@ -1,0 +1,371 @@
+/*
+ * Connections that wait for a request, and requests that wait for an answer.
+ *
+ * An address has so many connections as limits.http_max_conns_per_client says.
+ *
+ * A client has REQUEST_MAX_MS to send a whole request.  A request that is not
+ * answered at once is pending: the library looks for its answer each time it
+ * runs.  After PENDING_ROUNDS of that it is suspended, until request_answered()
+ * resumes it.
+ *
+ * The library does not notice a client that goes away while its request is
+ * suspended; nor one whose end came with its last bytes, for it reads again
+ * only when epoll has news.  So a connection on which nothing happens is
+ * watched for the hang-up, though not before WATCH_AFTER_MS: most requests are
+ * answered sooner, and to watch all would cost as much as the rest of serving
+ * them.
+ */
+#include <netinet/in.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "apid/http/conn_int.h"
+#include "apid/http/peer.h"
+#include "apid/http/request.h"
+#include "apid/http/server.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+
+#define WATCH_AFTER_MS	1000
+#define PENDING_ROUNDS	16
+#define PENDING_MAX	256	/* requests of a listener */
+#define REQUEST_MAX_MS	180000	/* from the end of one to that of the next */
+#define EXCESS_MAX	32	/* of an address, to be answered with 429 */
+#define EXCESS_MS	5000	/* for each of them to send a request */
+
+/* ---- who left ---- */
+
+static void on_quiet_timer(void *);
+
+static void
+conn_watch_stop(struct conn *c)
+{
+	if (c->quiet)
+		TAILQ_REMOVE(&c->apid->server->quiet, c, quiet_entry);
+	c->quiet = false;
+	ev_io_free(c->watch);
+	c->watch = NULL;
+}
+
+/* From now on the connection waits: for a request, or for a late answer. */
+static void
+conn_watch_start(struct conn *c)
+{
+	struct apid	*a = c->apid;
+
+	conn_watch_stop(c);
+	c->quiet_ms = ev_now(a->ev);
+	c->quiet = true;
+	TAILQ_INSERT_TAIL(&a->server->quiet, c, quiet_entry);
+	if (a->server->quiet_timer == NULL)
+		a->server->quiet_timer = ev_timer_new(a->ev, on_quiet_timer, a);
+	if (!ev_timer_pending(a->server->quiet_timer))
+		ev_timer_set(a->server->quiet_timer, WATCH_AFTER_MS);
+}
+
+/* The client has closed: makes the library notice it. */
+static void
+on_hangup(struct ev_io *io, int fd, int events, void *arg)
+{
+	struct conn	*c = arg;
+	struct request	*r = c->r;
+
+	(void)io;
+	(void)events;
+	if (c->waiting) {
+		/* Changes nothing, for nothing more will come, but makes
+		 * epoll report the end to the library. */
+		(void)shutdown(fd, SHUT_RD);
+		conn_watch_start(c);
+		return;
+	}
+	request_cancel(r);
+	request_answered(r, 499);	/* nobody will read it */
+}
+
+static void
+on_quiet_timer(void *arg)
+{
+	struct apid	*a = arg;
+	struct conn	*c;
+	uint64_t	 age;
+
+	while ((c = TAILQ_FIRST(&a->server->quiet)) != NULL) {
+		age = ev_now(a->ev) - c->quiet_ms;
+		if (age < WATCH_AFTER_MS) {
+			ev_timer_set(a->server->quiet_timer,
+			    WATCH_AFTER_MS - age);
+			break;
+		}
+		conn_watch_stop(c);
+		c->watch = ev_io_new(a->ev, c->fd, on_hangup, c);
+		ev_io_set(c->watch, EV_HANGUP);
+	}
+}
+
+/* ---- who is too slow ---- */
+
+void
+conn_request_came(struct conn *c)
+{
+	if (c->waiting)
+		TAILQ_REMOVE(&c->apid->server->waiting, c, entry);
+	c->waiting = false;
+	conn_watch_stop(c);
+}
+
+void
+conn_cut(struct conn *c)
+{
+	c->gone = true;
+	conn_request_came(c);
+	(void)shutdown(c->fd, SHUT_RDWR);
+}
+
+/*
+ * Cuts off who takes too long for a request.  The library's own limit does not
+ * do that: it begins anew with each byte that comes.
+ */
+static void
+on_waiting_timer(void *arg)
+{
+	struct apid	*a = arg;
+	struct conn	*c;
+	uint64_t	 age;
+
+	while ((c = TAILQ_FIRST(&a->server->waiting)) != NULL) {
+		age = ev_now(a->ev) - c->since_ms;
+		if (age < REQUEST_MAX_MS) {
+			ev_timer_set(a->server->waiting_timer,
+			    REQUEST_MAX_MS - age);
+			break;
+		}
+		conn_cut(c);
+	}
+}
+
+void
+conn_await_request(struct conn *c)
+{
+	struct apid	*a = c->apid;
+
+	conn_request_came(c);
+	c->since_ms = ev_now(a->ev);
+	c->waiting = true;
+	TAILQ_INSERT_TAIL(&a->server->waiting, c, entry);
+	if (a->server->waiting_timer == NULL)
+		a->server->waiting_timer = ev_timer_new(a->ev,
+		    on_waiting_timer, a);
+	if (!ev_timer_pending(a->server->waiting_timer))
+		ev_timer_set(a->server->waiting_timer, REQUEST_MAX_MS);
+	conn_watch_start(c);
+}
+
+/* ---- who has too many ---- */
+
+static void
+on_excess_over(void *arg)
+{
+	conn_cut(arg);
+}
+
+/*
+ * The connection is one more than its address may have.  It stays for a moment,
+ * so that its request is answered with 429 and not with silence; when there are
+ * EXCESS_MAX of them the oldest goes.
+ */
+static void
+excess_begin(struct conn *c, const struct sockaddr_storage *addr, size_t excess)
+{
+	struct apid	*a = c->apid;
+	struct conn	*old;
+	char		 ip[ADDR_TEXT_MAX];
+	uint64_t	 hidden;
+
+	if (peer_take_refusal(c->peer, ev_now(a->ev), &hidden))
+		log_warnx("%s has more than %llu connections; rejecting new "
+		    "ones (see limits.http_max_conns_per_client)",
+		    addr_ip(addr, ip, sizeof(ip)),
+		    (unsigned long long)a->http.max_conns_per_client);
+	TAILQ_FOREACH(old, &a->server->excess, excess_entry)
+		if (excess > EXCESS_MAX && old->peer == c->peer && !old->gone) {
+			conn_cut(old);
+			break;
+		}
+	c->excess = ev_timer_new(a->ev, on_excess_over, c);
+	ev_timer_set(c->excess, EXCESS_MS);
+	TAILQ_INSERT_TAIL(&a->server->excess, c, excess_entry);
+}
+
+/* ---- the library's connections ---- */
+
+/* Counts the connection for its address. */
+static void
+count(struct conn *c, const struct sockaddr *sa)
+{
+	struct apid		*a = c->apid;
+	struct sockaddr_storage	 ss;
+	size_t			 n, max = a->http.max_conns_per_client;
+
+	if (sa == NULL || (sa->sa_family != AF_INET &&
+	    sa->sa_family != AF_INET6))
+		return;
+	memset(&ss, 0, sizeof(ss));
+	memcpy(&ss, sa, sa->sa_family == AF_INET ? sizeof(struct sockaddr_in) :
+	    sizeof(struct sockaddr_in6));
+	c->peer = peer_came(a->server->peers, &ss);
+	n = peers_conns(a->server->peers, &ss);
+	if (max > 0 && n > max)
+		excess_begin(c, &ss, n - max);
+}
+
+void
+conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
+    enum MHD_ConnectionNotificationCode code)
+{
+	const union MHD_ConnectionInfo	*info;
+	struct listener			*l = arg;
+	struct conn			*c = *ctx;
+
+	if (code == MHD_CONNECTION_NOTIFY_STARTED) {
+		info = MHD_get_connection_info(conn,
+		    MHD_CONNECTION_INFO_CONNECTION_FD);
+		if (info == NULL)
+			return;
+		*ctx = c = xcalloc(1, sizeof(*c));
+		c->apid = l->apid;
+		c->fd = info->connect_fd;
+		conn_await_request(c);
+		info = MHD_get_connection_info(conn,
+		    MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+		count(c, info == NULL ? NULL : info->client_addr);
+	} else if (c != NULL) {
+		conn_request_came(c);
+		if (c->excess != NULL)
+			TAILQ_REMOVE(&c->apid->server->excess, c, excess_entry);
+		ev_timer_free(c->excess);
+		if (c->peer != NULL)
+			peer_left(c->apid->server->peers, c->peer);
+		free(c);
+		*ctx = NULL;
+	}
+}
+
+struct conn *
+conn_of(struct MHD_Connection *conn)
+{
+	const union MHD_ConnectionInfo	*info;
+
+	info = MHD_get_connection_info(conn,
+	    MHD_CONNECTION_INFO_SOCKET_CONTEXT);
+	return info == NULL ? NULL : info->socket_context;
+}
+
+/* ---- requests that wait ---- */
+
+void
+request_on_cancel(struct request *r, void (*fn)(void *), void *arg)
+{
+	r->cancel = fn;
+	r->cancel_arg = arg;
+}
+
+void
+request_cancel(struct request *r)
+{
+	void	(*fn)(void *) = r->cancel;
+
+	r->cancel = NULL;
+	if (fn != NULL)
+		fn(r->cancel_arg);
+}
+
+void
+request_wait_end(struct request *r)
+{
+	if (r->pending)
+		r->listener->npending--;
+	r->pending = false;
+}
+
+static void
+suspend(struct request *r)
+{
+	struct conn	*c = conn_of(r->conn);
+
+	r->suspended = true;
+	MHD_suspend_connection(r->conn);
+	if (c != NULL)
+		conn_watch_start(c);
+}
+
+/* Blocking reads and streams are answered late by their nature. */
+static bool
+will_block(const struct request *r)
+{
+	return params_get(&r->params, "index") != NULL ||
+	    params_get(&r->params, "hash") != NULL ||
+	    (r->route->flags & R_STREAMED) != 0;
+}
+
+/*
+ * Most answers come within a turn or two.  To suspend takes the connection out
+ * of the library's epoll set, to resume puts it back and has it read in vain:
+ * most of what a small answer costs.  So the request is pending first.
+ */
+void
+request_wait(struct request *r)
+{
+	struct listener	*l = r->listener;
+
+	if (!r->pending && !will_block(r) && l->npending < PENDING_MAX) {
+		r->pending = true;
+		l->npending++;
+	}
+	if (!r->pending || ++r->rounds > PENDING_ROUNDS) {
+		request_wait_end(r);
+		suspend(r);
+	}
+}
+
+void
+request_answered(struct request *r, unsigned status)
+{
+	struct conn	*c;
+
+	r->status = status;
+	r->apid->hooks->answered(r);
+	r->answered = true;
+	if (r->suspended) {
+		r->suspended = false;
+		if ((c = conn_of(r->conn)) != NULL)
+			conn_watch_stop(c);
+		MHD_resume_connection(r->conn);
+	} else if (!r->pending)
+		return;		/* on_access() goes on, and sees the answer */
+	request_wait_end(r);
+	r->listener->kick = true;
+}
+
+void
+request_hold(struct request *r)
+{
+	if (r->held)
+		return;
+	r->held = true;
+	MHD_suspend_connection(r->conn);
+}
+
+void
+request_more(struct request *r)
+{
+	if (!r->held)
+		return;
+	r->held = false;
+	MHD_resume_connection(r->conn);
+	/* A kick could be lost: run_kicked() may have led here, and comes once
+	 * in a turn. */
+	ev_timer_set(r->listener->timer, 0);
+}

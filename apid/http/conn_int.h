@@ -1,0 +1,67 @@
+/*
+ * Client connections and waiting requests.  Private to apid/http.
+ *
+ * conn.c enforces the timeouts and the connection limit per address, and
+ * suspends requests whose response is not ready.
+ */
+#ifndef APID_HTTP_CONN_INT_H
+#define APID_HTTP_CONN_INT_H
+
+#include <bsd/sys/queue.h>
+#include <microhttpd.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "apid/http/request.h"
+#include "apid/http/server.h"
+#include "common/net/conn_limit.h"
+
+struct conn {
+	struct apid		*apid;
+	int			 fd;
+	struct request		*r;		/* current request, or NULL */
+	const char		*uri_end;	/* of the arriving request */
+	struct peer		*peer;		/* NULL on the Unix socket */
+	bool			 gone;		/* conn_cut() was called */
+
+	bool			 waiting;	/* for a complete request */
+	uint64_t		 since_ms;
+	TAILQ_ENTRY(conn)	 entry;
+
+	struct ev_timer		*excess;	/* set if over the limit */
+	TAILQ_ENTRY(conn)	 excess_entry;
+
+	bool			 quiet;		/* idle, and not watched yet */
+	uint64_t		 quiet_ms;
+	TAILQ_ENTRY(conn)	 quiet_entry;
+	struct ev_io		*watch;		/* detects a hang-up */
+};
+
+/* The state of server.c and conn.c.  Each queue has its oldest entry first. */
+struct http_server {
+	SLIST_HEAD(, listener)	 listeners;
+	struct peers		*peers;		/* connections per address */
+	TAILQ_HEAD(, conn)	 waiting, excess, quiet;
+	struct ev_timer		*waiting_timer, *quiet_timer;
+	size_t			 bodies;	/* bytes of request bodies */
+};
+
+/* libmicrohttpd's callback for new and closed connections; arg: a listener. */
+void conn_notify(void *arg, struct MHD_Connection *, void **ctx,
+    enum MHD_ConnectionNotificationCode);
+/* Returns our state for the library's connection, or NULL. */
+struct conn *conn_of(struct MHD_Connection *);
+/* Starts and stops the time limit for receiving a complete request. */
+void conn_await_request(struct conn *);
+void conn_request_came(struct conn *);
+/* Shuts the socket down.  The library frees the request later. */
+void conn_cut(struct conn *);
+
+/* Call this each time the library polls a request that has no response. */
+void request_wait(struct request *);
+/* Takes the request out of its listener's count of pending requests. */
+void request_wait_end(struct request *);
+/* Marks the response as complete, and wakes the connection to send it. */
+void request_answered(struct request *, unsigned status);
+
+#endif

@@ -1,0 +1,218 @@
+/*
+ * The query part of a URL, and its path.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "apid/http/params.h"
+#include "common/base/util.h"
+
+void
+params_add(struct params *p, const char *key, const char *val)
+{
+	struct param	*a;
+
+	if (p->n == PARAMS_MAX)
+		return;
+	a = VEC_ADD(p);
+	a->key = xstrdup(key);
+	a->val = xstrdup(val == NULL ? "" : val);
+}
+
+void
+params_clear(struct params *p)
+{
+	size_t	i;
+
+	for (i = 0; i < p->n; i++) {
+		free(p->item[i].key);
+		free(p->item[i].val);
+	}
+	free(p->item);
+	memset(p, 0, sizeof(*p));
+}
+
+const char *
+params_get(const struct params *p, const char *key)
+{
+	size_t	i;
+
+	for (i = 0; i < p->n; i++)
+		if (strcmp(p->item[i].key, key) == 0)
+			return p->item[i].val;
+	return NULL;
+}
+
+void
+params_all(const struct params *p, const char *key, struct strs *out)
+{
+	size_t	i;
+
+	for (i = 0; i < p->n; i++)
+		if (strcmp(p->item[i].key, key) == 0)
+			strs_add(out, p->item[i].val);
+}
+
+void
+params_write(const struct params *p, struct wbuf *b)
+{
+	size_t	i;
+
+	for (i = 0; i < p->n; i++) {
+		wb_u8(b, i == 0 ? '?' : '&');
+		wb_escaped(b, p->item[i].key, "");
+		if (p->item[i].val[0] == '\0')
+			continue;
+		wb_u8(b, '=');
+		wb_escaped(b, p->item[i].val, "");
+	}
+}
+
+void
+path_write(const char *path, struct wbuf *b)
+{
+	wb_escaped(b, path, "$&+,/:;=@");
+}
+
+char *
+path_clean(const char *path)
+{
+	struct wbuf	 b;
+	const char	*p = path;
+	char		*clean;
+	size_t		 n;
+	bool		 slash;
+
+	if (*path == '/' && strstr(path, "//") == NULL &&
+	    strstr(path, "/.") == NULL)
+		return NULL;	/* nearly all */
+	wb_init(&b, 0);
+	while (*p != '\0') {
+		while (*p == '/')
+			p++;
+		n = strcspn(p, "/");
+		if (n == 0 || (n == 1 && p[0] == '.'))
+			;
+		else if (n == 2 && p[0] == '.' && p[1] == '.') {
+			while (b.len > 0 && b.p[--b.len] != '/')
+				;
+		} else {
+			wb_u8(&b, '/');
+			wb_bytes(&b, p, n);
+		}
+		p += n;
+	}
+	slash = p > path && p[-1] == '/';
+	if (b.len == 0 || slash)
+		wb_u8(&b, '/');
+	clean = wb_detach_str(&b);
+	if (strcmp(clean, path) == 0) {
+		free(clean);
+		return NULL;
+	}
+	return clean;
+}
+
+/* The key in a path, however many slashes are before it; NULL: none. */
+static const char *
+path_key(const char *path)
+{
+	static const char *const	part[] = { "v1", "kv" };
+	size_t				i, n;
+
+	for (i = 0; i < NELEM(part); i++) {
+		path += strspn(path, "/");
+		n = strlen(part[i]);
+		if (strncmp(path, part[i], n) != 0 || path[n] != '/')
+			return NULL;
+		path += n;
+	}
+	return path + strspn(path, "/");
+}
+
+char *
+path_settle(const char *path, bool writes)
+{
+	const char	*key = path_key(path);
+	char		*settled = NULL;
+
+	if (key == NULL)
+		settled = writes ? path_clean(path) : NULL;
+	else if (strncmp(path, PATH_KV, strlen(PATH_KV)) != 0 ||
+	    key != path + strlen(PATH_KV))
+		xasprintf(&settled, PATH_KV "%s", key);
+	return settled != NULL ? settled : xstrdup(path);
+}
+
+/*
+ * Does a character show when it is printed?  Go's answer: not control
+ * characters, nor other spaces than " ", nor marks of format.
+ */
+static bool
+shows(unsigned long c)
+{
+	static const struct { unsigned long from, to; } hidden[] = {
+		{ 0x00, 0x1f }, { 0x7f, 0xa0 }, { 0xad, 0xad },
+		{ 0x600, 0x605 }, { 0x61c, 0x61c }, { 0x1680, 0x1680 },
+		{ 0x180e, 0x180e }, { 0x2000, 0x200f }, { 0x2028, 0x202f },
+		{ 0x205f, 0x206f }, { 0x3000, 0x3000 }, { 0xd800, 0xf8ff },
+		{ 0xfeff, 0xfeff }, { 0xfff0, 0xfffb }, { 0xe0000, 0x10ffff }
+	};
+	size_t	i;
+
+	for (i = 0; i < NELEM(hidden); i++)
+		if (c >= hidden[i].from && c <= hidden[i].to)
+			return false;
+	return true;
+}
+
+bool
+path_printable(const char *path)
+{
+	const unsigned char	*p = (const unsigned char *)path;
+	unsigned long		 c;
+	size_t			 n, i;
+
+	while (*p != '\0') {
+		if (*p >= ' ' && *p < 0x7f) {
+			p++;
+			continue;
+		}
+		n = *p < 0x80 ? 1 : *p < 0xe0 ? 2 : *p < 0xf0 ? 3 : 4;
+		c = n == 1 ? *p : *p & (0x7fu >> n);
+		for (i = 1; i < n && (p[i] & 0xc0) == 0x80; i++)
+			c = c << 6 | (p[i] & 0x3f);
+		if (i < n || *p == 0xff) {
+			p++;		/* it stands for U+FFFD, which shows */
+			continue;
+		}
+		if (!shows(c))
+			return false;
+		p += n;
+	}
+	return true;
+}
+
+int
+bool_parse(const char *s, bool *out)
+{
+	static const char *const yes[] = {
+		"1", "t", "T", "TRUE", "true", "True"
+	};
+	static const char *const no[] = {
+		"0", "f", "F", "FALSE", "false", "False"
+	};
+	size_t	i;
+
+	for (i = 0; i < NELEM(yes); i++) {
+		if (strcmp(s, yes[i]) == 0) {
+			*out = true;
+			return 0;
+		}
+		if (strcmp(s, no[i]) == 0) {
+			*out = false;
+			return 0;
+		}
+	}
+	return -1;
+}

@@ -1,0 +1,231 @@
+/*
+ * Who sent a request: an address, the process behind the Unix socket, or the
+ * page that a browser shows.
+ */
+#include <bsd/string.h>
+#include <netinet/in.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/socket.h>
+
+#include "apid/http/caller.h"
+#include "apid/http/conn_int.h"
+#include "apid/http/csrf.h"
+#include "apid/http/peer.h"
+#include "apid/http/reply.h"
+#include "apid/http/server.h"
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+
+bool
+client_addr(const struct request *r, struct sockaddr_storage *ss)
+{
+	const union MHD_ConnectionInfo	*info;
+
+	if (r->listener->kind == SOCK_HTTP_UNIX)
+		return false;
+	info = MHD_get_connection_info(r->conn,
+	    MHD_CONNECTION_INFO_CLIENT_ADDRESS);
+	if (info == NULL || info->client_addr == NULL)
+		return false;
+	memset(ss, 0, sizeof(*ss));
+	memcpy(ss, info->client_addr, info->client_addr->sa_family == AF_INET6
+	    ? sizeof(struct sockaddr_in6) : sizeof(struct sockaddr_in));
+	return true;
+}
+
+/* The process that has connected to the Unix socket.  False: nobody knows. */
+static bool
+client_process(const struct request *r, struct ucred *peer)
+{
+	const union MHD_ConnectionInfo	*info;
+	socklen_t			 n = sizeof(*peer);
+
+	info = MHD_get_connection_info(r->conn,
+	    MHD_CONNECTION_INFO_CONNECTION_FD);
+	return info != NULL && getsockopt(info->connect_fd, SOL_SOCKET,
+	    SO_PEERCRED, peer, &n) == 0;
+}
+
+const char *
+client_text(const struct request *r, char *buf, size_t len)
+{
+	struct sockaddr_storage	 ss;
+	struct ucred		 peer;
+	char			 text[ADDR_TEXT_MAX];
+
+	if (client_addr(r, &ss)) {
+		(void)snprintf(buf, len, "%s", addr_text(&ss, text,
+		    sizeof(text)));
+		return buf;
+	}
+	if (client_process(r, &peer))
+		(void)snprintf(buf, len, "user %u, process %d",
+		    (unsigned)peer.uid, (int)peer.pid);
+	else
+		strlcpy(buf, "an unknown client", len);
+	return buf;
+}
+
+bool
+client_is_near(const struct request *r)
+{
+	struct sockaddr_storage	 ss;
+	uint8_t			 ip[16];
+
+	return !client_addr(r, &ss) ||
+	    ip_is_loopback(ip, addr_to_bytes(&ss, ip));
+}
+
+/* This host's own users may cause as many lines as they like. */
+void
+client_log(const struct request *r, const char *fmt, ...)
+{
+	const struct conn	*c = conn_of(r->conn);
+	char			 who[CLIENT_TEXT_MAX], *text;
+	uint64_t		 hidden = 0;
+	va_list			 ap;
+
+	if (c != NULL && c->peer != NULL && !client_is_near(r) &&
+	    !peer_take_line(c->peer, ev_now(r->apid->ev), &hidden))
+		return;
+	va_start(ap, fmt);
+	xvasprintf(&text, fmt, ap);
+	va_end(ap);
+	(void)client_text(r, who, sizeof(who));
+	if (hidden > 0)
+		log_info("%s, requested by %s (%llu earlier messages about "
+		    "this client were suppressed)",
+		    text, who, (unsigned long long)hidden);
+	else
+		log_info("%s, requested by %s", text, who);
+	free(text);
+}
+
+static const char *
+field(const struct request *r, const char *name)
+{
+	return MHD_lookup_connection_value(r->conn, MHD_HEADER_KIND, name);
+}
+
+/* Whose pages the configuration lets in: Access-Control-Allow-Origin. */
+static const char *
+open_to(const struct conf_http *h)
+{
+	const struct strmap	*m = &h->response_headers;
+	size_t			 i;
+
+	for (i = 0; i < m->n; i++)
+		if (strcasecmp(m->item[i].key, "Access-Control-Allow-Origin")
+		    == 0)
+			return m->item[i].val;
+	return NULL;
+}
+
+static struct browser_head
+head_of(const struct request *r)
+{
+	return (struct browser_head){
+		.host = field(r, "Host"),
+		.origin = field(r, "Origin"),
+		.site = field(r, "Sec-Fetch-Site"),
+		.mode = field(r, "Sec-Fetch-Mode"),
+		.language = field(r, "Accept-Language"),
+		.connection = field(r, "Connection"),
+		.via = field(r, "Via"),
+		.forwarded_host = field(r, "X-Forwarded-Host")
+	};
+}
+
+/* Does the process that connected say that it passes on what others ask? */
+static bool
+is_passed_on(const struct request *r, const struct browser_head *head)
+{
+	return head->via != NULL || head->forwarded_host != NULL ||
+	    field(r, "Forwarded") != NULL ||
+	    field(r, "X-Forwarded-For") != NULL;
+}
+
+static bool
+is_listed_user(const struct strs *users, uid_t uid)
+{
+	char	text[24];
+	size_t	i;
+
+	(void)snprintf(text, sizeof(text), "%u", (unsigned)uid);
+	for (i = 0; i < users->n; i++)
+		if (strcmp(users->item[i], text) == 0)
+			return true;
+	return false;
+}
+
+/*
+ * Who can read this node's files has all its secrets, so a token would protect
+ * nothing from him.  But a page in his browser is not himself, nor are the
+ * clients of his proxy.
+ */
+bool
+client_is_admin(const struct request *r)
+{
+	const struct browser_head	 head = head_of(r);
+	struct ucred			 peer;
+
+	return r->listener->kind == SOCK_HTTP_UNIX && !browser_sent(&head) &&
+	    !is_passed_on(r, &head) && client_process(r, &peer) &&
+	    (peer.uid == 0 || is_listed_user(&r->apid->http.admins, peer.uid));
+}
+
+void
+client_identify(struct request *r)
+{
+	struct ucred	 peer;
+
+	asker_read(&r->asker, params_get(&r->params, "token"),
+	    field(r, "X-Consul-Token"), field(r, "Authorization"));
+	r->asker.admin = r->apid->http.acl && r->asker.token == NULL &&
+	    client_is_admin(r);
+	if (r->method != M_GET && r->listener->kind == SOCK_HTTP_UNIX &&
+	    client_process(r, &peer))
+		xasprintf(&r->asker.user, "user %u", (unsigned)peer.uid);
+}
+
+bool
+refuse_foreign_page(struct request *r)
+{
+	const struct apid		*a = r->apid;
+	const struct browser_head	 head = head_of(r);
+	const struct browser_names	 names = {
+		.domain = a->agent.domain,
+		.alt_domain = a->agent.alt_domain,
+		.node = a->agent.node_name,
+		.own = &a->own_names,
+		.listed = &a->http.browser_hosts,
+		.open_to = open_to(&a->http)
+	};
+	bool	writes = r->method != M_GET &&
+		    strcmp(r->method_text, "HEAD") != 0 &&
+		    strcmp(r->method_text, "OPTIONS") != 0;
+
+	switch (browser_judge(&head, &names, writes)) {
+	case BROWSER_FINE:
+		return false;
+	case BROWSER_PAGE:
+		reply_text(r, 403, "Refused: this request came from a page on "
+		    "another site (%s). To allow that site, add its host name "
+		    "to http_config.browser_hosts. If you use a proxy, "
+		    "configure it to pass the Host header.",
+		    str_or(head.origin, "unknown"));
+		return true;
+	case BROWSER_HOST:
+		reply_text(r, 403, "Refused: this agent does not accept "
+		    "browser requests for the host name \"%s\". Use its IP "
+		    "address, or add the name to http_config.browser_hosts.",
+		    head.host);
+		return true;
+	}
+	return false;
+}

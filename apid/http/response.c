@@ -1,0 +1,273 @@
+/*
+ * Answers as the HTTP library takes them.  A request has an answer of its own,
+ * one that it shares with others (struct response), or one that streams.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#include "apid/http/conn_int.h"
+#include "apid/http/peer.h"
+#include "apid/http/reply.h"
+#include "apid/http/request.h"
+#include "apid/http/response.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+
+#define GIVE_BYTES	32768	/* of a streamed answer at once */
+#define BRIEF_MAX	16
+#define TEXT_MIN	16384	/* smaller texts are not counted */
+#define TEXTS_MAX	(256u << 20)	/* bytes that clients have not read */
+
+/* The last short answer to a write. */
+struct brief {
+	struct response		*answer;	/* or NULL */
+	const char		*type;
+	struct wbuf		 headers;
+	bool			 routed;
+};
+
+struct responses {
+	size_t			 texts;		/* see response_unread() */
+	TAILQ_HEAD(, request)	 giving;	/* unread ones, oldest first */
+	struct brief		 brief;
+};
+
+struct responses *
+responses_new(void)
+{
+	struct responses	*s = xcalloc(1, sizeof(*s));
+
+	TAILQ_INIT(&s->giving);
+	return s;
+}
+
+size_t
+response_unread(const struct apid *a)
+{
+	return a->responses->texts;
+}
+
+void
+response_unref(struct apid *a, struct response *s)
+{
+	if (s == NULL || --s->refs > 0)
+		return;
+	if (s->len >= RESPONSE_LARGE)
+		child_give_back(a->child);
+	a->responses->texts -= s->len;
+	MHD_destroy_response(s->resp);
+	a->hooks->drained(a);
+}
+
+/* The library has sent it to all, and nobody has a reference. */
+static void
+on_sent(void *arg)
+{
+	struct response	*s = arg;
+
+	s->apid->hooks->recycle(s->apid, s->text, s->cap);
+	free(s);
+}
+
+/* The library wants more of an answer that streams. */
+static ssize_t
+on_give(void *arg, uint64_t at, char *buf, size_t max)
+{
+	struct request	*r = arg;
+	ssize_t		 n = r->give(r, buf, max);
+
+	(void)at;
+	if (n == 0)
+		request_hold(r);
+	return n == -1 ? MHD_CONTENT_READER_END_OF_STREAM :
+	    n == -2 ? MHD_CONTENT_READER_END_WITH_ERROR : n;
+}
+
+static void
+put_headers(const struct request *r, struct MHD_Response *resp)
+{
+	const struct strmap	*extra = &r->apid->http.response_headers;
+	const char		*name, *value;
+	size_t			 i, at = 0;
+
+	if (r->type != NULL)
+		MHD_add_response_header(resp, "Content-Type", r->type);
+	while (next_header(&r->headers, &at, &name, &value))
+		MHD_add_response_header(resp, name, value);
+	/* As in Consul, these headers are not on a 404 for an unknown path. */
+	for (i = 0; r->route != NULL && i < extra->n; i++)
+		MHD_add_response_header(resp, extra->item[i].key,
+		    extra->item[i].val);
+	if (r->route != NULL && r->apid->agent.translate_wan)
+		MHD_add_response_header(resp, "X-Consul-Translate-Addresses",
+		    "true");
+}
+
+/* The text is not copied: r owns it, and outlives the answer. */
+static struct MHD_Response *
+response_of(struct request *r)
+{
+	struct MHD_Response	*resp;
+
+	resp = r->give != NULL ? MHD_create_response_from_callback(
+	    MHD_SIZE_UNKNOWN, GIVE_BYTES, on_give, r, NULL) :
+	    MHD_create_response_from_buffer(r->answer.len, r->answer.p,
+	    MHD_RESPMEM_PERSISTENT);
+	if (resp != NULL)
+		put_headers(r, resp);
+	return resp;
+}
+
+struct response *
+response_share(struct request *r)
+{
+	struct response	*s = xcalloc(1, sizeof(*s));
+
+	s->apid = r->apid;
+	s->len = r->answer.len;
+	s->cap = r->answer.cap;
+	s->text = r->answer.p;
+	s->resp = MHD_create_response_from_buffer_with_free_callback_cls(s->len,
+	    s->text, on_sent, s);
+	if (s->resp == NULL) {
+		free(s);
+		return NULL;
+	}
+	wb_init(&r->answer, 0);
+	put_headers(r, s->resp);
+	r->apid->responses->texts += s->len;
+	s->refs = 1;
+	r->response = s;
+	return s;
+}
+
+static bool
+is_brief(const struct request *r, const struct brief *b)
+{
+	return b->answer != NULL && b->type == r->type &&
+	    b->routed == (r->route != NULL) &&
+	    b->answer->len == r->answer.len &&
+	    memcmp(b->answer->text, r->answer.p, r->answer.len) == 0 &&
+	    b->headers.len == r->headers.len &&
+	    (r->headers.len == 0 ||
+	    memcmp(b->headers.p, r->headers.p, r->headers.len) == 0);
+}
+
+/*
+ * Most writes have the same answer, "true".  It is made once and given again
+ * until one has another.
+ */
+static void
+share_brief(struct request *r)
+{
+	struct brief	*b = &r->apid->responses->brief;
+
+	if (is_brief(r, b)) {
+		r->response = b->answer;
+		b->answer->refs++;
+		return;
+	}
+	response_forget_brief(r->apid);
+	if (response_share(r) == NULL)
+		return;
+	b->answer = r->response;
+	b->answer->refs++;
+	b->type = r->type;
+	b->routed = r->route != NULL;
+	wb_bytes(&b->headers, r->headers.p, r->headers.len);
+}
+
+void
+response_forget_brief(struct apid *a)
+{
+	response_unref(a, a->responses->brief.answer);
+	wb_free(&a->responses->brief.headers);
+	a->responses->brief.answer = NULL;
+}
+
+/* Cuts off the oldest, of r's own address or of any; *freed has what will be. */
+static void
+cut_answers(struct apid *a, const struct request *r, bool own, size_t *freed)
+{
+	const struct conn	*mine = conn_of(r->conn);
+	struct conn		*c;
+	struct request		*o;
+
+	TAILQ_FOREACH(o, &a->responses->giving, giving_entry) {
+		if (a->responses->texts - *freed <= TEXTS_MAX)
+			break;
+		if (o == r || (c = conn_of(o->conn)) == NULL || c->gone ||
+		    (own && (mine == NULL || c->peer != mine->peer)))
+			continue;
+		if (o->response == NULL)
+			*freed += o->answer.len;
+		else if (o->response->refs == 1)
+			*freed += o->response->len;
+		client_log(o, "%s: closed the connection because unread "
+		    "responses use too much memory", o->path);
+		conn_cut(c);
+	}
+}
+
+/*
+ * Too much memory is in answers that clients do not read.  The library completes
+ * the requests of those that are cut off, which frees the texts.
+ */
+static void
+make_room(struct apid *a, const struct request *r)
+{
+	size_t	freed = 0;
+
+	cut_answers(a, r, true, &freed);
+	cut_answers(a, r, false, &freed);
+}
+
+/* Counts the text of r's answer until response_given(). */
+static void
+response_giving(struct request *r)
+{
+	struct apid	*a = r->apid;
+
+	if (r->give != NULL || TEXT_MIN > (r->response != NULL ?
+	    r->response->len : r->answer.len))
+		return;
+	r->is_giving = true;
+	TAILQ_INSERT_TAIL(&a->responses->giving, r, giving_entry);
+	if (r->response == NULL)
+		a->responses->texts += r->answer.len;
+	if (a->responses->texts > TEXTS_MAX)
+		make_room(a, r);
+}
+
+void
+response_given(struct request *r)
+{
+	if (!r->is_giving)
+		return;
+	r->is_giving = false;
+	TAILQ_REMOVE(&r->apid->responses->giving, r, giving_entry);
+	if (r->response == NULL)
+		r->apid->responses->texts -= r->answer.len;
+	r->apid->hooks->drained(r->apid);
+}
+
+enum MHD_Result
+response_queue(struct request *r)
+{
+	struct MHD_Response	*resp;
+	enum MHD_Result		 rc;
+
+	r->queued = true;
+	if (r->method != M_GET && r->response == NULL && r->give == NULL &&
+	    r->answer.len > 0 && r->answer.len <= BRIEF_MAX)
+		share_brief(r);
+	response_giving(r);
+	if (r->response != NULL)
+		return MHD_queue_response(r->conn, r->status, r->response->resp);
+	if ((resp = response_of(r)) == NULL)
+		return MHD_NO;
+	rc = MHD_queue_response(r->conn, r->status, resp);
+	MHD_destroy_response(resp);
+	return rc;
+}

@@ -1,0 +1,49 @@
+/*
+ * Responses as libmicrohttpd sends them, and the memory that they use.
+ *
+ * Handlers use reply.h instead.  This module queues a finished response, lets
+ * several requests share one, and disconnects the slowest clients when unread
+ * responses take too much memory.
+ */
+#ifndef APID_HTTP_RESPONSE_H
+#define APID_HTTP_RESPONSE_H
+
+#include <microhttpd.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "apid/http/request.h"
+
+/* After freeing a body of this many bytes, apid returns memory to the OS. */
+#define RESPONSE_LARGE (1u << 20)
+
+/* An immutable, reference-counted response: headers and body. */
+struct response {
+	struct apid		*apid;
+	struct MHD_Response	*resp;
+	uint8_t			*text;		/* the body */
+	size_t			 len, cap;
+	unsigned		 refs;		/* increment it to share */
+};
+
+/* Returns the state for apid->responses, which the caller owns. */
+struct responses *responses_new(void);
+
+/* Passes the response of an answered request to the library. */
+enum MHD_Result response_queue(struct request *);
+/* The library has sent the response or given up, so it is no longer unread. */
+void response_given(struct request *);
+/* Returns the bytes in shared responses and in large unread ones. */
+size_t response_unread(const struct apid *);
+
+/*
+ * Moves the request's finished response into a struct response and returns it.
+ * The request owns the only reference.  Returns NULL if memory is short.
+ */
+struct response *response_share(struct request *);
+/* Drops a reference.  NULL is allowed. */
+void response_unref(struct apid *, struct response *);
+/* Drops the cached response to writes, whose headers a reload may change. */
+void response_forget_brief(struct apid *);
+
+#endif

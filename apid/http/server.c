@@ -1,0 +1,605 @@
+/*
+ * The HTTP library on our loop.  Each listening socket has a daemon of the
+ * library, with an epoll descriptor of its own that the loop watches.  This
+ * file owns the listeners and reads requests; conn.c has them wait for their
+ * answers; what a request means is in routes.c and v1/.
+ *
+ * The library calls on_access() several times for each request:
+ *
+ *	with the headers	request_new()
+ *	with parts of the body	take_body()
+ *	at its end		dispatch(): the request is answered, or waits
+ *				until a daemon of the suite answers
+ *	again			the answer is given to the library, or the
+ *				request goes on waiting
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "apid/http/caller.h"
+#include "apid/http/conn_int.h"
+#include "apid/http/header_check.h"
+#include "apid/http/peer.h"
+#include "apid/http/reply.h"
+#include "apid/http/request.h"
+#include "apid/http/response.h"
+#include "apid/http/route.h"
+#include "apid/http/server.h"
+#include "apid/http/tls.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+
+#define IDLE_TIMEOUT_S	120	/* of a connection between requests */
+#define CONNECTIONS_MAX	16000	/* below the limit of descriptors */
+#define PENDING_MS	1	/* between two looks for a pending answer */
+#define RUNS_PER_TURN	8	/* so that clients do not hold up answers */
+#define BODIES_MAX	(128u << 20)	/* bytes of all requests' bodies */
+#define DROPPED_MAX	(256u << 20)	/* of one that is refused */
+
+static void
+listener_free(struct listener *l)
+{
+	ev_io_free(l->io);
+	ev_timer_free(l->timer);
+	free(l);
+}
+
+/* Has the last client of a listener that was replaced gone? */
+static bool
+is_done(const struct listener *l)
+{
+	const union MHD_DaemonInfo	*info;
+
+	info = MHD_get_daemon_info(l->mhd, MHD_DAEMON_INFO_CURRENT_CONNECTIONS);
+	return l->closing && info != NULL && info->num_connections == 0;
+}
+
+/*
+ * To the library a pending request is something to do at once, so it would be
+ * run again and again here: instead it runs when an answer is there, or soon.
+ */
+static void
+listener_run(struct listener *l)
+{
+	MHD_UNSIGNED_LONG_LONG	ms;
+	int			i = 0;
+
+	l->kick = false;
+	do
+		MHD_run(l->mhd);
+	while (l->npending == 0 && ++i < RUNS_PER_TURN &&
+	    MHD_get_timeout(l->mhd, &ms) == MHD_YES && ms == 0);
+	if (l->npending > 0)
+		ev_timer_set(l->timer, PENDING_MS);
+	else if (MHD_get_timeout(l->mhd, &ms) == MHD_YES)
+		ev_timer_set(l->timer, ms);
+	else
+		ev_timer_stop(l->timer);
+}
+
+static void
+on_epoll(struct ev_io *io, int fd, int events, void *arg)
+{
+	(void)io;
+	(void)fd;
+	(void)events;
+	listener_run(arg);
+}
+
+/*
+ * The listener runs at the end of the turn and not here: it may set its timer
+ * to now, and libuv runs timers that are due before anything else, so for ever.
+ */
+static void
+on_timer(void *arg)
+{
+	struct listener	*l = arg;
+
+	l->kick = true;
+}
+
+/* Runs, after a turn of the loop, the listeners with news for clients. */
+static void
+run_kicked(void *arg)
+{
+	struct apid	*a = arg;
+	struct listener	*l, *next;
+
+	SLIST_FOREACH_SAFE(l, &a->server->listeners, entry, next) {
+		if (l->kick)
+			listener_run(l);
+		if (is_done(l)) {
+			SLIST_REMOVE(&a->server->listeners, l, listener, entry);
+			MHD_stop_daemon(l->mhd);
+			listener_free(l);
+		}
+	}
+}
+
+/* ---- requests ---- */
+
+static enum MHD_Result
+on_query(void *arg, enum MHD_ValueKind kind, const char *key, const char *val)
+{
+	struct request	*r = arg;
+
+	(void)kind;
+	params_add(&r->params, key, val);
+	return MHD_YES;
+}
+
+/* The configuration may allow longer values of keys, or transactions. */
+static size_t
+body_max(const struct conf_http *h)
+{
+	uint64_t	max = BODY_MAX_BYTES;
+
+	if (h->kv_max_value_size > max)
+		max = h->kv_max_value_size;
+	if (h->txn_max_req_len > max)
+		max = h->txn_max_req_len;
+	return max;
+}
+
+static struct request *
+request_new(struct listener *l, struct MHD_Connection *conn, const char *url,
+    const char *method)
+{
+	struct request	*r = xcalloc(1, sizeof(*r));
+
+	r->apid = l->apid;
+	r->listener = l;
+	r->conn = conn;
+	r->method_text = xstrdup(method);
+	r->method = strcmp(method, "GET") == 0 ? M_GET :
+	    strcmp(method, "PUT") == 0 ? M_PUT :
+	    strcmp(method, "DELETE") == 0 ? M_DELETE :
+	    strcmp(method, "POST") == 0 ? M_POST : M_OTHER;
+	r->path = path_settle(head_path(url),
+	    (r->method & (M_PUT | M_DELETE | M_POST)) != 0);
+	wb_init(&r->body, body_max(&l->apid->http));
+	wb_init(&r->answer, 0);
+	wb_init(&r->headers, 0);
+	MHD_get_connection_values(conn, MHD_GET_ARGUMENT_KIND, on_query, r);
+	return r;
+}
+
+static void
+forget_body(struct request *r)
+{
+	r->apid->server->bodies -= r->kept;
+	r->kept = 0;
+	wb_free(&r->body);
+}
+
+static void
+request_free(struct request *r)
+{
+	request_wait_end(r);
+	request_cancel(r);
+	if (r->state_free != NULL)
+		r->state_free(r->state);
+	response_given(r);
+	response_unref(r->apid, r->response);
+	params_clear(&r->params);
+	asker_clear(&r->asker);
+	if (r->answer.len >= RESPONSE_LARGE)
+		child_give_back(r->apid->child);
+	forget_body(r);
+	wb_free(&r->answer);
+	wb_free(&r->headers);
+	wb_free(&r->plain);
+	free(r->rows.item);
+	free(r->path);
+	free(r->method_text);
+	free(r);
+}
+
+static void
+too_large(struct request *r)
+{
+	reply_text(r, 413, "Request body too large, max size: %zu bytes",
+	    body_max(&r->apid->http));
+}
+
+/* How long its header says that the body will be; 0: it does not say. */
+static unsigned long long
+length_said(const struct request *r)
+{
+	const char	*text = MHD_lookup_connection_value(r->conn,
+			    MHD_HEADER_KIND, MHD_HTTP_HEADER_CONTENT_LENGTH);
+
+	return text == NULL ? 0 : strtoull(text, NULL, 10);
+}
+
+/*
+ * Is the body not worth reading?  Who gets an answer while he is sending loses it
+ * as a rule: what is left unread resets the connection.  So all of a body is read
+ * that is too large but not absurd, unless the client waits for leave to send it.
+ */
+static bool
+may_cut(const struct request *r, unsigned long long length)
+{
+	const char	*text = MHD_lookup_connection_value(r->conn,
+			    MHD_HEADER_KIND, MHD_HTTP_HEADER_EXPECT);
+
+	return length > DROPPED_MAX ||
+	    (text != NULL && strcasecmp(text, "100-continue") == 0);
+}
+
+/* Cuts off requests that began first, of r's own address or of any. */
+static void
+cut_bodies(struct apid *a, const struct request *r, bool own)
+{
+	const struct conn	*mine = conn_of(r->conn);
+	struct conn		*c, *next;
+
+	TAILQ_FOREACH_SAFE(c, &a->server->waiting, entry, next) {
+		if (a->server->bodies <= BODIES_MAX)
+			break;
+		if (c->r == NULL || c->r == r || c->r->kept == 0 ||
+		    (own && (mine == NULL || c->peer != mine->peer)))
+			continue;
+		client_log(c->r, "closed the connection because incomplete "
+		    "request bodies use too much memory (%zu bytes received)",
+		    c->r->kept);
+		a->server->bodies -= c->r->kept;
+		c->r->kept = 0;
+		conn_cut(c);
+	}
+}
+
+/*
+ * Many unfinished bodies can fill the memory, each within its own limit.  The
+ * address that sends more loses its own first.
+ */
+static void
+make_room(struct apid *a, const struct request *r)
+{
+	cut_bodies(a, r, true);
+	cut_bodies(a, r, false);
+}
+
+/*
+ * Collects the body, or hands it to a handler that takes it as it comes.  The
+ * library takes no answer in the middle of a body, and nobody knows when chunks
+ * end, so a client whose chunks become too many is cut off (MHD_NO).
+ */
+static enum MHD_Result
+take_body(struct request *r, const char *data, size_t n)
+{
+	struct conn	*c = conn_of(r->conn);
+	struct apid	*a = r->apid;
+	size_t		 had = r->body.len;
+
+	if (c != NULL && c->gone)
+		return MHD_NO;
+	if (r->begun) {
+		if (r->take != NULL && !r->answered)
+			r->take(r, data, n);
+		return MHD_YES;
+	}
+	if (r->answered)
+		return MHD_YES;		/* refused: the answer follows it */
+	wb_bytes(&r->body, data, n);
+	r->kept += r->body.len - had;
+	a->server->bodies += r->body.len - had;
+	if (a->server->bodies > BODIES_MAX)
+		make_room(a, r);
+	return r->body.err ? MHD_NO : MHD_YES;
+}
+
+/*
+ * on_uri() returns the address of one of these for a request that is refused;
+ * the library gives it to on_access(), where the struct request will stand
+ * later.
+ */
+static char	 cut_uri, bad_uri, many_uri;
+
+/*
+ * The library drops oversized queries silently, without an answer; cut it here
+ * to answer 414.
+ */
+static void
+drop_query(const char *uri)
+{
+	char	*query = strchr((char *)(uintptr_t)uri, '?');
+
+	if (query != NULL)
+		query[1] = '\0';
+}
+
+static void *
+on_uri(void *arg, const char *uri, struct MHD_Connection *conn)
+{
+	struct conn	*c = conn_of(conn);
+	size_t		 len;
+
+	(void)arg;
+	switch (head_uri(uri, &len)) {
+	case URI_CUT:
+		return &cut_uri;
+	case URI_BAD:
+		return &bad_uri;
+	case URI_MANY:
+		drop_query(uri);
+		return &many_uri;
+	case URI_GOOD:
+		break;
+	}
+	if (c != NULL)
+		c->uri_end = uri + len;
+	return NULL;
+}
+
+static bool
+is_mark(const void *p)
+{
+	return p == NULL || p == &cut_uri || p == &bad_uri || p == &many_uri;
+}
+
+/*
+ * Replies to a request whose head is refused.  The version stands right behind
+ * the target, unless a NUL has cut that short.
+ */
+static bool
+refuse_head(struct request *r, const void *mark, const char *version)
+{
+	const struct conn	*c = conn_of(r->conn);
+	const char		*text = "400 Bad Request";
+	unsigned		 status = 400;
+
+	if (mark == &cut_uri)
+		text = "%00 in a path or query";
+	else if (mark == &many_uri) {
+		text = "414 URI Too Long: too many parameters";
+		status = 414;
+	} else if (mark == NULL && (c == NULL || c->uri_end + 1 == version))
+		status = head_fault(r->conn, version, &text);
+	if (status == 0)
+		return false;
+	add_header(r, "Connection", "close");
+	reply_text(r, status, "%s", text);
+	return true;
+}
+
+/* Names the node's socket, which takes clients of this host all the same. */
+static void
+socket_header(struct request *r)
+{
+	const union MHD_DaemonInfo	*info;
+	struct listener			*l;
+	struct sockaddr_un		 sun = { 0 };
+	socklen_t			 len = sizeof(sun) - 1;
+
+	SLIST_FOREACH(l, &r->apid->server->listeners, entry)
+		if (l->kind == SOCK_HTTP_UNIX)
+			break;
+	if (l != NULL && (info = MHD_get_daemon_info(l->mhd,
+	    MHD_DAEMON_INFO_LISTEN_FD)) != NULL && getsockname(info->listen_fd,
+	    (struct sockaddr *)&sun, &len) == 0 && sun.sun_path[0] == '/')
+		add_header(r, "X-Disco-Socket", "%s", sun.sun_path);
+}
+
+/* Replies 429 and returns true if the address has too many connections. */
+static bool
+refuse_excess(struct request *r)
+{
+	const struct conn	*c = conn_of(r->conn);
+
+	if (c == NULL || c->excess == NULL)
+		return false;
+	add_header(r, "Connection", "close");
+	if (client_is_near(r))
+		socket_header(r);
+	reply_text(r, 429, "Your address has too many connections to this "
+	    "agent: close some, or raise limits.http_max_conns_per_client");
+	return true;
+}
+
+/* Does the handler take the body as it arrives? */
+static bool
+is_streamed(const struct request *r)
+{
+	const struct route	*t = route_find(r->apid, r->path);
+
+	return t != NULL && (t->flags & R_STREAMED) != 0;
+}
+
+/*
+ * Runs the handler, once the body is there or, where it is streamed, before it
+ * comes.  Free the body after dispatch: the answer may take ten minutes.
+ */
+static void
+begin(struct request *r)
+{
+	struct conn	*c = conn_of(r->conn);
+
+	if (c != NULL)
+		conn_request_came(c);
+	r->apid->hooks->dispatch(r);
+	if (!r->keep_body)
+		forget_body(r);
+}
+
+static enum MHD_Result
+on_access(void *arg, struct MHD_Connection *conn, const char *url,
+    const char *method, const char *version, const char *data, size_t *size,
+    void **con_cls)
+{
+	struct listener	*l = arg;
+	struct request	*r = *con_cls;
+	void		*mark = *con_cls;
+	struct conn	*c;
+	size_t		 n;
+	unsigned long long length;
+
+	if (is_mark(mark)) {
+		/* The setting also binds connections from before a reload. */
+		if (l->kind == SOCK_HTTPS_TCP &&
+		    l->apid->http.tls.verify_incoming &&
+		    !https_client_known(conn))
+			return MHD_NO;
+		*con_cls = r = request_new(l, conn, url, method);
+		if ((c = conn_of(conn)) != NULL)
+			c->r = r;
+		if (refuse_excess(r) || refuse_head(r, mark, version))
+			return response_queue(r);
+		r->begun = is_streamed(r);
+		length = length_said(r);
+		if (r->begun)
+			begin(r);
+		else if (length > body_max(&l->apid->http)) {
+			too_large(r);
+			if (may_cut(r, length))
+				return response_queue(r);
+		}
+		return MHD_YES;
+	}
+	if (*size > 0) {
+		n = *size;
+		*size = 0;
+		return take_body(r, data, n);
+	}
+	if (r->queued)
+		return MHD_YES;
+	if (r->answered)
+		return response_queue(r);
+	if (r->pending)
+		;		/* dispatched before, and not answered yet */
+	else if (!r->begun)
+		begin(r);
+	else if (r->took != NULL)
+		r->took(r);
+	if (r->answered)
+		return response_queue(r);
+	request_wait(r);
+	return MHD_YES;
+}
+
+static void
+on_completed(void *arg, struct MHD_Connection *conn, void **con_cls,
+    enum MHD_RequestTerminationCode code)
+{
+	struct conn	*c = conn_of(conn);
+
+	(void)arg;
+	(void)code;
+	if (!is_mark(*con_cls))
+		request_free(*con_cls);
+	*con_cls = NULL;
+	if (c != NULL) {
+		c->r = NULL;
+		conn_await_request(c);
+	}
+}
+
+static void __attribute__((format(printf, 2, 0)))
+on_library_log(void *arg, const char *fmt, va_list ap)
+{
+	char	line[512];
+
+	(void)arg;
+	if (vsnprintf(line, sizeof(line), fmt, ap) < 0)
+		return;
+	line[strcspn(line, "\n")] = '\0';
+	log_debug("http: %s", line);
+}
+
+struct http_server *
+http_server_new(void)
+{
+	struct http_server	*s = xcalloc(1, sizeof(*s));
+
+	SLIST_INIT(&s->listeners);
+	s->peers = peers_new(0);
+	TAILQ_INIT(&s->waiting);
+	TAILQ_INIT(&s->excess);
+	TAILQ_INIT(&s->quiet);
+	return s;
+}
+
+int
+listener_open(struct apid *a, int fd, enum socket_kind kind)
+{
+	const union MHD_DaemonInfo	*info;
+	struct MHD_OptionItem		 tls[HTTPS_OPTIONS_MAX] = {
+		{ .option = MHD_OPTION_END }
+	};
+	struct listener			*l = xcalloc(1, sizeof(*l));
+	char				*priorities = NULL;
+	unsigned			 flags = MHD_USE_EPOLL | MHD_USE_TURBO |
+	    MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG;
+
+	l->apid = a;
+	l->kind = kind;
+	if (kind == SOCK_HTTPS_TCP) {
+		flags |= MHD_USE_TLS;
+		priorities = https_priorities(&a->http.tls);
+		https_options(&a->http.tls, priorities, tls);
+	}
+	l->mhd = MHD_start_daemon(flags, 0, NULL, NULL, on_access, l,
+	    MHD_OPTION_EXTERNAL_LOGGER, on_library_log, NULL,
+	    MHD_OPTION_LISTEN_SOCKET, fd,
+	    MHD_OPTION_URI_LOG_CALLBACK, on_uri, NULL,
+	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
+	    MHD_OPTION_NOTIFY_CONNECTION, conn_notify, l,
+	    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_TIMEOUT_S,
+	    MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
+	    MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HEAD_MEMORY,
+	    MHD_OPTION_ARRAY, tls,
+	    MHD_OPTION_END);
+	free(priorities);
+	if (l->mhd == NULL || (info = MHD_get_daemon_info(l->mhd,
+	    MHD_DAEMON_INFO_EPOLL_FD)) == NULL) {
+		log_warnx("libmicrohttpd cannot listen on descriptor %d",
+		    fd);
+		if (l->mhd != NULL)
+			MHD_stop_daemon(l->mhd);
+		free(l);
+		return -1;
+	}
+	l->timer = ev_timer_new(a->ev, on_timer, l);
+	l->io = ev_io_new(a->ev, info->epoll_fd, on_epoll, l);
+	ev_io_set(l->io, EV_READ);
+	if (SLIST_EMPTY(&a->server->listeners))
+		ev_after(a->ev, run_kicked, a);
+	SLIST_INSERT_HEAD(&a->server->listeners, l, entry);
+	return 0;
+}
+
+bool
+listeners_renew(struct apid *a)
+{
+	struct listener	*l, *next;
+	int		 fd;
+
+	SLIST_FOREACH_SAFE(l, &a->server->listeners, entry, next) {
+		if (l->closing || l->kind != SOCK_HTTPS_TCP)
+			continue;
+		l->closing = true;
+		fd = MHD_quiesce_daemon(l->mhd);
+		if (fd == -1 || listener_open(a, fd, l->kind) == -1)
+			fatalx("cannot restart HTTPS after the reload");
+	}
+	return !SLIST_EMPTY(&a->server->listeners);
+}
+
+void
+listeners_close(struct apid *a)
+{
+	struct listener	*l;
+
+	while ((l = SLIST_FIRST(&a->server->listeners)) != NULL) {
+		SLIST_REMOVE_HEAD(&a->server->listeners, entry);
+		if (l->kick)
+			listener_run(l);	/* last answers */
+		/* The library must not be stopped while connections are
+		 * suspended: the process ends, and the kernel closes them. */
+		listener_free(l);
+	}
+}

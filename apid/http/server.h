@@ -1,0 +1,44 @@
+/*
+ * The HTTP server: libmicrohttpd on apid's event loop.
+ *
+ * discod opens the listening sockets and passes them to apid.  The server reads
+ * requests from them, enforces the limits on connections and bodies, and passes
+ * each request to the dispatch hook (context.h).  It knows no endpoint.
+ */
+#ifndef APID_HTTP_SERVER_H
+#define APID_HTTP_SERVER_H
+
+#include <bsd/sys/queue.h>
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "apid/http/context.h"
+#include "common/types/msg.h"
+
+/* A listening socket.  Code outside apid/http reads only `kind`. */
+struct listener {
+	SLIST_ENTRY(listener)	 entry;
+	struct apid		*apid;
+	struct MHD_Daemon	*mhd;
+	struct ev_io		*io;		/* on its epoll descriptor */
+	struct ev_timer		*timer;
+	enum socket_kind	 kind;
+	bool			 closing;	/* replaced; has clients left */
+	size_t			 npending;	/* pending requests: conn.c */
+	bool			 kick;		/* run it after this turn */
+};
+
+/* Returns the state for apid->server. */
+struct http_server *http_server_new(void);
+
+/* Serves a listening socket and takes fd.  Logs and returns -1 on failure. */
+int listener_open(struct apid *, int fd, enum socket_kind);
+/*
+ * Replaces the TLS listeners after a reload, so that new connections get the
+ * new certificates.  Returns false if no listener is open yet.
+ */
+bool listeners_renew(struct apid *);
+/* Sends the responses that are ready and stops serving.  Only before exit. */
+void listeners_close(struct apid *);
+
+#endif

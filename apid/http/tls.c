@@ -1,0 +1,151 @@
+/*
+ * HTTPS by the HTTP library and GnuTLS.
+ */
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "apid/http/tls.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
+
+/* By tls_min_version, in GnuTLS's words; 1.0 and 1.1 need asking for. */
+static const struct { const char *min, *priorities; } versions[] = {
+	{ "tls10", "NORMAL:+VERS-TLS1.0:+VERS-TLS1.1" },
+	{ "tls11", "NORMAL:+VERS-TLS1.1" },
+	{ "tls12", "NORMAL:-VERS-ALL:+VERS-TLS1.2:+VERS-TLS1.3" },
+	{ "tls13", "NORMAL:-VERS-ALL:+VERS-TLS1.3" },
+};
+#define PRIORITIES_DEFAULT 2	/* tls12 */
+
+static const char *
+versions_of(const char *min)
+{
+	size_t	i;
+
+	for (i = 0; i < NELEM(versions); i++)
+		if (strcmp(versions[i].min, str_or(min, "")) == 0)
+			return versions[i].priorities;
+	return versions[PRIORITIES_DEFAULT].priorities;
+}
+
+/*
+ * Is this GnuTLS's name of a suite that the RFCs call so?  Theirs have "_WITH",
+ * end in "SHA" where GnuTLS has "SHA1", and name a hash where GnuTLS has none.
+ */
+static bool
+is_suite(const char *ours, const char *rfc, size_t len)
+{
+	char	 name[128], *with;
+	size_t	 n;
+
+	(void)snprintf(name, sizeof(name), "%.*s", (int)len, rfc);
+	if ((with = strstr(name, "_WITH_")) != NULL)
+		memmove(with, with + 5, strlen(with + 5) + 1);
+	n = strlen(name);
+	return strcmp(ours, name) == 0 ||
+	    (strncmp(ours, name, n) == 0 && strcmp(ours + n, "1") == 0) ||
+	    (strncmp(ours, name, strlen(ours)) == 0 &&
+	    strcmp(name + strlen(ours), "_SHA256") == 0);
+}
+
+/*
+ * Allows what a suite consists of; false: GnuTLS has no such suite.  *modern is
+ * set if TLS 1.3 can use it as well.
+ */
+static bool
+allow(struct wbuf *w, const char *rfc, size_t len, bool *modern)
+{
+	gnutls_kx_algorithm_t		 kx;
+	gnutls_cipher_algorithm_t	 cipher;
+	gnutls_mac_algorithm_t		 mac;
+	gnutls_protocol_t		 min;
+	unsigned char			 id[2];
+	const char			*name;
+	size_t				 i;
+
+	for (i = 0; (name = gnutls_cipher_suite_info(i, id, &kx, &cipher, &mac,
+	    &min)) != NULL; i++)
+		if (is_suite(name, rfc, len))
+			break;
+	if (name == NULL)
+		return false;
+	*modern |= mac == GNUTLS_MAC_AEAD;
+	wb_printf(w, ":+%s:+%s:+%s", gnutls_kx_get_name(kx),
+	    gnutls_cipher_get_name(cipher), gnutls_mac_get_name(mac));
+	return true;
+}
+
+char *
+https_priorities(const struct conf_tls *t)
+{
+	const char	*p = str_or(t->ciphers, "");
+	struct wbuf	 w;
+	size_t		 n;
+	bool		 modern = *p == '\0';
+
+	wb_init(&w, 0);
+	wb_str(&w, versions_of(t->min_version));
+	if (*p != '\0')
+		wb_str(&w, ":-KX-ALL:-CIPHER-ALL:-MAC-ALL");
+	for (; *p != '\0'; p += n + (p[n] == ',')) {
+		n = strcspn(p, ",");
+		if (!allow(&w, p, n, &modern))
+			log_warnx("tls_cipher_suites: ignoring %.*s for HTTPS "
+			    "because GnuTLS does not support it", (int)n, p);
+	}
+	/* Else it would be agreed on, and then there is no suite for it. */
+	if (!modern)
+		wb_str(&w, ":-VERS-TLS1.3");
+	if (t->prefer_server)
+		wb_str(&w, ":%SERVER_PRECEDENCE");
+	return wb_detach_str(&w);
+}
+
+static void
+put(struct MHD_OptionItem **o, enum MHD_OPTION option, const char *text)
+{
+	(*o)->option = option;
+	(*o)->value = 0;
+	(*o)->ptr_value = (void *)(uintptr_t)text;
+	(*o)++;
+}
+
+void
+https_options(const struct conf_tls *t, const char *priorities,
+    struct MHD_OptionItem options[HTTPS_OPTIONS_MAX])
+{
+	struct MHD_OptionItem	*o = options;
+
+	put(&o, MHD_OPTION_HTTPS_MEM_CERT, t->cert);
+	put(&o, MHD_OPTION_HTTPS_MEM_KEY, t->key);
+	put(&o, MHD_OPTION_HTTPS_PRIORITIES, priorities);
+	if (t->verify_incoming)
+		put(&o, MHD_OPTION_HTTPS_MEM_TRUST, t->ca);
+	put(&o, MHD_OPTION_END, NULL);
+}
+
+bool
+https_client_known(struct MHD_Connection *conn)
+{
+	gnutls_typed_vdata_st	 purpose = {
+		.type = GNUTLS_DT_KEY_PURPOSE_OID,
+		.data = (unsigned char *)(uintptr_t)GNUTLS_KP_TLS_WWW_CLIENT
+	};
+	const union MHD_ConnectionInfo	*info;
+	unsigned			 status;
+
+	info = MHD_get_connection_info(conn,
+	    MHD_CONNECTION_INFO_GNUTLS_SESSION);
+	if (info == NULL)
+		return false;
+	if (gnutls_certificate_verify_peers(info->tls_session, &purpose, 1,
+	    &status) == GNUTLS_E_SUCCESS && status == 0)
+		return true;
+	/* Without an alert, the client sees only a closed connection. */
+	(void)gnutls_alert_send(info->tls_session, GNUTLS_AL_FATAL,
+	    GNUTLS_A_BAD_CERTIFICATE);
+	return false;
+}

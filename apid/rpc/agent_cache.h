@@ -1,0 +1,38 @@
+/*
+ * The agent cache behind ?cached.
+ *
+ * The first request for a result waits for the servers.  A blocking query then
+ * keeps the entry current, and later requests are served without a call.  Each
+ * token has its own entries.  The cache is created on first use.
+ */
+#ifndef APID_RPC_AGENT_CACHE_H
+#define APID_RPC_AGENT_CACHE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "apid/rpc/call.h"
+
+/*
+ * Like ask_catalogd(), but uses the cache, and may call the callback before it
+ * returns.  The offsets are those of min_query_index and max_query_time in *q;
+ * both fields may be reset to 0.  Set `once` if the method cannot block, and
+ * the entry is then used for one minute.  This uses r->state.
+ */
+void cache_ask(struct request *, const char *method, struct schema *, void *q,
+    size_t index_off, size_t wait_off, bool once, answered_fn *);
+
+/* Uses the cache if options o have ?cached.  q points to a `struct type`. */
+#define ASK_MAYBE_CACHED(r, method, type, q, o, once, fn) do {		\
+	if ((o)->cached) {						\
+		/* Any server will do, and all share one entry. */	\
+		(q)->allow_stale = true;				\
+		(q)->max_stale_duration = 0;				\
+		cache_ask((r), (method), &type##_schema, (q),		\
+		    offsetof(struct type, min_query_index),		\
+		    offsetof(struct type, max_query_time), (once), (fn)); \
+	} else								\
+		ask_catalogd((r), (method), &type##_schema, (q), (fn)); \
+} while (0)
+
+#endif

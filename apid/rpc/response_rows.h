@@ -1,0 +1,31 @@
+/*
+ * Incremental JSON encoding of lists.
+ *
+ * When a few rows of a long list change, the JSON of the other rows is copied
+ * from the previous response in the response cache.
+ */
+#ifndef APID_RPC_RESPONSE_ROWS_H
+#define APID_RPC_RESPONSE_ROWS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "apid/http/request.h"
+#include "common/schema/schema.h"
+
+/*
+ * Returns whether a row belongs in the response.  It must give the same verdict
+ * for the same row and query, and may modify the row only through
+ * translate_addr.h.
+ */
+typedef bool show_fn(const struct request *, void *row);
+
+/*
+ * Replies with the list that is the first field of a result, and with the
+ * headers of a read.  Replies 500 if the result is invalid.
+ */
+void reply_list(struct request *, struct schema *, const uint8_t *body,
+    size_t len, show_fn *);
+
+#endif

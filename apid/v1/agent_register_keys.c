@@ -1,0 +1,395 @@
+/*
+ * Keys of registrations over HTTP, put right for the schema before it decodes
+ * them.
+ */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "apid/v1/agent_register_keys.h"
+#include "common/types/rpc.h"
+#include "common/base/util.h"
+
+/* In whatever case.  Keys are compared with many names: most differ at once. */
+static bool
+is_key(const char *key, const char *name)
+{
+	return ((key[0] ^ name[0]) & ~('a' ^ 'A')) == 0 &&
+	    strcasecmp(key, name) == 0;
+}
+
+static struct json *
+member(const struct json *object, const char *key)
+{
+	struct json	*k = object->type == JSON_OBJECT ? object->child :
+			    NULL;
+
+	while (k != NULL && strcasecmp(k->key, key) != 0)
+		k = k->next;
+	return k;
+}
+
+static bool
+in_files_only(const char *key)
+{
+	static const char *const	 names[] = {
+		"alias_node", "alias_service", "check_id",
+		"failures_before_critical", "failures_before_warning",
+		"grpc_use_tls", "output_max_size", "success_before_passing"
+	};
+	size_t				 i;
+
+	for (i = 0; i < NELEM(names); i++)
+		if (is_key(key, names[i]))
+			return true;
+	return false;
+}
+
+static bool
+is_duration(const char *key)
+{
+	static const char *const	 names[] = {
+		"Interval", "Timeout", "TTL", "DeregisterCriticalServiceAfter",
+		"deregister_critical_service_after"
+	};
+	size_t				 i;
+
+	for (i = 0; i < NELEM(names); i++)
+		if (is_key(key, names[i]))
+			return true;
+	return false;
+}
+
+/*
+ * Makes an integer of any number, and null of anything that is neither number
+ * nor text: Consul takes both as durations of checks.
+ */
+static void
+mend_duration(struct json *k)
+{
+	char	text[32];
+	double	v;
+
+	if (k->type == JSON_NUMBER) {
+		v = strtod(k->str, NULL);
+		if (strspn(k->str, "-0123456789") == strlen(k->str) &&
+		    v > -0x1p63 && v < 0x1p63)
+			return;
+		(void)snprintf(text, sizeof(text), "%lld", v > -0x1p63 &&
+		    v < 0x1p63 ? (long long)v : LLONG_MIN);	/* as in Go */
+		json_set_str(k, text);
+	} else if (k->type != JSON_STRING) {
+		json_free(k->child);
+		k->child = k->last = NULL;
+		k->type = JSON_NULL;
+	}
+}
+
+/* Is this a threshold below 0?  Consul takes it, and it is reached at once. */
+static bool
+is_threshold(const struct json *k)
+{
+	return k->type == JSON_NUMBER && k->str[0] == '-' && k->str[1] != '\0' &&
+	    (strcasecmp(k->key, "SuccessBeforePassing") == 0 ||
+	    strcasecmp(k->key, "FailuresBeforeWarning") == 0 ||
+	    strcasecmp(k->key, "FailuresBeforeCritical") == 0);
+}
+
+/* Is this a token?  A check in a service has none: the service has. */
+static bool
+is_token(const struct json *k)
+{
+	return strcasecmp(k->key, "Token") == 0 &&
+	    (k->type != JSON_STRING || k->len > 0);
+}
+
+static const char *
+check_keys(struct json *check, const char *not_its_id)
+{
+	struct json	*k;
+
+	if (check->type != JSON_OBJECT)
+		return NULL;
+	for (k = check->child; k != NULL; k = k->next) {
+		if (strcasecmp(k->key, not_its_id) == 0 ||
+		    in_files_only(k->key))
+			return k->key;
+		if (is_duration(k->key))
+			mend_duration(k);
+		if (is_threshold(k))
+			k->str[0] = '0', k->str[1] = '\0', k->len = 1;
+		if (strcasecmp(k->key, "script_args") == 0)
+			json_set_key(k, "ScriptArgs");
+	}
+	return NULL;
+}
+
+static void
+drop(struct json *object, const char *in,
+    bool (*is)(const struct json *, const char *))
+{
+	struct json	**at = &object->child, *k;
+
+	if (object->type != JSON_OBJECT)
+		return;
+	object->last = NULL;
+	while ((k = *at) != NULL) {
+		if (is(k, in)) {
+			*at = k->next;
+			k->next = NULL;
+			json_free(k);
+			continue;
+		}
+		object->last = k;
+		at = &k->next;
+	}
+}
+
+/* Fields that Consul sets itself when it exposes checks through a proxy. */
+static bool
+is_proxied(const struct json *k, const char *in)
+{
+	(void)in;
+	return (k->type == JSON_STRING || k->type == JSON_NULL) &&
+	    (strcasecmp(k->key, "ProxyHTTP") == 0 ||
+	    strcasecmp(k->key, "ProxyGRPC") == 0);
+}
+
+const char *
+spelling_check(struct json *check)
+{
+	return check_keys(check, "CheckID");
+}
+
+static const char *
+check_in_service(struct json *check)
+{
+	const struct json	*k;
+
+	if (check->type != JSON_OBJECT)
+		return NULL;
+	drop(check, NULL, is_proxied);
+	for (k = check->child; k != NULL; k = k->next)
+		if (is_token(k))
+			return k->key;
+	return check_keys(check, "ID");
+}
+
+/* A proxy, or one of its upstreams, with the word that only files have. */
+static const char *
+gateway_of(const struct json *proxy)
+{
+	const struct json	*k, *up;
+
+	if (proxy == NULL)
+		return NULL;
+	k = member(proxy, "mesh_gateway");
+	up = member(proxy, "Upstreams");
+	for (up = up != NULL && up->type == JSON_ARRAY ? up->child : NULL;
+	    up != NULL && k == NULL; up = up->next)
+		k = member(up, "mesh_gateway");
+	return k == NULL ? NULL : k->key;
+}
+
+static const char *
+sidecar_gateway(const struct json *connect)
+{
+	const struct json	*s = member(connect, "SidecarService");
+
+	if (s == NULL)
+		s = member(connect, "sidecar_service");
+	return s == NULL ? NULL : gateway_of(member(s, "Proxy"));
+}
+
+const char *
+spelling_service(struct json *service)
+{
+	struct json	*k, *c;
+	const char	*bad = NULL;
+
+	if (service->type != JSON_OBJECT)
+		return NULL;
+	for (k = service->child; k != NULL && bad == NULL; k = k->next) {
+		if (strcasecmp(k->key, "check") == 0)
+			bad = check_in_service(k);
+		if (strcasecmp(k->key, "proxy") == 0)
+			bad = gateway_of(k);
+		if (strcasecmp(k->key, "connect") == 0)
+			bad = sidecar_gateway(k);
+		if (strcasecmp(k->key, "checks") != 0 ||
+		    k->type != JSON_ARRAY)
+			continue;
+		for (c = k->child; c != NULL && bad == NULL; c = c->next)
+			bad = check_in_service(c);
+	}
+	return bad;
+}
+
+/* ---- keys that Consul 1.8 does not know ---- */
+
+/* Does a key of newer versions have the value that is true here anyway? */
+static bool
+means_nothing(const struct json *v)
+{
+	return v->type == JSON_NULL || (v->type == JSON_ARRAY &&
+	    v->child == NULL) || (v->type == JSON_STRING &&
+	    (v->len == 0 || strcasecmp(v->str, "default") == 0));
+}
+
+/* Is this a key that Consul 1.8 does not know, and safe to drop?  in: the key
+ * of the object that has it. */
+static bool
+is_newer(const struct json *k, const char *in)
+{
+	static const struct { const char *key, *in; bool if_empty; } newer[] = {
+		{ "AccessLogs", "Proxy", false },
+		{ "EnvoyExtensions", "Proxy", false },
+		{ "ExposedPort", NULL, false },
+		{ "Locality", NULL, false },
+		{ "LocalServiceSocketPath", "Proxy", false },
+		{ "Mode", "Proxy", false },
+		{ "MutualTLSMode", "Proxy", false },
+		{ "OSService", NULL, true },
+		{ "Partition", NULL, true },
+		{ "Peer", NULL, true },
+		{ "PeerMeta", "Connect", false },
+		{ "PeerName", NULL, true },
+		{ "Ports", NULL, true },
+		{ "SamenessGroup", NULL, true },
+		{ "SessionName", NULL, true },
+		{ "SocketPath", NULL, true },
+		{ "Targets", "Failover", true },
+		{ "TransparentProxy", "Proxy", false },
+	};
+	size_t	i;
+
+	for (i = 0; i < NELEM(newer); i++)
+		if (is_key(k->key, newer[i].key) &&
+		    (newer[i].in == NULL || (in != NULL &&
+		    strcasecmp(in, newer[i].in) == 0)))
+			return !newer[i].if_empty || means_nothing(k);
+	return false;
+}
+
+/* The one port that a list of them comes to, as it was written; or NULL. */
+static const char *
+only_port(const struct json *ports)
+{
+	const struct json	*k, *port;
+	const char		*only = NULL;
+
+	if (ports->type != JSON_ARRAY)
+		return NULL;
+	for (k = ports->child; k != NULL; k = k->next) {
+		port = member(k, "Port");
+		if (port == NULL || port->type != JSON_NUMBER ||
+		    (only != NULL && strcmp(only, port->str) != 0))
+			return NULL;
+		only = port->str;
+	}
+	return only;
+}
+
+/*
+ * Newer clients may name a service's port in a list.  One is its Port; several,
+ * or another than Port says, stay where they are and are refused.
+ */
+static void
+port_of_ports(struct json *service, struct json *ports)
+{
+	struct json	*port = member(service, "Port");
+	const char	*only = only_port(ports);
+	char		*number;
+
+	if (only == NULL || (port != NULL && port->type == JSON_NUMBER &&
+	    strcmp(port->str, "0") != 0 && strcmp(port->str, only) != 0))
+		return;
+	number = xstrdup(only);
+	json_free(ports->child);	/* an empty list is dropped */
+	ports->child = ports->last = NULL;
+	if (port == NULL) {
+		port = ports;
+		json_set_key(port, "Port");
+	}
+	port->type = JSON_NUMBER;
+	json_set_str(port, number);
+	free(number);
+}
+
+/* In the catalog, Consul ignores unknown keys of a check's definition. */
+static bool
+is_unknown(const struct json *k, const char *in)
+{
+	const struct schema	*s = &check_definition_schema;
+	size_t			 i;
+
+	(void)in;
+	for (i = 0; i < s->nfields; i++)
+		if (is_key(k->key, s->fields[i].name))
+			return false;
+	return true;
+}
+
+/* Can its value have such keys?  Elsewhere users choose the names. */
+static bool
+goes_on(const char *key)
+{
+	static const char *const	 keys[] = {
+		"Check", "Checks", "Connect", "Definition", "Failover", "KV",
+		"Node", "Proxy", "Service", "SidecarService"
+	};
+	size_t				 i;
+
+	for (i = 0; i < NELEM(keys); i++)
+		if (is_key(key, keys[i]))
+			return true;
+	return false;
+}
+
+static void
+newer_below(struct json *tree, const char *in)
+{
+	struct json	*k;
+
+	/* A key may be there twice. */
+	for (k = tree->type == JSON_OBJECT ? tree->child : NULL; k != NULL;
+	    k = k->next)
+		if (is_key(k->key, "Ports"))
+			port_of_ports(tree, k);
+	drop(tree, in, in != NULL && strcasecmp(in, "Definition") == 0 ?
+	    is_unknown : is_newer);
+	if (tree->type != JSON_OBJECT && tree->type != JSON_ARRAY)
+		return;
+	for (k = tree->child; k != NULL; k = k->next)
+		if (in != NULL && strcasecmp(in, "Definition") == 0 &&
+		    tree->type == JSON_OBJECT && is_duration(k->key))
+			mend_duration(k);
+		else if (tree->type == JSON_ARRAY)
+			newer_below(k, in);
+		else if (k->child != NULL && goes_on(k->key))
+			newer_below(k, k->key);
+}
+
+void
+spelling_newer(struct json *tree)
+{
+	newer_below(tree, NULL);
+}
+
+/* Deregistration does not need the address: the name says which node it is. */
+static bool
+is_address(const struct json *k, const char *in)
+{
+	(void)in;
+	return strcasecmp(k->key, "Address") == 0 &&
+	    (k->type == JSON_STRING || k->type == JSON_NULL);
+}
+
+void
+spelling_deregister(struct json *tree)
+{
+	spelling_newer(tree);
+	drop(tree, NULL, is_address);
+}

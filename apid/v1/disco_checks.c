@@ -1,0 +1,56 @@
+/*
+ * /v1/disco/checks: this node's checks as their owner sees them.
+ * /v1/disco/unsynced (or untold): registrations that the servers have not
+ * accepted, with the reason.
+ * /v1/disco/degraded (or alone): the agent's view while there is no leader.
+ */
+#include "apid/rpc/call.h"
+#include "apid/rpc/decode.h"
+#include "apid/v1/handlers.h"
+#include "common/base/util.h"
+#include "common/types/agent.h"
+
+static void
+check_list(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_rows(r, &agent_check_runs_schema, body, len);
+}
+
+/* All of them, or the one whose id is the rest of the path. */
+void
+ep_disco_checks(struct request *r)
+{
+	struct agent_id	 q = { 0 };
+
+	str_set(&q.id, r->tail);
+	ask_catalogd(r, "Agent.CheckRuns", &agent_id_schema, &q, check_list);
+	schema_clear(&agent_id_schema, &q);
+}
+
+static void
+untold_list(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_rows(r, &agent_all_untold_schema, body, len);
+}
+
+static void
+alone_all(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_struct(r, &agent_alone_schema, body, len);
+}
+
+void
+ep_disco_alone(struct request *r)
+{
+	struct empty	none = { 0 };
+
+	ask_catalogd(r, "Agent.Alone", &empty_schema, &none, alone_all);
+}
+
+void
+ep_disco_untold(struct request *r)
+{
+	struct empty	none = { 0 };
+
+	ask_catalogd(r, "Agent.Untold", &empty_schema, &none, untold_list);
+}

@@ -1,0 +1,42 @@
+/*
+ * /v1/disco/history: what happened in the datacenter.
+ */
+
+#include "apid/http/reply.h"
+#include "apid/rpc/call.h"
+#include "apid/rpc/decode.h"
+#include "apid/rpc/query_options.h"
+#include "apid/v1/handlers.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+
+static void
+history_list(struct request *r, const uint8_t *body, size_t len)
+{
+	meta_headers(r, body, len, true);
+	reply_rows(r, &indexed_history_schema, body, len);
+}
+
+void
+ep_disco_history(struct request *r)
+{
+	const char		*since = params_get(&r->params, "since");
+	struct history_request	 q = { 0 };
+	struct read_options	 o;
+
+	if (!str_empty(since) && (dur_parse(since, &q.since) == -1 ||
+	    q.since <= 0)) {
+		reply_text(r, 400, "Invalid since: \"%s\"; use a positive "
+		    "duration such as 2h", since);
+		return;
+	}
+	if (read_options(r, &o) == -1)
+		return;
+	FILL_OPTIONS(&q, &o);
+	str_set(&q.service, params_get(&r->params, "service"));
+	str_set(&q.node, params_get(&r->params, "node"));
+	ask_catalogd(r, "Disco.History", &history_request_schema, &q,
+	    history_list);
+	schema_clear(&history_request_schema, &q);
+	read_options_clear(&o);
+}

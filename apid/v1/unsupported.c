@@ -1,0 +1,232 @@
+/*
+ * Endpoints for features that disco does not have: Connect, configuration
+ * entries.  Clients probe them, so the answer is not 404 but that of a Consul
+ * server where the feature is off or unused.
+ */
+#include <string.h>
+
+#include "apid/http/reply.h"
+#include "apid/rpc/call.h"
+#include "apid/rpc/decode.h"
+#include "apid/rpc/query_options.h"
+#include "apid/v1/handlers.h"
+#include "common/base/util.h"
+#include "common/types/errors.h"
+
+/* Those of Go; Consul has them where enable_debug or access control is on. */
+void
+ep_profiles(struct request *r)
+{
+	if (!refuse_without_acls(r))
+		reply_text(r, 404,
+		    "disco does not provide Go profiles (pprof)");
+}
+
+/* Begins an error that on Consul's clients comes from the servers. */
+static const char *
+by_servers(const struct request *r)
+{
+	return r->apid->agent.server ? "" : ERR_CALL_PREFIX;
+}
+
+void
+ep_connect_disabled(struct request *r)
+{
+	failed_read_headers(r);
+	reply_text(r, 500, "%sConnect must be enabled in order to use this "
+	    "endpoint", by_servers(r));
+}
+
+void
+ep_discovery_chain(struct request *r)
+{
+	if (*r->tail == '\0')
+		reply_text(r, 400, "Bad request: Missing chain name");
+	else
+		ep_connect_disabled(r);
+}
+
+/* A list that later versions of Consul have, without anything in it. */
+void
+ep_none(struct request *r)
+{
+	struct jw	*jw = json_of(r);
+
+	jw_arr(jw);
+	jw_end_arr(jw);
+	reply_json(r, jw);
+}
+
+static void
+no_list(struct request *r, const uint8_t *body, size_t len)
+{
+	struct jw	*jw;
+
+	meta_headers(r, body, len, false);
+	jw = json_of(r);
+	jw_arr(jw);
+	jw_end_arr(jw);
+	reply_json(r, jw);
+}
+
+static void
+no_entry(struct request *r, const uint8_t *body, size_t len)
+{
+	const char	*slash = strchr(r->tail, '/');
+
+	meta_headers(r, body, len, false);
+	reply_text(r, 404, "Config entry not found for \"%.*s\" / \"%s\"",
+	    (int)(slash - r->tail), r->tail, slash + 1);
+}
+
+static void
+delete_entry(struct request *r, size_t kind_len)
+{
+	struct jw	*jw;
+
+	if (r->tail[kind_len] != '/')
+		reply_text(r, 404, "Must provide both a kind and name to "
+		    "delete");
+	else if (!entry_kind_valid(r->tail, kind_len))
+		reply_text(r, 400, "invalid config entry kind: %.*s",
+		    (int)kind_len, r->tail);
+	else if (!r->apid->agent.server)
+		/* Consul's servers may have it: do not say it is gone. */
+		reply_text(r, 500, "disco does not forward configuration "
+		    "entries to the servers");
+	else {
+		jw = json_of(r);
+		jw_obj(jw);
+		jw_end_obj(jw);
+		reply_json(r, jw);
+	}
+}
+
+/* /v1/config/KIND lists entries, /v1/config/KIND/NAME reads one. */
+void
+ep_config_entry(struct request *r)
+{
+	size_t	len = strcspn(r->tail, "/");
+
+	if (r->method == M_DELETE)
+		delete_entry(r, len);
+	else if (*r->tail != '\0' && !entry_kind_valid(r->tail, len))
+		reply_text(r, 500, "%sinvalid config entry kind: %.*s",
+		    by_servers(r), (int)len, r->tail);
+	else
+		/* Any list that is always empty gives the headers of a read. */
+		ask_dc(r, "Intention.List", r->tail[len] == '/' ?
+		    no_entry : no_list);
+}
+
+void
+ep_config_write(struct request *r)
+{
+	static const char	 blame[] = "Bad request: Request decoding "
+	    "failed:";
+	const struct json	*kind = NULL;
+	struct json		*tree;
+	char			 err[512];
+
+	tree = json_parse((const char *)r->body.p, r->body.len, err,
+	    sizeof(err));
+	if (tree != NULL && tree->type == JSON_OBJECT &&
+	    (kind = json_get(tree, "Kind")) == NULL)
+		kind = json_get(tree, "kind");
+	if (tree == NULL)
+		reply_text(r, 400, "%s %s", blame, r->body.len == 0 ? "EOF" :
+		    err);
+	else if (kind == NULL || kind->type != JSON_STRING)
+		reply_text(r, 400, "%s Payload does not contain a kind/Kind "
+		    "key at the top level", blame);
+	else if (!entry_kind_valid(kind->str, kind->len))
+		reply_text(r, 400, "%s invalid config entry kind: %s", blame,
+		    kind->str);
+	else
+		reply_text(r, 500, r->apid->agent.server ?
+		    "disco's servers do not have configuration entries" :
+		    "disco does not forward configuration "
+		    "entries to the servers");
+	json_free(tree);
+}
+
+/* Lists the services of a gateway: none. */
+static void
+no_gateways(struct request *r, const uint8_t *body, size_t len)
+{
+	struct jw	*jw;
+
+	meta_headers(r, body, len, true);
+	jw = json_of(r);
+	jw_null(jw);
+	reply_json(r, jw);
+}
+
+static void
+ask_gateway(struct request *r, answered_fn *fn)
+{
+	struct service_request	q = { 0 };
+	struct read_options	o;
+
+	if (!require_name(r, "gateway name") || read_options(r, &o) == -1)
+		return;
+	FILL_OPTIONS(&q, &o);
+	str_set(&q.service_name, r->tail);
+	ask_catalogd(r, "Catalog.GatewayServices", &service_request_schema, &q,
+	    fn);
+	schema_clear(&service_request_schema, &q);
+	read_options_clear(&o);
+}
+
+void
+ep_gateway_services(struct request *r)
+{
+	ask_gateway(r, no_gateways);
+}
+
+void
+ep_ui_gateway_services(struct request *r)
+{
+	ask_gateway(r, no_list);
+}
+
+/* Lists mesh gateways, as a map by datacenter: none. */
+static void
+no_gateways_by_dc(struct request *r, const uint8_t *body, size_t len)
+{
+	struct jw	*jw;
+
+	meta_headers(r, body, len, false);
+	jw = json_of(r);
+	jw_obj(jw);
+	jw_end_obj(jw);
+	reply_json(r, jw);
+}
+
+static void
+no_state(struct request *r, const uint8_t *body, size_t len)
+{
+	meta_headers(r, body, len, false);
+	reply_empty(r, 404);
+}
+
+void
+ep_federation_states(struct request *r)
+{
+	ask_dc(r, "FederationState.List", no_list);
+}
+
+void
+ep_federation_gateways(struct request *r)
+{
+	ask_dc(r, "Intention.List", no_gateways_by_dc);
+}
+
+void
+ep_federation_state(struct request *r)
+{
+	if (*r->tail == '\0')
+		reply_text(r, 400, "Bad request: Missing datacenter name");
+	else
+		ask_dc(r, "FederationState.List", no_state);
+}

@@ -1,0 +1,58 @@
+/*
+ * The list of servers that a secure node remembers across restarts.
+ */
+#include <string.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/known_servers.h"
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/types/ticket.h"
+
+/* More than any cluster has, and few enough to try them all. */
+#define KNOWN_SERVERS_MAX	32
+
+static void
+add_server(struct secure_state *list, const struct peer *p)
+{
+	struct sockaddr_storage	a;
+	char			text[ADDR_TEXT_MAX];
+
+	if (list->join.n >= KNOWN_SERVERS_MAX || p->port == 0 ||
+	    addr_parse(str_or(p->address, ""), p->gossip_port, &a) == -1)
+		return;
+	strs_add(&list->join, addr_text(&a, text, sizeof(text)));
+	addr_set_port(&a, p->port);
+	strs_add(&list->servers, addr_text(&a, text, sizeof(text)));
+}
+
+static void
+add_servers(struct catalogd *c, enum member_status status,
+    struct secure_state *list)
+{
+	struct peer	*p;
+
+	RB_FOREACH(p, peers, &c->peers)
+		if (p->was_server && p->status == status &&
+		    strcmp(p->name, c->conf.node_name) != 0)
+			add_server(list, p);
+}
+
+void
+known_servers_review(struct catalogd *c)
+{
+	struct secure_state	list = { 0 };
+
+	if (!c->servers_changed || c->members_telling ||
+	    str_empty(c->conf.secure))
+		return;
+	c->servers_changed = false;
+	add_servers(c, MEMBER_ALIVE, &list);
+	/* A node that is cut off keeps the list that it has. */
+	if (list.join.n > 0) {
+		add_servers(c, MEMBER_FAILED, &list);
+		ipc_send_schema(child_parent(c->child), IMSG_SERVERS, 0,
+		    &secure_state_schema, &list);
+	}
+	schema_clear(&secure_state_schema, &list);
+}

@@ -1,0 +1,148 @@
+/*
+ * Private state of the Raft log's files.  See raft_disk.h.
+ *
+ *	raft_disk_load.c	reads the files at start
+ *	raft_disk.c		queues entries and metadata, on the loop
+ *	raft_disk_snapshot.c	has snapshots written
+ *	raft_disk_read.c	reads snapshots for other servers
+ *	raft_disk_write.c	the blocking operations on the log
+ *
+ * There is no lock.  struct log_files belongs to the writer's thread, and a job
+ * belongs to it from writer_run() until its callback.
+ */
+#ifndef CATALOGD_RAFT_DISK_INT_H
+#define CATALOGD_RAFT_DISK_INT_H
+
+#include <bsd/sys/queue.h>
+
+#include "catalogd/raft/raft_disk.h"
+
+#define DISK_NAME_MAX	64
+#define DISK_TEMP	"snap."	/* prefix of an incomplete snapshot's name */
+
+/* The entries of one write. */
+struct frame_job {
+	TAILQ_ENTRY(frame_job)	 entry;
+	struct wbuf		 w;
+	uint64_t		 first;
+	uint32_t		 count;
+	uint64_t		 epoch;
+	size_t			 bytes;		/* counted in the backlog */
+	bool			 ended;		/* it takes no more entries */
+};
+TAILQ_HEAD(frame_jobs, frame_job);
+
+struct segment {
+	uint64_t	 first;
+	size_t		 size;		/* up to the end of its last record */
+};
+
+/* The operation that failed, for "cannot VERB DIRECTORY/NAME". */
+struct disk_fault {
+	const char	*verb;
+	char		 name[DISK_NAME_MAX];
+};
+
+struct log_files {
+	int		 dirfd;		/* constant; -1 in memory */
+	char		*meta_path;
+	struct segment	*seg;
+	size_t		 nseg;
+	int		 segfd;		/* of the last segment, or -1 */
+	size_t		 ahead;		/* its length, including the zeros */
+	bool		 no_ahead;	/* fallocate() is not supported */
+	uint64_t	 next;		/* the index after the last record */
+	/* The disk may differ from what the page cache shows. */
+	bool		 suspect;
+	uint8_t		*tail;		/* last record, to be written again */
+	size_t		 tail_len;
+	bool		 reserve_due;
+	struct disk_fault fault;	/* of the last failure */
+};
+
+struct snapshot_job {
+	struct disk	*d;
+	uint64_t	 index, term;
+	char		 temp[DISK_NAME_MAX];	/* "" once it is renamed */
+	uint64_t	 size;		/* of the file, once it is renamed */
+	bool		 foreign;	/* it came from another server */
+	int		 prune_error;
+	struct disk_fault fault;
+
+	/* A snapshot that the writer writes from memory. */
+	struct wbuf	 head, owned;
+	const uint8_t	*data;
+	size_t		 len, done;
+	int		 fd;
+
+	/* A snapshot that a forked process writes. */
+	struct worker	*worker;
+};
+
+/* One job of the writer.  Its parts are optional, and run in this order. */
+struct log_step {
+	struct wbuf		 meta;
+	struct snapshot_job	*install;
+	struct frame_job	*frame;
+	bool			 meta_stored;	/* even if a later part failed */
+	struct disk_fault	 fault;
+};
+
+struct disk {
+	char		*dir, *shown;
+	bool		 looks;		/* it writes nothing */
+	struct log_files files;
+
+	struct ev	*ev;
+	struct writer	*writer;
+	struct disk_ops	 ops;
+	bool		 stopped;	/* there are no more callbacks */
+
+	struct log_meta	 meta;
+	bool		 meta_due;
+	struct snapshot_job *install;	/* waits for the next step */
+	struct frame_jobs frames;
+	size_t		 backlog;	/* bytes of frames, with the step's */
+	uint64_t	 queued;	/* the index after the last entry */
+	uint64_t	 epoch;		/* rises when entries are replaced */
+	uint64_t	 log_bytes;
+
+	struct log_step	 step;
+	bool		 stepping;	/* the writer has the step */
+	int		 error;		/* of the last step */
+	struct ev_timer	*retry;
+
+	struct snapshot_job *snap;	/* being written, or staged */
+	size_t		 nreaders;
+};
+
+/* raft_disk_load.c */
+void disk_segment_name(char *buf, size_t len, uint64_t first);
+void disk_snapshot_name(char *buf, size_t len, uint64_t index, uint64_t term);
+
+/* raft_disk.c */
+/* Queues a job.  The callers bound their own jobs, so it is never refused. */
+void disk_run(struct disk *, int (*work)(void *), void (*done)(void *, int),
+    void *arg);
+/* Drops the queued entries, and queues the installation.  Takes the job. */
+void disk_queue_install(struct disk *, struct snapshot_job *);
+/* Writes "cannot VERB DIRECTORY/NAME: REASON" to buf. */
+void disk_describe(const struct disk *, const struct disk_fault *, int error,
+    char *buf, size_t len);
+
+/* raft_disk_snapshot.c */
+void disk_snapshot_free(struct snapshot_job *);
+
+/*
+ * raft_disk_write.c.  These functions block.  They return 0, or an errno value
+ * after they have set the fault of the struct log_files.
+ */
+int log_files_step(struct log_files *, struct log_step *);
+/* Gives a synced snapshot its final name, durably.  It can be repeated. */
+int log_files_publish(struct log_files *, struct snapshot_job *);
+/* Removes the segments and the snapshots that this snapshot replaces. */
+int log_files_prune(struct log_files *, const struct snapshot_job *);
+/* Closes the last segment, and releases its preallocated space. */
+void log_files_close_segment(struct log_files *);
+
+#endif

@@ -1,0 +1,48 @@
+/*
+ * What the files of tokens, policies and roles share.
+ */
+#ifndef CATALOGD_SERVER_ACL_ACL_INT_H
+#define CATALOGD_SERVER_ACL_ACL_INT_H
+
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+
+#define ACL_RESERVED		"00000000-0000-0000-0000-0000000000"
+
+bool acl_expired(const struct acl_token *);
+/*
+ * Is it an id that could be found?  Else the error is Consul's about an index
+ * of its tables.  what: "token", "policy", "role".
+ */
+bool acl_id_fits(const char *id, const char *what, struct reply *);
+/* Makes one that passes free(). */
+void acl_id_make(struct server *, char id[37],
+    bool (*is_free)(const struct server *, const char *id));
+bool acl_token_id_free(const struct server *, const char *id);
+/* Letters, digits, '-' and '_', that many at most. */
+bool acl_name_fits(const char *, size_t most);
+/* A service's or node's that an identity may have. */
+bool acl_identity_fits(const char *);
+/* The same with dots and capitals, which host names can have. */
+bool acl_node_identity_fits(const char *);
+
+/* Is there one with this ID, whatever its case? */
+bool acl_links_have(const struct acl_link_vec *, const char *id);
+/*
+ * Gives each link its ID alone, and leaves out repeated ones; `of` is "token"
+ * or "role".  False: the reply has an error.
+ */
+bool acl_link_policies(const struct server *, struct acl_link_vec *,
+    const char *of, struct reply *);
+/* The same for identities, which are sorted.  local: of a token that is. */
+bool acl_check_identities(struct acl_service_identity_vec *,
+    struct acl_node_identity_vec *, const char *of, bool local, struct reply *);
+
+/* A read that blocks until anything in a table changes. */
+#define TABLE_METHOD(id, table, ...)					\
+	const struct server_method id##_method = {			\
+		.depends = table##_depends, .read = id##_read,		\
+		__VA_ARGS__						\
+	};
+
+#endif

@@ -1,0 +1,285 @@
+/*
+ * Binding rules: whom they mean, by an expression over what a token says of its
+ * bearer, and the name of the role, service or node that they give, in which
+ * ${value.user} stands for what the token says there.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/acl/auth_method.h"
+#include "catalogd/server/core/reply.h"
+#include "catalogd/server/core/state.h"
+
+#define ROLE_NAME_MAX 256
+
+/* ---- names ---- */
+
+/* What a name's variables are; says NULL: any text, to try a rule. */
+struct vars {
+	const struct jwt_config	*conf;
+	const struct jwt_says	*says;
+	const struct strmap	*names;		/* instead of both, or NULL */
+};
+
+/* "value.user" or the like.  NULL: no claim is mapped to it. */
+static const char *
+var_value(const struct vars *v, const char *name)
+{
+	static const char prefix[] = "value.";
+	const struct strmap *known;
+
+	if (v->names != NULL)
+		return strmap_get(v->names, name);
+	known = &v->conf->values;
+	if (strncmp(name, prefix, sizeof(prefix) - 1) != 0)
+		return NULL;
+	name += sizeof(prefix) - 1;
+	for (size_t i = 0; i < known->n; i++)
+		if (strcmp(str_or(known->item[i].val, ""), name) == 0)
+			return v->says == NULL ? "fake" :
+			    str_or(strmap_get(&v->says->value, name), "");
+	return NULL;
+}
+
+static void
+put_value(struct wbuf *w, const char *s, bool lower)
+{
+	for (; *s != '\0'; s++)
+		wb_u8(w, (uint8_t)(lower ? tolower((unsigned char)*s) : *s));
+}
+
+/* Reads one variable behind its "${".  What follows it; NULL: why. */
+static const char *
+put_var(struct wbuf *w, const char *text, const char *s, bool lower,
+    const struct vars *v, char **why)
+{
+	static const char blanks[] = " \t";
+	const char *begin = s + strspn(s, blanks), *value, *end;
+	char *name;
+
+	end = begin + strcspn(begin, " \t}\"'()[]+*/%,;$");
+	if (end == begin || end[strspn(end, blanks)] != '}') {
+		*why = xstrdup("parse error: only variables are supported, "
+		    "such as ${value.user}");
+		return NULL;
+	}
+	name = xstrndup(begin, (size_t)(end - begin));
+	if ((value = var_value(v, name)) == NULL)
+		xasprintf(why, "1:%td: unknown variable accessed: %s",
+		    begin - text + 1, name);
+	else
+		put_value(w, value, lower);
+	free(name);
+	return value == NULL ? NULL : end + strspn(end, blanks) + 1;
+}
+
+/* The name with its variables filled in, new; NULL: why, to be freed. */
+static char *
+name_make(const char *text, bool lower, const struct vars *v, char **why)
+{
+	const char *s = text;
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	while (s != NULL && *s != '\0') {
+		if (s[0] == '$' && s[1] == '{')
+			s = put_var(&w, text, s + 2, lower, v, why);
+		else
+			wb_u8(&w, (uint8_t)*s++);
+	}
+	if (s != NULL)
+		return wb_detach_str(&w);
+	wb_free(&w);
+	return NULL;
+}
+
+char *
+binding_fill(const char *text, const struct strmap *names, char **why)
+{
+	const struct vars v = { .names = names };
+
+	return name_make(text, true, &v, why);
+}
+
+/* ---- kinds of rules ---- */
+
+static bool
+role_fits(const char *name)
+{
+	return acl_name_fits(name, ROLE_NAME_MAX);
+}
+
+static void
+give_service(struct server *srv, const char *name, struct acl_token *t)
+{
+	struct acl_service_identity *s = VEC_ADD(&t->service_identities);
+
+	(void)srv;
+	s->service = xstrdup(name);
+}
+
+static void
+give_node(struct server *srv, const char *name, struct acl_token *t)
+{
+	struct acl_node_identity *n = VEC_ADD(&t->node_identities);
+
+	n->node = xstrdup(name);
+	n->datacenter = xstrdup(srv->agent.datacenter);
+}
+
+/* There need not be a role for everybody. */
+static void
+give_role(struct server *srv, const char *name, struct acl_token *t)
+{
+	const struct acl_role *role = store_acl_role_named(srv->store, name);
+	struct acl_link *l;
+
+	if (role == NULL)
+		return;
+	l = VEC_ADD(&t->roles);
+	l->id = xstrdup(role->id);
+}
+
+static const struct bind_type {
+	const char	*name;
+	bool		 lower;		/* so are names of that kind */
+	bool		(*fits)(const char *);
+	void		(*give)(struct server *, const char *,
+			    struct acl_token *);
+} types[] = {
+	{ "service", true, acl_identity_fits, give_service },
+	{ "node", true, acl_identity_fits, give_node },
+	{ "role", false, role_fits, give_role }
+};
+
+static const struct bind_type *
+type_of(const struct acl_binding_rule *rule)
+{
+	for (size_t i = 0; i < NELEM(types); i++)
+		if (strcmp(types[i].name, str_or(rule->bind_type, "")) == 0)
+			return &types[i];
+	return NULL;
+}
+
+/* ---- before a rule is kept ---- */
+
+static void
+check_selector(const char *selector, struct reply *r)
+{
+	struct filter *f;
+	char *why;
+
+	if (str_empty(selector))
+		return;
+	if ((f = filter_new(&jwt_says_schema, selector, &why)) == NULL) {
+		reply_error(r, "invalid Binding Rule: Selector is invalid: %s",
+		    why);
+		free(why);
+	}
+	filter_free(f);
+}
+
+static void
+check_name(const struct acl_binding_rule *rule, const struct bind_type *type,
+    const struct jwt_config *conf, struct reply *r)
+{
+	const struct vars any = { .conf = conf };
+	char *name, *why;
+
+	name = name_make(rule->bind_name, type->lower, &any, &why);
+	if (name == NULL) {
+		reply_error(r, "Invalid Binding Rule: invalid BindName: %s",
+		    why);
+		free(why);
+	} else if (!type->fits(name))
+		reply_error(r, "Invalid Binding Rule: invalid BindName");
+	free(name);
+}
+
+bool
+binding_check(const struct acl_binding_rule *rule,
+    const struct jwt_config *conf, struct reply *r)
+{
+	const struct bind_type *type = type_of(rule);
+
+	check_selector(rule->selector, r);
+	if (r->error != NULL)
+		return false;
+	if (str_empty(rule->bind_type))
+		reply_error(r, "Invalid Binding Rule: no BindType is set");
+	else if (str_empty(rule->bind_name))
+		reply_error(r, "Invalid Binding Rule: no BindName is set");
+	else if (type == NULL)
+		reply_error(r, "Invalid Binding Rule: unknown BindType \"%s\"",
+		    rule->bind_type);
+	else
+		check_name(rule, type, conf, r);
+	return r->error == NULL;
+}
+
+/* ---- at a login ---- */
+
+struct binding {
+	struct server		*srv;
+	const char		*method;
+	struct vars		 vars;
+	struct acl_token	*token;
+	struct reply		*r;
+};
+
+bool
+binding_selects(const char *selector, const struct jwt_says *says)
+{
+	struct filter *f;
+	char *why;
+	bool yes;
+
+	if (str_empty(selector))
+		return true;
+	if ((f = filter_new(&jwt_says_schema, selector, &why)) == NULL) {
+		free(why);
+		return false;
+	}
+	/* One that ran out of work has decided nothing. */
+	yes = filter_begin(f, 1, 0) && filter_match(f, says) &&
+	    !filter_ran_out(f);
+	filter_free(f);
+	return yes;
+}
+
+static bool
+apply_one(const struct acl_binding_rule *rule, void *arg)
+{
+	struct binding *b = arg;
+	const struct bind_type *type = type_of(rule);
+	char *name, *why;
+
+	if (type == NULL || strcmp(str_or(rule->auth_method, ""), b->method) !=
+	    0 || !binding_selects(rule->selector, b->vars.says))
+		return true;
+	name = name_make(str_or(rule->bind_name, ""), type->lower, &b->vars,
+	    &why);
+	if (name == NULL) {
+		reply_error(b->r, "cannot compute \"%s\" bind name for bind "
+		    "target: %s", type->name, why);
+		free(why);
+	} else if (!type->fits(name))
+		reply_error(b->r, "computed \"%s\" bind name for bind target is "
+		    "invalid: \"%s\"", type->name, name);
+	else
+		type->give(b->srv, name, b->token);
+	free(name);
+	return b->r->error == NULL;
+}
+
+bool
+binding_apply(struct server *srv, const struct acl_auth_method *m,
+    const struct jwt_config *conf, const struct jwt_says *says,
+    struct acl_token *t, struct reply *r)
+{
+	struct binding b = { srv, m->name, { conf, says, NULL }, t, r };
+
+	store_each_acl_binding_rule(srv->store, apply_one, &b);
+	return r->error == NULL;
+}

@@ -1,0 +1,416 @@
+/*
+ * A datacenter that is not the primary one has the primary's policies, roles
+ * and, if it is told so, global tokens.  Its leader follows each of the three:
+ *
+ *	wait -> list -> compare -> [fetch -> write ...] -> compare -> wait
+ *
+ * Happy path: the list of ids and hashes is asked for with the index of the one
+ * before, so the answer comes when something has changed.  What differs is
+ * fetched and written to our log, what is gone is deleted; once the store has
+ * all of it, the list's index counts as replicated.
+ *
+ * Failures.  There is no replication token: looked for again each second.  The
+ * primary cannot be reached, refuses, or hides secrets, or entries of ours are
+ * not applied: the next list is a whole one, after 2 s, 4 s ... 64 s.
+ * Leadership is lost: all of it is dropped, and another server begins anew.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/acl/acl_int.h"
+#include "catalogd/server/acl/replicate.h"
+#include "catalogd/server/acl/replicate_diff.h"
+#include "catalogd/server/acl/validate.h"
+#include "catalogd/server/core/audit.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+
+/* Consul's pace: one list a second, five at once after a pause ... */
+#define ROUND_MS	1000
+#define ROUNDS_AT_ONCE	5
+#define PAUSE_MAX_S	64
+/* ... and a hundred entries a second, of that size. */
+#define ENTRY_MS	10
+#define DELETES_MAX	4096
+#define ENTRY_BYTES	(256u << 10)
+#define FETCH_MAX	4096		/* ids in one question */
+
+#define LIST_TIMEOUT_MS	(330 * 1000)	/* it blocks for 300 s, and 1/16 */
+#define FETCH_TIMEOUT_MS (60 * 1000)
+#define LOOK_MS		100		/* whether entries are applied */
+#define APPLY_MAX_MS	10000
+
+struct follower {
+	struct replicate	*rep;
+	enum followed		 what;
+	struct ev_timer		*timer;
+	void			(*step)(struct follower *);	/* at the timer */
+	void			*call;
+	uint64_t		 index;		/* of the list that we have all of */
+	uint64_t		 next_index;	/* of the one at hand */
+	struct follow_row_vec	 rows;		/* that list */
+	struct strs		 want, gone, asked;
+	size_t			 nasked, ngone;	/* done of want, gone */
+	struct follow_things	 things;	/* fetched */
+	size_t			 nthings;	/* written of them */
+	struct follow_things	 renamed;	/* written before things */
+	size_t			 nrenamed;	/* how many are written */
+	uint64_t		 written_ms;	/* 0: nothing was */
+	uint64_t		 due_ms;	/* when a list would be in pace */
+	unsigned		 failures;
+};
+
+struct replicate {
+	struct server			*srv;
+	bool				 running;
+	struct follower			 f[FOLLOWED];
+	struct acl_replication_status	 status;	/* strings are lent */
+};
+
+static const struct {
+	const char *one, *many, *list, *fetch;
+} names[FOLLOWED] = {
+	[FOLLOW_POLICIES] = { "policy", "policies", "ACL.PolicyList",
+	    "ACL.PolicyBatchRead" },
+	[FOLLOW_ROLES] = { "role", "roles", "ACL.RoleList",
+	    "ACL.RoleBatchRead" },
+	[FOLLOW_TOKENS] = { "token", "tokens", "ACL.TokenList",
+	    "ACL.TokenBatchRead" }
+};
+
+static void list(struct follower *);
+static void compare(struct follower *);
+static void fetch(struct follower *);
+
+/* ---- steps ---- */
+
+static void
+on_timer(void *arg)
+{
+	struct follower *f = arg;
+
+	f->step(f);
+}
+
+static void
+later(struct follower *f, uint64_t ms, void (*step)(struct follower *))
+{
+	f->step = step;
+	ev_timer_set(f->timer, ms);
+}
+
+/* Forgets the round, but not how far we are. */
+static void
+drop_round(struct follower *f)
+{
+	for (size_t i = 0; i < f->rows.n; i++)
+		schema_clear(&follow_row_schema, &f->rows.item[i]);
+	free(f->rows.item);
+	memset(&f->rows, 0, sizeof(f->rows));
+	schema_clear(&follow_things_schema, &f->things);
+	schema_clear(&follow_things_schema, &f->renamed);
+	strs_clear(&f->want);
+	strs_clear(&f->gone);
+	strs_clear(&f->asked);
+	f->nasked = f->ngone = f->nthings = f->nrenamed = 0;
+	f->written_ms = 0;
+}
+
+/* In whole seconds, as Consul tells it. */
+static struct gotime
+this_second(void)
+{
+	return gotime_of(ev_wall_ns() / NS_PER_S * NS_PER_S);
+}
+
+static void
+fail(struct follower *f, const char *why)
+{
+	unsigned pause_s;
+
+	if (1u << f->failures < PAUSE_MAX_S)
+		f->failures++;
+	pause_s = 1u << f->failures;
+	log_warnx("acl: cannot replicate %s from datacenter %s: %s; retrying "
+	    "in %u s", names[f->what].many,
+	    f->rep->srv->agent.primary_datacenter, why, pause_s);
+	f->rep->status.last_error = this_second();
+	f->index = 0;
+	drop_round(f);
+	later(f, pause_s * 1000, list);
+}
+
+static void
+succeed(struct follower *f)
+{
+	struct acl_replication_status *s = &f->rep->status;
+	uint64_t *index = f->what == FOLLOW_POLICIES ? &s->index :
+	    f->what == FOLLOW_ROLES ? &s->role_index : &s->token_index;
+
+	f->index = *index = f->next_index;
+	s->last_success = this_second();
+	f->failures = 0;
+	drop_round(f);
+	later(f, 0, list);
+}
+
+/* ---- asking ---- */
+
+static void
+ask(struct follower *f, const char *method, struct follow_ask *q,
+    uint64_t timeout_ms, call_fn *fn)
+{
+	struct server *srv = f->rep->srv;
+	struct msg_call mc = {
+		.method = (char *)(uintptr_t)method, .target = CALL_DC,
+		.datacenter = srv->agent.primary_datacenter,
+		.flags = CALL_VIA_DC
+	};
+	struct wbuf w;
+
+	q->datacenter = srv->agent.primary_datacenter;
+	q->token = (char *)(uintptr_t)srv->env.replication_token(srv->env.arg);
+	wb_init(&w, 0);
+	schema_encode(&follow_ask_schema, q, &w);
+	f->call = srv->env.call(&mc, w.p, w.len, timeout_ms, fn, f,
+	    srv->env.arg);
+	wb_free(&w);
+}
+
+/* Decodes an answer, or ends the round. */
+static bool
+answered(struct follower *f, enum call_status status, const char *error,
+    struct schema *s, const uint8_t *body, size_t len, void *obj)
+{
+	const char *why = NULL;
+
+	f->call = NULL;
+	if (status != CALL_OK)
+		fail(f, str_or(error, "no response"));
+	else if (schema_decode_all(s, body, len, obj, &why) == -1)
+		fail(f, str_or(why, "malformed response"));
+	else
+		return true;
+	return false;
+}
+
+static void
+on_list(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct follower *f = arg;
+	struct follow_list l;
+
+	if (!answered(f, status, error, &follow_list_schema, body, len, &l))
+		return;
+	f->next_index = l.index;
+	follow_take(f->what, &l, &f->rows);
+	schema_clear(&follow_list_schema, &l);
+	compare(f);
+}
+
+static bool
+has_token(const struct server *srv)
+{
+	return srv->env.replication_token != NULL &&
+	    !str_empty(srv->env.replication_token(srv->env.arg));
+}
+
+/* How long the next list has to wait; 0: it is asked for now. */
+static uint64_t
+pace(struct follower *f)
+{
+	const uint64_t saved = (ROUNDS_AT_ONCE - 1) * ROUND_MS;
+	uint64_t now = ev_now(f->rep->srv->ev);
+
+	if (f->due_ms + saved < now)
+		f->due_ms = now - saved;
+	if (f->due_ms > now)
+		return f->due_ms - now;
+	f->due_ms += ROUND_MS;
+	return 0;
+}
+
+static void
+list(struct follower *f)
+{
+	struct follow_ask q = {
+		.min_query_index = f->index, .global = f->what == FOLLOW_TOKENS
+	};
+	uint64_t wait = pace(f);
+
+	if (wait > 0)
+		later(f, wait, list);
+	else if (!has_token(f->rep->srv))
+		later(f, ROUND_MS, list);
+	else
+		ask(f, names[f->what].list, &q, LIST_TIMEOUT_MS, on_list);
+}
+
+/* ---- writing ---- */
+
+/* One entry, then the next. */
+static void
+write_entry(struct follower *f)
+{
+	struct server *srv = f->rep->srv;
+	struct wbuf w;
+	char *author;
+	size_t n;
+
+	wb_init(&w, 0);
+	if (f->ngone < f->gone.n) {
+		n = f->gone.n - f->ngone;
+		n = n < DELETES_MAX ? n : DELETES_MAX;
+		follow_entry_delete(f->what, f->gone.item + f->ngone, n, &w);
+		f->ngone += n;
+	} else if (!follow_entry(f->what, &f->renamed, &f->nrenamed,
+	    ENTRY_BYTES, &w) &&
+	    !follow_entry(f->what, &f->things, &f->nthings, ENTRY_BYTES, &w)) {
+		if (f->nasked < f->want.n)
+			fetch(f);
+		else
+			later(f, LOOK_MS, compare);
+		return;
+	}
+	xasprintf(&author, "replication from datacenter %s",
+	    f->rep->status.source_dc);
+	audit_stamp(&w, author);
+	free(author);
+	server_propose(srv, &w);
+	wb_free(&w);
+	f->written_ms = ev_now(srv->ev);
+	later(f, ENTRY_MS, write_entry);
+}
+
+static void
+on_fetch(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct follower *f = arg;
+
+	schema_clear(&follow_things_schema, &f->things);
+	schema_clear(&follow_things_schema, &f->renamed);
+	f->nthings = f->nrenamed = 0;
+	if (!answered(f, status, error, &follow_things_schema, body, len,
+	    &f->things))
+		return;
+	if (f->things.redacted) {
+		fail(f, "the replication token needs acl:write to read token "
+		    "secrets");
+		return;
+	}
+	follow_update(f->what, &f->rows, &f->asked, &f->things);
+	follow_replaced(f->rep->srv->store, &f->things, &f->gone);
+	follow_free_names(f->rep->srv->store, &f->rows, &f->things,
+	    &f->renamed);
+	write_entry(f);
+}
+
+static void
+fetch(struct follower *f)
+{
+	struct follow_ask q = { 0 };
+
+	strs_clear(&f->asked);
+	while (f->nasked < f->want.n && f->asked.n < FETCH_MAX)
+		strs_add(&f->asked, f->want.item[f->nasked++]);
+	*(f->what == FOLLOW_POLICIES ? &q.policies : f->what == FOLLOW_ROLES ?
+	    &q.roles : &q.tokens) = f->asked;
+	ask(f, names[f->what].fetch, &q, FETCH_TIMEOUT_MS, on_fetch);
+}
+
+/* Writes what differs; or, after that, waits until nothing does. */
+static void
+compare(struct follower *f)
+{
+	struct server *srv = f->rep->srv;
+
+	strs_clear(&f->want);
+	strs_clear(&f->gone);
+	f->nasked = f->ngone = 0;
+	follow_compare(f->what, srv->store, &f->rows, &f->want, &f->gone);
+	if (f->want.n == 0 && f->gone.n == 0)
+		succeed(f);
+	else if (f->written_ms == 0) {
+		log_debug("acl: %s: %zu to fetch, %zu to delete",
+		    names[f->what].many, f->want.n, f->gone.n);
+		write_entry(f);
+	} else if (ev_now(srv->ev) - f->written_ms < APPLY_MAX_MS)
+		later(f, LOOK_MS, compare);
+	else
+		fail(f, "not all changes were committed to the local Raft log");
+}
+
+/* ---- life ---- */
+
+static void
+start(struct replicate *rep)
+{
+	const struct server *srv = rep->srv;
+	bool tokens = srv->conf.acl.replicate_tokens;
+
+	rep->running = true;
+	rep->status = (struct acl_replication_status){
+		.enabled = true, .running = true,
+		.source_dc = srv->agent.primary_datacenter,
+		.type = (char *)(uintptr_t)(tokens ? "tokens" : "policies")
+	};
+	log_info("acl: replicating from datacenter %s", rep->status.source_dc);
+	for (size_t i = 0; i < FOLLOWED; i++) {
+		struct follower *f = &rep->f[i];
+
+		*f = (struct follower){ .rep = rep, .what = i };
+		f->timer = ev_timer_new(srv->ev, on_timer, f);
+		if (i != FOLLOW_TOKENS || tokens)
+			later(f, 0, list);
+	}
+}
+
+static void
+stop(struct replicate *rep)
+{
+	struct server *srv = rep->srv;
+
+	for (size_t i = 0; rep->running && i < FOLLOWED; i++) {
+		struct follower *f = &rep->f[i];
+
+		if (f->call != NULL)
+			srv->env.call_cancel(f->call, srv->env.arg);
+		drop_round(f);
+		ev_timer_free(f->timer);
+	}
+	rep->running = false;
+	memset(&rep->status, 0, sizeof(rep->status));
+}
+
+void
+replicate_set_established(struct server *srv, bool established)
+{
+	if (srv->replicate == NULL) {
+		srv->replicate = xcalloc(1, sizeof(*srv->replicate));
+		srv->replicate->srv = srv;
+	}
+	stop(srv->replicate);
+	if (established && srv->conf.acl.enabled && !acl_primary(srv))
+		start(srv->replicate);
+}
+
+void
+replicate_free(struct server *srv)
+{
+	if (srv->replicate != NULL)
+		stop(srv->replicate);
+	free(srv->replicate);
+	srv->replicate = NULL;
+}
+
+void
+replicate_status(const struct server *srv, struct acl_replication_status *s)
+{
+	memset(s, 0, sizeof(*s));
+	if (srv->replicate != NULL)
+		*s = srv->replicate->status;
+}

@@ -1,0 +1,63 @@
+/*
+ * Accessors that identify the subject of a token.  See subject.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/acl/acl_int.h"
+#include "catalogd/server/acl/subject.h"
+#include "common/base/digest.h"
+
+/* The first two groups of a UUID.  The rest has 74 random bits. */
+#define PREFIX_LEN	13
+
+struct usage {
+	size_t	tokens, bytes;
+};
+
+static bool
+count_token(const struct acl_token *t, void *arg)
+{
+	struct usage *u = arg;
+
+	u->bytes += strlen(str_or(t->description, ""));
+	return ++u->tokens < QUOTA_SUBJECT_TOKENS;
+}
+
+static void
+make_prefix(const char *issuer, const char *subject,
+    char prefix[PREFIX_LEN + 1])
+{
+	uint8_t hash[DIGEST_SHA256_LEN];
+	char *both;
+
+	xasprintf(&both, "%s/%s", issuer, subject);
+	digest_sha256(both, strlen(both), hash);
+	free(both);
+	hex_encode(hash, 4, prefix);
+	prefix[8] = '-';
+	hex_encode(hash + 4, 2, prefix + 9);
+}
+
+bool
+subject_admit(const struct server *srv, const char *issuer, const char *subject,
+    struct acl_token *t, struct reply *r)
+{
+	char prefix[PREFIX_LEN + 1], accessor[37];
+	struct usage u = { 0 };
+
+	make_prefix(issuer, subject, prefix);
+	store_each_acl_accessor(srv->store, prefix, count_token, &u);
+	if (u.tokens >= QUOTA_SUBJECT_TOKENS ||
+	    u.bytes >= QUOTA_SUBJECT_BYTES) {
+		reply_error(r, "this subject has too many tokens (limit: %d, "
+		    "with %u bytes of descriptions); log out, or delete tokens "
+		    "whose accessor begins with %s", QUOTA_SUBJECT_TOKENS,
+		    QUOTA_SUBJECT_BYTES, prefix);
+		return false;
+	}
+	uuid_make(accessor);
+	memcpy(accessor, prefix, PREFIX_LEN);
+	str_set(&t->accessor, accessor);
+	return true;
+}

@@ -1,0 +1,442 @@
+/*
+ * ACL.Token*, and how the first token is made.
+ *
+ * Who lost all tokens that may write ACLs makes a new first one: he writes the
+ * index that the refusal names into the file acl-bootstrap-reset, in the folder
+ * catalog/ of the leader's data directory, where catalogd can read it.  The
+ * file is removed once it was used, for it would allow the same again after a
+ * restore.
+ */
+#include <ctype.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "catalogd/server/acl/acl_int.h"
+#include "catalogd/server/acl/validate.h"
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/store/store_acl_hash.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/codec/msgpack.h"
+#include "common/types/errors.h"
+
+#define RESET_FILE	"acl-bootstrap-reset"
+#define RESET_MAX	4096
+
+/* ---- the first one ---- */
+
+static char *
+reset_path(const struct server *srv)
+{
+	char *path = NULL;
+
+	if (!str_empty(srv->dir))
+		xasprintf(&path, "%s/" RESET_FILE, srv->dir);
+	return path;
+}
+
+/* The index in the file; 0: there is none. */
+static uint64_t
+reset_index(const char *path)
+{
+	const char *p;
+	uint64_t index = 0;
+	size_t len;
+	char *text;
+
+	if (path == NULL)
+		return 0;
+	if ((text = file_read(path, RESET_MAX, &len)) == NULL) {
+		if (errno != ENOENT)
+			log_warn("acl: cannot read %s", RESET_FILE);
+		return 0;
+	}
+	for (p = text; isspace((unsigned char)*p); p++)
+		;
+	if (isdigit((unsigned char)*p))
+		index = strtoull(p, NULL, 10);
+	else
+		log_warnx("acl: %s does not contain a reset index", RESET_FILE);
+	free(text);
+	return index;
+}
+
+/* May there be a first token?  *given: the index that allows another one. */
+static bool
+bootstrap_allowed(uint64_t done, const char *path, uint64_t *given,
+    struct reply *r)
+{
+	*given = 0;
+	if (done == 0)
+		return true;
+	if ((*given = reset_index(path)) == 0)
+		reply_error(r, ERR_ACL_BOOTSTRAPPED " (reset index: "
+		    "%llu)", (unsigned long long)done);
+	else if (*given != done)
+		reply_error(r, "Invalid bootstrap reset index (specified %llu, "
+		    "reset index: %llu)", (unsigned long long)*given,
+		    (unsigned long long)done);
+	return r->error == NULL;
+}
+
+static void
+bootstrap_entry(struct server *srv, uint64_t reset, struct wbuf *entry)
+{
+	char accessor[37], secret[37], policy[] = ACL_POLICY_MANAGEMENT;
+	char text[] = "Bootstrap Token (Global Management)";
+	char type[] = "management";	/* for the legacy API */
+	struct acl_link link = { .id = policy };
+	struct acl_bootstrap b = { .reset_index = reset };
+
+	acl_id_make(srv, accessor, acl_token_id_free);
+	acl_id_make(srv, secret, acl_token_id_free);
+	b.token = (struct acl_token){
+		.accessor = accessor, .secret = secret, .description = text,
+		.policies = { .item = &link, .n = 1, .set = true },
+		.type = type, .created = gotime_of(ev_wall_ns())
+	};
+	acl_token_hash(&b.token);
+	store_entry_acl(entry, ENTRY_ACL_BOOTSTRAP, &acl_bootstrap_schema, &b);
+	free(b.token.hash.p);
+}
+
+static void
+acl_bootstrap_tokens_write(struct server *srv, void *req, struct wbuf *entry,
+    struct reply *r)
+{
+	uint64_t given;
+	char *path;
+
+	(void)req;
+	if (!acl_primary(srv)) {
+		reply_error(r, ERR_ACL_DISABLED);
+		return;
+	}
+	path = reset_path(srv);
+	if (bootstrap_allowed(store_acl_reset_index(srv->store), path,
+	    &given, r)) {
+		if (path != NULL)
+			srv->env.remove_file(path, srv->env.arg);
+		bootstrap_entry(srv, given, entry);
+		r->author = xstrdup(given == 0 ? "the bootstrap" :
+		    "the bootstrap, after a reset by " RESET_FILE);
+	}
+	free(path);
+}
+
+/* ---- reading ---- */
+
+/*
+ * Servers without tokens of their own have them all from the primary.
+ * A request for another datacenter is passed on: it may have local tokens.
+ */
+static bool
+enter_tokens(struct server *srv, void *req, bool here, struct reply *r)
+{
+	const char *dc = *(char **)req;
+
+	(void)acl_enter(srv, req, here, r);
+	if (!str_empty(dc) &&
+	    strcmp(dc, str_or(srv->agent.datacenter, "")) != 0)
+		return false;
+	return r->error == NULL && !acl_local_tokens(srv) &&
+	    acl_enter_primary(srv, req, here, r);
+}
+
+static bool
+by_accessor(const struct acl_token_get *req)
+{
+	return strcmp(str_or(req->id_type, ""), "accessor") == 0;
+}
+
+/* Who has a secret may read what belongs to it. */
+static bool
+token_read_judge(struct server *srv, const struct acl *acl, const void *req,
+    struct reply *r)
+{
+	(void)srv;
+	return !by_accessor(req) || may(acl, ACL_ACL, MAY_READ, "", r);
+}
+
+static void
+tokens_depends(struct server *srv, const void *req, struct depends *d)
+{
+	(void)req;
+	d->index = store_index(srv->store)->acl_tokens;
+	depends_on(d, WATCH_ACL_TOKENS, "");
+}
+
+static bool
+sees_secrets(const struct reply *r)
+{
+	return r->acl != NULL && acl_allows(r->acl, ACL_ACL, MAY_WRITE, NULL);
+}
+
+static void
+acl_token_read_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct acl_token_get *req = arg;
+	struct acl_token_answer a = { .source_dc = req->datacenter };
+	char hidden[] = SECRET_HIDDEN;
+	const struct acl_token *t;
+	struct acl_token shown;
+
+	if (!by_accessor(req))
+		t = store_acl_token(srv->store, str_or(req->id, ""));
+	else if (acl_id_fits(req->id, "token", r))
+		t = store_acl_accessor(srv->store, req->id);
+	else
+		return;
+	if (t != NULL && !acl_expired(t)) {
+		shown = *t;
+		a.acl = &shown;
+		if (by_accessor(req) && !sees_secrets(r)) {
+			shown.secret = hidden;
+			a.redacted = true;
+		}
+	}
+	META_PUT(&a, meta);
+	reply_schema(r, &acl_token_answer_schema, &a);
+}
+
+/* For other datacenters, which have expired ones until they are deleted. */
+static void
+acl_token_batch_read_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct acl_token_batch *req = arg;
+	struct acl_token_batch_answer a = { .tokens.set = true };
+	char hidden[] = SECRET_HIDDEN;
+	bool open = sees_secrets(r);
+	const struct acl_token *t;
+	struct acl_token *shown;
+
+	for (size_t i = 0; i < req->accessors.n; i++) {
+		if (!acl_id_fits(req->accessors.item[i], "token", r))
+			break;
+		t = store_acl_accessor(srv->store, req->accessors.item[i]);
+		if (t == NULL)
+			continue;
+		shown = VEC_ADD(&a.tokens);
+		*shown = *t;
+		if (!open) {
+			shown->secret = hidden;
+			a.redacted = true;
+		}
+	}
+	META_PUT(&a, meta);
+	if (r->error == NULL)
+		reply_schema(r, &acl_token_batch_answer_schema, &a);
+	free(a.tokens.item);
+}
+
+struct listing {
+	const struct acl_token_list	*req;
+	struct acl_tokens_answer	 a;
+};
+
+/* Neither local nor global ones asked for: both. */
+static bool
+is_listed(const struct acl_token *t, const struct acl_token_list *req)
+{
+	if (req->local != req->global && t->local != req->local)
+		return false;
+	if (!str_empty(req->policy) && !acl_links_have(&t->policies, req->policy))
+		return false;
+	if (!str_empty(req->role) && !acl_links_have(&t->roles, req->role))
+		return false;
+	if (!str_empty(req->auth_method) && strcasecmp(req->auth_method,
+	    str_or(t->auth_method, "")) != 0)
+		return false;
+	return !acl_expired(t);
+}
+
+static bool
+list_token(const struct acl_token *t, void *arg)
+{
+	struct listing *l = arg;
+
+	if (!is_listed(t, l->req))
+		return true;
+	*(struct acl_token_stub *)VEC_ADD(&l->a.tokens) =
+	    (struct acl_token_stub){
+		.accessor = t->accessor, .description = t->description,
+		.policies = t->policies, .roles = t->roles,
+		.service_identities = t->service_identities,
+		.node_identities = t->node_identities, .local = t->local,
+		.auth_method = t->auth_method, .expires = t->expires,
+		.created = t->created, .hash = t->hash,
+		.create_index = t->create_index,
+		.modify_index = t->modify_index, .legacy = !str_empty(t->rules)
+	};
+	return true;
+}
+
+static void
+acl_token_list_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct acl_token_list *req = arg;
+	struct listing l = { .req = req, .a.tokens.set = true };
+
+	if (!str_empty(req->policy) + !str_empty(req->role) +
+	    !str_empty(req->auth_method) > 1) {
+		reply_error(r, "can only filter by one of policy, role, or "
+		    "methodName at a time");
+		return;
+	}
+	store_each_acl_token(srv->store, list_token, &l);
+	META_PUT(&l.a, meta);
+	reply_schema(r, &acl_tokens_answer_schema, &l.a);
+	free(l.a.tokens.item);
+}
+
+/* The primary datacenter's list is not to have its own local tokens. */
+static bool
+enter_token_list(struct server *srv, void *arg, bool here, struct reply *r)
+{
+	struct acl_token_list *req = arg;
+
+	if (!enter_tokens(srv, arg, here, r))
+		return false;
+	req->local = false;
+	req->global = true;
+	return true;
+}
+
+/* ---- writing ---- */
+
+static bool
+enter_token_set(struct server *srv, void *arg, bool here, struct reply *r)
+{
+	struct acl_token_set *req = arg;
+
+	if (!req->acl.local)
+		return acl_enter_primary(srv, arg, here, r);
+	(void)acl_enter(srv, arg, here, r);
+	if (r->error == NULL && !acl_local_tokens(srv))
+		reply_error(r, "Local tokens are disabled");
+	return false;
+}
+
+static void
+acl_token_set_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	struct acl_token_set *req = arg;
+	bool create = req->create || str_empty(req->acl.accessor);
+
+	token_write(srv, &req->acl, create ? TOKEN_CREATE : 0, entry, r);
+}
+
+/*
+ * A token that another datacenter knows as well is the primary's, and so is one
+ * that is not here: that one may be there.
+ */
+static bool
+enter_token(struct server *srv, void *arg, const char *accessor, bool here,
+    struct reply *r)
+{
+	const struct acl_token *t;
+	struct id_error e;
+
+	if (enter_tokens(srv, arg, here, r))
+		return true;
+	if (r->error != NULL || !here || acl_primary(srv) ||
+	    store_id_error(accessor, &e) != NULL ||
+	    strcmp(accessor, ACL_TOKEN_ANONYMOUS) == 0)
+		return false;
+	t = store_acl_accessor(srv->store, accessor);
+	return (t == NULL || !t->local) && acl_enter_primary(srv, arg, here, r);
+}
+
+static bool
+enter_token_clone(struct server *srv, void *arg, bool here, struct reply *r)
+{
+	struct acl_token_set *req = arg;
+
+	return enter_token(srv, arg, req->acl.accessor, here, r);
+}
+
+static void
+acl_token_clone_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	struct acl_token_set *req = arg;
+	const struct acl_token *t;
+	struct acl_token shown, copy;
+
+	if (!acl_id_fits(req->acl.accessor, "token", r))
+		return;
+	t = store_acl_accessor(srv->store, req->acl.accessor);
+	if (t == NULL || acl_expired(t))
+		reply_error(r, ERR_ACL_NOT_FOUND);
+	else if (!str_empty(t->auth_method))
+		reply_error(r, "Cannot clone a token created from an auth "
+		    "method");
+	else if (!str_empty(t->rules))
+		reply_error(r, "Cannot clone a legacy ACL with this endpoint");
+	if (r->error != NULL)
+		return;
+	shown = (struct acl_token){
+		.description = str_empty(req->acl.description) ?
+		    t->description : req->acl.description,
+		.policies = t->policies, .roles = t->roles,
+		.service_identities = t->service_identities,
+		.node_identities = t->node_identities, .local = t->local,
+		.expires = t->expires
+	};
+	schema_copy(&acl_token_schema, &copy, &shown);
+	token_write(srv, &copy, TOKEN_CREATE, entry, r);
+	schema_clear(&acl_token_schema, &copy);
+}
+
+static bool
+enter_token_delete(struct server *srv, void *arg, bool here, struct reply *r)
+{
+	struct acl_token_delete *req = arg;
+
+	return enter_token(srv, arg, req->id, here, r);
+}
+
+static void
+acl_token_delete_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	struct acl_token_delete *req = arg;
+	struct acl_tokens_delete e = {
+		.ids = { .item = &req->id, .n = 1, .set = true }
+	};
+	const struct acl_token *t;
+
+	if (!uuid_valid(req->id))
+		reply_error(r, "Accessor ID is missing or an invalid UUID");
+	else if (strcmp(req->id, ACL_TOKEN_ANONYMOUS) == 0)
+		reply_error(r, "Delete operation not permitted on the anonymous "
+		    "token");
+	else if ((t = store_acl_accessor(srv->store, req->id)) == NULL)
+		mp_str(&r->body, "");
+	else if (strcmp(t->secret, str_or(req->token, "")) == 0)
+		reply_error(r, "Deletion of the request's authorization token "
+		    "is not permitted");
+	else
+		store_entry_acl(entry, ENTRY_ACL_TOKENS_DELETE,
+		    &acl_tokens_delete_schema, &e);
+}
+
+/* ---- how each is carried out ---- */
+
+WRITE_METHOD(acl_bootstrap_tokens, .enter = acl_enter)
+WRITE_METHOD(acl_token_set, .enter = enter_token_set)
+WRITE_METHOD(acl_token_clone, .enter = enter_token_clone)
+WRITE_METHOD(acl_token_delete, .enter = enter_token_delete)
+TABLE_METHOD(acl_token_read, tokens, .enter = enter_tokens,
+    .judge = token_read_judge)
+TABLE_METHOD(acl_token_list, tokens, .enter = enter_token_list)
+TABLE_METHOD(acl_token_batch_read, tokens, .enter = enter_tokens)

@@ -1,0 +1,56 @@
+/*
+ * Connect's CA on a server: what the files server_ca*.c share.
+ */
+#ifndef CATALOGD_SERVER_CA_CA_INT_H
+#define CATALOGD_SERVER_CA_CA_INT_H
+
+#include "catalogd/ca/ca.h"
+#include "catalogd/ca/ca_options.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+#include "common/types/connect.h"
+
+/* The tables, and what they mean; to be cleared, for there are keys. */
+struct ca_now {
+	struct ca_tables	 t;
+	struct ca_options	 options;
+	const struct ca_root	*root;		/* the active one, or NULL */
+	const struct ca_state	*state;		/* that has its key, or NULL */
+	struct ca		 signer;	/* lent; all NULL: none */
+};
+/* False: there is none, or none that can sign, and the reply says why. */
+bool ca_open(const struct server *, struct ca_now *, struct reply *);
+bool ca_open_store(const struct store *, struct ca_now *, struct reply *);
+void ca_close(struct ca_now *);
+/* Takes the place of a certificate in the second's rate; false: it is full. */
+bool ca_admits(struct server *, const struct ca_options *, struct reply *);
+/* For .enter of ConnectCA.*: refuses calls while Connect is off. */
+bool ca_enter(struct server *, void *req, bool here, struct reply *);
+
+/* Adds a certificate or key, ending in a new line. */
+void ca_put_pem(struct wbuf *, const char *);
+
+/* leader.c: what the tables say of a certificate, whose strings are the
+ * caller's to clear; and an entry for the log. */
+int ca_describe(const char *cert, const char *cluster, struct ca_root *,
+    char *err, size_t errlen);
+void ca_propose(struct server *, const struct ca_change *);
+/* Adds the root that the options ask for, and its key, to the entry.  They are the
+ * caller's to clear. */
+int ca_add_root(const struct ca_options *, const char *cluster,
+    uint64_t serial, struct ca_change *, char *err, size_t errlen);
+/* Draws n serial numbers after the last that the tables know; returns the first. */
+uint64_t ca_draw_serials(struct server *, uint64_t last, unsigned n);
+
+/* ---- a secure cluster: cluster_ca.c ---- */
+
+/* The root of this server's files, and its key; false: it is in none. */
+bool ca_own(const struct server *, struct ca *);
+/* Do hosts that know the root of the files not know the active one? */
+bool ca_is_strange(const struct server *, const struct ca_now *);
+/* Has them know it: the leader's. */
+void ca_adopt(struct server *, const struct ca_now *);
+/* Has a host no certificate of the active root yet? */
+bool ca_is_awaited(const struct server *, const struct ca_now *);
+
+#endif

@@ -1,0 +1,280 @@
+/*
+ * The CA of a secure cluster (discod -secure) is the one in the catalog.  Each
+ * server has it in files, too, to begin with when nobody else is there yet; they
+ * follow the catalog (catalogd_roots.c).
+ *
+ *	none in the catalog	the leader puts that of its files there
+ *	another one		from a backup, or from before there was but one.
+ *				Hosts believe the root of the files: so that
+ *				signs the other, and stays beside it
+ *
+ * Hosts get certificates of the active root, and an old one goes when all have.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/ca/ca_int.h"
+#include "catalogd/server/ca/cluster_ca.h"
+#include "catalogd/server/ca/node_cert.h"
+#include "catalogd/server/cluster/autopilot_int.h"
+#include "catalogd/server/core/history.h"
+#include "catalogd/server/core/members.h"
+#include "catalogd/server/core/reply.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/pki/secure_phase.h"
+#include "common/pki/x509.h"
+
+#define CERT_BEGIN	"-----BEGIN CERTIFICATE-----"
+#define CERT_END	"-----END CERTIFICATE-----\n"
+
+/* ---- this server's files ---- */
+
+/* The next certificate of a text, which the caller frees; NULL: none is left. */
+static char *
+next_cert(const char **at)
+{
+	const char	*from = strstr(*at, CERT_BEGIN), *to;
+
+	if (from == NULL || (to = strstr(from, CERT_END)) == NULL)
+		return NULL;
+	*at = to + strlen(CERT_END);
+	return xstrndup(from, (size_t)(*at - from));
+}
+
+bool
+ca_own(const struct server *srv, struct ca *own)
+{
+	const struct secure_certs	*c = &srv->conf.certs;
+	const char			*at = c->ca, *behind;
+
+	memset(own, 0, sizeof(*own));
+	if (str_empty(c->ca_key) || str_empty(c->ca) ||
+	    (own->cert = next_cert(&at)) == NULL)
+		return false;
+	behind = strstr(c->ca_key, CERT_BEGIN);
+	own->key = behind == NULL ? xstrdup(c->ca_key) :
+	    xstrndup(c->ca_key, (size_t)(behind - c->ca_key));
+	return true;
+}
+
+/* Has it signed one of those that lead to the active root? */
+static bool
+has_signed(const char *cert, const struct ca_root *root)
+{
+	X509	*own = crt_read(cert), *x;
+	bool	 yes = false;
+	size_t	 i;
+
+	for (i = 0; own != NULL && !yes && i < root->intermediates.n; i++) {
+		x = crt_read(root->intermediates.item[i]);
+		yes = x != NULL && X509_check_issued(own, x) == X509_V_OK;
+		X509_free(x);
+	}
+	X509_free(own);
+	return yes;
+}
+
+bool
+ca_is_strange(const struct server *srv, const struct ca_now *ca)
+{
+	struct ca_facts	 f;
+	struct ca	 own;
+	char		 err[64];
+	size_t		 i;
+	bool		 strange;
+
+	strange = ca_own(srv, &own) && ca_look(own.cert, &f, err,
+	    sizeof(err)) == 0;
+	for (i = 0; strange && i < ca->t.roots.n; i++)
+		strange = strcmp(str_or(ca->t.roots.item[i].id, ""), f.id) !=
+		    0;
+	strange = strange && !has_signed(own.cert, ca->root);
+	ca_clear(&own);
+	return strange;
+}
+
+/* A root of the files that the catalog does not have becomes an old one of it. */
+static void
+add_old(const struct ca_now *ca, const char *cert, struct ca_change *e)
+{
+	struct ca_root	 x;
+	char		 err[64];
+	size_t		 i;
+
+	if (ca_describe(cert, ca->t.config->cluster, &x, err, sizeof(err)) ==
+	    -1)
+		return;
+	for (i = 0; i < ca->t.roots.n; i++)
+		if (strcmp(str_or(ca->t.roots.item[i].id, ""), x.id) == 0) {
+			schema_clear(&ca_root_schema, &x);
+			return;
+		}
+	x.active = false;
+	x.rotated = gotime_of(ev_wall_ns());
+	*(struct ca_root *)VEC_ADD(&e->roots) = x;
+}
+
+/* The catalog's roots, the active one signed by that of the files, and behind them
+ * those of the files, with what leads from the first to the others. */
+static int
+add_own(const struct server *srv, const struct ca_now *ca,
+    const struct ca *own, struct ca_change *e, char *err, size_t errlen)
+{
+	struct ca_terms	 t = {
+		.serial = grant_serial(), .now_s = ev_wall_ns() / NS_PER_S,
+		.life_s = GRANT_LIFE_S
+	};
+	const char	*at;
+	struct ca_root	*x;
+	char		*cert;
+	size_t		 i, n = ca->t.roots.n;
+
+	if (ca_cross_sign(own, ca->root->cert, &t, &cert, err, errlen) == -1)
+		return -1;
+	for (i = 0; i < n; i++) {
+		x = VEC_ADD(&e->roots);
+		schema_copy(&ca_root_schema, x, &ca->t.roots.item[i]);
+		if (x->active)
+			strs_add(&x->intermediates, cert);
+	}
+	free(cert);
+	for (at = srv->conf.certs.ca; (cert = next_cert(&at)) != NULL;
+	    free(cert))
+		add_old(ca, cert, e);
+	for (at = srv->conf.certs.ca_key; e->roots.n > n &&
+	    (cert = next_cert(&at)) != NULL; free(cert))
+		strs_add(&e->roots.item[n].intermediates, cert);
+	return 0;
+}
+
+void
+ca_adopt(struct server *srv, const struct ca_now *ca)
+{
+	struct ca_change	 e = { .index = ca->t.index };
+	struct ca		 own;
+	char			 err[512] = "this server's files contain no CA";
+
+	e.op = xstrdup("set-roots");
+	if (!ca_own(srv, &own) ||
+	    add_own(srv, ca, &own, &e, err, sizeof(err)) == -1)
+		log_warnx("connect: cannot cross-sign root %s, so nodes will "
+		    "not trust it: %s", ca->root->id, err);
+	else {
+		history_stamp(srv, &e.cause, NULL);
+		ca_propose(srv, &e);
+		log_info("connect: cross-signed root %s with the previous "
+		    "root; nodes will switch to it", ca->root->id);
+	}
+	ca_clear(&own);
+	schema_clear(&ca_change_schema, &e);
+}
+
+/* ---- the hosts ---- */
+
+/* One that gossip has forgotten, for it was away too long. */
+static bool
+misses_server(const struct server *srv)
+{
+	struct replica_server	 s[REPLICA_SERVERS_MAX];
+	size_t			 i, n = replica_servers(srv->replica, s,
+				    NELEM(s));
+
+	for (i = 0; i < n; i++)
+		if (!s[i].self && membership_find_member(srv, &s[i]) == NULL)
+			return true;
+	return false;
+}
+
+bool
+ca_is_awaited(const struct server *srv, const struct ca_now *ca)
+{
+	struct member_row	*row;
+	char			*mark;
+	bool			 yes = false;
+
+	if (str_empty(srv->conf.certs.ca_key))
+		return false;
+	mark = crt_marks(ca->root->cert);
+	RB_FOREACH(row, member_tree,
+	    (struct member_tree *)(uintptr_t)&srv->members)
+		if (row->m.status != MEMBER_LEFT &&
+		    *membership_tag(&row->m, TAG_SECURE) != '\0' &&
+		    strncmp(membership_tag(&row->m, TAG_ROOTS), mark,
+		    strlen(mark)) != 0)
+			yes = true;
+	free(mark);
+	return yes || !srv->members_known || misses_server(srv);
+}
+
+/* ---- for the files ---- */
+
+static void
+put_chain(const struct ca_root *root, struct wbuf *w)
+{
+	size_t	 i;
+
+	for (i = 0; i < root->intermediates.n; i++)
+		ca_put_pem(w, root->intermediates.item[i]);
+}
+
+/* With what leads to each old root, for whoever missed several. */
+static void
+put_all(const struct ca_now *ca, struct secure_certs *c)
+{
+	struct wbuf	 w;
+	size_t		 i;
+
+	wb_init(&w, 0);
+	ca_put_pem(&w, ca->root->cert);
+	for (i = 0; i < ca->t.roots.n; i++)
+		if (&ca->t.roots.item[i] != ca->root)
+			ca_put_pem(&w, ca->t.roots.item[i].cert);
+	c->ca = wb_detach_str(&w);
+	wb_init(&w, 0);
+	ca_put_pem(&w, ca->signer.key);
+	put_chain(ca->root, &w);
+	for (i = 0; i < ca->t.roots.n; i++)
+		if (&ca->t.roots.item[i] != ca->root)
+			put_chain(&ca->t.roots.item[i], &w);
+	c->ca_key = wb_detach_str(&w);
+}
+
+bool
+server_ca_certs(const struct server *srv, struct secure_certs *c)
+{
+	struct reply	 none = { 0 };
+	struct ca_now	 ca;
+	bool		 there;
+
+	if (str_empty(srv->conf.certs.ca_key) || srv->replica == NULL ||
+	    !replica_current(srv->replica))
+		return false;
+	/* The leader first has hosts know it.  A certificate between the root
+	 * and the key is that of a Consul datacenter which was not the first. */
+	there = ca_open(srv, &ca, &none) &&
+	    ca.signer.cert == ca.state->cert && !ca_is_strange(srv, &ca);
+	if (there)
+		put_all(&ca, c);
+	free(none.error);
+	ca_close(&ca);
+	return there;
+}
+
+void
+ca_from_backup(const struct store *store, struct secure_state *s,
+    struct secure_certs *c)
+{
+	struct reply	 none = { 0 };
+	struct ca_now	 ca;
+
+	if (ca_open_store(store, &ca, &none) &&
+	    ca.signer.cert == ca.state->cert) {
+		put_all(&ca, c);
+		if (str_empty(s->cluster))
+			str_set(&s->cluster, ca.t.config->cluster);
+	}
+	free(none.error);
+	ca_close(&ca);
+}

@@ -1,0 +1,115 @@
+/*
+ * See node_cert.h.
+ */
+#include <bsd/string.h>
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/random.h>
+
+#include "catalogd/ca/ca.h"
+#include "catalogd/server/ca/node_cert.h"
+#include "common/net/ev.h"
+#include "common/pki/identity.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+
+uint64_t
+grant_serial(void)
+{
+	uint64_t	 n;
+
+	if (getrandom(&n, sizeof(n), 0) != sizeof(n))
+		abort();	/* as xmalloc() */
+	return n >> 1 | 1;
+}
+
+static int64_t
+now_s(void)
+{
+	return ev_wall_ns() / NS_PER_S;
+}
+
+int
+grant_root(struct secure_state *s, struct secure_certs *c, char *err,
+    size_t errlen)
+{
+	struct ca	 ca;
+	char		 id[37];
+
+	uuid_make(id);
+	if (ca_make(id, grant_serial(), now_s(), NULL, &ca, err, errlen) == -1)
+		return -1;
+	str_set(&s->cluster, id);
+	str_set(&c->ca, ca.cert);
+	str_set(&c->ca_key, ca.key);
+	ca_clear(&ca);
+	return 0;
+}
+
+static bool
+is_for(const struct ca_request *q, const struct secure_state *s,
+    const char *node)
+{
+	return q->id.role == IDENTITY_CLIENT &&
+	    strcasecmp(q->id.name, node) == 0 &&
+	    strcasecmp(q->id.datacenter, str_or(s->datacenter, "")) == 0;
+}
+
+/* Reads it; -1 with a line in err. */
+static int
+read_request(const struct secure_state *s, const char *node, const char *csr,
+    struct ca_request *q, char *err, size_t errlen)
+{
+	if (ca_request_read(csr, q, err, errlen) == -1)
+		return -1;
+	if (is_for(q, s, node))
+		return 0;
+	ca_request_clear(q);
+	(void)strlcpy(err,
+	    "the certificate signing request is not for this node", errlen);
+	return -1;
+}
+
+bool
+grant_fits(const struct secure_state *s, const char *node, const char *csr,
+    char *err, size_t errlen)
+{
+	struct ca_request	 q;
+
+	if (read_request(s, node, csr, &q, err, errlen) == -1)
+		return false;
+	ca_request_clear(&q);
+	return true;
+}
+
+int
+grant_sign(const struct secure_state *s, struct secure_certs *c,
+    const char *node, bool server, const char *csr, char *err, size_t errlen)
+{
+	struct ca		 ca = { c->ca, c->ca_key };
+	struct ca_terms		 t = {
+		.cluster = s->cluster, .serial = grant_serial(),
+		.now_s = now_s(), .life_s = GRANT_LIFE_S, .backdated = true
+	};
+	struct ca_request	 q;
+	char			*name, *chain, *cert = NULL;
+	int			 rc;
+
+	if (read_request(s, node, csr, &q, err, errlen) == -1)
+		return -1;
+	name = identity_server_name(s->datacenter, s->domain);
+	t.server = server ? name : NULL;
+	rc = ca_sign(&ca, &q, &t, &cert, err, errlen);
+	if (rc == 0) {
+		free(c->cert);
+		chain = ca_certs_only(c->ca_key);
+		xasprintf(&c->cert, "%s%s%s", cert, chain, c->ca);
+		free(chain);
+	}
+	ca_request_clear(&q);
+	free(cert);
+	free(name);
+	return rc;
+}

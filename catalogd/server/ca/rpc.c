@@ -1,0 +1,400 @@
+/*
+ * ConnectCA.*, AutoEncrypt.Sign: the roots, and certificates for services and
+ * agents.
+ *
+ *	request (CSR) -> judged -> an entry for its serial number -> signed
+ *
+ * The number is the answer of the entry, so no two certificates have the same,
+ * whoever leads.  The key leaves this process only within the log and archives,
+ * as Consul's does.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/ca/agent_names.h"
+#include "catalogd/server/ca/ca_int.h"
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/rpc/authz_request.h"
+#include "catalogd/server/rpc/unsupported.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/codec/msgpack.h"
+#include "common/pki/x509.h"
+
+/* ---- what there is ---- */
+
+/* The key of the active root, by whatever name it is stored. */
+static void
+find_signer(struct ca_now *ca)
+{
+	struct ca_facts	 f;
+	char		 err[64];
+	size_t		 i;
+
+	for (i = 0; i < ca->t.roots.n; i++)
+		if (ca->t.roots.item[i].active)
+			ca->root = &ca->t.roots.item[i];
+	for (i = 0; ca->root != NULL && i < ca->t.states.n; i++)
+		if (!str_empty(ca->t.states.item[i].key) &&
+		    ca_look(ca->t.states.item[i].cert, &f, err, sizeof(err)) ==
+		    0 && strcmp(f.id, str_or(ca->root->id, "")) == 0)
+			ca->state = &ca->t.states.item[i];
+	if (ca->state == NULL)
+		return;
+	/* In a datacenter that was not Consul's primary one. */
+	ca->signer.cert = str_empty(ca->state->intermediate) ?
+	    ca->state->cert : ca->state->intermediate;
+	ca->signer.key = ca->state->key;
+}
+
+bool
+ca_open(const struct server *srv, struct ca_now *ca, struct reply *r)
+{
+	return ca_open_store(srv->store, ca, r);
+}
+
+bool
+ca_open_store(const struct store *store, struct ca_now *ca, struct reply *r)
+{
+	const struct ca_config	*c;
+	char			 err[512];
+
+	memset(ca, 0, sizeof(*ca));
+	store_ca(store, &ca->t);
+	if ((c = ca->t.config) == NULL) {
+		reply_error(r, "CA is uninitialized and unable to sign "
+		    "certificates yet: no root certificate");
+		return false;
+	}
+	if (strcmp(str_or(c->provider, ""), "consul") != 0) {
+		reply_error(r, "disco does not support the CA provider \"%s\"; "
+		    "use \"consul\"", str_or(c->provider, ""));
+		return false;
+	}
+	if (ca_options_read(&c->config, &ca->options, err, sizeof(err)) ==
+	    -1) {
+		reply_error(r, "invalid CA configuration: %s", err);
+		return false;
+	}
+	find_signer(ca);
+	if (ca->signer.key != NULL)
+		return true;
+	reply_error(r, "CA is uninitialized and unable to sign certificates "
+	    "yet: no root certificate");
+	return false;
+}
+
+void
+ca_close(struct ca_now *ca)
+{
+	ca_options_clear(&ca->options);
+	schema_clear(&ca_tables_schema, &ca->t);
+	memset(ca, 0, sizeof(*ca));
+}
+
+/* Requests of ConnectCA.* begin with their datacenter. */
+bool
+ca_enter(struct server *srv, void *req, bool here, struct reply *r)
+{
+	const char	*dc = str_or(*(char **)req, "");
+
+	(void)here;
+	/* Another datacenter may have it. */
+	if (!srv->conf.ca.enabled && (*dc == '\0' ||
+	    strcmp(dc, str_or(srv->agent.datacenter, "")) == 0))
+		reply_error(r, "%s", quiet_refusal("ConnectCA."));
+	return false;
+}
+
+/* ---- roots ---- */
+
+/* What everybody may see of them: certificates. */
+static void
+fill_roots(const struct ca_tables *t, struct ca_roots *a)
+{
+	struct ca_root	*x;
+	size_t		 i;
+
+	a->roots = t->roots;
+	a->roots.set = true;
+	for (i = 0; i < t->roots.n; i++) {
+		x = &t->roots.item[i];
+		if (x->active)
+			a->active = x->id;
+		crt_key_free(x->signing_key);
+		x->signing_key = NULL;
+		str_set(&x->signing_cert, NULL);
+	}
+	if (t->config != NULL && !str_empty(t->config->cluster))
+		xasprintf(&a->domain, "%s" CA_DOMAIN_END, t->config->cluster);
+}
+
+static void
+connect_roots_depends(struct server *srv, const void *req, struct depends *d)
+{
+	(void)req;
+	d->index = store_ca_index(srv->store);
+	depends_on(d, WATCH_CA_ROOTS, "");
+}
+
+static void
+connect_roots_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct ca_tables	 t;
+	struct ca_roots		 a = { 0 };
+
+	(void)req;
+	store_ca(srv->store, &t);
+	fill_roots(&t, &a);
+	META_PUT(&a, meta);
+	reply_schema(r, &ca_roots_schema, &a);
+	free(a.domain);
+	schema_clear(&ca_tables_schema, &t);
+}
+
+/* ---- the configuration ---- */
+
+/* A key in it is for nobody to see; who writes it back keeps it. */
+static void
+connect_get_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct ca_tables	 t;
+	struct bytes		 shown;
+
+	(void)req;
+	(void)meta;
+	store_ca(srv->store, &t);
+	if (t.config == NULL)
+		reply_error(r, "the CA is not initialized yet");
+	else {
+		shown = ca_options_rekey(&t.config->config, SECRET_HIDDEN);
+		free(t.config->config.p);
+		t.config->config = shown;
+		reply_schema(r, &ca_config_schema, t.config);
+	}
+	schema_clear(&ca_tables_schema, &t);
+}
+
+/* ---- certificates ---- */
+
+static bool
+auto_encrypt_enter(struct server *srv, void *req, bool here, struct reply *r)
+{
+	(void)ca_enter(srv, req, here, r);
+	if (r->error == NULL && !srv->conf.ca.for_agents)
+		reply_error(r, "AutoEncrypt.AllowTLS must be enabled in order "
+		    "to use this endpoint");
+	return false;
+}
+
+/* May the caller speak for that service, or that node? */
+static bool
+judge_sign(struct server *srv, const struct acl *acl, const void *arg,
+    struct reply *r)
+{
+	const struct sign_request	*req = arg;
+	struct ca_request		 q;
+	char				 err[512];
+	bool				 ok;
+
+	if (ca_request_read(req->csr, &q, err, sizeof(err)) == -1) {
+		reply_error(r, "%s", err);
+		return false;
+	}
+	if (q.id.role == IDENTITY_SERVICE)
+		ok = may(acl, ACL_SERVICE, MAY_WRITE, q.id.name, r);
+	else
+		ok = may_write_node(srv->store, acl, q.id.name, r);
+	ca_request_clear(&q);
+	return ok;
+}
+
+/* An agent does not know the trust domain yet, and gets ours. */
+static bool
+is_fit(const struct server *srv, const struct ca_request *q,
+    const struct ca_now *ca, struct reply *r)
+{
+	const char	*dc = str_or(srv->agent.datacenter, "");
+	const char	*cluster = str_or(ca->t.config->cluster, "");
+	size_t		 n = strlen(cluster);
+	bool		 service = q->id.role == IDENTITY_SERVICE;
+	bool		 secure = !str_empty(srv->conf.certs.ca_key);
+	char		 err[512];
+
+	if (ca_request_check_names(q, err, sizeof(err)) == -1)
+		reply_error(r, "%s", err);
+	else if (service && (strncmp(q->id.trust_domain, cluster, n) != 0 ||
+	    strcmp(q->id.trust_domain + n, CA_DOMAIN_END) != 0))
+		reply_error(r, "SPIFFE ID in CSR from a different trust "
+		    "domain: %s, we are %s" CA_DOMAIN_END, q->id.trust_domain,
+		    cluster);
+	else if (strcmp(q->id.datacenter, dc) != 0)
+		reply_error(r, "SPIFFE ID in CSR from a different datacenter: "
+		    "%s, we are %s", q->id.datacenter, dc);
+	else if (!service && secure && !srv->conf.ca.for_agents &&
+	    srv->conf.auto_config.n == 0)
+		reply_error(r, "this cluster issues agent certificates only "
+		    "for tickets; set auto_encrypt.allow_tls on the servers to "
+		    "issue them for tokens");
+	return r->error == NULL;
+}
+
+/* Asks the log for a serial number, if the rest is as it should be. */
+static void
+sign_write(struct server *srv, void *arg, struct wbuf *entry, struct reply *r)
+{
+	const struct sign_request	*req = arg;
+	struct ca_change		 e = {
+		.op = (char *)(uintptr_t)"increment-provider-serial"
+	};
+	struct ca_request		 q;
+	struct ca_now			 ca;
+	char				 err[512];
+
+	if (ca_open(srv, &ca, r) && ca_admits(srv, &ca.options, r)) {
+		if (ca_request_read(req->csr, &q, err, sizeof(err)) == -1)
+			reply_error(r, "%s", err);
+		else if (is_fit(srv, &q, &ca, r))
+			store_entry_ca(entry, &e);
+		ca_request_clear(&q);
+	}
+	ca_close(&ca);
+}
+
+void
+ca_put_pem(struct wbuf *w, const char *text)
+{
+	size_t	 n = strlen(text);
+
+	wb_str(w, text);
+	if (n > 0 && text[n - 1] != '\n')
+		wb_u8(w, '\n');
+}
+
+/* With those that lead to whatever root its readers trust. */
+static char *
+with_chain(char *cert, const struct ca_now *ca)
+{
+	struct wbuf	 w;
+	size_t		 i;
+
+	wb_init(&w, 0);
+	ca_put_pem(&w, cert);
+	for (i = 0; i < ca->root->intermediates.n; i++)
+		ca_put_pem(&w, ca->root->intermediates.item[i]);
+	if (ca->signer.cert != ca->state->cert)
+		ca_put_pem(&w, ca->signer.cert);
+	free(cert);
+	return wb_detach_str(&w);
+}
+
+static void
+fill_issued(const struct ca_request *q, const char *cert, uint64_t index,
+    const char *cluster, struct issued_cert *a)
+{
+	struct ca_facts	 f;
+	char		 err[64], *uri;
+
+	(void)ca_look(cert, &f, err, sizeof(err));
+	uri = ca_request_uri(q, cluster);
+	a->serial = xstrdup(f.serial_hex);
+	a->from = gotime_of(f.from_s * NS_PER_S);
+	a->to = gotime_of(f.to_s * NS_PER_S);
+	a->create_index = a->modify_index = index;
+	if (q->id.role == IDENTITY_CLIENT) {
+		a->agent = xstrdup(q->id.name);
+		a->agent_uri = uri;
+	} else {
+		a->service = xstrdup(q->id.name);
+		a->service_uri = uri;
+	}
+}
+
+/* Signs with the number that the log gave.  False: the reply has an error. */
+static bool
+sign(const struct server *srv, const struct sign_request *req, uint64_t index,
+    const struct ca_now *ca, struct issued_cert *a, struct reply *r)
+{
+	const char		*cluster = str_or(ca->t.config->cluster, "");
+	struct strs		 dns = { 0 }, ip = { 0 };
+	struct ca_terms		 t = {
+		.cluster = cluster, .dns = &dns, .ip = &ip
+	};
+	struct ca_request	 q;
+	struct rbuf		 b;
+	char			 err[512], *cert = NULL;
+
+	rb_init(&b, r->body.p, r->body.len);
+	t.serial = mp_get_uint(&b);
+	t.now_s = ev_wall_ns() / NS_PER_S;
+	t.life_s = ca->options.leaf_ns / NS_PER_S;
+	wb_reset(&r->body);
+	if (ca_request_read(req->csr, &q, err, sizeof(err)) == -1) {
+		reply_error(r, "%s", err);
+		return false;
+	}
+	agent_names_select(srv, &q, &dns, &ip);
+	if (ca_sign(&ca->signer, &q, &t, &cert, err, sizeof(err)) == -1)
+		reply_error(r, "%s", err);
+	else {
+		fill_issued(&q, cert, index, cluster, a);
+		a->cert = with_chain(cert, ca);
+		log_debug("connect: signed certificate %s for %s %s", a->serial,
+		    a->agent != NULL ? "agent" : "service", q.id.name);
+	}
+	strs_clear(&dns);
+	strs_clear(&ip);
+	ca_request_clear(&q);
+	return r->error == NULL;
+}
+
+static void
+connect_sign_done(struct server *srv, const void *req, uint64_t index,
+    struct reply *r)
+{
+	struct issued_cert	 a = { 0 };
+	struct ca_now		 ca;
+
+	if (ca_open(srv, &ca, r) && sign(srv, req, index, &ca, &a, r))
+		reply_schema(r, &issued_cert_schema, &a);
+	schema_clear(&issued_cert_schema, &a);
+	ca_close(&ca);
+}
+
+/* With all that a client needs to know the servers, and them it. */
+static void
+auto_encrypt_sign_done(struct server *srv, const void *req, uint64_t index,
+    struct reply *r)
+{
+	struct sign_answer	 a = { .verify_name =
+				    srv->conf.ca.verify_name };
+	struct ca_now		 ca;
+
+	if (ca_open(srv, &ca, r) && sign(srv, req, index, &ca, &a.issued, r)) {
+		fill_roots(&ca.t, &a.connect_roots);
+		a.connect_roots.index = ca.t.index;
+		if (!str_empty(srv->conf.ca.manual_roots))
+			strs_add(&a.manual_roots, srv->conf.ca.manual_roots);
+		reply_schema(r, &sign_answer_schema, &a);
+		free(a.connect_roots.domain);
+		/* The rest of it is lent. */
+		memset(&a.connect_roots, 0, sizeof(a.connect_roots));
+	}
+	schema_clear(&sign_answer_schema, &a);
+	ca_close(&ca);
+}
+
+#define connect_sign_write	sign_write
+#define auto_encrypt_sign_write	sign_write
+
+READ_METHOD(connect_roots, .enter = ca_enter)
+ANSWER_METHOD(connect_get, .enter = ca_enter)
+WRITE_METHOD(connect_sign, .enter = ca_enter, .judge = judge_sign,
+    .done = connect_sign_done)
+WRITE_METHOD(auto_encrypt_sign, .enter = auto_encrypt_enter,
+    .judge = judge_sign, .done = auto_encrypt_sign_done)

@@ -1,0 +1,689 @@
+/*
+ * Which of the servers that gossip knows are members of the replicated log.
+ *
+ *	no log yet: bootstrap.c
+ *	leader: adds a server that joined, without a vote until it has been
+ *		healthy for a while; removes one that left, and one that is
+ *		dead by the autopilot's rule (rpc.md 8.5)
+ *
+ * Servers ask each other who they are by Status.DiscoServer: the id of their
+ * log, of which cluster it is, and with which servers they would begin one.
+ *
+ * With ACLs, gossip only prompts the leader to look.  It adds or re-addresses a
+ * server that has confirmed its address by that call, and removes one that has
+ * confirmed its leave or no longer responds over Raft.  TLS with
+ * verify_server_hostname is what keeps other hosts from responding as servers.
+ */
+#include "catalogd/server/cluster/autopilot_int.h"
+
+#include <bsd/string.h>
+
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/members.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
+#include "catalogd/store/store_security.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/version.h"
+
+#define ROUND_MS 1000
+#define BOOT_ROUND_MS 250
+#define ASK_LIMIT_MS 2000
+#define ASK_AGAIN_MS 2000
+#define ASK_MEMBER_MS 10000	/* a member that does not answer */
+#define WARN_MS 60000
+#define IDENT_KEEP_MS 60000	/* after the last call to a non-peer */
+#define UNVERSIONED_MINOR 4	/* the last 0.x that reports no version */
+
+SCHEMA_DEFINE(disco_server, DISCO_SERVER)
+
+/* ---- configuration ---- */
+
+const struct autopilot_config *
+membership_autopilot(const struct server *srv)
+{
+	const struct autopilot_config *a = store_autopilot(srv->store);
+
+	return a != NULL ? a : &srv->conf.autopilot;
+}
+
+/*
+ * Stores the leader's autopilot configuration where there is none: in a new
+ * cluster, or after the restore of a backup without one.  With CAS, for that of
+ * another leader may be on its way.
+ */
+static void
+autopilot_seed(struct server *srv)
+{
+	struct autopilot_request req;
+	struct wbuf w;
+
+	if (store_autopilot(srv->store) != NULL)
+		return;
+	memset(&req, 0, sizeof(req));
+	req.datacenter = srv->agent.datacenter;
+	req.config = srv->conf.autopilot;
+	req.config.modify_index = 1;	/* the index of a missing one */
+	req.cas = true;
+	wb_init(&w, 0);
+	store_entry_autopilot(&w, &req);
+	server_propose(srv, &w);
+	wb_free(&w);
+}
+
+/* ---- asking the others ---- */
+
+static struct ident *
+ident_find(const struct server *srv, const char *node_id)
+{
+	struct ident *i;
+
+	LIST_FOREACH(i, &srv->membership->idents, entry)
+		if (strcmp(i->node_id, node_id) == 0)
+			return i;
+	return NULL;
+}
+
+struct ident *
+membership_ident(struct server *srv, const char *node_id)
+{
+	struct ident *i = ident_find(srv, node_id);
+
+	if (i != NULL)
+		return i;
+	i = xcalloc(1, sizeof(*i));
+	i->srv = srv;
+	i->node_id = xstrdup(node_id);
+	LIST_INSERT_HEAD(&srv->membership->idents, i, entry);
+	return i;
+}
+
+static void
+ident_free(struct ident *i)
+{
+	if (i->call != NULL)
+		i->srv->env.call_cancel(i->call, i->srv->env.arg);
+	LIST_REMOVE(i, entry);
+	schema_clear(&disco_server_schema, &i->is);
+	free(i->node_id);
+	free(i);
+}
+
+/* Forgets the members that claimed to be servers and have gone. */
+static void
+idents_prune(struct server *srv)
+{
+	struct ident *i, *next;
+
+	LIST_FOREACH_SAFE(i, &srv->membership->idents, entry, next)
+		if (ev_now(srv->ev) - i->asked_ms > IDENT_KEEP_MS &&
+		    !membership_in_raft(srv, i->node_id, NULL))
+			ident_free(i);
+}
+
+/* Returns true if the server has confirmed the member's RPC address. */
+static bool
+ident_confirms(const struct ident *i, const struct member *m)
+{
+	char addr[ADDR_TEXT_MAX];
+
+	membership_rpc(m, addr, sizeof(addr));
+	return i != NULL && strcmp(str_or(i->is.address, ""), addr) == 0;
+}
+
+bool
+membership_verified(const struct server *srv, const struct member *m)
+{
+	const char *node_id = membership_tag(m, "id");
+	const struct ident *i;
+	const struct node *n;
+
+	if (strcmp(m->name, str_or(srv->agent.node_name, "")) == 0)
+		return true;
+	if (!membership_is_peer(srv, m) ||
+	    !ident_confirms(i = ident_find(srv, node_id), m) ||
+	    !membership_in_raft(srv, node_id, i->is.address))
+		return false;
+	if (!str_empty(i->is.name))
+		return strcmp(i->is.name, m->name) == 0;
+	/* An older server reports no name, so the catalog must have it. */
+	n = store_node_with_id(srv->store, node_id);
+	return n != NULL && strcmp(n->node, m->name) == 0;
+}
+
+unsigned
+membership_peer_minor(const struct server *srv, const char *node_id,
+    unsigned claimed)
+{
+	const struct ident *i = ident_find(srv, node_id);
+
+	if (!srv->conf.acl.enabled)
+		return claimed;
+	/* All servers had this version when the table was first written. */
+	if (store_security_index(srv->store) != 0 && claimed < SECURITY_MINOR)
+		claimed = SECURITY_MINOR;
+	if (!server_established(srv) || i == NULL || i->told_ms == 0)
+		return claimed;
+	if (!str_empty(i->is.version))
+		return version_minor(i->is.version);
+	return claimed < UNVERSIONED_MINOR ? claimed : UNVERSIONED_MINOR;
+}
+
+static bool
+has_other_leader(const struct server *srv)
+{
+	struct replica_server leader;
+
+	return replica_leader(srv->replica, &leader) && !leader.self;
+}
+
+bool
+membership_leave_pending(const struct server *srv)
+{
+	return srv->conf.acl.enabled && !srv->membership->leave_confirmed &&
+	    has_other_leader(srv);
+}
+
+static void
+on_ident(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct ident *i = arg;
+	struct disco_server is;
+	const char *why;
+
+	i->call = NULL;
+	if (status != CALL_OK) {
+		log_debug("raft: cannot identify server %s: %s",
+		    i->node_id, str_or(error, "no response"));
+		return;
+	}
+	if (schema_decode_all(&disco_server_schema, body, len, &is,
+	    &why) == -1) {
+		log_warnx("raft: invalid response from server %s: %s",
+		    i->node_id, why);
+		return;
+	}
+	/*
+	 * Else another machine has its address, which gossip does not know yet.
+	 */
+	if (str_empty(is.node_id) || strcmp(is.node_id, i->node_id) == 0) {
+		if (str_empty(is.address))
+			str_set(&is.address, i->asked_at);
+		schema_clear(&disco_server_schema, &i->is);
+		i->is = is;
+		i->told_ms = ev_now(i->srv->ev);
+		membership_review(i->srv);
+		return;
+	}
+	log_debug("raft: the address of server %s now belongs to %s",
+	    i->node_id, is.node_id);
+	schema_clear(&disco_server_schema, &is);
+}
+
+/*
+ * Returns true if another live member has this node ID at its address in the
+ * Raft configuration.  There is one call per ID, and that member must get it.
+ */
+static bool
+is_shadowed(const struct server *srv, const struct member *m)
+{
+	const char *node_id = membership_tag(m, "id");
+	const struct member *best = membership_by_id(srv, node_id);
+	char addr[ADDR_TEXT_MAX];
+
+	if (best == NULL || best == m || best->status != MEMBER_ALIVE)
+		return false;
+	membership_rpc(best, addr, sizeof(addr));
+	return membership_in_raft(srv, node_id, addr);
+}
+
+void
+membership_ask(struct server *srv, const struct member *m, uint64_t again_ms)
+{
+	static const uint8_t empty = 0x80;
+	struct ident *i = membership_ident(srv, membership_tag(m, "id"));
+	uint64_t now = ev_now(srv->ev);
+	struct msg_call mc;
+
+	if (i->call != NULL ||
+	    (i->asked_ms != 0 && now - i->asked_ms < again_ms))
+		return;
+	if (srv->conf.acl.enabled && is_shadowed(srv, m))
+		return;
+	i->asked_ms = now;
+	membership_rpc(m, i->asked_at, sizeof(i->asked_at));
+	memset(&mc, 0, sizeof(mc));
+	mc.method = (char *)(uintptr_t)"Status.DiscoServer";
+	mc.target = CALL_SERVER;
+	mc.server = m->name;
+	i->call = srv->env.call(&mc, &empty, 1, ASK_LIMIT_MS, on_ident, i,
+	    srv->env.arg);
+}
+
+static void
+status_disco_server_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct replica_stats st;
+	struct disco_server a;
+	char addr[ADDR_TEXT_MAX], version[] = DISCO_VERSION;
+
+	(void)req;
+	(void)meta;
+	replica_stats(srv->replica, &st);
+	memset(&a, 0, sizeof(a));
+	a.raft_id = replica_id(srv->replica);
+	a.cluster = replica_cluster(srv->replica);
+	a.servers = st.servers;
+	a.last_index = st.last_index;
+	a.set = srv->membership->set_hash;
+	a.node_id = srv->agent.node_id;
+	a.name = srv->agent.node_name;
+	server_rpc_addr(srv, addr, sizeof(addr));
+	a.address = addr;
+	a.version = version;
+	a.leaving = srv->leaving;
+	if (srv->leaving && has_other_leader(srv))
+		srv->membership->leave_confirmed = true;
+	reply_schema(r, &disco_server_schema, &a);
+}
+
+/* ---- the leader ---- */
+
+static void
+change(struct server *srv, struct replica_server *s, size_t n,
+    const struct replica_server *who, const char *what)
+{
+	if (replica_change(srv->replica, s, n) == 0)
+		log_info("raft: server %s at %s: %s", who->node_id,
+		    who->address, what);
+}
+
+static void
+drop(struct server *srv, const struct replica_server *s, size_t n, size_t i,
+    const char *why)
+{
+	struct replica_server left[REPLICA_SERVERS_MAX];
+
+	memcpy(left, s, n * sizeof(*s));
+	memmove(left + i, left + i + 1, (n - i - 1) * sizeof(*s));
+	change(srv, left, n - 1, &s[i], why);
+}
+
+static bool
+is_foreign(const struct server *srv, const struct ident *id)
+{
+	return id != NULL && id->is.cluster != 0 &&
+	    id->is.cluster != replica_cluster(srv->replica);
+}
+
+const char *
+autopilot_foreign_server(const struct server *srv)
+{
+	struct member_row *row;
+
+	if (!server_established(srv))
+		return NULL;
+	RB_FOREACH(row, member_tree,
+	    (struct member_tree *)(uintptr_t)&srv->members)
+		if (row->peer && row->m.status == MEMBER_ALIVE &&
+		    is_foreign(srv, ident_find(srv,
+		    membership_tag(&row->m, "id"))))
+			return row->m.name;
+	return NULL;
+}
+
+static void
+add(struct server *srv, struct replica_server *s, size_t n,
+    const struct member *m, const struct ident *id)
+{
+	if (is_foreign(srv, id)) {
+		if (ev_now(srv->ev) - srv->membership->warned_ms > WARN_MS ||
+		    srv->membership->warned_ms == 0) {
+			srv->membership->warned_ms = ev_now(srv->ev);
+			log_warnx("raft: cannot add server %s: its log belongs "
+			    "to another cluster, or it bootstrapped itself "
+			    "with bootstrap_expect 1.  First find out which "
+			    "side has the current data, because this server "
+			    "may be the outdated one; see \"A server has "
+			    "created a second cluster\" in "
+			    "docs/troubleshooting.md.  Stop only the outdated "
+			    "server, remove catalog/raft from its data "
+			    "directory, and start it with -standby and without "
+			    "-restore", m->name);
+		}
+		return;
+	}
+	if (n == REPLICA_SERVERS_MAX)
+		return;
+	memset(&s[n], 0, sizeof(s[n]));
+	s[n].id = id->is.raft_id;
+	(void)strlcpy(s[n].node_id, membership_tag(m, "id"), sizeof(s[n].node_id));
+	membership_rpc(m, s[n].address, sizeof(s[n].address));
+	change(srv, s, n + 1, &s[n], "added as a non-voter");
+}
+
+/*
+ * Compares a server that is alive with the membership: adds it, changes its
+ * address, or removes it if its log is a new one.
+ */
+static void
+look_at_member(struct server *srv, struct replica_server *s, size_t n,
+    const struct member *m)
+{
+	struct ident *id = membership_ident(srv, membership_tag(m, "id"));
+	uint64_t now = ev_now(srv->ev);
+	char addr[ADDR_TEXT_MAX];
+	size_t i;
+
+	if (srv->conf.acl.enabled && !membership_verified(srv, m) &&
+	    !ident_confirms(id, m))
+		return;
+	for (i = 0; i < n; i++)
+		if (strcmp(s[i].node_id, membership_tag(m, "id")) == 0)
+			break;
+	if (i == n) {
+		membership_ask(srv, m, ASK_AGAIN_MS);
+		if (id->told_ms != 0 && now - id->told_ms < ASK_MEMBER_MS)
+			add(srv, s, n, m, id);
+		return;
+	}
+	membership_rpc(m, addr, sizeof(addr));
+	if (strcmp(addr, s[i].address) != 0) {
+		(void)strlcpy(s[i].address, addr, sizeof(s[i].address));
+		change(srv, s, n, &s[i], "address updated");
+		return;
+	}
+	/*
+	 * If it answers there is nothing to ask.  The same node with a new disk
+	 * cannot answer as the old server.
+	 */
+	if (s[i].heard_ms != 0 && now - s[i].heard_ms < ASK_MEMBER_MS / 2)
+		return;
+	membership_ask(srv, m, ASK_AGAIN_MS);
+	if (id->told_ms > s[i].heard_ms && id->is.raft_id != s[i].id)
+		drop(srv, s, n, i,
+		    "removed because its Raft data was replaced");
+}
+
+static struct health *
+health_of(const struct server *srv, uint64_t id)
+{
+	struct membership *r = srv->membership;
+	size_t i;
+
+	for (i = 0; i < r->nhealth; i++)
+		if (r->health[i].id == id)
+			return &r->health[i];
+	if (r->nhealth == REPLICA_SERVERS_MAX)
+		r->nhealth = 0;
+	memset(&r->health[r->nhealth], 0, sizeof(r->health[0]));
+	r->health[r->nhealth].id = id;
+	r->health[r->nhealth].since_ns = ev_wall_ns();
+	r->health[r->nhealth].since_ms = ev_now(srv->ev);
+	return &r->health[r->nhealth++];
+}
+
+/* Returns the time within which a healthy peer responds over Raft. */
+static uint64_t
+contact_ms(const struct server *srv)
+{
+	const struct autopilot_config *a = membership_autopilot(srv);
+	uint64_t contact = (uint64_t)(a->last_contact_threshold / NS_PER_MS);
+	struct replica_stats st;
+
+	replica_stats(srv->replica, &st);
+	/* Responses follow heartbeats, so a shorter gap is not a failure. */
+	return contact > 3 * st.heartbeat_ms ? contact : 3 * st.heartbeat_ms;
+}
+
+/* Returns true if the peer has stopped responding to this leader. */
+static bool
+is_silent(const struct server *srv, const struct replica_server *s)
+{
+	uint64_t since = s->heard_ms > srv->membership->leader_ms ?
+	    s->heard_ms : srv->membership->leader_ms;
+
+	return ev_now(srv->ev) - since > contact_ms(srv) + ROUND_MS;
+}
+
+/* Returns true if the peer has left, by more than gossip's word with ACLs. */
+static bool
+has_left(const struct server *srv, const struct replica_server *s)
+{
+	const struct member *m = membership_find_member(srv, s);
+	const struct ident *id = ident_find(srv, s->node_id);
+
+	if (s->self || m == NULL || m->status != MEMBER_LEFT)
+		return false;
+	if (!srv->conf.acl.enabled || (id != NULL && id->is.leaving) ||
+	    is_silent(srv, s))
+		return true;
+	/*
+	 * An older server cannot confirm its leave, and waiting for its silence
+	 * could cost the quorum.
+	 */
+	return membership_peer_minor(srv, s->node_id,
+	    version_minor(membership_tag(m, "disco"))) <= UNVERSIONED_MINOR;
+}
+
+static void
+judge(struct server *srv, const struct replica_server *s)
+{
+	const struct autopilot_config *a = membership_autopilot(srv);
+	const struct member *m = membership_find_member(srv, s);
+	struct health *h = health_of(srv, s->id);
+	uint64_t now = ev_now(srv->ev), contact = contact_ms(srv);
+	struct replica_stats st;
+	bool healthy, dead;
+
+	replica_stats(srv->replica, &st);
+	healthy = s->self || (m != NULL && m->status == MEMBER_ALIVE &&
+	    s->heard_ms != 0 && now - s->heard_ms <= contact &&
+	    s->match + a->max_trailing_logs >= st.last_index);
+	if (healthy != h->healthy) {
+		h->healthy = healthy;
+		h->since_ms = now;
+		h->since_ns = ev_wall_ns();
+	}
+	/*
+	 * Dead by gossip alone is not enough: after a network split gossip
+	 * notices later than raft that a server is back.
+	 */
+	dead = !s->self && (m == NULL || m->status == MEMBER_NONE ||
+	    (m->status == MEMBER_FAILED && (s->heard_ms == 0 ||
+	    now - s->heard_ms > contact + ROUND_MS)));
+	if (srv->conf.acl.enabled && !is_silent(srv, s))
+		dead = false;
+	if (!dead)
+		h->dead_ms = 0;
+	else if (h->dead_ms == 0)
+		h->dead_ms = now;
+}
+
+bool
+membership_healthy(const struct server *srv, const struct replica_server *s,
+    int64_t *since_ns)
+{
+	const struct health *h = health_of(srv, s->id);
+
+	*since_ns = h->since_ns;
+	return h->healthy;
+}
+
+/*
+ * Gives a vote to a server that has been healthy for long enough, or removes
+ * one that has been dead for so long.
+ */
+static void
+autopilot(struct server *srv, struct replica_server *s, size_t n)
+{
+	const struct autopilot_config *a = membership_autopilot(srv);
+	uint64_t now = ev_now(srv->ev);
+	uint64_t stable = (uint64_t)(a->server_stabilization_time / NS_PER_MS);
+	const struct member *m;
+	size_t i, voters = 0, dead = 0;
+	struct health *h;
+
+	for (i = 0; i < n; i++) {
+		judge(srv, &s[i]);
+		voters += s[i].voter;
+		dead += s[i].voter && health_of(srv, s[i].id)->dead_ms != 0;
+	}
+	for (i = 0; i < n; i++) {
+		h = health_of(srv, s[i].id);
+		m = membership_find_member(srv, &s[i]);
+		if (!s[i].voter && h->healthy && now - h->since_ms >= stable &&
+		    (m == NULL || strmap_get(&m->tags, "nonvoter") == NULL)) {
+			s[i].voter = true;
+			change(srv, s, n, &s[i], "promoted to voter");
+			return;
+		}
+		if (a->cleanup_dead_servers && h->dead_ms != 0 &&
+		    now - h->dead_ms >= stable && voters > 0 &&
+		    dead <= (voters - 1) / 2 &&
+		    voters - dead >= a->min_quorum) {
+			if (m != NULL)
+				srv->env.force_leave(m->name, srv->env.arg);
+			drop(srv, s, n, i, "removed because it failed");
+			return;
+		}
+	}
+}
+
+/*
+ * Polls a member that claims to be a server, and brings its node in line with
+ * the last response and the Raft configuration.
+ */
+static void
+verify_member(struct server *srv, const struct member_row *row)
+{
+	if (row->m.status == MEMBER_ALIVE && !membership_is_self(srv, &row->m))
+		membership_ask(srv, &row->m, ROUND_MS);
+	if (!row->proposed)
+		leader_reconcile(srv, row->m.name);
+}
+
+static void
+leader_round(struct server *srv)
+{
+	struct replica_server s[REPLICA_SERVERS_MAX + 1];
+	struct member_row *row;
+	size_t i, n;
+
+	if (replica_in_memory(srv->replica))
+		return;
+	n = replica_servers(srv->replica, s, REPLICA_SERVERS_MAX);
+	for (i = 0; i < n; i++) {
+		if (has_left(srv, &s[i])) {
+			drop(srv, s, n, i, "removed because it left");
+			return;
+		}
+	}
+	RB_FOREACH(row, member_tree, &srv->members) {
+		if (!row->peer)
+			continue;
+		if (srv->conf.acl.enabled)
+			verify_member(srv, row);
+		if (row->m.status == MEMBER_ALIVE)
+			look_at_member(srv, s, n, &row->m);
+	}
+	idents_prune(srv);
+	n = replica_servers(srv->replica, s, REPLICA_SERVERS_MAX);
+	autopilot(srv, s, n);
+}
+
+/* ---- rounds ---- */
+
+/*
+ * Nobody leads.  An operator may want this server to go on alone, which depends
+ * on what the others still have.
+ */
+static void
+leaderless_round(struct server *srv)
+{
+	struct member_row *row;
+
+	RB_FOREACH(row, member_tree, &srv->members)
+		if (row->peer && !membership_is_self(srv, &row->m) &&
+		    row->m.status == MEMBER_ALIVE)
+			membership_ask(srv, &row->m, ASK_AGAIN_MS);
+}
+
+static void
+on_round(void *arg)
+{
+	struct server *srv = arg;
+	struct replica_server leader;
+	struct replica_stats st;
+
+	if (srv->replica == NULL || srv->leaving)
+		return;
+	replica_stats(srv->replica, &st);
+	if (server_established(srv)) {
+		if (srv->membership->leader_term != st.term) {
+			srv->membership->leader_term = st.term;
+			srv->membership->leader_ms = ev_now(srv->ev);
+		}
+		autopilot_seed(srv);
+		if (srv->members_known)
+			leader_round(srv);
+		ev_timer_set(srv->membership->timer, ROUND_MS);
+	} else if (st.servers == 0 && srv->agent.bootstrap_expect > 0 &&
+	    !srv->agent.bootstrap) {
+		if (srv->members_known)
+			boot_round(srv);
+		ev_timer_set(srv->membership->timer, BOOT_ROUND_MS);
+	} else if (st.servers > 1 && !replica_leader(srv->replica, &leader)) {
+		leaderless_round(srv);
+		ev_timer_set(srv->membership->timer, ASK_AGAIN_MS);
+	}
+}
+
+void
+membership_review(struct server *srv)
+{
+	if (!srv->started)
+		return;
+	ev_timer_set(srv->membership->timer, 0);
+	/* The leader's address may be known now. */
+	calls_requeue(srv, CALL_HELD);
+}
+
+void
+membership_init(struct server *srv)
+{
+	struct membership *r = xcalloc(1, sizeof(*r));
+
+	r->timer = ev_timer_new(srv->ev, on_round, srv);
+	LIST_INIT(&r->idents);
+	srv->membership = r;
+}
+
+void
+membership_free(struct server *srv)
+{
+	struct membership *r = srv->membership;
+
+	while (!LIST_EMPTY(&r->idents))
+		ident_free(LIST_FIRST(&r->idents));
+	boot_clear(r);
+	ev_timer_free(r->timer);
+	ev_timer_free(r->restart);
+	free(r);
+}
+
+/* ---- how each is carried out ---- */
+
+ANSWER_METHOD(status_disco_server, .here = true, .any_dc = true)

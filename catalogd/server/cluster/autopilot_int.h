@@ -1,0 +1,79 @@
+/*
+ * The servers of the replicated log, as autopilot.c knows them, and
+ * bootstrap.c and recover.c read them.
+ */
+#ifndef CATALOGD_SERVER_CLUSTER_AUTOPILOT_INT_H
+#define CATALOGD_SERVER_CLUSTER_AUTOPILOT_INT_H
+
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+#include "common/types/limits.h"
+
+#define DISCO_SERVER(F, T)						\
+	F(T, UINT, , raft_id, "RaftID", 0, NULL)			\
+	F(T, UINT, , cluster, "Cluster", 0, NULL)			\
+	F(T, UINT, , servers, "Servers", 0, NULL)			\
+	F(T, UINT, , last_index, "LastIndex", 0, NULL)			\
+	F(T, UINT, , set, "Set", 0, NULL)				\
+	F(T, STR, , node_id, "NodeID", 0, NULL)			\
+	/* The rest is missing before disco 0.5. */			\
+	F(T, STR, , name, "Name", 0, NULL)				\
+	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, STR, , version, "Version", 0, NULL)			\
+	F(T, BOOL, , leaving, "Leaving", 0, NULL)
+SCHEMA_DECLARE(disco_server, DISCO_SERVER)
+
+/* What another server has said of itself, and the call that asks it. */
+struct ident {
+	LIST_ENTRY(ident)	 entry;
+	struct server		*srv;
+	char			*node_id;
+	void			*call;
+	uint64_t		 asked_ms, told_ms;	/* 0: never */
+	char			 asked_at[ADDR_TEXT_MAX];
+	struct disco_server	 is;
+};
+
+struct health {
+	uint64_t	 id;
+	bool		 healthy;
+	int64_t		 since_ns;	/* wall clock */
+	uint64_t	 since_ms, dead_ms;	/* dead_ms 0: alive */
+};
+
+struct membership {
+	struct ev_timer		*timer;
+	LIST_HEAD(, ident)	 idents;
+	struct health		 health[REPLICA_SERVERS_MAX];
+	size_t			 nhealth;
+	/* the servers to begin a log with, by node id, and the hash of them */
+	char			*set[BOOTSTRAP_EXPECT_MAX];
+	size_t			 nset;
+	uint64_t		 set_hash;
+	/* The last logged reason not to bootstrap alone, and its time. */
+	const char		*objection;
+	uint64_t		 objection_ms;
+	/* Called instead of bootstrapping alone, or NULL. */
+	void			(*restore)(void *);
+	void			*restore_arg;
+	uint64_t		 warned_ms;
+	/* The write of peers.json that an operator requested. */
+	enum { RECOVERY_NONE, RECOVERY_WRITING, RECOVERY_ENDED } recovery;
+	int			 recovery_error;
+	struct ev_timer		*restart;	/* ends a recovery, or NULL */
+	/* the last term in which this server was the leader, and its start */
+	uint64_t		 leader_term, leader_ms;
+	bool			 leave_confirmed;
+};
+
+/* What that node has said of itself so far; made if there is nothing yet. */
+struct ident *membership_ident(struct server *, const char *node_id);
+/* Asks that server who it is, unless it was asked within again_ms. */
+void membership_ask(struct server *, const struct member *, uint64_t again_ms);
+
+/* bootstrap.c: begins a log, if it is time. */
+void boot_round(struct server *);
+/* Forgets the servers that were chosen. */
+void boot_clear(struct membership *);
+
+#endif

@@ -1,0 +1,351 @@
+/*
+ * What of an answer a token may not read.
+ *
+ * Answers are made of rows that the store lends.  Those that may not be read are
+ * put behind the others, and their list is cut there while it is encoded.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/core/acl_filter.h"
+#include "catalogd/server/core/reply.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/store/template.h"
+#include "common/schema/walk.h"
+
+/* What a cut list, or a pointer that was taken out, is to be again. */
+struct row_cut {
+	struct any_vec	*list;
+	size_t		 was;
+	void		**ptr;
+	void		*had;
+};
+
+typedef bool see_fn(const struct acl *, const void *row);
+
+static bool
+see_name(const struct acl *acl, enum acl_resource resource, const char *name)
+{
+	return acl_allows(acl, resource, MAY_READ, str_or(name, ""));
+}
+
+/* A check of a node itself has no service, which everybody may read. */
+static bool
+see_service_name(const struct acl *acl, const char *name)
+{
+	return str_empty(name) || see_name(acl, ACL_SERVICE, name);
+}
+
+static bool
+see_node(const struct acl *acl, const void *row)
+{
+	const struct node *n = row;
+
+	return see_name(acl, ACL_NODE, n->node);
+}
+
+static bool
+see_service(const struct acl *acl, const void *row)
+{
+	const struct node_service *s = row;
+
+	return see_service_name(acl, s->service);
+}
+
+static bool
+see_named_service(const struct acl *acl, const void *row)
+{
+	const struct service_name *s = row;
+
+	return see_service_name(acl, s->name);
+}
+
+static bool
+see_service_node(const struct acl *acl, const void *row)
+{
+	const struct service_node *s = row;
+
+	return see_name(acl, ACL_NODE, s->node) &&
+	    see_service_name(acl, s->service_name);
+}
+
+static bool
+see_instance(const struct acl *acl, const void *row)
+{
+	const struct check_service_node *s = row;
+
+	return see_name(acl, ACL_NODE, s->node.node) &&
+	    see_service_name(acl, s->service.service);
+}
+
+static bool
+see_check(const struct acl *acl, const void *row)
+{
+	const struct health_check *c = row;
+
+	return see_name(acl, ACL_NODE, c->node) &&
+	    see_service_name(acl, c->service_name);
+}
+
+static bool
+see_info(const struct acl *acl, const void *row)
+{
+	const struct node_info *n = row;
+
+	return see_name(acl, ACL_NODE, n->node);
+}
+
+static bool
+see_coordinate(const struct acl *acl, const void *row)
+{
+	const struct node_coordinate *c = row;
+
+	return see_name(acl, ACL_NODE, c->node);
+}
+
+static bool
+see_session(const struct acl *acl, const void *row)
+{
+	const struct session *x = row;
+
+	return see_name(acl, ACL_SESSION, x->node);
+}
+
+static bool
+see_key(const struct acl *acl, const void *row)
+{
+	const struct dir_entry *e = row;
+
+	return see_name(acl, ACL_KEY, e->key);
+}
+
+/* A query without a name is seen in lists by nobody but administrators. */
+static bool
+see_query(const struct acl *acl, const void *row)
+{
+	const struct prepared_query *q = row;
+
+	return (!str_empty(q->name) || template_is(q)) &&
+	    see_name(acl, ACL_QUERY, q->name);
+}
+
+/* Of a transaction; what has no names is the answer to a write. */
+static bool
+see_result(const struct acl *acl, const void *row)
+{
+	const struct txn_result *x = row;
+
+	return (x->kv == NULL || see_key(acl, x->kv)) &&
+	    (x->node == NULL || see_node(acl, x->node)) &&
+	    (x->service == NULL || see_service(acl, x->service)) &&
+	    (x->check == NULL || see_check(acl, x->check));
+}
+
+static bool
+see_history(const struct acl *acl, const void *row)
+{
+	const struct history_row *r = row;
+
+	return see_name(acl, ACL_NODE, r->node) &&
+	    see_service_name(acl, r->service);
+}
+
+static const struct {
+	struct schema	*rows;
+	see_fn		*see;
+} judges[] = {
+	{ &check_service_node_schema, see_instance },
+	{ &service_node_schema, see_service_node },
+	{ &health_check_schema, see_check },
+	{ &node_schema, see_node },
+	{ &node_service_schema, see_service },
+	{ &node_info_schema, see_info },
+	{ &service_name_schema, see_named_service },
+	{ &node_coordinate_schema, see_coordinate },
+	{ &session_schema, see_session },
+	{ &dir_entry_schema, see_key },
+	{ &prepared_query_schema, see_query },
+	{ &txn_result_schema, see_result },
+	{ &history_row_schema, see_history },
+};
+
+static see_fn *
+judge_of(const struct schema *rows)
+{
+	size_t i;
+
+	for (i = 0; i < NELEM(judges); i++)
+		if (judges[i].rows == rows)
+			return judges[i].see;
+	return NULL;
+}
+
+bool
+rows_may_see(const struct acl *acl, const struct schema *rows, const void *row)
+{
+	return judge_of(rows)(acl, row);
+}
+
+bool
+rows_node_visible(const struct acl *acl, const struct node *n)
+{
+	return acl == NULL || see_node(acl, n);
+}
+
+/* ---- cutting ---- */
+
+/* nil: an empty list is encoded as nil, as it is when there are no rows. */
+static void
+cut_off(struct any_vec *v, size_t kept, bool nil, struct row_cuts *cuts)
+{
+	struct row_cut *cut = VEC_ADD(cuts);
+
+	cut->list = v;
+	cut->was = v->n;
+	v->n = kept;
+	v->set = kept > 0 || !nil;
+}
+
+struct asker {
+	const struct acl	*acl;
+	see_fn			*see;
+};
+
+static bool
+may_see(const void *row, const void *arg)
+{
+	const struct asker *a = arg;
+
+	return a->see(a->acl, row);
+}
+
+static void
+cut_list(const struct acl *acl, see_fn *see, struct any_vec *v,
+    enum schema_kind kind, const struct schema *rows, struct row_cuts *cuts)
+{
+	const struct asker a = { acl, see };
+	size_t kept = vec_part(v, kind, rows, may_see, &a);
+
+	if (kept < v->n)
+		cut_off(v, kept, kind == K_LIST && rows != &txn_result_schema &&
+		    rows != &service_name_schema, cuts);
+}
+
+/* Of a node that may be read not all services and checks may be, too. */
+static void
+cut_infos(const struct acl *acl, struct any_vec *v, struct row_cuts *cuts)
+{
+	struct node_info *n = v->item;
+	size_t i;
+
+	for (i = 0; i < v->n; i++) {
+		cut_list(acl, see_service, (void *)&n[i].services, K_LIST,
+		    &node_service_schema, cuts);
+		cut_list(acl, see_check, (void *)&n[i].checks, K_LIST,
+		    &health_check_schema, cuts);
+	}
+}
+
+static void
+take_out(void **ptr, struct row_cuts *cuts)
+{
+	struct row_cut *cut = VEC_ADD(cuts);
+
+	cut->ptr = ptr;
+	cut->had = *ptr;
+	*ptr = NULL;
+}
+
+/* The services of one node: nothing of it, when the node may not be read. */
+static bool
+cut_node(const struct acl *acl, struct schema *s, void *obj,
+    struct row_cuts *cuts)
+{
+	struct indexed_node_services *a = obj;
+	struct indexed_node_service_list *b = obj;
+
+	if (s == &indexed_node_services_schema && a->node_services != NULL &&
+	    !see_node(acl, a->node_services->node)) {
+		take_out((void **)&a->node_services, cuts);
+		return true;
+	}
+	if (s == &indexed_node_service_list_schema &&
+	    b->node_services.node != NULL &&
+	    !see_node(acl, b->node_services.node)) {
+		take_out((void **)&b->node_services.node, cuts);
+		cut_off((void *)&b->node_services.services, 0, true, cuts);
+		return true;
+	}
+	return false;
+}
+
+void
+rows_judge(const struct acl *acl, struct schema *s, void *obj,
+    struct row_cuts *cuts)
+{
+	const struct schema_field *f;
+	struct any_vec *v;
+	see_fn *see;
+	char *p;
+	size_t i;
+
+	if (cut_node(acl, s, obj, cuts))
+		return;
+	for (i = 0; i < s->nfields; i++) {
+		f = &s->fields[i];
+		p = (char *)obj + f->off;
+		if (f->kind == K_STRUCT)
+			rows_judge(acl, f->sub, p, cuts);
+		else if (f->kind == K_PTR && *(void **)(void *)p != NULL)
+			rows_judge(acl, f->sub, *(void **)(void *)p, cuts);
+		if ((f->kind != K_LIST && f->kind != K_MAP) ||
+		    (see = judge_of(f->sub)) == NULL)
+			continue;
+		v = (struct any_vec *)(void *)p;
+		cut_list(acl, see, v, f->kind, f->sub, cuts);
+		if (see == see_info)
+			cut_infos(acl, v, cuts);
+	}
+}
+
+void
+rows_restore(struct row_cuts *cuts)
+{
+	struct row_cut *cut;
+
+	/* From the last on: a list within a row that was cut comes first. */
+	while (cuts->n > 0) {
+		cut = &cuts->item[--cuts->n];
+		if (cut->list != NULL) {
+			cut->list->n = cut->was;
+			cut->list->set = cut->was > 0;
+		} else
+			*cut->ptr = cut->had;
+	}
+	free(cuts->item);
+	memset(cuts, 0, sizeof(*cuts));
+}
+
+void
+rows_judge_answer(const struct server_call *c, struct reply *r)
+{
+	struct wbuf *body = &r->body;
+	struct row_cuts cuts = { 0 };
+	struct txn_response a;
+
+	/* No other method that writes answers with rows. */
+	if (c->acl == NULL || acl_is_manager(c->acl) ||
+	    c->method->id != METHOD_txn_apply)
+		return;
+	if (schema_decode_all(&txn_response_schema, body->p, body->len, &a,
+	    NULL) == -1) {
+		reply_error(r, "the transaction was processed, but its results "
+		    "cannot be checked against the token's permissions");
+		return;
+	}
+	rows_judge(c->acl, &txn_response_schema, &a, &cuts);
+	wb_reset(body);
+	schema_encode(&txn_response_schema, &a, body);
+	rows_restore(&cuts);
+	schema_clear(&txn_response_schema, &a);
+}

@@ -1,0 +1,229 @@
+/*
+ * May the caller do this?  Each call is judged where it is carried out, and
+ * again each time that a blocked one wakes.
+ *
+ * The right of most methods stands in common/privsep/method.def.  Where it depends on
+ * names in the request, authz_request.c reads them.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+#include "common/types/errors.h"
+
+static const char denied[] = ERR_PERMISSION_DENIED;
+
+bool
+lacks(enum acl_resource resource, enum acl_access access, const char *name,
+    struct reply *r)
+{
+	if (!r->missing.is) {
+		r->missing.is = true;
+		r->missing.resource = resource;
+		r->missing.access = access;
+		/* Cut, where it is long: it is for a line in the log. */
+		(void)snprintf(r->missing.name, sizeof(r->missing.name), "%s",
+		    str_or(name, ""));
+	}
+	reply_error(r, denied);
+	return false;
+}
+
+bool
+may(const struct acl *acl, enum acl_resource resource, enum acl_access access,
+    const char *name, struct reply *r)
+{
+	return acl_allows(acl, resource, access, name) ||
+	    lacks(resource, access, name, r);
+}
+
+void
+log_refusal(const struct server *srv, const struct acl *acl,
+    const char *method, const struct reply *r)
+{
+	if (r->missing.is)
+		rights_log_refusal(srv->rights, acl, method,
+		    r->missing.resource, r->missing.access, r->missing.name);
+}
+
+/* ---- the door ---- */
+
+static void
+on_rights(void *arg)
+{
+	struct server_call *c = arg;
+
+	c->judging = NULL;
+	call_move(c, CALL_QUEUED);
+}
+
+static const char *
+caller_secret(const struct server_call *c)
+{
+	return str_or(method_private(c->method) ? c->token : c->head.token, "");
+}
+
+/* What that secret's owner may do.  False: as call_judged(). */
+static bool
+find_rights(struct server_call *c, const char *secret, const struct acl **acl,
+    struct reply *r)
+{
+	struct rights *rights = c->srv->rights;
+	const char *why;
+
+	switch (rights_find(rights, secret, acl, &why)) {
+	case RIGHTS_KNOWN:
+		return true;
+	case RIGHTS_ASKING:
+		c->judging = rights_wait(rights, secret, on_rights, c);
+		call_move(c, CALL_JUDGING);
+		return false;
+	case RIGHTS_REFUSED:
+		break;
+	}
+	if (c->srv->upcalls->acl_being_made(c->srv)) {
+		str_set(&c->last_error, why);
+		call_hold(c);
+		return false;
+	}
+	reply_error(r, "%s", why);
+	call_end(c, r);
+	return false;
+}
+
+static bool
+is_allowed(struct server_call *c, struct reply *r)
+{
+	const struct method *m = c->method;
+	enum acl_resource resource;
+	enum acl_access access;
+
+	if (method_needs(m, &resource, &access))
+		return may(c->acl, resource, access, "", r);
+	if (m->right & METHOD_NAMES)
+		return c->how->judge != NULL &&
+		    c->how->judge(c->srv, c->acl, c->req, r);
+	return m->right != 0;
+}
+
+bool
+call_judged(struct server_call *c, struct reply *r)
+{
+	struct server *srv = c->srv;
+	const struct acl *of_rows, *was = c->acl;
+	char *secret;
+	bool known;
+
+	if (srv->rights == NULL || !rights_enabled(srv->rights) ||
+	    c->method->right == METHOD_ANYBODY)
+		return true;
+	c->acl = NULL;
+	if (c->admin)
+		c->acl = acl_hold(rights_manager(srv->rights));
+	else if (!find_rights(c, caller_secret(c), &c->acl, r)) {
+		acl_drop(was);
+		return false;
+	}
+	acl_drop(was);
+	if (!is_allowed(c, r)) {
+		reply_error(r, denied);
+		log_refusal(srv, c->acl, c->method->name, r);
+		call_end(c, r);
+		return false;
+	}
+	if (c->how->secret != NULL &&
+	    (secret = c->how->secret(srv, c->req)) != NULL) {
+		known = find_rights(c, secret, &of_rows, r);
+		free(secret);
+		if (!known)
+			return false;
+		acl_drop(c->acl);
+		c->acl = of_rows;
+	}
+	/* Who sees other rows than when he began to wait has news. */
+	if (c->watching && was != NULL && was != c->acl)
+		c->expired = true;
+	r->acl = c->acl;
+	r->rows = (c->method->right & METHOD_ROWS) != 0 &&
+	    !acl_is_manager(c->acl);
+	return true;
+}
+
+void
+judge_applied(struct server *srv)
+{
+	uint64_t changed;
+
+	if (srv->rights == NULL || !rights_enabled(srv->rights) ||
+	    (changed = store_acl_changed(srv->store)) == srv->acl_changed)
+		return;
+	srv->acl_changed = changed;
+	calls_requeue(srv, CALL_BLOCKED);
+	calls_requeue(srv, CALL_HELD);
+	if (srv->started && srv->env.rights != NULL)
+		srv->env.rights(srv->env.arg);
+}
+
+/* ---- our tables, for those who judge ---- */
+
+static const struct acl_token *
+token_of(const char *secret, void *srv)
+{
+	return store_acl_token(((struct server *)srv)->store, secret);
+}
+
+static const struct acl_role *
+role_of(const char *id, void *srv)
+{
+	return store_acl_role(((struct server *)srv)->store, id);
+}
+
+static const struct acl_policy *
+policy_of(const char *id, void *srv)
+{
+	return store_acl_policy(((struct server *)srv)->store, id);
+}
+
+static uint64_t
+tables_changed(void *srv)
+{
+	return store_acl_changed(((struct server *)srv)->store);
+}
+
+static bool
+is_admin(const struct acl_token *t, void *arg)
+{
+	const char **secret = arg;
+	size_t i;
+
+	for (i = 0; i < t->policies.n; i++)
+		if (t->expires.sec == 0 && !t->local &&
+		    strcmp(str_or(t->policies.item[i].id, ""),
+		    ACL_POLICY_MANAGEMENT) == 0)
+			*secret = t->secret;
+	return *secret == NULL;
+}
+
+static const char *
+admin_secret(void *srv)
+{
+	const char *secret = NULL;
+
+	store_each_acl_token(((struct server *)srv)->store, is_admin, &secret);
+	return secret;
+}
+
+void
+server_rights_ops(struct server *srv, struct rights_ops *ops)
+{
+	ops->token = token_of;
+	ops->role = role_of;
+	ops->policy = policy_of;
+	ops->changed = tables_changed;
+	ops->admin = admin_secret;
+	ops->arg = srv;
+}

@@ -1,0 +1,46 @@
+/*
+ * Authorization of RPC calls.  The server that executes a call authorizes it,
+ * and does so again whenever a blocking query wakes.
+ *
+ * Most methods have a fixed permission in common/privsep/method.def.  Where it
+ * depends on names in the request, the method's judge hook decides.
+ */
+#ifndef CATALOGD_SERVER_CORE_AUTHZ_H
+#define CATALOGD_SERVER_CORE_AUTHZ_H
+
+#include <stdbool.h>
+
+#include "common/acl/acl.h"
+
+struct acl;
+struct reply;
+struct rights_ops;
+struct server;
+struct server_call;
+
+/*
+ * Resolves the caller's token and checks the method's permission.  Returns true
+ * if the call may run, and sets the reply's acl and rows.  After false the call
+ * has been freed or is waiting, and must not be touched.
+ */
+bool call_judged(struct server_call *, struct reply *);
+/*
+ * Call this after each log entry.  If the ACL tables changed, it queues the
+ * waiting calls so that they are authorized again.
+ */
+void judge_applied(struct server *);
+
+/* Returns true if acl grants the permission; otherwise it calls lacks(). */
+bool may(const struct acl *, enum acl_resource, enum acl_access,
+    const char *name, struct reply *);
+/* Sets "Permission denied", records the permission and returns false. */
+bool lacks(enum acl_resource, enum acl_access, const char *name,
+    struct reply *);
+/* Logs the permission that lacks() recorded in the reply, if any. */
+void log_refusal(const struct server *, const struct acl *,
+    const char *method, const struct reply *);
+
+/* Fills in the callbacks with which the token resolver reads this store. */
+void server_rights_ops(struct server *, struct rights_ops *);
+
+#endif

@@ -1,0 +1,59 @@
+/*
+ * Blocking queries.  A read declares what its result depends on.  If the caller
+ * already has the current index, the call watches those things until one of
+ * them changes or its wait time ends.
+ */
+#ifndef CATALOGD_SERVER_CORE_BLOCKING_H
+#define CATALOGD_SERVER_CORE_BLOCKING_H
+
+#include <bsd/sys/queue.h>
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "catalogd/store/store.h"
+
+struct change;
+struct server;
+struct server_call;
+
+/* The most things that one call can watch. */
+#define WATCH_MAX 3
+
+/* What the result of a read depends on. */
+struct depends {
+	const struct acl *acl;		/* input: it hides rows, or is NULL */
+	uint64_t	 index;		/* the index of the result */
+	struct {
+		enum watch_kind	 kind;
+		const char	*name;	/* borrowed */
+	} on[WATCH_MAX];
+	size_t		 n;
+};
+
+/* Links a call to one thing that it watches.  It is part of the call. */
+struct watch_link {
+	LIST_ENTRY(watch_link)	 entry;
+	struct watch		*watch;		/* NULL if unused */
+	struct server_call	*call;
+};
+
+/* Adds a dependency.  Those beyond WATCH_MAX are ignored. */
+void depends_on(struct depends *, enum watch_kind, const char *name);
+
+void watch_init(struct server *);
+/* All calls must have been freed first. */
+void watch_free(struct server *);
+/* Starts watching, unless the call already does.  The names are copied. */
+void watch_add(struct server_call *, const struct depends *);
+/* Stops watching.  It does nothing if the call watches nothing. */
+void watch_drop(struct server_call *);
+/*
+ * Run the function for the calls that watch the changed thing, or anything.
+ * It may run more than once for a call, and must not add or drop watches.
+ */
+void watch_wake(struct server *, const struct change *,
+    void (*)(struct server_call *));
+void watch_wake_all(struct server *, void (*)(struct server_call *));
+
+#endif

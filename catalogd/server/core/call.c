@@ -1,0 +1,184 @@
+/*
+ * The end of a call, its timer, and holding it until there is a leader.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/core/backpressure.h"
+#include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/reply.h"
+#include "catalogd/server/core/result_cache.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/duration.h"
+#include "common/model/query_wait.h"
+#include "common/types/errors.h"
+
+#define HOLD_DEFAULT_NS (7 * NS_PER_S)
+
+void
+call_forget_request(struct server_call *c)
+{
+	if (c->req == NULL)
+		return;
+	schema_clear(c->schema, c->req);
+	free(c->req);
+	c->req = NULL;
+}
+
+void
+call_free(struct server_call *c)
+{
+	watch_drop(c);
+	TAILQ_REMOVE(&c->srv->list[c->state], c, entry);
+	ev_timer_free(c->timer);
+	if (c->judging != NULL)
+		rights_wait_cancel(c->judging);
+	acl_drop(c->acl);
+	free(c->token);
+	schema_clear(&query_head_schema, &c->head);
+	if (c->failover != NULL)
+		c->failover_free(c->failover);
+	free(c->last_error);
+	filter_free(c->filter);
+	call_forget_request(c);
+	free(c->body);
+	free(c);
+}
+
+/* Ends the call with this reply, which is freed. */
+void
+call_end(struct server_call *c, struct reply *r)
+{
+	struct server *srv = c->srv;
+	call_fn *fn = c->fn;
+	void *arg = c->arg;
+
+	if (r->body.err)
+		reply_error(r, "response too large (limit: %u bytes)",
+		    CALL_BODY_MAX);
+	call_free(c);
+	if (fn != NULL && r->error != NULL)
+		fn(CALL_ERROR, r->error, NULL, 0, arg);
+	else if (fn != NULL && r->shared != NULL) {
+		share_give(srv, r->shared);
+		fn(CALL_OK, NULL, r->shared->p, r->shared->len, arg);
+		share_give(srv, NULL);
+		room_lend(srv, r->shared);
+	} else if (fn != NULL)
+		fn(CALL_OK, NULL, r->body.p, r->body.len, arg);
+	reply_clear(r);
+}
+
+void
+call_fail(struct server_call *c, const char *text)
+{
+	struct reply r;
+
+	memset(&r, 0, sizeof(r));
+	r.error = xstrdup(text);
+	call_end(c, &r);
+}
+
+void
+call_drop_timer(struct server_call *c)
+{
+	ev_timer_free(c->timer);
+	c->timer = NULL;
+	c->retry = c->expired = false;
+}
+
+static void
+on_call_timer(void *arg)
+{
+	struct server_call *c = arg;
+
+	if (c->state == CALL_FORWARDED) {
+		c->give_up(c);
+		return;
+	}
+	if (c->retry)
+		call_drop_timer(c);
+	else
+		c->expired = true;
+	call_move(c, CALL_QUEUED);
+}
+
+void
+call_set_timer(struct server_call *c, uint64_t ms)
+{
+	if (c->timer == NULL)
+		c->timer = ev_timer_new(c->srv->ev, on_call_timer, c);
+	ev_timer_set(c->timer, ms);
+}
+
+uint64_t
+call_hold_ms(const struct server *srv)
+{
+	int64_t ns = srv->conf.rpc_hold_timeout > 0 ?
+	    srv->conf.rpc_hold_timeout : HOLD_DEFAULT_NS;
+
+	return (uint64_t)(ns / NS_PER_MS);
+}
+
+/* Error for a call whose hold time ran out. */
+static const char *
+hold_error(const struct server_call *c)
+{
+	struct replica_server leader;
+
+	if (c->last_error != NULL)
+		return c->last_error;
+	return replica_leader(c->srv->replica, &leader) && leader.self &&
+	    c->head.require_consistent ?
+	    "Not ready to serve consistent reads" : ERR_NO_LEADER;
+}
+
+bool
+call_turned_away(const struct server_call *c)
+{
+	return c->srv->leaving && !(c->from_api && !c->method->read &&
+	    ev_now(c->srv->ev) < c->srv->transfer_end_ms);
+}
+
+void
+call_hold(struct server_call *c)
+{
+	struct server *srv = c->srv;
+	uint64_t waited = ev_now(srv->ev) - c->start_ms;
+	uint64_t hold = call_hold_ms(srv);
+
+	if (call_turned_away(c) || c->expired || waited >= hold) {
+		call_fail(c, srv->leaving ? ERR_NO_LEADER : hold_error(c));
+		return;
+	}
+	if (c->timer == NULL)
+		call_set_timer(c, hold - waited);
+	call_move(c, CALL_HELD);
+}
+
+void
+call_restart(struct server_call *c)
+{
+	if (c->fn == NULL) {
+		call_free(c);
+		return;
+	}
+	/* The method may have changed the decoded request. */
+	call_forget_request(c);
+	schema_clear(&query_head_schema, &c->head);
+	call_hold(c);
+}
+
+void
+call_shorten_wait(struct server_call *c)
+{
+	uint64_t elapsed_ms = ev_now(c->srv->ev) - c->wait_ms;
+
+	if (c->head.min_query_index == 0)
+		return;
+	c->wait_ms += elapsed_ms;
+	c->head.max_query_time = query_wait_left_ns(c->head.max_query_time,
+	    elapsed_ms);
+	query_wait_shorten(c->body, &c->len, elapsed_ms);
+}

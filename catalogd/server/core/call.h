@@ -1,0 +1,139 @@
+/*
+ * An RPC call in progress on a server: its states, its timer and its end.
+ *
+ * A call is always on the list of its state in struct server.  Whatever it
+ * waits for puts it back in the queue, and dispatch.c then runs it from the
+ * start.
+ */
+#ifndef CATALOGD_SERVER_CORE_CALL_H
+#define CATALOGD_SERVER_CORE_CALL_H
+
+#include <bsd/sys/queue.h>
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "catalogd/server/core/blocking.h"
+#include "common/privsep/call.h"
+#include "common/types/rpc.h"
+
+struct failover;
+struct reply;
+struct server;
+
+enum call_state {
+	CALL_QUEUED,		/* runs in the next turn of the loop */
+	CALL_HELD,		/* waits for a leader, or for a retry */
+	CALL_FORWARDED,		/* was sent to the leader */
+	CALL_REMOTE,		/* was sent to another datacenter */
+	CALL_CONFIRMING,	/* waits for a quorum to confirm leadership */
+	CALL_JUDGING,		/* waits for its token to be resolved */
+	CALL_BLOCKED,		/* a blocking query that waits for a change */
+	CALL_CROWDED,		/* waits for memory; see backpressure.h */
+	CALL_CONFLICTING,	/* waits for an earlier write; see claims.h */
+	CALL_PROPOSED		/* waits for its log entry to be applied */
+};
+
+struct server_call {
+	TAILQ_ENTRY(server_call) entry;
+	struct server		*srv;
+	enum call_state		 state;
+	call_fn			*fn;		/* NULL if cancelled */
+	void			*arg;
+
+	/* The request. */
+	const struct method	*method;
+	const struct server_method *how;
+	struct schema		*schema;	/* of the request, or NULL */
+	uint8_t			*body;		/* encoded, for forwarding */
+	size_t			 len;
+	void			*req;		/* decoded on the first run */
+	struct query_head	 head;		/* its common fields */
+	struct filter		*filter;	/* compiled from head.filter */
+	bool			 relayed;	/* from another server */
+	bool			 from_dc;	/* from another datacenter */
+	bool			 from_api;	/* from this node's apid */
+	bool			 lean;		/* omit unset fields in reply */
+
+	/* Authorization. */
+	char			*token;		/* for node-local methods */
+	bool			 admin;		/* the caller needs no token */
+	const struct acl	*acl;		/* a reference, or NULL */
+	struct rights_wait	*judging;	/* in CALL_JUDGING */
+
+	/* Waiting. */
+	bool			 watching;	/* link[] is in use */
+	struct watch_link	 link[WATCH_MAX];
+	struct ev_timer		*timer;		/* hold, retry or wait time */
+	uint64_t		 start_ms;	/* the hold time starts here */
+	uint64_t		 wait_ms;	/* the wait time starts here */
+	bool			 retry;		/* the timer is a retry delay */
+	bool			 expired;	/* it must not wait again */
+	bool			 confirmed;	/* leadership was confirmed */
+	bool			 handed_over;	/* the leader stepped down */
+	uint64_t		 confirm;	/* from replica_confirm() */
+	char			*last_error;	/* sent if the hold time ends */
+
+	/* Forwarding. */
+	void			*forward;	/* the handle from env.call() */
+	uint64_t		 forward_to;	/* the leader's Raft ID */
+	/* Runs when the timer fires in CALL_FORWARDED. */
+	void			(*give_up)(struct server_call *);
+	/* The state of a method's failover() hook, and its destructor. */
+	struct failover		*failover;
+	void			(*failover_free)(struct failover *);
+};
+TAILQ_HEAD(server_calls, server_call);
+
+/* ---- call_queue.c ---- */
+
+/* Queues a new call, which is on no list yet. */
+void call_enqueue(struct server_call *);
+/* Changes the state.  A queued call runs later, never from within this. */
+void call_move(struct server_call *, enum call_state);
+/* Queues the call if it is in CALL_BLOCKED. */
+void call_wake(struct server_call *);
+/* Queues all calls in that state, which must not be CALL_QUEUED. */
+void calls_requeue(struct server *, enum call_state);
+/* The same, but they run before the calls that are already queued. */
+void calls_requeue_first(struct server *, enum call_state);
+
+/* ---- call.c ---- */
+
+/* Frees the call, passes the reply to its callback and clears the reply. */
+void call_end(struct server_call *, struct reply *);
+/* Like call_end(), with an error.  The text is copied. */
+void call_fail(struct server_call *, const char *text);
+/* Frees the call without running its callback. */
+void call_free(struct server_call *);
+/* Frees the decoded request early. */
+void call_forget_request(struct server_call *);
+/*
+ * Returns true if the server is leaving and the caller must use another one.
+ * This node's API has no other, so its writes follow the leadership transfer.
+ */
+bool call_turned_away(const struct server_call *);
+/*
+ * Moves the call to CALL_HELD.  If its hold time is over or it is turned away,
+ * this fails and frees the call instead.
+ */
+void call_hold(struct server_call *);
+/*
+ * Holds a write in CALL_PROPOSED whose entry never entered the log, so that it
+ * runs again for the next leader.  This may free the call.
+ */
+void call_restart(struct server_call *);
+/* Deducts the time that a blocking query has waited, before it moves on. */
+void call_shorten_wait(struct server_call *);
+/* Returns rpc_hold_timeout in milliseconds. */
+uint64_t call_hold_ms(const struct server *);
+/*
+ * Sets the timer.  When it fires, the call is queued, and is marked as expired
+ * unless retry is set.  A forwarded call runs give_up() instead.
+ */
+void call_set_timer(struct server_call *, uint64_t ms);
+/* Stops the timer and clears retry and expired. */
+void call_drop_timer(struct server_call *);
+
+#endif

@@ -1,0 +1,264 @@
+/*
+ * The table of claims.  See claims.h.
+ *
+ * Entries are applied in the order of their proposals, so a claim needs only
+ * the number of its entry, and ends when that many have been applied.  Names
+ * are hashed into a fixed table.  A collision makes a write wait needlessly for
+ * one commit.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/claims.h"
+#include "catalogd/server/core/state.h"
+
+#define SLOTS	4096
+
+struct claim {
+	uint64_t	 entry;		/* the number of the last entry */
+	/*
+	 * Writes with these permissions need not wait, because they may write
+	 * whatever the entries write.  NULL makes all wait.  The proposed call
+	 * holds the reference.
+	 */
+	const struct acl *shared_by;
+};
+
+struct claims {
+	uint64_t	 proposed, applied;	/* entries with claims */
+	uint64_t	 acl_deletion;		/* the number of the last one */
+	struct claim	*slot;			/* NULL until the first claim */
+};
+
+/* One pass over the names in a request. */
+struct pass {
+	struct server	*srv;
+	const struct acl *acl;
+	bool		 take;		/* claim them, instead of checking */
+	bool		 conflict;
+};
+
+/* Returns the request's schema for the types of entry that have claims. */
+static struct schema *
+request_schema(uint8_t type)
+{
+	switch (type) {
+	case ENTRY_REGISTER:
+		return &register_request_schema;
+	case ENTRY_DEREGISTER:
+		return &deregister_request_schema;
+	case ENTRY_TXN:
+		return &txn_request_schema;
+	case ENTRY_QUERY:
+		return &query_request_schema;
+	default:
+		return NULL;
+	}
+}
+
+/* A legacy entry can be a deletion, too. */
+static bool
+is_acl_deletion(uint8_t type)
+{
+	return type == ENTRY_ACL_TOKENS_DELETE ||
+	    type == ENTRY_ACL_POLICIES_DELETE ||
+	    type == ENTRY_ACL_ROLES_DELETE ||
+	    type == ENTRY_ACL_BINDING_RULES_DELETE ||
+	    type == ENTRY_ACL_AUTH_METHODS_DELETE || type == ENTRY_ACL_OLD;
+}
+
+/* Deletions wait as well, so that a series of them cannot starve an update. */
+static bool
+waits_for_acl_deletion(const struct schema *s)
+{
+	return s == &acl_token_set_schema || s == &acl_token_delete_schema ||
+	    s == &acl_policy_set_schema || s == &acl_policy_delete_schema ||
+	    s == &acl_role_set_schema || s == &acl_role_delete_schema ||
+	    s == &acl_binding_rule_set_schema ||
+	    s == &acl_binding_rule_delete_schema ||
+	    s == &acl_auth_method_set_schema ||
+	    s == &acl_auth_method_delete_schema ||
+	    s == &acl_logout_schema || s == &old_acl_set_schema;
+}
+
+/* The store ignores the case of all these names. */
+static struct claim *
+slot_of(struct claims *t, const char *name)
+{
+	uint64_t hash = 0;
+
+	if (t->slot == NULL)
+		t->slot = xcalloc(SLOTS, sizeof(*t->slot));
+	for (; *name != '\0'; name++)
+		hash = hash * 131 + (uint64_t)tolower((unsigned char)*name);
+	return &t->slot[hash_bytes(&hash, sizeof(hash), 0) % SLOTS];
+}
+
+static void
+visit(struct pass *p, const char *name, const struct acl *shared_by)
+{
+	struct claims *t = p->srv->claims;
+	struct claim *c;
+	bool foreign;
+
+	if (str_empty(name))
+		return;
+	c = slot_of(t, name);
+	foreign = c->entry > t->applied &&
+	    (shared_by == NULL || c->shared_by != shared_by);
+	if (p->take) {
+		c->entry = t->proposed;
+		c->shared_by = shared_by;
+	} else if (foreign)
+		p->conflict = true;
+	/* Its holder must not extend a claim that another write waits for. */
+	if (foreign)
+		c->shared_by = NULL;
+}
+
+/*
+ * A write that gives a node an ID removes the node that has it.  Which node
+ * that is must be known, so no write shares the claim on an ID that moves.
+ */
+static void
+visit_node(struct pass *p, const char *name, const char *id)
+{
+	const struct node *holder;
+
+	visit(p, name, p->acl);
+	if (str_empty(id))
+		return;
+	holder = store_node_with_id(p->srv->store, id);
+	if (holder != NULL)
+		visit(p, holder->node, p->acl);
+	if (!p->take || holder == NULL ||
+	    holder != store_node(p->srv->store, name))
+		visit(p, id, NULL);
+}
+
+static void
+visit_op(struct pass *p, const struct txn_op *op)
+{
+	/* The permission for a key or a session does not depend on others. */
+	if (op->node != NULL)
+		visit_node(p, op->node->node.node, op->node->node.id);
+	if (op->service != NULL)
+		visit_node(p, op->service->node, NULL);
+	if (op->check != NULL)
+		visit_node(p, op->check->check.node, NULL);
+}
+
+static void
+visit_request(struct pass *p, const struct schema *s, const void *req)
+{
+	const struct register_request *reg = req;
+	const struct deregister_request *dereg = req;
+	const struct query_request *query = req;
+	const struct txn_request *txn = req;
+
+	if (s == &register_request_schema)
+		visit_node(p, reg->node, reg->id);
+	else if (s == &deregister_request_schema)
+		visit_node(p, dereg->node, NULL);
+	else if (s == &query_request_schema)
+		visit(p, query->query.id, p->acl);
+	else if (s == &txn_request_schema)
+		for (size_t i = 0; i < txn->ops.n; i++)
+			visit_op(p, &txn->ops.item[i]);
+}
+
+/*
+ * The operations of a transaction are authorized against the results of earlier
+ * ones.  One that fails in that preview must also fail when it is applied, so
+ * even the caller's own entries must not be outstanding.
+ */
+static bool
+needs_exact_state(const struct server_call *c)
+{
+	const struct txn_request *txn = c->req;
+
+	return c->schema == &txn_request_schema && txn->ops.n > 1 &&
+	    !acl_is_manager(c->acl);
+}
+
+void
+claims_init(struct server *srv)
+{
+	srv->claims = xcalloc(1, sizeof(*srv->claims));
+}
+
+void
+claims_free(struct server *srv)
+{
+	free(srv->claims->slot);
+	free(srv->claims);
+}
+
+bool
+claims_wait(struct server_call *c)
+{
+	const struct claims *t = c->srv->claims;
+	struct pass p = { .srv = c->srv, .acl = c->acl };
+
+	if (t->applied == t->proposed)
+		return false;
+	if (waits_for_acl_deletion(c->schema))
+		p.conflict = t->acl_deletion > t->applied;
+	else if (c->acl != NULL) {
+		if (needs_exact_state(c))
+			p.acl = NULL;
+		visit_request(&p, c->schema, c->req);
+	}
+	if (p.conflict)
+		call_move(c, CALL_CONFLICTING);
+	return p.conflict;
+}
+
+void
+claims_add(struct server *srv, const struct wbuf *entry,
+    const struct server_call *c)
+{
+	struct schema *s = request_schema(entry->p[0]);
+	struct pass p = { .srv = srv, .take = true };
+	void *req;
+
+	if (is_acl_deletion(entry->p[0]))
+		srv->claims->acl_deletion = ++srv->claims->proposed;
+	if (s == NULL)
+		return;
+	srv->claims->proposed++;
+	if (srv->rights == NULL || !rights_enabled(srv->rights))
+		return;
+	if (c != NULL && c->schema == s) {
+		p.acl = c->acl;
+		visit_request(&p, s, c->req);
+		return;
+	}
+	req = xcalloc(1, s->size);
+	if (schema_decode_all(s, entry->p + 1, entry->len - 1, req,
+	    NULL) == 0) {
+		visit_request(&p, s, req);
+		schema_clear(s, req);
+	}
+	free(req);
+}
+
+void
+claims_applied(struct server *srv, uint8_t type)
+{
+	struct claims *t = srv->claims;
+
+	if (t->applied == t->proposed ||
+	    (request_schema(type) == NULL && !is_acl_deletion(type)))
+		return;
+	t->applied++;
+	calls_requeue_first(srv, CALL_CONFLICTING);
+}
+
+void
+claims_reset(struct server *srv)
+{
+	srv->claims->applied = srv->claims->proposed;
+	calls_requeue_first(srv, CALL_CONFLICTING);
+}

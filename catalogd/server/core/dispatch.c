@@ -1,0 +1,578 @@
+/*
+ * The life of a call.
+ *
+ *	queued -> [held: no leader yet] -> run -> answered
+ *	       -> forwarded, remote -> answered	-> blocked -> woken: run again
+ *	       -> confirming -> run		-> proposed -> applied: answered
+ *						-> crowded: run again
+ *	       -> judging: its token's rights are asked for -> run
+ *
+ * A read that must be the leader's goes to it from any other server; one that
+ * may be stale is answered here.  All calls of one turn of the loop run
+ * together, and what they write becomes one group in the log; but when that
+ * takes long, the rest has the next turn, and the log and the links come in
+ * between.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/core/audit.h"
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/backpressure.h"
+#include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/claims.h"
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/forward.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/raw_rules.h"
+#include "catalogd/server/core/result_cache.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/net/writer.h"
+#include "common/types/errors.h"
+#include "common/types/limits.h"
+
+#define BLOCK_DEFAULT_NS (300 * NS_PER_S)
+#define BLOCK_MAX_NS (600 * NS_PER_S)
+#define JITTER_FRACTION 16
+#define WAIT_BYTES 32768	/* of a request that waits, for ten minutes */
+#define ENTRY_USUAL 1024	/* bytes of what is written, at most */
+#define TURN_NS (10 * NS_PER_MS)	/* no call begins later in a turn */
+
+/* ---- running one ---- */
+
+static bool
+call_decode(struct server_call *c, struct reply *r)
+{
+	char why[LIMITS_WHY_MAX];
+	const char *err;
+	struct rbuf rb;
+
+	if (c->schema == NULL || c->req != NULL)
+		return true;
+	rb_init(&rb, c->body, c->len);
+	if (schema_decode(&query_head_schema, &rb, &c->head) == -1) {
+		reply_error(r, "codec.decoder: %s", str_or(rb.err,
+		    "malformed body"));
+		return false;
+	}
+	c->req = xcalloc(1, c->schema->size);
+	if (schema_decode_all(c->schema, c->body, c->len, c->req, &err) == -1) {
+		free(c->req);
+		c->req = NULL;
+		reply_error(r, "codec.decoder: %s", str_or(err,
+		    "malformed body"));
+		return false;
+	}
+	if (raw_rules_have_nul(c->method, c->body, c->len)) {
+		reply_error(r, "the ACL rules contain a NUL byte");
+		return false;
+	}
+	if (!limits_fit(c->schema, c->req, !c->method->read, why,
+	    sizeof(why))) {
+		reply_error(r, "%s", why);
+		return false;
+	}
+	return true;
+}
+
+static bool
+is_remote(const struct server_call *c)
+{
+	const char *dc = str_or(c->head.datacenter, "");
+
+	return c->schema != NULL && dc[0] != '\0' &&
+	    strcmp(dc, str_or(c->srv->agent.datacenter, "")) != 0;
+}
+
+/*
+ * Lets the method refuse the call, or change it, as for another datacenter.
+ * False: it is refused.
+ */
+static bool
+call_enter(struct server_call *c, bool here, struct reply *r)
+{
+	struct wbuf w;
+	struct rbuf rb;
+
+	if (c->how->enter == NULL ||
+	    !c->how->enter(c->srv, c->req, here, r))
+		return r->error == NULL;
+	wb_init(&w, 0);
+	schema_encode(c->schema, c->req, &w);
+	free(c->body);
+	c->body = w.p;
+	c->len = w.len;
+	schema_clear(&query_head_schema, &c->head);
+	rb_init(&rb, c->body, c->len);
+	(void)schema_decode(&query_head_schema, &rb, &c->head);
+	return r->error == NULL;
+}
+
+/* Refuses a call that is wrong whatever the state of the cluster. */
+static bool
+call_refused(struct server_call *c, struct reply *r)
+{
+	if (!call_decode(c, r) || !call_enter(c, false, r))
+		return true;
+	if (c->method->by == METHOD_BY_NOBODY && !is_remote(c)) {
+		reply_error(r, "%s",
+		    c->srv->upcalls->unsupported(c->method->name));
+		return true;
+	}
+	/* A request without Datacenter is refused. */
+	if (c->schema != NULL && !c->how->any_dc &&
+	    str_empty(c->head.datacenter)) {
+		reply_error(r, ERR_NO_DC_PATH);
+		return true;
+	}
+	return false;
+}
+
+/*
+ * May this server answer the read though it does not lead?  If the caller
+ * allows it, a leader was heard of, and the state is no older than before a
+ * restart.
+ */
+static bool
+may_be_stale(const struct server_call *c)
+{
+	uint64_t ms;
+
+	return c->how->write == NULL && !c->how->leader &&
+	    c->head.allow_stale && replica_current(c->srv->replica) &&
+	    !replica_lagging(c->srv->replica) &&
+	    replica_last_contact(c->srv->replica, &ms);
+}
+
+/*
+ * Finds out who is to answer.  True: this server, now.  False: the call is
+ * held, forwarded, or waits until leadership is confirmed.
+ */
+static bool
+call_here(struct server_call *c)
+{
+	struct server *srv = c->srv;
+
+	if (c->how->here)
+		return true;
+	if (may_be_stale(c) && !srv->leaving)
+		return true;
+	if (!server_established(srv) || srv->leaving) {
+		/* It was blocked here, and the leader will block it instead. */
+		if (c->watching) {
+			watch_drop(c);
+			call_drop_timer(c);
+			call_shorten_wait(c);
+			c->start_ms = ev_now(srv->ev);
+		}
+		if (call_turned_away(c) || !forward_call(c))
+			call_hold(c);
+		return false;
+	}
+	/*
+	 * Consul's default relies on a lease.  But a leader that was stopped
+	 * for a while, or is cut off, does not know that another leads: so
+	 * asks.
+	 */
+	if (c->how->write == NULL && !c->confirmed &&
+	    !replica_alone(srv->replica)) {
+		c->confirm = replica_confirm(srv->replica);
+		call_move(c, CALL_CONFIRMING);
+		return false;
+	}
+	return true;
+}
+
+static uint64_t
+block_ms(struct server *srv, int64_t max_query_ns)
+{
+	int64_t usual = srv->conf.default_query_time;
+	int64_t most = srv->conf.max_query_time;
+	uint64_t ms;
+
+	if (usual <= 0)
+		usual = BLOCK_DEFAULT_NS;
+	if (most <= 0)
+		most = BLOCK_MAX_NS;
+	if (max_query_ns <= 0)
+		max_query_ns = usual;
+	ms = (uint64_t)((max_query_ns < most ? max_query_ns : most) /
+	    NS_PER_MS);
+	return ms + rng_below(&srv->rng,
+	    (uint32_t)(ms / JITTER_FRACTION) + 1);
+}
+
+void
+server_freshness(struct server *srv, struct query_meta *meta)
+{
+	struct replica_server leader;
+	uint64_t ms;
+
+	if (srv->replica == NULL)
+		return;
+	meta->known_leader = server_established(srv) ||
+	    replica_leader(srv->replica, &leader);
+	(void)replica_last_contact(srv->replica, &ms);
+	meta->last_contact = (int64_t)ms * NS_PER_MS;
+}
+
+/* As for a leader, it waits no longer than the hold time. */
+static void
+call_postpone(struct server_call *c, const struct reply *r)
+{
+	str_set(&c->last_error, r->later);
+	call_hold(c);
+}
+
+/*
+ * Only answers of blocking reads are kept for others: those of the rest may
+ * differ each time, as a prepared query's instances are shuffled.
+ */
+static void
+run_answer(struct server_call *c, const struct query_meta *meta,
+    const struct depends *d, struct reply *r)
+{
+	const struct server_method *m = c->how;
+	struct server *srv = c->srv;
+
+	if (m->depends != NULL)
+		r->shared = share_take(c, meta, d);
+	if (r->shared == NULL) {
+		r->body.max = room_left(srv);
+		r->before = m->depends != NULL ? share_before(c) : NULL;
+		m->read(srv, c->req, meta, r);
+		if (r->body.err && r->error == NULL &&
+		    room_wait(c, r->body.max)) {
+			reply_clear(r);
+			return;
+		}
+		if (r->error == NULL && !r->body.err && !r->failover &&
+		    r->later == NULL) {
+			r->shared = shared_new(&r->body);
+			if (m->depends != NULL)
+				share_keep(c, meta, d, r);
+		}
+	}
+	if (r->later != NULL)
+		call_postpone(c, r);
+	else if (r->failover)
+		m->failover(c, r);
+	else
+		call_end(c, r);
+}
+
+static void
+run_read(struct server_call *c, struct reply *r)
+{
+	const struct server_method *m = c->how;
+	struct server *srv = c->srv;
+	struct query_meta meta;
+	struct depends d;
+	char *why;
+
+	if (m->rows != NULL && c->filter == NULL &&
+	    !str_empty(c->head.filter) && (c->filter = filter_new(m->rows,
+	    c->head.filter, &why)) == NULL) {
+		reply_error(r, FILTER_BLAME "%s", why);
+		free(why);
+		call_end(c, r);
+		return;
+	}
+	r->filter = c->filter;
+	memset(&d, 0, sizeof(d));
+	d.acl = r->rows ? r->acl : NULL;
+	memset(&meta, 0, sizeof(meta));
+	if (m->depends != NULL) {
+		m->depends(srv, c->req, &d);
+		if (d.index == 0)
+			d.index = 1;
+	}
+	if (m->depends != NULL && d.n > 0 && c->head.min_query_index > 0 &&
+	    d.index <= c->head.min_query_index && !c->expired &&
+	    c->len <= WAIT_BYTES) {
+		if (!c->watching)
+			call_set_timer(c, block_ms(srv,
+			    c->head.max_query_time));
+		/*
+		 * The change that woke it may have changed what it waits for.
+		 */
+		watch_drop(c);
+		watch_add(c, &d);
+		c->confirmed = false;
+		call_move(c, CALL_BLOCKED);
+		return;
+	}
+	meta.index = d.index;
+	server_freshness(srv, &meta);
+	run_answer(c, &meta, &d, r);
+}
+
+static bool
+disk_accepts_writes(const struct server *srv, struct reply *r)
+{
+	int error = replica_write_error(srv->replica);
+
+	if (error == ENOSPC || error == EDQUOT)
+		reply_error(r, "the leader's disk is full; writes are rejected "
+		    "until space is freed (%s)", strerror(error));
+	else if (error != 0)
+		reply_error(r, "the leader cannot write its Raft log: %s",
+		    writer_strerror(error));
+	return error == 0;
+}
+
+static void
+run_write(struct server_call *c, struct reply *r)
+{
+	struct server *srv = c->srv;
+	uint8_t room[ENTRY_USUAL];
+	struct wbuf entry;
+
+	if (!disk_accepts_writes(srv, r)) {
+		call_end(c, r);
+		return;
+	}
+	if (claims_wait(c))
+		return;
+	wb_init_in(&entry, room, sizeof(room));
+	c->how->write(srv, c->req, &entry, r);
+	if (entry.len > 0)
+		audit_stamp(&entry, audit_author(r));
+	if (r->error == NULL && entry.len > REPLICA_ENTRY_MAX)
+		reply_error(r, "request too large");
+	if (r->later != NULL)
+		call_postpone(c, r);
+	else if (r->error != NULL || entry.len == 0 ||
+	    !entry_fits(srv, &entry, r))
+		call_end(c, r);
+	else if (replica_propose(srv->replica, entry.p, entry.len, c) == -1) {
+		/* Raft has stepped down, and reports that in its next turn. */
+		reply_clear(r);
+		call_restart(c);
+	} else {
+		call_move(c, CALL_PROPOSED);
+		claims_add(srv, &entry, c);
+		reply_clear(r);
+		/* The next request gets this memory, while it is in the cache. */
+		if (c->how->done == NULL)
+			call_forget_request(c);
+	}
+	wb_free(&entry);
+}
+
+/* Loop guard: never forward twice between datacenters. */
+static void
+call_remote(struct server_call *c)
+{
+	if (c->from_dc)
+		call_fail(c, ERR_NO_DC_PATH);
+	else
+		forward_datacenter(c);
+}
+
+static void
+call_run(struct server_call *c)
+{
+	struct reply r;
+
+	memset(&r, 0, sizeof(r));
+	wb_init(&r.body, 0);
+	r.lean = c->lean;
+	if (call_refused(c, &r)) {
+		call_end(c, &r);
+		return;
+	}
+	if (is_remote(c)) {
+		call_remote(c);
+		return;
+	}
+	if (!call_here(c))
+		return;
+	if (!call_enter(c, true, &r)) {
+		call_end(c, &r);
+		return;
+	}
+	if (is_remote(c)) {
+		call_remote(c);
+		return;
+	}
+	if (!call_judged(c, &r))
+		return;
+	/* The call is not held any more: its timer is free for blocking. */
+	if (!c->watching)
+		call_drop_timer(c);
+	if (c->how->write != NULL)
+		run_write(c, &r);
+	else
+		run_read(c, &r);
+}
+
+static void
+calls_turn(void *arg)
+{
+	struct server *srv = arg;
+	uint64_t end = ev_hrtime() + TURN_NS;
+	struct server_call *c;
+	size_t n = 0;
+
+	srv->turn_set = false;
+	/* Calls that come in meanwhile have the next turn. */
+	TAILQ_FOREACH(c, &srv->list[CALL_QUEUED], entry)
+		n++;
+	for (; n > 0; n--) {
+		if ((c = TAILQ_FIRST(&srv->list[CALL_QUEUED])) == NULL)
+			break;
+		call_run(c);
+		if (ev_hrtime() >= end)
+			break;
+	}
+	if (!TAILQ_EMPTY(&srv->list[CALL_QUEUED])) {
+		ev_timer_set(srv->turn, n > 0 ? NEXT_TURN_MS : 0);
+		srv->turn_set = n == 0;
+	}
+	if (srv->replica != NULL)
+		replica_flush(srv->replica);
+}
+
+void
+calls_reconsider(struct server *srv)
+{
+	struct server_call *c, *next;
+
+	calls_requeue(srv, CALL_HELD);
+	if (server_established(srv))
+		return;
+	calls_requeue(srv, CALL_CONFIRMING);
+	TAILQ_FOREACH_SAFE(c, &srv->list[CALL_BLOCKED], entry, next)
+		if (!may_be_stale(c))
+			call_move(c, CALL_QUEUED);
+}
+
+/* Responds to the proposed writes.  Their calls remain, as if cancelled. */
+static void
+fail_proposed(struct server *srv, int error)
+{
+	struct server_call *c;
+	call_fn *fn;
+	char text[256];
+
+	(void)snprintf(text, sizeof(text), "the leader cannot write its Raft "
+	    "log: %s; this write may still be applied later",
+	    writer_strerror(error));
+	TAILQ_FOREACH(c, &srv->list[CALL_PROPOSED], entry)
+		if ((fn = c->fn) != NULL) {
+			c->fn = NULL;
+			fn(CALL_ERROR, text, NULL, 0, c->arg);
+		}
+}
+
+void
+calls_unwritable(void *arg)
+{
+	struct server *srv = arg;
+	int error = replica_write_error(srv->replica);
+
+	if (replica_lagging(srv->replica))
+		calls_reconsider(srv);
+	else if (server_established(srv) && error != 0) {
+		fail_proposed(srv, error);
+		calls_requeue(srv, CALL_CONFLICTING);
+	}
+}
+
+void
+calls_confirmed(uint64_t number, void *arg)
+{
+	struct server *srv = arg;
+	struct server_call *c, *next;
+
+	TAILQ_FOREACH_SAFE(c, &srv->list[CALL_CONFIRMING], entry, next)
+		if (c->confirm <= number) {
+			c->confirmed = true;
+			call_move(c, CALL_QUEUED);
+		}
+}
+
+/* ---- from outside ---- */
+
+void
+dispatch_init(struct server *srv)
+{
+	size_t i;
+
+	for (i = 0; i < NELEM(srv->list); i++)
+		TAILQ_INIT(&srv->list[i]);
+	srv->turn = ev_timer_new(srv->ev, calls_turn, srv);
+}
+
+void
+dispatch_mute(struct server *srv)
+{
+	struct server_call *c;
+	size_t i;
+
+	for (i = 0; i < NELEM(srv->list); i++)
+		TAILQ_FOREACH(c, &srv->list[i], entry)
+			c->fn = NULL;
+}
+
+void
+dispatch_free(struct server *srv)
+{
+	struct server_call *c;
+	size_t i;
+
+	for (i = 0; i < NELEM(srv->list); i++)
+		while ((c = TAILQ_FIRST(&srv->list[i])) != NULL)
+			call_free(c);
+	ev_timer_free(srv->turn);
+}
+
+struct server_call *
+server_call(struct server *srv, const struct msg_call *mc,
+    const uint8_t *body, size_t len, call_fn *fn, void *arg)
+{
+	struct server_call *c;
+
+	c = xcalloc(1, sizeof(*c));
+	c->srv = srv;
+	c->method = method_find(mc->method);
+	c->how = srv->upcalls->handlers[c->method->id].how;
+	c->schema = srv->upcalls->handlers[c->method->id].request;
+	c->body = xmalloc(len + 1);
+	if (len > 0)
+		memcpy(c->body, body, len);
+	c->len = len;
+	c->relayed = (mc->flags & CALL_VIA_SERVER) != 0;
+	c->from_dc = (mc->flags & CALL_VIA_DC) != 0;
+	c->from_api = mc->target == CALL_ANY_SERVER;
+	c->lean = (mc->flags & CALL_LEAN) != 0;
+	c->admin = (mc->flags & CALL_ADMIN) != 0;
+	str_set(&c->token, mc->token);
+	c->start_ms = c->wait_ms = ev_now(srv->ev);
+	c->fn = fn;
+	c->arg = arg;
+	call_enqueue(c);
+	return c;
+}
+
+void
+server_call_cancel(struct server_call *c)
+{
+	/*
+	 * The entry is in the log, and is applied without telling the caller.
+	 */
+	if (c->state == CALL_PROPOSED) {
+		c->fn = NULL;
+		return;
+	}
+	forward_cancel(c);
+	call_free(c);
+}

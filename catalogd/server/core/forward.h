@@ -1,0 +1,31 @@
+/*
+ * Forwarding of calls to the leader or to another datacenter.  The response
+ * from there ends the call.  forward.c describes which failures are retried.
+ */
+#ifndef CATALOGD_SERVER_CORE_FORWARD_H
+#define CATALOGD_SERVER_CORE_FORWARD_H
+
+#include <stdbool.h>
+
+struct server;
+struct server_call;
+
+/*
+ * Sends the call to the leader.  Returns false and leaves the call unchanged
+ * if no other server is known as the leader.  A call that another server has
+ * forwarded is failed and freed instead of being sent.
+ */
+bool forward_call(struct server_call *);
+/*
+ * Sends the call to its Datacenter, or fails and frees it if that is unknown.
+ */
+void forward_datacenter(struct server_call *);
+/* Cancels the outgoing request, if any.  The call is not freed. */
+void forward_cancel(struct server_call *);
+/*
+ * Call this when the leader changes or is lost.  It limits how long calls wait
+ * for a response from the former leader.
+ */
+void forward_leader_changed(struct server *);
+
+#endif

@@ -1,0 +1,153 @@
+/*
+ * The history of the datacenter: the leader's part.  The
+ * store makes the rows, on every server the same ones, of entries that say when
+ * they were made; that is put into them here.
+ *
+ * Servers before 0.4 skip it.  While there is one, none is recorded: it would
+ * lack what came before its upgrade.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/acl/rights.h"
+#include "catalogd/server/core/history.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
+
+#define LOOK_MS		1000
+#define BY_MAX		128	/* bytes of who asked, as an agent says */
+
+static void
+propose(struct server *srv, const struct history_note *n)
+{
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	store_entry_history(&w, n);
+	server_propose(srv, &w);
+	wb_free(&w);
+}
+
+/* How long rows are to be kept now; 0: none are to be made. */
+static int64_t
+wanted(const struct server *srv)
+{
+	struct replica_server s[2];
+
+	if (srv->conf.history_retain <= 0)
+		return 0;
+	/* Until gossip has told who is there, nobody knows how old they are. */
+	if (!srv->members_known && replica_servers(srv->replica, s,
+	    NELEM(s)) > 1)
+		return store_history_keep(srv->store);
+	return server_older(srv, HISTORY_MINOR) == NULL ?
+	    srv->conf.history_retain : 0;
+}
+
+void
+history_review(struct server *srv)
+{
+	struct history_note n = { 0 };
+
+	if (!server_established(srv))
+		return;
+	n.keep = wanted(srv);
+	srv->history_ms = ev_now(srv->ev) + LOOK_MS;
+	srv->history_on = n.keep > 0;
+	if (n.keep == store_history_keep(srv->store))
+		return;
+	if (n.keep == 0)
+		n.keep = -1;
+	propose(srv, &n);
+}
+
+/* Looking at all servers for every write would be slow. */
+bool
+history_recording(struct server *srv)
+{
+	if (ev_now(srv->ev) >= srv->history_ms)
+		history_review(srv);
+	return srv->history_on;
+}
+
+/* Returns a copy that cannot imitate the punctuation around it. */
+static char *
+claim_dup(const char *claim)
+{
+	char *copy = xstrndup(claim, strnlen(claim, BY_MAX));
+
+	for (char *p = copy; *p != '\0'; p++)
+		if (!isalnum((unsigned char)*p) && *p != ' ' && *p != '-')
+			*p = '?';
+	return copy;
+}
+
+char *
+history_author(const struct server *srv, const struct acl *acl,
+    const char *claim)
+{
+	char *said = str_empty(claim) ? NULL : claim_dup(claim);
+	char *token, *both;
+
+	/* Without ACLs, and for this host's administrator, there is no token. */
+	if (acl == NULL || acl == rights_manager(srv->rights))
+		return said;
+	xasprintf(&token, "token %s", str_or(acl_accessor(acl), "unknown"));
+	if (said == NULL || strcmp(said, token) == 0) {
+		free(said);
+		return token;
+	}
+	xasprintf(&both, "%s (reported as %s)", token, said);
+	free(token);
+	free(said);
+	return both;
+}
+
+/*
+ * The whole author goes into "by", which servers of every version prefer to the
+ * accessor, so that they all derive the same row.
+ */
+void
+history_stamp(struct server *srv, struct cause *o, const struct acl *acl)
+{
+	char *by;
+
+	if (!history_recording(srv)) {
+		schema_clear(&cause_schema, o);
+		return;
+	}
+	o->at = ev_wall_ns();
+	by = history_author(srv, acl, o->by);
+	free(o->by);
+	o->by = by;
+	str_set(&o->accessor, NULL);
+	str_set(&o->why, NULL);
+}
+
+/* An entry of its own, for what changes no row of the catalog. */
+void
+history_add(struct server *srv, const char *kind, const char *to,
+    const char *by)
+{
+	struct history_row r = {
+		.time = gotime_of(ev_wall_ns()), .kind = (char *)(uintptr_t)kind,
+		.node = srv->agent.node_name,
+		.address = srv->agent.advertise_addr,
+		.to = (char *)(uintptr_t)to, .by = (char *)(uintptr_t)by
+	};
+	struct history_note n = { .rows = { &r, 1, true } };
+
+	if (history_recording(srv))
+		propose(srv, &n);
+}
+
+void
+history_set_established(struct server *srv, bool established)
+{
+	if (!established)
+		return;
+	history_review(srv);
+	history_add(srv, HISTORY_LEADER, srv->agent.node_name, NULL);
+}

@@ -1,0 +1,40 @@
+/*
+ * The leader's part in recording the history of the datacenter.  The leader
+ * stamps log entries with a time and a cause, from which every server's store
+ * derives the same history rows.  rpc/history.c serves them.
+ */
+#ifndef CATALOGD_SERVER_CORE_HISTORY_H
+#define CATALOGD_SERVER_CORE_HISTORY_H
+
+#include <stdbool.h>
+
+struct acl;
+struct cause;
+struct server;
+
+/* Call this when the server gains or loses leadership. */
+void history_set_established(struct server *, bool);
+/* On the leader, proposes the retention time if it has to change. */
+void history_review(struct server *);
+/* Returns true if history is being recorded.  It may call history_review(). */
+bool history_recording(struct server *);
+/*
+ * Returns the author of a change, which the caller frees, or NULL if there is
+ * none.  acl is what the server authenticated, and claim is the author that the
+ * request names.  Either may be NULL.  A claim never replaces a token.
+ */
+char *history_author(const struct server *, const struct acl *,
+    const char *claim);
+/*
+ * Stamps the cause of a new entry with the time and with history_author().  If
+ * history is not being recorded, the cause is cleared.
+ */
+void history_stamp(struct server *, struct cause *, const struct acl *);
+/*
+ * Records an event of this server, such as HISTORY_SNAPSHOT, "restored".  by is
+ * from history_author(), or NULL.
+ */
+void history_add(struct server *, const char *kind, const char *to,
+    const char *by);
+
+#endif

@@ -1,0 +1,92 @@
+/*
+ * The reply of an RPC method: its error, and the encoding of its body through
+ * the caller's permissions and filter expression.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "catalogd/server/core/acl_filter.h"
+#include "catalogd/server/core/reply.h"
+#include "catalogd/server/core/state.h"
+#include "common/codec/msgpack.h"
+
+#define FILTER_WORK_MAX 20000000	/* comparisons: half a second */
+
+void
+reply_clear(struct reply *r)
+{
+	shared_drop(r->shared);
+	free(r->error);
+	free(r->author);
+	free(r->listed.item);
+	wb_free(&r->delta);
+	wb_free(&r->body);
+}
+
+void
+reply_error(struct reply *r, const char *fmt, ...)
+{
+	struct wbuf w;
+	va_list ap;
+	char buf[1024];
+
+	if (r->error != NULL)
+		return;
+	va_start(ap, fmt);
+	vsnprintf(buf, sizeof(buf), fmt, ap);
+	va_end(ap);
+	wb_init(&w, 0);
+	wb_str(&w, buf);
+	r->error = wb_detach_str(&w);
+}
+
+void
+reply_empty(struct reply *r)
+{
+	mp_map(&r->body, 0);
+}
+
+static void
+reply_too_much(struct reply *r)
+{
+	reply_error(r, FILTER_TOO_MUCH);
+}
+
+bool
+reply_filter_begin(struct reply *r, size_t rows)
+{
+	if (r->filter == NULL || filter_begin(r->filter, rows, FILTER_WORK_MAX))
+		return true;
+	reply_too_much(r);
+	return false;
+}
+
+bool
+reply_filter_end(struct reply *r)
+{
+	if (r->filter == NULL || !filter_ran_out(r->filter))
+		return true;
+	reply_too_much(r);
+	return false;
+}
+
+void
+reply_schema(struct reply *r, struct schema *s, void *obj)
+{
+	struct filter_cuts cuts = { .most = FILTER_WORK_MAX };
+	struct row_cuts unseen = { 0 };
+
+	if (r->rows)
+		rows_judge(r->acl, s, obj, &unseen);
+	if (r->filter != NULL)
+		filter_rows(r->filter, s, obj, &cuts);
+	if (cuts.too_many)
+		reply_too_much(r);
+	else if (r->lean)
+		schema_encode_lean(s, obj, &r->body);
+	else
+		schema_encode(s, obj, &r->body);
+	filter_restore(&cuts);
+	rows_restore(&unseen);
+}

@@ -1,0 +1,100 @@
+/*
+ * struct server: the state that the modules of a server share.
+ *
+ * The first part is common to all modules.  The second has one pointer for each
+ * module with state of its own; only that module knows the type behind it.
+ * Everything runs on one event loop, so there are no locks.
+ */
+#ifndef CATALOGD_SERVER_CORE_STATE_H
+#define CATALOGD_SERVER_CORE_STATE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "catalogd/acl/rights.h"
+#include "catalogd/raft/raft.h"
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/env.h"
+#include "catalogd/server/core/members.h"
+#include "catalogd/store/store.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/net/ev.h"
+#include "common/types/agent.h"
+#include "common/types/conf.h"
+
+struct server;
+
+/* RB_GENERATE_STATIC needs __unused, which glibc does not define. */
+#define TREE_STATIC __attribute__((unused)) static
+
+/*
+ * A delay that lets I/O run first.  A timer that is set to 0 from within
+ * another timer fires before the loop polls again.
+ */
+#define NEXT_TURN_MS 1
+
+/* What the core needs from the folders above it.  server.c fills this in. */
+struct server_upcalls {
+	/* The method table, indexed by method ID. */
+	const struct server_handler *handlers;
+	/* Returns the static error for a method that disco does not have. */
+	const char	*(*unsupported)(const char *method);
+	/* Returns true until the leader has created the initial tokens. */
+	bool		 (*acl_being_made)(const struct server *);
+	/* Returns the x of a peer's version 0.x, given what gossip claims. */
+	unsigned	 (*peer_minor)(const struct server *,
+			    const char *node_id, unsigned claimed);
+};
+
+struct server {
+	struct ev		*ev;
+	struct conf_agent	 agent;
+	struct conf_catalog	 conf;		/* a reload replaces it */
+	struct server_env	 env;
+	const struct server_upcalls *upcalls;
+	char			*dir;		/* "" if nothing is on disk */
+	struct rng		 rng;
+
+	struct rights		*rights;	/* borrowed; NULL: no ACLs */
+	struct store		*store;		/* a restore replaces it */
+	struct replica		*replica;	/* Raft; NULL until started */
+	bool			 started, leaving;
+	uint64_t		 transfer_end_ms; /* while leaving: until when
+						   another may take over */
+	int64_t			 leader_ns;	/* wall clock time at which it
+						   last became the leader */
+
+	/* The calls in progress, by state; see call.h. */
+	struct server_calls	 list[CALL_PROPOSED + 1];
+	struct ev_timer		*turn;		/* runs the queued calls */
+	bool			 turn_set;	/* it is due immediately */
+
+	/* The LAN gossip pool; see members.h. */
+	struct member_tree	 members;
+	bool			 members_known;	/* a full list has arrived */
+
+	/* authz.c: store_acl_changed() when waiting calls were last run. */
+	uint64_t		 acl_changed;
+	/* history.c: whether history is recorded, and when to check again. */
+	bool			 history_on;
+	uint64_t		 history_ms;
+
+	struct server_life	*life;		/* server.c */
+	struct watch_tree	*watches;	/* core/blocking.c */
+	struct claims		*claims;	/* core/claims.c */
+	struct share		*share;		/* core/result_cache.c */
+	struct room		*room;		/* core/backpressure.c */
+	struct told		*told;		/* core/history_log.c */
+	struct reconciler	*reconciler;	/* cluster/reconcile.c */
+	struct membership	*membership;	/* cluster/autopilot.c */
+	struct acl_lead		*acl_lead;	/* acl/leader.c */
+	struct replicate	*replicate;	/* acl/replicate.c */
+	struct key_sets		*key_sets;	/* acl/jwks.c */
+	struct coord_queue	*coords;	/* rpc/coordinate.c */
+	struct sessions		*sessions;	/* rpc/session.c */
+	struct ca_lead		*ca_lead;	/* ca/leader.c */
+	struct server_snapshot	*snapshot;	/* snapshot/snapshot.c */
+};
+
+#endif

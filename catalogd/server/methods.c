@@ -1,0 +1,24 @@
+/*
+ * The method table.  It maps each server method in common/privsep/method.def
+ * to its implementation, which the file of its RPC service defines.
+ */
+#include "catalogd/server/methods.h"
+
+#include "catalogd/store/store.h"
+#include "common/types/agent.h"
+#include "common/types/auto_config.h"
+#include "common/types/intention.h"
+#include "common/types/phase.h"
+
+#define BY_STORE(id, ...) extern const struct server_method id##_method;
+#include "common/privsep/method.def"
+
+static const struct server_method refused_method = { .any_dc = true };
+
+const struct server_handler server_handlers[METHODS] = {
+#define BY_STORE(id, name, access, door, right, request, ...)		\
+	[METHOD_##id] = { &id##_method, request },
+#define BY_NOBODY(id, name, access, door, right, request, ...)		\
+	[METHOD_##id] = { &refused_method, request },
+#include "common/privsep/method.def"
+};

@@ -1,0 +1,337 @@
+/*
+ * Ticket.Join: gives a host its keys, its certificate and its token.
+ *
+ * join_policy.c decides what the caller's credential is good for.  The call
+ * then takes those of these steps that the grant requires:
+ *
+ *	the leader confirms the credential -> the gossip key -> a new token
+ *	    -> the certificate -> the response
+ *
+ * Any error ends the call.  After a failure in a later step, the host can
+ * repeat the call with the same ticket (catalogd/server/rpc/ticket_receipt.h).
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "catalogd/server/acl/node_token.h"
+#include "catalogd/server/pool/join_policy.h"
+#include "catalogd/server/pool/pool_int.h"
+#include "catalogd/server/ca/node_cert.h"
+#include "common/pki/x509.h"
+#include "common/types/acl.h"
+#include "common/pki/secure_phase.h"
+#include "common/pki/ticket.h"
+#include "common/base/util.h"
+
+#define STEP_MS	10000
+
+struct guest {
+	struct ticket_join	 q;
+	struct ticket_joined	 a;
+	struct join_grant	 grant;
+};
+
+static const struct conf_catalog *
+conf_of(const struct gossip_call *c)
+{
+	return c->g->conf;
+}
+
+static unsigned
+step_now(const struct gossip_call *c)
+{
+	return order_step(order_of(conf_of(c)->secure.order));
+}
+
+/* ---- steps, the last first ---- */
+
+static void
+give(struct gossip_call *c)
+{
+	const struct conf_catalog	*conf = conf_of(c);
+	struct guest			*x = c->guest;
+	char				 err[512];
+
+	schema_copy(&secure_certs_schema, &x->a.certs, &conf->certs);
+	if (grant_sign(&conf->secure, &x->a.certs, x->q.node, x->q.server,
+	    x->q.csr, err, sizeof(err)) == -1) {
+		c->error = xstrdup(err);
+		return;
+	}
+	if (!x->q.server) {
+		crt_key_free(x->a.certs.ca_key);
+		x->a.certs.ca_key = NULL;
+	}
+	x->a.state.server = x->q.server;
+	x->a.state.order = conf->secure.order;
+	if (x->q.server && str_empty(x->a.state.agent)) {
+		/* For the step in which tokens begin to count. */
+		str_set(&x->a.state.agent, conf->secure.agent);
+		str_set(&x->a.state.master, conf->secure.master);
+	}
+	str_set(&x->a.state.datacenter, conf->secure.datacenter);
+	str_set(&x->a.state.primary, conf->secure.primary);
+	str_set(&x->a.state.domain, conf->secure.domain);
+	str_set(&x->a.state.cluster, conf->secure.cluster);
+	c->g->remote.servers(&x->a.state.join, &x->a.state.servers,
+	    c->g->remote.arg);
+	schema_encode(&ticket_joined_schema, &x->a, &c->reply);
+}
+
+static void
+on_token(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct gossip_call	*c = arg;
+	struct acl_token	 t;
+
+	if (gossip_answered(c, status, error)) {
+		if (schema_decode_all(&acl_token_schema, body, len, &t,
+		    &error) == -1)
+			c->error = xstrdup(error);
+		else {
+			str_set(&c->guest->a.state.agent, t.secret);
+			schema_clear(&acl_token_schema, &t);
+			give(c);
+		}
+	}
+	c->step = STEP_END;
+	gossip_run(c);
+}
+
+static void
+make_token(struct gossip_call *c)
+{
+	struct acl_token_set	 q = {
+		.datacenter = (char *)(uintptr_t)datacenters_own(c->g->dcs),
+		.create = true, .token = gossip_admin_token(c)
+	};
+
+	node_token_init(&q.acl, c->guest->q.node, q.datacenter);
+	gossip_ask_servers(c, "ACL.TokenSet", &acl_token_set_schema, &q,
+	    on_token);
+	schema_clear(&acl_token_schema, &q.acl);
+}
+
+/*
+ * Continues after the credential has been confirmed.  Only a ticket makes it
+ * query all members for their key: thousands of members can enroll at once, and
+ * in the phase "keys" not all would respond.
+ */
+static void
+proceed(struct gossip_call *c)
+{
+	const struct join_grant	*grant = &c->guest->grant;
+	bool			 all = grant->check == JOIN_CHECK_TICKET &&
+				    step_now(c) != STEP_KEYS;
+	char			 list[] = "list", own[] = "own";
+	struct gossip_keyring	 k = { .operation = all ? list : own };
+
+	if (grant->secrets)
+		gossip_step(c, "Gossip.Keyring", &gossip_keyring_schema, &k,
+		    STEP_MS);
+	else
+		ev_timer_set(c->soon, 0);
+}
+
+static void
+on_used(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct gossip_call	*c = arg;
+
+	if (gossip_answered(c, status, error) && len == 1 && *body == 0xc2)
+		c->error = xstrdup(c->guest->grant.check == JOIN_CHECK_ROSTER ?
+		    "another member enrolled at the same moment; try again" :
+		    "another host has just used this ticket; "
+		    "create a new one with \"discoctl ticket\"");
+	if (c->error != NULL) {
+		gossip_run(c);
+		return;
+	}
+	proceed(c);
+}
+
+/* Was it made for this node?  What else a token may do does not matter. */
+static bool
+is_of_node(const struct acl_token *t, const char *node, const char *dc)
+{
+	size_t	 i;
+
+	for (i = 0; t != NULL && i < t->node_identities.n; i++)
+		if (strcasecmp(str_or(t->node_identities.item[i].node, ""),
+		    node) == 0 && strcasecmp(str_or(
+		    t->node_identities.item[i].datacenter, ""), dc) == 0)
+			return true;
+	return false;
+}
+
+static void
+on_shown(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct gossip_call	*c = arg;
+	struct acl_token_answer	 a;
+
+	if (gossip_answered(c, status, error) &&
+	    schema_decode_all(&acl_token_answer_schema, body, len, &a,
+	    &error) == -1)
+		c->error = xstrdup(error);
+	if (c->error != NULL) {
+		gossip_run(c);
+		return;
+	}
+	if (!is_of_node(a.acl, c->guest->q.node, datacenters_own(c->g->dcs)))
+		c->error = xstrdup("the token does not belong to this node");
+	else if (c->guest->grant.secrets)
+		str_set(&c->guest->a.state.agent, c->guest->q.token);
+	schema_clear(&acl_token_answer_schema, &a);
+	if (c->error != NULL)
+		gossip_run(c);
+	else
+		proceed(c);
+}
+
+/* Deleting a node's token is what stops it from renewing. */
+static void
+check_token(struct gossip_call *c)
+{
+	char			 by[] = "secret";
+	struct acl_token_get	 q = {
+		.datacenter = (char *)(uintptr_t)datacenters_own(c->g->dcs),
+		.id = c->guest->q.token, .id_type = by,
+		.token = c->guest->q.token
+	};
+
+	gossip_ask_servers(c, "ACL.TokenRead", &acl_token_get_schema, &q,
+	    on_shown);
+}
+
+static void
+use(struct gossip_call *c)
+{
+	struct guest		*x = c->guest;
+	struct ticket_use	 q = {
+		.datacenter = (char *)(uintptr_t)datacenters_own(c->g->dcs),
+		.node = x->q.node, .server = x->q.server, .from = c->from,
+		.member = x->grant.check == JOIN_CHECK_ROSTER,
+		.token = gossip_admin_token(c)
+	};
+	char			 ticket[TICKET_HASH_TEXT] = "";
+	char			 claim[TICKET_HASH_TEXT] = "";
+
+	if (x->q.secret.n == TICKET_SECRET_LEN)
+		ticket_hash(x->q.secret.p, ticket);
+	if (x->q.claim.n == TICKET_SECRET_LEN)
+		ticket_hash(x->q.claim.p, claim);
+	q.hash = q.member ? claim : ticket;
+	q.claim = claim;
+	gossip_ask_servers(c, "Ticket.Use", &ticket_use_schema, &q, on_used);
+}
+
+/* ---- the call ---- */
+
+/* The key that most members encrypt with. */
+static void
+join_got(struct gossip_call *c, const char *error, const uint8_t *body,
+    size_t len)
+{
+	struct keyring_response	 k = { 0 };
+	const struct int_pair	*best = NULL;
+	size_t			 i;
+
+	if (error == NULL)
+		(void)schema_decode_all(&keyring_response_schema, body, len,
+		    &k, &error);
+	for (i = 0; error == NULL && i < k.primary_keys.n; i++)
+		if (best == NULL || k.primary_keys.item[i].val > best->val)
+			best = &k.primary_keys.item[i];
+	if (best != NULL)
+		str_set(&c->guest->a.state.encrypt, best->key);
+	else
+		c->error = xstrdup(str_or(error,
+		    "the cluster has no gossip encryption key"));
+	if (error == NULL)
+		schema_clear(&keyring_response_schema, &k);
+}
+
+/* Returns true if the call waits for a step, or false if it is over. */
+static bool
+start(struct gossip_call *c)
+{
+	struct guest		*x = c->guest;
+	struct gossip_remote	*r = &c->g->remote;
+	struct join_facts	 facts = {
+		.conf = conf_of(c), .from = c->from, .phase = step_now(c),
+		.member = r->member(str_or(x->q.node, ""), r->arg),
+		.acl = c->g->rights != NULL && rights_enabled(c->g->rights)
+	};
+
+	if ((c->error = join_decide(&x->q, &facts, &x->grant)) != NULL)
+		return false;
+	if (!x->grant.certificate) {
+		x->a.state.order = order_of(conf_of(c)->secure.order);
+		schema_encode(&ticket_joined_schema, &x->a, &c->reply);
+		return false;
+	}
+	if (x->grant.check == JOIN_CHECK_NONE)
+		proceed(c);
+	else if (x->grant.check == JOIN_CHECK_TOKEN)
+		check_token(c);
+	else
+		use(c);
+	return true;
+}
+
+static bool
+join_run(struct gossip_call *c)
+{
+	if (c->step == STEP_START) {
+		c->step = STEP_LAN;
+		return start(c);
+	}
+	if (c->step == STEP_END)
+		return false;
+	c->step = STEP_END;
+	if (c->guest->grant.new_token) {
+		make_token(c);
+		return true;
+	}
+	give(c);
+	return false;
+}
+
+/* Before anything else, for a request that is no good is to cost no ticket. */
+static void
+join_take(struct gossip_call *c, const uint8_t *body, size_t len)
+{
+	struct guest	*x = c->guest = xcalloc(1, sizeof(*x));
+	const char	*why;
+	char		 err[512];
+
+	if (schema_decode_all(&ticket_join_schema, body, len, &x->q, &why) ==
+	    -1)
+		xasprintf(&c->error, "codec.decoder: %s", why);
+	else if (str_empty(conf_of(c)->certs.ca_key))
+		c->error = xstrdup("this server does not accept tickets "
+		    "because its cluster is not secure; run \"discoctl "
+		    "secure\" first");
+	else if (!grant_fits(&conf_of(c)->secure, str_or(x->q.node, ""),
+	    str_or(x->q.csr, ""), err, sizeof(err)))
+		c->error = xstrdup(err);
+}
+
+void
+ticket_join_drop(struct gossip_call *c)
+{
+	if (c->guest == NULL)
+		return;
+	schema_clear(&ticket_join_schema, &c->guest->q);
+	schema_clear(&ticket_joined_schema, &c->guest->a);
+	free(c->guest);
+}
+
+const struct gossip_method ticket_join_method = {
+	.run = join_run, .got = join_got, .take = join_take
+};

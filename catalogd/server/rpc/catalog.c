@@ -1,0 +1,588 @@
+/*
+ * Catalog.*: checks registrations before an entry is made, and answers with
+ * lists, which are put together of rows that remain the store's.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/acl_filter.h"
+#include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/history.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/rpc/authz_request.h"
+#include "catalogd/server/rpc/catalog.h"
+#include "catalogd/server/rpc/quota.h"
+#include "catalogd/server/rpc/sort_rtt.h"
+#include "common/codec/msgpack.h"
+#include "common/model/definition.h"
+#include "common/types/errors.h"
+
+static uint64_t
+max64(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+/* ---- writing ---- */
+
+static const char *
+uuid_error(const char *id)
+{
+	if (strlen(id) != 36)
+		return "uuid string is wrong length";
+	return uuid_valid(id) ? NULL : "uuid is improperly formatted";
+}
+
+void
+check_node_id(const char *id, struct reply *r)
+{
+	const char *bad;
+
+	if (!str_empty(id) && (bad = uuid_error(id)) != NULL)
+		reply_error(r, "Bad node ID: %s", bad);
+}
+
+/* The service that is checked, and where its faults are reported. */
+struct service_verdict {
+	const char		*node, *from;
+	const struct node_service *service;
+	struct reply		*r;
+};
+
+static void
+on_fault(const struct def_fault *f, void *arg)
+{
+	struct service_verdict *v = arg;
+
+	if (v->r->error != NULL)
+		return;
+	if (f->rule == DEF_META)
+		reply_error(v->r, "%sInvalid Service Meta for node %s and "
+		    "serviceID %s: %s", v->from, v->node, v->service->id,
+		    f->why);
+	else if (f->rule == DEF_NAME && str_empty(v->service->id))
+		reply_error(v->r, "%s%s", v->from, f->why);
+	else
+		reply_error(v->r, "%s", f->why);
+}
+
+void
+check_service(const char *node, struct node_service *s, const char *from,
+    struct reply *r)
+{
+	struct service_verdict v = { str_or(node, ""), from, s, r };
+
+	if (!str_empty(s->service))
+		node_service_repair(s);
+	node_service_judge(s, DEF_CATALOG, on_fault, &v);
+}
+
+/* The kind of a check by its definition; "" when it makes none. */
+static const char *
+type_of(const struct check_definition *d)
+{
+	struct check_def c = { .http = d->http, .tcp = d->tcp, .grpc = d->grpc,
+	    .args = d->script_args, .alias_node = d->alias_node,
+	    .docker_container_id = d->docker_container_id,
+	    .alias_service = d->alias_service, .ttl = d->ttl,
+	    .interval = d->interval };
+
+	return check_def_type(&c);
+}
+
+/* Moves the old single `Check` to the end of the list `Checks`. */
+static void
+fold_checks(struct register_request *req)
+{
+	struct health_check *c;
+	size_t i;
+
+	if (req->check != NULL) {
+		c = VEC_ADD(&req->checks);
+		*c = *req->check;
+		free(req->check);
+		req->check = NULL;
+	}
+	for (i = 0; i < req->checks.n; i++) {
+		c = &req->checks.item[i];
+		health_check_defaults(c);
+		if (str_empty(c->node))
+			str_set(&c->node, req->node);
+		if (str_empty(c->type))
+			str_set(&c->type, type_of(&c->definition));
+	}
+}
+
+static void
+catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	struct register_request *req = arg;
+	const char *holder;
+
+	if (str_empty(req->node))
+		reply_error(r, "Must provide node");
+	else if (str_empty(req->address) && !req->skip_node_update)
+		reply_error(r,
+		    "Must provide address if SkipNodeUpdate is not set");
+	else
+		check_node_id(req->id, r);
+	if (r->error == NULL && (holder = leader_id_holder(srv, req)) != NULL)
+		reply_error(r, "Node ID %s " ERR_ID_IN_USE " %s, which is "
+		    "alive; a cloned host needs a node ID of its own", req->id,
+		    holder);
+	if (r->error == NULL && req->service != NULL)
+		check_service(req->node, req->service,
+		    "failed inserting service: ", r);
+	if (r->error != NULL)
+		return;
+	fold_checks(req);
+	if (!quota_register(srv->store, req, r))
+		return;
+	/*
+	 * A caller without permission for the node was allowed because the node
+	 * stays as it is.  If that is the whole request, nothing is logged.
+	 */
+	if (r->acl != NULL && !authz_owns_node(srv->store, r->acl, req->node)) {
+		if (req->service == NULL && req->checks.n == 0) {
+			reply_empty(r);
+			return;
+		}
+		req->skip_node_update = true;
+	}
+	/* Tokens are checked before, and do not go into the log. */
+	str_set(&req->token, NULL);
+	history_stamp(srv, &req->cause, r->acl);
+	store_entry_register(entry, req);
+}
+
+static void
+catalog_deregister_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	struct deregister_request *req = arg;
+	bool left = str_empty(req->service_id) && str_empty(req->check_id) &&
+	    strcmp(str_or(req->cause.why, ""), "left") == 0;
+
+	if (str_empty(req->node)) {
+		reply_error(r, "Must provide node");
+		return;
+	}
+	str_set(&req->token, NULL);
+	history_stamp(srv, &req->cause, r->acl);
+	/* With ACLs, an agent that leaves deregisters its own node. */
+	if (left && req->cause.at != 0)
+		str_set(&req->cause.why, "left");
+	store_entry_deregister(entry, req);
+}
+
+/* ---- filters ---- */
+
+bool
+node_meta_matches(const struct node *n, const struct strmap *filters)
+{
+	const char *v;
+	size_t i;
+
+	for (i = 0; i < filters->n; i++) {
+		v = strmap_get(&n->meta, filters->item[i].key);
+		if (v == NULL ||
+		    strcmp(v, str_or(filters->item[i].val, "")) != 0)
+			return false;
+	}
+	return true;
+}
+
+void
+depends_on_nodes(const struct server *srv, struct depends *d)
+{
+	d->index = max64(d->index, store_index(srv->store)->nodes);
+	depends_on(d, WATCH_NODES, "");
+}
+
+void
+depends_on_meta(const struct server *srv, const struct strmap *filters,
+    struct depends *d)
+{
+	if (filters->n > 0)
+		depends_on_nodes(srv, d);
+}
+
+/*
+ * ServiceTags count only with TagFilter, and the old single ServiceTag goes
+ * before them.
+ */
+bool
+tags_match(const struct strs *tags, const struct service_request *req)
+{
+	size_t i;
+
+	if (!req->tag_filter)
+		return true;
+	if (!str_empty(req->service_tag))
+		return strs_has_nocase(tags, req->service_tag);
+	for (i = 0; i < req->service_tags.n; i++)
+		if (!strs_has_nocase(tags, str_or(req->service_tags.item[i],
+		    "")))
+			return false;
+	return true;
+}
+
+/* ---- nodes ---- */
+
+static void
+catalog_list_nodes_depends(struct server *srv, const void *req,
+    struct depends *d)
+{
+	(void)req;
+	d->index = store_index(srv->store)->nodes;
+	depends_on(d, WATCH_NODES, "");
+}
+
+struct nodes_arg {
+	const struct dc_request	*req;
+	struct indexed_nodes	 a;
+};
+
+static bool
+add_node(const struct node *n, void *arg)
+{
+	struct nodes_arg *x = arg;
+
+	if (node_meta_matches(n, &x->req->node_meta_filters))
+		*(struct node *)VEC_ADD(&x->a.nodes) = *n;
+	return true;
+}
+
+static const char *
+node_name(const void *item)
+{
+	return ((const struct node *)item)->node;
+}
+
+static void
+catalog_list_nodes_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct nodes_arg x;
+
+	memset(&x, 0, sizeof(x));
+	x.req = req;
+	META_PUT(&x.a, meta);
+	store_each_node(srv->store, add_node, &x);
+	near_sort(srv, r, &x.req->source, x.a.nodes.item, x.a.nodes.n,
+	    sizeof(*x.a.nodes.item), node_name);
+	reply_schema(r, &indexed_nodes_schema, &x.a);
+	free(x.a.nodes.item);
+}
+
+/* ---- instances ---- */
+
+static void
+catalog_service_nodes_depends(struct server *srv, const void *arg,
+    struct depends *d)
+{
+	const struct service_request *req = arg;
+
+	/*
+	 * A search by address, or for proxies: the answer may change with any
+	 * service.
+	 */
+	if (str_empty(req->service_name) || req->connect) {
+		d->index = max64(store_index(srv->store)->services,
+		    store_index(srv->store)->nodes);
+		depends_on(d, WATCH_SERVICES, "");
+		depends_on(d, WATCH_NODES, "");
+		return;
+	}
+	d->index = store_service_index(srv->store, req->service_name);
+	/* Checks raise its index, too, but wake nobody who does not see them. */
+	depends_on(d, WATCH_INSTANCES, req->service_name);
+}
+
+void
+service_node_of(struct service_node *x, const struct node *n,
+    const struct node_service *s)
+{
+	memset(x, 0, sizeof(*x));
+	x->id = n->id;
+	x->node = n->node;
+	x->address = n->address;
+	x->datacenter = n->datacenter;
+	x->tagged_addresses = n->tagged_addresses;
+	x->node_meta = n->meta;
+	x->service_kind = s->kind;
+	x->service_id = s->id;
+	x->service_name = s->service;
+	x->service_tags = s->tags;
+	x->service_address = s->address;
+	x->service_tagged_addresses = s->tagged_addresses;
+	x->service_weights.passing = s->weights != NULL ?
+	    s->weights->passing : 1;
+	x->service_weights.warning = s->weights != NULL ?
+	    s->weights->warning : 1;
+	x->service_meta = s->meta;
+	x->service_meta.set = true;	/* as Consul's copy: empty, never nil */
+	x->service_port = s->port;
+	x->service_enable_tag_override = s->enable_tag_override;
+	x->service_proxy = s->proxy;
+	x->service_connect = s->connect;
+	x->create_index = s->create_index;
+	x->modify_index = s->modify_index;
+}
+
+struct instances_arg {
+	const struct service_request	*req;
+	struct indexed_service_nodes	 a;
+};
+
+/* ServiceAddress matches the instance's own, or the node's where it has none.*/
+static bool
+address_matches(const struct node *n, const struct node_service *s,
+    const char *want)
+{
+	if (str_empty(want))
+		return true;
+	return strcmp(str_empty(s->address) ? str_or(n->address, "") :
+	    s->address, want) == 0;
+}
+
+static bool
+connect_matches(const struct node_service *s, const char *name)
+{
+	return strcmp(str_or(s->kind, ""), "connect-proxy") == 0 ?
+	    strcasecmp(str_or(s->proxy.destination_service_name, ""),
+	    name) == 0 :
+	    s->connect.native && strcasecmp(str_or(s->service, ""), name) == 0;
+}
+
+static bool
+add_instance(const struct node *n, const struct node_service *s, void *arg)
+{
+	struct instances_arg *x = arg;
+	const struct service_request *req = x->req;
+
+	if (req->connect &&
+	    !connect_matches(s, str_or(req->service_name, "")))
+		return true;
+	if (tags_match(&s->tags, req) &&
+	    address_matches(n, s, req->service_address) &&
+	    node_meta_matches(n, &req->node_meta_filters))
+		service_node_of(VEC_ADD(&x->a.service_nodes), n, s);
+	return true;
+}
+
+static const char *
+instance_node(const void *item)
+{
+	return ((const struct service_node *)item)->node;
+}
+
+static void
+catalog_service_nodes_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct service_request *req = arg;
+	struct instances_arg x;
+
+	if (str_empty(req->service_name) && str_empty(req->service_address)) {
+		reply_error(r, "Must provide service name");
+		return;
+	}
+	memset(&x, 0, sizeof(x));
+	x.req = req;
+	META_PUT(&x.a, meta);
+	if (may_connect(r, req))
+		store_each_service(srv->store, NULL,
+		    str_empty(req->service_name) || req->connect ? NULL :
+		    req->service_name, add_instance, &x);
+	near_sort(srv, r, &req->source, x.a.service_nodes.item,
+	    x.a.service_nodes.n, sizeof(*x.a.service_nodes.item),
+	    instance_node);
+	reply_schema(r, &indexed_service_nodes_schema, &x.a);
+	free(x.a.service_nodes.item);
+}
+
+/* ---- one node's services ---- */
+
+struct by_id {
+	const struct acl	*acl;
+	const char		*prefix;
+	size_t			 len;
+	const struct node	*found;
+	size_t			 n;
+};
+
+static bool
+match_id(const struct node *n, void *arg)
+{
+	struct by_id *b = arg;
+
+	if (strncasecmp(str_or(n->id, ""), b->prefix, b->len) == 0 &&
+	    rows_node_visible(b->acl, n)) {
+		b->found = n;
+		b->n++;
+	}
+	return b->n < 2;
+}
+
+/*
+ * Returns the node with that name or unique ID prefix, among those that acl may
+ * read, or NULL.
+ */
+static const struct node *
+node_by_name_or_id(const struct server *srv, const struct acl *acl,
+    const char *name)
+{
+	const struct node *n;
+	struct by_id b;
+
+	if ((n = store_node(srv->store, name)) != NULL &&
+	    rows_node_visible(acl, n))
+		return n;
+	memset(&b, 0, sizeof(b));
+	b.acl = acl;
+	b.prefix = str_or(name, "");
+	b.len = strlen(b.prefix);
+	if (b.len < 2 || strspn(b.prefix, "0123456789abcdefABCDEF-") != b.len)
+		return NULL;
+	store_each_node(srv->store, match_id, &b);
+	return b.n == 1 ? b.found : NULL;
+}
+
+static void
+catalog_node_services_depends(struct server *srv, const void *arg,
+    struct depends *d)
+{
+	const struct store_index *ix = store_index(srv->store);
+	const struct node_request *req = arg;
+	const struct node *n;
+
+	/* As in Consul, a hidden node has an index too. */
+	if ((n = node_by_name_or_id(srv, d->acl, req->node)) == NULL)
+		n = node_by_name_or_id(srv, NULL, req->node);
+	/* An unknown node has no index yet.  Any new node may be the one. */
+	d->index = n != NULL ? max64(ix->nodes, ix->services) : 0;
+	depends_on(d, WATCH_NODE, n != NULL ? n->node : req->node);
+	if (n == NULL)
+		depends_on(d, WATCH_NODES, "");
+}
+
+static bool
+add_to_map(const struct node *n, const struct node_service *s, void *arg)
+{
+	struct node_services *a = arg;
+	struct node_service_pair *p;
+
+	(void)n;
+	p = VEC_ADD(&a->services);
+	p->key = s->id;
+	p->val = *s;
+	return true;
+}
+
+static void
+catalog_node_services_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct node_request *req = arg;
+	struct indexed_node_services a;
+	struct node_services ns;
+	const struct node *n;
+
+	if (str_empty(req->node)) {
+		reply_error(r, "Must provide node");
+		return;
+	}
+	memset(&a, 0, sizeof(a));
+	memset(&ns, 0, sizeof(ns));
+	META_PUT(&a, meta);
+	n = node_by_name_or_id(srv, r->rows ? r->acl : NULL, req->node);
+	if (n != NULL) {
+		ns.node = (struct node *)(uintptr_t)n;
+		ns.services.set = true;
+		store_each_service(srv->store, n->node, NULL, add_to_map, &ns);
+		a.node_services = &ns;
+	}
+	reply_schema(r, &indexed_node_services_schema, &a);
+	free(ns.services.item);
+}
+
+static void
+catalog_node_service_list_depends(struct server *srv, const void *arg,
+    struct depends *d)
+{
+	catalog_node_services_depends(srv, arg, d);
+}
+
+static bool
+add_to_list(const struct node *n, const struct node_service *s, void *arg)
+{
+	struct node_service_vec *v = arg;
+
+	(void)n;
+	*(struct node_service *)VEC_ADD(v) = *s;
+	return true;
+}
+
+static void
+catalog_node_service_list_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct node_request *req = arg;
+	struct indexed_node_service_list a;
+	const struct node *n;
+
+	if (str_empty(req->node)) {
+		reply_error(r, "Must provide node");
+		return;
+	}
+	memset(&a, 0, sizeof(a));
+	META_PUT(&a, meta);
+	n = node_by_name_or_id(srv, r->rows ? r->acl : NULL, req->node);
+	if (n != NULL) {
+		a.node_services.node = (struct node *)(uintptr_t)n;
+		store_each_service(srv->store, n->node, NULL, add_to_list,
+		    &a.node_services.services);
+	}
+	reply_schema(r, &indexed_node_service_list_schema, &a);
+	free(a.node_services.services.item);
+}
+
+/* ---- gateways: none are configured, none will be ---- */
+
+static void
+catalog_gateway_services_depends(struct server *srv, const void *req,
+    struct depends *d)
+{
+	(void)srv;
+	(void)req;
+	d->index = 1;
+	depends_on(d, WATCH_SERVICE, "");
+}
+
+static void
+catalog_gateway_services_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct indexed_service_list a;
+
+	(void)srv;
+	(void)req;
+	memset(&a, 0, sizeof(a));
+	META_PUT(&a, meta);
+	reply_schema(r, &indexed_service_list_schema, &a);
+}
+
+/* ---- how each is carried out ---- */
+
+WRITE_METHOD(catalog_register, .judge = judge_register)
+WRITE_METHOD(catalog_deregister, .judge = judge_deregister)
+READ_METHOD(catalog_list_nodes, .rows = &node_schema)
+READ_METHOD(catalog_service_nodes, .rows = &service_node_schema)
+READ_METHOD(catalog_node_services, .rows = &node_service_schema)
+READ_METHOD(catalog_node_service_list, .rows = &node_service_schema)
+READ_METHOD(catalog_gateway_services)

@@ -1,0 +1,46 @@
+/*
+ * Quotas: how many rows a caller with limited permissions can create, and how
+ * large they can be.  They do not apply to management tokens, or without ACLs.
+ *
+ * Each function returns false and sets the reply's error if a quota is
+ * exceeded.  Writes that have not been applied yet are not counted.
+ * docs/reference/limits.md lists the values.
+ */
+#ifndef CATALOGD_SERVER_RPC_QUOTA_H
+#define CATALOGD_SERVER_RPC_QUOTA_H
+
+#include <stdbool.h>
+
+struct coordinate_update;
+struct prepared_query;
+struct register_request;
+struct reply;
+struct session;
+struct store;
+struct txn_op;
+
+/* Those for services and checks are in common/types/limits.h. */
+#define QUOTA_NODE_SESSIONS	10000
+#define QUOTA_NODE_SEGMENTS	16	/* coordinates of one node */
+#define QUOTA_SESSION_QUERIES	64	/* nameless ones, of one session */
+#define QUOTA_QUERIES		20000	/* in the datacenter */
+
+/* Encoded sizes of one row. */
+#define QUOTA_CATALOG_BYTES	(1u << 20)
+#define QUOTA_SESSION_BYTES	(16u << 10)
+#define QUOTA_QUERY_BYTES	(16u << 10)
+
+/* These two expect a request whose defaults are filled in. */
+bool quota_register(const struct store *, const struct register_request *,
+    struct reply *);
+bool quota_txn_op(const struct store *, const struct txn_op *, struct reply *);
+/* For a session that is about to be created. */
+bool quota_session(const struct store *, const struct session *,
+    struct reply *);
+/* For a query that is about to be created or updated. */
+bool quota_query(const struct store *, const struct prepared_query *,
+    struct reply *);
+bool quota_coordinate(const struct store *, const struct coordinate_update *,
+    struct reply *);
+
+#endif

@@ -1,0 +1,26 @@
+/*
+ * The timers of the Session service.  The store has no clock, so this module
+ * expires sessions, enforces lock delays and has old tombstones deleted.
+ */
+#ifndef CATALOGD_SERVER_RPC_SESSION_H
+#define CATALOGD_SERVER_RPC_SESSION_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct changes;
+struct server;
+
+void session_init(struct server *);
+void session_free(struct server *);
+/*
+ * Restarts all session timers on the leader, and stops them elsewhere.  Call
+ * this when leadership changes and when the store is replaced.
+ */
+void session_set_established(struct server *, bool);
+/* Call this after each log entry, with its store index and its changes. */
+void session_applied(struct server *, uint64_t index, const struct changes *);
+/* Returns true while the lock delay of the key's last holder is running. */
+bool lock_delayed(const struct server *, const char *key);
+
+#endif

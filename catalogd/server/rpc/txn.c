@@ -1,0 +1,282 @@
+/*
+ * Txn.*: checks each operation before a log entry is made, and carries out
+ * transactions that only read.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/history.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
+#include "catalogd/server/rpc/authz_request.h"
+#include "catalogd/server/rpc/catalog.h"
+#include "catalogd/server/rpc/kv.h"
+#include "catalogd/server/rpc/quota.h"
+#include "common/model/definition.h"
+
+static bool
+is_get(const char *verb)
+{
+	return strcmp(str_or(verb, ""), "get") == 0;
+}
+
+/* Do operations before the n-th change its key? */
+static bool
+is_touched(const struct txn_op *ops, size_t n)
+{
+	const char *key = str_or(ops[n].kv->entry.key, "");
+	size_t i;
+
+	for (i = 0; i < n; i++)
+		if (ops[i].kv != NULL && !is_get(ops[i].kv->verb) &&
+		    (strcmp(str_or(ops[i].kv->verb, ""), "delete-tree") == 0 ||
+		    strcmp(str_or(ops[i].kv->entry.key, ""), key) == 0))
+			return true;
+	return false;
+}
+
+static void
+check_kv(const struct server *srv, const struct txn_op *ops, size_t n,
+    struct reply *r)
+{
+	const struct txn_kv *op = ops[n].kv;
+	const char *verb = str_or(op->verb, "");
+
+	if (!kvs_allowed(srv, verb, &op->entry, r))
+		reply_error(r, "failed to lock key \"%s\" due to lock delay",
+		    str_or(op->entry.key, ""));
+	else if (kvs_held_by_another(srv, verb, &op->entry) &&
+	    !is_touched(ops, n))
+		reply_error(r, "failed to lock key \"%s\", lock is already "
+		    "held", op->entry.key);
+}
+
+static void
+check_node(const struct txn_node *op, struct reply *r)
+{
+	if (is_get(op->verb))
+		return;
+	if (str_empty(op->node.node))
+		reply_error(r, "Must provide node");
+	else
+		check_node_id(op->node.id, r);
+}
+
+static void
+check_txn_service(struct txn_service *op, struct reply *r)
+{
+	struct service_weights *w = op->service.weights;
+
+	if (is_get(op->verb))
+		return;
+	/* An operation that writes nothing needs no name. */
+	if (strcmp(str_or(op->verb, ""), "set") != 0 &&
+	    strcmp(str_or(op->verb, ""), "cas") != 0 &&
+	    str_empty(op->service.service) && str_empty(op->service.id))
+		return;
+	check_service(op->node, &op->service, "", r);
+	/* An agent sends 0 for a weight that was not set. */
+	if (w != NULL && w->passing < 1)
+		w->passing = w->warning = 1;
+}
+
+/* Fills in the defaults, some of which decide which row an operation means. */
+static void
+fill_in(const struct server *srv, struct txn_op *op)
+{
+	if (op->node != NULL && str_empty(op->node->node.datacenter))
+		str_set(&op->node->node.datacenter, srv->agent.datacenter);
+	if (op->service != NULL && !is_get(op->service->verb) &&
+	    !str_empty(op->service->service.service))
+		node_service_repair(&op->service->service);
+	if (op->check != NULL && !is_get(op->check->verb))
+		health_check_defaults(&op->check->check);
+}
+
+/*
+ * The result for a key that the caller may not read is left out.  A get of such
+ * a key must not fail either, because that would show whether it exists.
+ */
+static void
+hide_absence(const struct acl *acl, struct txn_kv *op)
+{
+	if (is_get(op->verb) &&
+	    !acl_allows(acl, ACL_KEY, MAY_READ, op->entry.key))
+		str_set(&op->verb, "get-or-empty");
+}
+
+/* The state of check_ops(). */
+struct review {
+	const struct server	*srv;
+	const struct acl	*acl;		/* NULL allows everything */
+	struct txn_op_vec	*ops;
+	struct txn_error_vec	*errors;
+};
+
+/* Authorizes and validates operation i, which will find the rows in st. */
+static bool
+check_op(const struct store *st, size_t i, void *arg)
+{
+	struct review *v = arg;
+	struct txn_op *op = &v->ops->item[i];
+	struct reply r = { .acl = v->acl };
+	struct txn_error *e;
+
+	if (v->acl != NULL && !judge_txn_op(v->srv, st, v->acl, op, &r))
+		log_refusal(v->srv, v->acl, "Txn.Apply", &r);
+	else if (op->kv != NULL)
+		check_kv(v->srv, v->ops->item, i, &r);
+	else if (op->node != NULL)
+		check_node(op->node, &r);
+	else if (op->service != NULL)
+		check_txn_service(op->service, &r);
+	if (r.error == NULL && quota_txn_op(v->srv->store, op, &r))
+		return true;
+	e = VEC_ADD(v->errors);
+	e->op_index = (int64_t)i;
+	e->what = r.error;
+	return false;
+}
+
+/*
+ * Returns true if the permission for an operation can depend on earlier ones.
+ * That for a key depends only on its name.
+ */
+static bool
+needs_preview(const struct acl *acl, const struct txn_op_vec *ops)
+{
+	size_t i;
+
+	if (acl == NULL || ops->n < 2)
+		return false;
+	for (i = 0; i < ops->n; i++)
+		if (ops->item[i].kv == NULL)
+			return true;
+	return false;
+}
+
+/*
+ * Authorizes and validates all operations, and adds an error for each that
+ * fails.  Returns true if none failed.
+ */
+static bool
+check_ops(const struct server *srv, const struct acl *acl,
+    struct txn_op_vec *ops, struct txn_error_vec *errors)
+{
+	struct review v = { srv, acl, ops, errors };
+	size_t i;
+
+	if (acl != NULL && acl_is_manager(acl))
+		v.acl = NULL;
+	for (i = 0; i < ops->n; i++) {
+		fill_in(srv, &ops->item[i]);
+		if (v.acl != NULL && ops->item[i].kv != NULL)
+			hide_absence(v.acl, ops->item[i].kv);
+	}
+	if (needs_preview(v.acl, ops))
+		store_txn_preview(srv->store, ops, check_op, &v);
+	else
+		for (i = 0; i < ops->n; i++)
+			check_op(srv->store, i, &v);
+	return errors->n == 0;
+}
+
+static void
+refuse_results(struct reply *r)
+{
+	reply_error(r, "the transaction's results are too large (limit: %u "
+	    "bytes)", STORE_RESULTS_MAX);
+}
+
+/* The log is carried out by all servers, and those before 0.2 do not know
+ * get-or-empty. */
+static bool
+needs_new_servers(const struct txn_op_vec *ops)
+{
+	size_t i;
+
+	for (i = 0; i < ops->n; i++)
+		if (ops->item[i].kv != NULL && strcmp(str_or(
+		    ops->item[i].kv->verb, ""), "get-or-empty") == 0)
+			return true;
+	return false;
+}
+
+/* Responds and returns true if the transaction cannot change anything. */
+static bool
+reply_without_entry(struct server *srv, struct txn_op_vec *ops, struct reply *r)
+{
+	enum txn_effect effect = store_txn_effect(ops);
+	struct txn_response out = { 0 };
+
+	if (effect == TXN_WRITES)
+		return false;
+	if (effect == TXN_FAILS)
+		store_txn_errors(srv->store, ops, &out);
+	else if (!store_txn_read(srv->store, ops, &out))
+		refuse_results(r);
+	if (r->error == NULL)
+		reply_schema(r, &txn_response_schema, &out);
+	schema_clear(&txn_response_schema, &out);
+	return true;
+}
+
+static void
+txn_apply_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	struct txn_request *req = arg;
+	struct txn_response out;
+	const char *older;
+
+	if (needs_new_servers(&req->ops) &&
+	    (older = server_older(srv, 2)) != NULL) {
+		reply_error(r, "the verb get-or-empty requires disco 0.2 or "
+		    "later on all servers; upgrade %s", older);
+		return;
+	}
+	if (!store_txn_fits(srv->store, &req->ops)) {
+		refuse_results(r);
+		return;
+	}
+	memset(&out, 0, sizeof(out));
+	if (!check_ops(srv, r->acl, &req->ops, &out.errors)) {
+		reply_schema(r, &txn_response_schema, &out);
+		schema_clear(&txn_response_schema, &out);
+		return;
+	}
+	if (reply_without_entry(srv, &req->ops, r))
+		return;
+	str_set(&req->token, NULL);
+	history_stamp(srv, &req->cause, r->acl);
+	store_entry_txn(entry, req);
+}
+
+static void
+txn_read_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct txn_read_request *req = arg;
+	struct txn_read_response out;
+	struct txn_response got;
+	struct txn_op_vec ops = req->ops;
+
+	memset(&out, 0, sizeof(out));
+	memset(&got, 0, sizeof(got));
+	if (check_ops(srv, r->acl, &ops, &got.errors) &&
+	    !store_txn_read(srv->store, &ops, &got))
+		refuse_results(r);
+	out.results = got.results;
+	out.errors = got.errors;
+	META_PUT(&out, meta);
+	if (r->error == NULL)
+		reply_schema(r, &txn_read_response_schema, &out);
+	schema_clear(&txn_response_schema, &got);
+}
+
+/* ---- how each is carried out ---- */
+
+WRITE_METHOD(txn_apply)
+ANSWER_METHOD(txn_read)

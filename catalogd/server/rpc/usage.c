@@ -1,0 +1,81 @@
+/*
+ * For whoever watches numbers: is there a leader, and from the leader itself how
+ * much is registered, and which services nobody would be sent to.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/rpc/usage.h"
+#include "common/types/names.h"
+
+#define NAMED_MAX	100	/* services without an instance; all are counted */
+
+struct usage {
+	const struct store	*store;
+	struct strs		*down;
+	size_t			 services, ndown;
+	bool			 good;		/* of an instance, a service */
+};
+
+static bool
+see_check(const struct node *n, const struct health_check *c, void *arg)
+{
+	struct usage	*u = arg;
+
+	(void)n;
+	u->good = strcmp(str_or(c->status, ""), HEALTH_CRITICAL) != 0;
+	return u->good;
+}
+
+/* The first that is good ends the walk, so it is short as a rule. */
+static bool
+see_instance(const struct node *n, const struct node_service *s, void *arg)
+{
+	struct usage	*u = arg;
+
+	(void)n;
+	u->good = true;
+	store_each_instance_check(s, see_check, u);
+	return !u->good;
+}
+
+static bool
+see_service(const char *name, void *arg)
+{
+	struct usage	*u = arg;
+
+	u->services++;
+	u->good = false;
+	store_each_service(u->store, NULL, name, see_instance, u);
+	if (!u->good && u->ndown++ < NAMED_MAX)
+		strs_add(u->down, name);
+	return true;
+}
+
+static void
+put(struct agent_stats *st, const char *key, size_t n)
+{
+	char	text[24];
+
+	snprintf(text, sizeof(text), "%zu", n);
+	strmap_put(&st->numbers, key, text);
+}
+
+void
+server_usage(const struct server *srv, struct agent_stats *st)
+{
+	struct usage		u = { .store = srv->store, .down = &st->down };
+	struct replica_server	leader;
+
+	put(st, "raft.has_leader", srv->replica != NULL &&
+	    replica_leader(srv->replica, &leader));
+	if (!server_established(srv))
+		return;
+	store_each_name(srv->store, see_service, &u);
+	put(st, "state.nodes", store_count_nodes(srv->store));
+	put(st, "state.services", u.services);
+	put(st, "state.service_instances", store_count_services(srv->store));
+	put(st, "state.services_down", u.ndown);
+}

@@ -1,0 +1,264 @@
+/*
+ * See consul_raftdb.h.
+ */
+#include "catalogd/server/snapshot/consul_raftdb.h"
+
+#include <bsd/string.h>
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/snapshot/consul_chunks.h"
+#include "catalogd/server/snapshot/boltdb.h"
+#include "common/base/log.h"
+#include "common/codec/msgpack.h"
+#include "common/base/util.h"
+
+enum { LOG_COMMAND = 0, LOG_MEMBERSHIP = 5 };
+#define MAY_SKIP	0x80	/* of a command's type: who does not know it may */
+#define TYPES		128
+
+struct record {
+	uint64_t	 index, term, type;
+	const uint8_t	*data, *ext;
+	size_t		 len, extlen;
+};
+
+struct replay {
+	struct store	*store;
+	uint64_t	 last;
+	struct consul_parts *parts;
+	struct consul_voters *voters;
+	unsigned	 left_out[TYPES];
+	char		*err;
+	size_t		 errlen;
+};
+
+static int __attribute__((format(printf, 2, 3)))
+refuse(struct replay *r, const char *fmt, ...)
+{
+	va_list	ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(r->err, r->errlen, fmt, ap);
+	va_end(ap);
+	return -1;
+}
+
+static bool
+is(const uint8_t *key, size_t len, const char *name)
+{
+	return key != NULL && len == strlen(name) &&
+	    memcmp(key, name, len) == 0;
+}
+
+static int
+decode(const uint8_t *p, size_t len, struct record *x)
+{
+	const uint8_t	*key;
+	struct rbuf	 r;
+	size_t		 n, keylen;
+
+	memset(x, 0, sizeof(*x));
+	rb_init(&r, p, len);
+	for (n = mp_get_map(&r); n > 0 && rb_ok(&r); n--) {
+		key = mp_get_raw(&r, &keylen);
+		if (is(key, keylen, "Index"))
+			x->index = mp_get_uint(&r);
+		else if (is(key, keylen, "Term"))
+			x->term = mp_get_uint(&r);
+		else if (is(key, keylen, "Type"))
+			x->type = mp_get_uint(&r);
+		else if (is(key, keylen, "Data"))
+			x->data = mp_get_raw(&r, &x->len);
+		else if (is(key, keylen, "Extensions"))
+			x->ext = mp_get_raw(&r, &x->extlen);
+		else
+			mp_skip(&r);
+	}
+	return rb_ok(&r) ? 0 : -1;
+}
+
+/* ---- memberships ---- */
+
+/* { Suffrage, ID, Address }, of which Suffrage 0 is a vote. */
+static void
+one_server(struct rbuf *r, struct consul_voters *v)
+{
+	const uint8_t	*key, *id = NULL;
+	size_t		 n, keylen, idlen = 0;
+	uint64_t	 suffrage = 0;
+
+	for (n = mp_get_map(r); n > 0 && rb_ok(r); n--) {
+		key = mp_get_raw(r, &keylen);
+		if (is(key, keylen, "Suffrage"))
+			suffrage = mp_get_uint(r);
+		else if (is(key, keylen, "ID"))
+			id = mp_get_raw(r, &idlen);
+		else
+			mp_skip(r);
+	}
+	if (!rb_ok(r) || suffrage != 0)
+		return;
+	if (v->n++ == 0 && id != NULL && idlen < sizeof(v->id))
+		memcpy(v->id, id, idlen);
+}
+
+static int
+membership(struct replay *r, const struct record *x)
+{
+	struct consul_voters	 v = { 0 };
+	const uint8_t		*key;
+	size_t			 n, k, keylen;
+	struct rbuf		 b;
+
+	rb_init(&b, x->data, x->len);
+	for (n = mp_get_map(&b); n > 0 && rb_ok(&b); n--) {
+		key = mp_get_raw(&b, &keylen);
+		if (!is(key, keylen, "Servers")) {
+			mp_skip(&b);
+			continue;
+		}
+		for (k = mp_get_array(&b); k > 0 && rb_ok(&b); k--)
+			one_server(&b, &v);
+	}
+	if (!rb_ok(&b))
+		return refuse(r, "log record %llu: %s",
+		    (unsigned long long)x->index, b.err);
+	*r->voters = v;
+	return 0;
+}
+
+/* ---- commands ---- */
+
+static int
+own_command(struct replay *r, uint64_t index, const uint8_t *p, size_t len)
+{
+	struct store_answer	a;
+	struct changes		ch;
+	int			rc = 0;
+
+	memset(&ch, 0, sizeof(ch));
+	store_apply(r->store, index, p, len, &a, &ch);
+	/* Others are what the caller was told, as by Consul. */
+	if (a.malformed)
+		rc = refuse(r, "log record %llu: %s",
+		    (unsigned long long)index, a.error);
+	store_answer_clear(&a);
+	changes_clear(&ch);
+	while (store_tidy(r->store))
+		;
+	return rc;
+}
+
+static int
+command(struct replay *r, uint64_t index, const uint8_t *p, size_t len)
+{
+	uint8_t		 type = len > 0 ? p[0] & (uint8_t)~MAY_SKIP : 0;
+	uint8_t		*copy;
+	int		 rc;
+
+	if (len == 0)
+		return refuse(r, "log record %llu is empty",
+		    (unsigned long long)index);
+	if (store_has_entry(type)) {
+		copy = memcpy(xmalloc(len), p, len);
+		copy[0] = type;
+		rc = own_command(r, index, copy, len);
+		free(copy);
+		return rc;
+	}
+	if (!store_keep_entry(r->store, index, type, p + 1, len - 1))
+		r->left_out[type]++;
+	return 0;
+}
+
+static int
+part(struct replay *r, const struct record *x)
+{
+	struct wbuf	 whole;
+	const char	*why;
+	int		 rc;
+
+	wb_init(&whole, 0);
+	rc = consul_parts_add(r->parts, x->term, x->ext, x->extlen, x->data,
+	    x->len, &whole, &why);
+	if (rc == -1)
+		rc = refuse(r, "log record %llu: %s",
+		    (unsigned long long)x->index, why);
+	else if (rc == 1)
+		rc = command(r, x->index, whole.p, whole.len);
+	wb_free(&whole);
+	return rc;
+}
+
+/* ---- the file ---- */
+
+static int
+on_record(const uint8_t *key, size_t keylen, const uint8_t *value, size_t len,
+    void *arg)
+{
+	struct replay	*r = arg;
+	struct record	 x;
+	struct rbuf	 k;
+	uint64_t	 index;
+
+	rb_init(&k, key, keylen);
+	index = rb_u64(&k);
+	if (!rb_done(&k) || decode(value, len, &x) == -1 || x.index != index)
+		return refuse(r, "the log record after %llu is damaged",
+		    (unsigned long long)r->last);
+	if (index <= r->last)
+		return 0;	/* the snapshot has it */
+	if (index != r->last + 1)
+		return refuse(r, "log records %llu to %llu are missing",
+		    (unsigned long long)r->last + 1,
+		    (unsigned long long)index - 1);
+	r->last = index;
+	if (x.type == LOG_MEMBERSHIP)
+		return membership(r, &x);
+	if (x.type != LOG_COMMAND)
+		return 0;
+	return x.extlen > 0 ? part(r, &x) : command(r, index, x.data, x.len);
+}
+
+static void
+tell_left_out(const struct replay *r)
+{
+	unsigned	i;
+
+	for (i = 0; i < TYPES; i++)
+		if (r->left_out[i] > 0)
+			log_warnx("restore: skipping %u entries of unsupported "
+			    "type %u in Consul's log", r->left_out[i], i);
+}
+
+uint64_t
+consul_log_replay(struct store *s, uint64_t index, const uint8_t *state,
+    size_t statelen, const uint8_t *db, size_t dblen,
+    struct consul_voters *voters, char *err, size_t errlen)
+{
+	struct replay	 r = { .store = s, .last = index, .voters = voters,
+			    .err = err, .errlen = errlen };
+	struct bolt	 b;
+	const char	*why = NULL;
+	int		 rc;
+
+	if (bolt_open(&b, db, dblen, &why) == -1) {
+		(void)snprintf(err, errlen, "raft.db: %s", why);
+		return 0;
+	}
+	r.parts = consul_parts_new(state, statelen);
+	rc = bolt_each(&b, "logs", on_record, &r, &why);
+	consul_parts_free(r.parts);
+	if (why != NULL)
+		(void)snprintf(err, errlen, "raft.db: %s", why);
+	if (rc != 0)
+		return 0;
+	tell_left_out(&r);
+	if (r.last == 0)
+		(void)snprintf(err, errlen, "the log is empty");
+	return r.last;
+}

@@ -1,0 +1,39 @@
+/*
+ * The replicated log that a Consul server left (raft.db), carried out on a store
+ * by the same code as disco's own: its entries are a type and the request that
+ * disco's have (store.h).  Everything on the disk counts as committed, which is
+ * what Consul makes of it when it starts alone.
+ *
+ * What a record of the file is:
+ *
+ *	key	its index, u64 big-endian
+ *	value	{ Index, Term, Type, Data, Extensions }, where Type is
+ *		0 a command, 5 a membership; others have nothing to carry out
+ *
+ * A command of more than 512 kB is in several records, whose Extensions say
+ * which part of which.
+ */
+#ifndef CATALOGD_SERVER_SNAPSHOT_CONSUL_RAFTDB_H
+#define CATALOGD_SERVER_SNAPSHOT_CONSUL_RAFTDB_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "catalogd/store/store.h"
+
+/* Who had a vote, by the last membership. */
+struct consul_voters {
+	unsigned	 n;
+	char		 id[64];	/* of the first */
+};
+
+/*
+ * Carries out what is later than the state in the store, which is that of index
+ * (0: there is none) with these records.  Returns the last index, or 0 and one
+ * line.
+ */
+uint64_t consul_log_replay(struct store *, uint64_t index,
+    const uint8_t *state, size_t statelen, const uint8_t *db, size_t dblen,
+    struct consul_voters *, char *err, size_t errlen);
+
+#endif

@@ -1,0 +1,351 @@
+/*
+ * See import.h.  The process that reads sends the state, or why there is none,
+ * down a pipe:
+ *
+ *	index u64  voters u32  the first one's id, 64 bytes
+ *	then the store's records; index 0: text
+ */
+#include "catalogd/server/snapshot/import.h"
+
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "catalogd/server/snapshot/import_int.h"
+#include "catalogd/raft/fork_worker.h"
+#include "common/snapshot/archive.h"
+#include "common/base/log.h"
+#include "common/privsep/sandbox.h"
+#include "common/base/util.h"
+
+#define CHUNK		65536
+#define FILES		(2 + 2 * ORIGIN_SNAPSHOTS)
+#define HEAD		(8 + 4 + sizeof(((struct consul_voters *)0)->id))
+
+struct origin {
+	char			*path;
+	bool			 found;
+	struct origin_files	 files;
+	char			 error[1024];
+	struct wbuf		 bytes;		/* as they came */
+	struct consul_voters	 voters;
+	struct replica_state	 state;
+};
+
+static const struct sandbox_role reader_role = { .name = "catalogd reader" };
+
+/* ---- opening ---- */
+
+static void __attribute__((format(printf, 2, 3)))
+fail(struct origin *o, const char *fmt, ...)
+{
+	va_list	ap;
+
+	if (o->error[0] != '\0')
+		return;
+	va_start(ap, fmt);
+	(void)vsnprintf(o->error, sizeof(o->error), fmt, ap);
+	va_end(ap);
+}
+
+static int
+open_in(int dir, const char *name)
+{
+	return openat(dir, name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+}
+
+static int
+cmp_snapshot(const void *a, const void *b)
+{
+	const struct origin_snapshot	*x = a, *y = b;
+
+	if (x->term != y->term)
+		return x->term > y->term ? -1 : 1;
+	if (x->index != y->index)
+		return x->index > y->index ? -1 : 1;
+	return x->ms > y->ms ? -1 : x->ms < y->ms;
+}
+
+/* Notes a snapshot by its name; one that was not finished has another. */
+static void
+note_snapshot(struct origin_files *f, const char *name)
+{
+	unsigned long long	 term, index, ms;
+	struct origin_snapshot	 x = { .meta = -1, .state = -1 };
+	int			 n = 0;
+
+	if (sscanf(name, "%llu-%llu-%llu%n", &term, &index, &ms, &n) != 3 ||
+	    name[n] != '\0' || (size_t)n >= sizeof(x.name))
+		return;
+	memcpy(x.name, name, (size_t)n);
+	x.term = term;
+	x.index = index;
+	x.ms = ms;
+	if (f->nsnapshots == ORIGIN_SNAPSHOTS) {
+		if (cmp_snapshot(&x, &f->snapshot[f->nsnapshots - 1]) > 0)
+			return;
+		f->nsnapshots--;
+	}
+	f->snapshot[f->nsnapshots++] = x;
+	qsort(f->snapshot, f->nsnapshots, sizeof(x), cmp_snapshot);
+}
+
+static void
+open_snapshots(struct origin *o, int raft)
+{
+	struct origin_snapshot	*x;
+	struct dirent		*e;
+	int			 fd, sub;
+	size_t			 i;
+	DIR			*d;
+
+	if ((fd = open_in(raft, "snapshots")) == -1 ||
+	    (d = fdopendir(fd)) == NULL) {
+		if (fd != -1)
+			close(fd);
+		return;
+	}
+	while ((e = readdir(d)) != NULL)
+		note_snapshot(&o->files, e->d_name);
+	for (i = 0; i < o->files.nsnapshots; i++) {
+		x = &o->files.snapshot[i];
+		if ((sub = open_in(fd, x->name)) == -1 ||
+		    (x->meta = open_in(sub, "meta.json")) == -1 ||
+		    (x->state = open_in(sub, "state.bin")) == -1)
+			fail(o, "raft/snapshots/%s: %s", x->name,
+			    strerror(errno));
+		if (sub != -1)
+			close(sub);
+	}
+	closedir(d);
+}
+
+/*
+ * Consul locks its log while it runs.  The lock is held until it is read, so
+ * that it does not start meanwhile.
+ */
+static void
+open_consul(struct origin *o, int dir)
+{
+	int	raft = open_in(dir, "raft");
+
+	if (raft != -1)
+		o->files.log = open_in(raft, "raft.db");
+	if (o->files.log == -1)
+		fail(o, "not the data directory of a Consul server: "
+		    "raft/raft.db: %s", strerror(errno));
+	else if (faccessat(raft, "wal", F_OK, 0) == 0)
+		fail(o, "disco cannot read the log in raft/wal; run \"consul "
+		    "snapshot save\" and pass that file to -restore");
+	else if (flock(o->files.log, LOCK_SH | LOCK_NB) == -1 &&
+	    errno == EWOULDBLOCK)
+		fail(o, "Consul is still using this directory; stop it first");
+	else
+		open_snapshots(o, raft);
+	if (raft != -1)
+		close(raft);
+}
+
+struct origin *
+origin_open(const char *path, bool found)
+{
+	struct origin	*o = xcalloc(1, sizeof(*o));
+	struct stat	 st;
+	int		 fd;
+
+	o->path = xstrdup(path);
+	o->found = found;
+	wb_init(&o->bytes, 0);
+	o->files.archive = o->files.log = -1;
+	fd = open_in(AT_FDCWD, path);
+	if (fd == -1 || fstat(fd, &st) == -1)
+		fail(o, "%s", strerror(errno));
+	else if (S_ISDIR(st.st_mode)) {
+		open_consul(o, fd);
+		close(fd);
+	} else
+		o->files.archive = fd;
+	return o;
+}
+
+/* Its open files, and the number of them. */
+static size_t
+list_files(const struct origin_files *f, int *fd)
+{
+	size_t	i, n = 0;
+
+	if (f->archive != -1)
+		fd[n++] = f->archive;
+	if (f->log != -1)
+		fd[n++] = f->log;
+	for (i = 0; i < f->nsnapshots; i++) {
+		if (f->snapshot[i].meta != -1)
+			fd[n++] = f->snapshot[i].meta;
+		if (f->snapshot[i].state != -1)
+			fd[n++] = f->snapshot[i].state;
+	}
+	return n;
+}
+
+void
+origin_free(struct origin *o)
+{
+	int	fd[FILES];
+	size_t	n;
+
+	if (o == NULL)
+		return;
+	for (n = list_files(&o->files, fd); n > 0; n--)
+		close(fd[n - 1]);
+	wb_free(&o->bytes);
+	free(o->path);
+	free(o);
+}
+
+/* ---- in the process that reads ---- */
+
+static void
+send_all(int fd, const void *bytes, size_t n)
+{
+	const uint8_t	*p = bytes;
+	ssize_t		 k;
+
+	for (; n > 0; p += k, n -= (size_t)k)
+		if ((k = write(fd, p, n)) <= 0)
+			_exit(1);
+}
+
+static _Noreturn void
+reader(const struct origin *o, int out, bool sandbox)
+{
+	struct consul_voters	 voters = { 0 };
+	struct store		*store;
+	uint64_t		 index = 0;
+	struct wbuf		 head, w;
+	char			 err[512];
+
+	wb_init(&head, 0);
+	wb_init(&w, 0);
+	if (sandbox_syscalls(&reader_role, err, sizeof(err)) == 0 || !sandbox)
+		index = origin_load(&o->files, &store, &voters, err,
+		    sizeof(err));
+	if (index != 0)
+		store_dump(store, &w);
+	else
+		wb_str(&w, err);
+	wb_u64(&head, index);
+	wb_u32(&head, voters.n);
+	wb_bytes(&head, voters.id, sizeof(voters.id));
+	send_all(out, head.p, head.len);
+	send_all(out, w.p, w.len);
+	_exit(0);
+}
+
+/* ---- in catalogd ---- */
+
+static int
+receive(struct origin *o, int fd)
+{
+	uint8_t	buf[CHUNK];
+	ssize_t	n;
+
+	while ((n = read(fd, buf, sizeof(buf))) != 0) {
+		if (n == -1 && errno == EINTR)
+			continue;
+		if (n == -1)
+			return -1;
+		wb_bytes(&o->bytes, buf, (size_t)n);
+		if (o->bytes.len > HEAD + (size_t)ARCHIVE_STATE_MAX) {
+			errno = EFBIG;
+			return -1;
+		}
+	}
+	return 0;
+}
+
+static void
+understand(struct origin *o, int status)
+{
+	const uint8_t	*id;
+	struct rbuf	 r;
+
+	rb_init(&r, o->bytes.p, o->bytes.len);
+	o->state.index = rb_u64(&r);
+	o->voters.n = rb_u32(&r);
+	id = rb_bytes(&r, sizeof(o->voters.id));
+	if (!rb_ok(&r) || status != 0)
+		fail(o, "the reader process ended with %s %d",
+		    WIFSIGNALED(status) ? "signal" : "status",
+		    WIFSIGNALED(status) ? WTERMSIG(status) :
+		    WEXITSTATUS(status));
+	else if (o->state.index == 0)
+		fail(o, "%.*s", (int)r.n, (const char *)r.p);
+	else {
+		memcpy(o->voters.id, id, sizeof(o->voters.id) - 1);
+		o->state.p = r.p;
+		o->state.len = r.n;
+	}
+}
+
+static int
+cmp_int(const void *a, const void *b)
+{
+	return *(const int *)a - *(const int *)b;
+}
+
+void
+origin_read(struct origin *o, bool sandbox)
+{
+	int	fds[2], keep[FILES + 2], status = 0;
+	size_t	n;
+	pid_t	pid;
+
+	if (o->error[0] != '\0')
+		return;
+	if (pipe2(fds, O_CLOEXEC) == -1) {
+		fail(o, "cannot create a pipe: %s", strerror(errno));
+		return;
+	}
+	n = list_files(&o->files, keep);
+	keep[n++] = fds[1];
+	keep[n++] = log_fileno();
+	qsort(keep, n, sizeof(keep[0]), cmp_int);
+	if ((pid = fork_alone(keep, n)) == 0)
+		reader(o, fds[1], sandbox);
+	close(fds[1]);
+	if (pid == -1 || receive(o, fds[0]) == -1)
+		fail(o, "cannot read the data: %s", strerror(errno));
+	close(fds[0]);
+	if (pid != -1)
+		status = wait_alone(pid);
+	if (o->error[0] == '\0')
+		understand(o, status);
+}
+
+const struct replica_state *
+origin_state(const struct origin *o, const char *node_id, char *err,
+    size_t errlen)
+{
+	if (o->error[0] != '\0')
+		(void)snprintf(err, errlen, "%s: %s: %s", o->found ?
+		    "data_dir" : "restore", o->path, o->error);
+	else if (o->found && (o->voters.n != 1 ||
+	    strcasecmp(o->voters.id, str_or(node_id, "")) != 0))
+		(void)snprintf(err, errlen, "data_dir: %s belonged to one of "
+		    "several Consul servers; use -standby to wait while other "
+		    "servers still run Consul, and on the last server use "
+		    "-restore %s to import its data", o->path, o->path);
+	else
+		return &o->state;
+	return NULL;
+}

@@ -1,0 +1,33 @@
+/*
+ * The state that a server without a log begins one with (restore): a backup, or
+ * what a Consul server left in its data directory.
+ *
+ *	origin_open()	opens its files, before the sandbox closes
+ *	origin_read()	has a process of its own read them, that has nothing
+ *			else: no other file, no connection, no key
+ *	origin_state()	what the log begins with
+ *
+ * What is wrong with them does not matter where there is a log already.
+ */
+#ifndef CATALOGD_SERVER_SNAPSHOT_IMPORT_H
+#define CATALOGD_SERVER_SNAPSHOT_IMPORT_H
+
+#include <stdbool.h>
+
+#include "catalogd/raft/raft.h"
+
+struct origin;
+
+/*
+ * found: nobody named it, but it was in the data directory.  Then it is used if
+ * this server was its only one.
+ */
+struct origin *origin_open(const char *path, bool found);
+void origin_free(struct origin *);
+/* sandbox: it must be had. */
+void origin_read(struct origin *, bool sandbox);
+/* NULL and err: one line that names the path. */
+const struct replica_state *origin_state(const struct origin *,
+    const char *node_id, char *err, size_t errlen);
+
+#endif

@@ -1,0 +1,32 @@
+/*
+ * What import.c has opened, for the process that reads it.
+ */
+#ifndef CATALOGD_SERVER_SNAPSHOT_IMPORT_INT_H
+#define CATALOGD_SERVER_SNAPSHOT_IMPORT_INT_H
+
+#include "catalogd/server/snapshot/consul_raftdb.h"
+#include "catalogd/store/store.h"
+
+#define ORIGIN_SNAPSHOTS 4	/* Consul keeps two */
+
+struct origin_snapshot {
+	char	 name[64];	/* "TERM-INDEX-MILLISECONDS" */
+	uint64_t term, index, ms;
+	int	 meta, state;	/* meta.json, state.bin */
+};
+
+struct origin_files {
+	int	 archive;	/* a backup; -1: none */
+	int	 log;		/* raft.db of a Consul server; -1: none */
+	struct origin_snapshot snapshot[ORIGIN_SNAPSHOTS]; /* newest first */
+	size_t	 nsnapshots;
+};
+
+/*
+ * Reads them into a new store, which the caller frees.  Returns the index up to
+ * which it has the state, or 0 and one line.  voters: none, for a backup.
+ */
+uint64_t origin_load(const struct origin_files *, struct store **,
+    struct consul_voters *voters, char *err, size_t errlen);
+
+#endif

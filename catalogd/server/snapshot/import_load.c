@@ -1,0 +1,225 @@
+/*
+ * Reads the state that a new log is to begin with, in a process that can do
+ * nothing else: see import.h.
+ */
+#include "catalogd/server/snapshot/import_int.h"
+
+#include <sys/mman.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "catalogd/server/snapshot/verify.h"
+#include "common/snapshot/archive.h"
+#include "common/base/crc64.h"
+#include "common/codec/json.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+
+#define CHUNK		65536
+#define META_MAX	(1u << 20)
+
+/* 0, with the reason in place of the state. */
+static uint64_t __attribute__((format(printf, 3, 4)))
+none(char *err, size_t errlen, const char *fmt, ...)
+{
+	va_list	ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(err, errlen, fmt, ap);
+	va_end(ap);
+	return 0;
+}
+
+/* Reads records; returns an index that is later than all in them. */
+static uint64_t
+load_state(struct store *s, uint64_t at, const uint8_t *p, size_t len,
+    char *err, size_t errlen)
+{
+	struct state_check	*c = state_check_new(s, at, p, len);
+	uint64_t		 index = 0;
+	int			 rc;
+
+	while ((rc = state_check_some(c, &index, err, errlen)) == 1)
+		;
+	state_check_free(c);
+	return rc == -1 ? 0 : index;
+}
+
+/* ---- a backup ---- */
+
+static uint64_t
+load_archive(int fd, struct store *s, char *err, size_t errlen)
+{
+	struct archive_in	*in = archive_in_new(ARCHIVE_STATE_MAX);
+	struct archive_meta	 m;
+	const uint8_t		*state;
+	uint8_t			 buf[CHUNK];
+	uint64_t		 index = 0;
+	size_t			 len;
+	ssize_t			 n;
+
+	while ((n = read(fd, buf, sizeof(buf))) > 0)
+		if (archive_in_feed(in, buf, (size_t)n) == -1)
+			break;
+	if (n == -1)
+		(void)none(err, errlen, "%s", strerror(errno));
+	else if (archive_in_end(in, &m, &state, &len) == -1)
+		(void)none(err, errlen, "%s", archive_in_error(in));
+	else {
+		if (archive_meta_refusal(&m, len, err, errlen) == NULL)
+			index = load_state(s, m.index, state, len, err,
+			    errlen);
+		archive_meta_clear(&m);
+	}
+	archive_in_free(in);
+	return index;
+}
+
+/* ---- a Consul server's directory ---- */
+
+static uint64_t
+number_of(const struct json *j, const char *key)
+{
+	const struct json	*v = json_get(j, key);
+
+	return v != NULL && v->type == JSON_NUMBER ?
+	    strtoull(v->str, NULL, 10) : 0;
+}
+
+static void
+read_voters(const struct json *meta, struct consul_voters *v)
+{
+	const struct json	*j = json_get(meta, "Configuration"), *id;
+
+	memset(v, 0, sizeof(*v));
+	if (j == NULL || (j = json_get(j, "Servers")) == NULL)
+		return;
+	for (j = j->child; j != NULL; j = j->next) {
+		if (number_of(j, "Suffrage") != 0 || v->n++ > 0)
+			continue;
+		if ((id = json_get(j, "ID")) != NULL && id->str != NULL)
+			(void)snprintf(v->id, sizeof(v->id), "%s", id->str);
+	}
+}
+
+/* Are these the bytes that the description is of? */
+static bool
+sum_is(const struct json *meta, const uint8_t *p, size_t len)
+{
+	const struct json	*sum = json_get(meta, "CRC");
+	uint8_t			 want[8];
+	struct rbuf		 r;
+
+	if (number_of(meta, "Size") != len || sum == NULL ||
+	    sum->str == NULL ||
+	    base64_decode(sum->str, want, sizeof(want)) != sizeof(want))
+		return false;
+	rb_init(&r, want, sizeof(want));
+	return rb_u64(&r) == crc64_ecma(p, len);
+}
+
+/* The records of a snapshot, to be freed; *index: up to where. */
+static uint8_t *
+load_snapshot(const struct origin_snapshot *f, struct store *s,
+    uint64_t *index, size_t *len, struct consul_voters *voters, char *err,
+    size_t errlen)
+{
+	size_t		 n;
+	char		*text = fd_read(f->meta, META_MAX, &n);
+	uint8_t		*p = (uint8_t *)fd_read(f->state, ARCHIVE_STATE_MAX,
+			    len);
+	struct json	*meta = text != NULL ? json_parse(text, n, err,
+			    errlen) : NULL;
+
+	*index = 0;
+	if (p == NULL || text == NULL)
+		(void)none(err, errlen, "%s", strerror(errno));
+	else if (meta != NULL && !sum_is(meta, p, *len))
+		(void)none(err, errlen, "checksum mismatch");
+	else if (meta != NULL) {
+		*index = number_of(meta, "Index");
+		read_voters(meta, voters);
+		if (*index == 0)
+			(void)none(err, errlen, "the snapshot has no index");
+		else if (load_state(s, *index, p, *len, err, errlen) == 0)
+			*index = 0;
+	}
+	if (meta != NULL)
+		json_free(meta);
+	free(text);
+	if (*index == 0) {
+		free(p);
+		p = NULL;
+	}
+	return p;
+}
+
+/* The newest snapshot that is good, as Consul starts with it. */
+static uint8_t *
+newest(const struct origin_files *f, struct store **s, uint64_t *index,
+    size_t *len, struct consul_voters *voters)
+{
+	const struct origin_snapshot	*x;
+	uint8_t				*p;
+	char				 why[512];
+	size_t				 i;
+
+	for (i = 0; i < f->nsnapshots; i++) {
+		x = &f->snapshot[i];
+		p = load_snapshot(x, *s, index, len, voters, why, sizeof(why));
+		if (p != NULL) {
+			log_info("restore: using snapshot %s", x->name);
+			return p;
+		}
+		log_warnx("restore: skipping snapshot %s: %s", x->name,
+		    why);
+		store_free(*s);
+		*s = store_new();
+	}
+	*index = *len = 0;
+	return NULL;
+}
+
+static uint64_t
+load_consul(const struct origin_files *f, struct store **s,
+    struct consul_voters *voters, char *err, size_t errlen)
+{
+	uint64_t	 begin, index;
+	struct stat	 st;
+	uint8_t		*state;
+	size_t		 len;
+	void		*db;
+
+	if (fstat(f->log, &st) == -1)
+		return none(err, errlen, "raft.db: %s", strerror(errno));
+	if (st.st_size == 0)
+		return none(err, errlen, "raft.db is empty");
+	db = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, f->log, 0);
+	if (db == MAP_FAILED)
+		return none(err, errlen, "raft.db: %s", strerror(errno));
+	state = newest(f, s, &begin, &len, voters);
+	index = consul_log_replay(*s, begin, state, len, db,
+	    (size_t)st.st_size, voters, err, errlen);
+	if (index != 0)
+		log_info("restore: replayed Consul's log up to index %llu",
+		    (unsigned long long)index);
+	free(state);
+	return index;
+}
+
+uint64_t
+origin_load(const struct origin_files *f, struct store **s,
+    struct consul_voters *voters, char *err, size_t errlen)
+{
+	memset(voters, 0, sizeof(*voters));
+	*s = store_new();
+	return f->log == -1 ? load_archive(f->archive, *s, err, errlen) :
+	    load_consul(f, s, voters, err, errlen);
+}

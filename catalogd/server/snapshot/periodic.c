@@ -1,0 +1,279 @@
+/*
+ * Periodic backups.  A forked process does all the file I/O for one backup: it
+ * writes the archive under a temporary name, loads it into a scratch store,
+ * renames it, and removes the oldest ones.  It then writes one line to a pipe,
+ * which the loop logs.  The next backup starts one interval later.
+ */
+#include <sys/file.h>
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "catalogd/raft/fork_worker.h"
+#include "catalogd/server/snapshot/periodic.h"
+#include "catalogd/server/snapshot/save.h"
+#include "catalogd/server/snapshot/snapshot.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/file.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+
+#define SUFFIX		".snap"
+#define TEMP		"unverified"
+#define MODE		0600		/* an archive holds secrets */
+#define DIR_MODE	0700
+#define REPORT_MAX	1024		/* less than a pipe holds */
+
+struct snap_files {
+	struct ev		*ev;
+	struct server		*server;
+	char			*dir, *shown;
+	uint64_t		 interval_ms, retain;
+	struct ev_timer		*timer;		/* for the next backup */
+	struct worker		*worker;	/* NULL between backups */
+	int			 report_fd;	/* the worker's pipe */
+};
+
+/* The state of the forked process. */
+struct backup {
+	const struct snap_files	*files;
+	int			 dirfd;
+	char			 report[REPORT_MAX];
+};
+
+struct snap_files *
+snap_files_new(struct ev *ev, struct server *server, const char *dir,
+    const char *shown)
+{
+	struct snap_files	*f = xcalloc(1, sizeof(*f));
+
+	f->ev = ev;
+	f->server = server;
+	xasprintf(&f->dir, "%s/snapshots", dir);
+	xasprintf(&f->shown, "%s/snapshots", shown);
+	return f;
+}
+
+void
+snap_files_free(struct snap_files *f)
+{
+	if (f == NULL)
+		return;
+	if (f->worker != NULL)
+		close(f->report_fd);
+	worker_forget(f->worker);
+	ev_timer_free(f->timer);
+	free(f->dir);
+	free(f->shown);
+	free(f);
+}
+
+/* ---- in the forked process; each step returns 0, or -1 with a report ---- */
+
+static int
+fail(struct backup *b, const char *what, const char *why)
+{
+	(void)snprintf(b->report, sizeof(b->report),
+	    "cannot save to %s: %s: %s", b->files->shown, what, why);
+	return -1;
+}
+
+/* The lock keeps out the process of an earlier catalogd that is still busy. */
+static int
+open_directory(struct backup *b)
+{
+	if (dir_make(b->files->dir, DIR_MODE) == -1)
+		return fail(b, "cannot create the directory", strerror(errno));
+	b->dirfd = open(b->files->dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (b->dirfd == -1)
+		return fail(b, "cannot open the directory", strerror(errno));
+	(void)flock(b->dirfd, LOCK_EX);
+	return 0;
+}
+
+static int
+write_temp(struct backup *b)
+{
+	char	why[512];
+	int	fd, rc = 0;
+
+	(void)unlinkat(b->dirfd, TEMP, 0);
+	fd = openat(b->dirfd, TEMP,
+	    O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, MODE);
+	if (fd == -1)
+		return fail(b, "writing", strerror(errno));
+	if (backup_write_current(b->files->server, fd) == -1)
+		rc = fail(b, "writing", strerror(errno));
+	else if (backup_verify(fd, why, sizeof(why)) == -1)
+		rc = fail(b, "writing", why);
+	close(fd);
+	return rc;
+}
+
+/* The new name is durable before any older backup is removed. */
+static int
+publish(struct backup *b)
+{
+	unsigned long long	index = server_snapshot_index(b->files->server);
+	char			when[32], name[64];
+	time_t			now = (time_t)(ev_wall_ns() / NS_PER_S);
+	struct tm		tm;
+
+	if (gmtime_r(&now, &tm) == NULL ||
+	    strftime(when, sizeof(when), "%Y%m%dT%H%M%SZ", &tm) == 0)
+		(void)snprintf(when, sizeof(when), "%lld", (long long)now);
+	(void)snprintf(name, sizeof(name), "%s-%llu" SUFFIX, when, index);
+	if (renameat(b->dirfd, TEMP, b->dirfd, name) == -1 ||
+	    fsync(b->dirfd) == -1)
+		return fail(b, name, strerror(errno));
+	(void)snprintf(b->report, sizeof(b->report),
+	    "%s/%s: written and verified, index %llu", b->files->shown, name,
+	    index);
+	return 0;
+}
+
+static int
+is_ours(const struct dirent *e)
+{
+	size_t	n = strlen(e->d_name), s = strlen(SUFFIX);
+
+	return n > s && strcmp(e->d_name + n - s, SUFFIX) == 0 &&
+	    e->d_name[0] >= '0' && e->d_name[0] <= '9';
+}
+
+/* Adds a problem to the report of a backup that was saved. */
+static int
+prune_failed(struct backup *b, const char *verb, const char *name)
+{
+	size_t	len = strlen(b->report);
+
+	(void)snprintf(b->report + len, sizeof(b->report) - len,
+	    "; cannot %s %s: %s", verb, name, strerror(errno));
+	return -1;
+}
+
+/* Removes the oldest backups.  Their names start with their times. */
+static int
+prune(struct backup *b)
+{
+	struct dirent	**list;
+	int		  i, n, rc = 0;
+
+	if ((n = scandir(b->files->dir, &list, is_ours, alphasort)) == -1)
+		return prune_failed(b, "list", "the directory");
+	for (i = 0; i < n; i++) {
+		if ((uint64_t)(n - i) > b->files->retain &&
+		    unlinkat(b->dirfd, list[i]->d_name, 0) == -1)
+			rc = prune_failed(b, "remove", list[i]->d_name);
+		free(list[i]);
+	}
+	free(list);
+	return rc;
+}
+
+static _Noreturn void
+run_backup(const struct snap_files *f, int report_fd)
+{
+	struct backup	b = { .files = f };
+	int		rc;
+
+	if ((rc = open_directory(&b)) == 0) {
+		if ((rc = write_temp(&b)) == 0 && (rc = publish(&b)) == 0)
+			rc = prune(&b);
+		else
+			(void)unlinkat(b.dirfd, TEMP, 0);
+	}
+	(void)fd_write_all(report_fd, b.report, strlen(b.report));
+	_exit(rc == 0 ? 0 : 1);
+}
+
+/* ---- on the loop ---- */
+
+static void
+schedule(struct snap_files *f)
+{
+	if (f->interval_ms > 0)
+		ev_timer_set(f->timer, f->interval_ms);
+	else
+		ev_timer_stop(f->timer);
+}
+
+static void
+give_up(struct snap_files *f, const char *what, const char *why)
+{
+	log_errorx("snapshot: cannot save to %s: %s: %s", f->shown, what, why);
+	schedule(f);
+}
+
+static void
+on_ended(int status, void *arg)
+{
+	struct snap_files	*f = arg;
+	char			 report[REPORT_MAX];
+	ssize_t			 n;
+
+	n = read(f->report_fd, report, sizeof(report));
+	close(f->report_fd);
+	f->worker = NULL;
+	if (n <= 0) {
+		give_up(f, "writing", "the writer process ended early");
+		return;
+	}
+	if (status == 0)
+		log_info("snapshot: %.*s", (int)n, report);
+	else
+		log_errorx("snapshot: %.*s", (int)n, report);
+	schedule(f);
+}
+
+static void
+on_timer(void *arg)
+{
+	struct snap_files	*f = arg;
+	char			 addr[ADDR_TEXT_MAX];
+	int			 fds[2];
+	pid_t			 pid;
+
+	if (server_leader(f->server, addr, sizeof(addr)) == -1) {
+		give_up(f, "no cluster leader",
+		    "this server's data may be stale");
+		return;
+	}
+	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) == -1) {
+		give_up(f, "cannot create a pipe", strerror(errno));
+		return;
+	}
+	if ((pid = fork_alone(&fds[1], 1)) == 0)
+		run_backup(f, fds[1]);
+	if (pid == -1) {
+		give_up(f, "cannot start a process", strerror(errno));
+		close(fds[0]);
+	} else {
+		f->report_fd = fds[0];
+		f->worker = worker_watch(f->ev, pid, on_ended, f);
+	}
+	close(fds[1]);
+}
+
+void
+snap_files_configure(struct snap_files *f, int64_t interval_ns, uint64_t retain)
+{
+	uint64_t	ms = (uint64_t)(interval_ns / NS_PER_MS);
+
+	f->retain = retain;
+	if (ms == f->interval_ms)
+		return;
+	f->interval_ms = ms;
+	if (f->timer == NULL)
+		f->timer = ev_timer_new(f->ev, on_timer, f);
+	/* A backup that is in progress is finished first. */
+	if (f->worker == NULL)
+		schedule(f);
+}

@@ -1,0 +1,696 @@
+/*
+ * What a token may do.  See acl.h.
+ *
+ * Rules are merged when the token's policies are known: of all rules for one
+ * name one remains.  What is left is a table for each resource, in the order of
+ * names, in which each entry knows the longest shorter one that it begins with.
+ * So one binary search and a few steps up find the rule that decides.
+ *
+ * Where the store ignores the case of names, a permission must hold twice: for
+ * the name as it is spelled, and with the name and all rules in lower case.  So
+ * another spelling never escapes a rule, and never gains a permission either.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/acl/acl_int.h"
+#include "common/base/util.h"
+#include "common/codec/go_string.h"
+
+const char *const acl_resource_names[ACL_RESOURCES] = {
+	"acl", "agent", "event", "intention", "key", "keyring", "node",
+	"operator", "query", "service", "session"
+};
+const char *const acl_access_names[MAY_WRITE + 1] = {
+	"read", "list", "write"
+};
+
+/* A rule's decision, and the number of the part that it came from. */
+struct verdict {
+	struct acl_grant	 grant;
+	unsigned		 part;
+};
+
+struct entry {
+	const char	*name;		/* a rule's, which its part holds */
+	size_t		 len;
+	/* The longest other entry that this name begins with, or NOBODY. */
+	size_t		 up;
+	struct verdict	 exact;		/* for this very name */
+	struct verdict	 prefix;	/* for names that begin so */
+	/* That of the nearest entry upwards, this one included. */
+	struct verdict	 below;
+};
+#define NOBODY SIZE_MAX
+
+struct table {
+	struct entry	*entry;
+	size_t		 n;
+};
+
+struct acl {
+	unsigned		 refs;
+	char			*accessor;
+	bool			 manager;
+	enum acl_default	 otherwise;
+	struct table		 table[ACL_RESOURCES];
+	struct acl_part		*part;
+	size_t			 nparts;
+	/* The same rules in lower case, or NULL if they already are. */
+	struct acl		*folded;
+};
+
+int
+acl_resource_find(const char *word)
+{
+	int	 i;
+
+	for (i = 0; i < ACL_RESOURCES; i++)
+		if (strcmp(acl_resource_names[i], word) == 0)
+			return i;
+	return -1;
+}
+
+/* Spelled in any way, as Consul's API takes them. */
+int
+acl_access_find(const char *word)
+{
+	int	 i;
+
+	for (i = 0; i <= MAY_WRITE; i++)
+		if (strcasecmp(acl_access_names[i], word) == 0)
+			return i;
+	return -1;
+}
+
+/* Do things of this kind have names that rules begin with? */
+static bool
+has_names(enum acl_resource r)
+{
+	return r != ACL_ACL && r != ACL_KEYRING && r != ACL_OPERATOR;
+}
+
+/* ---- case ---- */
+
+/* Returns true if the name has capitals that the store would ignore. */
+static bool
+needs_folding(enum acl_resource r, const char *name)
+{
+	if (r != ACL_NODE && r != ACL_SERVICE && r != ACL_INTENTION &&
+	    r != ACL_SESSION && r != ACL_QUERY)
+		return false;
+	for (; *name != '\0'; name++)
+		if (isupper((unsigned char)*name))
+			return true;
+	return false;
+}
+
+/* Returns the name as the store compares it.  The caller frees it. */
+static char *
+fold_name(enum acl_resource r, const char *name)
+{
+	char	*copy = xstrdup(name), *p;
+
+	if (needs_folding(r, name))
+		for (p = copy; *p != '\0'; p++)
+			*p = (char)tolower((unsigned char)*p);
+	return copy;
+}
+
+/* Returns a copy with folded names.  The caller drops it. */
+static struct acl_rules *
+fold_rules(const struct acl_rules *from)
+{
+	struct acl_rules	*to = xcalloc(1, sizeof(*to));
+	const struct acl_rule	*r;
+
+	to->refs = 1;
+	to->rule = xcalloc(from->n + 1, sizeof(*to->rule));
+	for (; to->n < from->n; to->n++) {
+		r = &from->rule[to->n];
+		to->rule[to->n] = *r;
+		to->rule[to->n].name = fold_name(r->resource, r->name);
+	}
+	return to;
+}
+
+static bool
+has_capitals(const struct acl *a)
+{
+	const struct acl_rules	*rules;
+	size_t			 i, k;
+
+	for (i = 0; i < a->nparts; i++) {
+		rules = a->part[i].rules;
+		for (k = 0; k < rules->n; k++)
+			if (needs_folding(rules->rule[k].resource,
+			    rules->rule[k].name))
+				return true;
+	}
+	return false;
+}
+
+/* ---- merging ---- */
+
+/* One rule of one part, on its way into a table. */
+struct pick {
+	const struct acl_rule	*rule;
+	unsigned		 part;
+	size_t			 order;
+};
+
+static int
+pick_cmp(const void *va, const void *vb)
+{
+	const struct pick	*a = va, *b = vb;
+	int			 c;
+
+	if (a->rule->resource != b->rule->resource)
+		return a->rule->resource < b->rule->resource ? -1 : 1;
+	if ((c = strcmp(a->rule->name, b->rule->name)) != 0)
+		return c;
+	return a->order < b->order ? -1 : a->order > b->order;
+}
+
+static int
+precedence(struct acl_grant g)
+{
+	return g.odd ? LEVEL_NONE : g.level;
+}
+
+static void
+merge(struct verdict *have, struct acl_grant g, unsigned part)
+{
+	if (precedence(g) > precedence(have->grant)) {
+		have->grant = g;
+		have->part = part;
+	}
+}
+
+/* What a service's rule says about intentions that lead to it. */
+static struct verdict
+intentions_of(const struct verdict *service, const struct verdict *intentions)
+{
+	struct verdict	 v = *service;
+
+	if (intentions->grant.level != LEVEL_NONE)
+		return *intentions;
+	if (v.grant.level == LEVEL_NONE)
+		return v;
+	v.grant.level = !v.grant.odd && (v.grant.level == LEVEL_READ ||
+	    v.grant.level == LEVEL_WRITE) ? LEVEL_READ : LEVEL_DENY;
+	return v;
+}
+
+/* Puts an entry behind those of lesser names. */
+static void
+append(struct table *t, const char *name, const struct verdict *exact,
+    const struct verdict *prefix)
+{
+	struct entry	*e = &t->entry[t->n], *up;
+	size_t		 at = t->n == 0 ? NOBODY : t->n - 1;
+
+	e->name = name;
+	e->len = strlen(name);
+	while (at != NOBODY && (t->entry[at].len > e->len ||
+	    memcmp(t->entry[at].name, name, t->entry[at].len) != 0))
+		at = t->entry[at].up;
+	e->up = at;
+	e->exact = *exact;
+	e->prefix = e->below = *prefix;
+	if (prefix->grant.level == LEVEL_NONE && at != NOBODY) {
+		up = &t->entry[at];
+		e->below = up->below;
+	}
+	t->n++;
+}
+
+/* All rules for one name; the count. */
+static size_t
+merge_name(struct acl *a, const struct pick *p, size_t n)
+{
+	const struct acl_rule	*first = p->rule, *r;
+	struct verdict		 v[2] = { 0 }, to[2] = { 0 };
+	size_t			 i;
+	bool			 seen[2] = { 0 };
+
+	for (i = 0; i < n; i++) {
+		r = p[i].rule;
+		if (r->resource != first->resource ||
+		    strcmp(r->name, first->name) != 0)
+			break;
+		/* The first one stands, even if nothing gives it precedence. */
+		if (!seen[r->prefix] && has_names(r->resource)) {
+			seen[r->prefix] = true;
+			v[r->prefix].grant = r->grant;
+			to[r->prefix].grant = r->intentions;
+			v[r->prefix].part = to[r->prefix].part = p[i].part;
+			continue;
+		}
+		merge(&v[r->prefix], r->grant, p[i].part);
+		merge(&to[r->prefix], r->intentions, p[i].part);
+	}
+	append(&a->table[first->resource], first->name, &v[0], &v[1]);
+	if (first->resource == ACL_SERVICE) {
+		to[0] = intentions_of(&v[0], &to[0]);
+		to[1] = intentions_of(&v[1], &to[1]);
+		append(&a->table[ACL_INTENTION], first->name, &to[0], &to[1]);
+	}
+	return i;
+}
+
+static void
+merge_all(struct acl *a)
+{
+	struct pick	*pick;
+	size_t		 n = 0, i, k, count[ACL_RESOURCES] = { 0 };
+
+	for (i = 0; i < a->nparts; i++)
+		n += a->part[i].rules->n;
+	pick = xreallocarray(NULL, n + 1, sizeof(*pick));
+	for (n = i = 0; i < a->nparts; i++)
+		for (k = 0; k < a->part[i].rules->n; k++, n++) {
+			pick[n].rule = &a->part[i].rules->rule[k];
+			pick[n].part = (unsigned)i;
+			pick[n].order = n;
+			count[pick[n].rule->resource]++;
+		}
+	count[ACL_INTENTION] = count[ACL_SERVICE];
+	for (i = 0; i < ACL_RESOURCES; i++)
+		a->table[i].entry = xcalloc(count[i] + 1,
+		    sizeof(struct entry));
+	qsort(pick, n, sizeof(*pick), pick_cmp);
+	for (i = 0; i < n; i += merge_name(a, pick + i, n - i))
+		continue;
+	free(pick);
+}
+
+/* ---- asking ---- */
+
+static bool
+grants(struct acl_grant g, enum acl_access access)
+{
+	switch ((enum acl_level)g.level) {
+	case LEVEL_WRITE:
+		return true;
+	case LEVEL_LIST:
+		return access != MAY_WRITE;
+	case LEVEL_READ:
+		return access == MAY_READ;
+	case LEVEL_NONE:
+	case LEVEL_DENY:
+		break;
+	}
+	return false;
+}
+
+static bool
+otherwise(const struct acl *a, enum acl_resource resource)
+{
+	return a->otherwise == ACL_DEFAULT_ALLOW && resource != ACL_ACL;
+}
+
+/* How many entries have names before this one, or the same. */
+static size_t
+count_up_to(const struct table *t, const char *name)
+{
+	size_t	 low = 0, high = t->n, mid;
+
+	while (low < high) {
+		mid = low + (high - low) / 2;
+		if (strcmp(t->entry[mid].name, name) <= 0)
+			low = mid + 1;
+		else
+			high = mid;
+	}
+	return low;
+}
+
+/* The entry with the longest name that this one begins with, or NULL. */
+static const struct entry *
+find(const struct table *t, const char *name)
+{
+	const struct entry	*e;
+	size_t			 n = count_up_to(t, name), same = 0;
+
+	if (n == 0)
+		return NULL;
+	/*
+	 * An entry that `name` begins with stands before it, and whatever is
+	 * between them begins so, too: it is this last one or above it.
+	 */
+	e = &t->entry[n - 1];
+	while (same < e->len && e->name[same] == name[same])
+		same++;
+	while (e->len > same) {
+		if (e->up == NOBODY)
+			return NULL;
+		e = &t->entry[e->up];
+	}
+	return e;
+}
+
+/*
+ * The rule for all names, if it says anything.  The table's first entry has the
+ * least name.
+ */
+static const struct entry *
+catch_all(const struct table *t)
+{
+	return t->n > 0 && t->entry[0].len == 0 &&
+	    t->entry[0].prefix.grant.level != LEVEL_NONE ? t->entry : NULL;
+}
+
+static bool
+refuses(const struct verdict *v, enum acl_access access)
+{
+	return v->grant.level != LEVEL_NONE && !grants(v->grant, access);
+}
+
+/* An entry with its verdict that counts here; both NULL: no rule decides. */
+struct found {
+	const struct entry	*at;
+	const struct verdict	*verdict;
+};
+
+/* Of all rules one that grants it, or else the one for all names. */
+static struct found
+find_some(const struct table *t, enum acl_access access)
+{
+	const struct entry	*e;
+
+	for (e = t->entry; e < t->entry + t->n; e++) {
+		if (grants(e->prefix.grant, access))
+			return (struct found){ e, &e->prefix };
+		if (grants(e->exact.grant, access))
+			return (struct found){ e, &e->exact };
+	}
+	e = catch_all(t);
+	return (struct found){ e, e != NULL ? &e->prefix : NULL };
+}
+
+/* Of all rules one that refuses it, or else the one for all names. */
+static struct found
+find_all(const struct table *t, enum acl_access access)
+{
+	const struct entry	*e;
+
+	for (e = t->entry; e < t->entry + t->n; e++) {
+		if (refuses(&e->prefix, access))
+			return (struct found){ e, &e->prefix };
+		if (refuses(&e->exact, access))
+			return (struct found){ e, &e->exact };
+	}
+	e = catch_all(t);
+	return (struct found){ e, e != NULL ? &e->prefix : NULL };
+}
+
+/* The rule that decides. */
+static struct found
+judge(const struct acl *a, enum acl_resource resource, enum acl_access access,
+    const char *name)
+{
+	const struct table	*t = &a->table[resource];
+	const struct entry	*e;
+
+	/* An intention may lead to all services. */
+	if (resource == ACL_INTENTION && strcmp(name, "*") == 0)
+		return access == MAY_READ ? find_some(t, access) :
+		    find_all(t, access);
+	if ((e = find(t, name)) == NULL)
+		return (struct found){ 0 };
+	if (e->exact.grant.level != LEVEL_NONE && name[e->len] == '\0')
+		return (struct found){ e, &e->exact };
+	if (e->below.grant.level != LEVEL_NONE)
+		return (struct found){ e, &e->below };
+	return (struct found){ 0 };
+}
+
+static bool
+decide(const struct acl *a, enum acl_resource resource,
+    enum acl_access access, struct found f)
+{
+	return f.at != NULL ? grants(f.verdict->grant, access) :
+	    otherwise(a, resource);
+}
+
+/*
+ * Returns the rule for the name as it is spelled, unless only the rule for the
+ * folded name denies the access.  Sets *a to the owner of the returned rule.
+ */
+static struct found
+judge_any_case(const struct acl **a, enum acl_resource resource,
+    enum acl_access access, const char *name)
+{
+	struct found		 f = judge(*a, resource, access, name), other;
+	const struct acl	*folded = (*a)->folded;
+	char			*lower = NULL;
+
+	if (!decide(*a, resource, access, f))
+		return f;
+	if (needs_folding(resource, name))
+		name = lower = fold_name(resource, name);
+	else if (folded == NULL)
+		return f;
+	if (folded == NULL)
+		folded = *a;
+	other = judge(folded, resource, access, name);
+	free(lower);
+	if (decide(folded, resource, access, other))
+		return f;
+	*a = folded;
+	return other;
+}
+
+bool
+acl_allows(const struct acl *a, enum acl_resource resource,
+    enum acl_access access, const char *name)
+{
+	struct found	 f;
+
+	if (a->manager)
+		return true;
+	f = judge_any_case(&a, resource, access, name == NULL ? "" : name);
+	return decide(a, resource, access, f);
+}
+
+static bool
+allows_prefix(const struct acl *a, enum acl_resource resource,
+    enum acl_access access, const char *prefix)
+{
+	const struct table	*t = &a->table[resource];
+	const struct entry	*above, *e;
+	size_t			 len = strlen(prefix);
+
+	if (a->manager)
+		return true;
+	above = find(t, prefix);
+	if (above != NULL && refuses(&above->below, access))
+		return false;
+	/* Those that begin so stand together; one may be called just so. */
+	e = t->entry + count_up_to(t, prefix);
+	if (above != NULL && above->len == len)
+		e = above;
+	for (; e < t->entry + t->n && strncmp(e->name, prefix, len) == 0; e++)
+		if (refuses(&e->prefix, access) || refuses(&e->exact, access))
+			return false;
+	return (above != NULL && above->below.grant.level != LEVEL_NONE) ||
+	    otherwise(a, resource);
+}
+
+bool
+acl_allows_key_prefix(const struct acl *a, const char *prefix)
+{
+	return allows_prefix(a, ACL_KEY, MAY_WRITE, prefix);
+}
+
+bool
+acl_reads_prefix(const struct acl *a, enum acl_resource resource,
+    const char *prefix)
+{
+	char	*lower = fold_name(resource, prefix);
+	bool	 allowed;
+
+	allowed = allows_prefix(a, resource, MAY_READ, prefix) &&
+	    allows_prefix(a->folded != NULL ? a->folded : a, resource, MAY_READ,
+	    lower);
+	free(lower);
+	return allowed;
+}
+
+/* ---- telling ---- */
+
+static const char *
+level_name(struct acl_grant g)
+{
+	static const char *const	 names[] = {
+		[LEVEL_NONE] = "nothing", [LEVEL_READ] = "read",
+		[LEVEL_LIST] = "list", [LEVEL_WRITE] = "write",
+		[LEVEL_DENY] = "deny"
+	};
+
+	return names[g.level];
+}
+
+void
+acl_each_rule(const struct acl *a, acl_rule_fn *fn, void *arg)
+{
+	const struct table	*t;
+	const struct verdict	*v;
+	size_t			 i, k;
+
+	for (i = 0; i < 2 * ACL_RESOURCES; i++) {
+		t = &a->table[i / 2];
+		for (k = 0; k < t->n; k++) {
+			v = i % 2 == 0 ? &t->entry[k].exact :
+			    &t->entry[k].prefix;
+			if (v->grant.level != LEVEL_NONE)
+				fn((enum acl_resource)(i / 2), i % 2 == 1,
+				    t->entry[k].name, level_name(v->grant),
+				    arg);
+		}
+	}
+}
+
+char *
+acl_explain(const struct acl *a, enum acl_resource resource,
+    enum acl_access access, const char *name)
+{
+	struct found	 f = judge_any_case(&a, resource, access,
+			    str_or(name, ""));
+	const char	*word = acl_resource_names[resource];
+	struct wbuf	 w;
+	bool		 prefix;
+
+	wb_init(&w, 0);
+	if (f.at == NULL) {
+		wb_str(&w, a->manager ?
+		    "a management token is allowed to do everything" :
+		    otherwise(a, resource) ?
+		    "no rule matches, and the default is to allow" :
+		    "no rule matches, and the default is to deny");
+		return wb_detach_str(&w);
+	}
+	wb_printf(&w, "policy %s sets ", a->part[f.verdict->part].name);
+	prefix = f.verdict != &f.at->exact;
+	while (prefix && f.at->prefix.grant.level == LEVEL_NONE)
+		f.at = &a->table[resource].entry[f.at->up];
+	if (resource == ACL_INTENTION) {
+		wb_str(&w, "intentions of ");
+		word = "service";
+	}
+	wb_str(&w, word);
+	if (has_names(resource)) {
+		wb_str(&w, prefix ? "_prefix " : " ");
+		go_quote(&w, f.at->name);
+	}
+	wb_printf(&w, " to %s", level_name(f.verdict->grant));
+	return wb_detach_str(&w);
+}
+
+/* ---- life ---- */
+
+/* Do the rules grant everything, as those of the management policy do? */
+static bool
+grants_everything(const struct acl *a)
+{
+	size_t	 r;
+
+	for (r = 0; r < ACL_RESOURCES; r++)
+		if (catch_all(&a->table[r]) == NULL || !grants(
+		    find_all(&a->table[r], MAY_WRITE).verdict->grant,
+		    MAY_WRITE))
+			return false;
+	return true;
+}
+
+static struct acl *
+compile(const char *accessor, const struct acl_part *parts, size_t n,
+    enum acl_default otherwise_, bool fold)
+{
+	struct acl	*a = xcalloc(1, sizeof(*a));
+	size_t		 i;
+
+	a->refs = 1;
+	a->accessor = xstrdup(str_or(accessor, ""));
+	a->otherwise = otherwise_;
+	a->part = xcalloc(n + 1, sizeof(*a->part));
+	a->nparts = n;
+	for (i = 0; i < n; i++) {
+		a->part[i].name = xstrdup(str_or(parts[i].name, ""));
+		a->part[i].rules = fold ? fold_rules(parts[i].rules) :
+		    acl_rules_hold(parts[i].rules);
+	}
+	merge_all(a);
+	a->manager = grants_everything(a);
+	return a;
+}
+
+struct acl *
+acl_new(const char *accessor, const struct acl_part *parts, size_t n,
+    enum acl_default otherwise_)
+{
+	struct acl	*a = compile(accessor, parts, n, otherwise_, false);
+
+	if (has_capitals(a))
+		a->folded = compile(accessor, parts, n, otherwise_, true);
+	return a;
+}
+
+struct acl *
+acl_new_manager(const char *accessor)
+{
+	struct acl	*a = acl_new(accessor, NULL, 0, ACL_DEFAULT_ALLOW);
+
+	a->manager = true;
+	return a;
+}
+
+struct acl *
+acl_hold(const struct acl *a)
+{
+	struct acl	*mine = (struct acl *)(uintptr_t)a;
+
+	mine->refs++;
+	return mine;
+}
+
+void
+acl_drop(const struct acl *a)
+{
+	struct acl	*mine = (struct acl *)(uintptr_t)a;
+	size_t		 i;
+
+	if (mine == NULL || --mine->refs > 0)
+		return;
+	for (i = 0; i < ACL_RESOURCES; i++)
+		free(mine->table[i].entry);
+	for (i = 0; i < mine->nparts; i++) {
+		free((char *)(uintptr_t)mine->part[i].name);
+		acl_rules_drop(mine->part[i].rules);
+	}
+	acl_drop(mine->folded);
+	free(mine->part);
+	free(mine->accessor);
+	free(mine);
+}
+
+const char *
+acl_accessor(const struct acl *a)
+{
+	return a->accessor;
+}
+
+bool
+acl_is_manager(const struct acl *a)
+{
+	return a->manager;
+}
+
+enum acl_default
+acl_default_of(const struct acl *a)
+{
+	return a->otherwise;
+}

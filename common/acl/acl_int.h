@@ -1,0 +1,40 @@
+/*
+ * Between acl.c, which decides, and rules.c, which reads rules.
+ */
+#ifndef COMMON_ACL_ACL_INT_H
+#define COMMON_ACL_ACL_INT_H
+
+#include "common/acl/acl.h"
+
+/* A later one takes precedence where policies disagree. */
+enum acl_level {
+	LEVEL_NONE, LEVEL_READ, LEVEL_LIST, LEVEL_WRITE, LEVEL_DENY
+};
+
+/*
+ * What a rule grants.  Consul takes "READ" for "read", but lets every other
+ * rule of the same name take precedence over it.
+ */
+struct acl_grant {
+	unsigned char	level;		/* enum acl_level */
+	bool		odd;		/* not in lower case */
+};
+
+struct acl_rule {
+	enum acl_resource	 resource;
+	bool			 prefix;	/* or has no name */
+	struct acl_grant	 grant;
+	struct acl_grant	 intentions;	/* services; none: by grant */
+	char			*name;		/* "" if it has none */
+};
+
+struct acl_rules {
+	unsigned	 refs;
+	size_t		 n;
+	struct acl_rule	*rule;
+};
+
+/* Returns what holds for names that no rule matches. */
+enum acl_default acl_default_of(const struct acl *);
+
+#endif

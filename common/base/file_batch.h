@@ -1,0 +1,29 @@
+/*
+ * A batch of changes to several files that belong together.
+ *
+ * All new contents are written and synced before the first file is replaced or
+ * removed, so a full disk changes nothing.  The changes then become durable in
+ * the order in which they were added.  A crash or an I/O error can leave only
+ * the first ones made.
+ */
+#ifndef COMMON_BASE_FILE_BATCH_H
+#define COMMON_BASE_FILE_BATCH_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+struct file_batch {
+	struct batched_file	*item;
+	size_t			 n;
+	size_t			 bytes;		/* of all new contents */
+	bool			 began;		/* a file may have changed */
+};
+
+/* Adds a private file.  text is copied; if it is NULL, the file is removed. */
+void file_batch_add(struct file_batch *, const char *path, const char *text);
+/* Makes the changes, and returns 0 or an errno value.  It blocks. */
+int file_batch_commit(struct file_batch *);
+/* Wipes the contents and empties the batch.  A zeroed batch is empty. */
+void file_batch_clear(struct file_batch *);
+
+#endif

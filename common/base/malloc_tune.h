@@ -1,0 +1,16 @@
+/*
+ * Memory that is free goes back to the system.  A host has eight processes of
+ * the suite, and may have many suites.
+ */
+#ifndef COMMON_BASE_MALLOC_TUNE_H
+#define COMMON_BASE_MALLOC_TUNE_H
+
+/*
+ * To be called first: a start needs more memory than what follows, and most of
+ * what it keeps is buffers that are rarely filled.
+ */
+void memory_start(void);
+/* The start, or another burst, is over.  Walks over the whole heap. */
+void memory_give_back(void);
+
+#endif

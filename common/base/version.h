@@ -1,0 +1,13 @@
+/*
+ * The version of disco.  mk/deb reads DISCO_VERSION from this file with sed,
+ * so keep its definition on one line.
+ */
+#ifndef COMMON_BASE_VERSION_H
+#define COMMON_BASE_VERSION_H
+
+#define DISCO_VERSION "0.5.0"
+
+/* The build that nodes advertise: the matching Consul version, then ours. */
+#define DISCO_BUILD "1.8.7:disco" DISCO_VERSION
+
+#endif

@@ -1,0 +1,46 @@
+/*
+ * Regular expressions that came from outside: filters of events and queries,
+ * `matches` of an operator.  The syntax is that of Go (RE2), which Consul's
+ * clients write; matching is libpcre2's, in time that grows with the text alone.
+ */
+#ifndef COMMON_CODEC_REGEX_H
+#define COMMON_CODEC_REGEX_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#define REGEX_PATTERN_MAX 8192	/* bytes; an event as a whole has 512 */
+
+struct regex;
+
+/*
+ * NULL when it is not one, with *why (the caller frees it) in Go's words:
+ * "error parsing regexp: missing closing ]: `[`".
+ */
+struct regex *regex_new(const char *pattern, char **why);
+void regex_free(struct regex *);		/* NULL is fine */
+/*
+ * Anywhere in the subject, unless the pattern is anchored; `$` is the very end.
+ * A pattern that has to follow too many ways at once through a subject matches
+ * nothing until regex_renew(), which says so: no answer may lack rows in
+ * silence.
+ */
+bool regex_match(struct regex *, const char *subject, size_t len);
+/*
+ * Work on many subjects adds up, too: after some seconds nothing matches until
+ * this is called.  True: one of the two had happened.
+ */
+bool regex_renew(struct regex *);
+
+/*
+ * One whose groups can be asked for: how many it has, the whole match counted
+ * as the first (0: no match), and where they are; one that took no part is
+ * empty.  Too much work is no match of this subject; others may have theirs.
+ */
+#define REGEX_GROUPS_MAX 32	/* further ones are not seen */
+struct regex_group { size_t at, len; };
+struct regex *regex_new_groups(const char *pattern, char **why);
+size_t regex_groups(struct regex *, const char *subject, size_t len,
+    struct regex_group [REGEX_GROUPS_MAX]);
+
+#endif

@@ -1,0 +1,14 @@
+/*
+ * Reads a regular expression as Go does (RE2) and writes it for libpcre2, in a
+ * spelling that leaves nothing to differences between the two.
+ */
+#ifndef COMMON_CODEC_REGEX_RE2_H
+#define COMMON_CODEC_REGEX_RE2_H
+
+/*
+ * The other spelling, which the caller frees; groups keep their numbers and lose
+ * their names.  NULL: not an expression of Go's, and *why in Go's words.
+ */
+char *regex_translate(const char *pattern, char **why);
+
+#endif

@@ -1,0 +1,143 @@
+/*
+ * What the table of check kinds is asked.  See check_kind.h.
+ */
+#include <string.h>
+
+#include "common/model/check_kind.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+
+#define NO	0xc2	/* false, as msgpack has it; true is one more */
+
+enum where { NOWHERE, CATALOGD, CHECKD, EXECD };
+
+#define ROW(id, name, where, timeout, ...) \
+	[CHECK_##id] = { #name, where, (timeout) * NS_PER_S },
+static const struct { const char *name; enum where where; int64_t timeout; }
+    kinds[CHECK_KIND_MAX] = {
+	[CHECK_NONE] = { "", NOWHERE, 0 },
+	CHECK_KINDS(ROW)
+};
+
+/* What a definition says of one kind: columns of its row. */
+struct said { bool given, tls; const char *target; };
+
+static struct said
+said_of(const struct check_def *d, enum check_kind kind)
+{
+	struct said	 none = { false, false, NULL };
+
+	switch (kind) {
+#define TEXT(field) !str_empty(d->field)
+#define SAID(id, name, where, timeout, given, target, tls) \
+	case CHECK_##id: return (struct said){ given, tls, target };
+	CHECK_KINDS(SAID)
+	case CHECK_NONE:
+	case CHECK_KIND_MAX:
+		break;
+	}
+	return none;
+}
+
+bool
+check_kind_probed(enum check_kind kind)
+{
+	return kinds[kind].where == CHECKD || kinds[kind].where == EXECD;
+}
+
+bool
+check_def_timed(const struct check_def *d)
+{
+	enum check_kind	 k;
+
+	for (k = CHECK_NONE; k < CHECK_KIND_MAX; k++)
+		if (check_kind_probed(k) && said_of(d, k).given)
+			return true;
+	return false;
+}
+
+/*
+ * A registration in the catalog may lack the interval of what it names, which
+ * is then no check of that kind; only scripts count without one.
+ */
+enum check_kind
+check_def_kind(const struct check_def *d)
+{
+	enum check_kind	 k;
+
+	for (k = CHECK_NONE; k < CHECK_KIND_MAX; k++)
+		if (said_of(d, k).given && (d->interval > 0 ||
+		    kinds[k].where == CATALOGD || k == CHECK_SCRIPT))
+			return k;
+	return CHECK_NONE;
+}
+
+const char *
+check_def_type(const struct check_def *d)
+{
+	/* Consul shows this one first, and runs http or tcp before it. */
+	if (said_of(d, CHECK_GRPC).given && d->interval > 0)
+		return kinds[CHECK_GRPC].name;
+	return kinds[check_def_kind(d)].name;
+}
+
+static void
+strsmap_copy(struct strsmap *dst, const struct strsmap *src)
+{
+	struct strs_pair	*p;
+	size_t			 i;
+
+	for (i = 0; i < src->n; i++) {
+		p = VEC_ADD(dst);
+		p->key = xstrdup(src->item[i].key);
+		strs_copy(&p->val, &src->item[i].val);
+	}
+}
+
+int
+check_reason_len(const char *output)
+{
+	size_t	 n = strcspn(output, "\r\n");
+
+	return n < CHECK_REASON_MAX ? (int)n : CHECK_REASON_MAX;
+}
+
+bool
+check_def_follow_valid(const struct check_def *d)
+{
+	const struct bytes	*b = &d->follow_redirects;
+
+	return b->n == 0 || (b->n == 1 && (*b->p == NO || *b->p == NO + 1));
+}
+
+void
+check_def_msg(const struct check_def *d, const char *id, const char *status,
+    uint64_t output_max, struct msg_check *m)
+{
+	enum check_kind	 kind = check_def_kind(d);
+	struct said	 said = said_of(d, kind);
+
+	memset(m, 0, sizeof(*m));
+	str_set(&m->id, id);
+	str_set(&m->status, status);
+	m->kind = kind;
+	str_set(&m->target, said.target);
+	m->tls = said.tls;
+	m->tls_skip_verify = d->tls_skip_verify;
+	str_set(&m->tls_server_name, d->tls_server_name);
+	str_set(&m->method, d->method);
+	strsmap_copy(&m->header, &d->header);
+	str_set(&m->body, d->body);
+	m->follow_redirects = !d->disable_redirects &&
+	    !(d->follow_redirects.n == 1 && *d->follow_redirects.p == NO);
+	strs_copy(&m->args, &d->args);
+	m->interval = d->interval;
+	m->timeout = d->timeout > 0 ? d->timeout : kinds[kind].timeout;
+	m->output_max = output_max > 0 ? output_max : CHECK_OUTPUT_MAX;
+	if (d->output_max_size > 0 &&
+	    (uint64_t)d->output_max_size < m->output_max)
+		m->output_max = d->output_max_size;
+	m->success_before_passing = d->success_before_passing;
+	m->failures_before_warning = d->failures_before_warning;
+	m->failures_before_critical = d->failures_before_critical;
+}

@@ -1,0 +1,68 @@
+/*
+ * The kinds of checks, a row each.  A new one is a row here, its field in
+ * CHECK_DEF_FIELDS (common/types/conf.h) and, when checkd runs it, NAME_probe
+ * in checkd/.
+ *
+ *	id, name	the name is what the API shows as Type
+ *	where		it runs: CHECKD and EXECD run it at each interval, which
+ *			it must have; CATALOGD waits or looks; NOWHERE: refused
+ *	timeout		seconds, unless the definition says
+ *	given		whether the definition *d is one
+ *	target		what checkd is to look at
+ *	tls		whether it is to speak TLS to it
+ *
+ * Of a definition that is several the first counts, as with Consul.
+ */
+#ifndef COMMON_MODEL_CHECK_KIND_H
+#define COMMON_MODEL_CHECK_KIND_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "common/types/conf.h"
+#include "common/types/msg.h"
+
+#define CHECK_KINDS(K)							\
+	K(HTTP, http, CHECKD, 10, TEXT(http), d->http, false)		\
+	K(TTL, ttl, CATALOGD, 0, d->ttl > 0, NULL, false)		\
+	K(TCP, tcp, CHECKD, 10, TEXT(tcp), d->tcp, d->tcp_use_tls)	\
+	K(UDP, udp, CHECKD, 10, TEXT(udp), d->udp, false)		\
+	K(DNS, dns, CHECKD, 10, TEXT(dns), d->dns, false)		\
+	K(GRPC, grpc, CHECKD, 10, TEXT(grpc), d->grpc, d->grpc_use_tls)	\
+	K(H2PING, h2ping, CHECKD, 10, TEXT(h2ping), d->h2ping,		\
+	    d->h2ping_use_tls)						\
+	K(ALIAS, alias, CATALOGD, 0, TEXT(alias_service) ||		\
+	    TEXT(alias_node), NULL, false)				\
+	K(DOCKER, docker, NOWHERE, 0, TEXT(docker_container_id) &&	\
+	    d->args.n > 0, NULL, false)					\
+	K(SCRIPT, script, EXECD, 30, d->args.n > 0, NULL, false)
+
+#define CHECK_KIND_ID(id, ...) CHECK_##id,
+enum check_kind {
+	CHECK_NONE,		/* nothing runs it: maintenance */
+	CHECK_KINDS(CHECK_KIND_ID)
+	CHECK_KIND_MAX
+};
+
+#define CHECK_OUTPUT_MAX	4096
+#define CHECK_REASON_MAX	200
+
+enum check_kind check_def_kind(const struct check_def *);
+/* "ttl", "http", ... as the API shows it; "" when there is none. */
+const char *check_def_type(const struct check_def *);
+/* Does it name anything that is run at intervals? */
+bool check_def_timed(const struct check_def *);
+/* Is its follow_redirects true, false or not there? */
+bool check_def_follow_valid(const struct check_def *);
+/* Is it run at intervals? */
+bool check_kind_probed(enum check_kind);
+
+/* How much of an output a line of the log has: its first line, or less. */
+int check_reason_len(const char *output);
+
+/* What checkd is to run: a check that stands at `status` now.  output_max: the
+ * agent's, 0 for the default.  out is the caller's to clear. */
+void check_def_msg(const struct check_def *, const char *id,
+    const char *status, uint64_t output_max, struct msg_check *out);
+
+#endif

@@ -1,0 +1,30 @@
+/*
+ * The proxy of a Connect service, as a user writes it and as Consul's agents
+ * tell their servers.  disco does not act on it, but Consul's servers refuse
+ * upstreams whose fields they do not find, and an agent has to see that what
+ * they return is what it registered.  Pure.
+ */
+#ifndef COMMON_MODEL_PROXY_H
+#define COMMON_MODEL_PROXY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "common/types/rpc.h"
+
+/*
+ * Upstreams and exposed paths get the names and defaults of Consul's fields,
+ * and lose those that it does not know.  0, or -1: one of them is no such thing,
+ * why says which, and it stays as it was.  It may be done twice.
+ */
+int proxy_translate(struct proxy_config *, char *why, size_t size);
+/*
+ * Adds each reason why Consul's servers take no such service.  Lists count once
+ * they are translated.
+ */
+void proxy_faults(const char *kind, int64_t port, bool native,
+    const struct proxy_config *, struct strs *);
+/* Do they say the same?  Numbers count by their value, nil is empty. */
+bool proxy_same(const struct proxy_config *, const struct proxy_config *);
+
+#endif

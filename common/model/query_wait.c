@@ -1,0 +1,73 @@
+/*
+ * The wait time of a blocking query that is sent again.  See query_wait.h.
+ */
+#include <string.h>
+
+#include "common/base/buf.h"
+#include "common/base/duration.h"
+#include "common/codec/msgpack.h"
+#include "common/model/query_wait.h"
+
+#define WAIT_KEY "MaxQueryTime"
+
+int64_t
+query_wait_left_ns(int64_t wait_ns, uint64_t elapsed_ms)
+{
+	if (wait_ns <= NS_PER_MS)
+		return wait_ns;
+	if (elapsed_ms >= (uint64_t)(wait_ns / NS_PER_MS))
+		return NS_PER_MS;
+	return wait_ns - (int64_t)elapsed_ms * NS_PER_MS;
+}
+
+/* Moves the cursor to the wait time.  Returns false if there is none. */
+static bool
+find_wait(struct rbuf *r)
+{
+	const uint8_t	*key;
+	size_t		 n, len;
+
+	for (n = mp_get_map(r); n > 0 && rb_ok(r); n--) {
+		key = mp_get_raw(r, &len);
+		if (key != NULL && len == strlen(WAIT_KEY) &&
+		    memcmp(key, WAIT_KEY, len) == 0)
+			return true;
+		mp_skip(r);
+	}
+	return false;
+}
+
+static void
+rewrite_wait(uint8_t *request, size_t *len, uint64_t elapsed_ms, int64_t max_ns)
+{
+	struct rbuf	r;
+	struct wbuf	w;
+	int64_t		wait_ns;
+	size_t		at;
+
+	rb_init(&r, request, *len);
+	if (!find_wait(&r))
+		return;
+	at = *len - r.n;
+	wb_init(&w, 0);
+	wait_ns = query_wait_left_ns(mp_get_int(&r), elapsed_ms);
+	mp_int(&w, wait_ns < max_ns ? wait_ns : max_ns);
+	if (rb_ok(&r) && w.len <= *len - r.n - at) {
+		memmove(request + at + w.len, r.p, r.n);
+		memcpy(request + at, w.p, w.len);
+		*len = at + w.len + r.n;
+	}
+	wb_free(&w);
+}
+
+void
+query_wait_shorten(uint8_t *request, size_t *len, uint64_t elapsed_ms)
+{
+	rewrite_wait(request, len, elapsed_ms, INT64_MAX);
+}
+
+void
+query_wait_limit(uint8_t *request, size_t *len, int64_t max_ns)
+{
+	rewrite_wait(request, len, 0, max_ns);
+}

@@ -1,0 +1,18 @@
+/*
+ * Accepts on a listening socket; where descriptors have run out it pauses.
+ */
+#ifndef COMMON_NET_ACCEPTOR_H
+#define COMMON_NET_ACCEPTOR_H
+
+#include <sys/socket.h>
+
+#include "common/net/ev.h"
+
+struct acceptor;
+/* Takes fd. */
+typedef void acceptor_fn(int fd, const struct sockaddr_storage *, void *arg);
+
+struct acceptor *acceptor_new(struct ev *, int fd, acceptor_fn *, void *arg);
+void acceptor_free(struct acceptor *);	/* does not close fd */
+
+#endif

@@ -1,0 +1,38 @@
+/*
+ * Two connections made one: what comes on either goes out on the other.
+ */
+#ifndef COMMON_NET_RELAY_H
+#define COMMON_NET_RELAY_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/net/ev.h"
+#include "common/net/stream.h"
+
+struct relays;
+struct relay;
+
+/*
+ * One on which nothing moves for still_ms is closed.  owned: the local ends are
+ * processes of ours, which have deadlines of their own, so the time counts only
+ * from a local end's end on.
+ */
+struct relays *relays_new(struct ev *, uint64_t still_ms, bool owned);
+void relays_free(struct relays *);	/* closes all; NULL is fine */
+/*
+ * Takes both; whoever owned them hears no more of them.  What is queued for
+ * one goes out before what the other brings.  The relay frees itself when both
+ * have ended.
+ */
+struct relay *relay_join(struct relays *, struct stream *net,
+    struct stream *local);
+/* Called once, when the relay has ended by itself. */
+typedef void relay_fn(void *arg);
+void relay_on_end(struct relay *, relay_fn *, void *arg);
+void relay_free(struct relay *);	/* closes both, no callback */
+size_t relays_count(const struct relays *);
+struct ev *relays_ev(const struct relays *);
+
+#endif

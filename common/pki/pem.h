@@ -1,0 +1,17 @@
+/*
+ * Certificates of CAs in files, as texts.
+ */
+#ifndef COMMON_PKI_PEM_H
+#define COMMON_PKI_PEM_H
+
+#include <stddef.h>
+
+/* The text of a file.  NULL: why says so. */
+char *pem_read(const char *path, char *why, size_t whylen);
+/*
+ * That of all files of a directory and of those below it, whatever their names;
+ * hidden ones are passed over.  The caller frees both.
+ */
+char *pem_read_dir(const char *dir, char *why, size_t whylen);
+
+#endif

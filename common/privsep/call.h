@@ -1,0 +1,128 @@
+/*
+ * CALLs and ANSWERs over a link: one request, one answer, perhaps much later,
+ * unless it is cancelled or a side dies.
+ *
+ * Methods are those of the network RPC ("Catalog.ListNodes") with their bodies;
+ * what concerns one node is named Agent., Gossip. or Parent.
+ *
+ *	caller				callee
+ *	call_start() ---- CALL ------> msg handler: call_read()
+ *	callback    <--- ANSWER -----  call_answer() / call_error()
+ *	call_cancel() --- CANCEL ----> msg handler
+ *
+ * When the link breaks, every open call is answered with CALL_LOST.
+ */
+#ifndef COMMON_PRIVSEP_CALL_H
+#define COMMON_PRIVSEP_CALL_H
+
+#include "common/net/ev.h"
+#include "common/privsep/ipc.h"
+#include "common/privsep/method.h"
+#include "common/types/msg.h"
+
+enum call_status {
+	CALL_OK,
+	CALL_ERROR,	/* error text as the network has it */
+	CALL_LOST,	/* the other side died; a write's outcome is unknown */
+	CALL_TIMEOUT,	/* nothing within the deadline */
+	CALL_BUSY	/* the window of open calls is full */
+};
+
+enum call_target {
+	CALL_HERE, CALL_LEADER, CALL_ANY_SERVER, CALL_SERVER, CALL_DC
+};
+/*
+ * Flags of msg_call.  The VIAs say whence a server has it: from one of its
+ * own, which takes it for the leader, or from one of another datacenter.  They
+ * travel in the header of a request; who sets them without need harms himself.
+ * LEAN: who calls reads the answer by its schema, and it may leave out what is
+ * unset; a server that is asked over the network does not know of that.
+ * ADMIN: apid's client has no token, and is root on this node (by the Unix
+ * socket): catalogd gives it the rights of one.
+ * RESYNC: the agent itself keeps a copy current with this blocking query, so
+ * it waits only briefly if rpcd has to send it again (rpcd/forward.c).
+ */
+enum {
+	CALL_VIA_SERVER = 2, CALL_VIA_DC = 4, CALL_LEAN = 8, CALL_ADMIN = 16,
+	CALL_RESYNC = 32
+};
+
+/* Open CALLs per link; past it CALL_BUSY. */
+#define CALL_WINDOW 16384
+/* Bytes of an answer's body: a message between our processes is 64 MB at most,
+ * with its head. */
+#define CALL_BODY_MAX ((64u << 20) - 65536)
+
+/* error: NULL when CALL_OK.  body: of msgpack, good during the callback. */
+typedef void call_fn(enum call_status, const char *error, const uint8_t *body,
+    size_t len, void *arg);
+
+struct calls;		/* the caller's open calls on one link */
+struct call;
+
+struct calls *calls_new(struct ev *);
+void calls_free(struct calls *);	/* no callbacks; not from within one */
+/* The link came up or went down (NULL: soon answers all open: CALL_LOST). */
+void calls_link(struct calls *, struct ipc *);
+/*
+ * Sends.  The callback comes exactly once, never from within call_start(),
+ * unless call_cancel()led before.  timeout_ms 0: for ever.
+ */
+struct call *call_start(struct calls *, const struct msg_call *,
+    const void *body, size_t len, uint64_t timeout_ms, call_fn *, void *arg);
+/*
+ * A call that is not sent, for the caller has a reason of its own; the callback
+ * comes in the same way.  error: NULL for the usual words of that status.
+ */
+struct call *call_unsent(struct calls *, enum call_status, const char *error,
+    call_fn *, void *arg);
+void call_cancel(struct call *);
+/*
+ * Only in a callback: the number that the callee has for this answer, or 0.  If the
+ * call said that it is `known`, there is no body.
+ */
+uint64_t calls_number(const struct calls *);
+/*
+ * The same: the number of the answer that the call said is `known`, if the body
+ * is only what has changed since (common/base/delta.h), or 0.
+ */
+uint64_t calls_before(const struct calls *);
+/* Hand it ANSWER messages; 0, or -1 if nobody waits for it (late: fine). */
+int calls_answer(struct calls *, const struct imsg *);
+
+/*
+ * Callee: the header and where the body starts.  -1: a fault of the peer, of
+ * which discod is told.  The header's strings are the caller's to
+ * schema_clear(&msg_call_schema).
+ */
+int call_read(const struct imsg *, struct msg_call *, const uint8_t **body,
+    size_t *len);
+/*
+ * A process's handlers by method, for a table that method.def fills.  `body` is
+ * the request by its schema, cleared afterwards; NULL where there is none.
+ */
+struct call_handler {
+	struct schema	*request;
+	void		(*fn)(void *arg, struct ipc *, uint32_t id, void *body);
+};
+/* Has the handler answer a CALL, or says to the caller why none does. */
+void call_handle(const struct call_handler handlers[METHODS], struct ipc *,
+    const struct imsg *, void *arg);
+void call_answer(struct ipc *, uint32_t id, const void *body, size_t len);
+/*
+ * The same of a body that others hold, too.  A large one is not copied, and not
+ * even sent if the caller has it: its number is the one that the call said is
+ * `known`.  If that is the number of the version before, the difference is
+ * sent.
+ */
+void call_answer_shared(struct ipc *, uint32_t id, struct shared *,
+    uint64_t known);
+void call_answer_schema(struct ipc *, uint32_t id, struct schema *,
+    const void *obj);
+void call_error(struct ipc *, uint32_t id, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* From one status and text to an ANSWER: for those that relay. */
+void call_answer_status(struct ipc *, uint32_t id, enum call_status,
+    const char *error, const void *body, size_t len);
+
+#endif

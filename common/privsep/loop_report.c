@@ -1,0 +1,21 @@
+/*
+ * Collecting a process's figures.  See loop_report.h.
+ */
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/net/writer.h"
+#include "common/privsep/loop_report.h"
+
+struct loop_report
+loop_report_take(struct ev *ev)
+{
+	struct writer_load	disk = writer_take_load();
+
+	log_report_dropped();
+	return (struct loop_report){
+		.longest_turn = (int64_t)ev_take_longest_turn(ev),
+		.longest_write = (int64_t)disk.longest_us * 1000,
+		.disk_wait = (int64_t)disk.waiting_ms * NS_PER_MS,
+		.log_dropped = log_dropped()
+	};
+}

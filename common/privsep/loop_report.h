@@ -1,0 +1,17 @@
+/*
+ * The figures that each process reports to discod's watchdog.
+ */
+#ifndef COMMON_PRIVSEP_LOOP_REPORT_H
+#define COMMON_PRIVSEP_LOOP_REPORT_H
+
+#include "common/net/ev.h"
+#include "common/types/msg.h"
+
+/*
+ * Returns the figures of this process, and resets the longest turn and the
+ * longest write.  It also logs the number of newly dropped log lines, which an
+ * idle daemon would otherwise never report.
+ */
+struct loop_report loop_report_take(struct ev *);
+
+#endif

@@ -1,0 +1,280 @@
+/*
+ * Predicates for the error texts of Consul's protocol.  See errors.h.
+ */
+#include <string.h>
+
+#include "common/base/util.h"
+#include "common/types/errors.h"
+
+/* Followed by the ID, the name and ERR_NAME_RESERVED. */
+#define ERR_RENAME_PREFIX \
+	"failed inserting node: Error while renaming Node ID: "
+
+/* What a process puts before an error that it passes on. */
+static const char *const wrappers[] = {
+	ERR_CALL_PREFIX,
+	/* Consul's servers: resolving a token failed; old versions' prefix. */
+	"Error communicating with the ACL Datacenter: ", "rpc error: ",
+	/* The agent's own methods begin with the HTTP status. */
+	"401 ", "403 "
+};
+
+static bool
+begins(const char *error, const char *text)
+{
+	return error != NULL && strncmp(error, text, strlen(text)) == 0;
+}
+
+static bool
+equals(const char *error, const char *text)
+{
+	return error != NULL && strcmp(error, text) == 0;
+}
+
+/* Returns the rest of the error after text, or NULL if it starts otherwise. */
+static const char *
+after(const char *error, const char *text)
+{
+	return begins(error, text) ? error + strlen(text) : NULL;
+}
+
+/* Returns the original error, without the prefixes that were added to it. */
+static const char *
+unwrap(const char *error)
+{
+	const char	*rest;
+
+	for (size_t i = 0; i < NELEM(wrappers);)
+		if ((rest = after(error, wrappers[i++])) != NULL) {
+			error = rest;
+			i = 0;
+		}
+	return error;
+}
+
+static bool
+caused_by(const char *error, const char *text)
+{
+	return begins(unwrap(error), text);
+}
+
+/* Matches start, then a name without spaces, then a space and text. */
+static bool
+caused_by_named(const char *error, const char *start, const char *text)
+{
+	const char	*name = after(unwrap(error), start);
+
+	return name != NULL && begins(after(strchr(name, ' '), " "), text);
+}
+
+/*
+ * Returns true if a connection failed with this text.  The reason for a failed
+ * dial has several parts, none of which comes from the request.
+ */
+static bool
+transport_failed(const char *error, const char *text)
+{
+	error = unwrap(error);
+	return equals(error, text) ||
+	    (begins(error, ERR_DIAL_PREFIX) && strstr(error, text) != NULL);
+}
+
+/* ---- access control ---- */
+
+bool
+err_is_permission_denied(const char *error)
+{
+	return caused_by(error, ERR_PERMISSION_DENIED);
+}
+
+bool
+err_is_acl_not_found(const char *error)
+{
+	return caused_by(error, ERR_ACL_NOT_FOUND);
+}
+
+bool
+err_is_acl_disabled(const char *error)
+{
+	return caused_by(error, ERR_ACL_DISABLED);
+}
+
+/* An error that the server only passed on has more than one prefix. */
+bool
+err_is_acl_disabled_there(const char *error)
+{
+	return error != NULL && (strcmp(error, ERR_ACL_DISABLED) == 0 ||
+	    strcmp(error, ERR_CALL_PREFIX ERR_ACL_DISABLED) == 0);
+}
+
+bool
+err_is_acl_bootstrapped(const char *error)
+{
+	/* The HTTP API reports it as a denial. */
+	return caused_by(error, ERR_ACL_BOOTSTRAPPED) ||
+	    caused_by(after(error, ERR_PERMISSION_DENIED ": "),
+	    ERR_ACL_BOOTSTRAPPED);
+}
+
+bool
+err_is_denial(const char *error)
+{
+	return err_is_permission_denied(error) || err_is_acl_not_found(error);
+}
+
+const char *
+err_agent_denial(const char *error)
+{
+	const char	*rest = after(error, "403 " ERR_PERMISSION_DENIED);
+
+	if (rest == NULL)
+		return NULL;
+	return begins(rest, ": Missing") ? after(rest, ": ") :
+	    ERR_PERMISSION_DENIED;
+}
+
+/* ---- reaching a server ---- */
+
+bool
+err_is_no_leader(const char *error)
+{
+	return caused_by(error, ERR_NO_LEADER);
+}
+
+bool
+err_is_no_servers(const char *error)
+{
+	return equals(error, ERR_NO_SERVERS);
+}
+
+bool
+err_is_no_dc_path(const char *error)
+{
+	return caused_by(error, ERR_NO_DC_PATH);
+}
+
+bool
+err_is_rate_limited(const char *error)
+{
+	return caused_by(error, ERR_RATE_LIMITED);
+}
+
+bool
+err_is_not_executed(const char *error)
+{
+	return err_is_no_leader(error) || err_is_no_servers(error) ||
+	    begins(error, ERR_DIAL_PREFIX);
+}
+
+bool
+err_is_connection_lost(const char *error)
+{
+	return equals(error, ERR_EOF) ||
+	    transport_failed(error, "stream closed") ||
+	    transport_failed(error, "session shutdown");
+}
+
+bool
+err_is_path_lost(const char *error)
+{
+	return err_is_connection_lost(error) ||
+	    transport_failed(error, ERR_EOF) ||
+	    transport_failed(error, "unexpected " ERR_EOF);
+}
+
+bool
+err_is_timeout(const char *error)
+{
+	return caused_by(error, "timed out");
+}
+
+bool
+err_is_unimplemented(const char *error)
+{
+	return caused_by(error, ERR_CANNOT_FIND);
+}
+
+bool
+err_is_unknown_method(const char *error)
+{
+	return caused_by(error, ERR_CANNOT_FIND "method");
+}
+
+bool
+err_is_bad_request(const char *error)
+{
+	return begins(error, ERR_CANNOT_FIND) ||
+	    begins(error, "rpc: service/method request ill-formed") ||
+	    begins(error, "codec.decoder: ");
+}
+
+/* ---- objects ---- */
+
+bool
+err_is_query_not_found(const char *error)
+{
+	return caused_by(error, ERR_QUERY_NOT_FOUND);
+}
+
+bool
+err_is_intention_not_found(const char *error)
+{
+	return equals(error, ERR_INTENTION_NOT_FOUND);
+}
+
+bool
+err_is_ca_state_read_only(const char *error)
+{
+	return equals(error, ERR_CA_STATE_READ_ONLY);
+}
+
+bool
+err_is_not_registered(const char *error)
+{
+	return caused_by(error, ERR_UNKNOWN_SERVICE) ||
+	    caused_by(error, ERR_UNKNOWN_CHECK);
+}
+
+bool
+err_is_node_conflict(const char *error)
+{
+	return caused_by(error, ERR_RENAME_PREFIX) ||
+	    caused_by_named(error, "Node ID ", ERR_ID_IN_USE);
+}
+
+bool
+err_is_node_still_alive(const char *error)
+{
+	return caused_by_named(error, "the node named ", ERR_NODE_STILL_ALIVE);
+}
+
+const char *
+err_registration_reason(const char *error, size_t *len)
+{
+	const char	*colon = strstr(error, ": "), *end;
+
+	if (begins(error, "failed inserting ") && colon != NULL)
+		error = colon + 2;
+	end = strstr(error, " on node \"");
+	*len = end != NULL ? (size_t)(end - error) : strlen(error);
+	return error;
+}
+
+/* ---- requests and commands ---- */
+
+bool
+err_is_unknown_field(const char *error, const char *key)
+{
+	size_t	n = strlen(key);
+
+	if (!begins(error, ERR_UNKNOWN_FIELD "\""))
+		return false;
+	error += strlen(ERR_UNKNOWN_FIELD "\"");
+	return strncasecmp(error, key, n) == 0 && equals(error + n, "\"");
+}
+
+bool
+err_is_watch_failure(const char *line)
+{
+	return begins(line, "Error ");
+}

@@ -1,0 +1,123 @@
+/*
+ * Error texts that are part of the protocol, and predicates for them.
+ *
+ * Consul's RPC and HTTP API have no error codes.  Agents and clients recognize
+ * an error by its text, so the texts in this file must never be reworded.  Code
+ * that produces one of them uses the macro, and code that reacts to one uses
+ * the predicate.  No other code may branch on the text of an error: inside a
+ * node, use a code such as enum call_status.
+ *
+ * Many errors quote the request, so a predicate never searches for its text.
+ * Most skip the prefixes that forwarding adds, and match the start of the rest.
+ * An error must therefore never begin with text from a request.  Every predicate
+ * accepts NULL and returns false for it.
+ */
+#ifndef COMMON_TYPES_ERRORS_H
+#define COMMON_TYPES_ERRORS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* ---- access control ---- */
+
+#define ERR_PERMISSION_DENIED	"Permission denied"
+#define ERR_ACL_NOT_FOUND	"ACL not found"
+#define ERR_ACL_DISABLED	"ACL support disabled"
+#define ERR_ACL_BOOTSTRAPPED	"ACL bootstrap no longer allowed"
+
+bool err_is_permission_denied(const char *);
+bool err_is_acl_not_found(const char *);
+bool err_is_acl_disabled(const char *);
+/* True only if the server that was called, and no other, has ACLs disabled. */
+bool err_is_acl_disabled_there(const char *);
+bool err_is_acl_bootstrapped(const char *);
+/*
+ * Either the token lacks a permission or the servers do not know it.  A server
+ * made this decision, so a denial is not an outage.
+ */
+bool err_is_denial(const char *);
+/*
+ * For an agent method's own "403 Permission denied": returns the part that names
+ * the missing permission, or ERR_PERMISSION_DENIED if there is no such part.
+ * Returns NULL for any other error.  The result is borrowed.
+ */
+const char *err_agent_denial(const char *);
+
+/* ---- reaching a server ---- */
+
+#define ERR_NO_LEADER		"No cluster leader"
+#define ERR_NO_SERVERS		"No known Consul servers"
+#define ERR_NO_DC_PATH		"No path to datacenter"
+#define ERR_RATE_LIMITED	"RPC rate limit exceeded"
+#define ERR_EOF			"EOF"
+/* Prefixes: the connection could not be opened; the call was sent and failed. */
+#define ERR_DIAL_PREFIX		"rpc error getting client: "
+#define ERR_CALL_PREFIX		"rpc error making call: "
+/* Followed by "service NAME" or "method NAME". */
+#define ERR_CANNOT_FIND		"rpc: can't find "
+
+bool err_is_no_leader(const char *);
+/* This agent knows no server.  The same text from another agent is not a match. */
+bool err_is_no_servers(const char *);
+bool err_is_no_dc_path(const char *);
+bool err_is_rate_limited(const char *);
+/* The call was certainly not executed, so even a write can be retried. */
+bool err_is_not_executed(const char *);
+/*
+ * The connection to the next hop ended during the call.  A read can be retried;
+ * the outcome of a write is unknown.
+ */
+bool err_is_connection_lost(const char *);
+/* The same for a connection anywhere on the path of a forwarded call. */
+bool err_is_path_lost(const char *);
+/* A server gave up waiting for the call, so its outcome is unknown. */
+bool err_is_timeout(const char *);
+/* The server does not implement the method, or the method's whole service. */
+bool err_is_unimplemented(const char *);
+/* The server implements the service, but not this method of it. */
+bool err_is_unknown_method(const char *);
+/* The server could not dispatch the request, and closes the stream after this. */
+bool err_is_bad_request(const char *);
+
+/* ---- objects ---- */
+
+#define ERR_QUERY_NOT_FOUND	"Query not found"
+#define ERR_INTENTION_NOT_FOUND	"Intention not found"
+#define ERR_CA_STATE_READ_ONLY	"CA Provider State is read-only"
+/* Followed by the ID. */
+#define ERR_UNKNOWN_SERVICE	"Unknown service"
+#define ERR_UNKNOWN_CHECK	"Unknown check"
+/* Parts of the errors for a node name and a node ID that are in use. */
+#define ERR_NAME_RESERVED	"is reserved by node"
+#define ERR_ID_IN_USE		"is that of node"
+/* Part of the error for a valid ticket whose node has not stopped yet. */
+#define ERR_NODE_STILL_ALIVE	"is still alive"
+
+bool err_is_query_not_found(const char *);
+/* These two match only the bare text, as Consul's HTTP API does. */
+bool err_is_intention_not_found(const char *);
+bool err_is_ca_state_read_only(const char *);
+/* The catalog has no service or check with that ID. */
+bool err_is_not_registered(const char *);
+/* Another live node has this node's name or ID. */
+bool err_is_node_conflict(const char *);
+/* The ticket will be accepted once the node that it names has failed or left. */
+bool err_is_node_still_alive(const char *);
+/*
+ * Finds REASON in "failed inserting TABLE: REASON on node NAME", which is all that
+ * a transaction reports.  Returns a pointer into the error, which must not be
+ * NULL, and stores the length in *len.
+ */
+const char *err_registration_reason(const char *, size_t *len);
+
+/* ---- requests and commands ---- */
+
+/* Followed by the quoted key. */
+#define ERR_UNKNOWN_FIELD	"json: unknown field "
+
+/* A JSON body has this unknown key.  Case is ignored, as it is in keys. */
+bool err_is_unknown_field(const char *, const char *key);
+/* This line of "discoctl watch" reports a failure. */
+bool err_is_watch_failure(const char *line);
+
+#endif

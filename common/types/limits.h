@@ -1,0 +1,31 @@
+/*
+ * How long names may be, and how many elements lists may have, in a request to
+ * the servers.  The table in limits.c is for all of them, by the names that
+ * fields have on the wire.
+ *
+ * What is stored may be longer, since earlier versions took anything: it is
+ * read and deleted as ever, and only what is written anew is held to this.
+ */
+#ifndef COMMON_TYPES_LIMITS_H
+#define COMMON_TYPES_LIMITS_H
+
+#include "common/schema/schema.h"
+
+/* The most servers that can start a new cluster together. */
+#define BOOTSTRAP_EXPECT_MAX 16
+
+/*
+ * The most services and checks that tokens with limited permissions can register
+ * on one node, with its agent or in the catalog.
+ */
+#define QUOTA_NODE_SERVICES	50000
+#define QUOTA_NODE_CHECKS	100000
+
+/* Bytes of what limits_fit() says. */
+#define LIMITS_WHY_MAX 128
+
+/* write: the request writes.  False: why names the field and its limit. */
+bool limits_fit(const struct schema *, const void *req, bool write, char *why,
+    size_t whylen);
+
+#endif

@@ -1,0 +1,17 @@
+/*
+ * Check IDs and check states that Consul's protocol fixes.
+ */
+#ifndef COMMON_TYPES_NAMES_H
+#define COMMON_TYPES_NAMES_H
+
+/* The check that the leader keeps for each member, from its gossip status. */
+#define SERF_HEALTH		"serfHealth"
+/* Critical checks that mark maintenance.  A service's ID follows the prefix. */
+#define NODE_MAINTENANCE	"_node_maintenance"
+#define SERVICE_MAINTENANCE	"_service_maintenance:"
+
+#define HEALTH_PASSING		"passing"
+#define HEALTH_WARNING		"warning"
+#define HEALTH_CRITICAL		"critical"
+
+#endif

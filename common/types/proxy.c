@@ -1,0 +1,10 @@
+/*
+ * The tables of what a proxy's lists hold.
+ */
+#include <stddef.h>
+
+#include "common/types/proxy.h"
+
+SCHEMA_DEFINE(expose_path, EXPOSE_PATH)
+SCHEMA_DEFINE(upstream_gateway, UPSTREAM_GATEWAY)
+SCHEMA_DEFINE(proxy_upstream, PROXY_UPSTREAM)

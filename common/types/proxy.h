@@ -1,0 +1,43 @@
+/*
+ * What the Upstreams of a proxy and its Expose.Paths are lists of, in the form
+ * that Consul's agents give them (common/model/proxy.h).  struct proxy_config keeps
+ * them as they came: registered by newer agents they say more.
+ */
+#ifndef COMMON_TYPES_PROXY_H
+#define COMMON_TYPES_PROXY_H
+
+#include "common/schema/schema.h"
+
+#define EXPOSE_PATH(F, T)						\
+	F(T, INT, , listener_port, "ListenerPort", S_OPT, "listener_port") \
+	F(T, STR, , path, "Path", S_OPT, NULL)				\
+	F(T, INT, , local_path_port, "LocalPathPort", S_OPT,		\
+	    "local_path_port")						\
+	F(T, STR, , protocol, "Protocol", S_OPT, NULL)			\
+	F(T, BOOL, , parsed_from_check, "ParsedFromCheck", 0,		\
+	    "parsed_from_check")
+SCHEMA_DECLARE(expose_path, EXPOSE_PATH)
+
+/* Here, unlike in a proxy itself, an empty one is left out. */
+#define UPSTREAM_GATEWAY(F, T)						\
+	F(T, STR, , mode, "Mode", S_OPT, NULL)
+SCHEMA_DECLARE(upstream_gateway, UPSTREAM_GATEWAY)
+
+#define PROXY_UPSTREAM(F, T)						\
+	F(T, STR, , destination_type, "DestinationType", S_OPT,		\
+	    "destination_type")						\
+	F(T, STR, , destination_namespace, "DestinationNamespace",	\
+	    S_OPT, "destination_namespace")				\
+	F(T, STR, , destination_name, "DestinationName", 0,		\
+	    "destination_name")						\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , local_bind_address, "LocalBindAddress", S_OPT,	\
+	    "local_bind_address")					\
+	F(T, INT, , local_bind_port, "LocalBindPort", 0,		\
+	    "local_bind_port")						\
+	F(T, ANY, , config, "Config", S_OPT, NULL)			\
+	F(T, STRUCT, upstream_gateway, mesh_gateway, "MeshGateway", 0,	\
+	    "mesh_gateway")
+SCHEMA_DECLARE(proxy_upstream, PROXY_UPSTREAM)
+
+#endif

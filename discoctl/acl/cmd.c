@@ -1,0 +1,266 @@
+/*
+ * acl bootstrap, set-agent-token, and what is the same for tokens, policies,
+ * roles, auth methods and binding rules: read, list, delete.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/util.h"
+#include "discoctl/acl/acl.h"
+#include "discoctl/acl/cmd.h"
+
+int
+cmd_acl_bootstrap(struct ctl *c, int argc, char **argv)
+{
+	struct acl_view	 view = { 0 };
+	const struct opt opts[] = { ACL_VIEW_OPTIONS(view), { 0 } };
+	struct answer	 ans;
+	char		*path;
+	int		 rc;
+
+	if (options(c, opts, argc, argv, &rc) == -1)
+		return rc;
+	if (!acl_view_good(&view))
+		return 1;
+	path = acl_path(c, "bootstrap", "", NULL);
+	rc = request(c, "PUT", path, NULL, "Failed ACL bootstrapping", &ans);
+	free(path);
+	if (rc == -1)
+		return 1;
+	acl_show(&acl_token_kind, &view, ans.json);
+	answer_free(&ans);
+	return 0;
+}
+
+/* ---- read, list, delete ---- */
+
+/* Options that say which one; *list has room for them and an end. */
+struct which {
+	const char	*id, *name;
+	bool		 self;
+};
+
+static struct opt *
+which_options(const struct acl_kind *k, struct which *w, struct opt *o)
+{
+	if (k->by_id)
+		*o++ = (struct opt){ "id", OPT_STR, &w->id, "<string>",
+		    k == &acl_token_kind ?
+		    "Accessor ID of the token, or a prefix of it." :
+		    "Select by ID or ID prefix.", NULL };
+	if (k->by_name)
+		*o++ = (struct opt){ "name", OPT_STR, &w->name, "<string>",
+		    "Select by name.", NULL };
+	return o;
+}
+
+static bool
+is_given(const struct which *w, const char *otherwise)
+{
+	if (w->self || !str_empty(w->id) || !str_empty(w->name))
+		return true;
+	fprintf(stderr, "%s\n", otherwise);
+	return false;
+}
+
+static int
+read_one(struct ctl *c, const struct acl_kind *k, const struct which *w,
+    struct answer *ans)
+{
+	char	*id = NULL, *what;
+	int	 rc;
+
+	if (w->self)
+		return acl_read(c, k, "self", NULL, "reading token", ans);
+	/* Policies are looked for by name in the list, as Consul does. */
+	if ((!str_empty(w->id) || k == &acl_policy_kind) &&
+	    (id = acl_id_given(c, k, w->id, w->name)) == NULL)
+		return -1;
+	xasprintf(&what, "Error reading %s \"%s\"", k->name,
+	    id != NULL ? id : w->name);
+	rc = acl_read(c, k, id, w->name, what, ans);
+	free(what);
+	free(id);
+	return rc;
+}
+
+int
+cmd_acl_read(struct ctl *c, int argc, char **argv)
+{
+	const struct acl_kind	*k = acl_kind_of(c);
+	struct acl_view		 view = { 0 };
+	struct which		 w = { 0 };
+	struct opt		 opts[6] = { ACL_VIEW_OPTIONS(view) }, *o;
+	struct answer		 ans;
+	int			 rc;
+
+	o = which_options(k, &w, opts + 2);
+	if (k == &acl_token_kind)
+		*o = (struct opt){ "self", OPT_FLAG, &w.self, NULL,
+		    "Show the token that this command is run with.", NULL };
+	if (options(c, opts, argc, argv, &rc) == -1)
+		return rc;
+	if (!is_given(&w, k->none) || !acl_view_good(&view) ||
+	    read_one(c, k, &w, &ans) == -1)
+		return 1;
+	acl_show(k, &view, ans.json);
+	answer_free(&ans);
+	return 0;
+}
+
+int
+cmd_acl_delete(struct ctl *c, int argc, char **argv)
+{
+	const struct acl_kind	*k = acl_kind_of(c);
+	struct which		 w = { 0 };
+	struct opt		 opts[3] = { 0 };
+	struct answer		 ans;
+	char			*id, *what, *path;
+	int			 rc;
+
+	which_options(k, &w, opts);
+	if (options(c, opts, argc, argv, &rc) == -1)
+		return rc;
+	if (!is_given(&w, k->none_delete))
+		return 1;
+	id = k->by_id ? acl_id_given(c, k, w.id, w.name) : xstrdup(w.name);
+	if (id == NULL)
+		return 1;
+	xasprintf(&what, "Error deleting %s \"%s\"", k->name, id);
+	path = acl_path(c, k->word, "", id);
+	rc = request(c, "DELETE", path, NULL, what, &ans);
+	free(path);
+	free(what);
+	if (rc == 0) {
+		printf("%c%s \"%s\" deleted successfully\n",
+		    toupper((unsigned char)k->name[0]), k->name + 1, id);
+		answer_free(&ans);
+	}
+	free(id);
+	return rc == 0 ? 0 : 1;
+}
+
+int
+cmd_acl_list(struct ctl *c, int argc, char **argv)
+{
+	const struct acl_kind	*k = acl_kind_of(c);
+	struct acl_view		 view = { 0 };
+	const char		*method = NULL;
+	struct opt		 opts[4] = { ACL_VIEW_OPTIONS(view) };
+	struct answer		 ans;
+	char			*path, *what;
+	int			 rc;
+
+	if (k == &acl_rule_kind)
+		opts[2] = (struct opt){ "method", OPT_STR, &method, "<string>",
+		    "List only the rules of this auth method.", NULL };
+	if (options(c, opts, argc, argv, &rc) == -1)
+		return rc;
+	if (!acl_view_good(&view))
+		return 1;
+	path = acl_path(c, k->all, "", NULL);
+	if (!str_empty(method))
+		add_param(&path, "authmethod", method);
+	xasprintf(&what, "Failed to retrieve the %s list", k->name);
+	rc = request(c, "GET", path, NULL, what, &ans);
+	free(what);
+	free(path);
+	if (rc == -1)
+		return 1;
+	acl_show_all(k, &view, ans.json);
+	answer_free(&ans);
+	return 0;
+}
+
+/* ---- set-agent-token ---- */
+
+/* What the API calls that token, or NULL. */
+static const char *
+agent_token_name(const char *type)
+{
+	static const struct { const char *type, *name; } types[] = {
+		{ "default", "default" }, { "agent", "agent" },
+		{ "master", "agent_master" }, { "replication", "replication" },
+	};
+	size_t	i;
+
+	for (i = 0; i < NELEM(types); i++)
+		if (strcmp(type, types[i].type) == 0)
+			return types[i].name;
+	return NULL;
+}
+
+/* The token of the arguments, or NULL: said what is wrong with them. */
+static char *
+agent_token(struct ctl *c, int n, char **args)
+{
+	char	*token;
+	size_t	 len;
+
+	if (n == 2) {
+		token = data_of(hide(c, args[1]), &len, "Error!");
+		if (token != NULL)		/* a file ends with a newline */
+			token[strcspn(token, "\r\n")] = '\0';
+		return token;
+	}
+	fprintf(stderr, "Error! ");
+	if (n == 0)
+		fprintf(stderr, "Missing TYPE and TOKEN arguments\n");
+	else if (n == 1)
+		fprintf(stderr, "%s argument\n",
+		    agent_token_name(args[0]) != NULL ? "Missing TOKEN" :
+		    "MISSING TYPE");
+	else
+		fprintf(stderr, "Too many arguments: expected 2 got %d\n", n);
+	return NULL;
+}
+
+static char *
+token_body(const char *token)
+{
+	struct jw	*w = jw_new(false);
+	char		*text;
+
+	jw_obj(w);
+	jw_key(w, "Token");
+	jw_str(w, token);
+	jw_end_obj(w);
+	text = xstrdup(jw_text(w, NULL));
+	jw_free(w);
+	return text;
+}
+
+int
+cmd_set_agent_token(struct ctl *c, int argc, char **argv)
+{
+	struct answer	 ans;
+	const char	*name;
+	char		*token, *body, *path, *what, *query;
+	int		 a, rc;
+
+	if ((a = options(c, NULL, argc, argv, &rc)) == -1)
+		return rc;
+	if ((token = agent_token(c, argc - a, argv + a)) == NULL)
+		return 1;
+	if ((name = agent_token_name(argv[a])) == NULL) {
+		fprintf(stderr, "Unknown token type\n");
+		free(token);
+		return 1;
+	}
+	query = query_of(c);
+	xasprintf(&path, "/v1/agent/token/%s%s", name, query);
+	free(query);
+	xasprintf(&what, "Failed to set ACL token \"%s\"", argv[a]);
+	body = token_body(token);
+	free(token);
+	rc = request(c, "PUT", path, body, what, &ans);
+	free(body);
+	free(path);
+	free(what);
+	if (rc == -1)
+		return 1;
+	printf("ACL token \"%s\" set successfully\n", argv[a]);
+	answer_free(&ans);
+	return 0;
+}

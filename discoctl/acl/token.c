@@ -1,0 +1,201 @@
+/*
+ * acl token create, clone, update.
+ */
+#include <stdlib.h>
+
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "discoctl/acl/acl.h"
+#include "discoctl/acl/cmd.h"
+
+struct token {
+	const char		*accessor, *secret, *description;
+	int64_t			 lasts_ns;
+	bool			 local;
+	struct acl_grants	 grants;
+};
+
+static int
+token_create(struct ctl *c, const struct token *t, const struct acl_view *view)
+{
+	struct acl_body	 b;
+	char		 lasts[40];
+	int		 rc;
+
+	acl_body_init(&b, NULL);
+	acl_body_str(&b, "AccessorID", t->accessor);
+	acl_body_str(&b, "SecretID", t->secret);
+	acl_body_str(&b, "Description", t->description);
+	acl_grants_put(&b, &t->grants, 0);
+	acl_body_key(&b, "Local");
+	jw_bool(b.jw, t->local);
+	if (t->lasts_ns > 0)
+		acl_body_str(&b, "ExpirationTTL",
+		    dur_format(t->lasts_ns, lasts, sizeof(lasts)));
+	rc = acl_body_send(c, &b, &acl_token_kind, NULL,
+	    "Failed to create new token", view);
+	acl_body_clear(&b);
+	return rc;
+}
+
+int
+cmd_token_create(struct ctl *c, int argc, char **argv)
+{
+	struct token	 t = { 0 };
+	struct acl_view	 view = { 0 };
+	const struct opt opts[] = {
+		{ "accessor", OPT_STR, &t.accessor, "<string>",
+		  "Accessor ID, a UUID. Default: a random one.", NULL },
+		{ "secret", OPT_SECRET, &t.secret, "<string>",
+		  "Secret, a UUID. Default: a random one.", NULL },
+		{ "description", OPT_STR, &t.description, "<string>",
+		  "Description of the token.", NULL },
+		{ "expires-ttl", OPT_DUR, &t.lasts_ns, "<duration>",
+		  "Lifetime of the token. By default it does not expire.",
+		  NULL },
+		{ "local", OPT_FLAG, &t.local, NULL,
+		  "Make the token valid only in this datacenter.", NULL },
+		ACL_GRANT_OPTIONS(t.grants), ACL_ROLE_OPTIONS(t.grants),
+		ACL_VIEW_OPTIONS(view), { 0 }
+	};
+	int		 rc;
+
+	if (options(c, opts, argc, argv, &rc) == -1)
+		return rc;
+	rc = 1;
+	if (acl_grants_none(&t.grants))
+		fprintf(stderr, "Cannot create a token without specifying "
+		    "-policy-name, -policy-id, -role-name, -role-id, "
+		    "-service-identity, or -node-identity at least once\n");
+	else if (acl_view_good(&view) && acl_grants_good(c, &t.grants))
+		rc = token_create(c, &t, &view);
+	acl_grants_clear(&t.grants);
+	return rc;
+}
+
+static bool
+token_named(const char *start)
+{
+	if (!str_empty(start))
+		return true;
+	fprintf(stderr, "Cannot update a token without specifying the -id "
+	    "parameter\n");
+	return false;
+}
+
+int
+cmd_token_clone(struct ctl *c, int argc, char **argv)
+{
+	const char	*start = NULL, *description = NULL;
+	struct acl_view	 view = { 0 };
+	const struct opt opts[] = {
+		{ "id", OPT_STR, &start, "<string>",
+		  "Accessor ID of the token to copy, a prefix of it, or "
+		  "\"anonymous\".", NULL },
+		{ "description", OPT_STR, &description, "<string>",
+		  "Description of the new token.", NULL },
+		ACL_VIEW_OPTIONS(view), { 0 }
+	};
+	struct acl_body	 b;
+	char		*id, *path;
+	int		 rc;
+
+	if (options(c, opts, argc, argv, &rc) == -1)
+		return rc;
+	if (!token_named(start) || !acl_view_good(&view) ||
+	    (id = acl_id_given(c, &acl_token_kind, start, NULL)) == NULL)
+		return 1;
+	xasprintf(&path, "%s/clone", id);
+	free(id);
+	acl_body_init(&b, NULL);
+	acl_body_str(&b, "Description", description);
+	rc = acl_body_send(c, &b, &acl_token_kind, path, "cloning token",
+	    &view);
+	free(path);
+	acl_body_clear(&b);
+	return rc;
+}
+
+/* ---- update ---- */
+
+struct change {
+	const char		*description;
+	struct acl_grants	 grants;
+	bool			 policies, roles, services, nodes; /* kept */
+	bool			 upgrade;
+};
+
+static int
+token_put(struct ctl *c, const struct change *t, const char *id,
+    const struct json *now, const struct acl_view *view)
+{
+	struct acl_body	 b;
+	char		*what;
+	int		 rc;
+
+	if (t->upgrade && *text_of(now, "Rules") == '\0') {
+		fprintf(stderr, "Can't use -upgrade-legacy on a non-legacy "
+		    "token\n");
+		return 1;
+	}
+	acl_body_init(&b, now);
+	if (!str_empty(t->description))
+		acl_body_str(&b, "Description", t->description);
+	if (t->upgrade)
+		acl_body_str(&b, "Rules", "");
+	acl_grants_put(&b, &t->grants,
+	    (t->policies ? ACL_KEEP_POLICIES : 0) |
+	    (t->roles ? ACL_KEEP_ROLES : 0) |
+	    (t->services ? ACL_KEEP_SERVICES : 0) |
+	    (t->nodes ? ACL_KEEP_NODES : 0));
+	xasprintf(&what, "Failed to update token %s", id);
+	rc = acl_body_send(c, &b, &acl_token_kind, id, what, view);
+	free(what);
+	acl_body_clear(&b);
+	return rc;
+}
+
+int
+cmd_token_update(struct ctl *c, int argc, char **argv)
+{
+	struct change	 t = { 0 };
+	struct acl_view	 view = { 0 };
+	const char	*start = NULL;
+	const struct opt opts[] = {
+		{ "id", OPT_STR, &start, "<string>",
+		  "Accessor ID of the token, or a prefix of it.", NULL },
+		{ "description", OPT_STR, &t.description, "<string>",
+		  "New description of the token.", NULL },
+		ACL_GRANT_OPTIONS(t.grants), ACL_ROLE_OPTIONS(t.grants),
+		{ "merge-policies", OPT_FLAG, &t.policies, NULL,
+		  "Keep the token's current policies.", NULL },
+		{ "merge-roles", OPT_FLAG, &t.roles, NULL,
+		  "Keep the token's current roles.", NULL },
+		{ "merge-service-identities", OPT_FLAG, &t.services, NULL,
+		  "Keep the token's current service identities.", NULL },
+		{ "merge-node-identities", OPT_FLAG, &t.nodes, NULL,
+		  "Keep the token's current node identities.", NULL },
+		{ "upgrade-legacy", OPT_FLAG, &t.upgrade, NULL,
+		  "Convert a legacy token and keep its secret. The policies, "
+		  "roles and identities that you give replace its rules, so "
+		  "they must allow everything that its users need.", NULL },
+		ACL_VIEW_OPTIONS(view), { 0 }
+	};
+	struct answer	 now = { 0 };
+	char		*id = NULL;
+	int		 rc;
+
+	if (options(c, opts, argc, argv, &rc) == -1)
+		return rc;
+	rc = 1;
+	if (token_named(start) && acl_view_good(&view) &&
+	    (id = acl_id_given(c, &acl_token_kind, start, NULL)) != NULL &&
+	    acl_read(c, &acl_token_kind, id, NULL,
+	    "Error when retrieving current token", &now) == 0 &&
+	    acl_grants_good(c, &t.grants))
+		rc = token_put(c, &t, id, now.json, &view);
+	answer_free(&now);
+	free(id);
+	acl_grants_clear(&t.grants);
+	return rc;
+}

@@ -1,0 +1,357 @@
+/*
+ * info, reload, maint, status: the agent itself.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
+#include "discoctl/cmd/cmd.h"
+#include "discoctl/lib/ctl.h"
+#include "discoctl/lib/permission.h"
+#include "discoctl/lib/split_cluster.h"
+
+static int
+key_cmp(const void *a, const void *b)
+{
+	const struct json *const *x = a, *const *y = b;
+
+	return strcmp((*x)->key, (*y)->key);
+}
+
+/* The members of an object by key; *n of them; the caller frees the array. */
+static const struct json **
+sorted(const struct json *obj, size_t *n)
+{
+	const struct json	*j, **list;
+	size_t			 i = 0;
+
+	for (*n = 0, j = obj->child; j != NULL; j = j->next)
+		++*n;
+	list = xreallocarray(NULL, *n + 1, sizeof(*list));
+	for (j = obj->child; j != NULL; j = j->next)
+		list[i++] = j;
+	qsort(list, *n, sizeof(*list), key_cmp);
+	return list;
+}
+
+int
+cmd_info(struct ctl *c, int argc, char **argv)
+{
+	const struct json	*stats, **section, **pair;
+	struct answer		 ans;
+	size_t			 i, k, nsections, npairs;
+	int			 rc;
+
+	if (options(c, NULL, argc, argv, &rc) == -1)
+		return rc;
+	if (request(c, "GET", "/v1/agent/self", NULL, "querying agent",
+	    &ans) == -1)
+		return 1;
+	stats = ans.json == NULL ? NULL : json_get(ans.json, "Stats");
+	if (stats == NULL || stats->type != JSON_OBJECT) {
+		fprintf(stderr, "Agent provided no stats\n");
+		answer_free(&ans);
+		return 1;
+	}
+	section = sorted(stats, &nsections);
+	for (i = 0; i < nsections; i++) {
+		printf("%s:\n", section[i]->key);
+		pair = sorted(section[i], &npairs);
+		for (k = 0; k < npairs; k++)
+			printf("\t%s = %s\n", pair[k]->key,
+			    pair[k]->str == NULL ? "" : pair[k]->str);
+		free(pair);
+	}
+	free(section);
+	answer_free(&ans);
+	return 0;
+}
+
+int
+cmd_reload(struct ctl *c, int argc, char **argv)
+{
+	struct answer	ans;
+	int		rc;
+
+	if (!options_only(c, NULL, argc, argv, &rc))
+		return rc;
+	if (request(c, "PUT", "/v1/agent/reload", NULL, "reloading",
+	    &ans) == -1)
+		return 1;
+	answer_free(&ans);
+	printf("Configuration reload triggered\n");
+	return 0;
+}
+
+int
+cmd_dns_log(struct ctl *c, int argc, char **argv)
+{
+	uint64_t	 every = 1;
+	const struct opt opts[] = {
+		{ "every", OPT_UINT, &every, "<number>",
+		  "Log only one in this many queries. Default: 1.", NULL },
+		{ NULL, 0, NULL, NULL, NULL, NULL }
+	};
+	struct answer	 ans;
+	char		 path[64];
+	int		 i, rc;
+
+	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+		return rc;
+	if (argc - i != 1 || (strcmp(argv[i], "on") != 0 &&
+	    strcmp(argv[i], "off") != 0)) {
+		fprintf(stderr, "%s dns log: specify \"on\" or \"off\"\n",
+		    c->prog);
+		return 1;
+	}
+	if (strcmp(argv[i], "off") == 0)
+		every = 0;
+	snprintf(path, sizeof(path), "/v1/disco/dns/log?every=%llu",
+	    (unsigned long long)every);
+	if (request(c, "PUT", path, NULL, "changing DNS query logging",
+	    &ans) == -1)
+		return 1;
+	answer_free(&ans);
+	if (every == 0)
+		printf("DNS query logging is off\n");
+	else if (every == 1)
+		printf("DNS query logging is on\n");
+	else
+		printf("DNS query logging is on for 1 in %llu queries\n",
+		    (unsigned long long)every);
+	return 0;
+}
+
+/* What is in maintenance: the checks that say so. */
+static int
+maint_show(struct ctl *c)
+{
+	static const char	 node[] = NODE_MAINTENANCE,
+				 service[] = SERVICE_MAINTENANCE;
+	const struct json	**checks;
+	struct answer		 ans;
+	const char		*id;
+	size_t			 i, n;
+	char			*name;
+
+	if (request(c, "GET", "/v1/agent/self", NULL, "querying Consul agent",
+	    &ans) == -1)
+		return 1;
+	name = xstrdup(text_of(ans.json == NULL ? NULL :
+	    json_get(ans.json, "Config"), "NodeName"));
+	answer_free(&ans);
+	if (request(c, "GET", "/v1/agent/checks", NULL, "getting checks",
+	    &ans) == -1) {
+		free(name);
+		return 1;
+	}
+	permission_warn_instances(c, SCOPE_AGENT, NULL);
+	n = 0;
+	checks = ans.json == NULL ? NULL : sorted(ans.json, &n);
+	for (i = 0; i < n; i++) {
+		id = text_of(checks[i], "CheckID");
+		if (strcmp(id, node) == 0)
+			printf("Node:\n  Name:   %s\n  Reason: %s\n\n", name,
+			    text_of(checks[i], "Notes"));
+		else if (strncmp(id, service, sizeof(service) - 1) == 0)
+			printf("Service:\n  ID:     %s\n  Reason: %s\n\n",
+			    text_of(checks[i], "ServiceID"),
+			    text_of(checks[i], "Notes"));
+	}
+	free(checks);
+	free(name);
+	answer_free(&ans);
+	return 0;
+}
+
+static int
+maint_set(struct ctl *c, const char *service, bool enable, const char *reason,
+    int64_t lasts)
+{
+	struct answer	 ans;
+	const char	*flag;
+	char		*path, *id, *why, *what, dur[32], end[48] = "";
+	int		 rc;
+
+	if (lasts > 0)
+		snprintf(end, sizeof(end), "&for=%s", dur_format(lasts, dur,
+		    sizeof(dur)));
+	why = escape(str_or(reason, ""));
+	flag = enable ? "true&reason=" : "false";
+	id = escape(str_or(service, ""));
+	if (service != NULL)
+		xasprintf(&path, "/v1/agent/service/maintenance/%s?enable=%s"
+		    "%s%s", id, flag, why, end);
+	else
+		xasprintf(&path, "/v1/agent/maintenance?enable=%s%s%s", flag,
+		    why, end);
+	xasprintf(&what, "%s %s maintenance", enable ? "enabling" :
+	    "disabling", service != NULL ? "service" : "node");
+	rc = request(c, "PUT", path, NULL, what, &ans);
+	if (rc == 0 && service != NULL)
+		printf("Service maintenance is now %s for \"%s\"\n",
+		    enable ? "enabled" : "disabled", service);
+	else if (rc == 0)
+		printf("Node maintenance is now %s\n",
+		    enable ? "enabled" : "disabled");
+	answer_free(&ans);
+	free(what);
+	free(path);
+	free(id);
+	free(why);
+	return rc == 0 ? 0 : 1;
+}
+
+int
+cmd_maint(struct ctl *c, int argc, char **argv)
+{
+	bool			 enable = false, disable = false;
+	const char		*reason = NULL, *service = NULL, *bad = NULL;
+	int64_t			 lasts = 0;
+	const struct opt	 opts[] = {
+		{ "disable", OPT_FLAG, &disable, NULL,
+		  "End the maintenance.", NULL },
+		{ "enable", OPT_FLAG, &enable, NULL,
+		  "Start the maintenance.", NULL },
+		{ "for", OPT_DUR, &lasts, "<duration>",
+		  "With -enable, end the maintenance automatically after this "
+		  "time.", NULL },
+		{ "reason", OPT_STR, &reason, "<string>",
+		  "With -enable, record this explanation.", NULL },
+		{ "service", OPT_STR, &service, "<string>",
+		  "Apply to the service with this ID instead of the whole "
+		  "node.", NULL },
+		{ 0 }
+	};
+	int			 rc;
+
+	if (options(c, opts, argc, argv, &rc) == -1)
+		return rc;
+	if (enable && disable)
+		bad = "Only one of -enable or -disable may be provided";
+	else if (!enable && reason != NULL)
+		bad = "Reason may only be provided with -enable";
+	else if (!enable && lasts != 0)
+		bad = "The -for option requires -enable";
+	else if (lasts < 0)
+		bad = "The -for option requires a positive duration";
+	else if (!enable && !disable && service != NULL)
+		bad = "Service requires either -enable or -disable";
+	if (bad != NULL) {
+		fprintf(stderr, "%s\n", bad);
+		return 1;
+	}
+	if (!enable && !disable)
+		return maint_show(c);
+	return maint_set(c, service, enable, reason, lasts);
+}
+
+/* "3.4 MB": figures of memory as a person reads them. */
+static const char *
+megabytes(long long bytes, char *buf, size_t len)
+{
+	snprintf(buf, len, "%.1f MB", (double)bytes / 1e6);
+	return buf;
+}
+
+/* Where answers come from at the moment; nothing where that may not be seen. */
+static void
+show_source(struct ctl *c)
+{
+	const struct json	*stats = NULL;
+	struct answer		 ans;
+	const char		*last;
+
+	if (request(c, "GET", "/v1/agent/self", NULL, NULL, &ans) == -1)
+		return;
+	if (ans.json != NULL && (stats = json_get(ans.json, "Stats")) != NULL)
+		stats = json_get(stats, "consul");
+	if (stats != NULL && json_get(stats, "follows_gossip") == NULL)
+		printf("\nQueries are answered by the servers.\n");
+	else if (stats != NULL) {
+		last = text_of(stats, "last_leader");
+		printf("\nDegraded mode: no leader is reachable%s%s%s.\n"
+		    "Queries are answered from the last known state%s.\n",
+		    *last == '\0' ? "" : " (last seen ", last,
+		    *last == '\0' ? "" : ")",
+		    strcmp(text_of(stats, "follows_gossip"), "true") == 0 ?
+		    ", updated with gossiped health state" : "");
+	}
+	answer_free(&ans);
+}
+
+/* Returns a figure such as "1.5 ms", or "-" for none. */
+static const char *
+milliseconds(long long ns, char *buf, size_t len)
+{
+	if (ns == 0)
+		return "-";
+	snprintf(buf, len, "%.1f ms", (double)ns / NS_PER_MS);
+	return buf;
+}
+
+/* Prints a paragraph about a daemon's faults, if it has any. */
+static void
+show_faults(const struct json *d)
+{
+	const char	*name = text_of(d, "Name");
+	long long	 stall_s = number_of(d, "DiskStall") / NS_PER_S;
+	long long	 dropped = number_of(d, "LogDropped");
+	long long	 hangs = number_of(d, "WatchdogRestarts");
+
+	if (stall_s > 0 || dropped > 0 || hangs > 0)
+		printf("\n");
+	if (stall_s > 0)
+		printf("A disk has stalled: %s has been waiting for it for "
+		    "%lld s.\n", name, stall_s);
+	if (dropped > 0)
+		printf("A slow or failing log output has dropped %lld line%s "
+		    "of %s.\n", dropped, dropped == 1 ? "" : "s", name);
+	if (hangs > 0)
+		printf("The watchdog has restarted %s %lld time%s because it "
+		    "hung.\n", name, hangs, hangs == 1 ? "" : "s");
+}
+
+int
+cmd_status(struct ctl *c, int argc, char **argv)
+{
+	const struct json	*d, *list;
+	struct answer		 ans;
+	struct table		*t;
+	char			 up[32], pss[32], anon[32], lag[32], sync[32];
+	int			 rc;
+
+	if (!options_only(c, NULL, argc, argv, &rc))
+		return rc;
+	if (request(c, "GET", "/v1/disco/status", NULL, "getting status",
+	    &ans) == -1)
+		return 1;
+	t = table_new(TABLE_GAP);
+	table_row(t, "Daemon\tPID\tUser\tState\tRestarts\tUptime\tPSS\t"
+	    "Anonymous\tLag\tSync\tSandbox");
+	list = ans.json == NULL ? NULL : json_get(ans.json, "Daemons");
+	for (d = list == NULL ? NULL : list->child; d != NULL; d = d->next)
+		table_row(t, "%s\t%lld\t%s\t%s\t%lld\t%s\t%s\t%s\t%s\t%s\t%s",
+		    text_of(d, "Name"), number_of(d, "Pid"),
+		    text_of(d, "User"), text_of(d, "State"),
+		    number_of(d, "Restarts"),
+		    dur_format(number_of(d, "Uptime") / NS_PER_S * NS_PER_S,
+		    up, sizeof(up)),
+		    megabytes(number_of(d, "Memory"), pss, sizeof(pss)),
+		    megabytes(number_of(d, "Anonymous"), anon, sizeof(anon)),
+		    milliseconds(number_of(d, "LoopLag"), lag, sizeof(lag)),
+		    milliseconds(number_of(d, "SyncLatency"), sync,
+		    sizeof(sync)), text_of(d, "Sandbox"));
+	table_show(t, c, NULL);
+	table_free(t);
+	if (list != NULL && !json_wanted(c))
+		for (d = list->child; d != NULL; d = d->next)
+			show_faults(d);
+	answer_free(&ans);
+	if (!json_wanted(c))
+		show_source(c);
+	split_cluster_warn(c);
+	return 0;
+}

@@ -1,0 +1,410 @@
+/*
+ * secure: an open cluster becomes a secure one, step by step (common/pki/secure_phase.h).
+ * The servers' log has the cluster's step, and members say in their tags how far
+ * they are.  Only hosts of neighbouring steps understand each other, so the next
+ * step is not requested before every member is near enough.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "common/pki/secure_phase.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/types/names.h"
+#include "discoctl/cmd/cmd.h"
+#include "discoctl/lib/ctl.h"
+#include "discoctl/lib/split_cluster.h"
+#include "discoctl/cmd/lock_proto.h"
+#include "discoctl/lib/permission.h"
+
+#define WAIT_NS	(120 * NS_PER_S)
+#define POLL_MS	200
+
+enum { ALIVE = 1, LEFT = 3 };		/* as in /v1/agent/members */
+
+static const struct { const char *name, *text; } steps[] = {
+#define STEP(id, name, text) { name, text },
+	STEPS(STEP)
+#undef STEP
+};
+
+/* What a member says of itself. */
+struct place {
+	uint64_t	 order;
+	unsigned	 step;
+	const char	*cluster;	/* "", or the beginning of its id, and more */
+	const char	*key;		/* of its files, against the step; or NULL */
+	bool		 alive, disco, server;
+};
+
+struct secure {
+	struct ctl	*ctl;
+	struct strs	 except;	/* nodes that nobody waits for */
+	int64_t		 wait_ns;
+	struct answer	 members;	/* as last seen */
+	struct strs	 lost;		/* nodes that have failed, by the catalog:
+					   a gossipd that is started anew does not
+					   know them */
+	struct place	 first;		/* the cluster's own */
+	bool		 known;		/* the phase could be read */
+	uint64_t	 reached;	/* the latest order of any member */
+};
+
+/* ---- the members ---- */
+
+static void
+read_place(const struct json *m, struct place *p)
+{
+	const struct json	*tags = json_get(m, "Tags");
+	const char		*tag = text_of(tags, TAG_SECURE);
+
+	p->order = strtoull(tag, NULL, 10);
+	p->step = order_step(p->order) % STEPS_MAX;
+	tag += strcspn(tag, ".");
+	p->cluster = tag + (*tag == '.');
+	p->key = strchr(p->cluster, '.');
+	if (p->key != NULL)
+		p->key++;
+	p->alive = number_of(m, "Status") == ALIVE;
+	p->disco = strstr(text_of(tags, "build"), ":disco") != NULL;
+	p->server = strcmp(text_of(tags, "role"), "consul") == 0;
+}
+
+/* Those that have not left, one after the other. */
+static const struct json *
+next_member(const struct secure *s, const struct json *m, struct place *p)
+{
+	m = m != NULL ? m->next : s->members.json == NULL ? NULL :
+	    s->members.json->child;
+	while (m != NULL && number_of(m, "Status") == LEFT)
+		m = m->next;
+	if (m != NULL)
+		read_place(m, p);
+	return m;
+}
+
+static int
+look_for_lost(struct secure *s, const char *what)
+{
+	const struct json	*c;
+	struct answer		 ans;
+
+	strs_clear(&s->lost);
+	if (request(s->ctl, "GET", "/v1/health/state/critical", NULL, what,
+	    &ans) == -1)
+		return -1;
+	for (c = ans.json == NULL ? NULL : ans.json->child; c != NULL;
+	    c = c->next)
+		if (strcmp(text_of(c, "CheckID"), SERF_HEALTH) == 0)
+			strs_add(&s->lost, text_of(c, "Node"));
+	answer_free(&ans);
+	return 0;
+}
+
+/* Returns false if the servers cannot report it, as those of 0.4 cannot. */
+static bool
+read_order(struct secure *s, uint64_t *order)
+{
+	const struct json	*n;
+	struct answer		 ans;
+	bool			 known;
+
+	if (request(s->ctl, "GET", "/v1/disco/secure", NULL, NULL, &ans) == -1)
+		return false;
+	n = ans.json == NULL ? NULL : json_get(ans.json, "Order");
+	if ((known = n != NULL && n->type == JSON_NUMBER))
+		*order = strtoull(n->str, NULL, 10);
+	answer_free(&ans);
+	return known;
+}
+
+/* what NULL: the agent may be busy with a step. */
+static int
+look(struct secure *s, const char *what)
+{
+	const struct json	*m = NULL;
+	struct place		 p;
+	uint64_t		 order = UINT64_MAX;
+	bool			 known;
+
+	answer_free(&s->members);
+	memset(&s->members, 0, sizeof(s->members));
+	memset(&s->first, 0, sizeof(s->first));
+	if (look_for_lost(s, what) == -1 || request(s->ctl, "GET",
+	    "/v1/agent/members", NULL, what, &s->members) == -1)
+		return -1;
+	known = read_order(s, &order);
+	s->first.cluster = "";
+	while ((m = next_member(s, m, &p)) != NULL)
+		if (p.order > s->first.order && p.order <= order)
+			s->first = p;
+	s->reached = s->first.order;
+	s->known = known || next_member(s, NULL, &p) != NULL;
+	if (known) {
+		s->first.order = order;
+		s->first.step = order_step(order) % STEPS_MAX;
+	}
+	return 0;
+}
+
+static bool
+has_name(const struct strs *list, const char *name)
+{
+	size_t	i;
+
+	for (i = 0; i < list->n; i++)
+		if (strcmp(list->item[i], name) == 0)
+			return true;
+	return false;
+}
+
+static bool
+is_excepted(const struct secure *s, const struct json *m)
+{
+	return has_name(&s->except, text_of(m, "Name"));
+}
+
+/* Has it keys that the others do not know? */
+static bool
+is_stranger(const struct secure *s, const struct place *p)
+{
+	return p->order != 0 && strncmp(p->cluster, s->first.cluster,
+	    TAG_CLUSTER_LEN) != 0;
+}
+
+static const char	 failed[] = "the node has failed";
+
+/* Why it is not where the first is; "": it is. */
+static const char *
+behind(const struct secure *s, const struct place *p)
+{
+	if (s->first.order == 0)
+		return "";
+	if (!p->disco)
+		return "it runs Consul, which cannot change phases";
+	if (is_stranger(s, p))
+		return "it has another cluster's keys";
+	if (p->key != NULL)
+		return "its configuration has a conflicting value for";
+	if (!p->alive)
+		return failed;
+	return p->order < s->first.order ?
+	    "it has not reached the current phase; see its discod.log" : "";
+}
+
+static bool
+is_member(const struct secure *s, const char *name)
+{
+	const struct json	*m = NULL;
+	struct place		 p;
+
+	while ((m = next_member(s, m, &p)) != NULL)
+		if (strcmp(text_of(m, "Name"), name) == 0)
+			return true;
+	return false;
+}
+
+/* ---- showing ---- */
+
+static void
+show(const struct secure *s)
+{
+	struct table		*t = table_new(TABLE_GAP);
+	const struct json	*m = NULL;
+	unsigned		 step = s->first.step;
+	struct place		 p;
+	size_t			 i;
+
+	/* Scripts depend on the JSON keys. */
+	table_row(t, json_wanted(s->ctl) ? "Node\tAs\tStep\tBehind" :
+	    "Node\tType\tPhase\tProblem");
+	while ((m = next_member(s, m, &p)) != NULL)
+		table_row(t, "%s\t%s\t%s\t%s%s%s", text_of(m, "Name"),
+		    p.server ? "server" : "client", steps[p.step].name,
+		    behind(s, &p), p.key != NULL ? " " : "",
+		    str_or(p.key, ""));
+	for (i = 0; i < s->lost.n; i++)
+		if (!is_member(s, s->lost.item[i]))
+			table_row(t, "%s\t\t\t%s", s->lost.item[i], failed);
+	table_show(t, s->ctl, NULL);
+	table_free(t);
+	permission_warn(s->ctl, SCOPE_AGENT, "node", "");
+	if (!s->known)
+		fprintf(stderr, "The security phase is unknown: the servers "
+		    "did not report it, and no member is visible\n");
+	if (json_wanted(s->ctl) || !s->known)
+		return;
+	printf("\nThe cluster is in phase %u of %u (%s): %s.\n", step,
+	    STEPS_MAX - 1, steps[step].name, steps[step].text);
+	if (step < STEP_CLOSED)
+		printf("Next, run \"discoctl secure -to=%s\": %s.\n",
+		    steps[step + 1].name, steps[step + 1].text);
+}
+
+/* ---- going on ---- */
+
+static void
+say_out(const char *name, unsigned to, const char *why, const char *key)
+{
+	fprintf(stderr, "Phase \"%s\" would lock out %s: %s%s%s\n",
+	    steps[to].name, name, why, key != NULL ? " " : "", str_or(key, ""));
+}
+
+/* Would it and those that take the step understand each other? */
+static bool
+is_near(const struct secure *s, const struct place *p, unsigned to)
+{
+	return p->step + 1 >= to && to + 1 >= p->step && !is_stranger(s, p) &&
+	    (p->key == NULL || to == STEP_KEYS);
+}
+
+/* Else says who would be shut out.  Who is away may miss more than one step. */
+static bool
+all_near(const struct secure *s, unsigned to)
+{
+	const struct json	*m = NULL;
+	struct place		 p;
+	const char		*why;
+	size_t			 i;
+	bool			 near = true;
+
+	while ((m = next_member(s, m, &p)) != NULL)
+		if (!is_near(s, &p, to) && !is_excepted(s, m)) {
+			why = behind(s, &p);
+			say_out(text_of(m, "Name"), to, *why != '\0' ? why :
+			    "it is more than one phase away", p.key);
+			near = false;
+		}
+	for (i = 0; to > STEP_KEYS && to > s->first.step && i < s->lost.n; i++)
+		if (!has_name(&s->except, s->lost.item[i])) {
+			say_out(s->lost.item[i], to, failed, NULL);
+			near = false;
+		}
+	return near;
+}
+
+/* The servers of all datacenters gossip with each other. */
+static bool
+is_alone(struct secure *s)
+{
+	struct answer	 ans;
+	bool		 alone;
+
+	if (request(s->ctl, "GET", "/v1/catalog/datacenters", NULL,
+	    "listing datacenters", &ans) == -1)
+		return false;
+	alone = ans.json == NULL || ans.json->child == NULL ||
+	    ans.json->child->next == NULL;
+	answer_free(&ans);
+	if (!alone)
+		fprintf(stderr, "This cluster spans several datacenters, which "
+		    "must be encrypted together; see "
+		    "docs/guides/encryption.md\n");
+	return alone;
+}
+
+/* Has everybody followed who can? */
+static bool
+all_there(const struct secure *s, uint64_t order)
+{
+	const struct json	*m = NULL;
+	struct place		 p;
+
+	while ((m = next_member(s, m, &p)) != NULL)
+		if (p.alive && p.disco && p.order < order && !is_excepted(s, m))
+			return false;
+	return s->reached >= order;
+}
+
+static int
+await(struct secure *s, uint64_t order)
+{
+	struct timespec	pause = { 0, POLL_MS * NS_PER_MS };
+	uint64_t	end = lock_now_ms() + (uint64_t)(s->wait_ns /
+			    NS_PER_MS);
+
+	while (look(s, NULL) == -1 || !all_there(s, order)) {
+		if (lock_now_ms() > end) {
+			fprintf(stderr, "Timed out waiting for all nodes to "
+			    "reach the new phase; run the command again, or "
+			    "increase -wait\n");
+			return -1;
+		}
+		nanosleep(&pause, NULL);
+	}
+	return 0;
+}
+
+static int
+take_step(struct secure *s, unsigned to)
+{
+	uint64_t	 order = order_next(s->first.order, to);
+	struct answer	 ans;
+	char		*path;
+	int		 rc;
+
+	if (!all_near(s, to) || (s->first.order == 0 && !is_alone(s)))
+		return -1;
+	xasprintf(&path, "/v1/disco/secure?order=%llu",
+	    (unsigned long long)order);
+	rc = request(s->ctl, "PUT", path, NULL, "changing the security phase",
+	    &ans);
+	free(path);
+	if (rc == -1)
+		return -1;
+	answer_free(&ans);
+	return await(s, order);
+}
+
+static int
+go(struct secure *s, const char *to)
+{
+	unsigned	i = STEP_KEYS;
+	int		rc = 0;
+
+	while (i < STEPS_MAX && strcmp(steps[i].name, to) != 0)
+		i++;
+	if (i == STEPS_MAX) {
+		fprintf(stderr, "The -to option must be keys, encrypt, demand, "
+		    "tokens or closed\n");
+		return 1;
+	}
+	while (rc == 0 && s->first.step != i)
+		rc = take_step(s, s->first.step < i ? s->first.step + 1 :
+		    s->first.step - 1);
+	return rc == 0 ? 0 : 1;
+}
+
+int
+cmd_secure(struct ctl *c, int argc, char **argv)
+{
+	struct secure		 s = { .ctl = c, .wait_ns = WAIT_NS };
+	const char		*to = NULL;
+	const struct opt	 opts[] = {
+		{ "except", OPT_LIST, &s.except, "<node>",
+		  "Continue without this node, even if that locks it out.",
+		  NULL },
+		{ "to", OPT_STR, &to, "<step>",
+		  "Move the cluster forward or back to this phase: keys, "
+		  "encrypt, demand, tokens or closed.", NULL },
+		{ "wait", OPT_DUR, &s.wait_ns, "<duration>",
+		  "How long to wait for all nodes to reach each phase. "
+		  "Default: 2m.", NULL },
+		{ 0 }
+	};
+	int			 rc = 0;
+
+	if (!options_only(c, opts, argc, argv, &rc))
+		return rc;
+	if (look(&s, "retrieving members") == -1)
+		return 1;
+	if (to != NULL)
+		rc = s.known ? go(&s, to) : 1;
+	show(&s);
+	split_cluster_warn(c);
+	answer_free(&s.members);
+	strs_clear(&s.except);
+	strs_clear(&s.lost);
+	return rc;
+}

@@ -1,0 +1,361 @@
+/*
+ * services register | deregister: definitions from files, or from options.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/model/definition_file.h"
+#include "common/codec/hcl.h"
+#include "common/base/charset.h"
+#include "common/base/util.h"
+#include "discoctl/cmd/cmd.h"
+#include "discoctl/lib/ctl.h"
+
+#define FILE_MAX (4u << 20)
+
+static void
+on_wrong(const struct json *at, const char *why, void *arg)
+{
+	fprintf(stderr, "Error: failed to parse %s: line %u, column %u: %s\n",
+	    (const char *)arg, at->line, at->col, why);
+}
+
+/* A definition into the list.  -1: said why not. */
+static int
+read_service(struct json *j, const char *name, const char *path,
+    struct service_def_vec *out)
+{
+	struct service_def	def, *slot;
+
+	if (!service_def_read(j, name, &def, on_wrong,
+	    (void *)(uintptr_t)path))
+		return -1;
+	slot = VEC_ADD(out);
+	*slot = def;
+	return 0;
+}
+
+/* "service" or "services", as a configuration file has them. */
+static int
+read_member(struct json *j, const char *path, struct service_def_vec *out)
+{
+	struct json	*s;
+	char		*name;
+	size_t		 i = 0;
+	int		 rc = 0;
+
+	if (j->type == JSON_NULL)
+		return 0;
+	if (strcasecmp(j->key, "service") == 0) {
+		json_only(j);
+		return read_service(j, j->key, path, out);
+	}
+	if (strcasecmp(j->key, "services") != 0)
+		return 0;
+	if (j->type != JSON_ARRAY) {
+		on_wrong(j,
+		    "services: expected a list of objects, such as [{...}]",
+		    (void *)(uintptr_t)path);
+		return -1;
+	}
+	for (s = j->child; s != NULL; s = s->next) {
+		xasprintf(&name, "%s[%zu]", j->key, i++);
+		if (read_service(s, name, path, out) == -1)
+			rc = -1;
+		free(name);
+	}
+	return rc;
+}
+
+/* The tree of a file, or NULL with the reason said. */
+static struct json *
+parse_file(const char *path)
+{
+	struct json	*root;
+	char		*text, err[512];
+	size_t		 len, n = strlen(path);
+	unsigned	 odd;
+
+	if ((text = text_read(path, FILE_MAX, &len, &odd)) == NULL) {
+		fprintf(stderr, "Error: config: Open failed on %s. open %s: "
+		    "%s\n", path, path, errno == ENOENT ?
+		    "no such file or directory" : strerror(errno));
+		return NULL;
+	}
+	if (odd > 0) {
+		fprintf(stderr, "Error: failed to parse %s: line %u: " TEXT_ODD
+		    "\n", path, odd);
+		free(text);
+		return NULL;
+	}
+	if (n > 4 && strcmp(path + n - 4, ".hcl") == 0)
+		root = hcl_parse(text, len, err, sizeof(err));
+	else
+		root = json_parse(text, len, err, sizeof(err));
+	free(text);
+	if (root == NULL)
+		fprintf(stderr, "Error: failed to parse %s: %s\n", path, err);
+	else
+		hcl_as_lists(root, hcl_config_lists);
+	return root;
+}
+
+/* The definitions of a file.  -1: said why not. */
+static int
+read_file(const char *path, struct service_def_vec *out)
+{
+	struct json	*root = parse_file(path), *j;
+	int		 rc = 0;
+
+	if (root == NULL)
+		return -1;
+	if (root->type != JSON_OBJECT) {
+		on_wrong(root,
+		    "expected an object such as {\"service\": {...}}",
+		    (void *)(uintptr_t)path);
+		rc = -1;
+	}
+	for (j = rc == 0 ? root->child : NULL; j != NULL; j = j->next)
+		if (read_member(j, path, out) == -1)
+			rc = -1;
+	json_free(root);
+	return rc;
+}
+
+static void
+defs_clear(struct service_def_vec *defs)
+{
+	size_t	i;
+
+	for (i = 0; i < defs->n; i++)
+		schema_clear(&service_def_schema, &defs->item[i]);
+	free(defs->item);
+	memset(defs, 0, sizeof(*defs));
+}
+
+static int
+put_service(struct ctl *c, const struct service_def *def)
+{
+	struct answer	 ans;
+	struct jw	*jw = jw_new(false);
+	char		*ns = namespace_of(c), *path, *what;
+	int		 rc;
+
+	schema_json_encode(&service_def_schema, def, jw);
+	xasprintf(&path, "/v1/agent/service/register%s", ns);
+	xasprintf(&what, "registering service \"%s\"", str_or(def->name, ""));
+	rc = request(c, "PUT", path, jw_text(jw, NULL), what, &ans);
+	free(what);
+	free(path);
+	free(ns);
+	jw_free(jw);
+	if (rc == 0)
+		printf("Registered service: %s\n", def->name);
+	answer_free(&ans);
+	return rc;
+}
+
+/* "lan=10.0.0.1:80" and so on; of several of a name the last is meant. */
+static int
+put_addresses(struct service_def *def, const struct strs *tagged)
+{
+	struct service_address_pair	*a;
+	const char			*value, *colon;
+	char				*key, *host, *end;
+	size_t				 i, k;
+	long				 port;
+
+	for (i = 0; i < tagged->n; i++) {
+		value = strchr(tagged->item[i], '=') + 1;
+		colon = strrchr(value, ':');
+		port = colon == NULL ? 0 : strtol(colon + 1, &end, 10);
+		if (colon == NULL || colon[1] == '\0' || *end != '\0') {
+			fprintf(stderr, "Invalid Tagged Address: address %s: "
+			    "missing port in address\n", value);
+			return -1;
+		}
+		key = xstrndup(tagged->item[i],
+		    strcspn(tagged->item[i], "="));
+		for (k = 0; k < def->tagged_addresses.n; k++)
+			if (strcmp(def->tagged_addresses.item[k].key,
+			    key) == 0)
+				break;
+		if (k < def->tagged_addresses.n) {
+			a = &def->tagged_addresses.item[k];
+			free(key);
+		} else {
+			a = VEC_ADD(&def->tagged_addresses);
+			a->key = key;
+		}
+		if (*value == '[' && colon > value + 1 && colon[-1] == ']')
+			host = xstrndup(value + 1, colon - value - 2);
+		else
+			host = xstrndup(value, colon - value);
+		str_set(&a->val.address, host);
+		free(host);
+		a->val.port = port;
+	}
+	def->tagged_addresses.set = def->tagged_addresses.n > 0;
+	return 0;
+}
+
+/* One definition made of options. */
+static int
+def_of_options(struct service_def *def, const char *port,
+    const struct strs *tags, const struct strs *meta)
+{
+	size_t	 i;
+	char	*key, *end;
+
+	if (port != NULL) {
+		def->port = strtol(port, &end, 0);
+		if (*port == '\0' || *end != '\0') {
+			fprintf(stderr, "invalid value \"%s\" for flag -port: "
+			    "parse error\n", port);
+			return -1;
+		}
+	}
+	strs_copy(&def->tags, tags);
+	for (i = 0; i < meta->n; i++) {
+		key = xstrndup(meta->item[i], strcspn(meta->item[i], "="));
+		strmap_put(&def->meta, key, strchr(meta->item[i], '=') + 1);
+		free(key);
+	}
+	return 0;
+}
+
+int
+cmd_services_register(struct ctl *c, int argc, char **argv)
+{
+	const char		*id = NULL, *name = NULL, *address = NULL,
+				*port = NULL, *kind = NULL;
+	struct strs		 tags = { 0 }, meta = { 0 }, tagged = { 0 };
+	const struct opt	 opts[] = {
+		{ "address", OPT_STR, &address, "<string>",
+		  "Address of the service. Default: the node's address.",
+		  NULL },
+		{ "id", OPT_STR, &id, "<string>",
+		  "ID of this instance, unique on its node. Default: the "
+		  "service name.", NULL },
+		{ "kind", OPT_STR, &kind, "<string>",
+		  "Kind of service. Leave it empty for an ordinary service.",
+		  NULL },
+		{ "meta", OPT_PAIRS, &meta, "<key=value>",
+		  "Attach this metadata to the instance.", NULL },
+		{ "name", OPT_STR, &name, "<string>",
+		  "Name that clients look up.", NULL },
+		{ "port", OPT_STR, &port, "<int>",
+		  "Port that the service listens on.", NULL },
+		{ "tag", OPT_LIST, &tags, "<value>",
+		  "Attach this tag to the instance.", NULL },
+		{ "tagged-address", OPT_PAIRS, &tagged, "<key=value>",
+		  "Add a named address, such as wan=192.0.2.7:80.", NULL },
+		{ 0 }
+	};
+	struct service_def_vec	 defs = { 0 };
+	struct service_def	*def;
+	size_t			 k;
+	int			 i, rc;
+
+	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+		return rc;
+	if (str_empty(name))
+		name = NULL;
+	if (i < argc && name != NULL) {
+		fprintf(stderr, "Service registration requires arguments or "
+		    "-id, not both.\n");
+		return 1;
+	}
+	if (i == argc && name == NULL) {
+		fprintf(stderr, "Service registration requires at least one "
+		    "argument or flags.\n");
+		return 1;
+	}
+	rc = 0;
+	if (name != NULL) {
+		def = VEC_ADD(&defs);
+		str_set(&def->name, name);
+		str_set(&def->id, id);
+		str_set(&def->kind, kind);
+		str_set(&def->address, address);
+		rc = def_of_options(def, port, &tags, &meta);
+		if (rc == 0)
+			rc = put_addresses(def, &tagged);
+	}
+	strs_clear(&tagged);
+	strs_clear(&tags);
+	strs_clear(&meta);
+	for (; rc == 0 && i < argc; i++)
+		rc = read_file(argv[i], &defs);
+	for (k = 0; rc == 0 && k < defs.n; k++)
+		rc = put_service(c, &defs.item[k]);
+	defs_clear(&defs);
+	return rc == 0 ? 0 : 1;
+}
+
+/* name is its definition's, if it comes from one. */
+static int
+drop_service(struct ctl *c, const char *id, const char *name)
+{
+	struct answer	 ans;
+	char		*e, *ns, *path, *what;
+	int		 rc;
+
+	if (*id == '\0')
+		return 0;	/* a definition without a name: nothing */
+	e = escape(id);
+	ns = namespace_of(c);
+	xasprintf(&path, "/v1/agent/service/deregister/%s%s", e, ns);
+	xasprintf(&what, "registering service \"%s\"", name);	/* so there */
+	rc = request(c, "PUT", path, NULL, what, &ans);
+	if (rc == 0)
+		printf("Deregistered service: %s\n", id);
+	answer_free(&ans);
+	free(what);
+	free(path);
+	free(ns);
+	free(e);
+	return rc;
+}
+
+int
+cmd_services_deregister(struct ctl *c, int argc, char **argv)
+{
+	const char		*id = NULL;
+	const struct opt	 opts[] = {
+		{ "id", OPT_STR, &id, "<string>",
+		  "ID of the instance to remove.", NULL },
+		{ 0 }
+	};
+	struct service_def_vec	 defs = { 0 };
+	size_t			 k;
+	int			 i, rc;
+
+	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+		return rc;
+	if (str_empty(id))
+		id = NULL;
+	if (i == argc && id == NULL) {
+		fprintf(stderr, "Service deregistration requires at least one "
+		    "argument or -id.\n");
+		return 1;
+	}
+	if (i < argc && id != NULL) {
+		fprintf(stderr, "Service deregistration requires arguments or "
+		    "-id, not both.\n");
+		return 1;
+	}
+	if (id != NULL)
+		return drop_service(c, id, "") == 0 ? 0 : 1;
+	rc = 0;
+	for (; rc == 0 && i < argc; i++)
+		rc = read_file(argv[i], &defs);
+	for (k = 0; rc == 0 && k < defs.n; k++)
+		rc = drop_service(c, str_empty(defs.item[k].id) ?
+		    str_or(defs.item[k].name, "") : defs.item[k].id,
+		    str_or(defs.item[k].name, ""));
+	defs_clear(&defs);
+	return rc == 0 ? 0 : 1;
+}

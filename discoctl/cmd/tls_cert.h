@@ -1,0 +1,42 @@
+/*
+ * Certificates of agents, and the CA that signs them, made in memory.
+ */
+#ifndef DISCOCTL_CMD_TLS_CERT_H
+#define DISCOCTL_CMD_TLS_CERT_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "common/schema/schema.h"
+
+/* PEM of a certificate and its key; the caller frees by cert_pem_clear(). */
+struct cert_pem {
+	char	*cert, *key;
+	size_t	 cert_len, key_len;
+};
+
+/* What a certificate is to say. */
+struct cert_wish {
+	const char	*name;		/* its common name; one of dns, too */
+	long		 days;
+	struct strs	 dns, ips;
+	bool		 server, client;	/* use, if any is to be named */
+	bool		 client_first;
+};
+
+/*
+ * A CA for so many days.  constraints: the only domains that it may sign
+ * certificates for; none of them, any.  NULL, or what went wrong, which the
+ * caller frees.
+ */
+char *cert_make_ca(long days, const struct strs *constraints,
+    struct cert_pem *);
+/*
+ * A certificate signed by a CA, PEM of both given.  It is verified as a peer
+ * would.  NULL, or what went wrong.
+ */
+char *cert_make(const struct cert_wish *, const char *ca, size_t ca_len,
+    const char *key, size_t key_len, struct cert_pem *);
+void cert_pem_clear(struct cert_pem *);
+
+#endif

@@ -1,0 +1,153 @@
+/*
+ * The lists of commands, and the "help" command.  The help of a single command
+ * is printed by usage() in lib/usage.c.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/util.h"
+#include "discoctl/commands.h"
+#include "discoctl/help.h"
+
+#define NAME_WIDTH	24	/* minimum, in columns */
+
+static const char *const task_titles[] = {
+	[TASK_DIAGNOSE] = "Monitor and diagnose",
+	[TASK_SECURE] = "Secure a cluster",
+	[TASK_MIGRATE] = "Migrate",
+	[TASK_SERVICES] = "Register and find services",
+	[TASK_KEYS] = "Use keys, locks and events",
+	[TASK_AGENT] = "Run an agent and manage membership",
+	[TASK_SERVERS] = "Back up and manage the servers",
+	[TASK_ACCESS] = "Control access",
+	[TASK_OTHER] = "Other commands",
+};
+
+/* Is there a command of several words that starts with these? */
+static bool
+is_group(const char *words)
+{
+	size_t	i, n = strlen(words);
+
+	for (i = 0; i < ncommands; i++)
+		if (strncmp(commands[i].name, words, n) == 0 &&
+		    commands[i].name[n] == ' ')
+			return true;
+	return false;
+}
+
+/* Is it one of many that a row without a function stands for? */
+static bool
+stands_below(const struct command *cmd)
+{
+	size_t	i, n;
+
+	for (i = 0; i < ncommands; i++) {
+		n = strlen(commands[i].name);
+		if (commands[i].run == NULL &&
+		    strncmp(commands[i].name, cmd->name, n) == 0 &&
+		    cmd->name[n] == ' ')
+			return true;
+	}
+	return false;
+}
+
+/* "operator raft", say, alone or with what is no command of it; or NULL. */
+static char *
+group_of(int argc, char **argv)
+{
+	char	*group = NULL, *longer;
+	int	 i;
+
+	for (i = 0; i < argc; i++) {
+		xasprintf(&longer, "%s%s%s", group == NULL ? "" : group,
+		    group == NULL ? "" : " ", argv[i]);
+		if (!is_group(longer)) {
+			free(longer);
+			break;
+		}
+		free(group);
+		group = longer;
+	}
+	return group;
+}
+
+/* Returns the width of the name column under one heading. */
+static int
+name_width(enum command_task task)
+{
+	size_t	i, width = NAME_WIDTH;
+
+	for (i = 0; i < ncommands; i++)
+		if (commands[i].task == task && !stands_below(&commands[i]) &&
+		    strlen(commands[i].name) > width)
+			width = strlen(commands[i].name);
+	return (int)width;
+}
+
+void
+help_list(const char *prog, FILE *out)
+{
+	const struct command	*cmd;
+
+	fprintf(out, "Usage: %s [--version] [--help] <command> [<args>]\n",
+	    prog);
+	for (cmd = commands; cmd < commands + ncommands; cmd++) {
+		if (cmd == commands || cmd->task != cmd[-1].task)
+			fprintf(out, "\n%s:\n", task_titles[cmd->task]);
+		if (!stands_below(cmd))
+			fprintf(out, "    %-*s  %s\n", name_width(cmd->task),
+			    cmd->name, cmd->summary);
+	}
+	fprintf(out, "\nRun \"%s help COMMAND\" for a command's options and "
+	    "examples.\n", prog);
+}
+
+static void
+list_group(const char *prog, const char *group, FILE *out)
+{
+	const struct command	*cmd;
+	size_t			 n = strlen(group);
+
+	fprintf(out, "Usage: %s %s <subcommand> [options] [args]\n\n"
+	    "Subcommands:\n", prog, group);
+	for (cmd = commands; cmd < commands + ncommands; cmd++)
+		if (strncmp(cmd->name, group, n) == 0 && cmd->name[n] == ' ')
+			fprintf(out, "    %-*s  %s\n", NAME_WIDTH,
+			    cmd->name + n + 1, cmd->summary);
+	fprintf(out, "\nRun \"%s help %s SUBCOMMAND\" for options and "
+	    "examples.\n", prog, group);
+}
+
+int
+help_partial(const char *prog, int argc, char **argv, bool asked)
+{
+	char	*group = group_of(argc, argv);
+
+	if (group != NULL) {
+		list_group(prog, group, asked ? stdout : stderr);
+		free(group);
+		return asked ? 0 : 1;
+	}
+	help_list(prog, stderr);
+	if (strcmp(prog, "consul") != 0)	/* which says no more */
+		fprintf(stderr, "%s: unknown command: %s\n", prog, argv[0]);
+	return STATUS_NO_COMMAND;
+}
+
+int
+help_command(struct ctl *c, int argc, char **argv)
+{
+	char	 option[] = "-h", *args[] = { option, NULL };
+	int	 words;
+
+	if ((c->cmd = command_find(argc, argv, &words)) == NULL)
+		return help_partial(c->prog, argc, argv, true);
+	/* The other program lists its options, but has no example for us. */
+	if (c->cmd->flags & CMD_EXEC) {
+		usage(c, NULL, stdout);
+		putchar('\n');
+		fflush(stdout);
+	}
+	return c->cmd->run(c, 1, args);
+}

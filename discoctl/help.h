@@ -1,0 +1,25 @@
+/*
+ * The lists of commands, and the "help" command.
+ */
+#ifndef DISCOCTL_HELP_H
+#define DISCOCTL_HELP_H
+
+#include <stdio.h>
+
+#include "discoctl/lib/ctl.h"
+
+/* The exit status for a missing or unknown command. */
+#define STATUS_NO_COMMAND	127
+
+/* Prints all commands, grouped by task. */
+void help_list(const char *prog, FILE *);
+/*
+ * For a command line that names no command: prints the subcommands of the group
+ * that argv begins with, such as "operator raft", or else all commands and an
+ * error.  asked is true if the user requested help.  Returns the exit status.
+ */
+int help_partial(const char *prog, int argc, char **argv, bool asked);
+/* "help COMMAND".  argv holds at least one word.  Returns the exit status. */
+int help_command(struct ctl *, int argc, char **argv);
+
+#endif

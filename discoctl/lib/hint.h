@@ -1,0 +1,31 @@
+/*
+ * Hints for failed requests.  The error line itself keeps Consul's wording
+ * because scripts match on it; the hint adds the cause and the next step.
+ *
+ * Both functions return one line without a newline, which the caller frees, or
+ * NULL if there is nothing to add.
+ */
+#ifndef DISCOCTL_LIB_HINT_H
+#define DISCOCTL_LIB_HINT_H
+
+#include <curl/curl.h>
+#include <stdbool.h>
+
+/* An HTTP response with a status other than 200.  All strings are borrowed. */
+struct hint_response {
+	const char	*path;		/* of the request */
+	long		 status;
+	const char	*body;
+	bool		 body_shown;	/* the error line included the body */
+	bool		 token_sent;
+};
+
+char *hint_for_response(const struct hint_response *);
+
+/*
+ * For a request that got no response.  addr is the address that the user gave,
+ * or NULL for the default.  error is the errno value of a failed connect(2).
+ */
+char *hint_for_connection(const char *addr, CURLcode, int error);
+
+#endif

@@ -1,0 +1,13 @@
+/* A change of the datacenter's history, in words. */
+#ifndef DISCOCTL_LIB_HISTORY_FORMAT_H
+#define DISCOCTL_LIB_HISTORY_FORMAT_H
+
+#include "common/codec/json.h"
+#include "common/schema/schema.h"
+
+/* A row of /v1/disco/history; the caller frees it. */
+char *history_line(const struct json *row);
+/* The last `most` rows of such an answer, which may be NULL. */
+void history_last(const struct json *rows, size_t most, struct strs *lines);
+
+#endif

@@ -1,0 +1,47 @@
+/*
+ * Command arguments that stand for data: literal text, @FILE, or - for standard
+ * input.
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "discoctl/lib/ctl.h"
+
+#define VALUE_MAX (64u << 20)	/* read from a file; servers take less */
+
+char *
+data_of(const char *arg, size_t *len, const char *what)
+{
+	struct wbuf	 b;
+	char		*text, buf[4096];
+	size_t		 n;
+
+	if (arg[0] == '@') {
+		text = file_read(arg + 1, VALUE_MAX, len);
+		if (text == NULL)
+			fprintf(stderr, "%s Failed to read file: open %s: "
+			    "%s\n", what, arg + 1, errno == ENOENT ?
+			    "no such file or directory" : strerror(errno));
+		return text;
+	}
+	if (strcmp(arg, "-") != 0) {
+		*len = strlen(arg);
+		return xstrdup(arg);
+	}
+	wb_init(&b, VALUE_MAX);
+	while ((n = fread(buf, 1, sizeof(buf), stdin)) > 0)
+		wb_bytes(&b, buf, n);
+	if (b.err || ferror(stdin)) {
+		fprintf(stderr, "%s Failed to read stdin: %s\n", what,
+		    b.err ? "the input is larger than 64 MiB" :
+		    strerror(errno));
+		wb_free(&b);
+		return NULL;
+	}
+	*len = b.len;
+	wb_u8(&b, '\0');
+	return (char *)b.p;
+}

@@ -1,0 +1,100 @@
+/*
+ * Queries about the caller's own permissions: see permission.h.
+ */
+#include <stdlib.h>
+
+#include "common/base/util.h"
+#include "common/types/errors.h"
+#include "discoctl/lib/permission.h"
+
+static char *
+authorize_path(const struct ctl *c, enum permission_scope scope)
+{
+	static const char *const queries[] = {
+		[SCOPE_AGENT] = "scope=agent",
+		[SCOPE_SERVERS] = "scope=servers",
+		[SCOPE_DEFAULT] = "default"
+	};
+	char	*path;
+
+	xasprintf(&path, "/v1/internal/acl/authorize?%s", queries[scope]);
+	if (scope == SCOPE_SERVERS && !str_empty(c->target.datacenter))
+		add_param(&path, "dc", c->target.datacenter);
+	return path;
+}
+
+static enum permission
+permission_of(const struct answer *response)
+{
+	const struct json	*allow;
+
+	if (response->status == 403 && err_is_acl_not_found(response->body))
+		return PERMISSION_BAD_TOKEN;
+	if (response->json == NULL || response->json->child == NULL ||
+	    (allow = json_get(response->json->child, "Allow")) == NULL)
+		return PERMISSION_UNKNOWN;
+	return allow->truth ? PERMISSION_ALLOWED : PERMISSION_DENIED;
+}
+
+enum permission
+permission_test(struct ctl *c, enum permission_scope scope,
+    const char *resource, const char *access, const char *name)
+{
+	struct target	 caller = c->target;
+	struct answer	 response;
+	struct jw	*jw = jw_new(false);
+	char		*path = authorize_path(c, scope);
+	enum permission	 result;
+
+	jw_arr(jw);
+	jw_obj(jw);
+	jw_key(jw, "Resource");
+	jw_str(jw, resource);
+	jw_key(jw, "Access");
+	jw_str(jw, access);
+	jw_key(jw, "Segment");
+	jw_str(jw, name);
+	jw_end_obj(jw);
+	jw_end_arr(jw);
+	if (scope == SCOPE_DEFAULT)
+		c->target.token = c->target.token_file = NULL;
+	(void)request_any(c, "POST", path, jw_text(jw, NULL), NULL, &response);
+	c->target = caller;
+	result = permission_of(&response);
+	answer_free(&response);
+	jw_free(jw);
+	free(path);
+	return result;
+}
+
+static void
+warn_if_denied(struct ctl *c, enum permission_scope scope, const char *resource,
+    const char *access, const char *name)
+{
+	if (c->warned || !advice_wanted(c) || permission_test(c, scope,
+	    resource, access, name) != PERMISSION_DENIED)
+		return;
+	c->warned = true;
+	fflush(stdout);
+	fprintf(stderr, "Warning: the result may be incomplete, because %s "
+	    "lacks %s:read for some or all %ss.%s\n", token_given(&c->target) ?
+	    "the token" : "a request without a token", resource, resource,
+	    token_given(&c->target) ? "" : " Use -token-file or "
+	    "CONSUL_HTTP_TOKEN, or run the command as root on a server.");
+}
+
+void
+permission_warn(struct ctl *c, enum permission_scope scope,
+    const char *resource, const char *prefix)
+{
+	warn_if_denied(c, scope, resource, "read-prefix", prefix);
+}
+
+void
+permission_warn_instances(struct ctl *c, enum permission_scope scope,
+    const char *service)
+{
+	warn_if_denied(c, scope, "service",
+	    str_empty(service) ? "read-prefix" : "read", str_or(service, ""));
+	permission_warn(c, scope, "node", "");
+}

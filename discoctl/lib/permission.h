@@ -1,0 +1,41 @@
+/*
+ * Queries about the caller's own permissions.
+ *
+ * The API silently omits the rows that a token may not read.  A command that
+ * lists rows therefore asks whether its token may read all of them.  The result
+ * depends only on the token's rules, so it reveals nothing about hidden rows.
+ */
+#ifndef DISCOCTL_LIB_PERMISSION_H
+#define DISCOCTL_LIB_PERMISSION_H
+
+#include "discoctl/lib/ctl.h"
+
+enum permission {
+	PERMISSION_UNKNOWN,	/* ACLs are off, or the query failed */
+	PERMISSION_ALLOWED,
+	PERMISSION_DENIED,
+	PERMISSION_BAD_TOKEN	/* the servers do not recognize the token */
+};
+
+/* Which token counts.  They differ for an administrator on the Unix socket. */
+enum permission_scope {
+	SCOPE_AGENT,		/* the caller's, for the agent's own data */
+	SCOPE_SERVERS,		/* the caller's, for the servers' data */
+	SCOPE_DEFAULT		/* that of DNS and of callers without a token */
+};
+
+/* Tests one permission, such as "service", "read", "web".  Prints nothing. */
+enum permission permission_test(struct ctl *, enum permission_scope,
+    const char *resource, const char *access, const char *name);
+
+/*
+ * Warns on standard error, at most once for each command, if the caller may not
+ * read every "node", "service", "key" or "event" that begins with the prefix.
+ */
+void permission_warn(struct ctl *, enum permission_scope, const char *resource,
+    const char *prefix);
+/* The same for the instances of a service, or with NULL of all services. */
+void permission_warn_instances(struct ctl *, enum permission_scope,
+    const char *service);
+
+#endif

@@ -1,0 +1,30 @@
+/*
+ * The choice between the agent's Unix socket and its HTTP port.
+ *
+ * An administrator needs no token on the socket, so discoctl prefers it when
+ * the user gives neither an address nor a token.  It never changes which agent
+ * a command reaches, and it never has fewer permissions than the port.
+ *
+ * Any local user can listen on a port that the agent does not hold.  So a
+ * command that has used a response from the port is no administrator if it
+ * then falls back to the socket, and a command that began on the socket never
+ * moves to the port.
+ */
+#ifndef DISCOCTL_LIB_SOCKET_H
+#define DISCOCTL_LIB_SOCKET_H
+
+#include <stdbool.h>
+
+#include "discoctl/lib/ctl.h"
+
+#define DEFAULT_ADDR	"127.0.0.1:8500"
+#define DEFAULT_SOCKET	"/run/disco/disco.sock"
+
+/*
+ * Returns the address of the socket for a request for this path, or NULL if
+ * the port comes first.  Call it only if the user gave no address.  The first
+ * call may query the agent.  It prints nothing.
+ */
+const char *socket_address(struct ctl *, const char *path);
+
+#endif

@@ -1,0 +1,78 @@
+/*
+ * The help of one command: synopsis, description, examples and options.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "discoctl/lib/ctl.h"
+
+#define LINE_WIDTH	79
+#define EXAMPLE_INDENT	4
+#define OPTION_INDENT	5
+
+/* Prints text with every line indented, and breaks long lines at spaces. */
+static void
+print_wrapped(const char *text, int indent, FILE *out)
+{
+	size_t	width = (size_t)(LINE_WIDTH - indent), len, cut;
+
+	while (*text != '\0') {
+		len = strcspn(text, "\n");
+		if (len > width) {
+			for (cut = width; cut > 0 && text[cut] != ' '; cut--)
+				;
+			if (cut > 0)
+				len = cut;
+		}
+		fprintf(out, "%*s%.*s\n", indent, "", (int)len, text);
+		text += len + (text[len] != '\0');
+	}
+}
+
+/* An example is never wrapped, so that it can be copied. */
+static void
+print_examples(const char *text, FILE *out)
+{
+	size_t	len;
+
+	fprintf(out, "\nExamples:\n");
+	while (*text != '\0') {
+		len = strcspn(text, "\n");
+		fprintf(out, "%*s%.*s\n", EXAMPLE_INDENT, "", (int)len, text);
+		text += len + (text[len] != '\0');
+	}
+}
+
+static void
+print_options(const char *title, const struct opt *o, size_t n, FILE *out)
+{
+	if (n > 0)
+		fprintf(out, "\n%s:\n", title);
+	for (; n > 0; n--, o++) {
+		fprintf(out, "  -%s%s%s\n", o->name, o->arg == NULL ? "" : "=",
+		    o->arg == NULL ? "" : o->arg);
+		print_wrapped(o->help, OPTION_INDENT, out);
+		if (o->kind == OPT_LIST || o->kind == OPT_PAIRS)
+			print_wrapped("Can be repeated.", OPTION_INDENT, out);
+		if (o->env != NULL)
+			fprintf(out, "%*sEnvironment variable: %s\n",
+			    OPTION_INDENT, "", o->env);
+	}
+}
+
+void
+usage(const struct ctl *c, const struct opt *own, FILE *out)
+{
+	struct opt	opts[OPTIONS_MAX];
+	struct ctl	copy = *c;	/* only names are printed */
+	size_t		n = all_options(&copy, own, opts), nown = 0;
+
+	while (own != NULL && own[nown].name != NULL)
+		nown++;
+	fprintf(out, "Usage: %s %s %s\n\n", c->prog, c->cmd->name,
+	    c->cmd->synopsis);
+	print_wrapped(c->cmd->text, 0, out);
+	print_examples(c->cmd->examples, out);
+	print_options("Options", opts, nown, out);
+	print_options("Common options", opts + nown, n - nown, out);
+}

@@ -1,0 +1,523 @@
+/*
+ * why: asks the agent what diagnose.c needs to say whether a name is answered, and
+ * prints that.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/base/util.h"
+#include "discoctl/lib/ctl.h"
+#include "discoctl/lib/history_format.h"
+#include "discoctl/why/cmd.h"
+#include "discoctl/why/diagnose.h"
+
+#define SHOWN_MAX	10	/* instances without fault, in words */
+#define DATACENTERS_MAX	8	/* that are asked for a missing service */
+#define WATCH_S		2
+#define HISTORY		"/v1/disco/history?"
+#define HISTORY_MAX	3	/* of its last lines */
+
+/* Answers that live as long as the facts that point into them. */
+enum {
+	SELF, MAIN, OLD, NODE, SESSION, MEMBERS, SERVICES, RUNS, KNOWN_SERVICES,
+	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, PAST, NANSWERS
+};
+
+struct asking {
+	struct ctl		*ctl;
+	struct answer		 ans[NANSWERS];
+	struct why_name		 name;
+	struct why_facts	 f;
+};
+
+/* ---- asking ---- */
+
+/* Of the name, if any, in its datacenter.  The answer replaces the one that was
+ * there.  JSON, or NULL. */
+static const struct json *
+ask(struct asking *a, int which, const char *start, const char *name,
+    bool stale)
+{
+	struct answer	*ans = &a->ans[which];
+	char		*id = escape(name == NULL ? "" : name), *path;
+
+	xasprintf(&path, "%s%s", start, id);
+	free(id);
+	if (a->name.datacenter != NULL &&
+	    strncmp(start, "/v1/agent/", 10) != 0 &&
+	    (strncmp(start, "/v1/disco/", 10) != 0 ||
+	    strncmp(start, HISTORY, strlen(HISTORY)) == 0))
+		add_param(&path, "dc", a->name.datacenter);
+	if (stale || a->ctl->target.stale)
+		add_param(&path, "stale", "1");
+	answer_free(ans);
+	(void)request_any(a->ctl, "GET", path, NULL, NULL, ans);
+	free(path);
+	return ans->json;
+}
+
+static void
+ask_main(struct asking *a, const char *start)
+{
+	const struct answer	*ans = &a->ans[MAIN];
+
+	(void)ask(a, MAIN, start, a->name.name, false);
+	a->f.main = (struct why_answer){ ans->status, ans->json, ans->body };
+	if (!why_no_servers(&a->f.main))
+		return;
+	ans = &a->ans[OLD];
+	(void)ask(a, OLD, start, a->name.name, true);
+	a->f.old = (struct why_answer){ ans->status, ans->json, ans->body };
+}
+
+/* -1: there is no agent, which was said. */
+static int
+ask_agent(struct asking *a, const char *text)
+{
+	const struct json	*debug, *config, *j;
+	struct answer		*self = &a->ans[SELF];
+
+	if (request_any(a->ctl, "GET", "/v1/agent/self", NULL,
+	    "querying the agent", self) == -1)
+		return -1;
+	config = json_get(self->json, "Config");
+	debug = json_get(self->json, "DebugConfig");
+	a->f.node = str_or(text_of(config, "NodeName"), "this agent");
+	/* Who may not read this is refused by access control. */
+	j = json_get(debug, "ACLsEnabled");
+	a->f.acls = self->status == 403 || (j != NULL && j->truth);
+	j = json_get(debug, "DNSOnlyPassing");
+	a->f.only_passing = j != NULL && j->truth;
+	a->f.domain = str_or(text_of(debug, "DNSDomain"), "consul.");
+	why_name_parse(&a->name, text, a->f.domain);
+	if (a->name.datacenter == NULL &&
+	    !str_empty(a->ctl->target.datacenter))
+		a->name.datacenter = xstrdup(a->ctl->target.datacenter);
+	if (a->name.datacenter != NULL && strcasecmp(a->name.datacenter,
+	    text_of(config, "Datacenter")) == 0) {
+		free(a->name.datacenter);
+		a->name.datacenter = NULL;
+	}
+	a->f.members = ask(a, MEMBERS, "/v1/agent/members", NULL, false);
+	a->f.services = ask(a, SERVICES, "/v1/agent/services", NULL, false);
+	a->f.runs = ask(a, RUNS, "/v1/disco/checks", NULL, false);
+	a->f.untold = ask(a, UNTOLD, "/v1/disco/untold", NULL, false);
+	a->f.certificates = json_get(ask(a, STATUS, "/v1/disco/status", NULL,
+	    false), "Certificates");
+	a->f.recursors = json_get(debug, "DNSRecursors");
+	return 0;
+}
+
+static bool
+has_rows(const struct json *list)
+{
+	return list != NULL && list->child != NULL;
+}
+
+static bool
+agent_has(const struct asking *a)
+{
+	return why_row(a->f.services, "Service", a->name.name) != NULL;
+}
+
+static void
+ask_node(struct asking *a)
+{
+	const struct json	*j;
+
+	ask_main(a, "/v1/health/node/");
+	j = ask(a, NODE, "/v1/catalog/node/", a->name.name, false);
+	a->f.node_row = json_get(j, "Node");
+}
+
+static void
+ask_key(struct asking *a)
+{
+	const struct json	*row, *j;
+	char			*name = a->name.name;
+
+	ask_main(a, "/v1/kv/");
+	if (a->f.main.status == 404) {
+		/* "discoctl lock PREFIX" holds this one. */
+		xasprintf(&a->name.name, "%s/.lock", name);
+		ask_main(a, "/v1/kv/");
+		free(a->name.name);
+		a->name.name = name;
+	}
+	row = has_rows(a->f.main.json) ? a->f.main.json->child : NULL;
+	if (*text_of(row, "Session") == '\0')
+		return;
+	j = ask(a, SESSION, "/v1/session/info/", text_of(row, "Session"), false);
+	a->f.session = has_rows(j) ? j->child : NULL;
+}
+
+/* A bare name is a service's, else a node's, else a key's. */
+static void
+ask_any(struct asking *a)
+{
+	ask_main(a, "/v1/health/service/");
+	if (a->f.main.status != 200 || has_rows(a->f.main.json) ||
+	    agent_has(a)) {
+		a->name.kind = WHY_SERVICE;
+		return;
+	}
+	ask_node(a);
+	if (a->f.node_row != NULL ||
+	    why_row(a->f.members, "Name", a->name.name) != NULL) {
+		a->name.kind = WHY_NODE;
+		return;
+	}
+	ask_key(a);
+	if (has_rows(a->f.main.json)) {
+		a->name.kind = WHY_KEY;
+		return;
+	}
+	ask_main(a, "/v1/health/service/");
+}
+
+/* It is not there: is it elsewhere, or under another name? */
+static void
+ask_around(struct asking *a)
+{
+	const struct json	*j;
+	struct why_facts	*f = &a->f;
+	struct answer		 ans;
+	char			*id, *path;
+	int			 n = 0;
+
+	f->datacenters = ask(a, DATACENTERS, "/v1/catalog/datacenters", NULL,
+	    false);
+	if (f->main.status != 200)
+		return;
+	f->known_nodes = ask(a, KNOWN_NODES, "/v1/catalog/nodes", NULL, false);
+	f->known_services = ask(a, KNOWN_SERVICES, "/v1/catalog/services", NULL,
+	    false);
+	if (a->name.kind == WHY_NODE || a->name.datacenter != NULL ||
+	    !has_rows(f->datacenters))
+		return;
+	for (j = f->datacenters->child; j != NULL && f->elsewhere == NULL &&
+	    f->datacenters->child->next != NULL && n < DATACENTERS_MAX;
+	    j = j->next, n++) {
+		id = escape(a->name.name);
+		xasprintf(&path, "/v1/health/service/%s", id);
+		add_param(&path, "dc", str_or(j->str, ""));
+		if (request_any(a->ctl, "GET", path, NULL, NULL, &ans) == 0 &&
+		    has_rows(ans.json))
+			f->elsewhere = j->str;
+		answer_free(&ans);
+		free(path);
+		free(id);
+	}
+}
+
+static void
+ask_rights(struct asking *a)
+{
+	struct why_facts	*f = &a->f;
+	const char		*name = a->name.name, *node;
+	const char		*resource = a->name.kind == WHY_NODE ? "node" :
+				    a->name.kind == WHY_KEY ? "key" : "service";
+
+	f->may_read = permission_test(a->ctl, SCOPE_SERVERS,
+	    resource, "read", name);
+	if (a->name.kind == WHY_KEY)
+		return;
+	f->dns_may_read = permission_test(a->ctl, SCOPE_DEFAULT,
+	    resource, "read", name);
+	if (a->name.kind == WHY_NODE)
+		return;
+	f->may_register = permission_test(a->ctl, SCOPE_DEFAULT,
+	    resource, "write", name);
+	if (f->dns_may_read != PERMISSION_ALLOWED || !has_rows(f->main.json))
+		return;
+	node = text_of(json_get(f->main.json->child, "Node"), "Node");
+	f->dns_may_read = permission_test(a->ctl, SCOPE_DEFAULT,
+	    "node", "read", node);
+}
+
+/* Is the agent on this host, so that its loopback is ours? */
+static bool
+is_here(const struct target *t)
+{
+	const char	*addr = t->addr;
+
+	return str_empty(addr) || strncmp(addr, "unix://", 7) == 0 ||
+	    strstr(addr, "127.0.0.1") != NULL || strstr(addr, "[::1]") != NULL ||
+	    strstr(addr, "localhost") != NULL;
+}
+
+/* A name that others answer for: what does the agent's DNS say? */
+static void
+ask_outside(struct asking *a)
+{
+	const struct json	*j = json_get(json_get(a->ans[SELF].json,
+				    "DebugConfig"), "DNSAddrs");
+	const char		*addr;
+
+	a->name.kind = WHY_OUTSIDE;
+	a->f.dns = WHY_DNS_UNASKED;
+	if (!has_rows(a->f.recursors) || !is_here(&a->ctl->target))
+		return;
+	for (j = j == NULL ? NULL : j->child; j != NULL; j = j->next) {
+		addr = str_or(j->str, "");
+		if (strncmp(addr, "udp://", 6) != 0)
+			continue;
+		a->f.dns = why_dns_ask(addr + 6, a->name.name);
+		return;
+	}
+}
+
+static int
+find_out(struct asking *a, const char *text)
+{
+	a->f.asked = text;
+	a->f.name = &a->name;
+	a->f.now = time(NULL);
+	a->f.token_given = token_given(&a->ctl->target);
+	if (ask_agent(a, text) == -1)
+		return -1;
+	switch (a->name.kind) {
+	case WHY_ANY:
+		ask_any(a);
+		if (!has_rows(a->f.main.json) && a->name.kind != WHY_NODE &&
+		    !agent_has(a) && why_name_outside(text, a->f.domain)) {
+			ask_outside(a);
+			return 0;
+		}
+		break;
+	case WHY_OUTSIDE:
+	case WHY_SERVICE:
+		ask_main(a, "/v1/health/service/");
+		break;
+	case WHY_NODE:
+		ask_node(a);
+		break;
+	case WHY_KEY:
+		ask_key(a);
+		break;
+	}
+	if (why_no_servers(&a->f.main))
+		return 0;
+	if (a->f.acls)
+		ask_rights(a);
+	if (!has_rows(a->f.main.json))
+		ask_around(a);
+	if (a->name.kind == WHY_SERVICE || a->name.kind == WHY_NODE)
+		(void)ask(a, PAST, a->name.kind == WHY_NODE ? HISTORY "node=" :
+		    HISTORY "service=", a->name.name, false);
+	return 0;
+}
+
+static void
+asking_clear(struct asking *a)
+{
+	int	i;
+
+	for (i = 0; i < NANSWERS; i++)
+		answer_free(&a->ans[i]);
+	why_name_clear(&a->name);
+}
+
+/* ---- telling ---- */
+
+/* Appends exactly one line, whatever characters the names in it have. */
+static void __attribute__((format(printf, 2, 3)))
+put_line(struct wbuf *b, const char *fmt, ...)
+{
+	va_list	 ap;
+	char	*text;
+
+	va_start(ap, fmt);
+	xvasprintf(&text, fmt, ap);
+	va_end(ap);
+	terminal_line(b, text);
+	wb_str(b, "\n");
+	free(text);
+}
+
+static void
+put_hints(struct wbuf *b, const struct why *w)
+{
+	size_t	n;
+
+	for (n = 0; n < w->hints.n; n++)
+		put_line(b, "  %s", w->hints.item[n]);
+}
+
+static void
+put_past(struct wbuf *b, const struct strs *past)
+{
+	size_t	n;
+
+	if (past->n > 0)
+		wb_str(b, "  Recent changes:\n");
+	for (n = 0; n < past->n; n++)
+		wb_printf(b, "    %s\n", past->item[n]);
+}
+
+static void
+put_words(struct wbuf *b, const struct why *w)
+{
+	const struct why_item	*i;
+	size_t			 n, shown = 0;
+
+	put_line(b, "%s", w->verdict);
+	/* Without servers the instances are old news, and explain nothing. */
+	if (w->status == WHY_NOT_KNOWN)
+		put_hints(b, w);
+	for (n = 0; n < w->n; n++) {
+		i = &w->item[n];
+		if (i->answered && shown++ >= SHOWN_MAX)
+			continue;
+		put_line(b, "  %s on %s (%s) %s%s%s", i->id, i->node,
+		    i->address, i->answered ? "is included" : "is excluded",
+		    *i->why == '\0' ? "" : ": ", i->why);
+	}
+	if (shown > SHOWN_MAX)
+		wb_printf(b, "  %zu more instances are included.\n", shown -
+		    SHOWN_MAX);
+	if (w->status != WHY_NOT_KNOWN)
+		put_hints(b, w);
+}
+
+static void
+put_list(struct jw *jw, const char *name, const struct strs *lines)
+{
+	size_t	n;
+
+	jw_key(jw, name);
+	jw_arr(jw);
+	for (n = 0; n < lines->n; n++)
+		jw_str(jw, lines->item[n]);
+	jw_end_arr(jw);
+}
+
+static void
+put_json(struct wbuf *b, const char *name, const struct why *w,
+    const struct strs *past)
+{
+	static const char *const words[] = {
+		[WHY_ANSWERED] = "answered",
+		[WHY_NOT_ANSWERED] = "not answered",
+		[WHY_NOT_KNOWN] = "unknown"
+	};
+	struct jw	*jw = jw_new(true);
+	size_t		 n;
+
+	jw_obj(jw);
+	jw_key(jw, "Name");
+	jw_str(jw, name);
+	jw_key(jw, "State");
+	jw_str(jw, words[w->status]);
+	jw_key(jw, "Why");
+	jw_str(jw, w->verdict);
+	jw_key(jw, "Instances");
+	jw_arr(jw);
+	for (n = 0; n < w->n; n++) {
+		jw_obj(jw);
+		jw_key(jw, "ID");
+		jw_str(jw, w->item[n].id);
+		jw_key(jw, "Node");
+		jw_str(jw, w->item[n].node);
+		jw_key(jw, "Address");
+		jw_str(jw, w->item[n].address);
+		jw_key(jw, "Answered");
+		jw_bool(jw, w->item[n].answered);
+		jw_key(jw, "Why");
+		jw_str(jw, w->item[n].why);
+		jw_end_obj(jw);
+	}
+	jw_end_arr(jw);
+	put_list(jw, "Hints", &w->hints);
+	put_list(jw, "History", past);
+	jw_end_obj(jw);
+	wb_str(b, jw_text(jw, NULL));
+	jw_free(jw);
+}
+
+/* An exit status, and in *text what is to be printed, for the caller to free;
+ * NULL: the agent was not reached, which was said. */
+static int
+answer_once(struct ctl *c, const char *name, char **text)
+{
+	struct asking	a = { .ctl = c };
+	struct strs	past = { 0 };
+	struct why	w;
+	struct wbuf	b;
+	int		status;
+
+	*text = NULL;
+	if (find_out(&a, name) == -1) {
+		asking_clear(&a);
+		return WHY_NOT_KNOWN;
+	}
+	why_judge(&a.f, &w);
+	status = w.status;
+	history_last(a.ans[PAST].json, HISTORY_MAX, &past);
+	wb_init(&b, 0);
+	if (json_wanted(c))
+		put_json(&b, name, &w, &past);
+	else {
+		put_words(&b, &w);
+		put_past(&b, &past);
+	}
+	strs_clear(&past);
+	*text = wb_detach_str(&b);
+	why_clear(&w);
+	asking_clear(&a);
+	return status;
+}
+
+/* Again whenever the answer is another one. */
+static void
+follow(struct ctl *c, const char *name)
+{
+	char	*text, *before = NULL;
+
+	for (;; sleep(WATCH_S)) {
+		(void)answer_once(c, name, &text);
+		if (text == NULL || (before != NULL &&
+		    strcmp(text, before) == 0)) {
+			free(text);
+			continue;
+		}
+		printf("%s%s", before == NULL ? "" : "\n", text);
+		fflush(stdout);
+		free(before);
+		before = text;
+	}
+}
+
+int
+cmd_why(struct ctl *c, int argc, char **argv)
+{
+	bool			 watch = false;
+	const struct opt	 opts[] = {
+		{ "watch", OPT_FLAG, &watch, NULL,
+		  "Keep running, and print the result again whenever it "
+		  "changes.", NULL },
+		{ 0 }
+	};
+	char			*text;
+	int			 i, rc;
+
+	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+		return rc == 0 ? 0 : WHY_NOT_KNOWN;
+	if (argc - i != 1 || *argv[i] == '\0') {
+		fprintf(stderr, "Specify exactly one name: a service, a node, "
+		    "a DNS name or a key\n");
+		return WHY_NOT_KNOWN;
+	}
+	if (watch)
+		follow(c, argv[i]);
+	rc = answer_once(c, argv[i], &text);
+	if (text != NULL)
+		fputs(text, stdout);
+	free(text);
+	return rc;
+}

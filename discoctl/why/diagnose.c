@@ -1,0 +1,762 @@
+/*
+ * From what an agent knows of a name to what decides whether it is answered.
+ * Pure: see diagnose.h.
+ */
+#include <arpa/nameser.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/base/buf.h"
+#include "common/types/errors.h"
+#include "common/types/names.h"
+#include "discoctl/lib/ctl.h"
+#include "discoctl/why/diagnose.h"
+
+#define OUTPUT_MAX	200	/* bytes of a check's first line */
+#define LISTED_MAX	8	/* tags, datacenters, servers in a sentence */
+
+#define CERT_OVER	": expired at "	/* of discod's lines */
+#define MEMBER_ALIVE	1
+#define MEMBER_LEFT	3
+#define MEMBER_FAILED	4
+
+static void verdict(struct why *, int status, const char *, ...)
+    __attribute__((format(printf, 3, 4)));
+static void hint(struct why *, const char *, ...)
+    __attribute__((format(printf, 2, 3)));
+
+static void
+verdict(struct why *w, int status, const char *fmt, ...)
+{
+	va_list	ap;
+
+	free(w->verdict);
+	va_start(ap, fmt);
+	xvasprintf(&w->verdict, fmt, ap);
+	va_end(ap);
+	w->status = status;
+}
+
+static void
+hint(struct why *w, const char *fmt, ...)
+{
+	va_list	 ap;
+	char	*text;
+
+	va_start(ap, fmt);
+	xvasprintf(&text, fmt, ap);
+	va_end(ap);
+	strs_add(&w->hints, text);
+	free(text);
+}
+
+static const struct json *
+first(const struct json *list)
+{
+	return list == NULL ? NULL : list->child;
+}
+
+static size_t
+count(const struct json *list)
+{
+	const struct json	*j;
+	size_t			 n = 0;
+
+	for (j = first(list); j != NULL; j = j->next)
+		n++;
+	return n;
+}
+
+/* "a, b, c", of texts or of keys; the caller frees it. */
+static char *
+listed(const struct json *list)
+{
+	const struct json	*j;
+	struct wbuf		 b;
+	int			 n = 0;
+
+	wb_init(&b, 0);
+	for (j = first(list); j != NULL && n < LISTED_MAX; j = j->next, n++)
+		wb_printf(&b, "%s%s", n > 0 ? ", " : "", j->key != NULL ?
+		    j->key : str_or(j->str, "?"));
+	if (j != NULL)
+		wb_str(&b, ", ...");
+	return wb_detach_str(&b);
+}
+
+/* ---- checks ---- */
+
+const struct json *
+why_row(const struct json *list, const char *key, const char *value)
+{
+	const struct json	*j;
+
+	for (j = first(list); j != NULL; j = j->next)
+		if (strcasecmp(text_of(j, key), value) == 0)
+			return j;
+	return NULL;
+}
+
+/* What this agent knows of its own check; another's is NULL. */
+static const struct json *
+run_of(const struct why_facts *f, const struct json *check)
+{
+	if (f->name->datacenter != NULL ||
+	    strcasecmp(text_of(check, "Node"), f->node) != 0)
+		return NULL;
+	return why_row(f->runs, "CheckID", text_of(check, "CheckID"));
+}
+
+static void
+put_time(struct wbuf *b, const char *at)
+{
+	if (strlen(at) >= 19)
+		wb_printf(b, " since %.10s %.8s%s", at, at + 11,
+		    at[strlen(at) - 1] == 'Z' ? " UTC" : "");
+}
+
+static void
+put_since(struct wbuf *b, const struct json *run)
+{
+	const struct json	*j, *last = NULL;
+
+	for (j = first(json_get(run, "Changes")); j != NULL; j = j->next)
+		if (last == NULL || strcmp(text_of(j, "At"),
+		    text_of(last, "At")) > 0)
+			last = j;
+	put_time(b, text_of(last, "At"));
+}
+
+/* Does the catalog have another status than the agent that runs the check? */
+static bool
+is_outdated(const struct json *check, const struct json *run)
+{
+	const char	*status = text_of(run, "Status");
+
+	return *status != '\0' && strcmp(status, text_of(check, "Status")) != 0;
+}
+
+/* To the minute: the same maintenance has the same end each time. */
+static bool
+put_end(struct wbuf *b, const struct why_facts *f, const struct json *run)
+{
+	struct tm	tm;
+	time_t		end;
+	int64_t		ns;
+	char		text[32];
+
+	if (dur_parse(text_of(run, "NextRunIn"), &ns) == -1 || ns <= 0)
+		return false;
+	end = f->now + (time_t)(ns / NS_PER_S) + 30;
+	if (gmtime_r(&end, &tm) == NULL ||
+	    strftime(text, sizeof(text), "%Y-%m-%d %H:%M", &tm) == 0)
+		return false;
+	wb_printf(b, ", until %s UTC", text);
+	return true;
+}
+
+/* service: its ID, or NULL for the whole node. */
+static void
+put_maintenance(struct wbuf *b, const struct why_facts *f,
+    const struct json *check, const char *service)
+{
+	const char		*node = text_of(check, "Node");
+	const struct json	*run = run_of(f, check);
+
+	wb_printf(b, "%s is in maintenance: %s", service == NULL ? node : "it",
+	    str_or(text_of(check, "Notes"), "no reason given"));
+	if (run != NULL && put_end(b, f, run))
+		return;
+	wb_printf(b, "; %sto end it, run \"discoctl maint -disable%s%s\" on %s",
+	    run != NULL ? "no end time is set; " : "", service == NULL ? "" :
+	    " -service=", service == NULL ? "" : service, node);
+}
+
+static void
+put_check(struct wbuf *b, const struct why_facts *f, const struct json *check)
+{
+	const char		*id = text_of(check, "CheckID");
+	const char		*output = text_of(check, "Output");
+	const struct json	*run = run_of(f, check);
+	size_t			 n;
+
+	if (strcmp(id, SERF_HEALTH) == 0) {
+		wb_printf(b,
+		    "%s has failed: the other nodes cannot reach its agent",
+		    text_of(check, "Node"));
+		return;
+	}
+	if (strcmp(id, NODE_MAINTENANCE) == 0) {
+		put_maintenance(b, f, check, NULL);
+		return;
+	}
+	if (strncmp(id, SERVICE_MAINTENANCE,
+	    strlen(SERVICE_MAINTENANCE)) == 0) {
+		put_maintenance(b, f, check, id + strlen(SERVICE_MAINTENANCE));
+		return;
+	}
+	wb_printf(b, "check \"%s\" on %s is %s", id, text_of(check, "Node"),
+	    text_of(check, "Status"));
+	if (run != NULL && is_outdated(check, run)) {
+		wb_printf(b, " in the catalog, which has not accepted the "
+		    "agent's current status (%s)", text_of(run, "Status"));
+		return;
+	}
+	if (run != NULL)
+		put_since(b, run);
+	output += strspn(output, " \t\r\n");
+	n = strcspn(output, "\r\n");
+	if (n > 0)
+		wb_printf(b, ": %.*s", n > OUTPUT_MAX ? OUTPUT_MAX : (int)n,
+		    output);
+	else
+		wb_str(b, " (no output)");
+}
+
+/* What explains the others comes first: a dead node's checks say nothing. */
+static int
+weight(const struct json *check)
+{
+	const char	*id = text_of(check, "CheckID");
+
+	return strcmp(id, SERF_HEALTH) == 0 ? 4 :
+	    strcmp(id, NODE_MAINTENANCE) == 0 ? 3 :
+	    strncmp(id, SERVICE_MAINTENANCE, strlen(SERVICE_MAINTENANCE)) == 0 ?
+	    2 : 1;
+}
+
+/* The checks that keep it from being answered: their number, and in words, for
+ * the caller to free.  of_node: only those that are no service's. */
+static size_t
+failing(const struct why_facts *f, const struct json *checks, bool of_node,
+    char **why)
+{
+	const struct json	*c, *worst = NULL;
+	struct wbuf		 b;
+	size_t			 n = 0;
+
+	for (c = first(checks); c != NULL; c = c->next) {
+		if (of_node && *text_of(c, "ServiceID") != '\0')
+			continue;
+		if (strcmp(text_of(c, "Status"), HEALTH_CRITICAL) != 0 &&
+		    (!f->only_passing ||
+		    strcmp(text_of(c, "Status"), HEALTH_PASSING) == 0))
+			continue;
+		n++;
+		if (worst == NULL || weight(c) > weight(worst))
+			worst = c;
+	}
+	wb_init(&b, 0);
+	if (worst != NULL)
+		put_check(&b, f, worst);
+	if (n > 1 && weight(worst) < 4)
+		wb_printf(&b, " (and %zu more)", n - 1);
+	*why = wb_detach_str(&b);
+	return n;
+}
+
+/* ---- access control ---- */
+
+static void
+hint_enable_dns(struct why *w)
+{
+	hint(w, "To allow DNS queries, run \"discoctl acl enable-dns\" on a "
+	    "server. If this agent has a default token, add -id with its "
+	    "accessor ID.");
+}
+
+static void
+hint_service_token(const struct why_facts *f, struct why *w)
+{
+	hint(w, "Run \"discoctl acl service-token %s\" on a server, and "
+	    "register the service with that token.", f->name->name);
+}
+
+/* Adds that hint if the servers rejected the token of a service. */
+static void
+hint_if_token_rejected(const struct why_facts *f, struct why *w,
+    const struct json *unsynced)
+{
+	const char	*error = text_of(unsynced, "Why");
+
+	if (strcmp(text_of(unsynced, "Kind"), "node") != 0 &&
+	    (err_is_permission_denied(error) || err_is_acl_not_found(error)))
+		hint_service_token(f, w);
+}
+
+static void
+report_bad_default_token(const struct why_facts *f, struct why *w, int status)
+{
+	const char	*node = str_or(f->node, "this agent");
+
+	verdict(w, status, "%s does not resolve in DNS: the servers do not "
+	    "recognize acl.tokens.default on %s (ACL not found)", f->asked,
+	    node);
+	hint(w, "That token has expired or been deleted. Replace it on %s with "
+	    "\"discoctl acl set-agent-token default TOKEN\", and in the "
+	    "configuration if it is set there.", node);
+}
+
+/* ---- servers ---- */
+
+bool
+why_no_servers(const struct why_answer *a)
+{
+	return a->status >= 500 && a->text != NULL &&
+	    !err_is_no_dc_path(a->text);
+}
+
+/* The answer stands for the whole cluster, not for the name. */
+static void
+judge_servers(const struct why_facts *f, struct why *w)
+{
+	const struct json	*m;
+	struct wbuf		 b;
+	size_t			 n = 0, away = 0;
+	bool			 leaderless, tls;
+
+	leaderless = strstr(f->main.text, "leader") != NULL;
+	tls = strstr(f->main.text, "TLS: ") != NULL;
+	for (m = first(f->certificates); m != NULL; m = m->next)
+		if (strstr(str_or(m->str, ""), CERT_OVER) != NULL) {
+			hint(w, "%s", m->str);
+			tls = true;
+		}
+	wb_init(&b, 0);
+	for (m = first(f->members); m != NULL; m = m->next) {
+		if (strcmp(text_of(json_get(m, "Tags"), "role"), "consul") != 0 ||
+		    number_of(m, "Status") == MEMBER_LEFT)
+			continue;
+		n++;
+		if (number_of(m, "Status") == MEMBER_ALIVE)
+			continue;
+		if (away++ < LISTED_MAX)
+			wb_printf(&b, "%s%s (%s)", away > 1 ? ", " : "",
+			    text_of(m, "Name"), text_of(m, "Addr"));
+	}
+	verdict(w, WHY_NOT_KNOWN, "%s: the current state is unknown because %s",
+	    f->asked, leaderless ? "the cluster has no leader" :
+	    "this agent cannot reach any server");
+	if (away > 0)
+		hint(w, "Servers down (%zu of %zu): %.*s.%s", away, n,
+		    (int)b.len, (const char *)b.p, leaderless ?
+		    " A quorum needs more than half of the servers." : "");
+	else
+		hint(w, "%s", f->main.text);
+	wb_free(&b);
+	if (!leaderless && !tls)
+		hint(w,
+		    "Check that %s can connect to port 8300 on the servers.",
+		    str_or(f->node, "this node"));
+}
+
+/* Answers that end the question whatever it was about; false: there is one to
+ * read. */
+static bool
+judge_answer(const struct why_facts *f, struct why *w, const char *right)
+{
+	const struct why_answer	*a = &f->main;
+	char			*known;
+
+	if (a->status == 200 || a->status == 404)
+		return false;
+	if (a->status == 403 && err_is_acl_not_found(a->text) &&
+	    !f->token_given && f->name->kind != WHY_KEY)
+		report_bad_default_token(f, w, WHY_NOT_KNOWN);
+	else if (a->status == 403 && err_is_acl_not_found(a->text))
+		verdict(w, WHY_NOT_KNOWN, "%s: the servers do not recognize "
+		    "your token (ACL not found)", f->asked);
+	else if (a->status == 403)
+		verdict(w, WHY_NOT_KNOWN,
+		    "%s: Permission denied: your token needs %s:read on \"%s\"",
+		    f->asked, right, f->name->name);
+	else if (why_no_servers(a))
+		judge_servers(f, w);
+	else if (err_is_no_dc_path(a->text)) {
+		known = listed(f->datacenters);
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: there is no "
+		    "datacenter \"%s\" (known datacenters: %s)", f->asked,
+		    str_or(f->name->datacenter, ""), known);
+		free(known);
+	} else
+		verdict(w, WHY_NOT_KNOWN,
+		    "%s: the agent returned HTTP status %ld: %s", f->asked,
+		    a->status, str_or(a->text, ""));
+	return true;
+}
+
+/* ---- services ---- */
+
+static bool
+has_tag(const struct json *service, const char *tag)
+{
+	const struct json	*t;
+
+	if (tag == NULL)
+		return true;
+	for (t = first(json_get(service, "Tags")); t != NULL; t = t->next)
+		if (strcasecmp(str_or(t->str, ""), tag) == 0)
+			return true;
+	return false;
+}
+
+static void
+add_instance(const struct why_facts *f, struct why *w, const struct json *row)
+{
+	const struct json	*node = json_get(row, "Node");
+	const struct json	*svc = json_get(row, "Service");
+	struct why_item		*i;
+	char			*tags;
+
+	w->item = xreallocarray(w->item, w->n + 1, sizeof(*w->item));
+	i = &w->item[w->n++];
+	i->id = xstrdup(text_of(svc, "ID"));
+	i->node = xstrdup(text_of(node, "Node"));
+	xasprintf(&i->address, "%s:%lld", str_or(text_of(svc, "Address"),
+	    text_of(node, "Address")), number_of(svc, "Port"));
+	if (!has_tag(svc, f->name->tag)) {
+		tags = listed(json_get(svc, "Tags"));
+		xasprintf(&i->why,
+		    "it does not have the tag \"%s\" (its tags: %s)",
+		    f->name->tag, str_or(tags, "none"));
+		free(tags);
+		i->answered = false;
+	} else
+		i->answered = failing(f, json_get(row, "Checks"), false,
+		    &i->why) == 0;
+}
+
+static int
+item_cmp(const void *a, const void *b)
+{
+	const struct why_item	*x = a, *y = b;
+	int			 n;
+
+	if (x->answered != y->answered)
+		return x->answered ? 1 : -1;
+	n = strcmp(x->node, y->node);
+	return n != 0 ? n : strcmp(x->id, y->id);
+}
+
+/* This agent has it, and the servers do not. */
+static void
+judge_untold(const struct why_facts *f, struct why *w)
+{
+	const char		*name = f->name->name;
+	const struct json	*u = why_row(f->untold, "Service", name);
+	struct wbuf		 since;
+
+	/* Without its node none of its services is taken. */
+	if (u == NULL)
+		u = why_row(f->untold, "Kind", "node");
+	if (u != NULL) {
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is "
+		    "registered on %s, but the servers rejected the "
+		    "registration", f->asked, f->node);
+		wb_init(&since, 0);
+		put_time(&since, text_of(u, "Since"));
+		hint(w, "%s (%s \"%s\" on %s, unsynced%.*s)", text_of(u, "Why"),
+		    text_of(u, "Kind"), text_of(u, "ID"), f->node,
+		    (int)since.len, (const char *)since.p);
+		wb_free(&since);
+		hint_if_token_rejected(f, w, u);
+		return;
+	}
+	if (f->acls && f->may_register == PERMISSION_DENIED) {
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is "
+		    "registered on %s, but its token is not allowed to add it "
+		    "to the catalog", f->asked, f->node);
+		hint(w, "Permission denied: the token used for the "
+		    "registration (by default acl.tokens.default on %s) needs "
+		    "service:write on \"%s\".", f->node, name);
+		hint_service_token(f, w);
+		return;
+	}
+	verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is registered on "
+	    "%s, but has not been synced to the servers yet", f->asked,
+	    f->node);
+	hint(w, "Try again in a few seconds. If the problem persists, check "
+	    "the log on %s.", f->node);
+}
+
+/* They have it, but not as it is now. */
+static void
+hint_untold(const struct why_facts *f, struct why *w)
+{
+	const struct json	*u;
+
+	if (f->name->datacenter != NULL || f->main.status != 200)
+		return;
+	u = why_row(f->untold, "Service", f->name->name);
+	if (u != NULL)
+		hint(w, "The servers rejected %s %s \"%s\" on %s: %s",
+		    json_get(u, "Ending") != NULL &&
+		    json_get(u, "Ending")->truth ? "the deregistration of" :
+		    "the latest change to", text_of(u, "Kind"),
+		    text_of(u, "ID"), f->node, text_of(u, "Why"));
+	hint_if_token_rejected(f, w, u);
+}
+
+static void
+judge_unknown(const struct why_facts *f, struct why *w, const char *what)
+{
+	char	*near;
+
+	if (f->acls && f->may_read == PERMISSION_DENIED) {
+		verdict(w, WHY_NOT_KNOWN, "%s: you are not allowed to see it: "
+		    "your token needs %s:read on \"%s\"", f->asked, what,
+		    f->name->name);
+		if (f->dns_may_read == PERMISSION_DENIED)
+			hint_enable_dns(w);
+		return;
+	}
+	if (f->elsewhere != NULL) {
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve in this "
+		    "datacenter, but it is registered in %s", f->asked,
+		    f->elsewhere);
+		hint(w, "Use the name %s.%s.%s.%s", f->name->name, what,
+		    f->elsewhere, f->domain);
+		return;
+	}
+	near = why_near(f);
+	verdict(w, WHY_NOT_ANSWERED,
+	    "%s does not resolve: there is no %s named \"%s\"%s", f->asked,
+	    f->name->kind == WHY_ANY ? "service, node or key" : what,
+	    f->name->name, near);
+	free(near);
+	if (f->acls)
+		hint(w, "If the servers rejected its registration, only its "
+		    "own agent knows. Run this command on the host that "
+		    "provides it.");
+}
+
+/* Some instances there are; which of them are answered? */
+static void
+judge_instances(const struct why_facts *f, struct why *w,
+    const struct json *rows)
+{
+	const struct json	*j;
+	size_t			 good = 0, tagged = 0;
+
+	for (j = first(rows); j != NULL; j = j->next) {
+		add_instance(f, w, j);
+		good += w->item[w->n - 1].answered;
+		tagged += has_tag(json_get(j, "Service"), f->name->tag);
+	}
+	qsort(w->item, w->n, sizeof(*w->item), item_cmp);
+	if (f->main.status != 200)
+		return;
+	if (tagged == 0)
+		verdict(w, WHY_NOT_ANSWERED,
+		    "%s does not resolve: no instance of %s has the tag \"%s\"",
+		    f->asked, f->name->name, f->name->tag);
+	else if (good == 0)
+		verdict(w, WHY_NOT_ANSWERED, w->n == 1 ?
+		    "%s does not resolve: its only instance is excluded" :
+		    "%s does not resolve: all of its instances are excluded",
+		    f->asked);
+	else if (f->dns_may_read == PERMISSION_BAD_TOKEN)
+		report_bad_default_token(f, w, WHY_NOT_ANSWERED);
+	else if (f->acls && f->dns_may_read == PERMISSION_DENIED) {
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve in DNS: "
+		    "acl.tokens.default on %s is not allowed to read it",
+		    f->asked, str_or(f->node, "this agent"));
+		hint(w, "That token needs service:read on \"%s\" and node:read "
+		    "on the service's nodes. HTTP queries with your own token "
+		    "succeed.", f->name->name);
+		hint_enable_dns(w);
+	} else
+		verdict(w, WHY_ANSWERED, "%s resolves to %zu of %zu instance%s",
+		    f->asked, good, w->n, w->n == 1 ? "" : "s");
+}
+
+static void
+judge_service(const struct why_facts *f, struct why *w)
+{
+	if (judge_answer(f, w, "service")) {
+		if (why_no_servers(&f->main) && count(f->old.json) > 0) {
+			hint(w, "The last known state follows, as agents "
+			    "currently report it. DNS may continue to serve "
+			    "it.");
+			judge_instances(f, w, f->old.json);
+		}
+		return;
+	}
+	if (count(f->main.json) > 0) {
+		judge_instances(f, w, f->main.json);
+		hint_untold(f, w);
+	} else if (f->name->datacenter == NULL &&
+	    why_row(f->services, "Service", f->name->name) != NULL &&
+	    (f->may_read != PERMISSION_DENIED ||
+	    why_row(f->untold, "Service", f->name->name) != NULL))
+		judge_untold(f, w);
+	else
+		judge_unknown(f, w, "service");
+}
+
+/* ---- nodes ---- */
+
+static void
+judge_node(const struct why_facts *f, struct why *w)
+{
+	const struct json	*m = why_row(f->members, "Name",
+				    f->name->name);
+	char			*why;
+
+	if (judge_answer(f, w, "node"))
+		return;
+	if (count(f->main.json) == 0 && f->node_row == NULL) {
+		if (m != NULL && number_of(m, "Status") == MEMBER_LEFT)
+			verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: the "
+			    "node has left the cluster", f->asked);
+		else if (m != NULL && f->may_read != PERMISSION_DENIED)
+			verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: the "
+			    "node has joined the cluster, but is not in the "
+			    "catalog yet", f->asked);
+		else
+			judge_unknown(f, w, "node");
+		return;
+	}
+	if (failing(f, f->main.json, true, &why) > 0) {
+		verdict(w, WHY_NOT_ANSWERED,
+		    "%s: all services on this node are excluded: %s", f->asked,
+		    why);
+		hint(w, "The node's own name still resolves to %s.",
+		    text_of(f->node_row, "Address"));
+	} else if (f->dns_may_read == PERMISSION_BAD_TOKEN)
+		report_bad_default_token(f, w, WHY_NOT_ANSWERED);
+	else if (f->acls && f->dns_may_read == PERMISSION_DENIED) {
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve in DNS: "
+		    "acl.tokens.default on %s needs node:read on this node",
+		    f->asked, str_or(f->node, "this agent"));
+		hint_enable_dns(w);
+	} else
+		verdict(w, WHY_ANSWERED,
+		    "%s resolves to %s, and the node is healthy", f->asked,
+		    text_of(f->node_row, "Address"));
+	free(why);
+}
+
+/* ---- keys ---- */
+
+static void
+judge_key(const struct why_facts *f, struct why *w)
+{
+	const struct json	*row = first(f->main.json), *m;
+	const char		*session = text_of(row, "Session"), *node;
+
+	if (judge_answer(f, w, "key"))
+		return;
+	if (row == NULL) {
+		if (f->acls && f->may_read == PERMISSION_DENIED)
+			judge_unknown(f, w, "key");
+		else
+			verdict(w, WHY_NOT_ANSWERED,
+			    "%s: the key does not exist", f->asked);
+		return;
+	}
+	if (*session == '\0') {
+		verdict(w, WHY_ANSWERED, number_of(row, "LockIndex") > 0 ?
+		    "%s exists and is not locked" :
+		    "%s exists and has never been locked", f->asked);
+		return;
+	}
+	if (f->session == NULL) {
+		verdict(w, WHY_ANSWERED, "%s exists and is locked by session "
+		    "%s, whose details cannot be read", f->asked, session);
+		return;
+	}
+	node = text_of(f->session, "Node");
+	verdict(w, WHY_ANSWERED,
+	    "%s exists and is locked by %s with session \"%s\" (%s)", f->asked,
+	    node, text_of(f->session, "Name"), session);
+	m = why_row(f->members, "Name", node);
+	if (m != NULL && number_of(m, "Status") == MEMBER_FAILED)
+		hint(w, "%s has failed. The lock is released when the session "
+		    "ends. To end it now, send PUT /v1/session/destroy/%s",
+		    node, session);
+}
+
+/* ---- names of others ---- */
+
+static void
+judge_outside(const struct why_facts *f, struct why *w)
+{
+	char	*recursors = listed(f->recursors);
+
+	if (count(f->recursors) == 0) {
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is "
+		    "outside the domain %s and %s has no recursors", f->asked,
+		    f->domain, f->node);
+		hint(w, "To forward such queries, set \"recursors\" in the "
+		    "agent's configuration.");
+	} else if (f->dns == WHY_DNS_UNASKED) {
+		verdict(w, WHY_NOT_KNOWN, "%s is outside the domain %s and %s "
+		    "forwards it to its recursors (%s)", f->asked, f->domain,
+		    f->node, recursors);
+		hint(w, "Run this command on %s to query them.", f->node);
+	} else if (f->dns == ns_r_noerror)
+		verdict(w, WHY_ANSWERED,
+		    "%s resolves through the recursors of %s (%s)", f->asked,
+		    f->node, recursors);
+	else if (f->dns == ns_r_nxdomain || f->dns == WHY_DNS_EMPTY)
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: the "
+		    "recursors of %s (%s) report that %s", f->asked, f->node,
+		    recursors, f->dns == WHY_DNS_EMPTY ? "it has no address" :
+		    "the name does not exist");
+	else if (f->dns == ns_r_refused)
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: %s refuses "
+		    "recursive queries from this host", f->asked, f->node);
+	else {
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: the "
+		    "recursors of %s (%s) did not answer", f->asked, f->node,
+		    recursors);
+		hint(w, "Check that they are running and that %s can reach "
+		    "them on port 53.", f->node);
+	}
+	free(recursors);
+}
+
+void
+why_judge(const struct why_facts *f, struct why *w)
+{
+	memset(w, 0, sizeof(*w));
+	switch (f->name->kind) {
+	case WHY_NODE:
+		judge_node(f, w);
+		break;
+	case WHY_KEY:
+		judge_key(f, w);
+		break;
+	case WHY_OUTSIDE:
+		judge_outside(f, w);
+		break;
+	case WHY_ANY:
+	case WHY_SERVICE:
+		judge_service(f, w);
+		break;
+	}
+}
+
+void
+why_clear(struct why *w)
+{
+	size_t	i;
+
+	for (i = 0; i < w->n; i++) {
+		free(w->item[i].id);
+		free(w->item[i].node);
+		free(w->item[i].address);
+		free(w->item[i].why);
+	}
+	free(w->item);
+	free(w->verdict);
+	strs_clear(&w->hints);
+	memset(w, 0, sizeof(*w));
+}

@@ -1,0 +1,117 @@
+/*
+ * Why is a name answered, or not?  Facts in, sentences out: cmd.c asks the
+ * agent for what stands here, and prints what comes.
+ */
+#ifndef DISCOCTL_WHY_DIAGNOSE_H
+#define DISCOCTL_WHY_DIAGNOSE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <time.h>
+
+#include "common/codec/json.h"
+#include "common/schema/schema.h"
+#include "discoctl/lib/permission.h"
+
+/* ---- the name ---- */
+
+enum why_kind { WHY_ANY, WHY_SERVICE, WHY_NODE, WHY_KEY, WHY_OUTSIDE };
+
+struct why_name {
+	enum why_kind	 kind;
+	char		*name;
+	char		*tag;		/* NULL: any */
+	char		*datacenter;	/* NULL: the agent's */
+};
+
+/*
+ * Takes a name of DNS apart: v1.web.service.dc2.consul, _web._tcp.service.consul,
+ * node1.node.consul.  Anything else stays as it is: a key when it has a slash.
+ * domain: "consul.", the agent's.
+ */
+void why_name_parse(struct why_name *, const char *text, const char *domain);
+void why_name_clear(struct why_name *);
+/* Is it one of DNS that others answer for, as example.com? */
+bool why_name_outside(const char *text, const char *domain);
+
+/* ---- the facts ---- */
+
+/* An answer of the API.  status 0: nobody asked. */
+struct why_answer {
+	long			 status;
+	const struct json	*json;
+	const char		*text;		/* of an error */
+};
+
+/* What the agent's DNS said to a name outside the domain; else an RCODE. */
+enum { WHY_DNS_EMPTY = -3, WHY_DNS_UNASKED, WHY_DNS_SILENT };
+
+struct why_facts {
+	const char		*asked;		/* as the user wrote it */
+	const struct why_name	*name;
+	const char		*node;		/* the agent's */
+	const char		*domain;	/* "consul." */
+	time_t			 now;
+	bool			 acls, only_passing, token_given;
+	struct why_answer	 main;		/* health/service, health/node, kv */
+	struct why_answer	 old;		/* the same with ?stale */
+	const struct json	*node_row;	/* Node of catalog/node */
+	const struct json	*session;	/* that holds the key */
+	const struct json	*members;
+	const struct json	*services;	/* of this agent */
+	const struct json	*runs;		/* disco/checks */
+	const struct json	*untold;	/* disco/untold */
+	const struct json	*certificates;	/* of disco/status */
+	const struct json	*recursors;	/* as configured */
+	int			 dns;
+	const struct json	*known_services, *known_nodes;	/* catalog */
+	const struct json	*datacenters;
+	const char		*elsewhere;	/* a datacenter that has it */
+	enum permission		 may_read;	/* the caller */
+	enum permission		 dns_may_read;	/* acl.tokens.default */
+	enum permission		 may_register;	/* the same token */
+};
+
+/* ---- the answer ---- */
+
+/* Exit statuses. */
+enum { WHY_ANSWERED = 0, WHY_NOT_ANSWERED = 1, WHY_NOT_KNOWN = 2 };
+
+struct why_item {
+	char	*id, *node, *address;
+	bool	 answered;
+	char	*why;		/* what decides it; "" when nothing is wrong */
+};
+
+struct why {
+	int		 status;
+	char		*verdict;	/* the first line */
+	struct why_item	*item;		/* those left out come first */
+	size_t		 n;
+	struct strs	 hints;		/* what to do, names that are near */
+};
+
+/* By the kind of its name, which is known by now. */
+void why_judge(const struct why_facts *, struct why *);
+void why_clear(struct why *);
+/* Is the answer's error one of the servers, not of the name? */
+bool why_no_servers(const struct why_answer *);
+
+/* The row of a list whose member has this text, whatever the case; or NULL. */
+const struct json *why_row(const struct json *list, const char *key,
+    const char *text);
+
+/* ---- suggest.c ---- */
+
+/* "; did you mean X or Y?", or "", for the caller to free. */
+char *why_near(const struct why_facts *);
+
+/* ---- dns.c ---- */
+
+/*
+ * Asks a DNS server, "127.0.0.1:8600", for the address of a name; a few seconds
+ * at most.
+ */
+int why_dns_ask(const char *server, const char *name);
+
+#endif

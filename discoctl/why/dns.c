@@ -1,0 +1,64 @@
+/*
+ * One question to the agent's DNS, about a name that it has to ask others for.
+ * The answer's code alone counts.
+ */
+#include <arpa/nameser.h>
+#include <netinet/in.h>
+#include <poll.h>
+#include <resolv.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "common/base/addr.h"
+#include "discoctl/why/diagnose.h"
+
+#define PACKET_MAX	4096
+#define WAIT_MS		6000	/* the agent gives up on recursors before */
+
+/* Who listens everywhere is asked on this host. */
+static void
+to_loopback(struct sockaddr_storage *ss)
+{
+	struct sockaddr_in	*v4 = (struct sockaddr_in *)ss;
+	struct sockaddr_in6	*v6 = (struct sockaddr_in6 *)ss;
+
+	if (ss->ss_family == AF_INET && v4->sin_addr.s_addr == INADDR_ANY)
+		v4->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+	if (ss->ss_family == AF_INET6 &&
+	    IN6_IS_ADDR_UNSPECIFIED(&v6->sin6_addr))
+		v6->sin6_addr = in6addr_loopback;
+}
+
+int
+why_dns_ask(const char *server, const char *name)
+{
+	struct sockaddr_storage	 ss;
+	struct pollfd		 p = { .events = POLLIN };
+	unsigned char		 packet[PACKET_MAX], id[2];
+	ssize_t			 n;
+	int			 code = WHY_DNS_SILENT;
+
+	if (addr_parse(server, 53, &ss) == -1 || (n = res_mkquery(ns_o_query,
+	    name, ns_c_in, ns_t_a, NULL, 0, NULL, packet, sizeof(packet))) <
+	    NS_HFIXEDSZ)
+		return WHY_DNS_UNASKED;
+	to_loopback(&ss);
+	memcpy(id, packet, sizeof(id));
+	p.fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+	if (p.fd == -1)
+		return WHY_DNS_UNASKED;
+	if (connect(p.fd, (struct sockaddr *)&ss, ss.ss_family == AF_INET ?
+	    sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6)) == 0 &&
+	    send(p.fd, packet, (size_t)n, 0) == n &&
+	    poll(&p, 1, WAIT_MS) == 1 &&
+	    recv(p.fd, packet, sizeof(packet), 0) >= NS_HFIXEDSZ &&
+	    memcmp(id, packet, sizeof(id)) == 0) {
+		code = packet[3] & 0x0f;
+		/* No record in the answer. */
+		if (code == ns_r_noerror && packet[6] == 0 && packet[7] == 0)
+			code = WHY_DNS_EMPTY;
+	}
+	close(p.fd);
+	return code;
+}

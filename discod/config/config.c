@@ -1,0 +1,645 @@
+/*
+ * Configuration: command line and files read, merged, checked and taken apart
+ * for each child.  Here is what touches the world outside: files, host name,
+ * interfaces, the node's id.  The rest is pure (discod/config/config_int.h).
+ */
+#include <sys/stat.h>
+#include <netinet/in.h>
+#include <bsd/string.h>
+#include <ctype.h>
+#include <errno.h>
+#include <ifaddrs.h>
+#include <limits.h>
+#include <net/if.h>
+#include <net/route.h>
+#include <pwd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/pki/secure_phase.h"
+#include "common/base/addr.h"
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "common/base/version.h"
+#include "discod/config/config.h"
+#include "discod/config/config_int.h"
+
+#define NODE_ID_FILE	"node-id"
+#define TEMP_NAME_MAX	128
+#define ROUTES_MAX	(1u << 20)
+#define INTRO_TOKEN	"CONSUL_INTRO_TOKEN"
+#define NODE_ID_MAX	256	/* 36 and a newline; room to see it is wrong */
+
+/* ---- outside ---- */
+
+/* Does a line of the kernel's tables of routes lead everywhere, through whom? */
+static bool
+is_default4(const char *line, char name[IF_NAMESIZE])
+{
+	unsigned flags;
+
+	return sscanf(line, "%15s 00000000 %*s %x", name, &flags) == 2 &&
+	    (flags & RTF_GATEWAY) != 0;
+}
+
+static bool
+is_default6(const char *line, char name[IF_NAMESIZE])
+{
+	unsigned flags;
+
+	return sscanf(line, "00000000000000000000000000000000 00 %*s %*s %*s "
+	    "%*s %*s %*s %x %15s", &flags, name) == 2 &&
+	    (flags & RTF_GATEWAY) != 0;
+}
+
+/*
+ * The interface of the default route, of IPv4 or else of IPv6: the first line,
+ * for the tables are in order of metrics.
+ */
+static void
+default_route(char name[IF_NAMESIZE])
+{
+	static const struct {
+		const char *path;
+		bool (*is)(const char *, char *);
+	} tables[] = {
+		{ "/proc/net/route", is_default4 },
+		{ "/proc/net/ipv6_route", is_default6 }
+	};
+	char *text, *line, *rest;
+	size_t i, len;
+
+	for (i = 0; i < NELEM(tables); i++) {
+		text = rest = file_read(tables[i].path, ROUTES_MAX, &len);
+		while ((line = strsep(&rest, "\n")) != NULL)
+			if (tables[i].is(line, name)) {
+				free(text);
+				return;
+			}
+		free(text);
+	}
+	*name = '\0';
+}
+
+/* The length of its network: how many bits of the mask are set. */
+static unsigned
+mask_bits(const struct sockaddr *mask)
+{
+	const uint8_t *p;
+	size_t i, n;
+	unsigned bits = 0;
+
+	if (mask == NULL)
+		return 0;
+	if (mask->sa_family == AF_INET6) {
+		p = ((const struct sockaddr_in6 *)mask)->sin6_addr.s6_addr;
+		n = 16;
+	} else {
+		p = (const uint8_t *)
+		    &((const struct sockaddr_in *)mask)->sin_addr;
+		n = 4;
+	}
+	for (i = 0; i < n; i++)
+		bits += (unsigned)__builtin_popcount(p[i]);
+	return bits;
+}
+
+static void
+read_ifaces(struct iface_vec *v)
+{
+	char gateway[IF_NAMESIZE];
+	struct ifaddrs *list, *a;
+	struct sockaddr_storage ss;
+	struct iface *i;
+	char ip[ADDR_TEXT_MAX];
+
+	if (getifaddrs(&list) == -1)
+		return;		/* then nothing is found, and that is said */
+	default_route(gateway);
+	for (a = list; a != NULL; a = a->ifa_next) {
+		if (a->ifa_addr == NULL)
+			continue;
+		memset(&ss, 0, sizeof(ss));
+		if (a->ifa_addr->sa_family == AF_INET)
+			memcpy(&ss, a->ifa_addr, sizeof(struct sockaddr_in));
+		else if (a->ifa_addr->sa_family == AF_INET6)
+			memcpy(&ss, a->ifa_addr, sizeof(struct sockaddr_in6));
+		else
+			continue;
+		i = VEC_ADD(v);
+		i->name = xstrdup(a->ifa_name);
+		i->ip = xstrdup(addr_ip(&ss, ip, sizeof(ip)));
+		i->bits = mask_bits(a->ifa_netmask);
+		i->flags = a->ifa_flags;
+		i->gateway = strcmp(i->name, gateway) == 0;
+	}
+	freeifaddrs(list);
+}
+
+static void
+ifaces_clear(struct iface_vec *v)
+{
+	size_t i;
+
+	for (i = 0; i < v->n; i++) {
+		free(v->item[i].name);
+		free(v->item[i].ip);
+	}
+	free(v->item);
+	memset(v, 0, sizeof(*v));
+}
+
+int
+path_make(const char *path, mode_t mode)
+{
+	char *copy = xstrdup(path), *s = copy;
+	int rc = 0;
+
+	while (rc == 0 && (s = strchr(s + 1, '/')) != NULL) {
+		*s = '\0';
+		if (mkdir(copy, 0755) == -1 && errno != EEXIST)
+			rc = -1;
+		*s = '/';
+	}
+	if (rc == 0 && mkdir(path, mode) == -1 && errno != EEXIST)
+		rc = -1;
+	free(copy);
+	return rc;
+}
+
+static void
+node_id_trim(char *id)
+{
+	size_t n = strlen(id);
+
+	while (n > 0 && isspace((unsigned char)id[n - 1]))
+		id[--n] = '\0';
+	for (; *id != '\0'; id++)
+		*id = (char)tolower((unsigned char)*id);
+}
+
+/* Of the configuration, else of the data directory, else a new one; `write`
+ * false leaves the directory as it is. */
+static void
+node_id(struct config *c, const char *given, bool write, struct problems *p)
+{
+	char *path, *old, fresh[37];
+	size_t len;
+
+	if (given != NULL) {
+		c->agent.node_id = xstrdup(given);
+		node_id_trim(c->agent.node_id);
+		return;
+	}
+	if (c->data_dir == NULL) {
+		uuid_make(fresh);
+		c->agent.node_id = xstrdup(fresh);
+		return;
+	}
+	xasprintf(&path, "%s/" NODE_ID_FILE, c->data_dir);
+	if ((old = file_read(path, NODE_ID_MAX, &len)) != NULL) {
+		node_id_trim(old);
+		if (uuid_valid(old))
+			c->agent.node_id = xstrdup(old);
+		else
+			problem(p, path, "the file does not contain a UUID; "
+			    "correct it, or remove it to generate a new node "
+			    "ID");
+	} else if (errno != ENOENT)
+		problem(p, path, "cannot read the node ID: %s; run discod as "
+		    "the file's owner, or choose another -data-dir",
+		    strerror(errno));
+	else if (write) {
+		uuid_make(fresh);
+		if (path_make(c->data_dir, 0755) == -1)
+			problem(p, c->data_dir, "cannot create the data "
+			    "directory: %s; choose another -data-dir",
+			    strerror(errno));
+		else if (file_write_atomic(path, fresh, strlen(fresh),
+		    0600) == -1)
+			problem(p, path, "cannot write the node ID: %s; check "
+			    "that -data-dir is writable", strerror(errno));
+		else
+			c->agent.node_id = xstrdup(fresh);
+	}
+	free(old);
+	free(path);
+}
+
+/* By their ids, for apid has no list of users.  Who is unknown on this host
+ * administers nothing. */
+static void
+admins(struct config *c)
+{
+	const struct strs *names = &c->values->v[KEY_ACL_ADMINS].list;
+	struct passwd *pw;
+	char id[16];
+	size_t i;
+
+	for (i = 0; i < names->n; i++) {
+		if ((pw = getpwnam(names->item[i])) == NULL) {
+			warning(&c->warnings, v_where(c->values,
+			    KEY_ACL_ADMINS), "acl.admins: this host has no "
+			    "user \"%s\"", names->item[i]);
+			continue;
+		}
+		snprintf(id, sizeof(id), "%u", (unsigned)pw->pw_uid);
+		strs_add(&c->http.admins, id);
+	}
+}
+
+/* For the sockets of a node that leaves nothing behind: several of them may
+ * be on one machine.  Short, for a socket's name has 108 bytes. */
+static const char *
+temp_name(char name[TEMP_NAME_MAX])
+{
+	const char *dir = getenv("TMPDIR");
+	char uuid[37];
+
+	uuid_make(uuid);
+	if (str_empty(dir) || dir[0] != '/' || strlen(dir) > TEMP_NAME_MAX / 2)
+		dir = "/tmp";
+	snprintf(name, TEMP_NAME_MAX, "%s/disco-%.13s", dir, uuid);
+	return name;
+}
+
+/* ---- load ---- */
+
+/* The lines as one text; what does not fit is counted. */
+static void
+problems_text(const struct problems *p, char *err, size_t len)
+{
+	size_t i, at = 0, n, keep = len > 32 ? len - 32 : 0;
+
+	if (len == 0)
+		return;
+	err[0] = '\0';
+	for (i = 0; i < p->line.n; i++) {
+		n = strlen(p->line.item[i]) + (at > 0);
+		if (at > 0 && at + n >= keep) {
+			snprintf(err + at, len - at, "\n(and %zu more)",
+			    p->line.n - i);
+			return;
+		}
+		snprintf(err + at, len - at, "%s%s", at > 0 ? "\n" : "",
+		    p->line.item[i]);
+		at += n < len - at ? n : len - at - 1;
+	}
+}
+
+static void
+read_all(const struct flags *f, struct values *v, struct defs *d,
+    struct strs *warnings, struct problems *p)
+{
+	struct sources s;
+	char where[64];
+	size_t i;
+
+	sources_read(&s, &f->sources, f->syntax, warnings, p);
+	for (i = 0; i < s.n; i++)
+		values_tree(v, d, s.item[i].tree, s.item[i].file, warnings, p);
+	sources_clear(&s);
+	for (i = 0; i < f->nval; i++) {
+		snprintf(where, sizeof(where), "-%s", f->val[i].name);
+		values_text(v, f->val[i].key, f->val[i].text, where, p);
+	}
+	memset(&s, 0, sizeof(s));
+	for (i = 0; i < f->hcl.n; i++)
+		sources_fragment(&s, f->hcl.item[i], "-hcl", p);
+	for (i = 0; i < s.n; i++)
+		values_tree(v, d, s.item[i].tree, s.item[i].file, warnings, p);
+	sources_clear(&s);
+}
+
+static void
+show(const struct config *c)
+{
+	char *text = config_show(c->values, c);
+	size_t i;
+
+	for (i = 0; i < c->warnings.n; i++)
+		fprintf(stderr, "%s\n", c->warnings.item[i]);
+	printf("Configuration is valid!\n%s\n", text);
+	free(text);
+}
+
+/* That of the environment counts before others, as with Consul. */
+static void
+intro_token(struct config *c, struct problems *p)
+{
+	const char *token = getenv(INTRO_TOKEN);
+
+	if (!str_empty(token))
+		values_text(c->values, KEY_AUTO_CONFIG_TOKEN, token,
+		    INTRO_TOKEN, p);
+}
+
+/* Everything after the flags are known. */
+static void
+load_rest(const struct flags *f, struct config_env *env, struct config *c,
+    struct problems *p)
+{
+	const struct config *running = env->running;
+	struct secure_state secure = { 0 };
+	struct defs d = { 0 };
+	char *dir, *state;
+
+	c->values = xcalloc(1, sizeof(*c->values));
+	values_init(c->values, f->dev);
+	if (f->service)
+		service_defaults(c->values);
+	read_all(f, c->values, &d, &c->warnings, p);
+	secrets_load(c->values, p);
+	if (f->service)
+		service_joins(c->values);
+	dir = f->dev ? NULL : path_absolute(env->cwd,
+	    v_str(c->values, KEY_DATA_DIR));
+	c->secured = secure_defaults(c->values, dir, &secure, p);
+	intro_token(c, p);
+	c->has_kept = !c->secured && kept_defaults(c->values, dir, &c->kept, p);
+	if (!c->secured && running == NULL)
+		secure_check(c->values, f->ticket, f->dev, p);
+	state = dir == NULL ? NULL : config_secure_path(dir, SECURE_STATE_FILE);
+	if (running != NULL)
+		values_keep_fixed(c->values, running->values, state,
+		    &c->warnings);
+	free(state);
+	if (p->line.n == 0)
+		config_build(c->values, &d, env, c, p);
+	defs_clear(&d);
+	if (p->line.n == 0 && c->secured) {
+		c->order = order_of(secure.order);
+		c->agent.secure = secure_tag(c->values, dir, &secure);
+		c->agent.roots = secure_roots(c->values, dir, c->rpc.tls.ca);
+		strs_copy(&c->gossip.fallback_join, &secure.join);
+	}
+	if (p->line.n == 0 && !c->secured)
+		c->agent.claim = secure_claim_tag(dir);
+	if (p->line.n == 0 && c->secured && c->agent.server) {
+		c->catalog.secure = secure;
+		secure_ca(dir, true, &c->catalog.certs, p);
+	} else
+		schema_clear(&secure_state_schema, &secure);
+	free(dir);
+	if (p->line.n > 0)
+		return;
+	admins(c);
+	if (running != NULL)
+		c->agent.node_id = xstrdup(running->agent.node_id);
+	else
+		node_id(c, v_str(c->values, KEY_NODE_ID),
+		    f->what == FLAGS_RUN, p);
+	if (p->line.n == 0)
+		c->http.debug_config = config_debug(c->values, c);
+}
+
+/* All that a backup of a stopped server needs to know is where that was. */
+static void
+load_save(const struct flags *f, const char *cwd, struct config *c,
+    struct problems *p)
+{
+	struct defs d = { 0 };
+
+	c->values = xcalloc(1, sizeof(*c->values));
+	values_init(c->values, false);
+	if (f->service)
+		service_defaults(c->values);
+	read_all(f, c->values, &d, &c->warnings, p);
+	c->data_dir = path_absolute(cwd, v_str(c->values, KEY_DATA_DIR));
+	c->save = xstrdup(f->save);
+	if (p->line.n == 0 && c->data_dir == NULL)
+		problem(p, NULL, "-save requires the server's -data-dir, or a "
+		    "-config-file that sets data_dir");
+	defs_clear(&d);
+}
+
+static enum config_result
+load(int argc, char **argv, const struct config *running, struct config *c,
+    char *err, size_t errlen)
+{
+	char host[HOST_NAME_MAX + 1] = "", cwd[PATH_MAX] = "/";
+	char temp[TEMP_NAME_MAX];
+	struct config_env env = { .hostname = host, .cwd = cwd };
+	struct problems p = { 0 };
+	struct flags f;
+	enum config_result res = CONFIG_BAD;
+
+	memset(c, 0, sizeof(*c));
+	if (gethostname(host, sizeof(host) - 1) == -1)
+		host[0] = '\0';
+	if (getcwd(cwd, sizeof(cwd)) == NULL)
+		strlcpy(cwd, "/", sizeof(cwd));
+	env.xdg_runtime_dir = getenv("XDG_RUNTIME_DIR");
+	env.uid = geteuid();
+	env.temp_dir = temp_name(temp);
+	env.running = running;
+	flags_parse(&f, argc, argv, cwd, &p);
+	if (f.service)
+		service_sources(&f.sources);
+	if (f.ticket == NULL)
+		f.ticket = secret_credential("ticket");
+	env.dev = f.dev;
+	env.as_consul = f.as_consul;
+	if (p.line.n == 0 && f.what == FLAGS_HELP) {
+		printf("%s", config_usage);
+		res = CONFIG_CHECKED;
+	} else if (p.line.n == 0 && f.what == FLAGS_VERSION) {
+		printf("discod " DISCO_VERSION " (speaks Consul 1.8.7)\n");
+		res = CONFIG_CHECKED;
+	} else if (p.line.n == 0 && f.what == FLAGS_SAVE) {
+		load_save(&f, cwd, c, &p);
+		if (p.line.n == 0)
+			res = CONFIG_SAVE;
+	} else if (p.line.n == 0) {
+		read_ifaces(&env.ifaces);
+		load_rest(&f, &env, c, &p);
+		ifaces_clear(&env.ifaces);
+		if (p.line.n == 0)
+			res = CONFIG_RUN;
+	}
+	if (res == CONFIG_RUN && running == NULL && f.what == FLAGS_RUN &&
+	    !c->secured && f.ticket == NULL && v_bool(c->values, KEY_SECURE))
+		res = CONFIG_SECURE;
+	if (res == CONFIG_RUN && running == NULL && f.what == FLAGS_RUN &&
+	    !c->has_kept && v_bool(c->values, KEY_AUTO_CONFIG_CLIENT))
+		res = CONFIG_ASK;
+	flags_argv(argc, argv, cwd, &c->argc, &c->argv);
+	if (res == CONFIG_RUN && f.what == FLAGS_CHECK && running == NULL) {
+		show(c);
+		res = CONFIG_CHECKED;
+	}
+	if (res == CONFIG_BAD)
+		problems_text(&p, err, errlen);
+	flags_clear(&f);
+	strs_clear(&p.line);
+	if (res == CONFIG_CHECKED || res == CONFIG_BAD)
+		config_clear(c);
+	return res;
+}
+
+enum config_result
+config_load(int argc, char **argv, struct config *c, char *err, size_t errlen)
+{
+	return load(argc, argv, NULL, c, err, errlen);
+}
+
+static bool
+load_ticket(const struct flags *f, const char *cwd, struct config *c)
+{
+	char host[HOST_NAME_MAX + 1] = "";
+	struct problems p = { 0 };
+	struct defs d = { 0 };
+	struct values *v;
+	bool ok;
+
+	v = c->values = xcalloc(1, sizeof(*c->values));
+	values_init(v, false);
+	if (f->service)
+		service_defaults(v);
+	read_all(f, v, &d, &c->warnings, &p);
+	secure_check(v, f->ticket, f->dev, &p);
+	if (gethostname(host, sizeof(host) - 1) == -1)
+		host[0] = '\0';
+	c->data_dir = path_absolute(cwd, v_str(v, KEY_DATA_DIR));
+	c->ticket = xstrdup(f->ticket);
+	c->agent.node_name = xstrdup(str_or(v_str(v, KEY_NODE_NAME), host));
+	c->agent.server = v_bool(v, KEY_SERVER);
+	ok = p.line.n == 0;
+	strs_clear(&p.line);
+	defs_clear(&d);
+	return ok;
+}
+
+bool
+config_load_ticket(int argc, char **argv, struct config *c)
+{
+	char cwd[PATH_MAX];
+	struct problems p = { 0 };
+	struct flags f;
+	bool wanted;
+
+	memset(c, 0, sizeof(*c));
+	if (getcwd(cwd, sizeof(cwd)) == NULL)
+		strlcpy(cwd, "/", sizeof(cwd));
+	flags_parse(&f, argc, argv, cwd, &p);
+	if (f.service)
+		service_sources(&f.sources);
+	if (f.ticket == NULL)
+		f.ticket = secret_credential("ticket");
+	wanted = p.line.n == 0 && f.what == FLAGS_RUN && f.ticket != NULL &&
+	    load_ticket(&f, cwd, c);
+	flags_clear(&f);
+	strs_clear(&p.line);
+	if (!wanted)
+		config_clear(c);
+	return wanted;
+}
+
+enum config_result
+config_reload(const struct config *running, struct config *c, char *err,
+    size_t errlen)
+{
+	return load(running->argc, running->argv, running, c, err, errlen);
+}
+
+void
+config_clear(struct config *c)
+{
+	size_t i;
+
+	schema_clear(&conf_agent_schema, &c->agent);
+	schema_clear(&conf_gossip_schema, &c->gossip);
+	schema_clear(&conf_rpc_schema, &c->rpc);
+	schema_clear(&conf_catalog_schema, &c->catalog);
+	schema_clear(&conf_checkd_schema, &c->checkd);
+	schema_clear(&conf_dns_schema, &c->dns);
+	schema_clear(&conf_http_schema, &c->http);
+	schema_clear(&conf_exec_schema, &c->exec);
+	for (i = 0; i < c->services.n; i++)
+		schema_clear(&service_def_schema, &c->services.item[i]);
+	free(c->services.item);
+	for (i = 0; i < c->checks.n; i++)
+		schema_clear(&check_def_schema, &c->checks.item[i]);
+	free(c->checks.item);
+	for (i = 0; i < c->listen.n; i++) {
+		free(c->listen.item[i].ip);
+		free(c->listen.item[i].path);
+		free(c->listen.item[i].user);
+		free(c->listen.item[i].group);
+		free(c->listen.item[i].key);
+	}
+	free(c->listen.item);
+	schema_clear(&kept_config_schema, &c->kept);
+	free(c->data_dir);
+	free(c->save);
+	free(c->ticket);
+	free(c->restore);
+	free(c->run_dir);
+	free(c->pid_file);
+	free(c->log_dir);
+	strs_clear(&c->warnings);
+	for (i = 0; i < (size_t)c->argc; i++)
+		free(c->argv[i]);
+	free(c->argv);
+	if (c->values != NULL)
+		values_clear(c->values);
+	free(c->values);
+	memset(c, 0, sizeof(*c));
+}
+
+/* ---- for each child ---- */
+
+static const struct {
+	enum proc	 to;
+	enum conf_kind	 kind;
+	struct schema	*schema;
+	size_t		 off;
+} items[] = {
+#define I(proc, kind, schema, member)					\
+	{ PROC_##proc, kind, &schema##_schema, offsetof(struct config, member) }
+	I(GOSSIPD, CONF_GOSSIP, conf_gossip, gossip),
+	I(RPCD, CONF_RPC, conf_rpc, rpc),
+	I(CATALOGD, CONF_CATALOG, conf_catalog, catalog),
+	I(CHECKD, CONF_CHECKD, conf_checkd, checkd),
+	I(DNSD, CONF_DNS, conf_dns, dns),
+	I(APID, CONF_HTTP, conf_http, http),
+	I(EXECD, CONF_EXEC, conf_exec, exec),
+#undef I
+};
+
+static void
+give(enum conf_kind kind, struct schema *s, const void *obj,
+    config_item_fn *fn, void *arg)
+{
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	wb_u8(&w, (uint8_t)kind);
+	schema_encode(s, obj, &w);
+	fn(w.p, w.len, arg);
+	explicit_bzero(w.p, w.len);	/* it may have keys in it */
+	wb_free(&w);
+}
+
+void
+config_items(const struct config *c, enum proc to, config_item_fn *fn,
+    void *arg)
+{
+	size_t i;
+
+	give(CONF_AGENT, &conf_agent_schema, &c->agent, fn, arg);
+	for (i = 0; i < NELEM(items); i++)
+		if (items[i].to == to)
+			give(items[i].kind, items[i].schema,
+			    (const char *)c + items[i].off, fn, arg);
+	if (to != PROC_CATALOGD)
+		return;
+	for (i = 0; i < c->services.n; i++)
+		give(CONF_SERVICE, &service_def_schema, &c->services.item[i],
+		    fn, arg);
+	for (i = 0; i < c->checks.n; i++)
+		give(CONF_CHECK, &check_def_schema, &c->checks.item[i], fn,
+		    arg);
+}

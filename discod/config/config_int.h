@@ -1,0 +1,354 @@
+/*
+ * The parts of configuration, for discod/config*.c and their tests alone.
+ *
+ * A value comes from a default, a file or a flag; the last one wins, lists
+ * and maps grow.  All keys are in one list, keys.def, which is the enum,
+ * the names, the types, the defaults and what -n prints.
+ *
+ *	flags.c	command line -> files to read, values
+ *	files.c	files and directories -> trees
+ *	service_mode.c	what -service changes
+ *	keys.c	trees and flags -> values
+ *	aliases.c	names that Consul had for keys, and has since
+ *	secrets.c	secrets in files and systemd credentials
+ *	services.c	services and checks
+ *	addr.c	addresses, listeners
+ *	tls.c	certificates: files -> texts
+ *	auto_config_server.c	what clients get for a web token
+ *	auto_config_state.c	what this client got for its own
+ *	build.c	values -> struct config
+ *	validate.c	the rules between keys
+ *	watches.c	watches
+ *	print.c	what -n prints
+ *	file_stamp.c	whether files have changed
+ *	debug_config.c	DebugConfig of agent/self
+ *	config.c	the three calls of config.h, and what is outside: files,
+ *			host name, interfaces, node-id
+ */
+#ifndef DISCOD_CONFIG_CONFIG_INT_H
+#define DISCOD_CONFIG_CONFIG_INT_H
+
+#include "common/codec/json.h"
+#include "discod/config/config.h"
+#include "discod/config/sockaddr.h"
+
+enum {
+	KF_FIXED = 1,	/* a running suite keeps what it started with */
+	KF_SECRET = 2,	/* never shown; can come from a file: secrets.c */
+	KF_IDLE = 4,	/* accepted and checked; nothing here acts on it */
+	KF_WARN = 8	/* the same, and whoever sets it must hear so */
+};
+
+enum key_type {
+	T_BOOL, T_INT, T_UINT, T_FLOAT, T_PORT, T_STR, T_DUR, T_STRS, T_STRMAP,
+	T_DURMAP, T_OBJ, T_LIST, T_WATCHES, T_SERVICE, T_SERVICES, T_CHECK,
+	T_CHECKS
+};
+
+enum key {
+#define K(id, path, type, def, flags) KEY_##id,
+#include "discod/config/keys.def"
+#undef K
+	KEY_MAX
+};
+
+struct value {
+	bool		 set;		/* by a file or a flag */
+	bool		 former;	/* by a name that the key had: its own
+					   one counts, wherever it stands */
+	char		*where;		/* "a.json:3:7", "-node"; or NULL */
+	char		*str;		/* T_STR */
+	char		*file;		/* KF_SECRET: holds str; or NULL */
+	int64_t		 num;		/* T_INT, T_UINT, T_PORT, T_DUR: ns */
+	double		 real;		/* T_FLOAT */
+	bool		 truth;		/* T_BOOL */
+	struct strs	 list;		/* T_STRS */
+	struct strmap	 map;		/* T_STRMAP, T_DURMAP */
+};
+
+struct values { struct value v[KEY_MAX]; };
+
+/* What was found wrong, a line each: place, key, reason, remedy. */
+struct problems { struct strs line; };
+/* where may be NULL. */
+void problem(struct problems *, const char *where, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+void warning(struct strs *, const char *where, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+
+/* Services and checks of all files, in order, with where each stood. */
+struct defs {
+	struct service_def_vec	 services;
+	struct check_def_vec	 checks;
+	struct strs		 service_at, check_at;
+};
+
+/* ---- keys.c ---- */
+
+struct key_info {
+	const char	*path;
+	enum key_type	 type;
+	const char	*def;
+	unsigned	 flags;
+};
+extern const struct key_info config_keys[KEY_MAX];
+
+/* Defaults; dev: those of -dev over them. */
+void values_init(struct values *, bool dev);
+void values_clear(struct values *);
+/* A value given as text: a flag, a default. */
+void values_text(struct values *, enum key, const char *text,
+    const char *where, struct problems *);
+/* A whole file. */
+void values_tree(struct values *, struct defs *, struct json *,
+    const char *file, struct strs *warnings, struct problems *);
+/* Keys that cannot change take the running value, each with a warning; but not
+ * those that come from that place now, or did.  NULL: there is none. */
+void values_keep_fixed(struct values *, const struct values *running,
+    const char *moving, struct strs *warnings);
+const char *v_str(const struct values *, enum key);	/* NULL when empty */
+int64_t v_num(const struct values *, enum key);
+bool v_bool(const struct values *, enum key);
+bool v_set(const struct values *, enum key);
+const char *v_where(const struct values *, enum key);	/* NULL: default */
+
+/* ---- aliases.c ---- */
+
+/* What becomes of a name that is none of keys.def. */
+enum name_kind {
+	NAME_OLD,	/* a key's former one: who uses it hears so */
+	NAME_SAME,	/* a key's in later versions of Consul */
+	NAME_NOTHING,	/* accepted, and nobody misses it */
+	NAME_WARN	/* accepted, with a warning if it asks for something */
+};
+struct key_name {
+	const char	*path;
+	enum name_kind	 kind;
+	enum key	 key;		/* or KEY_MAX */
+	enum key	 on;		/* switched on with it, or KEY_MAX */
+	const char	*why;		/* of a warning */
+};
+extern const struct key_name config_names[];	/* up to a NULL path */
+/* NULL for none; *group is set if others begin with it. */
+const struct key_name *name_find(const char *path, bool *group);
+/* What is to be said of one that has no key. */
+void name_without_key(const struct key_name *, const struct json *,
+    const char *where, struct strs *warnings);
+
+/* ---- secrets.c ---- */
+
+/* After the path of a secret key, this makes the key for its file. */
+#define SECRET_FILE_SUFFIX "_file"
+/* Reads the secrets that are in files or credentials.  Call it after the flags. */
+void secrets_load(struct values *, struct problems *);
+/* Returns the path of the credential "disco.NAME" to be freed, or NULL. */
+char *secret_credential(const char *name);
+
+/* ---- services.c ---- */
+
+void defs_service(struct defs *, struct json *, const char *path,
+    const char *file, struct problems *);
+void defs_check(struct defs *, struct json *, const char *path,
+    const char *file, struct problems *);
+/* The rules for all of them; raises what is below its minimum; of two with
+ * one id the later stays. */
+void defs_check_all(struct defs *, bool scripts, struct strs *warnings,
+    struct problems *);
+void defs_clear(struct defs *);
+
+/* ---- secure_state.c ---- */
+
+/*
+ * What the data directory has of a secure cluster becomes the defaults of the
+ * keys that nobody has set.  False: it has nothing, or is not to count.
+ */
+bool secure_defaults(struct values *, const char *data_dir,
+    struct secure_state *, struct problems *);
+/* TAG_SECURE's value; the caller frees it. */
+char *secure_tag(const struct values *, const char *data_dir,
+    const struct secure_state *);
+/* TAG_ROOTS' value, of the CA in that text; NULL: the node has certificates of
+ * somebody else. */
+char *secure_roots(const struct values *, const char *data_dir,
+    const char *ca);
+/* Reads the node's claim, which the caller frees.  Returns false if none. */
+bool secure_claim(const char *data_dir, struct bytes *);
+/* Returns the value of TAG_CLAIM, which the caller frees, or NULL. */
+char *secure_claim_tag(const char *data_dir);
+/* The CA, with the key where this is a server, which signs with it. */
+void secure_ca(const char *data_dir, bool server, struct secure_certs *,
+    struct problems *);
+/* Returns the cluster's ID in a directory like secure/, or NULL; free it. */
+char *secure_cluster_id(const char *secure_dir);
+/* Returns the agent token that was set through the API, or NULL; free it. */
+char *secure_api_agent_token(const char *data_dir);
+#define API_TOKENS_FILE	"acl-tokens.json"
+/* Can one be begun, or a ticket be used?  Else there is a problem. */
+void secure_check(const struct values *, const char *ticket, bool dev,
+    struct problems *);
+
+/* ---- flags.c ---- */
+
+/* What a file is written in; BY_NAME: as its extension says. */
+enum syntax { SYNTAX_BY_NAME, SYNTAX_JSON, SYNTAX_HCL };
+enum flags_do { FLAGS_RUN, FLAGS_CHECK, FLAGS_SAVE, FLAGS_HELP,
+	FLAGS_VERSION };
+struct flags {
+	enum flags_do	 what;
+	bool		 dev;
+	bool		 as_consul;
+	bool		 service;	/* started by the host */
+	enum syntax	 syntax;	/* -config-format */
+	struct strs	 sources;	/* files and directories, in order */
+	struct strs	 hcl;		/* texts of -hcl */
+	char		*save;		/* of -save */
+	char		*ticket;	/* of -ticket */
+	/* what was given for keys: name, key, text */
+	struct flag_value { const char *name; enum key key; char *text; }
+			*val;
+	size_t		 nval;
+};
+/* One problem at most.  cwd makes relative sources absolute. */
+void flags_parse(struct flags *, int argc, char **argv, const char *cwd,
+    struct problems *);
+void flags_clear(struct flags *);
+/* "-config-file" and the rest with absolute paths, for a later reload. */
+void flags_argv(int argc, char **argv, const char *cwd, int *nargc,
+    char ***nargv);
+
+/* ---- files.c ---- */
+
+struct source { char *file; struct json *tree; dev_t dev; ino_t ino; };
+struct sources { struct source *item; size_t n; };
+/* A file that is named twice counts once, at its last place. */
+void sources_read(struct sources *, const struct strs *paths, enum syntax,
+    struct strs *warnings, struct problems *);
+void sources_clear(struct sources *);
+/* A text of -hcl, which comes after all else. */
+void sources_fragment(struct sources *, const char *text, const char *where,
+    struct problems *);
+
+/* ---- service_mode.c ---- */
+
+/* Puts the host's own configuration, as far as there is any, before what was
+ * given. */
+void service_sources(struct strs *);
+/* Before files and flags are applied. */
+void service_defaults(struct values *);
+/* After them: what was to be joined or given up is tried for ever. */
+void service_joins(struct values *);
+
+/* ---- addr.c, build.c, validate.c ---- */
+
+/* What is outside, as far as it matters. */
+struct config_env {
+	const char		*hostname;
+	const char		*cwd;
+	const char		*xdg_runtime_dir;	/* or NULL */
+	const char		*temp_dir;	/* a name nobody has, or NULL */
+	unsigned		 uid;
+	bool			 dev;
+	bool			 as_consul;
+	struct iface_vec	 ifaces;
+	const struct config	*running;		/* reload, or NULL */
+};
+
+void addr_advertise(const struct values *, const struct config_env *,
+    struct config *, struct problems *);
+void addr_listeners(const struct values *, const struct config_env *,
+    struct config *, struct problems *);
+
+/* What goes on while a configuration is made of values. */
+struct build {
+	const struct values		*v;
+	const struct config_env		*env;
+	struct config			*c;
+	struct problems			*p;
+};
+
+/* Adds whom to join by a key: names and addresses, of templates several. */
+void addr_joins(const struct build *, enum key, struct strs *);
+
+/* Problems and warnings of values that break a rule. */
+void config_rules(const struct build *);
+/* Does an entry of a list to join name a cloud provider? */
+bool join_is_cloud(const char *);
+/* Refuses what joins nobody; adds the programs to those that execd may run. */
+void joins_check(const struct build *);
+
+/* Takes the definitions out of defs.  Not filled in: node_id. */
+void config_build(const struct values *, struct defs *,
+    const struct config_env *, struct config *, struct problems *);
+/* "a/b" below cwd, "/a/b" as it is; NULL and "" are NULL. */
+char *path_absolute(const char *cwd, const char *path);
+
+/* ---- tls.c ---- */
+
+/* Is there a certificate for HTTPS? */
+bool tls_serves_https(const struct values *);
+/* Is the certificate for calls to come from the servers? */
+bool tls_enrolls(const struct values *);
+/* Does this server give certificates to clients? */
+bool tls_enrolls_others(const struct values *, enum key);
+/* Reads the files of certificates.  After who this node is. */
+void tls_build(const struct values *, const struct config_env *,
+    struct config *, struct problems *);
+
+/* ---- watches.c ---- */
+
+/* The texts of watches, each as JSON; wrong ones are problems. */
+void watches_set(struct strs *, const struct json *list, const char *where,
+    struct problems *);
+/* The list again, without what may be secret. */
+void watches_show(struct jw *, const struct strs *);
+/* After the listeners: whom the watches ask. */
+void watches_address(const struct values *, const struct config_env *,
+    struct config *, struct problems *);
+
+/* ---- print.c ---- */
+
+/* Every effective option, as a file that discod reads again; secrets left
+ * out.  The caller frees. */
+char *config_show(const struct values *, const struct config *);
+/* One key as it took effect.  api: services under the API's names. */
+void show_value(struct jw *, enum key, const struct values *,
+    const struct config *, bool api);
+
+/* In order of the keys, as Go prints its maps. */
+void put_strmap(struct jw *, const struct strmap *);
+
+/* Nested objects from dotted names that come in order. */
+struct nest {
+	struct jw	*jw;
+	char		 open[128];	/* "dns_config.soa." */
+};
+/* Closes and opens objects until the value of that name can be written. */
+void nest_key(struct nest *, const char *path);
+void nest_end(struct nest *);
+
+/* ---- auto_config_server.c ---- */
+
+/* After access control, gossip and TLS, of which clients hear. */
+void auto_config_build(const struct build *);
+/* Whose web tokens count; the caller clears it. */
+struct jwt_config;
+void auto_config_jwt(const struct values *, struct jwt_config *);
+
+/* ---- auto_config_state.c ---- */
+
+/* The same for what a client got by auto_config.  False: there is nothing. */
+bool kept_defaults(struct values *, const char *data_dir, struct kept_config *,
+    struct problems *);
+/* Is there a certificate that has not ended? */
+bool kept_is_valid(const struct kept_config *, int64_t now_s);
+/* Adds the CAs, and a valid certificate if the configuration has none. */
+void kept_certs(const struct kept_config *, int64_t now_s, struct conf_tls *);
+/* After TLS: can the servers be asked? */
+void kept_rules(const struct build *);
+
+/* ---- debug_config.c ---- */
+
+/* JSON for agent/self.  The caller frees. */
+char *config_debug(const struct values *, const struct config *);
+
+#endif

@@ -1,0 +1,15 @@
+/*
+ * The layout of the data directory.
+ */
+#ifndef DISCOD_CONFIG_DATA_DIR_H
+#define DISCOD_CONFIG_DATA_DIR_H
+
+#include "common/privsep/proc.h"
+
+/*
+ * Returns the name of a daemon's directory in the data directory, or NULL if
+ * the daemon stores nothing.  The string is static.
+ */
+const char *dirs_name(enum proc);
+
+#endif

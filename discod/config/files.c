@@ -1,0 +1,215 @@
+/*
+ * Configuration files and directories, read into trees.  JSON and HCL give the
+ * same tree; nothing after this knows which it was.
+ */
+#include <sys/stat.h>
+#include <dirent.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/codec/hcl.h"
+#include "common/base/charset.h"
+#include "common/base/util.h"
+#include "discod/config/config_int.h"
+
+/* Far above any real one; a device given by mistake must not fill memory. */
+#define CONFIG_FILE_MAX (16u << 20)
+
+static bool
+has_suffix(const char *name, const char *suffix, bool any_case)
+{
+	size_t n = strlen(name), m = strlen(suffix);
+
+	return n > m && (any_case ? strcasecmp : strcmp)(name + n - m,
+	    suffix) == 0;
+}
+
+static struct json *
+parse(const char *text, size_t len, enum syntax syntax, char *err,
+    size_t errlen)
+{
+	struct json *tree;
+
+	if (syntax == SYNTAX_HCL) {
+		tree = hcl_parse(text, len, err, errlen);
+		if (tree != NULL)
+			hcl_as_lists(tree, hcl_config_lists);
+		return tree;
+	}
+	if (strspn(text, " \t\r\n") == len)	/* an empty file says nothing */
+		return json_parse("{}", 2, err, errlen);
+	return json_parse(text, len, err, errlen);
+}
+
+static struct source *
+add(struct sources *s, const char *file, struct json *tree)
+{
+	struct source *src;
+
+	s->item = xreallocarray(s->item, s->n + 1, sizeof(*s->item));
+	src = &s->item[s->n++];
+	memset(src, 0, sizeof(*src));
+	src->file = xstrdup(file);
+	src->tree = tree;
+	return src;
+}
+
+static void
+drop(struct sources *s, size_t i)
+{
+	free(s->item[i].file);
+	json_free(s->item[i].tree);
+	s->n--;
+	memmove(&s->item[i], &s->item[i + 1], (s->n - i) * sizeof(*s->item));
+}
+
+static void
+add_file(struct sources *s, const char *path, struct json *tree)
+{
+	struct source *src;
+	struct stat st;
+	size_t i;
+
+	if (stat(path, &st) == -1 || !S_ISREG(st.st_mode)) {
+		add(s, path, tree);
+		return;
+	}
+	for (i = 0; i < s->n; i++)
+		if (s->item[i].ino == st.st_ino && s->item[i].dev == st.st_dev) {
+			drop(s, i);
+			break;
+		}
+	src = add(s, path, tree);
+	src->dev = st.st_dev;
+	src->ino = st.st_ino;
+}
+
+static void
+read_file(struct sources *s, const char *path, enum syntax syntax,
+    struct strs *warnings, struct problems *p)
+{
+	char err[256], *text;
+	struct json *tree;
+	size_t len;
+	unsigned odd;
+
+	if ((text = text_read(path, CONFIG_FILE_MAX, &len, &odd)) == NULL) {
+		problem(p, path, "cannot read the file: %s", strerror(errno));
+		return;
+	}
+	if (odd > 0)
+		warning(warnings, path, "line %u: " TEXT_ODD, odd);
+	tree = parse(text, len, syntax, err, sizeof(err));
+	free(text);
+	if (tree == NULL) {
+		problem(p, path, "invalid %s: %s%s", syntax == SYNTAX_HCL ?
+		    "HCL" : "JSON", err, odd > 0 ? "; " TEXT_ODD : "");
+		return;
+	}
+	add_file(s, path, tree);
+}
+
+void
+sources_fragment(struct sources *s, const char *text, const char *where,
+    struct problems *p)
+{
+	char err[256];
+	struct json *tree = parse(text, strlen(text), SYNTAX_HCL, err,
+	    sizeof(err));
+
+	if (tree == NULL)
+		problem(p, where, "invalid HCL: %s", err);
+	else
+		add(s, where, tree);
+}
+
+/* named: by who started us, who may have AGENT.JSON; in a directory that is
+ * passed over, as by Consul. */
+static void
+consider(struct sources *s, const char *path, bool named, enum syntax syntax,
+    struct strs *warnings, struct problems *p)
+{
+	if (syntax == SYNTAX_BY_NAME && has_suffix(path, ".json", named))
+		syntax = SYNTAX_JSON;
+	else if (syntax == SYNTAX_BY_NAME && has_suffix(path, ".hcl", named))
+		syntax = SYNTAX_HCL;
+	if (syntax != SYNTAX_BY_NAME)
+		read_file(s, path, syntax, warnings, p);
+	else
+		warning(warnings, NULL, "skipping file %s, extension must be "
+		    ".hcl or .json, or config format must be set", path);
+}
+
+static int
+not_hidden(const struct dirent *d)
+{
+	return d->d_name[0] != '.';
+}
+
+static int
+by_bytes(const struct dirent **a, const struct dirent **b)
+{
+	return strcmp((*a)->d_name, (*b)->d_name);
+}
+
+static void
+read_dir(struct sources *s, const char *dir, enum syntax syntax,
+    struct strs *warnings, struct problems *p)
+{
+	struct dirent **list;
+	struct stat st;
+	char *path;
+	int i, n;
+
+	if ((n = scandir(dir, &list, not_hidden, by_bytes)) == -1) {
+		problem(p, dir, "cannot read the directory: %s",
+		    strerror(errno));
+		return;
+	}
+	for (i = 0; i < n; i++) {
+		xasprintf(&path, "%s/%s", dir, list[i]->d_name);
+		/* Sub-directories are passed over, as Consul does. */
+		if (stat(path, &st) == -1)
+			problem(p, path, "cannot read the file: %s",
+			    strerror(errno));
+		else if (!S_ISDIR(st.st_mode))
+			consider(s, path, false, syntax, warnings, p);
+		free(path);
+		free(list[i]);
+	}
+	free(list);
+}
+
+void
+sources_read(struct sources *s, const struct strs *paths, enum syntax syntax,
+    struct strs *warnings, struct problems *p)
+{
+	struct stat st;
+	size_t i;
+
+	memset(s, 0, sizeof(*s));
+	for (i = 0; i < paths->n; i++) {
+		if (stat(paths->item[i], &st) == -1)
+			problem(p, NULL, "config: Open failed on %s: %s",
+			    paths->item[i], strerror(errno));
+		else if (S_ISDIR(st.st_mode))
+			read_dir(s, paths->item[i], syntax, warnings, p);
+		else
+			consider(s, paths->item[i], true, syntax, warnings, p);
+	}
+}
+
+void
+sources_clear(struct sources *s)
+{
+	size_t i;
+
+	for (i = 0; i < s->n; i++) {
+		free(s->item[i].file);
+		json_free(s->item[i].tree);
+	}
+	free(s->item);
+	memset(s, 0, sizeof(*s));
+}

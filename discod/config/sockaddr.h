@@ -1,0 +1,39 @@
+/*
+ * Templates of addresses: what `{{ GetPrivateIP }}` and its like stand for on
+ * this host.  They are Consul's, with its names and their meaning: a pipeline
+ * takes a list of addresses, each with its interface, picks, sorts and counts
+ * in it, and ends with a text.
+ *
+ * Pure: interfaces come in as a list.
+ */
+#ifndef DISCOD_CONFIG_SOCKADDR_H
+#define DISCOD_CONFIG_SOCKADDR_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+/* An address of this host, and what its interface is like. */
+struct iface {
+	char		*name;		/* "eth0" */
+	char		*ip;		/* "10.0.0.2" */
+	unsigned	 bits;		/* of its network */
+	unsigned	 flags;		/* IFF_UP ... */
+	bool		 gateway;	/* the default route leads through it */
+};
+struct iface_vec { struct iface *item; size_t n; bool set; };
+
+/*
+ * The text with each {{ }} replaced.  NULL: why says what is not understood;
+ * the caller frees both.
+ */
+char *template_expand(const char *text, const struct iface_vec *, char **why);
+
+/*
+ * The one address that this host can be meant by: a private one, or with v6 a
+ * public one, of an interface that is up; that of the default route before
+ * others.  A host that has nothing else is its loopback.  NULL: *several lists
+ * the candidates, or is NULL if there are none.
+ */
+const char *template_own_ip(const struct iface_vec *, bool v6, char **several);
+
+#endif

@@ -1,0 +1,538 @@
+/*
+ * What a command of a template does to a list of addresses.
+ */
+#include <arpa/inet.h>
+#include <net/if.h>
+#include <stdarg.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/model/cidr.h"
+#include "common/codec/regex.h"
+#include "common/base/util.h"
+#include "discod/config/sockaddr_ops.h"
+
+#define WHY_MAX	512
+
+void
+template_wrong(struct template *s, const char *fmt, ...)
+{
+	va_list	ap;
+
+	if (s->why != NULL)
+		return;
+	va_start(ap, fmt);
+	(void)vsnprintf(s->why = xmalloc(WHY_MAX), WHY_MAX, fmt, ap);
+	va_end(ap);
+}
+
+/* ---- addresses ---- */
+
+static size_t
+ip_len(const struct addr *a)
+{
+	return a->v6 ? 16 : 4;
+}
+
+static void
+ip_add(struct addr *a, int64_t n)
+{
+	int64_t	carry = n;
+	size_t	i;
+
+	for (i = ip_len(a); i-- > 0;) {
+		carry += a->ip[i];
+		a->ip[i] = (uint8_t)(carry & 0xff);
+		carry >>= 8;
+	}
+}
+
+static bool
+is_within(const struct addr *a, const char *network)
+{
+	struct nets	net = { 0 };
+	bool		rc;
+
+	rc = nets_add(&net, network) == 0 && nets_have(&net, a->ip, ip_len(a));
+	nets_clear(&net);
+	return rc;
+}
+
+static const char *
+ip_text(const struct addr *a, char buf[INET6_ADDRSTRLEN])
+{
+	return inet_ntop(a->v6 ? AF_INET6 : AF_INET, a->ip, buf,
+	    INET6_ADDRSTRLEN);
+}
+
+/* ---- what addresses are for ---- */
+
+/*
+ * The registry of special addresses (RFC 6890), with the document that defines
+ * each and whether it is forwarded between networks.
+ */
+static const struct {
+	const char	*net;
+	bool		 forwardable;
+	unsigned	 rfc;
+} special[] = {
+	{ "0.0.0.0/8", false, 1122 },
+	{ "10.0.0.0/8", true, 1918 },
+	{ "100.64.0.0/10", true, 6598 },
+	{ "127.0.0.0/8", false, 1122 },
+	{ "169.254.0.0/16", false, 3927 },
+	{ "172.16.0.0/12", true, 1918 },
+	{ "192.0.0.0/24", false, 5736 },
+	{ "192.0.2.0/24", false, 5737 },
+	{ "192.88.99.0/24", true, 3068 },
+	{ "192.168.0.0/16", true, 1918 },
+	{ "198.18.0.0/15", true, 2544 },
+	{ "198.51.100.0/24", false, 5737 },
+	{ "203.0.113.0/24", false, 5737 },
+	{ "240.0.0.0/4", false, 1112 },
+	{ "::1/128", false, 4291 },
+	{ "::/128", false, 4291 },
+	{ "64:ff9b::/96", true, 6052 },
+	{ "::ffff:0:0/96", false, 4291 },
+	{ "100::/64", true, 6666 },
+	{ "2001:2::/48", true, 5180 },
+	{ "2001:db8::/32", false, 3849 },
+	{ "2001::/23", false, 2928 },
+	{ "2002::/16", true, 3056 },
+	{ "fc00::/7", true, 4193 },
+	{ "fe80::/10", false, 4291 },
+};
+
+enum { ANY_RFC = 6890 };
+
+static bool
+is_known_rfc(unsigned long rfc)
+{
+	size_t	i;
+
+	for (i = 0; i < NELEM(special); i++)
+		if (special[i].rfc == rfc)
+			return true;
+	return rfc == ANY_RFC;
+}
+
+static bool
+is_of_rfc(const struct addr *a, unsigned long rfc)
+{
+	size_t	i;
+
+	for (i = 0; i < NELEM(special); i++)
+		if ((rfc == ANY_RFC || special[i].rfc == rfc) &&
+		    is_within(a, special[i].net))
+			return true;
+	return false;
+}
+
+static bool
+is_forwardable(const struct addr *a)
+{
+	size_t	i;
+
+	for (i = 0; i < NELEM(special); i++)
+		if (!special[i].forwardable && is_within(a, special[i].net))
+			return false;
+	return true;
+}
+
+static bool
+is_private(const struct addr *a)
+{
+	return is_of_rfc(a, ANY_RFC) && is_forwardable(a);
+}
+
+/* ---- include and exclude ---- */
+
+/* Is the address of the kind that one word of a selector names? */
+typedef bool is_fn(struct template *, const struct addr *, const char *word);
+
+static bool
+is_type(struct template *s, const struct addr *a, const char *word)
+{
+	if (strcasecmp(word, "ip") == 0)
+		return true;
+	if (strcasecmp(word, "ipv4") == 0)
+		return !a->v6;
+	if (strcasecmp(word, "ipv6") == 0)
+		return a->v6;
+	if (strcasecmp(word, "unix") != 0)
+		template_wrong(s, "unknown type \"%s\"", word);
+	return false;
+}
+
+/* The bit of an interface's flag; 0: it is no such thing. */
+static unsigned
+interface_flag(const char *word)
+{
+	static const struct { const char *name; unsigned flag; } flags[] = {
+		{ "broadcast", IFF_BROADCAST }, { "loopback", IFF_LOOPBACK },
+		{ "multicast", IFF_MULTICAST },
+		{ "point-to-point", IFF_POINTOPOINT }, { "up", IFF_UP }
+	};
+	size_t	i;
+
+	for (i = 0; i < NELEM(flags); i++)
+		if (strcasecmp(word, flags[i].name) == 0)
+			return flags[i].flag;
+	return 0;
+}
+
+static bool
+is_flag(struct template *s, const struct addr *a, const char *word)
+{
+	if (strcasecmp(word, "down") == 0)
+		return (a->on->flags & IFF_UP) == 0;
+	if (strcasecmp(word, "forwardable") == 0)
+		return is_forwardable(a);
+	if (strcasecmp(word, "link-local unicast") == 0)
+		return is_within(a, a->v6 ? "fe80::/10" : "169.254.0.0/16");
+	if (strcasecmp(word, "global unicast") == 0)
+		return !ip_is_loopback(a->ip, ip_len(a)) &&
+		    !is_within(a, a->v6 ? "fe80::/10" : "169.254.0.0/16");
+	if (interface_flag(word) == 0)
+		template_wrong(s, "unknown flag \"%s\"", word);
+	return false;
+}
+
+static bool
+is_in_network(struct template *s, const struct addr *a, const char *word)
+{
+	struct prefix	p;
+
+	if (prefix_parse(word, &p) == -1)
+		template_wrong(s, "\"%s\" is not a network in CIDR notation",
+		    word);
+	return is_within(a, word);
+}
+
+static bool
+is_rfc(struct template *s, const struct addr *a, const char *word)
+{
+	unsigned long	rfc = strtoul(word, NULL, 10);
+
+	if (!is_known_rfc(rfc))
+		template_wrong(s, "unknown RFC \"%s\"", word);
+	return is_of_rfc(a, rfc);
+}
+
+static bool
+is_size(struct template *s, const struct addr *a, const char *word)
+{
+	(void)s;
+	return strtoul(word, NULL, 10) == a->bits;
+}
+
+/* Those whose argument is a regular expression have no function. */
+static const struct {
+	const char	*name;
+	is_fn		*is;
+} selectors[] = {
+	{ "address", NULL }, { "name", NULL }, { "flag", is_flag },
+	{ "flags", is_flag }, { "network", is_in_network }, { "rfc", is_rfc },
+	{ "rfcs", is_rfc }, { "size", is_size }, { "type", is_type }
+};
+
+/*
+ * Of several words one is enough, but for the flags of the interface, which it
+ * needs to have all.
+ */
+static bool
+is_any_of(struct template *s, const struct addr *a, is_fn *is,
+    const char *words)
+{
+	char		*copy = xstrdup(words), *rest = copy, *word;
+	bool		 found = false;
+	unsigned	 flags = 0;
+
+	while ((word = strsep(&rest, "|")) != NULL) {
+		found |= is(s, a, word);
+		flags |= is == is_flag ? interface_flag(word) : 0;
+	}
+	free(copy);
+	return found || (flags != 0 && (a->on->flags & flags) == flags);
+}
+
+static bool
+is_like(const struct addr *a, struct regex *re, bool name)
+{
+	char		 ip[INET6_ADDRSTRLEN];
+	const char	*text = name ? a->on->name : ip_text(a, ip);
+
+	return regex_match(re, text, strlen(text));
+}
+
+void
+addrs_pick(struct template *s, struct addrs *v, const char *what,
+    const char *arg, bool include)
+{
+	struct regex	*re = NULL;
+	char		*why = NULL;
+	size_t		 i, n = 0, k;
+	bool		 is;
+
+	for (k = 0; k < NELEM(selectors); k++)
+		if (strcasecmp(selectors[k].name, what) == 0)
+			break;
+	if (k == NELEM(selectors))
+		template_wrong(s, "cannot select by \"%s\"", what);
+	else if (selectors[k].is == NULL && (re = regex_new(arg, &why)) == NULL)
+		template_wrong(s, "%s", why);
+	free(why);
+	for (i = 0; i < v->n && s->why == NULL; i++) {
+		is = re != NULL ? is_like(&v->item[i], re, k == 1) :
+		    is_any_of(s, &v->item[i], selectors[k].is, arg);
+		if (is == include)
+			v->item[n++] = v->item[i];
+	}
+	v->n = n;
+	regex_free(re);
+}
+
+/* ---- sort ---- */
+
+static int
+order(long a, long b)
+{
+	return (a > b) - (a < b);
+}
+
+/* By one criterion: below 0 if a comes first. */
+static int
+compare(struct template *s, const struct addr *a, const struct addr *b,
+    const char *by)
+{
+	int	sign = *by == '-' ? -1 : 1;
+
+	by += *by == '-' || *by == '+';
+	if (strcasecmp(by, "address") == 0)
+		return a->v6 != b->v6 ? 0 : sign * memcmp(a->ip, b->ip,
+		    ip_len(a));
+	if (strcasecmp(by, "default") == 0)
+		return sign * order(b->on->gateway, a->on->gateway);
+	if (strcasecmp(by, "name") == 0)
+		return sign * strcmp(a->on->name, b->on->name);
+	if (strcasecmp(by, "private") == 0)
+		return sign * order(is_private(b), is_private(a));
+	if (strcasecmp(by, "size") == 0)
+		return sign * order(a->bits, b->bits);
+	if (strcasecmp(by, "type") == 0)
+		return sign * order(a->v6, b->v6);
+	if (strcasecmp(by, "port") != 0)
+		template_wrong(s, "cannot sort by \"%s\"", by);
+	return 0;
+}
+
+static int
+compare_all(struct template *s, const struct addr *a, const struct addr *b,
+    const char *by)
+{
+	char	*copy = xstrdup(by), *rest = copy, *one;
+	int	 rc = 0;
+
+	while (rc == 0 && (one = strsep(&rest, ", ")) != NULL)
+		if (*one != '\0')
+			rc = compare(s, a, b, one);
+	free(copy);
+	return rc;
+}
+
+/* Equal ones keep their order; a host has few addresses. */
+void
+addrs_sort(struct template *s, struct addrs *v, const char *by)
+{
+	struct addr	a;
+	size_t		i, j;
+
+	for (i = 1; i < v->n; i++) {
+		a = v->item[i];
+		for (j = i; j > 0 && compare_all(s, &v->item[j - 1], &a,
+		    by) > 0; j--)
+			v->item[j] = v->item[j - 1];
+		v->item[j] = a;
+	}
+}
+
+/* ---- math ---- */
+
+/* The address with all bits of its host part 0, or 1. */
+static void
+to_edge(struct addr *a, bool last)
+{
+	size_t	i;
+	uint8_t	host;
+
+	for (i = 0; i < ip_len(a); i++) {
+		host = a->bits >= 8 * (i + 1) ? 0 : a->bits <= 8 * i ? 0xff :
+		    (uint8_t)(0xff >> (a->bits - 8 * i));
+		a->ip[i] = last ? a->ip[i] | host : a->ip[i] & (uint8_t)~host;
+	}
+}
+
+void
+addr_calculate(struct template *s, struct addr *a, const char *what,
+    const char *arg)
+{
+	struct addr	 was = *a;
+	char		*end;
+	long long	 n;
+
+	n = strtoll(arg, &end, 10);
+	if (end == arg || *end != '\0') {
+		template_wrong(s, "math: \"%s\" is not a number", arg);
+	} else if (strcasecmp(what, "mask") == 0) {
+		if (n < 0 || n > (long long)(8 * ip_len(a))) {
+			template_wrong(s,
+			    "math: \"%s\" is not a valid mask length", arg);
+			return;
+		}
+		a->bits = (unsigned)n;
+		to_edge(a, false);
+		if (was.bits < a->bits)
+			a->bits = was.bits;
+	} else if (*arg != '+' && *arg != '-') {
+		template_wrong(s, "math: \"%s\" needs a sign, + or -", arg);
+	} else if (strcasecmp(what, "address") == 0) {
+		ip_add(a, n);
+	} else if (strcasecmp(what, "network") == 0) {
+		to_edge(a, n < 0);
+		ip_add(a, n < 0 ? n + 1 : n);
+	} else
+		template_wrong(s, "math: unknown operation \"%s\"", what);
+}
+
+/* ---- attributes ---- */
+
+static void
+put_attribute(struct template *s, struct wbuf *w, const struct addr *a,
+    const char *name)
+{
+	char		ip[INET6_ADDRSTRLEN];
+	struct addr	x = *a;
+
+	if (strcasecmp(name, "address") == 0 || strcasecmp(name, "host") == 0)
+		wb_str(w, ip_text(a, ip));
+	else if (strcasecmp(name, "name") == 0)
+		wb_str(w, a->on->name);
+	else if (strcasecmp(name, "type") == 0)
+		wb_str(w, a->v6 ? "IPv6" : "IPv4");
+	else if (strcasecmp(name, "mask_bits") == 0)
+		wb_printf(w, "%u", a->bits);
+	else if (strcasecmp(name, "string") == 0)
+		wb_printf(w, "%s/%u", ip_text(a, ip), a->bits);
+	else if (strcasecmp(name, "network") == 0) {
+		to_edge(&x, false);
+		wb_printf(w, "%s/%u", ip_text(&x, ip), a->bits);
+	} else if (strcasecmp(name, "broadcast") == 0 && !a->v6) {
+		to_edge(&x, true);
+		wb_str(w, ip_text(&x, ip));
+	} else
+		template_wrong(s, "unknown attribute \"%s\"", name);
+}
+
+/* The text of one address, or of all with something between them. */
+void
+addrs_describe(struct template *s, struct addrs *v, const char *name,
+    const char *sep)
+{
+	struct wbuf	w;
+	size_t		i;
+
+	wb_init(&w, 0);
+	for (i = 0; i < v->n && (i == 0 || sep != NULL); i++) {
+		if (i > 0)
+			wb_str(&w, sep);
+		put_attribute(s, &w, &v->item[i], name);
+	}
+	v->text = wb_detach_str(&w);
+}
+
+/* ---- lists ---- */
+
+/* A list begins with all addresses, and what they have in common is picked. */
+void
+addrs_all(struct template *s, struct addrs *v)
+{
+	struct addr	*a;
+	size_t		 i;
+
+	for (i = 0; i < s->ifs->n; i++) {
+		a = VEC_ADD(v);
+		a->on = &s->ifs->item[i];
+		a->bits = a->on->bits;
+		a->v6 = inet_pton(AF_INET, a->on->ip, a->ip) != 1;
+		if (a->v6)
+			(void)inet_pton(AF_INET6, a->on->ip, a->ip);
+	}
+}
+
+void
+addrs_usable(struct template *s, struct addrs *v, bool private)
+{
+	addrs_all(s, v);
+	addrs_pick(s, v, "flags", "forwardable", true);
+	addrs_pick(s, v, "flags", "up", true);
+	addrs_sort(s, v, "default,type,size");
+	addrs_pick(s, v, "rfc", "6890", private);
+}
+
+void
+addrs_of_interface(struct template *s, struct addrs *v, const char *name)
+{
+	size_t	i, n = 0;
+
+	addrs_all(s, v);
+	for (i = 0; i < v->n; i++)
+		if (strcmp(v->item[i].on->name, name) == 0)
+			v->item[n++] = v->item[i];
+	v->n = n;
+	/* Who names the loopback wants it, though nobody else can reach it. */
+	for (i = 0; i < n && !is_forwardable(&v->item[i]); i++)
+		;
+	if (i < n)
+		addrs_pick(s, v, "flags", "forwardable", true);
+	addrs_sort(s, v, "type,size");
+}
+
+void
+addrs_cut(struct template *s, struct addrs *v, const char *arg, bool offset)
+{
+	char	*end;
+	long	 n = strtol(arg, &end, 10);
+	size_t	 skip;
+
+	if (end == arg || *end != '\0' || (n < 0 && !offset)) {
+		template_wrong(s, "\"%s\" is not a valid number of addresses",
+		    arg);
+	} else if (!offset) {
+		if ((size_t)n < v->n)
+			v->n = (size_t)n;
+	} else if ((size_t)labs(n) > v->n) {
+		template_wrong(s,
+		    "offset %ld is out of range: there are %zu addresses", n,
+		    v->n);
+	} else {
+		skip = n < 0 ? v->n - (size_t)-n : (size_t)n;
+		v->n -= skip;
+		memmove(v->item, v->item + skip, v->n * sizeof(*v->item));
+	}
+}
+
+void
+addrs_unique(struct template *s, struct addrs *v, const char *by)
+{
+	size_t	i, n = 0;
+
+	if (strcasecmp(by, "address") != 0 && strcasecmp(by, "name") != 0)
+		template_wrong(s, "unique: unknown attribute \"%s\"", by);
+	for (i = 0; i < v->n; i++)
+		if (n == 0 || compare(s, &v->item[n - 1], &v->item[i],
+		    by) != 0)
+			v->item[n++] = v->item[i];
+	v->n = n;
+}

@@ -1,0 +1,448 @@
+/*
+ * TLS: the files that the keys name are read here, as root, and become texts
+ * that rpcd is handed, for it has no files; whether they are good is cert_check.c's
+ * to say.
+ *
+ * What nobody could use is an error.  What only those who verify would refuse
+ * is an error where this node was told to verify, for then it would be alone,
+ * and a warning otherwise.
+ */
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include <openssl/ssl.h>
+
+#include "common/pki/pem.h"
+#include "common/base/util.h"
+#include "common/pki/identity.h"
+#include "discod/config/cert_check.h"
+#include "discod/config/config_int.h"
+
+/* ---- files ---- */
+
+/* The text of a key's file or directory; NULL: there is none, or a problem. */
+static char *
+key_text(const struct values *v, enum key key, const struct config_env *env,
+    char *read(const char *, char *, size_t), struct problems *p)
+{
+	char	*path = path_absolute(env->cwd, v_str(v, key)), *text;
+	char	 why[PATH_MAX + 128];
+
+	if (path == NULL)
+		return NULL;
+	if ((text = read(path, why, sizeof(why))) == NULL)
+		problem(p, v_where(v, key), "%s %s", config_keys[key].path,
+		    why);
+	free(path);
+	return text;
+}
+
+/* ---- whose keys count ---- */
+
+/* Keys of one kind of connection; KEY_MAX: it is not verified. */
+struct tls_keys {
+	enum key	ca_file, ca_path, cert, key, min, suites;
+	enum key	in, out, name;
+};
+
+/* A key of its own, if it is set, or else what is so for all. */
+static enum key
+either(const struct values *v, enum key own, enum key all)
+{
+	return v_set(v, own) ? own : all;
+}
+
+/* Which key switches it on?  Own says false, too, and then no other counts. */
+static enum key
+switched_on(const struct values *v, enum key own, enum key all, enum key old)
+{
+	if (v_set(v, own))
+		return v_bool(v, own) ? own : KEY_MAX;
+	return v_bool(v, all) ? all : v_bool(v, old) ? old : KEY_MAX;
+}
+
+/* own: its keys.  old: what the kind of connection had to itself before. */
+static struct tls_keys
+keys_of(const struct values *v, const struct tls_keys *own, enum key old)
+{
+	bool	ca = v_set(v, own->ca_file) || v_set(v, own->ca_path);
+	bool	cert = v_set(v, own->cert) || v_set(v, own->key);
+
+	return (struct tls_keys){
+		ca ? own->ca_file : KEY_CA_FILE,
+		ca ? own->ca_path : KEY_CA_PATH,
+		cert ? own->cert : KEY_CERT_FILE,
+		cert ? own->key : KEY_KEY_FILE,
+		either(v, own->min, KEY_TLS_MIN),
+		either(v, own->suites, KEY_TLS_SUITES),
+		switched_on(v, own->in, KEY_VERIFY_IN, old),
+		KEY_MAX, KEY_MAX
+	};
+}
+
+static struct tls_keys
+keys_rpc(const struct values *v)
+{
+	static const struct tls_keys	own = {
+		KEY_RPC_CA_FILE, KEY_RPC_CA_PATH, KEY_RPC_CERT, KEY_RPC_KEY,
+		KEY_RPC_MIN, KEY_RPC_SUITES, KEY_RPC_IN, KEY_RPC_OUT,
+		KEY_RPC_NAME
+	};
+	struct tls_keys			k = keys_of(v, &own,
+					    KEY_VERIFY_IN_RPC);
+
+	k.out = switched_on(v, own.out, KEY_VERIFY_OUT, KEY_VERIFY_OUT);
+	k.name = switched_on(v, own.name, KEY_VERIFY_NAME, KEY_VERIFY_NAME);
+	return k;
+}
+
+/* Nobody is called over it. */
+static struct tls_keys
+keys_https(const struct values *v)
+{
+	static const struct tls_keys	own = {
+		KEY_HTTPS_CA_FILE, KEY_HTTPS_CA_PATH, KEY_HTTPS_CERT,
+		KEY_HTTPS_KEY, KEY_HTTPS_MIN, KEY_HTTPS_SUITES, KEY_HTTPS_IN,
+		KEY_MAX, KEY_MAX
+	};
+
+	return keys_of(v, &own, KEY_VERIFY_IN_HTTPS);
+}
+
+bool
+tls_serves_https(const struct values *v)
+{
+	struct tls_keys	k = keys_https(v);
+
+	return v_str(v, k.cert) != NULL && v_str(v, k.key) != NULL;
+}
+
+bool
+tls_enrolls(const struct values *v)
+{
+	struct tls_keys	k = keys_rpc(v);
+
+	return v_bool(v, KEY_AUTO_ENCRYPT) && v_str(v, k.cert) == NULL;
+}
+
+bool
+tls_enrolls_others(const struct values *v, enum key by)
+{
+	struct tls_keys	k = keys_rpc(v);
+
+	return v_bool(v, KEY_SERVER) && v_bool(v, KEY_CONNECT) &&
+	    strcmp(str_or(v_str(v, KEY_CA_PROVIDER), "consul"), "consul") ==
+	    0 && v_bool(v, by) && v_str(v, k.cert) != NULL
+	    && (v_str(v, k.ca_file) != NULL || v_str(v, k.ca_path) != NULL);
+}
+
+/* ---- what the keys ask of each other ---- */
+
+static void
+check_keys(const struct values *v, const struct tls_keys *k,
+    const struct conf_tls *t, struct problems *p)
+{
+	const enum key	out[] = { k->out, k->name };
+	size_t		i;
+	bool		fetched = tls_enrolls(v) ||
+			    v_bool(v, KEY_AUTO_CONFIG_CLIENT);
+
+	if (v_str(v, k->cert) != NULL && v_str(v, k->key) == NULL)
+		problem(p, v_where(v, k->cert), "%s requires key_file",
+		    config_keys[k->cert].path);
+	if (v_str(v, k->key) != NULL && v_str(v, k->cert) == NULL)
+		problem(p, v_where(v, k->key), "%s requires cert_file",
+		    config_keys[k->key].path);
+	if (k->in != KEY_MAX && t->ca == NULL)
+		problem(p, v_where(v, k->in),
+		    "%s requires a CA certificate; set ca_file or ca_path",
+		    config_keys[k->in].path);
+	if (k->in != KEY_MAX && t->cert == NULL && !fetched)
+		problem(p, v_where(v, k->in), "%s requires a certificate and a "
+		    "key; set cert_file and key_file", config_keys[k->in].path);
+	for (i = 0; i < NELEM(out); i++)
+		if (out[i] != KEY_MAX && t->ca == NULL)
+			problem(p, v_where(v, out[i]), "%s requires a CA "
+			    "certificate; set ca_file or ca_path",
+			    config_keys[out[i]].path);
+}
+
+static void
+check_suites(const struct values *v, enum key key, struct problems *p)
+{
+	const char	*s = v_str(v, key), *name;
+	char		 one[128];
+	size_t		 n;
+
+	for (; s != NULL && *s != '\0'; s += n + (s[n] == ',')) {
+		n = strcspn(s, ",");
+		(void)snprintf(one, sizeof(one), "%.*s", (int)n, s);
+		name = OPENSSL_cipher_name(one);
+		if (name == NULL || strcmp(name, "(NONE)") == 0)
+			problem(p, v_where(v, key), "%s: unknown cipher suite "
+			    "%s; use a comma-separated list of names such as "
+			    "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+			    config_keys[key].path, one);
+	}
+}
+
+/* ---- for cert_check.c ---- */
+
+struct sources_text { char *ca, *cert, *key, *name; };
+
+/* As cert_check.c wants it; the texts stay where they are.  a: who has to be named
+ * in the certificate, or NULL. */
+static void
+certs_of(struct certs *c, struct sources_text *s, const struct values *v,
+    const struct tls_keys *k, const struct conf_tls *t,
+    const struct conf_agent *a)
+{
+	enum key	ca = v_str(v, k->ca_file) != NULL ? k->ca_file :
+			    k->ca_path;
+
+	xasprintf(&s->ca, "%s %s", config_keys[ca].path,
+	    str_or(v_str(v, ca), ""));
+	xasprintf(&s->cert, "%s %s", config_keys[k->cert].path,
+	    str_or(v_str(v, k->cert), ""));
+	xasprintf(&s->key, "%s %s", config_keys[k->key].path,
+	    str_or(v_str(v, k->key), ""));
+	if (a != NULL && a->server)
+		s->name = identity_server_name(a->datacenter, a->domain);
+	memset(c, 0, sizeof(*c));
+	c->ca = t->ca;
+	c->cert = t->cert;
+	c->key = t->key;
+	c->ca_from = s->ca;
+	c->cert_from = s->cert;
+	c->key_from = s->key;
+	c->name = s->name;
+	c->now_s = (int64_t)time(NULL);
+}
+
+static void
+sources_text_clear(struct sources_text *s)
+{
+	free(s->ca);
+	free(s->cert);
+	free(s->key);
+	free(s->name);
+}
+
+static bool
+is_node_cert(const struct config *c, const char *cert_file)
+{
+	char	*own;
+	bool	 same;
+
+	if (!c->secured)
+		return false;
+	own = config_secure_path(c->data_dir, SECURE_NODE);
+	same = strcmp(str_or(cert_file, ""), own) == 0;
+	free(own);
+	return same;
+}
+
+static void
+check_certs(const struct values *v, const struct config *c,
+    struct strs *warnings, struct problems *p)
+{
+	const struct conf_tls	*t = &c->rpc.tls;
+	struct tls_keys		 k = keys_rpc(v);
+	struct sources_text	 s = { 0 };
+	struct strs		 hard = { 0 }, soft = { 0 };
+	struct certs		 certs;
+	size_t			 i;
+	bool			 verifies = t->verify_incoming ||
+				    t->verify_outgoing || t->verify_name;
+
+	certs_of(&certs, &s, v, &k, t, &c->agent);
+	certs.renews = is_node_cert(c, v_str(v, k.cert));
+	certs_check(&certs, &hard, &soft);
+	for (i = 0; i < hard.n; i++)
+		problem(p, NULL, "%s", hard.item[i]);
+	for (i = 0; i < soft.n; i++)
+		if (verifies)
+			problem(p, NULL, "%s", soft.item[i]);
+		else
+			warning(warnings, NULL, "%s", soft.item[i]);
+	strs_clear(&hard);
+	strs_clear(&soft);
+	sources_text_clear(&s);
+}
+
+/* Whom a certificate for HTTPS is good for, browsers and tools say. */
+static void
+check_https_certs(const struct values *v, const struct conf_tls *t,
+    struct problems *p)
+{
+	struct tls_keys		k = keys_https(v);
+	struct sources_text	s = { 0 };
+	struct strs		hard = { 0 }, soft = { 0 };
+	struct certs		certs;
+	size_t			i;
+
+	certs_of(&certs, &s, v, &k, t, NULL);
+	certs_check(&certs, &hard, &soft);
+	for (i = 0; i < hard.n; i++)
+		problem(p, NULL, "%s", hard.item[i]);
+	strs_clear(&hard);
+	strs_clear(&soft);
+	sources_text_clear(&s);
+}
+
+/* Is it one of its own? */
+static bool
+https_differs(const struct values *v)
+{
+	struct tls_keys	a = keys_rpc(v), b = keys_https(v);
+
+	return a.ca_file != b.ca_file || a.cert != b.cert;
+}
+
+int64_t
+config_expiring(const struct config *c, bool past, struct strs *lines)
+{
+	int64_t			first, ends;
+	struct tls_keys		k = keys_rpc(c->values);
+	struct sources_text	s = { 0 };
+	struct certs		certs;
+
+	certs_of(&certs, &s, c->values, &k, &c->rpc.tls, &c->agent);
+	if (c->has_kept && v_str(c->values, k.cert) == NULL)
+		certs.cert = NULL;	/* it is renewed in time */
+	first = certs_expiring(&certs, past, lines);
+	sources_text_clear(&s);
+	if (c->http.tls.cert == NULL || !https_differs(c->values))
+		return first;
+	k = keys_https(c->values);
+	memset(&s, 0, sizeof(s));
+	certs_of(&certs, &s, c->values, &k, &c->http.tls, NULL);
+	ends = certs_expiring(&certs, past, lines);
+	sources_text_clear(&s);
+	return ends < first ? ends : first;
+}
+
+/* ---- for the children ---- */
+
+/* "TLSv1_2", as later versions of Consul have it, is tls12. */
+static char *
+version_name(const char *text)
+{
+	char	*name;
+
+	if (str_empty(text) || strcmp(text, "TLS_AUTO") == 0)
+		return xstrdup("tls12");
+	if (strncmp(text, "TLSv1_", 6) != 0)
+		return xstrdup(text);
+	xasprintf(&name, "tls1%s", text + 6);
+	return name;
+}
+
+static void
+read_texts(struct conf_tls *t, const struct values *v,
+    const struct tls_keys *k, const struct config_env *env, struct problems *p)
+{
+	t->verify_incoming = k->in != KEY_MAX;
+	t->verify_outgoing = k->out != KEY_MAX;
+	t->verify_name = k->name != KEY_MAX;
+	t->min_version = version_name(v_str(v, k->min));
+	t->ciphers = xstrdup(v_str(v, k->suites));
+	t->prefer_server = v_bool(v, KEY_TLS_PREFER);
+	t->ca = v_str(v, k->ca_file) != NULL ?
+	    key_text(v, k->ca_file, env, pem_read, p) :
+	    key_text(v, k->ca_path, env, pem_read_dir, p);
+	t->cert = key_text(v, k->cert, env, pem_read, p);
+	t->key = key_text(v, k->key, env, pem_read, p);
+	check_suites(v, k->suites, p);
+}
+
+/* The same files are read, and complained about, once. */
+static void
+read_https(struct conf_tls *t, const struct values *v,
+    const struct config_env *env, struct problems *p)
+{
+	struct tls_keys	k = keys_https(v), other = keys_rpc(v);
+	struct problems	again = { 0 };
+
+	read_texts(t, v, &k, env, https_differs(v) || k.suites != other.suites ?
+	    p : &again);
+	strs_clear(&again.line);
+	if (p->line.n > 0)
+		return;
+	if (k.in != other.in || https_differs(v))
+		check_keys(v, &k, t, p);
+	if (p->line.n == 0 && https_differs(v))
+		check_https_certs(v, t, p);
+}
+
+static void
+texts_copy(struct conf_tls *to, const struct conf_tls *from)
+{
+	str_set(&to->ca, from->ca);
+	str_set(&to->cert, from->cert);
+	str_set(&to->key, from->key);
+}
+
+/* Whoever gives a certificate has to be a server for sure. */
+static void
+prepare_enroll(const struct values *v, struct conf_tls *t, struct problems *p)
+{
+	t->verify_outgoing = true;
+	if (t->ca == NULL && !v_bool(v, KEY_SERVER))
+		problem(p, v_where(v, KEY_AUTO_ENCRYPT), "%s requires a CA to "
+		    "verify the servers; set ca_file or ca_path",
+		    config_keys[KEY_AUTO_ENCRYPT].path);
+}
+
+/* Without the name check, any holder of a certificate can pose as a server. */
+static void
+warn_unverified_name(const struct values *v, struct config *c)
+{
+	enum key	key = tls_enrolls(v) ? KEY_AUTO_ENCRYPT :
+			    KEY_AUTO_CONFIG_CLIENT;
+
+	if (v_bool(v, key) && !c->rpc.tls.verify_name)
+		warning(&c->warnings, v_where(v, key), "%s sends this agent's "
+		    "token to any host that has a certificate from the CA; "
+		    "set verify_server_hostname", config_keys[key].path);
+}
+
+void
+tls_build(const struct values *v, const struct config_env *env,
+    struct config *c, struct problems *p)
+{
+	struct tls_keys	 k = keys_rpc(v);
+	struct conf_tls	*t = &c->rpc.tls;
+	size_t		 before = p->line.n;
+
+	read_texts(t, v, &k, env, p);
+	if (p->line.n > before)
+		return;
+	check_keys(v, &k, t, p);
+	if (v_bool(v, KEY_AUTO_CONFIG_CLIENT))
+		t->verify_outgoing = true;
+	if (c->has_kept)
+		kept_certs(&c->kept, (int64_t)time(NULL), t);
+	if (tls_enrolls(v))
+		prepare_enroll(v, t, p);
+	warn_unverified_name(v, c);
+	if (p->line.n == before)
+		check_certs(v, c, &c->warnings, p);
+	c->agent.use_tls = c->agent.server && t->cert != NULL;
+	c->catalog.ca.for_agents = tls_enrolls_others(v,
+	    KEY_AUTO_ENCRYPT_ALLOW);
+	c->rpc.trusts_ca = c->catalog.ca.for_agents ||
+	    tls_enrolls_others(v, KEY_AUTO_CONFIG);
+	if (c->rpc.trusts_ca) {
+		c->catalog.ca.manual_roots = xstrdup(t->ca);
+		c->catalog.ca.verify_name = t->verify_name;
+	}
+	if (v_bool(v, KEY_TLS_FOR_CHECKS))
+		texts_copy(&c->checkd.tls, t);
+	read_https(&c->http.tls, v, env, p);
+	if (v_num(v, KEY_PORT_HTTPS) <= 0)
+		schema_clear(&conf_tls_schema, &c->http.tls);
+}

@@ -1,0 +1,471 @@
+/*
+ * The rules that hold for the value of a key, and between keys.  Pure.
+ */
+#include <bsd/string.h>
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/model/definition.h"
+#include "common/model/cidr.h"
+#include "common/privsep/proc.h"
+#include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/types/limits.h"
+#include "discod/config/config_int.h"
+
+#define ROTATE_MIN_S	10	/* a rotation takes seconds */
+
+/* Numbers that Consul bounds. */
+static const struct { enum key key; int64_t min, max; } bounds[] = {
+	{ KEY_BOOTSTRAP_EXPECT, 0, INT64_MAX },
+	{ KEY_DNS_UDP_LIMIT, 0, INT64_MAX },
+	{ KEY_DNS_A_LIMIT, 0, INT64_MAX },
+	{ KEY_AP_TRAILING, 0, INT64_MAX },
+	{ KEY_RETRY_MAX, 0, INT64_MAX },
+	{ KEY_RETRY_MAX_WAN, 0, INT64_MAX },
+	{ KEY_OUTPUT_MAX, 1, INT64_MAX },
+	{ KEY_RAFT_MULT, 1, 10 },
+	{ KEY_PROTOCOL, 2, 3 },
+	{ KEY_SOA_REFRESH, 0, UINT32_MAX },
+	{ KEY_SOA_RETRY, 0, UINT32_MAX },
+	{ KEY_SOA_EXPIRE, 0, UINT32_MAX },
+	{ KEY_SOA_MIN_TTL, 0, UINT32_MAX },
+	{ KEY_LAN_GOSSIP_NODES, 1, 64 },
+	{ KEY_LAN_SUSPICION, 1, 1000 },
+	{ KEY_LAN_RETRANSMIT, 1, 1000 },
+	{ KEY_LAN_GOSSIP_INTERVAL, NS_PER_MS, INT64_MAX },
+	{ KEY_LAN_PROBE_INTERVAL, NS_PER_MS, INT64_MAX },
+	{ KEY_LAN_PROBE_TIMEOUT, NS_PER_MS, INT64_MAX },
+	{ KEY_WAN_GOSSIP_NODES, 1, 64 },
+	{ KEY_WAN_SUSPICION, 1, 1000 },
+	{ KEY_WAN_RETRANSMIT, 1, 1000 },
+	{ KEY_WAN_GOSSIP_INTERVAL, NS_PER_MS, INT64_MAX },
+	{ KEY_WAN_PROBE_INTERVAL, NS_PER_MS, INT64_MAX },
+	{ KEY_WAN_PROBE_TIMEOUT, NS_PER_MS, INT64_MAX },
+	{ KEY_RETRY_INTERVAL, NS_PER_MS, INT64_MAX },
+	{ KEY_SNAP_INTERVAL, 0, INT64_MAX },
+	{ KEY_DNS_WORKERS, 1, DNS_WORKERS_MAX },
+	{ KEY_SNAP_RETAIN, 1, INT64_MAX },
+	{ KEY_HISTORY_RETAIN, 0, INT64_MAX },
+	{ KEY_RETRY_INTERVAL_WAN, NS_PER_MS, INT64_MAX },
+};
+
+/* Text that is one of a few words. */
+static const struct { enum key key; const char *words; } choices[] = {
+	{ KEY_ACL_DEFAULT, "allow deny" },
+	{ KEY_ACL_DOWN, "allow deny extend-cache async-cache" },
+#define VERSIONS "tls10 tls11 tls12 tls13 TLSv1_0 TLSv1_1 TLSv1_2 TLSv1_3 " \
+		 "TLS_AUTO"
+	{ KEY_TLS_MIN, VERSIONS },
+	{ KEY_RPC_MIN, VERSIONS },
+	{ KEY_HTTPS_MIN, VERSIONS },
+	{ KEY_SANDBOX, "required optional" },
+};
+
+static void
+bound_text(const struct key_info *k, int64_t n, char *buf, size_t len)
+{
+	if (k->type == T_DUR)
+		dur_format(n, buf, len);
+	else
+		snprintf(buf, len, "%lld", (long long)n);
+}
+
+static void
+check_bounds(const struct build *b)
+{
+	char is[32], min[32], max[32];
+	const struct key_info *k;
+	int64_t n;
+	size_t i;
+
+	for (i = 0; i < NELEM(bounds); i++) {
+		k = &config_keys[bounds[i].key];
+		n = v_num(b->v, bounds[i].key);
+		if (n >= bounds[i].min && n <= bounds[i].max)
+			continue;
+		bound_text(k, n, is, sizeof(is));
+		bound_text(k, bounds[i].min, min, sizeof(min));
+		bound_text(k, bounds[i].max, max, sizeof(max));
+		if (bounds[i].max == INT64_MAX && bounds[i].min == 0)
+			problem(b->p, v_where(b->v, bounds[i].key), "%s cannot "
+			    "be %s. Must be greater than or equal to zero",
+			    k->path, is);
+		else if (bounds[i].max == INT64_MAX)
+			problem(b->p, v_where(b->v, bounds[i].key), "%s cannot "
+			    "be %s. Must be at least %s", k->path, is, min);
+		else
+			problem(b->p, v_where(b->v, bounds[i].key), "%s cannot "
+			    "be %s. Must be between %s and %s", k->path, is,
+			    min, max);
+	}
+}
+
+static bool
+word_in(const char *words, const char *word)
+{
+	size_t n, len = strlen(word);
+
+	for (; *words != '\0'; words += n + (words[n] == ' ')) {
+		n = strcspn(words, " ");
+		if (n == len && strncmp(words, word, n) == 0)
+			return true;
+	}
+	return false;
+}
+
+static void
+check_choices(const struct build *b)
+{
+	const char *text;
+	size_t i;
+
+	for (i = 0; i < NELEM(choices); i++) {
+		text = v_str(b->v, choices[i].key);
+		if (text != NULL && !word_in(choices[i].words, text))
+			problem(b->p, v_where(b->v, choices[i].key),
+			    "%s: \"%s\" is not valid; use one of: %s",
+			    config_keys[choices[i].key].path, text,
+			    choices[i].words);
+	}
+}
+
+/* Does it ask for anything but the default? */
+static bool
+value_given(const struct value *v, const struct key_info *k)
+{
+	switch (k->type) {
+	case T_BOOL:
+		return v->truth != (strcmp(str_or(k->def, ""), "true") == 0);
+	case T_INT:
+	case T_UINT:
+	case T_PORT:
+	case T_DUR:
+		return v->num > 0;
+	case T_FLOAT:
+		return v->real > 0;
+	case T_STR:
+		return strcmp(str_or(v->str, ""), str_or(k->def, "")) != 0;
+	case T_STRS:
+		return v->list.n > 0;
+	case T_STRMAP:
+	case T_DURMAP:
+		return v->map.n > 0;
+	case T_OBJ:
+	case T_LIST:
+	case T_WATCHES:
+	case T_SERVICE:
+	case T_SERVICES:
+	case T_CHECK:
+	case T_CHECKS:
+		break;
+	}
+	return true;
+}
+
+/* What to do instead of what a key asks for. */
+#define NOT_SENT "send metrics to telemetry.statsd_address or " \
+	"dogstatsd_addr, or read them from /v1/agent/metrics?format=prometheus"
+static const struct { enum key key; const char *text; } instead[] = {
+	{ KEY_TEL_CIR_TOKEN, NOT_SENT },
+	{ KEY_TEL_CIR_SUBMIT, NOT_SENT },
+	{ KEY_LOG_ROTATE_BYTES,
+	    "use logrotate(8), and send SIGUSR1 to discod afterwards" },
+	{ KEY_LOG_ROTATE_TIME,
+	    "use logrotate(8), and send SIGUSR1 to discod afterwards" },
+};
+
+/* Whoever sets these must not believe that they have an effect. */
+static void
+warn_unused(const struct build *b)
+{
+	const struct value *v;
+	size_t i, j;
+
+	for (i = 0; i < KEY_MAX; i++) {
+		v = &b->v->v[i];
+		if (!(config_keys[i].flags & KF_WARN) || !v->set ||
+		    !value_given(v, &config_keys[i]))
+			continue;
+		for (j = 0; j < NELEM(instead); j++)
+			if (instead[j].key == i)
+				break;
+		warning(&b->c->warnings, v->where,
+		    "%s is accepted, but has no effect%s%s",
+		    config_keys[i].path, j < NELEM(instead) ? ": " : "",
+		    j < NELEM(instead) ? instead[j].text : "");
+	}
+}
+
+/* For a certificate of the servers: whom to ask, and for which names. */
+static void
+check_auto_encrypt(const struct build *b)
+{
+	const struct values *v = b->v;
+	const struct strs *ip = &v->v[KEY_AUTO_ENCRYPT_IP].list;
+	const char *key = config_keys[KEY_AUTO_ENCRYPT].path;
+	const char *where = v_where(v, KEY_AUTO_ENCRYPT);
+	uint8_t addr[16];
+	size_t i;
+
+	for (i = 0; i < ip->n; i++)
+		if (inet_pton(AF_INET, ip->item[i], addr) != 1 &&
+		    inet_pton(AF_INET6, ip->item[i], addr) != 1)
+			problem(b->p, v_where(v, KEY_AUTO_ENCRYPT_IP),
+			    "%s: '%s' is not an IP address",
+			    config_keys[KEY_AUTO_ENCRYPT_IP].path, ip->item[i]);
+	if (!v_bool(v, KEY_AUTO_ENCRYPT))
+		return;
+	if (!tls_enrolls(v))
+		warning(&b->c->warnings, where, "%s: this node uses its "
+		    "cert_file, and fetches no certificate from the servers",
+		    key);
+	else if (v_bool(v, KEY_SERVER))
+		problem(b->p, where, "%s can only be used on a client; set "
+		    "cert_file and key_file on this server", key);
+}
+
+/*
+ * What there is of Connect, and what there is not.  A file that Consul's servers
+ * had goes on working, with a warning where something is missing.
+ */
+static void
+check_connect(const struct build *b)
+{
+	const struct values *v = b->v;
+	struct strs *w = &b->c->warnings;
+	const char *provider = str_or(v_str(v, KEY_CA_PROVIDER), "consul");
+	int64_t ttl = v_num(v, KEY_CA_LEAF_TTL);
+
+	if (!v_bool(v, KEY_SERVER))
+		return;
+	/* A secure cluster has them for its hosts. */
+	if (v_bool(v, KEY_CONNECT) && !b->c->secured)
+		warning(w, v_where(v, KEY_CONNECT), "connect.enabled: this "
+		    "enables only the CA; disco has no proxies or discovery "
+		    "chains, and does not enforce intentions");
+	if (v_bool(v, KEY_CONNECT) && strcmp(provider, "consul") != 0)
+		warning(w, v_where(v, KEY_CA_PROVIDER), "connect.ca_provider: "
+		    "the CA is disabled because provider \"%s\" is not "
+		    "supported; use \"consul\"", provider);
+	if (ttl < 3600 * NS_PER_S || ttl > 8760 * 3600 * NS_PER_S)
+		problem(b->p, v_where(v, KEY_CA_LEAF_TTL),
+		    "connect.ca_config.leaf_cert_ttl must be between 1h and "
+		    "8760h");
+	if (v_str(v, KEY_CA_CERT) != NULL && v_str(v, KEY_CA_KEY) == NULL)
+		problem(b->p, v_where(v, KEY_CA_CERT),
+		    "connect.ca_config.root_cert requires private_key");
+	if (v_bool(v, KEY_AUTO_ENCRYPT_ALLOW) && !tls_enrolls_others(v,
+	    KEY_AUTO_ENCRYPT_ALLOW))
+		warning(w, v_where(v, KEY_AUTO_ENCRYPT_ALLOW),
+		    "auto_encrypt.allow_tls: clients will get no certificates; "
+		    "set connect.enabled, cert_file and ca_file");
+}
+
+static void
+check_bootstrap(const struct build *b)
+{
+	const struct values *v = b->v;
+	struct strs *w = &b->c->warnings;
+	int64_t n = v_num(v, KEY_BOOTSTRAP_EXPECT);
+	const char *where = v_where(v, KEY_BOOTSTRAP_EXPECT);
+
+	if (!v_bool(v, KEY_SERVER)) {
+		if (v_bool(v, KEY_STANDBY))
+			problem(b->p, v_where(v, KEY_STANDBY),
+			    "'standby = true' requires 'server = true'");
+		if (v_bool(v, KEY_BOOTSTRAP))
+			problem(b->p, v_where(v, KEY_BOOTSTRAP),
+			    "'bootstrap = true' requires 'server = true'");
+		if (n > 0)
+			problem(b->p, where,
+			    "'bootstrap_expect > 0' requires 'server = true'");
+		if (v_str(v, KEY_RESTORE) != NULL)
+			problem(b->p, v_where(v, KEY_RESTORE),
+			    "'restore' requires 'server = true'");
+		return;
+	}
+	if (v_bool(v, KEY_BOOTSTRAP) && n > 0)
+		problem(b->p, where, "'bootstrap_expect > 0' and 'bootstrap = "
+		    "true' are mutually exclusive; remove one");
+	if (v_bool(v, KEY_BOOTSTRAP))
+		warning(w, NULL, "bootstrap = true: this server starts a new "
+		    "cluster if it has no data; set it on one server only, or "
+		    "use bootstrap_expect");
+	if (n > BOOTSTRAP_EXPECT_MAX)
+		problem(b->p, where, "bootstrap_expect = %lld: at most %d "
+		    "servers can start a cluster together; use 3 or 5, and let "
+		    "further servers join afterwards", (long long)n,
+		    BOOTSTRAP_EXPECT_MAX);
+	else if (n == 2)
+		warning(w, NULL, "bootstrap_expect = 2: a cluster of 2 servers "
+		    "loses quorum when either fails; use 3 servers");
+	else if (n > 0 && n % 2 == 0)
+		warning(w, NULL, "bootstrap_expect = %lld: this tolerates no "
+		    "more failures than %lld servers do; use an odd number",
+		    (long long)n, (long long)n - 1);
+}
+
+static void
+check_encrypt(const struct build *b)
+{
+	const char *text = v_str(b->v, KEY_ENCRYPT);
+	const char *where = v_where(b->v, KEY_ENCRYPT);
+	uint8_t key[64];
+	int n;
+
+	if (text == NULL)
+		return;
+	n = strlen(text) > sizeof(key) ? -1 :
+	    base64_decode(text, key, sizeof(key));
+	if (n == -1)
+		problem(b->p, where, "encrypt has invalid key: it is not "
+		    "base64; create a key with \"discoctl keygen\"");
+	else if (n != 16 && n != 24 && n != 32)
+		problem(b->p, where, "encrypt: Invalid key: key size must be "
+		    "16, 24 or 32 bytes, not %d", n);
+	explicit_bzero(key, sizeof(key));
+}
+
+/* A member that forgets the new key at its next start would be shut out. */
+static void
+check_encrypt_rotate(const struct build *b)
+{
+	int64_t every = v_num(b->v, KEY_ENCRYPT_ROTATE);
+	const char *where = v_where(b->v, KEY_ENCRYPT_ROTATE);
+
+	if (every != 0 && every < ROTATE_MIN_S * NS_PER_S)
+		problem(b->p, where, "encrypt_rotate must be 0s or at least "
+		    "%ds", ROTATE_MIN_S);
+	if (every != 0 && v_bool(b->v, KEY_NO_KEYRING_FILE))
+		problem(b->p, where, "encrypt_rotate requires keyring files; "
+		    "remove disable_keyring_file");
+}
+
+/* Who joins the WAN pool must have one: servers do. */
+static void
+check_wan(const struct build *b)
+{
+	static const char needs[] =
+	    "only a server with ports.serf_wan enabled can join the WAN pool";
+	const struct values *v = b->v;
+
+	if (v_bool(v, KEY_SERVER) && v_num(v, KEY_PORT_WAN) > 0)
+		return;
+	if (v->v[KEY_START_JOIN_WAN].list.n > 0)
+		problem(b->p, v_where(v, KEY_START_JOIN_WAN),
+		    "start_join_wan: %s", needs);
+	if (v->v[KEY_RETRY_JOIN_WAN].list.n > 0)
+		warning(&b->c->warnings, v_where(v, KEY_RETRY_JOIN_WAN),
+		    "retry_join_wan: ignored: %s", needs);
+}
+
+/* A name that DNS could have, not a mistyped address. */
+static bool
+is_host_port(const char *s)
+{
+	char	host[256];
+	int	port;
+
+	return hostport_split(s, host, sizeof(host), &port) == 0 &&
+	    *host != '\0' && host[strspn(host, "0123456789.:")] != '\0' &&
+	    host[strspn(host, "abcdefghijklmnopqrstuvwxyz"
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.")] == '\0';
+}
+
+static void
+check_recursors(const struct build *b)
+{
+	const struct strs *list = &b->v->v[KEY_RECURSORS].list;
+	const char *where = v_where(b->v, KEY_RECURSORS);
+	struct sockaddr_storage ss;
+	size_t i;
+
+	for (i = 0; i < list->n; i++)
+		if (strncmp(list->item[i], "unix://", 7) == 0)
+			problem(b->p, where, "recursors: DNS Recursors cannot "
+			    "be unix sockets: %s", list->item[i]);
+		else if (addr_parse(list->item[i], 53, &ss) == -1 &&
+		    !is_host_port(list->item[i]))
+			problem(b->p, where, "recursors: Invalid recursor "
+			    "address: \"%s\"; use an IP address or a host "
+			    "name, with :port if the port is not 53",
+			    list->item[i]);
+}
+
+static void
+check_secondaries(const struct build *b)
+{
+	const struct strs *list = &b->v->v[KEY_DNS_SECONDARIES].list;
+	struct sockaddr_storage ss;
+	size_t i;
+
+	for (i = 0; i < list->n; i++)
+		if (addr_parse(list->item[i], 53, &ss) == -1)
+			problem(b->p, v_where(b->v, KEY_DNS_SECONDARIES),
+			    "dns_config.secondaries: invalid address \"%s\"; "
+			    "use an IP address, with :port if the port for "
+			    "NOTIFY is not 53", list->item[i]);
+}
+
+static void
+check_networks(const struct build *b)
+{
+	static const enum key keys[] = {
+		KEY_LAN_CIDRS, KEY_WAN_CIDRS, KEY_HTTP_WRITE_FROM, KEY_DNS_ACL,
+		KEY_AUTO_ENCRYPT_ALLOW_IP,
+		KEY_CHECK_TARGETS
+	};
+	const struct strs *list;
+	size_t i, j;
+
+	for (i = 0; i < NELEM(keys); i++) {
+		list = &b->v->v[keys[i]].list;
+		for (j = 0; j < list->n; j++)
+			if (!prefix_is(list->item[j]))
+				problem(b->p, v_where(b->v, keys[i]),
+				    "%s: invalid CIDR address: %s; use a form "
+				    "such as 10.0.0.0/8",
+				    config_keys[keys[i]].path, list->item[j]);
+	}
+}
+
+void
+config_rules(const struct build *b)
+{
+	const struct values *v = b->v;
+	const char *ui = str_or(v_str(v, KEY_UI_PATH), "");
+	char why[META_FAULT_MAX];
+
+	check_bounds(b);
+	check_choices(b);
+	check_bootstrap(b);
+	check_encrypt(b);
+	check_encrypt_rotate(b);
+	joins_check(b);
+	check_wan(b);
+	check_recursors(b);
+	check_secondaries(b);
+	check_networks(b);
+	if (meta_fault(&v->v[KEY_NODE_META].map, false, why, sizeof(why)))
+		problem(b->p, v_where(v, KEY_NODE_META), "node_meta invalid: "
+		    "%s", why);
+	if (ui[strspn(ui, "/-_0123456789abcdefghijklmnopqrstuvwxyz"
+	    "ABCDEFGHIJKLMNOPQRSTUVWXYZ")] != '\0')
+		problem(b->p, v_where(v, KEY_UI_PATH), "ui-content-path can "
+		    "only contain alphanumeric, -, _, or /. received: %s", ui);
+	if (v_bool(v, KEY_UI) && v_str(v, KEY_UI_DIR) != NULL)
+		problem(b->p, v_where(v, KEY_UI_DIR), "Both the ui and ui-dir "
+		    "flags were specified, please provide only one.");
+	if (v_num(v, KEY_DEF_QUERY_TIME) > v_num(v, KEY_MAX_QUERY_TIME))
+		warning(&b->c->warnings, v_where(v, KEY_DEF_QUERY_TIME),
+		    "default_query_time is greater than max_query_time; "
+		    "max_query_time is used instead");
+	check_auto_encrypt(b);
+	check_connect(b);
+	warn_unused(b);
+}

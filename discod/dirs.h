@@ -1,0 +1,27 @@
+/*
+ * The run, data and log directories, and the pid file.
+ */
+#ifndef DISCOD_DIRS_H
+#define DISCOD_DIRS_H
+
+#include "discod/parent.h"
+
+/*
+ * Creates the run and data directories, gives each child's directory to its
+ * user, and locks the pid file and the data directory.  Both functions exit
+ * through start_fail() on an error.
+ */
+void dirs_make(struct parent *);
+void dirs_make_log(struct parent *);
+
+/*
+ * Returns the path of a child's directory, which the caller frees, or NULL if
+ * the child stores nothing.  It first recreates that directory, or the empty
+ * chroot directory, if it was removed while the agent ran.
+ */
+char *dirs_of(const struct parent *, enum proc);
+
+/* Removes the pid file, and the run directory if it is temporary. */
+void dirs_remove(struct parent *);
+
+#endif

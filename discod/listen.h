@@ -1,0 +1,37 @@
+/*
+ * The listening sockets.  discod binds them before any child starts and keeps
+ * them open, so that connections wait in the backlog while a child restarts.
+ */
+#ifndef DISCOD_LISTEN_H
+#define DISCOD_LISTEN_H
+
+#include "discod/parent.h"
+
+/* A bound socket: kept open for as long as we live. */
+struct bound {
+	int			 fd;
+	enum socket_kind	 kind;
+	unsigned		 worker;	/* whose it is */
+	char			*key;		/* "ports.dns" */
+	char			*text, *ip;	/* ip NULL: Unix */
+	uint16_t		 port;
+	bool			 waiting;	/* a server port of a standby:
+						   bound, but not listening */
+};
+
+/* Binds every configured address, or exits through start_fail(). */
+void listen_all(struct parent *);
+
+/* Opens a standby's server ports.  Returns 0, or -1 after logging why not. */
+int listen_as_server(struct parent *);
+
+/* Passes a child duplicates of the sockets that it serves. */
+void listen_send(struct parent *, struct kid *);
+
+/* Closes all sockets and removes the files of Unix sockets. */
+void listen_close(struct parent *);
+
+/* Returns "udp", "tcp" or "unix". */
+const char *bound_proto(const struct bound *);
+
+#endif

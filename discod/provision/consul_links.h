@@ -1,0 +1,25 @@
+/*
+ * Symbolic links from the names that Consul uses in the data directory to
+ * catalogd's files, so that either agent finds the local registrations.
+ *
+ * In these functions, data is the open data directory and mine is catalogd's
+ * directory in it.  The caller closes both.  Failures are logged, not returned.
+ */
+#ifndef DISCOD_PROVISION_CONSUL_LINKS_H
+#define DISCOD_PROVISION_CONSUL_LINKS_H
+
+#include "discod/provision/provision.h"
+
+/* Before the import: moves our files aside if Consul's are newer. */
+void shared_prepare(const struct provision *, int data, int mine);
+
+/* After the import: creates the links and gives the files to catalogd. */
+void shared_finish(const struct provision *, int data, int mine);
+
+/*
+ * At a reload: moves an acl-bootstrap-reset file to where catalogd reads it.
+ * data is -1 if the agent has no data directory.
+ */
+void shared_reload(const struct provision *, int data);
+
+#endif

@@ -1,0 +1,248 @@
+/*
+ * Enrollment with a ticket.  See enroll.h.
+ *
+ *	a claim in secure.new/ -> Ticket.Join -> the credentials in secure.new/
+ *	    -> earlier files moved aside -> secure.new/ renamed to secure/
+ *
+ * The same command resumes after a failure in any step.  The claim lets the
+ * host use the ticket again, and the file "ticket", which is written last,
+ * shows that a directory has the complete credentials of that ticket.
+ */
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "common/pki/ticket.h"
+#include "common/types/errors.h"
+#include "discod/config/config_int.h"
+#include "discod/config/secrets.h"
+#include "discod/provision/enroll.h"
+#include "discod/provision/helper_run.h"
+#include "discod/provision/secure.h"
+#include "discod/provision/set_aside.h"
+
+#define STAGING		"secure.new"
+#define TICKET_FILE	"ticket"	/* the hash of the ticket's secret */
+
+struct enrollment {
+	const struct provision	*provision;
+	char			*current;	/* the path of secure/ */
+	char			*staging;
+	char			 hash[TICKET_HASH_TEXT];
+	struct errand		 errand;
+	bool			 changed;	/* old credentials are void */
+	char			*notice;
+};
+
+static char *
+path_in(const char *dir, const char *name)
+{
+	char *path;
+
+	xasprintf(&path, "%s/%s", dir, name);
+	return path;
+}
+
+static char *
+file_error(const char *action, const char *path)
+{
+	char *error;
+
+	xasprintf(&error, "cannot %s %s: %s", action, path, strerror(errno));
+	return error;
+}
+
+static bool
+has_state(const char *dir)
+{
+	char *path = path_in(dir, SECURE_STATE_FILE);
+	bool found = access(path, F_OK) == 0;
+
+	free(path);
+	return found;
+}
+
+/* Returns true if the directory has the credentials of this ticket. */
+static bool
+is_complete(const struct enrollment *e, const char *dir)
+{
+	char *path = path_in(dir, TICKET_FILE);
+	char *hash = file_read(path, TICKET_HASH_TEXT, NULL);
+	bool complete = hash != NULL && strcmp(hash, e->hash) == 0;
+
+	free(hash);
+	free(path);
+	return complete && has_state(dir);
+}
+
+/* The option is the ticket itself, a file, or "-" for standard input. */
+static char *
+read_ticket(struct enrollment *e, const char *option)
+{
+	const char *reason = NULL;
+	char *error, why[256];
+	struct ticket ticket;
+
+	if (strncmp(option, TICKET_MARK, strlen(TICKET_MARK)) == 0)
+		e->errand.ticket = xstrdup(option);
+	else
+		e->errand.ticket = secret_read(strcmp(option, "-") == 0 ?
+		    "/dev/stdin" : option, &reason);
+	/* A ticket that was pasted with a mistake is taken for a file name. */
+	if (e->errand.ticket == NULL) {
+		xasprintf(&error, "%s: %s", strchr(option, '/') != NULL ||
+		    strlen(option) <= TICKET_CA_LEN ? option :
+		    "-ticket is neither a ticket nor a readable file", reason);
+		return error;
+	}
+	if (ticket_parse(e->errand.ticket, &ticket, why, sizeof(why)) == -1)
+		return xstrdup(why);
+	ticket_hash(ticket.secret, e->hash);
+	ticket_clear(&ticket);
+	return NULL;
+}
+
+/* Takes the lock that a running agent holds.  The caller closes *fd. */
+static char *
+lock_directory(const char *data_dir, int *fd)
+{
+	char *error = NULL;
+
+	if (path_make(data_dir, 0755) == -1 ||
+	    (*fd = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
+		return file_error("open the data directory", data_dir);
+	if (flock(*fd, LOCK_EX | LOCK_NB) == -1 && errno == EWOULDBLOCK)
+		xasprintf(&error, "%s is in use by another agent; stop that "
+		    "agent first", data_dir);
+	return error;
+}
+
+/* Reads the claim of an earlier attempt, or stores a new one. */
+static char *
+prepare_claim(struct enrollment *e)
+{
+	char *path = path_in(e->staging, SECURE_CLAIM), *error = NULL;
+	char *claim;
+	size_t len = 0;
+
+	claim = file_read(path, TICKET_SECRET_LEN, &len);
+	if (claim != NULL && len == TICKET_SECRET_LEN)
+		bytes_set(&e->errand.claim, claim, len);
+	else
+		error = secure_make_claim(e->staging, &e->errand.claim);
+	free(claim);
+	free(path);
+	return error;
+}
+
+/* Obtains the credentials and writes them to the staging directory. */
+static char *
+fetch(struct enrollment *e)
+{
+	const struct conf_agent *agent = &e->provision->cfg->agent;
+	char *marker = path_in(e->staging, TICKET_FILE);
+	char *ca_key = path_in(e->staging, SECURE_CA_KEY), *error;
+
+	str_set(&e->errand.node, agent->node_name);
+	e->errand.state.server = agent->server;
+	if ((error = prepare_claim(e)) == NULL &&
+	    (error = errand_run(e->provision, PROC_RPCD, &e->errand)) == NULL) {
+		e->changed = true;
+		/* These may be left from an attempt with another ticket. */
+		(void)file_remove(marker);
+		(void)file_remove(ca_key);
+		error = secure_store(e->staging, &e->errand);
+	}
+	if (error == NULL &&
+	    file_write_atomic(marker, e->hash, strlen(e->hash), 0600) == -1)
+		error = file_error("write", marker);
+	free(ca_key);
+	free(marker);
+	return error;
+}
+
+static bool
+is_same_cluster(const struct enrollment *e)
+{
+	char *old = secure_cluster_id(e->current);
+	char *new = secure_cluster_id(e->staging);
+	bool same = !str_empty(old) && strcmp(old, str_or(new, "")) == 0;
+
+	free(new);
+	free(old);
+	return same;
+}
+
+static char *
+install(struct enrollment *e)
+{
+	char *claim = path_in(e->current, SECURE_CLAIM), *moved_to, *error;
+
+	e->changed = true;
+	error = set_aside(e->provision->cfg->data_dir, is_same_cluster(e),
+	    &moved_to);
+	if (error == NULL && (rename(e->staging, e->current) == -1 ||
+	    file_sync_dir_of(e->current) == -1))
+		error = file_error("install", e->staging);
+	if (error == NULL)
+		(void)file_remove(claim);
+	if (error == NULL && moved_to != NULL)
+		xasprintf(&e->notice, "this host has enrolled; its earlier "
+		    "files are now in %s", moved_to);
+	free(moved_to);
+	free(claim);
+	return error;
+}
+
+static char *
+replace_credentials(struct enrollment *e)
+{
+	char *error;
+	int lock = -1;
+
+	error = lock_directory(e->provision->cfg->data_dir, &lock);
+	if (error == NULL && !is_complete(e, e->staging))
+		error = fetch(e);
+	if (error == NULL)
+		error = install(e);
+	if (lock != -1)
+		close(lock);
+	return error;
+}
+
+enum enroll_result
+enroll_host(const struct provision *provision, char **message)
+{
+	const struct config *cfg = provision->cfg;
+	struct enrollment e = { .provision = provision,
+	    .current = config_secure_path(cfg->data_dir, ""),
+	    .staging = path_in(cfg->data_dir, STAGING) };
+	enum enroll_result result = ENROLL_DONE;
+	char *error = read_ticket(&e, cfg->ticket), *advice;
+
+	if (error == NULL && !is_complete(&e, e.current))
+		error = replace_credentials(&e);
+	if (err_is_timeout(error)) {
+		xasprintf(&advice, "%s; the ticket is still valid for this "
+		    "host, so you can repeat the same command", error);
+		free(error);
+		error = advice;
+	}
+	/* An old ticket in the options must not keep a host from booting. */
+	if (error != NULL)
+		result = !e.changed && has_state(e.current) ? ENROLL_SKIPPED :
+		    ENROLL_FAILED;
+	*message = error != NULL ? error : e.notice;
+	schema_clear(&errand_schema, &e.errand);
+	free(e.staging);
+	free(e.current);
+	return result;
+}

@@ -1,0 +1,23 @@
+/*
+ * Enrollment with a ticket (-ticket), whatever the data directory holds.
+ */
+#ifndef DISCOD_PROVISION_ENROLL_H
+#define DISCOD_PROVISION_ENROLL_H
+
+#include "discod/provision/provision.h"
+
+enum enroll_result {
+	ENROLL_DONE,	/* the host has the credentials of this ticket */
+	ENROLL_SKIPPED,	/* the ticket failed, but it has earlier credentials */
+	ENROLL_FAILED	/* it must not start */
+};
+
+/*
+ * Exchanges the ticket for credentials, unless the host has already done so.
+ * The configuration is that of config_load_ticket().  *message is the reason
+ * for a failure; after ENROLL_DONE it is a notice for the administrator, or
+ * NULL.  The caller frees it.
+ */
+enum enroll_result enroll_host(const struct provision *, char **message);
+
+#endif

@@ -1,0 +1,198 @@
+/*
+ * Reloading the configuration, on a signal, a call or a change of its files.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/privsep/call.h"
+#include "discod/auto_reload.h"
+#include "discod/children.h"
+#include "discod/founding.h"
+#include "discod/log_monitor.h"
+#include "discod/logfile.h"
+#include "discod/programs.h"
+#include "discod/provision/consul_links.h"
+#include "discod/reload.h"
+#include "discod/renew.h"
+#include "discod/sd_notify.h"
+#include "discod/socket_acl.h"
+#include "discod/standby.h"
+
+void
+suite_log_warnings(const struct config *cfg)
+{
+	size_t	i;
+
+	for (i = 0; i < cfg->warnings.n; i++)
+		log_warnx("configuration: %s", cfg->warnings.item[i]);
+}
+
+/* The first line without what stands in quotes: that may be a secret of the
+ * file, and others read the history.  The caller frees it. */
+static char *
+first_reason(const char *err)
+{
+	struct wbuf	 w;
+	bool		 quoted = false;
+
+	wb_init(&w, 0);
+	for (; *err != '\0' && *err != '\n'; err++) {
+		if (*err == '"') {
+			wb_str(&w, quoted ? "...\"" : "\"");
+			quoted = !quoted;
+		} else if (!quoted)
+			wb_u8(&w, (uint8_t)*err);
+	}
+	return wb_detach_str(&w);
+}
+
+static void
+discod_tell_reloaded(struct parent *p, const char *refused)
+{
+	struct ipc		*l = p->kids[PROC_CATALOGD].ipc;
+	char			*why = NULL;
+	struct history_report	 m = { .by = p->reload_by,
+				     .refused = refused != NULL };
+
+	if (refused != NULL)
+		m.why = why = first_reason(refused);
+	if (l != NULL)
+		ipc_send_schema(l, IMSG_RELOADED, 0, &history_report_schema,
+		    &m);
+	free(why);
+	str_set(&p->reload_by, NULL);
+}
+
+static void
+notify_reloading(struct parent *p)
+{
+	char	text[96];
+
+	(void)snprintf(text, sizeof(text), "RELOADING=1\nMONOTONIC_USEC=%llu",
+	    (unsigned long long)(ev_hrtime() / 1000));
+	notify(p->notify_path, text);
+}
+
+/* A line for each thing that is wrong. */
+static void
+log_refusal(const char *err)
+{
+	size_t	n;
+
+	for (; *err != '\0'; err += n + (err[n] == '\n')) {
+		n = strcspn(err, "\n");
+		log_errorx("reload: %.*s", (int)n, err);
+	}
+	log_errorx(
+	    "reload: failed; the previous configuration stays in effect");
+}
+
+int
+suite_reload(struct parent *p, char *err, size_t errlen)
+{
+	struct config		cfg;
+	struct provision	pv;
+	bool			steps;
+
+	if (p->phase != SUITE_RUNNING) {
+		(void)snprintf(err, errlen,
+		    "cannot reload while the agent is %s",
+		    p->phase == SUITE_STARTING ? "starting" : "stopping");
+		log_warnx("reload: %s", err);
+		str_set(&p->reload_by, NULL);
+		return -1;
+	}
+	notify_reloading(p);
+	memset(&cfg, 0, sizeof(cfg));
+	if (config_reload(&p->cfg, &cfg, err, errlen) != CONFIG_RUN) {
+		log_refusal(err);
+		discod_tell_reloaded(p, err);
+		notify(p->notify_path,
+		    "READY=1\nSTATUS=reload failed, see the log");
+		return -1;
+	}
+	steps = cfg.order != p->cfg.order;
+	config_clear(&p->cfg);
+	p->cfg = cfg;
+	standby_configure(p);
+	founding_configure(p);
+	log_set_level(monitor_level(p));
+	suite_log_warnings(&p->cfg);
+	suite_watch_expiry(p);
+	auto_reload_update(p->auto_reload);
+	admins_admit(&p->cfg);
+	pv = programs_provision(p);
+	shared_reload(&pv, p->data_fd);
+	kids_send_conf(p);
+	/* The one that reads its keys and tags at its start alone. */
+	if (steps)
+		kid_renew(p, PROC_GOSSIPD);
+	sink_history(p);
+	kids_start(p);
+	discod_tell_reloaded(p, NULL);
+	log_info("reload: sent the new configuration to all daemons");
+	notify(p->notify_path, "READY=1\nSTATUS=all daemons ready");
+	return 0;
+}
+
+/* Once, with its outcome for each call. */
+static void
+reload_for(struct parent *p, struct ipc *l, const uint32_t *id, size_t n)
+{
+	char	err[1024];
+	int	rc = suite_reload(p, err, sizeof(err));
+	size_t	i;
+
+	for (i = 0; i < n && l != NULL; i++)
+		if (rc == -1)
+			call_error(l, id[i], "%s", err);
+		else
+			call_answer(l, id[i], NULL, 0);
+}
+
+void
+reload_for_call(struct parent *p, struct ipc *l, uint32_t id, const char *by)
+{
+	str_set(&p->reload_by, by);
+	if (p->phase == SUITE_STARTING &&
+	    p->nreload_calls < NELEM(p->reload_call)) {
+		p->reload_call[p->nreload_calls++] = id;
+		p->reload_due = true;
+		return;
+	}
+	reload_for(p, l, &id, 1);
+}
+
+void
+reload_if_due(struct parent *p)
+{
+	size_t	n = p->nreload_calls;
+
+	if (!p->reload_due)
+		return;
+	p->reload_due = false;
+	p->nreload_calls = 0;
+	reload_for(p, p->kids[PROC_APID].ipc, p->reload_call, n);
+}
+
+static bool
+on_files_changed(void *arg)
+{
+	struct parent	*p = arg;
+	char		 err[4096];
+
+	if (p->phase != SUITE_RUNNING)
+		return false;
+	log_info("configuration files changed; reloading");
+	(void)suite_reload(p, err, sizeof(err));
+	return true;
+}
+
+void
+reload_init(struct parent *p)
+{
+	p->auto_reload = auto_reload_new(p->ev, &p->cfg, on_files_changed, p);
+}

@@ -1,0 +1,240 @@
+/*
+ * Scheduling of certificate renewals and of changes of the security phase.
+ *
+ * The work (provision/) waits for servers, so it runs in a forked worker, one
+ * at a time.  The worker writes files to the data directory; when it exits with
+ * status 0, discod reloads the configuration to use them.
+ */
+#include <sys/wait.h>
+
+#include <unistd.h>
+
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/pki/secure_phase.h"
+#include "discod/config/config_int.h"
+#include "discod/programs.h"
+#include "discod/provision/auto_config.h"
+#include "discod/provision/secure.h"
+#include "discod/renew.h"
+
+#define DAY_MS		(24 * 3600 * 1000)	/* between warnings of ends */
+/* Percent of a certificate's life; hosts that start together renew apart. */
+#define RENEW_FROM	45
+#define RENEW_SPREAD	15
+#define RENEW_AGAIN_MS	60000
+/* A host that slept finds out by its clock, and timers have not moved. */
+#define LOOK_MS		300000
+
+static bool
+is_busy(const struct parent *p)
+{
+	return p->phase != SUITE_RUNNING || p->renewing != 0;
+}
+
+/* Forks the worker.  Returns true in the worker, which must call _exit(). */
+static bool
+errand_aside(struct parent *p)
+{
+	pid_t	 pid = fork();
+
+	if (pid == 0)
+		return true;
+	p->renewing = pid == -1 ? 0 : pid;
+	return false;
+}
+
+bool
+secure_renewed(struct parent *p, int status)
+{
+	p->renewing = 0;
+	if (status == 0)
+		log_info("keys and certificates have been renewed");
+	return status == 0;
+}
+
+/* ---- a secure cluster ---- */
+
+void
+secure_renew(struct parent *p)
+{
+	static const struct errand	 as_ever;
+	struct provision		 pv = programs_provision(p);
+
+	if (!p->cfg.secured ||
+	    !secure_cert_is_old(&pv, ev_wall_ns() / NS_PER_S))
+		return;
+	/* The reload after a successful renewal cancels this retry. */
+	ev_timer_set(p->expiry, RENEW_AGAIN_MS);
+	if (p->renewing == 0 && errand_aside(p))
+		_exit(secure_renew_cert(&pv, &as_ever));
+}
+
+void
+secure_take_roots(struct parent *p, const struct errand *with)
+{
+	struct provision	 pv = programs_provision(p);
+
+	if (!p->cfg.secured || is_busy(p))
+		return;		/* it is told again */
+	log_info("CA roots changed; updating the local certificate files");
+	if (errand_aside(p))
+		_exit(secure_renew_cert(&pv, with));
+}
+
+/* Only a start reads the list, so the worker never asks for a reload. */
+void
+secure_store_servers(struct parent *p)
+{
+	struct provision	 pv = programs_provision(p);
+
+	if (p->servers.join.n == 0 || !p->cfg.secured || is_busy(p))
+		return;
+	if (errand_aside(p)) {
+		secure_write_servers(&pv, &p->servers);
+		_exit(1);
+	}
+	schema_clear(&secure_state_schema, &p->servers);
+	p->servers = (struct secure_state){ 0 };
+	p->storing = p->renewing;
+}
+
+void
+secure_finish_storing(struct parent *p)
+{
+	if (p->renewing != 0 && p->renewing == p->storing)
+		(void)waitpid(p->renewing, NULL, 0);
+	schema_clear(&secure_state_schema, &p->servers);
+}
+
+static void
+start_step(struct parent *p, uint64_t order, const char *ahead)
+{
+	struct provision	 pv = programs_provision(p);
+
+	if (errand_aside(p))
+		_exit(secure_take_step(&pv, order, ahead));
+}
+
+void
+secure_follow(struct parent *p, const char *ahead)
+{
+	struct provision	 pv = programs_provision(p);
+	const char		*why = secure_obstacle(&pv);
+
+	if (why != NULL)
+		log_warnx(
+		    "secure: cannot follow server %s to its security phase: %s",
+		    ahead, why);
+	else if (!is_busy(p))
+		start_step(p, 0, ahead);
+}
+
+const char *
+secure_refusal(struct parent *p)
+{
+	struct provision	 pv = programs_provision(p);
+	const char		*why = secure_obstacle(&pv);
+
+	return why != NULL ? why : secure_check_server(&pv);
+}
+
+void
+secure_order(struct parent *p, uint64_t order)
+{
+	const char	*why = secure_refusal(p);
+
+	if (why == NULL && (order_step(order) == STEP_OPEN ||
+	    order_step(order) > STEP_CLOSED))
+		why = "the log names an unknown phase";
+	if (why != NULL)
+		log_warnx("secure: cannot move to the cluster's security "
+		    "phase: %s", why);
+	else if (order > p->cfg.order && !is_busy(p))
+		start_step(p, order, NULL);
+}
+
+/* ---- auto_config ---- */
+
+/* How long the certificate is to be used yet. */
+static int64_t
+left_ms(const struct kept_cert *c)
+{
+	int64_t	 from = gotime_ns(&c->from), life = gotime_ns(&c->to) - from;
+
+	return (from + life / 100 * (RENEW_FROM + getpid() % RENEW_SPREAD) -
+	    ev_wall_ns()) / NS_PER_MS;
+}
+
+static void
+on_renewer(void *arg)
+{
+	struct parent		*p = arg;
+	struct provision	 pv = programs_provision(p);
+	int64_t			 left = left_ms(p->cfg.kept.cert);
+	bool			 ended;
+
+	ended = !kept_is_valid(&p->cfg.kept, ev_wall_ns() / NS_PER_S);
+	if (left > 0 && !ended) {
+		ev_timer_set(p->renewer, left < LOOK_MS ? (uint64_t)left :
+		    LOOK_MS);
+		return;
+	}
+	if (is_busy(p)) {
+		ev_timer_set(p->renewer, 1000);
+		return;
+	}
+	ev_timer_set(p->renewer, RENEW_AGAIN_MS);
+	if (errand_aside(p))
+		_exit(auto_config_renew(&pv, ended));
+}
+
+static void
+auto_config_follow(struct parent *p)
+{
+	if (p->cfg.kept.cert == NULL)
+		return;
+	if (p->renewer == NULL)
+		p->renewer = ev_timer_new(p->ev, on_renewer, p);
+	else if (!kept_is_valid(&p->cfg.kept, ev_wall_ns() / NS_PER_S)) {
+		/* With a wrong clock, the next one would be invalid too. */
+		ev_timer_set(p->renewer, RENEW_AGAIN_MS);
+		return;
+	}
+	ev_timer_set(p->renewer, 0);
+}
+
+/* ---- expiry ---- */
+
+static void
+log_expiring(const struct parent *p, bool past)
+{
+	struct strs	 lines = { 0 };
+	size_t		 i;
+
+	config_expiring(&p->cfg, past, &lines);
+	for (i = 0; i < lines.n; i++)
+		log_warnx("%s", lines.item[i]);
+	strs_clear(&lines);
+}
+
+static void
+on_expiry_timer(void *arg)
+{
+	struct parent	*p = arg;
+
+	log_expiring(p, true);
+	ev_timer_set(p->expiry, DAY_MS);
+	secure_renew(p);
+}
+
+void
+suite_watch_expiry(struct parent *p)
+{
+	if (p->expiry == NULL)
+		p->expiry = ev_timer_new(p->ev, on_expiry_timer, p);
+	/* What has expired stopped the start, or is among its warnings. */
+	log_expiring(p, false);
+	ev_timer_set(p->expiry, DAY_MS);
+	auto_config_follow(p);
+}

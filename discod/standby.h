@@ -1,0 +1,25 @@
+/*
+ * Standby mode: a server without a Raft log runs as a client until there is a
+ * disco cluster that it can join as a server.
+ */
+#ifndef DISCOD_STANDBY_H
+#define DISCOD_STANDBY_H
+
+#include "discod/parent.h"
+
+/* Decides whether this node is a standby.  Call it after dirs_make(). */
+void standby_init(struct parent *);
+
+/* Adjusts a newly loaded configuration to that decision. */
+void standby_configure(struct parent *);
+
+/* Returns true if the data directory has a Raft log. */
+bool standby_has_log(const struct parent *);
+
+/*
+ * Turns a running standby into a server: opens the server ports, and restarts
+ * gossipd, rpcd and catalogd.  Does nothing on any other node.
+ */
+void standby_promote(struct parent *);
+
+#endif

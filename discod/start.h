@@ -1,0 +1,36 @@
+/*
+ * Startup: detaching from the terminal, and reporting the result to the command
+ * that started discod.
+ */
+#ifndef DISCOD_START_H
+#define DISCOD_START_H
+
+#include "discod/parent.h"
+
+/* Opens /dev/null in place of any closed standard descriptor. */
+void start_stdio(void);
+
+/*
+ * Forks, unless discod runs in the foreground.  Only the new process returns.
+ * The original one exits with the status that is passed to start_done().
+ */
+void start_detach(struct parent *);
+
+/* Reports success (0) or failure (1).  Only the first call has an effect. */
+void start_done(struct parent *, int status);
+
+/*
+ * Writes the message to standard error and the log, calls the parent's undo
+ * function, and exits with status 1.
+ */
+__attribute__((noreturn, format(printf, 2, 3)))
+void start_fail(struct parent *, const char *fmt, ...);
+
+/*
+ * When discod runs under the name "consul", print the lines of Consul's agent
+ * that scripts wait for.
+ */
+void start_banner(const struct parent *);
+void start_banner_ready(const struct parent *);
+
+#endif

@@ -1,0 +1,274 @@
+/*
+ * The watchdog.  See watchdog.h, and hang.h for what counts as a hang.
+ *
+ * An idle agent wakes each daemon once per round.  Processes are sampled only
+ * while a ping is unanswered.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/privsep/loop_report.h"
+#include "discod/children.h"
+#include "discod/hang_sample.h"
+#include "discod/logfile.h"
+#include "discod/sd_notify.h"
+#include "discod/watchdog.h"
+
+#define ROUND_MS	5000
+#define ROUNDS		12	/* the figures cover the last minute */
+#define LATE_SAMPLES	5	/* then a child is called unresponsive */
+#define STALL_NS	NS_PER_S	/* a write that waits longer has stalled */
+
+struct peaks {
+	int64_t		lag_ns, sync_ns;
+};
+
+/* What is known about one daemon. */
+struct health {
+	pid_t		pid;		/* that was pinged */
+	bool		waiting;	/* for its PONG */
+	uint64_t	pinged_ns;
+	struct hang	hang;
+	struct peaks	peaks[ROUNDS];
+	int64_t		disk_wait_ns;	/* as last reported */
+	uint64_t	dropped;	/* lines, by the current process */
+	uint64_t	dropped_before;	/* by earlier processes */
+	uint64_t	kills;
+};
+
+struct watchdog {
+	struct ev_timer	*round, *sampler, *keepalive;
+	unsigned	 slot;		/* in peaks, of the current round */
+	struct health	 health[];	/* in the order of parent.kids */
+};
+
+static struct health *
+health_of(const struct kid *k)
+{
+	return &k->parent->watchdog->health[k - k->parent->kids];
+}
+
+static bool
+is_waiting(const struct kid *k)
+{
+	return health_of(k)->waiting && health_of(k)->pid == k->pid;
+}
+
+static void
+raise_to(int64_t *peak, int64_t value)
+{
+	if (value > *peak)
+		*peak = value;
+}
+
+static void
+record(struct kid *k, const struct loop_report *r)
+{
+	struct health	*h = health_of(k);
+	struct peaks	*now = &h->peaks[k->parent->watchdog->slot];
+
+	raise_to(&now->lag_ns, r->longest_turn);
+	raise_to(&now->sync_ns, r->longest_write);
+	h->disk_wait_ns = r->disk_wait;
+	h->dropped = r->log_dropped;
+}
+
+static void
+record_own(struct parent *p)
+{
+	struct loop_report	r = loop_report_take(p->ev);
+
+	record(&p->kids[PROC_DISCOD], &r);
+}
+
+/* ---- children that do not answer ---- */
+
+static void
+kill_hung(struct kid *k, enum hang_verdict verdict)
+{
+	struct health	*h = health_of(k);
+	char		 why[128];
+
+	if (verdict == HANG_BLOCKED)
+		(void)snprintf(why, sizeof(why), "it hangs: it has been "
+		    "blocked or stopped for %u s", h->hang.blocked);
+	else
+		(void)snprintf(why, sizeof(why), "it hangs: it has used the "
+		    "processor for %llu s without responding",
+		    (unsigned long long)(h->hang.used_ms / 1000));
+	h->kills++;
+	kid_kill(k, why);
+}
+
+static void
+examine(struct kid *k)
+{
+	static const char *const activities[] = {
+		[HANG_UNKNOWN] = "the cause is unknown",
+		[HANG_RUNNABLE] = "it is busy or waiting for a processor",
+		[HANG_DISK] = "it is waiting for a disk",
+		[HANG_SLEEPING] = "it is blocked",
+		[HANG_STOPPED] = "it was stopped by a signal"
+	};
+	struct health		*h = health_of(k);
+	struct hang_sample	 s = hang_sample(k->pid);
+	enum hang_verdict	 verdict;
+
+	s.starting = k->state == KID_STARTING;
+	verdict = hang_observe(&h->hang, &s);
+	if (h->hang.samples == LATE_SAMPLES && !s.starting)
+		log_warnx("%s: pid %ld has not responded for %d s: %s", k->name,
+		    (long)k->pid, LATE_SAMPLES, activities[s.activity]);
+	/* Leaving and stopping have their own deadlines. */
+	if (verdict != HANG_NONE && !k->killed &&
+	    k->parent->phase == SUITE_RUNNING)
+		kill_hung(k, verdict);
+}
+
+static void
+on_sampler(void *arg)
+{
+	struct parent	*p = arg;
+	size_t		 i;
+
+	for (i = 0; i < p->nkids; i++)
+		if (is_waiting(&p->kids[i])) {
+			examine(&p->kids[i]);
+			ev_timer_set(p->watchdog->sampler, HANG_SAMPLE_MS);
+		}
+}
+
+/* ---- pings ---- */
+
+static void
+ping(struct kid *k)
+{
+	struct health	*h = health_of(k);
+
+	if (h->pid != k->pid) {
+		h->pid = k->pid;
+		h->waiting = false;
+		h->disk_wait_ns = 0;
+		h->dropped_before += h->dropped;
+		h->dropped = 0;
+	}
+	if (k->ipc == NULL || h->waiting)
+		return;
+	h->waiting = true;
+	h->pinged_ns = ev_hrtime();
+	h->hang = (struct hang){ 0 };
+	ipc_send(k->ipc, IMSG_PING, 0, NULL, 0, -1);
+}
+
+static void
+on_round(void *arg)
+{
+	struct parent	*p = arg;
+	struct watchdog	*w = p->watchdog;
+	size_t		 i;
+
+	w->slot = (w->slot + 1) % ROUNDS;
+	for (i = 0; i < p->nkids; i++) {
+		w->health[i].peaks[w->slot] = (struct peaks){ 0 };
+		ping(&p->kids[i]);
+	}
+	record_own(p);
+	if (!ev_timer_pending(w->sampler))
+		ev_timer_set(w->sampler, HANG_SAMPLE_MS);
+	ev_timer_set(w->round, ROUND_MS);
+}
+
+void
+watchdog_pong(struct kid *k, const struct imsg *m)
+{
+	struct parent		*p = k->parent;
+	struct health		*h = health_of(k);
+	struct loop_report	 r;
+	size_t			 i;
+
+	if (!is_waiting(k) || !imsg_read(m, &loop_report_schema, &r))
+		return;
+	h->waiting = false;
+	/* A process that was stopped between two turns saw no long turn. */
+	raise_to(&r.longest_turn, (int64_t)(ev_hrtime() - h->pinged_ns));
+	record(k, &r);
+	if (h->hang.samples >= LATE_SAMPLES && k->state == KID_RUNNING)
+		log_info("%s: pid %ld responds again", k->name, (long)k->pid);
+	for (i = 0; i < p->nkids; i++)
+		if (is_waiting(&p->kids[i]))
+			return;
+	ev_timer_stop(p->watchdog->sampler);
+}
+
+/* ---- status ---- */
+
+static bool
+is_unresponsive(const struct kid *k)
+{
+	return (is_waiting(k) && health_of(k)->hang.samples >= LATE_SAMPLES) ||
+	    hang_sample(k->pid).activity == HANG_STOPPED;
+}
+
+void
+watchdog_describe(struct kid *k, struct daemon_status *d)
+{
+	const struct health	*h = health_of(k);
+	size_t			 i;
+
+	if (k->proc == PROC_DISCOD)
+		record_own(k->parent);
+	else if (k->state == KID_RUNNING && is_unresponsive(k))
+		str_set(&d->state, "unresponsive");
+	for (i = 0; i < ROUNDS; i++) {
+		raise_to(&d->loop_lag, h->peaks[i].lag_ns);
+		raise_to(&d->sync_latency, h->peaks[i].sync_ns);
+	}
+	if (h->pid == k->pid && h->disk_wait_ns >= STALL_NS)
+		d->disk_stall = h->disk_wait_ns;
+	if (is_waiting(k)) {
+		raise_to(&d->loop_lag, (int64_t)(ev_hrtime() - h->pinged_ns));
+		raise_to(&d->disk_stall,
+		    (int64_t)h->hang.on_disk * HANG_SAMPLE_MS * NS_PER_MS);
+	}
+	d->log_dropped = h->dropped_before + h->dropped + sink_dropped(k->sink);
+	d->watchdog_restarts = h->kills;
+}
+
+/* ---- systemd ---- */
+
+static void
+on_keepalive(void *arg)
+{
+	struct parent	*p = arg;
+
+	notify(p->notify_path, "WATCHDOG=1");
+	ev_timer_set(p->watchdog->keepalive, p->keepalive_ms);
+}
+
+void
+watchdog_start(struct parent *p)
+{
+	struct watchdog	*w;
+
+	w = xcalloc(1, sizeof(*w) + p->nkids * sizeof(w->health[0]));
+	p->watchdog = w;
+	w->round = ev_timer_new(p->ev, on_round, p);
+	w->sampler = ev_timer_new(p->ev, on_sampler, p);
+	w->keepalive = ev_timer_new(p->ev, on_keepalive, p);
+	ev_timer_set(w->round, ROUND_MS);
+	if (p->keepalive_ms > 0)
+		ev_timer_set(w->keepalive, p->keepalive_ms);
+}
+
+void
+watchdog_free(struct parent *p)
+{
+	ev_timer_free(p->watchdog->round);
+	ev_timer_free(p->watchdog->sampler);
+	ev_timer_free(p->watchdog->keepalive);
+	free(p->watchdog);
+	p->watchdog = NULL;
+}

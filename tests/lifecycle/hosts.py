@@ -1,0 +1,221 @@
+"""
+A host with the disco package: a network namespace of tests/lib.sh with its own name,
+/etc/disco, /var/lib/disco, /run and /root, so that the manual's commands run unchanged.
+"""
+import ctypes
+import http.client
+import os
+import shutil
+import signal
+import socket
+import subprocess
+
+import waiting
+from waiting import Failure, eventually, note, require
+
+CLONE_NEWNET = 0x40000000
+libc = ctypes.CDLL(None, use_errno=True)
+
+# Runs in new mount and UTS namespaces, and then keeps them alive until the power is cut.
+BOOT = """
+hostname "$NAME"
+mount -t tmpfs -o mode=755 run /run
+mkdir /run/package /run/new-package /run/etc /run/etc.work /run/host
+mount --bind "$PACKAGE" /run/package
+mount --bind "$NEW_PACKAGE" /run/new-package
+mount --bind "$HOST" /run/host
+cp /etc/hosts /run/etc/
+mount -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/etc.work etc /etc
+rm -f /etc/disco.json
+mount -t tmpfs -o mode=755 lib /var/lib
+mount -t tmpfs -o mode=755 log /var/log
+mkdir -p /etc/disco /var/lib/disco /var/log/disco
+mount --bind /run/host/disk/etc /etc/disco
+mount --bind /run/host/disk/data /var/lib/disco
+mount --bind /run/host/disk/root /root
+mount --bind /run/host/log /var/log/disco
+ip link set eth0 up
+cd /root
+echo booted
+exec sleep infinity
+"""
+
+
+def _gone(pids):
+    require(not any(os.path.exists("/proc/%d" % pid) for pid in pids), "%s still run" % pids)
+
+
+def _enter(namespace_path):
+    with open(namespace_path) as namespace:
+        if libc.setns(namespace.fileno(), CLONE_NEWNET) != 0:
+            raise OSError(ctypes.get_errno(), "setns")
+
+
+class Host:
+    def __init__(self, name, tmp, tag, new_package):
+        self.name = name
+        self.address = "10.0.0.%d" % (int(name[len("node"):]) + 1)
+        self.dir = os.path.join(tmp, name)
+        self.namespace = tag + name
+        self.new_package = new_package
+        self.package = None     # the directory of the installed programs
+        self.options = ""       # DISCO_OPTS of /etc/default/disco
+        self.init = None        # the process that holds the namespaces
+        os.mkdir(self.dir + "/log")
+        self._unplug()
+
+    def __repr__(self):
+        return self.name
+
+    # ---- the machine ----
+
+    def install(self, package):
+        """Boots a new machine with this name and address, an empty disk and the package."""
+        self.power_off()
+        note("%s is a new machine" % self)
+        shutil.rmtree(self.dir + "/disk", ignore_errors=True)
+        for part in "etc", "data", "root":
+            os.makedirs("%s/disk/%s" % (self.dir, part))
+        self.package, self.options = package, ""
+        self.power_on()
+
+    def upgrade(self):
+        """Installs the version under test and restarts the agent, as apt does."""
+        note("%s# apt install -y /root/new/disco_*.deb" % self)
+        self.quietly("mount --bind /run/new-package /run/package")
+        self.package = self.new_package
+        self.systemctl("restart")
+
+    def power_on(self):
+        self.init = subprocess.Popen(
+            ["ip", "netns", "exec", self.namespace, "unshare", "-u", "sh", "-ec", BOOT],
+            env=dict(os.environ, NAME=self.name, HOST=self.dir, PACKAGE=self.package,
+                     NEW_PACKAGE=self.new_package),
+            stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+        line = self.init.stdout.readline()
+        require(line == "booted\n", "%s does not boot: %s" % (self, line))
+
+    def power_off(self):
+        """Cuts the power: the host vanishes from the network, and its processes die."""
+        if self.init is None:
+            return
+        note("%s loses power" % self)
+        self._unplug()
+        self.init.kill()
+        self.init.communicate()
+        self.init = None
+        while pids := [int(pid) for pid in self._ip("netns", "pids", self.namespace).split()]:
+            for pid in pids:
+                try:
+                    os.kill(pid, signal.SIGKILL)
+                except ProcessLookupError:
+                    pass
+            eventually(_gone, pids)
+
+    def _unplug(self):
+        self._ip("-n", self.namespace, "link", "set", "eth0", "down")
+
+    @staticmethod
+    def _ip(*args):
+        return subprocess.check_output(("ip",) + args, text=True)
+
+    def path(self, path):
+        """Returns the name under which the test reaches a file of the running host."""
+        return "/proc/%d/root%s" % (self.init.pid, path)
+
+    def write(self, path, text):
+        note("%s# cat > %s <<< '%s'" % (self, path, text))
+        with open(os.open(self.path(path), os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as f:
+            f.write(text + "\n")
+
+    # ---- root's shell ----
+
+    def run(self, command):
+        """Returns the output of a command, which must succeed at the first attempt."""
+        note("%s# %s" % (self, command))
+        return self.quietly(command)
+
+    def quietly(self, command):
+        """Like run(), but leaves the command out of the transcript."""
+        env = {"PATH": "/run/package:" + os.environ["PATH"], "HOME": "/root"}
+        if self.package != self.new_package:
+            # In version 0.4, discoctl does not choose the socket automatically.
+            env["CONSUL_HTTP_ADDR"] = "unix:///run/disco/disco.sock"
+        try:
+            done = subprocess.run(
+                ["nsenter", "-t", str(self.init.pid), "-m", "-u", "-n", "-r", "-w",
+                 "bash", "-o", "pipefail", "-c", command], env=env, text=True,
+                stdin=subprocess.DEVNULL, capture_output=True, timeout=waiting.hang_s)
+        except subprocess.TimeoutExpired:
+            raise Failure("%s# %s: it hangs" % (self, command))
+        require(done.returncode == 0, "%s# %s: status %d\n%s" % (
+            self, command, done.returncode, (done.stdout + done.stderr).rstrip()))
+        return done.stdout
+
+    def insist(self, command):
+        """Like run(), for a command that can meet an election, and is then repeated."""
+        note("%s# %s" % (self, command))
+        errors = set()
+
+        def attempt():
+            try:
+                return self.quietly(command)
+            except Failure as failure:
+                if str(failure) not in errors:
+                    errors.add(str(failure))
+                    note("repeated after: %s" % failure)
+                raise
+        return eventually(attempt)
+
+    def set_options(self, options):
+        note("%s# echo 'DISCO_OPTS=\"%s\"' > /etc/default/disco" % (self, options))
+        self.options = options
+
+    def systemctl(self, verb):
+        """Does what disco.service does for start, stop and restart."""
+        note("%s# systemctl %s disco" % (self, verb))
+        if verb != "start" and (pid := self._agent_pid()):
+            os.kill(pid, signal.SIGQUIT if verb == "restart" else signal.SIGTERM)
+            eventually(_gone, [pid])
+        if verb != "stop":
+            self.quietly("discod -service -log-file /var/log/disco/ " + self.options)
+
+    def _agent_pid(self):
+        try:
+            with open(self.path("/run/disco/discod.pid")) as f:
+                return int(f.read())
+        except FileNotFoundError:
+            return None
+
+    # ---- programs on the host ----
+
+    def connect(self, address, port):
+        """Returns a TCP connection that starts on this host."""
+        _enter("/run/netns/" + self.namespace)
+        try:
+            connection = socket.socket()
+        finally:
+            _enter(_own_namespace)
+        try:
+            connection.settimeout(15)
+            connection.connect((address, port))
+        except OSError as error:
+            connection.close()
+            raise Failure("%s: cannot connect to %s:%d: %s" % (self, address, port, error))
+        return connection
+
+    def http(self, method, path, token=None, body=None):
+        """Sends a request to the host's agent, and returns the status and the body."""
+        client = http.client.HTTPConnection("localhost")
+        client.sock = self.connect("127.0.0.1", 8500)
+        try:
+            client.request(method, path, body, {"X-Consul-Token": token} if token else {})
+            response = client.getresponse()
+            return response.status, response.read().decode()
+        except (OSError, http.client.HTTPException) as error:
+            raise Failure("%s: %s %s: %r" % (self, method, path, error))
+        finally:
+            client.close()
+
+
+_own_namespace = "/proc/self/fd/%d" % os.open("/proc/self/ns/net", os.O_RDONLY)

@@ -1,0 +1,178 @@
+"""
+How a cluster of each kind is created, and how a host joins it.  The commands are those of
+high-availability.md, access-control.md and secure-cluster.md in docs/guides.
+"""
+import json
+import re
+
+from cluster import leader, node_id
+from waiting import eventually, require
+
+# These only shorten the waits, and keep a busy machine from looking like a fault.
+TIMING = {
+    "retry_interval": "2s",
+    "autopilot": {"server_stabilization_time": "1s", "last_contact_threshold": "5s"},
+    "performance": {"raft_multiplier": 3, "leave_drain_time": "1s"},
+}
+ACL = {"acl": {"enabled": True, "default_policy": "deny", "enable_token_persistence": True}}
+LOOKUP = " ".join('%s_prefix "" { policy = "read" }' % r for r in ("node", "service", "query"))
+
+
+def create(cluster, servers, clients):
+    if cluster.kind == "acl":
+        cluster.gossip_key = "pV/vs9wjIdM8FQghCilWGwkBQFbcx8dsJjF61QQu0cA="
+    if cluster.kind == "secure":
+        _create_secure(cluster, servers)
+    else:
+        _create_by_hand(cluster, servers)
+    if cluster.kind != "open":
+        grant_permissions(cluster)
+    for _ in range(clients):
+        add(cluster, cluster.clients)
+
+
+def _create_by_hand(cluster, count):
+    for _ in range(count):
+        cluster.new_host(cluster.servers)
+    for server in cluster.servers:
+        configure(cluster, server)
+        server.set_options("-bootstrap-expect=%d" % count)
+        server.systemctl("restart")
+    first = cluster.admin()
+    if count == 1:
+        first.set_options("")
+    if cluster.kind == "acl":
+        first.insist("discoctl acl bootstrap")
+    cluster.wait_for_voters()
+    for server in cluster.servers:
+        give_token(cluster, server)
+
+
+def _create_secure(cluster, count):
+    first = cluster.new_host(cluster.servers)
+    configure(cluster, first)
+    names = [host.name for host in [first] + cluster.spare[:count - 1]]
+    first.write("/etc/disco/cluster.json", json.dumps({"retry_join": names}))
+    first.set_options("-secure -server -bootstrap-expect=%d" % (1 if cluster.old else count))
+    first.systemctl("restart")
+    first.set_options("-secure")
+    cluster.admitted(first)
+    for _ in range(count - 1):
+        add(cluster, cluster.servers)
+    list_servers(cluster)
+
+
+def configure(cluster, host):
+    """Writes the files in /etc/disco of a new machine."""
+    host.write("/etc/disco/timing.json", json.dumps(TIMING))
+    list_servers(cluster, [host])
+    if cluster.kind == "acl":
+        host.write("/etc/disco/acl.json", json.dumps(ACL))
+        write_gossip_key(cluster, host)
+    if host in cluster.clients:
+        define_service(cluster, host)
+
+
+def list_servers(cluster, hosts=None):
+    """Updates retry_join, by default on every host.  A secure cluster does not need that."""
+    if cluster.kind != "secure" or cluster.old:
+        for host in hosts or cluster.hosts:
+            write_retry_join(cluster, host)
+
+
+def write_retry_join(cluster, host):
+    config = {"retry_join": [server.name for server in cluster.servers]}
+    if host in cluster.servers and cluster.kind != "secure":
+        config["server"] = True
+    host.write("/etc/disco/cluster.json", json.dumps(config))
+
+
+def write_gossip_key(cluster, host):
+    host.write("/etc/disco/gossip.json", json.dumps({"encrypt": cluster.gossip_key}))
+
+
+def define_service(cluster, client):
+    service = {"name": "web", "port": 8080}
+    if cluster.web_token:
+        service["token"] = cluster.web_token
+    client.write("/etc/disco/web.json", json.dumps({"service": service}))
+
+
+def add(cluster, role):
+    """Adds a spare machine to the servers or the clients."""
+    join(cluster, cluster.new_host(role))
+
+
+def join(cluster, host):
+    """Configures a new machine and starts it.  A server has its vote when this returns."""
+    configure(cluster, host)
+    if cluster.kind == "secure":
+        start_with_ticket(cluster, host)
+    else:
+        host.systemctl("restart")
+    if host in cluster.servers:
+        cluster.wait_for_voters()
+    give_token(cluster, host)
+
+
+def start_with_ticket(cluster, host):
+    role = " -server" if host in cluster.servers else ""
+    # A name that has been in use may still be in the catalog.
+    name = " -node=" + host.name if host in cluster.ever_admitted else ""
+    ticket = cluster.admin(but=host).insist("discoctl ticket" + role + name)
+    host.write("/root/ticket", ticket.strip())
+    host.set_options("-secure%s -ticket /root/ticket" % role)
+    host.systemctl("restart")
+    host.set_options("-secure")
+    host.run("rm -f /root/ticket")
+
+
+def enroll_again(cluster, host):
+    """secure-cluster.md, "Enroll a host again"."""
+    before = node_id(host)
+    start_with_ticket(cluster, host)
+    # If the ticket fails, the agent starts with its old credentials.
+    require(node_id(host) != before, "%s has not used its ticket" % host)
+    cluster.wait_for_voters()
+    cluster.admitted(host)
+
+
+def give_token(cluster, host):
+    """Gives the agent its token, if tokens are set up by hand."""
+    if cluster.kind == "acl":
+        set_agent_token(cluster, host)
+    cluster.admitted(host)
+
+
+def set_agent_token(cluster, host):
+    """access-control.md, "Give each agent a token"."""
+    options = '-description="agent of {0}" -node-identity={0}:dc1'.format(host)
+    secret = _create_token(cluster, options)
+    host.insist("discoctl acl set-agent-token agent - <<< " + secret)
+    cluster.tokens_set_by_hand.add(host)
+
+
+def grant_permissions(cluster):
+    """Allows DNS, and creates the tokens of the service and of the application."""
+    admin = cluster.admin()
+    eventually(leader, admin)
+    if cluster.old:
+        _create_policy(admin, "lookup", LOOKUP)
+        admin.insist("discoctl acl token update -id=anonymous -policy-name=lookup")
+        cluster.web_token = _create_token(cluster, "-description=web -service-identity=web")
+    else:
+        admin.insist("discoctl acl enable-dns")
+        cluster.web_token = admin.insist("discoctl acl service-token web").strip()
+    _create_policy(admin, "app", 'key_prefix "app/" { policy = "write" }')
+    cluster.application.token = _create_token(cluster, "-description=app -policy-name=app")
+
+
+def _create_policy(admin, name, rules):
+    # An attempt that met an election may have created the policy.
+    admin.insist("discoctl acl policy create -name=%s -rules='%s' || "
+                 "discoctl acl policy read -name=%s" % (name, rules, name))
+
+
+def _create_token(cluster, options):
+    output = cluster.admin().insist("discoctl acl token create " + options)
+    return re.search(r"^SecretID: +(\S+)", output, re.M)[1]

@@ -1,0 +1,17 @@
+# The shell side of the life-cycle test: the network, the verdict and the clean-up.
+# driver.py does the rest.  Sourced by bash.
+. tests/lib.sh
+
+# lifecycle KIND: runs one sequence on a cluster of this kind.
+lifecycle() {
+	need dig bind9-dnsutils
+	net_up 14
+	# shellcheck disable=SC2086 # NODES is a list.
+	if python3 -B tests/lifecycle/driver.py "$1" "$T" "$TAG" "$BIN" "$HANGS_S" $NODES; then
+		pass "the invariants held after every step"
+	else
+		fail "the invariants held after every step"
+	fi
+	# The driver has printed the logs of the step that failed.
+	LOGLINES=0 finish
+}

@@ -1,0 +1,417 @@
+/*
+ * Durable changes through the agent's API, with real files.  What the agent
+ * shows is what a restart finds, and a request that fails changes neither.
+ */
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "catalogd/agent/agent_files.h"
+#include "common/base/log.h"
+#include "common/types/names.h"
+#include "tests/unit/catalogd_agent_unit.h"
+
+#define WALL_S		1000000
+#define WALL_NS		(WALL_S * NS_PER_S)
+#define ROUNDS		300
+
+static struct ev		*ev;
+static struct writer		*writer;
+static struct agent_files	*files;
+static struct agent		*agent;
+static struct agent_api		*api;
+static struct effects		 effects;
+static struct got		 got;
+static char			 dir[64];
+
+/* These replace the C library's fsync().  Call number failing_sync fails. */
+static unsigned	syncs, failing_sync;
+
+int
+fsync(int fd)
+{
+	if (++syncs != failing_sync)
+		return (int)syscall(SYS_fsync, fd);
+	errno = ENOSPC;
+	return -1;
+}
+
+static void
+stage_service(const char *id, const struct local_service *s, void *arg)
+{
+	(void)arg;
+	agent_files_stage_service(files, id, s);
+}
+
+static void
+stage_check(const char *id, const struct local_check *c, void *arg)
+{
+	(void)arg;
+	agent_files_stage_check(files, id, c, 0, WALL_NS);
+}
+
+static void
+stage_tokens(const char *text, void *arg)
+{
+	(void)arg;
+	agent_files_stage_tokens(files, text);
+}
+
+static void
+drop_service(const char *id, void *arg)
+{
+	(void)arg;
+	agent_files_drop_service(files, id);
+}
+
+static void
+drop_check(const char *id, void *arg)
+{
+	(void)arg;
+	agent_files_drop_check(files, id);
+}
+
+static void
+stored(void *arg, int error)
+{
+	(void)arg;
+	agent_api_stored(api, error, 0);
+}
+
+static int
+commit(void *arg)
+{
+	return agent_files_commit(files, stored, arg);
+}
+
+static void
+end_commit(bool applied, void *arg)
+{
+	(void)arg;
+	agent_files_end_commit(files, applied, agent, 0, WALL_NS);
+}
+
+static bool
+never_busy(void *arg)
+{
+	(void)arg;
+	return false;
+}
+
+/* Returns an agent that has read the directory, as after a restart. */
+static struct agent *
+restart(struct effects *e, uint64_t now, int64_t wall_s)
+{
+	struct conf_acl	 acl = { .persist = true };
+	struct agent	*a = agent_make(e);
+
+	a->tokens = tokens_new(dir);
+	(void)tokens_configure(a->tokens, &acl);
+	agent_files_states(files, a, wall_s);
+	agent_files_services(files, a, now);
+	agent_files_checks(files, a, now, wall_s);
+	return a;
+}
+
+static void
+discard(struct agent *a, struct effects *e)
+{
+	tokens_free(a->tokens);
+	agent_free(a);
+	effects_clear(e);
+}
+
+static void
+setup(void)
+{
+	struct agent_api_ops	ops = { .push = no_sync, .new_token = no_sync,
+				    .pushing = never_busy, .commit = commit,
+				    .end_commit = end_commit };
+
+	log_set_level(LOG_L_ERR);
+	unit_dir_make(dir, sizeof(dir));
+	ev = ev_new();
+	writer = writer_new(ev, 1u << 20);
+	syncs = failing_sync = 0;
+	files = agent_files_open(dir, writer);
+	ck_assert_uint_eq(syncs, 3);	/* one for each new directory */
+	agent = restart(&effects, 0, WALL_S);
+	agent->cat.acl.enabled = true;
+	agent->ops.stage_service = stage_service;
+	agent->ops.stage_check = stage_check;
+	agent->ops.stage_tokens = stage_tokens;
+	agent->ops.drop_service = drop_service;
+	agent->ops.drop_check = drop_check;
+	api = agent_api_new(agent, &ops);
+	memset(&got, 0, sizeof(got));
+	wb_init(&got.body, 0);
+}
+
+static void
+teardown(void)
+{
+	agent_files_free(files);
+	agent_api_free(api);
+	discard(agent, &effects);
+	writer_free(writer);
+	ev_free(ev);
+	free(got.error);
+	wb_free(&got.body);
+	unit_dir_remove(dir);
+}
+
+/* Sends a request whose body is given in JSON, and does not wait. */
+static struct agent_wait * __attribute__((format(printf, 3, 4)))
+send_request(const char *method, struct schema *schema, const char *fmt, ...)
+{
+	struct agent_wait	*w;
+	void			*body = xcalloc(1, schema->size);
+	char			 json[512];
+	va_list			 ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(json, sizeof(json), fmt, ap);
+	va_end(ap);
+	from_json(schema, json, body);
+	w = agent_ask(api, method, schema, body, 0, &got);
+	schema_clear(schema, body);
+	free(body);
+	return w;
+}
+
+static struct agent_wait *
+send_service(const char *definition)
+{
+	return send_request("Agent.RegisterService", &agent_register_schema,
+	    "{\"Service\":%s}", definition);
+}
+
+static void
+settle(void)
+{
+	ck_assert(writer_wait(writer, UNIT_HANG_MS));
+	(void)agent_api_run(api, 0);
+}
+
+/* Returns the definitions and tokens of an agent as text to be freed. */
+static char *
+describe(struct agent *a)
+{
+	struct local_service	*s;
+	struct local_check	*c;
+	struct wbuf		 w;
+	char			*text;
+
+	wb_init(&w, 0);
+	wb_printf(&w, "token %s;", tokens_get(a->tokens, TOKEN_DEFAULT));
+	RB_FOREACH(s, local_services, &a->services)
+		if (!s->deleted)
+			wb_printf(&w, "%s port %d;", s->svc.id,
+			    (int)s->svc.port);
+	RB_FOREACH(c, local_checks, &a->checks)
+		if (!c->deleted)
+			wb_printf(&w, "%s of %s ttl %lld;", c->chk.check_id,
+			    str_or(c->chk.service_id, ""),
+			    (long long)(c->def.ttl / NS_PER_S));
+	text = xmemdup_str(w.p, w.len);
+	wb_free(&w);
+	return text;
+}
+
+static void
+assert_disk_matches(void)
+{
+	struct effects	 e;
+	struct agent	*restarted = restart(&e, 0, WALL_S);
+	char		*live = describe(agent), *found = describe(restarted);
+
+	ck_assert_str_eq(found, live);
+	free(live);
+	free(found);
+	discard(restarted, &e);
+}
+
+static void
+send_random(struct rng *rng)
+{
+	unsigned	s = rng_below(rng, 3), c = rng_below(rng, 4);
+	unsigned	n = 1 + rng_below(rng, 1000);
+	const char	*flag = n % 2 ? "true" : "false";
+
+	switch (rng_below(rng, 7)) {
+	case 0:
+	case 1:
+		send_request("Agent.RegisterService", &agent_register_schema,
+		    "{\"ReplaceExistingChecks\":%s,\"Service\":{\"Name\":"
+		    "\"s%u\",\"Port\":%u,\"Checks\":[{\"CheckID\":\"c%u\","
+		    "\"TTL\":\"%us\"},{\"TTL\":\"9s\"}]}}", flag, s, n, c, n);
+		break;
+	case 2:
+		send_request("Agent.RegisterCheck", &check_def_schema,
+		    "{\"Name\":\"c%u\",\"ServiceID\":\"s%u\",\"TTL\":\"%us\"}",
+		    c, s, n);
+		break;
+	case 3:
+		send_request("Agent.DeregisterService", &agent_id_schema,
+		    "{\"ID\":\"s%u\"}", s);
+		break;
+	case 4:
+		send_request("Agent.DeregisterCheck", &agent_id_schema,
+		    "{\"ID\":\"c%u\"}", c);
+		break;
+	case 5:
+		send_request("Agent.Maintenance", &agent_maintenance_schema,
+		    "{\"ServiceID\":\"s%u\",\"Enable\":%s}", s, flag);
+		break;
+	default:
+		send_request("Agent.Token", &agent_token_schema,
+		    "{\"Name\":\"default\",\"Token\":\"t%u\"}", n);
+	}
+}
+
+START_TEST(a_request_takes_effect_and_is_answered_after_its_write)
+{
+	setup();
+	send_service("{\"Name\":\"web\"}");
+	ck_assert_int_eq(got.n, 0);
+	ck_assert_ptr_null(agent_service_find(agent, "web"));
+	settle();
+	ck_assert_int_eq(got.status, CALL_OK);
+	ck_assert_ptr_nonnull(agent_service_find(agent, "web"));
+	syncs = 0;
+	failing_sync = 1;
+	send_service("{\"Name\":\"db\"}");
+	settle();
+	ck_assert_str_eq(got.error,
+	    "500 failed persisting service: No space left on device");
+	/* A change does not depend on a caller who waits for the answer. */
+	agent_api_cancel(send_service("{\"Name\":\"db\"}"));
+	settle();
+	ck_assert_int_eq(got.n, 2);
+	ck_assert_ptr_nonnull(agent_service_find(agent, "db"));
+	/* Without a sync, a removed file would be back after a crash. */
+	syncs = failing_sync = 0;
+	send_request("Agent.DeregisterService", &agent_id_schema,
+	    "{\"ID\":\"db\"}");
+	settle();
+	ck_assert_uint_eq(syncs, 1);
+	teardown();
+}
+END_TEST
+
+START_TEST(a_failed_request_changes_neither_the_agent_nor_its_files)
+{
+	struct rng	 rng;
+	char		*before, *after;
+	unsigned	 i, failures = 0;
+
+	setup();
+	rng_seed(&rng, 1);
+	for (i = 0; i < ROUNDS; i++) {
+		before = describe(agent);
+		syncs = 0;
+		failing_sync = rng_below(&rng, 2) * (1 + rng_below(&rng, 5));
+		send_random(&rng);
+		settle();
+		ck_assert_int_eq(got.n, (int)i + 1);
+		after = describe(agent);
+		if (got.status != CALL_OK)
+			ck_assert_str_eq(after, before);
+		failures += strstr(str_or(got.error, ""), "No space") != NULL;
+		assert_disk_matches();
+		free(before);
+		free(after);
+	}
+	ck_assert_uint_gt(failures, ROUNDS / 20);
+	teardown();
+}
+END_TEST
+
+/* The agent removes a service by itself when it reaps it, or at a reload. */
+START_TEST(concurrent_requests_and_removals_keep_the_files_right)
+{
+	struct rng	rng;
+	char		id[8];
+	int		i;
+
+	setup();
+	rng_seed(&rng, 2);
+	for (i = 1; i <= ROUNDS; i++) {
+		send_random(&rng);
+		(void)snprintf(id, sizeof(id), "s%u", rng_below(&rng, 12));
+		agent_deregister_service(agent, id, 0);
+		if (i % 4 != 0)
+			continue;
+		settle();
+		ck_assert_int_eq(got.n, i);
+		assert_disk_matches();
+	}
+	teardown();
+}
+END_TEST
+
+START_TEST(a_restart_trusts_only_recent_check_states)
+{
+	struct effects		 e;
+	struct agent		*a;
+	struct local_check	*c;
+
+	setup();
+	agent->cat.acl.enabled = false;
+	send_service("{\"Name\":\"web\",\"Token\":\"t\",\"Check\":{\"HTTP\":"
+	    "\"http://h/\",\"Interval\":\"7s\","
+	    "\"Header\":{\"X\":[\"1\",\"2\"]}}}");
+	agent_files_save_state(files, "service:web", "passing", "up", 0);
+	agent_files_alive(files, WALL_S);
+	settle();
+	a = restart(&e, 0, WALL_S + 60);
+	ck_assert_str_eq(agent_service_find(a, "web")->token, "t");
+	c = agent_check_find(a, "service:web");
+	ck_assert_str_eq(c->def.header.item[0].val.item[1], "2");
+	ck_assert_int_eq(c->def.interval, 7 * NS_PER_S);
+	expect(&e, "set service:web passing\n");
+	discard(a, &e);
+	a = restart(&e, 0, WALL_S + 4000);
+	expect(&e, "set service:web critical\n");
+	discard(a, &e);
+	teardown();
+}
+END_TEST
+
+static void
+assert_maintenance_until(int64_t wall_s, uint64_t until)
+{
+	struct effects	 e;
+	struct agent	*a = restart(&e, 5 * SEC, wall_s);
+
+	ck_assert_uint_eq(agent_check_find(a, NODE_MAINTENANCE)->until, until);
+	(void)agent_run(a, 6 * SEC);
+	ck_assert((agent_check_find(a, NODE_MAINTENANCE) != NULL) ==
+	    (until > 6 * SEC));
+	discard(a, &e);
+}
+
+START_TEST(the_end_of_maintenance_outlives_a_restart)
+{
+	struct agent_maintenance	m = { .enable = true };
+
+	setup();
+	agent_ask(api, "Agent.Maintenance", &agent_maintenance_schema, &m, 0,
+	    &got);
+	settle();
+	assert_maintenance_until(WALL_S + 700, AGENT_NEVER);
+	m.lasts = 600 * NS_PER_S;
+	agent_ask(api, "Agent.Maintenance", &agent_maintenance_schema, &m, 0,
+	    &got);
+	settle();
+	assert_maintenance_until(WALL_S + 100, 505 * SEC);
+	assert_maintenance_until(WALL_S + 700, 5 * SEC + 1);
+	teardown();
+}
+END_TEST
+
+UNIT_MAIN("catalogd_change",
+    a_request_takes_effect_and_is_answered_after_its_write,
+    a_failed_request_changes_neither_the_agent_nor_its_files,
+    concurrent_requests_and_removals_keep_the_files_right,
+    a_restart_trusts_only_recent_check_states,
+    the_end_of_maintenance_outlives_a_restart)
