@@ -7,12 +7,14 @@ SERVERS="node1 node2 node3"
 AGENTS="$SERVERS node4"
 TRAFFIC_PIDS=()
 
-# On a busy machine a restart may take longer than gossip waits by default.
+# On a busy machine a restart may take longer than gossip waits by default, a
+# leader may miss its heartbeats, and an election may outlast a request's hold time.
 configure_hosts() {
 	local n
 	for n in $AGENTS; do
 		write_file "$n" /etc/disco/patient.json \
-		    <<<'{ "gossip_lan": { "suspicion_mult": 100 } }'
+		    <<<'{ "gossip_lan": { "suspicion_mult": 100 },
+		    "performance": { "raft_multiplier": 10, "rpc_hold_timeout": "30s" } }'
 	done
 	write_file node4 /etc/disco/web.json \
 	    <<<'{ "service": { "name": "web", "port": 8080 } }'
