@@ -41,7 +41,7 @@ def strangers():
         document.forms[0].action = arguments[0];
         document.forms[0].submit();
     """, AGENT + "/v1/query")
-    told.within("a form gets the refusal", lambda: "Refused" in b.js("return document.body.innerText"))
+    told.within("a form gets the refusal", lambda: "Refused" in b.js("return document.body?.innerText ?? ''"))
 
 
 def rebound():
