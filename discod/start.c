@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/log.h"
@@ -73,7 +74,11 @@ start_detach(struct parent *p)
 		    "stay in the foreground", strerror(errno));
 	if (pid > 0) {
 		close(fds[1]);
-		_exit(read(fds[0], &c, 1) == 1 ? 0 : 1);
+		if (read(fds[0], &c, 1) == 1)
+			_exit(0);
+		/* The next attempt must find the ports and locks free. */
+		(void)waitpid(pid, NULL, 0);
+		_exit(1);
 	}
 	/* What else the one who started us had open is not for us to keep. */
 	if (dup2(fds[1], 3) == -1)

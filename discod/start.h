@@ -13,6 +13,7 @@ void start_stdio(void);
 /*
  * Forks, unless discod runs in the foreground.  Only the new process returns.
  * The original one exits with the status that is passed to start_done().
+ * After a failure, it first waits until the new process has ended.
  */
 void start_detach(struct parent *);
 
