@@ -76,7 +76,7 @@ respond(int fd, const char *path, const char *head)
 			n += snprintf(buf + n, sizeof(buf) - (size_t)n,
 			    "%09d\n", i);
 	} else if (strcmp(path, "/hang") == 0)
-		sleep(10);
+		(void)!read(fd, buf, 1);	/* until the client closes */
 	if (n > 0)
 		(void)!write(fd, buf, (size_t)n);
 }
@@ -254,7 +254,7 @@ aim(struct msg_check *c, enum check_kind kind, const char *target)
 	c->kind = kind;
 	str_set(&c->target, target);
 	if (c->timeout == 0)
-		c->timeout = 10 * NS_PER_S;
+		c->timeout = 60 * NS_PER_S;
 }
 
 static void
@@ -601,6 +601,7 @@ START_TEST(result_is_told_once_while_it_stays)
 
 	world_init(&w);
 	set(&w, "a", w.port, 20);
+	spin(&w, 1, UNIT_HANG_MS);
 	spin(&w, 99, 500);
 	ck_assert_uint_eq(w.nresults, 1);
 	ck_assert_str_eq(w.status, "passing");

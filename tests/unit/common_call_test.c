@@ -179,13 +179,13 @@ START_TEST(answer_brings_the_body)
 	struct t	t;
 
 	setup(&t);
-	start(&t, "Echo", 700);
+	start(&t, "Echo", 70000);
 	ev_run(t.ev);
 	ck_assert_int_eq(t.answers, 1);
 	ck_assert_int_eq(t.status, CALL_OK);
 	ck_assert_str_eq(t.body, "body");
 	ck_assert_str_eq(t.method, "Echo");
-	ck_assert_uint_eq(t.timeout_ms, 700);
+	ck_assert_uint_eq(t.timeout_ms, 70000);
 	teardown(&t);
 }
 END_TEST

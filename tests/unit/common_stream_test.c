@@ -105,19 +105,9 @@ teardown(struct t *t)
 }
 
 static void
-on_end(void *arg)
-{
-	ev_stop(arg);
-}
-
-static void
 run(struct t *t, uint64_t ms)
 {
-	struct ev_timer	*end = ev_timer_new(t->ev, on_end, t->ev);
-
-	ev_timer_set(end, ms);
-	ev_run(t->ev);
-	ev_timer_free(end);
+	(void)unit_loop(t->ev, ms);
 }
 
 /* Until it is counted. */
@@ -336,7 +326,7 @@ START_TEST(connects_and_is_accepted)
 	fd = listener(&ss);
 	a = acceptor_new(t.ev, fd, on_accept, &srv);
 	t.s = stream_connect(t.ev, (struct sockaddr *)&ss, addr_len(&ss), NULL,
-	    0, 1000, &ops, &t);
+	    0, 60000, &ops, &t);
 	stream_write(t.s, "early", 5);
 	until(&t, &t.drained);
 	until(&t, &t.calls);
@@ -363,7 +353,7 @@ START_TEST(refused_connection_is_told_later)
 	stream_free(t.s);
 	close(listener(&ss));
 	t.s = stream_connect(t.ev, (struct sockaddr *)&ss, addr_len(&ss), NULL,
-	    0, 1000, &ops, &t);
+	    0, 60000, &ops, &t);
 	ck_assert_int_eq(t.closed, 0);
 	ev_run(t.ev);
 	ck_assert_int_eq(t.closed, 1);
@@ -382,7 +372,7 @@ START_TEST(local_address_that_is_not_ours_is_told_later)
 	close(listener(&ss));
 	ck_assert_int_eq(addr_parse("192.0.2.1", 0, &local), 0);
 	t.s = stream_connect(t.ev, (struct sockaddr *)&ss, addr_len(&ss),
-	    (struct sockaddr *)&local, addr_len(&local), 1000, &ops, &t);
+	    (struct sockaddr *)&local, addr_len(&local), 60000, &ops, &t);
 	ck_assert_int_eq(t.closed, 0);
 	ev_run(t.ev);
 	ck_assert_str_eq(t.why, "Cannot assign requested address");

@@ -104,7 +104,21 @@ unit_run(const char *name, const TTest *const *tests, size_t n)
 	return unit_case_run(name, tc);
 }
 
-struct limit { struct ev *ev; struct ev_timer *timer; int turns; };
+struct limit {
+	struct ev	*ev;
+	struct ev_timer	*timer;
+	struct ev_job	*again;
+	int		 turns;
+};
+
+/* A timer that sets itself to 0 can fire again without a poll in between. */
+static void
+on_again(void *arg)
+{
+	struct limit	*l = arg;
+
+	ev_timer_set(l->timer, 0);
+}
 
 static void
 on_limit(void *arg)
@@ -112,7 +126,7 @@ on_limit(void *arg)
 	struct limit	*l = arg;
 
 	if (++l->turns < TURNS_MIN)
-		ev_timer_set(l->timer, 0);
+		ev_job_set(l->again);
 	else
 		ev_stop(l->ev);
 }
@@ -123,8 +137,10 @@ unit_loop(struct ev *ev, uint64_t ms)
 	struct limit	 l = { .ev = ev };
 
 	l.timer = ev_timer_new(ev, on_limit, &l);
+	l.again = ev_job_new(ev, on_again, &l);
 	ev_timer_set(l.timer, ms);
 	ev_run(ev);
+	ev_job_free(l.again);
 	ev_timer_free(l.timer);
 	return l.turns < TURNS_MIN;
 }

@@ -492,7 +492,7 @@ START_TEST(a_stream_waits_for_its_client_and_goes_on)
 {
 	static uint8_t	buf[65536];
 	size_t		want = STREAM_MESSAGES * (STREAM_BYTES + 2), got = 0;
-	uint64_t	end = ev_hrtime() + 30000 * NS_PER_MS;
+	uint64_t	end = ev_hrtime() + UNIT_HANG_MS * NS_PER_MS;
 	ssize_t		n;
 	int		fd = start_stream();
 
@@ -514,7 +514,7 @@ START_TEST(a_stream_that_waits_is_not_overtaken_by_another)
 	static uint8_t	buf[65536];
 	uint8_t		q[64];
 	size_t		want, got = 0, len;
-	uint64_t	end = ev_hrtime() + 30000 * NS_PER_MS;
+	uint64_t	end = ev_hrtime() + UNIT_HANG_MS * NS_PER_MS;
 	ssize_t		n;
 	int		fd, small = 65536;
 
@@ -638,7 +638,7 @@ int
 main(void)
 {
 	Suite	*s = suite_create("dnsd io");
-	TCase	*c = tcase_create("tcp"), *u = tcase_create("udp");
+	TCase	*c = unit_case("tcp"), *u = unit_case("udp");
 	SRunner	*r;
 	int	 failed;
 

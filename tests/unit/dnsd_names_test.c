@@ -12,6 +12,7 @@
 
 #include "dnsd/keep.h"
 #include "dnsd/serve.h"
+#include "tests/unit/common_unit.h"
 
 /* What went out, in a line each. */
 struct world {
@@ -672,7 +673,7 @@ int
 main(void)
 {
 	Suite	*s = suite_create("dnsd names");
-	TCase	*c = tcase_create("names"), *q = tcase_create("serve");
+	TCase	*c = unit_case("names"), *q = unit_case("serve");
 	SRunner	*r;
 	int	 failed;
 

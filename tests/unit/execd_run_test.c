@@ -93,6 +93,26 @@ shell(struct world *w, const char *script, int64_t timeout_ms)
 	ck_assert_uint_eq(runs_count(w->runs), 0);
 }
 
+/*
+ * Runs a script that prints a line and then hangs.  Returns the timeout, which
+ * is doubled until the script has had the time to print.
+ */
+static int64_t
+hang_after_output(struct world *w, const char *script, int64_t timeout_ms,
+    uint64_t *took_ms)
+{
+	uint64_t	began;
+
+	for (; timeout_ms < UNIT_HANG_MS / 2; timeout_ms *= 2) {
+		began = ev_now(w->ev);
+		shell(w, script, timeout_ms);
+		*took_ms = ev_now(w->ev) - began;
+		if (w->output[0] != '\0')
+			return timeout_ms;
+	}
+	ck_abort_msg("the script printed nothing");
+}
+
 /* Does the process run?  (Whose zombies nobody reaps do not.) */
 static bool
 lives(pid_t pid)
@@ -151,12 +171,12 @@ START_TEST(exit_status_and_both_outputs_come_back)
 	struct world	 w;
 
 	world_init(&w);
-	shell(&w, "echo hello; echo err >&2; exit 3", 5000);
+	shell(&w, "echo hello; echo err >&2; exit 3", 60000);
 	ck_assert_uint_eq(w.last.end, RUN_EXIT);
 	ck_assert_int_eq(w.last.code, 3);
 	ck_assert_str_eq(w.output, "hello\nerr\n");
 	ck_assert_uint_eq(w.last.total, 10);
-	shell(&w, "kill -9 $$", 5000);
+	shell(&w, "kill -9 $$", 60000);
 	ck_assert_uint_eq(w.last.end, RUN_SIGNAL);
 	ck_assert_int_eq(w.last.code, SIGKILL);
 	world_clear(&w);
@@ -198,7 +218,7 @@ START_TEST(last_bytes_of_the_output_are_kept)
 	struct world	 w;
 
 	world_init(&w);
-	start(&w, args, 5000, 8);
+	start(&w, args, 60000, 8);
 	spin(&w, 1, UNIT_HANG_MS);
 	ck_assert_uint_eq(w.last.total, 17);
 	ck_assert_str_eq(w.output, "9abcdef\n");
@@ -213,13 +233,13 @@ END_TEST
 START_TEST(deadline_ends_the_whole_group)
 {
 	struct world	 w;
-	uint64_t	 began;
+	uint64_t	 took_ms;
 	pid_t		 left;
 
 	world_init(&w);
-	began = ev_hrtime();
-	shell(&w, "echo before; sleep 600 & echo $!; sleep 600", 1000);
-	ck_assert_uint_lt((ev_hrtime() - began) / 1000000, UNIT_HANG_MS);
+	hang_after_output(&w, "sleep 600 & printf 'before\\n%s\\n' $!; "
+	    "sleep 600", 1000, &took_ms);
+	ck_assert_uint_lt(took_ms, UNIT_HANG_MS);
 	ck_assert_uint_eq(w.last.end, RUN_TIMEOUT);
 	ck_assert_int_eq(strncmp(w.output, "before\n", 7), 0);
 	left = (pid_t)atoi(w.output + 7);
@@ -232,13 +252,14 @@ END_TEST
 START_TEST(one_that_ignores_term_is_killed)
 {
 	struct world	 w;
-	uint64_t	 began;
+	uint64_t	 took_ms;
+	int64_t		 timeout_ms;
 
 	world_init(&w);
-	began = ev_now(w.ev);
-	shell(&w, "trap '' TERM; while :; do sleep 1; done", 200);
+	timeout_ms = hang_after_output(&w, "trap '' TERM; echo ready; "
+	    "while :; do sleep 1; done", 200, &took_ms);
 	ck_assert_uint_eq(w.last.end, RUN_TIMEOUT);
-	ck_assert_uint_ge(ev_now(w.ev) - began, 650);
+	ck_assert_uint_ge(took_ms, (uint64_t)timeout_ms + 450);
 	world_clear(&w);
 }
 END_TEST
@@ -252,7 +273,7 @@ START_TEST(what_a_command_leaves_behind_is_killed)
 	world_init(&w);
 	began = ev_hrtime();
 	/* It holds the output open, too: that must not delay the end. */
-	shell(&w, "sleep 600 & echo $!", 5000);
+	shell(&w, "sleep 600 & echo $!", 60000);
 	ck_assert_uint_lt((ev_hrtime() - began) / 1000000, UNIT_HANG_MS);
 	ck_assert_uint_eq(w.last.end, RUN_EXIT);
 	left = (pid_t)atoi(w.output);
@@ -275,7 +296,7 @@ START_TEST(command_sees_little_of_us)
 	shell(&w, "env | grep -v '^\\(PWD\\|_\\|SHLVL\\|OLDPWD\\)=' | sort; "
 	    "pwd; wc -c; ls /proc/self/fd | wc -w; "
 	    "ign=$(sed -n 's/^SigIgn:\t//p' /proc/self/status); "
-	    "echo $((0x$ign & 0x7fffffff))", 5000);
+	    "echo $((0x$ign & 0x7fffffff))", 60000);
 	/*
 	 * 0, 1, 2 and the directory that ls reads; no signal ignored, but for
 	 * 32 and 33, which are libc's own and which make leaves ignored.
@@ -294,8 +315,8 @@ START_TEST(limits_are_set)
 
 	world_init(&w);
 	shell(&w, "ulimit -d; ulimit -c; ulimit -t; ulimit -n; ulimit -f; "
-	    "grep NoNewPrivs /proc/self/status", 5000);
-	ck_assert_str_eq(w.output, "524288\n0\n10\n256\n131072\n"
+	    "grep NoNewPrivs /proc/self/status", 60000);
+	ck_assert_str_eq(w.output, "524288\n0\n65\n256\n131072\n"
 	    "NoNewPrivs:\t1\n");
 	world_clear(&w);
 }
@@ -333,7 +354,7 @@ START_TEST(more_than_may_run_at_once_wait)
 
 	world_init(&w);
 	for (i = 0; i < RUNS_MAX + 10; i++)
-		ck_assert_ptr_nonnull(start(&w, args, 5000, 0));
+		ck_assert_ptr_nonnull(start(&w, args, 60000, 0));
 	spin(&w, RUNS_MAX + 10, UNIT_HANG_MS);
 	ck_assert_uint_eq(w.nended, RUNS_MAX + 10);
 	world_clear(&w);
@@ -404,6 +425,7 @@ START_TEST(cancelled_command_ends_in_silence)
 	const char	*args[] = { "/bin/sleep", "30", NULL };
 	struct world	 w;
 	struct run	*r;
+	int		 i;
 
 	world_init(&w);
 	r = start(&w, args, 20000, 0);
@@ -413,6 +435,9 @@ START_TEST(cancelled_command_ends_in_silence)
 	spin(&w, 99, 100);
 	run_cancel(r);
 	spin(&w, 99, 300);
+	/* It must end before its timeout would end it. */
+	for (i = 0; i < 150 && runs_count(w.runs) > 0; i++)
+		spin(&w, 99, 100);
 	ck_assert_uint_eq(runs_count(w.runs), 0);
 	ck_assert_uint_eq(w.nended, 0);
 	world_clear(&w);

@@ -494,18 +494,25 @@ START_TEST(a_peer_that_never_answers_is_given_up_in_time)
 	struct ident		*id;
 	static uint8_t		buf[4096];
 	ssize_t			n;
+	uint64_t		ms;
 	int			l = listening(&ss), fd;
 
 	world_init(&w);
 	at = gaddr_from_sockaddr(&ss);
 	id = ident_get(w.p->idents, span_str("silent"), &at, span_of(NULL, 0),
 	    (const uint8_t[VSN_LEN]){ 1, 5, 2, 2, 5, 4 });
-	net_tcp_ping(w.p, id, 1, gossipd_now() + 200 * NS_PER_MS);
+	/* On a busy machine, the time can end before the ping is sent. */
+	for (ms = 200;; ms *= 2) {
+		ck_assert_uint_lt(ms, UNIT_HANG_MS);
+		net_tcp_ping(w.p, id, 1, gossipd_now() + ms * NS_PER_MS);
+		unit_loop(w.g.ev, 100);
+		fd = accept(l, NULL, NULL);
+		if (unit_recv(w.g.ev, fd, buf, sizeof(buf)) > 0)
+			break;
+		close(fd);
+	}
 	ident_unref(w.p->idents, id);
-	unit_loop(w.g.ev, 100);
-	fd = accept(l, NULL, NULL);
-	ck_assert_int_gt(recv(fd, buf, sizeof(buf), MSG_DONTWAIT), 0);
-	unit_loop(w.g.ev, 300);
+	unit_loop(w.g.ev, ms + 100);
 	n = recv(fd, buf, sizeof(buf), MSG_DONTWAIT);
 	ck_assert_int_eq(n, 0);
 	close(fd);

@@ -350,7 +350,7 @@ on_accept(int fd, const struct sockaddr_storage *sa, void *arg)
 	struct world	*w = arg;
 
 	(void)sa;
-	w->incoming = incoming_new(w->ev, fd, &w->server, 5000, on_incoming,
+	w->incoming = incoming_new(w->ev, fd, &w->server, 60000, on_incoming,
 	    w);
 }
 

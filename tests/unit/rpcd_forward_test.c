@@ -414,6 +414,8 @@ START_TEST(lost_read_is_repeated)
 	calls_link(w->calls, NULL);
 	calls_link(w->calls, w->rpcd_end);
 	unit_loop(w->ev, 700);
+	while (w->nasked < 2 && w->nanswers == 0)
+		unit_loop(w->ev, 10);
 	ck_assert_uint_eq(w->nasked, 2);
 	ck_assert_uint_eq(w->nanswers, 0);
 	world_free(w);

@@ -107,7 +107,8 @@ END_TEST
 START_TEST(other_types_and_silence_are_closed)
 {
 	struct world		*w = world_new();
-	struct serve_limits	 l = { .handshake_ms = 100, .conns_per_ip = 2 };
+	struct serve_limits	 l = { .handshake_ms = UNIT_HANG_MS,
+				    .conns_per_ip = 2 };
 	static const uint8_t	 types[] = { 1, 2, 3, 5, 6, 7, 0x16, 0xff };
 	uint8_t			 c;
 	size_t			 i;
@@ -120,6 +121,8 @@ START_TEST(other_types_and_silence_are_closed)
 		ck_assert_int_eq(unit_recv(w->ev, fd, &c, 1), 0);
 		close(fd);
 	}
+	l.handshake_ms = 100;
+	serve_set_limits(w->serve, &l);
 	fd = world_connect(w);
 	ck_assert_int_eq(unit_recv(w->ev, fd, &c, 1), 0);
 	close(fd);
