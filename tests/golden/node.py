@@ -1,5 +1,6 @@
 """One disco agent on a loopback address of its own, with high ports, for as
 long as a test lasts."""
+import contextlib
 import gzip
 import http.client
 import itertools
@@ -146,7 +147,8 @@ class Node:
         with open(f"/proc/{self.process.pid}/task/{self.process.pid}/children") as f:
             pids += map(int, f.read().split())
         for pid in pids:
-            os.kill(pid, signal.SIGKILL)
+            with contextlib.suppress(ProcessLookupError):   # it ended with discod
+                os.kill(pid, signal.SIGKILL)
         self.process.wait(STOP_S)
         end = time.monotonic() + STOP_S     # The children hold ports, too.
         while any(os.path.exists(f"/proc/{pid}") for pid in pids):

@@ -60,7 +60,10 @@ class Players(threading.Thread):
                     self.play(key)
 
     def play(self, key):
-        job = json.loads(self.node.request("GET", f"/v1/kv/{key}?raw")[2])
+        status, _, text = self.node.request("GET", f"/v1/kv/{key}?raw")
+        if status == 404:       # the command has stopped waiting
+            return
+        job = json.loads(text)
         at, session = "/v1/kv/" + key.removesuffix("job"), key.split("/")[1]
         for name in self.names:
             self.act(f"{at}{name}/", name, job, session)

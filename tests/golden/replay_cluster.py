@@ -72,7 +72,7 @@ class Cluster:
         address = {f"server{i}": new_address() for i in (1, 2, 3, 4)}
         one = {"server": True, "gossip_wan": LIKE_LAN,
                "enable_script_checks": False, "retry_interval": "1s",
-               "retry_interval_wan": "1s", "node_meta": {}, "performance": {"raft_multiplier": 3}}
+               "retry_interval_wan": "1s", "node_meta": {}, "performance": {"raft_multiplier": 10}}
         three = {**one, "bootstrap_expect": 3, "services": [{"name": "web", "port": 80}],
                  "retry_join": [f"{address[f'server{i}']}:28301" for i in (1, 2, 3)]}
         far = {**one, "bootstrap_expect": 1, "datacenter": "dc2",
@@ -131,8 +131,12 @@ class Cluster:
         left = [n for n in near if n != first]
         self.cast(dict(zip(near, [first] + left)), "server1")
         # The recording was over before the dead are removed.
-        self.nodes[first].request("PUT", "/v1/operator/autopilot/configuration",
-                                  '{"CleanupDeadServers": false}')
+        end = time.monotonic() + WITHIN_S
+        while self.nodes[first].request("PUT", "/v1/operator/autopilot/configuration",
+                                        '{"CleanupDeadServers": false}')[0] != 200:
+            if time.monotonic() > end:
+                raise RuntimeError(f"autopilot is not configured within {WITHIN_S} s")
+            time.sleep(0.2)
         self.stage("1-whole")
 
         first, *left = [self.roles[role] for role in near]

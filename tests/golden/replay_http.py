@@ -134,15 +134,24 @@ class Replay:
     def answer(self, record, text):
         return answer(record, text, self.node)
 
+    def meanwhile(self, record, answered):
+        """Repeats the request for a stream, which misses what comes before it is open."""
+        self.send(record["meanwhile"])
+        while "lines" in record and not answered.wait(1):
+            self.send(record["meanwhile"])
+
     def once(self, record):
-        timer = threading.Timer(MEANWHILE_S, self.send, [record.get("meanwhile")])
+        answered = threading.Event()
+        timer = threading.Timer(MEANWHILE_S, self.meanwhile, [record, answered])
+        start = time.monotonic()
         if "meanwhile" in record:
             timer.start()
-        start = time.monotonic()
         try:
             status, headers, text = self.send(record)
         except TimeoutError:
             return [] if "gives_up" in record else ["no answer"]
+        finally:
+            answered.set()
         if "gives_up" in record:
             return [f"answered: {status} {text}"]
         seconds = time.monotonic() - start
