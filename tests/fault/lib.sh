@@ -9,6 +9,9 @@ ahead() {
 	http "$1" /v1/agent/self | jq -e '.Stats.raft | (.last_log_index | tonumber) > (.commit_index | tonumber)' >/dev/null
 }
 
+# voters VIEWER COUNT: do exactly that many servers have a vote?
+voters() { like "[.Servers[] | select(.Voter)] | length == $2" http "$1" /v1/operator/raft/configuration; }
+
 rule() { # RULE...
 	printf 'table bridge cut {\n chain f {\n type filter hook forward priority 0;\n'
 	printf '%s\n' "$@"
