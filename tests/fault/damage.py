@@ -24,7 +24,7 @@ import sys
 import threading
 import time
 
-START_S, READY_S, SETTLED_S = 120, 120, 3
+START_S, READY_S, SETTLED_S, LOGGED_S = 120, 120, 3, 30
 WRITERS = 16
 SMALL, BIG = 18000, 120         # beyond the entries of a snapshot; two more segments
 BIG_BYTES = 60000
@@ -80,7 +80,7 @@ def load(folder):
     acked.update(put_many(["last/%d" % i for i in range(50)], 30))
     for name in ("one", "two"):
         assert ask("PUT", "/v1/agent/service/register", json.dumps(
-            {"Name": name, "Port": 1000, "Check": {"TTL": "600s", "Status": "passing"}}))[0] == 200
+            {"Name": name, "Port": 1000, "Check": {"TTL": "24h", "Status": "passing"}}))[0] == 200
     assert ask("PUT", "/v1/agent/check/pass/service:one")[0] == 200
     s = ask("PUT", "/v1/session/create", json.dumps({"Checks": []}))
     session = json.loads(s[1])["ID"]
@@ -140,6 +140,15 @@ class Case:
             with open("%s/log/%s" % (self.folder, name), errors="replace") as f:
                 out += f.read()
         return out
+
+    def logged(self, text):
+        """Waits for the text, because logs are written asynchronously."""
+        end = time.monotonic() + LOGGED_S
+        while text not in self.logs():
+            if time.monotonic() > end:
+                return False
+            time.sleep(0.1)
+        return True
 
     def start(self):
         p = subprocess.run(self.argv, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -235,12 +244,12 @@ class Case:
             return "crash", self.logs()[-1500:]
         if not bad:
             return "whole", ""
-        named = os.path.basename(file) in self.logs()
-        if OWN.search(file) and (named or removed) and not any(b.startswith("wrong") or b.startswith("key") for b in bad):
+        name = os.path.basename(file)
+        if OWN.search(file) and (removed or self.logged(name)) and not any(b.startswith("wrong") or b.startswith("key") for b in bad):
             return "gone", "%s" % bad
-        if file == "node-id" and bad == ["the lock has no holder"] and ANOTHER in self.logs():
+        if file == "node-id" and bad == ["the lock has no holder"] and self.logged(ANOTHER):
             return "another host", ""
-        return "LIE", "%d: %s (named in the log: %s)" % (len(bad), "; ".join(bad[:4]), named)
+        return "LIE", "%d: %s (named in the log: %s)" % (len(bad), "; ".join(bad[:4]), name in self.logs())
 
 
 def attempt(folder, seed, n, argv):

@@ -6,9 +6,11 @@ order     a message that it may not send
 body      one that it may send to somebody, with a body that cannot be read
 refusal   that the suite must stop"""
 import ctypes
+import errno
 import os
 import re
 import socket
+import stat
 import struct
 import sys
 
@@ -24,11 +26,14 @@ def links(pid):
     """Copies of its connected Unix sockets."""
     process = libc.syscall(PIDFD_OPEN, pid, 0)
     for name in os.listdir(f"/proc/{pid}/fd"):
-        if not os.readlink(f"/proc/{pid}/fd/{name}").startswith("socket:"):
-            continue
         fd = libc.syscall(PIDFD_GETFD, process, int(name), 0)
+        if fd == -1 and ctypes.get_errno() == errno.EBADF:
+            continue    # the process has closed it meanwhile
         if fd == -1:
             sys.exit(f"junk.py: pidfd_getfd: {os.strerror(ctypes.get_errno())}")
+        if not stat.S_ISSOCK(os.fstat(fd).st_mode):
+            os.close(fd)
+            continue
         s = socket.socket(fileno=fd)
         if s.family == socket.AF_UNIX and s.type == socket.SOCK_STREAM and \
                 not s.getsockopt(socket.SOL_SOCKET, socket.SO_ACCEPTCONN):
