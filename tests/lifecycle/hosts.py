@@ -62,7 +62,7 @@ class Host:
         self.options = ""       # DISCO_OPTS of /etc/default/disco
         self.init = None        # the process that holds the namespaces
         os.mkdir(self.dir + "/log")
-        self._unplug()
+        self.unplug()
 
     def __repr__(self):
         return self.name
@@ -100,7 +100,7 @@ class Host:
         if self.init is None:
             return
         note("%s loses power" % self)
-        self._unplug()
+        self.unplug()
         self.init.kill()
         self.init.communicate()
         self.init = None
@@ -112,7 +112,7 @@ class Host:
                     pass
             eventually(_gone, pids)
 
-    def _unplug(self):
+    def unplug(self):
         self._ip("-n", self.namespace, "link", "set", "eth0", "down")
 
     @staticmethod

@@ -42,7 +42,8 @@ def _create_by_hand(cluster, count):
     if count == 1:
         first.set_options("")
     if cluster.kind == "acl":
-        first.insist("discoctl acl bootstrap")
+        # An attempt that met an election may have created the token.
+        first.insist("discoctl acl bootstrap || discoctl acl token list | grep 'Bootstrap Token'")
     cluster.wait_for_voters()
     for server in cluster.servers:
         give_token(cluster, server)

@@ -13,6 +13,9 @@ def _lose_all_but(cluster, rng, count):
     """Cuts the power of the other servers, and returns the survivors and the lost ones."""
     servers = rng.sample(cluster.servers, len(cluster.servers))
     survivors, lost = servers[:count], servers[count:]
+    # All vanish at once, or the others could remove the first while it is switched off.
+    for server in lost:
+        server.unplug()
     for server in lost:
         server.power_off()
 
