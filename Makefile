@@ -268,12 +268,13 @@ check-long: all $(SIM)
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do \
 		$(SIM) -s $$(date +%s)$$i -n 80 mixed || exit 1; done
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=60 tests/net/model
-	BUILD=$(BUILD) tests/fault/servers 600
-	BUILD=$(BUILD) FAULTS="all kill" tests/fault/servers 180
+	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/servers 600
+	BUILD=$(BUILD) SEED=$$(date +%s) FAULTS="all kill" tests/fault/servers 180
 	BUILD=$(BUILD) tests/fault/restore 30
 	BUILD=$(BUILD) tests/fault/bigsnap
-	BUILD=$(BUILD) tests/fault/damage 4
+	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4
 	BUILD=$(BUILD) CELLS=. tests/fault/matrix
+	SEED=$$(date +%s) tests/run $(BUILD) interop/acl-rules interop/soak
 
 lint:
 	mk/lint
