@@ -12,6 +12,12 @@ consul_agent() {
 	    -retry-interval 1s -retry-interval-wan 1s "$@"
 	CONSULPID=$!
 }
+# patient_consul NODE ARGS...: a Consul agent whose log is checked for errors.  By
+# default it logs one whenever a member takes a second to respond to a probe.
+patient_consul() { consul_agent "$@" -hcl 'gossip_lan { probe_interval = "5s" probe_timeout = "3s" }'; }
+# established NODE: has the leader applied its log and set up ACLs and the CA?  Consul
+# names a leader, and serves default reads, before that.
+established() { on "$1" curl -sSf -m 30 -o /dev/null 'http://127.0.0.1:8500/v1/catalog/nodes?consistent'; }
 catalog_has() { # NODE SERVICE PASSING
 	http "$1" "/v1/health/service/$2?passing" | jq -e "length == $3"
 }

@@ -76,9 +76,17 @@ case $HOW in
 broken) : >"$T/$NODE/broken.$unit"; step; exit ;;
 late) step ;;
 crash)
-	step || exit
+	step || { rm "$T/victim"; exit 1; }
 	count=$(($(wc -l <"$T/acked") + 3))
-	until [ "$(wc -l <"$T/acked")" -ge $count ] || [ $SECONDS -gt 300 ]; do sleep 0.1; done
+	SECONDS=0
+	until [ "$(wc -l <"$T/acked")" -ge $count ]; do
+		if [ $SECONDS -gt 300 ]; then
+			echo "faulty: $NODE did not acknowledge three writes within 300 s" >&2
+			rm "$T/victim"		# the failure was not injected
+			exit 1
+		fi
+		sleep 0.1
+	done
 	pids=$(pgrep -f "^[^ ]*/(consul|discod) .*-data-dir $T/$NODE/")
 	kill -KILL $pids $(pgrep -P "$(paste -sd , <<<"$pids")")
 	for pid in $pids; do while [ -e "/proc/$pid" ]; do sleep 0.05; done; done ;;

@@ -42,10 +42,12 @@ TTL_S = 15                                  # of the holders' sessions
 REPLY_S = 60                                # Consul answers a write in time, or 500
 UDP_S = 5                                   # what resolvers wait
 PAUSE_S = 0.2
+SETTLE_S = 120                              # for what is awaited after the load
 DRAWN_S = 5                                 # Consul draws how long its servers wait, from 5 to 10 s
 
 out = open(T + "/load/events", "a", buffering=1) if sys.argv[1] == "load" else None
 out_lock = threading.Lock()
+followed = {}                               # node -> the value that its waiter has
 
 
 def note(node, kind, began, ok, what=""):
@@ -85,6 +87,18 @@ ERRORS = (OSError, http.client.HTTPException, Refused)
 
 def said(e):
     return "%s: %s" % (type(e).__name__, e) if not isinstance(e, Refused) else str(e)
+
+
+def awaited(node, method, path, body=None):
+    """Like ask(), but retries while there is no leader or no response."""
+    deadline = time.monotonic() + SETTLE_S
+    while True:
+        try:
+            return ask(node, method, path, body)
+        except ERRORS as e:
+            if str(e).startswith("4") or time.monotonic() > deadline:
+                raise
+            time.sleep(PAUSE_S)
 
 
 # ---- DNS ----
@@ -173,7 +187,7 @@ def reader(node):
 def waiter(node):
     """Follows a key by blocking queries, as consul-template and such do."""
     index, last = 0, None
-    while not stopped():
+    while True:
         began = time.time()
         try:
             body, now = ask(node, "GET", "/v1/kv/watched?index=%d&wait=60s" % index, timeout=90)
@@ -184,6 +198,7 @@ def waiter(node):
             if value != last:
                 last = value
                 note(node, "wait", began, True, value)
+                followed[node] = value
         except ERRORS as e:
             # 404 is an answer, and says that the key is away.
             note(node, "wait", began, False, "MISSING watched" if str(e).startswith("404") else said(e))
@@ -241,7 +256,11 @@ def load():
         except ERRORS:
             pass
         time.sleep(2)
-    time.sleep(1)
+    # The waiters outlast the other threads, to see one last change.
+    deadline, last = time.monotonic() + SETTLE_S, str(i + 1)
+    awaited(HOLDERS[0], "PUT", "/v1/kv/watched", last)
+    while any(followed.get(n) != last for n in NODES) and time.monotonic() < deadline:
+        time.sleep(PAUSE_S)
 
 
 # ---- what became of it ----
@@ -285,7 +304,7 @@ def figures(rows):
 def kept_keys():
     """What was acknowledged and is not there."""
     have = {e["Key"]: base64.b64decode(e["Value"] or "").decode()
-            for e in json.loads(ask(HOLDERS[0], "GET", "/v1/kv/load/?recurse")[0])}
+            for e in json.loads(awaited(HOLDERS[0], "GET", "/v1/kv/load/?recurse&consistent")[0])}
     acked = [line.split() for n in NODES for line in open("%s/load/acked.%s" % (T, n))]
     return len(acked), [k for k, v in acked if have.get(k) != v]
 
@@ -295,7 +314,7 @@ def kept_locks(rows):
     taken = [r[5].split(" taken by ") for r in rows if r[1] == "lock" and r[4]]
     wrong = [r[5] for r in rows if r[1] == "lock" and not r[4]]
     for key, session in taken:
-        e = json.loads(ask(HOLDERS[0], "GET", "/v1/kv/" + key)[0])[0]
+        e = json.loads(awaited(HOLDERS[0], "GET", "/v1/kv/" + key)[0])[0]
         if e.get("Session") != session or e["LockIndex"] != 1:
             wrong.append("%s: %r" % (key, e))
     return len(taken), wrong
