@@ -48,6 +48,10 @@ class Browser:
     def go(self, where, base=BASE):
         call("POST", self.at + "/url", {"url": base + where})
 
+    def reload(self):
+        """Returns when the new page has loaded, which location.reload() does not."""
+        call("POST", self.at + "/refresh", {})
+
     def js(self, code, *args):
         return call("POST", self.at + "/execute/sync", {"script": code, "args": list(args)})
 

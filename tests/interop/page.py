@@ -77,7 +77,7 @@ def views():
     for view, word in (("now", "No services or nodes are failing"), ("map", "from node2"), ("services", "web"), ("nodes", "node2"), ("checks", "serf"), ("kv", "Keys"),
                        ("members", "alive"), ("servers", "gossipd"), ("services/web", "8080"), ("nodes/node2", "web")):
         b.go("/ui/#/" + view)
-        b.js("location.reload()")
+        b.reload()
         within("%s is shown" % view, lambda: word.lower() in b.text().lower() and "Loading" not in b.text())
         wrong = b.js(OUTLINE)
         told.told(wrong == [], "%s can be read aloud" % view, wrong)
@@ -167,7 +167,7 @@ def rows():
 
 def live(pid):
     b.go("/ui/")
-    b.js("location.reload()")
+    b.reload()
     within("first of all it says that nothing fails", lambda: "No services or nodes are failing" in b.text())
     b.js("window.mark = 1")
     os.kill(pid, signal.SIGTERM)
@@ -270,7 +270,7 @@ def keyboard():
     b.keys("node2")
     within("/ and a word filter", lambda: "node1" not in b.text() and "node2" in b.text())
     b.keys("Escape")
-    b.js("location.reload()")
+    b.reload()
     within("loaded", lambda: "node2" in b.text())
     b.keys("Tab")
     told.told("Skip" in b.js("return document.activeElement.innerText"), "the first stop of Tab skips the navigation")

@@ -101,14 +101,14 @@ def forgotten():
     within("it can be forgotten", lambda: button() == "No token")
     by_keyboard(MANAGER)
     within("or used again", lambda: button().startswith("Token"))
-    b.js("location.reload()")
+    b.reload()
     within("who loads the page anew has none", lambda: button() == "No token")
 
 
 def phone():
     b.size(360, 740)
     b.go("/ui/#/servers")
-    b.js("location.reload()")
+    b.reload()
     within("a phone is asked, too", asks)
     told.told(b.js("const r = document.getElementById('login').getBoundingClientRect();"
                    "return r.left >= 0 && r.right <= innerWidth && document.documentElement.scrollWidth <= innerWidth"),

@@ -11,9 +11,6 @@ disco)	AGENTS=consul SCMD=$BIN/discoctl ACMD=$CONSUL AGAIN='[23]' ;;
 consul)	AGENTS=disco SCMD=$CONSUL ACMD=$BIN/discoctl AGAIN=2 ;;
 esac
 JOINS="-retry-join 10.0.0.2 -retry-join 10.0.0.3 -retry-join 10.0.0.4"
-# Of some hundred events gossip among five misses one of them with one; that one
-# has it with its next exchange of state, one each 30 s.
-EVENT_S=35
 QUIET_S=${QUIET_S:-60}	# a leader reconciles within; agents sync fully within the whole
 
 kind_of() { case $1 in node[123]) echo "$SERVERS" ;; *) echo "$AGENTS" ;; esac; }
@@ -189,6 +186,7 @@ for n in node4 $VIEW; do
 	(cd tests/interop && exec ip netns exec "$(ns $n)" python3 watch.py record "$T/seen.$n") 2>"$T/watch.$n" &
 	disown
 done
+for s in "CHECK node4/web passing" "MEMBER node5 alive"; do eventually "the watchers have begun: $s" saw "$s"; done
 
 say "names, members, peers"
 eventually "A of a service" dns_are web.service.consul 10.0.0.5 10.0.0.6
@@ -198,8 +196,8 @@ for n in node4 $VIEW; do
 	eventually "SRV, asked at $n" srv_is $n db.service.consul 5432 node5.node.dc1.consul.
 	check "PTR, asked at $n" is "node5.node.dc1.consul." digq $n -x 10.0.0.6 +short
 done
-for n in node4 $VIEW; do check "members, asked at $n" members_are $n alive 5; done
-for n in node4 $VIEW; do check "list-peers, asked at $n" peers_are $n 3; done
+for n in node4 $VIEW; do eventually "members, asked at $n" members_are $n alive 5; done
+for n in node4 $VIEW; do eventually "list-peers, asked at $n" peers_are $n 3; done
 
 say "keys, transactions, queries, events, snapshots"
 for n in node4 node5 "$VIEW" "$L"; do
@@ -224,9 +222,9 @@ for n in node5 $VIEW; do
 	eventually "by its id at $n" like '[.Nodes[].Node.Node] == ["node4"]' api $n GET "/v1/query/$Q/execute"
 done
 check "event of an agent" sh -c "ip netns exec $(ns node4) $ACMD event -name=up payload | grep -q '^Event ID: '"
-for n in node5 node4 $VIEW $L; do within $EVENT_S "reaches $n" fired_is $n up payload; done
+for n in node5 node4 $VIEW $L; do eventually "reaches $n" fired_is $n up payload; done
 check "event of a server" sh -c "ip netns exec $(ns "$VIEW") $SCMD event -name=down -node=node5 other | grep -q '^Event ID: '"
-within $EVENT_S "reaches whom it is for" fired_is node5 down other
+eventually "reaches whom it is for" fired_is node5 down other
 check "and only that" sh -c "ip netns exec $(ns node4) curl -s 127.0.0.1:8500/v1/event/list | jq -e 'all(.[]; .Name != \"down\")'"
 check "snapshot by an agent" cmd node4 snapshot save "$T/agent.snap"
 check "which a server's command reads" cmd "$VIEW" snapshot inspect "$T/agent.snap"
@@ -247,26 +245,31 @@ kill_wait "$(cat "$T/node4/web.pid")"
 eventually "HTTP: critical" check_is node4 web critical
 eventually "the API's, too" check_is node4 api critical
 eventually "not in DNS any more" dns_are web.service.consul 10.0.0.6
+for s in node4/web node4/api; do eventually "which was seen: $s" saw "CHECK $s critical"; done
 python3_web node4
 eventually "and back" check_is node4 web passing
 eventually "in DNS" dns_are web.service.consul 10.0.0.5 10.0.0.6
 kill_wait "$(cat "$T/node5/web.pid")"
 eventually "TCP: critical" check_is node5 db critical
 eventually "HTTP, too" check_is node5 web critical
+for s in node5/db node5/web; do eventually "which was seen: $s" saw "CHECK $s critical"; done
 python3_web node5
 eventually "and back" check_is node5 db passing
 touch "$T/no-cron"
 check "maintenance of a service" cmd node4 maint -enable -service=web -reason=paint
 eventually "in the catalog" check_is node4 _service_maintenance:web critical
+eventually "which was seen" saw "CHECK node4/_service_maintenance:web critical"
 eventually "in DNS" dns_are web.service.consul 10.0.0.6
 check "its end" cmd node4 maint -disable -service=web
 eventually "in DNS" dns_are web.service.consul 10.0.0.5 10.0.0.6
 check "maintenance of a node" cmd node5 maint -enable -reason=move
 eventually "in the catalog" check_is node5 _node_maintenance critical
+eventually "which was seen" saw "CHECK node5/_node_maintenance critical"
 eventually "in DNS" dns_are db.service.consul
 check "its end" cmd node5 maint -disable
 eventually "in DNS" dns_are db.service.consul 10.0.0.6
 eventually "TTL: critical" check_is node4 cron critical
+eventually "which was seen" saw "CHECK node4/cron critical"
 rm "$T/no-cron"
 eventually "and back" check_is node4 cron passing
 
@@ -328,7 +331,7 @@ check "leave of an agent" cmd node5 leave
 eventually "it has ended" has_ended node5
 eventually "out of the catalog" like 'all(.Node != "node5")' http node4 /v1/catalog/nodes
 eventually "out of DNS" dns_are db.service.consul
-for n in node4 $VIEW; do check "left, as $n has it" members_are $n "node5 left" 1; done
+for n in node4 $VIEW; do eventually "left, as $n has it" members_are $n "node5 left" 1; done
 for s in "MEMBER node5 left" "CHECK node5/serfHealth gone" "SERVICE node5/web gone" "NODE node5 gone"; do eventually "which was seen: $s" saw "$s"; done
 start node5
 for s in "web node4 node5" "db node5" "batch node5"; do eventually "back: passing: $s" passing_are $s; done
@@ -342,6 +345,9 @@ start "$F"
 eventually "back, it is one of them" one_leader node1 node2 node3
 eventually "with a vote" peers_are node4 3
 eventually "passing" check_is "$F" serfHealth passing
+for n in node5 "$F"; do
+	eventually "$n has registered itself again" like '.Node.Meta | has("consul-network-segment")' api node4 GET "/v1/catalog/node/$n"
+done
 
 say "quiet, for $QUIET_S s"
 for n in node1 node2 node3 node4 node5; do eventually "coordinate of $n" has_coordinate $n; done

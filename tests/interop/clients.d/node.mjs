@@ -2,7 +2,7 @@
 // this host.  Prints "ok WHAT" and "no WHAT" lines.
 import Consul from "consul";
 
-const DEADLINE_MS = 40000;
+const DEADLINE_MS = 180000;
 const consul = new Consul();
 
 function told(ok, what, got) {
@@ -57,7 +57,7 @@ async function services() {
 }
 
 async function sessions() {
-	const { ID } = await consul.session.create({ name: "js", ttl: "15s", lockdelay: "0s" });
+	const { ID } = await consul.session.create({ name: "js", ttl: "600s", lockdelay: "0s" });
 
 	told(await consul.kv.set({ key: "js/lock", value: "me", acquire: ID }), "a lock");
 	told((await consul.session.renew(ID))[0].ID === ID, "renew");

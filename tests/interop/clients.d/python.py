@@ -77,11 +77,11 @@ def services():
 
 
 def sessions():
-    one = c.session.create("one", ttl=10, lock_delay=0, behavior="delete")
+    one = c.session.create("one", ttl=600, lock_delay=0, behavior="delete")
     two = c.session.create("two", lock_delay=0)
     told(c.kv.put("lock", "1", acquire=one) and not c.kv.put("lock", "2", acquire=two), "a lock has one holder")
     told(c.kv.get("lock")[1]["Session"] == one, "which it names")
-    told(c.session.renew(one)["TTL"] == "10s", "renew")
+    told(c.session.renew(one)["TTL"] == "600s", "renew")
     told(one in [s["ID"] for s in c.session.list()[1]] and c.session.info(two)[1]["Name"] == "two", "list, info")
     told(c.session.destroy(one) and c.kv.get("lock")[1] is None, "its end takes the key along, as it said")
     told(c.kv.put("lock", "2", acquire=two) and c.kv.put("lock", "3", release=two), "acquire and release")
