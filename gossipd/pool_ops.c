@@ -110,14 +110,16 @@ static bool
 is_namesake(const struct pool *p, const struct swim_said *a)
 {
 	const struct serf_member	*m = serf_member_find(p->serf, a->name);
+	const struct ident		*id = NULL;
 	struct span			 name;
-	uint32_t			 i = 0;
 
 	if (p->wan || (m != NULL && m->status == MEMBER_ALIVE))
 		return false;
-	while ((m = serf_member_next(p->serf, &i)) != NULL) {
-		name = ident_name_span(m->id);
-		if (m->status == MEMBER_ALIVE && name.n == a->name.n &&
+	while ((id = idents_next_alike(p->idents, a->name, id)) != NULL) {
+		name = ident_name_span(id);
+		m = serf_member_find(p->serf, name);
+		if (m != NULL && m->status == MEMBER_ALIVE &&
+		    name.n == a->name.n &&
 		    strncasecmp((const char *)name.p, (const char *)a->name.p,
 		    name.n) == 0)
 			return true;

@@ -1,4 +1,5 @@
 /* The store of identities.  swim.c knows which members are alive. */
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -157,7 +158,10 @@ sip_round(uint64_t v[4])
 	v[2] = rotl(v[2], 32);
 }
 
-/* SipHash-1-3: whoever invents names does not know which bucket they go to. */
+/*
+ * SipHash-1-3 of the name in lower case.  The key is secret, so a peer does not
+ * know which bucket a name goes to.
+ */
 static uint32_t
 name_hash(const struct idents *s, struct span name)
 {
@@ -167,14 +171,14 @@ name_hash(const struct idents *s, struct span name)
 		s->key[0] ^ 0x6c7967656e657261ull,
 		s->key[1] ^ 0x7465646279746573ull
 	}, word;
-	size_t		at, n;
+	size_t		at, n, k;
 	int		i;
 
 	for (at = 0; at <= name.n; at += 8) {
 		n = name.n - at;
 		word = 0;
-		if (n > 0)
-			memcpy(&word, name.p + at, n < 8 ? n : 8);
+		for (k = 0; k < n && k < 8; k++)
+			word |= (uint64_t)tolower(name.p[at + k]) << (8 * k);
 		if (n < 8)
 			word |= (uint64_t)name.n << 56;
 		v[3] ^= word;
@@ -207,6 +211,20 @@ idents_find(const struct idents *s, struct span name)
 		    ident_name_span(LIST_FIRST(&s->names[i].idents))))
 			return i;
 	return IDENT_NONE;
+}
+
+const struct ident *
+idents_next_alike(const struct idents *s, struct span name,
+    const struct ident *after)
+{
+	uint32_t	 hash = name_hash(s, name), i;
+
+	i = after == NULL ? s->bucket[hash & (s->nbuckets - 1)] :
+	    s->names[after->num].next;
+	for (; i != IDENT_NONE; i = s->names[i].next)
+		if (s->names[i].hash == hash)
+			return LIST_FIRST(&s->names[i].idents);
+	return NULL;
 }
 
 static uint32_t

@@ -66,6 +66,12 @@ void idents_seed(struct idents *, uint64_t, uint64_t);
 uint32_t idents_bound(const struct idents *);
 /* The number of a name, or IDENT_NONE. */
 uint32_t idents_find(const struct idents *, struct span name);
+/*
+ * Returns a borrowed identity of the next name that may equal this one apart
+ * from case, or NULL.  Begin with after = NULL.  The caller compares the names.
+ */
+const struct ident *idents_next_alike(const struct idents *, struct span name,
+    const struct ident *after);
 
 /* Returns a reference to the identity that is equal, or to a new one. */
 struct ident *ident_get(struct idents *, struct span name,

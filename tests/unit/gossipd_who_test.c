@@ -137,6 +137,7 @@ refusal(const char *name, const char *id)
 
 	pool_init(NULL, &p, false);
 	p.serf = m.node[0].serf;
+	p.idents = m.idents;
 	p.rules = (struct consul_rules){ .name = "n0", .id = "a", .dc = "" };
 	strmap_put(&tags, "id", id);
 	wb_init(&meta, 0);
@@ -154,6 +155,7 @@ START_TEST(a_clone_is_kept_out_while_the_original_lives)
 	four();
 	ck_assert_ptr_null(refusal("new", "e"));
 	ck_assert_ptr_null(refusal("n3", "d"));
+	ck_assert_ptr_nonnull(refusal("N3", "e"));
 	ck_assert_ptr_nonnull(refusal("clone", "d"));
 	ck_assert_ptr_nonnull(refusal("clone", "a"));
 	mesh_stop(&m.node[3]);
