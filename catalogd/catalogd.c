@@ -598,10 +598,11 @@ load_agent(struct catalogd *c)
 	agent_configure(c->agent, &c->conf, &c->cat);
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
 	file_services(c, now);
-	agent_files_services(c->files, c->agent, now);
+	agent_files_services(c->files, c->agent);
 	file_checks(c, now);
 	agent_files_checks(c->files, c->agent, now, ev_wall_ns() / NS_PER_S);
 	agent_remember_end(c->agent);
+	agent_aliases(c->agent, now);
 	defs_clear(c);
 }
 

@@ -125,7 +125,7 @@ void catalogd_open_log(void *);
 /* What this node did, for the history. */
 void catalogd_report(const struct history_report *, void *);
 void catalogd_name(enum view_kind, const char *, bool, void *);
-bool catalogd_ask_runs(void *);
+bool catalogd_ask_runs(const char *id, void *);
 bool catalogd_fire(const char *, const void *, size_t, void *);
 void catalogd_view(const struct msg_view *, uint64_t workers, void *);
 /* What gossip says of a node, for views without a server. */

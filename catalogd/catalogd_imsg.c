@@ -478,14 +478,14 @@ on_result(struct catalogd *c, const struct imsg *im)
 }
 
 bool
-catalogd_ask_runs(void *arg)
+catalogd_ask_runs(const char *id, void *arg)
 {
 	struct catalogd	*c = arg;
 	struct ipc	*l = child_link(c->child, PROC_CHECKD);
 
 	if (l == NULL)
 		return false;
-	ipc_send(l, IMSG_CHECKS_ASK, 0, NULL, 0, -1);
+	ipc_send(l, IMSG_CHECKS_ASK, 0, id, strlen(id), -1);
 	return true;
 }
 
@@ -497,6 +497,8 @@ on_check_runs(struct catalogd *c, const struct imsg *im)
 	if (!imsg_read(im, &msg_check_runs_schema, &m))
 		return;
 	agent_api_runs(c->api, &m);
+	/* The next response replaces this one, and can be for another check. */
+	(void)agent_api_run(c->api, ev_now(c->ev));
 	catalogd_wake(c);
 }
 

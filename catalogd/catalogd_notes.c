@@ -29,7 +29,7 @@ struct said_one {
 };
 
 struct notes_own {
-	struct said_one	*item;
+	struct said_one	*item;		/* sorted by ID */
 	size_t		 n;
 	uint64_t	 alone_at;	/* no server has answered for so long
 					   then; 0: one does */
@@ -78,24 +78,31 @@ notes_instance(const struct catalogd *c, const struct local_service *s,
 
 /* ---- what is said ---- */
 
-static struct said_one *
-find(struct notes_own *o, const char *id)
+/* Returns the position that the ID has, or would have, among the items. */
+static size_t
+position(const struct notes_own *o, const char *id)
 {
-	size_t	i;
+	size_t	from = 0, to = o->n, mid;
 
-	for (i = 0; i < o->n; i++)
-		if (strcmp(o->item[i].id, id) == 0)
-			return &o->item[i];
-	return NULL;
+	while (from < to) {
+		mid = from + (to - from) / 2;
+		if (strcmp(o->item[mid].id, id) < 0)
+			from = mid + 1;
+		else
+			to = mid;
+	}
+	return from;
 }
 
+/* Finds or adds an item.  Returns NULL if there is no room. */
 static struct said_one *
 get(struct notes_own *o, const char *id)
 {
-	struct said_one	*i = find(o, id);
+	size_t		 at = position(o, id);
+	struct said_one	*i;
 
-	if (i != NULL)
-		return i;
+	if (at < o->n && strcmp(o->item[at].id, id) == 0)
+		return &o->item[at];
 	if (o->n == SAID_MAX) {
 		if (!o->full)
 			log_warnx("only %d services of this node fit in the "
@@ -105,7 +112,8 @@ get(struct notes_own *o, const char *id)
 		return NULL;
 	}
 	o->item = xreallocarray(o->item, o->n + 1, sizeof(*o->item));
-	i = &o->item[o->n++];
+	i = &o->item[at];
+	memmove(i + 1, i, (o->n++ - at) * sizeof(*i));
 	memset(i, 0, sizeof(*i));
 	i->id = xstrdup(id);
 	wb_init(&i->value, 0);
@@ -135,8 +143,9 @@ has_failed(struct agent *a, const struct local_service *s)
 	return false;
 }
 
-static void
-say(struct catalogd *c, struct local_service *s, bool late)
+/* Returns false if there is no room for the service. */
+static bool
+say(struct catalogd *c, struct local_service *s)
 {
 	struct said_one		*i;
 	struct view_entry	 e;
@@ -144,44 +153,80 @@ say(struct catalogd *c, struct local_service *s, bool late)
 
 	/* Gossip is no way around a denial, so it can only end the instance. */
 	if (denied && !s->deleted && !has_failed(c->agent, s))
-		return;
-	i = late ? get(c->notes, s->svc.id) : find(c->notes, s->svc.id);
-	if (i == NULL || i->seen)
-		return;
+		return true;
+	if ((i = get(c->notes, s->svc.id)) == NULL)
+		return false;
+	if (i->seen)
+		return true;
 	i->seen = true;
 	i->until = 0;
 	if (s->deleted || denied) {
 		said_write_end(s->svc.service, &i->value);
-		return;
+		return true;
 	}
 	notes_instance(c, s, &e);
 	said_write(&e, &i->value);
 	schema_clear(&view_entry_schema, &e);
+	return true;
 }
 
-/* Services that are out of sync themselves, or a check of theirs or the node's. */
+/* An empty ID stands for the node. */
+static bool
+has_unsynced_check(struct agent *a, const char *service_id)
+{
+	struct local_check	*chk = NULL;
+
+	while ((chk = agent_check_of(a, service_id, chk)) != NULL)
+		if (!chk->in_sync)
+			return true;
+	return false;
+}
+
+/* Adds unsynced services, or all services, for as long as there is room. */
+static void
+say_more(struct catalogd *c, bool all)
+{
+	struct agent		*a = c->agent;
+	struct local_service	*s;
+	struct local_check	*chk;
+
+	if (all) {
+		RB_FOREACH(s, local_services, &a->services)
+			if (!say(c, s))
+				break;
+		return;
+	}
+	TAILQ_FOREACH(s, &a->services_out, out)
+		if (!say(c, s))
+			return;
+	TAILQ_FOREACH(chk, &a->checks_out, out)
+		if ((s = agent_service_find(a, chk->chk.service_id)) != NULL &&
+		    !say(c, s))
+			return;
+}
+
+/*
+ * Announces the services that are out of sync themselves, or have such a check,
+ * or all if the node has one.  SAID_MAX bounds the work, however many there are.
+ */
 static void
 say_untold(struct catalogd *c, bool late)
 {
 	struct agent		*a = c->agent;
 	struct local_service	*s;
-	struct local_check	*chk;
-	bool			 all = false;
+	bool			 all;
 
 	if (!late && c->notes->n == 0)
 		return;
-	TAILQ_FOREACH(chk, &a->checks_out, out)
-		all |= str_empty(chk->chk.service_id);
-	if (all) {
-		RB_FOREACH(s, local_services, &a->services)
-			say(c, s, late);
-		return;
+	all = has_unsynced_check(a, "");
+	for (size_t i = 0; i < c->notes->n; i++) {
+		s = agent_service_any(a, c->notes->item[i].id);
+		if (s != NULL && (all || !s->in_sync ||
+		    (!s->deleted && has_unsynced_check(a, s->svc.id))))
+			(void)say(c, s);
 	}
-	TAILQ_FOREACH(s, &a->services_out, out)
-		say(c, s, late);
-	TAILQ_FOREACH(chk, &a->checks_out, out)
-		if ((s = agent_service_find(a, chk->chk.service_id)) != NULL)
-			say(c, s, late);
+	if (late)
+		say_more(c, all);
 }
 
 /* Takes back what servers have known for long enough.  When the next is due. */

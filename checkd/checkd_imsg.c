@@ -29,11 +29,13 @@ on_check_remove(struct checkd *k, const struct imsg *m)
 }
 
 static void
-on_checks_ask(struct checkd *k, struct ipc *ipc)
+on_checks_ask(struct checkd *k, struct ipc *ipc, const struct imsg *im)
 {
 	struct msg_check_runs	 m;
+	char			*id = xmemdup_str(im->body, im->len);
 
-	checks_runs(k->checks, &m);
+	checks_runs(k->checks, id, &m);
+	free(id);
 	ipc_send_schema(ipc, IMSG_CHECK_RUNS, 0, &msg_check_runs_schema, &m);
 	schema_clear(&msg_check_runs_schema, &m);
 }
@@ -98,7 +100,7 @@ checkd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 		on_check_remove(k, m);
 		break;
 	case IMSG_CHECKS_ASK:
-		on_checks_ask(k, ipc);
+		on_checks_ask(k, ipc, m);
 		break;
 	case IMSG_FETCH:
 		on_fetch(k, m);

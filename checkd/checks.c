@@ -340,17 +340,20 @@ run_of(const struct check *c, uint64_t now, struct check_run *r)
 }
 
 void
-checks_runs(const struct checks *cs, struct msg_check_runs *m)
+checks_runs(struct checks *cs, const char *id, struct msg_check_runs *m)
 {
 	struct check	*c;
-	size_t		 i = 0;
 
 	memset(m, 0, sizeof(*m));
-	m->runs.item = xcalloc(cs->n + 1, sizeof(*m->runs.item));
-	RB_FOREACH(c, check_tree, (struct check_tree *)(uintptr_t)&cs->tree)
-		run_of(c, ev_now(cs->ev), &m->runs.item[i++]);
-	m->runs.n = i;
 	m->runs.set = true;
+	if (str_empty(id)) {
+		RB_FOREACH(c, check_tree, &cs->tree)
+			run_of(c, ev_now(cs->ev), VEC_ADD(&m->runs));
+		return;
+	}
+	m->only = xstrdup(id);
+	if ((c = check_find(cs, id)) != NULL)
+		run_of(c, ev_now(cs->ev), VEC_ADD(&m->runs));
 }
 
 size_t

@@ -27,7 +27,10 @@ void checks_remove(struct checks *, const char *id);
 /* Runs nothing any more. */
 void checks_stop(struct checks *);
 size_t checks_count(const struct checks *);
-/* Where they stand, in order of their ids; the caller clears it. */
-void checks_runs(const struct checks *, struct msg_check_runs *);
+/*
+ * Reports the state of one check, or for an empty ID of all in the order of
+ * their IDs.  The caller clears the message.
+ */
+void checks_runs(struct checks *, const char *id, struct msg_check_runs *);
 
 #endif

@@ -23,20 +23,10 @@ static const struct { const char *text; unsigned status; } healths[] = {
 };
 
 struct local {
-	struct agent_services	services;
-	struct agent_checks	checks;		/* by service, the node's first */
-	size_t			nnode;		/* the node's */
+	struct agent_service_map	*services;
+	struct health_check_map		*checks; /* by service, node's first */
+	size_t				 nnode;	/* the node's */
 };
-
-static void
-local_free(void *arg)
-{
-	struct local	*l = arg;
-
-	schema_clear(&agent_services_schema, &l->services);
-	schema_clear(&agent_checks_schema, &l->checks);
-	free(l);
-}
 
 static int
 by_service(const void *a, const void *b)
@@ -51,7 +41,7 @@ by_service(const void *a, const void *b)
 static void
 sort_checks(struct local *l)
 {
-	struct health_check_map	*v = &l->checks.checks;
+	struct health_check_map	*v = l->checks;
 
 	if (v->n > 0)
 		qsort(v->item, v->n, sizeof(*v->item), by_service);
@@ -63,11 +53,11 @@ sort_checks(struct local *l)
 static size_t
 first_of(const struct local *l, const char *id)
 {
-	size_t	from = l->nnode, to = l->checks.checks.n, mid;
+	size_t	from = l->nnode, to = l->checks->n, mid;
 
 	while (from < to) {
 		mid = from + (to - from) / 2;
-		if (strcmp(l->checks.checks.item[mid].val.service_id, id) < 0)
+		if (strcmp(l->checks->item[mid].val.service_id, id) < 0)
 			from = mid + 1;
 		else
 			to = mid;
@@ -86,9 +76,9 @@ next_check(const struct local *l, const char *id, size_t *i)
 
 	if (*i == l->nnode)
 		*i = first_of(l, id);
-	if (*i == l->checks.checks.n)
+	if (*i == l->checks->n)
 		return NULL;
-	c = &l->checks.checks.item[*i].val;
+	c = &l->checks->item[*i].val;
 	if (*i >= l->nnode && strcmp(c->service_id, id) != 0)
 		return NULL;
 	(*i)++;
@@ -274,19 +264,16 @@ by_name(struct request *r, struct local *l)
 	struct agent_service	*s;
 	struct jw		*jw = json_of(r);
 	enum health		 worst = PASSING, h;
-	size_t			 i, n = 0;
+	size_t			 i, n = l->services->n;
 	unsigned		 status;
 	char			*why;
 
 	jw_arr(jw);
-	for (i = 0; i < l->services.services.n; i++) {
-		s = &l->services.services.item[i].val;
-		if (strcmp(str_or(s->service, ""), r->tail) != 0)
-			continue;
+	for (i = 0; i < n; i++) {
+		s = &l->services->item[i].val;
 		write_service(jw, l, s);
 		h = health_of(l, str_or(s->id, ""));
 		worst = h > worst ? h : worst;
-		n++;
 	}
 	jw_end_arr(jw);
 	if (n == 0)
@@ -304,52 +291,39 @@ by_name(struct request *r, struct local *l)
 }
 
 static void
-got_checks(struct request *r, const uint8_t *body, size_t len)
+got_health(struct request *r, const uint8_t *body, size_t len)
 {
-	struct local		*l = r->state;
-	struct agent_service	*found = NULL;
-	size_t			 i;
+	struct agent_health	h;
+	struct local		l = { &h.services, &h.checks, 0 };
 
-	if (decoded(r, &agent_checks_schema, body, len, &l->checks) == -1)
+	if (decoded(r, &agent_health_schema, body, len, &h) == -1)
 		return;
-	sort_checks(l);
-	if (strcmp(r->route->arg, "name") == 0) {
-		by_name(r, l);
-		return;
-	}
-	for (i = 0; i < l->services.services.n && found == NULL; i++)
-		if (strcmp(l->services.services.item[i].key, r->tail) == 0)
-			found = &l->services.services.item[i].val;
-	if (found != NULL)
-		by_id(r, l, found);
+	sort_checks(&l);
+	if (strcmp(r->route->arg, "name") == 0)
+		by_name(r, &l);
+	else if (h.services.n > 0)
+		by_id(r, &l, &h.services.item[0].val);
 	else if (r->apid->http.acl)
 		ask_for_id(r);
 	else
 		no_such_id(r, NULL, 0);
-}
-
-static void
-got_services(struct request *r, const uint8_t *body, size_t len)
-{
-	struct local	*l = xcalloc(1, sizeof(*l));
-	struct empty	 none = { 0 };
-
-	r->state = l;
-	r->state_free = local_free;
-	if (decoded(r, &agent_services_schema, body, len, &l->services) == 0)
-		ask_catalogd(r, "Agent.Checks", &empty_schema, &none,
-		    got_checks);
+	schema_clear(&agent_health_schema, &h);
 }
 
 void
 ep_agent_health(struct request *r)
 {
-	struct empty	none = { 0 };
+	struct agent_health_request	q = { 0 };
+	bool				named;
 
-	if (*r->tail == '\0')
+	named = strcmp(r->route->arg, "name") == 0;
+	if (*r->tail == '\0') {
 		reply_text(r, 500, "Bad request: Missing service%s",
-		    strcmp(r->route->arg, "name") == 0 ? " Name" : "ID");
-	else
-		ask_catalogd(r, "Agent.Services", &empty_schema, &none,
-		    got_services);
+		    named ? " Name" : "ID");
+		return;
+	}
+	str_set(named ? &q.name : &q.id, r->tail);
+	ask_catalogd(r, "Agent.Health", &agent_health_request_schema, &q,
+	    got_health);
+	schema_clear(&agent_health_request_schema, &q);
 }

@@ -53,6 +53,35 @@ of_service_cmp(const struct local_check *a, const struct local_check *b)
 RB_GENERATE_INTERNAL(service_checks, local_check, of_service, of_service_cmp,
     static __attribute__((unused)))
 
+static int
+name_cmp(const struct local_service *a, const struct local_service *b)
+{
+	int	c = strcmp(str_or(a->svc.service, ""),
+		    str_or(b->svc.service, ""));
+
+	return c != 0 ? c : local_service_cmp(a, b);
+}
+RB_GENERATE_INTERNAL(service_names, local_service, by_name, name_cmp,
+    static __attribute__((unused)))
+
+static int
+due_cmp(const struct local_check *a, const struct local_check *b)
+{
+	if (a->due_at != b->due_at)
+		return a->due_at < b->due_at ? -1 : 1;
+	return local_check_cmp(a, b);
+}
+RB_GENERATE_INTERNAL(check_deadlines, local_check, by_due, due_cmp,
+    static __attribute__((unused)))
+
+static int
+remembered_cmp(const struct remembered *a, const struct remembered *b)
+{
+	return strcmp(a->id, b->id);
+}
+RB_GENERATE_INTERNAL(remembered_states, remembered, entry, remembered_cmp,
+    static __attribute__((unused)))
+
 void
 agent_say(struct agent *a, bool warning, const char *fmt, ...)
 {
@@ -77,6 +106,11 @@ agent_new(const struct agent_ops *ops, struct tokens *tokens, uint64_t seed)
 	RB_INIT(&a->services);
 	RB_INIT(&a->checks);
 	RB_INIT(&a->service_checks);
+	RB_INIT(&a->service_names);
+	RB_INIT(&a->deadlines);
+	RB_INIT(&a->own_aliases);
+	RB_INIT(&a->remembered);
+	TAILQ_INIT(&a->stale_aliases);
 	TAILQ_INIT(&a->services_out);
 	TAILQ_INIT(&a->checks_out);
 	a->wake_at = AGENT_NEVER;
@@ -119,6 +153,7 @@ agent_free(struct agent *a)
 	while ((c = RB_MIN(local_checks, &a->checks)) != NULL)
 		agent_check_forget(a, c);
 	agent_remember_end(a);
+	strs_clear(&a->remote_changes);
 	free(a->node_untold.why);
 	schema_clear(&conf_agent_schema, &a->conf);
 	schema_clear(&conf_catalog_schema, &a->cat);
@@ -144,6 +179,7 @@ agent_configure(struct agent *a, const struct conf_agent *conf,
 	schema_clear(&conf_catalog_schema, &a->cat);
 	a->conf = next;
 	schema_copy(&conf_catalog_schema, &a->cat, cat);
+	alias_service_changed(a, "");
 	a->ops.changed(a->ops.arg);
 }
 
@@ -199,6 +235,38 @@ agent_check_find(struct agent *a, const char *id)
 }
 
 void
+agent_service_put(struct agent *a, struct local_service *s)
+{
+	RB_INSERT(local_services, &a->services, s);
+	a->nservices++;
+	RB_INSERT(service_names, &a->service_names, s);
+}
+
+void
+agent_service_replace(struct agent *a, struct local_service *s,
+    const struct node_service *svc)
+{
+	RB_REMOVE(service_names, &a->service_names, s);
+	schema_clear(&node_service_schema, &s->svc);
+	s->svc = *svc;
+	RB_INSERT(service_names, &a->service_names, s);
+}
+
+struct local_service *
+agent_service_named(struct agent *a, const char *name, struct local_service *s)
+{
+	char			 first[] = "";
+	struct local_service	 key = {
+		.svc = { .id = first, .service = (char *)(uintptr_t)name }
+	};
+
+	s = s != NULL ? RB_NEXT(service_names, &a->service_names, s) :
+	    RB_NFIND(service_names, &a->service_names, &key);
+	return s != NULL && strcmp(str_or(s->svc.service, ""), name) == 0 ? s :
+	    NULL;
+}
+
+void
 agent_check_put(struct agent *a, struct local_check *c)
 {
 	RB_INSERT(local_checks, &a->checks, c);
@@ -210,6 +278,7 @@ void
 agent_check_replace(struct agent *a, struct local_check *c,
     const struct health_check *chk)
 {
+	alias_service_changed(a, c->chk.service_id);
 	RB_REMOVE(service_checks, &a->service_checks, c);
 	schema_clear(&health_check_schema, &c->chk);
 	c->chk = *chk;
@@ -273,7 +342,8 @@ agent_service_touch(struct agent *a, struct local_service *s)
 	s->failures = 0;
 	if (a->by != NULL)
 		str_set(&s->by, a->by);
-	s->gen = ++a->gen;
+	s->gen = s->version = ++a->gen;
+	alias_service_changed(a, s->svc.id);
 	a->ops.changed(a->ops.arg);
 }
 
@@ -285,6 +355,7 @@ agent_check_touch(struct agent *a, struct local_check *c)
 	if (a->by != NULL)
 		str_set(&c->by, a->by);
 	c->gen = ++a->gen;
+	alias_check_changed(a, c);
 	a->ops.changed(a->ops.arg);
 }
 
@@ -297,6 +368,28 @@ agent_wake_by(struct agent *a, uint64_t at)
 	}
 }
 
+static void
+unschedule(struct agent *a, struct local_check *c)
+{
+	if (c->scheduled)
+		RB_REMOVE(check_deadlines, &a->deadlines, c);
+	c->scheduled = false;
+}
+
+void
+agent_check_schedule(struct agent *a, struct local_check *c)
+{
+	unschedule(a, c);
+	c->due_at = c->ttl_at < c->defer_at ? c->ttl_at : c->defer_at;
+	if (c->until < c->due_at)
+		c->due_at = c->until;
+	if (c->due_at == AGENT_NEVER)
+		return;
+	RB_INSERT(check_deadlines, &a->deadlines, c);
+	c->scheduled = true;
+	agent_wake_by(a, c->due_at);
+}
+
 /* ---- states remembered from disk ---- */
 
 void
@@ -305,41 +398,37 @@ agent_remember(struct agent *a, const char *id, const char *status,
 {
 	struct remembered	*r;
 
-	if (str_empty(id) || !check_status_valid(status))
+	if (str_empty(id) || !check_status_valid(status) ||
+	    agent_remembered(a, id) != NULL)
 		return;
-	a->remembered = xreallocarray(a->remembered, a->nremembered + 1,
-	    sizeof(*r));
-	r = &a->remembered[a->nremembered++];
+	r = xcalloc(1, sizeof(*r));
 	r->id = xstrdup(id);
 	r->status = xstrdup(status);
 	r->output = xstrdup(str_or(output, ""));
 	r->left_ms = left_ms;
+	RB_INSERT(remembered_states, &a->remembered, r);
 }
 
 void
 agent_remember_end(struct agent *a)
 {
-	size_t	 i;
+	struct remembered	*r;
 
-	for (i = 0; i < a->nremembered; i++) {
-		free(a->remembered[i].id);
-		free(a->remembered[i].status);
-		free(a->remembered[i].output);
+	while ((r = RB_ROOT(&a->remembered)) != NULL) {
+		RB_REMOVE(remembered_states, &a->remembered, r);
+		free(r->id);
+		free(r->status);
+		free(r->output);
+		free(r);
 	}
-	free(a->remembered);
-	a->remembered = NULL;
-	a->nremembered = 0;
 }
 
 const struct remembered *
-agent_remembered(const struct agent *a, const char *id)
+agent_remembered(struct agent *a, const char *id)
 {
-	size_t	 i;
+	struct remembered	 key = { .id = (char *)(uintptr_t)id };
 
-	for (i = 0; i < a->nremembered; i++)
-		if (strcmp(a->remembered[i].id, id) == 0)
-			return &a->remembered[i];
-	return NULL;
+	return RB_FIND(remembered_states, &a->remembered, &key);
 }
 
 /* ---- the state of a check ---- */
@@ -413,13 +502,14 @@ set_state(struct agent *a, struct local_check *c, const char *status,
 	if (same && strcmp(str_or(c->chk.output, ""), output) == 0)
 		return false;
 	str_set(&c->chk.output, output);
+	alias_check_changed(a, c);
 	if (same && !first && a->cat.check_update_interval > 0) {
 		/* One that is on its way has the old output: send again. */
 		if (!c->in_sync)
 			c->gen = ++a->gen;
 		else if (c->defer_at == AGENT_NEVER) {
 			c->defer_at = now + defer_ms(a);
-			agent_wake_by(a, c->defer_at);
+			agent_check_schedule(a, c);
 		}
 		return false;
 	}
@@ -460,6 +550,7 @@ agent_probe_start(struct agent *a, struct local_check *c)
 {
 	struct msg_check	 m;
 
+	alias_start(a, c);
 	if (!check_kind_probed(c->kind))
 		return;
 	probe_msg(a, c, &m);
@@ -475,6 +566,8 @@ agent_probe_stop(struct agent *a, struct local_check *c)
 	c->ttl_at = AGENT_NEVER;
 	c->defer_at = AGENT_NEVER;
 	c->until = AGENT_NEVER;
+	unschedule(a, c);
+	alias_stop(a, c);
 }
 
 void
@@ -528,7 +621,7 @@ agent_result(struct agent *a, const struct msg_result *r, uint64_t now)
 	    !check_status_valid(r->status))
 		return;
 	agent_set_state(a, c, r->status, str_or(r->output, ""), now);
-	agent_aliases(a, now);
+	alias_update_stale(a, now);
 }
 
 void
@@ -556,7 +649,7 @@ agent_alias_set(struct agent *a, const char *id, const char *status,
 	if (c == NULL || c->kind != CHECK_ALIAS)
 		return;
 	agent_set_state(a, c, status, output, now);
-	agent_aliases(a, now);
+	alias_update_stale(a, now);
 }
 
 static void
@@ -602,44 +695,35 @@ reap(struct agent *a, uint64_t now)
 	a->reap_at = more ? now + AGENT_REAP_EVERY_MS : AGENT_NEVER;
 }
 
+static void
+run_deadlines(struct agent *a, struct local_check *c, uint64_t now)
+{
+	if (now >= c->until)
+		agent_maintenance_off(a, c);
+	if (now >= c->ttl_at)
+		ttl_expired(a, c, now);
+	if (now >= c->defer_at) {
+		c->defer_at = AGENT_NEVER;
+		agent_check_touch(a, c);
+	}
+	agent_check_schedule(a, c);
+}
+
 uint64_t
 agent_run(struct agent *a, uint64_t now)
 {
 	struct local_check	*c;
-	bool			 expired = false;
 
 	if (now < a->wake_at)
 		return a->wake_at;
-	if (now >= a->reap_at) {
+	if (now >= a->reap_at)
 		reap(a, now);
-		expired = true;
-	}
-	a->wake_at = a->reap_at;
-	RB_FOREACH(c, local_checks, &a->checks) {
-		if (c->deleted)
-			continue;
-		if (now >= c->until) {
-			agent_maintenance_off(a, c);
-			expired = true;
-			continue;
-		}
-		if (now >= c->ttl_at) {
-			ttl_expired(a, c, now);
-			expired = true;
-		}
-		if (now >= c->defer_at) {
-			c->defer_at = AGENT_NEVER;
-			agent_check_touch(a, c);
-		}
-		if (c->ttl_at < a->wake_at)
-			a->wake_at = c->ttl_at;
-		if (c->defer_at < a->wake_at)
-			a->wake_at = c->defer_at;
-		if (c->until < a->wake_at)
-			a->wake_at = c->until;
-	}
-	if (expired)
-		agent_aliases(a, now);
+	while ((c = RB_MIN(check_deadlines, &a->deadlines)) != NULL &&
+	    c->due_at <= now)
+		run_deadlines(a, c, now);
+	a->wake_at = c != NULL && c->due_at < a->reap_at ? c->due_at :
+	    a->reap_at;
+	alias_update_stale(a, now);
 	return a->wake_at;
 }
 
@@ -683,6 +767,7 @@ agent_service_forget(struct agent *a, struct local_service *s)
 	agent_service_synced(a, s, true);
 	RB_REMOVE(local_services, &a->services, s);
 	a->nservices--;
+	RB_REMOVE(service_names, &a->service_names, s);
 	service_free(s);
 }
 
@@ -690,6 +775,9 @@ void
 agent_check_forget(struct agent *a, struct local_check *c)
 {
 	agent_check_synced(a, c, true);
+	unschedule(a, c);
+	if (!c->deleted)
+		alias_stop(a, c);
 	RB_REMOVE(local_checks, &a->checks, c);
 	a->nchecks--;
 	RB_REMOVE(service_checks, &a->service_checks, c);
@@ -706,8 +794,7 @@ agent_service_stray(struct agent *a, const char *id)
 	s = xcalloc(1, sizeof(*s));
 	s->svc.id = xstrdup(id);
 	s->deleted = true;
-	RB_INSERT(local_services, &a->services, s);
-	a->nservices++;
+	agent_service_put(a, s);
 	agent_service_touch(a, s);
 }
 
@@ -735,6 +822,7 @@ agent_service_tags(struct agent *a, struct local_service *s,
 
 	strs_clear(&s->svc.tags);
 	strs_copy(&s->svc.tags, tags);
+	s->version = ++a->gen;
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 		if (!c->deleted)
 			agent_check_bind(a, &c->chk);

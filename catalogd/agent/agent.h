@@ -53,7 +53,7 @@ struct untold {
  * A deleted item stays until the servers have forgotten it.
  */
 struct local_service {
-	RB_ENTRY(local_service)	 entry;
+	RB_ENTRY(local_service)	 entry, by_name;
 	TAILQ_ENTRY(local_service) out;		/* unless in_sync */
 	struct node_service	 svc;
 	char			*token;
@@ -61,6 +61,7 @@ struct local_service {
 	bool			 in_sync, deleted;
 	bool			 seen;		/* during a reload */
 	uint64_t		 gen;
+	uint64_t		 version;	/* also counts overridden tags */
 	unsigned		 failures;	/* to tell the servers of it as
 						   it is */
 	uint64_t		 refused;	/* as was said (refusal.h); 0 */
@@ -70,8 +71,9 @@ struct local_service {
 };
 
 struct local_check {
-	RB_ENTRY(local_check)	 entry, of_service;
+	RB_ENTRY(local_check)	 entry, of_service, by_due, by_target;
 	TAILQ_ENTRY(local_check) out;		/* unless in_sync */
+	TAILQ_ENTRY(local_check) stale_entry;	/* while alias_stale */
 	struct health_check	 chk;
 	struct check_def	 def;
 	enum check_kind		 kind;
@@ -89,6 +91,11 @@ struct local_check {
 	uint64_t		 ttl_at;	/* AGENT_NEVER: not running */
 	uint64_t		 defer_at;	/* output waits to be sent */
 	uint64_t		 until;		/* maintenance: ends by itself */
+	uint64_t		 due_at;	/* the first of these three */
+	bool			 scheduled;	/* it is in `deadlines` */
+	bool			 alias_indexed;	/* it is in `own_aliases` */
+	bool			 alias_stale;	/* it is in `stale_aliases` */
+	struct own_alias	*evaluation;	/* only during an update */
 	bool			 found;		/* its status was found: by a
 						   run, by alias.c, or told */
 	bool			 restored;	/* from disk, and its token has
@@ -99,6 +106,10 @@ struct local_check {
 RB_HEAD(local_services, local_service);
 RB_HEAD(local_checks, local_check);
 RB_HEAD(service_checks, local_check);
+RB_HEAD(service_names, local_service);
+RB_HEAD(check_deadlines, local_check);
+RB_HEAD(alias_targets, local_check);
+RB_HEAD(remembered_states, remembered);
 
 /* Is the check critical because of a result, and not only initially? */
 bool agent_check_failing(const struct local_check *);
@@ -147,6 +158,14 @@ struct agent {
 	struct local_checks	 checks;
 	size_t			 nservices, nchecks;	/* with deleted ones */
 	struct service_checks	 service_checks; /* the same, by service */
+	struct service_names	 service_names;	/* services by name */
+	struct check_deadlines	 deadlines;	/* checks by due_at */
+	/* Aliases of this node's checks, by the ID of the aliased service. */
+	struct alias_targets	 own_aliases;
+	TAILQ_HEAD(, local_check) stale_aliases;	/* to be evaluated */
+	bool			 all_aliases_stale;
+	/* IDs of remote aliases that were added or removed: aliases_run(). */
+	struct strs		 remote_changes;
 	/* What is not in sync, in the order in which it came to be so. */
 	TAILQ_HEAD(, local_service) services_out;
 	TAILQ_HEAD(, local_check) checks_out;
@@ -160,8 +179,7 @@ struct agent {
 	uint64_t		 wake_at;	/* no later than due */
 	uint64_t		 reap_at;
 	uint64_t		 gen;
-	struct remembered	*remembered;	/* states found on disk */
-	size_t			 nremembered;
+	struct remembered_states remembered;	/* states found on disk */
 };
 
 int local_service_cmp(const struct local_service *,
@@ -186,6 +204,15 @@ char *agent_token_of(const struct agent *, const char *own);
 /* NULL for unknown and for deleted ones. */
 struct local_service *agent_service_find(struct agent *, const char *id);
 struct local_check *agent_check_find(struct agent *, const char *id);
+/* These also find what is deleted and not yet forgotten. */
+struct local_service *agent_service_any(struct agent *, const char *id);
+struct local_check *agent_check_any(struct agent *, const char *id);
+/*
+ * Returns the next service with that name in the order of IDs, including
+ * deleted ones.  Begin with NULL.
+ */
+struct local_service *agent_service_named(struct agent *, const char *name,
+    struct local_service *);
 /*
  * The next check of a service after that one, deleted ones too; begin with NULL.
  * "" has the node's.
@@ -196,7 +223,7 @@ struct local_check *agent_check_of(struct agent *, const char *service_id,
 /*
  * From disk at start, in this order: states; services in files, stored
  * services; checks in files, stored checks.  An item that a file defines wins
- * over the stored one, which is dropped.
+ * over the stored one, which is dropped.  Call agent_aliases() at the end.
  */
 /* left_ms: of a TTL; 0: it does not expire by itself. */
 void agent_remember(struct agent *, const char *id, const char *status,
@@ -205,7 +232,7 @@ void agent_remember(struct agent *, const char *id, const char *status,
 void agent_remember_end(struct agent *);
 /* Both take what they point to.  -1 and err: not restored. */
 int agent_restore_service(struct agent *, struct node_service *,
-    const char *token, uint64_t now, char *err, size_t errlen);
+    const char *token, char *err, size_t errlen);
 /* left_ms: of a maintenance mode that ends by itself; 0: it does not. */
 int agent_restore_check(struct agent *, struct health_check *,
     struct check_def *, const char *token, uint64_t left_ms, uint64_t now,
@@ -238,7 +265,7 @@ int agent_maintenance(struct agent *, const struct agent_maintenance *,
 
 /* What checkd found; an unknown id is ignored (it was just removed). */
 void agent_result(struct agent *, const struct msg_result *, uint64_t now);
-/* Updates the aliases of this node's checks, after any change. */
+/* Evaluates all aliases of this node's checks again, with their tokens. */
 void agent_aliases(struct agent *, uint64_t now);
 /* What an alias of another node's checks shows (alias.c). */
 void agent_alias_set(struct agent *, const char *id, const char *status,
@@ -262,6 +289,8 @@ void agent_count(struct agent *, struct agent_counts *);
 /* For sync.c: whether the servers have it; it changed; it is gone for good. */
 void agent_service_synced(struct agent *, struct local_service *, bool);
 void agent_check_synced(struct agent *, struct local_check *, bool);
+/* Call this after a change to ttl_at, defer_at or until. */
+void agent_check_schedule(struct agent *, struct local_check *);
 void agent_service_touch(struct agent *, struct local_service *);
 void agent_check_touch(struct agent *, struct local_check *);
 void agent_service_forget(struct agent *, struct local_service *);

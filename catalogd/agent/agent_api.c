@@ -100,21 +100,42 @@ hash_text(const struct agent_service *s)
 	return text;
 }
 
+/* These two add a copy, unless it is deleted or the caller may not read it. */
+static bool
+list_service(const struct api_request *r, const struct local_service *s,
+    struct agent_service_map *out)
+{
+	struct agent_service_pair	*p;
+
+	if (s->deleted || !may_read_service(r->acl, s))
+		return false;
+	p = VEC_ADD(out);
+	p->key = xstrdup(s->svc.id);
+	show_service(&s->svc, &p->val);
+	return true;
+}
+
+static void
+list_check(const struct api_request *r, const struct local_check *c,
+    struct health_check_map *out)
+{
+	struct health_check_pair	*p;
+
+	if (c->deleted || !may_read_check(r->api->agent, r->acl, c))
+		return;
+	p = VEC_ADD(out);
+	p->key = xstrdup(c->chk.check_id);
+	schema_copy(&health_check_schema, &p->val, &c->chk);
+}
+
 int
 on_agent_services(struct api_request *r)
 {
-	struct agent_services		 out;
-	struct agent_service_pair	*p;
-	struct local_service		*s;
+	struct agent_services	 out = { 0 };
+	struct local_service	*s;
 
-	memset(&out, 0, sizeof(out));
-	RB_FOREACH(s, local_services, &r->api->agent->services) {
-		if (s->deleted || !may_read_service(r->acl, s))
-			continue;
-		p = VEC_ADD(&out.services);
-		p->key = xstrdup(s->svc.id);
-		show_service(&s->svc, &p->val);
-	}
+	RB_FOREACH(s, local_services, &r->api->agent->services)
+		(void)list_service(r, s, &out.services);
 	api_answer(r, &agent_services_schema, &out);
 	schema_clear(&agent_services_schema, &out);
 	return 0;
@@ -123,20 +144,50 @@ on_agent_services(struct api_request *r)
 int
 on_agent_checks(struct api_request *r)
 {
-	struct agent_checks		 out;
-	struct health_check_pair	*p;
-	struct local_check		*c;
+	struct agent_checks	 out = { 0 };
+	struct local_check	*c;
 
-	memset(&out, 0, sizeof(out));
-	RB_FOREACH(c, local_checks, &r->api->agent->checks) {
-		if (c->deleted || !may_read_check(r->api->agent, r->acl, c))
-			continue;
-		p = VEC_ADD(&out.checks);
-		p->key = xstrdup(c->chk.check_id);
-		schema_copy(&health_check_schema, &p->val, &c->chk);
-	}
+	RB_FOREACH(c, local_checks, &r->api->agent->checks)
+		list_check(r, c, &out.checks);
 	api_answer(r, &agent_checks_schema, &out);
 	schema_clear(&agent_checks_schema, &out);
+	return 0;
+}
+
+static void
+list_checks_of(const struct api_request *r, const char *service_id,
+    struct agent_health *out)
+{
+	struct local_check	*c = NULL;
+
+	while ((c = agent_check_of(r->api->agent, service_id, c)) != NULL)
+		list_check(r, c, &out->checks);
+}
+
+static void
+list_health(const struct api_request *r, const struct local_service *s,
+    struct agent_health *out)
+{
+	if (list_service(r, s, &out->services))
+		list_checks_of(r, s->svc.id, out);
+}
+
+int
+on_agent_health(struct api_request *r)
+{
+	const struct agent_health_request	*q = r->body;
+	struct agent				*a = r->api->agent;
+	struct agent_health			 out = { 0 };
+	struct local_service			*s = NULL;
+
+	list_checks_of(r, "", &out);
+	if (!str_empty(q->name)) {
+		while ((s = agent_service_named(a, q->name, s)) != NULL)
+			list_health(r, s, &out);
+	} else if ((s = agent_service_find(a, q->id)) != NULL)
+		list_health(r, s, &out);
+	api_answer(r, &agent_health_schema, &out);
+	schema_clear(&agent_health_schema, &out);
 	return 0;
 }
 
@@ -197,16 +248,20 @@ hash_over(struct agent_wait *w, uint64_t now)
 	struct local_service	*s;
 	struct agent_service	 out;
 	char			*hash;
-	bool			 same = false;
+	bool			 same;
 
-	if (now < w->until &&
-	    (s = agent_service_find(w->api->agent, w->id)) != NULL) {
-		show_service(&s->svc, &out);
-		hash = hash_text(&out);
-		same = strcmp(hash, w->hash) == 0;
-		free(hash);
-		schema_clear(&agent_service_schema, &out);
-	}
+	if (now >= w->until ||
+	    (s = agent_service_find(w->api->agent, w->id)) == NULL)
+		return true;
+	if (s->version == w->gen)
+		return false;
+	show_service(&s->svc, &out);
+	hash = hash_text(&out);
+	same = strcmp(hash, w->hash) == 0;
+	free(hash);
+	schema_clear(&agent_service_schema, &out);
+	if (same)
+		w->gen = s->version;
 	return !same;
 }
 

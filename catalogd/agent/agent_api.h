@@ -43,8 +43,8 @@ struct agent_api_ops {
 	 */
 	enum rights_found (*judge)(const char *secret, const struct acl **,
 		    const char **why, void *arg);
-	/* Asks checkd where checks stand; false: it is not there. */
-	bool	(*ask_runs)(void *arg);
+	/* Asks checkd about one check, or all for ""; false: it is down. */
+	bool	(*ask_runs)(const char *id, void *arg);
 	int64_t	(*wall_ns)(void *arg);
 	void	*arg;
 };

@@ -38,7 +38,7 @@ struct agent_wait {
 	bool			 asking;	/* what he may do */
 	/* A durable change: its write */
 	struct agent_change	*change;
-	/* Agent.Service: another hash */
+	/* Agent.Service: another hash; gen is the version that had this one */
 	char			*id, *hash;
 	/* Agent.EventList: another index; Agent.CheckRuns: another answer */
 	struct agent_event_list	 list;

@@ -511,12 +511,13 @@ load_service(struct agent *a, const struct text *t, const struct clocks *k)
 	struct persisted_service	 p;
 	char				 err[256];
 
+	(void)k;
 	if (persist_decode_service(t->text, t->len, &p, err,
 	    sizeof(err)) == -1) {
 		log_warnx("service %s: not restored: %s", t->name, err);
 		return;
 	}
-	if (agent_restore_service(a, &p.service, p.token, k->now_ms, err,
+	if (agent_restore_service(a, &p.service, p.token, err,
 	    sizeof(err)) == -1)
 		log_warnx("service %s: not restored: %s", t->name, err);
 	memset(&p.service, 0, sizeof(p.service));
@@ -563,11 +564,9 @@ load_all(struct agent_files *f, int which, void (*fn)(struct agent *,
 }
 
 void
-agent_files_services(struct agent_files *f, struct agent *a, uint64_t now)
+agent_files_services(struct agent_files *f, struct agent *a)
 {
-	struct clocks	 k = { now, 0 };
-
-	load_all(f, DIR_SERVICES, load_service, a, &k);
+	load_all(f, DIR_SERVICES, load_service, a, NULL);
 }
 
 void

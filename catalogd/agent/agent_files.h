@@ -29,7 +29,7 @@ void agent_files_free(struct agent_files *);
 
 /* What was stored: states first, services after those in files, then checks. */
 void agent_files_states(struct agent_files *, struct agent *, int64_t wall_s);
-void agent_files_services(struct agent_files *, struct agent *, uint64_t now);
+void agent_files_services(struct agent_files *, struct agent *);
 void agent_files_checks(struct agent_files *, struct agent *, uint64_t now,
     int64_t wall_s);
 

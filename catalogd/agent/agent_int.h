@@ -10,19 +10,20 @@
 
 /* A state found on disk, until its check comes. */
 struct remembered {
+	RB_ENTRY(remembered) entry;
 	char		*id, *status, *output;
 	uint64_t	 left_ms;	/* of a TTL */
 };
-const struct remembered *agent_remembered(const struct agent *,
-    const char *id);
+const struct remembered *agent_remembered(struct agent *, const char *id);
 
 void agent_say(struct agent *, bool warning, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /* agent_run() is to be called by then. */
 void agent_wake_by(struct agent *, uint64_t at);
-/* Also those that are deleted and not yet forgotten. */
-struct local_service *agent_service_any(struct agent *, const char *id);
-struct local_check *agent_check_any(struct agent *, const char *id);
+void agent_service_put(struct agent *, struct local_service *);
+/* Takes what svc holds, whose id is the same. */
+void agent_service_replace(struct agent *, struct local_service *,
+    const struct node_service *svc);
 void agent_check_put(struct agent *, struct local_check *);
 /* Takes what chk holds, whose id is the same. */
 void agent_check_replace(struct agent *, struct local_check *,
@@ -41,5 +42,17 @@ void agent_service_drop(struct agent *, struct local_service *);
 void agent_past_free(struct local_check *);
 /* c is the check that stands for a maintenance mode: it ends. */
 void agent_maintenance_off(struct agent *, struct local_check *c);
+
+/* ---- alias.c ---- */
+
+/* These do nothing unless the check is an alias. */
+void alias_start(struct agent *, struct local_check *);
+void alias_stop(struct agent *, struct local_check *);
+/* Marks the aliases that show a service as stale.  An empty ID is the node. */
+void alias_service_changed(struct agent *, const char *service_id);
+/* Marks the aliases that show the check, and the check itself if it is one. */
+void alias_check_changed(struct agent *, struct local_check *);
+/* Evaluates the stale aliases, and those that show them. */
+void alias_update_stale(struct agent *, uint64_t now);
 
 #endif

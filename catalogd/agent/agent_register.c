@@ -98,11 +98,10 @@ check_begin(struct agent *a, struct local_check *c, uint64_t left_ms,
 		c->ttl_at = now + (uint64_t)(c->def.ttl / NS_PER_MS);
 		if (left_ms > 0 && now + left_ms < c->ttl_at)
 			c->ttl_at = now + left_ms;
-		agent_wake_by(a, c->ttl_at);
+		agent_check_schedule(a, c);
 	} else if (c->kind == CHECK_DOCKER)
 		str_set(&c->chk.output,
 		    "This agent does not support Docker checks");
-	/* The caller looks at all aliases when it is done. */
 	agent_probe_start(a, c);
 }
 
@@ -111,7 +110,7 @@ static void
 ttl_start(struct agent *a, struct local_check *c, bool update, uint64_t now)
 {
 	c->ttl_at = now + (uint64_t)(c->def.ttl / NS_PER_MS);
-	agent_wake_by(a, c->ttl_at);
+	agent_check_schedule(a, c);
 	/* Without a state on disk it is critical after a restart anyway. */
 	if (!update && strcmp(c->chk.status, HEALTH_CRITICAL) == 0)
 		return;
@@ -134,6 +133,8 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 	if (c != NULL && !c->deleted && check_unchanged(c, n)) {
 		if (c->source == AGENT_REMOTE && n->source == AGENT_FILE)
 			a->ops.drop_check(c->chk.check_id, a->ops.arg);
+		if (c->source != n->source)
+			alias_check_changed(a, c);
 		c->source = n->source;
 		c->seen = true;
 		/* Who registers it again has another go at it. */
@@ -343,8 +344,7 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 	if (s == NULL) {
 		s = xcalloc(1, sizeof(*s));
 		s->svc = *svc;
-		RB_INSERT(local_services, &a->services, s);
-		a->nservices++;
+		agent_service_put(a, s);
 		agent_service_touch(a, s);
 	} else {
 		if (s->source == AGENT_REMOTE && source == AGENT_FILE)
@@ -352,8 +352,7 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 		if (s->deleted || strcmp(str_or(s->token, ""),
 		    str_or(token, "")) != 0 ||
 		    !schema_equal(&node_service_schema, &s->svc, svc)) {
-			schema_clear(&node_service_schema, &s->svc);
-			s->svc = *svc;
+			agent_service_replace(a, s, svc);
 			if (s->deleted)
 				agent_untold_set(&s->untold, NULL, 0);
 			s->deleted = false;
@@ -478,7 +477,8 @@ service_def_add(struct agent *a, const struct service_def *d,
 	if (gen != 0 && s->gen != gen)
 		rebind_checks(a, s);
 	free(defs);
-	agent_aliases(a, now);
+	if (source == AGENT_REMOTE)
+		alias_update_stale(a, now);
 	return 0;
 }
 
@@ -544,7 +544,8 @@ check_def_add(struct agent *a, const struct check_def *d,
 	c = check_add(a, &n, now);
 	str_set(&c->token, d->token);
 	c->source = source;
-	agent_aliases(a, now);
+	if (source == AGENT_REMOTE)
+		alias_update_stale(a, now);
 	return 0;
 }
 
@@ -567,7 +568,7 @@ agent_files_end(struct agent *a, uint64_t now)
 	RB_FOREACH(c, local_checks, &a->checks)
 		if (!c->seen && !c->deleted)
 			agent_check_drop(a, c);
-	agent_aliases(a, now);
+	alias_update_stale(a, now);
 }
 
 /* ---- from disk ---- */
@@ -576,12 +577,12 @@ static void
 maintenance_until(struct agent *a, struct local_check *c, uint64_t until)
 {
 	c->until = until;
-	agent_wake_by(a, until);
+	agent_check_schedule(a, c);
 }
 
 int
 agent_restore_service(struct agent *a, struct node_service *svc,
-    const char *token, uint64_t now, char *err, size_t errlen)
+    const char *token, char *err, size_t errlen)
 {
 	struct verdict	 v = { a, DEF_DISK, "service", "", err, errlen, false };
 
@@ -598,7 +599,6 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 		return 0;
 	}
 	(void)service_add(a, svc, token, AGENT_REMOTE);
-	agent_aliases(a, now);
 	return 0;
 }
 
@@ -660,7 +660,6 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	c->restored = true;
 	if (maint && left_ms > 0)
 		maintenance_until(a, c, now + left_ms);
-	agent_aliases(a, now);
 	return 0;
 }
 
@@ -700,7 +699,7 @@ agent_deregister_service(struct agent *a, const char *id, uint64_t now)
 		return;
 	}
 	agent_service_drop(a, s);
-	agent_aliases(a, now);
+	alias_update_stale(a, now);
 }
 
 void
@@ -715,7 +714,7 @@ agent_deregister_check(struct agent *a, const char *id, uint64_t now)
 		return;
 	}
 	agent_check_drop(a, c);
-	agent_aliases(a, now);
+	alias_update_stale(a, now);
 }
 
 int
@@ -746,7 +745,7 @@ agent_update_check(struct agent *a, const struct agent_update *u,
 	agent_set_state(a, c, u->status, output, now);
 	ttl_start(a, c, true, now);
 	free(cut);
-	agent_aliases(a, now);
+	alias_update_stale(a, now);
 	return 0;
 }
 
@@ -840,6 +839,6 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 		agent_maintenance_off(a, c);
 	free(id);
 	if (!a->staging)
-		agent_aliases(a, now);
+		alias_update_stale(a, now);
 	return 0;
 }

@@ -90,15 +90,18 @@ add_check(struct api_request *r, const struct local_check *c,
 static int
 runs_answer(struct api_request *r, const char *id)
 {
+	struct agent		*a = r->api->agent;
 	struct agent_check_runs	 out;
 	struct local_check	*c;
 
 	memset(&out, 0, sizeof(out));
-	RB_FOREACH(c, local_checks, &r->api->agent->checks)
-		if (!c->deleted && (str_empty(id) ||
-		    strcmp(c->chk.check_id, id) == 0) &&
-		    may_read_check(r->api->agent, r->acl, c))
-			add_check(r, c, VEC_ADD(&out.checks));
+	if (str_empty(id)) {
+		RB_FOREACH(c, local_checks, &a->checks)
+			if (!c->deleted && may_read_check(a, r->acl, c))
+				add_check(r, c, VEC_ADD(&out.checks));
+	} else if ((c = agent_check_find(a, id)) != NULL &&
+	    may_read_check(a, r->acl, c))
+		add_check(r, c, VEC_ADD(&out.checks));
 	if (out.checks.n == 0 && !str_empty(id))
 		return def_error(r->err, sizeof(r->err), 404,
 		    "unknown check ID: %s", id);
@@ -110,7 +113,10 @@ runs_answer(struct api_request *r, const char *id)
 static bool
 runs_over(struct agent_wait *w, uint64_t now)
 {
-	return w->gen != w->api->runs_gen || now >= w->until;
+	const char	*only = w->api->runs.only;
+
+	return now >= w->until || (w->gen != w->api->runs_gen &&
+	    (str_empty(only) || strcmp(only, w->id) == 0));
 }
 
 static void
@@ -141,7 +147,8 @@ on_agent_check_runs(struct api_request *r)
 	struct agent_api_ops	*ops = &r->api->ops;
 	struct agent_wait	*w;
 
-	if (ops->ask_runs == NULL || !ops->ask_runs(ops->arg))
+	if (ops->ask_runs == NULL ||
+	    !ops->ask_runs(str_or(q->id, ""), ops->arg))
 		return runs_answer(r, q->id);
 	w = api_wait(r, r->now + ASK_MS, runs_over, runs_finish);
 	w->id = xstrdup(str_or(q->id, ""));

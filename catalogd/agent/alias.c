@@ -88,6 +88,82 @@ alias_is_remote(const struct agent *a, const struct local_check *c)
 
 /* ---- this node's ---- */
 
+static const char *
+target_of(const struct local_check *c)
+{
+	return str_or(c->def.alias_service, "");
+}
+
+static int
+target_cmp(const struct local_check *a, const struct local_check *b)
+{
+	int	c = strcmp(target_of(a), target_of(b));
+
+	return c != 0 ? c : local_check_cmp(a, b);
+}
+RB_GENERATE_INTERNAL(alias_targets, local_check, by_target, target_cmp,
+    static __attribute__((unused)))
+
+static void
+set_stale(struct agent *a, struct local_check *c, bool stale)
+{
+	if (stale && !c->alias_stale)
+		TAILQ_INSERT_TAIL(&a->stale_aliases, c, stale_entry);
+	else if (!stale && c->alias_stale)
+		TAILQ_REMOVE(&a->stale_aliases, c, stale_entry);
+	c->alias_stale = stale;
+}
+
+void
+alias_start(struct agent *a, struct local_check *c)
+{
+	if (alias_is_remote(a, c))
+		strs_add(&a->remote_changes, c->chk.check_id);
+	else if (c->kind == CHECK_ALIAS) {
+		RB_INSERT(alias_targets, &a->own_aliases, c);
+		c->alias_indexed = true;
+		set_stale(a, c, true);
+	}
+}
+
+void
+alias_stop(struct agent *a, struct local_check *c)
+{
+	if (c->alias_indexed) {
+		RB_REMOVE(alias_targets, &a->own_aliases, c);
+		c->alias_indexed = false;
+		set_stale(a, c, false);
+	} else if (alias_is_remote(a, c))
+		strs_add(&a->remote_changes, c->chk.check_id);
+}
+
+void
+alias_service_changed(struct agent *a, const char *service_id)
+{
+	char			 first[] = "";
+	struct local_check	*c, key = {
+		.chk.check_id = first,
+		.def.alias_service = (char *)(uintptr_t)service_id
+	};
+
+	/* Every alias shows the checks of the node. */
+	a->all_aliases_stale |= str_empty(service_id);
+	if (a->all_aliases_stale)
+		return;
+	for (c = RB_NFIND(alias_targets, &a->own_aliases, &key);
+	    c != NULL && strcmp(target_of(c), service_id) == 0;
+	    c = RB_NEXT(alias_targets, &a->own_aliases, c))
+		set_stale(a, c, true);
+}
+
+void
+alias_check_changed(struct agent *a, struct local_check *c)
+{
+	if (c->alias_indexed)
+		set_stale(a, c, true);
+	alias_service_changed(a, c->chk.service_id);
+}
+
 /* What one of them shows, while all are looked at. */
 struct own_alias {
 	struct local_check	*check;
@@ -182,27 +258,45 @@ badness(const char *status)
 	    strcmp(status, HEALTH_WARNING) == 0;
 }
 
-/* Both are in the order of their ids; one does not look at itself. */
-static bool
-own_alias_look(struct agent *a, struct own_alias *all, struct own_alias *al)
+/* Adds a check to the sum, unless it is the alias itself or hidden from it. */
+static void
+own_alias_add(struct agent *a, const struct own_alias *al, struct alias_sum *s,
+    const struct local_check *c)
 {
-	struct own_alias	*other = all;
-	struct local_check	*c;
-	struct health_check	 shown;
+	struct health_check	shown = c->chk;
+
+	if (c->deleted || c == al->check ||
+	    !own_alias_sees(a, al, c->chk.service_name))
+		return;
+	if (c->evaluation != NULL) {
+		shown.status = (char *)(uintptr_t)c->evaluation->status;
+		shown.output = c->evaluation->text;
+	}
+	alias_add(s, &shown);
+}
+
+/*
+ * Sums the checks of the node and the service in the order of their IDs.
+ * Returns true if the alias got worse.
+ */
+static bool
+own_alias_look(struct agent *a, struct own_alias *al)
+{
+	struct local_check	*node = agent_check_of(a, "", NULL), *svc = NULL;
 	struct alias_sum	 s;
 
-	alias_begin(&s, al->check->def.alias_service);
-	RB_FOREACH(c, local_checks, &a->checks) {
-		shown = c->chk;
-		if (other->check == c) {
-			shown.status = (char *)(uintptr_t)other->status;
-			shown.output = other->text;
-			other++;
+	alias_begin(&s, target_of(al->check));
+	if (*s.service != '\0')
+		svc = agent_check_of(a, s.service, NULL);
+	while (node != NULL || svc != NULL) {
+		if (svc == NULL ||
+		    (node != NULL && local_check_cmp(node, svc) < 0)) {
+			own_alias_add(a, al, &s, node);
+			node = agent_check_of(a, "", node);
+		} else {
+			own_alias_add(a, al, &s, svc);
+			svc = agent_check_of(a, s.service, svc);
 		}
-		if (!c->deleted && c != al->check &&
-		    alias_covers(&s, &shown) &&
-		    own_alias_sees(a, al, c->chk.service_name))
-			alias_add(&s, &shown);
 	}
 	own_alias_end(a, al, &s);
 	if (al->text != NULL && badness(s.status) <= badness(al->status)) {
@@ -215,53 +309,97 @@ own_alias_look(struct agent *a, struct own_alias *all, struct own_alias *al)
 	return badness(s.status) > 0;
 }
 
+/* Also marks the aliases that show a stale one.  Returns the number of all. */
+static size_t
+spread_stale(struct agent *a)
+{
+	struct local_check	*c;
+	size_t			 n = 0;
+
+	/* The list grows at its end during this loop. */
+	TAILQ_FOREACH(c, &a->stale_aliases, stale_entry)
+		alias_service_changed(a, c->chk.service_id);
+	if (a->all_aliases_stale)
+		RB_FOREACH(c, alias_targets, &a->own_aliases)
+			set_stale(a, c, true);
+	TAILQ_FOREACH(c, &a->stale_aliases, stale_entry)
+		n++;
+	return n;
+}
+
+static int
+own_alias_cmp(const void *x, const void *y)
+{
+	const struct own_alias	*a = x, *b = y;
+
+	return local_check_cmp(a->check, b->check);
+}
+
 /*
  * An alias may be of another, or of one that is of it.  So all begin as passing
  * and are looked at until none gets worse: two that show each other are no
  * worse than what else they see, and recover with it.
  */
-void
-agent_aliases(struct agent *a, uint64_t now)
+static void
+evaluate(struct agent *a, struct own_alias *all, size_t n, uint64_t now)
 {
-	struct own_alias	*all = NULL;
-	struct local_check	*c;
-	size_t			 i, n = 0;
-	bool			 worse;
+	size_t	i;
+	bool	worse;
 
-	RB_FOREACH(c, local_checks, &a->checks) {
-		if (c->deleted || c->kind != CHECK_ALIAS ||
-		    alias_is_remote(a, c))
-			continue;
-		/* One more than there are: the end. */
-		all = xreallocarray(all, n + 2, sizeof(*all));
-		if (own_alias_init(a, c, &all[n]))
-			n++;
-		memset(&all[n], 0, sizeof(*all));
-	}
+	qsort(all, n, sizeof(*all), own_alias_cmp);
+	for (i = 0; i < n; i++)
+		all[i].check->evaluation = &all[i];
 	do {
 		worse = false;
 		for (i = 0; i < n; i++)
-			worse |= own_alias_look(a, all, &all[i]);
+			worse |= own_alias_look(a, &all[i]);
 	} while (worse);
 	for (i = 0; i < n; i++) {
+		all[i].check->evaluation = NULL;
 		agent_set_state(a, all[i].check, all[i].status, all[i].text,
 		    now);
 		free(all[i].text);
 		acl_drop(all[i].acl);
 	}
-	free(all);
+}
+
+void
+alias_update_stale(struct agent *a, uint64_t now)
+{
+	struct own_alias	*all;
+	struct local_check	*c;
+	size_t			 n = 0, nstale = spread_stale(a);
+
+	if (nstale > 0) {
+		all = xcalloc(nstale, sizeof(*all));
+		TAILQ_FOREACH(c, &a->stale_aliases, stale_entry)
+			n += own_alias_init(a, c, &all[n]);
+		evaluate(a, all, n, now);
+		free(all);
+	}
+	/* The new states can only have marked aliases that were evaluated. */
+	while ((c = TAILQ_FIRST(&a->stale_aliases)) != NULL)
+		set_stale(a, c, false);
+	a->all_aliases_stale = false;
+}
+
+void
+agent_aliases(struct agent *a, uint64_t now)
+{
+	a->all_aliases_stale = true;
+	alias_update_stale(a, now);
 }
 
 /* ---- another node's ---- */
 
 struct alias {
-	TAILQ_ENTRY(alias)	 entry;
+	RB_ENTRY(alias)		 entry, by_time;
 	struct aliases		*as;
 	char			*check_id, *node, *service, *token;
 	void			*call;
 	uint64_t		 index, at;
 	unsigned		 failures;
-	bool			 seen;
+	bool			 idle;		/* it waits until `at` */
 	bool			 told;		/* its check has a verdict */
 	struct health_check_vec	 checks;	/* while services are asked */
 };
@@ -269,9 +407,44 @@ struct alias {
 struct aliases {
 	struct agent		*agent;
 	struct alias_ops	 ops;
-	uint64_t		 gen;		/* of the agent, when looked */
-	TAILQ_HEAD(, alias)	 all;
+	RB_HEAD(alias_ids, alias) all;
+	RB_HEAD(alias_times, alias) idle;
 };
+
+static int
+id_cmp(const struct alias *a, const struct alias *b)
+{
+	return strcmp(a->check_id, b->check_id);
+}
+RB_GENERATE_INTERNAL(alias_ids, alias, entry, id_cmp,
+    static __attribute__((unused)))
+
+static int
+time_cmp(const struct alias *a, const struct alias *b)
+{
+	if (a->at != b->at)
+		return a->at < b->at ? -1 : 1;
+	return id_cmp(a, b);
+}
+RB_GENERATE_INTERNAL(alias_times, alias, by_time, time_cmp,
+    static __attribute__((unused)))
+
+/* Schedules the next query of an alias that has no call open. */
+static void
+idle_until(struct alias *al, uint64_t at)
+{
+	al->at = at;
+	al->idle = true;
+	RB_INSERT(alias_times, &al->as->idle, al);
+}
+
+static void
+idle_end(struct alias *al)
+{
+	if (al->idle)
+		RB_REMOVE(alias_times, &al->as->idle, al);
+	al->idle = false;
+}
 
 struct aliases *
 aliases_new(struct agent *a, const struct alias_ops *ops)
@@ -280,7 +453,8 @@ aliases_new(struct agent *a, const struct alias_ops *ops)
 
 	as->agent = a;
 	as->ops = *ops;
-	TAILQ_INIT(&as->all);
+	RB_INIT(&as->all);
+	RB_INIT(&as->idle);
 	return as;
 }
 
@@ -298,7 +472,8 @@ checks_clear(struct health_check_vec *v)
 static void
 alias_free(struct alias *al)
 {
-	TAILQ_REMOVE(&al->as->all, al, entry);
+	RB_REMOVE(alias_ids, &al->as->all, al);
+	idle_end(al);
 	if (al->call != NULL)
 		al->as->ops.cancel(al->call, al->as->ops.route);
 	checks_clear(&al->checks);
@@ -316,7 +491,7 @@ aliases_free(struct aliases *as)
 
 	if (as == NULL)
 		return;
-	while ((al = TAILQ_FIRST(&as->all)) != NULL)
+	while ((al = RB_ROOT(&as->all)) != NULL)
 		alias_free(al);
 	free(as);
 }
@@ -339,7 +514,7 @@ alias_failed(struct alias *al, const char *error)
 	al->failures++;
 	al->index = 0;
 	checks_clear(&al->checks);
-	al->at = alias_now(al) + (ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS);
+	idle_until(al, alias_now(al) + (ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS));
 	al->as->ops.changed(al->as->ops.arg);
 	/* Once is a server, or a daemon of ours, that was started again. */
 	if (al->failures < 2)
@@ -366,7 +541,7 @@ alias_verdict(struct alias *al, bool exists)
 	free(s.text);
 	checks_clear(&al->checks);
 	al->failures = 0;
-	al->at = alias_now(al) + GAP_MS;
+	idle_until(al, alias_now(al) + GAP_MS);
 	al->as->ops.changed(al->as->ops.arg);
 }
 
@@ -457,72 +632,53 @@ ask(struct alias *al, const char *method, uint64_t index, call_fn *fn)
 
 /* ---- which there are ---- */
 
-static struct alias *
-alias_find(struct aliases *as, const struct local_check *c)
+static bool
+follows(const struct alias *al, const struct local_check *c)
 {
-	struct alias	*al;
-
-	TAILQ_FOREACH(al, &as->all, entry)
-		if (strcmp(al->check_id, c->chk.check_id) == 0 &&
-		    strcmp(al->node, c->def.alias_node) == 0 &&
-		    strcmp(al->token, str_or(c->token, "")) == 0 &&
-		    strcmp(al->service, str_or(c->def.alias_service,
-		    "")) == 0)
-			return al;
-	return NULL;
+	return strcmp(al->node, c->def.alias_node) == 0 &&
+	    strcmp(al->token, str_or(c->token, "")) == 0 &&
+	    strcmp(al->service, target_of(c)) == 0;
 }
 
+/* Starts, restarts or ends the query for the check with that ID. */
 static void
-refresh(struct aliases *as)
+refresh(struct aliases *as, char *id)
 {
-	struct local_check	*c;
-	struct alias		*al, *next;
+	struct local_check	*c = agent_check_find(as->agent, id);
+	struct alias		*al, key = { .check_id = id };
 
-	TAILQ_FOREACH(al, &as->all, entry)
-		al->seen = false;
-	RB_FOREACH(c, local_checks, &as->agent->checks) {
-		if (c->deleted || !alias_is_remote(as->agent, c))
-			continue;
-		al = alias_find(as, c);
-		/* It was gone: a blocking query would tell it late. */
-		if (al != NULL && al->told && !c->found) {
-			alias_free(al);
-			al = NULL;
-		}
-		if (al == NULL) {
-			al = xcalloc(1, sizeof(*al));
-			al->as = as;
-			al->check_id = xstrdup(c->chk.check_id);
-			al->node = xstrdup(c->def.alias_node);
-			al->token = xstrdup(str_or(c->token, ""));
-			al->service = xstrdup(str_or(c->def.alias_service,
-			    ""));
-			TAILQ_INSERT_TAIL(&as->all, al, entry);
-		}
-		al->seen = true;
+	if (c != NULL && !alias_is_remote(as->agent, c))
+		c = NULL;
+	if ((al = RB_FIND(alias_ids, &as->all, &key)) != NULL) {
+		/* A blocking query would be late for a check that is new. */
+		if (c != NULL && follows(al, c) && (!al->told || c->found))
+			return;
+		alias_free(al);
 	}
-	TAILQ_FOREACH_SAFE(al, &as->all, entry, next)
-		if (!al->seen)
-			alias_free(al);
+	if (c == NULL)
+		return;
+	al = xcalloc(1, sizeof(*al));
+	al->as = as;
+	al->check_id = xstrdup(id);
+	al->node = xstrdup(c->def.alias_node);
+	al->token = xstrdup(str_or(c->token, ""));
+	al->service = xstrdup(target_of(c));
+	RB_INSERT(alias_ids, &as->all, al);
+	idle_until(al, 0);
 }
 
 uint64_t
 aliases_run(struct aliases *as, uint64_t now)
 {
+	struct strs	*changes = &as->agent->remote_changes;
 	struct alias	*al;
-	uint64_t	 next = AGENT_NEVER;
 
-	if (as->gen != as->agent->gen) {
-		as->gen = as->agent->gen;
-		refresh(as);
+	for (size_t i = 0; i < changes->n; i++)
+		refresh(as, changes->item[i]);
+	strs_clear(changes);
+	while ((al = RB_MIN(alias_times, &as->idle)) != NULL && al->at <= now) {
+		idle_end(al);
+		ask(al, "Health.NodeChecks", al->index, on_checks);
 	}
-	TAILQ_FOREACH(al, &as->all, entry) {
-		if (al->call != NULL)
-			continue;
-		if (al->at <= now)
-			ask(al, "Health.NodeChecks", al->index, on_checks);
-		else if (al->at < next)
-			next = al->at;
-	}
-	return next;
+	return al == NULL ? AGENT_NEVER : al->at;
 }

@@ -341,6 +341,7 @@ registered(struct sync *s, bool refused)
 		if (!refused)
 			agent_untold_set(&c->untold, NULL, 0);
 		c->defer_at = AGENT_NEVER;
+		agent_check_schedule(a, c);
 	}
 }
 

@@ -33,6 +33,16 @@ SCHEMA_DECLARE(agent_services, AGENT_SERVICES)
 #define AGENT_CHECKS(F, T)						\
 	F(T, MAP, health_check, checks, "Checks", S_EMPTY, NULL)
 SCHEMA_DECLARE(agent_checks, AGENT_CHECKS)
+/* Agent.Health: the services with that name, or else the one with that ID. */
+#define AGENT_HEALTH_REQUEST(F, T)					\
+	F(T, STR, , name, "Name", 0, NULL)				\
+	F(T, STR, , id, "ID", 0, NULL)
+SCHEMA_DECLARE(agent_health_request, AGENT_HEALTH_REQUEST)
+/* The checks are those of these services and of the node. */
+#define AGENT_HEALTH(F, T)						\
+	AGENT_SERVICES(F, T)						\
+	AGENT_CHECKS(F, T)
+SCHEMA_DECLARE(agent_health, AGENT_HEALTH)
 #define AGENT_WAIT_NS	(300 * NS_PER_S)	/* unless it says how long */
 #define AGENT_ID(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\

@@ -266,7 +266,7 @@ SCHEMA_DECLARE(msg_check, MSG_CHECK)
 	F(T, DUR, , latency, "latency", 0, NULL)
 SCHEMA_DECLARE(msg_result, MSG_RESULT)
 
-/* CHECK_RUNS: where every check of checkd stands. */
+/* CHECK_RUNS: where the checks of checkd stand. */
 #define CHECK_RUN(F, T)							\
 	F(T, STR, , id, "id", 0, NULL)					\
 	F(T, BOOL, , running, "running", S_OPT, NULL)			\
@@ -280,6 +280,7 @@ SCHEMA_DECLARE(msg_result, MSG_RESULT)
 	F(T, DUR, , next, "next", S_OPT, NULL)	/* the next begins in */
 SCHEMA_DECLARE(check_run, CHECK_RUN)
 #define MSG_CHECK_RUNS(F, T)						\
+	F(T, STR, , only, "only", S_OPT, NULL) /* the ID in CHECKS_ASK */ \
 	F(T, LIST, check_run, runs, "runs", 0, NULL)
 SCHEMA_DECLARE(msg_check_runs, MSG_CHECK_RUNS)
 

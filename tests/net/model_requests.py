@@ -532,5 +532,5 @@ KINDS = {
            Agent.DeregisterService, Agent.RegisterCheck, Agent.DeregisterCheck, Agent.UpdateCheck,
            Agent.Maintenance, Agent.CheckRuns, Agent.Untold, Agent.Alone, Agent.Stats,
            Agent.EventFire, Agent.EventList, Agent.Authorize, Agent.Token, Agent.Leaf,
-           Agent.RaftRecover"""),
+           Agent.Health, Agent.RaftRecover"""),
 }

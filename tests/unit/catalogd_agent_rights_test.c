@@ -309,6 +309,19 @@ rows_are(const char *who, const char *method, const char *want)
 	ck_assert_msg(strcmp(ids, want) == 0, "%s: %s: %s", who, method, ids);
 }
 
+static void
+health_has(const char *who, const char *request, size_t services, size_t checks)
+{
+	struct agent_health	 h;
+
+	ask(who, "Agent.Health", request, 0);
+	ck_assert_int_eq(schema_decode_all(&agent_health_schema, got.body.p,
+	    got.body.len, &h, NULL), 0);
+	ck_assert_uint_eq(h.services.n, services);
+	ck_assert_uint_eq(h.checks.n, checks);
+	schema_clear(&agent_health_schema, &h);
+}
+
 START_TEST(rows_are_those_that_may_be_read)
 {
 	char	 err[256];
@@ -325,6 +338,10 @@ START_TEST(rows_are_those_that_may_be_read)
 	rows_are("nobody", "Agent.Checks", "");
 	rows_are("reader", "Agent.Checks", "c");
 	rows_are("node", "Agent.Checks", "n");
+	health_has("nobody", "{\"Name\":\"x\"}", 0, 0);
+	health_has("nobody", "{\"ID\":\"1\"}", 0, 0);
+	health_has("reader", "{\"Name\":\"x\"}", 1, 1);
+	health_has("node", "{\"ID\":\"1\"}", 0, 1);
 	ask("reader", "Agent.CheckRuns", "{\"ID\":\"c\"}", 0);
 	ck_assert_int_eq(got.status, CALL_OK);
 	ask("reader", "Agent.CheckRuns", "{\"ID\":\"n\"}", 0);

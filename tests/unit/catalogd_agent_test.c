@@ -618,7 +618,7 @@ START_TEST(file_wins_over_what_the_api_left)
 	svc.id = xstrdup("web");
 	svc.service = xstrdup("web");
 	svc.port = 2;
-	ck_assert_int_eq(agent_restore_service(a, &svc, NULL, 0, err,
+	ck_assert_int_eq(agent_restore_service(a, &svc, NULL, err,
 	    sizeof(err)), 0);
 	ck_assert_int_eq(agent_service_find(a, "web")->svc.port, 1);
 	expect(&e, "drop service web\n");

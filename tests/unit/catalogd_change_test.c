@@ -107,7 +107,7 @@ restart(struct effects *e, uint64_t now, int64_t wall_s)
 	a->tokens = tokens_new(dir);
 	(void)tokens_configure(a->tokens, &acl);
 	agent_files_states(files, a, wall_s);
-	agent_files_services(files, a, now);
+	agent_files_services(files, a);
 	agent_files_checks(files, a, now, wall_s);
 	return a;
 }

@@ -89,8 +89,9 @@ static bool	 checkd_there;
 static int	 nasked;
 
 static bool
-ask_runs(void *arg)
+ask_runs(const char *id, void *arg)
 {
+	(void)id;
 	(void)arg;
 	nasked++;
 	return checkd_there;
@@ -179,6 +180,9 @@ START_TEST(runs_are_checkds_and_changes_are_the_agents)
 
 	checkd_there = true;
 	ask(api, "h", 20 * SEC, &g);
+	/* The response to another caller's request does not count. */
+	agent_api_runs(api, &(struct msg_check_runs){ .only = xstrdup("t") });
+	agent_api_run(api, 20 * SEC);
 	ck_assert_int_eq(g.n, 1);
 	told(api);
 	agent_api_run(api, 20 * SEC);
