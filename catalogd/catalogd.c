@@ -25,11 +25,6 @@
 
 #define DEREGISTER_MS	3000	/* how long a leave waits to deregister */
 
-/* Names followed for dnsd.  On an agent each has a call open to rpcd, whose
- * window anti-entropy and apid need as well. */
-#define VIEWS_MAX	65536
-#define VIEWS_MAX_AGENT	(CALL_WINDOW / 4)
-
 /* ---- the loop ---- */
 
 static uint64_t
@@ -168,6 +163,12 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 	strmap_put(m, "consul.acl", c->conf.use_acl ? "enabled" : "disabled");
 	snprintf(n, sizeof(n), "%zu", views_stale(c->views));
 	strmap_put(&st->numbers, "dns.stale_views", n);
+	snprintf(n, sizeof(n), "%zu", views_count(c->views));
+	strmap_put(&st->numbers, "dns.views", n);
+	snprintf(n, sizeof(n), "%llu", (unsigned long long)c->cat.max_views);
+	strmap_put(&st->numbers, "dns.views_limit", n);
+	snprintf(n, sizeof(n), "%llu", (unsigned long long)c->evictions);
+	strmap_put(&st->numbers, "dns.view_evictions", n);
 	snprintf(n, sizeof(n), "%u", unanswered(c));
 	strmap_put(&st->numbers, "dns.unanswered", n);
 	leader_stats(c, m);
@@ -298,6 +299,7 @@ configure_snapshots(struct catalogd *c)
 static void
 configure_views(struct catalogd *c)
 {
+	views_limit(c->views, (size_t)c->cat.max_views);
 	views_correct(c->views, c->cat.serve_gossip);
 	if (c->conf.use_acl)
 		views_guard(c->views, true);
@@ -558,7 +560,7 @@ start_agent(struct catalogd *c)
 		.changed = view_changed, .arg = c, .node = c->conf.node_name,
 		.member = catalogd_member, .may = catalogd_may_alone,
 		.learn = catalogd_learn_rights, .token = catalogd_token_state,
-		.not_found = catalogd_token_not_found
+		.not_found = catalogd_token_not_found, .trim = catalogd_trim
 	};
 	struct alias_ops	 lops = {
 		.call = route_call, .cancel = route_cancel, .now = view_now,
@@ -583,7 +585,7 @@ start_agent(struct catalogd *c)
 	route_set_agent(c->route, c->api);
 	c->sync = sync_new(c->agent, &sops, seed());
 	c->views = views_new(&vops, c->conf.datacenter,
-	    c->server != NULL ? VIEWS_MAX : VIEWS_MAX_AGENT, seed());
+	    (size_t)c->cat.max_views, seed());
 	views_translate(c->views, c->conf.translate_wan);
 	configure_views(c);
 	c->aliases = aliases_new(c->agent, &lops);

@@ -49,6 +49,7 @@ struct catalogd {
 	struct child		*child;
 	struct ipc		*dns[DNS_WORKERS_MAX];	/* NULL: not there */
 	unsigned		 ndns;		/* beyond it none ever was */
+	uint64_t		 evictions;	/* of views, by all workers */
 	uint8_t			 unanswered[DNS_WORKERS_MAX]; /* what each says
 						   of the recursors */
 	struct ev		*ev;
@@ -125,6 +126,7 @@ void catalogd_open_log(void *);
 /* What this node did, for the history. */
 void catalogd_report(const struct history_report *, void *);
 void catalogd_name(enum view_kind, const char *, bool, void *);
+void catalogd_trim(unsigned worker, size_t n, void *);
 bool catalogd_ask_runs(const char *id, void *);
 bool catalogd_fire(const char *, const void *, size_t, void *);
 void catalogd_view(const struct msg_view *, uint64_t workers, void *);

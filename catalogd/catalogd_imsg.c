@@ -601,6 +601,27 @@ catalogd_view(const struct msg_view *v, uint64_t workers, void *arg)
 	wb_free(&w);
 }
 
+void
+catalogd_trim(unsigned worker, size_t n, void *arg)
+{
+	struct catalogd	*c = arg;
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	wb_u32(&w, (uint32_t)n);
+	ipc_send(c->dns[worker], IMSG_VIEWS_TRIM, 0, w.p, w.len, -1);
+	wb_free(&w);
+}
+
+static void
+on_evicted(struct catalogd *c, const struct imsg *im)
+{
+	struct rbuf	r;
+
+	rb_init(&r, im->body, im->len);
+	c->evictions += rb_u32(&r);
+}
+
 static void
 on_watch(struct catalogd *c, const struct imsg *im)
 {
@@ -777,6 +798,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 	case IMSG_WATCH:
 	case IMSG_UNWATCH:
 		on_watch(c, m);
+		break;
+	case IMSG_VIEWS_EVICTED:
+		on_evicted(c, m);
 		break;
 	case IMSG_LAST_VIEW:
 		on_last_view(c, m);

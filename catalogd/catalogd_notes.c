@@ -207,7 +207,7 @@ say_more(struct catalogd *c, bool all)
 
 /*
  * Announces the services that are out of sync themselves, or have such a check,
- * or all if the node has one.  SAID_MAX bounds the work, however many there are.
+ * or all if the node has one.  SAID_MAX bounds the work.
  */
 static void
 say_untold(struct catalogd *c, bool late)

@@ -161,6 +161,7 @@ on_tick(void *arg)
 	struct dnsd	*d = arg;
 
 	names_tick(serve_names(d->serve), ev_now(d->ev));
+	dnsd_evictions(d);
 	dnsd_arm(d);
 }
 
@@ -292,6 +293,8 @@ conf_keep(struct dnsd *d, bool first)
 	uint64_t	ms = (uint64_t)(d->dns.serve_stale / NS_PER_MS);
 
 	names_stale(serve_names(d->serve), ms);
+	names_limit(serve_names(d->serve), (size_t)d->dns.max_views,
+	    ev_now(d->ev));
 	if (first && child_dir(d->child) != NULL)
 		d->keep = keep_new(d->ev, child_writer(d->child),
 		    child_dir(d->child), serve_names(d->serve), d->worker == 0);

@@ -32,6 +32,8 @@ struct dnsd {
 	bool			 conf_changed;	/* since the last conf_done() */
 	bool			 catalog_gone;	/* logged already */
 	uint64_t		 tick_ms;	/* what the timer was set to */
+	uint64_t		 evictions;	/* reported to catalogd */
+	uint64_t		 full_warn_ms;	/* the next warning */
 	uint64_t		 generation[PROC_MAX];	/* of each link */
 	/* workers.c */
 	unsigned		 worker;	/* our number; 0: the first */
@@ -48,6 +50,8 @@ struct view *dnsd_view(const struct msg_view *, void *dnsd);
 void dnsd_watch(enum view_kind, const char *name, void *);
 void dnsd_unwatch(enum view_kind, const char *name, void *);
 void dnsd_unanswered(void *);
+/* Reports new evictions to catalogd, and now and then in the log. */
+void dnsd_evictions(struct dnsd *);
 /* workers.c; after d->tcp was made. */
 void dnsd_workers_init(struct dnsd *);
 /* Passes a query by UDP to the first worker, if it is for that one. */

@@ -3,6 +3,7 @@
  *
  *	catalogd	NAMES_BEGIN, NAME, NAMES_END: the list of names
  *			WATCH, UNWATCH, VIEW, LAST_VIEW: one name
+ *			VIEWS_TRIM, VIEWS_EVICTED: the table of views is full
  *			DNS_RULES: which views may stay in the cache
  *			SOURCE: whose word the answers are
  *			UNANSWERED: the recursors are silent
@@ -27,6 +28,8 @@
 #include "common/types/errors.h"
 #include "dnsd/dnsd.h"
 #include "dnsd/outside.h"
+
+#define FULL_WARN_MS	600000	/* between two warnings about evictions */
 
 /* ---- to the recursors ---- */
 
@@ -126,7 +129,37 @@ dnsd_unanswered(void *arg)
 	    -1);
 }
 
+void
+dnsd_evictions(struct dnsd *d)
+{
+	struct ipc		*l = child_link(d->child, PROC_CATALOGD);
+	struct names_stats	 st;
+	uint8_t			 body[4];
+
+	names_stats(serve_names(d->serve), &st);
+	if (st.evictions == d->evictions || l == NULL)
+		return;
+	dns_put32(body, (uint32_t)(st.evictions - d->evictions));
+	ipc_send(l, IMSG_VIEWS_EVICTED, 0, body, sizeof(body), -1);
+	d->evictions = st.evictions;
+	if (ev_now(d->ev) < d->full_warn_ms)
+		return;
+	d->full_warn_ms = ev_now(d->ev) + FULL_WARN_MS;
+	log_warnx("dns: more than %llu names are in use, so some queries wait "
+	    "for a server; if this lasts, raise dns_config.max_views",
+	    (unsigned long long)d->dns.max_views);
+}
+
 /* ---- from catalogd ---- */
+
+static void
+on_trim(struct dnsd *d, const struct imsg *m)
+{
+	struct rbuf	r;
+
+	rb_init(&r, m->body, m->len);
+	names_trim(serve_names(d->serve), rb_u32(&r), ev_now(d->ev));
+}
 
 static void
 on_names_begin(struct dnsd *d, const struct imsg *m)
@@ -342,6 +375,9 @@ catalogd_msg(struct dnsd *d, const struct imsg *m)
 		break;
 	case IMSG_VIEW:
 		on_view(d, m);
+		break;
+	case IMSG_VIEWS_TRIM:
+		on_trim(d, m);
 		break;
 	case IMSG_DNS_RULES:
 		on_rules(d, m);

@@ -133,7 +133,7 @@ name_set_view(struct names *ns, struct name *e, struct view *v)
 	e->old = false;
 	if (v == NULL || v->raw == NULL)
 		return;
-	if (v->raw_len > NAMES_KEPT_BYTES - ns->raw_bytes) {
+	if (!names_make_room(ns, v->raw_len)) {
 		free(v->raw);		/* too much to keep on disk */
 		v->raw = NULL;
 		return;
@@ -164,6 +164,8 @@ static void
 start_watch(struct names *ns, struct name *e, uint64_t now)
 {
 	e->used = e->asked = now;
+	e->reused = e->view != NULL;
+	ns->nwatched += e->kind != VIEW_OUTSIDE;
 	name_set_state(ns, e, NAME_WAITING);
 	ns->ops->watch(e->kind, spelled(e), ns->arg);
 }
@@ -173,6 +175,8 @@ void
 name_stop_watch(struct names *ns, struct name *e, enum name_state s)
 {
 	ns->ops->unwatch(e->kind, spelled(e), ns->arg);
+	ns->nwatched -= e->kind != VIEW_OUTSIDE;
+	name_dequeue(ns, e);
 	if (s != NAME_KEPT)
 		name_set_view(ns, e, NULL);
 	name_set_state(ns, e, s);
@@ -229,11 +233,11 @@ name_wake_all(struct names *ns, struct name *e, bool failed)
 
 /* ---- questions ---- */
 
+/* A flood of unknown names leaves room to refresh those that have a view. */
 static bool
-may_ask(const struct names *ns)
+may_ask(const struct names *ns, bool has_view)
 {
-	return ns->nwaiting < NAMES_UNKNOWN_MAX &&
-	    ns->nlive + ns->nwaiting < NAMES_WATCH_MAX;
+	return ns->nwaiting < (has_view ? 2 : 1) * NAMES_UNKNOWN_MAX;
 }
 
 static enum found
@@ -264,7 +268,7 @@ find_known(struct names *ns, struct name *e, uint64_t now,
 	}
 	if (e->view != NULL && name_too_old(ns, e, now))
 		name_set_view(ns, e, NULL);
-	if (may_ask(ns))
+	if (may_ask(ns, e->view != NULL))
 		start_watch(ns, e, now);
 	else if (e->view == NULL)
 		return FOUND_FAIL;
@@ -303,7 +307,7 @@ names_find(struct names *ns, enum view_kind kind, const char *name,
 	if (names_deny(ns, kind, e, name, len))
 		return not_found(ns, kind, name, len);
 	if (e == NULL) {
-		if (!may_ask(ns))
+		if (!may_ask(ns, false))
 			return FOUND_FAIL;
 		e = table_add(ns, kind, name, len, name);
 	}
@@ -393,7 +397,7 @@ names_view(struct names *ns, enum view_kind kind, const char *name,
 	}
 	if (v != NULL) {
 		name_set_view(ns, e, v);
-		name_set_state(ns, e, NAME_LIVE);
+		name_go_live(ns, e, now);
 		name_wake_all(ns, e, false);
 		return 0;
 	}
@@ -510,6 +514,7 @@ names_stats(const struct names *ns, struct names_stats *st)
 	st->views = ns->nlive;
 	st->waiting = ns->nwaiting;
 	st->parked = ns->nparked;
+	st->evictions = ns->evictions;
 }
 
 struct names *
@@ -524,6 +529,9 @@ names_new(const struct names_ops *ops, void *arg, uint64_t seed)
 	TAILQ_INIT(&ns->none);
 	TAILQ_INIT(&ns->waiting);
 	TAILQ_INIT(&ns->kept);
+	RB_INIT(&ns->once.tree);
+	RB_INIT(&ns->reused.tree);
+	ns->max = DNS_VIEWS_SERVER;
 	ns->linked = true;
 	ns->stale_ms = UINT64_MAX;
 	TAILQ_INIT(&ns->age);

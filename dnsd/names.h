@@ -7,7 +7,8 @@
  *	       ---> WATCH, park the query          FOUND_WAIT
  *	VIEW   ---> parked queries are tried again
  *	5 s    ---> parked queries are given up    (SERVFAIL)
- *	60 s without a question ---> UNWATCH, the view is dropped
+ *	60 s without a question ---> UNWATCH, the view is kept as an old one
+ *	VIEW with a full table  ---> the same for the least recently used view
  *
  * On a server catalogd sends the list of all names, and what is not in it does
  * not exist.  On a client catalogd is asked for every unknown name, a limited
@@ -26,17 +27,18 @@
 
 #include <bsd/sys/queue.h>
 
+#include "common/types/conf.h"
 #include "common/types/msg.h"
 #include "dnsd/answer.h"
 
 #define NAMES_WAIT_MS 5000	/* a query waits that long for its view */
 #define NAMES_IDLE_MS 60000	/* a view without questions is dropped */
 #define NAMES_NONE_MS 1000	/* how long "no such name" is remembered */
-#define NAMES_UNKNOWN_MAX 256	/* names asked for and not yet answered */
-#define NAMES_WATCH_MAX 65536	/* views followed at once */
+#define NAMES_UNKNOWN_MAX DNS_LOOKUPS_MAX /* asked for and not yet answered */
+#define NAMES_REUSE_MS 100	/* a query this much later is a second use */
 #define NAMES_NONE_MAX 4096	/* names remembered not to exist */
 #define NAMES_PARKED_MAX 4096	/* queries waiting at once */
-#define NAMES_KEPT_MAX 65536	/* old views that are not followed */
+#define NAMES_KEPT_MAX 65536	/* old views, unless names_limit() is more */
 #define NAMES_KEPT_BYTES (64u << 20) /* of their messages, for the disk */
 #define NAMES_STALE_MS 1500	/* without news for this, an old view serves */
 #define NAMES_TICK_MS 500	/* how late a waiting query may be told */
@@ -85,6 +87,18 @@ enum found names_find(struct names *, enum view_kind, const char *name,
 int names_park(struct names *, const struct origin *, const uint8_t *, size_t,
     uint64_t now, uint64_t deadline);
 
+/*
+ * As names_find(), but the view is not evicted while it is watched.  Returns
+ * FOUND_FAIL if the table is full of such views.
+ */
+enum found names_pin(struct names *, enum view_kind, const char *name,
+    size_t len, uint64_t now, const struct view **);
+void names_unpin_all(struct names *);
+/* Sets the number of views that are followed at once, and evicts the excess. */
+void names_limit(struct names *, size_t max, uint64_t now);
+/* Evicts views until at most n names of the catalog are watched, if it can. */
+void names_trim(struct names *, size_t n, uint64_t now);
+
 /* There is a node of that name: what is above it is not denied. */
 void names_node(struct names *, const char *name);
 
@@ -102,15 +116,18 @@ void names_unlinked(struct names *, uint64_t now);
 
 /* How long a view serves that is not confirmed.  At first: for ever. */
 void names_stale(struct names *, uint64_t ms);
-/* Adds a view that was confirmed age_ms ago.  Takes it. */
+/*
+ * Adds a view that was confirmed age_ms ago, and takes it.  The views that are
+ * added first are dropped last.
+ */
 void names_keep(struct names *, enum view_kind, const char *name,
     struct view *, uint64_t age_ms, uint64_t now);
 /* Has the next names_each_kept() tell all views, changed or not. */
 void names_changed(struct names *);
 /*
  * Calls the function for each view that may be kept, with its message and how
- * long it has not been confirmed.  False: nothing has changed since the last
- * time.
+ * long it has not been confirmed.  Those that would be dropped first come last.
+ * False: nothing has changed since the last time.
  */
 bool names_each_kept(struct names *, uint64_t now, void (*)(const uint8_t *raw,
     size_t len, uint64_t age_ms, void *arg), void *arg);
@@ -161,7 +178,8 @@ void names_listed(struct names *, void (*)(enum view_kind, const char *name,
     void *arg), void *arg);
 
 struct names_stats {
-	size_t	listed, views, waiting, parked;
+	size_t		listed, views, waiting, parked;
+	uint64_t	evictions;
 };
 void names_stats(const struct names *, struct names_stats *);
 

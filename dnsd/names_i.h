@@ -1,9 +1,11 @@
 /*
  * Inside of names: the entry and the table (names.c), the list of names
- * (names_list.c), time and views of before (names_time.c).
+ * (names_list.c), time, eviction and views of before (names_time.c).
  */
 #ifndef DNSD_NAMES_I_H
 #define DNSD_NAMES_I_H
+
+#include <bsd/sys/tree.h>
 
 #include "dnsd/above.h"
 #include "dnsd/names.h"
@@ -16,7 +18,19 @@ enum name_state {
 	NAME_NONE	/* known not to exist, for NAMES_NONE_MS */
 };
 
+/* Views in the order of their eviction. */
+struct name_queue {
+	RB_HEAD(name_tree, name) tree;
+	size_t			 n;
+};
+
+/* A query reads only the members from `next` on. */
 struct name {
+	RB_ENTRY(name)		 queue_entry;
+	struct name_queue	*queue;		/* NULL: it cannot be evicted */
+	uint64_t		 queued_ms, queued_seq;	/* its place there */
+	bool			 reused;	/* queried more than once */
+	bool			 pinned;	/* names_pin() */
 	struct name		*next;		/* in its bucket */
 	TAILQ_ENTRY(name)	 entry;		/* in the list of its state */
 	struct view		*view;		/* or NULL */
@@ -60,6 +74,10 @@ struct names {
 	struct above		  above;	/* nodes and prepared queries */
 	const struct names_ops	 *ops;
 	void			 *arg;
+	struct name_queue	  once, reused;	/* live and not pinned */
+	size_t			  max, npinned;
+	size_t			  nwatched;	/* at catalogd */
+	uint64_t		  seq, evictions;
 };
 
 /* names.c */
@@ -93,5 +111,11 @@ bool name_usable(const struct names *, const struct name *, uint64_t now);
 bool name_too_old(const struct names *, const struct name *, uint64_t now);
 /* From now on the view is not confirmed, and serves until it is too old. */
 void name_unsure(struct names *, struct name *, uint64_t now);
+/* Makes a watched name NAME_LIVE.  That can evict and free other entries. */
+void name_go_live(struct names *, struct name *, uint64_t now);
+/* Takes a name that is no longer watched out of the order of eviction. */
+void name_dequeue(struct names *, struct name *);
+/* Frees old views until a message of that size fits.  False: it does not. */
+bool names_make_room(struct names *, size_t bytes);
 
 #endif

@@ -1,6 +1,6 @@
 /*
  * What happens by time: queries that waited too long, views without questions,
- * old views.  See names.h.
+ * eviction, old views.  See names.h.
  *
  * A view that is not confirmed any more is unsure, and serves for as long as
  * the configuration says.  One that was not followed for a while is old: it
@@ -9,7 +9,69 @@
  */
 #include "dnsd/names_i.h"
 
+/* While views that were used once are this small a part, they are spared. */
+#define ONCE_PART	8
+
 /* ---- old views ---- */
+
+static size_t
+kept_max(const struct names *ns)
+{
+	return ns->max > NAMES_KEPT_MAX ? ns->max : NAMES_KEPT_MAX;
+}
+
+static void
+drop_kept(struct names *ns, struct name *e)
+{
+	name_set_view(ns, e, NULL);
+	name_set_state(ns, e, NAME_IDLE);
+	name_release(ns, e);
+}
+
+/* Old views are dropped from the head of their list. */
+static void
+drop_first(struct names *ns, struct name *e)
+{
+	TAILQ_REMOVE(&ns->kept, e, entry);
+	TAILQ_INSERT_HEAD(&ns->kept, e, entry);
+}
+
+bool
+names_make_room(struct names *ns, size_t bytes)
+{
+	if (bytes > NAMES_KEPT_BYTES)
+		return false;
+	while (bytes > NAMES_KEPT_BYTES - ns->raw_bytes && ns->nkept > 0)
+		drop_kept(ns, TAILQ_FIRST(&ns->kept));
+	return bytes <= NAMES_KEPT_BYTES - ns->raw_bytes;
+}
+
+/*
+ * Stops to watch a name, and keeps its view if that may serve in an outage.  An
+ * expendable view never displaces another.  Can free the entry.
+ */
+static void
+retire(struct names *ns, struct name *e, bool expendable, uint64_t now)
+{
+	if (e->view == NULL || e->view->raw == NULL || ns->stale_ms == 0) {
+		name_stop_watch(ns, e, NAME_IDLE);
+		name_release(ns, e);
+		return;
+	}
+	e->old = true;
+	if (e->unsure == 0)
+		e->unsure = now;
+	name_stop_watch(ns, e, NAME_KEPT);
+	if (expendable)
+		drop_first(ns, e);
+}
+
+static void
+limit_kept(struct names *ns)
+{
+	while (ns->nkept > kept_max(ns))
+		drop_kept(ns, TAILQ_FIRST(&ns->kept));
+}
 
 /* Milliseconds since the view was last confirmed. */
 static uint64_t
@@ -41,7 +103,7 @@ name_unsure(struct names *ns, struct name *e, uint64_t now)
 	if (e->unsure == 0)
 		e->unsure = now;
 	if (e->state == NAME_WAITING)
-		name_set_state(ns, e, NAME_LIVE);
+		name_go_live(ns, e, now);
 	name_wake_all(ns, e, false);
 }
 
@@ -109,7 +171,8 @@ names_keep(struct names *ns, enum view_kind kind, const char *name,
 	struct name	*e;
 	size_t		 n = name_fold(name, folded);
 
-	if (n == 0 || age_ms > ns->stale_ms || ns->nkept >= NAMES_KEPT_MAX ||
+	if (n == 0 || age_ms > ns->stale_ms || ns->nkept >= kept_max(ns) ||
+	    (v->raw != NULL && v->raw_len > NAMES_KEPT_BYTES - ns->raw_bytes) ||
 	    table_get(ns, kind, folded, n) != NULL) {
 		view_free(v);
 		return;
@@ -120,6 +183,7 @@ names_keep(struct names *ns, enum view_kind kind, const char *name,
 	e->aged = age_ms;
 	e->unsure = now;
 	name_set_state(ns, e, NAME_KEPT);
+	drop_first(ns, e);
 }
 
 void
@@ -141,11 +205,145 @@ names_each_kept(struct names *ns, uint64_t now, void (*fn)(const uint8_t *raw,
 	if (!changed)
 		return false;
 	for (i = 0; i < sizeof(all) / sizeof(all[0]); i++)
-		TAILQ_FOREACH(e, all[i], entry)
+		TAILQ_FOREACH_REVERSE(e, all[i], name_list, entry)
 			if (e->view != NULL && e->view->raw != NULL)
 				fn(e->view->raw, e->view->raw_len,
 				    age(e, now), arg);
 	return true;
+}
+
+/* ---- eviction ---- */
+
+/*
+ * This is a segmented LRU.  A new view waits in the queue `once`, and moves to
+ * `reused` if it is queried again, so a scan of many names evicts only its own
+ * views.  A query merely sets `used`.  A view is put in its right place when it
+ * reaches the head of its queue.
+ */
+
+static int
+queue_cmp(const struct name *a, const struct name *b)
+{
+	if (a->queued_ms != b->queued_ms)
+		return a->queued_ms < b->queued_ms ? -1 : 1;
+	return a->queued_seq < b->queued_seq ? -1 :
+	    a->queued_seq > b->queued_seq;
+}
+RB_GENERATE_INTERNAL(name_tree, name, queue_entry, queue_cmp,
+    static __attribute__((unused)))
+
+void
+name_dequeue(struct names *ns, struct name *e)
+{
+	ns->npinned -= e->pinned;
+	e->pinned = false;
+	if (e->queue == NULL)
+		return;
+	RB_REMOVE(name_tree, &e->queue->tree, e);
+	e->queue->n--;
+	e->queue = NULL;
+}
+
+static void
+enqueue(struct names *ns, struct name *e, uint64_t at_ms)
+{
+	name_dequeue(ns, e);
+	e->queued_ms = at_ms;
+	e->queued_seq = ++ns->seq;
+	e->queue = e->reused ? &ns->reused : &ns->once;
+	RB_INSERT(name_tree, &e->queue->tree, e);
+	e->queue->n++;
+}
+
+static size_t
+evictable(const struct names *ns)
+{
+	return ns->once.n + ns->reused.n;
+}
+
+/* There must be an evictable view. */
+static void
+evict(struct names *ns, uint64_t now)
+{
+	struct name	*e;
+
+	for (;;) {
+		e = RB_MIN(name_tree, ns->once.n > evictable(ns) / ONCE_PART ?
+		    &ns->once.tree : &ns->reused.tree);
+		if (e->used < e->queued_ms + (e->reused ? 1 : NAMES_REUSE_MS))
+			break;
+		e->reused = true;
+		enqueue(ns, e, e->used);
+	}
+	ns->evictions++;
+	retire(ns, e, !e->reused, now);
+	limit_kept(ns);
+}
+
+/* A zone that fills the table still leaves some room for other names. */
+static size_t
+evictable_max(const struct names *ns)
+{
+	return ns->max > ns->npinned + DNS_VIEWS_MIN ? ns->max - ns->npinned :
+	    DNS_VIEWS_MIN;
+}
+
+void
+name_go_live(struct names *ns, struct name *e, uint64_t now)
+{
+	if (e->state == NAME_LIVE)
+		return;
+	while (evictable(ns) + !e->pinned > evictable_max(ns))
+		evict(ns, now);
+	name_set_state(ns, e, NAME_LIVE);
+	if (!e->pinned)
+		enqueue(ns, e, now);
+}
+
+void
+names_limit(struct names *ns, size_t max, uint64_t now)
+{
+	ns->max = max;
+	while (evictable(ns) > evictable_max(ns))
+		evict(ns, now);
+}
+
+void
+names_trim(struct names *ns, size_t n, uint64_t now)
+{
+	while (ns->nwatched > n && evictable(ns) > DNS_VIEWS_MIN)
+		evict(ns, now);
+}
+
+enum found
+names_pin(struct names *ns, enum view_kind kind, const char *name, size_t len,
+    uint64_t now, const struct view **v)
+{
+	struct name	*e = table_get(ns, kind, name, len);
+	enum found	 found;
+
+	if ((e == NULL || !e->pinned) && ns->npinned >= ns->max)
+		return FOUND_FAIL;
+	found = names_find(ns, kind, name, len, now, v);
+	e = table_get(ns, kind, name, len);
+	if (e != NULL && (e->state == NAME_LIVE || e->state == NAME_WAITING)) {
+		name_dequeue(ns, e);
+		e->pinned = true;
+		ns->npinned++;
+	}
+	return found;
+}
+
+void
+names_unpin_all(struct names *ns)
+{
+	struct name	*e;
+
+	TAILQ_FOREACH(e, &ns->waiting, entry)
+		name_dequeue(ns, e);
+	TAILQ_FOREACH(e, &ns->live, entry)
+		if (e->pinned)
+			enqueue(ns, e, e->used);
 }
 
 /* ---- time ---- */
@@ -172,18 +370,8 @@ sweep_watched(struct names *ns, struct name_list *l, uint64_t idle,
 
 	for (e = TAILQ_FIRST(l); e != NULL; e = next) {
 		next = TAILQ_NEXT(e, entry);
-		if (!TAILQ_EMPTY(&e->parked) || now - e->used < idle)
-			continue;
-		if (e->view != NULL && e->view->raw != NULL &&
-		    ns->stale_ms > 0) {
-			e->old = true;
-			if (e->unsure == 0)
-				e->unsure = now;
-			name_stop_watch(ns, e, NAME_KEPT);
-			continue;
-		}
-		name_stop_watch(ns, e, NAME_IDLE);
-		name_release(ns, e);
+		if (TAILQ_EMPTY(&e->parked) && now - e->used >= idle)
+			retire(ns, e, false, now);
 	}
 }
 
@@ -205,20 +393,11 @@ sweep_waiting(struct names *ns, uint64_t now)
 }
 
 static void
-drop_kept(struct names *ns, struct name *e)
-{
-	name_set_view(ns, e, NULL);
-	name_set_state(ns, e, NAME_IDLE);
-	name_release(ns, e);
-}
-
-static void
 sweep_kept(struct names *ns, uint64_t now)
 {
 	struct name	*e, *next;
 
-	while (ns->nkept > NAMES_KEPT_MAX)
-		drop_kept(ns, TAILQ_FIRST(&ns->kept));
+	limit_kept(ns);
 	for (e = TAILQ_FIRST(&ns->kept); e != NULL; e = next) {
 		next = TAILQ_NEXT(e, entry);
 		if (name_too_old(ns, e, now))

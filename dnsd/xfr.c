@@ -196,7 +196,7 @@ changed(struct xfr *x)
 
 /* ---- views ---- */
 
-/* Looks each name up, so that its view comes, and is not dropped as idle. */
+/* Looks each name up, so that its view comes and then stays. */
 static void
 on_pump(void *arg)
 {
@@ -211,7 +211,7 @@ on_pump(void *arg)
 			if (e->known && x->nunknown > 0)
 				continue;
 			v = NULL;
-			switch (names_find(x->names, e->kind, e->text, e->len,
+			switch (names_pin(x->names, e->kind, e->text, e->len,
 			    ev_now(x->ev), &v)) {
 			case FOUND_VIEW:
 				if (!e->known)
@@ -385,6 +385,7 @@ xfr_conf(struct xfr *x, const struct answer_conf *c,
 	uint64_t	serial = x->zone == NULL ? 0 : zone_serial(x->zone);
 
 	zone_close(x);
+	names_unpin_all(names);
 	x->conf = c;
 	x->names = names;
 	strs_clear(&x->configured);

@@ -134,6 +134,17 @@ groups:
             The cluster has a leader, but this agent cannot reach it or the
             other servers. Check its connection to port 8300.
 
+      # A single scan of many names does not fire this.
+      - alert: DiscoDNSViewsFull
+        expr: increase(consul_dns_view_evictions[5m]) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: more DNS names are in use than the agent follows"
+          description: >-
+            Queries for evicted names wait for a server and add to its load.
+            Raise dns_config.max_views on that node and run "discoctl reload".
+
       # Any answer resets the count, so one failing name does not fire this.
       - alert: DiscoRecursorsSilent
         expr: consul_dns_unanswered >= 10

@@ -115,6 +115,7 @@ gauge_counts(const struct gauge *g)
 {
 	static const char *const	names[] = {
 		"daemon.log_dropped", "daemon.watchdog_restarts",
+		"dns.view_evictions",
 		"daemon.restarts", "serf_lan.coordinate_resets",
 		"serf_lan.dropped_members", "serf_lan.dropped_packets",
 		"serf_lan.dropped_streams", "serf_lan.undecrypted"

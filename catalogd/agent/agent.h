@@ -61,7 +61,7 @@ struct local_service {
 	bool			 in_sync, deleted;
 	bool			 seen;		/* during a reload */
 	uint64_t		 gen;
-	uint64_t		 version;	/* also counts overridden tags */
+	uint64_t		 version;	/* gen, and overridden tags */
 	unsigned		 failures;	/* to tell the servers of it as
 						   it is */
 	uint64_t		 refused;	/* as was said (refusal.h); 0 */

@@ -282,7 +282,8 @@ own_alias_add(struct agent *a, const struct own_alias *al, struct alias_sum *s,
 static bool
 own_alias_look(struct agent *a, struct own_alias *al)
 {
-	struct local_check	*node = agent_check_of(a, "", NULL), *svc = NULL;
+	struct local_check	*node = agent_check_of(a, "", NULL);
+	struct local_check	*svc = NULL;
 	struct alias_sum	 s;
 
 	alias_begin(&s, target_of(al->check));

@@ -31,7 +31,7 @@ views_new(const struct views_ops *ops, const char *dc, size_t max,
 
 	vs->ops = *ops;
 	vs->dc = xstrdup(dc);
-	vs->max = max;
+	views_limit(vs, max);
 	rng_seed(&vs->rng, seed);
 	RB_INIT(&vs->tree);
 	TAILQ_INIT(&vs->waiting);
@@ -39,6 +39,15 @@ views_new(const struct views_ops *ops, const char *dc, size_t max,
 	vs->said = said_new();
 	vs->health = health_new(dc);
 	return vs;
+}
+
+void
+views_limit(struct views *vs, size_t max)
+{
+	vs->max = max;
+	if (max > vs->highest_max)
+		vs->highest_max = max;
+	vs->resized = true;
 }
 
 void
@@ -84,8 +93,14 @@ view_free(struct views *vs, struct view *v)
 }
 
 static void
-view_unwatch(struct views *vs, struct view *v, uint64_t who)
+view_unwatch(struct views *vs, struct view *v, unsigned worker)
 {
+	uint64_t	who = UINT64_C(1) << worker;
+
+	if ((v->watchers & who) == 0)
+		return;
+	vs->watched[worker]--;
+	vs->resized = true;
 	v->watchers &= ~who;
 	v->sent &= ~who;
 	v->failed &= ~who;
@@ -93,19 +108,13 @@ view_unwatch(struct views *vs, struct view *v, uint64_t who)
 		view_free(vs, v);
 }
 
-static void
-unwatch_all(struct views *vs, uint64_t who)
+void
+views_forget(struct views *vs, unsigned worker)
 {
 	struct view	*v, *next;
 
 	RB_FOREACH_SAFE(v, view_tree, &vs->tree, next)
-		view_unwatch(vs, v, who);
-}
-
-void
-views_forget(struct views *vs, unsigned worker)
-{
-	unwatch_all(vs, UINT64_C(1) << worker);
+		view_unwatch(vs, v, worker);
 }
 
 void
@@ -113,7 +122,8 @@ views_free(struct views *vs)
 {
 	if (vs == NULL)
 		return;
-	unwatch_all(vs, UINT64_MAX);
+	while (!RB_EMPTY(&vs->tree))
+		view_free(vs, RB_ROOT(&vs->tree));
 	said_free(vs->said);
 	health_free(vs->health);
 	free(vs->dc);
@@ -145,24 +155,37 @@ view_again(struct views *vs, struct view *v, uint64_t who)
 		follow_again(v->follow);
 }
 
+/*
+ * Only a faulty worker gets this far.  The margin covers a zone, the lookups in
+ * progress, and a reload that reaches dnsd and catalogd at different times.
+ */
+static bool
+watches_too_many(const struct views *vs, unsigned worker)
+{
+	return vs->watched[worker] >= 2 * (vs->highest_max + DNS_LOOKUPS_MAX);
+}
+
 void
 views_watch(struct views *vs, unsigned worker, enum view_kind kind,
     const char *name, const char *dc)
 {
 	struct view	*v = xcalloc(1, sizeof(*v)), *old;
+	bool		 full = watches_too_many(vs, worker);
 
 	v->watchers = UINT64_C(1) << worker;
 	v->kind = kind;
 	v->name = xstrdup(name);
 	if (!str_empty(dc))
 		v->dc = xstrdup(dc);
+	vs->resized = true;
 	if ((old = RB_FIND(view_tree, &vs->tree, v)) != NULL) {
+		vs->watched[worker] += (old->watchers & v->watchers) == 0;
 		view_again(vs, old, v->watchers);
 		view_drop(v);
 		return;
 	}
-	if (vs->n >= vs->max || (kind == VIEW_REVERSE && v->dc != NULL)) {
-		view_error(vs, v, vs->n >= vs->max ? "too many views" :
+	if (full || (kind == VIEW_REVERSE && v->dc != NULL)) {
+		view_error(vs, v, full ? "too many views" :
 		    "reverse lookups are limited to the local datacenter",
 		    false);
 		view_drop(v);
@@ -170,6 +193,7 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 	}
 	RB_INSERT(view_tree, &vs->tree, v);
 	vs->n++;
+	vs->watched[worker]++;
 	switch (kind) {
 	case VIEW_SERVICE:
 		v->follow = follow_new(vs, FOLLOW_SERVICE, v);
@@ -199,7 +223,7 @@ views_unwatch(struct views *vs, unsigned worker, enum view_kind kind,
 	key.name = (char *)(uintptr_t)name;
 	key.dc = (char *)(uintptr_t)dc;
 	if ((v = RB_FIND(view_tree, &vs->tree, &key)) != NULL)
-		view_unwatch(vs, v, UINT64_C(1) << worker);
+		view_unwatch(vs, v, worker);
 }
 
 void
@@ -248,12 +272,39 @@ views_frozen(struct views *vs, bool frozen)
 	views_lost(vs);
 }
 
+/*
+ * If the table is too large, asks the workers that have more than their share
+ * to evict the excess.  A view is freed only when its last worker evicts it, so
+ * this can take several rounds.  Repeating a request does no harm.
+ */
+static void
+trim(struct views *vs)
+{
+	size_t		limit, excess, share, n, nworkers = 0;
+	unsigned	i;
+
+	for (i = 0; i < DNS_WORKERS_MAX; i++)
+		nworkers += vs->watched[i] > 0;
+	limit = vs->max + (nworkers + 1) * DNS_LOOKUPS_MAX;
+	if (nworkers < 2 || vs->n <= limit)
+		return;
+	excess = vs->n - limit;
+	share = limit / nworkers;
+	for (i = 0; i < DNS_WORKERS_MAX; i++)
+		if ((n = vs->watched[i]) > share)
+			vs->ops.trim(i, n - share > excess ? n - excess : share,
+			    vs->ops.arg);
+}
+
 uint64_t
 views_run(struct views *vs, uint64_t now)
 {
 	struct follow	*f, *next;
 	uint64_t	 at = alone_run(vs, now);
 
+	if (vs->resized && vs->n > vs->max)
+		trim(vs);
+	vs->resized = false;
 	TAILQ_FOREACH_SAFE(f, &vs->waiting, entry, next) {
 		if (f->at <= now)
 			follow_start(f, now);

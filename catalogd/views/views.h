@@ -48,12 +48,21 @@ struct views_ops {
 	views_token_fn *token;
 	/* A server of this datacenter does not know the token. */
 	void	(*not_found)(const char *token, void *arg);
+	/* Asks a worker to evict views until it watches at most n names. */
+	void	(*trim)(unsigned worker, size_t n, void *arg);
 };
 
-/* max: names followed at once; each is an open call for most of its time. */
+/* max is as for views_limit(). */
 struct views *views_new(const struct views_ops *, const char *datacenter,
     size_t max, uint64_t seed);
 void views_free(struct views *);
+/*
+ * Sets the number of names that are followed at once, apart from lookups in
+ * progress.  Each is an open call for most of its time.  Only dnsd knows which
+ * views are in use, so each worker evicts its own.  If several workers exceed
+ * the limit together, views_run() asks them to evict more.
+ */
+void views_limit(struct views *, size_t max);
 /* Whether names of other datacenters get WAN addresses. */
 void views_translate(struct views *, bool);
 /*

@@ -12,6 +12,8 @@
 #include "catalogd/views/said.h"
 #include "catalogd/views/views.h"
 #include "common/base/rng.h"
+#include "common/privsep/proc.h"
+#include "common/types/conf.h"
 
 enum follow_kind {
 	FOLLOW_SERVICE, FOLLOW_NODE, FOLLOW_NODES, FOLLOW_ADDR,
@@ -62,6 +64,9 @@ struct views {
 	char			*dc;
 	struct view_tree	 tree;
 	size_t			 n, nreverse, max;
+	size_t			 highest_max;	/* since the start */
+	size_t			 watched[DNS_WORKERS_MAX];	/* by each */
+	bool			 resized;	/* since the last trim */
 	struct follows		 waiting;
 	struct follow		*nodes_follow;
 	struct indexed_nodes	 nodes;

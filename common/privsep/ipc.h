@@ -28,7 +28,7 @@ enum imsg_type {
 #define IMSG(name, value, ...) IMSG_##name = value,
 #include "common/privsep/imsg.def"
 #undef IMSG
-	IMSG_MAX_ = 72
+	IMSG_MAX_ = 74
 };
 
 struct ipc;

@@ -175,6 +175,7 @@ SCHEMA_DECLARE(conf_ca, CONF_CA)
 	F(T, DUR, , rpc_hold_timeout, "rpc_hold_timeout", 0, NULL)	\
 	F(T, BOOL, , serve_gossip, "serve_gossip", 0, NULL)		\
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
+	F(T, UINT, , max_views, "max_views", 0, NULL)			\
 	F(T, UINT, , raft_multiplier, "raft_multiplier", 0, NULL)	\
 	F(T, DUR, , session_ttl_min, "session_ttl_min", 0, NULL) /* 0: 10 s */ \
 	F(T, DUR, , default_query_time, "default_query_time", 0, NULL)	\
@@ -229,9 +230,20 @@ SCHEMA_DECLARE(dns_ttl, DUR_PAIR_)
 					root's */			\
 	F(T, STRS, , secondaries, "secondaries", 0, NULL)		\
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL) /* 0: never */	\
+	F(T, UINT, , max_views, "max_views", 0, NULL)			\
 	F(T, UINT, , responses_per_second, "responses_per_second", 0,	\
 	    NULL)	/* to one network, of one kind; 0: no limit */
 SCHEMA_DECLARE(conf_dns, CONF_DNS_)
+
+/* The smallest value of max_views, and its defaults. */
+#define DNS_VIEWS_MIN		64
+#define DNS_VIEWS_CLIENT	4096	/* each is a call to a server */
+#define DNS_VIEWS_SERVER	65536
+/*
+ * New names that one worker looks up at once.  It looks up as many again that
+ * have a saved view.  None of these count towards max_views.
+ */
+#define DNS_LOOKUPS_MAX		256
 
 /* The numbers that apid sends by UDP to the programs that gather them. */
 #define CONF_METRICS(F, T)						\

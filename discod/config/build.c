@@ -336,6 +336,14 @@ limit(const struct values *v, enum key key)
 	return v_num(v, key) > 0 ? (uint64_t)v_num(v, key) : 0;
 }
 
+static uint64_t
+max_views(const struct values *v)
+{
+	if (v_set(v, KEY_DNS_MAX_VIEWS))
+		return limit(v, KEY_DNS_MAX_VIEWS);
+	return v_bool(v, KEY_SERVER) ? DNS_VIEWS_SERVER : DNS_VIEWS_CLIENT;
+}
+
 static void
 build_dns(const struct build *b)
 {
@@ -365,6 +373,7 @@ build_dns(const struct build *b)
 	strs_copy(&d->trust_anchors, &v->v[KEY_DNS_ANCHORS].list);
 	strs_copy(&d->secondaries, &v->v[KEY_DNS_SECONDARIES].list);
 	d->serve_stale = v_num(v, KEY_DNS_SERVE_STALE);
+	d->max_views = max_views(v);
 	d->responses_per_second = limit(v, KEY_DNS_RATE);
 	d->soa_refresh = limit(v, KEY_SOA_REFRESH);
 	d->soa_retry = limit(v, KEY_SOA_RETRY);
@@ -575,6 +584,7 @@ build_calls(const struct build *b)
 	c->catalog.rpc_hold_timeout = v_num(v, KEY_RPC_HOLD);
 	c->catalog.serve_gossip = v_bool(v, KEY_SERVE_GOSSIP);
 	c->catalog.serve_stale = v_num(v, KEY_DNS_SERVE_STALE);
+	c->catalog.max_views = max_views(v);
 	c->catalog.raft_multiplier = limit(v, KEY_RAFT_MULT);
 	c->catalog.session_ttl_min = v_num(v, KEY_SESSION_TTL_MIN);
 	c->catalog.default_query_time = v_num(v, KEY_DEF_QUERY_TIME);

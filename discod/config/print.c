@@ -372,6 +372,8 @@ show_value(struct jw *jw, enum key key, const struct values *vs,
 		jw_bool(jw, c->leave_on_terminate);
 	else if (key == KEY_SKIP_LEAVE_INT)
 		jw_bool(jw, c->skip_leave_on_interrupt);
+	else if (key == KEY_DNS_MAX_VIEWS)
+		jw_int(jw, (int64_t)c->dns.max_views);
 	else if (key == KEY_FOREGROUND)
 		jw_bool(jw, c->foreground);
 	else

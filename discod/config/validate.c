@@ -49,6 +49,7 @@ static const struct { enum key key; int64_t min, max; } bounds[] = {
 	{ KEY_RETRY_INTERVAL, NS_PER_MS, INT64_MAX },
 	{ KEY_SNAP_INTERVAL, 0, INT64_MAX },
 	{ KEY_DNS_WORKERS, 1, DNS_WORKERS_MAX },
+	{ KEY_DNS_MAX_VIEWS, DNS_VIEWS_MIN, UINT32_MAX },
 	{ KEY_SNAP_RETAIN, 1, INT64_MAX },
 	{ KEY_HISTORY_RETAIN, 0, INT64_MAX },
 	{ KEY_RETRY_INTERVAL_WAN, NS_PER_MS, INT64_MAX },
@@ -86,7 +87,8 @@ check_bounds(const struct build *b)
 	for (i = 0; i < NELEM(bounds); i++) {
 		k = &config_keys[bounds[i].key];
 		n = v_num(b->v, bounds[i].key);
-		if (n >= bounds[i].min && n <= bounds[i].max)
+		if ((n >= bounds[i].min && n <= bounds[i].max) ||
+		    (k->def == NULL && !v_set(b->v, bounds[i].key)))
 			continue;
 		bound_text(k, n, is, sizeof(is));
 		bound_text(k, bounds[i].min, min, sizeof(min));

@@ -108,13 +108,22 @@ on_token(const char *token, const struct acl **acl, void *arg)
 	return TOKEN_VALID;
 }
 
+static void
+on_trim(unsigned worker, size_t n, void *arg)
+{
+	struct bench	*b = arg;
+
+	ck_assert_uint_lt(worker, NELEM(b->trim));
+	b->trim[worker] = n;
+}
+
 void
 bench_setup(struct bench *b)
 {
 	struct views_ops	 ops = { on_call, on_cancel, b, on_send,
 				    on_now, on_changed, b, "here",
 				    bench_member, on_may, on_learn, on_token,
-				    on_learn };
+				    on_learn, on_trim };
 
 	memset(b, 0, sizeof(*b));
 	b->now = 1000;

@@ -14,12 +14,13 @@ struct call { char *method; struct wbuf body; call_fn *fn; void *arg; };
 
 struct bench {
 	struct views	*vs;
-	struct call	*open[16];	/* calls under way, oldest first */
+	struct call	*open[2048];	/* calls under way, oldest first */
 	size_t		 nopen;
 	struct msg_view	 last;
 	int		 sent;
 	uint64_t	 to;		/* whom, the last time */
 	int		 cancelled;
+	size_t		 trim[2];	/* the last request to each worker */
 	uint64_t	 now;
 	enum member_status n1;		/* what gossip says of that node */
 };

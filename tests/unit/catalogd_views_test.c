@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/types/conf.h"
 #include "tests/unit/catalogd_views_bench.h"
 
 START_TEST(health_is_the_worst_and_weight_by_it)
@@ -424,22 +425,68 @@ START_TEST(prepared_query_is_explained_once_and_carried_out_each_second)
 }
 END_TEST
 
+/* Watches or unwatches the names from `from` to below `to`. */
+static void
+watch_range(struct bench *b, unsigned worker, size_t from, size_t to, bool on)
+{
+	char	name[24];
+
+	for (; from < to; from++) {
+		(void)snprintf(name, sizeof(name), "s%zu", from);
+		if (on)
+			views_watch(b->vs, worker, VIEW_SERVICE, name, NULL);
+		else
+			views_unwatch(b->vs, worker, VIEW_SERVICE, name, NULL);
+	}
+}
+
 START_TEST(views_are_bounded)
 {
+	const size_t	 most = 2 * (VIEWS + DNS_LOOKUPS_MAX);
 	struct bench	 b;
-	char		 name[] = "a";
 
 	bench_setup(&b);
-	for (; name[0] < 'a' + VIEWS; name[0]++)
-		views_watch(b.vs, 0, VIEW_SERVICE, name, NULL);
+	watch_range(&b, 0, 0, most, true);
 	ck_assert_int_eq(b.sent, 0);
 	views_watch(b.vs, 0, VIEW_SERVICE, "z", NULL);
 	ck_assert_int_eq(b.sent, 1);
 	ck_assert_str_eq(b.last.error, "too many views");
-	ck_assert_uint_eq(views_count(b.vs), VIEWS);
-	views_unwatch(b.vs, 0, VIEW_SERVICE, "a", NULL);
+	ck_assert_uint_eq(views_count(b.vs), most);
+	views_unwatch(b.vs, 0, VIEW_SERVICE, "s0", NULL);
 	views_watch(b.vs, 0, VIEW_SERVICE, "z", NULL);
 	ck_assert_int_eq(b.sent, 1);
+	views_limit(b.vs, VIEWS + 1);
+	views_watch(b.vs, 0, VIEW_SERVICE, "y", NULL);
+	ck_assert_int_eq(b.sent, 1);
+	bench_teardown(&b);
+}
+END_TEST
+
+START_TEST(workers_that_exceed_the_limit_together_evict)
+{
+	const size_t	 max = 1000, limit = max + 3 * DNS_LOOKUPS_MAX;
+	size_t		 from[2] = { 0, 900 }, to[2] = { 1000, 1900 };
+	struct bench	 b;
+
+	bench_setup(&b);
+	views_limit(b.vs, max);
+	watch_range(&b, 0, from[0], to[0], true);
+	watch_range(&b, 1, from[1], limit, true);
+	bench_run(&b);
+	ck_assert(b.trim[0] == 0 && b.trim[1] == 0);
+	watch_range(&b, 1, limit, to[1], true);
+	bench_run(&b);
+	/* Each evicts its oldest, some of which the other one watches too. */
+	for (unsigned i = 0; i < 2; i++) {
+		ck_assert_uint_eq(b.trim[i], limit / 2);
+		watch_range(&b, i, from[i], to[i] - b.trim[i], false);
+		b.trim[i] = 0;
+	}
+	bench_run(&b);
+	ck_assert(b.trim[0] == 0 && b.trim[1] == 0);
+	ck_assert_uint_eq(views_count(b.vs), limit);
+	ck_assert_uint_eq(b.nopen, limit);
+	ck_assert_int_eq(b.sent, 0);
 	bench_teardown(&b);
 }
 END_TEST
@@ -595,6 +642,7 @@ UNIT_MAIN("catalogd_views",
     name_of_another_datacenter_is_a_view_of_its_own,
     prepared_query_is_explained_once_and_carried_out_each_second,
     views_are_bounded,
+    workers_that_exceed_the_limit_together_evict,
     busy_view_is_asked_for_at_intervals,
     workers_share_a_query_and_each_is_told_once,
     reverse_name_finds_an_address_however_it_is_written,
