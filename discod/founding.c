@@ -41,7 +41,7 @@ founding_configure(struct parent *p)
 {
 	struct conf_agent	*a = &p->cfg.agent;
 
-	if (!a->server || a->dev || standby_has_log(p))
+	if (!a->server || a->read_replica || a->dev || standby_has_log(p))
 		return;
 	if (p->cfg.restore != NULL) {
 		/* With these values, catalogd asks the other servers first. */

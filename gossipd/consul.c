@@ -10,6 +10,7 @@
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "common/model/node_identity.h"
+#include "common/types/names.h"
 #include "gossipd/consul.h"
 #include "gossipd/swim/tags.h"
 
@@ -53,6 +54,10 @@ make_tags(const struct conf_agent *a, bool wan, struct strmap *tags)
 			strmap_put(tags, "bootstrap", "1");
 		else if (a->bootstrap_expect > 1)
 			tags_put_number(tags, "expect", a->bootstrap_expect);
+		if (a->read_replica) {
+			strmap_put(tags, TAG_NONVOTER, "1");
+			strmap_put(tags, TAG_READ_REPLICA, "1");
+		}
 		if (a->use_tls)
 			strmap_put(tags, "use_tls", "1");
 	}

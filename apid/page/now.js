@@ -205,7 +205,8 @@ function servers(v, at, tell) {
 		const all = await get(path("agent", "members")).catch(() => []);
 		if (latest !== leader)
 			return;
-		const away = all.filter(m => m.Tags.role === "consul" && m.Status === FAILED).map(m => m.Name);
+		const away = all.filter(m => m.Tags.role === "consul" && !m.Tags.nonvoter && m.Status === FAILED)
+			.map(m => m.Name);
 
 		put(at, el("p", { class: "error" }, state("critical", "This data may be out of date."),
 			" The catalog cannot be updated without a leader. ",

@@ -328,7 +328,7 @@ function members(v) {
 		{ name: "Member", cell: m => el("a", { href: hash("nodes", m.Name) }, m.Name) },
 		{ name: "Status", cell: m => state(MEMBER[m.Status] || "none") },
 		{ name: "Address", cell: m => el("span", { class: "mono" }, m.Addr + ":" + m.Port) },
-		{ name: "Type", cell: m => m.Tags.role === "consul" ? "server" : "client" },
+		{ name: "Type", cell: m => m.Tags.role !== "consul" ? "client" : m.Tags.nonvoter ? "read replica" : "server" },
 		{ name: "Build", cell: m => (m.Tags.build || "").replace(/:$/, "") },
 		{ name: "Datacenter", cell: m => m.Tags.dc || "" },
 	], { key: m => m.Name, matches: m => [m.Name, m.Addr, MEMBER[m.Status], m.Tags.role].join(" ") });

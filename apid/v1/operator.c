@@ -306,14 +306,15 @@ ep_operator_health(struct request *r)
 
 static void
 put_ids(struct jw *jw, const char *key, const struct server_health *h,
-    bool voters)
+    bool replicas)
 {
 	size_t	i;
 
 	jw_key(jw, key);
 	jw_arr(jw);
 	for (i = 0; i < h->servers.n; i++)
-		if (h->servers.item[i].voter == voters)
+		if (replicas ? h->servers.item[i].read_replica :
+		    h->servers.item[i].voter)
 			jw_str(jw, str_or(h->servers.item[i].id, ""));
 	jw_end_arr(jw);
 }
@@ -326,7 +327,9 @@ put_state(struct jw *jw, const struct healthy_server *s)
 	put_server(jw, s, "NodeStatus");
 	put_text(jw, "Status", s->leader ? "leader" :
 	    s->voter ? "voter" : "non-voter");
-	put_text(jw, "NodeType", "voter");
+	put_text(jw, "NodeType", s->read_replica ? "read-replica" : "voter");
+	jw_key(jw, "ReadReplica");
+	jw_bool(jw, s->read_replica);
 	jw_key(jw, "Meta");
 	jw_obj(jw);
 	jw_end_obj(jw);
@@ -360,8 +363,8 @@ state_shown(struct request *r, const uint8_t *body, size_t len)
 	}
 	jw_end_obj(jw);
 	put_text(jw, "Leader", leader);
-	put_ids(jw, "Voters", &h, true);
-	put_ids(jw, "ReadReplicas", &h, false);
+	put_ids(jw, "Voters", &h, false);
+	put_ids(jw, "ReadReplicas", &h, true);
 	jw_end_obj(jw);
 	schema_clear(&server_health_schema, &h);
 	reply_json(r, jw);

@@ -289,7 +289,10 @@ server_start(struct server *srv, char *err, size_t errlen)
 		return -1;
 	srv->started = true;
 	replica_stats(srv->replica, &st);
-	if (st.servers == 0 && srv->agent.bootstrap_expect > 1)
+	if (st.servers == 0 && srv->agent.read_replica)
+		log_info("raft: no log yet; this server is a read replica, and "
+		    "waits for the voters' leader to add it");
+	else if (st.servers == 0 && srv->agent.bootstrap_expect > 1)
 		log_info("raft: no log yet; waiting for %llu servers before "
 		    "bootstrapping",
 		    (unsigned long long)srv->agent.bootstrap_expect);
@@ -408,6 +411,18 @@ bool
 server_is_leader(const struct server *srv)
 {
 	return server_established(srv);
+}
+
+bool
+server_is_only_voter(const struct server *srv)
+{
+	struct replica_server s[REPLICA_SERVERS_MAX];
+	size_t i, n = replica_servers(srv->replica, s, NELEM(s));
+
+	for (i = 0; i < n; i++)
+		if (s[i].voter && !s[i].self)
+			return false;
+	return n > 0;
 }
 
 const char *
@@ -529,6 +544,8 @@ server_stats(const struct server *srv, struct strmap *m)
 	strmap_put(m, "consul.server", "true");
 	strmap_put(m, "consul.bootstrap", srv->agent.bootstrap ||
 	    srv->agent.bootstrap_expect == 1 ? "true" : "false");
+	if (srv->agent.read_replica)
+		strmap_put(m, "consul.read_replica", "true");
 	strmap_put(m, "consul.known_datacenters", "1");
 	strmap_put(m, "consul.leader", server_established(srv) ? "true" :
 	    "false");

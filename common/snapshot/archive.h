@@ -22,7 +22,7 @@
  */
 #define ARCHIVE_STATE_MAX (1u << 30)
 
-struct archive_server { char *id, *address; };
+struct archive_server { char *id, *address; bool nonvoter; };
 struct archive_server_vec { struct archive_server *item; size_t n; bool set; };
 
 struct archive_meta {

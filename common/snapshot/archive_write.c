@@ -131,7 +131,7 @@ put_meta(struct wbuf *w, const struct archive_meta *m)
 	for (i = 0; i < m->servers.n; i++) {
 		jw_obj(jw);
 		jw_key(jw, "Suffrage");
-		jw_int(jw, 0);
+		jw_int(jw, m->servers.item[i].nonvoter ? 1 : 0);
 		jw_key(jw, "ID");
 		jw_str(jw, m->servers.item[i].id);
 		jw_key(jw, "Address");

@@ -42,6 +42,7 @@ enum conf_kind {
 	F(T, BOOL, , server, "ServerMode", 0, NULL)			\
 	F(T, BOOL, , standby, "Standby", 0, NULL) /* a client that becomes a \
 				server once it can join one's log */	\
+	F(T, BOOL, , read_replica, "ReadReplica", 0, NULL)		\
 	F(T, BOOL, , dev, "DevMode", 0, NULL)				\
 	F(T, BOOL, , bootstrap, "Bootstrap", 0, NULL)			\
 	F(T, UINT, , bootstrap_expect, "BootstrapExpect", 0, NULL) /* 1: bootstrap

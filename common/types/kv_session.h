@@ -278,6 +278,7 @@ SCHEMA_DECLARE(query_explain_response, QUERY_EXPLAIN_RESPONSE)
 	F(T, UINT, , last_index, "LastIndex", 0, NULL)			\
 	F(T, BOOL, , healthy, "Healthy", 0, NULL)			\
 	F(T, BOOL, , voter, "Voter", 0, NULL)				\
+	F(T, BOOL, , read_replica, "ReadReplica", S_OPT, NULL)		\
 	F(T, TIME, , stable_since, "StableSince", 0, NULL)
 SCHEMA_DECLARE(healthy_server, HEALTHY_SERVER)
 #define SERVER_HEALTH(F, T)						\

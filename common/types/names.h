@@ -1,5 +1,5 @@
 /*
- * Check IDs and check states that Consul's protocol fixes.
+ * Check IDs, check states and gossip tags that Consul's protocol fixes.
  */
 #ifndef COMMON_TYPES_NAMES_H
 #define COMMON_TYPES_NAMES_H
@@ -13,5 +13,12 @@
 #define HEALTH_PASSING		"passing"
 #define HEALTH_WARNING		"warning"
 #define HEALTH_CRITICAL		"critical"
+
+/*
+ * A read replica has both tags.  Every version of Consul and disco knows the
+ * first, so that one decides.
+ */
+#define TAG_NONVOTER		"nonvoter"
+#define TAG_READ_REPLICA	"read_replica"
 
 #endif

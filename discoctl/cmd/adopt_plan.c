@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/types/names.h"
 #include "discoctl/cmd/adopt_plan.h"
 #include "discoctl/lib/ctl.h"
 
@@ -70,6 +71,7 @@ adopt_view_init(struct adopt_view *v, const struct json *members,
 		h->id = xstrdup(text_of(tags, "id"));
 		h->alive = number_of(m, "Status") == ALIVE;
 		h->server = strcmp(text_of(tags, "role"), "consul") == 0;
+		h->read_replica = *text_of(tags, TAG_NONVOTER) != '\0';
 		h->disco = strstr(h->build, ":disco") != NULL;
 		xasprintf(&raft, strchr(h->address, ':') != NULL ? "[%s]:%s" :
 		    "%s:%s", h->address, text_of(tags, "port"));
@@ -159,6 +161,13 @@ adopt_obstacle(const struct adopt_view *v, bool back, char *buf, size_t len)
 			(void)snprintf(buf, len, "server %s has failed; "
 			    "restart it, or remove it with \"discoctl "
 			    "force-leave\"", h->name);
+			return buf;
+		}
+		/* It could be chosen to begin the new log. */
+		if (h->read_replica && h->disco == back) {
+			(void)snprintf(buf, len, "server %s is a read replica; "
+			    "restart it as a voter or as a client until the "
+			    "migration is complete", h->name);
 			return buf;
 		}
 		if (h->disco == back)

@@ -22,7 +22,7 @@ const char *adopt_step_name(enum adopt_step);
 
 struct adopt_host {
 	char	*name, *address, *build, *id;
-	bool	 alive, server, disco, leads;
+	bool	 alive, server, disco, leads, read_replica;
 	bool	 retired;	/* was a server, and will be one of Consul's */
 };
 

@@ -203,8 +203,9 @@ member_rows(struct table *tab, const struct json *list, bool alive,
 		tags = json_get(m, "Tags");
 		table_row(tab, "%s\t%s:%s\t%s\t%s", text_of(m, "Name"),
 		    text_of(m, "Addr"), text_of(m, "Port"), state,
-		    strcmp(text_of(tags, "role"), "consul") == 0 ? "server" :
-		    "client");
+		    strcmp(text_of(tags, "role"), "consul") != 0 ? "client" :
+		    *text_of(tags, TAG_NONVOTER) != '\0' ? "read replica" :
+		    "server");
 	}
 }
 

@@ -319,7 +319,7 @@ judge_servers(const struct why_facts *f, struct why *w)
 	const struct json	*m;
 	struct wbuf		 b;
 	size_t			 n = 0, away = 0;
-	bool			 leaderless, tls;
+	bool			 leaderless, tls, replicas = false;
 
 	leaderless = strstr(f->main.text, "leader") != NULL;
 	tls = strstr(f->main.text, "TLS: ") != NULL;
@@ -333,6 +333,12 @@ judge_servers(const struct why_facts *f, struct why *w)
 		if (strcmp(text_of(json_get(m, "Tags"), "role"), "consul") != 0 ||
 		    number_of(m, "Status") == MEMBER_LEFT)
 			continue;
+		/* A read replica is no part of a quorum. */
+		if (leaderless &&
+		    json_get(json_get(m, "Tags"), TAG_NONVOTER) != NULL) {
+			replicas = true;
+			continue;
+		}
 		n++;
 		if (number_of(m, "Status") == MEMBER_ALIVE)
 			continue;
@@ -350,6 +356,8 @@ judge_servers(const struct why_facts *f, struct why *w)
 	else
 		hint(w, "%s", f->main.text);
 	wb_free(&b);
+	if (replicas)
+		hint(w, "Read replicas do not count toward the quorum.");
 	if (!leaderless && !tls)
 		hint(w,
 		    "Check that %s can connect to port 8300 on the servers.",

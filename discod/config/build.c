@@ -131,9 +131,11 @@ build_agent(const struct build *b)
 	a->server = v_bool(v, KEY_SERVER);
 	a->standby = a->server && v_bool(v, KEY_STANDBY) && !a->dev &&
 	    v_str(v, KEY_RESTORE) == NULL;
+	a->read_replica = a->server && v_bool(v, KEY_NON_VOTING);
 	a->translate_wan = v_bool(v, KEY_TRANSLATE_WAN);
-	a->bootstrap_expect = v_num(v, KEY_BOOTSTRAP_EXPECT) > 0 ?
-	    (uint64_t)v_num(v, KEY_BOOTSTRAP_EXPECT) : 0;
+	/* A replica may share the voters' file, but only they bootstrap. */
+	if (!a->read_replica && v_num(v, KEY_BOOTSTRAP_EXPECT) > 0)
+		a->bootstrap_expect = (uint64_t)v_num(v, KEY_BOOTSTRAP_EXPECT);
 	a->bootstrap = v_bool(v, KEY_BOOTSTRAP) || a->bootstrap_expect == 1 ||
 	    (a->dev && a->server && a->bootstrap_expect == 0);
 	a->port_rpc = port_or_off(v, KEY_PORT_SERVER);

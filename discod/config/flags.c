@@ -83,7 +83,7 @@
 	F("node-meta", " key:value", NODE_META,				\
 	    "add a metadata entry to this node (repeatable)")		\
 	F("non-voting-server", "", NON_VOTING,				\
-	    "accepted for compatibility; has no effect")		\
+	    "the older name of -read-replica")				\
 	F("pid-file", " file", PID_FILE, "write the process ID to this file") \
 	F("primary-gateway", " address", PRIMARY_GATEWAYS,		\
 	    "accepted for compatibility; has no effect")		\
@@ -92,7 +92,7 @@
 	F("raft-protocol", " n", RAFT_PROTOCOL,				\
 	    "accepted for compatibility; has no effect")		\
 	F("read-replica", "", NON_VOTING,				\
-	    "accepted for compatibility; has no effect")		\
+	    "make this server a read replica, which does not vote")	\
 	F("recursor", " address", RECURSORS,				\
 	    "forward queries for other domains to this DNS server "	\
 	    "(repeatable)")						\

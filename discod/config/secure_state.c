@@ -360,6 +360,10 @@ secure_check(const struct values *v, const char *ticket, bool dev,
 		    "[-server] -node=NAME\" on one of its servers and start "
 		    "this host with -ticket; only the first server of a new "
 		    "cluster starts with -server and -bootstrap-expect");
+	else if (ticket == NULL && v_bool(v, KEY_NON_VOTING))
+		problem(p, v_where(v, KEY_SECURE), "a read replica cannot "
+		    "create a secure cluster; start it with -ticket (see "
+		    "\"discoctl ticket -server\")");
 	else if (ticket == NULL && expect > 1 && !v_set(v, KEY_RESTORE) &&
 	    !v_set(v, KEY_RETRY_JOIN) && !v_set(v, KEY_START_JOIN))
 		problem(p, v_where(v, KEY_SECURE), "to create a secure cluster "

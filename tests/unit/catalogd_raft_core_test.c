@@ -591,6 +591,61 @@ START_TEST(membership_waits_for_an_entry_of_the_term)
 }
 END_TEST
 
+START_TEST(non_voters_neither_delay_nor_make_a_commit)
+{
+	struct log_entry e = command(2);
+	struct world w;
+
+	setup(&w, 1, 5, 2);
+	elect(&w);
+	rcore_persisted(w.c, ++w.now, 2);
+	for (uint64_t id = 3; id <= 5; id++)
+		appended(&w, id, 2);
+	ck_assert_uint_lt(w.applied, 2);
+	appended(&w, 2, 2);
+	ck_assert_uint_eq(w.applied, 2);
+	/* Three of the five servers are silent. */
+	ck_assert_int_eq(rcore_propose(w.c, e.p, e.len, &w), 0);
+	rcore_flush(w.c, ++w.now);
+	rcore_persisted(w.c, w.now, 3);
+	appended(&w, 2, 3);
+	ck_assert_uint_eq(w.applied, 3);
+	rcore_free(w.c);
+}
+END_TEST
+
+START_TEST(non_voter_starts_no_election)
+{
+	struct peer_msg m = { .type = PEER_TIMEOUT_NOW, .term = 1, .index = 1,
+	    .index_term = 1 };
+	struct world w;
+
+	setup(&w, 3, 3, 2);
+	append(&w, 1, 1, 1, 1, 1, NULL, 0);
+	rcore_receive(w.c, ++w.now, 1, &m);
+	ck_assert(rcore_state(w.c) == RCORE_FOLLOWER);
+	for (int i = 0; i < 5; i++) {
+		rcore_tick(w.c, w.now += 10000);
+		ck_assert(rcore_state(w.c) == RCORE_FOLLOWER);
+	}
+	ck_assert_uint_eq(rcore_term(w.c), 1);
+	rcore_free(w.c);
+}
+END_TEST
+
+START_TEST(leadership_is_not_transferred_to_a_non_voter)
+{
+	struct world w;
+
+	setup(&w, 1, 2, 1);
+	ck_assert(rcore_state(w.c) == RCORE_LEADER);
+	appended(&w, 2, 1);
+	ck_assert_int_eq(rcore_transfer(w.c, ++w.now, 0), -1);
+	ck_assert_int_eq(rcore_transfer(w.c, ++w.now, 2), -1);
+	rcore_free(w.c);
+}
+END_TEST
+
 START_TEST(leadership_is_confirmed_by_a_majority_asked_after)
 {
 	struct peer_msg m;
@@ -898,6 +953,9 @@ UNIT_MAIN("catalogd_raft_core",
     only_voter_leads_in_a_term_of_its_own,
     entries_of_older_terms_are_not_committed_by_counting,
     membership_waits_for_an_entry_of_the_term,
+    non_voters_neither_delay_nor_make_a_commit,
+    non_voter_starts_no_election,
+    leadership_is_not_transferred_to_a_non_voter,
     leadership_is_confirmed_by_a_majority_asked_after,
     followers_are_told_at_once_what_is_committed,
     who_takes_no_entries_is_sent_one_at_a_time,

@@ -11,7 +11,8 @@
 #include "tests/unit/common_unit.h"
 
 /* Members by a letter each, node1 and so on: C, D a server of Consul, of disco;
- * c, d a client; x a server of Consul's that failed, l one that left. */
+ * c, d a client; x a server of Consul's that failed, l one that left, r one
+ * that is a read replica. */
 static void
 view_of(struct adopt_view *v, const char *kinds, const char *leader)
 {
@@ -24,10 +25,12 @@ view_of(struct adopt_view *v, const char *kinds, const char *leader)
 	for (i = 0; kinds[i] != '\0'; i++)
 		wb_printf(&b, "%c{\"Name\":\"node%d\",\"Addr\":\"10.0.0.%d\","
 		    "\"Status\":%d,\"Tags\":{\"role\":\"%s\",\"port\":\"8300\","
-		    "\"build\":\"1.8.7:%s\"}}", i == 0 ? '[' : ',', i + 1, i + 2,
+		    "\"build\":\"1.8.7:%s\"%s}}", i == 0 ? '[' : ',',
+		    i + 1, i + 2,
 		    kinds[i] == 'x' ? 4 : kinds[i] == 'l' ? 3 : 1,
 		    strchr("cd", kinds[i]) != NULL ? "node" : "consul",
-		    strchr("dD", kinds[i]) != NULL ? "disco0.1.0" : "12b16df3");
+		    strchr("dD", kinds[i]) != NULL ? "disco0.1.0" : "12b16df3",
+		    kinds[i] == 'r' ? ",\"nonvoter\":\"1\"" : "");
 	wb_str(&b, "]");
 	text = wb_detach_str(&b);
 	j = json_parse(text, strlen(text), err, sizeof(err));
@@ -114,6 +117,7 @@ START_TEST(nothing_is_done_to_servers_that_are_not_well)
 {
 	obstacle_is("CCCc", "10.0.0.2:8300", NULL);
 	obstacle_is("CCxc", "10.0.0.2:8300", "node3 has failed");
+	obstacle_is("CCrc", "10.0.0.2:8300", "node3 is a read replica");
 	obstacle_is("CCC", "", "no leader");
 	obstacle_is("Cdd", "", NULL);
 	obstacle_is("CDd", "10.0.0.2:8300", "both Consul servers and disco");

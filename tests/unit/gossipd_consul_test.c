@@ -354,6 +354,14 @@ START_TEST(our_own_tags_are_those_of_a_consul_agent)
 	consul_tags(&a, &t);
 	ck_assert_str_eq(strmap_get(&t, "bootstrap"), "1");
 	ck_assert_ptr_null(strmap_get(&t, "expect"));
+	ck_assert_ptr_null(strmap_get(&t, "nonvoter"));
+	strmap_clear(&t);
+
+	a.bootstrap_expect = 0;
+	a.read_replica = true;
+	consul_tags(&a, &t);
+	ck_assert_str_eq(strmap_get(&t, "nonvoter"), "1");
+	ck_assert_str_eq(strmap_get(&t, "read_replica"), "1");
 	strmap_clear(&t);
 }
 END_TEST

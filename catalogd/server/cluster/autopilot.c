@@ -4,7 +4,8 @@
  *	no log yet: bootstrap.c
  *	leader: adds a server that joined, without a vote until it has been
  *		healthy for a while; removes one that left, and one that is
- *		dead by the autopilot's rule (rpc.md 8.5)
+ *		dead by the autopilot's rule (rpc.md 8.5); keeps a read replica
+ *		without a vote (suffrage.c)
  *
  * Servers ask each other who they are by Status.DiscoServer: the id of their
  * log, of which cluster it is, and with which servers they would begin one.
@@ -24,6 +25,7 @@
 
 #include "catalogd/server/cluster/autopilot.h"
 #include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/cluster/suffrage.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
@@ -42,6 +44,7 @@
 #define ASK_AGAIN_MS 2000
 #define ASK_MEMBER_MS 10000	/* a member that does not answer */
 #define WARN_MS 60000
+#define TRANSFER_AGAIN_MS 10000	/* writes wait during each attempt */
 #define IDENT_KEEP_MS 60000	/* after the last call to a non-peer */
 #define UNVERSIONED_MINOR 4	/* the last 0.x that reports no version */
 
@@ -294,6 +297,7 @@ status_disco_server_read(struct server *srv, const void *req,
 	a.address = addr;
 	a.version = version;
 	a.leaving = srv->leaving;
+	a.read_replica = srv->agent.read_replica;
 	if (srv->leaving && has_other_leader(srv))
 		srv->membership->leave_confirmed = true;
 	reply_schema(r, &disco_server_schema, &a);
@@ -371,7 +375,8 @@ add(struct server *srv, struct replica_server *s, size_t n,
 	s[n].id = id->is.raft_id;
 	(void)strlcpy(s[n].node_id, membership_tag(m, "id"), sizeof(s[n].node_id));
 	membership_rpc(m, s[n].address, sizeof(s[n].address));
-	change(srv, s, n + 1, &s[n], "added as a non-voter");
+	change(srv, s, n + 1, &s[n], member_is_read_replica(m) ?
+	    "added as a read replica" : "added as a non-voter");
 }
 
 /*
@@ -522,43 +527,120 @@ membership_healthy(const struct server *srv, const struct replica_server *s,
 	return h->healthy;
 }
 
-/*
- * Gives a vote to a server that has been healthy for long enough, or removes
- * one that has been dead for so long.
- */
+/* With ACLs, a role counts only if the server itself reports it too. */
+static enum suffrage_role
+role_of(const struct server *srv, const struct replica_server *s)
+{
+	const struct member *m = membership_find_member(srv, s);
+	const struct ident *id = ident_find(srv, s->node_id);
+	bool tagged = m != NULL && member_is_read_replica(m);
+
+	if (s->self)
+		return srv->agent.read_replica ? ROLE_REPLICA : ROLE_VOTER;
+	if (srv->conf.acl.enabled &&
+	    tagged != (id != NULL && id->is.read_replica))
+		return ROLE_UNCONFIRMED;
+	return tagged ? ROLE_REPLICA : ROLE_VOTER;
+}
+
+bool
+membership_is_read_replica(const struct server *srv,
+    const struct replica_server *s)
+{
+	const struct member *m = membership_find_member(srv, s);
+
+	if (s->self)
+		return srv->agent.read_replica;
+	return m != NULL && member_is_read_replica(m) &&
+	    (!s->voter || role_of(srv, s) == ROLE_REPLICA);
+}
+
+static struct suffrage_peer
+describe_peer(const struct server *srv, const struct replica_server *s)
+{
+	const struct autopilot_config *a = membership_autopilot(srv);
+	const struct health *h = health_of(srv, s->id);
+	uint64_t since = h->dead_ms != 0 ? h->dead_ms : h->since_ms;
+
+	return (struct suffrage_peer){
+		.role = role_of(srv, s), .voter = s->voter, .leader = s->self,
+		.healthy = h->healthy, .dead = h->dead_ms != 0,
+		.settled = ev_now(srv->ev) - since >=
+		    (uint64_t)(a->server_stabilization_time / NS_PER_MS),
+		.match = s->match
+	};
+}
+
+static void
+hand_over(struct server *srv, const struct replica_server *to)
+{
+	struct membership *r = srv->membership;
+	uint64_t now = ev_now(srv->ev);
+
+	if (r->transfer_ms != 0 && now - r->transfer_ms < TRANSFER_AGAIN_MS)
+		return;
+	if (replica_transfer(srv->replica, to->id) == -1)
+		return;
+	r->transfer_ms = now;
+	log_info("raft: transferring leadership to %s because this server is "
+	    "a read replica", to->address);
+}
+
+static void
+log_kept_vote(struct server *srv, const struct replica_server *s,
+    const char *why)
+{
+	struct membership *r = srv->membership;
+
+	if (why == r->vote_reason &&
+	    ev_now(srv->ev) - r->vote_reason_ms < WARN_MS)
+		return;
+	r->vote_reason = why;
+	r->vote_reason_ms = ev_now(srv->ev);
+	log_warnx("raft: server %s at %s is configured as a read replica, but "
+	    "keeps its vote because %s", s->node_id, s->address, why);
+}
+
+/* Updates the peers' health, and makes the change that suffrage.c chooses. */
 static void
 autopilot(struct server *srv, struct replica_server *s, size_t n)
 {
 	const struct autopilot_config *a = membership_autopilot(srv);
-	uint64_t now = ev_now(srv->ev);
-	uint64_t stable = (uint64_t)(a->server_stabilization_time / NS_PER_MS);
+	struct suffrage_policy policy = { a->cleanup_dead_servers,
+	    a->min_quorum };
+	struct suffrage_peer peers[REPLICA_SERVERS_MAX];
+	struct suffrage_step next;
+	struct replica_server *who;
 	const struct member *m;
-	size_t i, voters = 0, dead = 0;
-	struct health *h;
 
-	for (i = 0; i < n; i++) {
+	for (size_t i = 0; i < n; i++) {
 		judge(srv, &s[i]);
-		voters += s[i].voter;
-		dead += s[i].voter && health_of(srv, s[i].id)->dead_ms != 0;
+		peers[i] = describe_peer(srv, &s[i]);
 	}
-	for (i = 0; i < n; i++) {
-		h = health_of(srv, s[i].id);
-		m = membership_find_member(srv, &s[i]);
-		if (!s[i].voter && h->healthy && now - h->since_ms >= stable &&
-		    (m == NULL || strmap_get(&m->tags, "nonvoter") == NULL)) {
-			s[i].voter = true;
-			change(srv, s, n, &s[i], "promoted to voter");
-			return;
-		}
-		if (a->cleanup_dead_servers && h->dead_ms != 0 &&
-		    now - h->dead_ms >= stable && voters > 0 &&
-		    dead <= (voters - 1) / 2 &&
-		    voters - dead >= a->min_quorum) {
-			if (m != NULL)
-				srv->env.force_leave(m->name, srv->env.arg);
-			drop(srv, s, n, i, "removed because it failed");
-			return;
-		}
+	next = suffrage_next(peers, n, &policy);
+	who = &s[next.peer];
+	switch (next.action) {
+	case SUFFRAGE_NONE:
+		break;
+	case SUFFRAGE_PROMOTE:
+		who->voter = true;
+		change(srv, s, n, who, "promoted to voter");
+		break;
+	case SUFFRAGE_REMOVE:
+		if ((m = membership_find_member(srv, who)) != NULL)
+			srv->env.force_leave(m->name, srv->env.arg);
+		drop(srv, s, n, next.peer, "removed because it failed");
+		break;
+	case SUFFRAGE_TRANSFER:
+		hand_over(srv, who);
+		break;
+	case SUFFRAGE_DEMOTE:
+		who->voter = false;
+		change(srv, s, n, who, "demoted to read replica");
+		break;
+	case SUFFRAGE_WAIT:
+		log_kept_vote(srv, who, next.why);
+		break;
 	}
 }
 

@@ -1,7 +1,8 @@
 /*
  * Autopilot keeps the Raft configuration in step with gossip.  It bootstraps a
  * new cluster, adds servers that join, promotes them to voters once they are
- * stable, and removes servers that left or are dead.
+ * stable unless they are read replicas, and removes servers that left or are
+ * dead.
  */
 #ifndef CATALOGD_SERVER_CLUSTER_AUTOPILOT_H
 #define CATALOGD_SERVER_CLUSTER_AUTOPILOT_H
@@ -28,6 +29,12 @@ const struct autopilot_config *membership_autopilot(const struct server *);
  */
 bool membership_healthy(const struct server *, const struct replica_server *,
     int64_t *since_ns);
+/*
+ * Returns true if the peer is configured as a read replica.  It may still have
+ * a vote; see suffrage.h.
+ */
+bool membership_is_read_replica(const struct server *,
+    const struct replica_server *);
 /*
  * Returns true if the member is this server, or a Raft peer that has confirmed
  * the member's name and address over RPC.  Only the leader knows its peers.

@@ -20,7 +20,8 @@
 	F(T, STR, , name, "Name", 0, NULL)				\
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, STR, , version, "Version", 0, NULL)			\
-	F(T, BOOL, , leaving, "Leaving", 0, NULL)
+	F(T, BOOL, , leaving, "Leaving", 0, NULL)			\
+	F(T, BOOL, , read_replica, "ReadReplica", S_OPT, NULL)
 SCHEMA_DECLARE(disco_server, DISCO_SERVER)
 
 /* What another server has said of itself, and the call that asks it. */
@@ -57,6 +58,10 @@ struct membership {
 	void			(*restore)(void *);
 	void			*restore_arg;
 	uint64_t		 warned_ms;
+	/* The last logged reason why a read replica still votes, and its time. */
+	const char		*vote_reason;
+	uint64_t		 vote_reason_ms;
+	uint64_t		 transfer_ms;	/* a replica's last attempt */
 	/* The write of peers.json that an operator requested. */
 	enum { RECOVERY_NONE, RECOVERY_WRITING, RECOVERY_ENDED } recovery;
 	int			 recovery_error;

@@ -33,7 +33,7 @@ static bool
 is_candidate(const struct server *srv, const struct member *m)
 {
 	return m->status == MEMBER_ALIVE &&
-	    strmap_get(&m->tags, "nonvoter") == NULL &&
+	    !member_is_read_replica(m) &&
 	    strtoull(membership_tag(m, "expect"), NULL, 10) ==
 	    srv->agent.bootstrap_expect;
 }

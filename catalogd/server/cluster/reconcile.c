@@ -100,7 +100,7 @@ server_service(const struct member *m)
 	version = xstrndup(build, strcspn(build, ":"));
 	strmap_put(&s->meta, "version", version);
 	strmap_put(&s->meta, "non_voter",
-	    strmap_get(&m->tags, "nonvoter") != NULL ? "true" : "false");
+	    member_is_read_replica(m) ? "true" : "false");
 	free(version);
 	return s;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/cluster/autopilot.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
@@ -74,7 +75,9 @@ recovery_plan(struct server *srv, struct wbuf *w)
 		ahead = ahead || (lost == THERE && membership_ident(srv,
 		    s[i].node_id)->is.last_index > st.last_index);
 		wb_printf(w, "%s  %s  %s  %s\n", s[i].node_id, addr,
-		    s[i].voter ? "voter" : "non-voter", fate[lost]);
+		    s[i].voter ? "voter" :
+		    membership_is_read_replica(srv, &s[i]) ? "read replica" :
+		    "non-voter", fate[lost]);
 	}
 	if (replica_leader(srv->replica, &leader))
 		return "the cluster has a leader";
@@ -84,6 +87,9 @@ recovery_plan(struct server *srv, struct wbuf *w)
 		return "another live server has a longer log";
 	if (n == 0 || replica_in_memory(srv->replica))
 		return "there is no Raft log to recover from";
+	if (srv->agent.read_replica)
+		return "this server is a read replica; to recover from its "
+		    "log, first restart it without read_replica";
 	return NULL;
 }
 
@@ -235,6 +241,11 @@ operator_transfer_leader_read(struct server *srv, const void *arg,
 		if ((i = find_server(srv, req, s, n, r)) == -1)
 			return;
 		to = s[i].id;
+		if (!s[i].self && membership_is_read_replica(srv, &s[i])) {
+			reply_error(r, "that server is a read replica, which "
+			    "cannot be the leader");
+			return;
+		}
 		if (s[i].self || !s[i].voter) {
 			reply_error(r, "that server %s", s[i].self ?
 			    "is already the leader" : "is not a voter");

@@ -11,6 +11,7 @@
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/addr.h"
+#include "common/types/names.h"
 
 int
 member_cmp(struct member_row *a, struct member_row *b)
@@ -112,6 +113,12 @@ const char *
 membership_tag(const struct member *m, const char *key)
 {
 	return str_or(strmap_get(&m->tags, key), "");
+}
+
+bool
+member_is_read_replica(const struct member *m)
+{
+	return strmap_get(&m->tags, TAG_NONVOTER) != NULL;
 }
 
 bool

@@ -61,6 +61,8 @@ const struct member *membership_find_member(const struct server *,
 
 /* Returns the value of a gossip tag, or "". */
 const char *membership_tag(const struct member *, const char *key);
+/* Returns true if the member advertises itself as a read replica. */
+bool member_is_read_replica(const struct member *);
 /* Returns true for a disco server in this datacenter. */
 bool membership_is_peer(const struct server *, const struct member *);
 /* Returns true if the member has this server's node ID. */

@@ -178,6 +178,7 @@ healthy_server(struct server *srv, const struct replica_server *s,
 	h->version = xstrndup(DISCO_BUILD, strcspn(DISCO_BUILD, ":"));
 	h->leader = s->leader;
 	h->voter = s->voter;
+	h->read_replica = membership_is_read_replica(srv, s);
 	h->last_term = st.term;
 	h->last_index = s->self ? st.last_index : s->match;
 	if (!s->self && s->heard_ms != 0)

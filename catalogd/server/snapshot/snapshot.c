@@ -561,6 +561,7 @@ server_snapshot(struct server *srv, struct archive_meta *m, struct wbuf *state)
 		x = VEC_ADD(&m->servers);
 		x->id = xstrdup(all[i].node_id);
 		x->address = xstrdup(addr);
+		x->nonvoter = !all[i].voter;
 	}
 }
 
