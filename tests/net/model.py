@@ -306,8 +306,8 @@ class Model:
         self.draw.secret = token.secret
         kind, serial = requests.KINDS[name], self.draw.serial
         request = kind.make(self.draw) if kind.make else ("", None) if "/" in name else {}
-        if "oordinate" in name:
-            self.senders[serial + 1] = self.senders.get(serial + 1, token)
+        if name in ("Coordinate.Update", "PUT /v1/coordinate/update"):
+            self.senders[serial + 1] = token
         return request
 
     def send(self, name, token, request):
