@@ -109,6 +109,12 @@ ev_job_set(struct ev_job *j)
 	(void)j;
 }
 
+void
+ev_job_free(struct ev_job *j)
+{
+	ev_timer_free((struct ev_timer *)j);
+}
+
 UNUSED void
 pass(uint64_t ms)
 {
