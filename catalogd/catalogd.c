@@ -15,6 +15,7 @@
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/rpc/auto_config.h"
 #include "catalogd/server/rpc/usage.h"
+#include "catalogd/server/stream/listener.h"
 #include "catalogd/sign.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
@@ -174,8 +175,10 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 	leader_stats(c, m);
 	if (c->server != NULL) {
 		server_stats(c->server, m);
-		if (numbers)
+		if (numbers) {
 			server_usage(c->server, st);
+			listener_metrics(c->server, &st->numbers);
+		}
 		return;
 	}
 	snprintf(n, sizeof(n), "%zu", c->nservers);

@@ -13,6 +13,7 @@
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/history_log.h"
+#include "catalogd/server/stream/listener.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 
@@ -346,7 +347,7 @@ catalogd_force_leave(const char *node, void *arg)
 
 /* ---- connections of raft and of snapshots ---- */
 
-enum { KIND_RAFT = 1, KIND_SNAPSHOT = 5 };
+enum { KIND_RAFT = 1, KIND_SNAPSHOT = 5, KIND_GRPC = 8 };
 
 static void
 dial(struct catalogd *c, uint8_t kind, uint32_t id, const char *address)
@@ -385,6 +386,8 @@ on_peer(struct catalogd *c, const struct imsg *im)
 		server_accept_peer(c->server, im->fd, from);
 	else if (c->server != NULL && im->body[0] == KIND_SNAPSHOT)
 		exchanges_serve(c->exchanges, im->fd, from, NULL);
+	else if (c->server != NULL && im->body[0] == KIND_GRPC)
+		listener_accept(c->server, im->fd, from);
 	else
 		close(im->fd);
 	free(from);

@@ -114,7 +114,13 @@ hand_in(struct stream *s, uint8_t type, const char *from,
 		stream_free(s);
 		return "catalogd is not running";
 	}
-	if ((fd = relay_fd(h->relays, s, relay)) == -1)
+	/*
+	 * A gRPC connection lasts long.  Relayed, it counts for its address,
+	 * and can be closed when certificates become required.
+	 */
+	fd = type == RPC_TYPE_GRPC ? relay_through(h->relays, s, relay) :
+	    relay_fd(h->relays, s, relay);
+	if (fd == -1)
 		return "cannot allocate a file descriptor";
 	wb_init(&w, 0);
 	wb_u8(&w, type);

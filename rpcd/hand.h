@@ -1,6 +1,6 @@
 /*
- * Connections that catalogd speaks itself, raft and snapshots: accepted or
- * dialled here, TLS and type byte included, then handed over.
+ * Connections that catalogd speaks itself, Raft, snapshots and gRPC: accepted
+ * or dialled here, TLS and type byte included, then handed over.
  */
 #ifndef RPCD_HAND_H
 #define RPCD_HAND_H

@@ -21,7 +21,7 @@
 #include "common/base/util.h"
 #include "rpcd/incoming.h"
 
-#define TYPE_LAST	7	/* above it: the first byte of a TLS record */
+#define TYPE_LAST	8	/* above it: the first byte of a TLS record */
 
 struct incoming {
 	struct stream		*stream;
@@ -36,6 +36,7 @@ static const struct { const char *alpn; enum rpc_type type; } protocols[] = {
 	{ "consul/raft", RPC_TYPE_RAFT },
 	{ "consul/rpc-multi", RPC_TYPE_MULTIPLEX },
 	{ "consul/rpc-snapshot", RPC_TYPE_SNAPSHOT },
+	{ "consul/rpc-grpc", RPC_TYPE_GRPC },
 };
 
 void

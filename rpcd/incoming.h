@@ -17,7 +17,8 @@ enum rpc_type {
 	RPC_TYPE_TLS = 3,
 	RPC_TYPE_MULTIPLEX = 4,
 	RPC_TYPE_SNAPSHOT = 5,
-	RPC_TYPE_ANYBODY = 7	/* TLS without a client's certificate */
+	RPC_TYPE_ANYBODY = 7,	/* TLS without a client's certificate */
+	RPC_TYPE_GRPC = 8	/* change streams */
 };
 
 struct incoming;

@@ -315,7 +315,7 @@ on_handed_end(void *arg)
 	client_drop(c);
 }
 
-/* Hands a connection for raft or snapshots over to catalogd. */
+/* Hands a connection for Raft, snapshots or gRPC over to catalogd. */
 static void
 hand_over(struct client *c, struct stream *s, uint8_t type)
 {
@@ -384,6 +384,7 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 		}
 		/* FALLTHROUGH */
 	case RPC_TYPE_SNAPSHOT:
+	case RPC_TYPE_GRPC:
 		if (c->serve->hand != NULL) {
 			hand_over(c, s, type);
 			break;

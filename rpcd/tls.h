@@ -9,7 +9,7 @@
 
 /* The protocols of native TLS, and the type bytes that they stand for. */
 #define RPC_ALPN "consul/rpc-single,consul/raft,consul/rpc-multi," \
-	"consul/rpc-snapshot"
+	"consul/rpc-snapshot,consul/rpc-grpc"
 
 struct rpc_tls {
 	struct tls_set	*set;		/* NULL: no TLS at all */

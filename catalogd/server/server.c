@@ -36,6 +36,8 @@
 #include "catalogd/server/rpc/unsupported.h"
 #include "catalogd/server/server.h"
 #include "catalogd/server/snapshot/snapshot.h"
+#include "catalogd/server/stream/listener.h"
+#include "catalogd/server/stream/subscription.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -83,7 +85,9 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 		return;
 	index = snapshot_index(srv, index);
 	memset(&ch, 0, sizeof(ch));
+	subscriptions_watch(srv, &ch);
 	store_apply(srv->store, index, entry, len, &a, &ch);
+	subscriptions_applied(srv, index);
 	for (i = 0; i < ch.n; i++) {
 		watch_wake(srv, &ch.item[i], call_wake);
 		if (ch.item[i].kind == WATCH_CA_ROOTS)
@@ -239,6 +243,8 @@ server_new(struct ev *ev, const struct conf_agent *agent,
 	membership_init(srv);
 	snapshot_init(srv);
 	told_init(srv);
+	subscriptions_init(srv);
+	listener_init(srv);
 	return srv;
 }
 
@@ -318,6 +324,7 @@ server_configure(struct server *srv, const struct conf_catalog *conf)
 	schema_clear(&conf_catalog_schema, &srv->conf);
 	schema_copy(&conf_catalog_schema, &srv->conf, conf);
 	acl_review(srv);
+	subscriptions_review(srv);
 	ca_changed(srv);
 	history_review(srv);
 	history_tell(srv);
@@ -332,6 +339,8 @@ server_free(struct server *srv)
 	dispatch_mute(srv);
 	replica_free(srv->replica);
 	srv->replica = NULL;
+	listener_free(srv);
+	subscriptions_free(srv);
 	dispatch_free(srv);
 	watch_free(srv);
 	claims_free(srv);

@@ -11,6 +11,7 @@
  *	rpc/		the other RPC services, one file for each
  *	ca/		the Connect CA and node certificates
  *	pool/		the methods that need gossipd
+ *	stream/		change streams over gRPC.  Start with subscription.h.
  *	snapshot/	backup, restore and import
  */
 #ifndef CATALOGD_SERVER_SERVER_H

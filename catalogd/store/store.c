@@ -236,6 +236,13 @@ store_answer_clear(struct store_answer *a)
 	memset(a, 0, sizeof(*a));
 }
 
+void
+changes_instance(struct changes *c, const struct service_row *svc)
+{
+	if (c->touched != NULL)
+		c->touched(&svc->node->n, &svc->s, c->touched_arg);
+}
+
 /* An instance has changed: raises the index of its service, and of its kind. */
 void
 service_touch(struct service_row *svc, uint64_t index, struct changes *ch)
@@ -243,6 +250,7 @@ service_touch(struct service_row *svc, uint64_t index, struct changes *ch)
 	svc->touched = svc->set->index = index;
 	svc->kind->value = index;
 	changes_add(ch, WATCH_SERVICE, svc->set->name);
+	changes_instance(ch, svc);
 }
 
 /*

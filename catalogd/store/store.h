@@ -114,6 +114,13 @@ struct changes {
 	size_t			 ndelays, delays_cap;
 	struct strs		 acl;		/* "role a (ID): deleted" */
 	bool			 tombstones;	/* new ones: reap them later */
+	/*
+	 * Optional, and set by the caller.  Runs for each instance that the
+	 * entry may change, while the store is still inconsistent.
+	 */
+	void			(*touched)(const struct node *,
+				    const struct node_service *, void *arg);
+	void			*touched_arg;
 };
 void changes_clear(struct changes *);	/* frees, then zeroes */
 

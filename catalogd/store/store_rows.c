@@ -257,6 +257,8 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 			schema_clear(&node_service_schema, src);
 			return svc;
 		}
+		/* A proxy may be about to leave its destination. */
+		changes_instance(ch, svc);
 		if (strcasecmp(str_or(src->service, ""), svc->set->name) != 0) {
 			history_service(s, index, svc, false, ch);
 			came = true;

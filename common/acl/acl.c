@@ -554,6 +554,48 @@ acl_each_rule(const struct acl *a, acl_rule_fn *fn, void *arg)
 	}
 }
 
+static bool
+grant_equal(struct acl_grant a, struct acl_grant b)
+{
+	return a.level == b.level && a.odd == b.odd;
+}
+
+static bool
+rules_equal(const struct acl_rules *a, const struct acl_rules *b)
+{
+	const struct acl_rule	*x, *y;
+	size_t			 i;
+
+	if (a->n != b->n)
+		return false;
+	for (i = 0; i < a->n; i++) {
+		x = &a->rule[i];
+		y = &b->rule[i];
+		if (x->resource != y->resource || x->prefix != y->prefix ||
+		    !grant_equal(x->grant, y->grant) ||
+		    !grant_equal(x->intentions, y->intentions) ||
+		    strcmp(x->name, y->name) != 0)
+			return false;
+	}
+	return true;
+}
+
+bool
+acl_equal(const struct acl *a, const struct acl *b)
+{
+	size_t	 i;
+
+	if (a == b)
+		return true;
+	if (a->manager != b->manager || a->otherwise != b->otherwise ||
+	    a->nparts != b->nparts)
+		return false;
+	for (i = 0; i < a->nparts; i++)
+		if (!rules_equal(a->part[i].rules, b->part[i].rules))
+			return false;
+	return true;
+}
+
 char *
 acl_explain(const struct acl *a, enum acl_resource resource,
     enum acl_access access, const char *name)

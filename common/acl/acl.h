@@ -102,6 +102,8 @@ void acl_drop(const struct acl *);		/* NULL is none */
 const char *acl_accessor(const struct acl *);	/* "" is nobody's */
 /* May it do anything?  Then rows need no look. */
 bool acl_is_manager(const struct acl *);
+/* Returns true if both were made of the same rules and the same default. */
+bool acl_equal(const struct acl *, const struct acl *);
 
 /* name: of the thing; "" or NULL for resources that have none. */
 bool acl_allows(const struct acl *, enum acl_resource, enum acl_access,

@@ -318,6 +318,7 @@ static const struct reload {
 	{ RPC_TYPE_PLAIN, false, false }, { RPC_TYPE_PLAIN, true, true },
 	{ RPC_TYPE_MULTIPLEX, false, false },
 	{ RPC_TYPE_SNAPSHOT, false, false }, { RPC_TYPE_SNAPSHOT, true, true },
+	{ RPC_TYPE_GRPC, false, false }, { RPC_TYPE_GRPC, true, true },
 	{ RPC_TYPE_ANYBODY, false, true }
 };
 

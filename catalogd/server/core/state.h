@@ -94,6 +94,8 @@ struct server {
 	struct coord_queue	*coords;	/* rpc/coordinate.c */
 	struct sessions		*sessions;	/* rpc/session.c */
 	struct ca_lead		*ca_lead;	/* ca/leader.c */
+	struct subscriptions	*subscriptions;	/* stream/subscription.c */
+	struct listener		*listener;	/* stream/listener.c */
 	struct server_snapshot	*snapshot;	/* snapshot/snapshot.c */
 };
 

@@ -31,6 +31,7 @@
 #include "catalogd/server/snapshot/amend.h"
 #include "catalogd/server/snapshot/snapshot.h"
 #include "catalogd/server/snapshot/verify.h"
+#include "catalogd/server/stream/subscription.h"
 #include "catalogd/store/store_security.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
@@ -154,6 +155,7 @@ install(struct server *srv, struct store *store)
 	share_clear(srv);
 	store_free(srv->store);
 	srv->store = store;
+	subscriptions_reset(srv);
 	history_tell(srv);
 	if (!srv->started)
 		return;

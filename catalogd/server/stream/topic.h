@@ -1,0 +1,79 @@
+/*
+ * Topics: the services that have subscribers.  A topic keeps each of its
+ * instances encoded, and turns the store's changes into events.  This module
+ * has no clock and does no I/O.
+ */
+#ifndef CATALOGD_SERVER_STREAM_TOPIC_H
+#define CATALOGD_SERVER_STREAM_TOPIC_H
+
+#include <bsd/sys/queue.h>
+#include <bsd/sys/tree.h>
+
+#include "catalogd/server/stream/queue.h"
+#include "catalogd/store/store.h"
+#include "common/acl/acl.h"
+
+/* Consul's text for GRPC_ABORTED. */
+#define STREAM_RESET_TEXT "subscription closed by server, client must reset " \
+	"state and resubscribe"
+#define STREAM_NO_MEMORY_TEXT "the server's memory limit for streams is reached"
+
+/* The part of a subscription that receives events. */
+struct subscriber {
+	LIST_ENTRY(subscriber)	 entry, topic_entry;
+	struct topics		*topics;
+	struct topic		*topic;		/* NULL unless it is active */
+	const struct acl	*acl;		/* held; NULL: no ACLs */
+	struct event_queue	 queue;
+	size_t			 snapshot_left;	/* bytes of it in the queue */
+	enum grpc_status	 status;	/* GRPC_OK until it has ended */
+	char			*message;	/* for that status */
+	/* Reports new events or the end.  It must not call this module. */
+	void			(*wake)(void *arg);
+	void			*arg;
+};
+
+struct topics {
+	RB_HEAD(topic_tree, topic) tree;
+	STAILQ_HEAD(, topic)	 touched;	/* by the current log entry */
+	LIST_HEAD(, subscriber)	 subscribers;
+	size_t			 nsubscribers;
+	size_t			 memory;	/* bytes in topics and queues */
+	size_t			 memory_max;
+	size_t			 backlog_max;	/* unread bytes of changes */
+	uint64_t		 overflows;	/* streams ended by a limit */
+};
+
+/* There is nothing to free once all subscribers have been cleared. */
+void topics_init(struct topics *);
+/*
+ * Counts n bytes as memory, for the caller to subtract later.  Returns false if
+ * they do not fit.
+ */
+bool topics_reserve(struct topics *, size_t n);
+/* Notes that an instance is changing.  It is a touched() of struct changes. */
+void topics_touch(const struct node *, const struct node_service *,
+    void *topics);
+/* Queues the events for the instances that the log entry at index touched. */
+void topics_publish(struct topics *, const struct store *, uint64_t index);
+/* Ends every active subscriber. */
+void topics_end_all(struct topics *, enum grpc_status, const char *message);
+
+void subscriber_init(struct subscriber *, struct topics *,
+    void (*wake)(void *), void *arg);
+void subscriber_clear(struct subscriber *);
+/*
+ * Queues a snapshot and makes the subscriber active, or ends it if the memory
+ * limit is reached.  Returns the number of instances that it had to visit.
+ */
+size_t subscriber_start(struct subscriber *, const struct store *,
+    const struct subscribe_request *, const struct acl *);
+/*
+ * Ends a subscriber, unless it has ended.  Its queue keeps only the rest of a
+ * partly read message.  The message is copied.
+ */
+void subscriber_end(struct subscriber *, enum grpc_status, const char *message);
+/* Moves up to len bytes of gRPC messages into buf, and returns their number. */
+size_t subscriber_read(struct subscriber *, uint8_t *buf, size_t len);
+
+#endif

@@ -1,0 +1,86 @@
+/*
+ * The messages of Consul's Subscribe protocol, in protocol buffers with gRPC's
+ * framing.  Section 10 of docs/internals/protocol/rpc.md specifies them.
+ */
+#ifndef COMMON_SUBSCRIBE_SUBSCRIBE_H
+#define COMMON_SUBSCRIBE_SUBSCRIBE_H
+
+#include "common/types/rpc.h"
+
+#define SUBSCRIBE_PATH "/subscribe.StateChangeSubscription/Subscribe"
+
+/* A message follows a flag for compression and four bytes of length. */
+#define GRPC_PREFIX_LEN 5
+
+/* The status codes of gRPC that disco sends. */
+enum grpc_status {
+	GRPC_OK = 0,
+	GRPC_UNKNOWN = 2,
+	GRPC_INVALID_ARGUMENT = 3,
+	GRPC_RESOURCE_EXHAUSTED = 8,
+	GRPC_FAILED_PRECONDITION = 9,
+	GRPC_ABORTED = 10,	/* the client starts again with index 0 */
+	GRPC_UNIMPLEMENTED = 12,
+	GRPC_INTERNAL = 13,
+	GRPC_UNAVAILABLE = 14
+};
+
+enum subscribe_topic {
+	TOPIC_HEALTH = 1,	/* the instances of a service */
+	TOPIC_CONNECT = 2	/* those that accept Connect traffic for it */
+};
+
+/* The position of a field in these lists is its number on the wire. */
+#define SUBSCRIBE_SUBJECT(F, T)						\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	F(T, STR, , name_space, "Namespace", 0, NULL)			\
+	F(T, STR, , partition, "Partition", 0, NULL)			\
+	F(T, STR, , peer, "PeerName", 0, NULL)
+SCHEMA_DECLARE(subscribe_subject, SUBSCRIBE_SUBJECT)
+
+#define SUBSCRIBE_REQUEST(F, T)						\
+	F(T, INT, , topic, "Topic", 0, NULL)				\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	F(T, STR, , token, "Token", S_SECRET, NULL)			\
+	F(T, UINT, , index, "Index", 0, NULL)				\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , name_space, "Namespace", 0, NULL)			\
+	F(T, STR, , partition, "Partition", 0, NULL)			\
+	F(T, STR, , peer, "PeerName", 0, NULL)				\
+	F(T, BOOL, , wildcard, "WildcardSubject", 0, NULL)		\
+	F(T, PTR, subscribe_subject, subject, "NamedSubject", 0, NULL)
+SCHEMA_DECLARE(subscribe_request, SUBSCRIBE_REQUEST)
+
+/*
+ * Decodes a request, and moves the key and the peer of a NamedSubject into the
+ * request's own fields.  Returns 0 with a request for the caller to clear, or
+ * -1.  pb_encode() is the reverse.
+ */
+int subscribe_request_decode(const void *, size_t, struct subscribe_request *);
+
+/* Append a ServiceHealthUpdate.  Invalid UTF-8 becomes U+FFFD. */
+void subscribe_put_register(struct wbuf *, const struct check_service_node *);
+void subscribe_put_deregister(struct wbuf *, const char *node,
+    const char *service_id, const char *service);
+
+/*
+ * An event is a short head and a body.  Only the head has the index, so one
+ * encoded update can be the body of many events.
+ */
+enum event_head {
+	HEAD_UPDATE,		/* a message whose body is an update */
+	HEAD_BATCH,		/* a message whose body is a series of these: */
+	HEAD_BATCHED_UPDATE,	/* no message of its own; an update follows */
+	HEAD_END_OF_SNAPSHOT,	/* a message without a body */
+	HEAD_NEW_SNAPSHOT	/* the same; its index is 0 */
+};
+#define EVENT_HEAD_MAX 32
+
+/*
+ * Writes the head for a body of less than 2 GiB, and returns its length.  The
+ * head of a message includes gRPC's prefix.
+ */
+size_t subscribe_head(enum event_head, uint64_t index, size_t body_len,
+    uint8_t out[EVENT_HEAD_MAX]);
+
+#endif

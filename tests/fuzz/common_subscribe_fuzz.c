@@ -1,0 +1,46 @@
+/*
+ * Fuzzes the Subscribe codec.  The input is used as a request, and as the
+ * msgpack of a proxy's configuration, which the encoder converts.
+ */
+#include <stdlib.h>
+
+#include "common/schema/schema_protobuf.h"
+#include "common/subscribe/subscribe.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+
+/* Aborts unless the update is one field that spans the whole buffer. */
+static void
+encode(const struct check_service_node *row)
+{
+	struct wbuf	w;
+	struct rbuf	r;
+
+	wb_init(&w, 0);
+	subscribe_put_register(&w, row);
+	rb_init(&r, w.p, w.len);
+	pb_skip(&r, pb_get(&r));
+	if (!rb_done(&r))
+		abort();
+	wb_free(&w);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
+{
+	struct check_service_node	row = { 0 };
+	struct subscribe_request	req;
+	struct bytes any = { (uint8_t *)(uintptr_t)p, n, true };
+
+	if (subscribe_request_decode(p, n, &req) == 0) {
+		row.service.service = req.key;
+		encode(&row);
+		row.service.service = NULL;
+		schema_clear(&subscribe_request_schema, &req);
+	}
+	row.service.proxy.config = any;
+	row.service.proxy.upstreams = any;
+	row.service.proxy.expose.paths = any;
+	encode(&row);
+	return 0;
+}
