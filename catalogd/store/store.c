@@ -5,6 +5,7 @@
  *	store_rows.c		nodes, services, checks, coordinates
  *	store_register.c	the rules of registration
  *	store_query.c		reading the catalog
+ *	store_term.c		its secondary indexes
  *	store_kv.c		keys and tombstones
  *	store_session.c		sessions
  *	store_prepared.c	prepared queries
@@ -251,6 +252,7 @@ service_touch(struct service_row *svc, uint64_t index, struct changes *ch)
 	svc->kind->value = index;
 	changes_add(ch, WATCH_SERVICE, svc->set->name);
 	changes_instance(ch, svc);
+	terms_touch(&svc->terms, WATCH_TERM_HEALTH, ch);
 }
 
 /*
@@ -283,6 +285,7 @@ store_new(void)
 	RB_INIT(&s->nodes);
 	RB_INIT(&s->node_ids);
 	RB_INIT(&s->sets);
+	RB_INIT(&s->terms);
 	trie_init(&s->keys);
 	trie_init(&s->tombs);
 	TAILQ_INIT(&s->tombs_by_index);

@@ -63,10 +63,20 @@ enum watch_kind {
 	WATCH_COORDINATES,	/* any coordinate */
 	WATCH_NODE,		/* a node's row or one of its services */
 	WATCH_NODE_CHECKS,	/* a check of a node */
+	WATCH_NODE_COORDINATES,	/* a coordinate of a node */
+	WATCH_NODE_ID,		/* a node whose ID begins so: NODE_ID_SHORT or
+				   NODE_ID_LONG characters */
+	WATCH_SERVICE_NAMES,	/* the list of service names */
+	WATCH_SERVICE_TAGS,	/* the set of tags of any service */
 	WATCH_SERVICE,		/* an instance of a service, its node, checks */
 	WATCH_SERVICE_CHECKS,	/* a check of a service's instances */
 	WATCH_INSTANCES,	/* an instance of a service, or its node */
 	WATCH_STATE,		/* a check that has this status, or had it */
+	/* These three have the name of a term; see store_term.h. */
+	WATCH_TERM_ROWS,	/* a row that has or had it, or that row's node */
+	WATCH_TERM_SERVICES,	/* an instance on a node that has it */
+	WATCH_TERM_HEALTH,	/* a check on a node that has it; an instance
+				   that has or had it, its node or their checks */
 	WATCH_SESSIONS,		/* any session */
 	WATCH_SESSION,		/* one of them, by id */
 	WATCH_NODE_SESSIONS,	/* those of a node */
@@ -85,6 +95,9 @@ enum watch_kind {
 	WATCH_PREFIX		/* any key that begins so; as a change: all of
 				   them went away together */
 };
+
+#define NODE_ID_SHORT	2
+#define NODE_ID_LONG	8
 
 /* What an entry changed.  name is "" for the whole tables. */
 struct change {
@@ -232,6 +245,8 @@ size_t store_count_nodes(const struct store *);
 size_t store_count_services(const struct store *);	/* instances */
 size_t store_count_checks(const struct store *);
 size_t store_count_queries(const struct store *);
+/* Returns how many rows all walks have visited, as a measure of their work. */
+uint64_t store_count_visits(const struct store *);
 /* These count the rows of one node or session, or return 0 if it is unknown. */
 size_t store_node_services(const struct store *, const char *node);
 size_t store_node_checks(const struct store *, const char *node);
@@ -262,6 +277,9 @@ typedef bool store_check_fn(const struct node *, const struct health_check *,
 typedef bool store_coord_fn(const struct node *, const char *segment,
     const struct coordinate *, void *arg);
 void store_each_node(const struct store *, store_node_fn *, void *arg);
+/* The nodes whose ID begins with the prefix, in any case, ordered by ID. */
+void store_each_node_id(const struct store *, const char *prefix,
+    store_node_fn *, void *arg);
 void store_each_name(const struct store *, store_name_fn *, void *arg);
 /* All instances of a service; of a node; of everything (both NULL). */
 void store_each_service(const struct store *, const char *node,
@@ -283,6 +301,8 @@ void store_each_instance_check(const struct node_service *, store_check_fn *,
  * its node, or a check of either.  Only of one that the store lends.
  */
 uint64_t store_instance_touched(const struct node_service *);
+/* Returns the service of a stored instance as store_each_name() spells it. */
+const char *store_instance_name(const struct node_service *);
 /* All coordinates of a node (NULL: of all nodes). */
 void store_each_coordinate(const struct store *, const char *node,
     store_coord_fn *, void *arg);

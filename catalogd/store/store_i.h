@@ -15,6 +15,10 @@ struct service_row;
 struct service_set;
 struct session_row;
 
+/* The secondary indexes, and a row's entries in them: store_term.c. */
+RB_HEAD(bucket_tree, bucket);
+SLIST_HEAD(postings, posting);
+
 /*
  * Indexes by name: one for each kind of service, and those of a snapshot that
  * mean nothing here.
@@ -31,6 +35,7 @@ struct check_row {
 	RB_ENTRY(check_row)	 group_entry;
 	struct node_row		*node;
 	struct service_row	*service;	/* NULL: the node's own */
+	struct postings		 terms;
 	struct health_check	 c;
 };
 RB_HEAD(check_tree, check_row);
@@ -43,6 +48,7 @@ struct service_row {
 	struct service_set	*set;
 	struct named_index	*kind;
 	struct check_group	 checks;
+	struct postings		 terms;
 	uint64_t		 touched;	/* it, its node or a check, by
 						   that entry */
 	struct node_service	 s;
@@ -55,6 +61,7 @@ struct service_set {
 	RB_ENTRY(service_set)	 entry;
 	char			*name;
 	struct instance_tree	 rows;		/* by node, then id */
+	size_t			 count;
 	uint64_t		 index;
 };
 RB_HEAD(set_tree, service_set);
@@ -75,6 +82,7 @@ struct node_row {
 	uint64_t		 touched;	/* all its services, by that
 						   entry */
 	struct coord_list	 coords;
+	struct postings		 terms;
 	size_t			 nservices, nchecks;
 	struct node		 n;
 };
@@ -235,6 +243,7 @@ struct store {
 	struct node_tree	 nodes;
 	struct node_id_tree	 node_ids;
 	struct set_tree		 sets;
+	struct bucket_tree	 terms;
 	struct trie		 keys, tombs;
 	struct tomb_list	 tombs_by_index;
 	struct trash_list	 trash;
@@ -253,6 +262,7 @@ struct store {
 	struct history		 history;
 	struct store_index	 index;
 	uint64_t		 applied;
+	uint64_t		 visits;	/* store_count_visits() */
 	size_t			 nnodes, nservices, nchecks, nqueries;
 	size_t			 nunknown;	/* records left out, */
 	uint8_t			 unknown_type;	/* the last one's type */
@@ -272,6 +282,14 @@ RB_PROTOTYPE(session_tree, session_row, entry, session_cmp)
 RB_PROTOTYPE(node_session_tree, session_row, node_entry, node_session_cmp)
 RB_PROTOTYPE(query_tree, query_row, entry, query_cmp)
 RB_PROTOTYPE(query_name_tree, query_row, name_entry, query_name_cmp)
+
+/* Counts a row that a walk visits.  Returns true, for use in a loop's test. */
+static inline bool
+store_visit(const struct store *s)
+{
+	((struct store *)(uintptr_t)s)->visits++;
+	return true;
+}
 
 /* Lookups; NULL is "". */
 struct node_row *node_find(const struct store *, const char *name);
@@ -317,6 +335,18 @@ void check_remove(struct store *, uint64_t index, struct check_row *,
 /* False: there is no such node, or the coordinate is not finite. */
 bool coordinate_put(struct store *, uint64_t index, const char *node,
     const char *segment, const struct coordinate *, struct changes *);
+
+/*
+ * Secondary indexes (store_term.c).  Call terms_set_*() after a row was written
+ * and terms_drop() before it is freed.  They report the change of the row under
+ * its old and its new terms.
+ */
+void terms_set_node(struct store *, struct node_row *, struct changes *);
+void terms_set_service(struct store *, struct service_row *, struct changes *);
+void terms_set_check(struct store *, struct check_row *, struct changes *);
+void terms_drop(struct store *, struct postings *, struct changes *);
+/* Reports one of the changes WATCH_TERM_* under each term of a row. */
+void terms_touch(const struct postings *, enum watch_kind, struct changes *);
 
 /* History.  Rows are made between _begin() and _end(), which lend the cause. */
 void history_init(struct history *);

@@ -1,6 +1,6 @@
 /*
  * Reading the store: indexes and walks over rows.  Nothing here allocates or
- * changes anything.
+ * changes a row.
  */
 #include <stddef.h>
 #include <string.h>
@@ -9,9 +9,10 @@
 #include "catalogd/store/store_i.h"
 #include "common/base/util.h"
 
-/* RB_FOREACH wants a head that is not const. */
-#define WALK(x, tree, head)						\
-	RB_FOREACH(x, tree, (struct tree *)(uintptr_t)(head))
+/* Like RB_FOREACH, but it takes a const head and counts the rows. */
+#define WALK(s, x, tree, head)						\
+	for ((x) = RB_MIN(tree, (struct tree *)(uintptr_t)(head));	\
+	    (x) != NULL && store_visit(s); (x) = RB_NEXT(tree, NULL, x))
 
 const struct store_index *
 store_index(const struct store *s)
@@ -45,6 +46,12 @@ size_t
 store_count_checks(const struct store *s)
 {
 	return s->nchecks;
+}
+
+uint64_t
+store_count_visits(const struct store *s)
+{
+	return s->visits;
 }
 
 const struct node *
@@ -106,9 +113,24 @@ store_each_node(const struct store *s, store_node_fn *fn, void *arg)
 {
 	struct node_row *n;
 
-	WALK(n, node_tree, &s->nodes)
+	WALK(s, n, node_tree, &s->nodes)
 		if (!fn(&n->n, arg))
 			return;
+}
+
+void
+store_each_node_id(const struct store *s, const char *prefix, store_node_fn *fn,
+    void *arg)
+{
+	struct node_row want, *n;
+	size_t len = strlen(prefix);
+
+	want.n.id = (char *)(uintptr_t)prefix;
+	n = RB_NFIND(node_id_tree,
+	    (struct node_id_tree *)(uintptr_t)&s->node_ids, &want);
+	while (n != NULL && strncasecmp(n->n.id, prefix, len) == 0 &&
+	    store_visit(s) && fn(&n->n, arg))
+		n = RB_NEXT(node_id_tree, NULL, n);
 }
 
 void
@@ -116,17 +138,18 @@ store_each_name(const struct store *s, store_name_fn *fn, void *arg)
 {
 	struct service_set *set;
 
-	WALK(set, set_tree, &s->sets)
+	WALK(s, set, set_tree, &s->sets)
 		if (!fn(set->name, arg))
 			return;
 }
 
 static bool
-node_services(const struct node_row *n, store_service_fn *fn, void *arg)
+node_services(const struct store *s, const struct node_row *n,
+    store_service_fn *fn, void *arg)
 {
 	struct service_row *svc;
 
-	WALK(svc, service_tree, &n->services)
+	WALK(s, svc, service_tree, &n->services)
 		if (!fn(&n->n, &svc->s, arg))
 			return false;
 	return true;
@@ -143,25 +166,26 @@ store_each_service(const struct store *s, const char *node,
 	if (service != NULL) {
 		if ((set = set_find(s, service)) == NULL)
 			return;
-		WALK(svc, instance_tree, &set->rows)
+		WALK(s, svc, instance_tree, &set->rows)
 			if (!fn(&svc->node->n, &svc->s, arg))
 				return;
 	} else if (node != NULL) {
 		if ((n = node_find(s, node)) != NULL)
-			node_services(n, fn, arg);
+			node_services(s, n, fn, arg);
 	} else {
-		WALK(n, node_tree, &s->nodes)
-			if (!node_services(n, fn, arg))
+		WALK(s, n, node_tree, &s->nodes)
+			if (!node_services(s, n, fn, arg))
 				return;
 	}
 }
 
 static bool
-node_checks(const struct node_row *n, store_check_fn *fn, void *arg)
+node_checks(const struct store *s, const struct node_row *n, store_check_fn *fn,
+    void *arg)
 {
 	struct check_row *c;
 
-	WALK(c, check_tree, &n->checks)
+	WALK(s, c, check_tree, &n->checks)
 		if (!fn(&n->n, &c->c, arg))
 			return false;
 	return true;
@@ -175,11 +199,11 @@ store_each_check(const struct store *s, const char *node, store_check_fn *fn,
 
 	if (node != NULL) {
 		if ((n = node_find(s, node)) != NULL)
-			node_checks(n, fn, arg);
+			node_checks(s, n, fn, arg);
 		return;
 	}
-	WALK(n, node_tree, &s->nodes)
-		if (!node_checks(n, fn, arg))
+	WALK(s, n, node_tree, &s->nodes)
+		if (!node_checks(s, n, fn, arg))
 			return;
 }
 
@@ -198,11 +222,11 @@ store_each_service_check(const struct store *s, const char *service,
 
 	if ((set = set_find(s, service)) == NULL)
 		return;
-	WALK(svc, instance_tree, &set->rows) {
+	WALK(s, svc, instance_tree, &set->rows) {
 		if (svc->node == last)
 			continue;
 		last = svc->node;
-		WALK(c, check_tree, &last->checks)
+		WALK(s, c, check_tree, &last->checks)
 			if (c->service != NULL && c->service->set == set &&
 			    !fn(&last->n, &c->c, arg))
 				return;
@@ -238,6 +262,12 @@ store_instance_touched(const struct node_service *s)
 	return row_of(s)->touched;
 }
 
+const char *
+store_instance_name(const struct node_service *s)
+{
+	return row_of(s)->set->name;
+}
+
 static bool
 node_coordinates(const struct node_row *n, store_coord_fn *fn, void *arg)
 {
@@ -260,7 +290,7 @@ store_each_coordinate(const struct store *s, const char *node,
 			node_coordinates(n, fn, arg);
 		return;
 	}
-	WALK(n, node_tree, &s->nodes)
+	WALK(s, n, node_tree, &s->nodes)
 		if (!node_coordinates(n, fn, arg))
 			return;
 }

@@ -2,6 +2,8 @@
  * Puts and removes rows, and raises the indexes that this concerns.  A row that
  * would be the same keeps its ModifyIndex, and nobody is woken.
  */
+#include <bsd/string.h>
+
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,10 +16,32 @@
 /* ---- nodes ---- */
 
 static void
-node_unlink_id(struct store *s, struct node_row *n)
+node_touch_id(const struct node_row *n, struct changes *ch)
 {
-	if (!str_empty(n->n.id))
-		RB_REMOVE(node_id_tree, &s->node_ids, n);
+	char prefix[NODE_ID_LONG + 1];
+
+	(void)strlcpy(prefix, n->n.id, sizeof(prefix));
+	changes_add(ch, WATCH_NODE_ID, prefix);
+	prefix[NODE_ID_SHORT] = '\0';
+	changes_add(ch, WATCH_NODE_ID, prefix);
+}
+
+static void
+node_link_id(struct store *s, struct node_row *n, struct changes *ch)
+{
+	if (str_empty(n->n.id))
+		return;
+	RB_INSERT(node_id_tree, &s->node_ids, n);
+	node_touch_id(n, ch);
+}
+
+static void
+node_unlink_id(struct store *s, struct node_row *n, struct changes *ch)
+{
+	if (str_empty(n->n.id))
+		return;
+	RB_REMOVE(node_id_tree, &s->node_ids, n);
+	node_touch_id(n, ch);
 }
 
 static struct node_row *
@@ -63,7 +87,7 @@ node_put(struct store *s, uint64_t index, struct node *src,
 			return n;
 		}
 		src->modify_index = index;
-		node_unlink_id(s, n);
+		node_unlink_id(s, n, ch);
 		/*
 		 * The names differ at most in case, so the tree keeps its
 		 * order.
@@ -72,14 +96,16 @@ node_put(struct store *s, uint64_t index, struct node *src,
 		n->n = *src;
 	}
 	memset(src, 0, sizeof(*src));
-	if (!str_empty(n->n.id))
-		RB_INSERT(node_id_tree, &s->node_ids, n);
+	node_link_id(s, n, ch);
+	terms_set_node(s, n, ch);
 	s->index.nodes = index;
 	changes_add(ch, WATCH_NODES, "");
 	changes_add(ch, WATCH_NODE, n->n.node);
 	node_touch_services(s, n, index, ch);
-	RB_FOREACH(svc, service_tree, &n->services)
+	RB_FOREACH(svc, service_tree, &n->services) {
 		changes_add(ch, WATCH_INSTANCES, svc->set->name);
+		terms_set_service(s, svc, ch);
+	}
 	return n;
 }
 
@@ -99,6 +125,7 @@ coords_remove(struct store *s, uint64_t index, struct node_row *n,
 	}
 	s->index.coordinates = index;
 	changes_add(ch, WATCH_COORDINATES, "");
+	changes_add(ch, WATCH_NODE_COORDINATES, n->n.node);
 }
 
 void
@@ -117,7 +144,8 @@ node_remove(struct store *s, uint64_t index, struct node_row *n,
 	s->history.within--;
 	coords_remove(s, index, n, ch);
 	sessions_end(s, index, n->n.node, NULL, ch);
-	node_unlink_id(s, n);
+	node_unlink_id(s, n, ch);
+	terms_drop(s, &n->terms, ch);
 	RB_REMOVE(node_tree, &s->nodes, n);
 	s->nnodes--;
 	s->index.nodes = index;
@@ -172,8 +200,10 @@ set_join(struct store *s, struct service_row *svc, struct changes *ch)
 		RB_INIT(&set->rows);
 		RB_INSERT(set_tree, &s->sets, set);
 		changes_name(ch, VIEW_SERVICE, set->name, true);
+		changes_add(ch, WATCH_SERVICE_NAMES, "");
 	}
 	svc->set = set;
+	set->count++;
 	RB_INSERT(instance_tree, &set->rows, svc);
 }
 
@@ -190,11 +220,13 @@ set_part(struct store *s, uint64_t index, struct service_row *svc,
 	service_touch(svc, index, ch);
 	changes_add(ch, WATCH_INSTANCES, set->name);
 	RB_REMOVE(instance_tree, &set->rows, svc);
+	set->count--;
 	svc->set = NULL;
 	if (!RB_EMPTY(&set->rows))
 		return;
 	s->index.gone = index;
 	changes_name(ch, VIEW_SERVICE, set->name, false);
+	changes_add(ch, WATCH_SERVICE_NAMES, "");
 	RB_REMOVE(set_tree, &s->sets, set);
 	free(set->name);
 	free(set);
@@ -277,6 +309,8 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 	svc->s.modify_index = index;
 	svc->kind = kind_index(s, svc->s.kind);
 	s->index.services = index;
+	terms_set_service(s, svc, ch);
+	terms_touch(&n->terms, WATCH_TERM_SERVICES, ch);
 	service_touch(svc, index, ch);
 	changes_add(ch, WATCH_INSTANCES, svc->set->name);
 	changes_add(ch, WATCH_SERVICES, "");
@@ -299,6 +333,8 @@ service_remove(struct store *s, uint64_t index, struct service_row *svc,
 		check_remove(s, index, c, ch);
 	s->history.within--;
 	set_part(s, index, svc, ch);
+	terms_drop(s, &svc->terms, ch);
+	terms_touch(&n->terms, WATCH_TERM_SERVICES, ch);
 	RB_REMOVE(service_tree, &n->services, svc);
 	s->nservices--;
 	n->nservices--;
@@ -326,6 +362,7 @@ check_touch(struct store *s, uint64_t index, struct check_row *c,
 	changes_add(ch, WATCH_CHECKS, "");
 	changes_add(ch, WATCH_STATE, str_or(c->c.status, ""));
 	changes_add(ch, WATCH_NODE_CHECKS, c->node->n.node);
+	terms_touch(&c->node->terms, WATCH_TERM_HEALTH, ch);
 	if (c->service != NULL) {
 		service_touch(c->service, index, ch);
 		changes_add(ch, WATCH_SERVICE_CHECKS, c->service->set->name);
@@ -394,8 +431,10 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 	c->service = svc;
 	RB_INSERT(check_group, group_of(c), c);
 	check_touch(s, index, c, ch);
-	if (was == NULL || strcmp(was, str_or(c->c.status, "")) != 0)
+	if (was == NULL || strcmp(was, str_or(c->c.status, "")) != 0) {
+		terms_set_check(s, c, ch);
 		history_check(s, index, c, was, str_or(c->c.status, ""), ch);
+	}
 	free(was);
 }
 
@@ -408,6 +447,7 @@ check_remove(struct store *s, uint64_t index, struct check_row *c,
 	check_touch(s, index, c, ch);
 	RB_REMOVE(check_group, group_of(c), c);
 	RB_REMOVE(check_tree, &c->node->checks, c);
+	terms_drop(s, &c->terms, ch);
 	s->nchecks--;
 	c->node->nchecks--;
 	schema_clear(&health_check_schema, &c->c);
@@ -455,5 +495,6 @@ coordinate_put(struct store *s, uint64_t index, const char *node,
 	schema_copy(&coordinate_schema, &c->coord, src);
 	s->index.coordinates = index;
 	changes_add(ch, WATCH_COORDINATES, "");
+	changes_add(ch, WATCH_NODE_COORDINATES, n->n.node);
 	return true;
 }

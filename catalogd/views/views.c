@@ -56,21 +56,6 @@ views_translate(struct views *vs, bool translate)
 	vs->translate = translate;
 }
 
-void
-reverse_forget(struct views *vs)
-{
-	schema_clear(&indexed_nodes_schema, &vs->nodes);
-	vs->have_nodes = false;
-}
-
-static void
-nodes_stop(struct views *vs)
-{
-	follow_free(vs->nodes_follow);
-	vs->nodes_follow = NULL;
-	reverse_forget(vs);
-}
-
 /* Frees a view that is not in the tree. */
 static void
 view_drop(struct view *v)
@@ -87,8 +72,7 @@ view_free(struct views *vs, struct view *v)
 	vs->n--;
 	alone_forget(vs, v);
 	follow_free(v->follow);
-	if (v->kind == VIEW_REVERSE && --vs->nreverse == 0)
-		nodes_stop(vs);
+	follow_free(v->services);
 	view_drop(v);
 }
 
@@ -130,27 +114,17 @@ views_free(struct views *vs)
 	free(vs);
 }
 
-static void
-reverse_watch(struct views *vs, struct view *v)
-{
-	vs->nreverse++;
-	if (vs->nodes_follow == NULL)
-		vs->nodes_follow = follow_new(vs, FOLLOW_NODES, NULL);
-	else if (vs->have_nodes)
-		reverse_update(vs, v);
-}
-
 /*
  * One more worker watches the view, or one asks again since it was restarted.
  */
 static void
-view_again(struct views *vs, struct view *v, uint64_t who)
+view_again(struct view *v, uint64_t who)
 {
 	v->watchers |= who;
 	v->sent &= ~who;
 	v->failed &= ~who;
-	if (v->kind == VIEW_REVERSE && vs->have_nodes)
-		reverse_update(vs, v);
+	if (v->services != NULL)
+		follow_again(v->services);
 	if (v->follow != NULL)
 		follow_again(v->follow);
 }
@@ -180,7 +154,7 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 	vs->resized = true;
 	if ((old = RB_FIND(view_tree, &vs->tree, v)) != NULL) {
 		vs->watched[worker] += (old->watchers & v->watchers) == 0;
-		view_again(vs, old, v->watchers);
+		view_again(old, v->watchers);
 		view_drop(v);
 		return;
 	}
@@ -202,7 +176,7 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 		v->follow = follow_new(vs, FOLLOW_NODE, v);
 		break;
 	case VIEW_REVERSE:
-		reverse_watch(vs, v);
+		v->follow = follow_new(vs, FOLLOW_NODES, v);
 		break;
 	case VIEW_QUERY:
 		v->follow = follow_new(vs, FOLLOW_EXPLAIN, v);
@@ -242,11 +216,12 @@ views_lost(struct views *vs)
 {
 	struct view	*v;
 
-	RB_FOREACH(v, view_tree, &vs->tree)
+	RB_FOREACH(v, view_tree, &vs->tree) {
 		if (v->follow != NULL)
 			follow_lost(v->follow);
-	if (vs->nodes_follow != NULL)
-		follow_lost(vs->nodes_follow);
+		if (v->services != NULL)
+			follow_lost(v->services);
+	}
 }
 
 void
@@ -258,7 +233,6 @@ views_refetch(struct views *vs)
 		alone_forget(vs, v);
 		v->failed = v->hash = 0;
 	}
-	reverse_forget(vs);
 	views_lost(vs);
 }
 

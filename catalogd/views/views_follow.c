@@ -8,10 +8,10 @@
  *
  * After a denial, dnsd drops its view instead of serving it as in an outage.
  *
- * A service or a node is a query of its own.  All reverse names share one list
- * of nodes; an address that no node has is looked for among the services, by a
- * query of its own.
+ * A service or a node is one query.  A reverse name is a query for the nodes that
+ * have the address, and while there is none, a second one for the services.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -101,8 +101,7 @@ static void on_answer(enum call_status, const char *, const uint8_t *, size_t,
 static char *
 follow_dc(const struct follow *f)
 {
-	return f->view != NULL && f->view->dc != NULL ? f->view->dc :
-	    f->vs->dc;
+	return f->view->dc != NULL ? f->view->dc : f->vs->dc;
 }
 
 static void
@@ -123,13 +122,33 @@ follow_query(struct follow *f)
 	    QUERY_ANSWER_MS, on_answer, f, vs->ops.route);
 }
 
+/*
+ * Consul's servers and those before 0.5 ignore DiscoNodeAddress.  The filter
+ * keeps their response short, and admits every spelling of an IPv6 address.
+ */
+static void
+follow_nodes(struct follow *f)
+{
+	struct views		*vs = f->vs;
+	char			 filter[128];
+	struct dc_request	 q = {
+		.datacenter = vs->dc, .node_address = f->view->name,
+		.filter = filter, .allow_stale = true,
+		.min_query_index = f->index, .max_query_time = BLOCK_NS
+	};
+
+	(void)snprintf(filter, sizeof(filter),
+	    "Address == \"%.64s\" or Address contains \":\"", f->view->name);
+	f->call = vs->ops.call("Catalog.ListNodes", &dc_request_schema, &q,
+	    ANSWER_MS, on_answer, f, vs->ops.route);
+}
+
 void
 follow_start(struct follow *f, uint64_t now)
 {
 	struct views		*vs = f->vs;
 	struct service_request	 s;
 	struct node_request	 n;
-	struct dc_request	 d;
 
 	if (f->waiting)
 		TAILQ_REMOVE(&vs->waiting, f, entry);
@@ -164,14 +183,7 @@ follow_start(struct follow *f, uint64_t now)
 		    vs->ops.route);
 		break;
 	case FOLLOW_NODES:
-		memset(&d, 0, sizeof(d));
-		d.datacenter = vs->dc;
-		d.allow_stale = true;
-		d.min_query_index = f->index;
-		d.max_query_time = BLOCK_NS;
-		f->call = vs->ops.call("Catalog.ListNodes",
-		    &dc_request_schema, &d, ANSWER_MS, on_answer, f,
-		    vs->ops.route);
+		follow_nodes(f);
 		break;
 	case FOLLOW_EXPLAIN:
 	case FOLLOW_QUERY:
@@ -228,28 +240,6 @@ view_send(struct views *vs, struct view *v, uint64_t index,
 	schema_clear(&msg_view_schema, m);
 }
 
-/*
- * Updates a reverse view from the list of nodes.  If no node has the address,
- * asks for services that have it.
- */
-void
-reverse_update(struct views *vs, struct view *v)
-{
-	struct msg_view	 m;
-
-	memset(&m, 0, sizeof(m));
-	view_reverse(&vs->nodes, v->name, &m);
-	if (!m.exists) {
-		schema_clear(&msg_view_schema, &m);
-		if (v->follow == NULL)
-			v->follow = follow_new(vs, FOLLOW_ADDR, v);
-		return;
-	}
-	follow_free(v->follow);
-	v->follow = NULL;
-	view_send(vs, v, vs->nodes.index, &m);
-}
-
 static void
 view_failed(struct views *vs, struct view *v, const char *error)
 {
@@ -257,21 +247,6 @@ view_failed(struct views *vs, struct view *v, const char *error)
 		alone_denied(vs, v, error);
 	else
 		alone_failed(vs, v, error);
-}
-
-static void
-each_reverse(struct views *vs, const char *error)
-{
-	struct view	*v;
-
-	RB_FOREACH(v, view_tree, &vs->tree) {
-		if (v->kind != VIEW_REVERSE)
-			continue;
-		if (error != NULL)
-			view_failed(vs, v, error);
-		else
-			reverse_update(vs, v);
-	}
 }
 
 /* ---- answers ---- */
@@ -376,17 +351,28 @@ static int
 take_nodes(struct follow *f, const uint8_t *p, size_t len, size_t *n,
     const char **why)
 {
-	struct views		*vs = f->vs;
+	struct view		*v = f->view;
 	struct indexed_nodes	 a;
+	struct msg_view		 m;
 
 	if (schema_decode_all(&indexed_nodes_schema, p, len, &a, why) == -1)
 		return -1;
-	schema_clear(&indexed_nodes_schema, &vs->nodes);
-	vs->nodes = a;
-	vs->have_nodes = true;
+	memset(&m, 0, sizeof(m));
+	view_reverse(&a, v->name, &m);
 	*n = a.nodes.n;
 	take_index(f, a.index);
-	each_reverse(vs, NULL);
+	schema_clear(&indexed_nodes_schema, &a);
+	if (m.exists) {
+		follow_free(v->services);
+		v->services = NULL;
+		view_send(f->vs, v, f->index, &m);
+		return 0;
+	}
+	schema_clear(&msg_view_schema, &m);
+	if (v->services == NULL)
+		v->services = follow_new(f->vs, FOLLOW_ADDR, v);
+	else if (v->failed != 0)
+		follow_again(v->services);	/* only a view ends the error */
 	return 0;
 }
 
@@ -462,12 +448,7 @@ follow_failed(struct follow *f, const char *error)
 	if (err_is_acl_not_found(error) && f->kind != FOLLOW_QUERY &&
 	    strcmp(follow_dc(f), vs->dc) == 0)
 		vs->ops.not_found(NULL, vs->ops.arg);
-	if (f->view == NULL && err_is_denial(error))
-		reverse_forget(vs);
-	if (f->view != NULL)
-		view_failed(vs, f->view, error);
-	else
-		each_reverse(vs, error);
+	view_failed(vs, f->view, error);
 }
 
 /*

@@ -26,7 +26,7 @@ struct follow {
 	TAILQ_ENTRY(follow)	 entry;		/* while it waits */
 	struct views		*vs;
 	enum follow_kind	 kind;
-	struct view		*view;		/* NULL: the list of nodes */
+	struct view		*view;
 	void			*call;
 	bool			 waiting;
 	uint64_t		 at, started;
@@ -41,7 +41,9 @@ struct view {
 	enum view_kind		 kind;
 	char			*name;
 	char			*dc;		/* NULL: our own */
-	struct follow		*follow;	/* reverse: FOLLOW_ADDR */
+	struct follow		*follow;	/* reverse: FOLLOW_NODES */
+	struct follow		*services;	/* reverse: FOLLOW_ADDR, while no
+						   node has the address */
 	uint64_t		 watchers;	/* bits of workers */
 	uint64_t		 sent, failed;	/* who has it; who was told of
 						   an error */
@@ -63,14 +65,11 @@ struct views {
 	struct rng		 rng;
 	char			*dc;
 	struct view_tree	 tree;
-	size_t			 n, nreverse, max;
+	size_t			 n, max;
 	size_t			 highest_max;	/* since the start */
 	size_t			 watched[DNS_WORKERS_MAX];	/* by each */
 	bool			 resized;	/* since the last trim */
 	struct follows		 waiting;
-	struct follow		*nodes_follow;
-	struct indexed_nodes	 nodes;
-	bool			 have_nodes;
 	bool			 translate;	/* views_translate() */
 	size_t			 nbase;		/* views with one */
 	struct said		*said;
@@ -86,7 +85,6 @@ struct views {
 int view_cmp(const struct view *, const struct view *);
 RB_PROTOTYPE(view_tree, view, entry, view_cmp)
 
-/* view NULL: the list of nodes. */
 struct follow *follow_new(struct views *, enum follow_kind, struct view *);
 void follow_free(struct follow *);
 void follow_start(struct follow *, uint64_t now);
@@ -101,10 +99,6 @@ void follow_again(struct follow *);
 void view_error(struct views *, struct view *, const char *error, bool said);
 /* Sends a view to the workers that do not have it yet. */
 void view_tell(struct views *, struct view *, const struct msg_view *);
-/* Drops the list of nodes that reverse views are made of. */
-void reverse_forget(struct views *);
-/* Updates a reverse view from the list of nodes. */
-void reverse_update(struct views *, struct view *);
 
 /* views_alone.c */
 /* There is no answer: tells what agents know, or the error. */

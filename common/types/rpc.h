@@ -228,6 +228,7 @@ SCHEMA_DECLARE(coordinate, COORDINATE)
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STRMAP, , node_meta_filters, "NodeMetaFilters", 0, NULL)	\
 	F(T, STRUCT, query_source, source, "Source", 0, NULL)		\
+	F(T, STR, , node_address, "DiscoNodeAddress", S_OPT, NULL)	\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(dc_request, DC_REQUEST)
 

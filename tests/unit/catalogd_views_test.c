@@ -248,7 +248,20 @@ START_TEST(node_is_there_or_not)
 }
 END_TEST
 
-START_TEST(reverse_names_share_one_list)
+static void
+ck_asks_for_address(const struct call *c, const char *address)
+{
+	struct dc_request	 q;
+
+	ck_assert_str_eq(c->method, "Catalog.ListNodes");
+	ck_assert_int_eq(schema_decode_all(&dc_request_schema, c->body.p,
+	    c->body.len, &q, NULL), 0);
+	ck_assert_str_eq(q.node_address, address);
+	ck_assert_ptr_nonnull(strstr(q.filter, address));
+	schema_clear(&dc_request_schema, &q);
+}
+
+START_TEST(reverse_names_ask_only_for_their_address)
 {
 	struct bench			 b;
 	struct indexed_nodes		 a;
@@ -266,7 +279,11 @@ START_TEST(reverse_names_share_one_list)
 	views_watch(b.vs, 0, VIEW_REVERSE, "10.0.0.1", NULL);
 	views_watch(b.vs, 0, VIEW_REVERSE, "10.0.0.2", NULL);
 	bench_run(&b);
-	ck_assert_uint_eq(b.nopen, 1);
+	ck_assert_uint_eq(b.nopen, 2);
+	ck_asks_for_address(b.open[0], "10.0.0.1");
+	ck_asks_for_address(b.open[1], "10.0.0.2");
+	/* An older server can return nodes with other addresses. */
+	bench_answer(&b, "Catalog.ListNodes", &indexed_nodes_schema, &a);
 	bench_answer(&b, "Catalog.ListNodes", &indexed_nodes_schema, &a);
 	ck_assert_int_eq(b.sent, 1);
 	ck_assert_str_eq(b.last.name, "10.0.0.1");
@@ -286,8 +303,11 @@ START_TEST(reverse_names_share_one_list)
 	ck_assert_int_eq(b.sent, 2);
 	ck_assert_str_eq(b.last.name, "10.0.0.2");
 	ck_assert_str_eq(b.last.entries.item[0].service, "web");
-	/* A third is answered from the list that is there. */
+	/* A worker that asks again gets the view again. */
 	views_watch(b.vs, 0, VIEW_REVERSE, "10.0.0.1", NULL);
+	views_run(b.vs, b.now);
+	ck_assert_uint_eq(b.nopen, 1);
+	bench_answer(&b, "Catalog.ListNodes", &indexed_nodes_schema, &a);
 	ck_assert_int_eq(b.sent, 3);
 	/* The last one gone, nothing is followed. */
 	views_unwatch(b.vs, 0, VIEW_REVERSE, "10.0.0.1", NULL);
@@ -619,6 +639,8 @@ START_TEST(reverse_name_is_told_to_a_worker_that_comes_later)
 	bench_answer(&b, "Catalog.ListNodes", &indexed_nodes_schema, &a);
 	ck_assert_uint_eq(b.to, 1);
 	views_watch(b.vs, 2, VIEW_REVERSE, "10.0.0.1", NULL);
+	views_run(b.vs, b.now);
+	bench_answer(&b, "Catalog.ListNodes", &indexed_nodes_schema, &a);
 	ck_assert_uint_eq(b.to, 4);
 	ck_assert_int_eq(b.sent, 2);
 	views_unwatch(b.vs, 0, VIEW_REVERSE, "10.0.0.1", NULL);
@@ -637,7 +659,7 @@ UNIT_MAIN("catalogd_views",
     outage_is_told_once_and_ends_with_a_view,
     garbage_is_an_outage,
     node_is_there_or_not,
-    reverse_names_share_one_list,
+    reverse_names_ask_only_for_their_address,
     names_compare_without_case_and_unwatch_stops,
     name_of_another_datacenter_is_a_view_of_its_own,
     prepared_query_is_explained_once_and_carried_out_each_second,

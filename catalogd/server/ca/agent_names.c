@@ -13,6 +13,7 @@
 #include "catalogd/ca/ca.h"
 #include "catalogd/server/ca/agent_names.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/store/store_term.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -80,6 +81,7 @@ static bool
 ip_is_allowed(const struct server *srv, const char *ip, const char *node)
 {
 	struct address_search search = { .node = node };
+	struct term address = { TERM_NODE_ADDRESS, NULL, ip };
 	struct nets networks = { 0 };
 	bool allowed;
 
@@ -88,7 +90,8 @@ ip_is_allowed(const struct server *srv, const char *ip, const char *node)
 	    nets_have_addr(&networks, &search.address);
 	nets_clear(&networks);
 	if (allowed)
-		store_each_node(srv->store, find_address, &search);
+		store_each_node_with(srv->store, &address, find_address,
+		    &search);
 	return allowed && !search.found;
 }
 

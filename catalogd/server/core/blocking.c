@@ -50,6 +50,14 @@ depends_on(struct depends *d, enum watch_kind kind, const char *name)
 	d->on[d->n++].name = str_or(name, "");
 }
 
+void
+depends_on_term(struct depends *d, enum watch_kind kind,
+    const struct term *term)
+{
+	store_term_name(term, d->name);
+	depends_on(d, kind, d->name);
+}
+
 static struct watch *
 watch_get(struct server *srv, enum watch_kind kind, const char *name)
 {

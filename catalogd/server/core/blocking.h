@@ -8,10 +8,12 @@
 
 #include <bsd/sys/queue.h>
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
 #include "catalogd/store/store.h"
+#include "catalogd/store/store_term.h"
 
 struct change;
 struct server;
@@ -29,6 +31,9 @@ struct depends {
 		const char	*name;	/* borrowed */
 	} on[WATCH_MAX];
 	size_t		 n;
+	bool		 exact;		/* index rises with each change of the
+					   result, coordinates aside */
+	char		 name[TERM_NAME_SIZE];	/* for one computed name */
 };
 
 /* Links a call to one thing that it watches.  It is part of the call. */
@@ -40,6 +45,8 @@ struct watch_link {
 
 /* Adds a dependency.  Those beyond WATCH_MAX are ignored. */
 void depends_on(struct depends *, enum watch_kind, const char *name);
+/* Adds a WATCH_TERM_* dependency.  All of a read's must have the same term. */
+void depends_on_term(struct depends *, enum watch_kind, const struct term *);
 
 void watch_init(struct server *);
 /* All calls must have been freed first. */

@@ -214,10 +214,8 @@ basis_of(const struct server *srv, const struct query_meta *meta,
     const struct depends *d)
 {
 	struct basis b = { .meta = *meta };
-	bool one_service = d->n == 1 && d->on[0].kind == WATCH_SERVICE &&
-	    d->on[0].name[0] != '\0';
 
-	b.rows = one_service ? d->index : store_applied(srv->store);
+	b.rows = d->exact ? d->index : store_applied(srv->store);
 	b.coordinates = store_index(srv->store)->coordinates;
 	return b;
 }

@@ -11,6 +11,7 @@
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
+#include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/catalog.h"
@@ -196,19 +197,41 @@ node_meta_matches(const struct node *n, const struct strmap *filters)
 	return true;
 }
 
-void
-depends_on_nodes(const struct server *srv, struct depends *d)
+/* Replaces *best by the term if fewer than *count rows have it. */
+static void
+keep_rarer(const struct store *store, struct term term, struct term *best,
+    size_t *count)
 {
-	d->index = max64(d->index, store_index(srv->store)->nodes);
-	depends_on(d, WATCH_NODES, "");
+	size_t n = store_count_with(store, &term);
+
+	if (n < *count) {
+		*best = term;
+		*count = n;
+	}
+}
+
+bool
+node_meta_term(const struct store *store, const struct strmap *filters,
+    struct term *term)
+{
+	size_t count = SIZE_MAX;
+
+	for (size_t i = 0; i < filters->n; i++)
+		keep_rarer(store, (struct term){ TERM_NODE_META,
+		    filters->item[i].key, filters->item[i].val }, term, &count);
+	return count != SIZE_MAX;
 }
 
 void
 depends_on_meta(const struct server *srv, const struct strmap *filters,
     struct depends *d)
 {
-	if (filters->n > 0)
-		depends_on_nodes(srv, d);
+	struct term term;
+
+	if (!node_meta_term(srv->store, filters, &term))
+		return;
+	d->index = max64(d->index, store_index(srv->store)->nodes);
+	depends_on_term(d, WATCH_TERM_ROWS, &term);
 }
 
 /*
@@ -231,15 +254,102 @@ tags_match(const struct strs *tags, const struct service_request *req)
 	return true;
 }
 
+/* Finds a term that every matching instance has.  False: there is none. */
+static bool
+instances_term(const struct store *store, const struct service_request *req,
+    struct term *term)
+{
+	const char *name = req->service_name;
+	size_t count = SIZE_MAX;
+
+	if (req->connect)
+		*term = (struct term){ TERM_CONNECT, name, NULL };
+	else if (str_empty(name))
+		*term = (struct term){ TERM_ADDRESS, NULL,
+		    req->service_address };
+	else if (!req->tag_filter)
+		return false;
+	else if (!str_empty(req->service_tag))
+		*term = (struct term){ TERM_TAG, name, req->service_tag };
+	else {
+		for (size_t i = 0; i < req->service_tags.n; i++)
+			keep_rarer(store, (struct term){ TERM_TAG, name,
+			    req->service_tags.item[i] }, term, &count);
+		return count != SIZE_MAX;
+	}
+	return true;
+}
+
+void
+instances_each(const struct store *store, const struct service_request *req,
+    store_service_fn *fn, void *arg)
+{
+	struct term term;
+
+	if (instances_term(store, req, &term))
+		store_each_service_with(store, &term, fn, arg);
+	else
+		store_each_service(store, NULL, req->service_name, fn, arg);
+}
+
+void
+depends_on_instances(const struct store *store,
+    const struct service_request *req, bool checks, struct depends *d)
+{
+	struct term term;
+
+	if (instances_term(store, req, &term))
+		depends_on_term(d, checks ? WATCH_TERM_HEALTH : WATCH_TERM_ROWS,
+		    &term);
+	else
+		depends_on(d, checks ? WATCH_SERVICE : WATCH_INSTANCES,
+		    req->service_name);
+}
+
+static int
+instance_cmp(const void *left, const void *right)
+{
+	const struct instance *a = left, *b = right;
+	int order = strcasecmp(store_instance_name(a->service),
+	    store_instance_name(b->service));
+
+	if (order == 0)
+		order = strcasecmp(a->node->node, b->node->node);
+	return order != 0 ? order : strcasecmp(str_or(a->service->id, ""),
+	    str_or(b->service->id, ""));
+}
+
+void
+instances_sort(struct instances *list)
+{
+	if (list->n > 1)
+		qsort(list->item, list->n, sizeof(*list->item), instance_cmp);
+}
+
 /* ---- nodes ---- */
+
+/* Finds a term that every matching node has.  False: there is none. */
+static bool
+nodes_term(const struct store *store, const struct dc_request *req,
+    struct term *term)
+{
+	if (str_empty(req->node_address))
+		return node_meta_term(store, &req->node_meta_filters, term);
+	*term = (struct term){ TERM_NODE_ADDRESS, NULL, req->node_address };
+	return true;
+}
 
 static void
 catalog_list_nodes_depends(struct server *srv, const void *req,
     struct depends *d)
 {
-	(void)req;
+	struct term term;
+
 	d->index = store_index(srv->store)->nodes;
-	depends_on(d, WATCH_NODES, "");
+	if (nodes_term(srv->store, req, &term))
+		depends_on_term(d, WATCH_TERM_ROWS, &term);
+	else
+		depends_on(d, WATCH_NODES, "");
 }
 
 struct nodes_arg {
@@ -268,11 +378,15 @@ catalog_list_nodes_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
 {
 	struct nodes_arg x;
+	struct term term;
 
 	memset(&x, 0, sizeof(x));
 	x.req = req;
 	META_PUT(&x.a, meta);
-	store_each_node(srv->store, add_node, &x);
+	if (nodes_term(srv->store, req, &term))
+		store_each_node_with(srv->store, &term, add_node, &x);
+	else
+		store_each_node(srv->store, add_node, &x);
 	near_sort(srv, r, &x.req->source, x.a.nodes.item, x.a.nodes.n,
 	    sizeof(*x.a.nodes.item), node_name);
 	reply_schema(r, &indexed_nodes_schema, &x.a);
@@ -287,20 +401,14 @@ catalog_service_nodes_depends(struct server *srv, const void *arg,
 {
 	const struct service_request *req = arg;
 
-	/*
-	 * A search by address, or for proxies: the answer may change with any
-	 * service.
-	 */
-	if (str_empty(req->service_name) || req->connect) {
+	/* A search by address, or for proxies, spans services. */
+	if (str_empty(req->service_name) || req->connect)
 		d->index = max64(store_index(srv->store)->services,
 		    store_index(srv->store)->nodes);
-		depends_on(d, WATCH_SERVICES, "");
-		depends_on(d, WATCH_NODES, "");
-		return;
-	}
-	d->index = store_service_index(srv->store, req->service_name);
+	else
+		d->index = store_service_index(srv->store, req->service_name);
 	/* Checks raise its index, too, but wake nobody who does not see them. */
-	depends_on(d, WATCH_INSTANCES, req->service_name);
+	depends_on_instances(srv->store, req, false, d);
 }
 
 void
@@ -396,9 +504,7 @@ catalog_service_nodes_read(struct server *srv, const void *arg,
 	x.req = req;
 	META_PUT(&x.a, meta);
 	if (may_connect(r, req))
-		store_each_service(srv->store, NULL,
-		    str_empty(req->service_name) || req->connect ? NULL :
-		    req->service_name, add_instance, &x);
+		instances_each(srv->store, req, add_instance, &x);
 	near_sort(srv, r, &req->source, x.a.service_nodes.item,
 	    x.a.service_nodes.n, sizeof(*x.a.service_nodes.item),
 	    instance_node);
@@ -410,8 +516,6 @@ catalog_service_nodes_read(struct server *srv, const void *arg,
 
 struct by_id {
 	const struct acl	*acl;
-	const char		*prefix;
-	size_t			 len;
 	const struct node	*found;
 	size_t			 n;
 };
@@ -421,12 +525,28 @@ match_id(const struct node *n, void *arg)
 {
 	struct by_id *b = arg;
 
-	if (strncasecmp(str_or(n->id, ""), b->prefix, b->len) == 0 &&
-	    rows_node_visible(b->acl, n)) {
+	if (rows_node_visible(b->acl, n)) {
 		b->found = n;
 		b->n++;
 	}
 	return b->n < 2;
+}
+
+static const struct node *
+node_by_name(const struct server *srv, const struct acl *acl, const char *name)
+{
+	const struct node *n = store_node(srv->store, name);
+
+	return n != NULL && rows_node_visible(acl, n) ? n : NULL;
+}
+
+static bool
+is_id_prefix(const char *name)
+{
+	size_t len = strlen(str_or(name, ""));
+
+	return len >= NODE_ID_SHORT &&
+	    strspn(name, "0123456789abcdefABCDEF-") == len;
 }
 
 /*
@@ -437,19 +557,12 @@ static const struct node *
 node_by_name_or_id(const struct server *srv, const struct acl *acl,
     const char *name)
 {
-	const struct node *n;
-	struct by_id b;
+	const struct node *n = node_by_name(srv, acl, name);
+	struct by_id b = { .acl = acl };
 
-	if ((n = store_node(srv->store, name)) != NULL &&
-	    rows_node_visible(acl, n))
+	if (n != NULL || !is_id_prefix(name))
 		return n;
-	memset(&b, 0, sizeof(b));
-	b.acl = acl;
-	b.prefix = str_or(name, "");
-	b.len = strlen(b.prefix);
-	if (b.len < 2 || strspn(b.prefix, "0123456789abcdefABCDEF-") != b.len)
-		return NULL;
-	store_each_node(srv->store, match_id, &b);
+	store_each_node_id(srv->store, name, match_id, &b);
 	return b.n == 1 ? b.found : NULL;
 }
 
@@ -464,11 +577,17 @@ catalog_node_services_depends(struct server *srv, const void *arg,
 	/* As in Consul, a hidden node has an index too. */
 	if ((n = node_by_name_or_id(srv, d->acl, req->node)) == NULL)
 		n = node_by_name_or_id(srv, NULL, req->node);
-	/* An unknown node has no index yet.  Any new node may be the one. */
+	/* An unknown node has no index yet. */
 	d->index = n != NULL ? max64(ix->nodes, ix->services) : 0;
-	depends_on(d, WATCH_NODE, n != NULL ? n->node : req->node);
-	if (n == NULL)
-		depends_on(d, WATCH_NODES, "");
+	depends_on(d, WATCH_NODE, req->node);
+	if (!is_id_prefix(req->node) ||
+	    node_by_name(srv, d->acl, req->node) != NULL)
+		return;
+	memcpy(d->name, req->node, strlen(req->node) < NODE_ID_LONG ?
+	    NODE_ID_SHORT : NODE_ID_LONG);
+	depends_on(d, WATCH_NODE_ID, d->name);
+	if (n != NULL)
+		depends_on(d, WATCH_NODE, n->node);
 }
 
 static bool

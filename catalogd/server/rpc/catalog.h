@@ -7,7 +7,10 @@
 
 #include <stdbool.h>
 
+#include "catalogd/store/store_term.h"
+
 struct depends;
+struct instances;
 struct node;
 struct node_service;
 struct reply;
@@ -34,10 +37,26 @@ bool node_meta_matches(const struct node *, const struct strmap *filters);
 /* Returns true if the tags satisfy the request's tag filter. */
 bool tags_match(const struct strs *tags, const struct service_request *);
 
-/* Makes a blocking query depend on all nodes. */
-void depends_on_nodes(const struct server *, struct depends *);
-/* The same, but only if it has a node metadata filter. */
+/*
+ * Finds the pair of a node metadata filter that the fewest nodes have.  Returns
+ * false if the filter is empty.  The term borrows from the filter.
+ */
+bool node_meta_term(const struct store *, const struct strmap *filters,
+    struct term *);
+/* Makes a blocking query depend on the nodes that a metadata filter selects. */
 void depends_on_meta(const struct server *, const struct strmap *filters,
     struct depends *);
+
+/*
+ * Visits the instances that may satisfy the request, through the narrowest
+ * index.  The callback must still apply the request's conditions.
+ */
+void instances_each(const struct store *, const struct service_request *,
+    store_service_fn *, void *arg);
+/* Makes a blocking query depend on them, with or without their checks. */
+void depends_on_instances(const struct store *, const struct service_request *,
+    bool checks, struct depends *);
+/* Sorts stored instances by service, node and ID. */
+void instances_sort(struct instances *);
 
 #endif

@@ -6,26 +6,44 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/method.h"
+#include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/catalog.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/filter/filter.h"
 
+/* A condition may be about the node of an instance, so nodes count too. */
+static uint64_t
+list_index(const struct store *store, const struct dc_request *req)
+{
+	const struct store_index *ix = store_index(store);
+	bool nodes = req->node_meta_filters.n > 0 || !str_empty(req->filter);
+
+	return nodes && ix->nodes > ix->services ? ix->nodes : ix->services;
+}
+
 static void
 catalog_list_services_depends(struct server *srv, const void *arg,
     struct depends *d)
 {
 	const struct dc_request *req = arg;
+	struct term term;
 
-	d->index = store_index(srv->store)->services;
-	depends_on(d, WATCH_SERVICES, "");
-	depends_on_meta(srv, &req->node_meta_filters, d);
-	/* It may ask for what the instance's node has. */
-	if (!str_empty(req->filter))
-		depends_on_nodes(srv, d);
+	d->index = list_index(srv->store, req);
+	if (node_meta_term(srv->store, &req->node_meta_filters, &term)) {
+		depends_on_term(d, WATCH_TERM_ROWS, &term);
+		depends_on_term(d, WATCH_TERM_SERVICES, &term);
+	} else if (!str_empty(req->filter)) {
+		depends_on(d, WATCH_NODES, "");
+		depends_on(d, WATCH_SERVICES, "");
+	} else {
+		depends_on(d, WATCH_SERVICE_NAMES, "");
+		depends_on(d, WATCH_SERVICE_TAGS, "");
+	}
 }
 
 /* A set of the tags seen so far: a hash table with open addressing. */
@@ -62,66 +80,133 @@ struct services_arg {
 	const struct dc_request	*req;
 	const struct filter	*filter;	/* of instances, or NULL */
 	const struct acl	*acl;		/* who reads; NULL: all */
-	const struct server	*srv;
-	struct wbuf		*w;
-	struct tag_set		 tags;
-	size_t			 ntags, nservices;
-	struct wbuf		 list;	/* the tags of one service */
-	struct wbuf		 all;	/* the services */
+	const struct store	*store;
+	struct instances	 candidates;	/* on the nodes of a term */
+	/* The current service. */
+	bool			 matched;	/* an instance has matched */
+	struct tag_set		 seen;
+	struct wbuf		 tags;		/* the same, encoded */
+	/* The result so far. */
+	size_t			 nservices;
+	struct wbuf		 all;
 };
+
+static bool
+may_list(const struct services_arg *x, const char *name)
+{
+	return x->acl == NULL || acl_allows(x->acl, ACL_SERVICE, MAY_READ, name);
+}
 
 static bool
 add_tags(const struct node *n, const struct node_service *s, void *arg)
 {
 	struct services_arg *x = arg;
-	struct service_node row;
 	const char *tag;
-	size_t i;
+
+	(void)n;
+	for (size_t i = 0; i < s->tags.n; i++) {
+		tag = str_or(s->tags.item[i], "");
+		if (tag_set_add(&x->seen, tag))
+			mp_str(&x->tags, tag);
+	}
+	return true;
+}
+
+/* Adds a service with the collected tags to the result. */
+static void
+put_service(struct services_arg *x, const char *name)
+{
+	mp_str(&x->all, name);
+	mp_array(&x->all, x->seen.n);
+	wb_bytes(&x->all, x->tags.p, x->tags.len);
+	x->nservices++;
+	wb_reset(&x->tags);
+	free(x->seen.slot);
+	memset(&x->seen, 0, sizeof(x->seen));
+	x->matched = false;
+}
+
+/* Without a condition, the index knows which few instances have all tags. */
+static bool
+add_indexed(const char *name, void *arg)
+{
+	struct services_arg *x = arg;
+
+	if (may_list(x, name)) {
+		store_each_first_tagged(x->store, name, add_tags, x);
+		put_service(x, name);
+	}
+	return true;
+}
+
+static bool
+match_instance(const struct node *n, const struct node_service *s, void *arg)
+{
+	struct services_arg *x = arg;
+	struct service_node row;
 
 	/* A match would reveal the fields of a hidden instance or node. */
-	if (x->acl != NULL &&
-	    (x->filter != NULL || x->req->node_meta_filters.n > 0) &&
-	    !acl_allows(x->acl, ACL_NODE, MAY_READ, n->node))
-		return true;
-	if (!node_meta_matches(n, &x->req->node_meta_filters))
+	if (!rows_node_visible(x->acl, n) ||
+	    !node_meta_matches(n, &x->req->node_meta_filters))
 		return true;
 	if (x->filter != NULL) {
 		service_node_of(&row, n, s);
 		if (!filter_match(x->filter, &row))
 			return true;
 	}
-	x->nservices = 1;
-	for (i = 0; i < s->tags.n; i++) {
-		tag = str_or(s->tags.item[i], "");
-		if (!tag_set_add(&x->tags, tag))
-			continue;
-		mp_str(&x->list, tag);
-		x->ntags++;
-	}
+	x->matched = true;
+	return add_tags(n, s, x);
+}
+
+static bool
+add_filtered(const char *name, void *arg)
+{
+	struct services_arg *x = arg;
+
+	if (may_list(x, name))
+		store_each_service(x->store, NULL, name, match_instance, x);
+	if (x->matched)
+		put_service(x, name);
 	return true;
 }
 
 static bool
-add_service_tags(const char *name, void *arg)
+add_candidate(const struct node *n, const struct node_service *s, void *arg)
 {
 	struct services_arg *x = arg;
-	size_t total = x->nservices;
 
-	if (x->acl != NULL && !acl_allows(x->acl, ACL_SERVICE, MAY_READ, name))
-		return true;
-	memset(&x->tags, 0, sizeof(x->tags));
-	wb_reset(&x->list);
-	x->ntags = 0;
-	x->nservices = 0;
-	store_each_service(x->srv->store, NULL, name, add_tags, x);
-	free(x->tags.slot);
-	if (x->nservices > 0) {
-		mp_str(&x->all, name);
-		mp_array(&x->all, x->ntags);
-		wb_bytes(&x->all, x->list.p, x->list.len);
-	}
-	x->nservices += total;
+	if (may_list(x, store_instance_name(s)))
+		*(struct instance *)VEC_ADD(&x->candidates) =
+		    (struct instance){ .node = n, .service = s };
 	return true;
+}
+
+static bool
+add_candidates_of(const struct node *n, void *arg)
+{
+	struct services_arg *x = arg;
+
+	store_each_service(x->store, n->node, NULL, add_candidate, x);
+	return true;
+}
+
+/* Adds the services of the nodes that have the term. */
+static void
+add_on_nodes(struct services_arg *x, const struct term *term)
+{
+	const struct instances *all = &x->candidates;
+	const char *name;
+
+	store_each_node_with(x->store, term, add_candidates_of, x);
+	instances_sort(&x->candidates);
+	for (size_t i = 0; i < all->n; i++) {
+		name = store_instance_name(all->item[i].service);
+		match_instance(all->item[i].node, all->item[i].service, x);
+		if (x->matched && (i + 1 == all->n || strcmp(name,
+		    store_instance_name(all->item[i + 1].service)) != 0))
+			put_service(x, name);
+	}
+	free(all->item);
 }
 
 /*
@@ -151,6 +236,7 @@ catalog_list_services_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
 {
 	struct services_arg x;
+	struct term term;
 
 	if (!reply_filter_begin(r, store_count_services(srv->store)))
 		return;
@@ -158,21 +244,26 @@ catalog_list_services_read(struct server *srv, const void *req,
 	x.req = req;
 	x.filter = r->filter;
 	x.acl = r->rows ? r->acl : NULL;
-	x.srv = srv;
-	wb_init(&x.list, 0);
+	x.store = srv->store;
+	wb_init(&x.tags, 0);
 	wb_init(&x.all, 0);
-	store_each_name(srv->store, add_service_tags, &x);
+	if (node_meta_term(srv->store, &x.req->node_meta_filters, &term))
+		add_on_nodes(&x, &term);
+	else
+		store_each_name(srv->store,
+		    x.filter != NULL ? add_filtered : add_indexed, &x);
 	if (reply_filter_end(r))
 		put_services(&x, meta, r);
 	wb_free(&x.all);
-	wb_free(&x.list);
+	wb_free(&x.tags);
 }
 
 static void
 catalog_service_list_depends(struct server *srv, const void *req,
     struct depends *d)
 {
-	catalog_list_services_depends(srv, req, d);
+	d->index = list_index(srv->store, req);
+	depends_on(d, WATCH_SERVICE_NAMES, "");
 }
 
 static bool

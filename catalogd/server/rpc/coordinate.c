@@ -198,10 +198,13 @@ coordinate_list_nodes_read(struct server *srv, const void *req,
 }
 
 static void
-coordinate_node_depends(struct server *srv, const void *req,
+coordinate_node_depends(struct server *srv, const void *arg,
     struct depends *d)
 {
-	coordinate_list_nodes_depends(srv, req, d);
+	const struct node_request *req = arg;
+
+	d->index = store_index(srv->store)->coordinates;
+	depends_on(d, WATCH_NODE_COORDINATES, req->node);
 }
 
 static void

@@ -14,6 +14,17 @@
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/sort_rtt.h"
 
+static uint64_t
+highest_index(const struct server *srv)
+{
+	const struct store_index *ix = store_index(srv->store);
+	uint64_t max = ix->nodes;
+
+	if (ix->services > max)
+		max = ix->services;
+	return ix->checks > max ? ix->checks : max;
+}
+
 /* ---- instances ---- */
 
 static void
@@ -30,20 +41,11 @@ health_service_nodes_depends(struct server *srv, const void *arg,
 		d->index = 1;
 		return;
 	}
-	if (req->connect) {
-		/* Proxies of any name may stand for the service. */
-		d->index = store_index(srv->store)->services;
-		if (store_index(srv->store)->checks > d->index)
-			d->index = store_index(srv->store)->checks;
-		if (store_index(srv->store)->nodes > d->index)
-			d->index = store_index(srv->store)->nodes;
-		depends_on(d, WATCH_SERVICES, "");
-		depends_on(d, WATCH_CHECKS, "");
-		depends_on(d, WATCH_NODES, "");
-		return;
-	}
-	d->index = store_service_index(srv->store, req->service_name);
-	depends_on(d, WATCH_SERVICE, req->service_name);
+	/* Proxies of any name may stand for the service. */
+	d->exact = !req->connect;
+	d->index = req->connect ? highest_index(srv) :
+	    store_service_index(srv->store, req->service_name);
+	depends_on_instances(srv->store, req, true, d);
 }
 
 struct health_arg {
@@ -105,8 +107,7 @@ health_service_nodes_read(struct server *srv, const void *arg,
 		return;
 	}
 	if (may_connect(r, req))
-		store_each_service(srv->store, NULL, req->connect ? NULL :
-		    req->service_name, add_health, &x);
+		instances_each(srv->store, req, add_health, &x);
 	near_sort(srv, r, &req->source, x.found.item, x.found.n,
 	    sizeof(*x.found.item), instance_node);
 	reply_instances(srv, meta, &x.found, r);
@@ -116,6 +117,7 @@ health_service_nodes_read(struct server *srv, const void *arg,
 /* ---- checks ---- */
 
 struct checks_arg {
+	const struct store		*store;
 	const struct strmap		*meta_filters;	/* NULL: none */
 	const char			*state;		/* NULL: any */
 	struct indexed_health_checks	 a;
@@ -204,18 +206,55 @@ health_node_checks_read(struct server *srv, const void *arg,
 	reply_checks(&x, meta, r);
 }
 
+/* Returns the status that the request selects, or NULL for any. */
+static const char *
+wanted_status(const struct checks_request *req)
+{
+	const char *status = str_or(req->state, "");
+
+	return strcmp(status, "any") == 0 ? NULL : status;
+}
+
+/* Finds the rarer of the status and the node metadata.  False: it has neither. */
+static bool
+checks_term(const struct store *store, const struct checks_request *req,
+    struct term *term)
+{
+	struct term status = { TERM_STATUS, NULL, wanted_status(req) };
+	bool by_meta = node_meta_term(store, &req->node_meta_filters, term);
+
+	if (status.value == NULL)
+		return by_meta;
+	if (!by_meta ||
+	    store_count_with(store, &status) < store_count_with(store, term))
+		*term = status;
+	return true;
+}
+
 static void
 health_checks_in_state_depends(struct server *srv, const void *arg,
     struct depends *d)
 {
 	const struct checks_request *req = arg;
+	struct term term;
 
 	d->index = store_index(srv->store)->checks;
-	if (strcmp(str_or(req->state, ""), "any") == 0)
+	if (!checks_term(srv->store, req, &term))
 		depends_on(d, WATCH_CHECKS, "");
+	else if (term.kind == TERM_STATUS)
+		depends_on(d, WATCH_STATE, term.value);
 	else
-		depends_on(d, WATCH_STATE, req->state);
+		depends_on_term(d, WATCH_TERM_HEALTH, &term);
 	depends_on_meta(srv, &req->node_meta_filters, d);
+}
+
+static bool
+add_checks_of(const struct node *n, void *arg)
+{
+	struct checks_arg *x = arg;
+
+	store_each_check(x->store, n->node, add_matching, x);
+	return true;
 }
 
 static void
@@ -223,29 +262,23 @@ health_checks_in_state_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
 	const struct checks_request *req = arg;
-	struct checks_arg x;
+	struct checks_arg x = {
+		.store = srv->store, .state = wanted_status(req),
+		.meta_filters = &req->node_meta_filters
+	};
+	struct term term;
 
-	memset(&x, 0, sizeof(x));
-	x.meta_filters = &req->node_meta_filters;
-	if (strcmp(str_or(req->state, ""), "any") != 0)
-		x.state = str_or(req->state, "");
-	store_each_check(srv->store, NULL, add_matching, &x);
+	if (!checks_term(srv->store, req, &term))
+		store_each_check(srv->store, NULL, add_matching, &x);
+	else if (term.kind == TERM_STATUS)
+		store_each_check_with(srv->store, &term, add_matching, &x);
+	else
+		store_each_node_with(srv->store, &term, add_checks_of, &x);
 	sort_checks(srv, r, &req->source, &x);
 	reply_checks(&x, meta, r);
 }
 
 /* ---- dumps ---- */
-
-static uint64_t
-highest_index(const struct server *srv)
-{
-	const struct store_index *ix = store_index(srv->store);
-	uint64_t max = ix->nodes;
-
-	if (ix->services > max)
-		max = ix->services;
-	return ix->checks > max ? ix->checks : max;
-}
 
 struct dump_arg {
 	const struct server		*srv;
@@ -351,12 +384,26 @@ internal_node_dump_read(struct server *srv, const void *req,
 	reply_dump(&x, meta, r);
 }
 
+/* Most instances have the empty kind, which is not indexed. */
+static bool
+kind_term(const struct service_dump_request *req, struct term *term)
+{
+	*term = (struct term){ TERM_KIND, NULL, req->service_kind };
+	return req->use_service_kind && !str_empty(req->service_kind);
+}
+
 static void
 internal_service_dump_depends(struct server *srv, const void *req,
     struct depends *d)
 {
-	(void)req;
-	depends_on_all(srv, d);
+	struct term term;
+
+	if (!kind_term(req, &term)) {
+		depends_on_all(srv, d);
+		return;
+	}
+	d->index = highest_index(srv);
+	depends_on_term(d, WATCH_TERM_HEALTH, &term);
 }
 
 static bool
@@ -374,10 +421,15 @@ internal_service_dump_read(struct server *srv, const void *arg,
 {
 	const struct service_dump_request *req = arg;
 	struct health_arg x = { .srv = srv };
+	struct term term;
 
 	if (req->use_service_kind)
 		x.kind = str_or(req->service_kind, "");
-	store_each_name(srv->store, add_health_of, &x);
+	if (kind_term(req, &term)) {
+		store_each_service_with(srv->store, &term, add_health, &x);
+		instances_sort(&x.found);
+	} else
+		store_each_name(srv->store, add_health_of, &x);
 	reply_instances(srv, meta, &x.found, r);
 	free(x.found.item);
 }

@@ -285,25 +285,11 @@ meta_fits(const struct strmap *want, const struct strmap *meta)
 }
 
 static bool
-connect_fits(const struct execute *x, const struct node_service *s)
-{
-	const char *name = str_or(x->want->service, "");
-
-	if (strcmp(str_or(s->kind, ""), "connect-proxy") == 0)
-		return strcasecmp(str_or(s->proxy.destination_service_name,
-		    ""), name) == 0;
-	return s->connect.native &&
-	    strcasecmp(str_or(s->service, ""), name) == 0;
-}
-
-static bool
 add_instance(const struct node *n, const struct node_service *s, void *arg)
 {
 	struct execute *x = arg;
 	struct check_service_node *e;
 
-	if (x->connect && !connect_fits(x, s))
-		return true;
 	if (!meta_fits(&x->want->node_meta, &n->meta) ||
 	    !meta_fits(&x->want->service_meta, &s->meta) ||
 	    !tags_fit(&x->want->tags, &s->tags))
@@ -374,6 +360,7 @@ choose_near(const struct server *srv, const struct prepared_query *q,
 {
 	struct by_ip b = { .acl = r->rows ? r->acl : NULL,
 	    .ip = str_or(req->source.ip, "") };
+	struct term address = { TERM_NODE_ADDRESS, NULL, b.ip };
 
 	*qs = req->source;
 	if (str_empty(qs->datacenter))
@@ -384,7 +371,7 @@ choose_near(const struct server *srv, const struct prepared_query *q,
 		qs->node = req->agent.node;
 	} else if (strcmp(str_or(qs->node, ""), "_ip") == 0) {
 		if (b.ip[0] != '\0')
-			store_each_node(srv->store, find_ip, &b);
+			store_each_node_with(srv->store, &address, find_ip, &b);
 		qs->node = (char *)(uintptr_t)b.node;
 	}
 }
@@ -426,13 +413,18 @@ static void
 find_instances(const struct server *srv, const struct prepared_query *q,
     bool connect, const struct reply *r, struct execute *x)
 {
+	const char *name = str_or(q->service.service, "");
+	struct term proxies = { TERM_CONNECT, name, NULL };
+
 	memset(x, 0, sizeof(*x));
 	x->srv = srv;
 	x->want = &q->service;
 	x->acl = r->rows ? r->acl : NULL;
 	x->connect = connect || q->service.connect;
-	store_each_service(srv->store, NULL, x->connect ? NULL :
-	    str_or(q->service.service, ""), add_instance, x);
+	if (x->connect)
+		store_each_service_with(srv->store, &proxies, add_instance, x);
+	else
+		store_each_service(srv->store, NULL, name, add_instance, x);
 	x->out.nodes.set = true;
 }
 
