@@ -248,6 +248,13 @@ tables_decide(const struct rights *r)
 	    r->conf.replicate_tokens);
 }
 
+/* A global token that replication left behind may be revoked by now. */
+bool
+rights_tables_decide(const struct rights *r, const struct acl_token *t)
+{
+	return (t != NULL && t->local) || tables_decide(r);
+}
+
 /* By our own tables.  False: they do not say. */
 static bool
 find_here(struct found *f, const char *secret)
@@ -264,8 +271,7 @@ find_here(struct found *f, const char *secret)
 	if (f->changed == changed && !is_over(r, f->expires_ns))
 		return true;
 	t = r->ops.token(secret, r->ops.arg);
-	/* A global token that replication left behind may be revoked by now. */
-	if ((t == NULL || !t->local) && !tables_decide(r)) {
+	if (!rights_tables_decide(r, t)) {
 		/* A local token was deleted. */
 		if (f->changed != 0)
 			set_not_found(f);

@@ -90,6 +90,8 @@ void rights_not_found(struct rights *, const char *secret);
 /* The secret of a token that may do everything, from a server's own tables; "":
  * there is none yet, or this is a client. */
 const char *rights_admin_secret(struct rights *);
+/* Returns true if this server's own tables decide about a token in them. */
+bool rights_tables_decide(const struct rights *, const struct acl_token *);
 /* The right to do everything, lent: of root on this node (CALL_ADMIN). */
 const struct acl *rights_manager(const struct rights *);
 

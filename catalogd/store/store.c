@@ -19,6 +19,7 @@
  */
 #include "catalogd/store/store.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -30,6 +31,9 @@
 
 /* More in one batch would be our own bug. */
 #define COORDINATES_MAX 4096
+
+#define FNV_OFFSET	UINT64_C(0xcbf29ce484222325)
+#define FNV_PRIME	UINT64_C(0x100000001b3)
 
 /* ---- keys: names and ids compare without regard to case ---- */
 
@@ -161,6 +165,16 @@ named_get(struct store *s, const char *name)
 }
 
 /* ---- what changed ---- */
+
+uint64_t
+store_hash_name(uint64_t seed, const char *name)
+{
+	uint64_t hash = (FNV_OFFSET ^ seed) * FNV_PRIME;
+
+	for (const unsigned char *p = (const void *)name; *p != '\0'; p++)
+		hash = (hash ^ (uint64_t)tolower(*p)) * FNV_PRIME;
+	return hash;
+}
 
 static bool
 same_change(const struct change *c, enum watch_kind kind, const char *name)

@@ -82,11 +82,14 @@ enum watch_kind {
 	WATCH_NODE_SESSIONS,	/* those of a node */
 	WATCH_QUERIES,		/* any prepared query */
 	WATCH_QUERY,		/* one of them, by id */
-	WATCH_ACL_TOKENS,	/* any row of these tables */
+	WATCH_ACL_TOKENS,	/* a row of these tables by its accessor, ID or
+				   name; "": any row */
 	WATCH_ACL_POLICIES,
 	WATCH_ACL_ROLES,
 	WATCH_ACL_BINDING_RULES,
 	WATCH_ACL_AUTH_METHODS,
+	WATCH_PERMISSIONS,	/* what a token, policy or role grants, by its
+				   accessor or ID */
 	WATCH_CA_ROOTS,
 	WATCH_HISTORY,		/* any row of it */
 	WATCH_SECURITY,		/* any row of the security table */
@@ -136,6 +139,8 @@ struct changes {
 	void			*touched_arg;
 };
 void changes_clear(struct changes *);	/* frees, then zeroes */
+/* Hashes a name without regard to case. */
+uint64_t store_hash_name(uint64_t seed, const char *);
 
 /*
  * The outcome of one entry.  error: NULL when it was carried out, else the text
@@ -424,6 +429,19 @@ void store_each_acl_auth_method(const struct store *,
 /* Those whose accessor begins with the prefix, in any case. */
 void store_each_acl_accessor(const struct store *, const char *prefix,
     store_acl_token_fn *, void *arg);
+/* The tokens whose only node identity has that name, in any case. */
+void store_each_acl_node_token(const struct store *, const char *node,
+    store_acl_token_fn *, void *arg);
+/* The tokens that were written with a link to the management policy. */
+void store_each_acl_manager(const struct store *, store_acl_token_fn *,
+    void *arg);
+/*
+ * Visits the IDs of the roles and policies that a stored token links to, also
+ * through a role.  That includes missing ones, which replication can add later.
+ * Returns false if the callback did.
+ */
+bool store_each_acl_link(const struct store *, const char *secret,
+    store_name_fn *, void *arg);
 /*
  * Those that expire, the next one first: of this datacenter alone (local), or
  * of all.  And those of before Consul 1.4 that have no accessor yet.

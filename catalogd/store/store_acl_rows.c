@@ -61,6 +61,26 @@ expiry_cmp(struct acl_token_row *a, struct acl_token_row *b)
 	return c != 0 ? c : secret_cmp(a, b);
 }
 
+static const char *
+node_of(const struct acl_token_row *t)
+{
+	return str_or(t->t.node_identities.item[0].node, "");
+}
+
+static int
+token_cmp(struct acl_token_row *a, struct acl_token_row *b)
+{
+	return row_cmp(&a->row, &b->row);
+}
+
+static int
+node_token_cmp(struct acl_token_row *a, struct acl_token_row *b)
+{
+	int	 c = strcasecmp(node_of(a), node_of(b));
+
+	return c != 0 ? c : token_cmp(a, b);
+}
+
 /* RB_GENERATE_STATIC needs an __unused that glibc has not. */
 #define TREE static __attribute__((unused))
 RB_GENERATE_INTERNAL(acl_tree, acl_row, entry, row_cmp, TREE)
@@ -68,6 +88,10 @@ RB_GENERATE_INTERNAL(acl_name_tree, acl_row, name_entry, name_cmp, TREE)
 RB_GENERATE_INTERNAL(acl_secret_tree, acl_token_row, secret_entry, secret_cmp,
     TREE)
 RB_GENERATE_INTERNAL(acl_expiry_tree, acl_token_row, expiry_entry, expiry_cmp,
+    TREE)
+RB_GENERATE_INTERNAL(acl_node_tree, acl_token_row, node_entry, node_token_cmp,
+    TREE)
+RB_GENERATE_INTERNAL(acl_manager_tree, acl_token_row, manager_entry, token_cmp,
     TREE)
 
 static struct acl_token_row *
@@ -293,6 +317,16 @@ expires(const struct acl_token *t)
 	return t->expires.sec != 0 || t->expires.nsec != 0;
 }
 
+static bool
+is_manager(const struct acl_token *t)
+{
+	for (size_t i = 0; i < t->policies.n; i++)
+		if (strcmp(str_or(t->policies.item[i].id, ""),
+		    ACL_POLICY_MANAGEMENT) == 0)
+			return true;
+	return false;
+}
+
 static void
 row_link(struct store *s, struct acl_row *row)
 {
@@ -305,6 +339,10 @@ row_link(struct store *s, struct acl_row *row)
 	RB_INSERT(acl_secret_tree, &s->acl.secrets, t);
 	if (expires(&t->t))
 		RB_INSERT(acl_expiry_tree, &s->acl.expiring, t);
+	if (t->t.node_identities.n == 1)
+		RB_INSERT(acl_node_tree, &s->acl.node_tokens, t);
+	if (is_manager(&t->t))
+		RB_INSERT(acl_manager_tree, &s->acl.managers, t);
 }
 
 static void
@@ -319,6 +357,10 @@ row_unlink(struct store *s, struct acl_row *row)
 	RB_REMOVE(acl_secret_tree, &s->acl.secrets, t);
 	if (expires(&t->t))
 		RB_REMOVE(acl_expiry_tree, &s->acl.expiring, t);
+	if (t->t.node_identities.n == 1)
+		RB_REMOVE(acl_node_tree, &s->acl.node_tokens, t);
+	if (is_manager(&t->t))
+		RB_REMOVE(acl_manager_tree, &s->acl.managers, t);
 }
 
 /* ---- steps ---- */
@@ -409,13 +451,62 @@ acl_undo(struct store *s)
 	s->acl.links = next_number();
 }
 
-void
-acl_commit(struct store *s, uint64_t index, struct changes *ch)
+#define COPY_LABELS(to, from) do {					\
+	(to).description = (from)->description;				\
+	(to).hash = (from)->hash;					\
+	(to).modify_index = (from)->modify_index;			\
+} while (0)
+
+/* Returns true if a step replaces a row and changes only its labels. */
+static bool
+grants_the_same(const struct acl_step *x)
+{
+	union {
+		struct acl_token	 token;
+		struct acl_policy	 policy;
+		struct acl_role		 role;
+	} copy, *old;
+
+	if (x->gone == NULL || x->came == NULL)
+		return false;
+	old = x->gone->obj;
+	memcpy(&copy, x->came->obj, schemas[x->came->kind]->size);
+	if (x->came->kind == ACL_TOKENS)
+		COPY_LABELS(copy.token, &old->token);
+	else if (x->came->kind == ACL_POLICIES) {
+		COPY_LABELS(copy.policy, &old->policy);
+		copy.policy.name = old->policy.name;
+	} else {
+		COPY_LABELS(copy.role, &old->role);
+		copy.role.name = old->role.name;
+	}
+	return schema_equal(schemas[x->came->kind], &copy, old);
+}
+
+/* Reports one side of a step.  The ID of a token is its secret, and stays out. */
+static void
+report_row(const struct acl_step *x, const struct acl_row *row,
+    struct changes *ch)
 {
 	static const enum watch_kind	 watches[ACL_KINDS] = {
 		WATCH_ACL_TOKENS, WATCH_ACL_POLICIES, WATCH_ACL_ROLES,
 		WATCH_ACL_BINDING_RULES, WATCH_ACL_AUTH_METHODS
 	};
+	const char			*id;
+
+	if (row == NULL)
+		return;
+	id = row->kind == ACL_TOKENS ? row->name : row->id;
+	changes_add(ch, watches[row->kind], "");
+	changes_add(ch, watches[row->kind], id);
+	changes_add(ch, watches[row->kind], row->name);
+	if (row->kind <= ACL_ROLES && !grants_the_same(x))
+		changes_add(ch, WATCH_PERMISSIONS, id);
+}
+
+void
+acl_commit(struct store *s, uint64_t index, struct changes *ch)
+{
 	uint64_t	*const at[ACL_KINDS] = {
 		&s->index.acl_tokens, &s->index.acl_policies,
 		&s->index.acl_roles, &s->index.acl_binding_rules,
@@ -431,7 +522,8 @@ acl_commit(struct store *s, uint64_t index, struct changes *ch)
 		kind = (x->came != NULL ? x->came : x->gone)->kind;
 		if (*at[kind] < index)
 			*at[kind] = index;
-		changes_add(ch, watches[kind], "");
+		report_row(x, x->gone, ch);
+		report_row(x, x->came, ch);
 		row_free(x->gone);
 	}
 	steps_clear(s);
@@ -479,7 +571,8 @@ acl_each_stored(const struct store *s, enum acl_kind kind,
 	struct acl_row	*row;						\
 									\
 	RB_FOREACH(row, acl_tree, &tables(s)->rows[kind])		\
-		if (!fn((const struct type *)acl_view(s, row), arg))	\
+		if (store_visit(s) &&					\
+		    !fn((const struct type *)acl_view(s, row), arg))	\
 			return;
 
 void
@@ -529,6 +622,62 @@ store_each_acl_accessor(const struct store *s, const char *prefix,
 	    row = RB_NEXT(acl_name_tree, NULL, row))
 		if (!fn(acl_view(s, row), arg))
 			return;
+}
+
+void
+store_each_acl_node_token(const struct store *s, const char *node,
+    store_acl_token_fn *fn, void *arg)
+{
+	struct acl_node_identity identity = { .node = (char *)(uintptr_t)node };
+	struct acl_token_row	 want = { .row = { .kind = ACL_TOKENS, .id = "" },
+				    .t.node_identities.item = &identity };
+	struct acl_token_row	*t;
+
+	for (t = RB_NFIND(acl_node_tree, &tables(s)->node_tokens, &want);
+	    t != NULL && strcasecmp(node_of(t), node) == 0 && store_visit(s);
+	    t = RB_NEXT(acl_node_tree, NULL, t))
+		if (!fn(acl_view(s, &t->row), arg))
+			return;
+}
+
+void
+store_each_acl_manager(const struct store *s, store_acl_token_fn *fn, void *arg)
+{
+	struct acl_token_row	*t;
+
+	RB_FOREACH(t, acl_manager_tree, &tables(s)->managers)
+		if (store_visit(s) && !fn(acl_view(s, &t->row), arg))
+			return;
+}
+
+static bool
+each_id(const struct acl_link_vec *links, store_name_fn *fn, void *arg)
+{
+	for (size_t i = 0; i < links->n; i++)
+		if (!fn(str_or(links->item[i].id, ""), arg))
+			return false;
+	return true;
+}
+
+bool
+store_each_acl_link(const struct store *s, const char *secret,
+    store_name_fn *fn, void *arg)
+{
+	const struct acl_row	*row = acl_find(s, ACL_TOKENS, secret);
+	const struct acl_token	*t;
+
+	if (row == NULL)
+		return true;
+	t = row->obj;
+	if (!each_id(&t->policies, fn, arg) || !each_id(&t->roles, fn, arg))
+		return false;
+	for (size_t i = 0; i < t->roles.n; i++) {
+		row = acl_find(s, ACL_ROLES, t->roles.item[i].id);
+		if (row != NULL && !each_id(
+		    &((const struct acl_role *)row->obj)->policies, fn, arg))
+			return false;
+	}
+	return true;
 }
 
 void

@@ -183,11 +183,15 @@ struct acl_token_row {
 	struct acl_row		 row;
 	RB_ENTRY(acl_token_row)	 secret_entry;	/* by digest */
 	RB_ENTRY(acl_token_row)	 expiry_entry;	/* when it expires */
+	RB_ENTRY(acl_token_row)	 node_entry;	/* with one node identity */
+	RB_ENTRY(acl_token_row)	 manager_entry;	/* with that policy */
 	uint8_t			 digest[32];	/* of the secret */
 	struct acl_token	 t;
 };
 RB_HEAD(acl_secret_tree, acl_token_row);
 RB_HEAD(acl_expiry_tree, acl_token_row);	/* global ones first */
+RB_HEAD(acl_node_tree, acl_token_row);		/* by node, then secret */
+RB_HEAD(acl_manager_tree, acl_token_row);	/* by secret */
 
 /* What the current entry did, to be undone if the rest of it is refused. */
 struct acl_step {
@@ -204,6 +208,8 @@ struct acl_tables {
 	struct acl_name_tree	 names[ACL_KINDS];
 	struct acl_secret_tree	 secrets;
 	struct acl_expiry_tree	 expiring;
+	struct acl_node_tree	 node_tokens;
+	struct acl_manager_tree	 managers;
 	struct acl_steps	 steps;
 	uint64_t		 links;		/* another number after each
 						   change of policies, roles */

@@ -6,7 +6,6 @@
  */
 #include "catalogd/store/store_term.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -15,8 +14,6 @@
 #include "common/base/addr.h"
 #include "common/base/util.h"
 
-#define FNV_OFFSET	UINT64_C(0xcbf29ce484222325)
-#define FNV_PRIME	UINT64_C(0x100000001b3)
 #define TERM_WATCHES	(WATCH_TERM_HEALTH - WATCH_TERM_ROWS + 1)
 
 struct posting {
@@ -122,24 +119,15 @@ term_normalize(const struct term *term, char text[ADDR_TEXT_MAX])
 	return t;
 }
 
-static uint64_t
-hash_folded(uint64_t hash, const char *s)
-{
-	do
-		hash = (hash ^ (uint64_t)tolower((unsigned char)*s)) * FNV_PRIME;
-	while (*s++ != '\0');
-	return hash;
-}
-
 void
 store_term_name(const struct term *term, char name[TERM_NAME_SIZE])
 {
 	char text[ADDR_TEXT_MAX];
 	struct term t = term_normalize(term, text);
-	uint64_t hash = (FNV_OFFSET ^ t.kind) * FNV_PRIME;
+	uint64_t hash = store_hash_name(t.kind, t.scope);
 
-	hash = hash_folded(hash_folded(hash, t.scope), t.value);
-	hex_encode((const uint8_t *)&hash, sizeof(hash), name);
+	hash = store_hash_name(hash, t.value);
+	hex_encode(&hash, sizeof(hash), name);
 }
 
 /* ---- reporting changes ---- */

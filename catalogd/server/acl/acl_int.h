@@ -38,6 +38,10 @@ bool acl_link_policies(const struct server *, struct acl_link_vec *,
 bool acl_check_identities(struct acl_service_identity_vec *,
     struct acl_node_identity_vec *, const char *of, bool local, struct reply *);
 
+/* Makes a blocking query depend on the token with that secret. */
+void acl_depends_on_secret(const struct server *, const char *secret,
+    struct depends *);
+
 /* A read that blocks until anything in a table changes. */
 #define TABLE_METHOD(id, table, ...)					\
 	const struct server_method id##_method = {			\

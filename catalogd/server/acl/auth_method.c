@@ -51,6 +51,16 @@ rules_depends(struct server *srv, const void *req, struct depends *d)
 /* ---- auth methods ---- */
 
 static void
+acl_auth_method_read_depends(struct server *srv, const void *arg,
+    struct depends *d)
+{
+	const struct acl_auth_method_get *req = arg;
+
+	d->index = store_index(srv->store)->acl_auth_methods;
+	depends_on(d, WATCH_ACL_AUTH_METHODS, req->name);
+}
+
+static void
 acl_auth_method_read_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
@@ -248,6 +258,16 @@ acl_auth_method_delete_write(struct server *srv, void *arg, struct wbuf *entry,
 /* ---- binding rules ---- */
 
 static void
+acl_binding_rule_read_depends(struct server *srv, const void *arg,
+    struct depends *d)
+{
+	const struct acl_binding_rule_get *req = arg;
+
+	d->index = store_index(srv->store)->acl_binding_rules;
+	depends_on(d, WATCH_ACL_BINDING_RULES, req->id);
+}
+
+static void
 acl_binding_rule_read_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
@@ -378,11 +398,11 @@ acl_binding_rule_delete_write(struct server *srv, void *arg,
 	    &acl_binding_rules_delete_schema, &e);
 }
 
-TABLE_METHOD(acl_auth_method_read, methods, .enter = auth_enter)
+READ_METHOD(acl_auth_method_read, .enter = auth_enter)
 TABLE_METHOD(acl_auth_method_list, methods, .enter = auth_enter)
 WRITE_METHOD(acl_auth_method_set, .enter = auth_enter)
 WRITE_METHOD(acl_auth_method_delete, .enter = auth_enter)
-TABLE_METHOD(acl_binding_rule_read, rules, .enter = auth_enter)
+READ_METHOD(acl_binding_rule_read, .enter = auth_enter)
 TABLE_METHOD(acl_binding_rule_list, rules, .enter = auth_enter)
 WRITE_METHOD(acl_binding_rule_set, .enter = auth_enter)
 WRITE_METHOD(acl_binding_rule_delete, .enter = auth_enter)

@@ -48,6 +48,14 @@ answer(struct old_acls_answer *a, const struct query_meta *meta,
 }
 
 static void
+acl_get_depends(struct server *srv, const void *arg, struct depends *d)
+{
+	const struct old_acl_get *req = arg;
+
+	acl_depends_on_secret(srv, req->id, d);
+}
+
+static void
 acl_get_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
@@ -426,7 +434,7 @@ acl_get_policy_read(struct server *srv, const void *arg,
 	wb_free(&p.body);
 }
 
-TABLE_METHOD(acl_get, tokens, .enter = acl_enter)
+READ_METHOD(acl_get, .enter = acl_enter)
 TABLE_METHOD(acl_list, tokens, .enter = acl_enter)
 WRITE_METHOD(acl_apply, .enter = acl_enter_primary)
 WRITE_METHOD(acl_bootstrap, .enter = acl_enter)

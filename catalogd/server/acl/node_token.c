@@ -15,7 +15,7 @@
 #define AUTHOR		"the leader, because the node has enrolled again"
 
 struct revocation {
-	const char			*node, *datacenter;
+	const char			*datacenter;
 	char				*description;
 	struct acl_tokens_delete	 entry;
 };
@@ -44,9 +44,7 @@ add_if_issued(const struct acl_token *token, void *arg)
 	const struct acl_node_identity *id = token->node_identities.item;
 	struct revocation *r = arg;
 
-	if (token->node_identities.n == 1 &&
-	    strcasecmp(r->node, str_or(id->node, "")) == 0 &&
-	    strcmp(r->datacenter, str_or(id->datacenter, "")) == 0 &&
+	if (strcmp(r->datacenter, str_or(id->datacenter, "")) == 0 &&
 	    strcasecmp(r->description, str_or(token->description, "")) == 0)
 		strs_add(&r->entry.ids, token->accessor);
 	return true;
@@ -55,13 +53,11 @@ add_if_issued(const struct acl_token *token, void *arg)
 void
 node_token_revoke(struct server *srv, const char *node)
 {
-	struct revocation r = {
-		.node = node, .datacenter = srv->agent.datacenter
-	};
+	struct revocation r = { .datacenter = srv->agent.datacenter };
 	struct wbuf w;
 
 	xasprintf(&r.description, DESCRIPTION, node);
-	store_each_acl_token(srv->store, add_if_issued, &r);
+	store_each_acl_node_token(srv->store, node, add_if_issued, &r);
 	if (r.entry.ids.n > 0) {
 		wb_init(&w, 0);
 		store_entry_acl(&w, ENTRY_ACL_TOKENS_DELETE,

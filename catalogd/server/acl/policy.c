@@ -38,6 +38,16 @@ roles_depends(struct server *srv, const void *req, struct depends *d)
 /* ---- policies: reading ---- */
 
 static void
+acl_policy_read_depends(struct server *srv, const void *arg, struct depends *d)
+{
+	const struct acl_policy_get *req = arg;
+
+	d->index = store_index(srv->store)->acl_policies;
+	depends_on(d, WATCH_ACL_POLICIES,
+	    str_empty(req->id) ? req->name : req->id);
+}
+
+static void
 acl_policy_read_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
@@ -369,6 +379,16 @@ acl_policy_delete_write(struct server *srv, void *arg, struct wbuf *entry,
 /* ---- roles: reading ---- */
 
 static void
+acl_role_read_depends(struct server *srv, const void *arg, struct depends *d)
+{
+	const struct acl_role_get *req = arg;
+
+	d->index = store_index(srv->store)->acl_roles;
+	depends_on(d, WATCH_ACL_ROLES,
+	    str_empty(req->id) ? req->name : req->id);
+}
+
+static void
 acl_role_read_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
@@ -561,14 +581,14 @@ acl_role_delete_write(struct server *srv, void *arg, struct wbuf *entry,
 
 /* ---- how each is carried out ---- */
 
-TABLE_METHOD(acl_policy_read, policies, .enter = acl_enter)
+READ_METHOD(acl_policy_read, .enter = acl_enter)
 TABLE_METHOD(acl_policy_batch_read, policies, .enter = acl_enter)
 TABLE_METHOD(acl_policy_list, policies, .enter = acl_enter)
 ANSWER_METHOD(acl_policy_resolve, .enter = enter_policy_resolve,
     .judge = policy_resolve_judge)
 WRITE_METHOD(acl_policy_set, .enter = acl_enter_primary)
 WRITE_METHOD(acl_policy_delete, .enter = acl_enter_primary)
-TABLE_METHOD(acl_role_read, roles, .enter = acl_enter)
+READ_METHOD(acl_role_read, .enter = acl_enter)
 TABLE_METHOD(acl_role_batch_read, roles, .enter = acl_enter)
 TABLE_METHOD(acl_role_list, roles, .enter = acl_enter)
 ANSWER_METHOD(acl_role_resolve, .enter = enter_role_resolve,

@@ -171,6 +171,31 @@ tokens_depends(struct server *srv, const void *req, struct depends *d)
 	depends_on(d, WATCH_ACL_TOKENS, "");
 }
 
+/* A secret is never the name of a watch, so an unknown one watches the table. */
+void
+acl_depends_on_secret(const struct server *srv, const char *secret,
+    struct depends *d)
+{
+	const struct acl_token *t = store_acl_token(srv->store,
+	    str_or(secret, ""));
+
+	d->index = store_index(srv->store)->acl_tokens;
+	depends_on(d, WATCH_ACL_TOKENS, t != NULL ? t->accessor : "");
+}
+
+static void
+acl_token_read_depends(struct server *srv, const void *arg, struct depends *d)
+{
+	const struct acl_token_get *req = arg;
+
+	if (!by_accessor(req)) {
+		acl_depends_on_secret(srv, req->id, d);
+		return;
+	}
+	d->index = store_index(srv->store)->acl_tokens;
+	depends_on(d, WATCH_ACL_TOKENS, req->id);
+}
+
 static bool
 sees_secrets(const struct reply *r)
 {
@@ -436,7 +461,6 @@ WRITE_METHOD(acl_bootstrap_tokens, .enter = acl_enter)
 WRITE_METHOD(acl_token_set, .enter = enter_token_set)
 WRITE_METHOD(acl_token_clone, .enter = enter_token_clone)
 WRITE_METHOD(acl_token_delete, .enter = enter_token_delete)
-TABLE_METHOD(acl_token_read, tokens, .enter = enter_tokens,
-    .judge = token_read_judge)
+READ_METHOD(acl_token_read, .enter = enter_tokens, .judge = token_read_judge)
 TABLE_METHOD(acl_token_list, tokens, .enter = enter_token_list)
 TABLE_METHOD(acl_token_batch_read, tokens, .enter = enter_tokens)

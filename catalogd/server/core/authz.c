@@ -153,6 +153,48 @@ call_judged(struct server_call *c, struct reply *r)
 	return true;
 }
 
+static bool
+depends_on_link(const char *id, void *arg)
+{
+	struct depends *d = arg;
+
+	if (d->n == WATCH_MAX)
+		return false;
+	depends_on(d, WATCH_PERMISSIONS, id);
+	return true;
+}
+
+/*
+ * Where the exact rows are unknown or too many, whole tables stand in for them.
+ * The links of a token that another datacenter resolves are unknown.
+ */
+void
+depends_on_caller(const struct server_call *c, struct depends *d)
+{
+	const struct server *srv = c->srv;
+	const char *secret = caller_secret(c);
+	const struct acl_token *t;
+	size_t before_links;
+
+	if (c->acl == NULL || (c->admin && c->how->secret == NULL))
+		return;
+	if (c->how->secret != NULL || str_empty(acl_accessor(c->acl)))
+		depends_on(d, WATCH_ACL_TOKENS, "");
+	else
+		depends_on(d, WATCH_PERMISSIONS, acl_accessor(c->acl));
+	if (str_empty(secret))
+		secret = ACL_SECRET_ANONYMOUS;
+	t = store_acl_token(srv->store, secret);
+	before_links = d->n;
+	if (t != NULL && c->how->secret == NULL &&
+	    rights_tables_decide(srv->rights, t) &&
+	    store_each_acl_link(srv->store, secret, depends_on_link, d))
+		return;
+	d->n = before_links;
+	depends_on(d, WATCH_ACL_POLICIES, "");
+	depends_on(d, WATCH_ACL_ROLES, "");
+}
+
 void
 judge_applied(struct server *srv)
 {
@@ -162,7 +204,6 @@ judge_applied(struct server *srv)
 	    (changed = store_acl_changed(srv->store)) == srv->acl_changed)
 		return;
 	srv->acl_changed = changed;
-	calls_requeue(srv, CALL_BLOCKED);
 	calls_requeue(srv, CALL_HELD);
 	if (srv->started && srv->env.rights != NULL)
 		srv->env.rights(srv->env.arg);
@@ -213,7 +254,8 @@ admin_secret(void *srv)
 {
 	const char *secret = NULL;
 
-	store_each_acl_token(((struct server *)srv)->store, is_admin, &secret);
+	store_each_acl_manager(((struct server *)srv)->store, is_admin,
+	    &secret);
 	return secret;
 }
 

@@ -13,6 +13,7 @@
 #include "common/acl/acl.h"
 
 struct acl;
+struct depends;
 struct reply;
 struct rights_ops;
 struct server;
@@ -25,8 +26,13 @@ struct server_call;
  */
 bool call_judged(struct server_call *, struct reply *);
 /*
- * Call this after each log entry.  If the ACL tables changed, it queues the
- * waiting calls so that they are authorized again.
+ * Makes a blocking query that call_judged() has allowed depend on the rows that
+ * its permissions come from, so that it is authorized again when they change.
+ */
+void depends_on_caller(const struct server_call *, struct depends *);
+/*
+ * Call this after each log entry.  If the ACL tables changed, it queues the held
+ * calls and notifies the agent.
  */
 void judge_applied(struct server *);
 

@@ -1,6 +1,10 @@
 /*
  * The things that blocked calls wait for, in a tree, each with its calls.  A
  * change finds its waiters by one lookup and touches nobody else.
+ *
+ * A client watches nothing between a response and its next call.  A hash table
+ * records when each thing last changed, so that an unrelated write in that gap
+ * does not end the next call.  Things that share a slot only look newer.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +12,16 @@
 
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/state.h"
+#include "common/base/log.h"
+
+#define CHANGE_SLOTS 4096
+
+/* Links a call to one thing that it watches. */
+struct watch_link {
+	LIST_ENTRY(watch_link)	 entry;
+	struct watch		*watch;
+	struct server_call	*call;
+};
 
 struct watch {
 	RB_ENTRY(watch)		 entry;
@@ -16,6 +30,12 @@ struct watch {
 	LIST_HEAD(, watch_link)	 links;
 };
 RB_HEAD(watch_tree, watch);
+
+struct watches {
+	struct watch_tree	 tree;
+	uint64_t		 unknown_until;	/* no record up to this index */
+	uint64_t		 last_change[CHANGE_SLOTS];
+};
 
 static int
 watch_cmp(struct watch *a, struct watch *b)
@@ -32,7 +52,9 @@ void
 watch_init(struct server *srv)
 {
 	srv->watches = xcalloc(1, sizeof(*srv->watches));
-	RB_INIT(srv->watches);
+	RB_INIT(&srv->watches->tree);
+	/* Clients send index 1 without having seen a result. */
+	srv->watches->unknown_until = 1;
 }
 
 void
@@ -45,7 +67,7 @@ void
 depends_on(struct depends *d, enum watch_kind kind, const char *name)
 {
 	if (d->n == WATCH_MAX)
-		return;
+		fatalx("a blocking query has too many dependencies");
 	d->on[d->n].kind = kind;
 	d->on[d->n++].name = str_or(name, "");
 }
@@ -64,16 +86,14 @@ watch_get(struct server *srv, enum watch_kind kind, const char *name)
 	struct watch want, *w;
 
 	want.kind = kind;
-	want.name = xstrdup(name);
-	if ((w = RB_FIND(watch_tree, srv->watches, &want)) != NULL) {
-		free(want.name);
+	want.name = (char *)(uintptr_t)name;
+	if ((w = RB_FIND(watch_tree, &srv->watches->tree, &want)) != NULL)
 		return w;
-	}
 	w = xcalloc(1, sizeof(*w));
 	w->kind = kind;
-	w->name = want.name;
+	w->name = xstrdup(name);
 	LIST_INIT(&w->links);
-	RB_INSERT(watch_tree, srv->watches, w);
+	RB_INSERT(watch_tree, &srv->watches->tree, w);
 	return w;
 }
 
@@ -86,8 +106,11 @@ watch_add(struct server_call *c, const struct depends *d)
 	if (c->watching)
 		return;
 	c->watching = true;
+	c->watch_index = d->index;
+	c->links = xcalloc(d->n, sizeof(*c->links));
+	c->nlinks = d->n;
 	for (i = 0; i < d->n; i++) {
-		l = &c->link[i];
+		l = &c->links[i];
 		l->call = c;
 		l->watch = watch_get(c->srv, d->on[i].kind, d->on[i].name);
 		LIST_INSERT_HEAD(&l->watch->links, l, entry);
@@ -103,18 +126,60 @@ watch_drop(struct server_call *c)
 	if (!c->watching)
 		return;
 	c->watching = false;
-	for (i = 0; i < WATCH_MAX; i++) {
-		if ((w = c->link[i].watch) == NULL)
-			continue;
-		LIST_REMOVE(&c->link[i], entry);
-		c->link[i].watch = NULL;
+	for (i = 0; i < c->nlinks; i++) {
+		w = c->links[i].watch;
+		LIST_REMOVE(&c->links[i], entry);
 		if (!LIST_EMPTY(&w->links))
 			continue;
-		RB_REMOVE(watch_tree, c->srv->watches, w);
+		RB_REMOVE(watch_tree, &c->srv->watches->tree, w);
 		free(w->name);
 		free(w);
 	}
+	free(c->links);
+	c->links = NULL;
+	c->nlinks = 0;
 }
+
+/* ---- changes between two calls of a client ---- */
+
+static uint64_t *
+last_change(const struct server *srv, enum watch_kind kind, const char *name)
+{
+	uint64_t hash = store_hash_name(kind, name);
+
+	return &srv->watches->last_change[(hash ^ (hash >> 32)) % CHANGE_SLOTS];
+}
+
+void
+watch_new_store(struct server *srv, const struct store *store)
+{
+	const uint64_t seen[] = {
+		store_applied(srv->store), store_applied(store),
+		store_restored_index(store)
+	};
+
+	for (size_t i = 0; i < NELEM(seen); i++)
+		if (seen[i] > srv->watches->unknown_until)
+			srv->watches->unknown_until = seen[i];
+}
+
+bool
+watch_unchanged(const struct server *srv, const struct depends *d,
+    uint64_t index)
+{
+	if (d->index <= index)
+		return true;
+	if (index <= srv->watches->unknown_until)
+		return false;
+	/* Keys have exact indexes, and a change does not name their prefixes. */
+	for (size_t i = 0; i < d->n; i++)
+		if (d->on[i].kind >= WATCH_KEY ||
+		    *last_change(srv, d->on[i].kind, d->on[i].name) > index)
+			return false;
+	return true;
+}
+
+/* ---- waking ---- */
 
 static void
 wake(struct watch *w, void (*fn)(struct server_call *))
@@ -129,7 +194,7 @@ wake(struct watch *w, void (*fn)(struct server_call *))
 static struct watch *
 watch_floor(const struct server *srv, struct watch *want)
 {
-	struct watch *w = RB_ROOT(srv->watches), *found = NULL;
+	struct watch *w = RB_ROOT(&srv->watches->tree), *found = NULL;
 	int c;
 
 	while (w != NULL) {
@@ -185,9 +250,9 @@ wake_below(struct server *srv, enum watch_kind kind, const char *prefix,
 
 	want.kind = kind;
 	want.name = (char *)(uintptr_t)prefix;
-	for (w = RB_NFIND(watch_tree, srv->watches, &want); w != NULL &&
+	for (w = RB_NFIND(watch_tree, &srv->watches->tree, &want); w != NULL &&
 	    w->kind == kind && strncmp(w->name, prefix, n) == 0;
-	    w = RB_NEXT(watch_tree, srv->watches, w))
+	    w = RB_NEXT(watch_tree, &srv->watches->tree, w))
 		wake(w, fn);
 }
 
@@ -204,9 +269,12 @@ watch_wake(struct server *srv, const struct change *ch,
 		wake_below(srv, WATCH_PREFIX, ch->name, fn);
 		return;
 	}
+	if (ch->kind != WATCH_KEY)
+		*last_change(srv, ch->kind, ch->name) =
+		    store_applied(srv->store);
 	want.kind = ch->kind;
 	want.name = ch->name;
-	if ((w = RB_FIND(watch_tree, srv->watches, &want)) != NULL)
+	if ((w = RB_FIND(watch_tree, &srv->watches->tree, &want)) != NULL)
 		wake(w, fn);
 }
 
@@ -215,6 +283,6 @@ watch_wake_all(struct server *srv, void (*fn)(struct server_call *))
 {
 	struct watch *w;
 
-	RB_FOREACH(w, watch_tree, srv->watches)
+	RB_FOREACH(w, watch_tree, &srv->watches->tree)
 		wake(w, fn);
 }

@@ -6,8 +6,6 @@
 #ifndef CATALOGD_SERVER_CORE_BLOCKING_H
 #define CATALOGD_SERVER_CORE_BLOCKING_H
 
-#include <bsd/sys/queue.h>
-
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -19,8 +17,11 @@ struct change;
 struct server;
 struct server_call;
 
-/* The most things that one call can watch. */
-#define WATCH_MAX 3
+/*
+ * The most things that one call can watch.  A method adds at most three, and
+ * the rest is for the caller's token, roles and policies.
+ */
+#define WATCH_MAX 32
 
 /* What the result of a read depends on. */
 struct depends {
@@ -36,14 +37,7 @@ struct depends {
 	char		 name[TERM_NAME_SIZE];	/* for one computed name */
 };
 
-/* Links a call to one thing that it watches.  It is part of the call. */
-struct watch_link {
-	LIST_ENTRY(watch_link)	 entry;
-	struct watch		*watch;		/* NULL if unused */
-	struct server_call	*call;
-};
-
-/* Adds a dependency.  Those beyond WATCH_MAX are ignored. */
+/* Adds a dependency.  There must be room for it. */
 void depends_on(struct depends *, enum watch_kind, const char *name);
 /* Adds a WATCH_TERM_* dependency.  All of a read's must have the same term. */
 void depends_on_term(struct depends *, enum watch_kind, const struct term *);
@@ -51,6 +45,15 @@ void depends_on_term(struct depends *, enum watch_kind, const struct term *);
 void watch_init(struct server *);
 /* All calls must have been freed first. */
 void watch_free(struct server *);
+/* Call this just before the server's store is replaced by another. */
+void watch_new_store(struct server *, const struct store *);
+/*
+ * Returns true if the result is the same as it was at that index.  The index of
+ * a result is often that of a whole table, so it can have risen since.  False
+ * can also mean that this is not known.
+ */
+bool watch_unchanged(const struct server *, const struct depends *,
+    uint64_t index);
 /* Starts watching, unless the call already does.  The names are copied. */
 void watch_add(struct server_call *, const struct depends *);
 /* Stops watching.  It does nothing if the call watches nothing. */
@@ -58,6 +61,7 @@ void watch_drop(struct server_call *);
 /*
  * Run the function for the calls that watch the changed thing, or anything.
  * It may run more than once for a call, and must not add or drop watches.
+ * Every change of the store must pass through watch_wake().
  */
 void watch_wake(struct server *, const struct change *,
     void (*)(struct server_call *));

@@ -63,8 +63,10 @@ struct server_call {
 	struct rights_wait	*judging;	/* in CALL_JUDGING */
 
 	/* Waiting. */
-	bool			 watching;	/* link[] is in use */
-	struct watch_link	 link[WATCH_MAX];
+	bool			 watching;	/* links is in use */
+	struct watch_link	*links;
+	size_t			 nlinks;
+	uint64_t		 watch_index;	/* the result's, at that time */
 	struct ev_timer		*timer;		/* hold, retry or wait time */
 	uint64_t		 start_ms;	/* the hold time starts here */
 	uint64_t		 wait_ms;	/* the wait time starts here */

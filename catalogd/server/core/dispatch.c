@@ -268,6 +268,29 @@ run_answer(struct server_call *c, const struct query_meta *meta,
 		call_end(c, r);
 }
 
+/* Parks a blocking query that has no news.  Returns false if it must respond. */
+static bool
+call_block(struct server_call *c, struct depends *d)
+{
+	if (d->n == 0 || c->head.min_query_index == 0 || c->expired ||
+	    c->len > WAIT_BYTES)
+		return false;
+	/* The index of a node's services falls when the node is removed. */
+	if (c->watching && d->index < c->watch_index)
+		return false;
+	depends_on_caller(c, d);
+	if (!watch_unchanged(c->srv, d, c->head.min_query_index))
+		return false;
+	if (!c->watching)
+		call_set_timer(c, block_ms(c->srv, c->head.max_query_time));
+	/* The change that woke it may have changed what it waits for. */
+	watch_drop(c);
+	watch_add(c, d);
+	c->confirmed = false;
+	call_move(c, CALL_BLOCKED);
+	return true;
+}
+
 static void
 run_read(struct server_call *c, struct reply *r)
 {
@@ -294,21 +317,8 @@ run_read(struct server_call *c, struct reply *r)
 		if (d.index == 0)
 			d.index = 1;
 	}
-	if (m->depends != NULL && d.n > 0 && c->head.min_query_index > 0 &&
-	    d.index <= c->head.min_query_index && !c->expired &&
-	    c->len <= WAIT_BYTES) {
-		if (!c->watching)
-			call_set_timer(c, block_ms(srv,
-			    c->head.max_query_time));
-		/*
-		 * The change that woke it may have changed what it waits for.
-		 */
-		watch_drop(c);
-		watch_add(c, &d);
-		c->confirmed = false;
-		call_move(c, CALL_BLOCKED);
+	if (call_block(c, &d))
 		return;
-	}
 	meta.index = d.index;
 	server_freshness(srv, &meta);
 	run_answer(c, &meta, &d, r);

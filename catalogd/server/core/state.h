@@ -74,14 +74,14 @@ struct server {
 	struct member_tree	 members;
 	bool			 members_known;	/* a full list has arrived */
 
-	/* authz.c: store_acl_changed() when waiting calls were last run. */
+	/* authz.c: store_acl_changed() when held calls were last run. */
 	uint64_t		 acl_changed;
 	/* history.c: whether history is recorded, and when to check again. */
 	bool			 history_on;
 	uint64_t		 history_ms;
 
 	struct server_life	*life;		/* server.c */
-	struct watch_tree	*watches;	/* core/blocking.c */
+	struct watches		*watches;	/* core/blocking.c */
 	struct claims		*claims;	/* core/claims.c */
 	struct share		*share;		/* core/result_cache.c */
 	struct room		*room;		/* core/backpressure.c */

@@ -153,6 +153,7 @@ static void
 install(struct server *srv, struct store *store)
 {
 	share_clear(srv);
+	watch_new_store(srv, store);
 	store_free(srv->store);
 	srv->store = store;
 	subscriptions_reset(srv);
