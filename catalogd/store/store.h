@@ -73,10 +73,10 @@ enum watch_kind {
 	WATCH_INSTANCES,	/* an instance of a service, or its node */
 	WATCH_STATE,		/* a check that has this status, or had it */
 	/* These three have the name of a term; see store_term.h. */
-	WATCH_TERM_ROWS,	/* a row that has or had it, or that row's node */
+	WATCH_TERM_ROWS,	/* a row that has or had it, or its node */
 	WATCH_TERM_SERVICES,	/* an instance on a node that has it */
 	WATCH_TERM_HEALTH,	/* a check on a node that has it; an instance
-				   that has or had it, its node or their checks */
+				   that has or had it, its node or checks */
 	WATCH_SESSIONS,		/* any session */
 	WATCH_SESSION,		/* one of them, by id */
 	WATCH_NODE_SESSIONS,	/* those of a node */

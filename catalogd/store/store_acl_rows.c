@@ -483,7 +483,7 @@ grants_the_same(const struct acl_step *x)
 	return schema_equal(schemas[x->came->kind], &copy, old);
 }
 
-/* Reports one side of a step.  The ID of a token is its secret, and stays out. */
+/* Reports one side of a step.  A token's ID is its secret, and stays out. */
 static void
 report_row(const struct acl_step *x, const struct acl_row *row,
     struct changes *ch)
@@ -629,8 +629,10 @@ store_each_acl_node_token(const struct store *s, const char *node,
     store_acl_token_fn *fn, void *arg)
 {
 	struct acl_node_identity identity = { .node = (char *)(uintptr_t)node };
-	struct acl_token_row	 want = { .row = { .kind = ACL_TOKENS, .id = "" },
-				    .t.node_identities.item = &identity };
+	struct acl_token_row	 want = {
+		.row = { .kind = ACL_TOKENS, .id = "" },
+		.t.node_identities.item = &identity
+	};
 	struct acl_token_row	*t;
 
 	for (t = RB_NFIND(acl_node_tree, &tables(s)->node_tokens, &want);

@@ -20,7 +20,7 @@ struct posting {
 	RB_ENTRY(posting)	 entry;
 	SLIST_ENTRY(posting)	 row_entry;
 	struct bucket		*bucket;
-	void			*row;	/* a node_row, service_row or check_row */
+	void			*row;	/* of a node, service or check */
 };
 RB_HEAD(posting_tree, posting);
 
@@ -31,8 +31,8 @@ struct bucket {
 	uint32_t		 count;
 	/* Where in a struct changes each WATCH_TERM_* was last added. */
 	uint32_t		 reported[TERM_WATCHES];
-	bool			 any_case;	/* a search key that sorts before
-						   all spellings of its value */
+	bool			 any_case;	/* a search key: sorts before
+						   each spelling of its value */
 	char			 name[TERM_NAME_SIZE];
 	char			 text[];	/* the strings of term */
 };

@@ -16,11 +16,11 @@
 
 enum term_kind {
 	/* Of nodes. */
-	TERM_NODE_ADDRESS,	/* value: an IP address in any spelling, or text */
+	TERM_NODE_ADDRESS,	/* value: its address in any spelling */
 	TERM_NODE_META,		/* scope: the key; value: its value */
 	/* Of instances. */
 	TERM_ADDRESS,		/* value: its own address, or else its node's */
-	TERM_TAG,		/* scope: the service; value: a tag in any case */
+	TERM_TAG,		/* scope: the service; value: a tag, any case */
 	TERM_CONNECT,		/* scope: the service that it is a proxy or a
 				   native instance of */
 	TERM_KIND,		/* value: its kind, unless that is empty */

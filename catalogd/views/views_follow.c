@@ -8,8 +8,8 @@
  *
  * After a denial, dnsd drops its view instead of serving it as in an outage.
  *
- * A service or a node is one query.  A reverse name is a query for the nodes that
- * have the address, and while there is none, a second one for the services.
+ * A service or a node is one query.  A reverse name is a query for the nodes
+ * that have the address, and while there is none, one for the services.
  */
 #include <stdio.h>
 #include <stdlib.h>

@@ -42,8 +42,8 @@ struct view {
 	char			*name;
 	char			*dc;		/* NULL: our own */
 	struct follow		*follow;	/* reverse: FOLLOW_NODES */
-	struct follow		*services;	/* reverse: FOLLOW_ADDR, while no
-						   node has the address */
+	struct follow		*services;	/* reverse: FOLLOW_ADDR, while
+						   no node has the address */
 	uint64_t		 watchers;	/* bits of workers */
 	uint64_t		 sent, failed;	/* who has it; who was told of
 						   an error */

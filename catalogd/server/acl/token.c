@@ -171,7 +171,7 @@ tokens_depends(struct server *srv, const void *req, struct depends *d)
 	depends_on(d, WATCH_ACL_TOKENS, "");
 }
 
-/* A secret is never the name of a watch, so an unknown one watches the table. */
+/* A secret never names a watch, so an unknown one watches the table. */
 void
 acl_depends_on_secret(const struct server *srv, const char *secret,
     struct depends *d)

@@ -31,8 +31,8 @@ bool call_judged(struct server_call *, struct reply *);
  */
 void depends_on_caller(const struct server_call *, struct depends *);
 /*
- * Call this after each log entry.  If the ACL tables changed, it queues the held
- * calls and notifies the agent.
+ * Call this after each log entry.  If the ACL tables changed, it queues the
+ * held calls and notifies the agent.
  */
 void judge_applied(struct server *);
 

@@ -171,7 +171,7 @@ watch_unchanged(const struct server *srv, const struct depends *d,
 		return true;
 	if (index <= srv->watches->unknown_until)
 		return false;
-	/* Keys have exact indexes, and a change does not name their prefixes. */
+	/* Keys have exact indexes, and no change names their prefixes. */
 	for (size_t i = 0; i < d->n; i++)
 		if (d->on[i].kind >= WATCH_KEY ||
 		    *last_change(srv, d->on[i].kind, d->on[i].name) > index)

@@ -268,7 +268,7 @@ run_answer(struct server_call *c, const struct query_meta *meta,
 		call_end(c, r);
 }
 
-/* Parks a blocking query that has no news.  Returns false if it must respond. */
+/* Parks a blocking query without news.  Returns false if it must respond. */
 static bool
 call_block(struct server_call *c, struct depends *d)
 {

@@ -94,7 +94,8 @@ struct services_arg {
 static bool
 may_list(const struct services_arg *x, const char *name)
 {
-	return x->acl == NULL || acl_allows(x->acl, ACL_SERVICE, MAY_READ, name);
+	return x->acl == NULL ||
+	    acl_allows(x->acl, ACL_SERVICE, MAY_READ, name);
 }
 
 static bool

@@ -215,7 +215,7 @@ wanted_status(const struct checks_request *req)
 	return strcmp(status, "any") == 0 ? NULL : status;
 }
 
-/* Finds the rarer of the status and the node metadata.  False: it has neither. */
+/* Finds the rarer of the status and the node metadata, if there is either. */
 static bool
 checks_term(const struct store *store, const struct checks_request *req,
     struct term *term)
