@@ -104,6 +104,14 @@ method_limits(const struct method *m)
 	return &limits[m->size];
 }
 
+enum method_class
+method_class(const struct method *m, bool blocking)
+{
+	if (!m->read || m->id == METHOD_session_renew)
+		return METHOD_CLASS_WRITE;
+	return blocking ? METHOD_CLASS_WATCH : METHOD_CLASS_READ;
+}
+
 bool
 method_private(const struct method *m)
 {

@@ -57,6 +57,17 @@ struct method_limits {
 	uint32_t	bytes, parts;
 };
 
+/*
+ * A server gives each class of calls its own memory budget (rpcd/admission.h)
+ * and its own queue.  It serves the queues in this order.
+ */
+enum method_class {
+	METHOD_CLASS_WRITE,	/* writes and session renewals */
+	METHOD_CLASS_READ,
+	METHOD_CLASS_WATCH,	/* blocking queries */
+	METHOD_CLASSES
+};
+
 /* Bytes of what method_admit() says; longer names are cut. */
 #define METHOD_ERR_MAX	320
 
@@ -76,6 +87,8 @@ extern const struct method method_list[METHODS];
 /* NULL: there is no such method. */
 const struct method *method_find(const char *name);
 const struct method_limits *method_limits(const struct method *);
+/* blocking: the request has an index to wait for. */
+enum method_class method_class(const struct method *, bool blocking);
 /* No host but this one may call it. */
 bool method_private(const struct method *);
 /* Its right, if it is always the same one.  False: it needs none, or depends. */

@@ -50,6 +50,8 @@ SCHEMA_DECLARE(msg_socket, MSG_SOCKET)
 	F(T, UINT, , timeout_ms, "timeout_ms", S_OPT, NULL)		\
 	F(T, STR, , token, "token", S_OPT|S_SECRET, NULL) /* apid's client's */ \
 	F(T, STR, , by, "by", S_OPT, NULL) /* who he is, for the history */ \
+	/* From rpcd: identifies the caller's address, for scheduling. */ \
+	F(T, UINT, , client, "client", S_OPT, NULL)			\
 	F(T, UINT, , known, "known", S_OPT, NULL) /* number of the answer	\
 						     that the caller has */
 SCHEMA_DECLARE(msg_call, MSG_CALL)

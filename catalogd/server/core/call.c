@@ -30,6 +30,7 @@ void
 call_free(struct server_call *c)
 {
 	watch_drop(c);
+	fair_queue_remove(&c->queued);
 	TAILQ_REMOVE(&c->srv->list[c->state], c, entry);
 	ev_timer_free(c->timer);
 	if (c->judging != NULL)

@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/fair_queue.h"
 #include "common/privsep/call.h"
 #include "common/types/rpc.h"
 
@@ -23,7 +24,7 @@ struct reply;
 struct server;
 
 enum call_state {
-	CALL_QUEUED,		/* runs in the next turn of the loop */
+	CALL_QUEUED,		/* waits for its turn to run */
 	CALL_HELD,		/* waits for a leader, or for a retry */
 	CALL_FORWARDED,		/* was sent to the leader */
 	CALL_REMOTE,		/* was sent to another datacenter */
@@ -39,6 +40,8 @@ struct server_call {
 	TAILQ_ENTRY(server_call) entry;
 	struct server		*srv;
 	enum call_state		 state;
+	struct fair_item	 queued;	/* in CALL_QUEUED */
+	uint64_t		 client;	/* whose turns it uses */
 	call_fn			*fn;		/* NULL if cancelled */
 	void			*arg;
 
@@ -94,6 +97,11 @@ TAILQ_HEAD(server_calls, server_call);
 void call_enqueue(struct server_call *);
 /* Changes the state.  A queued call runs later, never from within this. */
 void call_move(struct server_call *, enum call_state);
+/*
+ * Returns the queued call of that class whose turn it is, or NULL.  The caller
+ * must move it to a state, or free it.
+ */
+struct server_call *call_take_next(struct server *, enum method_class);
 /* Queues the call if it is in CALL_BLOCKED. */
 void call_wake(struct server_call *);
 /* Queues all calls in that state, which must not be CALL_QUEUED. */

@@ -1,7 +1,10 @@
 /*
  * The lists of calls, one for each state.  A call that enters the queue
- * schedules the next turn of the dispatcher.
+ * schedules the next turn of the dispatcher.  Queued calls are also in the fair
+ * queue of their class, which decides the order in which they run.
  */
+#include <stddef.h>
+
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/state.h"
 
@@ -14,11 +17,20 @@ turn_soon(struct server *srv)
 	srv->turn_set = true;
 }
 
+/* A blocking query is a plain read until its first run has decoded it. */
+static struct fair_queue *
+queue_of(const struct server_call *c)
+{
+	return c->srv->queue[method_class(c->method,
+	    c->head.min_query_index > 0)];
+}
+
 void
 call_enqueue(struct server_call *c)
 {
 	c->state = CALL_QUEUED;
 	TAILQ_INSERT_TAIL(&c->srv->list[CALL_QUEUED], c, entry);
+	fair_queue_append(queue_of(c), c->client, &c->queued);
 	turn_soon(c->srv);
 }
 
@@ -28,10 +40,24 @@ call_move(struct server_call *c, enum call_state to)
 	struct server *srv = c->srv;
 
 	TAILQ_REMOVE(&srv->list[c->state], c, entry);
+	fair_queue_remove(&c->queued);
+	if (to == CALL_QUEUED) {
+		call_enqueue(c);
+		return;
+	}
 	c->state = to;
 	TAILQ_INSERT_TAIL(&srv->list[to], c, entry);
-	if (to == CALL_QUEUED)
-		turn_soon(srv);
+}
+
+struct server_call *
+call_take_next(struct server *srv, enum method_class class)
+{
+	struct fair_item *item = fair_queue_take(srv->queue[class]);
+
+	if (item == NULL)
+		return NULL;
+	return (struct server_call *)((char *)item -
+	    offsetof(struct server_call, queued));
 }
 
 void
@@ -59,6 +85,7 @@ calls_requeue_first(struct server *srv, enum call_state state)
 		TAILQ_REMOVE(&srv->list[state], c, entry);
 		c->state = CALL_QUEUED;
 		TAILQ_INSERT_HEAD(&srv->list[CALL_QUEUED], c, entry);
+		fair_queue_prepend(queue_of(c), c->client, &c->queued);
 		turn_soon(srv);
 	}
 }

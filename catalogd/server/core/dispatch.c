@@ -11,7 +11,8 @@
  * may be stale is answered here.  All calls of one turn of the loop run
  * together, and what they write becomes one group in the log; but when that
  * takes long, the rest has the next turn, and the log and the links come in
- * between.
+ * between.  Each class of calls has its own time in a turn, and within a class
+ * the clients take turns.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -43,7 +44,8 @@
 #define JITTER_FRACTION 16
 #define WAIT_BYTES 32768	/* of a request that waits, for ten minutes */
 #define ENTRY_USUAL 1024	/* bytes of what is written, at most */
-#define TURN_NS (10 * NS_PER_MS)	/* no call begins later in a turn */
+#define TURN_NS (10 * NS_PER_MS)	/* for each class, in one turn */
+#define CLIENT_API UINT64_MAX	/* all callers of this node's HTTP API */
 
 /* ---- running one ---- */
 
@@ -424,28 +426,39 @@ call_run(struct server_call *c)
 		run_read(c, &r);
 }
 
+/* Runs up to n calls of a class.  Returns false if its time ran out. */
+static bool
+run_class(struct server *srv, enum method_class class, size_t n)
+{
+	uint64_t end = n > 0 ? ev_hrtime() + TURN_NS : 0;
+	struct server_call *c;
+
+	for (; n > 0 && (c = call_take_next(srv, class)) != NULL; n--) {
+		call_run(c);
+		if (ev_hrtime() >= end)
+			return false;
+	}
+	return true;
+}
+
 static void
 calls_turn(void *arg)
 {
 	struct server *srv = arg;
-	uint64_t end = ev_hrtime() + TURN_NS;
-	struct server_call *c;
-	size_t n = 0;
+	size_t n[METHOD_CLASSES];
+	enum method_class class;
+	bool in_time = true;
 
 	srv->turn_set = false;
-	/* Calls that come in meanwhile have the next turn. */
-	TAILQ_FOREACH(c, &srv->list[CALL_QUEUED], entry)
-		n++;
-	for (; n > 0; n--) {
-		if ((c = TAILQ_FIRST(&srv->list[CALL_QUEUED])) == NULL)
-			break;
-		call_run(c);
-		if (ev_hrtime() >= end)
-			break;
-	}
+	/* Calls that come in meanwhile do not prolong this turn. */
+	for (class = 0; class < METHOD_CLASSES; class++)
+		n[class] = fair_queue_length(srv->queue[class]);
+	for (class = 0; class < METHOD_CLASSES; class++)
+		if (!run_class(srv, class, n[class]))
+			in_time = false;
 	if (!TAILQ_EMPTY(&srv->list[CALL_QUEUED])) {
-		ev_timer_set(srv->turn, n > 0 ? NEXT_TURN_MS : 0);
-		srv->turn_set = n == 0;
+		ev_timer_set(srv->turn, in_time ? 0 : NEXT_TURN_MS);
+		srv->turn_set = in_time;
 	}
 	if (srv->replica != NULL)
 		replica_flush(srv->replica);
@@ -519,6 +532,8 @@ dispatch_init(struct server *srv)
 
 	for (i = 0; i < NELEM(srv->list); i++)
 		TAILQ_INIT(&srv->list[i]);
+	for (i = 0; i < NELEM(srv->queue); i++)
+		srv->queue[i] = fair_queue_new();
 	srv->turn = ev_timer_new(srv->ev, calls_turn, srv);
 }
 
@@ -542,6 +557,8 @@ dispatch_free(struct server *srv)
 	for (i = 0; i < NELEM(srv->list); i++)
 		while ((c = TAILQ_FIRST(&srv->list[i])) != NULL)
 			call_free(c);
+	for (i = 0; i < NELEM(srv->queue); i++)
+		fair_queue_free(srv->queue[i]);
 	ev_timer_free(srv->turn);
 }
 
@@ -563,6 +580,7 @@ server_call(struct server *srv, const struct msg_call *mc,
 	c->relayed = (mc->flags & CALL_VIA_SERVER) != 0;
 	c->from_dc = (mc->flags & CALL_VIA_DC) != 0;
 	c->from_api = mc->target == CALL_ANY_SERVER;
+	c->client = c->from_api ? CLIENT_API : mc->client;
 	c->lean = (mc->flags & CALL_LEAN) != 0;
 	c->admin = (mc->flags & CALL_ADMIN) != 0;
 	str_set(&c->token, mc->token);

@@ -67,6 +67,7 @@ struct server {
 
 	/* The calls in progress, by state; see call.h. */
 	struct server_calls	 list[CALL_PROPOSED + 1];
+	struct fair_queue	*queue[METHOD_CLASSES]; /* orders CALL_QUEUED */
 	struct ev_timer		*turn;		/* runs the queued calls */
 	bool			 turn_set;	/* it is due immediately */
 

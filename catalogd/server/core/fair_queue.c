@@ -1,0 +1,125 @@
+/*
+ * A round-robin queue.  A client exists only while it has items.
+ */
+#include <bsd/sys/tree.h>
+
+#include <stdlib.h>
+
+#include "catalogd/server/core/fair_queue.h"
+#include "common/base/util.h"
+
+struct fair_client {
+	RB_ENTRY(fair_client)	 by_id;
+	TAILQ_ENTRY(fair_client) turn;
+	struct fair_queue	*queue;
+	uint64_t		 id;
+	TAILQ_HEAD(, fair_item)	 items;
+};
+RB_HEAD(fair_clients, fair_client);
+
+struct fair_queue {
+	struct fair_clients	 clients;
+	TAILQ_HEAD(, fair_client) turns;	/* the next client first */
+	size_t			 length;
+};
+
+static int
+client_cmp(const struct fair_client *a, const struct fair_client *b)
+{
+	return a->id < b->id ? -1 : a->id > b->id;
+}
+
+RB_GENERATE_INTERNAL(fair_clients, fair_client, by_id, client_cmp,
+    static __attribute__((unused)))
+
+struct fair_queue *
+fair_queue_new(void)
+{
+	struct fair_queue	*q = xcalloc(1, sizeof(*q));
+
+	RB_INIT(&q->clients);
+	TAILQ_INIT(&q->turns);
+	return q;
+}
+
+void
+fair_queue_free(struct fair_queue *q)
+{
+	free(q);
+}
+
+size_t
+fair_queue_length(const struct fair_queue *q)
+{
+	return q->length;
+}
+
+/* A new client gets the last turn. */
+static struct fair_client *
+client_get(struct fair_queue *q, uint64_t id)
+{
+	struct fair_client	 key = { .id = id }, *c;
+
+	if ((c = RB_FIND(fair_clients, &q->clients, &key)) != NULL)
+		return c;
+	c = xcalloc(1, sizeof(*c));
+	c->queue = q;
+	c->id = id;
+	TAILQ_INIT(&c->items);
+	RB_INSERT(fair_clients, &q->clients, c);
+	TAILQ_INSERT_TAIL(&q->turns, c, turn);
+	return c;
+}
+
+void
+fair_queue_append(struct fair_queue *q, uint64_t client, struct fair_item *item)
+{
+	item->client = client_get(q, client);
+	TAILQ_INSERT_TAIL(&item->client->items, item, entry);
+	q->length++;
+}
+
+void
+fair_queue_prepend(struct fair_queue *q, uint64_t client,
+    struct fair_item *item)
+{
+	struct fair_client	*c = client_get(q, client);
+
+	item->client = c;
+	TAILQ_INSERT_HEAD(&c->items, item, entry);
+	TAILQ_REMOVE(&q->turns, c, turn);
+	TAILQ_INSERT_HEAD(&q->turns, c, turn);
+	q->length++;
+}
+
+struct fair_item *
+fair_queue_take(struct fair_queue *q)
+{
+	struct fair_client	*c = TAILQ_FIRST(&q->turns);
+	struct fair_item	*item;
+
+	if (c == NULL)
+		return NULL;
+	item = TAILQ_FIRST(&c->items);
+	TAILQ_REMOVE(&q->turns, c, turn);
+	TAILQ_INSERT_TAIL(&q->turns, c, turn);
+	fair_queue_remove(item);
+	return item;
+}
+
+void
+fair_queue_remove(struct fair_item *item)
+{
+	struct fair_client	*c = item->client;
+
+	if (c == NULL)
+		return;
+	item->client = NULL;
+	TAILQ_REMOVE(&c->items, item, entry);
+	c->queue->length--;
+	if (!TAILQ_EMPTY(&c->items))
+		return;
+	TAILQ_REMOVE(&c->queue->turns, c, turn);
+	RB_REMOVE(fair_clients, &c->queue->clients, c);
+	free(c);
+}

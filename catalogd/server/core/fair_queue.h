@@ -1,0 +1,38 @@
+/*
+ * A round-robin queue.  Each client's items stay in order, and the clients
+ * take turns, so an item at the front of its client waits for at most one item
+ * of every other client.
+ */
+#ifndef CATALOGD_SERVER_CORE_FAIR_QUEUE_H
+#define CATALOGD_SERVER_CORE_FAIR_QUEUE_H
+
+#include <bsd/sys/queue.h>
+
+#include <stddef.h>
+#include <stdint.h>
+
+struct fair_queue;
+
+/* Embedded in whatever is queued, and zeroed before its first use. */
+struct fair_item {
+	TAILQ_ENTRY(fair_item)	 entry;
+	struct fair_client	*client;	/* NULL if it is not queued */
+};
+
+struct fair_queue *fair_queue_new(void);
+/* The queue must be empty. */
+void fair_queue_free(struct fair_queue *);
+size_t fair_queue_length(const struct fair_queue *);
+
+/* Adds an item after the other items of that client. */
+void fair_queue_append(struct fair_queue *, uint64_t client,
+    struct fair_item *);
+/* Adds an item so that it is the next of the whole queue. */
+void fair_queue_prepend(struct fair_queue *, uint64_t client,
+    struct fair_item *);
+/* Removes and returns the item whose turn it is, or NULL if there is none. */
+struct fair_item *fair_queue_take(struct fair_queue *);
+/* Removes an item from its queue.  It does nothing if it is in none. */
+void fair_queue_remove(struct fair_item *);
+
+#endif

@@ -1,0 +1,166 @@
+/*
+ * The order in which a server runs calls: by class, and in turns per client.
+ */
+#include <stdlib.h>
+
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/fair_queue.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "tests/unit/catalogd_world.h"
+
+#define CLIENTS	7
+#define ITEMS	60
+#define HEAVY	150
+
+/* ---- the queue ---- */
+
+struct item {
+	struct fair_item	 fair;
+	uint64_t		 client;
+	size_t			 number;	/* in order of arrival */
+	bool			 queued;
+	/* Who was served since it became the first of its client. */
+	bool			 passed_by[CLIENTS];
+};
+
+static bool
+is_first(const struct item *items, const struct item *it)
+{
+	for (size_t i = 0; i < ITEMS; i++)
+		if (items[i].queued && items[i].client == it->client &&
+		    items[i].number < it->number)
+			return false;
+	return it->queued;
+}
+
+static void
+take_and_check(struct fair_queue *q, struct item *items)
+{
+	struct item	*it = (struct item *)fair_queue_take(q);
+
+	ck_assert(it != NULL && is_first(items, it));
+	for (size_t i = 0; i < ITEMS; i++) {
+		if (&items[i] == it || !is_first(items, &items[i]))
+			continue;
+		ck_assert(!items[i].passed_by[it->client]);
+		items[i].passed_by[it->client] = true;
+	}
+	it->queued = false;
+}
+
+START_TEST(item_waits_for_at_most_one_of_each_other_client)
+{
+	struct fair_queue	*q = fair_queue_new();
+	struct item		 items[ITEMS] = { 0 }, *it;
+	struct rng		 rng;
+	size_t			 i, length = 0;
+
+	rng_seed(&rng, 1);
+	for (i = 0; i < 5000; i++) {
+		it = &items[rng_below(&rng, ITEMS)];
+		if (!it->queued) {
+			/* Low numbers are the busy clients. */
+			*it = (struct item){ .queued = true, .number = i,
+			    .client = rng_below(&rng,
+			    1 + rng_below(&rng, CLIENTS)) };
+			fair_queue_append(q, it->client, &it->fair);
+			length++;
+		} else if (rng_below(&rng, 4) == 0) {
+			fair_queue_remove(&it->fair);
+			it->queued = false;
+			length--;
+		} else {
+			take_and_check(q, items);
+			length--;
+		}
+		ck_assert_uint_eq(fair_queue_length(q), length);
+	}
+	while (length-- > 0)
+		take_and_check(q, items);
+	ck_assert_ptr_null(fair_queue_take(q));
+	fair_queue_free(q);
+}
+END_TEST
+
+START_TEST(prepended_item_is_next)
+{
+	struct fair_queue	*q = fair_queue_new();
+	struct fair_item	 a = { 0 }, b = { 0 }, urgent = { 0 };
+
+	fair_queue_append(q, 1, &a);
+	fair_queue_append(q, 2, &b);
+	fair_queue_prepend(q, 2, &urgent);
+	ck_assert_ptr_eq(fair_queue_take(q), &urgent);
+	ck_assert_ptr_eq(fair_queue_take(q), &a);
+	ck_assert_ptr_eq(fair_queue_take(q), &b);
+	fair_queue_free(q);
+}
+END_TEST
+
+/* ---- the server ---- */
+
+struct result {
+	struct world	*w;
+	size_t		 place;		/* in order of completion, from 1 */
+};
+
+static void
+on_result(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct result	*r = arg;
+
+	(void)body;
+	(void)len;
+	ck_assert_msg(status == CALL_OK, "%s", error);
+	r->place = ++*(size_t *)r->w->own;
+}
+
+static void
+call_as(struct world *w, uint64_t client, const char *method, struct schema *s,
+    const void *request, struct result *r)
+{
+	struct msg_call	 m = { .method = S(method), .client = client };
+	struct wbuf	 b;
+
+	*r = (struct result){ .w = w };
+	wb_init(&b, 0);
+	schema_encode(s, request, &b);
+	(void)server_call(w->srv, &m, b.p, b.len, on_result, r);
+	wb_free(&b);
+}
+
+START_TEST(heavy_reader_delays_neither_renewals_nor_other_readers)
+{
+	struct session_id_request renew = { .datacenter = DC,
+	    .session_id = S("11111111-2222-3333-4444-555555555555") };
+	struct dc_request	 list = { .datacenter = DC };
+	struct result		 heavy[HEAVY], other, renewal;
+	struct world		 w;
+	size_t			 i, done = 0;
+
+	world_setup(&w);
+	put_node(&w, "n1", "10.0.0.1");
+	w.own = &done;
+	for (i = 0; i < HEAVY; i++)
+		call_as(&w, 1, "Catalog.ListNodes", &dc_request_schema, &list,
+		    &heavy[i]);
+	call_as(&w, 2, "Catalog.ListNodes", &dc_request_schema, &list, &other);
+	call_as(&w, 1, "Session.Renew", &session_id_request_schema, &renew,
+	    &renewal);
+	while (done < HEAVY + 2)
+		unit_loop(w.ev, 10);
+	ck_assert_uint_eq(renewal.place, 1);
+	ck_assert_uint_eq(heavy[0].place, 2);
+	ck_assert_uint_eq(other.place, 3);
+	for (i = 1; i < HEAVY; i++)
+		ck_assert_uint_eq(heavy[i].place, i + 3);
+	world_clear(&w);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_fairness",
+    item_waits_for_at_most_one_of_each_other_client,
+    prepended_item_is_next,
+    heavy_reader_delays_neither_renewals_nor_other_readers)
