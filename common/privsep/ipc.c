@@ -5,6 +5,10 @@
  * messages share a buffer; one with a descriptor starts a new one, for a
  * descriptor travels with the first byte of a sendmsg().  Of a shared body the
  * frames' heads alone are in our buffers.
+ *
+ * On a congested link, long ANSWERs wait in a second queue, so that other
+ * messages overtake them.  They move to the end of the first queue in batches,
+ * each when the previous batch has been sent, so neither queue can starve.
  */
 #include <bsd/sys/queue.h>
 
@@ -24,16 +28,20 @@
 
 #define OUT_BLOCK	4096	/* where small messages gather */
 #define OUT_IOV		16
+#define LONG_ANSWER	2048	/* bytes of body */
+#define BATCH		(256u << 10)	/* a link with more is congested */
 #define READS_PER_TURN	8	/* so that one link cannot hold up the others */
 
 struct out {
 	STAILQ_ENTRY(out)	 entry;
 	int			 fd;	/* goes with the first byte, or -1 */
+	bool			 ends;	/* a message ends with it */
 	size_t			 len, off, cap;
 	struct shared		*lent;	/* the bytes are of it, or NULL */
 	const uint8_t		*p;	/* data, or inside lent */
 	uint8_t			 data[];
 };
+STAILQ_HEAD(outs, out);
 
 struct ipc {
 	struct ev		*ev;
@@ -44,8 +52,10 @@ struct ipc {
 	ipc_fn			*fn;
 	void			*arg;
 	struct frames		 frames;
-	STAILQ_HEAD(, out)	 out;
-	size_t			 queued, held;
+	struct outs		 out;
+	struct outs		 deferred;	/* long ANSWERs */
+	struct out		*batch_end;	/* in out, or NULL */
+	size_t			 queued, held;	/* of both queues */
 	bool			 reading;
 	bool			 blocked;	/* the socket is full */
 	bool			 broken;	/* nothing more can be sent */
@@ -77,6 +87,8 @@ drop_out(struct ipc *l)
 {
 	struct out	*o;
 
+	STAILQ_CONCAT(&l->out, &l->deferred);
+	l->batch_end = NULL;
 	while ((o = STAILQ_FIRST(&l->out)) != NULL) {
 		STAILQ_REMOVE_HEAD(&l->out, entry);
 		if (o->fd != -1)
@@ -109,6 +121,25 @@ ipc_free(struct ipc *l)
 }
 
 /* ---- sending ---- */
+
+/* Moves whole messages from the second queue to the first, if it is time. */
+static void
+next_batch(struct ipc *l)
+{
+	struct out	*o;
+	size_t		 moved = 0;
+
+	if (l->batch_end != NULL)
+		return;
+	while ((o = STAILQ_FIRST(&l->deferred)) != NULL) {
+		STAILQ_REMOVE_HEAD(&l->deferred, entry);
+		STAILQ_INSERT_TAIL(&l->out, o, entry);
+		l->batch_end = o;
+		moved += o->len;
+		if (o->ends && moved >= BATCH)
+			break;
+	}
+}
 
 /* Up to the next descriptor: what one sendmsg() may carry. */
 static size_t
@@ -176,6 +207,8 @@ sent(struct ipc *l, size_t n)
 		o->off += part;
 		n -= part;
 		if (o->off == o->len) {
+			if (o == l->batch_end)
+				l->batch_end = NULL;
 			STAILQ_REMOVE_HEAD(&l->out, entry);
 			out_free(l, o);
 		}
@@ -193,7 +226,7 @@ flush(struct ipc *l)
 	ssize_t	n;
 
 	l->blocked = false;
-	while (!STAILQ_EMPTY(&l->out)) {
+	for (next_batch(l); !STAILQ_EMPTY(&l->out); next_batch(l)) {
 		if ((n = send_some(l)) >= 0) {
 			sent(l, (size_t)n);
 			continue;
@@ -219,7 +252,7 @@ on_job(void *arg)
 }
 
 static struct out *
-out_new(struct ipc *l, size_t cap, int fd)
+out_new(struct outs *q, size_t cap, int fd)
 {
 	struct out	*o = xmalloc(sizeof(*o) + cap);
 
@@ -228,37 +261,47 @@ out_new(struct ipc *l, size_t cap, int fd)
 	o->cap = cap;
 	o->lent = NULL;
 	o->p = o->data;
-	STAILQ_INSERT_TAIL(&l->out, o, entry);
+	STAILQ_INSERT_TAIL(q, o, entry);
 	return o;
+}
+
+static struct outs *
+queue_for(struct ipc *l, enum imsg_type type, size_t len)
+{
+	if (type == IMSG_ANSWER && len >= LONG_ANSWER && l->queued >= BATCH)
+		return &l->deferred;
+	return &l->out;
 }
 
 /* The head of a frame and the first n bytes of its body; the rest is lent. */
 static void
-queue_frame(struct ipc *l, const struct frame_head *h, const void *p,
-    size_t n, int fd)
+queue_frame(struct ipc *l, struct outs *q, const struct frame_head *h,
+    const void *p, size_t n, int fd)
 {
-	struct out	*o = STAILQ_LAST(&l->out, out, entry);
+	struct out	*o = STAILQ_LAST(q, out, entry);
 	size_t		 need = sizeof(*h) + n;
 
 	if (o == NULL || fd != -1 || o->cap - o->len < need)
-		o = out_new(l, n < h->len || need > OUT_BLOCK ? need :
+		o = out_new(q, n < h->len || need > OUT_BLOCK ? need :
 		    OUT_BLOCK, fd);
 	memcpy(o->data + o->len, h, sizeof(*h));
 	if (n > 0)
 		memcpy(o->data + o->len + sizeof(*h), p, n);
 	o->len += need;
+	o->ends = n == h->len && (h->flags & IPC_MORE) == 0;
 	l->queued += need;
 	l->held += need;
 }
 
 static void
-queue_lent(struct ipc *l, struct shared *s, size_t at, size_t n)
+queue_lent(struct ipc *l, struct outs *q, struct shared *s, size_t at, size_t n)
 {
-	struct out	*o = out_new(l, 0, -1);
+	struct out	*o = out_new(q, 0, -1);
 
 	o->lent = shared_hold(s);
 	o->p = s->p + at;
 	o->len = o->cap = n;
+	o->ends = at + n == s->len;
 	l->queued += n;
 }
 
@@ -305,15 +348,17 @@ ipc_send(struct ipc *l, enum imsg_type type, uint32_t id, const void *body,
 {
 	const uint8_t		*p = body;
 	struct frame_head	 h = { .type = type, .id = id };
+	struct outs		*q;
 
 	if (!may_send(l, type, len, fd != -1)) {
 		if (fd != -1)
 			close(fd);
 		return;
 	}
+	q = queue_for(l, type, len);
 	do {
 		next_frame(&h, len, fd != -1);
-		queue_frame(l, &h, p, h.len, fd);
+		queue_frame(l, q, &h, p, h.len, fd);
 		fd = -1;
 		p += h.len;
 		len -= h.len;
@@ -327,15 +372,17 @@ ipc_send_shared(struct ipc *l, enum imsg_type type, uint32_t id,
     const void *head, size_t head_len, struct shared *s)
 {
 	struct frame_head	 h = { .type = type, .id = id };
+	struct outs		*q;
 	size_t			 at = 0, n;
 
 	if (!may_send(l, type, head_len + s->len, false))
 		return;
+	q = queue_for(l, type, head_len + s->len);
 	do {
 		next_frame(&h, head_len + s->len - at, false);
-		queue_frame(l, &h, head, head_len, -1);
+		queue_frame(l, q, &h, head, head_len, -1);
 		if ((n = h.len - head_len) > 0)
-			queue_lent(l, s, at, n);
+			queue_lent(l, q, s, at, n);
 		at += n;
 		head_len = 0;
 	} while (at < s->len);
@@ -545,6 +592,7 @@ ipc_new(struct ev *ev, int fd, enum proc self, enum proc peer, ipc_fn *fn,
 	l->arg = arg;
 	frames_init(&l->frames, self, peer);
 	STAILQ_INIT(&l->out);
+	STAILQ_INIT(&l->deferred);
 	l->io = ev_io_new(ev, fd, on_io, l);
 	l->job = ev_job_new(ev, on_job, l);
 	l->reading = true;

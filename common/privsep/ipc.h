@@ -9,6 +9,9 @@
  * it.  A peer that breaks these rules, or those of a body, has a bug or is not
  * itself any more: its link ends here, and discod starts it again.  A link is
  * always read.
+ *
+ * Messages arrive in the order in which they were sent, except that any message
+ * can overtake a long ANSWER on a congested link.
  */
 #ifndef COMMON_PRIVSEP_IPC_H
 #define COMMON_PRIVSEP_IPC_H
