@@ -16,6 +16,7 @@
 #include "apid/v1/agent_monitor.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/loop_report.h"
 
 #define SOCKETS_MAX 16
 
@@ -142,6 +143,16 @@ on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
 }
 
 static void
+on_report(struct loop_report *report, void *arg)
+{
+	struct apid	*a = arg;
+	size_t		 max, n = http_server_conns(a->server, &max);
+
+	if (max > 0)
+		loop_report_limit(report, "http_connections", n, max, 0);
+}
+
+static void
 on_stop(struct child *c, void *arg)
 {
 	(void)c;
@@ -165,6 +176,7 @@ static const struct child_ops ops = {
 	.conf_item = on_conf_item,
 	.start = on_start,
 	.msg = on_msg,
+	.report = on_report,
 	.stop = on_stop,
 	.role = &role,
 };

@@ -321,6 +321,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 		return;		/* on_start() */
 	now = ev_now(c->ev);
 	configure_snapshots(c);
+	route_set_rates(c->route, &c->cat.rates);
 	if (c->server != NULL)
 		server_configure(c->server, &c->cat);
 	gossip_rotate_every(c->gossip, c->cat.encrypt_rotate);
@@ -594,6 +595,7 @@ start_agent(struct catalogd *c)
 	gossip_set_conf(c->gossip, &c->cat);
 	gossip_rotate_every(c->gossip, c->cat.encrypt_rotate);
 	c->route = route_new(c->ev, c->server, c->gossip);
+	route_set_rates(c->route, &c->cat.rates);
 	aops.route = vops.route = lops.route = c->route;
 	catalogd_rights_start(c);
 	ops.token = catalogd_alias_token;
@@ -724,6 +726,15 @@ on_leave(struct child *child, void *arg)
 }
 
 static void
+on_report(struct loop_report *report, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	if (c->route != NULL)
+		route_report(c->route, report);
+}
+
+static void
 on_stop(struct child *child, void *arg)
 {
 	struct catalogd	*c = arg;
@@ -788,6 +799,7 @@ static const struct child_ops catalogd_ops = {
 	.conf_done = on_conf_done,
 	.start = on_start,
 	.msg = catalogd_msg,
+	.report = on_report,
 	.leave = on_leave,
 	.stop = on_stop,
 	.role = &catalogd_role

@@ -25,6 +25,7 @@
 #include <bsd/sys/tree.h>
 
 #include "catalogd/agent/refusal.h"
+#include "catalogd/rate_limit.h"
 #include "catalogd/route.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/result_cache.h"
@@ -36,6 +37,7 @@
 #include "common/types/errors.h"
 
 #define OLD_WAIT_MS	1000
+#define RATE_WARN_MS	60000	/* between two lines about request_limits */
 
 enum way { WAY_ERROR, WAY_SERVER, WAY_GOSSIP, WAY_RPCD };
 
@@ -44,6 +46,7 @@ struct route_call {
 	TAILQ_ENTRY(route_call)	 entry;
 	struct route		*route;
 	enum way		 way;
+	const char		*error;	/* of WAY_ERROR; a constant */
 	struct server_call	*server;
 	struct gossip_call	*gossip;
 	struct call		*rpcd;
@@ -91,6 +94,8 @@ struct route {
 	struct views			*views;
 	uint64_t			 old_ms;	/* how old it may be */
 	bool				 frozen;	/* route_frozen() */
+	struct rate_limits		 rates;
+	uint64_t			 rate_warn_ms;	/* the next line */
 	struct ipc			*rpcd_link;
 	struct calls			*rpcd;
 	struct link_calls		 link_calls;
@@ -147,6 +152,18 @@ route_set_rights(struct route *r, struct rights *rights,
 	r->rights = rights;
 	r->tokens = tokens;
 	r->node = node;
+}
+
+void
+route_set_rates(struct route *r, const struct conf_rates *conf)
+{
+	rate_limits_configure(&r->rates, conf, ev_now(r->ev));
+}
+
+void
+route_report(struct route *r, struct loop_report *report)
+{
+	rate_limits_report(&r->rates, ev_now(r->ev), report);
 }
 
 void
@@ -255,7 +272,7 @@ on_end(struct deadline *d, void *arg)
 	(void)arg;
 	c = (struct route_call *)((char *)d - offsetof(struct route_call, end));
 	if (c->way == WAY_ERROR) {
-		on_answer(CALL_ERROR, ERR_NO_SERVERS, NULL, 0, c);
+		on_answer(CALL_ERROR, c->error, NULL, 0, c);
 		return;
 	}
 	server_call_cancel(c->server);
@@ -275,6 +292,14 @@ call_new(struct route *r, call_fn *fn, void *arg)
 }
 
 static void
+call_fail_soon(struct route_call *c, const char *error)
+{
+	c->way = WAY_ERROR;
+	c->error = error;
+	deadline_set(c->route->ends, &c->end, ev_now(c->route->ev));
+}
+
+static void
 call_rpcd(struct route_call *c, const struct msg_call *m,
     const uint8_t *body, size_t len, uint64_t timeout_ms)
 {
@@ -284,10 +309,8 @@ call_rpcd(struct route_call *c, const struct msg_call *m,
 		c->way = WAY_RPCD;
 		c->rpcd = call_start(r->rpcd, m, body, len, timeout_ms,
 		    on_answer, c);
-	} else {
-		c->way = WAY_ERROR;
-		deadline_set(r->ends, &c->end, ev_now(r->ev));
-	}
+	} else
+		call_fail_soon(c, ERR_NO_SERVERS);
 }
 
 static struct route_call *
@@ -363,6 +386,12 @@ route_call(const char *method, struct schema *s, const void *obj,
 	struct msg_call		 m;
 	struct wbuf		 w;
 
+	if (!rate_limits_exempt(method_find(method)) &&
+	    !rate_limits_send(&r->rates, ev_now(r->ev))) {
+		c = call_new(r, fn, arg);
+		call_fail_soon(c, ERR_RATE_LIMITED);
+		return c;
+	}
 	memset(&m, 0, sizeof(m));
 	m.method = (char *)(uintptr_t)method;
 	m.target = r->server != NULL ? CALL_HERE : CALL_ANY_SERVER;
@@ -620,6 +649,31 @@ admit(const struct route *r, enum proc peer, const char *name,
 	return NULL;
 }
 
+/* Counts a call from a link.  Returns the error if a rate limit refuses it. */
+static const char *
+rate_refusal(struct route *r, enum proc peer, const struct method *m)
+{
+	uint64_t	 now = ev_now(r->ev);
+	bool		 write = method_class(m, false) == METHOD_CLASS_WRITE;
+
+	if (method_private(m))
+		return NULL;
+	if (peer == PROC_APID && !rate_limits_send(&r->rates, now))
+		return ERR_RATE_LIMITED;
+	if (r->server == NULL || rate_limits_receive(&r->rates, m, now))
+		return NULL;
+	if (now >= r->rate_warn_ms) {
+		r->rate_warn_ms = now + RATE_WARN_MS;
+		log_warnx("%s exceeds limits.request_limits.%s_rate, and is %s",
+		    m->name, write ? "write" : "read", r->rates.enforcing ?
+		    "refused" : "allowed in permissive mode");
+	}
+	if (!r->rates.enforcing)
+		return NULL;
+	return write && server_is_leader(r->server) ? ERR_RETRY_LATER :
+	    ERR_RETRY_ELSEWHERE;
+}
+
 /* The servers have said what the call's token may. */
 static void
 on_rights(void *arg)
@@ -765,14 +819,16 @@ route_link_call(struct route *r, enum proc peer, struct ipc *ipc,
 	const uint8_t		*body;
 	size_t			 len;
 	struct link_call	*c;
+	const char		*refusal;
 	char			 err[METHOD_ERR_MAX];
 
 	if (call_read(im, &head, &body, &len) == -1)
 		return;
 	m = admit(r, peer, str_or(head.method, ""), body, len, err,
 	    sizeof(err));
-	if (m == NULL) {
-		call_error(ipc, im->id, "%s", err);
+	refusal = m == NULL ? err : rate_refusal(r, peer, m);
+	if (refusal != NULL) {
+		call_error(ipc, im->id, "%s", refusal);
 		schema_clear(&msg_call_schema, &head);
 		return;
 	}

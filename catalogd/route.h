@@ -32,6 +32,10 @@ void route_set_views(struct route *, struct views *, uint64_t old_ms);
  * answer, too, and nobody waits for news from them.
  */
 void route_frozen(struct route *, bool);
+/* Sets the rate limits, which are off until then. */
+void route_set_rates(struct route *, const struct conf_rates *);
+/* Adds their use to a report. */
+void route_report(struct route *, struct loop_report *);
 /* With what a user of this node asks servers who has no token himself. */
 const char *route_user_token(const struct route *, bool admin);
 void route_free(struct route *);	/* no callbacks */

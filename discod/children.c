@@ -13,6 +13,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -30,7 +31,8 @@
 #include "discod/start.h"
 
 #define CHILD_FD	3
-#define MAX_FILES	65536	/* of a child, if the limit allows */
+#define FILES_LEAST	65536	/* of a child, if the hard limit allows */
+#define FILES_MOST	(1u << 20)	/* Linux allows no more by default */
 #define KILL_AFTER_MS	2000	/* for a child that closed its link, to end */
 #define ACCUSED_MAX	5	/* times that a child may accuse a young one */
 
@@ -170,6 +172,18 @@ fork_kid(struct kid *k, int *link)
 
 /* ---- the hand-out ---- */
 
+/* The daemons that accept many connections inherit a higher limit. */
+static uint64_t
+max_files(const struct kid *k)
+{
+	struct rlimit	rl;
+
+	if ((k->proc != PROC_RPCD && k->proc != PROC_APID) ||
+	    getrlimit(RLIMIT_NOFILE, &rl) == -1 || rl.rlim_cur < FILES_LEAST)
+		return FILES_LEAST;
+	return rl.rlim_cur < FILES_MOST ? rl.rlim_cur : FILES_MOST;
+}
+
 /*
  * Tells a child its user, root directory and limits; the first two need root.
  */
@@ -178,7 +192,7 @@ send_setup(struct kid *k)
 {
 	struct parent		*p = k->parent;
 	struct msg_setup	 m = { .hash = imsg_hash(),
-				    .max_files = MAX_FILES,
+				    .max_files = max_files(k),
 				    .restarts = k->restarts,
 				    .worker = k->worker,
 				    .sandbox = !p->cfg.sandbox_optional };

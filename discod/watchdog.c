@@ -33,7 +33,7 @@ struct health {
 	uint64_t	pinged_ns;
 	struct hang	hang;
 	struct peaks	peaks[ROUNDS];
-	int64_t		disk_wait_ns;	/* as last reported */
+	struct loop_report last;
 	uint64_t	dropped;	/* lines, by the current process */
 	uint64_t	dropped_before;	/* by earlier processes */
 	uint64_t	kills;
@@ -64,6 +64,7 @@ raise_to(int64_t *peak, int64_t value)
 		*peak = value;
 }
 
+/* Takes over the report. */
 static void
 record(struct kid *k, const struct loop_report *r)
 {
@@ -72,7 +73,8 @@ record(struct kid *k, const struct loop_report *r)
 
 	raise_to(&now->lag_ns, r->longest_turn);
 	raise_to(&now->sync_ns, r->longest_write);
-	h->disk_wait_ns = r->disk_wait;
+	schema_clear(&loop_report_schema, &h->last);
+	h->last = *r;
 	h->dropped = r->log_dropped;
 }
 
@@ -151,7 +153,7 @@ ping(struct kid *k)
 	if (h->pid != k->pid) {
 		h->pid = k->pid;
 		h->waiting = false;
-		h->disk_wait_ns = 0;
+		h->last.disk_wait = 0;
 		h->dropped_before += h->dropped;
 		h->dropped = 0;
 	}
@@ -226,8 +228,8 @@ watchdog_describe(struct kid *k, struct daemon_status *d)
 		raise_to(&d->loop_lag, h->peaks[i].lag_ns);
 		raise_to(&d->sync_latency, h->peaks[i].sync_ns);
 	}
-	if (h->pid == k->pid && h->disk_wait_ns >= STALL_NS)
-		d->disk_stall = h->disk_wait_ns;
+	if (h->pid == k->pid && h->last.disk_wait >= STALL_NS)
+		d->disk_stall = h->last.disk_wait;
 	if (is_waiting(k)) {
 		raise_to(&d->loop_lag, (int64_t)(ev_hrtime() - h->pinged_ns));
 		raise_to(&d->disk_stall,
@@ -235,6 +237,9 @@ watchdog_describe(struct kid *k, struct daemon_status *d)
 	}
 	d->log_dropped = h->dropped_before + h->dropped + sink_dropped(k->sink);
 	d->watchdog_restarts = h->kills;
+	for (i = 0; i < h->last.limits.n; i++)
+		schema_copy(&limit_use_schema, VEC_ADD(&d->limits),
+		    &h->last.limits.item[i]);
 }
 
 /* ---- systemd ---- */
@@ -266,6 +271,10 @@ watchdog_start(struct parent *p)
 void
 watchdog_free(struct parent *p)
 {
+	size_t	i;
+
+	for (i = 0; i < p->nkids; i++)
+		schema_clear(&loop_report_schema, &p->watchdog->health[i].last);
 	ev_timer_free(p->watchdog->round);
 	ev_timer_free(p->watchdog->sampler);
 	ev_timer_free(p->watchdog->keepalive);

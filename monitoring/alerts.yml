@@ -210,3 +210,26 @@ groups:
           description: >-
             Check the syslog daemon, the disk of the log files, and the program
             that reads the agent's standard error.
+
+      - alert: DiscoLimitNear
+        expr: >-
+          consul_limit_used / consul_limit_max > 0.8
+          unless increase(consul_limit_exceeded[10m]) > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value | humanizePercentage }} of the limit {{ $labels.limit }} is in use"
+          description: >-
+            Raise the limit or reduce the load before requests are refused.
+            See "Server load" in docs/reference/limits.md.
+
+      - alert: DiscoLimitExceeded
+        expr: increase(consul_limit_exceeded[10m]) > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: requests exceed the limit {{ $labels.limit }}"
+          description: >-
+            Raise the limit or reduce the load. The log of rpcd names the
+            clients that it refuses. See "Server load" in
+            docs/reference/limits.md.

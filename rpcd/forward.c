@@ -5,7 +5,8 @@
  * list or that of the datacenter that the call names.  Failures: no server is
  * known; no connection (nothing was sent, so each other server is tried once);
  * the call failed in a way that allows another try within the hold time; the
- * call's time is up; catalogd cancels it, or goes away.
+ * call's time is up; catalogd cancels it, or goes away.  After an overloaded
+ * server has refused a call, the delay before each further try doubles.
  *
  * A server that is frozen or unplugged causes none of these failures for a long
  * time.  Its calls therefore move to another server as soon as gossip suspects
@@ -55,6 +56,7 @@ struct link_call {
 	bool		 resync;	/* CALL_RESYNC */
 	size_t		 nservers;	/* that may answer */
 	size_t		 ndials;	/* servers that could not be dialled */
+	unsigned	 nrefusals;	/* by overloaded servers */
 	uint64_t	 first_ms;	/* the hold time starts here */
 	uint64_t	 sent_ms;	/* of the last try */
 	struct pool_call *call;		/* NULL: waits for retry */
@@ -170,8 +172,18 @@ answer(struct link_call *c, enum call_status status, const char *error,
 bool
 forward_retryable(const char *error, bool is_write)
 {
-	return err_is_no_leader(error) ||
+	return err_is_no_leader(error) || err_is_overloaded(error) ||
 	    (!is_write && err_is_connection_lost(error));
+}
+
+uint64_t
+forward_delay_ms(uint64_t hold_ms, unsigned nrefusals, struct rng *rng)
+{
+	uint64_t	 step = hold_ms / HOLD_FRACTION, least = 0;
+
+	for (; nrefusals > 0 && least < hold_ms / 4; nrefusals--)
+		least = least == 0 ? step / 2 + 1 : least * 2;
+	return least + rng_below(rng, (uint32_t)(least > 0 ? least : step) + 1);
 }
 
 /* Sets the timer for another try, if the time allows one. */
@@ -184,7 +196,7 @@ try_later(struct link_call *c)
 		return false;
 	c->ndials = 0;
 	ev_timer_set(c->retry,
-	    rng_below(&f->rng, (uint32_t)(f->hold_ms / HOLD_FRACTION) + 1));
+	    forward_delay_ms(f->hold_ms, c->nrefusals, &f->rng));
 	return true;
 }
 
@@ -192,6 +204,7 @@ try_later(struct link_call *c)
 static bool
 retry(struct link_call *c, const char *error)
 {
+	c->nrefusals = err_is_overloaded(error) ? c->nrefusals + 1 : 0;
 	if (c->fixed != NULL || !forward_retryable(error, c->write) ||
 	    !try_later(c))
 		return false;

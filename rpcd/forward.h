@@ -5,6 +5,7 @@
 #ifndef RPCD_FORWARD_H
 #define RPCD_FORWARD_H
 
+#include "common/base/rng.h"
 #include "common/privsep/call.h"
 #include "rpcd/pool.h"
 #include "rpcd/servers.h"
@@ -43,5 +44,11 @@ void forward_cancel_all(struct forward *);
  * was no leader to take it; a read also if the stream ended before the answer.
  */
 bool forward_retryable(const char *error, bool is_write);
+/*
+ * Returns the random delay before a retry: up to a sixteenth of the hold time.
+ * After a refusal for overload it is at least half of that, and it doubles with
+ * each further refusal until it is a quarter to a half of the hold time.
+ */
+uint64_t forward_delay_ms(uint64_t hold_ms, unsigned nrefusals, struct rng *);
 
 #endif

@@ -59,7 +59,10 @@ set_limits(struct rpcd *r)
 	struct serve_limits	 l = { 0 };
 
 	l.handshake_ms = (uint64_t)(r->conf.rpc_handshake_timeout / NS_PER_MS);
-	l.conns_per_ip = (size_t)r->conf.max_conns_per_client;
+	l.conns_per_ip = r->conf.max_conns_per_client > 0 ?
+	    (size_t)r->conf.max_conns_per_client : SIZE_MAX;
+	l.watch_memory = r->conf.watch_memory < SIZE_MAX ?
+	    (size_t)r->conf.watch_memory : SIZE_MAX;
 	serve_set_limits(r->serve, &l);
 	forward_set_hold(r->forward,
 	    (uint64_t)(r->conf.rpc_hold_timeout / NS_PER_MS));
@@ -242,6 +245,15 @@ on_start(struct child *c, void *arg)
 }
 
 static void
+on_report(struct loop_report *report, void *arg)
+{
+	struct rpcd	*r = arg;
+
+	if (r->serve != NULL && r->agent.server)
+		serve_report(r->serve, report);
+}
+
+static void
 on_stop(struct child *c, void *arg)
 {
 	struct rpcd	*r = arg;
@@ -271,6 +283,7 @@ static const struct child_ops rpcd_ops = {
 	.conf_done = on_conf_done,
 	.start = on_start,
 	.msg = rpcd_msg,
+	.report = on_report,
 	.stop = on_stop,
 	.role = &rpcd_role
 };

@@ -17,18 +17,19 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/net/capacity.h"
+#include "common/privsep/loop_report.h"
 #include "rpcd/serve_i.h"
 
-#define CONNS_MAX	8192		/* of 20,000 descriptors */
-#define CONNS_SERVERS	512		/* beyond that, for servers alone */
+#define SERVERS_FRACTION 16		/* more connections, for servers */
 #define CONNS_PER_IP	100
 #define HANDSHAKE_MS	5000
 #define PLAIN_WAIT_MS	600000		/* for a whole request */
 #define LEFT_MS		10000		/* longer than an election */
-#define STREAMS_MAX	16384		/* a connection; many reads block */
+#define WATCH_MEMORY	(1u << 30)
 #define MEMORY_MAX	(512u << 20)	/* buffered for all connections */
 #define ANYBODY_MAX	(128u << 10)	/* from who has no certificate */
-#define CALL_COST	1024		/* memory counted for an open stream */
+#define STREAM_COST	1024		/* of one without an admitted call */
 #define FINISH_MS	5000
 /*
  * catalogd limits connections, too, but sees them later: so no address can have
@@ -74,8 +75,9 @@ void
 client_account(struct client *c)
 {
 	struct serve	*s = c->serve;
-	size_t		 now = c->buffered + c->ncalls * CALL_COST;
+	size_t		 now = c->buffered;
 
+	now += (c->ncalls - c->nadmitted) * STREAM_COST;
 	now += c->mux != NULL ? mux_queued(c->mux) : stream_queued(c->stream);
 	s->memory = s->memory - c->accounted + now;
 	c->accounted = now;
@@ -130,13 +132,7 @@ client_log_refusal(struct client *c, const char *fmt, ...)
 static void
 on_opened(struct yamux_stream *ys, void *arg)
 {
-	struct client	*c = arg;
-
-	if (c->ncalls >= STREAMS_MAX) {
-		yamux_reset(ys);
-		return;
-	}
-	yamux_accept(ys, serve_call_new(c, ys));
+	yamux_accept(ys, serve_call_new(arg, ys));
 }
 
 static void
@@ -176,6 +172,7 @@ client_drop(struct client *c)
 		serve_call_free(sc);
 	TAILQ_REMOVE(&s->clients, c, link);
 	s->nclients--;
+	s->nrelayed -= c->relayed;
 	s->memory -= c->accounted;
 	peer_left(s->peers, c->peer);
 	mux_free(c->mux);
@@ -327,9 +324,11 @@ hand_over(struct client *c, struct stream *s, uint8_t type)
 	if (why != NULL) {
 		client_log_refusal(c, "closed: %s", why);
 		client_drop(c);
-	} else if (c->relay != NULL)
+	} else if (c->relay != NULL) {
+		c->relayed = true;
+		serve->nrelayed++;
 		relay_on_end(c->relay, on_handed_end, c);
-	else {
+	} else {
 		c->handed = ev_timer_new(serve->ev, on_handed_end, c);
 		ev_timer_set(c->handed, HANDED_MS);
 	}
@@ -398,15 +397,23 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 	}
 }
 
+/* A connection that is relayed to catalogd takes a second descriptor. */
+static size_t
+descriptors(const struct serve *s)
+{
+	return s->nclients + s->nrelayed;
+}
+
 /* Others cannot keep the servers of the cluster out. */
 static bool
 is_full(const struct serve *s, const struct sockaddr_storage *addr)
 {
-	if (peers_conns(s->peers, addr) >= s->limits.conns_per_ip)
-		return true;
-	return s->nclients >= CONNS_MAX &&
-	    (s->nclients >= CONNS_MAX + CONNS_SERVERS || s->known == NULL ||
-	    !known_at(s->known, addr, false, ev_now(s->ev)));
+	size_t	 max = s->clients_max;
+
+	if (descriptors(s) < max)
+		return false;
+	return descriptors(s) >= max + max / SERVERS_FRACTION ||
+	    s->known == NULL || !known_at(s->known, addr, false, ev_now(s->ev));
 }
 
 static void
@@ -415,9 +422,12 @@ on_accept(int fd, const struct sockaddr_storage *addr, void *arg)
 	struct serve	*s = arg;
 	struct client	*c;
 	char		 text[ADDR_TEXT_MAX];
+	bool		 full = is_full(s, addr);
 
 	addr_text(addr, text, sizeof(text));
-	if (is_full(s, addr)) {
+	if (full)
+		s->clients_refused++;
+	if (full || peers_conns(s->peers, addr) >= s->limits.conns_per_ip) {
 		if (ev_now(s->ev) >= s->full_warn_ms) {
 			s->full_warn_ms = ev_now(s->ev) + WARN_MS;
 			log_warnx("client %s: closed: too many connections",
@@ -448,14 +458,12 @@ serve_new(struct ev *ev, struct calls *calls, const struct rpc_tls *tls)
 	s->ev = ev;
 	s->calls = calls;
 	s->tls = tls;
-	s->peers = peers_new(CALL_WINDOW);
+	s->peers = peers_new(sizeof(struct admission_account));
+	s->clients_max = capacity_connections();
 	TAILQ_INIT(&s->listeners);
 	TAILQ_INIT(&s->clients);
 	TAILQ_INIT(&s->held);
-	s->limits.handshake_ms = HANDSHAKE_MS;
-	s->limits.left_ms = LEFT_MS;
-	s->limits.conns_per_ip = CONNS_PER_IP;
-	s->limits.memory = MEMORY_MAX;
+	serve_set_limits(s, &(struct serve_limits){ 0 });
 	s->hold_timer = ev_timer_new(ev, serve_call_hold_expired, s);
 	return s;
 }
@@ -488,7 +496,8 @@ serve_set_limits(struct serve *s, const struct serve_limits *l)
 	s->limits.conns_per_ip = l->conns_per_ip > 0 ? l->conns_per_ip :
 	    CONNS_PER_IP;
 	s->limits.memory = l->memory > 0 ? l->memory : MEMORY_MAX;
-	peers_set_window(s->peers, l->calls > 0 ? l->calls : CALL_WINDOW);
+	admission_set_memory(&s->admission, l->watch_memory > 0 ?
+	    l->watch_memory : WATCH_MEMORY);
 }
 
 void
@@ -544,4 +553,23 @@ size_t
 serve_nconns(const struct serve *s)
 {
 	return s->nclients;
+}
+
+void
+serve_report(const struct serve *s, struct loop_report *r)
+{
+	static const char *const	 names[METHOD_CLASSES] = {
+		[METHOD_CLASS_WRITE] = "rpc_write_memory",
+		[METHOD_CLASS_READ] = "rpc_read_memory",
+		[METHOD_CLASS_WATCH] = "rpc_watch_memory"
+	};
+	const struct admission_budget	*b;
+	size_t				 i;
+
+	loop_report_limit(r, "rpc_connections", descriptors(s), s->clients_max,
+	    s->clients_refused);
+	for (i = 0; i < METHOD_CLASSES; i++) {
+		b = &s->admission.budget[i];
+		loop_report_limit(r, names[i], b->used, b->max, b->refused);
+	}
 }

@@ -22,7 +22,7 @@ struct serve_limits {
 	uint64_t	 left_ms;	/* a client closed during its call */
 	size_t		 conns_per_ip;
 	size_t		 memory;	/* requests and answers, of all */
-	size_t		 calls;		/* open at catalogd, of all */
+	size_t		 watch_memory;	/* see admission_set_memory() */
 };
 
 /* calls: those on the link to catalogd. */
@@ -50,5 +50,7 @@ void serve_set_hand(struct serve *, serve_hand_fn *, void *arg);
 /* Takes no new connections. */
 void serve_stop_listening(struct serve *);
 size_t serve_nconns(const struct serve *);
+/* Adds the use of the connection and memory limits to a report. */
+void serve_report(const struct serve *, struct loop_report *);
 
 #endif

@@ -5,10 +5,10 @@
  * each, and the next one is read when the answer is out.
  *
  * Failures: a malformed message resets its stream; an unknown method is
- * answered, then the stream closed; a call is refused if its address has more
- * than its share of the calls that catalogd takes.  While catalogd is away
- * requests wait HOLD_MS, then are answered "No cluster leader", which makes
- * agents try again.  The outcome of a call that catalogd had when it died is
+ * answered, then the stream closed; a call is refused if its memory budget has
+ * no room for it (admission.h).  While catalogd is away requests wait HOLD_MS,
+ * then are answered "No cluster leader", which makes agents try again.
+ * The outcome of a call that catalogd had when it died is
  * unknown, so its stream ends without an answer.  RST or the end of a
  * connection cancels its calls; FIN does not, for a half-closed peer still
  * reads.  On a plain connection both look alike, so there the call has a little
@@ -19,6 +19,7 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/model/query_wait.h"
 #include "common/types/errors.h"
 #include "rpcd/serve_i.h"
 
@@ -36,13 +37,33 @@ serve_call_unhold(struct serve_call *sc)
 	sc->is_held = false;
 }
 
-/* The call is not open any more: its peer may open another. */
-static void
-uncount(struct serve_call *sc)
+/* Charges the request to its budget.  Returns false if there is no room. */
+static bool
+admit(struct serve_call *sc, const uint8_t *body, size_t len)
 {
-	if (sc->counted)
-		peer_call_end(sc->client->serve->peers, sc->client->peer);
-	sc->counted = false;
+	struct client	*c = sc->client;
+	size_t		 cost = admission_cost(len);
+
+	sc->class = method_class(sc->method, query_is_blocking(body, len));
+	if (!admission_begin(&c->serve->admission, peer_data(c->peer),
+	    sc->class, cost, sc->from_server))
+		return false;
+	sc->cost = cost;
+	c->nadmitted++;
+	return true;
+}
+
+static void
+release(struct serve_call *sc)
+{
+	struct client	*c = sc->client;
+
+	if (sc->cost == 0)
+		return;
+	admission_end(&c->serve->admission, peer_data(c->peer), sc->class,
+	    sc->cost);
+	sc->cost = 0;
+	c->nadmitted--;
 }
 
 struct serve_call *
@@ -67,7 +88,7 @@ serve_call_free(struct serve_call *sc)
 	serve_call_unhold(sc);
 	if (sc->call != NULL)
 		call_cancel(sc->call);
-	uncount(sc);
+	release(sc);
 	c->buffered -= sc->reader.buf.len + sc->ahead.len - sc->ahead_off;
 	rpc_reader_clear(&sc->reader);
 	wb_free(&sc->ahead);
@@ -250,7 +271,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	struct serve_call	*sc = arg;
 
 	sc->call = NULL;
-	uncount(sc);
+	release(sc);
 	switch (status) {
 	case CALL_OK:
 		serve_call_answer(sc, NULL, body, len);
@@ -259,7 +280,9 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		serve_call_answer(sc, str_or(error, "unknown error"), NULL, 0);
 		break;
 	case CALL_BUSY:
-		serve_call_answer(sc, ERR_RATE_LIMITED, NULL, 0);
+		/* The call has run, so only a read may be retried. */
+		serve_call_answer(sc, sc->method->read ? ERR_OVERLOADED :
+		    ERR_RATE_LIMITED, NULL, 0);
 		break;
 	case CALL_LOST:
 	case CALL_TIMEOUT:
@@ -287,23 +310,23 @@ serve_call_start(struct serve_call *sc)
 	const uint8_t	*body;
 	size_t		 len;
 
-	if (!peer_call_begin(s->peers, sc->client->peer)) {
-		client_log(sc->client,
-		    "refused: it has too many calls in progress");
+	body = rpc_reader_body(&sc->reader, &len);
+	if (!admit(sc, body, len)) {
+		client_log(sc->client, "refused: too many calls are in "
+		    "progress; see limits.rpc_watch_memory");
 		serve_call_taken(sc);
 		/* Refuse later, not from here: the next request would be read
 		 * and refused within this call, and thousands may follow. */
-		sc->call = call_unsent(s->calls, CALL_BUSY, NULL, on_answer,
-		    sc);
+		sc->call = call_unsent(s->calls, CALL_ERROR, ERR_OVERLOADED,
+		    on_answer, sc);
 		return;
 	}
-	sc->counted = true;
 	memset(&m, 0, sizeof(m));
 	m.method = sc->header.method;
 	m.target = CALL_HERE;
 	m.flags = sc->header.via;
 	m.server = sc->client->anybody ? sc->client->text : NULL;
-	body = rpc_reader_body(&sc->reader, &len);
+	m.client = peer_id(sc->client->peer);
 	sc->call = call_start(s->calls, &m, body, len, 0, on_answer, sc);
 	serve_call_taken(sc);
 }
@@ -367,8 +390,8 @@ void
 serve_call_request(struct serve_call *sc)
 {
 	struct client	*c = sc->client;
-	const char	*refusal = NULL;
-	char		 buf[METHOD_ERR_MAX];
+	unsigned	 from = callers(c);
+	char		 refusal[METHOD_ERR_MAX];
 	const uint8_t	*body;
 	size_t		 len;
 
@@ -379,10 +402,10 @@ serve_call_request(struct serve_call *sc)
 	}
 	sc->busy = true;
 	body = rpc_reader_body(&sc->reader, &len);
-	if (method_admit(sc->header.method, body, len, callers(c), buf,
-	    sizeof(buf)) == NULL)
-		refusal = buf;
-	if (refusal != NULL) {
+	sc->from_server = (from & METHOD_FROM_SERVER) != 0;
+	sc->method = method_admit(sc->header.method, body, len, from, refusal,
+	    sizeof(refusal));
+	if (sc->method == NULL) {
 		client_log(c, "refused: %s", refusal);
 		serve_call_taken(sc);
 		/* Answer later, not from here: as in serve_call_start(). */

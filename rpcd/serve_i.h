@@ -15,6 +15,7 @@
 #include "common/net/stream.h"
 #include "common/base/addr.h"
 #include "common/base/util.h"
+#include "rpcd/admission.h"
 #include "rpcd/incoming.h"
 #include "rpcd/mux.h"
 #include "rpcd/rpc_stream.h"
@@ -36,11 +37,14 @@ struct serve_call {
 	size_t			 ahead_off;	/* of it, already read */
 	struct rpc_header	 header;	/* of the call */
 	struct call		*call;		/* catalogd has it */
+	const struct method	*method;	/* of the call */
+	enum method_class	 class;
+	size_t			 cost;		/* 0: it is not admitted */
 	uint64_t		 held_ms;
 	bool			 busy;		/* a request is being served */
 	bool			 is_held;
+	bool			 from_server;
 	bool			 fin;		/* nothing more will come */
-	bool			 counted;	/* of the peer's calls */
 };
 TAILQ_HEAD(serve_calls, serve_call);
 
@@ -58,6 +62,7 @@ struct client {
 	char			 text[ADDR_TEXT_MAX];
 	struct serve_calls	 calls;		/* of each stream */
 	size_t			 ncalls;
+	size_t			 nadmitted;	/* of those */
 	size_t			 buffered;	/* requests, partly read */
 	size_t			 accounted;	/* of serve->memory */
 	bool			 doomed;	/* to be closed next turn */
@@ -66,6 +71,7 @@ struct client {
 	 * bytes pass through here, or for HANDED_MS.
 	 */
 	struct relay		*relay;
+	bool			 relayed;	/* counted in nrelayed */
 	struct ev_timer		*handed;
 };
 TAILQ_HEAD(clients, client);
@@ -85,8 +91,10 @@ struct serve {
 	struct serve_limits	 limits;
 	struct listeners	 listeners;
 	struct clients		 clients;
-	size_t			 nclients;
-	struct peers		*peers;
+	size_t			 nclients, nrelayed, clients_max;
+	uint64_t		 clients_refused;
+	struct peers		*peers;		/* each with its account */
+	struct admission	 admission;
 	size_t			 memory;
 	struct serve_calls	 held;		/* by age */
 	struct ev_timer		*hold_timer;

@@ -236,6 +236,7 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 			return;
 		*ctx = c = xcalloc(1, sizeof(*c));
 		c->apid = l->apid;
+		c->apid->server->nconns++;
 		c->fd = info->connect_fd;
 		conn_await_request(c);
 		info = MHD_get_connection_info(conn,
@@ -248,6 +249,7 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 		ev_timer_free(c->excess);
 		if (c->peer != NULL)
 			peer_left(c->apid->server->peers, c->peer);
+		c->apid->server->nconns--;
 		free(c);
 		*ctx = NULL;
 	}

@@ -43,6 +43,7 @@ struct http_server {
 	struct peers		*peers;		/* connections per address */
 	TAILQ_HEAD(, conn)	 waiting, excess, quiet;
 	struct ev_timer		*waiting_timer, *quiet_timer;
+	size_t			 nconns, conns_max;
 	size_t			 bodies;	/* bytes of request bodies */
 };
 

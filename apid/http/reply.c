@@ -226,6 +226,8 @@ status_of(const char *error)
 		return 403;
 	if (err_is_query_not_found(error) || err_is_intention_not_found(error))
 		return 404;
+	if (err_is_retry_later(error))
+		return 503;
 	return err_is_rate_limited(error) ? 429 : 500;
 }
 

@@ -32,9 +32,9 @@
 #include "apid/http/tls.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/net/capacity.h"
 
 #define IDLE_TIMEOUT_S	120	/* of a connection between requests */
-#define CONNECTIONS_MAX	16000	/* below the limit of descriptors */
 #define PENDING_MS	1	/* between two looks for a pending answer */
 #define RUNS_PER_TURN	8	/* so that clients do not hold up answers */
 #define BODIES_MAX	(128u << 20)	/* bytes of all requests' bodies */
@@ -523,6 +523,13 @@ http_server_new(void)
 	return s;
 }
 
+size_t
+http_server_conns(const struct http_server *s, size_t *max)
+{
+	*max = s->conns_max;
+	return s->nconns;
+}
+
 int
 listener_open(struct apid *a, int fd, enum socket_kind kind)
 {
@@ -535,6 +542,9 @@ listener_open(struct apid *a, int fd, enum socket_kind kind)
 	unsigned			 flags = MHD_USE_EPOLL | MHD_USE_TURBO |
 	    MHD_ALLOW_SUSPEND_RESUME | MHD_USE_ERROR_LOG;
 
+	/* Listeners that a reload replaces keep the limit of the first. */
+	if (a->server->conns_max == 0)
+		a->server->conns_max = capacity_connections();
 	l->apid = a;
 	l->kind = kind;
 	if (kind == SOCK_HTTPS_TCP) {
@@ -549,7 +559,7 @@ listener_open(struct apid *a, int fd, enum socket_kind kind)
 	    MHD_OPTION_NOTIFY_COMPLETED, on_completed, NULL,
 	    MHD_OPTION_NOTIFY_CONNECTION, conn_notify, l,
 	    MHD_OPTION_CONNECTION_TIMEOUT, (unsigned)IDLE_TIMEOUT_S,
-	    MHD_OPTION_CONNECTION_LIMIT, (unsigned)CONNECTIONS_MAX,
+	    MHD_OPTION_CONNECTION_LIMIT, (unsigned)a->server->conns_max,
 	    MHD_OPTION_CONNECTION_MEMORY_LIMIT, (size_t)HEAD_MEMORY,
 	    MHD_OPTION_ARRAY, tls,
 	    MHD_OPTION_END);

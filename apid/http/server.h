@@ -30,6 +30,8 @@ struct listener {
 
 /* Returns the state for apid->server. */
 struct http_server *http_server_new(void);
+/* Returns the open connections.  *max is the limit, or 0 without a listener. */
+size_t http_server_conns(const struct http_server *, size_t *max);
 
 /* Serves a listening socket and takes fd.  Logs and returns -1 on failure. */
 int listener_open(struct apid *, int fd, enum socket_kind);

@@ -65,6 +65,22 @@ seconds(int64_t ns)
 	return (double)ns / NS_PER_S;
 }
 
+static void
+put_limits(struct gauges *g, const struct daemon_status *d)
+{
+	const struct limit_use	*l;
+	const char		*name;
+	size_t			 i;
+
+	for (i = 0; i < d->limits.n; i++) {
+		l = &d->limits.item[i];
+		name = str_or(l->name, "");
+		put(g, "limit", "used", "limit", name, (double)l->used);
+		put(g, "limit", "max", "limit", name, (double)l->max);
+		put(g, "limit", "exceeded", "limit", name, (double)l->exceeded);
+	}
+}
+
 void
 gauges_status(struct gauges *g, int64_t now_s)
 {
@@ -86,6 +102,7 @@ gauges_status(struct gauges *g, int64_t now_s)
 		put_daemon(g, "log_dropped", d, (double)d->log_dropped);
 		put_daemon(g, "watchdog_restarts", d,
 		    (double)d->watchdog_restarts);
+		put_limits(g, d);
 		anonymous += d->anonymous;
 		memory += d->memory;
 	}
@@ -115,7 +132,7 @@ gauge_counts(const struct gauge *g)
 {
 	static const char *const	names[] = {
 		"daemon.log_dropped", "daemon.watchdog_restarts",
-		"dns.view_evictions",
+		"dns.view_evictions", "limit.exceeded",
 		"daemon.restarts", "serf_lan.coordinate_resets",
 		"serf_lan.dropped_members", "serf_lan.dropped_packets",
 		"serf_lan.dropped_streams", "serf_lan.undecrypted"

@@ -9,6 +9,7 @@
 #include "common/model/query_wait.h"
 
 #define WAIT_KEY "MaxQueryTime"
+#define INDEX_KEY "MinQueryIndex"
 
 int64_t
 query_wait_left_ns(int64_t wait_ns, uint64_t elapsed_ms)
@@ -20,21 +21,30 @@ query_wait_left_ns(int64_t wait_ns, uint64_t elapsed_ms)
 	return wait_ns - (int64_t)elapsed_ms * NS_PER_MS;
 }
 
-/* Moves the cursor to the wait time.  Returns false if there is none. */
+/* Moves the cursor to a field's value.  Returns false if there is none. */
 static bool
-find_wait(struct rbuf *r)
+find_field(struct rbuf *r, const char *name)
 {
 	const uint8_t	*key;
 	size_t		 n, len;
 
 	for (n = mp_get_map(r); n > 0 && rb_ok(r); n--) {
 		key = mp_get_raw(r, &len);
-		if (key != NULL && len == strlen(WAIT_KEY) &&
-		    memcmp(key, WAIT_KEY, len) == 0)
+		if (key != NULL && len == strlen(name) &&
+		    memcmp(key, name, len) == 0)
 			return true;
 		mp_skip(r);
 	}
 	return false;
+}
+
+bool
+query_is_blocking(const uint8_t *request, size_t len)
+{
+	struct rbuf	r;
+
+	rb_init(&r, request, len);
+	return find_field(&r, INDEX_KEY) && mp_get_uint(&r) > 0;
 }
 
 static void
@@ -46,7 +56,7 @@ rewrite_wait(uint8_t *request, size_t *len, uint64_t elapsed_ms, int64_t max_ns)
 	size_t		at;
 
 	rb_init(&r, request, *len);
-	if (!find_wait(&r))
+	if (!find_field(&r, WAIT_KEY))
 		return;
 	at = *len - r.n;
 	wb_init(&w, 0);

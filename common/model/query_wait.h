@@ -1,11 +1,16 @@
 /*
- * The wait time of a blocking query that is sent again.
+ * Encoded blocking queries: recognizing one, and shortening its wait time when
+ * it is sent again.
  */
 #ifndef COMMON_MODEL_QUERY_WAIT_H
 #define COMMON_MODEL_QUERY_WAIT_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* Returns true if the encoded request has a MinQueryIndex above zero. */
+bool query_is_blocking(const uint8_t *request, size_t len);
 
 /*
  * Returns what is left of a wait time after elapsed_ms, which is at least one

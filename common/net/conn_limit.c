@@ -21,11 +21,13 @@ struct peer {
 	TAILQ_ENTRY(peer)	 entry;		/* without connections */
 	uint8_t			 addr[16];
 	size_t			 naddr;
-	size_t			 nconns, ncalls;
+	uint64_t		 id;
+	size_t			 nconns;
 	unsigned		 lines;		/* that may still be logged */
 	uint64_t		 since_ms;	/* when lines last grew */
 	uint64_t		 hidden;	/* lines that were not logged */
 	uint64_t		 refused_ms;	/* when one said so; 0: never */
+	max_align_t		 data[];
 };
 RB_HEAD(peer_tree, peer);
 
@@ -33,7 +35,8 @@ struct peers {
 	struct peer_tree	 tree;
 	TAILQ_HEAD(, peer)	 gone;		/* the oldest first */
 	size_t			 ngone;
-	size_t			 window, ncalls;
+	size_t			 data_size;
+	uint64_t		 last_id;
 };
 
 static int
@@ -49,13 +52,13 @@ RB_GENERATE_INTERNAL(peer_tree, peer, by_addr, peer_cmp,
     static __attribute__((unused)))
 
 struct peers *
-peers_new(size_t window)
+peers_new(size_t data_size)
 {
 	struct peers	*ps = xcalloc(1, sizeof(*ps));
 
 	RB_INIT(&ps->tree);
 	TAILQ_INIT(&ps->gone);
-	ps->window = window;
+	ps->data_size = data_size;
 	return ps;
 }
 
@@ -71,12 +74,6 @@ peers_free(struct peers *ps)
 		free(p);
 	}
 	free(ps);
-}
-
-void
-peers_set_window(struct peers *ps, size_t window)
-{
-	ps->window = window;
 }
 
 static struct peer *
@@ -102,7 +99,8 @@ peer_came(struct peers *ps, const struct sockaddr_storage *addr)
 	struct peer	 key, *p;
 
 	if ((p = peer_find(ps, addr, &key)) == NULL) {
-		p = xcalloc(1, sizeof(*p));
+		p = xcalloc(1, sizeof(*p) + ps->data_size);
+		p->id = ++ps->last_id;
 		memcpy(p->addr, key.addr, sizeof(p->addr));
 		p->naddr = key.naddr;
 		p->lines = LINES_AT_ONCE;
@@ -139,21 +137,16 @@ peers_conns(const struct peers *ps, const struct sockaddr_storage *addr)
 	return p == NULL ? 0 : p->nconns;
 }
 
-bool
-peer_call_begin(struct peers *ps, struct peer *p)
+uint64_t
+peer_id(const struct peer *p)
 {
-	if (ps->ncalls >= ps->window || p->ncalls >= ps->window - ps->ncalls)
-		return false;
-	p->ncalls++;
-	ps->ncalls++;
-	return true;
+	return p->id;
 }
 
-void
-peer_call_end(struct peers *ps, struct peer *p)
+void *
+peer_data(struct peer *p)
 {
-	p->ncalls--;
-	ps->ncalls--;
+	return p->data;
 }
 
 bool

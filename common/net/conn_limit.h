@@ -1,7 +1,7 @@
 /*
- * Peers that connect to a daemon, by address: how many connections and open
- * calls each has, and how many lines the log has about it.  Pure; times are
- * monotonic milliseconds.
+ * Peers that connect to a daemon, by address: how many connections each has,
+ * and how many lines the log has about it.  Pure; times are monotonic
+ * milliseconds.
  */
 #ifndef COMMON_NET_CONN_LIMIT_H
 #define COMMON_NET_CONN_LIMIT_H
@@ -14,10 +14,9 @@
 struct peers;
 struct peer;
 
-/* window: open calls that all of them may have together. */
-struct peers *peers_new(size_t window);
+/* data_size: bytes that each peer has for the caller; see peer_data(). */
+struct peers *peers_new(size_t data_size);
 void peers_free(struct peers *);
-void peers_set_window(struct peers *, size_t);
 
 /* Counts a connection from the address, until peer_left(). */
 struct peer *peer_came(struct peers *, const struct sockaddr_storage *);
@@ -25,13 +24,10 @@ void peer_left(struct peers *, struct peer *);
 /* The number of connections from the address. */
 size_t peers_conns(const struct peers *, const struct sockaddr_storage *);
 
-/*
- * May the peer open another call?  A peer has at most as much of the window as
- * is left free: a half if it is alone, a quarter beside one that has a half,
- * and so on.  True: the call is counted until peer_call_end().
- */
-bool peer_call_begin(struct peers *, struct peer *);
-void peer_call_end(struct peers *, struct peer *);
+/* Returns a number above 0 that no other peer has or had. */
+uint64_t peer_id(const struct peer *);
+/* Returns the caller's storage in the peer.  It is zeroed in a new peer. */
+void *peer_data(struct peer *);
 
 /*
  * May a line about the peer be logged?  A few may at once, then one a minute.

@@ -1,9 +1,9 @@
 /*
  * Open CALLs on a link: numbered, timed, answered once.
  *
- * Whatever ends a call without an ANSWER (no link, a full window, its
- * deadline, a link that broke) goes through the timer, so that no callback
- * ever comes from within call_start() or calls_link().
+ * Whatever ends a call without an ANSWER (no link, its deadline, a link that
+ * broke) goes through the timer, so that no callback ever comes from within
+ * call_start() or calls_link().
  */
 #include <bsd/sys/tree.h>
 
@@ -40,7 +40,6 @@ struct calls {
 	struct deadlines	*ends;
 	struct ipc		*link;
 	struct calls_by_id	 by_id;
-	size_t			 open;		/* sent, unanswered */
 	uint32_t		 next_id;
 	uint64_t		 number;	/* of the answer that is given now */
 	uint64_t		 before;	/* of which it says the rest */
@@ -75,8 +74,6 @@ set_end(struct call *c, uint64_t end_ms, enum call_status status)
 static void
 end_soon(struct call *c, enum call_status status)
 {
-	if (c->sent)
-		c->calls->open--;
 	c->sent = false;
 	set_end(c, 1, status);
 }
@@ -86,8 +83,6 @@ take_out(struct call *c)
 {
 	deadline_off(c->calls->ends, &c->end);
 	RB_REMOVE(calls_by_id, &c->calls->by_id, c);
-	if (c->sent)
-		c->calls->open--;
 }
 
 static void
@@ -206,8 +201,6 @@ call_start(struct calls *cs, const struct msg_call *m, const void *body,
 
 	if (cs->link == NULL)
 		return call_unsent(cs, CALL_LOST, NULL, fn, arg);
-	if (cs->open >= CALL_WINDOW)
-		return call_unsent(cs, CALL_BUSY, NULL, fn, arg);
 	/* The head has names from outside, and so any length, too. */
 	wb_init_in(&b, room, sizeof(room));
 	put_call(&b, m, timeout_ms);
@@ -221,7 +214,6 @@ call_start(struct calls *cs, const struct msg_call *m, const void *body,
 	ipc_send(cs->link, IMSG_CALL, c->id, b.p, b.len, -1);
 	wb_free(&b);
 	c->sent = true;
-	cs->open++;
 	if (timeout_ms != 0)
 		set_end(c, ev_now(cs->ev) + timeout_ms, CALL_TIMEOUT);
 	return c;

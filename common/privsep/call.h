@@ -10,7 +10,8 @@
  *	callback    <--- ANSWER -----  call_answer() / call_error()
  *	call_cancel() --- CANCEL ----> msg handler
  *
- * When the link breaks, every open call is answered with CALL_LOST.
+ * When the link breaks, every open call is answered with CALL_LOST.  A link
+ * does not limit its open calls.  The daemon that accepts outside work does.
  */
 #ifndef COMMON_PRIVSEP_CALL_H
 #define COMMON_PRIVSEP_CALL_H
@@ -25,7 +26,7 @@ enum call_status {
 	CALL_ERROR,	/* error text as the network has it */
 	CALL_LOST,	/* the other side died; a write's outcome is unknown */
 	CALL_TIMEOUT,	/* nothing within the deadline */
-	CALL_BUSY	/* the window of open calls is full */
+	CALL_BUSY	/* it ran, but the link has no room for the response */
 };
 
 enum call_target {
@@ -47,8 +48,6 @@ enum {
 	CALL_RESYNC = 32
 };
 
-/* Open CALLs per link; past it CALL_BUSY. */
-#define CALL_WINDOW 16384
 /* Bytes of an answer's body: a message between our processes is 64 MB at most,
  * with its head. */
 #define CALL_BODY_MAX ((64u << 20) - 65536)

@@ -457,7 +457,10 @@ on_ping(struct child *c)
 {
 	struct loop_report	r = loop_report_take(c->ev);
 
+	if (c->ops->report != NULL)
+		c->ops->report(&r, c->arg);
 	ipc_send_schema(c->parent, IMSG_PONG, 0, &loop_report_schema, &r);
+	schema_clear(&loop_report_schema, &r);
 }
 
 static void

@@ -3,6 +3,7 @@
  */
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/base/util.h"
 #include "common/net/writer.h"
 #include "common/privsep/loop_report.h"
 
@@ -18,4 +19,16 @@ loop_report_take(struct ev *ev)
 		.disk_wait = (int64_t)disk.waiting_ms * NS_PER_MS,
 		.log_dropped = log_dropped()
 	};
+}
+
+void
+loop_report_limit(struct loop_report *r, const char *name, uint64_t used,
+    uint64_t max, uint64_t exceeded)
+{
+	struct limit_use	*l = VEC_ADD(&r->limits);
+
+	l->name = xstrdup(name);
+	l->used = used;
+	l->max = max;
+	l->exceeded = exceeded;
 }

@@ -13,5 +13,8 @@
  * idle daemon would otherwise never report.
  */
 struct loop_report loop_report_take(struct ev *);
+/* Adds the use of a limit to a report.  The name is copied. */
+void loop_report_limit(struct loop_report *, const char *name, uint64_t used,
+    uint64_t max, uint64_t exceeded);
 
 #endif

@@ -129,6 +129,7 @@ SCHEMA_DECLARE(conf_enroll, CONF_ENROLL)
 	F(T, DUR, , rpc_hold_timeout, "rpc_hold_timeout", 0, NULL)	\
 	F(T, DUR, , rpc_handshake_timeout, "rpc_handshake_timeout", 0, NULL) \
 	F(T, UINT, , max_conns_per_client, "max_conns_per_client", 0, NULL) \
+	F(T, UINT, , watch_memory, "watch_memory", 0, NULL)		\
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL)			\
 	F(T, BOOL, , trusts_ca, "trusts_ca", 0, NULL) /* Connect's, whose	\
 				certificates clients may have */	\
@@ -167,6 +168,17 @@ SCHEMA_DECLARE(conf_acl, CONF_ACL_)
 	F(T, BOOL, , verify_name, "verify_name", 0, NULL)
 SCHEMA_DECLARE(conf_ca, CONF_CA)
 
+/* Rate limits, in calls per second.  A negative rate is no limit. */
+#define CONF_RATES(F, T)						\
+	F(T, DOUBLE, , rpc_rate, "rpc_rate", 0, NULL)			\
+	F(T, UINT, , rpc_burst, "rpc_burst", 0, NULL)			\
+	F(T, DOUBLE, , read_rate, "read_rate", 0, NULL)			\
+	F(T, DOUBLE, , write_rate, "write_rate", 0, NULL)		\
+	/* limits.request_limits.mode: permissive only counts. */	\
+	F(T, BOOL, , counting, "counting", 0, NULL)			\
+	F(T, BOOL, , enforcing, "enforcing", 0, NULL)
+SCHEMA_DECLARE(conf_rates, CONF_RATES)
+
 #define CONF_CATALOG_(F, T)						\
 	F(T, DUR, , check_update_interval, "check_update_interval", 0, NULL) \
 	F(T, BOOL, , discard_check_output, "discard_check_output", 0, NULL) \
@@ -187,6 +199,7 @@ SCHEMA_DECLARE(conf_ca, CONF_CA)
 	F(T, DUR, , history_retain, "history_retain", 0, NULL) /* 0: off */ \
 	F(T, STR, , history_log, "history_log", 0, NULL)		\
 	F(T, STRUCT, autopilot_config, autopilot, "autopilot", 0, NULL)	\
+	F(T, STRUCT, conf_rates, rates, "rates", 0, NULL)		\
 	F(T, STRUCT, conf_acl, acl, "acl", 0, NULL)			\
 	F(T, STRUCT, conf_ca, ca, "ca", 0, NULL)				\
 	F(T, ANY, , auto_config, "auto_config", S_SECRET, NULL)	/* an	\

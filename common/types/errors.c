@@ -156,7 +156,20 @@ err_is_no_dc_path(const char *error)
 bool
 err_is_rate_limited(const char *error)
 {
-	return caused_by(error, ERR_RATE_LIMITED);
+	return caused_by(error, ERR_RATE_LIMITED) || err_is_overloaded(error);
+}
+
+bool
+err_is_overloaded(const char *error)
+{
+	return caused_by(error, ERR_OVERLOADED) ||
+	    caused_by(error, ERR_RETRY_ELSEWHERE);
+}
+
+bool
+err_is_retry_later(const char *error)
+{
+	return caused_by(error, ERR_RETRY_LATER);
 }
 
 bool

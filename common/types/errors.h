@@ -49,6 +49,17 @@ const char *err_agent_denial(const char *);
 #define ERR_NO_SERVERS		"No known Consul servers"
 #define ERR_NO_DC_PATH		"No path to datacenter"
 #define ERR_RATE_LIMITED	"RPC rate limit exceeded"
+/* A server refuses a call because of limits.request_limits. */
+#define ERR_RETRY_ELSEWHERE \
+	"rate limit exceeded, try again later or against a different server"
+#define ERR_RETRY_LATER \
+	"rate limit exceeded for operation that can only be performed by the " \
+	"leader, try again later"
+/*
+ * A server has no room for a call.  Consul searches errors for its texts, and
+ * finds both ERR_RETRY_ELSEWHERE and the older ERR_RATE_LIMITED in this one.
+ */
+#define ERR_OVERLOADED		"RPC " ERR_RETRY_ELSEWHERE
 #define ERR_EOF			"EOF"
 /* Prefixes: the connection could not be opened; the call was sent and failed. */
 #define ERR_DIAL_PREFIX		"rpc error getting client: "
@@ -60,7 +71,12 @@ bool err_is_no_leader(const char *);
 /* This agent knows no server.  The same text from another agent is not a match. */
 bool err_is_no_servers(const char *);
 bool err_is_no_dc_path(const char *);
+/* The agent's own rate limit refused the call, or err_is_overloaded(). */
 bool err_is_rate_limited(const char *);
+/* A server refused the call, and it is safe to retry it after a backoff. */
+bool err_is_overloaded(const char *);
+/* The leader refused a write because of its rate limit. */
+bool err_is_retry_later(const char *);
 /* The call was certainly not executed, so even a write can be retried. */
 bool err_is_not_executed(const char *);
 /*

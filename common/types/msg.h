@@ -166,11 +166,20 @@ SCHEMA_DECLARE(gossip_coordinates_request, GOSSIP_COORDINATES_REQUEST)
 	F(T, LIST, node_coordinate, others, "others", S_EMPTY, NULL)
 SCHEMA_DECLARE(gossip_coordinates, GOSSIP_COORDINATES)
 
+/* How close a daemon is to one of its limits. */
+#define LIMIT_USE(F, T)							\
+	F(T, STR, , name, "Name", 0, NULL)				\
+	F(T, UINT, , used, "Used", 0, NULL)				\
+	F(T, UINT, , max, "Max", 0, NULL)				\
+	F(T, UINT, , exceeded, "Exceeded", 0, NULL) /* times, so far */
+SCHEMA_DECLARE(limit_use, LIMIT_USE)
+
 /* PONG.  The longest turn and write are those since the previous PONG. */
 #define LOOP_REPORT(F, T)						\
 	F(T, DUR, , longest_turn, "longest_turn", 0, NULL)		\
 	F(T, DUR, , longest_write, "longest_write", 0, NULL)		\
 	F(T, DUR, , disk_wait, "disk_wait", 0, NULL) /* oldest write */	\
+	F(T, LIST, limit_use, limits, "limits", 0, NULL)		\
 	F(T, UINT, , log_dropped, "log_dropped", 0, NULL) /* lines */
 SCHEMA_DECLARE(loop_report, LOOP_REPORT)
 
@@ -192,6 +201,7 @@ SCHEMA_DECLARE(loop_report, LOOP_REPORT)
 	F(T, DUR, , disk_stall, "DiskStall", 0, NULL) /* 0: none now */	\
 	F(T, UINT, , log_dropped, "LogDropped", 0, NULL)		\
 	F(T, UINT, , watchdog_restarts, "WatchdogRestarts", 0, NULL)	\
+	F(T, LIST, limit_use, limits, "Limits", S_EMPTY, NULL)		\
 	F(T, STR, , sandbox, "Sandbox", 0, NULL) /* "chroot,seccomp" */
 SCHEMA_DECLARE(daemon_status, DAEMON_STATUS)
 #define PARENT_STATUS(F, T)						\

@@ -35,6 +35,12 @@ static const struct {
 	{ err_is_no_dc_path,
 	  "no server of that datacenter is reachable. List the known "
 	  "datacenters with \"discoctl catalog datacenters\"." },
+	{ err_is_overloaded,
+	  "the servers are overloaded, or have reached limits.request_limits. "
+	  "Try again later." },
+	{ err_is_retry_later,
+	  "the leader has reached limits.request_limits.write_rate. Try again "
+	  "later, or raise the limit." },
 	{ err_is_rate_limited,
 	  "the agent has reached limits.rpc_rate. Try again later, or raise "
 	  "the limit." },

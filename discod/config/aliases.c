@@ -87,8 +87,6 @@ const struct key_name config_names[] = {
 	WARN("connect.proxy", NO_PROXIES),
 	WARN("connect.proxy_defaults", NO_PROXIES),
 	WARN("dns_config.prefer_namespace", ENTERPRISE),
-	WARN("limits.request_limits", "disco does not limit request rates; "
-	    "limit connections with limits.http_max_conns_per_client"),
 	WARN("partition", ENTERPRISE),
 	WARN("peering.enabled", "disco has no cluster peering; join "
 	    "datacenters with retry_join_wan"),

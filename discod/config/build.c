@@ -347,6 +347,19 @@ max_views(const struct values *v)
 }
 
 static void
+build_rates(const struct values *v, struct conf_rates *r)
+{
+	const char *mode = str_or(v_str(v, KEY_LIM_MODE), "");
+
+	r->rpc_rate = v->v[KEY_LIM_RPC_RATE].real;
+	r->rpc_burst = limit(v, KEY_LIM_RPC_BURST);
+	r->read_rate = v->v[KEY_LIM_READ_RATE].real;
+	r->write_rate = v->v[KEY_LIM_WRITE_RATE].real;
+	r->enforcing = strcmp(mode, "enforcing") == 0;
+	r->counting = r->enforcing || strcmp(mode, "permissive") == 0;
+}
+
+static void
 build_dns(const struct build *b)
 {
 	const struct values *v = b->v;
@@ -600,6 +613,8 @@ build_calls(const struct build *b)
 	c->rpc.rpc_hold_timeout = v_num(v, KEY_RPC_HOLD);
 	c->rpc.rpc_handshake_timeout = v_num(v, KEY_LIM_RPC_SHAKE);
 	c->rpc.max_conns_per_client = limit(v, KEY_LIM_RPC_CONNS);
+	c->rpc.watch_memory = limit(v, KEY_LIM_WATCH_MEMORY);
+	build_rates(v, &c->catalog.rates);
 	build_enroll(v, &c->rpc.enroll);
 	build_ca(v, &c->catalog.ca);
 }

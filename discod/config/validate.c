@@ -65,6 +65,7 @@ static const struct { enum key key; const char *words; } choices[] = {
 	{ KEY_RPC_MIN, VERSIONS },
 	{ KEY_HTTPS_MIN, VERSIONS },
 	{ KEY_SANDBOX, "required optional" },
+	{ KEY_LIM_MODE, "disabled permissive enforcing" },
 };
 
 static void

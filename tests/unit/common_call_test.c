@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "common/privsep/call.h"
+#include "common/base/rng.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
@@ -16,7 +17,7 @@ struct t {
 	struct ipc	*caller, *callee;
 	struct calls	*calls;
 	int		 answers, cancels, received;
-	uint32_t	 last_id;
+	uint32_t	 last_id, responded;
 	enum call_status status;
 	char		 error[64], body[64], method[64];
 	size_t		 len;		/* of the last answer's */
@@ -416,7 +417,7 @@ START_TEST(cancelled_call_is_silent)
 }
 END_TEST
 
-START_TEST(full_window_answers_busy)
+START_TEST(open_calls_do_not_keep_another_from_being_sent)
 {
 	struct t	t, last;
 	struct msg_call	m = { .method = (char *)(uintptr_t)"Wait" };
@@ -424,26 +425,113 @@ START_TEST(full_window_answers_busy)
 
 	setup(&t);
 	t.mute = true;
-	for (i = 0; i < CALL_WINDOW; i++)
+	for (i = 0; i < 20000; i++)
 		(void)call_start(t.calls, &m, NULL, 0, 0, on_answer, &t);
-	memset(&last, 0, sizeof(last));
-	last.ev = t.ev;
-	last.calls = t.calls;
-	start(&last, "Wait", 0);
-	ev_run(t.ev);
-	ck_assert_int_eq(last.status, CALL_BUSY);
-	ck_assert_int_eq(t.answers, 0);
-	/* One that ends makes room again. */
-	call_answer(t.callee, 1, NULL, 0);
-	ev_run(t.ev);
-	ck_assert_int_eq(t.answers, 1);
+	while (t.received < 20000)
+		unit_loop(t.ev, 10);
 	t.mute = false;
 	memset(&last, 0, sizeof(last));
 	last.ev = t.ev;
 	last.calls = t.calls;
 	start(&last, "Echo", 0);
 	ev_run(t.ev);
+	ck_assert_int_eq(last.answers, 1);
 	ck_assert_int_eq(last.status, CALL_OK);
+	ck_assert_int_eq(t.answers, 0);
+	teardown(&t);
+}
+END_TEST
+
+/* ---- the order of responses ---- */
+
+#define RESPONSES	200
+
+struct response {
+	struct t	*t;
+	size_t		 len;
+	int		 arrived;	/* as which one, from 1 */
+};
+
+static void
+on_response(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct response	*r = arg;
+
+	ck_assert_msg(status == CALL_OK, "%s", error);
+	ck_assert_uint_eq(len, r->len);
+	ck_assert_uint_eq(body[0], (uint8_t)len);
+	ck_assert(memcmp(body, body + 1, len - 1) == 0);
+	r->arrived = ++r->t->answers;
+}
+
+static void
+respond(struct t *t, struct response *r, size_t len, bool shared)
+{
+	struct msg_call	 m = { .method = (char *)(uintptr_t)"Wait" };
+	struct shared	*s;
+	struct wbuf	 w;
+
+	*r = (struct response){ .t = t, .len = len };
+	(void)call_start(t->calls, &m, NULL, 0, 0, on_response, r);
+	wb_init(&w, 0);
+	memset(wb_reserve(&w, len), (uint8_t)len, len);
+	s = shared_new(&w);
+	/* Calls are numbered from 1. */
+	if (shared)
+		call_answer_shared(t->callee, ++t->responded, s, 0);
+	else
+		call_answer(t->callee, ++t->responded, s->p, len);
+	shared_drop(s);
+}
+
+START_TEST(short_response_overtakes_long_ones)
+{
+	struct response	r[21];
+	struct t	t;
+	int		i;
+
+	setup(&t);
+	t.mute = true;
+	for (i = 0; i < 20; i++)
+		respond(&t, &r[i], 300000, i % 2 == 0);
+	respond(&t, &r[20], 100, false);
+	while (t.answers < 21)
+		unit_loop(t.ev, 10);
+	ck_assert_int_eq(r[20].arrived, 2);
+	for (i = 1; i < 20; i++)
+		ck_assert_int_eq(r[i].arrived, i + 2);
+	teardown(&t);
+}
+END_TEST
+
+START_TEST(responses_of_random_sizes_arrive_whole)
+{
+	static const uint32_t	sizes[] = { 100, 4000, 20000, 400000 };
+	struct response		r[RESPONSES];
+	struct rng		rng;
+	struct t		t;
+	int			i, last_short = 0;
+
+	rng_seed(&rng, 1);
+	setup(&t);
+	t.mute = true;
+	for (i = 0; i < RESPONSES; i++) {
+		respond(&t, &r[i], 1 + rng_below(&rng, sizes[rng_below(&rng,
+		    NELEM(sizes))]), rng_below(&rng, 2) == 0);
+		if (rng_below(&rng, 40) == 0)
+			unit_loop(t.ev, 0);
+	}
+	while (t.answers < RESPONSES)
+		unit_loop(t.ev, 10);
+	for (i = 0; i < RESPONSES; i++) {
+		if (r[i].len > 1000)
+			continue;
+		ck_assert_int_gt(r[i].arrived, last_short);
+		last_short = r[i].arrived;
+	}
+	ck_assert_uint_eq(ipc_queued(t.callee), 0);
+	ck_assert_uint_eq(ipc_held(t.callee), 0);
 	teardown(&t);
 }
 END_TEST
@@ -461,4 +549,6 @@ UNIT_MAIN("common_call",
     link_that_breaks_ends_open_calls,
     deadline_ends_it_and_tells_the_callee,
     cancelled_call_is_silent,
-    full_window_answers_busy)
+    open_calls_do_not_keep_another_from_being_sent,
+    short_response_overtakes_long_ones,
+    responses_of_random_sizes_arrive_whole)

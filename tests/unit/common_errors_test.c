@@ -99,6 +99,13 @@ static const struct {
 	    HOP "No cluster leader" },
 	{ err_is_no_dc_path, "No path to datacenter" },
 	{ err_is_rate_limited, "RPC rate limit exceeded" },
+	{ err_is_rate_limited, ERR_RETRY_ELSEWHERE },
+	{ err_is_overloaded, "rate limit exceeded, try again later or against "
+	    "a different server" },
+	{ err_is_overloaded, "RPC rate limit exceeded, try again later or "
+	    "against a different server" },
+	{ err_is_retry_later, "rate limit exceeded for operation that can only "
+	    "be performed by the leader, try again later" },
 	{ err_is_connection_lost, "stream closed" },
 	{ err_is_connection_lost, "rpc error getting client: failed to start "
 	    "stream: session shutdown" },

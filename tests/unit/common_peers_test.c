@@ -1,5 +1,5 @@
 /*
- * rpcd/peers: shares of the window of calls, and lines in the log, by address.
+ * Peers by address: their connections, their storage and their log lines.
  */
 #include <stdio.h>
 
@@ -19,38 +19,22 @@ address(unsigned i, uint16_t port)
 	return ss;
 }
 
-static size_t
-fill(struct peers *ps, struct peer *p)
-{
-	size_t	 n = 0;
-
-	while (peer_call_begin(ps, p))
-		n++;
-	return n;
-}
-
-START_TEST(no_peer_has_more_of_the_window_than_it_leaves)
+START_TEST(connections_of_one_address_are_one_peer)
 {
 	struct sockaddr_storage	 a = address(1, 1), a2 = address(1, 2),
-				 b = address(2, 1), c = address(3, 1);
-	struct peers		*ps = peers_new(16384);
-	struct peer		*pa, *pb, *pc;
-	size_t			 i;
+				 b = address(2, 1);
+	struct peers		*ps = peers_new(sizeof(int));
+	struct peer		*pa, *pb;
 
 	pa = peer_came(ps, &a);
-	/* More connections are no more calls. */
+	*(int *)peer_data(pa) = 7;
 	ck_assert_ptr_eq(peer_came(ps, &a2), pa);
 	ck_assert_uint_eq(peers_conns(ps, &a), 2);
-	ck_assert_uint_eq(fill(ps, pa), 8192);
 	pb = peer_came(ps, &b);
-	ck_assert_uint_eq(fill(ps, pb), 4096);
-	pc = peer_came(ps, &c);
-	ck_assert_uint_eq(fill(ps, pc), 2048);
-	ck_assert(!peer_call_begin(ps, pa));
-	/* What one gives back all may have. */
-	for (i = 0; i < 8192; i++)
-		peer_call_end(ps, pa);
-	ck_assert_uint_gt(fill(ps, pc), 1000);
+	ck_assert_uint_ne(peer_id(pa), 0);
+	ck_assert_uint_ne(peer_id(pa), peer_id(pb));
+	ck_assert_int_eq(*(int *)peer_data(pa), 7);
+	ck_assert_int_eq(*(int *)peer_data(pb), 0);
 	peer_left(ps, pa);
 	peer_left(ps, pa);
 	ck_assert_uint_eq(peers_conns(ps, &a), 0);
@@ -138,6 +122,6 @@ END_TEST
 
 UNIT_MAIN("common_peers",
     refusals_of_one_address_are_a_line_a_minute,
-    no_peer_has_more_of_the_window_than_it_leaves,
+    connections_of_one_address_are_one_peer,
     lines_about_one_address_are_few_and_the_rest_counted,
     those_who_are_gone_are_remembered_within_bounds)

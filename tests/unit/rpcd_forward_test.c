@@ -13,6 +13,7 @@
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/types/errors.h"
+#include "common/types/errors.h"
 #include "tests/unit/common_unit.h"
 #include "tests/unit/rpcd_world.h"
 
@@ -281,15 +282,17 @@ END_TEST
 START_TEST(client_has_no_more_calls_than_it_leaves_to_others)
 {
 	struct world		*w = world_new();
-	struct serve_limits	 l = { .calls = 8 };
+	struct serve_limits	 l = { .watch_memory = READS(8) };
 	uint32_t		 i;
 
 	serve_set_limits(w->serve, &l);
+	forward_set_hold(w->forward, 50);
 	for (i = 1; i <= 5; i++)
 		world_call(w, i, SILENT, CALL_ANY_SERVER, 0, "\x80", 1);
 	world_run(w, 1);
-	ck_assert_str_eq(w->answers[5].error,
-	    "rpc error making call: RPC rate limit exceeded");
+	ck_assert_str_eq(w->answers[5].error, ERR_CALL_PREFIX ERR_OVERLOADED);
+	while (w->nasked < 4)
+		unit_loop(w->ev, 10);
 	ck_assert_uint_eq(w->nasked, 4);
 	/* What is cancelled makes room. */
 	forward_cancel(w->forward, 2);
@@ -299,6 +302,63 @@ START_TEST(client_has_no_more_calls_than_it_leaves_to_others)
 	world_run(w, 2);
 	ck_assert_int_eq(w->answers[6].status, CALL_OK);
 	world_free(w);
+}
+END_TEST
+
+static uint64_t
+refusals(const struct world *w)
+{
+	struct loop_report	 r = { 0 };
+	uint64_t		 n = 0;
+	size_t			 i;
+
+	serve_report(w->serve, &r);
+	for (i = 0; i < r.limits.n; i++)
+		n += r.limits.item[i].exceeded;
+	schema_clear(&loop_report_schema, &r);
+	return n;
+}
+
+START_TEST(refused_write_is_retried_and_runs_once)
+{
+	struct world		*w = world_new();
+	struct serve_limits	 l = { .watch_memory = 8 };
+
+	serve_set_limits(w->serve, &l);
+	world_call(w, 1, SILENT_WRITE, CALL_ANY_SERVER, 0, "\x80", 1);
+	world_await_call(w);
+	forward_set_hold(w->forward, 30000);
+	world_call(w, 2, ECHO_WRITE, CALL_ANY_SERVER, 0, "\x80", 1);
+	while (refusals(w) == 0)
+		unit_loop(w->ev, 10);
+	call_answer(w->catalogd_end, w->asked, NULL, 0);
+	world_run(w, 2);
+	ck_assert_int_eq(w->answers[2].status, CALL_OK);
+	ck_assert_uint_eq(w->nasked, 2);
+	world_free(w);
+}
+END_TEST
+
+START_TEST(delay_after_refusals_doubles_and_has_jitter)
+{
+	static const uint64_t	 range[][2] = { { 0, 437 }, { 219, 438 },
+	    { 438, 876 }, { 876, 1752 }, { 1752, 3504 }, { 1752, 3504 } };
+	struct rng		 rng;
+	uint64_t		 ms, least, most;
+	unsigned		 n, i;
+
+	rng_seed(&rng, 1);
+	for (n = 0; n < NELEM(range); n++) {
+		least = UINT64_MAX;
+		most = 0;
+		for (i = 0; i < 50000; i++) {
+			ms = forward_delay_ms(7000, n, &rng);
+			least = ms < least ? ms : least;
+			most = ms > most ? ms : most;
+		}
+		ck_assert_uint_eq(least, range[n][0]);
+		ck_assert_uint_eq(most, range[n][1]);
+	}
 }
 END_TEST
 
@@ -601,6 +661,8 @@ UNIT_MAIN("rpcd_forward",
     call_for_a_datacenter_goes_to_a_server_of_it,
     whence_a_call_comes_is_said_to_disco_alone,
     client_has_no_more_calls_than_it_leaves_to_others,
+    refused_write_is_retried_and_runs_once,
+    delay_after_refusals_doubles_and_has_jitter,
     cancel_does_not_reset_a_stream_of_consuls,
     cancel_reaches_the_other_catalogd,
     deadline_answers_for_the_server,

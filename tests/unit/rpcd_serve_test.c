@@ -388,7 +388,7 @@ count_refusals(struct world *w, int fd)
 START_TEST(many_requests_ahead_are_refused_one_by_one)
 {
 	struct world		*w = world_new();
-	struct serve_limits	 l = { .calls = 2 };
+	struct serve_limits	 l = { .watch_memory = READS(2) };
 	struct rlimit		 stack;
 	int			 fd;
 
@@ -476,6 +476,38 @@ START_TEST(idle_streams_count)
 }
 END_TEST
 
+START_TEST(connection_limit_follows_the_descriptor_limit)
+{
+	struct loop_report	 r = { 0 };
+	struct rlimit		 files, few;
+	struct world		*w;
+	uint8_t			 c;
+	int			 fd[57];
+	size_t			 i;
+
+	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &files), 0);
+	few = (struct rlimit){ 64, files.rlim_max };
+	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &few), 0);
+	w = world_new();
+	/* This process holds the clients' ends, too. */
+	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &files), 0);
+	serve_set_limits(w->serve,
+	    &(struct serve_limits){ .handshake_ms = UNIT_HANG_MS });
+	for (i = 0; i < NELEM(fd); i++)
+		fd[i] = world_connect(w);
+	ck_assert_int_eq(unit_recv(w->ev, fd[56], &c, 1), 0);
+	serve_report(w->serve, &r);
+	ck_assert_str_eq(r.limits.item[0].name, "rpc_connections");
+	ck_assert_uint_eq(r.limits.item[0].used, 56);
+	ck_assert_uint_eq(r.limits.item[0].max, 56);
+	ck_assert_uint_eq(r.limits.item[0].exceeded, 1);
+	schema_clear(&loop_report_schema, &r);
+	for (i = 0; i < NELEM(fd); i++)
+		close(fd[i]);
+	world_free(w);
+}
+END_TEST
+
 UNIT_MAIN("rpcd_serve",
     plain_connection_serves_in_order,
     plain_client_that_left_cancels_its_call,
@@ -485,4 +517,5 @@ UNIT_MAIN("rpcd_serve",
     long_request_behind_a_short_one_is_read_on,
     many_requests_ahead_are_refused_one_by_one,
     the_one_that_fills_the_memory_is_closed_and_no_other,
-    idle_streams_count)
+    idle_streams_count,
+    connection_limit_follows_the_descriptor_limit)

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "rpcd/admission.h"
 #include "rpcd/forward.h"
 #include "rpcd/serve.h"
 
@@ -20,6 +21,9 @@
 #define SILENT_WRITE	"Session.Apply"
 #define FAIL		"Status.Peers"
 #define SERVERS_ALONE	"Internal.KeyringOperation"
+
+/* The watch_memory that leaves room for n reads with a request of one byte. */
+#define READS(n)	(admission_cost(1) * 8 * (n))
 
 #define ANSWERS_MAX 700
 
