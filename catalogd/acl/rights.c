@@ -368,6 +368,15 @@ rights_admin_secret(struct rights *r)
 	return str_or(r->ops.admin(r->ops.arg), "");
 }
 
+uint64_t
+rights_version(const struct rights *r, const struct acl_token *t)
+{
+	const struct sources	src = { r->ops.role, r->ops.policy,
+				    r->ops.arg };
+
+	return rights_stamp(t, &src);
+}
+
 const struct acl *
 rights_manager(const struct rights *r)
 {

@@ -92,6 +92,11 @@ void rights_not_found(struct rights *, const char *secret);
 const char *rights_admin_secret(struct rights *);
 /* Returns true if this server's own tables decide about a token in them. */
 bool rights_tables_decide(const struct rights *, const struct acl_token *);
+/*
+ * On a server: returns a number that changes when a token of its own tables, or
+ * one of that token's roles or policies, changes.  It parses no rules.
+ */
+uint64_t rights_version(const struct rights *, const struct acl_token *);
 /* The right to do everything, lent: of root on this node (CALL_ADMIN). */
 const struct acl *rights_manager(const struct rights *);
 

@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "catalogd/server/acl/leader.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/stream/listener.h"
@@ -501,6 +502,8 @@ START_TEST(stream_ends_when_its_token_expires)
 	bool			 started;
 
 	stage_setup(&t, "");
+	/* Otherwise the leader deletes the token, which resets it too. */
+	acl_set_established(t.w.srv, false);
 	token.expires = gotime_of(ev_wall_ns() + 300 * NS_PER_MS);
 	wb_init(&entry, 0);
 	store_entry_acl(&entry, ENTRY_ACL_TOKENS, &acl_tokens_set_schema, &set);
@@ -641,6 +644,7 @@ struct view {
 	}			 row[ROWS_MAX];
 	size_t			 n;
 	uint64_t		 index;		/* 0 during the snapshot */
+	bool			 fresh;		/* it has just subscribed */
 };
 
 struct seen {
@@ -748,7 +752,7 @@ view_sync(struct view *v, struct world *w, struct seen *seen)
 		seen->resets++;
 		view_clear(v);
 	}
-	if (v->sub == NULL)
+	if ((v->fresh = v->sub == NULL))
 		await_start(w, v->sub = subscribe(w, &v->req));
 	read_some(v->sub, &v->input, SIZE_MAX);
 	rb_init(&r, v->input.p, v->input.len);
@@ -775,7 +779,7 @@ view_compare(const struct view *v, struct world *w, struct seen *seen)
 	ask(w, "Health.ServiceNodes", &service_request_schema, &req,
 	    &indexed_check_service_nodes_schema, &a);
 	ck_assert_uint_eq(v->n, a.nodes.n);
-	ck_assert_uint_gt(v->index, 0);
+	ck_assert_uint_ge(v->index, v->fresh ? a.index : 1);
 	for (size_t i = 0; i < a.nodes.n; i++) {
 		wb_init(&want, 0);
 		subscribe_put_register(&want, &a.nodes.item[i]);

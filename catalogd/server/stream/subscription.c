@@ -29,6 +29,7 @@ struct reader {
 	char			*secret;
 	struct server		*srv;
 	const struct acl	*acl;		/* held; NULL: not resolved */
+	uint64_t		 version;	/* reader_version() of acl */
 	const char		*refusal;	/* why there is none, or NULL */
 	struct rights_wait	*wait;		/* for other servers */
 	struct ev_timer		*timer;		/* resolves it again */
@@ -52,7 +53,7 @@ struct subscriptions {
 	struct ev_timer		*turn;		/* reviews and starts */
 	struct ev_timer		*poll;		/* checks the replica */
 	uint64_t		 acl_changed;	/* at the last review */
-	bool			 review_due;
+	bool			 review_due;	/* of every token */
 };
 
 static int
@@ -95,6 +96,15 @@ is_own_token(const struct server *srv, const struct acl_token *t)
 	return t != NULL && (t->local || srv->conf.acl.replicate_tokens ||
 	    str_empty(primary) ||
 	    strcmp(primary, str_or(srv->agent.datacenter, "")) == 0);
+}
+
+/* Returns the version of the token's rows, or 0 if other servers have them. */
+static uint64_t
+reader_version(const struct reader *r)
+{
+	const struct acl_token	*t = store_acl_token(r->srv->store, r->secret);
+
+	return is_own_token(r->srv, t) ? rights_version(r->srv->rights, t) : 0;
 }
 
 /* Sets the timer for a change that no log entry would announce. */
@@ -160,6 +170,7 @@ reader_resolve(void *arg)
 	acl_drop(r->acl);
 	r->acl = acl;
 	r->refusal = refusal;
+	r->version = reader_version(r);
 	if (acl != NULL)
 		reader_schedule(r);
 }
@@ -205,7 +216,10 @@ review_is_due(const struct server *srv)
 	    all->acl_changed != store_acl_changed(srv->store));
 }
 
-/* Resolves all tokens again if the ACL tables or the configuration changed. */
+/*
+ * Resolves the tokens again that may have changed.  Streams can use more tokens
+ * than the resolver caches, so it would parse the rules of all the others too.
+ */
 static void
 review(struct server *srv)
 {
@@ -214,11 +228,12 @@ review(struct server *srv)
 
 	if (!review_is_due(srv))
 		return;
+	RB_FOREACH(r, reader_tree, &all->readers)
+		if (r->acl != NULL && (all->review_due || r->version == 0 ||
+		    r->version != reader_version(r)))
+			reader_resolve(r);
 	all->review_due = false;
 	all->acl_changed = store_acl_changed(srv->store);
-	RB_FOREACH(r, reader_tree, &all->readers)
-		if (r->acl != NULL)
-			reader_resolve(r);
 }
 
 /* ---- starting ---- */

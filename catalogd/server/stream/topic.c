@@ -14,6 +14,7 @@
 #include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/stream/topic.h"
+#include "catalogd/store/store_term.h"
 
 #define MEMORY_MAX	((size_t)512 << 20)
 /* A batch is never larger, so it is within gRPC's default limit too. */
@@ -268,6 +269,7 @@ topic_new(struct topics *all, const struct store *store,
 {
 	struct topic	*t = xcalloc(1, sizeof(*t));
 	struct load	 load = { .topic = t };
+	struct term	 connect = { .kind = TERM_CONNECT, .scope = name };
 
 	t->topics = all;
 	t->kind = kind;
@@ -278,8 +280,10 @@ topic_new(struct topics *all, const struct store *store,
 	LIST_INIT(&t->subscribers);
 	RB_INSERT(topic_tree, &all->tree, t);
 	all->memory += sizeof(*t) + strlen(name);
-	store_each_service(store, NULL, kind == TOPIC_HEALTH ? name : NULL,
-	    load_instance, &load);
+	if (kind == TOPIC_CONNECT)
+		store_each_service_with(store, &connect, load_instance, &load);
+	else
+		store_each_service(store, NULL, name, load_instance, &load);
 	*visited += load.visited;
 	return t;
 }
@@ -312,10 +316,11 @@ topic_release(struct topic *t)
  * be lower.
  */
 static uint64_t
-topic_index(const struct topic *t, const struct store *store)
+snapshot_index_of(const struct subscribe_request *req,
+    const struct store *store)
 {
-	uint64_t	index = t->kind == TOPIC_HEALTH ?
-			    store_service_index(store, t->name) :
+	uint64_t	index = req->topic == TOPIC_HEALTH ?
+			    store_service_index(store, req->key) :
 			    store_applied(store);
 
 	return index > 0 ? index : 1;
@@ -448,7 +453,7 @@ subscriber_start(struct subscriber *s, const struct store *store,
 	s->acl = acl == NULL || acl_is_manager(acl) ? NULL : acl_hold(acl);
 	LIST_INSERT_HEAD(&t->subscribers, s, topic_entry);
 	if (!t->too_large) {
-		index = topic_index(t, store);
+		index = snapshot_index_of(req, store);
 		if (req->index != 0)
 			queue_marker(&s->queue, HEAD_NEW_SNAPSHOT, 0);
 		visited += queue_rows(s, t, index);
