@@ -112,7 +112,7 @@ ev_job_set(struct ev_job *j)
 void
 ev_job_free(struct ev_job *j)
 {
-	ev_timer_free((struct ev_timer *)j);
+	(void)j;
 }
 
 UNUSED void
