@@ -441,15 +441,6 @@ on_restore_allowed(void *arg)
 	ipc_send(child_parent(c->child), IMSG_PROMOTE, 0, NULL, 0, -1);
 }
 
-static int
-refuse_only_voter(char *err, size_t errlen)
-{
-	(void)snprintf(err, errlen, "read_replica: this server is the only "
-	    "voter, so the cluster would have no leader; start it without "
-	    "read_replica, and add another voter first");
-	return -1;
-}
-
 /* Opens the log, or begins one.  -1 and why not. */
 static int
 open_log(struct catalogd *c, char *err, size_t errlen)
@@ -460,7 +451,9 @@ open_log(struct catalogd *c, char *err, size_t errlen)
 	if (c->origin != NULL)
 		state = origin_state(c->origin, c->conf.node_id, err, errlen);
 	if (state != NULL && c->conf.read_replica)
-		rc = refuse_only_voter(err, errlen);
+		(void)snprintf(err, errlen, "read_replica: this server would "
+		    "create a cluster from existing data, so it has to vote; "
+		    "start it without read_replica");
 	else if (c->origin == NULL || state != NULL) {
 		/* discod has seen other servers (discod/founding.c). */
 		if (state != NULL && !c->conf.bootstrap &&
@@ -475,11 +468,6 @@ open_log(struct catalogd *c, char *err, size_t errlen)
 			server_begin_with(c->server, state);
 		rc = server_start(c->server, err, errlen);
 	}
-	/* In a running agent, the cluster needs this vote back at any cost. */
-	if (rc == 0 && c->conf.read_replica &&
-	    child_setup(c->child)->restarts == 0 &&
-	    server_is_only_voter(c->server))
-		rc = refuse_only_voter(err, errlen);
 	if (c->origin != NULL)
 		child_give_back(c->child);
 	origin_free(c->origin);

@@ -422,18 +422,6 @@ server_is_leader(const struct server *srv)
 	return server_established(srv);
 }
 
-bool
-server_is_only_voter(const struct server *srv)
-{
-	struct replica_server s[REPLICA_SERVERS_MAX];
-	size_t i, n = replica_servers(srv->replica, s, NELEM(s));
-
-	for (i = 0; i < n; i++)
-		if (s[i].voter && !s[i].self)
-			return false;
-	return n > 0;
-}
-
 const char *
 server_leader_name(const struct server *srv)
 {

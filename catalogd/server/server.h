@@ -64,8 +64,6 @@ bool server_names_known(const struct server *);
 void server_names(struct server *, void (*)(enum view_kind, const char *name,
     void *arg), void *arg);
 bool server_is_leader(const struct server *);
-/* Returns true if the started server has a log in which no other one votes. */
-bool server_is_only_voter(const struct server *);
 /* Returns the leader's name (borrowed), "" for this server, or NULL if none. */
 const char *server_leader_name(const struct server *);
 /* Adds the "consul" and "raft" sections of "discoctl info". */

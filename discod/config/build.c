@@ -131,7 +131,10 @@ build_agent(const struct build *b)
 	a->server = v_bool(v, KEY_SERVER);
 	a->standby = a->server && v_bool(v, KEY_STANDBY) && !a->dev &&
 	    v_str(v, KEY_RESTORE) == NULL;
-	a->read_replica = a->server && v_bool(v, KEY_NON_VOTING);
+	/* The server that creates a cluster has to vote. */
+	a->read_replica = a->server && v_bool(v, KEY_NON_VOTING) && !a->dev &&
+	    !v_bool(v, KEY_BOOTSTRAP) && v_num(v, KEY_BOOTSTRAP_EXPECT) != 1 &&
+	    v_str(v, KEY_RESTORE) == NULL;
 	a->translate_wan = v_bool(v, KEY_TRANSLATE_WAN);
 	/* A replica may share the voters' file, but only they bootstrap. */
 	if (!a->read_replica && v_num(v, KEY_BOOTSTRAP_EXPECT) > 0)

@@ -272,29 +272,15 @@ check_connect(const struct build *b)
 static void
 check_read_replica(const struct build *b)
 {
-	const struct values *v = b->v;
-	const char *other = NULL;
-
-	if (!v_bool(v, KEY_NON_VOTING))
+	if (!v_bool(b->v, KEY_NON_VOTING) || b->c->agent.read_replica)
 		return;
-	if (!v_bool(v, KEY_SERVER)) {
+	if (!v_bool(b->v, KEY_SERVER))
 		warning(&b->c->warnings, NULL, "read_replica has no effect on "
 		    "a client; a read replica also needs 'server = true'");
-		return;
-	}
-	if (b->env->dev)
-		other = "-dev";
-	else if (v_bool(v, KEY_BOOTSTRAP))
-		other = "'bootstrap = true'";
-	else if (v_num(v, KEY_BOOTSTRAP_EXPECT) == 1)
-		other = "'bootstrap_expect = 1'";
-	else if (v_str(v, KEY_RESTORE) != NULL)
-		other = "'restore'";
-	if (other != NULL)
-		problem(b->p, v_where(v, KEY_NON_VOTING), "read_replica "
-		    "(non_voting_server) cannot be combined with %s, because a "
-		    "read replica cannot be the only server; remove one of "
-		    "them", other);
+	else
+		warning(&b->c->warnings, NULL, "read_replica is ignored, "
+		    "because a server with bootstrap, bootstrap_expect = 1, "
+		    "restore or -dev creates the cluster and has to vote");
 }
 
 static void

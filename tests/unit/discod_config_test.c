@@ -130,6 +130,23 @@ START_TEST(a_server_has_a_wan_pool_where_its_port_says)
 }
 END_TEST
 
+START_TEST(a_server_that_creates_the_cluster_is_no_read_replica)
+{
+	struct got g;
+
+	build_ok(&g, "{" BASE ", \"server\": true, \"read_replica\": true, "
+	    "\"bootstrap_expect\": 3}");
+	ck_assert(g.c.agent.read_replica);
+	ck_assert_uint_eq(g.c.agent.bootstrap_expect, 0);
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"server\": true, \"read_replica\": true, "
+	    "\"bootstrap_expect\": 1}");
+	ck_assert(!g.c.agent.read_replica && g.c.agent.bootstrap);
+	ck_assert(any_line(&g.c.warnings, "read_replica is ignored"));
+	got_clear(&g);
+}
+END_TEST
+
 START_TEST(dev_is_one_server_in_memory)
 {
 	struct config_env env = env_default();
@@ -650,6 +667,7 @@ UNIT_MAIN("discod_config",
     keys_have_any_case_and_a_list_of_one_is_its_element,
     https_without_a_certificate_is_a_warning,
     a_server_has_a_wan_pool_where_its_port_says,
+    a_server_that_creates_the_cluster_is_no_read_replica,
     dev_is_one_server_in_memory,
     later_scalars_win_and_lists_grow,
     the_later_of_two_equal_ids_wins,

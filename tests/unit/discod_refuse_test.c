@@ -120,12 +120,6 @@ static const struct { const char *text, *want; } bad[] = {
 	    "'restore' requires 'server = true'" },
 	{ "{" BASE ", \"standby\": true}",
 	    "'standby = true' requires 'server = true'" },
-	{ "{" BASE ", \"server\": true, \"read_replica\": true, "
-	    "\"bootstrap\": true}", "combined with 'bootstrap = true'" },
-	{ "{" BASE ", \"server\": true, \"non_voting_server\": true, "
-	    "\"bootstrap_expect\": 1}", "cannot be the only server" },
-	{ "{" BASE ", \"server\": true, \"read_replica\": true, "
-	    "\"restore\": \"/x\"}", "combined with 'restore'" },
 	{ "{" BASE ", \"bootstrap_expect\": 3}",
 	    "'bootstrap_expect > 0' requires 'server = true'" },
 	{ "{" BASE ", \"server\": true, \"bootstrap\": true, "
