@@ -768,6 +768,41 @@ START_TEST(unrelated_writes_neither_wake_a_call_nor_end_the_next)
 }
 END_TEST
 
+/* A follower that was behind has not applied the entries in a snapshot. */
+START_TEST(change_that_arrives_in_a_snapshot_ends_the_next_call)
+{
+	struct stage follower, leader;
+	struct wbuf snapshot;
+	struct watcher w;
+	uint64_t known;
+
+	stage_setup(&follower, "");
+	stage_setup(&leader, "");
+	set_policy(&follower, 1, READ_ALL, "");
+	set_policy(&leader, 1, READ_ALL, "");
+	set_token(&follower, 2, 1, 1, "");
+	set_token(&leader, 2, 1, 1, "");
+	add_background(&follower, 0, 1);
+	add_background(&leader, 0, 2);
+	watcher_init(&follower, &w, &large[0], 2);
+	server_call_cancel(w.call);
+	w.call = NULL;
+	known = w.known.index;
+	while (next_index(&follower) < next_index(&leader))
+		set_coordinate(&follower, "other0");
+	wb_init(&snapshot, 0);
+	store_dump(leader.w.srv->store, &snapshot);
+	restore(&follower, &snapshot);
+	resume(&follower, &w);
+	ck_assert(!w.known.failed);
+	ck_assert_uint_gt(w.known.index, known);
+	wb_free(&snapshot);
+	watchers_clear(&w, 1);
+	stage_clear(&leader);
+	stage_clear(&follower);
+}
+END_TEST
+
 /* ---- tokens ---- */
 
 START_TEST(acl_write_wakes_only_the_calls_whose_permissions_it_changes)
@@ -856,6 +891,7 @@ UNIT_MAIN("catalogd_wake",
     indexes_equal_a_scan_and_no_change_is_missed,
     work_for_a_change_does_not_grow_with_the_catalog,
     unrelated_writes_neither_wake_a_call_nor_end_the_next,
+    change_that_arrives_in_a_snapshot_ends_the_next_call,
     acl_write_wakes_only_the_calls_whose_permissions_it_changes,
     token_with_more_links_than_watches_follows_each_of_them,
     node_and_management_tokens_are_found_without_a_scan)
