@@ -12,6 +12,8 @@
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/tags.h"
 
+#define SPELLINGS_MAX	8	/* known names that differ only in case */
+
 /*
  * Takes this minute's log line about a member.  False: it was taken already, or
  * those about too many others.
@@ -127,6 +129,25 @@ is_namesake(const struct pool *p, const struct swim_said *a)
 	return false;
 }
 
+/*
+ * Returns true if this name is new, and the pool knows it in too many other
+ * cases.  Such names share a hash, so every lookup of one compares them all.
+ * Failed members count, because a peer can report each newcomer as failed.
+ */
+static bool
+has_many_spellings(const struct pool *p, struct span name)
+{
+	const struct ident	*id = NULL;
+	unsigned		 n = 0;
+
+	while ((id = idents_next_alike(p->idents, name, id)) != NULL) {
+		if (span_same(ident_name_span(id), name))
+			return false;
+		n++;
+	}
+	return n >= SPELLINGS_MAX;
+}
+
 static const char *
 on_admit(void *arg, const struct swim_said *a, size_t n, bool join)
 {
@@ -145,6 +166,9 @@ on_admit(void *arg, const struct swim_said *a, size_t n, bool join)
 	if (why == NULL && n == 1 && is_namesake(p, a))
 		why = "a live member has its name, which is not "
 		    "case-sensitive; rename one of them";
+	if (why == NULL && n == 1 && has_many_spellings(p, a->name))
+		why = "too many members have had its name in another case; "
+		    "rename it";
 	if (why != NULL && clash == NULL)
 		say_refused(p, a, n, why);
 	return why;

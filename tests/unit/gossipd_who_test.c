@@ -165,9 +165,37 @@ START_TEST(a_clone_is_kept_out_while_the_original_lives)
 }
 END_TEST
 
+START_TEST(names_that_differ_only_in_case_cannot_fill_a_bucket)
+{
+	static const uint8_t	 vsn[VSN_LEN] = { 1, 5, 2, 2, 5, 4 };
+	struct gaddr		 addr = { .len = 4, .port = 8301 };
+	struct ident		*known[64];
+	char			 name[8];
+	unsigned		 i, k, n = 0;
+
+	four();
+	/* Each one that is admitted stays known, as a failed member does. */
+	for (i = 0; i < NELEM(known); i++) {
+		for (k = 0; k < 6; k++)
+			name[k] = (i >> k & 1) != 0 ? 'X' : 'x';
+		name[k] = '\0';
+		if (refusal(name, "e") == NULL)
+			known[n++] = ident_get(m.idents, span_str(name), &addr,
+			    span_str(""), vsn);
+	}
+	ck_assert_uint_eq(n, 8);
+	ck_assert_ptr_null(refusal("Xxxxxx", "e"));
+	ck_assert_ptr_null(refusal("another", "e"));
+	while (n > 0)
+		ident_unref(m.idents, known[--n]);
+	mesh_free(&m);
+}
+END_TEST
+
 UNIT_MAIN("gossipd_who",
     three_things_tell_who_it_is,
     a_host_that_moved_is_there_in_seconds,
     a_copy_of_the_disk_does_not_displace_one_that_lives,
     a_namesake_waits_until_the_first_is_gone_for_long,
-    a_clone_is_kept_out_while_the_original_lives)
+    a_clone_is_kept_out_while_the_original_lives,
+    names_that_differ_only_in_case_cannot_fill_a_bucket)
