@@ -807,5 +807,7 @@ main(int argc, char **argv)
 		return sign_backup_main(argc, argv);
 	memset(&c, 0, sizeof(c));
 	RB_INIT(&c.peers);
+	RB_INIT(&c.server_peers);
+	LIST_INIT(&c.unnamed_peers);
 	return child_main(argc, argv, &catalogd_ops, &c);
 }

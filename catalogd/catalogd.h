@@ -25,6 +25,8 @@
 /* A member of the LAN, as far as this half cares. */
 struct peer {
 	RB_ENTRY(peer)	 entry;
+	RB_ENTRY(peer)	 server_entry;	/* if was_server */
+	LIST_ENTRY(peer) unnamed_entry;	/* if alive and not named */
 	char		*name;
 	bool		 server;	/* one that can be asked */
 	bool		 consul;	/* and is Consul's */
@@ -39,11 +41,14 @@ struct peer {
 	char		*roots;		/* of its CA: common/pki/secure_phase.h */
 	bool		 seen;		/* in the list that is arriving */
 	bool		 named;		/* to DNS, without a leader */
+	bool		 queued;	/* in unnamed_peers */
 	uint64_t	 lost;		/* since when gossip does not know it;
 					   0: it does */
 };
 RB_HEAD(peers, peer);
 RB_PROTOTYPE(peers, peer, entry, peer_cmp)
+RB_HEAD(server_peers, peer);
+RB_PROTOTYPE(server_peers, peer, server_entry, peer_cmp)
 
 struct catalogd {
 	struct child		*child;
@@ -100,6 +105,8 @@ struct catalogd {
 	struct notes_own	*notes;		/* what others hear of us */
 	struct leader		*leader;	/* do the servers have one? */
 	struct peers		 peers;
+	struct server_peers	 server_peers;
+	LIST_HEAD(, peer)	 unnamed_peers;
 	size_t			 npeers, nservers;
 	bool			 seen_pool;	/* who is no peer does not live */
 	bool			 members_telling;

@@ -31,6 +31,27 @@ peer_cmp(const struct peer *a, const struct peer *b)
 }
 
 RB_GENERATE(peers, peer, entry, peer_cmp)
+RB_GENERATE(server_peers, peer, server_entry, peer_cmp)
+
+static void
+peer_set_was_server(struct catalogd *c, struct peer *p, bool was_server)
+{
+	if (was_server && !p->was_server)
+		RB_INSERT(server_peers, &c->server_peers, p);
+	else if (!was_server && p->was_server)
+		RB_REMOVE(server_peers, &c->server_peers, p);
+	p->was_server = was_server;
+}
+
+static void
+peer_set_queued(struct catalogd *c, struct peer *p, bool queued)
+{
+	if (queued && !p->queued)
+		LIST_INSERT_HEAD(&c->unnamed_peers, p, unnamed_entry);
+	else if (!queued && p->queued)
+		LIST_REMOVE(p, unnamed_entry);
+	p->queued = queued;
+}
 
 static void
 peer_free(struct catalogd *c, struct peer *p)
@@ -39,6 +60,8 @@ peer_free(struct catalogd *c, struct peer *p)
 	c->npeers--;
 	c->nservers -= p->server;
 	c->servers_changed |= p->was_server;
+	peer_set_was_server(c, p, false);
+	peer_set_queued(c, p, false);
 	free(p->name);
 	free(p->address);
 	free(p->roots);
@@ -116,7 +139,8 @@ peer_update(struct catalogd *c, const struct member *m)
 	p->gossip_port = (uint16_t)m->port;
 	c->servers_changed |= server || p->was_server;
 	if (m->status == MEMBER_ALIVE)
-		p->was_server = server;
+		peer_set_was_server(c, p, server);
+	peer_set_queued(c, p, m->status == MEMBER_ALIVE && !p->named);
 	before = p->id;
 	p->id = hash;
 	consul = server && strmap_get(&m->tags, "disco") == NULL;
@@ -284,7 +308,7 @@ on_reloaded(struct catalogd *c, const struct imsg *im)
 
 	if (!imsg_read(im, &history_report_schema, &q))
 		return;
-	RB_FOREACH(p, peers, &c->peers)
+	RB_FOREACH(p, server_peers, &c->server_peers)
 		consul = consul || (p->server && p->consul);
 	str_set(&q.token, agent_token(c->agent, TOKEN_AGENT));
 	if (!consul)

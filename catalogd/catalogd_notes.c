@@ -355,11 +355,12 @@ notes_names(struct catalogd *c)
 	if (c->server == NULL || !leader_is_away(c) || !c->cat.serve_gossip)
 		return;
 	views_said_names(c->views, say_name, c);
-	RB_FOREACH(p, peers, &c->peers)
-		if (p->status == MEMBER_ALIVE && !p->named) {
-			catalogd_name(VIEW_NODE, p->name, true, c);
-			p->named = true;
-		}
+	while ((p = LIST_FIRST(&c->unnamed_peers)) != NULL) {
+		LIST_REMOVE(p, unnamed_entry);
+		p->queued = false;
+		p->named = true;
+		catalogd_name(VIEW_NODE, p->name, true, c);
+	}
 }
 
 void

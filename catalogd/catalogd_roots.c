@@ -56,7 +56,7 @@ find_other(struct catalogd *c)
 	uint32_t		 n = 0, same = 0;
 
 	rng_seed_os(&r);
-	RB_FOREACH(p, peers, &c->peers) {
+	RB_FOREACH(p, server_peers, &c->server_peers) {
 		if (!p->server || p->status != MEMBER_ALIVE ||
 		    str_empty(p->roots))
 			continue;
@@ -97,7 +97,7 @@ is_strange(struct catalogd *c)
 	bool		 strange = false;
 
 	(void)snprintf(own, sizeof(own), "%s", str_or(c->conf.roots, ""));
-	RB_FOREACH(p, peers, &c->peers) {
+	RB_FOREACH(p, server_peers, &c->server_peers) {
 		if (!p->server || p->status != MEMBER_ALIVE ||
 		    str_empty(p->roots) ||
 		    strcmp(p->name, c->conf.node_name) == 0)

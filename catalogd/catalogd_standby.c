@@ -28,7 +28,7 @@ next_server(struct catalogd *c)
 	struct standby	*s = c->standby;
 	struct peer	*p, *first = NULL, *next = NULL;
 
-	RB_FOREACH(p, peers, &c->peers) {
+	RB_FOREACH(p, server_peers, &c->server_peers) {
 		if (p->consul)
 			return NULL;
 		if (!p->server)

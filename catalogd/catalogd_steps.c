@@ -77,7 +77,7 @@ choose_ahead(struct catalogd *c, const struct strs *allowed,
 	uint64_t	 own = own_order(c);
 	uint32_t	 n = 0;
 
-	RB_FOREACH(p, peers, &c->peers) {
+	RB_FOREACH(p, server_peers, &c->server_peers) {
 		if (!p->server || p->order <= own || !peer_address(p, addr) ||
 		    (allowed != NULL && !strs_has(allowed, addr)))
 			continue;

@@ -32,7 +32,7 @@ add_servers(struct catalogd *c, enum member_status status,
 {
 	struct peer	*p;
 
-	RB_FOREACH(p, peers, &c->peers)
+	RB_FOREACH(p, server_peers, &c->server_peers)
 		if (p->was_server && p->status == status &&
 		    strcmp(p->name, c->conf.node_name) != 0)
 			add_server(list, p);

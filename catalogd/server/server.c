@@ -233,6 +233,7 @@ server_new(struct ev *ev, const struct conf_agent *agent,
 	watch_init(srv);
 	claims_init(srv);
 	RB_INIT(&srv->members);
+	RB_INIT(&srv->server_members);
 	leader_init(srv);
 	coordinate_init(srv);
 	session_init(srv);

@@ -10,6 +10,7 @@
 #include "catalogd/server/cluster/autopilot_int.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/members.h"
+#include "catalogd/server/core/propose.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/types/ticket.h"
@@ -100,6 +101,46 @@ START_TEST(members_are_registered_marked_and_removed)
 	tell(&w, "node1", "10.77.0.1", MEMBER_LEFT, "consul");
 	world_run(&w, 20);
 	ck_assert_uint_eq(count_nodes(&w), 1);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(a_large_pool_is_reconciled_in_steps)
+{
+	struct member_row *row;
+	struct member m;
+	struct world w;
+	char name[16];
+	unsigned i, proposed = 0, servers = 0;
+
+	world_setup(&w);
+	while (!server_established(w.srv))
+		world_run(&w, 5);
+	server_members_begin(w.srv);
+	tell(&w, "node1", "10.77.0.1", MEMBER_ALIVE, "consul");
+	tell(&w, "m0000", "10.77.0.2", MEMBER_ALIVE, "consul");
+	for (i = 0; i < 1200; i++) {
+		snprintf(name, sizeof(name), "m%04u", i);
+		m = member(name, "10.77.0.2", MEMBER_ALIVE, "node");
+		strmap_put(&m.tags, "id", "");
+		server_member(w.srv, &m);
+		schema_clear(&member_schema, &m);
+	}
+	server_members_end(w.srv);
+	RB_FOREACH(row, member_tree, &w.srv->members)
+		proposed += row->proposed;
+	ck_assert_uint_eq(proposed, 512);
+	SERVER_MEMBERS_FOREACH(row, w.srv)
+		servers++;
+	ck_assert_uint_eq(servers, 1);
+	/* The row at which the pass continues may be gone. */
+	tell(&w, "m0512", "10.77.0.2", MEMBER_NONE, "node");
+	until_health(&w, "m1199", "passing");
+	for (i = 0; i < 1200; i++) {
+		snprintf(name, sizeof(name), "m%04u", i);
+		ck_assert_int_eq(store_node(w.srv->store, name) != NULL,
+		    i != 512);
+	}
 	world_clear(&w);
 }
 END_TEST
@@ -520,6 +561,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_members",
     members_are_registered_marked_and_removed,
+    a_large_pool_is_reconciled_in_steps,
     a_gossipd_that_forgot_the_dead_costs_no_registration,
     nodes_that_gossip_forgot_count_as_failed_external_ones_stay,
     external_node_by_the_name_of_one_that_gossip_forgot_is_left_alone,

@@ -339,8 +339,7 @@ autopilot_foreign_server(const struct server *srv)
 
 	if (!server_established(srv))
 		return NULL;
-	RB_FOREACH(row, member_tree,
-	    (struct member_tree *)(uintptr_t)&srv->members)
+	SERVER_MEMBERS_FOREACH(row, srv)
 		if (row->peer && row->m.status == MEMBER_ALIVE &&
 		    is_foreign(srv, ident_find(srv,
 		    membership_tag(&row->m, "id"))))
@@ -673,7 +672,7 @@ leader_round(struct server *srv)
 			return;
 		}
 	}
-	RB_FOREACH(row, member_tree, &srv->members) {
+	SERVER_MEMBERS_FOREACH(row, srv) {
 		if (!row->peer)
 			continue;
 		if (srv->conf.acl.enabled)
@@ -697,7 +696,7 @@ leaderless_round(struct server *srv)
 {
 	struct member_row *row;
 
-	RB_FOREACH(row, member_tree, &srv->members)
+	SERVER_MEMBERS_FOREACH(row, srv)
 		if (row->peer && !membership_is_self(srv, &row->m) &&
 		    row->m.status == MEMBER_ALIVE)
 			membership_ask(srv, &row->m, ASK_AGAIN_MS);

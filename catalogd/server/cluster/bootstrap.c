@@ -74,7 +74,7 @@ set_choose(struct server *srv)
 	const char *id[64];
 
 	boot_clear(r);
-	RB_FOREACH(row, member_tree, &srv->members)
+	SERVER_MEMBERS_FOREACH(row, srv)
 		if (row->peer && is_candidate(srv, &row->m) && n < NELEM(id))
 			id[n++] = membership_tag(&row->m, "id");
 	if (n < want || want > BOOTSTRAP_EXPECT_MAX)
@@ -96,7 +96,7 @@ boot_barred(struct server *srv)
 	struct member_row *row;
 	struct ident *i;
 
-	RB_FOREACH(row, member_tree, &srv->members) {
+	SERVER_MEMBERS_FOREACH(row, srv) {
 		if (!row->peer || membership_is_self(srv, &row->m) ||
 		    row->m.status != MEMBER_ALIVE)
 			continue;
@@ -144,7 +144,7 @@ boot_alone(struct server *srv)
 	struct member_row *row;
 	const char *why = NULL, *name = NULL, *one;
 
-	RB_FOREACH(row, member_tree, &srv->members)
+	SERVER_MEMBERS_FOREACH(row, srv)
 		if (row->peer && !membership_is_self(srv, &row->m) &&
 		    row->m.status != MEMBER_LEFT &&
 		    (one = objection(srv, &row->m)) != NULL) {

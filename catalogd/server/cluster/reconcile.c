@@ -5,7 +5,7 @@
  * one, and one that left is removed.
  *
  *	member list or change -> reconcile one -> a log entry, if it differs
- *	every minute, and once established     -> reconcile all
+ *	every minute, and once established     -> reconcile all, in steps
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,6 +26,9 @@
 #define LOST_KEEP_MS	(72 * 3600 * 1000ull)	/* Serf's reconnect timeout */
 #define RECONCILE_MS 60000
 #define PASS_GAP_MS	1000	/* the least time until an early full pass */
+#define PASS_PER_MS	5	/* members for each ms of a longer gap */
+#define STEP_ROWS	512	/* of a full pass in one turn of the loop */
+#define STEP_GAP_MS	1
 
 /* An agent sends its coordinate at most two of these intervals apart. */
 #define COORD_MIN_MS	15000
@@ -35,6 +38,10 @@
 struct reconciler {
 	struct ev_timer	*timer;		/* the next full pass */
 	uint64_t	 due_ms;	/* when the timer fires */
+	struct ev_timer	*step;		/* the rest of a pass */
+	char		*resume;	/* the name at which the pass continues,
+					   or NULL if none is in progress */
+	bool		 repeat;	/* another pass follows this one */
 	size_t		 nmembers;
 	bool		 telling;	/* a full member list is arriving */
 	bool		 unheard;	/* no member was there to hear that this
@@ -395,6 +402,15 @@ grace_ms(const struct server *srv)
 	return 2 * (ms > COORD_MIN_MS ? ms : COORD_MIN_MS) + COORD_SLACK_MS;
 }
 
+/* A full pass takes longer in a large pool, so it is repeated less often. */
+static uint64_t
+pass_gap_ms(const struct server *srv)
+{
+	uint64_t ms = srv->reconciler->nmembers / PASS_PER_MS;
+
+	return ms > PASS_GAP_MS ? ms : PASS_GAP_MS;
+}
+
 /* Marks the node as critical, and removes it after limit_ms of silence. */
 static void
 expire(struct server *srv, struct member_row *row, uint64_t limit_ms,
@@ -409,8 +425,8 @@ expire(struct server *srv, struct member_row *row, uint64_t limit_ms,
 		return;
 	}
 	set_serf_health(srv, &row->m, false);
-	rest = row->silent_ms + limit_ms - now + PASS_GAP_MS;
-	if (now + rest + PASS_GAP_MS < srv->reconciler->due_ms)
+	rest = row->silent_ms + limit_ms - now + pass_gap_ms(srv);
+	if (now + rest + pass_gap_ms(srv) < srv->reconciler->due_ms)
 		schedule_pass(srv, rest);
 }
 
@@ -475,6 +491,8 @@ static void
 member_insert(struct server *srv, struct member_row *row)
 {
 	RB_INSERT(member_tree, &srv->members, row);
+	if (is_server(&row->m))
+		RB_INSERT(server_member_tree, &srv->server_members, row);
 	srv->reconciler->nmembers++;
 }
 
@@ -483,8 +501,38 @@ member_drop(struct server *srv, struct member_row *row)
 {
 	srv->reconciler->nmembers--;
 	RB_REMOVE(member_tree, &srv->members, row);
+	if (is_server(&row->m))
+		RB_REMOVE(server_member_tree, &srv->server_members, row);
 	schema_clear(&member_schema, &row->m);
 	free(row);
+}
+
+static void
+member_update(struct server *srv, struct member_row *row,
+    const struct member *m)
+{
+	if (is_server(&row->m))
+		RB_REMOVE(server_member_tree, &srv->server_members, row);
+	schema_clear(&member_schema, &row->m);
+	schema_copy(&member_schema, &row->m, m);
+	if (is_server(&row->m))
+		RB_INSERT(server_member_tree, &srv->server_members, row);
+}
+
+/* Nodes and members have the same order, so one walk compares them. */
+struct stranger_walk {
+	struct server		*srv;
+	struct member_row	*at;	/* the first one that can still match */
+};
+
+static bool
+walk_finds(struct stranger_walk *w, const char *name)
+{
+	int c = -1;
+
+	while (w->at != NULL && (c = strcasecmp(w->at->m.name, name)) < 0)
+		w->at = RB_NEXT(member_tree, &w->srv->members, w->at);
+	return c == 0;
 }
 
 /*
@@ -496,11 +544,12 @@ member_drop(struct server *srv, struct member_row *row)
 static bool
 add_stranger(const struct node *n, void *arg)
 {
-	struct server *srv = arg;
+	struct stranger_walk *w = arg;
+	struct server *srv = w->srv;
 	struct member_row *row;
 
-	if (store_check(srv->store, n->node, SERF_HEALTH) == NULL ||
-	    member_find(srv, n->node) != NULL ||
+	if (walk_finds(w, str_or(n->node, "")) ||
+	    store_check(srv->store, n->node, SERF_HEALTH) == NULL ||
 	    strcasecmp(n->node, str_or(srv->agent.node_name, "")) == 0)
 		return true;
 	row = xcalloc(1, sizeof(*row));
@@ -524,30 +573,85 @@ is_settled(const struct server *srv, const struct member_row *row)
 	    store_check(srv->store, row->m.name, SERF_HEALTH) == NULL;
 }
 
+/* May drop the row. */
+static void
+reconcile_row(struct server *srv, struct member_row *row)
+{
+	if (is_settled(srv, row)) {
+		member_drop(srv, row);
+		return;
+	}
+	if (row->lost_ms == 0 || (srv->conf.acl.enabled &&
+	    store_node(srv->store, row->m.name) != NULL) ||
+	    ev_now(srv->ev) - row->lost_ms < LOST_KEEP_MS) {
+		leader_reconcile(srv, row->m.name);
+		return;
+	}
+	if (member_find(srv, row->m.name) == row)
+		deregister_node(srv, row->m.name,
+		    "missing from gossip for 72 hours");
+	member_drop(srv, row);
+}
+
+static void
+end_pass(struct reconciler *r)
+{
+	ev_timer_stop(r->step);
+	free(r->resume);
+	r->resume = NULL;
+	r->repeat = false;
+}
+
+/*
+ * Reconciles some rows, beginning with this one.  A whole pass over a large pool
+ * would delay the leader's heartbeats until it loses the leadership.
+ */
+static void
+run_step(struct server *srv, struct member_row *row)
+{
+	struct reconciler *r = srv->reconciler;
+	struct member_row *next;
+	unsigned n;
+
+	for (n = 0; row != NULL && n < STEP_ROWS; n++, row = next) {
+		next = RB_NEXT(member_tree, &srv->members, row);
+		reconcile_row(srv, row);
+	}
+	if (row != NULL) {
+		str_set(&r->resume, row->m.name);
+		ev_timer_set(r->step, STEP_GAP_MS);
+		return;
+	}
+	if (r->repeat)
+		schedule_pass(srv, 0);
+	end_pass(r);
+}
+
+static void
+on_step(void *arg)
+{
+	struct server *srv = arg;
+	struct member_row key = { .m.name = srv->reconciler->resume };
+
+	if (server_established(srv))
+		run_step(srv, RB_NFIND(member_tree, &srv->members, &key));
+	else
+		end_pass(srv->reconciler);
+}
+
 static void
 reconcile_all(struct server *srv)
 {
-	struct member_row *row, *next;
+	struct stranger_walk w = { srv, RB_MIN(member_tree, &srv->members) };
 
 	if (!server_established(srv) || !srv->members_known)
 		return;
-	store_each_node(srv->store, add_stranger, srv);
-	RB_FOREACH_SAFE(row, member_tree, &srv->members, next) {
-		if (is_settled(srv, row)) {
-			member_drop(srv, row);
-			continue;
-		}
-		if (row->lost_ms == 0 || (srv->conf.acl.enabled &&
-		    store_node(srv->store, row->m.name) != NULL) ||
-		    ev_now(srv->ev) - row->lost_ms < LOST_KEEP_MS) {
-			leader_reconcile(srv, row->m.name);
-			continue;
-		}
-		if (member_find(srv, row->m.name) == row)
-			deregister_node(srv, row->m.name,
-			    "missing from gossip for 72 hours");
-		member_drop(srv, row);
+	if (srv->reconciler->resume != NULL) {
+		srv->reconciler->repeat = true;
+		return;
 	}
+	store_each_node(srv->store, add_stranger, &w);
+	run_step(srv, RB_MIN(member_tree, &srv->members));
 }
 
 static void
@@ -676,10 +780,8 @@ server_member(struct server *srv, const struct member *m)
 		row = xcalloc(1, sizeof(*row));
 		schema_copy(&member_schema, &row->m, m);
 		member_insert(srv, row);
-	} else {
-		schema_clear(&member_schema, &row->m);
-		schema_copy(&member_schema, &row->m, m);
-	}
+	} else
+		member_update(srv, row, m);
 	row->peer = membership_is_peer(srv, &row->m);
 	row->seen = true;
 	row->lost_ms = 0;
@@ -751,6 +853,7 @@ leader_set_established(struct server *srv, bool established)
 	if (!established) {
 		log_info("leadership lost");
 		ev_timer_stop(srv->reconciler->timer);
+		end_pass(srv->reconciler);
 		return;
 	}
 	log_info("New leader elected: payload=%s", node);
@@ -764,6 +867,7 @@ leader_init(struct server *srv)
 {
 	srv->reconciler = xcalloc(1, sizeof(*srv->reconciler));
 	srv->reconciler->timer = ev_timer_new(srv->ev, on_reconcile, srv);
+	srv->reconciler->step = ev_timer_new(srv->ev, on_step, srv);
 }
 
 void
@@ -774,6 +878,8 @@ leader_free(struct server *srv)
 	while ((row = RB_MIN(member_tree, &srv->members)) != NULL)
 		member_drop(srv, row);
 	ev_timer_free(srv->reconciler->timer);
+	ev_timer_free(srv->reconciler->step);
+	free(srv->reconciler->resume);
 	free(srv->reconciler);
 }
 
@@ -795,10 +901,8 @@ server_addresses(const struct server *srv, struct strs *gossip,
 	struct member_row *row;
 	char addr[ADDR_TEXT_MAX];
 
-	RB_FOREACH(row, member_tree,
-	    (struct member_tree *)(uintptr_t)&srv->members) {
-		if (row->m.status != MEMBER_ALIVE || !is_server(&row->m) ||
-		    !is_ours(srv, &row->m))
+	SERVER_MEMBERS_FOREACH(row, srv) {
+		if (row->m.status != MEMBER_ALIVE || !is_ours(srv, &row->m))
 			continue;
 		membership_rpc(&row->m, addr, sizeof(addr));
 		if (srv->conf.acl.enabled && !row->m.self &&

@@ -23,6 +23,7 @@ member_cmp(struct member_row *a, struct member_row *b)
 }
 
 RB_GENERATE(member_tree, member_row, entry, member_cmp)
+RB_GENERATE(server_member_tree, member_row, server_entry, member_cmp)
 
 struct member_row *
 member_next(const struct server *srv, const char *name, struct member_row *row)
@@ -164,8 +165,7 @@ membership_by_id(const struct server *srv, const char *node_id)
 {
 	struct member_row *row, *best = NULL;
 
-	RB_FOREACH(row, member_tree,
-	    (struct member_tree *)(uintptr_t)&srv->members)
+	SERVER_MEMBERS_FOREACH(row, srv)
 		if (row->peer && strcmp(membership_tag(&row->m, "id"),
 		    node_id) == 0 &&
 		    (best == NULL || is_preferred(srv, &row->m, &best->m)))

@@ -23,6 +23,7 @@ struct server;
 
 struct member_row {
 	RB_ENTRY(member_row)	 entry;
+	RB_ENTRY(member_row)	 server_entry;	/* if its role is "consul" */
 	struct member		 m;
 	bool			 seen;		/* in the arriving list */
 	uint64_t		 lost_ms;	/* when gossip stopped
@@ -37,6 +38,12 @@ RB_HEAD(member_tree, member_row);
 /* Orders the tree by name.  Names that differ only in case are adjacent. */
 int member_cmp(struct member_row *, struct member_row *);
 RB_PROTOTYPE(member_tree, member_row, entry, member_cmp)
+/* The few rows of servers again, so that nothing scans the clients for them. */
+RB_HEAD(server_member_tree, member_row);
+RB_PROTOTYPE(server_member_tree, member_row, server_entry, member_cmp)
+#define SERVER_MEMBERS_FOREACH(row, srv)				\
+	RB_FOREACH(row, server_member_tree,				\
+	    (struct server_member_tree *)(uintptr_t)&(srv)->server_members)
 
 /*
  * Iterates over the members with that name in any case.  Pass NULL to get the

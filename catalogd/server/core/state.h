@@ -73,6 +73,7 @@ struct server {
 
 	/* The LAN gossip pool; see members.h. */
 	struct member_tree	 members;
+	struct server_member_tree server_members;
 	bool			 members_known;	/* a full list has arrived */
 
 	/* authz.c: store_acl_changed() when held calls were last run. */
