@@ -58,6 +58,7 @@ got_pool(enum call_status status, const char *error, const uint8_t *body,
 	decoded_or_zero(&gossip_members_schema, status == CALL_OK ? body :
 	    NULL, len, &pool);
 	gauges_stats(t->gauges, "serf_lan", &pool.stats);
+	gauges_stats(t->gauges, "serf_lan", &pool.numbers);
 	schema_clear(&gossip_members_schema, &pool);
 	(void)rpc_call_start(t->apid, &self, PROC_CATALOGD, "Agent.Stats",
 	    &agent_stats_request_schema, &q, GAUGES_MS, got_stats, t, NULL);

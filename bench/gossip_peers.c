@@ -2,8 +2,8 @@
  * gossip_peers: plays thousands of members of a LAN pool from one process, so
  * that one agent can be measured in a large cluster.
  *
- * Members are at 10.64.0.0/16, one address each, which the host must hold as
- * its own (ip route add local 10.64.0.0/16 dev lo).  They answer pings, carry
+ * Members are at 10.64.0.0/12, one address each, which the host must hold as
+ * its own (ip route add local 10.64.0.0/12 dev lo).  They answer pings, carry
  * out indirect ones, refute, exchange their full state, and pass on what one
  * real agent gossips to the others.  They do not suspect anybody: that is left
  * to the agents under measurement.
@@ -12,6 +12,7 @@
  *	ping RATE		pings a second to every agent
  *	gossip RATE NEWS	filled packets a second to every agent; news a
  *				second among what they repeat
+ *	churn RATE		members a second that leave and return
  *	exchange NAME COUNT	asks that agent for its state, COUNT times
  *	agents			how many are known, packets to and from each
  */
@@ -65,6 +66,23 @@ make_news(struct peers *x)
 }
 
 static void
+leave_and_return(struct peers *x)
+{
+	struct ml_claim	 c = { 0 };
+	struct wbuf	*w = peers_message(x, ML_DEAD);
+	uint32_t	 i = rng_below(&x->rng, x->n);
+	char		 node[PEER_NAME];
+
+	c.node = c.from = span_of(node, peer_name(i, node));
+	c.inc = x->inc[i]++;
+	body_encode(&ml_claim_body, &c, w);
+	peers_tell(x, NULL, w->p, w->len);
+	w = peers_message(x, ML_ALIVE);
+	peer_alive(x, i, w);
+	peers_tell(x, NULL, w->p, w->len);
+}
+
+static void
 send_gossip(struct peers *x)
 {
 	struct compound	 c;
@@ -113,6 +131,9 @@ on_timer(void *arg)
 	x->pings_due += dt * (x->ping_rate + BASE_PING);
 	x->gossip_due += dt * x->gossip_rate;
 	x->news_due += dt * x->news_rate;
+	x->churn_due += dt * x->churn_rate;
+	for (; x->churn_due >= 1; x->churn_due--)
+		leave_and_return(x);
 	for (; x->news_due >= 1; x->news_due--)
 		make_news(x);
 	for (; x->gossip_due >= 1; x->gossip_due--)
@@ -157,6 +178,9 @@ command(struct peers *x, const char *line)
 	} else if (sscanf(line, "gossip %lf %lf", &a, &b) == 2) {
 		x->gossip_rate = a;
 		x->news_rate = b;
+		printf("ok\n");
+	} else if (sscanf(line, "churn %lf", &a) == 1) {
+		x->churn_rate = a;
 		printf("ok\n");
 	} else if (sscanf(line, "exchange %63s %u", name, &n) == 2 && n > 0) {
 		if ((g = agent_find(x, span_str(name))) == NULL ||
@@ -253,7 +277,7 @@ main(int argc, char **argv)
 		default:
 			return usage();
 		}
-	if (x.n == 0 || x.n > 65000 || x.meta_len > META_MAX)
+	if (x.n == 0 || x.n > PEERS_MAX || x.meta_len > META_MAX)
 		return usage();
 	setvbuf(stdout, NULL, _IOLBF, 0);
 	x.inc = xcalloc(x.n, sizeof(*x.inc));
@@ -261,6 +285,7 @@ main(int argc, char **argv)
 		x.inc[i] = 1;
 	rng_seed(&x.rng, 1);
 	layers_init(&x.layers, ring);
+	x.layers.frame_max = PEERS_FRAME_MAX;
 	wb_init(&x.out, 0);
 	wb_init(&x.msg, 0);
 	x.ev = ev_new();

@@ -21,6 +21,10 @@
 #define WINDOW		24		/* pieces of news that are repeated */
 #define PIECE_MAX	1024
 #define PEER_NAME	16
+#define PEERS_MAX	1000000		/* 10.64.0.0/12 has room for them */
+#define PEERS_MASK	0xfffffu	/* the host part of their addresses */
+#define PEERS_FRAME_MAX	(512u << 20)
+#define PEERS_STREAM_MS	120000
 #define PEERS_LTIME	3		/* of everybody's join */
 
 struct agent {
@@ -60,8 +64,9 @@ struct peers {
 	struct rng		 rng;
 	struct ev_timer		*timer;
 	uint64_t		 tick_at;
-	double			 ping_rate, gossip_rate, news_rate;
-	double			 pings_due, gossip_due, news_due;
+	double			 ping_rate, gossip_rate, news_rate, churn_rate;
+	double			 pings_due, gossip_due, news_due, churn_due;
+	size_t			 state_bytes;	/* of the last one received */
 	/* of the packet in hand */
 	struct sockaddr_storage	 from;
 	uint32_t		 as;

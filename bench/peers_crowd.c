@@ -22,7 +22,7 @@ const uint8_t peers_vsn[VSN_LEN] = { 1, 5, 2, 2, 5, 4 };
 size_t
 peer_name(uint32_t i, char name[PEER_NAME])
 {
-	return (size_t)snprintf(name, PEER_NAME, "peer%05u", i % 100000);
+	return (size_t)snprintf(name, PEER_NAME, "peer%06u", i % PEERS_MAX);
 }
 
 /* The number of a member's name, or -1. */
@@ -32,10 +32,10 @@ peer_number(const struct peers *x, struct span name)
 	char	text[16];
 	long	i;
 
-	if (name.n != 9 || memcmp(name.p, "peer", 4) != 0)
+	if (name.n != 10 || memcmp(name.p, "peer", 4) != 0)
 		return -1;
-	memcpy(text, name.p, 9);
-	text[9] = '\0';
+	memcpy(text, name.p, 10);
+	text[10] = '\0';
 	i = strtol(text + 4, NULL, 10);
 	return i >= 0 && i < (long)x->n ? i : -1;
 }
@@ -47,7 +47,7 @@ peer_addr(const struct peers *x, uint32_t i)
 
 	i++;
 	a.ip[0] = 10;
-	a.ip[1] = 64;
+	a.ip[1] = (uint8_t)(64 + (i >> 16));
 	a.ip[2] = (uint8_t)(i >> 8);
 	a.ip[3] = (uint8_t)i;
 	return a;

@@ -201,7 +201,8 @@ peers_on_udp(struct ev_io *io, int fd, int events, void *arg)
 		for (c = CMSG_FIRSTHDR(&h); c != NULL; c = CMSG_NXTHDR(&h, c))
 			if (c->cmsg_type == IP_PKTINFO) {
 				memcpy(&pi, CMSG_DATA(c), sizeof(pi));
-				x->as = (ntohl(pi.ipi_addr.s_addr) & 0xffff) - 1;
+				x->as = (ntohl(pi.ipi_addr.s_addr) &
+				    PEERS_MASK) - 1;
 			}
 		agent_count(x, &x->from, false);
 		if (x->as < x->n)

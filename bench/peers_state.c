@@ -138,8 +138,8 @@ talk_merge(struct talk *t, bool *join)
 	size_t			 i, n;
 
 	*join = false;
-	if (swim_state_parse(t->frame.msg, t->frame.len, &a, &n, join,
-	    &user) != NULL)
+	if (swim_state_parse(t->frame.msg, t->frame.len, PEERS_MAX + AGENTS_MAX,
+	    &a, &n, join, &user) != NULL)
 		return;
 	x->from = *stream_peer(t->stream);
 	for (i = 0; i < n; i++) {
@@ -181,7 +181,7 @@ talk_answer(struct talk *t)
 	if (t->ours && t->left > 0)
 		peers_exchange(t->x, &t->to, t->left - 1);
 	else if (t->ours)
-		printf("exchanged\n");
+		printf("exchanged %zu bytes\n", t->x->state_bytes);
 	stream_finish(t->stream);
 	free(t);
 }
@@ -200,6 +200,7 @@ on_data(struct stream *st, const uint8_t *p, size_t n, void *arg)
 		talk_free(t);
 		return 0;
 	case FRAME_DONE:
+		t->x->state_bytes = n;
 		talk_answer(t);
 		return 0;
 	}
@@ -246,8 +247,8 @@ peers_accept(int fd, const struct sockaddr_storage *ss, void *arg)
 
 	(void)ss;
 	t->stream = stream_new(t->x->ev, fd, &talk_ops, t);
-	stream_limit(t->stream, FRAME_MAX);
-	stream_deadline(t->stream, 10000);
+	stream_limit(t->stream, PEERS_FRAME_MAX);
+	stream_deadline(t->stream, PEERS_STREAM_MS);
 }
 
 void
@@ -259,6 +260,6 @@ peers_exchange(struct peers *x, const struct sockaddr_storage *to,
 	t->to = *to;
 	t->left = left;
 	t->stream = stream_connect(x->ev, (const struct sockaddr *)to,
-	    addr_len(to), NULL, 0, 10000, &talk_ops, t);
-	stream_limit(t->stream, FRAME_MAX);
+	    addr_len(to), NULL, 0, PEERS_STREAM_MS, &talk_ops, t);
+	stream_limit(t->stream, PEERS_FRAME_MAX);
 }

@@ -3,6 +3,7 @@
  *
  *	gossipd.c	start, the clock, leaving, the end
  *	pool.c		one pool: its settings, its clock
+ *	pool_limits.c	the limits that depend on its size
  *	pool_ops.c	what its Serf core wants done, who is let in
  *	gossipd_udp.c	datagrams
  *	gossipd_net.c	streams
@@ -121,6 +122,9 @@ struct pool {
 	struct said_of		 said_of[16];	/* refused members */
 	uint64_t		 met_at;	/* next join of who pings us */
 	uint64_t		 bad_packets, bad_streams, refused;
+	/* The last state that this node sent, before and after compression. */
+	size_t			 state_bytes, state_wire_bytes;
+	uint64_t		 stream_overflows; /* closed at a limit */
 };
 
 /* A call that waits until the members of an earlier life are back. */
@@ -169,6 +173,8 @@ struct gossipd {
 	unsigned		 nearly;
 	bool			 behind[PROC_MAX]; /* has to get the list of
 						   members anew */
+	size_t			 list_bytes[PROC_MAX]; /* queued with a list that
+						   is not read yet */
 	uint64_t		 untold_at;	/* next line about events that
 						   catalogd did not get */
 };
@@ -201,8 +207,22 @@ bool pool_take_line(struct pool *, enum say, const struct gaddr *);
 bool pool_take_news(struct pool *);
 /* Somebody was joined: warns later if nobody has probed this node by then. */
 void pool_joined(struct pool *);
+
+/* pool_limits.c */
+/* Returns limits.gossip_max_members. */
+size_t pool_members_max(const struct pool *);
+/*
+ * Takes a limit that suits the default number of members, and returns it raised
+ * in proportion to the configured number.  It is never lowered.
+ */
+size_t pool_scale(const struct pool *, size_t limit);
 /* How long an exchange of state may take. */
 unsigned pool_exchange_ms(const struct pool *);
+/*
+ * Returns the expected duration of a join, from the number of members in the
+ * snapshot.  It is 0 for fewer than 1,000.
+ */
+unsigned pool_transfer_ms(const struct pool *);
 
 /* pool_ops.c */
 extern const struct serf_ops pool_serf_ops;
@@ -302,6 +322,8 @@ void imsg_event(struct gossipd *, const struct sf_event *);
 void imsg_notes(struct gossipd *, struct span author);
 /* Tells the list anew to who reads again after it had not for long. */
 void imsg_catch_up(struct gossipd *);
+/* Skips the changes that follow, and sends the whole list after them. */
+void imsg_relist(struct gossipd *);
 /* From now on the lists of members are told to the other daemons. */
 void imsg_members_ready(struct gossipd *);
 void imsg_pool_seen(struct gossipd *);

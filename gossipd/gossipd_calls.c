@@ -82,8 +82,29 @@ asked_pool(const struct link_call *a, struct ipc *ipc)
 static int
 member_cmp(const void *a, const void *b)
 {
-	return strcmp(((const struct member *)a)->name,
-	    ((const struct member *)b)->name);
+	const struct serf_member *const *x = a, *const *y = b;
+
+	return strcmp(ident_name((*x)->id), ident_name((*y)->id));
+}
+
+static void
+page_of(struct pool *p, const struct gossip_members_request *req,
+    struct gossip_members *out)
+{
+	const struct serf_member	*m, **rest;
+	size_t				 n = 0, k;
+	uint32_t			 i = 0;
+
+	rest = xcalloc(serf_count_all(p->serf) + 1, sizeof(*rest));
+	while ((m = serf_member_next(p->serf, &i)) != NULL)
+		if (strcmp(ident_name(m->id), str_or(req->after, "")) > 0)
+			rest[n++] = m;
+	qsort(rest, n, sizeof(*rest), member_cmp);
+	for (k = 0; k < n && k < req->page_size; k++)
+		imsg_member_of(p, rest[k], VEC_ADD(&out->members));
+	if (k < n)
+		out->next = xstrdup(ident_name(rest[k - 1]->id));
+	free(rest);
 }
 
 static uint64_t
@@ -129,6 +150,22 @@ stats_of(struct pool *p, struct strmap *st)
 	tags_put_number(st, "undecrypted", p->layers.undecrypted);
 }
 
+/* Reports the limits of the pool, and how close it is to them. */
+static void
+numbers_of(struct pool *p, struct strmap *out)
+{
+	struct swim	*swim = serf_swim(p->serf);
+
+	tags_put_number(out, "members_limit", swim_members_max(swim));
+	tags_put_number(out, "member_overflows", swim_overflows(swim));
+	tags_put_number(out, "state_bytes", p->state_bytes);
+	tags_put_number(out, "state_limit_bytes",
+	    FRAME_EXPANSION * p->layers.frame_max);
+	tags_put_number(out, "state_wire_bytes", p->state_wire_bytes);
+	tags_put_number(out, "state_wire_limit_bytes", p->layers.frame_max);
+	tags_put_number(out, "stream_overflows", p->stream_overflows);
+}
+
 static void
 on_gossip_members(void *arg, struct ipc *ipc, uint32_t id, void *body)
 {
@@ -136,17 +173,18 @@ on_gossip_members(void *arg, struct ipc *ipc, uint32_t id, void *body)
 	struct gossip_members_request	*req = body;
 	struct pool			*p = pool_of(a->g, req->wan);
 	struct gossip_members		 out = { 0 };
-	const struct serf_member	*m;
-	uint32_t			 i = 0;
 
 	out.members.set = true;
 	if (p != NULL) {
 		out.encrypted = pool_encrypted(p);
-		while ((m = serf_member_next(p->serf, &i)) != NULL)
-			imsg_member_of(p, m, VEC_ADD(&out.members));
-		qsort(out.members.item, out.members.n, sizeof(struct member),
-		    member_cmp);
+		if (req->page_size > 0)
+			page_of(p, req, &out);
+		else
+			imsg_member_of(p, serf_member_find(p->serf,
+			    ident_name_span(swim_self(serf_swim(p->serf)))),
+			    VEC_ADD(&out.members));
 		stats_of(p, &out.stats);
+		numbers_of(p, &out.numbers);
 	}
 	call_answer_schema(ipc, id, &gossip_members_schema, &out);
 	if (out.members.n >= MEMBERS_MANY)

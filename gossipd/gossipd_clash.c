@@ -87,7 +87,8 @@ clash_in(struct pool *p, const struct sockaddr_storage *peer, const uint8_t *m,
 	bool			 join;
 
 	memset(&p->seen, 0, sizeof(p->seen));
-	if (swim_state_parse(m, n, &a, &na, &join, &user) != NULL)
+	if (swim_state_parse(m, n, pool_members_max(p), &a, &na, &join,
+	    &user) != NULL)
 		return NULL;
 	p->seen.itself = na == 1 && is_this_node(p, &a[0]);
 	for (i = 0; i < na && why == NULL; i++) {

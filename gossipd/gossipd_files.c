@@ -14,7 +14,7 @@
 #include "common/net/writer.h"
 #include "gossipd/gossipd.h"
 
-#define SNAPSHOT_MAX	(64u << 20)
+#define SNAPSHOT_MAX	(64u << 20)	/* before pool_scale() */
 #define KEYRING_SIZE_MAX (64u << 10)
 #define REWRITE_MS	60000	/* after a snapshot could not be written */
 
@@ -292,10 +292,12 @@ files_snapshot_open(struct pool *p)
 	size_t	 n;
 
 	p->snapshot = snapshot_new();
+	snapshot_limit(p->snapshot, pool_members_max(p));
 	p->snapshot_kept = path != NULL;
 	if (path == NULL)
 		return;
-	if ((text = file_read(path, SNAPSHOT_MAX, &n)) != NULL) {
+	text = file_read(path, pool_scale(p, SNAPSHOT_MAX), &n);
+	if (text != NULL) {
 		snapshot_replay(p->snapshot, text, n,
 		    p->g->conf.rejoin_after_leave);
 		free(text);

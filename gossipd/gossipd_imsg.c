@@ -5,6 +5,8 @@
  * A daemon may stand still while strangers make news.  So what waits for it has
  * a high mark: above it events are dropped, and changes of members are left out
  * until it has read everything.  Then it gets the whole list, as at its start.
+ * The list itself does not count toward the mark.  A large one would exceed it,
+ * and every change during its transfer would cause another.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -17,6 +19,7 @@
 #include "gossipd/swim/tags.h"
 
 #define LINK_HIGH	(4u << 20)	/* bytes that wait for a daemon */
+#define LIST_LARGE	(256u << 10)	/* then its memory is given back */
 #define EARLY_MAX	1024		/* calls that wait for the members */
 
 /* The daemons that hear of members. */
@@ -71,9 +74,10 @@ send_pool(struct pool *p, struct ipc *ipc)
 
 /* Has so much been left unread that no more is queued? */
 static bool
-is_full(const struct ipc *ipc)
+is_full(const struct gossipd *g, const struct ipc *ipc)
 {
-	return ipc != NULL && ipc_held(ipc) > LINK_HIGH;
+	return ipc != NULL &&
+	    ipc_held(ipc) > LINK_HIGH + g->list_bytes[ipc_peer(ipc)];
 }
 
 /* ---- notes of agents, which are catalogd's ---- */
@@ -108,7 +112,7 @@ imsg_notes(struct gossipd *g, struct span author)
 
 	if (!g->members_ready || ipc == NULL)
 		return;
-	g->behind[PROC_CATALOGD] |= is_full(ipc);
+	g->behind[PROC_CATALOGD] |= is_full(g, ipc);
 	if (!g->behind[PROC_CATALOGD])
 		send_notes(author, g);
 }
@@ -164,6 +168,8 @@ send_list(struct gossipd *g, struct ipc *ipc)
 	ipc_send(ipc, IMSG_MEMBERS_END, 0, NULL, 0, -1);
 	if (ipc == child_link(g->child, PROC_CATALOGD) && g->pool_seen)
 		send_seen(g);
+	if (ipc != NULL)
+		g->list_bytes[ipc_peer(ipc)] = ipc_held(ipc);
 }
 
 void
@@ -172,8 +178,18 @@ imsg_pool_seen(struct gossipd *g)
 	if (g->pool_seen)
 		return;
 	g->pool_seen = true;
-	if (g->members_ready)
+	/* If catalogd is behind, this follows its next list. */
+	if (g->members_ready && !g->behind[PROC_CATALOGD])
 		send_seen(g);
+}
+
+void
+imsg_relist(struct gossipd *g)
+{
+	size_t	i;
+
+	for (i = 0; i < NELEM(listeners) && g->members_ready; i++)
+		g->behind[listeners[i]] = true;
 }
 
 void
@@ -184,11 +200,15 @@ imsg_catch_up(struct gossipd *g)
 
 	for (i = 0; i < NELEM(listeners); i++) {
 		ipc = child_link(g->child, listeners[i]);
-		if (!g->behind[listeners[i]] || ipc == NULL ||
-		    ipc_held(ipc) > 0)
+		if (ipc == NULL || ipc_held(ipc) > 0)
+			continue;
+		if (g->list_bytes[listeners[i]] > LIST_LARGE)
+			child_give_back(g->child);
+		g->list_bytes[listeners[i]] = 0;
+		if (!g->behind[listeners[i]])
 			continue;
 		g->behind[listeners[i]] = false;
-		log_info("%s is reading again; resending the member list",
+		log_info("sending the whole member list to %s",
 		    proc_name(listeners[i]));
 		send_list(g, ipc);
 	}
@@ -270,7 +290,7 @@ send_change(struct pool *p, enum proc to, const struct serf_member *m)
 
 	if (!g->members_ready)
 		return;
-	g->behind[to] |= is_full(ipc);
+	g->behind[to] |= is_full(g, ipc);
 	if (!g->behind[to])
 		send_member(p, ipc, m);
 }
@@ -297,7 +317,7 @@ imsg_event(struct gossipd *g, const struct sf_event *e)
 	struct ipc		*ipc = child_link(g->child, PROC_CATALOGD);
 	uint64_t		 now = gossipd_now();
 
-	if (is_full(ipc)) {
+	if (is_full(g, ipc)) {
 		if (now >= g->untold_at) {
 			g->untold_at = now + SAY_NS;
 			log_warnx("event %.*s: dropped because catalogd is not "
@@ -319,6 +339,7 @@ imsg_link(struct gossipd *g, enum proc peer, struct ipc *ipc)
 
 	g->link_epoch[peer]++;
 	g->behind[peer] = false;
+	g->list_bytes[peer] = 0;
 	if (ipc == NULL) {
 		if ((peer == PROC_DNSD || peer == PROC_EXECD) &&
 		    g->joins != NULL)

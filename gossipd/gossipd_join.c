@@ -55,6 +55,7 @@ struct join {
 	struct attempt		*attempt;
 	size_t			 n;
 	unsigned		 nlookups, running, joined, itself;
+	unsigned		 width;	/* attempts that may run at once */
 	bool			 one;
 	struct strs		 errors;
 	join_fn			*done;
@@ -232,7 +233,7 @@ join_next(struct join *j)
 
 	if (j->nlookups > 0)
 		return;
-	for (i = 0; i < j->n && j->running < PARALLEL && !enough; i++)
+	for (i = 0; i < j->n && j->running < j->width && !enough; i++)
 		if (!j->attempt[i].running && !j->attempt[i].ended)
 			attempt_start(&j->attempt[i]);
 	if (j->running == 0)
@@ -501,10 +502,18 @@ add_name(struct join *j, const char *text)
 		lookup_start(j, host, port);
 }
 
+/*
+ * Each attempt transfers the whole pool.  If that is large and one success is
+ * enough, another attempt is added only when the others are overdue.
+ */
 static void
 on_kick(void *arg)
 {
-	join_next(arg);
+	struct join	*j = arg;
+
+	if (j->width < PARALLEL && ++j->width < PARALLEL)
+		ev_timer_set(j->kick, pool_transfer_ms(j->p));
+	join_next(j);
 }
 
 void
@@ -516,6 +525,7 @@ join_start(struct pool *p, const struct strs *addrs, bool one, join_fn *done,
 
 	j->p = p;
 	j->one = one;
+	j->width = one && pool_transfer_ms(p) > 0 ? 0 : PARALLEL;
 	j->done = done;
 	j->arg = arg;
 	TAILQ_INSERT_TAIL(&p->g->joins->joins, j, link);
@@ -523,7 +533,7 @@ join_start(struct pool *p, const struct strs *addrs, bool one, join_fn *done,
 	for (i = 0; i < addrs->n && i < ADDRS_MAX; i++)
 		add_name(j, addrs->item[i]);
 	j->kick = ev_timer_new(p->g->ev, on_kick, j);
-	if (j->nlookups == 0)
+	if (j->nlookups == 0 || j->width == 0)
 		ev_timer_set(j->kick, 0);
 }
 

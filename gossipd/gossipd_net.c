@@ -26,9 +26,12 @@
 
 #define STREAMS_MAX	127		/* incoming, as for peers */
 #define SOURCE_STREAMS_MAX 32		/* from one address */
+/* These two grow with the limit of members; see pool_scale(). */
 #define STREAM_BYTES_MAX (64u << 20)	/* buffered, of all incoming */
 #define SOURCE_BYTES_MAX (24u << 20)	/* from one address */
 #define OUT_KEEP	(64u << 10)	/* enough for packets */
+#define STATE_LARGE	(1u << 20)	/* about 3,000 members */
+#define RAISE_LIMIT	"; raise limits.gossip_max_members on every agent"
 
 enum session_kind { SESS_IN, SESS_EXCHANGE, SESS_PING };
 
@@ -137,11 +140,18 @@ write_frame(struct session *s, bool answer, const struct wbuf *msg)
 {
 	struct net	*x = s->p->net;
 	uint8_t		 nonce[CRYPT_NONCE];
+	int		 rc;
 
 	udp_nonce(s->p, nonce);
 	wb_reset(&x->out);
-	if (frame_seal(&s->p->layers, nonce, answer, msg->p, msg->len,
-	    &x->out) == -1)
+	rc = frame_seal(&s->p->layers, nonce, answer, msg->p, msg->len,
+	    &x->out);
+	if (msg->p[0] == ML_PUSHPULL && s->what != NET_LOOK) {
+		s->p->state_bytes = msg->len;
+		s->p->state_wire_bytes = rc == 0 ? x->out.len :
+		    s->p->layers.frame_max;
+	}
+	if (rc == -1)
 		return false;
 	stream_write(s->stream, x->out.p, x->out.len);
 	give_back(&x->out);
@@ -230,7 +240,7 @@ answer_exchange(struct session *s)
 	wb_reset(w);
 	swim_state_write(serf_swim(p->serf), h.join, false, w);
 	if (!write_frame(s, true, w))
-		complain(s, "the response is too large");
+		complain(s, "the response is too large" RAISE_LIMIT);
 	give_back(w);
 	why = serf_merge(p->serf, gossipd_now(), false, m, n);
 	if (why != NULL) {
@@ -284,6 +294,13 @@ got_state(struct session *s)
 	const char	*why;
 	char		*clash;
 
+	/*
+	 * A message for each new member would be allocated between the members,
+	 * which leaves megabytes of holes in the heap.
+	 */
+	if (n > STATE_LARGE && s->what != NET_LOOK &&
+	    serf_count_all(p->serf) == 1)
+		imsg_relist(p->g);
 	why = clash = clash_in(p, &s->addr, m, n);
 	if (clash != NULL)
 		(void)snprintf(p->clash, sizeof(p->clash), "member %s", clash);
@@ -357,18 +374,30 @@ share_of(const struct net *x, const struct sockaddr_storage *ss)
 	return share;
 }
 
+static bool
+buffers_are_full(const struct pool *p, const struct sockaddr_storage *from)
+{
+	return p->net->buffered > pool_scale(p, STREAM_BYTES_MAX) ||
+	    share_of(p->net, from).bytes > pool_scale(p, SOURCE_BYTES_MAX);
+}
+
 static void
 on_frame(struct session *s, enum frame_result result)
 {
+	char	why[256];
+
 	if (result == FRAME_BAD) {
 		s->p->bad_streams += s->kind == SESS_IN;
-		complain(s, s->frame.why);
+		s->p->stream_overflows += s->frame.too_large;
+		(void)snprintf(why, sizeof(why), "%s%s", s->frame.why,
+		    s->frame.too_large ? RAISE_LIMIT : "");
+		complain(s, why);
 		if (s->frame.unknown_key)
 			founding_note_key(s->p, &s->addr, s->kind == SESS_IN);
 		if (s->kind == SESS_IN)
 			answer_error(s, s->frame.why);
 		else
-			session_end(s, s->frame.why);
+			session_end(s, why);
 	} else if (s->kind == SESS_IN)
 		answer(s);
 	else
@@ -385,8 +414,8 @@ on_data(struct stream *st, const uint8_t *m, size_t n, void *arg)
 
 	(void)st;
 	session_buffered(s, n);
-	if (s->kind == SESS_IN && (p->net->buffered > STREAM_BYTES_MAX ||
-	    share_of(p->net, &s->addr).bytes > SOURCE_BYTES_MAX)) {
+	if (s->kind == SESS_IN && buffers_are_full(p, &s->addr)) {
+		p->stream_overflows++;
 		complain(s, "closed: too much incoming data is buffered");
 		session_end(s, NULL);
 		return 0;
@@ -429,7 +458,7 @@ on_connected(struct stream *st, void *arg)
 		    s->what == NET_LOOK, w);
 	}
 	if (!write_frame(s, false, w))
-		session_end(s, "the local state is too large");
+		session_end(s, "the local state is too large" RAISE_LIMIT);
 	give_back(&p->net->msg);
 }
 
@@ -499,6 +528,7 @@ on_accept(int fd, const struct sockaddr_storage *ss, void *arg)
 	bool		 full = p->net->nin >= STREAMS_MAX;
 
 	if (full || share_of(p->net, ss).streams >= SOURCE_STREAMS_MAX) {
+		p->stream_overflows++;
 		if (pool_take_line(p, SAY_FULL, &from))
 			log_warnx("%sstream from %s: closed: the limit is %u "
 			    "concurrent streams%s", p->prefix,
@@ -510,7 +540,7 @@ on_accept(int fd, const struct sockaddr_storage *ss, void *arg)
 	}
 	s = session_new(p, SESS_IN, ss);
 	s->stream = stream_new(p->g->ev, fd, &session_ops, s);
-	stream_limit(s->stream, FRAME_MAX + 512);
+	stream_limit(s->stream, s->p->layers.frame_max + FRAME_SLACK);
 	stream_deadline(s->stream, pool_exchange_ms(p));
 }
 
@@ -521,7 +551,7 @@ session_connect(struct session *s, unsigned ms)
 
 	s->stream = stream_connect(ev, (const struct sockaddr *)&s->addr,
 	    addr_len(&s->addr), NULL, 0, ms, &session_ops, s);
-	stream_limit(s->stream, FRAME_MAX + 512);
+	stream_limit(s->stream, s->p->layers.frame_max + FRAME_SLACK);
 	s->end_ms = ev_now(ev) + ms;
 }
 

@@ -34,6 +34,11 @@
 #include "gossipd/swim/tags.h"
 
 #define READY_MS	3000	/* then the lists are told anyway */
+/*
+ * A large pool gets the time of this many joins in addition.  A leader that is
+ * given the list before the rejoin marks every node as failed.
+ */
+#define READY_TRANSFERS	6
 #define FOUNDING_MS	15000	/* the same on a founder: longer than a join */
 #define REJOIN_TRIES	10
 #define RETRY_MS	30000	/* unless configured */
@@ -537,7 +542,8 @@ retry_start(struct gossipd *g)
 	g->start_joins++;
 	g->looks++;
 	ev_timer_set(g->ready_timer, founding_is_pending(g) ||
-	    founding_is_restore(g) ? FOUNDING_MS : READY_MS);
+	    founding_is_restore(g) ? pool_scale(&g->lan, FOUNDING_MS) :
+	    READY_MS + READY_TRANSFERS * pool_transfer_ms(&g->lan));
 	pool_joins(&g->lan);
 	if (wan != NULL)
 		pool_joins(wan);

@@ -18,8 +18,6 @@
 #define SNAPSHOT_MS	500		/* between writes */
 #define LAN_HEARD_MS	15000		/* a member is probed once a second */
 #define WAN_HEARD_MS	60000		/* or in five */
-#define LAN_EXCHANGE_MS	10000
-#define WAN_EXCHANGE_MS	30000
 
 uint64_t
 gossipd_now(void)
@@ -63,12 +61,6 @@ bool
 pool_encrypted(const struct pool *p)
 {
 	return keyring_count(p->ring) > 0;
-}
-
-unsigned
-pool_exchange_ms(const struct pool *p)
-{
-	return p->wan ? WAN_EXCHANGE_MS : LAN_EXCHANGE_MS;
 }
 
 /* A peer that refuses stays silent, so the join looks successful. */
@@ -181,6 +173,8 @@ pool_conf(const struct pool *p)
 	    s.swim.suspicion_mult);
 	s.swim.retransmit_mult = num_or(c->retransmit_mult,
 	    s.swim.retransmit_mult);
+	s.swim.members_max = pool_members_max(p);
+	s.members_max = SERF_MEMBERS_FACTOR * s.swim.members_max;
 	s.swim.overhead = layers_overhead(&p->layers);
 	s.reconnect_timeout_ns = ns_or(p->wan ? g->reconnect_timeout_wan :
 	    g->reconnect_timeout, s.reconnect_timeout_ns);
@@ -313,6 +307,7 @@ pool_start(struct pool *p)
 	    files_keyring(p) == -1)
 		return -1;
 	layers_init(&p->layers, p->ring);
+	p->layers.frame_max = pool_scale(p, FRAME_DEFAULT);
 	p->layers.verify_in = g->conf.verify_incoming;
 	p->layers.verify_out = g->conf.verify_outgoing;
 	p->rules = (struct consul_rules){

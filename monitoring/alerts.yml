@@ -120,6 +120,35 @@ groups:
             An agent has a different gossip key or none. Run "discoctl keyring
             -list" to compare the keys. The log of gossipd names the sender.
 
+      # Every agent sees the same pool, so there is one alert for all of them.
+      - alert: DiscoPoolNearLimit
+        expr: >-
+          max by (job) ((consul_serf_lan_members - consul_serf_lan_failed
+          - consul_serf_lan_left) / consul_serf_lan_members_limit) > 0.8
+          or max by (job) (consul_serf_lan_state_bytes
+          / consul_serf_lan_state_limit_bytes) > 0.8
+          or max by (job) (consul_serf_lan_state_wire_bytes
+          / consul_serf_lan_state_wire_limit_bytes) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }}: the gossip pool is close to its size limit"
+          description: >-
+            Its members or its state take more than 80% of what an agent
+            accepts. Raise limits.gossip_max_members on every agent.
+
+      - alert: DiscoGossipOverflow
+        expr: >-
+          sum by (job) (increase(consul_serf_lan_member_overflows[5m])
+          + increase(consul_serf_lan_stream_overflows[5m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.job }}: agents reject gossip because of a limit"
+          description: >-
+            Agents keep ignoring new members or closing state exchanges. The
+            log of gossipd names the limit.
+
       # A server without a leader has no stale views, because it answers from
       # its own copy of the catalog. The second condition covers that case.
       - alert: DiscoDNSOld

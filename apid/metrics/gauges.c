@@ -135,7 +135,8 @@ gauge_counts(const struct gauge *g)
 		"dns.view_evictions", "limit.exceeded",
 		"daemon.restarts", "serf_lan.coordinate_resets",
 		"serf_lan.dropped_members", "serf_lan.dropped_packets",
-		"serf_lan.dropped_streams", "serf_lan.undecrypted"
+		"serf_lan.dropped_streams", "serf_lan.member_overflows",
+		"serf_lan.stream_overflows", "serf_lan.undecrypted"
 	};
 	size_t				i;
 

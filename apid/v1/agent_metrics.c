@@ -292,6 +292,7 @@ got_pool(struct request *r, const uint8_t *body, size_t len)
 
 	decoded_or_zero(&gossip_members_schema, body, len, &pool);
 	gauges_stats(r->state, "serf_lan", &pool.stats);
+	gauges_stats(r->state, "serf_lan", &pool.numbers);
 	schema_clear(&gossip_members_schema, &pool);
 	try_catalogd(r, "Agent.Stats", &agent_stats_request_schema, &q,
 	    got_stats);

@@ -19,6 +19,11 @@
 #include "common/types/rpc.h"
 
 #define RELAY_FACTOR_MAX 5
+/*
+ * The member list is fetched, authorized and converted in pages, so that each
+ * step fits into a message between daemons whatever the size of the pool.
+ */
+#define MEMBERS_PAGE	16384
 
 /* ---- members ---- */
 
@@ -28,25 +33,53 @@ asks_wan(const struct request *r)
 	return !str_empty(params_get(&r->params, "wan"));
 }
 
-/* Clears the list. */
+static void	members_list(struct request *, const uint8_t *, size_t);
+
+static void
+ask_members(struct request *r, char *after)
+{
+	struct gossip_members_request	 q = {
+		.wan = asks_wan(r), .page_size = MEMBERS_PAGE, .after = after
+	};
+
+	ask_gossipd(r, "Gossip.Members", &gossip_members_request_schema, &q,
+	    members_list);
+}
+
+static void
+members_json_free(void *jw)
+{
+	if (jw != NULL)
+		jw_free(jw);
+}
+
+/* Adds a page to the JSON in r->state, and clears the page. */
 static void
 write_members(struct request *r, struct gossip_members *g)
 {
 	struct filter_cuts	 cuts;
-	struct jw		*jw;
+	struct jw		*jw = r->state;
 	size_t			 i;
 
 	if (filtered_rows(r, &member_schema, &gossip_members_schema, g,
 	    &cuts) == -1)
 		return;
-	jw = json_of(r);
-	jw_arr(jw);
+	if (jw == NULL) {
+		r->state = jw = json_of(r);
+		r->state_free = members_json_free;
+		jw_arr(jw);
+	}
 	for (i = 0; i < g->members.n; i++)
 		schema_json_encode(&member_schema, &g->members.item[i], jw);
-	jw_end_arr(jw);
 	filter_restore(&cuts);
+	if (!str_empty(g->next))
+		ask_members(r, g->next);
+	else {
+		r->state = NULL;
+		jw_end_arr(jw);
+		reply_json(r, jw);
+	}
 	schema_clear(&gossip_members_schema, g);
-	reply_json(r, jw);
 }
 
 /* Leaves out the members that the client may not read. */
@@ -90,9 +123,8 @@ members_list(struct request *r, const uint8_t *body, size_t len)
 void
 ep_agent_members(struct request *r)
 {
-	struct gossip_members_request	 q = { 0 };
-	const char			*segment;
-	struct jw			*jw;
+	const char	*segment;
+	struct jw	*jw;
 
 	segment = params_get(&r->params, "segment");
 	if (!str_empty(segment) && strcmp(segment, "_all") != 0) {
@@ -100,15 +132,13 @@ ep_agent_members(struct request *r)
 		    "version of Consul");
 		return;
 	}
-	q.wan = asks_wan(r);
-	if (q.wan && !r->apid->agent.server) {
+	if (asks_wan(r) && !r->apid->agent.server) {
 		jw = json_of(r);
 		jw_null(jw);
 		reply_json(r, jw);
 		return;
 	}
-	ask_gossipd(r, "Gossip.Members", &gossip_members_request_schema, &q,
-	    members_list);
+	ask_members(r, NULL);
 }
 
 void

@@ -132,13 +132,21 @@ SCHEMA_DECLARE(gossip_joined, GOSSIP_JOINED)
 	F(T, BOOL, , prune, "prune", 0, NULL)				\
 	F(T, BOOL, , wan, "wan", 0, NULL)
 SCHEMA_DECLARE(gossip_force_leave, GOSSIP_FORCE_LEAVE)
-/* Gossip.Members {wan} answers {members, stats} (sorted by name). */
+/*
+ * Gossip.Members returns the statistics of a pool, and one page of its members
+ * in the order of their names.  With a page size of 0, the only member in the
+ * response is this node.
+ */
 #define GOSSIP_MEMBERS_REQUEST(F, T)					\
-	F(T, BOOL, , wan, "wan", 0, NULL)
+	F(T, BOOL, , wan, "wan", 0, NULL)				\
+	F(T, UINT, , page_size, "page_size", 0, NULL)			\
+	F(T, STR, , after, "after", 0, NULL) /* the previous page's next */
 SCHEMA_DECLARE(gossip_members_request, GOSSIP_MEMBERS_REQUEST)
 #define GOSSIP_MEMBERS(F, T)						\
 	F(T, LIST, member, members, "members", S_EMPTY, NULL)		\
 	F(T, STRMAP, , stats, "stats", S_EMPTY, NULL) /* as serf_lan in info */ \
+	F(T, STRMAP, , numbers, "numbers", S_EMPTY, NULL) /* only for metrics */ \
+	F(T, STR, , next, "next", 0, NULL)	/* empty on the last page */ \
 	F(T, BOOL, , encrypted, "encrypted", 0, NULL)
 SCHEMA_DECLARE(gossip_members, GOSSIP_MEMBERS)
 /*

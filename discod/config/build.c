@@ -331,6 +331,7 @@ build_gossip(const struct build *b)
 	g->retry_max_wan = (uint64_t)v_num(v, KEY_RETRY_MAX_WAN);
 	g->reconnect_timeout_wan = v_num(v, KEY_RECONNECT_WAN);
 	strs_copy(&g->wan_allowed_cidrs, &v->v[KEY_WAN_CIDRS].list);
+	g->max_members = (uint64_t)v_num(v, KEY_LIM_MEMBERS);
 	g->disable_coordinates = v_bool(v, KEY_NO_COORDINATES);
 }
 

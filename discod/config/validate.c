@@ -34,6 +34,7 @@ static const struct { enum key key; int64_t min, max; } bounds[] = {
 	{ KEY_SOA_RETRY, 0, UINT32_MAX },
 	{ KEY_SOA_EXPIRE, 0, UINT32_MAX },
 	{ KEY_SOA_MIN_TTL, 0, UINT32_MAX },
+	{ KEY_LIM_MEMBERS, 2, 1000000 },
 	{ KEY_LAN_GOSSIP_NODES, 1, 64 },
 	{ KEY_LAN_SUSPICION, 1, 1000 },
 	{ KEY_LAN_RETRANSMIT, 1, 1000 },

@@ -22,6 +22,8 @@
 
 #define SERF_EVENT_MAX	512	/* of name and payload, and encoded */
 #define SERF_QUERY_MAX	1024	/* query, response, relay */
+/* With failed and left members, Serf has this many for each one of SWIM. */
+#define SERF_MEMBERS_FACTOR 2
 
 struct serf_conf {
 	struct swim_conf swim;

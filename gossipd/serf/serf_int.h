@@ -31,8 +31,8 @@
 #define EVENT_BYTES_MAX	(4u << 20)	/* all events together */
 #define EVENT_COST	64	/* what one takes beside its bytes */
 #define INTENTS_MAX	4096
-/* Members that are remembered, failed and left ones included. */
-#define SERF_MEMBERS_MAX (2 * SWIM_MEMBERS_MAX)
+/* Members that are remembered, failed and left ones included, by default. */
+#define SERF_MEMBERS_MAX (SERF_MEMBERS_FACTOR * (size_t)SWIM_MEMBERS_DEFAULT)
 
 struct intent {
 	TAILQ_ENTRY(intent)	 link;		/* by age */

@@ -31,7 +31,7 @@ RB_GENERATE_INTERNAL(known_tree, known, link, known_cmp, TREE);
 
 struct snapshot {
 	struct known_tree	alive;
-	size_t			n;
+	size_t			n, replay_max;
 	struct serf_clocks	clock;
 	bool			left;
 	struct wbuf		pending;
@@ -42,9 +42,16 @@ snapshot_new(void)
 {
 	struct snapshot	*s = xcalloc(1, sizeof(*s));
 
+	s->replay_max = SWIM_MEMBERS_DEFAULT;
 	RB_INIT(&s->alive);
 	wb_init(&s->pending, 0);
 	return s;
+}
+
+void
+snapshot_limit(struct snapshot *s, size_t members)
+{
+	s->replay_max = members;
 }
 
 static struct known *
@@ -123,7 +130,7 @@ replay_line(struct snapshot *s, char *line, bool rejoin_after_leave)
 	if (after(line, "alive: ", &rest)) {
 		/* A name may have blanks, an address has none. */
 		if ((blank = strrchr(rest, ' ')) == NULL || blank == rest ||
-		    s->n >= SWIM_MEMBERS_MAX)
+		    s->n >= s->replay_max)
 			return;
 		*blank = '\0';
 		(void)learn(s, rest, blank + 1);

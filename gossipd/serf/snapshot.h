@@ -15,6 +15,8 @@
 struct snapshot;
 struct snapshot *snapshot_new(void);
 void snapshot_free(struct snapshot *);
+/* Sets how many members snapshot_replay() takes, instead of the default. */
+void snapshot_limit(struct snapshot *, size_t members);
 
 /* Takes over what an earlier life wrote; lines it does not know are skipped. */
 void snapshot_replay(struct snapshot *, const char *, size_t,

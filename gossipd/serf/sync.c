@@ -100,23 +100,23 @@ span_cmp(const void *a, const void *b)
 
 /* A list of more names than a member can know is refused as a whole. */
 static size_t
-names_or_none(struct rbuf *r, size_t n)
+names_or_none(const struct serf *s, struct rbuf *r, size_t n)
 {
-	if (n > SERF_MEMBERS_MAX)
+	if (n > SERF_MEMBERS_FACTOR * swim_members_max(s->swim))
 		rb_fail(r, "too many names");
 	return rb_ok(r) ? n : 0;
 }
 
 /* Reads the names that left, and sorts them.  The caller frees. */
 static struct span *
-read_left(struct span list, size_t *nleft)
+read_left(const struct serf *s, struct span list, size_t *nleft)
 {
 	struct span	*left;
 	struct rbuf	 r;
 	size_t		 i, n;
 
 	rb_init(&r, list.p, list.n);
-	n = list.n == 0 ? 0 : names_or_none(&r, mp_get_array(&r));
+	n = list.n == 0 ? 0 : names_or_none(s, &r, mp_get_array(&r));
 	left = xcalloc(n + 1, sizeof(*left));
 	for (i = 0; i < n && rb_ok(&r); i++)
 		left[i].p = mp_get_raw(&r, &left[i].n);
@@ -138,7 +138,7 @@ read_status(struct serf *s, struct span map, const struct span *left,
 	size_t				 i, n;
 
 	rb_init(&r, map.p, map.n);
-	n = map.n == 0 ? 0 : names_or_none(&r, mp_get_map(&r));
+	n = map.n == 0 ? 0 : names_or_none(s, &r, mp_get_map(&r));
 	for (i = 0; i < n; i++) {
 		name.p = mp_get_raw(&r, &name.n);
 		ltime = mp_get_uint(&r);
@@ -219,7 +219,7 @@ serf_state_read(void *arg, struct span user, bool join)
 		serf_witness(&s->clock.event, pp.event_ltime - 1);
 	if (pp.query_ltime > 0)
 		serf_witness(&s->clock.query, pp.query_ltime - 1);
-	left = read_left(pp.left, &nleft);
+	left = read_left(s, pp.left, &nleft);
 	read_status(s, pp.status, left, nleft);
 	free(left);
 	serf_notes_merge(s, pp.notes);

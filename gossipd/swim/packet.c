@@ -37,6 +37,12 @@ crc32_ieee(const uint8_t *p, size_t n)
 	return ~crc;
 }
 
+static size_t
+expanded_max(const struct layers *l)
+{
+	return FRAME_EXPANSION * l->frame_max;
+}
+
 void
 layers_init(struct layers *l, struct keyring *ring)
 {
@@ -44,11 +50,12 @@ layers_init(struct layers *l, struct keyring *ring)
 	l->ring = ring;
 	l->compress = l->verify_in = l->verify_out = true;
 	l->compress_min = COMPRESS_MIN;
+	l->frame_max = FRAME_DEFAULT;
 	l->lzw = lzw_new();
-	wb_init(&l->plain, FRAME_MAX + 1);
+	wb_init(&l->plain, l->frame_max + 1);
 	wb_init(&l->packed, 0);
 	wb_init(&l->work, 0);
-	wb_init(&l->expanded, FRAME_EXPAND_MAX);
+	wb_init(&l->expanded, expanded_max(l));
 }
 
 void
@@ -77,8 +84,8 @@ scratch_reset(struct wbuf *w, size_t max)
 void
 layers_give_back(struct layers *l)
 {
-	scratch_reset(&l->plain, FRAME_MAX + 1);
-	scratch_reset(&l->expanded, FRAME_EXPAND_MAX);
+	scratch_reset(&l->plain, l->frame_max + 1);
+	scratch_reset(&l->expanded, expanded_max(l));
 	scratch_reset(&l->packed, 0);
 	scratch_reset(&l->work, 0);
 }
@@ -95,6 +102,7 @@ layers_overhead(const struct layers *l)
 static const char frame_undecrypted[] =
     "No installed keys could decrypt the message";
 static const char undecrypted[] = "no installed key can decrypt it";
+static const char expands_too_far[] = "too large after decompression";
 
 struct opening {
 	struct layers	*l;
@@ -145,7 +153,7 @@ expand(struct layers *l, struct rbuf *r, size_t max)
 		return "unknown compression";
 	scratch_reset(&l->expanded, max);
 	if (lzw_expand(l->lzw, c.buf.p, c.buf.n, &l->expanded) == -1)
-		return "bad compression";
+		return l->expanded.err ? expands_too_far : "bad compression";
 	if (l->expanded.len == 0)
 		return "empty message";
 	return NULL;
@@ -210,7 +218,7 @@ open_layers(struct layers *l, const uint8_t *p, size_t n, packet_fn *fn,
 	n = r.n;
 	l->sealed = false;
 	if (keyring_count(l->ring) > 0) {
-		scratch_reset(&l->plain, FRAME_MAX + 1);
+		scratch_reset(&l->plain, l->frame_max + 1);
 		if (crypt_open(l->ring, label.p, label.n, p, n,
 		    &l->plain) == 0) {
 			l->sealed = true;
@@ -360,6 +368,13 @@ bad(struct frame *f, const char *why)
 	return FRAME_BAD;
 }
 
+static enum frame_result
+too_large(struct frame *f)
+{
+	f->too_large = true;
+	return bad(f, "Remote node state is larger than limit");
+}
+
 /* How much work it is to read a value again, in bytes; a text is one step. */
 static size_t
 cost_of(const uint8_t *p, size_t n)
@@ -416,7 +431,8 @@ raw_rest(struct frame *f, const uint8_t *p, size_t n, bool whole)
 }
 
 static enum frame_result
-read_pushpull(struct frame *f, const uint8_t *p, size_t n, bool whole)
+read_pushpull(struct frame *f, size_t max, const uint8_t *p, size_t n,
+    bool whole)
 {
 	struct ml_header	h;
 	struct rbuf		r;
@@ -426,8 +442,8 @@ read_pushpull(struct frame *f, const uint8_t *p, size_t n, bool whole)
 		body_decode(&ml_header_body, &r, &h);
 		if (!rb_ok(&r))
 			return stopped(f, &r, p + 1, n - 1, whole);
-		if (h.nodes > FRAME_EXPAND_MAX || h.user_len > FRAME_EXPAND_MAX)
-			return bad(f, "Remote node state is larger than limit");
+		if (h.nodes > max || h.user_len > max)
+			return too_large(f);
 		f->header = true;
 		f->nodes_left = h.nodes;
 		f->user_len = h.user_len;
@@ -466,13 +482,14 @@ read_user(struct frame *f, const uint8_t *p, size_t n, bool whole)
 
 /* Reads a message.  whole: all of its bytes are there. */
 static enum frame_result
-read_message(struct frame *f, const uint8_t *p, size_t n, bool whole)
+read_message(struct frame *f, const struct layers *l, const uint8_t *p,
+    size_t n, bool whole)
 {
 	struct rbuf	r;
 
 	switch (p[0]) {
 	case ML_PUSHPULL:
-		return read_pushpull(f, p, n, whole);
+		return read_pushpull(f, expanded_max(l), p, n, whole);
 	case ML_USER:
 		return read_user(f, p, n, whole);
 	case ML_PING:
@@ -498,12 +515,14 @@ read_compressed(struct frame *f, struct layers *l, const uint8_t *p, size_t n,
 	if (n == 0)
 		return bad(f, "empty message");
 	if (p[0] != ML_COMPRESS)
-		return read_message(f, p, n, whole);
+		return read_message(f, l, p, n, whole);
 	rb_init(&r, p + 1, n - 1);
-	if ((why = expand(l, &r, FRAME_EXPAND_MAX)) != NULL)
+	if ((why = expand(l, &r, expanded_max(l))) == expands_too_far)
+		return too_large(f);
+	if (why != NULL)
 		return rb_ok(&r) ? bad(f, why) :
 		    stopped(f, &r, p + 1, n - 1, whole);
-	return read_message(f, l->expanded.p, l->expanded.len, true);
+	return read_message(f, l, l->expanded.p, l->expanded.len, true);
 }
 
 static enum frame_result
@@ -516,14 +535,14 @@ read_encrypted(struct frame *f, struct layers *l, const uint8_t *p, size_t n)
 	if (n < FRAME_HEADER)
 		return FRAME_MORE;
 	rb_init(&r, p + 1, FRAME_HEADER - 1);
-	if ((len = rb_u32(&r)) > FRAME_MAX)
-		return bad(f, "Remote node state is larger than limit");
+	if ((len = rb_u32(&r)) > l->frame_max)
+		return too_large(f);
 	if (n - FRAME_HEADER < len)
 		return FRAME_MORE;
 	memcpy(aad, p, FRAME_HEADER);
 	if (l->label.n > 0)
 		memcpy(aad + FRAME_HEADER, l->label.p, l->label.n);
-	scratch_reset(&l->plain, FRAME_MAX + 1);
+	scratch_reset(&l->plain, l->frame_max + 1);
 	if (crypt_open(l->ring, aad, FRAME_HEADER + l->label.n,
 	    p + FRAME_HEADER, len, &l->plain) == -1) {
 		f->unknown_key = true;
@@ -540,8 +559,8 @@ read_labelled(struct frame *f, struct layers *l, const uint8_t *p, size_t n)
 
 	if (n == 0)
 		return FRAME_MORE;
-	if (n > FRAME_MAX + FRAME_HEADER + UINT8_MAX)
-		return bad(f, "Remote node state is larger than limit");
+	if (n > l->frame_max + FRAME_HEADER + UINT8_MAX)
+		return too_large(f);
 	if (!f->answer && p[0] == ML_LABEL) {
 		if (n < 2 || n - 2 < p[1])
 			return FRAME_MORE;
@@ -599,7 +618,7 @@ frame_seal(struct layers *l, const uint8_t nonce[CRYPT_NONCE], bool answer,
 		wb_bytes(out, msg, n);
 		return out->err ? -1 : 0;
 	}
-	if ((len = n + CRYPT_OVERHEAD) > FRAME_MAX)
+	if ((len = n + CRYPT_OVERHEAD) > l->frame_max)
 		return -1;
 	aad[0] = ML_ENCRYPT;
 	aad[1] = (uint8_t)(len >> 24);

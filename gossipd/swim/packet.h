@@ -19,8 +19,9 @@
 #define PACKET_DEPTH	8		/* compound in compress in ... */
 #define PACKET_PARTS	255		/* messages in one datagram */
 #define COMPOUND_MAX	127		/* memberlist <= 0.2.3 counts in 8 bits */
-#define FRAME_MAX	(20u << 20)	/* bytes on a stream, as for peers */
-#define FRAME_EXPAND_MAX (40u << 20)
+#define FRAME_DEFAULT	(20u << 20)	/* of layers.frame_max, as for peers */
+#define FRAME_EXPANSION	2		/* times as much once decompressed */
+#define FRAME_SLACK	512		/* more than a label and a header take */
 #define FRAME_USER_MAX	65536u		/* user message on a stream */
 
 /* What this end does with layers, and memory to work in. */
@@ -28,6 +29,7 @@ struct layers {
 	struct keyring	*ring;		/* empty: no encryption; not owned */
 	bool		 compress;
 	size_t		 compress_min;	/* datagrams below it are not */
+	size_t		 frame_max;	/* bytes of a message on a stream */
 	bool		 verify_in, verify_out;
 	struct span	 label;		/* nil: none */
 	struct lzw	*lzw;
@@ -81,6 +83,7 @@ struct frame {
 	size_t		 len;
 	const char	*why;		/* FRAME_BAD, in the words of peers */
 	bool		 unknown_key;	/* FRAME_BAD: it cannot be decrypted */
+	bool		 too_large;	/* FRAME_BAD: because of frame_max */
 	/* progress in an unencrypted message without length */
 	size_t		 at;
 	uint64_t	 nodes_left;

@@ -291,7 +291,7 @@ swim_alive(struct swim *s, uint64_t now, const struct swim_said *a,
 		return;
 	}
 	if (v == NULL) {
-		if (s->n >= SWIM_MEMBERS_MAX || a->inc == 0)
+		if (a->inc == 0 || !swim_make_room(s, now))
 			return;
 		v = swim_view_add(s, now, ident_get(s->idents, a->name,
 		    &a->addr, a->meta, a->vsn));

@@ -13,6 +13,8 @@
 
 #define TELL_PER_S	40	/* log lines about members */
 #define LEFT_MAX	8192	/* members that left, remembered for long */
+#define EVICT_NS	NS_PER_S	/* between scans of a full table */
+#define FULL_NOTE_NS	(60 * NS_PER_S)	/* between warnings about it */
 
 const struct swim_conf swim_conf_lan = {
 	.probe_interval_ns = 1000 * NS_PER_MS,
@@ -119,6 +121,8 @@ swim_new(const struct swim_conf *conf, struct idents *idents,
 	struct swim	*s = xcalloc(1, sizeof(*s));
 
 	s->conf = *conf;
+	if (s->conf.members_max == 0)
+		s->conf.members_max = SWIM_MEMBERS_DEFAULT;
 	s->ops = *ops;
 	s->arg = arg;
 	s->idents = idents;
@@ -279,6 +283,43 @@ swim_reap(struct swim *s, uint64_t now)
 			view_remove(s, i);
 	for (i = s->n; i > 1; i--)
 		list_swap(s, i - 1, rng_below(&s->rng, i));
+}
+
+/*
+ * swim_reap() runs once per round of probes, which takes a day in a pool of
+ * 100,000, so a full table cannot wait for it.
+ */
+static void
+evict_gone(struct swim *s, uint64_t now)
+{
+	const struct sview	*v;
+	uint32_t		 i;
+
+	for (i = s->n; i-- > 0;) {
+		v = &s->view[s->list[i]];
+		if ((v->state == SWIM_DEAD || v->state == SWIM_LEFT) &&
+		    v->id != s->self && swim_long_gone(s, v, now))
+			view_remove(s, i);
+	}
+}
+
+bool
+swim_make_room(struct swim *s, uint64_t now)
+{
+	if (s->n >= s->conf.members_max && now >= s->evict_at) {
+		s->evict_at = now + EVICT_NS;
+		evict_gone(s, now);
+	}
+	if (s->n < s->conf.members_max)
+		return true;
+	s->overflows++;
+	if (now >= s->full_note_at) {
+		s->full_note_at = now + FULL_NOTE_NS;
+		swim_note(s, SWIM_WARN, "ignoring new members because the pool "
+		    "has %u; raise limits.gossip_max_members on every agent",
+		    s->n);
+	}
+	return false;
 }
 
 void
@@ -526,6 +567,18 @@ size_t
 swim_count_up(const struct swim *s)
 {
 	return s->nalive + s->nsuspect + 1;
+}
+
+size_t
+swim_members_max(const struct swim *s)
+{
+	return s->conf.members_max;
+}
+
+uint64_t
+swim_overflows(const struct swim *s)
+{
+	return s->overflows;
 }
 
 unsigned

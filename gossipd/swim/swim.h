@@ -27,7 +27,7 @@
 #include "gossipd/swim/bcast.h"
 #include "gossipd/swim/ident.h"
 
-#define SWIM_MEMBERS_MAX	65536u
+#define SWIM_MEMBERS_DEFAULT	65536u	/* of swim_conf.members_max */
 #define SWIM_NEVER		UINT64_MAX
 
 enum swim_state { SWIM_ALIVE, SWIM_SUSPECT, SWIM_DEAD, SWIM_LEFT };
@@ -53,6 +53,7 @@ struct swim_conf {
 	bool		second_look;
 	/* A longer stall of this process puts its timers off; 0: never. */
 	uint64_t	stall_ns;
+	size_t		members_max;	/* of the table; 0: the default */
 	size_t		packet_max;	/* before CRC */
 	size_t		overhead;	/* of encryption and label */
 };
@@ -151,10 +152,11 @@ void swim_tcp_acked(struct swim *, uint32_t seq);
 void swim_state_write(struct swim *, bool join, bool look, struct wbuf *);
 /*
  * Reads a push/pull message: its members (the caller frees), the join flag of
- * its header, the user part.  NULL, or why it is malformed.
+ * its header, the user part.  NULL, or why it is malformed or has more than
+ * members_max members.
  */
-const char *swim_state_parse(const uint8_t *, size_t, struct swim_said **,
-    size_t *n, bool *join, struct span *user);
+const char *swim_state_parse(const uint8_t *, size_t, size_t members_max,
+    struct swim_said **, size_t *n, bool *join, struct span *user);
 /*
  * Takes over what a push/pull message says.  NULL, or why all of it was
  * discarded.
@@ -188,6 +190,9 @@ uint32_t swim_incarnation(const struct swim *);
 size_t swim_count(const struct swim *);		/* all known, and self */
 size_t swim_count_alive(const struct swim *);	/* without self */
 size_t swim_count_up(const struct swim *);	/* and suspects, self */
+size_t swim_members_max(const struct swim *);
+/* Returns how often a new member was ignored because the table was full. */
+uint64_t swim_overflows(const struct swim *);
 unsigned swim_health(const struct swim *);
 bool swim_pinged(const struct swim *);		/* was this node ever pinged? */
 /* The state of a member, or -1 when it is not in the table. */

@@ -97,6 +97,9 @@ struct swim {
 	uint32_t		*list;		/* numbers, as probed */
 	uint32_t		 n, cap, next;
 	size_t			 nalive, nsuspect, nleft; /* without self */
+	uint64_t		 overflows;	/* members without room */
+	uint64_t		 evict_at;	/* next search for room */
+	uint64_t		 full_note_at;	/* next line about it */
 
 	struct bcast		*bcast;
 	struct suspect_tree	 suspects;
@@ -131,6 +134,11 @@ uint64_t swim_age_ms(const struct sview *, uint64_t now);
 /* Logs a line about a member; limited, so that somebody can read them. */
 void swim_tell(struct swim *, uint64_t now, enum swim_note, const char *, ...)
     __attribute__((format(printf, 4, 5)));
+/*
+ * Returns true if the table can take another member.  A full table first evicts
+ * the members that are gone.
+ */
+bool swim_make_room(struct swim *, uint64_t now);
 struct sview *swim_view_add(struct swim *, uint64_t now, struct ident *);
 void swim_set_state(struct swim *, uint64_t now, struct sview *,
     enum swim_state);

@@ -58,8 +58,8 @@ said_of(const struct ml_state *st, struct swim_said *a)
 }
 
 const char *
-swim_state_parse(const uint8_t *p, size_t len, struct swim_said **said,
-    size_t *nsaid, bool *join, struct span *user)
+swim_state_parse(const uint8_t *p, size_t len, size_t members_max,
+    struct swim_said **said, size_t *nsaid, bool *join, struct span *user)
 {
 	struct ml_header	 h;
 	struct ml_state		 st;
@@ -73,8 +73,11 @@ swim_state_parse(const uint8_t *p, size_t len, struct swim_said **said,
 	body_decode(&ml_header_body, &r, &h);
 	if (!rb_ok(&r))
 		return r.err;
-	if (h.nodes > SWIM_MEMBERS_MAX || h.nodes > r.n)
+	if (h.nodes > r.n)
 		return "too many members";
+	if (h.nodes > members_max)
+		return "too many members; raise limits.gossip_max_members on "
+		    "every agent";
 	a = xcalloc(h.nodes + 1, sizeof(*a));
 	for (i = 0; i < h.nodes && rb_ok(&r); i++) {
 		body_decode(&ml_state_body, &r, &st);
@@ -215,7 +218,9 @@ swim_merge(struct swim *s, uint64_t now, const uint8_t *p, size_t len)
 	size_t			 i, n;
 	bool			 join;
 
-	if ((why = swim_state_parse(p, len, &a, &n, &join, &user)) != NULL)
+	why = swim_state_parse(p, len, s->conf.members_max, &a, &n, &join,
+	    &user);
+	if (why != NULL)
 		return why;
 	if (!versions_agree(s, a, n))
 		why = "protocol versions are incompatible";

@@ -35,7 +35,7 @@ parse(const struct frame *f)
 	bool			 join;
 
 	if (f->msg[0] != ML_PUSHPULL || swim_state_parse(f->msg, f->len,
-	    &said, &n, &join, &user) != NULL)
+	    SWIM_MEMBERS_DEFAULT, &said, &n, &join, &user) != NULL)
 		return;
 	for (i = 0; i < n; i++)
 		if (said[i].name.n > f->len || said[i].meta.n > f->len)

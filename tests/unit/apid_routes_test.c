@@ -267,10 +267,36 @@ START_TEST(members_are_left_out_whose_nodes_may_not_be_read)
 }
 END_TEST
 
+START_TEST(every_page_of_members_is_authorized)
+{
+	static char		 names[][4] = { "abc", "def", "ghi" };
+	struct member		 m[] = { { .name = names[0] },
+				    { .name = names[1] }, { .name = names[2] } };
+	struct gossip_members	 first = { .members = { .item = m, .n = 2 },
+				    .next = names[1] };
+	struct gossip_members	 last = { .members = { .item = m + 2, .n = 1 } };
+	struct request		 r;
+
+	begin(true);
+	get(&r, "/v1/agent/members");
+	end(CALL_OK, NULL, &gossip_members_schema, &first);
+	ck_assert_str_eq(call.asked, "node:read abc, node:read def");
+	decide("nn");
+	ck_assert_str_eq(call.method, "Gossip.Members");
+	end(CALL_OK, NULL, &gossip_members_schema, &last);
+	ck_assert_str_eq(call.asked, "node:read ghi");
+	decide("y");
+	ck_assert_uint_eq(r.status, 200);
+	ck_assert_mem_eq(r.answer.p, "[{\"Name\":\"ghi\"", 14);
+	done(&r);
+}
+END_TEST
+
 UNIT_MAIN("apid_routes",
     each_route_says_who_may_have_it,
     methods_of_gossipd_and_discod_need_what_apid_can_judge,
     own_answer_comes_when_catalogd_allows_it,
     nobody_is_asked_without_access_control,
     other_daemons_are_asked_when_catalogd_allows_it,
+    every_page_of_members_is_authorized,
     members_are_left_out_whose_nodes_may_not_be_read)

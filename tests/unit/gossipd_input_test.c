@@ -276,8 +276,8 @@ START_TEST(foreign_addresses_are_repeated_as_they_came)
 	mesh_inject(&m.node[0], &m.node[0], ML_ALIVE, &ml_alive_body, &a);
 	wb_init(&w, 0);
 	swim_state_write(serf_swim(m.node[0].serf), true, false, &w);
-	ck_assert_ptr_null(swim_state_parse(w.p, w.len, &said, &n, &join,
-	    &user));
+	ck_assert_ptr_null(swim_state_parse(w.p, w.len, SWIM_MEMBERS_DEFAULT,
+	    &said, &n, &join, &user));
 	ck_assert(join);
 	for (i = 0; i < n; i++)
 		if (span_is(said[i].name, "six")) {

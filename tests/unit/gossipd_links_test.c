@@ -2,12 +2,14 @@
  * What gossipd has for a daemon that stands still, and what that one gets when
  * it reads again.
  */
+#include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/swim/tags.h"
 #include "tests/unit/common_unit.h"
 
 #define MANY	60000u	/* messages, some 20 MB */
@@ -17,6 +19,7 @@ static struct gossipd	g;
 static struct ipc	*ours, *theirs;
 static enum proc	 other;	/* at the other end */
 static struct { unsigned events, members, lists; } got;
+static struct calls	*calls;	/* of the other end, or NULL */
 
 /* The process around the pools: it has one link. */
 struct ipc *
@@ -84,6 +87,8 @@ on_theirs(struct ipc *l, const struct imsg *m, void *arg)
 	got.events += m->type == IMSG_EVENT;
 	got.members += m->type == IMSG_MEMBER;
 	got.lists += m->type == IMSG_MEMBERS_END;
+	if (m->type == IMSG_ANSWER && calls != NULL)
+		(void)calls_answer(calls, m);
 }
 
 static void
@@ -178,6 +183,62 @@ START_TEST(a_daemon_that_stands_still_costs_a_few_megabytes)
 }
 END_TEST
 
+/* Adds members with large tags, in an order that is not that of their names. */
+static void
+add_members(unsigned n)
+{
+	struct ml_alive	 a = {
+		.addr = span_of("\x0a\0\0\x63", 4), .inc = 1, .port = 8301,
+		.vsn = span_of("\1\5\2\2\5\4", 6)
+	};
+	struct strmap	 tags = { 0 };
+	struct wbuf	 b, meta;
+	char		 name[16], value[480] = "";
+
+	memset(value, 'x', sizeof(value) - 1);
+	strmap_put(&tags, "zone", value);
+	wb_init(&meta, 0);
+	tags_encode(&tags, &meta);
+	a.meta = span_of(meta.p, meta.len);
+	wb_init(&b, 0);
+	while (n-- > 0) {
+		(void)snprintf(name, sizeof(name), "m%u", n);
+		a.node = span_str(name);
+		wb_reset(&b);
+		wb_u8(&b, ML_ALIVE);
+		body_encode(&ml_alive_body, &a, &b);
+		serf_input(g.lan.serf, gossipd_now(), &(struct gaddr){ 0 }, b.p,
+		    b.len);
+	}
+	wb_free(&b);
+	wb_free(&meta);
+	strmap_clear(&tags);
+}
+
+START_TEST(a_change_during_a_long_list_does_not_repeat_the_list)
+{
+	struct sf_event	e = { .name = span_str("deploy") };
+	uint32_t	i = 0;
+
+	init(PROC_CATALOGD);
+	add_members(10000);
+	imsg_members_ready(&g);
+	ck_assert_uint_gt(ipc_held(ours), HELD);
+	imsg_member(&g.lan, serf_member_next(g.lan.serf, &i));
+	imsg_event(&g, &e);
+	ck_assert(!g.behind[PROC_CATALOGD]);
+	ipc_read(theirs, true);
+	while (got.events == 0)
+		unit_loop(g.ev, 1);
+	imsg_catch_up(&g);
+	ck_assert_uint_eq(ipc_held(ours), 0);
+	ck_assert_uint_eq(got.lists, 1);
+	ck_assert_uint_eq(got.members, 10002);
+	ck_assert_uint_eq(g.list_bytes[PROC_CATALOGD], 0);
+	clear();
+}
+END_TEST
+
 START_TEST(calls_wait_for_the_members_in_limited_number)
 {
 	struct imsg	m = { .type = IMSG_CALL, .body = (uint8_t *)"x",
@@ -237,7 +298,65 @@ START_TEST(joins_under_way_are_limited)
 }
 END_TEST
 
+static void
+on_page(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *page)
+{
+	ck_assert_msg(status == CALL_OK, "%s", error);
+	ck_assert_int_eq(schema_decode_all(&gossip_members_schema, body, len,
+	    page, NULL), 0);
+	ev_stop(g.ev);
+}
+
+static void
+check_page(uint64_t size, const char *after, const char *names,
+    const char *next)
+{
+	struct msg_call			mc = { 0 };
+	struct gossip_members_request	req = { .page_size = size };
+	struct gossip_members		page;
+	struct wbuf			w;
+	size_t				i;
+
+	str_set(&mc.method, "Gossip.Members");
+	str_set(&req.after, after);
+	wb_init(&w, 0);
+	schema_encode(&gossip_members_request_schema, &req, &w);
+	(void)call_start(calls, &mc, w.p, w.len, 0, on_page, &page);
+	unit_await(g.ev);
+	wb_reset(&w);
+	for (i = 0; i < page.members.n; i++)
+		wb_str(&w, page.members.item[i].name);
+	wb_u8(&w, 0);
+	ck_assert_str_eq((const char *)w.p, names);
+	ck_assert_str_eq(str_or(page.next, ""), next);
+	wb_free(&w);
+	schema_clear(&gossip_members_schema, &page);
+	schema_clear(&gossip_members_request_schema, &req);
+	schema_clear(&msg_call_schema, &mc);
+}
+
+START_TEST(members_are_listed_in_pages)
+{
+	init(PROC_APID);
+	add_members(3);
+	imsg_members_ready(&g);
+	calls = calls_new(g.ev);
+	calls_link(calls, theirs);
+	ipc_read(theirs, true);
+	check_page(2, NULL, "m0m1", "m1");
+	check_page(2, "m1", "m2n0", "");
+	check_page(2, "z", "", "");
+	check_page(0, NULL, "n0", "");
+	calls_free(calls);
+	calls = NULL;
+	clear();
+}
+END_TEST
+
 UNIT_MAIN("gossipd_links",
     a_daemon_that_stands_still_costs_a_few_megabytes,
+    a_change_during_a_long_list_does_not_repeat_the_list,
     calls_wait_for_the_members_in_limited_number,
-    joins_under_way_are_limited)
+    joins_under_way_are_limited,
+    members_are_listed_in_pages)

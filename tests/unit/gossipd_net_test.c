@@ -348,6 +348,33 @@ START_TEST(one_address_cannot_take_the_memory_of_all)
 }
 END_TEST
 
+START_TEST(the_memory_of_one_address_grows_with_the_limit_of_members)
+{
+	static struct world	w;
+	const size_t		size = 14u << 20;
+	int			fd[2];
+	uint8_t			c;
+
+	world_init(&w);
+	w.g.conf.max_members = 100;
+	ck_assert_uint_eq(pool_exchange_ms(w.p), 10000);
+	w.g.conf.max_members = 2 * (uint64_t)SWIM_MEMBERS_DEFAULT;
+	ck_assert_uint_eq(pool_exchange_ms(w.p), 20000);
+	ck_assert_uint_eq(pool_conf(w.p).swim.members_max, 131072);
+	ck_assert_uint_eq(pool_conf(w.p).members_max, 262144);
+	fd[0] = ask_from(&w, 0, 15 << 20);
+	fd[1] = ask_from(&w, 0, 15 << 20);
+	unit_loop(w.g.ev, 5);
+	ck_assert_uint_eq(push(&w, fd[0], size), size);
+	ck_assert_uint_eq(push(&w, fd[1], size), size);
+	ck_assert_int_eq(recv(fd[1], &c, 1, MSG_DONTWAIT), -1);
+	ck_assert_uint_eq(w.p->stream_overflows, 0);
+	close(fd[0]);
+	close(fd[1]);
+	world_clear(&w);
+}
+END_TEST
+
 static unsigned		 ticks;
 static struct ev_timer	*tick;
 
@@ -526,6 +553,7 @@ UNIT_MAIN("gossipd_net",
     who_asks_and_does_not_read_keeps_its_place,
     all_together_have_as_many_places_as_with_peers,
     one_address_cannot_take_the_memory_of_all,
+    the_memory_of_one_address_grows_with_the_limit_of_members,
     a_flood_of_garbage_does_not_stop_the_clock,
     events_of_a_partition_come_with_the_reconnection,
     a_peer_that_never_answers_is_given_up_in_time)

@@ -798,7 +798,62 @@ START_TEST(a_view_of_a_member_is_small)
 }
 END_TEST
 
+static struct swim *
+first_swim(void)
+{
+	return serf_swim(m.node[0].serf);
+}
+
+/* The first node learns of the newcomer through gossip. */
+static struct peer *
+join_second(void)
+{
+	struct peer	*x = mesh_add(&m);
+
+	ck_assert_ptr_null(mesh_exchange(x, &m.node[1], true));
+	mesh_run(&m, 3000);
+	return x;
+}
+
+START_TEST(a_full_table_ignores_newcomers_until_the_limit_is_raised)
+{
+	struct peer	*x;
+
+	mesh_cluster(&m, 3);
+	first_swim()->conf.members_max = 3;
+	x = join_second();
+	ck_assert_int_eq(mesh_state(&m.node[0], x), -1);
+	ck_assert_uint_gt(swim_overflows(first_swim()), 0);
+	ck_assert_ptr_nonnull(strstr(m.node[0].notes,
+	    "raise limits.gossip_max_members"));
+	(void)mesh_exchange(&m.node[0], &m.node[1], false);
+	ck_assert_uint_eq(swim_count(first_swim()), 3);
+	first_swim()->conf.members_max = 4;
+	ck_assert_ptr_null(mesh_exchange(&m.node[0], &m.node[1], false));
+	ck_assert_int_eq(mesh_state(&m.node[0], x), SWIM_ALIVE);
+	mesh_free(&m);
+}
+END_TEST
+
+START_TEST(a_member_that_left_makes_room)
+{
+	struct peer	*x;
+
+	mesh_cluster(&m, 3);
+	first_swim()->conf.members_max = 3;
+	serf_leave(m.node[2].serf, m.now);
+	mesh_run(&m, 60000);
+	ck_assert_int_eq(mesh_state(&m.node[0], &m.node[2]), SWIM_LEFT);
+	x = join_second();
+	ck_assert_int_eq(mesh_state(&m.node[0], x), SWIM_ALIVE);
+	ck_assert_uint_eq(swim_overflows(first_swim()), 0);
+	mesh_free(&m);
+}
+END_TEST
+
 UNIT_MAIN("gossipd_swim",
+    a_full_table_ignores_newcomers_until_the_limit_is_raised,
+    a_member_that_left_makes_room,
     nodes_find_each_other_through_one,
     refutes_suspicion_with_higher_incarnation,
     refutes_an_accusation_from_the_future_above_it,
