@@ -67,7 +67,6 @@ enum watch_kind {
 	WATCH_NODE_ID,		/* a node whose ID begins so: NODE_ID_SHORT or
 				   NODE_ID_LONG characters */
 	WATCH_SERVICE_NAMES,	/* the list of service names */
-	WATCH_SERVICE_TAGS,	/* the set of tags of any service */
 	WATCH_SERVICE,		/* an instance of a service, its node, checks */
 	WATCH_SERVICE_CHECKS,	/* a check of a service's instances */
 	WATCH_INSTANCES,	/* an instance of a service, or its node */

@@ -349,7 +349,7 @@ bool coordinate_put(struct store *, uint64_t index, const char *node,
  */
 void terms_set_node(struct store *, struct node_row *, struct changes *);
 void terms_set_service(struct store *, struct service_row *, struct changes *);
-void terms_set_check(struct store *, struct check_row *, struct changes *);
+void terms_set_check(struct store *, struct check_row *);
 void terms_drop(struct store *, struct postings *, struct changes *);
 /* Reports one of the changes WATCH_TERM_* under each term of a row. */
 void terms_touch(const struct postings *, enum watch_kind, struct changes *);

@@ -432,7 +432,7 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 	RB_INSERT(check_group, group_of(c), c);
 	check_touch(s, index, c, ch);
 	if (was == NULL || strcmp(was, str_or(c->c.status, "")) != 0) {
-		terms_set_check(s, c, ch);
+		terms_set_check(s, c);
 		history_check(s, index, c, was, str_or(c->c.status, ""), ch);
 	}
 	free(was);

@@ -171,7 +171,7 @@ terms_touch(const struct postings *list, enum watch_kind watch,
 /* ---- writing ---- */
 
 static struct bucket *
-bucket_get(struct store *s, const struct term *term, struct changes *ch)
+bucket_get(struct store *s, const struct term *term)
 {
 	char text[ADDR_TEXT_MAX];
 	struct bucket key = { .term = term_normalize(term, text) }, *b;
@@ -188,19 +188,16 @@ bucket_get(struct store *s, const struct term *term, struct changes *ch)
 	    value_size);
 	store_term_name(term, b->name);
 	RB_INSERT(bucket_tree, &s->terms, b);
-	if (term->kind == TERM_TAG)
-		changes_add(ch, WATCH_SERVICE_TAGS, "");
 	return b;
 }
 
 static void
-post(struct store *s, struct postings *list, void *row, struct term term,
-    struct changes *ch)
+post(struct store *s, struct postings *list, void *row, struct term term)
 {
 	struct posting *p = xcalloc(1, sizeof(*p));
 
 	p->row = row;
-	p->bucket = bucket_get(s, &term, ch);
+	p->bucket = bucket_get(s, &term);
 	/* An instance can have the same tag twice. */
 	if (RB_INSERT(posting_tree, &p->bucket->postings, p) != NULL) {
 		free(p);
@@ -212,7 +209,7 @@ post(struct store *s, struct postings *list, void *row, struct term term,
 
 /*
  * Takes a row out of its buckets, and returns its postings for release().  The
- * buckets stay until then, so a term that the row keeps never disappears.
+ * buckets stay until then, so that the caller can still read their names.
  */
 static struct postings
 withdraw(struct postings *list)
@@ -229,15 +226,13 @@ withdraw(struct postings *list)
 }
 
 static void
-release(struct store *s, struct postings *old, struct changes *ch)
+release(struct store *s, struct postings *old)
 {
 	struct posting *p;
 
 	while ((p = SLIST_FIRST(old)) != NULL) {
 		SLIST_REMOVE_HEAD(old, row_entry);
 		if (p->bucket->count == 0) {
-			if (p->bucket->term.kind == TERM_TAG)
-				changes_add(ch, WATCH_SERVICE_TAGS, "");
 			RB_REMOVE(bucket_tree, &s->terms, p->bucket);
 			free(p->bucket);
 		}
@@ -251,7 +246,7 @@ terms_drop(struct store *s, struct postings *list, struct changes *ch)
 	struct postings old = withdraw(list);
 
 	terms_touch(&old, WATCH_TERM_ROWS, ch);
-	release(s, &old, ch);
+	release(s, &old);
 }
 
 void
@@ -260,14 +255,14 @@ terms_set_node(struct store *s, struct node_row *n, struct changes *ch)
 	struct postings *list = &n->terms, old = withdraw(list);
 	const struct strmap *meta = &n->n.meta;
 
-	post(s, list, n, (struct term){ TERM_NODE_ADDRESS, NULL, n->n.address },
-	    ch);
+	post(s, list, n,
+	    (struct term){ TERM_NODE_ADDRESS, NULL, n->n.address });
 	for (size_t i = 0; i < meta->n; i++)
 		post(s, list, n, (struct term){ TERM_NODE_META,
-		    meta->item[i].key, meta->item[i].val }, ch);
+		    meta->item[i].key, meta->item[i].val });
 	terms_touch(&old, WATCH_TERM_ROWS, ch);
 	terms_touch(list, WATCH_TERM_ROWS, ch);
-	release(s, &old, ch);
+	release(s, &old);
 }
 
 void
@@ -277,34 +272,32 @@ terms_set_service(struct store *s, struct service_row *svc, struct changes *ch)
 	const struct node_service *x = &svc->s;
 
 	post(s, list, svc, (struct term){ TERM_ADDRESS, NULL,
-	    str_empty(x->address) ? svc->node->n.address : x->address }, ch);
+	    str_empty(x->address) ? svc->node->n.address : x->address });
 	for (size_t i = 0; i < x->tags.n; i++)
 		post(s, list, svc, (struct term){ TERM_TAG, x->service,
-		    x->tags.item[i] }, ch);
+		    x->tags.item[i] });
 	if (strcmp(str_or(x->kind, ""), "connect-proxy") == 0)
 		post(s, list, svc, (struct term){ TERM_CONNECT,
-		    x->proxy.destination_service_name, NULL }, ch);
+		    x->proxy.destination_service_name, NULL });
 	else if (x->connect.native)
 		post(s, list, svc, (struct term){ TERM_CONNECT, x->service,
-		    NULL }, ch);
+		    NULL });
 	if (!str_empty(x->kind))
-		post(s, list, svc, (struct term){ TERM_KIND, NULL, x->kind },
-		    ch);
+		post(s, list, svc, (struct term){ TERM_KIND, NULL, x->kind });
 	terms_touch(&old, WATCH_TERM_ROWS, ch);
 	terms_touch(&old, WATCH_TERM_HEALTH, ch);
 	terms_touch(list, WATCH_TERM_ROWS, ch);
 	terms_touch(list, WATCH_TERM_HEALTH, ch);
-	release(s, &old, ch);
+	release(s, &old);
 }
 
 void
-terms_set_check(struct store *s, struct check_row *c, struct changes *ch)
+terms_set_check(struct store *s, struct check_row *c)
 {
 	struct postings old = withdraw(&c->terms);
 
-	post(s, &c->terms, c, (struct term){ TERM_STATUS, NULL, c->c.status },
-	    ch);
-	release(s, &old, ch);
+	post(s, &c->terms, c, (struct term){ TERM_STATUS, NULL, c->c.status });
+	release(s, &old);
 }
 
 /* ---- reading ---- */

@@ -54,7 +54,6 @@ static const struct query small[] = {
 	{ NODES, "'DiscoNodeAddress':'2001:db8::a'",
 	    "'Filter':'Address == `2001:DB8:0::A`'", true },
 	{ NODES, RACK1, "'Filter':'Meta.rack == r1'", true },
-	{ NAMES, "", "'Filter':'ServiceID != x'", true },
 	{ NAMES, RACK1, "'Filter':'NodeMeta.rack == r1'", false },
 	{ "Catalog.ServiceList", &dc_request_schema, "", NULL, true },
 	{ INSTANCES, "'ServiceAddress':'10.0.0.1'", NULL, true },
@@ -88,7 +87,9 @@ static const struct query small[] = {
 	    false },
 	{ OF_NODE("Health.NodeChecks"), "'Node':'n1'", NULL, true },
 	{ OF_NODE("Internal.NodeInfo"), "'Node':'n1'", NULL, true },
-	{ OF_NODE("Coordinate.Node"), "'Node':'n1'", NULL, true }
+	{ OF_NODE("Coordinate.Node"), "'Node':'n1'", NULL, true },
+	/* Every instance wakes this one.  It must be the last. */
+	{ NAMES, "", "'Filter':'ServiceID != x'", false }
 };
 
 static const struct query large[] = {
@@ -740,7 +741,7 @@ write_unrelated(struct stage *t, unsigned i)
 
 START_TEST(unrelated_writes_neither_wake_a_call_nor_end_the_next)
 {
-	struct watcher w[NELEM(small)];
+	struct watcher w[NELEM(small) - 1];
 	struct stage t;
 	size_t answers;
 
@@ -764,6 +765,28 @@ START_TEST(unrelated_writes_neither_wake_a_call_nor_end_the_next)
 	}
 	ck_assert_uint_eq(t.w.nanswers, answers);
 	watchers_clear(w, NELEM(w));
+	stage_clear(&t);
+}
+END_TEST
+
+START_TEST(another_instance_of_a_known_service_ends_a_watch_on_the_list)
+{
+	struct watcher w;
+	struct stage t;
+	size_t answers;
+
+	stage_setup(&t, "");
+	set_policy(&t, 1, READ_ALL, "");
+	set_token(&t, 1, 1, 1, "");
+	add_background(&t, 0, 1);
+	watcher_init(&t, &w, &small[NELEM(small) - 1], 1);
+	server_call_cancel(w.call);
+	w.call = NULL;
+	set_service(&t, "other0", "second", "web", "'Tags':['common']");
+	answers = t.w.nanswers;
+	resume(&t, &w);
+	ck_assert_uint_gt(t.w.nanswers, answers);
+	watchers_clear(&w, 1);
 	stage_clear(&t);
 }
 END_TEST
@@ -891,6 +914,7 @@ UNIT_MAIN("catalogd_wake",
     indexes_equal_a_scan_and_no_change_is_missed,
     work_for_a_change_does_not_grow_with_the_catalog,
     unrelated_writes_neither_wake_a_call_nor_end_the_next,
+    another_instance_of_a_known_service_ends_a_watch_on_the_list,
     change_that_arrives_in_a_snapshot_ends_the_next_call,
     acl_write_wakes_only_the_calls_whose_permissions_it_changes,
     token_with_more_links_than_watches_follows_each_of_them,

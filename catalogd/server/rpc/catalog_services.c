@@ -37,13 +37,12 @@ catalog_list_services_depends(struct server *srv, const void *arg,
 	if (node_meta_term(srv->store, &req->node_meta_filters, &term)) {
 		depends_on_term(d, WATCH_TERM_ROWS, &term);
 		depends_on_term(d, WATCH_TERM_SERVICES, &term);
-	} else if (!str_empty(req->filter)) {
-		depends_on(d, WATCH_NODES, "");
-		depends_on(d, WATCH_SERVICES, "");
-	} else {
-		depends_on(d, WATCH_SERVICE_NAMES, "");
-		depends_on(d, WATCH_SERVICE_TAGS, "");
+		return;
 	}
+	/* Proxies use this query as a signal that any instance has changed. */
+	depends_on(d, WATCH_SERVICES, "");
+	if (!str_empty(req->filter))
+		depends_on(d, WATCH_NODES, "");
 }
 
 /* A set of the tags seen so far: a hash table with open addressing. */
