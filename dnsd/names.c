@@ -256,8 +256,12 @@ find_known(struct names *ns, struct name *e, uint64_t now,
 	case NAME_LIVE:
 		e->used = now;
 		if (e->view != NULL && name_too_old(ns, e, now)) {
-			name_stop_watch(ns, e, NAME_IDLE);
-			break;
+			if (e->state == NAME_LIVE) {
+				name_stop_watch(ns, e, NAME_IDLE);
+				break;
+			}
+			/* Queries may be parked on it, so it keeps waiting. */
+			name_set_view(ns, e, NULL);
 		}
 		if (name_usable(ns, e, now)) {
 			*v = e->view;

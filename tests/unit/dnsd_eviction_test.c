@@ -359,6 +359,21 @@ START_TEST(a_raised_limit_is_honored)
 }
 END_TEST
 
+/* Queries that are parked on the name need its entry until the response. */
+START_TEST(a_lookup_goes_on_when_the_saved_view_expires)
+{
+	start(MAX);
+	names_stale(ns, 10000);
+	names_keep(ns, VIEW_SERVICE, "7", view_of(7), 9900, now);
+	ck_assert_int_eq(find(7), FOUND_WAIT);
+	now += 200;
+	ck_assert_int_eq(find(7), FOUND_WAIT);
+	ck_assert_uint_eq(nfetched, 1);
+	deliver(7);
+	ck_assert_int_eq(find(7), FOUND_VIEW);
+}
+END_TEST
+
 UNIT_MAIN("dnsd_eviction",
     every_name_is_answered_within_the_limit,
     the_least_recently_used_view_is_evicted,
@@ -370,4 +385,5 @@ UNIT_MAIN("dnsd_eviction",
     an_evicted_view_serves_in_an_outage_until_it_expires,
     a_restart_keeps_the_views_in_use_after_a_flood,
     the_views_of_a_zone_are_not_evicted,
-    a_raised_limit_is_honored)
+    a_raised_limit_is_honored,
+    a_lookup_goes_on_when_the_saved_view_expires)
