@@ -116,6 +116,17 @@ port_or_off(const struct values *v, enum key key)
 	return v_num(v, key) > 0 ? (uint64_t)v_num(v, key) : 0;
 }
 
+bool
+config_is_read_replica(const struct values *v)
+{
+	bool founds = v_bool(v, KEY_BOOTSTRAP) ||
+	    v_num(v, KEY_BOOTSTRAP_EXPECT) == 1;
+	bool joins = v_set(v, KEY_RETRY_JOIN) || v_set(v, KEY_START_JOIN);
+
+	return v_bool(v, KEY_SERVER) && v_bool(v, KEY_NON_VOTING) &&
+	    v_str(v, KEY_RESTORE) == NULL && (joins || !founds);
+}
+
 static void
 build_agent(const struct build *b)
 {
@@ -131,15 +142,13 @@ build_agent(const struct build *b)
 	a->server = v_bool(v, KEY_SERVER);
 	a->standby = a->server && v_bool(v, KEY_STANDBY) && !a->dev &&
 	    v_str(v, KEY_RESTORE) == NULL;
-	/* The server that creates a cluster has to vote. */
-	a->read_replica = a->server && v_bool(v, KEY_NON_VOTING) && !a->dev &&
-	    !v_bool(v, KEY_BOOTSTRAP) && v_num(v, KEY_BOOTSTRAP_EXPECT) != 1 &&
-	    v_str(v, KEY_RESTORE) == NULL;
+	a->read_replica = !a->dev && config_is_read_replica(v);
 	a->translate_wan = v_bool(v, KEY_TRANSLATE_WAN);
 	/* A replica may share the voters' file, but only they bootstrap. */
 	if (!a->read_replica && v_num(v, KEY_BOOTSTRAP_EXPECT) > 0)
 		a->bootstrap_expect = (uint64_t)v_num(v, KEY_BOOTSTRAP_EXPECT);
-	a->bootstrap = v_bool(v, KEY_BOOTSTRAP) || a->bootstrap_expect == 1 ||
+	a->bootstrap = (v_bool(v, KEY_BOOTSTRAP) && !a->read_replica) ||
+	    a->bootstrap_expect == 1 ||
 	    (a->dev && a->server && a->bootstrap_expect == 0);
 	a->port_rpc = port_or_off(v, KEY_PORT_SERVER);
 	a->port_lan = port_or_off(v, KEY_PORT_LAN);

@@ -269,6 +269,11 @@ struct build {
 /* Adds whom to join by a key: names and addresses, of templates several. */
 void addr_joins(const struct build *, enum key, struct strs *);
 
+/*
+ * Returns true if read_replica takes effect.  It does not on a server that
+ * creates a cluster on its own, because that server has to vote.
+ */
+bool config_is_read_replica(const struct values *);
 /* Problems and warnings of values that break a rule. */
 void config_rules(const struct build *);
 /* Does an entry of a list to join name a cloud provider? */

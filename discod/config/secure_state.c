@@ -360,7 +360,7 @@ secure_check(const struct values *v, const char *ticket, bool dev,
 		    "[-server] -node=NAME\" on one of its servers and start "
 		    "this host with -ticket; only the first server of a new "
 		    "cluster starts with -server and -bootstrap-expect");
-	else if (ticket == NULL && v_bool(v, KEY_NON_VOTING))
+	else if (ticket == NULL && config_is_read_replica(v))
 		problem(p, v_where(v, KEY_SECURE), "a read replica cannot "
 		    "create a secure cluster; start it with -ticket (see "
 		    "\"discoctl ticket -server\")");

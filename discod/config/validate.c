@@ -279,9 +279,10 @@ check_read_replica(const struct build *b)
 		warning(&b->c->warnings, NULL, "read_replica has no effect on "
 		    "a client; a read replica also needs 'server = true'");
 	else
-		warning(&b->c->warnings, NULL, "read_replica is ignored, "
-		    "because a server with bootstrap, bootstrap_expect = 1, "
-		    "restore or -dev creates the cluster and has to vote");
+		warning(&b->c->warnings, NULL, "read_replica is ignored, and "
+		    "this server will vote, because it is configured to create "
+		    "a cluster; remove bootstrap, bootstrap_expect, restore "
+		    "and -dev to run a read replica");
 }
 
 static void

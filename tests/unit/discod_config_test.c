@@ -140,6 +140,10 @@ START_TEST(a_server_that_creates_the_cluster_is_no_read_replica)
 	ck_assert_uint_eq(g.c.agent.bootstrap_expect, 0);
 	got_clear(&g);
 	build_ok(&g, "{" BASE ", \"server\": true, \"read_replica\": true, "
+	    "\"bootstrap\": true, \"retry_join\": [\"b\"]}");
+	ck_assert(g.c.agent.read_replica && !g.c.agent.bootstrap);
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"server\": true, \"read_replica\": true, "
 	    "\"bootstrap_expect\": 1}");
 	ck_assert(!g.c.agent.read_replica && g.c.agent.bootstrap);
 	ck_assert(any_line(&g.c.warnings, "read_replica is ignored"));
