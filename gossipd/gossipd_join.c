@@ -231,7 +231,8 @@ join_next(struct join *j)
 	size_t	i;
 	bool	enough = j->one && j->joined > 0;
 
-	if (j->nlookups > 0)
+	/* The width is 0 until on_kick() has run. */
+	if (j->nlookups > 0 || j->width == 0)
 		return;
 	for (i = 0; i < j->n && j->running < j->width && !enough; i++)
 		if (!j->attempt[i].running && !j->attempt[i].ended)

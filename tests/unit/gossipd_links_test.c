@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
+#include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "gossipd/gossipd.h"
@@ -354,7 +356,42 @@ START_TEST(members_are_listed_in_pages)
 }
 END_TEST
 
+/* The lookup fails before the event loop has started the first attempt. */
+START_TEST(an_early_lookup_failure_does_not_end_a_join)
+{
+	struct sockaddr_storage	ss;
+	socklen_t		len = sizeof(ss);
+	struct strs		addrs = { 0 };
+	char			text[ADDR_TEXT_MAX], hosts[] = "";
+	int			fd, i;
+
+	init(PROC_CATALOGD);
+	g.hosts = hosts_parse(hosts);
+	for (i = 0; pool_transfer_ms(&g.lan) == 0; i++) {
+		(void)snprintf(text, sizeof(text), "m%d", i);
+		snapshot_alive(g.lan.snapshot, text, "10.0.0.2:8301");
+	}
+	fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	ck_assert_int_eq(addr_parse("127.0.0.1", 0, &ss), 0);
+	ck_assert_int_eq(bind(fd, (struct sockaddr *)&ss, addr_len(&ss)), 0);
+	ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&ss, &len), 0);
+	strs_add(&addrs, addr_text(&ss, text, sizeof(text)));
+	strs_add(&addrs, "unknown.invalid");
+	joins_start(&g);
+	join_start(&g.lan, &addrs, true, NULL, NULL);
+	join_peer_gone(&g, PROC_DNSD);
+	ck_assert_uint_eq(joins_running(&g), 1);
+	joins_stop(&g);
+	strs_clear(&addrs);
+	hosts_free(g.hosts);
+	g.hosts = NULL;
+	close(fd);
+	clear();
+}
+END_TEST
+
 UNIT_MAIN("gossipd_links",
+    an_early_lookup_failure_does_not_end_a_join,
     a_daemon_that_stands_still_costs_a_few_megabytes,
     a_change_during_a_long_list_does_not_repeat_the_list,
     calls_wait_for_the_members_in_limited_number,
