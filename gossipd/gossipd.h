@@ -216,6 +216,8 @@ size_t pool_members_max(const struct pool *);
  * in proportion to the configured number.  It is never lowered.
  */
 size_t pool_scale(const struct pool *, size_t limit);
+/* Returns the connect timeout of an exchange, which is not scaled. */
+unsigned pool_connect_ms(const struct pool *);
 /* How long an exchange of state may take. */
 unsigned pool_exchange_ms(const struct pool *);
 /*

@@ -75,35 +75,38 @@ note_heard(struct seen *seen, const struct gaddr *a)
 		seen->heard[seen->nheard++] = *a;
 }
 
+/*
+ * Reads one member at a time, so that it also checks a state with more members
+ * than this node accepts.
+ */
 char *
 clash_in(struct pool *p, const struct sockaddr_storage *peer, const uint8_t *m,
     size_t n)
 {
 	struct gaddr		 from = gaddr_from_sockaddr(peer);
-	struct swim_said	*a;
-	struct span		 user;
+	struct ml_header	 h;
+	struct swim_said	 a;
+	struct rbuf		 r;
 	char			*why = NULL;
-	size_t			 i, na;
-	bool			 join;
+	size_t			 i;
 
 	memset(&p->seen, 0, sizeof(p->seen));
-	if (swim_state_parse(m, n, pool_members_max(p), &a, &na, &join,
-	    &user) != NULL)
-		return NULL;
-	p->seen.itself = na == 1 && is_this_node(p, &a[0]);
-	for (i = 0; i < na && why == NULL; i++) {
-		if (consul_server_clash(&p->rules, &a[i]) == NULL)
+	rb_init(&r, m + 1, n - 1);
+	body_decode(&ml_header_body, &r, &h);
+	for (i = 0; rb_ok(&r) && i < h.nodes && why == NULL; i++) {
+		if (!swim_state_member(&r, &a))
 			continue;
-		if (na != 1 && !span_same(gaddr_plain_ip(&a[i].addr),
+		p->seen.itself = h.nodes == 1 && is_this_node(p, &a);
+		if (consul_server_clash(&p->rules, &a) == NULL)
+			continue;
+		if (h.nodes != 1 && !span_same(gaddr_plain_ip(&a.addr),
 		    gaddr_plain_ip(&from))) {
-			note_heard(&p->seen, &a[i].addr);
+			note_heard(&p->seen, &a.addr);
 			continue;
 		}
-		clash_say(p, &a[i]);
-		(void)xasprintf(&why, "%.*s: %s", (int)a[i].name.n,
-		    (const char *)a[i].name.p,
-		    consul_server_clash(&p->rules, &a[i]));
+		clash_say(p, &a);
+		(void)xasprintf(&why, "%.*s: %s", (int)a.name.n,
+		    (const char *)a.name.p, consul_server_clash(&p->rules, &a));
 	}
-	free(a);
 	return why;
 }

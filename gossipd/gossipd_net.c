@@ -545,14 +545,14 @@ on_accept(int fd, const struct sockaddr_storage *ss, void *arg)
 }
 
 static void
-session_connect(struct session *s, unsigned ms)
+session_connect(struct session *s, unsigned connect_ms, unsigned total_ms)
 {
 	struct ev	*ev = s->p->g->ev;
 
 	s->stream = stream_connect(ev, (const struct sockaddr *)&s->addr,
-	    addr_len(&s->addr), NULL, 0, ms, &session_ops, s);
+	    addr_len(&s->addr), NULL, 0, connect_ms, &session_ops, s);
 	stream_limit(s->stream, s->p->layers.frame_max + FRAME_SLACK);
-	s->end_ms = ev_now(ev) + ms;
+	s->end_ms = ev_now(ev) + total_ms;
 }
 
 void
@@ -564,7 +564,7 @@ net_exchange(struct pool *p, const struct sockaddr_storage *ss,
 	s->what = what;
 	s->done = done;
 	s->arg = arg;
-	session_connect(s, pool_exchange_ms(p));
+	session_connect(s, pool_connect_ms(p), pool_exchange_ms(p));
 }
 
 void
@@ -574,6 +574,7 @@ net_tcp_ping(struct pool *p, const struct ident *id, uint32_t seq,
 	struct sockaddr_storage	 ss;
 	struct session		*s;
 	uint64_t		 now = gossipd_now();
+	unsigned		 ms;
 
 	if (gaddr_to_sockaddr(&id->addr, &ss) == -1 || until_ns <= now)
 		return;
@@ -581,7 +582,8 @@ net_tcp_ping(struct pool *p, const struct ident *id, uint32_t seq,
 	s->seq = seq;
 	s->target = ident_get(p->idents, ident_name_span(id), &id->addr,
 	    ident_meta(id), id->vsn);
-	session_connect(s, (unsigned)((until_ns - now) / NS_PER_MS) + 1);
+	ms = (unsigned)((until_ns - now) / NS_PER_MS) + 1;
+	session_connect(s, ms, ms);
 }
 
 /* ---- life ---- */

@@ -25,10 +25,15 @@ pool_scale(const struct pool *p, size_t limit)
 }
 
 unsigned
+pool_connect_ms(const struct pool *p)
+{
+	return p->wan ? WAN_EXCHANGE_MS : LAN_EXCHANGE_MS;
+}
+
+unsigned
 pool_exchange_ms(const struct pool *p)
 {
-	return (unsigned)pool_scale(p,
-	    p->wan ? WAN_EXCHANGE_MS : LAN_EXCHANGE_MS);
+	return (unsigned)pool_scale(p, pool_connect_ms(p));
 }
 
 unsigned

@@ -151,6 +151,11 @@ void swim_tcp_acked(struct swim *, uint32_t seq);
  */
 void swim_state_write(struct swim *, bool join, bool look, struct wbuf *);
 /*
+ * Reads the next member of a push/pull message.  Returns false if the member is
+ * in an unknown state, or if it is malformed, which also fails the cursor.
+ */
+bool swim_state_member(struct rbuf *, struct swim_said *);
+/*
  * Reads a push/pull message: its members (the caller frees), the join flag of
  * its header, the user part.  NULL, or why it is malformed or has more than
  * members_max members.
@@ -191,7 +196,7 @@ size_t swim_count(const struct swim *);		/* all known, and self */
 size_t swim_count_alive(const struct swim *);	/* without self */
 size_t swim_count_up(const struct swim *);	/* and suspects, self */
 size_t swim_members_max(const struct swim *);
-/* Returns how often a new member was ignored because the table was full. */
+/* Returns how many new members and states were rejected at members_max. */
 uint64_t swim_overflows(const struct swim *);
 unsigned swim_health(const struct swim *);
 bool swim_pinged(const struct swim *);		/* was this node ever pinged? */

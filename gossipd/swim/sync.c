@@ -9,6 +9,9 @@
 
 #define WIRE_LEFT 3	/* highest state on the wire, as enum swim_state */
 
+static const char over_limit[] =
+    "too many members; raise limits.gossip_max_members on every agent";
+
 void
 swim_state_write(struct swim *s, bool join, bool look, struct wbuf *w)
 {
@@ -41,19 +44,22 @@ swim_state_write(struct swim *s, bool join, bool look, struct wbuf *w)
 	wb_free(&user);
 }
 
-static bool
-said_of(const struct ml_state *st, struct swim_said *a)
+bool
+swim_state_member(struct rbuf *r, struct swim_said *a)
 {
-	memset(a, 0, sizeof(*a));
-	a->name = st->name;
-	a->meta = st->meta;
-	a->addr = gaddr_of(st->addr, st->port);
-	a->inc = st->inc;
-	if (st->vsn.n == VSN_LEN)
-		memcpy(a->vsn, st->vsn.p, VSN_LEN);
-	if (st->state < 0 || st->state > WIRE_LEFT)
+	struct ml_state	st;
+
+	body_decode(&ml_state_body, r, &st);
+	if (!rb_ok(r) || st.state < 0 || st.state > WIRE_LEFT)
 		return false;
-	a->state = (enum swim_state)st->state;
+	memset(a, 0, sizeof(*a));
+	a->name = st.name;
+	a->meta = st.meta;
+	a->addr = gaddr_of(st.addr, st.port);
+	a->inc = st.inc;
+	if (st.vsn.n == VSN_LEN)
+		memcpy(a->vsn, st.vsn.p, VSN_LEN);
+	a->state = (enum swim_state)st.state;
 	return true;
 }
 
@@ -62,7 +68,6 @@ swim_state_parse(const uint8_t *p, size_t len, size_t members_max,
     struct swim_said **said, size_t *nsaid, bool *join, struct span *user)
 {
 	struct ml_header	 h;
-	struct ml_state		 st;
 	struct swim_said	*a = NULL;
 	struct rbuf		 r;
 	size_t			 i, n = 0;
@@ -76,15 +81,11 @@ swim_state_parse(const uint8_t *p, size_t len, size_t members_max,
 	if (h.nodes > r.n)
 		return "too many members";
 	if (h.nodes > members_max)
-		return "too many members; raise limits.gossip_max_members on "
-		    "every agent";
+		return over_limit;
 	a = xcalloc(h.nodes + 1, sizeof(*a));
-	for (i = 0; i < h.nodes && rb_ok(&r); i++) {
-		body_decode(&ml_state_body, &r, &st);
-		/* A member in a state that we do not know is skipped. */
-		if (rb_ok(&r) && said_of(&st, &a[n]))
+	for (i = 0; i < h.nodes && rb_ok(&r); i++)
+		if (swim_state_member(&r, &a[n]))
 			n++;
-	}
 	user->p = rb_bytes(&r, h.user_len);
 	user->n = h.user_len;
 	if (!rb_ok(&r)) {
@@ -220,6 +221,7 @@ swim_merge(struct swim *s, uint64_t now, const uint8_t *p, size_t len)
 
 	why = swim_state_parse(p, len, s->conf.members_max, &a, &n, &join,
 	    &user);
+	s->overflows += why == over_limit;
 	if (why != NULL)
 		return why;
 	if (!versions_agree(s, a, n))

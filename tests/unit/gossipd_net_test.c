@@ -360,6 +360,7 @@ START_TEST(the_memory_of_one_address_grows_with_the_limit_of_members)
 	ck_assert_uint_eq(pool_exchange_ms(w.p), 10000);
 	w.g.conf.max_members = 2 * (uint64_t)SWIM_MEMBERS_DEFAULT;
 	ck_assert_uint_eq(pool_exchange_ms(w.p), 20000);
+	ck_assert_uint_eq(pool_connect_ms(w.p), 10000);
 	ck_assert_uint_eq(pool_conf(w.p).swim.members_max, 131072);
 	ck_assert_uint_eq(pool_conf(w.p).members_max, 262144);
 	fd[0] = ask_from(&w, 0, 15 << 20);
@@ -548,7 +549,59 @@ START_TEST(a_peer_that_never_answers_is_given_up_in_time)
 }
 END_TEST
 
+/* Writes a state of three members, of which the last is a Consul server. */
+static void
+write_consul_state(struct wbuf *w)
+{
+	static const char *const tags[] = { "role", "consul", "dc", "dc1",
+				    "port", "8300", "vsn", "2", "build",
+				    "1.16.0" };
+	struct ml_header	 h = { .nodes = 3 };
+	struct ml_state		 st = { .name = span_str("c"), .port = 8301,
+				    .addr = span_of("\x7f\0\0\1", 4) };
+	struct wbuf		 meta;
+	size_t			 i;
+
+	wb_init(&meta, 0);
+	wb_u8(&meta, 0xff);
+	mp_map(&meta, NELEM(tags) / 2);
+	for (i = 0; i < NELEM(tags); i++) {
+		wb_u8(&meta, (uint8_t)(0xa0 | strlen(tags[i])));
+		wb_str(&meta, tags[i]);
+	}
+	wb_u8(w, ML_PUSHPULL);
+	body_encode(&ml_header_body, &h, w);
+	body_encode(&ml_state_body, &st, w);
+	body_encode(&ml_state_body, &st, w);
+	st.meta = span_of(meta.p, meta.len);
+	body_encode(&ml_state_body, &st, w);
+	wb_free(&meta);
+}
+
+START_TEST(a_consul_server_is_found_beyond_the_limit_of_members)
+{
+	static struct world	 w;
+	struct sockaddr_storage	 peer = { 0 };
+	struct wbuf		 state;
+	char			*why;
+
+	world_init(&w);
+	w.g.conf.max_members = 2;
+	w.p->rules = (struct consul_rules){ .name = "n0", .dc = "dc1",
+	    .server = true };
+	memcpy(&peer, &w.addr, sizeof(w.addr));
+	wb_init(&state, 0);
+	write_consul_state(&state);
+	why = clash_in(w.p, &peer, state.p, state.len);
+	ck_assert_ptr_nonnull(why);
+	free(why);
+	wb_free(&state);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("gossipd_net",
+    a_consul_server_is_found_beyond_the_limit_of_members,
     the_whole_answer_arrives_then_the_end,
     who_asks_and_does_not_read_keeps_its_place,
     all_together_have_as_many_places_as_with_peers,

@@ -835,6 +835,26 @@ START_TEST(a_full_table_ignores_newcomers_until_the_limit_is_raised)
 }
 END_TEST
 
+START_TEST(a_state_with_too_many_members_is_counted)
+{
+	struct wbuf	w;
+
+	mesh_cluster(&m, 3);
+	wb_init(&w, 0);
+	swim_state_write(serf_swim(m.node[1].serf), false, false, &w);
+	first_swim()->conf.members_max = 3;
+	ck_assert_ptr_null(serf_merge(m.node[0].serf, m.now, false, w.p,
+	    w.len));
+	ck_assert_uint_eq(swim_overflows(first_swim()), 0);
+	first_swim()->conf.members_max = 2;
+	ck_assert_ptr_nonnull(serf_merge(m.node[0].serf, m.now, false, w.p,
+	    w.len));
+	ck_assert_uint_eq(swim_overflows(first_swim()), 1);
+	wb_free(&w);
+	mesh_free(&m);
+}
+END_TEST
+
 START_TEST(a_member_that_left_makes_room)
 {
 	struct peer	*x;
@@ -853,6 +873,7 @@ END_TEST
 
 UNIT_MAIN("gossipd_swim",
     a_full_table_ignores_newcomers_until_the_limit_is_raised,
+    a_state_with_too_many_members_is_counted,
     a_member_that_left_makes_room,
     nodes_find_each_other_through_one,
     refutes_suspicion_with_higher_incarnation,
