@@ -41,7 +41,6 @@ call_free(struct server_call *c)
 	if (c->failover != NULL)
 		c->failover_free(c->failover);
 	free(c->last_error);
-	filter_free(c->filter);
 	call_forget_request(c);
 	free(c->body);
 	free(c);

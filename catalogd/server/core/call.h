@@ -51,9 +51,8 @@ struct server_call {
 	struct schema		*schema;	/* of the request, or NULL */
 	uint8_t			*body;		/* encoded, for forwarding */
 	size_t			 len;
-	void			*req;		/* decoded on the first run */
+	void			*req;		/* decoded for a run, or NULL */
 	struct query_head	 head;		/* its common fields */
-	struct filter		*filter;	/* compiled from head.filter */
 	bool			 relayed;	/* from another server */
 	bool			 from_dc;	/* from another datacenter */
 	bool			 from_api;	/* from this node's apid */

@@ -59,7 +59,9 @@ call_decode(struct server_call *c, struct reply *r)
 	if (c->schema == NULL || c->req != NULL)
 		return true;
 	rb_init(&rb, c->body, c->len);
-	if (schema_decode(&query_head_schema, &rb, &c->head) == -1) {
+	/* A blocking query that has waited still has its common fields. */
+	if (c->head.min_query_index == 0 &&
+	    schema_decode(&query_head_schema, &rb, &c->head) == -1) {
 		reply_error(r, "codec.decoder: %s", str_or(rb.err,
 		    "malformed body"));
 		return false;
@@ -82,6 +84,17 @@ call_decode(struct server_call *c, struct reply *r)
 		return false;
 	}
 	return true;
+}
+
+/*
+ * Call this before a blocking query waits, here or on another server.  The
+ * decoded request can be much larger than what rpcd has charged for the call.
+ */
+static void
+call_shrink(struct server_call *c)
+{
+	if (c->head.min_query_index > 0)
+		call_forget_request(c);
 }
 
 static bool
@@ -174,6 +187,7 @@ call_here(struct server_call *c)
 			call_shorten_wait(c);
 			c->start_ms = ev_now(srv->ev);
 		}
+		call_shrink(c);
 		if (call_turned_away(c) || !forward_call(c))
 			call_hold(c);
 		return false;
@@ -234,6 +248,33 @@ call_postpone(struct server_call *c, const struct reply *r)
 }
 
 /*
+ * Compiles the call's filter, if it has one.  Returns false, with an error in
+ * the reply, if it is invalid.
+ */
+static bool
+compile_filter(const struct server_call *c, struct reply *r)
+{
+	char *why;
+
+	if (c->how->rows == NULL || str_empty(c->head.filter))
+		return true;
+	r->filter = filter_new(c->how->rows, c->head.filter, &why);
+	if (r->filter != NULL)
+		return true;
+	reply_error(r, FILTER_BLAME "%s", why);
+	free(why);
+	return false;
+}
+
+/* A compiled filter can be far larger than its text, so no call keeps one. */
+static void
+drop_filter(struct reply *r)
+{
+	filter_free(r->filter);
+	r->filter = NULL;
+}
+
+/*
  * Only answers of blocking reads are kept for others: those of the rest may
  * differ each time, as a prepared query's instances are shuffled.
  */
@@ -246,10 +287,11 @@ run_answer(struct server_call *c, const struct query_meta *meta,
 
 	if (m->depends != NULL)
 		r->shared = share_take(c, meta, d);
-	if (r->shared == NULL) {
+	if (r->shared == NULL && compile_filter(c, r)) {
 		r->body.max = room_left(srv);
 		r->before = m->depends != NULL ? share_before(c) : NULL;
 		m->read(srv, c->req, meta, r);
+		drop_filter(r);
 		if (r->body.err && r->error == NULL &&
 		    room_wait(c, r->body.max)) {
 			reply_clear(r);
@@ -300,17 +342,8 @@ run_read(struct server_call *c, struct reply *r)
 	struct server *srv = c->srv;
 	struct query_meta meta;
 	struct depends d;
-	char *why;
+	bool first = !c->watching;
 
-	if (m->rows != NULL && c->filter == NULL &&
-	    !str_empty(c->head.filter) && (c->filter = filter_new(m->rows,
-	    c->head.filter, &why)) == NULL) {
-		reply_error(r, FILTER_BLAME "%s", why);
-		free(why);
-		call_end(c, r);
-		return;
-	}
-	r->filter = c->filter;
 	memset(&d, 0, sizeof(d));
 	d.acl = r->rows ? r->acl : NULL;
 	memset(&meta, 0, sizeof(meta));
@@ -319,8 +352,14 @@ run_read(struct server_call *c, struct reply *r)
 		if (d.index == 0)
 			d.index = 1;
 	}
-	if (call_block(c, &d))
+	if (call_block(c, &d)) {
+		call_shrink(c);
+		/* An invalid filter is refused without waiting. */
+		if (first && !compile_filter(c, r))
+			call_end(c, r);
+		drop_filter(r);
 		return;
+	}
 	meta.index = d.index;
 	server_freshness(srv, &meta);
 	run_answer(c, &meta, &d, r);
@@ -383,6 +422,7 @@ run_write(struct server_call *c, struct reply *r)
 static void
 call_remote(struct server_call *c)
 {
+	call_shrink(c);
 	if (c->from_dc)
 		call_fail(c, ERR_NO_DC_PATH);
 	else

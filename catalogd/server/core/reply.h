@@ -46,7 +46,7 @@ struct listed {
 struct reply {
 	/* Inputs, all borrowed. */
 	bool		 lean;		/* omit unset fields */
-	const struct filter *filter;	/* the filter expression, or NULL */
+	struct filter	*filter;	/* the filter expression, or NULL */
 	const struct acl *acl;		/* the caller's permissions, or NULL if
 					   none are checked */
 	bool		 rows;		/* omit rows that acl may not read */
