@@ -54,6 +54,8 @@ rate_limits_configure(struct rate_limits *l, const struct conf_rates *conf,
 	    conf->read_rate * BURST_S, now_ms);
 	bucket_configure(&l->writes, conf->counting, conf->write_rate,
 	    conf->write_rate * BURST_S, now_ms);
+	bucket_configure(&l->joins, conf->counting, conf->write_rate,
+	    conf->write_rate * BURST_S, now_ms);
 	l->enforcing = conf->enforcing;
 }
 
@@ -78,13 +80,26 @@ rate_limits_send(struct rate_limits *l, uint64_t now_ms)
 	return bucket_take(&l->agent, now_ms);
 }
 
+/*
+ * Returns true if a peer without a certificate can cause the call.  The method
+ * decides, because the leader receives many of them from other servers.
+ */
+static bool
+is_join(const struct method *m)
+{
+	return (m->door & METHOD_FROM_STRANGER) != 0 ||
+	    m->id == METHOD_ticket_use || m->id == METHOD_auto_config_authorize;
+}
+
 bool
 rate_limits_receive(struct rate_limits *l, const struct method *m,
     uint64_t now_ms)
 {
 	struct rate_bucket	*b = &l->reads;
 
-	if (method_class(m, false) == METHOD_CLASS_WRITE)
+	if (is_join(m))
+		b = &l->joins;
+	else if (method_class(m, false) == METHOD_CLASS_WRITE)
 		b = &l->writes;
 	return !b->enabled || rate_limits_exempt(m) || bucket_take(b, now_ms);
 }
@@ -107,4 +122,5 @@ rate_limits_report(struct rate_limits *l, uint64_t now_ms,
 	bucket_report(&l->agent, "rpc_rate", now_ms, r);
 	bucket_report(&l->reads, "read_rate", now_ms, r);
 	bucket_report(&l->writes, "write_rate", now_ms, r);
+	bucket_report(&l->joins, "join_rate", now_ms, r);
 }

@@ -24,7 +24,8 @@ struct rate_bucket {
 /* Zeroed, it limits nothing. */
 struct rate_limits {
 	struct rate_bucket	 agent, reads, writes;
-	bool			 enforcing;	/* for reads and writes */
+	struct rate_bucket	 joins;		/* needs no certificate */
+	bool			 enforcing;	/* for all but agent */
 };
 
 /* A bucket that was disabled starts full.  Others keep their tokens. */

@@ -52,6 +52,22 @@ START_TEST(reads_and_writes_have_a_burst_of_ten_seconds_each)
 }
 END_TEST
 
+START_TEST(peers_without_a_certificate_do_not_use_up_the_writes)
+{
+	struct conf_rates	conf = { .counting = true, .write_rate = 2 };
+	struct rate_limits	l = { 0 };
+
+	rate_limits_configure(&l, &conf, 0);
+	ck_assert_uint_eq(drain(&l, "AutoEncrypt.Sign", 0), 20);
+	ck_assert_uint_eq(drain(&l, "Ticket.Join", 1000), 2);
+	ck_assert_uint_eq(drain(&l, "AutoConfig.InitialConfiguration", 2000),
+	    2);
+	ck_assert_uint_eq(drain(&l, "AutoConfig.Authorize", 3000), 2);
+	ck_assert_uint_eq(drain(&l, "Ticket.Use", 4000), 2);
+	ck_assert_uint_eq(drain(&l, "Session.Renew", 4000), 20);
+}
+END_TEST
+
 START_TEST(reload_does_not_refill_a_bucket)
 {
 	struct conf_rates	conf = { .rpc_rate = 1, .rpc_burst = 10 };
@@ -95,5 +111,6 @@ END_TEST
 UNIT_MAIN("catalogd_rate_limit",
     negative_rate_and_disabled_mode_limit_nothing,
     reads_and_writes_have_a_burst_of_ten_seconds_each,
+    peers_without_a_certificate_do_not_use_up_the_writes,
     reload_does_not_refill_a_bucket,
     no_interval_has_more_calls_than_rate_and_burst_allow)
