@@ -21,17 +21,25 @@ query_wait_left_ns(int64_t wait_ns, uint64_t elapsed_ms)
 	return wait_ns - (int64_t)elapsed_ms * NS_PER_MS;
 }
 
+/* Reads a key of a map.  Returns true if it is that name. */
+static bool
+take_key(struct rbuf *r, const char *name)
+{
+	size_t		 len;
+	const uint8_t	*key = mp_get_raw(r, &len);
+
+	return key != NULL && len == strlen(name) &&
+	    memcmp(key, name, len) == 0;
+}
+
 /* Moves the cursor to a field's value.  Returns false if there is none. */
 static bool
 find_field(struct rbuf *r, const char *name)
 {
-	const uint8_t	*key;
-	size_t		 n, len;
+	size_t	n;
 
 	for (n = mp_get_map(r); n > 0 && rb_ok(r); n--) {
-		key = mp_get_raw(r, &len);
-		if (key != NULL && len == strlen(name) &&
-		    memcmp(key, name, len) == 0)
+		if (take_key(r, name))
 			return true;
 		mp_skip(r);
 	}
@@ -42,9 +50,16 @@ bool
 query_is_blocking(const uint8_t *request, size_t len)
 {
 	struct rbuf	r;
+	size_t		n;
 
 	rb_init(&r, request, len);
-	return find_field(&r, INDEX_KEY) && mp_get_uint(&r) > 0;
+	for (n = mp_get_map(&r); n > 0 && rb_ok(&r); n--) {
+		if (!take_key(&r, INDEX_KEY))
+			mp_skip(&r);
+		else if (mp_get_uint(&r) > 0)
+			return true;
+	}
+	return false;
 }
 
 static void

@@ -9,7 +9,10 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Returns true if the encoded request has a MinQueryIndex above zero. */
+/*
+ * Returns true if the encoded request has a MinQueryIndex above zero.  If the
+ * key is repeated, any of its values counts.
+ */
 bool query_is_blocking(const uint8_t *request, size_t len);
 
 /*
