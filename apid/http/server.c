@@ -530,6 +530,22 @@ http_server_conns(const struct http_server *s, size_t *max)
 	return s->nconns;
 }
 
+/*
+ * The listeners share one limit.  The Unix socket is held only to its own
+ * count, so that connections from the network cannot lock out discoctl.
+ */
+static enum MHD_Result
+on_accept(void *arg, const struct sockaddr *addr, socklen_t len)
+{
+	const struct listener		*l = arg;
+	const struct http_server	*s = l->apid->server;
+
+	(void)addr;
+	(void)len;
+	return l->kind == SOCK_HTTP_UNIX || s->nconns < s->conns_max ? MHD_YES :
+	    MHD_NO;
+}
+
 int
 listener_open(struct apid *a, int fd, enum socket_kind kind)
 {
@@ -552,7 +568,7 @@ listener_open(struct apid *a, int fd, enum socket_kind kind)
 		priorities = https_priorities(&a->http.tls);
 		https_options(&a->http.tls, priorities, tls);
 	}
-	l->mhd = MHD_start_daemon(flags, 0, NULL, NULL, on_access, l,
+	l->mhd = MHD_start_daemon(flags, 0, on_accept, l, on_access, l,
 	    MHD_OPTION_EXTERNAL_LOGGER, on_library_log, NULL,
 	    MHD_OPTION_LISTEN_SOCKET, fd,
 	    MHD_OPTION_URI_LOG_CALLBACK, on_uri, NULL,

@@ -3,6 +3,9 @@
  */
 #include "common/base/rng.h"
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/model/query_wait.h"
+#include "common/net/capacity.h"
 #include "rpcd/admission.h"
 #include "tests/unit/common_unit.h"
 
@@ -82,6 +85,42 @@ START_TEST(renewal_is_a_write_and_a_write_never_a_watch)
 }
 END_TEST
 
+static bool
+blocks_with(uint64_t first, uint64_t second)
+{
+	struct wbuf	b;
+	bool		blocking;
+
+	wb_init(&b, 0);
+	mp_map(&b, 3);
+	mp_str(&b, "MinQueryIndex");
+	mp_uint(&b, first);
+	mp_str(&b, "Key");
+	mp_str(&b, "MinQueryIndex");
+	/* The decoder also accepts a key of the binary type. */
+	wb_bytes(&b, "\xc4\x0dMinQueryIndex", 15);
+	mp_uint(&b, second);
+	blocking = query_is_blocking(b.p, b.len);
+	wb_free(&b);
+	return blocking;
+}
+
+START_TEST(any_index_above_zero_makes_a_query_blocking)
+{
+	ck_assert(!blocks_with(0, 0));
+	ck_assert(blocks_with(7, 0));
+	ck_assert(blocks_with(0, 7));
+}
+END_TEST
+
+START_TEST(connections_are_bounded_by_descriptors_and_memory)
+{
+	ck_assert_uint_eq(capacity_for(65536, 64ULL << 30), 57344);
+	ck_assert_uint_eq(capacity_for(65536, 1ULL << 30), 8192);
+	ck_assert_uint_eq(capacity_for(UINT64_MAX, 64ULL << 30), 524288);
+}
+END_TEST
+
 struct open_call {
 	size_t			 caller, cost;	/* cost 0: unused */
 	enum method_class	 class;
@@ -150,4 +189,6 @@ UNIT_MAIN("rpcd_admission",
     full_budget_leaves_room_for_other_classes_and_servers,
     lowered_budget_refuses_until_calls_have_ended,
     renewal_is_a_write_and_a_write_never_a_watch,
+    any_index_above_zero_makes_a_query_blocking,
+    connections_are_bounded_by_descriptors_and_memory,
     random_calls_stay_within_their_budgets)
