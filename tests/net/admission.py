@@ -142,8 +142,11 @@ def full():
     last = crowd[-1]
     told(last.call("KVS.Get", Key="watched")[0] == "", "a read is still served")
     told(last.wait(last.renew())[0] == "", "so is a renewal")
-    errors = {agent.call("Catalog.Register", Node=f"n{i}", Address="192.0.2.1")[0]
-              for i, agent in enumerate(crowd)}
+    streams = []
+    for i, agent in enumerate(crowd):
+        streams.append(agent.send("Catalog.Register", Node=f"n{i}", Address="192.0.2.1"))
+        agent.output.flush()
+    errors = {agent.wait(stream)[0] for agent, stream in zip(crowd, streams)}
     told(errors == {""}, "every client can register", errors)
     server = Agent(OTHER_SERVER)
     server.watch(10)
