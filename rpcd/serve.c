@@ -28,6 +28,7 @@
 #define LEFT_MS		10000		/* longer than an election */
 #define WATCH_MEMORY	(1u << 30)
 #define MEMORY_MAX	(512u << 20)	/* buffered for all connections */
+#define SHORT_RESPONSE	1024		/* bytes; it is never refused */
 #define ANYBODY_MAX	(128u << 10)	/* from who has no certificate */
 #define STREAM_COST	1024		/* of one without an admitted call */
 #define FINISH_MS	5000
@@ -45,10 +46,9 @@ end_soon(struct client *c, const char *why)
 {
 	if (c->mux != NULL)
 		mux_fail(c->mux, why);
-	else if (!c->doomed) {
-		c->doomed = true;
+	else if (!c->doomed)
 		stream_deadline(c->stream, 1);
-	}
+	c->doomed = true;
 }
 
 /* ---- memory ---- */
@@ -66,9 +66,35 @@ drop_largest(struct serve *s)
 	TAILQ_FOREACH(c, &s->clients, link)
 		if (most == NULL || c->accounted > most->accounted)
 			most = c;
-	if (most != NULL && most->stream != NULL)
-		end_soon(most,
-		    "the memory limit for requests and responses is reached");
+	if (most == NULL || most->stream == NULL || most->doomed)
+		return;
+	s->memory_exceeded++;
+	end_soon(most,
+	    "the memory limit for requests and responses is reached");
+}
+
+static size_t
+unsent(const struct client *c)
+{
+	return c->mux != NULL ? mux_queued(c->mux) : stream_queued(c->stream);
+}
+
+/*
+ * Closing a connection would leave the outcome of its writes unknown, so reads
+ * give way first.  A client with nothing unsent is always served.  Otherwise a
+ * peer that stays just below the limit could deny all long reads.
+ */
+bool
+client_refuse_response(struct client *c, size_t len)
+{
+	struct serve	*s = c->serve;
+
+	if (len <= SHORT_RESPONSE || s->memory <= s->limits.memory / 4 * 3 ||
+	    unsent(c) == 0)
+		return false;
+	s->memory_exceeded++;
+	client_log(c, "refused: the memory for responses is nearly full");
+	return true;
 }
 
 void
@@ -78,7 +104,7 @@ client_account(struct client *c)
 	size_t		 now = c->buffered;
 
 	now += (c->ncalls - c->nadmitted) * STREAM_COST;
-	now += c->mux != NULL ? mux_queued(c->mux) : stream_queued(c->stream);
+	now += unsent(c);
 	s->memory = s->memory - c->accounted + now;
 	c->accounted = now;
 	if (s->memory > s->limits.memory)
@@ -572,4 +598,6 @@ serve_report(const struct serve *s, struct loop_report *r)
 		b = &s->admission.budget[i];
 		loop_report_limit(r, names[i], b->used, b->max, b->refused);
 	}
+	loop_report_limit(r, "rpc_buffer_memory", s->memory, s->limits.memory,
+	    s->memory_exceeded);
 }

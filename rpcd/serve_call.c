@@ -274,7 +274,11 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	release(sc);
 	switch (status) {
 	case CALL_OK:
-		serve_call_answer(sc, NULL, body, len);
+		if (sc->class != METHOD_CLASS_WRITE &&
+		    client_refuse_response(sc->client, len))
+			serve_call_answer(sc, ERR_OVERLOADED, NULL, 0);
+		else
+			serve_call_answer(sc, NULL, body, len);
 		break;
 	case CALL_ERROR:
 		serve_call_answer(sc, str_or(error, "unknown error"), NULL, 0);
@@ -400,6 +404,8 @@ serve_call_request(struct serve_call *sc)
 		serve_call_close(sc);
 		return;
 	}
+	/* A request has no use for this text, and no budget counts it. */
+	str_set(&sc->header.error, NULL);
 	sc->busy = true;
 	body = rpc_reader_body(&sc->reader, &len);
 	sc->from_server = (from & METHOD_FROM_SERVER) != 0;

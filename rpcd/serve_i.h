@@ -96,6 +96,7 @@ struct serve {
 	struct peers		*peers;		/* each with its account */
 	struct admission	 admission;
 	size_t			 memory;
+	uint64_t		 memory_exceeded;	/* refusals, closes */
 	struct serve_calls	 held;		/* by age */
 	struct ev_timer		*hold_timer;
 	uint64_t		 full_warn_ms;	/* when to say it again */
@@ -107,6 +108,11 @@ struct serve {
 /* serve.c */
 /* Counts its memory anew; when all is full the largest client is closed. */
 void client_account(struct client *);
+/*
+ * Returns true, and counts it, if the buffers have no room for the response to
+ * a read.  The caller must then send an error in its place.
+ */
+bool client_refuse_response(struct client *, size_t len);
 void client_drop(struct client *);
 /* A plain connection waits for a request, for so long. */
 void client_wait(struct client *);

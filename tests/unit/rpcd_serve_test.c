@@ -2,6 +2,7 @@
  * The calls of others, as they may send them: by the old protocol, many at once,
  * by halves.
  */
+#include <errno.h>
 #include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
@@ -508,7 +509,131 @@ START_TEST(connection_limit_follows_the_descriptor_limit)
 }
 END_TEST
 
+/* ---- a client that never extends a window ---- */
+
+static int
+connect_yamux(struct world *w)
+{
+	int	fd = world_connect(w);
+
+	ck_assert_int_eq(write(fd, "\4", 1), 1);
+	return fd;
+}
+
+/* Opens a stream with a request, and waits until the stand-in has it. */
+static void
+start_call(struct world *w, int fd, uint32_t id, const char *method,
+    const char *error)
+{
+	struct yamux_frame	f = { 0, YAMUX_DATA, YAMUX_SYN, id, 0 };
+	struct wbuf		b;
+	uint8_t			h[YAMUX_HEADER] = { 0 };
+	size_t			at = 0, before = w->nasked;
+	ssize_t			n;
+
+	wb_init(&b, 0);
+	wb_bytes(&b, h, sizeof(h));
+	rpc_put_answer(&b, 1, method, error);
+	mp_nil(&b);
+	f.len = (uint32_t)(b.len - sizeof(h));
+	yamux_frame_write(&f, b.p);
+	while (w->nasked == before) {
+		n = send(fd, b.p + at, b.len - at, MSG_DONTWAIT | MSG_NOSIGNAL);
+		ck_assert(n >= 0 || errno == EAGAIN);
+		at += n > 0 ? (size_t)n : 0;
+		unit_loop(w->ev, 1);
+	}
+	wb_free(&b);
+}
+
+static void
+read_exactly(struct world *w, int fd, uint8_t *p, size_t len)
+{
+	ssize_t	n;
+
+	for (; len > 0; p += n, len -= (size_t)n)
+		ck_assert_int_gt(n = unit_recv(w->ev, fd, p, len), 0);
+}
+
+/* Makes a call whose result has that length.  Returns true if it is refused. */
+static bool
+is_refused(struct world *w, int fd, uint32_t id, const char *method, size_t len)
+{
+	static uint8_t	buf[LONG_BODY];
+	struct rbuf	r;
+	uint32_t	stream, n;
+	uint8_t		type;
+
+	start_call(w, fd, id, method, "");
+	memset(buf, 0, len);
+	call_answer(w->catalogd_end, w->asked, buf, len);
+	do {
+		read_exactly(w, fd, buf, YAMUX_HEADER);
+		type = buf[1];
+		rb_init(&r, buf + 4, 8);
+		stream = rb_u32(&r);
+		n = type == YAMUX_DATA ? rb_u32(&r) : 0;
+		read_exactly(w, fd, buf, n);
+	} while (stream != id || n == 0);
+	return memmem(buf, n, REFUSAL, strlen(REFUSAL)) != NULL;
+}
+
+START_TEST(error_text_of_a_request_is_not_kept)
+{
+	static char	 text[60000];
+	struct world	*w = world_new();
+	int		 fd = connect_yamux(w);
+	size_t		 before;
+	uint32_t	 id;
+
+	memset(text, 'x', sizeof(text) - 1);
+	start_call(w, fd, 1, SILENT, text);
+	before = memory_used();
+	for (id = 3; id < 103; id += 2)
+		start_call(w, fd, id, SILENT, text);
+	ck_assert_uint_lt(memory_used(), before + (1u << 20));
+	close(fd);
+	world_free(w);
+}
+END_TEST
+
+START_TEST(long_reads_are_refused_before_the_buffers_are_full)
+{
+	struct world		*w = world_new();
+	struct serve_limits	 l = { .memory = 16 * YAMUX_WINDOW };
+	struct loop_report	 r = { 0 };
+	const struct limit_use	*use;
+	int			 fd, other;
+	uint32_t		 id;
+	size_t			 refused = 0;
+
+	serve_set_limits(w->serve, &l);
+	fd = connect_yamux(w);
+	/* One window of each response stays in the server's buffers. */
+	for (id = 1; id < 41; id += 2)
+		refused += is_refused(w, fd, id, SILENT, LONG_BODY);
+	ck_assert_uint_ge(refused, 7);
+	ck_assert_uint_le(refused, 9);
+	ck_assert(!is_refused(w, fd, 41, SILENT_WRITE, LONG_BODY));
+	ck_assert(!is_refused(w, fd, 43, SILENT, 100));
+	other = connect_yamux(w);
+	ck_assert(!is_refused(w, other, 1, SILENT, YAMUX_WINDOW / 2));
+	serve_report(w->serve, &r);
+	use = &r.limits.item[r.limits.n - 1];
+	ck_assert_str_eq(use->name, "rpc_buffer_memory");
+	ck_assert_uint_gt(use->used, l.memory / 4 * 3);
+	ck_assert_uint_eq(use->max, l.memory);
+	ck_assert_uint_eq(use->exceeded, refused);
+	schema_clear(&loop_report_schema, &r);
+	close(fd);
+	close(other);
+	world_free(w);
+}
+END_TEST
+
 UNIT_MAIN("rpcd_serve",
+    error_text_of_a_request_is_not_kept,
+    long_reads_are_refused_before_the_buffers_are_full,
     plain_connection_serves_in_order,
     plain_client_that_left_cancels_its_call,
     plain_client_that_closed_its_half_is_answered,
