@@ -720,6 +720,8 @@ on_report(struct loop_report *report, void *arg)
 
 	if (c->route != NULL)
 		route_report(c->route, report);
+	if (c->server != NULL)
+		listener_report(c->server, report);
 }
 
 static void

@@ -17,6 +17,7 @@
 #include "common/types/errors.h"
 
 #define FOUND_MAX	4096
+#define ASKS_MAX	1024	/* under way, for rights_too_busy() */
 #define SECRET_MAX	65536	/* bytes; a longer one is not sent to a server */
 #define DOWN_RETRY_MS	1000	/* after no server could say */
 #define FOLLOW_RETRY_MS	5000	/* the same for a refresh in the background */
@@ -567,6 +568,18 @@ remote_entry(struct rights *r, const char *secret)
 		return NULL;
 	f = remember(r, secret);
 	return find_here(f, secret) ? NULL : f;
+}
+
+bool
+rights_too_busy(struct rights *r, const char *secret)
+{
+	const struct found	*f;
+
+	if (r->nasks < ASKS_MAX)
+		return false;
+	f = remote_entry(r, str_empty(secret) ? ACL_SECRET_ANONYMOUS : secret);
+	return f != NULL && f->ask == NULL &&
+	    (ev_now(r->ev) >= f->until_ms || is_over(r, f->expires_ns));
 }
 
 void

@@ -68,6 +68,11 @@ enum rights_found rights_find(struct rights *, const char *secret,
 enum rights_found rights_find_own(struct rights *, const char *secret,
     const struct acl **acl, const char **why);
 /*
+ * Returns true if rights_find() would start a lookup on other servers while too
+ * many are pending.  A lookup continues after its caller has gone.
+ */
+bool rights_too_busy(struct rights *, const char *secret);
+/*
  * What the owner may do if no server answers, by the down policy; nobody is asked.
  * Lent until the next call.  NULL: nothing.
  */

@@ -36,6 +36,7 @@ struct ask {
 static void
 ask_free(struct ask *a)
 {
+	a->found->rights->nasks--;
 	schema_clear(&acl_token_answer_schema, &a->token);
 	schema_clear(&acl_roles_answer_schema, &a->roles);
 	schema_clear(&acl_policies_answer_schema, &a->policies);
@@ -265,6 +266,7 @@ ask_start(struct found *f, const char *secret)
 	struct ask		*a = xcalloc(1, sizeof(*a));
 	struct acl_token_get	 req = { 0 };
 
+	r->nasks++;
 	a->found = f;
 	a->secret = xstrdup(secret);
 	req.datacenter = r->server ? r->primary : r->dc;

@@ -67,6 +67,7 @@ struct rights {
 	struct found_tree	 found;
 	struct found_list	 by_use;	/* the latest first */
 	size_t			 nfound;
+	size_t			 nasks;		/* under way */
 	const struct acl	*manager;	/* also while ACLs are off */
 	const struct acl	*down;		/* nobody could be asked */
 	const struct acl	*master;	/* the agent master's */

@@ -9,7 +9,7 @@
 #include "common/base/util.h"
 
 #define NONE	SIZE_MAX
-#define NAME	1024	/* as an agent's definitions have it */
+#define NAME	LIMITS_NAME_MAX	/* as an agent's definitions have it */
 #define KEY	65536	/* more than fits into a URL */
 #define LEAST	64	/* whatever is no longer needs no look at the table */
 

@@ -21,6 +21,9 @@
 #define QUOTA_NODE_SERVICES	50000
 #define QUOTA_NODE_CHECKS	100000
 
+/* The most bytes of a name, ID, address or tag. */
+#define LIMITS_NAME_MAX 1024
+
 /* Bytes of what limits_fit() says. */
 #define LIMITS_WHY_MAX 128
 

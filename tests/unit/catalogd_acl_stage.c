@@ -174,6 +174,13 @@ stage_setup(struct stage *t, const char *dir)
 }
 
 void
+stage_reload(struct stage *t)
+{
+	server_configure(t->w.srv, &t->w.conf);
+	rights_configure(t->rights, &t->w.agent, &t->w.conf.acl);
+}
+
+void
 stage_clear(struct stage *t)
 {
 	server_free(t->w.srv);

@@ -33,6 +33,8 @@ void stage_start(struct stage *);	/* the same, until it leads */
 void stage_bootstrap(struct stage *);
 /* All of them, in memory or in dir. */
 void stage_setup(struct stage *, const char *dir);
+/* Applies w.conf to the running server, as a reload does. */
+void stage_reload(struct stage *);
 void stage_clear(struct stage *);
 
 /*

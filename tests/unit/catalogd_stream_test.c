@@ -16,6 +16,7 @@
 #include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
+#include "common/privsep/loop_report.h"
 #include "common/schema/schema_protobuf.h"
 #include "common/types/errors.h"
 #include "tests/unit/catalogd_acl_stage.h"
@@ -524,11 +525,106 @@ START_TEST(stream_ends_when_its_token_expires)
 }
 END_TEST
 
+START_TEST(stream_is_reset_when_a_reload_restricts_its_token)
+{
+	struct subscribe_request req = { .topic = TOPIC_HEALTH,
+	    .key = S("web") };
+	struct subscriber	*s;
+	struct stage		 t;
+
+	stage_init(&t, "");
+	t.w.conf.acl.enabled = false;
+	t.w.conf.acl.default_allow = true;
+	stage_start(&t);
+	/* The first round enables ACLs, and the second denies by default. */
+	for (int round = 0; round < 2; round++) {
+		put_service(&t.w, "h1", "web1", "web", NULL);
+		await_start(&t.w, s = subscribe(&t.w, &req));
+		stage_reload(&t);
+		put_service(&t.w, "h1", round == 0 ? "a" : "b", "web", NULL);
+		ck_assert_int_eq(s->status, GRPC_OK);
+		t.w.conf.acl.enabled = true;
+		t.w.conf.acl.default_allow = round == 0;
+		stage_reload(&t);
+		if (round == 0)
+			put_service(&t.w, "h1", "c", "web", NULL);
+		else
+			await_end(&t.w, s);
+		ck_assert_int_eq(s->status, GRPC_ABORTED);
+		ck_assert_uint_eq(s->queue.bytes, 0);
+		subscription_free(s);
+	}
+	stage_clear(&t);
+}
+END_TEST
+
+static char *
+name_of_length(size_t n)
+{
+	return memset(xcalloc(1, n + 1), 'x', n);
+}
+
+START_TEST(idle_stream_is_charged_only_for_what_it_keeps)
+{
+	struct subscribe_request req = { .topic = TOPIC_HEALTH,
+	    .key = name_of_length(1024) };
+	struct subscriber	*s;
+	struct world		 w;
+
+	world_setup(&w);
+	put_node(&w, "h1", "10.0.0.1");
+	await_start(&w, s = subscribe(&w, &req));
+	ck_assert_int_eq(s->status, GRPC_OK);
+	ck_assert_uint_lt(subscriptions_topics(w.srv)->memory, 2 * 1024);
+	subscription_free(s);
+	ck_assert_uint_eq(subscriptions_topics(w.srv)->memory, 0);
+	free(req.key);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(memory_limit_is_reported)
+{
+	struct subscribe_request req = { .topic = TOPIC_HEALTH,
+	    .key = S("web") };
+	struct loop_report	 report = { 0 };
+	struct world		 w;
+
+	world_setup(&w);
+	subscriptions_topics(w.srv)->memory_max = 1;
+	subscription_free(subscribe(&w, &req));
+	listener_report(w.srv, &report);
+	ck_assert_uint_eq(report.limits.n, 1);
+	ck_assert_str_eq(report.limits.item[0].name, "stream_memory");
+	ck_assert_uint_eq(report.limits.item[0].max, 1);
+	ck_assert_uint_eq(report.limits.item[0].exceeded, 1);
+	schema_clear(&loop_report_schema, &report);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(key_longer_than_a_service_name_is_refused)
+{
+	struct subscribe_request req = { .topic = TOPIC_HEALTH,
+	    .key = name_of_length(1025) };
+	struct subscriber	*s;
+	struct world		 w;
+
+	world_setup(&w);
+	s = subscribe(&w, &req);
+	ck_assert_int_eq(s->status, GRPC_INVALID_ARGUMENT);
+	subscription_free(s);
+	free(req.key);
+	world_clear(&w);
+}
+END_TEST
+
 /* ---- a token that the primary datacenter resolves ---- */
 
 struct primary {
 	call_fn	*fn;		/* of the call in progress, or NULL */
 	void	*arg;
+	size_t	 calls;
 };
 
 static void *
@@ -543,6 +639,7 @@ primary_call(const char *method, struct schema *s, const void *body,
 	ck_assert_str_eq(method, "ACL.TokenRead");
 	p->fn = fn;
 	p->arg = fn_arg;
+	p->calls++;
 	return p;
 }
 
@@ -581,49 +678,116 @@ primary_respond(struct world *w, struct primary *p, const char *service)
 	wb_free(&body);
 }
 
+static void
+secondary_configure(struct stage *t, bool acls)
+{
+	struct conf_acl		conf = { .enabled = acls };
+	struct conf_agent	agent = { .datacenter = DC, .server = true,
+				    .primary_datacenter = S("dc0") };
+
+	rights_configure(t->rights, &agent, &conf);
+	subscriptions_review(t->w.srv);
+}
+
+static void
+secondary_setup(struct stage *t, struct primary *p, bool acls)
+{
+	struct rights_ops	ops = { .call = primary_call, .route = p,
+				    .cancel = primary_cancel,
+				    .wall_ns = wall_ns };
+
+	memset(t, 0, sizeof(*t));
+	world_setup(&t->w);
+	put_node(&t->w, "h1", "10.0.0.1");
+	server_rights_ops(t->w.srv, &ops);
+	t->tokens = tokens_new("");
+	t->rights = rights_new(t->w.ev, &ops, t->tokens);
+	secondary_configure(t, acls);
+	server_set_rights(t->w.srv, t->rights);
+}
+
 START_TEST(remote_token_resets_only_when_it_changes)
 {
 	struct subscribe_request req = { .topic = TOPIC_HEALTH,
 	    .key = S("web"), .token = S("s") };
 	struct primary		 p = { 0 };
-	struct rights_ops	 ops = { .call = primary_call, .route = &p,
-				    .cancel = primary_cancel,
-				    .wall_ns = wall_ns };
-	struct conf_acl		 conf = { .enabled = true };
-	struct conf_agent	 agent = { .datacenter = DC, .server = true,
-				    .primary_datacenter = S("dc0") };
-	struct tokens		*tokens = tokens_new("");
 	struct subscriber	*s;
-	struct rights		*rights;
-	struct world		 w;
+	struct stage		 t;
 
-	world_setup(&w);
-	put_node(&w, "h1", "10.0.0.1");
-	server_rights_ops(w.srv, &ops);
-	rights = rights_new(w.ev, &ops, tokens);
-	rights_configure(rights, &agent, &conf);
-	server_set_rights(w.srv, rights);
-	s = subscribe(&w, &req);
+	secondary_setup(&t, &p, true);
+	s = subscribe(&t.w, &req);
 	/* A busy machine can let a response expire before it is used. */
 	while (s->topic == NULL && s->status == GRPC_OK) {
 		if (p.fn != NULL)
-			primary_respond(&w, &p, "web");
-		world_run(&w, 1);
+			primary_respond(&t.w, &p, "web");
+		world_run(&t.w, 1);
 	}
-	primary_respond(&w, &p, "web");
-	world_run(&w, 1);
+	primary_respond(&t.w, &p, "web");
+	world_run(&t.w, 1);
 	ck_assert_int_eq(s->status, GRPC_OK);
 	while (s->status == GRPC_OK) {
-		primary_respond(&w, &p, "db");
-		world_run(&w, 1);
+		primary_respond(&t.w, &p, "db");
+		world_run(&t.w, 1);
 	}
 	ck_assert_int_eq(s->status, GRPC_ABORTED);
 	subscription_free(s);
-	server_free(w.srv);
-	w.srv = NULL;
-	rights_free(rights);
-	tokens_free(tokens);
-	world_clear(&w);
+	stage_clear(&t);
+}
+END_TEST
+
+START_TEST(enabling_acls_resets_a_stream_before_the_primary_responds)
+{
+	struct subscribe_request req = { .topic = TOPIC_HEALTH,
+	    .key = S("web"), .token = S("s") };
+	struct primary		 p = { 0 };
+	struct subscriber	*s;
+	struct stage		 t;
+
+	secondary_setup(&t, &p, false);
+	await_start(&t.w, s = subscribe(&t.w, &req));
+	ck_assert_int_eq(s->status, GRPC_OK);
+	secondary_configure(&t, true);
+	while (p.calls == 0 && s->status == GRPC_OK)
+		world_run(&t.w, 1);
+	ck_assert_int_eq(s->status, GRPC_ABORTED);
+	subscription_free(s);
+	stage_clear(&t);
+}
+END_TEST
+
+START_TEST(abandoned_subscriptions_cause_a_limited_number_of_lookups)
+{
+	static struct subscriber *s[1025];
+	char			 token[16];
+	struct subscribe_request req = { .topic = TOPIC_HEALTH,
+	    .key = S("web"), .token = token };
+	struct subscriber	*last = NULL;
+	struct primary		 p = { 0 };
+	struct stage		 t;
+
+	secondary_setup(&t, &p, true);
+	for (size_t i = 0; i < NELEM(s); i++) {
+		(void)snprintf(token, sizeof(token), "t%zu", i);
+		last = s[i] = subscribe(&t.w, &req);
+	}
+	while (p.calls < NELEM(s) && last->status == GRPC_OK)
+		world_run(&t.w, 1);
+	ck_assert_int_eq(last->status, GRPC_RESOURCE_EXHAUSTED);
+	for (size_t i = 0; i < NELEM(s); i++)
+		subscription_free(s[i]);
+	await_start(&t.w, last = subscribe(&t.w, &req));
+	ck_assert_int_eq(last->status, GRPC_RESOURCE_EXHAUSTED);
+	ck_assert_uint_eq(p.calls, NELEM(s) - 1);
+	subscription_free(last);
+
+	/* A lookup that ends makes room for another. */
+	primary_respond(&t.w, &p, "web");
+	last = subscribe(&t.w, &req);
+	while (p.calls < NELEM(s) && last->status == GRPC_OK)
+		world_run(&t.w, 1);
+	ck_assert_int_eq(last->status, GRPC_OK);
+	subscription_free(last);
+	stage_clear(&t);
 }
 END_TEST
 
@@ -955,5 +1119,11 @@ UNIT_MAIN("catalogd_stream",
     serves_the_recorded_client,
     revoked_token_gets_no_later_event,
     stream_ends_when_its_token_expires,
+    stream_is_reset_when_a_reload_restricts_its_token,
+    idle_stream_is_charged_only_for_what_it_keeps,
+    memory_limit_is_reported,
+    key_longer_than_a_service_name_is_refused,
     remote_token_resets_only_when_it_changes,
+    enabling_acls_resets_a_stream_before_the_primary_responds,
+    abandoned_subscriptions_cause_a_limited_number_of_lookups,
     snapshot_and_events_equal_a_read_for_every_token)

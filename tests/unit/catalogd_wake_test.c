@@ -910,6 +910,64 @@ START_TEST(node_and_management_tokens_are_found_without_a_scan)
 }
 END_TEST
 
+START_TEST(reload_that_changes_permissions_ends_a_blocked_call)
+{
+	static const struct query web = { HEALTH, "'ServiceName':'web'", NULL,
+	    true };
+	struct watcher w = { .query = &web };
+	uint64_t content;
+	struct stage t;
+
+	stage_init(&t, "");
+	t.w.conf.acl.enabled = false;
+	stage_start(&t);
+	put_service(&t.w, "n1", "s1", "web", NULL);
+	resume(&t, &w);
+	/* The first round enables ACLs, and the second allows by default. */
+	for (int round = 0; round < 2; round++) {
+		content = w.known.content;
+		stage_reload(&t);
+		ck_assert(!is_woken(&w));
+		t.w.conf.acl.enabled = true;
+		t.w.conf.acl.default_allow = round == 1;
+		stage_reload(&t);
+		ck_assert_uint_eq(count_woken(&t, &w, 1), 1);
+		ck_assert(!w.known.failed);
+		ck_assert_uint_ne(w.known.content, content);
+	}
+	watchers_clear(&w, 1);
+	stage_clear(&t);
+}
+END_TEST
+
+START_TEST(node_removed_between_two_calls_ends_only_the_next)
+{
+	static const struct query node = { OF_NODE("Catalog.NodeServices"),
+	    "'Node':'n1'", NULL, true };
+	uint64_t content, index;
+	struct watcher w;
+	struct stage t;
+
+	stage_setup(&t, "");
+	REGISTER(&t, "{'Node':'n1','Address':'10.0.0.1'}");
+	watcher_init(&t, &w, &node, 0);
+	server_call_cancel(w.call);
+	answer_clear(&w.answer);
+	w.call = NULL;
+	content = w.known.content;
+	index = w.known.index;
+	DEREGISTER(&t, "{'Node':'n1'}");
+	resume(&t, &w);
+	ck_assert_uint_ne(w.known.content, content);
+	/* A client that never lowers its index must not repeat the call. */
+	ck_assert_uint_gt(w.known.index, index);
+	REGISTER(&t, "{'Node':'n1','Address':'10.0.0.1'}");
+	ck_assert_uint_eq(count_woken(&t, &w, 1), 1);
+	watchers_clear(&w, 1);
+	stage_clear(&t);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_wake",
     indexes_equal_a_scan_and_no_change_is_missed,
     work_for_a_change_does_not_grow_with_the_catalog,
@@ -918,4 +976,6 @@ UNIT_MAIN("catalogd_wake",
     change_that_arrives_in_a_snapshot_ends_the_next_call,
     acl_write_wakes_only_the_calls_whose_permissions_it_changes,
     token_with_more_links_than_watches_follows_each_of_them,
-    node_and_management_tokens_are_found_without_a_scan)
+    node_and_management_tokens_are_found_without_a_scan,
+    reload_that_changes_permissions_ends_a_blocked_call,
+    node_removed_between_two_calls_ends_only_the_next)

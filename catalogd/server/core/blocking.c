@@ -179,6 +179,15 @@ watch_unchanged(const struct server *srv, const struct depends *d,
 	return true;
 }
 
+uint64_t
+watch_node_change(const struct server *srv, const struct depends *d)
+{
+	for (size_t i = 0; i < d->n; i++)
+		if (d->on[i].kind == WATCH_NODE)
+			return *last_change(srv, WATCH_NODE, d->on[i].name);
+	return 0;
+}
+
 /* ---- waking ---- */
 
 static void

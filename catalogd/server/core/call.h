@@ -103,6 +103,8 @@ void call_move(struct server_call *, enum call_state);
 struct server_call *call_take_next(struct server *, enum method_class);
 /* Queues the call if it is in CALL_BLOCKED. */
 void call_wake(struct server_call *);
+/* Makes a blocking query run again and respond, even if it has no news. */
+void call_stop_waiting(struct server_call *);
 /* Queues all calls in that state, which must not be CALL_QUEUED. */
 void calls_requeue(struct server *, enum call_state);
 /* The same, but they run before the calls that are already queued. */

@@ -68,6 +68,13 @@ call_wake(struct server_call *c)
 }
 
 void
+call_stop_waiting(struct server_call *c)
+{
+	c->expired = true;
+	call_wake(c);
+}
+
+void
 calls_requeue(struct server *srv, enum call_state state)
 {
 	struct server_call *c;

@@ -316,12 +316,24 @@ run_answer(struct server_call *c, const struct query_meta *meta,
 static bool
 call_block(struct server_call *c, struct depends *d)
 {
+	uint64_t changed;
+
 	if (d->n == 0 || c->head.min_query_index == 0 || c->expired ||
 	    c->len > WAIT_BYTES)
 		return false;
 	/* The index of a node's services falls when the node is removed. */
 	if (c->watching && d->index < c->watch_index)
 		return false;
+	/*
+	 * The node was removed before this call.  The response has the index of
+	 * that change, so the next call waits even if it keeps the higher one.
+	 */
+	if (d->index < c->head.min_query_index &&
+	    (changed = watch_node_change(c->srv, d)) >
+	    c->head.min_query_index) {
+		d->index = changed;
+		return false;
+	}
 	depends_on_caller(c, d);
 	if (!watch_unchanged(c->srv, d, c->head.min_query_index))
 		return false;

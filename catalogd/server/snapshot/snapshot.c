@@ -141,14 +141,6 @@ snapshot_index(const struct server *srv, uint64_t index)
 
 /* ---- installing a state ---- */
 
-/* What the call waits for is gone: it is answered from the new state. */
-static void
-wake_restored(struct server_call *c)
-{
-	c->expired = true;
-	call_wake(c);
-}
-
 static void
 install(struct server *srv, struct store *store)
 {
@@ -161,7 +153,7 @@ install(struct server *srv, struct store *store)
 	if (!srv->started)
 		return;
 	session_set_established(srv, server_established(srv));
-	watch_wake_all(srv, wake_restored);
+	watch_wake_all(srv, call_stop_waiting);
 	srv->env.names(srv->env.arg);
 	ca_changed(srv);
 	phase_changed(srv);

@@ -15,6 +15,7 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/net/stream.h"
+#include "common/privsep/loop_report.h"
 
 #define STREAMS_MAX		524288
 #define STREAMS_PER_HOST	8192
@@ -306,4 +307,13 @@ listener_metrics(const struct server *srv, struct strmap *m)
 	put_metric(m, "stream.memory_bytes", topics->memory);
 	put_metric(m, "stream.overflows", topics->overflows);
 	put_metric(m, "stream.refused", srv->listener->refused);
+}
+
+void
+listener_report(const struct server *srv, struct loop_report *report)
+{
+	const struct topics	*topics = subscriptions_topics(srv);
+
+	loop_report_limit(report, "stream_memory", topics->memory,
+	    topics->memory_max, topics->shed);
 }

@@ -5,6 +5,7 @@
 #ifndef CATALOGD_SERVER_STREAM_LISTENER_H
 #define CATALOGD_SERVER_STREAM_LISTENER_H
 
+struct loop_report;
 struct server;
 struct strmap;
 
@@ -15,5 +16,7 @@ void listener_free(struct server *);
 void listener_accept(struct server *, int fd, const char *from);
 /* Adds the metrics of change streams. */
 void listener_metrics(const struct server *, struct strmap *);
+/* Adds the use of their memory limit. */
+void listener_report(const struct server *, struct loop_report *);
 
 #endif

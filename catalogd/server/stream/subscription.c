@@ -9,6 +9,7 @@
 #include "catalogd/server/stream/subscription.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
+#include "common/types/limits.h"
 
 /* Snapshots yield to other work after they have visited this many instances. */
 #define TURN_INSTANCES	10000
@@ -19,6 +20,7 @@
 #define EXPIRY_MS	60000
 
 #define BEHIND_TEXT	"this server has not caught up with the Raft log"
+#define LOOKUPS_TEXT	"too many tokens are being resolved, try again later"
 
 TAILQ_HEAD(subscription_list, subscription);
 
@@ -40,7 +42,7 @@ struct subscription {
 	struct subscriber	 subscriber;	/* must be first */
 	TAILQ_ENTRY(subscription) reader_entry, start_entry;
 	struct server		*srv;
-	struct reader		*reader;	/* NULL without ACLs */
+	struct reader		*reader;	/* NULL without a resolver */
 	struct subscribe_request req;		/* until it has started */
 	size_t			 req_len;	/* counted as memory */
 	bool			 queued;	/* in the list of starts */
@@ -114,6 +116,8 @@ reader_schedule(struct reader *r)
 	const struct acl_token	*t = store_acl_token(r->srv->store, r->secret);
 	int64_t			 ms;
 
+	if (!rights_enabled(r->srv->rights))
+		return;
 	if (!is_own_token(r->srv, t)) {
 		ev_timer_set(r->timer, POLL_MS);
 	} else if (gotime_ns(&t->expires) != 0) {
@@ -148,7 +152,8 @@ reader_reset(struct reader *r)
 
 /*
  * Resolves the token.  While other servers are being asked, active
- * subscriptions keep their permissions, and new ones wait.
+ * subscriptions keep their permissions, and new ones wait.  Subscriptions that
+ * started without ACLs have no permissions to keep.
  */
 static void
 reader_resolve(void *arg)
@@ -161,6 +166,8 @@ reader_resolve(void *arg)
 		return;
 	if (rights_find(r->srv->rights, r->secret, &acl, &refusal) ==
 	    RIGHTS_ASKING) {
+		if (r->acl == rights_manager(r->srv->rights))
+			reader_reset(r);
 		r->wait = rights_wait(r->srv->rights, r->secret, on_resolved,
 		    r);
 		return;
@@ -187,6 +194,7 @@ reader_get(struct server *srv, const char *secret)
 	r = xcalloc(1, sizeof(*r));
 	memcpy(r->digest, key.digest, sizeof(r->digest));
 	r->secret = xstrdup(secret);
+	all->topics.memory += strlen(secret);
 	r->srv = srv;
 	r->timer = ev_timer_new(srv->ev, reader_resolve, r);
 	TAILQ_INIT(&r->members);
@@ -202,6 +210,7 @@ reader_free(struct reader *r)
 		rights_wait_cancel(r->wait);
 	ev_timer_free(r->timer);
 	acl_drop(r->acl);
+	r->srv->subscriptions->topics.memory -= strlen(r->secret);
 	explicit_bzero(r->secret, strlen(r->secret));
 	free(r->secret);
 	free(r);
@@ -246,6 +255,14 @@ is_current(const struct server *srv)
 	    !replica_lagging(srv->replica);
 }
 
+static void
+release_request(struct subscription *sub)
+{
+	schema_clear(&subscribe_request_schema, &sub->req);
+	sub->subscriber.topics->memory -= sub->req_len;
+	sub->req_len = 0;
+}
+
 /* Returns the work that it did, in instances. */
 static size_t
 start(struct subscription *sub)
@@ -259,6 +276,11 @@ start(struct subscription *sub)
 		return 0;
 	}
 	if (r != NULL) {
+		if (rights_too_busy(sub->srv->rights, r->secret)) {
+			subscriber_end(s, GRPC_RESOURCE_EXHAUSTED,
+			    LOOKUPS_TEXT);
+			return 0;
+		}
 		reader_resolve(r);
 		if (r->wait != NULL)
 			return 0;
@@ -269,7 +291,7 @@ start(struct subscription *sub)
 	}
 	visited = subscriber_start(s, sub->srv->store, &sub->req,
 	    r != NULL ? r->acl : NULL);
-	schema_clear(&subscribe_request_schema, &sub->req);
+	release_request(sub);
 	return visited;
 }
 
@@ -329,6 +351,11 @@ validate(const struct server *srv, const struct subscribe_request *req,
 		wb_str(why, "the request must name a service");
 		return GRPC_INVALID_ARGUMENT;
 	}
+	if (strlen(req->key) > LIMITS_NAME_MAX) {
+		wb_printf(why, "the service name is longer than %d bytes",
+		    LIMITS_NAME_MAX);
+		return GRPC_INVALID_ARGUMENT;
+	}
 	return GRPC_OK;
 }
 
@@ -372,7 +399,8 @@ subscription_new(struct server *srv, const uint8_t *p, size_t n,
 	subscriber_init(&sub->subscriber, &all->topics, wake, arg);
 	if (!accept_request(sub, p, n))
 		return &sub->subscriber;
-	if (srv->rights != NULL && rights_enabled(srv->rights)) {
+	/* The token matters even without ACLs, as a reload can enable them. */
+	if (srv->rights != NULL) {
 		sub->reader = reader_get(srv, str_or(sub->req.token,
 		    ACL_SECRET_ANONYMOUS));
 		TAILQ_INSERT_TAIL(&sub->reader->members, sub, reader_entry);
@@ -397,9 +425,8 @@ subscription_free(struct subscriber *s)
 		if (TAILQ_EMPTY(&r->members))
 			reader_free(r);
 	}
-	s->topics->memory -= sub->req_len;
+	release_request(sub);
 	subscriber_clear(s);
-	schema_clear(&subscribe_request_schema, &sub->req);
 	free(sub);
 }
 

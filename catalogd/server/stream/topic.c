@@ -93,8 +93,10 @@ topics_init(struct topics *all)
 static void
 shed(struct subscriber *s)
 {
-	if (s->status == GRPC_OK)
+	if (s->status == GRPC_OK) {
 		s->topics->overflows++;
+		s->topics->shed++;
+	}
 	subscriber_end(s, GRPC_RESOURCE_EXHAUSTED, STREAM_NO_MEMORY_TEXT);
 }
 
@@ -123,6 +125,7 @@ topics_reserve(struct topics *all, size_t n)
 {
 	if (all->memory + n > all->memory_max) {
 		all->overflows++;
+		all->shed++;
 		return false;
 	}
 	all->memory += n;

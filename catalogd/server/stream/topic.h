@@ -42,6 +42,7 @@ struct topics {
 	size_t			 memory_max;
 	size_t			 backlog_max;	/* unread bytes of changes */
 	uint64_t		 overflows;	/* streams ended by a limit */
+	uint64_t		 shed;		/* of those, by memory_max */
 };
 
 /* There is nothing to free once all subscribers have been cleared. */
