@@ -208,6 +208,11 @@ $(BUILD)/bench/gossip_peers: $(patsubst %.c,$(BUILD)/%.o,$(wildcard bench/peers_
 $(BENCH): %: %.o $(call libs,gossipd)
 	$(call say,LD,$@)
 	$(CC) $(LDFLAGS_ALL) -o $@ $(filter %.o,$^) $(call libs,gossipd) $(LIBS_gossipd) $(LIBS_common)
+# The load generator of bench/scale.
+SCALE	 = $(BUILD)/bench/scale_clients
+$(SCALE): $(patsubst %.c,$(BUILD)/%.o,$(wildcard bench/scale_*.c)) $(call libs,rpcd)
+	$(call say,LD,$@)
+	$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIBS_rpcd) $(LIBS_common)
 tests-built: $(UNIT) $(FUZZ) $(SIM) $(JUDGE) $(BENCH)
 # All that these are made of, for the warnings.
 objects: $(patsubst %.c,$(BUILD)/%.o,$(wildcard $(FOLDERS:%=%/*.c) $(FOLDERS:%=%/*/*.c) \

@@ -1,0 +1,542 @@
+/*
+ * Simulated client agents; see scale_agents.h.  They have the names, IDs and
+ * addresses of the members that gossip_peers plays.
+ *
+ * The metadata of an instance has a marker: "~", its position in the service,
+ * and the time of its last change.  A watch finds the markers in the raw bytes
+ * of either protocol, and so knows what it has seen and how late.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "bench/scale_agents.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/types/errors.h"
+#include "common/types/kv_session.h"
+#include "common/types/rpc.h"
+#include "rpcd/forward.h"
+
+#define STARTING_MAX	128	/* tasks that wait for their first response */
+#define ERRORS_LOGGED	20
+#define WAIT_NS		(600 * NS_PER_S)
+#define MARKER_FORMAT	"~%06u%09u"
+#define MARKER_DIGITS	15
+#define STAMP_RANGE	1000000000
+#define NODE_ITEM	INSTANCES_MAX	/* the node's bit among the instances */
+
+/* The structs of requests have no const members. */
+#define TEXT(s)		((char[]){ s })
+
+/* A call that is repeated.  It is the first member of a watch. */
+struct task {
+	struct rpc	 rpc;
+	struct agent	*agent;
+	struct ev_timer	*timer;
+	enum task_kind	 kind;
+	unsigned	 refusals;
+	uint32_t	 began_ms;	/* of the first attempt; 0: none */
+	bool		 starting;
+};
+
+struct watch {
+	struct task	 task;
+	unsigned	 service;
+	unsigned	 digits;	/* that the marker still lacks */
+	uint64_t	 marker, index;
+	uint32_t	*seen;		/* the stamp of each instance */
+};
+
+struct agent {
+	struct agents	*all;
+	struct conn	*watch_conn;
+	struct task	 write, session;
+	struct watch	*watches;
+	unsigned	 number, nwatches;
+	unsigned	 item;		/* that is being written */
+	uint32_t	 unsent, critical;	/* a bit for each item */
+	uint32_t	 renewed_ms;
+	char		*session_id;
+	char		 name[16];
+};
+
+struct agents {
+	struct ev		*ev;
+	const struct workload	*load;
+	struct counts		*counts;
+	atomic_uint		*stamps;
+	struct agent		*agent;
+	struct rng		 rng;
+	unsigned		 first, n, nregistered, nwatching;
+	unsigned		 nstarting, nerrors;
+};
+
+uint32_t
+workload_now_ms(const struct workload *load)
+{
+	return (ev_hrtime() - load->start_ns) / NS_PER_MS + 1;
+}
+
+static void
+format_address(unsigned agent, char out[ADDR_TEXT_MAX])
+{
+	agent++;
+	(void)snprintf(out, ADDR_TEXT_MAX, "10.%u.%u.%u", 64 + (agent >> 16),
+	    agent >> 8 & 255, agent & 255);
+}
+
+/* Moves to the value of a key of a map.  The cursor fails if there is none. */
+static void
+seek_key(struct rbuf *in, const char *name)
+{
+	const uint8_t	*key;
+	size_t		 n;
+
+	/* The maps of responses are short, and their header is one byte. */
+	(void)rb_u8(in);
+	while (rb_ok(in)) {
+		key = mp_get_raw(in, &n);
+		if (key != NULL && n == strlen(name) &&
+		    memcmp(key, name, n) == 0)
+			return;
+		mp_skip(in);
+	}
+}
+
+/* ---- tasks ---- */
+
+static void
+count_delay(struct task *t, uint32_t since_ms)
+{
+	struct agents	*all = t->agent->all;
+	uint32_t	 now = workload_now_ms(all->load);
+	uint32_t	 ms = now > since_ms ? now - since_ms : 0;
+
+	ms = ms < DELAY_MAX_MS ? ms : DELAY_MAX_MS;
+	all->counts->tasks[t->kind].delays[ms]++;
+}
+
+static void
+task_begin(struct task *t)
+{
+	if (t->began_ms == 0)
+		t->began_ms = workload_now_ms(t->agent->all->load);
+}
+
+static void
+task_set_starting(struct task *t, bool starting)
+{
+	t->agent->all->nstarting += (int)starting - (int)t->starting;
+	t->starting = starting;
+}
+
+static void
+task_succeed(struct task *t)
+{
+	t->agent->all->counts->tasks[t->kind].ok++;
+	if (t->kind != TASK_WATCH)
+		count_delay(t, t->began_ms);
+	t->began_ms = 0;
+	t->refusals = 0;
+}
+
+/* Retries with an agent's backoff, but never gives up. */
+static void
+on_failed(struct rpc *r, const char *error)
+{
+	struct task	*t = (struct task *)r;
+	struct agents	*all = t->agent->all;
+	struct outcomes	*o = &all->counts->tasks[t->kind];
+
+	if (error == NULL)
+		o->lost++;
+	else if (err_is_rate_limited(error))
+		o->refused++;
+	else
+		o->failed++;
+	if (error != NULL && all->nerrors++ < ERRORS_LOGGED)
+		log_warnx("%s: %s", t->agent->name, error);
+	t->refusals = err_is_rate_limited(error) ? t->refusals + 1 : 0;
+	ev_timer_set(t->timer,
+	    forward_delay_ms(HOLD_MS, t->refusals, &all->rng));
+}
+
+static void
+ignore_data(struct rpc *r, const uint8_t *p, size_t n)
+{
+	(void)r;
+	(void)p;
+	(void)n;
+}
+
+static void
+task_init(struct task *t, struct agent *a, enum task_kind kind, struct conn *c,
+    const struct rpc_ops *ops, ev_timer_fn *send)
+{
+	rpc_init(&t->rpc, c, ops);
+	t->agent = a;
+	t->kind = kind;
+	t->timer = ev_timer_new(a->all->ev, send, t);
+}
+
+/* ---- sessions ---- */
+
+static void
+send_session(void *arg)
+{
+	struct task			*t = arg;
+	struct agent			*a = t->agent;
+	char				 ttl[16];
+	struct session_id_request	 renew = { .datacenter = TEXT("dc1"),
+	    .session_id = a->session_id, .session = a->session_id };
+	struct session_request		 create = { .datacenter = TEXT("dc1"),
+	    .op = TEXT("create"), .session = { .node = a->name, .ttl = ttl } };
+
+	task_begin(t);
+	if (a->session_id != NULL) {
+		t->kind = TASK_RENEWAL;
+		rpc_call(&t->rpc, "Session.Renew", &session_id_request_schema,
+		    &renew);
+		return;
+	}
+	(void)snprintf(ttl, sizeof(ttl), "%us", a->all->load->ttl_s);
+	t->kind = TASK_WRITE;
+	rpc_call(&t->rpc, "Session.Apply", &session_request_schema, &create);
+}
+
+static void
+on_session(struct rpc *r, struct rbuf *body)
+{
+	struct task	*t = (struct task *)r;
+	struct agent	*a = t->agent;
+	uint32_t	 wait_ms = a->all->load->ttl_s * 1000 / 2;
+	const uint8_t	*id;
+	size_t		 n;
+
+	task_succeed(t);
+	task_set_starting(t, false);
+	if (a->session_id == NULL) {
+		if ((id = mp_get_raw(body, &n)) == NULL)
+			fatalx("%s: the new session has no ID", a->name);
+		a->session_id = xmemdup_str(id, n);
+		wait_ms = rng_below(&a->all->rng, wait_ms);
+	} else {
+		seek_key(body, "Sessions");
+		if (mp_get_array(body) == 0) {
+			a->all->counts->expired_sessions++;
+			free(a->session_id);
+			a->session_id = NULL;
+			wait_ms = 0;
+		} else
+			a->renewed_ms = workload_now_ms(a->all->load);
+	}
+	ev_timer_set(t->timer, wait_ms);
+}
+
+/* ---- registrations ---- */
+
+static void
+send_instance(struct agent *a, struct register_request request)
+{
+	const struct workload	*load = a->all->load;
+	unsigned		 i = a->item * load->agents + a->number;
+	char			 id[16], name[16], check_id[32], marker[32];
+	struct str_pair		 meta = { TEXT("revision"), marker };
+	char			*tags[] = { TEXT("http"), TEXT("v1") };
+	struct service_weights	 weights = { 1, 1 };
+	struct node_service	 service = { .id = id, .service = name,
+	    .tags = { tags, NELEM(tags), true }, .meta = { &meta, 1, true },
+	    .port = 8080 + a->item, .weights = &weights };
+	struct health_check	 check = { .node = a->name, .service_id = id,
+	    .check_id = check_id, .name = TEXT("HTTP"), .type = TEXT("http"),
+	    .output = TEXT("HTTP GET http://localhost:8080/health: 200 OK"),
+	    .status = a->critical >> a->item & 1 ? TEXT("critical") :
+	    TEXT("passing") };
+
+	(void)snprintf(id, sizeof(id), "app%u", a->item);
+	(void)snprintf(name, sizeof(name), "svc%u", i / load->service_size);
+	(void)snprintf(check_id, sizeof(check_id), "service:%s", id);
+	(void)snprintf(marker, sizeof(marker), MARKER_FORMAT,
+	    i % load->service_size, atomic_load(&a->all->stamps[i]));
+	request.service = &service;
+	request.check = &check;
+	request.skip_node_update = true;
+	rpc_call(&a->write.rpc, "Catalog.Register", &register_request_schema,
+	    &request);
+}
+
+/* Sends one item at a time, and the node first, as anti-entropy does. */
+static void
+send_write(void *arg)
+{
+	struct task		*t = arg;
+	struct agent		*a = t->agent;
+	char			 id[40], address[ADDR_TEXT_MAX];
+	struct str_pair		 tagged[] = {
+		{ TEXT("lan"), address }, { TEXT("lan_ipv4"), address },
+		{ TEXT("wan"), address }, { TEXT("wan_ipv4"), address }
+	};
+	struct str_pair		 meta = {
+		TEXT("consul-network-segment"), NULL
+	};
+	struct register_request	 request = { .datacenter = TEXT("dc1"),
+	    .id = id, .node = a->name, .address = address,
+	    .tagged_addresses = { tagged, NELEM(tagged), true },
+	    .node_meta = { &meta, 1, true } };
+
+	/* A retry sends the same item again. */
+	if (t->began_ms == 0)
+		a->item = a->unsent >> NODE_ITEM & 1 ? NODE_ITEM :
+		    __builtin_ctz(a->unsent);
+	a->unsent &= ~(1u << a->item);
+	task_begin(t);
+	format_address(a->number, address);
+	(void)snprintf(id, sizeof(id), "%08x-1d15-4c00-8000-%012x", a->number,
+	    a->number * 2654435761u);
+	if (a->item == NODE_ITEM)
+		rpc_call(&t->rpc, "Catalog.Register", &register_request_schema,
+		    &request);
+	else
+		send_instance(a, request);
+}
+
+static void
+on_written(struct rpc *r, struct rbuf *body)
+{
+	struct task	*t = (struct task *)r;
+	struct agent	*a = t->agent;
+
+	(void)body;
+	task_succeed(t);
+	if (a->unsent != 0) {
+		send_write(t);
+		return;
+	}
+	if (t->starting && a->all->load->ttl_s > 0) {
+		task_set_starting(&a->session, true);
+		send_session(&a->session);
+	}
+	task_set_starting(t, false);
+}
+
+void
+agents_register_more(struct agents *all)
+{
+	struct agent	*a;
+
+	while (all->nregistered < all->n && all->nstarting < STARTING_MAX) {
+		a = &all->agent[all->nregistered++];
+		task_set_starting(&a->write, true);
+		send_write(&a->write);
+	}
+}
+
+void
+agents_change(struct agents *all, unsigned instance, bool passing)
+{
+	unsigned	 i = instance % all->load->agents - all->first;
+	uint32_t	 bit = 1u << instance / all->load->agents;
+	uint32_t	 now = workload_now_ms(all->load);
+	uint32_t	 last = all->stamps[instance];
+	struct agent	*a;
+
+	if (i >= all->nregistered)
+		return;
+	a = &all->agent[i];
+	all->stamps[instance] = now > last ? now : last + 1;
+	all->counts->changes++;
+	a->critical = passing ? a->critical & ~bit : a->critical | bit;
+	a->unsent |= bit;
+	if (a->write.began_ms == 0)
+		send_write(&a->write);
+}
+
+/* ---- watches ---- */
+
+static void
+send_watch(void *arg)
+{
+	struct watch		*w = arg;
+	char			 name[16];
+	struct service_request	 request = { .datacenter = TEXT("dc1"),
+	    .service_name = name, .allow_stale = true,
+	    .min_query_index = w->index, .max_query_time = WAIT_NS };
+
+	(void)snprintf(name, sizeof(name), "svc%u", w->service);
+	w->digits = 0;
+	if (w->task.agent->all->load->streams)
+		rpc_subscribe(&w->task.rpc, name);
+	else
+		rpc_call(&w->task.rpc, "Health.ServiceNodes",
+		    &service_request_schema, &request);
+}
+
+static void
+see_marker(struct watch *w)
+{
+	uint64_t	 slot = w->marker / STAMP_RANGE;
+	uint32_t	 stamp = w->marker % STAMP_RANGE;
+
+	if (slot >= w->task.agent->all->load->service_size ||
+	    stamp <= w->seen[slot])
+		return;
+	if (w->seen[slot] != 0)
+		count_delay(&w->task, stamp);
+	w->seen[slot] = stamp;
+}
+
+static void
+on_watch_data(struct rpc *r, const uint8_t *p, size_t n)
+{
+	struct watch	*w = (struct watch *)r;
+	struct agents	*all = w->task.agent->all;
+	const uint8_t	*end = p + n;
+
+	all->counts->watch_bytes += n;
+	if (all->load->streams)
+		task_set_starting(&w->task, false);
+	while (p < end) {
+		if (w->digits == 0) {
+			if ((p = memchr(p, '~', end - p)) == NULL)
+				return;
+			p++;
+			w->digits = MARKER_DIGITS;
+			w->marker = 0;
+		} else if (*p < '0' || *p > '9')
+			w->digits = 0;
+		else {
+			w->marker = w->marker * 10 + (*p++ - '0');
+			if (--w->digits == 0)
+				see_marker(w);
+		}
+	}
+}
+
+static void
+on_watch_done(struct rpc *r, struct rbuf *body)
+{
+	struct watch	*w = (struct watch *)r;
+
+	seek_key(body, "Index");
+	if ((w->index = mp_get_uint(body)) == 0)
+		fatalx("%s: a response has no index", w->task.agent->name);
+	task_succeed(&w->task);
+	task_set_starting(&w->task, false);
+	send_watch(w);
+}
+
+static void
+start_watches(struct agent *a)
+{
+	static const struct rpc_ops	 ops = {
+		on_watch_data, on_watch_done, on_failed
+	};
+	const struct workload	*load = a->all->load;
+	struct watch		*w;
+	unsigned		 i, n;
+
+	n = (load->agents * load->instances - 1) / load->service_size + 1;
+	a->nwatches = load->watches;
+	a->watches = xcalloc(a->nwatches, sizeof(*a->watches));
+	for (i = 0; i < a->nwatches; i++) {
+		w = &a->watches[i];
+		w->service = (a->number + i * n / a->nwatches) % n;
+		w->seen = xcalloc(load->service_size, sizeof(*w->seen));
+		task_init(&w->task, a, TASK_WATCH, a->watch_conn, &ops,
+		    send_watch);
+		task_set_starting(&w->task, true);
+		send_watch(w);
+	}
+}
+
+void
+agents_watch_more(struct agents *all)
+{
+	while (all->nwatching < all->n && all->nstarting < STARTING_MAX &&
+	    all->first + all->nwatching < all->load->watchers)
+		start_watches(&all->agent[all->nwatching++]);
+}
+
+static bool
+watch_is_current(const struct watch *w)
+{
+	const struct agents	*all = w->task.agent->all;
+	unsigned		 i, size = all->load->service_size;
+
+	for (i = 0; i < size; i++)
+		if (w->seen[i] != all->stamps[w->service * size + i])
+			return false;
+	return true;
+}
+
+/* ---- all agents ---- */
+
+void
+agents_count(const struct agents *all, uint32_t since_ms, struct census *census)
+{
+	const struct agent	*a;
+	const struct watch	*w;
+	bool			 watching, current;
+	unsigned		 i;
+
+	for (a = all->agent; a < all->agent + all->nregistered; a++) {
+		watching = current = a->nwatches > 0;
+		for (i = 0; i < a->nwatches; i++) {
+			w = &a->watches[i];
+			watching = watching && !w->task.starting &&
+			    rpc_is_waiting(&w->task.rpc);
+			current = current && watching && watch_is_current(w);
+		}
+		census->registered += a->write.began_ms == 0 &&
+		    !a->session.starting;
+		census->watching += watching;
+		census->current += current;
+		census->recovered += watching && a->renewed_ms > since_ms;
+	}
+}
+
+struct agents *
+agents_new(struct ev *ev, const struct workload *load, unsigned first,
+    unsigned n, struct counts *counts, atomic_uint *stamps)
+{
+	static const struct rpc_ops	 write_ops = {
+		ignore_data, on_written, on_failed
+	}, session_ops = {
+		ignore_data, on_session, on_failed
+	};
+	struct agents		*all = xmalloc(sizeof(*all));
+	struct conn		*conn = NULL, *watch_conn = NULL;
+	struct sockaddr_storage	 local;
+	char			 address[ADDR_TEXT_MAX];
+	unsigned		 i, server;
+
+	*all = (struct agents){ .ev = ev, .load = load, .counts = counts,
+	    .stamps = stamps, .first = first, .n = n,
+	    .agent = xcalloc(n, sizeof(*all->agent)) };
+	rng_seed(&all->rng, first);
+	for (i = 0; i < n; i++) {
+		struct agent	*a = &all->agent[i];
+
+		a->all = all;
+		a->number = first + i;
+		a->unsent = 1u << NODE_ITEM | ((1u << load->instances) - 1);
+		(void)snprintf(a->name, sizeof(a->name), "peer%06u", a->number);
+		if (i % load->share == 0) {
+			format_address(a->number, address);
+			(void)addr_parse(address, 0, &local);
+			server = rng_below(&all->rng, load->servers.n);
+			conn = conn_new(ev, &load->servers, server, &local,
+			    false);
+			watch_conn = !load->streams ? conn :
+			    conn_new(ev, &load->servers, server, &local, true);
+		}
+		a->watch_conn = watch_conn;
+		task_init(&a->write, a, TASK_WRITE, conn, &write_ops,
+		    send_write);
+		task_init(&a->session, a, TASK_RENEWAL, conn, &session_ops,
+		    send_session);
+	}
+	return all;
+}

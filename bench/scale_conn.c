@@ -1,0 +1,408 @@
+/*
+ * The connections of simulated clients; see scale_conn.h.  HTTP/2 is written by
+ * hand, because an nghttp2 session for each client would take too much memory.
+ */
+#include <stdlib.h>
+
+#include "bench/scale_conn.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/net/stream.h"
+#include "common/schema/schema_protobuf.h"
+#include "common/subscribe/subscribe.h"
+#include "rpcd/yamux.h"
+
+#define CONNECT_MS	10000
+#define HEAD_MAX	512
+#define H2_HEADER	9
+#define H2_WINDOW	(1u << 20)
+#define H2_FIRST_WINDOW	65535
+
+enum { H2_DATA, H2_HEADERS, H2_RST = 3, H2_SETTINGS, H2_PING = 6,
+    H2_UPDATE = 8 };
+enum { H2_END_STREAM = 1, H2_ACK = 1, H2_END_HEADERS = 4 };
+enum { H2_INITIAL_WINDOW_SIZE = 4 };
+
+struct conn {
+	struct ev			*ev;
+	const struct server_list	*servers;
+	struct sockaddr_storage		 local;
+	struct stream			*tcp;
+	struct yamux			*yamux;
+	struct rpc			*rpcs;
+	unsigned			 server;
+	uint32_t			 h2_next_id, h2_consumed;
+	bool				 grpc, accepted;
+};
+
+static void
+rpc_fail(struct rpc *r, const char *error)
+{
+	bool	 was_active = r->active;
+
+	r->active = false;
+	r->stream = NULL;
+	r->h2_id = 0;
+	wb_free(&r->head);
+	if (was_active)
+		r->ops->failed(r, error);
+}
+
+/* ---- RPC ---- */
+
+/* Returns true when the last value is complete. */
+static bool
+skipper_feed(struct skipper *state, const uint8_t *p, size_t n)
+{
+	/* What follows the bytes c0 to df.  Servers send no extension types. */
+	static const struct { uint8_t bytes, digits, factor; } types[32] = {
+		[0x04] = { 0, 1, 0 }, { 0, 2, 0 }, { 0, 4, 0 },
+		[0x0a] = { 4, 0, 0 }, { 8, 0, 0 },
+		{ 1, 0, 0 }, { 2, 0, 0 }, { 4, 0, 0 }, { 8, 0, 0 },
+		{ 1, 0, 0 }, { 2, 0, 0 }, { 4, 0, 0 }, { 8, 0, 0 },
+		[0x19] = { 0, 1, 0 }, { 0, 2, 0 }, { 0, 4, 0 },
+		{ 0, 2, 1 }, { 0, 4, 1 }, { 0, 2, 2 }, { 0, 4, 2 }
+	};
+	struct skipper	 s = *state;
+	uint64_t	 at = s.bytes;
+	uint8_t		 b;
+
+	while (at < n) {
+		b = p[at++];
+		if (s.digits > 0) {
+			s.length = s.length << 8 | b;
+			if (--s.digits > 0)
+				continue;
+			s.values += s.length * s.factor;
+			at += s.factor == 0 ? s.length : 0;
+			continue;
+		}
+		s.values--;
+		if (b >= 0xa0 && b < 0xc0)
+			at += b & 31;
+		else if (b >= 0x80 && b < 0xa0)
+			s.values += (b & 15) * (b < 0x90 ? 2 : 1);
+		else if (b >= 0xc0 && b < 0xe0) {
+			at += types[b & 31].bytes;
+			s.digits = types[b & 31].digits;
+			s.factor = types[b & 31].factor;
+			s.length = 0;
+		}
+	}
+	s.bytes = at - n;
+	*state = s;
+	return s.values == 0 && s.bytes == 0 && s.digits == 0;
+}
+
+static void
+rpc_finish(struct rpc *r)
+{
+	struct rpc_response_header	 header = { 0 };
+	struct wbuf			 head = r->head;
+	struct rbuf			 in;
+
+	wb_init(&r->head, 0);
+	rb_init(&in, head.p, head.len);
+	schema_decode(&rpc_response_header_schema, &in, &header);
+	if (!rb_ok(&in) || !str_empty(header.error)) {
+		yamux_close(r->stream);
+		rpc_fail(r, str_or(header.error, "unreadable header"));
+	} else {
+		r->active = false;
+		r->ops->done(r, &in);
+	}
+	schema_clear(&rpc_response_header_schema, &header);
+	wb_free(&head);
+}
+
+static void
+on_yamux_data(struct yamux_stream *s, const uint8_t *p, size_t n, void *arg)
+{
+	struct rpc	*r = yamux_ctx(s);
+	size_t		 room = HEAD_MAX - r->head.len;
+
+	(void)arg;
+	yamux_consumed(s, n);
+	wb_bytes(&r->head, p, n < room ? n : room);
+	r->ops->data(r, p, n);
+	if (skipper_feed(&r->skipper, p, n))
+		rpc_finish(r);
+}
+
+static void
+on_yamux_reset(struct yamux_stream *s, void *arg)
+{
+	(void)arg;
+	rpc_fail(yamux_ctx(s), NULL);
+}
+
+static void
+on_yamux_fin(struct yamux_stream *s, void *arg)
+{
+	on_yamux_reset(s, arg);
+	yamux_close(s);
+}
+
+static void
+on_yamux_acked(void *arg)
+{
+	(void)arg;
+}
+
+static void
+flush_yamux(struct conn *c)
+{
+	size_t		 n;
+	const uint8_t	*p = yamux_output(c->yamux, &n);
+
+	stream_write(c->tcp, p, n);
+	yamux_written(c->yamux);
+}
+
+/* ---- Subscribe ---- */
+
+/* Sends a frame, and frees its payload. */
+static void
+h2_send(struct conn *c, int type, int flags, uint32_t id, struct wbuf *payload)
+{
+	struct wbuf	 w = { 0 };
+
+	wb_u32(&w, (uint32_t)payload->len << 8 | type);
+	wb_u8(&w, flags);
+	wb_u32(&w, id);
+	wb_bytes(&w, payload->p, payload->len);
+	stream_write(c->tcp, w.p, w.len);
+	wb_free(&w);
+	wb_free(payload);
+}
+
+/* Returns credit to the server once half a window is used. */
+static void
+h2_consume(struct conn *c, uint32_t id, uint32_t *consumed, size_t n)
+{
+	struct wbuf	 w = { 0 };
+
+	if ((*consumed += n) < H2_WINDOW / 2)
+		return;
+	wb_u32(&w, *consumed);
+	h2_send(c, H2_UPDATE, 0, id, &w);
+	*consumed = 0;
+}
+
+static void
+h2_start(struct conn *c)
+{
+	static const char	 preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
+	struct wbuf		 w = { 0 };
+
+	stream_write(c->tcp, preface, sizeof(preface) - 1);
+	wb_u16(&w, H2_INITIAL_WINDOW_SIZE);
+	wb_u32(&w, H2_WINDOW);
+	h2_send(c, H2_SETTINGS, 0, 0, &w);
+	c->h2_next_id = 1;
+	c->h2_consumed = 0;
+	h2_consume(c, 0, &c->h2_consumed, H2_WINDOW - H2_FIRST_WINDOW);
+}
+
+static void
+h2_frame(struct conn *c, int type, int flags, uint32_t id, const uint8_t *p,
+    size_t n)
+{
+	struct wbuf	 w = { 0 };
+	struct rpc	*r = c->rpcs;
+
+	if (type == H2_DATA)
+		h2_consume(c, 0, &c->h2_consumed, n);
+	if ((type == H2_SETTINGS || type == H2_PING) && (flags & H2_ACK) == 0) {
+		wb_bytes(&w, p, type == H2_PING ? n : 0);
+		h2_send(c, type, H2_ACK, 0, &w);
+	}
+	while (r != NULL && r->h2_id != id)
+		r = r->next;
+	if (id == 0 || r == NULL)
+		return;
+	if (type == H2_DATA) {
+		h2_consume(c, id, &r->h2_consumed, n);
+		r->ops->data(r, p, n);
+	} else if (type == H2_RST ||
+	    (type == H2_HEADERS && (flags & H2_END_STREAM) != 0))
+		rpc_fail(r, "the server ended a subscription");
+}
+
+/* Handles the complete frames, and returns their size. */
+static size_t
+h2_input(struct conn *c, const uint8_t *p, size_t n)
+{
+	struct rbuf	 in;
+	const uint8_t	*payload;
+	uint32_t	 word, id;
+	size_t		 used = 0;
+	int		 flags;
+
+	rb_init(&in, p, n);
+	for (;;) {
+		word = rb_u32(&in);
+		flags = rb_u8(&in);
+		id = rb_u32(&in);
+		payload = rb_bytes(&in, word >> 8);
+		if (!rb_ok(&in))
+			return used;
+		h2_frame(c, word & 0xff, flags, id, payload, word >> 8);
+		used += H2_HEADER + (word >> 8);
+	}
+}
+
+/* ---- connections ---- */
+
+static void
+on_connected(struct stream *s, void *arg)
+{
+	(void)s;
+	(void)arg;
+}
+
+static void
+on_closed(struct stream *s, const char *why, void *arg)
+{
+	struct conn	*c = arg;
+	struct rpc	*r;
+	unsigned	 n = c->servers->n;
+
+	(void)why;
+	stream_free(s);
+	yamux_free(c->yamux);
+	c->tcp = NULL;
+	c->yamux = NULL;
+	c->accepted = false;
+	if (n > 1)
+		c->server = (c->server + 1 + random() % (n - 1)) % n;
+	for (r = c->rpcs; r != NULL; r = r->next)
+		rpc_fail(r, NULL);
+}
+
+static size_t
+on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
+{
+	struct conn	*c = arg;
+
+	c->accepted = true;
+	if (c->grpc)
+		return h2_input(c, p, n);
+	if (yamux_input(c->yamux, p, n) == -1)
+		on_closed(s, NULL, c);
+	else
+		flush_yamux(c);
+	return n;
+}
+
+static void
+conn_open(struct conn *c)
+{
+	static const struct stream_ops	 tcp_ops = {
+		.connected = on_connected, .data = on_data, .closed = on_closed
+	};
+	static const struct yamux_ops	 mux_ops = {
+		.data = on_yamux_data, .fin = on_yamux_fin,
+		.reset = on_yamux_reset, .acked = on_yamux_acked
+	};
+	const struct sockaddr_storage	*to = &c->servers->addr[c->server];
+
+	if (c->tcp != NULL)
+		return;
+	c->tcp = stream_connect(c->ev, (const struct sockaddr *)to,
+	    addr_len(to), (const struct sockaddr *)&c->local,
+	    addr_len(&c->local), CONNECT_MS, &tcp_ops, c);
+	stream_write(c->tcp, c->grpc ? "\x08" : "\x04", 1);
+	if (c->grpc)
+		h2_start(c);
+	else
+		c->yamux = yamux_new(true, &mux_ops, c);
+}
+
+struct conn *
+conn_new(struct ev *ev, const struct server_list *servers, unsigned server,
+    const struct sockaddr_storage *local, bool grpc)
+{
+	struct conn	*c = xcalloc(1, sizeof(*c));
+
+	c->ev = ev;
+	c->servers = servers;
+	c->server = server;
+	c->local = *local;
+	c->grpc = grpc;
+	return c;
+}
+
+void
+rpc_init(struct rpc *r, struct conn *c, const struct rpc_ops *ops)
+{
+	*r = (struct rpc){ .ops = ops, .conn = c, .next = c->rpcs };
+	c->rpcs = r;
+}
+
+void
+rpc_call(struct rpc *r, const char *method, struct schema *schema,
+    const void *request)
+{
+	struct wbuf	 w = { 0 };
+
+	conn_open(r->conn);
+	r->active = true;
+	r->skipper = (struct skipper){ .values = 2 };
+	if (r->stream == NULL &&
+	    (r->stream = yamux_open(r->conn->yamux, r)) == NULL) {
+		rpc_fail(r, NULL);
+		return;
+	}
+	mp_map(&w, 2);
+	mp_str(&w, "Seq");
+	mp_uint(&w, 1);
+	mp_str(&w, "ServiceMethod");
+	mp_str(&w, method);
+	schema_encode(schema, request, &w);
+	yamux_send(r->stream, w.p, w.len);
+	wb_free(&w);
+	flush_yamux(r->conn);
+}
+
+void
+rpc_subscribe(struct rpc *r, char *service)
+{
+	static const char *const	 headers[] = {
+		":method", "POST", ":scheme", "http", ":path", SUBSCRIBE_PATH,
+		":authority", "dc1", "content-type", "application/grpc",
+		"te", "trailers"
+	};
+	struct subscribe_request	 request = {
+		.topic = TOPIC_HEALTH, .key = service
+	};
+	struct conn	*c = r->conn;
+	struct wbuf	 w = { 0 }, message = { 0 };
+	size_t		 i;
+
+	conn_open(c);
+	r->active = true;
+	r->h2_id = c->h2_next_id;
+	r->h2_consumed = 0;
+	c->h2_next_id += 2;
+	/* Each field is an HPACK literal with a new name. */
+	for (i = 0; i < NELEM(headers); i++) {
+		if (i % 2 == 0)
+			wb_u8(&w, 0);
+		wb_u8(&w, strlen(headers[i]));
+		wb_str(&w, headers[i]);
+	}
+	h2_send(c, H2_HEADERS, H2_END_HEADERS, r->h2_id, &w);
+	pb_encode(&subscribe_request_schema, &request, &message);
+	wb_u8(&w, 0);
+	wb_u32(&w, message.len);
+	wb_bytes(&w, message.p, message.len);
+	wb_free(&message);
+	h2_send(c, H2_DATA, H2_END_STREAM, r->h2_id, &w);
+}
+
+bool
+rpc_is_waiting(const struct rpc *r)
+{
+	return r->active && r->conn->accepted;
+}
