@@ -374,10 +374,10 @@ class Run:
                             yield a, when, line.strip()
 
     def declarers(self, member, when):
-        """Agents that declared it themselves since it was last down, for until then they
+        """Agents that declared it themselves since all last saw it return, for until then they
         were right, and the lines."""
         who, lines = set(), []
-        back = max((d[1] for d in self.by_name[member].down if d[1]), default=0)
+        back = max((d[3] or d[1] for d in self.by_name[member].down if d[1]), default=0)
         for a, at, line in self.lines_about(member, when - 30, when + 1):
             lines.append("%s: %s" % (a.name, line))
             if at + 1 < back:       # stamps may be of whole seconds
@@ -394,7 +394,8 @@ class Run:
         """Why an agent may be wrong, or None."""
         down = member.down[-1] if member.down else None
         if not who and down and down[1] and any(
-                start < down[1] < end and when <= end + FROZEN_S for start, end in viewer.stopped):
+                start < (down[3] or down[1]) and down[0] < end and when <= end + FROZEN_S
+                for start, end in viewer.stopped):
             return "%s was stopped when it came back, and reads now what was said before" % viewer.name
         if not who or any(a.kind == "disco" for a in who):
             return None
