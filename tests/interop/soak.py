@@ -12,7 +12,8 @@ What is an error
 
 Who declared it is looked up in the logs.  A real agent that was stopped itself,
 or found no CPU, accuses others for it; that is told with the evidence and is
-not held against disco.  A declaration of disco's always is.  Nor is it that an
+not held against disco.  A declaration of disco's is, unless its suspicion began
+while the member was down and was never refuted.  Nor is it an error that an
 agent of Serf's, restarted, has who left and came back as leaving: it dates the
 leave anew.
 """
@@ -390,6 +391,15 @@ class Run:
                 who.add(self.by_name[said.group(1)])
         return who, lines
 
+    def suspected_since_down(self, member, when):
+        """Did a suspicion from the time when it was down last until now?  A suspect is
+        shown as alive, so the views cannot tell."""
+        start, _, _, seen = member.down[-1]
+        lines = [(at, line) for _, at, line in self.lines_about(member.name, max(start, when - 30), when + 1)]
+        change = "member %s: " % member.name
+        return any(at <= (seen or when) and change + "alive -> suspect" in line for at, line in lines) and \
+            not any(change + "suspect -> alive" in line or change + "failed -> alive" in line for _, line in lines)
+
     def excuse(self, viewer, member, who, when):
         """Why an agent may be wrong, or None."""
         down = member.down[-1] if member.down else None
@@ -397,6 +407,8 @@ class Run:
                 start < (down[3] or down[1]) and down[0] < end and when <= end + FROZEN_S
                 for start, end in viewer.stopped):
             return "%s was stopped when it came back, and reads now what was said before" % viewer.name
+        if down and self.suspected_since_down(member, when):
+            return "it was suspected while it was down, and came back too late to refute that"
         if not who or any(a.kind == "disco" for a in who):
             return None
         if member.kind != "disco" and all(a.last[1].get(member.name, ("",) * 3)[2] == "alive"
