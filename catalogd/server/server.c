@@ -324,8 +324,10 @@ server_configure(struct server *srv, const struct conf_catalog *conf)
 {
 	/* These change what callers may read, and no log entry announces it. */
 	if (conf->acl.enabled != srv->conf.acl.enabled ||
-	    conf->acl.default_allow != srv->conf.acl.default_allow)
+	    conf->acl.default_allow != srv->conf.acl.default_allow) {
+		share_clear(srv);
 		watch_wake_all(srv, call_stop_waiting);
+	}
 	schema_clear(&conf_catalog_schema, &srv->conf);
 	schema_copy(&conf_catalog_schema, &srv->conf, conf);
 	acl_review(srv);
