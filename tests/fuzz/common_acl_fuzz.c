@@ -45,7 +45,8 @@ ask(const struct acl *a, const char *name)
 			abort();
 		why = acl_explain(a, r, MAY_READ, name);
 		if (strncmp(why, "no rule", 7) == 0 &&
-		    acl_allows(a, r, MAY_READ, name))
+		    acl_allows(a, r, MAY_READ, name) !=
+		    (strstr(why, "to allow") != NULL))
 			abort();
 		free(why);
 	}
