@@ -14,7 +14,7 @@ admission_set_memory(struct admission *a, size_t bytes)
 	a->budget[METHOD_CLASS_READ].max = bytes / 8;
 }
 
-/* catalogd keeps the request both encoded and decoded. */
+/* While a call runs, catalogd holds its request both encoded and decoded. */
 size_t
 admission_cost(size_t len)
 {

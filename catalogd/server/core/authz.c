@@ -2,8 +2,8 @@
  * May the caller do this?  Each call is judged where it is carried out, and
  * again each time that a blocked one wakes.
  *
- * The right of most methods stands in common/privsep/method.def.  Where it depends on
- * names in the request, authz_request.c reads them.
+ * common/privsep/method.def names the permission that most methods need.  If it
+ * depends on names in the request, authz_request.c reads them.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -165,7 +165,7 @@ depends_on_link(const char *id, void *arg)
 }
 
 /*
- * Where the exact rows are unknown or too many, whole tables stand in for them.
+ * If the exact rows are unknown or too many, the call watches whole tables.
  * The links of a token that another datacenter resolves are unknown.
  */
 void
