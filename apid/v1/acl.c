@@ -15,6 +15,8 @@
 #include "apid/v1/handlers.h"
 #include "common/acl/acl.h"
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/model/consul_version.h"
 #include "common/types/acl.h"
 #include "common/types/errors.h"
 
@@ -240,7 +242,11 @@ one_shown(struct request *r, const uint8_t *body, size_t len)
 		jw = json_of(r);
 		schema_json_encode(field_of(s, k->got)->sub, thing, jw);
 		reply_json(r, jw);
-	} else if (k->none_is_403)
+	} else if (consul_version_has(r->apid->agent.version,
+	    CONSUL_ACL_READ_404))
+		reply_text(r, 404, "Requested %s does not exist: "
+		    ERR_ACL_NOT_FOUND, k->name);
+	else if (k->none_is_403)
 		reply_text(r, 403, ERR_ACL_NOT_FOUND);
 	else
 		reply_empty(r, 404);
@@ -268,6 +274,30 @@ written_shown(struct request *r, const uint8_t *body, size_t len)
 	if (kind_of(r)->set.answer == &acl_policy_schema)
 		warn_of_rules(r, body, len);
 	reply_struct(r, kind_of(r)->set.answer, body, len);
+}
+
+/* A server returns false or an empty string if it had nothing to delete. */
+static bool
+was_deleted(const uint8_t *body, size_t len)
+{
+	struct rbuf	rb;
+	size_t		n = 0;
+
+	rb_init(&rb, body, len);
+	if (mp_peek(&rb) == MP_BOOL)
+		return mp_get_bool(&rb);
+	return mp_get_raw(&rb, &n) != NULL && n > 0;
+}
+
+static void
+deleted_shown(struct request *r, const uint8_t *body, size_t len)
+{
+	if (consul_version_has(r->apid->agent.version, CONSUL_ACL_DELETE_404) &&
+	    !was_deleted(body, len))
+		reply_text(r, 404, "Cannot find %s to delete",
+		    kind_of(r)->name);
+	else
+		reply_bool(r, true);
 }
 
 /* ---- requests ---- */
@@ -327,7 +357,7 @@ delete_one(struct request *r, const struct kind *k)
 	if (k->delete.request == &acl_token_delete_schema && !str_empty(dc))
 		put_text(k->delete.request, q, "Datacenter", dc);
 	put_text(k->delete.request, q, k->key_asked, r->tail);
-	send_request(r, &k->delete, q, done_true);
+	send_request(r, &k->delete, q, deleted_shown);
 }
 
 /* Is it the length of a life, and neither text nor number?  Then it is none. */

@@ -141,7 +141,7 @@ write_config(struct jw *jw, struct apid *apid)
 		jw_key(jw, "Standby");
 		jw_bool(jw, true);
 	}
-	pair(jw, "Version", "1.8.7");
+	pair(jw, "Version", a->version);
 	jw_end_obj(jw);
 	debug = str_empty(text) ? NULL : json_parse(text, strlen(text), why,
 	    sizeof(why));
@@ -185,7 +185,7 @@ self_stats(struct request *r, const uint8_t *body, size_t len)
 	put_section(&st.stats, "serf_wan", &self->wan.stats);
 	strmap_put(&st.stats, "build.prerelease", "");
 	strmap_put(&st.stats, "build.revision", "disco" DISCO_VERSION);
-	strmap_put(&st.stats, "build.version", "1.8.7");
+	strmap_put(&st.stats, "build.version", a->version);
 	strmap_put(&st.stats, "consul.acl", r->apid->http.acl ? "enabled" :
 	    "disabled");
 	runtime_stats(&st.stats);

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "catalogd/agent/agent_judge.h"
+#include "common/model/consul_version.h"
 #include "common/types/errors.h"
 #include "common/types/limits.h"
 
@@ -124,10 +125,7 @@ judge_check(struct agent *a, const struct acl *acl, const char *id,
 	return judge_check_id(a, acl, id, err, errlen);
 }
 
-/*
- * What nobody has is an error only where access control is on: there Consul
- * looks for the name that counts.
- */
+/* Older versions of Consul reject an unknown ID here only if ACLs are on. */
 int
 judge_service_change(struct agent *a, const struct acl *acl, const char *id,
     char *err, size_t errlen)
@@ -136,6 +134,10 @@ judge_service_change(struct agent *a, const struct acl *acl, const char *id,
 
 	if (s != NULL)
 		return may_write(a, acl, s->svc.service, err, errlen);
+	if (consul_version_has(a->conf.version, CONSUL_UNKNOWN_ID_404))
+		return def_error(err, errlen, 404, ERR_UNKNOWN_SERVICE
+		    " ID \"%s\"; use the service's ID, not its name",
+		    str_or(id, ""));
 	return !a->cat.acl.enabled ? 0 : def_error(err, errlen, 500,
 	    ERR_UNKNOWN_SERVICE " {\"%s\" {}}", str_or(id, ""));
 }
@@ -148,6 +150,10 @@ judge_check_change(struct agent *a, const struct acl *acl, const char *id,
 
 	if (c != NULL)
 		return may_write(a, acl, c->chk.service_name, err, errlen);
+	if (consul_version_has(a->conf.version, CONSUL_UNKNOWN_ID_404))
+		return def_error(err, errlen, 404, ERR_UNKNOWN_CHECK
+		    " ID \"%s\"; use the check's ID, not its name",
+		    str_or(id, ""));
 	return !a->cat.acl.enabled ? 0 : def_error(err, errlen, 500,
 	    ERR_UNKNOWN_CHECK " \"%s\"", str_or(id, ""));
 }

@@ -62,6 +62,7 @@ enum conf_kind {
 	F(T, STR, , secure, "Secure", 0, NULL)	/* a tag: TAG_SECURE */	\
 	F(T, STR, , roots, "Roots", 0, NULL)	/* a tag: TAG_ROOTS */	\
 	F(T, STR, , claim, "Claim", 0, NULL)	/* a tag: TAG_CLAIM */	\
+	F(T, STR, , version, "Version", 0, NULL) /* see consul_version.h */ \
 	F(T, STR, , log_level, "LogLevel", 0, NULL)			\
 	F(T, STR, , run_dir, "RunDir", 0, NULL)				\
 	F(T, STR, , data_dir, "DataDir", 0, NULL)			\

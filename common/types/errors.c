@@ -15,6 +15,8 @@ static const char *const wrappers[] = {
 	ERR_CALL_PREFIX,
 	/* Consul's servers: resolving a token failed; old versions' prefix. */
 	"Error communicating with the ACL Datacenter: ", "rpc error: ",
+	/* Consul's servers from 1.15, before ERR_ACL_NOT_FOUND. */
+	"token does not exist: ", "token has expired: ",
 	/* The agent's own methods begin with the HTTP status. */
 	"401 ", "403 "
 };

@@ -187,7 +187,8 @@ put_tags(const struct values *v, const struct config_env *env,
 	static const struct { enum key key; const char *tag; } explicit[] = {
 		{ KEY_ADVERTISE_4, "lan_ipv4" },
 		{ KEY_ADVERTISE_6, "lan_ipv6" },
-		{ KEY_ADVERTISE_WAN_4, "wan_ipv4" }
+		{ KEY_ADVERTISE_WAN_4, "wan_ipv4" },
+		{ KEY_ADVERTISE_WAN_6, "wan_ipv6" }
 	};
 	size_t i;
 	char *ip;

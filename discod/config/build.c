@@ -13,6 +13,7 @@
 #include "common/codec/msgpack.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 #include "discod/config/config_int.h"
 
 #define DEFAULT_RUN_DIR		"/run/disco"
@@ -139,6 +140,9 @@ build_agent(const struct build *b)
 	strmap_copy(&a->node_meta, &v->v[KEY_NODE_META].map);
 	/* Consul's every node has it. */
 	strmap_put(&a->node_meta, "consul-network-segment", "");
+	a->version = xstrdup(v_str(v, KEY_VERSION));
+	if (consul_version_has(a->version, CONSUL_VERSION_META))
+		strmap_put(&a->node_meta, "consul-version", a->version);
 	a->server = v_bool(v, KEY_SERVER);
 	a->standby = a->server && v_bool(v, KEY_STANDBY) && !a->dev &&
 	    v_str(v, KEY_RESTORE) == NULL;

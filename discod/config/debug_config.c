@@ -533,7 +533,7 @@ static const struct debug_row rows[] = {
 	D_KEY("VerifyIncomingRPC", VERIFY_IN_RPC),
 	D_KEY("VerifyOutgoing", VERIFY_OUT),
 	D_KEY("VerifyServerHostname", VERIFY_NAME),
-	D_TEXT("Version", "\"1.8.7\""),
+	D_KEY("Version", VERSION),
 	D_TEXT("VersionPrerelease", "\"\""),
 	D_FN("Watches", debug_watches),
 };

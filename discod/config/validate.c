@@ -14,6 +14,7 @@
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 #include "common/types/limits.h"
 #include "discod/config/config_int.h"
 
@@ -471,6 +472,10 @@ config_rules(const struct build *b)
 	check_recursors(b);
 	check_secondaries(b);
 	check_networks(b);
+	if (!consul_version_valid(v_str(v, KEY_VERSION)))
+		problem(b->p, v_where(v, KEY_VERSION), "version: \"%s\" is not "
+		    "a Consul version; use a value such as \"1.16.4\"",
+		    str_or(v_str(v, KEY_VERSION), ""));
 	if (meta_fault(&v->v[KEY_NODE_META].map, false, why, sizeof(why)))
 		problem(b->p, v_where(v, KEY_NODE_META), "node_meta invalid: "
 		    "%s", why);

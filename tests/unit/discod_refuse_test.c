@@ -34,7 +34,7 @@ static const struct { const char *text, *want; } bad[] = {
 	    "must be \"syslog\" or an absolute path" },
 	{ "{\"encrypt_rotate\": \"24h\", \"disable_keyring_file\": true}",
 	    "encrypt_rotate requires keyring files" },
-	{ "{\"advertise_addr_wan_ipv6\": \"::1\"}", "invalid config key" },
+	{ "{\"advertise_addr_lan_ipv6\": \"::1\"}", "invalid config key" },
 	/* types */
 	{ "{\"server\": \"yes\"}", "server: expected true or false" },
 	{ "{\"ports\": {\"dns\": \"53\"}}", "ports.dns: expected a whole" },

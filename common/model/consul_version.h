@@ -1,0 +1,28 @@
+/*
+ * The differences between Consul versions that the "version" key selects.
+ *
+ * disco responds as Consul 1.8.7 does unless the key names a later version.
+ * Only a change that would break an existing client needs a row here.
+ */
+#ifndef COMMON_MODEL_CONSUL_VERSION_H
+#define COMMON_MODEL_CONSUL_VERSION_H
+
+#include <stdbool.h>
+
+enum consul_change {
+	/* Changing an unknown service or check of the agent gives 404. */
+	CONSUL_UNKNOWN_ID_404,
+	/* Reading an unknown token or policy gives 404 instead of 403. */
+	CONSUL_ACL_READ_404,
+	/* Deleting an unknown ACL object gives 404 instead of 200. */
+	CONSUL_ACL_DELETE_404,
+	/* The node's metadata has "consul-version". */
+	CONSUL_VERSION_META
+};
+
+/* Accepts "1.MINOR" and "1.MINOR.PATCH", the latter with a suffix like "-rc1". */
+bool consul_version_valid(const char *version);
+/* Returns true if that version has the change.  An invalid one has none. */
+bool consul_version_has(const char *version, enum consul_change);
+
+#endif
