@@ -18,14 +18,12 @@
 #include "common/base/util.h"
 #include "common/privsep/loop_report.h"
 
-#define SOCKETS_MAX 16
-
 struct waiting { int fd; enum socket_kind kind; };
 
 /* Sockets come before the configuration that serving them needs. */
 struct start {
 	struct apid	apid;
-	struct waiting	socket[SOCKETS_MAX];
+	struct waiting	socket[LISTENERS_MAX];
 	size_t		nsockets;
 };
 
@@ -45,9 +43,9 @@ on_socket(struct child *c, const struct msg_socket *s, int fd, void *arg)
 	struct start	*st = arg;
 
 	(void)c;
-	if (st->nsockets == SOCKETS_MAX) {
+	if (st->nsockets == LISTENERS_MAX) {
 		log_warnx("cannot use socket %s: the limit is %d sockets",
-		    s->text, SOCKETS_MAX);
+		    s->text, LISTENERS_MAX);
 		close(fd);
 		return;
 	}

@@ -226,8 +226,14 @@ send_item(const uint8_t *item, size_t len, void *arg)
 static void
 send_conf(struct kid *k)
 {
+	struct parent	*p = k->parent;
+
+	if (k->proc == PROC_APID && p->cfg.https_enrolls) {
+		str_set(&p->cfg.http.tls.cert, p->issued.cert);
+		str_set(&p->cfg.http.tls.key, p->issued.key);
+	}
 	ipc_send(k->ipc, IMSG_CONF_BEGIN, 0, NULL, 0, -1);
-	config_items(&k->parent->cfg, k->proc, send_item, k);
+	config_items(&p->cfg, k->proc, send_item, k);
 	ipc_send(k->ipc, IMSG_CONF_DONE, 0, NULL, 0, -1);
 }
 
@@ -311,6 +317,15 @@ kids_send_conf(struct parent *p)
 		if (p->kids[i].ipc != NULL &&
 		    (!p->log_pending || p->kids[i].proc != PROC_CATALOGD))
 			send_conf(&p->kids[i]);
+}
+
+void
+kids_use_issued(struct parent *p, struct conf_tls *issued)
+{
+	schema_clear(&conf_tls_schema, &p->issued);
+	p->issued = *issued;
+	if (p->cfg.https_enrolls && p->kids[PROC_APID].ipc != NULL)
+		send_conf(&p->kids[PROC_APID]);
 }
 
 /* gossipd has looked who is there, and reached whom it must reach. */
@@ -734,6 +749,7 @@ kids_clear(struct parent *p)
 		ipc_free(p->kids[i].ipc);
 		ev_timer_free(p->kids[i].timer);
 	}
+	schema_clear(&conf_tls_schema, &p->issued);
 	free(p->kids);
 	p->kids = NULL;
 	p->nkids = 0;

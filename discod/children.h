@@ -37,6 +37,9 @@ void kids_start(struct parent *);
 /* Sends the current configuration to the children. */
 void kids_send_conf(struct parent *);
 
+/* Takes the certificate from auto_encrypt, and gives it to apid if needed. */
+void kids_use_issued(struct parent *, struct conf_tls *);
+
 /* Records gossipd's JOINED, and sends catalogd a withheld configuration. */
 void kids_joined(struct parent *);
 

@@ -271,6 +271,15 @@ on_servers(struct parent *p, const struct imsg *m)
 }
 
 static void
+on_issued(struct parent *p, const struct imsg *m)
+{
+	struct conf_tls	issued;
+
+	if (imsg_read(m, &conf_tls_schema, &issued))
+		kids_use_issued(p, &issued);
+}
+
+static void
 on_message(struct kid *k, const struct imsg *m)
 {
 	struct parent	*p = k->parent;
@@ -309,6 +318,9 @@ on_message(struct kid *k, const struct imsg *m)
 		break;
 	case IMSG_SERVERS:
 		on_servers(p, m);
+		break;
+	case IMSG_ISSUED:
+		on_issued(p, m);
 		break;
 	case IMSG_HOST_ASK:
 		send_host_files(k->ipc);

@@ -112,6 +112,7 @@ struct parent {
 						   sink only), then the dnsd
 						   beyond the first */
 	size_t			 nkids;
+	struct conf_tls		 issued;	/* from auto_encrypt, if any */
 	bool			 join_pending;	/* start_join not done yet */
 	bool			 log_pending;	/* catalogd must not create a
 						   Raft log before gossipd has

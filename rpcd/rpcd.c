@@ -109,6 +109,19 @@ load_tls(struct rpcd *r, bool first)
 		schema_clear(&conf_tls_schema, &r->conf.tls);
 }
 
+/* discod passes the certificate on to apid, if HTTPS has no other. */
+static void
+send_issued(struct rpcd *r)
+{
+	struct conf_tls	 t = { 0 };
+
+	enroll_apply(r->enroll, &t);
+	str_set(&t.ca, NULL);
+	ipc_send_schema(child_parent(r->child), IMSG_ISSUED, 0,
+	    &conf_tls_schema, &t);
+	schema_clear(&conf_tls_schema, &t);
+}
+
 /* A certificate came from the servers, or there is none yet. */
 static void
 on_enrolled(const char *why, void *arg)
@@ -121,6 +134,8 @@ on_enrolled(const char *why, void *arg)
 		    "servers issued", err);
 		why = err;
 	}
+	if (why == NULL)
+		send_issued(r);
 	forward_set_barrier(r->forward, why);
 }
 

@@ -18,6 +18,7 @@
 #include "rpcd/tls_stream.h"
 #include "common/base/util.h"
 #include "common/pki/identity.h"
+#include "common/pki/trust.h"
 #include "common/pki/x509.h"
 
 struct tls_set {
@@ -175,25 +176,30 @@ client_config(const struct conf_tls *c, char *err, size_t errlen)
 	return cfg;
 }
 
+static void
+on_new_store(void *store, void *data, CRYPTO_EX_DATA *all, int index, long argl,
+    void *argp)
+{
+	(void)data;
+	(void)all;
+	(void)index;
+	(void)argl;
+	(void)argp;
+	trust_set_rules(store);
+}
+
 /*
- * Whoever is in the configuration's list is trusted, with or without the root
- * behind it, as in Go.  libtls has no word for that, so it becomes the default
- * of the library for this process.
+ * libtls does not expose its certificate stores, so OpenSSL is asked to report
+ * every store that this process creates.
  */
 static void
-trust_listed(void)
+use_trust_rules(void)
 {
-	static bool		 done;
-	X509_VERIFY_PARAM	*p;
+	static bool	done;
 
-	if (done || (p = X509_VERIFY_PARAM_new()) == NULL)
-		return;
-	if (X509_VERIFY_PARAM_inherit(p, X509_VERIFY_PARAM_lookup(
-	    "default")) != 1 || X509_VERIFY_PARAM_set1_name(p, "default") !=
-	    1 || X509_VERIFY_PARAM_set_flags(p, X509_V_FLAG_PARTIAL_CHAIN) !=
-	    1 || X509_VERIFY_PARAM_add0_table(p) != 1)
-		X509_VERIFY_PARAM_free(p);
-	done = true;
+	if (!done)
+		done = X509_STORE_get_ex_new_index(0, NULL, on_new_store, NULL,
+		    NULL) != -1;
 }
 
 struct tls_set *
@@ -202,7 +208,7 @@ tls_set_new(const struct conf_tls *c, const char *alpn, char *err,
 {
 	struct tls_set	*s = xcalloc(1, sizeof(*s));
 
-	trust_listed();
+	use_trust_rules();
 	s->refs = 1;
 	s->has_ca = !str_empty(c->ca);
 	s->verify_incoming = c->verify_incoming;
@@ -413,6 +419,20 @@ static const struct {
 	    TLS_BAD_CERT },
 };
 
+/* libtls leaves the reason for a client's rejection in the server's context. */
+static void
+explain_weak_client(struct layer *l)
+{
+	const char	*text;
+
+	if (l->set == NULL)
+		return;
+	text = str_or(tls_error(l->set->server), "");
+	if (strstr(text, "too weak") != NULL)
+		(void)snprintf(l->why, sizeof(l->why),
+		    "TLS: handshake failed: the client's %s", text);
+}
+
 static ssize_t
 result(struct layer *l, ssize_t n)
 {
@@ -433,6 +453,8 @@ result(struct layer *l, ssize_t n)
 			    "TLS: handshake failed: %s", reasons[i].means);
 			l->refusal = reasons[i].refusal;
 		}
+	if (strstr(text, "certificate verify failed") != NULL)
+		explain_weak_client(l);
 	return n;
 }
 

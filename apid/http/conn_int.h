@@ -40,6 +40,9 @@ struct conn {
 /* The state of server.c and conn.c.  Each queue has its oldest entry first. */
 struct http_server {
 	SLIST_HEAD(, listener)	 listeners;
+	int			 parked[LISTENERS_MAX];	/* HTTPS sockets that
+						   wait for a certificate */
+	size_t			 nparked;
 	struct peers		*peers;		/* connections per address */
 	TAILQ_HEAD(, conn)	 waiting, excess, quiet;
 	struct ev_timer		*waiting_timer, *quiet_timer;

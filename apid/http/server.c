@@ -30,6 +30,7 @@
 #include "apid/http/route.h"
 #include "apid/http/server.h"
 #include "apid/http/tls.h"
+#include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
@@ -401,6 +402,32 @@ refuse_excess(struct request *r)
 	return true;
 }
 
+/*
+ * Returns true if verify_incoming rejects the client.  The setting also binds
+ * connections from before a reload.
+ */
+static bool
+refuse_uncertified(const struct listener *l, struct MHD_Connection *conn)
+{
+	const struct conn	*c = conn_of(conn);
+	struct sockaddr_storage	 addr;
+	socklen_t		 len = sizeof(addr);
+	char			 ip[ADDR_TEXT_MAX];
+	const char		*why;
+	uint64_t		 hidden;
+
+	if (l->kind != SOCK_HTTPS_TCP || !l->apid->http.tls.verify_incoming ||
+	    (why = https_client_fault(conn)) == NULL)
+		return false;
+	if (c != NULL && c->peer != NULL &&
+	    getpeername(c->fd, (struct sockaddr *)&addr, &len) == 0 &&
+	    peer_take_line(c->peer, ev_now(l->apid->ev), &hidden))
+		log_warnx("HTTPS: verify_incoming rejects %s: %s",
+		    addr_ip(&addr, ip, sizeof(ip)), why);
+	https_send_alert(conn);
+	return true;
+}
+
 /* Does the handler take the body as it arrives? */
 static bool
 is_streamed(const struct request *r)
@@ -439,10 +466,7 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 	unsigned long long length;
 
 	if (is_mark(mark)) {
-		/* The setting also binds connections from before a reload. */
-		if (l->kind == SOCK_HTTPS_TCP &&
-		    l->apid->http.tls.verify_incoming &&
-		    !https_client_known(conn))
+		if (refuse_uncertified(l, conn))
 			return MHD_NO;
 		*con_cls = r = request_new(l, conn, url, method);
 		if ((c = conn_of(conn)) != NULL)
@@ -546,8 +570,8 @@ on_accept(void *arg, const struct sockaddr *addr, socklen_t len)
 	    MHD_NO;
 }
 
-int
-listener_open(struct apid *a, int fd, enum socket_kind kind)
+static int
+listener_start(struct apid *a, int fd, enum socket_kind kind)
 {
 	const union MHD_DaemonInfo	*info;
 	struct MHD_OptionItem		 tls[HTTPS_OPTIONS_MAX] = {
@@ -598,21 +622,36 @@ listener_open(struct apid *a, int fd, enum socket_kind kind)
 	return 0;
 }
 
+int
+listener_open(struct apid *a, int fd, enum socket_kind kind)
+{
+	if (kind != SOCK_HTTPS_TCP || !str_empty(a->http.tls.cert))
+		return listener_start(a, fd, kind);
+	log_info("HTTPS waits until the servers have issued a certificate");
+	a->server->parked[a->server->nparked++] = fd;
+	return 0;
+}
+
 bool
 listeners_renew(struct apid *a)
 {
-	struct listener	*l, *next;
-	int		 fd;
+	struct http_server	*s = a->server;
+	struct listener		*l;
+	size_t			 i, n;
 
-	SLIST_FOREACH_SAFE(l, &a->server->listeners, entry, next) {
+	SLIST_FOREACH(l, &s->listeners, entry) {
 		if (l->closing || l->kind != SOCK_HTTPS_TCP)
 			continue;
 		l->closing = true;
-		fd = MHD_quiesce_daemon(l->mhd);
-		if (fd == -1 || listener_open(a, fd, l->kind) == -1)
-			fatalx("cannot restart HTTPS after the reload");
+		s->parked[s->nparked++] = MHD_quiesce_daemon(l->mhd);
 	}
-	return !SLIST_EMPTY(&a->server->listeners);
+	n = s->nparked;
+	s->nparked = 0;
+	for (i = 0; i < n; i++)
+		if (s->parked[i] == -1 ||
+		    listener_open(a, s->parked[i], SOCK_HTTPS_TCP) == -1)
+			fatalx("cannot restart HTTPS with new certificates");
+	return !SLIST_EMPTY(&s->listeners);
 }
 
 void

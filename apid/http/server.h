@@ -15,6 +15,8 @@
 #include "apid/http/context.h"
 #include "common/types/msg.h"
 
+#define LISTENERS_MAX 16	/* sockets that the server can be given */
+
 /* A listening socket.  Code outside apid/http reads only `kind`. */
 struct listener {
 	SLIST_ENTRY(listener)	 entry;
@@ -33,7 +35,10 @@ struct http_server *http_server_new(void);
 /* Returns the open connections.  *max is the limit, or 0 without a listener. */
 size_t http_server_conns(const struct http_server *, size_t *max);
 
-/* Serves a listening socket and takes fd.  Logs and returns -1 on failure. */
+/*
+ * Serves a listening socket and takes fd.  Logs and returns -1 on failure.
+ * Without a certificate, HTTPS clients wait until listeners_renew() has one.
+ */
 int listener_open(struct apid *, int fd, enum socket_kind);
 /*
  * Replaces the TLS listeners after a reload, so that new connections get the

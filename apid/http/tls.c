@@ -11,6 +11,13 @@
 #include "common/base/util.h"
 #include "common/base/buf.h"
 
+#define CHAIN_MAX 16	/* certificates of a client; GnuTLS's own limit */
+
+static gnutls_typed_vdata_st client_purpose = {
+	.type = GNUTLS_DT_KEY_PURPOSE_OID,
+	.data = (unsigned char *)GNUTLS_KP_TLS_WWW_CLIENT
+};
+
 /* By tls_min_version, in GnuTLS's words; 1.0 and 1.1 need asking for. */
 static const struct { const char *min, *priorities; } versions[] = {
 	{ "tls10", "NORMAL:+VERS-TLS1.0:+VERS-TLS1.1" },
@@ -127,25 +134,92 @@ https_options(const struct conf_tls *t, const char *priorities,
 	put(&o, MHD_OPTION_END, NULL);
 }
 
-bool
-https_client_known(struct MHD_Connection *conn)
+static gnutls_session_t
+session_of(struct MHD_Connection *conn)
 {
-	gnutls_typed_vdata_st	 purpose = {
-		.type = GNUTLS_DT_KEY_PURPOSE_OID,
-		.data = (unsigned char *)(uintptr_t)GNUTLS_KP_TLS_WWW_CLIENT
-	};
-	const union MHD_ConnectionInfo	*info;
-	unsigned			 status;
-
-	info = MHD_get_connection_info(conn,
+	const union MHD_ConnectionInfo	*info = MHD_get_connection_info(conn,
 	    MHD_CONNECTION_INFO_GNUTLS_SESSION);
-	if (info == NULL)
+
+	return info == NULL ? NULL : info->tls_session;
+}
+
+/* Verifies a chain against one CA, which it frees. */
+static bool
+verifies_with(gnutls_x509_crt_t ca, gnutls_x509_crt_t *chain, unsigned n)
+{
+	gnutls_x509_trust_list_t	list;
+	unsigned			status;
+	bool				ok;
+
+	if (gnutls_x509_trust_list_init(&list, 1) != 0)
+		fatalx("out of memory");
+	ok = gnutls_x509_trust_list_add_cas(list, &ca, 1, 0) == 1 &&
+	    gnutls_x509_trust_list_verify_crt2(list, chain, n, &client_purpose,
+	    1, 0, &status, NULL) == 0 && status == 0;
+	gnutls_x509_trust_list_deinit(list, 0);
+	gnutls_x509_crt_deinit(ca);
+	return ok;
+}
+
+/* GnuTLS tries only the first of several CAs that have the same subject. */
+static bool
+verifies_with_any(gnutls_session_t session)
+{
+	const gnutls_datum_t		*der;
+	gnutls_x509_crt_t		 chain[CHAIN_MAX], ca;
+	gnutls_x509_trust_list_t	 cas;
+	gnutls_x509_trust_list_iter_t	 iter = NULL;
+	void				*cred;
+	unsigned			 i, n = 0;
+	bool				 parsed = true, ok = false;
+
+	if ((der = gnutls_certificate_get_peers(session, &n)) == NULL ||
+	    n > CHAIN_MAX ||
+	    gnutls_credentials_get(session, GNUTLS_CRD_CERTIFICATE, &cred) != 0)
 		return false;
-	if (gnutls_certificate_verify_peers(info->tls_session, &purpose, 1,
-	    &status) == GNUTLS_E_SUCCESS && status == 0)
-		return true;
-	/* Without an alert, the client sees only a closed connection. */
-	(void)gnutls_alert_send(info->tls_session, GNUTLS_AL_FATAL,
-	    GNUTLS_A_BAD_CERTIFICATE);
-	return false;
+	for (i = 0; i < n; i++) {
+		if (gnutls_x509_crt_init(&chain[i]) != 0)
+			fatalx("out of memory");
+		parsed = parsed && gnutls_x509_crt_import(chain[i], &der[i],
+		    GNUTLS_X509_FMT_DER) == 0;
+	}
+	gnutls_certificate_get_trust_list(cred, &cas);
+	while (parsed && !ok &&
+	    gnutls_x509_trust_list_iter_get_ca(cas, &iter, &ca) == 0)
+		ok = verifies_with(ca, chain, n);
+	gnutls_x509_trust_list_iter_deinit(iter);
+	for (i = 0; i < n; i++)
+		gnutls_x509_crt_deinit(chain[i]);
+	return ok;
+}
+
+const char *
+https_client_fault(struct MHD_Connection *conn)
+{
+	gnutls_session_t	session = session_of(conn);
+	unsigned		status;
+
+	if (session == NULL || gnutls_certificate_verify_peers(session,
+	    &client_purpose, 1, &status) != GNUTLS_E_SUCCESS)
+		return "the client has sent no usable certificate";
+	if (status == 0 || ((status & GNUTLS_CERT_SIGNATURE_FAILURE) != 0 &&
+	    verifies_with_any(session)))
+		return NULL;
+	if ((status & GNUTLS_CERT_INSECURE_ALGORITHM) != 0)
+		return "the key or signature of its certificate is too weak";
+	if ((status & (GNUTLS_CERT_EXPIRED | GNUTLS_CERT_NOT_ACTIVATED)) != 0)
+		return "its certificate is expired or not valid yet";
+	if ((status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0)
+		return "its certificate does not allow use as a TLS client";
+	return "its certificate is not signed by the CA";
+}
+
+void
+https_send_alert(struct MHD_Connection *conn)
+{
+	gnutls_session_t	session = session_of(conn);
+
+	if (session != NULL)
+		(void)gnutls_alert_send(session, GNUTLS_AL_FATAL,
+		    GNUTLS_A_BAD_CERTIFICATE);
 }

@@ -22,10 +22,11 @@ char *https_priorities(const struct conf_tls *);
 void https_options(const struct conf_tls *, const char *priorities,
     struct MHD_OptionItem[HTTPS_OPTIONS_MAX]);
 /*
- * Returns true if the client presented a client certificate that our CA signed.
- * Otherwise it sends the TLS alert "bad certificate", and the caller must close
- * the connection.
+ * Returns NULL if the client presented a client certificate that our CA signed,
+ * and otherwise the reason as a constant.
  */
-bool https_client_known(struct MHD_Connection *);
+const char *https_client_fault(struct MHD_Connection *);
+/* Sends the TLS alert "bad certificate".  The caller closes the connection. */
+void https_send_alert(struct MHD_Connection *);
 
 #endif

@@ -560,7 +560,7 @@ build_ca(const struct values *v, struct conf_ca *ca)
 	struct wbuf w;
 	char text[64];
 
-	ca->enabled = v_bool(v, KEY_SERVER) && v_bool(v, KEY_CONNECT) &&
+	ca->enabled = v_bool(v, KEY_SERVER) && tls_connect_enabled(v) &&
 	    strcmp(str_or(v_str(v, KEY_CA_PROVIDER), "consul"), "consul") == 0;
 	if (!ca->enabled)
 		return;

@@ -19,9 +19,12 @@
 #include <time.h>
 
 #include "common/base/util.h"
+#include "common/pki/trust.h"
 #include "discod/config/cert_check.h"
 
 #define DAY_S 86400
+/* What OpenSSL requires at security level 2, the default of distributions. */
+#define STRONG_BITS 112
 
 static void
 line(struct strs *to, const char *from, const char *fmt, ...)
@@ -139,17 +142,17 @@ date_text(int64_t s, char *buf, size_t len)
 
 static void
 check_times(const struct certs *c, X509 *x, const char *from,
-    struct strs *soft)
+    struct strs *out)
 {
 	int64_t	 begins = seconds_of(X509_get0_notBefore(x));
 	int64_t	 ends = seconds_of(X509_get0_notAfter(x));
 	char	 when[64];
 
 	if (c->now_s < begins)
-		line(soft, from, "not valid before %s; check this host's clock",
+		line(out, from, "not valid before %s; check this host's clock",
 		    date_text(begins, when, sizeof(when)));
 	else if (c->now_s > ends)
-		line(soft, from, "expired at %s; renew it", date_text(ends,
+		line(out, from, "expired at %s; renew it", date_text(ends,
 		    when, sizeof(when)));
 }
 
@@ -203,12 +206,40 @@ certs_expiring(const struct certs *c, bool past, struct strs *out)
 	return first;
 }
 
+/* ---- strength ---- */
+
+static void
+check_key_strength(X509 *x, const char *from, struct strs *out)
+{
+	EVP_PKEY	*key = X509_get0_pubkey(x);
+
+	if (key != NULL && EVP_PKEY_get_security_bits(key) < STRONG_BITS)
+		line(out, from, "a %d-bit %s key is too weak; use RSA with at "
+		    "least 2048 bits, or ECDSA with P-256",
+		    EVP_PKEY_get_bits(key), EVP_PKEY_get0_type_name(key));
+}
+
+/* The signature of a self-signed certificate proves nothing, and can be weak. */
+static void
+check_strength(X509 *x, const char *from, struct strs *out)
+{
+	int	bits;
+
+	check_key_strength(x, from, out);
+	if ((X509_get_extension_flags(x) & EXFLAG_SS) == 0 &&
+	    X509_get_signature_info(x, NULL, NULL, &bits, NULL) == 1 &&
+	    bits < STRONG_BITS)
+		line(out, from, "the signature algorithm %s is too weak; have "
+		    "the certificate signed with SHA-256",
+		    OBJ_nid2ln(X509_get_signature_nid(x)));
+}
+
 /* ---- the chain, the name, the purpose ---- */
 
 /* Times are looked at apart from this. */
 static void
 check_chain(const struct certs *c, STACK_OF(X509) *chain, STACK_OF(X509) *cas,
-    struct strs *soft)
+    struct strs *out)
 {
 	X509_STORE	*store = X509_STORE_new();
 	X509_STORE_CTX	*ctx = X509_STORE_CTX_new();
@@ -216,38 +247,62 @@ check_chain(const struct certs *c, STACK_OF(X509) *chain, STACK_OF(X509) *cas,
 
 	if (store == NULL || ctx == NULL)
 		abort();
+	trust_set_rules(store);
 	for (i = 0; i < sk_X509_num(cas); i++)
 		X509_STORE_add_cert(store, sk_X509_value(cas, i));
 	if (X509_STORE_CTX_init(ctx, store, sk_X509_value(chain, 0),
 	    chain) != 1)
 		abort();
-	X509_STORE_CTX_set_flags(ctx, X509_V_FLAG_NO_CHECK_TIME |
-	    X509_V_FLAG_PARTIAL_CHAIN);
+	X509_STORE_CTX_set_flags(ctx, X509_V_FLAG_NO_CHECK_TIME);
 	if (X509_verify_cert(ctx) != 1)
-		line(soft, c->cert_from, "not signed by the CA in %s: %s",
+		line(out, c->cert_from, "not signed by the CA in %s: %s",
 		    c->ca_from, X509_verify_cert_error_string(
 		    X509_STORE_CTX_get_error(ctx)));
+	else if (c->for_rpc)
+		check_key_strength(sk_X509_value(X509_STORE_CTX_get0_chain(ctx),
+		    sk_X509_num(X509_STORE_CTX_get0_chain(ctx)) - 1),
+		    c->ca_from, out);
 	X509_STORE_CTX_free(ctx);
 	X509_STORE_free(store);
 	ERR_clear_error();
 }
 
 static void
-check_leaf(const struct certs *c, X509 *x, struct strs *soft)
+check_leaf(const struct certs *c, X509 *x, struct strs *hard, struct strs *soft)
 {
-	if (!c->renews)
-		check_times(c, x, c->cert_from, soft);
 	if (c->name != NULL && X509_check_host(x, c->name, 0, 0, NULL) != 1)
-		line(soft, c->cert_from, "not valid for the name %s, which "
-		    "agents with verify_server_hostname require of a server",
-		    c->name);
-	if (c->name != NULL && X509_check_purpose(x, X509_PURPOSE_SSL_SERVER,
-	    0) != 1)
-		line(soft, c->cert_from,
-		    "its key usage does not allow use as a TLS server");
-	if (X509_check_purpose(x, X509_PURPOSE_SSL_CLIENT, 0) != 1)
-		line(soft, c->cert_from,
-		    "its key usage does not allow use as a TLS client");
+		line(c->by_name ? hard : soft, c->cert_from, "not valid for "
+		    "the name %s, which agents with verify_server_hostname "
+		    "require of a server", c->name);
+	if (c->name != NULL &&
+	    !trust_allows_purpose(x, X509_PURPOSE_SSL_SERVER))
+		line(c->as_server ? hard : soft, c->cert_from,
+		    "its key usage does not allow use as a TLS server, which "
+		    "agents with verify_outgoing require");
+	if (!trust_allows_purpose(x, X509_PURPOSE_SSL_CLIENT))
+		line(c->as_client ? hard : soft, c->cert_from,
+		    "its key usage does not allow use as a TLS client, which "
+		    "servers with verify_incoming require");
+}
+
+/* Checks the certificates of cert_file.  cas may be NULL. */
+static void
+check_own(const struct certs *c, STACK_OF(X509) *chain, STACK_OF(X509) *cas,
+    struct strs *hard, struct strs *soft)
+{
+	struct strs	*out = c->as_server || c->as_client ? hard : soft;
+	size_t		 before = hard->n;
+	int		 i;
+
+	for (i = 0; c->for_rpc && i < sk_X509_num(chain); i++)
+		check_strength(sk_X509_value(chain, i), c->cert_from, hard);
+	if (hard->n > before)
+		return;
+	if (!c->renews)
+		check_times(c, sk_X509_value(chain, 0), c->cert_from, out);
+	check_leaf(c, sk_X509_value(chain, 0), hard, soft);
+	if (cas != NULL)
+		check_chain(c, chain, cas, out);
 }
 
 void
@@ -268,11 +323,10 @@ certs_check(const struct certs *c, struct strs *hard, struct strs *soft)
 		    "the key does not match the certificate in %s",
 		    c->cert_from);
 	if (cas != NULL && sk_X509_num(cas) == 1)
-		check_times(c, sk_X509_value(cas, 0), c->ca_from, soft);
+		check_times(c, sk_X509_value(cas, 0), c->ca_from,
+		    c->uses_ca ? hard : soft);
 	if (chain != NULL)
-		check_leaf(c, sk_X509_value(chain, 0), soft);
-	if (chain != NULL && cas != NULL)
-		check_chain(c, chain, cas, soft);
+		check_own(c, chain, cas, hard, soft);
 	sk_X509_pop_free(cas, X509_free);
 	sk_X509_pop_free(chain, X509_free);
 	EVP_PKEY_free(key);

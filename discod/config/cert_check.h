@@ -24,11 +24,16 @@ struct certs {
 	int64_t		 now_s;
 	bool		 renews;	/* discod replaces cert if it is not
 					   valid at this time */
+	/* What the settings verify: cert as a server's and as a client's, the
+	 * name in it, and the certificates of peers. */
+	bool		 as_server, as_client, by_name, uses_ca;
+	bool		 for_rpc;	/* weak cryptography cannot be loaded */
 };
 
 /*
- * Lines for what makes them useless (hard) and for what makes those who verify
- * them refuse them (soft: expired, not signed by the CA, another name).
+ * Adds a line to hard for each fault that makes the files useless, or that the
+ * settings verify.  The lines for faults that only other settings would reject
+ * go to soft.
  */
 void certs_check(const struct certs *, struct strs *hard, struct strs *soft);
 /*

@@ -53,6 +53,8 @@ struct config {
 	struct kept_config	 kept;		/* what servers gave this client
 						   by auto_config */
 	bool			 has_kept;
+	bool			 https_enrolls;	/* HTTPS uses the certificate
+						   from auto_encrypt */
 	char			*restore;	/* what a new log begins with */
 	bool			 restore_found;	/* not named: it was there */
 	char			*run_dir;

@@ -291,6 +291,8 @@ char *path_absolute(const char *cwd, const char *path);
 
 /* Is there a certificate for HTTPS? */
 bool tls_serves_https(const struct values *);
+/* Is connect.enabled set, or implied by auto_encrypt.allow_tls? */
+bool tls_connect_enabled(const struct values *);
 /* Is the certificate for calls to come from the servers? */
 bool tls_enrolls(const struct values *);
 /* Does this server give certificates to clients? */

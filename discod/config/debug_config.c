@@ -114,6 +114,13 @@ debug_dns_addrs(struct jw *jw, const struct values *v, const struct config *c)
 }
 
 static void
+debug_connect(struct jw *jw, const struct values *v, const struct config *c)
+{
+	(void)c;
+	jw_bool(jw, tls_connect_enabled(v));
+}
+
+static void
 debug_https_addrs(struct jw *jw, const struct values *v,
     const struct config *c)
 {
@@ -345,7 +352,7 @@ static const struct debug_row rows[] = {
 	D_TEXT("ConfigEntryBootstrap", "[]"),
 	D_TEXT("ConnectCAConfig", "{}"),
 	D_TEXT("ConnectCAProvider", "\"\""),
-	D_KEY("ConnectEnabled", CONNECT),
+	D_FN("ConnectEnabled", debug_connect),
 	D_TEXT("ConnectMeshGatewayWANFederationEnabled", "false"),
 	D_KEY("ConnectSidecarMaxPort", PORT_SIDECAR_MAX),
 	D_KEY("ConnectSidecarMinPort", PORT_SIDECAR_MIN),

@@ -3,9 +3,9 @@
  * that rpcd is handed, for it has no files; whether they are good is cert_check.c's
  * to say.
  *
- * What nobody could use is an error.  What only those who verify would refuse
- * is an error where this node was told to verify, for then it would be alone,
- * and a warning otherwise.
+ * What nobody could use is an error.  So is a fault of a certificate for which
+ * an agent with the same settings would reject this one.  Any other fault is a
+ * warning.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -113,14 +113,6 @@ keys_https(const struct values *v)
 }
 
 bool
-tls_serves_https(const struct values *v)
-{
-	struct tls_keys	k = keys_https(v);
-
-	return v_str(v, k.cert) != NULL && v_str(v, k.key) != NULL;
-}
-
-bool
 tls_enrolls(const struct values *v)
 {
 	struct tls_keys	k = keys_rpc(v);
@@ -128,12 +120,38 @@ tls_enrolls(const struct values *v)
 	return v_bool(v, KEY_AUTO_ENCRYPT) && v_str(v, k.cert) == NULL;
 }
 
+/* Do the servers issue a certificate to this client? */
+static bool
+is_issued(const struct values *v)
+{
+	struct tls_keys	k = keys_rpc(v);
+
+	return (v_bool(v, KEY_AUTO_ENCRYPT) ||
+	    v_bool(v, KEY_AUTO_CONFIG_CLIENT)) && v_str(v, k.cert) == NULL;
+}
+
+bool
+tls_serves_https(const struct values *v)
+{
+	struct tls_keys	k = keys_https(v);
+
+	return is_issued(v) ||
+	    (v_str(v, k.cert) != NULL && v_str(v, k.key) != NULL);
+}
+
+bool
+tls_connect_enabled(const struct values *v)
+{
+	return v_bool(v, KEY_CONNECT) ||
+	    (v_bool(v, KEY_SERVER) && v_bool(v, KEY_AUTO_ENCRYPT_ALLOW));
+}
+
 bool
 tls_enrolls_others(const struct values *v, enum key by)
 {
 	struct tls_keys	k = keys_rpc(v);
 
-	return v_bool(v, KEY_SERVER) && v_bool(v, KEY_CONNECT) &&
+	return v_bool(v, KEY_SERVER) && tls_connect_enabled(v) &&
 	    strcmp(str_or(v_str(v, KEY_CA_PROVIDER), "consul"), "consul") ==
 	    0 && v_bool(v, by) && v_str(v, k.cert) != NULL
 	    && (v_str(v, k.ca_file) != NULL || v_str(v, k.ca_path) != NULL);
@@ -147,8 +165,6 @@ check_keys(const struct values *v, const struct tls_keys *k,
 {
 	const enum key	out[] = { k->out, k->name };
 	size_t		i;
-	bool		fetched = tls_enrolls(v) ||
-			    v_bool(v, KEY_AUTO_CONFIG_CLIENT);
 
 	if (v_str(v, k->cert) != NULL && v_str(v, k->key) == NULL)
 		problem(p, v_where(v, k->cert), "%s requires key_file",
@@ -160,7 +176,7 @@ check_keys(const struct values *v, const struct tls_keys *k,
 		problem(p, v_where(v, k->in),
 		    "%s requires a CA certificate; set ca_file or ca_path",
 		    config_keys[k->in].path);
-	if (k->in != KEY_MAX && t->cert == NULL && !fetched)
+	if (k->in != KEY_MAX && t->cert == NULL && !is_issued(v))
 		problem(p, v_where(v, k->in), "%s requires a certificate and a "
 		    "key; set cert_file and key_file", config_keys[k->in].path);
 	for (i = 0; i < NELEM(out); i++)
@@ -255,19 +271,21 @@ check_certs(const struct values *v, const struct config *c,
 	struct strs		 hard = { 0 }, soft = { 0 };
 	struct certs		 certs;
 	size_t			 i;
-	bool			 verifies = t->verify_incoming ||
-				    t->verify_outgoing || t->verify_name;
+	bool			 outgoing = t->verify_outgoing ||
+				    t->verify_name;
 
 	certs_of(&certs, &s, v, &k, t, &c->agent);
 	certs.renews = is_node_cert(c, v_str(v, k.cert));
+	certs.as_server = c->agent.server && outgoing;
+	certs.as_client = t->verify_incoming;
+	certs.by_name = t->verify_name;
+	certs.uses_ca = outgoing || t->verify_incoming;
+	certs.for_rpc = true;
 	certs_check(&certs, &hard, &soft);
 	for (i = 0; i < hard.n; i++)
 		problem(p, NULL, "%s", hard.item[i]);
 	for (i = 0; i < soft.n; i++)
-		if (verifies)
-			problem(p, NULL, "%s", soft.item[i]);
-		else
-			warning(warnings, NULL, "%s", soft.item[i]);
+		warning(warnings, NULL, "%s", soft.item[i]);
 	strs_clear(&hard);
 	strs_clear(&soft);
 	sources_text_clear(&s);
@@ -315,9 +333,10 @@ config_expiring(const struct config *c, bool past, struct strs *lines)
 		certs.cert = NULL;	/* it is renewed in time */
 	first = certs_expiring(&certs, past, lines);
 	sources_text_clear(&s);
-	if (c->http.tls.cert == NULL || !https_differs(c->values))
-		return first;
 	k = keys_https(c->values);
+	if (c->http.tls.cert == NULL || v_str(c->values, k.cert) == NULL ||
+	    !https_differs(c->values))
+		return first;
 	memset(&s, 0, sizeof(s));
 	certs_of(&certs, &s, c->values, &k, &c->http.tls, NULL);
 	ends = certs_expiring(&certs, past, lines);
@@ -410,6 +429,16 @@ warn_unverified_name(const struct values *v, struct config *c)
 		    "set verify_server_hostname", config_keys[key].path);
 }
 
+/* HTTPS takes only the certificate.  The CAs for its clients stay the same. */
+static void
+https_use_issued(const struct values *v, struct config *c)
+{
+	c->https_enrolls = tls_enrolls(v);
+	/* That of auto_config is in the data directory, and has been read. */
+	str_set(&c->http.tls.cert, c->rpc.tls.cert);
+	str_set(&c->http.tls.key, c->rpc.tls.key);
+}
+
 void
 tls_build(const struct values *v, const struct config_env *env,
     struct config *c, struct problems *p)
@@ -445,4 +474,6 @@ tls_build(const struct values *v, const struct config_env *env,
 	read_https(&c->http.tls, v, env, p);
 	if (v_num(v, KEY_PORT_HTTPS) <= 0)
 		schema_clear(&conf_tls_schema, &c->http.tls);
+	else if (c->http.tls.cert == NULL && is_issued(v))
+		https_use_issued(v, c);
 }

@@ -253,7 +253,11 @@ check_connect(const struct build *b)
 		warning(w, v_where(v, KEY_CONNECT), "connect.enabled: this "
 		    "enables only the CA; disco has no proxies or discovery "
 		    "chains, and does not enforce intentions");
-	if (v_bool(v, KEY_CONNECT) && strcmp(provider, "consul") != 0)
+	if (v_set(v, KEY_CONNECT) && !v_bool(v, KEY_CONNECT) &&
+	    tls_connect_enabled(v))
+		warning(w, v_where(v, KEY_CONNECT), "connect.enabled: the CA "
+		    "is enabled anyway, because auto_encrypt.allow_tls is set");
+	if (tls_connect_enabled(v) && strcmp(provider, "consul") != 0)
 		warning(w, v_where(v, KEY_CA_PROVIDER), "connect.ca_provider: "
 		    "the CA is disabled because provider \"%s\" is not "
 		    "supported; use \"consul\"", provider);
@@ -268,7 +272,7 @@ check_connect(const struct build *b)
 	    KEY_AUTO_ENCRYPT_ALLOW))
 		warning(w, v_where(v, KEY_AUTO_ENCRYPT_ALLOW),
 		    "auto_encrypt.allow_tls: clients will get no certificates; "
-		    "set connect.enabled, cert_file and ca_file");
+		    "set cert_file and ca_file");
 }
 
 static void

@@ -37,6 +37,7 @@ look(struct got *g, const char *ca, const char *cert, const char *key,
 	struct certs	 c = { .ca = a, .cert = b, .key = k,
 		    .ca_from = "CA", .cert_from = "CERT", .key_from = "KEY",
 		    .name = server ? "server.dc1.consul" : NULL,
+		    .for_rpc = true,
 		    .now_s = (int64_t)time(NULL) + days * 86400 };
 
 	memset(g, 0, sizeof(*g));
@@ -79,6 +80,12 @@ START_TEST(good_ones_have_no_line)
 	look(&g, "both-cas.pem", "server2.pem", "server2.key", true, 0);
 	ck_assert_uint_eq(g.hard.n + g.soft.n + g.expiring.n, 0);
 	clear(&g);
+	look(&g, "twin-cas.pem", "twin.pem", "twin.key", true, 0);
+	ck_assert_uint_eq(g.hard.n + g.soft.n + g.expiring.n, 0);
+	clear(&g);
+	look(&g, "ca.pem", "any.pem", "any.key", true, 0);
+	ck_assert_uint_eq(g.hard.n + g.soft.n + g.expiring.n, 0);
+	clear(&g);
 	look(&g, "ca.pem", NULL, NULL, false, 0);
 	ck_assert_uint_eq(g.hard.n + g.soft.n + g.expiring.n, 0);
 	clear(&g);
@@ -110,6 +117,12 @@ static const struct {
 	    "CERT: not valid for the name server.dc1.consul" },
 	{ "ca.pem", "serveronly.pem", "serveronly.key", true, false,
 	    "does not allow use as a TLS client" },
+	{ "twin-cas.pem", "forged.pem", "forged.key", true, false,
+	    "CERT: not signed by the CA in CA" },
+	{ "ca.pem", "weak.pem", "weak.key", true, true,
+	    "CERT: a 1024-bit RSA key is too weak" },
+	{ "ca.pem", "sha1.pem", "sha1.key", true, true,
+	    "CERT: the signature algorithm ecdsa-with-SHA1 is too weak" },
 };
 
 START_TEST(each_way_to_be_wrong_has_its_line)

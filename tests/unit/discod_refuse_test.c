@@ -362,7 +362,7 @@ START_TEST(connect_says_what_there_is_of_it)
 	ck_assert(any_line(&g.c.warnings,
 	    "disco has no proxies or discovery chains"));
 	ck_assert(any_line(&g.c.warnings, "clients will get no certificates; "
-	    "set connect.enabled, cert_file and ca_file"));
+	    "set cert_file and ca_file"));
 	ck_assert(g.c.catalog.ca.enabled && !g.c.catalog.ca.for_agents);
 	ck_assert(memmem(g.c.catalog.ca.config.p, g.c.catalog.ca.config.n,
 	    "1h30m0s", 7) != NULL);

@@ -1,0 +1,68 @@
+/*
+ * The rules by which a certificate chain is verified.
+ */
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+
+#include "common/pki/trust.h"
+
+/*
+ * OpenSSL takes the first CA whose subject matches and does not try another, so
+ * without key identifiers the signature has to decide.  Whether the CA may sign
+ * certificates is checked later, with a better message.
+ */
+static int
+is_issuer(X509_STORE_CTX *ctx, X509 *cert, X509 *issuer)
+{
+	int	rc = X509_check_issued(issuer, cert);
+
+	(void)ctx;
+	if (rc != X509_V_OK && rc != X509_V_ERR_KEYUSAGE_NO_CERTSIGN)
+		return 0;
+	if (X509_get0_authority_key_id(cert) != NULL &&
+	    X509_get0_subject_key_id(issuer) != NULL)
+		return 1;
+	(void)ERR_set_mark();
+	rc = X509_verify(cert, X509_get0_pubkey(issuer));
+	(void)ERR_pop_to_mark();
+	return rc == 1;
+}
+
+static bool
+has_any_usage(X509 *cert, bool leaf)
+{
+	uint32_t	flags = X509_get_extension_flags(cert);
+	uint32_t	needed = leaf ? KU_DIGITAL_SIGNATURE : KU_KEY_CERT_SIGN;
+
+	return (flags & EXFLAG_XKUSAGE) != 0 && (flags & EXFLAG_NSCERT) == 0 &&
+	    (X509_get_extended_key_usage(cert) & XKU_ANYEKU) != 0 &&
+	    (X509_get_key_usage(cert) & needed) != 0;
+}
+
+/* OpenSSL calls this for each error, and goes on with the checks after a 1. */
+static int
+on_verify(int ok, X509_STORE_CTX *ctx)
+{
+	if (ok != 0 ||
+	    X509_STORE_CTX_get_error(ctx) != X509_V_ERR_INVALID_PURPOSE ||
+	    !has_any_usage(X509_STORE_CTX_get_current_cert(ctx),
+	    X509_STORE_CTX_get_error_depth(ctx) == 0))
+		return ok;
+	X509_STORE_CTX_set_error(ctx, X509_V_OK);
+	return 1;
+}
+
+void
+trust_set_rules(X509_STORE *store)
+{
+	(void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+	X509_STORE_set_check_issued(store, is_issuer);
+	X509_STORE_set_verify_cb(store, on_verify);
+}
+
+bool
+trust_allows_purpose(X509 *cert, int purpose)
+{
+	return X509_check_purpose(cert, purpose, 0) == 1 ||
+	    has_any_usage(cert, true);
+}
