@@ -5,6 +5,7 @@
  * its fields are.
  */
 #include <ctype.h>
+#include <stdint.h>
 #include <string.h>
 #include <strings.h>
 
@@ -95,11 +96,13 @@ is_value(const char *value, size_t len)
 }
 
 /*
- * The library joins a folded line to the field's name, and not to its value.
- * So a Content-Length that is folded would not be seen here, but by a proxy.
+ * A proxy may not see a Content-Length that is folded onto a second line.
+ * Before version 1.0, the library appends that line to the field's name.  Since
+ * then it overwrites the line break with spaces, which leaves a wider gap than
+ * ": " between the name and the value.
  */
 static bool
-is_folded(const char *name)
+is_folded(const char *name, const char *value)
 {
 	static const char *const	framing[] = {
 		"Content-Length", "Transfer-Encoding"
@@ -108,8 +111,10 @@ is_folded(const char *name)
 
 	for (i = 0; i < NELEM(framing); i++) {
 		n = strlen(framing[i]);
-		if (strncasecmp(name, framing[i], n) == 0 && name[n] != '\0')
-			return true;
+		if (strncasecmp(name, framing[i], n) != 0)
+			continue;
+		return name[n] != '\0' || (MHD_get_version()[0] != '0' &&
+		    (uintptr_t)value - (uintptr_t)name > n + strlen(": "));
 	}
 	return false;
 }
@@ -121,7 +126,7 @@ on_field(void *arg, enum MHD_ValueKind kind, const char *name, size_t name_len,
 	struct fields	*f = arg;
 
 	(void)kind;
-	if (!is_name(name, name_len) || is_folded(name))
+	if (!is_name(name, name_len) || is_folded(name, value))
 		fault(f, 400, "400 Bad Request: invalid header name");
 	else if (value == NULL || !is_value(value, len))
 		fault(f, 400, "400 Bad Request: invalid header value");
