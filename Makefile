@@ -28,6 +28,7 @@
 ##   WERROR=1             treat warnings as errors
 ##   VARIANT=asan         build with ASan and UBSan into build/asan
 ##   BUILD=DIR            build into another directory
+##   RAFT_SRC=FILE        build libraft from this release archive
 
 PREFIX	?= /usr/local
 SBINDIR	?= $(PREFIX)/sbin
@@ -129,7 +130,7 @@ CHECKS	 = $(addprefix check-,unit fuzz sim golden net interop fault lifecycle \
 	   package docs)
 
 .PHONY: all help quickstart check check-all $(CHECKS) check-long lint fuzz \
-	coverage tests-built objects install uninstall install-consul deb repo \
+	coverage tests-built objects program-objects install uninstall install-consul deb repo \
 	image clean deps-build deps-unit deps-test deps-all users
 all: $(PROGRAMS:%=$(BUILD)/bin/%)
 
@@ -138,6 +139,7 @@ $(BUILD)/%.o: %.c
 	$(call say,CC,$<)
 	$(CC) $(CFLAGS_ALL) $(CFLAGS_$(firstword $(subst /, ,$<))) -MMD -MP -c -o $@ $<
 CFLAGS_catalogd = $(RAFT_CFLAGS)
+CFLAGS_discoctl = -include discoctl/lib/musl_stdio.h
 # Coordinates are serf's to the digit, also where a processor could round once less.
 $(BUILD)/gossipd/serf/coordinate.o: CFLAGS_gossipd = -ffp-contract=off
 # The page is compressed in apid.  The assembler looks for it in $(BUILD).
@@ -215,14 +217,16 @@ $(SCALE): $(patsubst %.c,$(BUILD)/%.o,$(wildcard bench/scale_*.c)) $(call libs,r
 	$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIBS_rpcd) $(LIBS_common)
 tests-built: $(UNIT) $(FUZZ) $(SIM) $(JUDGE) $(BENCH)
 # All that these are made of, for the warnings.
-objects: $(patsubst %.c,$(BUILD)/%.o,$(wildcard $(FOLDERS:%=%/*.c) $(FOLDERS:%=%/*/*.c) \
-	   $(FOLDERS:%=%/*/*/*.c) tests/unit/*.c tests/fuzz/*.c tests/sim/*.c tests/interop/*.c))
+program-objects: $(foreach f,$(FOLDERS),$(call objs,$(f))) \
+	   $(foreach p,$(PROGRAMS),$(BUILD)/$(p)/$(p).o)
+objects: program-objects $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/unit/*.c \
+	   tests/fuzz/*.c tests/sim/*.c tests/interop/*.c))
 
 fuzz:
 	$(MAKE) VARIANT=fuzz $(FUZZ:$(BUILD)/%=build/fuzz/%)
 
 $(RAFT_A):
-	PKG_CONFIG=$(PKG_CONFIG) mk/libraft $(RAFTDIR)
+	CC='$(CC)' PKG_CONFIG=$(PKG_CONFIG) mk/libraft $(RAFTDIR)
 ifneq ($(filter-out clean help,$(or $(MAKECMDGOALS),all)),)
 $(call objs,catalogd) $(BUILD)/catalogd/catalogd.o \
 	$(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/unit/catalogd*.c tests/fuzz/catalogd*.c)): | $(RAFT_A)

@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/privsep/child.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -134,7 +135,7 @@ exec_kid(struct kid *k, const char *path, int link)
 		(void)fcntl(link, F_SETFD, 0);
 	else if (dup2(link, CHILD_FD) == -1)
 		_exit(126);
-	(void)close_range(CHILD_FD + 1, ~0u, 0);
+	(void)fd_close_range(CHILD_FD + 1, ~0u, false);
 	for (sig = 1; sig < NSIG; sig++)
 		(void)signal(sig, SIG_DFL);
 	sigemptyset(&none);

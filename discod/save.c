@@ -11,6 +11,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/util.h"
 #include "discod/config/data_dir.h"
 #include "discod/programs.h"
@@ -48,7 +49,7 @@ run_catalogd(struct parent *p, int out)
 		if (out == OUT_FD ? fcntl(out, F_SETFD, 0) == -1 :
 		    dup2(out, OUT_FD) == -1)
 			_exit(126);
-		(void)close_range(OUT_FD + 1, ~0u, 0);
+		(void)fd_close_range(OUT_FD + 1, ~0u, false);
 		execl(path, proc_name(PROC_CATALOGD), "-save", dir, user,
 		    (char *)NULL);
 		_exit(126);

@@ -14,6 +14,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/log.h"
 #include "discod/start.h"
 
@@ -84,7 +85,7 @@ start_detach(struct parent *p)
 	if (dup2(fds[1], 3) == -1)
 		start_fail(p, "cannot start in the background: %s",
 		    strerror(errno));
-	(void)close_range(4, ~0u, 0);
+	(void)fd_close_range(4, ~0u, false);
 	(void)fcntl(3, F_SETFD, FD_CLOEXEC);
 	p->waiter = 3;
 	(void)setsid();

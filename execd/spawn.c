@@ -5,7 +5,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <linux/close_range.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -65,10 +64,9 @@ limit(int what, rlim_t n)
 	struct rlimit	 r = { n, n }, now;
 
 	/* A limit that is lower already cannot be raised. */
-	if (getrlimit((__rlimit_resource_t)what, &now) == 0 &&
-	    now.rlim_max < n)
+	if (getrlimit(what, &now) == 0 && now.rlim_max < n)
 		return 0;
-	return setrlimit((__rlimit_resource_t)what, &r);
+	return setrlimit(what, &r);
 }
 
 static int
@@ -107,7 +105,7 @@ set_descriptors(int in, int out)
 	    dup2(out, STDERR_FILENO) == -1)
 		return -1;
 	/* Our descriptors are close-on-exec; a library's may not be. */
-	(void)close_range(3, ~0u, CLOSE_RANGE_CLOEXEC);
+	(void)fd_close_range(3, ~0u, true);
 	return 0;
 }
 

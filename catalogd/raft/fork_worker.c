@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/util.h"
 #include "common/net/ev.h"
 
@@ -30,7 +31,8 @@ close_from_to(int from, int to)
 {
 	long	max;
 
-	if (from > to || close_range((unsigned)from, (unsigned)to, 0) == 0)
+	if (from > to ||
+	    fd_close_range((unsigned)from, (unsigned)to, false) == 0)
 		return;
 	max = sysconf(_SC_OPEN_MAX);
 	for (; from <= to && from < max; from++)

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
+#include <linux/close_range.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
@@ -214,6 +216,13 @@ dir_make(const char *path, unsigned mode)
 	if (mkdir(path, (mode_t)mode) == -1)
 		return errno == EEXIST ? 0 : -1;
 	return file_sync_dir_of(path);
+}
+
+int
+fd_close_range(unsigned first, unsigned last, bool on_exec)
+{
+	return (int)syscall(SYS_close_range, first, last,
+	    on_exec ? CLOSE_RANGE_CLOEXEC : 0);
 }
 
 int

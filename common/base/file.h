@@ -7,6 +7,7 @@
 #ifndef COMMON_BASE_FILE_H
 #define COMMON_BASE_FILE_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 /*
@@ -50,6 +51,12 @@ int file_remove(const char *path);
 
 /* Creates a directory and syncs its parent.  An existing path is no error. */
 int dir_make(const char *path, unsigned mode);
+
+/*
+ * Closes the descriptors from first to last with close_range(2), which musl does
+ * not wrap.  With on_exec, it only sets their close-on-exec flags.
+ */
+int fd_close_range(unsigned first, unsigned last, bool on_exec);
 
 /* Sets O_NONBLOCK. */
 int fd_nonblock(int fd);

@@ -23,6 +23,10 @@ struct guarded {
 static struct guarded	 out = { STDOUT_FILENO, false };
 static struct guarded	 err = { STDERR_FILENO, false };
 
+#ifndef __GLIBC__
+FILE	*terminal_stdout, *terminal_stderr;	/* see musl_stdio.h */
+#endif
+
 static int
 write_all(int fd, const uint8_t *p, size_t n)
 {

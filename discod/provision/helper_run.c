@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/privsep/helper.h"
 #include "common/base/util.h"
 #include "discod/provision/helper_run.h"
@@ -27,7 +28,7 @@ run_program(const struct provision *p, enum proc proc, int in, int out,
 	if (backup != -1 && (dup2(backup, ERRAND_BACKUP_FD) == -1 ||
 	    fcntl(ERRAND_BACKUP_FD, F_SETFD, 0) == -1))
 		_exit(126);
-	(void)close_range(ERRAND_BACKUP_FD + (backup != -1), ~0u, 0);
+	(void)fd_close_range(ERRAND_BACKUP_FD + (backup != -1), ~0u, false);
 	execl(path, proc_name(proc), backup != -1 ? ERRAND_BACKUP_ARG :
 	    ERRAND_ARG, user, (char *)NULL);
 	_exit(126);
