@@ -178,7 +178,12 @@ send_http(const struct watcher *w, const char *text)
 	for (i = 0; i < h->headers.n; i++)
 		headers = curl_slist_append(headers, h->headers.item[i]);
 	curl_easy_setopt(curl, CURLOPT_URL, h->path);
+#if CURL_AT_LEAST_VERSION(7, 85, 0)
 	curl_easy_setopt(curl, CURLOPT_PROTOCOLS_STR, "http,https");
+#else
+	curl_easy_setopt(curl, CURLOPT_PROTOCOLS,
+	    (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+#endif
 	curl_easy_setopt(curl, CURLOPT_CUSTOMREQUEST, h->method);
 	curl_easy_setopt(curl, CURLOPT_POSTFIELDS, text);
 	curl_easy_setopt(curl, CURLOPT_HTTPHEADER, headers);
