@@ -32,14 +32,6 @@
  * as long for a former leader before it reports an unknown outcome.
  */
 #define UNSENT_MS	500
-/*
- * The next server may have been restored from a backup.  The index of a blocking
- * query then comes from a history that was lost, and the query would sleep through
- * every change until the new indexes pass it.  A query with CALL_RESYNC that is
- * sent again therefore waits no longer than this.  It does wait, so that a server
- * that is merely behind can catch up before it responds.
- */
-#define RESYNC_NS	(10 * NS_PER_S)
 
 struct link_call {
 	RB_ENTRY(link_call)	 entry;
@@ -283,7 +275,7 @@ try_call(struct link_call *c)
 		query_wait_shorten(c->body, &c->len,
 		    ev_now(c->f->ev) - c->sent_ms);
 		if (c->resync)
-			query_wait_limit(c->body, &c->len, RESYNC_NS);
+			query_wait_limit(c->body, &c->len, QUERY_RESYNC_NS);
 	}
 	c->sent_ms = ev_now(c->f->ev);
 	str_set(&c->server, id->name);

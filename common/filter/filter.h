@@ -15,6 +15,7 @@
 
 #define FILTER_BYTES_MAX 16384	/* of the text; a URL has less */
 #define FILTER_DEPTH_MAX 100	/* of parentheses and "not" */
+#define FILTER_WORK_MAX 20000000 /* comparisons for one result: half a second */
 
 struct filter;
 

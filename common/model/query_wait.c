@@ -5,11 +5,34 @@
 
 #include "common/base/buf.h"
 #include "common/base/duration.h"
+#include "common/base/rng.h"
 #include "common/codec/msgpack.h"
 #include "common/model/query_wait.h"
+#include "common/types/conf.h"
+
+#define BLOCK_DEFAULT_NS (300 * NS_PER_S)
+#define BLOCK_MAX_NS (600 * NS_PER_S)
+#define JITTER_FRACTION 16
 
 #define WAIT_KEY "MaxQueryTime"
 #define INDEX_KEY "MinQueryIndex"
+
+uint64_t
+query_wait_ms(int64_t wait_ns, const struct conf_catalog *conf, struct rng *rng)
+{
+	int64_t		usual = conf->default_query_time;
+	int64_t		most = conf->max_query_time;
+	uint64_t	ms;
+
+	if (usual <= 0)
+		usual = BLOCK_DEFAULT_NS;
+	if (most <= 0)
+		most = BLOCK_MAX_NS;
+	if (wait_ns <= 0)
+		wait_ns = usual;
+	ms = (uint64_t)((wait_ns < most ? wait_ns : most) / NS_PER_MS);
+	return ms + rng_below(rng, (uint32_t)(ms / JITTER_FRACTION) + 1);
+}
 
 int64_t
 query_wait_left_ns(int64_t wait_ns, uint64_t elapsed_ms)

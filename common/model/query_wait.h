@@ -1,6 +1,6 @@
 /*
- * Encoded blocking queries: recognizing one, and shortening its wait time when
- * it is sent again.
+ * Blocking queries: recognizing an encoded one, its wait time, and shortening
+ * that time when the query is sent again.
  */
 #ifndef COMMON_MODEL_QUERY_WAIT_H
 #define COMMON_MODEL_QUERY_WAIT_H
@@ -9,12 +9,32 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/duration.h"
+
+struct conf_catalog;
+struct rng;
+
+/*
+ * The next server may have been restored from a backup.  The index of a blocking
+ * query then comes from a history that was lost, and the query would sleep through
+ * every change until the new indexes pass it.  A query with CALL_RESYNC that is
+ * sent again therefore waits no longer than this.  It does wait, so that a server
+ * that is merely behind can catch up before it responds.
+ */
+#define QUERY_RESYNC_NS	(10 * NS_PER_S)
+
 /*
  * Returns true if the encoded request has a MinQueryIndex above zero.  If the
  * key is repeated, any of its values counts.
  */
 bool query_is_blocking(const uint8_t *request, size_t len);
 
+/*
+ * Returns how long a query with that MaxQueryTime waits: with the configured
+ * default and maximum, and with a random addition of up to a sixteenth.
+ */
+uint64_t query_wait_ms(int64_t wait_ns, const struct conf_catalog *,
+    struct rng *);
 /*
  * Returns what is left of a wait time after elapsed_ms, which is at least one
  * millisecond.  Zero stands for the server's default, and is returned as it is.

@@ -526,23 +526,11 @@ put_message(struct wbuf *w, unsigned number, const struct field *fields,
 /* ---- ServiceHealthUpdate ---- */
 
 enum { UPDATE_OP = 1, UPDATE_INSTANCE };
-enum { OP_REGISTER, OP_DEREGISTER };
 
 void
-subscribe_put_register(struct wbuf *w, const struct check_service_node *row)
+subscribe_put_instance(struct wbuf *w, enum update_op op,
+    const struct check_service_node *row)
 {
+	put_number(w, UPDATE_OP, op);
 	put_message(w, UPDATE_INSTANCE, instance_fields, row);
-}
-
-void
-subscribe_put_deregister(struct wbuf *w, const char *node,
-    const char *service_id, const char *service)
-{
-	struct check_service_node	row = { 0 };
-
-	row.node.node = (char *)(uintptr_t)node;
-	row.service.id = (char *)(uintptr_t)service_id;
-	row.service.service = (char *)(uintptr_t)service;
-	put_number(w, UPDATE_OP, OP_DEREGISTER);
-	put_message(w, UPDATE_INSTANCE, instance_fields, &row);
 }

@@ -1,9 +1,11 @@
 /*
- * The requests of the Subscribe protocol, and the heads of its events.
+ * The requests and events of the Subscribe protocol, apart from instances in
+ * Consul's form.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/util.h"
 #include "common/schema/schema_protobuf.h"
 #include "common/subscribe/subscribe.h"
 
@@ -17,17 +19,81 @@ SCHEMA_DEFINE(subscribe_request, SUBSCRIBE_REQUEST)
 #define KEY_BATCH		(4 << 3 | PB_BYTES)
 #define KEY_UPDATE		(10 << 3 | PB_BYTES)
 #define KEY_BATCH_EVENT		(1 << 3 | PB_BYTES)
+/* Of ServiceHealthUpdate.  disco's own numbers stay clear of Consul's. */
+#define KEY_OP			(1 << 3 | PB_VARINT)
+#define KEY_ROW			(1000 << 3 | PB_BYTES)
+#define KEY_PERMISSIONS		(1001 << 3 | PB_VARINT)
+/* Of SubscribeRequest. */
+#define KEY_DIGEST		(1000 << 3 | PB_VARINT)
+
+/* ---- requests ---- */
+
+void
+subscribe_request_encode(const struct subscribe_request *req, struct wbuf *w)
+{
+	struct subscribe_request	plain = *req;
+
+	plain.digest = 0;
+	pb_encode(&subscribe_request_schema, &plain, w);
+	if (req->digest != 0) {
+		pb_put(w, KEY_DIGEST);
+		pb_put(w, req->digest);
+	}
+}
 
 int
 subscribe_request_decode(const void *p, size_t n, struct subscribe_request *req)
 {
+	struct rbuf	r;
+	uint64_t	key;
+
 	if (pb_decode(&subscribe_request_schema, p, n, req) == -1)
 		return -1;
+	for (rb_init(&r, p, n); r.n > 0;) {
+		if ((key = pb_get(&r)) == KEY_DIGEST)
+			req->digest = pb_get(&r);
+		else
+			pb_skip(&r, key);
+	}
 	if (req->subject != NULL) {
 		str_set(&req->key, req->subject->key);
 		str_set(&req->peer, req->subject->peer);
 	}
 	return 0;
+}
+
+/* ---- encoding events ---- */
+
+void
+subscribe_put_row(struct wbuf *w, enum update_op op,
+    const struct check_service_node *row)
+{
+	struct wbuf	encoded;
+
+	wb_init(&encoded, w->max);
+	schema_encode_lean(&check_service_node_schema, row, &encoded);
+	if (op != UPDATE_REGISTER) {
+		pb_put(w, KEY_OP);
+		pb_put(w, op);
+	}
+	pb_put(w, KEY_ROW);
+	pb_put(w, encoded.len);
+	wb_bytes(w, encoded.p, encoded.len);
+	w->err |= encoded.err;
+	wb_free(&encoded);
+}
+
+void
+subscribe_put_permissions(struct wbuf *w, uint64_t version)
+{
+	pb_put(w, KEY_PERMISSIONS);
+	pb_put(w, version);
+}
+
+uint64_t
+subscribe_digest(const uint8_t *update, size_t n)
+{
+	return hash_bytes(update, n, 0);
 }
 
 /* Appends the fields of an Event, up to its body. */
@@ -74,4 +140,120 @@ subscribe_head(enum event_head head, uint64_t index, size_t body_len,
 	}
 	wb_bytes(&w, event.p, event.len);
 	return w.len;
+}
+
+/* ---- decoding events ---- */
+
+struct decoder {
+	row_update_fn	*fn;
+	void		*arg;
+};
+
+/* Returns a cursor over a field that has a length.  It is empty on an error. */
+static struct rbuf
+get_sized(struct rbuf *r)
+{
+	uint64_t	n = pb_get(r);
+	struct rbuf	field;
+
+	if (n > r->n) {
+		rb_fail(r, "length");
+		n = 0;
+	}
+	rb_init(&field, rb_bytes(r, (size_t)n), (size_t)n);
+	return field;
+}
+
+static bool
+get_update(struct rbuf r, const struct decoder *d)
+{
+	struct row_update	u = { .digest = subscribe_digest(r.p, r.n) };
+	struct rbuf		row;
+	uint64_t		key, op = UPDATE_REGISTER;
+	bool			known = false;
+
+	while (r.n > 0) {
+		key = pb_get(&r);
+		known |= key == KEY_ROW || key == KEY_PERMISSIONS;
+		if (key == KEY_OP)
+			op = pb_get(&r);
+		else if (key == KEY_PERMISSIONS)
+			u.permissions = pb_get(&r);
+		else if (key == KEY_ROW) {
+			row = get_sized(&r);
+			u.row = row.p;
+			u.row_len = row.n;
+		} else
+			pb_skip(&r, key);
+	}
+	if (!rb_ok(&r) || !known || op > UPDATE_DEREGISTER)
+		return false;
+	u.op = (enum update_op)op;
+	return d->fn(&u, d->arg);
+}
+
+/* An event in a batch can only be an update, so batches do not nest. */
+static bool
+get_batched(struct rbuf r, const struct decoder *d)
+{
+	uint64_t	key;
+
+	while (r.n > 0) {
+		if ((key = pb_get(&r)) == KEY_BATCH)
+			return false;
+		if (key != KEY_UPDATE)
+			pb_skip(&r, key);
+		else if (!get_update(get_sized(&r), d))
+			return false;
+	}
+	return rb_ok(&r);
+}
+
+static bool
+get_batch(struct rbuf r, const struct decoder *d)
+{
+	uint64_t	key;
+
+	while (r.n > 0) {
+		if ((key = pb_get(&r)) != KEY_BATCH_EVENT)
+			pb_skip(&r, key);
+		else if (!get_batched(get_sized(&r), d))
+			return false;
+	}
+	return rb_ok(&r);
+}
+
+int
+subscribe_event_decode(const uint8_t *p, size_t n, struct subscribe_event *e,
+    row_update_fn *fn, void *arg)
+{
+	const struct decoder	d = { fn, arg };
+	struct rbuf		r;
+	uint64_t		key;
+	bool			ok = true;
+
+	memset(e, 0, sizeof(*e));
+	for (rb_init(&r, p, n); ok && r.n > 0;) {
+		switch (key = pb_get(&r)) {
+		case KEY_INDEX:
+			e->index = pb_get(&r);
+			break;
+		case KEY_END_OF_SNAPSHOT:
+			e->end_of_snapshot = pb_get(&r) != 0;
+			break;
+		case KEY_NEW_SNAPSHOT:
+			e->new_snapshot = pb_get(&r) != 0;
+			break;
+		case KEY_BATCH:
+			ok = get_batch(get_sized(&r), &d);
+			break;
+		case KEY_UPDATE:
+			ok = get_update(get_sized(&r), &d);
+			break;
+		default:
+			pb_skip(&r, key);
+			break;
+		}
+	}
+	return ok && rb_ok(&r) ? 0 : -1;
 }

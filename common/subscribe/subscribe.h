@@ -27,10 +27,15 @@ enum grpc_status {
 
 enum subscribe_topic {
 	TOPIC_HEALTH = 1,	/* the instances of a service */
-	TOPIC_CONNECT = 2	/* those that accept Connect traffic for it */
+	TOPIC_CONNECT = 2,	/* those that accept Connect traffic for it */
+	/*
+	 * For disco's clients: the instances of TOPIC_HEALTH as the msgpack rows
+	 * of Health.ServiceNodes.  Consul's messages cannot carry a row exactly.
+	 */
+	TOPIC_ROWS = 1000
 };
 
-/* The position of a field in these lists is its number on the wire. */
+/* The position of a field in these lists is its number, except for Digest. */
 #define SUBSCRIBE_SUBJECT(F, T)						\
 	F(T, STR, , key, "Key", 0, NULL)				\
 	F(T, STR, , name_space, "Namespace", 0, NULL)			\
@@ -48,20 +53,33 @@ SCHEMA_DECLARE(subscribe_subject, SUBSCRIBE_SUBJECT)
 	F(T, STR, , partition, "Partition", 0, NULL)			\
 	F(T, STR, , peer, "PeerName", 0, NULL)				\
 	F(T, BOOL, , wildcard, "WildcardSubject", 0, NULL)		\
-	F(T, PTR, subscribe_subject, subject, "NamedSubject", 0, NULL)
+	F(T, PTR, subscribe_subject, subject, "NamedSubject", 0, NULL)	\
+	F(T, UINT, , digest, "Digest", S_NOWIRE, NULL)
 SCHEMA_DECLARE(subscribe_request, SUBSCRIBE_REQUEST)
 
 /*
  * Decodes a request, and moves the key and the peer of a NamedSubject into the
  * request's own fields.  Returns 0 with a request for the caller to clear, or
- * -1.  pb_encode() is the reverse.
+ * -1.
  */
 int subscribe_request_decode(const void *, size_t, struct subscribe_request *);
+void subscribe_request_encode(const struct subscribe_request *, struct wbuf *);
 
-/* Append a ServiceHealthUpdate.  Invalid UTF-8 becomes U+FFFD. */
-void subscribe_put_register(struct wbuf *, const struct check_service_node *);
-void subscribe_put_deregister(struct wbuf *, const char *node,
-    const char *service_id, const char *service);
+enum update_op { UPDATE_REGISTER, UPDATE_DEREGISTER };
+
+/*
+ * These append a ServiceHealthUpdate: in Consul's form, in which invalid UTF-8
+ * becomes U+FFFD, or in that of TOPIC_ROWS.  A deregistration needs only the
+ * names of the node and the service, and the service's ID.
+ */
+void subscribe_put_instance(struct wbuf *, enum update_op,
+    const struct check_service_node *);
+void subscribe_put_row(struct wbuf *, enum update_op,
+    const struct check_service_node *);
+/* Appends the update with the version of the subscriber's permissions. */
+void subscribe_put_permissions(struct wbuf *, uint64_t version);
+/* Returns what an encoded update adds to the Digest of a request. */
+uint64_t subscribe_digest(const uint8_t *update, size_t);
 
 /*
  * An event is a short head and a body.  Only the head has the index, so one
@@ -82,5 +100,27 @@ enum event_head {
  */
 size_t subscribe_head(enum event_head, uint64_t index, size_t body_len,
     uint8_t out[EVENT_HEAD_MAX]);
+
+/* An update of TOPIC_ROWS.  The row points into the event. */
+struct row_update {
+	enum update_op	 op;
+	const uint8_t	*row;		/* NULL: it has only permissions */
+	size_t		 row_len;
+	uint64_t	 digest;
+	uint64_t	 permissions;
+};
+struct subscribe_event {
+	uint64_t	 index;
+	bool		 end_of_snapshot, new_snapshot;
+};
+/* Returns false to reject the update, and with it the event. */
+typedef bool row_update_fn(const struct row_update *, void *arg);
+
+/*
+ * Decodes an Event of TOPIC_ROWS, without gRPC's prefix, and calls the function
+ * for each of its updates.  Returns 0, or -1, possibly after some calls.
+ */
+int subscribe_event_decode(const uint8_t *, size_t, struct subscribe_event *,
+    row_update_fn *, void *arg);
 
 #endif

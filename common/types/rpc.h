@@ -385,6 +385,12 @@ SCHEMA_DECLARE(indexed_health_checks, INDEXED_HEALTH_CHECKS)
 	QUERY_META(F, T)
 SCHEMA_DECLARE(indexed_check_service_nodes, INDEXED_CHECK_SERVICE_NODES)
 
+/* Disco.ServiceIndex.  Permissions changes with the token and its policies. */
+#define SERVICE_INDEX(F, T)						\
+	F(T, UINT, , permissions, "Permissions", 0, NULL)		\
+	QUERY_META(F, T)
+SCHEMA_DECLARE(service_index, SERVICE_INDEX)
+
 #define NODE_COORDINATE(F, T)						\
 	F(T, STR, , node, "Node", 0, NULL)				\
 	F(T, STR, , segment, "Segment", 0, NULL)			\

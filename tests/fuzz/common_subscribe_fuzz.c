@@ -17,7 +17,7 @@ encode(const struct check_service_node *row)
 	struct rbuf	r;
 
 	wb_init(&w, 0);
-	subscribe_put_register(&w, row);
+	subscribe_put_instance(&w, UPDATE_REGISTER, row);
 	rb_init(&r, w.p, w.len);
 	pb_skip(&r, pb_get(&r));
 	if (!rb_done(&r))

@@ -365,6 +365,7 @@ KINDS = {
     "Coordinate.Update": rows(Draw.coordinate, weight=3),
     "GET /v1/disco/history": rows(lambda d: ("?service=" + d.one(SERVICES + [""]), None)),
     "Disco.History": rows(lambda d: {"Service": d.one(SERVICES), "Since": 10 ** 9}),
+    "Disco.ServiceIndex": rows(lambda d: {"ServiceName": d.one(SERVICES)}),
     "Disco.Report": needs("node:write:n1", lambda d: {"Node": "n1"}),
 
     # Keys, sessions, prepared queries and events.

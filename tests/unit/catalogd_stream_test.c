@@ -19,7 +19,7 @@
 #include "common/privsep/loop_report.h"
 #include "common/schema/schema_protobuf.h"
 #include "common/types/errors.h"
-#include "tests/unit/catalogd_acl_stage.h"
+#include "tests/unit/catalogd_random_catalog.h"
 
 #define VECTORS "tests/vectors/subscribe/"
 
@@ -27,33 +27,6 @@ static void
 no_wake(void *arg)
 {
 	(void)arg;
-}
-
-/* Formats JSON that is written with single quotes.  The result is static. */
-static __attribute__((format(printf, 1, 2))) const char *
-json_of(const char *fmt, ...)
-{
-	static char	text[4096];
-	va_list		ap;
-
-	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
-	va_end(ap);
-	for (char *p = text; (p = strchr(p, '\'')) != NULL;)
-		*p = '"';
-	return text;
-}
-
-static void
-from_json(struct schema *s, const char *text, void *obj)
-{
-	char		 err[256];
-	struct json	*j = json_parse(text, strlen(text), err, sizeof(err));
-
-	ck_assert_msg(j != NULL, "%s: %s", text, err);
-	ck_assert_msg(schema_json_decode(s, j, SJ_STRICT, obj, err, sizeof(err),
-	    NULL) == 0, "%s: %s", text, err);
-	json_free(j);
 }
 
 /* Returns the line of a file that contains the text.  The caller frees it. */
@@ -345,13 +318,105 @@ START_TEST(memory_limit_ends_the_longest_queue_first)
 }
 END_TEST
 
+/* Gives a field, which is zero, another value.  Returns false for a struct. */
+static bool
+fill_field(const struct schema_field *f, void *p)
+{
+	static const uint8_t	map[] = { 0x81, 0xa1, 'k', 1 };
+	static const uint8_t	list[] = { 0x91, 0x80 };
+
+	if (f->kind == K_STR)
+		str_set(p, "x");
+	else if (f->kind == K_BOOL)
+		*(bool *)p = true;
+	else if (f->kind == K_INT || f->kind == K_UINT || f->kind == K_DUR)
+		*(uint64_t *)p = 1;
+	else if (f->kind == K_STRS)
+		strs_add(p, "x");
+	else if (f->kind == K_STRMAP)
+		strmap_put(p, "k", "x");
+	else if (f->kind == K_STRSMAP)
+		(void)vec_add(p, sizeof(struct strs_pair));
+	else if (f->kind == K_ANY && strcmp(f->name, "Config") == 0)
+		bytes_set(p, map, sizeof(map));
+	else if (f->kind == K_ANY)
+		bytes_set(p, list, sizeof(list));
+	else
+		return false;
+	return true;
+}
+
+/* Returns the struct in a field, after adding one if there is none. */
+static void *
+enter_field(const struct schema_field *f, void *p)
+{
+	ck_assert_msg(f->sub != NULL, "%s has an unexpected kind", f->name);
+	if (f->kind == K_PTR)
+		return *(void **)p = xcalloc(1, f->sub->size);
+	if (f->kind == K_LIST)
+		return vec_add(p, f->sub->size);
+	if (f->kind == K_MAP)
+		return (char *)vec_add(p, PAIR_VALUE + f->sub->size) +
+		    PAIR_VALUE;
+	return p;
+}
+
+static size_t
+encoded_len(const struct check_service_node *row)
+{
+	struct wbuf	w;
+	size_t		len;
+
+	wb_init(&w, 0);
+	subscribe_put_instance(&w, UPDATE_REGISTER, row);
+	len = w.len;
+	wb_free(&w);
+	return len;
+}
+
+/* Fills the fields of obj, a part of the row, and lists those not encoded. */
+static void
+find_unencoded(struct check_service_node *row, const struct schema *s,
+    void *obj, struct wbuf *missing)
+{
+	for (const struct schema_field *f = s->fields;
+	    f < s->fields + s->nfields; f++) {
+		void	*p = (char *)obj + f->off;
+		size_t	 before = encoded_len(row);
+
+		if (f->flags & S_NOWIRE)
+			continue;
+		if (!fill_field(f, p))
+			find_unencoded(row, f->sub, enter_field(f, p), missing);
+		else if (encoded_len(row) == before)
+			wb_printf(missing, "%s.%s ", s->name, f->name);
+	}
+}
+
+/* A new field needs a row in a table of common/subscribe/instance.c. */
+START_TEST(every_field_of_an_instance_is_encoded)
+{
+	struct check_service_node	 row = { 0 };
+	struct wbuf			 missing;
+	char				*text;
+
+	wb_init(&missing, 0);
+	find_unencoded(&row, &check_service_node_schema, &row, &missing);
+	text = wb_detach_str(&missing);
+	/* Agents turn this into a service of its own before they register. */
+	ck_assert_str_eq(text, "service_connect.SidecarService ");
+	free(text);
+	schema_clear(&check_service_node_schema, &row);
+}
+END_TEST
+
 START_TEST(invalid_utf8_is_replaced)
 {
 	struct check_service_node	row = { .node.node = S("a\xff") };
 	struct wbuf			w;
 
 	wb_init(&w, 0);
-	subscribe_put_register(&w, &row);
+	subscribe_put_instance(&w, UPDATE_REGISTER, &row);
 	ck_assert_ptr_nonnull(memmem(w.p, w.len, "\4a\xef\xbf\xbd", 5));
 	wb_free(&w);
 }
@@ -423,32 +488,6 @@ START_TEST(serves_the_recorded_client)
 	world_clear(&w);
 }
 END_TEST
-
-static const struct how REGISTER = {
-	"Catalog.Register", &register_request_schema, NULL
-};
-static const struct how DEREGISTER = {
-	"Catalog.Deregister", &deregister_request_schema, NULL
-};
-static const struct how TXN = { "Txn.Apply", &txn_request_schema, NULL };
-
-/* Returns true if the server accepted the request. */
-static bool
-write_json(struct stage *t, const struct how *how, const char *fields)
-{
-	void	*req = xcalloc(1, how->request->size);
-	char	*text;
-	bool	 ok;
-
-	xasprintf(&text, "{\"Datacenter\":\"dc1\",\"Token\":\"%s\",%s}",
-	    t->secret, fields);
-	from_json(how->request, text, req);
-	ok = error_of(&t->w, how->method, how->request, req) == NULL;
-	schema_clear(how->request, req);
-	free(req);
-	free(text);
-	return ok;
-}
 
 START_TEST(revoked_token_gets_no_later_event)
 {
@@ -794,7 +833,6 @@ END_TEST
 /* ---- the random test ---- */
 
 #define STEPS		300
-#define POLICIES	3
 #define ROWS_MAX	32
 
 /* A client's copy of a topic: the last update for each node and service ID. */
@@ -946,7 +984,8 @@ view_compare(const struct view *v, struct world *w, struct seen *seen)
 	ck_assert_uint_ge(v->index, v->fresh ? a.index : 1);
 	for (size_t i = 0; i < a.nodes.n; i++) {
 		wb_init(&want, 0);
-		subscribe_put_register(&want, &a.nodes.item[i]);
+		subscribe_put_instance(&want, UPDATE_REGISTER,
+		    &a.nodes.item[i]);
 		for (k = 0; k < v->n; k++)
 			if (v->row[k].update.n == want.len &&
 			    memcmp(v->row[k].update.p, want.p, want.len) == 0)
@@ -956,114 +995,6 @@ view_compare(const struct view *v, struct world *w, struct seen *seen)
 	}
 	seen->rows += v->n;
 	schema_clear(&indexed_check_service_nodes_schema, &a);
-}
-
-#define PICK(rng, list) (list)[rng_below(rng, NELEM(list))]
-
-static const char *const nodes[] = { "a1", "a1", "A1", "a2", "b1", "b2" };
-static const char *const ids[] = { "x", "x", "X", "y", "z" };
-static const char *const names[] = { "web", "web", "WEB", "db" };
-static const char *const states[] = { "passing", "warning", "critical" };
-
-/* The result is static. */
-static const char *
-random_service(struct rng *rng)
-{
-	static char	 text[256];
-	const char	*id = PICK(rng, ids), *name = PICK(rng, names);
-	int		 n;
-
-	n = snprintf(text, sizeof(text), "{'ID':'%s','Service':'%s','Port':%u,",
-	    id, name, 1 + rng_below(rng, 2));
-	if (rng_below(rng, 3) == 0)
-		(void)snprintf(text + n, sizeof(text) - (size_t)n,
-		    "'Kind':'connect-proxy','Proxy':{'DestinationServiceName':"
-		    "'%s'}}", PICK(rng, names));
-	else
-		(void)snprintf(text + n, sizeof(text) - (size_t)n,
-		    "'Connect':{'Native':%s}}",
-		    rng_below(rng, 2) == 0 ? "true" : "false");
-	return text;
-}
-
-/* The server rejects some of these, which must then cause no event. */
-static void
-random_write(struct stage *t, struct rng *rng)
-{
-	const char	*node = PICK(rng, nodes), *id = PICK(rng, ids);
-	const char	*state = PICK(rng, states);
-	unsigned	 n = rng_below(rng, 3);
-	const char	*service = random_service(rng);
-
-	switch (rng_below(rng, 12)) {
-	case 0:		/* With a known ID, this renames a node. */
-		write_json(t, &REGISTER, json_of("'Node':'%s','Address':'a%u',"
-		    "'ID':'11111111-2222-4222-8222-00000000000%u'", node, n,
-		    n));
-		break;
-	case 1:
-	case 2:
-	case 3:
-		write_json(t, &REGISTER, json_of("'Node':'%s','Address':'a',"
-		    "'SkipNodeUpdate':true,'Check':{'CheckID':'c%u','Name':'c',"
-		    "'Status':'%s','ServiceID':'%s'}", node, n, state,
-		    rng_below(rng, 2) == 0 ? id : ""));
-		break;
-	case 4:
-		write_json(t, &DEREGISTER, json_of("'Node':'%s',"
-		    "'CheckID':'c%u'", node, n));
-		break;
-	case 5:
-		write_json(t, &DEREGISTER, json_of("'Node':'%s',"
-		    "'ServiceID':'%s'", node, n == 0 ? "" : id));
-		break;
-	case 6:
-		write_json(t, &TXN, json_of("'Ops':[{'Service':{"
-		    "'Verb':'delete','Node':'%s','Service':{'ID':'%s'}}},"
-		    "{'Service':{'Verb':'set','Node':'%s','Service':%s}}]",
-		    node, id, PICK(rng, nodes), service));
-		break;
-	default:
-		write_json(t, &REGISTER, json_of("'Node':'%s','Address':'a%u',"
-		    "'Service':%s", node, n / 2, service));
-		break;
-	}
-}
-
-/* Creates a policy if id is "".  The response is in t->said. */
-static void
-random_policy(struct stage *t, struct rng *rng, const char *id, size_t number)
-{
-	static const char *const of_nodes[] = { "", "", "a", "b" };
-	static const char *const of_services[] = { "", "", "web", "db" };
-	const char	*node = PICK(rng, of_nodes);
-
-	say(t, &POLICY_SET, json_of("{'Policy':{'ID':'%s','Name':'p%zu',"
-	    "'Rules':'node_prefix \\'%s\\' { policy = \\'read\\' } "
-	    "service_prefix \\'%s\\' { policy = \\'read\\' }'}}", id, number,
-	    node, PICK(rng, of_services)));
-	ck_has(t, "Hash");
-}
-
-/* The first tokens have one policy each, and the second has it by a role. */
-static void
-make_tokens(struct stage *t, struct rng *rng, char **policy, char **secret)
-{
-	for (size_t i = 0; i < POLICIES; i++) {
-		random_policy(t, rng, "", i);
-		policy[i] = member_of(t, "ID");
-		if (i == 1) {
-			say(t, &ROLE_SET, json_of("{'Role':{'Name':'r',"
-			    "'Policies':[{'ID':'%s'}]}}", policy[i]));
-			say(t, &TOKEN_SET, json_of("{'ACLToken':{'Roles':"
-			    "[{'Name':'r'}]}}"));
-		} else
-			say(t, &TOKEN_SET, json_of("{'ACLToken':{'Policies':"
-			    "[{'ID':'%s'}]}}", policy[i]));
-		secret[i] = member_of(t, "SecretID");
-	}
-	secret[POLICIES] = xstrdup(t->secret);
-	secret[POLICIES + 1] = xstrdup("");
 }
 
 START_TEST(snapshot_and_events_equal_a_read_for_every_token)
@@ -1115,6 +1046,7 @@ UNIT_MAIN("catalogd_stream",
     subscribers_share_one_encoding,
     slow_subscriber_is_reset_after_a_whole_message,
     memory_limit_ends_the_longest_queue_first,
+    every_field_of_an_instance_is_encoded,
     invalid_utf8_is_replaced,
     serves_the_recorded_client,
     revoked_token_gets_no_later_event,

@@ -35,13 +35,11 @@
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/model/query_wait.h"
 #include "common/net/writer.h"
 #include "common/types/errors.h"
 #include "common/types/limits.h"
 
-#define BLOCK_DEFAULT_NS (300 * NS_PER_S)
-#define BLOCK_MAX_NS (600 * NS_PER_S)
-#define JITTER_FRACTION 16
 #define WAIT_BYTES 32768	/* of a request that waits, for ten minutes */
 #define ENTRY_USUAL 1024	/* bytes of what is written, at most */
 #define TURN_NS (10 * NS_PER_MS)	/* for each class, in one turn */
@@ -206,25 +204,6 @@ call_here(struct server_call *c)
 	return true;
 }
 
-static uint64_t
-block_ms(struct server *srv, int64_t max_query_ns)
-{
-	int64_t usual = srv->conf.default_query_time;
-	int64_t most = srv->conf.max_query_time;
-	uint64_t ms;
-
-	if (usual <= 0)
-		usual = BLOCK_DEFAULT_NS;
-	if (most <= 0)
-		most = BLOCK_MAX_NS;
-	if (max_query_ns <= 0)
-		max_query_ns = usual;
-	ms = (uint64_t)((max_query_ns < most ? max_query_ns : most) /
-	    NS_PER_MS);
-	return ms + rng_below(&srv->rng,
-	    (uint32_t)(ms / JITTER_FRACTION) + 1);
-}
-
 void
 server_freshness(struct server *srv, struct query_meta *meta)
 {
@@ -338,7 +317,8 @@ call_block(struct server_call *c, struct depends *d)
 	if (!watch_unchanged(c->srv, d, c->head.min_query_index))
 		return false;
 	if (!c->watching)
-		call_set_timer(c, block_ms(c->srv, c->head.max_query_time));
+		call_set_timer(c, query_wait_ms(c->head.max_query_time,
+		    &c->srv->conf, &c->srv->rng));
 	/* The change that woke it may have changed what it waits for. */
 	watch_drop(c);
 	watch_add(c, d);

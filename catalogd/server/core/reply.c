@@ -11,8 +11,6 @@
 #include "catalogd/server/core/state.h"
 #include "common/codec/msgpack.h"
 
-#define FILTER_WORK_MAX 20000000	/* comparisons: half a second */
-
 void
 reply_clear(struct reply *r)
 {

@@ -182,21 +182,6 @@ catalog_deregister_write(struct server *srv, void *arg, struct wbuf *entry,
 
 /* ---- filters ---- */
 
-bool
-node_meta_matches(const struct node *n, const struct strmap *filters)
-{
-	const char *v;
-	size_t i;
-
-	for (i = 0; i < filters->n; i++) {
-		v = strmap_get(&n->meta, filters->item[i].key);
-		if (v == NULL ||
-		    strcmp(v, str_or(filters->item[i].val, "")) != 0)
-			return false;
-	}
-	return true;
-}
-
 /* Replaces *best by the term if fewer than *count rows have it. */
 static void
 keep_rarer(const struct store *store, struct term term, struct term *best,
@@ -238,22 +223,6 @@ depends_on_meta(const struct server *srv, const struct strmap *filters,
  * ServiceTags count only with TagFilter, and the old single ServiceTag goes
  * before them.
  */
-bool
-tags_match(const struct strs *tags, const struct service_request *req)
-{
-	size_t i;
-
-	if (!req->tag_filter)
-		return true;
-	if (!str_empty(req->service_tag))
-		return strs_has_nocase(tags, req->service_tag);
-	for (i = 0; i < req->service_tags.n; i++)
-		if (!strs_has_nocase(tags, str_or(req->service_tags.item[i],
-		    "")))
-			return false;
-	return true;
-}
-
 /* Finds a term that every matching instance has.  False: there is none. */
 static bool
 instances_term(const struct store *store, const struct service_request *req,

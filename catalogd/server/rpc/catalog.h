@@ -8,6 +8,7 @@
 #include <stdbool.h>
 
 #include "catalogd/store/store_term.h"
+#include "common/model/instance_match.h"
 
 struct depends;
 struct instances;
@@ -32,10 +33,6 @@ void check_service(const char *node, struct node_service *, const char *from,
 /* Joins an instance with its node.  All pointers are borrowed from them. */
 void service_node_of(struct service_node *, const struct node *,
     const struct node_service *);
-/* Returns true if the node's metadata has every pair in filters. */
-bool node_meta_matches(const struct node *, const struct strmap *filters);
-/* Returns true if the tags satisfy the request's tag filter. */
-bool tags_match(const struct strs *tags, const struct service_request *);
 
 /*
  * Finds the pair of a node metadata filter that the fewest nodes have.  Returns

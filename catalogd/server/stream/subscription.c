@@ -5,10 +5,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/stream/subscription.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
+#include "common/types/errors.h"
 #include "common/types/limits.h"
 
 /* Snapshots yield to other work after they have visited this many instances. */
@@ -31,7 +34,7 @@ struct reader {
 	char			*secret;
 	struct server		*srv;
 	const struct acl	*acl;		/* held; NULL: not resolved */
-	uint64_t		 version;	/* reader_version() of acl */
+	uint64_t		 version;	/* token_version() of acl */
 	const char		*refusal;	/* why there is none, or NULL */
 	struct rights_wait	*wait;		/* for other servers */
 	struct ev_timer		*timer;		/* resolves it again */
@@ -56,6 +59,7 @@ struct subscriptions {
 	struct ev_timer		*poll;		/* checks the replica */
 	uint64_t		 acl_changed;	/* at the last review */
 	bool			 review_due;	/* of every token */
+	bool			 leaderless;	/* at the last poll */
 };
 
 static int
@@ -102,11 +106,21 @@ is_own_token(const struct server *srv, const struct acl_token *t)
 
 /* Returns the version of the token's rows, or 0 if other servers have them. */
 static uint64_t
-reader_version(const struct reader *r)
+token_version(const struct server *srv, const char *secret)
 {
-	const struct acl_token	*t = store_acl_token(r->srv->store, r->secret);
+	const struct acl_token	*t = store_acl_token(srv->store, secret);
 
-	return is_own_token(r->srv, t) ? rights_version(r->srv->rights, t) : 0;
+	return is_own_token(srv, t) ? rights_version(srv->rights, t) : 0;
+}
+
+/* The same for the token of a request, or 0 without ACLs. */
+static uint64_t
+permissions_version(const struct server *srv, const char *token)
+{
+	if (srv->rights == NULL || !rights_enabled(srv->rights))
+		return 0;
+	return token_version(srv, str_empty(token) ? ACL_SECRET_ANONYMOUS :
+	    token);
 }
 
 /* Sets the timer for a change that no log entry would announce. */
@@ -177,7 +191,7 @@ reader_resolve(void *arg)
 	acl_drop(r->acl);
 	r->acl = acl;
 	r->refusal = refusal;
-	r->version = reader_version(r);
+	r->version = token_version(r->srv, r->secret);
 	if (acl != NULL)
 		reader_schedule(r);
 }
@@ -239,7 +253,7 @@ review(struct server *srv)
 		return;
 	RB_FOREACH(r, reader_tree, &all->readers)
 		if (r->acl != NULL && (all->review_due || r->version == 0 ||
-		    r->version != reader_version(r)))
+		    r->version != token_version(srv, r->secret)))
 			reader_resolve(r);
 	all->review_due = false;
 	all->acl_changed = store_acl_changed(srv->store);
@@ -253,6 +267,19 @@ is_current(const struct server *srv)
 {
 	return srv->replica != NULL && replica_current(srv->replica) &&
 	    !replica_lagging(srv->replica);
+}
+
+/*
+ * Without a leader, disco's clients return to blocking queries, whose responses
+ * and errors report the outage.  Consul's clients have no such fallback.
+ */
+static bool
+knows_leader(struct server *srv)
+{
+	struct query_meta	meta = { 0 };
+
+	server_freshness(srv, &meta);
+	return meta.known_leader;
 }
 
 static void
@@ -275,6 +302,10 @@ start(struct subscription *sub)
 		subscriber_end(s, GRPC_UNAVAILABLE, BEHIND_TEXT);
 		return 0;
 	}
+	if (sub->req.topic == TOPIC_ROWS && !knows_leader(sub->srv)) {
+		subscriber_end(s, GRPC_UNAVAILABLE, ERR_NO_LEADER);
+		return 0;
+	}
 	if (r != NULL) {
 		if (rights_too_busy(sub->srv->rights, r->secret)) {
 			subscriber_end(s, GRPC_RESOURCE_EXHAUSTED,
@@ -289,6 +320,7 @@ start(struct subscription *sub)
 			return 0;
 		}
 	}
+	s->permissions = permissions_version(sub->srv, sub->req.token);
 	visited = subscriber_start(s, sub->srv->store, &sub->req,
 	    r != NULL ? r->acl : NULL);
 	release_request(sub);
@@ -319,9 +351,15 @@ on_poll(void *arg)
 {
 	struct server		*srv = arg;
 	struct subscriptions	*all = srv->subscriptions;
+	bool			 was_leaderless = all->leaderless;
 
 	if (!is_current(srv))
 		topics_end_all(&all->topics, GRPC_UNAVAILABLE, BEHIND_TEXT);
+	/* An election that ends within one poll leaves the streams alone. */
+	all->leaderless = !knows_leader(srv);
+	if (all->leaderless && was_leaderless)
+		topics_end_kind(&all->topics, TOPIC_ROWS, GRPC_UNAVAILABLE,
+		    ERR_NO_LEADER);
 	if (all->topics.nsubscribers > 0)
 		ev_timer_set(all->poll, POLL_MS);
 }
@@ -339,7 +377,8 @@ validate(const struct server *srv, const struct subscribe_request *req,
 		    "on the client", dc);
 		return GRPC_UNIMPLEMENTED;
 	}
-	if (req->topic != TOPIC_HEALTH && req->topic != TOPIC_CONNECT) {
+	if (req->topic != TOPIC_HEALTH && req->topic != TOPIC_CONNECT &&
+	    req->topic != TOPIC_ROWS) {
 		wb_printf(why, "unknown topic %lld", (long long)req->topic);
 		return GRPC_UNKNOWN;
 	}
@@ -429,6 +468,25 @@ subscription_free(struct subscriber *s)
 	subscriber_clear(s);
 	free(sub);
 }
+
+/* ---- Disco.ServiceIndex ---- */
+
+/* Returns what a client needs to decide whether its stream is up to date. */
+static void
+service_index_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct service_request	*req = arg;
+	struct service_index		 a = { 0 };
+
+	META_PUT(&a, meta);
+	a.index = store_service_index(srv->store,
+	    str_or(req->service_name, ""));
+	a.permissions = permissions_version(srv, req->token);
+	schema_encode(&service_index_schema, &a, &r->body);
+}
+
+ANSWER_METHOD(service_index)
 
 /* ---- the server's hooks ---- */
 

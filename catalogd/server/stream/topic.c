@@ -31,6 +31,7 @@ struct topic_row {
 	bool			 touched;
 	char			*node, *id, *service;
 	struct shared		*update;	/* NULL: not published yet */
+	uint64_t		 digest;	/* of the update */
 };
 
 struct topic {
@@ -191,6 +192,26 @@ row_free(struct topic *t, struct topic_row *row)
 	free(row);
 }
 
+/* Takes over the reference to the update, which may be NULL. */
+static void
+row_set_update(struct topic *t, struct topic_row *row, struct shared *update)
+{
+	update_drop(row->update, &t->topics->memory);
+	row->update = update;
+	if (update != NULL && t->kind == TOPIC_ROWS)
+		row->digest = subscribe_digest(update->p, update->len);
+}
+
+static void
+put_update(const struct topic *t, struct wbuf *w, enum update_op op,
+    const struct check_service_node *row)
+{
+	if (t->kind == TOPIC_ROWS)
+		subscribe_put_row(w, op, row);
+	else
+		subscribe_put_instance(w, op, row);
+}
+
 /* Returns an encoded instance, or NULL after marking the topic as too large. */
 static struct shared *
 encode_instance(struct topic *t, const struct node *n,
@@ -207,7 +228,7 @@ encode_instance(struct topic *t, const struct node *n,
 	wb_init(&w, UPDATE_MAX);
 	wb_grow(&w, UPDATE_USUAL);
 	store_each_instance_check(s, checks_add, &row.checks);
-	subscribe_put_register(&w, &row);
+	put_update(t, &w, UPDATE_REGISTER, &row);
 	if (w.err)
 		t->too_large = true;
 	else
@@ -223,7 +244,7 @@ encode_instance(struct topic *t, const struct node *n,
 static const char *
 topic_name_of(enum subscribe_topic kind, const struct node_service *s)
 {
-	if (kind == TOPIC_HEALTH)
+	if (kind != TOPIC_CONNECT)
 		return str_or(s->service, NULL);
 	if (strcmp(str_or(s->kind, ""), "connect-proxy") == 0)
 		return str_or(s->proxy.destination_service_name, NULL);
@@ -261,7 +282,7 @@ load_instance(const struct node *n, const struct node_service *s, void *arg)
 
 	load->visited++;
 	if (topic_includes(t, s))
-		row_get(t, n, s)->update = encode_instance(t, n, s);
+		row_set_update(t, row_get(t, n, s), encode_instance(t, n, s));
 	return !t->too_large;
 }
 
@@ -322,7 +343,7 @@ static uint64_t
 snapshot_index_of(const struct subscribe_request *req,
     const struct store *store)
 {
-	uint64_t	index = req->topic == TOPIC_HEALTH ?
+	uint64_t	index = req->topic != TOPIC_CONNECT ?
 			    store_service_index(store, req->key) :
 			    store_applied(store);
 
@@ -391,6 +412,17 @@ topics_end_all(struct topics *all, enum grpc_status status, const char *message)
 			subscriber_end(s, status, message);
 }
 
+void
+topics_end_kind(struct topics *all, enum subscribe_topic kind,
+    enum grpc_status status, const char *message)
+{
+	struct subscriber	*s;
+
+	LIST_FOREACH(s, &all->subscribers, entry)
+		if (s->topic != NULL && s->topic->kind == kind)
+			subscriber_end(s, status, message);
+}
+
 size_t
 subscriber_read(struct subscriber *s, uint8_t *buf, size_t len)
 {
@@ -414,25 +446,65 @@ may_read(const struct subscriber *s, char *node, char *service)
 	return rows_may_see(s->acl, &check_service_node_schema, &row);
 }
 
-/* Returns the number of rows that it visited. */
-static size_t
-queue_rows(struct subscriber *s, struct topic *t, uint64_t index)
+/*
+ * Returns true if the client has exactly the rows that it would be sent.  Its
+ * index does not show that, because its token may have changed since it read
+ * them, and a restore can repeat an index.
+ */
+static bool
+can_resume(const struct subscriber *s, const struct subscribe_request *req,
+    uint64_t index, size_t *visited)
 {
 	struct topic_row	*row;
-	size_t			 n = 0;
+	uint64_t		 digest = 0;
 
-	RB_FOREACH(row, row_tree, &t->rows) {
-		n++;
+	if (s->topic->kind != TOPIC_ROWS || req->index != index)
+		return false;
+	RB_FOREACH(row, row_tree, &s->topic->rows) {
+		(*visited)++;
 		if (may_read(s, row->node, row->service))
-			queue_updates(&s->queue, index, &row->update, 1);
+			digest += row->digest;
 	}
-	return n;
+	return digest == req->digest;
 }
 
-/*
- * A client that resumes gets a new snapshot even if its index is current.  Its
- * token may have changed since it read the rows that it has.
- */
+static void
+queue_permissions(struct subscriber *s, uint64_t index)
+{
+	struct shared	*update;
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	subscribe_put_permissions(&w, s->permissions);
+	update = update_new(&w, &s->topics->memory);
+	queue_updates(&s->queue, index, &update, 1);
+	update_drop(update, &s->topics->memory);
+	wb_free(&w);
+}
+
+/* Adds the number of rows that it read to *visited. */
+static void
+queue_snapshot(struct subscriber *s, const struct subscribe_request *req,
+    uint64_t index, size_t *visited)
+{
+	struct topic_row	*row;
+
+	if (!can_resume(s, req, index, visited)) {
+		if (req->index != 0)
+			queue_marker(&s->queue, HEAD_NEW_SNAPSHOT, 0);
+		RB_FOREACH(row, row_tree, &s->topic->rows) {
+			(*visited)++;
+			if (may_read(s, row->node, row->service))
+				queue_updates(&s->queue, index, &row->update,
+				    1);
+		}
+	}
+	if (s->topic->kind == TOPIC_ROWS)
+		queue_permissions(s, index);
+	queue_marker(&s->queue, HEAD_END_OF_SNAPSHOT, index);
+	s->snapshot_left = s->queue.bytes;
+}
+
 size_t
 subscriber_start(struct subscriber *s, const struct store *store,
     const struct subscribe_request *req, const struct acl *acl)
@@ -441,7 +513,6 @@ subscriber_start(struct subscriber *s, const struct store *store,
 	const char		*name = req->key;
 	struct topic		*t;
 	size_t			 visited = 0;
-	uint64_t		 index;
 
 	/* Without this permission, use a topic that is always empty. */
 	if (kind == TOPIC_CONNECT && acl != NULL &&
@@ -456,12 +527,7 @@ subscriber_start(struct subscriber *s, const struct store *store,
 	s->acl = acl == NULL || acl_is_manager(acl) ? NULL : acl_hold(acl);
 	LIST_INSERT_HEAD(&t->subscribers, s, topic_entry);
 	if (!t->too_large) {
-		index = snapshot_index_of(req, store);
-		if (req->index != 0)
-			queue_marker(&s->queue, HEAD_NEW_SNAPSHOT, 0);
-		visited += queue_rows(s, t, index);
-		queue_marker(&s->queue, HEAD_END_OF_SNAPSHOT, index);
-		s->snapshot_left = s->queue.bytes;
+		queue_snapshot(s, req, snapshot_index_of(req, store), &visited);
 		s->wake(s->arg);
 		if (!make_room(s->topics))
 			shed(s);
@@ -476,7 +542,7 @@ void
 topics_touch(const struct node *n, const struct node_service *s, void *arg)
 {
 	static const enum subscribe_topic kinds[] = {
-		TOPIC_HEALTH, TOPIC_CONNECT
+		TOPIC_HEALTH, TOPIC_CONNECT, TOPIC_ROWS
 	};
 	struct topics		*all = arg;
 	struct topic_row	*row;
@@ -509,16 +575,17 @@ add_event(struct events *events, const struct topic_row *row,
 static void
 deregister(struct topic *t, struct topic_row *row, struct events *events)
 {
+	struct check_service_node gone = { .node.node = row->node,
+	    .service = { .id = row->id, .service = row->service } };
 	struct wbuf	w;
 
 	if (row->update == NULL)
 		return;
 	wb_init(&w, 0);
-	subscribe_put_deregister(&w, row->node, row->id, row->service);
+	put_update(t, &w, UPDATE_DEREGISTER, &gone);
 	add_event(events, row, update_new(&w, &t->topics->memory));
 	wb_free(&w);
-	update_drop(row->update, &t->topics->memory);
-	row->update = NULL;
+	row_set_update(t, row, NULL);
 }
 
 /* Brings a touched row up to date, or frees it. */
@@ -549,8 +616,7 @@ refresh_row(struct topic *t, const struct store *store, struct topic_row *row,
 		update_drop(update, &t->topics->memory);
 		return;
 	}
-	update_drop(old, &t->topics->memory);
-	row->update = update;
+	row_set_update(t, row, update);
 	add_event(events, row, shared_hold(update));
 }
 
@@ -568,7 +634,8 @@ deliver(struct subscriber *s, const struct events *events, uint64_t index,
 		visible[n++] = e->update;
 		backlog += EVENT_HEAD_MAX + e->update->len;
 	}
-	if (n == 0)
+	/* An empty batch keeps the index equal to that of a query. */
+	if (n == 0 && s->topic->kind != TOPIC_ROWS)
 		return;
 	if (backlog > s->topics->backlog_max) {
 		s->topics->overflows++;
@@ -585,7 +652,7 @@ deliver_all(struct topic *t, const struct events *events, uint64_t index)
 	struct subscriber	*s, *next;
 	struct shared		**visible;
 
-	visible = xreallocarray(NULL, events->n, sizeof(struct shared *));
+	visible = xreallocarray(NULL, events->n + 1, sizeof(struct shared *));
 	LIST_FOREACH_SAFE(s, &t->subscribers, topic_entry, next) {
 		/* make_room() cannot run here, because it may end next. */
 		if (t->topics->memory > t->topics->memory_max / 4 * 5)
@@ -606,7 +673,7 @@ publish(struct topic *t, const struct store *store, uint64_t index)
 		STAILQ_REMOVE_HEAD(&t->touched, touched_entry);
 		refresh_row(t, store, row, &events);
 	}
-	if (events.n > 0 && !t->too_large)
+	if ((events.n > 0 || t->kind == TOPIC_ROWS) && !t->too_large)
 		deliver_all(t, &events, index);
 	for (size_t i = 0; i < events.n; i++) {
 		free(events.item[i].node);

@@ -24,6 +24,7 @@ struct subscriber {
 	struct topics		*topics;
 	struct topic		*topic;		/* NULL unless it is active */
 	const struct acl	*acl;		/* held; NULL: no ACLs */
+	uint64_t		 permissions;	/* their version, for TOPIC_ROWS */
 	struct event_queue	 queue;
 	size_t			 snapshot_left;	/* bytes of it in the queue */
 	enum grpc_status	 status;	/* GRPC_OK until it has ended */
@@ -57,8 +58,10 @@ void topics_touch(const struct node *, const struct node_service *,
     void *topics);
 /* Queues the events for the instances that the log entry at index touched. */
 void topics_publish(struct topics *, const struct store *, uint64_t index);
-/* Ends every active subscriber. */
+/* These end every active subscriber, or those of one kind of topic. */
 void topics_end_all(struct topics *, enum grpc_status, const char *message);
+void topics_end_kind(struct topics *, enum subscribe_topic, enum grpc_status,
+    const char *message);
 
 void subscriber_init(struct subscriber *, struct topics *,
     void (*wake)(void *), void *arg);

@@ -1,0 +1,14 @@
+/*
+ * The conditions on tags and node metadata with which a query selects instances.
+ */
+#ifndef COMMON_MODEL_INSTANCE_MATCH_H
+#define COMMON_MODEL_INSTANCE_MATCH_H
+
+#include "common/types/rpc.h"
+
+/* Returns true if the node's metadata has every pair in filters. */
+bool node_meta_matches(const struct node *, const struct strmap *filters);
+/* Returns true if the tags satisfy the request's tag filter. */
+bool tags_match(const struct strs *tags, const struct service_request *);
+
+#endif
