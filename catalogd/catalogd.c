@@ -181,6 +181,7 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 		}
 		return;
 	}
+	mirrors_metrics(c->mirrors, &st->numbers);
 	snprintf(n, sizeof(n), "%zu", c->nservers);
 	strmap_put(m, "consul.known_servers", n);
 	strmap_put(m, "consul.server", "false");
@@ -328,6 +329,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	catalogd_rights_configure(c);
 	agent_configure(c->agent, &c->conf, &c->cat);
 	configure_views(c);
+	catalogd_review_streams(c);
 	leader_tell_dns(c);
 	notes_changed(c);
 	steps_changed(c);
@@ -545,6 +547,20 @@ wall_ns(void *arg)
 }
 
 static void
+start_mirrors(struct catalogd *c)
+{
+	const struct mirrors_env	env = {
+		.call = server_calls, .cancel = server_cancels,
+		.dial = catalogd_dial_stream, .arg = c,
+		.datacenter = c->conf.datacenter, .conf = &c->cat,
+		.large = MIRRORS_LARGE, .memory_max = MIRRORS_MEMORY_MAX
+	};
+
+	c->mirrors = mirrors_new(c->ev, &env, seed());
+	route_set_mirrors(c->route, c->mirrors);
+}
+
+static void
 start_agent(struct catalogd *c)
 {
 	struct agent_ops	 ops = catalogd_agent_ops;
@@ -584,6 +600,8 @@ start_agent(struct catalogd *c)
 	gossip_rotate_every(c->gossip, c->cat.encrypt_rotate);
 	c->route = route_new(c->ev, c->server, c->gossip);
 	route_set_rates(c->route, &c->cat.rates);
+	if (c->server == NULL)
+		start_mirrors(c);
 	aops.route = vops.route = lops.route = c->route;
 	catalogd_rights_start(c);
 	ops.token = catalogd_alias_token;
@@ -722,6 +740,8 @@ on_report(struct loop_report *report, void *arg)
 		route_report(c->route, report);
 	if (c->server != NULL)
 		listener_report(c->server, report);
+	if (c->mirrors != NULL)
+		mirrors_report(c->mirrors, report);
 }
 
 static void
@@ -756,6 +776,8 @@ on_stop(struct child *child, void *arg)
 		rights_stop_asking(c->rights);
 	route_free(c->route);
 	c->route = NULL;
+	mirrors_free(c->mirrors);
+	c->mirrors = NULL;
 	gossip_free(c->gossip);
 	coord_send_free(c->coord);
 	sync_free(c->sync);

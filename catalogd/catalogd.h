@@ -30,6 +30,7 @@ struct peer {
 	char		*name;
 	bool		 server;	/* one that can be asked */
 	bool		 consul;	/* and is Consul's */
+	bool		 streams;	/* and serves disco's change streams */
 	bool		 was_server;	/* when it was last alive */
 	uint16_t	 gossip_port;
 	enum member_status status;
@@ -97,6 +98,7 @@ struct catalogd {
 	uint64_t		 roots_ms;	/* until the next attempt */
 	bool			 strange;	/* no server knows this one's */
 	struct views		*views;
+	struct mirrors		*mirrors;	/* NULL on a server */
 	struct aliases		*aliases;
 
 	struct ev_job		*job;		/* settle() */
@@ -128,6 +130,9 @@ void catalogd_names(void *);
 void catalogd_dial(uint32_t id, const char *address, void *);
 bool catalogd_fetch(uint32_t id, const char *url, const char *ca, void *);
 void catalogd_dial_snapshot(uint32_t id, const char *address, void *);
+channel_dial_fn catalogd_dial_stream;
+/* Uses change streams if the configuration and all servers allow it. */
+void catalogd_review_streams(struct catalogd *);
 void catalogd_force_leave(const char *node, void *);
 void catalogd_open_log(void *);
 /* What this node did, for the history. */

@@ -13,6 +13,7 @@
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/history_log.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/stream/listener.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -148,6 +149,8 @@ peer_update(struct catalogd *c, const struct member *m)
 	if (server && p->server && (before != hash || consul != p->consul))
 		server_up(c);
 	p->consul = consul;
+	p->streams = server && !consul &&
+	    version_minor(strmap_get(&m->tags, "disco")) >= STREAM_MINOR;
 	if (server && is_guard(m))
 		views_guard(c->views, uses_acls(m));
 	steps_look(c, p, m);
@@ -180,9 +183,22 @@ catalogd_member(const char *node, bool member, const char **address, void *arg)
 	return p->status;
 }
 
+void
+catalogd_review_streams(struct catalogd *c)
+{
+	struct peer	*p;
+	bool		 use = c->cat.streaming;
+
+	RB_FOREACH(p, server_peers, &c->server_peers)
+		use = use && (!p->server || p->streams);
+	if (c->mirrors != NULL)
+		mirrors_enable(c->mirrors, use);
+}
+
 static void
 members_counted(struct catalogd *c)
 {
+	catalogd_review_streams(c);
 	views_members(c->views);
 	notes_names(c);
 	notes_changed(c);
@@ -369,7 +385,7 @@ catalogd_force_leave(const char *node, void *arg)
 	    node, strlen(node), -1);
 }
 
-/* ---- connections of raft and of snapshots ---- */
+/* ---- connections for Raft, snapshots and change streams ---- */
 
 enum { KIND_RAFT = 1, KIND_SNAPSHOT = 5, KIND_GRPC = 8 };
 
@@ -396,6 +412,15 @@ void
 catalogd_dial_snapshot(uint32_t id, const char *address, void *arg)
 {
 	dial(arg, KIND_SNAPSHOT, id, address);
+}
+
+bool
+catalogd_dial_stream(uint32_t id, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	dial(c, KIND_GRPC, id, "*");
+	return child_link(c->child, PROC_RPCD) != NULL;
 }
 
 static void
@@ -428,8 +453,8 @@ on_dialed(struct catalogd *c, const struct imsg *im)
 		exchanges_dialed(c->exchanges, im->id, im->fd, why);
 	else if (c->server != NULL)
 		server_dialed(c->server, im->id, im->fd, why);
-	else if (im->fd != -1)
-		close(im->fd);
+	else
+		channel_dialed(mirrors_channel(c->mirrors), im->id, im->fd, why);
 	free(why);
 }
 
@@ -735,6 +760,8 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 		route_rpcd(c->route, NULL);
 		if (c->server != NULL)
 			server_dials_lost(c->server);
+		else
+			channel_dial_lost(mirrors_channel(c->mirrors));
 		exchanges_dials_lost(c->exchanges);
 	}
 	if (peer == PROC_CHECKD && c->server != NULL)

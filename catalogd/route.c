@@ -4,8 +4,8 @@
  *	BY_AGENT		agent_api.c
  *	else, on a server	gossip.c (BY_POOLS), or the store in this
  *				process
- *	else			rpcd, any server; from the network: no such
- *				service
+ *	else			a mirror, or by rpcd any server; from the
+ *				network: no such service
  *
  * A call that came over a link is remembered by peer and id until it is
  * answered, cancelled, or its link is gone.
@@ -39,7 +39,7 @@
 #define OLD_WAIT_MS	1000
 #define RATE_WARN_MS	60000	/* between two lines about request_limits */
 
-enum way { WAY_ERROR, WAY_SERVER, WAY_GOSSIP, WAY_RPCD };
+enum way { WAY_ERROR, WAY_SERVER, WAY_GOSSIP, WAY_MIRROR, WAY_RPCD };
 
 /* A call to the servers, ours or one on behalf of a link. */
 struct route_call {
@@ -49,6 +49,7 @@ struct route_call {
 	const char		*error;	/* of WAY_ERROR; a constant */
 	struct server_call	*server;
 	struct gossip_call	*gossip;
+	struct mirror_call	*mirror;
 	struct call		*rpcd;
 	struct deadline		 end;	/* when it ends without an answer */
 	call_fn			*fn;
@@ -92,6 +93,7 @@ struct route {
 	struct tokens			*tokens;
 	const char			*node;		/* this one's name */
 	struct views			*views;
+	struct mirrors			*mirrors;	/* NULL on a server */
 	uint64_t			 old_ms;	/* how old it may be */
 	bool				 frozen;	/* route_frozen() */
 	struct rate_limits		 rates;
@@ -143,6 +145,12 @@ route_set_views(struct route *r, struct views *views, uint64_t old_ms)
 {
 	r->views = views;
 	r->old_ms = old_ms;
+}
+
+void
+route_set_mirrors(struct route *r, struct mirrors *mirrors)
+{
+	r->mirrors = mirrors;
 }
 
 void
@@ -329,7 +337,10 @@ call_out(struct route *r, const struct msg_call *m, const uint8_t *body,
 		if (timeout_ms > 0)
 			deadline_set(r->ends, &c->end,
 			    ev_now(r->ev) + timeout_ms);
-	} else
+	} else if (r->mirrors != NULL && (c->mirror = mirrors_call(r->mirrors,
+	    m, body, len, timeout_ms, on_answer, c)) != NULL)
+		c->way = WAY_MIRROR;
+	else
 		call_rpcd(c, m, body, len, timeout_ms);
 	return c;
 }
@@ -429,6 +440,9 @@ route_cancel(void *call, void *route)
 		break;
 	case WAY_GOSSIP:
 		gossip_call_cancel(c->gossip);
+		break;
+	case WAY_MIRROR:
+		mirrors_cancel(c->mirror);
 		break;
 	case WAY_RPCD:
 		call_cancel(c->rpcd);

@@ -25,7 +25,7 @@
 
 /*
  * A connection that catalogd wants and that is being dialled.  For a snapshot
- * transfer, this lasts as long as the connection.
+ * transfer and for change streams, this lasts as long as the connection.
  */
 struct dial {
 	LIST_ENTRY(dial)	 entry;
@@ -35,7 +35,8 @@ struct dial {
 	char			*name;		/* of a known server, or NULL */
 	struct outgoing		*out;
 	struct stream		*stream;	/* its type byte is going out */
-	struct relay		*relay;		/* of a snapshot transfer */
+	struct relay		*relay;		/* unless it is for Raft */
+	bool			 clear;		/* connected without TLS */
 };
 
 struct hand {
@@ -149,18 +150,40 @@ dial_failed(struct dial *d, const char *why)
 	ipc_send(h->ipc, IMSG_DIAL_FAILED, id, why, strlen(why), -1);
 }
 
+static void
+dial_end(struct dial *d, const char *why)
+{
+	if (d->relay != NULL)
+		dial_free(d);
+	else
+		dial_failed(d, why);
+}
+
 void
 hand_drop(struct hand *h, const char *server, const char *why)
 {
 	struct dial	*d, *next;
 
+	LIST_FOREACH_SAFE(d, &h->dials, entry, next)
+		if (d->name != NULL && strcmp(d->name, server) == 0)
+			dial_end(d, why);
+}
+
+void
+hand_review_streams(struct hand *h)
+{
+	const struct server_id	*id;
+	struct dial		*d, *next;
+
 	LIST_FOREACH_SAFE(d, &h->dials, entry, next) {
-		if (d->name == NULL || strcmp(d->name, server) != 0)
+		if (d->type != RPC_TYPE_GRPC || d->name == NULL)
 			continue;
-		if (d->relay != NULL)
-			dial_free(d);
-		else
-			dial_failed(d, why);
+		id = servers_find(h->servers, d->name);
+		if (servers_have_better(h->servers, NULL, d->name))
+			dial_end(d, "the server does not respond");
+		else if (d->clear && id != NULL &&
+		    tls_set_dials(h->dialler->tls->set, id->use_tls))
+			dial_end(d, "the server now uses TLS");
 	}
 }
 
@@ -183,7 +206,7 @@ on_sent(struct stream *s, void *arg)
 	int		 fd;
 
 	d->stream = NULL;
-	fd = d->type == RPC_TYPE_SNAPSHOT ?
+	fd = d->type != RPC_TYPE_RAFT ?
 	    relay_through(h->relays, s, &d->relay) :
 	    relay_fd(h->relays, s, &relay);
 	if (fd == -1) {
@@ -228,6 +251,7 @@ on_dialled(struct stream *s, const char *why, void *arg)
 		return;
 	}
 	stream_user_timeout(s, UNACKED_MS);
+	d->clear = !stream_is_secure(s);
 	d->stream = s;
 	stream_set_ops(s, &stream_ops, d);
 }
@@ -279,7 +303,7 @@ hand_dial(struct hand *h, uint32_t id, uint8_t type, const char *address)
 	d->hand = h;
 	d->id = id;
 	d->type = type;
-	if (type == RPC_TYPE_SNAPSHOT)
+	if (type != RPC_TYPE_RAFT)
 		d->name = xstrdup(to.name);
 	LIST_INSERT_HEAD(&h->dials, d, entry);
 	d->out = outgoing_new(h->dialler, &to, type, on_dialled, d);

@@ -30,10 +30,15 @@ const char *hand_in(struct stream *, uint8_t type, const char *from,
 /* catalogd's DIAL; the answer, DIALED or DIAL_FAILED, has the same id. */
 void hand_dial(struct hand *, uint32_t id, uint8_t type, const char *address);
 /*
- * Ends the snapshot transfers with a server, and the dials for them.  Raft has
- * its own failure detection, so its connections stay.
+ * Ends the snapshot transfers and change streams with a server, and the dials for
+ * them.  Raft has its own failure detection, so its connections stay.
  */
 void hand_drop(struct hand *, const char *server, const char *why);
+/*
+ * Call this after the servers or the certificates have changed.  It closes the
+ * connection for change streams if a call would no longer be sent that way.
+ */
+void hand_review_streams(struct hand *);
 
 /*
  * There is TLS from now on: has catalogd end what it speaks in clear, and dial it

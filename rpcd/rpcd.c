@@ -81,6 +81,8 @@ join_tls(struct rpcd *r, char *err, size_t errlen)
 	rc = rpc_tls_load(&r->tls, &t, str_or(r->agent.datacenter, ""),
 	    str_or(r->agent.domain, ""), err, errlen);
 	schema_clear(&conf_tls_schema, &t);
+	if (r->hand != NULL)
+		hand_review_streams(r->hand);
 	return rc;
 }
 

@@ -31,6 +31,7 @@ fail_over(struct rpcd *r, const struct member *m)
 	    strcmp(str_or(strmap_get(&m->tags, "role"), ""), "consul") != 0)
 		return;
 	forward_fail_over(r->forward);
+	hand_review_streams(r->hand);
 	if (m->wan)
 		dc = str_or(strmap_get(&m->tags, "dc"), "");
 	if (m->status == MEMBER_FAILED &&
@@ -113,6 +114,7 @@ rpcd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 		servers_end(r->servers);
 		known_end(r->known);
 		forward_fail_over(r->forward);
+		hand_review_streams(r->hand);
 		break;
 	case IMSG_EVENT:
 		/* User events are catalogd's. */

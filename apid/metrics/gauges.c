@@ -136,7 +136,8 @@ gauge_counts(const struct gauge *g)
 		"daemon.restarts", "serf_lan.coordinate_resets",
 		"serf_lan.dropped_members", "serf_lan.dropped_packets",
 		"serf_lan.dropped_streams", "serf_lan.member_overflows",
-		"serf_lan.stream_overflows", "serf_lan.undecrypted"
+		"serf_lan.stream_overflows", "serf_lan.undecrypted",
+		"stream.mirror_failures", "stream.mirror_responses"
 	};
 	size_t				i;
 

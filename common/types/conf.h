@@ -191,6 +191,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, BOOL, , serve_gossip, "serve_gossip", 0, NULL)		\
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
 	F(T, UINT, , max_views, "max_views", 0, NULL)			\
+	F(T, BOOL, , streaming, "streaming", 0, NULL)			\
 	F(T, UINT, , raft_multiplier, "raft_multiplier", 0, NULL)	\
 	F(T, DUR, , session_ttl_min, "session_ttl_min", 0, NULL) /* 0: 10 s */ \
 	F(T, DUR, , default_query_time, "default_query_time", 0, NULL)	\

@@ -92,7 +92,6 @@ const struct key_name config_names[] = {
 	NOTHING("ui_config.metrics_provider_files"),
 	NOTHING("ui_config.metrics_provider_options_json"),
 	NOTHING("ui_config.metrics_proxy"),
-	NOTHING("use_streaming_backend"),
 	NOTHING("version_metadata"),
 	NOTHING("version_prerelease"),
 	NOTHING("xds"),

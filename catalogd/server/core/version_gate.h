@@ -19,6 +19,7 @@ struct wbuf;
 #define CA_MINOR	4
 #define HISTORY_MINOR	4
 #define SECURITY_MINOR	5
+#define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
 
 /* Returns the x of a version "0.x", or UINT_MAX for any other string. */
 unsigned version_minor(const char *version);

@@ -1,0 +1,639 @@
+/*
+ * A client's mirrors against a real server in the same loop.  The connection
+ * between them can be stalled and cut.  SEED selects another random sequence.
+ */
+#include <sys/socket.h>
+
+#include "catalogd/mirror/mirrors.h"
+#include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/stream/listener.h"
+#include "catalogd/server/stream/subscription.h"
+#include "common/base/duration.h"
+#include "common/net/stream.h"
+#include "common/privsep/loop_report.h"
+#include "common/types/errors.h"
+#include "tests/unit/catalogd_random_catalog.h"
+
+#define STEPS 150
+
+struct rig {
+	struct stage	 t;
+	struct mirrors	*mirrors;
+	struct ev_timer	*dial;
+	uint32_t	 dial_id;
+	struct stream	*to_client, *to_server;
+	bool		 refuse;	/* dials fail */
+	size_t		 dials, bytes;	/* bytes that the server streamed */
+	size_t		 queries;	/* Health.ServiceNodes at the server */
+};
+
+/* ---- the client's surroundings ---- */
+
+static void *
+on_call(const struct msg_call *m, const uint8_t *body, size_t len,
+    uint64_t timeout_ms, call_fn *fn, void *fn_arg, void *arg)
+{
+	struct rig	*g = arg;
+
+	(void)timeout_ms;
+	g->queries += strcmp(m->method, "Health.ServiceNodes") == 0;
+	return server_call(g->t.w.srv, m, body, len, fn, fn_arg);
+}
+
+static void
+on_cancel(void *call, void *arg)
+{
+	(void)arg;
+	server_call_cancel(call);
+}
+
+static void
+cut(struct rig *g)
+{
+	stream_free(g->to_client);
+	stream_free(g->to_server);
+	g->to_client = g->to_server = NULL;
+}
+
+static size_t
+on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
+{
+	struct rig	*g = arg;
+
+	if (s == g->to_server)
+		g->bytes += n;
+	stream_write(s == g->to_server ? g->to_client : g->to_server, p, n);
+	return n;
+}
+
+static void
+on_closed(struct stream *s, const char *why, void *arg)
+{
+	(void)s;
+	(void)why;
+	cut(arg);
+}
+
+/* Returns the other end of a new stream. */
+static int
+open_pair(struct rig *g, struct stream **s)
+{
+	static const struct stream_ops ops = {
+		.data = on_data, .closed = on_closed
+	};
+	int	fd[2];
+
+	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
+	    fd), 0);
+	*s = stream_new(g->t.w.ev, fd[0], &ops, g);
+	return fd[1];
+}
+
+static void
+on_dial_due(void *arg)
+{
+	struct rig	*g = arg;
+	int		 fd = -1;
+
+	cut(g);
+	if (!g->refuse) {
+		listener_accept(g->t.w.srv, open_pair(g, &g->to_server),
+		    "127.0.0.1:1");
+		fd = open_pair(g, &g->to_client);
+	}
+	channel_dialed(mirrors_channel(g->mirrors), g->dial_id, fd, "refused");
+}
+
+static bool
+on_dial(uint32_t id, void *arg)
+{
+	struct rig	*g = arg;
+
+	g->dials++;
+	g->dial_id = id;
+	ev_timer_set(g->dial, 0);
+	return true;
+}
+
+static void
+rig_init(struct rig *g, size_t large, size_t memory_max)
+{
+	struct mirrors_env	env = {
+		.call = on_call, .cancel = on_cancel, .dial = on_dial, .arg = g,
+		.datacenter = "dc1", .conf = &g->t.w.conf, .large = large,
+		.memory_max = memory_max
+	};
+
+	memset(g, 0, sizeof(*g));
+	stage_setup(&g->t, "");
+	g->dial = ev_timer_new(g->t.w.ev, on_dial_due, g);
+	g->mirrors = mirrors_new(g->t.w.ev, &env, 1);
+	mirrors_enable(g->mirrors, true);
+}
+
+static uint64_t
+metric(const struct rig *g, const char *name)
+{
+	struct strmap	m = { 0 };
+	uint64_t	value;
+
+	mirrors_metrics(g->mirrors, &m);
+	value = strtoull(strmap_get(&m, name), NULL, 10);
+	strmap_clear(&m);
+	return value;
+}
+
+static struct limit_use
+memory_limit(const struct rig *g)
+{
+	struct loop_report	report = { 0 };
+	struct limit_use	use;
+
+	mirrors_report(g->mirrors, &report);
+	use = report.limits.item[1];
+	ck_assert_str_eq(use.name, "mirror_memory");
+	use.name = NULL;
+	schema_clear(&loop_report_schema, &report);
+	return use;
+}
+
+static void
+rig_clear(struct rig *g)
+{
+	mirrors_enable(g->mirrors, false);
+	ck_assert_uint_eq(memory_limit(g).used, 0);
+	mirrors_free(g->mirrors);
+	cut(g);
+	ev_timer_free(g->dial);
+	stage_clear(&g->t);
+}
+
+/* ---- queries ---- */
+
+static void
+on_response(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct answer	*a = arg;
+
+	a->there = true;
+	a->status = status;
+	str_set(&a->error, error);
+	wb_bytes(&a->body, body, len);
+	ev_stop(a->w->ev);
+}
+
+static struct mirror_call *
+query(struct rig *g, const struct service_request *req, uint64_t index,
+    struct answer *a)
+{
+	struct msg_call		 m = { .method = S("Health.ServiceNodes") };
+	struct service_request	 copy = *req;
+	struct mirror_call	*c;
+	struct wbuf		 w;
+
+	*a = (struct answer){ .w = &g->t.w };
+	copy.min_query_index = index;
+	wb_init(&w, 0);
+	schema_encode(&service_request_schema, &copy, &w);
+	c = mirrors_call(g->mirrors, &m, w.p, w.len, 0, on_response, a);
+	wb_free(&w);
+	ck_assert(!a->there);
+	return c;
+}
+
+/* Reads at the server.  JSON and the API do not tell nil from an empty list. */
+static struct indexed_check_service_nodes
+direct(struct rig *g, const struct service_request *req)
+{
+	struct indexed_check_service_nodes	result;
+
+	ask(&g->t.w, "Health.ServiceNodes", &service_request_schema, req,
+	    &indexed_check_service_nodes_schema, &result);
+	result.nodes.set = true;
+	return result;
+}
+
+/* Waits for a response, and returns its index if it equals the server's. */
+static uint64_t
+expect_current(struct rig *g, const struct service_request *req,
+    struct answer *a)
+{
+	struct indexed_check_service_nodes	got, want;
+	uint64_t				index;
+
+	await(a);
+	answer_decode(a, &indexed_check_service_nodes_schema, &got);
+	got.nodes.set = true;
+	want = direct(g, req);
+	ck_assert_uint_eq(got.index, want.index);
+	ck_assert_uint_eq(got.nodes.n, want.nodes.n);
+	ck_assert(schema_equal(&indexed_check_service_nodes_schema, &got,
+	    &want));
+	index = got.index;
+	schema_clear(&indexed_check_service_nodes_schema, &got);
+	schema_clear(&indexed_check_service_nodes_schema, &want);
+	return index;
+}
+
+/* Sends a blocking query that has news, and returns the current index. */
+static uint64_t
+read_through(struct rig *g, const struct service_request *req)
+{
+	struct answer	a;
+
+	ck_assert_ptr_nonnull(query(g, req, 1, &a));
+	return expect_current(g, req, &a);
+}
+
+/* Reads until the response comes from a mirror, and returns its index. */
+static uint64_t
+follow(struct rig *g, const struct service_request *req)
+{
+	uint64_t	index;
+	size_t		before;
+
+	do {
+		before = g->queries;
+		index = read_through(g, req);
+	} while (g->queries != before);
+	return index;
+}
+
+static void
+put_instance(struct rig *g, int host, const char *tag, int port)
+{
+	ck_assert(write_json(&g->t, &REGISTER, json_of("'Node':'h%d',"
+	    "'Address':'a','Service':{'Service':'web','Tags':['%s'],'Port':%d}",
+	    host, tag, port)));
+}
+
+/* Registers a service that is large enough, and returns a request for it. */
+static struct service_request
+setup_web(struct rig *g, size_t memory_max)
+{
+	rig_init(g, MIRRORS_LARGE, memory_max);
+	for (int i = 0; i < 40; i++)
+		put_instance(g, i, i == 0 ? "canary" : "v1", 1);
+	return (struct service_request){ .datacenter = DC,
+	    .service_name = S("web"), .token = g->t.secret };
+}
+
+START_TEST(change_costs_one_instance_for_all_queries)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct answer		a[10];
+	uint64_t		index = follow(&g, &req);
+
+	g.queries = g.bytes = 0;
+	for (size_t i = 0; i < NELEM(a); i++) {
+		req.allow_stale = i % 2 == 0;
+		(void)query(&g, &req, index, &a[i]);
+	}
+	put_instance(&g, 7, "v1", 2);
+	for (size_t i = 0; i < NELEM(a); i++)
+		(void)expect_current(&g, &req, &a[i]);
+	ck_assert_uint_eq(g.queries, 0);
+	ck_assert_uint_lt(g.bytes, 500);
+	ck_assert_uint_eq(subscriptions_topics(g.t.w.srv)->nsubscribers, 1);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(small_service_opens_no_connection)
+{
+	struct rig		g;
+	struct service_request	req = { .datacenter = DC,
+	    .service_name = S("web") };
+
+	rig_init(&g, MIRRORS_LARGE, MIRRORS_MEMORY_MAX);
+	req.token = g.t.secret;
+	put_instance(&g, 1, "v1", 1);
+	for (int i = 0; i < 3; i++)
+		(void)read_through(&g, &req);
+	ck_assert_uint_eq(g.queries, 3);
+	ck_assert_uint_eq(g.dials, 0);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(other_reads_go_to_a_server)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX), other[5];
+	struct answer		a;
+	uint64_t		index = follow(&g, &req);
+
+	for (size_t i = 0; i < NELEM(other); i++)
+		other[i] = req;
+	other[0].require_consistent = true;
+	other[1].datacenter = S("dc2");
+	other[2].connect = true;
+	other[3].source.node = S("h1");
+	other[4].max_stale_duration = NS_PER_S;
+	for (size_t i = 0; i < NELEM(other); i++)
+		ck_assert_ptr_null(query(&g, &other[i], 1, &a));
+	g.queries = 0;
+	req.allow_stale = true;
+	(void)query(&g, &req, 0, &a);
+	(void)expect_current(&g, &req, &a);
+	ck_assert_uint_eq(g.queries, 1);
+	req.filter = S("Nothing == 1");
+	(void)query(&g, &req, index, &a);
+	await(&a);
+	ck_assert_ptr_nonnull(strstr(a.error, "Selector \"Nothing\""));
+	answer_clear(&a);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(wait_ends_with_the_same_index)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct answer		a;
+	uint64_t		index = follow(&g, &req);
+
+	g.queries = 0;
+	req.max_query_time = 5 * NS_PER_MS;
+	(void)query(&g, &req, index, &a);
+	ck_assert_uint_eq(expect_current(&g, &req, &a), index);
+	ck_assert_uint_eq(g.queries, 0);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(query_with_a_tag_sleeps_through_other_changes)
+{
+	struct rig		g;
+	struct service_request	all = setup_web(&g, MIRRORS_MEMORY_MAX), req = all;
+	struct answer		a;
+	uint64_t		index = follow(&g, &all);
+
+	req.tag_filter = true;
+	req.service_tag = S("CANARY");
+	put_instance(&g, 1, "v1", 2);
+	(void)follow(&g, &all);
+	(void)query(&g, &req, index, &a);
+	put_instance(&g, 2, "v1", 2);
+	(void)follow(&g, &all);
+	ck_assert(!a.there);
+	put_instance(&g, 0, "v1", 1);
+	(void)expect_current(&g, &req, &a);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(stalled_stream_gives_no_old_result)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+
+	(void)follow(&g, &req);
+	stream_pause(g.to_server);
+	put_instance(&g, 1, "v1", 2);
+	(void)read_through(&g, &req);
+	req.allow_stale = true;
+	(void)read_through(&g, &req);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(stalled_stream_does_not_outlast_a_revocation)
+{
+	struct rig		 g;
+	struct service_request	 req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct answer		 a;
+	char			*policy, *accessor;
+
+	say(&g.t, &POLICY_SET, json_of("{'Policy':{'Name':'p','Rules':"
+	    "'node_prefix \\'\\' { policy = \\'read\\' } "
+	    "service \\'web\\' { policy = \\'read\\' }'}}"));
+	policy = member_of(&g.t, "ID");
+	say(&g.t, &TOKEN_SET, json_of("{'ACLToken':{'Policies':[{'ID':'%s'}]}}",
+	    policy));
+	req.token = member_of(&g.t, "SecretID");
+	accessor = member_of(&g.t, "AccessorID");
+	(void)follow(&g, &req);
+	stream_pause(g.to_server);
+	say(&g.t, &POLICY_SET, json_of("{'Policy':{'ID':'%s','Name':'p','Rules':"
+	    "'node_prefix \\'h1\\' { policy = \\'read\\' } "
+	    "service \\'web\\' { policy = \\'read\\' }'}}", policy));
+	(void)read_through(&g, &req);
+
+	stream_resume(g.to_server);
+	(void)follow(&g, &req);
+	stream_pause(g.to_server);
+	say(&g.t, &TOKEN_DELETE, json_of("{'TokenID':'%s'}", accessor));
+	(void)query(&g, &req, 1, &a);
+	await(&a);
+	ck_assert(err_is_acl_not_found(a.error));
+	answer_clear(&a);
+	free(policy);
+	free(accessor);
+	free(req.token);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(lost_stream_resumes_without_a_snapshot)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct answer		a;
+	uint64_t		index = follow(&g, &req);
+
+	(void)query(&g, &req, index, &a);
+	g.bytes = g.dials = 0;
+	cut(&g);
+	world_run(&g.t.w, 1);
+	(void)follow(&g, &req);
+	ck_assert_uint_ge(g.dials, 1);
+	ck_assert_uint_lt(g.bytes, 500);
+	ck_assert(!a.there);
+	put_instance(&g, 1, "v1", 2);
+	(void)expect_current(&g, &req, &a);
+	rig_clear(&g);
+}
+END_TEST
+
+/* Sends a query that must end up waiting at the server. */
+static void
+expect_fallback(struct rig *g, const struct service_request *req,
+    uint64_t index, void (*cause)(struct rig *))
+{
+	struct answer	a;
+
+	g->queries = 0;
+	(void)query(g, req, index, &a);
+	cause(g);
+	while (g->queries == 0)
+		world_run(&g->t.w, 1);
+	world_run(&g->t.w, 1);
+	ck_assert(!a.there);
+	put_instance(g, 1, "v1", (int)index);
+	(void)expect_current(g, req, &a);
+}
+
+static void
+refuse(struct rig *g)
+{
+	g->refuse = true;
+	cut(g);
+}
+
+static void
+disable(struct rig *g)
+{
+	mirrors_enable(g->mirrors, false);
+}
+
+static void
+nothing(struct rig *g)
+{
+	(void)g;
+}
+
+START_TEST(waiting_query_moves_to_a_server)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+
+	expect_fallback(&g, &req, follow(&g, &req), refuse);
+	ck_assert_uint_ge(metric(&g, "stream.mirror_failures"), 1);
+	g.refuse = false;
+	expect_fallback(&g, &req, follow(&g, &req), disable);
+	ck_assert_uint_eq(metric(&g, "stream.mirrors"), 0);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(service_beyond_the_memory_limit_is_not_mirrored)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, 2000);
+
+	expect_fallback(&g, &req, read_through(&g, &req), nothing);
+	(void)read_through(&g, &req);
+	ck_assert_uint_eq(metric(&g, "stream.mirror_responses"), 0);
+	ck_assert_uint_eq(memory_limit(&g).used, 0);
+	ck_assert_uint_eq(memory_limit(&g).exceeded, 1);
+	rig_clear(&g);
+}
+END_TEST
+
+/* ---- the random test ---- */
+
+struct watcher {
+	struct service_request			 req;
+	struct indexed_check_service_nodes	 before;
+	struct mirror_call			*call;
+	struct answer				 answer;
+};
+
+static void
+choose_conditions(struct service_request *req, struct rng *rng)
+{
+	static const char *const filters[] = { "", "", "Service.Port == 1",
+	    "Checks.Status == critical" };
+	static char		*tags[] = { S("v1"), S("V2") };
+	static struct str_pair	 rack = { S("rack"), S("r1") };
+	size_t			 ntags = rng_below(rng, 4) % 3;
+
+	req->filter = S(PICK(rng, filters));
+	req->tag_filter = ntags > 0;
+	req->service_tags = (struct strs){ tags, ntags, true };
+	req->node_meta_filters = (struct strmap){ &rack, rng_below(rng, 4) / 3,
+	    true };
+	req->allow_stale = rng_below(rng, 2) == 0;
+}
+
+/* The second read finds the mirror live, even if the first saw it reset. */
+static void
+watcher_start(struct watcher *w, struct rig *g, struct rng *rng)
+{
+	struct service_request	plain = { .datacenter = DC,
+	    .service_name = w->req.service_name, .token = w->req.token };
+
+	(void)read_through(g, &plain);
+	(void)read_through(g, &plain);
+	choose_conditions(&w->req, rng);
+	w->before = direct(g, &w->req);
+	w->call = query(g, &w->req, w->before.index, &w->answer);
+}
+
+/* Returns true if the result has changed, which must have woken the query. */
+static bool
+watcher_end(struct watcher *w, struct rig *g)
+{
+	struct indexed_check_service_nodes	after = direct(g, &w->req);
+	bool					changed;
+
+	w->before.index = after.index;
+	changed = !schema_equal(&indexed_check_service_nodes_schema, &w->before,
+	    &after);
+	if (changed || w->answer.there)
+		(void)expect_current(g, &w->req, &w->answer);
+	else
+		mirrors_cancel(w->call);
+	schema_clear(&indexed_check_service_nodes_schema, &w->before);
+	schema_clear(&indexed_check_service_nodes_schema, &after);
+	return changed;
+}
+
+START_TEST(mirror_equals_a_read_after_random_operations)
+{
+	char		*policy[POLICIES], *secret[POLICIES + 2];
+	struct watcher	 watcher[NELEM(secret) * 2] = { 0 };
+	struct rig	 g;
+	struct rng	 rng;
+	size_t		 i, woken = 0;
+
+	rng_seed(&rng, strtoull(str_or(getenv("SEED"), "1"), NULL, 10));
+	rig_init(&g, 0, MIRRORS_MEMORY_MAX);
+	make_tokens(&g.t, &rng, policy, secret);
+	/* From here on, a service without instances has an index above 1. */
+	put_instance(&g, 1, "v1", 1);
+	ck_assert(write_json(&g.t, &DEREGISTER, json_of("'Node':'h1'")));
+	for (i = 0; i < NELEM(watcher); i++)
+		watcher[i].req = (struct service_request){ .datacenter = DC,
+		    .service_name = S(i % 2 == 0 ? "Web" : "db"),
+		    .token = secret[i / 2] };
+	for (int step = 0; step < STEPS; step++) {
+		for (i = 0; i < NELEM(watcher); i++)
+			watcher_start(&watcher[i], &g, &rng);
+		world_run(&g.t.w, 1);
+		if (rng_below(&rng, 30) == 0)
+			cut(&g);
+		if (rng_below(&rng, 25) == 0) {
+			i = rng_below(&rng, POLICIES);
+			random_policy(&g.t, &rng, policy[i], i);
+			world_run(&g.t.w, 2);
+		} else
+			random_write(&g.t, &rng);
+		for (i = 0; i < NELEM(watcher); i++)
+			woken += watcher_end(&watcher[i], &g);
+	}
+	ck_assert_uint_gt(woken, STEPS / 10);
+	ck_assert_uint_gt(metric(&g, "stream.mirror_responses"), STEPS);
+	for (i = 0; i < NELEM(secret); i++)
+		free(secret[i]);
+	for (i = 0; i < POLICIES; i++)
+		free(policy[i]);
+	rig_clear(&g);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_mirror",
+    change_costs_one_instance_for_all_queries,
+    small_service_opens_no_connection,
+    other_reads_go_to_a_server,
+    wait_ends_with_the_same_index,
+    query_with_a_tag_sleeps_through_other_changes,
+    stalled_stream_gives_no_old_result,
+    stalled_stream_does_not_outlast_a_revocation,
+    lost_stream_resumes_without_a_snapshot,
+    waiting_query_moves_to_a_server,
+    service_beyond_the_memory_limit_is_not_mirrored,
+    mirror_equals_a_read_after_random_operations)
