@@ -10,6 +10,7 @@
 #include "common/pki/identity.h"
 #include "common/schema/schema.h"
 #include "common/types/errors.h"
+#include "rpcd/name_set.h"
 #include "rpcd/servers.h"
 
 #define REBALANCE_MS		120000
@@ -38,8 +39,7 @@ struct servers {
 	size_t		 n;
 	TAILQ_HEAD(, remote) remotes;
 	bool		 listing;
-	uint64_t	*alive;		/* hashes of names, sorted */
-	size_t		 nalive;
+	struct name_set	 alive;		/* all members of the LAN pool */
 };
 
 struct servers *
@@ -90,49 +90,9 @@ servers_free(struct servers *s)
 		entry_drop(s, TAILQ_FIRST(&s->list));
 	while (!TAILQ_EMPTY(&s->remotes))
 		remote_free(s, TAILQ_FIRST(&s->remotes));
-	free(s->alive);
+	name_set_clear(&s->alive);
 	free(s->dc);
 	free(s);
-}
-
-/* ---- the number of nodes ---- */
-
-static size_t
-alive_slot(const struct servers *s, uint64_t h)
-{
-	size_t	 lo = 0, hi = s->nalive, mid;
-
-	while (lo < hi) {
-		mid = lo + (hi - lo) / 2;
-		if (s->alive[mid] < h)
-			lo = mid + 1;
-		else
-			hi = mid;
-	}
-	return lo;
-}
-
-static void
-alive_set(struct servers *s, const char *name, bool is)
-{
-	uint64_t	 h = hash_bytes(name, strlen(name), 0);
-	size_t		 at = alive_slot(s, h);
-	bool		 was = at < s->nalive && s->alive[at] == h;
-
-	if (is == was)
-		return;
-	if (is) {
-		s->alive = xreallocarray(s->alive, s->nalive + 1,
-		    sizeof(*s->alive));
-		memmove(s->alive + at + 1, s->alive + at,
-		    (s->nalive - at) * sizeof(*s->alive));
-		s->alive[at] = h;
-		s->nalive++;
-	} else {
-		memmove(s->alive + at, s->alive + at + 1,
-		    (s->nalive - at - 1) * sizeof(*s->alive));
-		s->nalive--;
-	}
 }
 
 /* ---- members ---- */
@@ -413,7 +373,7 @@ servers_begin(struct servers *s)
 	struct entry	*e;
 
 	s->listing = true;
-	s->nalive = 0;
+	name_set_clear(&s->alive);
 	TAILQ_FOREACH(e, &s->list, entry)
 		e->seen = false;
 	remotes_unseen(s);
@@ -446,7 +406,7 @@ servers_member(struct servers *s, const struct member *m)
 		remote_member(s, m);
 		return;
 	}
-	alive_set(s, m->name, m->status == MEMBER_ALIVE);
+	name_set_put(&s->alive, m->name, m->status == MEMBER_ALIVE);
 	e = entry_find(s, m->name);
 	/* This server itself is not called over the network. */
 	if (m->self || !servers_parse(m, s->dc, &addr, &why)) {
@@ -474,7 +434,7 @@ servers_count(const struct servers *s)
 size_t
 servers_nodes(const struct servers *s)
 {
-	return s->nalive;
+	return s->alive.n;
 }
 
 const struct server_id *
@@ -586,6 +546,6 @@ servers_rebalance_ms(const struct servers *s, struct rng *rng)
 	ms = REBALANCE_MS + rng_below(rng, REBALANCE_JITTER_MS);
 	if (s->n == 0)
 		return ms;
-	spread = s->nalive * 1000 / (REBALANCE_PER_SERVER * s->n);
+	spread = s->alive.n * 1000 / (REBALANCE_PER_SERVER * s->n);
 	return ms > spread ? ms : spread;
 }
