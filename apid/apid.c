@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "apid/http/csrf.h"
+#include "apid/http/response.h"
 #include "apid/http/server.h"
 #include "apid/rpc/response_cache.h"
 #include "apid/rpc/retry.h"
@@ -148,6 +149,7 @@ on_report(struct loop_report *report, void *arg)
 
 	if (max > 0)
 		loop_report_limit(report, "http_connections", n, max, 0);
+	response_report(a, report);
 }
 
 static void

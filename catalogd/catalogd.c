@@ -739,7 +739,7 @@ on_report(struct loop_report *report, void *arg)
 	if (c->route != NULL)
 		route_report(c->route, report);
 	if (c->server != NULL)
-		listener_report(c->server, report);
+		server_report(c->server, report);
 	if (c->mirrors != NULL)
 		mirrors_report(c->mirrors, report);
 }

@@ -636,10 +636,6 @@ on_link_answer(enum call_status status, const char *error,
 	c->answered = true;
 	if (!c->inside)
 		link_call_free(c);
-	if (len > CALL_BODY_MAX) {
-		call_error(ipc, id, "response too large: %zu bytes", len);
-		return;
-	}
 	if (server != NULL && status == CALL_OK)
 		shared = server_shared(server, body);
 	if (shared != NULL)

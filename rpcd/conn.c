@@ -136,6 +136,8 @@ on_message(struct pool_stream *ps)
 	rpc_reader_init(&ps->reader);
 	failed = *h.error != '\0';
 	body = rpc_reader_body(&answer, &len);
+	limit_peak_note(ps->conn->owner->responses, len,
+	    ev_now(ps->conn->from->ev));
 	call_unlink(c);
 	pool_stream_put(ps, !failed);
 	if (failed)
@@ -145,6 +147,22 @@ on_message(struct pool_stream *ps)
 	call_free(c);
 	rpc_reader_clear(&answer);
 	rpc_header_clear(&h);
+}
+
+/* Every server would send the same, so this is not a lost call to retry. */
+static void
+refuse_response(struct pool_stream *ps)
+{
+	char	*text;
+
+	xasprintf(&text, "response too large (limit: %zu bytes); request less "
+	    "data, or raise limits.response_max_size on this agent",
+	    ps->reader.body_max);
+	ps->conn->owner->responses->exceeded++;
+	yamux_reset(ps->stream);
+	call_end(ps->call, POOL_ERROR, text, NULL, 0);
+	pool_stream_free(ps);
+	free(text);
 }
 
 static void
@@ -164,6 +182,11 @@ on_data(struct yamux_stream *s, const uint8_t *p, size_t n, void *arg)
 		return;
 	if (res == RPC_MESSAGE && used == n) {
 		on_message(ps);
+		return;
+	}
+	if (ps->call != NULL && ps->reader.header_len > 0 &&
+	    ps->reader.scan.too_large) {
+		refuse_response(ps);
 		return;
 	}
 	log_warnx("server %s: %s on a stream", conn->id.name,
@@ -214,6 +237,7 @@ send_call(struct conn *conn, struct pool_call *c, struct pool_stream *ps,
 
 	c->stream = ps;
 	ps->call = c;
+	ps->reader.body_max = conn->owner->response_max;
 	TAILQ_INSERT_TAIL(&conn->calls, c, entry);
 	wb_init(&w, 0);
 	rpc_put_request(&w, c->seq, c->method, c->via);

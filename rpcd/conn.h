@@ -7,6 +7,7 @@
 #include <bsd/sys/queue.h>
 
 #include "common/net/stream.h"
+#include "common/privsep/loop_report.h"
 #include "rpcd/mux.h"
 #include "rpcd/outgoing.h"
 #include "rpcd/pool.h"
@@ -42,6 +43,8 @@ struct conn_owner {
 	/* The connection is over and will be freed. */
 	void	(*gone)(struct conn *, void *arg);
 	void	*arg;
+	size_t	 response_max;		/* bytes of a body */
+	struct limit_peak *responses;	/* their sizes are noted here */
 };
 
 struct conn {

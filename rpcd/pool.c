@@ -15,6 +15,7 @@ struct pool {
 	struct conns		 conns;
 	struct conn_owner	 owner;
 	struct dialler		 dialler;
+	struct limit_peak	 responses;
 	uint64_t		 seq;
 	size_t			 n;
 };
@@ -39,12 +40,27 @@ pool_new(struct ev *ev, const struct sockaddr_storage *local,
 	TAILQ_INIT(&p->conns);
 	p->owner.gone = on_gone;
 	p->owner.arg = p;
+	p->owner.response_max = RPC_MESSAGE_MAX;
+	p->owner.responses = &p->responses;
 	if (local != NULL) {
 		p->dialler.local = *local;
 		addr_set_port(&p->dialler.local, 0);
 		p->dialler.has_local = true;
 	}
 	return p;
+}
+
+void
+pool_set_response_max(struct pool *p, size_t bytes)
+{
+	p->owner.response_max = bytes;
+}
+
+void
+pool_report(const struct pool *p, struct loop_report *report)
+{
+	loop_report_peak(report, "rpc_response_size", &p->responses,
+	    p->owner.response_max, ev_now(p->dialler.ev));
 }
 
 void

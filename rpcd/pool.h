@@ -14,12 +14,13 @@
 
 enum pool_result {
 	POOL_OK,
-	POOL_ERROR,	/* the server says so: error is its text */
+	POOL_ERROR,	/* the server's error, or the response is too large */
 	POOL_DIAL,	/* no connection: error is the dialler's */
 	POOL_REFUSED,	/* the same, for it did not take our certificate */
 	POOL_LOST	/* the connection or the stream ended: "EOF" */
 };
 
+struct loop_report;
 struct pool;
 struct pool_call;
 
@@ -35,6 +36,10 @@ void pool_set_home(struct pool *, const struct sockaddr_storage *);
 /* Who is told that a server did not take our certificate. */
 void pool_set_refused(struct pool *, void (*)(const char *server,
     enum tls_refusal, void *), void *);
+/* A call whose response has a longer body ends with POOL_ERROR. */
+void pool_set_response_max(struct pool *, size_t bytes);
+/* Adds the size of the largest recent response to the report. */
+void pool_report(const struct pool *, struct loop_report *);
 /* For others who dial from the same address, with the same certificates. */
 const struct dialler *pool_dialler(const struct pool *);
 void pool_free(struct pool *);		/* no callbacks */

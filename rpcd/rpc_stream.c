@@ -52,7 +52,8 @@ push(struct mp_scan *s, uint64_t n)
 	if (n == 0)
 		return true;
 	/* Each element needs a byte at least, so n is bounded. */
-	if (s->depth == MP_DEPTH_MAX || n > s->max - s->total)
+	s->too_large = n > s->max - s->total;
+	if (s->depth == MP_DEPTH_MAX || s->too_large)
 		return false;
 	s->want[s->depth++] = (uint32_t)n;
 	return true;
@@ -61,7 +62,8 @@ push(struct mp_scan *s, uint64_t n)
 static bool
 skip(struct mp_scan *s, uint64_t n)
 {
-	if (n > s->max - s->total)
+	s->too_large = n > s->max - s->total;
+	if (s->too_large)
 		return false;
 	s->skip = (uint32_t)n;
 	return true;
@@ -136,6 +138,7 @@ mp_scan_feed(struct mp_scan *s, const uint8_t *p, size_t n, size_t *used)
 
 	while (at < n && !s->done) {
 		if (s->total >= s->max) {
+			s->too_large = true;
 			ok = false;
 			break;
 		}
@@ -167,8 +170,9 @@ void
 rpc_reader_init(struct rpc_reader *r)
 {
 	mp_scan_init(&r->scan, RPC_HEADER_MAX);
-	wb_init(&r->buf, RPC_MESSAGE_MAX + RPC_HEADER_MAX);
+	wb_init(&r->buf, 0);	/* the scanner bounds it */
 	r->header_len = 0;
+	r->body_max = RPC_MESSAGE_MAX;
 }
 
 void
@@ -190,14 +194,14 @@ rpc_reader_feed(struct rpc_reader *r, const uint8_t *p, size_t n,
 		res = mp_scan_feed(&r->scan, p + *used, n - *used, &k);
 		wb_bytes(&r->buf, p + *used, k);
 		*used += k;
-		if (res == SCAN_BAD || r->buf.err)
+		if (res == SCAN_BAD)
 			return RPC_BAD;
 		if (res == SCAN_MORE)
 			return RPC_MORE;
 		if (r->header_len > 0)
 			return RPC_MESSAGE;
 		r->header_len = r->buf.len;
-		mp_scan_init(&r->scan, RPC_MESSAGE_MAX);
+		mp_scan_init(&r->scan, r->body_max);
 	}
 }
 

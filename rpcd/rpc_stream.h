@@ -14,7 +14,7 @@
 #include "common/codec/msgpack.h"
 #include "common/base/buf.h"
 
-#define RPC_MESSAGE_MAX	(63u << 20)	/* with its header below BODY_MAX */
+#define RPC_MESSAGE_MAX	(63u << 20)	/* a body, unless the reader is told */
 #define RPC_HEADER_MAX	65536		/* error texts are in it */
 #define RPC_METHOD_MAX	256
 
@@ -26,6 +26,7 @@ struct mp_scan {
 	uint8_t		 head[5];	/* of a value, as far as it came */
 	uint8_t		 nhead;
 	bool		 begun, done;
+	bool		 too_large;	/* SCAN_BAD: because of max */
 	size_t		 total;		/* bytes taken so far */
 	size_t		 max;
 };
@@ -51,6 +52,7 @@ struct rpc_reader {
 	struct mp_scan	 scan;
 	struct wbuf	 buf;		/* header and body so far */
 	size_t		 header_len;	/* 0: still in the header */
+	size_t		 body_max;	/* may be set before the first feed */
 };
 
 void rpc_reader_init(struct rpc_reader *);

@@ -64,6 +64,8 @@ set_limits(struct rpcd *r)
 	l.watch_memory = r->conf.watch_memory < SIZE_MAX ?
 	    (size_t)r->conf.watch_memory : SIZE_MAX;
 	serve_set_limits(r->serve, &l);
+	if (r->conf.response_max > 0)
+		pool_set_response_max(r->pool, (size_t)r->conf.response_max);
 	forward_set_hold(r->forward,
 	    (uint64_t)(r->conf.rpc_hold_timeout / NS_PER_MS));
 }
@@ -266,6 +268,8 @@ on_report(struct loop_report *report, void *arg)
 {
 	struct rpcd	*r = arg;
 
+	if (r->pool != NULL)
+		pool_report(r->pool, report);
 	if (r->serve != NULL && r->agent.server)
 		serve_report(r->serve, report);
 }

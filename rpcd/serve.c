@@ -81,17 +81,29 @@ unsent(const struct client *c)
 
 /*
  * Closing a connection would leave the outcome of its writes unknown, so reads
- * give way first.  A client with nothing unsent is always served.  Otherwise a
- * peer that stays just below the limit could deny all long reads.
+ * give way first.  A client with nothing unsent is served, because otherwise a
+ * peer that stays just below the limit could deny all long reads.  That does
+ * not hold for a response that is too long for the last quarter of the budget.
+ *
+ * Such a response also widens the budget, until most of it has been sent.
  */
 bool
 client_refuse_response(struct client *c, size_t len)
 {
 	struct serve	*s = c->serve;
+	size_t		 max = capacity_buffers(s->memory_max, len);
+	bool		 fits;
 
-	if (len <= SHORT_RESPONSE || s->memory <= s->limits.memory / 4 * 3 ||
-	    unsent(c) == 0)
+	if (len <= SHORT_RESPONSE)
 		return false;
+	if (len > max / 4)
+		fits = s->memory + len <= max / 4 * 3;
+	else
+		fits = s->memory <= max / 4 * 3 || unsent(c) == 0;
+	if (fits) {
+		s->memory_max = max;
+		return false;
+	}
 	s->memory_exceeded++;
 	client_log(c, "refused: the memory for responses is nearly full");
 	return true;
@@ -107,7 +119,9 @@ client_account(struct client *c)
 	now += unsent(c);
 	s->memory = s->memory - c->accounted + now;
 	c->accounted = now;
-	if (s->memory > s->limits.memory)
+	if (s->memory <= s->limits.memory / 2)
+		s->memory_max = s->limits.memory;
+	if (s->memory > s->memory_max)
 		drop_largest(s);
 }
 
@@ -522,6 +536,8 @@ serve_set_limits(struct serve *s, const struct serve_limits *l)
 	s->limits.conns_per_ip = l->conns_per_ip > 0 ? l->conns_per_ip :
 	    CONNS_PER_IP;
 	s->limits.memory = l->memory > 0 ? l->memory : MEMORY_MAX;
+	if (s->memory <= s->limits.memory)
+		s->memory_max = s->limits.memory;
 	admission_set_memory(&s->admission, l->watch_memory > 0 ?
 	    l->watch_memory : WATCH_MEMORY);
 }
@@ -598,6 +614,6 @@ serve_report(const struct serve *s, struct loop_report *r)
 		b = &s->admission.budget[i];
 		loop_report_limit(r, names[i], b->used, b->max, b->refused);
 	}
-	loop_report_limit(r, "rpc_buffer_memory", s->memory, s->limits.memory,
+	loop_report_limit(r, "rpc_buffer_memory", s->memory, s->memory_max,
 	    s->memory_exceeded);
 }

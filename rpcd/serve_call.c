@@ -253,9 +253,11 @@ serve_call_answer(struct serve_call *sc, const char *error, const uint8_t *body,
 	/* A body must follow the header, even if there is nothing to say. */
 	if (error != NULL || len == 0)
 		wb_bytes(&w, &empty, 1);
-	else
+	else if (len <= YAMUX_WINDOW)	/* a longer one is not copied twice */
 		wb_bytes(&w, body, len);
 	serve_call_write(sc, w.p, w.len);
+	if (error == NULL && len > YAMUX_WINDOW)
+		serve_call_write(sc, body, len);
 	wb_free(&w);
 	serve_call_flush(sc);
 	if (error != NULL && err_is_bad_request(error))

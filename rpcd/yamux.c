@@ -15,6 +15,7 @@
  * reset, so that a peer that never closes costs no memory.
  */
 #define LINGER_MAX 1024
+#define SHRINK_BYTES (4u << 20)	/* sent of a queue, before they are freed */
 
 struct yamux_stream {
 	RB_ENTRY(yamux_stream)	 entry;
@@ -227,6 +228,21 @@ yamux_written(struct yamux *y)
 
 /* ---- sending ---- */
 
+/* Frees the sent half of a long queue, which yamux_pending() does not count. */
+static void
+stream_shrink(struct yamux_stream *s)
+{
+	struct wbuf	*q = &s->queue;
+
+	if (s->sent < SHRINK_BYTES || s->sent < q->len / 2)
+		return;
+	q->len -= s->sent;
+	memmove(q->p, q->p + s->sent, q->len);
+	q->cap = q->len;
+	q->p = xrealloc(q->p, q->cap);
+	s->sent = 0;
+}
+
 /* Sends what credit allows, then the FIN that waited for it. */
 static void
 stream_flush(struct yamux_stream *s)
@@ -244,8 +260,10 @@ stream_flush(struct yamux_stream *s)
 		s->sent += n;
 		y->pending -= n;
 	}
-	if (s->sent < s->queue.len)
+	if (s->sent < s->queue.len) {
+		stream_shrink(s);
 		return;
+	}
 	if (s->queue.len > 0) {
 		wb_free(&s->queue);
 		wb_init(&s->queue, 0);

@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <zlib.h>
 
 #include "apid/http/conn_int.h"
 #include "apid/http/reply.h"
@@ -14,6 +13,8 @@
 #include "common/filter/filter.h"
 #include "common/types/errors.h"
 #include "common/types/rpc.h"
+
+#define JSON_MAX_LEAST (192u << 20)
 
 void
 add_header(struct request *r, const char *name, const char *fmt, ...)
@@ -67,6 +68,14 @@ takes_gzip(const struct request *r)
 	return false;
 }
 
+bool
+gzip_begin(z_stream *z)
+{
+	memset(z, 0, sizeof(*z));
+	return deflateInit2(z, ZIP_LEVEL, Z_DEFLATED, ZIP_WINDOW, 8,
+	    Z_DEFAULT_STRATEGY) == Z_OK;
+}
+
 static void
 zip(struct request *r)
 {
@@ -75,9 +84,7 @@ zip(struct request *r)
 	uint8_t		*room;
 	size_t		 max;
 
-	memset(&z, 0, sizeof(z));
-	if (deflateInit2(&z, ZIP_LEVEL, Z_DEFLATED, ZIP_WINDOW, 8,
-	    Z_DEFAULT_STRATEGY) != Z_OK)
+	if (!gzip_begin(&z))
 		return;
 	max = deflateBound(&z, r->answer.len);
 	wb_init(&out, 0);
@@ -165,12 +172,21 @@ is_pretty(const struct request *r)
 	    params_get(&r->params, "pretty") != NULL;
 }
 
+/* Returns the limit in bytes for JSON that is built in one piece. */
+static size_t
+json_max(const struct request *r)
+{
+	uint64_t	max = r->apid->http.response_max;
+
+	return max > JSON_MAX_LEAST ? (size_t)max : JSON_MAX_LEAST;
+}
+
 struct jw *
 json_of(const struct request *r)
 {
 	struct jw	*jw = jw_new(is_pretty(r));
 
-	jw_limit(jw, ANSWER_MAX_BYTES);
+	jw_limit(jw, json_max(r));
 	return jw;
 }
 
@@ -190,9 +206,9 @@ reply_json_status(struct request *r, unsigned status, struct jw *jw)
 	rc = jw_take(jw, w);
 	jw_free(jw);
 	if (rc == -1) {
-		reply_text(r, 500, "the response is larger than %u MB; use a "
-		    "filter or a longer key prefix to request less data",
-		    ANSWER_MAX_BYTES >> 20);
+		reply_text(r, 500, "response too large (limit: %zu bytes of "
+		    "JSON); request less data, or raise "
+		    "limits.response_max_size on this agent", json_max(r));
 		return;
 	}
 	if (is_pretty(r) && (w->len == 0 || w->p[w->len - 1] != '\n'))

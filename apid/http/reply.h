@@ -10,16 +10,11 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <zlib.h>
 
 #include "apid/http/request.h"
 #include "common/codec/json.h"
 #include "common/privsep/call.h"
-
-/*
- * Larger JSON responses are refused with status 500.  Two of them would exceed
- * the limit on unread responses (TEXTS_MAX in response.c).
- */
-#define ANSWER_MAX_BYTES (192u << 20)
 
 struct filter_cuts;
 
@@ -30,6 +25,8 @@ bool next_header(const struct wbuf *headers, size_t *at, const char **name,
     const char **value);
 /* Does the client accept gzip? */
 bool takes_gzip(const struct request *);
+/* Starts a gzip stream.  Returns false if memory is short. */
+bool gzip_begin(z_stream *);
 
 /* Sends r->answer, r->type and r->headers.  Every reply ends here. */
 void reply_done(struct request *, unsigned status);

@@ -69,6 +69,9 @@ struct request {
 	void			(*take)(struct request *, const void *, size_t);
 	void			(*took)(struct request *);
 	ssize_t			(*give)(struct request *, void *, size_t);
+	void			*give_state;	/* for rpc/long_list.c */
+	void			(*give_free)(void *);
+	struct response		*source;	/* see response_source() */
 
 	/* The response, which the functions of reply.h fill in. */
 	bool			 answered;

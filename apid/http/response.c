@@ -13,6 +13,8 @@
 #include "apid/http/response.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/net/capacity.h"
+#include "common/privsep/loop_report.h"
 
 #define GIVE_BYTES	32768	/* of a streamed answer at once */
 #define BRIEF_MAX	16
@@ -29,6 +31,7 @@ struct brief {
 
 struct responses {
 	size_t			 texts;		/* see response_unread() */
+	uint64_t		 cuts;		/* connections closed */
 	TAILQ_HEAD(, request)	 giving;	/* unread ones, oldest first */
 	struct brief		 brief;
 };
@@ -56,8 +59,26 @@ response_unref(struct apid *a, struct response *s)
 	if (s->len >= RESPONSE_LARGE)
 		child_give_back(a->child);
 	a->responses->texts -= s->len;
-	MHD_destroy_response(s->resp);
+	if (s->resp != NULL)
+		MHD_destroy_response(s->resp);
+	else {
+		free(s->text);
+		free(s);
+	}
 	a->hooks->drained(a);
+}
+
+struct response *
+response_source(struct apid *a, const uint8_t *p, size_t len)
+{
+	struct response	*s = xcalloc(1, sizeof(*s));
+
+	s->apid = a;
+	s->text = (uint8_t *)xmemdup_str(p, len);
+	s->len = s->cap = len;
+	s->refs = 1;
+	a->responses->texts += len;
+	return s;
 }
 
 /* The library has sent it to all, and nobody has a reference. */
@@ -186,6 +207,39 @@ response_forget_brief(struct apid *a)
 	a->responses->brief.answer = NULL;
 }
 
+/* Returns the shared memory that the request keeps in use, or NULL. */
+static const struct response *
+shared_of(const struct request *r)
+{
+	return r->source != NULL ? r->source : r->response;
+}
+
+static size_t
+unread_of(const struct request *r)
+{
+	return shared_of(r) != NULL ? shared_of(r)->len : r->answer.len;
+}
+
+/* Returns the limit for unread bytes, which the largest response can raise. */
+static size_t
+unread_max(const struct apid *a)
+{
+	const struct request	*r;
+	size_t			 largest = 0;
+
+	TAILQ_FOREACH(r, &a->responses->giving, giving_entry)
+		if (unread_of(r) > largest)
+			largest = unread_of(r);
+	return capacity_buffers(TEXTS_MAX, largest);
+}
+
+void
+response_report(const struct apid *a, struct loop_report *report)
+{
+	loop_report_limit(report, "http_response_memory", a->responses->texts,
+	    unread_max(a), a->responses->cuts);
+}
+
 /* Cuts off the oldest, of r's own address or of any; *freed has what will be. */
 static void
 cut_answers(struct apid *a, const struct request *r, bool own, size_t *freed)
@@ -193,17 +247,17 @@ cut_answers(struct apid *a, const struct request *r, bool own, size_t *freed)
 	const struct conn	*mine = conn_of(r->conn);
 	struct conn		*c;
 	struct request		*o;
+	size_t			 max = unread_max(a);
 
 	TAILQ_FOREACH(o, &a->responses->giving, giving_entry) {
-		if (a->responses->texts - *freed <= TEXTS_MAX)
+		if (a->responses->texts - *freed <= max)
 			break;
 		if (o == r || (c = conn_of(o->conn)) == NULL || c->gone ||
 		    (own && (mine == NULL || c->peer != mine->peer)))
 			continue;
-		if (o->response == NULL)
-			*freed += o->answer.len;
-		else if (o->response->refs == 1)
-			*freed += o->response->len;
+		if (shared_of(o) == NULL || shared_of(o)->refs == 1)
+			*freed += unread_of(o);
+		a->responses->cuts++;
 		client_log(o, "%s: closed the connection because unread "
 		    "responses use too much memory", o->path);
 		conn_cut(c);
@@ -229,12 +283,11 @@ response_giving(struct request *r)
 {
 	struct apid	*a = r->apid;
 
-	if (r->give != NULL || TEXT_MIN > (r->response != NULL ?
-	    r->response->len : r->answer.len))
+	if ((r->give != NULL && r->source == NULL) || unread_of(r) < TEXT_MIN)
 		return;
 	r->is_giving = true;
 	TAILQ_INSERT_TAIL(&a->responses->giving, r, giving_entry);
-	if (r->response == NULL)
+	if (shared_of(r) == NULL)
 		a->responses->texts += r->answer.len;
 	if (a->responses->texts > TEXTS_MAX)
 		make_room(a, r);
@@ -247,7 +300,7 @@ response_given(struct request *r)
 		return;
 	r->is_giving = false;
 	TAILQ_REMOVE(&r->apid->responses->giving, r, giving_entry);
-	if (r->response == NULL)
+	if (shared_of(r) == NULL)
 		r->apid->responses->texts -= r->answer.len;
 	r->apid->hooks->drained(r->apid);
 }

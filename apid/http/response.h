@@ -14,13 +14,15 @@
 
 #include "apid/http/request.h"
 
+struct loop_report;
+
 /* After freeing a body of this many bytes, apid returns memory to the OS. */
 #define RESPONSE_LARGE (1u << 20)
 
 /* An immutable, reference-counted response: headers and body. */
 struct response {
 	struct apid		*apid;
-	struct MHD_Response	*resp;
+	struct MHD_Response	*resp;		/* NULL in a source */
 	uint8_t			*text;		/* the body */
 	size_t			 len, cap;
 	unsigned		 refs;		/* increment it to share */
@@ -35,12 +37,19 @@ enum MHD_Result response_queue(struct request *);
 void response_given(struct request *);
 /* Returns the bytes in shared responses and in large unread ones. */
 size_t response_unread(const struct apid *);
+/* Adds those bytes and their limit to the report. */
+void response_report(const struct apid *, struct loop_report *);
 
 /*
  * Moves the request's finished response into a struct response and returns it.
  * The request owns the only reference.  Returns NULL if memory is short.
  */
 struct response *response_share(struct request *);
+/*
+ * Returns a copy of the data from which a streamed response is produced, with
+ * one reference.  It counts as unread, and belongs in the request's `source`.
+ */
+struct response *response_source(struct apid *, const uint8_t *, size_t len);
 /* Drops a reference.  NULL is allowed. */
 void response_unref(struct apid *, struct response *);
 /* Drops the cached response to writes, whose headers a reload may change. */

@@ -184,8 +184,11 @@ request_free(struct request *r)
 	request_cancel(r);
 	if (r->state_free != NULL)
 		r->state_free(r->state);
+	if (r->give_free != NULL)
+		r->give_free(r->give_state);
 	response_given(r);
 	response_unref(r->apid, r->response);
+	response_unref(r->apid, r->source);
 	params_clear(&r->params);
 	asker_clear(&r->asker);
 	if (r->answer.len >= RESPONSE_LARGE)

@@ -64,6 +64,14 @@ function sums(instances) {
 	return [...services.values()].sort((a, b) => compare(a.Name, b.Name));
 }
 
+/* As internal/ui/nodes?summary has one. */
+function nodeSum({ Node, Address, Services, Checks }) {
+	const n = status => Checks.filter(c => c.Status === status).length;
+
+	return { Node, Address, Services: Services.map(s => s.Service), ChecksPassing: n("passing"),
+		ChecksWarning: n("warning"), ChecksCritical: n("critical") };
+}
+
 /* What answers instead of the servers; undefined: nothing does. */
 function lists(nodes) {
 	const all = [...nodes.values()], checks = all.flatMap(n => n.Checks);
@@ -79,7 +87,7 @@ function lists(nodes) {
 		case "internal/ui/services":
 			return sums(instances.filter(i => filter === undefined || fails(i) === (filter === FAILING)));
 		case "internal/ui/nodes":
-			return stale === undefined ? all : undefined;	/* ?stale: what is frozen */
+			return stale === undefined ? all.map(nodeSum) : undefined;	/* ?stale: what is frozen */
 		case "internal/ui/node":
 			return nodes.get(name) || null;
 		case "health/service":

@@ -1,7 +1,7 @@
 /*
  * The views: each is given its place and follows what it shows until it is left.
  */
-import { follow, here, isHome, path, send } from "./api.js";
+import { follow, get, here, isHome, path, send } from "./api.js";
 import { compare, count, el, hash, put, state, table, tags } from "./dom.js";
 import { list } from "./list.js";
 import { map } from "./map.js";
@@ -11,6 +11,7 @@ import { dayOfInstance, dayOfNode, dayOfService, followDays, strip, stripAndWord
 
 const POLL_MS = 2000;		/* of what has no index to wait for */
 const SLOW_POLL_MS = 5000;
+const CHECKS_MANY = 20000;	/* the list of more starts with the critical ones */
 const MB = 1048576;
 
 /* What the navigation has, in its order. */
@@ -148,14 +149,14 @@ function nodes(v) {
 		return node(v, v.rest.join("/"));
 	const take = listView(v, "Nodes", ["node"], [
 		{ name: "Node", cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
-		{ name: "Health", cell: n => state(worst(n.Checks)) },
+		{ name: "Health", cell: n => state(status(n)) },
 		DAY,
 		{ name: "Address", cell: n => el("span", { class: "mono" }, n.Address) },
-		{ name: "Services", cell: n => n.Services.map(s => s.Service).join(", ") },
-	], { key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, worst(n.Checks)) });
+		{ name: "Services", cell: n => n.Services.join(", ") },
+	], { key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, status(n)) });
 
 	followDays(v, take.again);
-	return follow(path("internal", "ui", "nodes"), take, v);
+	return follow(path("internal", "ui", "nodes"), take, { ...v, params: { summary: "" } });
 }
 
 function node(v, name) {
@@ -201,18 +202,28 @@ function node(v, name) {
 
 /* ---- checks ---- */
 
-function checks(v) {
-	const status = v.params.get("status") || "any";
+async function checks(v) {
+	const chosen = v.params.get("status");
 	const choice = el("select", { id: "status", onchange: () => v.go("status", choice.value) },
-		["any", "critical", "warning", "passing"].map(s => el("option", { value: s, selected: s === status }, s)));
+		["any", "critical", "warning", "passing"].map(s => el("option", { value: s, selected: s === (chosen || "any") }, s)));
 	const take = listView(v, "Checks", ["check"], CHECKS, {
 		key: checkKey, more: since, extra: el("label", { for: "status" }, "Status ", choice),
 		matches: c => [c.Name, c.Node, c.ServiceName, c.Output].join(" "),
 	});
 	const order = { critical: 0, warning: 1, passing: 2 };
+	const sums = chosen ? [] :
+		await get(path("internal", "ui", "nodes"), { signal: v.signal, params: { summary: "" } }).catch(() => []);
+	const total = sums.reduce((n, s) => n + s.ChecksPassing + s.ChecksWarning + s.ChecksCritical, 0);
 
+	if (v.signal.aborted)
+		return;
+	if (total > CHECKS_MANY) {
+		choice.value = "critical";
+		v.main.querySelector("h1").after(el("p", { class: "dim" },
+			"There are " + count(total, "check") + ". Select a status to load others than the critical ones."));
+	}
 	followRuns(v, take.again);
-	return follow(path("health", "state", status),
+	await follow(path("health", "state", total > CHECKS_MANY ? "critical" : chosen || "any"),
 		all => take(all.sort((a, b) => order[a.Status] - order[b.Status] || compare(a.Node, b.Node))), v);
 }
 

@@ -230,18 +230,26 @@ require_name(struct request *r, const char *what)
 }
 
 void
+ask_dc_with(struct request *r, const char *method, struct dc_request *q,
+    answered_fn *fn)
+{
+	struct read_options	o;
+
+	if (read_options(r, &o) == 0) {
+		FILL_OPTIONS(q, &o);
+		FILL_SOURCE(q, &o);
+		ask_catalogd(r, method, &dc_request_schema, q, fn);
+		read_options_clear(&o);
+	}
+	schema_clear(&dc_request_schema, q);
+}
+
+void
 ask_dc(struct request *r, const char *method, answered_fn *fn)
 {
 	struct dc_request	q = { 0 };
-	struct read_options	o;
 
-	if (read_options(r, &o) == -1)
-		return;
-	FILL_OPTIONS(&q, &o);
-	FILL_SOURCE(&q, &o);
-	ask_catalogd(r, method, &dc_request_schema, &q, fn);
-	schema_clear(&dc_request_schema, &q);
-	read_options_clear(&o);
+	ask_dc_with(r, method, &q, fn);
 }
 
 void

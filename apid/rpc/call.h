@@ -47,6 +47,10 @@ void try_gossipd(struct request *, const char *method, struct schema *,
 
 /* Parses the query options and starts a read that has no other argument. */
 void ask_dc(struct request *, const char *method, answered_fn *);
+/* The same with a request that has further fields set.  It clears that. */
+struct dc_request;
+void ask_dc_with(struct request *, const char *method, struct dc_request *,
+    answered_fn *);
 /* The same for a read of the node that r->tail names. */
 void ask_node(struct request *, const char *method, answered_fn *);
 /* Replies 400 "Missing WHAT" and returns false if r->tail is empty. */

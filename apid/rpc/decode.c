@@ -10,6 +10,8 @@
 #include "common/codec/msgpack.h"
 #include "common/schema/walk.h"
 
+#define ROW_USUAL 16384	/* bytes of a decoded row, at most */
+
 void
 done_empty(struct request *r, const uint8_t *body, size_t len)
 {
@@ -74,6 +76,46 @@ write_list(struct jw *jw, struct schema *schema, const void *items, size_t n)
 	for (i = 0; i < n; i++)
 		schema_json_encode(schema, p + i * schema->size, jw);
 	jw_end_arr(jw);
+}
+
+/*
+ * A row has dozens of strings, each of which would be allocated and freed.  It
+ * is therefore decoded on the stack, unless it is too large for that or show()
+ * has addresses to change.
+ */
+void
+write_row(const struct request *r, struct jw *jw, struct schema *schema,
+    struct rbuf *rb, void *row, show_fn *show)
+{
+	uint64_t	room[ROW_USUAL / sizeof(uint64_t)];
+	struct rbuf	rest = *rb;
+	bool		lent = !r->apid->agent.translate_wan &&
+			    schema_decode_in(schema, &rest, row, room,
+			    sizeof(room)) == 0;
+
+	if (lent)
+		*rb = rest;
+	else if (schema_decode(schema, rb, row) == -1)
+		return;
+	if (show == NULL || show(r, row))
+		schema_json_encode(schema, row, jw);
+	if (!lent)
+		schema_clear(schema, row);
+}
+
+bool
+find_field(struct rbuf *rb, const char *name)
+{
+	const uint8_t	*key;
+	size_t		 i, n = mp_get_map(rb), len;
+
+	for (i = 0; i < n && rb_ok(rb); i++) {
+		key = mp_get_raw(rb, &len);
+		if (len == strlen(name) && memcmp(key, name, len) == 0)
+			return true;
+		mp_skip(rb);
+	}
+	return false;
 }
 
 /* row: of the list, or NULL for the whole struct. */

@@ -16,6 +16,13 @@
 /* Receives the result of a call.  It must reply or start another call. */
 typedef void answered_fn(struct request *, const uint8_t *body, size_t len);
 
+/*
+ * Returns whether a row belongs in the response.  It must give the same verdict
+ * for the same row and query, and may allocate or free parts of the row only
+ * through translate_addr.h.
+ */
+typedef bool show_fn(const struct request *, void *row);
+
 /* Ready-made callbacks. */
 answered_fn done_empty;		/* replies 200 without a body */
 answered_fn done_true;		/* replies "true" */
@@ -45,5 +52,13 @@ void reply_array(struct request *, struct schema *row, const uint8_t *body,
     size_t len);
 /* Writes n structs of this schema as a JSON array. */
 void write_list(struct jw *, struct schema *, const void *items, size_t n);
+/*
+ * Reads one row of a list, and writes it unless show, which may be NULL, hides
+ * it.  row is room for the schema's struct.  An error is left in the cursor.
+ */
+void write_row(const struct request *, struct jw *, struct schema *,
+    struct rbuf *, void *row, show_fn *show);
+/* Moves from the start of a map to this key's value; false if it has none. */
+bool find_field(struct rbuf *, const char *name);
 
 #endif

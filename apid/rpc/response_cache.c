@@ -257,7 +257,7 @@ keep(struct request *r, answered_fn *fn, const uint8_t *body, size_t len,
 	struct given *g;
 	struct wbuf w;
 
-	if (!r->answered || r->status != 200 ||
+	if (!r->answered || r->status != 200 || r->give != NULL ||
 	    (len + r->answer.len > SAME_MAX && !s->crowd) ||
 	    response_share(r) == NULL)
 		return NULL;
@@ -299,8 +299,23 @@ keep(struct request *r, answered_fn *fn, const uint8_t *body, size_t len,
 void
 same_set_coalesced(struct apid *a, bool coalesced)
 {
+	response_unref(a, a->same->source);
+	a->same->source = NULL;
 	a->same->crowd = coalesced;
 	a->same->given = NULL;
+}
+
+struct response *
+same_source(struct apid *a, const uint8_t *body, size_t len)
+{
+	struct same *s = a->same;
+
+	if (!s->crowd)
+		return response_source(a, body, len);
+	if (s->source == NULL)
+		s->source = response_source(a, body, len);
+	s->source->refs++;
+	return s->source;
 }
 
 void

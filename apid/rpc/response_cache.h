@@ -43,6 +43,11 @@ bool same_asked(const struct request *, const struct request *);
  * false afterwards.  They then share one response, whatever its size.
  */
 void same_set_coalesced(struct apid *, bool);
+/*
+ * Returns a response_source() of the result that is being delivered.  Coalesced
+ * requests each get a reference to the same one.
+ */
+struct response *same_source(struct apid *, const uint8_t *body, size_t len);
 /* Describes the result that is about to be delivered.  Pass NULL afterwards. */
 void same_set_origin(struct apid *, const struct same_origin *);
 /*

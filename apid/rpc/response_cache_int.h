@@ -44,6 +44,7 @@ struct same {
 	bool			 crowd;		/* requests were coalesced */
 	const uint8_t		*body;		/* their result ... */
 	struct given		*given;		/* ... and its entry */
+	struct response		*source;	/* ... or its copy, if long */
 };
 
 #endif

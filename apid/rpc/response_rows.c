@@ -9,6 +9,7 @@
 #include "apid/http/reply.h"
 #include "apid/http/response.h"
 #include "apid/rpc/decode.h"
+#include "apid/rpc/long_list.h"
 #include "apid/rpc/query_options.h"
 #include "apid/rpc/response_cache_int.h"
 #include "apid/rpc/response_rows.h"
@@ -16,7 +17,7 @@
 #include "common/codec/msgpack.h"
 
 #define NIL 0xc0
-#define ROW_USUAL 16384	/* bytes of a decoded row, at most */
+#define LIST_SHORT 16384	/* bytes of a result */
 #define SHIFT_MAX 4	/* rows that have come or gone between two looks */
 
 struct list {
@@ -83,30 +84,6 @@ copy_row(struct list *l, const struct list_row *old)
 		    old->text_len - (size_t)(start - from));
 }
 
-/*
- * A row has dozens of texts, each of which would be allocated and freed.  So it
- * stands on the stack, unless it is too large for that or show() has addresses to
- * change.
- */
-static void
-make_row(struct list *l)
-{
-	uint64_t	room[ROW_USUAL / sizeof(uint64_t)];
-	struct rbuf	rb = l->rb;
-	bool		lent = !l->r->apid->agent.translate_wan &&
-			    schema_decode_in(l->schema, &rb, l->row, room,
-			    sizeof(room)) == 0;
-
-	if (lent)
-		l->rb = rb;
-	else if (schema_decode(l->schema, &l->rb, l->row) == -1)
-		return;
-	if (l->show(l->r, l->row))
-		schema_json_encode(l->schema, l->row, l->jw);
-	if (!lent)
-		schema_clear(l->schema, l->row);
-}
-
 static void
 put_row(struct list *l)
 {
@@ -118,25 +95,9 @@ put_row(struct list *l)
 	if (old != NULL)
 		copy_row(l, old);
 	else
-		make_row(l);
+		write_row(l->r, l->jw, l->schema, &l->rb, l->row, l->show);
 	row->len = (uint32_t)(l->rb.p - l->body) - row->at;
 	row->text_len = (uint32_t)jw_len(l->jw) - row->text_at;
-}
-
-/* Goes to the value of that key in the map that begins here; false: it has none. */
-static bool
-find_value(struct rbuf *rb, const char *name)
-{
-	const uint8_t	*key;
-	size_t		 i, n = mp_get_map(rb), len;
-
-	for (i = 0; i < n && rb_ok(rb); i++) {
-		key = mp_get_raw(rb, &len);
-		if (len == strlen(name) && memcmp(key, name, len) == 0)
-			return true;
-		mp_skip(rb);
-	}
-	return false;
 }
 
 static void
@@ -166,9 +127,9 @@ put_meta(struct request *r, const uint8_t *body, size_t len,
 	wb_free(&w);
 }
 
-void
-reply_list(struct request *r, struct schema *s, const uint8_t *body, size_t len,
-    show_fn *show)
+static void
+reply_whole(struct request *r, struct schema *s, const uint8_t *body,
+    size_t len, show_fn *show)
 {
 	struct list	 l = { .r = r, .body = body, .show = show,
 			    .schema = s->fields[0].sub, .jw = json_of(r) };
@@ -179,10 +140,10 @@ reply_list(struct request *r, struct schema *s, const uint8_t *body, size_t len,
 		jw_reserve(l.jw, &r->apid->same->text,
 		    r->before->plain.p != NULL ? r->before->plain.len :
 		    r->before->answer->len);
-	else if (len < ROW_USUAL)	/* JSON has the unset fields, too */
+	else if (len < LIST_SHORT)	/* JSON has the unset fields, too */
 		jw_reserve(l.jw, &r->apid->same->text, len + len / 2);
 	jw_arr(l.jw);
-	if (find_value(&l.rb, s->fields[0].name)) {
+	if (find_field(&l.rb, s->fields[0].name)) {
 		rows = l.rb.p;
 		put_rows(&l);
 	} else
@@ -195,4 +156,16 @@ reply_list(struct request *r, struct schema *s, const uint8_t *body, size_t len,
 	}
 	put_meta(r, body, len, rows, l.rb.p);
 	reply_json(r, l.jw);
+}
+
+void
+reply_list(struct request *r, struct schema *s, const uint8_t *body, size_t len,
+    show_fn *show)
+{
+	if (!is_long_list(r, len)) {
+		reply_whole(r, s, body, len, show);
+		return;
+	}
+	meta_headers(r, body, len, true);
+	reply_long_list(r, json_of(r), s, body, len, show);
 }

@@ -12,14 +12,8 @@
 #include <stdint.h>
 
 #include "apid/http/request.h"
+#include "apid/rpc/decode.h"
 #include "common/schema/schema.h"
-
-/*
- * Returns whether a row belongs in the response.  It must give the same verdict
- * for the same row and query, and may modify the row only through
- * translate_addr.h.
- */
-typedef bool show_fn(const struct request *, void *row);
 
 /*
  * Replies with the list that is the first field of a result, and with the

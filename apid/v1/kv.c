@@ -9,6 +9,7 @@
 #include "apid/http/route.h"
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
+#include "apid/rpc/long_list.h"
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
@@ -211,6 +212,18 @@ reply_no_key(struct request *r)
 		reply_empty(r, 404);
 }
 
+/* Replies and returns true if the result is a long list. */
+static bool
+replied_long(struct request *r, struct schema *s, const uint8_t *body,
+    size_t len)
+{
+	if (!is_long_list(r, len))
+		return false;
+	meta_headers(r, body, len, false);
+	reply_long_list(r, json_of(r), s, body, len, NULL);
+	return true;
+}
+
 static void
 keys_list(struct request *r, const uint8_t *body, size_t len)
 {
@@ -218,7 +231,8 @@ keys_list(struct request *r, const uint8_t *body, size_t len)
 	struct jw		*jw;
 	size_t			 i;
 
-	if (decoded(r, &indexed_keys_schema, body, len, &a) == -1)
+	if (replied_long(r, &indexed_keys_schema, body, len) ||
+	    decoded(r, &indexed_keys_schema, body, len, &a) == -1)
 		return;
 	meta_headers(r, body, len, false);
 	/* A prefix without keys is 404, but not the empty prefix. */
@@ -265,7 +279,9 @@ entries(struct request *r, const uint8_t *body, size_t len)
 	struct jw			*jw;
 	size_t				 i;
 
-	if (decoded(r, &indexed_dir_entries_schema, body, len, &a) == -1)
+	if ((has(r, "recurse") &&
+	    replied_long(r, &indexed_dir_entries_schema, body, len)) ||
+	    decoded(r, &indexed_dir_entries_schema, body, len, &a) == -1)
 		return;
 	meta_headers(r, body, len, false);
 	if (a.entries.n == 0) {

@@ -17,7 +17,6 @@
 #include "common/base/log.h"
 
 #define FILE_BYTES_MAX	(1u << 20)	/* a definition is a few hundred */
-#define FILES_MAX	100000
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
 #define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
 
@@ -73,7 +72,7 @@ read_dir(const char *dir, struct text **out)
 			log_warn("cannot read %s", dir);
 		return 0;
 	}
-	while (n < FILES_MAX && (e = readdir(d)) != NULL) {
+	while ((e = readdir(d)) != NULL) {
 		if (!is_name(e->d_name))
 			continue;
 		v = xreallocarray(v, n + 1, sizeof(*v));

@@ -13,7 +13,7 @@
 #include "common/types/limits.h"
 
 #define NO_RIGHT	ERR_PERMISSION_DENIED ": Missing %s:write on %s"
-#define NO_ROOM		"this agent has too many %s (limit: %d); deregister " \
+#define NO_ROOM		"this agent has too many %s (limit: %zu); deregister " \
 			"those that are no longer used"
 
 /* service empty: it is the node's. */
@@ -66,16 +66,17 @@ judge_service(struct agent *a, const struct acl *acl,
     const struct node_service *svc, char *err, size_t errlen)
 {
 	const char	*of = svc->proxy.destination_service_name;
+	size_t		 max = quota_scaled(QUOTA_NODE_SERVICES,
+			    a->cat.quota_multiplier);
 
 	if (may_write(a, acl, svc->service, err, errlen) == -1)
 		return -1;
 	if (!may_replace_service(a, acl, str_or(svc->id, "")))
 		return def_error(err, errlen, 403, NO_RIGHT, "service",
 		    svc->service);
-	if (a->nservices >= QUOTA_NODE_SERVICES && !acl_is_manager(acl) &&
+	if (a->nservices >= max && !acl_is_manager(acl) &&
 	    agent_service_find(a, svc->id) == NULL)
-		return def_error(err, errlen, 400, NO_ROOM, "services",
-		    QUOTA_NODE_SERVICES);
+		return def_error(err, errlen, 400, NO_ROOM, "services", max);
 	/* Who asks for that service may be given its proxy. */
 	if (strcmp(str_or(svc->kind, ""), "connect-proxy") == 0 &&
 	    !acl_allows(acl, ACL_SERVICE, MAY_WRITE, str_or(of, "")))
@@ -91,12 +92,13 @@ judge_check_id(struct agent *a, const struct acl *acl, const char *id,
 	struct local_check	*c, key = { 0 };
 	struct local_service	*s;
 	const char		*owner;
+	size_t			 max = quota_scaled(QUOTA_NODE_CHECKS,
+				    a->cat.quota_multiplier);
 
 	if (acl_is_manager(acl) || id == NULL)
 		return 0;
-	if (a->nchecks >= QUOTA_NODE_CHECKS && agent_check_find(a, id) == NULL)
-		return def_error(err, errlen, 400, NO_ROOM, "checks",
-		    QUOTA_NODE_CHECKS);
+	if (a->nchecks >= max && agent_check_find(a, id) == NULL)
+		return def_error(err, errlen, 400, NO_ROOM, "checks", max);
 	/* As for services, case is ignored, and the leader has an entry. */
 	key.chk.check_id = first_spelling(id);
 	c = RB_NFIND(local_checks, &a->checks, &key);

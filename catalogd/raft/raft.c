@@ -529,6 +529,7 @@ replica_stats(const struct replica *r, struct replica_stats *st)
 	st->applied = rcore_applied(r->core);
 	st->snapshot_index = r->snap_index;
 	st->snapshot_term = r->snap_term;
+	st->snapshot_bytes = r->snap_bytes;
 	(void)rcore_conf_bytes(r->core, &len, &st->conf_index);
 	st->servers = rcore_nservers(r->core);
 	for (i = 0; i < st->servers; i++) {

@@ -220,7 +220,7 @@ bool replica_last_contact(const struct replica *, uint64_t *ms);
 struct replica_stats {
 	const char	*state;		/* "Leader", "Follower", "Candidate" */
 	uint64_t	 term, last_index, commit, applied;
-	uint64_t	 snapshot_index, snapshot_term;
+	uint64_t	 snapshot_index, snapshot_term, snapshot_bytes;
 	uint64_t	 conf_index;
 	unsigned	 voters, servers;
 	unsigned	 heartbeat_ms;

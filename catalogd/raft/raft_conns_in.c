@@ -27,7 +27,7 @@
 #define GUEST_QUIET_MS 60000	/* without a message */
 #define KNOWNS_MAX 64
 #define REFUSED_MS 60000	/* between two log lines about refusals */
-#define SNAP_MAX ((uint64_t)4 << 30)
+#define SNAP_MAX ((uint64_t)1 << 40)	/* memory is the real limit */
 
 static void
 in_snap_drop(struct in *i)

@@ -16,9 +16,7 @@
 #include "common/base/util.h"
 
 #define SEGMENT_READ_MAX (64u << 20)	/* a full segment and one frame more */
-/* 4 GB, or what a process of 32 bits can hold. */
-#define SNAPSHOT_READ_MAX (SIZE_MAX / 2 < 4ull << 30 ? SIZE_MAX / 2 : \
-	(size_t)(4ull << 30))
+#define SNAPSHOT_READ_MAX (SIZE_MAX / 2)	/* whatever this server wrote */
 
 void
 disk_segment_name(char *buf, size_t len, uint64_t first)

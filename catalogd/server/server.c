@@ -338,6 +338,15 @@ server_configure(struct server *srv, const struct conf_catalog *conf)
 }
 
 void
+server_report(const struct server *srv, struct loop_report *report)
+{
+	room_report(srv, report);
+	quota_report(srv, report);
+	listener_report(srv, report);
+	snapshot_report(srv, report);
+}
+
+void
 server_free(struct server *srv)
 {
 	if (srv == NULL)

@@ -27,6 +27,8 @@
 #include "common/types/conf.h"
 #include "common/types/rpc.h"
 
+struct loop_report;
+
 struct conf_agent;
 struct conf_catalog;
 struct ev;
@@ -50,6 +52,8 @@ void server_begin_with(struct server *, const struct replica_state *);
 int server_start(struct server *, char *err, size_t errlen);
 /* Applies a reloaded configuration, which is copied. */
 void server_configure(struct server *, const struct conf_catalog *);
+/* Adds the use of the server's limits to the report. */
+void server_report(const struct server *, struct loop_report *);
 /* Transfers leadership before a graceful leave, and then calls done(). */
 void server_leave(struct server *, void (*done)(void *arg), void *arg);
 /* Flushes the log and frees the server.  No call's callback runs any more. */

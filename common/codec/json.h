@@ -83,6 +83,8 @@ void jw_reserve(struct jw *, struct spare *, size_t n);
 size_t jw_len(const struct jw *);
 /* Valid until the writer is freed. */
 const char *jw_text(struct jw *, size_t *len);
+/* Discards the text so far.  The document continues where it was. */
+void jw_drain(struct jw *);
 /* The text stops growing there; jw_take() says so. */
 void jw_limit(struct jw *, size_t max);
 /* Moves the text into an empty buffer.  -1: it reached the limit. */

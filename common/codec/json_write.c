@@ -466,6 +466,12 @@ jw_text(struct jw *w, size_t *len)
 }
 
 void
+jw_drain(struct jw *w)
+{
+	wb_reset(&w->out);
+}
+
+void
 jw_limit(struct jw *w, size_t max)
 {
 	w->out.max = max;

@@ -1,5 +1,5 @@
 /*
- * The number of connections that a daemon has descriptors and memory for.
+ * Limits that follow from a host's physical memory and descriptor limit.
  */
 #include <sys/resource.h>
 #include <unistd.h>
@@ -9,6 +9,18 @@
 
 /* At 32 KiB each, a daemon's connections use a quarter of the memory. */
 #define MEMORY_PER_CONNECTION	(128U << 10)
+#define CONNECTIONS_MIN		16384
+#define RESPONSES_BUFFERED	3
+
+uint64_t
+capacity_memory(void)
+{
+	long	 pages = sysconf(_SC_PHYS_PAGES);
+
+	if (pages <= 0)
+		fatal("cannot get the size of the physical memory");
+	return (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE);
+}
 
 size_t
 capacity_for(uint64_t files, uint64_t memory_bytes)
@@ -16,6 +28,8 @@ capacity_for(uint64_t files, uint64_t memory_bytes)
 	uint64_t	 by_files = files - files / 8;
 	uint64_t	 by_memory = memory_bytes / MEMORY_PER_CONNECTION;
 
+	if (by_memory < CONNECTIONS_MIN)
+		by_memory = CONNECTIONS_MIN;
 	return (size_t)(by_memory < by_files ? by_memory : by_files);
 }
 
@@ -23,12 +37,17 @@ size_t
 capacity_connections(void)
 {
 	struct rlimit	 rl;
-	long		 pages = sysconf(_SC_PHYS_PAGES);
 
 	if (getrlimit(RLIMIT_NOFILE, &rl) == -1)
 		fatal("cannot get the limit on open files");
-	if (pages <= 0)
-		fatal("cannot get the size of the physical memory");
-	return capacity_for(rl.rlim_cur,
-	    (uint64_t)pages * (uint64_t)sysconf(_SC_PAGESIZE));
+	return capacity_for(rl.rlim_cur, capacity_memory());
+}
+
+size_t
+capacity_buffers(size_t usual, size_t len)
+{
+	if (len <= usual / RESPONSES_BUFFERED)
+		return usual;
+	return len > SIZE_MAX / RESPONSES_BUFFERED ? SIZE_MAX :
+	    len * RESPONSES_BUFFERED;
 }

@@ -397,9 +397,14 @@ call_answer_status(struct ipc *l, uint32_t id, enum call_status status,
 		return;
 	wb_init_in(&b, room, sizeof(room));
 	put_head(&b, status, error);
-	if (len > 0)
+	if (b.len >= IPC_CHUNK) {	/* a long error text */
 		wb_bytes(&b, body, len);
-	send_answer(l, id, &b);
+		send_answer(l, id, &b);
+		return;
+	}
+	if (!refuse_large(l, id, b.len + len))
+		ipc_send_parts(l, IMSG_ANSWER, id, b.p, b.len, body, len);
+	wb_free(&b);
 }
 
 void

@@ -48,9 +48,11 @@ enum {
 	CALL_RESYNC = 32
 };
 
-/* Bytes of an answer's body: a message between our processes is 64 MB at most,
- * with its head. */
-#define CALL_BODY_MAX ((64u << 20) - 65536)
+/*
+ * The largest body of an answer in bytes, and so the largest value of
+ * limits.response_max_size.  Offsets into a body fit 32 bits.
+ */
+#define CALL_BODY_MAX (2000u << 20)
 
 /* error: NULL when CALL_OK.  body: of msgpack, good during the callback. */
 typedef void call_fn(enum call_status, const char *error, const uint8_t *body,

@@ -17,9 +17,10 @@ frames_init(struct frames *f, enum proc self, enum proc peer)
 	memset(f, 0, sizeof(*f));
 	f->self = self;
 	f->peer = peer;
-	f->chunk_fd = -1;
+	f->usual.fd = f->bulk.fd = -1;
 	wb_init(&f->in, 0);
-	wb_init(&f->body, 0);
+	wb_init(&f->usual.body, 0);
+	wb_init(&f->bulk.body, 0);
 }
 
 void
@@ -27,11 +28,12 @@ frames_clear(struct frames *f)
 {
 	while (f->nfds > 0)
 		close(f->fds[--f->nfds]);
-	if (f->chunk_fd != -1)
-		close(f->chunk_fd);
-	f->chunk_fd = -1;
+	if (f->usual.fd != -1)
+		close(f->usual.fd);
+	f->usual.fd = -1;
 	wb_free(&f->in);
-	wb_free(&f->body);
+	wb_free(&f->usual.body);
+	wb_free(&f->bulk.body);
 }
 
 static int
@@ -71,25 +73,34 @@ give_back(struct wbuf *b)
 		wb_reset(b);
 }
 
+static struct chunked *
+chunked_of(struct frames *f, const struct frame_head *h)
+{
+	return (h->flags & IPC_BULK) != 0 ? &f->bulk : &f->usual;
+}
+
 /* What a header alone can be refused for. */
 static int
 check_head(struct frames *f, const struct frame_head *h)
 {
-	size_t	 len = h->len;
-	const char *why;
+	const struct chunked	*c = chunked_of(f, h);
+	size_t			 len = h->len;
+	const char		*why;
 
 	if (h->len > IPC_CHUNK)
 		return bad(f, "frame too long");
-	if ((h->flags & ~(uint32_t)(IPC_MORE | IPC_FD)) != 0)
+	if ((h->flags & ~(uint32_t)(IPC_MORE | IPC_FD | IPC_BULK)) != 0)
 		return bad(f, "unknown frame flag");
 	if (h->type >= IMSG_MAX_)
 		return bad(f, "unknown message type");
-	if (f->chunked) {
-		if (h->type != f->first.type || h->id != f->first.id)
+	if (c == &f->bulk && h->type != IMSG_ANSWER)
+		return bad(f, "bulk frame outside an answer");
+	if (c->active) {
+		if (h->type != c->first.type || h->id != c->first.id)
 			return bad(f, "message inside another");
 		if (h->flags & IPC_FD)
 			return bad(f, "descriptor inside a message");
-		len += f->body.len;
+		len += c->body.len;
 	}
 	if ((h->flags & IPC_MORE) && h->len == 0)
 		return bad(f, "empty chunk");
@@ -97,7 +108,7 @@ check_head(struct frames *f, const struct frame_head *h)
 	if (h->flags & IPC_MORE)
 		len++;
 	switch (imsg_check((enum imsg_type)h->type, f->peer, f->self, len,
-	    f->chunked ? f->chunk_fd != -1 : (h->flags & IPC_FD) != 0, &why)) {
+	    c->active ? c->fd != -1 : (h->flags & IPC_FD) != 0, &why)) {
 	case IMSG_CHECK_OK:
 		return 0;
 	case IMSG_CHECK_TOO_SHORT:
@@ -112,7 +123,8 @@ static int
 on_frame(struct frames *f, const struct frame_head *h, const uint8_t *p,
     frame_fn *fn, void *arg)
 {
-	struct imsg	m = { .type = (enum imsg_type)h->type, .id = h->id,
+	struct chunked	*c = chunked_of(f, h);
+	struct imsg	 m = { .type = (enum imsg_type)h->type, .id = h->id,
 			    .body = p, .len = h->len, .fd = -1 };
 
 	if (h->flags & IPC_FD) {
@@ -123,25 +135,25 @@ on_frame(struct frames *f, const struct frame_head *h, const uint8_t *p,
 		else
 			return bad(f, "descriptor missing");
 	}
-	if (!f->chunked && (h->flags & IPC_MORE) == 0)
+	if (!c->active && (h->flags & IPC_MORE) == 0)
 		return fn(&m, arg) ? 0 : 1;
 
-	if (!f->chunked) {
-		f->chunked = true;
-		f->first = *h;
-		f->chunk_fd = m.fd;
+	if (!c->active) {
+		c->active = true;
+		c->first = *h;
+		c->fd = m.fd;
 	}
-	wb_bytes(&f->body, p, h->len);
+	wb_bytes(&c->body, p, h->len);
 	if (h->flags & IPC_MORE)
 		return 0;
-	m.body = f->body.p;
-	m.len = f->body.len;
-	m.fd = f->chunk_fd;
-	f->chunk_fd = -1;
-	f->chunked = false;
+	m.body = c->body.p;
+	m.len = c->body.len;
+	m.fd = c->fd;
+	c->fd = -1;
+	c->active = false;
 	if (!fn(&m, arg))
 		return 1;
-	give_back(&f->body);
+	give_back(&c->body);
 	return 0;
 }
 

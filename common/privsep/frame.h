@@ -7,7 +7,7 @@
 
 #include "common/privsep/ipc.h"
 
-enum { IPC_MORE = 1, IPC_FD = 2 };	/* frame flags */
+enum { IPC_MORE = 1, IPC_FD = 2, IPC_BULK = 4 };	/* frame flags */
 
 struct frame_head {
 	uint32_t	type;
@@ -18,13 +18,18 @@ struct frame_head {
 
 #define FRAME_FDS 4	/* received before their frame is whole */
 
+/* A message of several frames that is being received. */
+struct chunked {
+	bool		 active;
+	struct wbuf	 body;		/* so far */
+	struct frame_head first;	/* its first frame */
+	int		 fd;		/* its descriptor, or -1 */
+};
+
 struct frames {
 	enum proc	 self, peer;
 	struct wbuf	 in;		/* an incomplete frame */
-	struct wbuf	 body;		/* of a chunked message, so far */
-	struct frame_head first;	/* its first frame */
-	bool		 chunked;	/* such a message is under way */
-	int		 chunk_fd;	/* its descriptor, or -1 */
+	struct chunked	 usual, bulk;	/* without and with IPC_BULK */
 	int		 fds[FRAME_FDS];
 	size_t		 nfds;
 	size_t		 lost;		/* that did not fit into this process */

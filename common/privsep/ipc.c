@@ -9,6 +9,7 @@
  * On a congested link, long ANSWERs wait in a second queue, so that other
  * messages overtake them.  They move to the end of the first queue in batches,
  * each when the previous batch has been sent, so neither queue can starve.
+ * Bulk ANSWERs wait in a third queue, from which each batch takes a few frames.
  */
 #include <bsd/sys/queue.h>
 
@@ -35,7 +36,7 @@
 struct out {
 	STAILQ_ENTRY(out)	 entry;
 	int			 fd;	/* goes with the first byte, or -1 */
-	bool			 ends;	/* a message ends with it */
+	bool			 ends;	/* a batch may end with it */
 	size_t			 len, off, cap;
 	struct shared		*lent;	/* the bytes are of it, or NULL */
 	const uint8_t		*p;	/* data, or inside lent */
@@ -54,8 +55,9 @@ struct ipc {
 	struct frames		 frames;
 	struct outs		 out;
 	struct outs		 deferred;	/* long ANSWERs */
+	struct outs		 bulk;		/* above IPC_BULK_BYTES */
 	struct out		*batch_end;	/* in out, or NULL */
-	size_t			 queued, held;	/* of both queues */
+	size_t			 queued, held;	/* of all queues */
 	bool			 reading;
 	bool			 blocked;	/* the socket is full */
 	bool			 broken;	/* nothing more can be sent */
@@ -88,6 +90,7 @@ drop_out(struct ipc *l)
 	struct out	*o;
 
 	STAILQ_CONCAT(&l->out, &l->deferred);
+	STAILQ_CONCAT(&l->out, &l->bulk);
 	l->batch_end = NULL;
 	while ((o = STAILQ_FIRST(&l->out)) != NULL) {
 		STAILQ_REMOVE_HEAD(&l->out, entry);
@@ -122,23 +125,30 @@ ipc_free(struct ipc *l)
 
 /* ---- sending ---- */
 
-/* Moves whole messages from the second queue to the first, if it is time. */
 static void
-next_batch(struct ipc *l)
+take_batch(struct ipc *l, struct outs *from)
 {
 	struct out	*o;
 	size_t		 moved = 0;
 
-	if (l->batch_end != NULL)
-		return;
-	while ((o = STAILQ_FIRST(&l->deferred)) != NULL) {
-		STAILQ_REMOVE_HEAD(&l->deferred, entry);
+	while ((o = STAILQ_FIRST(from)) != NULL) {
+		STAILQ_REMOVE_HEAD(from, entry);
 		STAILQ_INSERT_TAIL(&l->out, o, entry);
 		l->batch_end = o;
 		moved += o->len;
 		if (o->ends && moved >= BATCH)
 			break;
 	}
+}
+
+/* Refills the first queue from the others, once the last batch is sent. */
+static void
+next_batch(struct ipc *l)
+{
+	if (l->batch_end != NULL)
+		return;
+	take_batch(l, &l->deferred);
+	take_batch(l, &l->bulk);
 }
 
 /* Up to the next descriptor: what one sendmsg() may carry. */
@@ -268,15 +278,27 @@ out_new(struct outs *q, size_t cap, int fd)
 static struct outs *
 queue_for(struct ipc *l, enum imsg_type type, size_t len)
 {
+	if (type == IMSG_ANSWER && len > IPC_BULK_BYTES)
+		return &l->bulk;
 	if (type == IMSG_ANSWER && len >= LONG_ANSWER && l->queued >= BATCH)
 		return &l->deferred;
 	return &l->out;
 }
 
-/* The head of a frame and the first n bytes of its body; the rest is lent. */
-static void
-queue_frame(struct ipc *l, struct outs *q, const struct frame_head *h,
-    const void *p, size_t n, int fd)
+/* Returns true if another message may follow this frame. */
+static bool
+is_boundary(const struct frame_head *h)
+{
+	return (h->flags & IPC_MORE) == 0 || (h->flags & IPC_BULK) != 0;
+}
+
+/*
+ * Queues the head of a frame, and returns room for the first n bytes of its
+ * body.  The rest is lent.
+ */
+static uint8_t *
+queue_frame(struct ipc *l, struct outs *q, const struct frame_head *h, size_t n,
+    int fd)
 {
 	struct out	*o = STAILQ_LAST(q, out, entry);
 	size_t		 need = sizeof(*h) + n;
@@ -285,23 +307,23 @@ queue_frame(struct ipc *l, struct outs *q, const struct frame_head *h,
 		o = out_new(q, n < h->len || need > OUT_BLOCK ? need :
 		    OUT_BLOCK, fd);
 	memcpy(o->data + o->len, h, sizeof(*h));
-	if (n > 0)
-		memcpy(o->data + o->len + sizeof(*h), p, n);
 	o->len += need;
-	o->ends = n == h->len && (h->flags & IPC_MORE) == 0;
+	o->ends = n == h->len && is_boundary(h);
 	l->queued += need;
 	l->held += need;
+	return o->data + o->len - n;
 }
 
 static void
-queue_lent(struct ipc *l, struct outs *q, struct shared *s, size_t at, size_t n)
+queue_lent(struct ipc *l, struct outs *q, const struct frame_head *h,
+    struct shared *s, size_t at, size_t n)
 {
 	struct out	*o = out_new(q, 0, -1);
 
 	o->lent = shared_hold(s);
 	o->p = s->p + at;
 	o->len = o->cap = n;
-	o->ends = at + n == s->len;
+	o->ends = is_boundary(h);
 	l->queued += n;
 }
 
@@ -334,60 +356,72 @@ may_send(struct ipc *l, enum imsg_type type, size_t len, bool has_fd)
 	return false;
 }
 
-/* How much of a body that has n bytes left goes into the next frame. */
+/* A message's body: a short head, then len bytes at p, which may be lent. */
+struct parts {
+	const void	*head;
+	size_t		 head_len;
+	const uint8_t	*p;
+	size_t		 len;
+	struct shared	*lent;
+};
+
 static void
-next_frame(struct frame_head *h, size_t n, bool has_fd)
+send_parts(struct ipc *l, struct frame_head h, struct parts b, int fd)
 {
-	h->len = n > IPC_CHUNK ? IPC_CHUNK : (uint32_t)n;
-	h->flags = (has_fd ? IPC_FD : 0) | (h->len < n ? IPC_MORE : 0);
+	enum imsg_type	 type = (enum imsg_type)h.type;
+	struct outs	*q;
+	uint8_t		*room;
+	size_t		 at = 0, n, left = b.head_len + b.len;
+
+	if (!may_send(l, type, left, fd != -1)) {
+		if (fd != -1)
+			close(fd);
+		return;
+	}
+	q = queue_for(l, type, left);
+	do {
+		h.len = left > IPC_CHUNK ? IPC_CHUNK : (uint32_t)left;
+		left -= h.len;
+		h.flags = (fd != -1 ? IPC_FD : 0) | (left > 0 ? IPC_MORE : 0) |
+		    (q == &l->bulk ? IPC_BULK : 0);
+		n = h.len - b.head_len;
+		room = queue_frame(l, q, &h,
+		    b.lent != NULL ? b.head_len : h.len, fd);
+		copy_short(room, b.head, b.head_len);
+		if (n > 0 && b.lent != NULL)
+			queue_lent(l, q, &h, b.lent, at, n);
+		else if (n > 0)
+			memcpy(room + b.head_len, b.p + at, n);
+		at += n;
+		b.head_len = 0;
+		fd = -1;
+	} while (left > 0);
+	if (!l->blocked)
+		ev_job_set(l->job);
 }
 
 void
 ipc_send(struct ipc *l, enum imsg_type type, uint32_t id, const void *body,
     size_t len, int fd)
 {
-	const uint8_t		*p = body;
-	struct frame_head	 h = { .type = type, .id = id };
-	struct outs		*q;
+	send_parts(l, (struct frame_head){ .type = type, .id = id },
+	    (struct parts){ .p = body, .len = len }, fd);
+}
 
-	if (!may_send(l, type, len, fd != -1)) {
-		if (fd != -1)
-			close(fd);
-		return;
-	}
-	q = queue_for(l, type, len);
-	do {
-		next_frame(&h, len, fd != -1);
-		queue_frame(l, q, &h, p, h.len, fd);
-		fd = -1;
-		p += h.len;
-		len -= h.len;
-	} while (len > 0);
-	if (!l->blocked)
-		ev_job_set(l->job);
+void
+ipc_send_parts(struct ipc *l, enum imsg_type type, uint32_t id,
+    const void *head, size_t head_len, const void *body, size_t len)
+{
+	send_parts(l, (struct frame_head){ .type = type, .id = id },
+	    (struct parts){ head, head_len, body, len, NULL }, -1);
 }
 
 void
 ipc_send_shared(struct ipc *l, enum imsg_type type, uint32_t id,
     const void *head, size_t head_len, struct shared *s)
 {
-	struct frame_head	 h = { .type = type, .id = id };
-	struct outs		*q;
-	size_t			 at = 0, n;
-
-	if (!may_send(l, type, head_len + s->len, false))
-		return;
-	q = queue_for(l, type, head_len + s->len);
-	do {
-		next_frame(&h, head_len + s->len - at, false);
-		queue_frame(l, q, &h, head, head_len, -1);
-		if ((n = h.len - head_len) > 0)
-			queue_lent(l, q, s, at, n);
-		at += n;
-		head_len = 0;
-	} while (at < s->len);
-	if (!l->blocked)
-		ev_job_set(l->job);
+	send_parts(l, (struct frame_head){ .type = type, .id = id },
+	    (struct parts){ head, head_len, s->p, s->len, s }, -1);
 }
 
 void
@@ -593,6 +627,7 @@ ipc_new(struct ev *ev, int fd, enum proc self, enum proc peer, ipc_fn *fn,
 	frames_init(&l->frames, self, peer);
 	STAILQ_INIT(&l->out);
 	STAILQ_INIT(&l->deferred);
+	STAILQ_INIT(&l->bulk);
 	l->io = ev_io_new(ev, fd, on_io, l);
 	l->job = ev_job_new(ev, on_job, l);
 	l->reading = true;

@@ -11,7 +11,8 @@
  * always read.
  *
  * Messages arrive in the order in which they were sent, except that any message
- * can overtake a long ANSWER on a congested link.
+ * can overtake a long ANSWER on a congested link.  The frames of an ANSWER above
+ * IPC_BULK_BYTES are marked IPC_BULK, and other messages travel between them.
  */
 #ifndef COMMON_PRIVSEP_IPC_H
 #define COMMON_PRIVSEP_IPC_H
@@ -26,6 +27,7 @@
 #include "common/base/refbuf.h"
 
 #define IPC_CHUNK 65536
+#define IPC_BULK_BYTES (1u << 20)
 
 enum imsg_type {
 #define IMSG(name, value, ...) IMSG_##name = value,
@@ -64,11 +66,14 @@ enum proc ipc_peer(const struct ipc *);
  */
 void ipc_send(struct ipc *, enum imsg_type, uint32_t id, const void *body,
     size_t len, int fd);
+/* The same without a descriptor, for a head below IPC_CHUNK and a body. */
+void ipc_send_parts(struct ipc *, enum imsg_type, uint32_t id, const void *head,
+    size_t head_len, const void *body, size_t len);
 /* Has a message of that type room for so many bytes? */
 bool ipc_fits(const struct ipc *, enum imsg_type, size_t len);
 /*
- * The same of a body in two parts, the first of them short (below IPC_CHUNK);
- * the second is not copied, but held until it has been sent.
+ * Like ipc_send_parts(), but the body is not copied.  It is held until it has
+ * been sent.
  */
 void ipc_send_shared(struct ipc *, enum imsg_type, uint32_t id,
     const void *head, size_t head_len, struct shared *);

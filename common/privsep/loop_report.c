@@ -7,6 +7,8 @@
 #include "common/net/writer.h"
 #include "common/privsep/loop_report.h"
 
+#define PEAK_MS	3600000
+
 struct loop_report
 loop_report_take(struct ev *ev)
 {
@@ -31,4 +33,26 @@ loop_report_limit(struct loop_report *r, const char *name, uint64_t used,
 	l->used = used;
 	l->max = max;
 	l->exceeded = exceeded;
+}
+
+static uint64_t
+peak_value(const struct limit_peak *p, uint64_t now_ms)
+{
+	return now_ms - p->at_ms < PEAK_MS ? p->value : 0;
+}
+
+void
+limit_peak_note(struct limit_peak *p, uint64_t value, uint64_t now_ms)
+{
+	if (value < peak_value(p, now_ms))
+		return;
+	p->value = value;
+	p->at_ms = now_ms;
+}
+
+void
+loop_report_peak(struct loop_report *r, const char *name,
+    const struct limit_peak *p, uint64_t max, uint64_t now_ms)
+{
+	loop_report_limit(r, name, peak_value(p, now_ms), max, p->exceeded);
 }

@@ -17,4 +17,16 @@ struct loop_report loop_report_take(struct ev *);
 void loop_report_limit(struct loop_report *, const char *name, uint64_t used,
     uint64_t max, uint64_t exceeded);
 
+/*
+ * The use of a limit that applies to single things, such as the size of a
+ * response.  It is the largest value of about the last hour.  Zero it first.
+ */
+struct limit_peak {
+	uint64_t	 value, at_ms;
+	uint64_t	 exceeded;	/* the owner counts refusals here */
+};
+void limit_peak_note(struct limit_peak *, uint64_t value, uint64_t now_ms);
+void loop_report_peak(struct loop_report *, const char *name,
+    const struct limit_peak *, uint64_t max, uint64_t now_ms);
+
 #endif

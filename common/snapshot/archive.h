@@ -20,7 +20,9 @@
  * Bytes of state in an archive.  The compression ratio has no limit, because
  * valid data reaches the highest ratio that gzip can produce.
  */
-#define ARCHIVE_STATE_MAX (1u << 30)
+#define ARCHIVE_STATE_MAX (SIZE_MAX > UINT32_MAX ? 4000u << 20 : 1u << 30)
+/* The limit before version 0.5, and the least default for a restore. */
+#define ARCHIVE_STATE_OLD_MAX (1u << 30)
 
 struct archive_server { char *id, *address; bool nonvoter; };
 struct archive_server_vec { struct archive_server *item; size_t n; bool set; };

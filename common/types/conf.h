@@ -131,6 +131,7 @@ SCHEMA_DECLARE(conf_enroll, CONF_ENROLL)
 	F(T, DUR, , rpc_hold_timeout, "rpc_hold_timeout", 0, NULL)	\
 	F(T, DUR, , rpc_handshake_timeout, "rpc_handshake_timeout", 0, NULL) \
 	F(T, UINT, , max_conns_per_client, "max_conns_per_client", 0, NULL) \
+	F(T, UINT, , response_max, "response_max", 0, NULL)		\
 	F(T, UINT, , watch_memory, "watch_memory", 0, NULL)		\
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL)			\
 	F(T, BOOL, , trusts_ca, "trusts_ca", 0, NULL) /* Connect's, whose	\
@@ -192,6 +193,10 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
 	F(T, UINT, , max_views, "max_views", 0, NULL)			\
 	F(T, BOOL, , streaming, "streaming", 0, NULL)			\
+	F(T, UINT, , response_max, "response_max", 0, NULL)		\
+	F(T, UINT, , restore_max, "restore_max", 0, NULL)		\
+	F(T, UINT, , stream_memory, "stream_memory", 0, NULL)		\
+	F(T, UINT, , quota_multiplier, "quota_multiplier", 0, NULL)	\
 	F(T, UINT, , raft_multiplier, "raft_multiplier", 0, NULL)	\
 	F(T, DUR, , session_ttl_min, "session_ttl_min", 0, NULL) /* 0: 10 s */ \
 	F(T, DUR, , default_query_time, "default_query_time", 0, NULL)	\
@@ -281,6 +286,7 @@ SCHEMA_DECLARE(conf_metrics, CONF_METRICS)
 					browsers may use for the agent */ \
 	F(T, UINT, , max_conns_per_client, "max_conns_per_client", 0, NULL) \
 	F(T, DUR, , max_query_time, "max_query_time", 0, NULL)		\
+	F(T, UINT, , response_max, "response_max", 0, NULL)		\
 	F(T, UINT, , kv_max_value_size, "kv_max_value_size", 0, NULL)	\
 	F(T, UINT, , txn_max_req_len, "txn_max_req_len", 0, NULL)	\
 	F(T, BOOL, , disable_coordinates, "disable_coordinates", 0, NULL) \

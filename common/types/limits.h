@@ -9,6 +9,9 @@
 #ifndef COMMON_TYPES_LIMITS_H
 #define COMMON_TYPES_LIMITS_H
 
+#include <stddef.h>
+#include <stdint.h>
+
 #include "common/schema/schema.h"
 
 /* The most servers that can start a new cluster together. */
@@ -20,6 +23,13 @@
  */
 #define QUOTA_NODE_SERVICES	50000
 #define QUOTA_NODE_CHECKS	100000
+
+/* Applies limits.quota_multiplier, where 0 stands for its default. */
+static inline size_t
+quota_scaled(size_t quota, uint64_t multiplier)
+{
+	return multiplier > 0 ? quota * (size_t)multiplier : quota;
+}
 
 /* The most bytes of a name, ID, address or tag. */
 #define LIMITS_NAME_MAX 1024

@@ -182,6 +182,13 @@ SCHEMA_DECLARE(gossip_coordinates, GOSSIP_COORDINATES)
 	F(T, UINT, , exceeded, "Exceeded", 0, NULL) /* times, so far */
 SCHEMA_DECLARE(limit_use, LIMIT_USE)
 
+/* How much of the LAN pool a list of members is known to cover. */
+enum members_extent {
+	MEMBERS_COMPLETE,	/* another member has sent its state */
+	MEMBERS_ALONE,		/* no other member could be reached */
+	MEMBERS_JOINING		/* the first attempt to reach one is running */
+};
+
 /* PONG.  The longest turn and write are those since the previous PONG. */
 #define LOOP_REPORT(F, T)						\
 	F(T, DUR, , longest_turn, "longest_turn", 0, NULL)		\

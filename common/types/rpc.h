@@ -229,6 +229,7 @@ SCHEMA_DECLARE(coordinate, COORDINATE)
 	F(T, STRMAP, , node_meta_filters, "NodeMetaFilters", 0, NULL)	\
 	F(T, STRUCT, query_source, source, "Source", 0, NULL)		\
 	F(T, STR, , node_address, "DiscoNodeAddress", S_OPT, NULL)	\
+	F(T, BOOL, , summary, "DiscoSummary", S_OPT, NULL)		\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(dc_request, DC_REQUEST)
 
@@ -313,6 +314,7 @@ bool entry_kind_valid(const char *, size_t len);
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , service_kind, "ServiceKind", 0, NULL)		\
 	F(T, BOOL, , use_service_kind, "UseServiceKind", 0, NULL)	\
+	F(T, BOOL, , summary, "DiscoSummary", S_OPT, NULL)		\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(service_dump_request, SERVICE_DUMP_REQUEST)
 
@@ -374,6 +376,39 @@ SCHEMA_DECLARE(node_info, NODE_INFO)
 	F(T, LIST, node_info, dump, "Dump", S_EMPTY, NULL)		\
 	QUERY_META(F, T)
 SCHEMA_DECLARE(indexed_node_dump, INDEXED_NODE_DUMP)
+
+/*
+ * What Internal.NodeDump and Internal.ServiceDump return for DiscoSummary.  A
+ * server that does not know that field returns the whole dump.
+ */
+#define CHECK_TOTALS(F, T)						\
+	F(T, UINT, , passing, "ChecksPassing", 0, NULL)			\
+	F(T, UINT, , warning, "ChecksWarning", 0, NULL)			\
+	F(T, UINT, , critical, "ChecksCritical", 0, NULL)
+#define NODE_SUMMARY(F, T)						\
+	F(T, STR, , node, "Node", 0, NULL)				\
+	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, STRS, , services, "Services", S_EMPTY, NULL)		\
+	CHECK_TOTALS(F, T)
+SCHEMA_DECLARE(node_summary, NODE_SUMMARY)
+#define INDEXED_NODE_SUMMARIES(F, T)					\
+	F(T, LIST, node_summary, rows, "DiscoSummaries", S_EMPTY, NULL)	\
+	QUERY_META(F, T)
+SCHEMA_DECLARE(indexed_node_summaries, INDEXED_NODE_SUMMARIES)
+#define SERVICE_SUMMARY(F, T)						\
+	F(T, STR, , kind, "Kind", S_OMIT, NULL)				\
+	F(T, STR, , name, "Name", 0, NULL)				\
+	F(T, STRS, , tags, "Tags", 0, NULL)				\
+	F(T, STRS, , nodes, "Nodes", 0, NULL)				\
+	F(T, UINT, , instances, "InstanceCount", 0, NULL)		\
+	CHECK_TOTALS(F, T)						\
+	F(T, STRS, , sources, "ExternalSources", 0, NULL)		\
+	F(T, STRMAP, , gateway, "GatewayConfig", S_EMPTY, NULL) /* empty */
+SCHEMA_DECLARE(service_summary, SERVICE_SUMMARY)
+#define INDEXED_SERVICE_SUMMARIES(F, T)					\
+	F(T, LIST, service_summary, rows, "DiscoSummaries", S_EMPTY, NULL) \
+	QUERY_META(F, T)
+SCHEMA_DECLARE(indexed_service_summaries, INDEXED_SERVICE_SUMMARIES)
 
 #define INDEXED_HEALTH_CHECKS(F, T)					\
 	F(T, LIST, health_check, checks, "HealthChecks", S_EMPTY, NULL)	\

@@ -17,8 +17,6 @@
 #include "discoctl/lib/https.h"
 #include "discoctl/lib/socket.h"
 
-#define ANSWER_MAX	(256u << 20)
-
 /* What goes out as the body, and where what comes is put. */
 struct transfer {
 	CURL		*curl;
@@ -317,7 +315,7 @@ send_somewhere(struct ctl *c, struct transfer *t, const char *addr,
 	    curl_slist_append(headers, "Via: 1.1 discoctl") == NULL)
 		return rc;
 	first = t->out;
-	wb_init(&t->out, ANSWER_MAX);
+	wb_init(&t->out, data_max());
 	(void)snprintf(url, sizeof(url), "unix://%s",
 	    str_or(t->socket, DEFAULT_SOCKET));
 	if (send_to(t, &c->target, url, method, path, headers, other) !=
@@ -355,7 +353,7 @@ transfer(struct ctl *c, struct transfer *t, const char *method,
 		free(header);
 		return -1;
 	}
-	wb_init(&t->out, ANSWER_MAX);
+	wb_init(&t->out, data_max());
 	headers = curl_slist_append(headers, "Expect:");
 	headers = curl_slist_append(headers, t->from != NULL ?
 	    "Content-Type: application/octet-stream" :
@@ -369,7 +367,12 @@ transfer(struct ctl *c, struct transfer *t, const char *method,
 	    &ans->status);
 	curl_slist_free_all(headers);
 	free(t->socket);
-	if (rc != CURLE_OK && what != NULL) {
+	if (t->out.err && what != NULL) {
+		say_what(what);
+		fprintf(stderr, "the response exceeds %zu bytes, which is too "
+		    "large for this host's memory; request less data\n",
+		    t->out.max);
+	} else if (rc != CURLE_OK && what != NULL) {
 		say_unreachable(rc, os_err, what, method, addr == NULL ?
 		    DEFAULT_ADDR : addr, path, why);
 		print_hint(c, hint_for_connection(addr, rc, (int)os_err));

@@ -198,6 +198,11 @@ long long number_of(const struct json *, const char *key);
 /* What follows @, all of standard input for -, else the text itself; the
  * caller frees it.  NULL: said why not, behind WHAT ("Error!"). */
 char *data_of(const char *arg, size_t *len, const char *what);
+/*
+ * Returns the limit in bytes for such data and for a response: a quarter of the
+ * physical memory, but at least 256 MiB.
+ */
+size_t data_max(void);
 
 /* ---- terminal.c ---- */
 

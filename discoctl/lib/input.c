@@ -8,9 +8,20 @@
 
 #include "common/base/file.h"
 #include "common/base/util.h"
+#include "common/net/capacity.h"
 #include "discoctl/lib/ctl.h"
 
-#define VALUE_MAX (64u << 20)	/* read from a file; servers take less */
+#define DATA_MAX_LEAST	((size_t)256 << 20)
+
+size_t
+data_max(void)
+{
+	uint64_t	 bytes = capacity_memory() / 4;
+
+	if (bytes < DATA_MAX_LEAST)
+		return DATA_MAX_LEAST;
+	return bytes < SIZE_MAX / 4 ? (size_t)bytes : SIZE_MAX / 4;
+}
 
 char *
 data_of(const char *arg, size_t *len, const char *what)
@@ -20,7 +31,7 @@ data_of(const char *arg, size_t *len, const char *what)
 	size_t		 n;
 
 	if (arg[0] == '@') {
-		text = file_read(arg + 1, VALUE_MAX, len);
+		text = file_read(arg + 1, data_max(), len);
 		if (text == NULL)
 			fprintf(stderr, "%s Failed to read file: open %s: "
 			    "%s\n", what, arg + 1, errno == ENOENT ?
@@ -31,12 +42,12 @@ data_of(const char *arg, size_t *len, const char *what)
 		*len = strlen(arg);
 		return xstrdup(arg);
 	}
-	wb_init(&b, VALUE_MAX);
+	wb_init(&b, data_max());
 	while ((n = fread(buf, 1, sizeof(buf), stdin)) > 0)
 		wb_bytes(&b, buf, n);
 	if (b.err || ferror(stdin)) {
 		fprintf(stderr, "%s Failed to read stdin: %s\n", what,
-		    b.err ? "the input is larger than 64 MiB" :
+		    b.err ? "the input is too large for this host's memory" :
 		    strerror(errno));
 		wb_free(&b);
 		return NULL;

@@ -14,6 +14,9 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/model/consul_version.h"
+#include "common/net/capacity.h"
+#include "common/privsep/call.h"
+#include "common/snapshot/archive.h"
 #include "discod/config/config_int.h"
 
 #define DEFAULT_RUN_DIR		"/run/disco"
@@ -363,6 +366,23 @@ max_views(const struct values *v)
 	return v_bool(v, KEY_SERVER) ? DNS_VIEWS_SERVER : DNS_VIEWS_CLIENT;
 }
 
+/* Returns a size in bytes.  For 0, it is a part of the physical memory. */
+static uint64_t
+size_or_derived(uint64_t bytes, unsigned part, uint64_t least, uint64_t most)
+{
+	if (bytes > 0)
+		return bytes;
+	bytes = capacity_memory() / part;
+	return bytes < least ? least : bytes < most ? bytes : most;
+}
+
+static uint64_t
+response_max(const struct values *v)
+{
+	return size_or_derived(limit(v, KEY_LIM_RESPONSE), 8,
+	    CAPACITY_RESPONSE_MIN, CALL_BODY_MAX);
+}
+
 static void
 build_rates(const struct values *v, struct conf_rates *r)
 {
@@ -474,6 +494,7 @@ build_http(const struct build *b)
 	strs_copy(&h->browser_hosts, &v->v[KEY_HTTP_HOSTS].list);
 	h->max_conns_per_client = limit(v, KEY_LIM_HTTP_CONNS);
 	h->max_query_time = v_num(v, KEY_MAX_QUERY_TIME);
+	h->response_max = response_max(v);
 	h->kv_max_value_size = limit(v, KEY_LIM_KV);
 	h->txn_max_req_len = limit(v, KEY_LIM_TXN);
 	h->disable_coordinates = v_bool(v, KEY_NO_COORDINATES);
@@ -631,6 +652,11 @@ build_calls(const struct build *b)
 	c->rpc.rpc_hold_timeout = v_num(v, KEY_RPC_HOLD);
 	c->rpc.rpc_handshake_timeout = v_num(v, KEY_LIM_RPC_SHAKE);
 	c->rpc.max_conns_per_client = limit(v, KEY_LIM_RPC_CONNS);
+	c->rpc.response_max = c->catalog.response_max = response_max(v);
+	c->catalog.restore_max = size_or_derived(limit(v, KEY_LIM_RESTORE), 4,
+	    ARCHIVE_STATE_OLD_MAX, ARCHIVE_STATE_MAX);
+	c->catalog.stream_memory = limit(v, KEY_LIM_STREAM_MEMORY);
+	c->catalog.quota_multiplier = limit(v, KEY_LIM_QUOTAS);
 	c->rpc.watch_memory = limit(v, KEY_LIM_WATCH_MEMORY);
 	build_rates(v, &c->catalog.rates);
 	build_enroll(v, &c->rpc.enroll);

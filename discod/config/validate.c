@@ -10,7 +10,9 @@
 
 #include "common/model/definition.h"
 #include "common/model/cidr.h"
+#include "common/privsep/call.h"
 #include "common/privsep/proc.h"
+#include "common/snapshot/archive.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -35,6 +37,10 @@ static const struct { enum key key; int64_t min, max; } bounds[] = {
 	{ KEY_SOA_RETRY, 0, UINT32_MAX },
 	{ KEY_SOA_EXPIRE, 0, UINT32_MAX },
 	{ KEY_SOA_MIN_TTL, 0, UINT32_MAX },
+	{ KEY_LIM_RESPONSE, 0, CALL_BODY_MAX },
+	{ KEY_LIM_RESTORE, 0, ARCHIVE_STATE_MAX },
+	{ KEY_LIM_STREAM_MEMORY, 1 << 20, INT64_MAX },
+	{ KEY_LIM_QUOTAS, 1, 1000 },
 	{ KEY_LIM_MEMBERS, 2, 1000000 },
 	{ KEY_LAN_GOSSIP_NODES, 1, 64 },
 	{ KEY_LAN_SUSPICION, 1, 1000 },

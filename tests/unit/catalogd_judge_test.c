@@ -643,6 +643,25 @@ START_TEST(nameless_queries_need_a_permission_and_have_a_quota)
 }
 END_TEST
 
+START_TEST(the_multiplier_raises_a_quota_and_refusals_are_counted)
+{
+	struct closed		 c;
+	struct limit_peak	*use;
+
+	closed_init(&c);
+	use = &c.w.srv->quota_use[USE_NODE_SESSIONS];
+	ck_assert(quota_has_room(c.w.srv, USE_NODE_SESSIONS, 9999));
+	ck_assert(!quota_has_room(c.w.srv, USE_NODE_SESSIONS, 10000));
+	c.w.srv->conf.quota_multiplier = 3;
+	ck_assert(quota_has_room(c.w.srv, USE_NODE_SESSIONS, 29999));
+	ck_assert(!quota_has_room(c.w.srv, USE_NODE_SESSIONS, 30000));
+	ck_assert(quota_has_room(c.w.srv, USE_NODE_SESSIONS, 5));
+	ck_assert_uint_eq(use->value, 30000);
+	ck_assert_uint_eq(use->exceeded, 2);
+	closed_clear(&c);
+}
+END_TEST
+
 START_TEST(a_transaction_is_authorized_after_the_callers_earlier_writes)
 {
 	struct register_request	 req = node_request("n4", "10.0.0.4");
@@ -866,6 +885,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     hidden_rows_take_no_part_in_a_selection,
     a_write_is_authorized_against_earlier_uncommitted_ones,
     nameless_queries_need_a_permission_and_have_a_quota,
+    the_multiplier_raises_a_quota_and_refusals_are_counted,
     a_transaction_is_authorized_after_the_callers_earlier_writes,
     a_certificate_needs_permission_for_the_stored_name,
     a_rotation_needs_keyring_write_whatever_its_operation,

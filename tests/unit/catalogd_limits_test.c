@@ -221,7 +221,8 @@ START_TEST(an_answer_stops_growing_at_its_limit)
 	q.datacenter = DC;
 	q.key = S("t/");
 	ck_error(&w, "KVS.List", &key_request_schema, &q,
-	    "response too large (limit: 67043328 bytes)");
+	    "response too large (limit: 67108864 bytes); request less data, or "
+	    "raise limits.response_max_size on the servers");
 	world_clear(&w);
 }
 END_TEST

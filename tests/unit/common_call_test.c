@@ -42,14 +42,13 @@ on_caller(struct ipc *l, const struct imsg *m, void *arg)
 		(void)calls_answer(t->calls, m);
 }
 
+/* A body of this length is refused before any of it is read. */
+#define TOO_LONG	((size_t)1 << 31)
+
 static void
 big_answer(struct ipc *l, uint32_t id)
 {
-	size_t	n = 65u << 20;
-	char	*p = xcalloc(1, n);
-
-	call_answer(l, id, p, n);
-	free(p);
+	call_answer(l, id, "", TOO_LONG);
 }
 
 static void
@@ -57,11 +56,13 @@ shared_answer(struct ipc *l, uint32_t id, size_t n, uint64_t known)
 {
 	struct shared	*s;
 	struct wbuf	 w;
+	size_t		 have = n == TOO_LONG ? 7 : n;
 
 	wb_init(&w, 0);
-	memset(wb_reserve(&w, n), 'x', n);
+	memset(wb_reserve(&w, have), 'x', have);
 	memcpy(w.p, "shared", 7);
 	s = shared_new(&w);
+	s->len = n;
 	s->number = 7;
 	s->before = 6;
 	wb_str(&s->delta, "difference");
@@ -219,7 +220,7 @@ END_TEST
 
 START_TEST(a_shared_answer_is_one_like_any_other)
 {
-	static const size_t	len[] = { 7, 8191, 8192, 1 << 20 };
+	static const size_t	len[] = { 7, 8191, 8192, 1 << 20, 65 << 20 };
 	struct t		t;
 	char			method[32];
 	size_t			i;
@@ -235,7 +236,7 @@ START_TEST(a_shared_answer_is_one_like_any_other)
 		ck_assert_str_eq(t.body, "shared");
 	}
 	t.answers = 0;
-	start(&t, "Shared 68157440", 0);
+	start(&t, "Shared 2147483648", 0);
 	ev_run(t.ev);
 	ck_assert_int_eq(t.status, CALL_ERROR);
 	ck_assert(strncmp(t.error, "response too large", 18) == 0);

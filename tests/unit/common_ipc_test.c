@@ -65,7 +65,7 @@ row_is_whole(const char *name, uint32_t from, uint32_t to, size_t min,
 	for (a = PROC_DISCOD; a < PROC_MAX; a++)
 		linked |= (from & PROC_BIT(a)) != 0 && (proc_peers(a) & to) != 0;
 	ck_assert_msg(linked, "%s: nobody can send it", name);
-	ck_assert_msg(min <= max && max <= BODY_MAX, "%s: %zu to %zu bytes",
+	ck_assert_msg(min <= max && max <= RESULT_MAX, "%s: %zu to %zu bytes",
 	    name, min, max);
 	ck_assert_msg(fd == 0 || fd == 1, "%s", name);
 	ck_assert_msg(body == NULL || max > 0, "%s: a body of no bytes", name);
@@ -229,6 +229,7 @@ START_TEST(bad_frames_are_refused)
 
 	refused(IMSG_MEMBER, 0, IPC_CHUNK + 1, "frame too long");
 	refused(IMSG_MEMBER, 8, 1, "unknown frame flag");
+	refused(IMSG_MEMBER, IPC_BULK, 1, "bulk frame outside an answer");
 	refused(IMSG_MEMBER, IPC_MORE, 0, "empty chunk");
 	refused(IMSG_MEMBER, 0, 0, "body too short");
 	refused(IMSG_FIRE, 0, 1, "the sender may not send this message");
@@ -434,6 +435,37 @@ START_TEST(a_shared_body_goes_to_many_and_is_let_go)
 }
 END_TEST
 
+START_TEST(messages_pass_a_bulk_answer_that_is_under_way)
+{
+	static uint8_t	 body[8 * IPC_BULK_BYTES];
+	struct end	 a, b;
+	struct ev	*ev = ev_new();
+
+	for (size_t i = 0; i < sizeof(body); i++)
+		body[i] = (uint8_t)(i * 2654435761u >> 13);
+	pair(ev, &a, PROC_CATALOGD, &b, PROC_APID);
+	ipc_send_parts(a.ipc, IMSG_ANSWER, 1, body, 2, body + 2,
+	    sizeof(body) - 2);
+	ipc_flush(a.ipc, 0);
+	ck_assert_uint_lt(ipc_queued(a.ipc), sizeof(body));
+	ipc_send(a.ipc, IMSG_ANSWER, 2, body, 1, -1);
+	ipc_send(a.ipc, IMSG_ANSWER, 3, body, 3 * IPC_CHUNK, -1);
+	b.stop_at = 2;
+	ev_run(ev);
+	ck_assert_uint_eq(b.last_id, 3);
+	ck_assert_uint_eq(b.hash, hash_bytes(body, 3 * IPC_CHUNK, 1));
+	ck_assert_uint_gt(ipc_queued(a.ipc), 0);
+	b.stop_at = 3;
+	ev_run(ev);
+	ck_assert_uint_eq(b.last_id, 1);
+	ck_assert_uint_eq(b.hash, hash_bytes(body, sizeof(body), 1));
+	ck_assert_uint_eq(ipc_held(a.ipc), 0);
+	ipc_free(a.ipc);
+	ipc_free(b.ipc);
+	ev_free(ev);
+}
+END_TEST
+
 START_TEST(descriptors_travel_with_their_message)
 {
 	struct end	 a, b;
@@ -589,6 +621,7 @@ main(void)
 	tcase_add_test(tc,
 	    large_body_and_small_ones_arrive_whole_and_in_order);
 	tcase_add_test(tc, a_shared_body_goes_to_many_and_is_let_go);
+	tcase_add_test(tc, messages_pass_a_bulk_answer_that_is_under_way);
 	tcase_add_test(tc, descriptors_travel_with_their_message);
 	tcase_add_test(tc, end_of_the_other_side_is_told_after_its_last_words);
 	tcase_add_test(tc, link_may_be_freed_by_its_handler);

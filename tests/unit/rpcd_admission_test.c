@@ -116,7 +116,9 @@ END_TEST
 START_TEST(connections_are_bounded_by_descriptors_and_memory)
 {
 	ck_assert_uint_eq(capacity_for(65536, 64ULL << 30), 57344);
-	ck_assert_uint_eq(capacity_for(65536, 1ULL << 30), 8192);
+	ck_assert_uint_eq(capacity_for(65536, 4ULL << 30), 32768);
+	ck_assert_uint_eq(capacity_for(65536, 1ULL << 30), 16384);
+	ck_assert_uint_eq(capacity_for(1024, 1ULL << 30), 896);
 	ck_assert_uint_eq(capacity_for(UINT64_MAX, 64ULL << 30), 524288);
 }
 END_TEST

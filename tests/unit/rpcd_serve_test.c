@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/util.h"
 #include "rpcd/mux.h"
 #include "rpcd/rpc_stream.h"
 #include "tests/unit/common_unit.h"
@@ -597,6 +598,34 @@ START_TEST(error_text_of_a_request_is_not_kept)
 }
 END_TEST
 
+START_TEST(a_response_may_be_larger_than_the_buffers)
+{
+	struct world		*w = world_new();
+	struct serve_limits	 l = { .memory = YAMUX_WINDOW };
+	size_t			 len = 9u << 20;
+	uint8_t			*body = xmalloc(len);
+	struct loop_report	 r = { 0 };
+
+	for (size_t i = 0; i < len; i++)
+		body[i] = (uint8_t)(i * 2654435761u >> 13);
+	memcpy(body, (uint8_t[]){ 0xdb, 0, 0x8f, 0xff, 0xfb }, 5);
+	serve_set_limits(w->serve, &l);
+	world_call(w, 1, SILENT, CALL_ANY_SERVER, 0, "\x80", 1);
+	while (w->nasked == 0)
+		unit_loop(w->ev, 1);
+	call_answer(w->catalogd_end, w->asked, body, len);
+	world_run(w, 1);
+	ck_assert_int_eq(w->answers[1].status, CALL_OK);
+	ck_assert_uint_eq(w->answers[1].len, len);
+	ck_assert(memcmp(w->answers[1].body, body, len) == 0);
+	serve_report(w->serve, &r);
+	ck_assert_uint_eq(r.limits.item[r.limits.n - 1].max, l.memory);
+	schema_clear(&loop_report_schema, &r);
+	free(body);
+	world_free(w);
+}
+END_TEST
+
 START_TEST(long_reads_are_refused_before_the_buffers_are_full)
 {
 	struct world		*w = world_new();
@@ -633,6 +662,7 @@ END_TEST
 
 UNIT_MAIN("rpcd_serve",
     error_text_of_a_request_is_not_kept,
+    a_response_may_be_larger_than_the_buffers,
     long_reads_are_refused_before_the_buffers_are_full,
     plain_connection_serves_in_order,
     plain_client_that_left_cancels_its_call,

@@ -12,7 +12,7 @@
 #define PREFIX_LEN	13
 
 struct usage {
-	size_t	tokens, bytes;
+	size_t	tokens, bytes, tokens_max;
 };
 
 static bool
@@ -21,7 +21,7 @@ count_token(const struct acl_token *t, void *arg)
 	struct usage *u = arg;
 
 	u->bytes += strlen(str_or(t->description, ""));
-	return ++u->tokens < QUOTA_SUBJECT_TOKENS;
+	return ++u->tokens < u->tokens_max;
 }
 
 static void
@@ -40,20 +40,20 @@ make_prefix(const char *issuer, const char *subject,
 }
 
 bool
-subject_admit(const struct server *srv, const char *issuer, const char *subject,
+subject_admit(struct server *srv, const char *issuer, const char *subject,
     struct acl_token *t, struct reply *r)
 {
 	char prefix[PREFIX_LEN + 1], accessor[37];
-	struct usage u = { 0 };
+	struct usage u = { .tokens_max = quota_max(srv, USE_SUBJECT_TOKENS) };
 
 	make_prefix(issuer, subject, prefix);
 	store_each_acl_accessor(srv->store, prefix, count_token, &u);
-	if (u.tokens >= QUOTA_SUBJECT_TOKENS ||
-	    u.bytes >= QUOTA_SUBJECT_BYTES) {
-		reply_error(r, "this subject has too many tokens (limit: %d, "
-		    "with %u bytes of descriptions); log out, or delete tokens "
-		    "whose accessor begins with %s", QUOTA_SUBJECT_TOKENS,
-		    QUOTA_SUBJECT_BYTES, prefix);
+	if (!quota_has_room(srv, USE_SUBJECT_TOKENS, u.tokens) ||
+	    !quota_has_room(srv, USE_SUBJECT_BYTES, u.bytes)) {
+		reply_error(r, "this subject has too many tokens (limit: %zu, "
+		    "with %zu bytes of descriptions); log out, or delete "
+		    "tokens whose accessor begins with %s", u.tokens_max,
+		    quota_max(srv, USE_SUBJECT_BYTES), prefix);
 		return false;
 	}
 	uuid_make(accessor);

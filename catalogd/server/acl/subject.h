@@ -14,15 +14,14 @@ struct acl_token;
 struct reply;
 struct server;
 
-#define QUOTA_SUBJECT_TOKENS	10000
-#define QUOTA_SUBJECT_BYTES	(2u << 20)	/* of their descriptions */
+/* The limits are in core/quota_use.h. */
 
 /*
  * Gives a new token its accessor.  issuer is the name of an auth method, or
  * another text that no auth method can have.  Returns false and sets the
  * reply's error if the subject has used up its quota.
  */
-bool subject_admit(const struct server *, const char *issuer,
+bool subject_admit(struct server *, const char *issuer,
     const char *subject, struct acl_token *, struct reply *);
 
 #endif

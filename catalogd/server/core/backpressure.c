@@ -2,7 +2,7 @@
  * Memory of the answers that are being sent: each is held until the last caller
  * has it, and many callers may ask for much and take it slowly.
  *
- *	room	-> an answer may be as long as a message
+ *	room	-> an answer may be as long as limits.response_max_size
  *	no room	-> it may be short; a longer one is given up, and its call waits
  *		   until enough of the others were sent, then runs again
  *
@@ -14,6 +14,8 @@
 #include "catalogd/server/core/backpressure.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/state.h"
+#include "common/net/capacity.h"
+#include "common/privsep/loop_report.h"
 
 #define ROOM_BYTES	(128u << 20)
 #define SHORT_BYTES	(256u << 10)
@@ -26,6 +28,7 @@ struct room {
 	struct shared	**lent;
 	size_t		 n, cap, bytes;
 	struct ev_timer	*timer;		/* while there are any */
+	struct limit_peak size;		/* of one result */
 };
 
 static size_t
@@ -94,6 +97,7 @@ room_lend(struct server *srv, struct shared *s)
 {
 	struct room *m = srv->room;
 
+	limit_peak_note(&m->size, s->len, ev_now(srv->ev));
 	/* Only its keepers and the caller have it: it was not sent whole. */
 	if (s->len < COUNTED_BYTES || s->counted ||
 	    s->holders <= s->keepers + 1)
@@ -114,13 +118,21 @@ room_lend(struct server *srv, struct shared *s)
 }
 
 size_t
+room_result_max(const struct server *srv)
+{
+	return srv->conf.response_max > 0 ? (size_t)srv->conf.response_max :
+	    CAPACITY_RESPONSE_MIN;
+}
+
+size_t
 room_left(struct server *srv)
 {
 	struct room *m = srv->room;
+	size_t max = room_result_max(srv);
 
 	if (m->bytes >= ROOM_BYTES)
 		look(m);
-	return m->bytes < ROOM_BYTES ? CALL_BODY_MAX : SHORT_BYTES;
+	return m->bytes < ROOM_BYTES || max < SHORT_BYTES ? max : SHORT_BYTES;
 }
 
 bool
@@ -128,10 +140,19 @@ room_wait(struct server_call *c, size_t had)
 {
 	struct room *m = c->srv->room;
 
-	if (had >= CALL_BODY_MAX)
+	if (had >= room_result_max(c->srv)) {
+		m->size.exceeded++;
 		return false;
+	}
 	call_move(c, CALL_CROWDED);
 	if (TAILQ_FIRST(&c->srv->list[CALL_CROWDED]) == c)
 		ev_timer_set(m->timer, WAIT_MS);
 	return true;
+}
+
+void
+room_report(const struct server *srv, struct loop_report *report)
+{
+	loop_report_peak(report, "response_size", &srv->room->size,
+	    room_result_max(srv), ev_now(srv->ev));
 }

@@ -70,7 +70,16 @@ reply_filter_end(struct reply *r)
 }
 
 void
-reply_schema(struct reply *r, struct schema *s, void *obj)
+reply_encode(struct reply *r, struct schema *s, const void *obj)
+{
+	if (r->lean)
+		schema_encode_lean(s, obj, &r->body);
+	else
+		schema_encode(s, obj, &r->body);
+}
+
+void
+reply_visible(struct reply *r, struct schema *s, void *obj, reply_fn *fn)
 {
 	struct filter_cuts cuts = { .most = FILTER_WORK_MAX };
 	struct row_cuts unseen = { 0 };
@@ -81,10 +90,14 @@ reply_schema(struct reply *r, struct schema *s, void *obj)
 		filter_rows(r->filter, s, obj, &cuts);
 	if (cuts.too_many)
 		reply_too_much(r);
-	else if (r->lean)
-		schema_encode_lean(s, obj, &r->body);
 	else
-		schema_encode(s, obj, &r->body);
+		fn(r, s, obj);
 	filter_restore(&cuts);
 	rows_restore(&unseen);
+}
+
+void
+reply_schema(struct reply *r, struct schema *s, void *obj)
+{
+	reply_visible(r, s, obj, reply_encode);
 }

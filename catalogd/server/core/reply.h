@@ -89,6 +89,11 @@ void reply_empty(struct reply *);
  * the error if the filter takes too much work.
  */
 void reply_schema(struct reply *, struct schema *, void *);
+/* The same, but fn writes the body from the struct with the remaining rows. */
+typedef void reply_fn(struct reply *, struct schema *, const void *);
+void reply_visible(struct reply *, struct schema *, void *, reply_fn *fn);
+/* Appends a struct to the body as it is, whatever the permissions. */
+reply_fn reply_encode;
 /*
  * Code that calls filter_match() itself calls these before and after, to limit
  * the work.  They set the error and return false if the limit is exceeded.

@@ -16,6 +16,7 @@
 #include "catalogd/server/core/state.h"
 #include "common/base/delta.h"
 #include "common/codec/msgpack.h"
+#include "common/model/summary.h"
 
 #define LIST_USUAL 4096	/* bytes of a few instances */
 
@@ -121,15 +122,6 @@ hide_unwanted(struct reply *r, struct instances *in, size_t n)
 
 /* ---- writing ---- */
 
-static void
-encode(struct reply *r, struct schema *s, const void *obj)
-{
-	if (r->lean)
-		schema_encode_lean(s, obj, &r->body);
-	else
-		schema_encode(s, obj, &r->body);
-}
-
 /* Writes the rows that are as they were. */
 static void
 end_run(struct lister *l)
@@ -166,7 +158,7 @@ put_row(struct lister *l, const struct instance *x)
 	if (l->run > 0)
 		end_run(l);
 	make_row(x, &l->row);
-	encode(l->r, &check_service_node_schema, &l->row);
+	reply_encode(l->r, &check_service_node_schema, &l->row);
 }
 
 /* What stands in front of the rows, whose list is the last field. */
@@ -182,7 +174,7 @@ put_head(struct reply *r, const struct query_meta *meta,
 	/* An empty list instead of nil would show that rows are hidden. */
 	a.nodes.set = (r->rows ? n : in->n) > 0;
 	META_PUT(&a, meta);
-	encode(r, &indexed_check_service_nodes_schema, &a);
+	reply_encode(r, &indexed_check_service_nodes_schema, &a);
 	if (!a.nodes.set || r->body.err)
 		return;
 	r->body.len--;		/* the head of an empty list */
@@ -221,4 +213,29 @@ reply_instances(struct server *srv, const struct query_meta *meta,
 	}
 	end_run(&l);
 	free(l.row.checks.item);
+}
+
+void
+reply_service_summaries(const struct query_meta *meta, struct instances *in,
+    struct reply *r)
+{
+	struct indexed_service_summaries a = { 0 };
+	struct summary_instances all = { 0 };
+	struct check_service_node row = { 0 };
+
+	if (!hide_unwanted(r, in, hide_unseen(r, in)))
+		return;
+	for (size_t i = 0; i < in->n; i++) {
+		if (in->item[i].hidden)
+			continue;
+		make_row(&in->item[i], &row);
+		summary_add(&all, row.node.node, in->item[i].service,
+		    &row.checks);
+	}
+	free(row.checks.item);
+	summary_services(&all, &a.rows);
+	META_PUT(&a, meta);
+	reply_encode(r, &indexed_service_summaries_schema, &a);
+	a.consistency_level = NULL;	/* borrowed */
+	schema_clear(&indexed_service_summaries_schema, &a);
 }

@@ -36,6 +36,9 @@ struct instances {
  */
 void reply_instances(struct server *, const struct query_meta *,
     struct instances *in, struct reply *);
+/* The same, but the body has the totals for each service name. */
+void reply_service_summaries(const struct query_meta *, struct instances *in,
+    struct reply *);
 /*
  * A store_check_fn that appends a shallow copy of the check to arg, a struct
  * health_check_vec.  The caller frees only the vector's item array.

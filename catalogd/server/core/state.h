@@ -16,10 +16,12 @@
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/env.h"
 #include "catalogd/server/core/members.h"
+#include "catalogd/server/core/quota_use.h"
 #include "catalogd/store/store.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/net/ev.h"
+#include "common/privsep/loop_report.h"
 #include "common/types/agent.h"
 #include "common/types/conf.h"
 
@@ -81,6 +83,8 @@ struct server {
 	/* history.c: whether history is recorded, and when to check again. */
 	bool			 history_on;
 	uint64_t		 history_ms;
+	/* quota_use.c */
+	struct limit_peak	 quota_use[QUOTA_IDS];
 
 	struct server_life	*life;		/* server.c */
 	struct watches		*watches;	/* core/blocking.c */

@@ -141,7 +141,7 @@ catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
 	if (r->error != NULL)
 		return;
 	fold_checks(req);
-	if (!quota_register(srv->store, req, r))
+	if (!quota_register(srv, req, r))
 		return;
 	/*
 	 * A caller without permission for the node was allowed because the node

@@ -110,7 +110,7 @@ coordinate_update_write(struct server *srv, void *arg, struct wbuf *entry,
 		reply_error(r, "incompatible coordinate");
 		return;
 	}
-	if (!quota_coordinate(srv->store, req, r))
+	if (!quota_coordinate(srv, req, r))
 		return;
 	reply_empty(r);
 	leader_heard_from(srv, req->node);

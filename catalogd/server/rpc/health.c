@@ -13,6 +13,7 @@
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/sort_rtt.h"
+#include "common/model/summary.h"
 
 static uint64_t
 highest_index(const struct server *srv)
@@ -313,13 +314,29 @@ add_info(const struct node *n, void *arg)
 	return true;
 }
 
+/* A reply_fn that encodes the totals of each node of a dump. */
 static void
-reply_dump(struct dump_arg *x, const struct query_meta *meta, struct reply *r)
+encode_summaries(struct reply *r, struct schema *s, const void *obj)
+{
+	const struct indexed_node_dump *dump = obj;
+	struct indexed_node_summaries a = { 0 };
+
+	(void)s;
+	summary_nodes(&dump->dump, &a.rows);
+	META_PUT(&a, dump);
+	reply_encode(r, &indexed_node_summaries_schema, &a);
+	a.consistency_level = NULL;	/* borrowed */
+	schema_clear(&indexed_node_summaries_schema, &a);
+}
+
+static void
+reply_dump(struct dump_arg *x, const struct query_meta *meta, struct reply *r,
+    reply_fn *encode)
 {
 	size_t i;
 
 	META_PUT(&x->a, meta);
-	reply_schema(r, &indexed_node_dump_schema, &x->a);
+	reply_visible(r, &indexed_node_dump_schema, &x->a, encode);
 	for (i = 0; i < x->a.dump.n; i++) {
 		free(x->a.dump.item[i].services.item);
 		free(x->a.dump.item[i].checks.item);
@@ -350,7 +367,7 @@ internal_node_info_read(struct server *srv, const void *arg,
 	x.srv = srv;
 	if ((n = store_node(srv->store, req->node)) != NULL)
 		add_info(n, &x);
-	reply_dump(&x, meta, r);
+	reply_dump(&x, meta, r, reply_encode);
 }
 
 /* The answer changes with any node, service or check. */
@@ -372,16 +389,16 @@ internal_node_dump_depends(struct server *srv, const void *req,
 }
 
 static void
-internal_node_dump_read(struct server *srv, const void *req,
+internal_node_dump_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
+	const struct dc_request *req = arg;
 	struct dump_arg x;
 
-	(void)req;
 	memset(&x, 0, sizeof(x));
 	x.srv = srv;
 	store_each_node(srv->store, add_info, &x);
-	reply_dump(&x, meta, r);
+	reply_dump(&x, meta, r, req->summary ? encode_summaries : reply_encode);
 }
 
 /* Most instances have the empty kind, which is not indexed. */
@@ -430,7 +447,10 @@ internal_service_dump_read(struct server *srv, const void *arg,
 		instances_sort(&x.found);
 	} else
 		store_each_name(srv->store, add_health_of, &x);
-	reply_instances(srv, meta, &x.found, r);
+	if (req->summary)
+		reply_service_summaries(meta, &x.found, r);
+	else
+		reply_instances(srv, meta, &x.found, r);
 	free(x.found.item);
 }
 

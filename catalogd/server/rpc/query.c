@@ -126,7 +126,7 @@ query_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		if (strcmp(op, "create") != 0 && strcmp(op, "update") != 0)
 			reply_error(r, "Unknown prepared query operation: %s",
 			    op);
-		else if (quota_query(srv->store, &req->query, r))
+		else if (quota_query(srv, &req->query, r))
 			check_query(&req->query, r);
 	}
 	if (r->error != NULL)

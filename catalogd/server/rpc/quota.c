@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "catalogd/server/core/reply.h"
+#include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/store/store.h"
 #include "catalogd/store/template.h"
@@ -48,6 +49,15 @@ node_has_room(const char *node, const char *what, size_t n, size_t most,
 	return n < most;
 }
 
+/* The same for a quota that is scaled and reported. */
+static bool
+node_in_quota(struct server *srv, enum quota_id id, const char *node,
+    const char *what, size_t n, struct reply *r)
+{
+	return quota_has_room(srv, id, n) ||
+	    node_has_room(node, what, n, quota_max(srv, id), r);
+}
+
 /* ---- the catalog ---- */
 
 static bool
@@ -57,29 +67,29 @@ node_fits(const struct node *n, struct reply *r)
 }
 
 static bool
-service_fits(const struct store *st, const char *node,
+service_fits(struct server *srv, const char *node,
     const struct node_service *s, struct reply *r)
 {
 	return size_fits("service", &node_service_schema, s,
 	    QUOTA_CATALOG_BYTES, r) &&
-	    (store_service(st, node, s->id) != NULL ||
-	    node_has_room(node, "services", store_node_services(st, node),
-	    QUOTA_NODE_SERVICES, r));
+	    (store_service(srv->store, node, s->id) != NULL ||
+	    node_in_quota(srv, USE_NODE_SERVICES, node, "services",
+	    store_node_services(srv->store, node), r));
 }
 
 static bool
-check_fits(const struct store *st, const struct health_check *c,
+check_fits(struct server *srv, const struct health_check *c,
     struct reply *r)
 {
 	return size_fits("check", &health_check_schema, c,
 	    QUOTA_CATALOG_BYTES, r) &&
-	    (store_check(st, c->node, c->check_id) != NULL ||
-	    node_has_room(c->node, "checks", store_node_checks(st, c->node),
-	    QUOTA_NODE_CHECKS, r));
+	    (store_check(srv->store, c->node, c->check_id) != NULL ||
+	    node_in_quota(srv, USE_NODE_CHECKS, c->node, "checks",
+	    store_node_checks(srv->store, c->node), r));
 }
 
 bool
-quota_register(const struct store *st, const struct register_request *q,
+quota_register(struct server *srv, const struct register_request *q,
     struct reply *r)
 {
 	const struct node n = { .node = q->node, .address = q->address,
@@ -88,10 +98,10 @@ quota_register(const struct store *st, const struct register_request *q,
 	if (is_exempt(r))
 		return true;
 	if (!node_fits(&n, r) ||
-	    (q->service != NULL && !service_fits(st, q->node, q->service, r)))
+	    (q->service != NULL && !service_fits(srv, q->node, q->service, r)))
 		return false;
 	for (size_t i = 0; i < q->checks.n; i++)
-		if (!check_fits(st, &q->checks.item[i], r))
+		if (!check_fits(srv, &q->checks.item[i], r))
 			return false;
 	return true;
 }
@@ -104,17 +114,17 @@ is_put(const char *verb)
 }
 
 bool
-quota_txn_op(const struct store *st, const struct txn_op *op, struct reply *r)
+quota_txn_op(struct server *srv, const struct txn_op *op, struct reply *r)
 {
 	if (is_exempt(r) || op->kv != NULL)
 		return true;
 	if (op->node != NULL)
 		return !is_put(op->node->verb) || node_fits(&op->node->node, r);
 	if (op->service != NULL)
-		return !is_put(op->service->verb) || service_fits(st,
+		return !is_put(op->service->verb) || service_fits(srv,
 		    op->service->node, &op->service->service, r);
 	return op->check == NULL || !is_put(op->check->verb) ||
-	    check_fits(st, &op->check->check, r);
+	    check_fits(srv, &op->check->check, r);
 }
 
 static bool
@@ -128,28 +138,29 @@ count_coordinate(const struct node *n, const char *segment,
 }
 
 bool
-quota_coordinate(const struct store *st, const struct coordinate_update *q,
+quota_coordinate(struct server *srv, const struct coordinate_update *q,
     struct reply *r)
 {
 	size_t n = 0;
 
 	/* Agents use the default segment, so it always has room. */
 	if (is_exempt(r) || str_empty(q->segment) ||
-	    store_coordinate(st, q->node, q->segment) != NULL)
+	    store_coordinate(srv->store, q->node, q->segment) != NULL)
 		return true;
-	store_each_coordinate(st, str_or(q->node, ""), count_coordinate, &n);
+	store_each_coordinate(srv->store, str_or(q->node, ""), count_coordinate,
+	    &n);
 	return node_has_room(q->node, "coordinates", n, QUOTA_NODE_SEGMENTS, r);
 }
 
 /* ---- sessions and prepared queries ---- */
 
 bool
-quota_session(const struct store *st, const struct session *x, struct reply *r)
+quota_session(struct server *srv, const struct session *x, struct reply *r)
 {
 	return is_exempt(r) ||
 	    (size_fits("session", &session_schema, x, QUOTA_SESSION_BYTES, r) &&
-	    node_has_room(x->node, "sessions", store_node_sessions(st, x->node),
-	    QUOTA_NODE_SESSIONS, r));
+	    node_in_quota(srv, USE_NODE_SESSIONS, x->node, "sessions",
+	    store_node_sessions(srv->store, x->node), r));
 }
 
 /* Returns true if the query counts toward the quota of its session. */
@@ -160,10 +171,10 @@ is_nameless(const struct prepared_query *q)
 }
 
 bool
-quota_query(const struct store *st, const struct prepared_query *q,
+quota_query(struct server *srv, const struct prepared_query *q,
     struct reply *r)
 {
-	const struct prepared_query *old = store_query(st, q->id);
+	const struct prepared_query *old = store_query(srv->store, q->id);
 
 	if (is_exempt(r))
 		return true;
@@ -173,11 +184,14 @@ quota_query(const struct store *st, const struct prepared_query *q,
 	if (old != NULL && is_nameless(old) &&
 	    strcasecmp(str_or(old->session, ""), str_or(q->session, "")) == 0)
 		return true;
-	if (old == NULL && store_count_queries(st) >= QUOTA_QUERIES)
+	if (old == NULL &&
+	    !quota_has_room(srv, USE_QUERIES, store_count_queries(srv->store)))
 		reply_error(r, "there are too many prepared queries (limit: "
-		    "%d); delete those that are no longer used", QUOTA_QUERIES);
+		    "%zu); delete those that are no longer used",
+		    quota_max(srv, USE_QUERIES));
 	else if (is_nameless(q) &&
-	    store_session_queries(st, q->session) >= QUOTA_SESSION_QUERIES)
+	    store_session_queries(srv->store, q->session) >=
+	    QUOTA_SESSION_QUERIES)
 		reply_error(r, "the session has too many prepared queries "
 		    "(limit: %d); delete those that are no longer used",
 		    QUOTA_SESSION_QUERIES);

@@ -15,15 +15,13 @@ struct coordinate_update;
 struct prepared_query;
 struct register_request;
 struct reply;
+struct server;
 struct session;
-struct store;
 struct txn_op;
 
-/* Those for services and checks are in common/types/limits.h. */
-#define QUOTA_NODE_SESSIONS	10000
+/* Those that limits.quota_multiplier scales are in core/quota_use.h. */
 #define QUOTA_NODE_SEGMENTS	16	/* coordinates of one node */
 #define QUOTA_SESSION_QUERIES	64	/* nameless ones, of one session */
-#define QUOTA_QUERIES		20000	/* in the datacenter */
 
 /* Encoded sizes of one row. */
 #define QUOTA_CATALOG_BYTES	(1u << 20)
@@ -31,16 +29,16 @@ struct txn_op;
 #define QUOTA_QUERY_BYTES	(16u << 10)
 
 /* These two expect a request whose defaults are filled in. */
-bool quota_register(const struct store *, const struct register_request *,
+bool quota_register(struct server *, const struct register_request *,
     struct reply *);
-bool quota_txn_op(const struct store *, const struct txn_op *, struct reply *);
+bool quota_txn_op(struct server *, const struct txn_op *, struct reply *);
 /* For a session that is about to be created. */
-bool quota_session(const struct store *, const struct session *,
+bool quota_session(struct server *, const struct session *,
     struct reply *);
 /* For a query that is about to be created or updated. */
-bool quota_query(const struct store *, const struct prepared_query *,
+bool quota_query(struct server *, const struct prepared_query *,
     struct reply *);
-bool quota_coordinate(const struct store *, const struct coordinate_update *,
+bool quota_coordinate(struct server *, const struct coordinate_update *,
     struct reply *);
 
 #endif

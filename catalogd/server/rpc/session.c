@@ -417,7 +417,7 @@ session_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		check_ttl(srv, x->ttl, r);
 	if (r->error != NULL || (!create && !id_fits(x->id, r)))
 		return;
-	if (create && !quota_session(srv->store, x, r))
+	if (create && !quota_session(srv, x, r))
 		return;
 	if (behavior[0] == '\0')
 		str_set(&x->behavior, "release");

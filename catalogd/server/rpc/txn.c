@@ -109,7 +109,7 @@ hide_absence(const struct acl *acl, struct txn_kv *op)
 
 /* The state of check_ops(). */
 struct review {
-	const struct server	*srv;
+	struct server		*srv;
 	const struct acl	*acl;		/* NULL allows everything */
 	struct txn_op_vec	*ops;
 	struct txn_error_vec	*errors;
@@ -132,7 +132,7 @@ check_op(const struct store *st, size_t i, void *arg)
 		check_node(op->node, &r);
 	else if (op->service != NULL)
 		check_txn_service(op->service, &r);
-	if (r.error == NULL && quota_txn_op(v->srv->store, op, &r))
+	if (r.error == NULL && quota_txn_op(v->srv, op, &r))
 		return true;
 	e = VEC_ADD(v->errors);
 	e->op_index = (int64_t)i;
@@ -162,7 +162,7 @@ needs_preview(const struct acl *acl, const struct txn_op_vec *ops)
  * fails.  Returns true if none failed.
  */
 static bool
-check_ops(const struct server *srv, const struct acl *acl,
+check_ops(struct server *srv, const struct acl *acl,
     struct txn_op_vec *ops, struct txn_error_vec *errors)
 {
 	struct review v = { srv, acl, ops, errors };

@@ -442,7 +442,7 @@ serve_here(struct exchange *x)
 		refuse(x, "another snapshot is being restored");
 		return;
 	}
-	x->in = archive_in_new(ARCHIVE_STATE_MAX);
+	x->in = archive_in_new(server_restore_max(x->all->server));
 	x->state = X_READING;
 	stream_deadline(x->s, STILL_MS);
 }

@@ -26,6 +26,7 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
 #include "catalogd/server/snapshot/amend.h"
@@ -203,6 +204,38 @@ part_install(struct server *srv, uint64_t index)
 		    s->job != NULL ? s->job->by : NULL);
 	leader_restored(srv);
 	return NULL;
+}
+
+static size_t
+configured_max(const struct server *srv)
+{
+	return srv->conf.restore_max > 0 ? (size_t)srv->conf.restore_max :
+	    ARCHIVE_STATE_OLD_MAX;
+}
+
+/*
+ * A server before 0.5 would skip a larger restore and keep its old state.
+ * security_ready() is the gate that also waits for peers of unknown version.
+ */
+size_t
+server_restore_max(const struct server *srv)
+{
+	size_t max = configured_max(srv);
+
+	return max <= ARCHIVE_STATE_OLD_MAX || security_ready(srv, NULL) ? max :
+	    ARCHIVE_STATE_OLD_MAX;
+}
+
+void
+snapshot_report(const struct server *srv, struct loop_report *report)
+{
+	struct replica_stats st;
+
+	if (srv->replica == NULL)
+		return;
+	replica_stats(srv->replica, &st);
+	loop_report_limit(report, "restore_size", st.snapshot_bytes,
+	    configured_max(srv), 0);
 }
 
 /* ---- through the log ---- */

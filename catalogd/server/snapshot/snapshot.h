@@ -15,6 +15,7 @@
 #include "common/snapshot/archive.h"
 
 struct archive_meta;
+struct loop_report;
 struct server;
 struct wbuf;
 
@@ -43,6 +44,8 @@ typedef void server_restored_fn(const char *error, void *arg);
 void server_restore(struct server *, uint64_t meta_index,
     const uint8_t *state, size_t, const char *by, server_restored_fn *,
     void *arg);
+/* Returns the bytes of state that an uploaded archive may have. */
+size_t server_restore_max(const struct server *);
 /* Cancels the callback that has this argument.  The restore continues. */
 void server_restore_forget(struct server *, void *arg);
 /*
@@ -55,6 +58,8 @@ int server_leader(const struct server *, char *addr, size_t len);
 
 void snapshot_init(struct server *);
 void snapshot_free(struct server *);
+/* Reports the size of the last Raft snapshot against the limit of a restore. */
+void snapshot_report(const struct server *, struct loop_report *);
 /* Call this when the server gains or loses leadership. */
 void snapshot_set_established(struct server *, bool);
 /* Converts a Raft index to a store index. */

@@ -17,7 +17,7 @@
 #include "common/net/stream.h"
 #include "common/privsep/loop_report.h"
 
-#define STREAMS_MAX		524288
+#define MEMORY_PER_STREAM	1024	/* of limits.stream_memory */
 #define STREAMS_PER_HOST	8192
 /* A connection stops taking events while this much waits for its socket. */
 #define OUTPUT_MAX		((size_t)32 << 10)
@@ -75,6 +75,12 @@ count_refusal(struct server *srv, const char *peer, const char *what)
 
 /* ---- calls ---- */
 
+static size_t
+streams_max(const struct server *srv)
+{
+	return subscriptions_topics(srv)->memory_max / MEMORY_PER_STREAM;
+}
+
 static bool
 on_admit(void *arg)
 {
@@ -82,7 +88,7 @@ on_admit(void *arg)
 	struct listener	*l = c->srv->listener;
 
 	if (c->host->nstreams >= STREAMS_PER_HOST ||
-	    l->nstreams >= STREAMS_MAX) {
+	    l->nstreams >= streams_max(c->srv)) {
 		count_refusal(c->srv, c->host->ip, "streams");
 		return false;
 	}
@@ -316,4 +322,6 @@ listener_report(const struct server *srv, struct loop_report *report)
 
 	loop_report_limit(report, "stream_memory", topics->memory,
 	    topics->memory_max, topics->shed);
+	loop_report_limit(report, "streams", srv->listener->nstreams,
+	    streams_max(srv), srv->listener->refused);
 }

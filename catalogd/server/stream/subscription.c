@@ -496,6 +496,7 @@ subscriptions_init(struct server *srv)
 	struct subscriptions	*all = xcalloc(1, sizeof(*all));
 
 	topics_init(&all->topics);
+	topics_set_memory(&all->topics, srv->conf.stream_memory);
 	RB_INIT(&all->readers);
 	TAILQ_INIT(&all->starts);
 	all->turn = ev_timer_new(srv->ev, on_turn, srv);
@@ -551,6 +552,7 @@ subscriptions_reset(struct server *srv)
 void
 subscriptions_review(struct server *srv)
 {
+	topics_set_memory(&srv->subscriptions->topics, srv->conf.stream_memory);
 	srv->subscriptions->review_due = true;
 	schedule_turn(srv->subscriptions);
 }

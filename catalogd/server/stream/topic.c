@@ -88,6 +88,14 @@ topics_init(struct topics *all)
 	all->backlog_max = BACKLOG_MAX;
 }
 
+void
+topics_set_memory(struct topics *all, uint64_t bytes)
+{
+	if (bytes > 0)
+		all->memory_max = bytes < SIZE_MAX / 2 ? (size_t)bytes :
+		    SIZE_MAX / 2;
+}
+
 /* ---- memory ---- */
 
 /* Ends a subscriber because of the memory limit. */

@@ -48,6 +48,8 @@ struct topics {
 
 /* There is nothing to free once all subscribers have been cleared. */
 void topics_init(struct topics *);
+/* Sets memory_max, unless bytes is 0. */
+void topics_set_memory(struct topics *, uint64_t bytes);
 /*
  * Counts n bytes as memory, for the caller to subtract later.  Returns false if
  * they do not fit.
