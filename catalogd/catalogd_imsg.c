@@ -257,7 +257,7 @@ is_gone(struct peer *p, uint64_t now)
 }
 
 static void
-on_members_end(struct catalogd *c)
+on_members_end(struct catalogd *c, const struct imsg *m)
 {
 	struct peer	*p, *next;
 
@@ -268,8 +268,10 @@ on_members_end(struct catalogd *c)
 	c->seen_pool = false;
 	views_said_end(c->views);
 	datacenters_end(gossip_datacenters(c->gossip));
-	if (c->server != NULL)
+	if (c->server != NULL) {
+		server_members_extent(c->server, (enum members_extent)m->id);
 		server_members_end(c->server);
+	}
 	members_counted(c);
 }
 
@@ -817,7 +819,7 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		on_member(c, m);
 		break;
 	case IMSG_MEMBERS_END:
-		on_members_end(c);
+		on_members_end(c, m);
 		break;
 	case IMSG_EVENT:
 		on_event(c, m);

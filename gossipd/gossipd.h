@@ -59,6 +59,7 @@ struct retry {
 	bool		 found;		/* somebody was reached */
 	bool		 looks;		/* the start waits for its first round */
 	struct ev_timer	*timer;
+	bool			 first;		/* its first attempt is running */
 };
 
 /* What an exchange of state showed; for as long as its done() runs. */
@@ -160,6 +161,8 @@ struct gossipd {
 	struct ev_timer		*flood_timer;
 	unsigned		 start_joins;	/* for which discod waits */
 	unsigned		 looks;		/* first rounds among them */
+	unsigned		 first_joins;	/* first attempts to join the
+						   LAN pool that are running */
 	bool			 members_ready;	/* the lists may be told */
 	bool			 pool_seen;	/* a member of the LAN has told who
 						   there is */
@@ -328,6 +331,8 @@ void imsg_catch_up(struct gossipd *);
 void imsg_relist(struct gossipd *);
 /* From now on the lists of members are told to the other daemons. */
 void imsg_members_ready(struct gossipd *);
+/* Sends a server's list again, because its enum members_extent has changed. */
+void imsg_extent_changed(struct gossipd *);
 void imsg_pool_seen(struct gossipd *);
 void imsg_member_of(struct pool *, const struct serf_member *,
     struct member *);

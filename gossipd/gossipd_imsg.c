@@ -156,6 +156,14 @@ send_seen(struct gossipd *g)
 	    &msg_notes_schema, &m);
 }
 
+static enum members_extent
+extent_of(const struct gossipd *g)
+{
+	if (g->pool_seen)
+		return MEMBERS_COMPLETE;
+	return g->first_joins > 0 ? MEMBERS_JOINING : MEMBERS_ALONE;
+}
+
 static void
 send_list(struct gossipd *g, struct ipc *ipc)
 {
@@ -165,11 +173,19 @@ send_list(struct gossipd *g, struct ipc *ipc)
 	if (ipc != NULL && ipc == child_link(g->child, PROC_CATALOGD) &&
 	    serf_notes(g->lan.serf) != NULL)
 		notes_authors(serf_notes(g->lan.serf), send_notes, g);
-	ipc_send(ipc, IMSG_MEMBERS_END, 0, NULL, 0, -1);
+	ipc_send(ipc, IMSG_MEMBERS_END, extent_of(g), NULL, 0, -1);
 	if (ipc == child_link(g->child, PROC_CATALOGD) && g->pool_seen)
 		send_seen(g);
 	if (ipc != NULL)
 		g->list_bytes[ipc_peer(ipc)] = ipc_held(ipc);
+}
+
+void
+imsg_extent_changed(struct gossipd *g)
+{
+	/* If catalogd is behind, its next list has the new extent. */
+	if (g->agent.server && g->members_ready && !g->behind[PROC_CATALOGD])
+		send_list(g, child_link(g->child, PROC_CATALOGD));
 }
 
 void
@@ -179,7 +195,9 @@ imsg_pool_seen(struct gossipd *g)
 		return;
 	g->pool_seen = true;
 	/* If catalogd is behind, this follows its next list. */
-	if (g->members_ready && !g->behind[PROC_CATALOGD])
+	if (g->agent.server)
+		imsg_extent_changed(g);
+	else if (g->members_ready && !g->behind[PROC_CATALOGD])
 		send_seen(g);
 }
 

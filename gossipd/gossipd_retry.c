@@ -34,10 +34,7 @@
 #include "gossipd/swim/tags.h"
 
 #define READY_MS	3000	/* then the lists are told anyway */
-/*
- * A large pool gets the time of this many joins in addition.  A leader that is
- * given the list before the rejoin marks every node as failed.
- */
+/* A large pool gets the time of this many joins in addition. */
 #define READY_TRANSFERS	6
 #define FOUNDING_MS	15000	/* the same on a founder: longer than a join */
 #define REJOIN_TRIES	10
@@ -62,6 +59,13 @@ set_settled(struct pool *p)
 	p->settled = true;
 	if (p->g->lan.settled && (wan == NULL || wan->settled))
 		imsg_members_ready(p->g);
+}
+
+static void
+first_join_ended(struct pool *p)
+{
+	if (!p->wan && --p->g->first_joins == 0 && !p->g->pool_seen)
+		imsg_extent_changed(p->g);
 }
 
 /* Refuses to start, and removes the files that this start has made. */
@@ -237,6 +241,9 @@ retry_done(struct pool *p, unsigned joined, unsigned others, const char *text,
 	struct retry	*r = arg;
 	char		*errors;
 
+	if (r->first)
+		first_join_ended(p);
+	r->first = false;
 	if (r == &p->rejoin)
 		set_settled(p);
 	if (refuse_clash(p, others) || refuse_founding(p->g, false))
@@ -309,6 +316,8 @@ retry_begin(struct pool *p, struct retry *r, const char *what)
 	r->timer = ev_timer_new(p->g->ev, retry_again, r);
 	r->looks = !p->wan && p->g->agent.server && !p->g->has_log;
 	p->g->looks += r->looks;
+	r->first = true;
+	p->g->first_joins += !p->wan;
 	retry_again(r);
 }
 
@@ -362,6 +371,7 @@ start_join_done(struct pool *p, unsigned joined, unsigned others,
 	char		*errors, *line;
 
 	(void)arg;
+	first_join_ended(p);
 	if (refuse_clash(p, others) || refuse_founding(p->g, false))
 		return;
 	if (joined > 0)
@@ -401,6 +411,7 @@ pool_joins(struct pool *p)
 	list = p->wan ? &c->start_join_wan : &c->start_join;
 	if (list->n > 0) {
 		p->g->start_joins++;
+		p->g->first_joins += !p->wan;
 		join_start(p, list, false, start_join_done, NULL);
 	}
 	strs_copy(&p->retry_join.addrs,
@@ -544,7 +555,9 @@ retry_start(struct gossipd *g)
 	ev_timer_set(g->ready_timer, founding_is_pending(g) ||
 	    founding_is_restore(g) ? pool_scale(&g->lan, FOUNDING_MS) :
 	    READY_MS + READY_TRANSFERS * pool_transfer_ms(&g->lan));
+	g->first_joins++;	/* until all have been started */
 	pool_joins(&g->lan);
+	first_join_ended(&g->lan);
 	if (wan != NULL)
 		pool_joins(wan);
 	look_ended(g);

@@ -195,6 +195,41 @@ START_TEST(nodes_that_gossip_forgot_count_as_failed_external_ones_stay)
 }
 END_TEST
 
+static void
+list_only_self(struct world *w, enum members_extent extent)
+{
+	server_members_extent(w->srv, extent);
+	server_members_begin(w->srv);
+	tell(w, "node1", "10.77.0.1", MEMBER_ALIVE, "consul");
+	server_members_end(w->srv);
+}
+
+START_TEST(a_list_from_before_the_rejoin_fails_nobody)
+{
+	struct world w;
+	char status[32];
+
+	world_setup(&w);
+	list_only_self(&w, MEMBERS_COMPLETE);
+	tell(&w, "known", "10.77.0.2", MEMBER_ALIVE, "node");
+	until_health(&w, "known", "passing");
+	put_check(&w, "stored", "serfHealth", "", "passing");
+	list_only_self(&w, MEMBERS_JOINING);
+	/* What the list has caused is applied before this member. */
+	tell(&w, "new", "10.77.0.3", MEMBER_ALIVE, "node");
+	until_health(&w, "new", "passing");
+	serf_health(&w, "known", status, sizeof(status));
+	ck_assert_str_eq(status, "passing");
+	serf_health(&w, "stored", status, sizeof(status));
+	ck_assert_str_eq(status, "passing");
+	/* The only server has tried everybody in vain. */
+	list_only_self(&w, MEMBERS_ALONE);
+	until_health(&w, "known", "critical");
+	until_health(&w, "stored", "critical");
+	world_clear(&w);
+}
+END_TEST
+
 START_TEST(external_node_by_the_name_of_one_that_gossip_forgot_is_left_alone)
 {
 	struct world w;
@@ -564,6 +599,7 @@ UNIT_MAIN("catalogd_members",
     a_large_pool_is_reconciled_in_steps,
     a_gossipd_that_forgot_the_dead_costs_no_registration,
     nodes_that_gossip_forgot_count_as_failed_external_ones_stay,
+    a_list_from_before_the_rejoin_fails_nobody,
     external_node_by_the_name_of_one_that_gossip_forgot_is_left_alone,
     member_known_to_be_well_is_not_written_again,
     who_leads_is_said_again_when_somebody_is_there_to_hear_it,

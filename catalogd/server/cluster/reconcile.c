@@ -44,6 +44,7 @@ struct reconciler {
 	bool		 repeat;	/* another pass follows this one */
 	size_t		 nmembers;
 	bool		 telling;	/* a full member list is arriving */
+	enum members_extent extent;	/* of the last one */
 	bool		 unheard;	/* no member was there to hear that this
 					   server became the leader */
 };
@@ -519,6 +520,26 @@ member_update(struct server *srv, struct member_row *row,
 		RB_INSERT(server_member_tree, &srv->server_members, row);
 }
 
+/*
+ * Returns true if gossipd may not know live members yet.  Where Raft has other
+ * voters, a server that reaches none of them by gossip is the one that is cut
+ * off, or else it is not the leader.
+ */
+static bool
+list_is_partial(const struct server *srv)
+{
+	struct replica_server s[REPLICA_SERVERS_MAX];
+	size_t i, n;
+
+	if (srv->reconciler->extent != MEMBERS_ALONE || srv->replica == NULL)
+		return srv->reconciler->extent == MEMBERS_JOINING;
+	n = replica_servers(srv->replica, s, NELEM(s));
+	for (i = 0; i < n; i++)
+		if (s[i].voter && !s[i].self)
+			return true;
+	return false;
+}
+
 /* Nodes and members have the same order, so one walk compares them. */
 struct stranger_walk {
 	struct server		*srv;
@@ -650,7 +671,8 @@ reconcile_all(struct server *srv)
 		srv->reconciler->repeat = true;
 		return;
 	}
-	store_each_node(srv->store, add_stranger, &w);
+	if (!list_is_partial(srv))
+		store_each_node(srv->store, add_stranger, &w);
 	run_step(srv, RB_MIN(member_tree, &srv->members));
 }
 
@@ -793,13 +815,20 @@ server_member(struct server *srv, const struct member *m)
 }
 
 void
+server_members_extent(struct server *srv, enum members_extent extent)
+{
+	srv->reconciler->extent = extent;
+}
+
+void
 server_members_end(struct server *srv)
 {
 	struct member_row *row, *next;
+	bool partial = list_is_partial(srv);
 
 	srv->reconciler->telling = false;
 	RB_FOREACH_SAFE(row, member_tree, &srv->members, next) {
-		if (row->seen)
+		if (row->seen || partial)
 			continue;
 		if (row->m.status == MEMBER_LEFT && srv->conf.acl.enabled)
 			member_reaped(srv, row);

@@ -9,6 +9,8 @@
 
 #include <stdbool.h>
 
+#include "common/types/msg.h"
+
 struct changes;
 struct member;
 struct register_request;
@@ -22,6 +24,11 @@ struct strs;
 void server_members_begin(struct server *);
 void server_member(struct server *, const struct member *);
 void server_members_end(struct server *);
+/*
+ * Sets how complete the next list is.  A list that may lack live members makes
+ * nobody count as failed.
+ */
+void server_members_extent(struct server *, enum members_extent);
 /*
  * Appends the gossip and RPC addresses of this datacenter's live servers, such
  * as "10.0.0.1:8301" and "10.0.0.1:8300".  The caller clears both lists.
