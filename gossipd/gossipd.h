@@ -59,7 +59,7 @@ struct retry {
 	bool		 found;		/* somebody was reached */
 	bool		 looks;		/* the start waits for its first round */
 	struct ev_timer	*timer;
-	bool			 first;		/* its first attempt is running */
+	bool			 first;		/* in its first attempt */
 };
 
 /* What an exchange of state showed; for as long as its done() runs. */

@@ -96,7 +96,7 @@ struct serve {
 	struct peers		*peers;		/* each with its account */
 	struct admission	 admission;
 	size_t			 memory;
-	size_t			 memory_max;	/* see client_refuse_response() */
+	size_t			 memory_max;	/* the limit, or widened */
 	uint64_t		 memory_exceeded;	/* refusals, closes */
 	struct serve_calls	 held;		/* by age */
 	struct ev_timer		*hold_timer;

@@ -19,8 +19,8 @@
 bool is_long_list(const struct request *, size_t len);
 /*
  * Replies with the list of structs or strings that is the first field of a
- * result.  The caller adds the headers first.  It takes ownership of the writer,
- * and copies the result.  show may be NULL.  An invalid row aborts the response.
+ * result.  The caller adds the headers first.  This takes the writer and copies
+ * the result.  show may be NULL.  An invalid row aborts the response.
  */
 void reply_long_list(struct request *, struct jw *, struct schema *,
     const uint8_t *body, size_t len, show_fn *show);

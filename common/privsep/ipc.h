@@ -11,8 +11,8 @@
  * always read.
  *
  * Messages arrive in the order in which they were sent, except that any message
- * can overtake a long ANSWER on a congested link.  The frames of an ANSWER above
- * IPC_BULK_BYTES are marked IPC_BULK, and other messages travel between them.
+ * can overtake a long ANSWER on a congested link.  Above IPC_BULK_BYTES, its
+ * frames are marked IPC_BULK, and other messages travel between them.
  */
 #ifndef COMMON_PRIVSEP_IPC_H
 #define COMMON_PRIVSEP_IPC_H
