@@ -336,6 +336,7 @@ drop_privileges(struct child *c)
 	/* What execd starts would inherit it, and may calculate. */
 	p.prompt = !role->exec;
 	p.ping = role->exec;
+	p.groups = role->exec;
 	if (!str_empty(c->setup.user))
 		p.user = c->setup.user;
 	if (!str_empty(c->setup.chroot))

@@ -31,6 +31,7 @@ struct sandbox_privs {
 	 * not, but where the bounding set lacks it the kernel refuses to run it.
 	 */
 	bool		 ping;
+	bool		 groups;	/* gets the user's other groups too */
 	bool		 optional;	/* after a failure does the rest */
 	bool		 in_chroot;	/* result: chroot_dir is its root */
 };

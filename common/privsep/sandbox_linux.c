@@ -100,9 +100,10 @@ enter_chroot(const char *dir, char *err, size_t errlen)
 }
 
 static int
-become(const char *user, uid_t uid, gid_t gid, char *err, size_t errlen)
+become(const char *user, uid_t uid, gid_t gid, bool groups, char *err,
+    size_t errlen)
 {
-	if (setgroups(1, &gid) == -1)
+	if ((groups ? initgroups(user, gid) : setgroups(1, &gid)) == -1)
 		return fail(err, errlen, "user %s: setgroups", user);
 	if (setresgid(gid, gid, gid) == -1)
 		return fail(err, errlen, "user %s: setresgid", user);
@@ -228,7 +229,7 @@ static int
 step_become(struct privs *w, char *err, size_t errlen)
 {
 	return w->p->user == NULL ? 0 :
-	    become(w->p->user, w->uid, w->gid, err, errlen);
+	    become(w->p->user, w->uid, w->gid, w->p->groups, err, errlen);
 }
 
 static int
