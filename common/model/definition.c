@@ -428,6 +428,9 @@ check_def_raise(struct check_def *d)
 		d->interval = INTERVAL_MIN_NS;
 	if (*reap > 0 && *reap < REAP_MIN_NS)
 		*reap = REAP_MIN_NS;
+	/* Its default is true, which other types of checks need not store. */
+	if (str_empty(d->h2ping))
+		d->h2ping_use_tls = false;
 }
 
 bool
@@ -438,6 +441,7 @@ check_def_empty(const struct check_def *d)
 
 	/* That a list is there says nothing without anything in it. */
 	same.args.set = same.header.set = false;
+	same.h2ping_use_tls = false;
 	return schema_equal(&check_def_schema, &same, &none);
 }
 

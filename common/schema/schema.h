@@ -76,7 +76,8 @@ enum {
 	S_OPT = 32,	/* msgpack: left out when zero */
 	S_SECRET = 64,	/* never in a log, a dump, an answer about oneself */
 	S_NOFILTER = 128, /* no selector of a filter names it */
-	S_NIL = 256	/* msgpack: nil when zero */
+	S_NIL = 256,	/* msgpack: nil when zero */
+	S_TRUE = 512	/* JSON input: a boolean that is true unless given */
 };
 
 /* Small, for programs have hundreds of them. */

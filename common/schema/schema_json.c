@@ -545,6 +545,9 @@ struct_input(const struct input *in, const struct step *step,
 
 	if (j->type != JSON_OBJECT)
 		return refuse_type(in, step, j, K_STRUCT);
+	for (f = s->fields; f < s->fields + s->nfields; f++)
+		if (f->flags & S_TRUE)
+			*((bool *)obj + f->off) = true;
 	for (c = j->child; c != NULL; c = c->next) {
 		here.key = c->key;
 		if ((f = field_for(s, c->key, in->flags)) == NULL) {

@@ -221,6 +221,8 @@ SCHEMA_DECLARE(conf_catalog, CONF_CATALOG_)
 	F(T, UINT, , output_max_size, "output_max_size", 0, NULL)	\
 	F(T, STRS, , allow_targets, "allow_targets", 0, NULL) /* networks;
 					none: all */			\
+	/* With the agent's TLS settings: server_name, or the node name */ \
+	F(T, STR, , agent_name, "agent_name", 0, NULL)			\
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL) /* the agent's, if checks
 					are to use it */
 SCHEMA_DECLARE(conf_checkd, CONF_CHECKD_)
@@ -345,7 +347,7 @@ SCHEMA_DECLARE(conf_exec, CONF_EXEC_)
 	F(T, STR, , grpc, "GRPC", S_OPT, "grpc")			\
 	F(T, BOOL, , grpc_use_tls, "GRPCUseTLS", S_OPT, "grpc_use_tls")	\
 	F(T, STR, , h2ping, "H2PING", S_OPT, "h2ping")			\
-	F(T, BOOL, , h2ping_use_tls, "H2PingUseTLS", S_OPT,		\
+	F(T, BOOL, , h2ping_use_tls, "H2PingUseTLS", S_OPT|S_TRUE,	\
 	    "h2ping_use_tls")						\
 	F(T, STR, , docker_container_id, "DockerContainerID", S_OPT,	\
 	    "docker_container_id")					\

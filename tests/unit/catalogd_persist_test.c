@@ -85,6 +85,21 @@ START_TEST(no_flipped_bit_in_a_file_is_believed)
 }
 END_TEST
 
+/* The default of the API and of configuration files does not apply here. */
+START_TEST(stored_h2ping_check_stays_without_tls)
+{
+	static const char	 text[] = "{\"Check\":{\"CheckID\":\"c\"},"
+	    "\"ChkType\":{\"H2PING\":\"a:1\",\"Interval\":1000000000}}";
+	struct persisted_check	 c;
+
+	ck_assert_int_eq(persist_decode_check(text, strlen(text), &c, err,
+	    sizeof(err)), 0);
+	ck_assert_str_eq(c.chk_type->h2ping, "a:1");
+	ck_assert(!c.chk_type->h2ping_use_tls);
+	schema_clear(&persisted_check_schema, &c);
+}
+END_TEST
+
 START_TEST(nil_stays_nil_on_disk)
 {
 	struct persisted_service	 p, q;
@@ -190,6 +205,7 @@ END_TEST
 UNIT_MAIN("catalogd_persist",
     file_names_are_those_of_consul,
     no_flipped_bit_in_a_file_is_believed,
+    stored_h2ping_check_stays_without_tls,
     nil_stays_nil_on_disk,
     broken_files_are_refused,
     reads_what_consul_wrote)

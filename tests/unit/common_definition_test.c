@@ -96,6 +96,10 @@ START_TEST(every_kind_is_told_with_its_own_fields)
 		    "grpc", "a:1", true, 10 },
 		{ "{\"H2PING\":\"a:1\",\"H2PingUseTLS\":true,\"Interval\":"
 		  "\"1s\",\"Timeout\":\"3s\"}", "h2ping", "a:1", true, 3 },
+		{ "{\"H2PING\":\"a:1\",\"Interval\":\"1s\"}", "h2ping", "a:1",
+		    true, 10 },
+		{ "{\"H2PING\":\"a:1\",\"h2ping_use_tls\":false,\"Interval\":"
+		  "\"1s\"}", "h2ping", "a:1", false, 10 },
 		{ "{\"ScriptArgs\":[\"/bin/x\"],\"Interval\":\"1s\"}",
 		    "script", "", false, 30 },
 	};
