@@ -3,46 +3,34 @@
  * runs, with which limits, and what its result is; which checks there are, and
  * what becomes of a result, is catalogd's.  Also fetches documents for it.
  */
-#include <fcntl.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "checkd/checkd.h"
+#include "checkd/ports.h"
+#include "checkd/roots.h"
 
 /* Nothing beyond sockets, which every child may use. */
 static const struct sandbox_role checkd_role = {
 	.name = "checkd", .dials = true
 };
 
-/* Where systems keep the certificates they trust. */
-static int
-open_certificates(void)
-{
-	static const char *const	 paths[] = {
-		"/etc/ssl/certs/ca-certificates.crt",
-		"/etc/pki/tls/certs/ca-bundle.crt",
-		"/etc/ssl/cert.pem"
-	};
-	size_t				 i;
-	int				 fd;
-
-	for (i = 0; i < NELEM(paths); i++)
-		if ((fd = open(paths[i], O_RDONLY | O_CLOEXEC)) != -1)
-			return fd;
-	return -1;
-}
-
 static void
 on_prepare(struct child *c, void *arg)
 {
 	struct checkd	*k = arg;
+	int		 roots = roots_open();
 
 	(void)c;
 	k->hosts = hosts_load(NULL);
-	k->prober.net.trust = trust_new(open_certificates());
-	k->system = trust_new(open_certificates());
+	ports_load();
+	k->prober.net.trust = trust_new(roots);
+	trust_allow_legacy(k->prober.net.trust);
+	k->system = trust_new(roots == -1 ? -1 : dup(roots));
 }
 
 static void
@@ -69,6 +57,7 @@ on_conf_done(struct child *c, bool first, void *arg)
 	(void)c;
 	(void)first;
 	k->prober.output_max = k->conf.output_max_size;
+	str_set(&k->prober.agent_name, k->conf.agent_name);
 	if (nets_set(&k->prober.net.allow, &k->conf.allow_targets) == -1)
 		fatalx("check_allow_targets contains an invalid network");
 	trust_configure(k->prober.net.trust, &k->conf.tls);
@@ -88,7 +77,6 @@ on_start(struct child *c, void *arg)
 	k->prober.net.ev = ev;
 	k->prober.net.poller = poller_new(ev);
 	k->prober.net.resolver = resolver_new(k->hosts);
-	k->prober.grpcs = grpcs_new(&k->prober.net);
 	k->prober.scripts = scripts_new();
 	k->checks = checks_new(ev, &k->prober, rng_next(&rng), checkd_result,
 	    k);
@@ -115,7 +103,7 @@ on_stop(struct child *c, void *arg)
 	checks_free(k->checks);
 	k->checks = NULL;
 	fetches_free(k->fetches);
-	grpcs_free(k->prober.grpcs);
+	free(k->prober.agent_name);
 	scripts_free(k->prober.scripts);
 	resolver_free(k->prober.net.resolver);
 	trust_free(k->prober.net.trust);

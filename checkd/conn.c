@@ -13,7 +13,6 @@
 
 #include "checkd/conn.h"
 #include "checkd/outcome.h"
-#include "checkd/secure.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
 
@@ -25,10 +24,9 @@
 struct conn {
 	struct net		*net;
 	struct dial		*dial;
-	char			*name;		/* of the certificate */
-	bool			 tls, skip_verify, h2, up;
+	bool			 up;
 	int			 fd;
-	struct secure		*secure;	/* NULL: plain, or not dialled */
+	struct secure		*secure;	/* NULL without TLS */
 	struct poll_item	 item;
 	struct wbuf		 out;
 	size_t			 sent;
@@ -36,8 +34,6 @@ struct conn {
 	void			*arg;
 	bool			 busy, gone;	/* freed while it is in use */
 };
-
-static void	 run(struct conn *);
 
 /* ---- life ---- */
 
@@ -58,7 +54,6 @@ conn_free(struct conn *c)
 	if (c->busy)
 		return;
 	wb_free(&c->out);
-	free(c->name);
 	free(c);
 }
 
@@ -220,19 +215,15 @@ turn(struct conn *c, bool readable)
 }
 
 static void
-run(struct conn *c)
+on_io(void *arg)
 {
+	struct conn	*c = arg;
+
 	c->busy = true;
 	turn(c, true);
 	c->busy = false;
 	if (c->gone)
 		conn_free(c);
-}
-
-static void
-on_io(void *arg)
-{
-	run(arg);
 }
 
 static void
@@ -248,15 +239,11 @@ on_dial(int fd, const char *error, void *arg)
 		c->fd = fd;
 		c->item.fn = on_io;
 		c->item.arg = c;
-		if (c->tls)
-			c->secure = secure_new(c->net->trust, fd, c->name,
-			    c->skip_verify, c->h2);
-		if (c->tls && c->secure == NULL)
-			down(c, "tls: out of memory");
-		else if (!c->tls) {
+		if (c->secure == NULL) {
 			c->up = true;
 			c->ops->up(c->arg);
-		}
+		} else if (secure_start(c->secure, c->net->trust, fd) == -1)
+			down(c, "tls: invalid server name, or out of memory");
 		turn(c, false);
 	}
 	c->busy = false;
@@ -266,12 +253,22 @@ on_dial(int fd, const char *error, void *arg)
 
 /* ---- for probes ---- */
 
-void
-conn_send(struct conn *c, const void *p, size_t n)
+struct wbuf *
+conn_output(struct conn *c)
 {
-	wb_bytes(&c->out, p, n);
-	if (!c->busy && c->up)
-		run(c);
+	return &c->out;
+}
+
+bool
+conn_connected(const struct conn *c)
+{
+	return c->fd != -1;
+}
+
+bool
+conn_is_h2(const struct conn *c)
+{
+	return c->secure != NULL && secure_is_h2(c->secure);
 }
 
 bool
@@ -284,23 +281,19 @@ conn_dialling(const struct conn *c, char *text, size_t len)
 }
 
 struct conn *
-conn_start(struct net *net, const struct conn_to *to,
-    const struct conn_ops *ops, void *arg)
+conn_start(struct net *net, const struct target *t,
+    const struct secure_options *tls, const struct conn_ops *ops, void *arg)
 {
 	struct conn	*c = xcalloc(1, sizeof(*c));
 
 	c->net = net;
 	c->fd = -1;
-	c->tls = to->tls;
-	c->skip_verify = to->skip_verify;
-	c->h2 = to->h2;
-	if (to->tls)
-		c->name = xstrdup(str_empty(to->server_name) ? to->host :
-		    to->server_name);
+	if (t->tls)
+		c->secure = secure_new(t->host, tls);
 	c->ops = ops;
 	c->arg = arg;
 	wb_init(&c->out, OUT_MAX);
-	c->dial = dial_start(net->ev, net->resolver, &net->allow, to->host,
-	    to->port, on_dial, c);
+	c->dial = dial_start(net->ev, net->resolver, &net->allow, t, on_dial,
+	    c);
 	return c;
 }

@@ -5,9 +5,10 @@
 #ifndef CHECKD_CONN_H
 #define CHECKD_CONN_H
 
+#include "common/base/buf.h"
 #include "checkd/dial.h"
 #include "checkd/poller.h"
-#include "checkd/trust.h"
+#include "checkd/secure.h"
 
 /* What all probes that use the network share. */
 struct net {
@@ -16,14 +17,6 @@ struct net {
 	struct trust		*trust;
 	struct poller		*poller;
 	struct nets		 allow;
-};
-
-struct conn_to {
-	const char	*host;
-	uint16_t	 port;
-	bool		 tls, skip_verify;
-	const char	*server_name;	/* to ask for and to expect; "": host */
-	bool		 h2;		/* offer HTTP/2 by ALPN */
 };
 
 /* None comes from within conn_start(); conn_free() may be called in all. */
@@ -37,10 +30,16 @@ struct conn_ops {
 
 struct conn;
 
-struct conn *conn_start(struct net *, const struct conn_to *,
-    const struct conn_ops *, void *arg);
+/* The options apply if the target has TLS.  Both are copied. */
+struct conn *conn_start(struct net *, const struct target *,
+    const struct secure_options *, const struct conn_ops *, void *arg);
 void conn_free(struct conn *);		/* NULL is fine; closes */
-void conn_send(struct conn *, const void *, size_t);
+/* The send buffer.  up() and data() append to it, and it is sent afterwards. */
+struct wbuf *conn_output(struct conn *);
+/* Has the TCP connection been established? */
+bool conn_connected(const struct conn *);
+/* Has the server selected HTTP/2 in the TLS handshake? */
+bool conn_is_h2(const struct conn *);
 /* Is it still being dialled?  Then text says so for who ran out of time. */
 bool conn_dialling(const struct conn *, char *text, size_t len);
 

@@ -29,7 +29,7 @@ struct dial {
 	struct ev		*ev;
 	struct lookup		*lookup;
 	const struct nets	*allow;
-	char			 host[256];
+	char			 host[256], zone[16];
 	uint16_t		 port;
 	struct sockaddr_storage	 addrs[RESOLVER_ADDRS_MAX];
 	struct attempt		 tries[RESOLVER_ADDRS_MAX];
@@ -254,6 +254,7 @@ on_lookup(const struct sockaddr_storage *addrs, size_t n, const char *error,
 		if (!may_dial(d->allow, &addrs[i]))
 			continue;
 		d->addrs[d->n] = addrs[i];
+		dial_set_zone(&d->addrs[d->n], d->zone);
 		addr_set_port(&d->addrs[d->n++], d->port);
 	}
 	if (d->n == 0) {
@@ -272,10 +273,39 @@ may_dial(const struct nets *allow, const struct sockaddr_storage *ss)
 	return allow->n == 0 || nets_have_addr(allow, ss);
 }
 
+/* The sandbox forbids the ioctl of if_nametoindex(3).  Returns 0 on failure. */
+static uint32_t
+interface_index(const char *name)
+{
+	uint32_t	 index = 0;
+	socklen_t	 len = sizeof(index);
+	int		 fd;
+
+	if ((fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)
+		return 0;
+	if (setsockopt(fd, SOL_SOCKET, SO_BINDTODEVICE, name,
+	    (socklen_t)strlen(name)) == 0)
+		(void)getsockopt(fd, SOL_SOCKET, SO_BINDTOIFINDEX, &index,
+		    &len);
+	close(fd);
+	return index;
+}
+
+void
+dial_set_zone(struct sockaddr_storage *ss, const char *zone)
+{
+	struct sockaddr_in6	*in6 = (struct sockaddr_in6 *)ss;
+
+	if (ss->ss_family == AF_INET6 && *zone != '\0' &&
+	    (in6->sin6_scope_id = interface_index(zone)) == 0)
+		in6->sin6_scope_id = (uint32_t)strtoul(zone, NULL, 10);
+}
+
 struct dial *
 dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
-    const char *host, uint16_t port, dial_fn *fn, void *arg)
+    const struct target *t, dial_fn *fn, void *arg)
 {
+	const char		*host = t->host;
 	struct dial		*d = xcalloc(1, sizeof(*d));
 	struct sockaddr_storage	 addrs[RESOLVER_ADDRS_MAX];
 	size_t			 n;
@@ -284,7 +314,8 @@ dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
 	d->fd = -1;
 	d->fn = fn;
 	d->arg = arg;
-	d->port = port;
+	d->port = t->port;
+	(void)snprintf(d->zone, sizeof(d->zone), "%s", t->zone);
 	d->allow = allow;
 	(void)snprintf(d->host, sizeof(d->host), "%s", host);
 	d->timer = ev_timer_new(ev, on_timer, d);

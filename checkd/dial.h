@@ -8,6 +8,7 @@
 #include "common/net/ev.h"
 #include "common/model/cidr.h"
 #include "checkd/resolver.h"
+#include "checkd/target.h"
 
 struct dial;
 
@@ -18,9 +19,14 @@ typedef void dial_fn(int fd, const char *error, void *arg);
 /* Addresses that are not allowed are not dialled; none left is an error.  The
  * list must outlive the dial. */
 struct dial *dial_start(struct ev *, struct resolver *, const struct nets *,
-    const char *host, uint16_t port, dial_fn *, void *arg);
+    const struct target *, dial_fn *, void *arg);
 /* Is it in the list?  Of none: all are. */
 bool may_dial(const struct nets *, const struct sockaddr_storage *);
+/*
+ * Gives an IPv6 address a zone, which is the name or the index of an interface.
+ * Without a known zone, a connection to a link-local address fails.
+ */
+void dial_set_zone(struct sockaddr_storage *, const char *zone);
 void dial_cancel(struct dial *);	/* NULL is fine */
 /* "dial tcp 10.0.0.1:80: i/o timeout": for who ran out of time. */
 const char *dial_timeout(const struct dial *, char *buf, size_t len);

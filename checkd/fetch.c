@@ -96,7 +96,7 @@ over(struct fetch *f, char *error)
 static void
 redirect(struct fetch *f)
 {
-	char	*next = target_join(f->url, f->answer.location);
+	char	*next = target_join(f->url, f->answer.response.location);
 	bool	 tls = f->target.tls;
 
 	conn_free(f->conn);
@@ -118,12 +118,12 @@ answered(struct fetch *f)
 {
 	char	*why;
 
-	if (f->answer.code >= 301 && f->answer.code <= 308 &&
-	    !str_empty(f->answer.location))
+	if (f->answer.response.code >= 301 && f->answer.response.code <= 308 &&
+	    !str_empty(f->answer.response.location))
 		redirect(f);
-	else if (f->answer.code != 200) {
+	else if (f->answer.response.code != 200) {
 		xasprintf(&why, "the server responded with %s",
-		    f->answer.status);
+		    f->answer.response.status);
 		over(f, why);
 	} else if (f->body.err)
 		over(f, xstrdup("the document is too long"));
@@ -167,18 +167,19 @@ on_down(const char *error, void *arg)
 static void
 on_up(void *arg)
 {
-	struct fetch	*f = arg;
-	struct wbuf	 w;
+	struct fetch		*f = arg;
+	const struct field	 fields[] = {
+		{ "User-Agent", "disco" },
+		{ "Accept", "application/json" },
+		{ "Authorization", f->target.auth }
+	};
+	struct request		 r = {
+		.method = "GET", .authority = f->target.hostport,
+		.path = f->target.path, .fields = fields,
+		.nfields = NELEM(fields) - (f->target.auth == NULL)
+	};
 
-	wb_init(&w, 0);
-	wb_printf(&w, "GET %s HTTP/1.1\r\nHost: %s\r\nUser-Agent: disco\r\n"
-	    "Accept: application/json\r\n", f->target.path,
-	    f->target.hostport);
-	if (f->target.auth != NULL)
-		wb_printf(&w, "Authorization: %s\r\n", f->target.auth);
-	wb_str(&w, "Connection: close\r\n\r\n");
-	conn_send(f->conn, w.p, w.len);
-	wb_free(&w);
+	h1_request(&r, conn_output(f->conn));
 }
 
 static const struct conn_ops fetch_ops = { on_up, on_data, on_down };
@@ -188,8 +189,8 @@ static const struct conn_ops fetch_ops = { on_up, on_data, on_down };
 static void
 ask(struct fetch *f, const char *url)
 {
-	struct conn_to	 to = { 0 };
-	char		*err;
+	struct secure_options	 tls = { 0 };
+	char			*err;
 
 	target_clear(&f->target);
 	if (target_url(url, "GET", &f->target, &err) == -1) {
@@ -200,10 +201,7 @@ ask(struct fetch *f, const char *url)
 	h1_clear(&f->answer);
 	h1_init(&f->answer, false);
 	wb_reset(&f->body);
-	to.host = f->target.host;
-	to.port = f->target.port;
-	to.tls = f->target.tls;
-	f->conn = conn_start(&f->net, &to, &fetch_ops, f);
+	f->conn = conn_start(&f->net, &f->target, &tls, &fetch_ops, f);
 }
 
 void

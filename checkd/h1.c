@@ -15,6 +15,21 @@
 static const char	malformed[] = "malformed HTTP response";
 
 void
+h1_request(const struct request *r, struct wbuf *out)
+{
+	size_t	 i;
+
+	wb_printf(out, "%s %s HTTP/1.1\r\nHost: %s\r\n", r->method, r->path,
+	    r->authority);
+	for (i = 0; i < r->nfields; i++)
+		wb_printf(out, "%s: %s\r\n", r->fields[i].name,
+		    r->fields[i].value);
+	wb_str(out, "Connection: close\r\n\r\n");
+	if (r->body_len > 0)
+		wb_bytes(out, r->body, r->body_len);
+}
+
+void
 h1_init(struct h1 *h, bool to_head)
 {
 	memset(h, 0, sizeof(*h));
@@ -24,7 +39,7 @@ h1_init(struct h1 *h, bool to_head)
 void
 h1_clear(struct h1 *h)
 {
-	free(h->location);
+	free(h->response.location);
 	free(h->line);
 	memset(h, 0, sizeof(*h));
 }
@@ -38,25 +53,37 @@ bad(struct h1 *h, const char *why)
 
 /* ---- lines ---- */
 
-/* "HTTP/1.1 200 OK" */
+static bool
+is_digit(char c)
+{
+	return c >= '0' && c <= '9';
+}
+
+/* "HTTP/1.1 200 OK".  Like Go, this accepts any version and extra spaces. */
 static void
 status_line(struct h1 *h, const char *line)
 {
-	const char	*p = line + 9;
+	struct response	*r = &h->response;
+	const char	*p;
 
-	free(h->location);
-	h->location = NULL;
-	h->chunked = h->has_length = false;
-	if (strncmp(line, "HTTP/1.", 7) != 0 || line[7] < '0' ||
-	    line[7] > '9' || line[8] != ' ' || p[0] < '1' || p[0] > '9' ||
-	    p[1] < '0' || p[1] > '9' || p[2] < '0' || p[2] > '9' ||
+	free(r->location);
+	r->location = NULL;
+	h->chunked = h->has_length = h->bad_length = false;
+	if (strncmp(line, "HTTP/", 5) != 0 || !is_digit(line[5]) ||
+	    line[6] != '.' || !is_digit(line[7]) || line[8] != ' ') {
+		bad(h, malformed);
+		return;
+	}
+	p = line + 8 + strspn(line + 8, " ");
+	if (*p == '0' || strspn(p, "0123456789") != 3 ||
 	    (p[3] != ' ' && p[3] != '\0')) {
 		bad(h, malformed);
 		return;
 	}
-	h->code = strtol(p, NULL, 10);
+	h->old = strncmp(line + 5, "1.1", 3) < 0;
+	r->code = strtol(p, NULL, 10);
 	/* A long reason is cut. */
-	(void)snprintf(h->status, sizeof(h->status), "%s", p);
+	(void)snprintf(r->status, sizeof(r->status), "%s", p);
 	h->state = H1_HEAD;
 }
 
@@ -82,7 +109,7 @@ set_length(struct h1 *h, const char *v)
 	if (*v == '\0')
 		return;
 	if (p == v || *p != '\0' || (h->has_length && h->left != n)) {
-		bad(h, "bad Content-Length");
+		h->bad_length = true;
 		return;
 	}
 	h->has_length = true;
@@ -101,22 +128,28 @@ header_line(struct h1 *h, const char *line)
 	else if ((v = value_of(line, "Transfer-Encoding")) != NULL) {
 		if (strcasecmp(v, "chunked") == 0)
 			h->chunked = true;
-		else if (strcasecmp(v, "identity") != 0)
+		else if (!h->old && strcasecmp(v, "identity") != 0)
 			bad(h, "unsupported transfer encoding");
 	} else if ((v = value_of(line, "Location")) != NULL &&
-	    h->location == NULL)
-		h->location = xstrdup(v);
+	    h->response.location == NULL)
+		h->response.location = xstrdup(v);
 }
 
 static void
 head_end(struct h1 *h)
 {
-	if (h->code < 200 && h->code != 101) {
+	long	 code = h->response.code;
+
+	if (code < 200 && code != 101) {
 		h->state = H1_STATUS;
 		return;
 	}
-	h->answered = true;
-	if (h->to_head || h->code == 204 || h->code == 304)
+	if (h->bad_length && !h->chunked) {
+		bad(h, "bad Content-Length");
+		return;
+	}
+	h->response.complete = true;
+	if (h->to_head || code == 204 || code == 304)
 		h->state = H1_DONE;
 	else if (h->chunked)
 		h->state = H1_CHUNK_SIZE;
@@ -197,7 +230,7 @@ feed_line(struct h1 *h, const uint8_t *p, size_t n)
 	/* Of a body each line counts by itself. */
 	if (h->state == H1_CHUNK_SIZE || h->state == H1_CHUNK_END)
 		h->head_len = h->line_len;
-	if ((h->head_len += k) > H1_HEAD_MAX) {
+	if ((h->head_len += k) > RESPONSE_HEAD_MAX) {
 		bad(h, "server response headers are too long");
 		return n;
 	}
@@ -214,7 +247,8 @@ feed_line(struct h1 *h, const uint8_t *p, size_t n)
 	    h->line[0] == '\t');
 	h->line_len--;
 	while (h->line_len > 0 && (h->line[h->line_len - 1] == '\r' ||
-	    h->line[h->line_len - 1] == ' '))
+	    h->line[h->line_len - 1] == ' ' ||
+	    h->line[h->line_len - 1] == '\t'))
 		h->line_len--;
 	h->line[h->line_len] = '\0';
 	if (memchr(h->line, '\0', h->line_len) != NULL)
@@ -226,7 +260,7 @@ feed_line(struct h1 *h, const uint8_t *p, size_t n)
 }
 
 static size_t
-feed_body(struct h1 *h, const uint8_t *p, size_t n, h1_body_fn *fn, void *arg)
+feed_body(struct h1 *h, const uint8_t *p, size_t n, body_fn *fn, void *arg)
 {
 	size_t	 k = n;
 
@@ -239,7 +273,7 @@ feed_body(struct h1 *h, const uint8_t *p, size_t n, h1_body_fn *fn, void *arg)
 }
 
 void
-h1_feed(struct h1 *h, const uint8_t *p, size_t n, h1_body_fn *fn, void *arg)
+h1_feed(struct h1 *h, const uint8_t *p, size_t n, body_fn *fn, void *arg)
 {
 	size_t	 k = 0;
 
@@ -273,5 +307,5 @@ h1_eof(struct h1 *h)
 		h->state = H1_DONE;
 	else if (h->state != H1_DONE && h->state != H1_BAD)
 		bad(h, h->state == H1_STATUS && h->line_len == 0 &&
-		    h->code == 0 ? "EOF" : "unexpected EOF");
+		    h->response.code == 0 ? "EOF" : "unexpected EOF");
 }

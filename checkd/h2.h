@@ -1,31 +1,53 @@
 /*
- * As much of HTTP/2 as a PING takes: the preface, and frames looked at as they
- * come.  Pure.
+ * An HTTP/2 client session for one request or one PING, built on nghttp2.  It
+ * does no I/O: the caller feeds it what arrives and sends what it writes.
  */
 #ifndef CHECKD_H2_H
 #define CHECKD_H2_H
 
 #include "common/base/buf.h"
+#include "checkd/message.h"
 
-#define H2_FRAME_MAX	16384	/* we announce no larger one */
-
-enum h2_state { H2_WAITS, H2_PONG, H2_BAD };
-
-struct h2 {
-	enum h2_state	 state;
-	uint8_t		 opaque[8];
-	bool		 settled;	/* the server's SETTINGS came first */
-	const char	*error;		/* when bad */
-	uint8_t		 head[9];
-	size_t		 head_len;
-	uint8_t		 payload[8];	/* its beginning */
-	size_t		 payload_len, left;
-	unsigned	 nframes;
+enum h2_state {
+	H2_WAITING,
+	H2_DONE,	/* the response has ended, or the PING was answered */
+	H2_FAILED
 };
 
-/* What is to be sent first is put into out. */
-void h2_init(struct h2 *, uint64_t opaque, struct wbuf *out);
-/* Feeds what came; what is to be sent is put into out. */
+/* Receives each field of the response and its trailers. */
+typedef void h2_field_fn(const char *name, const char *value, void *arg);
+
+struct h2_ops {
+	h2_field_fn	*field;		/* may be NULL */
+	body_fn		*body;
+};
+
+struct h2 {
+	enum h2_state		 state;
+	char			 error[96];	/* why it failed */
+	struct response		 response;
+
+	/* Private. */
+	struct nghttp2_session	*session;
+	const struct h2_ops	*ops;		/* NULL for a PING */
+	void			*arg;
+	struct rbuf		 unsent;	/* of the request's body */
+	bool			 has_settings;	/* from the server */
+	size_t			 nframes, head_len;
+};
+
+/*
+ * Both start a session and append its first bytes to out.  The struct must not
+ * move, and the request's body must stay valid, until h2_clear().  The
+ * callbacks must not clear the session.
+ */
+void h2_request(struct h2 *, const struct request *, const struct h2_ops *,
+    void *arg, struct wbuf *out);
+void h2_ping(struct h2 *, struct wbuf *out);
+
+/* Takes bytes from the server, and appends what must be sent to out. */
 void h2_feed(struct h2 *, const uint8_t *, size_t, struct wbuf *out);
+/* Frees the session and zeroes the struct, which may be zeroed already. */
+void h2_clear(struct h2 *);
 
 #endif

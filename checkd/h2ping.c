@@ -25,43 +25,35 @@ h2_fail(struct hostport *hp, const char *why)
 }
 
 static void
+h2ping_clear(struct hostport *hp)
+{
+	h2_clear(&((struct h2_probe *)hp)->h2);
+}
+
+static void
 on_up(void *arg)
 {
 	struct h2_probe	*p = arg;
-	struct wbuf	 w;
 
 	p->hp.up = true;
-	wb_init(&w, 0);
-	h2_init(&p->h2, ev_hrtime(), &w);
-	conn_send(p->hp.conn, w.p, w.len);
-	wb_free(&w);
+	h2_ping(&p->h2, conn_output(p->hp.conn));
 }
 
 static void
 on_data(const uint8_t *data, size_t n, void *arg)
 {
 	struct h2_probe	*p = arg;
-	struct wbuf	 w;
 
-	wb_init(&w, 0);
-	h2_feed(&p->h2, data, n, &w);
-	if (w.len > 0)
-		conn_send(p->hp.conn, w.p, w.len);
-	wb_free(&w);
-	switch (p->h2.state) {
-	case H2_WAITS:
-		break;
-	case H2_PONG:
+	h2_feed(&p->h2, data, n, conn_output(p->hp.conn));
+	if (p->h2.state == H2_DONE)
 		hostport_end(&p->hp, passing, "HTTP2 ping was successful");
-		break;
-	case H2_BAD:
+	else if (p->h2.state == H2_FAILED)
 		h2_fail(&p->hp, p->h2.error);
-		break;
-	}
 }
 
-static const struct hostport_ops h2_ops = {
-	.conn = { on_up, on_data, hostport_down }, .fail = h2_fail, .h2 = true
+static const struct hostport_ops h2ping_ops = {
+	.conn = { on_up, on_data, hostport_down }, .fail = h2_fail,
+	.clear = h2ping_clear, .alpn = ALPN_H2
 };
 
 static void *
@@ -71,7 +63,7 @@ h2_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 	struct h2_probe	*p = xcalloc(1, sizeof(*p));
 
 	(void)output_max;
-	hostport_start(&p->hp, pr, c, c->target, &h2_ops, fn, arg);
+	hostport_start(&p->hp, pr, c, c->target, &h2ping_ops, fn, arg);
 	return p;
 }
 

@@ -2,7 +2,6 @@
  * A probe of a host and a port: see hostport.h.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/util.h"
 #include "checkd/hostport.h"
@@ -13,6 +12,8 @@ hostport_cancel(void *arg)
 {
 	struct hostport	*p = arg;
 
+	if (p->ops->clear != NULL)
+		p->ops->clear(p);
 	conn_free(p->conn);
 	ev_timer_free(p->deadline);
 	free(p->bad);
@@ -43,6 +44,7 @@ on_deadline(void *arg)
 	struct hostport	*p = arg;
 	char		 text[512];
 
+	p->expired = true;
 	if (p->bad != NULL)
 		p->ops->fail(p, p->bad);
 	else if (conn_dialling(p->conn, text, sizeof(text)))
@@ -57,26 +59,18 @@ hostport_start(struct hostport *p, struct prober *pr,
     const struct msg_check *c, const char *address,
     const struct hostport_ops *ops, probe_fn *fn, void *arg)
 {
-	struct target	 t;
-	struct conn_to	 to;
+	struct secure_options	 tls = probe_tls(pr, c, ops->alpn);
 
 	p->check = c;
 	p->ops = ops;
 	p->fn = fn;
 	p->arg = arg;
 	p->deadline = ev_timer_new(pr->net.ev, on_deadline, p);
-	if (target_hostport(address, "tcp", &t, &p->bad) == -1) {
+	if (target_hostport(address, "tcp", &p->target, &p->bad) == -1) {
 		ev_timer_set(p->deadline, 0);
 		return;
 	}
 	ev_timer_set(p->deadline, probe_timeout_ms(c));
-	memset(&to, 0, sizeof(to));
-	to.host = t.host;
-	to.port = t.port;
-	to.tls = c->tls;
-	to.skip_verify = c->tls_skip_verify;
-	to.server_name = c->tls_server_name;
-	to.h2 = ops->h2;
-	p->conn = conn_start(&pr->net, &to, &ops->conn, p);
-	target_clear(&t);
+	p->target.tls = c->tls;
+	p->conn = conn_start(&pr->net, &p->target, &tls, &ops->conn, p);
 }

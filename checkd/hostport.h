@@ -13,14 +13,18 @@ struct hostport_ops {
 	struct conn_ops	 conn;		/* arg: the probe */
 	/* Ends it with what went wrong. */
 	void		(*fail)(struct hostport *, const char *why);
-	bool		 h2;		/* offered by ALPN */
+	/* Frees what the kind has added to the probe; may be NULL. */
+	void		(*clear)(struct hostport *);
+	enum alpn	 alpn;
 };
 
 struct hostport {
 	const struct msg_check		*check;
 	const struct hostport_ops	*ops;
 	struct conn			*conn;
+	struct target			 target;
 	bool				 up;
+	bool				 expired; /* the deadline has passed */
 	struct ev_timer			*deadline; /* or the end of a bad one */
 	char				*bad;	/* the address makes no sense */
 	probe_fn			*fn;

@@ -1,12 +1,15 @@
 /*
  * HTTP checks: one request on a connection of its own, as Consul makes them.
- * conn.c has the bytes and TLS, h1.c the answer, target.c the URL.
+ * conn.c has the bytes and TLS, h1.c and h2.c the protocols, url.c the URL.
  *
  * Happy path: dial, ask, read the head, keep the end of the body; where the
  * check says so, up to ten requests while the answer is a redirect.  Failures:
  * the URL makes no sense, no connection, no answer.  An answer whose body
  * breaks off, is too long or runs out of time still counts by its status, as
  * with Consul.
+ *
+ * With TLS the server chooses between HTTP/2 and HTTP/1.1.  If HTTP/2 fails
+ * before there is a response, the request is repeated with HTTP/1.1.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -15,6 +18,7 @@
 
 #include "checkd/conn.h"
 #include "checkd/h1.h"
+#include "checkd/h2.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
 #include "checkd/target.h"
@@ -25,7 +29,7 @@
 #define READ_BODY_MAX	(4u << 20)	/* read of one answer */
 
 struct http_probe {
-	struct net		*net;
+	struct prober		*prober;
 	const struct msg_check	*check;
 	char			*method;
 	bool			 with_body;	/* of the request */
@@ -36,13 +40,17 @@ struct http_probe {
 	struct conn		*conn;
 	struct ev_timer		*deadline;
 	char			*bad;		/* told at once */
-	struct h1		 answer;
+	struct h1		 h1;
+	struct h2		 h2;
+	const struct response	*response;	/* that of h1 or of h2 */
+	char			*h2_error;	/* why HTTP/1.1 is tried */
 	struct tail		 body;
 	probe_fn		*fn;
 	void			*arg;
 };
 
 static void	 request(struct http_probe *, const char *url);
+static void	 open_connection(struct http_probe *, enum alpn);
 
 /* ---- the end ---- */
 
@@ -51,7 +59,9 @@ request_clear(struct http_probe *p)
 {
 	conn_free(p->conn);
 	p->conn = NULL;
-	h1_clear(&p->answer);
+	h1_clear(&p->h1);
+	h2_clear(&p->h2);
+	p->response = &p->h1.response;
 	tail_clear(&p->body);
 }
 
@@ -66,6 +76,7 @@ http_cancel(void *arg)
 	free(p->method);
 	free(p->url);
 	free(p->first_host);
+	free(p->h2_error);
 	free(p->bad);
 	free(p);
 }
@@ -93,9 +104,9 @@ http_answered(struct http_probe *p)
 	char	*url = url_shown(p->check->target), *output;
 
 	output = http_output(str_empty(p->check->method) ? "GET" :
-	    p->check->method, url, p->answer.status, &p->body);
+	    p->check->method, url, p->response->status, &p->body);
 	free(url);
-	http_end(p, http_status(p->answer.code), output);
+	http_end(p, http_status(p->response->code), output);
 }
 
 static void
@@ -108,7 +119,7 @@ on_deadline(void *arg)
 		bad = p->bad;
 		p->bad = NULL;
 		http_end(p, critical, bad);
-	} else if (p->answer.answered)
+	} else if (p->response->complete)
 		http_answered(p);
 	else
 		http_fail(p, p->target.url, "context deadline exceeded "
@@ -151,8 +162,7 @@ static bool
 for_first_host_only(const char *name)
 {
 	static const char *const	 names[] = {
-		"authorization", "www-authenticate", "cookie", "cookie2",
-		"host"
+		"authorization", "www-authenticate", "cookie", "cookie2"
 	};
 	size_t				 i;
 
@@ -162,13 +172,23 @@ for_first_host_only(const char *name)
 	return false;
 }
 
-/* What this side says by itself. */
+/* Headers of a definition that are not passed on as they are. */
 static bool
-is_ours(const char *name)
+is_reserved(const char *name, bool h2)
 {
-	return strcasecmp(name, "Content-Length") == 0 ||
-	    strcasecmp(name, "Transfer-Encoding") == 0 ||
-	    strcasecmp(name, "Connection") == 0;
+	static const struct { const char *name; bool h2_only; } names[] = {
+		{ "host", false }, { "content-length", false },
+		{ "transfer-encoding", false }, { "connection", false },
+		/* RFC 9113, section 8.2.2 */
+		{ "keep-alive", true }, { "proxy-connection", true },
+		{ "te", true }, { "upgrade", true }
+	};
+	size_t	 i;
+
+	for (i = 0; i < NELEM(names); i++)
+		if (strcasecmp(names[i].name, name) == 0)
+			return h2 || !names[i].h2_only;
+	return false;
 }
 
 static bool
@@ -180,72 +200,115 @@ same_site(const char *first, const char *host)
 	    (b == a || host[b - a - 1] == '.');
 }
 
-static bool
-has_header(const struct http_probe *p, const char *name)
+/* Returns the values of a header in the definition, or NULL. */
+static const struct strs *
+own_header(const struct http_probe *p, const char *name)
 {
 	const struct strsmap	*h = &p->check->header;
 	size_t			 i;
 
 	for (i = 0; i < h->n; i++)
 		if (strcasecmp(h->item[i].key, name) == 0)
-			return true;
-	return false;
+			return &h->item[i].val;
+	return NULL;
 }
 
-/* The check's own headers.  0, or -1 with what is wrong. */
-static int
-own_headers(struct http_probe *p, bool away, struct wbuf *w, const char **why)
+/* Returns what is wrong with the headers of the definition, or NULL. */
+static const char *
+header_error(const struct strsmap *h)
+{
+	size_t	 i, k;
+
+	for (i = 0; i < h->n; i++) {
+		if (!is_token(h->item[i].key))
+			return "net/http: invalid header field name";
+		for (k = 0; k < h->item[i].val.n; k++)
+			if (!is_value(h->item[i].val.item[k]))
+				return "net/http: invalid header field value";
+	}
+	return NULL;
+}
+
+struct fields {
+	struct field	*item;
+	size_t		 n;
+};
+
+static void
+add_field(struct fields *f, const char *name, const char *value)
+{
+	f->item = xreallocarray(f->item, f->n + 1, sizeof(*f->item));
+	f->item[f->n++] = (struct field){ name, value };
+}
+
+/* away: a redirect has led to another site. */
+static void
+add_headers(const struct http_probe *p, bool away, struct fields *f)
 {
 	const struct strsmap	*h = &p->check->header;
 	size_t			 i, k;
 
+	if (own_header(p, "User-Agent") == NULL)
+		add_field(f, "User-Agent", "Consul Health Check");
+	if (own_header(p, "Accept") == NULL)
+		add_field(f, "Accept", "text/plain, text/*, */*");
 	for (i = 0; i < h->n; i++) {
-		if (!is_token(h->item[i].key)) {
-			*why = "net/http: invalid header field name";
-			return -1;
-		}
 		if ((away && for_first_host_only(h->item[i].key)) ||
-		    is_ours(h->item[i].key))
+		    is_reserved(h->item[i].key, conn_is_h2(p->conn)))
 			continue;
-		for (k = 0; k < h->item[i].val.n; k++) {
-			if (!is_value(h->item[i].val.item[k])) {
-				*why = "net/http: invalid header field value";
-				return -1;
-			}
-			wb_printf(w, "%s: %s\r\n", h->item[i].key,
-			    h->item[i].val.item[k]);
-		}
+		for (k = 0; k < h->item[i].val.n; k++)
+			add_field(f, h->item[i].key, h->item[i].val.item[k]);
 	}
-	return 0;
+	if (p->target.auth != NULL &&
+	    (away || own_header(p, "Authorization") == NULL))
+		add_field(f, "Authorization", p->target.auth);
 }
 
-static int
-make_request(struct http_probe *p, struct wbuf *w, const char **why)
+static bool
+expects_body(const char *method)
 {
-	static const struct { const char *name, *value; } always[] = {
-		{ "User-Agent", "Consul Health Check" },
-		{ "Accept", "text/plain, text/*, */*" },
-	};
-	const char	*body = p->with_body ? str_or(p->check->body, "") : "";
-	bool		 away = !same_site(p->first_host, p->target.host);
-	size_t		 i;
+	return strcmp(method, "POST") == 0 || strcmp(method, "PUT") == 0 ||
+	    strcmp(method, "PATCH") == 0;
+}
 
-	wb_printf(w, "%s %s HTTP/1.1\r\n", p->method, p->target.path);
-	if (away || !has_header(p, "Host"))
-		wb_printf(w, "Host: %s\r\n", p->target.hostport);
-	for (i = 0; i < NELEM(always); i++)
-		if (!has_header(p, always[i].name))
-			wb_printf(w, "%s: %s\r\n", always[i].name,
-			    always[i].value);
-	if (own_headers(p, away, w, why) == -1)
-		return -1;
-	if (p->target.auth != NULL && !has_header(p, "Authorization"))
-		wb_printf(w, "Authorization: %s\r\n", p->target.auth);
-	if (*body != '\0' || strcmp(p->method, "POST") == 0 ||
-	    strcmp(p->method, "PUT") == 0)
-		wb_printf(w, "Content-Length: %zu\r\n", strlen(body));
-	wb_printf(w, "Connection: close\r\n\r\n%s", body);
-	return 0;
+static void
+on_body(const uint8_t *data, size_t n, void *arg)
+{
+	struct http_probe	*p = arg;
+
+	tail_add(&p->body, data, n);
+}
+
+static void
+send_request(struct http_probe *p)
+{
+	static const struct h2_ops	 h2_ops = { .body = on_body };
+	const struct strs		*host = own_header(p, "Host");
+	struct fields			 fields = { 0 };
+	char				 length[24];
+	bool				 away;
+	struct request			 r = {
+		.method = p->method, .tls = p->target.tls,
+		.authority = p->target.hostport, .path = p->target.path,
+		.body = p->with_body ? str_or(p->check->body, "") : ""
+	};
+
+	away = !same_site(p->first_host, p->target.host);
+	if (!away && host != NULL && host->n > 0)
+		r.authority = str_or(host->item[0], r.authority);
+	add_headers(p, away, &fields);
+	r.body_len = strlen(r.body);
+	(void)snprintf(length, sizeof(length), "%zu", r.body_len);
+	if (r.body_len > 0 || expects_body(p->method))
+		add_field(&fields, "Content-Length", length);
+	r.fields = fields.item;
+	r.nfields = fields.n;
+	if (conn_is_h2(p->conn)) {
+		p->response = &p->h2.response;
+		h2_request(&p->h2, &r, &h2_ops, p, conn_output(p->conn));
+	} else
+		h1_request(&r, conn_output(p->conn));
+	free(fields.item);
 }
 
 /* ---- the answer ---- */
@@ -255,18 +318,18 @@ on_redirect(struct http_probe *p)
 {
 	char	*next, *location, reason[64];
 
-	if (str_empty(p->answer.location)) {
+	if (str_empty(p->response->location)) {
 		(void)snprintf(reason, sizeof(reason),
-		    "%ld response missing Location header", p->answer.code);
+		    "%ld response missing Location header", p->response->code);
 		http_fail(p, p->target.url, reason);
 		return;
 	}
-	if (p->answer.code <= 303) {
+	if (p->response->code <= 303) {
 		p->with_body = false;
 		if (strcmp(p->method, "HEAD") != 0)
 			str_set(&p->method, "GET");
 	}
-	location = xstrdup(p->answer.location);
+	location = xstrdup(p->response->location);
 	next = target_join(p->url, location);
 	if (p->nrequests >= REQUESTS_MAX)
 		http_fail(p, location, "stopped after 10 redirects");
@@ -285,11 +348,11 @@ is_redirect(const struct http_probe *p)
 {
 	if (!p->check->follow_redirects)
 		return false;
-	switch (p->answer.code) {
+	switch (p->response->code) {
 	case 301: case 302: case 303:
 		return true;
 	case 307: case 308:
-		return !str_empty(p->answer.location);
+		return !str_empty(p->response->location);
 	default:
 		return false;
 	}
@@ -304,12 +367,24 @@ answer_over(struct http_probe *p)
 		http_answered(p);
 }
 
+/* The connection has ended or is unusable. */
 static void
-on_body(const uint8_t *data, size_t n, void *arg)
+broken(struct http_probe *p, const char *reason)
 {
-	struct http_probe	*p = arg;
+	char	*both;
 
-	tail_add(&p->body, data, n);
+	if (p->response->complete)
+		answer_over(p);
+	else if (p->h2_error != NULL) {
+		xasprintf(&both, "%s; with HTTP/1.1: %s", p->h2_error, reason);
+		http_fail(p, p->target.url, both);
+		free(both);
+	} else if (p->response == &p->h2.response) {
+		p->h2_error = xstrdup(reason);
+		request_clear(p);
+		open_connection(p, ALPN_NONE);
+	} else
+		http_fail(p, p->target.url, reason);
 }
 
 static void
@@ -318,16 +393,20 @@ on_data(const uint8_t *data, size_t n, void *arg)
 	struct http_probe	*p = arg;
 	char			 reason[160];
 
-	h1_feed(&p->answer, data, n, on_body, p);
-	if (p->answer.answered && (p->answer.state == H1_DONE ||
-	    p->answer.state == H1_BAD || p->body.total > READ_BODY_MAX ||
+	if (p->response == &p->h2.response)
+		h2_feed(&p->h2, data, n, conn_output(p->conn));
+	else
+		h1_feed(&p->h1, data, n, on_body, p);
+	if (p->h2.state == H2_FAILED)
+		broken(p, p->h2.error);
+	else if (p->h1.state == H1_BAD) {
+		(void)snprintf(reason, sizeof(reason), "net/http: HTTP/1.x "
+		    "transport connection broken: %s", p->h1.error);
+		broken(p, reason);
+	} else if (p->response->complete && (p->h1.state == H1_DONE ||
+	    p->h2.state == H2_DONE || p->body.total > READ_BODY_MAX ||
 	    is_redirect(p)))
 		answer_over(p);
-	else if (p->answer.state == H1_BAD) {
-		(void)snprintf(reason, sizeof(reason), "net/http: HTTP/1.x "
-		    "transport connection broken: %s", p->answer.error);
-		http_fail(p, p->target.url, reason);
-	}
 }
 
 static void
@@ -335,28 +414,24 @@ on_down(const char *error, void *arg)
 {
 	struct http_probe	*p = arg;
 
-	if (error == NULL)
-		h1_eof(&p->answer);
-	if (p->answer.answered)
-		answer_over(p);
-	else
-		http_fail(p, p->target.url, error != NULL ? error :
-		    p->answer.error);
+	h1_eof(&p->h1);
+	broken(p, error != NULL ? error : p->h1.error);
 }
 
 static void
 on_up(void *arg)
 {
 	struct http_probe	*p = arg;
-	const char		*why = "out of memory";
-	struct wbuf		 w;
+	const char		*why = header_error(&p->check->header);
 
-	wb_init(&w, 0);
-	if (make_request(p, &w, &why) == 0)
-		conn_send(p->conn, w.p, w.len);
-	else
+	if (why != NULL) {
 		http_fail(p, p->target.url, why);
-	wb_free(&w);
+		return;
+	}
+	send_request(p);
+	/* nghttp2 refuses headers that are too long. */
+	if (p->h2.state == H2_FAILED)
+		broken(p, p->h2.error);
 }
 
 static const struct conn_ops http_conn_ops = { on_up, on_data, on_down };
@@ -364,10 +439,22 @@ static const struct conn_ops http_conn_ops = { on_up, on_data, on_down };
 /* ---- the start ---- */
 
 static void
+open_connection(struct http_probe *p, enum alpn alpn)
+{
+	struct secure_options	 tls = probe_tls(p->prober, p->check, alpn);
+
+	/* Another host is asked for by its own name. */
+	if (strcasecmp(p->first_host, p->target.host) != 0)
+		tls.server_name = NULL;
+	h1_init(&p->h1, strcmp(p->method, "HEAD") == 0);
+	p->conn = conn_start(&p->prober->net, &p->target, &tls, &http_conn_ops,
+	    p);
+}
+
+static void
 request(struct http_probe *p, const char *url)
 {
-	struct conn_to	 to;
-	char		*err;
+	char	*err;
 
 	target_clear(&p->target);
 	if (target_url(url, p->method, &p->target, &err) == -1) {
@@ -378,16 +465,9 @@ request(struct http_probe *p, const char *url)
 	if (p->first_host == NULL)
 		p->first_host = xstrdup(p->target.host);
 	p->nrequests++;
-	h1_init(&p->answer, strcmp(p->method, "HEAD") == 0);
-	memset(&to, 0, sizeof(to));
-	to.host = p->target.host;
-	to.port = p->target.port;
-	to.tls = p->target.tls;
-	to.skip_verify = p->check->tls_skip_verify;
-	/* It is for the host of the check, not for where that leads to. */
-	if (strcasecmp(p->first_host, p->target.host) == 0)
-		to.server_name = p->check->tls_server_name;
-	p->conn = conn_start(p->net, &to, &http_conn_ops, p);
+	free(p->h2_error);
+	p->h2_error = NULL;
+	open_connection(p, ALPN_H2_OR_HTTP1);
 }
 
 static void *
@@ -397,11 +477,12 @@ http_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 	struct http_probe	*p = xcalloc(1, sizeof(*p));
 	char			*text;
 
-	p->net = &pr->net;
+	p->prober = pr;
 	p->check = c;
 	p->fn = fn;
 	p->arg = arg;
 	p->with_body = true;
+	p->response = &p->h1.response;
 	p->method = xstrdup(str_empty(c->method) ? "GET" : c->method);
 	tail_init(&p->body, output_max);
 	p->deadline = ev_timer_new(pr->net.ev, on_deadline, p);

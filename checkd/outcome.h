@@ -33,6 +33,8 @@ const char *threshold_count(struct threshold *, const char *status);
 
 /* An HTTP answer: 2xx passes, 429 warns.  The text is the caller's. */
 const char *http_status(long code);
+/* The usual reason phrase, or "" if there is none.  HTTP/2 does not send it. */
+const char *http_reason(long code);
 char *http_output(const char *method, const char *url, const char *status,
     const struct tail *body);
 /* A request that got no answer: Get "http://...": reason. */

@@ -22,6 +22,17 @@ probe_timeout_ms(const struct msg_check *c)
 	return (uint64_t)(c->timeout / NS_PER_MS);
 }
 
+struct secure_options
+probe_tls(const struct prober *pr, const struct msg_check *c, enum alpn alpn)
+{
+	return (struct secure_options){
+		.server_name = c->tls_server_name,
+		.alias = str_or(c->tls_server_name, pr->agent_name),
+		.skip_verify = c->tls_skip_verify,
+		.alpn = alpn
+	};
+}
+
 static void
 probe_free(struct probe *p)
 {

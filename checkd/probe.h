@@ -19,12 +19,11 @@ typedef void probe_fn(const char *status, const char *output, void *arg);
 
 struct probe;
 struct scripts;		/* all commands */
-struct grpcs;		/* all requests of gRPC checks */
 
 struct prober {
 	struct net	 net;
 	struct scripts	*scripts;
-	struct grpcs	*grpcs;
+	char		*agent_name;	/* see conf_checkd; or NULL */
 	uint64_t	 output_max;	/* for checks that name none */
 };
 
@@ -33,6 +32,9 @@ struct probe *probe_start(struct prober *, const struct msg_check *,
     probe_fn *, void *arg);
 void probe_cancel(struct probe *);
 uint64_t probe_timeout_ms(const struct msg_check *);
+/* The TLS options of a check, which borrow from both arguments. */
+struct secure_options probe_tls(const struct prober *, const struct msg_check *,
+    enum alpn);
 
 /* ---- the kinds ---- */
 
@@ -44,9 +46,6 @@ struct probe_kind {
 };
 #define PROBE_KIND(id, name, ...) extern const struct probe_kind name##_kind;
 CHECK_KINDS(PROBE_KIND)
-
-struct grpcs *grpcs_new(struct net *);
-void grpcs_free(struct grpcs *);
 
 struct scripts *scripts_new(void);
 void scripts_free(struct scripts *);

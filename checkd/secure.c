@@ -13,13 +13,15 @@
 
 #include "checkd/outcome.h"
 #include "checkd/secure.h"
+#include "checkd/verify.h"
 #include "common/net/ev.h"
 #include "common/base/addr.h"
 #include "common/base/util.h"
 
 struct secure {
 	SSL		*ssl;
-	const char	*name;		/* of the certificate */
+	char		*name, *alias;	/* the certificate must have one */
+	enum alpn	 alpn;
 	bool		 skip_verify, up;
 	int		 rc;		/* of the last step, for the library */
 };
@@ -153,6 +155,16 @@ secure_pending(const struct secure *s)
 	return SSL_has_pending(s->ssl) == 1;
 }
 
+bool
+secure_is_h2(const struct secure *s)
+{
+	const uint8_t	*name;
+	unsigned	 len;
+
+	SSL_get0_alpn_selected(s->ssl, &name, &len);
+	return len == 2 && memcmp(name, "h2", 2) == 0;
+}
+
 /* ---- life ---- */
 
 static bool
@@ -163,34 +175,64 @@ name_is_address(const char *name)
 	return strchr(name, ']') == NULL && addr_parse(name, 0, &ss) == 0;
 }
 
-struct secure *
-secure_new(struct trust *trust, int fd, const char *name, bool skip_verify,
-    bool h2)
+static int
+on_verify(int ok, X509_STORE_CTX *ctx)
 {
-	static const uint8_t	 alpn[] = { 2, 'h', '2' };
-	struct secure		*s = xcalloc(1, sizeof(*s));
-	SSL_CTX			*ctx = trust_ctx(trust, !skip_verify);
-	int			 one = 1;
+	const struct secure	*s;
 
-	s->name = name;
-	s->skip_verify = skip_verify;
-	if (ctx == NULL || (s->ssl = SSL_new(ctx)) == NULL ||
-	    SSL_set_fd(s->ssl, fd) != 1) {
-		secure_free(s);
-		return NULL;
-	}
+	s = SSL_get_app_data(X509_STORE_CTX_get_ex_data(ctx,
+	    SSL_get_ex_data_X509_STORE_CTX_idx()));
+	return verify_certificate(ok == 1, ctx, s->name, s->alias);
+}
+
+struct secure *
+secure_new(const char *host, const struct secure_options *o)
+{
+	struct secure	*s = xcalloc(1, sizeof(*s));
+	const char	*name = str_or(o->server_name, host);
+	size_t		 n = strlen(name);
+
+	/* Neither SNI nor a certificate has the final dot of a name. */
+	s->name = xstrndup(name, n > 1 && name[n - 1] == '.' ? n - 1 : n);
+	s->alias = xstrdup(o->alias);
+	s->skip_verify = o->skip_verify;
+	s->alpn = o->alpn;
+	return s;
+}
+
+int
+secure_start(struct secure *s, struct trust *trust, int fd)
+{
+	static const char *const	 offers[] = {
+		[ALPN_H2] = "\2h2", [ALPN_H2_OR_HTTP1] = "\2h2\10http/1.1"
+	};
+	SSL_CTX				*ctx;
+	int				 one = 1, named;
+
+	if ((ctx = trust_ctx(trust, !s->skip_verify)) == NULL ||
+	    (s->ssl = SSL_new(ctx)) == NULL || SSL_set_fd(s->ssl, fd) != 1 ||
+	    SSL_set_app_data(s->ssl, s) != 1)
+		return -1;
 	SSL_set_connect_state(s->ssl);
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-	if (name_is_address(name))
-		(void)X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(s->ssl),
-		    name);
+	if (name_is_address(s->name))
+		named = X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(s->ssl),
+		    s->name);
 	else {
-		(void)SSL_set_tlsext_host_name(s->ssl, name);
-		(void)SSL_set1_host(s->ssl, name);
+		(void)SSL_set_tlsext_host_name(s->ssl, s->name);
+		named = SSL_set1_host(s->ssl, s->name);
 	}
-	if (h2)
-		(void)SSL_set_alpn_protos(s->ssl, alpn, sizeof(alpn));
-	return s;
+	if (!s->skip_verify) {
+		/* Without a name, OpenSSL would accept every certificate. */
+		if (named != 1)
+			return -1;
+		SSL_set_verify(s->ssl, SSL_VERIFY_PEER, on_verify);
+	}
+	if (s->alpn != ALPN_NONE)
+		(void)SSL_set_alpn_protos(s->ssl,
+		    (const uint8_t *)offers[s->alpn],
+		    (unsigned)strlen(offers[s->alpn]));
+	return 0;
 }
 
 void
@@ -199,5 +241,7 @@ secure_free(struct secure *s)
 	if (s == NULL)
 		return;
 	SSL_free(s->ssl);
+	free(s->name);
+	free(s->alias);
 	free(s);
 }

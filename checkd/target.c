@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
+#include "checkd/ports.h"
 #include "checkd/target.h"
 
 void
@@ -18,25 +20,42 @@ target_clear(struct target *t)
 	memset(t, 0, sizeof(*t));
 }
 
-/*
- * A zone ("fe80::1%eth0") would need a look at interfaces, which the sandbox
- * does not allow.
- */
 int
 target_host(struct target *t, const char *host)
 {
-	size_t	 n = strlen(host);
+	const char	*zone;
+	size_t		 n = strlen(host), zone_len = 0;
 
 	if (n > 1 && *host == '[' && host[n - 1] == ']') {
 		host++;
 		n -= 2;
 	}
-	if (n == 0 || n >= sizeof(t->host) ||
-	    memchr(host, '%', n) != NULL)
+	if ((zone = memchr(host, '%', n)) != NULL) {
+		zone_len = n - (size_t)(zone - host) - 1;
+		n = (size_t)(zone - host);
+		if (memchr(host, ':', n) == NULL || zone_len == 0 ||
+		    zone_len >= sizeof(t->zone))
+			return -1;
+		memcpy(t->zone, zone + 1, zone_len);
+	}
+	t->zone[zone_len] = '\0';
+	if (n == 0 || n >= sizeof(t->host) || strpbrk(host, "\r\n") != NULL)
 		return -1;
 	memcpy(t->host, host, n);
 	t->host[n] = '\0';
 	return 0;
+}
+
+char *
+target_authority(const char *host, uint16_t port, bool tls)
+{
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	wb_printf(&w, strchr(host, ':') != NULL ? "[%s]" : "%s", host);
+	if (port != (tls ? 443 : 80))
+		wb_printf(&w, ":%u", port);
+	return wb_detach_str(&w);
 }
 
 int
@@ -67,7 +86,7 @@ target_hostport(const char *text, const char *net, struct target *t,
 	for (p = colon + 1; *p >= '0' && *p <= '9'; p++)
 		if (port <= 65535)
 			port = port * 10 + (unsigned long)(*p - '0');
-	if (*p != '\0')
+	if (*p != '\0' && (port = ports_lookup(colon + 1, net)) == 0)
 		xasprintf(err, "dial %s: address %s/%s: unknown port", net,
 		    net, colon + 1);
 	else if (port == 0 || port > 65535)

@@ -2,24 +2,26 @@
  * Certificates.  A bundle costs 16 ms and a megabyte to read, so it is read
  * when the first probe needs it, once for all.
  */
+#include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "checkd/roots.h"
 #include "checkd/trust.h"
+#include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/base/buf.h"
-
-#define CA_MAX	(4u << 20)
 
 struct trust {
 	int		 ca_fd;
 	char		*ca;		/* the agent's, PEM; or NULL */
-	X509		*cert;
+	STACK_OF(X509)	*chain;		/* the agent's certificate is first */
 	EVP_PKEY	*key;
-	X509_STORE	*store;
+	bool		 legacy;
+	int		 min_version;	/* with legacy */
 	SSL_CTX		*ctx[2];	/* by verify */
 };
 
@@ -29,6 +31,7 @@ trust_new(int ca_fd)
 	struct trust	*t = xcalloc(1, sizeof(*t));
 
 	t->ca_fd = ca_fd;
+	t->min_version = TLS1_VERSION;
 	return t;
 }
 
@@ -38,10 +41,8 @@ forget(struct trust *t)
 	SSL_CTX_free(t->ctx[0]);
 	SSL_CTX_free(t->ctx[1]);
 	t->ctx[0] = t->ctx[1] = NULL;
-	X509_STORE_free(t->store);
-	t->store = NULL;
-	X509_free(t->cert);
-	t->cert = NULL;
+	sk_X509_pop_free(t->chain, X509_free);
+	t->chain = NULL;
 	EVP_PKEY_free(t->key);
 	t->key = NULL;
 	free(t->ca);
@@ -59,6 +60,32 @@ trust_free(struct trust *t)
 	free(t);
 }
 
+/* Returns the certificates of a PEM text, without those that are damaged. */
+static STACK_OF(X509) *
+read_certificates(const char *pem)
+{
+	STACK_OF(X509)	*all = sk_X509_new_null();
+	BIO		*bio = BIO_new_mem_buf(pem, -1);
+	X509		*cert;
+
+	while (all != NULL && bio != NULL && BIO_eof(bio) != 1)
+		if ((cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL &&
+		    sk_X509_push(all, cert) == 0)
+			X509_free(cert);
+	BIO_free(bio);
+	ERR_clear_error();
+	return all;
+}
+
+/* A minimum of TLS 1.3 is for the connections between agents only. */
+static int
+min_version(const char *name)
+{
+	if (str_empty(name) || strcmp(name, "tls10") == 0)
+		return TLS1_VERSION;
+	return strcmp(name, "tls11") == 0 ? TLS1_1_VERSION : TLS1_2_VERSION;
+}
+
 /* discod has looked whether they are good. */
 void
 trust_configure(struct trust *t, const struct conf_tls *conf)
@@ -67,77 +94,83 @@ trust_configure(struct trust *t, const struct conf_tls *conf)
 
 	forget(t);
 	str_set(&t->ca, conf->ca);
+	t->min_version = min_version(conf->min_version);
 	if (str_empty(conf->cert) || str_empty(conf->key))
 		return;
-	if ((bio = BIO_new_mem_buf(conf->cert, -1)) != NULL)
-		t->cert = PEM_read_bio_X509(bio, NULL, NULL, NULL);
-	BIO_free(bio);
+	t->chain = read_certificates(conf->cert);
 	if ((bio = BIO_new_mem_buf(conf->key, -1)) != NULL)
 		t->key = PEM_read_bio_PrivateKey(bio, NULL, NULL, NULL);
 	BIO_free(bio);
 }
 
-static void
-read_bundle(int fd, struct wbuf *w)
-{
-	uint8_t	*room;
-	ssize_t	 n = 0;
-
-	do {
-		if ((room = wb_reserve(w, 65536)) == NULL)
-			break;
-		n = read(fd, room, 65536);
-		w->len -= 65536 - (n > 0 ? (size_t)n : 0);
-	} while (n > 0);
-	if (n == -1)
-		log_warn("cannot read the CA certificates");
-}
-
-static X509_STORE *
-store_make(const void *pem, size_t len)
-{
-	X509_STORE	*store = X509_STORE_new();
-	BIO		*bio = BIO_new_mem_buf(pem, (int)len);
-	X509		*cert;
-
-	while (bio != NULL && store != NULL &&
-	    (cert = PEM_read_bio_X509(bio, NULL, NULL, NULL)) != NULL) {
-		(void)X509_STORE_add_cert(store, cert);
-		X509_free(cert);
-	}
-	BIO_free(bio);
-	/* As in Go: whoever is listed is trusted, with or without a root. */
-	if (store != NULL)
-		(void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-	return store;
-}
-
-X509_STORE *
-trust_store(struct trust *t)
-{
-	struct wbuf	 w;
-
-	if (t->store != NULL)
-		return t->store;
-	if (!str_empty(t->ca)) {
-		t->store = store_make(t->ca, strlen(t->ca));
-		return t->store;
-	}
-	if (t->ca_fd == -1 || lseek(t->ca_fd, 0, SEEK_SET) == -1)
-		return NULL;
-	wb_init(&w, CA_MAX);
-	read_bundle(t->ca_fd, &w);
-	t->store = store_make(w.p, w.len);
-	wb_free(&w);
-	return t->store;
-}
-
 void
-trust_identify(struct trust *t, SSL_CTX *ctx)
+trust_allow_legacy(struct trust *t)
 {
-	if (t->cert != NULL && t->key != NULL &&
-	    (SSL_CTX_use_certificate(ctx, t->cert) != 1 ||
-	    SSL_CTX_use_PrivateKey(ctx, t->key) != 1))
+	t->legacy = true;
+}
+
+static void
+add_roots(X509_STORE *store, const char *pem)
+{
+	STACK_OF(X509)	*roots = read_certificates(pem);
+	int		 i;
+
+	for (i = 0; i < sk_X509_num(roots); i++)
+		(void)X509_STORE_add_cert(store, sk_X509_value(roots, i));
+	sk_X509_pop_free(roots, X509_free);
+}
+
+/*
+ * OpenSSL takes the first CA with the right name.  Without a key identifier,
+ * only the signature tells a renewed CA from its predecessor.
+ */
+static int
+is_issuer(X509_STORE_CTX *ctx, X509 *cert, X509 *issuer)
+{
+	int	 rc = X509_check_issued(issuer, cert);
+
+	(void)ctx;
+	/* The key usage of a CA is checked later, and reported then. */
+	if (rc != X509_V_OK && rc != X509_V_ERR_KEYUSAGE_NO_CERTSIGN)
+		return 0;
+	return X509_get0_authority_key_id(cert) != NULL ||
+	    X509_verify(cert, X509_get0_pubkey(issuer)) == 1;
+}
+
+static void
+fill_store(struct trust *t, X509_STORE *store)
+{
+	char	*pem = NULL;
+
+	/* As in Go: whoever is listed is trusted, with or without a root. */
+	(void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
+	X509_STORE_set_check_issued(store, is_issuer);
+	if (!str_empty(t->ca))
+		add_roots(store, t->ca);
+	else if (t->ca_fd == -1)
+		return;
+	else if (lseek(t->ca_fd, 0, SEEK_SET) == -1 ||
+	    (pem = fd_read(t->ca_fd, ROOTS_MAX, NULL)) == NULL)
+		log_warn("cannot read the CA certificates");
+	else
+		add_roots(store, pem);
+	free(pem);
+}
+
+static void
+use_client_certificate(struct trust *t, SSL_CTX *ctx)
+{
+	bool	 ok;
+	int	 i;
+
+	if (sk_X509_num(t->chain) < 1 || t->key == NULL)
+		return;
+	ok = SSL_CTX_use_certificate(ctx, sk_X509_value(t->chain, 0)) == 1 &&
+	    SSL_CTX_use_PrivateKey(ctx, t->key) == 1;
+	for (i = 1; ok && i < sk_X509_num(t->chain); i++)
+		ok = SSL_CTX_add1_chain_cert(ctx,
+		    sk_X509_value(t->chain, i)) == 1;
+	if (!ok)
 		log_warnx("cannot use the agent's certificate for checks; "
 		    "check cert_file and key_file");
 }
@@ -145,21 +178,26 @@ trust_identify(struct trust *t, SSL_CTX *ctx)
 SSL_CTX *
 trust_ctx(struct trust *t, bool verify)
 {
-	X509_STORE	*store;
-	SSL_CTX		*ctx;
+	SSL_CTX	*ctx;
 
 	if (t->ctx[verify] != NULL)
 		return t->ctx[verify];
 	if ((ctx = SSL_CTX_new(TLS_client_method())) == NULL)
 		return NULL;
 	SSL_CTX_set_min_proto_version(ctx, TLS1_2_VERSION);
+	if (t->legacy) {
+		/* verify.c still refuses what can be forged. */
+		SSL_CTX_set_security_level(ctx, 0);
+		SSL_CTX_set_min_proto_version(ctx, t->min_version);
+		SSL_CTX_set_options(ctx, SSL_OP_LEGACY_SERVER_CONNECT);
+	}
 	SSL_CTX_set_session_cache_mode(ctx, SSL_SESS_CACHE_OFF);
 	SSL_CTX_set_mode(ctx, SSL_MODE_ENABLE_PARTIAL_WRITE |
 	    SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS);
 	SSL_CTX_set_verify(ctx, verify ? SSL_VERIFY_PEER : SSL_VERIFY_NONE,
 	    NULL);
-	if (verify && (store = trust_store(t)) != NULL)
-		SSL_CTX_set1_cert_store(ctx, store);
-	trust_identify(t, ctx);
+	if (verify)
+		fill_store(t, SSL_CTX_get_cert_store(ctx));
+	use_client_certificate(t, ctx);
 	return t->ctx[verify] = ctx;
 }

@@ -16,11 +16,13 @@ struct trust *trust_new(int ca_fd);
 void trust_free(struct trust *);
 /* The agent's own; empty: the system's.  What was made before is made anew. */
 void trust_configure(struct trust *, const struct conf_tls *);
-/* The store; NULL when there is none. */
-X509_STORE *trust_store(struct trust *);
+/*
+ * Allows the old servers that Consul's checks accept: TLS 1.0 and 1.1 unless
+ * the configuration has a higher minimum, SHA-1, and RSA keys of 1024 bits.
+ * Call it before the first trust_ctx().
+ */
+void trust_allow_legacy(struct trust *);
 /* For probes that verify, and those that do not.  NULL: no memory. */
 SSL_CTX *trust_ctx(struct trust *, bool verify);
-/* The agent's certificate and key, if it has them. */
-void trust_identify(struct trust *, SSL_CTX *);
 
 #endif

@@ -171,6 +171,7 @@ on_lookup(const struct sockaddr_storage *addrs, size_t n, const char *error,
 		return;
 	}
 	ss = addrs[i];
+	dial_set_zone(&ss, p->target.zone);
 	addr_set_port(&ss, p->target.port);
 	udp_send(p, &ss);
 }

@@ -1,14 +1,111 @@
 /*
- * Any URL taken apart, by libcurl.
+ * The URLs of HTTP checks and their redirects.  libcurl parses them, after this
+ * file has rewritten the forms that only Go accepts.
  */
+#include <bsd/string.h>
 #include <curl/curl.h>
+#include <idn2.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
 #include "checkd/outcome.h"
 #include "checkd/target.h"
+
+#define SCHEME_CHARS \
+	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789+-."
+
+/* Appends n bytes.  It escapes those in `also`, and all beyond ASCII. */
+static void
+put_escaped(struct wbuf *w, const char *s, size_t n, const char *also)
+{
+	size_t	 i;
+
+	for (i = 0; i < n; i++)
+		if ((uint8_t)s[i] > 127 || strchr(also, s[i]) != NULL)
+			wb_printf(w, "%%%02X", (uint8_t)s[i]);
+		else
+			wb_u8(w, (uint8_t)s[i]);
+}
+
+/* No host means this one, and an international name is converted to ASCII. */
+static void
+put_host(struct wbuf *w, const char *s, size_t n)
+{
+	char	*host = xstrndup(s, n), *ascii = NULL;
+	size_t	 i = 0;
+
+	while (i < n && (uint8_t)s[i] <= 127)
+		i++;
+	if (i < n && idn2_to_ascii_8z(host, &ascii,
+	    IDN2_NONTRANSITIONAL) == IDN2_OK)
+		wb_str(w, ascii);
+	else
+		wb_str(w, n == 0 && *s == ':' ? "localhost" : host);
+	idn2_free(ascii);
+	free(host);
+}
+
+/* Appends the authority that s starts with, and returns what follows it. */
+static const char *
+put_authority(struct wbuf *w, const char *s)
+{
+	const char	*end = s + strcspn(s, "/?#");
+	const char	*at = memrchr(s, '@', (size_t)(end - s));
+	size_t		 n;
+
+	/* The last '@' counts, so a password can contain others. */
+	if (at != NULL) {
+		put_escaped(w, s, (size_t)(at - s), "@ ");
+		wb_u8(w, '@');
+		s = at + 1;
+	}
+	n = strcspn(s, ":/?#");
+	put_host(w, s, n);
+	wb_bytes(w, s + n, (size_t)(end - s) - n);
+	return end;
+}
+
+/* Returns an equivalent URL that libcurl accepts.  The caller frees it. */
+static char *
+rewritten(const char *url)
+{
+	struct wbuf	 w;
+	size_t		 n = strspn(url, SCHEME_CHARS);
+
+	wb_init(&w, 0);
+	n = url[n] == ':' ? n + 1 : 0;
+	if (strncmp(url + n, "//", 2) == 0) {
+		wb_bytes(&w, url, n + 2);
+		url = put_authority(&w, url + n + 2);
+	}
+	n = strcspn(url, "?");
+	put_escaped(&w, url, n, " \"<>\\^`{|}");
+	for (url += n; *url != '\0'; url++)
+		put_escaped(&w, *url == ' ' ? "+" : url, 1, "");
+	return wb_detach_str(&w);
+}
+
+/* Sets a URL, or follows a reference from the one that is set. */
+static CURLUcode
+url_set(CURLU *u, const char *url)
+{
+	char		*text = rewritten(url);
+	const char	*p;
+	CURLUcode	 code = CURLUE_OK;
+
+	/* Older versions of libcurl would let them into the request. */
+	for (p = text; *p != '\0'; p++)
+		if ((uint8_t)*p < ' ' || *p == 127)
+			code = CURLUE_MALFORMED_INPUT;
+	if (code == CURLUE_OK)
+		code = curl_url_set(u, CURLUPART_URL, text,
+		    CURLU_NON_SUPPORT_SCHEME);
+	free(text);
+	return code;
+}
 
 static int
 bad_url(const char *url, const char *why, char **err)
@@ -73,15 +170,13 @@ url_parts(CURLU *u, struct target *t)
 	char	*zone = part(u, CURLUPART_ZONEID, 0);
 	int	 rc = -1;
 
-	if (host != NULL && port != NULL && zone == NULL &&
-	    target_host(t, host) == 0) {
+	if (host != NULL && port != NULL && target_host(t, host) == 0 &&
+	    strlcpy(t->zone, str_or(zone, ""), sizeof(t->zone)) <
+	    sizeof(t->zone)) {
 		t->port = (uint16_t)strtoul(port, NULL, 10);
 		xasprintf(&t->path, "%s%s%s", str_or(path, "/"),
 		    query != NULL ? "?" : "", str_or(query, ""));
-		if (t->port == (t->tls ? 443 : 80))
-			t->hostport = xstrdup(host);
-		else
-			xasprintf(&t->hostport, "%s:%u", host, t->port);
+		t->hostport = target_authority(t->host, t->port, t->tls);
 		set_auth(u, t);
 		t->url = redacted(u);
 		rc = t->port != 0 && t->url != NULL ? 0 : -1;
@@ -94,31 +189,14 @@ url_parts(CURLU *u, struct target *t)
 	return rc;
 }
 
-static CURLUcode
-url_read(CURLU *u, const char *url)
-{
-	int		 n = (int)strcspn(url, ":") + 3;
-	char		*whole = NULL;
-	CURLUcode	 code;
-
-	/* "http://:80/": no host is this one, as in target_hostport(). */
-	if (strncmp(url + n - 3, "://:", 4) == 0)
-		xasprintf(&whole, "%.*slocalhost%s", n, url, url + n);
-	code = curl_url_set(u, CURLUPART_URL, whole != NULL ? whole : url,
-	    CURLU_NON_SUPPORT_SCHEME | CURLU_URLENCODE);
-	free(whole);
-	return code;
-}
-
 char *
 target_join(const char *base, const char *url)
 {
 	CURLU	*u = curl_url();
 	char	*out = NULL;
 
-	if (u != NULL && url_read(u, base) == CURLUE_OK &&
-	    curl_url_set(u, CURLUPART_URL, url,
-	    CURLU_NON_SUPPORT_SCHEME | CURLU_URLENCODE) == CURLUE_OK)
+	if (u != NULL && url_set(u, base) == CURLUE_OK &&
+	    url_set(u, url) == CURLUE_OK)
 		out = part(u, CURLUPART_URL, 0);
 	curl_url_cleanup(u);
 	return out;
@@ -157,9 +235,10 @@ target_url(const char *url, const char *method, struct target *t, char **err)
 	memset(t, 0, sizeof(*t));
 	if ((u = curl_url()) == NULL)
 		return bad_url(url, "out of memory", err);
-	code = url_read(u, url);
+	code = url_set(u, url);
 	if (code != CURLUE_OK)
-		(void)bad_url(url, curl_url_strerror(code), err);
+		(void)bad_url(url, code == CURLUE_BAD_PORT_NUMBER ?
+		    "invalid port" : "invalid URL", err);
 	else if (url_scheme(u, url, method, t, err) == 0) {
 		if (url_parts(u, t) == 0)
 			rc = 0;

@@ -99,12 +99,19 @@ kid_wanted(const struct parent *p, enum proc proc)
  * The only variables that a child inherits.  Others could change what libraries
  * do, or hold secrets of whoever started discod.
  */
-static const char *const kept_env[] = {
-	"TZ", "ASAN_OPTIONS", "UBSAN_OPTIONS"
+static const struct {
+	const char	*name;
+	enum proc	 proc;		/* PROC_MAX: every child */
+} kept_env[] = {
+	{ "TZ", PROC_MAX },
+	{ "ASAN_OPTIONS", PROC_MAX },
+	{ "UBSAN_OPTIONS", PROC_MAX },
+	{ "SSL_CERT_FILE", PROC_CHECKD },
+	{ "SSL_CERT_DIR", PROC_CHECKD }
 };
 
 static char **
-child_env(void)
+child_env(enum proc proc)
 {
 	char		**env = xcalloc(NELEM(kept_env) + 3, sizeof(*env));
 	const char	*value;
@@ -113,8 +120,10 @@ child_env(void)
 	env[n++] = xstrdup("PATH=/usr/sbin:/usr/bin:/sbin:/bin");
 	env[n++] = xstrdup("LANG=C.UTF-8");
 	for (i = 0; i < NELEM(kept_env); i++)
-		if ((value = getenv(kept_env[i])) != NULL)
-			xasprintf(&env[n++], "%s=%s", kept_env[i], value);
+		if ((kept_env[i].proc == PROC_MAX ||
+		    kept_env[i].proc == proc) &&
+		    (value = getenv(kept_env[i].name)) != NULL)
+			xasprintf(&env[n++], "%s=%s", kept_env[i].name, value);
 	return env;
 }
 
@@ -140,7 +149,7 @@ exec_kid(struct kid *k, const char *path, int link)
 		(void)signal(sig, SIG_DFL);
 	sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
-	execve(path, argv, child_env());
+	execve(path, argv, child_env(k->proc));
 	dprintf(STDERR_FILENO, "%s: %s\n", path, strerror(errno));
 	_exit(126);
 }

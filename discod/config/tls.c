@@ -469,8 +469,12 @@ tls_build(const struct values *v, const struct config_env *env,
 		c->catalog.ca.manual_roots = xstrdup(t->ca);
 		c->catalog.ca.verify_name = t->verify_name;
 	}
-	if (v_bool(v, KEY_TLS_FOR_CHECKS))
+	if (v_bool(v, KEY_TLS_FOR_CHECKS)) {
 		texts_copy(&c->checkd.tls, t);
+		str_set(&c->checkd.tls.min_version, t->min_version);
+		str_set(&c->checkd.agent_name,
+		    str_or(v_str(v, KEY_SERVER_NAME), c->agent.node_name));
+	}
 	read_https(&c->http.tls, v, env, p);
 	if (v_num(v, KEY_PORT_HTTPS) <= 0)
 		schema_clear(&conf_tls_schema, &c->http.tls);

@@ -20,7 +20,7 @@ on_body(const uint8_t *p, size_t n, void *arg)
 {
 	struct seen	*s = arg;
 
-	if (!s->h1.answered || n == 0)
+	if (!s->h1.response.complete || n == 0)
 		abort();
 	s->bytes += n;
 	while (n-- > 0)
@@ -43,7 +43,8 @@ feed(struct seen *s, bool to_head, const uint8_t *p, size_t n, size_t piece)
 		abort();
 	if (s->h1.state == H1_BAD && s->h1.error == NULL)
 		abort();
-	if (s->h1.answered && (s->h1.code < 101 || s->h1.code > 999))
+	if (s->h1.response.complete &&
+	    (s->h1.response.code < 101 || s->h1.response.code > 999))
 		abort();
 }
 
@@ -58,10 +59,12 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	to_head = *p & 1;
 	feed(&a, to_head, p + 1, n - 1, n);
 	feed(&b, to_head, p + 1, n - 1, (size_t)(*p >> 1) % 7 + 1);
-	if (a.h1.state != b.h1.state || a.h1.code != b.h1.code ||
+	if (a.h1.state != b.h1.state ||
+	    a.h1.response.code != b.h1.response.code ||
 	    a.bytes != b.bytes || a.sum != b.sum ||
-	    strcmp(a.h1.status, b.h1.status) != 0 ||
-	    strcmp(str_or(a.h1.location, ""), str_or(b.h1.location, "")) != 0)
+	    strcmp(a.h1.response.status, b.h1.response.status) != 0 ||
+	    strcmp(str_or(a.h1.response.location, ""),
+	    str_or(b.h1.response.location, "")) != 0)
 		abort();
 	h1_clear(&a.h1);
 	h1_clear(&b.h1);

@@ -35,7 +35,9 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 		abort();
 	if (target_url(text, "GET", &t, &err) == 0) {
 		check(&t);
-		if (t.url == NULL)
+		/* Nothing in a URL can end the request line or a header. */
+		if (t.url == NULL || strpbrk(t.path, " \r\n") != NULL ||
+		    strpbrk(t.hostport, "\r\n") != NULL)
 			abort();
 		target_clear(&t);
 	} else

@@ -89,10 +89,11 @@ START_TEST(answer_is_read_in_pieces_of_any_size)
 		h1_eof(&h);
 		wb_u8(&body, 0);
 		ck_assert_int_eq(h.state, a->state);
-		ck_assert_int_eq(h.code, a->code);
-		ck_assert_str_eq(h.status, a->status);
+		ck_assert_int_eq(h.response.code, a->code);
+		ck_assert_str_eq(h.response.status, a->status);
 		ck_assert_str_eq((char *)body.p, a->body);
-		ck_assert_str_eq(str_or(h.location, ""), a->location);
+		ck_assert_str_eq(str_or(h.response.location, ""),
+		    a->location);
 		ck_assert((h.state == H1_BAD) == (h.error != NULL));
 		wb_free(&body);
 		h1_clear(&h);
@@ -102,7 +103,7 @@ END_TEST
 
 START_TEST(head_is_bounded)
 {
-	static char	 line[H1_HEAD_MAX + 16];
+	static char	 line[RESPONSE_HEAD_MAX + 16];
 	struct h1	 h;
 	unsigned	 i;
 
@@ -110,7 +111,7 @@ START_TEST(head_is_bounded)
 	h1_init(&h, false);
 	h1_feed(&h, (const uint8_t *)OK "A: ", sizeof(OK "A: ") - 1, NULL,
 	    NULL);
-	h1_feed(&h, (const uint8_t *)line, H1_HEAD_MAX / 2, NULL, NULL);
+	h1_feed(&h, (const uint8_t *)line, RESPONSE_HEAD_MAX / 2, NULL, NULL);
 	h1_feed(&h, (const uint8_t *)"\r\n\r\n", 4, NULL, NULL);
 	ck_assert_int_eq(h.state, H1_BODY_EOF);
 	h1_clear(&h);
@@ -121,7 +122,7 @@ START_TEST(head_is_bounded)
 	h1_clear(&h);
 	h1_init(&h, false);
 	h1_feed(&h, (const uint8_t *)OK, sizeof(OK) - 1, NULL, NULL);
-	for (i = 0; i < H1_HEAD_MAX / 6 && h.state == H1_HEAD; i++)
+	for (i = 0; i < RESPONSE_HEAD_MAX / 6 && h.state == H1_HEAD; i++)
 		h1_feed(&h, (const uint8_t *)"A: b\r\n", 6, NULL, NULL);
 	ck_assert_int_eq(h.state, H1_BAD);
 	h1_clear(&h);
@@ -130,6 +131,10 @@ END_TEST
 
 /* ---- HTTP/2 ---- */
 
+enum { DATA, HEADERS, RST_STREAM = 3, SETTINGS, PING = 6, GOAWAY, WINDOW };
+enum { ACK = 1, END_STREAM = 1, END_HEADERS = 4 };
+
+/* A frame that belongs to a stream is on that of the request. */
 static void
 frame(struct wbuf *w, uint8_t type, uint8_t flags, const void *p, size_t n)
 {
@@ -137,7 +142,7 @@ frame(struct wbuf *w, uint8_t type, uint8_t flags, const void *p, size_t n)
 	wb_u16(w, (uint16_t)n);
 	wb_u8(w, type);
 	wb_u8(w, flags);
-	wb_u32(w, 0);
+	wb_u32(w, type <= RST_STREAM);
 	wb_bytes(w, p, n);
 }
 
@@ -149,23 +154,24 @@ START_TEST(ping_is_answered_among_other_frames)
 
 	wb_init(&in, 0);
 	wb_init(&out, 0);
-	h2_init(&h, 42, &out);
+	h2_ping(&h, &out);
 	ck_assert_int_eq(memcmp(out.p, "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n",
 	    24), 0);
-	frame(&in, 4, 0, "\0\3\0\0\0d", 6);
-	frame(&in, 8, 0, "\0\0\0\1", 4);
-	frame(&in, 6, 1, "otherone", 8);
-	frame(&in, 6, 1, h.opaque, 8);
+	frame(&in, SETTINGS, 0, "\0\3\0\0\0d", 6);
+	frame(&in, WINDOW, 0, "\0\0\0\1", 4);
+	frame(&in, PING, ACK, "otherone", 8);
+	frame(&in, PING, ACK, out.p + out.len - 8, 8);
 	wb_reset(&out);
 	for (i = 0; i < in.len; i++) {
-		ck_assert_int_eq(h.state, H2_WAITS);
+		ck_assert_int_eq(h.state, H2_WAITING);
 		h2_feed(&h, in.p + i, 1, &out);
 	}
-	ck_assert_int_eq(h.state, H2_PONG);
+	ck_assert_int_eq(h.state, H2_DONE);
 	/* The server's settings were acknowledged, once. */
 	ck_assert_uint_eq(out.len, 9);
-	ck_assert_uint_eq(out.p[3], 4);
-	ck_assert_uint_eq(out.p[4], 1);
+	ck_assert_uint_eq(out.p[3], SETTINGS);
+	ck_assert_uint_eq(out.p[4], ACK);
+	h2_clear(&h);
 	wb_free(&in);
 	wb_free(&out);
 }
@@ -173,18 +179,84 @@ END_TEST
 
 START_TEST(other_protocols_are_not_taken_for_http2)
 {
-	static const char	*const texts[] = {
-		"HTTP/1.1 400 Bad Request\r\n", "220 mail ESMTP\r\n",
-		"\0\0\x08\6\1\0\0\0\0********"
+	static const char	 texts[][32] = {
+		"HTTP/1.1 400 Bad Request\r\n", "220 mail.example ESMTP\r\n",
+		"\0\0\x08\6\1\0\0\0\0discochk"
 	};
 	struct wbuf		 out;
 	struct h2		 h;
 
 	wb_init(&out, 0);
-	h2_init(&h, 42, &out);
+	h2_ping(&h, &out);
 	h2_feed(&h, (const uint8_t *)texts[_i], 17, &out);
-	ck_assert_int_eq(h.state, H2_BAD);
+	ck_assert_int_eq(h.state, H2_FAILED);
+	ck_assert_str_eq(h.error, "the server does not support HTTP/2");
+	h2_clear(&h);
 	wb_free(&out);
+}
+END_TEST
+
+/* Sends a request, and feeds it SETTINGS and the frames.  Frees those. */
+static void
+exchange(struct h2 *h, struct wbuf *frames, struct wbuf *body)
+{
+	static const struct h2_ops	 ops = { .body = on_body };
+	static const struct request	 get = {
+		.method = "GET", .authority = "web", .path = "/"
+	};
+	struct wbuf			 out;
+
+	wb_init(&out, 0);
+	h2_request(h, &get, &ops, body, &out);
+	h2_feed(h, (const uint8_t *)"\0\0\0\4\0\0\0\0\0", 9, &out);
+	h2_feed(h, frames->p, frames->len, &out);
+	wb_free(frames);
+	wb_free(&out);
+}
+
+#define STATUS_200 "\x88"	/* an index into HPACK's static table */
+
+START_TEST(goaway_fails_only_a_request_that_it_excludes)
+{
+	const uint8_t	 last[8] = { [3] = (uint8_t)_i };
+	struct wbuf	 in, body;
+	struct h2	 h;
+
+	wb_init(&in, 0);
+	wb_init(&body, 0);
+	frame(&in, GOAWAY, 0, last, sizeof(last));
+	frame(&in, HEADERS, END_HEADERS, STATUS_200, 1);
+	frame(&in, DATA, END_STREAM, "up", 2);
+	exchange(&h, &in, &body);
+	ck_assert_int_eq(h.state, _i == 1 ? H2_DONE : H2_FAILED);
+	ck_assert_str_eq(h.response.status, _i == 1 ? "200 OK" : "");
+	ck_assert_uint_eq(body.len, _i == 1 ? 2 : 0);
+	h2_clear(&h);
+	wb_free(&body);
+}
+END_TEST
+
+START_TEST(http2_frames_and_fields_are_bounded)
+{
+	uint8_t		 fields[8000];
+	struct wbuf	 in;
+	struct h2	 h;
+	int		 i;
+
+	wb_init(&in, 0);
+	for (i = 0; i < 1000; i++)
+		frame(&in, WINDOW, 0, "\0\0\0\1", 4);
+	exchange(&h, &in, NULL);
+	ck_assert_str_eq(h.error, "the server sent too many frames");
+	h2_clear(&h);
+
+	wb_init(&in, 0);
+	memset(fields, *STATUS_200, sizeof(fields));
+	frame(&in, HEADERS, END_HEADERS, fields, sizeof(fields));
+	exchange(&h, &in, NULL);
+	ck_assert_str_eq(h.error, "server response headers are too long");
+	ck_assert(!h.response.complete);
+	h2_clear(&h);
 }
 END_TEST
 
@@ -295,6 +367,9 @@ main(void)
 	tcase_add_test(tc, head_is_bounded);
 	tcase_add_test(tc, ping_is_answered_among_other_frames);
 	tcase_add_loop_test(tc, other_protocols_are_not_taken_for_http2, 0, 3);
+	tcase_add_loop_test(tc, goaway_fails_only_a_request_that_it_excludes,
+	    0, 2);
+	tcase_add_test(tc, http2_frames_and_fields_are_bounded);
 	tcase_add_test(tc, health_messages);
 	tcase_add_test(tc, networks_that_may_be_probed);
 	tcase_add_test(tc, passwords_are_not_shown);

@@ -60,6 +60,9 @@ respond(int fd, const char *path, const char *head)
 		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
 		    "Location: http://127.0.0.2:1/\r\n"
 		    "Content-Length: 0\r\n\r\n");
+	else if (strncmp(path, "/to/", 4) == 0)
+		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
+		    "Location: http://%s\r\n\r\n", path + 4);
 	else if (strcmp(path, "/nowhere") == 0)
 		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
 		    "Content-Length: 0\r\n\r\n");
@@ -189,7 +192,6 @@ world_init(struct world *w)
 	w->prober.net.resolver = resolver_new(w->hosts);
 	w->prober.net.trust = trust_new(-1);
 	w->prober.net.poller = poller_new(w->ev);
-	w->prober.grpcs = grpcs_new(&w->prober.net);
 	w->prober.scripts = scripts_new();
 	w->checks = checks_new(w->ev, &w->prober, 1, on_checks_result, w);
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC |
@@ -207,7 +209,6 @@ world_clear(struct world *w)
 	kill(w->server, SIGKILL);
 	waitpid(w->server, NULL, 0);
 	checks_free(w->checks);
-	grpcs_free(w->prober.grpcs);
 	scripts_free(w->prober.scripts);
 	resolver_free(w->prober.net.resolver);
 	trust_free(w->prober.net.trust);
@@ -328,6 +329,38 @@ START_TEST(redirect_leads_only_to_allowed_targets)
 	ck_assert_str_eq(w.status, "critical");
 	ck_assert_str_eq(w.output, "Get \"http://127.0.0.2:1/\": dial tcp "
 	    "127.0.0.2: not in check_allow_targets");
+	schema_clear(&msg_check_schema, &c);
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(no_form_of_url_escapes_the_allowed_targets)
+{
+	static const char *const	 hosts[] = {
+		"[::1%25lo]:1", "[::ffff:127.0.0.2]:1", "0.0.0.0:1",
+		"127.0.0.1@a@127.0.0.2:1", "me:127.0.0.1:1@127.0.0.2:1"
+	};
+	struct world			 w;
+	struct msg_check		 c;
+	char				 text[64];
+	size_t				 i;
+
+	world_init(&w);
+	memset(&c, 0, sizeof(c));
+	c.follow_redirects = true;
+	ck_assert_int_eq(nets_add(&w.prober.net.allow, "127.0.0.1/32"), 0);
+	for (i = 0; i < NELEM(hosts); i++) {
+		(void)snprintf(text, sizeof(text), "/to/%s", hosts[i]);
+		http(&w, &c, text);
+		ck_assert_msg(ends_with(w.output, "not in check_allow_targets"),
+		    "%s", w.output);
+		(void)snprintf(text, sizeof(text), "https://%s", hosts[i]);
+		aim(&c, CHECK_HTTP, text);
+		str_set(&w.output, NULL);
+		probe(&w, &c);
+		ck_assert_msg(ends_with(w.output, "not in check_allow_targets"),
+		    "%s", w.output);
+	}
 	schema_clear(&msg_check_schema, &c);
 	world_clear(&w);
 }
@@ -667,6 +700,7 @@ END_TEST
 UNIT_MAIN("checkd_probe",
     http_status_decides,
     redirect_leads_only_to_allowed_targets,
+    no_form_of_url_escapes_the_allowed_targets,
     http_request_is_as_configured,
     http_keeps_the_end_of_a_long_body,
     http_runs_out_of_time,
