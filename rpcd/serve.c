@@ -22,6 +22,7 @@
 #include "rpcd/serve_i.h"
 
 #define SERVERS_FRACTION 16		/* more connections, for servers */
+#define CALLS_FRACTION	8		/* of the connections, not for gRPC */
 #define CONNS_PER_IP	100
 #define HANDSHAKE_MS	5000
 #define PLAIN_WAIT_MS	600000		/* for a whole request */
@@ -38,6 +39,7 @@
  */
 #define HANDED_MS	5000
 #define WARN_MS		60000		/* between lines of one kind */
+#define GRPC_CROWDED	"there are too many connections to allow change streams"
 #define UNVERIFIED	"it connected before verify_incoming was set"
 
 /* Closes it after this turn of the loop, for callers still hold it. */
@@ -211,6 +213,8 @@ client_drop(struct client *c)
 	while ((sc = TAILQ_FIRST(&c->calls)) != NULL)
 		serve_call_free(sc);
 	TAILQ_REMOVE(&s->clients, c, link);
+	if (c->grpc)
+		TAILQ_REMOVE(&s->grpc_clients, c, grpc_link);
 	s->nclients--;
 	s->nrelayed -= c->relayed;
 	s->memory -= c->accounted;
@@ -374,6 +378,44 @@ hand_over(struct client *c, struct stream *s, uint8_t type)
 	}
 }
 
+/* A connection that is relayed to catalogd takes a second descriptor. */
+static size_t
+descriptors(const struct serve *s)
+{
+	return s->nclients + s->nrelayed;
+}
+
+/*
+ * Change streams give way to calls, because a client cannot work without those.
+ * They get no connection near the limit, and lose theirs at the limit.
+ */
+static bool
+admit_grpc(struct client *c)
+{
+	struct serve	*s = c->serve;
+	size_t		 max = s->clients_max;
+
+	if (descriptors(s) >= max - max / CALLS_FRACTION) {
+		s->clients_refused++;
+		return false;
+	}
+	c->grpc = true;
+	TAILQ_INSERT_TAIL(&s->grpc_clients, c, grpc_link);
+	return true;
+}
+
+static void
+evict_grpc(struct serve *s)
+{
+	struct client	*c = TAILQ_LAST(&s->grpc_clients, clients);
+
+	if (c == NULL || descriptors(s) < s->clients_max)
+		return;
+	s->clients_refused++;
+	client_log(c, "closed: " GRPC_CROWDED);
+	client_drop(c);
+}
+
 /* Returns true if the connection lacks a certificate that is now required. */
 static bool
 is_unverified(const struct client *c)
@@ -401,6 +443,11 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 	/* Its handshake can have begun before a reload. */
 	if (is_unverified(c)) {
 		client_log(c, "closed: " UNVERIFIED);
+		client_drop(c);
+		return;
+	}
+	if (type == RPC_TYPE_GRPC && !admit_grpc(c)) {
+		client_log_refusal(c, "closed: " GRPC_CROWDED);
 		client_drop(c);
 		return;
 	}
@@ -437,13 +484,6 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 	}
 }
 
-/* A connection that is relayed to catalogd takes a second descriptor. */
-static size_t
-descriptors(const struct serve *s)
-{
-	return s->nclients + s->nrelayed;
-}
-
 /* Others cannot keep the servers of the cluster out. */
 static bool
 is_full(const struct serve *s, const struct sockaddr_storage *addr)
@@ -462,12 +502,16 @@ on_accept(int fd, const struct sockaddr_storage *addr, void *arg)
 	struct serve	*s = arg;
 	struct client	*c;
 	char		 text[ADDR_TEXT_MAX];
-	bool		 full = is_full(s, addr);
+	bool		 allowed, full;
 
+	allowed = peers_conns(s->peers, addr) < s->limits.conns_per_ip;
+	if (allowed)
+		evict_grpc(s);
+	full = is_full(s, addr);
 	addr_text(addr, text, sizeof(text));
 	if (full)
 		s->clients_refused++;
-	if (full || peers_conns(s->peers, addr) >= s->limits.conns_per_ip) {
+	if (full || !allowed) {
 		if (ev_now(s->ev) >= s->full_warn_ms) {
 			s->full_warn_ms = ev_now(s->ev) + WARN_MS;
 			log_warnx("client %s: closed: too many connections",
@@ -502,6 +546,7 @@ serve_new(struct ev *ev, struct calls *calls, const struct rpc_tls *tls)
 	s->clients_max = capacity_connections();
 	TAILQ_INIT(&s->listeners);
 	TAILQ_INIT(&s->clients);
+	TAILQ_INIT(&s->grpc_clients);
 	TAILQ_INIT(&s->held);
 	serve_set_limits(s, &(struct serve_limits){ 0 });
 	s->hold_timer = ev_timer_new(ev, serve_call_hold_expired, s);

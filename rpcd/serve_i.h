@@ -73,6 +73,8 @@ struct client {
 	struct relay		*relay;
 	bool			 relayed;	/* counted in nrelayed */
 	struct ev_timer		*handed;
+	bool			 grpc;		/* in serve->grpc_clients */
+	TAILQ_ENTRY(client)	 grpc_link;
 };
 TAILQ_HEAD(clients, client);
 
@@ -91,6 +93,7 @@ struct serve {
 	struct serve_limits	 limits;
 	struct listeners	 listeners;
 	struct clients		 clients;
+	struct clients		 grpc_clients;	/* of those, by age */
 	size_t			 nclients, nrelayed, clients_max;
 	uint64_t		 clients_refused;
 	struct peers		*peers;		/* each with its account */

@@ -12,6 +12,7 @@
 
 #include "common/base/util.h"
 #include "rpcd/mux.h"
+#include "rpcd/relay.h"
 #include "rpcd/rpc_stream.h"
 #include "tests/unit/common_unit.h"
 #include "tests/unit/rpcd_world.h"
@@ -478,14 +479,12 @@ START_TEST(idle_streams_count)
 }
 END_TEST
 
-START_TEST(connection_limit_follows_the_descriptor_limit)
+/* Returns a server that has room for 56 connections. */
+static struct world *
+small_world(void)
 {
-	struct loop_report	 r = { 0 };
-	struct rlimit		 files, few;
-	struct world		*w;
-	uint8_t			 c;
-	int			 fd[57];
-	size_t			 i;
+	struct rlimit	 files, few;
+	struct world	*w;
 
 	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &files), 0);
 	few = (struct rlimit){ 64, files.rlim_max };
@@ -495,6 +494,17 @@ START_TEST(connection_limit_follows_the_descriptor_limit)
 	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &files), 0);
 	serve_set_limits(w->serve,
 	    &(struct serve_limits){ .handshake_ms = UNIT_HANG_MS });
+	return w;
+}
+
+START_TEST(connection_limit_follows_the_descriptor_limit)
+{
+	struct loop_report	 r = { 0 };
+	struct world		*w = small_world();
+	uint8_t			 c;
+	int			 fd[57];
+	size_t			 i;
+
 	for (i = 0; i < NELEM(fd); i++)
 		fd[i] = world_connect(w);
 	ck_assert_int_eq(unit_recv(w->ev, fd[56], &c, 1), 0);
@@ -506,6 +516,60 @@ START_TEST(connection_limit_follows_the_descriptor_limit)
 	schema_clear(&loop_report_schema, &r);
 	for (i = 0; i < NELEM(fd); i++)
 		close(fd[i]);
+	world_free(w);
+}
+END_TEST
+
+struct handed {
+	struct relays	*relays;
+	int		 fd[32];	/* catalogd's ends */
+	size_t		 n;
+};
+
+static const char *
+on_hand(struct stream *s, uint8_t type, const char *from, struct relay **relay,
+    void *arg)
+{
+	struct handed	*h = arg;
+
+	(void)type;
+	(void)from;
+	h->fd[h->n++] = relay_through(h->relays, s, relay);
+	ev_stop(relays_ev(h->relays));
+	return NULL;
+}
+
+START_TEST(change_streams_give_way_to_calls)
+{
+	struct world	*w = small_world();
+	struct handed	 h = { 0 };
+	int		 grpc[25], calls[9];
+	uint8_t		 c;
+	size_t		 i;
+
+	h.relays = relays_new(w->ev, UNIT_HANG_MS, true);
+	serve_set_hand(w->serve, on_hand, &h);
+	for (i = 0; i < NELEM(grpc); i++) {
+		grpc[i] = world_connect(w);
+		ck_assert_int_eq(write(grpc[i], "\10", 1), 1);
+		while (i < 24 && h.n == i)
+			unit_await(w->ev);
+	}
+	/* Each counts twice, so the 25th would use the last eighth. */
+	ck_assert_int_eq(unit_recv(w->ev, grpc[24], &c, 1), 0);
+	for (i = 0; i < NELEM(calls); i++)
+		calls[i] = world_connect(w);
+	ck_assert_int_eq(unit_recv(w->ev, grpc[23], &c, 1), 0);
+	ck_assert_uint_eq(serve_nconns(w->serve), 23 + NELEM(calls));
+	for (i = 0; i < NELEM(grpc); i++)
+		close(grpc[i]);
+	for (i = 0; i < NELEM(calls); i++)
+		close(calls[i]);
+	for (i = 0; i < h.n; i++)
+		close(h.fd[i]);
+	while (relays_count(h.relays) > 0)
+		unit_loop(w->ev, 1);
+	relays_free(h.relays);
 	world_free(w);
 }
 END_TEST
@@ -673,4 +737,5 @@ UNIT_MAIN("rpcd_serve",
     many_requests_ahead_are_refused_one_by_one,
     the_one_that_fills_the_memory_is_closed_and_no_other,
     idle_streams_count,
+    change_streams_give_way_to_calls,
     connection_limit_follows_the_descriptor_limit)
