@@ -456,7 +456,8 @@ on_dialed(struct catalogd *c, const struct imsg *im)
 	else if (c->server != NULL)
 		server_dialed(c->server, im->id, im->fd, why);
 	else
-		channel_dialed(mirrors_channel(c->mirrors), im->id, im->fd, why);
+		channel_dialed(mirrors_channel(c->mirrors), im->id, im->fd,
+		    why);
 	free(why);
 }
 

@@ -30,8 +30,8 @@ const char *hand_in(struct stream *, uint8_t type, const char *from,
 /* catalogd's DIAL; the answer, DIALED or DIAL_FAILED, has the same id. */
 void hand_dial(struct hand *, uint32_t id, uint8_t type, const char *address);
 /*
- * Ends the snapshot transfers and change streams with a server, and the dials for
- * them.  Raft has its own failure detection, so its connections stay.
+ * Ends the snapshot transfers and change streams with a server, and the dials
+ * for them.  Raft has its own failure detection, so its connections stay.
  */
 void hand_drop(struct hand *, const char *server, const char *why);
 /*

@@ -1,6 +1,6 @@
 /*
- * A client's one gRPC connection, which carries all of its subscriptions.  It is
- * opened for the first one, and closed some time after the last.
+ * A client's one gRPC connection, which carries all of its subscriptions.  It
+ * is opened for the first one, and closed some time after the last.
  */
 #ifndef CATALOGD_MIRROR_CHANNEL_H
 #define CATALOGD_MIRROR_CHANNEL_H

@@ -6,8 +6,8 @@
  *	  |                 +------------------|-- stream is lost --+
  *	  +------ failure ---------------------+-- reset by server -+
  *
- * Readers stay attached while a lost stream is resumed.  After a failure they go
- * to the servers, and only a later reader starts the next attempt.
+ * Readers stay attached while a lost stream is resumed.  After a failure they
+ * go to the servers, and only a later reader starts the next attempt.
  */
 #include <bsd/sys/tree.h>
 
@@ -36,7 +36,7 @@ struct feed {
 	TAILQ_HEAD(, feed_reader) readers;
 	uint64_t		 old_index, old_digest;	/* before this stream */
 	uint64_t		 backoff_ms;	/* 0 after a success */
-	uint64_t		 retry_ms;	/* no attempt before this time */
+	uint64_t		 retry_ms;	/* earliest next attempt */
 	struct ev_timer		*timer;		/* ends waiting or loading */
 	struct ev_timer		*unused;
 };
@@ -317,9 +317,9 @@ feeds_add(struct feeds *all, const char *service, const char *token)
 void
 feeds_clear(struct feeds *all)
 {
-	struct feed	*f;
+	struct feed	*f, *next;
 
-	while ((f = RB_ROOT(&all->tree)) != NULL) {
+	RB_FOREACH_SAFE(f, feed_tree, &all->tree, next) {
 		notify(f, FEED_FAILED);
 		feed_free(f);
 	}

@@ -42,8 +42,8 @@ int mirror_apply(struct mirror *, const uint8_t *, size_t);
 /* Returns true if the result of a blocking query may have changed. */
 bool mirror_has_news(const struct mirror *, const struct service_request *);
 /*
- * Appends the response of Health.ServiceNodes.  The filter may be NULL.  Returns
- * 0, or -1 if the filter is too expensive or the response does not fit.
+ * Appends the response of Health.ServiceNodes.  The filter may be NULL.
+ * Returns 0, or -1 if the filter is too expensive or the response does not fit.
  */
 int mirror_respond(const struct mirror *, const struct service_request *,
     const struct filter *, const struct query_meta *, struct wbuf *);

@@ -161,7 +161,8 @@ send_call(struct mirror_call *c)
 static void
 send_to_wait(struct mirror_call *c)
 {
-	c->req.max_query_time = (int64_t)ms_until(c, c->wait_end_ms) * NS_PER_MS;
+	c->req.max_query_time = NS_PER_MS *
+	    (int64_t)ms_until(c, c->wait_end_ms);
 	if ((c->flags & CALL_RESYNC) != 0 &&
 	    c->req.max_query_time > QUERY_RESYNC_NS)
 		c->req.max_query_time = QUERY_RESYNC_NS;
@@ -224,6 +225,7 @@ on_turn(void *arg)
 	uint64_t	 end = ev_hrtime() + TURN_NS;
 
 	while (!TAILQ_EMPTY(&all->ready)) {
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it is unlinked */
 		respond(TAILQ_FIRST(&all->ready));
 		if (ev_hrtime() >= end)
 			break;

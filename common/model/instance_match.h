@@ -1,5 +1,5 @@
 /*
- * The conditions on tags and node metadata with which a query selects instances.
+ * A query's conditions on the tags and the node metadata of instances.
  */
 #ifndef COMMON_MODEL_INSTANCE_MATCH_H
 #define COMMON_MODEL_INSTANCE_MATCH_H

@@ -15,11 +15,11 @@ struct conf_catalog;
 struct rng;
 
 /*
- * The next server may have been restored from a backup.  The index of a blocking
- * query then comes from a history that was lost, and the query would sleep through
- * every change until the new indexes pass it.  A query with CALL_RESYNC that is
- * sent again therefore waits no longer than this.  It does wait, so that a server
- * that is merely behind can catch up before it responds.
+ * The next server may have been restored from a backup.  The index of a
+ * blocking query then comes from a history that was lost, and the query would
+ * sleep through every change until the new indexes pass it.  A query with
+ * CALL_RESYNC that is sent again therefore waits no longer than this.  It does
+ * wait, so that a server that is merely behind can catch up before it responds.
  */
 #define QUERY_RESYNC_NS	(10 * NS_PER_S)
 

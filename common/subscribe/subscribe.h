@@ -29,8 +29,8 @@ enum subscribe_topic {
 	TOPIC_HEALTH = 1,	/* the instances of a service */
 	TOPIC_CONNECT = 2,	/* those that accept Connect traffic for it */
 	/*
-	 * For disco's clients: the instances of TOPIC_HEALTH as the msgpack rows
-	 * of Health.ServiceNodes.  Consul's messages cannot carry a row exactly.
+	 * For disco's clients: the instances of TOPIC_HEALTH as rows of
+	 * Health.ServiceNodes, which Consul's messages cannot carry exactly.
 	 */
 	TOPIC_ROWS = 1000
 };

@@ -19,6 +19,8 @@ from told import DEADLINE_S, told, within  # noqa: E402
 SERVER, TOKEN = sys.argv[1:3]
 CLIENT = "127.0.0.1"
 SIZES = {"small": 200, "large": 2000}
+PATHS = ["health/service/small?" + options for options in (
+    "", "stale", "passing", "tag=canary", "node-meta=zone:a", "filter=Service.Port!=3")]
 HEADERS = ("X-Consul-Index", "X-Consul-Knownleader", "X-Consul-Lastcontact")
 OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 POOL = concurrent.futures.ThreadPoolExecutor(16)
@@ -149,39 +151,42 @@ def step_never():
     told(metric("mirror_failures") == 0, "the client has not tried to subscribe")
 
 
+def step_paths():
+    for path in PATHS:
+        follow(path, TOKEN)
+
+
 def step_http():
-    paths = ["health/service/small?" + options for options in (
-        "", "stale", "passing", "tag=canary", "node-meta=zone:a", "filter=Service.Port!=3")]
-    index = write_index()
-    waiting = [POOL.submit(http, CLIENT, "%s&index=%s" % (path, index)) for path in paths]
+    index = current_index()
+    waiting = [POOL.submit(http, CLIENT, "%s&index=%s" % (path, index)) for path in PATHS]
     change("small")
-    for path, response in zip(paths, waiting):
+    for path, response in zip(PATHS, waiting):
         told(result(response.result()) == result(http(SERVER, path)),
              "%s wakes with the server's response" % path)
-    index = write_index()
-    told(result(http(CLIENT, "%s&index=%s&wait=10ms" % (paths[0], index))) ==
-         result(http(SERVER, paths[0])), "so does a query whose wait ends")
-    http(CLIENT, paths[0] + "cached")
+    index = current_index()
+    told(result(http(CLIENT, "%s&index=%s&wait=10ms" % (PATHS[0], index))) ==
+         result(http(SERVER, PATHS[0])), "so does a query whose wait ends")
+    http(CLIENT, PATHS[0] + "cached")
     change("small")
     within("a cached query follows the change",
-           lambda: http(CLIENT, paths[0] + "cached")[2] == write(paths[0]))
+           lambda: http(CLIENT, PATHS[0] + "cached")[2] == write(PATHS[0]))
     for options in ("", "consistent", "index=" + index):
         change("small")
-        told(http(CLIENT, paths[0] + options)[2] == write(paths[0]),
+        told(http(CLIENT, PATHS[0] + options)[2] == write(PATHS[0]),
              "a read with '%s' has the write before it" % options.split("=")[0])
 
 
-def write_index():
-    return http(SERVER, "health/service/small")[1]["X-Consul-Index"]
+def current_index():
+    return http(SERVER, PATHS[0])[1]["X-Consul-Index"]
 
 
 def follow(path, token):
     """Reads until a mirror has responded."""
     def served():
         before = metric("mirror_responses")
-        status = http(CLIENT, path + "?index=1", token=token)[0]
+        status = http(CLIENT, path + "&index=1", token=token)[0]
         return status == 200 and metric("mirror_responses") > before
-    within("a mirror serves the token", served)
+    within("a mirror serves " + path, served)
 
 
 def step_token():
@@ -191,25 +196,25 @@ def step_token():
 
     policy = json.loads(write("acl/policy", rules("")))["ID"]
     token = json.loads(write("acl/token", {"Policies": [{"ID": policy}]}))
-    path, secret = "health/service/small", token["SecretID"]
+    path, secret = PATHS[0], token["SecretID"]
     follow(path, secret)
     write("acl/policy/" + policy, rules("small0"))
-    rows = json.loads(http(CLIENT, path + "?index=1", token=secret)[2])
+    rows = json.loads(http(CLIENT, path + "&index=1", token=secret)[2])
     told(len(rows) == 50, "a narrower policy applies to the next query", len(rows))
     follow(path, secret)
-    waiting = POOL.submit(http, CLIENT, "%s?index=%s" % (path, write_index()), token=secret)
+    waiting = POOL.submit(http, CLIENT, "%s&index=%s" % (path, current_index()), token=secret)
     write("acl/token/" + token["AccessorID"], method="DELETE")
     status, _, body = waiting.result()
     told(status == 403 and b"ACL not found" in body, "a deleted token ends its query", body)
 
 
 def step_restore():
-    path = "health/service/small"
+    path = PATHS[0]
     backup, before = write("snapshot"), write(path)
     change_seen_by_dns("small")
     follow(path, TOKEN)
     write("snapshot", backup)
-    told(http(CLIENT, path + "?index=1")[2] == before, "a query returns the restored instances")
+    told(http(CLIENT, path + "&index=1")[2] == before, "a query returns the restored instances")
     change("small")
     await_mirror("small")
 

@@ -202,7 +202,7 @@ query(struct rig *g, const struct service_request *req, uint64_t index,
 	return c;
 }
 
-/* Reads at the server.  JSON and the API do not tell nil from an empty list. */
+/* Reads at the server.  The API shows a nil list of instances as empty. */
 static struct indexed_check_service_nodes
 direct(struct rig *g, const struct service_request *req)
 {
@@ -321,7 +321,8 @@ END_TEST
 START_TEST(other_reads_go_to_a_server)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX), other[5];
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	other[5];
 	struct answer		a;
 	uint64_t		index = follow(&g, &req);
 
@@ -367,7 +368,8 @@ END_TEST
 START_TEST(query_with_a_tag_sleeps_through_other_changes)
 {
 	struct rig		g;
-	struct service_request	all = setup_web(&g, MIRRORS_MEMORY_MAX), req = all;
+	struct service_request	all = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = all;
 	struct answer		a;
 	uint64_t		index = follow(&g, &all);
 
@@ -417,8 +419,8 @@ START_TEST(stalled_stream_does_not_outlast_a_revocation)
 	accessor = member_of(&g.t, "AccessorID");
 	(void)follow(&g, &req);
 	stream_pause(g.to_server);
-	say(&g.t, &POLICY_SET, json_of("{'Policy':{'ID':'%s','Name':'p','Rules':"
-	    "'node_prefix \\'h1\\' { policy = \\'read\\' } "
+	say(&g.t, &POLICY_SET, json_of("{'Policy':{'ID':'%s','Name':'p',"
+	    "'Rules':'node_prefix \\'h1\\' { policy = \\'read\\' } "
 	    "service \\'web\\' { policy = \\'read\\' }'}}", policy));
 	(void)read_through(&g, &req);
 

@@ -137,8 +137,8 @@ random_write(struct stage *t, struct rng *rng)
 		break;
 	default:
 		write_json(t, &REGISTER, json_of("'Node':'%s','Address':'a%u',"
-		    "'NodeMeta':{'rack':'r%u'},'Service':%s", node, n / 2, n % 2,
-		    service));
+		    "'NodeMeta':{'rack':'r%u'},'Service':%s", node, n / 2,
+		    n % 2, service));
 		break;
 	}
 }

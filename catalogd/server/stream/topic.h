@@ -24,7 +24,7 @@ struct subscriber {
 	struct topics		*topics;
 	struct topic		*topic;		/* NULL unless it is active */
 	const struct acl	*acl;		/* held; NULL: no ACLs */
-	uint64_t		 permissions;	/* their version, for TOPIC_ROWS */
+	uint64_t		 permissions;	/* their version */
 	struct event_queue	 queue;
 	size_t			 snapshot_left;	/* bytes of it in the queue */
 	enum grpc_status	 status;	/* GRPC_OK until it has ended */
