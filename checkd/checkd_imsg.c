@@ -3,6 +3,7 @@
  * dnsd, commands of execd.
  */
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -107,6 +108,12 @@ checkd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 		break;
 	case IMSG_EXITED:
 		scripts_exited(k->prober.scripts, m);
+		break;
+	case IMSG_HOST_FILE:
+		if (m->fd == -1)
+			break;
+		(void)hosts_reread(k->hosts, m->fd);
+		close(m->fd);
 		break;
 	case IMSG_RESOLVED:
 		resolver_answer(k->prober.net.resolver, m);

@@ -18,6 +18,7 @@
 #include "discod/dirs.h"
 #include "discod/discod_imsg.h"
 #include "discod/founding.h"
+#include "discod/host_files.h"
 #include "discod/lifecycle.h"
 #include "discod/listen.h"
 #include "discod/logfile.h"
@@ -182,6 +183,7 @@ clear(struct parent *p)
 	listen_close(p);
 	dirs_remove(p);
 	watchdog_free(p);
+	host_files_stop(p);
 	sinks_close(p);
 	kids_clear(p);
 	for (i = 0; i < NELEM(p->signals); i++)
@@ -233,6 +235,7 @@ main(int argc, char **argv)
 	admins_admit(&p.cfg);
 	sinks_open(&p);
 	watchdog_start(&p);
+	host_files_start(&p);
 	suite_signals(&p);
 	start_banner(&p);
 	log_start(&p);

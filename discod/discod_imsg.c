@@ -2,7 +2,6 @@
  * Dispatch of the children's messages, and the methods Parent.*, which only
  * apid may call.
  */
-#include <fcntl.h>
 #include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +9,6 @@
 
 #include "common/base/duration.h"
 #include "common/base/file.h"
-#include "common/base/hosts.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
@@ -218,18 +216,6 @@ static const struct call_handler handlers[METHODS] = {
 };
 
 static void
-send_host_files(struct ipc *l)
-{
-	uint8_t	i;
-	int	fd;
-
-	for (i = 0; i < HOST_FILES; i++)
-		if ((fd = open(host_files[i], O_RDONLY | O_CLOEXEC |
-		    O_NONBLOCK)) != -1)
-			ipc_send(l, IMSG_HOST_FILE, 0, &i, 1, fd);
-}
-
-static void
 on_ahead(struct parent *p, const struct imsg *m)
 {
 	char	*server = xmemdup_str(m->body, m->len);
@@ -321,9 +307,6 @@ on_message(struct kid *k, const struct imsg *m)
 		break;
 	case IMSG_ISSUED:
 		on_issued(p, m);
-		break;
-	case IMSG_HOST_ASK:
-		send_host_files(k->ipc);
 		break;
 	case IMSG_CALL:
 		if (k->proc == PROC_APID)

@@ -8,7 +8,7 @@
  *	reload.c	reloading the configuration
  *	renew.c		certificate renewal and security phases
  *	watchdog.c	finding children that hang
- *	standby.c, save.c, programs.c
+ *	standby.c, save.c, programs.c, host_files.c
  *	children.c	starting, linking and restarting the children
  *	listen.c, logfile.c, log_monitor.c, dirs.c, ...
  *	start.c		detaching, and failures during startup
@@ -28,6 +28,7 @@
 
 struct auto_reload;
 struct bound;
+struct host_files;
 struct kid_hooks;
 struct logs;
 struct parent;
@@ -120,6 +121,9 @@ struct parent {
 
 	/* watchdog.c */
 	struct watchdog		*watchdog;
+
+	/* host_files.c */
+	struct host_files	*host_files;
 
 	/* founding.c */
 	bool			 servers_seen;	/* by a server without a log */

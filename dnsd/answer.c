@@ -53,7 +53,6 @@ refuse(struct answering *a)
 {
 	a->rcode = DNS_REFUSED;
 	a->flags &= (uint16_t)~DNS_AA;
-	a->no_opt = true;	/* as Consul does */
 }
 
 /* ---- by kind of name ---- */
@@ -181,7 +180,12 @@ answer_addr(struct answering *a)
 	which = a->question.addr_len == 4 ? INST_V4 : INST_V6;
 	memcpy(which == INST_V4 ? i.v4 : i.v6, a->question.addr,
 	    a->question.addr_len);
-	(void)put_addr(a, ANSWERS, &a->self, &i, which, a->conf->node_ttl);
+	if (a->q.qtype == DNS_T_ANY ||
+	    a->q.qtype == (which == INST_V4 ? DNS_T_A : DNS_T_AAAA))
+		(void)put_addr(a, ANSWERS, &a->self, &i, which,
+		    a->conf->node_ttl);
+	else
+		nodata(a);
 }
 
 static void
@@ -239,7 +243,13 @@ put_ns(struct answering *a, enum section s)
 			    server[k]->any, a->conf->node_ttl);
 }
 
-/* Any SOA or NS question below the domain is answered with the zone's. */
+/* Is the name the domain, or one that owns the SOA of negative answers? */
+static bool
+is_zone_top(const struct answering *a)
+{
+	return a->question.kind == Q_ABOVE && a->question.part_off == 0;
+}
+
 static void
 answer_zone(struct answering *a)
 {
@@ -258,9 +268,6 @@ answer_zone(struct answering *a)
 static void
 answer_ours(struct answering *a, enum answer_end *end)
 {
-	bool	foreign = a->question.kind == Q_FOREIGN ||
-		    a->question.kind == Q_REVERSE;
-
 	if (a->q.edns_version != 0) {
 		a->bad_version = true;	/* RFC 6891, 6.1.3 */
 		a->flags &= (uint16_t)~DNS_AA;
@@ -275,7 +282,8 @@ answer_ours(struct answering *a, enum answer_end *end)
 		a->flags &= (uint16_t)~DNS_AA;
 		return;
 	}
-	if (!foreign && (a->q.qtype == DNS_T_SOA || a->q.qtype == DNS_T_NS)) {
+	if (is_zone_top(a) &&
+	    (a->q.qtype == DNS_T_SOA || a->q.qtype == DNS_T_NS)) {
 		answer_zone(a);
 		return;
 	}
@@ -366,6 +374,7 @@ put_opt(struct answering *a)
 	dns_put16(p + 1, DNS_T_OPT);
 	dns_put16(p + 3, a->q.edns_size);
 	p[5] = a->bad_version ? DNS_BADVERS : 0;
+	dns_put16(p + 7, a->q.dnssec_ok ? DNS_DO : 0);
 	dns_put16(p + 9, (uint16_t)ecs);
 	a->count[ADDITIONAL]++;
 	if (ecs > 0) {
@@ -383,7 +392,7 @@ finish(struct answering *a)
 {
 	uint8_t	*p = a->w.p;
 
-	if (a->q.edns && !a->no_opt)
+	if (a->q.edns)
 		put_opt(a);
 	dns_put16(p, a->q.id);
 	dns_put16(p + 2, a->flags | DNS_QR | (uint16_t)a->rcode);

@@ -47,7 +47,7 @@ struct answering {
 	uint16_t		 count[SECTIONS];
 	uint16_t		 flags;
 	enum dns_rcode		 rcode;
-	bool			 udp, wait, fail, no_opt;
+	bool			 udp, wait, fail;
 	bool			 above;	/* the name has others below it */
 	bool			 bad_version;	/* of EDNS */
 	bool			 alone;		/* from a view that is */

@@ -132,6 +132,7 @@ extra_record(struct dns_query *q, struct rbuf *r)
 		return -1;
 	q->edns = true;
 	q->edns_size = class;
+	q->dnssec_ok = (ttl & DNS_DO) != 0;
 	q->edns_version = (uint8_t)(ttl >> 16);
 	if (len > 0 && q->edns_version == 0)
 		edns_options(q, data, len);

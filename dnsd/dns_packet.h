@@ -28,8 +28,11 @@
 
 enum dns_type {
 	DNS_T_A = 1, DNS_T_NS = 2, DNS_T_CNAME = 5, DNS_T_SOA = 6,
-	DNS_T_PTR = 12, DNS_T_TXT = 16, DNS_T_AAAA = 28, DNS_T_SRV = 33,
-	DNS_T_OPT = 41, DNS_T_IXFR = 251, DNS_T_AXFR = 252, DNS_T_ANY = 255
+	DNS_T_PTR = 12, DNS_T_MINFO = 14, DNS_T_MX = 15, DNS_T_TXT = 16,
+	DNS_T_MD = 3, DNS_T_MF = 4, DNS_T_MB = 7, DNS_T_MG = 8, DNS_T_MR = 9,
+	DNS_T_AAAA = 28, DNS_T_SRV = 33,
+	DNS_T_OPT = 41, DNS_T_DS = 43, DNS_T_RRSIG = 46, DNS_T_NSEC = 47,
+	DNS_T_NSEC3 = 50, DNS_T_IXFR = 251, DNS_T_AXFR = 252, DNS_T_ANY = 255
 };
 enum { DNS_C_IN = 1, DNS_C_ANY = 255 };
 enum dns_rcode {
@@ -41,6 +44,7 @@ enum {
 	DNS_RA = 0x0080, DNS_AD = 0x0020, DNS_CD = 0x0010,
 	DNS_OPCODE = 0x7800, DNS_RCODE = 0x000f
 };
+enum { DNS_DO = 0x8000 };	/* in the flags of the OPT, RFC 3225 */
 enum { DNS_BADVERS = 1 };	/* upper bits of 16, in the OPT */
 enum {
 	DNS_OPTION_ECS = 8,	/* client subnet, RFC 7871 */
@@ -57,6 +61,7 @@ struct dns_query {
 	bool		 edns;
 	uint16_t	 edns_size;	/* as the client said it */
 	uint8_t		 edns_version;
+	bool		 dnssec_ok;	/* DO */
 	const uint8_t	*ecs;		/* the option's data, NULL: none */
 	size_t		 ecs_len;
 };

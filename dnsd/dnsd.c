@@ -5,9 +5,7 @@
  *
  * It owns its sockets and the views; catalogd knows services and nodes.
  */
-#include <fcntl.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/base/duration.h"
 #include "common/base/rng.h"
@@ -167,31 +165,6 @@ on_tick(void *arg)
 
 /* ---- start, configuration, stop ---- */
 
-/* Out of our root directory they cannot be opened later: discod does it. */
-static void
-look(void *arg)
-{
-	ipc_send(child_parent(((struct dnsd *)arg)->child), IMSG_HOST_ASK, 0,
-	    NULL, 0, -1);
-}
-
-static void
-load_host_files(struct dnsd *d)
-{
-	unsigned	i;
-	int		fd;
-
-	for (i = 0; i < HOST_FILES; i++) {
-		fd = open(host_files[i], O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-		if (fd == -1) {
-			log_warn("dns: %s", host_files[i]);
-			continue;
-		}
-		resolver_file(d->resolver, (enum host_file)i, fd);
-		close(fd);
-	}
-}
-
 static void
 prepare(struct child *c, void *arg)
 {
@@ -207,9 +180,9 @@ prepare(struct child *c, void *arg)
 	tcp_on_stream(d->tcp, on_stream);
 	dnsd_workers_init(d);
 	d->xfr = xfr_new(d->ev, &xfr_ops, d, rng_next(&rng));
-	d->resolver = resolver_new(d->ev, look, d);
+	d->resolver = resolver_new(d->ev, d);
 	resolver_on_unanswered(d->resolver, dnsd_unanswered);
-	load_host_files(d);
+	resolver_load_files(d->resolver);
 	d->tick = ev_timer_new(d->ev, on_tick, d);
 }
 

@@ -9,7 +9,7 @@
  *			UNANSWERED: the recursors are silent
  *	gossipd, checkd	RESOLVE, RESOLVED: a host's addresses
  *	discod		DNS_LOG: which queries are to be logged
- *			HOST_ASK, HOST_FILE: /etc/hosts, /etc/resolv.conf
+ *			HOST_FILE: /etc/hosts or /etc/resolv.conf has changed
  *	dnsd		workers.c
  *
  * Names outside the domain are watched in the same way as those in it, but the

@@ -5,9 +5,7 @@
  * Failures: a name without an address gives none, and a line that says so if
  * there is no other.
  */
-#include <fcntl.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "common/privsep/helper.h"
 #include "common/base/addr.h"
@@ -86,28 +84,6 @@ on_errand(struct errand *e)
 		str_set(&e->error, NULL);
 }
 
-/* The files are as they were a moment ago. */
-static void
-look(void *arg)
-{
-	(void)arg;
-}
-
-static void
-read_host_files(void)
-{
-	unsigned	i;
-	int		fd;
-
-	for (i = 0; i < HOST_FILES; i++) {
-		fd = open(host_files[i], O_RDONLY | O_CLOEXEC | O_NONBLOCK);
-		if (fd == -1)
-			continue;
-		resolver_file(lookup.resolver, (enum host_file)i, fd);
-		close(fd);
-	}
-}
-
 int
 lookup_main(int argc, char **argv)
 {
@@ -117,7 +93,7 @@ lookup_main(int argc, char **argv)
 
 	sandbox_no_ring();
 	lookup.ev = ev_new();
-	lookup.resolver = resolver_new(lookup.ev, look, NULL);
-	read_host_files();
+	lookup.resolver = resolver_new(lookup.ev, NULL);
+	resolver_load_files(lookup.resolver);
 	return errand_main(&role, argc, argv, on_errand);
 }

@@ -56,6 +56,9 @@ struct origin {
 	uint32_t	 ifindex;
 };
 
+/* Returns the client's address, which points into the origin: 4 or 16 bytes. */
+const uint8_t *origin_ip(const struct origin *, size_t *len);
+
 struct parked {
 	TAILQ_ENTRY(parked)	 name_entry, age_entry;
 	struct name		*name;

@@ -11,21 +11,20 @@
 #include "dnsd/answer.h"
 #include "dnsd/names.h"
 
-#define RESOLVE_MS 5000		/* a RESOLVE is answered by then */
 #define RESOLVE_MAX 256		/* open at once */
 #define RESOLVE_ADDRS_MAX 32	/* of one name */
 #define FORWARD_MAX 256		/* clients' questions open at once */
-#define FORWARD_MS 2000		/* where recursor_timeout is 0 */
 
 struct resolver;
-/* Has resolver_file() called with each of the host's files, soon. */
-typedef void look_fn(void *arg);
-struct resolver *resolver_new(struct ev *, look_fn *, void *arg);
+/* arg is passed to an unanswered_fn. */
+struct resolver *resolver_new(struct ev *, void *arg);
 void resolver_free(struct resolver *);
+/* Reads the host's files.  Call it before the sandbox closes. */
+void resolver_load_files(struct resolver *);
 /* The file as it is now; the descriptor stays the caller's. */
 void resolver_file(struct resolver *, enum host_file, int fd);
-/* Lookups go to the recursors ("10.0.0.53", "10.0.0.53:53", "[::1]:53"), else
- * resolv.conf's servers, and where there are none to those of the world. */
+/* Lookups go to the recursors ("10.0.0.53", "10.0.0.53:53", "[::1]:53"), or
+ * else to the servers in resolv.conf. */
 void resolver_conf(struct resolver *, const struct answer_conf *,
     const struct conf_dns *);
 
@@ -55,8 +54,5 @@ void resolver_on_unanswered(struct resolver *, unanswered_fn *);
  */
 size_t forward_answer(const uint8_t *q, size_t qlen, bool udp, bool proved,
     const uint8_t *packet, size_t len, uint8_t *out);
-
-/* Pure: servers and search domains of a resolv.conf's text. */
-void resolv_conf_parse(char *text, struct strs *servers, struct strs *search);
 
 #endif

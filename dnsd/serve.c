@@ -38,7 +38,7 @@ find(enum view_kind kind, const char *name, size_t len, const struct view **v,
 
 /* ---- the client ---- */
 
-static const uint8_t *
+const uint8_t *
 origin_ip(const struct origin *o, size_t *len)
 {
 	sa_family_t	family;

@@ -10,6 +10,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/addr.h"
 #include "common/base/log.h"
@@ -419,6 +420,12 @@ imsg_msg(struct gossipd *g, enum proc peer, struct ipc *ipc,
 		break;
 	case IMSG_NOTES:
 		on_notes(g, m);
+		break;
+	case IMSG_HOST_FILE:
+		if (m->fd == -1)
+			break;
+		(void)hosts_reread(g->hosts, m->fd);
+		close(m->fd);
 		break;
 	case IMSG_RESOLVED:
 		join_resolved(g, m);

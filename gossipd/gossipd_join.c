@@ -25,7 +25,7 @@
 #define PARALLEL	8	/* attempts under way at once */
 #define ADDRS_MAX	256	/* addresses of one join, and names */
 #define HOST_ADDRS_MAX	16	/* addresses of one name */
-#define RESOLVE_MS	10000
+#define RESOLVE_MS	(HOST_LOOKUP_MS + 5000)
 #define RUN_MS		30000	/* then execd ends the program */
 #define RUN_END_MS	35000
 #define RUN_OUTPUT_MAX	65536

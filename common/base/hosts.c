@@ -2,6 +2,8 @@
  * Names out of /etc/hosts, kept in memory.  A name that is a literal address
  * is its own answer; localhost needs no file.
  */
+#include <errno.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -9,8 +11,8 @@
 #include "common/base/addr.h"
 #include "common/base/file.h"
 #include "common/base/hosts.h"
+#include "common/base/log.h"
 #include "common/base/util.h"
-
 
 const char *const host_files[HOST_FILES] = {
 	[HOST_HOSTS] = "/etc/hosts",
@@ -75,6 +77,36 @@ hosts_load(const char *path)
 	h = hosts_parse(text);
 	free(text);
 	return h;
+}
+
+int
+hosts_reread(struct hosts *h, int fd)
+{
+	struct hosts	*new, old = *h;
+	char		*text;
+
+	if ((text = fd_read(fd, HOSTS_FILE_MAX, NULL)) == NULL) {
+		log_warn("cannot read %s", host_files[HOST_HOSTS]);
+		return -1;
+	}
+	new = hosts_parse(text);
+	*h = *new;
+	*new = old;
+	hosts_free(new);
+	free(text);
+	return 0;
+}
+
+int
+host_file_open(enum host_file which)
+{
+	int	fd = open(host_files[which], O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+
+	if (fd == -1 && errno == ENOENT)
+		fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	if (fd == -1)
+		log_warn("cannot open %s", host_files[which]);
+	return fd;
 }
 
 void

@@ -52,7 +52,11 @@ enum conf_kind {
 	F(T, STR, , advertise_addr_wan, "AdvertiseAddrWAN", 0, NULL)	\
 	F(T, STRMAP, , tagged_addresses, "TaggedAddresses", 0, NULL) /* lan,
 					lan_ipv4, wan, wan_ipv4 ... */	\
-	F(T, UINT, , port_rpc, "ServerPort", 0, NULL)			\
+	F(T, UINT, , join_port_lan, "JoinPortLAN", 0, NULL) /* for an	\
+			address without a port; 0: port_lan */		\
+	F(T, UINT, , join_port_wan, "JoinPortWAN", 0, NULL)		\
+	F(T, UINT, , port_rpc, "ServerPort", 0, NULL) /* these three as	\
+					they are advertised */		\
 	F(T, UINT, , port_lan, "SerfPortLAN", 0, NULL)			\
 	F(T, UINT, , port_wan, "SerfPortWAN", 0, NULL) /* 0: off */	\
 	F(T, BOOL, , use_tls, "UseTLS", 0, NULL) /* a server's tag: it
@@ -234,6 +238,7 @@ SCHEMA_DECLARE(dns_ttl, DUR_PAIR_)
 #define CONF_DNS_(F, T)							\
 	F(T, STRS, , recursors, "recursors", 0, NULL)			\
 	F(T, DUR, , recursor_timeout, "recursor_timeout", 0, NULL)	\
+	F(T, BOOL, , recursor_random, "recursor_random", 0, NULL)	\
 	F(T, DUR, , node_ttl, "node_ttl", 0, NULL)			\
 	F(T, LIST, dns_ttl, service_ttl, "service_ttl", 0, NULL)	\
 	F(T, BOOL, , only_passing, "only_passing", 0, NULL)		\

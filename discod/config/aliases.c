@@ -54,7 +54,6 @@ const struct key_name config_names[] = {
 	NOTHING("connect.ca_config.*"),	/* other providers' */
 	NOTHING("connect.test_ca_leaf_root_change_spread"),
 	NOTHING("default_intention_policy"),
-	NOTHING("dns_config.recursor_strategy"),
 	NOTHING("experiments"),
 	NOTHING("http_config.max_header_bytes"),
 	NOTHING("license_path"),

@@ -401,12 +401,19 @@ build_dns(const struct build *b)
 {
 	const struct values *v = b->v;
 	const struct strmap *ttl = &v->v[KEY_DNS_SERVICE_TTL].map;
+	const char *strategy = str_or(v_str(v, KEY_DNS_REC_STRATEGY),
+	    "sequential");
 	struct conf_dns *d = &b->c->dns;
 	struct dns_ttl *t;
 	size_t i;
 
 	strs_copy(&d->recursors, &v->v[KEY_RECURSORS].list);
 	d->recursor_timeout = v_num(v, KEY_DNS_REC_TIMEOUT);
+	d->recursor_random = strcmp(strategy, "random") == 0;
+	if (!d->recursor_random && strcmp(strategy, "sequential") != 0)
+		problem(b->p, v_where(v, KEY_DNS_REC_STRATEGY),
+		    "dns_config.recursor_strategy: \"%s\" is invalid; use "
+		    "\"sequential\" or \"random\"", strategy);
 	d->node_ttl = v_num(v, KEY_DNS_NODE_TTL);
 	for (i = 0; i < ttl->n; i++) {
 		t = VEC_ADD(&d->service_ttl);

@@ -124,6 +124,8 @@ void config_clear(struct config *);
  * directory or of certificates, or there is one more or less.
  */
 uint64_t config_stamp(const struct config *);
+/* The same for one file, which need not exist. */
+uint64_t config_file_stamp(const char *path);
 /*
  * A line for each certificate that is about to expire; past: or has.  Returns
  * when the first of all ends, as certs_expiring().

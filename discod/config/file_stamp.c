@@ -11,6 +11,8 @@
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
 
+#define FNV_BASIS 0xcbf29ce484222325
+
 static void
 add(uint64_t *stamp, const void *p, size_t n)
 {
@@ -62,6 +64,15 @@ add_path(uint64_t *stamp, const char *path)
 }
 
 uint64_t
+config_file_stamp(const char *path)
+{
+	uint64_t stamp = FNV_BASIS;
+
+	(void)add_file(&stamp, path);
+	return stamp;
+}
+
+uint64_t
 config_stamp(const struct config *c)
 {
 	static const enum key keys[] = {
@@ -70,7 +81,7 @@ config_stamp(const struct config *c)
 		KEY_HTTPS_CA_FILE, KEY_HTTPS_CA_PATH, KEY_HTTPS_CERT,
 		KEY_HTTPS_KEY
 	};
-	uint64_t stamp = 0xcbf29ce484222325;
+	uint64_t stamp = FNV_BASIS;
 	struct problems none = { 0 };
 	struct flags f;
 	size_t i;

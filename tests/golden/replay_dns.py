@@ -153,6 +153,9 @@ def recorded():
                 question, answer = line[2:], wire.Answer()
             elif line.startswith("<"):
                 answer.head = line[2:]
+                # Consul leaves the OPT out of REFUSED; RFC 6891, 7 requires it.
+                if answer.head.startswith("REFUSED") and (q := wire.Question(question)).edns:
+                    answer.head += f" edns={q.size}"
             elif line.startswith("n "):
                 answer.count = [int(n) for n in line.split()[1:]]
             elif line and not line.startswith("#"):

@@ -704,6 +704,10 @@ compare(struct run *x)
 		ck_assert_uint_le(n, a.edns && a.size > 512 ? a.size : 512);
 	read_reply(&x->got, out, n);
 	expect_soa(&x->want, x->question);
+	/* Consul leaves the OPT out of REFUSED; RFC 6891, 7 requires it. */
+	if (a.edns && strncmp(x->want.head, "REFUSED", 7) == 0)
+		sprintf(strchr(x->want.head, '\0'), " edns=%u",
+		    (unsigned)a.size);
 	ok = same(&x->want, &x->got);
 	x->compared++;
 	if ((d = difference(x->agent, x->question)) != NULL) {

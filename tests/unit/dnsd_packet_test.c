@@ -312,19 +312,48 @@ START_TEST(a_forwarded_answer_to_another_question_is_none)
 }
 END_TEST
 
-START_TEST(resolv_conf_gives_servers_and_search)
+/* Appends a record whose owner is a pointer.  Returns the new length. */
+static size_t
+add_record(uint8_t *p, size_t n, size_t owner, uint16_t type, const void *data,
+    uint16_t len)
 {
-	char		text[] = "# x\nnameserver 10.0.0.53\ndomain a\n"
-			    "search b c\nnameserver ::1 ; y\noptions ndots:2";
-	struct strs	servers = { 0 }, search = { 0 };
+	dns_put16(p + n, (uint16_t)(0xc000 | owner));
+	dns_put16(p + n + 2, type);
+	dns_put16(p + n + 4, DNS_C_IN);
+	dns_put32(p + n + 6, 60);
+	dns_put16(p + n + 10, len);
+	memcpy(p + n + 12, data, len);
+	dns_put16(p + 6, (uint16_t)(dns_get16(p + 6) + 1));
+	return n + 12 + len;
+}
 
-	resolv_conf_parse(text, &servers, &search);
-	ck_assert_uint_eq(servers.n, 2);
-	ck_assert_str_eq(servers.item[1], "::1");
-	ck_assert_uint_eq(search.n, 2);
-	ck_assert_str_eq(search.item[0], "b");
-	strs_clear(&servers);
-	strs_clear(&search);
+/* The address's owner points behind the signature that is left out. */
+START_TEST(signatures_are_only_for_clients_that_set_do)
+{
+	uint8_t		q[64], p[256], out[512];
+	size_t		qlen = query(q, "example.com", 1), n, target, len;
+	struct dns_walk	w;
+	struct dns_rr	rr;
+
+	memcpy(p, q, qlen);
+	dns_put16(p + 2, DNS_QR);
+	n = add_record(p, qlen, DNS_HEADER, DNS_T_RRSIG, "signature", 9);
+	target = n + 12;
+	n = add_record(p, n, DNS_HEADER, DNS_T_CNAME, "\3www\xc0\x0c", 6);
+	n = add_record(p, n, target, DNS_T_A, "\x0a\0\0\1", 4);
+	len = forward_answer(q, qlen, true, false, p, n, out);
+	ck_assert_int_eq(dns_walk_start(&w, out, len), 0);
+	ck_assert(dns_walk_next(&w, &rr) && rr.type == DNS_T_CNAME);
+	ck_assert(dns_walk_next(&w, &rr) && rr.type == DNS_T_A);
+	ck_assert_str_eq((char *)rr.name, "\3www\7example\3com");
+	ck_assert(!dns_walk_next(&w, &rr) && !w.bad);
+
+	qlen = add_opt(q, qlen, 1232, NULL, 0);
+	dns_put16(q + qlen - 4, DNS_DO);
+	len = forward_answer(q, qlen, true, true, p, n, out);
+	ck_assert_uint_eq(dns_get16(out + 6), 3);
+	ck_assert_uint_eq(dns_get16(out + len - 4), DNS_DO);
+	ck_assert(dns_get16(out + 2) & DNS_AD);
 }
 END_TEST
 
@@ -346,6 +375,6 @@ main(void)
 	tcase_add_test(c, a_forwarded_answer_is_the_clients);
 	tcase_add_test(c, a_forwarded_answer_too_large_is_cut);
 	tcase_add_test(c, a_forwarded_answer_to_another_question_is_none);
-	tcase_add_test(c, resolv_conf_gives_servers_and_search);
+	tcase_add_test(c, signatures_are_only_for_clients_that_set_do);
 	return unit_case_run("dnsd_packet", c);
 }

@@ -6,26 +6,30 @@
  * timeout, has the timeout started again each time.  The callback may free the
  * event: nothing here touches it afterwards.
  */
+#include <sys/socket.h>
 #include <sys/time.h>
 
+#include <errno.h>
 #include <stdlib.h>
 #include <unbound.h>
 #include <unbound-event.h>
 
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "dnsd/ub_loop.h"
+#include "dnsd/resolver/ub_loop.h"
 
 typedef void ub_fn(int fd, short bits, void *arg);
 
 struct loop_base {
 	struct ub_event_base	 super;
 	struct ev		*ev;
+	ub_loop_error_fn	*unreachable;
+	void			*arg;
 };
 
 struct loop_event {
 	struct ub_event		 super;
-	struct ev		*ev;
+	struct loop_base	*base;
 	struct ev_io		*io;		/* while it is added */
 	struct ev_timer		*timer;
 	uint64_t		 timeout_ms;	/* 0: none */
@@ -74,6 +78,21 @@ fire(struct loop_event *l, short bits)
 	l->fn(l->fd, bits, l->arg);
 }
 
+/* Takes a UDP socket's pending error.  libunbound reads that of TCP itself. */
+static bool
+take_icmp_error(int fd)
+{
+	int		value;
+	socklen_t	len = sizeof(value);
+
+	if (getsockopt(fd, SOL_SOCKET, SO_TYPE, &value, &len) == -1 ||
+	    value != SOCK_DGRAM ||
+	    getsockopt(fd, SOL_SOCKET, SO_ERROR, &value, &len) == -1)
+		return false;
+	return value == ECONNREFUSED || value == EHOSTUNREACH ||
+	    value == ENETUNREACH;
+}
+
 static void
 on_io(struct ev_io *io, int fd, int events, void *arg)
 {
@@ -81,7 +100,8 @@ on_io(struct ev_io *io, int fd, int events, void *arg)
 	short			 bits = 0;
 
 	(void)io;
-	(void)fd;
+	if (l->base->unreachable != NULL && take_icmp_error(fd))
+		l->base->unreachable(l->base->arg);
 	if (events & (EV_READ | EV_HANGUP))
 		bits |= l->bits & UB_EV_READ;
 	if (events & (EV_WRITE | EV_HANGUP))
@@ -103,7 +123,7 @@ start_timer(struct loop_event *l, uint64_t ms)
 	if (ms == 0)
 		return;
 	if (l->timer == NULL)
-		l->timer = ev_timer_new(l->ev, on_timeout, l);
+		l->timer = ev_timer_new(l->base->ev, on_timeout, l);
 	ev_timer_set(l->timer, ms);
 }
 
@@ -119,7 +139,7 @@ loop_add(struct ub_event *e, struct timeval *tv)
 	if (l->bits & UB_EV_WRITE)
 		events |= EV_WRITE;
 	if (l->fd != -1 && events != 0) {
-		l->io = ev_io_new(l->ev, l->fd, on_io, l);
+		l->io = ev_io_new(l->base->ev, l->fd, on_io, l);
 		ev_io_set(l->io, events);
 	}
 	start_timer(l, tv_ms(tv));
@@ -203,7 +223,7 @@ loop_new_event(struct ub_event_base *b, int fd, short bits, ub_fn *fn,
 
 	l->super.magic = UB_EVENT_MAGIC;
 	l->super.vmt = &event_vmt;
-	l->ev = ((struct loop_base *)(void *)b)->ev;
+	l->base = (struct loop_base *)(void *)b;
 	l->fd = fd;
 	l->bits = bits;
 	l->fn = fn;
@@ -228,13 +248,15 @@ static struct ub_event_base_vmt base_vmt = {
 };
 
 struct ub_event_base *
-ub_loop_new(struct ev *ev)
+ub_loop_new(struct ev *ev, ub_loop_error_fn *unreachable, void *arg)
 {
 	struct loop_base	*b = xcalloc(1, sizeof(*b));
 
 	b->super.magic = UB_EVENT_MAGIC;
 	b->super.vmt = &base_vmt;
 	b->ev = ev;
+	b->unreachable = unreachable;
+	b->arg = arg;
 	return &b->super;
 }
 
