@@ -637,14 +637,16 @@ died(struct kid *k, const char *how)
 void
 kid_renew(struct parent *p, enum proc proc)
 {
-	struct kid	*k = &p->kids[proc];
+	struct kid	*k;
 
-	/* One that is down starts with what has changed. */
-	if (k->pid == 0)
-		return;
-	k->renewed = true;
-	ipc_send(k->ipc, IMSG_STOP, 0, NULL, 0, -1);
-	ev_timer_set(k->timer, KILL_AFTER_MS);
+	for (k = p->kids; k < p->kids + p->nkids; k++) {
+		/* One that is down starts with what has changed. */
+		if (k->proc != proc || k->pid == 0)
+			continue;
+		k->renewed = true;
+		ipc_send(k->ipc, IMSG_STOP, 0, NULL, 0, -1);
+		ev_timer_set(k->timer, KILL_AFTER_MS);
+	}
 }
 
 static void

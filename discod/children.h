@@ -43,7 +43,7 @@ void kids_use_issued(struct parent *, struct conf_tls *);
 /* Records gossipd's JOINED, and sends catalogd a withheld configuration. */
 void kids_joined(struct parent *);
 
-/* Stops a child cleanly and restarts it at once, without backoff. */
+/* Stops a daemon's processes cleanly and restarts them without backoff. */
 void kid_renew(struct parent *, enum proc);
 
 /* Logs the reason and kills a child.  It is restarted as after any exit. */

@@ -13,6 +13,7 @@
 #include "common/privsep/sandbox.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
+#include "discod/address.h"
 #include "discod/auto_reload.h"
 #include "discod/children.h"
 #include "discod/dirs.h"
@@ -23,6 +24,7 @@
 #include "discod/listen.h"
 #include "discod/logfile.h"
 #include "discod/programs.h"
+#include "discod/provision/advertise.h"
 #include "discod/provision/auto_config.h"
 #include "discod/provision/backup.h"
 #include "discod/provision/consul_import.h"
@@ -87,6 +89,21 @@ enroll(struct parent *p, int argc, char **argv)
 	return line;
 }
 
+/* Resolves the host names among the advertised addresses, or exits. */
+static void
+resolve_advertised(struct parent *p)
+{
+	struct provision	 pv;
+	char			*why;
+
+	if (!advertise_has_name(&p->cfg))
+		return;
+	programs_check(p);
+	pv = programs_provision(p);
+	if ((why = advertise_resolve(&pv, &p->cfg)) != NULL)
+		start_fail(p, "cannot resolve the advertised address: %s", why);
+}
+
 /* Reads the configuration, or ends. */
 static void
 configure(struct parent *p, int argc, char **argv)
@@ -101,6 +118,8 @@ configure(struct parent *p, int argc, char **argv)
 		config_clear(&p->cfg);
 		res = config_load(argc, argv, &p->cfg, err, sizeof(err));
 	}
+	if (res == CONFIG_RUN || res == CONFIG_SECURE || res == CONFIG_ASK)
+		resolve_advertised(p);
 	switch (res) {
 	case CONFIG_RUN:
 		break;
@@ -184,6 +203,7 @@ clear(struct parent *p)
 	dirs_remove(p);
 	watchdog_free(p);
 	host_files_stop(p);
+	address_watch_stop(p);
 	sinks_close(p);
 	kids_clear(p);
 	for (i = 0; i < NELEM(p->signals); i++)
@@ -236,6 +256,7 @@ main(int argc, char **argv)
 	sinks_open(&p);
 	watchdog_start(&p);
 	host_files_start(&p);
+	address_watch_start(&p);
 	suite_signals(&p);
 	start_banner(&p);
 	log_start(&p);

@@ -353,6 +353,58 @@ listen_as_server(struct parent *p)
 	return 0;
 }
 
+/* Makes a socket like b at another address.  Returns 0, or -1 after logging. */
+static int
+bind_again(struct parent *p, const struct bound *b, const char *ip,
+    struct bound *new)
+{
+	struct listen_addr	a = { .kind = b->kind };
+	struct sockaddr_storage	ss;
+	char			text[ADDR_TEXT_MAX + 16];
+
+	if (addr_parse(ip, b->port, &ss) == -1)
+		fatalx("%s: %s is not an IP address", b->key, ip);
+	(void)addr_text(&ss, text, sizeof(text));
+	if ((new->fd = bind_ip(p, &a, b->worker, &ss)) == -1) {
+		log_warn("%s: cannot listen on the new address %s", b->key,
+		    text);
+		return -1;
+	}
+	new->text = xstrdup(text);
+	return 0;
+}
+
+int
+listen_move(struct parent *p, const struct listen_vec *fresh, const char *from,
+    const char *to, bool moved[PROC_MAX])
+{
+	struct bound	*b, *new = xcalloc(p->nbound + 1, sizeof(*new));
+	size_t		 i;
+	int		 rc = 0;
+
+	for (i = 0; i < p->nbound && rc == 0; i++) {
+		b = &p->bound[i];
+		if (b->ip != NULL && strcmp(b->ip, from) == 0 &&
+		    config_listens_on(fresh, b->kind, to))
+			rc = bind_again(p, b, to, &new[i]);
+	}
+	for (i = 0; i < p->nbound; i++) {
+		b = &p->bound[i];
+		if (new[i].text == NULL)
+			continue;
+		close(rc == 0 ? b->fd : new[i].fd);
+		if (rc == 0) {
+			b->fd = new[i].fd;
+			str_set(&b->text, new[i].text);
+			str_set(&b->ip, to);
+			moved[kinds[b->kind].proc] = true;
+		}
+		free(new[i].text);
+	}
+	free(new);
+	return rc;
+}
+
 void
 listen_close(struct parent *p)
 {

@@ -25,6 +25,14 @@ void listen_all(struct parent *);
 /* Opens a standby's server ports.  Returns 0, or -1 after logging why not. */
 int listen_as_server(struct parent *);
 
+/*
+ * Moves each socket from one address to another if the list has that kind of
+ * listener there, and sets the entry of its daemon in moved.  Returns 0, or -1
+ * after logging an error, with no socket moved.
+ */
+int listen_move(struct parent *, const struct listen_vec *, const char *from,
+    const char *to, bool moved[PROC_MAX]);
+
 /* Passes a child duplicates of the sockets that it serves. */
 void listen_send(struct parent *, struct kid *);
 

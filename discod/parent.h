@@ -5,6 +5,7 @@
  *	discod.c	main
  *	discod_imsg.c	messages and calls from the children
  *	lifecycle.c	readiness, leaving, stopping, signals
+ *	address.c	following the host to a new address
  *	reload.c	reloading the configuration
  *	renew.c		certificate renewal and security phases
  *	watchdog.c	finding children that hang
@@ -26,6 +27,7 @@
 #include "discod/backoff.h"
 #include "discod/config/config.h"
 
+struct address_watch;
 struct auto_reload;
 struct bound;
 struct host_files;
@@ -144,6 +146,9 @@ struct parent {
 	uint32_t		 reload_call[8];	/* calls that wait */
 	size_t			 nreload_calls;
 	char			*reload_by;	/* the requester, or NULL */
+
+	/* address.c */
+	struct address_watch	*address_watch;	/* or NULL */
 
 	/* lifecycle.c */
 	enum suite_phase	 phase;

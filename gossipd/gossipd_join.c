@@ -471,6 +471,17 @@ join_exited(struct gossipd *g, const struct imsg *im)
 	schema_clear(&msg_exited_schema, &m);
 }
 
+/* Other members do not share the port that NAT maps to this one. */
+static uint16_t
+default_port(const struct pool *p)
+{
+	const struct conf_agent	*a = &p->g->agent;
+	uint64_t		 port;
+
+	port = p->wan ? a->join_port_wan : a->join_port_lan;
+	return port != 0 ? (uint16_t)port : p->port;
+}
+
 static void
 add_name(struct join *j, const char *text)
 {
@@ -478,7 +489,7 @@ add_name(struct join *j, const char *text)
 	char			 host[HOST_MAX];
 	int			 given = -1;
 	size_t			 i, n;
-	uint16_t		 port = j->p->port;
+	uint16_t		 port = default_port(j->p);
 
 	if (join_is_exec(text)) {
 		run_start(j, text);

@@ -5,6 +5,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <arpa/inet.h>
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -115,6 +116,69 @@ addr_one(const struct values *v, enum key key,
 	return ip;
 }
 
+/* The last label begins with a letter, so a mistyped address is no name. */
+static bool
+is_host_name(const char *s)
+{
+	const char *last = s;
+	size_t i;
+
+	for (i = 0; s[i] != '\0'; i++)
+		if (s[i] == '.' && s[i + 1] != '\0')
+			last = s + i + 1;
+		else if (!isalnum((unsigned char)s[i]) &&
+		    strchr("-_.", s[i]) == NULL)
+			return false;
+	return isalpha((unsigned char)*last);
+}
+
+/* As addr_one(), but a host name is returned for discod to resolve. */
+static char *
+addr_or_name(const struct values *v, enum key key,
+    const struct config_env *env, struct problems *p)
+{
+	if (v_str(v, key) != NULL && is_host_name(v_str(v, key)))
+		return xstrdup(v_str(v, key));
+	return addr_one(v, key, env, p);
+}
+
+/* Replaces a template with the one address that it selects. */
+static void
+service_address(const struct build *b, const char *service, char **address)
+{
+	char *text, *why;
+
+	if (*address == NULL || strstr(*address, "{{") == NULL)
+		return;
+	text = template_expand(*address, &b->env->ifaces, &why);
+	if (text == NULL)
+		problem(b->p, NULL, "service %s: cannot evaluate the address "
+		    "%s: %s", service, *address, why);
+	else if (!is_ip(text))
+		problem(b->p, NULL, "service %s: the address %s must select "
+		    "one address of this host, but gives \"%s\"", service,
+		    *address, text);
+	else
+		str_set(address, text);
+	free(text);
+	free(why);
+}
+
+void
+addr_services(const struct build *b, struct service_def_vec *services)
+{
+	struct service_def *s;
+	size_t i, k;
+
+	for (i = 0; i < services->n; i++) {
+		s = &services->item[i];
+		service_address(b, str_or(s->name, ""), &s->address);
+		for (k = 0; k < s->tagged_addresses.n; k++)
+			service_address(b, str_or(s->name, ""),
+			    &s->tagged_addresses.item[k].val.address);
+	}
+}
+
 void
 addr_joins(const struct build *b, enum key key, struct strs *out)
 {
@@ -153,7 +217,7 @@ addr_detect(const char *bind, const struct config_env *env,
     struct problems *p)
 {
 	bool v6 = strcmp(bind, "::") == 0;
-	const char *kind = v6 ? "public IPv6" : "private IPv4";
+	const char *kind = v6 ? "IPv6" : "private IPv4";
 	const char *found;
 	char *several;
 
@@ -176,8 +240,17 @@ tag_address(struct strmap *m, const char *pool, const char *ip)
 
 	snprintf(key, sizeof(key), "%s_%s", pool, is_ip4(ip) ? "ipv4" :
 	    "ipv6");
-	if (strmap_get(m, key) == NULL)
+	if (is_ip(ip) && strmap_get(m, key) == NULL)
 		strmap_put(m, key, ip);
+}
+
+void
+addr_tag_advertised(struct conf_agent *a)
+{
+	strmap_put(&a->tagged_addresses, "lan", a->advertise_addr);
+	strmap_put(&a->tagged_addresses, "wan", a->advertise_addr_wan);
+	tag_address(&a->tagged_addresses, "lan", a->advertise_addr);
+	tag_address(&a->tagged_addresses, "wan", a->advertise_addr_wan);
 }
 
 static void
@@ -194,16 +267,13 @@ put_tags(const struct values *v, const struct config_env *env,
 	char *ip;
 
 	strmap_copy(&a->tagged_addresses, &v->v[KEY_TAGGED].map);
-	strmap_put(&a->tagged_addresses, "lan", a->advertise_addr);
-	strmap_put(&a->tagged_addresses, "wan", a->advertise_addr_wan);
 	for (i = 0; i < NELEM(explicit); i++) {
 		ip = addr_one(v, explicit[i].key, env, p);
 		if (ip != NULL)
 			strmap_put(&a->tagged_addresses, explicit[i].tag, ip);
 		free(ip);
 	}
-	tag_address(&a->tagged_addresses, "lan", a->advertise_addr);
-	tag_address(&a->tagged_addresses, "wan", a->advertise_addr_wan);
+	addr_tag_advertised(a);
 }
 
 void
@@ -226,8 +296,8 @@ addr_advertise(const struct values *v, const struct config_env *env,
 		    "empty; set it to an address or to 0.0.0.0");
 	if ((a->bind_addr = addr_one(v, KEY_BIND_ADDR, env, p)) == NULL)
 		return;
-	a->advertise_addr = addr_one(v, KEY_ADVERTISE, env, p);
-	a->advertise_addr_wan = addr_one(v, KEY_ADVERTISE_WAN, env, p);
+	a->advertise_addr = addr_or_name(v, KEY_ADVERTISE, env, p);
+	a->advertise_addr_wan = addr_or_name(v, KEY_ADVERTISE_WAN, env, p);
 	if (p->line.n > 0)
 		return;
 	if (a->advertise_addr != NULL && is_any(a->advertise_addr))
@@ -236,6 +306,10 @@ addr_advertise(const struct values *v, const struct config_env *env,
 	if (a->advertise_addr_wan != NULL && is_any(a->advertise_addr_wan))
 		problem(p, v_where(v, KEY_ADVERTISE_WAN), "advertise_addr_wan: "
 		    "Advertise WAN address cannot be 0.0.0.0, :: or [::]");
+	if (strcmp(a->bind_addr, "0.0.0.0") == 0 &&
+	    (a->advertise_addr == NULL || !is_ip4(a->advertise_addr)) &&
+	    template_is_ipv6_only(&env->ifaces))
+		str_set(&a->bind_addr, "::");
 	if (a->advertise_addr == NULL)
 		a->advertise_addr = is_any(a->bind_addr) ?
 		    addr_detect(a->bind_addr, env, p) : xstrdup(a->bind_addr);

@@ -120,6 +120,14 @@ port_or_off(const struct values *v, enum key key)
 	return v_num(v, key) > 0 ? (uint64_t)v_num(v, key) : 0;
 }
 
+/* Returns the port at which other members reach a listener, or 0. */
+static uint64_t
+advertised(const struct values *v, enum key bound, enum key mapped)
+{
+	return port_or_off(v, v_num(v, bound) > 0 && v_num(v, mapped) > 0 ?
+	    mapped : bound);
+}
+
 bool
 config_is_read_replica(const struct values *v)
 {
@@ -157,9 +165,11 @@ build_agent(const struct build *b)
 	a->bootstrap = (v_bool(v, KEY_BOOTSTRAP) && !a->read_replica) ||
 	    a->bootstrap_expect == 1 ||
 	    (a->dev && a->server && a->bootstrap_expect == 0);
-	a->port_rpc = port_or_off(v, KEY_PORT_SERVER);
-	a->port_lan = port_or_off(v, KEY_PORT_LAN);
-	a->port_wan = port_or_off(v, KEY_PORT_WAN);
+	a->join_port_lan = port_or_off(v, KEY_PORT_LAN);
+	a->join_port_wan = port_or_off(v, KEY_PORT_WAN);
+	a->port_rpc = advertised(v, KEY_PORT_SERVER, KEY_ADVERTISE_PORT_SERVER);
+	a->port_lan = advertised(v, KEY_PORT_LAN, KEY_ADVERTISE_PORT_LAN);
+	a->port_wan = advertised(v, KEY_PORT_WAN, KEY_ADVERTISE_PORT_WAN);
 	if (v_str(v, KEY_NODE_ID) != NULL && !uuid_valid(v_str(v,
 	    KEY_NODE_ID)))
 		problem(b->p, v_where(v, KEY_NODE_ID), "node_id: specified "
@@ -706,6 +716,7 @@ build_checks(const struct build *b, struct defs *d)
 	bool any = v_bool(v, KEY_SCRIPTS);
 	size_t i, j;
 
+	addr_services(b, &d->services);
 	defs_check_all(d, scripts_in_files(v), &c->warnings, b->p);
 	c->services = d->services;
 	c->checks = d->checks;

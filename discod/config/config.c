@@ -106,8 +106,8 @@ mask_bits(const struct sockaddr *mask)
 	return bits;
 }
 
-static void
-read_ifaces(struct iface_vec *v)
+void
+config_ifaces_read(struct iface_vec *v)
 {
 	char gateway[IF_NAMESIZE];
 	struct ifaddrs *list, *a;
@@ -138,8 +138,8 @@ read_ifaces(struct iface_vec *v)
 	freeifaddrs(list);
 }
 
-static void
-ifaces_clear(struct iface_vec *v)
+void
+config_ifaces_clear(struct iface_vec *v)
 {
 	size_t i;
 
@@ -453,9 +453,9 @@ load(int argc, char **argv, const struct config *running, struct config *c,
 		if (p.line.n == 0)
 			res = CONFIG_SAVE;
 	} else if (p.line.n == 0) {
-		read_ifaces(&env.ifaces);
+		config_ifaces_read(&env.ifaces);
 		load_rest(&f, &env, c, &p);
-		ifaces_clear(&env.ifaces);
+		config_ifaces_clear(&env.ifaces);
 		if (p.line.n == 0)
 			res = CONFIG_RUN;
 	}

@@ -16,6 +16,7 @@
 #include "common/types/conf.h"
 #include "common/types/msg.h"
 
+struct iface_vec;
 struct values;
 
 /* A socket to bind before anything starts. */
@@ -119,6 +120,26 @@ char *config_kept_path(const char *data_dir);
 enum config_result config_reload(const struct config *running,
     struct config *, char *err, size_t errlen);
 void config_clear(struct config *);
+
+/* Reads the addresses of this host into an empty list. */
+void config_ifaces_read(struct iface_vec *);
+void config_ifaces_clear(struct iface_vec *);
+
+enum own_address { OWN_BIND, OWN_LAN, OWN_WAN, OWN_ADDRESSES };
+const char *config_own_address(const struct config *, enum own_address);
+/* Returns true if one of these depends on the host's interfaces. */
+bool config_addresses_can_change(const struct config *);
+/*
+ * Fills in only the addresses and listeners that a start with these interfaces
+ * would have.  Returns false if it would fail.  Clear fresh in either case.
+ */
+bool config_addresses_now(const struct config *running,
+    const struct iface_vec *, struct config *fresh);
+/* Replaces the address from wherever fresh has the address to in its place. */
+void config_move_address(struct config *, const struct config *fresh,
+    const char *from, const char *to);
+bool config_listens_on(const struct listen_vec *, enum socket_kind,
+    const char *ip);
 /*
  * Another number once a file has changed that this was read from, one of a
  * directory or of certificates, or there is one more or less.

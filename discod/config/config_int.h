@@ -255,6 +255,8 @@ struct config_env {
 
 void addr_advertise(const struct values *, const struct config_env *,
     struct config *, struct problems *);
+/* Sets the tagged addresses that follow from the advertised ones. */
+void addr_tag_advertised(struct conf_agent *);
 void addr_listeners(const struct values *, const struct config_env *,
     struct config *, struct problems *);
 
@@ -268,6 +270,8 @@ struct build {
 
 /* Adds whom to join by a key: names and addresses, of templates several. */
 void addr_joins(const struct build *, enum key, struct strs *);
+/* Evaluates the templates in the addresses of services. */
+void addr_services(const struct build *, struct service_def_vec *);
 
 /*
  * Returns true if read_replica takes effect.  It does not on a server that

@@ -165,8 +165,8 @@ debug_rpc_advertise(struct jw *jw, const struct values *v,
 static void
 debug_rpc_bind(struct jw *jw, const struct values *v, const struct config *c)
 {
-	(void)v;
-	put_addr(jw, "tcp", c->agent.bind_addr, c->agent.port_rpc);
+	put_addr(jw, "tcp", c->agent.bind_addr, c->agent.port_rpc == 0 ? 0 :
+	    (uint64_t)v_num(v, KEY_PORT_SERVER));
 }
 
 static void
@@ -189,14 +189,14 @@ static void
 debug_lan_bind(struct jw *jw, const struct values *v, const struct config *c)
 {
 	put_addr(jw, "tcp", str_or(v_str(v, KEY_SERF_LAN), c->agent.bind_addr),
-	    c->agent.port_lan);
+	    c->agent.join_port_lan);
 }
 
 static void
 debug_wan_bind(struct jw *jw, const struct values *v, const struct config *c)
 {
 	put_addr(jw, "tcp", str_or(v_str(v, KEY_SERF_WAN), c->agent.bind_addr),
-	    c->agent.port_wan);
+	    c->agent.join_port_wan);
 }
 
 static void

@@ -3,7 +3,7 @@
  *
  *	text	  = { characters | "{{" pipeline "}}" }
  *	pipeline  = command { "|" command }
- *	command	  = NAME { "string" | `string` | number } | "(" pipeline ")"
+ *	command	  = NAME { "string" | `string` | number } | "(" pipeline ")" | "."
  *
  * A command gets what stands before the "|" as its last argument.
  */
@@ -82,13 +82,15 @@ run(struct template *s, enum command c, char *const arg[ARGS_MAX],
 		break;
 	case GET_PRIVATE:
 	case PRIVATE_IP:
-	case PRIVATE_IPS:
 		addrs_usable(s, v, true);
 		break;
 	case GET_PUBLIC:
 	case PUBLIC_IP:
-	case PUBLIC_IPS:
 		addrs_usable(s, v, false);
+		break;
+	case PRIVATE_IPS:
+	case PUBLIC_IPS:
+		addrs_of_kind(s, v, c == PRIVATE_IPS);
 		break;
 	case INTERFACE_IP:
 	case INTERFACE_IPS:
@@ -190,6 +192,8 @@ list_argument(struct template *s, struct addrs *v)
 	spaces(s);
 	if (*s->p == '(')
 		parenthesis(s, v);
+	else if (take(s, '.'))
+		addrs_all(s, v);
 	else if (isalpha((unsigned char)*s->p) && s->depth++ < DEPTH_MAX) {
 		command(s, v, true);
 		s->depth--;
@@ -246,6 +250,8 @@ pipeline(struct template *s, struct addrs *v)
 		spaces(s);
 		if (first && *s->p == '(')
 			parenthesis(s, v);
+		else if (first && take(s, '.'))
+			addrs_all(s, v);
 		else if (s->why == NULL)
 			command(s, v, first);
 		first = false;
@@ -317,6 +323,11 @@ template_own_ip(const struct iface_vec *ifs, bool v6, char **several)
 	*several = NULL;
 	addrs_usable(&s, &v, !v6);
 	addrs_pick(&s, &v, "type", v6 ? "ipv6" : "ipv4", true);
+	if (v6 && v.n == 0) {
+		addrs_clear(&v);
+		addrs_usable(&s, &v, true);
+		addrs_pick(&s, &v, "rfc", "4193", true);
+	}
 	if (v.n == 1 || (v.n > 1 && v.item[0].on->gateway))
 		ip = v.item[0].on->ip;
 	else if (v.n > 1) {
@@ -332,4 +343,20 @@ template_own_ip(const struct iface_vec *ifs, bool v6, char **several)
 		ip = v6 ? "::1" : "127.0.0.1";
 	addrs_clear(&v);
 	return ip;
+}
+
+bool
+template_is_ipv6_only(const struct iface_vec *ifs)
+{
+	struct template	s = { .ifs = ifs };
+	struct addrs	v = { 0 };
+	bool		only;
+
+	addrs_all(&s, &v);
+	addrs_pick(&s, &v, "flags", "forwardable", true);
+	addrs_pick(&s, &v, "flags", "up", true);
+	addrs_sort(&s, &v, "type");
+	only = v.n > 0 && v.item[0].v6;
+	addrs_clear(&v);
+	return only;
 }

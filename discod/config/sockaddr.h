@@ -30,10 +30,13 @@ char *template_expand(const char *text, const struct iface_vec *, char **why);
 
 /*
  * The one address that this host can be meant by: a private one, or with v6 a
- * public one, of an interface that is up; that of the default route before
- * others.  A host that has nothing else is its loopback.  NULL: *several lists
- * the candidates, or is NULL if there are none.
+ * public or else a unique local one, of an interface that is up; that of the
+ * default route before others.  A host that has nothing else is its loopback.
+ * NULL: *several lists the candidates, or is NULL if there are none.
  */
 const char *template_own_ip(const struct iface_vec *, bool v6, char **several);
+
+/* Returns true if other hosts can reach this one by IPv6, but not by IPv4. */
+bool template_is_ipv6_only(const struct iface_vec *);
 
 #endif

@@ -30,8 +30,8 @@ template_wrong(struct template *s, const char *fmt, ...)
 
 /* ---- addresses ---- */
 
-static size_t
-ip_len(const struct addr *a)
+size_t
+addr_bytes(const struct addr *a)
 {
 	return a->v6 ? 16 : 4;
 }
@@ -42,7 +42,7 @@ ip_add(struct addr *a, int64_t n)
 	int64_t	carry = n;
 	size_t	i;
 
-	for (i = ip_len(a); i-- > 0;) {
+	for (i = addr_bytes(a); i-- > 0;) {
 		carry += a->ip[i];
 		a->ip[i] = (uint8_t)(carry & 0xff);
 		carry >>= 8;
@@ -55,7 +55,8 @@ is_within(const struct addr *a, const char *network)
 	struct nets	net = { 0 };
 	bool		rc;
 
-	rc = nets_add(&net, network) == 0 && nets_have(&net, a->ip, ip_len(a));
+	rc = nets_add(&net, network) == 0 &&
+	    nets_have(&net, a->ip, addr_bytes(a));
 	nets_clear(&net);
 	return rc;
 }
@@ -105,6 +106,26 @@ static const struct {
 	{ "fe80::/10", false, 4291 },
 };
 
+/* The networks of other documents, and further ones of those above. */
+static const struct {
+	unsigned	 rfc;
+	const char	*net;
+} other_rfcs[] = {
+	{ 919, "255.255.255.255/32" }, { 1112, "224.0.0.0/4" },
+	{ 2765, "::ffff:0:0/96" }, { 3068, "2002:c058:6301::/120" },
+	{ 3171, "224.0.0.0/4" },
+	{ 3330, "0.0.0.0/8" }, { 3330, "10.0.0.0/8" }, { 3330, "127.0.0.0/8" },
+	{ 3330, "169.254.0.0/16" }, { 3330, "172.16.0.0/12" },
+	{ 3330, "192.0.2.0/24" }, { 3330, "192.88.99.0/24" },
+	{ 3330, "192.168.0.0/16" }, { 3330, "198.18.0.0/15" },
+	{ 3330, "224.0.0.0/3" }, { 4038, "::ffff:0:0/96" },
+	{ 4291, "::/96" }, { 4291, "fec0::/10" }, { 4291, "ff00::/8" },
+	{ 4380, "2001::/32" }, { 4773, "2001::/23" }, { 4843, "2001:10::/28" },
+	{ 5735, "192.0.2.0/24" }, { 5735, "198.51.100.0/24" },
+	{ 5735, "203.0.113.0/24" }, { 5735, "198.18.0.0/15" },
+	{ 6333, "192.0.0.0/29" }, { 7335, "192.0.0.0/29" }
+};
+
 enum { ANY_RFC = 6890 };
 
 static bool
@@ -114,6 +135,9 @@ is_known_rfc(unsigned long rfc)
 
 	for (i = 0; i < NELEM(special); i++)
 		if (special[i].rfc == rfc)
+			return true;
+	for (i = 0; i < NELEM(other_rfcs); i++)
+		if (other_rfcs[i].rfc == rfc)
 			return true;
 	return rfc == ANY_RFC;
 }
@@ -127,6 +151,9 @@ is_of_rfc(const struct addr *a, unsigned long rfc)
 		if ((rfc == ANY_RFC || special[i].rfc == rfc) &&
 		    is_within(a, special[i].net))
 			return true;
+	for (i = 0; i < NELEM(other_rfcs); i++)
+		if (other_rfcs[i].rfc == rfc && is_within(a, other_rfcs[i].net))
+			return true;
 	return false;
 }
 
@@ -139,12 +166,6 @@ is_forwardable(const struct addr *a)
 		if (!special[i].forwardable && is_within(a, special[i].net))
 			return false;
 	return true;
-}
-
-static bool
-is_private(const struct addr *a)
-{
-	return is_of_rfc(a, ANY_RFC) && is_forwardable(a);
 }
 
 /* ---- include and exclude ---- */
@@ -193,8 +214,17 @@ is_flag(struct template *s, const struct addr *a, const char *word)
 	if (strcasecmp(word, "link-local unicast") == 0)
 		return is_within(a, a->v6 ? "fe80::/10" : "169.254.0.0/16");
 	if (strcasecmp(word, "global unicast") == 0)
-		return !ip_is_loopback(a->ip, ip_len(a)) &&
-		    !is_within(a, a->v6 ? "fe80::/10" : "169.254.0.0/16");
+		return !ip_is_loopback(a->ip, addr_bytes(a)) &&
+		    !is_within(a, a->v6 ? "fe80::/10" : "169.254.0.0/16") &&
+		    !is_within(a, a->v6 ? "ff00::/8" : "224.0.0.0/4");
+	if (strcasecmp(word, "loopback") == 0)
+		return ip_is_loopback(a->ip, addr_bytes(a));
+	if (strcasecmp(word, "unspecified") == 0)
+		return is_within(a, a->v6 ? "::/128" : "0.0.0.0/32");
+	if (strcasecmp(word, "link-local multicast") == 0)
+		return is_within(a, a->v6 ? "ff02::/16" : "224.0.0.0/24");
+	if (strcasecmp(word, "interface-local multicast") == 0)
+		return is_within(a, "ff01::/16");
 	if (interface_flag(word) == 0)
 		template_wrong(s, "unknown flag \"%s\"", word);
 	return false;
@@ -233,8 +263,9 @@ static const struct {
 	const char	*name;
 	is_fn		*is;
 } selectors[] = {
-	{ "address", NULL }, { "name", NULL }, { "flag", is_flag },
-	{ "flags", is_flag }, { "network", is_in_network }, { "rfc", is_rfc },
+	{ "address", NULL }, { "name", NULL }, { "port", NULL },
+	{ "flag", is_flag }, { "flags", is_flag },
+	{ "network", is_in_network }, { "rfc", is_rfc },
 	{ "rfcs", is_rfc }, { "size", is_size }, { "type", is_type }
 };
 
@@ -259,12 +290,43 @@ is_any_of(struct template *s, const struct addr *a, is_fn *is,
 }
 
 static bool
-is_like(const struct addr *a, struct regex *re, bool name)
+matches(struct regex *re, const char *text)
 {
-	char		 ip[INET6_ADDRSTRLEN];
-	const char	*text = name ? a->on->name : ip_text(a, ip);
-
 	return regex_match(re, text, strlen(text));
+}
+
+/* An address matches with or without the length of its network. */
+static bool
+is_like(const struct addr *a, struct regex *re, const char *what)
+{
+	char	ip[INET6_ADDRSTRLEN], cidr[INET6_ADDRSTRLEN + 8];
+
+	if (strcasecmp(what, "name") == 0)
+		return matches(re, a->on->name);
+	if (strcasecmp(what, "port") == 0)
+		return matches(re, "0");
+	(void)snprintf(cidr, sizeof(cidr), "%s/%u", ip_text(a, ip), a->bits);
+	return matches(re, ip) || matches(re, cidr);
+}
+
+/* Moves the addresses of the first word to the front, then the next word's. */
+static void
+order_by_word(struct template *s, struct addrs *v, is_fn *is, const char *words)
+{
+	char		*copy = xstrdup(words), *rest = copy, *word;
+	struct addr	 a;
+	size_t		 i, n = 0;
+
+	while ((word = strsep(&rest, "|")) != NULL)
+		for (i = n; i < v->n; i++) {
+			if (!is(s, &v->item[i], word))
+				continue;
+			a = v->item[i];
+			memmove(v->item + n + 1, v->item + n,
+			    (i - n) * sizeof(a));
+			v->item[n++] = a;
+		}
+	free(copy);
 }
 
 void
@@ -285,13 +347,16 @@ addrs_pick(struct template *s, struct addrs *v, const char *what,
 		template_wrong(s, "%s", why);
 	free(why);
 	for (i = 0; i < v->n && s->why == NULL; i++) {
-		is = re != NULL ? is_like(&v->item[i], re, k == 1) :
+		is = re != NULL ? is_like(&v->item[i], re, what) :
 		    is_any_of(s, &v->item[i], selectors[k].is, arg);
 		if (is == include)
 			v->item[n++] = v->item[i];
 	}
 	v->n = n;
 	regex_free(re);
+	if (s->why == NULL && include && (selectors[k].is == is_in_network ||
+	    selectors[k].is == is_rfc))
+		order_by_word(s, v, selectors[k].is, arg);
 }
 
 /* ---- sort ---- */
@@ -312,15 +377,16 @@ compare(struct template *s, const struct addr *a, const struct addr *b,
 	by += *by == '-' || *by == '+';
 	if (strcasecmp(by, "address") == 0)
 		return a->v6 != b->v6 ? 0 : sign * memcmp(a->ip, b->ip,
-		    ip_len(a));
+		    addr_bytes(a));
 	if (strcasecmp(by, "default") == 0)
 		return sign * order(b->on->gateway, a->on->gateway);
 	if (strcasecmp(by, "name") == 0)
 		return sign * strcmp(a->on->name, b->on->name);
 	if (strcasecmp(by, "private") == 0)
-		return sign * order(is_private(b), is_private(a));
+		return sign * order(is_of_rfc(b, ANY_RFC),
+		    is_of_rfc(a, ANY_RFC));
 	if (strcasecmp(by, "size") == 0)
-		return sign * order(a->bits, b->bits);
+		return a->v6 != b->v6 ? 0 : sign * order(a->bits, b->bits);
 	if (strcasecmp(by, "type") == 0)
 		return sign * order(a->v6, b->v6);
 	if (strcasecmp(by, "port") != 0)
@@ -360,18 +426,30 @@ addrs_sort(struct template *s, struct addrs *v, const char *by)
 
 /* ---- math ---- */
 
-/* The address with all bits of its host part 0, or 1. */
-static void
-to_edge(struct addr *a, bool last)
+void
+addr_to_edge(struct addr *a, bool last)
 {
 	size_t	i;
 	uint8_t	host;
 
-	for (i = 0; i < ip_len(a); i++) {
+	for (i = 0; i < addr_bytes(a); i++) {
 		host = a->bits >= 8 * (i + 1) ? 0 : a->bits <= 8 * i ? 0xff :
 		    (uint8_t)(0xff >> (a->bits - 8 * i));
 		a->ip[i] = last ? a->ip[i] | host : a->ip[i] & (uint8_t)~host;
 	}
+}
+
+/* Wraps the address around into the network of another. */
+static void
+keep_network(struct addr *a, const struct addr *of)
+{
+	struct addr	own = *a, other = *of;
+	size_t		i;
+
+	addr_to_edge(&own, false);
+	addr_to_edge(&other, false);
+	for (i = 0; i < addr_bytes(a); i++)
+		a->ip[i] ^= own.ip[i] ^ other.ip[i];
 }
 
 void
@@ -386,13 +464,13 @@ addr_calculate(struct template *s, struct addr *a, const char *what,
 	if (end == arg || *end != '\0') {
 		template_wrong(s, "math: \"%s\" is not a number", arg);
 	} else if (strcasecmp(what, "mask") == 0) {
-		if (n < 0 || n > (long long)(8 * ip_len(a))) {
+		if (n < 0 || n > (long long)(8 * addr_bytes(a))) {
 			template_wrong(s,
 			    "math: \"%s\" is not a valid mask length", arg);
 			return;
 		}
 		a->bits = (unsigned)n;
-		to_edge(a, false);
+		addr_to_edge(a, false);
 		if (was.bits < a->bits)
 			a->bits = was.bits;
 	} else if (*arg != '+' && *arg != '-') {
@@ -400,56 +478,11 @@ addr_calculate(struct template *s, struct addr *a, const char *what,
 	} else if (strcasecmp(what, "address") == 0) {
 		ip_add(a, n);
 	} else if (strcasecmp(what, "network") == 0) {
-		to_edge(a, n < 0);
+		addr_to_edge(a, n < 0);
 		ip_add(a, n < 0 ? n + 1 : n);
+		keep_network(a, &was);
 	} else
 		template_wrong(s, "math: unknown operation \"%s\"", what);
-}
-
-/* ---- attributes ---- */
-
-static void
-put_attribute(struct template *s, struct wbuf *w, const struct addr *a,
-    const char *name)
-{
-	char		ip[INET6_ADDRSTRLEN];
-	struct addr	x = *a;
-
-	if (strcasecmp(name, "address") == 0 || strcasecmp(name, "host") == 0)
-		wb_str(w, ip_text(a, ip));
-	else if (strcasecmp(name, "name") == 0)
-		wb_str(w, a->on->name);
-	else if (strcasecmp(name, "type") == 0)
-		wb_str(w, a->v6 ? "IPv6" : "IPv4");
-	else if (strcasecmp(name, "mask_bits") == 0)
-		wb_printf(w, "%u", a->bits);
-	else if (strcasecmp(name, "string") == 0)
-		wb_printf(w, "%s/%u", ip_text(a, ip), a->bits);
-	else if (strcasecmp(name, "network") == 0) {
-		to_edge(&x, false);
-		wb_printf(w, "%s/%u", ip_text(&x, ip), a->bits);
-	} else if (strcasecmp(name, "broadcast") == 0 && !a->v6) {
-		to_edge(&x, true);
-		wb_str(w, ip_text(&x, ip));
-	} else
-		template_wrong(s, "unknown attribute \"%s\"", name);
-}
-
-/* The text of one address, or of all with something between them. */
-void
-addrs_describe(struct template *s, struct addrs *v, const char *name,
-    const char *sep)
-{
-	struct wbuf	w;
-	size_t		i;
-
-	wb_init(&w, 0);
-	for (i = 0; i < v->n && (i == 0 || sep != NULL); i++) {
-		if (i > 0)
-			wb_str(&w, sep);
-		put_attribute(s, &w, &v->item[i], name);
-	}
-	v->text = wb_detach_str(&w);
 }
 
 /* ---- lists ---- */
@@ -482,6 +515,15 @@ addrs_usable(struct template *s, struct addrs *v, bool private)
 }
 
 void
+addrs_of_kind(struct template *s, struct addrs *v, bool private)
+{
+	addrs_all(s, v);
+	addrs_pick(s, v, "flags", "forwardable", true);
+	addrs_sort(s, v, "type,size");
+	addrs_pick(s, v, "rfc", "6890", private);
+}
+
+void
 addrs_of_interface(struct template *s, struct addrs *v, const char *name)
 {
 	size_t	i, n = 0;
@@ -490,7 +532,12 @@ addrs_of_interface(struct template *s, struct addrs *v, const char *name)
 	for (i = 0; i < v->n; i++)
 		if (strcmp(v->item[i].on->name, name) == 0)
 			v->item[n++] = v->item[i];
-	v->n = n;
+	/* An exact name wins, so that "eth0" does not select "veth0" too. */
+	if (n > 0)
+		v->n = n;
+	else
+		addrs_pick(s, v, "name", name, true);
+	n = v->n;
 	/* Who names the loopback wants it, though nobody else can reach it. */
 	for (i = 0; i < n && !is_forwardable(&v->item[i]); i++)
 		;
@@ -523,6 +570,14 @@ addrs_cut(struct template *s, struct addrs *v, const char *arg, bool offset)
 	}
 }
 
+static bool
+is_same(struct template *s, const struct addr *a, const struct addr *b,
+    const char *by)
+{
+	return compare(s, a, b, by) == 0 && (strcasecmp(by, "name") == 0 ||
+	    (a->v6 == b->v6 && a->bits == b->bits));
+}
+
 void
 addrs_unique(struct template *s, struct addrs *v, const char *by)
 {
@@ -531,8 +586,7 @@ addrs_unique(struct template *s, struct addrs *v, const char *by)
 	if (strcasecmp(by, "address") != 0 && strcasecmp(by, "name") != 0)
 		template_wrong(s, "unique: unknown attribute \"%s\"", by);
 	for (i = 0; i < v->n; i++)
-		if (n == 0 || compare(s, &v->item[n - 1], &v->item[i],
-		    by) != 0)
+		if (n == 0 || !is_same(s, &v->item[n - 1], &v->item[i], by))
 			v->item[n++] = v->item[i];
 	v->n = n;
 }

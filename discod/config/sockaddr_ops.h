@@ -43,6 +43,13 @@ void template_wrong(struct template *, const char *fmt, ...)
 void addrs_all(struct template *, struct addrs *);
 void addrs_usable(struct template *, struct addrs *, bool private);
 void addrs_of_interface(struct template *, struct addrs *, const char *name);
+/* As addrs_usable(), but whatever the interface's state and routes. */
+void addrs_of_kind(struct template *, struct addrs *, bool private);
+
+/* Returns 4 or 16. */
+size_t addr_bytes(const struct addr *);
+/* Clears the bits of the host part or, with last, sets them. */
+void addr_to_edge(struct addr *, bool last);
 
 void addrs_pick(struct template *, struct addrs *, const char *what,
     const char *arg, bool include);

@@ -100,13 +100,14 @@ def serve(sock, habit):
         name, kind, _ = question(query)
         with open(DIR / "queries", "a") as log:
             print(habit, name, kind, file=log)
+        lost = name, kind, query[11]     # EDNS tells disco from the C library
         if habit == "lossy":
-            seen ^= {(name, kind)}
+            seen ^= {lost}
         if habit == "looping":
             sock.sendto(query, ("127.0.0.1", 8600))
         elif habit == "slow":
             threading.Timer(SLOW_S, sock.sendto, (response(habit, query), peer)).start()
-        elif habit != "silent" and (name, kind) not in seen:
+        elif habit != "silent" and lost not in seen:
             sock.sendto(response(habit, query), peer)
 
 

@@ -41,12 +41,32 @@ static const char *const rows[][2] = {
 	{ "", "" },
 	{ "{{ GetPrivateIP }}", "10.9.0.1" },
 	{ "{{GetPrivateIP}}:{{- GetPublicIP -}}", "10.9.0.1:8.8.4.4" },
-	{ "{{ GetPrivateIPs }}", "10.9.0.1 10.9.0.77 172.17.0.1" },
+	{ "{{ GetPrivateIPs }}", "172.17.0.1 192.168.7.9 10.9.0.1 10.9.0.77" },
 	{ "{{ GetPublicIPs }}", "8.8.4.4 2a00:1450::5" },
 	{ "{{ GetInterfaceIP \"eth0\" }}", "10.9.0.1" },
 	{ "{{ GetInterfaceIP \"eth1\" }}", "192.168.7.9" },
 	{ "{{ GetInterfaceIP `lo` }}", "127.0.0.1" },
-	{ "{{ GetInterfaceIP \"eth\" }}", "" },
+	{ "{{ GetInterfaceIP \"eth\" }}", "192.168.7.9" },
+	{ "{{ GetInterfaceIP \"wlan.*\" }}", "" },
+	{ "{{ GetInterfaceIPs \"^(eth1|do)\" }}", "172.17.0.1 192.168.7.9" },
+	{ "{{ GetInterfaceIP \"(\" }}", "!error parsing regexp" },
+	{ "{{ . | include \"address\" \"/28$\" | attr \"hex\" }}", "0a09004d" },
+	{ "{{ . | include \"network\" \"10.0.0.0/8|172.16.0.0/12\" | join "
+	    "\"name\" \" \" }}", "eth0 eth0 docker0" },
+	{ "{{ . | include \"rfc\" \"3330\" | include \"port\" \"0\" | attr "
+	    "\"flags\" }}", "up|loopback" },
+	{ "{{ . | include \"name\" \"lo\" | join \"string\" \" \" }}",
+	    "127.0.0.1/8 ::1" },
+	{ "{{ . | sort \"size\" | offset -3 | join \"size\" \" \" }}",
+	    "18446744073709551616 18446744073709551616 1" },
+	{ "{{ GetPrivateInterfaces | attr \"netmask\" }}", "255.255.255.0" },
+	{ "{{ GetPrivateInterfaces | attr \"first_usable\" }}", "10.9.0.1" },
+	{ "{{ GetPrivateInterfaces | attr \"last_usable\" }}", "10.9.0.254" },
+	{ "{{ GetPrivateInterfaces | attr \"uint32\" }}", "168361985" },
+	{ "{{ GetPrivateInterfaces | attr \"octets\" }}", "10 9 0 1" },
+	{ "{{ GetPrivateInterfaces | attr \"uint128\" }}", "!unknown attr" },
+	{ "{{ GetPrivateInterfaces | math \"network\" \"+258\" | attr "
+	    "\"address\" }}", "10.9.0.2" },
 	{ "{{ GetPrivateInterfaces | include \"network\" \"10.9.0.0/24\" "
 	    "| attr \"address\" }}", "10.9.0.1" },
 	{ "{{ GetAllInterfaces | include \"name\" \"^eth\" | include "
@@ -74,7 +94,7 @@ static const char *const rows[][2] = {
 	{ "{{ GetPrivateInterfaces | math \"network\" \"+2\" | attr "
 	    "\"address\" }}", "10.9.0.2" },
 	{ "{{ GetPrivateInterfaces | math \"mask\" \"16\" | attr \"network\" "
-	    "}}", "10.9.0.0/16" },
+	    "}}", "10.9.0.0" },
 	{ "{{ attr \"address\" GetPrivateInterfaces }}", "10.9.0.1" },
 	{ "{{ attr \"address\" (GetPrivateInterfaces) }}", "10.9.0.1" },
 	{ "{{ (GetPrivateInterfaces | limit 1) | attr \"name\" }}", "eth0" },
@@ -159,5 +179,27 @@ START_TEST(without_one_it_has_to_be_said)
 }
 END_TEST
 
+START_TEST(a_unique_local_address_counts_without_a_public_one)
+{
+	static const struct iface	six[] = {
+		IFACE("lo", "127.0.0.1", 8, IFF_UP | IFF_LOOPBACK, false),
+		IFACE("eth0", "fe80::5", 64, UP, false),
+		IFACE("eth0", "fd00::5", 64, UP, false),
+		IFACE("eth0", "2a00:1450::5", 64, UP, false),
+		IFACE("eth0", "8.8.4.4", 24, UP, false),
+	};
+	struct iface_vec		ifs = ifaces(six, 4);
+
+	ck_assert_str_eq(own(six, 3, true), "fd00::5");
+	ck_assert_str_eq(own(six, 4, true), "2a00:1450::5");
+	ck_assert(template_is_ipv6_only(&ifs));
+	ifs.n = 5;
+	ck_assert(!template_is_ipv6_only(&ifs));
+	ifs.n = 2;
+	ck_assert(!template_is_ipv6_only(&ifs));
+}
+END_TEST
+
 UNIT_MAIN("discod_template", a_template_is_what_consul_makes_of_it,
+    a_unique_local_address_counts_without_a_public_one,
     a_host_is_where_its_default_route_is, without_one_it_has_to_be_said)

@@ -1,0 +1,107 @@
+/*
+ * Following the host to a new address.
+ *
+ * For the cluster, a move is the same as a restart of the agent at the new
+ * address: the daemons that know the address stop cleanly without leaving, and
+ * start again with the same node ID, log and registrations.
+ */
+#include <stdlib.h>
+
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "discod/address.h"
+#include "discod/children.h"
+#include "discod/config/address_move.h"
+#include "discod/listen.h"
+#include "discod/reload.h"
+
+#define POLL_MS	2000
+
+struct address_watch {
+	struct ev_timer		*timer;
+	struct address_move	 move[OWN_ADDRESSES];
+};
+
+static void
+move_agent(struct parent *p, const struct config *fresh, const char *from,
+    const char *to)
+{
+	bool	renew[PROC_MAX] = {
+		[PROC_GOSSIPD] = true, [PROC_RPCD] = true,
+		[PROC_CATALOGD] = true
+	};
+	char	err[4096];
+	size_t	i;
+
+	if (listen_move(p, &fresh->listen, from, to, renew) == -1)
+		return;
+	log_warnx("the address of this host has changed from %s to %s; "
+	    "restarting the daemons that use it", from, to);
+	config_move_address(&p->cfg, fresh, from, to);
+	for (i = 0; i < PROC_MAX; i++)
+		if (renew[i])
+			kid_renew(p, (enum proc)i);
+	/* The addresses of services may be templates too. */
+	if (suite_reload(p, err, sizeof(err)) == -1)
+		kids_send_conf(p);
+}
+
+static void
+poll_address(struct parent *p, const struct iface_vec *ifaces,
+    enum own_address which)
+{
+	struct address_move	*m = &p->address_watch->move[which];
+	struct config		 fresh;
+	const char		*to;
+	char			*from;
+
+	from = xstrdup(config_own_address(&p->cfg, which));
+	if (address_move_is_lost(m, ifaces, from)) {
+		to = config_addresses_now(&p->cfg, ifaces, &fresh) ?
+		    config_own_address(&fresh, which) : NULL;
+		if (address_move_is_due(m, ifaces, from, to) &&
+		    p->phase == SUITE_RUNNING)
+			move_agent(p, &fresh, from, to);
+		config_clear(&fresh);
+	}
+	free(from);
+}
+
+static void
+on_poll(void *arg)
+{
+	struct parent		*p = arg;
+	struct iface_vec	 ifaces = { 0 };
+	unsigned		 i;
+
+	config_ifaces_read(&ifaces);
+	for (i = 0; i < OWN_ADDRESSES; i++)
+		poll_address(p, &ifaces, (enum own_address)i);
+	config_ifaces_clear(&ifaces);
+	ev_timer_set(p->address_watch->timer, POLL_MS);
+}
+
+void
+address_watch_start(struct parent *p)
+{
+	/* In development mode, a restart of catalogd would lose the state. */
+	if (p->cfg.agent.dev || !config_addresses_can_change(&p->cfg))
+		return;
+	p->address_watch = xcalloc(1, sizeof(*p->address_watch));
+	p->address_watch->timer = ev_timer_new(p->ev, on_poll, p);
+	on_poll(p);
+}
+
+void
+address_watch_stop(struct parent *p)
+{
+	size_t	i;
+
+	if (p->address_watch == NULL)
+		return;
+	for (i = 0; i < OWN_ADDRESSES; i++)
+		address_move_clear(&p->address_watch->move[i]);
+	ev_timer_free(p->address_watch->timer);
+	free(p->address_watch);
+	p->address_watch = NULL;
+}

@@ -1,0 +1,92 @@
+/*
+ * Changes to the addresses of a configuration after it was loaded.
+ */
+#include <string.h>
+
+#include "common/base/util.h"
+#include "discod/config/config_int.h"
+
+const char *
+config_own_address(const struct config *c, enum own_address which)
+{
+	if (which == OWN_BIND)
+		return c->agent.bind_addr;
+	return which == OWN_LAN ? c->agent.advertise_addr :
+	    c->agent.advertise_addr_wan;
+}
+
+static bool
+is_template(const struct values *v, enum key key)
+{
+	return strstr(str_or(v_str(v, key), ""), "{{") != NULL;
+}
+
+bool
+config_addresses_can_change(const struct config *c)
+{
+	const struct values	*v = c->values;
+
+	return is_template(v, KEY_BIND_ADDR) || is_template(v, KEY_ADVERTISE) ||
+	    is_template(v, KEY_ADVERTISE_WAN) ||
+	    (v_str(v, KEY_ADVERTISE) == NULL &&
+	    strcmp(c->agent.bind_addr, c->agent.advertise_addr) != 0);
+}
+
+bool
+config_addresses_now(const struct config *running,
+    const struct iface_vec *ifaces, struct config *fresh)
+{
+	struct config_env	env = { .cwd = "/", .ifaces = *ifaces };
+	struct problems		p = { 0 };
+	bool			ok;
+
+	memset(fresh, 0, sizeof(*fresh));
+	addr_advertise(running->values, &env, fresh, &p);
+	if (p.line.n == 0)
+		addr_listeners(running->values, &env, fresh, &p);
+	ok = p.line.n == 0;
+	strs_clear(&p.line);
+	return ok;
+}
+
+static void
+replace(char **ip, const char *fresh, const char *from, const char *to)
+{
+	if (*ip != NULL && fresh != NULL && strcmp(*ip, from) == 0 &&
+	    strcmp(fresh, to) == 0)
+		str_set(ip, to);
+}
+
+bool
+config_listens_on(const struct listen_vec *v, enum socket_kind kind,
+    const char *ip)
+{
+	size_t	i;
+
+	for (i = 0; i < v->n; i++)
+		if (v->item[i].kind == kind && v->item[i].ip != NULL &&
+		    strcmp(v->item[i].ip, ip) == 0)
+			return true;
+	return false;
+}
+
+void
+config_move_address(struct config *c, const struct config *fresh,
+    const char *from, const char *to)
+{
+	struct conf_agent	*a = &c->agent;
+	const struct conf_agent	*now = &fresh->agent;
+	struct strmap		*tags = &a->tagged_addresses;
+	struct listen_addr	*l;
+	size_t			 i;
+
+	replace(&a->bind_addr, now->bind_addr, from, to);
+	replace(&a->advertise_addr, now->advertise_addr, from, to);
+	replace(&a->advertise_addr_wan, now->advertise_addr_wan, from, to);
+	for (i = 0; i < tags->n; i++)
+		replace(&tags->item[i].val, strmap_get(&now->tagged_addresses,
+		    tags->item[i].key), from, to);
+	for (l = c->listen.item; l < c->listen.item + c->listen.n; l++)
+		if (config_listens_on(&fresh->listen, l->kind, to))
+			replace(&l->ip, to, from, to);
+}
