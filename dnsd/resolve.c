@@ -181,7 +181,7 @@ on_looked_up(const struct ns_answer *answer, void *arg)
 	struct job	*j = a->job;
 
 	a->query = NULL;
-	if (answer->packet != NULL && !answer->bogus)
+	if (answer->packet != NULL)
 		collect(a, answer->packet, answer->len);
 	else
 		j->failed = true;

@@ -3,7 +3,8 @@
  *
  *	text	  = { characters | "{{" pipeline "}}" }
  *	pipeline  = command { "|" command }
- *	command	  = NAME { "string" | `string` | number } | "(" pipeline ")" | "."
+ *	command	  = NAME { "string" | `string` | number } | "(" pipeline ")" |
+ *		    "."
  *
  * A command gets what stands before the "|" as its last argument.
  */

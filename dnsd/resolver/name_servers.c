@@ -67,7 +67,7 @@ struct name_servers {
 	struct ev		*ev;
 	struct ns_conf		 conf;
 	struct server		*server;
-	size_t			 n, turn;
+	size_t			 n;
 	LIST_HEAD(, ns_query)	 queries;
 };
 
@@ -293,11 +293,9 @@ name_servers_ask(struct name_servers *l, const struct ns_question *question,
 }
 
 size_t
-name_servers_first(struct name_servers *l)
+name_servers_first(const struct name_servers *l)
 {
-	if (l->conf.order == NS_RANDOM)
-		return arc4random_uniform((uint32_t)l->n);
-	return l->conf.order == NS_ROTATE ? l->turn++ % l->n : 0;
+	return l->conf.random ? arc4random_uniform((uint32_t)l->n) : 0;
 }
 
 bool

@@ -11,11 +11,8 @@
 #include "common/net/ev.h"
 #include "dnsd/resolver/ub_context.h"
 
-/* Which server a query begins with. */
-enum ns_order { NS_SEQUENTIAL, NS_ROTATE, NS_RANDOM };
-
 struct ns_conf {
-	enum ns_order			order;
+	bool				random;		/* which is first */
 	uint64_t			timeout_ms;	/* for one server */
 	unsigned			attempts;	/* for the whole list */
 	struct ub_context_conf		context;
@@ -53,7 +50,7 @@ bool name_servers_have(const struct name_servers *, const uint8_t *ip,
     size_t len);
 
 /* Returns the position of the server at which the next query should begin. */
-size_t name_servers_first(struct name_servers *);
+size_t name_servers_first(const struct name_servers *);
 
 /* Calls fn once, in a later turn of the loop, unless the query is cancelled. */
 struct ns_query *name_servers_ask(struct name_servers *,

@@ -71,14 +71,15 @@ context_conf(const struct upstream *u, enum upstream_use use)
 		/* libunbound may query again before it accepts an answer. */
 		.sends = u->resolv.attempts < 2 ? 2 : u->resolv.attempts,
 		.max_ttl_s = use == UPSTREAM_CLIENTS ? 0 : DAEMONS_TTL_S,
-		.dnssec = u->dnssec, .anchors = &u->anchors
+		.dnssec = u->dnssec && use == UPSTREAM_CLIENTS,
+		.anchors = &u->anchors
 	};
 
 	if (c.resend_ms > RESEND_MAX_MS)
 		c.resend_ms = RESEND_MAX_MS;
 	if (u->iterative)
 		c.resend_ms = ITERATIVE_RESEND_MS;
-	if (u->iterative || u->dnssec)
+	if (u->iterative || c.dnssec)
 		c.sends = ITERATIVE_SENDS;
 	return c;
 }
@@ -89,7 +90,8 @@ use_resolv_conf(const struct upstream *u, struct strs *addrs, struct ns_conf *c)
 	strs_copy(addrs, &u->resolv.servers);
 	if (addrs->n == 0 && !u->iterative)
 		strs_add(addrs, "127.0.0.1");
-	c->order = u->resolv.rotate ? NS_ROTATE : NS_SEQUENTIAL;
+	/* In strict turns, periodic checks would each keep to one server. */
+	c->random = u->resolv.rotate;
 	c->timeout_ms = (uint64_t)u->resolv.timeout_s * 1000;
 	c->attempts = u->resolv.attempts;
 	c->context.tcp = u->resolv.use_vc;
@@ -100,7 +102,7 @@ upstream_servers(struct upstream *u, enum upstream_use use)
 {
 	struct strs	addrs = { 0 };
 	struct ns_conf	c = {
-		.order = u->random ? NS_RANDOM : NS_SEQUENTIAL,
+		.random = u->random,
 		.timeout_ms = u->timeout_ms,
 		.attempts = use == UPSTREAM_CLIENTS ? 1 : RECURSOR_ATTEMPTS
 	};
