@@ -37,9 +37,6 @@ error_suffix(const struct request *r, const char *err)
 	if (err_is_unknown_field(err, "Ports"))
 		return " - disco supports one port per service; register a "
 		    "separate service for each port";
-	if (err_is_unknown_field(err, "SocketPath"))
-		return " - disco does not support Unix sockets for services; "
-		    "use Address and Port";
 	return (strncmp(r->path, "/v1/catalog/", 12) == 0 ||
 	    strncmp(r->path, "/v1/acl/", 8) == 0) &&
 	    err_is_unknown_field(err, "Namespace") ?

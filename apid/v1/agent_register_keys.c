@@ -247,9 +247,6 @@ is_newer(const struct json *k, const char *in)
 		{ "AccessLogs", "Proxy", false },
 		{ "EnvoyExtensions", "Proxy", false },
 		{ "ExposedPort", NULL, false },
-		{ "Locality", NULL, false },
-		{ "LocalServiceSocketPath", "Proxy", false },
-		{ "Mode", "Proxy", false },
 		{ "MutualTLSMode", "Proxy", false },
 		{ "OSService", NULL, true },
 		{ "Partition", NULL, true },
@@ -259,9 +256,7 @@ is_newer(const struct json *k, const char *in)
 		{ "Ports", NULL, true },
 		{ "SamenessGroup", NULL, true },
 		{ "SessionName", NULL, true },
-		{ "SocketPath", NULL, true },
 		{ "Targets", "Failover", true },
-		{ "TransparentProxy", "Proxy", false },
 	};
 	size_t	i;
 
@@ -327,7 +322,7 @@ is_unknown(const struct json *k, const char *in)
 
 	(void)in;
 	for (i = 0; i < s->nfields; i++)
-		if (is_key(k->key, s->fields[i].name))
+		if (s->fields[i].len > 0 && is_key(k->key, s->fields[i].name))
 			return false;
 	return true;
 }

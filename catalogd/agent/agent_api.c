@@ -70,6 +70,8 @@ show_service(const struct node_service *s, struct agent_service *out)
 	strmap_copy(&out->meta, &s->meta);
 	out->port = s->port;
 	str_set(&out->address, s->address);
+	str_set(&out->socket_path, s->socket_path);
+	out->locality = locality_dup(s->locality);
 	for (size_t i = 0; i < s->tagged_addresses.n; i++) {
 		struct service_address_pair	*p;
 

@@ -17,6 +17,7 @@
 #include "common/base/log.h"
 
 #define FILE_BYTES_MAX	(1u << 20)	/* a definition is a few hundred */
+#define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
 #define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
 
@@ -49,16 +50,15 @@ struct agent_files {
 
 /* ---- reading a directory ---- */
 
-static int
-is_name(const char *s)
+static bool
+is_name(const char *s, size_t digits)
 {
-	return strlen(s) == PERSIST_NAME_LEN - 1 &&
-	    strspn(s, "0123456789abcdef") == PERSIST_NAME_LEN - 1;
+	return strlen(s) == digits && strspn(s, "0123456789abcdef") == digits;
 }
 
-/* Every regular file in it whose name is one of ours. */
+/* Every regular file in it whose name has so many hexadecimal digits. */
 static size_t
-read_dir(const char *dir, struct text **out)
+read_dir(const char *dir, size_t digits, struct text **out)
 {
 	struct text	*v = NULL;
 	struct dirent	*e;
@@ -73,7 +73,7 @@ read_dir(const char *dir, struct text **out)
 		return 0;
 	}
 	while ((e = readdir(d)) != NULL) {
-		if (!is_name(e->d_name))
+		if (!is_name(e->d_name, digits))
 			continue;
 		v = xreallocarray(v, n + 1, sizeof(*v));
 		xasprintf(&path, "%s/%s", dir, e->d_name);
@@ -115,12 +115,59 @@ path_of(const struct agent_files *f, int which, const char *id)
 	return path;
 }
 
+/* Returns the ID in the text of a file, or NULL.  It points into *tree. */
+static const char *
+id_in(const struct text *t, int which, struct json **tree)
+{
+	const struct json	*j;
+	char			 err[128];
+
+	if ((j = *tree = json_parse(t->text, t->len, err, sizeof(err))) != NULL &&
+	    which != DIR_STATE)
+		j = json_get(j, which == DIR_SERVICES ? "Service" : "Check");
+	if (j != NULL)
+		j = json_get(j, which == DIR_SERVICES ? "ID" : "CheckID");
+	return j != NULL && j->type == JSON_STRING ? j->str : NULL;
+}
+
+/*
+ * Consul 1.10 names a file by the SHA-256 of the ID, where disco uses MD5.  It
+ * renames the files that it finds, so its own is the newer if there are two.
+ */
+static int
+rename_newer(const struct agent_files *f, int which, const char *dir)
+{
+	struct text	*v;
+	struct json	*tree;
+	const char	*id;
+	char		*from, *to;
+	size_t		 n = read_dir(dir, SHA256_DIGITS, &v);
+	int		 rc = 0;
+
+	for (size_t i = 0; i < n && rc == 0; i++) {
+		xasprintf(&from, "%s/%s", dir, v[i].name);
+		if ((id = id_in(&v[i], which, &tree)) == NULL)
+			log_warnx("%s: not restored: the file has no ID", from);
+		else {
+			to = path_of(f, which, id);
+			if ((rc = rename(from, to)) == -1)
+				log_warn("cannot rename %s to %s", from, to);
+			free(to);
+		}
+		if (tree != NULL)
+			json_free(tree);
+		free(from);
+	}
+	texts_free(v, n);
+	return rc;
+}
+
 struct agent_files *
 agent_files_open(const char *dir, struct writer *writer)
 {
 	struct agent_files	*f = xcalloc(1, sizeof(*f));
 	char			*path;
-	int			 i;
+	int			 i, rc;
 
 	if (str_empty(dir))
 		return f;
@@ -129,13 +176,15 @@ agent_files_open(const char *dir, struct writer *writer)
 	f->dir = xstrdup(strcmp(dir, "/") == 0 ? "" : dir);
 	for (i = 0; i < NDIRS; i++) {
 		xasprintf(&path, "%s/%s", f->dir, subdir[i]);
-		if (dir_make(path, 0700) == -1) {
+		if ((rc = dir_make(path, 0700)) == -1)
 			log_warn("cannot create %s", path);
-			free(path);
+		else
+			rc = rename_newer(f, i, path);
+		free(path);
+		if (rc == -1) {
 			agent_files_free(f);
 			return NULL;
 		}
-		free(path);
 	}
 	return f;
 }
@@ -443,7 +492,7 @@ load_dir(struct agent_files *f, int which, struct text **v)
 	if (f->dir == NULL)
 		return 0;
 	xasprintf(&path, "%s/%s", f->dir, subdir[which]);
-	n = read_dir(path, v);
+	n = read_dir(path, PERSIST_NAME_LEN - 1, v);
 	free(path);
 	return n;
 }

@@ -125,10 +125,24 @@ of_connect(const struct service_connect *c)
 	    of_field("SidecarService", of_int(0));
 }
 
+/* Fields that Consul 1.8 lacks count only if they are set. */
+static uint64_t
+of_newer(const struct agent_service *s)
+{
+	uint64_t	 h = 0;
+
+	if (!str_empty(s->socket_path))
+		h ^= of_field("SocketPath", of_str(s->socket_path));
+	if (s->locality != NULL)
+		h ^= of_field("Locality", of_pair(of_str(s->locality->region),
+		    of_str(s->locality->zone)));
+	return h;
+}
+
 uint64_t
 content_hash(const struct agent_service *s)
 {
-	return of_str("AgentService") ^
+	return of_str("AgentService") ^ of_newer(s) ^
 	    of_field("Kind", of_str(s->kind)) ^
 	    of_field("ID", of_str(s->id)) ^
 	    of_field("Service", of_str(s->service)) ^

@@ -14,6 +14,7 @@
  *	store_txn.c		transactions, store_part.c: trying them
  *	store_snapshot.c	writing snapshots, store_restore.c: reading them
  *	store_keep.c		Connect's CA, and what Consul has beyond that
+ *	store_intention.c	mutations of the intentions that are kept
  *	store_security.c	the security phase, tickets and enrollment
  *	store_history.c		what happened to the catalog
  */
@@ -310,6 +311,8 @@ store_new(void)
 	RB_INIT(&s->query_names);
 	RB_INIT(&s->security);
 	TAILQ_INIT(&s->kept);
+	TAILQ_INIT(&s->leading);
+	TAILQ_INIT(&s->trailing);
 	RB_INIT(&s->named);
 	history_init(&s->history);
 	return s;
@@ -332,7 +335,6 @@ void
 store_free(struct store *s)
 {
 	struct session_row *x;
-	struct kept_record *k;
 	struct named_index *i;
 	struct query_row *q;
 	struct changes ch;
@@ -351,8 +353,9 @@ store_free(struct store *s)
 	acl_clear(s);
 	security_clear(s);
 	history_clear(&s->history);
-	while ((k = TAILQ_FIRST(&s->kept)) != NULL)
-		kept_drop(s, k);
+	kept_clear(&s->kept);
+	kept_clear(&s->leading);
+	kept_clear(&s->trailing);
 	while ((i = RB_MIN(named_tree, &s->named)) != NULL) {
 		RB_REMOVE(named_tree, &s->named, i);
 		free(i->name);

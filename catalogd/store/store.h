@@ -226,8 +226,12 @@ void store_load_free(struct store_load *);	/* not the store */
 uint64_t store_load_cost(const struct store_load *, uint64_t *bytes);
 /* The highest index of a row or table that was restored. */
 uint64_t store_restored_index(const struct store *);
-/* How many records of unknown types a restore left out, and the last type. */
-size_t store_unknown_records(const struct store *, uint8_t *type);
+/* What a restore could not use. */
+struct store_unused {
+	size_t	 kept;		/* records that are only written back */
+	size_t	 peer_rows;	/* nodes, services and checks that are left out */
+};
+const struct store_unused *store_unused_records(const struct store *);
 
 /* ---- reading ---- */
 

@@ -263,15 +263,16 @@ struct store {
 	bool			 autopilot_set;
 	struct acl_tables	 acl;
 	struct security_tree	 security;
-	struct kept_list	 kept;
+	struct kept_list	 kept;		/* that Consul's log changes */
+	/* Other records: those before the first known one, and the rest. */
+	struct kept_list	 leading, trailing;
 	struct named_tree	 named;
 	struct history		 history;
 	struct store_index	 index;
 	uint64_t		 applied;
 	uint64_t		 visits;	/* store_count_visits() */
 	size_t			 nnodes, nservices, nchecks, nqueries;
-	size_t			 nunknown;	/* records left out, */
-	uint8_t			 unknown_type;	/* the last one's type */
+	struct store_unused	 unused;
 	uint64_t		 restored;	/* the highest index that came */
 	char			 why[256];	/* a restore failed */
 };
@@ -436,7 +437,7 @@ void apply_query(struct store *, uint64_t index, struct query_request *,
     struct store_answer *, struct changes *);
 void apply_txn(struct store *, uint64_t index, struct txn_request *,
     struct store_answer *, struct changes *);
-void kept_drop(struct store *, struct kept_record *);
+void kept_clear(struct kept_list *);
 /* The entry without its type.  False: it cannot be read. */
 bool apply_ca(struct store *, uint64_t index, const uint8_t *, size_t,
     struct store_answer *, struct changes *);

@@ -27,6 +27,7 @@ static const struct kind {
 	    "Entry" },
 	{ REC_FEDERATION, "federation-states", NULL, { "Datacenter" },
 	    "State" },
+	{ REC_METADATA, "system-metadata", "Entry", { "Key" }, NULL },
 };
 
 /* Tables of Connect's authority, of which an entry changes one or two. */
@@ -167,19 +168,12 @@ struct stamp {
 	struct rbuf	 created;	/* keeps the time when it was made */
 };
 
-static bool
-key_is(const uint8_t *key, size_t len, const char *name)
-{
-	return key != NULL && len == strlen(name) &&
-	    memcmp(key, name, len) == 0;
-}
-
 /* A primary datacenter's own change has no other index yet. */
 static bool
 takes_index(const uint8_t *key, size_t len, struct rbuf value)
 {
-	return key_is(key, len, "ModifyIndex") ||
-	    (key_is(key, len, "PrimaryModifyIndex") &&
+	return mp_raw_is(key, len, "ModifyIndex") ||
+	    (mp_raw_is(key, len, "PrimaryModifyIndex") &&
 	    mp_get_uint(&value) == 0);
 }
 
@@ -190,8 +184,8 @@ takes_index(const uint8_t *key, size_t len, struct rbuf value)
 static bool
 is_of_request(const uint8_t *key, size_t len, const char *around)
 {
-	return key_is(key, len, "Datacenter") || key_is(key, len, "Token") ||
-	    (key_is(key, len, "Op") && strcmp(around, "Entry") == 0);
+	return mp_raw_is(key, len, "Datacenter") || mp_raw_is(key, len, "Token") ||
+	    (mp_raw_is(key, len, "Op") && strcmp(around, "Entry") == 0);
 }
 
 /* Copies a map; around: the field whose map gets the indexes, or NULL: this. */
@@ -210,19 +204,19 @@ put_map(struct wbuf *w, struct rbuf r, const char *around,
 		at = r;
 		mp_skip(&r);
 		rb_init(&in, at.p, at.n - r.n);
-		if (around == NULL && key_is(key, len, "CreateIndex"))
+		if (around == NULL && mp_raw_is(key, len, "CreateIndex"))
 			mp_uint(w, t->create);
 		else if (around == NULL && takes_index(key, len, in))
 			mp_uint(w, t->modify);
 		else if (t->intention && t->created.n > 0 &&
-		    key_is(key, len, "CreatedAt"))
+		    mp_raw_is(key, len, "CreatedAt"))
 			wb_bytes(w, t->created.p, t->created.n);
-		else if (t->intention && key_is(key, len, "Meta") &&
+		else if (t->intention && mp_raw_is(key, len, "Meta") &&
 		    mp_peek(&in) == MP_NIL)
 			mp_map(w, 0);
 		else if (around != NULL && is_of_request(key, len, around))
 			mp_str(w, "");
-		else if (around == NULL || !key_is(key, len, around))
+		else if (around == NULL || !mp_raw_is(key, len, around))
 			wb_bytes(w, in.p, in.n);
 		else if (mp_peek(&in) != MP_RAW)
 			put_map(w, in, NULL, t);
@@ -262,12 +256,21 @@ put_record(const struct change_at *c, struct wbuf *w, struct rbuf r,
 
 /* ---- the changes ---- */
 
-void
-kept_drop(struct store *s, struct kept_record *x)
+static void
+kept_drop(struct kept_list *list, struct kept_record *x)
 {
-	TAILQ_REMOVE(&s->kept, x, entry);
+	TAILQ_REMOVE(list, x, entry);
 	explicit_bzero(x->body, x->len);	/* it may be the CA's key */
 	free(x);
+}
+
+void
+kept_clear(struct kept_list *list)
+{
+	struct kept_record	*x, *next;
+
+	TAILQ_FOREACH_SAFE(x, list, entry, next)
+		kept_drop(list, x);
 }
 
 static void
@@ -297,9 +300,9 @@ put(struct change_at *c, const struct rbuf *record)
 	put_record(c, &w, *record, &t);
 	c->bad = c->bad || w.err;
 	if (!w.err) {
-		store_keep(c->s, c->kind->record, w.p, w.len);
+		store_keep(&c->s->kept, c->kind->record, w.p, w.len);
 		if (old != NULL)
-			kept_drop(c->s, old);
+			kept_drop(&c->s->kept, old);
 	}
 	wb_free(&w);
 }
@@ -309,14 +312,50 @@ static void
 by_op(struct change_at *c, const struct rbuf *map, const struct rbuf *record)
 {
 	struct kept_record	*old;
-	struct rbuf		 object;
+	struct rbuf		 object, have;
+	bool			 delete_cas = has_op(map, "delete-cas");
 
-	c->cas = has_op(map, "upsert-cas");
-	if (!has_op(map, "delete"))
+	c->cas = has_op(map, "upsert-cas") ||
+	    has_op(map, "upsert-with-status-cas");
+	if (!delete_cas && !has_op(map, "delete"))
 		put(c, record);
 	else if (object_of(c->kind, record->p, record->n, &object) &&
-	    (old = find(c, &object)) != NULL)
-		kept_drop(c->s, old);
+	    (old = find(c, &object)) != NULL &&
+	    object_of(c->kind, old->body, old->len, &have) &&
+	    (!delete_cas || get_uint(&object, "ModifyIndex") ==
+	    get_uint(&have, "ModifyIndex")))
+		kept_drop(&c->s->kept, old);
+}
+
+/* Consul empties its table of intentions when they have become entries. */
+static void
+delete_all(const struct change_at *c)
+{
+	struct kept_record	*x, *next;
+
+	TAILQ_FOREACH_SAFE(x, &c->s->kept, entry, next)
+		if (x->type == c->kind->record)
+			kept_drop(&c->s->kept, x);
+}
+
+/* The same entry records that, so that the conversion is not repeated. */
+static void
+set_intention_format(const struct change_at *c)
+{
+	static const char *const	fields[] = {
+		"Key", "intention-format", "Value", "config-entry",
+		"CreateIndex", "", "ModifyIndex", ""	/* put() sets them */
+	};
+	struct wbuf			w;
+
+	wb_init(&w, 0);
+	mp_map(&w, 1);
+	mp_str(&w, "Entry");
+	mp_map(&w, NELEM(fields) / 2);
+	for (size_t i = 0; i < NELEM(fields); i++)
+		mp_str(&w, fields[i]);
+	(void)store_keep_entry(c->s, c->index, REC_METADATA, w.p, w.len);
+	wb_free(&w);
 }
 
 static bool
@@ -328,6 +367,11 @@ change(struct change_at *c, const struct rbuf *body)
 	if (k->record == REC_CONFIG_ENTRY) {
 		open_string(&map);
 		mp_skip(&map);
+	}
+	if (k->record == REC_INTENTION && has_op(body, "delete-all")) {
+		delete_all(c);
+		set_intention_format(c);
+		return true;
 	}
 	if (k->field != NULL && !get(body, k->field, &v))
 		return false;
@@ -356,7 +400,7 @@ put_roots(struct change_at *c, const struct rbuf *list)
 		rb_init(&have, x->body, x->len);
 		if (x->type == REC_CA_ROOT &&
 		    get_uint(&have, "ModifyIndex") != c->index)
-			kept_drop(c->s, x);
+			kept_drop(&c->s->kept, x);
 	}
 }
 
@@ -376,7 +420,7 @@ change_ca_table(struct change_at *c, const struct kind *k,
 	else if (!has_op(body, "delete-provider-state"))
 		put(c, &v);
 	else if ((old = find(c, &v)) != NULL) {
-		kept_drop(c->s, old);
+		kept_drop(&c->s->kept, old);
 		return;
 	}
 	if (k->table != NULL)
@@ -407,7 +451,7 @@ store_keep_entry(struct store *s, uint64_t index, uint8_t type,
     const uint8_t *p, size_t len)
 {
 	struct change_at	c = { .s = s, .index = index };
-	struct rbuf		body;
+	struct rbuf		body, v;
 	size_t			i;
 
 	rb_init(&body, p, len);
@@ -417,6 +461,9 @@ store_keep_entry(struct store *s, uint64_t index, uint8_t type,
 	rb_init(&body, p, len);
 	if (type == ENTRY_CA)
 		return change_ca(&c, &body);
+	if (type == REC_INTENTION && get(&body, "Mutation", &v) &&
+	    mp_peek(&v) == MP_MAP)
+		return intention_mutate(s, index, p, len);
 	for (i = 0; i < NELEM(kinds); i++) {
 		if (kinds[i].record != type)
 			continue;

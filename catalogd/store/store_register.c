@@ -53,6 +53,13 @@ name_taken(const struct register_request *req, const struct node_row *holder,
 }
 
 static bool
+locality_differs(const struct locality *a, const struct locality *b)
+{
+	return a == NULL || b == NULL ? a != b :
+	    !schema_equal(&locality_schema, a, b);
+}
+
+static bool
 node_differs(const struct register_request *req, const struct node *n)
 {
 	return strcmp(str_or(req->id, ""), str_or(n->id, "")) != 0 ||
@@ -61,7 +68,8 @@ node_differs(const struct register_request *req, const struct node *n)
 	    strcmp(str_or(req->datacenter, ""),
 	    str_or(n->datacenter, "")) != 0 ||
 	    !strmap_equal(&req->tagged_addresses, &n->tagged_addresses) ||
-	    !strmap_equal(&req->node_meta, &n->meta);
+	    !strmap_equal(&req->node_meta, &n->meta) ||
+	    locality_differs(req->locality, n->locality);
 }
 
 static bool
@@ -139,7 +147,10 @@ plan_checks(const struct register_request *req, const struct plan *p,
 	return true;
 }
 
-/* Moves the node part out of the request. */
+/*
+ * Moves the node part out of the request.  Its unknown fields stay: they may be
+ * options of the request, or have the name of a field of the node.
+ */
 static void
 take_node(struct register_request *req, struct node *n)
 {
@@ -149,6 +160,8 @@ take_node(struct register_request *req, struct node *n)
 	n->datacenter = req->datacenter;
 	n->tagged_addresses = req->tagged_addresses;
 	n->meta = req->node_meta;
+	n->locality = req->locality;
+	req->locality = NULL;
 	n->node = xstrdup(str_or(req->node, ""));
 	req->id = req->address = req->datacenter = NULL;
 	memset(&req->tagged_addresses, 0, sizeof(req->tagged_addresses));

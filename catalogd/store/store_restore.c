@@ -14,13 +14,19 @@
 #include "common/codec/msgpack.h"
 #include "catalogd/store/store_acl_hash.h"
 #include "common/base/util.h"
+#include "common/model/scope.h"
 #include "common/types/names.h"
+
+/* From Consul 1.13, the catalog's indexes are named "peer.NAME:INDEX". */
+#define PEER_INDEX	"peer."
+#define LOCAL_INDEX	PEER_INDEX "~:"
 
 struct restore {
 	struct store	*s;
 	struct rbuf	 rb;
 	uint64_t	 last;		/* the header's LastIndex */
 	unsigned	 seen;		/* tables that had an index record */
+	bool		 known;		/* a known record has been read */
 	struct changes	 ch;
 };
 
@@ -55,6 +61,9 @@ restore_node(struct restore *r, const struct register_request *q)
 	node.datacenter = xstrdup(q->datacenter);
 	strmap_copy(&node.tagged_addresses, &q->tagged_addresses);
 	strmap_copy(&node.meta, &q->node_meta);
+	node.locality = locality_dup(q->locality);
+	if (q->unknown.n > 0)
+		bytes_set(&node.unknown, q->unknown.p, q->unknown.n);
 	/* Archives of older versions have no indexes for nodes. */
 	node.create_index = q->create_index != 0 ? q->create_index : r->last;
 	return node_put(r->s, q->create_index != 0 ? q->modify_index : r->last,
@@ -206,25 +215,25 @@ restore_autopilot(struct restore *r)
 /* ---- what is kept ---- */
 
 void
-store_keep(struct store *s, enum record type, const uint8_t *p, size_t n)
+store_keep(struct kept_list *list, uint8_t type, const uint8_t *p, size_t n)
 {
 	struct kept_record *k;
 
 	k = xcalloc(1, sizeof(*k) + n);
-	k->type = (uint8_t)type;
+	k->type = type;
 	k->len = n;
 	memcpy(k->body, p, n);
-	TAILQ_INSERT_TAIL(&s->kept, k, entry);
+	TAILQ_INSERT_TAIL(list, k, entry);
 }
 
 static void
-restore_kept(struct restore *r, enum record type)
+restore_kept(struct restore *r, struct kept_list *list, uint8_t type)
 {
 	const uint8_t *from = r->rb.p;
 
 	mp_skip(&r->rb);
 	if (rb_ok(&r->rb))
-		store_keep(r->s, type, from, (size_t)(r->rb.p - from));
+		store_keep(list, type, from, (size_t)(r->rb.p - from));
 }
 
 /* ---- access control ---- */
@@ -313,12 +322,30 @@ restore_old_bootstrap(struct restore *r)
 		r->s->index.acl_bootstrap = b.modify_index;
 }
 
+/* Consul needs some records, such as virtual addresses, before the nodes. */
 static void
 restore_unknown(struct restore *r, uint8_t type)
 {
-	mp_skip(&r->rb);
-	r->s->nunknown++;
-	r->s->unknown_type = type;
+	restore_kept(r, r->known ? &r->s->trailing : &r->s->leading, type);
+	r->s->unused.kept++;
+}
+
+/*
+ * Handles a row that is not local.  Those of peers are left out: Consul imports
+ * them again.  Returns false for any other record.
+ */
+static bool
+restore_foreign(struct restore *r, uint8_t type)
+{
+	if (scope_find(r->rb.p, r->rb.n, SCOPE_PEER | SCOPE_TENANT) == NULL)
+		return false;
+	if (type == REC_REGISTER &&
+	    scope_find(r->rb.p, r->rb.n, SCOPE_PEER) != NULL) {
+		mp_skip(&r->rb);
+		r->s->unused.peer_rows++;
+	} else
+		restore_unknown(r, type);
+	return true;
 }
 
 static void
@@ -334,6 +361,12 @@ restore_history(struct restore *r)
 
 /* ---- indexes ---- */
 
+static bool
+has_prefix(const char *s, const char *prefix)
+{
+	return strncmp(s, prefix, strlen(prefix)) == 0;
+}
+
 static void
 restore_index(struct restore *r)
 {
@@ -341,23 +374,28 @@ restore_index(struct restore *r)
 	struct snap_index x;
 	const char *key;
 	size_t i;
+	bool local;
 
 	if (schema_decode(&snap_index_schema, &r->rb, &x) == -1)
 		return;
 	key = str_or(x.key, "");
+	if ((local = has_prefix(key, LOCAL_INDEX)))
+		key += strlen(LOCAL_INDEX);
 	for (i = 0; i < SNAP_TABLES; i++)
 		if (strcmp(key, snap_tables[i].key) == 0)
 			break;
 	/* An index of 0 is the same as none, and would not be written again. */
-	if (x.value == 0) {
+	if (x.value == 0 || has_prefix(key, PEER_INDEX)) {
 		schema_clear(&snap_index_schema, &x);
 		return;
 	}
 	if (i < SNAP_TABLES) {
-		*snap_table_index(r->s, i) = x.value;
+		/* disco 0.4 wrote such a name back with its outdated value. */
+		if (!local || (r->seen & 1u << i) == 0 ||
+		    x.value > *snap_table_index(r->s, i))
+			*snap_table_index(r->s, i) = x.value;
 		r->seen |= 1u << i;
-	} else if (strncmp(key, SECURITY_RECORD,
-	    strlen(SECURITY_RECORD)) == 0) {
+	} else if (has_prefix(key, SECURITY_RECORD)) {
 		if (!security_restore(r->s, key + strlen(SECURITY_RECORD),
 		    x.value))
 			refuse(r, "a row of the security table is damaged");
@@ -474,6 +512,8 @@ restore_record(struct restore *r)
 	uint8_t type = rb_u8(&r->rb);
 	struct acl_token token;
 
+	if (restore_foreign(r, type))
+		return;
 	switch ((enum record)type) {
 	case REC_REGISTER:
 		restore_register(r);
@@ -528,15 +568,17 @@ restore_record(struct restore *r)
 	case REC_CA_CONFIG:
 	case REC_CONFIG_ENTRY:
 	case REC_FEDERATION:
-		restore_kept(r, (enum record)type);
+	case REC_METADATA:
+		restore_kept(r, &r->s->kept, type);
 		break;
 	case REC_HISTORY:
 		restore_history(r);
 		break;
 	default:
 		restore_unknown(r, type);
-		break;
+		return;
 	}
+	r->known = true;
 }
 
 /*
@@ -673,9 +715,8 @@ store_restored_index(const struct store *s)
 	return s->restored;
 }
 
-size_t
-store_unknown_records(const struct store *s, uint8_t *type)
+const struct store_unused *
+store_unused_records(const struct store *s)
 {
-	*type = s->unknown_type;
-	return s->nunknown;
+	return &s->unused;
 }

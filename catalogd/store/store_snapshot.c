@@ -44,7 +44,7 @@ static const enum record acl_records[ACL_KINDS] = {
 /* Kept records, written behind autopilot. */
 static const enum record kept[] = {
 	REC_INTENTION, REC_CA_ROOT, REC_CA_STATE, REC_CA_CONFIG,
-	REC_CONFIG_ENTRY, REC_FEDERATION
+	REC_CONFIG_ENTRY, REC_FEDERATION, REC_METADATA
 };
 
 /* ---- the catalog ---- */
@@ -62,6 +62,8 @@ put_register(struct wbuf *w, const struct node_row *n,
 	r.address = n->n.address;
 	r.tagged_addresses = n->n.tagged_addresses;
 	r.node_meta = n->n.meta;
+	r.locality = n->n.locality;
+	r.unknown = n->n.unknown;
 	r.service = service;
 	r.check = check;
 	r.create_index = n->n.create_index;
@@ -145,6 +147,17 @@ put_kept(struct wbuf *w, const struct store *s)
 				wb_u8(w, k->type);
 				wb_bytes(w, k->body, k->len);
 			}
+}
+
+static void
+put_unknown(struct wbuf *w, const struct kept_list *list)
+{
+	const struct kept_record *k;
+
+	TAILQ_FOREACH(k, list, entry) {
+		wb_u8(w, k->type);
+		wb_bytes(w, k->body, k->len);
+	}
 }
 
 static bool
@@ -250,6 +263,7 @@ store_dump(const struct store *cs, struct wbuf *w)
 
 	h.last_index = store_last_index(s);
 	schema_encode(&snap_header_schema, &h, w);
+	put_unknown(w, &s->leading);
 	RB_FOREACH(n, node_tree, &s->nodes)
 		put_node(w, n);
 	RB_FOREACH(n, node_tree, &s->nodes)
@@ -267,6 +281,7 @@ store_dump(const struct store *cs, struct wbuf *w)
 	put_kept(w, s);
 	put_indexes(w, s);
 	security_dump(s, w);
+	put_unknown(w, &s->trailing);
 	wb_u8(w, REC_CHUNKING);
 	mp_map(w, 1);
 	mp_str(w, "ChunkMap");

@@ -31,6 +31,7 @@ enum record {
 	REC_AUTH_METHOD = 27,
 	REC_CHUNKING = 29,
 	REC_FEDERATION = 30,
+	REC_METADATA = 31,
 	REC_HISTORY = 125	/* ours alone: store_dump_history() */
 };
 
@@ -63,7 +64,9 @@ void security_dump(const struct store *, struct wbuf *);
 bool security_restore(struct store *, const char *hex, uint64_t index);
 
 /* Keeps a record that means nothing here, to be written back. */
-void store_keep(struct store *, enum record, const uint8_t *, size_t);
+void store_keep(struct kept_list *, uint8_t type, const uint8_t *, size_t);
+/* Applies an intention entry with a Mutation.  False if it is malformed. */
+bool intention_mutate(struct store *, uint64_t index, const uint8_t *, size_t);
 
 /* The highest index of any table. */
 uint64_t store_last_index(struct store *);

@@ -364,6 +364,7 @@ node_set(struct run *r, const struct node *n)
 	req.address = xstrdup(n->address);
 	strmap_copy(&req.tagged_addresses, &n->tagged_addresses);
 	strmap_copy(&req.node_meta, &n->meta);
+	req.locality = locality_dup(n->locality);
 	put_registration(r, &req);
 	if (r->error == NULL && (row = node_of(r, n)) != NULL)
 		result_node(r, row);

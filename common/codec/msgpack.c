@@ -338,6 +338,12 @@ mp_get_double(struct rbuf *r)
 	return d;
 }
 
+bool
+mp_raw_is(const uint8_t *p, size_t n, const char *s)
+{
+	return p != NULL && n == strlen(s) && memcmp(p, s, n) == 0;
+}
+
 const uint8_t *
 mp_get_raw(struct rbuf *r, size_t *n)
 {

@@ -43,6 +43,8 @@ uint64_t mp_get_uint(struct rbuf *);
 double mp_get_double(struct rbuf *);		/* also from an integer */
 /* str or bin of either dialect; nil is NULL, 0. */
 const uint8_t *mp_get_raw(struct rbuf *, size_t *n);
+/* Is what mp_get_raw() returned this string? */
+bool mp_raw_is(const uint8_t *, size_t, const char *);
 /* Number of elements (nil: 0), never more than the bytes left. */
 size_t mp_get_array(struct rbuf *);
 size_t mp_get_map(struct rbuf *);

@@ -212,7 +212,7 @@ tell_faults(const struct judge *j, const struct strs *faults)
 }
 
 static void
-judge_proxy(const struct judge *j, const char *kind, int64_t port, bool native,
+judge_proxy(const struct judge *j, const char *kind, bool listens, bool native,
     const struct proxy_config *proxy)
 {
 	struct proxy_config	 copy;
@@ -223,7 +223,7 @@ judge_proxy(const struct judge *j, const char *kind, int64_t port, bool native,
 	if (proxy_translate(&copy, why, sizeof(why)) == -1)
 		tell(j, DEF_PROXY, why, NULL);
 	else
-		proxy_faults(kind, port, native, &copy, &faults);
+		proxy_faults(kind, listens, native, &copy, &faults);
 	if (faults.n > 0)
 		tell_faults(j, &faults);
 	strs_clear(&faults);
@@ -385,7 +385,8 @@ service_def_judge(const struct service_def *d, enum def_place place,
 	judge_address(&j, d->address);
 	judge_weights(&j, d->weights);
 	judge_meta(&j, &d->meta);
-	judge_proxy(&j, d->kind, d->port, d->connect.native, &d->proxy);
+	judge_proxy(&j, d->kind, d->port != 0 || !str_empty(d->socket_path),
+	    d->connect.native, &d->proxy);
 	tell(&j, DEF_DNS, dns_name_fault(str_or(d->name, "")), NULL);
 	if (d->connect.sidecar_service.n > 0)
 		tell(&j, DEF_SIDECAR, "disco has no service mesh, so "
@@ -414,7 +415,8 @@ node_service_judge(const struct node_service *s, enum def_place place,
 	judge_address(&j, s->address);
 	judge_meta(&j, &s->meta);
 	if (verdicts[DEF_CONNECT][place] != TAKE && !str_empty(s->kind))
-		judge_proxy(&j, s->kind, s->port, s->connect.native, &s->proxy);
+		judge_proxy(&j, s->kind, s->port != 0 ||
+		    !str_empty(s->socket_path), s->connect.native, &s->proxy);
 }
 
 /* ---- defaults ---- */
@@ -558,6 +560,8 @@ service_def_resolve(const struct service_def *d, struct node_service *s)
 	tagged_copy(&s->tagged_addresses, &d->tagged_addresses);
 	strmap_copy(&s->meta, &d->meta);
 	s->port = d->port;
+	str_set(&s->socket_path, d->socket_path);
+	s->locality = locality_dup(d->locality);
 	if (d->weights != NULL) {
 		s->weights = xcalloc(1, sizeof(*s->weights));
 		*s->weights = *d->weights;

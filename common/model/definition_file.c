@@ -51,9 +51,6 @@ static const char *const not_in_files[] = { "check_id", "CheckID" };
 static const struct newer { const char *key, *in, *why; } newer[] = {
 	{ "access_logs", "proxy", NULL },
 	{ "envoy_extensions", "proxy", NULL },
-	{ "local_service_socket_path", "proxy", NULL },
-	{ "locality", NULL, NULL },
-	{ "mode", "proxy", NULL },
 	{ "mutual_tls_mode", "proxy", NULL },
 	{ "namespace", NULL, "it is a Consul Enterprise feature" },
 	{ "os_service", NULL, "this check type is not supported; use args, "
@@ -61,9 +58,6 @@ static const struct newer { const char *key, *in, *why; } newer[] = {
 	{ "partition", NULL, "it is a Consul Enterprise feature" },
 	{ "ports", NULL, "a service can have only one port; define one service "
 	    "for each port" },
-	{ "socket_path", NULL,
-	    "Unix sockets are not supported; use address and port" },
-	{ "transparent_proxy", "proxy", NULL },
 };
 
 static const struct newer *
@@ -109,8 +103,9 @@ field_find(const struct schema *s, const char *key)
 		if (strcasecmp(not_in_files[i], key) == 0)
 			return NULL;
 	for (i = 0; i < s->nfields; i++)
-		if (strcasecmp(s->fields[i].name, key) == 0 ||
-		    alias_is(s->fields[i].aliases, key))
+		if ((s->fields[i].flags & S_UNKNOWN) == 0 &&
+		    (strcasecmp(s->fields[i].name, key) == 0 ||
+		    alias_is(s->fields[i].aliases, key)))
 			return &s->fields[i];
 	return NULL;
 }

@@ -20,9 +20,9 @@
 int proxy_translate(struct proxy_config *, char *why, size_t size);
 /*
  * Adds each reason why Consul's servers take no such service.  Lists count once
- * they are translated.
+ * they are translated.  listens: the service has a port or a Unix socket.
  */
-void proxy_faults(const char *kind, int64_t port, bool native,
+void proxy_faults(const char *kind, bool listens, bool native,
     const struct proxy_config *, struct strs *);
 /* Do they say the same?  Numbers count by their value, nil is empty. */
 bool proxy_same(const struct proxy_config *, const struct proxy_config *);

@@ -52,6 +52,7 @@ judge_upstream(const struct proxy_upstream *u, struct seen *seen,
 			    u->destination_type;
 	const char	*addr = str_empty(u->local_bind_address) ?
 			    "127.0.0.1" : u->local_bind_address;
+	const char	*socket = str_or(u->local_bind_socket_path, "");
 	const char	*open = strchr(addr, ':') != NULL ? "[" : "";
 	const char	*end = *open != '\0' ? "]" : "";
 
@@ -59,17 +60,23 @@ judge_upstream(const struct proxy_upstream *u, struct seen *seen,
 		fault(out, "unknown upstream destination type: \"%s\"", type);
 	else if (str_empty(u->destination_name))
 		fault(out, "upstream destination name cannot be empty");
-	else if (u->local_bind_port == 0)
+	else if (u->local_bind_port == 0 && *socket == '\0' &&
+	    !u->centrally_configured)
 		fault(out, "upstream local bind port cannot be zero");
 	else if (!first_of(&seen->a, "[type=\"%s\", name=\"%s\", "
-	    "namespace=\"%s\", datacenter=\"%s\"]", type, u->destination_name,
-	    str_or(u->destination_namespace, ""), str_or(u->datacenter, "")))
+	    "namespace=\"%s\", datacenter=\"%s\"] %s/%s", type,
+	    u->destination_name, str_or(u->destination_namespace, ""),
+	    str_or(u->datacenter, ""), str_or(u->destination_partition, ""),
+	    str_or(u->destination_peer, "")))
 		fault(out, "upstreams cannot contain duplicates of "
 		    "[type=\"%s\", name=\"%s\", namespace=\"%s\", "
 		    "datacenter=\"%s\"]", type, u->destination_name,
 		    str_or(u->destination_namespace, ""),
 		    str_or(u->datacenter, ""));
-	else if (!first_of(&seen->b, "%s:%lld", addr,
+	else if (*socket != '\0' && !first_of(&seen->b, "unix:%s", socket))
+		fault(out, "upstreams cannot contain duplicates by local bind "
+		    "socket path; \"%s\" is specified twice", socket);
+	else if (u->local_bind_port != 0 && !first_of(&seen->b, "%s:%lld", addr,
 	    (long long)u->local_bind_port))
 		fault(out, "upstreams cannot contain duplicates by local bind "
 		    "address and port; \"%s%s%s:%lld\" is specified twice",
@@ -132,13 +139,13 @@ judge_lists(const struct proxy_config *p, struct strs *out)
 }
 
 static void
-judge_proxy(int64_t port, bool native, const struct proxy_config *p,
+judge_proxy(bool listens, bool native, const struct proxy_config *p,
     struct strs *out)
 {
 	if (str_empty(p->destination_service_name))
 		fault(out, "Proxy.DestinationServiceName must be non-empty for "
 		    "Connect proxy services");
-	if (port == 0)
+	if (!listens)
 		fault(out, "Port must be set for a Connect proxy");
 	if (native)
 		fault(out, "A Proxy cannot also be Connect Native, only "
@@ -147,7 +154,7 @@ judge_proxy(int64_t port, bool native, const struct proxy_config *p,
 }
 
 static void
-judge_gateway(const char *kind, int64_t port, const struct proxy_config *p,
+judge_gateway(const char *kind, bool listens, const struct proxy_config *p,
     struct strs *out)
 {
 	const struct { const char *field; bool set; } none[] = {
@@ -162,7 +169,7 @@ judge_gateway(const char *kind, int64_t port, const struct proxy_config *p,
 	};
 	size_t	i;
 
-	if (port == 0 && strcmp(kind, "ingress-gateway") != 0)
+	if (!listens && strcmp(kind, "ingress-gateway") != 0)
 		fault(out, "Port must be non-zero for a %s", kind);
 	for (i = 0; i < NELEM(none); i++)
 		if (none[i].set)
@@ -171,14 +178,14 @@ judge_gateway(const char *kind, int64_t port, const struct proxy_config *p,
 }
 
 void
-proxy_faults(const char *kind, int64_t port, bool native,
+proxy_faults(const char *kind, bool listens, bool native,
     const struct proxy_config *p, struct strs *out)
 {
 	kind = str_or(kind, "");
 	if (strcmp(kind, "connect-proxy") == 0)
-		judge_proxy(port, native, p, out);
+		judge_proxy(listens, native, p, out);
 	else if (strcmp(kind, "mesh-gateway") == 0 ||
 	    strcmp(kind, "terminating-gateway") == 0 ||
 	    strcmp(kind, "ingress-gateway") == 0)
-		judge_gateway(kind, port, p, out);
+		judge_gateway(kind, listens, p, out);
 }

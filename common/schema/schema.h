@@ -77,8 +77,19 @@ enum {
 	S_SECRET = 64,	/* never in a log, a dump, an answer about oneself */
 	S_NOFILTER = 128, /* no selector of a filter names it */
 	S_NIL = 256,	/* msgpack: nil when zero */
-	S_TRUE = 512	/* JSON input: a boolean that is true unless given */
+	S_TRUE = 512,	/* JSON input: a boolean that is true unless given */
+	S_NEWER = 1024,	/* disco 0.4 does not store it */
+	S_UNKNOWN = 2048 /* see UNKNOWN_FIELDS */
 };
+
+/*
+ * A list that ends with this keeps the msgpack fields that it does not name, as
+ * one map, and encodes them again after its own.  They are never in JSON.
+ * Fields with Go's zero value are not kept, because a reader takes a missing
+ * field for zero.
+ */
+#define UNKNOWN_FIELDS(F, T)						\
+	F(T, ANY, , unknown, "", S_UNKNOWN|S_NEWER|S_NOWIRE|S_NOJSON, NULL)
 
 /* Small, for programs have hundreds of them. */
 struct schema_field {
@@ -179,7 +190,8 @@ void schema_encode(struct schema *, const void *obj, struct wbuf *);
 void schema_encode_lean(struct schema *, const void *obj, struct wbuf *);
 /*
  * Reads one map into obj, which need not be initialised.  Unknown keys are
- * skipped, missing ones zero.  0, or -1 with r->err set and obj cleared.
+ * skipped or kept (UNKNOWN_FIELDS), and missing ones are zero.  0, or -1 with
+ * r->err set and obj cleared.
  */
 int schema_decode(struct schema *, struct rbuf *r, void *obj);
 /* The same, and nothing may be left over. */
@@ -210,6 +222,8 @@ int schema_json_decode(struct schema *, const struct json *, unsigned flags,
     void *obj, char *err, size_t errlen, const struct json **at);
 
 void schema_clear(struct schema *, void *obj);	/* frees, then zeroes */
+/* Clears the fields with that flag, at any depth.  True if one was set. */
+bool schema_clear_flagged(struct schema *, void *obj, unsigned flag);
 void schema_copy(struct schema *, void *dst, const void *src);	/* deep; dst
 						   is overwritten, not freed */
 bool schema_equal(struct schema *, const void *a, const void *b); /* nil is

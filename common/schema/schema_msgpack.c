@@ -73,6 +73,97 @@ schema_keys(struct schema *s)
 	return s->keys;
 }
 
+/* ---- unknown fields ---- */
+
+#define UNKNOWN_MAX	256	/* in one struct */
+
+/* Returns the offset of the struct's UNKNOWN_FIELDS, or SIZE_MAX. */
+static inline size_t
+unknown_offset(const struct schema *s)
+{
+	return s->nfields > 0 && (s->fields[s->nfields - 1].flags & S_UNKNOWN) ?
+	    s->fields[s->nfields - 1].off : SIZE_MAX;
+}
+
+/* Points pairs at the object's unknown fields, and returns their number. */
+static size_t
+unknown_pairs(const struct schema *s, const void *obj, struct rbuf *pairs)
+{
+	const struct bytes	*b;
+
+	if (unknown_offset(s) == SIZE_MAX)
+		return 0;
+	b = (const void *)((const char *)obj + unknown_offset(s));
+	if (b->n == 0)
+		return 0;
+	rb_init(pairs, b->p, b->n);
+	return mp_get_map(pairs);
+}
+
+/*
+ * Reads a value whose depth is known to be bounded, as far as it is Go's zero
+ * value.  A map of zero values counts as a zero struct.
+ */
+static bool
+reads_as_zero(struct rbuf *r)
+{
+	size_t	n;
+
+	switch (mp_peek(r)) {
+	case MP_NIL:
+		return mp_get_nil(r);
+	case MP_BOOL:
+		return !mp_get_bool(r);
+	case MP_INT:
+	case MP_UINT:
+	case MP_FLOAT:
+		return mp_get_double(r) == 0;
+	case MP_RAW:
+		(void)mp_get_raw(r, &n);
+		return n == 0;
+	case MP_MAP:
+		for (n = mp_get_map(r); n > 0; n--) {
+			mp_skip(r);
+			if (!reads_as_zero(r))
+				return false;
+		}
+		return true;
+	case MP_ARRAY:
+	case MP_EXT:
+	case MP_NONE:
+		break;
+	}
+	return false;
+}
+
+/* The unknown fields of the struct that is being decoded. */
+struct unknown {
+	struct wbuf	 map;		/* initialised if n > 0 */
+	size_t		 head;
+	uint16_t	 n;
+};
+
+/* Reads the value of an unknown key, and keeps both unless it is zero. */
+static void
+unknown_add(struct unknown *u, const uint8_t *key, size_t len, struct rbuf *r)
+{
+	struct rbuf	value = *r, probe = *r;
+
+	(void)mp_skip_within(r, ANY_DEPTH_MAX);
+	if (!rb_ok(r) || reads_as_zero(&probe))
+		return;
+	if (u->n == UNKNOWN_MAX) {
+		rb_fail(r, "too many unknown fields");
+		return;
+	}
+	if (u->n++ == 0) {
+		wb_init(&u->map, 0);
+		u->head = mp_map_open(&u->map, UNKNOWN_MAX);
+	}
+	mp_raw(&u->map, key, len);
+	wb_bytes(&u->map, value.p, value.n - r->n);
+}
+
 /* ---- encoding ---- */
 
 /* How much of a struct is written. */
@@ -199,11 +290,13 @@ whole_encode(struct schema *s, const void *obj, struct wbuf *w)
 {
 	const struct schema_key		*keys = schema_keys(s);
 	const struct schema_field	*f;
+	struct rbuf			 pairs = { 0 };
 	size_t				 i, n = 0;
+	size_t				 more = unknown_pairs(s, obj, &pairs);
 
 	for (i = 0; i < s->nfields; i++)
 		n += on_wire(&s->fields[i], obj);
-	mp_map(w, n);
+	mp_map(w, n + more);
 	for (i = 0; i < s->nfields; i++) {
 		f = &s->fields[keys[i].field];
 		if (!on_wire(f, obj))
@@ -216,6 +309,8 @@ whole_encode(struct schema *s, const void *obj, struct wbuf *w)
 			value_encode(f->kind, f->sub, (const char *)obj +
 			    f->off, EXTENT_WHOLE, w);
 	}
+	if (more > 0)
+		wb_bytes(w, pairs.p, pairs.n);
 }
 
 /* A zero of a double has a sign, and stays. */
@@ -238,7 +333,10 @@ lean_encode(struct schema *s, const void *obj, struct wbuf *w)
 	const struct schema_key		*k, *keys = schema_keys(s);
 	const struct schema_field	*f;
 	const void			*p;
-	uint16_t			 most = (uint16_t)s->nfields, n = 0;
+	struct rbuf			 pairs = { 0 };
+	size_t				 more = unknown_pairs(s, obj, &pairs);
+	uint16_t			 most = (uint16_t)(s->nfields + more);
+	uint16_t			 n = (uint16_t)more;
 	size_t				 head = mp_map_open(w, most), start;
 
 	for (k = keys; k < keys + s->nfields; k++) {
@@ -258,6 +356,8 @@ lean_encode(struct schema *s, const void *obj, struct wbuf *w)
 		}
 		n++;
 	}
+	if (more > 0)
+		wb_bytes(w, pairs.p, pairs.n);
 	mp_map_close(w, head, most, n);
 	return n;
 }
@@ -493,6 +593,18 @@ field_find(struct schema *s, const uint8_t *key, size_t n, size_t *next)
 	return NULL;
 }
 
+static void
+unknown_store(struct decode *d, struct unknown *u, struct bytes *to)
+{
+	mp_map_close(&u->map, u->head, UNKNOWN_MAX, u->n);
+	if ((to->p = decode_take(d, u->map.len)) != NULL) {
+		memcpy(to->p, u->map.p, u->map.len);
+		to->n = u->map.len;
+		to->set = true;
+	}
+	wb_free(&u->map);
+}
+
 /* Into a zeroed struct; nil leaves it so. */
 static void
 struct_decode(struct decode *d, struct schema *s, void *obj)
@@ -500,14 +612,19 @@ struct_decode(struct decode *d, struct schema *s, void *obj)
 	const struct schema_field	*f;
 	const uint8_t			*key;
 	void				*p;
+	struct unknown			 u;
 	size_t				 i, n, len, last = 0, next = 0;
 
+	u.n = 0;
 	n = mp_get_map(d->r);
 	for (i = 0; i < n && rb_ok(d->r); i++) {
 		key = mp_get_raw(d->r, &len);
 		f = field_find(s, key, len, &next);
 		if (f == NULL || (f->flags & S_NOWIRE)) {
-			mp_skip(d->r);
+			if (unknown_offset(s) != SIZE_MAX)
+				unknown_add(&u, key, len, d->r);
+			else
+				mp_skip(d->r);
 			continue;
 		}
 		p = (char *)obj + f->off;
@@ -523,6 +640,8 @@ struct_decode(struct decode *d, struct schema *s, void *obj)
 		else
 			value_decode(d, f->kind, f->sub, p);
 	}
+	if (u.n > 0)
+		unknown_store(d, &u, (void *)((char *)obj + unknown_offset(s)));
 }
 
 int

@@ -60,6 +60,12 @@ INDEXES(health_check);
 
 static const struct field no_fields[] = { END };
 
+static const struct field locality_fields[] = {
+	FIELD(1, F_STR, locality, region),
+	FIELD(2, F_STR, locality, zone),
+	END
+};
+
 static const struct field node_fields[] = {
 	FIELD(1, F_STR, node, id),
 	FIELD(2, F_STR, node, node),
@@ -68,6 +74,7 @@ static const struct field node_fields[] = {
 	FIELD(5, F_STRMAP, node, tagged_addresses),
 	FIELD(6, F_STRMAP, node, meta),
 	FLAT(7, node_indexes),
+	NESTED(10, F_POINTER, node, locality, locality_fields),
 	END
 };
 
@@ -91,6 +98,11 @@ static const struct field upstream_fields[] = {
 	FIELD(7, F_CONFIG, proxy_upstream, config),
 	NESTED(8, F_MESSAGE, proxy_upstream, mesh_gateway,
 	    upstream_gateway_fields),
+	FIELD(9, F_BOOL, proxy_upstream, centrally_configured),
+	FIELD(10, F_STR, proxy_upstream, local_bind_socket_path),
+	FIELD(11, F_STR, proxy_upstream, local_bind_socket_mode),
+	FIELD(12, F_STR, proxy_upstream, destination_partition),
+	FIELD(13, F_STR, proxy_upstream, destination_peer),
 	END
 };
 
@@ -109,6 +121,12 @@ static const struct field expose_fields[] = {
 	END
 };
 
+static const struct field transparent_fields[] = {
+	FIELD(1, F_INT, transparent_proxy, outbound_listener_port),
+	FIELD(2, F_BOOL, transparent_proxy, dialed_directly),
+	END
+};
+
 static const struct field proxy_fields[] = {
 	FIELD(1, F_STR, proxy_config, destination_service_name),
 	FIELD(2, F_STR, proxy_config, destination_service_id),
@@ -118,7 +136,10 @@ static const struct field proxy_fields[] = {
 	NESTED(6, F_UPSTREAMS, proxy_config, upstreams, upstream_fields),
 	NESTED(7, F_MESSAGE, proxy_config, mesh_gateway, gateway_fields),
 	NESTED(8, F_MESSAGE, proxy_config, expose, expose_fields),
-	FLAT(10, no_fields),	/* TransparentProxy */
+	FIELD(9, F_STR, proxy_config, mode),
+	NESTED(10, F_MESSAGE, proxy_config, transparent_proxy,
+	    transparent_fields),
+	FIELD(11, F_STR, proxy_config, local_service_socket_path),
 	END
 };
 
@@ -155,6 +176,8 @@ static const struct field service_fields[] = {
 	FLAT(14, node_service_indexes),
 	NESTED(15, F_ADDRESSES, node_service, tagged_addresses, address_fields),
 	FLAT(16, no_fields),	/* EnterpriseMeta */
+	FIELD(17, F_STR, node_service, socket_path),
+	NESTED(19, F_POINTER, node_service, locality, locality_fields),
 	END
 };
 
@@ -178,6 +201,13 @@ static const struct field definition_fields[] = {
 	FIELD(16, F_STR, check_definition, alias_service),
 	FIELD(17, F_DURATION, check_definition, ttl),
 	FIELD(18, F_STR, check_definition, body),
+	FIELD(19, F_STR, check_definition, tls_server_name),
+	FIELD(20, F_STR, check_definition, h2ping),
+	FIELD(21, F_BOOL, check_definition, h2ping_use_tls),
+	FIELD(22, F_BOOL, check_definition, disable_redirects),
+	FIELD(23, F_STR, check_definition, udp),
+	FIELD(24, F_STR, check_definition, os_service),
+	FIELD(25, F_BOOL, check_definition, tcp_use_tls),
 	END
 };
 

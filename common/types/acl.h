@@ -51,7 +51,8 @@ SCHEMA_DECLARE(acl_node_identity, ACL_NODE_IDENTITY)
 	F(T, DUR, , lasts, "ExpirationTTL", S_OMIT|S_DURTEXT, NULL)	\
 	F(T, TIME, , created, "CreateTime", 0, NULL)			\
 	F(T, BYTES, , hash, "Hash", 0, NULL)				\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(acl_token, ACL_TOKEN)
 /* A token as lists show it. */
 #define ACL_TOKEN_STUB(F, T)						\
@@ -73,7 +74,8 @@ SCHEMA_DECLARE(acl_token_stub, ACL_TOKEN_STUB)
 	F(T, INT, , syntax, "Syntax", S_NOJSON, NULL)			\
 	F(T, STRS, , datacenters, "Datacenters", S_OMIT, NULL)		\
 	F(T, BYTES, , hash, "Hash", 0, NULL)				\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(acl_policy, ACL_POLICY)
 #define ACL_POLICY_STUB(F, T)						\
 	F(T, STR, , id, "ID", 0, NULL)					\
@@ -96,7 +98,8 @@ SCHEMA_DECLARE(acl_policy_stub, ACL_POLICY_STUB)
 	F(T, STR, , name, "Name", 0, NULL)				\
 	ACL_ROLE_SHOWN(F, T)					\
 	F(T, BYTES, , hash, "Hash", 0, NULL)				\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(acl_role, ACL_ROLE)
 
 #define ACL_BINDING_RULE(F, T)						\
@@ -106,7 +109,8 @@ SCHEMA_DECLARE(acl_role, ACL_ROLE)
 	F(T, STR, , selector, "Selector", 0, NULL)			\
 	F(T, STR, , bind_type, "BindType", 0, NULL)			\
 	F(T, STR, , bind_name, "BindName", 0, NULL)			\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(acl_binding_rule, ACL_BINDING_RULE)
 
 #define ACL_AUTH_METHOD(F, T)						\
@@ -118,7 +122,8 @@ SCHEMA_DECLARE(acl_binding_rule, ACL_BINDING_RULE)
 	F(T, STR, , description, "Description", S_OMIT, NULL)		\
 	F(T, STR, , token_locality, "TokenLocality", S_OMIT, NULL)	\
 	F(T, ANY, , config, "Config", 0, NULL)				\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(acl_auth_method, ACL_AUTH_METHOD)
 #define ACL_AUTH_METHOD_STUB(F, T)					\
 	F(T, STR, , name, "Name", 0, NULL)				\

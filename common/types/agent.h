@@ -18,6 +18,8 @@
 	F(T, STRMAP, , meta, "Meta", S_EMPTY, NULL)			\
 	F(T, INT, , port, "Port", 0, NULL)				\
 	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, STR, , socket_path, "SocketPath", S_ADDED, NULL)		\
+	F(T, PTR, locality, locality, "Locality", S_ADDED, NULL)	\
 	F(T, MAP, service_address, tagged_addresses, "TaggedAddresses",	\
 	    S_OMIT, NULL)						\
 	F(T, STRUCT, service_weights, weights, "Weights", 0, NULL)	\

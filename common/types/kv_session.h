@@ -79,7 +79,8 @@ SCHEMA_DECLARE(service_check_ref, SERVICE_CHECK_REF)
 	F(T, LIST, service_check_ref, service_checks, "ServiceChecks",	\
 	    0, NULL)							\
 	F(T, STRS, , checks, "Checks", S_NOJSON, NULL)			\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(session, SESSION)
 
 #define SESSION_REQUEST(F, T)						\
@@ -184,7 +185,8 @@ SCHEMA_DECLARE(txn_read_response, TXN_READ_RESPONSE)
 SCHEMA_DECLARE(query_template, QUERY_TEMPLATE)
 #define QUERY_FAILOVER(F, T)						\
 	F(T, INT, , nearest_n, "NearestN", 0, NULL)			\
-	F(T, STRS, , datacenters, "Datacenters", 0, NULL)
+	F(T, STRS, , datacenters, "Datacenters", 0, NULL)		\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(query_failover, QUERY_FAILOVER)
 #define QUERY_SERVICE(F, T)						\
 	F(T, STR, , service, "Service", 0, NULL)			\
@@ -195,7 +197,8 @@ SCHEMA_DECLARE(query_failover, QUERY_FAILOVER)
 	F(T, STRS, , tags, "Tags", 0, NULL)				\
 	F(T, STRMAP, , node_meta, "NodeMeta", 0, NULL)			\
 	F(T, STRMAP, , service_meta, "ServiceMeta", 0, NULL)		\
-	F(T, BOOL, , connect, "Connect", 0, NULL)
+	F(T, BOOL, , connect, "Connect", 0, NULL)			\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(query_service, QUERY_SERVICE)
 #define QUERY_DNS(F, T)							\
 	F(T, STR, , ttl, "TTL", 0, NULL)
@@ -208,7 +211,8 @@ SCHEMA_DECLARE(query_dns, QUERY_DNS)
 	F(T, STRUCT, query_template, template, "Template", 0, NULL)	\
 	F(T, STRUCT, query_service, service, "Service", 0, NULL)	\
 	F(T, STRUCT, query_dns, dns, "DNS", 0, NULL)			\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(prepared_query, PREPARED_QUERY)
 
 #define QUERY_REQUEST(F, T)						\

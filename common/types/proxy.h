@@ -28,6 +28,10 @@ SCHEMA_DECLARE(upstream_gateway, UPSTREAM_GATEWAY)
 	    "destination_type")						\
 	F(T, STR, , destination_namespace, "DestinationNamespace",	\
 	    S_OPT, "destination_namespace")				\
+	F(T, STR, , destination_partition, "DestinationPartition",	\
+	    S_OPT, "destination_partition")				\
+	F(T, STR, , destination_peer, "DestinationPeer", S_OPT,		\
+	    "destination_peer")						\
 	F(T, STR, , destination_name, "DestinationName", 0,		\
 	    "destination_name")						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
@@ -35,6 +39,12 @@ SCHEMA_DECLARE(upstream_gateway, UPSTREAM_GATEWAY)
 	    "local_bind_address")					\
 	F(T, INT, , local_bind_port, "LocalBindPort", 0,		\
 	    "local_bind_port")						\
+	F(T, STR, , local_bind_socket_path, "LocalBindSocketPath",	\
+	    S_OPT, "local_bind_socket_path")				\
+	F(T, STR, , local_bind_socket_mode, "LocalBindSocketMode",	\
+	    S_OPT, "local_bind_socket_mode")				\
+	F(T, BOOL, , centrally_configured, "CentrallyConfigured",	\
+	    S_OPT, NULL)						\
 	F(T, ANY, , config, "Config", S_OPT, NULL)			\
 	F(T, STRUCT, upstream_gateway, mesh_gateway, "MeshGateway", 0,	\
 	    "mesh_gateway")

@@ -16,11 +16,13 @@ SCHEMA_DEFINE(query_meta, QUERY_META)
 SCHEMA_DEFINE(query_source, QUERY_SOURCE)
 SCHEMA_DEFINE(rpc_request_header, RPC_REQUEST_HEADER)
 SCHEMA_DEFINE(rpc_response_header, RPC_RESPONSE_HEADER)
+SCHEMA_DEFINE(locality, LOCALITY)
 SCHEMA_DEFINE(node, NODE)
 SCHEMA_DEFINE(service_address, SERVICE_ADDRESS)
 SCHEMA_DEFINE(service_weights, SERVICE_WEIGHTS)
 SCHEMA_DEFINE(mesh_gateway, MESH_GATEWAY)
 SCHEMA_DEFINE(expose, EXPOSE)
+SCHEMA_DEFINE(transparent_proxy, TRANSPARENT_PROXY)
 SCHEMA_DEFINE(proxy_config, PROXY_CONFIG)
 SCHEMA_DEFINE(service_connect, SERVICE_CONNECT)
 SCHEMA_DEFINE(node_service, NODE_SERVICE)
@@ -76,6 +78,18 @@ static const struct schema_field no_fields[1];
 struct schema empty_schema = {
 	.name = "empty", .fields = no_fields, .size = sizeof(struct empty)
 };
+
+struct locality *
+locality_dup(const struct locality *l)
+{
+	struct locality	*copy;
+
+	if (l == NULL)
+		return NULL;
+	copy = xmalloc(sizeof(*copy));
+	schema_copy(&locality_schema, copy, l);
+	return copy;
+}
 
 bool
 query_encode(struct schema *s, const void *obj, struct wbuf *w)

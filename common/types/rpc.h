@@ -72,6 +72,16 @@ SCHEMA_DECLARE(rpc_response_header, RPC_RESPONSE_HEADER)
 
 /* ---- things ---- */
 
+/* A field of a row that Consul added after 1.8.  It is omitted when zero. */
+#define S_ADDED (S_NEWER|S_OPT|S_OMIT)
+
+#define LOCALITY(F, T)							\
+	F(T, STR, , region, "Region", 0, NULL)				\
+	F(T, STR, , zone, "Zone", 0, NULL)
+SCHEMA_DECLARE(locality, LOCALITY)
+/* Returns a copy that the caller owns; NULL for NULL. */
+struct locality *locality_dup(const struct locality *);
+
 #define NODE(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , node, "Node", 0, NULL)				\
@@ -80,7 +90,9 @@ SCHEMA_DECLARE(rpc_response_header, RPC_RESPONSE_HEADER)
 	F(T, STRMAP, , tagged_addresses, "TaggedAddresses", 0,		\
 	    "tagged_addresses")						\
 	F(T, STRMAP, , meta, "Meta", 0, NULL)				\
-	RAFT_INDEX(F, T)
+	F(T, PTR, locality, locality, "Locality", S_ADDED, NULL)	\
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(node, NODE)
 
 #define SERVICE_ADDRESS(F, T)						\
@@ -102,6 +114,13 @@ SCHEMA_DECLARE(mesh_gateway, MESH_GATEWAY)
 	F(T, ANY, , paths, "Paths", S_OMIT, NULL)
 SCHEMA_DECLARE(expose, EXPOSE)
 
+#define TRANSPARENT_PROXY(F, T)						\
+	F(T, INT, , outbound_listener_port, "OutboundListenerPort",	\
+	    S_OMIT, "outbound_listener_port")				\
+	F(T, BOOL, , dialed_directly, "DialedDirectly", S_OMIT,		\
+	    "dialed_directly")
+SCHEMA_DECLARE(transparent_proxy, TRANSPARENT_PROXY)
+
 /* Kept and given back; disco does not act on it. */
 #define PROXY_CONFIG(F, T)						\
 	F(T, STR, , destination_service_name, "DestinationServiceName",	\
@@ -112,11 +131,17 @@ SCHEMA_DECLARE(expose, EXPOSE)
 	    S_OMIT, "local_service_address")				\
 	F(T, INT, , local_service_port, "LocalServicePort", S_OMIT,	\
 	    "local_service_port")					\
+	F(T, STR, , local_service_socket_path, "LocalServiceSocketPath", \
+	    S_ADDED, "local_service_socket_path")			\
+	F(T, STR, , mode, "Mode", S_ADDED, NULL)			\
+	F(T, STRUCT, transparent_proxy, transparent_proxy,		\
+	    "TransparentProxy", S_ADDED, "transparent_proxy")		\
 	F(T, ANY, , config, "Config", S_OMIT|S_NOFILTER, NULL)		\
 	F(T, ANY, , upstreams, "Upstreams", S_OMIT, NULL)		\
 	F(T, STRUCT, mesh_gateway, mesh_gateway, "MeshGateway", 0,	\
 	    "mesh_gateway")						\
-	F(T, STRUCT, expose, expose, "Expose", 0, NULL)
+	F(T, STRUCT, expose, expose, "Expose", 0, NULL)			\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(proxy_config, PROXY_CONFIG)
 
 #define SERVICE_CONNECT(F, T)						\
@@ -135,13 +160,16 @@ SCHEMA_DECLARE(service_connect, SERVICE_CONNECT)
 	    S_OMIT, "tagged_addresses")					\
 	F(T, STRMAP, , meta, "Meta", 0, NULL)				\
 	F(T, INT, , port, "Port", 0, NULL)				\
+	F(T, STR, , socket_path, "SocketPath", S_ADDED, "socket_path")	\
 	F(T, PTR, service_weights, weights, "Weights", 0, NULL)		\
 	F(T, BOOL, , enable_tag_override, "EnableTagOverride", 0,	\
 	    "enable_tag_override")					\
+	F(T, PTR, locality, locality, "Locality", S_ADDED, NULL)	\
 	F(T, STRUCT, proxy_config, proxy, "Proxy", 0, NULL)		\
 	F(T, STRUCT, service_connect, connect, "Connect", 0, NULL)	\
 	F(T, BOOL, , sidecar, "LocallyRegisteredAsSidecar", S_NOJSON, NULL) \
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(node_service, NODE_SERVICE)
 
 #define SERVICE_NODE(F, T)						\
@@ -162,6 +190,9 @@ SCHEMA_DECLARE(node_service, NODE_SERVICE)
 	    0, NULL)							\
 	F(T, STRMAP, , service_meta, "ServiceMeta", S_EMPTY, NULL)	\
 	F(T, INT, , service_port, "ServicePort", 0, NULL)		\
+	F(T, STR, , service_socket_path, "ServiceSocketPath", S_ADDED, NULL) \
+	F(T, PTR, locality, service_locality, "ServiceLocality",	\
+	    S_ADDED, NULL)						\
 	F(T, BOOL, , service_enable_tag_override,			\
 	    "ServiceEnableTagOverride", 0, NULL)			\
 	F(T, STRUCT, proxy_config, service_proxy, "ServiceProxy", 0, NULL) \
@@ -178,11 +209,18 @@ SCHEMA_DECLARE(service_node, SERVICE_NODE)
 	F(T, DUR, , deregister_critical_service_after,			\
 	    "DeregisterCriticalServiceAfter", S_OMIT|S_DURTEXT, NULL)	\
 	F(T, STR, , http, "HTTP", S_OMIT, NULL)				\
+	F(T, STR, , tls_server_name, "TLSServerName", S_ADDED, NULL)	\
 	F(T, BOOL, , tls_skip_verify, "TLSSkipVerify", S_OMIT, NULL)	\
+	F(T, BOOL, , disable_redirects, "DisableRedirects", S_ADDED, NULL) \
+	F(T, BOOL, , tcp_use_tls, "TCPUseTLS", S_ADDED, NULL)		\
+	F(T, BOOL, , h2ping_use_tls, "H2PingUseTLS", S_ADDED, NULL)	\
 	F(T, STRSMAP, , header, "Header", S_OMIT, NULL)			\
 	F(T, STR, , method, "Method", S_OMIT, NULL)			\
 	F(T, STR, , body, "Body", S_OMIT, NULL)				\
 	F(T, STR, , tcp, "TCP", S_OMIT, NULL)				\
+	F(T, STR, , udp, "UDP", S_ADDED, NULL)				\
+	F(T, STR, , h2ping, "H2PING", S_ADDED, NULL)			\
+	F(T, STR, , os_service, "OSService", S_ADDED, NULL)		\
 	F(T, STRS, , script_args, "ScriptArgs", S_OMIT, NULL)		\
 	F(T, STR, , docker_container_id, "DockerContainerID", S_OMIT, NULL) \
 	F(T, STR, , shell, "Shell", S_OMIT, NULL)			\
@@ -190,7 +228,8 @@ SCHEMA_DECLARE(service_node, SERVICE_NODE)
 	F(T, BOOL, , grpc_use_tls, "GRPCUseTLS", S_OMIT, NULL)		\
 	F(T, STR, , alias_node, "AliasNode", S_OMIT, NULL)		\
 	F(T, STR, , alias_service, "AliasService", S_OMIT, NULL)	\
-	F(T, DUR, , ttl, "TTL", S_OMIT|S_DURTEXT, NULL)
+	F(T, DUR, , ttl, "TTL", S_OMIT|S_DURTEXT, NULL)			\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(check_definition, CHECK_DEFINITION)
 
 #define HEALTH_CHECK(F, T)						\
@@ -206,7 +245,8 @@ SCHEMA_DECLARE(check_definition, CHECK_DEFINITION)
 	F(T, STR, , type, "Type", 0, NULL)				\
 	F(T, STRUCT, check_definition, definition, "Definition",	\
 	    S_NOFILTER, NULL)						\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(health_check, HEALTH_CHECK)
 
 #define CHECK_SERVICE_NODE(F, T)					\
@@ -233,6 +273,8 @@ SCHEMA_DECLARE(coordinate, COORDINATE)
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(dc_request, DC_REQUEST)
 
+/* Which instances Health.ServiceNodes returns. */
+enum { HEALTH_FILTER_NONE, HEALTH_FILTER_NOT_CRITICAL, HEALTH_FILTER_PASSING };
 #define SERVICE_REQUEST(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STRMAP, , node_meta_filters, "NodeMetaFilters", 0, NULL)	\
@@ -244,6 +286,7 @@ SCHEMA_DECLARE(dc_request, DC_REQUEST)
 	F(T, STRUCT, query_source, source, "Source", 0, NULL)		\
 	F(T, BOOL, , connect, "Connect", 0, NULL)			\
 	F(T, BOOL, , ingress, "Ingress", 0, NULL)			\
+	F(T, INT, , health_filter, "HealthFilterType", S_OPT, NULL)	\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(service_request, SERVICE_REQUEST)
 
@@ -268,13 +311,15 @@ SCHEMA_DECLARE(checks_request, CHECKS_REQUEST)
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, STRMAP, , tagged_addresses, "TaggedAddresses", 0, NULL)	\
 	F(T, STRMAP, , node_meta, "NodeMeta", 0, NULL)			\
+	F(T, PTR, locality, locality, "Locality", S_ADDED, NULL)	\
 	F(T, PTR, node_service, service, "Service", 0, NULL)		\
 	F(T, PTR, health_check, check, "Check", 0, NULL)		\
 	F(T, LIST, health_check, checks, "Checks", 0, NULL)		\
 	F(T, BOOL, , skip_node_update, "SkipNodeUpdate", 0, NULL)	\
 	WRITE_REQUEST(F, T)						\
 	CAUSE_FIELD(F, T)						\
-	RAFT_INDEX(F, T)
+	RAFT_INDEX(F, T)						\
+	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(register_request, REGISTER_REQUEST)
 
 #define DEREGISTER_REQUEST(F, T)					\

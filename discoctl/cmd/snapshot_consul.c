@@ -145,6 +145,10 @@ in_use(const struct work *w)
 	int	 fd, rc = 0;
 
 	xasprintf(&path, "%s/raft.db", w->raft);
+	if (access(path, F_OK) == -1) {
+		free(path);
+		xasprintf(&path, "%s/wal/wal-meta.db", w->raft);
+	}
 	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd != -1 && flock(fd, LOCK_SH | LOCK_NB) == -1 &&
 	    errno == EWOULDBLOCK) {

@@ -262,6 +262,10 @@ takeover_find_state(struct config *c)
 	if (c->data_dir == NULL)
 		return;
 	xasprintf(&theirs, "%s/raft/raft.db", c->data_dir);
+	if (stat(theirs, &st) == -1) {
+		free(theirs);
+		xasprintf(&theirs, "%s/raft/wal", c->data_dir);
+	}
 	xasprintf(&catalog, "%s/%s", c->data_dir, dirs_name(PROC_CATALOGD));
 	xasprintf(&ours, "%s/raft", catalog);
 	if (!c->agent.server || stat(theirs, &st) == -1)
@@ -270,7 +274,8 @@ takeover_find_state(struct config *c)
 		c->restore = xstrdup(c->data_dir);
 		c->restore_found = true;
 	} else if (replica_dir_has_log(catalog) &&
-	    st.st_mtime > last_write(ours))
+	    (S_ISDIR(st.st_mode) ? last_write(theirs) : st.st_mtime) >
+	    last_write(ours))
 		warn_older(c, theirs, ours);
 	free(theirs);
 	free(catalog);

@@ -2,8 +2,9 @@
  * What a Consul server left, as a log begins with it.  The first byte says what
  * follows: 0 raft.db, whose meta pages are summed anew, for no fuzzer finds such
  * a sum; 1 the records of a snapshot with parts of commands; 2 entries, each a
- * type, a length of two bytes and a body.  What comes of it can be written, and
- * read again.
+ * type, a length of two bytes and a body; 255 a length of two bytes, wal-meta.db
+ * and its first segment, whose commits are summed anew.  What comes of it can be
+ * written, and read again.
  */
 #include <stdint.h>
 #include <stdlib.h>
@@ -51,9 +52,10 @@ can_be_kept(const struct store *s, uint64_t index)
 }
 
 static void
-log_file(const uint8_t *p, size_t n)
+log_file(const uint8_t *p, size_t n, const struct wal_segment *segment)
 {
 	uint8_t *db = memcpy(xmalloc(n + 1), p, n);
+	struct consul_log log = { db, n, segment != NULL, segment, 1 };
 	struct consul_voters v = { 0 };
 	struct store *s = store_new();
 	char err[512] = "";
@@ -63,13 +65,55 @@ log_file(const uint8_t *p, size_t n)
 		sum(db);
 		sum(db + PAGE);
 	}
-	index = consul_log_replay(s, 0, NULL, 0, db, n, &v, err, sizeof(err));
+	index = consul_log_replay(s, 0, NULL, 0, &log, &v, err, sizeof(err));
 	if (index != 0)
 		can_be_kept(s, index);
 	else if (err[0] == '\0')
 		abort();
 	store_free(s);
 	free(db);
+}
+
+/* Writes the CRC-32C into everything that looks like a commit frame. */
+static void
+sum_commits(uint8_t *p, size_t n)
+{
+	uint32_t crc = UINT32_MAX;
+
+	for (size_t at = 0; at + 8 <= n; at += 8) {
+		bool commit = memcmp(p + at, "\3\0\0\0", 4) == 0;
+
+		for (size_t i = 0; commit && i < 4; i++)
+			p[at + 4 + i] = (uint8_t)(~crc >> 8 * i);
+		for (size_t i = 0; i < 64; i++)
+			crc = crc >> 1 ^ ((crc ^ p[at + i / 8] >> i % 8) & 1 ?
+			    0x82f63b78U : 0);
+		if (commit)
+			crc = UINT32_MAX;
+	}
+}
+
+static void
+wal(const uint8_t *p, size_t n)
+{
+	struct wal_segment segment = {
+		.name = "00000000000000000001-0000000000000000.wal"
+	};
+	const uint8_t *db;
+	uint8_t *copy;
+	struct rbuf r;
+	size_t len;
+
+	rb_init(&r, p, n);
+	len = rb_u16(&r);
+	if ((db = rb_bytes(&r, len)) == NULL || !rb_ok(&r))
+		return;
+	segment.p = copy = memcpy(xmalloc(r.n + 1), r.p, r.n);
+	segment.len = r.n;
+	if (r.n % 2 == 0)
+		sum_commits(copy, r.n);
+	log_file(db, len, &segment);
+	free(copy);
 }
 
 static void
@@ -118,7 +162,9 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	if (n == 0)
 		return 0;
 	if (p[0] == 0)
-		log_file(p + 1, n - 1);
+		log_file(p + 1, n - 1, NULL);
+	else if (p[0] == UINT8_MAX)
+		wal(p + 1, n - 1);
 	else if (p[0] == 1)
 		parts(p + 1, n - 1);
 	else

@@ -125,11 +125,11 @@ START_TEST(keys_of_newer_clients_go_where_they_mean_nothing)
 	    "\"ExposedPort\":0}],\"Ports\":[],\"SocketPath\":\"\"}");
 
 	spelling_newer(j);
-	ck_assert_ptr_null(json_get(j, "Locality"));
+	ck_assert_ptr_nonnull(json_get(j, "Locality"));
 	ck_assert_ptr_null(json_get(j, "Partition"));
 	ck_assert_ptr_null(json_get(j, "PeerName"));
 	ck_assert_ptr_null(json_get(j, "Ports"));
-	ck_assert_ptr_null(json_get(j, "SocketPath"));
+	ck_assert_ptr_nonnull(json_get(j, "SocketPath"));
 	ck_assert_ptr_nonnull(json_get(json_get(j, "Meta"), "Locality"));
 	at = json_get(j, "Checks")->child;
 	ck_assert_ptr_null(json_get(at, "ExposedPort"));
@@ -139,14 +139,14 @@ START_TEST(keys_of_newer_clients_go_where_they_mean_nothing)
 	spelling_newer(j);
 	ck_assert_ptr_nonnull(json_get(j, "Partition"));
 	json_free(j);
-	/* A mode of a proxy is nothing, another service's one not known. */
-	j = parse("{\"Mode\":\"a\",\"Proxy\":{\"Mode\":\"transparent\","
-	    "\"Config\":{\"Mode\":\"mine\"}}}");
+	/* Envoy's settings are dropped only directly within a proxy. */
+	j = parse("{\"AccessLogs\":1,\"Proxy\":{\"AccessLogs\":{},"
+	    "\"Config\":{\"AccessLogs\":\"mine\"}}}");
 	spelling_newer(j);
-	ck_assert_ptr_nonnull(json_get(j, "Mode"));
-	ck_assert_ptr_null(json_get(json_get(j, "Proxy"), "Mode"));
+	ck_assert_ptr_nonnull(json_get(j, "AccessLogs"));
+	ck_assert_ptr_null(json_get(json_get(j, "Proxy"), "AccessLogs"));
 	ck_assert_ptr_nonnull(json_get(json_get(json_get(j, "Proxy"),
-	    "Config"), "Mode"));
+	    "Config"), "AccessLogs"));
 	json_free(j);
 	/* What a catalog's check consists of may be anything. */
 	j = parse("{\"Check\":{\"Any\":1,\"Definition\":{\"http\":\"a\","
@@ -156,12 +156,12 @@ START_TEST(keys_of_newer_clients_go_where_they_mean_nothing)
 	ck_assert_ptr_nonnull(json_get(at, "Any"));
 	at = json_get(at, "Definition");
 	ck_assert_ptr_nonnull(json_get(at, "http"));
-	ck_assert_ptr_null(json_get(at, "UDP"));
+	ck_assert_ptr_nonnull(json_get(at, "UDP"));
 	ck_assert_ptr_null(json_get(at, "Any"));
 	json_free(j);
 	/* In transactions, and in queries where nothing is asked for. */
 	j = parse("[{\"KV\":{\"Partition\":\"\"}},{\"Node\":{\"Node\":"
-	    "{\"Locality\":{}}}}]");
+	    "{\"PeerName\":\"\"}}}]");
 	spelling_newer(j);
 	ck_assert_ptr_null(json_get(j->child, "KV")->child);
 	ck_assert_ptr_null(json_get(json_get(j->child->next, "Node"),

@@ -287,7 +287,6 @@ START_TEST(an_archive_has_none_and_leaves_what_is_there)
 {
 	struct store *s = store_new();
 	const char *why = "";
-	uint8_t type;
 	struct past p;
 	struct wbuf w;
 
@@ -297,7 +296,7 @@ START_TEST(an_archive_has_none_and_leaves_what_is_there)
 	store_dump(p.f.s, &w);
 	ck_assert_int_eq(store_restore(s, p.f.index, w.p, w.len, &why), 0);
 	wb_free(&w);
-	ck_assert_uint_eq(store_unknown_records(s, &type), 0);
+	ck_assert_uint_eq(store_unused_records(s)->kept, 0);
 	ck_assert_int_eq(store_history_keep(s), 0);
 	ck_assert_uint_eq(rows(s), 0);
 	store_move_history(s, p.f.s);

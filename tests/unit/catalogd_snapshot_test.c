@@ -128,7 +128,7 @@ restored(const char *name, uint8_t **state, size_t *len)
 START_TEST(reads_and_writes_real_archives)
 {
 	static const char *const names[] = { "empty", "basic", "acl" };
-	uint8_t *state, type;
+	uint8_t *state;
 	struct store *s;
 	struct wbuf w, want, have;
 	size_t i, len;
@@ -142,7 +142,7 @@ START_TEST(reads_and_writes_real_archives)
 		ck_assert_uint_eq(want.len, len);
 		ck_assert_msg(w.len == len && memcmp(have.p, want.p, len) == 0,
 		    "%s", names[i]);
-		ck_assert_uint_eq(store_unknown_records(s, &type), 0);
+		ck_assert_uint_eq(store_unused_records(s)->kept, 0);
 		wb_free(&w);
 		wb_free(&want);
 		wb_free(&have);
@@ -271,15 +271,14 @@ START_TEST(refuses_in_the_words_of_consul)
 }
 END_TEST
 
-START_TEST(leaves_out_unknown_types_and_reads_old_ones)
+START_TEST(keeps_unknown_types_and_reads_old_ones)
 {
 	struct store *s = store_new();
 	const char *why = "";
 	struct wbuf w, out;
-	uint8_t type;
 
 	header(&w);
-	wb_u8(&w, 31);
+	wb_u8(&w, 55);
 	mp_map(&w, 1);
 	mp_str(&w, "Key");
 	mp_str(&w, "x");
@@ -292,10 +291,10 @@ START_TEST(leaves_out_unknown_types_and_reads_old_ones)
 	mp_str(&w, "ID");
 	mp_str(&w, "secret");
 	ck_assert_msg(store_restore(s, 9, w.p, w.len, &why) == 0, "%s", why);
-	ck_assert_uint_eq(store_unknown_records(s, &type), 1);
-	ck_assert_uint_eq(type, 31);
+	ck_assert_uint_eq(store_unused_records(s)->kept, 1);
 	wb_init(&out, 0);
 	store_dump(s, &out);
+	ck_assert_ptr_nonnull(memmem(out.p, out.len, "\x37\x81\xa3Key\xa1x", 8));
 	ck_assert_ptr_nonnull(memmem(out.p, out.len, "acl-token-bootstrap",
 	    19));
 	ck_assert_ptr_nonnull(memmem(out.p, out.len, "SecretID\xa6secret",
@@ -397,6 +396,6 @@ END_TEST
 UNIT_MAIN("catalogd_snapshot", reads_and_writes_real_archives,
     knows_what_is_in_them, takes_minimal_records_and_unknown_keys,
     refuses_in_the_words_of_consul,
-    leaves_out_unknown_types_and_reads_old_ones,
+    keeps_unknown_types_and_reads_old_ones,
     a_service_is_not_older_than_its_checks,
     tables_are_not_older_than_their_rows)

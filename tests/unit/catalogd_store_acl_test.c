@@ -650,6 +650,7 @@ START_TEST(opens_a_consul_log_that_an_earlier_version_took_over)
 {
 	struct store *now = store_new(), *then = store_new();
 	struct consul_voters v = { 0 };
+	struct consul_log log;
 	struct wbuf a, b;
 	const char *why = "";
 	char err[512] = "", *db, *state;
@@ -659,8 +660,9 @@ START_TEST(opens_a_consul_log_that_an_earlier_version_took_over)
 	db = file_read(CONSUL "/raft/raft.db", 1 << 24, &dblen);
 	state = file_read(CONSUL "-kept-by-0.2.bin", 1 << 24, &len);
 	ck_assert(db != NULL && state != NULL);
-	ck_assert_msg(consul_log_replay(now, 0, NULL, 0, (uint8_t *)db, dblen,
-	    &v, err, sizeof(err)) != 0, "%s", err);
+	log = (struct consul_log){ .db = (uint8_t *)db, .dblen = dblen };
+	ck_assert_msg(consul_log_replay(now, 0, NULL, 0, &log, &v, err,
+	    sizeof(err)) != 0, "%s", err);
 	ck_assert_msg(store_restore(then, 100, (uint8_t *)state, len,
 	    &why) == 0, "%s", why);
 	a = see_all(now);

@@ -145,6 +145,16 @@ START_TEST(what_consuls_servers_refuse_is_known)
 		{ "connect-proxy", 1, "{\"DestinationServiceName\":\"a\","
 		    "\"Upstreams\":[{\"DestinationName\":\"b\"}]}",
 		    "upstream local bind port" },
+		{ "connect-proxy", 1, "{\"DestinationServiceName\":\"a\","
+		    "\"Upstreams\":[{\"DestinationName\":\"b\","
+		    "\"LocalBindSocketPath\":\"/b\"},{\"DestinationName\":\"b\","
+		    "\"DestinationPeer\":\"p\",\"LocalBindSocketPath\":\"/p\"},"
+		    "{\"DestinationName\":\"c\",\"CentrallyConfigured\":true}]}",
+		    NULL },
+		{ "connect-proxy", 1, "{\"DestinationServiceName\":\"a\","
+		    "\"Upstreams\":[{\"DestinationName\":\"b\","
+		    "\"LocalBindSocketPath\":\"/b\"},{\"DestinationName\":\"c\","
+		    "\"LocalBindSocketPath\":\"/b\"}]}", "local bind socket path" },
 	};
 	struct proxy_config	 p;
 	struct strs		 got;
@@ -155,7 +165,7 @@ START_TEST(what_consuls_servers_refuse_is_known)
 		from_json(v[i].text, &p);
 		ck_assert_int_eq(proxy_translate(&p, why, sizeof(why)), 0);
 		memset(&got, 0, sizeof(got));
-		proxy_faults(v[i].kind, v[i].port, false, &p, &got);
+		proxy_faults(v[i].kind, v[i].port != 0, false, &p, &got);
 		ck_assert_msg(v[i].why == NULL ? got.n == 0 : got.n > 0 &&
 		    strstr(got.item[got.n - 1], v[i].why) != NULL, "%s: %s",
 		    v[i].text, got.n > 0 ? got.item[got.n - 1] : "taken");

@@ -51,8 +51,6 @@ static const struct { const char *text, *want; } bad[] = {
 	    "service.port: expected a number" },
 	{ "{\"service\": {\"name\": \"w\", \"port\": 80.5}}",
 	    "service.port: expected a whole number, got 80.5" },
-	{ "{\"service\": {\"name\": \"w\", \"socket_path\": \"/s\"}}",
-	    "key service.socket_path: Unix sockets are not supported" },
 	{ "{\"check\": {\"name\": \"c\", \"os_service\": \"web\"}}",
 	    "invalid config key check.os_service: this check type is not "
 	    "supported" },

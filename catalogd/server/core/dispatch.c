@@ -36,6 +36,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/model/query_wait.h"
+#include "common/model/scope.h"
 #include "common/net/writer.h"
 #include "common/types/errors.h"
 #include "common/types/limits.h"
@@ -132,7 +133,19 @@ call_enter(struct server_call *c, bool here, struct reply *r)
 static bool
 call_refused(struct server_call *c, struct reply *r)
 {
-	if (!call_decode(c, r) || !call_enter(c, false, r))
+	const char *foreign = NULL;
+
+	/* A call that runs again has been searched. */
+	if (c->req == NULL && !c->watching)
+		foreign = scope_find(c->body, c->len, SCOPE_ANY);
+	if (!call_decode(c, r))
+		return true;
+	/* Another datacenter may run Consul. */
+	if (foreign != NULL && !is_remote(c)) {
+		reply_error(r, "%s", foreign);
+		return true;
+	}
+	if (!call_enter(c, false, r))
 		return true;
 	if (c->method->by == METHOD_BY_NOBODY && !is_remote(c)) {
 		reply_error(r, "%s",

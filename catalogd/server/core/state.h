@@ -92,6 +92,7 @@ struct server {
 	struct share		*share;		/* core/result_cache.c */
 	struct room		*room;		/* core/backpressure.c */
 	struct told		*told;		/* core/history_log.c */
+	bool			 told_newer_fields; /* core/version_gate.c */
 	struct reconciler	*reconciler;	/* cluster/reconcile.c */
 	struct membership	*membership;	/* cluster/autopilot.c */
 	struct acl_lead		*acl_lead;	/* acl/leader.c */

@@ -124,6 +124,20 @@ entry_fits(const struct server *srv, const struct wbuf *entry,
 	return false;
 }
 
+void
+drop_newer_fields(struct server *srv, struct schema *schema, void *request)
+{
+	const char	*older = server_older(srv, NEWER_FIELDS_MINOR);
+
+	if (older == NULL || !schema_clear_flagged(schema, request, S_NEWER))
+		return;
+	if (!srv->told_newer_fields)
+		log_warnx("catalog: fields of Consul 1.9 and later are not "
+		    "stored until all servers run disco 0.%u or later; upgrade "
+		    "%s", NEWER_FIELDS_MINOR, older);
+	srv->told_newer_fields = true;
+}
+
 bool
 member_is_older(const struct member *m, unsigned minor)
 {

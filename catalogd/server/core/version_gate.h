@@ -10,6 +10,7 @@
 
 struct member;
 struct reply;
+struct schema;
 struct server;
 struct wbuf;
 
@@ -20,6 +21,7 @@ struct wbuf;
 #define HISTORY_MINOR	4
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
+#define NEWER_FIELDS_MINOR 5	/* S_NEWER */
 
 /* Returns the x of a version "0.x", or UINT_MAX for any other string. */
 unsigned version_minor(const char *version);
@@ -49,6 +51,13 @@ bool security_ready(const struct server *, struct reply *r);
  */
 bool entry_fits(const struct server *, const struct wbuf *entry,
     struct reply *r);
+
+/*
+ * Removes from a catalog write the fields that an older peer would not store.
+ * Otherwise the servers would disagree on whether a row has changed.  Agents
+ * register them again after the upgrade.
+ */
+void drop_newer_fields(struct server *, struct schema *, void *request);
 
 /* Returns true if a client or server runs a version of disco before 0.minor. */
 bool member_is_older(const struct member *, unsigned minor);

@@ -13,6 +13,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/quota.h"
@@ -89,7 +90,7 @@ type_of(const struct check_definition *d)
 	    .args = d->script_args, .alias_node = d->alias_node,
 	    .docker_container_id = d->docker_container_id,
 	    .alias_service = d->alias_service, .ttl = d->ttl,
-	    .interval = d->interval };
+	    .interval = d->interval, .udp = d->udp, .h2ping = d->h2ping };
 
 	return check_def_type(&c);
 }
@@ -157,6 +158,7 @@ catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
 	/* Tokens are checked before, and do not go into the log. */
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);
+	drop_newer_fields(srv, &register_request_schema, req);
 	store_entry_register(entry, req);
 }
 
@@ -404,6 +406,8 @@ service_node_of(struct service_node *x, const struct node *n,
 	x->service_meta = s->meta;
 	x->service_meta.set = true;	/* as Consul's copy: empty, never nil */
 	x->service_port = s->port;
+	x->service_socket_path = s->socket_path;
+	x->service_locality = s->locality;
 	x->service_enable_tag_override = s->enable_tag_override;
 	x->service_proxy = s->proxy;
 	x->service_connect = s->connect;

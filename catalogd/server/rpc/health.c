@@ -14,6 +14,7 @@
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/sort_rtt.h"
 #include "common/model/summary.h"
+#include "common/types/names.h"
 
 static uint64_t
 highest_index(const struct server *srv)
@@ -56,6 +57,34 @@ struct health_arg {
 	struct instances		 found;
 };
 
+struct health_filter {
+	bool	 only_passing;
+	bool	 excluded;
+};
+
+static bool
+filter_check(const struct node *n, const struct health_check *c, void *arg)
+{
+	struct health_filter *f = arg;
+	const char *status = str_or(c->status, "");
+
+	(void)n;
+	f->excluded |= f->only_passing ? strcmp(status, HEALTH_PASSING) != 0 :
+	    strcmp(status, HEALTH_CRITICAL) == 0;
+	return !f->excluded;
+}
+
+/* Clients of Consul 1.19 and later leave this filter to the server. */
+static bool
+healthy_enough(const struct node_service *s, int64_t filter)
+{
+	struct health_filter f = { filter == HEALTH_FILTER_PASSING, false };
+
+	if (filter != HEALTH_FILTER_NONE)
+		store_each_instance_check(s, filter_check, &f);
+	return !f.excluded;
+}
+
 static bool
 wanted(const struct health_arg *x, const struct node *n,
     const struct node_service *s)
@@ -76,7 +105,8 @@ wanted(const struct health_arg *x, const struct node *n,
 	    str_or(req->service_name, "")) != 0))
 		return false;
 	return tags_match(&s->tags, req) &&
-	    node_meta_matches(n, &req->node_meta_filters);
+	    node_meta_matches(n, &req->node_meta_filters) &&
+	    healthy_enough(s, req->health_filter);
 }
 
 static bool
@@ -105,6 +135,12 @@ health_service_nodes_read(struct server *srv, const void *arg,
 
 	if (str_empty(req->service_name)) {
 		reply_error(r, "Must provide service name");
+		return;
+	}
+	if (req->health_filter < HEALTH_FILTER_NONE ||
+	    req->health_filter > HEALTH_FILTER_PASSING) {
+		reply_error(r, "unknown HealthFilterType %lld",
+		    (long long)req->health_filter);
 		return;
 	}
 	if (may_connect(r, req))

@@ -8,12 +8,14 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/query_resolve.h"
 #include "catalogd/store/template.h"
+#include "common/model/scope.h"
 #include "common/types/errors.h"
 
 bool
 query_resolve(const struct server *srv, const struct query_execute_request *req,
     struct prepared_query *q, struct reply *r)
 {
+	const char *foreign;
 	char *error = NULL;
 	int rc;
 
@@ -24,5 +26,14 @@ query_resolve(const struct server *srv, const struct query_execute_request *req,
 	else if (rc == -1)
 		reply_error(r, "%s", error);
 	free(error);
-	return rc == 1;
+	if (rc != 1)
+		return false;
+	/* A query from Consul's state may ask for the instances of a peer. */
+	foreign = scope_find(q->service.unknown.p, q->service.unknown.n,
+	    SCOPE_LOOKUP);
+	if (foreign != NULL) {
+		reply_error(r, "%s", foreign);
+		schema_clear(&prepared_query_schema, q);
+	}
+	return foreign == NULL;
 }

@@ -93,7 +93,8 @@ quota_register(struct server *srv, const struct register_request *q,
     struct reply *r)
 {
 	const struct node n = { .node = q->node, .address = q->address,
-	    .tagged_addresses = q->tagged_addresses, .meta = q->node_meta };
+	    .tagged_addresses = q->tagged_addresses, .meta = q->node_meta,
+	    .locality = q->locality };
 
 	if (is_exempt(r))
 		return true;

@@ -251,6 +251,7 @@ txn_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		return;
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);
+	drop_newer_fields(srv, &txn_request_schema, req);
 	store_entry_txn(entry, req);
 }
 

@@ -15,16 +15,15 @@
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
+#include "common/model/scope.h"
 
 enum { LOG_COMMAND = 0, LOG_MEMBERSHIP = 5 };
 #define MAY_SKIP	0x80	/* of a command's type: who does not know it may */
 #define TYPES		128
 
-struct record {
-	uint64_t	 index, term, type;
-	const uint8_t	*data, *ext;
-	size_t		 len, extlen;
-};
+/* Servers that verify their log write this type, with these Extensions. */
+#define CHECKPOINT	41
+#define CHECKPOINT_MAGIC "\x03\xa5\x92\x03\xd6\xf9\xd1\xaf"
 
 struct replay {
 	struct store	*store;
@@ -32,6 +31,7 @@ struct replay {
 	struct consul_parts *parts;
 	struct consul_voters *voters;
 	unsigned	 left_out[TYPES];
+	unsigned	 foreign;	/* entries outside the local scope */
 	char		*err;
 	size_t		 errlen;
 };
@@ -47,15 +47,8 @@ refuse(struct replay *r, const char *fmt, ...)
 	return -1;
 }
 
-static bool
-is(const uint8_t *key, size_t len, const char *name)
-{
-	return key != NULL && len == strlen(name) &&
-	    memcmp(key, name, len) == 0;
-}
-
 static int
-decode(const uint8_t *p, size_t len, struct record *x)
+decode(const uint8_t *p, size_t len, struct consul_record *x)
 {
 	const uint8_t	*key;
 	struct rbuf	 r;
@@ -65,15 +58,15 @@ decode(const uint8_t *p, size_t len, struct record *x)
 	rb_init(&r, p, len);
 	for (n = mp_get_map(&r); n > 0 && rb_ok(&r); n--) {
 		key = mp_get_raw(&r, &keylen);
-		if (is(key, keylen, "Index"))
+		if (mp_raw_is(key, keylen, "Index"))
 			x->index = mp_get_uint(&r);
-		else if (is(key, keylen, "Term"))
+		else if (mp_raw_is(key, keylen, "Term"))
 			x->term = mp_get_uint(&r);
-		else if (is(key, keylen, "Type"))
+		else if (mp_raw_is(key, keylen, "Type"))
 			x->type = mp_get_uint(&r);
-		else if (is(key, keylen, "Data"))
+		else if (mp_raw_is(key, keylen, "Data"))
 			x->data = mp_get_raw(&r, &x->len);
-		else if (is(key, keylen, "Extensions"))
+		else if (mp_raw_is(key, keylen, "Extensions"))
 			x->ext = mp_get_raw(&r, &x->extlen);
 		else
 			mp_skip(&r);
@@ -93,9 +86,9 @@ one_server(struct rbuf *r, struct consul_voters *v)
 
 	for (n = mp_get_map(r); n > 0 && rb_ok(r); n--) {
 		key = mp_get_raw(r, &keylen);
-		if (is(key, keylen, "Suffrage"))
+		if (mp_raw_is(key, keylen, "Suffrage"))
 			suffrage = mp_get_uint(r);
-		else if (is(key, keylen, "ID"))
+		else if (mp_raw_is(key, keylen, "ID"))
 			id = mp_get_raw(r, &idlen);
 		else
 			mp_skip(r);
@@ -107,7 +100,7 @@ one_server(struct rbuf *r, struct consul_voters *v)
 }
 
 static int
-membership(struct replay *r, const struct record *x)
+membership(struct replay *r, const struct consul_record *x)
 {
 	struct consul_voters	 v = { 0 };
 	const uint8_t		*key;
@@ -117,7 +110,7 @@ membership(struct replay *r, const struct record *x)
 	rb_init(&b, x->data, x->len);
 	for (n = mp_get_map(&b); n > 0 && rb_ok(&b); n--) {
 		key = mp_get_raw(&b, &keylen);
-		if (!is(key, keylen, "Servers")) {
+		if (!mp_raw_is(key, keylen, "Servers")) {
 			mp_skip(&b);
 			continue;
 		}
@@ -163,6 +156,12 @@ command(struct replay *r, uint64_t index, const uint8_t *p, size_t len)
 	if (len == 0)
 		return refuse(r, "log record %llu is empty",
 		    (unsigned long long)index);
+	if (type == CHECKPOINT)
+		return 0;
+	if (scope_find(p + 1, len - 1, SCOPE_PEER | SCOPE_TENANT) != NULL) {
+		r->foreign++;
+		return 0;
+	}
 	if (store_has_entry(type)) {
 		copy = memcpy(xmalloc(len), p, len);
 		copy[0] = type;
@@ -176,7 +175,7 @@ command(struct replay *r, uint64_t index, const uint8_t *p, size_t len)
 }
 
 static int
-part(struct replay *r, const struct record *x)
+part(struct replay *r, const struct consul_record *x)
 {
 	struct wbuf	 whole;
 	const char	*why;
@@ -194,34 +193,51 @@ part(struct replay *r, const struct record *x)
 	return rc;
 }
 
-/* ---- the file ---- */
+/* ---- the files ---- */
+
+static bool
+is_part(const struct consul_record *x)
+{
+	size_t	n = sizeof(CHECKPOINT_MAGIC) - 1;
+
+	return x->extlen > 0 &&
+	    (x->extlen < n || memcmp(x->ext, CHECKPOINT_MAGIC, n) != 0);
+}
+
+static int
+apply_record(const struct consul_record *x, void *arg)
+{
+	struct replay	*r = arg;
+
+	if (x->index <= r->last)
+		return 0;	/* the snapshot has it */
+	if (x->index != r->last + 1)
+		return refuse(r, "log records %llu to %llu are missing",
+		    (unsigned long long)r->last + 1,
+		    (unsigned long long)x->index - 1);
+	r->last = x->index;
+	if (x->type == LOG_MEMBERSHIP)
+		return membership(r, x);
+	if (x->type != LOG_COMMAND)
+		return 0;
+	return is_part(x) ? part(r, x) : command(r, x->index, x->data, x->len);
+}
 
 static int
 on_record(const uint8_t *key, size_t keylen, const uint8_t *value, size_t len,
     void *arg)
 {
-	struct replay	*r = arg;
-	struct record	 x;
-	struct rbuf	 k;
-	uint64_t	 index;
+	struct replay		*r = arg;
+	struct consul_record	 x;
+	struct rbuf		 k;
+	uint64_t		 index;
 
 	rb_init(&k, key, keylen);
 	index = rb_u64(&k);
 	if (!rb_done(&k) || decode(value, len, &x) == -1 || x.index != index)
 		return refuse(r, "the log record after %llu is damaged",
 		    (unsigned long long)r->last);
-	if (index <= r->last)
-		return 0;	/* the snapshot has it */
-	if (index != r->last + 1)
-		return refuse(r, "log records %llu to %llu are missing",
-		    (unsigned long long)r->last + 1,
-		    (unsigned long long)index - 1);
-	r->last = index;
-	if (x.type == LOG_MEMBERSHIP)
-		return membership(r, &x);
-	if (x.type != LOG_COMMAND)
-		return 0;
-	return x.extlen > 0 ? part(r, &x) : command(r, index, x.data, x.len);
+	return apply_record(&x, r);
 }
 
 static void
@@ -233,28 +249,32 @@ tell_left_out(const struct replay *r)
 		if (r->left_out[i] > 0)
 			log_warnx("restore: skipping %u entries of unsupported "
 			    "type %u in Consul's log", r->left_out[i], i);
+	if (r->foreign > 0)
+		log_warnx("restore: skipping %u entries in Consul's log that "
+		    "belong to peers, namespaces or partitions", r->foreign);
 }
 
 uint64_t
 consul_log_replay(struct store *s, uint64_t index, const uint8_t *state,
-    size_t statelen, const uint8_t *db, size_t dblen,
+    size_t statelen, const struct consul_log *log,
     struct consul_voters *voters, char *err, size_t errlen)
 {
 	struct replay	 r = { .store = s, .last = index, .voters = voters,
 			    .err = err, .errlen = errlen };
+	struct wal_reader wal = { log->segment, log->nsegments, index,
+			    apply_record, &r, err, errlen };
 	struct bolt	 b;
 	const char	*why = NULL;
 	int		 rc;
 
-	if (bolt_open(&b, db, dblen, &why) == -1) {
-		(void)snprintf(err, errlen, "raft.db: %s", why);
-		return 0;
-	}
 	r.parts = consul_parts_new(state, statelen);
-	rc = bolt_each(&b, "logs", on_record, &r, &why);
+	if ((rc = bolt_open(&b, log->db, log->dblen, &why)) == 0)
+		rc = log->wal ? wal_each(&b, &wal) :
+		    bolt_each(&b, "logs", on_record, &r, &why);
 	consul_parts_free(r.parts);
 	if (why != NULL)
-		(void)snprintf(err, errlen, "raft.db: %s", why);
+		(void)snprintf(err, errlen, "%s: %s", log->wal ?
+		    "raft/wal/wal-meta.db" : "raft.db", why);
 	if (rc != 0)
 		return 0;
 	tell_left_out(&r);

@@ -1,10 +1,10 @@
 /*
- * The replicated log that a Consul server left (raft.db), carried out on a store
+ * The replicated log that a Consul server left, carried out on a store
  * by the same code as disco's own: its entries are a type and the request that
  * disco's have (store.h).  Everything on the disk counts as committed, which is
  * what Consul makes of it when it starts alone.
  *
- * What a record of the file is:
+ * The log is in raft/wal (consul_wal.h) or in raft.db, where a record is:
  *
  *	key	its index, u64 big-endian
  *	value	{ Index, Term, Type, Data, Extensions }, where Type is
@@ -19,7 +19,17 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "catalogd/server/snapshot/consul_wal.h"
 #include "catalogd/store/store.h"
+
+/* The files of a log, in memory. */
+struct consul_log {
+	const uint8_t		 *db;	/* raft.db, or wal-meta.db */
+	size_t			  dblen;
+	bool			  wal;
+	const struct wal_segment *segment;
+	size_t			  nsegments;
+};
 
 /* Who had a vote, by the last membership. */
 struct consul_voters {
@@ -33,7 +43,7 @@ struct consul_voters {
  * line.
  */
 uint64_t consul_log_replay(struct store *, uint64_t index,
-    const uint8_t *state, size_t statelen, const uint8_t *db, size_t dblen,
+    const uint8_t *state, size_t statelen, const struct consul_log *,
     struct consul_voters *, char *err, size_t errlen);
 
 #endif

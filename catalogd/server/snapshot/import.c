@@ -29,7 +29,7 @@
 #include "common/base/util.h"
 
 #define CHUNK		65536
-#define FILES		(2 + 2 * ORIGIN_SNAPSHOTS)
+#define FILES		(2 + 2 * ORIGIN_SNAPSHOTS + WAL_SEGMENTS_MAX)
 #define HEAD		(8 + 4 + sizeof(((struct consul_voters *)0)->id))
 
 struct origin {
@@ -130,9 +130,41 @@ open_snapshots(struct origin *o, int raft)
 	closedir(d);
 }
 
+static void
+open_segments(struct origin *o, int raft)
+{
+	struct origin_files	*f = &o->files;
+	struct origin_segment	*x;
+	struct dirent		*e;
+	int			 fd;
+	DIR			*d;
+
+	if ((fd = open_in(raft, "wal")) == -1 || (d = fdopendir(fd)) == NULL) {
+		fail(o, "raft/wal: %s", strerror(errno));
+		if (fd != -1)
+			close(fd);
+		return;
+	}
+	while ((e = readdir(d)) != NULL) {
+		if (strlen(e->d_name) != WAL_NAME_SIZE - 1)
+			continue;
+		x = &f->segment[f->nsegments];
+		if (f->nsegments == WAL_SEGMENTS_MAX)
+			fail(o, "raft/wal has more than %d segments; restore a "
+			    "snapshot of Consul instead", WAL_SEGMENTS_MAX);
+		else if ((x->fd = open_in(fd, e->d_name)) == -1)
+			fail(o, "raft/wal/%s: %s", e->d_name, strerror(errno));
+		else {
+			memcpy(x->name, e->d_name, WAL_NAME_SIZE);
+			f->nsegments++;
+		}
+	}
+	closedir(d);
+}
+
 /*
  * Consul locks its log while it runs.  The lock is held until it is read, so
- * that it does not start meanwhile.
+ * that it does not start meanwhile.  Like Consul, this prefers raft.db.
  */
 static void
 open_consul(struct origin *o, int dir)
@@ -141,17 +173,23 @@ open_consul(struct origin *o, int dir)
 
 	if (raft != -1)
 		o->files.log = open_in(raft, "raft.db");
+	if (raft != -1 && o->files.log == -1 && errno == ENOENT &&
+	    faccessat(raft, "wal", F_OK, 0) == 0) {
+		o->files.wal = true;
+		o->files.log = open_in(raft, "wal/wal-meta.db");
+	}
 	if (o->files.log == -1)
-		fail(o, "not the data directory of a Consul server: "
-		    "raft/raft.db: %s", strerror(errno));
-	else if (faccessat(raft, "wal", F_OK, 0) == 0)
-		fail(o, "disco cannot read the log in raft/wal; run \"consul "
-		    "snapshot save\" and pass that file to -restore");
+		fail(o, "not the data directory of a Consul server: raft/%s: %s",
+		    o->files.wal ? "wal/wal-meta.db" : "raft.db",
+		    strerror(errno));
 	else if (flock(o->files.log, LOCK_SH | LOCK_NB) == -1 &&
 	    errno == EWOULDBLOCK)
 		fail(o, "Consul is still using this directory; stop it first");
-	else
+	else {
 		open_snapshots(o, raft);
+		if (o->files.wal)
+			open_segments(o, raft);
+	}
 	if (raft != -1)
 		close(raft);
 }
@@ -188,6 +226,8 @@ list_files(const struct origin_files *f, int *fd)
 		fd[n++] = f->archive;
 	if (f->log != -1)
 		fd[n++] = f->log;
+	for (i = 0; i < f->nsegments; i++)
+		fd[n++] = f->segment[i].fd;
 	for (i = 0; i < f->nsnapshots; i++) {
 		if (f->snapshot[i].meta != -1)
 			fd[n++] = f->snapshot[i].meta;

@@ -15,9 +15,17 @@ struct origin_snapshot {
 	int	 meta, state;	/* meta.json, state.bin */
 };
 
+struct origin_segment {
+	char	 name[WAL_NAME_SIZE];
+	int	 fd;
+};
+
 struct origin_files {
 	int	 archive;	/* a backup; -1: none */
 	int	 log;		/* raft.db of a Consul server; -1: none */
+	bool	 wal;		/* log is wal-meta.db, with these segments */
+	struct origin_segment segment[WAL_SEGMENTS_MAX];
+	size_t	 nsegments;
 	struct origin_snapshot snapshot[ORIGIN_SNAPSHOTS]; /* newest first */
 	size_t	 nsnapshots;
 };

@@ -187,26 +187,47 @@ newest(const struct origin_files *f, struct store **s, uint64_t *index,
 	return NULL;
 }
 
+/* Maps a file until the process ends.  Returns NULL and sets errno if not. */
+static const uint8_t *
+map_file(int fd, size_t *len)
+{
+	struct stat	 st;
+	void		*p;
+
+	if (fstat(fd, &st) == -1)
+		return NULL;
+	if ((*len = (size_t)st.st_size) == 0)
+		return (const uint8_t *)"";
+	p = mmap(NULL, *len, PROT_READ, MAP_PRIVATE, fd, 0);
+	return p == MAP_FAILED ? NULL : p;
+}
+
 static uint64_t
 load_consul(const struct origin_files *f, struct store **s,
     struct consul_voters *voters, char *err, size_t errlen)
 {
-	uint64_t	 begin, index;
-	struct stat	 st;
-	uint8_t		*state;
-	size_t		 len;
-	void		*db;
+	struct wal_segment	 segment[WAL_SEGMENTS_MAX], *x = segment;
+	struct consul_log	 log = { .wal = f->wal, .segment = segment,
+				    .nsegments = f->nsegments };
+	const char		*name = f->wal ? "raft/wal/wal-meta.db" :
+				    "raft.db";
+	uint64_t		 begin, index;
+	uint8_t			*state;
+	size_t			 len;
 
-	if (fstat(f->log, &st) == -1)
-		return none(err, errlen, "raft.db: %s", strerror(errno));
-	if (st.st_size == 0)
-		return none(err, errlen, "raft.db is empty");
-	db = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_PRIVATE, f->log, 0);
-	if (db == MAP_FAILED)
-		return none(err, errlen, "raft.db: %s", strerror(errno));
+	if ((log.db = map_file(f->log, &log.dblen)) == NULL)
+		return none(err, errlen, "%s: %s", name, strerror(errno));
+	if (log.dblen == 0)
+		return none(err, errlen, "%s is empty", name);
+	for (size_t i = 0; i < f->nsegments; i++, x++) {
+		x->name = f->segment[i].name;
+		if ((x->p = map_file(f->segment[i].fd, &x->len)) == NULL)
+			return none(err, errlen, "raft/wal/%s: %s", x->name,
+			    strerror(errno));
+	}
 	state = newest(f, s, &begin, &len, voters);
-	index = consul_log_replay(*s, begin, state, len, db,
-	    (size_t)st.st_size, voters, err, errlen);
+	index = consul_log_replay(*s, begin, state, len, &log, voters, err,
+	    errlen);
 	if (index != 0)
 		log_info("restore: replayed Consul's log up to index %llu",
 		    (unsigned long long)index);

@@ -54,7 +54,7 @@ state_check_free(struct state_check *c)
 static int
 finish(struct state_check *c, uint64_t *index, char *err, size_t errlen)
 {
-	uint8_t	type;
+	const struct store_unused	*u = store_unused_records(c->store);
 
 	/* What follows must be later than any row, too. */
 	if (store_restored_index(c->store) > c->index)
@@ -64,9 +64,13 @@ finish(struct state_check *c, uint64_t *index, char *err, size_t errlen)
 		    (unsigned long long)c->index);
 		return -1;
 	}
-	if (store_unknown_records(c->store, &type) > 0)
-		log_warnx("restore: skipping %zu records of unknown types "
-		    "(type %u)", store_unknown_records(c->store, &type), type);
+	if (u->kept > 0)
+		log_warnx("restore: %zu records have an unknown type, or belong "
+		    "to a namespace or partition; they have no effect, and are "
+		    "kept in snapshots", u->kept);
+	if (u->peer_rows > 0)
+		log_warnx("restore: skipping %zu nodes, services and checks that "
+		    "were imported from peers", u->peer_rows);
 	*index = c->index;
 	return 0;
 }
