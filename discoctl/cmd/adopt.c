@@ -15,6 +15,8 @@
 
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/snapshot/archive.h"
+#include "discoctl/cmd/adopt_features.h"
 #include "discoctl/cmd/adopt_plan.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/lock_proto.h"
@@ -23,12 +25,14 @@
 #define WAIT_NS		(120 * NS_PER_S)
 #define POLL_MS		200
 #define SCRIPT		"disco-move"
+#define EXIT_FEATURES	2	/* disco-move check tests for it */
 
 /* One run of the command. */
 struct adopt {
 	struct ctl	*ctl;
 	const char	*command;	/* of -run, or NULL */
-	bool		 back;
+	bool		 back, force;
+	bool		 unchecked;	/* the features in use are not known */
 	int64_t		 wait_ns;	/* for what a step brings about */
 	struct strmap	 changed;	/* name and address of the followers that
 					   have had their first step, in order */
@@ -94,10 +98,10 @@ restore_step(const struct adopt *a)
 static void
 show_host(struct table *t, const struct adopt_host *h)
 {
-	table_row(t, "%s\t%s\t%s\t%s\t%s", h->name, h->address,
+	table_row(t, "%s\t%s\t%s\t%s\t%s\t%s", h->name, h->address,
 	    h->disco ? "disco" : "Consul", h->server ? h->leads ?
 	    "server (leader)" : "server" : "client", h->alive ? "alive" :
-	    "failed");
+	    "failed", str_or(h->version, "unknown"));
 }
 
 static void
@@ -110,7 +114,7 @@ show_all(struct adopt *a)
 	if (look(a, &v, "retrieving members") == -1)
 		return;
 	t = table_new(TABLE_GAP);
-	table_row(t, "Node\tAddress\tAgent\tType\tStatus");
+	table_row(t, "Node\tAddress\tAgent\tType\tStatus\tVersion");
 	for (i = 0; i < v.n; i++)
 		show_host(t, &v.host[i]);
 	table_print(t, stdout);
@@ -118,56 +122,89 @@ show_all(struct adopt *a)
 	adopt_view_clear(&v);
 }
 
-/* What disco keeps for Consul, and does not do. */
-static void
-show_without_effect(struct adopt *a)
+/* Returns 0, or -1 after printing an error.  The snapshot stays in memory. */
+static int
+count_features(struct adopt *a, size_t count[ADOPT_FEATURES])
 {
-	static const struct { const char *path, *what; } lists[] = {
-		{ "/v1/connect/intentions", "Connect intentions" },
-		{ "/v1/config/service-defaults", "service-defaults" },
-		{ "/v1/config/proxy-defaults", "proxy-defaults" },
-		{ "/v1/config/service-router", "service-router" },
-		{ "/v1/config/service-splitter", "service-splitter" },
-		{ "/v1/config/service-resolver", "service-resolver" },
-		{ "/v1/config/ingress-gateway", "ingress-gateway" },
-		{ "/v1/config/terminating-gateway", "terminating-gateway" },
-	};
-	const struct json	*j;
+	struct archive_in	*in;
+	struct archive_meta	 meta;
 	struct answer		 ans;
-	size_t			 i, n;
-	bool			 any = false;
+	const uint8_t		*state;
+	char			*archive = NULL;
+	size_t			 size = 0, len;
+	FILE			*f;
+	int			 rc;
 
-	for (i = 0; i < NELEM(lists); i++) {
-		if (ask(a, lists[i].path, NULL, &ans) == -1)
-			continue;	/* its servers have none, say */
-		for (n = 0, j = ans.json != NULL && ans.json->type ==
-		    JSON_ARRAY ? ans.json->child : NULL; j != NULL;
-		    j = j->next)
-			n++;
-		answer_free(&ans);
-		if (n == 0)
-			continue;
-		if (!any)
-			printf("\ndisco stores these entries but does not act "
-			    "on them:\n");
-		any = true;
-		printf("%6zu %s\n", n, lists[i].what);
+	if ((f = open_memstream(&archive, &size)) == NULL) {
+		fprintf(stderr, "Error reading a snapshot: %s\n",
+		    strerror(errno));
+		return -1;
 	}
-	if (!any)
-		printf("\nFound no intentions or configuration entries that "
-		    "disco would ignore.\n");
+	if ((rc = request_files(a->ctl, "GET", "/v1/snapshot", NULL, 0, f,
+	    "reading a snapshot", &ans)) == 0)
+		answer_free(&ans);
+	fclose(f);
+	in = archive_in_new(ARCHIVE_STATE_MAX);
+	if (rc == 0 && (archive_in_feed(in, (uint8_t *)archive, size) == -1 ||
+	    archive_in_end(in, &meta, &state, &len) == -1)) {
+		fprintf(stderr, "Error reading a snapshot: %s\n",
+		    archive_in_error(in));
+		rc = -1;
+	} else if (rc == 0) {
+		if ((rc = adopt_count_features(state, len, count)) == -1)
+			fprintf(stderr, "Error reading a snapshot: a record is "
+			    "malformed\n");
+		archive_meta_clear(&meta);
+	}
+	archive_in_free(in);
+	free(archive);
+	return rc;
+}
+
+/* Lists the features in use that disco cannot carry.  True if there are any. */
+static bool
+show_features(struct adopt *a)
+{
+	struct table	*t;
+	size_t		 count[ADOPT_FEATURES];
+	bool		 any = false;
+
+	putchar('\n');
+	fflush(stdout);
+	if (count_features(a, count) == -1) {
+		fprintf(stderr, "The features in use were not checked. With "
+		    "ACLs, that needs a management token.\n");
+		a->unchecked = true;
+		return false;
+	}
+	t = table_new(TABLE_GAP);
+	table_row(t, "Unsupported feature\tRecords\tUnder disco");
+	for (size_t i = 0; i < ADOPT_FEATURES; i++) {
+		if (count[i] == 0)
+			continue;
+		table_row(t, "%s\t%zu\t%s", adopt_features[i].name, count[i],
+		    adopt_features[i].effect);
+		any = true;
+	}
+	if (any)
+		table_print(t, stdout);
+	else
+		printf("The datacenter uses no feature that disco lacks.\n");
+	table_free(t);
+	fflush(stdout);
+	return any;
 }
 
 static void
 plan_row(struct table *t, size_t *n, const struct adopt_host *h,
     enum adopt_step s)
 {
-	char	number[24] = "any time";
+	char	number[24] = "any time", args[ADOPT_ARGS_SIZE];
 
 	if (n != NULL)
 		(void)snprintf(number, sizeof(number), "%zu", ++*n);
 	table_row(t, "%s\t%s\t%s\t%s %s", number, h->name, h->address, SCRIPT,
-	    adopt_step_name(s));
+	    adopt_step_args(h, s, args));
 }
 
 /* Followers, then the leader; on the way back the followers again. */
@@ -211,12 +248,12 @@ show_plan(const struct adopt *a, const struct adopt_view *v)
  */
 static int
 run_step(const struct adopt *a, const char *name, const char *address,
-    const char *prefix, enum adopt_step s)
+    const char *prefix, const char *args)
 {
-	char	step[64];
+	char	step[2 * ADOPT_ARGS_SIZE];
 	int	status;
 
-	(void)snprintf(step, sizeof(step), "%s%s", prefix, adopt_step_name(s));
+	(void)snprintf(step, sizeof(step), "%s%s", prefix, args);
 	printf("%s (%s): %s\n", name, address, step);
 	fflush(stdout);
 	if (setenv("NODE", name, 1) == -1 ||
@@ -302,7 +339,7 @@ static bool
 undo(const struct adopt *a, const char *name, const char *address,
     enum adopt_step s)
 {
-	return run_step(a, name, address, "undo ", s) == 0;
+	return run_step(a, name, address, "undo ", adopt_step_name(s)) == 0;
 }
 
 /* Prints the commands that finish the migration after step s failed on h. */
@@ -383,10 +420,12 @@ static int
 change(struct adopt *a, const struct adopt_host *h, enum adopt_step s)
 {
 	struct done	d = { h->name, s };
+	char		args[ADOPT_ARGS_SIZE];
 
 	if (s == follower_step(a))
 		take_vote(a, h);
-	if (run_step(a, h->name, h->address, "", s) == 0) {
+	if (run_step(a, h->name, h->address, "",
+	    adopt_step_args(h, s, args)) == 0) {
 		if (await(a, step_done, &d) == 0) {
 			if (s == follower_step(a))
 				strmap_put(&a->changed, h->name, h->address);
@@ -441,6 +480,16 @@ check_view(struct adopt *a, const struct adopt_view *v)
 	return rc;
 }
 
+static int
+check_features(const struct adopt *a)
+{
+	if (!a->unchecked || a->force)
+		return 0;
+	fprintf(stderr, "Use -force to migrate without checking the features in "
+	    "use.\n");
+	return -1;
+}
+
 /*
  * Checks both steps on every server, because the leader can change.  The checks go
  * through the command of -run, so they have the credentials of the real steps.
@@ -457,8 +506,9 @@ check_hosts(const struct adopt *a, const struct adopt_view *v)
 		if (!h->server || h->disco != a->back)
 			continue;
 		if (run_step(a, h->name, h->address, "check-",
-		    restore_step(a)) == -1 || (a->servers > 1 && run_step(a,
-		    h->name, h->address, "check-", follower_step(a)) == -1))
+		    adopt_step_name(restore_step(a))) == -1 ||
+		    (a->servers > 1 && run_step(a, h->name, h->address, "check-",
+		    adopt_step_name(follower_step(a))) == -1))
 			rc = -1;
 	}
 	return rc;
@@ -495,7 +545,7 @@ run_all(struct adopt *a, const struct adopt_view *v)
 
 	putchar('\n');
 	if (check_token(a) == -1 || check_view(a, v) == -1 ||
-	    check_hosts(a, v) == -1) {
+	    check_features(a) == -1 || check_hosts(a, v) == -1) {
 		fprintf(stderr, "Nothing was changed.\n");
 		return 1;
 	}
@@ -518,6 +568,9 @@ cmd_adopt(struct ctl *c, int argc, char **argv)
 	const struct opt	 opts[] = {
 		{ "back", OPT_FLAG, &a.back, NULL,
 		  "Migrate from disco back to Consul.", NULL },
+		{ "force", OPT_FLAG, &a.force, NULL,
+		  "Migrate even if the datacenter uses features that disco "
+		  "lacks.", NULL },
 		{ "run", OPT_STR, &a.command, "<command>",
 		  "Carry out the plan by running this shell command for each "
 		  "step.", NULL },
@@ -536,8 +589,12 @@ cmd_adopt(struct ctl *c, int argc, char **argv)
 		return 1;
 	a.servers = count_servers(&v, a.back);
 	show_all(&a);
-	if (!a.back)
-		show_without_effect(&a);
+	if (!a.back && a.servers > 0 && show_features(&a) && !a.force) {
+		fprintf(stderr, "\nNothing was changed. Stop using these "
+		    "features, or use -force to migrate without them.\n");
+		adopt_view_clear(&v);
+		return EXIT_FEATURES;
+	}
 	if (count_servers(&v, !a.back) + a.servers == 0) {
 		fprintf(stderr, "\nCannot migrate now: no server is in the "
 		    "member list. With ACLs, the token needs node:read on "

@@ -38,7 +38,36 @@ adopt_step_name(enum adopt_step s)
 	return names[s];
 }
 
+const char *
+adopt_step_args(const struct adopt_host *h, enum adopt_step s,
+    char buf[ADOPT_ARGS_SIZE])
+{
+	bool	newer = !h->disco && h->version != NULL &&
+		    strverscmp(h->version, "1.9") >= 0;
+
+	(void)snprintf(buf, ADOPT_ARGS_SIZE, "%s%s%s", adopt_step_name(s),
+	    newer ? " " : "", newer ? h->version : "");
+	return buf;
+}
+
 /* ---- who is there ---- */
+
+/*
+ * Returns the three numbers of a version in a member's build tag, or NULL.  They
+ * reach a shell, so nothing else of the tag may.
+ */
+static char *
+version_of(const char *build)
+{
+	const char	*disco = strstr(build, ":disco");
+	int		 n = 0;
+
+	if (disco != NULL)
+		build = disco + strlen(":disco");
+	if (sscanf(build, "%*3[0-9].%*3[0-9].%*3[0-9]%n", &n) != 0 || n == 0)
+		return NULL;
+	return xmemdup_str(build, (size_t)n);
+}
 
 static int
 by_name(const void *a, const void *b)
@@ -68,6 +97,7 @@ adopt_view_init(struct adopt_view *v, const struct json *members,
 		h->name = xstrdup(text_of(m, "Name"));
 		h->address = xstrdup(text_of(m, "Addr"));
 		h->build = xstrdup(text_of(tags, "build"));
+		h->version = version_of(h->build);
 		h->id = xstrdup(text_of(tags, "id"));
 		h->alive = number_of(m, "Status") == ALIVE;
 		h->server = strcmp(text_of(tags, "role"), "consul") == 0;
@@ -92,6 +122,7 @@ adopt_view_clear(struct adopt_view *v)
 		free(v->host[i].name);
 		free(v->host[i].address);
 		free(v->host[i].build);
+		free(v->host[i].version);
 		free(v->host[i].id);
 	}
 	free(v->host);

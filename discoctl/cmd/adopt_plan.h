@@ -22,9 +22,18 @@ const char *adopt_step_name(enum adopt_step);
 
 struct adopt_host {
 	char	*name, *address, *build, *id;
+	char	*version;	/* of Consul or disco, "1.16.4"; NULL: unknown */
 	bool	 alive, server, disco, leads, read_replica;
 	bool	 retired;	/* was a server, and will be one of Consul's */
 };
+
+/*
+ * Writes the arguments of disco-move for a step on that host, and returns buf.
+ * A host that leaves Consul 1.9 or later passes that version on to disco.
+ */
+#define ADOPT_ARGS_SIZE 40
+const char *adopt_step_args(const struct adopt_host *, enum adopt_step,
+    char buf[ADOPT_ARGS_SIZE]);
 
 /* A datacenter at one moment. */
 struct adopt_view {

@@ -7,6 +7,9 @@
 
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/base/file.h"
+#include "common/snapshot/archive.h"
+#include "discoctl/cmd/adopt_features.h"
 #include "discoctl/cmd/adopt_plan.h"
 #include "tests/unit/common_unit.h"
 
@@ -143,7 +146,74 @@ START_TEST(a_step_is_done_when_the_others_see_it)
 }
 END_TEST
 
+START_TEST(a_newer_version_is_passed_on)
+{
+	static const struct { const char *build, *args; } v[] = {
+		{ "1.8.7:12b16df3", "disco" },
+		{ "1.10.4:", "disco 1.10.4" },
+		{ "1.16.4+ent:abc", "disco 1.16.4" },
+		{ "1.16.4;reboot", "disco 1.16.4" },
+		{ "1.16.4:disco0.5.0", "disco" },
+		{ "$(reboot)", "disco" },
+	};
+	struct adopt_view	 view;
+	struct json		*j;
+	char			 text[128], err[128], args[ADOPT_ARGS_SIZE];
+
+	for (size_t i = 0; i < NELEM(v); i++) {
+		(void)snprintf(text, sizeof(text), "[{\"Name\":\"a\","
+		    "\"Tags\":{\"build\":\"%s\"}}]", v[i].build);
+		j = json_parse(text, strlen(text), err, sizeof(err));
+		adopt_view_init(&view, j, "");
+		ck_assert_str_eq(adopt_step_args(view.host, STEP_DISCO, args),
+		    v[i].args);
+		adopt_view_clear(&view);
+		json_free(j);
+	}
+}
+END_TEST
+
+/* Checks the features of an archive, written as "NAME COUNT;" each. */
+static void
+ck_features(const char *path, const char *want)
+{
+	struct archive_in	*in = archive_in_new(ARCHIVE_STATE_MAX);
+	struct archive_meta	 meta;
+	struct wbuf		 w;
+	const uint8_t		*state;
+	size_t			 len, count[ADOPT_FEATURES];
+	char			*text = file_read(path, 1 << 20, &len);
+
+	ck_assert_ptr_nonnull(text);
+	ck_assert_int_ne(archive_in_feed(in, (uint8_t *)text, len), -1);
+	ck_assert_int_eq(archive_in_end(in, &meta, &state, &len), 0);
+	free(text);
+	ck_assert_int_eq(adopt_count_features(state, len - 1, count), -1);
+	ck_assert_int_eq(adopt_count_features(state, len, count), 0);
+	wb_init(&w, 0);
+	for (size_t i = 0; i < ADOPT_FEATURES; i++)
+		if (count[i] > 0)
+			wb_printf(&w, "%s %zu;", adopt_features[i].name,
+			    count[i]);
+	text = wb_detach_str(&w);
+	ck_assert_str_eq(text, want);
+	free(text);
+	archive_meta_clear(&meta);
+	archive_in_free(in);
+}
+
+START_TEST(finds_the_features_that_disco_lacks)
+{
+	ck_features("tests/vectors/snapshot/empty.snap", "");
+	ck_features("tests/vectors/newer/made-like-1.17.snap",
+	    "Cluster peering 4;Gateways 2;HTTP routing 3;Transparent proxies 1;"
+	    "Envoy and other proxies 1;Intentions 4;"
+	    "Other configuration entries 3;");
+}
+END_TEST
+
 UNIT_MAIN("discoctl_adopt",
+    a_newer_version_is_passed_on, finds_the_features_that_disco_lacks,
     who_leads_is_the_last_to_change,
     on_the_way_back_those_that_were_servers_follow,
     nothing_is_done_to_servers_that_are_not_well,

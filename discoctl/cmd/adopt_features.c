@@ -1,0 +1,177 @@
+/*
+ * The table of features that disco cannot carry.  See adopt_features.h.
+ *
+ * Each record of a snapshot shows some signs, such as "entry:service-router" for
+ * a configuration entry, "service:mesh-gateway" for the kind of a service and
+ * "check:docker" for the type of a check.  A feature lists the signs of its use.
+ */
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/model/scope.h"
+#include "common/types/rpc.h"
+#include "discoctl/cmd/adopt_features.h"
+
+enum {
+	RECORD_REGISTER = 0, RECORD_QUERY = 7, RECORD_INTENTION = 12,
+	RECORD_CA_CONFIG = 15, RECORD_ENTRY = 22, RECORD_PEERING = 35
+};
+
+const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
+	{ "Cluster peering", "Imported services disappear, and exports stop.",
+	    { "peering", "entry:exported-services", "entry:sameness-group" } },
+	{ "Admin partitions", "Their data is stored but not served.",
+	    { "partition" } },
+	{ "Namespaces", "Their data is stored but not served.",
+	    { "namespace" } },
+	{ "Gateways", "They get no configuration.",
+	    { "service:mesh-gateway", "service:ingress-gateway",
+	    "service:terminating-gateway", "service:api-gateway",
+	    "entry:ingress-gateway", "entry:terminating-gateway",
+	    "entry:api-gateway", "entry:bound-api-gateway" } },
+	{ "HTTP routing", "Routes, splits and resolvers have no effect.",
+	    { "entry:service-router", "entry:service-splitter",
+	    "entry:service-resolver", "entry:http-route", "entry:tcp-route" } },
+	{ "Transparent proxies", "They get no upstreams.",
+	    { "mode:transparent" } },
+	{ "Envoy and other proxies", "They get no configuration.",
+	    { "service:connect-proxy" } },
+	{ "Intentions", "They are not enforced.",
+	    { "intention", "entry:service-intentions" } },
+	{ "Other configuration entries", "They have no effect.",
+	    { "other entry" } },
+	{ "Queries to peers or targets", "They fail, or do not fail over.",
+	    { "query" } },
+	{ "External CAs and check types",
+	    "Vault and AWS do not sign; Docker and OS checks do not run.",
+	    { "provider", "check:docker", "check:os_service" } },
+};
+
+/* What is needed of a configuration entry, and of the CA's configuration. */
+#define ENTRY_MODE(F, T)						\
+	F(T, STR, , mode, "Mode", 0, NULL)
+SCHEMA_DECLARE(entry_mode, ENTRY_MODE)
+SCHEMA_DEFINE(entry_mode, ENTRY_MODE)
+
+#define RECORD_FACTS(F, T)						\
+	F(T, STRUCT, entry_mode, entry, "Entry", 0, NULL)		\
+	F(T, STR, , provider, "Provider", 0, NULL)
+SCHEMA_DECLARE(record_facts, RECORD_FACTS)
+SCHEMA_DEFINE(record_facts, RECORD_FACTS)
+
+/* Counts the sign that consists of both parts.  False: no feature has it. */
+static bool
+count_sign(size_t *count, const char *prefix, const char *name)
+{
+	char	sign[64];
+
+	(void)snprintf(sign, sizeof(sign), "%s%s", prefix, str_or(name, ""));
+	for (size_t i = 0; i < ADOPT_FEATURES; i++)
+		for (const char *const *s = adopt_features[i].signs; *s != NULL;
+		    s++)
+			if (strcmp(*s, sign) == 0) {
+				count[i]++;
+				return true;
+			}
+	return false;
+}
+
+static bool
+count_registration(size_t *count, struct rbuf *r)
+{
+	struct register_request	q;
+
+	if (schema_decode(&register_request_schema, r, &q) == -1)
+		return false;
+	if (q.service != NULL) {
+		(void)count_sign(count, "service:", q.service->kind);
+		(void)count_sign(count, "mode:", q.service->proxy.mode);
+	}
+	if (q.check != NULL)
+		(void)count_sign(count, "check:", q.check->type);
+	schema_clear(&register_request_schema, &q);
+	return true;
+}
+
+/* The record is a string that holds the kind and then a request. */
+static void
+count_entry(size_t *count, struct rbuf *r)
+{
+	struct record_facts	 facts;
+	const uint8_t		*p;
+	char			 kind[48];
+	size_t			 n;
+
+	p = mp_get_raw(r, &n);
+	rb_init(r, p, n);
+	p = mp_get_raw(r, &n);
+	(void)snprintf(kind, sizeof(kind), "%.*s", (int)n,
+	    p != NULL ? (const char *)p : "");
+	if (!count_sign(count, "entry:", kind))
+		(void)count_sign(count, "other entry", NULL);
+	if (schema_decode(&record_facts_schema, r, &facts) == 0) {
+		(void)count_sign(count, "mode:", facts.entry.mode);
+		schema_clear(&record_facts_schema, &facts);
+	}
+}
+
+static bool
+count_provider(size_t *count, struct rbuf *r)
+{
+	struct record_facts	facts;
+
+	if (schema_decode(&record_facts_schema, r, &facts) == -1)
+		return false;
+	if (!str_empty(facts.provider) && strcmp(facts.provider, "consul") != 0)
+		(void)count_sign(count, "provider", NULL);
+	schema_clear(&record_facts_schema, &facts);
+	return true;
+}
+
+/* Returns false if the record is malformed. */
+static bool
+count_record(size_t *count, uint8_t type, struct rbuf r)
+{
+	const char	*sign = NULL;
+
+	if (type == RECORD_PEERING || scope_find(r.p, r.n, SCOPE_PEER) != NULL)
+		sign = "peering";
+	else if (scope_find(r.p, r.n, SCOPE_PARTITION) != NULL)
+		sign = "partition";
+	else if (scope_find(r.p, r.n, SCOPE_NAMESPACE) != NULL)
+		sign = "namespace";
+	else if (type == RECORD_QUERY &&
+	    scope_find(r.p, r.n, SCOPE_LOOKUP | SCOPE_FAILOVER) != NULL)
+		sign = "query";
+	else if (type == RECORD_INTENTION)
+		sign = "intention";
+	else if (type == RECORD_ENTRY)
+		count_entry(count, &r);
+	else if (type == RECORD_REGISTER)
+		return count_registration(count, &r);
+	else if (type == RECORD_CA_CONFIG)
+		return count_provider(count, &r);
+	if (sign != NULL)
+		(void)count_sign(count, sign, NULL);
+	return true;
+}
+
+int
+adopt_count_features(const uint8_t *state, size_t len,
+    size_t count[ADOPT_FEATURES])
+{
+	struct rbuf	r;
+
+	memset(count, 0, ADOPT_FEATURES * sizeof(*count));
+	rb_init(&r, state, len);
+	/* The first value is the header. */
+	for (mp_skip(&r); rb_ok(&r) && r.n > 0; mp_skip(&r)) {
+		uint8_t	type = rb_u8(&r);
+
+		if (!count_record(count, type, r))
+			return -1;
+	}
+	return rb_ok(&r) ? 0 : -1;
+}

@@ -1,0 +1,22 @@
+/*
+ * The state of a snapshot, as adopt searches it for features.  This includes the
+ * search for peers and namespaces that servers run on every request.
+ */
+#include <stdlib.h>
+
+#include "common/model/scope.h"
+#include "discoctl/cmd/adopt_features.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
+{
+	size_t	count[ADOPT_FEATURES];
+
+	(void)adopt_count_features(p, n, count);
+	if (scope_find(p, n, SCOPE_PEER) != NULL &&
+	    scope_find(p, n, SCOPE_ANY) == NULL)
+		abort();
+	return 0;
+}
