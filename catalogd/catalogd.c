@@ -549,11 +549,14 @@ wall_ns(void *arg)
 static void
 start_mirrors(struct catalogd *c)
 {
+	uint64_t			memory = c->cat.stream_memory / 8;
 	const struct mirrors_env	env = {
 		.call = server_calls, .cancel = server_cancels,
 		.dial = catalogd_dial_stream, .arg = c,
 		.datacenter = c->conf.datacenter, .conf = &c->cat,
-		.large = MIRRORS_LARGE, .memory_max = MIRRORS_MEMORY_MAX
+		.large = MIRRORS_LARGE,
+		.memory_max = memory > MIRRORS_MEMORY_MAX ? (size_t)memory :
+		    MIRRORS_MEMORY_MAX
 	};
 
 	c->mirrors = mirrors_new(c->ev, &env, seed());

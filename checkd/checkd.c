@@ -86,6 +86,15 @@ on_start(struct child *c, void *arg)
 }
 
 static void
+on_report(struct loop_report *report, void *arg)
+{
+	const struct checkd	*k = arg;
+
+	if (k->checks != NULL)
+		checks_report(k->checks, report);
+}
+
+static void
 on_leave(struct child *c, void *arg)
 {
 	struct checkd	*k = arg;
@@ -121,6 +130,7 @@ static const struct child_ops checkd_ops = {
 	.conf_done = on_conf_done,
 	.start = on_start,
 	.msg = checkd_msg,
+	.report = on_report,
 	.leave = on_leave,
 	.stop = on_stop,
 	.role = &checkd_role

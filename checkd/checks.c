@@ -15,13 +15,14 @@
 #include "checkd/checks.h"
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
+#include "common/net/capacity.h"
+#include "common/privsep/loop_report.h"
 
 /*
  * Probes at once; those due wait for their turn.  A probe holds a descriptor,
  * or as many as its name has addresses.
  */
 #define PROBES_MIN	256
-#define PROBES_MAX	8192
 
 struct check {
 	struct sched_entry	 sched;		/* first: see check_of() */
@@ -83,11 +84,12 @@ static size_t
 probes_max(void)
 {
 	struct rlimit	 r;
+	size_t		 by_memory = capacity_for(UINT64_MAX,
+			    capacity_memory());
 
 	if (getrlimit(RLIMIT_NOFILE, &r) == -1 || r.rlim_cur / 2 < PROBES_MIN)
 		return PROBES_MIN;
-	return r.rlim_cur / 2 < PROBES_MAX ? (size_t)r.rlim_cur / 2 :
-	    PROBES_MAX;
+	return (r.rlim_cur < by_memory ? (size_t)r.rlim_cur : by_memory) / 2;
 }
 
 struct checks *
@@ -360,4 +362,10 @@ size_t
 checks_count(const struct checks *cs)
 {
 	return cs->n;
+}
+
+void
+checks_report(const struct checks *cs, struct loop_report *report)
+{
+	loop_report_limit(report, "network_checks", cs->nrunning, cs->max, 0);
 }

@@ -33,4 +33,8 @@ size_t checks_count(const struct checks *);
  */
 void checks_runs(struct checks *, const char *id, struct msg_check_runs *);
 
+struct loop_report;
+/* Adds the number of running checks and its limit to the report. */
+void checks_report(const struct checks *, struct loop_report *);
+
 #endif

@@ -11,6 +11,7 @@
 #include "common/base/rng.h"
 #include "common/privsep/helper.h"
 #include "common/base/log.h"
+#include "common/privsep/loop_report.h"
 #include "dnsd/dnsd.h"
 #include "dnsd/lookup.h"
 
@@ -325,6 +326,17 @@ start(struct child *c, void *arg)
 	tcp_start(d->tcp);
 }
 
+/* The kernel spreads the queries evenly, so the first worker stands for all. */
+static void
+report(struct loop_report *r, void *arg)
+{
+	const struct dnsd	*d = arg;
+
+	if (d->worker == 0 && d->serve != NULL)
+		loop_report_limit(r, "dns_lookups",
+		    names_lookups(serve_names(d->serve)), NAMES_UNKNOWN_MAX, 0);
+}
+
 static void
 stop(struct child *c, void *arg)
 {
@@ -358,6 +370,7 @@ static const struct child_ops ops = {
 	.conf_done = conf_done,
 	.start = start,
 	.msg = dnsd_msg,
+	.report = report,
 	.stop = stop,
 	.role = &role,
 };

@@ -240,6 +240,12 @@ may_ask(const struct names *ns, bool has_view)
 	return ns->nwaiting < (has_view ? 2 : 1) * NAMES_UNKNOWN_MAX;
 }
 
+size_t
+names_lookups(const struct names *ns)
+{
+	return ns->nwaiting;
+}
+
 static enum found
 find_known(struct names *ns, struct name *e, uint64_t now,
     const struct view **v)

@@ -186,4 +186,7 @@ struct names_stats {
 };
 void names_stats(const struct names *, struct names_stats *);
 
+/* Returns the number of names for which catalogd has not sent a view yet. */
+size_t names_lookups(const struct names *);
+
 #endif

@@ -43,8 +43,10 @@ on_conf_done(struct child *c, bool first, void *arg)
 	struct execd	*x = arg;
 
 	(void)c;
-	if (!first)
-		watches_set(x->watches, &x->conf);
+	if (first)
+		return;
+	runs_set_max(x->runs, (size_t)x->conf.max_runs);
+	watches_set(x->watches, &x->conf);
 }
 
 static void
@@ -54,9 +56,19 @@ on_start(struct child *c, void *arg)
 
 	x->child = c;
 	x->runs = runs_new(child_ev(c), !str_empty(child_setup(c)->user));
+	runs_set_max(x->runs, (size_t)x->conf.max_runs);
 	x->watches = watches_new(child_ev(c), x->runs,
 	    !str_empty(child_setup(c)->user));
 	watches_set(x->watches, &x->conf);
+}
+
+static void
+on_report(struct loop_report *report, void *arg)
+{
+	const struct execd	*x = arg;
+
+	if (x->runs != NULL)
+		runs_report(x->runs, report);
 }
 
 static void
@@ -86,6 +98,7 @@ static const struct child_ops execd_ops = {
 	.conf_done = on_conf_done,
 	.start = on_start,
 	.msg = execd_msg,
+	.report = on_report,
 	.leave = on_leave,
 	.stop = on_stop,
 	.role = &execd_role

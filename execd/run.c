@@ -13,7 +13,7 @@
  *	         reported as timed out, reaped whenever it ends
  *
  * A command that cannot be killed usually waits for a disk or a file server.
- * It does not count among RUNS_MAX any more, and the same command is not
+ * It no longer counts as running, and the same command is not
  * started beside it.
  *
  * A command ends with its first process.  The rest of its group is killed then,
@@ -31,6 +31,7 @@
 #include "common/base/log.h"
 #include "common/base/tailbuf.h"
 #include "common/base/util.h"
+#include "common/privsep/loop_report.h"
 #include "execd/crowd.h"
 #include "execd/run.h"
 #include "execd/spawn.h"
@@ -69,7 +70,7 @@ struct runs {
 	struct ev_timer	*watch;		/* for crowds, while any runs */
 	unsigned	 nseen;		/* processes of this host */
 	struct run_list	 waiting, running;
-	size_t		 nwaiting, nrunning;
+	size_t		 nwaiting, nrunning, max;
 	bool		 own_user;
 	reaped_fn	*reaped;	/* others' processes; or NULL */
 	void		*reaped_arg;
@@ -266,28 +267,12 @@ on_timer(void *arg)
 /* ---- crowds ---- */
 
 static void
-on_watch(void *arg)
+kill_crowded(struct runs *rs, const size_t *count)
 {
-	struct runs	*rs = arg;
 	struct run	*r;
-	pid_t		 session[RUNS_MAX + 1];
-	size_t		 count[RUNS_MAX + 1], n = 0;
 
-	if (rs->nrunning == 0)
-		return;
-	ev_timer_set(rs->watch, WATCH_MS);
-	if (!crowd_grew(&rs->nseen, CROWD_MAX / 2))
-		return;
-	TAILQ_FOREACH(r, &rs->running, entry)
-		if (n < NELEM(session))
-			session[n++] = r->pid;
-	if (crowd_count(session, count, n) == -1)
-		return;
-	n = 0;
 	TAILQ_FOREACH(r, &rs->running, entry) {
-		if (n >= NELEM(session))
-			break;
-		if (count[n++] <= CROWD_MAX)
+		if (*count++ <= CROWD_MAX)
 			continue;
 		if (!r->crowded)
 			log_warnx("command %s: killed: it had more than "
@@ -295,6 +280,32 @@ on_watch(void *arg)
 		r->crowded = true;
 		crowd_kill(r->pid);
 	}
+}
+
+static void
+on_watch(void *arg)
+{
+	struct runs	*rs = arg;
+	struct run	*r;
+	pid_t		*session;
+	size_t		*count, n = 0;
+
+	if (rs->nrunning == 0)
+		return;
+	ev_timer_set(rs->watch, WATCH_MS);
+	if (!crowd_grew(&rs->nseen, CROWD_MAX / 2))
+		return;
+	TAILQ_FOREACH(r, &rs->running, entry)
+		n++;
+	session = xcalloc(n + 1, sizeof(*session));
+	count = xcalloc(n + 1, sizeof(*count));
+	n = 0;
+	TAILQ_FOREACH(r, &rs->running, entry)
+		session[n++] = r->pid;
+	if (crowd_count(session, count, n) != -1)
+		kill_crowded(rs, count);
+	free(session);
+	free(count);
 }
 
 /* ---- the beginning ---- */
@@ -351,7 +362,7 @@ on_job(void *arg)
 {
 	struct runs	*rs = arg;
 
-	while (rs->nrunning < RUNS_MAX && !TAILQ_EMPTY(&rs->waiting))
+	while (rs->nrunning < rs->max && !TAILQ_EMPTY(&rs->waiting))
 		run_begin(TAILQ_FIRST(&rs->waiting));
 }
 
@@ -405,6 +416,7 @@ runs_new(struct ev *ev, bool own_user)
 
 	rs->ev = ev;
 	rs->own_user = own_user;
+	rs->max = RUNS_MAX;
 	TAILQ_INIT(&rs->waiting);
 	TAILQ_INIT(&rs->running);
 	rs->job = ev_job_new(ev, on_job, rs);
@@ -436,4 +448,17 @@ size_t
 runs_count(const struct runs *rs)
 {
 	return rs->nrunning + rs->nwaiting;
+}
+
+void
+runs_set_max(struct runs *rs, size_t max)
+{
+	rs->max = max > 0 ? max : RUNS_MAX;
+	ev_job_set(rs->job);
+}
+
+void
+runs_report(const struct runs *rs, struct loop_report *report)
+{
+	loop_report_limit(report, "scripts", rs->nrunning, rs->max, 0);
 }

@@ -22,6 +22,7 @@ struct mirrors;
 
 /* A service is followed once a response for it has had this many bytes. */
 #define MIRRORS_LARGE		8192
+/* An eighth of limits.stream_memory replaces this if it is more. */
 #define MIRRORS_MEMORY_MAX	((size_t)64 << 20)
 
 struct mirrors_env {

@@ -317,6 +317,7 @@ SCHEMA_DECLARE(conf_http, CONF_HTTP_)
 SCHEMA_DECLARE(exec_command, EXEC_COMMAND)
 #define CONF_EXEC_(F, T)						\
 	F(T, LIST, exec_command, commands, "commands", 0, NULL)		\
+	F(T, UINT, , max_runs, "max_runs", 0, NULL)			\
 	F(T, BOOL, , any, "any", 0, NULL)	/* enable_script_checks */ \
 	F(T, STRS, , watches, "watches", 0, NULL) /* JSON of each */	\
 	F(T, STR, , watch_api, "watch_api", 0, NULL) /* address to ask */

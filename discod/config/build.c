@@ -672,6 +672,7 @@ build_calls(const struct build *b)
 	c->rpc.response_max = c->catalog.response_max = response_max(v);
 	c->catalog.restore_max = size_or_derived(limit(v, KEY_LIM_RESTORE), 4,
 	    ARCHIVE_STATE_OLD_MAX, ARCHIVE_STATE_MAX);
+	c->exec.max_runs = limit(v, KEY_LIM_SCRIPTS);
 	c->catalog.stream_memory = limit(v, KEY_LIM_STREAM_MEMORY);
 	c->catalog.quota_multiplier = limit(v, KEY_LIM_QUOTAS);
 	c->rpc.watch_memory = limit(v, KEY_LIM_WATCH_MEMORY);

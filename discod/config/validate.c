@@ -40,6 +40,7 @@ static const struct { enum key key; int64_t min, max; } bounds[] = {
 	{ KEY_LIM_RESPONSE, 0, CALL_BODY_MAX },
 	{ KEY_LIM_RESTORE, 0, ARCHIVE_STATE_MAX },
 	{ KEY_LIM_STREAM_MEMORY, 1 << 20, INT64_MAX },
+	{ KEY_LIM_SCRIPTS, 1, 1024 },
 	{ KEY_LIM_QUOTAS, 1, 1000 },
 	{ KEY_LIM_MEMBERS, 2, 1000000 },
 	{ KEY_LAN_GOSSIP_NODES, 1, 64 },

@@ -361,6 +361,38 @@ START_TEST(more_than_may_run_at_once_wait)
 }
 END_TEST
 
+static uint64_t
+running(const struct world *w)
+{
+	struct loop_report	 r = { 0 };
+	uint64_t		 n;
+
+	runs_report(w->runs, &r);
+	n = r.limits.item[0].used;
+	schema_clear(&loop_report_schema, &r);
+	return n;
+}
+
+START_TEST(the_number_that_runs_at_once_can_be_raised)
+{
+	const char	*args[] = { "/bin/sleep", "600", NULL };
+	struct world	 w;
+
+	world_init(&w);
+	runs_set_max(w.runs, 2);
+	for (size_t i = 0; i < 4; i++)
+		ck_assert_ptr_nonnull(start(&w, args, 600000, 0));
+	while (running(&w) == 0)
+		unit_loop(w.ev, 1);
+	ck_assert_uint_eq(running(&w), 2);
+	runs_set_max(w.runs, 3);
+	while (running(&w) == 2)
+		unit_loop(w.ev, 1);
+	ck_assert_uint_eq(running(&w), 3);
+	world_clear(&w);
+}
+END_TEST
+
 /* Whose end nobody hears of is as good as one that cannot be killed. */
 static void
 hear_of_ends(bool yes)
@@ -456,6 +488,7 @@ UNIT_MAIN("execd_run",
     limits_are_set,
     one_that_forks_without_end_is_killed,
     sessions_are_read_whatever_the_name,
+    the_number_that_runs_at_once_can_be_raised,
     more_than_may_run_at_once_wait,
     those_that_cannot_be_killed_are_in_nobodys_way,
     cancelled_command_ends_in_silence)
