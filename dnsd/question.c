@@ -211,23 +211,42 @@ underlined(const struct labels *l, size_t i)
 	return i < l->n && l->at[i][1] == '_';
 }
 
+static const struct keyword *
+keyword_of(const uint8_t *label)
+{
+	for (size_t i = 0; i < NELEM(keywords); i++)
+		if (label_is(label, keywords[i].word))
+			return &keywords[i];
+	return NULL;
+}
+
+/*
+ * Returns true if the last label is the "dc" of "DATACENTER.dc".  After a
+ * keyword or the protocol of an SRV name, it names a datacenter instead.
+ */
+static bool
+ends_in_dc_marker(const struct labels *l)
+{
+	if (l->n == 0 || !label_is(l->at[l->n - 1], "dc"))
+		return false;
+	return l->n == 1 || (keyword_of(l->at[l->n - 2]) == NULL &&
+	    !underlined(l, l->n - 2));
+}
+
 /* Labels left of the domain. */
 static void
-read_ours(struct question *q, const struct dns_zone *z,
-    const struct labels *l, uint16_t qtype)
+read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
+    uint16_t qtype)
 {
 	const struct keyword	*k = NULL;
 	read_fn			*fn;
-	size_t			 i, w, rest;
+	size_t			 i, rest;
 	bool			 other;
 
-	for (i = l->n; i-- > 0 && k == NULL; ) {
-		for (w = 0; w < NELEM(keywords); w++)
-			if (label_is(l->at[i], keywords[w].word)) {
-				k = &keywords[w];
-				break;
-			}
-		if (k != NULL)
+	if (ends_in_dc_marker(l))
+		l->n--;
+	for (i = l->n; i-- > 0; ) {
+		if ((k = keyword_of(l->at[i])) != NULL)
 			break;
 		/* an SRV question may leave out "service" */
 		if (qtype == DNS_T_SRV && underlined(l, i))
