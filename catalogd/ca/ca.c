@@ -178,14 +178,13 @@ add_cluster(X509 *x, const char *cluster)
 
 static bool
 make_root(X509 *x, EVP_PKEY *key, const char *cluster, uint64_t serial,
-    int64_t now_s)
+    int64_t now_s, int64_t end_s)
 {
 	static const enum crt_use	 use[] = {
 		CRT_USE_SIGN, CRT_USE_CERT_SIGN, CRT_USE_CRL_SIGN
 	};
 
-	return begin(x, serial, backdate(now_s - ROOT_EARLY_S),
-	    years_after(now_s, ROOT_YEARS)) &&
+	return begin(x, serial, backdate(now_s - ROOT_EARLY_S), end_s) &&
 	    X509_set_pubkey(x, key) == 1 && name_root(x, cluster) &&
 	    crt_add_use(x, use, NELEM(use)) && crt_add_basic(x, true) &&
 	    crt_add_key_ids(x, NULL) && add_cluster(x, cluster) &&
@@ -196,6 +195,14 @@ int
 ca_make(const char *cluster, uint64_t serial, int64_t now_s, const char *key,
     struct ca *out, char *err, size_t errlen)
 {
+	return ca_make_until(cluster, serial, now_s,
+	    years_after(now_s, ROOT_YEARS), key, out, err, errlen);
+}
+
+int
+ca_make_until(const char *cluster, uint64_t serial, int64_t now_s,
+    int64_t end_s, const char *key, struct ca *out, char *err, size_t errlen)
+{
 	EVP_PKEY	*pkey = key != NULL ? crt_read_key(key) : crt_key_new();
 	X509		*x = X509_new();
 	int		 rc = -1;
@@ -205,7 +212,8 @@ ca_make(const char *cluster, uint64_t serial, int64_t now_s, const char *key,
 		(void)strlcpy(err, key != NULL ?
 		    "the private key is not a valid PEM-encoded key" :
 		    "cannot generate a private key", errlen);
-	else if (x == NULL || !make_root(x, pkey, cluster, serial, now_s))
+	else if (x == NULL ||
+	    !make_root(x, pkey, cluster, serial, now_s, end_s))
 		(void)ca_fail(err, errlen, "error generating CA certificate");
 	else {
 		out->key = key_text(pkey);

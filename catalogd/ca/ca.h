@@ -39,6 +39,9 @@ void ca_clear(struct ca *);		/* wipes the key */
  */
 int ca_make(const char *cluster, uint64_t serial, int64_t now_s,
     const char *key, struct ca *, char *err, size_t errlen);
+/* The same for a root that expires at end_s. */
+int ca_make_until(const char *cluster, uint64_t serial, int64_t now_s,
+    int64_t end_s, const char *key, struct ca *, char *err, size_t errlen);
 /* The certificate as it is, with its key: do they belong together? */
 int ca_check(const struct ca *, char *err, size_t errlen);
 /*

@@ -29,6 +29,7 @@ static const struct option {
 	{ "LeafCertTTL", DURATION, offsetof(struct ca_options, leaf_ns) },
 	{ "IntermediateCertTTL", DURATION, offsetof(struct ca_options,
 	    intermediate_ns) },
+	{ "RootCertTTL", DURATION, offsetof(struct ca_options, root_ns) },
 	{ "PrivateKey", TEXT, offsetof(struct ca_options, key) },
 	{ "RootCert", TEXT, offsetof(struct ca_options, cert) },
 	{ "PrivateKeyType", TEXT, offsetof(struct ca_options, key_type) },

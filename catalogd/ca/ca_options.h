@@ -13,6 +13,7 @@
 
 struct ca_options {
 	int64_t	 leaf_ns, intermediate_ns;	/* LeafCertTTL ... */
+	int64_t	 root_ns;	/* RootCertTTL; 0: ten years */
 	char	*key, *cert;	/* PrivateKey, RootCert: those that the root is
 				   to have, or NULL */
 	char	*key_type;

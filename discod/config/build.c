@@ -589,14 +589,26 @@ put_option(struct wbuf *w, const char *name, const char *value)
 	mp_str(w, value);
 }
 
+static void
+put_duration(struct wbuf *w, const char *name, int64_t ns)
+{
+	char text[64];
+
+	if (ns % (3600 * NS_PER_S) == 0)
+		(void)snprintf(text, sizeof(text), "%lldh",
+		    (long long)(ns / (3600 * NS_PER_S)));
+	else
+		(void)dur_format(ns, text, sizeof(text));
+	put_option(w, name, text);
+}
+
 /* Connect's CA, as the API would have its first configuration. */
 static void
 build_ca(const struct values *v, struct conf_ca *ca)
 {
 	const char *key = v_str(v, KEY_CA_KEY), *cert = v_str(v, KEY_CA_CERT);
-	int64_t ttl = v_num(v, KEY_CA_LEAF_TTL);
+	const char *cluster = v_str(v, KEY_CA_CLUSTER);
 	struct wbuf w;
-	char text[64];
 
 	ca->enabled = v_bool(v, KEY_SERVER) && tls_connect_enabled(v) &&
 	    strcmp(str_or(v_str(v, KEY_CA_PROVIDER), "consul"), "consul") == 0;
@@ -604,16 +616,14 @@ build_ca(const struct values *v, struct conf_ca *ca)
 		return;
 	strs_copy(&ca->allow_dns, &v->v[KEY_AUTO_ENCRYPT_ALLOW_DNS].list);
 	strs_copy(&ca->allow_ip, &v->v[KEY_AUTO_ENCRYPT_ALLOW_IP].list);
-	if (ttl % (3600 * NS_PER_S) == 0)
-		(void)snprintf(text, sizeof(text), "%lldh",
-		    (long long)(ttl / (3600 * NS_PER_S)));
-	else
-		(void)dur_format(ttl, text, sizeof(text));
+	if (cluster != NULL && uuid_valid(cluster))
+		ca->cluster = xstrdup(cluster);
 	wb_init(&w, 0);
-	mp_map(&w, (size_t)(3 + (key != NULL) + (cert != NULL) +
+	mp_map(&w, (size_t)(4 + (key != NULL) + (cert != NULL) +
 	    v_set(v, KEY_CA_RATE)));
 	put_option(&w, "IntermediateCertTTL", "8760h");
-	put_option(&w, "LeafCertTTL", text);
+	put_duration(&w, "LeafCertTTL", v_num(v, KEY_CA_LEAF_TTL));
+	put_duration(&w, "RootCertTTL", v_num(v, KEY_CA_ROOT_TTL));
 	put_option(&w, "RotationPeriod", "2160h");
 	if (key != NULL)
 		put_option(&w, "PrivateKey", key);

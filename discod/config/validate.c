@@ -251,12 +251,13 @@ check_connect(const struct build *b)
 	const struct values *v = b->v;
 	struct strs *w = &b->c->warnings;
 	const char *provider = str_or(v_str(v, KEY_CA_PROVIDER), "consul");
+	const char *cluster = v_str(v, KEY_CA_CLUSTER);
 	int64_t ttl = v_num(v, KEY_CA_LEAF_TTL);
 
 	if (!v_bool(v, KEY_SERVER))
 		return;
 	/* A secure cluster has them for its hosts. */
-	if (v_bool(v, KEY_CONNECT) && !b->c->secured)
+	if (v_bool(v, KEY_CONNECT) && v_set(v, KEY_CONNECT) && !b->c->secured)
 		warning(w, v_where(v, KEY_CONNECT), "connect.enabled: this "
 		    "enables only the CA; disco has no proxies or discovery "
 		    "chains, and does not enforce intentions");
@@ -272,6 +273,12 @@ check_connect(const struct build *b)
 		problem(b->p, v_where(v, KEY_CA_LEAF_TTL),
 		    "connect.ca_config.leaf_cert_ttl must be between 1h and "
 		    "8760h");
+	if (v_num(v, KEY_CA_ROOT_TTL) < 8760 * 3600 * NS_PER_S)
+		problem(b->p, v_where(v, KEY_CA_ROOT_TTL),
+		    "connect.ca_config.root_cert_ttl must be at least 8760h");
+	if (cluster != NULL && !uuid_valid(cluster))
+		warning(w, v_where(v, KEY_CA_CLUSTER), "connect.ca_config."
+		    "cluster_id is ignored because it is not a UUID");
 	if (v_str(v, KEY_CA_CERT) != NULL && v_str(v, KEY_CA_KEY) == NULL)
 		problem(b->p, v_where(v, KEY_CA_CERT),
 		    "connect.ca_config.root_cert requires private_key");

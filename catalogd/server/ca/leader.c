@@ -6,6 +6,7 @@
  *
  * In a secure cluster it is that of the hosts: cluster_ca.c.
  */
+#include <bsd/string.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -138,9 +139,18 @@ static int
 make_root(const struct ca_options *o, const char *cluster, uint64_t serial,
     struct ca *ca, char *err, size_t errlen)
 {
+	int64_t	 now_s = ev_wall_ns() / NS_PER_S;
+
+	if (o->cert == NULL && o->root_ns <= 0)
+		return ca_make(cluster, serial, now_s, o->key, ca, err, errlen);
+	if (o->cert == NULL && o->root_ns < o->intermediate_ns) {
+		(void)strlcpy(err, "RootCertTTL must be at least "
+		    "IntermediateCertTTL", errlen);
+		return -1;
+	}
 	if (o->cert == NULL)
-		return ca_make(cluster, serial, ev_wall_ns() / NS_PER_S,
-		    o->key, ca, err, errlen);
+		return ca_make_until(cluster, serial, now_s,
+		    now_s + o->root_ns / NS_PER_S, o->key, ca, err, errlen);
 	ca->cert = ca_certs_only(o->cert);
 	ca->key = ca_key_only(o->key);
 	if (ca_check(ca, err, errlen) == 0)
@@ -186,7 +196,8 @@ first_config(const struct server *srv, const struct ca_tables *t)
 		return c;
 	}
 	uuid_make(cluster);
-	c->cluster = xstrdup(str_or(srv->conf.secure.cluster, cluster));
+	c->cluster = xstrdup(str_or(srv->conf.secure.cluster,
+	    str_or(srv->conf.ca.cluster, cluster)));
 	c->provider = xstrdup("consul");
 	if (srv->conf.ca.config.n > 0)
 		bytes_set(&c->config, srv->conf.ca.config.p,
