@@ -12,6 +12,7 @@
 #include "apid/routes.h"
 #include "apid/rpc/authz.h"
 #include "apid/v1/handlers.h"
+#include "apid/v1/tenancy.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
@@ -66,6 +67,8 @@ static const struct route routes[] = {
 	    "id" },
 	{ "/v1/agent/health/service/name/", M_GET, SERVICE_READ,
 	    ep_agent_health, "name" },
+	{ "/v1/agent/metrics/stream", M_GET, AGENT_READ,
+	    ep_agent_metrics_stream, NULL },
 	{ "/v1/agent/metrics", M_GET, AGENT_READ, ep_agent_metrics, NULL },
 	{ "/v1/agent/monitor", M_GET, AGENT_READ, ep_agent_monitor, NULL },
 	{ "/v1/agent/host", M_GET, JUDGED, ep_agent_host, NULL },
@@ -241,10 +244,10 @@ static const struct route routes[] = {
 	    ep_discovery_chain, NULL },
 	{ "/v1/config", M_PUT, ANYBODY, ep_config_write, NULL },
 	{ "/v1/config/", M_GET | M_DELETE, JUDGED, ep_config_entry, NULL },
-	{ "/v1/peerings", M_GET, ANYBODY, ep_none, NULL },
-	{ "/v1/partitions", M_GET, ANYBODY, ep_none, NULL },
-	{ "/v1/exported-services", M_GET, ANYBODY, ep_none, NULL },
-	{ "/v1/imported-services", M_GET, ANYBODY, ep_none, NULL },
+	{ "/v1/peerings", M_GET | R_READ, JUDGED, ep_none, NULL },
+	{ "/v1/partitions", M_GET | R_READ, JUDGED, ep_none, NULL },
+	{ "/v1/exported-services", M_GET | R_READ, JUDGED, ep_none, NULL },
+	{ "/v1/imported-services", M_GET | R_READ, JUDGED, ep_none, NULL },
 	{ "/v1/internal/federation-states/mesh-gateways", M_GET | R_READ,
 	    JUDGED, ep_federation_gateways, NULL },
 	{ "/v1/internal/federation-states", M_GET | R_READ, JUDGED,
@@ -312,33 +315,19 @@ may_write(const struct request *r)
 	    (client_addr(r, &ss) && nets_have_addr(nets, &ss));
 }
 
-/*
- * Says where the request names a namespace; NULL: nowhere.  Such a request is
- * refused, for there are no namespaces, and a write that ignored it would
- * change other keys and services than the client means.
- */
-static const char *
-namespace_asked(const struct request *r)
+/* Renames the aliases of parameters.  Returns false after it has replied. */
+static bool
+settle_params(struct request *r)
 {
-	static const char *const names[] = {
-		"/v1/agent/check", "/v1/agent/health/", "/v1/agent/service",
-		"/v1/catalog/", "/v1/config", "/v1/discovery-chain/",
-		"/v1/health/", "/v1/internal/ui/", PATH_KV, "/v1/session/"
-	};
-	size_t	i;
-
-	for (i = 0; i < NELEM(names); i++)
-		if (strncmp(r->route->path, names[i], strlen(names[i])) == 0)
-			break;
-	if (i == NELEM(names) || strcmp(r->route->path,
-	    "/v1/catalog/datacenters") == 0 || strcmp(r->route->path,
-	    "/v1/catalog/nodes") == 0)
-		return NULL;
-	if (!str_empty(MHD_lookup_connection_value(r->conn, MHD_HEADER_KIND,
-	    "X-Consul-Namespace")))
-		return "header: \"X-Consul-Namespace\"";
-	return str_empty(params_get(&r->params, "ns")) ? NULL :
-	    "query parameter: \"ns\"";
+	if (MHD_get_connection_values(r->conn, MHD_GET_ARGUMENT_KIND, NULL,
+	    NULL) > PARAMS_MAX) {
+		reply_text(r, 414, "too many query parameters; the limit is %d",
+		    PARAMS_MAX);
+		return false;
+	}
+	params_alias(&r->params, "datacenter", "dc");
+	params_alias(&r->params, "seperator", "separator");
+	return true;
 }
 
 /* Replies to a path that no route has to see; false: go on. */
@@ -379,13 +368,13 @@ void
 dispatch(struct request *r)
 {
 	const struct route	*t;
-	const char		*ns;
 	bool			 checked;
 
 	if (refuse_foreign_page(r) || reply_early(r) || page_reply(r))
 		return;
 	if ((t = route_find(r->apid, r->path)) == NULL) {
-		reply_no_route(r);
+		if (!tenancy_reply_no_route(r))
+			reply_no_route(r);
 		return;
 	}
 	r->route = t;
@@ -414,11 +403,8 @@ dispatch(struct request *r)
 		reply_text(r, 403, "Access is restricted");
 		return;
 	}
-	if ((ns = namespace_asked(r)) != NULL) {
-		reply_text(r, 400, "Bad request: Invalid %s - Namespaces are a "
-		    "Consul Enterprise feature", ns);
+	if (!settle_params(r) || tenancy_reply(r))
 		return;
-	}
 	if (r->method != M_GET && (r->route->flags & R_LOGGED) != 0)
 		client_log(r, "%s %s", r->method_text,
 		    (t->flags & R_SECRET_TAIL) != 0 ? t->path : r->path);

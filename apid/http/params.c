@@ -44,6 +44,16 @@ params_get(const struct params *p, const char *key)
 }
 
 void
+params_alias(struct params *p, const char *alias, const char *key)
+{
+	if (params_get(p, key) != NULL)
+		return;
+	for (size_t i = 0; i < p->n; i++)
+		if (strcmp(p->item[i].key, alias) == 0)
+			str_set(&p->item[i].key, key);
+}
+
+void
 params_all(const struct params *p, const char *key, struct strs *out)
 {
 	size_t	i;

@@ -10,7 +10,7 @@
 #include "common/schema/schema.h"
 #include "common/base/buf.h"
 
-#define PARAMS_MAX 64		/* further ones are dropped */
+#define PARAMS_MAX 64		/* a request with more is refused */
 
 struct param { char *key, *val; };	/* val is "" for a bare key */
 struct params { struct param *item; size_t n; bool set; };	/* any_vec */
@@ -19,6 +19,8 @@ void params_add(struct params *, const char *key, const char *val);
 void params_clear(struct params *);
 /* First value, or NULL when the key is absent. */
 const char *params_get(const struct params *, const char *key);
+/* Renames the key `alias` to `key`, unless that key is present too. */
+void params_alias(struct params *, const char *alias, const char *key);
 /* All values of a key that may be repeated. */
 void params_all(const struct params *, const char *key, struct strs *out);
 

@@ -20,19 +20,12 @@
 #include "apid/metrics/counters.h"
 #include "apid/metrics/gauges.h"
 #include "apid/metrics/metrics.h"
-#include "apid/rpc/call.h"
-#include "apid/rpc/decode.h"
+#include "apid/rpc/feed.h"
+#include "apid/rpc/gauge_poll.h"
 #include "apid/v1/handlers.h"
 #include "common/base/duration.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
-#include "common/types/agent.h"
-
-static void
-state_free(void *arg)
-{
-	gauges_free(arg);
-}
 
 /* ---- as JSON ---- */
 
@@ -102,8 +95,9 @@ json_counters(struct jw *jw, const struct apid *a)
 	jw_end_arr(jw);
 }
 
-static void
-reply_as_json(struct request *r, const struct gauges *g)
+/* Returns a writer with the summary, which the caller frees. */
+static struct jw *
+json_summary(const struct request *r, const struct gauges *g)
 {
 	const struct metrics	*m = &r->apid->counters->metrics;
 	struct jw		*jw = json_of(r);
@@ -149,7 +143,7 @@ reply_as_json(struct request *r, const struct gauges *g)
 		}
 	jw_end_arr(jw);
 	jw_end_obj(jw);
-	reply_json(r, jw);
+	return jw;
 }
 
 /* ---- for Prometheus ---- */
@@ -259,56 +253,46 @@ reply_as_text(struct request *r, const struct gauges *g)
 
 /* ---- the endpoint ---- */
 
+/* Prometheus names these formats in its Accept header. */
 static bool
 wants_text(const struct request *r)
 {
-	return strcmp(str_or(params_get(&r->params, "format"), ""),
-	    "prometheus") == 0;
+	const char	*format = params_get(&r->params, "format");
+	const char	*accept = str_or(MHD_lookup_connection_value(r->conn,
+			    MHD_HEADER_KIND, "Accept"), "");
+
+	if (!str_empty(format))
+		return strcmp(format, "prometheus") == 0;
+	return strcasestr(accept, "application/openmetrics-text") != NULL ||
+	    strstr(accept, "version=0.0.4") != NULL;
+}
+
+/* Adds what only a client of the API gets, and closes a finished interval. */
+static void
+complete(struct apid *a, struct gauges *g)
+{
+	gauges_down(g);
+	gauges_sort(g);
+	metrics_turn(&a->counters->metrics, ev_now(a->ev));
 }
 
 static void
-got_stats(struct request *r, const uint8_t *body, size_t len)
+reply_gauges(struct gauges *g, void *arg)
 {
-	struct gauges	*g = r->state;
+	struct request	*r = arg;
 
-	decoded_or_zero(&agent_stats_schema, body, len, &g->agent);
-	gauges_stats(g, "", &g->agent.stats);
-	gauges_stats(g, "", &g->agent.numbers);
-	gauges_status(g, (int64_t)(ev_wall_ns() / NS_PER_S));
-	gauges_down(g);
-	gauges_sort(g);
-	metrics_turn(&r->apid->counters->metrics, ev_now(r->apid->ev));
+	request_on_cancel(r, NULL, NULL);
+	complete(r->apid, g);
 	if (wants_text(r))
 		reply_as_text(r, g);
 	else
-		reply_as_json(r, g);
+		reply_json(r, json_summary(r, g));
 }
 
 static void
-got_pool(struct request *r, const uint8_t *body, size_t len)
+cancel_poll(void *poll)
 {
-	struct gossip_members	 pool;
-	struct agent_stats_request	 q = { .numbers = true };
-
-	decoded_or_zero(&gossip_members_schema, body, len, &pool);
-	gauges_stats(r->state, "serf_lan", &pool.stats);
-	gauges_stats(r->state, "serf_lan", &pool.numbers);
-	schema_clear(&gossip_members_schema, &pool);
-	try_catalogd(r, "Agent.Stats", &agent_stats_request_schema, &q,
-	    got_stats);
-}
-
-static void
-got_status(struct request *r, const uint8_t *body, size_t len)
-{
-	struct gossip_members_request	 q = { 0 };
-	struct gauges			*g = xcalloc(1, sizeof(*g));
-
-	decoded_or_zero(&parent_status_schema, body, len, &g->status);
-	r->state = g;
-	r->state_free = state_free;
-	try_gossipd(r, "Gossip.Members", &gossip_members_request_schema, &q,
-	    got_pool);
+	gauge_poll_cancel(poll);
 }
 
 void
@@ -318,5 +302,70 @@ ep_agent_metrics(struct request *r)
 		reply_text(r, 415, "Prometheus is not enabled since its "
 		    "retention time is not positive");
 	else
-		ask_discod(r, "Parent.Status", got_status);
+		request_on_cancel(r, cancel_poll, gauge_poll_start(r->apid,
+		    &r->asker, reply_gauges, r));
+}
+
+/* ---- /v1/agent/metrics/stream ---- */
+
+struct metrics_stream {
+	struct feed		 feed;		/* first: see feed.h */
+	struct ev_timer		*timer;
+	struct gauge_poll	*poll;		/* in progress, or NULL */
+};
+
+static void
+stream_free(void *arg)
+{
+	struct metrics_stream	*s = arg;
+
+	gauge_poll_cancel(s->poll);
+	ev_timer_free(s->timer);
+	feed_clear(&s->feed);
+	free(s);
+}
+
+static void
+stream_gauges(struct gauges *g, void *arg)
+{
+	struct metrics_stream	*s = arg;
+	struct request		*r = s->feed.r;
+	struct jw		*jw;
+	const char		*text;
+	size_t			 len;
+
+	s->poll = NULL;
+	complete(r->apid, g);
+	jw = json_summary(r, g);
+	text = jw_text(jw, &len);
+	wb_bytes(&s->feed.out, text, len);
+	wb_u8(&s->feed.out, '\n');
+	jw_free(jw);
+	request_more(r);
+}
+
+/* A client that has not read the last summary misses this one. */
+static void
+stream_tick(void *arg)
+{
+	struct metrics_stream	*s = arg;
+	struct request		*r = s->feed.r;
+
+	ev_timer_set(s->timer, METRICS_INTERVAL_MS);
+	if (s->poll == NULL && feed_backlog(&s->feed) == 0)
+		s->poll = gauge_poll_start(r->apid, &r->asker, stream_gauges,
+		    s);
+}
+
+void
+ep_agent_metrics_stream(struct request *r)
+{
+	struct metrics_stream	*s = xcalloc(1, sizeof(*s));
+
+	s->timer = ev_timer_new(r->apid->ev, stream_tick, s);
+	ev_timer_set(s->timer, 0);
+	r->state = s;
+	r->state_free = stream_free;
+	r->type = "application/json";
+	feed_start(&s->feed, r);
 }

@@ -16,7 +16,7 @@
 
 #include "apid/http/reply.h"
 #include "apid/http/request.h"
-#include "apid/rpc/authz.h"
+#include "apid/rpc/feed.h"
 #include "apid/v1/agent_monitor.h"
 #include "apid/v1/handlers.h"
 #include "common/base/log.h"
@@ -28,15 +28,11 @@
 #define HEAD_LEN 33		/* "2026-11-22T10:20:19.758Z [INFO]  " */
 
 struct monitor {
+	struct feed		 feed;		/* first: see feed.h */
 	LIST_ENTRY(monitor)	 entry;
-	struct request		*r;
 	enum log_level		 level;
-	bool			 json, gone;
-	struct wbuf		 out;
-	size_t			 at;		/* bytes of out that are sent */
+	bool			 json;
 	uint64_t		 dropped;
-	struct ev_io		*watch;
-	struct authz_watch	*authz;		/* NULL without ACLs */
 };
 
 struct monitors {
@@ -75,12 +71,10 @@ static void
 monitor_free(void *arg)
 {
 	struct monitor	*m = arg;
-	struct apid	*a = m->r->apid;
+	struct apid	*a = m->feed.r->apid;
 
 	LIST_REMOVE(m, entry);
-	ev_io_free(m->watch);
-	authz_watch_free(m->authz);
-	wb_free(&m->out);
+	feed_clear(&m->feed);
 	free(m);
 	tell_discod(a);
 }
@@ -128,7 +122,7 @@ put_json(struct monitor *m, const char *line, size_t len, enum log_level level)
 	}
 	jw_end_obj(jw);
 	text = jw_text(jw, &n);
-	wb_bytes(&m->out, text, n);
+	wb_bytes(&m->feed.out, text, n);
 	jw_free(jw);
 }
 
@@ -138,8 +132,8 @@ put_line(struct monitor *m, const char *line, size_t len, enum log_level level)
 	if (m->json)
 		put_json(m, line, len, level);
 	else
-		wb_bytes(&m->out, line, len);
-	wb_u8(&m->out, '\n');
+		wb_bytes(&m->feed.out, line, len);
+	wb_u8(&m->feed.out, '\n');
 }
 
 static void
@@ -165,67 +159,26 @@ monitor_line(struct apid *a, const uint8_t *line, size_t len)
 	    strlen(LOG_OUTPUT))) != NULL)
 		len = (size_t)(output - line);
 	LIST_FOREACH(m, &a->monitors->list, entry) {
-		if (level < m->level || m->gone)
+		if (level < m->level || m->feed.ended)
 			continue;
-		if (m->out.len - m->at > WAITING_MAX) {
+		if (feed_backlog(&m->feed) > WAITING_MAX) {
 			m->dropped++;
 			continue;
 		}
 		if (m->dropped > 0)
 			put_dropped(m);
 		put_line(m, (const char *)line, len, level);
-		request_more(m->r);
+		request_more(m->feed.r);
 	}
 }
 
 /* ---- one client ---- */
-
-static ssize_t
-give(struct request *r, void *buf, size_t max)
-{
-	struct monitor	*m = r->state;
-	size_t		 n = m->out.len - m->at;
-
-	if (m->gone)
-		return -1;
-	if (n > max)
-		n = max;
-	if (n == 0)
-		return 0;
-	memcpy(buf, m->out.p + m->at, n);
-	m->at += n;
-	if (m->at == m->out.len) {
-		wb_reset(&m->out);
-		m->at = 0;
-	}
-	return (ssize_t)n;
-}
-
-static void
-monitor_end(void *arg)
-{
-	struct monitor	*m = arg;
-
-	m->gone = true;
-	request_more(m->r);
-}
-
-/* The client left; while nothing is logged, the library would not notice. */
-static void
-on_hangup(struct ev_io *io, int fd, int events, void *arg)
-{
-	(void)fd;
-	(void)events;
-	ev_io_set(io, 0);
-	monitor_end(arg);
-}
 
 void
 ep_agent_monitor(struct request *r)
 {
 	const char			*level = params_get(&r->params,
 					    "loglevel");
-	const union MHD_ConnectionInfo	*info;
 	struct apid			*a = r->apid;
 	struct monitor			*m;
 	enum log_level			 from = LOG_L_INFO;
@@ -243,22 +196,11 @@ ep_agent_monitor(struct request *r)
 		return;
 	}
 	m = xcalloc(1, sizeof(*m));
-	m->r = r;
 	m->level = from;
 	m->json = params_get(&r->params, "logjson") != NULL;
-	wb_init(&m->out, 0);
 	LIST_INSERT_HEAD(&a->monitors->list, m, entry);
 	r->state = m;
 	r->state_free = monitor_free;
-	r->give = give;
-	info = MHD_get_connection_info(r->conn,
-	    MHD_CONNECTION_INFO_CONNECTION_FD);
-	if (info != NULL) {
-		m->watch = ev_io_new(a->ev, info->connect_fd, on_hangup, m);
-		ev_io_set(m->watch, EV_HANGUP);
-	}
-	if (a->http.acl)
-		m->authz = authz_watch_new(r, monitor_end, m);
 	tell_discod(a);
-	reply_empty(r, 200);
+	feed_start(&m->feed, r);
 }

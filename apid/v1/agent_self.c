@@ -132,6 +132,7 @@ write_config(struct jw *jw, struct apid *apid)
 	jw_key(jw, "Config");
 	jw_obj(jw);
 	pair(jw, "Datacenter", a->datacenter);
+	pair(jw, "PrimaryDatacenter", str_or(a->primary_datacenter, ""));
 	pair(jw, "NodeName", a->node_name);
 	pair(jw, "NodeID", a->node_id);
 	pair(jw, "Revision", "disco" DISCO_VERSION);

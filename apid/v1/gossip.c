@@ -457,15 +457,14 @@ coordinates(struct request *r, const uint8_t *body, size_t len)
 
 	if (decoded(r, &indexed_coordinates_schema, body, len, &a) == -1)
 		return;
+	meta_headers(r, body, len, false);
 	jw = json_of(r);
 	if (write_coordinates(r, &a, jw) == 0 && r->route->fn ==
 	    ep_coordinate_node) {
 		jw_free(jw);
 		reply_empty(r, 404);
-	} else {
-		meta_headers(r, body, len, false);
+	} else
 		reply_json(r, jw);
-	}
 	schema_clear(&indexed_coordinates_schema, &a);
 }
 

@@ -57,6 +57,7 @@ struct json *acl_body_tree(struct request *);
 	H(query) H(query_one)						\
 	H(ui_nodes) H(ui_node) H(ui_services) H(ui_gateway_services)	\
 	H(agent_metrics) H(agent_host) H(agent_monitor) H(agent_version) \
+	H(agent_metrics_stream)						\
 	H(agent_health) H(gateway_services) H(federation_states)	\
 	H(federation_gateways) H(federation_state) H(discovery_chain)	\
 	H(intentions) H(intention) H(intention_match) H(intention_check) \

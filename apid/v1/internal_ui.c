@@ -174,5 +174,9 @@ services_summed(struct request *r, const uint8_t *body, size_t len)
 void
 ep_ui_services(struct request *r)
 {
-	ask_summary(r, "Internal.ServiceDump", services_summed);
+	if (params_get(&r->params, "kind") != NULL)
+		reply_text(r, 400, "Bad request: ?kind is not supported; use "
+		    "?filter=Service.Kind==\"KIND\" instead");
+	else
+		ask_summary(r, "Internal.ServiceDump", services_summed);
 }

@@ -10,13 +10,14 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "common/types/rpc.h"
 
 #define NATIVE "connect-native"
 
 static const char *const	kinds[] = {
-	NATIVE, "connect-proxy", "ingress-gateway", "mesh-gateway",
-	"terminating-gateway"
+	"api-gateway", NATIVE, "connect-proxy", "ingress-gateway",
+	"mesh-gateway", "terminating-gateway"
 };
 
 struct usage {
@@ -84,36 +85,140 @@ put_usage(struct jw *jw, struct usage *u, size_t nodes)
 	jw_end_obj(jw);
 }
 
+/* The response, which is written one datacenter at a time. */
+struct report {
+	struct strs	 dcs;
+	size_t		 done;
+	struct jw	*jw;
+};
+
 static void
-usage_shown(struct request *r, const uint8_t *body, size_t len)
+report_free(void *arg)
 {
+	struct report	*p = arg;
+
+	strs_clear(&p->dcs);
+	if (p->jw != NULL)
+		jw_free(p->jw);
+	free(p);
+}
+
+static answered_fn	got_dump;
+
+static void
+ask_next(struct request *r)
+{
+	struct report		*p = r->state;
+	struct dc_request	 q = { 0 };
+	struct read_options	 o;
+
+	/* Indexes of different datacenters cannot be compared. */
+	if ((p->dcs.n == 1 ? read_options(r, &o) :
+	    read_options_at_once(r, &o)) == -1)
+		return;
+	o.dc = p->dcs.item[p->done];
+	FILL_OPTIONS(&q, &o);
+	FILL_SOURCE(&q, &o);
+	/* The response cache, which try_catalogd() avoids, holds one result. */
+	(p->dcs.n == 1 ? ask_catalogd : try_catalogd)(r, "Internal.NodeDump",
+	    &dc_request_schema, &q, got_dump);
+	schema_clear(&dc_request_schema, &q);
+	read_options_clear(&o);
+}
+
+static void
+finish(struct request *r, const struct indexed_node_dump *last)
+{
+	struct report	*p = r->state;
+	struct jw	*jw = p->jw;
+
+	p->jw = NULL;
+	jw_end_obj(jw);
+	put_count(jw, "Index", last->index);
+	put_count(jw, "LastContact", (uint64_t)last->last_contact);
+	jw_key(jw, "KnownLeader");
+	jw_bool(jw, last->known_leader);
+	jw_key(jw, "ConsistencyLevel");
+	jw_str(jw, consistency_of(r));
+	jw_end_obj(jw);
+	reply_json(r, jw);
+}
+
+static void
+got_dump(struct request *r, const uint8_t *body, size_t len)
+{
+	struct report			*p = r->state;
 	struct indexed_node_dump	 a;
 	struct usage			 u = { 0 };
-	struct jw			*jw;
 	size_t				 i, k;
 
+	if (body == NULL) {
+		reply_text(r, 500, "cannot read the catalog of datacenter %s",
+		    p->dcs.item[p->done]);
+		return;
+	}
 	if (decoded(r, &indexed_node_dump_schema, body, len, &a) == -1)
 		return;
-	meta_headers(r, body, len, false);
 	for (i = 0; i < a.dump.n; i++)
 		for (k = 0; k < a.dump.item[i].services.n; k++)
 			count(&u, &a.dump.item[i].services.item[k]);
-	jw = json_of(r);
-	jw_obj(jw);
-	jw_key(jw, "Usage");
-	jw_obj(jw);
-	jw_key(jw, str_or(params_get(&r->params, "dc"),
-	    r->apid->agent.datacenter));
-	put_usage(jw, &u, a.dump.n);
-	jw_end_obj(jw);
-	jw_end_obj(jw);
+	jw_key(p->jw, p->dcs.item[p->done++]);
+	put_usage(p->jw, &u, a.dump.n);
 	free(u.names.item);
+	if (p->done < p->dcs.n)
+		ask_next(r);
+	else {
+		meta_headers(r, body, len, false);
+		finish(r, &a);
+	}
 	schema_clear(&indexed_node_dump_schema, &a);
-	reply_json(r, jw);
+}
+
+/* Adds the other datacenters before the requested one, which sets the index. */
+static void
+got_datacenters(struct request *r, const uint8_t *body, size_t len)
+{
+	struct report	*p = r->state;
+	struct strs	 all = { 0 };
+	struct rbuf	 rb;
+	const uint8_t	*text;
+	size_t		 n, text_len;
+
+	rb_init(&rb, body, len);
+	for (n = mp_get_array(&rb); n > 0; n--) {
+		char	*dc;
+
+		if ((text = mp_get_raw(&rb, &text_len)) == NULL)
+			break;
+		dc = xmemdup_str(text, text_len);
+		if (strcmp(dc, p->dcs.item[0]) != 0)
+			strs_add(&all, dc);
+		free(dc);
+	}
+	strs_add(&all, p->dcs.item[0]);
+	strs_clear(&p->dcs);
+	p->dcs = all;
+	ask_next(r);
 }
 
 void
 ep_operator_usage(struct request *r)
 {
-	ask_dc(r, "Internal.NodeDump", usage_shown);
+	struct report		*p = xcalloc(1, sizeof(*p));
+	struct dc_request	 q = { 0 };
+	const char		*dc = params_get(&r->params, "dc");
+
+	q.datacenter = r->apid->agent.datacenter;
+	r->state = p;
+	r->state_free = report_free;
+	strs_add(&p->dcs, str_empty(dc) ? q.datacenter : dc);
+	p->jw = json_of(r);
+	jw_obj(p->jw);
+	jw_key(p->jw, "Usage");
+	jw_obj(p->jw);
+	if (params_get(&r->params, "global") != NULL)
+		ask_catalogd(r, "Catalog.ListDatacenters", &dc_request_schema,
+		    &q, got_datacenters);
+	else
+		ask_next(r);
 }

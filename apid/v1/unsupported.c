@@ -13,13 +13,10 @@
 #include "common/base/util.h"
 #include "common/types/errors.h"
 
-/* Those of Go; Consul has them where enable_debug or access control is on. */
 void
 ep_profiles(struct request *r)
 {
-	if (!refuse_without_acls(r))
-		reply_text(r, 404,
-		    "disco does not provide Go profiles (pprof)");
+	reply_text(r, 404, "disco does not provide Go profiles (pprof)");
 }
 
 /* Begins an error that on Consul's clients comes from the servers. */
@@ -46,15 +43,23 @@ ep_discovery_chain(struct request *r)
 		ep_connect_disabled(r);
 }
 
-/* A list that later versions of Consul have, without anything in it. */
-void
-ep_none(struct request *r)
+/*
+ * Reads a list that is always empty, for its index headers and to block.  The
+ * request's filter is not sent, because it is meant for other rows.
+ */
+static void
+ask_empty(struct request *r, answered_fn *fn)
 {
-	struct jw	*jw = json_of(r);
+	struct dc_request	q = { 0 };
+	struct read_options	o;
 
-	jw_arr(jw);
-	jw_end_arr(jw);
-	reply_json(r, jw);
+	if (read_options(r, &o) == -1)
+		return;
+	o.filter = NULL;
+	FILL_OPTIONS(&q, &o);
+	ask_catalogd(r, "Intention.List", &dc_request_schema, &q, fn);
+	schema_clear(&dc_request_schema, &q);
+	read_options_clear(&o);
 }
 
 static void
@@ -67,6 +72,12 @@ no_list(struct request *r, const uint8_t *body, size_t len)
 	jw_arr(jw);
 	jw_end_arr(jw);
 	reply_json(r, jw);
+}
+
+void
+ep_none(struct request *r)
+{
+	ask_empty(r, no_list);
 }
 
 static void
@@ -114,9 +125,7 @@ ep_config_entry(struct request *r)
 		reply_text(r, 500, "%sinvalid config entry kind: %.*s",
 		    by_servers(r), (int)len, r->tail);
 	else
-		/* Any list that is always empty gives the headers of a read. */
-		ask_dc(r, "Intention.List", r->tail[len] == '/' ?
-		    no_entry : no_list);
+		ask_empty(r, r->tail[len] == '/' ? no_entry : no_list);
 }
 
 void
@@ -158,7 +167,8 @@ no_gateways(struct request *r, const uint8_t *body, size_t len)
 
 	meta_headers(r, body, len, true);
 	jw = json_of(r);
-	jw_null(jw);
+	jw_arr(jw);
+	jw_end_arr(jw);
 	reply_json(r, jw);
 }
 
@@ -219,7 +229,7 @@ ep_federation_states(struct request *r)
 void
 ep_federation_gateways(struct request *r)
 {
-	ask_dc(r, "Intention.List", no_gateways_by_dc);
+	ask_empty(r, no_gateways_by_dc);
 }
 
 void

@@ -114,6 +114,7 @@ list_service(const struct api_request *r, const struct local_service *s,
 	p = VEC_ADD(out);
 	p->key = xstrdup(s->svc.id);
 	show_service(&s->svc, &p->val);
+	str_set(&p->val.datacenter, r->api->agent->conf.datacenter);
 	return true;
 }
 
@@ -237,6 +238,7 @@ service_answer(struct api_request *r, const struct agent_id *id)
 		wait_for_hash(r, id);
 	} else {
 		out.content_hash = hash;
+		str_set(&out.datacenter, r->api->agent->conf.datacenter);
 		api_answer(r, &agent_service_schema, &out);
 	}
 	schema_clear(&agent_service_schema, &out);

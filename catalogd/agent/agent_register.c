@@ -525,8 +525,8 @@ check_def_add(struct agent *a, const struct check_def *d,
 		return -1;
 	if (!str_empty(d->service_id) &&
 	    (s = agent_service_find(a, d->service_id)) == NULL)
-		return def_error(err, errlen, consul_version_has(a->conf.version,
-		    CONSUL_UNKNOWN_ID_404) ? 404 : 500,
+		return def_error(err, errlen, consul_version_has(
+		    a->conf.version, CONSUL_UNKNOWN_ID_404) ? 404 : 500,
 		    "ServiceID \"%s\" does not exist", d->service_id);
 	memset(&n, 0, sizeof(n));
 	schema_copy(&check_def_schema, &n.def, d);

@@ -20,7 +20,7 @@ enum consul_change {
 	CONSUL_VERSION_META
 };
 
-/* Accepts "1.MINOR" and "1.MINOR.PATCH", the latter with a suffix like "-rc1". */
+/* Accepts "1.MINOR", "1.MINOR.PATCH", and that with a suffix like "-rc1". */
 bool consul_version_valid(const char *version);
 /* Returns true if that version has the change.  An invalid one has none. */
 bool consul_version_has(const char *version, enum consul_change);

@@ -27,7 +27,8 @@
 	F(T, STR, , content_hash, "ContentHash",			\
 	    S_OMIT|S_NOFILTER, NULL)		\
 	F(T, PTR, proxy_config, proxy, "Proxy", S_OMIT, NULL)		\
-	F(T, PTR, service_connect, connect, "Connect", S_OMIT, NULL)
+	F(T, PTR, service_connect, connect, "Connect", S_OMIT, NULL)	\
+	F(T, STR, , datacenter, "Datacenter", S_OMIT|S_NOFILTER, NULL)
 SCHEMA_DECLARE(agent_service, AGENT_SERVICE)
 #define AGENT_SERVICES(F, T)						\
 	F(T, MAP, agent_service, services, "Services", S_EMPTY, NULL)

@@ -423,7 +423,7 @@ KINDS = {
     # Operating the agent and the cluster.
     **each(needs("agent:read"), "GET /v1/agent/version"),
     **each(dangerous("agent:read"), """GET /v1/agent/self, GET /v1/agent/metrics,
-           GET /v1/agent/monitor, GET /v1/disco/status"""),
+           GET /v1/agent/monitor, GET /v1/agent/metrics/stream, GET /v1/disco/status"""),
     **each(dangerous("agent:write"), "PUT /v1/agent/leave, PUT /v1/agent/reload"),
     "PUT /v1/agent/join/": dangerous("agent:write", tail("127.0.0.1")),
     "PUT /v1/agent/token/": dangerous("agent:write", tail("default", {"Token": ""})),

@@ -5,7 +5,8 @@ ROOT=11111111-1111-4111-8111-111111111111	# may do all where there is access con
 
 # answers FILE: asks what standard input has, a "NODE PATH" a line, and writes an
 # object of the answers.  Another start changes some indexes, for agents write
-# their rows again: these are left out, and hashes over them.
+# their rows again: these are left out, and hashes over them.  So is the datacenter
+# of an agent's services, which is not stored and which older versions omit.
 answers() {
 	local n path
 	while read -r n path; do
@@ -17,6 +18,7 @@ answers() {
 	    def sorted: if type == "array" then sort_by(tostring) else . end;
 	    [inputs] | [range(0; length; 2) as $i | .[$i] as $asked | .[$i + 1]
 		| if $asked | test("/v1/kv/") then . else stable end
+		| if $asked | test("/v1/agent/services") then del(.[].Datacenter) else . end
 		| { ($asked): sorted }] | add' >"$1"
 }
 
