@@ -2,6 +2,7 @@
 Clients of the HTTP API that mean no good.  hostile.py HOST CASE prints
 "ok WHAT" and "no WHAT" lines; PORT is 8500.
 """
+import ctypes
 import json
 import multiprocessing
 import os
@@ -124,6 +125,17 @@ def words():
     alive("words that mean no good")
 
 
+def refusal_of(line):
+    """The status for a malformed request line.  libmicrohttpd 1.0 handles two kinds before apid sees them."""
+    version = ctypes.CDLL("libmicrohttpd.so.12").MHD_get_version
+    version.restype = ctypes.c_char_p
+    if version().startswith(b"0."):
+        return 400
+    if b"\0" in line:
+        return 0                    # It closes the connection.
+    return 301 if line.split(b"\r")[0].count(b" ") > 2 else 400
+
+
 def heads():
     """Heads that a proxy in front could read in another way, and what comes behind them."""
     behind = b"PUT /v1/kv/behind HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nz"
@@ -143,10 +155,12 @@ def heads():
                        ("half a quoted byte", b"GET /v1/kv/a%2 HTTP/1.1"), ("a quoted byte that is none", b"GET /v1/kv/a%zz HTTP/1.1"),
                        ("two hosts", b"GET /v1/status/leader HTTP/1.1\r\nHost: y"), ("no host", b"GET /v1/status/leader HTTP/1.1\r\nX-Host: y")):
         host = b"" if what == "no host" else b"Host: x\r\n"
-        refused(what, line + b"\r\n" + host + b"\r\n", codes=(400,))
+        refused(what, line + b"\r\n" + host + b"\r\n", codes=(refusal_of(line),))
     for key in ("behind", "fooled"):
         a = talk(("GET /v1/kv/%s HTTP/1.1\r\nHost: x\r\n\r\n" % key).encode())
         told(status(a) == 404, "nothing is written as %s" % key, a)
+    a = talk(b"GET /v1/status/leader HTTP/1.0\n\n")
+    told(status(a) == 200, "lines that end without a carriage return are served", a)
     a = talk(b"GET http://disco:8500/v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n")
     told(status(a) == 200, "a proxy's form of a target is served", a)
     for target, code in (("*", 200), ("/", 200)):
