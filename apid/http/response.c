@@ -91,6 +91,33 @@ on_sent(void *arg)
 	free(s);
 }
 
+#if MHD_VERSION >= 0x00097302
+static struct MHD_Response *
+wrap_text(struct response *s)
+{
+	return MHD_create_response_from_buffer_with_free_callback_cls(s->len,
+	    s->text, on_sent, s);
+}
+#else
+/* RHEL 9's library passes an argument to on_sent() only if it may copy. */
+static ssize_t
+on_copy(void *arg, uint64_t at, char *buf, size_t max)
+{
+	const struct response	*s = arg;
+	size_t			 n = s->len - at < max ? s->len - at : max;
+
+	memcpy(buf, s->text + at, n);
+	return (ssize_t)n;
+}
+
+static struct MHD_Response *
+wrap_text(struct response *s)
+{
+	return MHD_create_response_from_callback(s->len,
+	    s->len < GIVE_BYTES ? s->len + 1 : GIVE_BYTES, on_copy, s, on_sent);
+}
+#endif
+
 /* The library wants more of an answer that streams. */
 static ssize_t
 on_give(void *arg, uint64_t at, char *buf, size_t max)
@@ -101,8 +128,8 @@ on_give(void *arg, uint64_t at, char *buf, size_t max)
 	(void)at;
 	if (n == 0)
 		request_hold(r);
-	return n == -1 ? MHD_CONTENT_READER_END_OF_STREAM :
-	    n == -2 ? MHD_CONTENT_READER_END_WITH_ERROR : n;
+	return n == -1 ? (ssize_t)MHD_CONTENT_READER_END_OF_STREAM :
+	    n == -2 ? (ssize_t)MHD_CONTENT_READER_END_WITH_ERROR : n;
 }
 
 static void
@@ -149,8 +176,7 @@ response_share(struct request *r)
 	s->len = r->answer.len;
 	s->cap = r->answer.cap;
 	s->text = r->answer.p;
-	s->resp = MHD_create_response_from_buffer_with_free_callback_cls(s->len,
-	    s->text, on_sent, s);
+	s->resp = wrap_text(s);
 	if (s->resp == NULL) {
 		free(s);
 		return NULL;

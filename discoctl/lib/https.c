@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "common/pki/pem.h"
 #include "common/base/file.h"
@@ -37,6 +38,7 @@ set_text(CURL *curl, CURLoption option, const char *text)
 		curl_easy_setopt(curl, option, text);
 }
 
+#if CURL_AT_LEAST_VERSION(7, 77, 0)
 static void
 set_cas(CURL *curl, char *text)
 {
@@ -47,6 +49,21 @@ set_cas(CURL *curl, char *text)
 	curl_easy_setopt(curl, CURLOPT_CAINFO_BLOB, &blob);
 	free(text);
 }
+#else
+/* RHEL 9's libcurl reads CAs only from a file.  If this one fails, TLS does. */
+static void
+set_cas(CURL *curl, char *text)
+{
+	static int	 fd = -1;	/* all requests have the same CAs */
+	char		 path[32];
+
+	if (fd == -1 && (fd = memfd_create("ca", MFD_CLOEXEC)) != -1)
+		(void)fd_write_all(fd, text, strlen(text));
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	curl_easy_setopt(curl, CURLOPT_CAINFO, path);
+	free(text);
+}
+#endif
 
 /*
  * Root can read the CA of this host's secure cluster, which its agent has its
