@@ -272,6 +272,12 @@ conn_is_h2(const struct conn *c)
 }
 
 bool
+conn_alpn_refused(const struct conn *c)
+{
+	return c->secure != NULL && secure_alpn_refused(c->secure);
+}
+
+bool
 conn_dialling(const struct conn *c, char *text, size_t len)
 {
 	if (c->dial == NULL)

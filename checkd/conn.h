@@ -38,8 +38,9 @@ void conn_free(struct conn *);		/* NULL is fine; closes */
 struct wbuf *conn_output(struct conn *);
 /* Has the TCP connection been established? */
 bool conn_connected(const struct conn *);
-/* Has the server selected HTTP/2 in the TLS handshake? */
+/* Has the TLS server selected HTTP/2, or refused every protocol on offer? */
 bool conn_is_h2(const struct conn *);
+bool conn_alpn_refused(const struct conn *);
 /* Is it still being dialled?  Then text says so for who ran out of time. */
 bool conn_dialling(const struct conn *, char *text, size_t len);
 

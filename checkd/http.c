@@ -8,8 +8,9 @@
  * breaks off, is too long or runs out of time still counts by its status, as
  * with Consul.
  *
- * With TLS the server chooses between HTTP/2 and HTTP/1.1.  If HTTP/2 fails
- * before there is a response, the request is repeated with HTTP/1.1.
+ * With TLS the server chooses between HTTP/2 and HTTP/1.1.  If it refuses the
+ * offer, or HTTP/2 fails before there is a response, the request is repeated
+ * with HTTP/1.1 and without an offer.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -379,7 +380,8 @@ broken(struct http_probe *p, const char *reason)
 		xasprintf(&both, "%s; with HTTP/1.1: %s", p->h2_error, reason);
 		http_fail(p, p->target.url, both);
 		free(both);
-	} else if (p->response == &p->h2.response) {
+	} else if (p->response == &p->h2.response ||
+	    conn_alpn_refused(p->conn)) {
 		p->h2_error = xstrdup(reason);
 		request_clear(p);
 		open_connection(p, ALPN_NONE);

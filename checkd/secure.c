@@ -22,7 +22,7 @@ struct secure {
 	SSL		*ssl;
 	char		*name, *alias;	/* the certificate must have one */
 	enum alpn	 alpn;
-	bool		 skip_verify, up;
+	bool		 skip_verify, up, alpn_refused;
 	int		 rc;		/* of the last step, for the library */
 };
 
@@ -122,6 +122,8 @@ secure_handshake(struct secure *s, int *want)
 	step_begin();
 	io = step_end(s, SSL_do_handshake(s->ssl), want);
 	s->up = s->up || io == IO_OK;
+	s->alpn_refused = ERR_GET_REASON(ERR_peek_error()) ==
+	    SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL;
 	return io;
 }
 
@@ -163,6 +165,12 @@ secure_is_h2(const struct secure *s)
 
 	SSL_get0_alpn_selected(s->ssl, &name, &len);
 	return len == 2 && memcmp(name, "h2", 2) == 0;
+}
+
+bool
+secure_alpn_refused(const struct secure *s)
+{
+	return s->alpn_refused;
 }
 
 /* ---- life ---- */

@@ -36,7 +36,9 @@ enum io secure_write(struct secure *, const void *, size_t, size_t *n,
 enum io secure_read(struct secure *, void *, size_t, size_t *n, int *want);
 /* Has more been read than was asked for?  No socket tells of it. */
 bool secure_pending(const struct secure *);
+/* Has the server selected HTTP/2, or refused every protocol on offer? */
 bool secure_is_h2(const struct secure *);
+bool secure_alpn_refused(const struct secure *);
 /* Why the last step did not succeed. */
 const char *secure_error(struct secure *, char *buf, size_t len);
 

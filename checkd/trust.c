@@ -4,7 +4,6 @@
  */
 #include <openssl/err.h>
 #include <openssl/pem.h>
-#include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -14,6 +13,7 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/pki/trust.h"
 
 struct trust {
 	int		 ca_fd;
@@ -120,31 +120,12 @@ add_roots(X509_STORE *store, const char *pem)
 	sk_X509_pop_free(roots, X509_free);
 }
 
-/*
- * OpenSSL takes the first CA with the right name.  Without a key identifier,
- * only the signature tells a renewed CA from its predecessor.
- */
-static int
-is_issuer(X509_STORE_CTX *ctx, X509 *cert, X509 *issuer)
-{
-	int	 rc = X509_check_issued(issuer, cert);
-
-	(void)ctx;
-	/* The key usage of a CA is checked later, and reported then. */
-	if (rc != X509_V_OK && rc != X509_V_ERR_KEYUSAGE_NO_CERTSIGN)
-		return 0;
-	return X509_get0_authority_key_id(cert) != NULL ||
-	    X509_verify(cert, X509_get0_pubkey(issuer)) == 1;
-}
-
 static void
 fill_store(struct trust *t, X509_STORE *store)
 {
 	char	*pem = NULL;
 
-	/* As in Go: whoever is listed is trusted, with or without a root. */
-	(void)X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-	X509_STORE_set_check_issued(store, is_issuer);
+	trust_set_rules(store);
 	if (!str_empty(t->ca))
 		add_roots(store, t->ca);
 	else if (t->ca_fd == -1)

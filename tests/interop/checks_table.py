@@ -163,6 +163,7 @@ tls = [
     passes("tls-no-renegotiation-extension", **tls_server(8471)),
     passes("tls-sha1-handshake", **tls_server(8472)),
     only_consul_passes("tls-3des", "tls: ", "OpenSSL does not offer 3DES.", **tls_server(8473)),
+    only_disco_passes("tls-other-alpn", "disco connects again without ALPN.", **tls_server(8474)),
     fails("tls-plain-server", "does not look like a TLS", http="https://127.0.0.1:8080/"),
 ]
 
