@@ -582,7 +582,7 @@ start_agent(struct catalogd *c)
 		.ask_runs = catalogd_ask_runs, .wall_ns = wall_ns, .arg = c
 	};
 	struct views_ops	 vops = {
-		.call = route_call, .cancel = route_cancel,
+		.call = route_call_dns, .cancel = route_cancel,
 		.send = catalogd_view, .now = view_now,
 		.changed = view_changed, .arg = c, .node = c->conf.node_name,
 		.member = catalogd_member, .may = catalogd_may_alone,

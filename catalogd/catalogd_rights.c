@@ -1,6 +1,6 @@
 /*
  * Access control in catalogd: who judges, with which tokens, and what DNS may
- * tell, which is what the default token may read.
+ * tell, which is what its token may read.
  *
  * Cached data outlives the calls that fetched it, so no denial may ever arrive
  * for it.  The tokens that have cached data are therefore resolved again before
@@ -113,7 +113,7 @@ catalogd_rights_stop(struct catalogd *c)
 static const char *
 reader_token(const struct catalogd *c, const char *token)
 {
-	return token != NULL ? token : tokens_get(c->tokens, TOKEN_DEFAULT);
+	return token != NULL ? token : tokens_get(c->tokens, TOKEN_DNS);
 }
 
 /* The tables of a server that is catching up may lack a valid token. */
@@ -191,8 +191,10 @@ review_dns(struct catalogd *c, uint64_t *next_ms)
 		return;
 	if (acl == NULL)
 		log_warnx("acl: the servers do not recognize "
-		    "acl.tokens.default; DNS answers no queries for the "
-		    "catalog until you set a valid token");
+		    "acl.tokens.%s; DNS answers no queries for the "
+		    "catalog until you set a valid token", strcmp(token,
+		    tokens_get(c->tokens, TOKEN_DEFAULT)) == 0 ? "default" :
+		    "dns");
 	catalogd_names(c);
 	for (i = 0; i < c->ndns; i++)
 		catalogd_send_dns_rules(c, c->dns[i]);

@@ -364,22 +364,19 @@ route_user_token(const struct route *r, bool admin)
 }
 
 /*
- * The same, with this agent's default token where the request has none.  Who
- * needs no right needs no token either.
+ * Like call_out(), but adds the token to a request that has none, unless the
+ * method needs no permission.
  */
 static struct route_call *
-call_with_token(struct route *r, const struct msg_call *m,
+call_with_token(struct route *r, const struct msg_call *m, const char *token,
     const uint8_t *body, size_t len, uint64_t timeout_ms, call_fn *fn,
     void *arg)
 {
-	const struct method	*method = method_find(m->method);
-	const char		*token = "";
 	struct route_call	*c;
 	struct wbuf		 w;
 
-	if (method->right != METHOD_ANYBODY)
-		token = route_user_token(r, (m->flags & CALL_ADMIN) != 0);
-	if (str_empty(token) || has_token(body, len))
+	if (str_empty(token) || has_token(body, len) ||
+	    method_find(m->method)->right == METHOD_ANYBODY)
 		return call_out(r, m, body, len, timeout_ms, fn, arg);
 	wb_init(&w, 0);
 	put_token(body, len, token, &w);
@@ -388,11 +385,11 @@ call_with_token(struct route *r, const struct msg_call *m,
 	return c;
 }
 
-void *
-route_call(const char *method, struct schema *s, const void *obj,
-    uint64_t timeout_ms, call_fn *fn, void *arg, void *route)
+static struct route_call *
+call_as(struct route *r, enum own_token which, const char *method,
+    struct schema *s, const void *obj, uint64_t timeout_ms, call_fn *fn,
+    void *arg)
 {
-	struct route		*r = route;
 	struct route_call	*c;
 	struct msg_call		 m;
 	struct wbuf		 w;
@@ -409,9 +406,25 @@ route_call(const char *method, struct schema *s, const void *obj,
 	m.flags = CALL_LEAN | CALL_RESYNC;
 	wb_init(&w, 0);
 	schema_encode(s, obj, &w);
-	c = call_with_token(r, &m, w.p, w.len, timeout_ms, fn, arg);
+	c = call_with_token(r, &m, r->tokens == NULL ? "" :
+	    tokens_get(r->tokens, which), w.p, w.len, timeout_ms, fn, arg);
 	wb_free(&w);
 	return c;
+}
+
+void *
+route_call(const char *method, struct schema *s, const void *obj,
+    uint64_t timeout_ms, call_fn *fn, void *arg, void *route)
+{
+	return call_as(route, TOKEN_DEFAULT, method, s, obj, timeout_ms, fn,
+	    arg);
+}
+
+void *
+route_call_dns(const char *method, struct schema *s, const void *obj,
+    uint64_t timeout_ms, call_fn *fn, void *arg, void *route)
+{
+	return call_as(route, TOKEN_DNS, method, s, obj, timeout_ms, fn, arg);
 }
 
 struct route_call *
@@ -703,6 +716,44 @@ wait_for_rights(struct link_call *c, const struct method *m,
 	keep_request(c, m, head, body, len);
 }
 
+/* Returns which of the agent's tokens stands in for a caller without one. */
+static enum own_token
+stand_in(const struct method *m, const uint8_t *body, size_t len)
+{
+	struct acl_authorize	q;
+	bool			as_dns;
+
+	if (m->id != METHOD_agent_authorize ||
+	    schema_decode_all(&acl_authorize_schema, body, len, &q, NULL) == -1)
+		return TOKEN_DEFAULT;
+	as_dns = q.as_dns;
+	schema_clear(&acl_authorize_schema, &q);
+	return as_dns ? TOKEN_DNS : TOKEN_DEFAULT;
+}
+
+/* Replies to a call whose token lacks the method's fixed permission. */
+static void
+deny(struct link_call *c, const struct method *m, const struct acl *acl)
+{
+	struct route		*r = c->route;
+	enum acl_resource	 resource;
+	enum acl_access		 access;
+	const char		*name;
+	char			*text;
+
+	if (!method_needs(m, &resource, &access)) {
+		call_error(c->ipc, c->id, "403 " ERR_PERMISSION_DENIED);
+		return;
+	}
+	name = resource == ACL_AGENT ? r->node : "";
+	rights_log_refusal(r->rights, acl, m->name, resource, access, name);
+	/* The caller may not be allowed to know the node's name. */
+	text = err_denial_new(acl_accessor(acl), acl_resource_names[resource],
+	    acl_access_names[access], NULL);
+	call_error(c->ipc, c->id, "403 %s", text);
+	free(text);
+}
+
 /*
  * Finds out what a caller may do with this node, and holds it.  False: the call
  * has been refused, or waits.
@@ -713,14 +764,12 @@ judge(struct link_call *c, const struct method *m,
     const struct acl **acl)
 {
 	struct route		*r = c->route;
-	const char		*secret = str_empty(head->token) ?
-				    tokens_get(r->tokens, TOKEN_DEFAULT) :
-				    head->token;
+	const char		*secret = head->token;
 	const char		*why = ERR_PERMISSION_DENIED;
-	enum acl_resource	 resource;
-	enum acl_access		 access;
 	enum rights_found	 found = RIGHTS_KNOWN;
 
+	if (str_empty(secret))
+		secret = tokens_get(r->tokens, stand_in(m, body, len));
 	if (head->flags & CALL_ADMIN && str_empty(head->token))
 		*acl = acl_hold(rights_manager(r->rights));
 	else
@@ -732,12 +781,10 @@ judge(struct link_call *c, const struct method *m,
 	if (found == RIGHTS_KNOWN && rights_suffice(*acl, m, r->node))
 		return true;
 	if (found == RIGHTS_KNOWN) {
-		if (method_needs(m, &resource, &access))
-			rights_log_refusal(r->rights, *acl, m->name, resource,
-			    access, resource == ACL_AGENT ? r->node : "");
+		deny(c, m, *acl);
 		acl_drop(*acl);
-	}
-	call_error(c->ipc, c->id, "403 %s", why);
+	} else
+		call_error(c->ipc, c->id, "403 %s", why);
 	link_call_free(c);
 	return false;
 }
@@ -795,7 +842,8 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 	}
 	/* Others speak for themselves: the network's calls have their token. */
 	if (c->peer == PROC_APID)
-		c->call = call_with_token(r, head, body, len,
+		c->call = call_with_token(r, head, route_user_token(r,
+		    (head->flags & CALL_ADMIN) != 0), body, len,
 		    head->timeout_ms, on_link_answer, c);
 	else
 		c->call = call_out(r, head, body, len, head->timeout_ms,

@@ -54,6 +54,9 @@ void route_rpcd(struct route *, struct ipc *);
  */
 void *route_call(const char *method, struct schema *, const void *body,
     uint64_t timeout_ms, call_fn *, void *fn_arg, void *route);
+/* The same with the token of DNS in place of the default token. */
+void *route_call_dns(const char *method, struct schema *, const void *body,
+    uint64_t timeout_ms, call_fn *, void *arg, void *route);
 void route_cancel(void *call, void *route);
 
 /* The same as it is, to the server or the datacenter that it names; with

@@ -396,7 +396,7 @@ const struct command commands[] = {
 	  "their services and checks again.",
 	  "discoctl snapshot restore backup.snap\n",
 	  cmd_snapshot_restore },
-	{ "snapshot inspect", TASK_SERVERS, 0,
+	{ "snapshot inspect", TASK_SERVERS, CMD_TABLE,
 	  "[options] FILE",
 	  "Verify a backup and show its metadata",
 	  "Verifies the file's checksums and prints its ID, size, Raft index, "
@@ -425,6 +425,13 @@ const struct command commands[] = {
 	  "still running is added again automatically.",
 	  "discoctl operator raft remove-peer -address=10.0.0.4:8300\n",
 	  cmd_remove_peer },
+	{ "operator raft transfer-leader", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Make another server the leader",
+	  "Hands leadership to another voter without an election timeout. "
+	  "Requires operator:write.",
+	  "discoctl operator raft transfer-leader\n",
+	  cmd_transfer_leader },
 	{ "operator raft recover", TASK_SERVERS, CMD_HTTP,
 	  "[options]",
 	  "Continue with one server after losing quorum",
@@ -451,6 +458,21 @@ const struct command commands[] = {
 	  "Changes the settings that you specify and keeps the others.",
 	  "discoctl operator autopilot set-config -min-quorum=3\n",
 	  cmd_autopilot_set },
+	{ "operator autopilot state", TASK_SERVERS,
+	  CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options]",
+	  "Show the health of the servers",
+	  "Prints how many servers can fail without losing the quorum, and "
+	  "the role, health and last log entry of each server.",
+	  "discoctl operator autopilot state -format=json\n",
+	  cmd_autopilot_state },
+	{ "operator usage instances", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Count the nodes, services and instances",
+	  "Prints the size of the datacenter's catalog. \"Billable\" is "
+	  "Consul's term for instances that are not proxies or gateways.",
+	  "discoctl operator usage instances\n",
+	  cmd_usage_instances },
 
 	/* Control access */
 	{ "acl", TASK_ACCESS, 0,
@@ -460,10 +482,11 @@ const struct command commands[] = {
 	  "",
 	  NULL },
 	{ "acl bootstrap", TASK_ACCESS, CMD_HTTP | CMD_DC,
-	  "[options]",
+	  "[options] [FILE]",
 	  "Create the first management token",
 	  "Creates and prints a token that has every permission. This works "
-	  "only once.",
+	  "only once. The secret is random, unless you give a UUID in FILE, "
+	  "or on standard input with -.",
 	  "discoctl acl bootstrap\n",
 	  cmd_acl_bootstrap },
 	{ "acl enable-dns", TASK_ACCESS, CMD_HTTP | CMD_DC,
@@ -500,13 +523,17 @@ const struct command commands[] = {
 	  "Set one of the running agent's tokens",
 	  "TOKEN is the secret, @FILE, or - for standard input. TYPE is one "
 	  "of:\n\n"
-	  "    default      for DNS queries and for requests without a token\n"
+	  "    default      for requests without a token\n"
+	  "    dns          for DNS queries; falls back to default\n"
 	  "    agent        for the agent's own requests; falls back to "
 	  "default\n"
-	  "    master       for the agent's own API when no server is "
+	  "    recovery     for the agent's own API when no server is "
 	  "reachable\n"
-	  "    replication  for copying ACLs from the primary datacenter",
-	  "discoctl acl set-agent-token default @dns.token\n",
+	  "    master       the same as recovery\n"
+	  "    replication  for copying ACLs from the primary datacenter\n"
+	  "    config_file_service_registration\n"
+	  "                 for services and checks in configuration files",
+	  "discoctl acl set-agent-token dns @dns.token\n",
 	  cmd_set_agent_token },
 	{ "acl token create", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
 	  "[options]",
@@ -532,8 +559,9 @@ const struct command commands[] = {
 	  "[options] -id ID",
 	  "Change a token",
 	  "The policies, roles and identities that you give replace the "
-	  "token's current ones. Use the -merge options to add to them "
-	  "instead.",
+	  "token's current ones. Use the -append options to add to them "
+	  "instead. With -id and no -append option, the kinds that you do not "
+	  "give are removed, except for templated policies.",
 	  "discoctl acl token update -id=6a1f -merge-policies "
 	  "-policy-name=app\n",
 	  cmd_token_update },
@@ -581,6 +609,29 @@ const struct command commands[] = {
 	  "Deletes a policy. Tokens and roles that used it lose its rules.",
 	  "discoctl acl policy delete -name=app\n",
 	  cmd_acl_delete },
+	{ "acl templated-policy list", TASK_ACCESS,
+	  CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options]",
+	  "List the templated policies",
+	  "Lists the built-in templates, which you can attach to tokens and "
+	  "roles instead of writing a policy.",
+	  "discoctl acl templated-policy list\n",
+	  cmd_template_list },
+	{ "acl templated-policy read", TASK_ACCESS,
+	  CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options] -name NAME",
+	  "Show a templated policy",
+	  "Prints the description, the variable and the rules of a template.",
+	  "discoctl acl templated-policy read -name=builtin/dns\n",
+	  cmd_template_read },
+	{ "acl templated-policy preview", TASK_ACCESS,
+	  CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options] -name NAME",
+	  "Show the rules of a template for a variable",
+	  "Prints the policy that a template stands for. Nothing is stored.",
+	  "discoctl acl templated-policy preview -name=builtin/node "
+	  "-var=name:node1\n",
+	  cmd_template_preview },
 	{ "acl role create", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
 	  "[options] -name NAME",
 	  "Create a role",
@@ -648,8 +699,8 @@ const struct command commands[] = {
 	{ "acl binding-rule create", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,
 	  "[options] -method NAME -bind-name NAME",
 	  "Create a binding rule",
-	  "Creates a binding rule, which grants a role or a service identity "
-	  "to logins through an auth method.",
+	  "Creates a binding rule, which grants a role, a policy or an "
+	  "identity to logins through an auth method.",
 	  "discoctl acl binding-rule create -method=ci -bind-name=web\n",
 	  cmd_rule_create },
 	{ "acl binding-rule list", TASK_ACCESS, CMD_HTTP | CMD_DC | CMD_NS,

@@ -126,6 +126,8 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 	admins_admit(&p->cfg);
 	pv = programs_provision(p);
 	shared_reload(&pv, p->data_fd);
+	if (p->cfg.agent.dev)
+		p->cfg.catalog.acl.reset = shared_take_reset();
 	kids_send_conf(p);
 	/* The one that reads its keys and tags at its start alone. */
 	if (steps)

@@ -147,6 +147,9 @@ put_headers(const struct request *r, struct MHD_Response *resp)
 	for (i = 0; r->route != NULL && i < extra->n; i++)
 		MHD_add_response_header(resp, extra->item[i].key,
 		    extra->item[i].val);
+	if (r->route != NULL && r->apid->http.acl)
+		MHD_add_response_header(resp, "X-Consul-Default-ACL-Policy",
+		    r->apid->http.acl_default_allow ? "allow" : "deny");
 	if (r->route != NULL && r->apid->agent.translate_wan)
 		MHD_add_response_header(resp, "X-Consul-Translate-Addresses",
 		    "true");

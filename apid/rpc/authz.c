@@ -64,6 +64,23 @@ allows_all(const struct acl_authorized *a)
 	return a->decided.n > 0;
 }
 
+/* The name is left out: the caller may not be allowed to know the node's. */
+static void
+reply_denied(struct request *r, const struct acl_authorized *a)
+{
+	const struct acl_decided	*d = a->decided.item;
+	char				*text;
+
+	if (a->decided.n == 0 || str_empty(a->accessor)) {
+		reply_text(r, 403, ERR_PERMISSION_DENIED);
+		return;
+	}
+	text = err_denial_new(a->accessor, d->resource, str_or(d->access, ""),
+	    NULL);
+	reply_text(r, 403, "%s", text);
+	free(text);
+}
+
 static void
 on_decision(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -79,7 +96,7 @@ on_decision(enum call_status status, const char *error, const uint8_t *body,
 		reply_failure(r, status, error);
 	} else if (decoded(r, &acl_authorized_schema, body, len, &a) == 0) {
 		if (j->all && !allows_all(&a))
-			reply_text(r, 403, ERR_PERMISSION_DENIED);
+			reply_denied(r, &a);
 		else
 			j->then(r, &a, j->arg);
 		schema_clear(&acl_authorized_schema, &a);

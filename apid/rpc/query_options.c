@@ -224,6 +224,8 @@ meta_headers(struct request *r, const uint8_t *body, size_t len, bool effective)
 	if (effective)
 		add_header(r, "X-Consul-Effective-Consistency", "%s",
 		    consistency_of(r));
+	if (m.filtered)
+		add_header(r, "X-Consul-Results-Filtered-By-ACLs", "true");
 	if (strcmp(str_or(m.consistency_level, ""), CONSISTENCY_AGENTS) == 0)
 		add_header(r, "X-Disco-Source", "agents");
 	schema_clear(&query_meta_schema, &m);

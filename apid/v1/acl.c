@@ -253,6 +253,56 @@ one_shown(struct request *r, const uint8_t *body, size_t len)
 	free_struct(s, a);
 }
 
+#define ACL_TOKEN_EXPANDED(F, T)					\
+	ACL_EXPANSION(F, T)						\
+	ACL_TOKEN(F, T)
+SCHEMA_DECLARE(acl_token_expanded, ACL_TOKEN_EXPANDED)
+SCHEMA_DEFINE(acl_token_expanded, ACL_TOKEN_EXPANDED)
+
+/* The JSON has the fields of the token and of its expansion in one object. */
+static void
+reply_expanded(struct request *r, const struct acl_token_answer *a,
+    const uint8_t *body, size_t len)
+{
+	struct acl_token_expanded	 shown;
+	struct wbuf			 w;
+
+	wb_init(&w, 0);
+	schema_encode(&acl_token_schema, a->acl, &w);
+	if (decoded(r, &acl_token_expanded_schema, w.p, w.len, &shown) == 0) {
+		struct acl_token_expanded	 both = shown;
+		struct jw			*jw = json_of(r);
+
+		both.all_policies = a->all_policies;
+		both.all_roles = a->all_roles;
+		both.default_policy = a->default_policy;
+		both.down_policy = a->down_policy;
+		both.resolved_by = a->resolved_by;
+		schema_json_encode(&acl_token_expanded_schema, &both, jw);
+		meta_headers(r, body, len, false);
+		reply_json(r, jw);
+		schema_clear(&acl_token_expanded_schema, &shown);
+	}
+	wb_free(&w);
+}
+
+static void
+expanded_shown(struct request *r, const uint8_t *body, size_t len)
+{
+	struct acl_token_answer	a;
+
+	if (decoded(r, &acl_token_answer_schema, body, len, &a) == -1)
+		return;
+	if (a.acl == NULL)
+		one_shown(r, body, len);
+	else if (str_empty(a.default_policy))
+		reply_text(r, 501, "the servers do not support ?expanded; "
+		    "upgrade them");
+	else
+		reply_expanded(r, &a, body, len);
+	schema_clear(&acl_token_answer_schema, &a);
+}
+
 static void
 warn_of_rules(struct request *r, const uint8_t *body, size_t len)
 {
@@ -307,7 +357,7 @@ ep_acl_list(struct request *r)
 {
 	static const struct { const char *param, *field; } only[] = {
 		{ "policy", "Policy" }, { "role", "Role" },
-		{ "authmethod", "AuthMethod" }
+		{ "authmethod", "AuthMethod" }, { "servicename", "ServiceName" }
 	};
 	const struct action	*a = &kind_of(r)->list;
 	void			*q;
@@ -323,6 +373,26 @@ ep_acl_list(struct request *r)
 	send_request(r, a, q, list_shown);
 }
 
+static bool
+wants_expanded(const struct request *r, const struct kind *k)
+{
+	const char	*value = params_get(&r->params, "expanded");
+
+	return k->read.request == &acl_token_get_schema && value != NULL &&
+	    strcmp(value, "false") != 0;
+}
+
+/* Takes the request. */
+static void
+send_read(struct request *r, const struct kind *k, void *q)
+{
+	bool	expanded = wants_expanded(r, k);
+
+	if (expanded)
+		put_true(k->read.request, q, "Expanded");
+	send_request(r, &k->read, q, expanded ? expanded_shown : one_shown);
+}
+
 static void
 read_one(struct request *r, const struct kind *k)
 {
@@ -333,7 +403,7 @@ read_one(struct request *r, const struct kind *k)
 		return;
 	put_text(a->request, q, k->key_asked, r->tail);
 	put_text(a->request, q, "TokenIDType", "accessor");
-	send_request(r, a, q, one_shown);
+	send_read(r, k, q);
 }
 
 /* A request to write; ?dc does not count here, as in Consul. */
@@ -507,7 +577,8 @@ ep_acl_token_self(struct request *r)
 		return;
 	put_text(a->request, q, "TokenID", token_of(r));
 	put_text(a->request, q, "TokenIDType", "secret");
-	send_request(r, a, q, one_shown);
+	put_true(a->request, q, "DiscoAsStored");
+	send_read(r, kind_of(r), q);
 }
 
 /* PUT /v1/acl/token/ID/clone; the body may have another description. */

@@ -12,6 +12,7 @@
 #include "apid/rpc/decode.h"
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
+#include "common/acl/acl.h"
 #include "common/base/util.h"
 #include "common/types/acl.h"
 #include "common/types/agent.h"
@@ -44,17 +45,26 @@ first_shown(struct request *r, const uint8_t *body, size_t len)
 	reply_json(r, jw);
 }
 
+#define BOOTSTRAP_BODY(F, T)						\
+	F(T, STR, , secret, "BootstrapSecret", S_SECRET, NULL)
+SCHEMA_DECLARE(bootstrap_body, BOOTSTRAP_BODY)
+SCHEMA_DEFINE(bootstrap_body, BOOTSTRAP_BODY)
+
 void
 ep_acl_bootstrap(struct request *r)
 {
-	struct dc_request	q = { 0 };
+	struct acl_bootstrap_request	q = { 0 };
+	struct bootstrap_body		body = { 0 };
 
-	if (refuse_without_acls(r))
+	r->blame = BAD_BODY;
+	if (refuse_without_acls(r) || (r->body.len > 0 && body_json(r,
+	    &bootstrap_body_schema, SJ_STRICT | SJ_FOLD, &body) == -1))
 		return;
+	q.secret = body.secret;
 	str_set(&q.datacenter, r->apid->agent.datacenter);
-	ask_catalogd(r, "ACL.BootstrapTokens", &dc_request_schema, &q,
-	    first_shown);
-	schema_clear(&dc_request_schema, &q);
+	ask_catalogd(r, "ACL.BootstrapTokens", &acl_bootstrap_request_schema,
+	    &q, first_shown);
+	schema_clear(&acl_bootstrap_request_schema, &q);
 }
 
 /* ---- login ---- */
@@ -200,6 +210,24 @@ ask_rights(struct request *r, struct acl_authorize *q)
 		    decided_here);
 }
 
+/* Anybody may learn these permissions of DNS, which its answers show too. */
+static bool
+asks_only_for_lookups(const struct acl_authorize *q)
+{
+	const struct acl_asked	*a;
+	int			 what;
+
+	for (size_t i = 0; i < q->asked.n; i++) {
+		a = &q->asked.item[i];
+		what = acl_resource_find(str_or(a->resource, ""));
+		if (acl_access_find(str_or(a->access, "")) != MAY_READ ||
+		    (what != ACL_NODE && what != ACL_SERVICE &&
+		    what != ACL_QUERY))
+			return false;
+	}
+	return true;
+}
+
 void
 ep_acl_authorize(struct request *r)
 {
@@ -207,12 +235,17 @@ ep_acl_authorize(struct request *r)
 
 	if (refuse_without_acls(r))
 		return;
-	/* As who is nobody in particular, which DNS is: root, too, sees what
-	 * the default token may do. */
+	/* With ?default root, too, learns what the default token may do. */
 	if (params_get(&r->params, "default") != NULL)
 		r->asker.admin = false;
-	if (read_asked(r, &q) == 0)
-		ask_rights(r, &q);
+	if (read_asked(r, &q) == 0) {
+		q.as_dns = params_get(&r->params, "dns") != NULL;
+		if (q.as_dns && !asks_only_for_lookups(&q))
+			reply_text(r, 400, "Bad request: ?dns applies only to "
+			    "reading nodes, services and queries");
+		else
+			ask_rights(r, &q);
+	}
 	schema_clear(&acl_authorize_schema, &q);
 }
 

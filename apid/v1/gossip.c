@@ -159,6 +159,7 @@ ep_agent_force_leave(struct request *r)
 
 	str_set(&q.node, r->tail);
 	q.prune = params_get(&r->params, "prune") != NULL;
+	q.wan = params_get(&r->params, "wan") != NULL;
 	ask_gossipd(r, "Gossip.ForceLeave", &gossip_force_leave_schema, &q,
 	    done_empty);
 	schema_clear(&gossip_force_leave_schema, &q);

@@ -65,6 +65,7 @@ struct json *acl_body_tree(struct request *);
 	H(acl_list) H(acl_create) H(acl_one) H(acl_by_name) H(acl_token) \
 	H(acl_token_self) H(acl_bootstrap) H(acl_login) H(acl_logout)	\
 	H(acl_replication) H(acl_authorize) H(agent_token)		\
+	H(acl_templates) H(acl_template) H(acl_template_preview)	\
 	H(acl_translate) H(acl_translate_token) H(old_acl_set)		\
 	H(old_acl_destroy) H(old_acl_info) H(old_acl_clone) H(old_acl_list) \
 	H(snapshot) H(none) H(profiles) H(connect_disabled)	\

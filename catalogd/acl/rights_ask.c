@@ -272,6 +272,7 @@ ask_start(struct found *f, const char *secret)
 	req.datacenter = r->server ? r->primary : r->dc;
 	req.id = a->secret;
 	req.id_type = (char *)(uintptr_t)"secret";
+	req.as_stored = true;
 	req.token = a->secret;
 	req.allow_stale = true;
 	ask(a, "ACL.TokenRead", &acl_token_get_schema, &req, on_token);

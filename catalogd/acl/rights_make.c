@@ -1,7 +1,7 @@
 /*
  * From a token to what it may: its policies, those of its roles, and the
- * policies that stand for its identities.  A policy that names datacenters
- * counts in these alone.
+ * policies that stand for its identities and templates.  A policy that names
+ * datacenters counts in these alone.
  *
  * A policy that cannot be parsed may contain deny rules, so a token with such a
  * policy has no permissions.  Management tokens are exempt, because one is
@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "catalogd/acl/rights_i.h"
+#include "common/acl/template.h"
 #include "common/codec/json.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -100,6 +101,22 @@ add_identities(struct make *m, const struct acl_service_identity_vec *services,
 			    acl_rules_of_node(nodes->item[i].node));
 }
 
+/* A template of a later version of Consul grants nothing. */
+static void
+add_templated(struct make *m, const struct acl_templated_vec *v)
+{
+	const struct acl_template	*t;
+
+	for (size_t i = 0; i < v->n; i++) {
+		if ((t = acl_template_find(v->item[i].name)) == NULL)
+			log_warnx("acl: the templated policy %s is unknown, "
+			    "and grants nothing", str_or(v->item[i].name, ""));
+		else if (is_here(m, &v->item[i].datacenters))
+			add_rules(m, t->name, acl_template_rules(t,
+			    acl_templated_variable(&v->item[i])));
+	}
+}
+
 static void
 add_roles(struct make *m, const struct acl_link_vec *links)
 {
@@ -112,6 +129,7 @@ add_roles(struct make *m, const struct acl_link_vec *links)
 			continue;
 		add_policies(m, &r->policies);
 		add_identities(m, &r->service_identities, &r->node_identities);
+		add_templated(m, &r->templated);
 	}
 }
 
@@ -167,6 +185,7 @@ rights_make(const struct rights *r, const struct acl_token *t,
 	add_policies(&m, &t->policies);
 	add_roles(&m, &t->roles);
 	add_identities(&m, &t->service_identities, &t->node_identities);
+	add_templated(&m, &t->templated);
 	/* A legacy token has its rights in itself. */
 	if (t->policies.n == 0 && !str_empty(t->rules))
 		add_text(&m, "(legacy rules)", t->rules, ACL_SYNTAX_OLD);

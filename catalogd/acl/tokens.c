@@ -13,7 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 
-#define FILE_BYTES_MAX	65536		/* four tokens of any length */
+#define FILE_BYTES_MAX	65536		/* six tokens of any length */
 
 /* In the order in which Consul writes them; later versions call one anew. */
 #define KEPT_TOKENS(F, T)						\
@@ -21,7 +21,10 @@
 	F(T, STR, , agent_master, "agent_master", S_OMIT,		\
 	    "agent_recovery")						\
 	F(T, STR, , default_token, "default", S_OMIT, NULL)		\
-	F(T, STR, , agent, "agent", S_OMIT, NULL)
+	F(T, STR, , agent, "agent", S_OMIT, NULL)			\
+	F(T, STR, , files, "config_file_service_registration", S_OMIT,	\
+	    NULL)							\
+	F(T, STR, , dns, "dns", S_OMIT, NULL)
 SCHEMA_DECLARE(kept_tokens, KEPT_TOKENS)
 SCHEMA_DEFINE(kept_tokens, KEPT_TOKENS)
 
@@ -35,6 +38,8 @@ static const struct {
 	[TOKEN_AGENT] = OWN(agent, "agent"),
 	[TOKEN_AGENT_MASTER] = OWN(agent_master, "agent_master"),
 	[TOKEN_REPLICATION] = OWN(replication, "replication"),
+	[TOKEN_DNS] = OWN(dns, "dns"),
+	[TOKEN_FILES] = OWN(files, "config_file_service_registration"),
 #undef OWN
 };
 
@@ -168,7 +173,8 @@ tokens_configure(struct tokens *t, const struct conf_acl *c)
 const char *
 tokens_get(const struct tokens *t, enum own_token which)
 {
-	if (which == TOKEN_AGENT && str_empty(t->token[which].secret))
+	if ((which == TOKEN_AGENT || which == TOKEN_DNS) &&
+	    str_empty(t->token[which].secret))
 		which = TOKEN_DEFAULT;
 	return str_or(t->token[which].secret, "");
 }

@@ -13,11 +13,13 @@
 #define TOKENS_FILE	"acl-tokens.json"
 
 enum own_token {
-	TOKEN_DEFAULT,		/* of calls that come without one, and DNS */
+	TOKEN_DEFAULT,		/* of calls that come without one */
 	TOKEN_AGENT,		/* of what the agent does by itself; unset: the
 				   default's */
 	TOKEN_AGENT_MASTER,	/* may do all with this agent, without servers */
 	TOKEN_REPLICATION,	/* for reading the primary datacenter's ACLs */
+	TOKEN_DNS,		/* of DNS queries; unset: the default's */
+	TOKEN_FILES,		/* of definitions in files that have none */
 	OWN_TOKENS
 };
 

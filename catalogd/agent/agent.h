@@ -200,6 +200,11 @@ void agent_configure(struct agent *, const struct conf_agent *,
 char *agent_token(const struct agent *, enum own_token);
 /* That of a service or check, or else the default one. */
 char *agent_token_of(const struct agent *, const char *own);
+/*
+ * Gives a new token to the services and checks from files that use TOKEN_FILES.
+ * Call it before that token changes.
+ */
+void agent_replace_files_token(struct agent *, const char *secret);
 
 /* NULL for unknown and for deleted ones. */
 struct local_service *agent_service_find(struct agent *, const char *id);

@@ -472,6 +472,7 @@ on_agent_authorize(struct api_request *r)
 
 	why = authorize(r->acl, &q->asked, &out.decided);
 	if (why == NULL) {
+		out.accessor = (char *)(uintptr_t)acl_accessor(r->acl);
 		api_answer(r, &acl_authorized_schema, &out);
 		free(out.decided.item);		/* the strings are q's */
 		return 0;
@@ -504,9 +505,11 @@ set_token(struct api_request *r)
 		free(text);
 		return 0;
 	}
+	if (which == TOKEN_FILES)
+		agent_replace_files_token(a, q->token);
 	tokens_set(a->tokens, (enum own_token)which, q->token);
 	log_info("acl: the agent's \"%s\" token was set through the API", name);
-	if (which == TOKEN_DEFAULT || which == TOKEN_AGENT)
+	if (which != TOKEN_AGENT_MASTER && which != TOKEN_REPLICATION)
 		r->api->ops.new_token(r->api->ops.arg);
 	return 0;
 }

@@ -424,6 +424,38 @@ stage_service(struct agent *a, const struct node_service *svc, char *token,
 			stage_check_removal(a, c);
 }
 
+/* Returns the token that a definition is registered with. */
+static char *
+token_for(const struct agent *a, char *own, enum agent_source source)
+{
+	char	*files = agent_token(a, TOKEN_FILES);
+
+	return str_empty(own) && source == AGENT_FILE && !str_empty(files) ?
+	    files : own;
+}
+
+void
+agent_replace_files_token(struct agent *a, const char *secret)
+{
+	const char		*old = agent_token(a, TOKEN_FILES);
+	struct local_service	*s;
+	struct local_check	*c;
+
+	RB_FOREACH(s, local_services, &a->services)
+		if (s->source == AGENT_FILE && !s->deleted &&
+		    strcmp(str_or(s->token, ""), old) == 0) {
+			str_set(&s->token, secret);
+			agent_service_touch(a, s);
+		}
+	RB_FOREACH(c, local_checks, &a->checks)
+		if (c->source == AGENT_FILE && !c->deleted &&
+		    strcmp(str_or(c->token, ""), old) == 0) {
+			str_set(&c->token, secret);
+			agent_check_touch(a, c);
+			alias_check_changed(a, c);
+		}
+}
+
 /* acl: the caller's; NULL: a file's definition, which nobody judges. */
 static int
 service_def_add(struct agent *a, const struct service_def *d,
@@ -432,6 +464,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 {
 	enum agent_source	  source = acl == NULL ? AGENT_FILE :
 				    AGENT_REMOTE;
+	char			 *token = token_for(a, d->token, source);
 	const struct check_def	**defs;
 	struct node_service	  svc;
 	struct local_service	 *s;
@@ -449,7 +482,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 	if (acl != NULL)
 		rc = judge_all(a, acl, &svc, defs, ndefs, err, errlen);
 	if (rc == 0 && a->staging)
-		stage_service(a, &svc, d->token, defs, ndefs, replace);
+		stage_service(a, &svc, token, defs, ndefs, replace);
 	if (rc == -1 || a->staging) {
 		schema_clear(&node_service_schema, &svc);
 		free(defs);
@@ -457,7 +490,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 	}
 	s = agent_service_any(a, svc.id);
 	gen = s == NULL ? 0 : s->gen;
-	s = service_add(a, &svc, d->token, source);
+	s = service_add(a, &svc, token, source);
 	if (replace)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 			c->seen = false;
@@ -465,10 +498,10 @@ service_def_add(struct agent *a, const struct service_def *d,
 		memset(&n, 0, sizeof(n));
 		schema_copy(&check_def_schema, &n.def, defs[i]);
 		service_check_resolve(&s->svc, defs[i], i, ndefs, &n.chk);
-		n.token = d->token;
+		n.token = token;
 		n.source = source;
 		c = check_add(a, &n, now);
-		str_set(&c->token, d->token);
+		str_set(&c->token, token);
 		c->source = source;
 	}
 	if (replace)
@@ -511,6 +544,7 @@ check_def_add(struct agent *a, const struct check_def *d,
 {
 	enum agent_source	 source = acl == NULL ? AGENT_FILE :
 				    AGENT_REMOTE;
+	const char		*token = token_for(a, d->token, source);
 	const char		*id = str_empty(d->id) ? d->name : d->id;
 	struct local_service	*s = NULL;
 	struct local_check	*c;
@@ -537,14 +571,14 @@ check_def_add(struct agent *a, const struct check_def *d,
 	str_set(&n.chk.service_id, d->service_id);
 	/* Consul shows no type for those in files. */
 	str_set(&n.chk.type, source == AGENT_FILE ? "" : check_def_type(d));
-	n.token = d->token;
+	n.token = token;
 	n.source = source;
 	if (a->staging) {
 		stage_check(a, &n, s == NULL ? NULL : &s->svc, AGENT_NEVER);
 		return 0;
 	}
 	c = check_add(a, &n, now);
-	str_set(&c->token, d->token);
+	str_set(&c->token, token);
 	c->source = source;
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);

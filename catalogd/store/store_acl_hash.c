@@ -45,6 +45,17 @@ add_identities(struct wbuf *w, const struct acl_service_identity_vec *services,
 }
 
 static void
+add_templated(struct wbuf *w, const struct acl_templated_vec *v)
+{
+	for (size_t i = 0; i < v->n; i++) {
+		add(w, v->item[i].id);
+		add(w, v->item[i].name);
+		add(w, acl_templated_variable(&v->item[i]));
+		add_strs(w, &v->item[i].datacenters);
+	}
+}
+
+static void
 finish(struct wbuf *w, struct bytes *hash)
 {
 	uint8_t	 out[BLAKE2B_LEN];
@@ -67,6 +78,7 @@ acl_token_hash(struct acl_token *t)
 	add_links(&w, &t->policies);
 	add_links(&w, &t->roles);
 	add_identities(&w, &t->service_identities, &t->node_identities);
+	add_templated(&w, &t->templated);
 	finish(&w, &t->hash);
 }
 
@@ -93,5 +105,6 @@ acl_role_hash(struct acl_role *r)
 	add(&w, r->description);
 	add_links(&w, &r->policies);
 	add_identities(&w, &r->service_identities, &r->node_identities);
+	add_templated(&w, &r->templated);
 	finish(&w, &r->hash);
 }

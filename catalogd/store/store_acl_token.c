@@ -54,7 +54,8 @@ acl_token_is_new(const struct acl_token *t)
 {
 	return t->policies.n > 0 || t->roles.n > 0 ||
 	    t->service_identities.n > 0 || t->node_identities.n > 0 ||
-	    str_empty(t->type) || t->expires.sec != 0 || t->lasts != 0;
+	    t->templated.n > 0 || str_empty(t->type) || t->expires.sec != 0 ||
+	    t->lasts != 0;
 }
 
 /* Does somebody's write since that index forbid this one? */
@@ -105,7 +106,7 @@ check_links(const struct store *s, struct acl_token *t, const struct how *h)
 	    &t->node_identities)) != NULL)
 		return err;
 	if (h->no_empty && n == 0 && t->service_identities.n == 0 &&
-	    t->node_identities.n == 0)
+	    t->node_identities.n == 0 && t->templated.n == 0)
 		return xstrdup("Token has no privileges");
 	return NULL;
 }

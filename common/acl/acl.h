@@ -42,9 +42,9 @@ extern const char *const acl_access_names[MAY_WRITE + 1];
 int acl_resource_find(const char *);
 int acl_access_find(const char *);
 
-/* What every cluster with ACLs has: the policy that allows everything, and the
- * token of who has none. */
+/* The built-in policies, and the token of requests that have none. */
 #define ACL_POLICY_MANAGEMENT	"00000000-0000-0000-0000-000000000001"
+#define ACL_POLICY_READ_ONLY	"00000000-0000-0000-0000-000000000002"
 #define ACL_TOKEN_ANONYMOUS	"00000000-0000-0000-0000-000000000002"
 #define ACL_SECRET_ANONYMOUS	"anonymous"
 
@@ -60,9 +60,9 @@ struct acl_rules;
 struct acl_rules *acl_rules_parse(const char *text, enum acl_syntax,
     char **why);
 /*
- * Returns a warning about unknown names, which have no effect, and about levels
- * that are not in lower case, or NULL.  It is one line of printable ASCII,
- * which the caller frees.
+ * Returns a warning about parts of the text that have no effect, and about
+ * levels that are not in lower case, or NULL.  It is one line of printable
+ * ASCII, which the caller frees.
  */
 char *acl_rules_warning(const char *text, enum acl_syntax);
 /* Of a service's or a node's identity. */

@@ -34,6 +34,11 @@ struct acl_rules {
 	struct acl_rule	*rule;
 };
 
+struct acl_rules *acl_rules_new(void);
+/* Appends a rule, and returns it.  The name is copied. */
+struct acl_rule *acl_rules_add(struct acl_rules *, enum acl_resource,
+    bool prefix, const char *name, enum acl_level);
+
 /* Returns what holds for names that no rule matches. */
 enum acl_default acl_default_of(const struct acl *);
 

@@ -42,8 +42,8 @@ static const struct kind kinds[] = {
 
 /* ---- rules ---- */
 
-static struct acl_rules *
-rules_new(void)
+struct acl_rules *
+acl_rules_new(void)
 {
 	struct acl_rules	*r = xcalloc(1, sizeof(*r));
 
@@ -82,8 +82,8 @@ acl_rules_each_name(const struct acl_rules *r,
 			fn(r->rule[i].resource, r->rule[i].name, arg);
 }
 
-static struct acl_rule *
-add(struct acl_rules *r, enum acl_resource resource, bool prefix,
+struct acl_rule *
+acl_rules_add(struct acl_rules *r, enum acl_resource resource, bool prefix,
     const char *name, enum acl_level level)
 {
 	struct acl_rule	*rule;
@@ -421,7 +421,7 @@ add_said(struct acl_rules *r, const struct said *s, enum acl_syntax syntax)
 		return complain(s, "intentions", s->intentions);
 	if (s->nameless)
 		return NULL;
-	rule = add(r, s->kind->resource, s->kind->prefix ||
+	rule = acl_rules_add(r, s->kind->resource, s->kind->prefix ||
 	    syntax == ACL_SYNTAX_OLD, s->name, LEVEL_NONE);
 	rule->grant = g;
 	rule->intentions = to;
@@ -445,7 +445,7 @@ struct acl_rules *
 acl_rules_parse(const char *text, enum acl_syntax syntax, char **why)
 {
 	struct reader		 reader = { 0 };
-	struct acl_rules	*r = rules_new();
+	struct acl_rules	*r = acl_rules_new();
 	struct text		 t;
 	char			*wrong = NULL;
 	size_t			 i;
@@ -580,43 +580,48 @@ has_odd_level(const char *text, enum acl_syntax syntax)
 	return odd;
 }
 
+/* Appends a sentence to a warning, which may be NULL. */
+static void
+add_warning(char **warning, const char *more)
+{
+	char	*old = *warning;
+
+	xasprintf(warning, "%s%s%s", str_or(old, ""),
+	    old != NULL ? ". Also, " : "", more);
+	free(old);
+}
+
+static bool
+has_namespace(const char *text)
+{
+	struct text	 t;
+	char		*why = NULL;
+	bool		 found = false;
+
+	if (text_parse(&t, text, strlen(text), &why) == -1) {
+		free(why);
+		return false;
+	}
+	for (const struct text_node *m = t.root->child; m != NULL; m = m->next)
+		found = found || is_word(&m->key[0], "namespace") ||
+		    is_word(&m->key[0], "namespace_prefix");
+	text_clear(&t);
+	return found;
+}
+
 char *
 acl_rules_warning(const char *text, enum acl_syntax syntax)
 {
-	char	*names = names_warning(text, syntax), *warning;
+	char	*warning = names_warning(text, syntax);
 
-	if (!has_odd_level(text, syntax))
-		return names;
-	xasprintf(&warning, "%s%swrite the levels deny, read, list and write "
-	    "in lower case, or any other rule for the same name overrides them",
-	    str_or(names, ""), names != NULL ? ". Also, " : "");
-	free(names);
+	if (has_namespace(text))
+		add_warning(&warning, "disco has no namespaces, so the rules "
+		    "in a namespace block do not count; move them out of it");
+	if (has_odd_level(text, syntax))
+		add_warning(&warning, "write the levels deny, read, list and "
+		    "write in lower case, or any other rule for the same name "
+		    "overrides them");
+	if (hcl_lone_return(text) > 0)
+		add_warning(&warning, HCL_LONE_RETURN);
 	return warning;
-}
-
-/* ---- identities ---- */
-
-struct acl_rules *
-acl_rules_of_service(const char *service)
-{
-	struct acl_rules	*r = rules_new();
-	char			*proxy;
-
-	xasprintf(&proxy, "%s-sidecar-proxy", service);
-	add(r, ACL_SERVICE, false, service, LEVEL_WRITE);
-	add(r, ACL_SERVICE, false, proxy, LEVEL_WRITE);
-	add(r, ACL_SERVICE, true, "", LEVEL_READ);
-	add(r, ACL_NODE, true, "", LEVEL_READ);
-	free(proxy);
-	return r;
-}
-
-struct acl_rules *
-acl_rules_of_node(const char *node)
-{
-	struct acl_rules	*r = rules_new();
-
-	add(r, ACL_NODE, false, node, LEVEL_WRITE);
-	add(r, ACL_SERVICE, true, "", LEVEL_READ);
-	return r;
 }

@@ -9,6 +9,7 @@
 #include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/codec/hcl_int.h"
+#include "common/codec/hcl_parse.h"
 
 #define END (-1)	/* of the text; outside strict mode, also a NUL */
 
@@ -628,4 +629,17 @@ text_value_strict(const struct text_token *t, size_t *len)
 
 	free(raw);
 	return value;
+}
+
+unsigned
+hcl_lone_return(const char *text)
+{
+	unsigned	line = 1;
+
+	for (; *text != '\0'; text++) {
+		line += *text == '\n';
+		if (*text == '\r' && strchr("\r\n", text[1]) == NULL)
+			return line;
+	}
+	return 0;
 }

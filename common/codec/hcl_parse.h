@@ -76,4 +76,12 @@ void text_clear(struct text *);
 char *text_value(const struct text_token *, size_t *len);
 char *text_value_strict(const struct text_token *, size_t *len);
 
+/*
+ * Returns the line of the first carriage return that has no line feed but more
+ * text behind it, or 0.  It ends no comment, though editors show a new line.
+ */
+unsigned hcl_lone_return(const char *text);
+#define HCL_LONE_RETURN "a carriage return without a line feed does not end " \
+	"a line or a comment; save the text with LF or CRLF line ends"
+
 #endif

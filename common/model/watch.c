@@ -214,6 +214,9 @@ key_allowed(const struct watch *w, const char *key)
 	if (strcmp(key, "stale") == 0)
 		return w->type != WATCH_EVENT &&
 		    w->type != WATCH_AGENT_SERVICE;
+	if (strcmp(key, "filter") == 0)
+		return w->type == WATCH_SERVICES || w->type == WATCH_NODES ||
+		    w->type == WATCH_SERVICE || w->type == WATCH_CHECKS;
 	if (w->type == WATCH_SERVICE && (strcmp(key, "tag") == 0 ||
 	    strcmp(key, "passingonly") == 0))
 		return true;
@@ -274,6 +277,7 @@ watch_read(const struct json *from, bool handler, struct watch *w, char *err,
 		fail(&r, "Must specify %s to watch", types[w->type].missing);
 	w->datacenter = text(&r, from, "datacenter");
 	w->token = text(&r, from, "token");
+	w->filter = text(&r, from, "filter");
 	w->stale = truth(&r, from, "stale");
 	if (w->type == WATCH_SERVICE) {
 		texts(&r, from, "tag", &w->tags);
@@ -296,6 +300,7 @@ watch_clear(struct watch *w)
 {
 	free(w->name);
 	free(w->state);
+	free(w->filter);
 	strs_clear(&w->tags);
 	free(w->datacenter);
 	free(w->token);
@@ -354,6 +359,8 @@ watch_path(const struct watch *w, unsigned long long index)
 		put_query(&b, "tag", w->tags.item[i]);
 	if (w->passing)
 		put_query(&b, "passing", "1");
+	if (w->filter != NULL)
+		put_query(&b, "filter", w->filter);
 	if (w->datacenter != NULL)
 		put_query(&b, "dc", w->datacenter);
 	if (w->stale)

@@ -32,6 +32,7 @@ struct watch {
 	char		*name;		/* key, prefix, service, event, or id
 					   of a service of the agent */
 	char		*state;		/* of checks */
+	char		*filter;	/* an expression, or NULL */
 	struct strs	 tags;
 	bool		 passing;
 	char		*datacenter, *token;

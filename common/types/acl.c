@@ -8,6 +8,8 @@
 SCHEMA_DEFINE(acl_link, ACL_LINK)
 SCHEMA_DEFINE(acl_service_identity, ACL_SERVICE_IDENTITY)
 SCHEMA_DEFINE(acl_node_identity, ACL_NODE_IDENTITY)
+SCHEMA_DEFINE(acl_variables, ACL_VARIABLES)
+SCHEMA_DEFINE(acl_templated, ACL_TEMPLATED)
 SCHEMA_DEFINE(acl_token, ACL_TOKEN)
 SCHEMA_DEFINE(acl_token_stub, ACL_TOKEN_STUB)
 SCHEMA_DEFINE(acl_policy, ACL_POLICY)
@@ -27,6 +29,7 @@ SCHEMA_DEFINE(acl_binding_rules_set, ACL_BINDING_RULES_SET)
 SCHEMA_DEFINE(acl_binding_rules_delete, ACL_BINDING_RULES_DELETE)
 SCHEMA_DEFINE(acl_auth_methods_set, ACL_AUTH_METHODS_SET)
 SCHEMA_DEFINE(acl_auth_methods_delete, ACL_AUTH_METHODS_DELETE)
+SCHEMA_DEFINE(acl_bootstrap_request, ACL_BOOTSTRAP_REQUEST)
 SCHEMA_DEFINE(acl_token_get, ACL_TOKEN_GET)
 SCHEMA_DEFINE(acl_token_answer, ACL_TOKEN_ANSWER)
 SCHEMA_DEFINE(acl_token_set, ACL_TOKEN_SET)
@@ -72,3 +75,9 @@ SCHEMA_DEFINE(old_acl, OLD_ACL)
 SCHEMA_DEFINE(old_acl_set, OLD_ACL_SET)
 SCHEMA_DEFINE(old_acl_get, OLD_ACL_GET)
 SCHEMA_DEFINE(old_acls_answer, OLD_ACLS_ANSWER)
+
+const char *
+acl_templated_variable(const struct acl_templated *p)
+{
+	return p->variables != NULL ? p->variables->name : NULL;
+}

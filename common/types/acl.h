@@ -25,6 +25,20 @@ SCHEMA_DECLARE(acl_service_identity, ACL_SERVICE_IDENTITY)
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)
 SCHEMA_DECLARE(acl_node_identity, ACL_NODE_IDENTITY)
 
+/* A use of one of the templates in common/acl/template.h. */
+#define ACL_VARIABLES(F, T)						\
+	F(T, STR, , name, "Name", S_OMIT, NULL)
+SCHEMA_DECLARE(acl_variables, ACL_VARIABLES)
+#define ACL_TEMPLATED(F, T)						\
+	F(T, STR, , id, "TemplateID", S_OMIT, NULL)			\
+	F(T, STR, , name, "TemplateName", 0, NULL)			\
+	F(T, PTR, acl_variables, variables, "TemplateVariables",	\
+	    S_OMIT, NULL)						\
+	F(T, STRS, , datacenters, "Datacenters", S_OMIT, NULL)
+SCHEMA_DECLARE(acl_templated, ACL_TEMPLATED)
+/* Returns the value of its variable, or NULL. */
+const char *acl_templated_variable(const struct acl_templated *);
+
 /*
  * Type and Rules are those of a legacy token, which has no accessor.  The
  * bootstrap token's Type is "management", too.
@@ -36,7 +50,9 @@ SCHEMA_DECLARE(acl_node_identity, ACL_NODE_IDENTITY)
 	F(T, LIST, acl_service_identity, service_identities,		\
 	    "ServiceIdentities", S_OMIT, NULL)				\
 	F(T, LIST, acl_node_identity, node_identities,			\
-	    "NodeIdentities", S_OMIT, NULL)
+	    "NodeIdentities", S_OMIT, NULL)				\
+	F(T, LIST, acl_templated, templated, "TemplatedPolicies",	\
+	    S_OMIT|S_OPT, NULL)
 #define ACL_TOKEN_TIMES(F, T)						\
 	F(T, BOOL, , local, "Local", 0, NULL)				\
 	F(T, STR, , auth_method, "AuthMethod", S_OMIT, NULL)		\
@@ -54,9 +70,10 @@ SCHEMA_DECLARE(acl_node_identity, ACL_NODE_IDENTITY)
 	RAFT_INDEX(F, T)						\
 	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(acl_token, ACL_TOKEN)
-/* A token as lists show it. */
+/* A token as lists show it.  Only callers with acl:write get the secret. */
 #define ACL_TOKEN_STUB(F, T)						\
 	F(T, STR, , accessor, "AccessorID", 0, NULL)			\
+	F(T, STR, , secret, "SecretID", S_SECRET|S_OMIT|S_OPT, NULL)	\
 	ACL_TOKEN_SHOWN(F, T)						\
 	ACL_TOKEN_TIMES(F, T)						\
 	F(T, TIME, , created, "CreateTime", 0, NULL)			\
@@ -92,7 +109,9 @@ SCHEMA_DECLARE(acl_policy_stub, ACL_POLICY_STUB)
 	F(T, LIST, acl_service_identity, service_identities,		\
 	    "ServiceIdentities", S_OMIT, NULL)				\
 	F(T, LIST, acl_node_identity, node_identities,			\
-	    "NodeIdentities", S_OMIT, NULL)
+	    "NodeIdentities", S_OMIT, NULL)				\
+	F(T, LIST, acl_templated, templated, "TemplatedPolicies",	\
+	    S_OMIT|S_OPT, NULL)
 #define ACL_ROLE(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , name, "Name", 0, NULL)				\
@@ -109,6 +128,8 @@ SCHEMA_DECLARE(acl_role, ACL_ROLE)
 	F(T, STR, , selector, "Selector", 0, NULL)			\
 	F(T, STR, , bind_type, "BindType", 0, NULL)			\
 	F(T, STR, , bind_name, "BindName", 0, NULL)			\
+	F(T, PTR, acl_variables, bind_vars, "BindVars", S_OMIT|S_OPT,	\
+	    NULL)							\
 	RAFT_INDEX(F, T)						\
 	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(acl_binding_rule, ACL_BINDING_RULE)
@@ -178,17 +199,41 @@ SCHEMA_DECLARE(acl_auth_methods_delete, ACL_AUTH_METHODS_DELETE)
 
 /* ---- requests and answers ---- */
 
-/* TokenIDType is "secret" or "accessor". */
+#define ACL_BOOTSTRAP_REQUEST(F, T)					\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , secret, "BootstrapSecret", S_SECRET|S_OPT|S_OMIT,	\
+	    NULL)							\
+	QUERY_OPTIONS(F, T)
+SCHEMA_DECLARE(acl_bootstrap_request, ACL_BOOTSTRAP_REQUEST)
+
+/*
+ * TokenIDType is "secret" or "accessor".  DiscoAsStored omits the links to
+ * synthetic policies; see catalogd/server/acl/templated.h.
+ */
 #define ACL_TOKEN_GET(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , id, "TokenID", S_SECRET, NULL)			\
 	F(T, STR, , id_type, "TokenIDType", 0, NULL)			\
+	F(T, BOOL, , expanded, "Expanded", S_OPT|S_OMIT, NULL)		\
+	F(T, BOOL, , as_stored, "DiscoAsStored", S_OPT|S_OMIT, NULL)	\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(acl_token_get, ACL_TOKEN_GET)
+/* What a request with Expanded gets in addition to the token. */
+#define ACL_EXPANSION(F, T)						\
+	F(T, LIST, acl_policy, all_policies, "ExpandedPolicies",	\
+	    S_OPT|S_OMIT, NULL)						\
+	F(T, LIST, acl_role, all_roles, "ExpandedRoles", S_OPT|S_OMIT,	\
+	    NULL)							\
+	F(T, STR, , default_policy, "AgentACLDefaultPolicy",		\
+	    S_OPT|S_OMIT, NULL)						\
+	F(T, STR, , down_policy, "AgentACLDownPolicy", S_OPT|S_OMIT,	\
+	    NULL)							\
+	F(T, STR, , resolved_by, "ResolvedByAgent", S_OPT|S_OMIT, NULL)
 #define ACL_TOKEN_ANSWER(F, T)						\
 	F(T, PTR, acl_token, acl, "Token", 0, NULL)			\
 	F(T, BOOL, , redacted, "Redacted", 0, NULL)			\
 	F(T, STR, , source_dc, "SourceDatacenter", 0, NULL)		\
+	ACL_EXPANSION(F, T)						\
 	QUERY_META(F, T)
 SCHEMA_DECLARE(acl_token_answer, ACL_TOKEN_ANSWER)
 #define ACL_TOKEN_SET(F, T)						\
@@ -206,6 +251,7 @@ SCHEMA_DECLARE(acl_token_delete, ACL_TOKEN_DELETE)
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, BOOL, , local, "IncludeLocal", 0, NULL)			\
 	F(T, BOOL, , global, "IncludeGlobal", 0, NULL)			\
+	F(T, STR, , service, "ServiceName", S_OPT|S_OMIT, NULL)		\
 	F(T, STR, , policy, "Policy", 0, NULL)				\
 	F(T, STR, , role, "Role", 0, NULL)				\
 	F(T, STR, , auth_method, "AuthMethod", 0, NULL)			\
@@ -377,7 +423,10 @@ SCHEMA_DECLARE(acl_logout, ACL_LOGOUT)
 	F(T, TIME, , last_error, "LastError", 0, NULL)
 SCHEMA_DECLARE(acl_replication_status, ACL_REPLICATION_STATUS)
 
-/* May the token do these things?  Also Agent.Authorize, inside a node. */
+/*
+ * May the token do these things?  Also Agent.Authorize, inside a node, where
+ * DiscoAsDNS asks about the token of DNS instead.
+ */
 #define ACL_ASKED(F, T)							\
 	F(T, STR, , resource, "Resource", 0, NULL)	/* "service" */	\
 	F(T, STR, , segment, "Segment", S_OMIT, NULL)	/* its name */	\
@@ -386,6 +435,7 @@ SCHEMA_DECLARE(acl_asked, ACL_ASKED)
 #define ACL_AUTHORIZE(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, LIST, acl_asked, asked, "Requests", 0, NULL)		\
+	F(T, BOOL, , as_dns, "DiscoAsDNS", S_OPT|S_OMIT, NULL)		\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(acl_authorize, ACL_AUTHORIZE)
 #define ACL_DECIDED(F, T)						\
@@ -394,7 +444,8 @@ SCHEMA_DECLARE(acl_authorize, ACL_AUTHORIZE)
 SCHEMA_DECLARE(acl_decided, ACL_DECIDED)
 /* What Agent.Authorize answers; ACL.Authorize answers the list alone. */
 #define ACL_AUTHORIZED(F, T)						\
-	F(T, LIST, acl_decided, decided, "Responses", 0, NULL)
+	F(T, LIST, acl_decided, decided, "Responses", 0, NULL)		\
+	F(T, STR, , accessor, "AccessorID", S_OPT|S_NOJSON, NULL)
 SCHEMA_DECLARE(acl_authorized, ACL_AUTHORIZED)
 
 /* ---- legacy ---- */

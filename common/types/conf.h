@@ -160,7 +160,10 @@ SCHEMA_DECLARE(conf_rpc, CONF_RPC_)
 	F(T, STR, , agent, "agent", S_SECRET, NULL)			\
 	F(T, STR, , agent_master, "agent_master", S_SECRET, NULL)	\
 	F(T, STR, , default_token, "default", S_SECRET, NULL)		\
-	F(T, STR, , replication, "replication", S_SECRET, NULL)
+	F(T, STR, , replication, "replication", S_SECRET, NULL)		\
+	F(T, STR, , dns, "dns", S_SECRET, NULL)				\
+	F(T, STR, , files, "files", S_SECRET, NULL)			\
+	F(T, STR, , reset, "reset", S_OPT, NULL) /* -dev: acl-bootstrap-reset */
 SCHEMA_DECLARE(conf_acl, CONF_ACL_)
 
 /* Connect's CA, and what its servers say of themselves to who asks for a
@@ -306,6 +309,7 @@ SCHEMA_DECLARE(conf_metrics, CONF_METRICS)
 	F(T, STR, , ui_path, "ui_path", 0, NULL)	/* NULL: no page */ \
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL)	/* if there is HTTPS */ \
 	F(T, BOOL, , acl, "acl", 0, NULL)	/* access control is on */ \
+	F(T, BOOL, , acl_default_allow, "acl_default_allow", 0, NULL)	\
 	F(T, STRS, , admins, "admins", 0, NULL) /* users who need no token by
 					the Unix socket, beside root */	\
 	F(T, STR, , debug_config, "debug_config", 0, NULL) /* JSON text for

@@ -4,6 +4,9 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/base/buf.h"
+#include "common/base/util.h"
+#include "common/codec/go_string.h"
 #include "common/types/errors.h"
 
 /* Followed by the ID, the name and ERR_NAME_RESERVED. */
@@ -122,6 +125,27 @@ bool
 err_is_denial(const char *error)
 {
 	return err_is_permission_denied(error) || err_is_acl_not_found(error);
+}
+
+char *
+err_denial_new(const char *accessor, const char *resource, const char *access,
+    const char *name)
+{
+	struct wbuf	w;
+
+	wb_init(&w, 0);
+	wb_str(&w, ERR_PERMISSION_DENIED ": token");
+	if (!str_empty(accessor))
+		wb_printf(&w, " with AccessorID '%s'", accessor);
+	if (resource == NULL)
+		wb_str(&w, " lacks a permission that this request needs");
+	else
+		wb_printf(&w, " lacks permission '%s:%s'", resource, access);
+	if (resource != NULL && !str_empty(name)) {
+		wb_str(&w, " on ");
+		go_quote(&w, name);
+	}
+	return wb_detach_str(&w);
 }
 
 const char *

@@ -37,6 +37,13 @@ bool err_is_acl_bootstrapped(const char *);
  */
 bool err_is_denial(const char *);
 /*
+ * Returns ERR_PERMISSION_DENIED with the token's accessor and the missing
+ * permission, in Consul's format.  The caller frees it.  An empty accessor is
+ * not named, nor is the permission if resource is NULL.  name may be empty.
+ */
+char *err_denial_new(const char *accessor, const char *resource,
+    const char *access, const char *name);
+/*
  * For an agent method's own "403 Permission denied": returns the part that names
  * the missing permission, or ERR_PERMISSION_DENIED if there is no such part.
  * Returns NULL for any other error.  The result is borrowed.

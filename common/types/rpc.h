@@ -50,7 +50,12 @@ SCHEMA_DECLARE(query_head, QUERY_HEAD)
  * never waits.
  */
 bool query_encode(struct schema *, const void *obj, struct wbuf *);
-SCHEMA_DECLARE(query_meta, QUERY_META)
+/* A server adds the last field to any result; see reply_mark_filtered(). */
+#define FILTERED_KEY "ResultsFilteredByACLs"
+#define QUERY_META_ALL(F, T)						\
+	QUERY_META(F, T)						\
+	F(T, BOOL, , filtered, FILTERED_KEY, S_NOJSON|S_OPT, NULL)
+SCHEMA_DECLARE(query_meta, QUERY_META_ALL)
 
 #define QUERY_SOURCE(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\

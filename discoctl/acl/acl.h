@@ -30,6 +30,10 @@ struct acl_kind {
 extern const struct acl_kind acl_token_kind, acl_policy_kind, acl_role_kind,
     acl_method_kind, acl_rule_kind;
 
+#define ACL_ACCESSOR_OPTION(value)					\
+	{ "accessor-id", OPT_STR, &(value), "<string>",			\
+	  "The same as -id.", NULL }
+
 /* That of a command: "acl token read" is about tokens. */
 const struct acl_kind *acl_kind_of(const struct ctl *);
 /*
@@ -51,6 +55,8 @@ int acl_read(struct ctl *, const struct acl_kind *, const char *id,
 /* The token that has this secret: who has it can ask what it is. */
 int acl_read_by_secret(struct ctl *, const char *secret, const char *what,
     struct answer *);
+/* Reads a token with its roles and policies; id may be "self". */
+int acl_read_expanded(struct ctl *, const char *id, struct answer *);
 /* The row of a list whose member has that text, or NULL. */
 const struct json *acl_row(const struct json *list, const char *key,
     const char *text);
@@ -100,6 +106,8 @@ void acl_body_clear(struct acl_body *);
 struct acl_grants {
 	struct strs	policy_names, policy_ids, role_names, role_ids;
 	struct strs	services, nodes;
+	const char	*template;	/* NULL or "": none */
+	struct strs	vars;		/* its variables: "name:VALUE" */
 };
 #define ACL_GRANT_OPTIONS(g)						\
 	{ "node-identity", OPT_LIST, &(g).nodes, "<node:datacenter>",	\
@@ -112,6 +120,21 @@ struct acl_grants {
 	  "<service[:datacenter,...]>",					\
 	  "Grant the permissions that instances of this service need, in all " \
 	  "datacenters or only in those listed.", NULL }
+#define ACL_VAR_OPTION(list)						\
+	{ "var", OPT_LIST, &(list), "<name:value>",			\
+	  "Set the variable of the templated policy.", NULL }
+#define ACL_TEMPLATE_OPTIONS(g)						\
+	{ "templated-policy", OPT_STR, &(g).template, "<string>",	\
+	  "Attach this templated policy, such as builtin/dns.", NULL },	\
+	ACL_VAR_OPTION((g).vars)
+/* For updates; replace receives the value of the second option. */
+#define ACL_TEMPLATE_UPDATE_OPTIONS(g, replace)				\
+	{ "append-templated-policy", OPT_STR, &(g).template, "<string>", \
+	  "Add this templated policy.", NULL },				\
+	{ "replace-templated-policy", OPT_STR, &(replace), "<string>",	\
+	  "Replace the templated policies with this one. An empty "	\
+	  "value removes them all.", NULL },				\
+	ACL_VAR_OPTION((g).vars)
 #define ACL_ROLE_OPTIONS(g)						\
 	{ "role-id", OPT_LIST, &(g).role_ids, "<value>",		\
 	  "Attach the role with this ID or ID prefix.", NULL },		\
@@ -120,14 +143,33 @@ struct acl_grants {
 
 /* Those that are there already stay. */
 enum { ACL_KEEP_POLICIES = 1, ACL_KEEP_ROLES = 2, ACL_KEEP_SERVICES = 4,
-    ACL_KEEP_NODES = 8, ACL_KEEP_ALL = 15 };
+    ACL_KEEP_NODES = 8, ACL_KEEP_TEMPLATED = 16, ACL_KEEP_ALL = 31 };
 
 bool acl_grants_none(const struct acl_grants *);
+/*
+ * Applies -replace-templated-policy, which may be NULL, to the grants and to
+ * *keep.  Returns false after printing an error.
+ */
+bool acl_grants_replace_template(struct acl_grants *, const char *replace,
+    unsigned *keep);
 /* Completes the IDs.  false: said what is wrong. */
 bool acl_grants_good(struct ctl *, struct acl_grants *);
 void acl_grants_put(struct acl_body *, const struct acl_grants *,
     unsigned keep);
 void acl_grants_clear(struct acl_grants *);
+
+/* ---- template.c ---- */
+
+/*
+ * Finds VALUE in arguments of the form "name", separator, VALUE.  *value is
+ * borrowed, or NULL without arguments.  Returns false after printing an error.
+ */
+bool acl_variable_parse(const struct strs *, char separator,
+    const char **value);
+/* Returns the value in an object of variables, which may be NULL, or NULL. */
+const char *acl_variable_of(const struct json *);
+/* Writes the object of a template's variables.  value may be NULL. */
+void acl_variable_put(struct jw *, const char *value);
 
 /* ---- translate.c ---- */
 

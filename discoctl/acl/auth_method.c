@@ -245,6 +245,7 @@ cmd_method_update(struct ctl *c, int argc, char **argv)
 
 struct rule {
 	const char	*method, *description, *selector, *type, *name;
+	struct strs	 vars;		/* "name=VALUE" */
 };
 #define RULE_OPTIONS(r)							\
 	{ "description", OPT_STR, &(r).description, "<string>",		\
@@ -252,10 +253,14 @@ struct rule {
 	{ "selector", OPT_STR, &(r).selector, "<string>",		\
 	  "Apply the rule only to logins whose claims match this expression.", \
 	  NULL },							\
-	{ "bind-type", OPT_STR, &(r).type, "<service|role>",		\
-	  "Grant a service identity or a role. Default: service.", NULL }, \
+	{ "bind-type", OPT_STR, &(r).type, "<string>",			\
+	  "What to grant: service or node for an identity, role, "	\
+	  "policy or templated-policy. Default: service.", NULL },	\
+	{ "bind-vars", OPT_PAIRS, &(r).vars, "<name=value>",		\
+	  "Variable of the templated policy. ${...} inserts a claim.",	\
+	  NULL },							\
 	{ "bind-name", OPT_STR, &(r).name, "<string>",			\
-	  "Name of the service or role. ${...} inserts a claim.", NULL }
+	  "Name of what is granted. ${...} inserts a claim.", NULL }
 
 /* A rule that nothing is kept of has to say what it binds. */
 static bool
@@ -281,10 +286,17 @@ rule_put(struct ctl *c, const struct rule *r, const char *id,
     const struct json *now, const struct acl_view *view)
 {
 	struct acl_body	 b;
+	const char	*variable;
 	char		*what;
 	int		 rc;
 
+	if (!acl_variable_parse(&r->vars, '=', &variable))
+		return 1;
 	acl_body_init(&b, now);
+	if (variable != NULL) {
+		acl_body_key(&b, "BindVars");
+		acl_variable_put(b.jw, variable);
+	}
 	acl_body_str(&b, "ID", id);
 	acl_body_str(&b, "AuthMethod", r->method);
 	if (!str_empty(r->description))
@@ -318,8 +330,10 @@ cmd_rule_create(struct ctl *c, int argc, char **argv)
 
 	if (options(c, opts, argc, argv, &rc) == -1)
 		return rc;
-	return rule_whole(c, &r, opts) && acl_view_good(&view) ?
+	rc = rule_whole(c, &r, opts) && acl_view_good(&view) ?
 	    rule_put(c, &r, NULL, NULL, &view) : 1;
+	strs_clear(&r.vars);
+	return rc;
 }
 
 int
@@ -359,6 +373,7 @@ cmd_rule_update(struct ctl *c, int argc, char **argv)
 			rc = rule_put(c, &r, id, no_merge ? NULL : now.json,
 			    &view);
 	}
+	strs_clear(&r.vars);
 	answer_free(&now);
 	free(id);
 	return rc;

@@ -72,7 +72,24 @@ bool
 acl_grants_none(const struct acl_grants *g)
 {
 	return g->policy_names.n + g->policy_ids.n + g->role_names.n +
-	    g->role_ids.n + g->services.n + g->nodes.n == 0;
+	    g->role_ids.n + g->services.n + g->nodes.n == 0 &&
+	    str_empty(g->template);
+}
+
+bool
+acl_grants_replace_template(struct acl_grants *g, const char *replace,
+    unsigned *keep)
+{
+	if (replace == NULL)
+		return true;
+	if (g->template != NULL) {
+		fprintf(stderr, "Specify only one of -append-templated-policy "
+		    "and -replace-templated-policy\n");
+		return false;
+	}
+	g->template = replace;
+	*keep &= ~(unsigned)ACL_KEEP_TEMPLATED;
+	return true;
 }
 
 void
@@ -84,6 +101,7 @@ acl_grants_clear(struct acl_grants *g)
 	strs_clear(&g->role_ids);
 	strs_clear(&g->services);
 	strs_clear(&g->nodes);
+	strs_clear(&g->vars);
 }
 
 static bool
@@ -125,8 +143,15 @@ identities_good(const struct strs *l, size_t least, size_t most,
 bool
 acl_grants_good(struct ctl *c, struct acl_grants *g)
 {
+	const char	*variable;
+
+	if (g->vars.n > 0 && str_empty(g->template)) {
+		fprintf(stderr, "-var requires a templated policy\n");
+		return false;
+	}
 	/* Consul leaves the ID out, too, and scripts know its words. */
-	return identities_good(&g->services, 0, 1, "service-identity") &&
+	return acl_variable_parse(&g->vars, ':', &variable) &&
+	    identities_good(&g->services, 0, 1, "service-identity") &&
 	    identities_good(&g->nodes, 1, 1, "node-identity") &&
 	    complete_ids(c, &acl_policy_kind, &g->policy_ids,
 	    "resolving policy ID ") &&
@@ -264,6 +289,30 @@ put_nodes(struct acl_body *b, const struct strs *l, bool keep)
 	jw_end_arr(b->jw);
 }
 
+/* Agents before 0.5 reject the field, so it is sent only if it is needed. */
+static void
+put_templated(struct acl_body *b, const struct acl_grants *g, bool keep)
+{
+	const char	*variable;
+
+	if (str_empty(g->template) && (b->now == NULL ||
+	    json_get(b->now, "TemplatedPolicies") == NULL))
+		return;
+	(void)begin_list(b, "TemplatedPolicies", keep);
+	if (!str_empty(g->template)) {
+		jw_obj(b->jw);
+		jw_key(b->jw, "TemplateName");
+		jw_str(b->jw, g->template);
+		if (acl_variable_parse(&g->vars, ':', &variable) &&
+		    variable != NULL) {
+			jw_key(b->jw, "TemplateVariables");
+			acl_variable_put(b->jw, variable);
+		}
+		jw_end_obj(b->jw);
+	}
+	jw_end_arr(b->jw);
+}
+
 void
 acl_grants_put(struct acl_body *b, const struct acl_grants *g, unsigned keep)
 {
@@ -282,4 +331,5 @@ acl_grants_put(struct acl_body *b, const struct acl_grants *g, unsigned keep)
 	}
 	put_services(b, &g->services, keep & ACL_KEEP_SERVICES);
 	put_nodes(b, &g->nodes, keep & ACL_KEEP_NODES);
+	put_templated(b, g, keep & ACL_KEEP_TEMPLATED);
 }

@@ -10,27 +10,97 @@
 #include "discoctl/acl/acl.h"
 #include "discoctl/acl/cmd.h"
 
+/* Returns a JSON object with one string, which the caller frees. */
+static char *
+body_of(const char *key, const char *value)
+{
+	struct jw	*w = jw_new(false);
+	char		*text;
+
+	jw_obj(w);
+	jw_key(w, key);
+	jw_str(w, value);
+	jw_end_obj(w);
+	text = xstrdup(jw_text(w, NULL));
+	jw_free(w);
+	return text;
+}
+
+/* ---- bootstrap ---- */
+
+/* Returns the secret in a file or on standard input, or NULL after an error. */
+static char *
+read_secret(const char *file)
+{
+	char	*arg, *text, *secret;
+	size_t	 len, skip;
+
+	xasprintf(&arg, "%s%s", strcmp(file, "-") == 0 ? "" : "@", file);
+	text = data_of(arg, &len, "Error reading the secret:");
+	free(arg);
+	if (text == NULL)
+		return NULL;
+	skip = strspn(text, " \t\r\n");
+	while (len > skip && isspace((unsigned char)text[len - 1]))
+		len--;
+	secret = xstrndup(text + skip, len - skip);
+	free(text);
+	if (uuid_valid(secret))
+		return secret;
+	fprintf(stderr, "Error reading the secret: %s must contain one UUID\n",
+	    file);
+	free(secret);
+	return NULL;
+}
+
+/* secret is NULL for a random one. */
+static int
+bootstrap(struct ctl *c, const char *secret, const struct acl_view *view)
+{
+	struct answer	 ans;
+	char		*path = acl_path(c, "bootstrap", "", NULL);
+	char		*body = secret == NULL ? NULL :
+			    body_of("BootstrapSecret", secret);
+	int		 rc;
+
+	rc = request(c, "PUT", path, body, "Failed ACL bootstrapping", &ans);
+	free(body);
+	free(path);
+	if (rc == -1)
+		return 1;
+	acl_show(&acl_token_kind, view, ans.json);
+	if (secret != NULL &&
+	    strcmp(secret, text_of(ans.json, "SecretID")) != 0) {
+		fprintf(stderr, "Error: the agent or the leader is too old to "
+		    "use the given secret. Keep the token above: it is the "
+		    "only management token.\n");
+		rc = 1;
+	}
+	answer_free(&ans);
+	return rc;
+}
+
 int
 cmd_acl_bootstrap(struct ctl *c, int argc, char **argv)
 {
 	struct acl_view	 view = { 0 };
 	const struct opt opts[] = { ACL_VIEW_OPTIONS(view), { 0 } };
-	struct answer	 ans;
-	char		*path;
-	int		 rc;
+	char		*secret = NULL;
+	int		 rc, first;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if ((first = options(c, opts, argc, argv, &rc)) == -1)
 		return rc;
-	if (!acl_view_good(&view))
+	if (argc - first > 1) {
+		fprintf(stderr, "Too many arguments (expected 0 or 1, got "
+		    "%d)\n", argc - first);
 		return 1;
-	path = acl_path(c, "bootstrap", "", NULL);
-	rc = request(c, "PUT", path, NULL, "Failed ACL bootstrapping", &ans);
-	free(path);
-	if (rc == -1)
+	}
+	if (!acl_view_good(&view) ||
+	    (first < argc && (secret = read_secret(argv[first])) == NULL))
 		return 1;
-	acl_show(&acl_token_kind, &view, ans.json);
-	answer_free(&ans);
-	return 0;
+	rc = bootstrap(c, secret, &view);
+	free(secret);
+	return rc;
 }
 
 /* ---- read, list, delete ---- */
@@ -38,7 +108,7 @@ cmd_acl_bootstrap(struct ctl *c, int argc, char **argv)
 /* Options that say which one; *list has room for them and an end. */
 struct which {
 	const char	*id, *name;
-	bool		 self;
+	bool		 self, expanded;
 };
 
 static struct opt *
@@ -49,6 +119,8 @@ which_options(const struct acl_kind *k, struct which *w, struct opt *o)
 		    k == &acl_token_kind ?
 		    "Accessor ID of the token, or a prefix of it." :
 		    "Select by ID or ID prefix.", NULL };
+	if (k == &acl_token_kind)
+		*o++ = (struct opt)ACL_ACCESSOR_OPTION(w->id);
 	if (k->by_name)
 		*o++ = (struct opt){ "name", OPT_STR, &w->name, "<string>",
 		    "Select by name.", NULL };
@@ -72,14 +144,16 @@ read_one(struct ctl *c, const struct acl_kind *k, const struct which *w,
 	int	 rc;
 
 	if (w->self)
-		return acl_read(c, k, "self", NULL, "reading token", ans);
+		return w->expanded ? acl_read_expanded(c, "self", ans) :
+		    acl_read(c, k, "self", NULL, "reading token", ans);
 	/* Policies are looked for by name in the list, as Consul does. */
 	if ((!str_empty(w->id) || k == &acl_policy_kind) &&
 	    (id = acl_id_given(c, k, w->id, w->name)) == NULL)
 		return -1;
 	xasprintf(&what, "Error reading %s \"%s\"", k->name,
 	    id != NULL ? id : w->name);
-	rc = acl_read(c, k, id, w->name, what, ans);
+	rc = w->expanded ? acl_read_expanded(c, id, ans) :
+	    acl_read(c, k, id, w->name, what, ans);
 	free(what);
 	free(id);
 	return rc;
@@ -91,14 +165,18 @@ cmd_acl_read(struct ctl *c, int argc, char **argv)
 	const struct acl_kind	*k = acl_kind_of(c);
 	struct acl_view		 view = { 0 };
 	struct which		 w = { 0 };
-	struct opt		 opts[6] = { ACL_VIEW_OPTIONS(view) }, *o;
+	struct opt		 opts[7] = { ACL_VIEW_OPTIONS(view) }, *o;
 	struct answer		 ans;
 	int			 rc;
 
 	o = which_options(k, &w, opts + 2);
-	if (k == &acl_token_kind)
-		*o = (struct opt){ "self", OPT_FLAG, &w.self, NULL,
+	if (k == &acl_token_kind) {
+		*o++ = (struct opt){ "self", OPT_FLAG, &w.self, NULL,
 		    "Show the token that this command is run with.", NULL };
+		*o = (struct opt){ "expanded", OPT_FLAG, &w.expanded, NULL,
+		    "Also show its roles and the rules of its policies.",
+		    NULL };
+	}
 	if (options(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (!is_given(&w, k->none) || !acl_view_good(&view) ||
@@ -182,6 +260,9 @@ agent_token_name(const char *type)
 	static const struct { const char *type, *name; } types[] = {
 		{ "default", "default" }, { "agent", "agent" },
 		{ "master", "agent_master" }, { "replication", "replication" },
+		{ "recovery", "agent_master" }, { "dns", "dns" },
+		{ "config_file_service_registration",
+		    "config_file_service_registration" }
 	};
 	size_t	i;
 
@@ -216,21 +297,6 @@ agent_token(struct ctl *c, int n, char **args)
 	return NULL;
 }
 
-static char *
-token_body(const char *token)
-{
-	struct jw	*w = jw_new(false);
-	char		*text;
-
-	jw_obj(w);
-	jw_key(w, "Token");
-	jw_str(w, token);
-	jw_end_obj(w);
-	text = xstrdup(jw_text(w, NULL));
-	jw_free(w);
-	return text;
-}
-
 int
 cmd_set_agent_token(struct ctl *c, int argc, char **argv)
 {
@@ -252,7 +318,7 @@ cmd_set_agent_token(struct ctl *c, int argc, char **argv)
 	xasprintf(&path, "/v1/agent/token/%s%s", name, query);
 	free(query);
 	xasprintf(&what, "Failed to set ACL token \"%s\"", argv[a]);
-	body = token_body(token);
+	body = body_of("Token", token);
 	free(token);
 	rc = request(c, "PUT", path, body, what, &ans);
 	free(body);

@@ -8,6 +8,7 @@
 
 #include "common/acl/acl.h"
 #include "common/privsep/method.h"
+#include "common/acl/template.h"
 #include "common/base/util.h"
 #include "discoctl/acl/acl.h"
 #include "discoctl/acl/cmd.h"
@@ -201,6 +202,20 @@ add_policy(struct found *f, const struct json *link)
 	return rc;
 }
 
+static void
+add_templated(struct found *f, const struct json *list)
+{
+	const struct acl_template	*t;
+	const struct json		*j;
+
+	for (j = list == NULL ? NULL : list->child; j != NULL; j = j->next) {
+		t = acl_template_find(text_of(j, "TemplateName"));
+		if (t != NULL && holds_here(f, j))
+			add_part(f, xstrdup(t->name), acl_template_rules(t,
+			    acl_variable_of(json_get(j, "TemplateVariables"))));
+	}
+}
+
 /* What tokens and roles have alike. */
 static int
 add_grants(struct found *f, const struct json *thing)
@@ -229,6 +244,7 @@ add_grants(struct found *f, const struct json *thing)
 		xasprintf(&title, "for node identity %s", name);
 		add_part(f, title, acl_rules_of_node(name));
 	}
+	add_templated(f, json_get(thing, "TemplatedPolicies"));
 	return 0;
 }
 

@@ -74,6 +74,9 @@ known_id(const struct acl_kind *k, const char *start)
 		return "00000000-0000-0000-0000-000000000002";
 	if (k == &acl_policy_kind && strcmp(start, "global-management") == 0)
 		return "00000000-0000-0000-0000-000000000001";
+	if (k == &acl_policy_kind &&
+	    strcmp(start, "builtin/global-read-only") == 0)
+		return "00000000-0000-0000-0000-000000000002";
 	return strlen(start) == UUID_LEN ? start : NULL;
 }
 
@@ -178,5 +181,17 @@ acl_read_by_secret(struct ctl *c, const char *secret, const char *what,
 	c->target.token_file = NULL;
 	rc = acl_read(c, &acl_token_kind, "self", NULL, what, ans);
 	c->target = mine;
+	return rc;
+}
+
+int
+acl_read_expanded(struct ctl *c, const char *id, struct answer *ans)
+{
+	char	*path = acl_path(c, "token", "", id);
+	int	 rc;
+
+	add_param(&path, "expanded", "true");
+	rc = request(c, "GET", path, NULL, "reading token", ans);
+	free(path);
 	return rc;
 }

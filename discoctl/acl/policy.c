@@ -204,7 +204,8 @@ cmd_role_create(struct ctl *c, int argc, char **argv)
 		  "Name of the role.", NULL },
 		{ "description", OPT_STR, &description, "<string>",
 		  "Description of the role.", NULL },
-		ACL_GRANT_OPTIONS(g), ACL_VIEW_OPTIONS(view), { 0 }
+		ACL_GRANT_OPTIONS(g), ACL_TEMPLATE_OPTIONS(g),
+		ACL_VIEW_OPTIONS(view), { 0 }
 	};
 	struct acl_body		 b;
 	int			 rc;
@@ -236,6 +237,7 @@ struct role {
 	const char		*name, *description;
 	struct acl_grants	 grants;
 	bool			 no_merge;
+	unsigned		 keep;		/* ACL_KEEP_* */
 };
 
 /* An empty name or description stays what it is, unless all is replaced. */
@@ -252,7 +254,7 @@ role_put(struct ctl *c, const struct role *r, const char *id,
 	acl_body_str(&b, "Name", str_empty(r->name) ? NULL : r->name);
 	acl_body_str(&b, "Description", str_empty(r->description) ? NULL :
 	    r->description);
-	acl_grants_put(&b, &r->grants, ACL_KEEP_ALL);
+	acl_grants_put(&b, &r->grants, r->keep);
 	xasprintf(&what, "Error updating role \"%s\"", id);
 	rc = acl_body_send(c, &b, &acl_role_kind, id, what, view);
 	free(what);
@@ -263,9 +265,9 @@ role_put(struct ctl *c, const struct role *r, const char *id,
 int
 cmd_role_update(struct ctl *c, int argc, char **argv)
 {
-	struct role	 r = { 0 };
+	struct role	 r = { .keep = ACL_KEEP_ALL };
 	struct acl_view	 view = { 0 };
-	const char	*start = NULL;
+	const char	*start = NULL, *replace = NULL;
 	const struct opt opts[] = {
 		{ "id", OPT_STR, &start, "<string>",
 		  "ID or ID prefix of the role.", NULL },
@@ -274,6 +276,7 @@ cmd_role_update(struct ctl *c, int argc, char **argv)
 		{ "description", OPT_STR, &r.description, "<string>",
 		  "New description of the role.", NULL },
 		ACL_GRANT_OPTIONS(r.grants), ACL_VIEW_OPTIONS(view),
+		ACL_TEMPLATE_UPDATE_OPTIONS(r.grants, replace),
 		{ "no-merge", OPT_FLAG, &r.no_merge, NULL,
 		  "Clear the fields that you do not specify, instead of "
 		  "keeping them.", NULL },
@@ -290,6 +293,7 @@ cmd_role_update(struct ctl *c, int argc, char **argv)
 		fprintf(stderr, "Cannot update a role without specifying the "
 		    "-id parameter\n");
 	else if (acl_view_good(&view) &&
+	    acl_grants_replace_template(&r.grants, replace, &r.keep) &&
 	    (id = acl_id_given(c, &acl_role_kind, start, NULL)) != NULL &&
 	    acl_read(c, &acl_role_kind, id, NULL,
 	    "Error when retrieving current role", &now) == 0 &&

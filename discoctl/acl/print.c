@@ -248,6 +248,21 @@ print_node(const struct json *j)
 }
 
 static void
+print_templated(const struct json *j)
+{
+	const struct json	*vars = json_get(j, "TemplateVariables");
+	const struct json	*dcs = json_get(j, "Datacenters");
+
+	printf("%s (", text_of(j, "TemplateName"));
+	if (acl_variable_of(vars) != NULL)
+		printf("Name: %s, ", acl_variable_of(vars));
+	printf("Datacenters: %s",
+	    dcs == NULL || dcs->child == NULL ? "all" : "");
+	print_words(dcs);
+	printf(")");
+}
+
+static void
 print_grants(const struct json *thing, int indent)
 {
 	print_list(thing, "Policies", "Policies", indent, print_link);
@@ -256,6 +271,44 @@ print_grants(const struct json *thing, int indent)
 	    print_service);
 	print_list(thing, "Node Identities", "NodeIdentities", indent,
 	    print_node);
+	print_list(thing, "Templated Policies", "TemplatedPolicies", indent,
+	    print_templated);
+}
+
+static void
+print_role(const struct json *j)
+{
+	print_link(j);
+	printf("\n");
+	print_grants(j, 6);
+}
+
+static void
+print_policy(const struct json *j)
+{
+	const struct json	*dcs = json_get(j, "Datacenters");
+
+	print_link(j);
+	if (dcs != NULL && dcs->child != NULL) {
+		printf("\nDatacenters: ");
+		print_words(dcs);
+	}
+	printf("\nRules:\n%s", text_of(j, "Rules"));
+}
+
+/* Prints nothing unless the token was read with -expanded. */
+static void
+print_expansion(const struct json *token)
+{
+	if (*text_of(token, "AgentACLDefaultPolicy") == '\0')
+		return;
+	print_list(token, "Expanded Roles", "ExpandedRoles", 0, print_role);
+	print_list(token, "Expanded Policies", "ExpandedPolicies", 0,
+	    print_policy);
+	printf("Default Policy:   %s\nDown Policy:      %s\n"
+	    "Resolved By:      %s\n", text_of(token, "AgentACLDefaultPolicy"),
+	    text_of(token, "AgentACLDownPolicy"),
+	    text_of(token, "ResolvedByAgent"));
 }
 
 /* Lines begin with half as many spaces as elsewhere. */
@@ -303,6 +356,10 @@ acl_show(const struct acl_kind *k, const struct acl_view *v,
 		print_grants(thing, 0);
 	if (k == &acl_token_kind && *text_of(thing, "Rules") != '\0')
 		printf("Rules:\n%s\n", text_of(thing, "Rules"));
+	if (acl_variable_of(json_get(thing, "BindVars")) != NULL)
+		printf("BindVars:     name=%s\n",
+		    acl_variable_of(json_get(thing, "BindVars")));
+	print_expansion(thing);
 	printf("\n");
 }
 

@@ -95,8 +95,8 @@ cmd_acl_enable_dns(struct ctl *c, int argc, char **argv)
 	const struct opt opts[] = {
 		{ "id", OPT_STR, &given, "<string>",
 		  "Accessor ID of the token that the agents have as "
-		  "acl.tokens.default, or a prefix of it. Default: the "
-		  "anonymous token.", NULL },
+		  "acl.tokens.dns or acl.tokens.default, or a prefix of it. "
+		  "Default: the anonymous token.", NULL },
 		{ 0 }
 	};
 	struct answer	 token = { 0 };
@@ -143,6 +143,7 @@ is_service_token(const struct json *token, const char *service,
 	    first_item(token, "Policies") == NULL &&
 	    first_item(token, "Roles") == NULL &&
 	    first_item(token, "NodeIdentities") == NULL &&
+	    first_item(token, "TemplatedPolicies") == NULL &&
 	    *text_of(token, "ExpirationTime") == '\0' &&
 	    *text_of(token, "AuthMethod") == '\0';
 }

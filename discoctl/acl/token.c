@@ -56,7 +56,7 @@ cmd_token_create(struct ctl *c, int argc, char **argv)
 		{ "local", OPT_FLAG, &t.local, NULL,
 		  "Make the token valid only in this datacenter.", NULL },
 		ACL_GRANT_OPTIONS(t.grants), ACL_ROLE_OPTIONS(t.grants),
-		ACL_VIEW_OPTIONS(view), { 0 }
+		ACL_TEMPLATE_OPTIONS(t.grants), ACL_VIEW_OPTIONS(view), { 0 }
 	};
 	int		 rc;
 
@@ -92,6 +92,7 @@ cmd_token_clone(struct ctl *c, int argc, char **argv)
 		{ "id", OPT_STR, &start, "<string>",
 		  "Accessor ID of the token to copy, a prefix of it, or "
 		  "\"anonymous\".", NULL },
+		ACL_ACCESSOR_OPTION(start),
 		{ "description", OPT_STR, &description, "<string>",
 		  "Description of the new token.", NULL },
 		ACL_VIEW_OPTIONS(view), { 0 }
@@ -120,10 +121,84 @@ cmd_token_clone(struct ctl *c, int argc, char **argv)
 
 struct change {
 	const char		*description;
-	struct acl_grants	 grants;
-	bool			 policies, roles, services, nodes; /* kept */
+	struct acl_grants	 grants, appended;
+	const char		*replace;	/* the templated policies */
+	bool			 policies, roles, services, nodes; /* -merge */
 	bool			 upgrade;
+	unsigned		 keep;		/* ACL_KEEP_* */
 };
+
+#define APPEND_OPTIONS(g)						\
+	{ "append-policy-id", OPT_LIST, &(g).policy_ids,		\
+	  "<value>", "Add the policy with this ID or ID prefix.", NULL }, \
+	{ "append-policy-name", OPT_LIST, &(g).policy_names,		\
+	  "<value>", "Add the policy with this name.", NULL },		\
+	{ "append-role-id", OPT_LIST, &(g).role_ids,			\
+	  "<value>", "Add the role with this ID or ID prefix.", NULL },	\
+	{ "append-role-name", OPT_LIST, &(g).role_names,		\
+	  "<value>", "Add the role with this name.", NULL },		\
+	{ "append-service-identity", OPT_LIST, &(g).services,		\
+	  "<service[:datacenter,...]>",					\
+	  "Add this service identity.", NULL },				\
+	{ "append-node-identity", OPT_LIST, &(g).nodes,			\
+	  "<node:datacenter>", "Add this node identity.", NULL }
+
+static void
+move_strs(struct strs *to, struct strs *from)
+{
+	for (size_t i = 0; i < from->n; i++)
+		strs_add(to, from->item[i]);
+	strs_clear(from);
+}
+
+/*
+ * Decides which of the token's lists are kept, and moves the -append values to
+ * the others.  With -accessor-id or an -append option, which later versions of
+ * Consul added, a list is kept unless an option replaces it.  Returns false
+ * after printing an error.
+ */
+static bool
+plan_change(struct change *t, bool keep_others)
+{
+	struct acl_grants	*g = &t->grants, *a = &t->appended;
+	const struct {
+		const char	*what;
+		unsigned	 flag;
+		bool		 merge;
+		size_t		 given, appended;
+	} lists[] = {
+		{ "policies", ACL_KEEP_POLICIES, t->policies,
+		    g->policy_names.n + g->policy_ids.n,
+		    a->policy_names.n + a->policy_ids.n },
+		{ "roles", ACL_KEEP_ROLES, t->roles,
+		    g->role_names.n + g->role_ids.n,
+		    a->role_names.n + a->role_ids.n },
+		{ "service identities", ACL_KEEP_SERVICES, t->services,
+		    g->services.n, a->services.n },
+		{ "node identities", ACL_KEEP_NODES, t->nodes, g->nodes.n,
+		    a->nodes.n }
+	};
+
+	keep_others = keep_others || !acl_grants_none(a) ||
+	    g->template != NULL || t->replace != NULL;
+	t->keep = ACL_KEEP_TEMPLATED;
+	for (size_t i = 0; i < NELEM(lists); i++) {
+		if (lists[i].given > 0 && lists[i].appended > 0) {
+			fprintf(stderr, "Cannot both replace the token's %s "
+			    "and append to them\n", lists[i].what);
+			return false;
+		}
+		if (lists[i].merge || (keep_others && lists[i].given == 0))
+			t->keep |= lists[i].flag;
+	}
+	move_strs(&g->policy_names, &a->policy_names);
+	move_strs(&g->policy_ids, &a->policy_ids);
+	move_strs(&g->role_names, &a->role_names);
+	move_strs(&g->role_ids, &a->role_ids);
+	move_strs(&g->services, &a->services);
+	move_strs(&g->nodes, &a->nodes);
+	return acl_grants_replace_template(g, t->replace, &t->keep);
+}
 
 static int
 token_put(struct ctl *c, const struct change *t, const char *id,
@@ -143,11 +218,7 @@ token_put(struct ctl *c, const struct change *t, const char *id,
 		acl_body_str(&b, "Description", t->description);
 	if (t->upgrade)
 		acl_body_str(&b, "Rules", "");
-	acl_grants_put(&b, &t->grants,
-	    (t->policies ? ACL_KEEP_POLICIES : 0) |
-	    (t->roles ? ACL_KEEP_ROLES : 0) |
-	    (t->services ? ACL_KEEP_SERVICES : 0) |
-	    (t->nodes ? ACL_KEEP_NODES : 0));
+	acl_grants_put(&b, &t->grants, t->keep);
 	xasprintf(&what, "Failed to update token %s", id);
 	rc = acl_body_send(c, &b, &acl_token_kind, id, what, view);
 	free(what);
@@ -160,13 +231,18 @@ cmd_token_update(struct ctl *c, int argc, char **argv)
 {
 	struct change	 t = { 0 };
 	struct acl_view	 view = { 0 };
-	const char	*start = NULL;
+	const char	*start = NULL, *accessor = NULL;
 	const struct opt opts[] = {
 		{ "id", OPT_STR, &start, "<string>",
 		  "Accessor ID of the token, or a prefix of it.", NULL },
+		{ "accessor-id", OPT_STR, &accessor, "<string>",
+		  "Like -id, but keep the lists that no option replaces.",
+		  NULL },
 		{ "description", OPT_STR, &t.description, "<string>",
 		  "New description of the token.", NULL },
 		ACL_GRANT_OPTIONS(t.grants), ACL_ROLE_OPTIONS(t.grants),
+		APPEND_OPTIONS(t.appended),
+		ACL_TEMPLATE_UPDATE_OPTIONS(t.grants, t.replace),
 		{ "merge-policies", OPT_FLAG, &t.policies, NULL,
 		  "Keep the token's current policies.", NULL },
 		{ "merge-roles", OPT_FLAG, &t.roles, NULL,
@@ -188,7 +264,10 @@ cmd_token_update(struct ctl *c, int argc, char **argv)
 	if (options(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	rc = 1;
+	if (accessor != NULL)
+		start = accessor;
 	if (token_named(start) && acl_view_good(&view) &&
+	    plan_change(&t, accessor != NULL) &&
 	    (id = acl_id_given(c, &acl_token_kind, start, NULL)) != NULL &&
 	    acl_read(c, &acl_token_kind, id, NULL,
 	    "Error when retrieving current token", &now) == 0 &&
@@ -197,5 +276,6 @@ cmd_token_update(struct ctl *c, int argc, char **argv)
 	answer_free(&now);
 	free(id);
 	acl_grants_clear(&t.grants);
+	acl_grants_clear(&t.appended);
 	return rc;
 }

@@ -253,34 +253,74 @@ cmd_raft_leader(struct ctl *c, int argc, char **argv)
 	return rc;
 }
 
+/* Returns the two cells of -detailed, which the caller frees. */
+static char *
+progress_cells(const struct json *state, const char *id)
+{
+	const struct json	*all = json_get(state, "Servers");
+	const struct json	*own, *leader;
+	long long		 index, behind;
+	char			*cells;
+
+	own = json_get(all, id);
+	leader = json_get(all, text_of(state, "Leader"));
+	if (own == NULL || leader == NULL)
+		return xstrdup("\t-\t-");
+	index = number_of(own, "LastIndex");
+	behind = number_of(leader, "LastIndex") - index;
+	if (own == leader)
+		xasprintf(&cells, "\t%lld\t-", index);
+	else
+		xasprintf(&cells, "\t%lld\t%lld commit%s", index,
+		    behind > 0 ? behind : 0, behind == 1 ? "" : "s");
+	return cells;
+}
+
 int
 cmd_list_peers(struct ctl *c, int argc, char **argv)
 {
 	const struct json	*s, *list;
-	struct answer		 ans;
+	struct answer		 ans, state = { 0 };
 	struct table		*t;
-	bool			 leader, voter;
+	bool			 leader, voter, detailed = false;
+	const struct opt	 opts[] = {
+		{ "detailed", OPT_FLAG, &detailed, NULL,
+		  "Also show how far each server's log is behind the leader's.",
+		  NULL },
+		{ 0 }
+	};
+	char			*more;
 	int			 rc;
 
-	if (!options_only(c, NULL, argc, argv, &rc))
+	if (!options_only(c, opts, argc, argv, &rc))
 		return rc;
 	if (request_target(c, "GET", "/v1/operator/raft/configuration", NULL,
 	    "getting peers: Failed to retrieve raft configuration", &ans) ==
 	    -1)
 		return 1;
+	if (detailed && request_target(c, "GET", AUTOPILOT_STATE_PATH, NULL,
+	    "getting the state of the peers", &state) == -1) {
+		answer_free(&ans);
+		return 1;
+	}
 	t = table_new(TABLE_GAP);
-	table_row(t, "Node\tID\tAddress\tState\tVoter\tRaftProtocol");
+	table_row(t, "Node\tID\tAddress\tState\tVoter\tRaftProtocol%s",
+	    state.json != NULL ? "\tCommit Index\tTrails Leader By" : "");
 	list = ans.json == NULL ? NULL : json_get(ans.json, "Servers");
 	for (s = list == NULL ? NULL : list->child; s != NULL; s = s->next) {
 		leader = json_get(s, "Leader") != NULL &&
 		    json_get(s, "Leader")->truth;
 		voter = json_get(s, "Voter") != NULL &&
 		    json_get(s, "Voter")->truth;
-		table_row(t, "%s\t%s\t%s\t%s\t%s\t%s", text_of(s, "Node"),
+		more = state.json == NULL ? NULL :
+		    progress_cells(state.json, text_of(s, "ID"));
+		table_row(t, "%s\t%s\t%s\t%s\t%s\t%s%s", text_of(s, "Node"),
 		    text_of(s, "ID"), text_of(s, "Address"),
 		    leader ? "leader" : "follower", voter ? "true" : "false",
-		    text_of(s, "ProtocolVersion"));
+		    text_of(s, "ProtocolVersion"), str_or(more, ""));
+		free(more);
 	}
+	answer_free(&state);
 	table_show(t, c, NULL);
 	table_free(t);
 	answer_free(&ans);

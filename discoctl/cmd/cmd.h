@@ -7,10 +7,13 @@
 
 #include "discoctl/lib/ctl.h"
 
+#define AUTOPILOT_STATE_PATH	"/v1/operator/autopilot/state"
+
 int cmd_adopt(struct ctl *, int, char **);
 int cmd_agent(struct ctl *, int, char **);
 int cmd_autopilot_get(struct ctl *, int, char **);
 int cmd_autopilot_set(struct ctl *, int, char **);
+int cmd_autopilot_state(struct ctl *, int, char **);
 int cmd_ca_get(struct ctl *, int, char **);
 int cmd_ca_set(struct ctl *, int, char **);
 int cmd_catalog_datacenters(struct ctl *, int, char **);
@@ -56,6 +59,8 @@ int cmd_tls_cert_create(struct ctl *, int, char **);
 int cmd_tls_list(struct ctl *, int, char **);
 int cmd_tls_rotate(struct ctl *, int, char **);
 int cmd_top(struct ctl *, int, char **);
+int cmd_transfer_leader(struct ctl *, int, char **);
+int cmd_usage_instances(struct ctl *, int, char **);
 int cmd_validate(struct ctl *, int, char **);
 int cmd_version(struct ctl *, int, char **);
 int cmd_watch(struct ctl *, int, char **);

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/codec/json.h"
 #include "common/base/charset.h"
@@ -70,9 +71,31 @@ cmd_ca_get(struct ctl *c, int argc, char **argv)
 	return 0;
 }
 
+/* Returns the object's text with ForceWithoutCrossSigning set. */
+static char *
+forced(const struct json *config)
+{
+	static const char	 key[] = "ForceWithoutCrossSigning";
+	struct jw		*jw = jw_new(false);
+	char			*text;
+
+	jw_obj(jw);
+	for (const struct json *j = config->child; j != NULL; j = j->next)
+		if (strcasecmp(j->key, key) != 0) {
+			jw_key(jw, j->key);
+			jw_tree(jw, j);
+		}
+	jw_key(jw, key);
+	jw_bool(jw, true);
+	jw_end_obj(jw);
+	text = xstrdup(jw_text(jw, NULL));
+	jw_free(jw);
+	return text;
+}
+
 /* The text of a file that holds JSON; NULL: said why not. */
 static char *
-read_config(const char *file)
+read_config(const char *file, bool force)
 {
 	struct json	*tree;
 	char		*text, err[512];
@@ -85,6 +108,11 @@ read_config(const char *file)
 		return NULL;
 	}
 	if ((tree = json_parse(text, len, err, sizeof(err))) != NULL) {
+		if (force && tree->type == JSON_OBJECT) {
+			explicit_bzero(text, len);
+			free(text);
+			text = forced(tree);
+		}
 		json_free(tree);
 		return text;
 	}
@@ -97,9 +125,14 @@ int
 cmd_ca_set(struct ctl *c, int argc, char **argv)
 {
 	const char	*file = NULL;
+	bool		 force = false;
 	const struct opt opts[] = {
 		{ "config-file", OPT_STR, &file, "<value>",
 		  "JSON file with the new configuration. Required.", NULL },
+		{ "force-without-cross-signing", OPT_FLAG, &force, NULL,
+		  "Change the root even if the old one cannot sign the new "
+		  "one. Connections can fail until certificates are renewed.",
+		  NULL },
 		{ NULL, OPT_FLAG, NULL, NULL, NULL, NULL }
 	};
 	struct answer	 ans;
@@ -112,7 +145,7 @@ cmd_ca_set(struct ctl *c, int argc, char **argv)
 		fprintf(stderr, "The -config-file flag is required\n");
 		return 1;
 	}
-	if ((text = read_config(file)) == NULL)
+	if ((text = read_config(file, force)) == NULL)
 		return 1;
 	rc = request_target(c, "PUT", CONFIG_PATH, text,
 	    "setting CA configuration", &ans);

@@ -125,11 +125,27 @@ check_one(const struct json *e)
 
 /* ---- writing ---- */
 
+/* Joins them with one slash, unless the prefix is empty.  The caller frees. */
+static char *
+prefixed(const char *prefix, const char *key)
+{
+	size_t	 n;
+	char	*joined;
+
+	prefix += strspn(prefix, "/");
+	for (n = strlen(prefix); n > 0 && prefix[n - 1] == '/'; n--)
+		continue;
+	if (n == 0)
+		return xstrdup(key);
+	xasprintf(&joined, "%.*s/%s", (int)n, prefix, key + strspn(key, "/"));
+	return joined;
+}
+
 /* 0, or -1: said why not. */
 static int
-import_one(struct ctl *c, const struct json *e)
+import_one(struct ctl *c, const char *prefix, const struct json *e)
 {
-	const char	*key = member_text(e, "key");
+	char		*key = prefixed(prefix, member_text(e, "key"));
 	const char	*flags = member_text(e, "flags");
 	size_t		 len = 0;
 	uint8_t		*value = value_of(e, &len);
@@ -151,6 +167,7 @@ import_one(struct ctl *c, const struct json *e)
 	free(path);
 	free(what);
 	free(params);
+	free(key);
 	free(value);
 	return rc;
 }
@@ -207,9 +224,15 @@ cmd_kv_import(struct ctl *c, int argc, char **argv)
 {
 	const struct json	*e;
 	struct json		*tree;
+	const char		*prefix = "";
+	const struct opt	 opts[] = {
+		{ "prefix", OPT_STR, &prefix, "<string>",
+		  "Write each key below this folder.", NULL },
+		{ 0 }
+	};
 	int			 a, rc;
 
-	if ((a = options(c, NULL, argc, argv, &rc)) == -1)
+	if ((a = options(c, opts, argc, argv, &rc)) == -1)
 		return rc;
 	if (a == argc) {
 		fprintf(stderr, "Error! Missing DATA argument\n");
@@ -226,7 +249,7 @@ cmd_kv_import(struct ctl *c, int argc, char **argv)
 	for (e = tree->child; e != NULL && rc == 0; e = e->next)
 		rc = check_one(e);
 	for (e = tree->child; e != NULL && rc == 0; e = e->next)
-		rc = import_one(c, e);
+		rc = import_one(c, prefix, e);
 	json_free(tree);
 	return rc != 0;
 }

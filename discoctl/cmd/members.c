@@ -93,9 +93,13 @@ cmd_members(struct ctl *c, int argc, char **argv)
 {
 	bool			 detailed = false, wan = false;
 	const char		*status = ".*", *segment = "_all";
+	const char		*filter = NULL;
 	const struct opt	 opts[] = {
 		{ "detailed", OPT_FLAG, &detailed, NULL,
 		  "Show each member's gossip tags.", NULL },
+		{ "filter", OPT_STR, &filter, "<string>",
+		  "List only members that match this filter expression.",
+		  NULL },
 		{ "segment", OPT_STR, &segment, "<string>",
 		  "Accepted for compatibility; disco has no network segments.",
 		  NULL },
@@ -126,6 +130,8 @@ cmd_members(struct ctl *c, int argc, char **argv)
 	xasprintf(&path, "/v1/agent/members?segment=%s%s", seg,
 	    wan ? "&wan=1" : "");
 	free(seg);
+	if (!str_empty(filter))
+		add_param(&path, "filter", filter);
 	rc = request(c, "GET", path, NULL, "retrieving members", &ans);
 	free(path);
 	if (rc == -1) {
@@ -222,10 +228,12 @@ cmd_leave(struct ctl *c, int argc, char **argv)
 int
 cmd_force_leave(struct ctl *c, int argc, char **argv)
 {
-	bool			 prune = false;
+	bool			 prune = false, wan = false;
 	const struct opt	 opts[] = {
 		{ "prune", OPT_FLAG, &prune, NULL,
 		  "Also remove the node from the member list.", NULL },
+		{ "wan", OPT_FLAG, &wan, NULL,
+		  "Act only on the WAN pool. NODE is NAME.DATACENTER.", NULL },
 		{ 0 }
 	};
 	struct answer		 ans;
@@ -243,6 +251,8 @@ cmd_force_leave(struct ctl *c, int argc, char **argv)
 	name = escape(argv[i]);
 	xasprintf(&path, "/v1/agent/force-leave/%s%s", name,
 	    prune ? "?prune" : "");
+	if (wan)
+		add_param(&path, "wan", "1");
 	rc = request(c, "PUT", path, NULL, "force leaving", &ans);
 	free(path);
 	free(name);

@@ -1,5 +1,6 @@
 /*
- * operator raft remove-peer, recover, operator autopilot get-config, set-config.
+ * operator raft remove-peer, transfer-leader and recover; operator autopilot
+ * get-config and set-config.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,6 +10,14 @@
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
+
+static bool
+truth_of(const struct json *j, const char *key)
+{
+	const struct json	*v = json_get(j, key);
+
+	return v != NULL && v->truth;
+}
 
 int
 cmd_remove_peer(struct ctl *c, int argc, char **argv)
@@ -51,6 +60,38 @@ cmd_remove_peer(struct ctl *c, int argc, char **argv)
 }
 
 int
+cmd_transfer_leader(struct ctl *c, int argc, char **argv)
+{
+	const char	*id = NULL;
+	const struct opt opts[] = {
+		{ "id", OPT_STR, &id, "<value>",
+		  "Node ID of the new leader. Default: the most up-to-date "
+		  "voter.", NULL },
+		{ 0 }
+	};
+	struct answer	 ans;
+	char		*path, *query;
+	int		 rc;
+
+	if (!options_only(c, opts, argc, argv, &rc))
+		return rc;
+	query = query_of(c);
+	xasprintf(&path, "/v1/operator/raft/transfer-leader%s", query);
+	free(query);
+	if (!str_empty(id))
+		add_param(&path, "id", id);
+	rc = request(c, "POST", path, NULL, "transferring leadership", &ans);
+	free(path);
+	if (rc == -1)
+		return 1;
+	rc = ans.json != NULL && truth_of(ans.json, "Success") ? 0 : 1;
+	fputs(rc == 0 ? "Success\n" : "Failed to transfer leadership\n",
+	    rc == 0 ? stdout : stderr);
+	answer_free(&ans);
+	return rc;
+}
+
+int
 cmd_recover(struct ctl *c, int argc, char **argv)
 {
 	bool		 yes = false;
@@ -80,14 +121,6 @@ cmd_recover(struct ctl *c, int argc, char **argv)
 /* ---- autopilot ---- */
 
 #define CONFIG_PATH "/v1/operator/autopilot/configuration"
-
-static bool
-truth_of(const struct json *j, const char *key)
-{
-	const struct json	*v = json_get(j, key);
-
-	return v != NULL && v->truth;
-}
 
 int
 cmd_autopilot_get(struct ctl *c, int argc, char **argv)

@@ -8,6 +8,7 @@
 
 #include "common/model/definition_file.h"
 #include "common/codec/hcl.h"
+#include "common/codec/hcl_parse.h"
 #include "common/base/charset.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
@@ -90,9 +91,12 @@ parse_file(const char *path)
 		free(text);
 		return NULL;
 	}
-	if (n > 4 && strcmp(path + n - 4, ".hcl") == 0)
+	if (n > 4 && strcmp(path + n - 4, ".hcl") == 0) {
+		if (hcl_lone_return(text) > 0)
+			fprintf(stderr, "Warning: %s: line %u: " HCL_LONE_RETURN
+			    "\n", path, hcl_lone_return(text));
 		root = hcl_parse(text, len, err, sizeof(err));
-	else
+	} else
 		root = json_parse(text, len, err, sizeof(err));
 	free(text);
 	if (root == NULL)
@@ -230,7 +234,7 @@ int
 cmd_services_register(struct ctl *c, int argc, char **argv)
 {
 	const char		*id = NULL, *name = NULL, *address = NULL,
-				*port = NULL, *kind = NULL;
+				*port = NULL, *kind = NULL, *path = NULL;
 	struct strs		 tags = { 0 }, meta = { 0 }, tagged = { 0 };
 	const struct opt	 opts[] = {
 		{ "address", OPT_STR, &address, "<string>",
@@ -248,6 +252,9 @@ cmd_services_register(struct ctl *c, int argc, char **argv)
 		  "Name that clients look up.", NULL },
 		{ "port", OPT_STR, &port, "<int>",
 		  "Port that the service listens on.", NULL },
+		{ "socket", OPT_STR, &path, "<string>",
+		  "Unix socket that the service listens on, instead of an "
+		  "address and port.", NULL },
 		{ "tag", OPT_LIST, &tags, "<value>",
 		  "Attach this tag to the instance.", NULL },
 		{ "tagged-address", OPT_PAIRS, &tagged, "<key=value>",
@@ -280,6 +287,7 @@ cmd_services_register(struct ctl *c, int argc, char **argv)
 		str_set(&def->id, id);
 		str_set(&def->kind, kind);
 		str_set(&def->address, address);
+		str_set(&def->socket_path, path);
 		rc = def_of_options(def, port, &tags, &meta);
 		if (rc == 0)
 			rc = put_addresses(def, &tagged);

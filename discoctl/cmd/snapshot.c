@@ -12,11 +12,14 @@
 #include <unistd.h>
 
 #include "common/snapshot/archive.h"
+#include "common/snapshot/census.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/snapshot_consul.h"
 #include "discoctl/lib/ctl.h"
+
+#define KV_DEPTH	2	/* the default of -kvdepth */
 
 /* Errors of the system as Go says them. */
 static const char *
@@ -31,9 +34,10 @@ reason(void)
 
 /* The one argument, or NULL with *status set. */
 static const char *
-file_arg(struct ctl *c, int argc, char **argv, int *status)
+file_arg(struct ctl *c, const struct opt *opts, int argc, char **argv,
+    int *status)
 {
-	int	first = options(c, NULL, argc, argv, status);
+	int	first = options(c, opts, argc, argv, status);
 
 	if (first == -1)
 		return NULL;
@@ -158,24 +162,114 @@ save_to(struct ctl *c, FILE *f, const char *tmp, const char *name)
 	return 0;
 }
 
-int
-cmd_snapshot_save(struct ctl *c, int argc, char **argv)
+static int
+save(struct ctl *c, const char *name)
 {
-	const char	*name;
-	char		*tmp;
-	FILE		*f;
-	int		 rc;
+	char	*tmp;
+	FILE	*f;
+	int	 rc = 1;
 
-	if ((name = file_arg(c, argc, argv, &rc)) == NULL)
-		return rc;
 	if ((f = make_unverified(name, &tmp)) != NULL) {
 		rc = save_to(c, f, tmp, name);
 		fclose(f);
 		if (rc != 0)
 			(void)unlink(tmp);
-	} else
-		rc = 1;
+	}
 	free(tmp);
+	return rc;
+}
+
+/* The text comes from the network, so it must not lead to another directory. */
+static void
+append_part(struct wbuf *w, const char *text)
+{
+	wb_u8(w, '-');
+	for (; *text != '\0'; text++)
+		wb_u8(w, isalnum((unsigned char)*text) ||
+		    strchr("-_.", *text) != NULL ? (uint8_t)*text : '_');
+}
+
+static int
+append_version(struct ctl *c, struct wbuf *w)
+{
+	const struct json	*servers;
+	struct answer		 ans;
+
+	if (request_target(c, "GET", AUTOPILOT_STATE_PATH, NULL,
+	    "reading the leader's version", &ans) == -1)
+		return -1;
+	servers = json_get(ans.json, "Servers");
+	append_part(w, text_of(json_get(servers, text_of(ans.json, "Leader")),
+	    "Version"));
+	answer_free(&ans);
+	return 0;
+}
+
+static int
+append_datacenter(struct ctl *c, struct wbuf *w)
+{
+	struct answer	ans;
+
+	if (!str_empty(c->target.datacenter)) {
+		append_part(w, c->target.datacenter);
+		return 0;
+	}
+	if (request(c, "GET", "/v1/agent/self", NULL,
+	    "reading the agent's datacenter", &ans) == -1)
+		return -1;
+	append_part(w, text_of(json_get(ans.json, "Config"), "Datacenter"));
+	answer_free(&ans);
+	return 0;
+}
+
+/* Returns the name with the parts before its extension, or NULL. */
+static char *
+name_with(struct ctl *c, const char *name, const char *parts)
+{
+	const char	*dot = strrchr(name, '.');
+	bool		 both = strcmp(parts, "version,dc") == 0 ||
+			    strcmp(parts, "dc,version") == 0;
+	bool		 version = both || strcmp(parts, "version") == 0;
+	bool		 dc = both || strcmp(parts, "dc") == 0;
+	struct wbuf	 w;
+
+	if (*parts != '\0' && !version && !dc) {
+		fprintf(stderr, "Invalid -append-filename \"%s\": expected "
+		    "version, dc or version,dc\n", parts);
+		return NULL;
+	}
+	if (dot == NULL || strchr(dot, '/') != NULL)
+		dot = name + strlen(name);
+	wb_init(&w, 0);
+	wb_bytes(&w, name, (size_t)(dot - name));
+	if ((version && append_version(c, &w) == -1) ||
+	    (dc && append_datacenter(c, &w) == -1)) {
+		wb_free(&w);
+		return NULL;
+	}
+	wb_str(&w, dot);
+	return wb_detach_str(&w);
+}
+
+int
+cmd_snapshot_save(struct ctl *c, int argc, char **argv)
+{
+	const char		*given, *parts = "";
+	const struct opt	 opts[] = {
+		{ "append-filename", OPT_STR, &parts, "<version,dc>",
+		  "Add the leader's version, the datacenter or both to the "
+		  "file name, before its extension.", NULL },
+		{ 0 }
+	};
+	char			*name;
+	int			 rc;
+
+	if ((given = file_arg(c, opts, argc, argv, &rc)) == NULL)
+		return rc;
+	if ((name = name_with(c, given, parts)) == NULL)
+		return 1;
+	rc = save(c, name);
+	free(name);
 	return rc;
 }
 
@@ -191,7 +285,7 @@ cmd_snapshot_restore(struct ctl *c, int argc, char **argv)
 	FILE		*f;
 	int		 rc;
 
-	if ((name = file_arg(c, argc, argv, &rc)) == NULL)
+	if ((name = file_arg(c, NULL, argc, argv, &rc)) == NULL)
 		return rc;
 	if ((f = open_file(name)) == NULL)
 		return 1;
@@ -217,31 +311,150 @@ cmd_snapshot_restore(struct ctl *c, int argc, char **argv)
 	return 0;
 }
 
+static void
+put_rows(struct jw *jw, const char *key, const char *total_key,
+    const struct census_rows *rows)
+{
+	uint64_t	total = 0;
+
+	jw_key(jw, key);
+	jw_arr(jw);
+	for (size_t i = 0; i < rows->n; i++) {
+		jw_obj(jw);
+		jw_key(jw, "Name");
+		jw_str(jw, rows->item[i].name);
+		jw_key(jw, "Sum");
+		jw_uint(jw, rows->item[i].bytes);
+		jw_key(jw, "Count");
+		jw_uint(jw, rows->item[i].count);
+		jw_end_obj(jw);
+		total += rows->item[i].bytes;
+	}
+	jw_end_arr(jw);
+	jw_key(jw, total_key);
+	jw_uint(jw, total);
+}
+
+static void
+print_as_json(const struct archive_meta *m, const struct census *census)
+{
+	struct jw	*jw = jw_new(true);
+
+	jw_obj(jw);
+	jw_key(jw, "Meta");
+	jw_obj(jw);
+	jw_key(jw, "ID");
+	jw_str(jw, m->id);
+	jw_key(jw, "Size");
+	jw_int(jw, m->size);
+	jw_key(jw, "Index");
+	jw_uint(jw, m->index);
+	jw_key(jw, "Term");
+	jw_uint(jw, m->term);
+	jw_key(jw, "Version");
+	jw_int(jw, m->version);
+	jw_end_obj(jw);
+	put_rows(jw, "Stats", "TotalSize", &census->types);
+	put_rows(jw, "StatsKV", "TotalSizeKV", &census->keys);
+	jw_end_obj(jw);
+	puts(jw_text(jw, NULL));
+	jw_free(jw);
+}
+
+static void
+print_rows(const char *heading, const struct census_rows *rows)
+{
+	struct table	*t = table_new(TABLE_GAP);
+
+	table_row(t, "%s\tCount\tBytes", heading);
+	for (size_t i = 0; i < rows->n; i++)
+		table_row(t, "%s\t%llu\t%llu", rows->item[i].name,
+		    (unsigned long long)rows->item[i].count,
+		    (unsigned long long)rows->item[i].bytes);
+	table_print(t, stdout);
+	table_free(t);
+	putchar('\n');
+}
+
+static int
+show_archive(const struct ctl *c, const struct archive_meta *m,
+    struct census *census, const uint8_t *state, size_t size)
+{
+	if ((json_wanted(c) || census->depth > 0) &&
+	    !census_take(census, state, size)) {
+		fprintf(stderr, "Error reading snapshot: its state has a "
+		    "malformed record\n");
+		return 1;
+	}
+	if (json_wanted(c)) {
+		print_as_json(m, census);
+		return 0;
+	}
+	printf("ID           %s\nSize         %lld\nIndex        %llu\n"
+	    "Term         %llu\nVersion      %lld\n\n", m->id,
+	    (long long)m->size, (unsigned long long)m->index,
+	    (unsigned long long)m->term, (long long)m->version);
+	if (census->depth > 0) {
+		print_rows("Type", &census->types);
+		print_rows("Key Name", &census->keys);
+	}
+	return 0;
+}
+
+static int
+inspect(const struct ctl *c, FILE *f, struct census *census)
+{
+	struct archive_in	*a = archive_in_new(ARCHIVE_STATE_MAX);
+	struct archive_meta	 m;
+	const uint8_t		*state;
+	size_t			 size;
+	char			 why[512];
+	int			 rc = 1;
+
+	if (read_archive(f, a, &m, &state, &size, why, sizeof(why)) == -1)
+		fprintf(stderr, "Error verifying snapshot: %s\n", why);
+	else {
+		rc = show_archive(c, &m, census, state, size);
+		archive_meta_clear(&m);
+	}
+	archive_in_free(a);
+	return rc;
+}
+
 int
 cmd_snapshot_inspect(struct ctl *c, int argc, char **argv)
 {
-	struct archive_meta	 m;
+	struct census		 census = { 0 };
+	bool			 details = false;
+	uint64_t		 depth = 0;
+	const struct opt	 opts[] = {
+		{ "kvdetails", OPT_FLAG, &details, NULL,
+		  "Also show the number and size of the records by type, and "
+		  "of the keys by prefix.", NULL },
+		{ "kvdepth", OPT_UINT, &depth, "<int>",
+		  "Group keys by this many path segments. Default: 2. Implies "
+		  "-kvdetails.", NULL },
+		{ "kvfilter", OPT_STR, &census.filter, "<string>",
+		  "Count only keys with this prefix. Implies -kvdetails.",
+		  NULL },
+		{ 0 }
+	};
 	const char		*name;
-	char			 why[512];
 	FILE			*f;
 	int			 rc;
 
-	if ((name = file_arg(c, argc, argv, &rc)) == NULL)
+	if ((name = file_arg(c, opts, argc, argv, &rc)) == NULL)
 		return rc;
 	if ((f = open_file(name)) == NULL)
 		return 1;
-	rc = verify(f, &m, why, sizeof(why));
+	if (depth > 0)
+		census.depth = (size_t)depth;
+	else if (details || census.filter != NULL)
+		census.depth = KV_DEPTH;
+	rc = inspect(c, f, &census);
+	census_clear(&census);
 	fclose(f);
-	if (rc == -1) {
-		fprintf(stderr, "Error verifying snapshot: %s\n", why);
-		return 1;
-	}
-	printf("ID           %s\nSize         %lld\nIndex        %llu\n"
-	    "Term         %llu\nVersion      %lld\n\n", m.id,
-	    (long long)m.size, (unsigned long long)m.index,
-	    (unsigned long long)m.term, (long long)m.version);
-	archive_meta_clear(&m);
-	return 0;
+	return rc;
 }
 
 /* ---- consul ---- */

@@ -110,7 +110,7 @@ save_both(const char *cert, const char *key, const struct cert_pem *pem)
 /* ---- tls ca create ---- */
 
 static int
-ca_create(const char *domain, long days, const struct strs *constraints)
+ca_create(const char *domain, const struct ca_wish *wish)
 {
 	struct cert_pem	 pem = { 0 };
 	char		*cert, *key, *err = NULL;
@@ -123,7 +123,7 @@ ca_create(const char *domain, long days, const struct strs *constraints)
 	else if (is_there(key))
 		xasprintf(&err, "%s already exists.", key);
 	else
-		err = cert_make_ca(days, constraints, &pem);
+		err = cert_make_ca(wish, &pem);
 	if (err != NULL)
 		fprintf(stderr, "%s\n", err);
 	else
@@ -139,12 +139,18 @@ int
 cmd_tls_ca_create(struct ctl *c, int argc, char **argv)
 {
 	const char		*days_text = "1825", *domain = "consul";
-	struct strs		 constraints = { 0 };
+	const char		*cluster = NULL;
+	struct ca_wish		 wish = { 0 };
 	bool			 constrain = false;
 	const struct opt	 opts[] = {
-		{ "additional-name-constraint", OPT_LIST, &constraints,
+		{ "additional-name-constraint", OPT_LIST, &wish.constraints,
 		  "<value>",
 		  "With -name-constraint, also allow this domain.", NULL },
+		{ "cluster-id", OPT_STR, &cluster, "<string>",
+		  "Add the name spiffe://ID.DOMAIN to the certificate.", NULL },
+		{ "common-name", OPT_STR, &wish.name, "<string>",
+		  "Common name of the CA. Default: \"Consul Agent CA\" and the "
+		  "serial number.", NULL },
 		{ "days", OPT_STR, &days_text, "<int>",
 		  "Validity period of the CA in days. Default: 1825.", NULL },
 		{ "domain", OPT_STR, &domain, "<string>",
@@ -155,20 +161,22 @@ cmd_tls_ca_create(struct ctl *c, int argc, char **argv)
 		  "additional domains.", NULL },
 		{ 0 }
 	};
-	long			 days;
 	int			 rc;
 
 	if (options(c, opts, argc, argv, &rc) != -1) {
 		if (!constrain)
-			strs_clear(&constraints);
+			strs_clear(&wish.constraints);
 		else {
-			strs_add(&constraints, domain);
-			strs_add(&constraints, "localhost");
+			strs_add(&wish.constraints, domain);
+			strs_add(&wish.constraints, "localhost");
 		}
-		rc = days_parse(days_text, &days) ?
-		    ca_create(domain, days, &constraints) : 1;
+		if (!str_empty(cluster))
+			xasprintf(&wish.uri, "spiffe://%s.%s", cluster, domain);
+		rc = days_parse(days_text, &wish.days) ?
+		    ca_create(domain, &wish) : 1;
 	}
-	strs_clear(&constraints);
+	strs_clear(&wish.constraints);
+	free(wish.uri);
 	return rc;
 }
 

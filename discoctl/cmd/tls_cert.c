@@ -55,6 +55,18 @@ add_alt_names(X509 *x, const struct cert_wish *w)
 }
 
 static bool
+add_uri(X509 *x, const char *uri)
+{
+	GENERAL_NAMES	*names = GENERAL_NAMES_new();
+	bool		 ok;
+
+	ok = names != NULL && crt_push_name(names, GEN_URI, uri, strlen(uri)) &&
+	    X509_add1_ext_i2d(x, NID_subject_alt_name, names, 0, 0) == 1;
+	GENERAL_NAMES_free(names);
+	return ok;
+}
+
+static bool
 add_constraints(X509 *x, const struct strs *domains)
 {
 	NAME_CONSTRAINTS	*nc = NAME_CONSTRAINTS_new();
@@ -203,7 +215,7 @@ verify(X509 *x, X509 *ca, const char *name)
 }
 
 char *
-cert_make_ca(long days, const struct strs *constraints, struct cert_pem *out)
+cert_make_ca(const struct ca_wish *w, struct cert_pem *out)
 {
 	static const enum crt_use	 use[] = {
 		CRT_USE_SIGN, CRT_USE_CERT_SIGN, CRT_USE_CRL_SIGN
@@ -214,15 +226,16 @@ cert_make_ca(long days, const struct strs *constraints, struct cert_pem *out)
 	char			*serial = NULL, *cn = NULL;
 	bool			 ok;
 
-	ok = x != NULL && key != NULL && begin(x, key, days, &serial);
+	ok = x != NULL && key != NULL && begin(x, key, w->days, &serial);
 	name = ok ? X509_get_subject_name(x) : NULL;
 	if (ok)
 		xasprintf(&cn, "Consul Agent CA %s", serial);
-	ok = ok && crt_add_cn(name, cn) &&
+	ok = ok && crt_add_cn(name, str_empty(w->name) ? cn : w->name) &&
 	    X509_set_issuer_name(x, name) == 1 &&
 	    crt_add_use(x, use, NELEM(use)) && crt_add_basic(x, true) &&
 	    crt_add_key_ids(x, NULL) &&
-	    (constraints->n == 0 || add_constraints(x, constraints)) &&
+	    (w->uri == NULL || add_uri(x, w->uri)) &&
+	    (w->constraints.n == 0 || add_constraints(x, &w->constraints)) &&
 	    X509_sign(x, key, EVP_sha256()) > 0 && to_pem(x, key, out);
 	OPENSSL_free(serial);
 	free(cn);

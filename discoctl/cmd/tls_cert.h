@@ -24,13 +24,16 @@ struct cert_wish {
 	bool		 client_first;
 };
 
-/*
- * A CA for so many days.  constraints: the only domains that it may sign
- * certificates for; none of them, any.  NULL, or what went wrong, which the
- * caller frees.
- */
-char *cert_make_ca(long days, const struct strs *constraints,
-    struct cert_pem *);
+/* What the certificate of a CA is to say. */
+struct ca_wish {
+	const char	*name;		/* its common name; NULL: the default */
+	char		*uri;		/* an alternative name, or NULL */
+	long		 days;
+	struct strs	 constraints;	/* domains it may sign for; none: any */
+};
+
+/* Returns NULL, or what went wrong, which the caller frees. */
+char *cert_make_ca(const struct ca_wish *, struct cert_pem *);
 /*
  * A certificate signed by a CA, PEM of both given.  It is verified as a peer
  * would.  NULL, or what went wrong.

@@ -373,7 +373,7 @@ catch_signals(void)
 
 struct watch_opts {
 	const char	*type, *key, *name, *passing, *prefix, *service,
-			*state, *plan;
+			*state, *plan, *filter;
 	struct strs	 tags;
 	bool		 shell;
 };
@@ -416,6 +416,7 @@ plan_of_options(const struct ctl *c, const struct watch_opts *o)
 	put_opt(jw, "type", o->type);
 	put_opt(jw, "datacenter", c->target.datacenter);
 	put_opt(jw, "key", o->key);
+	put_opt(jw, "filter", o->filter);
 	put_opt(jw, "name", o->name);
 	put_opt(jw, "passingonly", o->passing);
 	put_opt(jw, "prefix", o->prefix);
@@ -552,6 +553,9 @@ cmd_watch(struct ctl *c, int argc, char **argv)
 		{ "type", OPT_STR, &o.type, "<string>",
 		  "What to watch: key, keyprefix, services, nodes, service, "
 		  "checks or event.", NULL },
+		{ "filter", OPT_STR, &o.filter, "<string>",
+		  "Report only what matches this filter expression. For the "
+		  "types services, nodes, service and checks.", NULL },
 		{ "key", OPT_STR, &o.key, "<string>",
 		  "Key to watch, for -type=key.", NULL },
 		{ "name", OPT_STR, &o.name, "<string>",

@@ -76,7 +76,8 @@ static const struct shape node_identity_shape[] = {
 	{ .key = "ServiceIdentities", .flags = OMIT,			\
 	  .list = service_identity_shape },				\
 	{ .key = "NodeIdentities", .flags = OMIT,			\
-	  .list = node_identity_shape }
+	  .list = node_identity_shape },				\
+	OPT("TemplatedPolicies")
 #define TOKEN_GRANTS							\
 	{ .key = "Policies", .flags = OMIT, .list = link_shape },	\
 	{ .key = "Roles", .flags = OMIT, .list = link_shape },		\
@@ -84,6 +85,9 @@ static const struct shape node_identity_shape[] = {
 	OPT("ExpirationTime"), STR("CreateTime"), OPT("Hash")
 
 const struct shape shape_token[] = {
+	OPT("ExpandedPolicies"), OPT("ExpandedRoles"),
+	OPT("AgentACLDefaultPolicy"), OPT("AgentACLDownPolicy"),
+	OPT("ResolvedByAgent"),
 	INDEXES, STR("AccessorID"), STR("SecretID"), STR("Description"),
 	TOKEN_GRANTS, OPT("Rules"), END
 };
@@ -114,7 +118,7 @@ const struct shape shape_method_row[] = {
 };
 const struct shape shape_rule[] = {
 	STR("ID"), STR("Description"), STR("AuthMethod"), STR("Selector"),
-	STR("BindType"), STR("BindName"), INDEXES, END
+	STR("BindType"), STR("BindName"), OPT("BindVars"), INDEXES, END
 };
 
 /* ---- watches ---- */

@@ -114,7 +114,7 @@ bool options_only(struct ctl *, const struct opt *, int argc, char **argv,
  * Fills out, which has room for OPTIONS_MAX entries, with the command's own
  * options followed by those that its flags select.  Returns the count.
  */
-#define OPTIONS_MAX 32
+#define OPTIONS_MAX 48
 size_t all_options(struct ctl *, const struct opt *own, struct opt *out);
 /* Prints the help of the current command, whose own options are given. */
 void usage(const struct ctl *, const struct opt *, FILE *);
@@ -234,6 +234,8 @@ void table_print(struct table *, FILE *);
 void table_show(struct table *, const struct ctl *, const char *headings);
 /* Returns true if -format=json was given. */
 bool json_wanted(const struct ctl *);
+/* Prints a response as indented JSON.  NULL prints "null". */
+void print_json(const struct json *);
 /* The cell in the colour of the state that it names, or as it is. */
 const char *colour_of(const char *cell, size_t len);
 #define COLOUR_END "\033[0m"

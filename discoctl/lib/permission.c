@@ -13,7 +13,8 @@ authorize_path(const struct ctl *c, enum permission_scope scope)
 	static const char *const queries[] = {
 		[SCOPE_AGENT] = "scope=agent",
 		[SCOPE_SERVERS] = "scope=servers",
-		[SCOPE_DEFAULT] = "default"
+		[SCOPE_DEFAULT] = "default",
+		[SCOPE_DNS] = "default&dns"
 	};
 	char	*path;
 
@@ -56,7 +57,7 @@ permission_test(struct ctl *c, enum permission_scope scope,
 	jw_str(jw, name);
 	jw_end_obj(jw);
 	jw_end_arr(jw);
-	if (scope == SCOPE_DEFAULT)
+	if (scope == SCOPE_DEFAULT || scope == SCOPE_DNS)
 		c->target.token = c->target.token_file = NULL;
 	(void)request_any(c, "POST", path, jw_text(jw, NULL), NULL, &response);
 	c->target = caller;

@@ -21,7 +21,8 @@ enum permission {
 enum permission_scope {
 	SCOPE_AGENT,		/* the caller's, for the agent's own data */
 	SCOPE_SERVERS,		/* the caller's, for the servers' data */
-	SCOPE_DEFAULT		/* that of DNS and of callers without a token */
+	SCOPE_DEFAULT,		/* that of callers without a token */
+	SCOPE_DNS		/* that of DNS; only for reading */
 };
 
 /* Tests one permission, such as "service", "read", "web".  Prints nothing. */

@@ -218,3 +218,16 @@ table_free(struct table *t)
 	free(t->row);
 	free(t);
 }
+
+void
+print_json(const struct json *j)
+{
+	struct jw	*w = jw_new(true);
+
+	if (j == NULL)
+		jw_null(w);
+	else
+		jw_tree(w, j);
+	puts(jw_text(w, NULL));
+	jw_free(w);
+}

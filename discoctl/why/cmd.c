@@ -227,7 +227,7 @@ ask_rights(struct asking *a)
 	    resource, "read", name);
 	if (a->name.kind == WHY_KEY)
 		return;
-	f->dns_may_read = permission_test(a->ctl, SCOPE_DEFAULT,
+	f->dns_may_read = permission_test(a->ctl, SCOPE_DNS,
 	    resource, "read", name);
 	if (a->name.kind == WHY_NODE)
 		return;
@@ -236,7 +236,7 @@ ask_rights(struct asking *a)
 	if (f->dns_may_read != PERMISSION_ALLOWED || !has_rows(f->main.json))
 		return;
 	node = text_of(json_get(f->main.json->child, "Node"), "Node");
-	f->dns_may_read = permission_test(a->ctl, SCOPE_DEFAULT,
+	f->dns_may_read = permission_test(a->ctl, SCOPE_DNS,
 	    "node", "read", node);
 }
 

@@ -300,7 +300,8 @@ report_bad_default_token(const struct why_facts *f, struct why *w, int status)
 	    node);
 	hint(w, "That token has expired or been deleted. Replace it on %s with "
 	    "\"discoctl acl set-agent-token default TOKEN\", and in the "
-	    "configuration if it is set there.", node);
+	    "configuration if it is set there. If acl.tokens.dns is set, DNS "
+	    "uses that token instead.", node);
 }
 
 /* ---- servers ---- */
@@ -573,7 +574,8 @@ judge_instances(const struct why_facts *f, struct why *w,
 		report_bad_default_token(f, w, WHY_NOT_ANSWERED);
 	else if (f->acls && f->dns_may_read == PERMISSION_DENIED) {
 		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve in DNS: "
-		    "acl.tokens.default on %s is not allowed to read it",
+		    "acl.tokens.default on %s, or acl.tokens.dns if that is "
+		    "set, is not allowed to read it",
 		    f->asked, str_or(f->node, "this agent"));
 		hint(w, "That token needs service:read on \"%s\" and node:read "
 		    "on the service's nodes. HTTP queries with your own token "
@@ -641,7 +643,8 @@ judge_node(const struct why_facts *f, struct why *w)
 		report_bad_default_token(f, w, WHY_NOT_ANSWERED);
 	else if (f->acls && f->dns_may_read == PERMISSION_DENIED) {
 		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve in DNS: "
-		    "acl.tokens.default on %s needs node:read on this node",
+		    "acl.tokens.default on %s, or acl.tokens.dns if that is "
+		    "set, needs node:read on this node",
 		    f->asked, str_or(f->node, "this agent"));
 		hint_enable_dns(w);
 	} else

@@ -568,6 +568,9 @@ build_acl(const struct build *b)
 	a->agent_master = xstrdup(v_str(v, KEY_TOKEN_AGENT_MASTER));
 	a->default_token = xstrdup(v_str(v, KEY_TOKEN_DEFAULT));
 	a->replication = xstrdup(v_str(v, KEY_TOKEN_REPLICATION));
+	a->dns = xstrdup(v_str(v, KEY_TOKEN_DNS));
+	a->files = xstrdup(v_str(v, KEY_TOKEN_FILES));
+	b->c->http.acl_default_allow = a->default_allow;
 	b->c->agent.use_acl = b->c->http.acl = a->enabled;
 }
 
@@ -702,22 +705,6 @@ add_command(struct conf_exec *e, const struct check_def *c)
 	strs_copy(&cmd->args, &c->args);
 }
 
-/* With the token of the files, where a definition has none. */
-static void
-put_tokens(const struct build *b)
-{
-	const char *token = v_str(b->v, KEY_TOKEN_FILES);
-	struct config *c = b->c;
-	size_t i;
-
-	for (i = 0; token != NULL && i < c->services.n; i++)
-		if (str_empty(c->services.item[i].token))
-			str_set(&c->services.item[i].token, token);
-	for (i = 0; token != NULL && i < c->checks.n; i++)
-		if (str_empty(c->checks.item[i].token))
-			str_set(&c->checks.item[i].token, token);
-}
-
 static void
 build_checks(const struct build *b, struct defs *d)
 {
@@ -733,7 +720,6 @@ build_checks(const struct build *b, struct defs *d)
 	c->checks = d->checks;
 	memset(&d->services, 0, sizeof(d->services));
 	memset(&d->checks, 0, sizeof(d->checks));
-	put_tokens(b);
 
 	for (i = 0; i < c->services.n; i++) {
 		s = &c->services.item[i];

@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "common/codec/hcl.h"
+#include "common/codec/hcl_parse.h"
 #include "common/base/charset.h"
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
@@ -101,6 +102,9 @@ read_file(struct sources *s, const char *path, enum syntax syntax,
 	}
 	if (odd > 0)
 		warning(warnings, path, "line %u: " TEXT_ODD, odd);
+	if (syntax == SYNTAX_HCL && hcl_lone_return(text) > 0)
+		warning(warnings, path, "line %u: " HCL_LONE_RETURN,
+		    hcl_lone_return(text));
 	tree = parse(text, len, syntax, err, sizeof(err));
 	free(text);
 	if (tree == NULL) {

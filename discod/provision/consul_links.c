@@ -25,6 +25,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "discod/config/data_dir.h"
@@ -33,6 +34,7 @@
 
 #define DIR_FLAGS	(O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 #define NAME_MAX_LEN	64
+#define RESET_MAX	4096	/* bytes */
 
 #define TOKENS		"acl-tokens.json"
 #define RESET		"acl-bootstrap-reset"	/* a person writes it */
@@ -180,4 +182,15 @@ shared_reload(const struct provision *p, int data)
 	if (p->as_root && (pw = getpwnam(proc_user(PROC_CATALOGD))) != NULL)
 		give_dir(mine, ".", pw);
 	close(mine);
+}
+
+char *
+shared_take_reset(void)
+{
+	size_t	 len;
+	char	*text = file_read(RESET, RESET_MAX, &len);
+
+	if (text != NULL && unlink(RESET) == -1)
+		log_warn("cannot remove " RESET);
+	return text;
 }

@@ -21,5 +21,10 @@ void shared_finish(const struct provision *, int data, int mine);
  * data is -1 if the agent has no data directory.
  */
 void shared_reload(const struct provision *, int data);
+/*
+ * For -dev, which has no data directory: removes that file from the working
+ * directory and returns its text, which the caller frees, or NULL.
+ */
+char *shared_take_reset(void);
 
 #endif

@@ -238,6 +238,10 @@ class Model:
         if d.chance(.15):
             body["NodeIdentities"] = [{"NodeName": "n2", "Datacenter": "dc1"}]
             rules += [("node", False, "n2", "write"), ("service", True, "", "read")]
+        if d.chance(.15):
+            body["TemplatedPolicies"] = [{"TemplateName": "builtin/service",
+                                          "TemplateVariables": {"Name": "web2"}}]
+            rules += service_identity("web2")
         t = self.admin("PUT", "acl/token", body)
         return oracle.Token(t["SecretID"], rules, self.allow, t["AccessorID"], linked)
 

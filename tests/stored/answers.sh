@@ -15,9 +15,13 @@ answers() {
 		http "$n" "$path" </dev/null || return 1
 	done | jq -nS '
 	    def stable: del(.. | objects | .CreateIndex, .ModifyIndex, .ContentHash);
+	    # Version 0.5 added the read-only policy, and secrets in the token list.
+	    def released($asked): if $asked | test("/acl/tokens") then map(del(.SecretID))
+		elif $asked | test("/acl/policies") then map(select(.Name != "builtin/global-read-only"))
+		else . end;
 	    def sorted: if type == "array" then sort_by(tostring) else . end;
 	    [inputs] | [range(0; length; 2) as $i | .[$i] as $asked | .[$i + 1]
-		| if $asked | test("/v1/kv/") then . else stable end
+		| if $asked | test("/v1/kv/") then . else stable end | released($asked)
 		| if $asked | test("/v1/agent/services") then del(.[].Datacenter) else . end
 		| { ($asked): sorted }] | add' >"$1"
 }

@@ -8,6 +8,7 @@
 #include "catalogd/acl/authorize.h"
 #include "catalogd/server/cluster/autopilot_int.h"
 #include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/acl/templated.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/reply.h"
@@ -252,6 +253,7 @@ START_TEST(waits_for_servers_that_do_not_know_it)
 {
 	struct reply r = { 0 };
 	struct other o = { 0 };
+	struct acl_token token = { 0 };
 	struct world w;
 	struct wbuf b;
 	char dir[64];
@@ -277,6 +279,14 @@ START_TEST(waits_for_servers_that_do_not_know_it)
 	ck_assert_ptr_null(server_older(w.srv, 2));
 	tell_server(&w, "node2", "10.77.0.2", A2, "0.3.0");
 	ck_assert(entry_fits(w.srv, &b, NULL));
+	/* A server before 0.5 would drop the templated policies of a token. */
+	str_set(&r.error, NULL);
+	ck_assert(templated_validate(w.srv, &token.templated, false, &r));
+	str_set(&((struct acl_templated *)VEC_ADD(&token.templated))->name,
+	    "builtin/dns");
+	ck_assert(!templated_validate(w.srv, &token.templated, false, &r));
+	ck_assert_ptr_nonnull(strstr(r.error, "upgrade node2"));
+	schema_clear(&acl_token_schema, &token);
 	free(r.error);
 	wb_free(&b);
 	ev_timer_free(o.answer);

@@ -325,9 +325,11 @@ START_TEST(secrets_are_hidden_from_who_may_only_read)
 	ck_has(&t, reader);
 	ck_has(&t, "\"SourceDatacenter\":\"dc1\"");
 	free(text);
-	say(&t, &TOKEN_LIST, "{}");
+	say_as(&t, reader, &TOKEN_LIST, "{}");
 	ck_has(&t, accessor);
-	ck_hasnt(&t, reader);
+	ck_hasnt(&t, "SecretID");
+	say(&t, &TOKEN_LIST, "{}");
+	ck_has(&t, reader);
 	free(reader);
 	free(accessor);
 	stage_clear(&t);

@@ -613,7 +613,8 @@ START_TEST(a_write_is_authorized_against_earlier_uncommitted_ones)
 	await(&first);
 	await(&second);
 	ck_assert_ptr_null(first.error);
-	ck_assert_str_eq(str_or(second.error, ""), DENIED);
+	ck_assert_str_eq(str_or(second.error, ""), DENIED ": token with "
+	    "AccessorID 'web' lacks a permission that this request needs");
 	answer_clear(&first);
 	answer_clear(&second);
 	closed_clear(&c);

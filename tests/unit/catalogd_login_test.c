@@ -192,8 +192,8 @@ START_TEST(checks_binding_rules)
 	} all[] = {
 		{ "", "", "", "Invalid Binding Rule: no BindType is set" },
 		{ "role", "", "", "Invalid Binding Rule: no BindName is set" },
-		{ "policy", "x", "", "Invalid Binding Rule: unknown BindType "
-		    "\"policy\"" },
+		{ "group", "x", "", "Invalid Binding Rule: unknown BindType "
+		    "\"group\"" },
 		{ "role", "x", "value == a", "invalid Binding Rule: Selector is "
 		    "invalid: Invalid match operator \"Equal\" for selector "
 		    "\"value\"" },

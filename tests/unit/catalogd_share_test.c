@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/result_cache.h"
@@ -422,16 +423,19 @@ ck_whole(const struct shared *s, unsigned flags)
 {
 	struct schema *schema = &indexed_check_service_nodes_schema;
 	struct indexed_check_service_nodes a;
-	struct wbuf w;
+	struct reply r = { .lean = (flags & CALL_LEAN) != 0 };
+	struct query_meta meta;
 
 	ck_assert_int_eq(schema_decode_all(schema, s->p, s->len, &a, NULL), 0);
-	wb_init(&w, 0);
-	if (flags & CALL_LEAN)
-		schema_encode_lean(schema, &a, &w);
-	else
-		schema_encode(schema, &a, &w);
-	ck_assert(w.len == s->len && memcmp(w.p, s->p, w.len) == 0);
-	wb_free(&w);
+	ck_assert_int_eq(schema_decode_all(&query_meta_schema, s->p, s->len,
+	    &meta, NULL), 0);
+	wb_init(&r.body, 0);
+	reply_encode(&r, schema, &a);
+	if (meta.filtered)
+		reply_mark_filtered(&r);
+	ck_assert(r.body.len == s->len && memcmp(r.body.p, s->p, s->len) == 0);
+	reply_clear(&r);
+	schema_clear(&query_meta_schema, &meta);
 	schema_clear(schema, &a);
 }
 

@@ -242,7 +242,7 @@ START_TEST(later_names_set_the_key)
 	    "\"1.1.1.2\"}, \"tls\": {\"defaults\": {\"tls_min_version\": "
 	    "\"TLSv1_3\"}}}");
 	ck_assert_str_eq(g.c.http.ui_path, "/x/");
-	ck_assert_str_eq(g.c.services.item[0].token, "f");
+	ck_assert_str_eq(g.c.catalog.acl.files, "f");
 	ck_assert_str_eq(g.c.services.item[1].token, "own");
 	ck_assert_str_eq(strmap_get(&g.c.agent.tagged_addresses, "x"),
 	    "1.1.1.2");

@@ -6,6 +6,7 @@
 
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "common/acl/template.h"
 
 #define ACL_RESERVED		"00000000-0000-0000-0000-0000000000"
 
@@ -21,11 +22,12 @@ void acl_id_make(struct server *, char id[37],
 bool acl_token_id_free(const struct server *, const char *id);
 /* Letters, digits, '-' and '_', that many at most. */
 bool acl_name_fits(const char *, size_t most);
-/* A service's or node's that an identity may have. */
-bool acl_identity_fits(const char *);
-/* The same with dots and capitals, which host names can have. */
-bool acl_node_identity_fits(const char *);
+/* Letters, digits, '-', '_' and one '/', which is not the first character. */
+bool acl_policy_name_fits(const char *);
 
+/* Returns the policy with exactly this ID, or NULL. */
+const struct acl_policy *acl_policies_find(const struct acl_policy_vec *,
+    const char *id);
 /* Is there one with this ID, whatever its case? */
 bool acl_links_have(const struct acl_link_vec *, const char *id);
 /*

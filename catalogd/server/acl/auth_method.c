@@ -13,6 +13,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
@@ -359,7 +360,8 @@ check_rule(struct server *srv, const struct acl_binding_rule *rule,
 		reply_error(r, "cannot find auth method with name \"%s\"",
 		    rule->auth_method);
 	else if (jwt_config_load(m, &conf, r)) {
-		(void)binding_check(rule, &conf, r);
+		if (binding_check(rule, &conf, r) && binding_is_recent(rule))
+			(void)security_ready(srv, r);
 		schema_clear(&jwt_config_schema, &conf);
 	}
 }

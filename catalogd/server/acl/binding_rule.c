@@ -1,7 +1,7 @@
 /*
  * Binding rules: whom they mean, by an expression over what a token says of its
- * bearer, and the name of the role, service or node that they give, in which
- * ${value.user} stands for what the token says there.
+ * bearer, and the role, policy, template or identity that they give.  In its
+ * name, ${value.user} stands for what the token says there.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -141,6 +141,19 @@ give_role(struct server *srv, const char *name, struct acl_token *t)
 	l->id = xstrdup(role->id);
 }
 
+/* Nor need there be a policy. */
+static void
+give_policy(struct server *srv, const char *name, struct acl_token *t)
+{
+	const struct acl_policy *p = store_acl_policy_named(srv->store, name);
+	struct acl_link *l;
+
+	if (p == NULL)
+		return;
+	l = VEC_ADD(&t->policies);
+	l->id = xstrdup(p->id);
+}
+
 static const struct bind_type {
 	const char	*name;
 	bool		 lower;		/* so are names of that kind */
@@ -150,7 +163,8 @@ static const struct bind_type {
 } types[] = {
 	{ "service", true, acl_identity_fits, give_service },
 	{ "node", true, acl_identity_fits, give_node },
-	{ "role", false, role_fits, give_role }
+	{ "role", false, role_fits, give_role },
+	{ "policy", false, acl_policy_name_fits, give_policy }
 };
 
 static const struct bind_type *
@@ -160,6 +174,44 @@ type_of(const struct acl_binding_rule *rule)
 		if (strcmp(types[i].name, str_or(rule->bind_type, "")) == 0)
 			return &types[i];
 	return NULL;
+}
+
+static bool
+binds_template(const struct acl_binding_rule *rule)
+{
+	return strcmp(str_or(rule->bind_type, ""), "templated-policy") == 0;
+}
+
+/*
+ * Adds the templated policy of a rule to a token, or sets the error.  Claims
+ * can fill in the variable, but cannot choose the template.
+ */
+static void
+give_template(const struct acl_binding_rule *rule, const struct vars *vars,
+    struct acl_token *token, struct reply *r)
+{
+	const struct acl_template *t = acl_template_find(rule->bind_name);
+	struct acl_templated *p = VEC_ADD(&token->templated);
+	const char *wrong;
+	char *why = NULL;
+
+	if (t == NULL) {
+		reply_error(r, "Invalid Binding Rule: no such templated policy "
+		    "\"%s\"", str_or(rule->bind_name, ""));
+		return;
+	}
+	p->name = xstrdup(t->name);
+	if (rule->bind_vars != NULL && !str_empty(rule->bind_vars->name)) {
+		p->variables = xcalloc(1, sizeof(*p->variables));
+		p->variables->name = name_make(rule->bind_vars->name, true,
+		    vars, &why);
+	}
+	wrong = why != NULL ? why :
+	    acl_template_check(t, acl_templated_variable(p));
+	if (wrong != NULL)
+		reply_error(r, "invalid BindVars for templated policy \"%s\": "
+		    "%s", t->name, wrong);
+	free(why);
 }
 
 /* ---- before a rule is kept ---- */
@@ -197,6 +249,26 @@ check_name(const struct acl_binding_rule *rule, const struct bind_type *type,
 	free(name);
 }
 
+static void
+check_template(const struct acl_binding_rule *rule,
+    const struct jwt_config *conf, struct reply *r)
+{
+	const struct vars any = { .conf = conf };
+	struct acl_token trial = { 0 };
+
+	give_template(rule, &any, &trial, r);
+	schema_clear(&acl_token_schema, &trial);
+}
+
+bool
+binding_is_recent(const struct acl_binding_rule *rule)
+{
+	const struct bind_type *type = type_of(rule);
+
+	return binds_template(rule) ||
+	    (type != NULL && type->give == give_policy);
+}
+
 bool
 binding_check(const struct acl_binding_rule *rule,
     const struct jwt_config *conf, struct reply *r)
@@ -210,6 +282,11 @@ binding_check(const struct acl_binding_rule *rule,
 		reply_error(r, "Invalid Binding Rule: no BindType is set");
 	else if (str_empty(rule->bind_name))
 		reply_error(r, "Invalid Binding Rule: no BindName is set");
+	else if (binds_template(rule))
+		check_template(rule, conf, r);
+	else if (rule->bind_vars != NULL && !str_empty(rule->bind_vars->name))
+		reply_error(r, "Invalid Binding Rule: BindVars requires the "
+		    "BindType templated-policy");
 	else if (type == NULL)
 		reply_error(r, "Invalid Binding Rule: unknown BindType \"%s\"",
 		    rule->bind_type);
@@ -255,9 +332,13 @@ apply_one(const struct acl_binding_rule *rule, void *arg)
 	const struct bind_type *type = type_of(rule);
 	char *name, *why;
 
-	if (type == NULL || strcmp(str_or(rule->auth_method, ""), b->method) !=
-	    0 || !binding_selects(rule->selector, b->vars.says))
+	if (strcmp(str_or(rule->auth_method, ""), b->method) != 0 ||
+	    !binding_selects(rule->selector, b->vars.says))
 		return true;
+	if (binds_template(rule))
+		give_template(rule, &b->vars, b->token, b->r);
+	if (type == NULL)
+		return b->r->error == NULL;
 	name = name_make(str_or(rule->bind_name, ""), type->lower, &b->vars,
 	    &why);
 	if (name == NULL) {

@@ -3,7 +3,7 @@
  * state of its replication.
  *
  * Once a second the leader compares the tables with what has to be there, and
- * writes what is missing: the management policy, the token of the
+ * writes what is missing: the built-in policies, the token of the
  * configuration, the anonymous one, accessors for tokens of before Consul 1.4.
  * It deletes tokens that have expired.  What it wrote is waited for before it
  * looks again.
@@ -62,6 +62,24 @@ const char acl_management_rules[] =
 	    "\tintentions = \"write\"\n}\n"
 	"session_prefix \"\" {\n\tpolicy = \"write\"\n}";
 
+#define READS(word)	word " \"\" {\n\tpolicy = \"read\"\n}\n"
+static const char read_only_rules[] =
+	"acl = \"read\"\nkeyring = \"read\"\nmesh = \"read\"\n"
+	"operator = \"read\"\npeering = \"read\"\n"
+	READS("agent_prefix") READS("event_prefix") READS("key_prefix")
+	READS("node_prefix") READS("query_prefix") READS("service_prefix")
+	READS("session_prefix");
+
+static const struct builtin_policy {
+	const char	*id, *name, *description, *rules;
+} management = {
+	ACL_POLICY_MANAGEMENT, "global-management",
+	"Builtin Policy that grants unlimited access", acl_management_rules
+}, read_only = {
+	ACL_POLICY_READ_ONLY, "builtin/global-read-only",
+	"Built-in policy that may read everything", read_only_rules
+};
+
 /* ---- what has to be there ---- */
 
 static void
@@ -87,19 +105,18 @@ propose_token(struct acl_lead *l, struct acl_token *t, const char *author)
 }
 
 static void
-make_policy(struct acl_lead *l)
+make_policy(struct acl_lead *l, const struct builtin_policy *b)
 {
 	const struct acl_policy	*was;
 	struct acl_policy	 p = {
-		.id = (char *)(uintptr_t)ACL_POLICY_MANAGEMENT,
-		.name = (char *)(uintptr_t)"global-management",
-		.description = (char *)(uintptr_t)"Builtin Policy that grants "
-		    "unlimited access",
-		.rules = (char *)(uintptr_t)acl_management_rules
+		.id = (char *)(uintptr_t)b->id,
+		.name = (char *)(uintptr_t)b->name,
+		.description = (char *)(uintptr_t)b->description,
+		.rules = (char *)(uintptr_t)b->rules
 	};
 	struct acl_policies_set	 e = { .policies = { &p, 1, true } };
 
-	was = store_acl_policy(l->srv->store, ACL_POLICY_MANAGEMENT);
+	was = store_acl_policy(l->srv->store, b->id);
 	if (was != NULL && strcmp(str_or(was->rules, ""), p.rules) == 0)
 		return;
 	if (was != NULL) {
@@ -285,7 +302,10 @@ look(void *arg)
 	l->seen = store_acl_changed(srv->store);
 	l->wait_ms = ev_now(srv->ev) + APPLY_MS;
 	if (acl_primary(srv)) {
-		make_policy(l);
+		make_policy(l, &management);
+		/* An older leader would let users change it. */
+		if (security_ready(srv, NULL))
+			make_policy(l, &read_only);
 		make_master(l);
 		make_anonymous(l);
 		name_tokens(l);

@@ -383,7 +383,7 @@ acl_get_policy_judge(struct server *srv, const struct acl *acl,
 	(void)acl;
 	if (t != NULL && (!str_empty(t->type) || t->policies.n > 0 ||
 	    t->roles.n > 0 || t->service_identities.n > 0 ||
-	    t->node_identities.n > 0))
+	    t->node_identities.n > 0 || t->templated.n > 0))
 		return true;
 	reply_error(r, ERR_ACL_NOT_FOUND);
 	return false;

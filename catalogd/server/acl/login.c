@@ -57,7 +57,8 @@ static bool
 is_useless(const struct acl_token *t)
 {
 	return t->roles.n == 0 && t->service_identities.n == 0 &&
-	    t->node_identities.n == 0;
+	    t->node_identities.n == 0 && t->policies.n == 0 &&
+	    t->templated.n == 0;
 }
 
 /*

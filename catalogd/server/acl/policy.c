@@ -4,8 +4,10 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "catalogd/server/acl/acl_int.h"
+#include "catalogd/server/acl/templated.h"
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/method.h"
@@ -15,7 +17,7 @@
 #include "common/codec/msgpack.h"
 #include "common/types/errors.h"
 
-#define POLICY_NAME_MAX	128
+#define BUILTIN_PREFIX	"builtin/"
 #define ROLE_NAME_MAX	256
 #define NAME_RULE	"Only alphanumeric characters, '-' and '_' are allowed"
 
@@ -70,10 +72,20 @@ acl_policy_read_read(struct server *srv, const void *arg,
 	reply_schema(r, &acl_policy_answer_schema, &a);
 }
 
-/* Those that there are. */
+const struct acl_policy *
+acl_policies_find(const struct acl_policy_vec *v, const char *id)
+{
+	for (size_t i = 0; i < v->n; i++)
+		if (strcmp(v->item[i].id, str_or(id, "")) == 0)
+			return &v->item[i];
+	return NULL;
+}
+
+/* Replies with those that are stored, or are among the synthetic ones. */
 static void
 reply_policies(struct server *srv, const struct strs *ids,
-    const struct query_meta *meta, struct reply *r)
+    const struct acl_policy_vec *synthetic, const struct query_meta *meta,
+    struct reply *r)
 {
 	struct acl_policies_answer a = { .policies.set = true };
 	const struct acl_policy *p;
@@ -81,7 +93,8 @@ reply_policies(struct server *srv, const struct strs *ids,
 	for (size_t i = 0; i < ids->n; i++) {
 		if (!acl_id_fits(ids->item[i], "policy", r))
 			break;
-		if ((p = store_acl_policy(srv->store, ids->item[i])) != NULL)
+		if ((p = store_acl_policy(srv->store, ids->item[i])) != NULL ||
+		    (p = acl_policies_find(synthetic, ids->item[i])) != NULL)
 			*(struct acl_policy *)VEC_ADD(&a.policies) = *p;
 	}
 	META_PUT(&a, meta);
@@ -95,8 +108,9 @@ acl_policy_batch_read_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
 	const struct acl_policy_batch *req = arg;
+	const struct acl_policy_vec none = { 0 };
 
-	reply_policies(srv, &req->ids, meta, r);
+	reply_policies(srv, &req->ids, &none, meta, r);
 }
 
 static bool
@@ -203,15 +217,20 @@ policy_resolve_judge(struct server *srv, const struct acl *acl,
     const void *arg, struct reply *r)
 {
 	const struct acl_policy_batch *req = arg;
+	struct acl_policies_answer synthetic = { 0 };
 	const struct acl_token *t;
+	bool linked = true;
 
 	(void)acl;
 	if ((t = known_token(srv, req->token, r)) == NULL)
 		return false;
-	for (size_t i = 0; i < req->ids.n; i++)
-		if (!token_has_policy(srv, t, req->ids.item[i]))
-			return false;
-	return true;
+	templated_add_policies(srv, t, &synthetic.policies);
+	for (size_t i = 0; i < req->ids.n && linked; i++)
+		linked = token_has_policy(srv, t, req->ids.item[i]) ||
+		    acl_policies_find(&synthetic.policies,
+		    req->ids.item[i]) != NULL;
+	schema_clear(&acl_policies_answer_schema, &synthetic);
+	return linked;
 }
 
 static void
@@ -219,8 +238,14 @@ acl_policy_resolve_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
 	const struct acl_policy_batch *req = arg;
+	const struct acl_token *t = known_token(srv, req->token, r);
+	struct acl_policies_answer synthetic = { 0 };
 
-	reply_policies(srv, &req->ids, meta, r);
+	if (t == NULL)
+		return;
+	templated_add_policies(srv, t, &synthetic.policies);
+	reply_policies(srv, &req->ids, &synthetic.policies, meta, r);
+	schema_clear(&acl_policies_answer_schema, &synthetic);
 }
 
 /* ---- policies: writing ---- */
@@ -229,6 +254,24 @@ static bool
 policy_id_free(const struct server *srv, const char *id)
 {
 	return store_acl_policy(srv->store, id) == NULL;
+}
+
+/* Returns how errors call a built-in policy, or NULL for any other. */
+static const char *
+builtin_name(const char *id)
+{
+	if (strcmp(str_or(id, ""), ACL_POLICY_MANAGEMENT) == 0)
+		return "global-management";
+	return strcmp(str_or(id, ""), ACL_POLICY_READ_ONLY) == 0 ?
+	    "global-read-only" : NULL;
+}
+
+static bool
+takes_reserved_name(const struct acl_policy *p)
+{
+	if (strncasecmp(p->name, BUILTIN_PREFIX, strlen(BUILTIN_PREFIX)) != 0)
+		return false;
+	return strcmp(str_or(p->id, ""), ACL_POLICY_READ_ONLY) != 0;
 }
 
 static void
@@ -248,6 +291,7 @@ policy_create(struct server *srv, struct acl_policy *p, struct reply *r)
 static void
 policy_update(struct server *srv, struct acl_policy *p, struct reply *r)
 {
+	const char *builtin = builtin_name(p->id);
 	const struct acl_policy *old;
 
 	if (!uuid_valid(p->id))
@@ -258,14 +302,14 @@ policy_update(struct server *srv, struct acl_policy *p, struct reply *r)
 	    store_acl_policy_named(srv->store, p->name) != NULL)
 		reply_error(r, "Invalid Policy: A policy with name \"%s\" "
 		    "already exists", p->name);
-	else if (strcmp(p->id, ACL_POLICY_MANAGEMENT) != 0)
+	else if (builtin == NULL)
 		str_set(&p->id, old->id);	/* in its case */
 	else if (p->datacenters.set)
 		reply_error(r, "Changing the Datacenters of the builtin "
-		    "global-management policy is not permitted");
+		    "%s policy is not permitted", builtin);
 	else if (strcmp(str_or(p->rules, ""), str_or(old->rules, "")) != 0)
 		reply_error(r, "Changing the Rules for the builtin "
-		    "global-management policy is not permitted");
+		    "%s policy is not permitted", builtin);
 }
 
 struct naming {
@@ -338,8 +382,11 @@ acl_policy_set_write(struct server *srv, void *arg, struct wbuf *entry,
 
 	if (str_empty(p->name))
 		reply_error(r, "Invalid Policy: no Name is set");
-	else if (!acl_name_fits(p->name, POLICY_NAME_MAX))
+	else if (!acl_policy_name_fits(p->name))
 		reply_error(r, "Invalid Policy: invalid Name. " NAME_RULE);
+	else if (takes_reserved_name(p))
+		reply_error(r, "Invalid Policy: invalid Name. Names that begin "
+		    "with '" BUILTIN_PREFIX "' are reserved");
 	else if (create)
 		policy_create(srv, p, r);
 	else
@@ -367,9 +414,9 @@ acl_policy_delete_write(struct server *srv, void *arg, struct wbuf *entry,
 		mp_str(&r->body, "");
 		return;
 	}
-	if (strcmp(p->id, ACL_POLICY_MANAGEMENT) == 0) {
+	if (builtin_name(p->id) != NULL) {
 		reply_error(r, "Delete operation not permitted on the builtin "
-		    "global-management policy");
+		    "%s policy", builtin_name(p->id));
 		return;
 	}
 	store_entry_acl(entry, ENTRY_ACL_POLICIES_DELETE,
@@ -412,22 +459,28 @@ acl_role_read_read(struct server *srv, const void *arg,
 }
 
 static void
-reply_roles(struct server *srv, const struct strs *ids,
+reply_roles(struct server *srv, const struct strs *ids, bool synthetic_links,
     const struct query_meta *meta, struct reply *r)
 {
 	struct acl_roles_answer a = { .roles.set = true };
 	const struct acl_role *role;
+	struct acl_role *copy;
 
 	for (size_t i = 0; i < ids->n; i++) {
 		if (!acl_id_fits(ids->item[i], "role", r))
 			break;
-		if ((role = store_acl_role(srv->store, ids->item[i])) != NULL)
-			*(struct acl_role *)VEC_ADD(&a.roles) = *role;
+		if ((role = store_acl_role(srv->store, ids->item[i])) == NULL)
+			continue;
+		copy = VEC_ADD(&a.roles);
+		schema_copy(&acl_role_schema, copy, role);
+		if (synthetic_links)
+			templated_add_links(&role->templated, &copy->policies);
 	}
 	META_PUT(&a, meta);
 	if (r->error == NULL)
 		reply_schema(r, &acl_roles_answer_schema, &a);
-	free(a.roles.item);
+	a.consistency_level = NULL;	/* borrowed */
+	schema_clear(&acl_roles_answer_schema, &a);
 }
 
 static void
@@ -436,7 +489,7 @@ acl_role_batch_read_read(struct server *srv, const void *arg,
 {
 	const struct acl_role_batch *req = arg;
 
-	reply_roles(srv, &req->ids, meta, r);
+	reply_roles(srv, &req->ids, false, meta, r);
 }
 
 struct listing {
@@ -489,7 +542,7 @@ acl_role_resolve_read(struct server *srv, const void *arg,
 {
 	const struct acl_role_batch *req = arg;
 
-	reply_roles(srv, &req->ids, meta, r);
+	reply_roles(srv, &req->ids, true, meta, r);
 }
 
 /* ---- roles: writing ---- */
@@ -553,7 +606,8 @@ acl_role_set_write(struct server *srv, void *arg, struct wbuf *entry,
 	if (r->error != NULL ||
 	    !acl_link_policies(srv, &role->policies, "role", r) ||
 	    !acl_check_identities(&role->service_identities,
-	    &role->node_identities, "role", false, r))
+	    &role->node_identities, "role", false, r) ||
+	    !templated_validate(srv, &role->templated, false, r))
 		return;
 	acl_role_hash(role);
 	store_entry_acl(entry, ENTRY_ACL_ROLES, &acl_roles_set_schema, &e);

@@ -14,6 +14,7 @@
 #include <strings.h>
 
 #include "catalogd/server/acl/acl_int.h"
+#include "catalogd/server/acl/templated.h"
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/blocking.h"
@@ -42,16 +43,18 @@ reset_path(const struct server *srv)
 
 /* The index in the file; 0: there is none. */
 static uint64_t
-reset_index(const char *path)
+reset_index(const struct server *srv, const char *path)
 {
 	const char *p;
 	uint64_t index = 0;
 	size_t len;
 	char *text;
 
-	if (path == NULL)
+	if (path == NULL && str_empty(srv->conf.acl.reset))
 		return 0;
-	if ((text = file_read(path, RESET_MAX, &len)) == NULL) {
+	if (path == NULL)
+		text = xstrdup(srv->conf.acl.reset);	/* -dev */
+	else if ((text = file_read(path, RESET_MAX, &len)) == NULL) {
 		if (errno != ENOENT)
 			log_warn("acl: cannot read %s", RESET_FILE);
 		return 0;
@@ -68,13 +71,15 @@ reset_index(const char *path)
 
 /* May there be a first token?  *given: the index that allows another one. */
 static bool
-bootstrap_allowed(uint64_t done, const char *path, uint64_t *given,
+bootstrap_allowed(const struct server *srv, const char *path, uint64_t *given,
     struct reply *r)
 {
+	uint64_t done = store_acl_reset_index(srv->store);
+
 	*given = 0;
 	if (done == 0)
 		return true;
-	if ((*given = reset_index(path)) == 0)
+	if ((*given = reset_index(srv, path)) == 0)
 		reply_error(r, ERR_ACL_BOOTSTRAPPED " (reset index: "
 		    "%llu)", (unsigned long long)done);
 	else if (*given != done)
@@ -84,8 +89,25 @@ bootstrap_allowed(uint64_t done, const char *path, uint64_t *given,
 	return r->error == NULL;
 }
 
+/* Validates the secret that the caller chose, if it chose one. */
+static bool
+secret_fits(const struct server *srv, const char *secret, struct reply *r)
+{
+	if (str_empty(secret))
+		return true;
+	if (!uuid_valid(secret) ||
+	    strncmp(secret, ACL_RESERVED, strlen(ACL_RESERVED)) == 0)
+		reply_error(r, "Invalid Token: BootstrapSecret is not a valid "
+		    "UUID, or is a reserved one");
+	else if (!acl_token_id_free(srv, secret))
+		reply_error(r, "Invalid Token: BootstrapSecret is already in "
+		    "use");
+	return r->error == NULL;
+}
+
 static void
-bootstrap_entry(struct server *srv, uint64_t reset, struct wbuf *entry)
+bootstrap_entry(struct server *srv, char *chosen, uint64_t reset,
+    struct wbuf *entry)
 {
 	char accessor[37], secret[37], policy[] = ACL_POLICY_MANAGEMENT;
 	char text[] = "Bootstrap Token (Global Management)";
@@ -96,7 +118,8 @@ bootstrap_entry(struct server *srv, uint64_t reset, struct wbuf *entry)
 	acl_id_make(srv, accessor, acl_token_id_free);
 	acl_id_make(srv, secret, acl_token_id_free);
 	b.token = (struct acl_token){
-		.accessor = accessor, .secret = secret, .description = text,
+		.accessor = accessor, .description = text,
+		.secret = str_empty(chosen) ? secret : chosen,
 		.policies = { .item = &link, .n = 1, .set = true },
 		.type = type, .created = gotime_of(ev_wall_ns())
 	};
@@ -106,23 +129,23 @@ bootstrap_entry(struct server *srv, uint64_t reset, struct wbuf *entry)
 }
 
 static void
-acl_bootstrap_tokens_write(struct server *srv, void *req, struct wbuf *entry,
+acl_bootstrap_tokens_write(struct server *srv, void *arg, struct wbuf *entry,
     struct reply *r)
 {
+	struct acl_bootstrap_request *req = arg;
 	uint64_t given;
 	char *path;
 
-	(void)req;
 	if (!acl_primary(srv)) {
 		reply_error(r, ERR_ACL_DISABLED);
 		return;
 	}
 	path = reset_path(srv);
-	if (bootstrap_allowed(store_acl_reset_index(srv->store), path,
-	    &given, r)) {
+	if (bootstrap_allowed(srv, path, &given, r) &&
+	    secret_fits(srv, req->secret, r)) {
 		if (path != NULL)
 			srv->env.remove_file(path, srv->env.arg);
-		bootstrap_entry(srv, given, entry);
+		bootstrap_entry(srv, req->secret, given, entry);
 		r->author = xstrdup(given == 0 ? "the bootstrap" :
 		    "the bootstrap, after a reset by " RESET_FILE);
 	}
@@ -159,8 +182,11 @@ static bool
 token_read_judge(struct server *srv, const struct acl *acl, const void *req,
     struct reply *r)
 {
+	const struct acl_token_get *get = req;
+
 	(void)srv;
-	return !by_accessor(req) || may(acl, ACL_ACL, MAY_READ, "", r);
+	return (!by_accessor(get) && !get->expanded) ||
+	    may(acl, ACL_ACL, MAY_READ, "", r);
 }
 
 static void
@@ -187,13 +213,22 @@ static void
 acl_token_read_depends(struct server *srv, const void *arg, struct depends *d)
 {
 	const struct acl_token_get *req = arg;
+	uint64_t policies = store_index(srv->store)->acl_policies;
+	uint64_t roles = store_index(srv->store)->acl_roles;
 
-	if (!by_accessor(req)) {
+	if (by_accessor(req)) {
+		d->index = store_index(srv->store)->acl_tokens;
+		depends_on(d, WATCH_ACL_TOKENS, req->id);
+	} else
 		acl_depends_on_secret(srv, req->id, d);
+	if (!req->expanded)
 		return;
-	}
-	d->index = store_index(srv->store)->acl_tokens;
-	depends_on(d, WATCH_ACL_TOKENS, req->id);
+	depends_on(d, WATCH_ACL_POLICIES, "");
+	depends_on(d, WATCH_ACL_ROLES, "");
+	if (d->index < policies)
+		d->index = policies;
+	if (d->index < roles)
+		d->index = roles;
 }
 
 static bool
@@ -202,15 +237,65 @@ sees_secrets(const struct reply *r)
 	return r->acl != NULL && acl_allows(r->acl, ACL_ACL, MAY_WRITE, NULL);
 }
 
+/* Appends a copy of each linked policy that is not in the list yet. */
+static void
+expand_policies(const struct server *srv, const struct acl_link_vec *links,
+    struct acl_policy_vec *out)
+{
+	const struct acl_policy *p;
+
+	for (size_t i = 0; i < links->n; i++) {
+		p = store_acl_policy(srv->store, links->item[i].id);
+		if (p != NULL && acl_policies_find(out, p->id) == NULL)
+			schema_copy(&acl_policy_schema, VEC_ADD(out), p);
+	}
+}
+
+static void
+expand(const struct server *srv, const struct acl_token *t,
+    struct acl_token_answer *a)
+{
+	const struct acl_role *role;
+
+	expand_policies(srv, &t->policies, &a->all_policies);
+	for (size_t i = 0; i < t->roles.n; i++) {
+		role = store_acl_role(srv->store, t->roles.item[i].id);
+		if (role == NULL)
+			continue;
+		schema_copy(&acl_role_schema, VEC_ADD(&a->all_roles), role);
+		expand_policies(srv, &role->policies, &a->all_policies);
+	}
+	templated_add_policies(srv, t, &a->all_policies);
+	str_set(&a->default_policy,
+	    srv->conf.acl.default_allow ? "allow" : "deny");
+	str_set(&a->down_policy, srv->conf.acl.down_policy);
+	str_set(&a->resolved_by, srv->agent.node_name);
+}
+
+/* Fills in a response, which owns everything that it gets. */
+static void
+show_token(const struct server *srv, const struct acl_token_get *req,
+    const struct acl_token *t, bool secret, struct acl_token_answer *a)
+{
+	a->acl = xcalloc(1, sizeof(*a->acl));
+	schema_copy(&acl_token_schema, a->acl, t);
+	if (!secret) {
+		str_set(&a->acl->secret, SECRET_HIDDEN);
+		a->redacted = true;
+	}
+	if (req->expanded)
+		expand(srv, t, a);
+	else if (!by_accessor(req) && !req->as_stored)
+		templated_add_links(&t->templated, &a->acl->policies);
+}
+
 static void
 acl_token_read_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
 	const struct acl_token_get *req = arg;
-	struct acl_token_answer a = { .source_dc = req->datacenter };
-	char hidden[] = SECRET_HIDDEN;
+	struct acl_token_answer a = { 0 };
 	const struct acl_token *t;
-	struct acl_token shown;
 
 	if (!by_accessor(req))
 		t = store_acl_token(srv->store, str_or(req->id, ""));
@@ -218,16 +303,14 @@ acl_token_read_read(struct server *srv, const void *arg,
 		t = store_acl_accessor(srv->store, req->id);
 	else
 		return;
-	if (t != NULL && !acl_expired(t)) {
-		shown = *t;
-		a.acl = &shown;
-		if (by_accessor(req) && !sees_secrets(r)) {
-			shown.secret = hidden;
-			a.redacted = true;
-		}
-	}
+	if (t != NULL && !acl_expired(t))
+		show_token(srv, req, t, !by_accessor(req) || sees_secrets(r),
+		    &a);
+	str_set(&a.source_dc, req->datacenter);
 	META_PUT(&a, meta);
 	reply_schema(r, &acl_token_answer_schema, &a);
+	a.consistency_level = NULL;	/* borrowed */
+	schema_clear(&acl_token_answer_schema, &a);
 }
 
 /* For other datacenters, which have expired ones until they are deleted. */
@@ -264,7 +347,27 @@ acl_token_batch_read_read(struct server *srv, const void *arg,
 struct listing {
 	const struct acl_token_list	*req;
 	struct acl_tokens_answer	 a;
+	bool				 secrets;
 };
+
+static bool
+is_for_service(const struct acl_token *t, const char *name)
+{
+	const struct acl_templated *p;
+
+	for (size_t i = 0; i < t->service_identities.n; i++)
+		if (strcasecmp(str_or(t->service_identities.item[i].service,
+		    ""), name) == 0)
+			return true;
+	for (size_t i = 0; i < t->templated.n; i++) {
+		p = &t->templated.item[i];
+		if (strcmp(str_or(p->name, ""), ACL_TEMPLATE_SERVICE) == 0 &&
+		    strcasecmp(str_or(acl_templated_variable(p), ""),
+		    name) == 0)
+			return true;
+	}
+	return false;
+}
 
 /* Neither local nor global ones asked for: both. */
 static bool
@@ -279,6 +382,8 @@ is_listed(const struct acl_token *t, const struct acl_token_list *req)
 	if (!str_empty(req->auth_method) && strcasecmp(req->auth_method,
 	    str_or(t->auth_method, "")) != 0)
 		return false;
+	if (!str_empty(req->service) && !is_for_service(t, req->service))
+		return false;
 	return !acl_expired(t);
 }
 
@@ -292,6 +397,8 @@ list_token(const struct acl_token *t, void *arg)
 	*(struct acl_token_stub *)VEC_ADD(&l->a.tokens) =
 	    (struct acl_token_stub){
 		.accessor = t->accessor, .description = t->description,
+		.secret = l->secrets ? t->secret : NULL,
+		.templated = t->templated,
 		.policies = t->policies, .roles = t->roles,
 		.service_identities = t->service_identities,
 		.node_identities = t->node_identities, .local = t->local,
@@ -308,7 +415,9 @@ acl_token_list_read(struct server *srv, const void *arg,
     const struct query_meta *meta, struct reply *r)
 {
 	const struct acl_token_list *req = arg;
-	struct listing l = { .req = req, .a.tokens.set = true };
+	struct listing l = {
+		.req = req, .a.tokens.set = true, .secrets = sees_secrets(r)
+	};
 
 	if (!str_empty(req->policy) + !str_empty(req->role) +
 	    !str_empty(req->auth_method) > 1) {
@@ -415,7 +524,7 @@ acl_token_clone_write(struct server *srv, void *arg, struct wbuf *entry,
 		.policies = t->policies, .roles = t->roles,
 		.service_identities = t->service_identities,
 		.node_identities = t->node_identities, .local = t->local,
-		.expires = t->expires
+		.templated = t->templated, .expires = t->expires
 	};
 	schema_copy(&acl_token_schema, &copy, &shown);
 	token_write(srv, &copy, TOKEN_CREATE, entry, r);

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "catalogd/server/acl/acl_int.h"
+#include "catalogd/server/acl/templated.h"
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
@@ -15,7 +16,7 @@
 #include "common/base/duration.h"
 #include "common/types/errors.h"
 
-#define IDENTITY_MAX	256
+#define POLICY_NAME_MAX	128
 #define LASTS_LEAST	(60 * NS_PER_S)
 #define LASTS_MOST	(24 * 3600 * NS_PER_S)
 
@@ -117,27 +118,14 @@ acl_name_fits(const char *name, size_t most)
 	return n > 0 && n <= most && strspn(name, DIGITS LOWER UPPER "-_") == n;
 }
 
-/* A name has no punctuation at its ends. */
-static bool
-identity_fits(const char *name, const char *allowed)
+bool
+acl_policy_name_fits(const char *name)
 {
 	size_t n = strlen(name);
 
-	return n > 0 && n <= IDENTITY_MAX && strspn(name, allowed) == n &&
-	    strchr("-_.", name[0]) == NULL &&
-	    strchr("-_.", name[n - 1]) == NULL;
-}
-
-bool
-acl_identity_fits(const char *name)
-{
-	return identity_fits(name, DIGITS LOWER "-_");
-}
-
-bool
-acl_node_identity_fits(const char *name)
-{
-	return identity_fits(name, DIGITS LOWER UPPER "-_.");
+	return n > 0 && n <= POLICY_NAME_MAX && name[0] != '/' &&
+	    strspn(name, DIGITS LOWER UPPER "-_/") == n &&
+	    strchr(name, '/') == strrchr(name, '/');
 }
 
 /* ---- links ---- */
@@ -579,7 +567,8 @@ token_write(struct server *srv, struct acl_token *t, unsigned how,
 	    !acl_link_policies(srv, &t->policies, "token", r) ||
 	    !link_roles(srv, &t->roles, r) ||
 	    !acl_check_identities(&t->service_identities, &t->node_identities,
-	    "token", t->local, r))
+	    "token", t->local, r) ||
+	    !templated_validate(srv, &t->templated, t->local, r))
 		return;
 	if (!str_empty(t->rules))
 		reply_error(r, "Rules cannot be specified for this token");

@@ -349,3 +349,69 @@ rows_judge_answer(const struct server_call *c, struct reply *r)
 	rows_restore(&cuts);
 	schema_clear(&txn_response_schema, &a);
 }
+
+/* ---- telling the caller ---- */
+
+/* An empty name stands for all names. */
+static bool
+see_all(const struct acl *acl, enum acl_resource resource, const char *name)
+{
+	return str_empty(name) ? acl_reads_prefix(acl, resource, "") :
+	    see_name(acl, resource, name);
+}
+
+static bool
+see_whole_result(const struct server_call *c)
+{
+	const struct service_request *service = c->req;
+	const struct node_request *node = c->req;
+	const struct key_request *key = c->req;
+	const struct key_list_request *keys = c->req;
+	const struct acl *acl = c->acl;
+
+	switch (c->method->id) {
+	case METHOD_kvs_list:
+		return acl_reads_prefix(acl, ACL_KEY, str_or(key->key, ""));
+	case METHOD_kvs_list_keys:
+		return acl_reads_prefix(acl, ACL_KEY, str_or(keys->prefix, ""));
+	case METHOD_session_get:
+	case METHOD_session_list:
+	case METHOD_session_node_sessions:
+		return see_all(acl, ACL_SESSION, NULL);
+	case METHOD_query_list:
+		return see_all(acl, ACL_QUERY, NULL);
+	case METHOD_catalog_list_nodes:
+	case METHOD_coordinate_list_nodes:
+		return see_all(acl, ACL_NODE, NULL);
+	case METHOD_catalog_list_services:
+	case METHOD_catalog_service_list:
+		return see_all(acl, ACL_SERVICE, NULL);
+	case METHOD_catalog_service_nodes:
+	case METHOD_health_service_nodes:
+	case METHOD_health_service_checks:
+		return see_all(acl, ACL_NODE, NULL) &&
+		    see_all(acl, ACL_SERVICE, service->service_name);
+	case METHOD_catalog_node_services:
+	case METHOD_catalog_node_service_list:
+	case METHOD_health_node_checks:
+	case METHOD_internal_node_info:
+		return see_all(acl, ACL_NODE, node->node) &&
+		    see_all(acl, ACL_SERVICE, NULL);
+	case METHOD_health_checks_in_state:
+	case METHOD_internal_node_dump:
+	case METHOD_internal_service_dump:
+		return see_all(acl, ACL_NODE, NULL) &&
+		    see_all(acl, ACL_SERVICE, NULL);
+	default:
+		return true;
+	}
+}
+
+bool
+rows_may_be_hidden(const struct server_call *c)
+{
+	const char *accessor = acl_accessor(c->acl);
+
+	return !str_empty(accessor) &&
+	    strcmp(accessor, ACL_TOKEN_ANONYMOUS) != 0 && !see_whole_result(c);
+}

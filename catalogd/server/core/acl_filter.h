@@ -37,5 +37,11 @@ bool rows_node_visible(const struct acl *, const struct node *);
  * Sets the reply's error if the result cannot be decoded.
  */
 void rows_judge_answer(const struct server_call *, struct reply *);
+/*
+ * Returns true if the caller has a token, and that token may not read some
+ * names that the request covers.  Only the rules decide, never the stored rows,
+ * so the result does not reveal whether a hidden row exists.
+ */
+bool rows_may_be_hidden(const struct server_call *);
 
 #endif

@@ -23,6 +23,7 @@ lacks(enum acl_resource resource, enum acl_access access, const char *name,
 {
 	if (!r->missing.is) {
 		r->missing.is = true;
+		r->missing.is_error = r->error == NULL;
 		r->missing.resource = resource;
 		r->missing.access = access;
 		/* Cut, where it is long: it is for a line in the log. */
@@ -48,6 +49,43 @@ log_refusal(const struct server *srv, const struct acl *acl,
 	if (r->missing.is)
 		rights_log_refusal(srv->rights, acl, method,
 		    r->missing.resource, r->missing.access, r->missing.name);
+}
+
+/*
+ * Which permission a request needs can depend on stored rows, such as the
+ * service that has an ID.  Returns true if the caller may read all such rows.
+ */
+static bool
+may_know_missing(const struct acl *acl, enum acl_resource resource)
+{
+	switch (resource) {
+	case ACL_NODE:
+	case ACL_SERVICE:
+		return acl_reads_prefix(acl, ACL_NODE, "") &&
+		    acl_reads_prefix(acl, ACL_SERVICE, "");
+	case ACL_SESSION:
+	case ACL_QUERY:
+		return acl_reads_prefix(acl, ACL_NODE, "") &&
+		    acl_reads_prefix(acl, ACL_SESSION, "") &&
+		    acl_reads_prefix(acl, ACL_QUERY, "");
+	default:
+		return true;
+	}
+}
+
+/* Adds the accessor and the missing permission to a bare denial. */
+static void
+explain_denial(const struct acl *acl, struct reply *r)
+{
+	const struct missing *m = &r->missing;
+
+	if (!m->is_error)
+		return;
+	free(r->error);
+	r->error = err_denial_new(acl_accessor(acl),
+	    may_know_missing(acl, m->resource) ?
+	    acl_resource_names[m->resource] : NULL,
+	    acl_access_names[m->access], m->name);
 }
 
 /* ---- the door ---- */
@@ -132,6 +170,7 @@ call_judged(struct server_call *c, struct reply *r)
 	if (!is_allowed(c, r)) {
 		reply_error(r, denied);
 		log_refusal(srv, c->acl, c->method->name, r);
+		explain_denial(c->acl, r);
 		call_end(c, r);
 		return false;
 	}

@@ -19,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/backpressure.h"
@@ -283,6 +284,9 @@ run_answer(struct server_call *c, const struct query_meta *meta,
 		r->body.max = room_left(srv);
 		r->before = m->depends != NULL ? share_before(c) : NULL;
 		m->read(srv, c->req, meta, r);
+		/* reply_instances() does this itself. */
+		if (meta->filtered && r->listed.item == NULL)
+			reply_mark_filtered(r);
 		drop_filter(r);
 		if (r->body.err && r->error == NULL &&
 		    room_wait(c, r->body.max)) {
@@ -366,6 +370,7 @@ run_read(struct server_call *c, struct reply *r)
 		return;
 	}
 	meta.index = d.index;
+	meta.filtered = r->rows && rows_may_be_hidden(c);
 	server_freshness(srv, &meta);
 	run_answer(c, &meta, &d, r);
 }

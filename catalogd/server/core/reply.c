@@ -45,6 +45,27 @@ reply_empty(struct reply *r)
 	mp_map(&r->body, 0);
 }
 
+void
+reply_mark_filtered(struct reply *r)
+{
+	struct wbuf marked;
+	struct rbuf rb;
+	size_t n;
+
+	rb_init(&rb, r->body.p, r->body.len);
+	n = mp_get_map(&rb);
+	if (r->body.err || !rb_ok(&rb))
+		return;
+	wb_init(&marked, 0);
+	mp_map(&marked, n + 1);
+	mp_str(&marked, FILTERED_KEY);
+	mp_bool(&marked, true);
+	wb_bytes(&marked, rb.p, r->body.len - (size_t)(rb.p - r->body.p));
+	wb_reset(&r->body);
+	wb_bytes(&r->body, marked.p, marked.len);
+	wb_free(&marked);
+}
+
 static void
 reply_too_much(struct reply *r)
 {

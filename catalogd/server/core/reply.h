@@ -24,6 +24,7 @@ struct schema;
 /* The first permission that the caller lacked, for the log. */
 struct missing {
 	bool			 is;		/* the other fields are set */
+	bool			 is_error;	/* it set the reply's error */
 	enum acl_resource	 resource;
 	enum acl_access		 access;
 	char			 name[128];	/* truncated if longer */
@@ -81,6 +82,11 @@ void reply_clear(struct reply *);
 /* Sets the error, cut to 1,023 bytes, unless one is already set. */
 void reply_error(struct reply *, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
+/*
+ * Adds "ResultsFilteredByACLs" to the map that the body begins with.  It goes
+ * first, because some results end with a list that is still being written.
+ */
+void reply_mark_filtered(struct reply *);
 /* Makes the body an empty map. */
 void reply_empty(struct reply *);
 /*

@@ -175,6 +175,8 @@ put_head(struct reply *r, const struct query_meta *meta,
 	a.nodes.set = (r->rows ? n : in->n) > 0;
 	META_PUT(&a, meta);
 	reply_encode(r, &indexed_check_service_nodes_schema, &a);
+	if (meta->filtered)
+		reply_mark_filtered(r);
 	if (!a.nodes.set || r->body.err)
 		return;
 	r->body.len--;		/* the head of an empty list */
