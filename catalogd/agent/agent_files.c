@@ -122,11 +122,10 @@ id_in(const struct text *t, int which, struct json **tree)
 	const struct json	*j;
 	char			 err[128];
 
-	if ((j = *tree = json_parse(t->text, t->len, err, sizeof(err))) != NULL &&
-	    which != DIR_STATE)
+	j = *tree = json_parse(t->text, t->len, err, sizeof(err));
+	if (which != DIR_STATE)
 		j = json_get(j, which == DIR_SERVICES ? "Service" : "Check");
-	if (j != NULL)
-		j = json_get(j, which == DIR_SERVICES ? "ID" : "CheckID");
+	j = json_get(j, which == DIR_SERVICES ? "ID" : "CheckID");
 	return j != NULL && j->type == JSON_STRING ? j->str : NULL;
 }
 
@@ -154,8 +153,7 @@ rename_newer(const struct agent_files *f, int which, const char *dir)
 				log_warn("cannot rename %s to %s", from, to);
 			free(to);
 		}
-		if (tree != NULL)
-			json_free(tree);
+		json_free(tree);
 		free(from);
 	}
 	texts_free(v, n);

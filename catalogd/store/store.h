@@ -229,7 +229,7 @@ uint64_t store_restored_index(const struct store *);
 /* What a restore could not use. */
 struct store_unused {
 	size_t	 kept;		/* records that are only written back */
-	size_t	 peer_rows;	/* nodes, services and checks that are left out */
+	size_t	 peer_rows;	/* rows of peers, which are left out */
 };
 const struct store_unused *store_unused_records(const struct store *);
 

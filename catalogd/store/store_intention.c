@@ -108,8 +108,8 @@ find_entry(const struct store *s, const struct mutation *m,
 }
 
 /*
- * Sets what Consul derives, and sorts by precedence.  A write by names takes the
- * IDs from all sources.
+ * Sets what Consul derives, and sorts by precedence.  A write by names takes
+ * the IDs from all sources.
  */
 static void
 normalize(struct sources_entry *e, bool by_id)

@@ -184,7 +184,8 @@ takes_index(const uint8_t *key, size_t len, struct rbuf value)
 static bool
 is_of_request(const uint8_t *key, size_t len, const char *around)
 {
-	return mp_raw_is(key, len, "Datacenter") || mp_raw_is(key, len, "Token") ||
+	return mp_raw_is(key, len, "Datacenter") ||
+	    mp_raw_is(key, len, "Token") ||
 	    (mp_raw_is(key, len, "Op") && strcmp(around, "Entry") == 0);
 }
 

@@ -9,7 +9,8 @@
 
 #define NAME(s)		s, sizeof(s) - 1
 #define FIELD(name, scope, feature) \
-	{ NAME(name), scope, name " is set, but disco does not support " feature }
+	{ NAME(name), scope, \
+	    name " is set, but disco does not support " feature }
 /* A field that holds rows.  Elsewhere, users choose the keys of maps. */
 #define ROWS(name)	{ NAME(name), 0, NULL }
 

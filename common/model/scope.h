@@ -21,8 +21,8 @@ enum scope {
 
 /*
  * Searches a msgpack map, and the rows in it, for a field of one of these
- * scopes.  Returns a static error message about the first, or NULL.  A malformed
- * map is searched as far as it can be read.
+ * scopes.  Returns a static error message about the first, or NULL.  A
+ * malformed map is searched as far as it can be read.
  */
 const char *scope_find(const uint8_t *, size_t, unsigned scopes);
 

@@ -24,6 +24,7 @@
 
 #define WAIT_NS		(120 * NS_PER_S)
 #define POLL_MS		200
+#define SNAPSHOT_TRIES	40	/* a second apart */
 #define SCRIPT		"disco-move"
 #define EXIT_FEATURES	2	/* disco-move check tests for it */
 
@@ -122,48 +123,64 @@ show_all(struct adopt *a)
 	adopt_view_clear(&v);
 }
 
+/*
+ * After a change of its servers, Consul cannot take a snapshot until the next
+ * write, such as an update of coordinates.  So a server's error is retried.
+ */
+static int
+fetch_snapshot(struct adopt *a, int tries, struct answer *ans)
+{
+	struct timespec	pause = { 1, 0 };
+
+	while (request_any(a->ctl, "GET", "/v1/snapshot", NULL,
+	    "reading a snapshot", ans) == 0) {
+		if (ans->status == 200)
+			return 0;
+		if (ans->status < 500 || --tries == 0) {
+			fprintf(stderr, "Cannot read a snapshot: %.200s\n",
+			    ans->body);
+			answer_free(ans);
+			break;
+		}
+		answer_free(ans);
+		nanosleep(&pause, NULL);
+	}
+	return -1;
+}
+
 /* Returns 0, or -1 after printing an error.  The snapshot stays in memory. */
 static int
-count_features(struct adopt *a, size_t count[ADOPT_FEATURES])
+count_features(struct adopt *a, const struct adopt_view *v,
+    size_t count[ADOPT_FEATURES])
 {
 	struct archive_in	*in;
 	struct archive_meta	 meta;
 	struct answer		 ans;
 	const uint8_t		*state;
-	char			*archive = NULL;
-	size_t			 size = 0, len;
-	FILE			*f;
-	int			 rc;
+	const char		*why = NULL;
+	size_t			 len;
 
-	if ((f = open_memstream(&archive, &size)) == NULL) {
-		fprintf(stderr, "Error reading a snapshot: %s\n",
-		    strerror(errno));
+	if (fetch_snapshot(a, v->led ? SNAPSHOT_TRIES : 1, &ans) == -1)
 		return -1;
-	}
-	if ((rc = request_files(a->ctl, "GET", "/v1/snapshot", NULL, 0, f,
-	    "reading a snapshot", &ans)) == 0)
-		answer_free(&ans);
-	fclose(f);
 	in = archive_in_new(ARCHIVE_STATE_MAX);
-	if (rc == 0 && (archive_in_feed(in, (uint8_t *)archive, size) == -1 ||
-	    archive_in_end(in, &meta, &state, &len) == -1)) {
-		fprintf(stderr, "Error reading a snapshot: %s\n",
-		    archive_in_error(in));
-		rc = -1;
-	} else if (rc == 0) {
-		if ((rc = adopt_count_features(state, len, count)) == -1)
-			fprintf(stderr, "Error reading a snapshot: a record is "
-			    "malformed\n");
+	if (archive_in_feed(in, (uint8_t *)ans.body, ans.len) == -1 ||
+	    archive_in_end(in, &meta, &state, &len) == -1)
+		why = archive_in_error(in);
+	else {
+		if (adopt_count_features(state, len, count) == -1)
+			why = "a record is malformed";
 		archive_meta_clear(&meta);
 	}
+	if (why != NULL)
+		fprintf(stderr, "Cannot read a snapshot: %s\n", why);
 	archive_in_free(in);
-	free(archive);
-	return rc;
+	answer_free(&ans);
+	return why == NULL ? 0 : -1;
 }
 
 /* Lists the features in use that disco cannot carry.  True if there are any. */
 static bool
-show_features(struct adopt *a)
+show_features(struct adopt *a, const struct adopt_view *v)
 {
 	struct table	*t;
 	size_t		 count[ADOPT_FEATURES];
@@ -171,7 +188,7 @@ show_features(struct adopt *a)
 
 	putchar('\n');
 	fflush(stdout);
-	if (count_features(a, count) == -1) {
+	if (count_features(a, v, count) == -1) {
 		fprintf(stderr, "The features in use were not checked. With "
 		    "ACLs, that needs a management token.\n");
 		a->unchecked = true;
@@ -485,8 +502,8 @@ check_features(const struct adopt *a)
 {
 	if (!a->unchecked || a->force)
 		return 0;
-	fprintf(stderr, "Use -force to migrate without checking the features in "
-	    "use.\n");
+	fprintf(stderr, "Use -force to migrate without checking the features "
+	    "in use.\n");
 	return -1;
 }
 
@@ -507,8 +524,8 @@ check_hosts(const struct adopt *a, const struct adopt_view *v)
 			continue;
 		if (run_step(a, h->name, h->address, "check-",
 		    adopt_step_name(restore_step(a))) == -1 ||
-		    (a->servers > 1 && run_step(a, h->name, h->address, "check-",
-		    adopt_step_name(follower_step(a))) == -1))
+		    (a->servers > 1 && run_step(a, h->name, h->address,
+		    "check-", adopt_step_name(follower_step(a))) == -1))
 			rc = -1;
 	}
 	return rc;
@@ -589,7 +606,7 @@ cmd_adopt(struct ctl *c, int argc, char **argv)
 		return 1;
 	a.servers = count_servers(&v, a.back);
 	show_all(&a);
-	if (!a.back && a.servers > 0 && show_features(&a) && !a.force) {
+	if (!a.back && a.servers > 0 && show_features(&a, &v) && !a.force) {
 		fprintf(stderr, "\nNothing was changed. Stop using these "
 		    "features, or use -force to migrate without them.\n");
 		adopt_view_clear(&v);

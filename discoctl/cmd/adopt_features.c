@@ -1,9 +1,9 @@
 /*
  * The table of features that disco cannot carry.  See adopt_features.h.
  *
- * Each record of a snapshot shows some signs, such as "entry:service-router" for
- * a configuration entry, "service:mesh-gateway" for the kind of a service and
- * "check:docker" for the type of a check.  A feature lists the signs of its use.
+ * Each record of a snapshot shows some signs, such as "entry:service-router"
+ * for a configuration entry, "service:mesh-gateway" for the kind of a service
+ * and "check:docker" for the type of a check.  A feature lists its signs.
  */
 #include <stdio.h>
 #include <string.h>

@@ -53,8 +53,8 @@ adopt_step_args(const struct adopt_host *h, enum adopt_step s,
 /* ---- who is there ---- */
 
 /*
- * Returns the three numbers of a version in a member's build tag, or NULL.  They
- * reach a shell, so nothing else of the tag may.
+ * Returns the three numbers of a version in a member's build tag, or NULL.
+ * They reach a shell, so nothing else of the tag may.
  */
 static char *
 version_of(const char *build)

@@ -22,7 +22,7 @@ const char *adopt_step_name(enum adopt_step);
 
 struct adopt_host {
 	char	*name, *address, *build, *id;
-	char	*version;	/* of Consul or disco, "1.16.4"; NULL: unknown */
+	char	*version;	/* such as "1.16.4"; NULL: unknown */
 	bool	 alive, server, disco, leads, read_replica;
 	bool	 retired;	/* was a server, and will be one of Consul's */
 };

@@ -2,9 +2,9 @@
  * What a Consul server left, as a log begins with it.  The first byte says what
  * follows: 0 raft.db, whose meta pages are summed anew, for no fuzzer finds such
  * a sum; 1 the records of a snapshot with parts of commands; 2 entries, each a
- * type, a length of two bytes and a body; 255 a length of two bytes, wal-meta.db
- * and its first segment, whose commits are summed anew.  What comes of it can be
- * written, and read again.
+ * type, a length of two bytes and a body; 255 a length of two bytes,
+ * wal-meta.db and its first segment, whose commits are summed anew if its size
+ * is even.  What comes of it can be written, and read again.
  */
 #include <stdint.h>
 #include <stdlib.h>

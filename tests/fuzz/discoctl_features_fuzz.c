@@ -1,6 +1,6 @@
 /*
- * The state of a snapshot, as adopt searches it for features.  This includes the
- * search for peers and namespaces that servers run on every request.
+ * The state of a snapshot, as adopt searches it for features.  This includes
+ * the search for peers and namespaces that servers run on every request.
  */
 #include <stdlib.h>
 

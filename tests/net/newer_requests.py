@@ -50,33 +50,42 @@ told("unknown HealthFilterType" in r.error, "an unknown filter is refused", r)
 for field in "PeerName", "Partition", "Namespace", "SamenessGroup":
     r = rpc("Health.ServiceNodes", ServiceName="web", **{field: "other"})
     told(field + " is set" in r.error, "a read with %s is refused" % field, r)
-told(len(instances(PeerName="", Partition="default", Namespace="default")) == 4, "the default scope is served")
-told("PeerName is set" in register("e", "passing", "passing", PeerName="other").error, "a peer's row is refused")
+rows = instances(PeerName="", Partition="default", Namespace="default")
+told(len(rows) == 4, "the default scope is served")
+r = register("e", "passing", "passing", PeerName="other")
+told("PeerName is set" in r.error, "a peer's row is refused", r)
 r = rpc("Catalog.Deregister", Node="a", PeerName="other")
-told("PeerName is set" in r.error and len(instances()) == 4, "a peer's deregistration is refused", r)
+told("PeerName is set" in r.error and len(instances()) == 4, "so is its deregistration", r)
 
 register("a", "passing", "passing", Future={"A": [1]}, Proxy={"MutualTLSMode": "strict"})
 saved = client.http("", "GET", "/v1/snapshot").body.encode("latin-1")
 put("a backup is restored", "/v1/snapshot", saved)
 row = instances()[0]
-told(row["Service"].get("Future") == {"A": [1]} and row["Service"]["Proxy"].get("MutualTLSMode") == "strict" and
+told(row["Service"].get("Future") == {"A": [1]} and
+     row["Service"]["Proxy"].get("MutualTLSMode") == "strict" and
      row["Checks"][-1].get("Interval") == "5s", "unknown fields have survived it", row)
 
 LOCALITY = {"Region": "r", "Zone": "z"}
-PROXY = {"DestinationServiceName": "web", "Mode": "transparent", "TransparentProxy": {"OutboundListenerPort": 1},
+PROXY = {"DestinationServiceName": "web", "Mode": "transparent",
+         "TransparentProxy": {"OutboundListenerPort": 1},
          "Upstreams": [{"DestinationName": "db", "LocalBindSocketPath": "/run/db"}]}
 r = rpc("Catalog.Register", Node="a", SkipNodeUpdate=True,
         Service={"Kind": "connect-proxy", "Service": "theirs", "Port": 1, "Proxy": PROXY})
 told(not r.error, "a client's upstream on a Unix socket is accepted", r)
 put("the agent accepts newer fields", "/v1/agent/service/register",
-    {"Kind": "connect-proxy", "Name": "ours", "SocketPath": "/run/p", "Locality": LOCALITY, "Proxy": PROXY})
+    {"Kind": "connect-proxy", "Name": "ours", "SocketPath": "/run/p",
+     "Locality": LOCALITY, "Proxy": PROXY})
 within("the service is in the catalog", lambda: get("/v1/health/service/ours"))
-for where, s in (("agent", get("/v1/agent/service/ours")), ("catalog", get("/v1/health/service/ours")[0]["Service"])):
-    told(s["SocketPath"] == "/run/p" and s["Locality"] == LOCALITY and s["Proxy"]["Mode"] == "transparent" and
+for where, s in (("agent", get("/v1/agent/service/ours")),
+                 ("catalog", get("/v1/health/service/ours")[0]["Service"])):
+    told(s["SocketPath"] == "/run/p" and s["Locality"] == LOCALITY and
+         s["Proxy"]["Mode"] == "transparent" and
          s["Proxy"]["TransparentProxy"] == PROXY["TransparentProxy"] and
-         s["Proxy"]["Upstreams"][0]["LocalBindSocketPath"] == "/run/db", "the %s shows them" % where, s)
+         s["Proxy"]["Upstreams"][0]["LocalBindSocketPath"] == "/run/db",
+         "the %s shows them" % where, s)
 put("a transaction has newer fields", "/v1/txn", [
     {"Node": {"Verb": "set", "Node": {"Node": "t", "Address": "10.1.0.2", "Locality": LOCALITY}}},
-    {"Check": {"Verb": "set", "Check": {"Node": "t", "CheckID": "u", "Definition": {"UDP": "t:53"}}}}])
+    {"Check": {"Verb": "set",
+               "Check": {"Node": "t", "CheckID": "u", "Definition": {"UDP": "t:53"}}}}])
 told(get("/v1/catalog/node/t")["Node"].get("Locality") == LOCALITY, "the node has its locality")
 told(get("/v1/health/node/t")[0]["Definition"] == {"UDP": "t:53"}, "the check has its UDP address")

@@ -294,7 +294,8 @@ START_TEST(keeps_unknown_types_and_reads_old_ones)
 	ck_assert_uint_eq(store_unused_records(s)->kept, 1);
 	wb_init(&out, 0);
 	store_dump(s, &out);
-	ck_assert_ptr_nonnull(memmem(out.p, out.len, "\x37\x81\xa3Key\xa1x", 8));
+	ck_assert_ptr_nonnull(memmem(out.p, out.len, "\x37\x81\xa3Key\xa1x",
+	    8));
 	ck_assert_ptr_nonnull(memmem(out.p, out.len, "acl-token-bootstrap",
 	    19));
 	ck_assert_ptr_nonnull(memmem(out.p, out.len, "SecretID\xa6secret",

@@ -147,14 +147,18 @@ START_TEST(what_consuls_servers_refuse_is_known)
 		    "upstream local bind port" },
 		{ "connect-proxy", 1, "{\"DestinationServiceName\":\"a\","
 		    "\"Upstreams\":[{\"DestinationName\":\"b\","
-		    "\"LocalBindSocketPath\":\"/b\"},{\"DestinationName\":\"b\","
+		    "\"LocalBindSocketPath\":\"/b\"},"
+		    "{\"DestinationName\":\"b\","
 		    "\"DestinationPeer\":\"p\",\"LocalBindSocketPath\":\"/p\"},"
-		    "{\"DestinationName\":\"c\",\"CentrallyConfigured\":true}]}",
+		    "{\"DestinationName\":\"c\","
+		    "\"CentrallyConfigured\":true}]}",
 		    NULL },
 		{ "connect-proxy", 1, "{\"DestinationServiceName\":\"a\","
 		    "\"Upstreams\":[{\"DestinationName\":\"b\","
-		    "\"LocalBindSocketPath\":\"/b\"},{\"DestinationName\":\"c\","
-		    "\"LocalBindSocketPath\":\"/b\"}]}", "local bind socket path" },
+		    "\"LocalBindSocketPath\":\"/b\"},"
+		    "{\"DestinationName\":\"c\","
+		    "\"LocalBindSocketPath\":\"/b\"}]}",
+		    "local bind socket path" },
 	};
 	struct proxy_config	 p;
 	struct strs		 got;

@@ -179,8 +179,8 @@ open_consul(struct origin *o, int dir)
 		o->files.log = open_in(raft, "wal/wal-meta.db");
 	}
 	if (o->files.log == -1)
-		fail(o, "not the data directory of a Consul server: raft/%s: %s",
-		    o->files.wal ? "wal/wal-meta.db" : "raft.db",
+		fail(o, "not the data directory of a Consul server: "
+		    "raft/%s: %s", o->files.wal ? "wal/wal-meta.db" : "raft.db",
 		    strerror(errno));
 	else if (flock(o->files.log, LOCK_SH | LOCK_NB) == -1 &&
 	    errno == EWOULDBLOCK)

@@ -65,12 +65,12 @@ finish(struct state_check *c, uint64_t *index, char *err, size_t errlen)
 		return -1;
 	}
 	if (u->kept > 0)
-		log_warnx("restore: %zu records have an unknown type, or belong "
-		    "to a namespace or partition; they have no effect, and are "
-		    "kept in snapshots", u->kept);
+		log_warnx("restore: %zu records have an unknown type, or "
+		    "belong to a namespace or partition; they have no effect, "
+		    "and are kept in snapshots", u->kept);
 	if (u->peer_rows > 0)
-		log_warnx("restore: skipping %zu nodes, services and checks that "
-		    "were imported from peers", u->peer_rows);
+		log_warnx("restore: skipping %zu nodes, services and checks "
+		    "that were imported from peers", u->peer_rows);
 	*index = c->index;
 	return 0;
 }
