@@ -633,7 +633,8 @@ START_TEST(memory_limit_is_reported)
 	subscriptions_topics(w.srv)->memory_max = 1;
 	subscription_free(subscribe(&w, &req));
 	listener_report(w.srv, &report);
-	ck_assert_uint_eq(report.limits.n, 1);
+	ck_assert_uint_eq(report.limits.n, 2);
+	ck_assert_str_eq(report.limits.item[1].name, "streams");
 	ck_assert_str_eq(report.limits.item[0].name, "stream_memory");
 	ck_assert_uint_eq(report.limits.item[0].max, 1);
 	ck_assert_uint_eq(report.limits.item[0].exceeded, 1);
