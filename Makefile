@@ -45,7 +45,7 @@ SHAREDIR ?= $(PREFIX)/share/disco
 BASHCOMPDIR ?= $(PREFIX)/share/bash-completion/completions
 ZSHCOMPDIR ?= $(PREFIX)/share/zsh/site-functions
 
-DAEMONS	 = gossipd rpcd catalogd checkd dnsd apid execd
+DAEMONS	 = gossipd rpcd catalogd checkd dnsd apid execd proxyd
 PROGRAMS = discod $(DAEMONS) discoctl
 FOLDERS	 = common $(PROGRAMS)
 
@@ -112,6 +112,7 @@ LIBS_checkd   = -lcurl -lidn2 -lnghttp2 -lssl -lcrypto
 LIBS_dnsd     = -lunbound
 LIBS_apid     = -lmicrohttpd -lgnutls -lm -lz
 LIBS_execd    =
+LIBS_proxyd   = -lgnutls
 LIBS_discoctl = -lcurl -lcrypto -lz
 LIBS_check    = -lcheck -lsubunit -lrt -lm -lpthread
 

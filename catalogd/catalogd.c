@@ -16,6 +16,7 @@
 #include "catalogd/server/rpc/auto_config.h"
 #include "catalogd/server/rpc/usage.h"
 #include "catalogd/server/stream/listener.h"
+#include "catalogd/sidecars.h"
 #include "catalogd/sign.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
@@ -48,6 +49,7 @@ settle(void *arg)
 	at = min_time(at, agent_api_run(c->api, now));
 	at = min_time(at, notes_run(c, now));
 	at = min_time(at, views_run(c->views, now));
+	sidecars_review(c->sidecars);
 	if (at == AGENT_NEVER)
 		ev_timer_stop(c->timer);
 	else
@@ -138,6 +140,7 @@ api_new_token(void *arg)
 
 	catalogd_rights_changed(c);
 	sync_full(c->sync, ev_now(c->ev));
+	sidecars_refresh(c->sidecars);
 	catalogd_wake(c);
 }
 
@@ -335,6 +338,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	steps_changed(c);
 	roots_review(c);
 	known_servers_review(c);
+	sidecars_refresh(c->sidecars);
 	agent_files_begin(c->agent);
 	file_services(c, now);
 	file_checks(c, now);
@@ -665,6 +669,8 @@ on_start(struct child *child, void *arg)
 		standby_start(c);
 	steps_start(c);
 	roots_start(c);
+	if (c->cat.serve_sidecars)
+		c->sidecars = sidecars_new(c);
 	catalogd_links_start(c);
 	on_alive(c);
 	catalogd_wake(c);
@@ -762,6 +768,7 @@ on_stop(struct child *child, void *arg)
 	ev_timer_free(c->alive);
 	if (c->leave_call != NULL)
 		route_cancel(c->leave_call, c->route);
+	sidecars_free(c->sidecars);
 	standby_stop(c);
 	leader_stop(c);
 	steps_stop(c);

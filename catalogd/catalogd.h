@@ -100,6 +100,7 @@ struct catalogd {
 	struct views		*views;
 	struct mirrors		*mirrors;	/* NULL on a server */
 	struct aliases		*aliases;
+	struct sidecars		*sidecars;	/* NULL without proxyd */
 
 	struct ev_job		*job;		/* settle() */
 	struct ev_timer		*timer;

@@ -15,6 +15,7 @@
 #include "catalogd/server/core/history_log.h"
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/stream/listener.h"
+#include "catalogd/sidecars.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 
@@ -729,6 +730,9 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 		send_names(c, l);
 		catalogd_send_dns_rules(c, l);
 		leader_tell_dns(c);
+		break;
+	case PROC_PROXYD:
+		sidecars_send_all(c->sidecars);
 		break;
 	case PROC_DISCOD:
 	case PROC_CATALOGD:

@@ -82,6 +82,8 @@ kid_wanted(const struct parent *p, enum proc proc)
 		return false;
 	case PROC_EXECD:
 		return p->cfg.need_exec;
+	case PROC_PROXYD:
+		return p->cfg.catalog.serve_sidecars;
 	case PROC_GOSSIPD:
 	case PROC_RPCD:
 	case PROC_CATALOGD:
@@ -188,7 +190,8 @@ max_files(const struct kid *k)
 {
 	struct rlimit	rl;
 
-	if ((k->proc != PROC_RPCD && k->proc != PROC_APID) ||
+	if ((k->proc != PROC_RPCD && k->proc != PROC_APID &&
+	    k->proc != PROC_PROXYD) ||
 	    getrlimit(RLIMIT_NOFILE, &rl) == -1 || rl.rlim_cur < FILES_LEAST)
 		return FILES_LEAST;
 	return rl.rlim_cur < FILES_MOST ? rl.rlim_cur : FILES_MOST;

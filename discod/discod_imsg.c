@@ -23,6 +23,7 @@
 #include "discod/procstat.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
+#include "discod/sidecar_bind.h"
 #include "discod/standby.h"
 #include "discod/watchdog.h"
 
@@ -307,6 +308,9 @@ on_message(struct kid *k, const struct imsg *m)
 		break;
 	case IMSG_ISSUED:
 		on_issued(p, m);
+		break;
+	case IMSG_BIND:
+		sidecar_bind(k->ipc, m);
 		break;
 	case IMSG_CALL:
 		if (k->proc == PROC_APID)

@@ -20,7 +20,7 @@
 
 #define CALL_MS		30000
 #define EARLY_MS	60000	/* to keep a certificate that is not valid yet */
-#define KEPT_MAX	256
+#define KEPT_MAX	256	/* besides one for each service */
 #define WATCH_MS	300000	/* how long a query for the roots blocks */
 #define WATCH_GAP_MS	2000	/* between the starts of two such queries */
 
@@ -128,7 +128,7 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 
 	if (l != NULL)
 		leaf_free(api, l);
-	else if (api->nleaves >= KEPT_MAX)
+	else if (api->nleaves >= KEPT_MAX + api->agent->nservices)
 		leaf_free(api, TAILQ_LAST(&api->leaves, leaves));
 	l = xcalloc(1, sizeof(*l));
 	l->service = xstrdup(w->leaf.service);

@@ -13,22 +13,6 @@
 
 /* ---- translating ---- */
 
-static struct json *
-tree_of(const struct bytes *b)
-{
-	struct jw	*w = jw_new(false);
-	struct json	*tree;
-	const char	*text;
-	size_t		 len;
-	char		 err[128];
-
-	any_to_json(b, w);
-	text = jw_text(w, &len);
-	tree = json_parse(text, len, err, sizeof(err));
-	jw_free(w);
-	return tree;
-}
-
 /* Takes what is written; nothing is nil. */
 static void
 bytes_take(struct bytes *b, struct wbuf *w)
@@ -91,7 +75,7 @@ translate_list(struct schema *s, struct bytes *b, char *why, size_t size)
 
 	if (b->n == 0)
 		return 0;
-	if ((tree = tree_of(b)) == NULL) {
+	if ((tree = any_to_tree(b)) == NULL) {
 		(void)snprintf(why, size, "nested too deep");
 		return -1;
 	}
@@ -125,7 +109,7 @@ translate_config(struct bytes *b, char *why, size_t size)
 	rb_init(&r, b->p, b->n);
 	if (b->n == 0 || mp_peek(&r) == MP_MAP || mp_peek(&r) == MP_NIL)
 		return 0;
-	if ((tree = tree_of(b)) != NULL)
+	if ((tree = any_to_tree(b)) != NULL)
 		json_only(tree);
 	object = tree != NULL && tree->type == JSON_OBJECT;
 	if (object) {

@@ -4,7 +4,9 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "common/base/addr.h"
 #include "common/net/acceptor.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -92,6 +94,25 @@ on_accept(struct ev_io *io, int fd, int events, void *arg)
 	a->busy = false;
 	if (a->freed)
 		free(a);
+}
+
+int
+acceptor_socket(const struct sockaddr_storage *ss)
+{
+	int	fd, error, one = 1;
+
+	fd = socket(ss->ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC,
+	    0);
+	if (fd == -1)
+		return -1;
+	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) == 0 &&
+	    bind(fd, (const struct sockaddr *)ss, addr_len(ss)) == 0 &&
+	    listen(fd, SOMAXCONN) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
 }
 
 struct acceptor *

@@ -10,11 +10,11 @@
 
 struct imsg_rule {
 	char		 name[14];
-	uint8_t		 from, to;	/* PROC_BIT()s */
+	uint16_t	 from, to;	/* PROC_BIT()s */
 	uint32_t	 min, max;
 	int		 fd;
 };
-_Static_assert(PROC_MAX <= 8, "a byte has room for all processes");
+_Static_assert(PROC_MAX <= 16, "the masks have a bit for each process");
 
 static const struct imsg_rule rules[IMSG_MAX_] = {
 #define IMSG(n, value, f, t, lo, hi, has, schema)			\

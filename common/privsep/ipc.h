@@ -33,7 +33,7 @@ enum imsg_type {
 #define IMSG(name, value, ...) IMSG_##name = value,
 #include "common/privsep/imsg.def"
 #undef IMSG
-	IMSG_MAX_ = 74
+	IMSG_MAX_ = 128
 };
 
 struct ipc;

@@ -17,7 +17,8 @@
 	P(CHECKD,	"checkd",	"_disco",	"checks")	\
 	P(DNSD,		"dnsd",		"_disco",	"DNS")		\
 	P(APID,		"apid",		"_disco",	"HTTP API")	\
-	P(EXECD,	"execd",	"_discochk",	"scripts")
+	P(EXECD,	"execd",	"_discochk",	"scripts")	\
+	P(PROXYD,	"proxyd",	"_disco",	"service mesh")
 
 enum proc {
 #define P(name, prog, user, what) PROC_##name,
@@ -45,6 +46,7 @@ enum proc {
 	L(CATALOGD, DNSD)						\
 	L(CATALOGD, APID)						\
 	L(CATALOGD, EXECD)						\
+	L(CATALOGD, PROXYD)						\
 	L(DNSD, DNSD)							\
 	L(CHECKD, EXECD)						\
 	L(CHECKD, DNSD)

@@ -284,3 +284,19 @@ time_parse(const char *s, struct gotime *t)
 		t->zone_min = 0;
 	return 0;
 }
+
+struct json *
+any_to_tree(const struct bytes *b)
+{
+	struct jw	*w = jw_new(false);
+	struct json	*tree;
+	const char	*text;
+	size_t		 len;
+	char		 err[128];
+
+	any_to_json(b, w);
+	text = jw_text(w, &len);
+	tree = json_parse(text, len, err, sizeof(err));
+	jw_free(w);
+	return tree;
+}

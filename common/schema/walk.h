@@ -104,6 +104,8 @@ char *text_copy(char *to, const void *, size_t n);	/* into n + 1 bytes */
 /* Any JSON value as msgpack; any msgpack value as JSON. */
 void any_from_json(const struct json *, struct wbuf *);
 void any_to_json(const struct bytes *, struct jw *);
+/* Returns the value as a tree, which the caller frees; NULL if it is too deep. */
+struct json *any_to_tree(const struct bytes *);
 /* "2026-11-22T10:20:19.758Z" */
 void time_text(const struct gotime *, char *buf, size_t len);
 int time_parse(const char *, struct gotime *);

@@ -199,6 +199,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, DUR, , rpc_hold_timeout, "rpc_hold_timeout", 0, NULL)	\
 	F(T, BOOL, , serve_gossip, "serve_gossip", 0, NULL)		\
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
+	F(T, BOOL, , serve_sidecars, "serve_sidecars", 0, NULL)		\
 	F(T, UINT, , max_views, "max_views", 0, NULL)			\
 	F(T, BOOL, , streaming, "streaming", 0, NULL)			\
 	F(T, UINT, , response_max, "response_max", 0, NULL)		\

@@ -26,6 +26,11 @@ SCHEMA_DECLARE(intention_said, INTENTION_SAID)
 
 #define INTENTION(F, T)							\
 	INTENTION_SAID(F, T)						\
+	F(T, ANY, , permissions, "Permissions", S_OMIT|S_OPT, NULL)	\
+	F(T, ANY, , jwt, "JWT", S_OMIT|S_OPT, NULL)			\
+	F(T, STR, , source_peer, "SourcePeer", S_OMIT|S_OPT, NULL)	\
+	F(T, STR, , source_group, "SourceSamenessGroup", S_OMIT|S_OPT,	\
+	    NULL)							\
 	F(T, TIME, , created_at, "CreatedAt", 0, NULL)			\
 	F(T, TIME, , updated_at, "UpdatedAt", 0, NULL)			\
 	F(T, BYTES, , hash, "Hash", 0, NULL)				\

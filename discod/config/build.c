@@ -667,6 +667,7 @@ build_calls(const struct build *b)
 	c->catalog.rpc_hold_timeout = v_num(v, KEY_RPC_HOLD);
 	c->catalog.serve_gossip = v_bool(v, KEY_SERVE_GOSSIP);
 	c->catalog.streaming = v_bool(v, KEY_STREAMING);
+	c->catalog.serve_sidecars = v_bool(v, KEY_PROXYD);
 	c->catalog.serve_stale = v_num(v, KEY_DNS_SERVE_STALE);
 	c->catalog.max_views = max_views(v);
 	c->catalog.raft_multiplier = limit(v, KEY_RAFT_MULT);

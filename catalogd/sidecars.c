@@ -1,0 +1,224 @@
+/*
+ * The sidecars that proxyd serves; see sidecars.h.
+ */
+#include <bsd/sys/queue.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/sidecar_fetch.h"
+#include "catalogd/sidecars.h"
+#include "common/base/log.h"
+#include "common/pki/x509.h"
+#include "common/proxy/describe.h"
+
+/* A burst of registrations causes one pass over the services in this time. */
+#define REVIEW_MS	50
+
+struct entry {
+	TAILQ_ENTRY(entry)	 entry;
+	struct sidecars		*all;
+	struct sidecar		 settings;
+	char			*token;
+	uint64_t		 gen;		/* of its registration */
+	struct follower		*follower;
+};
+TAILQ_HEAD(entries, entry);
+
+struct sidecars {
+	struct catalogd		*catalogd;
+	struct entries		 entries;	/* in the order of their IDs */
+	uint64_t		 gen;		/* the agent's, last reviewed */
+	struct ev_timer		*timer;
+};
+
+static struct ipc *
+proxyd_link(const struct sidecars *all)
+{
+	return child_link(all->catalogd->child, PROC_PROXYD);
+}
+
+static void *
+on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
+{
+	struct entry *e = arg;
+
+	return sidecar_fetch(e->all->catalogd, e->token, feed, request);
+}
+
+static void
+on_cancel(void *request, void *arg)
+{
+	(void)arg;
+	sidecar_fetch_cancel(request);
+}
+
+static void
+on_changed(const struct sidecar *state, void *arg)
+{
+	struct entry *e = arg;
+
+	ipc_send_schema(proxyd_link(e->all), IMSG_SIDECAR, 0, &sidecar_schema,
+	    state);
+}
+
+static void
+entry_clear(struct entry *e)
+{
+	follower_free(e->follower);
+	schema_clear(&sidecar_schema, &e->settings);
+	crt_key_free(e->token);
+}
+
+/* Starts a new follower if the registration has other settings or a token. */
+static void
+entry_update(struct entry *e, const struct local_service *s)
+{
+	static const struct follower_ops ops = {
+		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
+	};
+	struct catalogd			*c = e->all->catalogd;
+	struct sidecar			 settings;
+	struct strs			 problems = { 0 };
+	const char			*token = str_or(s->token, "");
+	bool				 ipv6;
+	size_t				 i;
+
+	e->gen = s->gen;
+	ipv6 = strchr(str_or(c->conf.advertise_addr, ""), ':') != NULL;
+	sidecar_describe(&s->svc, ipv6 ? "::" : "0.0.0.0", &settings,
+	    &problems);
+	for (i = 0; i < problems.n; i++)
+		log_warnx("%s: %s", settings.id, problems.item[i]);
+	strs_clear(&problems);
+	if (e->follower != NULL && strcmp(e->token, token) == 0 &&
+	    schema_equal(&sidecar_schema, &e->settings, &settings)) {
+		schema_clear(&sidecar_schema, &settings);
+		return;
+	}
+	entry_clear(e);
+	e->settings = settings;
+	e->token = xstrdup(token);
+	e->follower = follower_new(c->ev, &settings, c->conf.node_name,
+	    c->conf.datacenter, &ops, e);
+}
+
+static void
+send_ids(struct sidecars *all)
+{
+	struct sidecar_ids	 list = { 0 };
+	struct entry		*e;
+
+	TAILQ_FOREACH(e, &all->entries, entry)
+		strs_add(&list.ids, e->settings.id);
+	ipc_send_schema(proxyd_link(all), IMSG_SIDECARS, 0, &sidecar_ids_schema,
+	    &list);
+	schema_clear(&sidecar_ids_schema, &list);
+}
+
+static void
+entries_free(struct entries *list)
+{
+	struct entry *e;
+
+	while ((e = TAILQ_FIRST(list)) != NULL) {
+		TAILQ_REMOVE(list, e, entry);
+		entry_clear(e);
+		free(e);
+	}
+}
+
+/* Moves an entry out of the old ones, or makes it.  It is usually the first. */
+static struct entry *
+entry_claim(struct sidecars *all, struct entries *old, const char *id)
+{
+	struct entry *e;
+
+	TAILQ_FOREACH(e, old, entry)
+		if (strcmp(e->settings.id, id) == 0)
+			break;
+	if (e != NULL)
+		TAILQ_REMOVE(old, e, entry);
+	else
+		e = xcalloc(1, sizeof(*e));
+	e->all = all;
+	TAILQ_INSERT_TAIL(&all->entries, e, entry);
+	return e;
+}
+
+static void
+on_review(void *arg)
+{
+	struct sidecars		*all = arg;
+	struct agent		*agent = all->catalogd->agent;
+	struct entries		 old = TAILQ_HEAD_INITIALIZER(old);
+	struct local_service	*s;
+	struct entry		*e;
+
+	all->gen = agent->gen;
+	TAILQ_CONCAT(&old, &all->entries, entry);
+	RB_FOREACH(s, local_services, &agent->services) {
+		if (s->deleted || !sidecar_is_for_proxyd(&s->svc))
+			continue;
+		e = entry_claim(all, &old, s->svc.id);
+		if (e->follower == NULL || e->gen != s->gen)
+			entry_update(e, s);
+	}
+	if (TAILQ_EMPTY(&old))
+		return;
+	entries_free(&old);
+	send_ids(all);
+}
+
+struct sidecars *
+sidecars_new(struct catalogd *c)
+{
+	struct sidecars *all = xcalloc(1, sizeof(*all));
+
+	all->catalogd = c;
+	TAILQ_INIT(&all->entries);
+	all->timer = ev_timer_new(c->ev, on_review, all);
+	on_review(all);
+	return all;
+}
+
+void
+sidecars_free(struct sidecars *all)
+{
+	if (all == NULL)
+		return;
+	entries_free(&all->entries);
+	ev_timer_free(all->timer);
+	free(all);
+}
+
+void
+sidecars_review(struct sidecars *all)
+{
+	if (all != NULL && all->gen != all->catalogd->agent->gen &&
+	    !ev_timer_pending(all->timer))
+		ev_timer_set(all->timer, REVIEW_MS);
+}
+
+void
+sidecars_refresh(struct sidecars *all)
+{
+	struct entry *e;
+
+	if (all != NULL)
+		TAILQ_FOREACH(e, &all->entries, entry)
+			follower_refresh(e->follower);
+}
+
+void
+sidecars_send_all(struct sidecars *all)
+{
+	struct entry *e;
+
+	if (all == NULL)
+		return;
+	send_ids(all);
+	TAILQ_FOREACH(e, &all->entries, entry)
+		if (follower_state(e->follower) != NULL)
+			on_changed(follower_state(e->follower), e);
+}

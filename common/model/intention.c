@@ -1,0 +1,48 @@
+/*
+ * The rule by which intentions decide a connection; see intention.h.
+ */
+#include <string.h>
+
+#include "common/base/util.h"
+#include "common/model/intention.h"
+
+#define MSGPACK_NIL		0xc0
+#define MSGPACK_EMPTY_ARRAY	0x90
+
+static bool
+has_rules(const struct bytes *value)
+{
+	return value->n > 0 && value->p[0] != MSGPACK_NIL &&
+	    value->p[0] != MSGPACK_EMPTY_ARRAY;
+}
+
+static bool
+matches_source(const struct intention *intention, const char *source)
+{
+	const char *name = str_or(intention->source_name, "");
+
+	/* A service of a peer is not the local service of that name. */
+	if (!str_empty(intention->source_peer) ||
+	    !str_empty(intention->source_group))
+		return false;
+	return strcmp(name, INTENTION_WILDCARD) == 0 ||
+	    strcmp(name, source) == 0;
+}
+
+const struct intention *
+intention_for_source(const struct intention_vec *list, const char *source)
+{
+	size_t i;
+
+	for (i = 0; i < list->n; i++)
+		if (matches_source(&list->item[i], source))
+			return &list->item[i];
+	return NULL;
+}
+
+bool
+intention_allows(const struct intention *intention)
+{
+	return strcmp(str_or(intention->action, ""), "allow") == 0 &&
+	    !has_rules(&intention->permissions) && !has_rules(&intention->jwt);
+}

@@ -1,0 +1,28 @@
+/*
+ * The rule by which intentions decide a connection.  Every part of disco that
+ * allows, denies or explains a connection uses it.
+ */
+#ifndef COMMON_MODEL_INTENTION_H
+#define COMMON_MODEL_INTENTION_H
+
+#include <stdbool.h>
+
+#include "common/types/intention.h"
+
+#define INTENTION_WILDCARD	"*"
+
+/*
+ * Returns the intention that decides for a source service, or NULL if the
+ * default policy does.  The list holds the intentions that match one
+ * destination, in order of precedence.
+ */
+const struct intention *intention_for_source(const struct intention_vec *,
+    const char *source);
+
+/*
+ * Returns true if the intention allows a TCP connection.  One with HTTP
+ * permissions or JWT rules does not, because disco cannot enforce them.
+ */
+bool intention_allows(const struct intention *);
+
+#endif

@@ -1,0 +1,104 @@
+/*
+ * Connections of the proxy engine: their limit, and the steps that are the same
+ * in both directions.
+ */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/base/util.h"
+#include "common/net/relay.h"
+#include "common/proxy/engine_int.h"
+
+/*
+ * At the limit, the oldest unfinished handshake gives way.  Peers without a
+ * certificate therefore cannot keep others out by holding connections open.
+ */
+static bool
+make_room(struct engine *engine)
+{
+	if (engine->load.conns < engine->load.max_conns)
+		return true;
+	engine->load.refused++;
+	if (TAILQ_EMPTY(&engine->handshakes))
+		return false;
+	engine_conn_free(TAILQ_FIRST(&engine->handshakes));
+	return true;
+}
+
+struct engine_conn *
+engine_conn_new(struct engine_sidecar *sidecar, int fd)
+{
+	struct engine		*engine = sidecar->engine;
+	struct engine_conn	*conn;
+
+	if (!make_room(engine)) {
+		close(fd);
+		engine_report(sidecar, "closed a new connection: the proxy is "
+		    "at its limit of %zu connections", engine->load.max_conns);
+		return NULL;
+	}
+	conn = xcalloc(1, sizeof(*conn));
+	conn->sidecar = sidecar;
+	TAILQ_INSERT_TAIL(&sidecar->conns, conn, entry);
+	sidecar->status.open++;
+	engine->load.conns++;
+	return conn;
+}
+
+void
+engine_conn_end_handshake(struct engine_conn *conn)
+{
+	if (conn->in_handshake)
+		TAILQ_REMOVE(&conn->sidecar->engine->handshakes, conn,
+		    handshake_entry);
+	conn->in_handshake = false;
+}
+
+void
+engine_conn_free(struct engine_conn *conn)
+{
+	struct engine_sidecar *sidecar = conn->sidecar;
+
+	engine_conn_end_handshake(conn);
+	TAILQ_REMOVE(&sidecar->conns, conn, entry);
+	sidecar->status.open--;
+	sidecar->engine->load.conns--;
+	if (conn->relay != NULL)
+		relay_free(conn->relay);
+	stream_free(conn->net);
+	stream_free(conn->local);
+	schema_clear(&sidecar_instance_schema, &conn->instance);
+	free(conn->caller);
+	free(conn->listen);
+	free(conn->service);
+	free(conn);
+}
+
+static void
+on_relay_end(void *arg)
+{
+	struct engine_conn *conn = arg;
+
+	conn->relay = NULL;
+	engine_conn_free(conn);
+}
+
+void
+engine_conn_relay(struct engine_conn *conn)
+{
+	stream_keep_alive(conn->net);
+	conn->relay = relay_join(conn->sidecar->engine->relays, conn->net,
+	    conn->local);
+	conn->net = conn->local = NULL;
+	relay_on_end(conn->relay, on_relay_end, conn);
+}
+
+size_t
+engine_conn_hold(struct stream *stream, const uint8_t *p, size_t n, void *arg)
+{
+	(void)stream;
+	(void)p;
+	(void)n;
+	(void)arg;
+	return 0;
+}

@@ -1,0 +1,251 @@
+/*
+ * Translation of the catalog's structs into a sidecar's; see describe.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/proxy/describe.h"
+#include "common/schema/walk.h"
+#include "common/types/names.h"
+
+#define LOOPBACK	"127.0.0.1"
+#define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
+#define TIMEOUT_MAX_MS	(3600 * 1000)
+
+/* Returns "ADDRESS:PORT", which the caller frees, or NULL if it is not valid. */
+static char *
+literal_address(const char *host, int64_t port)
+{
+	struct sockaddr_storage	 address;
+	char			 text[ADDR_TEXT_MAX];
+
+	if (strcasecmp(host, "localhost") == 0)
+		host = LOOPBACK;
+	if (port < 1 || port > UINT16_MAX ||
+	    addr_parse(host, (uint16_t)port, &address) == -1)
+		return NULL;
+	return xstrdup(addr_text(&address, text, sizeof(text)));
+}
+
+/* ---- settings ---- */
+
+/* Config is written by users, so its numbers and booleans may be strings. */
+static int64_t
+number_of(const struct json *object, const char *key, int64_t fallback)
+{
+	const struct json	*value = json_get(object, key);
+	long long		 n;
+
+	if (value == NULL || value->str == NULL)
+		return fallback;
+	n = strtoll(value->str, NULL, 10);
+	return n > 0 ? n : fallback;
+}
+
+static uint64_t
+timeout_of(const struct json *object, const char *key, int64_t fallback)
+{
+	int64_t ms = number_of(object, key, fallback);
+
+	return (uint64_t)(ms < TIMEOUT_MAX_MS ? ms : TIMEOUT_MAX_MS);
+}
+
+static bool
+flag_of(const struct json *object, const char *key)
+{
+	const struct json *value = json_get(object, key);
+
+	return value != NULL && (value->truth ||
+	    strcmp(json_text(object, key), "true") == 0);
+}
+
+static void
+add_problem(struct strs *problems, const char *what, const char *name,
+    const char *why)
+{
+	char *text;
+
+	xasprintf(&text, "%s \"%s\" is not served, because %s", what, name,
+	    why);
+	strs_add(problems, text);
+	free(text);
+}
+
+static bool
+is_default(const struct json *upstream, const char *key)
+{
+	return strcmp(str_or(json_text(upstream, key), "default"),
+	    "default") == 0;
+}
+
+static void
+add_upstream(const struct json *given, struct sidecar *sidecar,
+    struct strs *problems)
+{
+	const struct json	*config = json_get(given, "Config");
+	const char		*name = json_text(given, "DestinationName");
+	struct sidecar_upstream	*upstream;
+	char			*listen;
+
+	if (*json_text(given, "DestinationPeer") != '\0' ||
+	    !is_default(given, "DestinationPartition") ||
+	    !is_default(given, "DestinationNamespace")) {
+		add_problem(problems, "the upstream", name, "disco has no "
+		    "peers, partitions or namespaces");
+		return;
+	}
+	listen = literal_address(str_or(json_text(given, "LocalBindAddress"),
+	    LOOPBACK), number_of(given, "LocalBindPort", 0));
+	if (listen == NULL) {
+		add_problem(problems, "the upstream", name, "it needs a "
+		    "local_bind_port, and an IP address if it has a "
+		    "local_bind_address");
+		return;
+	}
+	upstream = VEC_ADD(&sidecar->upstreams);
+	upstream->listen = listen;
+	str_set(&upstream->name, name);
+	str_set(&upstream->datacenter, json_text(given, "Datacenter"));
+	upstream->is_query = strcmp(json_text(given, "DestinationType"),
+	    "prepared_query") == 0;
+	upstream->connect_ms = timeout_of(config, "connect_timeout_ms",
+	    SIDECAR_UPSTREAM_MS);
+	upstream->prefer_local = flag_of(config, "prefer_local");
+}
+
+static char *
+target_of(const struct proxy_config *proxy, const struct json *config)
+{
+	const char	*given = json_text(config, "local_service_address");
+	char		 host[ADDR_TEXT_MAX];
+	int		 port;
+
+	if (*given == '\0')
+		return literal_address(str_or(proxy->local_service_address,
+		    LOOPBACK), proxy->local_service_port);
+	if (hostport_split(given, host, sizeof(host), &port) == -1)
+		return NULL;
+	return literal_address(host, port);
+}
+
+static void
+describe_inbound(const struct node_service *service, const struct json *config,
+    const char *any_address, struct sidecar *sidecar, struct strs *problems)
+{
+	const char	*bind = json_text(config, "bind_address");
+	int64_t		 port = number_of(config, "bind_port", service->port);
+
+	/* The sidecar of a service without a port listens for its check. */
+	sidecar->target = target_of(&service->proxy, config);
+	if (sidecar->target == NULL &&
+	    service->proxy.local_service_port != 0) {
+		add_problem(problems, "the service", sidecar->service,
+		    "its local_service_address is not an IP address");
+		return;
+	}
+	sidecar->listen = literal_address(str_or(bind,
+	    str_or(service->address, "")), port);
+	if (sidecar->listen == NULL && *bind == '\0')
+		sidecar->listen = literal_address(any_address, port);
+	if (sidecar->listen == NULL)
+		add_problem(problems, "the service", sidecar->service, "its "
+		    "proxy needs a port, and an IP address if it has a "
+		    "bind_address");
+}
+
+bool
+sidecar_is_for_proxyd(const struct node_service *service)
+{
+	struct json	*config;
+	bool		 external;
+
+	if (strcmp(str_or(service->kind, ""), "connect-proxy") != 0 ||
+	    strncmp(service->id, NOMAD_PREFIX, strlen(NOMAD_PREFIX)) == 0)
+		return false;
+	config = any_to_tree(&service->proxy.config);
+	external = flag_of(config, "external");
+	json_free(config);
+	return !external;
+}
+
+void
+sidecar_describe(const struct node_service *service, const char *any_address,
+    struct sidecar *sidecar, struct strs *problems)
+{
+	struct json		*config = any_to_tree(&service->proxy.config);
+	struct json		*list = any_to_tree(&service->proxy.upstreams);
+	const struct json	*upstream;
+
+	memset(sidecar, 0, sizeof(*sidecar));
+	str_set(&sidecar->id, service->id);
+	str_set(&sidecar->service,
+	    str_or(service->proxy.destination_service_name, ""));
+	sidecar->handshake_ms = timeout_of(config, "handshake_timeout_ms",
+	    SIDECAR_HANDSHAKE_MS);
+	sidecar->target_ms = timeout_of(config, "local_connect_timeout_ms",
+	    SIDECAR_TARGET_MS);
+	describe_inbound(service, config, any_address, sidecar, problems);
+	for (upstream = list != NULL ? list->child : NULL; upstream != NULL;
+	    upstream = upstream->next)
+		add_upstream(upstream, sidecar, problems);
+	json_free(config);
+	json_free(list);
+}
+
+/* ---- instances ---- */
+
+static int64_t
+weight_of(const struct check_service_node *entry)
+{
+	const struct service_weights	*weights = entry->service.weights;
+	const char			*status;
+	bool				 warning = false;
+	size_t				 i;
+
+	for (i = 0; i < entry->checks.n; i++) {
+		status = str_or(entry->checks.item[i].status, "");
+		if (strcmp(status, HEALTH_WARNING) == 0)
+			warning = true;
+		else if (strcmp(status, HEALTH_PASSING) != 0)
+			return 0;
+	}
+	if (weights == NULL)
+		return 1;
+	return warning ? weights->warning : weights->passing;
+}
+
+void
+sidecar_set_instances(struct sidecar_upstream *upstream,
+    const struct check_service_node_vec *list, const char *node,
+    const char *datacenter)
+{
+	struct sidecar_upstream		 old = { 0 };
+	const struct check_service_node	*entry;
+	struct sidecar_instance		*instance;
+	int64_t				 weight;
+	char				*address;
+	size_t				 i;
+
+	old.instances = upstream->instances;
+	schema_clear(&sidecar_upstream_schema, &old);
+	upstream->instances = (struct sidecar_instance_vec){ .set = true };
+	for (i = 0; i < list->n; i++) {
+		entry = &list->item[i];
+		if ((weight = weight_of(entry)) <= 0 ||
+		    (address = literal_address(str_or(entry->service.address,
+		    str_or(entry->node.address, "")),
+		    entry->service.port)) == NULL)
+			continue;
+		instance = VEC_ADD(&upstream->instances);
+		instance->address = address;
+		instance->weight = (uint64_t)weight;
+		str_set(&instance->node, str_or(entry->node.node, ""));
+		str_set(&instance->datacenter, str_or(entry->node.datacenter,
+		    str_or(upstream->datacenter, datacenter)));
+		instance->local = strcasecmp(instance->node, node) == 0 &&
+		    strcasecmp(instance->datacenter, datacenter) == 0;
+	}
+}

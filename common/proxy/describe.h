@@ -1,0 +1,38 @@
+/*
+ * Translation of the catalog's structs into a sidecar's.  Pure.
+ */
+#ifndef COMMON_PROXY_DESCRIBE_H
+#define COMMON_PROXY_DESCRIBE_H
+
+#include "common/types/rpc.h"
+#include "common/types/sidecar.h"
+
+#define SIDECAR_HANDSHAKE_MS	10000
+#define SIDECAR_TARGET_MS	5000
+#define SIDECAR_UPSTREAM_MS	10000
+
+/*
+ * Returns true if the service is a proxy that no other program runs.  Nomad
+ * runs its own, and a user says so with "external" in the proxy's Config.
+ */
+bool sidecar_is_for_proxyd(const struct node_service *);
+
+/*
+ * Fills in the settings of a sidecar from the registration of a proxy; the
+ * caller clears it.  The sidecar listens on any_address unless the registration
+ * has an address.  A part that cannot be served is left out, and a sentence
+ * about it is added to problems.
+ */
+void sidecar_describe(const struct node_service *, const char *any_address,
+    struct sidecar *, struct strs *problems);
+
+/*
+ * Replaces the instances of an upstream with those of the list that can take
+ * connections: they are not critical, have a weight and a literal address.
+ * node and datacenter are this agent's.
+ */
+void sidecar_set_instances(struct sidecar_upstream *,
+    const struct check_service_node_vec *, const char *node,
+    const char *datacenter);
+
+#endif

@@ -1,0 +1,408 @@
+/*
+ * The sidecars of the proxy engine and their listeners; see engine.h.
+ */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/util.h"
+#include "common/net/acceptor.h"
+#include "common/net/relay.h"
+#include "common/proxy/engine_int.h"
+#include "common/proxy/mtls.h"
+
+#define BIND_RETRY_MS	2000
+/* An idle connection is closed this long after the application's half-close. */
+#define HALF_CLOSED_MS	(3600 * 1000ull)
+/* A sidecar logs this many errors per interval; the counters have them all. */
+#define LOG_LINES	20
+#define LOG_INTERVAL_MS	10000
+
+static bool
+same_text(const char *a, const char *b)
+{
+	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
+}
+
+void
+engine_report(struct engine_sidecar *sidecar, const char *fmt, ...)
+{
+	struct sidecar_status	*status = &sidecar->status;
+	uint64_t		 now = ev_now(sidecar->engine->ev);
+	va_list			 ap;
+
+	free(status->last_error);
+	va_start(ap, fmt);
+	xvasprintf(&status->last_error, fmt, ap);
+	va_end(ap);
+	status->last_error_at = gotime_of(ev_wall_ns());
+	if (now - sidecar->log_ms >= LOG_INTERVAL_MS) {
+		sidecar->log_ms = now;
+		sidecar->log_lines = 0;
+	}
+	if (sidecar->log_lines >= LOG_LINES)
+		return;
+	log_warnx("%s: %s%s", sidecar->state.id, status->last_error,
+	    ++sidecar->log_lines < LOG_LINES ? "" :
+	    " (further errors are not logged for a few seconds)");
+}
+
+/* ---- listeners ---- */
+
+struct engine_listener *
+engine_find_listener(const struct engine_sidecar *sidecar, const char *address)
+{
+	struct engine_listener *listener;
+
+	TAILQ_FOREACH(listener, &sidecar->listeners, entry)
+		if (strcmp(listener->address, address) == 0)
+			break;
+	return listener;
+}
+
+static void
+on_accept(int fd, const struct sockaddr_storage *from, void *arg)
+{
+	struct engine_listener *listener = arg;
+
+	if (listener->upstream != NULL)
+		engine_outbound(listener, fd);
+	else
+		engine_inbound(listener->sidecar, fd, from);
+}
+
+static void
+close_listeners(struct engine_listener_list *list)
+{
+	struct engine_listener *listener;
+
+	while ((listener = TAILQ_FIRST(list)) != NULL) {
+		TAILQ_REMOVE(list, listener, entry);
+		acceptor_free(listener->acceptor);
+		if (listener->fd != -1)
+			close(listener->fd);
+		free(listener->avoid_until_ms);
+		free(listener->address);
+		free(listener);
+	}
+}
+
+void
+engine_avoid(struct engine_listener *listener, const char *address,
+    uint64_t until_ms)
+{
+	const struct sidecar_upstream	*upstream = listener->upstream;
+	size_t				 i;
+
+	for (i = 0; upstream != NULL && i < upstream->instances.n; i++)
+		if (same_text(upstream->instances.item[i].address, address))
+			listener->avoid_until_ms[i] = until_ms;
+}
+
+/* Instances that were avoided in the old state are avoided in the new one. */
+static void
+set_upstream(struct engine_listener *listener,
+    const struct sidecar_upstream *upstream)
+{
+	const struct sidecar_upstream	*old = listener->upstream;
+	uint64_t			*until_ms = listener->avoid_until_ms;
+	uint64_t			 now;
+	size_t				 i;
+
+	now = ev_now(listener->sidecar->engine->ev);
+	listener->upstream = upstream;
+	listener->avoid_until_ms = upstream == NULL ? NULL :
+	    xcalloc(upstream->instances.n + 1, sizeof(uint64_t));
+	for (i = 0; old != NULL && i < old->instances.n; i++)
+		if (until_ms[i] > now)
+			engine_avoid(listener, old->instances.item[i].address,
+			    until_ms[i]);
+	free(until_ms);
+}
+
+/* Gives the sidecar a listener, from the old ones if the address is there. */
+static void
+add_listener(struct engine_sidecar *sidecar, struct engine_listener_list *old,
+    const char *address, const struct sidecar_upstream *upstream)
+{
+	struct engine_listener *listener;
+
+	if (str_empty(address) ||
+	    engine_find_listener(sidecar, address) != NULL)
+		return;
+	TAILQ_FOREACH(listener, old, entry)
+		if (strcmp(listener->address, address) == 0)
+			break;
+	if (listener != NULL)
+		TAILQ_REMOVE(old, listener, entry);
+	else {
+		listener = xcalloc(1, sizeof(*listener));
+		listener->sidecar = sidecar;
+		listener->address = xstrdup(address);
+		listener->fd = -1;
+		ev_timer_set(sidecar->engine->bind_timer, 0);
+	}
+	set_upstream(listener, upstream);
+	TAILQ_INSERT_TAIL(&sidecar->listeners, listener, entry);
+}
+
+/*
+ * A sidecar listens only where it can serve, so that its TCP check fails and
+ * callers avoid it while something is missing.
+ */
+static void
+update_listeners(struct engine_sidecar *sidecar)
+{
+	struct engine_listener_list	 old = TAILQ_HEAD_INITIALIZER(old);
+	const struct sidecar		*state = &sidecar->state;
+	const struct sidecar_upstream	*upstream;
+	size_t				 i;
+
+	TAILQ_CONCAT(&old, &sidecar->listeners, entry);
+	if (sidecar->keys != NULL && state->intentions.set)
+		add_listener(sidecar, &old, state->listen, NULL);
+	for (i = 0; sidecar->keys != NULL && i < state->upstreams.n; i++) {
+		upstream = &state->upstreams.item[i];
+		if (upstream->instances.set)
+			add_listener(sidecar, &old, upstream->listen, upstream);
+	}
+	close_listeners(&old);
+}
+
+static void
+on_bind_timer(void *arg)
+{
+	struct engine		*engine = arg;
+	struct engine_sidecar	*sidecar;
+	struct engine_listener	*listener;
+
+	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
+		TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
+			if (listener->fd != -1)
+				continue;
+			ev_timer_set(engine->bind_timer, BIND_RETRY_MS);
+			engine->bind(sidecar->state.id, listener->address,
+			    engine->arg);
+		}
+}
+
+/* ---- sidecars ---- */
+
+static struct engine_sidecar *
+find_sidecar(const struct engine *engine, const char *id)
+{
+	struct engine_sidecar *sidecar;
+
+	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
+		if (same_text(sidecar->state.id, id))
+			break;
+	return sidecar;
+}
+
+static struct engine_sidecar *
+sidecar_new(struct engine *engine)
+{
+	struct engine_sidecar *sidecar = xcalloc(1, sizeof(*sidecar));
+
+	sidecar->engine = engine;
+	TAILQ_INIT(&sidecar->listeners);
+	TAILQ_INIT(&sidecar->conns);
+	TAILQ_INSERT_TAIL(&engine->sidecars, sidecar, entry);
+	return sidecar;
+}
+
+static void
+sidecar_free(struct engine_sidecar *sidecar)
+{
+	struct engine_conn *conn, *next;
+
+	TAILQ_REMOVE(&sidecar->engine->sidecars, sidecar, entry);
+	TAILQ_FOREACH_SAFE(conn, &sidecar->conns, entry, next)
+		engine_conn_free(conn);
+	close_listeners(&sidecar->listeners);
+	mtls_keys_unref(sidecar->keys);
+	schema_clear(&sidecar_status_schema, &sidecar->status);
+	schema_clear(&sidecar_schema, &sidecar->state);
+	free(sidecar);
+}
+
+/* Moves the instances of the same upstream out of the old state, if it has it. */
+static void
+inherit_instances(struct sidecar_upstream *upstream, struct sidecar *old)
+{
+	struct sidecar_upstream	*was;
+	size_t			 i;
+
+	for (i = 0; i < old->upstreams.n && !upstream->instances.set; i++) {
+		was = &old->upstreams.item[i];
+		if (!same_text(was->name, upstream->name) ||
+		    !same_text(was->datacenter, upstream->datacenter) ||
+		    was->is_query != upstream->is_query)
+			continue;
+		str_set(&upstream->service, was->service);
+		upstream->instances = was->instances;
+		memset(&was->instances, 0, sizeof(was->instances));
+	}
+}
+
+static void
+update_keys(struct engine_sidecar *sidecar, const struct sidecar *old)
+{
+	const struct sidecar	*state = &sidecar->state;
+	const char		*error;
+
+	if (same_text(state->cert, old->cert) &&
+	    same_text(state->roots, old->roots))
+		return;
+	mtls_keys_unref(sidecar->keys);
+	sidecar->keys = NULL;
+	if (str_empty(state->cert))
+		return;
+	sidecar->keys = mtls_keys_new(state->cert, state->key, state->roots,
+	    &error);
+	if (sidecar->keys == NULL)
+		engine_report(sidecar, "cannot load the certificate of %s: %s",
+		    state->service, error);
+}
+
+void
+engine_update(struct engine *engine, const struct sidecar *state)
+{
+	struct engine_sidecar	*sidecar;
+	struct sidecar		 old;
+	size_t			 i;
+
+	if (str_empty(state->id) || str_empty(state->service))
+		return;
+	sidecar = find_sidecar(engine, state->id);
+	if (sidecar != NULL &&
+	    !same_text(sidecar->state.service, state->service)) {
+		sidecar_free(sidecar);
+		sidecar = NULL;
+	}
+	if (sidecar == NULL)
+		sidecar = sidecar_new(engine);
+	old = sidecar->state;
+	schema_copy(&sidecar_schema, &sidecar->state, state);
+	for (i = 0; i < state->upstreams.n; i++)
+		inherit_instances(&sidecar->state.upstreams.item[i], &old);
+	update_keys(sidecar, &old);
+	update_listeners(sidecar);
+	engine_reauthorize(sidecar);
+	schema_clear(&sidecar_schema, &old);
+}
+
+void
+engine_retain(struct engine *engine, const struct strs *ids)
+{
+	struct engine_sidecar *sidecar, *next;
+
+	TAILQ_FOREACH_SAFE(sidecar, &engine->sidecars, entry, next)
+		if (!strs_has(ids, sidecar->state.id))
+			sidecar_free(sidecar);
+}
+
+/* Returns the listener that waits for this socket, or NULL. */
+static struct engine_listener *
+find_unbound(const struct engine *engine, const char *id, const char *address)
+{
+	struct engine_sidecar	*sidecar = find_sidecar(engine, id);
+	struct engine_listener	*listener;
+
+	if (sidecar == NULL)
+		return NULL;
+	listener = engine_find_listener(sidecar, address);
+	return listener != NULL && listener->fd == -1 ? listener : NULL;
+}
+
+void
+engine_listen(struct engine *engine, const char *id, const char *address,
+    int fd)
+{
+	struct engine_listener *listener = find_unbound(engine, id, address);
+
+	if (listener == NULL) {
+		close(fd);
+		return;
+	}
+	listener->fd = fd;
+	listener->acceptor = acceptor_new(engine->ev, fd, on_accept, listener);
+	if (listener->upstream != NULL)
+		log_info("%s: listening on %s for the upstream %s", id, address,
+		    listener->upstream->name);
+	else
+		log_info("%s: listening on %s for callers of %s", id, address,
+		    listener->sidecar->state.service);
+}
+
+void
+engine_bind_failed(struct engine *engine, const char *id, const char *address,
+    const char *error)
+{
+	struct engine_listener *listener = find_unbound(engine, id, address);
+
+	if (listener == NULL || listener->bind_failed)
+		return;
+	listener->bind_failed = true;
+	engine_report(listener->sidecar, "cannot listen on %s: %s; will retry",
+	    address, error);
+}
+
+/* ---- the engine ---- */
+
+void
+engine_status(const struct engine *engine, struct sidecar_status_vec *list)
+{
+	const struct engine_sidecar	*sidecar;
+	const struct engine_listener	*listener;
+	struct sidecar_status		*status;
+
+	TAILQ_FOREACH(sidecar, &engine->sidecars, entry) {
+		status = VEC_ADD(list);
+		schema_copy(&sidecar_status_schema, status, &sidecar->status);
+		str_set(&status->id, sidecar->state.id);
+		str_set(&status->service, sidecar->state.service);
+		status->cert_from = sidecar->state.cert_from;
+		status->cert_to = sidecar->state.cert_to;
+		TAILQ_FOREACH(listener, &sidecar->listeners, entry)
+			if (listener->fd == -1)
+				strs_add(&status->unbound, listener->address);
+	}
+}
+
+struct engine_load
+engine_load(const struct engine *engine)
+{
+	return engine->load;
+}
+
+struct engine *
+engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
+{
+	struct engine *engine = xcalloc(1, sizeof(*engine));
+
+	engine->ev = ev;
+	TAILQ_INIT(&engine->sidecars);
+	TAILQ_INIT(&engine->handshakes);
+	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
+	engine->load.max_conns = max_conns;
+	rng_seed_os(&engine->rng);
+	engine->bind_timer = ev_timer_new(ev, on_bind_timer, engine);
+	engine->bind = bind;
+	engine->arg = arg;
+	return engine;
+}
+
+void
+engine_free(struct engine *engine)
+{
+	const struct strs none = { 0 };
+
+	if (engine == NULL)
+		return;
+	engine_retain(engine, &none);
+	relays_free(engine->relays);
+	ev_timer_free(engine->bind_timer);
+	free(engine);
+}

@@ -1,0 +1,54 @@
+/*
+ * The proxy engine relays TCP for any number of sidecars on one event loop.
+ * Its owner supplies their complete state and their listening sockets, so the
+ * engine calls nobody and runs on while the agent or the servers are down.
+ */
+#ifndef COMMON_PROXY_ENGINE_H
+#define COMMON_PROXY_ENGINE_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "common/net/ev.h"
+#include "common/types/sidecar.h"
+
+struct engine;
+
+/*
+ * Asks the owner for a listening socket, which it passes to engine_listen(), at
+ * once or later.  The request is repeated until that happens.
+ */
+typedef void engine_bind_fn(const char *id, const char *address, void *arg);
+
+/* A connection has two descriptors. */
+struct engine *engine_new(struct ev *, size_t max_conns, engine_bind_fn *,
+    void *arg);
+/* Closes all sockets.  Accepts NULL. */
+void engine_free(struct engine *);
+
+/*
+ * Adds a sidecar or replaces the one with the same ID; the state is copied.
+ * Open connections stay, unless the new state denies their caller or is for
+ * another service.  An upstream whose instances are nil keeps its present ones.
+ */
+void engine_update(struct engine *, const struct sidecar *);
+/* Removes the sidecars whose IDs are not listed, with their connections. */
+void engine_retain(struct engine *, const struct strs *ids);
+
+/* Takes a listening socket, and closes it if it is no longer needed. */
+void engine_listen(struct engine *, const char *id, const char *address,
+    int fd);
+/* Records why the owner could not create a listening socket. */
+void engine_bind_failed(struct engine *, const char *id, const char *address,
+    const char *error);
+
+/* Appends the status of every sidecar to the list. */
+void engine_status(const struct engine *, struct sidecar_status_vec *);
+
+struct engine_load {
+	size_t		 conns, max_conns;
+	uint64_t	 refused;	/* connections closed at the limit */
+};
+struct engine_load engine_load(const struct engine *);
+
+#endif

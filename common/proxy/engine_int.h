@@ -1,0 +1,106 @@
+/*
+ * The structs that the files of the proxy engine share.
+ *
+ *	engine.c	sidecars and their listeners
+ *	conn.c		the limit on connections, and their common steps
+ *	inbound.c	from a caller's proxy to the local application
+ *	outbound.c	from the local application to an upstream
+ */
+#ifndef COMMON_PROXY_ENGINE_INT_H
+#define COMMON_PROXY_ENGINE_INT_H
+
+#include <bsd/sys/queue.h>
+
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/net/stream.h"
+#include "common/proxy/engine.h"
+
+struct engine_conn {
+	TAILQ_ENTRY(engine_conn) entry, handshake_entry;
+	struct engine_sidecar	*sidecar;
+	struct stream		*net;		/* with TLS */
+	struct stream		*local;		/* to the application */
+	struct relay		*relay;		/* has taken both streams */
+	char			 peer[ADDR_TEXT_MAX];	/* of net */
+
+	/* Inbound */
+	bool			 in_handshake;	/* it is in that list */
+	bool			 denied;
+	char			*caller;	/* NULL until it is verified */
+
+	/* Outbound */
+	char			*listen;	/* identifies the upstream */
+	struct sidecar_instance	 instance;	/* of the current attempt */
+	char			*service;	/* that the instance must be */
+	unsigned		 attempts;
+};
+TAILQ_HEAD(engine_conn_list, engine_conn);
+
+struct engine_listener {
+	TAILQ_ENTRY(engine_listener) entry;
+	struct engine_sidecar	*sidecar;
+	char			*address;
+	int			 fd;		/* -1: not bound yet */
+	bool			 bind_failed;	/* and this was reported */
+	struct acceptor		*acceptor;
+	/* In the sidecar's state; NULL for the listener of its callers. */
+	const struct sidecar_upstream *upstream;
+	uint64_t		*avoid_until_ms;	/* see balance.h */
+};
+TAILQ_HEAD(engine_listener_list, engine_listener);
+
+struct engine_sidecar {
+	TAILQ_ENTRY(engine_sidecar) entry;
+	struct engine		*engine;
+	struct sidecar		 state;
+	struct mtls_keys	*keys;		/* NULL: it has no listeners */
+	struct engine_listener_list listeners;
+	struct engine_conn_list	 conns;
+	struct sidecar_status	 status;	/* the counters and the error */
+	uint64_t		 log_ms;	/* when the interval began */
+	unsigned		 log_lines;	/* in this interval */
+};
+
+struct engine {
+	struct ev		*ev;
+	TAILQ_HEAD(, engine_sidecar) sidecars;
+	/* Inbound connections in their handshake, the oldest first. */
+	struct engine_conn_list	 handshakes;
+	struct relays		*relays;
+	struct engine_load	 load;
+	struct rng		 rng;
+	struct ev_timer		*bind_timer;
+	engine_bind_fn		*bind;
+	void			*arg;
+};
+
+/* Returns the sidecar's listener for an address, or NULL. */
+struct engine_listener *engine_find_listener(const struct engine_sidecar *,
+    const char *address);
+/* Has the listener of an upstream avoid its instances at that address. */
+void engine_avoid(struct engine_listener *, const char *address,
+    uint64_t until_ms);
+/* Records an error as the sidecar's last, and logs it at a limited rate. */
+void engine_report(struct engine_sidecar *, const char *, ...) LOG_FMT(2, 3);
+
+/* Returns a connection without streams, or closes fd and returns NULL. */
+struct engine_conn *engine_conn_new(struct engine_sidecar *, int fd);
+/* Closes both streams. */
+void engine_conn_free(struct engine_conn *);
+/* Removes a connection from the list of handshakes, if it is there. */
+void engine_conn_end_handshake(struct engine_conn *);
+/* Starts to copy between the streams, until the connection frees itself. */
+void engine_conn_relay(struct engine_conn *);
+/* The data callback of a stream that is not relayed yet; it consumes nothing. */
+size_t engine_conn_hold(struct stream *, const uint8_t *, size_t, void *);
+
+/* These take the descriptor of an accepted connection. */
+void engine_inbound(struct engine_sidecar *, int fd,
+    const struct sockaddr_storage *);
+void engine_outbound(struct engine_listener *, int fd);
+/* Closes the inbound connections that the sidecar's state denies. */
+void engine_reauthorize(struct engine_sidecar *);
+
+#endif

@@ -1,0 +1,140 @@
+/*
+ * Inbound connections of the proxy engine.  The caller is authorized during the
+ * handshake, and the application is dialled only after the handshake.
+ */
+#include "common/base/util.h"
+#include "common/model/intention.h"
+#include "common/proxy/engine_int.h"
+#include "common/proxy/mtls.h"
+
+/* Returns true if the caller is allowed.  A denial is logged and counted. */
+static bool
+authorize(struct engine_conn *conn)
+{
+	struct engine_sidecar	*sidecar = conn->sidecar;
+	const struct sidecar	*state = &sidecar->state;
+	const struct intention	*match;
+
+	match = intention_for_source(&state->intentions, conn->caller);
+	if (match != NULL ? intention_allows(match) :
+	    state->intentions.set && state->default_allow)
+		return true;
+	conn->denied = true;
+	sidecar->status.denied++;
+	if (match != NULL)
+		engine_report(sidecar, "denied %s at %s access to %s by the "
+		    "intention %s => %s", conn->caller, conn->peer,
+		    state->service, match->source_name,
+		    str_or(match->destination_name, ""));
+	else
+		engine_report(sidecar, "denied %s at %s access to %s %s",
+		    conn->caller, conn->peer, state->service,
+		    state->intentions.set ? "by the default policy" :
+		    "because the sidecar's token cannot read its intentions");
+	return false;
+}
+
+void
+engine_reauthorize(struct engine_sidecar *sidecar)
+{
+	struct engine_conn *conn, *next;
+
+	TAILQ_FOREACH_SAFE(conn, &sidecar->conns, entry, next)
+		if (conn->caller != NULL && !conn->denied && !authorize(conn))
+			engine_conn_free(conn);
+}
+
+static bool
+on_caller(const struct identity *id, void *arg)
+{
+	struct engine_conn *conn = arg;
+
+	str_set(&conn->caller, id->name);
+	return authorize(conn);
+}
+
+static void
+on_target_connected(struct stream *stream, void *arg)
+{
+	struct engine_conn *conn = arg;
+
+	(void)stream;
+	conn->sidecar->status.inbound++;
+	engine_conn_relay(conn);
+}
+
+static void
+on_target_closed(struct stream *stream, const char *why, void *arg)
+{
+	struct engine_conn	*conn = arg;
+	struct engine_sidecar	*sidecar = conn->sidecar;
+
+	(void)stream;
+	sidecar->status.failures++;
+	engine_report(sidecar, "cannot connect to %s at %s: %s",
+	    sidecar->state.service, sidecar->state.target,
+	    str_or(why, "closed"));
+	engine_conn_free(conn);
+}
+
+static void
+on_secured(struct stream *stream, void *arg)
+{
+	static const struct stream_ops	 ops = {
+		.connected = on_target_connected, .data = engine_conn_hold,
+		.closed = on_target_closed
+	};
+	struct engine_conn		*conn = arg;
+	const struct sidecar		*state = &conn->sidecar->state;
+	struct sockaddr_storage		 to;
+
+	engine_conn_end_handshake(conn);
+	if (conn->caller == NULL) {
+		engine_conn_free(conn);
+		return;
+	}
+	if (addr_parse(str_or(state->target, ""), 0, &to) == -1) {
+		engine_report(conn->sidecar, "closed a connection from %s: the "
+		    "service %s has no port", conn->caller, state->service);
+		engine_conn_free(conn);
+		return;
+	}
+	stream_pause(stream);
+	stream_deadline(stream, 0);
+	conn->local = stream_connect(conn->sidecar->engine->ev,
+	    (struct sockaddr *)&to, addr_len(&to), NULL, 0,
+	    (unsigned)state->target_ms, &ops, conn);
+}
+
+static void
+on_caller_closed(struct stream *stream, const char *why, void *arg)
+{
+	struct engine_conn *conn = arg;
+
+	if (!conn->denied && !mtls_was_probe(stream)) {
+		conn->sidecar->status.failures++;
+		engine_report(conn->sidecar, "the TLS handshake with the "
+		    "caller %s failed: %s", conn->peer, str_or(why, "closed"));
+	}
+	engine_conn_free(conn);
+}
+
+void
+engine_inbound(struct engine_sidecar *sidecar, int fd,
+    const struct sockaddr_storage *from)
+{
+	static const struct stream_ops	 ops = {
+		.data = engine_conn_hold, .closed = on_caller_closed
+	};
+	struct engine			*engine = sidecar->engine;
+	struct engine_conn		*conn;
+
+	if ((conn = engine_conn_new(sidecar, fd)) == NULL)
+		return;
+	addr_text(from, conn->peer, sizeof(conn->peer));
+	conn->in_handshake = true;
+	TAILQ_INSERT_TAIL(&engine->handshakes, conn, handshake_entry);
+	conn->net = stream_new(engine->ev, fd, &ops, conn);
+	stream_deadline(conn->net, sidecar->state.handshake_ms);
+	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);
+}

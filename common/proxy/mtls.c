@@ -1,0 +1,345 @@
+/*
+ * Mutual TLS between services; see mtls.h.
+ */
+#include <bsd/string.h>
+#include <gnutls/gnutls.h>
+#include <gnutls/x509.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/proxy/mtls.h"
+
+#define PRIORITIES							\
+	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:"			\
+	"-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:"				\
+	"-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"	\
+	"-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1"
+#define HANDSHAKE_MAX	65536	/* bytes, of all the peer's messages */
+#define URI_MAX		1024
+#define ERROR_MAX	200
+
+struct mtls_keys {
+	gnutls_certificate_credentials_t	 credentials;
+	gnutls_priority_t			 priorities;
+	unsigned				 refs;
+};
+
+struct session {
+	gnutls_session_t	 tls;
+	struct mtls_keys	*keys;
+	mtls_check_fn		*check;
+	void			*arg;
+	const char		*peer_purpose;	/* the OID that it must have */
+	bool			 was_probe;
+	char			 error[ERROR_MAX];	/* empty: none */
+};
+
+/* ---- keys ---- */
+
+static gnutls_datum_t
+datum_of(const char *text)
+{
+	text = str_or(text, "");
+	return (gnutls_datum_t){ (unsigned char *)text,
+	    (unsigned)strlen(text) };
+}
+
+static int
+load_keys(struct mtls_keys *keys, gnutls_datum_t cert, gnutls_datum_t key,
+    gnutls_datum_t roots)
+{
+	int status;
+
+	status = gnutls_priority_init(&keys->priorities, PRIORITIES, NULL);
+	if (status < 0)
+		return status;
+	status = gnutls_certificate_allocate_credentials(&keys->credentials);
+	if (status < 0)
+		return status;
+	status = gnutls_certificate_set_x509_key_mem(keys->credentials, &cert,
+	    &key, GNUTLS_X509_FMT_PEM);
+	if (status < 0)
+		return status;
+	status = gnutls_certificate_set_x509_trust_mem(keys->credentials,
+	    &roots, GNUTLS_X509_FMT_PEM);
+	return status == 0 ? GNUTLS_E_NO_CERTIFICATE_FOUND : status;
+}
+
+struct mtls_keys *
+mtls_keys_new(const char *cert, const char *key, const char *roots,
+    const char **error)
+{
+	struct mtls_keys	*keys = xcalloc(1, sizeof(*keys));
+	int			 status;
+
+	keys->refs = 1;
+	status = load_keys(keys, datum_of(cert), datum_of(key),
+	    datum_of(roots));
+	if (status >= 0)
+		return keys;
+	*error = gnutls_strerror(status);
+	mtls_keys_unref(keys);
+	return NULL;
+}
+
+void
+mtls_keys_unref(struct mtls_keys *keys)
+{
+	if (keys == NULL || --keys->refs > 0)
+		return;
+	if (keys->credentials != NULL)
+		gnutls_certificate_free_credentials(keys->credentials);
+	if (keys->priorities != NULL)
+		gnutls_priority_deinit(keys->priorities);
+	free(keys);
+}
+
+/* ---- the peer's certificate ---- */
+
+/* Returns NULL if the chain is valid, or else the reason. */
+static const char *
+verify_chain(const struct session *s)
+{
+	gnutls_typed_vdata_st	 purpose = { GNUTLS_DT_KEY_PURPOSE_OID,
+				    (unsigned char *)s->peer_purpose, 0 };
+	unsigned		 status;
+
+	if (gnutls_certificate_verify_peers(s->tls, &purpose, 1, &status) < 0)
+		return "the peer sent no usable certificate";
+	if (status == 0)
+		return NULL;
+	if ((status & GNUTLS_CERT_SIGNER_NOT_FOUND) != 0)
+		return "the peer's certificate is from an unknown CA";
+	if ((status & GNUTLS_CERT_EXPIRED) != 0)
+		return "the peer's certificate has expired";
+	if ((status & GNUTLS_CERT_NOT_ACTIVATED) != 0)
+		return "the peer's certificate is not valid yet";
+	return "the peer's certificate is not valid for this use";
+}
+
+static bool
+first_uri(gnutls_x509_crt_t cert, char uri[URI_MAX])
+{
+	unsigned	 i;
+	size_t		 len;
+	int		 type = 0;
+
+	for (i = 0; type >= 0; i++) {
+		len = URI_MAX;
+		type = gnutls_x509_crt_get_subject_alt_name(cert, i, uri, &len,
+		    NULL);
+		if (type == GNUTLS_SAN_URI)
+			return len < URI_MAX && strnlen(uri, URI_MAX) == len;
+	}
+	return false;
+}
+
+/* Leaves the identity empty if the certificate has no SPIFFE ID. */
+static void
+read_identity(const struct session *s, struct identity *id)
+{
+	const gnutls_datum_t	*chain;
+	gnutls_x509_crt_t	 cert;
+	char			 uri[URI_MAX];
+	unsigned		 n = 0;
+
+	chain = gnutls_certificate_get_peers(s->tls, &n);
+	if (chain == NULL || n == 0 || gnutls_x509_crt_init(&cert) < 0)
+		return;
+	if (gnutls_x509_crt_import(cert, chain, GNUTLS_X509_FMT_DER) == 0 &&
+	    first_uri(cert, uri))
+		(void)identity_from_uri(uri, id);
+	gnutls_x509_crt_deinit(cert);
+}
+
+static int
+on_certificate(gnutls_session_t tls)
+{
+	struct session	*s = gnutls_session_get_ptr(tls);
+	struct identity	 id = { 0 };
+	const char	*error;
+
+	if ((error = verify_chain(s)) == NULL) {
+		read_identity(s, &id);
+		if (id.role != IDENTITY_SERVICE)
+			error = "the peer's certificate names no service";
+		else if (!s->check(&id, s->arg))
+			error = "the peer's certificate is for another service";
+		identity_clear(&id);
+	}
+	if (error == NULL)
+		return 0;
+	strlcpy(s->error, error, sizeof(s->error));
+	return GNUTLS_E_CERTIFICATE_ERROR;
+}
+
+/* ---- the layer ---- */
+
+/* Converts a negative result of GnuTLS, and records the first error. */
+static int
+layer_status(struct session *s, int status)
+{
+	if (status == GNUTLS_E_AGAIN || status == GNUTLS_E_INTERRUPTED)
+		return gnutls_record_get_direction(s->tls) == 0 ?
+		    LAYER_READ : LAYER_WRITE;
+	if (s->error[0] != '\0')
+		return LAYER_FAIL;
+	if (status == GNUTLS_E_FATAL_ALERT_RECEIVED)
+		snprintf(s->error, sizeof(s->error), "the peer sent the TLS "
+		    "alert \"%s\"", str_or(gnutls_alert_get_name(
+		    gnutls_alert_get(s->tls)), "unknown"));
+	else
+		strlcpy(s->error, gnutls_strerror(status), sizeof(s->error));
+	return LAYER_FAIL;
+}
+
+static void
+layer_attach(void *arg, int fd)
+{
+	struct session *s = arg;
+
+	gnutls_transport_set_int(s->tls, fd);
+}
+
+static int
+layer_handshake(void *arg)
+{
+	struct session	*s = arg;
+	int		 status, result;
+
+	if ((status = gnutls_handshake(s->tls)) == 0)
+		return 0;
+	if ((result = layer_status(s, status)) != LAYER_FAIL)
+		return result;
+	s->was_probe = (int)gnutls_handshake_get_last_in(s->tls) == -1 &&
+	    (status == GNUTLS_E_PREMATURE_TERMINATION ||
+	    status == GNUTLS_E_PULL_ERROR);
+	(void)gnutls_alert_send_appropriate(s->tls, status);
+	return LAYER_FAIL;
+}
+
+static ssize_t
+layer_read(void *arg, void *p, size_t len)
+{
+	struct session	*s = arg;
+	ssize_t		 n = gnutls_record_recv(s->tls, p, len);
+
+	/*
+	 * Many programs close without an alert.  What they sent before must
+	 * still reach the application, which only knows the end of a stream.
+	 */
+	if (n == GNUTLS_E_PREMATURE_TERMINATION)
+		return 0;
+	return n >= 0 ? n : layer_status(s, (int)n);
+}
+
+static ssize_t
+layer_write(void *arg, const void *p, size_t len)
+{
+	struct session	*s = arg;
+	ssize_t		 n = gnutls_record_send(s->tls, p, len);
+
+	return n >= 0 ? n : layer_status(s, (int)n);
+}
+
+static int
+layer_finish(void *arg)
+{
+	struct session	*s = arg;
+	int		 status;
+
+	if (s->error[0] != '\0')
+		return LAYER_FAIL;
+	status = gnutls_bye(s->tls, GNUTLS_SHUT_WR);
+	return status == 0 ? 0 : layer_status(s, status);
+}
+
+static const char *
+layer_why(void *arg)
+{
+	struct session *s = arg;
+
+	return s->error;
+}
+
+static void
+layer_free(void *arg)
+{
+	struct session *s = arg;
+
+	gnutls_deinit(s->tls);
+	mtls_keys_unref(s->keys);
+	free(s);
+}
+
+static const struct stream_layer layer = {
+	.attach = layer_attach, .handshake = layer_handshake,
+	.read = layer_read, .write = layer_write, .finish = layer_finish,
+	.why = layer_why, .free = layer_free
+};
+
+/* ---- sessions ---- */
+
+static struct session *
+session_new(struct mtls_keys *keys, unsigned flags, mtls_check_fn *check,
+    void *arg)
+{
+	struct session *s = xcalloc(1, sizeof(*s));
+
+	flags |= GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS;
+	if (gnutls_init(&s->tls, flags) < 0 ||
+	    gnutls_priority_set(s->tls, keys->priorities) < 0 ||
+	    gnutls_credentials_set(s->tls, GNUTLS_CRD_CERTIFICATE,
+	    keys->credentials) < 0)
+		fatalx("cannot create a TLS session");
+	s->keys = keys;
+	keys->refs++;
+	s->check = check;
+	s->arg = arg;
+	gnutls_session_set_ptr(s->tls, s);
+	gnutls_session_set_verify_function(s->tls, on_certificate);
+	gnutls_handshake_set_max_packet_length(s->tls, HANDSHAKE_MAX);
+	gnutls_handshake_set_timeout(s->tls, 0);	/* the stream has one */
+	return s;
+}
+
+/*
+ * The session selects no ALPN protocol.  A caller such as Traefik would take it
+ * for the protocol of the application.
+ */
+void
+mtls_accept(struct stream *stream, struct mtls_keys *keys,
+    mtls_check_fn *check, void *arg, stream_fn *secured)
+{
+	struct session *s = session_new(keys, GNUTLS_SERVER, check, arg);
+
+	s->peer_purpose = GNUTLS_KP_TLS_WWW_CLIENT;
+	gnutls_certificate_server_set_request(s->tls, GNUTLS_CERT_REQUIRE);
+	/* Send no list of CAs, so that a caller offers a cross-signed chain. */
+	gnutls_certificate_send_x509_rdn_sequence(s->tls, 1);
+	stream_secure(stream, &layer, s, secured);
+}
+
+void
+mtls_connect(struct stream *stream, struct mtls_keys *keys, const char *sni,
+    mtls_check_fn *check, void *arg, stream_fn *secured)
+{
+	struct session *s = session_new(keys, GNUTLS_CLIENT |
+	    GNUTLS_FORCE_CLIENT_CERT | GNUTLS_KEY_SHARE_TOP, check, arg);
+
+	s->peer_purpose = GNUTLS_KP_TLS_WWW_SERVER;
+	/* Only gateways read the name, so one that is not valid is left out. */
+	(void)gnutls_server_name_set(s->tls, GNUTLS_NAME_DNS, sni, strlen(sni));
+	stream_secure(stream, &layer, s, secured);
+}
+
+bool
+mtls_was_probe(struct stream *stream)
+{
+	const struct session *s = stream_layer(stream);
+
+	return s->was_probe;
+}

@@ -1,0 +1,44 @@
+/*
+ * Mutual TLS between services, as a layer of a stream.  It uses GnuTLS, whose
+ * handshake costs a quarter of OpenSSL 3.0's.  Both ends verify the other's
+ * chain against the CA's roots and identify it by its SPIFFE ID.  No session is
+ * resumed, so every connection proves a certificate that is valid now.
+ */
+#ifndef COMMON_PROXY_MTLS_H
+#define COMMON_PROXY_MTLS_H
+
+#include <stdbool.h>
+
+#include "common/net/stream.h"
+#include "common/pki/identity.h"
+
+struct mtls_keys;
+
+/*
+ * Loads a certificate chain, its key and the trusted roots, all in PEM.
+ * Returns NULL and a static message in *error if they are unusable.
+ */
+struct mtls_keys *mtls_keys_new(const char *cert, const char *key,
+    const char *roots, const char **error);
+/* Connections that use the keys hold their own reference.  Accepts NULL. */
+void mtls_keys_unref(struct mtls_keys *);
+
+/*
+ * Called during the handshake with the verified identity of the peer, which is
+ * a service.  Returning false refuses it with the alert "bad certificate".
+ */
+typedef bool mtls_check_fn(const struct identity *, void *arg);
+
+/* Start a handshake on the stream, as described for stream_secure(). */
+void mtls_accept(struct stream *, struct mtls_keys *, mtls_check_fn *,
+    void *arg, stream_fn *secured);
+void mtls_connect(struct stream *, struct mtls_keys *, const char *sni,
+    mtls_check_fn *, void *arg, stream_fn *secured);
+
+/*
+ * Returns true if the peer closed the connection before it began a handshake,
+ * as a TCP health check does.
+ */
+bool mtls_was_probe(struct stream *);
+
+#endif

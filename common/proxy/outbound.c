@@ -1,0 +1,151 @@
+/*
+ * Outbound connections of the proxy engine.  Nothing is read from the
+ * application until an instance has proved its identity, so another instance
+ * can be tried after any failure before that.
+ */
+#include <stdlib.h>
+#include <strings.h>
+
+#include "common/base/util.h"
+#include "common/proxy/balance.h"
+#include "common/proxy/engine_int.h"
+#include "common/proxy/mtls.h"
+
+#define ATTEMPTS_MAX	5
+
+static void dial(struct engine_conn *);
+
+/* Returns NULL if the upstream was removed after the connection began. */
+static struct engine_listener *
+listener_of(const struct engine_conn *conn)
+{
+	struct engine_listener *listener;
+
+	listener = engine_find_listener(conn->sidecar, conn->listen);
+	return listener != NULL && listener->upstream != NULL ? listener : NULL;
+}
+
+static bool
+on_identity(const struct identity *id, void *arg)
+{
+	const struct engine_conn *conn = arg;
+
+	return strcasecmp(id->name, conn->service) == 0 &&
+	    strcasecmp(id->datacenter,
+	    str_or(conn->instance.datacenter, id->datacenter)) == 0;
+}
+
+static void
+on_secured(struct stream *stream, void *arg)
+{
+	struct engine_conn *conn = arg;
+
+	(void)stream;
+	conn->sidecar->status.outbound++;
+	engine_conn_relay(conn);
+}
+
+static void
+on_connected(struct stream *stream, void *arg)
+{
+	struct engine_conn	*conn = arg;
+	struct engine_sidecar	*sidecar = conn->sidecar;
+	struct engine_listener	*listener = listener_of(conn);
+	char			*sni;
+
+	if (listener == NULL) {
+		engine_conn_free(conn);
+		return;
+	}
+	/* This is the name that Envoy sends. */
+	xasprintf(&sni, "%s.default.%s.internal.%s", conn->service,
+	    str_or(conn->instance.datacenter, ""),
+	    str_or(sidecar->state.trust_domain, ""));
+	stream_deadline(stream, listener->upstream->connect_ms);
+	mtls_connect(stream, sidecar->keys, sni, on_identity, conn, on_secured);
+	free(sni);
+}
+
+static void
+on_failed(struct stream *stream, const char *why, void *arg)
+{
+	struct engine_conn	*conn = arg;
+	struct engine_listener	*listener = listener_of(conn);
+
+	conn->sidecar->status.failures++;
+	engine_report(conn->sidecar, "cannot connect to %s at %s on %s: %s",
+	    conn->service, conn->peer, str_or(conn->instance.node, "?"),
+	    str_or(why, "closed"));
+	stream_free(stream);
+	conn->net = NULL;
+	if (listener != NULL)
+		engine_avoid(listener, conn->instance.address,
+		    ev_now(conn->sidecar->engine->ev) + BALANCE_AVOID_MS);
+	if (listener == NULL || conn->attempts >= ATTEMPTS_MAX ||
+	    conn->attempts >= listener->upstream->instances.n)
+		engine_conn_free(conn);
+	else
+		dial(conn);
+}
+
+/* The connection's upstream must exist and have an instance. */
+static void
+dial(struct engine_conn *conn)
+{
+	static const struct stream_ops	 ops = {
+		.connected = on_connected, .data = engine_conn_hold,
+		.closed = on_failed
+	};
+	struct engine			*engine = conn->sidecar->engine;
+	struct engine_listener		*listener = listener_of(conn);
+	const struct sidecar_upstream	*upstream = listener->upstream;
+	struct sockaddr_storage		 to;
+	size_t				 i;
+
+	i = balance_pick(upstream, listener->avoid_until_ms,
+	    ev_now(engine->ev), &engine->rng);
+	conn->attempts++;
+	str_set(&conn->service, str_or(upstream->service, ""));
+	schema_clear(&sidecar_instance_schema, &conn->instance);
+	schema_copy(&sidecar_instance_schema, &conn->instance,
+	    &upstream->instances.item[i]);
+	if (addr_parse(str_or(conn->instance.address, ""), 0, &to) == -1) {
+		engine_conn_free(conn);
+		return;
+	}
+	addr_text(&to, conn->peer, sizeof(conn->peer));
+	conn->net = stream_connect(engine->ev, (struct sockaddr *)&to,
+	    addr_len(&to), NULL, 0, (unsigned)upstream->connect_ms, &ops, conn);
+}
+
+static void
+on_application_closed(struct stream *stream, const char *why, void *arg)
+{
+	(void)stream;
+	(void)why;
+	engine_conn_free(arg);
+}
+
+void
+engine_outbound(struct engine_listener *listener, int fd)
+{
+	static const struct stream_ops	 ops = {
+		.data = engine_conn_hold, .closed = on_application_closed
+	};
+	struct engine_sidecar		*sidecar = listener->sidecar;
+	struct engine_conn		*conn;
+
+	if ((conn = engine_conn_new(sidecar, fd)) == NULL)
+		return;
+	conn->listen = xstrdup(listener->address);
+	conn->local = stream_new(sidecar->engine->ev, fd, &ops, conn);
+	stream_pause(conn->local);
+	if (listener->upstream->instances.n > 0) {
+		dial(conn);
+		return;
+	}
+	sidecar->status.failures++;
+	engine_report(sidecar, "the upstream %s has no healthy instance",
+	    listener->upstream->name);
+	engine_conn_free(conn);
+}

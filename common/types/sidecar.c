@@ -1,0 +1,13 @@
+/*
+ * The schemas of sidecars.
+ */
+#include <stddef.h>
+
+#include "common/types/sidecar.h"
+
+SCHEMA_DEFINE(sidecar_instance, SIDECAR_INSTANCE)
+SCHEMA_DEFINE(sidecar_upstream, SIDECAR_UPSTREAM)
+SCHEMA_DEFINE(sidecar, SIDECAR)
+SCHEMA_DEFINE(sidecar_ids, SIDECAR_IDS)
+SCHEMA_DEFINE(sidecar_socket, SIDECAR_SOCKET)
+SCHEMA_DEFINE(sidecar_status, SIDECAR_STATUS)

@@ -1,0 +1,92 @@
+/*
+ * A sidecar is the proxy of one service.  These structs hold everything that
+ * the proxy needs to serve it, so that no connection waits for a call.
+ * Addresses are literal and have a port, such as "10.0.0.1:21000".
+ */
+#ifndef COMMON_TYPES_SIDECAR_H
+#define COMMON_TYPES_SIDECAR_H
+
+#include "common/schema/schema.h"
+#include "common/types/intention.h"
+
+/* A proxy or a native instance.  Local means that it is on this node. */
+#define SIDECAR_INSTANCE(F, T)						\
+	F(T, STR, , node, "Node", 0, NULL)				\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, UINT, , weight, "Weight", 0, NULL)				\
+	F(T, BOOL, , local, "Local", 0, NULL)
+SCHEMA_DECLARE(sidecar_instance, SIDECAR_INSTANCE)
+
+/*
+ * Name is that of a service or a prepared query.  Service is the name that the
+ * instances must prove.  Instances is nil until it has been read.
+ */
+#define SIDECAR_UPSTREAM(F, T)						\
+	F(T, STR, , name, "Name", 0, NULL)				\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, BOOL, , is_query, "IsQuery", 0, NULL)			\
+	F(T, STR, , listen, "Listen", 0, NULL)				\
+	F(T, UINT, , connect_ms, "ConnectTimeoutMs", 0, NULL)		\
+	F(T, BOOL, , prefer_local, "PreferLocal", 0, NULL)		\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, LIST, sidecar_instance, instances, "Instances", 0, NULL)
+SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
+
+/*
+ * ID is that of the proxy's registration, and Service is the name of the
+ * service behind it.  Callers connect to Listen, which is empty if the sidecar
+ * only has upstreams, and are relayed to Target.  Intentions are in order of
+ * precedence.  They and the certificate are nil if access to them was denied.
+ */
+#define SIDECAR(F, T)							\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, STR, , listen, "Listen", 0, NULL)				\
+	F(T, STR, , target, "Target", 0, NULL)				\
+	F(T, UINT, , handshake_ms, "HandshakeTimeoutMs", 0, NULL)	\
+	F(T, UINT, , target_ms, "TargetTimeoutMs", 0, NULL)		\
+	F(T, LIST, sidecar_upstream, upstreams, "Upstreams", 0, NULL)	\
+	F(T, STR, , cert, "Cert", 0, NULL)				\
+	F(T, STR, , key, "Key", S_SECRET|S_NOJSON, NULL)		\
+	F(T, TIME, , cert_from, "ValidAfter", 0, NULL)			\
+	F(T, TIME, , cert_to, "ValidBefore", 0, NULL)			\
+	F(T, STR, , roots, "Roots", 0, NULL)				\
+	F(T, STR, , trust_domain, "TrustDomain", 0, NULL)		\
+	F(T, LIST, intention, intentions, "Intentions", 0, NULL)	\
+	F(T, BOOL, , default_allow, "DefaultAllow", 0, NULL)
+SCHEMA_DECLARE(sidecar, SIDECAR)
+
+#define SIDECAR_IDS(F, T)						\
+	F(T, STRS, , ids, "IDs", 0, NULL)
+SCHEMA_DECLARE(sidecar_ids, SIDECAR_IDS)
+
+/* A listening socket of a sidecar.  Error says why it could not be created. */
+#define SIDECAR_SOCKET(F, T)						\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, STR, , error, "Error", 0, NULL)
+SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
+
+/*
+ * What the proxy has observed of a sidecar.  Inbound and Outbound count the
+ * connections that were relayed, and Denied those that an intention refused or
+ * closed.  LastError is the most recent failure, and Unbound lists the
+ * addresses on which the proxy should listen but does not.
+ */
+#define SIDECAR_STATUS(F, T)						\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, UINT, , open, "Open", 0, NULL)				\
+	F(T, UINT, , inbound, "Inbound", 0, NULL)			\
+	F(T, UINT, , outbound, "Outbound", 0, NULL)			\
+	F(T, UINT, , denied, "Denied", 0, NULL)				\
+	F(T, UINT, , failures, "Failures", 0, NULL)			\
+	F(T, STR, , last_error, "LastError", 0, NULL)			\
+	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)		\
+	F(T, STRS, , unbound, "Unbound", S_EMPTY, NULL)			\
+	F(T, TIME, , cert_from, "ValidAfter", 0, NULL)			\
+	F(T, TIME, , cert_to, "ValidBefore", 0, NULL)
+SCHEMA_DECLARE(sidecar_status, SIDECAR_STATUS)
+
+#endif

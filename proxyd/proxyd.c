@@ -1,0 +1,143 @@
+/*
+ * proxyd: the service mesh proxy of a node.  It connects the proxy engine
+ * (common/proxy/engine.h) to catalogd, which sends the state of the sidecars,
+ * and to discod, which binds their sockets.  It holds no ACL token.
+ */
+#include <unistd.h>
+
+#include "common/base/util.h"
+#include "common/net/capacity.h"
+#include "common/privsep/child.h"
+#include "common/privsep/loop_report.h"
+#include "common/proxy/engine.h"
+
+struct proxyd {
+	struct child	*child;
+	struct engine	*engine;
+};
+
+static void
+request_socket(const char *id, const char *address, void *arg)
+{
+	struct proxyd		*p = arg;
+	struct sidecar_socket	 request = { 0 };
+
+	str_set(&request.id, id);
+	str_set(&request.address, address);
+	ipc_send_schema(child_parent(p->child), IMSG_BIND, 0,
+	    &sidecar_socket_schema, &request);
+	schema_clear(&sidecar_socket_schema, &request);
+}
+
+static void
+on_socket(struct proxyd *p, const struct imsg *m)
+{
+	struct sidecar_socket	 reply;
+	const char		*id, *address;
+
+	if (!imsg_read(m, &sidecar_socket_schema, &reply)) {
+		if (m->fd != -1)
+			close(m->fd);
+		return;
+	}
+	id = str_or(reply.id, "");
+	address = str_or(reply.address, "");
+	if (m->fd != -1)
+		engine_listen(p->engine, id, address, m->fd);
+	else
+		engine_bind_failed(p->engine, id, address,
+		    str_or(reply.error, "too many open files"));
+	schema_clear(&sidecar_socket_schema, &reply);
+}
+
+static void
+on_sidecar(struct proxyd *p, const struct imsg *m)
+{
+	struct sidecar sidecar;
+
+	if (!imsg_read(m, &sidecar_schema, &sidecar))
+		return;
+	engine_update(p->engine, &sidecar);
+	schema_clear(&sidecar_schema, &sidecar);
+}
+
+static void
+on_ids(struct proxyd *p, const struct imsg *m)
+{
+	struct sidecar_ids list;
+
+	if (!imsg_read(m, &sidecar_ids_schema, &list))
+		return;
+	engine_retain(p->engine, &list.ids);
+	schema_clear(&sidecar_ids_schema, &list);
+}
+
+static void
+on_message(struct child *child, enum proc peer, struct ipc *link,
+    const struct imsg *m, void *arg)
+{
+	(void)child;
+	(void)peer;
+	(void)link;
+	switch ((int)m->type) {
+	case IMSG_BOUND:
+	case IMSG_BIND_FAILED:
+		on_socket(arg, m);
+		break;
+	case IMSG_SIDECAR:
+		on_sidecar(arg, m);
+		break;
+	case IMSG_SIDECARS:
+		on_ids(arg, m);
+		break;
+	default:
+		imsg_fault(m, NULL);
+	}
+}
+
+static void
+on_start(struct child *child, void *arg)
+{
+	struct proxyd *p = arg;
+
+	p->child = child;
+	p->engine = engine_new(child_ev(child), capacity_connections() / 2,
+	    request_socket, p);
+}
+
+static void
+on_report(struct loop_report *report, void *arg)
+{
+	struct proxyd		*p = arg;
+	struct engine_load	 load;
+
+	if (p->engine == NULL)
+		return;
+	load = engine_load(p->engine);
+	loop_report_limit(report, "proxy_connections", load.conns,
+	    load.max_conns, load.refused);
+}
+
+static void
+on_stop(struct child *child, void *arg)
+{
+	struct proxyd *p = arg;
+
+	(void)child;
+	engine_free(p->engine);
+}
+
+int
+main(int argc, char **argv)
+{
+	static const struct sandbox_role role = {
+		.name = "proxyd", .dials = true
+	};
+	static const struct child_ops	 ops = {
+		.self = PROC_PROXYD, .start = on_start, .msg = on_message,
+		.report = on_report, .stop = on_stop, .role = &role
+	};
+	struct proxyd			 p = { 0 };
+
+	return child_main(argc, argv, &ops, &p);
+}

@@ -1,0 +1,97 @@
+"""Applications for the tests of the service mesh.
+
+serve PORT NAME   sends NAME, echoes, and after EOF sends the number of bytes
+call PORT         prints the name of the application behind a port
+echo PORT BYTES   sends random bytes, half-closes, and verifies the echo
+hold PORT FILE    keeps a connection, and appends a line for each echo to FILE
+flood PORT        sends without reading until that blocks, and prints the count
+"""
+import os
+import socket
+import sys
+import threading
+import time
+
+HANGS_S = int(os.environ.get("HANGS_S", "180"))
+
+
+def session(conn, name):
+    with conn:
+        try:
+            conn.sendall(name.encode() + b"\n")
+            total = 0
+            while data := conn.recv(65536):
+                total += len(data)
+                conn.sendall(data)
+            conn.sendall(b"%d" % total)
+        except OSError:
+            pass
+
+
+def serve(port, name):
+    listener = socket.create_server(("127.0.0.1", int(port)))
+    while True:
+        conn, _ = listener.accept()
+        print("accepted", flush=True)
+        threading.Thread(target=session, args=(conn, name)).start()
+
+
+def connect(port):
+    try:
+        conn = socket.create_connection(("127.0.0.1", int(port)), HANGS_S)
+    except ConnectionRefusedError:
+        sys.exit("the connection was refused")
+    reader = conn.makefile("rb")
+    try:
+        name = reader.readline()
+    except ConnectionResetError:
+        name = b""
+    if not name:
+        sys.exit("the connection was closed")
+    return conn, reader, name.decode().strip()
+
+
+def call(port):
+    print(connect(port)[2])
+
+
+def echo(port, size):
+    conn, reader, _ = connect(port)
+    data = os.urandom(int(size))
+
+    def send():
+        conn.sendall(data)
+        conn.shutdown(socket.SHUT_WR)
+
+    threading.Thread(target=send, daemon=True).start()
+    if reader.read() != data + size.encode():
+        sys.exit("the response differs")
+
+
+def hold(port, path):
+    conn, reader, _ = connect(port)
+    with open(path, "a", buffering=1) as out:
+        try:
+            while conn.send(b"x") and reader.read(1):
+                out.write("open\n")
+                time.sleep(0.1)
+        except ConnectionError:
+            pass
+        out.write("closed\n")
+
+
+def flood(port):
+    conn, _, _ = connect(port)
+    conn.settimeout(2)
+    sent = 0
+    try:
+        while sent < 1 << 30:
+            sent += conn.send(bytes(1 << 20))
+    except TimeoutError:
+        pass
+    print(sent)
+
+
+if __name__ == "__main__":
+    {"serve": serve, "call": call, "echo": echo, "hold": hold,
+     "flood": flood}[sys.argv[1]](*sys.argv[2:])

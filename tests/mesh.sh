@@ -1,0 +1,39 @@
+# shellcheck shell=bash
+# What the tests of the service mesh share.  Sourced after tests/lib.sh.
+
+MESH=$PWD/tests/mesh.py
+export HANGS_S
+
+# app NODE COMMAND...: runs a command of tests/mesh.py.
+app() { on "$1" python3 -S "$MESH" "${@:2}"; }
+serve() { # NODE PORT NAME: NAME.log has a line for each connection
+	run_on "$1" "$3.log" python3 -S "$MESH" serve "$2" "$3"
+	eventually "$3 listens" listens "$1" "$2"
+}
+
+# proxy_json SERVICE PORT LOCAL-PORT [UPSTREAMS [MEMBERS]]: a proxy's registration.
+proxy_json() {
+	echo "{ \"ID\": \"$1-$2\", \"Name\": \"$1-proxy\", \"Kind\": \"connect-proxy\",
+	    \"Port\": $2, \"Proxy\": { \"DestinationServiceName\": \"$1\",
+	    \"Config\": { \"local_connect_timeout_ms\": 180000, \"handshake_timeout_ms\": 180000 },
+	    \"LocalServicePort\": $3, \"Upstreams\": [ ${4:-} ] } ${5:+, $5} }"
+}
+upstream() { # SERVICE PORT [MEMBERS]
+	echo "{ \"DestinationName\": \"$1\", \"LocalBindPort\": $2 ${3:+, $3} }"
+}
+register() { # NODE JSON [TOKEN]
+	on "$1" curl -sSf -m "$HANGS_S" -X PUT -H "X-Consul-Token: ${3:-}" -d "$2" \
+	    http://127.0.0.1:8500/v1/agent/service/register
+}
+
+# hold NODE PORT: opens a connection that stays, for still_open and was_closed.
+hold() {
+	HELD=$(mktemp "$T/held.XXXXXX")
+	run_on "$1" held.log python3 -S "$MESH" hold "$2" "$HELD"
+	eventually "a connection is open" grep -q open "$HELD"
+}
+held_beyond() { [ "$(grep -c open "$HELD")" -gt "$1" ] || was_closed; }
+was_closed() { grep -q closed "$HELD"; }
+still_open() {
+	awaited held_beyond $(($(grep -c open "$HELD") + 1)) && no_match closed "$HELD"
+}

@@ -1,0 +1,250 @@
+/*
+ * The parts of the proxy that need no socket: intentions, load balancing, the
+ * settings of a sidecar, and its follower.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/util.h"
+#include "common/model/intention.h"
+#include "common/proxy/balance.h"
+#include "common/proxy/describe.h"
+#include "common/proxy/follow.h"
+#include "common/types/errors.h"
+#include "common/types/kv_session.h"
+#include "tests/unit/common_unit.h"
+
+#define PICKS	10000
+
+/* Decodes JSON in which single quotes stand for double ones. */
+static void
+decode(struct schema *schema, const char *quoted, void *obj)
+{
+	struct json	*tree;
+	char		*text = xstrdup(quoted), *p, err[256] = "";
+
+	while ((p = strchr(text, '\'')) != NULL)
+		*p = '"';
+	tree = json_parse(text, strlen(text), err, sizeof(err));
+	ck_assert_msg(tree != NULL && schema_json_decode(schema, tree, 0, obj,
+	    err, sizeof(err), NULL) == 0, "%s", err);
+	json_free(tree);
+	free(text);
+}
+
+START_TEST(the_first_matching_intention_decides)
+{
+	struct indexed_intentions	 list;
+	const struct intention		*rules;
+
+	decode(&indexed_intentions_schema, "{'Intentions': ["
+	    "{'SourceName': 'web', 'SourcePeer': 'p', 'Action': 'allow'},"
+	    "{'SourceName': 'web', 'Action': 'deny'},"
+	    "{'SourceName': 'api', 'Permissions': [{'Action': 'allow'}]},"
+	    "{'SourceName': 'app', 'Action': 'allow', 'JWT': {'Providers': []}},"
+	    "{'SourceName': '*', 'Action': 'allow', 'Permissions': []}]}",
+	    &list);
+	rules = list.intentions.item;
+	ck_assert(intention_for_source(&list.intentions, "web") == &rules[1]);
+	ck_assert(intention_for_source(&list.intentions, "Web") == &rules[4]);
+	ck_assert(!intention_allows(&rules[1]));
+	ck_assert(!intention_allows(&rules[2]));
+	ck_assert(!intention_allows(&rules[3]));
+	ck_assert(intention_allows(&rules[4]));
+	schema_clear(&indexed_intentions_schema, &list);
+	ck_assert_ptr_null(intention_for_source(&list.intentions, "web"));
+}
+END_TEST
+
+START_TEST(picks_follow_weights_locality_and_failures)
+{
+	struct sidecar_upstream	 upstream;
+	struct rng		 rng;
+	uint64_t		 avoid[3] = { 0 };
+	unsigned		 i, count[3] = { 0 };
+
+	decode(&sidecar_upstream_schema, "{'Instances': [{'Weight': 6},"
+	    "{'Weight': 1, 'Local': true}, {'Weight': 3}]}", &upstream);
+	rng_seed(&rng, 1);
+	for (i = 0; i < PICKS; i++)
+		count[balance_pick(&upstream, avoid, 100, &rng)]++;
+	ck_assert_double_eq_tol(count[0] / (double)PICKS, 0.6, 0.02);
+	ck_assert_double_eq_tol(count[1] / (double)PICKS, 0.1, 0.02);
+
+	upstream.prefer_local = true;
+	for (i = 0; i < PICKS; i++)
+		ck_assert_uint_eq(balance_pick(&upstream, avoid, 100, &rng), 1);
+	avoid[0] = 300;
+	avoid[1] = 200;
+	for (i = 0; i < PICKS; i++)
+		ck_assert_uint_eq(balance_pick(&upstream, avoid, 100, &rng), 2);
+	avoid[2] = 400;
+	ck_assert_uint_eq(balance_pick(&upstream, avoid, 100, &rng), 1);
+	schema_clear(&sidecar_upstream_schema, &upstream);
+}
+END_TEST
+
+START_TEST(a_registration_becomes_settings)
+{
+	struct node_service	 service;
+	struct sidecar		 s;
+	struct strs		 problems = { 0 };
+
+	decode(&node_service_schema, "{'ID': 'p', 'Kind': 'connect-proxy',"
+	    "'Address': 'host.example', 'Port': 21000, 'Proxy': {"
+	    "'DestinationServiceName': 'web', 'LocalServicePort': 80,"
+	    "'Config': {'bind_port': '22000', 'handshake_timeout_ms': 5},"
+	    "'Upstreams': [{'DestinationName': 'a'},"
+	    "{'DestinationName': 'b', 'DestinationPeer': 'x',"
+	    "'LocalBindPort': 2000},"
+	    "{'DestinationName': 'c', 'DestinationType': 'prepared_query',"
+	    "'LocalBindAddress': '::1', 'LocalBindPort': 2001}]}}", &service);
+	ck_assert(sidecar_is_for_proxyd(&service));
+	sidecar_describe(&service, "0.0.0.0", &s, &problems);
+	ck_assert_str_eq(s.listen, "0.0.0.0:22000");
+	ck_assert_str_eq(s.target, "127.0.0.1:80");
+	ck_assert_uint_eq(s.handshake_ms, 5);
+	ck_assert_uint_eq(s.upstreams.n, 1);
+	ck_assert_str_eq(s.upstreams.item[0].listen, "[::1]:2001");
+	ck_assert(s.upstreams.item[0].is_query);
+	ck_assert_uint_eq(problems.n, 2);
+	strs_clear(&problems);
+	schema_clear(&sidecar_schema, &s);
+	schema_clear(&node_service_schema, &service);
+
+	decode(&node_service_schema, "{'ID': 'p', 'Kind': 'connect-proxy',"
+	    "'Proxy': {'Config': {'external': true}}}", &service);
+	ck_assert(!sidecar_is_for_proxyd(&service));
+	schema_clear(&node_service_schema, &service);
+}
+END_TEST
+
+START_TEST(only_instances_that_can_serve_are_used)
+{
+	struct query_execute_response	 list;
+	struct sidecar_upstream		 upstream = { 0 };
+	const struct sidecar_instance	*used;
+
+	decode(&query_execute_response_schema, "{'Nodes': ["
+	    "{'Node': {'Node': 'n1', 'Address': '10.0.0.1'},"
+	    "'Service': {'Port': 1, 'Weights': {'Passing': 9, 'Warning': 2}},"
+	    "'Checks': [{'Status': 'passing'}, {'Status': 'warning'}]},"
+	    "{'Node': {'Node': 'n1', 'Datacenter': 'dc2'},"
+	    "'Service': {'Address': '10.0.0.2', 'Port': 2}},"
+	    "{'Service': {'Address': '10.0.0.3', 'Port': 3},"
+	    "'Checks': [{'Status': 'critical'}]},"
+	    "{'Service': {'Address': 'host.example', 'Port': 4}}]}", &list);
+	sidecar_set_instances(&upstream, &list.nodes, "n1", "dc1");
+	used = upstream.instances.item;
+	ck_assert_uint_eq(upstream.instances.n, 2);
+	ck_assert_str_eq(used[0].address, "10.0.0.1:1");
+	ck_assert_uint_eq(used[0].weight, 2);
+	ck_assert(used[0].local && !used[1].local);
+	schema_clear(&sidecar_upstream_schema, &upstream);
+	schema_clear(&query_execute_response_schema, &list);
+}
+END_TEST
+
+/* The owner of a follower: it records the open request of each kind. */
+struct owner {
+	struct ev		*ev;
+	struct feed		*feeds[FEED_QUERY + 1];
+	struct feed_request	 requests[FEED_QUERY + 1];
+	unsigned		 changes;
+};
+
+static void *
+on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
+{
+	struct owner *o = arg;
+
+	o->feeds[request->kind] = feed;
+	o->requests[request->kind] = *request;
+	ev_stop(o->ev);
+	return feed;
+}
+
+static void
+on_cancel(void *request, void *arg)
+{
+	(void)request;
+	(void)arg;
+}
+
+static void
+on_changed(const struct sidecar *state, void *arg)
+{
+	struct owner *o = arg;
+
+	(void)state;
+	o->changes++;
+}
+
+static struct feed *
+next_request(struct owner *o, enum feed_kind kind)
+{
+	struct feed *feed;
+
+	while ((feed = o->feeds[kind]) == NULL)
+		unit_await(o->ev);
+	o->feeds[kind] = NULL;
+	return feed;
+}
+
+START_TEST(a_follower_survives_outages_but_not_denials)
+{
+	static const struct follower_ops ops = {
+		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
+	};
+	struct owner			 o = { .ev = ev_new() };
+	struct sidecar			 settings;
+	struct ca_roots			 roots;
+	struct indexed_intentions	 deny;
+	struct intention_vec		 none = { 0 };
+	struct follower			*f;
+	struct feed			*feed;
+
+	decode(&sidecar_schema, "{'ID': 'p', 'Service': 'db', 'Listen': 'x'}",
+	    &settings);
+	decode(&ca_roots_schema, "{'Roots': [{'RootCert': 'R'}]}", &roots);
+	decode(&indexed_intentions_schema, "{'Intentions': [{}]}", &deny);
+	f = follower_new(o.ev, &settings, "n1", "dc1", &ops, &o);
+	feed_roots(next_request(&o, FEED_ROOTS), 1, &roots);
+	feed_leaf(next_request(&o, FEED_LEAF), 1, &(struct issued_cert){ 0 });
+	(void)next_request(&o, FEED_LEAF);
+	ck_assert_uint_eq(o.changes, 0);
+	feed_intentions(next_request(&o, FEED_INTENTIONS), 9, &deny.intentions,
+	    true);
+
+	/* Neither an outage nor a server that lags removes the deny. */
+	feed = next_request(&o, FEED_INTENTIONS);
+	ck_assert_uint_eq(o.requests[FEED_INTENTIONS].index, 9);
+	feed_failed(feed, ERR_NO_LEADER);
+	feed_intentions(next_request(&o, FEED_INTENTIONS), 8, &none, true);
+	feed = next_request(&o, FEED_INTENTIONS);
+	ck_assert_uint_eq(follower_state(f)->intentions.n, 1);
+	ck_assert_uint_eq(o.changes, 1);
+
+	/* The leader can, as after a restore. */
+	ck_assert(!o.requests[FEED_INTENTIONS].allow_stale);
+	feed_intentions(feed, 8, &none, true);
+	feed = next_request(&o, FEED_INTENTIONS);
+	ck_assert_uint_eq(follower_state(f)->intentions.n, 0);
+	ck_assert(follower_state(f)->intentions.set);
+
+	feed_failed(feed, ERR_PERMISSION_DENIED);
+	(void)next_request(&o, FEED_INTENTIONS);
+	ck_assert(!follower_state(f)->intentions.set);
+
+	follower_free(f);
+	schema_clear(&indexed_intentions_schema, &deny);
+	schema_clear(&ca_roots_schema, &roots);
+	schema_clear(&sidecar_schema, &settings);
+	ev_free(o.ev);
+}
+END_TEST
+
+UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
+    picks_follow_weights_locality_and_failures, a_registration_becomes_settings,
+    only_instances_that_can_serve_are_used,
+    a_follower_survives_outages_but_not_denials)
