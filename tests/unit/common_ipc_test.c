@@ -15,6 +15,7 @@
 #include "common/types/conf.h"
 #include "common/types/connect.h"
 #include "common/types/msg.h"
+#include "common/types/sidecar.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"
 
