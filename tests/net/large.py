@@ -19,7 +19,8 @@ for n in range(ROWS):
     put(f"kv/k{n}/" + "x" * 7000, "value")
     put("catalog/register", json.dumps({
         "Node": f"host{n}", "Address": f"192.0.2.{n + 1}",
-        "Service": {"Service": "web", "Tags": ["ab"[n % 2]], "Meta": {f"m{k}": "y" * 500 for k in range(9)}},
+        "Service": {"Service": "web", "Tags": ["ab"[n % 2]],
+                    "Meta": {f"m{k}": "y" * 500 for k in range(9)}},
         "Check": {"Name": "alive", "ServiceID": "web", "Status": "passing" if n % 4 else "critical",
                   "Output": 'a "quoted"\nline', "Notes": "z" * 4800},
     }))
