@@ -5,6 +5,7 @@
  * from any server that it has tried.  libunbound repeats lost packets.  It
  * cannot cancel an attempt, so an attempt may outlive its query.
  */
+#include <bsd/stdlib.h>
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
 #include <string.h>
