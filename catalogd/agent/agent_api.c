@@ -94,11 +94,12 @@ show_service(const struct node_service *s, struct agent_service *out)
 }
 
 static char *
-hash_text(const struct agent_service *s)
+hash_text(const struct agent *a, const struct agent_service *s)
 {
 	char	*text;
 
-	xasprintf(&text, "%llx", (unsigned long long)content_hash(s));
+	xasprintf(&text, "%llx",
+	    (unsigned long long)content_hash(s, a->conf.version));
 	return text;
 }
 
@@ -232,7 +233,7 @@ service_answer(struct api_request *r, const struct agent_id *id)
 		return def_error(r->err, sizeof(r->err), 403,
 		    ERR_PERMISSION_DENIED);
 	show_service(&s->svc, &out);
-	hash = hash_text(&out);
+	hash = hash_text(r->api->agent, &out);
 	if (!str_empty(id->hash) && strcmp(id->hash, hash) == 0) {
 		free(hash);
 		wait_for_hash(r, id);
@@ -260,7 +261,7 @@ hash_over(struct agent_wait *w, uint64_t now)
 	if (s->version == w->gen)
 		return false;
 	show_service(&s->svc, &out);
-	hash = hash_text(&out);
+	hash = hash_text(w->api->agent, &out);
 	same = strcmp(hash, w->hash) == 0;
 	free(hash);
 	schema_clear(&agent_service_schema, &out);

@@ -123,7 +123,7 @@ void agent_leaves_free(struct agent_api *);
 uint64_t agent_leaves_run(struct agent_api *, uint64_t now);
 
 /* content_hash.c */
-uint64_t content_hash(const struct agent_service *);
+uint64_t content_hash(const struct agent_service *, const char *version);
 
 /*
  * One handler for each method.  0: it has answered, or api_wait() will; -1: the

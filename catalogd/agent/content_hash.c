@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_api_int.h"
+#include "common/model/consul_version.h"
 
 #define FNV_BASIS	0xcbf29ce484222325ull
 #define FNV_PRIME	0x100000001b3ull
@@ -125,13 +126,16 @@ of_connect(const struct service_connect *c)
 	    of_field("SidecarService", of_int(0));
 }
 
-/* Fields that Consul 1.8 lacks count only if they are set. */
+/* Fields that Consul 1.8 lacks count if they are set or the version has them. */
 static uint64_t
-of_newer(const struct agent_service *s)
+of_newer(const struct agent_service *s, const char *version)
 {
+	bool		 all = consul_version_has(version, CONSUL_HASH_FIELDS);
 	uint64_t	 h = 0;
 
-	if (!str_empty(s->socket_path))
+	if (all)
+		h ^= of_field("PeerName", of_str(""));
+	if (all || !str_empty(s->socket_path))
 		h ^= of_field("SocketPath", of_str(s->socket_path));
 	if (s->locality != NULL)
 		h ^= of_field("Locality", of_pair(of_str(s->locality->region),
@@ -140,9 +144,9 @@ of_newer(const struct agent_service *s)
 }
 
 uint64_t
-content_hash(const struct agent_service *s)
+content_hash(const struct agent_service *s, const char *version)
 {
-	return of_str("AgentService") ^ of_newer(s) ^
+	return of_str("AgentService") ^ of_newer(s, version) ^
 	    of_field("Kind", of_str(s->kind)) ^
 	    of_field("ID", of_str(s->id)) ^
 	    of_field("Service", of_str(s->service)) ^

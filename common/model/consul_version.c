@@ -13,6 +13,7 @@
 /* The first minor version with each change.  disco.conf(5) has this table. */
 static const long since_minor[] = {
 	[CONSUL_UNKNOWN_ID_404] = 11,
+	[CONSUL_HASH_FIELDS] = 13,
 	[CONSUL_ACL_READ_404] = 15,
 	[CONSUL_ACL_DELETE_404] = 15,
 	[CONSUL_VERSION_META] = 16

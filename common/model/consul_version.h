@@ -12,6 +12,8 @@
 enum consul_change {
 	/* Changing an unknown service or check of the agent gives 404. */
 	CONSUL_UNKNOWN_ID_404,
+	/* A service's ContentHash covers SocketPath and PeerName. */
+	CONSUL_HASH_FIELDS,
 	/* Reading an unknown token or policy gives 404 instead of 403. */
 	CONSUL_ACL_READ_404,
 	/* Deleting an unknown ACL object gives 404 instead of 200. */

@@ -56,7 +56,7 @@ hash_of(const char *text)
 	memset(&s, 0, sizeof(s));
 	ck_assert_msg(schema_json_decode(&agent_service_schema, j, 0, &s, err,
 	    sizeof(err), NULL) == 0, "%s: %s", text, err);
-	h = content_hash(&s);
+	h = content_hash(&s, "1.8.7");
 	schema_clear(&agent_service_schema, &s);
 	json_free(j);
 	return h;
