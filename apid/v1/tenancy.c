@@ -97,6 +97,9 @@ refuse_scope(struct request *r, const struct scope *s)
 bool
 tenancy_reply(struct request *r)
 {
+	/* Without ACLs, these routes reject every request with status 401. */
+	if (!r->apid->http.acl && path_matches(r->route->path, "/v1/acl/*"))
+		return false;
 	for (size_t i = 0; i < NELEM(scopes); i++)
 		if (refuse_scope(r, &scopes[i]))
 			return true;
