@@ -31,6 +31,7 @@ struct feed {
 	struct feeds		*feeds;
 	char			*service, *token;
 	struct mirror		 mirror;
+	enum feed_mark		 mark;
 	size_t			 charged;	/* bytes in feeds->usage */
 	struct channel_call	*call;		/* NULL: idle or waiting */
 	TAILQ_HEAD(, feed_reader) readers;
@@ -97,6 +98,7 @@ unsubscribe(struct feed *f)
 	f->call = NULL;
 	ev_timer_stop(f->timer);
 	mirror_pause(&f->mirror);
+	f->mark = MARK_UNKNOWN;
 	charge(f);
 }
 
@@ -263,6 +265,12 @@ const struct mirror *
 feed_mirror(const struct feed_reader *r)
 {
 	return r->feed->mirror.live ? &r->feed->mirror : NULL;
+}
+
+enum feed_mark *
+feed_mark(const struct feed_reader *r)
+{
+	return &r->feed->mark;
 }
 
 void

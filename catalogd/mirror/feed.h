@@ -28,6 +28,9 @@ struct feed_reader {
 	void			(*notify)(struct feed_reader *, enum feed_news);
 };
 
+/* Whether responses are marked as filtered by ACLs.  Only a query can tell. */
+enum feed_mark { MARK_UNKNOWN, MARK_NONE, MARK_FILTERED };
+
 struct feed_usage {
 	size_t		nfeeds, nlive;
 	size_t		memory, memory_max;	/* bytes in mirrors */
@@ -57,6 +60,8 @@ bool feed_attach(struct feeds *, struct feed_reader *, const char *service,
 void feed_detach(struct feed_reader *);
 /* Returns the reader's mirror, or NULL if it is not live. */
 const struct mirror *feed_mirror(const struct feed_reader *);
+/* Returns where readers keep the mark.  It is reset when the stream ends. */
+enum feed_mark *feed_mark(const struct feed_reader *);
 /* Subscribes again, because the stream of a live mirror is in doubt. */
 void feed_restart(const struct feed_reader *);
 

@@ -245,7 +245,11 @@ static void
 put_head(struct wbuf *w, uint64_t index, const struct query_meta *meta,
     size_t n)
 {
-	mp_map(w, 4);
+	mp_map(w, 4 + (size_t)meta->filtered);
+	if (meta->filtered) {
+		mp_str(w, FILTERED_KEY);
+		mp_bool(w, true);
+	}
 	mp_str(w, "Index");
 	mp_uint(w, index);
 	mp_str(w, "KnownLeader");

@@ -211,6 +211,9 @@ respond(struct mirror_call *c)
 	    compile_filter(&c->req, &filter) &&
 	    mirror_respond(m, &c->req, filter, &c->meta, &w) == 0) {
 		c->all->responses++;
+		if (c->checked)
+			*feed_mark(&c->reader) = c->meta.filtered ?
+			    MARK_FILTERED : MARK_NONE;
 		finish(c, CALL_OK, NULL, w.p, w.len);
 	} else
 		send_to_read(c);
@@ -250,6 +253,7 @@ on_checked(enum call_status status, const char *error, const uint8_t *body,
 {
 	struct mirror_call	*c = arg;
 	struct service_index	 a;
+	struct query_meta	 meta;
 
 	c->remote = NULL;
 	if (status != CALL_OK && !err_is_unimplemented(error)) {
@@ -266,6 +270,11 @@ on_checked(enum call_status status, const char *error, const uint8_t *body,
 	c->meta = (struct query_meta){ .index = a.index,
 	    .known_leader = a.known_leader, .last_contact = a.last_contact };
 	schema_clear(&service_index_schema, &a);
+	if (schema_decode_all(&query_meta_schema, body, len, &meta,
+	    NULL) == 0) {
+		c->meta.filtered = meta.filtered;
+		schema_clear(&query_meta_schema, &meta);
+	}
 	/* Only a restore lowers the leader's index. */
 	if (!c->req.allow_stale && c->meta.index < c->seen) {
 		send_to_read(c);
@@ -302,7 +311,8 @@ on_change(struct mirror_call *c)
 		return;
 	/* A server streams only while it follows a leader. */
 	c->meta.known_leader = true;
-	if (c->req.allow_stale)
+	c->meta.filtered = *feed_mark(&c->reader) == MARK_FILTERED;
+	if (c->req.allow_stale && *feed_mark(&c->reader) != MARK_UNKNOWN)
 		set_state(c, READY);
 	else
 		check(c);

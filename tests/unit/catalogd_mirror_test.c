@@ -214,15 +214,29 @@ direct(struct rig *g, const struct service_request *req)
 	return result;
 }
 
+/* Waits for a response, and returns whether it is marked as filtered. */
+static bool
+is_marked(struct answer *a)
+{
+	await(a);
+	return a->body.len > 0 && memmem(a->body.p, a->body.len, FILTERED_KEY,
+	    strlen(FILTERED_KEY)) != NULL;
+}
+
 /* Waits for a response, and returns its index if it equals the server's. */
 static uint64_t
 expect_current(struct rig *g, const struct service_request *req,
     struct answer *a)
 {
 	struct indexed_check_service_nodes	got, want;
+	struct answer				plain;
 	uint64_t				index;
+	bool					marked = is_marked(a);
 
-	await(a);
+	(void)begin(&g->t.w, "Health.ServiceNodes", &service_request_schema,
+	    req, &plain);
+	ck_assert(marked == is_marked(&plain));
+	answer_clear(&plain);
 	answer_decode(a, &indexed_check_service_nodes_schema, &got);
 	got.nodes.set = true;
 	want = direct(g, req);
