@@ -420,7 +420,7 @@ acl_token_list_read(struct server *srv, const void *arg,
 	};
 
 	if (!str_empty(req->policy) + !str_empty(req->role) +
-	    !str_empty(req->auth_method) > 1) {
+	    !str_empty(req->auth_method) + !str_empty(req->service) > 1) {
 		reply_error(r, "can only filter by one of policy, role, or "
 		    "methodName at a time");
 		return;
