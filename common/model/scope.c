@@ -38,7 +38,7 @@ static const struct scope_field *
 field_named(const uint8_t *key, size_t len)
 {
 	for (size_t i = 0; i < NELEM(fields); i++)
-		if (fields[i].len == len && key[0] == fields[i].name[0] &&
+		if (fields[i].len == len &&
 		    memcmp(key, fields[i].name, len) == 0)
 			return &fields[i];
 	return NULL;
