@@ -118,8 +118,10 @@ row_remove(struct mirror *m, struct mirror_row *row)
 void
 mirror_clear(struct mirror *m)
 {
-	while (!RB_EMPTY(&m->rows))
-		row_remove(m, RB_ROOT(&m->rows));
+	struct mirror_row	*row, *next;
+
+	RB_FOREACH_SAFE(row, mirror_rows, &m->rows, next)
+		row_remove(m, row);
 	memset(m, 0, sizeof(*m));
 }
 
