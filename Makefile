@@ -113,7 +113,7 @@ LIBS_dnsd     = -lunbound
 LIBS_apid     = -lmicrohttpd -lgnutls -lm -lz
 LIBS_execd    =
 LIBS_proxyd   = -lgnutls
-LIBS_discoctl = -lcurl -lcrypto -lz
+LIBS_discoctl = -lcurl -lgnutls -lpthread -lcrypto -lz
 LIBS_check    = -lcheck -lsubunit -lrt -lm -lpthread
 
 # A folder's sources; NAME/NAME.c is main and stays out of the archive.

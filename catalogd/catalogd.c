@@ -175,6 +175,8 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 	strmap_put(&st->numbers, "dns.view_evictions", n);
 	snprintf(n, sizeof(n), "%u", unanswered(c));
 	strmap_put(&st->numbers, "dns.unanswered", n);
+	if (numbers)
+		sidecars_metrics(c->sidecars, &st->numbers);
 	leader_stats(c, m);
 	if (c->server != NULL) {
 		server_stats(c->server, m);
@@ -188,6 +190,14 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 	snprintf(n, sizeof(n), "%zu", c->nservers);
 	strmap_put(m, "consul.known_servers", n);
 	strmap_put(m, "consul.server", "false");
+}
+
+static void
+api_sidecars(struct proxy_status *status, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	sidecars_status(c->sidecars, status);
 }
 
 /* ---- configuration ---- */
@@ -582,6 +592,7 @@ start_agent(struct catalogd *c)
 		.commit = api_commit, .end_commit = api_end_commit,
 		.new_token = api_new_token, .judge = catalogd_judge,
 		.stats = api_stats, .alone = leader_alone,
+		.sidecars = api_sidecars,
 		.call = route_call, .cancel = route_cancel,
 		.ask_runs = catalogd_ask_runs, .wall_ns = wall_ns, .arg = c
 	};

@@ -814,6 +814,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		else
 			route_answer(c->route, m);
 		break;
+	case IMSG_PROXY_STATUS:
+		sidecars_observed(c->sidecars, m);
+		break;
 	case IMSG_NOTES:
 		notes_heard(c, m);
 		break;

@@ -2,12 +2,15 @@
  * The sidecars that proxyd serves; see sidecars.h.
  */
 #include <bsd/sys/queue.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/sidecar_fetch.h"
 #include "catalogd/sidecars.h"
+#include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/pki/x509.h"
 #include "common/proxy/describe.h"
@@ -19,6 +22,7 @@ struct entry {
 	TAILQ_ENTRY(entry)	 entry;
 	struct sidecars		*all;
 	struct sidecar		 settings;
+	struct strs		 problems;	/* of the registration */
 	char			*token;
 	uint64_t		 gen;		/* of its registration */
 	struct follower		*follower;
@@ -30,6 +34,7 @@ struct sidecars {
 	struct entries		 entries;	/* in the order of their IDs */
 	uint64_t		 gen;		/* the agent's, last reviewed */
 	struct ev_timer		*timer;
+	struct proxy_status	 observed;	/* by proxyd; sorted by ID */
 };
 
 static struct ipc *
@@ -79,18 +84,17 @@ entry_update(struct entry *e, const struct local_service *s)
 	};
 	struct catalogd			*c = e->all->catalogd;
 	struct sidecar			 settings;
-	struct strs			 problems = { 0 };
 	const char			*token = str_or(s->token, "");
 	bool				 ipv6;
 	size_t				 i;
 
 	e->gen = s->gen;
 	ipv6 = strchr(str_or(c->conf.advertise_addr, ""), ':') != NULL;
+	strs_clear(&e->problems);
 	sidecar_describe(&s->svc, ipv6 ? "::" : "0.0.0.0", &settings,
-	    &problems);
-	for (i = 0; i < problems.n; i++)
-		log_warnx("%s: %s", settings.id, problems.item[i]);
-	strs_clear(&problems);
+	    &e->problems);
+	for (i = 0; i < e->problems.n; i++)
+		log_warnx("%s: %s", settings.id, e->problems.item[i]);
 	if (e->follower != NULL && strcmp(e->token, token) == 0 &&
 	    schema_equal(&sidecar_schema, &e->settings, &settings)) {
 		schema_clear(&sidecar_schema, &settings);
@@ -124,6 +128,7 @@ entries_free(struct entries *list)
 	while ((e = TAILQ_FIRST(list)) != NULL) {
 		TAILQ_REMOVE(list, e, entry);
 		entry_clear(e);
+		strs_clear(&e->problems);
 		free(e);
 	}
 }
@@ -189,6 +194,7 @@ sidecars_free(struct sidecars *all)
 		return;
 	entries_free(&all->entries);
 	ev_timer_free(all->timer);
+	schema_clear(&proxy_status_schema, &all->observed);
 	free(all);
 }
 
@@ -221,4 +227,107 @@ sidecars_send_all(struct sidecars *all)
 	TAILQ_FOREACH(e, &all->entries, entry)
 		if (follower_state(e->follower) != NULL)
 			on_changed(follower_state(e->follower), e);
+}
+
+/* ---- status ---- */
+
+static int
+compare_ids(const void *a, const void *b)
+{
+	const struct sidecar_status *x = a, *y = b;
+
+	return strcmp(str_or(x->id, ""), str_or(y->id, ""));
+}
+
+void
+sidecars_observed(struct sidecars *all, const struct imsg *m)
+{
+	struct proxy_status status;
+
+	if (all == NULL || !imsg_read(m, &proxy_status_schema, &status))
+		return;
+	if (status.sidecars.n > 0)
+		qsort(status.sidecars.item, status.sidecars.n,
+		    sizeof(*status.sidecars.item), compare_ids);
+	schema_clear(&proxy_status_schema, &all->observed);
+	all->observed = status;
+}
+
+static void
+entry_status(const struct entry *e, struct sidecar_status *status)
+{
+	const struct sidecar_status_vec	*list = &e->all->observed.sidecars;
+	const struct sidecar_status	*found = NULL;
+	const struct sidecar_status	 key = { .id = e->settings.id };
+	const struct sidecar		*state = follower_state(e->follower);
+	size_t				 i;
+
+	if (list->n > 0)
+		found = bsearch(&key, list->item, list->n, sizeof(key),
+		    compare_ids);
+	schema_copy(&sidecar_status_schema, status, found != NULL ? found :
+	    &key);
+	str_set(&status->service, e->settings.service);
+	for (i = 0; i < e->settings.upstreams.n; i++)
+		strmap_put(&status->upstreams,
+		    e->settings.upstreams.item[i].listen,
+		    str_or(e->settings.upstreams.item[i].name, ""));
+	for (i = 0; i < e->problems.n; i++)
+		strs_add(&status->problems, e->problems.item[i]);
+	follower_problems(e->follower, &status->problems);
+	if (state != NULL) {
+		status->cert_from = state->cert_from;
+		status->cert_to = state->cert_to;
+	}
+}
+
+void
+sidecars_status(const struct sidecars *all, struct proxy_status *status)
+{
+	const struct entry *e;
+
+	memset(status, 0, sizeof(*status));
+	if (all == NULL)
+		return;
+	status->denied = all->observed.denied;
+	status->failures = all->observed.failures;
+	TAILQ_FOREACH(e, &all->entries, entry)
+		entry_status(e, VEC_ADD(&status->sidecars));
+}
+
+static void
+put_number(struct strmap *numbers, const char *name, int64_t value)
+{
+	char text[24];
+
+	snprintf(text, sizeof(text), "%" PRId64, value);
+	strmap_put(numbers, name, text);
+}
+
+void
+sidecars_metrics(const struct sidecars *all, struct strmap *numbers)
+{
+	struct proxy_status		 status;
+	const struct sidecar_status	*s;
+	int64_t				 from, to, left, least = 100;
+	int64_t				 impaired = 0;
+	size_t				 i;
+
+	if (all == NULL)
+		return;
+	sidecars_status(all, &status);
+	for (i = 0; i < status.sidecars.n; i++) {
+		s = &status.sidecars.item[i];
+		impaired += s->problems.n > 0;
+		from = gotime_ns(&s->cert_from) / NS_PER_S;
+		to = gotime_ns(&s->cert_to) / NS_PER_S;
+		left = to - ev_wall_ns() / NS_PER_S;
+		if (to > from && 100 * left / (to - from) < least)
+			least = 100 * left / (to - from);
+	}
+	put_number(numbers, "proxy.denied", (int64_t)status.denied);
+	put_number(numbers, "proxy.failures", (int64_t)status.failures);
+	put_number(numbers, "proxy.impaired_sidecars", impaired);
+	put_number(numbers, "proxy.cert_left_percent", least > 0 ? least : 0);
+	schema_clear(&proxy_status_schema, &status);
 }

@@ -7,6 +7,9 @@
 #ifndef CATALOGD_SIDECARS_H
 #define CATALOGD_SIDECARS_H
 
+#include "common/privsep/ipc.h"
+#include "common/types/sidecar.h"
+
 struct catalogd;
 struct sidecars;
 
@@ -18,5 +21,11 @@ void sidecars_review(struct sidecars *);
 void sidecars_refresh(struct sidecars *);
 /* Sends everything to a proxyd that has just started. */
 void sidecars_send_all(struct sidecars *);
+/* Stores what proxyd reports in IMSG_PROXY_STATUS. */
+void sidecars_observed(struct sidecars *, const struct imsg *);
+/* Fills in the status of all sidecars; the caller clears it. */
+void sidecars_status(const struct sidecars *, struct proxy_status *);
+/* Adds the metrics "proxy.*". */
+void sidecars_metrics(const struct sidecars *, struct strmap *);
 
 #endif

@@ -11,6 +11,7 @@
 #include "discoctl/commands.h"
 #include "discoctl/complete.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/proxy/cmd.h"
 #include "discoctl/why/cmd.h"
 
 const struct command commands[] = {
@@ -26,14 +27,16 @@ const struct command commands[] = {
 	  "discoctl status\n",
 	  cmd_status },
 	{ "why", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE,
-	  "[options] NAME",
+	  "[options] NAME | SOURCE DESTINATION",
 	  "Explain why a name does or does not resolve",
 	  "Reports whether a service, node or DNS name resolves, and which "
 	  "check, setting or failure decides it. For a key, it reports who "
-	  "holds the lock.\n\n"
-	  "The exit status is 0 if the name resolves or the key exists, 1 if "
-	  "not, and 2 if the state is unknown.",
+	  "holds the lock. With two services, it reports whether the first "
+	  "can connect to the second through the service mesh.\n\n"
+	  "The exit status is 0 if the name resolves, the key exists or the "
+	  "connection is possible, 1 if not, and 2 if the state is unknown.",
 	  "discoctl why web\n"
+	  "discoctl why web db\n"
 	  "discoctl why -watch v1.web.service.dc2.consul\n",
 	  cmd_why },
 	{ "history", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE,
@@ -181,6 +184,17 @@ const struct command commands[] = {
 	  "value from get-config, the current key is kept.",
 	  "discoctl connect ca set-config -config-file=ca.json\n",
 	  cmd_ca_set },
+	{ "connect proxy", TASK_SECURE, CMD_HTTP,
+	  "[options]",
+	  "Run the mesh proxy of one service in the foreground",
+	  "Runs the proxy that proxyd runs for a whole node, but for one "
+	  "service, such as one in a container. It reads its settings from a "
+	  "registered sidecar, or from the options if you use -service. Its "
+	  "token needs service:write on the service, and read access to the "
+	  "upstreams and their nodes.",
+	  "discoctl connect proxy -sidecar-for=web\n"
+	  "discoctl connect proxy -service=web -upstream=db:9191\n",
+	  cmd_connect_proxy },
 
 	/* Migrate */
 	{ "adopt", TASK_MIGRATE, CMD_HTTP,

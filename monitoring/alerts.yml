@@ -85,6 +85,25 @@ groups:
             Renew the certificate and run "discoctl reload". The log of discod
             names the file.
 
+      - alert: DiscoMeshCertificateEnds
+        expr: consul_proxy_cert_left_percent < 35
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }}: the certificate of a sidecar is not being renewed"
+          description: >-
+            When it expires, the service can make and accept no new connections.
+            The log of catalogd says why the renewal fails.
+
+      - alert: DiscoSidecarImpaired
+        expr: consul_proxy_impaired_sidecars > 0
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: {{ $value }} sidecars cannot listen or cannot obtain their data"
+          description: >-
+            Read the problems in /v1/disco/sidecars on that node, or run
+            "discoctl why SOURCE DESTINATION" there.
+
       - alert: DiscoDiskFull
         expr: consul_disk_free_bytes < 2e9 and consul_disk_free_bytes / consul_disk_size_bytes < 0.05
         for: 1m

@@ -11,10 +11,34 @@
 #include "common/privsep/loop_report.h"
 #include "common/proxy/engine.h"
 
+#define STATUS_MS	1000
+
 struct proxyd {
-	struct child	*child;
-	struct engine	*engine;
+	struct child		*child;
+	struct engine		*engine;
+	struct ev_timer		*timer;		/* sends the status */
+	struct proxy_status	 sent;
 };
+
+static void
+send_status(struct proxyd *p)
+{
+	ipc_send_schema(child_link(p->child, PROC_CATALOGD), IMSG_PROXY_STATUS,
+	    0, &proxy_status_schema, &p->sent);
+}
+
+static void
+on_timer(void *arg)
+{
+	struct proxyd		*p = arg;
+	struct proxy_status	 old = p->sent;
+
+	engine_status(p->engine, &p->sent);
+	if (!schema_equal(&proxy_status_schema, &old, &p->sent))
+		send_status(p);
+	schema_clear(&proxy_status_schema, &old);
+	ev_timer_set(p->timer, STATUS_MS);
+}
 
 static void
 request_socket(const char *id, const char *address, void *arg)
@@ -70,6 +94,8 @@ on_ids(struct proxyd *p, const struct imsg *m)
 		return;
 	engine_retain(p->engine, &list.ids);
 	schema_clear(&sidecar_ids_schema, &list);
+	/* A catalogd that has just started sends this list first. */
+	send_status(p);
 }
 
 static void
@@ -103,6 +129,8 @@ on_start(struct child *child, void *arg)
 	p->child = child;
 	p->engine = engine_new(child_ev(child), capacity_connections() / 2,
 	    request_socket, p);
+	p->timer = ev_timer_new(child_ev(child), on_timer, p);
+	ev_timer_set(p->timer, STATUS_MS);
 }
 
 static void
@@ -124,7 +152,9 @@ on_stop(struct child *child, void *arg)
 	struct proxyd *p = arg;
 
 	(void)child;
+	ev_timer_free(p->timer);
 	engine_free(p->engine);
+	schema_clear(&proxy_status_schema, &p->sent);
 }
 
 int

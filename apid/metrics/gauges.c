@@ -133,6 +133,7 @@ gauge_counts(const struct gauge *g)
 	static const char *const	names[] = {
 		"daemon.log_dropped", "daemon.watchdog_restarts",
 		"dns.view_evictions", "limit.exceeded",
+		"proxy.denied", "proxy.failures",
 		"daemon.restarts", "serf_lan.coordinate_resets",
 		"serf_lan.dropped_members", "serf_lan.dropped_packets",
 		"serf_lan.dropped_streams", "serf_lan.member_overflows",

@@ -3,12 +3,14 @@
  * /v1/disco/unsynced (or untold): registrations that the servers have not
  * accepted, with the reason.
  * /v1/disco/degraded (or alone): the agent's view while there is no leader.
+ * /v1/disco/sidecars: the sidecars that proxyd serves.
  */
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
 #include "common/types/agent.h"
+#include "common/types/sidecar.h"
 
 static void
 check_list(struct request *r, const uint8_t *body, size_t len)
@@ -53,4 +55,18 @@ ep_disco_untold(struct request *r)
 	struct empty	none = { 0 };
 
 	ask_catalogd(r, "Agent.Untold", &empty_schema, &none, untold_list);
+}
+
+static void
+sidecar_list(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_rows(r, &proxy_status_schema, body, len);
+}
+
+void
+ep_disco_sidecars(struct request *r)
+{
+	struct empty	none = { 0 };
+
+	ask_catalogd(r, "Agent.Sidecars", &empty_schema, &none, sidecar_list);
 }

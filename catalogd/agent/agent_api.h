@@ -9,6 +9,7 @@
 #include "common/acl/acl.h"
 #include "common/privsep/call.h"
 #include "common/types/acl.h"
+#include "common/types/sidecar.h"
 
 struct agent_api;
 struct agent_wait;
@@ -31,6 +32,8 @@ struct agent_api_ops {
 	void	(*stats)(struct agent_stats *, bool numbers, void *arg);
 	/* For Agent.Alone; nothing while a server leads. */
 	void	(*alone)(struct agent_alone *, void *arg);
+	/* For Agent.Sidecars.  NULL: there are none. */
+	void	(*sidecars)(struct proxy_status *, void *arg);
 	/* As in struct views_ops. */
 	void	*(*call)(const char *method, struct schema *, const void *body,
 		    uint64_t timeout_ms, call_fn *, void *fn_arg, void *route);

@@ -197,6 +197,7 @@ sidecar_describe(const struct node_service *service, const char *any_address,
 
 /* ---- instances ---- */
 
+/* Returns -1 for an instance that is critical. */
 static int64_t
 weight_of(const struct check_service_node *entry)
 {
@@ -210,11 +211,32 @@ weight_of(const struct check_service_node *entry)
 		if (strcmp(status, HEALTH_WARNING) == 0)
 			warning = true;
 		else if (strcmp(status, HEALTH_PASSING) != 0)
-			return 0;
+			return -1;
 	}
 	if (weights == NULL)
 		return 1;
 	return warning ? weights->warning : weights->passing;
+}
+
+static char *
+address_of(const struct check_service_node *entry)
+{
+	return literal_address(str_or(entry->service.address,
+	    str_or(entry->node.address, "")), entry->service.port);
+}
+
+const char *
+sidecar_instance_fault(const struct check_service_node *entry)
+{
+	int64_t	 weight = weight_of(entry);
+	char	*address;
+
+	if (weight <= 0)
+		return weight < 0 ? "a check is critical" : "its weight is 0";
+	if ((address = address_of(entry)) == NULL)
+		return "it needs an IP address and a port";
+	free(address);
+	return NULL;
 }
 
 void
@@ -225,8 +247,6 @@ sidecar_set_instances(struct sidecar_upstream *upstream,
 	struct sidecar_upstream		 old = { 0 };
 	const struct check_service_node	*entry;
 	struct sidecar_instance		*instance;
-	int64_t				 weight;
-	char				*address;
 	size_t				 i;
 
 	old.instances = upstream->instances;
@@ -234,14 +254,11 @@ sidecar_set_instances(struct sidecar_upstream *upstream,
 	upstream->instances = (struct sidecar_instance_vec){ .set = true };
 	for (i = 0; i < list->n; i++) {
 		entry = &list->item[i];
-		if ((weight = weight_of(entry)) <= 0 ||
-		    (address = literal_address(str_or(entry->service.address,
-		    str_or(entry->node.address, "")),
-		    entry->service.port)) == NULL)
+		if (sidecar_instance_fault(entry) != NULL)
 			continue;
 		instance = VEC_ADD(&upstream->instances);
-		instance->address = address;
-		instance->weight = (uint64_t)weight;
+		instance->address = address_of(entry);
+		instance->weight = (uint64_t)weight_of(entry);
 		str_set(&instance->node, str_or(entry->node.node, ""));
 		str_set(&instance->datacenter, str_or(entry->node.datacenter,
 		    str_or(upstream->datacenter, datacenter)));

@@ -27,9 +27,13 @@ void sidecar_describe(const struct node_service *, const char *any_address,
     struct sidecar *, struct strs *problems);
 
 /*
+ * Returns NULL if an instance can take connections, or else a static reason.
+ */
+const char *sidecar_instance_fault(const struct check_service_node *);
+
+/*
  * Replaces the instances of an upstream with those of the list that can take
- * connections: they are not critical, have a weight and a literal address.
- * node and datacenter are this agent's.
+ * connections.  node and datacenter are this agent's.
  */
 void sidecar_set_instances(struct sidecar_upstream *,
     const struct check_service_node_vec *, const char *node,

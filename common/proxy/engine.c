@@ -83,6 +83,7 @@ close_listeners(struct engine_listener_list *list)
 		if (listener->fd != -1)
 			close(listener->fd);
 		free(listener->avoid_until_ms);
+		free(listener->problem);
 		free(listener->address);
 		free(listener);
 	}
@@ -221,6 +222,8 @@ sidecar_free(struct engine_sidecar *sidecar)
 	TAILQ_FOREACH_SAFE(conn, &sidecar->conns, entry, next)
 		engine_conn_free(conn);
 	close_listeners(&sidecar->listeners);
+	sidecar->engine->past_denied += sidecar->status.denied;
+	sidecar->engine->past_failures += sidecar->status.failures;
 	mtls_keys_unref(sidecar->keys);
 	schema_clear(&sidecar_status_schema, &sidecar->status);
 	schema_clear(&sidecar_schema, &sidecar->state);
@@ -342,32 +345,34 @@ engine_bind_failed(struct engine *engine, const char *id, const char *address,
 {
 	struct engine_listener *listener = find_unbound(engine, id, address);
 
-	if (listener == NULL || listener->bind_failed)
+	if (listener == NULL || listener->problem != NULL)
 		return;
-	listener->bind_failed = true;
-	engine_report(listener->sidecar, "cannot listen on %s: %s; will retry",
-	    address, error);
+	xasprintf(&listener->problem, "cannot listen on %s: %s", address,
+	    error);
+	engine_report(listener->sidecar, "%s; will retry", listener->problem);
 }
 
 /* ---- the engine ---- */
 
 void
-engine_status(const struct engine *engine, struct sidecar_status_vec *list)
+engine_status(const struct engine *engine, struct proxy_status *all)
 {
 	const struct engine_sidecar	*sidecar;
 	const struct engine_listener	*listener;
 	struct sidecar_status		*status;
 
+	*all = (struct proxy_status){
+		.denied = engine->past_denied, .failures = engine->past_failures
+	};
 	TAILQ_FOREACH(sidecar, &engine->sidecars, entry) {
-		status = VEC_ADD(list);
+		status = VEC_ADD(&all->sidecars);
 		schema_copy(&sidecar_status_schema, status, &sidecar->status);
 		str_set(&status->id, sidecar->state.id);
-		str_set(&status->service, sidecar->state.service);
-		status->cert_from = sidecar->state.cert_from;
-		status->cert_to = sidecar->state.cert_to;
+		all->denied += status->denied;
+		all->failures += status->failures;
 		TAILQ_FOREACH(listener, &sidecar->listeners, entry)
-			if (listener->fd == -1)
-				strs_add(&status->unbound, listener->address);
+			if (listener->fd == -1 && listener->problem != NULL)
+				strs_add(&status->problems, listener->problem);
 	}
 }
 

@@ -42,8 +42,8 @@ void engine_listen(struct engine *, const char *id, const char *address,
 void engine_bind_failed(struct engine *, const char *id, const char *address,
     const char *error);
 
-/* Appends the status of every sidecar to the list. */
-void engine_status(const struct engine *, struct sidecar_status_vec *);
+/* Fills in the counters and the problems of listeners; the caller clears it. */
+void engine_status(const struct engine *, struct proxy_status *);
 
 struct engine_load {
 	size_t		 conns, max_conns;

@@ -43,7 +43,7 @@ struct engine_listener {
 	struct engine_sidecar	*sidecar;
 	char			*address;
 	int			 fd;		/* -1: not bound yet */
-	bool			 bind_failed;	/* and this was reported */
+	char			*problem;	/* why it could not be bound */
 	struct acceptor		*acceptor;
 	/* In the sidecar's state; NULL for the listener of its callers. */
 	const struct sidecar_upstream *upstream;
@@ -70,6 +70,7 @@ struct engine {
 	struct engine_conn_list	 handshakes;
 	struct relays		*relays;
 	struct engine_load	 load;
+	uint64_t		 past_denied, past_failures;	/* removed */
 	struct rng		 rng;
 	struct ev_timer		*bind_timer;
 	engine_bind_fn		*bind;

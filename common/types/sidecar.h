@@ -69,14 +69,15 @@ SCHEMA_DECLARE(sidecar_ids, SIDECAR_IDS)
 SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
 
 /*
- * What the proxy has observed of a sidecar.  Inbound and Outbound count the
+ * What has been observed of a sidecar.  Inbound and Outbound count the
  * connections that were relayed, and Denied those that an intention refused or
- * closed.  LastError is the most recent failure, and Unbound lists the
- * addresses on which the proxy should listen but does not.
+ * closed.  LastError is the most recent denial or failure.  Problems lists what
+ * keeps the sidecar, or a part of it, from working now.
  */
 #define SIDECAR_STATUS(F, T)						\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, STRMAP, , upstreams, "Upstreams", S_EMPTY, NULL)		\
 	F(T, UINT, , open, "Open", 0, NULL)				\
 	F(T, UINT, , inbound, "Inbound", 0, NULL)			\
 	F(T, UINT, , outbound, "Outbound", 0, NULL)			\
@@ -84,9 +85,16 @@ SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
 	F(T, UINT, , failures, "Failures", 0, NULL)			\
 	F(T, STR, , last_error, "LastError", 0, NULL)			\
 	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)		\
-	F(T, STRS, , unbound, "Unbound", S_EMPTY, NULL)			\
+	F(T, STRS, , problems, "Problems", S_EMPTY, NULL)		\
 	F(T, TIME, , cert_from, "ValidAfter", 0, NULL)			\
 	F(T, TIME, , cert_to, "ValidBefore", 0, NULL)
 SCHEMA_DECLARE(sidecar_status, SIDECAR_STATUS)
+
+/* The totals include sidecars that are gone, so they only grow. */
+#define PROXY_STATUS(F, T)						\
+	F(T, LIST, sidecar_status, sidecars, "Sidecars", S_EMPTY, NULL)	\
+	F(T, UINT, , denied, "Denied", 0, NULL)				\
+	F(T, UINT, , failures, "Failures", 0, NULL)
+SCHEMA_DECLARE(proxy_status, PROXY_STATUS)
 
 #endif

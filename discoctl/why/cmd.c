@@ -15,6 +15,7 @@
 #include "discoctl/lib/history_format.h"
 #include "discoctl/why/cmd.h"
 #include "discoctl/why/diagnose.h"
+#include "discoctl/why/mesh.h"
 
 #define SHOWN_MAX	10	/* instances without fault, in words */
 #define DATACENTERS_MAX	8	/* that are asked for a missing service */
@@ -443,7 +444,8 @@ put_json(struct wbuf *b, const char *name, const struct why *w,
 /* An exit status, and in *text what is to be printed, for the caller to free;
  * NULL: the agent was not reached, which was said. */
 static int
-answer_once(struct ctl *c, const char *name, char **text)
+answer_once(struct ctl *c, const char *name, const char *destination,
+    char **text)
 {
 	struct asking	a = { .ctl = c };
 	struct strs	past = { 0 };
@@ -452,11 +454,13 @@ answer_once(struct ctl *c, const char *name, char **text)
 	int		status;
 
 	*text = NULL;
-	if (find_out(&a, name) == -1) {
+	if (destination != NULL ? why_mesh(c, name, destination, &w) == -1 :
+	    find_out(&a, name) == -1) {
 		asking_clear(&a);
 		return WHY_NOT_KNOWN;
 	}
-	why_judge(&a.f, &w);
+	if (destination == NULL)
+		why_judge(&a.f, &w);
 	status = w.status;
 	history_last(a.ans[PAST].json, HISTORY_MAX, &past);
 	wb_init(&b, 0);
@@ -475,12 +479,12 @@ answer_once(struct ctl *c, const char *name, char **text)
 
 /* Again whenever the answer is another one. */
 static void
-follow(struct ctl *c, const char *name)
+follow(struct ctl *c, const char *name, const char *destination)
 {
 	char	*text, *before = NULL;
 
 	for (;; sleep(WATCH_S)) {
-		(void)answer_once(c, name, &text);
+		(void)answer_once(c, name, destination, &text);
 		if (text == NULL || (before != NULL &&
 		    strcmp(text, before) == 0)) {
 			free(text);
@@ -508,14 +512,16 @@ cmd_why(struct ctl *c, int argc, char **argv)
 
 	if ((i = options(c, opts, argc, argv, &rc)) == -1)
 		return rc == 0 ? 0 : WHY_NOT_KNOWN;
-	if (argc - i != 1 || *argv[i] == '\0') {
+	if (argc - i < 1 || argc - i > 2 || *argv[i] == '\0' ||
+	    (argc - i == 2 && strchr("-", *argv[i + 1]) != NULL)) {
 		fprintf(stderr, "Specify exactly one name: a service, a node, "
-		    "a DNS name or a key\n");
+		    "a DNS name or a key. For the service mesh, specify a "
+		    "source and a destination.\n");
 		return WHY_NOT_KNOWN;
 	}
 	if (watch)
-		follow(c, argv[i]);
-	rc = answer_once(c, argv[i], &text);
+		follow(c, argv[i], argv[i + 1]);
+	rc = answer_once(c, argv[i], argv[i + 1], &text);
 	if (text != NULL)
 		fputs(text, stdout);
 	free(text);

@@ -1,0 +1,210 @@
+/*
+ * The main loop of "discoctl connect proxy"; see run.h.
+ */
+#include <curl/curl.h>
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "common/base/addr.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/net/acceptor.h"
+#include "common/net/capacity.h"
+#include "common/proxy/describe.h"
+#include "common/proxy/engine.h"
+#include "discoctl/lib/mesh.h"
+#include "discoctl/proxy/registration.h"
+#include "discoctl/proxy/run.h"
+#include "discoctl/proxy/task.h"
+
+struct proxy {
+	struct ev		*ev;
+	struct tasks		*tasks;
+	struct engine		*engine;
+	struct sidecar		 settings;
+	struct follower		*follower;
+	struct answer		 self;	/* of the agent; empty if denied */
+};
+
+/* ---- the follower's requests ---- */
+
+struct fetch {
+	struct feed		*feed;		/* NULL: it was cancelled */
+	struct feed_request	 request;
+	char			*name, *datacenter;	/* of the request */
+	struct mesh_result	 result;
+};
+
+static void
+fetch_work(struct ctl *c, void *arg)
+{
+	struct fetch *f = arg;
+
+	mesh_read(c, &f->request, &f->result);
+}
+
+static void
+deliver(struct feed *feed, enum feed_kind kind, const struct mesh_result *r)
+{
+	if (r->error != NULL)
+		feed_failed(feed, r->error);
+	else if (kind == FEED_ROOTS)
+		feed_roots(feed, r->index, &r->roots);
+	else if (kind == FEED_LEAF)
+		feed_leaf(feed, r->index, &r->leaf);
+	else if (kind == FEED_INTENTIONS)
+		feed_intentions(feed, r->index, &r->intentions.intentions,
+		    r->default_allow);
+	else
+		feed_instances(feed, r->index, r->instances.service,
+		    &r->instances.nodes);
+}
+
+static void
+fetch_done(void *arg)
+{
+	struct fetch *f = arg;
+
+	if (f->feed != NULL)
+		deliver(f->feed, f->request.kind, &f->result);
+	mesh_result_clear(&f->result);
+	free(f->name);
+	free(f->datacenter);
+	free(f);
+}
+
+static void *
+on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
+{
+	struct proxy	*p = arg;
+	struct fetch	*f = xcalloc(1, sizeof(*f));
+
+	f->feed = feed;
+	f->request = *request;
+	f->request.name = f->name = xstrdup(request->name);
+	f->request.datacenter = f->datacenter = xstrdup(request->datacenter);
+	task_start(p->tasks, fetch_work, fetch_done, f);
+	return f;
+}
+
+static void
+on_cancel(void *request, void *arg)
+{
+	struct fetch *f = request;
+
+	(void)arg;
+	f->feed = NULL;
+}
+
+/* ---- the engine ---- */
+
+static void
+on_changed(const struct sidecar *state, void *arg)
+{
+	struct proxy *p = arg;
+
+	engine_update(p->engine, state);
+}
+
+static void
+on_bind(const char *id, const char *text, void *arg)
+{
+	struct proxy		*p = arg;
+	struct sockaddr_storage	 address;
+	int			 fd = -1;
+
+	errno = EINVAL;
+	if (addr_parse(text, 0, &address) == 0)
+		fd = acceptor_socket(&address);
+	if (fd != -1)
+		engine_listen(p->engine, id, text, fd);
+	else
+		engine_bind_failed(p->engine, id, text, strerror(errno));
+}
+
+/* Applies a registration.  NULL means that it was removed. */
+static void
+on_registration(const struct node_service *service, void *arg)
+{
+	static const struct follower_ops ops = {
+		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
+	};
+	struct proxy			*p = arg;
+	struct sidecar			 old = p->settings;
+	struct strs			 problems = { 0 }, none = { 0 };
+	const struct json		*agent;
+	size_t				 i;
+
+	memset(&p->settings, 0, sizeof(p->settings));
+	if (service != NULL)
+		sidecar_describe(service, "0.0.0.0", &p->settings, &problems);
+	else
+		engine_retain(p->engine, &none);
+	for (i = 0; i < problems.n; i++)
+		log_warnx("%s: %s", service->id, problems.item[i]);
+	if (!schema_equal(&sidecar_schema, &old, &p->settings)) {
+		agent = json_get(p->self.json, "Config");
+		follower_free(p->follower);
+		p->follower = service == NULL ? NULL : follower_new(p->ev,
+		    &p->settings, json_text(agent, "NodeName"),
+		    json_text(agent, "Datacenter"), &ops, p);
+	}
+	strs_clear(&problems);
+	schema_clear(&sidecar_schema, &old);
+}
+
+/* ---- the process ---- */
+
+static void
+on_signal(int signo, void *arg)
+{
+	(void)signo;
+	ev_stop(arg);
+}
+
+static void
+raise_descriptor_limit(void)
+{
+	struct rlimit limit;
+
+	if (getrlimit(RLIMIT_NOFILE, &limit) == 0) {
+		limit.rlim_cur = limit.rlim_max;
+		(void)setrlimit(RLIMIT_NOFILE, &limit);
+	}
+}
+
+void
+proxy_run(struct ctl *c, const struct node_service *service,
+    enum proxy_origin origin)
+{
+	struct proxy p = { 0 };
+
+	/* Threads must not be the first to use libcurl. */
+	curl_global_init(CURL_GLOBAL_DEFAULT);
+	signal(SIGPIPE, SIG_IGN);
+	raise_descriptor_limit();
+	/* Only prefer_local needs the node's name. */
+	free(mesh_request(c, "GET", "/v1/agent/self", NULL, &p.self));
+	p.ev = ev_new();
+	p.tasks = tasks_new(p.ev, c);
+	p.engine = engine_new(p.ev, capacity_connections() / 2, on_bind, &p);
+	(void)ev_signal_new(p.ev, SIGINT, on_signal, p.ev);
+	(void)ev_signal_new(p.ev, SIGTERM, on_signal, p.ev);
+	if (origin == PROXY_FROM_AGENT)
+		registration_follow(p.ev, p.tasks, service->id, on_registration,
+		    &p);
+	else
+		on_registration(service, &p);
+	if (origin == PROXY_TO_REGISTER)
+		registration_keep(p.ev, p.tasks, service);
+	ev_run(p.ev);
+	engine_free(p.engine);
+	if (origin == PROXY_TO_REGISTER)
+		registration_remove(c, service->id);
+	/* Threads are still waiting in libraries that exit() would tear down. */
+	_exit(0);
+}

@@ -1,0 +1,21 @@
+/*
+ * The main loop of "discoctl connect proxy".  It runs the proxy engine and the
+ * follower of one sidecar in the same process.
+ */
+#ifndef DISCOCTL_PROXY_RUN_H
+#define DISCOCTL_PROXY_RUN_H
+
+#include "common/types/rpc.h"
+#include "discoctl/lib/ctl.h"
+
+enum proxy_origin {
+	PROXY_FROM_AGENT,	/* follow the registration with the service's ID */
+	PROXY_FROM_OPTIONS,	/* use the service as it is */
+	PROXY_TO_REGISTER	/* the same, and register it while it runs */
+};
+
+/* Serves until SIGINT or SIGTERM, and then exits the process. */
+__attribute__((noreturn)) void proxy_run(struct ctl *,
+    const struct node_service *, enum proxy_origin);
+
+#endif

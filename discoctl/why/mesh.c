@@ -1,0 +1,231 @@
+/*
+ * The diagnosis of a connection in the service mesh; see mesh.h.  It applies
+ * the proxy's own rules to the intentions and instances, and adds what this
+ * node's proxyd has observed.  The first obstacle becomes the verdict.
+ */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <time.h>
+
+#include "common/base/duration.h"
+#include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/model/intention.h"
+#include "common/proxy/describe.h"
+#include "common/types/names.h"
+#include "discoctl/lib/mesh.h"
+#include "discoctl/why/mesh.h"
+
+struct diagnosis {
+	const char	*source, *destination;
+	struct why	*why;
+	bool		 has_source;	/* proxyd serves a sidecar of it */
+	bool		 has_upstream;	/* to the destination */
+};
+
+enum weight { REMARK, OBSTACLE };
+
+static void note(struct diagnosis *, enum weight, const char *, ...)
+    LOG_FMT(3, 4);
+
+static void
+note(struct diagnosis *d, enum weight weight, const char *fmt, ...)
+{
+	va_list	 ap;
+	char	*text;
+
+	va_start(ap, fmt);
+	xvasprintf(&text, fmt, ap);
+	va_end(ap);
+	if (weight == OBSTACLE && d->why->verdict == NULL)
+		xasprintf(&d->why->verdict, "%s cannot connect to %s. %s",
+		    d->source, d->destination, text);
+	else
+		strs_add(&d->why->hints, text);
+	free(text);
+}
+
+static void
+check_intentions(struct diagnosis *d, const struct mesh_result *result)
+{
+	const struct intention	*match;
+	bool			 allowed;
+
+	match = intention_for_source(&result->intentions.intentions, d->source);
+	allowed = match != NULL ? intention_allows(match) :
+	    result->default_allow;
+	if (match == NULL)
+		note(d, allowed ? REMARK : OBSTACLE, "No intention matches, "
+		    "and the default policy is to %s.",
+		    allowed ? "allow" : "deny");
+	else
+		note(d, allowed ? REMARK : OBSTACLE, "The intention %s => %s "
+		    "%s.", match->source_name,
+		    str_or(match->destination_name, ""), allowed ? "allows it" :
+		    strcmp(str_or(match->action, ""), "deny") == 0 ?
+		    "denies it" : "has HTTP or JWT rules, which count as deny");
+	if (!allowed)
+		note(d, REMARK, "To allow it, run: discoctl intention create "
+		    "-replace -allow %s %s", d->source, d->destination);
+}
+
+static char *
+describe_fault(const struct check_service_node *entry)
+{
+	const struct health_check	*check;
+	char				*text;
+	size_t				 i;
+
+	for (i = 0; i < entry->checks.n; i++) {
+		check = &entry->checks.item[i];
+		if (strcmp(str_or(check->status, ""), HEALTH_CRITICAL) != 0)
+			continue;
+		xasprintf(&text, "the check \"%s\" is critical%s%s",
+		    str_or(check->name, ""), str_empty(check->output) ? "" :
+		    ": ", str_or(check->output, ""));
+		return text;
+	}
+	return xstrdup(str_or(sidecar_instance_fault(entry), ""));
+}
+
+static void
+check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
+{
+	const struct check_service_node	*entry;
+	struct why_item			*item;
+	size_t				 i, usable = 0;
+
+	d->why->item = xcalloc(list->n + 1, sizeof(*item));
+	for (i = 0; i < list->n; i++) {
+		entry = &list->item[i];
+		item = &d->why->item[d->why->n++];
+		item->id = xstrdup(str_or(entry->service.id, ""));
+		item->node = xstrdup(str_or(entry->node.node, ""));
+		xasprintf(&item->address, "%s:%lld", str_or(
+		    entry->service.address, str_or(entry->node.address, "")),
+		    (long long)entry->service.port);
+		item->answered = sidecar_instance_fault(entry) == NULL;
+		item->why = describe_fault(entry);
+		usable += item->answered;
+	}
+	if (list->n == 0)
+		note(d, OBSTACLE, "No instance of %s that your token can read "
+		    "has a sidecar.", d->destination);
+	else if (usable == 0)
+		note(d, OBSTACLE, "No instance of %s can take connections.",
+		    d->destination);
+}
+
+static void
+check_upstreams(struct diagnosis *d, const struct sidecar_status *s)
+{
+	const struct str_pair	*upstream;
+	size_t			 i;
+
+	d->has_source = true;
+	for (i = 0; i < s->upstreams.n; i++) {
+		upstream = &s->upstreams.item[i];
+		if (strcasecmp(str_or(upstream->val, ""), d->destination) != 0)
+			continue;
+		d->has_upstream = true;
+		note(d, REMARK, "On this node, %s reaches %s at %s.", d->source,
+		    d->destination, upstream->key);
+	}
+}
+
+/* A fault of one destination's sidecar is no obstacle: callers use the next. */
+static void
+check_sidecar(struct diagnosis *d, const struct sidecar_status *s)
+{
+	const char	*service = str_or(s->service, "");
+	const char	*id = str_or(s->id, "");
+	bool		 is_source = strcmp(service, d->source) == 0;
+	int64_t		 expiry_ns = gotime_ns(&s->cert_to);
+	time_t		 at;
+	char		 when[32];
+	size_t		 i;
+
+	if (!is_source && strcasecmp(service, d->destination) != 0)
+		return;
+	if (expiry_ns <= ev_wall_ns())
+		note(d, is_source ? OBSTACLE : REMARK, "The sidecar %s has %s.",
+		    id, expiry_ns == 0 ? "no certificate" :
+		    "an expired certificate");
+	for (i = 0; i < s->problems.n; i++)
+		note(d, REMARK, "%s: %s", id, s->problems.item[i]);
+	if (is_source)
+		check_upstreams(d, s);
+	if (str_empty(s->last_error))
+		return;
+	at = (time_t)(gotime_ns(&s->last_error_at) / NS_PER_S);
+	strftime(when, sizeof(when), "%FT%TZ", gmtime(&at));
+	note(d, REMARK, "The last error of %s was at %s: %s", id, when,
+	    s->last_error);
+}
+
+static void
+check_this_node(struct ctl *c, struct diagnosis *d)
+{
+	struct sidecar_status	 status;
+	struct answer		 answer;
+	const struct json	*item = NULL;
+	char			*error;
+
+	error = mesh_request(c, "GET", "/v1/disco/sidecars", NULL, &answer);
+	if (error == NULL && answer.json != NULL)
+		item = answer.json->child;
+	for (; item != NULL && error == NULL; item = item->next) {
+		error = mesh_decode(&sidecar_status_schema, item, &status);
+		if (error == NULL)
+			check_sidecar(d, &status);
+		schema_clear(&sidecar_status_schema, &status);
+	}
+	if (!d->has_source)
+		note(d, REMARK, "proxyd serves no sidecar of %s on this node, "
+		    "so its certificate and upstreams were not checked.",
+		    d->source);
+	else if (!d->has_upstream)
+		note(d, OBSTACLE, "The sidecar of %s on this node has no "
+		    "upstream named %s.", d->source, d->destination);
+	answer_free(&answer);
+	free(error);
+}
+
+int
+why_mesh(struct ctl *c, const char *source, const char *destination,
+    struct why *why)
+{
+	struct diagnosis	 d = { source, destination, why, false, false };
+	struct feed_request	 request = {
+		.kind = FEED_INTENTIONS, .name = destination,
+		.datacenter = c->target.datacenter
+	};
+	struct mesh_result	 intentions, instances;
+	const char		*error;
+	int			 status = -1;
+
+	memset(why, 0, sizeof(*why));
+	mesh_read(c, &request, &intentions);
+	request.kind = FEED_SERVICE;
+	mesh_read(c, &request, &instances);
+	error = intentions.error != NULL ? intentions.error : instances.error;
+	if (error != NULL)
+		fprintf(stderr, "Error reading the intentions and instances of "
+		    "%s: %s\n", destination, error);
+	else {
+		check_intentions(&d, &intentions);
+		check_instances(&d, &instances.instances.nodes);
+		check_this_node(c, &d);
+		why->status = why->verdict == NULL ? WHY_ANSWERED :
+		    WHY_NOT_ANSWERED;
+		if (why->verdict == NULL)
+			xasprintf(&why->verdict, "%s may connect to %s, which "
+			    "has a healthy instance.", source, destination);
+		status = 0;
+	}
+	mesh_result_clear(&intentions);
+	mesh_result_clear(&instances);
+	return status;
+}

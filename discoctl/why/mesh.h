@@ -1,0 +1,15 @@
+/*
+ * "discoctl why SOURCE DESTINATION": the diagnosis of a connection in the
+ * service mesh.
+ */
+#ifndef DISCOCTL_WHY_MESH_H
+#define DISCOCTL_WHY_MESH_H
+
+#include "discoctl/lib/ctl.h"
+#include "discoctl/why/diagnose.h"
+
+/* Returns 0 with a result that the caller clears, or -1 after printing why. */
+int why_mesh(struct ctl *, const char *source, const char *destination,
+    struct why *);
+
+#endif
