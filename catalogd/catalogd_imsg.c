@@ -687,7 +687,7 @@ on_watch(struct catalogd *c, const struct imsg *im)
 	uint8_t		 kind = im->body[0];
 	unsigned	 worker = child_peer_worker(c->child);
 
-	if (kind < VIEW_SERVICE || kind > VIEW_QUERY)
+	if (kind < VIEW_SERVICE || kind > VIEW_CONNECT)
 		imsg_fault(im, "unknown view kind");
 	else if (im->type == IMSG_WATCH)
 		views_watch(c->views, worker, kind, name, dc);

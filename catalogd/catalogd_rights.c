@@ -276,7 +276,7 @@ catalogd_dns_may(const struct catalogd *c, enum view_kind kind,
 {
 	if (c->dns_acl == NULL)
 		return false;	/* an unknown token, or not known yet */
-	if (kind == VIEW_SERVICE)
+	if (kind == VIEW_SERVICE || kind == VIEW_CONNECT)
 		return acl_allows(c->dns_acl, ACL_SERVICE, MAY_READ, name);
 	return kind != VIEW_NODE ||
 	    acl_allows(c->dns_acl, ACL_NODE, MAY_READ, name);

@@ -116,8 +116,9 @@ answer_service(struct answering *a)
 	size_t			 m;
 	bool			 any;
 
-	if ((v = lookup(a, q->kind == Q_QUERY ? VIEW_QUERY : VIEW_SERVICE,
-	    q->name, q->name_len)) == NULL) {
+	if ((v = lookup(a, q->kind == Q_QUERY ? VIEW_QUERY :
+	    q->kind == Q_CONNECT ? VIEW_CONNECT : VIEW_SERVICE, q->name,
+	    q->name_len)) == NULL) {
 		negative(a, is_above(a, v) ? DNS_NOERROR : DNS_NXDOMAIN);
 		return;
 	}
@@ -304,6 +305,7 @@ answer_ours(struct answering *a, enum answer_end *end)
 			answer_above(a);
 		break;
 	case Q_SERVICE:
+	case Q_CONNECT:
 	case Q_QUERY:
 		answer_service(a);
 		break;

@@ -102,6 +102,7 @@ answer_ttl(const struct answer_conf *c, const struct view *v,
 	case VIEW_OUTSIDE:
 		return 0;
 	case VIEW_SERVICE:
+	case VIEW_CONNECT:
 		break;
 	case VIEW_QUERY:
 		if (v->own_ttl_ns >= 0)

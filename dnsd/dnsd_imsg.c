@@ -331,8 +331,8 @@ may_read_view(const struct view *v, void *arg)
 	if (acl == NULL || v->raw == NULL || schema_decode_all(&msg_view_schema,
 	    v->raw, v->raw_len, &mv, NULL) == -1)
 		return false;
-	ok = may_read_service(acl, mv.kind == VIEW_SERVICE ? mv.name :
-	    mv.service);
+	ok = may_read_service(acl, mv.kind == VIEW_SERVICE ||
+	    mv.kind == VIEW_CONNECT ? mv.name : mv.service);
 	for (i = 0; ok && i < mv.entries.n; i++) {
 		e = &mv.entries.item[i];
 		ok = acl_allows(acl, ACL_NODE, MAY_READ, e->node) &&

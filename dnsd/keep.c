@@ -232,7 +232,7 @@ load_one(const uint8_t *raw, size_t len, uint64_t age_ms, void *arg)
 	if (schema_decode_all(&msg_view_schema, raw, len, &mv, &why) == -1)
 		return;
 	if (!str_empty(mv.name) && mv.exists && str_empty(mv.error) &&
-	    mv.kind >= VIEW_SERVICE && mv.kind <= VIEW_QUERY) {
+	    mv.kind >= VIEW_SERVICE && mv.kind <= VIEW_CONNECT) {
 		name = view_name(&mv);
 		v = l->view(&mv, l->arg);
 		view_keep(v, raw, len);

@@ -3,6 +3,7 @@
  *
  *	[tag.]name.service[.dc].domain
  *	_name._tag.service[.dc].domain, _name._tag[.dc].domain (RFC 2782)
+ *	name.connect[.dc].domain
  *	name.node[.dc].domain
  *	name.query[.dc].domain
  *	hex.addr[.dc].domain
@@ -118,6 +119,14 @@ read_service(struct question *q, const struct labels *l, size_t n)
 		q->kind = Q_SERVICE;
 }
 
+/* As in Consul, labels before the name are ignored. */
+static void
+read_connect(struct question *q, const struct labels *l, size_t n)
+{
+	if (n > 0 && join(l, n - 1, n, 0, q->name, &q->name_len) == 0)
+		q->kind = Q_CONNECT;
+}
+
 static void
 read_node(struct question *q, const struct labels *l, size_t n)
 {
@@ -158,6 +167,7 @@ static const struct keyword {
 	bool		 any_dc;
 } keywords[] = {
 	{ "service",	read_service,	false },
+	{ "connect",	read_connect,	false },
 	{ "node",	read_node,	false },
 	{ "query",	read_query,	false },
 	{ "addr",	read_addr,	true },

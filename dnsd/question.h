@@ -29,6 +29,7 @@ enum question_kind {
 			   records of other types; if there is such a service
 			   as name says, or without one */
 	Q_SERVICE,	/* name, perhaps tag */
+	Q_CONNECT,	/* name: the service whose proxies are wanted */
 	Q_NODE,		/* name */
 	Q_QUERY,	/* name: a prepared query's, its id, or for a template */
 	Q_ADDR,		/* addr; addr_len 0: a name without a record */

@@ -260,7 +260,8 @@ add_entry(struct build *b, struct inst *i, const struct view_entry *e)
 
 	memset(i, 0, sizeof(*i));
 	i->health = e->health > 2 ? 2 : (uint8_t)e->health;
-	service = b->view->kind == VIEW_SERVICE || b->view->kind == VIEW_QUERY;
+	service = b->view->kind == VIEW_SERVICE ||
+	    b->view->kind == VIEW_QUERY || b->view->kind == VIEW_CONNECT;
 	if (service)
 		i->port = clamp16(e->port);
 	i->weight = clamp16(e->weight);

@@ -170,6 +170,7 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 	vs->watched[worker]++;
 	switch (kind) {
 	case VIEW_SERVICE:
+	case VIEW_CONNECT:
 		v->follow = follow_new(vs, FOLLOW_SERVICE, v);
 		break;
 	case VIEW_NODE:

@@ -231,6 +231,17 @@ view_service(const struct indexed_check_service_nodes *a, struct msg_view *v)
 }
 
 void
+view_connect(const struct indexed_check_service_nodes *a, struct msg_view *v)
+{
+	put_instances(v, &a->nodes);
+	/* Reading a proxy takes permission for its own name as well. */
+	for (size_t i = 0; i < a->nodes.n; i++)
+		str_set(&v->entries.item[i].service,
+		    a->nodes.item[i].service.service);
+	finish(v);
+}
+
+void
 view_query(const struct query_execute_response *a, struct msg_view *v)
 {
 	put_instances(v, &a->nodes);

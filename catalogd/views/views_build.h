@@ -25,6 +25,8 @@ bool view_same_instance(const struct view_entry *, const struct view_entry *);
 /* These fill in entries and exists; kind, name and index are the caller's. */
 void view_service(const struct indexed_check_service_nodes *,
     struct msg_view *);
+void view_connect(const struct indexed_check_service_nodes *,
+    struct msg_view *);
 void view_node(const struct indexed_node_services *, struct msg_view *);
 void view_reverse(const struct indexed_nodes *, const char *ip,
     struct msg_view *);

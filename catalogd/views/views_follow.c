@@ -163,6 +163,7 @@ follow_start(struct follow *f, uint64_t now)
 			s.service_name = f->view->name;
 		else
 			s.service_address = f->view->name;
+		s.connect = f->view->kind == VIEW_CONNECT;
 		s.allow_stale = true;
 		s.min_query_index = f->index;
 		s.max_query_time = BLOCK_NS;
@@ -299,7 +300,10 @@ take_service(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 		return -1;
 	memset(&m, 0, sizeof(m));
 	translate(f->vs, &a.nodes);
-	view_service(&a, &m);
+	if (f->view->kind == VIEW_CONNECT)
+		view_connect(&a, &m);
+	else
+		view_service(&a, &m);
 	*n = m.entries.n;
 	take_index(f, a.index);
 	schema_clear(&indexed_check_service_nodes_schema, &a);

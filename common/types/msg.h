@@ -336,6 +336,7 @@ enum view_source {
 
 enum view_kind {
 	VIEW_SERVICE = 1, VIEW_NODE, VIEW_REVERSE, VIEW_QUERY,
+	VIEW_CONNECT,	/* the proxies and native instances of a service */
 	VIEW_OUTSIDE	/* dnsd's own: a recursor's answer; never asked for */
 };
 /*
