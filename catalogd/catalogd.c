@@ -292,6 +292,20 @@ file_services(struct catalogd *c, uint64_t now)
 }
 
 static void
+file_sidecars(struct catalogd *c, uint64_t now)
+{
+	char	 err[1024];
+	size_t	 i;
+
+	for (i = 0; i < c->services.n; i++)
+		if (agent_file_sidecar(c->agent, &c->services.item[i], now,
+		    err, sizeof(err)) == -1)
+			log_errorx("service %s: sidecar_service is not "
+			    "registered: %s",
+			    str_or(c->services.item[i].name, "?"), reason(err));
+}
+
+static void
 file_checks(struct catalogd *c, uint64_t now)
 {
 	char	 err[512];
@@ -351,8 +365,10 @@ on_conf_done(struct child *child, bool first, void *arg)
 	sidecars_refresh(c->sidecars);
 	agent_files_begin(c->agent);
 	file_services(c, now);
+	file_sidecars(c, now);
 	file_checks(c, now);
 	agent_files_end(c->agent, now);
+	agent_files_save_ports(c->files, c->agent);
 	defs_clear(c);
 	catalogd_wake(c);
 }
@@ -646,6 +662,8 @@ load_agent(struct catalogd *c)
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
 	file_services(c, now);
 	agent_files_services(c->files, c->agent);
+	file_sidecars(c, now);
+	agent_files_save_ports(c->files, c->agent);
 	file_checks(c, now);
 	agent_files_checks(c->files, c->agent, now, ev_wall_ns() / NS_PER_S);
 	agent_remember_end(c->agent);

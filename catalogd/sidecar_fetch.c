@@ -7,6 +7,7 @@
 #include "catalogd/sidecar_fetch.h"
 #include "common/base/duration.h"
 #include "common/codec/msgpack.h"
+#include "common/model/intention.h"
 #include "common/types/kv_session.h"
 
 #define TIMEOUT_MS	(FEED_WAIT_MS + 60000)
@@ -76,7 +77,7 @@ take_intentions(struct fetch *f, struct rbuf *body)
 		    VEC_ADD(&list.intentions)) == 0;
 	if ((ok = ok && r.err == NULL))
 		feed_intentions(f->feed, matches.index, &list.intentions,
-		    !acl->enabled || acl->default_allow);
+		    intention_default_allows(acl));
 	schema_clear(&indexed_intentions_schema, &list);
 	schema_clear(&intention_matches_schema, &matches);
 	return ok;

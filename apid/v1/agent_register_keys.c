@@ -333,7 +333,7 @@ goes_on(const char *key)
 {
 	static const char *const	 keys[] = {
 		"Check", "Checks", "Connect", "Definition", "Failover", "KV",
-		"Node", "Proxy", "Service", "SidecarService"
+		"Node", "Proxy", "Service", "SidecarService", "sidecar_service"
 	};
 	size_t				 i;
 

@@ -12,6 +12,7 @@
 #include "common/base/duration.h"
 #include "common/base/log_output.h"
 #include "common/base/rng.h"
+#include "common/schema/walk.h"
 #include "common/types/names.h"
 
 #define LOG_LINE_MAX	512
@@ -154,6 +155,7 @@ agent_free(struct agent *a)
 		agent_check_forget(a, c);
 	agent_remember_end(a);
 	strs_clear(&a->remote_changes);
+	value_clear(K_INTMAP, NULL, &a->file_ports);
 	free(a->node_untold.why);
 	schema_clear(&conf_agent_schema, &a->conf);
 	schema_clear(&conf_catalog_schema, &a->cat);
@@ -584,8 +586,11 @@ agent_check_drop(struct agent *a, struct local_check *c)
 void
 agent_service_drop(struct agent *a, struct local_service *s)
 {
+	struct local_service	*sidecar = agent_sidecar_of(a, s->svc.id);
 	struct local_check	*c;
 
+	if (sidecar != NULL)
+		agent_service_drop(a, sidecar);
 	/* First: a crash shall not leave it behind without its checks. */
 	if (s->source == AGENT_REMOTE)
 		a->ops.drop_service(s->svc.id, a->ops.arg);

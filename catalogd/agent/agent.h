@@ -180,6 +180,7 @@ struct agent {
 	uint64_t		 reap_at;
 	uint64_t		 gen;
 	struct remembered_states remembered;	/* states found on disk */
+	struct intmap		 file_ports;	/* see agent_sidecar.c */
 };
 
 int local_service_cmp(const struct local_service *,
@@ -227,8 +228,9 @@ struct local_check *agent_check_of(struct agent *, const char *service_id,
 
 /*
  * From disk at start, in this order: states; services in files, stored
- * services; checks in files, stored checks.  An item that a file defines wins
- * over the stored one, which is dropped.  Call agent_aliases() at the end.
+ * services, sidecars in files; checks in files, stored checks.  An item that a
+ * file defines wins over the stored one, which is dropped.  Call
+ * agent_aliases() at the end.
  */
 /* left_ms: of a TTL; 0: it does not expire by itself. */
 void agent_remember(struct agent *, const char *id, const char *status,
@@ -247,9 +249,17 @@ int agent_restore_check(struct agent *, struct health_check *,
 void agent_files_begin(struct agent *);
 int agent_file_service(struct agent *, const struct service_def *,
     uint64_t now, char *err, size_t errlen);
+/*
+ * Registers the definition's sidecar_service, if it has one.  Call it after all
+ * services have been added, so that the sidecar takes none of their ports.
+ */
+int agent_file_sidecar(struct agent *, const struct service_def *,
+    uint64_t now, char *err, size_t errlen);
 int agent_file_check(struct agent *, const struct check_def *, uint64_t now,
     char *err, size_t errlen);
 void agent_files_end(struct agent *, uint64_t now);
+/* Updates file_ports, and returns true if they have changed. */
+bool agent_record_ports(struct agent *);
 
 /*
  * The API.  0, or -1 with "CODE text" in err.  acl: what the caller may do.

@@ -17,6 +17,7 @@
 #include "common/base/log.h"
 
 #define FILE_BYTES_MAX	(1u << 20)	/* a definition is a few hundred */
+#define PORTS_FILE	"sidecar-ports"
 #define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
 #define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
@@ -241,6 +242,7 @@ agent_files_stage_service(struct agent_files *f, const char *id,
 	if (s != NULL) {
 		p.token = s->token;
 		p.service = s->svc;	/* borrowed */
+		p.sidecar = s->svc.sidecar;
 	}
 	stage(f, DIR_SERVICES, id, &persisted_service_schema,
 	    s == NULL ? NULL : &p);
@@ -478,6 +480,24 @@ agent_files_alive(struct agent_files *f, int64_t wall_s)
 	change(f, WRITER_REPLACE_LAZY, path, text);
 }
 
+void
+agent_files_save_ports(struct agent_files *f, struct agent *a)
+{
+	struct persisted_ports	 p;
+	size_t			 len;
+	char			*path, *text;
+
+	/* A request that is being stored may have chosen one of these ports. */
+	f->outdated = true;
+	if (!agent_record_ports(a) || f->dir == NULL)
+		return;
+	p.ports = a->file_ports;	/* borrowed */
+	text = persist_encode(&persisted_ports_schema, &p, &len);
+	xasprintf(&path, "%s/" PORTS_FILE, f->dir);
+	change(f, WRITER_REPLACE, path, text);
+	free(text);
+}
+
 /* ---- loading ---- */
 
 static size_t
@@ -609,10 +629,32 @@ load_all(struct agent_files *f, int which, void (*fn)(struct agent *,
 	texts_free(v, n);
 }
 
+static void
+load_ports(struct agent_files *f, struct agent *a)
+{
+	struct persisted_ports	 p;
+	size_t			 len;
+	char			*path, *text, err[256];
+
+	xasprintf(&path, "%s/" PORTS_FILE, f->dir);
+	if ((text = file_read(path, FILE_BYTES_MAX, &len)) == NULL) {
+		if (errno != ENOENT)
+			log_warn("cannot read %s", path);
+	} else if (persist_decode_ports(text, len, &p, err, sizeof(err)) == -1)
+		log_warnx("%s: not restored: %s; sidecars can get other ports",
+		    path, err);
+	else
+		a->file_ports = p.ports;
+	free(text);
+	free(path);
+}
+
 void
 agent_files_services(struct agent_files *f, struct agent *a)
 {
 	load_all(f, DIR_SERVICES, load_service, a, NULL);
+	if (f->dir != NULL)
+		load_ports(f, a);
 }
 
 void

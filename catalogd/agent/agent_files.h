@@ -56,6 +56,8 @@ void agent_files_end_commit(struct agent_files *, bool applied, struct agent *,
 void agent_files_alive(struct agent_files *, int64_t wall_s);
 void agent_files_save_state(struct agent_files *, const char *id,
     const char *status, const char *output, int64_t expires_s);
+/* Call this after the definitions in files have been applied. */
+void agent_files_save_ports(struct agent_files *, struct agent *);
 void agent_files_drop_service(struct agent_files *, const char *id);
 void agent_files_drop_check(struct agent_files *, const char *id);
 void agent_files_drop_state(struct agent_files *, const char *id);

@@ -43,6 +43,14 @@ void agent_past_free(struct local_check *);
 /* c is the check that stands for a maintenance mode: it ends. */
 void agent_maintenance_off(struct agent *, struct local_check *c);
 
+/* ---- agent_sidecar.c ---- */
+
+/* As sidecar_def_expand(), with a port and checks, and "CODE text" in err. */
+int agent_sidecar_def(struct agent *, const struct service_def *service,
+    struct service_def *sidecar, char *err, size_t errlen);
+/* Returns the service that came from a service's sidecar_service, or NULL. */
+struct local_service *agent_sidecar_of(struct agent *, const char *service_id);
+
 /* ---- alias.c ---- */
 
 /* These do nothing unless the check is an alias. */

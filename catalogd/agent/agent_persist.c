@@ -43,6 +43,8 @@ static const struct schema_field persisted_service_fields[] = {
 	SCHEMA_ROW(T, STR, , token, "Token", 0, NULL)
 	SCHEMA_ROW(T, STRUCT, file_service, service, "Service", 0, NULL)
 	SCHEMA_ROW(T, STR, , source, "Source", 0, NULL)
+	SCHEMA_ROW(T, BOOL, , sidecar, "LocallyRegisteredAsSidecar", S_OMIT,
+	    NULL)
 #undef T
 };
 struct schema persisted_service_schema =
@@ -61,6 +63,7 @@ struct schema persisted_check_schema =
     SCHEMA_OF(persisted_check, persisted_check_fields);
 
 SCHEMA_DEFINE(persisted_state, PERSISTED_STATE)
+SCHEMA_DEFINE(persisted_ports, PERSISTED_PORTS)
 
 /*
  * A flipped bit in a number is valid JSON: the last key is a checksum of what
@@ -138,6 +141,7 @@ persist_decode_service(const char *text, size_t len,
 	if (decode(&persisted_service_schema, text, len, p, err,
 	    errlen) == -1)
 		return -1;
+	p->service.sidecar = p->sidecar;
 	if (!str_empty(p->service.service))
 		return 0;
 	schema_clear(&persisted_service_schema, p);
@@ -169,6 +173,13 @@ persist_decode_state(const char *text, size_t len, struct persisted_state *p,
 	schema_clear(&persisted_state_schema, p);
 	snprintf(err, errlen, "the file has no check ID");
 	return -1;
+}
+
+int
+persist_decode_ports(const char *text, size_t len, struct persisted_ports *p,
+    char *err, size_t errlen)
+{
+	return decode(&persisted_ports_schema, text, len, p, err, errlen);
 }
 
 void

@@ -12,8 +12,14 @@
 #define PERSISTED_SERVICE(F, T)						\
 	F(T, STR, , token, "Token", 0, NULL)				\
 	F(T, STRUCT, node_service, service, "Service", 0, NULL)		\
-	F(T, STR, , source, "Source", 0, NULL)
+	F(T, STR, , source, "Source", 0, NULL)				\
+	F(T, BOOL, , sidecar, "LocallyRegisteredAsSidecar", S_OMIT, NULL)
 SCHEMA_DECLARE(persisted_service, PERSISTED_SERVICE)
+
+/* disco's own: the ports of the sidecars that files define, by their IDs. */
+#define PERSISTED_PORTS(F, T)						\
+	F(T, INTMAP, , ports, "Ports", S_EMPTY, NULL)
+SCHEMA_DECLARE(persisted_ports, PERSISTED_PORTS)
 
 #define PERSISTED_CHECK(F, T)						\
 	F(T, STRUCT, health_check, check, "Check", 0, NULL)		\
@@ -41,6 +47,8 @@ int persist_decode_check(const char *text, size_t len,
     struct persisted_check *, char *err, size_t errlen);
 int persist_decode_state(const char *text, size_t len,
     struct persisted_state *, char *err, size_t errlen);
+int persist_decode_ports(const char *text, size_t len,
+    struct persisted_ports *, char *err, size_t errlen);
 /* Hex MD5 of the id: the name of its file. */
 #define PERSIST_NAME_LEN 33
 void persist_name(const char *id, char out[PERSIST_NAME_LEN]);

@@ -458,13 +458,36 @@ agent_replace_files_token(struct agent *a, const char *secret)
 
 /* acl: the caller's; NULL: a file's definition, which nobody judges. */
 static int
-service_def_add(struct agent *a, const struct service_def *d,
-    const struct acl *acl, bool replace, uint64_t now, char *err,
-    size_t errlen)
+service_def_admit(struct agent *a, const struct service_def *d,
+    const struct acl *acl, char *err, size_t errlen)
 {
-	enum agent_source	  source = acl == NULL ? AGENT_FILE :
-				    AGENT_REMOTE;
+	const struct check_def	**defs;
+	struct node_service	  svc;
+	size_t			  ndefs;
+	int			  rc;
+
+	rc = service_judge(a, d, acl == NULL ? DEF_FILE : DEF_API, err, errlen);
+	if (rc == -1 || acl == NULL)
+		return rc;
+	ndefs = service_def_checks(d, &defs);
+	service_def_resolve(d, &svc);
+	rc = judge_all(a, acl, &svc, defs, ndefs, err, errlen);
+	schema_clear(&node_service_schema, &svc);
+	free(defs);
+	return rc;
+}
+
+enum {
+	ADD_REPLACE = 1,	/* removes the service's other checks */
+	ADD_SIDECAR = 2		/* it comes from a sidecar_service */
+};
+
+static void
+service_def_add(struct agent *a, const struct service_def *d,
+    enum agent_source source, unsigned flags, uint64_t now)
+{
 	char			 *token = token_for(a, d->token, source);
+	bool			  replace = (flags & ADD_REPLACE) != 0;
 	const struct check_def	**defs;
 	struct node_service	  svc;
 	struct local_service	 *s;
@@ -472,21 +495,15 @@ service_def_add(struct agent *a, const struct service_def *d,
 	struct add		  n;
 	size_t			  i, ndefs;
 	uint64_t		  gen;
-	int			  rc = 0;
 
-	if (service_judge(a, d, source == AGENT_FILE ? DEF_FILE : DEF_API,
-	    err, errlen) == -1)
-		return -1;
 	ndefs = service_def_checks(d, &defs);
 	service_def_resolve(d, &svc);
-	if (acl != NULL)
-		rc = judge_all(a, acl, &svc, defs, ndefs, err, errlen);
-	if (rc == 0 && a->staging)
+	svc.sidecar = (flags & ADD_SIDECAR) != 0;
+	if (a->staging) {
 		stage_service(a, &svc, token, defs, ndefs, replace);
-	if (rc == -1 || a->staging) {
 		schema_clear(&node_service_schema, &svc);
 		free(defs);
-		return rc;
+		return;
 	}
 	s = agent_service_any(a, svc.id);
 	gen = s == NULL ? 0 : s->gen;
@@ -513,7 +530,6 @@ service_def_add(struct agent *a, const struct service_def *d,
 	free(defs);
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);
-	return 0;
 }
 
 /* ---- files ---- */
@@ -534,7 +550,25 @@ int
 agent_file_service(struct agent *a, const struct service_def *d, uint64_t now,
     char *err, size_t errlen)
 {
-	return service_def_add(a, d, NULL, false, now, err, errlen);
+	if (service_def_admit(a, d, NULL, err, errlen) == -1)
+		return -1;
+	service_def_add(a, d, AGENT_FILE, 0, now);
+	return 0;
+}
+
+int
+agent_file_sidecar(struct agent *a, const struct service_def *d, uint64_t now,
+    char *err, size_t errlen)
+{
+	struct service_def	 sidecar;
+	int			 rc;
+
+	if ((rc = agent_sidecar_def(a, d, &sidecar, err, errlen)) != 1)
+		return rc;
+	if ((rc = service_def_admit(a, &sidecar, NULL, err, errlen)) == 0)
+		service_def_add(a, &sidecar, AGENT_FILE, ADD_SIDECAR, now);
+	schema_clear(&service_def_schema, &sidecar);
+	return rc;
 }
 
 /* A check by itself, from a file or the API.  acl as above. */
@@ -705,8 +739,24 @@ int
 agent_register_service(struct agent *a, const struct agent_register *r,
     const struct acl *acl, uint64_t now, char *err, size_t errlen)
 {
-	return service_def_add(a, &r->service, acl,
-	    r->replace_existing_checks, now, err, errlen);
+	unsigned		 flags = r->replace_existing_checks ?
+				    ADD_REPLACE : 0;
+	struct service_def	 sidecar;
+	int			 rc = 0, found;
+
+	if (service_def_admit(a, &r->service, acl, err, errlen) == -1 ||
+	    (found = agent_sidecar_def(a, &r->service, &sidecar, err,
+	    errlen)) == -1)
+		return -1;
+	if (found == 1)
+		rc = service_def_admit(a, &sidecar, acl, err, errlen);
+	if (rc == 0)
+		service_def_add(a, &r->service, AGENT_REMOTE, flags, now);
+	if (rc == 0 && found == 1)
+		service_def_add(a, &sidecar, AGENT_REMOTE, flags | ADD_SIDECAR,
+		    now);
+	schema_clear(&service_def_schema, &sidecar);
+	return rc;
 }
 
 int
@@ -716,17 +766,28 @@ agent_register_check(struct agent *a, const struct check_def *d,
 	return check_def_add(a, d, acl, now, err, errlen);
 }
 
+/* In the order of agent_service_drop().  Accepts NULL. */
+static void
+stage_service_removal(struct agent *a, const struct local_service *s)
+{
+	struct local_check	*c = NULL;
+
+	if (s == NULL)
+		return;
+	stage_service_removal(a, agent_sidecar_of(a, s->svc.id));
+	if (s->source == AGENT_REMOTE)
+		a->ops.stage_service(s->svc.id, NULL, a->ops.arg);
+	while ((c = agent_check_of(a, s->svc.id, c)) != NULL)
+		stage_check_removal(a, c);
+}
+
 void
 agent_deregister_service(struct agent *a, const char *id, uint64_t now)
 {
 	struct local_service	*s = agent_service_find(a, id);
-	struct local_check	*c = NULL;
 
 	if (a->staging) {
-		if (s != NULL && s->source == AGENT_REMOTE)
-			a->ops.stage_service(id, NULL, a->ops.arg);
-		while (s != NULL && (c = agent_check_of(a, id, c)) != NULL)
-			stage_check_removal(a, c);
+		stage_service_removal(a, s);
 		return;
 	}
 	if (s == NULL) {

@@ -45,7 +45,6 @@ static const enum verdict verdicts[DEF_RULES][DEF_PLACES] = {
 	[DEF_SCRIPTS]	= { REFUSE, REFUSE, REFUSE, TAKE },
 	[DEF_MINIMUM]	= { WARN,   WARN,   TAKE,   TAKE },
 	[DEF_DOCKER]	= { WARN,   WARN,   TAKE,   TAKE },
-	[DEF_SIDECAR]	= { WARN,   WARN,   TAKE,   TAKE },
 };
 
 /* Who is judged, and who hears of it. */
@@ -388,10 +387,6 @@ service_def_judge(const struct service_def *d, enum def_place place,
 	judge_proxy(&j, d->kind, d->port != 0 || !str_empty(d->socket_path),
 	    d->connect.native, &d->proxy);
 	tell(&j, DEF_DNS, dns_name_fault(str_or(d->name, "")), NULL);
-	if (d->connect.sidecar_service.n > 0)
-		tell(&j, DEF_SIDECAR, "disco has no service mesh, so "
-		    "sidecar_service is not registered",
-		    "remove it, or define the proxy as a separate service");
 	judge_checks(&j, d, judge_check_size);
 	judge_checks(&j, d, judge_fields);
 	judge_checks(&j, d, judge_status);

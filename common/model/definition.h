@@ -41,7 +41,6 @@ enum def_rule {
 	DEF_SCRIPTS,	/* this agent runs them */
 	DEF_MINIMUM,	/* of an interval */
 	DEF_DOCKER,	/* never run */
-	DEF_SIDECAR,	/* a second service, which is for Connect */
 	DEF_RULES
 };
 

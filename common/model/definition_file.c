@@ -173,6 +173,18 @@ write_whole(struct json *n)
 	json_set_str(n, text);
 }
 
+/* A weight that is not given is 1, not 0. */
+static void
+default_weight(struct json *weights, const char *key)
+{
+	struct json	**at = &weights->child;
+
+	for (; *at != NULL; at = &(*at)->next)
+		if (strcasecmp((*at)->key, key) == 0)
+			return;
+	weights->last = *at = json_new(JSON_NUMBER, key, strlen(key), "1", 1);
+}
+
 static void put_right(const struct schema *, struct json *, const char *in);
 
 /*
@@ -185,6 +197,11 @@ put_field_right(const struct schema_field *f, struct json *c)
 	const char	*wants;
 	struct json	*e;
 
+	/* It is decoded later, by sidecar_def_expand(). */
+	if (strcmp(f->name, "SidecarService") == 0) {
+		json_only(c);
+		put_right(&service_def_schema, c, c->key);
+	}
 	if (kind_json(f->kind, &wants) != JSON_ARRAY && wants != NULL)
 		json_only(c);
 	if ((f->kind == K_INT || f->kind == K_UINT) && c->type == JSON_NUMBER)
@@ -220,6 +237,10 @@ put_right(const struct schema *s, struct json *n, const char *in)
 			put_field_right(f, c);
 		n->last = c;
 		at = &c->next;
+	}
+	if (s == &service_weights_schema) {
+		default_weight(n, "passing");
+		default_weight(n, "warning");
 	}
 }
 
@@ -391,33 +412,11 @@ check_def_read(struct json *n, const char *path, struct check_def *def,
 	return read_def(&r, &check_def_schema, n, path, def);
 }
 
-static const struct json *
-get_fold(const struct json *n, const char *key)
-{
-	const struct json	*c;
-
-	for (c = n->child; c != NULL; c = c->next)
-		if (c->key != NULL && strcasecmp(c->key, key) == 0)
-			return c;
-	return NULL;
-}
-
 bool
 service_def_read(struct json *n, const char *path, struct service_def *def,
     def_wrong_fn *fn, void *arg)
 {
-	struct reader		 r = { fn, arg, false };
-	const struct json	*weights;
+	struct reader	 r = { fn, arg, false };
 
-	if (!read_def(&r, &service_def_schema, n, path, def))
-		return false;
-	/* What is not given of the weights is 1, not 0. */
-	if (def->weights != NULL &&
-	    (weights = get_fold(n, "weights")) != NULL) {
-		if (get_fold(weights, "passing") == NULL)
-			def->weights->passing = 1;
-		if (get_fold(weights, "warning") == NULL)
-			def->weights->warning = 1;
-	}
-	return true;
+	return read_def(&r, &service_def_schema, n, path, def);
 }

@@ -46,3 +46,11 @@ intention_allows(const struct intention *intention)
 	return strcmp(str_or(intention->action, ""), "allow") == 0 &&
 	    !has_rules(&intention->permissions) && !has_rules(&intention->jwt);
 }
+
+bool
+intention_default_allows(const struct conf_acl *acl)
+{
+	if (!str_empty(acl->intention_policy))
+		return strcmp(acl->intention_policy, "allow") == 0;
+	return !acl->enabled || acl->default_allow;
+}

@@ -7,6 +7,7 @@
 
 #include <stdbool.h>
 
+#include "common/types/conf.h"
 #include "common/types/intention.h"
 
 #define INTENTION_WILDCARD	"*"
@@ -24,5 +25,11 @@ const struct intention *intention_for_source(const struct intention_vec *,
  * permissions or JWT rules does not, because disco cannot enforce them.
  */
 bool intention_allows(const struct intention *);
+
+/*
+ * Returns true if a connection that no intention matches is allowed.  That is
+ * default_intention_policy if it is set, and else the default policy of ACLs.
+ */
+bool intention_default_allows(const struct conf_acl *);
 
 #endif

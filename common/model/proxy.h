@@ -1,8 +1,8 @@
 /*
  * The proxy of a Connect service, as a user writes it and as Consul's agents
- * tell their servers.  disco does not act on it, but Consul's servers refuse
- * upstreams whose fields they do not find, and an agent has to see that what
- * they return is what it registered.  Pure.
+ * tell their servers.  Consul's servers refuse upstreams whose fields they do
+ * not find, and an agent has to see that what they return is what it
+ * registered.  Pure.
  */
 #ifndef COMMON_MODEL_PROXY_H
 #define COMMON_MODEL_PROXY_H

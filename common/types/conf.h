@@ -147,6 +147,7 @@ SCHEMA_DECLARE(conf_rpc, CONF_RPC_)
 #define CONF_ACL_(F, T)							\
 	F(T, BOOL, , enabled, "enabled", 0, NULL)			\
 	F(T, BOOL, , default_allow, "default_allow", 0, NULL)		\
+	F(T, STR, , intention_policy, "intention_policy", 0, NULL)	\
 	F(T, STR, , down_policy, "down_policy", 0, NULL)		\
 	F(T, DUR, , token_ttl, "token_ttl", 0, NULL)			\
 	F(T, DUR, , policy_ttl, "policy_ttl", 0, NULL)			\
@@ -200,6 +201,9 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, BOOL, , serve_gossip, "serve_gossip", 0, NULL)		\
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
 	F(T, BOOL, , serve_sidecars, "serve_sidecars", 0, NULL)		\
+	F(T, INT, , sidecar_min_port, "sidecar_min_port", 0, NULL)	\
+	F(T, INT, , sidecar_max_port, "sidecar_max_port", 0, NULL)	\
+	F(T, BOOL, , central_config, "central_config", 0, NULL)		\
 	F(T, UINT, , max_views, "max_views", 0, NULL)			\
 	F(T, BOOL, , streaming, "streaming", 0, NULL)			\
 	F(T, UINT, , response_max, "response_max", 0, NULL)		\
@@ -311,6 +315,7 @@ SCHEMA_DECLARE(conf_metrics, CONF_METRICS)
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL)	/* if there is HTTPS */ \
 	F(T, BOOL, , acl, "acl", 0, NULL)	/* access control is on */ \
 	F(T, BOOL, , acl_default_allow, "acl_default_allow", 0, NULL)	\
+	F(T, STR, , intention_policy, "intention_policy", 0, NULL)	\
 	F(T, STRS, , admins, "admins", 0, NULL) /* users who need no token by
 					the Unix socket, beside root */	\
 	F(T, STR, , debug_config, "debug_config", 0, NULL) /* JSON text for

@@ -126,7 +126,6 @@ SCHEMA_DECLARE(expose, EXPOSE)
 	    "dialed_directly")
 SCHEMA_DECLARE(transparent_proxy, TRANSPARENT_PROXY)
 
-/* Kept and given back; disco does not act on it. */
 #define PROXY_CONFIG(F, T)						\
 	F(T, STR, , destination_service_name, "DestinationServiceName",	\
 	    S_OMIT, "destination_service_name")				\

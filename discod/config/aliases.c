@@ -53,7 +53,6 @@ const struct key_name config_names[] = {
 	NOTHING("check_reap_interval"),
 	NOTHING("connect.ca_config.*"),	/* other providers' */
 	NOTHING("connect.test_ca_leaf_root_change_spread"),
-	NOTHING("default_intention_policy"),
 	NOTHING("experiments"),
 	NOTHING("http_config.max_header_bytes"),
 	NOTHING("license_path"),

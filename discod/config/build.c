@@ -14,6 +14,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/model/consul_version.h"
+#include "common/model/sidecar_def.h"
 #include "common/net/capacity.h"
 #include "common/privsep/call.h"
 #include "common/snapshot/archive.h"
@@ -570,6 +571,8 @@ build_acl(const struct build *b)
 	a->replication = xstrdup(v_str(v, KEY_TOKEN_REPLICATION));
 	a->dns = xstrdup(v_str(v, KEY_TOKEN_DNS));
 	a->files = xstrdup(v_str(v, KEY_TOKEN_FILES));
+	a->intention_policy = xstrdup(v_str(v, KEY_INTENTION_POLICY));
+	b->c->http.intention_policy = xstrdup(a->intention_policy);
 	b->c->http.acl_default_allow = a->default_allow;
 	b->c->agent.use_acl = b->c->http.acl = a->enabled;
 }
@@ -668,6 +671,9 @@ build_calls(const struct build *b)
 	c->catalog.serve_gossip = v_bool(v, KEY_SERVE_GOSSIP);
 	c->catalog.streaming = v_bool(v, KEY_STREAMING);
 	c->catalog.serve_sidecars = v_bool(v, KEY_PROXYD);
+	c->catalog.sidecar_min_port = v_num(v, KEY_PORT_SIDECAR_MIN);
+	c->catalog.sidecar_max_port = v_num(v, KEY_PORT_SIDECAR_MAX);
+	c->catalog.central_config = v_bool(v, KEY_CENTRAL_CONFIG);
 	c->catalog.serve_stale = v_num(v, KEY_DNS_SERVE_STALE);
 	c->catalog.max_views = max_views(v);
 	c->catalog.raft_multiplier = limit(v, KEY_RAFT_MULT);
@@ -707,13 +713,23 @@ add_command(struct conf_exec *e, const struct check_def *c)
 }
 
 static void
+add_commands(struct conf_exec *exec, const struct service_def *s)
+{
+	if (s->check != NULL)
+		add_command(exec, s->check);
+	for (size_t i = 0; i < s->checks.n; i++)
+		add_command(exec, &s->checks.item[i]);
+}
+
+static void
 build_checks(const struct build *b, struct defs *d)
 {
 	const struct values *v = b->v;
 	struct config *c = b->c;
-	const struct service_def *s;
+	struct service_def sidecar;
 	bool any = v_bool(v, KEY_SCRIPTS);
-	size_t i, j;
+	char why[SIDECAR_FAULT_MAX];
+	size_t i;
 
 	addr_services(b, &d->services);
 	defs_check_all(d, scripts_in_files(v), &c->warnings, b->p);
@@ -723,11 +739,12 @@ build_checks(const struct build *b, struct defs *d)
 	memset(&d->checks, 0, sizeof(d->checks));
 
 	for (i = 0; i < c->services.n; i++) {
-		s = &c->services.item[i];
-		if (s->check != NULL)
-			add_command(&c->exec, s->check);
-		for (j = 0; j < s->checks.n; j++)
-			add_command(&c->exec, &s->checks.item[j]);
+		add_commands(&c->exec, &c->services.item[i]);
+		if (scripts_in_files(v) && sidecar_def_expand(
+		    &c->services.item[i], &sidecar, why) == 1) {
+			add_commands(&c->exec, &sidecar);
+			schema_clear(&service_def_schema, &sidecar);
+		}
 	}
 	for (i = 0; i < c->checks.n; i++)
 		add_command(&c->exec, &c->checks.item[i]);

@@ -8,8 +8,11 @@
 
 #include "common/model/definition.h"
 #include "common/model/definition_file.h"
+#include "common/model/sidecar_def.h"
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
+
+#define NO_SIDECAR	"sidecar_service is not registered: "
 
 /* ---- reading ---- */
 
@@ -76,7 +79,7 @@ struct judged {
 	const struct check_def	*check;
 	const char		*where;
 	struct strs		*warnings;
-	struct problems		*problems;
+	struct problems		*problems;	/* NULL: all are warnings */
 };
 
 /* 'service "web": checks[1]'; the caller frees it. */
@@ -120,7 +123,9 @@ on_fault(const struct def_fault *f, void *arg)
 		xasprintf(&text, "%s: %s%s%s%s", what, f->rule == DEF_CHECK ?
 		    "Check is not valid: " : "", f->why,
 		    f->remedy != NULL ? ": " : "", str_or(f->remedy, ""));
-	if (f->refused)
+	if (f->refused && j->problems == NULL)
+		warning(j->warnings, j->where, NO_SIDECAR "%s", text);
+	else if (f->refused)
 		problem(j->problems, j->where, "%s", text);
 	else
 		warning(j->warnings, j->where, "%s", text);
@@ -213,14 +218,50 @@ drop_repeated_checks(struct defs *d, struct strs *warnings)
 }
 
 static bool
+is_sidecar_id(const struct service_def *s, const char *id)
+{
+	struct service_def sidecar;
+	char why[SIDECAR_FAULT_MAX];
+	bool same = sidecar_def_expand(s, &sidecar, why) == 1 &&
+	    strcmp(sidecar.id, id) == 0;
+
+	schema_clear(&service_def_schema, &sidecar);
+	return same;
+}
+
+static bool
 service_known(const struct defs *d, const char *id)
 {
 	size_t i;
 
 	for (i = 0; i < d->services.n; i++)
-		if (strcmp(str_or(d->services.item[i].id, ""), id) == 0)
+		if (strcmp(str_or(d->services.item[i].id, ""), id) == 0 ||
+		    is_sidecar_id(&d->services.item[i], id))
 			return true;
 	return false;
+}
+
+/* A faulty sidecar is a warning, because earlier versions start with one. */
+static void
+judge_sidecar(const struct service_def *s, bool scripts, const struct judged *of)
+{
+	struct service_def sidecar;
+	struct judged j = {
+		.service = &sidecar, .where = of->where,
+		.warnings = of->warnings
+	};
+	char why[SIDECAR_FAULT_MAX];
+	int rc = sidecar_def_expand(s, &sidecar, why);
+
+	if (rc == -1)
+		warning(j.warnings, j.where, NO_SIDECAR "service \"%s\": %s",
+		    str_or(s->name, ""), why);
+	if (rc != 1)
+		return;
+	if (sidecar.port == 0)
+		sidecar.port = 1;	/* catalogd allocates the real one */
+	service_def_judge(&sidecar, DEF_FILE, scripts, on_fault, &j);
+	schema_clear(&service_def_schema, &sidecar);
 }
 
 static void
@@ -235,6 +276,7 @@ judge_service(struct service_def *s, bool scripts, struct judged *j)
 	}
 	j->service = s;
 	service_def_judge(s, DEF_FILE, scripts, on_fault, j);
+	judge_sidecar(s, scripts, j);
 	if (s->check != NULL)
 		check_def_raise(s->check);
 	for (i = 0; i < s->checks.n; i++)

@@ -67,6 +67,7 @@ static const struct { enum key key; int64_t min, max; } bounds[] = {
 /* Text that is one of a few words. */
 static const struct { enum key key; const char *words; } choices[] = {
 	{ KEY_ACL_DEFAULT, "allow deny" },
+	{ KEY_INTENTION_POLICY, "allow deny" },
 	{ KEY_ACL_DOWN, "allow deny extend-cache async-cache" },
 #define VERSIONS "tls10 tls11 tls12 tls13 TLSv1_0 TLSv1_1 TLSv1_2 TLSv1_3 " \
 		 "TLS_AUTO"
@@ -256,11 +257,6 @@ check_connect(const struct build *b)
 
 	if (!v_bool(v, KEY_SERVER))
 		return;
-	/* A secure cluster has them for its hosts. */
-	if (v_bool(v, KEY_CONNECT) && v_set(v, KEY_CONNECT) && !b->c->secured)
-		warning(w, v_where(v, KEY_CONNECT), "connect.enabled: this "
-		    "enables only the CA; disco has no proxies or discovery "
-		    "chains, and does not enforce intentions");
 	if (v_set(v, KEY_CONNECT) && !v_bool(v, KEY_CONNECT) &&
 	    tls_connect_enabled(v))
 		warning(w, v_where(v, KEY_CONNECT), "connect.enabled: the CA "

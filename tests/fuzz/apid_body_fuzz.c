@@ -8,6 +8,7 @@
 
 #include "apid/v1/agent_register_keys.h"
 #include "apid/http/json_errors.h"
+#include "common/model/sidecar_def.h"
 #include "common/types/acl.h"
 #include "common/types/agent.h"
 #include "common/types/rpc.h"
@@ -45,6 +46,22 @@ decode(const struct json *tree, struct schema *s)
 	free(obj);
 }
 
+static void
+expand_sidecar(const struct json *tree)
+{
+	struct service_def	 service, sidecar;
+	char			 why[SIDECAR_FAULT_MAX];
+
+	if (schema_json_decode(&service_def_schema, tree, SJ_FOLD | SJ_DURNUM,
+	    &service, why, sizeof(why), NULL) == -1)
+		return;
+	if (sidecar_def_expand(&service, &sidecar, why) == 1 &&
+	    (str_empty(sidecar.id) || str_empty(sidecar.name)))
+		abort();
+	schema_clear(&service_def_schema, &sidecar);
+	schema_clear(&service_def_schema, &service);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 {
@@ -69,6 +86,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t n)
 	(void)spelling_check(tree);
 	for (i = 0; i < NELEM(schemas); i++)
 		decode(tree, schemas[i]);
+	expand_sidecar(tree);
 	json_free(tree);
 	return 0;
 }

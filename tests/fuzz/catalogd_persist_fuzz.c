@@ -92,8 +92,11 @@ static void
 try_state(const char *p, size_t n)
 {
 	struct persisted_state	 s;
+	struct persisted_ports	 ports;
 	char			 err[256];
 
+	if (persist_decode_ports(p, n, &ports, err, sizeof(err)) == 0)
+		schema_clear(&persisted_ports_schema, &ports);
 	if (state(p, n, &s, err, sizeof(err)) == -1)
 		return;
 	round_trip(&persisted_state_schema, state, &s);

@@ -343,8 +343,17 @@ START_TEST(a_sidecar_is_not_dropped_in_silence)
 
 	build_ok(&g, "{" BASE ", \"service\": {\"name\": \"web\", \"port\": 80, "
 	    "\"connect\": {\"sidecar_service\": {}}}}");
-	ck_assert(any_line(&g.c.warnings, "service \"web\": disco has no "
-	    "service mesh, so sidecar_service is not registered"));
+	ck_assert(!any_line(&g.c.warnings, "sidecar"));
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"service\": {\"name\": \"web\", "
+	    "\"connect\": {\"sidecar_service\": {\"prot\": 1}}}}");
+	ck_assert(any_line(&g.c.warnings, "sidecar_service is not registered: "
+	    "service \"web\": json: unknown field \"prot\""));
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"service\": {\"name\": \"web\", "
+	    "\"connect\": {\"sidecar_service\": {\"checks\": [{}]}}}}");
+	ck_assert(any_line(&g.c.warnings, "sidecar_service is not registered: "
+	    "service \"web-sidecar-proxy\": checks[0]"));
 	got_clear(&g);
 }
 END_TEST
@@ -357,8 +366,6 @@ START_TEST(connect_says_what_there_is_of_it)
 	    "true, \"ca_config\": {\"leaf_cert_ttl\": \"90m\", "
 	    "\"rotation_period\": \"1h\"}}, \"auto_encrypt\": "
 	    "{\"allow_tls\": true}}");
-	ck_assert(any_line(&g.c.warnings,
-	    "disco has no proxies or discovery chains"));
 	ck_assert(any_line(&g.c.warnings, "clients will get no certificates; "
 	    "set cert_file and ca_file"));
 	ck_assert(g.c.catalog.ca.enabled && !g.c.catalog.ca.for_agents);

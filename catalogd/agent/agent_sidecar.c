@@ -1,0 +1,176 @@
+/*
+ * The port and the checks that the agent gives to a sidecar_service.
+ *
+ * A sidecar keeps its port for as long as it is registered.  One from the API is
+ * stored like any service.  One from a file is not, so its port is recorded in
+ * agent->file_ports, which agent_files.c stores.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/agent_int.h"
+#include "common/base/duration.h"
+#include "common/model/sidecar_def.h"
+#include "common/proxy/describe.h"
+#include "common/schema/walk.h"
+
+#define LISTENING_INTERVAL_NS	(10 * NS_PER_S)
+
+/* ---- ports ---- */
+
+static bool
+in_range(const struct agent *a, int64_t port)
+{
+	return a->cat.sidecar_min_port > 0 && port >= a->cat.sidecar_min_port &&
+	    port <= a->cat.sidecar_max_port && port <= UINT16_MAX;
+}
+
+/* Returns a port of the range, or 0.  avoid is a port that is about to be used. */
+static int64_t
+choose_port(struct agent *a, const char *id, int64_t avoid)
+{
+	struct local_service	*s = agent_service_find(a, id);
+	const struct int_pair	*recorded;
+	bool			*used;
+	int64_t			 port = 0;
+
+	if (s != NULL && s->svc.port != avoid && in_range(a, s->svc.port))
+		return s->svc.port;
+	used = xcalloc(UINT16_MAX + 1, sizeof(*used));
+	if (in_range(a, avoid))
+		used[avoid] = true;
+	RB_FOREACH(s, local_services, &a->services)
+		if (!s->deleted && in_range(a, s->svc.port))
+			used[s->svc.port] = true;
+	for (size_t i = 0; i < a->file_ports.n; i++) {
+		recorded = &a->file_ports.item[i];
+		if (!in_range(a, recorded->val))
+			continue;
+		if (!used[recorded->val] && strcmp(recorded->key, id) == 0)
+			port = recorded->val;
+		used[recorded->val] = true;
+	}
+	if (port == 0)
+		port = a->cat.sidecar_min_port;
+	else
+		used[port] = false;
+	while (in_range(a, port) && used[port])
+		port++;
+	free(used);
+	return in_range(a, port) ? port : 0;
+}
+
+bool
+agent_record_ports(struct agent *a)
+{
+	struct intmap		 ports = { 0 };
+	struct local_service	*s;
+	struct int_pair		*pair;
+	bool			 changed;
+
+	RB_FOREACH(s, local_services, &a->services) {
+		if (s->deleted || !s->svc.sidecar || s->source != AGENT_FILE)
+			continue;
+		pair = VEC_ADD(&ports);
+		pair->key = xstrdup(s->svc.id);
+		pair->val = s->svc.port;
+	}
+	changed = ports.n != a->file_ports.n;
+	for (size_t i = 0; i < ports.n && !changed; i++)
+		changed = ports.item[i].val != a->file_ports.item[i].val ||
+		    strcmp(ports.item[i].key, a->file_ports.item[i].key) != 0;
+	value_clear(K_INTMAP, NULL, &a->file_ports);
+	a->file_ports = ports;
+	return changed;
+}
+
+/* ---- checks ---- */
+
+/* Returns an address at which this host reaches the proxy; the caller frees it. */
+static char *
+listening_address(const struct agent *a, const struct service_def *def)
+{
+	static const struct { const char *any, *loopback; } wildcards[] = {
+		{ "0.0.0.0:", "127.0.0.1" }, { "[::]:", "[::1]" }
+	};
+	struct node_service	 service;
+	struct sidecar		 settings;
+	struct strs		 problems = { 0 };
+	char			*address;
+	bool			 ipv6;
+
+	ipv6 = strchr(str_or(a->conf.advertise_addr, ""), ':') != NULL;
+	service_def_resolve(def, &service);
+	sidecar_describe(&service, ipv6 ? "::1" : "127.0.0.1", &settings,
+	    &problems);
+	if ((address = xstrdup(settings.listen)) == NULL)
+		xasprintf(&address, "127.0.0.1:%lld", (long long)def->port);
+	for (size_t i = 0; i < NELEM(wildcards); i++)
+		if (strncmp(address, wildcards[i].any,
+		    strlen(wildcards[i].any)) == 0) {
+			free(address);
+			xasprintf(&address, "%s%s", wildcards[i].loopback,
+			    strrchr(settings.listen, ':'));
+		}
+	strs_clear(&problems);
+	schema_clear(&sidecar_schema, &settings);
+	schema_clear(&node_service_schema, &service);
+	return address;
+}
+
+static void
+add_default_checks(const struct agent *a, struct service_def *sidecar,
+    const char *service_id)
+{
+	char			*address = listening_address(a, sidecar);
+	struct check_def	*check;
+
+	check = VEC_ADD(&sidecar->checks);
+	check->name = xstrdup("Connect Sidecar Listening");
+	check->tcp = address;
+	check->interval = LISTENING_INTERVAL_NS;
+	check = VEC_ADD(&sidecar->checks);
+	xasprintf(&check->name, "Connect Sidecar Aliasing %s", service_id);
+	check->alias_service = xstrdup(service_id);
+}
+
+/* ---- the definition ---- */
+
+int
+agent_sidecar_def(struct agent *a, const struct service_def *service,
+    struct service_def *sidecar, char *err, size_t errlen)
+{
+	char	 why[SIDECAR_FAULT_MAX];
+	int	 rc = sidecar_def_expand(service, sidecar, why);
+
+	if (rc == -1)
+		return def_error(err, errlen, 400,
+		    "1 error occurred:\n\t* %s\n\n", why);
+	if (rc == 0)
+		return 0;
+	if (sidecar->port == 0 && str_empty(sidecar->socket_path) &&
+	    (sidecar->port = choose_port(a, sidecar->id, service->port)) == 0) {
+		schema_clear(&service_def_schema, sidecar);
+		return def_error(err, errlen, 400, "Bad request: Invalid "
+		    "SidecarService: no port is free from "
+		    "ports.sidecar_min_port (%lld) to ports.sidecar_max_port "
+		    "(%lld); widen that range, or give the sidecar a port",
+		    (long long)a->cat.sidecar_min_port,
+		    (long long)a->cat.sidecar_max_port);
+	}
+	if (sidecar->checks.n == 0 &&
+	    (sidecar->check == NULL || check_def_empty(sidecar->check)))
+		add_default_checks(a, sidecar,
+		    str_or(service->id, service->name));
+	return 1;
+}
+
+struct local_service *
+agent_sidecar_of(struct agent *a, const char *service_id)
+{
+	char			*id = sidecar_id(service_id);
+	struct local_service	*s = agent_service_find(a, id);
+
+	free(id);
+	return s != NULL && s->svc.sidecar ? s : NULL;
+}

@@ -1,0 +1,26 @@
+/*
+ * The sidecar_service of a service definition, expanded into the definition of
+ * a second service.
+ */
+#ifndef COMMON_MODEL_SIDECAR_DEF_H
+#define COMMON_MODEL_SIDECAR_DEF_H
+
+#include <stddef.h>
+
+#include "common/types/conf.h"
+
+#define SIDECAR_FAULT_MAX	512
+
+/* Returns the ID of a service's sidecar, which the caller frees. */
+char *sidecar_id(const char *service_id);
+
+/*
+ * Returns 1 and the sidecar's definition, which the caller clears; 0 if the
+ * service has no sidecar; or -1 with the reason in why.  The definition has
+ * every default except the port and the checks, which the agent adds.  It has
+ * not been validated by service_def_judge().
+ */
+int sidecar_def_expand(const struct service_def *service,
+    struct service_def *sidecar, char why[SIDECAR_FAULT_MAX]);
+
+#endif
