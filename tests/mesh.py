@@ -2,6 +2,8 @@
 
 serve PORT NAME   sends NAME, echoes, and after EOF sends the number of bytes
 call PORT         prints the name of the application behind a port
+calls PORT COUNT  connects so many times
+pump PORT BYTES   has so many bytes echoed
 echo PORT BYTES   sends random bytes, half-closes, and verifies the echo
 hold PORT FILE    keeps a connection, and appends a line for each echo to FILE
 flood PORT        sends without reading until that blocks, and prints the count
@@ -55,6 +57,26 @@ def call(port):
     print(connect(port)[2])
 
 
+def calls(port, count):
+    for _ in range(int(count)):
+        connect(port)
+
+
+def pump(port, size):
+    conn, reader, _ = connect(port)
+    block = bytes(1000000)
+    count = int(size) // len(block)
+
+    def send():
+        for _ in range(count):
+            conn.sendall(block)
+
+    threading.Thread(target=send, daemon=True).start()
+    for _ in range(count):
+        if reader.read(len(block)) != block:
+            sys.exit("the response differs")
+
+
 def echo(port, size):
     conn, reader, _ = connect(port)
     data = os.urandom(int(size))
@@ -93,5 +115,5 @@ def flood(port):
 
 
 if __name__ == "__main__":
-    {"serve": serve, "call": call, "echo": echo, "hold": hold,
-     "flood": flood}[sys.argv[1]](*sys.argv[2:])
+    COMMANDS = serve, call, calls, pump, echo, hold, flood
+    {f.__name__: f for f in COMMANDS}[sys.argv[1]](*sys.argv[2:])

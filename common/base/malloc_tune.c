@@ -17,6 +17,10 @@
 #define MAPPED_AT_START	(16 << 10)
 #define MAPPED		(128 << 10)	/* mapping takes time, too */
 #define STACK_USED	(512u << 10)	/* by a start, at most */
+#define BUFFER_MAX	(1 << 20)	/* of a relayed connection */
+#define BUFFERS_KEPT	(4 << 20)
+
+static int mapped = MAPPED;
 
 static void
 map_from(int size)
@@ -52,9 +56,18 @@ memory_start(void)
 void
 memory_give_back(void)
 {
-	map_from(MAPPED);
+	map_from(mapped);
 #ifdef __GLIBC__
 	(void)malloc_trim(0);
 #endif
 	stack_give_back();
+}
+
+void
+memory_reuse_buffers(void)
+{
+	map_from(mapped = BUFFER_MAX);
+#ifdef __GLIBC__
+	(void)mallopt(M_TRIM_THRESHOLD, BUFFERS_KEPT);
+#endif
 }

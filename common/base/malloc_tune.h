@@ -12,5 +12,10 @@
 void memory_start(void);
 /* The start, or another burst, is over.  Walks over the whole heap. */
 void memory_give_back(void);
+/*
+ * For a process that frees and allocates large buffers all the time.  It keeps a
+ * few megabytes, because page faults would cost more than the copying does.
+ */
+void memory_reuse_buffers(void);
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/malloc_tune.h"
 #include "common/base/util.h"
 #include "common/net/acceptor.h"
 #include "common/net/relay.h"
@@ -387,6 +388,7 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 {
 	struct engine *engine = xcalloc(1, sizeof(*engine));
 
+	memory_reuse_buffers();
 	engine->ev = ev;
 	TAILQ_INIT(&engine->sidecars);
 	TAILQ_INIT(&engine->handshakes);
