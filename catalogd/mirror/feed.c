@@ -36,6 +36,7 @@ struct feed {
 	struct channel_call	*call;		/* NULL: idle or waiting */
 	TAILQ_HEAD(, feed_reader) readers;
 	uint64_t		 old_index, old_digest;	/* before this stream */
+	uint64_t		 min_index;	/* for taking readers */
 	uint64_t		 backoff_ms;	/* 0 after a success */
 	uint64_t		 retry_ms;	/* earliest next attempt */
 	struct ev_timer		*timer;		/* ends waiting or loading */
@@ -99,6 +100,7 @@ unsubscribe(struct feed *f)
 	ev_timer_stop(f->timer);
 	mirror_pause(&f->mirror);
 	f->mark = MARK_UNKNOWN;
+	f->min_index = 0;
 	charge(f);
 }
 
@@ -237,6 +239,7 @@ feed_attach(struct feeds *all, struct feed_reader *r, const char *service,
 	uint64_t	 now = ev_now(all->ev);
 
 	if (f == NULL || f->retry_ms > now + BACKOFF_MIN_MS ||
+	    f->mirror.index < f->min_index ||
 	    (f->mirror.live && f->mirror.nrows == 0))
 		return false;
 	if (f->call == NULL && !ev_timer_pending(f->timer))
@@ -278,6 +281,15 @@ feed_restart(const struct feed_reader *r)
 {
 	if (r->feed->mirror.live)
 		resume_soon(r->feed, "it disagrees with a query");
+}
+
+void
+feed_suspend(const struct feed_reader *r, uint64_t index)
+{
+	struct feed	*f = r->feed;
+
+	f->min_index = index;
+	notify(f, FEED_FAILED);
 }
 
 /* ---- the table ---- */

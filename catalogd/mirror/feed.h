@@ -64,5 +64,10 @@ const struct mirror *feed_mirror(const struct feed_reader *);
 enum feed_mark *feed_mark(const struct feed_reader *);
 /* Subscribes again, because the stream of a live mirror is in doubt. */
 void feed_restart(const struct feed_reader *);
+/*
+ * Reports that a live mirror lags behind this index.  All readers get
+ * FEED_FAILED, and none can attach until it has caught up or its stream ends.
+ */
+void feed_suspend(const struct feed_reader *, uint64_t index);
 
 #endif

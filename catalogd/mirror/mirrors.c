@@ -161,8 +161,8 @@ send_call(struct mirror_call *c)
 static void
 send_to_wait(struct mirror_call *c)
 {
-	c->req.max_query_time = NS_PER_MS *
-	    (int64_t)ms_until(c, c->wait_end_ms);
+	c->req.max_query_time = query_wait_within_ns(ms_until(c,
+	    c->wait_end_ms));
 	if ((c->flags & CALL_RESYNC) != 0 &&
 	    c->req.max_query_time > QUERY_RESYNC_NS)
 		c->req.max_query_time = QUERY_RESYNC_NS;
@@ -336,10 +336,12 @@ on_timer(void *arg)
 {
 	struct mirror_call	*c = arg;
 
-	if (c->state == PARKED && feed_mirror(&c->reader) != NULL)
+	if (feed_mirror(&c->reader) == NULL)
+		send_to_read(c);
+	else if (c->state == PARKED)
 		check(c);
 	else
-		send_to_read(c);
+		feed_suspend(&c->reader, c->meta.index);
 }
 
 /*

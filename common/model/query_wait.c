@@ -35,6 +35,12 @@ query_wait_ms(int64_t wait_ns, const struct conf_catalog *conf, struct rng *rng)
 }
 
 int64_t
+query_wait_within_ns(uint64_t ms)
+{
+	return (int64_t)(ms - ms / (JITTER_FRACTION + 1)) * NS_PER_MS;
+}
+
+int64_t
 query_wait_left_ns(int64_t wait_ns, uint64_t elapsed_ms)
 {
 	if (wait_ns <= NS_PER_MS)

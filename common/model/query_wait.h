@@ -35,6 +35,8 @@ bool query_is_blocking(const uint8_t *request, size_t len);
  */
 uint64_t query_wait_ms(int64_t wait_ns, const struct conf_catalog *,
     struct rng *);
+/* Returns a MaxQueryTime that ends within ms, even with that addition. */
+int64_t query_wait_within_ns(uint64_t ms);
 /*
  * Returns what is left of a wait time after elapsed_ms, which is at least one
  * millisecond.  Zero stands for the server's default, and is returned as it is.

@@ -25,6 +25,7 @@ struct rig {
 	bool		 refuse;	/* dials fail */
 	size_t		 dials, bytes;	/* bytes that the server streamed */
 	size_t		 queries;	/* Health.ServiceNodes at the server */
+	int64_t		 wait_ns;	/* of the last call */
 };
 
 /* ---- the client's surroundings ---- */
@@ -33,9 +34,14 @@ static void *
 on_call(const struct msg_call *m, const uint8_t *body, size_t len,
     uint64_t timeout_ms, call_fn *fn, void *fn_arg, void *arg)
 {
-	struct rig	*g = arg;
+	struct rig		*g = arg;
+	struct service_request	 req;
 
 	(void)timeout_ms;
+	ck_assert_int_eq(schema_decode_all(&service_request_schema, body, len,
+	    &req, NULL), 0);
+	g->wait_ns = req.max_query_time;
+	schema_clear(&service_request_schema, &req);
 	g->queries += strcmp(m->method, "Health.ServiceNodes") == 0;
 	return server_call(g->t.w.srv, m, body, len, fn, fn_arg);
 }
@@ -410,7 +416,54 @@ START_TEST(stalled_stream_gives_no_old_result)
 	stream_pause(g.to_server);
 	put_instance(&g, 1, "v1", 2);
 	(void)read_through(&g, &req);
+
+	stream_resume(g.to_server);
+	(void)follow(&g, &req);
+	stream_pause(g.to_server);
+	put_instance(&g, 1, "v1", 3);
 	req.allow_stale = true;
+	(void)read_through(&g, &req);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(lagging_mirror_keeps_no_query_waiting)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct answer		a;
+	uint64_t		index = follow(&g, &req);
+
+	(void)query(&g, &req, index, &a);
+	stream_pause(g.to_server);
+	put_instance(&g, 1, "v1", 2);
+	g.queries = 0;
+	(void)read_through(&g, &req);
+	ck_assert_uint_eq(g.queries, 2);
+	index = expect_current(&g, &req, &a);
+
+	(void)query(&g, &req, index, &a);
+	ck_assert_uint_eq(g.queries, 3);
+	put_instance(&g, 1, "v1", 3);
+	(void)expect_current(&g, &req, &a);
+	stream_resume(g.to_server);
+	(void)follow(&g, &req);
+	rig_clear(&g);
+}
+END_TEST
+
+START_TEST(stalled_stream_does_not_outlast_a_default_policy)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+
+	req.token = NULL;
+	g.t.w.conf.acl.default_allow = true;
+	stage_reload(&g.t);
+	(void)follow(&g, &req);
+	stream_pause(g.to_server);
+	g.t.w.conf.acl.default_allow = false;
+	stage_reload(&g.t);
 	(void)read_through(&g, &req);
 	rig_clear(&g);
 }
@@ -521,6 +574,23 @@ START_TEST(waiting_query_moves_to_a_server)
 	g.refuse = false;
 	expect_fallback(&g, &req, follow(&g, &req), disable);
 	ck_assert_uint_eq(metric(&g, "stream.mirrors"), 0);
+	rig_clear(&g);
+}
+END_TEST
+
+/* The server adds up to a sixteenth, and so has the mirror. */
+START_TEST(moved_query_gets_its_jitter_only_once)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+
+	req.max_query_time = 320 * NS_PER_S;
+	for (int i = 0; i < 5; i++) {
+		mirrors_enable(g.mirrors, true);
+		expect_fallback(&g, &req, follow(&g, &req), disable);
+		ck_assert_int_gt(g.wait_ns, 0);
+		ck_assert_int_le(g.wait_ns, req.max_query_time);
+	}
 	rig_clear(&g);
 }
 END_TEST
@@ -648,8 +718,11 @@ UNIT_MAIN("catalogd_mirror",
     wait_ends_with_the_same_index,
     query_with_a_tag_sleeps_through_other_changes,
     stalled_stream_gives_no_old_result,
+    lagging_mirror_keeps_no_query_waiting,
+    stalled_stream_does_not_outlast_a_default_policy,
     stalled_stream_does_not_outlast_a_revocation,
     lost_stream_resumes_without_a_snapshot,
     waiting_query_moves_to_a_server,
+    moved_query_gets_its_jitter_only_once,
     service_beyond_the_memory_limit_is_not_mirrored,
     mirror_equals_a_read_after_random_operations)

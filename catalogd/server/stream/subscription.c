@@ -113,14 +113,17 @@ token_version(const struct server *srv, const char *secret)
 	return is_own_token(srv, t) ? rights_version(srv->rights, t) : 0;
 }
 
-/* The same for the token of a request, or 0 without ACLs. */
+/*
+ * Returns a number that changes with the rows of a request's token and with the
+ * default policy, or 0 without ACLs.
+ */
 static uint64_t
 permissions_version(const struct server *srv, const char *token)
 {
 	if (srv->rights == NULL || !rights_enabled(srv->rights))
 		return 0;
-	return token_version(srv, str_empty(token) ? ACL_SECRET_ANONYMOUS :
-	    token);
+	return token_version(srv, str_or(token, ACL_SECRET_ANONYMOUS)) << 1 |
+	    !srv->conf.acl.default_allow;
 }
 
 /* Sets the timer for a change that no log entry would announce. */
