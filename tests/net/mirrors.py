@@ -3,9 +3,11 @@ mirrors.py SERVER TOKEN STEP...: runs steps on the host of a client.  They chang
 the catalog through the HTTP API at SERVER, and compare what the client returns.
 """
 import concurrent.futures
+import contextlib
 import json
 import os
 import re
+import socket
 import statistics
 import subprocess
 import sys
@@ -18,6 +20,7 @@ from told import DEADLINE_S, told, within  # noqa: E402
 
 SERVER, TOKEN = sys.argv[1:3]
 CLIENT = "127.0.0.1"
+ETH_P_IP = 0x0800
 SIZES = {"small": 200, "large": 2000}
 PATHS = ["health/service/small?" + options for options in (
     "", "stale", "passing", "tag=canary", "node-meta=zone:a", "filter=Service.Port!=3")]
@@ -145,6 +148,29 @@ def step_blocking():
     cost = statistics.median(bytes_of_changes("small"))
     told(cost > 50000, "each change sends all instances", cost)
     told(metric("mirrors") == 0, "the client has no mirror")
+
+
+def sees_a_change_in_clear():
+    """Watches the packets from the RPC port while a mirror receives a change."""
+    with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(ETH_P_IP)) as tap:
+        tap.bind(("eth0", ETH_P_IP))
+        await_mirror("small")
+        tap.setblocking(False)
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                packet = tap.recv(65536)
+                source_port = packet[(packet[0] & 15) * 4:][:2]
+                if int.from_bytes(source_port, "big") == 8300 and b"canary" in packet:
+                    return True
+    return False
+
+
+def step_clear():
+    within("changes arrive in clear text", sees_a_change_in_clear)
+
+
+def step_encrypted():
+    within("changes are encrypted", lambda: not sees_a_change_in_clear())
 
 
 def step_never():
