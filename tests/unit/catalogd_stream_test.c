@@ -451,41 +451,77 @@ await_end(struct world *w, const struct subscriber *s)
 		world_run(w, 1);
 }
 
-START_TEST(serves_the_recorded_client)
+/*
+ * Sends a recorded connection, and reads the response until it has the text.
+ * Then it closes the connection.
+ */
+static void
+replay(struct world *w, const char *path, const char *text, struct wbuf *got)
 {
-	char		*hex = line_with(VECTORS "client-1.10.4.hex", "08");
-	struct wbuf	 sent, got;
-	struct world	 w;
+	char		*hex = line_with(path, "08");
+	struct wbuf	 sent;
 	uint8_t		 buf[512];
 	int		 fd[2];
 
-	world_setup(&w);
-	put_service(&w, "h1", "first-instance", "web", NULL);
 	wb_init(&sent, 0);
-	wb_init(&got, 0);
+	wb_init(got, 0);
 	put_hex(&sent, hex);
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
 	    fd), 0);
-	listener_accept(w.srv, fd[0], "10.0.0.1:1");
+	listener_accept(w->srv, fd[0], "10.0.0.1:1");
 	/* rpcd reads the type byte. */
 	ck_assert_int_eq(write(fd[1], sent.p + 1, sent.len - 1), sent.len - 1);
-	/* The acknowledgement of its PING, and the snapshot. */
-	while (got.len == 0 ||
-	    memmem(got.p, got.len, "\6\1\0\0\0\0\2\4\x10\x10", 10) == NULL ||
-	    memmem(got.p, got.len, "first-instance", 14) == NULL) {
-		ssize_t	n = unit_recv(w.ev, fd[1], buf, sizeof(buf));
+	/* The client's PING must be acknowledged too. */
+	while (got->len == 0 ||
+	    memmem(got->p, got->len, "\6\1\0\0\0\0\2\4\x10\x10", 10) == NULL ||
+	    memmem(got->p, got->len, text, strlen(text)) == NULL) {
+		ssize_t	n = unit_recv(w->ev, fd[1], buf, sizeof(buf));
 
 		ck_assert_int_gt(n, 0);
-		wb_bytes(&got, buf, (size_t)n);
+		wb_bytes(got, buf, (size_t)n);
 	}
 	close(fd[1]);
-	while (subscriptions_topics(w.srv)->nsubscribers > 0)
-		world_run(&w, 1);
-	ck_assert_uint_eq(subscriptions_topics(w.srv)->memory, 0);
+	while (subscriptions_topics(w->srv)->nsubscribers > 0)
+		world_run(w, 1);
+	ck_assert_uint_eq(subscriptions_topics(w->srv)->memory, 0);
 	wb_free(&sent);
-	wb_free(&got);
 	free(hex);
+}
+
+START_TEST(serves_the_recorded_client)
+{
+	struct wbuf	got;
+	struct world	w;
+
+	world_setup(&w);
+	put_service(&w, "h1", "first-instance", "web", NULL);
+	replay(&w, VECTORS "client-1.10.4.hex", "first-instance", &got);
+	wb_free(&got);
 	world_clear(&w);
+}
+END_TEST
+
+/* The hidden instance would come first in the snapshot. */
+START_TEST(applies_the_token_of_the_recorded_client)
+{
+	struct wbuf	got;
+	struct stage	t;
+
+	stage_setup(&t, "");
+	say(&t, &POLICY_SET, json_of("{'Policy':{'Name':'p','Rules':"
+	    "'node \\'h2\\' { policy = \\'read\\' } "
+	    "service \\'web\\' { policy = \\'read\\' }'}}"));
+	say(&t, &TOKEN_SET, json_of("{'Create':true,'ACLToken':{'SecretID':"
+	    "'33333333-aaaa-4bbb-8ccc-444444444444',"
+	    "'Policies':[{'Name':'p'}]}}"));
+	ck_assert(write_json(&t, &REGISTER, json_of("'Node':'h1','Address':'a',"
+	    "'Service':{'ID':'hidden','Service':'web'}")));
+	ck_assert(write_json(&t, &REGISTER, json_of("'Node':'h2','Address':'a',"
+	    "'Service':{'ID':'visible','Service':'web'}")));
+	replay(&t.w, VECTORS "client-1.10.4-token.hex", "visible", &got);
+	ck_assert_ptr_null(memmem(got.p, got.len, "hidden", 6));
+	wb_free(&got);
+	stage_clear(&t);
 }
 END_TEST
 
@@ -1050,6 +1086,7 @@ UNIT_MAIN("catalogd_stream",
     every_field_of_an_instance_is_encoded,
     invalid_utf8_is_replaced,
     serves_the_recorded_client,
+    applies_the_token_of_the_recorded_client,
     revoked_token_gets_no_later_event,
     stream_ends_when_its_token_expires,
     stream_is_reset_when_a_reload_restricts_its_token,
