@@ -14,6 +14,8 @@ enum consul_change {
 	CONSUL_UNKNOWN_ID_404,
 	/* A service's ContentHash covers SocketPath and PeerName. */
 	CONSUL_HASH_FIELDS,
+	/* connect.enabled is true unless it is set. */
+	CONSUL_CONNECT_DEFAULT,
 	/* Reading an unknown token or policy gives 404 instead of 403. */
 	CONSUL_ACL_READ_404,
 	/* Deleting an unknown ACL object gives 404 instead of 200. */

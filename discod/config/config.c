@@ -18,6 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/model/consul_version.h"
 #include "common/pki/secure_phase.h"
 #include "common/base/addr.h"
 #include "common/base/file.h"
@@ -336,6 +337,15 @@ intro_token(struct config *c, struct problems *p)
 		    INTRO_TOKEN, p);
 }
 
+/* The defaults that the version key changes. */
+static void
+version_defaults(struct values *v, struct problems *p)
+{
+	if (v_bool(v, KEY_SERVER) && !v_set(v, KEY_CONNECT) &&
+	    consul_version_has(v_str(v, KEY_VERSION), CONSUL_CONNECT_DEFAULT))
+		values_text(v, KEY_CONNECT, "true", v_where(v, KEY_VERSION), p);
+}
+
 /* Everything after the flags are known. */
 static void
 load_rest(const struct flags *f, struct config_env *env, struct config *c,
@@ -359,6 +369,7 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	c->secured = secure_defaults(c->values, dir, &secure, p);
 	intro_token(c, p);
 	c->has_kept = !c->secured && kept_defaults(c->values, dir, &c->kept, p);
+	version_defaults(c->values, p);
 	if (!c->secured && running == NULL)
 		secure_check(c->values, f->ticket, f->dev, p);
 	state = dir == NULL ? NULL : config_secure_path(dir, SECURE_STATE_FILE);
