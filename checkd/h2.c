@@ -38,8 +38,10 @@ protocol_error(struct h2 *h, const char *what)
 {
 	if (h->has_settings)
 		fail(h, "http2: %s", what);
-	else
+	else {
+		h->unprocessed = true;
 		fail(h, "the server does not support HTTP/2");
+	}
 }
 
 /* What a callback returns: nghttp2 stops reading once there is an outcome. */
@@ -184,18 +186,27 @@ static int
 on_frame_not_sent(nghttp2_session *s, const nghttp2_frame *f, int error,
     void *arg)
 {
+	struct h2	*h = arg;
+
 	(void)s;
-	if (f->hd.type == NGHTTP2_HEADERS)
-		fail(arg, "http2: %s", nghttp2_strerror(error));
+	if (f->hd.type == NGHTTP2_HEADERS) {
+		h->unprocessed = true;
+		fail(h, "http2: %s", nghttp2_strerror(error));
+	}
 	return 0;
 }
 
+/* A stream that a GOAWAY excludes is closed as refused. */
 static int
 on_stream_closed(nghttp2_session *s, int32_t stream, uint32_t code, void *arg)
 {
+	struct h2	*h = arg;
+
 	(void)s;
 	(void)stream;
-	fail(arg, "stream error: %s", nghttp2_http2_strerror(code));
+	if (code == NGHTTP2_REFUSED_STREAM || code == NGHTTP2_HTTP_1_1_REQUIRED)
+		h->unprocessed = true;
+	fail(h, "stream error: %s", nghttp2_http2_strerror(code));
 	return 0;
 }
 

@@ -25,6 +25,8 @@ struct h2_ops {
 struct h2 {
 	enum h2_state		 state;
 	char			 error[96];	/* why it failed */
+	bool			 unprocessed;	/* the server surely has not
+						   acted on the request */
 	struct response		 response;
 
 	/* Private. */

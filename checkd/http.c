@@ -10,7 +10,7 @@
  *
  * With TLS the server chooses between HTTP/2 and HTTP/1.1.  If it refuses the
  * offer, or HTTP/2 fails before there is a response, the request is repeated
- * with HTTP/1.1 and without an offer.
+ * with HTTP/1.1 and without an offer, unless it might then take effect twice.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -368,6 +368,29 @@ answer_over(struct http_probe *p)
 		http_answered(p);
 }
 
+/* RFC 9110, section 9.2.2 */
+static bool
+is_idempotent(const char *method)
+{
+	static const char *const	 names[] = {
+		"GET", "HEAD", "OPTIONS", "TRACE", "PUT", "DELETE"
+	};
+	size_t				 i;
+
+	for (i = 0; i < NELEM(names); i++)
+		if (strcmp(names[i], method) == 0)
+			return true;
+	return false;
+}
+
+static bool
+may_repeat_with_h1(const struct http_probe *p)
+{
+	if (p->response == &p->h2.response)
+		return p->h2.unprocessed || is_idempotent(p->method);
+	return conn_alpn_refused(p->conn);
+}
+
 /* The connection has ended or is unusable. */
 static void
 broken(struct http_probe *p, const char *reason)
@@ -380,8 +403,7 @@ broken(struct http_probe *p, const char *reason)
 		xasprintf(&both, "%s; with HTTP/1.1: %s", p->h2_error, reason);
 		http_fail(p, p->target.url, both);
 		free(both);
-	} else if (p->response == &p->h2.response ||
-	    conn_alpn_refused(p->conn)) {
+	} else if (may_repeat_with_h1(p)) {
 		p->h2_error = xstrdup(reason);
 		request_clear(p);
 		open_connection(p, ALPN_NONE);

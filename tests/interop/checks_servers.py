@@ -122,6 +122,7 @@ FRAMES = {
     "/connection": [headers(STATUS_200, ("connection", "close")), data(b"up", end=True)],
     "/short-body": [headers(STATUS_200, ("content-length", "9")), data(b"up", end=True)],
     "/http1-required": [reset(13)],
+    "/internal-error": [reset(2)],
     "/silent": [],
 }
 

@@ -147,6 +147,13 @@ http2 = [
       for name in ("goaway", "early-hints", "connection", "short-body")),
     only_disco_passes("h2-http1-required", "disco repeats the request with HTTP/1.1.",
                       http=H2 + "/http1-required"),
+    only_disco_passes("h2-post-http1-required", "The server has not processed the request.",
+                      http=H2 + "/http1-required", method="POST", body="ping"),
+    only_disco_passes("h2-get-reset", "disco repeats an idempotent request with HTTP/1.1.",
+                      http=H2 + "/internal-error"),
+    # The server may have acted on it.  A second request, with HTTP/1.1, would pass.
+    fails("h2-post-reset", "INTERNAL_ERROR", http=H2 + "/internal-error", method="POST",
+          body="ping"),
     fails("h2-silent", "EOF; with HTTP/1.1: EOF", http=H2 + "/silent"),
     fails("h2-without-tls", "Get ", http="http://127.0.0.1:8081/"),
 ]

@@ -191,6 +191,7 @@ START_TEST(other_protocols_are_not_taken_for_http2)
 	h2_feed(&h, (const uint8_t *)texts[_i], 17, &out);
 	ck_assert_int_eq(h.state, H2_FAILED);
 	ck_assert_str_eq(h.error, "the server does not support HTTP/2");
+	ck_assert(h.unprocessed);
 	h2_clear(&h);
 	wb_free(&out);
 }
@@ -231,6 +232,7 @@ START_TEST(goaway_fails_only_a_request_that_it_excludes)
 	ck_assert_int_eq(h.state, _i == 1 ? H2_DONE : H2_FAILED);
 	ck_assert_str_eq(h.response.status, _i == 1 ? "200 OK" : "");
 	ck_assert_uint_eq(body.len, _i == 1 ? 2 : 0);
+	ck_assert(h.unprocessed == (_i == 0));
 	h2_clear(&h);
 	wb_free(&body);
 }
