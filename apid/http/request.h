@@ -72,6 +72,7 @@ struct request {
 	void			*give_state;	/* for rpc/long_list.c */
 	void			(*give_free)(void *);
 	struct response		*source;	/* see response_source() */
+	size_t			 give_bytes;	/* its buffers, with a source */
 
 	/* The response, which the functions of reply.h fill in. */
 	bool			 answered;

@@ -33,6 +33,7 @@ struct responses {
 	size_t			 texts;		/* see response_unread() */
 	uint64_t		 cuts;		/* connections closed */
 	TAILQ_HEAD(, request)	 giving;	/* unread ones, oldest first */
+	LIST_HEAD(, response)	 sources;
 	struct brief		 brief;
 };
 
@@ -42,6 +43,7 @@ responses_new(void)
 	struct responses	*s = xcalloc(1, sizeof(*s));
 
 	TAILQ_INIT(&s->giving);
+	LIST_INIT(&s->sources);
 	return s;
 }
 
@@ -62,6 +64,7 @@ response_unref(struct apid *a, struct response *s)
 	if (s->resp != NULL)
 		MHD_destroy_response(s->resp);
 	else {
+		LIST_REMOVE(s, entry);
 		free(s->text);
 		free(s);
 	}
@@ -71,8 +74,16 @@ response_unref(struct apid *a, struct response *s)
 struct response *
 response_source(struct apid *a, const uint8_t *p, size_t len)
 {
-	struct response	*s = xcalloc(1, sizeof(*s));
+	struct response	*s;
 
+	/* The watchers of one list wake together, each with its own call. */
+	LIST_FOREACH(s, &a->responses->sources, entry)
+		if (s->len == len && memcmp(s->text, p, len) == 0) {
+			s->refs++;
+			return s;
+		}
+	s = xcalloc(1, sizeof(*s));
+	LIST_INSERT_HEAD(&a->responses->sources, s, entry);
 	s->apid = a;
 	s->text = (uint8_t *)xmemdup_str(p, len);
 	s->len = s->cap = len;
@@ -237,7 +248,7 @@ response_forget_brief(struct apid *a)
 }
 
 /* Returns the shared memory that the request keeps in use, or NULL. */
-static const struct response *
+static struct response *
 shared_of(const struct request *r)
 {
 	return r->source != NULL ? r->source : r->response;
@@ -247,6 +258,13 @@ static size_t
 unread_of(const struct request *r)
 {
 	return shared_of(r) != NULL ? shared_of(r)->len : r->answer.len;
+}
+
+/* Returns the bytes that the request does not share. */
+static size_t
+own_of(const struct request *r)
+{
+	return shared_of(r) != NULL ? r->give_bytes : r->answer.len;
 }
 
 /* Returns the limit for unread bytes, which the largest response can raise. */
@@ -269,6 +287,15 @@ response_report(const struct apid *a, struct loop_report *report)
 	    unread_max(a), a->responses->cuts);
 }
 
+/* Notes that the request is about to end, and returns the bytes that frees. */
+static size_t
+leave(const struct request *r)
+{
+	struct response	*s = shared_of(r);
+
+	return own_of(r) + (s != NULL && ++s->leaving == s->refs ? s->len : 0);
+}
+
 /* Cuts off the oldest, of r's own address or of any; *freed has what will be. */
 static void
 cut_answers(struct apid *a, const struct request *r, bool own, size_t *freed)
@@ -284,8 +311,7 @@ cut_answers(struct apid *a, const struct request *r, bool own, size_t *freed)
 		if (o == r || (c = conn_of(o->conn)) == NULL || c->gone ||
 		    (own && (mine == NULL || c->peer != mine->peer)))
 			continue;
-		if (shared_of(o) == NULL || shared_of(o)->refs == 1)
-			*freed += unread_of(o);
+		*freed += leave(o);
 		a->responses->cuts++;
 		client_log(o, "%s: closed the connection because unread "
 		    "responses use too much memory", o->path);
@@ -300,8 +326,16 @@ cut_answers(struct apid *a, const struct request *r, bool own, size_t *freed)
 static void
 make_room(struct apid *a, const struct request *r)
 {
-	size_t	freed = 0;
+	const struct request	*o;
+	const struct conn	*c;
+	size_t			 freed = 0;
 
+	TAILQ_FOREACH(o, &a->responses->giving, giving_entry)
+		if (shared_of(o) != NULL)
+			shared_of(o)->leaving = 0;
+	TAILQ_FOREACH(o, &a->responses->giving, giving_entry)
+		if ((c = conn_of(o->conn)) != NULL && c->gone)
+			freed += leave(o);
 	cut_answers(a, r, true, &freed);
 	cut_answers(a, r, false, &freed);
 }
@@ -316,8 +350,7 @@ response_giving(struct request *r)
 		return;
 	r->is_giving = true;
 	TAILQ_INSERT_TAIL(&a->responses->giving, r, giving_entry);
-	if (shared_of(r) == NULL)
-		a->responses->texts += r->answer.len;
+	a->responses->texts += own_of(r);
 	if (a->responses->texts > TEXTS_MAX)
 		make_room(a, r);
 }
@@ -329,8 +362,7 @@ response_given(struct request *r)
 		return;
 	r->is_giving = false;
 	TAILQ_REMOVE(&r->apid->responses->giving, r, giving_entry);
-	if (shared_of(r) == NULL)
-		r->apid->responses->texts -= r->answer.len;
+	r->apid->responses->texts -= own_of(r);
 	r->apid->hooks->drained(r->apid);
 }
 

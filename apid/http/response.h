@@ -26,6 +26,8 @@ struct response {
 	uint8_t			*text;		/* the body */
 	size_t			 len, cap;
 	unsigned		 refs;		/* increment it to share */
+	unsigned		 leaving;	/* of those, for make_room() */
+	LIST_ENTRY(response)	 entry;		/* among the sources */
 };
 
 /* Returns the state for apid->responses, which the caller owns. */
@@ -46,8 +48,9 @@ void response_report(const struct apid *, struct loop_report *);
  */
 struct response *response_share(struct request *);
 /*
- * Returns a copy of the data from which a streamed response is produced, with
- * one reference.  It counts as unread, and belongs in the request's `source`.
+ * Returns a reference to a copy of the data from which a streamed response is
+ * produced.  Requests with equal data share the copy.  It counts as unread, and
+ * belongs in the request's `source`.
  */
 struct response *response_source(struct apid *, const uint8_t *, size_t len);
 /* Drops a reference.  NULL is allowed. */

@@ -13,6 +13,7 @@
 
 #define LONG_BYTES	(32u << 20)	/* of a result */
 #define PIECE_BYTES	65536		/* of JSON, plus the rest of a row */
+#define GZIP_BYTES	(256u << 10)	/* of zlib's state */
 
 struct long_list {
 	struct rbuf	 rb;		/* in the request's source */
@@ -135,11 +136,12 @@ reply_long_list(struct request *r, struct jw *jw, struct schema *s,
 	l->jw = jw;
 	jw_limit(jw, 0);
 	jw_arr(jw);
-	fill_piece(r, l);
 	l->gzip = takes_gzip(r) && gzip_begin(&l->z);
 	if (l->gzip)
 		add_header(r, "Content-Encoding", "gzip");
 	r->give = give;
+	r->give_bytes = PIECE_BYTES + len / (l->left + 1) +
+	    (l->gzip ? GZIP_BYTES : 0);
 	r->give_state = l;
 	r->give_free = long_list_free;
 	r->type = "application/json";

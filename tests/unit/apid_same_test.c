@@ -483,7 +483,28 @@ START_TEST(list_that_does_not_decode_is_an_error)
 }
 END_TEST
 
+START_TEST(equal_long_lists_are_held_once)
+{
+	struct apid	 a;
+	struct response	*one, *same, *other;
+
+	begin(&a);
+	one = response_source(&a, BODY, LEN);
+	same = response_source(&a, BODY, LEN);
+	ck_assert_uint_eq(response_unread(&a), LEN);
+	other = response_source(&a, (const uint8_t *)"what catalogd sent", LEN);
+	ck_assert_ptr_ne(other, one);
+	response_unref(&a, other);
+	response_unref(&a, one);
+	ck_assert_mem_eq(same->text, BODY, LEN);
+	response_unref(&a, same);
+	ck_assert_uint_eq(response_unread(&a), 0);
+	done_all(&a);
+}
+END_TEST
+
 UNIT_MAIN("apid_same",
+    equal_long_lists_are_held_once,
     same_question_and_message_get_the_same_answer,
     any_difference_that_may_show_is_another_answer,
     header_from_before_is_part_of_the_question,
