@@ -332,9 +332,13 @@ report(struct loop_report *r, void *arg)
 {
 	const struct dnsd	*d = arg;
 
-	if (d->worker == 0 && d->serve != NULL)
-		loop_report_limit(r, "dns_lookups",
-		    names_lookups(serve_names(d->serve)), NAMES_UNKNOWN_MAX, 0);
+	if (d->worker > 0 || d->serve == NULL)
+		return;
+	names_report(serve_names(d->serve), r);
+	resolver_report(d->resolver, r);
+	tcp_report(d->tcp, r);
+	loop_report_peak(r, "dns_instances", &d->instances, VIEW_MAX,
+	    ev_now(d->ev));
 }
 
 static void

@@ -6,6 +6,7 @@
 #define DNSD_DNSD_H
 
 #include "common/privsep/child.h"
+#include "common/privsep/loop_report.h"
 #include "dnsd/answer.h"
 #include "dnsd/keep.h"
 #include "dnsd/resolve.h"
@@ -33,6 +34,7 @@ struct dnsd {
 	bool			 catalog_gone;	/* logged already */
 	uint64_t		 tick_ms;	/* what the timer was set to */
 	uint64_t		 evictions;	/* reported to catalogd */
+	struct limit_peak	 instances;	/* of one view */
 	uint64_t		 full_warn_ms;	/* the next warning */
 	uint64_t		 generation[PROC_MAX];	/* of each link */
 	/* workers.c */

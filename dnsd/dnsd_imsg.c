@@ -204,6 +204,8 @@ dnsd_view(const struct msg_view *mv, void *arg)
 	struct view	*v = view_new(mv, &d->conf.zone);
 	size_t		 i;
 
+	limit_peak_note(&d->instances, mv->entries.n, ev_now(d->ev));
+	d->instances.exceeded += mv->entries.n > VIEW_MAX;
 	v->ttl = answer_ttl(&d->conf, v, str_or(mv->name, ""));
 	for (i = 0; i < mv->entries.n; i++)
 		names_node(serve_names(d->serve),

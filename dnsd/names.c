@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/privsep/loop_report.h"
 #include "dnsd/names_i.h"
 
 #define BUCKETS_MIN 256
@@ -190,8 +191,12 @@ names_park(struct names *ns, const struct origin *o, const uint8_t *q,
 {
 	struct parked	*p;
 
-	if (ns->wanted == NULL || ns->nparked >= NAMES_PARKED_MAX)
+	if (ns->wanted == NULL)
 		return -1;
+	if (ns->nparked >= NAMES_PARKED_MAX) {
+		ns->refused_parks++;
+		return -1;
+	}
 	p = xmalloc(sizeof(*p) + len);
 	p->name = ns->wanted;
 	p->deadline = deadline != 0 ? deadline : now + NAMES_WAIT_MS;
@@ -240,10 +245,20 @@ may_ask(const struct names *ns, bool has_view)
 	return ns->nwaiting < (has_view ? 2 : 1) * NAMES_UNKNOWN_MAX;
 }
 
-size_t
-names_lookups(const struct names *ns)
+static enum found
+refuse_lookup(struct names *ns)
 {
-	return ns->nwaiting;
+	ns->refused_lookups++;
+	return FOUND_FAIL;
+}
+
+void
+names_report(const struct names *ns, struct loop_report *report)
+{
+	loop_report_limit(report, "dns_lookups", ns->nwaiting,
+	    NAMES_UNKNOWN_MAX, ns->refused_lookups);
+	loop_report_limit(report, "dns_waiting_queries", ns->nparked,
+	    NAMES_PARKED_MAX, ns->refused_parks);
 }
 
 static enum found
@@ -281,7 +296,7 @@ find_known(struct names *ns, struct name *e, uint64_t now,
 	if (may_ask(ns, e->view != NULL))
 		start_watch(ns, e, now);
 	else if (e->view == NULL)
-		return FOUND_FAIL;
+		return refuse_lookup(ns);
 	if (e->view != NULL && (e->state != NAME_WAITING ||
 	    name_usable(ns, e, now))) {
 		*v = e->view;
@@ -318,7 +333,7 @@ names_find(struct names *ns, enum view_kind kind, const char *name,
 		return not_found(ns, kind, name, len);
 	if (e == NULL) {
 		if (!may_ask(ns, false))
-			return FOUND_FAIL;
+			return refuse_lookup(ns);
 		e = table_add(ns, kind, name, len, name);
 	}
 	f = find_known(ns, e, now, v);

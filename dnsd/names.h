@@ -186,7 +186,8 @@ struct names_stats {
 };
 void names_stats(const struct names *, struct names_stats *);
 
-/* Returns the number of names for which catalogd has not sent a view yet. */
-size_t names_lookups(const struct names *);
+/* Adds the use of NAMES_UNKNOWN_MAX and NAMES_PARKED_MAX to the report. */
+struct loop_report;
+void names_report(const struct names *, struct loop_report *);
 
 #endif

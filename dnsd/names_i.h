@@ -78,6 +78,7 @@ struct names {
 	size_t			  max, npinned;
 	size_t			  nwatched;	/* at catalogd */
 	uint64_t		  seq, evictions;
+	uint64_t		  refused_lookups, refused_parks;
 };
 
 /* names.c */

@@ -13,6 +13,7 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/loop_report.h"
 #include "dnsd/resolve.h"
 #include "dnsd/resolver/upstream.h"
 
@@ -31,6 +32,7 @@ struct resolver {
 	struct ev_timer		*names;		/* recursors given by name */
 	TAILQ_HEAD(, job)	 jobs;
 	size_t			 nlookups, nforwards;
+	uint64_t		 refused_lookups, refused_forwards;
 	bool			 closing;	/* no more questions */
 	unsigned		 round;		/* of renew() */
 	unsigned		 nconf;		/* changes of the recursors */
@@ -275,9 +277,10 @@ lookup(struct resolver *r, enum upstream_use use, const char *name,
 		answer_now(&addrs, NULL, fn, arg);
 	else if (dns_name_from_text(name, wire) < 2)
 		answer_now(NULL, "not a host name", fn, arg);
-	else if (r->nlookups >= RESOLVE_MAX || r->closing)
+	else if (r->nlookups >= RESOLVE_MAX || r->closing) {
+		r->refused_lookups++;
 		answer_now(NULL, "too many concurrent lookups", fn, arg);
-	else {
+	} else {
 		j = job_new(r, use, lookup_late);
 		j->fn.resolved = fn;
 		j->arg = arg;
@@ -485,8 +488,10 @@ resolve_forward(struct resolver *r, const struct origin *o, const uint8_t *p,
 {
 	struct job	*j;
 
-	if (r->nforwards >= FORWARD_MAX || r->closing)
+	if (r->nforwards >= FORWARD_MAX || r->closing) {
+		r->refused_forwards++;
 		return -1;
+	}
 	j = job_new(r, UPSTREAM_CLIENTS, forward_late);
 	j->fn.forwarded = fn;
 	j->arg = arg;
@@ -575,6 +580,15 @@ resolver_new(struct ev *ev, void *arg)
 	r->names = ev_timer_new(ev, name_recursors, r);
 	TAILQ_INIT(&r->jobs);
 	return r;
+}
+
+void
+resolver_report(const struct resolver *r, struct loop_report *report)
+{
+	loop_report_limit(report, "host_lookups", r->nlookups, RESOLVE_MAX,
+	    r->refused_lookups);
+	loop_report_limit(report, "dns_forwards", r->nforwards, FORWARD_MAX,
+	    r->refused_forwards);
 }
 
 void

@@ -15,6 +15,7 @@
 #define RESOLVE_ADDRS_MAX 32	/* of one name */
 #define FORWARD_MAX 256		/* clients' questions open at once */
 
+struct loop_report;
 struct resolver;
 /* arg is passed to an unanswered_fn. */
 struct resolver *resolver_new(struct ev *, void *arg);
@@ -47,6 +48,8 @@ int resolve_forward(struct resolver *, const struct origin *, const uint8_t *q,
 uint8_t resolver_unanswered(const struct resolver *);
 typedef void unanswered_fn(void *arg);
 void resolver_on_unanswered(struct resolver *, unanswered_fn *);
+/* Adds the use of RESOLVE_MAX and FORWARD_MAX to the report. */
+void resolver_report(const struct resolver *, struct loop_report *);
 
 /*
  * Pure: a client's answer out of the recursor's packet; its length, or 0 when

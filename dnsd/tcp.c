@@ -21,6 +21,7 @@
 #include "common/base/log.h"
 #include "common/net/stream.h"
 #include "common/base/util.h"
+#include "common/privsep/loop_report.h"
 #include "dnsd/tcp.h"
 
 #define TCP_SOCKETS_MAX 64
@@ -57,6 +58,7 @@ struct tcp {
 	size_t			 nconns;
 	size_t			 queued;	/* answers of all */
 	uint64_t		 next_id;
+	uint64_t		 evictions;	/* at TCP_CONNS_MAX */
 	uint64_t		 full_ms;	/* when the log last said so */
 	uint8_t			 out[2 + DNS_TCP_MAX];
 };
@@ -278,6 +280,7 @@ make_room(struct tcp *t)
 		log_warnx("dns: reached the limit of %d TCP connections; "
 		    "closing those that have been idle longest", TCP_CONNS_MAX);
 	}
+	t->evictions++;
 	conn_free(quietest(t, NULL, &n));
 }
 
@@ -430,6 +433,13 @@ tcp_new(struct ev *ev, tcp_query_fn *query, void *arg)
 	t->query = query;
 	t->arg = arg;
 	return t;
+}
+
+void
+tcp_report(const struct tcp *t, struct loop_report *report)
+{
+	loop_report_limit(report, "dns_tcp_connections", t->nconns,
+	    TCP_CONNS_MAX, t->evictions);
 }
 
 void

@@ -34,6 +34,7 @@ typedef bool tcp_elsewhere_fn(const uint8_t *, size_t, void *arg);
  */
 typedef void tcp_give_fn(int fd, const uint8_t *, size_t, void *arg);
 
+struct loop_report;
 struct tcp;
 struct tcp *tcp_new(struct ev *, tcp_query_fn *, void *arg);
 void tcp_free(struct tcp *);		/* closes the sockets */
@@ -53,5 +54,7 @@ void tcp_on_stream(struct tcp *, tcp_stream_fn *);
 bool tcp_send(struct tcp *, const struct origin *, const uint8_t *, size_t);
 /* n == 0: there will be no answer. */
 void tcp_reply(struct tcp *, const struct origin *, const uint8_t *, size_t);
+/* Adds the use of TCP_CONNS_MAX to the report. */
+void tcp_report(const struct tcp *, struct loop_report *);
 
 #endif

@@ -43,6 +43,7 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/codec/msgpack.h"
+#include "common/privsep/loop_report.h"
 
 #define LEAVE_MS 3000	/* how long another server may take to take over */
 #define LEAVE_LOOK_MS 20
@@ -340,6 +341,13 @@ server_configure(struct server *srv, const struct conf_catalog *conf)
 void
 server_report(const struct server *srv, struct loop_report *report)
 {
+	struct replica_stats st;
+
+	if (srv->replica != NULL) {
+		replica_stats(srv->replica, &st);
+		loop_report_limit(report, "servers", st.servers,
+		    REPLICA_SERVERS_MAX, 0);
+	}
 	room_report(srv, report);
 	quota_report(srv, report);
 	listener_report(srv, report);

@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/privsep/loop_report.h"
 #include "dnsd/keep.h"
 #include "dnsd/serve.h"
 #include "tests/unit/common_unit.h"
@@ -518,8 +519,9 @@ END_TEST
 
 START_TEST(a_storm_of_names_is_bounded)
 {
-	char	name[32];
-	size_t	i;
+	struct loop_report	r = { 0 };
+	char			name[32];
+	size_t			i;
 
 	for (i = 0; i < NAMES_UNKNOWN_MAX; i++) {
 		snprintf(name, sizeof(name), "n%zu", i);
@@ -527,6 +529,11 @@ START_TEST(a_storm_of_names_is_bounded)
 		w.log[0] = '\0';
 	}
 	ck_assert_int_eq(find(VIEW_NODE, "more"), FOUND_FAIL);
+	names_report(w.ns, &r);
+	ck_assert_str_eq(r.limits.item[0].name, "dns_lookups");
+	ck_assert_uint_eq(r.limits.item[0].used, r.limits.item[0].max);
+	ck_assert_uint_eq(r.limits.item[0].exceeded, 1);
+	schema_clear(&loop_report_schema, &r);
 	names_tick(w.ns, w.now + NAMES_WAIT_MS);
 	ck_assert_int_eq(find(VIEW_NODE, "more"), FOUND_WAIT);
 }
