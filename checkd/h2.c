@@ -288,12 +288,21 @@ flush(struct h2 *h, struct wbuf *out)
 		protocol_error(h, nghttp2_strerror((int)n));
 }
 
-/* nghttp2 copies both strings, and converts the name to lower case. */
+/*
+ * nghttp2 copies both strings, and converts the name to lower case.  HTTP/1
+ * ignores white space around a value, but HTTP/2 forbids it.
+ */
 static nghttp2_nv
 pair(const char *name, const char *value)
 {
+	size_t	 len;
+
+	value += strspn(value, " \t");
+	len = strlen(value);
+	while (len > 0 && (value[len - 1] == ' ' || value[len - 1] == '\t'))
+		len--;
 	return (nghttp2_nv){ (uint8_t *)(uintptr_t)name,
-	    (uint8_t *)(uintptr_t)value, strlen(name), strlen(value),
+	    (uint8_t *)(uintptr_t)value, strlen(name), len,
 	    NGHTTP2_NV_FLAG_NONE };
 }
 

@@ -238,6 +238,31 @@ START_TEST(goaway_fails_only_a_request_that_it_excludes)
 }
 END_TEST
 
+START_TEST(http2_values_have_no_white_space_around_them)
+{
+	static const struct h2_ops	 ops = { .body = on_body };
+	static const struct field	 fields[] = {
+		{ "X-Token", "a b" }, { "X-Token", " \ta b\t " }
+	};
+	struct request			 get = {
+		.method = "GET", .authority = "web", .path = "/", .nfields = 1
+	};
+	struct wbuf			 out[2];
+	struct h2			 h;
+
+	for (size_t i = 0; i < NELEM(out); i++) {
+		get.fields = &fields[i];
+		wb_init(&out[i], 0);
+		h2_request(&h, &get, &ops, NULL, &out[i]);
+		h2_clear(&h);
+	}
+	ck_assert_uint_eq(out[1].len, out[0].len);
+	ck_assert_mem_eq(out[1].p, out[0].p, out[0].len);
+	wb_free(&out[0]);
+	wb_free(&out[1]);
+}
+END_TEST
+
 START_TEST(http2_frames_and_fields_are_bounded)
 {
 	uint8_t		 fields[8000];
@@ -371,6 +396,7 @@ main(void)
 	tcase_add_loop_test(tc, other_protocols_are_not_taken_for_http2, 0, 3);
 	tcase_add_loop_test(tc, goaway_fails_only_a_request_that_it_excludes,
 	    0, 2);
+	tcase_add_test(tc, http2_values_have_no_white_space_around_them);
 	tcase_add_test(tc, http2_frames_and_fields_are_bounded);
 	tcase_add_test(tc, health_messages);
 	tcase_add_test(tc, networks_that_may_be_probed);
