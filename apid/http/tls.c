@@ -12,6 +12,8 @@
 #include "common/base/buf.h"
 
 #define CHAIN_MAX 16	/* certificates of a client; GnuTLS's own limit */
+/* The least strength of keys, as the priority NORMAL sets it for a session. */
+#define VERIFY_FLAGS GNUTLS_PROFILE_TO_VFLAGS(GNUTLS_PROFILE_LOW)
 
 static gnutls_typed_vdata_st client_purpose = {
 	.type = GNUTLS_DT_KEY_PURPOSE_OID,
@@ -155,7 +157,7 @@ verifies_with(gnutls_x509_crt_t ca, gnutls_x509_crt_t *chain, unsigned n)
 		fatalx("out of memory");
 	ok = gnutls_x509_trust_list_add_cas(list, &ca, 1, 0) == 1 &&
 	    gnutls_x509_trust_list_verify_crt2(list, chain, n, &client_purpose,
-	    1, 0, &status, NULL) == 0 && status == 0;
+	    1, VERIFY_FLAGS, &status, NULL) == 0 && status == 0;
 	gnutls_x509_trust_list_deinit(list, 0);
 	gnutls_x509_crt_deinit(ca);
 	return ok;
