@@ -97,9 +97,9 @@ is_value(const char *value, size_t len)
 
 /*
  * A proxy may not see a Content-Length that is folded onto a second line.
- * Before version 1.0, the library appends that line to the field's name.  Since
- * then it overwrites the line break with spaces, which leaves a wider gap than
- * ": " between the name and the value.
+ * Before version 1.0, the library appends that line to a copy of the field's
+ * name, which lies behind the value.  Since then it overwrites the line break
+ * with spaces, which leaves a wider gap than ": " between name and value.
  */
 static bool
 is_folded(const char *name, const char *value)
@@ -113,8 +113,10 @@ is_folded(const char *name, const char *value)
 		n = strlen(framing[i]);
 		if (strncasecmp(name, framing[i], n) != 0)
 			continue;
-		return name[n] != '\0' || (MHD_get_version()[0] != '0' &&
-		    (uintptr_t)value - (uintptr_t)name > n + strlen(": "));
+		if (name[n] != '\0' || (uintptr_t)value < (uintptr_t)name)
+			return true;
+		return MHD_get_version()[0] != '0' &&
+		    (uintptr_t)value - (uintptr_t)name > n + strlen(": ");
 	}
 	return false;
 }

@@ -159,6 +159,11 @@ def heads():
     for key in ("behind", "fooled"):
         a = talk(("GET /v1/kv/%s HTTP/1.1\r\nHost: x\r\n\r\n" % key).encode())
         told(status(a) == 404, "nothing is written as %s" % key, a)
+    # Either the request is refused, or it has an unknown field and no body.
+    for line, body in (("Content-: 1\r\n Length", b"y"), ("Transfer-: chunked\r\n Encoding", chunk)):
+        talk(put("/v1/kv/joined", line) + body)
+        a = talk(b"GET /v1/kv/joined?raw HTTP/1.1\r\nHost: x\r\n\r\n")
+        told(status(a) in (200, 404) and a.endswith(b"\r\n\r\n"), "a folded line does not complete %r" % line, a)
     a = talk(b"GET /v1/status/leader HTTP/1.0\n\n")
     told(status(a) == 200, "lines that end without a carriage return are served", a)
     a = talk(b"GET http://disco:8500/v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n")
