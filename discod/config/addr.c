@@ -306,9 +306,10 @@ addr_advertise(const struct values *v, const struct config_env *env,
 	if (a->advertise_addr_wan != NULL && is_any(a->advertise_addr_wan))
 		problem(p, v_where(v, KEY_ADVERTISE_WAN), "advertise_addr_wan: "
 		    "Advertise WAN address cannot be 0.0.0.0, :: or [::]");
+	/* A host with a public IPv6 address may still be waiting for DHCP. */
 	if (strcmp(a->bind_addr, "0.0.0.0") == 0 &&
 	    (a->advertise_addr == NULL || !is_ip4(a->advertise_addr)) &&
-	    template_is_ipv6_only(&env->ifaces))
+	    template_is_unique_local_only(&env->ifaces))
 		str_set(&a->bind_addr, "::");
 	if (a->advertise_addr == NULL)
 		a->advertise_addr = is_any(a->bind_addr) ?

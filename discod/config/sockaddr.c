@@ -347,17 +347,18 @@ template_own_ip(const struct iface_vec *ifs, bool v6, char **several)
 }
 
 bool
-template_is_ipv6_only(const struct iface_vec *ifs)
+template_is_unique_local_only(const struct iface_vec *ifs)
 {
 	struct template	s = { .ifs = ifs };
 	struct addrs	v = { 0 };
-	bool		only;
+	bool		some, only;
 
 	addrs_all(&s, &v);
 	addrs_pick(&s, &v, "flags", "forwardable", true);
 	addrs_pick(&s, &v, "flags", "up", true);
-	addrs_sort(&s, &v, "type");
-	only = v.n > 0 && v.item[0].v6;
+	some = v.n > 0;
+	addrs_pick(&s, &v, "rfc", "4193", false);
+	only = some && v.n == 0;
 	addrs_clear(&v);
 	return only;
 }

@@ -36,7 +36,7 @@ char *template_expand(const char *text, const struct iface_vec *, char **why);
  */
 const char *template_own_ip(const struct iface_vec *, bool v6, char **several);
 
-/* Returns true if other hosts can reach this one by IPv6, but not by IPv4. */
-bool template_is_ipv6_only(const struct iface_vec *);
+/* Returns true if others can reach this host only at unique local addresses. */
+bool template_is_unique_local_only(const struct iface_vec *);
 
 #endif

@@ -192,11 +192,8 @@ START_TEST(a_unique_local_address_counts_without_a_public_one)
 
 	ck_assert_str_eq(own(six, 3, true), "fd00::5");
 	ck_assert_str_eq(own(six, 4, true), "2a00:1450::5");
-	ck_assert(template_is_ipv6_only(&ifs));
-	ifs.n = 5;
-	ck_assert(!template_is_ipv6_only(&ifs));
-	ifs.n = 2;
-	ck_assert(!template_is_ipv6_only(&ifs));
+	for (ifs.n = 2; ifs.n <= 5; ifs.n++)
+		ck_assert(template_is_unique_local_only(&ifs) == (ifs.n == 3));
 }
 END_TEST
 
