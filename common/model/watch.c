@@ -29,6 +29,10 @@ static const struct {
 	    "/v1/health/service/" },
 	[WATCH_CHECKS] = { "checks", "service", NULL, "/v1/health/checks/" },
 	[WATCH_EVENT] = { "event", "name", NULL, "/v1/event/list" },
+	[WATCH_CONNECT_ROOTS] = { "connect_roots", "", NULL,
+	    "/v1/agent/connect/ca/roots" },
+	[WATCH_CONNECT_LEAF] = { "connect_leaf", "service", "a single service",
+	    "/v1/agent/connect/ca/leaf/" },
 	[WATCH_AGENT_SERVICE] = { "agent_service", "service_id",
 	    "a single service ID", "/v1/agent/service/" },
 };
@@ -213,6 +217,8 @@ key_allowed(const struct watch *w, const char *key)
 			return true;
 	if (strcmp(key, "stale") == 0)
 		return w->type != WATCH_EVENT &&
+		    w->type != WATCH_CONNECT_ROOTS &&
+		    w->type != WATCH_CONNECT_LEAF &&
 		    w->type != WATCH_AGENT_SERVICE;
 	if (strcmp(key, "filter") == 0)
 		return w->type == WATCH_SERVICES || w->type == WATCH_NODES ||

@@ -11,16 +11,6 @@
 #include "common/model/watch.h"
 #include "discod/config/config_int.h"
 
-static bool
-needs_connect(const struct json *watch)
-{
-	const struct json *type = json_get(watch, "type");
-
-	return type != NULL && type->type == JSON_STRING &&
-	    (strcmp(type->str, "connect_roots") == 0 ||
-	    strcmp(type->str, "connect_leaf") == 0);
-}
-
 static void
 put_json(struct jw *jw, const struct json *j)
 {
@@ -57,11 +47,6 @@ watches_set(struct strs *texts, const struct json *list, const char *where,
 			problem(p, where, "watches: expected a list of "
 			    "objects, such as [{...}], got a value of type %s",
 			    json_type_name(c->type));
-			continue;
-		}
-		if (needs_connect(c)) {
-			problem(p, where, "watches: type %s is not supported; "
-			    "remove this watch", json_get(c, "type")->str);
 			continue;
 		}
 		if (watch_read(c, true, &watch, err, sizeof(err)) == -1) {
