@@ -243,7 +243,7 @@ static const struct route routes[] = {
 	    NULL },
 	{ "/v1/connect/intentions/", M_GET | M_PUT | M_DELETE, JUDGED,
 	    ep_intention, NULL },
-	{ "/v1/agent/connect/authorize", M_POST, ANYBODY, ep_connect_disabled,
+	{ "/v1/agent/connect/authorize", M_POST, JUDGED, ep_connect_authorize,
 	    NULL },
 	{ "/v1/agent/connect/ca/roots", M_GET, JUDGED, ep_connect_roots, NULL },
 	{ "/v1/agent/connect/ca/leaf/", M_GET, JUDGED, ep_connect_leaf, NULL },

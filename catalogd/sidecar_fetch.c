@@ -6,7 +6,6 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/sidecar_fetch.h"
 #include "common/base/duration.h"
-#include "common/codec/msgpack.h"
 #include "common/model/intention.h"
 #include "common/types/kv_session.h"
 
@@ -61,26 +60,14 @@ take_leaf(struct fetch *f, struct rbuf *body)
 static bool
 take_intentions(struct fetch *f, struct rbuf *body)
 {
-	const struct conf_acl		*acl = &f->catalogd->cat.acl;
-	struct intention_matches	 matches;
-	struct indexed_intentions	 list = { 0 };
-	struct rbuf			 r;
-	size_t				 n;
-	bool				 ok;
+	struct indexed_intentions list;
 
-	if (schema_decode(&intention_matches_schema, body, &matches) == -1)
+	if (intention_match_decode(body->p, body->n, &list) == -1)
 		return false;
-	rb_init(&r, matches.matches.p, matches.matches.n);
-	ok = mp_get_array(&r) == 1;
-	for (n = mp_get_array(&r); ok && n > 0; n--)
-		ok = schema_decode(&intention_schema, &r,
-		    VEC_ADD(&list.intentions)) == 0;
-	if ((ok = ok && r.err == NULL))
-		feed_intentions(f->feed, matches.index, &list.intentions,
-		    intention_default_allows(acl));
+	feed_intentions(f->feed, list.index, &list.intentions,
+	    intention_default_allows(&f->catalogd->cat.acl));
 	schema_clear(&indexed_intentions_schema, &list);
-	schema_clear(&intention_matches_schema, &matches);
-	return ok;
+	return true;
 }
 
 static bool

@@ -34,6 +34,7 @@
 #define BODY_KEPT_MAX (4u << 20)	/* longer ones are not kept */
 #define BYTES_MAX (16u << 20)		/* of all bodies */
 #define IDLE_MS (10u * 60 * 1000)
+#define LASTING_IDLE_MS (72u * 3600 * 1000)
 #define SWEEP_MS 5000
 #define RETRY_FIRST_MS 250	/* after a failure, then later and later */
 #define RETRY_MAX_MS 5000
@@ -69,6 +70,7 @@ struct cached {
 	uint64_t		 true_ms;	/* last known as true; 0: now,
 						   for it is followed */
 	uint64_t		 used_ms, asked_ms, retry_ms;
+	uint64_t		 idle_max_ms;
 	uint64_t		 pause_ms;	/* before the next try; 0: none
 						   has failed */
 	struct rpc_call		*call;
@@ -141,7 +143,8 @@ on_sweep(void *arg)
 
 	for (c = TAILQ_FIRST(&cache->entries); c != NULL; c = next) {
 		next = TAILQ_NEXT(c, entry);
-		if (TAILQ_EMPTY(&c->waiters) && now - c->used_ms >= IDLE_MS)
+		if (TAILQ_EMPTY(&c->waiters) &&
+		    now - c->used_ms >= c->idle_max_ms)
 			cached_free(c);
 		else if (c->call != NULL || c->once)
 			continue;
@@ -394,7 +397,8 @@ usable(const struct cached *c, uint64_t index, uint64_t now)
 
 void
 cache_ask(struct request *r, const char *method, struct schema *schema,
-    void *q, size_t index_off, size_t wait_off, bool once, answered_fn *fn)
+    void *q, size_t index_off, size_t wait_off, enum cache_mode mode,
+    answered_fn *fn)
 {
 	struct cache	*cache = cache_of(r->apid);
 	uint64_t	*index_at = (uint64_t *)((char *)q + index_off), index;
@@ -421,7 +425,9 @@ cache_ask(struct request *r, const char *method, struct schema *schema,
 		c->cache = cache;
 		c->method = method;
 		c->schema = schema;
-		c->once = once;
+		c->once = mode == CACHE_ONCE;
+		c->idle_max_ms = mode == CACHE_LASTING ? LASTING_IDLE_MS :
+		    IDLE_MS;
 		asker_copy(&c->asker, &r->asker);
 		c->index_off = index_off;
 		c->wait_off = wait_off;

@@ -13,14 +13,19 @@
 
 #include "apid/rpc/call.h"
 
+enum cache_mode {
+	CACHE_FOLLOW,	/* until the entry has been idle for ten minutes */
+	CACHE_LASTING,	/* the same for three days */
+	CACHE_ONCE	/* the method cannot block: the entry lasts a minute */
+};
+
 /*
  * Like ask_catalogd(), but uses the cache, and may call the callback before it
  * returns.  The offsets are those of min_query_index and max_query_time in *q;
- * both fields may be reset to 0.  Set `once` if the method cannot block, and
- * the entry is then used for one minute.  This uses r->state.
+ * both fields may be reset to 0.  This uses r->state.
  */
 void cache_ask(struct request *, const char *method, struct schema *, void *q,
-    size_t index_off, size_t wait_off, bool once, answered_fn *);
+    size_t index_off, size_t wait_off, enum cache_mode, answered_fn *);
 
 /* Uses the cache if options o have ?cached.  q points to a `struct type`. */
 #define ASK_MAYBE_CACHED(r, method, type, q, o, once, fn) do {		\
@@ -30,7 +35,8 @@ void cache_ask(struct request *, const char *method, struct schema *, void *q,
 		(q)->max_stale_duration = 0;				\
 		cache_ask((r), (method), &type##_schema, (q),		\
 		    offsetof(struct type, min_query_index),		\
-		    offsetof(struct type, max_query_time), (once), (fn)); \
+		    offsetof(struct type, max_query_time),		\
+		    (once) ? CACHE_ONCE : CACHE_FOLLOW, (fn));		\
 	} else								\
 		ask_catalogd((r), (method), &type##_schema, (q), (fn)); \
 } while (0)

@@ -165,6 +165,16 @@ rights_need(struct request *r, unsigned right, judged_fn *then, void *arg,
 }
 
 void
+rights_write_service(struct request *r, const char *name, judged_fn *then,
+    void *arg, void (*free_arg)(void *))
+{
+	struct acl_authorize	q = { 0 };
+
+	add(&q, ACL_SERVICE, MAY_WRITE, name);
+	ask(r, &q, true, then, arg, free_arg);
+}
+
+void
 rights_read_nodes(struct request *r, const struct gossip_members *g,
     judged_fn *then, void *arg, void (*free_arg)(void *))
 {

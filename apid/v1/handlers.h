@@ -69,7 +69,7 @@ struct json *acl_body_tree(struct request *);
 	H(acl_templates) H(acl_template) H(acl_template_preview)	\
 	H(acl_translate) H(acl_translate_token) H(old_acl_set)		\
 	H(old_acl_destroy) H(old_acl_info) H(old_acl_clone) H(old_acl_list) \
-	H(snapshot) H(none) H(profiles) H(connect_disabled)	\
+	H(snapshot) H(none) H(profiles) H(connect_authorize)	\
 	H(connect_roots) H(connect_config) H(connect_leaf)
 #define HANDLER_PROTO(name) void ep_##name(struct request *);
 HANDLERS(HANDLER_PROTO)

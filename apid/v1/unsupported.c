@@ -26,7 +26,7 @@ by_servers(const struct request *r)
 	return r->apid->agent.server ? "" : ERR_CALL_PREFIX;
 }
 
-void
+static void
 ep_connect_disabled(struct request *r)
 {
 	failed_read_headers(r);

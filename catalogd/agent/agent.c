@@ -123,6 +123,7 @@ static void
 service_free(struct local_service *s)
 {
 	schema_clear(&node_service_schema, &s->svc);
+	agent_defaults_free(s);
 	free(s->untold.why);
 	free(s->token);
 	free(s->by);
@@ -344,7 +345,7 @@ agent_service_touch(struct agent *a, struct local_service *s)
 	s->failures = 0;
 	if (a->by != NULL)
 		str_set(&s->by, a->by);
-	s->gen = s->version = ++a->gen;
+	a->service_gen = s->gen = s->version = ++a->gen;
 	alias_service_changed(a, s->svc.id);
 	a->ops.changed(a->ops.arg);
 }

@@ -22,6 +22,7 @@
 #include "common/types/agent.h"
 #include "common/types/conf.h"
 #include "common/types/msg.h"
+#include "common/types/proxy.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 
@@ -48,6 +49,12 @@ struct untold {
 	uint64_t	 since_ms;
 };
 
+/* What the settings of a proxy were merged from; see agent_defaults.c. */
+struct local_defaults {
+	struct proxy_config	 own;		/* as registered */
+	struct defaults_response central;
+};
+
 /*
  * gen counts changes: what was sent is in sync only if it has not moved since.
  * A deleted item stays until the servers have forgotten it.
@@ -56,6 +63,8 @@ struct local_service {
 	RB_ENTRY(local_service)	 entry, by_name;
 	TAILQ_ENTRY(local_service) out;		/* unless in_sync */
 	struct node_service	 svc;
+	struct local_defaults	*defaults;	/* NULL: none are merged */
+	bool			 defaults_wanted;	/* it has a query */
 	char			*token;
 	enum agent_source	 source;
 	bool			 in_sync, deleted;
@@ -179,6 +188,7 @@ struct agent {
 	uint64_t		 wake_at;	/* no later than due */
 	uint64_t		 reap_at;
 	uint64_t		 gen;
+	uint64_t		 service_gen;	/* the latest of any service */
 	struct remembered_states remembered;	/* states found on disk */
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 };

@@ -336,9 +336,15 @@ on_agent_stats(struct api_request *r)
 /* ---- writing ---- */
 
 static bool
+settled(const struct agent_api *api)
+{
+	return !api->ops.pushing(api->ops.arg) && !agent_defaults_pending(api);
+}
+
+static bool
 told(struct agent_wait *w, uint64_t now)
 {
-	return now >= w->until || !w->api->ops.pushing(w->api->ops.arg);
+	return now >= w->until || settled(w->api);
 }
 
 static void
@@ -362,7 +368,7 @@ api_answer_when_synced(struct api_request *r, int rc)
 	if (rc == -1)
 		return -1;
 	api->ops.push(api->ops.arg);
-	if (!api->ops.pushing(api->ops.arg))
+	if (settled(api))
 		answer_empty(r);
 	else
 		api_wait(r, r->now + TOLD_MS, told, answer_told);
@@ -553,6 +559,7 @@ agent_api_new(struct agent *a, const struct agent_api_ops *ops)
 	api->ops = *ops;
 	TAILQ_INIT(&api->waits);
 	TAILQ_INIT(&api->leaves);
+	TAILQ_INIT(&api->defaults);
 	TAILQ_INIT(&api->changes);
 	return api;
 }
@@ -629,6 +636,7 @@ agent_api_free(struct agent_api *api)
 		agent_api_cancel(w);
 	api_changes_free(api);
 	agent_leaves_free(api);
+	agent_defaults_stop(api);
 	user_events_clear(&api->events);
 	schema_clear(&msg_check_runs_schema, &api->runs);
 	free(api);
@@ -737,6 +745,10 @@ agent_api_run(struct agent_api *api, uint64_t now)
 {
 	struct agent_wait	*w;
 	uint64_t		 next = agent_leaves_run(api, now);
+	uint64_t		 defaults = agent_defaults_run(api, now);
+
+	if (defaults < next)
+		next = defaults;
 again:
 	/* An answer may lead to another being cancelled: start over. */
 	TAILQ_FOREACH(w, &api->waits, entry)

@@ -70,6 +70,8 @@ struct agent_api {
 	TAILQ_HEAD(leaves, leaf) leaves;	/* agent_leaf.c */
 	size_t			 nleaves;
 	struct root_watch	 roots;
+	TAILQ_HEAD(, defaults_query) defaults;	/* agent_defaults.c */
+	uint64_t		 defaults_gen;	/* service_gen, when reviewed */
 	TAILQ_HEAD(, agent_change) changes;	/* the first is being written */
 	size_t			 nchanges, change_bytes;
 };
@@ -121,6 +123,13 @@ void api_changes_free(struct agent_api *);
 void agent_leaves_free(struct agent_api *);
 /* Keeps the query for the roots open.  Returns when to call again. */
 uint64_t agent_leaves_run(struct agent_api *, uint64_t now);
+
+/* agent_defaults.c */
+/* Keeps a query open for each proxy.  Returns when to call again. */
+uint64_t agent_defaults_run(struct agent_api *, uint64_t now);
+/* Returns true while a new proxy's first query has not ended. */
+bool agent_defaults_pending(const struct agent_api *);
+void agent_defaults_stop(struct agent_api *);
 
 /* content_hash.c */
 uint64_t content_hash(const struct agent_service *, const char *version);

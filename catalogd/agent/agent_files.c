@@ -243,6 +243,8 @@ agent_files_stage_service(struct agent_files *f, const char *id,
 		p.token = s->token;
 		p.service = s->svc;	/* borrowed */
 		p.sidecar = s->svc.sidecar;
+		if (s->defaults != NULL)
+			p.service.proxy = s->defaults->own;
 	}
 	stage(f, DIR_SERVICES, id, &persisted_service_schema,
 	    s == NULL ? NULL : &p);

@@ -51,6 +51,13 @@ int agent_sidecar_def(struct agent *, const struct service_def *service,
 /* Returns the service that came from a service's sidecar_service, or NULL. */
 struct local_service *agent_sidecar_of(struct agent *, const char *service_id);
 
+/* ---- agent_defaults.c ---- */
+
+/* Merges a service's defaults into its new registration, if they still apply. */
+void agent_defaults_keep(struct agent *, struct local_service *,
+    struct node_service *);
+void agent_defaults_free(struct local_service *);
+
 /* ---- alias.c ---- */
 
 /* These do nothing unless the check is an alias. */

@@ -350,6 +350,7 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 	} else {
 		if (s->source == AGENT_REMOTE && source == AGENT_FILE)
 			a->ops.drop_service(s->svc.id, a->ops.arg);
+		agent_defaults_keep(a, s, svc);
 		if (s->deleted || strcmp(str_or(s->token, ""),
 		    str_or(token, "")) != 0 ||
 		    !schema_equal(&node_service_schema, &s->svc, svc)) {

@@ -4,10 +4,36 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "common/model/intention.h"
 
 #define MSGPACK_NIL		0xc0
 #define MSGPACK_EMPTY_ARRAY	0x90
+
+int
+intention_match_decode(const uint8_t *body, size_t len,
+    struct indexed_intentions *list)
+{
+	struct intention_matches	 matches;
+	struct rbuf			 r;
+	bool				 ok;
+
+	memset(list, 0, sizeof(*list));
+	rb_init(&r, body, len);
+	if (schema_decode(&intention_matches_schema, &r, &matches) == -1)
+		return -1;
+	list->index = matches.index;
+	rb_init(&r, matches.matches.p, matches.matches.n);
+	ok = mp_get_array(&r) == 1;
+	for (size_t n = mp_get_array(&r); ok && n > 0; n--)
+		ok = schema_decode(&intention_schema, &r,
+		    VEC_ADD(&list->intentions)) == 0;
+	schema_clear(&intention_matches_schema, &matches);
+	if (ok && r.err == NULL)
+		return 0;
+	schema_clear(&indexed_intentions_schema, list);
+	return -1;
+}
 
 static bool
 has_rules(const struct bytes *value)

@@ -141,6 +141,161 @@ proxy_translate(struct proxy_config *p, char *why, size_t size)
 	return -1;
 }
 
+/* ---- central defaults ---- */
+
+/* Decodes the upstreams of a translated proxy, up to the first malformed one. */
+static void
+upstreams_read(const struct proxy_config *p, struct proxy_upstream_vec *list)
+{
+	struct proxy_upstream	 u;
+	struct rbuf		 r;
+	size_t			 n;
+
+	memset(list, 0, sizeof(*list));
+	rb_init(&r, p->upstreams.p, p->upstreams.n);
+	for (n = p->upstreams.n > 0 ? mp_get_array(&r) : 0; n > 0 &&
+	    schema_decode(&proxy_upstream_schema, &r, &u) == 0; n--)
+		*(struct proxy_upstream *)VEC_ADD(list) = u;
+}
+
+static bool
+is_service(const struct proxy_upstream *u)
+{
+	return strcmp(str_or(u->destination_type, "service"), "service") == 0;
+}
+
+void
+proxy_defaults_request(const struct proxy_config *p, struct defaults_request *q)
+{
+	struct proxy_upstream_vec	 list;
+	struct defaults_id		*id;
+
+	memset(q, 0, sizeof(*q));
+	str_set(&q->name, p->destination_service_name);
+	str_set(&q->mesh_gateway.mode, p->mesh_gateway.mode);
+	upstreams_read(p, &list);
+	for (size_t i = 0; i < list.n; i++) {
+		if (!is_service(&list.item[i]))
+			continue;
+		id = VEC_ADD(&q->upstream_ids);
+		str_set(&id->id, list.item[i].destination_name);
+	}
+	value_clear(K_LIST, &proxy_upstream_schema, &list);
+}
+
+/* Moves the members that an object lacks from its defaults, at any depth. */
+static void
+merge_tree(struct json *own, struct json *defaults)
+{
+	struct json	**from = &defaults->child, *given = own->child;
+	struct json	 *member, *same;
+
+	while ((member = *from) != NULL) {
+		for (same = given; same != NULL; same = same->next)
+			if (strcmp(same->key, member->key) == 0)
+				break;
+		if (same == NULL) {
+			*from = member->next;
+			member->next = own->child;
+			own->child = member;
+			continue;
+		}
+		if (same->type == JSON_OBJECT && member->type == JSON_OBJECT)
+			merge_tree(same, member);
+		from = &member->next;
+	}
+}
+
+/* Returns the object in a Config, or an empty one. */
+static struct json *
+config_tree(const struct bytes *config)
+{
+	struct json *tree = config->n > 0 ? any_to_tree(config) : NULL;
+
+	if (tree != NULL && tree->type == JSON_OBJECT)
+		return tree;
+	json_free(tree);
+	return json_new(JSON_OBJECT, NULL, 0, NULL, 0);
+}
+
+/* Frees the defaults. */
+static void
+merge_config(struct bytes *config, struct json *defaults)
+{
+	struct json	*own;
+	struct wbuf	 w;
+
+	if (defaults->child != NULL) {
+		own = config_tree(config);
+		merge_tree(own, defaults);
+		wb_init(&w, 0);
+		any_from_json(own, &w);
+		bytes_take(config, &w);
+		json_free(own);
+	}
+	json_free(defaults);
+}
+
+/* The servers put an upstream's gateway mode into its Config. */
+static void
+merge_upstream(struct proxy_upstream *u, const struct bytes *config)
+{
+	struct json	*defaults = config_tree(config), **at, *gateway;
+
+	for (at = &defaults->child; (gateway = *at) != NULL; at = &(*at)->next)
+		if (strcmp(gateway->key, "mesh_gateway") == 0) {
+			if (str_empty(u->mesh_gateway.mode))
+				str_set(&u->mesh_gateway.mode,
+				    str_or(json_text(gateway, "Mode"), NULL));
+			*at = gateway->next;
+			gateway->next = NULL;
+			json_free(gateway);
+			break;
+		}
+	merge_config(&u->config, defaults);
+}
+
+static void
+merge_upstreams(struct proxy_config *p, const struct defaults_upstream_vec *all)
+{
+	struct proxy_upstream_vec	 list;
+	struct proxy_upstream		*u;
+	struct wbuf			 w;
+
+	upstreams_read(p, &list);
+	if (list.n == 0)
+		return;
+	wb_init(&w, 0);
+	mp_array(&w, list.n);
+	for (u = list.item; u < list.item + list.n; u++) {
+		for (size_t i = 0; i < all->n && is_service(u); i++)
+			if (strcmp(str_or(all->item[i].upstream.id, ""),
+			    str_or(u->destination_name, "")) == 0)
+				merge_upstream(u, &all->item[i].config);
+		schema_encode(&proxy_upstream_schema, u, &w);
+	}
+	bytes_take(&p->upstreams, &w);
+	value_clear(K_LIST, &proxy_upstream_schema, &list);
+}
+
+void
+proxy_merge(struct proxy_config *p, const struct defaults_response *defaults)
+{
+	const struct bytes *paths = &defaults->expose.paths;
+
+	merge_config(&p->config, config_tree(&defaults->config));
+	merge_upstreams(p, &defaults->upstreams);
+	if (str_empty(p->mode) && !str_empty(defaults->mode))
+		str_set(&p->mode, defaults->mode);
+	if (str_empty(p->mesh_gateway.mode) &&
+	    !str_empty(defaults->mesh_gateway.mode))
+		str_set(&p->mesh_gateway.mode, defaults->mesh_gateway.mode);
+	p->expose.checks |= defaults->expose.checks;
+	/* Both nil and an empty list take one byte. */
+	if (p->expose.paths.n <= 1 && paths->n > 1)
+		bytes_set(&p->expose.paths, paths->p, paths->n);
+}
+
 /* ---- comparing ---- */
 
 static int

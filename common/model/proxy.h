@@ -10,6 +10,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "common/types/proxy.h"
 #include "common/types/rpc.h"
 
 /*
@@ -26,5 +27,11 @@ void proxy_faults(const char *kind, bool listens, bool native,
     const struct proxy_config *, struct strs *);
 /* Do they say the same?  Numbers count by their value, nil is empty. */
 bool proxy_same(const struct proxy_config *, const struct proxy_config *);
+
+/* Fills in the request for a translated proxy's central defaults. */
+void proxy_defaults_request(const struct proxy_config *,
+    struct defaults_request *);
+/* Adds the defaults to a translated proxy.  Its own settings take precedence. */
+void proxy_merge(struct proxy_config *, const struct defaults_response *);
 
 #endif

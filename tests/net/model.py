@@ -269,7 +269,7 @@ class Model:
         self.refresh()
 
     def clear_data(self):
-        for key in self.state["local service"]:
+        for key in sorted(self.state["local service"], reverse=True):     # sidecars first
             self.admin("PUT", "agent/service/deregister/" + key)
         for key in self.admin("GET", "agent/checks"):
             self.admin("PUT", "agent/check/deregister/" + key)

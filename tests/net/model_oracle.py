@@ -66,7 +66,17 @@ class Change:
     def ended(self, session):
         return session in self.before["session"] and session not in self.after["session"]
 
+    def lost_parent(self, table, row):
+        """A sidecar and its checks are deregistered with their service."""
+        own = row.get("ID" if table.endswith("service") else "ServiceID", "")
+        parent = own.removesuffix("-sidecar-proxy")
+        return parent != own and parent not in self.after["local service"] and \
+            parent in self.before["local service"] and \
+            self.writes("service", self.before["local service"][parent]["Service"])
+
     def may_remove(self, table, key, row):
+        if table.endswith(("service", "check")) and self.lost_parent(table, row):
+            return True
         if table == "service":
             return self.writes("service", row["Service"]) or self.owns(key[0])
         if table == "check":

@@ -163,6 +163,9 @@ class Draw:
     def local_service(self):
         s = self.service()
         s["Name"] = s.pop("Service")
+        if self.chance(.2):
+            s["Connect"] = {"SidecarService": {"Check": {"TTL": "24h"}, **self.some(
+                Name=self.one(SERVICES), Proxy={"DestinationServiceName": self.one(SERVICES)})}}
         return {**s, **self.some(Check={"CheckID": self.one(CHECKS + [""]), "TTL": "24h",
                                         "Notes": self.marker()})}
 
@@ -463,6 +466,8 @@ KINDS = {
     "PUT /v1/disco/ticket": needs("acl:write", tail("", {})),
     "DELETE /v1/disco/ticket/": needs("acl:write", tail("0123456789abcdef")),
     "GET /v1/agent/connect/ca/leaf/": needs("service:write:web", tail("web")),
+    "POST /v1/agent/connect/authorize": needs("service:write:web", tail("", {
+        "Target": "web", "ClientCertURI": "spiffe://x.consul/ns/default/dc/dc1/svc/pay"})),
     "ConnectCA.Sign": needs("service:write:pay", lambda d: {"CSR": d.csr["pay"]}),
     **each(fails(), """Ticket.Join, AutoEncrypt.Sign, AutoConfig.InitialConfiguration,
            AutoConfig.Authorize"""),
@@ -522,8 +527,8 @@ KINDS = {
            ConfigEntry.List, ConfigEntry.ListAll, ConfigEntry.ResolveServiceConfig,
            GET /v1/disco/caller, GET /v1/peerings, GET /v1/partitions, GET /v1/exported-services,
            GET /v1/imported-services, GET /v1/internal/federation-states/mesh-gateways,
-           FederationState.ListMeshGateways, GET /v1/discovery-chain/, POST /v1/discovery-chain/,
-           POST /v1/agent/connect/authorize"""),
+           FederationState.ListMeshGateways, GET /v1/discovery-chain/,
+           POST /v1/discovery-chain/"""),
     **each(fails(), """POST /v1/connect/intentions, PUT /v1/connect/intentions/,
            DELETE /v1/connect/intentions/, PUT /v1/config, DELETE /v1/config/, Intention.Apply,
            ConfigEntry.Apply, ConfigEntry.Delete, FederationState.Apply, DiscoveryChain.Get,

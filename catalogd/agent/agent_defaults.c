@@ -1,0 +1,289 @@
+/*
+ * Central defaults of proxies (enable_central_service_config).
+ *
+ * Each registered proxy has a blocking query of
+ * ConfigEntry.ResolveServiceConfig.  The result is merged into the service, so
+ * the API, the catalog and proxyd all see it.  The proxy's settings as they were
+ * registered are kept beside it, and only those are stored.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/agent_int.h"
+#include "common/codec/msgpack.h"
+#include "common/model/proxy.h"
+
+#define WAIT_MS		300000	/* how long a query blocks */
+#define TIMEOUT_MS	(WAIT_MS + 60000)
+#define GAP_MS		200	/* between the starts of two queries */
+#define RETRY_MS	5000	/* the same after a failure, and as much jitter */
+
+struct defaults_query {
+	TAILQ_ENTRY(defaults_query) entry;
+	struct agent_api	*api;
+	char			*id;		/* of the service */
+	struct defaults_request	 request;	/* with its own token */
+	uint64_t		 gen;		/* of the service, for that */
+	uint64_t		 index, next_ms;
+	void			*call;
+	bool			 first;		/* it has not ended once */
+	bool			 failing;
+};
+
+static bool
+is_proxy(const struct node_service *service)
+{
+	return strcmp(str_or(service->kind, ""), "connect-proxy") == 0;
+}
+
+/* ---- merging ---- */
+
+void
+agent_defaults_free(struct local_service *s)
+{
+	if (s->defaults == NULL)
+		return;
+	schema_clear(&proxy_config_schema, &s->defaults->own);
+	schema_clear(&defaults_response_schema, &s->defaults->central);
+	free(s->defaults);
+	s->defaults = NULL;
+}
+
+/* Replaces the service's proxy settings with the merged ones. */
+static void
+merge(struct agent *a, const struct local_defaults *d, struct node_service *svc)
+{
+	struct wbuf w;
+
+	schema_clear(&proxy_config_schema, &svc->proxy);
+	schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
+	proxy_merge(&svc->proxy, &d->central);
+	wb_init(&w, DEF_BYTES_MAX);
+	schema_encode(&node_service_schema, svc, &w);
+	if (w.err) {
+		agent_say(a, true, "service %s: central defaults are ignored, "
+		    "because it would be larger than %d bytes with them",
+		    svc->id, DEF_BYTES_MAX);
+		schema_clear(&proxy_config_schema, &svc->proxy);
+		schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
+	}
+	wb_free(&w);
+}
+
+void
+agent_defaults_keep(struct agent *a, struct local_service *s,
+    struct node_service *svc)
+{
+	struct local_defaults *d = s->defaults;
+
+	if (d == NULL)
+		return;
+	if (s->deleted || !is_proxy(svc) ||
+	    strcmp(str_or(d->own.destination_service_name, ""),
+	    str_or(svc->proxy.destination_service_name, "")) != 0) {
+		agent_defaults_free(s);
+		return;
+	}
+	schema_clear(&proxy_config_schema, &d->own);
+	schema_copy(&proxy_config_schema, &d->own, &svc->proxy);
+	merge(a, d, svc);
+}
+
+/* Takes the response. */
+static void
+set_defaults(struct agent *a, struct local_service *s,
+    const struct defaults_response *response)
+{
+	struct node_service merged;
+
+	if (s->defaults == NULL) {
+		s->defaults = xcalloc(1, sizeof(*s->defaults));
+		schema_copy(&proxy_config_schema, &s->defaults->own,
+		    &s->svc.proxy);
+	}
+	schema_clear(&defaults_response_schema, &s->defaults->central);
+	s->defaults->central = *response;
+	schema_copy(&node_service_schema, &merged, &s->svc);
+	merge(a, s->defaults, &merged);
+	if (schema_equal(&node_service_schema, &merged, &s->svc))
+		schema_clear(&node_service_schema, &merged);
+	else {
+		agent_service_replace(a, s, &merged);
+		agent_service_touch(a, s);
+	}
+}
+
+/* ---- queries ---- */
+
+/* The response is one string, which holds the encoded struct. */
+static int
+decode(const uint8_t *body, size_t len, struct defaults_response *response,
+    const char **error)
+{
+	struct rbuf r;
+
+	rb_init(&r, body, len);
+	body = mp_get_raw(&r, &len);
+	if ((*error = r.err) != NULL)
+		return -1;
+	return schema_decode_all(&defaults_response_schema, body, len, response,
+	    error);
+}
+
+static void
+on_response(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct defaults_query	*q = arg;
+	struct agent		*a = q->api->agent;
+	struct local_service	*s = agent_service_find(a, q->id);
+	struct defaults_response response;
+
+	q->call = NULL;
+	q->first = false;
+	q->index = 0;
+	a->ops.changed(a->ops.arg);
+	if (s == NULL || s->gen != q->gen)
+		return;		/* it is asked again for the new registration */
+	if (status != CALL_OK || decode(body, len, &response, &error) == -1) {
+		if (!q->failing)
+			agent_say(a, true, "service %s: cannot obtain its "
+			    "central defaults: %s; will retry", q->id,
+			    str_or(error, "no response"));
+		q->failing = true;
+		q->next_ms += RETRY_MS + rng_below(&a->rng, RETRY_MS);
+		return;
+	}
+	q->failing = false;
+	q->index = response.index > 0 ? response.index : 1;
+	set_defaults(a, s, &response);
+	q->api->ops.push(q->api->ops.arg);
+}
+
+static void
+query_start(struct defaults_query *q, uint64_t now)
+{
+	struct agent_api	*api = q->api;
+	struct defaults_request	 request = q->request;	/* borrowed */
+
+	request.datacenter = api->agent->conf.datacenter;
+	request.token = agent_token_of(api->agent, request.token);
+	request.min_query_index = q->index;
+	request.max_query_time = WAIT_MS * NS_PER_MS;
+	q->next_ms = now + GAP_MS;
+	q->call = api->ops.call("ConfigEntry.ResolveServiceConfig",
+	    &defaults_request_schema, &request, TIMEOUT_MS, on_response, q,
+	    api->ops.route);
+}
+
+static void
+query_stop(struct defaults_query *q)
+{
+	if (q->call != NULL)
+		q->api->ops.cancel(q->call, q->api->ops.route);
+	q->call = NULL;
+	schema_clear(&defaults_request_schema, &q->request);
+}
+
+/* Starts over if the registration needs other defaults than before. */
+static void
+query_update(struct defaults_query *q, struct local_service *s)
+{
+	struct defaults_request request;
+
+	q->gen = s->gen;
+	s->defaults_wanted = true;
+	proxy_defaults_request(s->defaults != NULL ? &s->defaults->own :
+	    &s->svc.proxy, &request);
+	str_set(&request.token, s->token);
+	if (s->defaults != NULL &&
+	    schema_equal(&defaults_request_schema, &request, &q->request)) {
+		schema_clear(&defaults_request_schema, &request);
+		return;
+	}
+	query_stop(q);
+	q->request = request;
+	q->index = q->next_ms = 0;
+	q->first = true;
+}
+
+static void
+query_free(struct agent_api *api, struct defaults_query *q)
+{
+	TAILQ_REMOVE(&api->defaults, q, entry);
+	query_stop(q);
+	free(q->id);
+	free(q);
+}
+
+static void
+review(struct agent_api *api)
+{
+	struct defaults_query	*q, *next;
+	struct local_service	*s;
+
+	api->defaults_gen = api->agent->service_gen;
+	TAILQ_FOREACH_SAFE(q, &api->defaults, entry, next) {
+		s = agent_service_any(api->agent, q->id);
+		if (s == NULL || s->deleted || !is_proxy(&s->svc)) {
+			if (s != NULL)
+				s->defaults_wanted = false;
+			query_free(api, q);
+		} else if (s->gen != q->gen)
+			query_update(q, s);
+	}
+	RB_FOREACH(s, local_services, &api->agent->services) {
+		if (s->deleted || s->defaults_wanted || !is_proxy(&s->svc))
+			continue;
+		q = xcalloc(1, sizeof(*q));
+		q->api = api;
+		q->id = xstrdup(s->svc.id);
+		TAILQ_INSERT_TAIL(&api->defaults, q, entry);
+		query_update(q, s);
+	}
+}
+
+static bool
+needs_review(const struct agent_api *api)
+{
+	return api->agent->cat.central_config &&
+	    api->defaults_gen != api->agent->service_gen;
+}
+
+uint64_t
+agent_defaults_run(struct agent_api *api, uint64_t now)
+{
+	struct defaults_query	*q;
+	uint64_t		 next = AGENT_NEVER;
+
+	if (needs_review(api))
+		review(api);
+	TAILQ_FOREACH(q, &api->defaults, entry) {
+		if (q->call == NULL && now >= q->next_ms)
+			query_start(q, now);
+		else if (q->call == NULL && q->next_ms < next)
+			next = q->next_ms;
+	}
+	return next;
+}
+
+bool
+agent_defaults_pending(const struct agent_api *api)
+{
+	const struct defaults_query *q;
+
+	TAILQ_FOREACH(q, &api->defaults, entry)
+		if (q->first)
+			return true;
+	return needs_review(api);
+}
+
+void
+agent_defaults_stop(struct agent_api *api)
+{
+	struct defaults_query *q, *next;
+
+	TAILQ_FOREACH_SAFE(q, &api->defaults, entry, next)
+		query_free(api, q);
+}
