@@ -138,7 +138,7 @@ on_intentions(struct request *r, const uint8_t *body, size_t len)
 	connection_clear(&c);
 }
 
-/* Only the leader is asked, because a server that lags could undo a new deny. */
+/* Only the leader is asked, because a lagging server could undo a deny. */
 static void
 on_permitted(struct request *r, const struct acl_authorized *unused, void *arg)
 {

@@ -3,7 +3,7 @@
  *
  * Each registered proxy has a blocking query of
  * ConfigEntry.ResolveServiceConfig.  The result is merged into the service, so
- * the API, the catalog and proxyd all see it.  The proxy's settings as they were
+ * the API, the catalog and proxyd all see it.  The settings that were
  * registered are kept beside it, and only those are stored.
  */
 #include <stdlib.h>
@@ -17,7 +17,7 @@
 #define WAIT_MS		300000	/* how long a query blocks */
 #define TIMEOUT_MS	(WAIT_MS + 60000)
 #define GAP_MS		200	/* between the starts of two queries */
-#define RETRY_MS	5000	/* the same after a failure, and as much jitter */
+#define RETRY_MS	5000	/* the same after a failure, plus jitter */
 
 struct defaults_query {
 	TAILQ_ENTRY(defaults_query) entry;
@@ -260,9 +260,12 @@ agent_defaults_run(struct agent_api *api, uint64_t now)
 	if (needs_review(api))
 		review(api);
 	TAILQ_FOREACH(q, &api->defaults, entry) {
-		if (q->call == NULL && now >= q->next_ms)
+		/* The analyzer misses that TAILQ_REMOVE changes the head. */
+		if (q->call != NULL)	/* NOLINT(clang-analyzer-unix.Malloc) */
+			continue;
+		if (now >= q->next_ms)
 			query_start(q, now);
-		else if (q->call == NULL && q->next_ms < next)
+		else if (q->next_ms < next)
 			next = q->next_ms;
 	}
 	return next;

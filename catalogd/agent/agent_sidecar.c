@@ -1,9 +1,9 @@
 /*
  * The port and the checks that the agent gives to a sidecar_service.
  *
- * A sidecar keeps its port for as long as it is registered.  One from the API is
- * stored like any service.  One from a file is not, so its port is recorded in
- * agent->file_ports, which agent_files.c stores.
+ * A sidecar keeps its port for as long as it is registered.  One from the API
+ * is stored like any service.  One from a file is not, so its port is recorded
+ * in agent->file_ports, which agent_files.c stores.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -25,7 +25,7 @@ in_range(const struct agent *a, int64_t port)
 	    port <= a->cat.sidecar_max_port && port <= UINT16_MAX;
 }
 
-/* Returns a port of the range, or 0.  avoid is a port that is about to be used. */
+/* Returns a port of the range, or 0.  avoid is the port of its service. */
 static int64_t
 choose_port(struct agent *a, const char *id, int64_t avoid)
 {
@@ -86,7 +86,7 @@ agent_record_ports(struct agent *a)
 
 /* ---- checks ---- */
 
-/* Returns an address at which this host reaches the proxy; the caller frees it. */
+/* Returns a local address of the proxy, which the caller frees. */
 static char *
 listening_address(const struct agent *a, const struct service_def *def)
 {

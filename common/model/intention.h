@@ -13,8 +13,8 @@
 #define INTENTION_WILDCARD	"*"
 
 /*
- * Decodes the response to an Intention.Match for one name.  Returns 0 and a list
- * that the caller clears, or -1 if the response is malformed.
+ * Decodes the response to an Intention.Match for one name.  Returns 0 and a
+ * list that the caller clears, or -1 if the response is malformed.
  */
 int intention_match_decode(const uint8_t *body, size_t len,
     struct indexed_intentions *);

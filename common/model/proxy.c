@@ -143,7 +143,7 @@ proxy_translate(struct proxy_config *p, char *why, size_t size)
 
 /* ---- central defaults ---- */
 
-/* Decodes the upstreams of a translated proxy, up to the first malformed one. */
+/* Decodes a translated proxy's upstreams, up to the first malformed one. */
 static void
 upstreams_read(const struct proxy_config *p, struct proxy_upstream_vec *list)
 {

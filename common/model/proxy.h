@@ -31,7 +31,7 @@ bool proxy_same(const struct proxy_config *, const struct proxy_config *);
 /* Fills in the request for a translated proxy's central defaults. */
 void proxy_defaults_request(const struct proxy_config *,
     struct defaults_request *);
-/* Adds the defaults to a translated proxy.  Its own settings take precedence. */
+/* Adds the defaults to a translated proxy.  Its own settings win. */
 void proxy_merge(struct proxy_config *, const struct defaults_response *);
 
 #endif

@@ -243,7 +243,8 @@ service_known(const struct defs *d, const char *id)
 
 /* A faulty sidecar is a warning, because earlier versions start with one. */
 static void
-judge_sidecar(const struct service_def *s, bool scripts, const struct judged *of)
+judge_sidecar(const struct service_def *s, bool scripts,
+    const struct judged *of)
 {
 	struct service_def sidecar;
 	struct judged j = {
