@@ -32,24 +32,29 @@ const struct acl_template acl_templates[] = {
 	    ACL_VARIABLE_SERVICE, RULES(
 		{ ACL_SERVICE, LEVEL_WRITE, "" },
 		{ ACL_SERVICE, LEVEL_READ, NULL },
-		{ ACL_NODE, LEVEL_READ, NULL }) },
+		{ ACL_NODE, LEVEL_READ, NULL }), NULL },
 	{ "builtin/dns", ID(5),
 	    "Look up all services, nodes and prepared queries, as DNS does.",
 	    ACL_VARIABLE_NONE, RULES(
 		{ ACL_SERVICE, LEVEL_READ, NULL },
 		{ ACL_NODE, LEVEL_READ, NULL },
-		{ ACL_QUERY, LEVEL_READ, NULL }) },
+		{ ACL_QUERY, LEVEL_READ, NULL }), NULL },
 	{ ACL_TEMPLATE_NODE, ID(4),
 	    "Register a node, and look up all services.",
 	    ACL_VARIABLE_NODE, RULES(
 		{ ACL_NODE, LEVEL_WRITE, "" },
-		{ ACL_SERVICE, LEVEL_READ, NULL }) },
+		{ ACL_SERVICE, LEVEL_READ, NULL }), NULL },
 	{ "builtin/nomad-client", ID(9),
-	    "Register any service.  With a node's name, also write that node "
-	    "and read its agent.",
+	    "Register any service, and read all agents, nodes and keys.  With "
+	    "a node's name: register any service, write that node and read "
+	    "its agent.",
 	    ACL_VARIABLE_OPTIONAL_NODE, RULES(
 		{ ACL_AGENT, LEVEL_READ, "" },
 		{ ACL_NODE, LEVEL_WRITE, "" },
+		{ ACL_SERVICE, LEVEL_WRITE, NULL }), RULES(
+		{ ACL_AGENT, LEVEL_READ, NULL },
+		{ ACL_KEY, LEVEL_READ, NULL },
+		{ ACL_NODE, LEVEL_READ, NULL },
 		{ ACL_SERVICE, LEVEL_WRITE, NULL }) },
 	{ "builtin/nomad-server", ID(6),
 	    "Manage ACLs, register any service, and read all agents and nodes.",
@@ -57,7 +62,7 @@ const struct acl_template acl_templates[] = {
 		{ ACL_ACL, LEVEL_WRITE, NULL },
 		{ ACL_AGENT, LEVEL_READ, NULL },
 		{ ACL_NODE, LEVEL_READ, NULL },
-		{ ACL_SERVICE, LEVEL_WRITE, NULL }) },
+		{ ACL_SERVICE, LEVEL_WRITE, NULL }), NULL },
 	{ ACL_TEMPLATE_SERVICE, ID(3),
 	    "Register a service and its sidecar proxy, and look up all "
 	    "services and nodes.",
@@ -65,7 +70,7 @@ const struct acl_template acl_templates[] = {
 		{ ACL_SERVICE, LEVEL_WRITE, "" },
 		{ ACL_SERVICE, LEVEL_WRITE, "-sidecar-proxy" },
 		{ ACL_SERVICE, LEVEL_READ, NULL },
-		{ ACL_NODE, LEVEL_READ, NULL }) }
+		{ ACL_NODE, LEVEL_READ, NULL }), NULL }
 };
 const size_t acl_ntemplates = NELEM(acl_templates);
 
@@ -131,11 +136,13 @@ acl_template_check(const struct acl_template *t, const char *variable)
 struct acl_rules *
 acl_template_rules(const struct acl_template *t, const char *variable)
 {
-	const struct acl_template_rule	*r;
+	const struct acl_template_rule	*r = t->rules;
 	struct acl_rules		*rules = acl_rules_new();
 	char				*name;
 
-	for (r = t->rules; r->level != LEVEL_NONE; r++) {
+	if (t->variable == ACL_VARIABLE_OPTIONAL_NODE && str_empty(variable))
+		r = t->unnamed;
+	for (; r->level != LEVEL_NONE; r++) {
 		if (r->suffix == NULL)
 			acl_rules_add(rules, r->resource, true, "", r->level);
 		else if (!str_empty(variable)) {

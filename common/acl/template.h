@@ -30,6 +30,8 @@ struct acl_template {
 	const char			*description;
 	enum acl_variable		 variable;
 	const struct acl_template_rule	*rules;
+	/* Replaces the rules if an optional variable is not given. */
+	const struct acl_template_rule	*unnamed;
 };
 
 /* Sorted by name. */
@@ -47,8 +49,8 @@ const char *acl_template_check(const struct acl_template *,
     const char *variable);
 /*
  * Return the template's rules, and the same rules as the text of a policy.  If
- * the variable is NULL or empty, the rules that use it are left out.  The
- * caller drops the rules and frees the text.
+ * a required variable is NULL or empty, the rules that use it are left out.
+ * The caller drops the rules and frees the text.
  */
 struct acl_rules *acl_template_rules(const struct acl_template *,
     const char *variable);

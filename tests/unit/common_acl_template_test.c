@@ -79,6 +79,25 @@ START_TEST(missing_variable_grants_no_name)
 }
 END_TEST
 
+/* Consul 1.17 to 1.21 create this template without a variable. */
+START_TEST(nomad_client_works_with_and_without_a_name)
+{
+	struct acl *any = template_acl("builtin/nomad-client", NULL);
+	struct acl *named = template_acl("builtin/nomad-client", "n1");
+
+	ck_assert(acl_allows(any, ACL_SERVICE, MAY_WRITE, "web"));
+	ck_assert(acl_allows(any, ACL_AGENT, MAY_READ, "n2"));
+	ck_assert(acl_allows(any, ACL_NODE, MAY_READ, "n2"));
+	ck_assert(acl_allows(any, ACL_KEY, MAY_READ, "a"));
+	ck_assert(!acl_allows(any, ACL_NODE, MAY_WRITE, "n2"));
+	ck_assert(acl_allows(named, ACL_NODE, MAY_WRITE, "n1"));
+	ck_assert(!acl_allows(named, ACL_AGENT, MAY_READ, "n2"));
+	ck_assert(!acl_allows(named, ACL_KEY, MAY_READ, "a"));
+	acl_drop(any);
+	acl_drop(named);
+}
+END_TEST
+
 /* Stored policies can have these mistakes, so they must still parse. */
 START_TEST(ineffective_rules_parse_with_a_warning)
 {
@@ -113,4 +132,5 @@ UNIT_MAIN("common_acl_template",
     text_and_rules_of_a_template_agree,
     variable_is_only_ever_a_name,
     missing_variable_grants_no_name,
+    nomad_client_works_with_and_without_a_name,
     ineffective_rules_parse_with_a_warning)

@@ -208,6 +208,10 @@ give_template(const struct acl_binding_rule *rule, const struct vars *vars,
 	}
 	wrong = why != NULL ? why :
 	    acl_template_check(t, acl_templated_variable(p));
+	/* A template can grant more without its variable than with it. */
+	if (wrong == NULL && p->variables != NULL &&
+	    str_empty(p->variables->name))
+		wrong = "Name is empty";
 	if (wrong != NULL)
 		reply_error(r, "invalid BindVars for templated policy \"%s\": "
 		    "%s", t->name, wrong);
