@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/acl/acl.h"
 #include "common/base/util.h"
 #include "discoctl/acl/acl.h"
 
@@ -97,6 +98,10 @@ acl_id_of(struct ctl *c, const struct acl_kind *k, const char *start,
 	    j = j->next) {
 		id = text_of(j, k->key);
 		if (strncmp(id, start, strlen(start)) != 0)
+			continue;
+		/* Each prefix of this ID selects global-management. */
+		if (k == &acl_policy_kind &&
+		    strcmp(id, ACL_POLICY_READ_ONLY) == 0)
 			continue;
 		if (found != NULL) {
 			say_what(what);
