@@ -16,7 +16,8 @@
 
 enum {
 	RECORD_REGISTER = 0, RECORD_QUERY = 7, RECORD_INTENTION = 12,
-	RECORD_CA_CONFIG = 15, RECORD_ENTRY = 22, RECORD_PEERING = 35
+	RECORD_CA_CONFIG = 15, RECORD_ENTRY = 22, RECORD_AUTH_METHOD = 27,
+	RECORD_PEERING = 35
 };
 
 const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
@@ -47,9 +48,10 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "External CAs and check types",
 	    "Vault and AWS do not sign; Docker and OS checks do not run.",
 	    { "provider", "check:docker", "check:os_service" } },
+	{ "Auth methods other than jwt", "Logins fail.", { "auth method" } },
 };
 
-/* What is needed of a configuration entry, and of the CA's configuration. */
+/* What is needed of a configuration entry, the CA and an auth method. */
 #define ENTRY_MODE(F, T)						\
 	F(T, STR, , mode, "Mode", 0, NULL)
 SCHEMA_DECLARE(entry_mode, ENTRY_MODE)
@@ -57,7 +59,8 @@ SCHEMA_DEFINE(entry_mode, ENTRY_MODE)
 
 #define RECORD_FACTS(F, T)						\
 	F(T, STRUCT, entry_mode, entry, "Entry", 0, NULL)		\
-	F(T, STR, , provider, "Provider", 0, NULL)
+	F(T, STR, , provider, "Provider", 0, NULL)			\
+	F(T, STR, , type, "Type", 0, NULL)
 SCHEMA_DECLARE(record_facts, RECORD_FACTS)
 SCHEMA_DEFINE(record_facts, RECORD_FACTS)
 
@@ -130,6 +133,19 @@ count_provider(size_t *count, struct rbuf *r)
 	return true;
 }
 
+static bool
+count_auth_method(size_t *count, struct rbuf *r)
+{
+	struct record_facts	facts;
+
+	if (schema_decode(&record_facts_schema, r, &facts) == -1)
+		return false;
+	if (strcmp(str_or(facts.type, ""), "jwt") != 0)
+		(void)count_sign(count, "auth method", NULL);
+	schema_clear(&record_facts_schema, &facts);
+	return true;
+}
+
 /* Returns false if the record is malformed. */
 static bool
 count_record(size_t *count, uint8_t type, struct rbuf r)
@@ -153,6 +169,8 @@ count_record(size_t *count, uint8_t type, struct rbuf r)
 		return count_registration(count, &r);
 	else if (type == RECORD_CA_CONFIG)
 		return count_provider(count, &r);
+	else if (type == RECORD_AUTH_METHOD)
+		return count_auth_method(count, &r);
 	if (sign != NULL)
 		(void)count_sign(count, sign, NULL);
 	return true;

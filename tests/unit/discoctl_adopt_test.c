@@ -212,7 +212,21 @@ START_TEST(finds_the_features_that_disco_lacks)
 }
 END_TEST
 
-UNIT_MAIN("discoctl_adopt",
+START_TEST(finds_auth_methods_that_stop_working)
+{
+	static const char	 state[] = "\x80" "\x1b\x81\xa4Type\xa3jwt"
+				    "\x1b\x81\xa4Type\xaakubernetes";
+	size_t			 count[ADOPT_FEATURES];
+
+	ck_assert_int_eq(adopt_count_features((const uint8_t *)state,
+	    sizeof(state) - 1, count), 0);
+	for (size_t i = 0; i < ADOPT_FEATURES; i++)
+		ck_assert_uint_eq(count[i],
+		    strstr(adopt_features[i].name, "Auth methods") != NULL);
+}
+END_TEST
+
+UNIT_MAIN("discoctl_adopt", finds_auth_methods_that_stop_working,
     a_newer_version_is_passed_on, finds_the_features_that_disco_lacks,
     who_leads_is_the_last_to_change,
     on_the_way_back_those_that_were_servers_follow,
