@@ -301,6 +301,7 @@ START_TEST(member_is_registered_without_loss_of_what_it_said)
 {
 	struct indexed_check_service_nodes n;
 	struct node_service svc;
+	struct locality where = { .region = S("west") };
 	struct register_request q = node_request("node2", "10.77.0.2");
 	struct answer a;
 	struct world w;
@@ -317,6 +318,7 @@ START_TEST(member_is_registered_without_loss_of_what_it_said)
 	strmap_put(&q.tagged_addresses, "lan", "10.77.0.2");
 	svc.id = svc.service = S("web");
 	q.service = &svc;
+	q.locality = &where;
 	begin(&w, "Catalog.Register", &register_request_schema, &q, &a);
 	strmap_clear(&q.node_meta);
 	strmap_clear(&q.tagged_addresses);
@@ -327,8 +329,13 @@ START_TEST(member_is_registered_without_loss_of_what_it_said)
 	ck_assert_ptr_null(a.error);
 	answer_clear(&a);
 	until_health(&w, "node2", "passing");
+	tell(&w, "node2", "10.77.0.2", MEMBER_FAILED, "node");
+	until_health(&w, "node2", "critical");
+	tell(&w, "node2", "10.77.0.2", MEMBER_ALIVE, "node");
+	until_health(&w, "node2", "passing");
 	service_nodes(&w, "web", &n);
 	ck_assert_uint_eq(n.nodes.n, 1);
+	ck_assert_ptr_nonnull(n.nodes.item[0].node.locality);
 	ck_assert_str_eq(str_or(strmap_get(&n.nodes.item[0].node.meta, "rack"),
 	    ""), "r1");
 	ck_assert_str_eq(str_or(strmap_get(

@@ -194,6 +194,7 @@ member_request(const struct server *srv, const struct member *m,
 		return;
 	strmap_copy(&req->tagged_addresses, &n->tagged_addresses);
 	strmap_copy(&req->node_meta, &n->meta);
+	req->locality = locality_dup(n->locality);
 }
 
 /* Removes a service or a check, or the node if both IDs are NULL. */
