@@ -233,6 +233,8 @@ spelling_service(struct json *service)
 static bool
 means_nothing(const struct json *v)
 {
+	if (v->type == JSON_NUMBER)
+		return strcmp(v->str, "0") == 0;
 	return v->type == JSON_NULL || (v->type == JSON_ARRAY &&
 	    v->child == NULL) || (v->type == JSON_STRING &&
 	    (v->len == 0 || strcasecmp(v->str, "default") == 0));
@@ -244,9 +246,7 @@ static bool
 is_newer(const struct json *k, const char *in)
 {
 	static const struct { const char *key, *in; bool if_empty; } newer[] = {
-		{ "AccessLogs", "Proxy", false },
-		{ "EnvoyExtensions", "Proxy", false },
-		{ "ExposedPort", NULL, false },
+		{ "ExposedPort", NULL, true },
 		{ "MutualTLSMode", "Proxy", false },
 		{ "OSService", NULL, true },
 		{ "Partition", NULL, true },

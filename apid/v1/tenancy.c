@@ -8,6 +8,7 @@
 #include "apid/http/reply.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 
 #define ENTERPRISE	" are a Consul Enterprise feature"
 #define NO_PEERING	"disco does not support cluster peering"
@@ -94,6 +95,19 @@ refuse_scope(struct request *r, const struct scope *s)
 	    params_get(&r->params, s->param));
 }
 
+static bool
+refuse_merge(struct request *r)
+{
+	if (params_get(&r->params, "merge-central-config") == NULL ||
+	    !route_in(r, catalog) ||
+	    !consul_version_has(r->apid->agent.version, CONSUL_MERGE_PARAMETER))
+		return false;
+	reply_text(r, 400, "Bad request: Invalid query parameter: "
+	    "\"merge-central-config\" - disco does not merge configuration "
+	    "entries into proxies");
+	return true;
+}
+
 bool
 tenancy_reply(struct request *r)
 {
@@ -103,6 +117,8 @@ tenancy_reply(struct request *r)
 	for (size_t i = 0; i < NELEM(scopes); i++)
 		if (refuse_scope(r, &scopes[i]))
 			return true;
+	if (refuse_merge(r))
+		return true;
 	if (str_empty(params_get(&r->params, "peer")) || !route_in(r, catalog))
 		return false;
 	if (route_in(r, lists))

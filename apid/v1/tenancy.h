@@ -1,6 +1,6 @@
 /*
  * Requests for a namespace, an admin partition, a sameness group or a cluster
- * peer.
+ * peer, or for proxies that are merged with configuration entries.
  *
  * disco has none of these.  If it ignored such a parameter, a client would read
  * or change other objects than it means.

@@ -13,10 +13,12 @@
 #include "common/base/util.h"
 #include "common/types/errors.h"
 
+/* Without ACLs, the status is that of Consul 1.8 without enable_debug. */
 void
 ep_profiles(struct request *r)
 {
-	reply_text(r, 404, "disco does not provide Go profiles (pprof)");
+	reply_text(r, r->apid->http.acl ? 404 : 401,
+	    "disco does not provide Go profiles (pprof)");
 }
 
 /* Begins an error that on Consul's clients comes from the servers. */

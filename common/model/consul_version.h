@@ -16,6 +16,8 @@ enum consul_change {
 	CONSUL_HASH_FIELDS,
 	/* connect.enabled is true unless it is set. */
 	CONSUL_CONNECT_DEFAULT,
+	/* ?merge-central-config is refused instead of being unknown. */
+	CONSUL_MERGE_PARAMETER,
 	/* Reading an unknown token or policy gives 404 instead of 403. */
 	CONSUL_ACL_READ_404,
 	/* Deleting an unknown ACL object gives 404 instead of 200. */

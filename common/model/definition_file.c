@@ -49,8 +49,6 @@ static const char *const not_in_files[] = { "check_id", "CheckID" };
  * a reason.  in: the object that has the key.
  */
 static const struct newer { const char *key, *in, *why; } newer[] = {
-	{ "access_logs", "proxy", NULL },
-	{ "envoy_extensions", "proxy", NULL },
 	{ "mutual_tls_mode", "proxy", NULL },
 	{ "namespace", NULL, "it is a Consul Enterprise feature" },
 	{ "os_service", NULL, "this check type is not supported; use args, "
@@ -185,6 +183,20 @@ default_weight(struct json *weights, const char *key)
 	weights->last = *at = json_new(JSON_NUMBER, key, strlen(key), "1", 1);
 }
 
+/* Turns an object into a list that holds it. */
+static void
+wrap_in_list(struct json *n)
+{
+	struct json	*only = json_new(JSON_OBJECT, NULL, 0, NULL, 0);
+
+	only->child = n->child;
+	only->last = n->last;
+	only->line = n->line;
+	only->col = n->col;
+	n->type = JSON_ARRAY;
+	n->child = n->last = only;
+}
+
 static void put_right(const struct schema *, struct json *, const char *in);
 
 /*
@@ -202,6 +214,9 @@ put_field_right(const struct schema_field *f, struct json *c)
 		json_only(c);
 		put_right(&service_def_schema, c, c->key);
 	}
+	/* A single HCL block arrives as an object. */
+	if (f->sub == &envoy_extension_schema && c->type == JSON_OBJECT)
+		wrap_in_list(c);
 	if (kind_json(f->kind, &wants) != JSON_ARRAY && wants != NULL)
 		json_only(c);
 	if ((f->kind == K_INT || f->kind == K_UINT) && c->type == JSON_NUMBER)

@@ -3,7 +3,6 @@
  */
 #include <string.h>
 
-#include "common/base/util.h"
 #include "common/base/buf.h"
 #include "common/base/util.h"
 #include "common/codec/go_string.h"

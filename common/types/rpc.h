@@ -126,6 +126,25 @@ SCHEMA_DECLARE(expose, EXPOSE)
 	    "dialed_directly")
 SCHEMA_DECLARE(transparent_proxy, TRANSPARENT_PROXY)
 
+#define ACCESS_LOGS(F, T)						\
+	F(T, BOOL, , enabled, "Enabled", S_OMIT, NULL)			\
+	F(T, BOOL, , disable_listener_logs, "DisableListenerLogs",	\
+	    S_OMIT, "disable_listener_logs")				\
+	F(T, STR, , type, "Type", S_OMIT, NULL)				\
+	F(T, STR, , path, "Path", S_OMIT, NULL)				\
+	F(T, STR, , json_format, "JSONFormat", S_OMIT, "json_format")	\
+	F(T, STR, , text_format, "TextFormat", S_OMIT, "text_format")
+SCHEMA_DECLARE(access_logs, ACCESS_LOGS)
+
+#define ENVOY_EXTENSION(F, T)						\
+	F(T, STR, , name, "Name", 0, NULL)				\
+	F(T, BOOL, , required, "Required", 0, NULL)			\
+	F(T, ANY, , arguments, "Arguments", 0, NULL)			\
+	F(T, STR, , consul_version, "ConsulVersion", 0,			\
+	    "consul_version")						\
+	F(T, STR, , envoy_version, "EnvoyVersion", 0, "envoy_version")
+SCHEMA_DECLARE(envoy_extension, ENVOY_EXTENSION)
+
 #define PROXY_CONFIG(F, T)						\
 	F(T, STR, , destination_service_name, "DestinationServiceName",	\
 	    S_OMIT, "destination_service_name")				\
@@ -140,6 +159,10 @@ SCHEMA_DECLARE(transparent_proxy, TRANSPARENT_PROXY)
 	F(T, STR, , mode, "Mode", S_ADDED, NULL)			\
 	F(T, STRUCT, transparent_proxy, transparent_proxy,		\
 	    "TransparentProxy", S_ADDED, "transparent_proxy")		\
+	F(T, STRUCT, access_logs, access_logs, "AccessLogs",		\
+	    S_ADDED|S_NOFILTER, "access_logs")				\
+	F(T, LIST, envoy_extension, envoy_extensions,			\
+	    "EnvoyExtensions", S_ADDED|S_NOFILTER, "envoy_extensions")	\
 	F(T, ANY, , config, "Config", S_OMIT|S_NOFILTER, NULL)		\
 	F(T, ANY, , upstreams, "Upstreams", S_OMIT, NULL)		\
 	F(T, STRUCT, mesh_gateway, mesh_gateway, "MeshGateway", 0,	\
@@ -247,6 +270,7 @@ SCHEMA_DECLARE(check_definition, CHECK_DEFINITION)
 	F(T, STR, , service_name, "ServiceName", 0, NULL)		\
 	F(T, STRS, , service_tags, "ServiceTags", S_EMPTY, NULL)	\
 	F(T, STR, , type, "Type", 0, NULL)				\
+	F(T, INT, , exposed_port, "ExposedPort", S_ADDED, NULL)		\
 	F(T, STRUCT, check_definition, definition, "Definition",	\
 	    S_NOFILTER, NULL)						\
 	RAFT_INDEX(F, T)						\

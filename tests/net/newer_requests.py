@@ -68,6 +68,8 @@ told(row["Service"].get("Future") == {"A": [1]} and
 LOCALITY = {"Region": "r", "Zone": "z"}
 PROXY = {"DestinationServiceName": "web", "Mode": "transparent",
          "TransparentProxy": {"OutboundListenerPort": 1},
+         "AccessLogs": {"Enabled": True, "Path": "/log"},
+         "EnvoyExtensions": [{"Name": "lua", "Arguments": {"Script": "x"}}],
          "Upstreams": [{"DestinationName": "db", "LocalBindSocketPath": "/run/db"}]}
 r = rpc("Catalog.Register", Node="a", SkipNodeUpdate=True,
         Service={"Kind": "connect-proxy", "Service": "theirs", "Port": 1, "Proxy": PROXY})
@@ -81,11 +83,15 @@ for where, s in (("agent", get("/v1/agent/service/ours")),
     told(s["SocketPath"] == "/run/p" and s["Locality"] == LOCALITY and
          s["Proxy"]["Mode"] == "transparent" and
          s["Proxy"]["TransparentProxy"] == PROXY["TransparentProxy"] and
+         s["Proxy"]["AccessLogs"] == PROXY["AccessLogs"] and
+         s["Proxy"]["EnvoyExtensions"][0]["Arguments"] == {"Script": "x"} and
          s["Proxy"]["Upstreams"][0]["LocalBindSocketPath"] == "/run/db",
          "the %s shows them" % where, s)
 put("a transaction has newer fields", "/v1/txn", [
     {"Node": {"Verb": "set", "Node": {"Node": "t", "Address": "10.1.0.2", "Locality": LOCALITY}}},
     {"Check": {"Verb": "set",
-               "Check": {"Node": "t", "CheckID": "u", "Definition": {"UDP": "t:53"}}}}])
+               "Check": {"Node": "t", "CheckID": "u", "ExposedPort": 21500,
+                         "Definition": {"UDP": "t:53"}}}}])
 told(get("/v1/catalog/node/t")["Node"].get("Locality") == LOCALITY, "the node has its locality")
 told(get("/v1/health/node/t")[0]["Definition"] == {"UDP": "t:53"}, "the check has its UDP address")
+told(get("/v1/health/node/t")[0].get("ExposedPort") == 21500, "and its exposed port")

@@ -139,14 +139,14 @@ START_TEST(keys_of_newer_clients_go_where_they_mean_nothing)
 	spelling_newer(j);
 	ck_assert_ptr_nonnull(json_get(j, "Partition"));
 	json_free(j);
-	/* Envoy's settings are dropped only directly within a proxy. */
-	j = parse("{\"AccessLogs\":1,\"Proxy\":{\"AccessLogs\":{},"
-	    "\"Config\":{\"AccessLogs\":\"mine\"}}}");
+	/* This key is dropped only directly within a proxy. */
+	j = parse("{\"MutualTLSMode\":1,\"Proxy\":{\"MutualTLSMode\":\"a\","
+	    "\"Config\":{\"MutualTLSMode\":\"mine\"}}}");
 	spelling_newer(j);
-	ck_assert_ptr_nonnull(json_get(j, "AccessLogs"));
-	ck_assert_ptr_null(json_get(json_get(j, "Proxy"), "AccessLogs"));
+	ck_assert_ptr_nonnull(json_get(j, "MutualTLSMode"));
+	ck_assert_ptr_null(json_get(json_get(j, "Proxy"), "MutualTLSMode"));
 	ck_assert_ptr_nonnull(json_get(json_get(json_get(j, "Proxy"),
-	    "Config"), "AccessLogs"));
+	    "Config"), "MutualTLSMode"));
 	json_free(j);
 	/* What a catalog's check consists of may be anything. */
 	j = parse("{\"Check\":{\"Any\":1,\"Definition\":{\"http\":\"a\","
