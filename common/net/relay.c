@@ -1,7 +1,7 @@
 /*
  * See relay.h.  Each side is read while the other keeps up; the end of one side is
  * passed on as the end of the other's, so that half-closing works through it,
- * and an error on one ends both.
+ * and an error on one ends both, by default at once.
  */
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
@@ -16,7 +16,8 @@ struct side {
 	struct relay	*relay;
 	struct side	*other;
 	struct stream	*stream;	/* NULL: over */
-	bool		 eof;
+	bool		 eof;		/* nothing more is relayed from it */
+	bool		 failed;	/* its queue will never be sent */
 };
 
 struct relay {
@@ -26,6 +27,8 @@ struct relay {
 	struct ev_timer		*timer;
 	bool			 moved;		/* since the timer was set */
 	size_t			 queued;	/* when it was set */
+	size_t			 high;		/* HIGH, or relay_limit() */
+	bool			 survives;	/* relay_survive_errors() */
 	relay_fn		*ended;		/* or NULL */
 	void			*arg;
 };
@@ -63,9 +66,15 @@ relay_drop(struct relay *r)
 }
 
 static size_t
+side_queued(const struct side *side)
+{
+	return side->failed ? 0 : stream_queued(side->stream);
+}
+
+static size_t
 relay_queued(const struct relay *r)
 {
-	return stream_queued(r->net.stream) + stream_queued(r->local.stream);
+	return side_queued(&r->net) + side_queued(&r->local);
 }
 
 static void
@@ -96,9 +105,17 @@ on_still(void *arg)
 static bool
 relay_done(const struct relay *r)
 {
-	return r->net.eof && r->local.eof &&
-	    stream_queued(r->net.stream) == 0 &&
-	    stream_queued(r->local.stream) == 0;
+	return r->net.eof && r->local.eof && relay_queued(r) == 0;
+}
+
+/* Call this when a direction has ended. */
+static void
+relay_review(struct relay *r)
+{
+	if (relay_done(r))
+		relay_drop(r);
+	else
+		relay_watch(r);
 }
 
 static size_t
@@ -108,7 +125,7 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 
 	from->relay->moved = true;
 	stream_write(from->other->stream, p, n);
-	if (stream_queued(from->other->stream) > HIGH)
+	if (side_queued(from->other) > from->relay->high)
 		stream_pause(s);
 	return n;
 }
@@ -133,22 +150,33 @@ on_eof(struct stream *s, void *arg)
 	(void)s;
 	from->eof = true;
 	stream_shutdown(from->other->stream);
-	if (relay_done(from->relay))
-		relay_drop(from->relay);
-	else
-		relay_watch(from->relay);
+	relay_review(from->relay);
 }
 
-/* What the other side still had to send is of no use to half a stream. */
+/* The other side's input is discarded, since it may write before it reads. */
+static void
+on_write_error(struct stream *s, void *arg)
+{
+	struct side	*to = arg;
+
+	(void)s;
+	to->failed = to->other->eof = true;
+	stream_resume(to->other->stream);
+	relay_review(to->relay);
+}
+
 static void
 on_closed(struct stream *s, const char *why, void *arg)
 {
 	struct side	*side = arg;
 
-	(void)s;
 	log_debug("relay: %s side closed: %s",
 	    side == &side->relay->net ? "network" : "own", str_or(why, "EOF"));
-	relay_drop(side->relay);
+	side->eof = true;
+	if (side->relay->survives)
+		on_write_error(s, side);
+	else
+		relay_drop(side->relay);
 }
 
 static const struct stream_ops side_ops = {
@@ -175,6 +203,7 @@ relay_join(struct relays *all, struct stream *net, struct stream *local)
 	struct relay	*r = xcalloc(1, sizeof(*r));
 
 	r->all = all;
+	r->high = HIGH;
 	TAILQ_INSERT_TAIL(&all->list, r, entry);
 	all->n++;
 	side_init(r, &r->local, &r->net, local);
@@ -189,6 +218,22 @@ relay_on_end(struct relay *r, relay_fn *fn, void *arg)
 {
 	r->ended = fn;
 	r->arg = arg;
+}
+
+void
+relay_survive_errors(struct relay *r)
+{
+	r->survives = true;
+	stream_on_write_error(r->net.stream, on_write_error);
+	stream_on_write_error(r->local.stream, on_write_error);
+}
+
+void
+relay_limit(struct relay *r, size_t bytes)
+{
+	r->high = bytes;
+	stream_limit(r->net.stream, bytes);
+	stream_limit(r->local.stream, bytes);
 }
 
 struct relays *

@@ -31,6 +31,13 @@ struct relay *relay_join(struct relays *, struct stream *net,
 /* Called once, when the relay has ended by itself. */
 typedef void relay_fn(void *arg);
 void relay_on_end(struct relay *, relay_fn *, void *arg);
+/*
+ * Delivers what a side sent before it failed, such as the response of a server
+ * that closes without reading the whole request.
+ */
+void relay_survive_errors(struct relay *);
+/* Lowers the number of bytes that wait for a side before its source pauses. */
+void relay_limit(struct relay *, size_t);
 void relay_free(struct relay *);	/* closes both, no callback */
 size_t relays_count(const struct relays *);
 struct ev *relays_ev(const struct relays *);

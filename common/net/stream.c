@@ -236,6 +236,19 @@ all_sent(struct stream *s)
 		s->ops->drained(s, s->arg);
 }
 
+static void
+write_failed(struct stream *s)
+{
+	if (s->on_write_error == NULL || s->finishing) {
+		stream_end(s, stream_failed(s));
+		return;
+	}
+	give_back(&s->out);
+	s->out_off = 0;
+	s->shut = true;
+	s->on_write_error(s, s->arg);
+}
+
 void
 stream_flush(struct stream *s)
 {
@@ -252,7 +265,7 @@ stream_flush(struct stream *s)
 			return;
 		}
 		if (n < 0) {
-			stream_end(s, stream_failed(s));
+			write_failed(s);
 			return;
 		}
 		s->wr_wants = EV_WRITE;

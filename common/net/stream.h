@@ -94,6 +94,11 @@ typedef void stream_fn(struct stream *, void *arg);
 /* Called at EOF instead of closed(): nothing more comes, writing goes on. */
 void stream_on_eof(struct stream *, stream_fn *);
 /*
+ * Called instead of closed() when a write fails.  All output is discarded from
+ * then on, and what the peer sent before can still be read.
+ */
+void stream_on_write_error(struct stream *, stream_fn *);
+/*
  * Called once if the peer closes while the stream is paused, which would not be
  * noticed otherwise.  It may have closed its half alone, and read on.
  */

@@ -289,6 +289,12 @@ stream_on_eof(struct stream *s, stream_fn *fn)
 }
 
 void
+stream_on_write_error(struct stream *s, stream_fn *fn)
+{
+	s->on_write_error = fn;
+}
+
+void
 stream_on_hangup(struct stream *s, stream_fn *fn)
 {
 	s->on_hangup = fn;

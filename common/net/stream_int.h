@@ -29,6 +29,7 @@ struct stream {
 	const struct stream_layer	*layer;	/* NULL: the socket itself */
 	void				*layer_arg;
 	stream_fn			*secured, *on_eof, *on_hangup;
+	stream_fn			*on_write_error;
 	int				 rd_wants, wr_wants;	/* events */
 	bool				 shaking;	/* rd_wants is for it */
 	bool				 more;	/* may be in the layer */

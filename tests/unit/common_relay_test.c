@@ -14,6 +14,8 @@
 struct world {
 	struct ev	*ev;
 	struct relays	*all;
+	struct relay	*relay;
+	struct stream	*to_local;
 	int		 net, local;	/* the far ends */
 	bool		 ended;
 };
@@ -41,16 +43,17 @@ on_end(void *arg)
 }
 
 static void
-setup(struct world *w, bool owned)
+setup(struct world *w, uint64_t still_ms, bool owned)
 {
 	struct stream	*net, *local;
 
 	memset(w, 0, sizeof(*w));
 	w->ev = ev_new();
-	w->all = relays_new(w->ev, STILL_MS, owned);
+	w->all = relays_new(w->ev, still_ms, owned);
 	net = make_end(w, &w->net);
-	local = make_end(w, &w->local);
-	relay_on_end(relay_join(w->all, net, local), on_end, w);
+	local = w->to_local = make_end(w, &w->local);
+	w->relay = relay_join(w->all, net, local);
+	relay_on_end(w->relay, on_end, w);
 }
 
 static void
@@ -67,7 +70,7 @@ START_TEST(relay_on_which_nothing_moves_ends)
 {
 	struct world	 w;
 
-	setup(&w, false);
+	setup(&w, STILL_MS, false);
 	ck_assert(unit_loop(w.ev, UNIT_HANG_MS));
 	ck_assert(w.ended);
 	ck_assert_uint_eq(relays_count(w.all), 0);
@@ -80,7 +83,7 @@ START_TEST(silent_peer_stays_as_long_as_our_process)
 {
 	struct world	 w;
 
-	setup(&w, true);
+	setup(&w, STILL_MS, true);
 	ck_assert(!unit_loop(w.ev, 5 * STILL_MS));
 	ck_assert_uint_eq(relays_count(w.all), 1);
 	close(w.local);
@@ -91,6 +94,48 @@ START_TEST(silent_peer_stays_as_long_as_our_process)
 }
 END_TEST
 
+START_TEST(response_outlives_a_failed_write)
+{
+	static char	 response[100000];	/* more than one read */
+	struct world	 w;
+	size_t		 total = 0;
+	ssize_t		 n;
+
+	setup(&w, UNIT_HANG_MS, true);
+	relay_survive_errors(w.relay);
+	ck_assert_int_eq(write(w.local, response, sizeof(response)),
+	    sizeof(response));
+	close(w.local);
+	w.local = -1;
+	ck_assert_int_eq(write(w.net, "x", 1), 1);
+	while ((n = unit_recv(w.ev, w.net, response, sizeof(response))) > 0)
+		total += (size_t)n;
+	ck_assert_uint_eq(total, sizeof(response));
+	ck_assert(w.ended);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(limit_bounds_what_waits_for_a_slow_reader)
+{
+	static const char	 block[65536];
+	struct world		 w;
+	int			 i;
+
+	setup(&w, UNIT_HANG_MS, true);
+	relay_limit(w.relay, 8192);
+	for (i = 0; i < 100; i++) {
+		(void)send(w.net, block, sizeof(block), 0);
+		unit_loop(w.ev, 1);
+	}
+	ck_assert_uint_gt(stream_queued(w.to_local), 0);
+	ck_assert_uint_le(stream_queued(w.to_local), 16384);
+	teardown(&w);
+}
+END_TEST
+
 UNIT_MAIN("common_relay",
+    limit_bounds_what_waits_for_a_slow_reader,
+    response_outlives_a_failed_write,
     relay_on_which_nothing_moves_ends,
     silent_peer_stays_as_long_as_our_process)
