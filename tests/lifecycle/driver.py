@@ -15,6 +15,7 @@ import invariants
 import joining
 import proc_backups
 import proc_hosts       # noqa: F401
+import proc_mesh        # noqa: F401
 import proc_quorum      # noqa: F401
 import proc_security    # noqa: F401
 import procedures
@@ -33,7 +34,8 @@ FIXED = {
             "add_client", "restore_at_new_addresses", "continue_with_one_server", "add_server",
             "discard_raft_log", "reboot_host"],
     "secure": ["upgrade", "replace_server", "rotate_gossip_key", "recreate_client", "rotate_ca",
-               "restore_at_same_addresses", "enroll_again", "reboot_all", "lose_client"],
+               "use_service_mesh", "restore_at_same_addresses", "enroll_again", "reboot_all",
+               "lose_client"],
 }
 assert set(sum(FIXED.values(), [])) == set(procedures.ALL), "a procedure is not in FIXED"
 # These happen only once in a cluster's life, and other steps should follow them.

@@ -1,0 +1,52 @@
+"""Procedures of the service mesh."""
+import json
+import re
+
+from procedures import procedure
+from waiting import eventually, require
+
+# The agent's own HTTP port stands in for the application of "back".
+BACK = {"name": "back", "port": 8500, "connect": {"sidecar_service": {}}}
+FRONT = {"name": "front", "connect": {"sidecar_service": {"proxy": {
+    "upstreams": [{"destination_name": "back", "local_bind_port": 9191}]}}}}
+CALL = "curl -sSf http://127.0.0.1:9191/v1/status/leader"
+
+
+@procedure(when=lambda c: c.kind == "secure" and len(c.clients) > 1)
+def use_service_mesh(cluster, rng):
+    """service-mesh.md, and then the token of the destination is deleted."""
+    admin = cluster.admin()
+    caller, callee = cluster.clients[:2]
+    _add_sidecar(admin, caller, FRONT)
+    token = _add_sidecar(admin, callee, BACK)
+    eventually(_is_refused, caller, callee, "denied front at .* by the default policy")
+
+    callee.write("/etc/disco/mesh-policy.json", '{ "default_intention_policy": "allow" }')
+    callee.systemctl("restart")
+    caller.insist(CALL)
+
+    read = "discoctl acl token read -self -token=" + token
+    accessor = re.search(r"^AccessorID: +(\S+)", admin.insist(read), re.M)[1]
+    # An attempt that met an election may have deleted the token.
+    admin.insist("discoctl acl token delete -id=%s || grep 'ACL not found' <(%s 2>&1)" % (
+        accessor, read))
+    eventually(_is_refused, caller, callee, "the intentions of back: .*ACL not found")
+
+    for host in caller, callee:
+        host.run("rm /etc/disco/mesh*.json")
+        host.systemctl("restart")
+
+
+def _add_sidecar(admin, host, service):
+    """Returns the service's token."""
+    token = admin.insist("discoctl acl service-token " + service["name"]).strip()
+    host.write("/etc/disco/mesh.json", json.dumps(
+        {"connect": {"proxyd": True}, "service": dict(service, token=token)}))
+    host.systemctl("restart")
+    return token
+
+
+def _is_refused(caller, callee, reason):
+    caller.quietly("! " + CALL)
+    require(re.search(reason, callee.quietly("cat /var/log/disco/{proxyd,catalogd}.log")),
+            "%s has not logged: %s" % (callee, reason))
