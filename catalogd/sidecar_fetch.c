@@ -20,6 +20,7 @@
 	(query).min_query_index = (request)->index;			\
 	(query).max_query_time = WAIT_NS;				\
 	(query).allow_stale = (request)->allow_stale;			\
+	(query).require_consistent = (request)->consistent;		\
 } while (0)
 
 struct fetch {

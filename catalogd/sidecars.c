@@ -100,6 +100,10 @@ entry_update(struct entry *e, const struct local_service *s)
 		schema_clear(&sidecar_schema, &settings);
 		return;
 	}
+	/* The former service must stop even if the servers are down. */
+	if (e->follower != NULL &&
+	    strcmp(e->settings.service, settings.service) != 0)
+		on_changed(&settings, e);
 	entry_clear(e);
 	e->settings = settings;
 	e->token = xstrdup(token);

@@ -3,11 +3,18 @@
  * in both directions.
  */
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/base/util.h"
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
+
+/* A service may hold this many times the connections that it leaves free. */
+#define SHARE		7
+/* Only so many get large buffers, so that the limit fits into the memory. */
+#define LARGE_CONNS	256
+#define SMALL_BYTES	(24u << 10)
 
 /*
  * At the limit, the oldest unfinished handshake gives way.  Peers without a
@@ -48,10 +55,51 @@ engine_conn_new(struct engine_sidecar *sidecar, int fd)
 void
 engine_conn_end_handshake(struct engine_conn *conn)
 {
-	if (conn->in_handshake)
-		TAILQ_REMOVE(&conn->sidecar->engine->handshakes, conn,
-		    handshake_entry);
+	struct engine *engine = conn->sidecar->engine;
+
+	if (!conn->in_handshake)
+		return;
+	TAILQ_REMOVE(&engine->handshakes, conn, handshake_entry);
+	engine->nhandshakes--;
 	conn->in_handshake = false;
+}
+
+/* The application behind a sidecar makes its outbound connections. */
+static const char *
+caller_of(const struct engine_conn *conn)
+{
+	return str_or(conn->caller, conn->sidecar->state.service);
+}
+
+static size_t
+count_held(const struct engine *engine, const char *caller)
+{
+	const struct engine_sidecar	*sidecar;
+	const struct engine_conn	*conn;
+	size_t				 n = 0;
+
+	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
+		TAILQ_FOREACH(conn, &sidecar->conns, entry)
+			n += !conn->in_handshake &&
+			    strcmp(caller_of(conn), caller) == 0;
+	return n;
+}
+
+bool
+engine_conn_admit(struct engine_conn *conn)
+{
+	struct engine	*engine = conn->sidecar->engine;
+	size_t		 used = engine->load.conns - engine->nhandshakes;
+	size_t		 share = SHARE * (engine->load.max_conns - used);
+
+	if (used <= share || count_held(engine, caller_of(conn)) <= share)
+		return true;
+	engine->load.refused++;
+	engine_report(conn->sidecar, "closed a new connection: %s has used up "
+	    "its share of the proxy's %zu connections", caller_of(conn),
+	    engine->load.max_conns);
+	engine_conn_free(conn);
+	return false;
 }
 
 void
@@ -90,6 +138,9 @@ engine_conn_relay(struct engine_conn *conn)
 	conn->relay = relay_join(conn->sidecar->engine->relays, conn->net,
 	    conn->local);
 	conn->net = conn->local = NULL;
+	relay_survive_errors(conn->relay);
+	if (relays_count(conn->sidecar->engine->relays) > LARGE_CONNS)
+		relay_limit(conn->relay, SMALL_BYTES);
 	relay_on_end(conn->relay, on_relay_end, conn);
 }
 

@@ -14,6 +14,7 @@
 #define LOOPBACK	"127.0.0.1"
 #define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
 #define TIMEOUT_MAX_MS	(3600 * 1000)
+#define UPSTREAMS_MAX	256	/* each takes a descriptor and a blocking query */
 
 /* Returns "ADDRESS:PORT", which the caller frees, or NULL if it is not valid. */
 static char *
@@ -95,6 +96,11 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 	    !is_default(given, "DestinationNamespace")) {
 		add_problem(problems, "the upstream", name, "disco has no "
 		    "peers, partitions or namespaces");
+		return;
+	}
+	if (sidecar->upstreams.n >= UPSTREAMS_MAX) {
+		add_problem(problems, "the upstream", name, "the sidecar has "
+		    "too many upstreams");
 		return;
 	}
 	listen = literal_address(str_or(json_text(given, "LocalBindAddress"),

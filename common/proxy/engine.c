@@ -256,8 +256,8 @@ update_keys(struct engine_sidecar *sidecar, const struct sidecar *old)
 	const struct sidecar	*state = &sidecar->state;
 	const char		*error;
 
-	if (same_text(state->cert, old->cert) &&
-	    same_text(state->roots, old->roots))
+	if (str_empty(state->roots) || (same_text(state->cert, old->cert) &&
+	    same_text(state->roots, old->roots)))
 		return;
 	mtls_keys_unref(sidecar->keys);
 	sidecar->keys = NULL;

@@ -29,7 +29,8 @@ void engine_free(struct engine *);
 /*
  * Adds a sidecar or replaces the one with the same ID; the state is copied.
  * Open connections stay, unless the new state denies their caller or is for
- * another service.  An upstream whose instances are nil keeps its present ones.
+ * another service.  An upstream whose instances are nil keeps its present ones,
+ * and a state without roots keeps the present certificate and roots.
  */
 void engine_update(struct engine *, const struct sidecar *);
 /* Removes the sidecars whose IDs are not listed, with their connections. */

@@ -68,6 +68,7 @@ struct engine {
 	TAILQ_HEAD(, engine_sidecar) sidecars;
 	/* Inbound connections in their handshake, the oldest first. */
 	struct engine_conn_list	 handshakes;
+	size_t			 nhandshakes;
 	struct relays		*relays;
 	struct engine_load	 load;
 	uint64_t		 past_denied, past_failures;	/* removed */
@@ -92,6 +93,11 @@ struct engine_conn *engine_conn_new(struct engine_sidecar *, int fd);
 void engine_conn_free(struct engine_conn *);
 /* Removes a connection from the list of handshakes, if it is there. */
 void engine_conn_end_handshake(struct engine_conn *);
+/*
+ * Returns true if the calling service, which must be proven, is within its
+ * share of the limit.  Otherwise it frees the connection.
+ */
+bool engine_conn_admit(struct engine_conn *);
 /* Starts to copy between the streams, until the connection frees itself. */
 void engine_conn_relay(struct engine_conn *);
 /* The data callback of a stream that is not relayed yet; it consumes nothing. */

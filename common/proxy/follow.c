@@ -50,19 +50,24 @@ static const char *const subjects[] = {
 	[FEED_QUERY] = "the result of the prepared query"
 };
 
+/*
+ * The engine may still serve the state of an earlier follower, so a new deny
+ * must not wait for the CA.
+ */
 static void
 on_change(void *arg)
 {
 	struct follower	*f = arg;
-	size_t		 i;
+	struct sidecar	 state = f->state;
 
-	for (i = 0; i < f->nfeeds; i++)
-		if (f->feeds[i].upstream == NULL && !f->feeds[i].known)
-			return;
-	if (schema_equal(&sidecar_schema, &f->state, &f->reported))
+	if (!str_empty(state.listen) && !f->feeds[FEED_INTENTIONS].known)
+		return;
+	if (!f->feeds[FEED_LEAF].known)
+		state.roots = NULL;
+	if (schema_equal(&sidecar_schema, &state, &f->reported))
 		return;
 	schema_clear(&sidecar_schema, &f->reported);
-	schema_copy(&sidecar_schema, &f->reported, &f->state);
+	schema_copy(&sidecar_schema, &f->reported, &state);
 	f->ops.changed(&f->reported, f->arg);
 }
 
@@ -86,10 +91,18 @@ feed_cancel(struct feed *feed)
 	feed->running = false;
 }
 
+/* A server that is cut off from the leader would never report a new deny. */
+static void
+set_consistent(struct feed_request *request, bool consistent)
+{
+	request->consistent = consistent;
+	request->allow_stale = !consistent && request->kind != FEED_INTENTIONS;
+}
+
 /*
  * Ends a successful request, and returns true if its result is to be used.  A
- * server that lags could undo a new deny, so only the leader may lower the
- * index, as it does after a restore.
+ * server that lags could undo a new deny, so only a consistent read may lower
+ * the index, as it does after a restore.
  */
 static bool
 feed_accept(struct feed *feed, uint64_t index)
@@ -99,9 +112,9 @@ feed_accept(struct feed *feed, uint64_t index)
 
 	feed->running = false;
 	ev_timer_set(feed->timer, blocks ? GAP_MS : QUERY_GAP_MS);
-	if (blocks && request->kind != FEED_LEAF && request->allow_stale &&
+	if (blocks && request->kind != FEED_LEAF && !request->consistent &&
 	    index < feed->newest) {
-		request->allow_stale = false;
+		set_consistent(request, true);
 		request->index = 0;
 		return false;
 	}
@@ -109,7 +122,7 @@ feed_accept(struct feed *feed, uint64_t index)
 		log_info("%s: obtained %s %s", feed->follower->state.id,
 		    subjects[request->kind], request->name);
 	str_set(&feed->problem, NULL);
-	request->allow_stale = true;
+	set_consistent(request, false);
 	request->index = !blocks ? 0 : index > 0 ? index : 1;
 	feed->newest = index;
 	feed->backoff_ms = BACKOFF_MIN_MS;
@@ -245,9 +258,10 @@ add_feed(struct follower *f, struct ev *ev, enum feed_kind kind,
 	feed->follower = f;
 	feed->upstream = upstream;
 	feed->request = (struct feed_request){
-		.kind = kind, .name = f->state.service, .datacenter = "",
-		.allow_stale = true
+		.kind = kind, .name = f->state.service, .datacenter = ""
 	};
+	/* The engine may hold intentions whose index is not known here. */
+	set_consistent(&feed->request, kind == FEED_INTENTIONS);
 	if (upstream != NULL) {
 		feed->request.name = str_or(upstream->name, "");
 		feed->request.datacenter = str_or(upstream->datacenter, "");

@@ -37,6 +37,7 @@ struct feed_request {
 	const char	*datacenter;	/* empty: this one */
 	uint64_t	 index;		/* 0: do not block */
 	bool		 allow_stale;
+	bool		 consistent;
 };
 
 struct follower_ops {
@@ -46,7 +47,10 @@ struct follower_ops {
 	 */
 	void	*(*fetch)(struct feed *, const struct feed_request *, void *arg);
 	void	(*cancel)(void *request, void *arg);
-	/* Called only once the roots, certificate and intentions are known. */
+	/*
+	 * Called only once the intentions are known.  The state has no roots
+	 * until both they and the certificate are known.
+	 */
 	void	(*changed)(const struct sidecar *, void *arg);
 };
 

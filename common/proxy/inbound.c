@@ -93,6 +93,8 @@ on_secured(struct stream *stream, void *arg)
 		engine_conn_free(conn);
 		return;
 	}
+	if (!engine_conn_admit(conn))
+		return;
 	if (addr_parse(str_or(state->target, ""), 0, &to) == -1) {
 		engine_report(conn->sidecar, "closed a connection from %s: the "
 		    "service %s has no port", conn->caller, state->service);
@@ -134,6 +136,7 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 	addr_text(from, conn->peer, sizeof(conn->peer));
 	conn->in_handshake = true;
 	TAILQ_INSERT_TAIL(&engine->handshakes, conn, handshake_entry);
+	engine->nhandshakes++;
 	conn->net = stream_new(engine->ev, fd, &ops, conn);
 	stream_deadline(conn->net, sidecar->state.handshake_ms);
 	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);

@@ -140,6 +140,8 @@ engine_outbound(struct engine_listener *listener, int fd)
 	conn->listen = xstrdup(listener->address);
 	conn->local = stream_new(sidecar->engine->ev, fd, &ops, conn);
 	stream_pause(conn->local);
+	if (!engine_conn_admit(conn))
+		return;
 	if (listener->upstream->instances.n > 0) {
 		dial(conn);
 		return;

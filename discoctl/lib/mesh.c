@@ -72,6 +72,8 @@ path_of(const struct feed_request *request)
 		add_param(&path, "dc", request->datacenter);
 	if (request->allow_stale && request->kind != FEED_LEAF)
 		add_param(&path, "stale", "");
+	if (request->consistent)
+		add_param(&path, "consistent", "");
 	if (request->index > 0) {
 		snprintf(index, sizeof(index), "%" PRIu64, request->index);
 		add_param(&path, "index", index);
@@ -161,7 +163,6 @@ mesh_read(struct ctl *c, const struct feed_request *request,
 		return;
 	/* A wildcard that is newer than the list is not the default. */
 	again.index = 0;
-	again.allow_stale = false;
 	read_once(c, &again, &later);
 	if (later.error != NULL)
 		str_set(&result->error, later.error);

@@ -119,6 +119,31 @@ START_TEST(a_registration_becomes_settings)
 }
 END_TEST
 
+START_TEST(upstreams_are_limited)
+{
+	struct node_service	 service;
+	struct sidecar		 s;
+	struct strs		 problems = { 0 };
+	struct wbuf		 w;
+	char			*text;
+	int			 i;
+
+	wb_init(&w, 0);
+	wb_str(&w, "{'Port': 21000, 'Proxy': {'Upstreams': [");
+	for (i = 0; i < 256; i++)
+		wb_printf(&w, "{'LocalBindPort': %d},", 2000 + i);
+	wb_str(&w, "{'LocalBindPort': 3000}]}}");
+	decode(&node_service_schema, text = wb_detach_str(&w), &service);
+	sidecar_describe(&service, "0.0.0.0", &s, &problems);
+	ck_assert_uint_eq(s.upstreams.n, 256);
+	ck_assert_uint_eq(problems.n, 1);
+	free(text);
+	strs_clear(&problems);
+	schema_clear(&sidecar_schema, &s);
+	schema_clear(&node_service_schema, &service);
+}
+END_TEST
+
 START_TEST(only_instances_that_can_serve_are_used)
 {
 	struct query_execute_response	 list;
@@ -210,23 +235,33 @@ START_TEST(a_follower_survives_outages_but_not_denials)
 	decode(&indexed_intentions_schema, "{'Intentions': [{}]}", &deny);
 	f = follower_new(o.ev, &settings, "n1", "dc1", &ops, &o);
 	feed_roots(next_request(&o, FEED_ROOTS), 1, &roots);
-	feed_leaf(next_request(&o, FEED_LEAF), 1, &(struct issued_cert){ 0 });
-	(void)next_request(&o, FEED_LEAF);
+	(void)next_request(&o, FEED_ROOTS);
 	ck_assert_uint_eq(o.changes, 0);
+
+	/* The first intentions are current, and do not wait for the CA. */
+	ck_assert(o.requests[FEED_INTENTIONS].consistent);
 	feed_intentions(next_request(&o, FEED_INTENTIONS), 9, &deny.intentions,
 	    true);
+	feed_failed(next_request(&o, FEED_LEAF), ERR_NO_LEADER);
+	feed = next_request(&o, FEED_LEAF);
+	ck_assert_uint_eq(o.changes, 1);
+	ck_assert_ptr_null(follower_state(f)->roots);
+	feed_leaf(feed, 1, &(struct issued_cert){ 0 });
+	(void)next_request(&o, FEED_LEAF);
+	ck_assert_str_eq(follower_state(f)->roots, "R\n");
 
 	/* Neither an outage nor a server that lags removes the deny. */
 	feed = next_request(&o, FEED_INTENTIONS);
 	ck_assert_uint_eq(o.requests[FEED_INTENTIONS].index, 9);
+	ck_assert(!o.requests[FEED_INTENTIONS].allow_stale);
 	feed_failed(feed, ERR_NO_LEADER);
 	feed_intentions(next_request(&o, FEED_INTENTIONS), 8, &none, true);
 	feed = next_request(&o, FEED_INTENTIONS);
 	ck_assert_uint_eq(follower_state(f)->intentions.n, 1);
-	ck_assert_uint_eq(o.changes, 1);
+	ck_assert_uint_eq(o.changes, 2);
 
-	/* The leader can, as after a restore. */
-	ck_assert(!o.requests[FEED_INTENTIONS].allow_stale);
+	/* A consistent read can, as after a restore. */
+	ck_assert(o.requests[FEED_INTENTIONS].consistent);
 	feed_intentions(feed, 8, &none, true);
 	feed = next_request(&o, FEED_INTENTIONS);
 	ck_assert_uint_eq(follower_state(f)->intentions.n, 0);
@@ -246,5 +281,5 @@ END_TEST
 
 UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
     picks_follow_weights_locality_and_failures, a_registration_becomes_settings,
-    only_instances_that_can_serve_are_used,
+    upstreams_are_limited, only_instances_that_can_serve_are_used,
     a_follower_survives_outages_but_not_denials)

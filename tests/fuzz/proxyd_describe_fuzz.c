@@ -1,0 +1,61 @@
+/*
+ * Any JSON as the registration of a proxy: every address in the resulting
+ * settings is literal and has a port, and every timeout is set.
+ */
+#include <stdlib.h>
+
+#include "common/base/addr.h"
+#include "common/codec/json.h"
+#include "common/proxy/describe.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+
+static void
+check_address(const char *text)
+{
+	struct sockaddr_storage address;
+
+	if (addr_parse(text, 0, &address) == -1 || addr_port(&address) == 0)
+		abort();
+}
+
+static void
+check_settings(const struct node_service *service)
+{
+	struct sidecar	 s;
+	struct strs	 problems = { 0 };
+	size_t		 i;
+
+	sidecar_describe(service, "0.0.0.0", &s, &problems);
+	if (s.listen != NULL)
+		check_address(s.listen);
+	if (s.target != NULL)
+		check_address(s.target);
+	if (s.handshake_ms == 0 || s.target_ms == 0 ||
+	    (s.listen == NULL && problems.n == 0))
+		abort();
+	for (i = 0; i < s.upstreams.n; i++) {
+		check_address(s.upstreams.item[i].listen);
+		if (s.upstreams.item[i].connect_ms == 0)
+			abort();
+	}
+	strs_clear(&problems);
+	schema_clear(&sidecar_schema, &s);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct node_service	 service;
+	struct json		*tree;
+	char			 err[128];
+
+	tree = json_parse((const char *)data, size, err, sizeof(err));
+	if (tree != NULL && schema_json_decode(&node_service_schema, tree, 0,
+	    &service, err, sizeof(err), NULL) == 0) {
+		check_settings(&service);
+		schema_clear(&node_service_schema, &service);
+	}
+	json_free(tree);
+	return 0;
+}

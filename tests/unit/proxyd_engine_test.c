@@ -1,0 +1,377 @@
+/*
+ * The proxy engine with real sockets and TLS.  One engine serves the callers
+ * "web" and "api", and another one serves "db".  Each has its own event loop.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+#include <openssl/pem.h>
+
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "common/net/acceptor.h"
+#include "common/pki/x509.h"
+#include "common/proxy/engine.h"
+#include "tests/unit/common_unit.h"
+
+#define LIMIT	16	/* of db's engine */
+#define RECORDS	200
+#define SERVICE	"spiffe://test.consul/ns/default/dc/dc1/svc/"
+
+struct world {
+	struct ev	*near_ev, *far_ev;
+	struct engine	*near, *far;
+	EVP_PKEY	*key;		/* of the CA and of every service */
+	X509		*root;
+	struct sidecar	 db;
+	int		 application;	/* db's listening socket */
+	char		*web, *api;	/* the addresses of their upstreams */
+};
+
+/* The two ends of a connection through both engines. */
+struct pair {
+	int client, server;
+};
+
+/* Returns the root certificate if uri is NULL. */
+static X509 *
+issue(const struct world *w, const char *uri)
+{
+	X509		*cert = X509_new();
+	GENERAL_NAMES	*names = GENERAL_NAMES_new();
+
+	ck_assert(X509_set_version(cert, 2) &&
+	    ASN1_INTEGER_set(X509_get_serialNumber(cert), 1) &&
+	    crt_add_cn(X509_get_subject_name(cert), str_or(uri, "CA")) &&
+	    crt_add_cn(X509_get_issuer_name(cert), "CA") &&
+	    crt_set_time(X509_getm_notBefore(cert), time(NULL) - 3600) &&
+	    crt_set_time(X509_getm_notAfter(cert), time(NULL) + 3600) &&
+	    X509_set_pubkey(cert, w->key) && crt_add_basic(cert, uri == NULL));
+	if (uri != NULL)
+		ck_assert(crt_push_name(names, GEN_URI, uri, strlen(uri)) &&
+		    X509_add1_ext_i2d(cert, NID_subject_alt_name, names, 0, 0));
+	ck_assert(X509_sign(cert, w->key, EVP_sha256()));
+	GENERAL_NAMES_free(names);
+	return cert;
+}
+
+static char *
+pem_of(X509 *cert)
+{
+	BIO *bio = crt_bio();
+
+	ck_assert(PEM_write_bio_X509(bio, cert));
+	return crt_text(bio);
+}
+
+static void
+sidecar_init(const struct world *w, struct sidecar *s, const char *name,
+    const char *uri)
+{
+	X509	*cert = issue(w, uri);
+	BIO	*bio = crt_bio();
+
+	ck_assert(PEM_write_bio_PrivateKey(bio, w->key, NULL, NULL, 0, NULL,
+	    NULL));
+	*s = (struct sidecar){
+		.id = xstrdup(name), .service = xstrdup(name),
+		.cert = pem_of(cert), .roots = pem_of(w->root),
+		.key = crt_text(bio)
+	};
+	X509_free(cert);
+}
+
+/* Listens on a free port.  The caller frees the address. */
+static int
+listen_anywhere(char **address)
+{
+	struct sockaddr_storage	 ss;
+	socklen_t		 len = sizeof(ss);
+	char			 text[ADDR_TEXT_MAX];
+	int			 fd;
+
+	ck_assert_int_eq(addr_parse("127.0.0.1", 0, &ss), 0);
+	ck_assert_int_ne(fd = acceptor_socket(&ss), -1);
+	ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&ss, &len), 0);
+	*address = xstrdup(addr_text(&ss, text, sizeof(text)));
+	return fd;
+}
+
+/* Returns the address of the caller's upstream, which the caller frees. */
+static char *
+add_caller(struct world *w, const char *name, const char *uri)
+{
+	struct sidecar		 s;
+	struct sidecar_upstream	*upstream;
+	struct sidecar_instance	*instance;
+	char			*address;
+	int			 fd = listen_anywhere(&address);
+
+	sidecar_init(w, &s, name, uri);
+	upstream = VEC_ADD(&s.upstreams);
+	str_set(&upstream->name, "db");
+	str_set(&upstream->service, "db");
+	str_set(&upstream->listen, address);
+	instance = VEC_ADD(&upstream->instances);
+	str_set(&instance->address, w->db.listen);
+	instance->weight = 1;
+	engine_update(w->near, &s);
+	engine_listen(w->near, name, address, fd);
+	schema_clear(&sidecar_schema, &s);
+	return address;
+}
+
+static void
+on_bind(const char *id, const char *address, void *arg)
+{
+	(void)arg;
+	ck_abort_msg("%s has lost its socket for %s", id, address);
+}
+
+/* Nothing has a deadline, and db allows every service. */
+static void
+setup(struct world *w)
+{
+	int fd;
+
+	*w = (struct world){
+		.near_ev = ev_new(), .far_ev = ev_new(), .key = crt_key_new()
+	};
+	w->root = issue(w, NULL);
+	w->near = engine_new(w->near_ev, 1000, on_bind, NULL);
+	w->far = engine_new(w->far_ev, LIMIT, on_bind, NULL);
+	sidecar_init(w, &w->db, "db", SERVICE "db");
+	w->application = listen_anywhere(&w->db.target);
+	fd = listen_anywhere(&w->db.listen);
+	w->db.intentions.set = w->db.default_allow = true;
+	engine_update(w->far, &w->db);
+	engine_listen(w->far, "db", w->db.listen, fd);
+	w->web = add_caller(w, "web", SERVICE "web");
+	w->api = add_caller(w, "api", SERVICE "api");
+}
+
+static void
+teardown(struct world *w)
+{
+	engine_free(w->near);
+	engine_free(w->far);
+	ev_free(w->near_ev);
+	ev_free(w->far_ev);
+	schema_clear(&sidecar_schema, &w->db);
+	X509_free(w->root);
+	EVP_PKEY_free(w->key);
+	free(w->web);
+	free(w->api);
+}
+
+static void
+run_both(struct world *w)
+{
+	unit_loop(w->near_ev, 1);
+	unit_loop(w->far_ev, 1);
+}
+
+static int
+dial(const char *address)
+{
+	struct sockaddr_storage	 to;
+	int			 fd = socket(AF_INET, SOCK_STREAM, 0);
+
+	ck_assert_int_eq(addr_parse(address, 0, &to), 0);
+	ck_assert_int_eq(connect(fd, (struct sockaddr *)&to, addr_len(&to)), 0);
+	return fd;
+}
+
+static bool
+is_quiet(int fd)
+{
+	char c;
+
+	return recv(fd, &c, 1, MSG_DONTWAIT | MSG_PEEK) == -1 &&
+	    errno == EAGAIN;
+}
+
+/* Returns the next byte, or -1 if the connection was closed. */
+static int
+next_byte(struct world *w, int fd)
+{
+	uint8_t c;
+
+	while (is_quiet(fd))
+		run_both(w);
+	return recv(fd, &c, 1, MSG_DONTWAIT) == 1 ? c : -1;
+}
+
+/* The server is -1 if the connection was closed before it reached db. */
+static struct pair
+call(struct world *w, const char *upstream)
+{
+	struct pair pair = { .client = dial(upstream) };
+
+	while ((pair.server = accept(w->application, NULL, NULL)) == -1 &&
+	    is_quiet(pair.client))
+		run_both(w);
+	return pair;
+}
+
+static bool
+carries(struct world *w, struct pair pair)
+{
+	return send(pair.client, "x", 1, MSG_NOSIGNAL) == 1 &&
+	    next_byte(w, pair.server) == 'x';
+}
+
+START_TEST(a_silent_caller_is_closed_at_the_deadline)
+{
+	struct world	 w;
+	struct pair	 before;
+
+	setup(&w);
+	before = call(&w, w.web);
+	w.db.handshake_ms = 20;
+	engine_update(w.far, &w.db);
+	ck_assert_int_eq(next_byte(&w, dial(w.db.listen)), -1);
+	ck_assert_uint_eq(engine_load(w.far).conns, 1);
+	ck_assert_int_eq(accept(w.application, NULL, NULL), -1);
+	ck_assert(carries(&w, before));
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(at_the_limit_the_oldest_handshake_gives_way)
+{
+	struct world	 w;
+	int		 silent[LIMIT];
+	size_t		 i;
+
+	setup(&w);
+	for (i = 0; i < LIMIT; i++) {
+		silent[i] = dial(w.db.listen);
+		while (engine_load(w.far).conns == i)
+			run_both(&w);
+	}
+	ck_assert(carries(&w, call(&w, w.web)));
+	ck_assert_int_eq(next_byte(&w, silent[0]), -1);
+	ck_assert(is_quiet(silent[1]));
+	ck_assert_uint_eq(engine_load(w.far).conns, LIMIT);
+	ck_assert_uint_eq(engine_load(w.far).refused, 1);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(one_service_leaves_room_for_another)
+{
+	struct world	 w;
+	unsigned	 held = 0;
+
+	setup(&w);
+	while (call(&w, w.web).server != -1)
+		held++;
+	ck_assert_uint_eq(held, LIMIT * 7 / 8);
+	ck_assert(carries(&w, call(&w, w.api)));
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(an_agent_certificate_is_refused)
+{
+	struct world	 w;
+	char		*upstream;
+
+	setup(&w);
+	upstream = add_caller(&w, "agent",
+	    "spiffe://test.consul/agent/client/dc/dc1/id/web");
+	ck_assert_int_eq(call(&w, upstream).server, -1);
+	free(upstream);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(a_deny_applies_before_a_new_certificate_is_there)
+{
+	struct world		 w;
+	struct pair		 web, api;
+	struct intention	*deny;
+
+	setup(&w);
+	web = call(&w, w.web);
+	api = call(&w, w.api);
+	deny = VEC_ADD(&w.db.intentions);
+	str_set(&deny->source_name, "web");
+	str_set(&deny->action, "deny");
+	str_set(&w.db.roots, NULL);
+	str_set(&w.db.cert, NULL);
+	engine_update(w.far, &w.db);
+	ck_assert_int_eq(next_byte(&w, web.client), -1);
+	ck_assert_int_eq(call(&w, w.web).server, -1);
+	ck_assert(carries(&w, api));
+	ck_assert(carries(&w, call(&w, w.api)));
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(a_response_arrives_although_the_request_was_cut_off)
+{
+	static const char	 block[65536];
+	struct world		 w;
+	struct pair		 pair;
+
+	setup(&w);
+	pair = call(&w, w.web);
+	while (send(pair.client, block, sizeof(block), MSG_DONTWAIT) > 0)
+		run_both(&w);
+	ck_assert_int_eq(send(pair.server, "!", 1, 0), 1);
+	close(pair.server);
+	ck_assert_int_eq(next_byte(&w, pair.client), '!');
+	ck_assert_int_eq(next_byte(&w, pair.client), -1);
+	while (engine_load(w.near).conns + engine_load(w.far).conns > 0)
+		run_both(&w);
+	teardown(&w);
+}
+END_TEST
+
+static void
+on_readable(struct ev_io *io, int fd, int events, void *arg)
+{
+	(void)io;
+	(void)fd;
+	(void)events;
+	ev_stop(arg);
+}
+
+START_TEST(a_fast_sender_does_not_stop_the_event_loop)
+{
+	struct world	 w;
+	struct pair	 pair;
+	struct ev_io	*io;
+	char		 buf[RECORDS];
+	ssize_t		 n;
+
+	setup(&w);
+	pair = call(&w, w.web);
+	ck_assert(carries(&w, pair));
+	for (n = 0; n < RECORDS; n++) {
+		ck_assert_int_eq(send(pair.client, "x", 1, 0), 1);
+		unit_loop(w.near_ev, 1);
+	}
+	io = ev_io_new(w.far_ev, pair.server, on_readable, w.far_ev);
+	ev_io_set(io, EV_READ);
+	unit_await(w.far_ev);
+	ev_io_free(io);
+	n = recv(pair.server, buf, sizeof(buf), MSG_DONTWAIT);
+	ck_assert(n > 0 && n < RECORDS);
+	for (; n < RECORDS; n++)
+		ck_assert_int_eq(next_byte(&w, pair.server), 'x');
+	teardown(&w);
+}
+END_TEST
+
+UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
+    at_the_limit_the_oldest_handshake_gives_way,
+    one_service_leaves_room_for_another, an_agent_certificate_is_refused,
+    a_deny_applies_before_a_new_certificate_is_there,
+    a_response_arrives_although_the_request_was_cut_off,
+    a_fast_sender_does_not_stop_the_event_loop)
