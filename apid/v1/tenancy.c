@@ -103,8 +103,8 @@ refuse_merge(struct request *r)
 	    !consul_version_has(r->apid->agent.version, CONSUL_MERGE_PARAMETER))
 		return false;
 	reply_text(r, 400, "Bad request: Invalid query parameter: "
-	    "\"merge-central-config\" - disco does not merge configuration "
-	    "entries into proxies");
+	    "\"merge-central-config\" - disco does not support it; agents "
+	    "merge the defaults if enable_central_service_config is set");
 	return true;
 }
 
