@@ -34,6 +34,7 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/net/deadline.h"
+#include "common/model/config_entry.h"
 #include "common/types/errors.h"
 
 #define OLD_WAIT_MS	1000
@@ -312,13 +313,21 @@ call_rpcd(struct route_call *c, const struct msg_call *m,
     const uint8_t *body, size_t len, uint64_t timeout_ms)
 {
 	struct route	*r = c->route;
+	struct wbuf	 wrapped;
 
-	if (r->rpcd_link != NULL) {
-		c->way = WAY_RPCD;
-		c->rpcd = call_start(r->rpcd, m, body, len, timeout_ms,
-		    on_answer, c);
-	} else
+	if (r->rpcd_link == NULL) {
 		call_fail_soon(c, ERR_NO_SERVERS);
+		return;
+	}
+	wb_init(&wrapped, 0);
+	if (config_method_wraps(m->method) &&
+	    config_write_wrap(body, len, &wrapped)) {
+		body = wrapped.p;
+		len = wrapped.len;
+	}
+	c->way = WAY_RPCD;
+	c->rpcd = call_start(r->rpcd, m, body, len, timeout_ms, on_answer, c);
+	wb_free(&wrapped);
 }
 
 static struct route_call *

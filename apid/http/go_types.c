@@ -43,7 +43,7 @@ static const struct { const char *schema, *type; } types[] = {
 	{ "coordinate_update", "structs.CoordinateUpdateRequest" },
 	{ "keyring_args", "agent.keyringArgs" },
 	{ "autopilot_config", "api.AutopilotConfiguration" },
-	{ "intention_said", "struct { Hash string; CreatedAt string; UpdatedAt "
+	{ "intention", "struct { Hash string; CreatedAt string; UpdatedAt "
 	    "string; " ALIAS },
 };
 

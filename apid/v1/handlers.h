@@ -62,7 +62,7 @@ struct json *acl_body_tree(struct request *);
 	H(agent_health) H(gateway_services) H(federation_states)	\
 	H(federation_gateways) H(federation_state) H(discovery_chain)	\
 	H(intentions) H(intention) H(intention_match) H(intention_check) \
-	H(config_entry) H(config_write)					\
+	H(intention_exact) H(config_entry) H(config_write)		\
 	H(acl_list) H(acl_create) H(acl_one) H(acl_by_name) H(acl_token) \
 	H(acl_token_self) H(acl_bootstrap) H(acl_login) H(acl_logout)	\
 	H(acl_replication) H(acl_authorize) H(agent_token)		\

@@ -1,20 +1,20 @@
 /*
- * /v1/connect/intentions.  Servers of disco have none, and refuse writes; an
- * agent whose servers are Consul's passes everything on to them.
+ * /v1/connect/intentions: intentions by ID and by names.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "apid/http/body.h"
 #include "apid/http/reply.h"
+#include "apid/http/json_errors.h"
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/model/intention.h"
 #include "common/types/errors.h"
-#include "common/types/intention.h"
 
 #define ID_LEN 36
 
@@ -93,6 +93,7 @@ matches(struct request *r, const uint8_t *body, size_t len)
 	strs_clear(&names);
 	schema_clear(&intention_matches_schema, &a);
 	if (good) {
+		meta_headers(r, body, len, true);
 		jw_end_obj(jw);
 		reply_json(r, jw);
 		return;
@@ -174,30 +175,36 @@ allowed(struct request *r, const uint8_t *body, size_t len)
 	reply_struct(r, &intention_allowed_schema, body, len);
 }
 
-void
-ep_intention_check(struct request *r)
+/* Reads ?source and ?destination.  Returns false after replying. */
+static bool
+read_names(struct request *r, struct intention_check *c, bool plain_source)
 {
 	const char	*from = params_get(&r->params, "source");
 	const char	*to = params_get(&r->params, "destination");
-	const char	*type = params_get(&r->params, "source-type");
-	struct intention_request q = { 0 };
-	struct intention_check	*c;
-	int		 rc = 0;
 
 	if (from == NULL || to == NULL) {
 		reply_text(r, 500, "required query parameter '%s' not set",
 		    from == NULL ? "source" : "destination");
-		return;
+		return false;
 	}
-	q.check = c = xcalloc(1, sizeof(*c));
-	str_set(&c->source_type, type == NULL ? "consul" : type);
-	if (strcmp(c->source_type, "consul") == 0)
-		rc = qualified(r, "source", from, &c->source_ns,
-		    &c->source_name);
-	else
+	if (plain_source)
 		str_set(&c->source_name, from);
-	if (rc == 0 && qualified(r, "destination", to, &c->destination_ns,
-	    &c->destination_name) == 0)
+	else if (qualified(r, "source", from, &c->source_ns,
+	    &c->source_name) == -1)
+		return false;
+	return qualified(r, "destination", to, &c->destination_ns,
+	    &c->destination_name) == 0;
+}
+
+void
+ep_intention_check(struct request *r)
+{
+	const char		*type = params_get(&r->params, "source-type");
+	struct intention_request q = { 0 };
+
+	q.check = xcalloc(1, sizeof(*q.check));
+	str_set(&q.check->source_type, type == NULL ? "consul" : type);
+	if (read_names(r, q.check, strcmp(q.check->source_type, "consul") != 0))
 		ask_servers(r, "Intention.Check", &q, allowed);
 	schema_clear(&intention_request_schema, &q);
 }
@@ -229,7 +236,7 @@ get(struct request *r)
 	struct intention_request	q = { 0 };
 
 	if (strlen(r->tail) != ID_LEN) {
-		reply_text(r, 400, "Bad request: %sfailed intention lookup: "
+		reply_text(r, 400, "Bad request: %sfailed config entry lookup: "
 		    "index error: UUID must be 36 characters",
 		    r->apid->agent.server ? "" : ERR_CALL_PREFIX);
 		return;
@@ -239,20 +246,67 @@ get(struct request *r)
 	schema_clear(&intention_request_schema, &q);
 }
 
-static void
-apply(struct request *r, const char *op, const char *id, answered_fn *fn)
+/* Returns false after replying. */
+static bool
+read_body(struct request *r, struct intention *x)
 {
-	struct intention_apply	q = { 0 };
+	struct json	*tree;
+	char		 why[1024];
+	bool		 ok;
 
-	r->blame = "Bad request: Request decode failed: ";
-	if (strcmp(op, "delete") != 0 && body_json(r, &intention_said_schema,
-	    SJ_FOLD, &q.intention) == -1)
+	tree = syntax_parse((const char *)r->body.p, r->body.len, why,
+	    sizeof(why));
+	ok = tree != NULL && !not_object(&intention_schema, tree, why,
+	    sizeof(why)) && schema_json_decode(&intention_schema, tree,
+	    SJ_FOLD | SJ_STRICT, x, why, sizeof(why), NULL) == 0;
+	json_free(tree);
+	if (!ok && r->method == M_POST)
+		reply_text(r, 500, "Failed to decode request body: %s", why);
+	else if (!ok)
+		reply_text(r, 400, "Bad request: Request decode failed: %s",
+		    why);
+	return ok;
+}
+
+/* Fills in the default, which Consul 1.8 needs.  False after replying. */
+static bool
+check_namespace(struct request *r, const char *field, char **ns)
+{
+	if (str_empty(*ns))
+		str_set(ns, "default");
+	if (strcmp(*ns, "default") == 0)
+		return true;
+	reply_text(r, 400, "Bad request: Invalid %s(%s): Namespaces is a "
+	    "Consul Enterprise feature", field, *ns);
+	return false;
+}
+
+/* The intention is named by id, or by names, or by neither if it is new. */
+static void
+apply(struct request *r, const char *op, const char *id,
+    const struct intention_check *names, answered_fn *fn)
+{
+	struct intention_apply	 q = { 0 };
+	struct intention	*x = &q.intention;
+
+	if (r->method != M_DELETE && !read_body(r, x))
 		return;
-	if (id != NULL)
-		str_set(&q.intention.id, id);
+	if (id != NULL || names != NULL)
+		str_set(&x->id, id);
+	if (names != NULL) {
+		str_set(&x->source_ns, names->source_ns);
+		str_set(&x->source_name, names->source_name);
+		str_set(&x->destination_ns, names->destination_ns);
+		str_set(&x->destination_name, names->destination_name);
+	}
 	str_set(&q.op, op);
 	FILL_WRITE(&q, r);
-	ask_catalogd(r, "Intention.Apply", &intention_apply_schema, &q, fn);
+	if (x->permissions.n > 0)
+		add_header(r, "X-Disco-Warning", INTENTION_WARNING);
+	if (check_namespace(r, "SourceNS", &x->source_ns) &&
+	    check_namespace(r, "DestinationNS", &x->destination_ns))
+		ask_catalogd(r, "Intention.Apply", &intention_apply_schema, &q,
+		    fn);
 	schema_clear(&intention_apply_schema, &q);
 }
 
@@ -262,7 +316,7 @@ void
 ep_intentions(struct request *r)
 {
 	if (r->method == M_POST)
-		apply(r, "create", NULL, done_id);
+		apply(r, "create", NULL, NULL, done_id);
 	else
 		ask_dc(r, "Intention.List", list);
 }
@@ -271,9 +325,25 @@ void
 ep_intention(struct request *r)
 {
 	if (r->method == M_PUT)
-		apply(r, "update", r->tail, done_id);
+		apply(r, "update", r->tail, NULL, done_id);
 	else if (r->method == M_DELETE)
-		apply(r, "delete", r->tail, done_true);
+		apply(r, "delete", r->tail, NULL, done_true);
 	else
 		get(r);
+}
+
+void
+ep_intention_exact(struct request *r)
+{
+	struct intention_request	q = { 0 };
+
+	q.exact = xcalloc(1, sizeof(*q.exact));
+	if (read_names(r, q.exact, false)) {
+		if (r->method == M_GET)
+			ask_servers(r, "Intention.Get", &q, one);
+		else
+			apply(r, r->method == M_PUT ? "upsert" : "delete", NULL,
+			    q.exact, done_true);
+	}
+	schema_clear(&intention_request_schema, &q);
 }

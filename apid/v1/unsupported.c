@@ -1,6 +1,6 @@
 /*
- * Endpoints for features that disco does not have: Connect, configuration
- * entries.  Clients probe them, so the answer is not 404 but that of a Consul
+ * Endpoints for features that disco does not have: gateways, peering and
+ * federation.  Clients probe them, so the answer is not 404 but that of a Consul
  * server where the feature is off or unused.
  */
 #include <string.h>
@@ -52,15 +52,17 @@ ep_discovery_chain(struct request *r)
 static void
 ask_empty(struct request *r, answered_fn *fn)
 {
-	struct dc_request	q = { 0 };
+	struct service_request	q = { 0 };
 	struct read_options	o;
 
 	if (read_options(r, &o) == -1)
 		return;
 	o.filter = NULL;
 	FILL_OPTIONS(&q, &o);
-	ask_catalogd(r, "Intention.List", &dc_request_schema, &q, fn);
-	schema_clear(&dc_request_schema, &q);
+	str_set(&q.service_name, "consul");
+	ask_catalogd(r, "Catalog.GatewayServices", &service_request_schema, &q,
+	    fn);
+	schema_clear(&service_request_schema, &q);
 	read_options_clear(&o);
 }
 
@@ -80,85 +82,6 @@ void
 ep_none(struct request *r)
 {
 	ask_empty(r, no_list);
-}
-
-static void
-no_entry(struct request *r, const uint8_t *body, size_t len)
-{
-	const char	*slash = strchr(r->tail, '/');
-
-	meta_headers(r, body, len, false);
-	reply_text(r, 404, "Config entry not found for \"%.*s\" / \"%s\"",
-	    (int)(slash - r->tail), r->tail, slash + 1);
-}
-
-static void
-delete_entry(struct request *r, size_t kind_len)
-{
-	struct jw	*jw;
-
-	if (r->tail[kind_len] != '/')
-		reply_text(r, 404, "Must provide both a kind and name to "
-		    "delete");
-	else if (!entry_kind_valid(r->tail, kind_len))
-		reply_text(r, 400, "invalid config entry kind: %.*s",
-		    (int)kind_len, r->tail);
-	else if (!r->apid->agent.server)
-		/* Consul's servers may have it: do not say it is gone. */
-		reply_text(r, 500, "disco does not forward configuration "
-		    "entries to the servers");
-	else {
-		jw = json_of(r);
-		jw_obj(jw);
-		jw_end_obj(jw);
-		reply_json(r, jw);
-	}
-}
-
-/* /v1/config/KIND lists entries, /v1/config/KIND/NAME reads one. */
-void
-ep_config_entry(struct request *r)
-{
-	size_t	len = strcspn(r->tail, "/");
-
-	if (r->method == M_DELETE)
-		delete_entry(r, len);
-	else if (*r->tail != '\0' && !entry_kind_valid(r->tail, len))
-		reply_text(r, 500, "%sinvalid config entry kind: %.*s",
-		    by_servers(r), (int)len, r->tail);
-	else
-		ask_empty(r, r->tail[len] == '/' ? no_entry : no_list);
-}
-
-void
-ep_config_write(struct request *r)
-{
-	static const char	 blame[] = "Bad request: Request decoding "
-	    "failed:";
-	const struct json	*kind = NULL;
-	struct json		*tree;
-	char			 err[512];
-
-	tree = json_parse((const char *)r->body.p, r->body.len, err,
-	    sizeof(err));
-	if (tree != NULL && tree->type == JSON_OBJECT &&
-	    (kind = json_get(tree, "Kind")) == NULL)
-		kind = json_get(tree, "kind");
-	if (tree == NULL)
-		reply_text(r, 400, "%s %s", blame, r->body.len == 0 ? "EOF" :
-		    err);
-	else if (kind == NULL || kind->type != JSON_STRING)
-		reply_text(r, 400, "%s Payload does not contain a kind/Kind "
-		    "key at the top level", blame);
-	else if (!entry_kind_valid(kind->str, kind->len))
-		reply_text(r, 400, "%s invalid config entry kind: %s", blame,
-		    kind->str);
-	else
-		reply_text(r, 500, r->apid->agent.server ?
-		    "disco's servers do not have configuration entries" :
-		    "disco does not forward configuration "
-		    "entries to the servers");
-	json_free(tree);
 }
 
 /* Lists the services of a gateway: none. */

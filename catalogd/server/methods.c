@@ -7,7 +7,7 @@
 #include "catalogd/store/store.h"
 #include "common/types/agent.h"
 #include "common/types/auto_config.h"
-#include "common/types/intention.h"
+#include "common/types/config_entry.h"
 #include "common/types/phase.h"
 
 #define BY_STORE(id, ...) extern const struct server_method id##_method;

@@ -30,6 +30,7 @@
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/methods.h"
+#include "catalogd/server/rpc/config_bootstrap.h"
 #include "catalogd/server/rpc/coordinate.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
@@ -164,6 +165,7 @@ on_established(bool established, void *arg)
 	session_set_established(srv, established);
 	acl_set_established(srv, established);
 	ca_set_established(srv, established);
+	config_bootstrap_set_established(srv, established);
 	phase_record(srv, NULL);
 	phase_changed(srv);
 	calls_reconsider(srv);
@@ -360,6 +362,7 @@ server_free(struct server *srv)
 	if (srv == NULL)
 		return;
 	srv->started = false;
+	config_bootstrap_set_established(srv, false);
 	dispatch_mute(srv);
 	replica_free(srv->replica);
 	srv->replica = NULL;

@@ -14,7 +14,9 @@
  *	store_txn.c		transactions, store_part.c: trying them
  *	store_snapshot.c	writing snapshots, store_restore.c: reading them
  *	store_keep.c		Connect's CA, and what Consul has beyond that
- *	store_intention.c	mutations of the intentions that are kept
+ *	store_config.c		configuration entries
+ *	store_config_graph.c	the rules between them
+ *	store_intention.c	intentions, store_intention_old.c: of Consul 1.8
  *	store_security.c	the security phase, tickets and enrollment
  *	store_history.c		what happened to the catalog
  */
@@ -25,7 +27,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/store/store_i.h"
+#include "catalogd/store/store_config_i.h"
 #include "catalogd/store/store_security.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
@@ -310,6 +312,7 @@ store_new(void)
 	RB_INIT(&s->queries);
 	RB_INIT(&s->query_names);
 	RB_INIT(&s->security);
+	RB_INIT(&s->config);
 	TAILQ_INIT(&s->kept);
 	TAILQ_INIT(&s->leading);
 	TAILQ_INIT(&s->trailing);
@@ -352,6 +355,7 @@ store_free(struct store *s)
 	schema_clear(&autopilot_config_schema, &s->autopilot);
 	acl_clear(s);
 	security_clear(s);
+	config_clear(s);
 	history_clear(&s->history);
 	kept_clear(&s->kept);
 	kept_clear(&s->leading);
@@ -570,6 +574,8 @@ entry_schema(enum store_entry type)
 		return &history_note_schema;
 	case ENTRY_COORDINATES:
 	case ENTRY_CA:
+	case ENTRY_CONFIG:
+	case ENTRY_INTENTION:
 		break;
 	}
 	return NULL;
@@ -579,7 +585,8 @@ bool
 store_has_entry(uint8_t type)
 {
 	return type != ENTRY_NOOP && type != ENTRY_SECURITY &&
-	    (type == ENTRY_COORDINATES ||
+	    (type == ENTRY_COORDINATES || type == ENTRY_CONFIG ||
+	    type == ENTRY_INTENTION ||
 	    entry_schema((enum store_entry)type) != NULL);
 }
 
@@ -638,6 +645,8 @@ apply_request(struct store *s, uint64_t index, enum store_entry type,
 		break;
 	case ENTRY_COORDINATES:
 	case ENTRY_CA:
+	case ENTRY_CONFIG:
+	case ENTRY_INTENTION:
 		break;
 	}
 	history_end(s);
@@ -669,6 +678,12 @@ store_apply(struct store *s, uint64_t index, const uint8_t *entry, size_t len,
 	} else if (type == ENTRY_CA) {
 		if (!apply_ca(s, index, r.p, r.n, a, ch))
 			malformed(a, "malformed CA change");
+	} else if (type == ENTRY_CONFIG) {
+		if (!apply_config(s, index, r.p, r.n, a, ch))
+			malformed(a, "malformed configuration entry");
+	} else if (type == ENTRY_INTENTION) {
+		if (!apply_intention(s, index, r.p, r.n, a, ch))
+			malformed(a, "malformed intention");
 	} else if ((schema = entry_schema(type)) == NULL) {
 		malformed(a, "unknown type");
 	} else if (schema_decode_all(schema, r.p, r.n, &req, &err) == -1) {

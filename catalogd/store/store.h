@@ -36,7 +36,9 @@ enum store_entry {
 	ENTRY_QUERY = 7,
 	ENTRY_TXN = 8,
 	ENTRY_AUTOPILOT = 9,
+	ENTRY_INTENTION = 12,	/* see store_config.h */
 	ENTRY_CA = 13,		/* a ca_change */
+	ENTRY_CONFIG = 22,	/* see store_config.h */
 	/* Bodies are common/types/acl.h's. */
 	ENTRY_ACL_OLD = 4,	/* an old_acl_set */
 	ENTRY_ACL_BOOTSTRAP = 11,
@@ -90,6 +92,10 @@ enum watch_kind {
 	WATCH_PERMISSIONS,	/* what a token, policy or role grants, by its
 				   accessor or ID */
 	WATCH_CA_ROOTS,
+	WATCH_CONFIG_KIND,	/* any configuration entry of a kind; "": all */
+	WATCH_CONFIG_NAME,	/* an entry of that name, except intentions */
+	WATCH_INTENTIONS_TO,	/* the intentions with that destination */
+	WATCH_INTENTIONS_FROM,	/* an entry that has or had that source */
 	WATCH_HISTORY,		/* any row of it */
 	WATCH_SECURITY,		/* any row of the security table */
 	/* Names of these are keys, in which case matters. */

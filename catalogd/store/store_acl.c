@@ -23,7 +23,8 @@ bool
 store_is_acl_entry(uint8_t type)
 {
 	return type == ENTRY_ACL_OLD || type == ENTRY_ACL_BOOTSTRAP ||
-	    (type >= ENTRY_ACL_TOKENS && type <= ENTRY_ACL_AUTH_METHODS_DELETE);
+	    (type >= ENTRY_ACL_TOKENS && type != ENTRY_CONFIG &&
+	    type <= ENTRY_ACL_AUTH_METHODS_DELETE);
 }
 
 /* ---- reading ---- */

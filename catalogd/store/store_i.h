@@ -245,6 +245,10 @@ struct security_change;
 struct security_node;
 RB_HEAD(security_tree, security_node);		/* by kind, then name */
 
+/* ---- configuration entries: store_config_i.h ---- */
+
+RB_HEAD(config_tree, config_row);		/* by kind, then name */
+
 struct store {
 	struct node_tree	 nodes;
 	struct node_id_tree	 node_ids;
@@ -263,6 +267,7 @@ struct store {
 	bool			 autopilot_set;
 	struct acl_tables	 acl;
 	struct security_tree	 security;
+	struct config_tree	 config;
 	struct kept_list	 kept;		/* that Consul's log changes */
 	/* Other records: those before the first known one, and the rest. */
 	struct kept_list	 leading, trailing;

@@ -1,62 +1,27 @@
 /*
- * Intention mutations in the log of Consul 1.9 and later.  Each changes one
- * source of a service-intentions entry, which the store keeps as a record
- * (store_keep.c).  The fields that a mutation does not need pass through as
- * unknown ones.
+ * Intentions as the sources of service-intentions entries: listing them, and
+ * the log entries that change one at a time.
  */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/store/store_snapshot.h"
+#include "catalogd/store/blake2b.h"
+#include "catalogd/store/store_config_i.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/model/config_validate.h"
+#include "common/model/intention.h"
+#include "common/model/scope.h"
+#include "common/schema/walk.h"
 
-#define KIND		"service-intentions"
-#define PRECEDENCE_MAX	9
-
-#define ENTRY_SOURCE(F, T)						\
-	F(T, STR, , name, "Name", 0, NULL)				\
-	F(T, STR, , peer, "Peer", S_OPT, NULL)				\
-	F(T, STR, , type, "Type", 0, NULL)				\
-	F(T, INT, , precedence, "Precedence", 0, NULL)			\
-	F(T, STR, , id, "LegacyID", 0, NULL)				\
-	F(T, STRMAP, , meta, "LegacyMeta", 0, NULL)			\
-	F(T, ANY, , created, "LegacyCreateTime", 0, NULL)		\
-	F(T, ANY, , updated, "LegacyUpdateTime", 0, NULL)		\
-	UNKNOWN_FIELDS(F, T)
-SCHEMA_DECLARE(entry_source, ENTRY_SOURCE)
-SCHEMA_DEFINE(entry_source, ENTRY_SOURCE)
-
-#define SOURCES_ENTRY(F, T)						\
-	F(T, STR, , kind, "Kind", 0, NULL)				\
-	F(T, STR, , name, "Name", 0, NULL)				\
-	F(T, STRMAP, , meta, "Meta", 0, NULL)				\
-	F(T, LIST, entry_source, sources, "Sources", 0, NULL)		\
-	RAFT_INDEX(F, T)						\
-	UNKNOWN_FIELDS(F, T)
-SCHEMA_DECLARE(sources_entry, SOURCES_ENTRY)
-SCHEMA_DEFINE(sources_entry, SOURCES_ENTRY)
-
-#define ENTRY_REQUEST(F, T)						\
+/* Consul 1.8 logs the intention, and later versions log a mutation. */
+#define INTENTION_ENTRY(F, T)						\
 	F(T, STR, , op, "Op", 0, NULL)					\
-	F(T, STRUCT, sources_entry, entry, "Entry", 0, NULL)
-SCHEMA_DECLARE(entry_request, ENTRY_REQUEST)
-SCHEMA_DEFINE(entry_request, ENTRY_REQUEST)
-
-#define MUTATION(F, T)							\
-	F(T, STR, , id, "ID", 0, NULL)					\
-	F(T, STRUCT, service_name, destination, "Destination", 0, NULL)	\
-	F(T, STRUCT, service_name, source, "Source", 0, NULL)		\
-	F(T, STRUCT, entry_source, value, "Value", 0, NULL)
-SCHEMA_DECLARE(mutation, MUTATION)
-SCHEMA_DEFINE(mutation, MUTATION)
-
-#define MUTATION_REQUEST(F, T)						\
-	F(T, STR, , op, "Op", 0, NULL)					\
-	F(T, STRUCT, mutation, mutation, "Mutation", 0, NULL)
-SCHEMA_DECLARE(mutation_request, MUTATION_REQUEST)
-SCHEMA_DEFINE(mutation_request, MUTATION_REQUEST)
+	F(T, PTR, intention, intention, "Intention", S_OPT, NULL)	\
+	F(T, PTR, source_mutation, mutation, "Mutation", 0, NULL)
+SCHEMA_DECLARE(intention_entry, INTENTION_ENTRY)
+SCHEMA_DEFINE(intention_entry, INTENTION_ENTRY)
 
 static bool
 same(const char *a, const char *b)
@@ -64,139 +29,274 @@ same(const char *a, const char *b)
 	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
 }
 
-/* Returns the source that the mutation names, by ID if it has one, or NULL. */
-static struct entry_source *
-find_source(const struct sources_entry *e, const struct mutation *m)
-{
-	for (size_t i = 0; i < e->sources.n; i++) {
-		struct entry_source	*s = &e->sources.item[i];
+/* ---- reading ---- */
 
-		if (!str_empty(m->id) ? same(s->id, m->id) :
-		    str_empty(s->peer) && same(s->name, m->source.name))
-			return s;
+/* Datacenters of Consul 1.8 replicate an intention when its hash changes. */
+static void
+set_hash(struct intention *x)
+{
+	const char	*fields[] = {
+		x->id, x->description, x->source_ns, x->source_name,
+		x->destination_ns, x->destination_name, x->source_type,
+		x->action
+	};
+	void		**meta = map_sorted((const void *)&x->meta,
+			    sizeof(*x->meta.item));
+	uint8_t		 hash[BLAKE2B_LEN];
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	for (size_t i = 0; i < NELEM(fields); i++)
+		wb_str(&w, str_or(fields[i], ""));
+	for (unsigned shift = 0; shift < 64; shift += 8)
+		wb_u8(&w, (uint8_t)((uint64_t)x->precedence >> shift));
+	for (size_t i = 0; i < x->meta.n; i++) {
+		const struct str_pair *pair = meta[i];
+
+		wb_printf(&w, "%s%s", pair->key, pair->val);
 	}
+	blake2b(w.p, w.len, hash);
+	bytes_set(&x->hash, hash, sizeof(hash));
+	wb_free(&w);
+	free(meta);
+}
+
+void
+intention_of_source(const struct config_entry *e, const struct entry_source *s,
+    struct intention *out)
+{
+	struct intention x = {
+		.created_at = s->created, .updated_at = s->updated,
+		.id = s->id, .description = s->description,
+		.source_ns = (char *)intention_source_ns(s->precedence),
+		.source_name = s->name, .source_peer = s->peer,
+		.source_group = s->group, .source_type = s->type,
+		.destination_ns =
+		    (char *)intention_destination_ns(s->precedence),
+		.destination_name = e->name, .action = s->action,
+		.permissions = s->permissions, .jwt = e->jwt,
+		.meta = str_empty(s->id) ? e->meta : s->meta,
+		.precedence = s->precedence, .create_index = e->create_index,
+		.modify_index = e->modify_index
+	};
+
+	if (s->modify_index != 0) {
+		x.create_index = s->create_index;
+		x.modify_index = s->modify_index;
+	}
+	schema_copy(&intention_schema, out, &x);
+	if (!str_empty(s->id))
+		set_hash(out);
+}
+
+static int
+precedence_cmp(const void *pa, const void *pb)
+{
+	const struct intention	*a = pa, *b = pb;
+	int			 c;
+
+	if (a->precedence != b->precedence)
+		return a->precedence > b->precedence ? -1 : 1;
+	if ((c = strcmp(str_or(a->source_group, ""),
+	    str_or(b->source_group, ""))) != 0 ||
+	    (c = strcmp(str_or(a->source_peer, ""),
+	    str_or(b->source_peer, ""))) != 0 ||
+	    (c = strcmp(str_or(a->source_name, ""),
+	    str_or(b->source_name, ""))) != 0)
+		return c;
+	return strcmp(str_or(a->destination_name, ""),
+	    str_or(b->destination_name, ""));
+}
+
+static bool
+is_selected(const struct entry_source *s, const struct intention_select *sel)
+{
+	if (sel->id != NULL && strcasecmp(str_or(s->id, ""), sel->id) != 0)
+		return false;
+	if (scope_find(s->unknown.p, s->unknown.n, SCOPE_TENANT) != NULL)
+		return false;
+	if (sel->source == NULL)
+		return true;
+	return str_empty(s->peer) && str_empty(s->group) &&
+	    (same(s->name, sel->source) ||
+	    (sel->wildcards && same(s->name, INTENTION_WILDCARD)));
+}
+
+static void
+select_from(const struct config_entry *e, const struct intention_select *sel,
+    struct intention_vec *list)
+{
+	for (size_t i = 0; e != NULL && i < e->sources.n; i++)
+		if (is_selected(&e->sources.item[i], sel))
+			intention_of_source(e, &e->sources.item[i],
+			    VEC_ADD(list));
+}
+
+void
+store_intentions(const struct store *s, const struct intention_select *sel,
+    struct intention_vec *list)
+{
+	const struct config_entry *e = NULL;
+
+	memset(list, 0, sizeof(*list));
+	if (sel->destination == NULL)
+		while ((e = store_config_next(s, KIND_INTENTIONS, e)) != NULL)
+			select_from(e, sel, list);
+	else {
+		select_from(store_config(s, KIND_INTENTIONS, sel->destination),
+		    sel, list);
+		if (sel->wildcards &&
+		    !same(sel->destination, INTENTION_WILDCARD))
+			select_from(store_config(s, KIND_INTENTIONS,
+			    INTENTION_WILDCARD), sel, list);
+	}
+	if (list->n > 0)
+		qsort(list->item, list->n, sizeof(*list->item), precedence_cmp);
+}
+
+struct entry_source *
+source_with_id(const struct config_entry *e, const char *id)
+{
+	for (size_t i = 0; i < e->sources.n && !str_empty(id); i++)
+		if (strcasecmp(str_or(e->sources.item[i].id, ""), id) == 0)
+			return &e->sources.item[i];
 	return NULL;
 }
 
-/* Decodes the entry that the mutation changes.  Leaves req empty if none. */
-static void
-find_entry(const struct store *s, const struct mutation *m,
-    struct entry_request *req)
+const struct config_entry *
+store_intention_entry(const struct store *s, const char *id)
 {
-	const struct kept_record	*x;
-	const uint8_t			*p;
-	struct rbuf			 r;
-	size_t				 n;
+	const struct config_entry *e = NULL;
 
-	memset(req, 0, sizeof(*req));
-	TAILQ_FOREACH(x, &s->kept, entry) {
-		if (x->type != REC_CONFIG_ENTRY)
-			continue;
-		rb_init(&r, x->body, x->len);
-		p = mp_get_raw(&r, &n);
-		rb_init(&r, p, n);
-		p = mp_get_raw(&r, &n);
-		if (!mp_raw_is(p, n, KIND) ||
-		    schema_decode(&entry_request_schema, &r, req) == -1)
-			continue;
-		if (!str_empty(m->id) ? find_source(&req->entry, m) != NULL :
-		    strcasecmp(str_or(req->entry.name, ""),
-		    str_or(m->destination.name, "")) == 0)
-			return;
-		schema_clear(&entry_request_schema, req);
-	}
+	while ((e = store_config_next(s, KIND_INTENTIONS, e)) != NULL &&
+	    source_with_id(e, id) == NULL)
+		continue;
+	return e;
 }
 
-/*
- * Sets what Consul derives, and sorts by precedence.  A write by names takes
- * the IDs from all sources.
- */
-static void
-normalize(struct sources_entry *e, bool by_id)
+/* ---- mutations ---- */
+
+void
+source_remove(struct config_entry *e, struct entry_source *s)
 {
-	struct entry_source	*list = e->sources.item, moved;
-
-	for (size_t i = 0; i < e->sources.n; i++) {
-		struct entry_source	*s = &list[i];
-
-		if (str_empty(s->type))
-			str_set(&s->type, "consul");
-		s->precedence = PRECEDENCE_MAX - 3 * same(e->name, "*") -
-		    same(s->name, "*");
-		if (by_id)
-			s->meta.set = true;
-		else {
-			str_set(&s->id, NULL);
-			bytes_set(&s->created, "", 0);
-			bytes_set(&s->updated, "", 0);
-		}
-		for (; s > list && s[-1].precedence < s->precedence; s--) {
-			moved = s[-1];
-			s[-1] = *s;
-			*s = moved;
-		}
-	}
-}
-
-/* Returns false if the mutation has no effect. */
-static bool
-mutate(struct sources_entry *e, const char *op, const struct mutation *m)
-{
-	struct entry_source	*s = same(op, "create") ? NULL :
-				    find_source(e, m);
-
-	if (s == NULL && (same(op, "update") || same(op, "delete")))
-		return false;
-	if (s == NULL)
-		s = VEC_ADD(&e->sources);
 	schema_clear(&entry_source_schema, s);
-	if (same(op, "delete"))
-		memmove(s, s + 1, (size_t)(e->sources.item + --e->sources.n -
-		    s) * sizeof(*s));
-	else
-		schema_copy(&entry_source_schema, s, &m->value);
-	if (str_empty(e->kind)) {
-		str_set(&e->kind, KIND);
-		str_set(&e->name, m->destination.name);
-	}
-	normalize(e, same(op, "create") || !str_empty(m->id));
-	return true;
+	e->sources.n--;
+	memmove(s, s + 1, (size_t)(e->sources.item + e->sources.n - s) *
+	    sizeof(*s));
 }
 
-/* Applies the request as an ordinary write of a configuration entry. */
-static bool
-write_entry(struct store *s, uint64_t index, struct entry_request *req)
+static struct entry_source *
+source_named(const struct config_entry *e, const char *name)
 {
-	struct wbuf	inner, outer;
-	bool		ok;
+	const struct intention_select sel = { .source = str_or(name, "") };
 
-	str_set(&req->op, req->entry.sources.n > 0 ? "upsert" : "delete");
-	wb_init(&inner, 0);
-	wb_init(&outer, 0);
-	mp_str(&inner, KIND);
-	schema_encode(&entry_request_schema, req, &inner);
-	mp_raw(&outer, inner.p, inner.len);
-	ok = store_keep_entry(s, index, REC_CONFIG_ENTRY, outer.p, outer.len);
-	wb_free(&inner);
-	wb_free(&outer);
-	return ok;
+	for (size_t i = 0; i < e->sources.n; i++)
+		if (is_selected(&e->sources.item[i], &sel))
+			return &e->sources.item[i];
+	return NULL;
+}
+
+static char *
+check_ids(const struct config_entry *e)
+{
+	for (size_t i = 0; i < e->sources.n; i++)
+		if (str_empty(e->sources.item[i].id))
+			return error_format("cannot use legacy intention API "
+			    "to edit intentions with a destination of \"%s\" "
+			    "after editing them via a service-intentions "
+			    "config entry", str_or(e->name, ""));
+	return NULL;
+}
+
+/* Changes a copy of the entry, and stores it if it is valid. */
+static char *
+mutate_entry(struct store *s, uint64_t index, const char *op,
+    const struct source_mutation *m, struct config_entry *e, struct changes *ch)
+{
+	bool			 create = same(op, "create");
+	bool			 by_id = create || !str_empty(m->id);
+	struct entry_source	*source = NULL;
+	struct gotime		 created = m->value.created;
+	char			*error;
+
+	if (by_id && (error = check_ids(e)) != NULL)
+		return error;
+	if (!create)
+		source = by_id ? source_with_id(e, m->id) :
+		    source_named(e, m->source.name);
+	if (same(op, "delete")) {
+		if (source == NULL)
+			return NULL;
+		source_remove(e, source);
+	} else {
+		if (source == NULL)
+			source = VEC_ADD(&e->sources);
+		else
+			created = source->created;
+		schema_clear(&entry_source_schema, source);
+		schema_copy(&entry_source_schema, source, &m->value);
+		source->created = created;
+	}
+	if (e->sources.n == 0)
+		return config_change(s, index, CONFIG_DELETE, true, e, ch);
+	if ((error = config_sources_check(e, by_id)) != NULL)
+		return error;
+	return config_change(s, index, CONFIG_PUT, true, e, ch);
+}
+
+static char *
+mutate(struct store *s, uint64_t index, const char *op,
+    const struct source_mutation *m, struct changes *ch)
+{
+	const struct config_entry	*old;
+	struct config_entry		 e = { 0 };
+	char				*error;
+
+	if (!same(op, "create") && !same(op, "update") && !same(op, "upsert") &&
+	    !same(op, "delete"))
+		return error_format("Invalid Intention mutation operation '%s'",
+		    op);
+	if (str_empty(m->id))
+		old = store_config(s, KIND_INTENTIONS, m->destination.name);
+	else if ((old = store_intention_entry(s, m->id)) == NULL)
+		return error_format("Cannot %s non-existent intention: '%s'",
+		    same(op, "delete") ? "delete" : "modify", m->id);
+	if (old != NULL)
+		schema_copy(&config_entry_schema, &e, old);
+	else {
+		str_set(&e.kind, KIND_INTENTIONS);
+		str_set(&e.name, m->destination.name);
+	}
+	error = mutate_entry(s, index, op, m, &e, ch);
+	schema_clear(&config_entry_schema, &e);
+	return error;
+}
+
+void
+store_entry_intention(struct wbuf *w, const char *op,
+    const struct source_mutation *m)
+{
+	struct intention_entry q = {
+		.op = (char *)op, .mutation = (struct source_mutation *)m
+	};
+
+	wb_u8(w, ENTRY_INTENTION);
+	schema_encode_lean(&intention_entry_schema, &q, w);
 }
 
 bool
-intention_mutate(struct store *s, uint64_t index, const uint8_t *p, size_t len)
+apply_intention(struct store *s, uint64_t index, const uint8_t *p, size_t len,
+    struct store_answer *a, struct changes *ch)
 {
-	struct mutation_request	m;
-	struct entry_request	req;
-	bool			ok;
+	struct intention_entry q;
 
-	if (schema_decode_all(&mutation_request_schema, p, len, &m, NULL) == -1)
+	if (schema_decode_all(&intention_entry_schema, p, len, &q, NULL) == -1)
 		return false;
-	ok = same(m.op, "create") || same(m.op, "update") ||
-	    same(m.op, "upsert") || same(m.op, "delete");
-	find_entry(s, &m.mutation, &req);
-	if (ok && mutate(&req.entry, m.op, &m.mutation))
-		ok = write_entry(s, index, &req);
-	schema_clear(&entry_request_schema, &req);
-	schema_clear(&mutation_request_schema, &m);
-	return ok;
+	if (q.mutation == NULL)
+		intention_apply_old(s, index, str_or(q.op, ""), q.intention);
+	else if ((a->error = mutate(s, index, str_or(q.op, ""), q.mutation,
+	    ch)) == NULL)
+		mp_str(&a->body, str_or(q.mutation->id, q.mutation->value.id));
+	schema_clear(&intention_entry_schema, &q);
+	return true;
 }

@@ -21,10 +21,6 @@ static const struct kind {
 	const char	*id[2];		/* fields that make an object's id */
 	const char	*around;	/* field that has it in a record */
 } kinds[] = {
-	{ REC_INTENTION, "connect-intentions", "Intention", { "ID" }, NULL },
-	/* The record is the kind and this map, within a string. */
-	{ REC_CONFIG_ENTRY, "config-entries", NULL, { "Kind", "Name" },
-	    "Entry" },
 	{ REC_FEDERATION, "federation-states", NULL, { "Datacenter" },
 	    "State" },
 	{ REC_METADATA, "system-metadata", "Entry", { "Key" }, NULL },
@@ -41,7 +37,6 @@ struct change_at {
 	struct store		*s;
 	const struct kind	*kind;
 	uint64_t		 index;
-	bool			 cas;	/* only what has not changed since */
 	bool			 bad;	/* something cannot be read */
 };
 
@@ -122,11 +117,7 @@ object_of(const struct kind *k, const uint8_t *p, size_t len,
 		*object = r;
 		return true;
 	}
-	if (k->record == REC_CONFIG_ENTRY) {
-		open_string(&r);
-		mp_skip(&r);	/* the kind */
-	}
-	if (!rb_ok(&r) || !get(&r, k->around, object))
+	if (!get(&r, k->around, object))
 		return false;
 	open_string(object);
 	return true;
@@ -164,8 +155,6 @@ find(const struct change_at *c, const struct rbuf *object)
 
 struct stamp {
 	uint64_t	 create, modify;
-	bool		 intention;	/* whose Meta is never nil, and which */
-	struct rbuf	 created;	/* keeps the time when it was made */
 };
 
 /* A primary datacenter's own change has no other index yet. */
@@ -182,11 +171,10 @@ takes_index(const uint8_t *key, size_t len, struct rbuf value)
  * what became of a federation state again.
  */
 static bool
-is_of_request(const uint8_t *key, size_t len, const char *around)
+is_of_request(const uint8_t *key, size_t len)
 {
 	return mp_raw_is(key, len, "Datacenter") ||
-	    mp_raw_is(key, len, "Token") ||
-	    (mp_raw_is(key, len, "Op") && strcmp(around, "Entry") == 0);
+	    mp_raw_is(key, len, "Token");
 }
 
 /* Copies a map; around: the field whose map gets the indexes, or NULL: this. */
@@ -209,13 +197,7 @@ put_map(struct wbuf *w, struct rbuf r, const char *around,
 			mp_uint(w, t->create);
 		else if (around == NULL && takes_index(key, len, in))
 			mp_uint(w, t->modify);
-		else if (t->intention && t->created.n > 0 &&
-		    mp_raw_is(key, len, "CreatedAt"))
-			wb_bytes(w, t->created.p, t->created.n);
-		else if (t->intention && mp_raw_is(key, len, "Meta") &&
-		    mp_peek(&in) == MP_NIL)
-			mp_map(w, 0);
-		else if (around != NULL && is_of_request(key, len, around))
+		else if (around != NULL && is_of_request(key, len))
 			mp_str(w, "");
 		else if (around == NULL || !mp_raw_is(key, len, around))
 			wb_bytes(w, in.p, in.n);
@@ -231,28 +213,6 @@ put_map(struct wbuf *w, struct rbuf r, const char *around,
 		}
 	}
 	w->err = w->err || !rb_ok(&r);
-}
-
-static void
-put_record(const struct change_at *c, struct wbuf *w, struct rbuf r,
-    const struct stamp *t)
-{
-	const uint8_t	*from;
-	struct wbuf	 inner;
-
-	if (c->kind->record != REC_CONFIG_ENTRY) {
-		put_map(w, r, c->kind->around, t);
-		return;
-	}
-	open_string(&r);
-	wb_init(&inner, 0);
-	from = r.p;
-	mp_skip(&r);
-	wb_bytes(&inner, from, (size_t)(r.p - from));
-	put_map(&inner, r, c->kind->around, t);
-	mp_raw(w, inner.p, inner.len);
-	w->err = w->err || inner.err;
-	wb_free(&inner);
 }
 
 /* ---- the changes ---- */
@@ -279,10 +239,7 @@ put(struct change_at *c, const struct rbuf *record)
 {
 	struct kept_record	*old;
 	struct rbuf		 object, have;
-	struct stamp		 t = { .create = c->index, .modify = c->index,
-				    .intention = c->kind->record ==
-				    REC_INTENTION };
-	uint64_t		 at = 0;
+	struct stamp		 t = { .create = c->index, .modify = c->index };
 	struct wbuf		 w;
 
 	if (!object_of(c->kind, record->p, record->n, &object)) {
@@ -290,15 +247,10 @@ put(struct change_at *c, const struct rbuf *record)
 		return;
 	}
 	if ((old = find(c, &object)) != NULL &&
-	    object_of(c->kind, old->body, old->len, &have)) {
+	    object_of(c->kind, old->body, old->len, &have))
 		t.create = get_uint(&have, "CreateIndex");
-		(void)get(&have, "CreatedAt", &t.created);
-		at = get_uint(&have, "ModifyIndex");
-	}
-	if (c->cas && get_uint(&object, "ModifyIndex") != at)
-		return;
 	wb_init(&w, 0);
-	put_record(c, &w, *record, &t);
+	put_map(&w, *record, c->kind->around, &t);
 	c->bad = c->bad || w.err;
 	if (!w.err) {
 		store_keep(&c->s->kept, c->kind->record, w.p, w.len);
@@ -308,76 +260,21 @@ put(struct change_at *c, const struct rbuf *record)
 	wb_free(&w);
 }
 
-/* One object, and what becomes of it. */
-static void
-by_op(struct change_at *c, const struct rbuf *map, const struct rbuf *record)
-{
-	struct kept_record	*old;
-	struct rbuf		 object, have;
-	bool			 delete_cas = has_op(map, "delete-cas");
-
-	c->cas = has_op(map, "upsert-cas") ||
-	    has_op(map, "upsert-with-status-cas");
-	if (!delete_cas && !has_op(map, "delete"))
-		put(c, record);
-	else if (object_of(c->kind, record->p, record->n, &object) &&
-	    (old = find(c, &object)) != NULL &&
-	    object_of(c->kind, old->body, old->len, &have) &&
-	    (!delete_cas || get_uint(&object, "ModifyIndex") ==
-	    get_uint(&have, "ModifyIndex")))
-		kept_drop(&c->s->kept, old);
-}
-
-/* Consul empties its table of intentions when they have become entries. */
-static void
-delete_all(const struct change_at *c)
-{
-	struct kept_record	*x, *next;
-
-	TAILQ_FOREACH_SAFE(x, &c->s->kept, entry, next)
-		if (x->type == c->kind->record)
-			kept_drop(&c->s->kept, x);
-}
-
-/* The same entry records that, so that the conversion is not repeated. */
-static void
-set_intention_format(const struct change_at *c)
-{
-	static const char *const	fields[] = {
-		"Key", "intention-format", "Value", "config-entry",
-		"CreateIndex", "", "ModifyIndex", ""	/* put() sets them */
-	};
-	struct wbuf			w;
-
-	wb_init(&w, 0);
-	mp_map(&w, 1);
-	mp_str(&w, "Entry");
-	mp_map(&w, NELEM(fields) / 2);
-	for (size_t i = 0; i < NELEM(fields); i++)
-		mp_str(&w, fields[i]);
-	(void)store_keep_entry(c->s, c->index, REC_METADATA, w.p, w.len);
-	wb_free(&w);
-}
-
+/* Applies the entry's Op to its object. */
 static bool
 change(struct change_at *c, const struct rbuf *body)
 {
-	const struct kind	*k = c->kind;
-	struct rbuf		 v = *body, map = *body;
+	struct kept_record	*old;
+	struct rbuf		 record = *body, object;
 
-	if (k->record == REC_CONFIG_ENTRY) {
-		open_string(&map);
-		mp_skip(&map);
-	}
-	if (k->record == REC_INTENTION && has_op(body, "delete-all")) {
-		delete_all(c);
-		set_intention_format(c);
-		return true;
-	}
-	if (k->field != NULL && !get(body, k->field, &v))
+	if (c->kind->field != NULL && !get(body, c->kind->field, &record))
 		return false;
-	by_op(c, &map, &v);
-	return rb_ok(&map) && !c->bad;
+	if (!has_op(body, "delete"))
+		put(c, &record);
+	else if (object_of(c->kind, record.p, record.n, &object) &&
+	    (old = find(c, &object)) != NULL)
+		kept_drop(&c->s->kept, old);
+	return !c->bad;
 }
 
 /* ---- Connect's authority ---- */
@@ -452,7 +349,7 @@ store_keep_entry(struct store *s, uint64_t index, uint8_t type,
     const uint8_t *p, size_t len)
 {
 	struct change_at	c = { .s = s, .index = index };
-	struct rbuf		body, v;
+	struct rbuf		body;
 	size_t			i;
 
 	rb_init(&body, p, len);
@@ -462,9 +359,6 @@ store_keep_entry(struct store *s, uint64_t index, uint8_t type,
 	rb_init(&body, p, len);
 	if (type == ENTRY_CA)
 		return change_ca(&c, &body);
-	if (type == REC_INTENTION && get(&body, "Mutation", &v) &&
-	    mp_peek(&v) == MP_MAP)
-		return intention_mutate(s, index, p, len);
 	for (i = 0; i < NELEM(kinds); i++) {
 		if (kinds[i].record != type)
 			continue;

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "catalogd/store/store_config_i.h"
 #include "catalogd/store/store_snapshot.h"
 #include "common/codec/msgpack.h"
 #include "catalogd/store/store_acl_hash.h"
@@ -330,6 +331,18 @@ restore_unknown(struct restore *r, uint8_t type)
 	r->s->unused.kept++;
 }
 
+static void
+restore_config(struct restore *r)
+{
+	struct rbuf end = r->rb;
+
+	mp_skip(&end);
+	if (rb_ok(&end) && config_restore(r->s, r->rb.p, r->rb.n - end.n))
+		r->rb = end;
+	else
+		restore_unknown(r, REC_CONFIG_ENTRY);
+}
+
 /*
  * Handles a row that is not local.  Those of peers are left out: Consul imports
  * them again.  Returns false for any other record.
@@ -563,10 +576,14 @@ restore_record(struct restore *r)
 		restore_acl(r, ACL_AUTH_METHODS);
 		break;
 	case REC_INTENTION:
+		intention_restore(r->s, &r->rb);
+		break;
+	case REC_CONFIG_ENTRY:
+		restore_config(r);
+		break;
 	case REC_CA_ROOT:
 	case REC_CA_STATE:
 	case REC_CA_CONFIG:
-	case REC_CONFIG_ENTRY:
 	case REC_FEDERATION:
 	case REC_METADATA:
 		restore_kept(r, &r->s->kept, type);
@@ -681,6 +698,7 @@ finish(struct restore *r, uint64_t index, const char **why)
 		*why = r->rb.err;
 		return -1;
 	}
+	intentions_restored(r->s);
 	default_indexes(r);
 	tombs_sort(r->s);
 	session_link(r->s);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "catalogd/store/store_config_i.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
 
@@ -43,8 +44,7 @@ static const enum record acl_records[ACL_KINDS] = {
 
 /* Kept records, written behind autopilot. */
 static const enum record kept[] = {
-	REC_INTENTION, REC_CA_ROOT, REC_CA_STATE, REC_CA_CONFIG,
-	REC_CONFIG_ENTRY, REC_FEDERATION, REC_METADATA
+	REC_CA_ROOT, REC_CA_STATE, REC_CA_CONFIG, REC_FEDERATION, REC_METADATA
 };
 
 /* ---- the catalog ---- */
@@ -279,6 +279,7 @@ store_dump(const struct store *cs, struct wbuf *w)
 		put_record(w, REC_AUTOPILOT, &autopilot_config_schema,
 		    &s->autopilot);
 	put_kept(w, s);
+	config_dump(s, w);
 	put_indexes(w, s);
 	security_dump(s, w);
 	put_unknown(w, &s->trailing);

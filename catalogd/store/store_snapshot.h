@@ -65,8 +65,6 @@ bool security_restore(struct store *, const char *hex, uint64_t index);
 
 /* Keeps a record that means nothing here, to be written back. */
 void store_keep(struct kept_list *, uint8_t type, const uint8_t *, size_t);
-/* Applies an intention entry with a Mutation.  False if it is malformed. */
-bool intention_mutate(struct store *, uint64_t index, const uint8_t *, size_t);
 
 /* The highest index of any table. */
 uint64_t store_last_index(struct store *);

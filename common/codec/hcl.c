@@ -25,7 +25,8 @@ struct error {
 const char *const hcl_config_lists[] = {
 	"services", "checks", "watches", "segments", "service.checks",
 	"services.checks", "service.connect.sidecar_service.checks",
-	"services.connect.sidecar_service.checks", NULL
+	"services.connect.sidecar_service.checks", "config_entries.bootstrap",
+	NULL
 };
 
 static struct json	*convert_value(struct error *, const struct text_node *,

@@ -6,9 +6,55 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/model/intention.h"
+#include "common/types/config_entry.h"
 
 #define MSGPACK_NIL		0xc0
 #define MSGPACK_EMPTY_ARRAY	0x90
+
+#define PRECEDENCE_MAX		9
+#define PRECEDENCE_STEP		3	/* between kinds of destinations */
+
+static bool
+is_wildcard(const char *name)
+{
+	return strcmp(str_or(name, ""), INTENTION_WILDCARD) == 0;
+}
+
+int64_t
+intention_precedence(const char *source, const char *destination)
+{
+	return PRECEDENCE_MAX - (is_wildcard(source) ? 1 : 0) -
+	    (is_wildcard(destination) ? PRECEDENCE_STEP : 0);
+}
+
+const char *
+intention_source_ns(int64_t precedence)
+{
+	return precedence % PRECEDENCE_STEP == 1 ? "*" : "default";
+}
+
+const char *
+intention_destination_ns(int64_t precedence)
+{
+	return precedence > 0 && precedence <= PRECEDENCE_STEP ? "*" :
+	    "default";
+}
+
+bool
+intention_ns_local(const char *ns)
+{
+	return strcmp(str_or(ns, "default"), "default") == 0 || is_wildcard(ns);
+}
+
+void
+intention_source_settle(struct entry_source *list, size_t i)
+{
+	struct entry_source moved = list[i];
+
+	for (; i > 0 && list[i - 1].precedence < moved.precedence; i--)
+		list[i] = list[i - 1];
+	list[i] = moved;
+}
 
 int
 intention_match_decode(const uint8_t *body, size_t len,
@@ -70,7 +116,7 @@ bool
 intention_allows(const struct intention *intention)
 {
 	return strcmp(str_or(intention->action, ""), "allow") == 0 &&
-	    !has_rules(&intention->permissions) && !has_rules(&intention->jwt);
+	    intention->permissions.n == 0 && !has_rules(&intention->jwt);
 }
 
 bool

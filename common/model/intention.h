@@ -12,6 +12,25 @@
 
 #define INTENTION_WILDCARD	"*"
 
+/* For whoever writes an intention that intention_allows() cannot honour. */
+#define INTENTION_WARNING	"disco's proxy cannot enforce HTTP " \
+	"permissions or JWT rules, so it denies these connections"
+
+struct entry_source;
+
+/* Returns 9, 8, 6 or 5.  Of the intentions that match, the highest decides. */
+int64_t intention_precedence(const char *source, const char *destination);
+/*
+ * Consul 1.8 also accepts "*" as a namespace.  It matches the same services at
+ * a lower precedence, so these return the namespaces of a precedence.
+ */
+const char *intention_source_ns(int64_t precedence);
+const char *intention_destination_ns(int64_t precedence);
+/* Returns true if the namespace includes the default one. */
+bool intention_ns_local(const char *);
+/* Moves list[i] before the earlier sources that have a lower precedence. */
+void intention_source_settle(struct entry_source *list, size_t i);
+
 /*
  * Decodes the response to an Intention.Match for one name.  Returns 0 and a
  * list that the caller clears, or -1 if the response is malformed.

@@ -133,6 +133,21 @@ value_json(enum schema_kind kind, struct schema *sub, unsigned flags,
 	}
 }
 
+/* Writes the members of a map into the object that is being written. */
+static void
+unknown_json(const struct bytes *map, struct jw *w)
+{
+	struct json	*tree = map->n > 0 ? any_to_tree(map) : NULL;
+
+	if (tree == NULL)
+		return;
+	for (const struct json *c = tree->child; c != NULL; c = c->next) {
+		jw_key(w, c->key);
+		jw_tree(w, c);
+	}
+	json_free(tree);
+}
+
 void
 schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 {
@@ -148,6 +163,10 @@ schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 		if ((f->flags & skip) ||
 		    ((f->flags & S_OMIT) && value_empty(f->kind, f->sub, p)))
 			continue;
+		if (f->flags & S_UNKNOWN) {
+			unknown_json(p, w);
+			continue;
+		}
 		jw_plain_key(w, f->name, f->len);
 		if (f->kind == K_STR)	/* most are */
 			jw_str(w, *(char *const *)p);
@@ -491,7 +510,7 @@ field_named(const struct schema_field *f, const char *key, size_t n, bool fold)
 {
 	const char	*a;
 
-	if (f->flags & S_NOJSON)
+	if (f->flags & (S_NOJSON | S_UNKNOWN))
 		return false;
 	if (same_key(f->name, key, n, fold))
 		return true;

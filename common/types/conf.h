@@ -223,6 +223,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, STRUCT, conf_rates, rates, "rates", 0, NULL)		\
 	F(T, STRUCT, conf_acl, acl, "acl", 0, NULL)			\
 	F(T, STRUCT, conf_ca, ca, "ca", 0, NULL)				\
+	F(T, STRS, , entries, "entries", 0, NULL) /* each as JSON */	\
 	F(T, ANY, , auto_config, "auto_config", S_SECRET, NULL)	/* an	\
 					auto_config_offer, or none */	\
 	/* Of a secure cluster; empty: it is none, or this is a client. */ \

@@ -5,7 +5,9 @@
 
 #include "common/types/intention.h"
 
-SCHEMA_DEFINE(intention_said, INTENTION_SAID)
+SCHEMA_DEFINE(value_match, VALUE_MATCH)
+SCHEMA_DEFINE(request_match, REQUEST_MATCH)
+SCHEMA_DEFINE(http_permission, HTTP_PERMISSION)
 SCHEMA_DEFINE(intention, INTENTION)
 SCHEMA_DEFINE(indexed_intentions, INDEXED_INTENTIONS)
 SCHEMA_DEFINE(intention_matches, INTENTION_MATCHES)

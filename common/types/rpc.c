@@ -41,7 +41,6 @@ SCHEMA_DEFINE(register_request, REGISTER_REQUEST)
 SCHEMA_DEFINE(deregister_request, DEREGISTER_REQUEST)
 SCHEMA_DEFINE(coordinate_update, COORDINATE_UPDATE)
 SCHEMA_DEFINE(event_fire_request, EVENT_FIRE_REQUEST)
-SCHEMA_DEFINE(kind_request, KIND_REQUEST)
 SCHEMA_DEFINE(service_dump_request, SERVICE_DUMP_REQUEST)
 SCHEMA_DEFINE(indexed_nodes, INDEXED_NODES)
 SCHEMA_DEFINE(indexed_services, INDEXED_SERVICES)
@@ -109,20 +108,4 @@ query_encode(struct schema *s, const void *obj, struct wbuf *w)
 	schema_encode_lean(s, copy, w);
 	free(copy);
 	return true;
-}
-
-bool
-entry_kind_valid(const char *kind, size_t len)
-{
-	static const char *const kinds[] = {
-		"service-defaults", "proxy-defaults", "service-router",
-		"service-splitter", "service-resolver", "ingress-gateway",
-		"terminating-gateway"
-	};
-	size_t	i;
-
-	for (i = 0; i < NELEM(kinds); i++)
-		if (strlen(kinds[i]) == len && memcmp(kinds[i], kind, len) == 0)
-			return true;
-	return false;
 }

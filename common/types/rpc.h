@@ -374,15 +374,6 @@ SCHEMA_DECLARE(coordinate_update, COORDINATE_UPDATE)
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(event_fire_request, EVENT_FIRE_REQUEST)
 
-/* ConfigEntry.* */
-#define KIND_REQUEST(F, T)						\
-	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
-	F(T, STR, , kind, "Kind", 0, NULL)				\
-	F(T, STR, , name, "Name", 0, NULL)
-SCHEMA_DECLARE(kind_request, KIND_REQUEST)
-/* Is this the kind of a configuration entry? */
-bool entry_kind_valid(const char *, size_t len);
-
 #define SERVICE_DUMP_REQUEST(F, T)					\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , service_kind, "ServiceKind", 0, NULL)		\

@@ -6,18 +6,19 @@
  * and "check:docker" for the type of a check.  A feature lists its signs.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/model/config_entry.h"
 #include "common/model/scope.h"
 #include "common/types/rpc.h"
 #include "discoctl/cmd/adopt_features.h"
 
 enum {
-	RECORD_REGISTER = 0, RECORD_QUERY = 7, RECORD_INTENTION = 12,
-	RECORD_CA_CONFIG = 15, RECORD_ENTRY = 22, RECORD_AUTH_METHOD = 27,
-	RECORD_PEERING = 35
+	RECORD_REGISTER = 0, RECORD_QUERY = 7, RECORD_CA_CONFIG = 15,
+	RECORD_ENTRY = 22, RECORD_AUTH_METHOD = 27, RECORD_PEERING = 35
 };
 
 const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
@@ -39,8 +40,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	    { "mode:transparent" } },
 	{ "Envoy and other proxies", "They get no configuration.",
 	    { "service:connect-proxy" } },
-	{ "Intentions", "They are not enforced.",
-	    { "intention", "entry:service-intentions" } },
+	{ "HTTP permissions and JWT rules", "Such intentions deny everything.",
+	    { "HTTP intention", "entry:jwt-provider" } },
 	{ "Other configuration entries", "They have no effect.",
 	    { "other entry" } },
 	{ "Queries to peers or targets", "They fail, or do not fail over.",
@@ -51,14 +52,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Auth methods other than jwt", "Logins fail.", { "auth method" } },
 };
 
-/* What is needed of a configuration entry, the CA and an auth method. */
-#define ENTRY_MODE(F, T)						\
-	F(T, STR, , mode, "Mode", 0, NULL)
-SCHEMA_DECLARE(entry_mode, ENTRY_MODE)
-SCHEMA_DEFINE(entry_mode, ENTRY_MODE)
-
+/* What is needed of the CA's configuration and of an auth method. */
 #define RECORD_FACTS(F, T)						\
-	F(T, STRUCT, entry_mode, entry, "Entry", 0, NULL)		\
 	F(T, STR, , provider, "Provider", 0, NULL)			\
 	F(T, STR, , type, "Type", 0, NULL)
 SCHEMA_DECLARE(record_facts, RECORD_FACTS)
@@ -98,26 +93,34 @@ count_registration(size_t *count, struct rbuf *r)
 	return true;
 }
 
-/* The record is a string that holds the kind and then a request. */
 static void
-count_entry(size_t *count, struct rbuf *r)
+count_entry(size_t *count, const struct config_entry *e)
 {
-	struct record_facts	 facts;
-	const uint8_t		*p;
-	char			 kind[48];
-	size_t			 n;
+	const struct config_kind	*kind = config_kind(e->kind);
+	bool				 http = e->jwt.n > 0;
 
-	p = mp_get_raw(r, &n);
-	rb_init(r, p, n);
-	p = mp_get_raw(r, &n);
-	(void)snprintf(kind, sizeof(kind), "%.*s", (int)n,
-	    p != NULL ? (const char *)p : "");
-	if (!count_sign(count, "entry:", kind))
+	for (size_t i = 0; i < e->sources.n; i++)
+		http = http || e->sources.item[i].permissions.n > 0;
+	if (http)
+		(void)count_sign(count, "HTTP intention", NULL);
+	if (!kind->applied && !count_sign(count, "entry:", e->kind))
 		(void)count_sign(count, "other entry", NULL);
-	if (schema_decode(&record_facts_schema, r, &facts) == 0) {
-		(void)count_sign(count, "mode:", facts.entry.mode);
-		schema_clear(&record_facts_schema, &facts);
+	(void)count_sign(count, "mode:", e->mode);
+}
+
+static void
+count_entry_record(size_t *count, struct rbuf r)
+{
+	struct config_entry	 e;
+	char			*op = config_write_decode(r.p, r.n, &e);
+
+	if (op == NULL) {
+		(void)count_sign(count, "other entry", NULL);
+		return;
 	}
+	count_entry(count, &e);
+	schema_clear(&config_entry_schema, &e);
+	free(op);
 }
 
 static bool
@@ -161,10 +164,8 @@ count_record(size_t *count, uint8_t type, struct rbuf r)
 	else if (type == RECORD_QUERY &&
 	    scope_find(r.p, r.n, SCOPE_LOOKUP | SCOPE_FAILOVER) != NULL)
 		sign = "query";
-	else if (type == RECORD_INTENTION)
-		sign = "intention";
 	else if (type == RECORD_ENTRY)
-		count_entry(count, &r);
+		count_entry_record(count, r);
 	else if (type == RECORD_REGISTER)
 		return count_registration(count, &r);
 	else if (type == RECORD_CA_CONFIG)

@@ -699,6 +699,7 @@ build_calls(const struct build *b)
 	build_rates(v, &c->catalog.rates);
 	build_enroll(v, &c->rpc.enroll);
 	build_ca(v, &c->catalog.ca);
+	strs_copy(&c->catalog.entries, &v->v[KEY_CONFIG_ENTRIES].list);
 }
 
 static void

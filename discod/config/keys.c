@@ -107,6 +107,7 @@ type_wants(enum key_type type)
 		return "an object, such as {...}";
 	case T_LIST:
 	case T_WATCHES:
+	case T_ENTRIES:
 	case T_SERVICES:
 	case T_CHECKS:
 		return "a list of objects, such as [{...}]";
@@ -131,6 +132,7 @@ type_json(enum key_type type)
 	case T_STRS:
 	case T_LIST:
 	case T_WATCHES:
+	case T_ENTRIES:
 	case T_SERVICES:
 	case T_CHECKS:
 		return JSON_ARRAY;
@@ -247,6 +249,19 @@ set_map(struct value *v, const struct key_info *k, const struct json *n,
 	}
 }
 
+/* Adds each element as JSON text.  validate.c checks what it says. */
+static void
+set_entries(struct value *v, const struct json *list)
+{
+	for (const struct json *c = list->child; c != NULL; c = c->next) {
+		struct jw *jw = jw_new(false);
+
+		jw_tree(jw, c);
+		strs_add(&v->list, jw_text(jw, NULL));
+		jw_free(jw);
+	}
+}
+
 static void
 set_value(struct values *vs, enum key key, const struct json *n,
     const char *where, struct problems *p)
@@ -284,6 +299,9 @@ set_value(struct values *vs, enum key key, const struct json *n,
 	case T_STRMAP:
 	case T_DURMAP:
 		set_map(v, k, n, where, p);
+		break;
+	case T_ENTRIES:
+		set_entries(v, n);
 		break;
 	case T_WATCHES:
 		watches_set(&v->list, n, where, p);
@@ -504,6 +522,7 @@ walk_key(struct walk *w, struct json *n, enum key key, const char *where)
 	case T_OBJ:
 	case T_LIST:
 	case T_WATCHES:
+	case T_ENTRIES:
 		break;
 	}
 }

@@ -144,6 +144,12 @@ put_value(struct jw *jw, const struct value *v, enum key_type type)
 		jw_obj(jw);
 		jw_end_obj(jw);
 		break;
+	case T_ENTRIES:
+		jw_arr(jw);
+		for (size_t n = 0; n < v->list.n; n++)
+			jw_copy(jw, v->list.item[n], strlen(v->list.item[n]));
+		jw_end_arr(jw);
+		break;
 	case T_WATCHES:
 		watches_show(jw, &v->list);
 		break;
@@ -398,6 +404,7 @@ shown(enum key key, const struct values *vs, const struct config *c)
 	case T_CHECK:
 		return false;
 	case T_WATCHES:
+	case T_ENTRIES:
 		return vs->v[key].list.n > 0;
 	case T_BOOL:
 		/* Without a default, false says more than nothing does. */

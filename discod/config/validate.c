@@ -18,6 +18,8 @@
 #include "common/base/util.h"
 #include "common/model/consul_version.h"
 #include "common/types/limits.h"
+#include "common/model/config_entry.h"
+#include "common/model/config_validate.h"
 #include "discod/config/config_int.h"
 
 #define ROTATE_MIN_S	10	/* a rotation takes seconds */
@@ -171,6 +173,7 @@ value_given(const struct value *v, const struct key_info *k)
 	case T_OBJ:
 	case T_LIST:
 	case T_WATCHES:
+	case T_ENTRIES:
 	case T_SERVICE:
 	case T_SERVICES:
 	case T_CHECK:
@@ -240,6 +243,31 @@ check_auto_encrypt(const struct build *b)
 	else if (v_bool(v, KEY_SERVER))
 		problem(b->p, where, "%s can only be used on a client; set "
 		    "cert_file and key_file on this server", key);
+}
+
+/* An entry that only a later version of Consul knows must not stop the agent. */
+static void
+check_entries(const struct build *b)
+{
+	const struct strs *list = &b->v->v[KEY_CONFIG_ENTRIES].list;
+	struct config_entry e;
+	char *invalid, *text;
+
+	for (size_t i = 0; i < list->n; i++) {
+		if ((invalid = config_entry_from_text(list->item[i], &e)) == NULL)
+			invalid = config_entry_check(&e);
+		text = invalid != NULL ? invalid : config_entry_warning(&e);
+		for (char *c = text; c != NULL && *c != '\0'; c++)
+			if (*c == '\n' || *c == '\t')
+				*c = ' ';
+		if (text != NULL)
+			warning(&b->c->warnings, v_where(b->v,
+			    KEY_CONFIG_ENTRIES), "config_entries.bootstrap[%zu]"
+			    "%s: %s", i, invalid != NULL ? " is invalid and will "
+			    "not be created" : "", text);
+		free(text);
+		schema_clear(&config_entry_schema, &e);
+	}
 }
 
 /*
@@ -506,5 +534,6 @@ config_rules(const struct build *b)
 		    "max_query_time is used instead");
 	check_auto_encrypt(b);
 	check_connect(b);
+	check_entries(b);
 	warn_unused(b);
 }

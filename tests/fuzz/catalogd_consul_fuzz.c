@@ -134,6 +134,23 @@ parts(const uint8_t *p, size_t n)
 }
 
 static void
+apply_entry(struct store *s, uint64_t index, uint8_t type, const uint8_t *body,
+    size_t len)
+{
+	struct store_answer a;
+	struct changes ch = { 0 };
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	wb_u8(&w, type);
+	wb_bytes(&w, body, len);
+	store_apply(s, index, w.p, w.len, &a, &ch);
+	store_answer_clear(&a);
+	changes_clear(&ch);
+	wb_free(&w);
+}
+
+static void
 entries(const uint8_t *p, size_t n)
 {
 	struct store *s = store_new();
@@ -149,7 +166,10 @@ entries(const uint8_t *p, size_t n)
 		len = rb_u16(&r);
 		if ((body = rb_bytes(&r, len)) == NULL)
 			break;
-		(void)store_keep_entry(s, ++index, type, body, len);
+		if (type == ENTRY_INTENTION || type == ENTRY_CONFIG)
+			apply_entry(s, ++index, type, body, len);
+		else
+			(void)store_keep_entry(s, ++index, type, body, len);
 	}
 	can_be_kept(s, index + 1);
 	store_free(s);

@@ -41,7 +41,7 @@ def mask(value, key=""):
         return out
     if isinstance(value, list):
         return [mask(v) for v in value]
-    if key == "StableSince":
+    if key in ("StableSince", "CreatedAt", "UpdatedAt", "LegacyCreateTime", "LegacyUpdateTime"):
         return "<time>"
     if key == "LastContact" and isinstance(value, str):
         return re.sub(r"^[\d.]+(ms|µs|s)$", "<duration>", value)

@@ -36,9 +36,12 @@ def lines_of(text, command):
         text = re.sub(r"\b[0-9a-f]{64}\b", "<hash>", text)
         text = re.sub(r'(?<="Peers":)"[\w+/=]+"', "<address>", text)
         text = re.sub(r"\d+", "<number>", text)
+    if "consul intention" in command:
+        text = re.sub(r"^(Created At: +)\w+day, \d\d-\w+-\d\d [\d:]+ \S+$", r"\1<time>", text,
+                      flags=re.MULTILINE)
     if "consul kv" in command:
         text = re.sub(r"^((?:Create|Modify)Index  +)\d+$", r"\1<number>", text, flags=re.MULTILINE)
-    if "consul watch" in command or "curl" in command:
+    if "consul watch" in command or "consul config" in command or "curl" in command:
         text = re.sub(r'((?:Create|Modify|Lock)Index": ?|LTime": ?|idx=|CONSUL_INDEX=)\d+',
                       r"\1<number>", text)
     # Columns of addresses are as wide as this node's.

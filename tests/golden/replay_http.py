@@ -59,6 +59,9 @@ def answer(record, text, node, order=lambda value: value):
         if re.match("/v1/(session|query)", record["path"]):
             for x in recorded, ours:
                 in_order(x)
+        if record["path"].startswith("/v1/connect/intentions"):     # a hash covers the ID
+            recorded, ours = (json.loads(re.sub(r'"Hash": "[\w+/]{43}="', '"Hash": "<hash>"',
+                                                json.dumps(x))) for x in (recorded, ours))
         if record.get("kinds"):
             return compare.kinds(recorded), compare.kinds(ours)
         return compare.mask(recorded), compare.mask(ours)

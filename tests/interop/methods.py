@@ -199,15 +199,8 @@ REQUESTS = [
 ]
 
 WAITS = sum(method == "WAIT" for method, path, body in REQUESTS)
-INTENTIONS = "intentions are not kept: there is no Connect to heed them"
-ENTRIES = "configuration entries are not kept: there is no Connect to heed them"
 FEDERATION = "there are no federation states, for there are no mesh gateways"
 DIFFERENCES = {
-    "POST /v1/connect/intentions": INTENTIONS,
-    "PUT /v1/connect/intentions": INTENTIONS,
-    "DELETE /v1/connect/intentions": INTENTIONS,
-    "PUT /v1/config": ENTRIES,
-    "DELETE /v1/config": ENTRIES,
     "GET /v1/internal/federation-states": FEDERATION,
     "GET /v1/internal/federation-state/dc1": FEDERATION,
     "GET /v1/internal/federation-state/none": FEDERATION,

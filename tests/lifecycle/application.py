@@ -15,6 +15,7 @@ class Application:
         self.closed = False     # whether a caller without a token must be denied
         self.leaks = []         # the times when it was not
         self.total = 0
+        self.mesh_written = False   # whether the cluster must have an intention and defaults
         self._acknowledged = set()
         self._epoch = 0
         self._numbers = itertools.count()

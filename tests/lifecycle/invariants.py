@@ -12,7 +12,7 @@ _marks = itertools.count()
 def check(cluster):
     """Waits until every invariant holds."""
     for invariant in (servers_vote, members_are_alive, hosts_can_write, writes_are_kept,
-                      access_is_unchanged, dns_is_right):
+                      access_is_unchanged, dns_is_right, mesh_rules_are_kept):
         note("invariant: " + invariant.__name__)
         eventually(invariant, cluster)
     # This comes last, because a reload could repair what the other invariants look for.
@@ -85,6 +85,24 @@ def dns_is_right(cluster):
         got = {(row[0], row[4]) for row in map(str.split, lines) if row[3:4] == ["A"]}
         require(got == want, "%s: DNS lacks %s, and has too many: %s" % (
             host, sorted(want - got), sorted(got - want)))
+
+
+def mesh_rules_are_kept(cluster):
+    """The deny intention and the defaults from before the first step are on every server."""
+    if cluster.old:
+        return      # Version 0.4 cannot store them.
+    if not cluster.application.mesh_written:
+        admin = cluster.admin()
+        admin.quietly("discoctl intention create -replace -deny web db")
+        admin.write("/run/db.hcl", 'Kind = "service-defaults"\nName = "db"\nProtocol = "http"\n')
+        admin.quietly("discoctl config write /run/db.hcl")
+        cluster.application.mesh_written = True
+    for server in cluster.servers:
+        for command, want in (
+                ("intention match -stale db", "web => db (deny)"),
+                ("config read -stale -kind=service-defaults -name=db", '"Protocol": "http"')):
+            got = server.quietly("discoctl " + command)
+            require(want in got, "%s: discoctl %s prints %r" % (server, command, got))
 
 
 def agents_are_registered(cluster, mark):

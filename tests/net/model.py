@@ -96,10 +96,13 @@ def make_jwt(key):
 
 
 def hcl(rules):
+    intentions = {(prefix, name): f' intentions = "{level}"'
+                  for kind, prefix, name, level in rules if kind == "intention"}
     return "\n".join(
         f'{kind} = "{level}"' if kind in ("acl", "operator", "keyring") else
-        f'{kind}{"_prefix" * prefix} "{name}" {{ policy = "{level}" }}'
-        for kind, prefix, name, level in rules)
+        f'{kind}{"_prefix" * prefix} "{name}" {{ policy = "{level}"'
+        f'{intentions.get((prefix, name), "") * (kind == "service")} }}'
+        for kind, prefix, name, level in rules if kind != "intention")
 
 
 def service_identity(name):
@@ -160,6 +163,10 @@ class Model:
             s.update(self.read_catalog())
             for table, path, field in TABLES:
                 s[table] = {row[field]: row for row in self.admin("GET", path) or []}
+            s["entry"] = {(kind, row["Name"].lower()): row for kind in requests.ENTRY_KINDS
+                          for row in self.admin("GET", "config/" + kind)}
+            s["intention"] = {(row["SourceName"], row["DestinationName"].lower()): row
+                              for row in self.admin("GET", "connect/intentions")}
             # The leader gives a legacy token its accessor later.
             s["token"] = {k: v for k, v in s["token"].items() if not self.is_legacy(v)}
             s["legacy"] = {row["ID"]: (row["Name"], row["Rules"], row["Type"])
@@ -215,6 +222,9 @@ class Model:
                 rules[kind, True, ""] = d.one(levels)
             for _ in range(d.one([0, 1, 2, 3])):
                 rules[kind, d.chance(.3), d.one(choices)] = d.one(levels)
+        for kind, prefix, name in list(rules):
+            if kind == "service" and d.chance(.5):
+                rules["intention", prefix, name] = d.one(levels)
         for kind in ("acl", "operator", "keyring"):
             if d.chance(.15):
                 rules[kind, True, ""] = d.one(levels)
@@ -295,6 +305,8 @@ class Model:
         self.refresh()
         for _ in range(3):
             self.client.http(self.root, "POST", "/v1/query", d.query())
+            self.client.http(self.root, "PUT", "/v1/config", d.config_entry())
+            self.client.http(self.root, "POST", "/v1/connect/intentions", d.intention())
         for key in requests.KEYS:
             lock = d.one(["", "?acquire=" + d.id_of("session")])
             self.client.http(self.root, "PUT", "/v1/kv/" + key + lock, d.marker().encode())
@@ -361,6 +373,11 @@ class Model:
         if "oordinate" not in name or "atacenters" not in name:
             local = "/v1/agent/" in name or "/v1/disco/" in name and "history" not in name
             found += oracle.hidden_objects(token, response.body, local)
+        if name == "ConfigEntry.ListAll" and token.may("write", "acl"):
+            found = []                  # a replication token reads all entries
+        if "atch" in name and "ntention" in name:
+            # Whoever may read a service's intentions also gets those with a wildcard.
+            found = [x for x in found if not x.endswith("'*')") and "('*'" not in x]
         if kind.names and not response.error:
             resource, names = kind.names
             found += [f"{resource} {n}" for n in names(response.body) if not (
@@ -422,6 +439,11 @@ class Model:
                     continue
                 if table == "key":
                     self.admin("DELETE", "kv/" + key)
+                elif table == "entry":
+                    # The source of an intention may read it, too.
+                    if not any(token.may("read", "intention", source["Name"])
+                               for source in row.get("Sources", [])):
+                        self.admin("DELETE", "config/%s/%s" % key)
                 elif table == "query":
                     self.admin("DELETE", "query/" + key)
                 elif table == "session":
@@ -437,7 +459,7 @@ class Model:
         self.add_data()
         self.wait_for("coordinates", lambda: len(
             [k for k in self.state["coordinate"] if k[0] != self.host]) == 3)
-        for group in ("query", "key", "session", "catalog"):
+        for group in ("entry", "query", "key", "session", "catalog"):
             reads = [(name, self.make(name, token)) for name, kind in requests.KINDS.items()
                      if kind.table == group for _ in range(2 * kind.weight)]
             own_rows = self.own_rows()
@@ -477,7 +499,8 @@ class Model:
         unused = [(k, v) for k in VERBS for v in VERBS[k] if (k, v) not in self.draw.used_verbs]
         told.told(not unused, "every transaction verb was sent", unused)
         idle = [t for t in ("node", "service", "check", "key", "session", "query", "token",
-                            "local service", "local check") if not self.changed[t]]
+                            "local service", "local check", "entry", "intention")
+                if not self.changed[t]]
         told.told(not idle and self.sent["pairs"] > 0,
                   "limited tokens have changed every kind of row, and reads were compared", idle)
         pairs = self.sent.pop("pairs", 0)

@@ -8,8 +8,12 @@ import json
 import re
 
 LEVELS = ["read", "list", "write", "deny"]      # the later one wins a tie
-CASELESS = {"node", "service", "session", "query"}
+CASELESS = {"node", "service", "intention", "session", "query"}
 ACL_TABLES = {"token", "legacy", "policy", "role", "method", "rule"}
+# What it takes to read each kind of configuration entry.
+READ_RESOURCE = {"service-defaults": "service", "service-intentions": "intention",
+                 "terminating-gateway": "service", "exported-services": "operator",
+                 "proxy-defaults": None}
 # Every row that the test writes contains a marker of its own.
 MARKER = re.compile(r"mark\d+x")
 
@@ -22,16 +26,37 @@ class Token:
         self.allow_by_default = allow_by_default
         self.own = {accessor, *linked}          # IDs of the ACL rows that it may read
 
+    def _rules_of(self, resource, fold):
+        """Without a level for intentions, a service rule allows reading them, or denies it."""
+        if resource != "intention":
+            return self.rules
+        levels = {}
+        for kind, prefix, text, level in sorted(self.rules, key=lambda r: LEVELS.index(r[3])):
+            levels[kind, prefix, fold(text)] = level
+        return [(resource, prefix, text, levels.get((resource, prefix, text),
+                                                    "deny" if level == "deny" else "read"))
+                for (kind, prefix, text), level in levels.items() if kind == "service"]
+
+    def _may_wildcard(self, access):
+        """Reading it takes the permission for some service, and writing it for all."""
+        names = [text for _, _, text, _ in self._rules_of("intention", str)]
+        names += [text + "-other" for text in names + [""]]
+        return (any if access == "read" else all)(
+            self._decide(access, "intention", name, str) for name in names)
+
     def _decide(self, access, resource, name, fold):
         name = fold(name)
         found = [(not prefix, len(text), LEVELS.index(level))
-                 for kind, prefix, text, level in self.rules if kind == resource and
+                 for kind, prefix, text, level in self._rules_of(resource, fold)
+                 if kind == resource and
                  (name.startswith(fold(text)) if prefix else name == fold(text))]
         if not found:
             return self.allow_by_default and resource != "acl"
         return LEVELS.index(access) <= max(found)[2] < LEVELS.index("deny")
 
     def may(self, access, resource, name=""):
+        if resource == "intention" and name == "*":
+            return self._may_wildcard(access)
         return (self._decide(access, resource, name, str) and
                 (resource not in CASELESS or self._decide(access, resource, name, str.lower)))
 
@@ -112,6 +137,10 @@ class Change:
             return self.writes("key", key)
         if table == "session":
             return self.writes("session", row["Node"])
+        if table == "intention":
+            return self.writes("intention", row["DestinationName"])
+        if table == "entry" and key[0] in ("service-defaults", "service-intentions"):
+            return self.writes(READ_RESOURCE[key[0]], row["Name"])
         if table == "query":
             if has_name(row):
                 return self.writes("query", row["Name"])
@@ -174,6 +203,11 @@ def may_read(token, host, state, table, key):
         return reads("session", row["Node"])
     if table == "query":
         return has_name(row) and reads("query", row["Name"])
+    if table == "intention":
+        return any(reads("intention", row[end]) for end in ("SourceName", "DestinationName"))
+    if table == "entry":
+        resource = READ_RESOURCE[key[0]]
+        return resource is None or reads(resource, row["Name"] * (resource != "operator"))
     if table in ACL_TABLES:
         return reads("acl") or key in token.own
     return reads("operator")
@@ -188,7 +222,7 @@ def required(row, local):
         yield "key", row["Key"]
     elif "Behavior" in row:
         yield "session", row["Node"]
-    elif "Template" in row:
+    elif isinstance(row.get("Template"), dict):
         if has_name(row):
             yield "query", row["Name"]
     elif "LTime" in row:

@@ -18,6 +18,8 @@ QUERIES = ["q1", "Q1", "q2", "find"]
 EVENTS = ["deploy", "reboot"]
 STATES = ["passing", "passing", "warning", "critical"]
 NO_ID = "dddddddd-dddd-4ddd-8ddd-dddddddddddd"
+ENTRY_KINDS = ["service-defaults", "service-intentions", "proxy-defaults", "terminating-gateway",
+               "exported-services"]
 BAD_VERBS = ["getx", "check-x", "", "SET"]
 
 # make(draw) returns an RPC's body, or the rest of a path and a body.
@@ -159,6 +161,37 @@ class Draw:
         op = self.one(["create", "create", "update", "delete", "get"])
         query = {} if op == "delete" and self.chance(.7) else self.query()
         return {"Op": op, "Query": {**query, "ID": "" if op == "create" else self.id_of("query")}}
+
+    def config_entry(self):
+        entry = {"Kind": self.one(ENTRY_KINDS), "Name": self.one(SERVICES),
+                 "Meta": {"m": self.marker()}}
+        if entry["Kind"] == "service-intentions":
+            entry.update(Meta={}, Name=self.one(SERVICES + ["*"]), Sources=[
+                {"Name": self.one(SERVICES), "Action": "deny", "Description": self.marker()}])
+        return entry
+
+    def config_write(self):
+        entry = self.config_entry()
+        return {"Kind": entry["Kind"], "Op": self.one(["upsert", "delete", "replicate"]),
+                "Entry": entry}
+
+    def intention(self):
+        return {"SourceName": self.one(SERVICES + ["*"]), "SourceType": "consul",
+                "DestinationName": self.one(SERVICES + ["*"]),
+                "Action": self.one(["allow", "deny"]), "Description": self.marker()}
+
+    def intention_id(self):
+        rows = sorted(self.state["intention"].items())
+        return self.one([row["ID"] for _, row in rows if "ID" in row] * 4 + [NO_ID])
+
+    def intention_write(self):
+        op = self.one(["create", "update", "upsert", "delete", "delete-all"])
+        by_id = op == "update" or op == "delete" and self.chance(.5)
+        return {"Op": op, "Intention": {**self.intention(),
+                                        "ID": self.intention_id() if by_id else ""}}
+
+    def pair(self):
+        return f"?source={self.one(SERVICES)}&destination={self.one(SERVICES + ['*'])}"
 
     def local_service(self):
         s = self.service()
@@ -405,6 +438,36 @@ KINDS = {
     "Internal.EventFire": needs("event:write:reboot", lambda d: {"Name": "reboot"}),
     "GET /v1/event/list": rows(lambda d: ("?name=" + d.one(EVENTS + [""]), None)),
 
+    # Intentions and configuration entries.
+    **each(rows(table="entry"), "GET /v1/connect/intentions, Intention.List"),
+    "GET /v1/connect/intentions/": rows(lambda d: (d.intention_id(), None)),
+    "GET /v1/connect/intentions/exact": rows(lambda d: (d.pair(), None)),
+    "Intention.Get": rows(lambda d: d.one([{"IntentionID": d.intention_id()},
+                                           {"Exact": d.intention()}])),
+    "GET /v1/connect/intentions/match": needs("intention:read:db", tail("?by=source&name=db")),
+    "Intention.Match": needs("intention:read:web", lambda d: {"Match": {
+        "Type": "destination", "Entries": [{"Name": "web"}]}}),
+    "GET /v1/connect/intentions/check": needs("service:read:db",
+                                              tail("?source=web&destination=db")),
+    "Intention.Check": needs("service:read:db", lambda d: {"Check": {
+        **d.intention(), "DestinationName": "db"}}),
+    "POST /v1/connect/intentions": rows(lambda d: ("", d.intention()), weight=3),
+    "PUT /v1/connect/intentions/": rows(lambda d: (d.intention_id(), d.intention()), weight=3),
+    "DELETE /v1/connect/intentions/": rows(lambda d: (d.intention_id(), None), weight=2),
+    "PUT /v1/connect/intentions/exact": rows(lambda d: (d.pair(), d.intention()), weight=3),
+    "DELETE /v1/connect/intentions/exact": rows(lambda d: (d.pair(), None), weight=2),
+    "Intention.Apply": rows(Draw.intention_write, weight=6),
+    "GET /v1/config/": rows(lambda d: (d.one(ENTRY_KINDS) + d.one(["", "/" + d.one(SERVICES)]),
+                                       None), table="entry", weight=3),
+    **each(rows(lambda d: {"Kind": d.one(ENTRY_KINDS), "Name": d.one(SERVICES)}, weight=2),
+           "ConfigEntry.Get, ConfigEntry.List"),
+    "ConfigEntry.ListAll": rows(lambda d: {"Kinds": ENTRY_KINDS}),
+    "ConfigEntry.ResolveServiceConfig": needs("service:read:web", lambda d: {"Name": "web"}),
+    "PUT /v1/config": rows(lambda d: ("", d.config_entry()), weight=6),
+    "DELETE /v1/config/": rows(lambda d: (d.one(ENTRY_KINDS) + "/" + d.one(SERVICES), None),
+                               weight=3),
+    **each(rows(Draw.config_write, weight=4), "ConfigEntry.Apply, ConfigEntry.Delete"),
+
     # The agent's own services and checks.
     "PUT /v1/agent/service/register": rows(lambda d: (
         d.one(["", "?replace-existing-checks=true"]), d.local_service()), weight=12),
@@ -521,17 +584,12 @@ KINDS = {
     **each(rows(of(SERVICES)), """GET /v1/catalog/gateway-services/, GET /v1/health/ingress/,
            GET /v1/internal/ui/gateway-services-nodes/"""),
     **each(rows(by_service()), "Catalog.GatewayServices, Internal.GatewayServiceDump"),
-    **each(rows(), """GET /v1/connect/intentions, GET /v1/connect/intentions/match,
-           GET /v1/connect/intentions/check, GET /v1/connect/intentions/, Intention.List,
-           Intention.Match, Intention.Check, Intention.Get, GET /v1/config/, ConfigEntry.Get,
-           ConfigEntry.List, ConfigEntry.ListAll, ConfigEntry.ResolveServiceConfig,
-           GET /v1/disco/caller, GET /v1/peerings, GET /v1/partitions, GET /v1/exported-services,
+    **each(rows(), """GET /v1/disco/caller, GET /v1/peerings, GET /v1/partitions,
+           GET /v1/exported-services,
            GET /v1/imported-services, GET /v1/internal/federation-states/mesh-gateways,
            FederationState.ListMeshGateways, GET /v1/discovery-chain/,
            POST /v1/discovery-chain/"""),
-    **each(fails(), """POST /v1/connect/intentions, PUT /v1/connect/intentions/,
-           DELETE /v1/connect/intentions/, PUT /v1/config, DELETE /v1/config/, Intention.Apply,
-           ConfigEntry.Apply, ConfigEntry.Delete, FederationState.Apply, DiscoveryChain.Get,
+    **each(fails(), """FederationState.Apply, DiscoveryChain.Get,
            ConnectCA.SignIntermediate"""),
 
     # Methods inside a node, which the routes above use.  The RPC port must refuse them.

@@ -11,9 +11,8 @@ import tarfile
 
 from model_wire import Client, unpack
 
-# disco does not serve intentions and configuration entries.
-MESH = ("/v1/connect/intentions", "/v1/config/", "/v1/discovery-chain/",
-        "/v1/catalog/gateway-services/")
+# disco does not serve gateways, or chains with routers, splitters or resolvers.
+MESH = ("/v1/discovery-chain/", "/v1/catalog/gateway-services/")
 # A list may have more rows than Consul 1.10.4 shows, such as built-in policies.
 # Versions differ in whether it has secrets.
 LISTS = ("/v1/acl/policies", "/v1/acl/tokens")
@@ -84,6 +83,10 @@ def entries(original, saved):
                 kind, entry = unpack(f), unpack(f)["Entry"]
                 if isinstance(entry, str):
                     entry = unpack(io.BytesIO(entry.encode("latin-1")))
+                if kind == "mesh":          # Versions differ in whether it has these.
+                    entry.update(Kind=kind, Name=kind)
+                for split in entry.get("Splits") or []:     # Consul's weights are float32.
+                    split["Weight"] = round(split["Weight"], 2)
                 found[kind, entry.get("Name")] = without_zeros(entry)
         return found
 

@@ -16,7 +16,7 @@
 #include "common/types/agent.h"
 #include "common/types/auto_config.h"
 #include "common/types/connect.h"
-#include "common/types/intention.h"
+#include "common/types/config_entry.h"
 #include "common/types/phase.h"
 #include "common/types/msg.h"
 #include "common/types/kv_session.h"
@@ -89,7 +89,17 @@ static const struct { const char *method, *json; } requests[] = {
 	{ "Intention.Match", "{\"Match\":{\"Type\":\"destination\","
 	    "\"Entries\":[{\"Name\":\"web-unseen\"}]}}" },
 	{ "Intention.Check", "{\"Check\":{\"DestinationName\":"
-	    "\"web-unseen\"}}" },
+	    "\"web-unseen\",\"SourceType\":\"consul\"}}" },
+	{ "Intention.Get", "{\"Exact\":{\"SourceName\":\"a-unseen\","
+	    "\"DestinationName\":\"web-unseen\"}}" },
+	{ "Intention.Apply", "{\"Op\":\"upsert\",\"Intention\":{\"Action\":"
+	    "\"deny\",\"SourceName\":\"a\",\"DestinationName\":\"new\"}}" },
+	{ "ConfigEntry.Get", "{\"Kind\":\"service-defaults\","
+	    "\"Name\":\"web-unseen\"}" },
+	{ "ConfigEntry.Apply", "{\"Kind\":\"service-defaults\","
+	    "\"Entry\":{\"Name\":\"new\"}}" },
+	{ "ConfigEntry.Delete", "{\"Kind\":\"service-defaults\","
+	    "\"Entry\":{\"Name\":\"new\"}}" },
 	{ "ConnectCA.Sign", CSR_OF_NODE1 },
 	{ "AutoEncrypt.Sign", CSR_OF_NODE1 },
 	{ "Disco.Report", "{\"Node\":\"n-unseen\"}" },

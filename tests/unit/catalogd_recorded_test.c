@@ -159,7 +159,7 @@ START_TEST(recorded_requests_get_the_recorded_answers)
 		{ "077-config-entry-resolve", false },
 		{ "078-connect-ca-roots-disabled", true },
 		{ "079-discovery-chain-disabled", true },
-		{ "080-intention-list-empty", true },
+		{ "080-intention-list-empty", false },
 		{ "085-error-unknown-datacenter", true },
 		{ "087-error-register-no-address", true },
 		{ "088-error-register-missing-service", true },
@@ -190,16 +190,16 @@ START_TEST(features_that_nobody_has_answer_with_nothing)
 		{ "Intention.Match", "\x82" DC1 "\xa5Match\x81\xa7" "Entries"
 		    "\x92\x81\xa4Name\xa3web\x81\xa4Name\xa2" "db",
 		    "\xa7Matches\x92\xc0\xc0", NULL },
-		{ "Intention.Check", "\x81" DC1, "\x81\xa7" "Allowed\xc3",
-		    NULL },
+		{ "Intention.Check", "\x81" DC1, NULL,
+		    "Check must be specified on args" },
 		{ "Intention.Get", "\x82" DC1 "\xabIntentionID\xa1x", NULL,
-		    "failed intention lookup: index error: UUID must be 36 "
+		    "failed config entry lookup: index error: UUID must be 36 "
 		    "characters" },
 		{ "Intention.Get", "\x82" DC1 "\xabIntentionID\xd9\x24"
 		    "11111111-2222-4333-8444-555555555555", NULL,
 		    "Intention not found" },
 		{ "Intention.Apply", "\x81" DC1, NULL,
-		    "disco's servers do not support intentions" },
+		    "Invalid Intention operation: " },
 		/* Inside a raw string: how many, the kind, then the rest. */
 		{ "ConfigEntry.List", "\x82" DC1 KIND "\xb0service-defaults",
 		    "\x00\xb0service-defaults\x86", NULL },
@@ -208,8 +208,8 @@ START_TEST(features_that_nobody_has_answer_with_nothing)
 		{ "ConfigEntry.ListAll", "\x81" DC1, "\x00\x85", NULL },
 		{ "ConfigEntry.Get", "\x82" DC1 KIND "\xb0service-defaults",
 		    "\xa0\x84", NULL },
-		{ "ConfigEntry.Apply", "\xa0", NULL,
-		    "disco's servers do not support configuration entries" },
+		{ "ConfigEntry.Apply", "\xb4\xa3" "any\x81" DC1, NULL,
+		    "invalid config entry kind: any" },
 		{ "FederationState.List", "\x81" DC1, "\xa6States\x90",
 		    NULL },
 		{ "FederationState.Get", "\x81" DC1, "\xa5State\xc0", NULL },

@@ -97,6 +97,7 @@ type_name(enum key_type type)
 		[T_OBJ] = "object",
 		[T_LIST] = "list of objects",
 		[T_WATCHES] = "list of objects",
+		[T_ENTRIES] = "list of objects",
 		[T_SERVICE] = "object",
 		[T_SERVICES] = "list of objects",
 		[T_CHECK] = "object",

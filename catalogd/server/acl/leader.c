@@ -327,9 +327,9 @@ acl_being_made(const struct server *srv)
 void
 acl_set_established(struct server *srv, bool established)
 {
+	replicate_set_established(srv, established);
 	if (!srv->conf.acl.enabled)
 		return;
-	replicate_set_established(srv, established);
 	if (srv->acl_lead == NULL) {
 		srv->acl_lead = xcalloc(1, sizeof(*srv->acl_lead));
 		srv->acl_lead->srv = srv;
@@ -348,8 +348,10 @@ acl_review(struct server *srv)
 {
 	if (srv->conf.acl.enabled && srv->acl_lead == NULL)
 		acl_set_established(srv, server_established(srv));
-	else if (!srv->conf.acl.enabled)
+	else if (!srv->conf.acl.enabled && srv->acl_lead != NULL) {
 		acl_lead_free(srv);
+		acl_set_established(srv, server_established(srv));
+	}
 }
 
 void

@@ -9,6 +9,9 @@
  * fetched and written to our log, what is gone is deleted; once the store has
  * all of it, the list's index counts as replicated.
  *
+ * Configuration entries and intentions are followed in the same way, with or
+ * without ACLs.  Their lists have the whole entries, so nothing is fetched.
+ *
  * Failures.  There is no replication token: looked for again each second.  The
  * primary cannot be reached, refuses, or hides secrets, or entries of ours are
  * not applied: the next list is a whole one, after 2 s, 4 s ... 64 s.
@@ -19,11 +22,13 @@
 
 #include "catalogd/server/acl/acl_int.h"
 #include "catalogd/server/acl/replicate.h"
+#include "catalogd/server/acl/replicate_config.h"
 #include "catalogd/server/acl/replicate_diff.h"
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/audit.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 
@@ -42,9 +47,12 @@
 #define LOOK_MS		100		/* whether entries are applied */
 #define APPLY_MAX_MS	10000
 
+/* The followers beyond those of enum followed. */
+enum { FOLLOW_ENTRIES = FOLLOWED, FOLLOW_INTENTIONS, FOLLOWERS };
+
 struct follower {
 	struct replicate	*rep;
-	enum followed		 what;
+	unsigned		 what;		/* below FOLLOWERS */
 	struct ev_timer		*timer;
 	void			(*step)(struct follower *);	/* at the timer */
 	void			*call;
@@ -57,6 +65,9 @@ struct follower {
 	size_t			 nthings;	/* written of them */
 	struct follow_things	 renamed;	/* written before things */
 	size_t			 nrenamed;	/* how many are written */
+	struct config_entry_vec	 entries;	/* the list, if it is of these */
+	struct follow_changes	 changes;
+	size_t			 nchanges;	/* how many are written */
 	uint64_t		 written_ms;	/* 0: nothing was */
 	uint64_t		 due_ms;	/* when a list would be in pace */
 	unsigned		 failures;
@@ -65,19 +76,23 @@ struct follower {
 struct replicate {
 	struct server			*srv;
 	bool				 running;
-	struct follower			 f[FOLLOWED];
+	struct follower			 f[FOLLOWERS];
 	struct acl_replication_status	 status;	/* strings are lent */
 };
 
 static const struct {
 	const char *one, *many, *list, *fetch;
-} names[FOLLOWED] = {
+} names[FOLLOWERS] = {
 	[FOLLOW_POLICIES] = { "policy", "policies", "ACL.PolicyList",
 	    "ACL.PolicyBatchRead" },
 	[FOLLOW_ROLES] = { "role", "roles", "ACL.RoleList",
 	    "ACL.RoleBatchRead" },
 	[FOLLOW_TOKENS] = { "token", "tokens", "ACL.TokenList",
-	    "ACL.TokenBatchRead" }
+	    "ACL.TokenBatchRead" },
+	[FOLLOW_ENTRIES] = { "entry", "configuration entries",
+	    "ConfigEntry.ListAll", NULL },
+	[FOLLOW_INTENTIONS] = { "intention", "intentions", "Intention.List",
+	    NULL }
 };
 
 static void list(struct follower *);
@@ -114,7 +129,9 @@ drop_round(struct follower *f)
 	strs_clear(&f->want);
 	strs_clear(&f->gone);
 	strs_clear(&f->asked);
-	f->nasked = f->ngone = f->nthings = f->nrenamed = 0;
+	config_entries_clear(&f->entries);
+	follow_changes_clear(&f->changes);
+	f->nasked = f->ngone = f->nthings = f->nrenamed = f->nchanges = 0;
 	f->written_ms = 0;
 }
 
@@ -133,10 +150,12 @@ fail(struct follower *f, const char *why)
 	if (1u << f->failures < PAUSE_MAX_S)
 		f->failures++;
 	pause_s = 1u << f->failures;
-	log_warnx("acl: cannot replicate %s from datacenter %s: %s; retrying "
-	    "in %u s", names[f->what].many,
+	log_warnx("%s: cannot replicate %s from datacenter %s: %s; retrying "
+	    "in %u s", f->what < FOLLOWED ? "acl" : "connect",
+	    names[f->what].many,
 	    f->rep->srv->agent.primary_datacenter, why, pause_s);
-	f->rep->status.last_error = this_second();
+	if (f->what < FOLLOWED)
+		f->rep->status.last_error = this_second();
 	f->index = 0;
 	drop_round(f);
 	later(f, pause_s * 1000, list);
@@ -149,8 +168,11 @@ succeed(struct follower *f)
 	uint64_t *index = f->what == FOLLOW_POLICIES ? &s->index :
 	    f->what == FOLLOW_ROLES ? &s->role_index : &s->token_index;
 
-	f->index = *index = f->next_index;
-	s->last_success = this_second();
+	f->index = f->next_index;
+	if (f->what < FOLLOWED) {
+		*index = f->index;
+		s->last_success = this_second();
+	}
 	f->failures = 0;
 	drop_round(f);
 	later(f, 0, list);
@@ -171,7 +193,8 @@ ask(struct follower *f, const char *method, struct follow_ask *q,
 	struct wbuf w;
 
 	q->datacenter = srv->agent.primary_datacenter;
-	q->token = (char *)(uintptr_t)srv->env.replication_token(srv->env.arg);
+	if (srv->env.replication_token != NULL)
+		q->token = (char *)srv->env.replication_token(srv->env.arg);
 	wb_init(&w, 0);
 	schema_encode(&follow_ask_schema, q, &w);
 	f->call = srv->env.call(&mc, w.p, w.len, timeout_ms, fn, f,
@@ -211,6 +234,109 @@ on_list(enum call_status status, const char *error, const uint8_t *body,
 	compare(f);
 }
 
+/* ---- configuration entries and intentions ---- */
+
+static void compare_entries(struct follower *);
+
+static void
+write_change(struct follower *f)
+{
+	server_propose(f->rep->srv, &f->changes.item[f->nchanges++]);
+	f->written_ms = ev_now(f->rep->srv->ev);
+	if (f->nchanges < f->changes.n)
+		later(f, ENTRY_MS, write_change);
+	else
+		later(f, LOOK_MS, compare_entries);
+}
+
+static void
+compare_entries(struct follower *f)
+{
+	struct server *srv = f->rep->srv;
+
+	follow_changes_clear(&f->changes);
+	f->nchanges = 0;
+	/* disco 0.4 reports an empty list at index 1, whatever it has. */
+	if (f->next_index > 1)
+		follow_config_changes(srv->store, &f->entries,
+		    f->what == FOLLOW_INTENTIONS, &f->changes);
+	if (f->changes.n == 0)
+		succeed(f);
+	else if (!config_ready(srv, NULL))
+		fail(f, "not all servers here are known to run disco 0.5 or "
+		    "later");
+	else if (f->written_ms == 0)
+		write_change(f);
+	else if (ev_now(srv->ev) - f->written_ms < APPLY_MAX_MS)
+		later(f, LOOK_MS, compare_entries);
+	else
+		fail(f, "not all changes were committed to the local Raft log");
+}
+
+static void
+on_entries(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct follower *f = arg;
+	struct query_meta meta;
+	struct rbuf at;
+
+	f->call = NULL;
+	if (status != CALL_OK) {
+		fail(f, str_or(error, "no response"));
+		return;
+	}
+	if (config_response_decode(CONFIG_LIST_ALL, body, len, &f->entries,
+	    &at) == -1 || schema_decode(&query_meta_schema, &at, &meta) == -1) {
+		fail(f, "malformed response");
+		return;
+	}
+	f->next_index = meta.index;
+	follow_sort_entries(&f->entries);
+	if (meta.filtered)
+		fail(f, "the replication token needs acl:write, or "
+		    "service:read and intentions:read for all services");
+	else
+		compare_entries(f);
+	schema_clear(&query_meta_schema, &meta);
+}
+
+static void
+ask_entries(struct follower *f, uint64_t index)
+{
+	struct follow_ask q = { .min_query_index = index };
+
+	for (const struct config_kind *k = config_kinds; k->name != NULL; k++)
+		if ((strcmp(k->name, KIND_INTENTIONS) == 0) ==
+		    (f->what == FOLLOW_INTENTIONS))
+			strs_add(&q.kinds, k->name);
+	ask(f, names[FOLLOW_ENTRIES].list, &q, LIST_TIMEOUT_MS, on_entries);
+	strs_clear(&q.kinds);
+}
+
+/* Consul 1.8 has only this list.  Other servers have the whole entries. */
+static void
+on_intentions(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct follower *f = arg;
+	struct indexed_intentions l;
+
+	if (!answered(f, status, error, &indexed_intentions_schema, body, len,
+	    &l))
+		return;
+	if (strcmp(str_or(l.origin, ""), INTENTIONS_ARE_ENTRIES) == 0)
+		ask_entries(f, 0);
+	else {
+		f->next_index = l.index;
+		follow_group_intentions(&l.intentions, &f->entries);
+		compare_entries(f);
+	}
+	schema_clear(&indexed_intentions_schema, &l);
+}
+
+/* ---- rounds ---- */
+
 static bool
 has_token(const struct server *srv)
 {
@@ -243,10 +369,13 @@ list(struct follower *f)
 
 	if (wait > 0)
 		later(f, wait, list);
-	else if (!has_token(f->rep->srv))
+	else if (f->rep->srv->conf.acl.enabled && !has_token(f->rep->srv))
 		later(f, ROUND_MS, list);
+	else if (f->what == FOLLOW_ENTRIES)
+		ask_entries(f, f->index);
 	else
-		ask(f, names[f->what].list, &q, LIST_TIMEOUT_MS, on_list);
+		ask(f, names[f->what].list, &q, LIST_TIMEOUT_MS,
+		    f->what == FOLLOW_INTENTIONS ? on_intentions : on_list);
 }
 
 /* ---- writing ---- */
@@ -353,18 +482,22 @@ start(struct replicate *rep)
 	bool tokens = srv->conf.acl.replicate_tokens;
 
 	rep->running = true;
-	rep->status = (struct acl_replication_status){
-		.enabled = true, .running = true,
-		.source_dc = srv->agent.primary_datacenter,
-		.type = (char *)(uintptr_t)(tokens ? "tokens" : "policies")
-	};
-	log_info("acl: replicating from datacenter %s", rep->status.source_dc);
-	for (size_t i = 0; i < FOLLOWED; i++) {
+	if (srv->conf.acl.enabled) {
+		rep->status = (struct acl_replication_status){
+			.enabled = true, .running = true,
+			.source_dc = srv->agent.primary_datacenter,
+			.type = (char *)(tokens ? "tokens" : "policies")
+		};
+		log_info("acl: replicating from datacenter %s",
+		    rep->status.source_dc);
+	}
+	for (unsigned i = 0; i < FOLLOWERS; i++) {
 		struct follower *f = &rep->f[i];
 
 		*f = (struct follower){ .rep = rep, .what = i };
 		f->timer = ev_timer_new(srv->ev, on_timer, f);
-		if (i != FOLLOW_TOKENS || tokens)
+		if (i >= FOLLOWED ||
+		    (srv->conf.acl.enabled && (i != FOLLOW_TOKENS || tokens)))
 			later(f, 0, list);
 	}
 }
@@ -374,7 +507,7 @@ stop(struct replicate *rep)
 {
 	struct server *srv = rep->srv;
 
-	for (size_t i = 0; rep->running && i < FOLLOWED; i++) {
+	for (size_t i = 0; rep->running && i < FOLLOWERS; i++) {
 		struct follower *f = &rep->f[i];
 
 		if (f->call != NULL)
@@ -394,7 +527,7 @@ replicate_set_established(struct server *srv, bool established)
 		srv->replicate->srv = srv;
 	}
 	stop(srv->replicate);
-	if (established && srv->conf.acl.enabled && !acl_primary(srv))
+	if (established && !acl_primary(srv))
 		start(srv->replicate);
 }
 

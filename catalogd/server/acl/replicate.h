@@ -1,6 +1,7 @@
 /*
- * ACL replication.  The leader of a secondary datacenter copies policies, roles
- * and, if configured, global tokens from the primary datacenter.
+ * Replication.  The leader of a secondary datacenter copies configuration
+ * entries and intentions from the primary datacenter.  With ACLs it also copies
+ * policies, roles and, if configured, global tokens.
  */
 #ifndef CATALOGD_SERVER_ACL_REPLICATE_H
 #define CATALOGD_SERVER_ACL_REPLICATE_H

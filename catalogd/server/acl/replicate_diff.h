@@ -17,6 +17,7 @@ enum followed { FOLLOW_POLICIES, FOLLOW_ROLES, FOLLOW_TOKENS, FOLLOWED };
 #define FOLLOW_ASK(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, BOOL, , global, "IncludeGlobal", S_OPT, NULL)		\
+	F(T, STRS, , kinds, "Kinds", S_OPT, NULL)			\
 	F(T, STRS, , policies, "PolicyIDs", S_OPT, NULL)		\
 	F(T, STRS, , roles, "RoleIDs", S_OPT, NULL)			\
 	F(T, STRS, , tokens, "AccessorIDs", S_OPT, NULL)		\

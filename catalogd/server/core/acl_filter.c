@@ -12,6 +12,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/store/template.h"
 #include "common/schema/walk.h"
+#include "common/types/intention.h"
 
 /* What a cut list, or a pointer that was taken out, is to be again. */
 struct row_cut {
@@ -150,6 +151,16 @@ see_history(const struct acl *acl, const void *row)
 	    see_service_name(acl, r->service);
 }
 
+static bool
+see_intention(const struct acl *acl, const void *row)
+{
+	const struct intention *x = row;
+
+	return see_name(acl, ACL_INTENTION, x->destination_name) ||
+	    (str_empty(x->source_peer) &&
+	    see_name(acl, ACL_INTENTION, x->source_name));
+}
+
 static const struct {
 	struct schema	*rows;
 	see_fn		*see;
@@ -167,6 +178,7 @@ static const struct {
 	{ &prepared_query_schema, see_query },
 	{ &txn_result_schema, see_result },
 	{ &history_row_schema, see_history },
+	{ &intention_schema, see_intention },
 };
 
 static see_fn *
@@ -228,7 +240,8 @@ cut_list(const struct acl *acl, see_fn *see, struct any_vec *v,
 
 	if (kept < v->n)
 		cut_off(v, kept, kind == K_LIST && rows != &txn_result_schema &&
-		    rows != &service_name_schema, cuts);
+		    rows != &service_name_schema && rows != &intention_schema,
+		    cuts);
 }
 
 /* Of a node that may be read not all services and checks may be, too. */
@@ -378,6 +391,8 @@ see_whole_result(const struct server_call *c)
 	case METHOD_session_list:
 	case METHOD_session_node_sessions:
 		return see_all(acl, ACL_SESSION, NULL);
+	case METHOD_intention_list:
+		return see_all(acl, ACL_INTENTION, NULL);
 	case METHOD_query_list:
 		return see_all(acl, ACL_QUERY, NULL);
 	case METHOD_catalog_list_nodes:

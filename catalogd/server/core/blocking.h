@@ -18,8 +18,8 @@ struct server;
 struct server_call;
 
 /*
- * The most things that one call can watch.  A method adds at most three, and
- * the rest is for the caller's token, roles and policies.
+ * The most things that one call can watch.  A method must leave room for three,
+ * which are the caller's token, roles and policies.
  */
 #define WATCH_MAX 32
 

@@ -36,6 +36,7 @@
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/model/config_entry.h"
 #include "common/model/query_wait.h"
 #include "common/model/scope.h"
 #include "common/net/writer.h"
@@ -617,16 +618,24 @@ server_call(struct server *srv, const struct msg_call *mc,
     const uint8_t *body, size_t len, call_fn *fn, void *arg)
 {
 	struct server_call *c;
+	struct wbuf plain;
 
 	c = xcalloc(1, sizeof(*c));
 	c->srv = srv;
 	c->method = method_find(mc->method);
 	c->how = srv->upcalls->handlers[c->method->id].how;
 	c->schema = srv->upcalls->handlers[c->method->id].request;
+	wb_init(&plain, 0);
+	if (c->schema == &config_write_schema &&
+	    config_write_unwrap(body, len, &plain)) {
+		body = plain.p;
+		len = plain.len;
+	}
 	c->body = xmalloc(len + 1);
 	if (len > 0)
 		memcpy(c->body, body, len);
 	c->len = len;
+	wb_free(&plain);
 	c->relayed = (mc->flags & CALL_VIA_SERVER) != 0;
 	c->from_dc = (mc->flags & CALL_VIA_DC) != 0;
 	c->from_api = mc->target == CALL_ANY_SERVER;

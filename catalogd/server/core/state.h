@@ -97,6 +97,7 @@ struct server {
 	struct membership	*membership;	/* cluster/autopilot.c */
 	struct acl_lead		*acl_lead;	/* acl/leader.c */
 	struct replicate	*replicate;	/* acl/replicate.c */
+	struct config_seed	*config_seed;	/* rpc/config_bootstrap.c */
 	struct key_sets		*key_sets;	/* acl/jwks.c */
 	struct coord_queue	*coords;	/* rpc/coordinate.c */
 	struct sessions		*sessions;	/* rpc/session.c */

@@ -76,23 +76,39 @@ peers_are_known(const struct server *srv)
 	return true;
 }
 
-bool
-security_ready(const struct server *srv, struct reply *r)
+/*
+ * An entry of the security table proves that all servers have run 0.5.  Without
+ * one, gossip must know every peer.
+ */
+static bool
+peers_ready(const struct server *srv, unsigned minor, struct reply *r)
 {
-	const char	*older = server_older(srv, SECURITY_MINOR);
+	const char	*older = server_older(srv, minor);
 
 	if (older == NULL && (store_security_index(srv->store) != 0 ||
 	    peers_are_known(srv)))
 		return true;
 	if (r != NULL && older != NULL)
 		reply_error(r, "this operation requires disco 0.%u or later on "
-		    "all servers; upgrade %s", SECURITY_MINOR, older);
+		    "all servers; upgrade %s", minor, older);
 	else if (r != NULL)
 		reply_error(r, "this operation requires disco 0.%u or later on "
 		    "all servers, and the version of one is unknown; start "
 		    "that server, or remove it with \"discoctl operator raft "
-		    "remove-peer\"", SECURITY_MINOR);
+		    "remove-peer\"", minor);
 	return false;
+}
+
+bool
+security_ready(const struct server *srv, struct reply *r)
+{
+	return peers_ready(srv, SECURITY_MINOR, r);
+}
+
+bool
+config_ready(const struct server *srv, struct reply *r)
+{
+	return peers_ready(srv, CONFIG_MINOR, r);
 }
 
 bool
@@ -103,6 +119,9 @@ entry_fits(const struct server *srv, const struct wbuf *entry,
 
 	if (entry->len > 0 && entry->p[0] == ENTRY_SECURITY)
 		return security_ready(srv, r);
+	if (entry->len > 0 && (entry->p[0] == ENTRY_CONFIG ||
+	    entry->p[0] == ENTRY_INTENTION))
+		return config_ready(srv, r);
 	if (entry->len > 0 && entry->p[0] == ENTRY_CA &&
 	    (older = server_older(srv, CA_MINOR)) != NULL) {
 		if (r != NULL)

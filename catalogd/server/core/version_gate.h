@@ -18,6 +18,7 @@ struct wbuf;
 #define ACL_MINOR	3
 #define ENROLL_MINOR	5	/* claims and proofs in Ticket.Join */
 #define CA_MINOR	4
+#define CONFIG_MINOR	5	/* configuration entries and intentions */
 #define HISTORY_MINOR	4
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
@@ -44,6 +45,8 @@ bool servers_know(const struct server *, unsigned minor, const char *what,
  * result is false, the reason goes to r unless that is NULL.
  */
 bool security_ready(const struct server *, struct reply *r);
+/* The same for configuration entries and intentions. */
+bool config_ready(const struct server *, struct reply *r);
 /*
  * Returns false if the entry must not be proposed, because a peer could not
  * apply it or because it is an ACL entry and ACLs are disabled.  The reason

@@ -674,8 +674,8 @@ judge_intention(struct server *srv, const struct acl *acl, const void *req,
 	const struct intention_request *q = req;
 
 	(void)srv;
-	return q->check == NULL || str_empty(q->check->destination_name) ||
-	    may(acl, ACL_SERVICE, MAY_READ, q->check->destination_name, r);
+	return q->check == NULL || may(acl, ACL_SERVICE, MAY_READ,
+	    str_or(q->check->destination_name, ""), r);
 }
 
 bool
@@ -687,9 +687,8 @@ judge_intentions(struct server *srv, const struct acl *acl, const void *req,
 
 	(void)srv;
 	for (i = 0; q->match != NULL && i < q->match->entries.n; i++)
-		if (!str_empty(q->match->entries.item[i].name) &&
-		    !may(acl, ACL_INTENTION, MAY_READ,
-		    q->match->entries.item[i].name, r))
+		if (!may(acl, ACL_INTENTION, MAY_READ,
+		    str_or(q->match->entries.item[i].name, ""), r))
 			return false;
 	return true;
 }

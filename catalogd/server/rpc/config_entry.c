@@ -1,0 +1,274 @@
+/*
+ * The ConfigEntry methods, except for ResolveServiceConfig.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/server/acl/validate.h"
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/rpc/config_entry.h"
+#include "catalogd/store/store_config.h"
+#include "common/base/log.h"
+#include "common/codec/msgpack.h"
+#include "common/model/config_validate.h"
+#include "common/model/scope.h"
+
+/* The resource that guards reading and writing, by enum config_guard. */
+static const struct {
+	enum acl_resource	read, write;
+} guards[] = {
+	[GUARD_SERVICE] = { ACL_SERVICE, ACL_SERVICE },
+	[GUARD_INTENTIONS] = { ACL_INTENTION, ACL_INTENTION },
+	[GUARD_GATEWAY] = { ACL_SERVICE, ACL_OPERATOR },
+	[GUARD_GLOBAL] = { ACL_RESOURCES, ACL_OPERATOR },
+	[GUARD_OPERATOR] = { ACL_OPERATOR, ACL_OPERATOR }
+};
+
+bool
+config_enter_primary(struct server *srv, void *req, bool here, struct reply *r)
+{
+	char **datacenter = req;
+
+	(void)here;
+	(void)r;
+	if (acl_primary(srv) || strcmp(str_or(*datacenter, ""),
+	    str_or(srv->agent.datacenter, "")) != 0)
+		return false;
+	str_set(datacenter, srv->agent.primary_datacenter);
+	return true;
+}
+
+bool
+config_refuse(struct reply *r, char *error)
+{
+	if (error == NULL)
+		return false;
+	reply_error(r, "%s", error);
+	free(error);
+	return true;
+}
+
+static bool
+kind_is_valid(const char *kind, struct reply *r)
+{
+	if (config_kind_known(kind))
+		return true;
+	reply_error(r, ERR_CONFIG_KIND "%s", str_or(kind, ""));
+	return false;
+}
+
+/* ---- reads ---- */
+
+/* If r is not NULL, a denial sets its error. */
+static bool
+may_read(const struct acl *acl, const char *kind, const char *name,
+    struct reply *r)
+{
+	enum acl_resource resource = guards[config_kind(kind)->guard].read;
+
+	name = resource == ACL_OPERATOR ? "" : str_or(name, "");
+	return resource == ACL_RESOURCES || (r != NULL ?
+	    may(acl, resource, MAY_READ, name, r) :
+	    acl_allows(acl, resource, MAY_READ, name));
+}
+
+static bool
+judge_get(struct server *srv, const struct acl *acl, const void *req,
+    struct reply *r)
+{
+	const struct config_query *q = req;
+
+	(void)srv;
+	return !config_kind_known(q->kind) || may_read(acl, q->kind, q->name, r);
+}
+
+static void
+config_entry_get_depends(struct server *srv, const void *req, struct depends *d)
+{
+	const struct config_query *q = req;
+
+	d->index = store_config_index(srv->store);
+	depends_on(d, strcmp(str_or(q->kind, ""), KIND_INTENTIONS) == 0 ?
+	    WATCH_INTENTIONS_TO : WATCH_CONFIG_NAME, q->name);
+}
+
+static void
+config_entry_get_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct config_query	*q = req;
+	struct config_entry_vec		 found = { 0 };
+
+	if (!kind_is_valid(q->kind, r))
+		return;
+	found.item = (struct config_entry *)store_config(srv->store, q->kind,
+	    q->name);
+	found.n = found.item != NULL;
+	config_response_encode(CONFIG_GET, q->kind, &found, meta, &r->body);
+}
+
+static void
+list_depends(struct server *srv, const void *req, struct depends *d)
+{
+	const struct config_query *q = req;
+
+	d->index = store_config_index(srv->store);
+	depends_on(d, WATCH_CONFIG_KIND, q->kind);
+}
+
+static void
+config_entry_list_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct config_query	*q = req;
+	const struct config_entry	*e = NULL;
+	struct config_entry_vec		 list = { 0 };
+
+	if (!str_empty(q->kind) && !kind_is_valid(q->kind, r))
+		return;
+	while ((e = store_config_next(srv->store, str_or(q->kind, ""), e)) !=
+	    NULL)
+		if (!r->rows || may_read(r->acl, e->kind, e->name, NULL))
+			*(struct config_entry *)VEC_ADD(&list) = *e;
+	config_response_encode(CONFIG_LIST, q->kind, &list, meta, &r->body);
+	free(list.item);
+}
+
+/*
+ * Secondary datacenters replicate with this method, and delete what it does not
+ * list.  So it says when the list may be partial.  Their token has acl:write,
+ * with which it could grant itself any permission, and which therefore suffices.
+ */
+static void
+config_entry_list_all_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct config_query	*q = req;
+	const struct config_entry	*e = NULL;
+	struct config_entry_vec		 list = { 0 };
+	struct query_meta		 marked = *meta;
+	bool				 all = !r->rows ||
+	    acl_allows(r->acl, ACL_ACL, MAY_WRITE, "");
+
+	marked.filtered = !all && !(acl_reads_prefix(r->acl, ACL_SERVICE, "") &&
+	    acl_reads_prefix(r->acl, ACL_INTENTION, ""));
+	while ((e = store_config_next(srv->store, NULL, e)) != NULL)
+		if ((q->kinds.n > 0 ? strs_has(&q->kinds, e->kind) :
+		    config_kind(e->kind)->in_1_8) &&
+		    (all || may_read(r->acl, e->kind, e->name, NULL)))
+			*(struct config_entry *)VEC_ADD(&list) = *e;
+	config_response_encode(CONFIG_LIST_ALL, NULL, &list, &marked, &r->body);
+	free(list.item);
+}
+
+/* ---- writes ---- */
+
+/* On success the caller clears the entry. */
+static bool
+decode_entry(const struct config_write *q, struct config_entry *e,
+    struct reply *r)
+{
+	const char *foreign;
+
+	if (!kind_is_valid(q->kind, r))
+		return false;
+	if (config_write_entry(q, e) == -1) {
+		reply_error(r, "the %s entry is malformed", q->kind);
+		return false;
+	}
+	foreign = scope_find(e->unknown.p, e->unknown.n, SCOPE_TENANT);
+	if (foreign == NULL)
+		return true;
+	reply_error(r, "%s", foreign);
+	schema_clear(&config_entry_schema, e);
+	return false;
+}
+
+static bool
+judge_write(struct server *srv, const struct acl *acl, const void *req,
+    struct reply *r)
+{
+	struct config_entry	e;
+	enum acl_resource	resource;
+	bool			allowed;
+
+	(void)srv;
+	if (!decode_entry(req, &e, r))
+		return false;
+	resource = guards[config_kind(e.kind)->guard].write;
+	allowed = may(acl, resource, MAY_WRITE, resource == ACL_OPERATOR ? "" :
+	    str_or(e.name, ""), r);
+	schema_clear(&config_entry_schema, &e);
+	return allowed;
+}
+
+static bool
+has_cas(const struct config_write *q)
+{
+	return strstr(str_or(q->op, ""), "-cas") != NULL;
+}
+
+static void
+config_entry_apply_write(struct server *srv, void *req, struct wbuf *entry,
+    struct reply *r)
+{
+	struct config_entry	 e;
+	char			*warning;
+
+	(void)srv;
+	if (!decode_entry(req, &e, r))
+		return;
+	if (!config_refuse(r, config_entry_check(&e))) {
+		if ((warning = config_entry_warning(&e)) != NULL)
+			log_warnx("config entry %s/%s: %s", e.kind, e.name,
+			    warning);
+		free(warning);
+		store_entry_config(entry, has_cas(req) ? "upsert-cas" :
+		    "upsert", &e);
+	}
+	schema_clear(&config_entry_schema, &e);
+}
+
+static void
+config_entry_delete_write(struct server *srv, void *req, struct wbuf *entry,
+    struct reply *r)
+{
+	struct config_entry e, key = { 0 };
+
+	(void)srv;
+	if (!decode_entry(req, &e, r))
+		return;
+	key.kind = e.kind;
+	key.name = e.name;
+	key.modify_index = e.modify_index;
+	store_entry_config(entry, has_cas(req) ? "delete-cas" : "delete", &key);
+	schema_clear(&config_entry_schema, &e);
+}
+
+static void
+delete_done(struct server *srv, const void *req, uint64_t index,
+    struct reply *r)
+{
+	struct rbuf	result;
+	bool		deleted;
+
+	(void)srv;
+	(void)req;
+	(void)index;
+	rb_init(&result, r->body.p, r->body.len);
+	deleted = mp_get_bool(&result);
+	wb_reset(&r->body);
+	mp_map(&r->body, 1);
+	mp_str(&r->body, "Deleted");
+	mp_bool(&r->body, deleted);
+}
+
+READ_METHOD(config_entry_get, .judge = judge_get)
+ANSWER_METHOD(config_entry_list, .depends = list_depends)
+ANSWER_METHOD(config_entry_list_all, .depends = list_depends)
+WRITE_METHOD(config_entry_apply, .enter = config_enter_primary,
+    .judge = judge_write)
+WRITE_METHOD(config_entry_delete, .enter = config_enter_primary,
+    .judge = judge_write, .done = delete_done)

@@ -1,0 +1,362 @@
+/*
+ * The rules between configuration entries.  Routers, splitters and resolvers
+ * must form chains that Consul can compile, and HTTP features need services
+ * that speak HTTP.  Consul's log has the writes that broke these rules, so an
+ * import must reject the same ones.  The errors have Consul's words.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "catalogd/store/store_config_i.h"
+#include "common/base/util.h"
+#include "common/codec/msgpack.h"
+#include "common/model/config_validate.h"
+
+#define DEPTH_MAX	32	/* nested splitters, or redirects in a row */
+#define STEPS_MAX	8192	/* for one chain */
+
+/* The walk through the chain of one service. */
+struct chain {
+	const struct store	*s;
+	const char		*name;
+	char			*protocol;	/* of the services so far */
+	bool			 needs_http;
+	const char		*splitters[DEPTH_MAX];	/* those entered */
+	size_t			 depth, steps;
+	char			*error;
+};
+
+struct target {
+	const char	*service, *subset, *datacenter;
+};
+
+char *
+store_service_protocol(const struct store *s, const char *service)
+{
+	const struct config_entry	*e;
+	const uint8_t			*p;
+	struct rbuf			 r;
+	size_t				 len;
+
+	e = store_config(s, KIND_SERVICE_DEFAULTS, service);
+	if (e != NULL && !str_empty(e->protocol))
+		return xstrdup(e->protocol);
+	e = store_config(s, KIND_PROXY_DEFAULTS, PROXY_DEFAULTS_NAME);
+	if (e == NULL)
+		return NULL;
+	rb_init(&r, e->config.p, e->config.n);
+	for (size_t n = mp_get_map(&r); n > 0 && rb_ok(&r); n--) {
+		p = mp_get_raw(&r, &len);
+		if (mp_raw_is(p, len, "protocol") && mp_peek(&r) == MP_RAW) {
+			p = mp_get_raw(&r, &len);
+			return p != NULL && len > 0 ? xmemdup_str(p, len) : NULL;
+		}
+		mp_skip(&r);
+	}
+	return NULL;
+}
+
+static bool
+is_http(const char *protocol)
+{
+	return strcasecmp(protocol, "http") == 0 ||
+	    strcasecmp(protocol, "http2") == 0 ||
+	    strcasecmp(protocol, "grpc") == 0;
+}
+
+/* Returns false if the walk has failed. */
+static bool
+step(struct chain *c)
+{
+	if (c->error == NULL && ++c->steps > STEPS_MAX)
+		c->error = error_format("discovery chain \"%s\" is too large",
+		    c->name);
+	return c->error == NULL;
+}
+
+static void
+record_protocol(struct chain *c, const char *service)
+{
+	char *protocol = store_service_protocol(c->s, service);
+
+	if (c->protocol == NULL)
+		c->protocol = xstrdup(str_or(protocol, "tcp"));
+	else if (strcasecmp(c->protocol, str_or(protocol, "tcp")) != 0)
+		c->error = error_format("discovery chain \"%s\" uses "
+		    "inconsistent protocols; service \"%s\" has \"%s\" which "
+		    "is not \"%s\"", c->name, service, str_or(protocol, "tcp"),
+		    c->protocol);
+	free(protocol);
+}
+
+static bool
+same_target(const struct target *a, const struct target *b)
+{
+	return strcmp(a->service, b->service) == 0 &&
+	    strcmp(a->subset, b->subset) == 0 &&
+	    strcmp(a->datacenter, b->datacenter) == 0;
+}
+
+/* A subset belongs to its service, and so is dropped with it. */
+static struct target
+retarget(struct target t, const char *service, const char *subset,
+    const char *datacenter)
+{
+	if (!str_empty(service) && strcmp(service, t.service) != 0) {
+		t.service = service;
+		t.subset = "";
+	}
+	t.subset = str_or(subset, t.subset);
+	t.datacenter = str_or(datacenter, t.datacenter);
+	return t;
+}
+
+static char *
+redirect_error(const struct target *seen, size_t n)
+{
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	wb_str(&w, "detected circular resolver redirect: [");
+	for (size_t i = 0; i < n; i++)
+		wb_printf(&w, "%s%s%s.default.%s%s", seen[i].subset,
+		    *seen[i].subset != '\0' ? "." : "", seen[i].service,
+		    seen[i].datacenter, i + 1 < n ? " -> " : "]");
+	return wb_detach_str(&w);
+}
+
+/* Follows redirects, and returns the last resolver, or NULL. */
+static const struct config_entry *
+follow_redirects(struct chain *c, struct target *t)
+{
+	const struct config_entry	*e;
+	const struct entry_redirect	*to;
+	struct target			 seen[DEPTH_MAX + 1];
+
+	for (size_t n = 0; step(c); n++) {
+		seen[n] = *t;
+		for (size_t i = 0; i < n && c->error == NULL; i++)
+			if (same_target(&seen[i], t) || n == DEPTH_MAX)
+				c->error = redirect_error(seen, n + 1);
+		if (c->error != NULL)
+			break;
+		record_protocol(c, t->service);
+		e = store_config(c->s, KIND_RESOLVER, t->service);
+		if (e == NULL || (to = e->redirect) == NULL)
+			return e;
+		/* It leads to a peer, whose entries are not here. */
+		if (to->unknown.n > 0) {
+			t->subset = "";
+			break;
+		}
+		*t = retarget(*t, to->service, to->subset, to->datacenter);
+		if (same_target(&seen[n], t))
+			return e;
+	}
+	return NULL;
+}
+
+static void
+walk_resolver(struct chain *c, struct target t, bool with_failover)
+{
+	const struct config_entry	*e = follow_redirects(c, &t);
+	const struct entry_failover	*f = NULL;
+
+	if (c->error != NULL)
+		return;
+	if (*t.subset != '\0' &&
+	    (e == NULL || !config_has_subset(e, t.subset))) {
+		c->error = error_format("service \"%s\" does not have a subset "
+		    "named \"%s\"", t.service, t.subset);
+		return;
+	}
+	if (e == NULL || !with_failover)
+		return;
+	t.subset = str_or(t.subset, str_or(e->default_subset, ""));
+	for (size_t i = 0; i < e->failover.n; i++) {
+		const struct entry_failover_pair *p = &e->failover.item[i];
+
+		if (strcmp(p->key, t.subset) == 0 ||
+		    (f == NULL && strcmp(p->key, "*") == 0))
+			f = &p->val;
+	}
+	if (f != NULL)
+		walk_resolver(c, retarget(t, f->service, f->subset, NULL),
+		    false);
+}
+
+static struct target
+target_of(const char *service, const char *subset)
+{
+	/* Consul validates with this datacenter, whatever its own is called. */
+	return (struct target){ str_or(service, ""), str_or(subset, ""), "dc1" };
+}
+
+/* Returns false if the splitter is already being walked. */
+static bool
+enter_splitter(struct chain *c, const char *name)
+{
+	struct wbuf	w;
+	size_t		i = 0;
+
+	while (i < c->depth && strcasecmp(c->splitters[i], name) != 0)
+		i++;
+	if (i == c->depth && c->depth < DEPTH_MAX) {
+		c->splitters[c->depth++] = name;
+		return true;
+	}
+	wb_init(&w, 0);
+	wb_str(&w, "detected circular reference: [");
+	for (i = 0; i < c->depth; i++)
+		wb_printf(&w, "splitter:%s.default -> ", c->splitters[i]);
+	wb_printf(&w, "splitter:%s.default]", name);
+	c->error = wb_detach_str(&w);
+	return false;
+}
+
+static void
+walk_service(struct chain *c, struct target t)
+{
+	const struct config_entry *e = *t.subset != '\0' ? NULL :
+	    store_config(c->s, KIND_SPLITTER, t.service);
+
+	if (e == NULL) {
+		walk_resolver(c, t, true);
+		return;
+	}
+	if (!step(c) || !enter_splitter(c, t.service))
+		return;
+	c->needs_http = true;
+	for (size_t i = 0; i < e->splits.n && c->error == NULL; i++) {
+		const struct entry_split *split = &e->splits.item[i];
+		struct target next = target_of(str_or(split->service,
+		    t.service), split->subset);
+
+		if (strcmp(next.service, t.service) == 0)
+			walk_resolver(c, next, true);
+		else
+			walk_service(c, next);
+	}
+	c->depth--;
+}
+
+/* Returns the chain's error.  Otherwise *protocol is set, and to be freed. */
+static char *
+walk_chain(const struct store *s, const char *name, char **protocol)
+{
+	const struct config_entry	*e = store_config(s, KIND_ROUTER, name);
+	const struct entry_destination	*to;
+	struct chain			 c = { .s = s, .name = str_or(name, "") };
+
+	if (e != NULL) {
+		c.needs_http = true;
+		record_protocol(&c, c.name);
+		for (size_t i = 0; i < e->routes.n; i++)
+			if ((to = e->routes.item[i].to) != NULL)
+				walk_service(&c, target_of(str_or(to->service,
+				    name), to->subset));
+	}
+	walk_service(&c, target_of(name, NULL));
+	if (c.protocol == NULL)
+		c.protocol = xstrdup("tcp");
+	if (c.error == NULL && c.needs_http && !is_http(c.protocol))
+		c.error = error_format("discovery chain \"%s\" uses a protocol "
+		    "\"%s\" that does not permit advanced routing or splitting "
+		    "behavior", c.name, c.protocol);
+	*protocol = c.protocol;
+	return c.error;
+}
+
+/* wanted is the protocol that the service must have, or NULL for any. */
+static char *
+chain_error(const struct store *s, const char *name, const char *wanted)
+{
+	char *protocol, *error = walk_chain(s, name, &protocol);
+
+	if (error == NULL && wanted != NULL &&
+	    strcasecmp(protocol, wanted) != 0)
+		error = error_format("service \"%s\" has protocol \"%s\", "
+		    "which does not match defined listener protocol \"%s\"",
+		    str_or(name, ""), protocol, wanted);
+	free(protocol);
+	return error;
+}
+
+static char *
+ingress_error(const struct store *s, const struct config_entry *e)
+{
+	char *error = NULL;
+
+	if (store_config(s, KIND_TERMINATING, e->name) != NULL)
+		return error_format("cannot create a \"" KIND_TERMINATING "\" "
+		    "config entry with name \"%s\", a \"" KIND_INGRESS "\" "
+		    "config entry with that name already exists",
+		    str_or(e->name, ""));
+	for (size_t i = 0; i < e->listeners.n; i++) {
+		const struct entry_listener *l = &e->listeners.item[i];
+
+		for (size_t k = 0; k < l->services.n && error == NULL; k++) {
+			const char *name = str_or(l->services.item[k].name, "");
+
+			if (strcmp(name, "*") != 0)
+				error = chain_error(s, name,
+				    str_or(l->protocol, "tcp"));
+		}
+	}
+	return error;
+}
+
+static char *
+intentions_error(const struct store *s, const struct config_entry *e)
+{
+	char	*protocol, *error;
+	size_t	 i = 0;
+
+	while (i < e->sources.n && e->sources.item[i].permissions.n == 0)
+		i++;
+	if (i == e->sources.n)
+		return NULL;
+	error = walk_chain(s, e->name, &protocol);
+	if (error == NULL && !is_http(protocol))
+		error = error_format("service \"%s\" has protocol \"%s\", "
+		    "which is incompatible with L7 intentions permissions",
+		    str_or(e->name, ""), protocol);
+	free(protocol);
+	return error;
+}
+
+static char *
+entry_error(const struct store *s, const struct config_entry *e)
+{
+	if (config_is(e, KIND_INTENTIONS))
+		return intentions_error(s, e);
+	if (config_is(e, KIND_INGRESS))
+		return ingress_error(s, e);
+	if (config_is(e, KIND_ROUTER) || config_is(e, KIND_SPLITTER) ||
+	    config_is(e, KIND_RESOLVER))
+		return chain_error(s, e->name, NULL);
+	return NULL;
+}
+
+char *
+config_graph_error(const struct store *s, const struct config_entry *changed)
+{
+	static const char *const	 dependent[] = {
+		KIND_ROUTER, KIND_SPLITTER, KIND_RESOLVER, KIND_INGRESS,
+		KIND_INTENTIONS
+	};
+	const struct config_entry	*e;
+	char				*error = NULL;
+
+	if ((e = store_config(s, changed->kind, changed->name)) != NULL)
+		error = entry_error(s, e);
+	/* No other entry depends on intentions. */
+	if (config_is(changed, KIND_INTENTIONS))
+		return error;
+	for (size_t i = 0; i < NELEM(dependent); i++)
+		for (e = NULL; error == NULL &&
+		    (e = store_config_next(s, dependent[i], e)) != NULL; )
+			error = entry_error(s, e);
+	return error;
+}

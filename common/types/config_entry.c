@@ -1,0 +1,38 @@
+/*
+ * The tables of configuration entries.
+ */
+#include <stddef.h>
+
+#include "common/types/config_entry.h"
+
+SCHEMA_DEFINE(entry_path, ENTRY_PATH)
+SCHEMA_DEFINE(entry_expose, ENTRY_EXPOSE)
+SCHEMA_DEFINE(entry_limits, ENTRY_LIMITS)
+SCHEMA_DEFINE(entry_passive, ENTRY_PASSIVE)
+SCHEMA_DEFINE(entry_upstream, ENTRY_UPSTREAM)
+SCHEMA_DEFINE(entry_upstreams, ENTRY_UPSTREAMS)
+SCHEMA_DEFINE(entry_match, ENTRY_MATCH)
+SCHEMA_DEFINE(entry_destination, ENTRY_DESTINATION)
+SCHEMA_DEFINE(entry_route, ENTRY_ROUTE)
+SCHEMA_DEFINE(entry_split, ENTRY_SPLIT)
+SCHEMA_DEFINE(entry_subset, ENTRY_SUBSET)
+SCHEMA_DEFINE(entry_redirect, ENTRY_REDIRECT)
+SCHEMA_DEFINE(entry_failover, ENTRY_FAILOVER)
+SCHEMA_DEFINE(entry_ring, ENTRY_RING)
+SCHEMA_DEFINE(entry_least, ENTRY_LEAST)
+SCHEMA_DEFINE(entry_cookie, ENTRY_COOKIE)
+SCHEMA_DEFINE(entry_hash, ENTRY_HASH)
+SCHEMA_DEFINE(entry_balancer, ENTRY_BALANCER)
+SCHEMA_DEFINE(entry_tls, ENTRY_TLS)
+SCHEMA_DEFINE(entry_ingress, ENTRY_INGRESS)
+SCHEMA_DEFINE(entry_listener, ENTRY_LISTENER)
+SCHEMA_DEFINE(entry_linked, ENTRY_LINKED)
+SCHEMA_DEFINE(entry_mesh_proxy, ENTRY_MESH_PROXY)
+SCHEMA_DEFINE(entry_source, ENTRY_SOURCE)
+SCHEMA_DEFINE(source_mutation, SOURCE_MUTATION)
+SCHEMA_DEFINE(config_entry, CONFIG_ENTRY)
+SCHEMA_DEFINE(config_query, CONFIG_QUERY)
+SCHEMA_DEFINE(config_write, CONFIG_WRITE)
+SCHEMA_DEFINE(resolve_id, RESOLVE_ID)
+SCHEMA_DEFINE(resolve_name, RESOLVE_NAME)
+SCHEMA_DEFINE(resolve_query, RESOLVE_QUERY)

@@ -1,0 +1,354 @@
+/*
+ * Intentions in the store: precedence against an independent oracle, both
+ * snapshot forms, Consul's log, and who is woken.
+ */
+#include <stdio.h>
+
+#include "catalogd/server/acl/replicate_config.h"
+#include "catalogd/store/store_config.h"
+#include "common/model/intention.h"
+#include "common/schema/walk.h"
+#include "tests/unit/catalogd_store_unit.h"
+
+#define NAMES	5
+#define ANY	(NAMES - 1)	/* the index of the wildcard */
+#define STEPS	400
+
+enum verdict { NO_RULE, DENY, ALLOW };
+
+static const char *const names[NAMES] = { "api", "db", "pay", "web", "*" };
+
+/* What the oracle knows, by source and then destination. */
+struct oracle {
+	enum verdict	rule[NAMES][NAMES];
+	char		id[NAMES][NAMES][37];
+	uint64_t	random;
+};
+
+static size_t
+draw(struct oracle *o, size_t n)
+{
+	o->random = o->random * 6364136223846793005u + 1442695040888963407u;
+	return (size_t)(o->random >> 33) % n;
+}
+
+static enum verdict
+expected(const struct oracle *o, size_t from, size_t to)
+{
+	const enum verdict order[] = {
+		o->rule[from][to], o->rule[ANY][to], o->rule[from][ANY],
+		o->rule[ANY][ANY]
+	};
+
+	for (size_t i = 0; i < NELEM(order); i++)
+		if (order[i] != NO_RULE)
+			return order[i];
+	return NO_RULE;
+}
+
+static enum verdict
+decided(const struct store *s, const char *from, const char *to)
+{
+	struct intention_select		 sel = {
+		.destination = to, .wildcards = true
+	};
+	struct indexed_intentions	 list = { 0 };
+	const struct intention		*x;
+	enum verdict			 v;
+
+	store_intentions(s, &sel, &list.intentions);
+	x = intention_for_source(&list.intentions, from);
+	v = x == NULL ? NO_RULE : intention_allows(x) ? ALLOW : DENY;
+	schema_clear(&indexed_intentions_schema, &list);
+	return v;
+}
+
+static void
+mutate(struct fixture *f, const char *op, const char *id, const char *from,
+    const char *to, enum verdict v)
+{
+	struct source_mutation	m = {
+		.id = strcmp(op, "create") == 0 ? NULL : (char *)id,
+		.destination.name = (char *)to, .source.name = (char *)from,
+		.value = { .name = (char *)from, .id = (char *)id,
+		    .action = (char *)(v == ALLOW ? "allow" : "deny") }
+	};
+	struct wbuf		w;
+
+	wb_init(&w, 0);
+	store_entry_intention(&w, op, &m);
+	apply(f, &w);
+}
+
+static void
+write_text(struct fixture *f, const char *op, const char *text)
+{
+	struct config_entry	e;
+	struct wbuf		w;
+
+	ck_assert_ptr_null(config_entry_from_text(text, &e));
+	wb_init(&w, 0);
+	store_entry_config(&w, op, &e);
+	schema_clear(&config_entry_schema, &e);
+	apply(f, &w);
+	ck_assert_ptr_null(f->a.error);
+}
+
+/* Applies an entry of type 12, which is given as JSON. */
+static void
+write_old(struct fixture *f, const char *op, const char *id, const char *from,
+    const char *to, const char *more)
+{
+	struct json	*tree;
+	struct wbuf	 w;
+	char		*text, why[128];
+
+	xasprintf(&text, "{\"Op\": \"%s\", \"Intention\": {\"ID\": \"%s\", "
+	    "\"SourceName\": \"%s\", \"DestinationName\": \"%s\", %s}}", op, id,
+	    from, to, more);
+	tree = json_parse(text, strlen(text), why, sizeof(why));
+	wb_init(&w, 0);
+	wb_u8(&w, ENTRY_INTENTION);
+	any_from_json(tree, &w);
+	apply(f, &w);
+	json_free(tree);
+	free(text);
+}
+
+/* Replaces the store by its snapshot.  Returns a bit for each record type. */
+static uint64_t
+reload(struct fixture *f)
+{
+	struct store	*copy = store_new();
+	struct wbuf	 first, second;
+	struct rbuf	 r;
+	const char	*why;
+	uint64_t	 types = 0;
+
+	wb_init(&first, 0);
+	wb_init(&second, 0);
+	store_dump(f->s, &first);
+	ck_assert_int_eq(store_restore(copy, f->index, first.p, first.len,
+	    &why), 0);
+	store_dump(copy, &second);
+	ck_assert_uint_eq(first.len, second.len);
+	ck_assert_mem_eq(first.p, second.p, first.len);
+	rb_init(&r, first.p, first.len);
+	for (mp_skip(&r); r.n > 0; mp_skip(&r))
+		types |= UINT64_C(1) << rb_u8(&r);
+	wb_free(&first);
+	wb_free(&second);
+	store_free(f->s);
+	f->s = copy;
+	return types;
+}
+
+/* Returns true if all intentions of the destination have IDs. */
+static bool
+has_ids(const struct oracle *o, size_t to)
+{
+	for (size_t from = 0; from < NAMES; from++)
+		if (o->rule[from][to] != NO_RULE && o->id[from][to][0] == '\0')
+			return false;
+	return true;
+}
+
+static void
+step_by_id(struct fixture *f, struct oracle *o, size_t from, size_t to,
+    enum verdict v)
+{
+	char	*id = o->id[from][to], fresh[37];
+	bool	 possible = has_ids(o, to);
+
+	if (*id != '\0')
+		mutate(f, v == NO_RULE ? "delete" : "update", id, names[from],
+		    names[to], v);
+	else if (v != NO_RULE) {
+		(void)snprintf(fresh, sizeof(fresh),
+		    "%08x-0000-4000-8000-000000000000", (unsigned)f->index);
+		mutate(f, "create", fresh, names[from], names[to], v);
+		if (possible)
+			memcpy(id, fresh, sizeof(fresh));
+	} else
+		return;
+	ck_assert(possible == (f->a.error == NULL));
+	if (possible && (o->rule[from][to] = v) == NO_RULE)
+		*id = '\0';
+}
+
+static void
+step_by_name(struct fixture *f, struct oracle *o, size_t from, size_t to,
+    enum verdict v)
+{
+	mutate(f, v == NO_RULE ? "delete" : "upsert", NULL, names[from],
+	    names[to], v);
+	ck_assert_ptr_null(f->a.error);
+	if (v == NO_RULE && o->rule[from][to] == NO_RULE)
+		return;
+	o->rule[from][to] = v;
+	for (from = 0; from < NAMES; from++)
+		o->id[from][to][0] = '\0';
+}
+
+static void
+step_delete_entry(struct fixture *f, struct oracle *o, size_t to)
+{
+	char *text;
+
+	xasprintf(&text, "Kind = \"" KIND_INTENTIONS "\" Name = \"%s\"",
+	    names[to]);
+	write_text(f, "delete", text);
+	free(text);
+	for (size_t from = 0; from < NAMES; from++) {
+		o->rule[from][to] = NO_RULE;
+		o->id[from][to][0] = '\0';
+	}
+}
+
+/* Makes one store follow another, as a secondary datacenter does. */
+static size_t
+replicate(const struct store *primary, struct fixture *secondary)
+{
+	const struct config_entry	*e = NULL;
+	struct config_entry_vec		 list = { 0 };
+	struct follow_changes		 changes = { 0 };
+
+	while ((e = store_config_next(primary, NULL, e)) != NULL)
+		*(struct config_entry *)VEC_ADD(&list) = *e;
+	follow_config_changes(secondary->s, &list, true, &changes);
+	for (size_t i = 0; i < changes.n; i++)
+		apply(secondary, &changes.item[i]);
+	free(changes.item);
+	free(list.item);
+	return changes.n;
+}
+
+static void
+check_step(const struct fixture *f, const struct fixture *secondary,
+    const struct oracle *before, const struct oracle *o)
+{
+	for (size_t from = 0; from < ANY; from++)
+		for (size_t to = 0; to < ANY; to++) {
+			enum verdict v = expected(o, from, to);
+
+			ck_assert(decided(f->s, names[from], names[to]) == v);
+			ck_assert(decided(secondary->s, names[from],
+			    names[to]) == v);
+			if (v == expected(before, from, to))
+				continue;
+			ck_assert(changed(f, WATCH_INTENTIONS_TO, names[to]) ||
+			    changed(f, WATCH_INTENTIONS_TO, "*"));
+			ck_assert(changed(f, WATCH_INTENTIONS_FROM, "*") ||
+			    changed(f, WATCH_INTENTIONS_FROM, names[from]));
+		}
+}
+
+static void
+run_seed(uint64_t seed)
+{
+	struct oracle	o = { .random = seed }, before;
+	struct fixture	f, secondary;
+
+	setup(&f);
+	setup(&secondary);
+	for (int i = 0; i < STEPS; i++) {
+		size_t from = draw(&o, NAMES), to = draw(&o, NAMES);
+		size_t how = draw(&o, 10);
+		enum verdict v = (enum verdict)draw(&o, 3);
+
+		before = o;
+		changes_clear(&f.ch);
+		if (how == 0)
+			step_delete_entry(&f, &o, to);
+		else if (how < 3)
+			step_by_name(&f, &o, from, to, v);
+		else
+			step_by_id(&f, &o, from, to, v);
+		for (size_t other = 0; other < NAMES; other++)
+			ck_assert(other == to ||
+			    !changed(&f, WATCH_INTENTIONS_TO, names[other]));
+		if (draw(&o, 8) == 0)
+			ck_assert((reload(&f) & 1u << ENTRY_CONFIG) == 0);
+		(void)replicate(f.s, &secondary);
+		ck_assert_uint_eq(replicate(f.s, &secondary), 0);
+		check_step(&f, &secondary, &before, &o);
+	}
+	teardown(&secondary);
+	teardown(&f);
+}
+
+START_TEST(random_writes_agree_with_the_oracle)
+{
+	const char *seed = getenv("SEED");
+
+	for (uint64_t i = 1; i <= 4; i++)
+		run_seed(strtoull(str_or(seed, "0"), NULL, 10) * 4 + i);
+}
+END_TEST
+
+#define ALLOWS	"\"Action\": \"allow\""
+#define DENIES	"\"Action\": \"deny\""
+
+START_TEST(the_old_log_is_applied_as_consul_did)
+{
+	struct fixture f;
+
+	setup(&f);
+	write_old(&f, "create", S1, "web", "db", DENIES);
+	write_old(&f, "create", S2, "WEB", "DB", ALLOWS);	/* rejected */
+	ck_assert_ptr_null(store_intention_entry(f.s, S2));
+	write_old(&f, "update", S1, "web", "pay", DENIES);
+	ck_assert(decided(f.s, "web", "db") == NO_RULE);
+	ck_assert(decided(f.s, "web", "pay") == DENY);
+	write_old(&f, "create", S2, "*", "*", DENIES ", \"SourceNS\": \"*\", "
+	    "\"DestinationNS\": \"*\"");
+	write_old(&f, "create", S3, "*", "*", ALLOWS);
+	(void)reload(&f);
+	ck_assert(decided(f.s, "api", "db") == ALLOW);
+	write_old(&f, "delete", S3, "", "", ALLOWS);
+	ck_assert(decided(f.s, "api", "db") == DENY);
+	write_old(&f, "create", S3, "api", "db", ALLOWS ", \"SourceNS\": \"x\"");
+	ck_assert(decided(f.s, "api", "db") == DENY);
+	teardown(&f);
+}
+END_TEST
+
+START_TEST(consuls_conversion_leaves_only_its_entries)
+{
+	struct fixture f;
+
+	setup(&f);
+	write_old(&f, "create", S1, "web", "db", ALLOWS);
+	write_old(&f, "create", S2, "old", "vault", ALLOWS);
+	write_text(&f, "upsert", "Kind = \"" KIND_INTENTIONS "\" Name = \"db\" "
+	    "Sources { Name = \"web\" Action = \"deny\" Precedence = 9 }");
+	write_old(&f, "delete-all", "", "", "", ALLOWS);
+	ck_assert((reload(&f) & 1u << ENTRY_INTENTION) == 0);
+	ck_assert(decided(f.s, "web", "db") == DENY);
+	ck_assert(decided(f.s, "old", "vault") == NO_RULE);
+	teardown(&f);
+}
+END_TEST
+
+START_TEST(http_permissions_alone_need_the_new_form)
+{
+	struct fixture f;
+
+	setup(&f);
+	mutate(&f, "upsert", NULL, "web", "db", DENY);
+	write_text(&f, CONFIG_OP_COPY, "Kind = \"" KIND_INTENTIONS "\" "
+	    "Name = \"api\" Sources { Name = \"web\" Precedence = 9 "
+	    "Permissions { Action = \"allow\" HTTP { PathExact = \"/\" } } }");
+	ck_assert((reload(&f) & 1u << ENTRY_INTENTION) == 0);
+	ck_assert(decided(f.s, "web", "api") == DENY);
+	mutate(&f, "delete", NULL, "web", "api", DENY);
+	ck_assert((reload(&f) & (1u << ENTRY_CONFIG | 1u << 31)) == 0);
+	ck_assert(decided(f.s, "web", "DB") == DENY);
+	teardown(&f);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_intention", random_writes_agree_with_the_oracle,
+    the_old_log_is_applied_as_consul_did,
+    consuls_conversion_leaves_only_its_entries,
+    http_permissions_alone_need_the_new_form)
