@@ -184,6 +184,14 @@ const struct command commands[] = {
 	  "value from get-config, the current key is kept.",
 	  "discoctl connect ca set-config -config-file=ca.json\n",
 	  cmd_ca_set },
+	{ "connect envoy", TASK_SECURE, CMD_HTTP | CMD_NS,
+	  "-bootstrap [options]",
+	  "Let Nomad start a sidecar other than Envoy",
+	  "Prints an empty configuration for Envoy, without contacting the "
+	  "agent. Nomad runs this command before it starts any sidecar. disco "
+	  "cannot configure Envoy, so the command fails without -bootstrap.",
+	  "discoctl connect envoy -bootstrap\n",
+	  cmd_connect_envoy },
 	{ "connect proxy", TASK_SECURE, CMD_HTTP,
 	  "[options]",
 	  "Run the mesh proxy of one service in the foreground",

@@ -1,5 +1,5 @@
 /*
- * Entry point of the "connect proxy" command.
+ * Entry points of the commands "connect envoy" and "connect proxy".
  * See struct command for the calling convention.
  */
 #ifndef DISCOCTL_PROXY_CMD_H
@@ -7,6 +7,7 @@
 
 #include "discoctl/lib/ctl.h"
 
+int cmd_connect_envoy(struct ctl *, int, char **);
 int cmd_connect_proxy(struct ctl *, int, char **);
 
 #endif

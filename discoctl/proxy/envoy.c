@@ -1,0 +1,45 @@
+/*
+ * The "connect envoy" command.  disco has no xDS server, so it cannot configure
+ * Envoy.  Nomad runs the command before it starts any sidecar, and needs only
+ * its success.
+ */
+#include "common/base/util.h"
+#include "discoctl/proxy/cmd.h"
+
+#define IGNORED	"Accepted without effect."
+
+int
+cmd_connect_envoy(struct ctl *c, int argc, char **argv)
+{
+	const char		*gateway = NULL, *unused = NULL;
+	bool			 bootstrap = false;
+	const struct opt	 opts[] = {
+		{ "bootstrap", OPT_FLAG, &bootstrap, NULL,
+		  "Print an empty configuration and succeed.", NULL },
+		{ "gateway", OPT_STR, &gateway, "<kind>",
+		  "Refused, because disco has no gateways.", NULL },
+		{ "proxy-id", OPT_STR, &unused, "<id>", IGNORED, NULL },
+		{ "sidecar-for", OPT_STR, &unused, "<id>", IGNORED, NULL },
+		{ "address", OPT_STR, &unused, "<address>", IGNORED, NULL },
+		{ "admin-bind", OPT_STR, &unused, "<address>", IGNORED, NULL },
+		{ "grpc-addr", OPT_STR, &unused, "<address>", IGNORED, NULL },
+		{ "grpc-ca-file", OPT_STR, &unused, "<path>", IGNORED, NULL },
+		{ 0 }
+	};
+	int			 status;
+
+	/* Envoy's own arguments may follow, and must not hide the reason. */
+	if (options(c, opts, argc, argv, &status) == -1)
+		return status;
+	if (!str_empty(gateway)) {
+		fprintf(stderr, "Cannot set up a gateway: disco has none.\n");
+		return 1;
+	}
+	fprintf(stderr, "%s: disco has no xDS server. Use \"discoctl connect "
+	    "proxy\" or proxyd as the sidecar.\n", bootstrap ?
+	    "The configuration for Envoy is empty" : "Cannot run Envoy");
+	if (!bootstrap)
+		return 1;
+	puts("{}");
+	return 0;
+}
