@@ -21,8 +21,10 @@ proxy_json() {
 upstream() { # SERVICE PORT [MEMBERS]
 	echo "{ \"DestinationName\": \"$1\", \"LocalBindPort\": $2 ${3:+, $3} }"
 }
+# The MEMBERS of an upstream whose connections must not fail on a busy machine.
+PATIENT='"Config": { "connect_timeout_ms": 180000 }'
 # looped_json SERVICE LOCAL-PORT: a proxy that reaches its own service at port 9191.
-looped_json() { proxy_json "$1" 21000 "$2" "$(upstream "$1" 9191)"; }
+looped_json() { proxy_json "$1" 21000 "$2" "$(upstream "$1" 9191 "$PATIENT")"; }
 register() { # NODE JSON [TOKEN]
 	on "$1" curl -sSf -m "$HANGS_S" -X PUT -H "X-Consul-Token: ${3:-}" -d "$2" \
 	    http://127.0.0.1:8500/v1/agent/service/register

@@ -208,6 +208,9 @@ show_features(struct adopt *a, const struct adopt_view *v)
 	else
 		printf("The datacenter uses no feature that disco lacks.\n");
 	table_free(t);
+	for (size_t i = 0; i < ADOPT_FEATURES; i++)
+		if (count[i] > 0 && adopt_features[i].advice != NULL)
+			printf("\n%s", adopt_features[i].advice);
 	fflush(stdout);
 	return any;
 }

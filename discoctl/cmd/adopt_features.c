@@ -21,35 +21,47 @@ enum {
 	RECORD_ENTRY = 22, RECORD_AUTH_METHOD = 27, RECORD_PEERING = 35
 };
 
+static const char sidecar_advice[] =
+"The catalog does not show which program runs a sidecar, so check each one:\n"
+"- \"consul connect proxy\" keeps working. To replace it with proxyd, stop it\n"
+"  and set connect.proxyd once its host runs disco.\n"
+"- Envoy needs xDS, which disco lacks. Replace it with \"discoctl connect\n"
+"  proxy\" first. That works with Consul too, but relays only TCP.\n"
+"- For Nomad's sidecars, see docs/guides/service-mesh-nomad.md.\n"
+"Set connect.enabled on disco's servers. When no Envoy is left, use -force.\n";
+
 const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Cluster peering", "Imported services disappear, and exports stop.",
-	    { "peering", "entry:exported-services", "entry:sameness-group" } },
+	    { "peering", "entry:exported-services", "entry:sameness-group" },
+	    NULL },
 	{ "Admin partitions", "Their data is stored but not served.",
-	    { "partition" } },
+	    { "partition" }, NULL },
 	{ "Namespaces", "Their data is stored but not served.",
-	    { "namespace" } },
+	    { "namespace" }, NULL },
 	{ "Gateways", "They get no configuration.",
 	    { "service:mesh-gateway", "service:ingress-gateway",
 	    "service:terminating-gateway", "service:api-gateway",
 	    "entry:ingress-gateway", "entry:terminating-gateway",
-	    "entry:api-gateway", "entry:bound-api-gateway" } },
+	    "entry:api-gateway", "entry:bound-api-gateway" }, NULL },
 	{ "HTTP routing", "Routes, splits and resolvers have no effect.",
 	    { "entry:service-router", "entry:service-splitter",
-	    "entry:service-resolver", "entry:http-route", "entry:tcp-route" } },
+	    "entry:service-resolver", "entry:http-route", "entry:tcp-route" },
+	    NULL },
 	{ "Transparent proxies", "They get no upstreams.",
-	    { "mode:transparent" } },
-	{ "Envoy and other proxies", "They get no configuration.",
-	    { "service:connect-proxy" } },
+	    { "mode:transparent" }, NULL },
+	{ "Sidecars, if Envoy runs them", "Envoy gets no configuration.",
+	    { "service:connect-proxy" }, sidecar_advice },
 	{ "HTTP permissions and JWT rules", "Such intentions deny everything.",
-	    { "HTTP intention", "entry:jwt-provider" } },
+	    { "HTTP intention", "entry:jwt-provider" }, NULL },
 	{ "Other configuration entries", "They have no effect.",
-	    { "other entry" } },
+	    { "other entry" }, NULL },
 	{ "Queries to peers or targets", "They fail, or do not fail over.",
-	    { "query" } },
+	    { "query" }, NULL },
 	{ "External CAs and check types",
 	    "Vault and AWS do not sign; Docker and OS checks do not run.",
-	    { "provider", "check:docker", "check:os_service" } },
-	{ "Auth methods other than jwt", "Logins fail.", { "auth method" } },
+	    { "provider", "check:docker", "check:os_service" }, NULL },
+	{ "Auth methods other than jwt", "Logins fail.", { "auth method" },
+	    NULL },
 };
 
 /* What is needed of the CA's configuration and of an auth method. */

@@ -15,6 +15,7 @@ struct adopt_feature {
 	const char	*name;
 	const char	*effect;	/* of a move to disco */
 	const char	*signs[9];	/* see adopt_features.c */
+	const char	*advice;	/* whole lines, or NULL */
 };
 extern const struct adopt_feature adopt_features[ADOPT_FEATURES];
 
