@@ -249,7 +249,7 @@ static const struct route routes[] = {
 	    NULL },
 	{ "/v1/agent/connect/ca/roots", M_GET, JUDGED, ep_connect_roots, NULL },
 	{ "/v1/agent/connect/ca/leaf/", M_GET, JUDGED, ep_connect_leaf, NULL },
-	{ "/v1/discovery-chain/", M_GET | M_POST | R_READ, ANYBODY,
+	{ "/v1/discovery-chain/", M_GET | M_POST | R_READ, JUDGED,
 	    ep_discovery_chain, NULL },
 	{ "/v1/config", M_PUT | R_LOGGED, JUDGED, ep_config_write, NULL },
 	{ "/v1/config/", M_GET | M_DELETE | R_LOGGED, JUDGED, ep_config_entry,

@@ -21,30 +21,6 @@ ep_profiles(struct request *r)
 	    "disco does not provide Go profiles (pprof)");
 }
 
-/* Begins an error that on Consul's clients comes from the servers. */
-static const char *
-by_servers(const struct request *r)
-{
-	return r->apid->agent.server ? "" : ERR_CALL_PREFIX;
-}
-
-static void
-ep_connect_disabled(struct request *r)
-{
-	failed_read_headers(r);
-	reply_text(r, 500, "%sConnect must be enabled in order to use this "
-	    "endpoint", by_servers(r));
-}
-
-void
-ep_discovery_chain(struct request *r)
-{
-	if (*r->tail == '\0')
-		reply_text(r, 400, "Bad request: Missing chain name");
-	else
-		ep_connect_disabled(r);
-}
-
 /*
  * Reads a list that is always empty, for its index headers and to block.  The
  * request's filter is not sent, because it is meant for other rows.

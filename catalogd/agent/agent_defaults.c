@@ -1,7 +1,7 @@
 /*
  * Central defaults of proxies (enable_central_service_config).
  *
- * Each registered proxy has a blocking query of
+ * Each registered sidecar has a blocking query of
  * ConfigEntry.ResolveServiceConfig.  The result is merged into the service, so
  * the API, the catalog and proxyd all see it.  The settings that were
  * registered are kept beside it, and only those are stored.
@@ -23,7 +23,7 @@ struct defaults_query {
 	TAILQ_ENTRY(defaults_query) entry;
 	struct agent_api	*api;
 	char			*id;		/* of the service */
-	struct defaults_request	 request;	/* with its own token */
+	struct resolve_query	 request;	/* with its own token */
 	uint64_t		 gen;		/* of the service, for that */
 	uint64_t		 index, next_ms;
 	void			*call;
@@ -31,10 +31,12 @@ struct defaults_query {
 	bool			 failing;
 };
 
+/* As in Consul, only the proxy of one particular instance gets defaults. */
 static bool
-is_proxy(const struct node_service *service)
+is_sidecar(const struct node_service *service)
 {
-	return strcmp(str_or(service->kind, ""), "connect-proxy") == 0;
+	return strcmp(str_or(service->kind, ""), "connect-proxy") == 0 &&
+	    !str_empty(service->proxy.destination_service_id);
 }
 
 /* ---- merging ---- */
@@ -79,7 +81,7 @@ agent_defaults_keep(struct agent *a, struct local_service *s,
 
 	if (d == NULL)
 		return;
-	if (s->deleted || !is_proxy(svc) ||
+	if (s->deleted || !is_sidecar(svc) ||
 	    strcmp(str_or(d->own.destination_service_name, ""),
 	    str_or(svc->proxy.destination_service_name, "")) != 0) {
 		agent_defaults_free(s);
@@ -165,7 +167,7 @@ static void
 query_start(struct defaults_query *q, uint64_t now)
 {
 	struct agent_api	*api = q->api;
-	struct defaults_request	 request = q->request;	/* borrowed */
+	struct resolve_query	 request = q->request;	/* borrowed */
 
 	request.datacenter = api->agent->conf.datacenter;
 	request.token = agent_token_of(api->agent, request.token);
@@ -173,7 +175,7 @@ query_start(struct defaults_query *q, uint64_t now)
 	request.max_query_time = WAIT_MS * NS_PER_MS;
 	q->next_ms = now + GAP_MS;
 	q->call = api->ops.call("ConfigEntry.ResolveServiceConfig",
-	    &defaults_request_schema, &request, TIMEOUT_MS, on_response, q,
+	    &resolve_query_schema, &request, TIMEOUT_MS, on_response, q,
 	    api->ops.route);
 }
 
@@ -183,14 +185,14 @@ query_stop(struct defaults_query *q)
 	if (q->call != NULL)
 		q->api->ops.cancel(q->call, q->api->ops.route);
 	q->call = NULL;
-	schema_clear(&defaults_request_schema, &q->request);
+	schema_clear(&resolve_query_schema, &q->request);
 }
 
 /* Starts over if the registration needs other defaults than before. */
 static void
 query_update(struct defaults_query *q, struct local_service *s)
 {
-	struct defaults_request request;
+	struct resolve_query request;
 
 	q->gen = s->gen;
 	s->defaults_wanted = true;
@@ -198,8 +200,8 @@ query_update(struct defaults_query *q, struct local_service *s)
 	    &s->svc.proxy, &request);
 	str_set(&request.token, s->token);
 	if (s->defaults != NULL &&
-	    schema_equal(&defaults_request_schema, &request, &q->request)) {
-		schema_clear(&defaults_request_schema, &request);
+	    schema_equal(&resolve_query_schema, &request, &q->request)) {
+		schema_clear(&resolve_query_schema, &request);
 		return;
 	}
 	query_stop(q);
@@ -226,7 +228,7 @@ review(struct agent_api *api)
 	api->defaults_gen = api->agent->service_gen;
 	TAILQ_FOREACH_SAFE(q, &api->defaults, entry, next) {
 		s = agent_service_any(api->agent, q->id);
-		if (s == NULL || s->deleted || !is_proxy(&s->svc)) {
+		if (s == NULL || s->deleted || !is_sidecar(&s->svc)) {
 			if (s != NULL)
 				s->defaults_wanted = false;
 			query_free(api, q);
@@ -234,7 +236,7 @@ review(struct agent_api *api)
 			query_update(q, s);
 	}
 	RB_FOREACH(s, local_services, &api->agent->services) {
-		if (s->deleted || s->defaults_wanted || !is_proxy(&s->svc))
+		if (s->deleted || s->defaults_wanted || !is_sidecar(&s->svc))
 			continue;
 		q = xcalloc(1, sizeof(*q));
 		q->api = api;

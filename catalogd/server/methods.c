@@ -7,6 +7,7 @@
 #include "catalogd/store/store.h"
 #include "common/types/agent.h"
 #include "common/types/auto_config.h"
+#include "common/types/chain.h"
 #include "common/types/config_entry.h"
 #include "common/types/phase.h"
 

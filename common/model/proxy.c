@@ -165,19 +165,20 @@ is_service(const struct proxy_upstream *u)
 }
 
 void
-proxy_defaults_request(const struct proxy_config *p, struct defaults_request *q)
+proxy_defaults_request(const struct proxy_config *p, struct resolve_query *q)
 {
 	struct proxy_upstream_vec	 list;
-	struct defaults_id		*id;
+	struct resolve_id		*id;
 
 	memset(q, 0, sizeof(*q));
 	str_set(&q->name, p->destination_service_name);
-	str_set(&q->mesh_gateway.mode, p->mesh_gateway.mode);
+	str_set(&q->mode, p->mode);
+	str_set(&q->gateway.mode, p->mesh_gateway.mode);
 	upstreams_read(p, &list);
 	for (size_t i = 0; i < list.n; i++) {
 		if (!is_service(&list.item[i]))
 			continue;
-		id = VEC_ADD(&q->upstream_ids);
+		id = VEC_ADD(&q->ids);
 		str_set(&id->id, list.item[i].destination_name);
 	}
 	value_clear(K_LIST, &proxy_upstream_schema, &list);

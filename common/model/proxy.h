@@ -30,7 +30,7 @@ bool proxy_same(const struct proxy_config *, const struct proxy_config *);
 
 /* Fills in the request for a translated proxy's central defaults. */
 void proxy_defaults_request(const struct proxy_config *,
-    struct defaults_request *);
+    struct resolve_query *);
 /* Adds the defaults to a translated proxy.  Its own settings win. */
 void proxy_merge(struct proxy_config *, const struct defaults_response *);
 

@@ -7,7 +7,7 @@
 #define COMMON_TYPES_PROXY_H
 
 #include "common/schema/schema.h"
-#include "common/types/rpc.h"
+#include "common/types/config_entry.h"
 
 #define EXPOSE_PATH(F, T)						\
 	F(T, INT, , listener_port, "ListenerPort", S_OPT, "listener_port") \
@@ -51,19 +51,9 @@ SCHEMA_DECLARE(upstream_gateway, UPSTREAM_GATEWAY)
 	    "mesh_gateway")
 SCHEMA_DECLARE(proxy_upstream, PROXY_UPSTREAM)
 
-/* ConfigEntry.ResolveServiceConfig, as far as an agent uses it. */
-#define DEFAULTS_ID(F, T)						\
-	F(T, STR, , id, "ID", 0, NULL)
-SCHEMA_DECLARE(defaults_id, DEFAULTS_ID)
-#define DEFAULTS_REQUEST(F, T)						\
-	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
-	F(T, STR, , name, "Name", 0, NULL)				\
-	F(T, STRUCT, mesh_gateway, mesh_gateway, "MeshGateway", 0, NULL) \
-	F(T, LIST, defaults_id, upstream_ids, "UpstreamIDs", 0, NULL)	\
-	QUERY_OPTIONS(F, T)
-SCHEMA_DECLARE(defaults_request, DEFAULTS_REQUEST)
+/* The response to a resolve_query, as far as an agent uses it. */
 #define DEFAULTS_UPSTREAM(F, T)						\
-	F(T, STRUCT, defaults_id, upstream, "Upstream", 0, NULL)	\
+	F(T, STRUCT, resolve_id, upstream, "Upstream", 0, NULL)	\
 	F(T, ANY, , config, "Config", 0, NULL)
 SCHEMA_DECLARE(defaults_upstream, DEFAULTS_UPSTREAM)
 #define DEFAULTS_RESPONSE(F, T)						\

@@ -531,6 +531,9 @@ KINDS = {
     "GET /v1/agent/connect/ca/leaf/": needs("service:write:web", tail("web")),
     "POST /v1/agent/connect/authorize": needs("service:write:web", tail("", {
         "Target": "web", "ClientCertURI": "spiffe://x.consul/ns/default/dc/dc1/svc/pay"})),
+    "GET /v1/discovery-chain/": needs("service:read:web", tail("web")),
+    "POST /v1/discovery-chain/": needs("service:read:web", tail("web", {"OverrideProtocol": "x"})),
+    "DiscoveryChain.Get": needs("service:read:web", lambda d: {"Name": "web"}),
     "ConnectCA.Sign": needs("service:write:pay", lambda d: {"CSR": d.csr["pay"]}),
     **each(fails(), """Ticket.Join, AutoEncrypt.Sign, AutoConfig.InitialConfiguration,
            AutoConfig.Authorize"""),
@@ -587,10 +590,8 @@ KINDS = {
     **each(rows(), """GET /v1/disco/caller, GET /v1/peerings, GET /v1/partitions,
            GET /v1/exported-services,
            GET /v1/imported-services, GET /v1/internal/federation-states/mesh-gateways,
-           FederationState.ListMeshGateways, GET /v1/discovery-chain/,
-           POST /v1/discovery-chain/"""),
-    **each(fails(), """FederationState.Apply, DiscoveryChain.Get,
-           ConnectCA.SignIntermediate"""),
+           FederationState.ListMeshGateways"""),
+    **each(fails(), """FederationState.Apply, ConnectCA.SignIntermediate"""),
 
     # Methods inside a node, which the routes above use.  The RPC port must refuse them.
     **each(fails(), """Parent.Status, Parent.Host, Parent.Reload, Parent.Leave, Parent.DNSLog,

@@ -15,6 +15,7 @@
 #include "common/codec/json.h"
 #include "common/types/agent.h"
 #include "common/types/auto_config.h"
+#include "common/types/chain.h"
 #include "common/types/connect.h"
 #include "common/types/config_entry.h"
 #include "common/types/phase.h"

@@ -63,7 +63,6 @@ quiet_refusal(const char *method)
 	static const struct { const char *service, *why; } t[] = {
 		{ "ACL.", ERR_ACL_DISABLED },
 		{ "ConnectCA.", connect_off },
-		{ "DiscoveryChain.", connect_off },
 		{ "FederationState.",
 		    "disco's servers do not support federation states" },
 	};
