@@ -11,6 +11,7 @@
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/store/store_config.h"
 #include "common/base/duration.h"
 #include "common/types/chain.h"
@@ -177,8 +178,9 @@ judge_chain(struct server *srv, const struct acl *acl, const void *req,
 {
 	const struct chain_request *q = req;
 
-	(void)srv;
-	return may(acl, ACL_SERVICE, MAY_READ, str_or(q->name, ""), r);
+	return may(acl, ACL_SERVICE, MAY_READ, str_or(q->name, ""), r) &&
+	    may(acl, ACL_SERVICE, MAY_READ, config_stored_name(srv,
+	    KIND_SERVICE_DEFAULTS, q->name), r);
 }
 
 READ_METHOD(discovery_chain_get, .enter = ca_enter, .judge = judge_chain)

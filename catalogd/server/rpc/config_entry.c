@@ -59,6 +59,14 @@ kind_is_valid(const char *kind, struct reply *r)
 	return false;
 }
 
+const char *
+config_stored_name(const struct server *srv, const char *kind, const char *name)
+{
+	const struct config_entry *e = store_config(srv->store, kind, name);
+
+	return str_or(e != NULL ? e->name : name, "");
+}
+
 /* ---- reads ---- */
 
 /* If r is not NULL, a denial sets its error. */
@@ -80,8 +88,9 @@ judge_get(struct server *srv, const struct acl *acl, const void *req,
 {
 	const struct config_query *q = req;
 
-	(void)srv;
-	return !config_kind_known(q->kind) || may_read(acl, q->kind, q->name, r);
+	return !config_kind_known(q->kind) ||
+	    (may_read(acl, q->kind, q->name, r) && may_read(acl, q->kind,
+	    config_stored_name(srv, q->kind, q->name), r));
 }
 
 static void
@@ -194,12 +203,15 @@ judge_write(struct server *srv, const struct acl *acl, const void *req,
 	enum acl_resource	resource;
 	bool			allowed;
 
-	(void)srv;
 	if (!decode_entry(req, &e, r))
 		return false;
 	resource = guards[config_kind(e.kind)->guard].write;
-	allowed = may(acl, resource, MAY_WRITE, resource == ACL_OPERATOR ? "" :
-	    str_or(e.name, ""), r);
+	if (resource == ACL_OPERATOR)
+		allowed = may(acl, resource, MAY_WRITE, "", r);
+	else
+		allowed = may(acl, resource, MAY_WRITE, str_or(e.name, ""),
+		    r) && may(acl, resource, MAY_WRITE,
+		    config_stored_name(srv, e.kind, e.name), r);
 	schema_clear(&config_entry_schema, &e);
 	return allowed;
 }

@@ -18,6 +18,12 @@ struct server;
  */
 bool config_enter_primary(struct server *, void *req, bool here,
     struct reply *);
+/*
+ * Returns the name as the stored entry spells it, or as given if there is none.
+ * Entries ignore case and ACLs do not, so a request needs permission for both.
+ */
+const char *config_stored_name(const struct server *, const char *kind,
+    const char *name);
 /* Sets the reply's error and frees the text.  Returns false if it is NULL. */
 bool config_refuse(struct reply *, char *error);
 

@@ -251,7 +251,9 @@ judge_apply(struct server *srv, const struct acl *acl, const void *req,
 
 	if (!names_id(q))
 		return may(acl, ACL_INTENTION, MAY_WRITE,
-		    str_or(q->intention.destination_name, ""), r);
+		    str_or(q->intention.destination_name, ""), r) &&
+		    may(acl, ACL_INTENTION, MAY_WRITE, config_stored_name(srv,
+		    KIND_INTENTIONS, q->intention.destination_name), r);
 	e = store_intention_entry(srv->store, q->intention.id);
 	return e == NULL || acl_allows(acl, ACL_INTENTION, MAY_WRITE,
 	    str_or(e->name, "")) || lacks(ACL_INTENTION, MAY_WRITE, "", r);
