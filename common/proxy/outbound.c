@@ -66,6 +66,19 @@ on_connected(struct stream *stream, void *arg)
 	free(sni);
 }
 
+/* The list can change between attempts, so their number alone does not tell. */
+static bool
+has_untried(const struct engine_conn *conn, const struct engine_listener *l)
+{
+	uint64_t	 now = ev_now(conn->sidecar->engine->ev);
+	size_t		 i;
+
+	for (i = 0; i < l->upstream->instances.n; i++)
+		if (l->avoid_until_ms[i] <= now)
+			return true;
+	return conn->attempts < l->upstream->instances.n;
+}
+
 static void
 on_failed(struct stream *stream, const char *why, void *arg)
 {
@@ -82,7 +95,7 @@ on_failed(struct stream *stream, const char *why, void *arg)
 		engine_avoid(listener, conn->instance.address,
 		    ev_now(conn->sidecar->engine->ev) + BALANCE_AVOID_MS);
 	if (listener == NULL || conn->attempts >= ATTEMPTS_MAX ||
-	    conn->attempts >= listener->upstream->instances.n)
+	    !has_untried(conn, listener))
 		engine_conn_free(conn);
 	else
 		dial(conn);
