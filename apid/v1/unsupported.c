@@ -1,7 +1,7 @@
 /*
  * Endpoints for features that disco does not have: gateways, peering and
- * federation.  Clients probe them, so the answer is not 404 but that of a Consul
- * server where the feature is off or unused.
+ * federation.  Clients probe them, so the answer is not 404 but that of a
+ * Consul server where the feature is off or unused.
  */
 #include <string.h>
 

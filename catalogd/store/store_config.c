@@ -98,7 +98,7 @@ row_new(struct config_entry *e)
 	return row;
 }
 
-/* Raises the table's index, and wakes the entry's watchers unless ch is NULL. */
+/* Raises the table's index, and reports the change unless ch is NULL. */
 static void
 config_touch(struct store *s, uint64_t index, const struct config_entry *e,
     struct changes *ch)
@@ -227,9 +227,9 @@ apply_config(struct store *s, uint64_t index, const uint8_t *p, size_t len,
 	done = strstr(op, "-cas") == NULL ||
 	    e.modify_index == (old != NULL ? old->modify_index : 0);
 	if (done && a->error == NULL)
-		a->error = config_change(s, index, strstr(op, "delete") != NULL ?
-		    CONFIG_DELETE : CONFIG_PUT, strstr(op, CONFIG_OP_COPY) ==
-		    NULL, &e, ch);
+		a->error = config_change(s, index,
+		    strstr(op, "delete") != NULL ? CONFIG_DELETE : CONFIG_PUT,
+		    strstr(op, CONFIG_OP_COPY) == NULL, &e, ch);
 	if (a->error == NULL)
 		mp_bool(&a->body, done);
 	schema_clear(&config_entry_schema, &e);

@@ -50,7 +50,8 @@ store_service_protocol(const struct store *s, const char *service)
 		p = mp_get_raw(&r, &len);
 		if (mp_raw_is(p, len, "protocol") && mp_peek(&r) == MP_RAW) {
 			p = mp_get_raw(&r, &len);
-			return p != NULL && len > 0 ? xmemdup_str(p, len) : NULL;
+			return p != NULL && len > 0 ? xmemdup_str(p, len) :
+			    NULL;
 		}
 		mp_skip(&r);
 	}
@@ -165,7 +166,7 @@ walk_resolver(struct chain *c, struct target t, bool with_failover)
 
 	if (c->error != NULL)
 		return;
-	if (*t.subset != '\0' &&
+	if (!str_empty(t.subset) &&
 	    (e == NULL || !config_has_subset(e, t.subset))) {
 		c->error = error_format("service \"%s\" does not have a subset "
 		    "named \"%s\"", t.service, t.subset);
@@ -190,7 +191,9 @@ static struct target
 target_of(const char *service, const char *subset)
 {
 	/* Consul validates with this datacenter, whatever its own is called. */
-	return (struct target){ str_or(service, ""), str_or(subset, ""), "dc1" };
+	return (struct target){
+		str_or(service, ""), str_or(subset, ""), "dc1"
+	};
 }
 
 /* Returns false if the splitter is already being walked. */
@@ -218,7 +221,7 @@ enter_splitter(struct chain *c, const char *name)
 static void
 walk_service(struct chain *c, struct target t)
 {
-	const struct config_entry *e = *t.subset != '\0' ? NULL :
+	const struct config_entry *e = !str_empty(t.subset) ? NULL :
 	    store_config(c->s, KIND_SPLITTER, t.service);
 
 	if (e == NULL) {
@@ -247,7 +250,9 @@ walk_chain(const struct store *s, const char *name, char **protocol)
 {
 	const struct config_entry	*e = store_config(s, KIND_ROUTER, name);
 	const struct entry_destination	*to;
-	struct chain			 c = { .s = s, .name = str_or(name, "") };
+	struct chain			 c = {
+		.s = s, .name = str_or(name, "")
+	};
 
 	if (e != NULL) {
 		c.needs_http = true;

@@ -77,7 +77,7 @@ intention_of_source(const struct config_entry *e, const struct entry_source *s,
 		.permissions = s->permissions, .jwt = e->jwt,
 		.meta = str_empty(s->id) ? e->meta : s->meta,
 		.precedence = s->precedence, .create_index = e->create_index,
-		.modify_index = e->modify_index
+		.modify_index = e->modify_index, .hash = s->hash
 	};
 
 	if (s->modify_index != 0) {
@@ -85,7 +85,7 @@ intention_of_source(const struct config_entry *e, const struct entry_source *s,
 		x.modify_index = s->modify_index;
 	}
 	schema_copy(&intention_schema, out, &x);
-	if (!str_empty(s->id))
+	if (!str_empty(s->id) && s->hash.n == 0)
 		set_hash(out);
 }
 

@@ -62,7 +62,8 @@ static void
 put_format(uint64_t index, bool derived, struct wbuf *w)
 {
 	struct metadata m = {
-		(char *)FORMAT_KEY, (char *)FORMAT_ENTRIES, derived, index, index
+		.key = (char *)FORMAT_KEY, .value = (char *)FORMAT_ENTRIES,
+		.derived = derived, .create_index = index, .modify_index = index
 	};
 
 	schema_encode(&metadata_schema, &m, w);
@@ -107,7 +108,7 @@ intention_add_source(struct config_entry *e, const struct intention *x)
 		.type = (char *)str_or(x->source_type, "consul"),
 		.description = x->description, .created = x->created_at,
 		.updated = x->updated_at, .create_index = x->create_index,
-		.modify_index = x->modify_index
+		.modify_index = x->modify_index, .hash = x->hash
 	};
 
 	if (str_empty(x->source_name) || str_empty(x->destination_name) ||

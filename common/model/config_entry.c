@@ -10,7 +10,7 @@
 #include "common/model/config_entry.h"
 #include "common/model/intention.h"
 
-#define WEIGHT_MAX	1e6	/* larger weights are invalid, and not rounded */
+#define WEIGHT_MAX	1e6	/* larger ones are invalid, and not rounded */
 
 #define FIELDS(group)	group(SCHEMA_ROW, config_entry)
 #define KIND_SCHEMA(tag, head, body)					\
@@ -83,7 +83,8 @@ config_entry_cmp(const struct config_entry *a, const struct config_entry *b)
 {
 	int c = strcmp(str_or(a->kind, ""), str_or(b->kind, ""));
 
-	return c != 0 ? c : strcasecmp(str_or(a->name, ""), str_or(b->name, ""));
+	return c != 0 ? c :
+	    strcasecmp(str_or(a->name, ""), str_or(b->name, ""));
 }
 
 bool

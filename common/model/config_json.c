@@ -223,8 +223,9 @@ config_entry_from_json(struct json *tree, struct config_entry *e)
 
 	memset(e, 0, sizeof(*e));
 	if (tree->type != JSON_OBJECT && tree->type != JSON_NULL) {
-		xasprintf(&rd.error, "'' expected a map, got '%s'", tree->type ==
-		    JSON_ARRAY ? "slice" : json_type_name(tree->type));
+		xasprintf(&rd.error, "'' expected a map, got '%s'",
+		    tree->type == JSON_ARRAY ? "slice" :
+		    json_type_name(tree->type));
 		return rd.error;
 	}
 	if ((kind = json_get(tree, "Kind")) == NULL &&

@@ -290,6 +290,7 @@ normalize_source(const struct config_entry *e, struct entry_source *s,
 		str_set(&s->type, "consul");
 	s->precedence = intention_precedence(s->name, e->name);
 	s->create_index = s->modify_index = 0;
+	value_clear(K_BYTES, NULL, &s->hash);
 	if (s->meta.n == 0)
 		strmap_clear(&s->meta);
 	if (by_id)

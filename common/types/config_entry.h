@@ -169,7 +169,7 @@ SCHEMA_DECLARE(entry_mesh_proxy, ENTRY_MESH_PROXY)
 
 /*
  * The Legacy fields are set while the intention is managed by its ID.  One from
- * Consul 1.8 has its own indexes until its entry is written.
+ * Consul 1.8 has its own indexes and hash until its entry is written.
  */
 #define ENTRY_SOURCE(F, T)						\
 	F(T, STR, , name, "Name", 0, NULL)				\
@@ -186,6 +186,7 @@ SCHEMA_DECLARE(entry_mesh_proxy, ENTRY_MESH_PROXY)
 	F(T, TIME, , updated, "LegacyUpdateTime", S_OMIT|S_OPT, NULL)	\
 	F(T, UINT, , create_index, "", S_NOWIRE|S_NOJSON, NULL)		\
 	F(T, UINT, , modify_index, "", S_NOWIRE|S_NOJSON, NULL)		\
+	F(T, BYTES, , hash, "", S_NOWIRE|S_NOJSON, NULL)		\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_source, ENTRY_SOURCE)
 
@@ -307,7 +308,7 @@ SCHEMA_DECLARE(resolve_id, RESOLVE_ID)
 	F(T, STR, , peer, "Peer", 0, NULL)
 SCHEMA_DECLARE(resolve_name, RESOLVE_NAME)
 
-/* ResolveServiceConfig.  Each generation of agents has its list of upstreams. */
+/* ResolveServiceConfig.  Agents of each version use one of the lists. */
 #define RESOLVE_QUERY(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , name, "Name", 0, NULL)				\

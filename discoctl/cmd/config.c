@@ -112,8 +112,8 @@ write_entry(struct ctl *ctl, const struct config_entry *e,
 	config_entry_to_json(e, jw);
 	xasprintf(&text, "writing config entry %s/%s", e->kind,
 	    str_or(e->name, ""));
-	rc = ask(ctl, "PUT", entry_path(ctl, NULL, NULL, cas), jw_text(jw, NULL),
-	    text, &a);
+	rc = ask(ctl, "PUT", entry_path(ctl, NULL, NULL, cas),
+	    jw_text(jw, NULL), text, &a);
 	jw_free(jw);
 	if (rc == -1 || report(&a, "written", "not updated", e->kind, e->name))
 		return 1;
@@ -128,7 +128,7 @@ cmd_config_write(struct ctl *ctl, int argc, char **argv)
 {
 	struct cas		cas = { 0 };
 	const struct opt	opts[] = { CAS_OPTIONS(&cas), { 0 } };
-	struct config_entry	e;
+	struct config_entry	e = { 0 };
 	int			first, status;
 
 	if ((first = options(ctl, opts, argc, argv, &status)) == -1)

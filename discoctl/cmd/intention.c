@@ -235,9 +235,10 @@ cmd_intention_create(struct ctl *ctl, int argc, char **argv)
 	const struct opt	opts[] = {
 		{ "allow", OPT_FLAG, &allow, NULL,
 		    "Allow the connections. This is the default.", NULL },
-		{ "deny", OPT_FLAG, &deny, NULL, "Deny the connections.", NULL },
-		{ "file", OPT_FLAG, &files, NULL, "Read each argument as a JSON "
-		    "file with one intention.", NULL },
+		{ "deny", OPT_FLAG, &deny, NULL,
+		    "Deny the connections.", NULL },
+		{ "file", OPT_FLAG, &files, NULL, "Read each argument as a "
+		    "JSON file with one intention.", NULL },
 		{ "meta", OPT_PAIRS, &meta, "<key=value>", "Store this "
 		    "metadata with the intention. Can be repeated.", NULL },
 		{ "replace", OPT_FLAG, &replace, NULL, "Replace an existing "

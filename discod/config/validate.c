@@ -245,7 +245,7 @@ check_auto_encrypt(const struct build *b)
 		    "cert_file and key_file on this server", key);
 }
 
-/* An entry that only a later version of Consul knows must not stop the agent. */
+/* An entry with fields of a later Consul must not stop the agent. */
 static void
 check_entries(const struct build *b)
 {
@@ -254,7 +254,8 @@ check_entries(const struct build *b)
 	char *invalid, *text;
 
 	for (size_t i = 0; i < list->n; i++) {
-		if ((invalid = config_entry_from_text(list->item[i], &e)) == NULL)
+		invalid = config_entry_from_text(list->item[i], &e);
+		if (invalid == NULL)
 			invalid = config_entry_check(&e);
 		text = invalid != NULL ? invalid : config_entry_warning(&e);
 		for (char *c = text; c != NULL && *c != '\0'; c++)
@@ -263,8 +264,8 @@ check_entries(const struct build *b)
 		if (text != NULL)
 			warning(&b->c->warnings, v_where(b->v,
 			    KEY_CONFIG_ENTRIES), "config_entries.bootstrap[%zu]"
-			    "%s: %s", i, invalid != NULL ? " is invalid and will "
-			    "not be created" : "", text);
+			    "%s: %s", i, invalid != NULL ? " is invalid and "
+			    "will not be created" : "", text);
 		free(text);
 		schema_clear(&config_entry_schema, &e);
 	}

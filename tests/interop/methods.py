@@ -201,6 +201,7 @@ REQUESTS = [
 WAITS = sum(method == "WAIT" for method, path, body in REQUESTS)
 FEDERATION = "there are no federation states, for there are no mesh gateways"
 DIFFERENCES = {
+    "GET /v1/connect/intentions/not-an-id": "the error has the words of Consul 1.10",
     "GET /v1/internal/federation-states": FEDERATION,
     "GET /v1/internal/federation-state/dc1": FEDERATION,
     "GET /v1/internal/federation-state/none": FEDERATION,

@@ -307,7 +307,8 @@ START_TEST(the_old_log_is_applied_as_consul_did)
 	ck_assert(decided(f.s, "api", "db") == ALLOW);
 	write_old(&f, "delete", S3, "", "", ALLOWS);
 	ck_assert(decided(f.s, "api", "db") == DENY);
-	write_old(&f, "create", S3, "api", "db", ALLOWS ", \"SourceNS\": \"x\"");
+	write_old(&f, "create", S3, "api", "db",
+	    ALLOWS ", \"SourceNS\": \"x\"");
 	ck_assert(decided(f.s, "api", "db") == DENY);
 	teardown(&f);
 }

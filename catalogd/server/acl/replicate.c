@@ -65,7 +65,7 @@ struct follower {
 	size_t			 nthings;	/* written of them */
 	struct follow_things	 renamed;	/* written before things */
 	size_t			 nrenamed;	/* how many are written */
-	struct config_entry_vec	 entries;	/* the list, if it is of these */
+	struct config_entry_vec	 entries;	/* or this list */
 	struct follow_changes	 changes;
 	size_t			 nchanges;	/* how many are written */
 	uint64_t		 written_ms;	/* 0: nothing was */

@@ -26,7 +26,8 @@ follow_group_intentions(struct intention_vec *list,
 	struct config_entry *e = NULL;
 
 	if (list->n > 0)
-		qsort(list->item, list->n, sizeof(*list->item), destination_cmp);
+		qsort(list->item, list->n, sizeof(*list->item),
+		    destination_cmp);
 	for (size_t i = 0; i < list->n; i++) {
 		const char *name = str_or(list->item[i].destination_name, "");
 
@@ -79,8 +80,9 @@ is_current(const struct config_entry *stored, struct config_entry wanted)
 }
 
 void
-follow_config_changes(const struct store *s, const struct config_entry_vec *list,
-    bool intentions, struct follow_changes *changes)
+follow_config_changes(const struct store *s,
+    const struct config_entry_vec *list, bool intentions,
+    struct follow_changes *changes)
 {
 	const struct config_entry *e = NULL;
 

@@ -20,8 +20,8 @@ void follow_group_intentions(struct intention_vec *, struct config_entry_vec *);
 void follow_sort_entries(struct config_entry_vec *);
 /*
  * Adds the changes that make the store equal to the list, in either the
- * service-intentions entries or all other kinds.  Deletions come last, so that a
- * rule stays in force until the one that replaces it has arrived.
+ * service-intentions entries or all other kinds.  Deletions come last, so that
+ * a rule stays in force until the one that replaces it has arrived.
  */
 void follow_config_changes(const struct store *,
     const struct config_entry_vec *, bool intentions, struct follow_changes *);

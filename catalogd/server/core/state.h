@@ -80,6 +80,8 @@ struct server {
 
 	/* authz.c: store_acl_changed() when held calls were last run. */
 	uint64_t		 acl_changed;
+	/* version_gate.c: whether dropped fields have been logged. */
+	bool			 told_newer_fields;
 	/* history.c: whether history is recorded, and when to check again. */
 	bool			 history_on;
 	uint64_t		 history_ms;
@@ -92,7 +94,6 @@ struct server {
 	struct share		*share;		/* core/result_cache.c */
 	struct room		*room;		/* core/backpressure.c */
 	struct told		*told;		/* core/history_log.c */
-	bool			 told_newer_fields; /* core/version_gate.c */
 	struct reconciler	*reconciler;	/* cluster/reconcile.c */
 	struct membership	*membership;	/* cluster/autopilot.c */
 	struct acl_lead		*acl_lead;	/* acl/leader.c */

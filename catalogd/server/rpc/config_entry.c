@@ -148,7 +148,7 @@ config_entry_list_read(struct server *srv, const void *req,
 /*
  * Secondary datacenters replicate with this method, and delete what it does not
  * list.  So it says when the list may be partial.  Their token has acl:write,
- * with which it could grant itself any permission, and which therefore suffices.
+ * which suffices because it could grant itself any other permission.
  */
 static void
 config_entry_list_all_read(struct server *srv, const void *req,

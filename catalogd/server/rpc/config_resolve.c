@@ -298,7 +298,8 @@ config_entry_resolve_depends(struct server *srv, const void *req,
 	}
 	depends_on(d, WATCH_CONFIG_NAME, q->name);
 	for (size_t i = 0; i < n; i++)
-		depends_on(d, WATCH_CONFIG_NAME, upstream_at(q, i).service.name);
+		depends_on(d, WATCH_CONFIG_NAME,
+		    upstream_at(q, i).service.name);
 }
 
 static bool

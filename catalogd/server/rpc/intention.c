@@ -118,7 +118,8 @@ intention_get_read(struct server *srv, const void *req,
 	const struct intention_request	*q = req;
 	struct indexed_intentions	 a = { 0 };
 
-	if (q->exact != NULL && (!namespace_is_default(q->exact->source_ns, r) ||
+	if (q->exact != NULL &&
+	    (!namespace_is_default(q->exact->source_ns, r) ||
 	    !namespace_is_default(q->exact->destination_ns, r)))
 		return;
 	find_one(srv, q, &a.intentions);
