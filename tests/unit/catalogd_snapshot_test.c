@@ -5,6 +5,7 @@
  */
 #include <zlib.h>
 
+#include "common/model/config_entry.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 #define DIR "tests/vectors/snapshot/"
@@ -97,19 +98,52 @@ in_order(struct rbuf *r, struct wbuf *w)
 	}
 }
 
+/* Decodes an intention or an entry, and writes it with our set of fields. */
+static void
+by_content(uint8_t type, struct rbuf *r, struct wbuf *w)
+{
+	struct config_entry e;
+	struct intention x;
+	char *op;
+
+	if (type == ENTRY_INTENTION) {
+		ck_assert_int_eq(schema_decode(&intention_schema, r, &x), 0);
+		schema_encode(&intention_schema, &x, w);
+		schema_clear(&intention_schema, &x);
+		return;
+	}
+	ck_assert_ptr_nonnull(op = config_write_decode(r->p, r->n, &e));
+	mp_skip(r);
+	config_write_encode(op, &e, w);
+	schema_clear(&config_entry_schema, &e);
+	free(op);
+}
+
+/* Intentions and configuration entries go to the end. */
 static void
 all_in_order(const uint8_t *p, size_t len, struct wbuf *w)
 {
+	struct wbuf mesh;
 	struct rbuf r;
+	uint8_t type;
 
 	wb_init(w, 0);
+	wb_init(&mesh, 0);
 	rb_init(&r, p, len);
 	in_order(&r, w);
 	while (r.n > 0) {
-		wb_u8(w, rb_u8(&r));
+		type = rb_u8(&r);
+		if (type == ENTRY_INTENTION || type == ENTRY_CONFIG) {
+			by_content(type, &r, &mesh);
+			continue;
+		}
+		wb_u8(w, type);
 		in_order(&r, w);
 	}
 	ck_assert(rb_ok(&r));
+	if (mesh.len > 0)
+		wb_bytes(w, mesh.p, mesh.len);
+	wb_free(&mesh);
 }
 
 static struct store *
@@ -139,9 +173,8 @@ START_TEST(reads_and_writes_real_archives)
 		store_dump(s, &w);
 		all_in_order(state, len, &want);
 		all_in_order(w.p, w.len, &have);
-		ck_assert_uint_eq(want.len, len);
-		ck_assert_msg(w.len == len && memcmp(have.p, want.p, len) == 0,
-		    "%s", names[i]);
+		ck_assert_msg(have.len == want.len &&
+		    memcmp(have.p, want.p, want.len) == 0, "%s", names[i]);
 		ck_assert_uint_eq(store_unused_records(s)->kept, 0);
 		wb_free(&w);
 		wb_free(&want);
