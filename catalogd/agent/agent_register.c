@@ -562,11 +562,16 @@ agent_file_sidecar(struct agent *a, const struct service_def *d, uint64_t now,
     char *err, size_t errlen)
 {
 	struct service_def	 sidecar;
+	struct local_service	*s;
 	int			 rc;
 
 	if ((rc = agent_sidecar_def(a, d, &sidecar, err, errlen)) != 1)
 		return rc;
-	if ((rc = service_def_admit(a, &sidecar, NULL, err, errlen)) == 0)
+	s = agent_service_find(a, sidecar.id);
+	if (s != NULL && s->source == AGENT_FILE && s->seen && !s->svc.sidecar)
+		rc = def_error(err, errlen, 400, "a file defines another "
+		    "service with the ID %s; remove one of them", sidecar.id);
+	else if ((rc = service_def_admit(a, &sidecar, NULL, err, errlen)) == 0)
 		service_def_add(a, &sidecar, AGENT_FILE, ADD_SIDECAR, now);
 	schema_clear(&service_def_schema, &sidecar);
 	return rc;

@@ -142,10 +142,16 @@ describe_inbound(const struct node_service *service, const struct json *config,
     const char *any_address, struct sidecar *sidecar, struct strs *problems)
 {
 	const char	*bind = json_text(config, "bind_address");
+	const char	*path = service->proxy.local_service_socket_path;
 	int64_t		 port = number_of(config, "bind_port", service->port);
 
 	/* The sidecar of a service without a port listens for its check. */
 	sidecar->target = target_of(&service->proxy, config);
+	if (sidecar->target == NULL && !str_empty(path)) {
+		add_problem(problems, "the service", sidecar->service,
+		    "the proxy cannot connect to a Unix socket");
+		return;
+	}
 	if (sidecar->target == NULL &&
 	    service->proxy.local_service_port != 0) {
 		add_problem(problems, "the service", sidecar->service,
