@@ -31,7 +31,11 @@ identity_clear(struct identity *id)
 
 /* ---- SPIFFE IDs ---- */
 
-/* Returns a decoded copy of a path segment, or NULL if it is invalid. */
+/*
+ * Returns a decoded copy of a path segment, or NULL if it is invalid.  A query
+ * or a fragment is invalid, because Consul's CA signs "web?x" as "web", and
+ * that name would escape the intentions of web.
+ */
 static char *
 unescape(const char *segment, size_t len)
 {
@@ -39,7 +43,7 @@ unescape(const char *segment, size_t len)
 	uint8_t c;
 	size_t i;
 
-	for (i = 0; i < len && segment[i] != '/'; i++) {
+	for (i = 0; i < len && strchr("/?#", segment[i]) == NULL; i++) {
 		c = (uint8_t)segment[i];
 		if (c == '%') {
 			if (len - i < 3 ||

@@ -210,6 +210,8 @@ START_TEST(requests_that_are_refused)
 	refused("URI:http://x/y", "must have 'spiffe' scheme");
 	refused("URI:spiffe://x", "not in the expected format");
 	refused("URI:spiffe://x/ns/other/dc/dc1/svc/web", "expected format");
+	refused("URI:spiffe://x/ns/default/dc/dc1/svc/a?b", "expected format");
+	refused("URI:spiffe://x/ns/default/dc/dc1/svc/a#b", "expected format");
 	refused("URI:spiffe://x/agent/client/dc/dc1/id/", "expected format");
 	refused("URI:spiffe://x/agent/client/dc/dc1/id/a/b", "expected format");
 	refused("URI:spiffe://x/agent/client/dc/dc1/id/a%00b", "format");
