@@ -21,7 +21,9 @@ def use_service_mesh(cluster, rng):
     token = _add_sidecar(admin, callee, BACK)
     eventually(_is_refused, caller, callee, "denied front at .* by the default policy")
 
-    callee.write("/etc/disco/mesh-policy.json", '{ "default_intention_policy": "allow" }')
+    # With -replace, an attempt that met an election can be repeated.
+    admin.insist("discoctl intention create -replace -allow front back")
+    caller.insist(CALL)
     callee.systemctl("restart")
     caller.insist(CALL)
 
@@ -32,8 +34,11 @@ def use_service_mesh(cluster, rng):
         accessor, read))
     eventually(_is_refused, caller, callee, "the intentions of back: .*ACL not found")
 
+    # The procedure can be drawn again, and then begins without an intention.
+    admin.insist("discoctl intention delete front back || "
+                 "grep Denied <(discoctl intention check front back)")
     for host in caller, callee:
-        host.run("rm /etc/disco/mesh*.json")
+        host.run("rm /etc/disco/mesh.json")
         host.systemctl("restart")
 
 
