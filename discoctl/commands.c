@@ -192,7 +192,7 @@ const struct command commands[] = {
 	  "cannot configure Envoy, so the command fails without -bootstrap.",
 	  "discoctl connect envoy -bootstrap\n",
 	  cmd_connect_envoy },
-	{ "connect proxy", TASK_SECURE, CMD_HTTP,
+	{ "connect proxy", TASK_SECURE, CMD_HTTP | CMD_DC,
 	  "[options]",
 	  "Run the mesh proxy of one service in the foreground",
 	  "Runs the proxy that proxyd runs for a whole node, but for one "

@@ -59,13 +59,14 @@ cut_suffix(char *text, const char *suffix)
 
 /* Encodes "NAME[.query]:[HOST:]PORT".  Returns false after printing an error. */
 static bool
-encode_upstream(const char *text, struct wbuf *w)
+encode_upstream(const char *text, const char *datacenter, struct wbuf *w)
 {
 	struct proxy_upstream	 u = { 0 };
 	const char		*address = text + strcspn(text, ":");
 	bool			 ok;
 
 	u.destination_name = xstrndup(text, (size_t)(address - text));
+	u.datacenter = xstrdup(datacenter);
 	if (cut_suffix(u.destination_name, ".query"))
 		str_set(&u.destination_type, "prepared_query");
 	else
@@ -118,7 +119,8 @@ describe_config(struct node_service *s)
 }
 
 static bool
-describe(const struct proxy_options *o, struct node_service *s)
+describe(const struct proxy_options *o, const char *datacenter,
+    struct node_service *s)
 {
 	struct wbuf	 w;
 	size_t		 i;
@@ -133,7 +135,7 @@ describe(const struct proxy_options *o, struct node_service *s)
 	wb_init(&w, 0);
 	mp_array(&w, o->upstreams.n);
 	for (i = 0; ok && i < o->upstreams.n; i++)
-		ok = encode_upstream(o->upstreams.item[i], &w);
+		ok = encode_upstream(o->upstreams.item[i], datacenter, &w);
 	bytes_set(&s->proxy.upstreams, w.p, w.len);
 	wb_free(&w);
 	return ok;
@@ -186,13 +188,13 @@ start(struct ctl *c, const struct proxy_options *o, struct node_service *s)
 		fprintf(stderr, "Specify either -sidecar-for, -proxy-id or "
 		    "-service\n");
 	else if (!str_empty(o->service)) {
-		if (describe(o, s))
+		if (describe(o, c->target.datacenter, s))
 			proxy_run(c, s, o->to_register ? PROXY_TO_REGISTER :
 			    PROXY_FROM_OPTIONS);
 	} else if (o->upstreams.n > 0 || !str_empty(o->listen) ||
-	    o->to_register)
-		fprintf(stderr, "-upstream, -listen and -register need "
-		    "-service\n");
+	    o->to_register || !str_empty(c->target.datacenter))
+		fprintf(stderr, "-upstream, -listen, -register and -datacenter "
+		    "need -service\n");
 	else {
 		str_set(&s->id, o->proxy_id);
 		if (!str_empty(s->id) || find_sidecar(c, o->sidecar_for, s))
