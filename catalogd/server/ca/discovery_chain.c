@@ -178,9 +178,8 @@ judge_chain(struct server *srv, const struct acl *acl, const void *req,
 {
 	const struct chain_request *q = req;
 
-	return may(acl, ACL_SERVICE, MAY_READ, str_or(q->name, ""), r) &&
-	    may(acl, ACL_SERVICE, MAY_READ, config_stored_name(srv,
-	    KIND_SERVICE_DEFAULTS, q->name), r);
+	return config_may(srv, acl, ACL_SERVICE, MAY_READ,
+	    KIND_SERVICE_DEFAULTS, q->name, r);
 }
 
 READ_METHOD(discovery_chain_get, .enter = ca_enter, .judge = judge_chain)

@@ -59,27 +59,29 @@ kind_is_valid(const char *kind, struct reply *r)
 	return false;
 }
 
-const char *
-config_stored_name(const struct server *srv, const char *kind, const char *name)
+bool
+config_may(const struct server *srv, const struct acl *acl,
+    enum acl_resource resource, enum acl_access access, const char *kind,
+    const char *name, struct reply *r)
 {
 	const struct config_entry *e = store_config(srv->store, kind, name);
 
-	return str_or(e != NULL ? e->name : name, "");
+	if (resource == ACL_OPERATOR)
+		return may(acl, resource, access, "", r);
+	return may(acl, resource, access, str_or(name, ""), r) &&
+	    (e == NULL || acl_allows(acl, resource, access, e->name) ||
+	    lacks(resource, access, "", r));
 }
 
 /* ---- reads ---- */
 
-/* If r is not NULL, a denial sets its error. */
 static bool
-may_read(const struct acl *acl, const char *kind, const char *name,
-    struct reply *r)
+may_read(const struct acl *acl, const struct config_entry *e)
 {
-	enum acl_resource resource = guards[config_kind(kind)->guard].read;
+	enum acl_resource resource = guards[config_kind(e->kind)->guard].read;
 
-	name = resource == ACL_OPERATOR ? "" : str_or(name, "");
-	return resource == ACL_RESOURCES || (r != NULL ?
-	    may(acl, resource, MAY_READ, name, r) :
-	    acl_allows(acl, resource, MAY_READ, name));
+	return resource == ACL_RESOURCES || acl_allows(acl, resource, MAY_READ,
+	    resource == ACL_OPERATOR ? "" : e->name);
 }
 
 static bool
@@ -87,10 +89,10 @@ judge_get(struct server *srv, const struct acl *acl, const void *req,
     struct reply *r)
 {
 	const struct config_query *q = req;
+	enum acl_resource resource = guards[config_kind(q->kind)->guard].read;
 
-	return !config_kind_known(q->kind) ||
-	    (may_read(acl, q->kind, q->name, r) && may_read(acl, q->kind,
-	    config_stored_name(srv, q->kind, q->name), r));
+	return !config_kind_known(q->kind) || resource == ACL_RESOURCES ||
+	    config_may(srv, acl, resource, MAY_READ, q->kind, q->name, r);
 }
 
 static void
@@ -139,7 +141,7 @@ config_entry_list_read(struct server *srv, const void *req,
 		return;
 	while ((e = store_config_next(srv->store, str_or(q->kind, ""), e)) !=
 	    NULL)
-		if (!r->rows || may_read(r->acl, e->kind, e->name, NULL))
+		if (!r->rows || may_read(r->acl, e))
 			*(struct config_entry *)VEC_ADD(&list) = *e;
 	config_response_encode(CONFIG_LIST, q->kind, &list, meta, &r->body);
 	free(list.item);
@@ -166,7 +168,7 @@ config_entry_list_all_read(struct server *srv, const void *req,
 	while ((e = store_config_next(srv->store, NULL, e)) != NULL)
 		if ((q->kinds.n > 0 ? strs_has(&q->kinds, e->kind) :
 		    config_kind(e->kind)->in_1_8) &&
-		    (all || may_read(r->acl, e->kind, e->name, NULL)))
+		    (all || may_read(r->acl, e)))
 			*(struct config_entry *)VEC_ADD(&list) = *e;
 	config_response_encode(CONFIG_LIST_ALL, NULL, &list, &marked, &r->body);
 	free(list.item);
@@ -206,12 +208,7 @@ judge_write(struct server *srv, const struct acl *acl, const void *req,
 	if (!decode_entry(req, &e, r))
 		return false;
 	resource = guards[config_kind(e.kind)->guard].write;
-	if (resource == ACL_OPERATOR)
-		allowed = may(acl, resource, MAY_WRITE, "", r);
-	else
-		allowed = may(acl, resource, MAY_WRITE, str_or(e.name, ""),
-		    r) && may(acl, resource, MAY_WRITE,
-		    config_stored_name(srv, e.kind, e.name), r);
+	allowed = config_may(srv, acl, resource, MAY_WRITE, e.kind, e.name, r);
 	schema_clear(&config_entry_schema, &e);
 	return allowed;
 }

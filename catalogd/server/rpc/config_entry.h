@@ -6,6 +6,8 @@
 
 #include <stdbool.h>
 
+#include "common/acl/acl.h"
+
 struct reply;
 struct server;
 
@@ -19,11 +21,11 @@ struct server;
 bool config_enter_primary(struct server *, void *req, bool here,
     struct reply *);
 /*
- * Returns the name as the stored entry spells it, or as given if there is none.
- * Entries ignore case and ACLs do not, so a request needs permission for both.
+ * Like may(), for the name both as given and as the stored entry spells it,
+ * because entries ignore case.  A denial does not reveal the stored name.
  */
-const char *config_stored_name(const struct server *, const char *kind,
-    const char *name);
+bool config_may(const struct server *, const struct acl *, enum acl_resource,
+    enum acl_access, const char *kind, const char *name, struct reply *);
 /* Sets the reply's error and frees the text.  Returns false if it is NULL. */
 bool config_refuse(struct reply *, char *error);
 

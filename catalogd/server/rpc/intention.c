@@ -94,19 +94,20 @@ judge_get(struct server *srv, const struct acl *acl, const void *req,
 	const struct intention_request	*q = req;
 	struct indexed_intentions	 a = { 0 };
 	struct intention		 named = { 0 };
-	const struct intention		*x = &named;
 	bool				 allowed;
 
 	if (str_empty(q->id) && q->exact != NULL) {
 		named.source_name = q->exact->source_name;
 		named.destination_name = q->exact->destination_name;
-	} else {
-		find_one(srv, q, &a.intentions);
-		x = a.intentions.item;
+		if (!rows_may_see(acl, &intention_schema, &named))
+			return lacks(ACL_INTENTION, MAY_READ,
+			    str_or(named.destination_name, ""), r);
 	}
-	allowed = x == NULL || rows_may_see(acl, &intention_schema, x) ||
-	    lacks(ACL_INTENTION, MAY_READ, str_or(named.destination_name, ""),
-	    r);
+	/* The stored destination can differ in case, and is not revealed. */
+	find_one(srv, q, &a.intentions);
+	allowed = a.intentions.n == 0 ||
+	    rows_may_see(acl, &intention_schema, a.intentions.item) ||
+	    lacks(ACL_INTENTION, MAY_READ, "", r);
 	schema_clear(&indexed_intentions_schema, &a);
 	return allowed;
 }
@@ -251,10 +252,8 @@ judge_apply(struct server *srv, const struct acl *acl, const void *req,
 	const struct config_entry	*e;
 
 	if (!names_id(q))
-		return may(acl, ACL_INTENTION, MAY_WRITE,
-		    str_or(q->intention.destination_name, ""), r) &&
-		    may(acl, ACL_INTENTION, MAY_WRITE, config_stored_name(srv,
-		    KIND_INTENTIONS, q->intention.destination_name), r);
+		return config_may(srv, acl, ACL_INTENTION, MAY_WRITE,
+		    KIND_INTENTIONS, q->intention.destination_name, r);
 	e = store_intention_entry(srv->store, q->intention.id);
 	return e == NULL || acl_allows(acl, ACL_INTENTION, MAY_WRITE,
 	    str_or(e->name, "")) || lacks(ACL_INTENTION, MAY_WRITE, "", r);
