@@ -315,10 +315,15 @@ apply(struct request *r, const char *op, const char *id,
 void
 ep_intentions(struct request *r)
 {
-	if (r->method == M_POST)
+	static const uint8_t	msgpack_false = 0xc2;
+	struct dc_request	q = { 0 };
+
+	if (r->method == M_POST) {
 		apply(r, "create", NULL, NULL, done_id);
-	else
-		ask_dc(r, "Intention.List", list);
+		return;
+	}
+	bytes_set(&q.legacy, &msgpack_false, 1);
+	ask_dc_with(r, "Intention.List", &q, list);
 }
 
 void

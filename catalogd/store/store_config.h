@@ -24,6 +24,14 @@ void store_entry_config(struct wbuf *, const char *op,
 void store_entry_intention(struct wbuf *, const char *op,
     const struct source_mutation *);
 
+/*
+ * Applies the intentions in a transaction from Consul's log, which is how a
+ * secondary datacenter of Consul 1.8 writes them.  Only an import may call
+ * this, because no ACL has been checked for them.
+ */
+void store_import_intentions(struct store *, uint64_t index, const uint8_t *txn,
+    size_t len);
+
 /* Returns the index of the last change of any entry, or 0. */
 uint64_t store_config_index(const struct store *);
 /* Returns an entry or NULL.  Names compare without regard to case. */
@@ -46,6 +54,12 @@ struct intention_select {
 /* Fills in copies, in order of precedence.  The caller clears them. */
 void store_intentions(const struct store *, const struct intention_select *,
     struct intention_vec *);
+/*
+ * Rewrites a list for Consul 1.8, whose secondary datacenters stop replicating
+ * at an intention without an ID.  What that version cannot enforce becomes a
+ * deny, and the intentions of peers are left out.
+ */
+void intentions_for_1_8(struct intention_vec *);
 /* Returns the entry that has the intention with this ID, or NULL. */
 const struct config_entry *store_intention_entry(const struct store *,
     const char *id);

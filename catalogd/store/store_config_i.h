@@ -52,6 +52,8 @@ bool apply_intention(struct store *, uint64_t index, const uint8_t *, size_t,
 /* Fills in a copy of one source as an intention. */
 void intention_of_source(const struct config_entry *,
     const struct entry_source *, struct intention *);
+/* Datacenters of Consul 1.8 replicate an intention when its hash changes. */
+void intention_set_hash(struct intention *);
 /* Removes a source from its entry, and frees it. */
 void source_remove(struct config_entry *, struct entry_source *);
 /* Returns the source with this ID, or NULL. */

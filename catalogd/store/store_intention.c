@@ -31,9 +31,8 @@ same(const char *a, const char *b)
 
 /* ---- reading ---- */
 
-/* Datacenters of Consul 1.8 replicate an intention when its hash changes. */
-static void
-set_hash(struct intention *x)
+void
+intention_set_hash(struct intention *x)
 {
 	const char	*fields[] = {
 		x->id, x->description, x->source_ns, x->source_name,
@@ -86,7 +85,7 @@ intention_of_source(const struct config_entry *e, const struct entry_source *s,
 	}
 	schema_copy(&intention_schema, out, &x);
 	if (!str_empty(s->id) && s->hash.n == 0)
-		set_hash(out);
+		intention_set_hash(out);
 }
 
 static int
@@ -299,4 +298,27 @@ apply_intention(struct store *s, uint64_t index, const uint8_t *p, size_t len,
 		mp_str(&a->body, str_or(q.mutation->id, q.mutation->value.id));
 	schema_clear(&intention_entry_schema, &q);
 	return true;
+}
+
+void
+store_import_intentions(struct store *s, uint64_t index, const uint8_t *txn,
+    size_t len)
+{
+	struct txn_request	t;
+	struct intention_entry	q;
+
+	if (schema_decode_all(&txn_request_schema, txn, len, &t, NULL) == -1)
+		return;
+	for (size_t i = 0; i < t.ops.n; i++) {
+		const struct bytes *op = &t.ops.item[i].intention;
+
+		if (op->n == 0 || schema_decode_all(&intention_entry_schema,
+		    op->p, op->n, &q, NULL) == -1)
+			continue;
+		if (same(q.op, "create") || same(q.op, "update") ||
+		    same(q.op, "delete"))
+			intention_apply_old(s, index, q.op, q.intention);
+		schema_clear(&intention_entry_schema, &q);
+	}
+	schema_clear(&txn_request_schema, &t);
 }

@@ -314,6 +314,29 @@ derive_id(struct intention *x)
 	    hex + 16, hex + 20);
 }
 
+void
+intentions_for_1_8(struct intention_vec *list)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < list->n; i++) {
+		struct intention *x = &list->item[i];
+
+		if (!str_empty(x->source_peer) || !str_empty(x->source_group)) {
+			schema_clear(&intention_schema, x);
+			continue;
+		}
+		if (str_empty(x->id)) {
+			derive_id(x);
+			str_set(&x->action, intention_allows(x) ? "allow" :
+			    "deny");
+			intention_set_hash(x);
+		}
+		list->item[kept++] = *x;
+	}
+	list->n = kept;
+}
+
 static void
 put_record(const struct config_entry *e, const struct entry_source *s,
     struct wbuf *w)

@@ -292,12 +292,14 @@ SCHEMA_DECLARE(coordinate, COORDINATE)
 
 /* ---- requests ---- */
 
+/* From Consul 1.9, Intention.List has Legacy, whose presence alone matters. */
 #define DC_REQUEST(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STRMAP, , node_meta_filters, "NodeMetaFilters", 0, NULL)	\
 	F(T, STRUCT, query_source, source, "Source", 0, NULL)		\
 	F(T, STR, , node_address, "DiscoNodeAddress", S_OPT, NULL)	\
 	F(T, BOOL, , summary, "DiscoSummary", S_OPT, NULL)		\
+	F(T, ANY, , legacy, "Legacy", S_OPT, NULL)			\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(dc_request, DC_REQUEST)
 

@@ -62,11 +62,13 @@ static void
 intention_list_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
 {
-	const struct intention_select	all = { 0 };
-	struct indexed_intentions	a = { 0 };
+	const struct dc_request		*q = req;
+	const struct intention_select	 all = { 0 };
+	struct indexed_intentions	 a = { 0 };
 
-	(void)req;
 	store_intentions(srv->store, &all, &a.intentions);
+	if (q->legacy.n == 0)
+		intentions_for_1_8(&a.intentions);
 	reply_list(&a, meta, r);
 	schema_clear(&indexed_intentions_schema, &a);
 }

@@ -12,6 +12,7 @@
 
 #include "catalogd/server/snapshot/consul_chunks.h"
 #include "catalogd/server/snapshot/boltdb.h"
+#include "catalogd/store/store_config.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
@@ -162,6 +163,8 @@ command(struct replay *r, uint64_t index, const uint8_t *p, size_t len)
 		r->foreign++;
 		return 0;
 	}
+	if (type == ENTRY_TXN)
+		store_import_intentions(r->store, index, p + 1, len - 1);
 	if (store_has_entry(type)) {
 		copy = memcpy(xmalloc(len), p, len);
 		copy[0] = type;
