@@ -14,6 +14,7 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 #include "common/model/intention.h"
 #include "common/pki/identity.h"
 
@@ -89,12 +90,14 @@ match_reason(const struct intention *match)
 }
 
 static const char *
-default_reason(const struct conf_acl *acl)
+default_reason(const struct conf_acl *acl, const char *version)
 {
 	if (!str_empty(acl->intention_policy))
 		return "Default intention policy";
-	return acl->enabled ? "Default behavior configured by ACLs" :
-	    "ACLs disabled, access is allowed by default";
+	if (acl->enabled ||
+	    consul_version_has(version, CONSUL_AUTHORIZE_REASON))
+		return "Default behavior configured by ACLs";
+	return "ACLs disabled, access is allowed by default";
 }
 
 static void
@@ -107,7 +110,8 @@ reply_decision(struct request *r, const struct intention *match)
 	};
 	struct jw		*jw = json_of(r);
 	char			*reason = match != NULL ? match_reason(match) :
-				    xstrdup(default_reason(&acl));
+				    xstrdup(default_reason(&acl,
+				    r->apid->agent.version));
 
 	jw_obj(jw);
 	jw_key(jw, "Authorized");

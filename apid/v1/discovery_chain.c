@@ -1,6 +1,7 @@
 /*
  * /v1/discovery-chain: how the mesh finds the instances of a service.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "apid/http/body.h"
@@ -9,13 +10,52 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 #include "common/types/chain.h"
+
+/* Gives the chain of a plain service the form of CONSUL_CHAIN_FORM. */
+static void
+modernize(struct chain *c)
+{
+	struct chain_node_pair		*node = c->nodes.item;
+	struct chain_target_pair	*target = c->targets.item;
+	const char			*service = str_or(c->service, "");
+
+	if (c->nodes.n != 1 || c->targets.n != 1 ||
+	    node->val.resolver == NULL || !node->val.resolver->is_default ||
+	    strcmp(str_or(target->val.service, ""), service) != 0)
+		return;
+	c->is_default = true;
+	target->val.timeout = node->val.resolver->timeout;
+	free(target->key);
+	xasprintf(&target->key, "%s.default.default.%s", service,
+	    str_or(target->val.datacenter, ""));
+	free(node->key);
+	xasprintf(&node->key, "resolver:%s", target->key);
+	str_set(&c->start, node->key);
+	str_set(&node->val.name, target->key);
+	str_set(&node->val.resolver->target, target->key);
+	str_set(&target->val.id, target->key);
+}
 
 static void
 on_chain(struct request *r, const uint8_t *body, size_t len)
 {
+	struct chain_response	 a;
+	struct jw		*jw;
+
 	meta_headers(r, body, len, true);
-	reply_struct(r, &chain_response_schema, body, len);
+	if (!consul_version_has(r->apid->agent.version, CONSUL_CHAIN_FORM) ||
+	    schema_decode_all(&chain_response_schema, body, len, &a, NULL) ==
+	    -1) {
+		reply_struct(r, &chain_response_schema, body, len);
+		return;
+	}
+	modernize(&a.chain);
+	jw = json_of(r);
+	schema_json_encode(&chain_response_schema, &a, jw);
+	schema_clear(&chain_response_schema, &a);
+	reply_json(r, jw);
 }
 
 static bool

@@ -147,7 +147,7 @@ follow_redirects(struct chain *c, struct target *t)
 		if (e == NULL || (to = e->redirect) == NULL)
 			return e;
 		/* It leads to a peer, whose entries are not here. */
-		if (to->unknown.n > 0) {
+		if (!str_empty(to->peer) || !str_empty(to->group)) {
 			t->subset = "";
 			break;
 		}

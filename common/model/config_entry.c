@@ -9,6 +9,7 @@
 #include "common/codec/msgpack.h"
 #include "common/model/config_entry.h"
 #include "common/model/intention.h"
+#include "common/schema/walk.h"
 
 #define WEIGHT_MAX	1e6	/* larger ones are invalid, and not rounded */
 
@@ -24,12 +25,14 @@
 	F(T, STR, , name, "Name", S_OMIT|S_OPT, NULL)
 
 KIND_SCHEMA(service, FIELDS(ENTRY_HEAD),
-    FIELDS(OF_PROTOCOL) FIELDS(OF_PROXY) FIELDS(OF_SERVICE))
-KIND_SCHEMA(global, FIELDS(ENTRY_HEAD), FIELDS(OF_GLOBAL) FIELDS(OF_PROXY))
+    FIELDS(OF_PROTOCOL) FIELDS(OF_PROXY) FIELDS(OF_SERVICE)
+    FIELDS(OF_ENVOY) FIELDS(OF_ENVOY_SERVICE))
+KIND_SCHEMA(global, FIELDS(ENTRY_HEAD), FIELDS(OF_GLOBAL) FIELDS(OF_PROXY)
+    FIELDS(OF_ENVOY) FIELDS(OF_ENVOY_GLOBAL) FIELDS(OF_LOCALITY))
 KIND_SCHEMA(router, FIELDS(ENTRY_HEAD), FIELDS(OF_ROUTER))
 KIND_SCHEMA(splitter, FIELDS(ENTRY_HEAD), FIELDS(OF_SPLITTER))
 KIND_SCHEMA(resolver, FIELDS(OF_TIMEOUT) FIELDS(ENTRY_HEAD),
-    FIELDS(OF_RESOLVER))
+    FIELDS(OF_RESOLVER) FIELDS(OF_LOCALITY))
 KIND_SCHEMA(ingress, FIELDS(ENTRY_HEAD), FIELDS(OF_INGRESS))
 KIND_SCHEMA(terminating, FIELDS(ENTRY_HEAD), FIELDS(OF_TERMINATING))
 KIND_SCHEMA(intentions, FIELDS(ENTRY_HEAD), FIELDS(OF_INTENTIONS))
@@ -102,6 +105,43 @@ config_kind_opaque(const struct config_kind *k)
 	return k->schema == &opaque_schema;
 }
 
+static bool
+is_permissive(const struct config_entry *e)
+{
+	return strcmp(str_or(e->tls_mode, "strict"), "strict") != 0;
+}
+
+bool
+config_limits_ignored(const struct config_entry *e)
+{
+	return is_permissive(e) || e->max_inbound != 0 ||
+	    !value_empty(K_ANY, NULL, &e->extensions) ||
+	    !value_empty(K_ANY, NULL, &e->rate_limits);
+}
+
+/* Names the settings for Envoy that the entry has, or returns NULL. */
+static char *
+envoy_warning(const struct config_entry *e)
+{
+	static const struct schema_field envoy[] = {
+		FIELDS(OF_ENVOY) FIELDS(OF_ENVOY_SERVICE)
+		FIELDS(OF_ENVOY_GLOBAL) FIELDS(OF_LOCALITY)
+	};
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	for (size_t i = 0; i < NELEM(envoy); i++) {
+		const void *value = (const char *)e + envoy[i].off;
+
+		if (value == &e->tls_mode ? is_permissive(e) :
+		    !value_empty(envoy[i].kind, NULL, value))
+			wb_printf(&w, "%s%s", w.len > 0 ? ", " : "disco stores "
+			    "these settings, but its proxy does not act on "
+			    "them: ", envoy[i].name);
+	}
+	return w.len > 0 ? wb_detach_str(&w) : NULL;
+}
+
 char *
 config_entry_warning(const struct config_entry *e)
 {
@@ -114,7 +154,7 @@ config_entry_warning(const struct config_entry *e)
 	for (size_t i = 0; i < e->sources.n && text == NULL; i++)
 		if (e->sources.item[i].permissions.n > 0 || e->jwt.n > 0)
 			text = xstrdup(INTENTION_WARNING);
-	return text;
+	return text != NULL ? text : envoy_warning(e);
 }
 
 /* ---- one entry ---- */

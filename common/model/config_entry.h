@@ -52,7 +52,9 @@ int config_entry_cmp(const struct config_entry *, const struct config_entry *);
 bool config_has_subset(const struct config_entry *resolver, const char *name);
 /* Returns true if the fields of this kind are stored without being known. */
 bool config_kind_opaque(const struct config_kind *);
-/* Returns a warning if the entry has no effect, or NULL.  The caller frees. */
+/* Returns true if a setting would make Envoy admit other connections. */
+bool config_limits_ignored(const struct config_entry *);
+/* Returns a warning about what has no effect, or NULL.  The caller frees. */
 char *config_entry_warning(const struct config_entry *);
 
 /*

@@ -144,7 +144,8 @@ check_values(const struct value_match_vec *list, const char *what,
 			return error_format("%s[%zu] missing required Name "
 			    "field", what, i);
 		if (m->present + !str_empty(m->exact) + !str_empty(m->prefix) +
-		    !str_empty(m->suffix) + !str_empty(m->regex) != 1)
+		    !str_empty(m->suffix) + !str_empty(m->regex) +
+		    !str_empty(m->contains) != 1)
 			return error_format("%s[%zu] should only contain one "
 			    "of %s", what, i, choices);
 	}
@@ -235,15 +236,11 @@ check_permission(struct http_permission *p)
 
 	if (!one_of(p->action, "allow deny"))
 		return xstrdup(BAD_ACTION);
-	if (p->http == NULL)	/* it may have a JWT rule instead */
-		return p->unknown.n > 0 ? NULL : xstrdup("HTTP is required");
+	if (p->http == NULL)
+		return p->jwt.n > 0 ? NULL : xstrdup("HTTP is required");
 	if (count_paths(p->http) == 0 && p->http->headers.n == 0 &&
 	    p->http->methods.n == 0)
 		return xstrdup("HTTP should not be empty");
-	/* Later versions have further ways to match a header. */
-	for (size_t i = 0; i < p->http->headers.n; i++)
-		if (p->http->headers.item[i].unknown.n > 0)
-			return NULL;
 	if ((error = check_match(p->http)) == NULL)
 		return NULL;
 	whole = error_format("HTTP%s%s", islower((unsigned char)*error) ?
@@ -305,6 +302,7 @@ config_sources_check(struct config_entry *e, bool by_id)
 	struct entry_source	*list = e->sources.item;
 	char			*error;
 
+	e->hash = 0;
 	if (str_empty(e->name))
 		return xstrdup("Name is required");
 	if (is_partial_wildcard(e->name))
@@ -499,7 +497,7 @@ check_failover(const struct config_entry *e, const char *subset,
 		return error_format("Bad Failover[\"%s\"]: not a valid subset",
 		    subset);
 	if (str_empty(f->service) && str_empty(f->subset) && str_empty(f->ns) &&
-	    f->datacenters.n == 0 && f->unknown.n == 0)
+	    f->datacenters.n == 0 && f->targets.n == 0 && str_empty(f->group))
 		return error_format("Bad Failover[\"%s\"] one of Service, "
 		    "ServiceSubset, Namespace, or Datacenters is required",
 		    subset);
@@ -663,6 +661,7 @@ config_entry_check(struct config_entry *e)
 	};
 	struct strs errors = { 0 };
 
+	e->hash = 0;
 	if (str_empty(e->name))
 		return xstrdup("Name is required");
 	if (strlen(e->name) > LIMITS_NAME_MAX)

@@ -13,6 +13,8 @@
 /* The first minor version with each change.  disco.conf(5) has this table. */
 static const long since_minor[] = {
 	[CONSUL_UNKNOWN_ID_404] = 11,
+	[CONSUL_AUTHORIZE_REASON] = 11,
+	[CONSUL_CHAIN_FORM] = 12,
 	[CONSUL_HASH_FIELDS] = 13,
 	[CONSUL_MERGE_PARAMETER] = 13,
 	[CONSUL_CONNECT_DEFAULT] = 14,

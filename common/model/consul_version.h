@@ -12,6 +12,10 @@
 enum consul_change {
 	/* Changing an unknown service or check of the agent gives 404. */
 	CONSUL_UNKNOWN_ID_404,
+	/* connect/authorize gives the same reason with and without ACLs. */
+	CONSUL_AUTHORIZE_REASON,
+	/* A discovery chain has Default, and partitions in its targets' IDs. */
+	CONSUL_CHAIN_FORM,
 	/* A service's ContentHash covers SocketPath and PeerName. */
 	CONSUL_HASH_FIELDS,
 	/* connect.enabled is true unless it is set. */

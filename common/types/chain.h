@@ -52,6 +52,7 @@ SCHEMA_DECLARE(chain_node, CHAIN_NODE)
 	F(T, STRUCT, mesh_gateway, gateway, "MeshGateway", 0, NULL)	\
 	F(T, STRUCT, entry_subset, selection, "Subset", 0, NULL)	\
 	F(T, BOOL, , external, "External", S_OMIT, NULL)		\
+	F(T, DUR, , timeout, "ConnectTimeout", S_OMIT|S_OPT|S_DURTEXT, NULL) \
 	F(T, STR, , sni, "SNI", S_OMIT, NULL)				\
 	F(T, STR, , name, "Name", S_OMIT, NULL)
 SCHEMA_DECLARE(chain_target, CHAIN_TARGET)
@@ -61,6 +62,7 @@ SCHEMA_DECLARE(chain_target, CHAIN_TARGET)
 	F(T, STR, , ns, "Namespace", 0, NULL)				\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , hash, "CustomizationHash", S_OMIT, NULL)		\
+	LATER_FIELD(F, T, BOOL, is_default, "Default")			\
 	F(T, STR, , protocol, "Protocol", S_OMIT, NULL)			\
 	F(T, STR, , start, "StartNode", S_OMIT, NULL)			\
 	F(T, MAP, chain_node, nodes, "Nodes", S_OMIT, NULL)		\

@@ -31,6 +31,9 @@ SCHEMA_DECLARE(entry_limits, ENTRY_LIMITS)
 #define ENTRY_PASSIVE(F, T)						\
 	F(T, DUR, , interval, "Interval", S_OMIT, NULL)			\
 	F(T, UINT, , max_failures, "MaxFailures", S_OMIT, NULL)		\
+	LATER_FIELD(F, T, ANY, enforcing, "EnforcingConsecutive5xx")	\
+	LATER_FIELD(F, T, ANY, ejected, "MaxEjectionPercent")		\
+	LATER_FIELD(F, T, DUR, ejection_time, "BaseEjectionTime")	\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_passive, ENTRY_PASSIVE)
 
@@ -44,6 +47,7 @@ SCHEMA_DECLARE(entry_passive, ENTRY_PASSIVE)
 	F(T, PTR, entry_limits, limits, "Limits", S_OMIT, NULL)		\
 	F(T, PTR, entry_passive, passive, "PassiveHealthCheck", S_OMIT, NULL) \
 	F(T, STRUCT, mesh_gateway, gateway, "MeshGateway", 0, NULL)	\
+	LATER_FIELD(F, T, STR, balance, "BalanceOutboundConnections")	\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_upstream, ENTRY_UPSTREAM)
 
@@ -59,6 +63,10 @@ SCHEMA_DECLARE(entry_upstreams, ENTRY_UPSTREAMS)
 	F(T, STR, , subset, "ServiceSubset", S_OMIT, NULL)		\
 	F(T, STR, , ns, "Namespace", S_OMIT, NULL)
 
+#define ENTRY_HEADERS(F, T)						\
+	LATER_FIELD(F, T, ANY, request_headers, "RequestHeaders")	\
+	LATER_FIELD(F, T, ANY, response_headers, "ResponseHeaders")
+
 #define ENTRY_MATCH(F, T)						\
 	F(T, PTR, request_match, http, "HTTP", S_OMIT, NULL)
 SCHEMA_DECLARE(entry_match, ENTRY_MATCH)
@@ -70,6 +78,9 @@ SCHEMA_DECLARE(entry_match, ENTRY_MATCH)
 	F(T, UINT, , retries, "NumRetries", S_OMIT, NULL)		\
 	F(T, BOOL, , retry_connect, "RetryOnConnectFailure", S_OMIT, NULL) \
 	F(T, ANY, , retry_codes, "RetryOnStatusCodes", S_OMIT, NULL)	\
+	F(T, DUR, , idle, "IdleTimeout", S_OMIT|S_OPT|S_DURTEXT, NULL)	\
+	LATER_FIELD(F, T, STRS, retry_on, "RetryOn")			\
+	ENTRY_HEADERS(F, T)						\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_destination, ENTRY_DESTINATION)
 
@@ -81,6 +92,7 @@ SCHEMA_DECLARE(entry_route, ENTRY_ROUTE)
 #define ENTRY_SPLIT(F, T)						\
 	F(T, DOUBLE, , weight, "Weight", 0, NULL)			\
 	ENTRY_SERVICE(F, T)						\
+	ENTRY_HEADERS(F, T)						\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_split, ENTRY_SPLIT)
 
@@ -92,12 +104,17 @@ SCHEMA_DECLARE(entry_subset, ENTRY_SUBSET)
 #define ENTRY_REDIRECT(F, T)						\
 	ENTRY_SERVICE(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", S_OMIT, NULL)		\
+	LATER_FIELD(F, T, STR, peer, "Peer")				\
+	LATER_FIELD(F, T, STR, group, "SamenessGroup")			\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_redirect, ENTRY_REDIRECT)
 
 #define ENTRY_FAILOVER(F, T)						\
 	ENTRY_SERVICE(F, T)						\
 	F(T, STRS, , datacenters, "Datacenters", S_OMIT, NULL)		\
+	LATER_FIELD(F, T, ANY, targets, "Targets")			\
+	LATER_FIELD(F, T, ANY, policy, "Policy")			\
+	LATER_FIELD(F, T, STR, group, "SamenessGroup")			\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_failover, ENTRY_FAILOVER)
 
@@ -135,13 +152,32 @@ SCHEMA_DECLARE(entry_balancer, ENTRY_BALANCER)
 
 #define ENTRY_TLS(F, T)							\
 	F(T, BOOL, , enabled, "Enabled", 0, NULL)			\
+	LATER_FIELD(F, T, ANY, sds, "SDS")				\
+	LATER_FIELD(F, T, STR, min_version, "TLSMinVersion")		\
+	LATER_FIELD(F, T, STR, max_version, "TLSMaxVersion")		\
+	LATER_FIELD(F, T, STRS, ciphers, "CipherSuites")		\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_tls, ENTRY_TLS)
+
+#define INGRESS_LIMITS(F, T, flags)					\
+	F(T, UINT, , connections, "MaxConnections", flags, NULL)	\
+	F(T, UINT, , pending, "MaxPendingRequests", flags, NULL)	\
+	F(T, UINT, , concurrent, "MaxConcurrentRequests", flags, NULL)	\
+	F(T, PTR, entry_passive, passive, "PassiveHealthCheck",		\
+	    S_OMIT|S_OPT, NULL)
+
+#define ENTRY_INGRESS_DEFAULTS(F, T)					\
+	INGRESS_LIMITS(F, T, 0)						\
+	NEWER_FIELDS(F, T)
+SCHEMA_DECLARE(entry_ingress_defaults, ENTRY_INGRESS_DEFAULTS)
 
 #define ENTRY_INGRESS(F, T)						\
 	F(T, STR, , name, "Name", 0, NULL)				\
 	F(T, STRS, , hosts, "Hosts", 0, NULL)				\
 	F(T, STRMAP, , meta, "Meta", S_OMIT, NULL)			\
+	LATER_FIELD(F, T, ANY, tls, "TLS")				\
+	ENTRY_HEADERS(F, T)						\
+	INGRESS_LIMITS(F, T, S_OMIT|S_OPT)				\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_ingress, ENTRY_INGRESS)
 
@@ -149,6 +185,7 @@ SCHEMA_DECLARE(entry_ingress, ENTRY_INGRESS)
 	F(T, INT, , port, "Port", 0, NULL)				\
 	F(T, STR, , protocol, "Protocol", 0, NULL)			\
 	F(T, LIST, entry_ingress, services, "Services", 0, NULL)	\
+	F(T, PTR, entry_tls, tls, "TLS", S_OMIT|S_OPT, NULL)		\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_listener, ENTRY_LISTENER)
 
@@ -158,6 +195,7 @@ SCHEMA_DECLARE(entry_listener, ENTRY_LISTENER)
 	F(T, STR, , cert_file, "CertFile", S_OMIT, NULL)		\
 	F(T, STR, , key_file, "KeyFile", S_OMIT, NULL)			\
 	F(T, STR, , sni, "SNI", S_OMIT, NULL)				\
+	LATER_FIELD(F, T, BOOL, keep_host, "DisableAutoHostRewrite")	\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_linked, ENTRY_LINKED)
 
@@ -204,8 +242,10 @@ SCHEMA_DECLARE(source_mutation, SOURCE_MUTATION)
 	F(T, STR, , kind, "Kind", 0, NULL)				\
 	F(T, STR, , name, "Name", 0, NULL)
 
+/* Later versions of Consul do not replicate an entry whose hash is the same. */
 #define ENTRY_TAIL(F, T)						\
 	F(T, STRMAP, , meta, "Meta", S_OMIT, NULL)			\
+	LATER_FIELD(F, T, UINT, hash, "Hash")				\
 	RAFT_INDEX(F, T)						\
 	NEWER_FIELDS(F, T)
 
@@ -226,6 +266,26 @@ SCHEMA_DECLARE(source_mutation, SOURCE_MUTATION)
 #define OF_GLOBAL(F, T)							\
 	F(T, ANY, , config, "Config", 0, NULL)
 
+/* The settings of both kinds of defaults, and of each, that are for Envoy. */
+#define OF_ENVOY(F, T)							\
+	LATER_FIELD(F, T, STR, tls_mode, "MutualTLSMode")		\
+	LATER_FIELD(F, T, ANY, extensions, "EnvoyExtensions")
+
+#define OF_ENVOY_SERVICE(F, T)						\
+	LATER_FIELD(F, T, ANY, destination, "Destination")		\
+	LATER_FIELD(F, T, INT, max_inbound, "MaxInboundConnections")	\
+	LATER_FIELD(F, T, INT, connect_ms, "LocalConnectTimeoutMs")	\
+	LATER_FIELD(F, T, INT, request_ms, "LocalRequestTimeoutMs")	\
+	LATER_FIELD(F, T, STR, balance, "BalanceInboundConnections")	\
+	LATER_FIELD(F, T, ANY, rate_limits, "RateLimits")
+
+#define OF_ENVOY_GLOBAL(F, T)						\
+	LATER_FIELD(F, T, ANY, access_logs, "AccessLogs")		\
+	LATER_FIELD(F, T, ANY, failover_policy, "FailoverPolicy")
+
+#define OF_LOCALITY(F, T)						\
+	LATER_FIELD(F, T, ANY, locality, "PrioritizeByLocality")
+
 #define OF_ROUTER(F, T)							\
 	F(T, LIST, entry_route, routes, "Routes", 0, NULL)
 
@@ -241,11 +301,15 @@ SCHEMA_DECLARE(source_mutation, SOURCE_MUTATION)
 
 #define OF_TIMEOUT(F, T)						\
 	F(T, DUR, , connect_timeout, "ConnectTimeout",			\
-	    S_OMIT|S_DURTEXT, NULL)
+	    S_OMIT|S_DURTEXT, NULL)					\
+	F(T, DUR, , request_timeout, "RequestTimeout",			\
+	    S_OMIT|S_OPT|S_DURTEXT, NULL)
 
 #define OF_INGRESS(F, T)						\
 	F(T, STRUCT, entry_tls, tls, "TLS", 0, NULL)			\
-	F(T, LIST, entry_listener, listeners, "Listeners", 0, NULL)
+	F(T, LIST, entry_listener, listeners, "Listeners", 0, NULL)	\
+	F(T, PTR, entry_ingress_defaults, defaults, "Defaults",		\
+	    S_OMIT|S_OPT, NULL)
 
 #define OF_TERMINATING(F, T)						\
 	F(T, LIST, entry_linked, linked, "Services", 0, NULL)
@@ -256,7 +320,13 @@ SCHEMA_DECLARE(source_mutation, SOURCE_MUTATION)
 
 #define OF_MESH(F, T)							\
 	F(T, STRUCT, entry_mesh_proxy, mesh_proxy, "TransparentProxy",	\
-	    0, NULL)
+	    0, NULL)							\
+	LATER_FIELD(F, T, BOOL, permissive,				\
+	    "AllowEnablingPermissiveMutualTLS")				\
+	LATER_FIELD(F, T, BOOL, validate, "ValidateClusters")		\
+	LATER_FIELD(F, T, ANY, mesh_tls, "TLS")				\
+	LATER_FIELD(F, T, ANY, http, "HTTP")				\
+	LATER_FIELD(F, T, ANY, peering, "Peering")
 
 /*
  * An entry of any kind.  This schema is for copying, comparing and clearing.
@@ -268,6 +338,10 @@ SCHEMA_DECLARE(source_mutation, SOURCE_MUTATION)
 	OF_PROTOCOL(F, T)						\
 	OF_SERVICE(F, T)						\
 	OF_GLOBAL(F, T)							\
+	OF_ENVOY(F, T)							\
+	OF_ENVOY_SERVICE(F, T)						\
+	OF_ENVOY_GLOBAL(F, T)						\
+	OF_LOCALITY(F, T)						\
 	OF_ROUTER(F, T)							\
 	OF_SPLITTER(F, T)						\
 	OF_RESOLVER(F, T)						\

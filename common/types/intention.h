@@ -12,6 +12,10 @@
 #define NEWER_FIELDS(F, T)						\
 	F(T, ANY, , unknown, "", S_UNKNOWN|S_NOWIRE, NULL)
 
+/* A field that Consul added after 1.10.  One of kind ANY is not validated. */
+#define LATER_FIELD(F, T, kind, member, name)				\
+	F(T, kind, , member, name, S_OMIT|S_OPT, NULL)
+
 /* A condition on a header or a query parameter. */
 #define VALUE_MATCH(F, T)						\
 	F(T, STR, , name, "Name", 0, NULL)				\
@@ -21,6 +25,8 @@
 	F(T, STR, , suffix, "Suffix", S_OMIT, NULL)			\
 	F(T, STR, , regex, "Regex", S_OMIT, NULL)			\
 	F(T, BOOL, , invert, "Invert", S_OMIT, NULL)			\
+	LATER_FIELD(F, T, STR, contains, "Contains")			\
+	LATER_FIELD(F, T, BOOL, ignore_case, "IgnoreCase")		\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(value_match, VALUE_MATCH)
 
@@ -32,12 +38,14 @@ SCHEMA_DECLARE(value_match, VALUE_MATCH)
 	F(T, LIST, value_match, headers, "Header", S_OMIT, NULL)	\
 	F(T, LIST, value_match, params, "QueryParam", S_OMIT|S_OPT, NULL) \
 	F(T, STRS, , methods, "Methods", S_OMIT, NULL)			\
+	LATER_FIELD(F, T, BOOL, ignore_case, "CaseInsensitive")		\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(request_match, REQUEST_MATCH)
 
 #define HTTP_PERMISSION(F, T)						\
 	F(T, STR, , action, "Action", 0, NULL)				\
 	F(T, PTR, request_match, http, "HTTP", S_OMIT, NULL)		\
+	LATER_FIELD(F, T, ANY, jwt, "JWT")				\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(http_permission, HTTP_PERMISSION)
 

@@ -53,6 +53,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	    { "service:connect-proxy" }, sidecar_advice },
 	{ "HTTP permissions and JWT rules", "Such intentions deny everything.",
 	    { "HTTP intention", "entry:jwt-provider" }, NULL },
+	{ "Envoy's extensions, limits and permissive TLS",
+	    "They have no effect.", { "Envoy setting" }, NULL },
 	{ "Other configuration entries", "They have no effect.",
 	    { "other entry" }, NULL },
 	{ "Queries to peers or targets", "They fail, or do not fail over.",
@@ -115,6 +117,8 @@ count_entry(size_t *count, const struct config_entry *e)
 		http = http || e->sources.item[i].permissions.n > 0;
 	if (http)
 		(void)count_sign(count, "HTTP intention", NULL);
+	if (config_limits_ignored(e))
+		(void)count_sign(count, "Envoy setting", NULL);
 	if (!kind->applied && !count_sign(count, "entry:", e->kind))
 		(void)count_sign(count, "other entry", NULL);
 	(void)count_sign(count, "mode:", e->mode);

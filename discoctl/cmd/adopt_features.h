@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ADOPT_FEATURES 12
+#define ADOPT_FEATURES 13
 
 struct adopt_feature {
 	const char	*name;

@@ -6,6 +6,7 @@
 
 #include "catalogd/server/acl/replicate_config.h"
 #include "catalogd/store/store_config.h"
+#include "common/model/config_validate.h"
 #include "common/model/intention.h"
 #include "common/schema/walk.h"
 #include "tests/unit/catalogd_store_unit.h"
@@ -349,7 +350,138 @@ START_TEST(http_permissions_alone_need_the_new_form)
 }
 END_TEST
 
+#define TXN_OP_JSON(op, id, from)					\
+	"{\"Intention\": {\"Op\": \"" op "\", \"Intention\": {\"ID\": \"" id \
+	"\", \"SourceName\": \"" from "\", \"DestinationName\": \"db\", " \
+	DENIES "}}}"
+
+START_TEST(only_an_import_applies_the_intentions_of_a_transaction)
+{
+	static const char	 text[] = "{\"Ops\": ["
+	    TXN_OP_JSON("delete", S1, "") ", "
+	    TXN_OP_JSON("update", S2, "web") ", "
+	    TXN_OP_JSON("update", S3, "api") "]}";
+	struct fixture		 f;
+	struct wbuf		 w;
+	char			 why[128];
+	struct json		*tree = json_parse(text, strlen(text), why,
+				    sizeof(why));
+
+	setup(&f);
+	write_old(&f, "create", S1, "web", "db", ALLOWS);
+	wb_init(&w, 0);
+	wb_u8(&w, ENTRY_TXN);
+	any_from_json(tree, &w);
+	apply(&f, &w);
+	ck_assert(decided(f.s, "web", "db") == ALLOW);
+	wb_init(&w, 0);
+	any_from_json(tree, &w);
+	store_import_intentions(f.s, ++f.index, w.p, w.len);
+	ck_assert(decided(f.s, "web", "db") == DENY);
+	ck_assert(decided(f.s, "api", "db") == DENY);
+	wb_free(&w);
+	json_free(tree);
+	teardown(&f);
+}
+END_TEST
+
+START_TEST(a_change_drops_the_hash_that_consul_replicates_by)
+{
+	struct fixture f;
+
+	setup(&f);
+	write_text(&f, "upsert", "Kind = \"" KIND_INTENTIONS "\" Name = \"db\" "
+	    "Hash = 7 Sources { Name = \"web\" Action = \"allow\" }");
+	ck_assert_uint_eq(store_config(f.s, KIND_INTENTIONS, "db")->hash, 7);
+	mutate(&f, "upsert", NULL, "web", "db", DENY);
+	ck_assert_uint_eq(store_config(f.s, KIND_INTENTIONS, "db")->hash, 0);
+	teardown(&f);
+}
+END_TEST
+
+START_TEST(later_settings_are_stored_with_a_warning)
+{
+	static const struct {
+		const char	*kind, *text, *stored, *warning;
+		bool		 limits;
+	} cases[] = {
+		{ KIND_SERVICE_DEFAULTS, "mutual_tls_mode = \"strict\"",
+		    "\"MutualTLSMode\":\"strict\"", NULL, false },
+		{ KIND_PROXY_DEFAULTS, "MutualTLSMode = \"permissive\"",
+		    "\"permissive\"", ": MutualTLSMode", true },
+		{ KIND_SERVICE_DEFAULTS, "LocalConnectTimeoutMs = 5",
+		    "Ms\":5", ": LocalConnectTimeoutMs", false },
+		{ KIND_SERVICE_DEFAULTS, "max_inbound_connections = 5 "
+		    "EnvoyExtensions = [{ Name = \"x\" }]",
+		    "[{\"Name\":\"x\"}]",
+		    ": EnvoyExtensions, MaxInboundConnections", true },
+		{ KIND_RESOLVER, "RequestTimeout = \"10s\"",
+		    "\"RequestTimeout\":\"10s\"", KIND_RESOLVER, false },
+		{ KIND_INTENTIONS, "Sources { Name = \"web\" Permissions { "
+		    "Action = \"allow\" JWT { Providers = [] } } }",
+		    "\"JWT\":{\"Providers\":[]}", "denies", false }
+	};
+
+	for (size_t i = 0; i < NELEM(cases); i++) {
+		struct config_entry	 e;
+		struct fixture		 f;
+		struct wbuf		 w;
+		struct jw		*jw = jw_new(false);
+		char			*text;
+
+		setup(&f);
+		xasprintf(&text, "Kind = \"%s\" Name = \"global\" %s",
+		    cases[i].kind, cases[i].text);
+		ck_assert_ptr_null(config_entry_from_text(text, &e));
+		ck_assert_ptr_null(config_entry_check(&e));
+		write_text(&f, CONFIG_OP_COPY, text);
+		free(text);
+		text = config_entry_warning(&e);
+		ck_assert(cases[i].warning == NULL ? text == NULL :
+		    strstr(str_or(text, ""), cases[i].warning) != NULL);
+		ck_assert(config_limits_ignored(&e) == cases[i].limits);
+		free(text);
+		(void)reload(&f);
+		wb_init(&w, 0);
+		config_entry_to_json(store_config(f.s, e.kind, e.name), jw);
+		ck_assert_int_eq(jw_take(jw, &w), 0);
+		jw_free(jw);
+		text = wb_detach_str(&w);
+		ck_assert_msg(strstr(text, cases[i].stored) != NULL, "%s",
+		    text);
+		free(text);
+		schema_clear(&config_entry_schema, &e);
+		teardown(&f);
+	}
+}
+END_TEST
+
+START_TEST(consul_1_8_is_not_told_to_allow_more)
+{
+	const struct intention_select	all = { 0 };
+	struct indexed_intentions	list = { 0 };
+	struct fixture			f;
+
+	setup(&f);
+	write_text(&f, "upsert", "Kind = \"" KIND_INTENTIONS "\" Name = \"db\" "
+	    "JWT { Providers = [{ Name = \"x\" }] } Sources = ["
+	    "{ Name = \"api\" Peer = \"far\" Action = \"allow\" },"
+	    "{ Name = \"web\" Action = \"allow\" }]");
+	store_intentions(f.s, &all, &list.intentions);
+	intentions_for_1_8(&list.intentions);
+	ck_assert_uint_eq(list.intentions.n, 1);
+	ck_assert_str_eq(list.intentions.item[0].source_name, "web");
+	ck_assert_str_eq(list.intentions.item[0].action, "deny");
+	schema_clear(&indexed_intentions_schema, &list);
+	teardown(&f);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_intention", random_writes_agree_with_the_oracle,
+    consul_1_8_is_not_told_to_allow_more,
+    only_an_import_applies_the_intentions_of_a_transaction,
+    a_change_drops_the_hash_that_consul_replicates_by,
+    later_settings_are_stored_with_a_warning,
     the_old_log_is_applied_as_consul_did,
     consuls_conversion_leaves_only_its_entries,
     http_permissions_alone_need_the_new_form)
