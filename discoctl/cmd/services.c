@@ -143,10 +143,18 @@ static int
 put_service(struct ctl *c, const struct service_def *def)
 {
 	struct answer	 ans;
-	struct jw	*jw = jw_new(false);
-	char		*ns = namespace_of(c), *path, *what;
+	struct jw	*jw;
+	char		*ns, *path, *what;
 	int		 rc;
 
+	if (strstr(str_or(def->address, ""), "{{") != NULL) {
+		fprintf(stderr, "Error registering service \"%s\": an address "
+		    "template works only in the agent's configuration files\n",
+		    str_or(def->name, ""));
+		return -1;
+	}
+	jw = jw_new(false);
+	ns = namespace_of(c);
 	schema_json_encode(&service_def_schema, def, jw);
 	xasprintf(&path, "/v1/agent/service/register%s", ns);
 	xasprintf(&what, "registering service \"%s\"", str_or(def->name, ""));
