@@ -372,7 +372,9 @@ engine_status(const struct engine *engine, struct proxy_status *all)
 		all->denied += status->denied;
 		all->failures += status->failures;
 		TAILQ_FOREACH(listener, &sidecar->listeners, entry)
-			if (listener->fd == -1 && listener->problem != NULL)
+			if (listener->fd != -1)
+				strs_add(&status->listening, listener->address);
+			else if (listener->problem != NULL)
 				strs_add(&status->problems, listener->problem);
 	}
 }

@@ -78,6 +78,7 @@ SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, STRMAP, , upstreams, "Upstreams", S_EMPTY, NULL)		\
+	F(T, STRS, , listening, "Listening", S_EMPTY, NULL)		\
 	F(T, UINT, , open, "Open", 0, NULL)				\
 	F(T, UINT, , inbound, "Inbound", 0, NULL)			\
 	F(T, UINT, , outbound, "Outbound", 0, NULL)			\

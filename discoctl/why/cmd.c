@@ -454,13 +454,14 @@ answer_once(struct ctl *c, const char *name, const char *destination,
 	int		status;
 
 	*text = NULL;
-	if (destination != NULL ? why_mesh(c, name, destination, &w) == -1 :
-	    find_out(&a, name) == -1) {
+	if (destination != NULL)
+		why_mesh(c, name, destination, &w);
+	else if (find_out(&a, name) == 0)
+		why_judge(&a.f, &w);
+	else {
 		asking_clear(&a);
 		return WHY_NOT_KNOWN;
 	}
-	if (destination == NULL)
-		why_judge(&a.f, &w);
 	status = w.status;
 	history_last(a.ans[PAST].json, HISTORY_MAX, &past);
 	wb_init(&b, 0);

@@ -14,6 +14,7 @@
 #include "common/base/util.h"
 #include "common/model/intention.h"
 #include "common/proxy/describe.h"
+#include "common/types/errors.h"
 #include "common/types/names.h"
 #include "discoctl/lib/mesh.h"
 #include "discoctl/why/mesh.h"
@@ -113,9 +114,13 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 	if (list->n == 0)
 		note(d, OBSTACLE, "No instance of %s that your token can read "
 		    "has a sidecar.", d->destination);
-	else if (usable == 0)
-		note(d, OBSTACLE, "No instance of %s can take connections.",
-		    d->destination);
+	if (list->n == 0 || usable > 0)
+		return;
+	note(d, OBSTACLE, "No instance of %s can take connections.",
+	    d->destination);
+	note(d, REMARK, "A sidecar listens only if its agent was started with "
+	    "connect.proxyd and its token is valid. Run this command on its "
+	    "node to see its problems.");
 }
 
 static void
@@ -130,8 +135,12 @@ check_upstreams(struct diagnosis *d, const struct sidecar_status *s)
 		if (strcasecmp(str_or(upstream->val, ""), d->destination) != 0)
 			continue;
 		d->has_upstream = true;
-		note(d, REMARK, "On this node, %s reaches %s at %s.", d->source,
-		    d->destination, upstream->key);
+		if (strs_has(&s->listening, upstream->key))
+			note(d, REMARK, "On this node, %s reaches %s at %s.",
+			    d->source, d->destination, upstream->key);
+		else
+			note(d, OBSTACLE, "The sidecar %s does not listen on "
+			    "%s.", str_or(s->id, ""), upstream->key);
 	}
 }
 
@@ -183,9 +192,9 @@ check_this_node(struct ctl *c, struct diagnosis *d)
 		schema_clear(&sidecar_status_schema, &status);
 	}
 	if (!d->has_source)
-		note(d, REMARK, "proxyd serves no sidecar of %s on this node, "
-		    "so its certificate and upstreams were not checked.",
-		    d->source);
+		note(d, REMARK, "proxyd serves no sidecar of %s on this node "
+		    "that your token can read, so its certificate and upstreams "
+		    "were not checked.", d->source);
 	else if (!d->has_upstream)
 		note(d, OBSTACLE, "The sidecar of %s on this node has no "
 		    "upstream named %s.", d->source, d->destination);
@@ -193,7 +202,36 @@ check_this_node(struct ctl *c, struct diagnosis *d)
 	free(error);
 }
 
-int
+/* What this node's proxyd has observed is still worth showing. */
+static void
+give_up(struct diagnosis *d, const char *error)
+{
+	d->why->status = WHY_NOT_KNOWN;
+	xasprintf(&d->why->verdict, "Cannot read the intentions and instances "
+	    "of %s: %s", d->destination, error);
+	if (err_is_denial(error))
+		note(d, REMARK, "Use -token with a token that can read both "
+		    "services, such as that of %s.", d->source);
+	else
+		note(d, REMARK, "Sidecars that are running continue with the "
+		    "last intentions and instances that they received.");
+}
+
+static void
+conclude(struct diagnosis *d)
+{
+	if (d->why->verdict != NULL) {
+		d->why->status = WHY_NOT_ANSWERED;
+		return;
+	}
+	d->why->status = WHY_ANSWERED;
+	xasprintf(&d->why->verdict, "%s is allowed to connect to %s, which has "
+	    "an instance that passes its checks.", d->source, d->destination);
+	note(d, REMARK, "No connection was tried. If one fails, see proxyd.log "
+	    "on this node and on that of the instance.");
+}
+
+void
 why_mesh(struct ctl *c, const char *source, const char *destination,
     struct why *why)
 {
@@ -204,7 +242,6 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	};
 	struct mesh_result	 intentions, instances;
 	const char		*error;
-	int			 status = -1;
 
 	memset(why, 0, sizeof(*why));
 	mesh_read(c, &request, &intentions);
@@ -212,20 +249,16 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	mesh_read(c, &request, &instances);
 	error = intentions.error != NULL ? intentions.error : instances.error;
 	if (error != NULL)
-		fprintf(stderr, "Error reading the intentions and instances of "
-		    "%s: %s\n", destination, error);
+		give_up(&d, error);
+	else if (instances.instances.nodes.n == 0)
+		check_instances(&d, &instances.instances.nodes);
 	else {
 		check_intentions(&d, &intentions);
 		check_instances(&d, &instances.instances.nodes);
-		check_this_node(c, &d);
-		why->status = why->verdict == NULL ? WHY_ANSWERED :
-		    WHY_NOT_ANSWERED;
-		if (why->verdict == NULL)
-			xasprintf(&why->verdict, "%s may connect to %s, which "
-			    "has a healthy instance.", source, destination);
-		status = 0;
 	}
+	check_this_node(c, &d);
+	if (error == NULL)
+		conclude(&d);
 	mesh_result_clear(&intentions);
 	mesh_result_clear(&instances);
-	return status;
 }

@@ -8,8 +8,8 @@
 #include "discoctl/lib/ctl.h"
 #include "discoctl/why/diagnose.h"
 
-/* Returns 0 with a result that the caller clears, or -1 after printing why. */
-int why_mesh(struct ctl *, const char *source, const char *destination,
+/* Fills in a result that the caller clears.  It prints nothing. */
+void why_mesh(struct ctl *, const char *source, const char *destination,
     struct why *);
 
 #endif
