@@ -23,8 +23,10 @@
 enum field_type {
 	F_STR, F_BOOL, F_INT, F_DURATION, F_STRS, F_STRMAP,
 	F_MESSAGE,	/* a struct */
+	F_OPTIONAL,	/* a struct that is omitted if it is empty */
 	F_POINTER,	/* a pointer to a struct, or NULL */
 	F_CHECKS,	/* struct health_check_vec */
+	F_EXTENSIONS,	/* struct envoy_extension_vec */
 	F_ADDRESSES,	/* struct service_address_map */
 	F_HEADERS,	/* struct strsmap */
 	F_CONFIG,	/* a msgpack map, sent as a google.protobuf.Struct */
@@ -127,6 +129,25 @@ static const struct field transparent_fields[] = {
 	END
 };
 
+static const struct field extension_fields[] = {
+	FIELD(1, F_STR, envoy_extension, name),
+	FIELD(2, F_BOOL, envoy_extension, required),
+	FIELD(3, F_CONFIG, envoy_extension, arguments),
+	FIELD(4, F_STR, envoy_extension, consul_version),
+	FIELD(5, F_STR, envoy_extension, envoy_version),
+	END
+};
+
+static const struct field access_logs_fields[] = {
+	FIELD(1, F_BOOL, access_logs, enabled),
+	FIELD(2, F_BOOL, access_logs, disable_listener_logs),
+	FIELD(3, F_STR, access_logs, type),
+	FIELD(4, F_STR, access_logs, path),
+	FIELD(5, F_STR, access_logs, json_format),
+	FIELD(6, F_STR, access_logs, text_format),
+	END
+};
+
 static const struct field proxy_fields[] = {
 	FIELD(1, F_STR, proxy_config, destination_service_name),
 	FIELD(2, F_STR, proxy_config, destination_service_id),
@@ -140,6 +161,9 @@ static const struct field proxy_fields[] = {
 	NESTED(10, F_MESSAGE, proxy_config, transparent_proxy,
 	    transparent_fields),
 	FIELD(11, F_STR, proxy_config, local_service_socket_path),
+	NESTED(12, F_EXTENSIONS, proxy_config, envoy_extensions,
+	    extension_fields),
+	NESTED(13, F_OPTIONAL, proxy_config, access_logs, access_logs_fields),
 	END
 };
 
@@ -225,6 +249,7 @@ static const struct field check_fields[] = {
 	FLAT(11, health_check_indexes),
 	FIELD(12, F_STR, health_check, type),
 	FLAT(13, no_fields),	/* EnterpriseMeta */
+	FIELD(14, F_INT, health_check, exposed_port),
 	END
 };
 
@@ -404,6 +429,7 @@ put_config(struct wbuf *w, unsigned number, const struct bytes *any)
 
 /* ---- messages ---- */
 
+static void put_fields(struct wbuf *, const struct field *, const void *);
 static void put_message(struct wbuf *, unsigned, const struct field *,
     const void *);
 
@@ -415,6 +441,19 @@ put_duration(struct wbuf *w, unsigned number, int64_t ns)
 	put_number(w, 1, (uint64_t)(ns / NS_PER_S));
 	put_number(w, 2, (uint64_t)(ns % NS_PER_S));
 	end_message(w, at);
+}
+
+/* For messages that Consul 1.10 does not have. */
+static void
+put_optional(struct wbuf *w, const struct field *f, const void *obj)
+{
+	size_t	start = w->len, at = begin_message(w, f->number);
+
+	put_fields(w, f->fields, obj);
+	if (w->len == at)
+		w->len = start;
+	else
+		end_message(w, at);
 }
 
 /* Starts an entry of a map.  Its value is field 2. */
@@ -471,6 +510,14 @@ put_checks(struct wbuf *w, const struct field *f,
 		put_message(w, f->number, f->fields, &checks->item[i]);
 }
 
+static void
+put_extensions(struct wbuf *w, const struct field *f,
+    const struct envoy_extension_vec *extensions)
+{
+	for (size_t i = 0; i < extensions->n; i++)
+		put_message(w, f->number, f->fields, &extensions->item[i]);
+}
+
 /* Converts a msgpack array of structs, as far as it can be decoded. */
 static void
 put_array(struct wbuf *w, const struct field *f, struct schema *schema,
@@ -517,12 +564,18 @@ put_field(struct wbuf *w, const struct field *f, const void *p)
 	case F_MESSAGE:
 		put_message(w, f->number, f->fields, p);
 		break;
+	case F_OPTIONAL:
+		put_optional(w, f, p);
+		break;
 	case F_POINTER:
 		if (*(void *const *)p != NULL)
 			put_message(w, f->number, f->fields, *(void *const *)p);
 		break;
 	case F_CHECKS:
 		put_checks(w, f, p);
+		break;
+	case F_EXTENSIONS:
+		put_extensions(w, f, p);
 		break;
 	case F_ADDRESSES:
 		put_addresses(w, f, p);
@@ -543,13 +596,19 @@ put_field(struct wbuf *w, const struct field *f, const void *p)
 }
 
 static void
+put_fields(struct wbuf *w, const struct field *fields, const void *obj)
+{
+	for (const struct field *f = fields; f->number != 0; f++)
+		put_field(w, f, (const char *)obj + f->offset);
+}
+
+static void
 put_message(struct wbuf *w, unsigned number, const struct field *fields,
     const void *obj)
 {
 	size_t	at = begin_message(w, number);
 
-	for (const struct field *f = fields; f->number != 0; f++)
-		put_field(w, f, (const char *)obj + f->offset);
+	put_fields(w, fields, obj);
 	end_message(w, at);
 }
 

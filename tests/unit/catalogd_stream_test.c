@@ -337,7 +337,8 @@ fill_field(const struct schema_field *f, void *p)
 		strmap_put(p, "k", "x");
 	else if (f->kind == K_STRSMAP)
 		(void)vec_add(p, sizeof(struct strs_pair));
-	else if (f->kind == K_ANY && strcmp(f->name, "Config") == 0)
+	else if (f->kind == K_ANY && (strcmp(f->name, "Config") == 0 ||
+	    strcmp(f->name, "Arguments") == 0))
 		bytes_set(p, map, sizeof(map));
 	else if (f->kind == K_ANY)
 		bytes_set(p, list, sizeof(list));
