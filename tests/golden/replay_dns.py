@@ -132,7 +132,8 @@ def load(node):
 def expect_soa(question, record):
     """Consul's denials have the SOA of the domain; ours is that of "service.consul"
     and the like, spelled as in the question."""
-    part = re.search(r"(?i)(?:^|.*\.)((?:service|node|query|addr)\.\S*)", question.split()[0])
+    part = re.search(r"(?i)(?:^|.*\.)((?:service|connect|node|query|addr)\.\S*)",
+                     question.split()[0])
     if part and re.match(r"au \S+ \d+ IN SOA ", record):
         return f"au {part[1]}. {record.split(' ', 2)[2]}"
     return record

@@ -564,8 +564,8 @@ read_reply(struct reply *r, const uint8_t *p, size_t n)
 static void
 expect_soa(struct reply *r, const char *question)
 {
-	static const char *const words[] = { "service", "node", "query",
-		"addr" };
+	static const char *const words[] = { "service", "connect", "node",
+		"query", "addr" };
 	char		 name[600], *part = NULL, *label, *line;
 	const char	*data;
 	size_t		 i, k, n;
