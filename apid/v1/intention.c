@@ -18,55 +18,89 @@
 
 #define ID_LEN 36
 
-/* ---- lists ---- */
+/* Consul 1.8 shows every field, and the times last. */
+#define OLD_INTENTION(F, T)						\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, STR, , description, "Description", 0, NULL)		\
+	F(T, STR, , source_ns, "SourceNS", 0, NULL)			\
+	F(T, STR, , source_name, "SourceName", 0, NULL)			\
+	F(T, STR, , destination_ns, "DestinationNS", 0, NULL)		\
+	F(T, STR, , destination_name, "DestinationName", 0, NULL)	\
+	F(T, STR, , source_type, "SourceType", 0, NULL)			\
+	F(T, STR, , action, "Action", 0, NULL)				\
+	F(T, STR, , default_addr, "DefaultAddr", 0, NULL)		\
+	F(T, INT, , default_port, "DefaultPort", 0, NULL)		\
+	F(T, STRMAP, , meta, "Meta", 0, NULL)				\
+	F(T, INT, , precedence, "Precedence", 0, NULL)			\
+	F(T, TIME, , created_at, "CreatedAt", 0, NULL)			\
+	F(T, TIME, , updated_at, "UpdatedAt", 0, NULL)			\
+	F(T, BYTES, , hash, "Hash", 0, NULL)				\
+	RAFT_INDEX(F, T)
+SCHEMA_DECLARE(old_intention, OLD_INTENTION)
+SCHEMA_DEFINE(old_intention, OLD_INTENTION)
+
+/* ---- results ---- */
+
+/*
+ * Copies an intention in the form that the servers show it in.  Only those of
+ * Consul 1.8 send DefaultAddr.  An error is left in the cursor.
+ */
+static void
+write_intention(const struct request *r, struct jw *jw, struct rbuf *rb)
+{
+	struct rbuf		ahead = *rb;
+	struct old_intention	old;
+	struct intention	x;
+
+	if (find_field(&ahead, "DefaultAddr"))
+		write_row(r, jw, &old_intention_schema, rb, &old, NULL);
+	else
+		write_row(r, jw, &intention_schema, rb, &x, NULL);
+}
 
 static void
-intentions_json(struct jw *jw, const struct intention_vec *v)
+write_intentions(const struct request *r, struct jw *jw, struct rbuf *rb,
+    size_t n)
 {
-	size_t	i;
-
 	jw_arr(jw);
-	for (i = 0; i < v->n; i++)
-		schema_json_encode(&intention_schema, &v->item[i], jw);
+	for (size_t i = 0; i < n && rb_ok(rb); i++)
+		write_intention(r, jw, rb);
 	jw_end_arr(jw);
 }
+
+/* Moves to the first intention of a result, and returns their number. */
+static size_t
+open_list(struct rbuf *rb, const uint8_t *body, size_t len)
+{
+	rb_init(rb, body, len);
+	return find_field(rb, "Intentions") ? mp_get_array(rb) : 0;
+}
+
+/* Replies with jw, or with the error in the cursor. */
+static void
+reply_written(struct request *r, struct jw *jw, const struct rbuf *rb)
+{
+	if (rb_ok(rb)) {
+		reply_json(r, jw);
+		return;
+	}
+	jw_free(jw);
+	reply_undecodable(r, &indexed_intentions_schema, rb);
+}
+
+/* ---- lists ---- */
 
 static void
 list(struct request *r, const uint8_t *body, size_t len)
 {
-	struct indexed_intentions	 a;
-	struct jw			*jw;
+	struct rbuf	 rb;
+	size_t		 n = open_list(&rb, body, len);
+	struct jw	*jw = json_of(r);
 
-	if (decoded(r, &indexed_intentions_schema, body, len, &a) == -1)
-		return;
-	meta_headers(r, body, len, false);
-	jw = json_of(r);
-	intentions_json(jw, &a.intentions);
-	schema_clear(&indexed_intentions_schema, &a);
-	reply_json(r, jw);
-}
-
-/* Copies one list of matching intentions; -1: it does not decode. */
-static int
-matched(struct rbuf *rb, struct jw *jw)
-{
-	struct intention	 in;
-	size_t			 n, i;
-
-	if (mp_get_nil(rb)) {
-		jw_null(jw);
-		return 0;
-	}
-	n = mp_get_array(rb);
-	jw_arr(jw);
-	for (i = 0; i < n && rb->err == NULL; i++) {
-		if (schema_decode(&intention_schema, rb, &in) == -1)
-			return -1;
-		schema_json_encode(&intention_schema, &in, jw);
-		schema_clear(&intention_schema, &in);
-	}
-	jw_end_arr(jw);
-	return rb->err == NULL ? 0 : -1;
+	write_intentions(r, jw, &rb, n);
+	if (rb_ok(&rb))
+		meta_headers(r, body, len, false);
+	reply_written(r, jw, &rb);
 }
 
 static void
@@ -88,7 +122,11 @@ matches(struct request *r, const uint8_t *body, size_t len)
 	good = mp_get_array(&rb) == names.n;
 	for (i = 0; good && i < names.n; i++) {
 		jw_key(jw, names.item[i]);
-		good = matched(&rb, jw) == 0;
+		if (mp_get_nil(&rb))
+			jw_null(jw);
+		else
+			write_intentions(r, jw, &rb, mp_get_array(&rb));
+		good = rb_ok(&rb);
 	}
 	strs_clear(&names);
 	schema_clear(&intention_matches_schema, &a);
@@ -214,20 +252,16 @@ ep_intention_check(struct request *r)
 static void
 one(struct request *r, const uint8_t *body, size_t len)
 {
-	struct indexed_intentions	 a;
-	struct jw			*jw;
+	struct rbuf	 rb;
+	struct jw	*jw;
 
-	if (decoded(r, &indexed_intentions_schema, body, len, &a) == -1)
-		return;
-	if (a.intentions.n == 0)
+	if (open_list(&rb, body, len) == 0 && rb_ok(&rb)) {
 		reply_empty(r, 404);
-	else {
-		jw = json_of(r);
-		schema_json_encode(&intention_schema, &a.intentions.item[0],
-		    jw);
-		reply_json(r, jw);
+		return;
 	}
-	schema_clear(&indexed_intentions_schema, &a);
+	jw = json_of(r);
+	write_intention(r, jw, &rb);
+	reply_written(r, jw, &rb);
 }
 
 static void

@@ -237,6 +237,10 @@ if [ "$SERVERS" = consul ]; then
 	check "shows what the servers have" same_intentions
 	check "asks them what may be" like '.Allowed == false' api node5 GET '/v1/connect/intentions/check?source=a&destination=b'
 	id=$(intentions node5 | jq -r '.[0].ID')
+	for path in "$id" 'match?by=destination&name=b&name=c'; do
+		check "shows it as they do at ${path/$id/its ID}" is "$(api "$VIEW" GET "/v1/connect/intentions/$path")" \
+		    api node4 GET "/v1/connect/intentions/$path"
+	done
 	check "and has it deleted" is true api node5 DELETE "/v1/connect/intentions/$id"
 fi
 
