@@ -21,7 +21,7 @@ struct loop {
 	task_work_fn		*work;
 	uint64_t		 gap_ms;
 	const char		*id;
-	char			*error, *logged;	/* NULL: none */
+	char			*problem, *logged;	/* NULL: none */
 
 	/* To follow a registration */
 	registration_fn		*report;
@@ -67,10 +67,10 @@ read_registration(struct ctl *c, void *arg)
 
 	if (!str_empty(l->hash))
 		add_param(&path, "hash", l->hash);
-	l->error = mesh_request(c, "GET", path, NULL, &answer);
+	l->problem = mesh_request(c, "GET", path, NULL, &answer);
 	l->absent = answer.status == 404;
-	if (l->error == NULL)
-		l->error = mesh_decode(&node_service_schema, answer.json,
+	if (l->problem == NULL)
+		l->problem = mesh_decode(&node_service_schema, answer.json,
 		    &l->found);
 	str_set(&l->hash, json_text(answer.json, "ContentHash"));
 	answer_free(&answer);
@@ -121,12 +121,13 @@ renew_registration(struct ctl *c, void *arg)
 
 	if (!l->registered) {
 		body = definition_of(l->kept);
-		l->error = put(c, "/v1/agent/service/register", "", body);
+		l->problem = put(c, "/v1/agent/service/register", "", body);
 		free(body);
 	}
-	if (l->error == NULL)
-		l->error = put(c, "/v1/agent/check/pass/service:", l->id, NULL);
-	l->registered = l->error == NULL;
+	if (l->problem == NULL)
+		l->problem = put(c, "/v1/agent/check/pass/service:", l->id,
+		    NULL);
+	l->registered = l->problem == NULL;
 }
 
 static void
@@ -134,16 +135,17 @@ on_done(void *arg)
 {
 	struct loop *l = arg;
 
-	if (l->error != NULL && strcmp(l->error, str_or(l->logged, "")) != 0)
+	if (l->problem != NULL &&
+	    strcmp(l->problem, str_or(l->logged, "")) != 0)
 		log_warnx("%s: cannot %s the registration: %s; will retry",
-		    l->id, l->report != NULL ? "read" : "renew", l->error);
-	if (l->report != NULL && (l->error == NULL || l->absent))
+		    l->id, l->report != NULL ? "read" : "renew", l->problem);
+	if (l->report != NULL && (l->problem == NULL || l->absent))
 		l->report(l->absent ? NULL : &l->found, l->arg);
 	schema_clear(&node_service_schema, &l->found);
-	ev_timer_set(l->timer, l->error != NULL ? FOLLOW_GAP_MS : l->gap_ms);
+	ev_timer_set(l->timer, l->problem != NULL ? FOLLOW_GAP_MS : l->gap_ms);
 	free(l->logged);
-	l->logged = l->error;
-	l->error = NULL;
+	l->logged = l->problem;
+	l->problem = NULL;
 }
 
 static void
