@@ -20,6 +20,7 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 
 bool
 client_addr(const struct request *r, struct sockaddr_storage *ss)
@@ -188,6 +189,8 @@ client_identify(struct request *r)
 	    field(r, "X-Consul-Token"), field(r, "Authorization"));
 	r->asker.admin = r->apid->http.acl && r->asker.token == NULL &&
 	    client_is_admin(r);
+	r->explain = field(r, "X-Disco-Explain") != NULL ||
+	    consul_version_has(r->apid->agent.version, CONSUL_DENIAL_DETAIL);
 	if (r->method != M_GET && r->listener->kind == SOCK_HTTP_UNIX &&
 	    client_process(r, &peer))
 		xasprintf(&r->asker.user, "user %u", (unsigned)peer.uid);

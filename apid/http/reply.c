@@ -247,6 +247,13 @@ status_of(const char *error)
 	return err_is_rate_limited(error) ? 429 : 500;
 }
 
+/* Some client libraries take a longer denial for another error. */
+static int
+shown(const struct request *r, const char *error)
+{
+	return (int)(r->explain ? strlen(error) : err_brief_length(error));
+}
+
 void
 reply_failure(struct request *r, enum call_status status, const char *error)
 {
@@ -266,10 +273,12 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 		else if (error[0] >= '4' && error[0] <= '5' && strlen(error) > 4 &&
 		    error[3] == ' ' && (code = (unsigned)atoi(error)) >= 400 &&
 		    code < 600)
-			reply_text(r, code, "%s%s", error + 4,
+			reply_text(r, code, "%.*s%s", shown(r, error + 4),
+			    error + 4,
 			    code == 403 ? str_or(r->advice, "") : "");
 		else
-			reply_text(r, status_of(error), "%s", error);
+			reply_text(r, status_of(error), "%.*s",
+			    shown(r, error), error);
 		return;
 	case CALL_TIMEOUT:
 		reply_text(r, 500, ERR_CALL_PREFIX "i/o deadline "

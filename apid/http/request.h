@@ -57,6 +57,7 @@ struct request {
 	/* Set by the handler. */
 	const char		*blame;		/* prefix for body errors */
 	const char		*advice;	/* follows a denial, or NULL */
+	bool			 explain;	/* a denial has its detail */
 	void			*state;		/* its data between callbacks */
 	void			(*state_free)(void *);	/* at the end */
 

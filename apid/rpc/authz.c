@@ -71,7 +71,7 @@ reply_denied(struct request *r, const struct acl_authorized *a)
 	const struct acl_decided	*d = a->decided.item;
 	char				*text;
 
-	if (a->decided.n == 0 || str_empty(a->accessor)) {
+	if (!r->explain || a->decided.n == 0 || str_empty(a->accessor)) {
 		reply_text(r, 403, ERR_PERMISSION_DENIED);
 		return;
 	}

@@ -16,6 +16,8 @@ enum consul_change {
 	CONSUL_AUTHORIZE_REASON,
 	/* A discovery chain has Default, and partitions in its targets' IDs. */
 	CONSUL_CHAIN_FORM,
+	/* A denial names the token and the missing permission. */
+	CONSUL_DENIAL_DETAIL,
 	/* A service's ContentHash covers SocketPath and PeerName. */
 	CONSUL_HASH_FIELDS,
 	/* connect.enabled is true unless it is set. */

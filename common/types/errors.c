@@ -147,6 +147,17 @@ err_denial_new(const char *accessor, const char *resource, const char *access,
 	return wb_detach_str(&w);
 }
 
+size_t
+err_brief_length(const char *error)
+{
+	const char	*denial = strstr(error, ERR_PERMISSION_DENIED ": token");
+
+	if (denial == NULL ||
+	    (!err_is_permission_denied(error) && denial != error))
+		return strlen(error);
+	return (size_t)(denial - error) + strlen(ERR_PERMISSION_DENIED);
+}
+
 const char *
 err_agent_denial(const char *error)
 {

@@ -43,6 +43,8 @@ bool err_is_denial(const char *);
  */
 char *err_denial_new(const char *accessor, const char *resource,
     const char *access, const char *name);
+/* Returns the length of an error without the detail that the above adds. */
+size_t err_brief_length(const char *error);
 /*
  * For an agent method's own "403 Permission denied": returns the part that names
  * the missing permission, or ERR_PERMISSION_DENIED if there is no such part.

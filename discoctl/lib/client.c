@@ -355,6 +355,7 @@ transfer(struct ctl *c, struct transfer *t, const char *method,
 	}
 	wb_init(&t->out, data_max());
 	headers = curl_slist_append(headers, "Expect:");
+	headers = curl_slist_append(headers, "X-Disco-Explain: 1");
 	headers = curl_slist_append(headers, t->from != NULL ?
 	    "Content-Type: application/octet-stream" :
 	    "Content-Type: application/json");

@@ -26,15 +26,6 @@ async function refused(what, call, why) {
 	told(typeof got === "string" && got.endsWith(why), what, got);
 }
 
-// The package puts only a body of less than 80 characters into its message, and
-// a denial that names the token and the permission is longer.
-async function denied(what, call) {
-	const got = await call.then(answered => ({ answered }),
-		e => ({ status: e.response?.statusCode, body: e.response?.body }));
-
-	told(got.status === 403 && /^Permission denied($|: token .*lacks )/.test(got.body), what, got);
-}
-
 async function tokens() {
 	const rules = 'key "" { policy = "read" } key "mine/" { policy = "write" } key "safe/" { policy = "deny" }';
 	const { ID: id } = await acl.create({ name: "js", rules });
@@ -49,14 +40,14 @@ async function tokens() {
 		clone: () => acl.clone({ id, token: "" }),
 		list: () => acl.list({ token: "" }),
 	}))
-		await denied(`${what} without a token`, call());
+		await refused(`${what} without a token`, call(), "Permission denied");
 
 	await consul.kv.set("js/a", "1");
 	await consul.kv.set("safe/a", "1");
 	told((await consul.kv.get({ key: "js/a", token: id })).Value === "1", "it reads");
-	await denied("and may not write", consul.kv.set({ key: "js/a", value: "2", token: id }));
+	await refused("and may not write", consul.kv.set({ key: "js/a", value: "2", token: id }), "Permission denied");
 	told(await consul.kv.set({ key: "mine/a", value: "2", token: id }), "but where it may");
-	await denied("nor read what is denied", consul.kv.get({ key: "safe/a", token: id }));
+	await refused("nor read what is denied", consul.kv.get({ key: "safe/a", token: id }), "Permission denied");
 
 	await acl.update({ id, name: "new", type: "management", rules });
 	told((await acl.info(id)).Name === "new", "update");
