@@ -20,8 +20,8 @@ NUMBERS = itertools.count()
 
 
 def new_address():
-    """Of the loopback, and nobody else's: a process has 16, one after the other."""
-    n = os.getpid() * 16 + next(NUMBERS) % 16
+    """Of the loopback, and nobody else's: a process has 200, one after the other."""
+    n = os.getpid() * 200 + next(NUMBERS) % 200
     return f"127.{n // 62500 % 250 + 2}.{n // 250 % 250}.{n % 250 + 2}"
 
 
