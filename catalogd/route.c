@@ -725,7 +725,7 @@ wait_for_rights(struct link_call *c, const struct method *m,
 	keep_request(c, m, head, body, len);
 }
 
-/* Returns which of the agent's tokens stands in for a caller without one. */
+/* Returns the agent's token to use for a caller that has none. */
 static enum own_token
 stand_in(const struct method *m, const uint8_t *body, size_t len)
 {

@@ -32,7 +32,7 @@ static const struct {
 	{ DNS_T_MINFO, 0, 2 }, { DNS_T_MX, 2, 1 }
 };
 
-/* Copies a record's data and compresses its names anew.  -1: it is invalid. */
+/* Copies a record's data and compresses its names again.  -1: it is invalid. */
 static int
 copy_data(struct dns_writer *w, const struct dns_walk *from,
     const struct dns_rr *rr)

@@ -14,7 +14,7 @@
 #include "common/codec/msgpack.h"
 #include "common/base/buf.h"
 
-#define RPC_MESSAGE_MAX	(63u << 20)	/* a body, unless the reader is told */
+#define RPC_MESSAGE_MAX	(63u << 20)	/* the default limit of a body */
 #define RPC_HEADER_MAX	65536		/* error texts are in it */
 #define RPC_METHOD_MAX	256
 

@@ -28,7 +28,7 @@ struct feed_reader {
 	void			(*notify)(struct feed_reader *, enum feed_news);
 };
 
-/* Whether responses are marked as filtered by ACLs.  Only a query can tell. */
+/* Whether responses are marked as filtered by ACLs.  A query reports it. */
 enum feed_mark { MARK_UNKNOWN, MARK_NONE, MARK_FILTERED };
 
 struct feed_usage {

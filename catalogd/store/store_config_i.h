@@ -74,7 +74,7 @@ void intention_restore(struct store *, struct rbuf *);
 void intentions_restored(struct store *);
 /*
  * Writes the intentions as records of type 12 and returns true.  If they must
- * be written as entries, it writes only the record that says so.
+ * be written as entries, it writes only the record that marks that form.
  */
 bool intentions_dump(const struct store *, struct wbuf *);
 

@@ -12,7 +12,7 @@
 
 #define INTENTION_WILDCARD	"*"
 
-/* For whoever writes an intention that intention_allows() cannot honour. */
+/* The warning for a new intention that intention_allows() cannot honour. */
 #define INTENTION_WARNING	"disco's proxy cannot enforce HTTP " \
 	"permissions or JWT rules, so it denies these connections"
 

@@ -13,7 +13,7 @@
 
 /*
  * Returns true if the service is a proxy that no other program runs.  Nomad
- * runs its own, and a user says so with "external" in the proxy's Config.
+ * runs its own, and a user marks others with "external" in their Config.
  */
 bool sidecar_is_for_proxyd(const struct node_service *);
 

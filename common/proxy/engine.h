@@ -1,7 +1,7 @@
 /*
  * The proxy engine relays TCP for any number of sidecars on one event loop.
  * Its owner supplies their complete state and their listening sockets, so the
- * engine calls nobody and runs on while the agent or the servers are down.
+ * engine makes no calls and runs on while the agent or the servers are down.
  */
 #ifndef COMMON_PROXY_ENGINE_H
 #define COMMON_PROXY_ENGINE_H

@@ -66,7 +66,7 @@ on_connected(struct stream *stream, void *arg)
 	free(sni);
 }
 
-/* The list can change between attempts, so their number alone does not tell. */
+/* The list can change between attempts, so counting them is not enough. */
 static bool
 has_untried(const struct engine_conn *conn, const struct engine_listener *l)
 {

@@ -3,7 +3,7 @@
  * that rpcd is handed, for it has no files; whether they are good is cert_check.c's
  * to say.
  *
- * What nobody could use is an error.  So is a fault of a certificate for which
+ * An unusable setting is an error.  So is a fault of a certificate for which
  * an agent with the same settings would reject this one.  Any other fault is a
  * warning.
  */

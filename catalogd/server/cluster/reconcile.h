@@ -25,8 +25,8 @@ void server_members_begin(struct server *);
 void server_member(struct server *, const struct member *);
 void server_members_end(struct server *);
 /*
- * Sets how complete the next list is.  A list that may lack live members makes
- * nobody count as failed.
+ * Sets how complete the next list is.  If a list may lack live members, no node
+ * counts as failed because of it.
  */
 void server_members_extent(struct server *, enum members_extent);
 /*

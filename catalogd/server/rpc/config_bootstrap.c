@@ -1,5 +1,5 @@
 /*
- * Creates the entries of config_entries.bootstrap, one after the other, through
+ * Creates the entries of config_entries.bootstrap, in order, through
  * ConfigEntry.Apply.
  */
 #include <stdlib.h>

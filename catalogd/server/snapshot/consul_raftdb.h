@@ -1,5 +1,5 @@
 /*
- * The replicated log that a Consul server left, carried out on a store
+ * The replicated log that a Consul server left, applied to a store
  * by the same code as disco's own: its entries are a type and the request that
  * disco's have (store.h).  Everything on the disk counts as committed, which is
  * what Consul makes of it when it starts alone.
