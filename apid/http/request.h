@@ -55,9 +55,9 @@ struct request {
 	bool			 keep_body;	/* ... unless this is set */
 
 	/* Set by the handler. */
+	bool			 explain;	/* a denial has its detail */
 	const char		*blame;		/* prefix for body errors */
 	const char		*advice;	/* follows a denial, or NULL */
-	bool			 explain;	/* a denial has its detail */
 	void			*state;		/* its data between callbacks */
 	void			(*state_free)(void *);	/* at the end */
 
