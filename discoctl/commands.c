@@ -3,6 +3,7 @@
  * lists them.  A row without a function stands in the main list for all
  * commands whose names begin with its name.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/util.h"
@@ -37,7 +38,7 @@ const struct command commands[] = {
 	  "connection is possible, 1 if not, and 2 if the state is unknown.",
 	  "discoctl why web\n"
 	  "discoctl why web db\n"
-	  "discoctl why -watch v1.web.service.dc2.consul\n",
+	  "discoctl why v1.web.service.dc2.consul -watch\n",
 	  cmd_why },
 	{ "history", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE,
 	  "[options]",
@@ -359,7 +360,9 @@ const struct command commands[] = {
 	  "[options] KEY [DATA]",
 	  "Write a key",
 	  "Creates a key or replaces its value. DATA is literal text, @FILE, "
-	  "or - for standard input. Without DATA, the value is empty.",
+	  "or - for standard input. Without DATA, the value is empty. A "
+	  "single word after KEY is always DATA, even if it starts with a "
+	  "dash.",
 	  "discoctl kv put app/port 8080\n"
 	  "discoctl kv put -cas -modify-index=42 app/config @config.json\n",
 	  cmd_kv_put },
@@ -452,7 +455,7 @@ const struct command commands[] = {
 	  "[options] ADDRESS...",
 	  "Join this agent to a cluster",
 	  "Contacts existing members at the given addresses. One reachable "
-	  "member is enough.",
+	  "member is enough. Options must come before the addresses.",
 	  "discoctl join 10.0.0.2 10.0.0.3\n",
 	  cmd_join },
 	{ "leave", TASK_AGENT, CMD_HTTP,
@@ -891,4 +894,29 @@ command_find(int argc, char **argv, int *words)
 		    (*words = words_match(commands[i].name, argc, argv)) > 0)
 			return &commands[i];
 	return NULL;
+}
+
+void
+command_next_words(int argc, char **argv, struct strs *out)
+{
+	const char	*rest;
+	char		*word;
+	size_t		 n;
+	int		 a;
+
+	for (size_t i = 0; i < ncommands; i++) {
+		rest = commands[i].name;
+		for (a = 0; a < argc; a++) {
+			n = strlen(argv[a]);
+			if (strncmp(rest, argv[a], n) != 0 || rest[n] != ' ')
+				break;
+			rest += n + 1;
+		}
+		if (a < argc)
+			continue;
+		word = xstrndup(rest, strcspn(rest, " "));
+		if (!strs_has(out, word))
+			strs_add(out, word);
+		free(word);
+	}
 }

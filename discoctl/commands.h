@@ -16,5 +16,10 @@ extern const size_t ncommands;
  * number of words in that name.  Returns NULL if there is none.
  */
 const struct command *command_find(int argc, char **argv, int *words);
+/*
+ * Adds to out, once each, the words that can follow those of argv in the name
+ * of a command.
+ */
+void command_next_words(int argc, char **argv, struct strs *out);
 
 #endif

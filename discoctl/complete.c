@@ -15,32 +15,13 @@
 static void
 next_words(const struct strs *words, const char *start)
 {
-	struct strs	 seen = { 0 };
-	struct wbuf	 prefix;
-	const char	*name, *rest;
-	char		*word, *text;
-	size_t		 i, n;
+	struct strs	next = { 0 };
 
-	wb_init(&prefix, 0);
-	for (i = 0; i < words->n; i++)
-		wb_printf(&prefix, "%s ", words->item[i]);
-	text = wb_detach_str(&prefix);
-	n = strlen(text);
-	for (i = 0; i < ncommands; i++) {
-		name = commands[i].name;
-		if (strncmp(name, text, n) != 0)
-			continue;
-		rest = name + n;
-		word = xstrndup(rest, strcspn(rest, " "));
-		if (*word != '\0' && !strs_has(&seen, word) &&
-		    strncmp(word, start, strlen(start)) == 0) {
-			strs_add(&seen, word);
-			printf("%s\n", word);
-		}
-		free(word);
-	}
-	strs_clear(&seen);
-	free(text);
+	command_next_words((int)words->n, words->item, &next);
+	for (size_t i = 0; i < next.n; i++)
+		if (strncmp(next.item[i], start, strlen(start)) == 0)
+			printf("%s\n", next.item[i]);
+	strs_clear(&next);
 }
 
 /* The command itself knows its options: options() prints them. */

@@ -71,10 +71,12 @@ main(int argc, char **argv)
 
 	if ((ctl.cmd = command_find(argc - 1, argv + 1, &words)) == NULL) {
 		last = argv[argc - 1];
-		return help_partial(ctl.prog, argc - 1, argv + 1,
+		return help_partial(&ctl, argc - 1, argv + 1,
 		    is_option(last, "h") || is_option(last, "help"));
 	}
 	status = ctl.cmd->run(&ctl, argc - 1 - words, argv + 1 + words);
+	if (status != 0)
+		options_hint(&ctl);
 	strs_clear(&ctl.hidden);
 	return printed(ctl.prog, status);
 }

@@ -8,6 +8,7 @@
 #include "common/base/util.h"
 #include "discoctl/commands.h"
 #include "discoctl/help.h"
+#include "discoctl/lib/spelling.h"
 
 #define NAME_WIDTH	24	/* minimum, in columns */
 
@@ -52,9 +53,12 @@ stands_below(const struct command *cmd)
 	return false;
 }
 
-/* "operator raft", say, alone or with what is no command of it; or NULL. */
+/*
+ * Returns the group that argv begins with, such as "operator raft", or NULL.
+ * Stores the number of words in its name.
+ */
 static char *
-group_of(int argc, char **argv)
+group_of(int argc, char **argv, int *words)
 {
 	char	*group = NULL, *longer;
 	int	 i;
@@ -69,6 +73,7 @@ group_of(int argc, char **argv)
 		free(group);
 		group = longer;
 	}
+	*words = i;
 	return group;
 }
 
@@ -119,20 +124,47 @@ list_group(const char *prog, const char *group, FILE *out)
 	    "examples.\n", prog, group);
 }
 
-int
-help_partial(const char *prog, int argc, char **argv, bool asked)
+/* Prints the command that argv[n] was probably meant to continue. */
+static void
+suggest(const char *prog, int n, char **argv)
 {
-	char	*group = group_of(argc, argv);
+	struct strs	 words = { 0 };
+	const char	*nearest;
+
+	command_next_words(n, argv, &words);
+	if (n == 0)
+		strs_add(&words, "help");
+	nearest = spelling_nearest(argv[n], (const char *const *)words.item,
+	    words.n);
+	if (nearest != NULL) {
+		fprintf(stderr, "Did you mean \"%s", prog);
+		for (int i = 0; i < n; i++)
+			fprintf(stderr, " %s", argv[i]);
+		fprintf(stderr, " %s\"?\n", nearest);
+	}
+	strs_clear(&words);
+}
+
+int
+help_partial(const struct ctl *c, int argc, char **argv, bool asked)
+{
+	int	 words, status = STATUS_NO_COMMAND;
+	char	*group = group_of(argc, argv, &words);
 
 	if (group != NULL) {
-		list_group(prog, group, asked ? stdout : stderr);
-		free(group);
-		return asked ? 0 : 1;
+		list_group(c->prog, group, asked ? stdout : stderr);
+		status = asked ? 0 : 1;
+	} else
+		help_list(c->prog, stderr);
+	if (advice_wanted(c) &&
+	    (group == NULL || (words < argc && argv[words][0] != '-'))) {
+		fflush(stdout);
+		fprintf(stderr, "%s: unknown command: %s%s%s\n", c->prog,
+		    str_or(group, ""), group == NULL ? "" : " ", argv[words]);
+		suggest(c->prog, words, argv);
 	}
-	help_list(prog, stderr);
-	if (strcmp(prog, "consul") != 0)	/* which says no more */
-		fprintf(stderr, "%s: unknown command: %s\n", prog, argv[0]);
-	return STATUS_NO_COMMAND;
+	free(group);
+	return status;
 }
 
 int
@@ -142,7 +174,7 @@ help_command(struct ctl *c, int argc, char **argv)
 	int	 words;
 
 	if ((c->cmd = command_find(argc, argv, &words)) == NULL)
-		return help_partial(c->prog, argc, argv, true);
+		return help_partial(c, argc, argv, true);
 	/* The other program lists its options, but has no example for us. */
 	if (c->cmd->flags & CMD_EXEC) {
 		usage(c, NULL, stdout);

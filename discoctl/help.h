@@ -16,9 +16,10 @@ void help_list(const char *prog, FILE *);
 /*
  * For a command line that names no command: prints the subcommands of the group
  * that argv begins with, such as "operator raft", or else all commands and an
- * error.  asked is true if the user requested help.  Returns the exit status.
+ * error, and suggests the nearest command.  asked is true if the user requested
+ * help.  Returns the exit status.
  */
-int help_partial(const char *prog, int argc, char **argv, bool asked);
+int help_partial(const struct ctl *, int argc, char **argv, bool asked);
 /* "help COMMAND".  argv holds at least one word.  Returns the exit status. */
 int help_command(struct ctl *, int argc, char **argv);
 

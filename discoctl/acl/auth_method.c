@@ -198,7 +198,7 @@ cmd_method_create(struct ctl *c, int argc, char **argv)
 	};
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (str_empty(m.type) || str_empty(m.name)) {
 		fprintf(stderr, "Missing required '-%s' flag\n",
@@ -225,7 +225,7 @@ cmd_method_update(struct ctl *c, int argc, char **argv)
 	struct answer	 now = { 0 };
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (str_empty(m.name)) {
 		fprintf(stderr, "Cannot update an auth method without "
@@ -328,7 +328,7 @@ cmd_rule_create(struct ctl *c, int argc, char **argv)
 	};
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	rc = rule_whole(c, &r, opts) && acl_view_good(&view) ?
 	    rule_put(c, &r, NULL, NULL, &view) : 1;
@@ -356,7 +356,7 @@ cmd_rule_update(struct ctl *c, int argc, char **argv)
 	char		*id = NULL;
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	rc = 1;
 	if (str_empty(start))

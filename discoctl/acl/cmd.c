@@ -177,7 +177,7 @@ cmd_acl_read(struct ctl *c, int argc, char **argv)
 		    "Also show its roles and the rules of its policies.",
 		    NULL };
 	}
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (!is_given(&w, k->none) || !acl_view_good(&view) ||
 	    read_one(c, k, &w, &ans) == -1)
@@ -198,7 +198,7 @@ cmd_acl_delete(struct ctl *c, int argc, char **argv)
 	int			 rc;
 
 	which_options(k, &w, opts);
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (!is_given(&w, k->none_delete))
 		return 1;
@@ -233,7 +233,7 @@ cmd_acl_list(struct ctl *c, int argc, char **argv)
 	if (k == &acl_rule_kind)
 		opts[2] = (struct opt){ "method", OPT_STR, &method, "<string>",
 		    "List only the rules of this auth method.", NULL };
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (!acl_view_good(&view))
 		return 1;
@@ -305,7 +305,7 @@ cmd_set_agent_token(struct ctl *c, int argc, char **argv)
 	char		*token, *body, *path, *what, *query;
 	int		 a, rc;
 
-	if ((a = options(c, NULL, argc, argv, &rc)) == -1)
+	if ((a = options_data(c, NULL, 2, argc, argv, &rc)) == -1)
 		return rc;
 	if ((token = agent_token(c, argc - a, argv + a)) == NULL)
 		return 1;

@@ -337,7 +337,7 @@ cmd_acl_explain(struct ctl *c, int argc, char **argv)
 	const char	*who;
 	int		 a, rc;
 
-	if ((a = options(c, NULL, argc, argv, &rc)) == -1)
+	if ((a = options_data(c, NULL, 3, argc, argv, &rc)) == -1)
 		return rc;
 	if (argc - a != 2 && argc - a != 3) {
 		fprintf(stderr, "Specify a token, an RPC method or permission, "

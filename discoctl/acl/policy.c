@@ -98,7 +98,7 @@ cmd_policy_create(struct ctl *c, int argc, char **argv)
 	char		*rules = NULL;
 	int		 rc = 1;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	rc = 1;
 	if (str_empty(p.name)) {
@@ -171,7 +171,7 @@ cmd_policy_update(struct ctl *c, int argc, char **argv)
 	char		*id, *what;
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (str_empty(start) && str_empty(p.name)) {
 		fprintf(stderr, "%s\n", acl_policy_kind.none);
@@ -210,7 +210,7 @@ cmd_role_create(struct ctl *c, int argc, char **argv)
 	struct acl_body		 b;
 	int			 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	rc = 1;
 	if (str_empty(name)) {
@@ -286,7 +286,7 @@ cmd_role_update(struct ctl *c, int argc, char **argv)
 	char		*id = NULL;
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	rc = 1;
 	if (str_empty(start))

@@ -60,7 +60,7 @@ cmd_token_create(struct ctl *c, int argc, char **argv)
 	};
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	rc = 1;
 	if (acl_grants_none(&t.grants))
@@ -101,7 +101,7 @@ cmd_token_clone(struct ctl *c, int argc, char **argv)
 	char		*id, *path;
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (!token_named(start) || !acl_view_good(&view) ||
 	    (id = acl_id_given(c, &acl_token_kind, start, NULL)) == NULL)
@@ -261,7 +261,7 @@ cmd_token_update(struct ctl *c, int argc, char **argv)
 	char		*id = NULL;
 	int		 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	rc = 1;
 	if (accessor != NULL)

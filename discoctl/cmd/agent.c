@@ -44,7 +44,7 @@ cmd_info(struct ctl *c, int argc, char **argv)
 	size_t			 i, k, nsections, npairs;
 	int			 rc;
 
-	if (options(c, NULL, argc, argv, &rc) == -1)
+	if (options_first(c, NULL, argc, argv, &rc) == -1)
 		return rc;
 	if (request(c, "GET", "/v1/agent/self", NULL, "querying agent",
 	    &ans) == -1)
@@ -227,7 +227,7 @@ cmd_maint(struct ctl *c, int argc, char **argv)
 	};
 	int			 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (enable && disable)
 		bad = "Only one of -enable or -disable may be provided";

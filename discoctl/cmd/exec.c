@@ -492,7 +492,7 @@ cmd_exec(struct ctl *c, int argc, char **argv)
 	char			*script = NULL;
 	int			 i, rc;
 
-	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+	if ((i = options_first(c, opts, argc, argv, &rc)) == -1)
 		return rc;
 	if (i == argc) {
 		fprintf(stderr, "Must specify a command to execute\n\n");

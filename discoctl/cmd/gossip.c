@@ -24,7 +24,7 @@ cmd_keygen(struct ctl *c, int argc, char **argv)
 	char	*text;
 	int	 rc;
 
-	if (options(c, NULL, argc, argv, &rc) == -1)
+	if (options_first(c, NULL, argc, argv, &rc) == -1)
 		return rc;
 	if (getrandom(key, sizeof(key), 0) != sizeof(key)) {
 		fprintf(stderr, "Error reading random data\n");
@@ -224,7 +224,7 @@ cmd_keyring(struct ctl *c, int argc, char **argv)
 	size_t			 i;
 	int			 rc;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (actions_given(&k) > 1) {
 		fprintf(stderr, "Only a single action is allowed\n");
@@ -494,7 +494,7 @@ cmd_rtt(struct ctl *c, int argc, char **argv)
 	struct place		 p[2] = { 0 };
 	int			 i, rc;
 
-	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+	if ((i = options_names(c, opts, argc, argv, &rc)) == -1)
 		return rc;
 	if (argc - i < 1 || argc - i > 2) {
 		fprintf(stderr, "One or two node names must be specified\n\n");

@@ -247,7 +247,7 @@ cmd_intention_create(struct ctl *ctl, int argc, char **argv)
 	};
 	int			first, status;
 
-	if ((first = options(ctl, opts, argc, argv, &status)) == -1) {
+	if ((first = options_data(ctl, opts, 2, argc, argv, &status)) == -1) {
 		strs_clear(&meta);
 		return status;
 	}
@@ -277,7 +277,8 @@ cmd_intention_check(struct ctl *ctl, int argc, char **argv)
 	struct answer		 a;
 	int			 first, status;
 
-	if ((first = options(ctl, no_options, argc, argv, &status)) == -1)
+	if ((first = options_data(ctl, no_options, 2, argc, argv,
+	    &status)) == -1)
 		return status == 0 ? 0 : STATUS_ERROR;
 	if (argc - first != 2) {
 		fprintf(stderr, "Error: command requires exactly two "
@@ -323,7 +324,7 @@ cmd_intention_get(struct ctl *ctl, int argc, char **argv)
 	struct table			*t;
 	int				 first, status;
 
-	if ((first = options(ctl, no_options, argc, argv, &status)) == -1)
+	if ((first = options_names(ctl, no_options, argc, argv, &status)) == -1)
 		return status;
 	if ((x = find_argument(ctl, argc - first, argv + first, &a)) == NULL)
 		return 1;
@@ -414,7 +415,7 @@ cmd_intention_delete(struct ctl *ctl, int argc, char **argv)
 	struct answer		 found, a;
 	int			 first, status;
 
-	if ((first = options(ctl, no_options, argc, argv, &status)) == -1)
+	if ((first = options_names(ctl, no_options, argc, argv, &status)) == -1)
 		return status;
 	x = find_argument(ctl, argc - first, argv + first, &found);
 	if (x == NULL)

@@ -339,7 +339,7 @@ cmd_kv_put(struct ctl *c, int argc, char **argv)
 	size_t		 len = 0;
 	int		 a, rc;
 
-	if ((a = options(c, own, argc, argv, &rc)) == -1)
+	if ((a = options_data(c, own, 2, argc, argv, &rc)) == -1)
 		return rc;
 	if ((rc = put_check(&p, argc - a, a < argc ? argv[a] : "")) != 0)
 		return rc;

@@ -314,7 +314,7 @@ cmd_lock(struct ctl *c, int argc, char **argv)
 	char		*line, *name, *prefix;
 	int		 a, rc;
 
-	if ((a = options(c, own, argc, argv, &rc)) == -1)
+	if ((a = options_first(c, own, argc, argv, &rc)) == -1)
 		return rc;
 	if (argc - a < 2) {
 		fprintf(stderr, "Key prefix and child command must be "

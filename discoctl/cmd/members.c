@@ -119,7 +119,7 @@ cmd_members(struct ctl *c, int argc, char **argv)
 	char			*path, *why, *seg;
 	int			 rc, shown = 0;
 
-	if (options(c, opts, argc, argv, &rc) == -1)
+	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if ((re = regex_new(status, &why)) == NULL) {
 		fprintf(stderr, "Failed to compile status regexp: %s\n", why);
@@ -173,7 +173,7 @@ cmd_join(struct ctl *c, int argc, char **argv)
 	char			*path, *what, *addr;
 	int			 rc, i, joined = 0;
 
-	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+	if ((i = options_first(c, opts, argc, argv, &rc)) == -1)
 		return rc;
 	if (i == argc) {
 		fprintf(stderr, "At least one address to join must be "
@@ -208,7 +208,7 @@ cmd_leave(struct ctl *c, int argc, char **argv)
 	struct answer	ans;
 	int		i, rc;
 
-	if ((i = options(c, NULL, argc, argv, &rc)) == -1)
+	if ((i = options_first(c, NULL, argc, argv, &rc)) == -1)
 		return rc;
 	if (i < argc) {
 		fprintf(stderr, "Error found unexpected args: [");

@@ -123,7 +123,7 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 	char			**args, *err = NULL;
 	int			 i, n = 0, rc;
 
-	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+	if ((i = options_names(c, opts, argc, argv, &rc)) == -1)
 		return rc;
 	if (i == argc) {
 		fprintf(stderr, "Must specify at least one config file or "
@@ -171,7 +171,7 @@ cmd_version(struct ctl *c, int argc, char **argv)
 	int		 rc;
 
 	/* As -v it is no command, and has no options. */
-	if (c->cmd != NULL && options(c, opts, argc, argv, &rc) == -1)
+	if (c->cmd != NULL && options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
 	if (strcmp(format, "json") == 0) {
 		printf("{\n   \"Version\": \"1.8.7\",\n   \"Revision\": \"\",\n"

@@ -274,7 +274,7 @@ cmd_services_register(struct ctl *c, int argc, char **argv)
 	size_t			 k;
 	int			 i, rc;
 
-	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+	if ((i = options_names(c, opts, argc, argv, &rc)) == -1)
 		return rc;
 	if (str_empty(name))
 		name = NULL;
@@ -349,7 +349,7 @@ cmd_services_deregister(struct ctl *c, int argc, char **argv)
 	size_t			 k;
 	int			 i, rc;
 
-	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+	if ((i = options_names(c, opts, argc, argv, &rc)) == -1)
 		return rc;
 	if (str_empty(id))
 		id = NULL;

@@ -481,7 +481,7 @@ cmd_snapshot_consul(struct ctl *c, int argc, char **argv)
 	FILE			*f;
 	int			 rc, first;
 
-	if ((first = options(c, opts, argc, argv, &rc)) == -1)
+	if ((first = options_data(c, opts, 2, argc, argv, &rc)) == -1)
 		return rc;
 	if (argc - first != 2) {
 		fprintf(stderr,

@@ -163,7 +163,7 @@ cmd_tls_ca_create(struct ctl *c, int argc, char **argv)
 	};
 	int			 rc;
 
-	if (options(c, opts, argc, argv, &rc) != -1) {
+	if (options_first(c, opts, argc, argv, &rc) != -1) {
 		if (!constrain)
 			strs_clear(&wish.constraints);
 		else {
@@ -388,7 +388,7 @@ cmd_tls_cert_create(struct ctl *c, int argc, char **argv)
 	size_t			 i;
 	int			 rc;
 
-	if (options(c, opts, argc, argv, &rc) != -1) {
+	if (options_first(c, opts, argc, argv, &rc) != -1) {
 		for (i = 0; i < dns.n; i++)
 			add_trimmed(&r.dns, dns.item[i]);
 		for (i = 0; i < ips.n; i++)

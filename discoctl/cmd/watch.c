@@ -588,7 +588,7 @@ cmd_watch(struct ctl *c, int argc, char **argv)
 	char			 err[256];
 	int			 i, rc;
 
-	if ((i = options(c, opts, argc, argv, &rc)) == -1)
+	if ((i = options_first(c, opts, argc, argv, &rc)) == -1)
 		return rc;
 	if (o.plan == NULL && str_empty(o.type)) {
 		fprintf(stderr, "Watch type must be specified\n\n");

@@ -62,6 +62,7 @@ struct ctl {
 	struct target		 target;
 	const char		*complete;	/* list options that begin so */
 	const char		*format;	/* of tables: NULL, pretty, json */
+	const char		*lookalike;	/* see options_hint() */
 	struct strs		 hidden;	/* see hide() */
 	bool			 hinted;	/* a hint was printed */
 	bool			 warned;	/* see permission_warn() */
@@ -100,13 +101,31 @@ struct command {
 };
 
 /*
- * Parses options (one or two dashes, = or a space) in front of the arguments,
- * those of the command and, as its flags say, of a target.  Returns the index
- * of the first argument, or -1 with *status set: help was asked for, or an
+ * Parses options (one or two dashes, = or a space), those of the command and,
+ * as its flags say, of a target.  They can stand before, between and after the
+ * arguments, up to "--".  Moves the arguments to the end of argv and returns
+ * the index of the first, or -1 with *status set: help was asked for, or an
  * option is wrong (said on standard error).
  */
 int options(struct ctl *, const struct opt *, int argc, char **argv,
     int *status);
+/*
+ * Variants for commands in which a word after the first argument can start with
+ * a dash and still be an argument.  Scripts depend on that.
+ *
+ * options_first() stops at the first argument.  It is for commands that run
+ * the remaining words as a program, or that succeed whatever those words are.
+ * options_data() stops there unless more than max_args words remain.
+ * options_names() stops there unless a remaining word is one of the options.
+ */
+int options_first(struct ctl *, const struct opt *, int argc, char **argv,
+    int *status);
+int options_data(struct ctl *, const struct opt *, int max_args, int argc,
+    char **argv, int *status);
+int options_names(struct ctl *, const struct opt *, int argc, char **argv,
+    int *status);
+/* After a failure, prints a hint if an argument looked like an option. */
+void options_hint(const struct ctl *);
 /* The same for a command without arguments: false, with *status set. */
 bool options_only(struct ctl *, const struct opt *, int argc, char **argv,
     int *status);

@@ -1,7 +1,9 @@
 /*
  * Options as Consul's command takes them: one dash or two, a value after = or
- * as the next word, options before arguments.
+ * as the next word.  Unlike there, most commands also accept options after
+ * their arguments.
  */
+#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +12,20 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/spelling.h"
+
+/* One command line that is being parsed. */
+struct parser {
+	struct ctl		*ctl;
+	const struct opt	*own;
+	struct opt		 opts[OPTIONS_MAX];
+	size_t			 nopts;
+	char			**argv;
+	int			 argc;
+	int			 next;	/* the first word that is not parsed */
+	bool			 ended;	/* by "--" */
+	int			*status;
+};
 
 size_t
 all_options(struct ctl *c, const struct opt *own, struct opt *out)
@@ -184,83 +200,249 @@ hide(struct ctl *c, char *arg)
 	return c->hidden.item[c->hidden.n - 1];
 }
 
-/* name is argv[*a] without its dashes; false: complained of. */
 static bool
-take_option(struct ctl *c, const struct opt *opts, size_t n, char *name,
-    int argc, char **argv, int *a)
+is_dashed(const char *word)
 {
-	char		*eq = strchr(name, '='), *value;
-	size_t		 i, len;
+	return word[0] == '-' && word[1] != '\0';
+}
 
-	len = eq == NULL ? strlen(name) : (size_t)(eq - name);
-	for (i = 0; i < n; i++)
-		if (strlen(opts[i].name) == len &&
-		    strncmp(opts[i].name, name, len) == 0)
-			break;
-	if (i == n) {
-		fprintf(stderr, "flag provided but not defined: -%.*s\n",
-		    (int)len, name);
+static char *
+without_dashes(char *word)
+{
+	return word + (word[1] == '-' ? 2 : 1);
+}
+
+static bool
+is_help(const char *name)
+{
+	return strcmp(name, "h") == 0 || strcmp(name, "help") == 0;
+}
+
+/* Returns the option that "name" or "name=value" sets, or NULL. */
+static const struct opt *
+find_option(const struct parser *p, const char *name)
+{
+	size_t	len = strcspn(name, "=");
+
+	for (size_t i = 0; i < p->nopts; i++)
+		if (strlen(p->opts[i].name) == len &&
+		    strncmp(p->opts[i].name, name, len) == 0)
+			return &p->opts[i];
+	return NULL;
+}
+
+/* Returns the name of the option that is spelled most like that, or NULL. */
+static const char *
+nearest_option(const struct parser *p, const char *name)
+{
+	const char	*names[OPTIONS_MAX], *nearest;
+	char		*typed = xstrndup(name, strcspn(name, "="));
+
+	for (size_t i = 0; i < p->nopts; i++)
+		names[i] = p->opts[i].name;
+	nearest = spelling_nearest(typed, names, p->nopts);
+	free(typed);
+	return nearest;
+}
+
+/* Prints the help after an error, and the suggested option, if any. */
+static bool
+reject(const struct parser *p, const char *suggestion)
+{
+	usage(p->ctl, p->own, stderr);
+	if (suggestion != NULL && advice_wanted(p->ctl))
+		fprintf(stderr, "\nDid you mean -%s?\n", suggestion);
+	*p->status = 1;
+	return false;
+}
+
+/* Consumes one option and its value.  Returns false with the status set. */
+static bool
+take_option(struct parser *p)
+{
+	char			*name = without_dashes(p->argv[p->next++]);
+	char			*eq = strchr(name, '='), *value;
+	const struct opt	*o = find_option(p, name);
+
+	if (*name == '\0') {
+		p->ended = true;
+		return true;
+	}
+	if (is_help(name)) {
+		usage(p->ctl, p->own, stdout);
+		*p->status = 0;
 		return false;
+	}
+	if (o == NULL) {
+		fprintf(stderr, "flag provided but not defined: -%.*s\n",
+		    (int)strcspn(name, "="), name);
+		return reject(p, nearest_option(p, name));
 	}
 	if (eq != NULL)
 		value = eq + 1;
-	else if (opts[i].kind == OPT_FLAG || opts[i].kind == OPT_TRUTH)
-		return set_value(&opts[i], "true");
-	else if (*a + 1 < argc)
-		value = argv[++*a];
+	else if (o->kind == OPT_FLAG || o->kind == OPT_TRUTH)
+		return set_value(o, "true");
+	else if (p->next < p->argc)
+		value = p->argv[p->next++];
 	else {
 		fprintf(stderr, "flag needs an argument: -%s\n", name);
+		return reject(p, NULL);
+	}
+	return set_value(o, o->kind == OPT_SECRET ? hide(p->ctl, value) :
+	    value) || reject(p, NULL);
+}
+
+/* Applies the environment and the options before the first argument. */
+static bool
+parse_leading(struct parser *p, struct ctl *c, const struct opt *own, int argc,
+    char **argv, int *status)
+{
+	const char	*env;
+
+	*p = (struct parser){ .ctl = c, .own = own, .argc = argc, .argv = argv,
+	    .status = status };
+	p->nopts = all_options(c, own, p->opts);
+	if (c->complete != NULL) {
+		list_options(p->opts, p->nopts, c->complete);
+		*status = 0;
 		return false;
 	}
-	return set_value(&opts[i], opts[i].kind == OPT_SECRET ?
-	    hide(c, value) : value);
+	for (size_t i = 0; i < p->nopts; i++)
+		if (p->opts[i].env != NULL &&
+		    (env = getenv(p->opts[i].env)) != NULL && *env != '\0')
+			(void)set_value(&p->opts[i], env);
+	while (!p->ended && p->next < argc && is_dashed(argv[p->next]))
+		if (!take_option(p))
+			return false;
+	return true;
+}
+
+/*
+ * Applies the options after the first argument, and moves the arguments to the
+ * end of argv.  A negative number is an argument.
+ */
+static bool
+parse_trailing(struct parser *p)
+{
+	char	**args = p->argv + p->next, *word;
+	int	  n = 0;
+
+	while (p->next < p->argc) {
+		word = p->argv[p->next];
+		if (p->ended || !is_dashed(word) ||
+		    isdigit((unsigned char)word[1]))
+			args[n++] = p->argv[p->next++];
+		else if (!take_option(p))
+			return false;
+	}
+	p->next = p->argc - n;
+	if (n > 0)
+		memmove(p->argv + p->next, args, (size_t)n * sizeof(*args));
+	return true;
+}
+
+static bool
+has_trailing_option(const struct parser *p)
+{
+	const char	*name;
+
+	for (int i = p->next; i < p->argc; i++) {
+		if (!is_dashed(p->argv[i]))
+			continue;
+		name = without_dashes(p->argv[i]);
+		if (*name == '\0' || is_help(name) ||
+		    find_option(p, name) != NULL)
+			return true;
+	}
+	return false;
+}
+
+/* Remembers an argument that looks like an option, for options_hint(). */
+static void
+note_lookalike(const struct parser *p)
+{
+	for (int i = p->next; !p->ended && i < p->argc; i++)
+		if (p->ctl->lookalike == NULL && is_dashed(p->argv[i]))
+			p->ctl->lookalike = nearest_option(p,
+			    without_dashes(p->argv[i]));
+}
+
+/* Parses the rest if trailing is true.  Returns what options() returns. */
+static int
+finish(struct parser *p, bool trailing)
+{
+	const char	*format;
+
+	if (trailing && !parse_trailing(p))
+		return -1;
+	format = p->ctl->format;
+	if (format != NULL && strcmp(format, "json") != 0 &&
+	    strcmp(format, "pretty") != 0) {
+		fprintf(stderr,
+		    "Invalid format \"%s\": expected pretty or json\n", format);
+		*p->status = 1;
+		return -1;
+	}
+	return p->next;
 }
 
 int
 options(struct ctl *c, const struct opt *own, int argc, char **argv,
     int *status)
 {
-	struct opt	 opts[OPTIONS_MAX];
-	const char	*env;
-	char		*name;
-	size_t		 n, i;
-	int		 a;
+	struct parser	p;
 
-	n = all_options(c, own, opts);
-	if (c->complete != NULL) {
-		list_options(opts, n, c->complete);
-		*status = 0;
+	if (!parse_leading(&p, c, own, argc, argv, status))
 		return -1;
-	}
-	for (i = 0; i < n; i++)
-		if (opts[i].env != NULL && (env = getenv(opts[i].env)) != NULL
-		    && *env != '\0')
-			(void)set_value(&opts[i], env);
+	return finish(&p, true);
+}
 
-	for (a = 0; a < argc && argv[a][0] == '-' && argv[a][1] != '\0'; a++) {
-		name = argv[a] + (argv[a][1] == '-' ? 2 : 1);
-		if (*name == '\0')
-			return a + 1;		/* "--" */
-		if (strcmp(name, "h") == 0 || strcmp(name, "help") == 0) {
-			usage(c, own, stdout);
-			*status = 0;
-			return -1;
-		}
-		if (!take_option(c, opts, n, name, argc, argv, &a)) {
-			usage(c, own, stderr);
-			*status = 1;
-			return -1;
-		}
-	}
-	if (c->format != NULL && strcmp(c->format, "json") != 0 &&
-	    strcmp(c->format, "pretty") != 0) {
-		fprintf(stderr,
-		    "Invalid format \"%s\": expected pretty or json\n",
-		    c->format);
-		*status = 1;
+int
+options_first(struct ctl *c, const struct opt *own, int argc, char **argv,
+    int *status)
+{
+	struct parser	p;
+
+	if (!parse_leading(&p, c, own, argc, argv, status))
 		return -1;
-	}
-	return a;
+	return finish(&p, false);
+}
+
+int
+options_data(struct ctl *c, const struct opt *own, int max_args, int argc,
+    char **argv, int *status)
+{
+	struct parser	p;
+
+	if (!parse_leading(&p, c, own, argc, argv, status))
+		return -1;
+	if (argc - p.next > max_args)
+		return finish(&p, true);
+	note_lookalike(&p);
+	return finish(&p, false);
+}
+
+int
+options_names(struct ctl *c, const struct opt *own, int argc, char **argv,
+    int *status)
+{
+	struct parser	p;
+
+	if (!parse_leading(&p, c, own, argc, argv, status))
+		return -1;
+	if (has_trailing_option(&p))
+		return finish(&p, true);
+	note_lookalike(&p);
+	return finish(&p, false);
+}
+
+void
+options_hint(const struct ctl *c)
+{
+	if (c->lookalike != NULL && advice_wanted(c))
+		fprintf(stderr, "Hint: a word that starts with a dash was read "
+		    "as an argument. If you meant the option -%s, put it "
+		    "before the arguments.\n", c->lookalike);
 }
 
 bool
@@ -277,7 +459,7 @@ bool
 options_only(struct ctl *c, const struct opt *own, int argc, char **argv,
     int *status)
 {
-	int	first = options(c, own, argc, argv, status);
+	int	first = options_first(c, own, argc, argv, status);
 
 	if (first == -1 || no_args(argc, first))
 		return first != -1;

@@ -48,7 +48,7 @@ cmd_connect_envoy(struct ctl *c, int argc, char **argv)
 	int			 status;
 
 	/* Envoy's own arguments may follow, and must not hide the reason. */
-	if (options(c, opts, argc, argv, &status) == -1)
+	if (options_first(c, opts, argc, argv, &status) == -1)
 		return status;
 	if (!str_empty(gateway) || mesh_gateway || registers) {
 		fprintf(stderr, "Cannot set up a gateway: disco has none.\n");

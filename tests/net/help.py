@@ -48,7 +48,8 @@ def check_example(line, commands):
         return
     args = words[len(command):]
     options = [arg for arg in args if arg.startswith("-") and arg != "-"]
-    expect(args[:len(options)] == options, f"an option follows an argument: {line}")
+    expect(args[:len(options)] == options or accepts(command, args),
+           f"an option cannot follow an argument: {line}")
     expect(accepts(command, options), f"an option is rejected: {line}")
 
 
