@@ -75,6 +75,7 @@ static const struct route routes[] = {
 	{ "/v1/agent/version", M_GET, AGENT_READ, ep_agent_version, NULL },
 	{ "/v1/disco/caller", M_GET, ANYBODY, ep_disco_caller, NULL },
 	{ "/v1/disco/status", M_GET, JUDGED, ep_disco_status, NULL },
+	{ "/v1/disco/conditions", M_GET, JUDGED, ep_disco_conditions, NULL },
 	{ "/v1/disco/dns/log", M_PUT, JUDGED, ep_disco_dns_log, NULL },
 	{ "/v1/disco/checks", M_GET, JUDGED, ep_disco_checks, NULL },
 	{ "/v1/disco/checks/", M_GET, JUDGED, ep_disco_checks, NULL },

@@ -795,6 +795,15 @@ catalogd_links_start(struct catalogd *c)
 			link_up(c, PROC_DNSD, c->dns[i]);
 }
 
+static void
+on_node_report(struct catalogd *c, const struct imsg *m)
+{
+	struct condition_report	r;
+
+	if (c->server != NULL && imsg_read(m, &condition_report_schema, &r))
+		server_set_conditions(c->server, &r);
+}
+
 void
 catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
     const struct imsg *m, void *arg)
@@ -834,6 +843,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_HISTORY_LOG:
 		on_history_log(c, m);
+		break;
+	case IMSG_NODE_REPORT:
+		on_node_report(c, m);
 		break;
 	case IMSG_RELOADED:
 		on_reloaded(c, m);

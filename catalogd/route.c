@@ -336,7 +336,9 @@ call_out(struct route *r, const struct msg_call *m, const uint8_t *body,
 {
 	struct route_call	*c = call_new(r, fn, arg);
 
-	if (r->server != NULL &&
+	if (m->target == CALL_SERVER)
+		call_rpcd(c, m, body, len, timeout_ms);
+	else if (r->server != NULL &&
 	    method_find(m->method)->by == METHOD_BY_POOLS) {
 		c->way = WAY_GOSSIP;
 		c->gossip = gossip_call(r->gossip, m, body, len, on_answer, c);
@@ -828,6 +830,25 @@ start_here(struct link_call *c, const struct method *m,
 		link_call_free(c);
 }
 
+/* Only a user's Disco.Conditions can choose its server, by the field Node. */
+static void
+choose_server(const struct link_call *c, const struct method *m,
+    struct msg_call *head, const uint8_t *body, size_t len)
+{
+	struct node_request	q;
+
+	if (c->route->server == NULL || head->target == CALL_SERVER)
+		head->target = CALL_ANY_SERVER;
+	if (c->peer != PROC_APID || m->id != METHOD_server_conditions ||
+	    schema_decode_all(&node_request_schema, body, len, &q, NULL) == -1)
+		return;
+	if (!str_empty(q.node)) {
+		head->target = CALL_SERVER;
+		str_set(&head->server, q.node);
+	}
+	schema_clear(&node_request_schema, &q);
+}
+
 static void
 start(struct link_call *c, const struct method *m, struct msg_call *head,
     const uint8_t *body, size_t len)
@@ -840,8 +861,7 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 		start_here(c, m, head, body, len);
 		return;
 	}
-	if (r->server == NULL)
-		head->target = CALL_ANY_SERVER;
+	choose_server(c, m, head, body, len);
 	note_old(c, m, head, body, len);
 	wb_init(&w, 0);
 	if (c->old != NULL && r->frozen) {

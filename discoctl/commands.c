@@ -11,12 +11,22 @@
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/commands.h"
 #include "discoctl/complete.h"
+#include "discoctl/doctor/cmd.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/proxy/cmd.h"
 #include "discoctl/why/cmd.h"
 
 const struct command commands[] = {
 	/* Monitor and diagnose */
+	{ "doctor", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE,
+	  "[options]",
+	  "Check this node and the servers for problems",
+	  "Prints what needs attention, worst first. Each finding has the "
+	  "evidence and a fix. The exit status is 0 if nothing is wrong, 1 for "
+	  "a warning, 2 for a critical problem, and 3 if the check itself "
+	  "failed.",
+	  "discoctl doctor\ndiscoctl doctor -format=json\n",
+	  cmd_doctor },
 	{ "status", TASK_DIAGNOSE, CMD_HTTP | CMD_TABLE,
 	  "[options]",
 	  "Show the state of this node's daemons",

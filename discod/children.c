@@ -25,6 +25,7 @@
 #include "common/base/util.h"
 #include "discod/backoff.h"
 #include "discod/children.h"
+#include "discod/conditions.h"
 #include "discod/dirs.h"
 #include "discod/listen.h"
 #include "discod/log_monitor.h"
@@ -525,6 +526,7 @@ start_kid_alone(struct kid *k)
 	ev_timer_stop(k->timer);
 	k->started_ms = ev_hrtime() / NS_PER_MS;
 	k->left = k->killed = k->renewed = false;
+	node_conditions_forget(k);
 	memset(k->accused, 0, sizeof(k->accused));
 	log_info("%s: started, pid %ld", k->name, (long)k->pid);
 	k->ipc = ipc_new(p->ev, fd, PROC_DISCOD, k->proc, on_msg, k);

@@ -13,9 +13,11 @@
 #include "common/privsep/sandbox.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
+#include "common/privsep/agent_log.h"
 #include "discod/address.h"
 #include "discod/auto_reload.h"
 #include "discod/children.h"
+#include "discod/conditions.h"
 #include "discod/dirs.h"
 #include "discod/discod_imsg.h"
 #include "discod/founding.h"
@@ -138,8 +140,7 @@ configure(struct parent *p, int argc, char **argv)
 	case CONFIG_CHECKED:
 		exit(0);
 	case CONFIG_BAD:
-		fprintf(stderr, "discod: %s\n", err);
-		exit(1);
+		start_fail(p, "%s", err);
 	}
 	p->monitor = LOG_LEVEL_NONE;
 	log_set_level(p->cfg.log_level);
@@ -172,8 +173,8 @@ log_start(struct parent *p)
 {
 	size_t	i;
 
-	log_info("disco " DISCO_VERSION " starting: node %s (%s), datacenter "
-	    "%s, %s", p->cfg.agent.node_name, p->cfg.agent.node_id,
+	log_info(LOG_STARTING "node %s (%s), datacenter %s, %s",
+	    p->cfg.agent.node_name, p->cfg.agent.node_id,
 	    p->cfg.agent.datacenter,
 	    p->standby ? "standby (runs as a client until it can join a "
 	    "cluster of disco servers)" : p->cfg.agent.server ? "server" :
@@ -202,6 +203,7 @@ clear(struct parent *p)
 	listen_close(p);
 	dirs_remove(p);
 	watchdog_free(p);
+	node_conditions_free(p);
 	host_files_stop(p);
 	address_watch_stop(p);
 	sinks_close(p);
@@ -234,6 +236,7 @@ main(int argc, char **argv)
 	/* The keys of all daemons pass through here. */
 	if (sandbox_keep_memory() == -1)
 		log_warn("cannot disable core dumps and ptrace");
+	p.as_service = start_is_service(argc, argv);
 	args = config_hide_secrets(argc, argv);
 	enrolled = enroll(&p, argc, args);
 	configure(&p, argc, args);
@@ -272,7 +275,7 @@ main(int argc, char **argv)
 
 	secure_finish_storing(&p);
 	founding_abort(&p);
-	log_info("stopped, exit status %d", p.exit_status);
+	log_info(LOG_STOPPED "%d", p.exit_status);
 	if (p.waiter != -1)
 		sinks_flush(&p);
 	start_done(&p, p.exit_status);

@@ -14,6 +14,7 @@
 #include "common/base/version.h"
 #include "common/privsep/call.h"
 #include "discod/children.h"
+#include "discod/conditions.h"
 #include "discod/discod_imsg.h"
 #include "discod/founding.h"
 #include "discod/host.h"
@@ -129,6 +130,17 @@ on_parent_status(void *arg, struct ipc *l, uint32_t id, void *body)
 	}
 	call_answer_schema(l, id, &parent_status_schema, &s);
 	schema_clear(&parent_status_schema, &s);
+}
+
+static void
+on_parent_conditions(void *arg, struct ipc *l, uint32_t id, void *body)
+{
+	struct condition_report	r = { 0 };
+
+	(void)body;
+	node_conditions(arg, &r);
+	call_answer_schema(l, id, &condition_report_schema, &r);
+	schema_clear(&condition_report_schema, &r);
 }
 
 static void
@@ -284,6 +296,9 @@ on_message(struct kid *k, const struct imsg *m)
 	case IMSG_PONG:
 		watchdog_pong(k, m);
 		break;
+	case IMSG_CONDITIONS:
+		node_conditions_take(k, m);
+		break;
 	case IMSG_HISTORY_ASK:
 		sink_history(p);
 		break;
@@ -335,6 +350,7 @@ on_ready(struct kid *k)
 static void
 on_link_closed(struct kid *k)
 {
+	node_conditions_forget(k);
 	if (k->proc == PROC_APID)
 		monitor_set(k->parent, LOG_LEVEL_NONE);
 }

@@ -22,6 +22,7 @@
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "common/privsep/call.h"
+#include "common/privsep/agent_log.h"
 #include "discod/children.h"
 #include "discod/founding.h"
 #include "discod/lifecycle.h"
@@ -99,7 +100,7 @@ suite_stop(struct parent *p, int status)
 
 	if (p->phase == SUITE_STOPPING)
 		return;
-	log_info("stopping");
+	log_info(LOG_STOPPING);
 	p->phase = SUITE_STOPPING;
 	p->exit_status = status;
 	notify(p->notify_path, "STOPPING=1");

@@ -9,6 +9,7 @@
  *	reload.c	reloading the configuration
  *	renew.c		certificate renewal and security phases
  *	watchdog.c	finding children that hang
+ *	conditions.c	the node's current problems
  *	standby.c, save.c, programs.c, host_files.c
  *	children.c	starting, linking and restarting the children
  *	listen.c, logfile.c, log_monitor.c, dirs.c, ...
@@ -24,6 +25,7 @@
 #include "common/net/ev.h"
 #include "common/privsep/ipc.h"
 #include "common/privsep/proc.h"
+#include "common/types/condition.h"
 #include "discod/backoff.h"
 #include "discod/config/config.h"
 
@@ -58,6 +60,7 @@ struct kid {
 	struct backoff	 backoff;
 	uint64_t	 started_ms;
 	uint64_t	 restarts;
+	struct condition_report conditions;	/* see conditions.c */
 	uint8_t		 accused[PROC_MAX];	/* young ones, how often */
 	bool		 killed;	/* on purpose; it is about to end */
 	bool		 renewed;	/* ends to be started again, at once */
@@ -83,6 +86,7 @@ struct parent {
 	int			 waiter;	/* pipe to the process that
 						   waits for our start, or -1 */
 	void			(*undo)(struct parent *); /* for start_fail() */
+	bool			 as_service;	/* start_is_service() */
 
 	/* programs.c */
 	char			*bin_dir;	/* where the daemons are */
@@ -123,6 +127,9 @@ struct parent {
 
 	/* watchdog.c */
 	struct watchdog		*watchdog;
+
+	/* conditions.c */
+	struct condition_report	 published;	/* as catalogd has it */
 
 	/* host_files.c */
 	struct host_files	*host_files;

@@ -16,22 +16,63 @@
 
 #include "common/base/file.h"
 #include "common/base/log.h"
+#include "common/base/util.h"
+#include "common/privsep/agent_log.h"
+#include "discod/log_output.h"
 #include "discod/start.h"
+
+bool
+start_is_service(int argc, char **argv)
+{
+	bool	service = false;
+	int	i;
+
+	for (i = 1; i < argc; i++) {
+		if (strcmp(argv[i], "-n") == 0)
+			return false;
+		service |= strcmp(argv[i], "-service") == 0;
+	}
+	return service;
+}
+
+/*
+ * Puts the error into discod's log file, where "discoctl doctor" finds it.  The
+ * configuration may be what failed, so the service uses the default directory.
+ */
+static void
+log_failure(const struct parent *p, const char *text)
+{
+	const char	*dir = p->cfg.log_dir;
+	char		*path;
+	int		 fd;
+
+	if (p->kids != NULL && p->kids[PROC_DISCOD].sink != NULL) {
+		if (dir != NULL)
+			log_errorx(LOG_START_FAILED "%s", text);
+		return;
+	}
+	if (!p->as_service)
+		return;
+	xasprintf(&path, "%s/discod.log", str_or(dir, DEFAULT_LOG_DIR));
+	if ((fd = log_open_file(path, O_NONBLOCK | O_NOFOLLOW)) != -1) {
+		log_to(fd);
+		log_errorx(LOG_START_FAILED "%s", text);
+		log_to(STDERR_FILENO);
+	}
+	free(path);
+}
 
 void
 start_fail(struct parent *p, const char *fmt, ...)
 {
-	char	text[2048];
+	char	text[4096];
 	va_list	ap;
 
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	fprintf(stderr, "discod: %s\n", text);
-	/* On a terminal the line above was it. */
-	if (p->kids != NULL && p->kids[PROC_DISCOD].sink != NULL &&
-	    p->cfg.log_dir != NULL)
-		log_errorx("%s", text);
+	log_failure(p, text);
 	start_done(p, 1);
 	p->undo(p);
 	exit(1);

@@ -7,6 +7,9 @@
 
 #include "discod/parent.h"
 
+/* Returns true if the arguments start the installed service (-service). */
+bool start_is_service(int argc, char **argv);
+
 /* Opens /dev/null in place of any closed standard descriptor. */
 void start_stdio(void);
 

@@ -10,8 +10,10 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 #include "discod/children.h"
+#include "discod/conditions.h"
 #include "discod/hang_sample.h"
 #include "discod/logfile.h"
 #include "discod/sd_notify.h"
@@ -178,6 +180,8 @@ on_round(void *arg)
 		ping(&p->kids[i]);
 	}
 	record_own(p);
+	conditions_sweep(ev_hrtime() / NS_PER_MS);
+	node_conditions_publish(p);
 	if (!ev_timer_pending(w->sampler))
 		ev_timer_set(w->sampler, HANG_SAMPLE_MS);
 	ev_timer_set(w->round, ROUND_MS);

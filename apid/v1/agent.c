@@ -11,6 +11,7 @@
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
 #include "apid/rpc/query_options.h"
+#include "apid/rpc/survey.h"
 #include "apid/v1/agent_register_keys.h"
 #include "apid/v1/handlers.h"
 #include "common/base/duration.h"
@@ -47,6 +48,35 @@ void
 ep_disco_status(struct request *r)
 {
 	ask_discod(r, "Parent.Status", status_table);
+}
+
+static void
+reply_conditions(struct request *r, const struct condition_report *report)
+{
+	struct jw	*jw = json_of(r);
+
+	schema_json_encode(&condition_report_schema, report, jw);
+	reply_json(r, jw);
+}
+
+static void
+on_conditions(struct request *r, const uint8_t *body, size_t len)
+{
+	struct condition_report	own;
+
+	if (decoded(r, &condition_report_schema, body, len, &own) == -1)
+		return;
+	if (params_get(&r->params, "cluster") != NULL)
+		survey_servers(r, &own, reply_conditions);
+	else
+		reply_conditions(r, &own);
+	schema_clear(&condition_report_schema, &own);
+}
+
+void
+ep_disco_conditions(struct request *r)
+{
+	ask_discod(r, "Parent.Conditions", on_conditions);
 }
 
 static bool

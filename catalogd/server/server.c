@@ -357,10 +357,18 @@ server_report(const struct server *srv, struct loop_report *report)
 }
 
 void
+server_set_conditions(struct server *srv, const struct condition_report *r)
+{
+	schema_clear(&condition_report_schema, &srv->conditions);
+	srv->conditions = *r;
+}
+
+void
 server_free(struct server *srv)
 {
 	if (srv == NULL)
 		return;
+	schema_clear(&condition_report_schema, &srv->conditions);
 	srv->started = false;
 	config_bootstrap_set_established(srv, false);
 	dispatch_mute(srv);

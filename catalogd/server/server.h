@@ -35,6 +35,7 @@ struct ev;
 struct replica_state;
 struct rights;
 struct server;
+struct condition_report;
 struct server_env;
 struct strmap;
 
@@ -54,6 +55,8 @@ int server_start(struct server *, char *err, size_t errlen);
 void server_configure(struct server *, const struct conf_catalog *);
 /* Adds the use of the server's limits to the report. */
 void server_report(const struct server *, struct loop_report *);
+/* Takes over this node's conditions, which other nodes can ask for. */
+void server_set_conditions(struct server *, const struct condition_report *);
 /* Transfers leadership before a graceful leave, and then calls done(). */
 void server_leave(struct server *, void (*done)(void *arg), void *arg);
 /* Flushes the log and frees the server.  No call's callback runs any more. */

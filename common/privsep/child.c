@@ -27,13 +27,16 @@
 #include <unistd.h>
 
 #include "common/privsep/child.h"
+#include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/malloc_tune.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
 #define TRIM_MS		1000	/* one burst, one walk over the heap */
+#define CONDITIONS_MS	100	/* changes within this time share a message */
 #define PARENT_FD	3
 #define LINK_BYTES	6	/* the body of LINK */
 #define WRITER_BYTES	(64u << 20)	/* file contents that wait for the disk */
@@ -64,6 +67,8 @@ struct child {
 	uint8_t			 monitored;	/* as somebody wants to see */
 	struct writer		*writer;	/* NULL: the role has no files */
 	struct ev_timer		*trim;		/* child_give_back() */
+	struct ev_timer		*resend;	/* of the conditions */
+	struct condition_report	 conditions;	/* as discod has them */
 };
 
 /* For a child that says nothing of its own: the common calls. */
@@ -454,12 +459,37 @@ on_leave(struct child *c)
 }
 
 static void
+send_conditions(void *arg)
+{
+	struct child		*c = arg;
+	struct condition_report	 r = { 0 };
+
+	conditions_list(&r, ev_hrtime() / NS_PER_MS);
+	if (!schema_equal(&condition_report_schema, &r, &c->conditions))
+		ipc_send_schema(c->parent, IMSG_CONDITIONS, 0,
+		    &condition_report_schema, &r);
+	schema_clear(&condition_report_schema, &c->conditions);
+	c->conditions = r;
+}
+
+static void
+on_conditions_changed(void *arg)
+{
+	struct child	*c = arg;
+
+	if (!ev_timer_pending(c->resend))
+		ev_timer_set(c->resend, CONDITIONS_MS);
+}
+
+static void
 on_ping(struct child *c)
 {
 	struct loop_report	r = loop_report_take(c->ev);
 
 	if (c->ops->report != NULL)
 		c->ops->report(&r, c->arg);
+	conditions_sweep(ev_hrtime() / NS_PER_MS);
+	send_conditions(c);
 	ipc_send_schema(c->parent, IMSG_PONG, 0, &loop_report_schema, &r);
 	schema_clear(&loop_report_schema, &r);
 }
@@ -593,8 +623,13 @@ child_main(int argc, char **argv, const struct child_ops *ops, void *arg)
 	(void)fcntl(PARENT_FD, F_SETFD, FD_CLOEXEC);
 	c->parent = ipc_new(c->ev, PARENT_FD, ops->self, PROC_DISCOD,
 	    on_parent, c);
+	c->resend = ev_timer_new(c->ev, send_conditions, c);
+	conditions_notify(on_conditions_changed, c);
 	ev_run(c->ev);
 
+	conditions_notify(NULL, NULL);
+	ev_timer_free(c->resend);
+	schema_clear(&condition_report_schema, &c->conditions);
 	writer_free(c->writer);
 	free_links(c);
 	ipc_free(c->parent);

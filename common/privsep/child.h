@@ -42,7 +42,10 @@ struct child_ops {
 	/* A message from a peer (never from discod but CALL/ANSWER). */
 	void	(*msg)(struct child *, enum proc peer, struct ipc *,
 		    const struct imsg *, void *arg);
-	/* Optional: adds limits to the watchdog's report, even before start. */
+	/*
+	 * Optional: adds limits to the watchdog's report, and sets the polled
+	 * conditions (condition.h).  It can run before start().
+	 */
 	void	(*report)(struct loop_report *, void *arg);
 	/* Leave gracefully; call child_left() when done.  NULL: at once. */
 	void	(*leave)(struct child *, void *arg);

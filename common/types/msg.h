@@ -4,6 +4,7 @@
 #ifndef COMMON_TYPES_MSG_H
 #define COMMON_TYPES_MSG_H
 
+#include "common/types/condition.h"
 #include "common/types/rpc.h"
 #include "common/schema/schema.h"
 

@@ -14,6 +14,7 @@
 static const char *const agent_paths[] = {
 	"/v1/agent/",
 	"/v1/disco/checks",
+	"/v1/disco/conditions",
 	"/v1/disco/dns/",
 	"/v1/disco/raft/recover",
 	"/v1/disco/status",

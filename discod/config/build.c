@@ -18,10 +18,10 @@
 #include "common/net/capacity.h"
 #include "common/privsep/call.h"
 #include "common/snapshot/archive.h"
+#include "common/privsep/agent_log.h"
 #include "discod/config/config_int.h"
 
 #define DEFAULT_RUN_DIR		"/run/disco"
-#define DEFAULT_LOG_DIR		"/var/log/disco"
 
 char *
 path_absolute(const char *cwd, const char *path)

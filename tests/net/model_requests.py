@@ -489,7 +489,8 @@ KINDS = {
     # Operating the agent and the cluster.
     **each(needs("agent:read"), "GET /v1/agent/version"),
     **each(dangerous("agent:read"), """GET /v1/agent/self, GET /v1/agent/metrics,
-           GET /v1/agent/monitor, GET /v1/agent/metrics/stream, GET /v1/disco/status"""),
+           GET /v1/agent/monitor, GET /v1/agent/metrics/stream, GET /v1/disco/status,
+           GET /v1/disco/conditions, Disco.Conditions"""),
     **each(dangerous("agent:write"), "PUT /v1/agent/leave, PUT /v1/agent/reload"),
     "PUT /v1/agent/join/": dangerous("agent:write", tail("127.0.0.1")),
     "PUT /v1/agent/token/": dangerous("agent:write", tail("default", {"Token": ""})),
@@ -594,7 +595,8 @@ KINDS = {
     **each(fails(), """FederationState.Apply, ConnectCA.SignIntermediate"""),
 
     # Methods inside a node, which the routes above use.  The RPC port must refuse them.
-    **each(fails(), """Parent.Status, Parent.Host, Parent.Reload, Parent.Leave, Parent.DNSLog,
+    **each(fails(), """Parent.Conditions,
+           Parent.Status, Parent.Host, Parent.Reload, Parent.Leave, Parent.DNSLog,
            Parent.Secure, Gossip.Members, Gossip.Join, Gossip.ForceLeave, Gossip.Keyring,
            Gossip.Coordinates, Agent.Services, Agent.Service, Agent.Checks, Agent.RegisterService,
            Agent.DeregisterService, Agent.RegisterCheck, Agent.DeregisterCheck, Agent.UpdateCheck,

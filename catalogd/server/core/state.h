@@ -85,6 +85,8 @@ struct server {
 	/* history.c: whether history is recorded, and when to check again. */
 	bool			 history_on;
 	uint64_t		 history_ms;
+	/* rpc/conditions.c: this node's, as discod has sent them. */
+	struct condition_report	 conditions;
 	/* quota_use.c */
 	struct limit_peak	 quota_use[QUOTA_IDS];
 

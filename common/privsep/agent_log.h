@@ -1,0 +1,17 @@
+/*
+ * Where discod logs, and the beginnings of the messages from which "discoctl
+ * doctor" learns why an agent is not running.
+ */
+#ifndef COMMON_PRIVSEP_AGENT_LOG_H
+#define COMMON_PRIVSEP_AGENT_LOG_H
+
+#include "common/base/version.h"
+
+#define DEFAULT_LOG_DIR		"/var/log/disco"
+
+#define LOG_STARTING		"disco " DISCO_VERSION " starting: "
+#define LOG_START_FAILED	"cannot start: "
+#define LOG_STOPPING		"stopping"
+#define LOG_STOPPED		"stopped, exit status "
+
+#endif

@@ -1,0 +1,174 @@
+/*
+ * The conditions of this process.  See condition.h.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/net/ev.h"
+#include "common/privsep/condition_table.h"
+
+const struct condition_row condition_rows[CONDITION_KINDS] = {
+#define CONDITION(id, name, severity, scope, delay, lasts, summary, guess, fix)\
+	[CONDITION_##id] = { name, summary, guess, fix, SEVERITY_##severity, \
+	    SCOPE_OF_##scope, delay, lasts },
+#include "common/privsep/condition.def"
+#undef CONDITION
+};
+
+struct held {
+	struct held	*next;		/* of the same kind; a newer one */
+	char		*subject, *evidence;
+	int64_t		 since_ns;	/* by the wall clock */
+	uint64_t	 began_ms, set_ms;	/* monotonic */
+	bool		 fresh;		/* set since the last sweep */
+};
+
+static struct held	*held[CONDITION_KINDS];
+static void		(*notify_fn)(void *);
+static void		*notify_arg;
+
+static void
+changed(void)
+{
+	if (notify_fn != NULL)
+		notify_fn(notify_arg);
+}
+
+static bool
+has_subject(const struct held *h, const char *subject)
+{
+	return strncmp(h->subject, subject, CONDITION_SUBJECT_MAX) == 0;
+}
+
+static void
+drop(struct held **at)
+{
+	struct held	*h = *at;
+
+	*at = h->next;
+	free(h->subject);
+	free(h->evidence);
+	free(h);
+}
+
+void
+condition_set(enum condition_kind kind, const char *subject, const char *fmt,
+    ...)
+{
+	struct held	**at, *h;
+	char		  evidence[CONDITION_EVIDENCE_MAX];
+	uint64_t	  now = ev_hrtime() / NS_PER_MS;
+	va_list		  ap;
+	size_t		  n = 0;
+
+	subject = str_or(subject, "");
+	for (at = &held[kind]; *at != NULL && !has_subject(*at, subject);
+	    at = &(*at)->next)
+		if (++n == CONDITION_KEPT_MAX)
+			return;
+	if ((h = *at) == NULL) {
+		*at = h = xcalloc(1, sizeof(*h));
+		h->subject = xstrndup(subject, CONDITION_SUBJECT_MAX);
+		h->since_ns = ev_wall_ns();
+		h->began_ms = now;
+		changed();
+	}
+	va_start(ap, fmt);
+	(void)vsnprintf(evidence, sizeof(evidence), fmt, ap);
+	va_end(ap);
+	str_set(&h->evidence, evidence);
+	h->set_ms = now;
+	h->fresh = true;
+}
+
+void
+condition_clear(enum condition_kind kind, const char *subject)
+{
+	struct held	**at = &held[kind];
+
+	while (*at != NULL)
+		if (subject == NULL || has_subject(*at, subject)) {
+			drop(at);
+			changed();
+		} else
+			at = &(*at)->next;
+}
+
+void
+conditions_notify(void (*fn)(void *), void *arg)
+{
+	notify_fn = fn;
+	notify_arg = arg;
+}
+
+static bool
+has_ended(const struct held *h, int lasts_s, uint64_t now_ms)
+{
+	if (lasts_s == POLLED)
+		return !h->fresh;
+	return lasts_s != UNTIL_CLEARED &&
+	    now_ms >= h->set_ms + (uint64_t)lasts_s * 1000;
+}
+
+void
+conditions_sweep(uint64_t now_ms)
+{
+	struct held	**at;
+	size_t		  kind;
+
+	for (kind = 0; kind < CONDITION_KINDS; kind++)
+		for (at = &held[kind]; *at != NULL;)
+			if (has_ended(*at, condition_rows[kind].lasts_s,
+			    now_ms))
+				drop(at);
+			else {
+				(*at)->fresh = false;
+				at = &(*at)->next;
+			}
+}
+
+static void
+list_kind(struct condition_report *r, size_t kind, uint64_t now_ms)
+{
+	const struct condition_row	*row = &condition_rows[kind];
+	const struct held		*h;
+	struct condition		*c = NULL;
+	char				*text;
+	size_t				 n = 0;
+
+	for (h = held[kind]; h != NULL; h = h->next) {
+		if (now_ms < h->began_ms + (uint64_t)row->delay_s * 1000 ||
+		    ++n > CONDITION_SHOWN_MAX)
+			continue;
+		c = VEC_ADD(&r->conditions);
+		c->kind = xstrdup(row->name);
+		c->subject = xstrdup(h->subject);
+		c->evidence = xstrdup(h->evidence);
+		c->since = gotime_of(h->since_ns / NS_PER_S * NS_PER_S);
+	}
+	if (c == NULL || n <= CONDITION_SHOWN_MAX)
+		return;
+	xasprintf(&text, "At least %zu more of this kind are not shown. %s",
+	    n - CONDITION_SHOWN_MAX, c->evidence);
+	free(c->evidence);
+	c->evidence = text;
+}
+
+void
+conditions_list(struct condition_report *r, uint64_t now_ms)
+{
+	size_t	kind;
+
+	for (kind = 0; kind < CONDITION_KINDS; kind++)
+		list_kind(r, kind, now_ms);
+}
+
+const char *
+condition_name(enum condition_kind kind)
+{
+	return condition_rows[kind].name;
+}

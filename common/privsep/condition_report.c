@@ -1,0 +1,201 @@
+/*
+ * Reports of conditions: completing, merging and sorting them.  See
+ * condition.h.
+ */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/util.h"
+#include "common/privsep/condition_table.h"
+
+#define PLACEHOLDER	"{}"
+#define SHELL_SAFE	"abcdefghijklmnopqrstuvwxyz" \
+			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/@"
+
+static const char *const severity_names[SEVERITIES] = {
+	[SEVERITY_CRITICAL] = "critical",
+	[SEVERITY_WARNING] = "warning",
+	[SEVERITY_NOTICE] = "notice"
+};
+
+/* Returns CONDITION_KINDS for a kind that only a later version has. */
+static size_t
+kind_of(const struct condition *c)
+{
+	size_t	kind;
+
+	for (kind = 0; kind < CONDITION_KINDS; kind++)
+		if (strcmp(condition_rows[kind].name, str_or(c->kind, "")) == 0)
+			break;
+	return kind;
+}
+
+/* Returns a copy that fits on one line.  The caller frees it. */
+static char *
+one_line(const char *text, size_t max)
+{
+	char	*copy = xstrndup(str_or(text, ""), max), *p;
+
+	for (p = copy; *p != '\0'; p++)
+		if ((unsigned char)*p < ' ' || *p == '\177')
+			*p = ' ';
+	return copy;
+}
+
+/* Quotes the subject if necessary, because users paste a fix into a shell. */
+static void
+put_shell_word(struct wbuf *w, const char *word)
+{
+	if (*word != '\0' && word[strspn(word, SHELL_SAFE)] == '\0') {
+		wb_str(w, word);
+		return;
+	}
+	wb_u8(w, '\'');
+	for (; *word != '\0'; word++)
+		if (*word == '\'')
+			wb_str(w, "'\\''");
+		else
+			wb_u8(w, (uint8_t)*word);
+	wb_u8(w, '\'');
+}
+
+/* Returns the text with the subject in place of {}.  The caller frees it. */
+static char *
+expand(const char *text, const char *subject)
+{
+	struct wbuf	 w;
+	const char	*at;
+	char		*result;
+
+	wb_init(&w, 0);
+	while ((at = strstr(text, PLACEHOLDER)) != NULL) {
+		wb_bytes(&w, text, (size_t)(at - text));
+		put_shell_word(&w, subject);
+		text = at + strlen(PLACEHOLDER);
+	}
+	wb_str(&w, text);
+	wb_u8(&w, '\0');
+	result = xstrdup((const char *)w.p);
+	wb_free(&w);
+	return result;
+}
+
+void
+condition_report_add(struct condition_report *r, const struct condition *from,
+    const char *node)
+{
+	const struct condition_row	*row;
+	struct condition		*c;
+	size_t				 kind = kind_of(from);
+
+	if (kind == CONDITION_KINDS)
+		return;
+	row = &condition_rows[kind];
+	c = VEC_ADD(&r->conditions);
+	c->kind = xstrdup(row->name);
+	c->severity = xstrdup(severity_names[row->severity]);
+	c->node = xstrdup(node);
+	c->subject = one_line(from->subject, CONDITION_SUBJECT_MAX);
+	c->summary = expand(row->summary, c->subject);
+	c->evidence = one_line(from->evidence, CONDITION_EVIDENCE_MAX);
+	c->guess = expand(row->guess, c->subject);
+	c->fix = expand(row->fix, c->subject);
+	c->since = from->since;
+}
+
+void
+condition_report_skip(struct condition_report *r, const char *check,
+    const char *fmt, ...)
+{
+	struct skipped_check	*s = VEC_ADD(&r->skipped);
+	va_list			 ap;
+
+	s->check = xstrdup(check);
+	va_start(ap, fmt);
+	xvasprintf(&s->reason, fmt, ap);
+	va_end(ap);
+}
+
+static bool
+same_text(const char *a, const char *b)
+{
+	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
+}
+
+/* Returns true if c concerns the whole cluster, and the report has it. */
+static bool
+is_repeated(const struct condition_report *r, const struct condition *c)
+{
+	size_t	i, kind = kind_of(c);
+
+	if (kind == CONDITION_KINDS ||
+	    condition_rows[kind].scope != SCOPE_OF_CLUSTER)
+		return false;
+	for (i = 0; i < r->conditions.n; i++)
+		if (same_text(r->conditions.item[i].kind, c->kind) &&
+		    same_text(r->conditions.item[i].subject, c->subject))
+			return true;
+	return false;
+}
+
+static bool
+has_skipped(const struct condition_report *r, const struct skipped_check *s)
+{
+	size_t	i;
+
+	for (i = 0; i < r->skipped.n; i++)
+		if (schema_equal(&skipped_check_schema, &r->skipped.item[i], s))
+			return true;
+	return false;
+}
+
+void
+condition_report_merge(struct condition_report *r,
+    const struct condition_report *other)
+{
+	size_t	i;
+
+	for (i = 0; i < other->conditions.n; i++)
+		if (!is_repeated(r, &other->conditions.item[i]))
+			schema_copy(&condition_schema, VEC_ADD(&r->conditions),
+			    &other->conditions.item[i]);
+	for (i = 0; i < other->skipped.n; i++)
+		if (!has_skipped(r, &other->skipped.item[i]))
+			schema_copy(&skipped_check_schema, VEC_ADD(&r->skipped),
+			    &other->skipped.item[i]);
+}
+
+/* Lower is worse: first by severity, and then by the order of the table. */
+static size_t
+rank_of(const struct condition *c)
+{
+	size_t	severity = 0;
+
+	while (severity < SEVERITIES &&
+	    !same_text(severity_names[severity], c->severity))
+		severity++;
+	return severity * (CONDITION_KINDS + 1) + kind_of(c);
+}
+
+static int
+worse_first(const void *x, const void *y)
+{
+	const struct condition	*a = x, *b = y;
+	size_t			 rank_a = rank_of(a), rank_b = rank_of(b);
+	int			 order;
+
+	if (rank_a != rank_b)
+		return rank_a < rank_b ? -1 : 1;
+	order = strcmp(str_or(a->node, ""), str_or(b->node, ""));
+	return order != 0 ? order :
+	    strcmp(str_or(a->subject, ""), str_or(b->subject, ""));
+}
+
+void
+condition_report_sort(struct condition_report *r)
+{
+	if (r->conditions.n > 1)
+		qsort(r->conditions.item, r->conditions.n,
+		    sizeof(*r->conditions.item), worse_first);
+}

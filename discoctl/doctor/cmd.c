@@ -1,0 +1,200 @@
+/*
+ * doctor: prints the conditions of this node and of the servers.  The daemons
+ * find them.  This command adds only those of an agent that does not respond.
+ */
+#include <errno.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/net/ev.h"
+#include "common/privsep/agent_log.h"
+#include "common/privsep/condition.h"
+#include "discoctl/doctor/agent_log.h"
+#include "discoctl/doctor/cmd.h"
+#include "discoctl/lib/conditions.h"
+#include "discoctl/lib/socket.h"
+
+/* The exit statuses that monitoring plugins use. */
+enum { EXIT_HEALTHY, EXIT_WARNING, EXIT_CRITICAL, EXIT_UNKNOWN };
+
+#define PATH	CONDITIONS_PATH "?cluster"
+
+/* ---- an agent that does not respond ---- */
+
+static void __attribute__((format(printf, 3, 4)))
+add_finding(struct condition_report *r, enum condition_kind kind,
+    const char *fmt, ...)
+{
+	struct condition	c = { .since = gotime_of(ev_wall_ns()) };
+	va_list			ap;
+
+	c.kind = xstrdup(condition_name(kind));
+	va_start(ap, fmt);
+	xvasprintf(&c.evidence, fmt, ap);
+	va_end(ap);
+	condition_report_add(r, &c, "");
+	schema_clear(&condition_schema, &c);
+}
+
+/* Returns true if the log explains why the agent is not running. */
+static bool
+explain_from_log(struct condition_report *r, const char *log_dir)
+{
+	struct agent_log	 log = { FATE_UNKNOWN, NULL };
+	char			*path;
+
+	xasprintf(&path, "%s/discod.log", log_dir);
+	if (agent_log_read(path, &log) == -1)
+		condition_report_skip(r, "the agent's log",
+		    "Cannot read %s: %s.", path, strerror(errno));
+	else if (log.fate == FATE_START_FAILED)
+		add_finding(r, CONDITION_START_FAILED, "%s has: %s", path,
+		    log.line);
+	else if (log.fate == FATE_STOPPED)
+		add_finding(r, CONDITION_AGENT_STOPPED, "%s ends with: %s",
+		    path, log.line);
+	free(log.line);
+	free(path);
+	return log.fate != FATE_UNKNOWN;
+}
+
+/* log_dir is NULL if the agent may be on another host. */
+static void
+explain_silence(const struct ctl *c, const char *log_dir,
+    struct condition_report *r)
+{
+	if (log_dir == NULL || !explain_from_log(r, log_dir))
+		add_finding(r, CONDITION_AGENT_UNREACHABLE,
+		    "A request to %s got no response.",
+		    str_or(c->target.addr, DEFAULT_ADDR));
+	condition_report_skip(r, "this node and the servers",
+	    "The agent does not respond.");
+}
+
+/* Returns false if there is no report.  The reason has then been printed. */
+static bool
+examine(struct ctl *c, const char *log_dir, struct condition_report *r)
+{
+	struct answer	ans;
+	bool		ok;
+
+	if (request_any(c, "GET", PATH, NULL, NULL, &ans) == -1) {
+		explain_silence(c, log_dir, r);
+		return true;
+	}
+	ok = conditions_decode(&ans, r) == 0;
+	/* Another program, such as Consul, may have taken the agent's port. */
+	if (!ok && ans.status == 404 && log_dir != NULL)
+		ok = explain_from_log(r, log_dir);
+	answer_free(&ans);
+	if (ok)
+		return true;
+	/* Repeat the request for the usual error message and hint. */
+	if (request(c, "GET", PATH, NULL, "checking the agent", &ans) == 0)
+		fprintf(stderr, "Error checking the agent: the response is "
+		    "not a list of conditions\n");
+	answer_free(&ans);
+	return false;
+}
+
+/* ---- output ---- */
+
+static void
+print_field(const char *label, const char *text)
+{
+	if (!str_empty(text))
+		printf("  %-9s %s\n", label, text);
+}
+
+static void
+print_condition(const struct condition *x)
+{
+	int64_t	age_s = (ev_wall_ns() - gotime_ns(&x->since)) / NS_PER_S;
+	char	age[32];
+
+	printf("%s: %s%s%s\n", str_or(x->severity, ""), str_or(x->node, ""),
+	    str_empty(x->node) ? "" : ": ", str_or(x->summary, ""));
+	print_field("Observed:", x->evidence);
+	print_field("Guess:", x->guess);
+	print_field("Fix:", x->fix);
+	if (age_s >= 60)
+		print_field("For:", dur_format(age_s * NS_PER_S, age,
+		    sizeof(age)));
+}
+
+static void
+print_text(const struct condition_report *r)
+{
+	size_t	i;
+
+	for (i = 0; i < r->conditions.n; i++) {
+		if (i > 0)
+			printf("\n");
+		print_condition(&r->conditions.item[i]);
+	}
+	if (r->conditions.n == 0)
+		printf("No problems were found.\n");
+	if (r->skipped.n > 0)
+		printf("\nNot checked:\n");
+	for (i = 0; i < r->skipped.n; i++)
+		printf("  %s: %s\n", str_or(r->skipped.item[i].check, ""),
+		    str_or(r->skipped.item[i].reason, ""));
+}
+
+static void
+print_report(const struct ctl *c, const struct condition_report *r)
+{
+	struct jw	*jw;
+
+	if (!json_wanted(c)) {
+		print_text(r);
+		return;
+	}
+	jw = jw_new(true);
+	schema_json_encode(&condition_report_schema, r, jw);
+	fputs(jw_text(jw, NULL), stdout);
+	jw_free(jw);
+}
+
+static int
+exit_status(const struct condition_report *r)
+{
+	const char	*worst;
+
+	if (r->conditions.n == 0)
+		return EXIT_HEALTHY;
+	worst = str_or(r->conditions.item[0].severity, "");
+	if (strcmp(worst, "critical") == 0)
+		return EXIT_CRITICAL;
+	return strcmp(worst, "notice") == 0 ? EXIT_HEALTHY : EXIT_WARNING;
+}
+
+int
+cmd_doctor(struct ctl *c, int argc, char **argv)
+{
+	const char		*log_dir = NULL;
+	const struct opt	 opts[] = {
+		{ "log-dir", OPT_STR, &log_dir, "<directory>",
+		  "Read the agent's log here if the agent does not respond. "
+		  "Default: " DEFAULT_LOG_DIR ", unless an address is given.",
+		  NULL },
+		{ 0 }
+	};
+	struct condition_report	 r = { 0 };
+	int			 rc;
+
+	if (!options_only(c, opts, argc, argv, &rc))
+		return rc == 0 ? EXIT_HEALTHY : EXIT_UNKNOWN;
+	if (log_dir == NULL && c->target.addr == NULL)
+		log_dir = DEFAULT_LOG_DIR;
+	rc = EXIT_UNKNOWN;
+	if (examine(c, log_dir, &r)) {
+		print_report(c, &r);
+		rc = exit_status(&r);
+	}
+	schema_clear(&condition_report_schema, &r);
+	return rc;
+}

@@ -1,0 +1,45 @@
+/*
+ * Fetching the agent's conditions.  See conditions.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/util.h"
+#include "discoctl/lib/conditions.h"
+
+int
+conditions_decode(const struct answer *ans, struct condition_report *r)
+{
+	char	err[256];
+
+	*r = (struct condition_report){ 0 };
+	if (ans->json == NULL || json_get(ans->json, "Conditions") == NULL)
+		return -1;
+	return schema_json_decode(&condition_report_schema, ans->json, 0, r,
+	    err, sizeof(err), NULL);
+}
+
+void
+conditions_brief(struct ctl *c, struct strs *lines)
+{
+	struct condition_report	 r;
+	const struct condition	*x;
+	struct answer		 ans;
+	char			*line;
+	size_t			 i;
+
+	if (request(c, "GET", CONDITIONS_PATH, NULL, NULL, &ans) == -1)
+		return;
+	(void)conditions_decode(&ans, &r);
+	for (i = 0; i < r.conditions.n; i++) {
+		x = &r.conditions.item[i];
+		if (strcmp(str_or(x->severity, ""), "notice") == 0)
+			continue;
+		xasprintf(&line, "%s. %s", str_or(x->summary, ""),
+		    str_or(x->evidence, ""));
+		strs_add(lines, line);
+		free(line);
+	}
+	schema_clear(&condition_report_schema, &r);
+	answer_free(&ans);
+}

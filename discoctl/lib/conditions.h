@@ -1,0 +1,20 @@
+/*
+ * The agent's conditions, as doctor, status and why fetch and print them.
+ */
+#ifndef DISCOCTL_LIB_CONDITIONS_H
+#define DISCOCTL_LIB_CONDITIONS_H
+
+#include "common/types/condition.h"
+#include "discoctl/lib/ctl.h"
+
+#define CONDITIONS_PATH	"/v1/disco/conditions"
+
+/* Decodes a response.  On failure it returns -1 and the report is empty. */
+int conditions_decode(const struct answer *, struct condition_report *);
+/*
+ * Adds one line for each critical condition and warning of the agent's node.
+ * It adds nothing if the agent does not provide them to this caller.
+ */
+void conditions_brief(struct ctl *, struct strs *lines);
+
+#endif
