@@ -166,8 +166,18 @@ START_TEST(the_manual_lists_every_kind_with_its_severity)
 }
 END_TEST
 
-UNIT_MAIN("common_condition", set_and_clear,
-    polled_ends_with_a_poll_that_does_not_set_it, lapse_and_delay,
-    a_flood_is_bounded, a_subject_stays_one_word_of_a_command,
-    merged_reports_are_sorted_by_severity_and_cause,
-    the_manual_lists_every_kind_with_its_severity)
+int
+main(void)
+{
+	TCase	*tc = unit_case("condition");
+
+	tcase_add_checked_fixture(tc, NULL, teardown);
+	tcase_add_test(tc, set_and_clear);
+	tcase_add_test(tc, polled_ends_with_a_poll_that_does_not_set_it);
+	tcase_add_test(tc, lapse_and_delay);
+	tcase_add_test(tc, a_flood_is_bounded);
+	tcase_add_test(tc, a_subject_stays_one_word_of_a_command);
+	tcase_add_test(tc, merged_reports_are_sorted_by_severity_and_cause);
+	tcase_add_test(tc, the_manual_lists_every_kind_with_its_severity);
+	return unit_case_run("common_condition", tc);
+}
