@@ -144,15 +144,17 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 static void
 reload_for(struct parent *p, struct ipc *l, const uint32_t *id, size_t n)
 {
-	char	err[1024];
-	int	rc = suite_reload(p, err, sizeof(err));
-	size_t	i;
+	char			err[1024];
+	int			rc = suite_reload(p, err, sizeof(err));
+	struct reload_result	result = { p->cfg.need_restart };
+	size_t			i;
 
 	for (i = 0; i < n && l != NULL; i++)
 		if (rc == -1)
 			call_error(l, id[i], "%s", err);
 		else
-			call_answer(l, id[i], NULL, 0);
+			call_answer_schema(l, id[i], &reload_result_schema,
+			    &result);
 }
 
 void

@@ -29,13 +29,34 @@ ep_agent_leave(struct request *r)
 	ask_discod(r, "Parent.Leave", done_empty);
 }
 
+static void
+reloaded(struct request *r, const uint8_t *body, size_t len)
+{
+	struct reload_result	 result;
+	struct wbuf		 b;
+	char			*keys;
+
+	decoded_or_zero(&reload_result_schema, body, len, &result);
+	wb_init(&b, 0);
+	for (size_t i = 0; i < result.need_restart.n; i++)
+		wb_printf(&b, "%s%s", i > 0 ? ", " : "",
+		    result.need_restart.item[i]);
+	keys = wb_detach_str(&b);
+	if (*keys != '\0')
+		add_header(r, "X-Disco-Warning", "a reload cannot change these "
+		    "keys, so restart the agent to apply them: %s", keys);
+	free(keys);
+	schema_clear(&reload_result_schema, &result);
+	reply_empty(r, 200);
+}
+
 void
 ep_agent_reload(struct request *r)
 {
 	const struct reload_request	q = { .by = r->asker.user };
 
 	ask_discod_with(r, "Parent.Reload", &reload_request_schema, &q,
-	    done_empty);
+	    reloaded);
 }
 
 static void

@@ -375,7 +375,7 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	state = dir == NULL ? NULL : config_secure_path(dir, SECURE_STATE_FILE);
 	if (running != NULL)
 		values_keep_fixed(c->values, running->values, state,
-		    &c->warnings);
+		    &c->warnings, &c->need_restart);
 	free(state);
 	if (p->line.n == 0)
 		config_build(c->values, &d, env, c, p);
@@ -591,6 +591,7 @@ config_clear(struct config *c)
 	free(c->pid_file);
 	free(c->log_dir);
 	strs_clear(&c->warnings);
+	strs_clear(&c->need_restart);
 	for (i = 0; i < (size_t)c->argc; i++)
 		free(c->argv[i]);
 	free(c->argv);

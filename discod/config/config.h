@@ -75,6 +75,7 @@ struct config {
 	bool			 skip_leave_on_interrupt;
 	int64_t			 leave_drain_ns;
 	struct strs		 warnings;	/* to be logged at start */
+	struct strs		 need_restart;	/* keys that a reload skipped */
 
 	struct values		*values;	/* as read; config_int.h */
 	int			 argc;		/* kept for reload */

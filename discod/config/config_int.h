@@ -103,9 +103,10 @@ void values_text(struct values *, enum key, const char *text,
 void values_tree(struct values *, struct defs *, struct json *,
     const char *file, struct strs *warnings, struct problems *);
 /* Keys that cannot change take the running value, each with a warning; but not
- * those that come from that place now, or did.  NULL: there is none. */
+ * those that come from that place now, or did.  NULL: there is none.  The names
+ * of those keys are added to kept. */
 void values_keep_fixed(struct values *, const struct values *running,
-    const char *moving, struct strs *warnings);
+    const char *moving, struct strs *warnings, struct strs *kept);
 const char *v_str(const struct values *, enum key);	/* NULL when empty */
 int64_t v_num(const struct values *, enum key);
 bool v_bool(const struct values *, enum key);

@@ -426,7 +426,7 @@ is_from(const struct value *v, const char *where)
 
 void
 values_keep_fixed(struct values *vs, const struct values *running,
-    const char *moving, struct strs *warnings)
+    const char *moving, struct strs *warnings, struct strs *kept)
 {
 	size_t i;
 
@@ -439,6 +439,7 @@ values_keep_fixed(struct values *vs, const struct values *running,
 		warning(warnings, vs->v[i].where, "%s cannot be changed by a "
 		    "reload; restart the agent to apply the new value",
 		    config_keys[i].path);
+		strs_add(kept, config_keys[i].path);
 		value_copy(&vs->v[i], &running->v[i]);
 	}
 }

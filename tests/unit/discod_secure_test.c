@@ -132,7 +132,7 @@ END_TEST
 
 START_TEST(a_running_node_takes_what_a_step_changes)
 {
-	struct strs	 warnings = { 0 };
+	struct strs	 kept = { 0 }, warnings = { 0 };
 	struct has	 before, now;
 	char		*path;
 
@@ -146,10 +146,13 @@ START_TEST(a_running_node_takes_what_a_step_changes)
 	str_set(&before.v.v[KEY_TOKEN_MASTER].where, path);
 	values_text(&now.v, KEY_BIND_ADDR, "10.0.0.1", "a.json", &now.p);
 	(void)secure_defaults(&now.v, now.dir, &now.s, &now.p);
-	values_keep_fixed(&now.v, &before.v, path, &warnings);
+	values_keep_fixed(&now.v, &before.v, path, &warnings, &kept);
 	ck_assert_uint_eq(warnings.n, 1);
+	ck_assert_uint_eq(kept.n, 1);
+	ck_assert_str_eq(kept.item[0], "bind_addr");
 	ck_assert_str_eq(v_str(&now.v, KEY_BIND_ADDR), "0.0.0.0");
 	free(path);
+	strs_clear(&kept);
 	strs_clear(&warnings);
 	has_clear(&before);
 	has_clear(&now);
