@@ -16,6 +16,7 @@
 #include "discoctl/complete.h"
 #include "discoctl/help.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/progress.h"
 
 static bool
 is_option(const char *arg, const char *name)
@@ -75,6 +76,7 @@ main(int argc, char **argv)
 		    is_option(last, "h") || is_option(last, "help"));
 	}
 	status = ctl.cmd->run(&ctl, argc - 1 - words, argv + 1 + words);
+	progress_end();
 	if (status != 0)
 		options_hint(&ctl);
 	strs_clear(&ctl.hidden);

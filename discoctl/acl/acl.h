@@ -64,17 +64,13 @@ const struct json *acl_row(const struct json *list, const char *key,
 /* ---- print.c: how it is printed ---- */
 
 struct acl_view {
-	const char	*format;
-	bool		 meta;
+	const struct ctl	*ctl;	/* for -format */
+	bool			 meta;
 };
-#define ACL_VIEW_OPTIONS(v)						\
-	{ "format", OPT_STR, &(v).format, "<pretty|json>",		\
-	  "Output format. Default: pretty.", NULL },			\
+#define ACL_META_OPTION(v)						\
 	{ "meta", OPT_FLAG, &(v).meta, NULL,				\
 	  "Also show the hash and the Raft indexes.", NULL }
 
-/* false: there is no such format, which was said. */
-bool acl_view_good(const struct acl_view *);
 void acl_show(const struct acl_kind *, const struct acl_view *,
     const struct json *);
 void acl_show_all(const struct acl_kind *, const struct acl_view *,

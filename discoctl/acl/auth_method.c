@@ -189,12 +189,12 @@ int
 cmd_method_create(struct ctl *c, int argc, char **argv)
 {
 	struct method	 m = { 0 };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const struct opt opts[] = {
 		{ "type", OPT_STR, &m.type, "<string>",
 		  "Type of the auth method. disco servers support jwt; "
 		  "kubernetes works only with Consul servers.", NULL },
-		METHOD_OPTIONS(m), ACL_VIEW_OPTIONS(view), { 0 }
+		METHOD_OPTIONS(m), ACL_META_OPTION(view), { 0 }
 	};
 	int		 rc;
 
@@ -206,17 +206,17 @@ cmd_method_create(struct ctl *c, int argc, char **argv)
 		usage(c, opts, stderr);
 		return 1;
 	}
-	return acl_view_good(&view) ? method_put(c, &m, false, NULL, &view) : 1;
+	return method_put(c, &m, false, NULL, &view);
 }
 
 int
 cmd_method_update(struct ctl *c, int argc, char **argv)
 {
 	struct method	 m = { 0 };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	bool		 no_merge = false;
 	const struct opt opts[] = {
-		METHOD_OPTIONS(m), ACL_VIEW_OPTIONS(view),
+		METHOD_OPTIONS(m), ACL_META_OPTION(view),
 		{ "no-merge", OPT_FLAG, &no_merge, NULL,
 		  "Clear the fields that you do not specify, instead of "
 		  "keeping them.", NULL },
@@ -232,7 +232,7 @@ cmd_method_update(struct ctl *c, int argc, char **argv)
 		    "specifying the -name parameter\n");
 		return 1;
 	}
-	if (!acl_view_good(&view) || acl_read(c, &acl_method_kind, NULL,
+	if (acl_read(c, &acl_method_kind, NULL,
 	    m.name, "Error when retrieving current auth method", &now) != 0)
 		return 1;
 	m.type = text_of(now.json, "Type");
@@ -320,18 +320,17 @@ int
 cmd_rule_create(struct ctl *c, int argc, char **argv)
 {
 	struct rule	 r = { .type = "service" };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const struct opt opts[] = {
 		{ "method", OPT_STR, &r.method, "<string>",
 		  "Name of the auth method that the rule applies to.", NULL },
-		RULE_OPTIONS(r), ACL_VIEW_OPTIONS(view), { 0 }
+		RULE_OPTIONS(r), ACL_META_OPTION(view), { 0 }
 	};
 	int		 rc;
 
 	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
-	rc = rule_whole(c, &r, opts) && acl_view_good(&view) ?
-	    rule_put(c, &r, NULL, NULL, &view) : 1;
+	rc = rule_whole(c, &r, opts) ? rule_put(c, &r, NULL, NULL, &view) : 1;
 	strs_clear(&r.vars);
 	return rc;
 }
@@ -340,13 +339,13 @@ int
 cmd_rule_update(struct ctl *c, int argc, char **argv)
 {
 	struct rule	 r = { 0 };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const char	*start = NULL;
 	bool		 no_merge = false;
 	const struct opt opts[] = {
 		{ "id", OPT_STR, &start, "<string>",
 		  "ID or ID prefix of the binding rule.", NULL },
-		RULE_OPTIONS(r), ACL_VIEW_OPTIONS(view),
+		RULE_OPTIONS(r), ACL_META_OPTION(view),
 		{ "no-merge", OPT_FLAG, &no_merge, NULL,
 		  "Clear the fields that you do not specify, instead of "
 		  "keeping them.", NULL },
@@ -362,8 +361,7 @@ cmd_rule_update(struct ctl *c, int argc, char **argv)
 	if (str_empty(start))
 		fprintf(stderr, "Cannot update a binding rule without "
 		    "specifying the -id parameter\n");
-	else if (acl_view_good(&view) &&
-	    (id = acl_id_given(c, &acl_rule_kind, start, NULL)) != NULL &&
+	else if ((id = acl_id_given(c, &acl_rule_kind, start, NULL)) != NULL &&
 	    acl_read(c, &acl_rule_kind, id, NULL,
 	    "Error when retrieving current binding rule", &now) == 0) {
 		r.method = text_of(now.json, "AuthMethod");

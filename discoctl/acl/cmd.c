@@ -83,8 +83,8 @@ bootstrap(struct ctl *c, const char *secret, const struct acl_view *view)
 int
 cmd_acl_bootstrap(struct ctl *c, int argc, char **argv)
 {
-	struct acl_view	 view = { 0 };
-	const struct opt opts[] = { ACL_VIEW_OPTIONS(view), { 0 } };
+	struct acl_view	 view = { .ctl = c };
+	const struct opt opts[] = { ACL_META_OPTION(view), { 0 } };
 	char		*secret = NULL;
 	int		 rc, first;
 
@@ -95,8 +95,7 @@ cmd_acl_bootstrap(struct ctl *c, int argc, char **argv)
 		    "%d)\n", argc - first);
 		return 1;
 	}
-	if (!acl_view_good(&view) ||
-	    (first < argc && (secret = read_secret(argv[first])) == NULL))
+	if (first < argc && (secret = read_secret(argv[first])) == NULL)
 		return 1;
 	rc = bootstrap(c, secret, &view);
 	free(secret);
@@ -163,13 +162,13 @@ int
 cmd_acl_read(struct ctl *c, int argc, char **argv)
 {
 	const struct acl_kind	*k = acl_kind_of(c);
-	struct acl_view		 view = { 0 };
+	struct acl_view		 view = { .ctl = c };
 	struct which		 w = { 0 };
-	struct opt		 opts[7] = { ACL_VIEW_OPTIONS(view) }, *o;
+	struct opt		 opts[6] = { ACL_META_OPTION(view) }, *o;
 	struct answer		 ans;
 	int			 rc;
 
-	o = which_options(k, &w, opts + 2);
+	o = which_options(k, &w, opts + 1);
 	if (k == &acl_token_kind) {
 		*o++ = (struct opt){ "self", OPT_FLAG, &w.self, NULL,
 		    "Show the token that this command is run with.", NULL };
@@ -179,8 +178,7 @@ cmd_acl_read(struct ctl *c, int argc, char **argv)
 	}
 	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
-	if (!is_given(&w, k->none) || !acl_view_good(&view) ||
-	    read_one(c, k, &w, &ans) == -1)
+	if (!is_given(&w, k->none) || read_one(c, k, &w, &ans) == -1)
 		return 1;
 	acl_show(k, &view, ans.json);
 	answer_free(&ans);
@@ -223,20 +221,18 @@ int
 cmd_acl_list(struct ctl *c, int argc, char **argv)
 {
 	const struct acl_kind	*k = acl_kind_of(c);
-	struct acl_view		 view = { 0 };
+	struct acl_view		 view = { .ctl = c };
 	const char		*method = NULL;
-	struct opt		 opts[4] = { ACL_VIEW_OPTIONS(view) };
+	struct opt		 opts[3] = { ACL_META_OPTION(view) };
 	struct answer		 ans;
 	char			*path, *what;
 	int			 rc;
 
 	if (k == &acl_rule_kind)
-		opts[2] = (struct opt){ "method", OPT_STR, &method, "<string>",
+		opts[1] = (struct opt){ "method", OPT_STR, &method, "<string>",
 		    "List only the rules of this auth method.", NULL };
 	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
-	if (!acl_view_good(&view))
-		return 1;
 	path = acl_path(c, k->all, "", NULL);
 	if (!str_empty(method))
 		add_param(&path, "authmethod", method);

@@ -81,11 +81,11 @@ int
 cmd_policy_create(struct ctl *c, int argc, char **argv)
 {
 	struct policy	 p = { 0 };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const char	*token = NULL;
 	bool		 secret = false;
 	const struct opt opts[] = {
-		POLICY_OPTIONS(p), ACL_VIEW_OPTIONS(view),
+		POLICY_OPTIONS(p), ACL_META_OPTION(view),
 		{ "from-token", OPT_SECRET, &token, "<string>",
 		  "Take the rules from this legacy token: its accessor ID, "
 		  "@FILE, or - for standard input.", NULL },
@@ -104,8 +104,7 @@ cmd_policy_create(struct ctl *c, int argc, char **argv)
 	if (str_empty(p.name)) {
 		fprintf(stderr, "Missing require '-name' flag\n");
 		usage(c, opts, stderr);
-	} else if (acl_view_good(&view) &&
-	    (rules = rules_of(c, p.rules, token, secret)) != NULL) {
+	} else if ((rules = rules_of(c, p.rules, token, secret)) != NULL) {
 		acl_body_init(&b, NULL);
 		acl_body_str(&b, "Name", p.name);
 		acl_body_str(&b, "Description", p.description);
@@ -154,14 +153,14 @@ int
 cmd_policy_update(struct ctl *c, int argc, char **argv)
 {
 	struct policy	 p = { 0 };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const char	*start = NULL;
 	bool		 no_merge = false;
 	const struct opt opts[] = {
 		{ "id", OPT_STR, &start, "<string>",
 		  "ID or ID prefix of the policy. Without it, -name selects "
 		  "the policy.", NULL },
-		POLICY_OPTIONS(p), ACL_VIEW_OPTIONS(view),
+		POLICY_OPTIONS(p), ACL_META_OPTION(view),
 		{ "no-merge", OPT_FLAG, &no_merge, NULL,
 		  "Clear the fields that you do not specify, instead of "
 		  "keeping them.", NULL },
@@ -177,8 +176,7 @@ cmd_policy_update(struct ctl *c, int argc, char **argv)
 		fprintf(stderr, "%s\n", acl_policy_kind.none);
 		return 1;
 	}
-	if (!acl_view_good(&view) ||
-	    (id = acl_id_given(c, &acl_policy_kind, start, p.name)) == NULL)
+	if ((id = acl_id_given(c, &acl_policy_kind, start, p.name)) == NULL)
 		return 1;
 	xasprintf(&what, "Error reading policy \"%s\"", id);
 	rc = no_merge ? 0 : acl_read(c, &acl_policy_kind, id, NULL, what, &now);
@@ -198,14 +196,14 @@ cmd_role_create(struct ctl *c, int argc, char **argv)
 {
 	const char		*name = NULL, *description = NULL;
 	struct acl_grants	 g = { 0 };
-	struct acl_view		 view = { 0 };
+	struct acl_view		 view = { .ctl = c };
 	const struct opt	 opts[] = {
 		{ "name", OPT_STR, &name, "<string>",
 		  "Name of the role.", NULL },
 		{ "description", OPT_STR, &description, "<string>",
 		  "Description of the role.", NULL },
 		ACL_GRANT_OPTIONS(g), ACL_TEMPLATE_OPTIONS(g),
-		ACL_VIEW_OPTIONS(view), { 0 }
+		ACL_META_OPTION(view), { 0 }
 	};
 	struct acl_body		 b;
 	int			 rc;
@@ -220,7 +218,7 @@ cmd_role_create(struct ctl *c, int argc, char **argv)
 		fprintf(stderr, "Cannot create a role without specifying "
 		    "-policy-name, -policy-id, -service-identity, or "
 		    "-node-identity at least once\n");
-	else if (acl_view_good(&view) && acl_grants_good(c, &g)) {
+	else if (acl_grants_good(c, &g)) {
 		acl_body_init(&b, NULL);
 		acl_body_str(&b, "Name", name);
 		acl_body_str(&b, "Description", description);
@@ -266,7 +264,7 @@ int
 cmd_role_update(struct ctl *c, int argc, char **argv)
 {
 	struct role	 r = { .keep = ACL_KEEP_ALL };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const char	*start = NULL, *replace = NULL;
 	const struct opt opts[] = {
 		{ "id", OPT_STR, &start, "<string>",
@@ -275,7 +273,7 @@ cmd_role_update(struct ctl *c, int argc, char **argv)
 		  "New name of the role.", NULL },
 		{ "description", OPT_STR, &r.description, "<string>",
 		  "New description of the role.", NULL },
-		ACL_GRANT_OPTIONS(r.grants), ACL_VIEW_OPTIONS(view),
+		ACL_GRANT_OPTIONS(r.grants), ACL_META_OPTION(view),
 		ACL_TEMPLATE_UPDATE_OPTIONS(r.grants, replace),
 		{ "no-merge", OPT_FLAG, &r.no_merge, NULL,
 		  "Clear the fields that you do not specify, instead of "
@@ -292,8 +290,7 @@ cmd_role_update(struct ctl *c, int argc, char **argv)
 	if (str_empty(start))
 		fprintf(stderr, "Cannot update a role without specifying the "
 		    "-id parameter\n");
-	else if (acl_view_good(&view) &&
-	    acl_grants_replace_template(&r.grants, replace, &r.keep) &&
+	else if (acl_grants_replace_template(&r.grants, replace, &r.keep) &&
 	    (id = acl_id_given(c, &acl_role_kind, start, NULL)) != NULL &&
 	    acl_read(c, &acl_role_kind, id, NULL,
 	    "Error when retrieving current role", &now) == 0 &&

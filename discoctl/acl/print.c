@@ -103,22 +103,6 @@ const struct acl_kind acl_rule_kind = {
 	.lines = rule_lines, .one = shape_rule, .row = shape_rule
 };
 
-bool
-acl_view_good(const struct acl_view *v)
-{
-	if (v->format == NULL || strcmp(v->format, "pretty") == 0 ||
-	    strcmp(v->format, "json") == 0)
-		return true;
-	fprintf(stderr, "Unknown format: %s\n", v->format);
-	return false;
-}
-
-static bool
-is_json(const struct acl_view *v)
-{
-	return v->format != NULL && strcmp(v->format, "json") == 0;
-}
-
 /* "2026-01-02T03:04:05.6Z" is "2026-01-02 03:04:05.6 +0000 UTC" in Go. */
 static void
 print_time(const char *s)
@@ -339,7 +323,7 @@ acl_show(const struct acl_kind *k, const struct acl_view *v,
 {
 	char	*text;
 
-	if (is_json(v)) {
+	if (json_wanted(v->ctl)) {
 		text = shape_answer(k->one, thing);
 		fputs(text, stdout);
 		free(text);
@@ -371,7 +355,7 @@ acl_show_all(const struct acl_kind *k, const struct acl_view *v,
 	char			*text;
 	bool			 token = k == &acl_token_kind;
 
-	if (is_json(v)) {
+	if (json_wanted(v->ctl)) {
 		text = shape_answer(k->row, list);
 		fputs(text, stdout);
 		free(text);

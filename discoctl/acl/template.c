@@ -137,7 +137,7 @@ cmd_template_read(struct ctl *c, int argc, char **argv)
 static int
 preview(struct ctl *c, const char *name, const char *variable)
 {
-	const struct acl_view	 view = { .format = c->format };
+	const struct acl_view	 view = { .ctl = c };
 	struct jw		*w = jw_new(false);
 	struct answer		 ans;
 	int			 rc;

@@ -42,7 +42,7 @@ int
 cmd_token_create(struct ctl *c, int argc, char **argv)
 {
 	struct token	 t = { 0 };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const struct opt opts[] = {
 		{ "accessor", OPT_STR, &t.accessor, "<string>",
 		  "Accessor ID, a UUID. Default: a random one.", NULL },
@@ -56,7 +56,7 @@ cmd_token_create(struct ctl *c, int argc, char **argv)
 		{ "local", OPT_FLAG, &t.local, NULL,
 		  "Make the token valid only in this datacenter.", NULL },
 		ACL_GRANT_OPTIONS(t.grants), ACL_ROLE_OPTIONS(t.grants),
-		ACL_TEMPLATE_OPTIONS(t.grants), ACL_VIEW_OPTIONS(view), { 0 }
+		ACL_TEMPLATE_OPTIONS(t.grants), ACL_META_OPTION(view), { 0 }
 	};
 	int		 rc;
 
@@ -67,7 +67,7 @@ cmd_token_create(struct ctl *c, int argc, char **argv)
 		fprintf(stderr, "Cannot create a token without specifying "
 		    "-policy-name, -policy-id, -role-name, -role-id, "
 		    "-service-identity, or -node-identity at least once\n");
-	else if (acl_view_good(&view) && acl_grants_good(c, &t.grants))
+	else if (acl_grants_good(c, &t.grants))
 		rc = token_create(c, &t, &view);
 	acl_grants_clear(&t.grants);
 	return rc;
@@ -87,7 +87,7 @@ int
 cmd_token_clone(struct ctl *c, int argc, char **argv)
 {
 	const char	*start = NULL, *description = NULL;
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const struct opt opts[] = {
 		{ "id", OPT_STR, &start, "<string>",
 		  "Accessor ID of the token to copy, a prefix of it, or "
@@ -95,7 +95,7 @@ cmd_token_clone(struct ctl *c, int argc, char **argv)
 		ACL_ACCESSOR_OPTION(start),
 		{ "description", OPT_STR, &description, "<string>",
 		  "Description of the new token.", NULL },
-		ACL_VIEW_OPTIONS(view), { 0 }
+		ACL_META_OPTION(view), { 0 }
 	};
 	struct acl_body	 b;
 	char		*id, *path;
@@ -103,7 +103,7 @@ cmd_token_clone(struct ctl *c, int argc, char **argv)
 
 	if (options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
-	if (!token_named(start) || !acl_view_good(&view) ||
+	if (!token_named(start) ||
 	    (id = acl_id_given(c, &acl_token_kind, start, NULL)) == NULL)
 		return 1;
 	xasprintf(&path, "%s/clone", id);
@@ -230,7 +230,7 @@ int
 cmd_token_update(struct ctl *c, int argc, char **argv)
 {
 	struct change	 t = { 0 };
-	struct acl_view	 view = { 0 };
+	struct acl_view	 view = { .ctl = c };
 	const char	*start = NULL, *accessor = NULL;
 	const struct opt opts[] = {
 		{ "id", OPT_STR, &start, "<string>",
@@ -255,7 +255,7 @@ cmd_token_update(struct ctl *c, int argc, char **argv)
 		  "Convert a legacy token and keep its secret. The policies, "
 		  "roles and identities that you give replace its rules, so "
 		  "they must allow everything that its users need.", NULL },
-		ACL_VIEW_OPTIONS(view), { 0 }
+		ACL_META_OPTION(view), { 0 }
 	};
 	struct answer	 now = { 0 };
 	char		*id = NULL;
@@ -266,8 +266,7 @@ cmd_token_update(struct ctl *c, int argc, char **argv)
 	rc = 1;
 	if (accessor != NULL)
 		start = accessor;
-	if (token_named(start) && acl_view_good(&view) &&
-	    plan_change(&t, accessor != NULL) &&
+	if (token_named(start) && plan_change(&t, accessor != NULL) &&
 	    (id = acl_id_given(c, &acl_token_kind, start, NULL)) != NULL &&
 	    acl_read(c, &acl_token_kind, id, NULL,
 	    "Error when retrieving current token", &now) == 0 &&

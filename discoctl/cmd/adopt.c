@@ -21,6 +21,7 @@
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/lock_proto.h"
 #include "discoctl/lib/permission.h"
+#include "discoctl/lib/progress.h"
 
 #define WAIT_NS		(120 * NS_PER_S)
 #define POLL_MS		200
@@ -185,10 +186,14 @@ show_features(struct adopt *a, const struct adopt_view *v)
 	struct table	*t;
 	size_t		 count[ADOPT_FEATURES];
 	bool		 any = false;
+	int		 rc;
 
 	putchar('\n');
 	fflush(stdout);
-	if (count_features(a, v, count) == -1) {
+	progress_begin("Checking the features in use");
+	rc = count_features(a, v, count);
+	progress_end();
+	if (rc == -1) {
 		fprintf(stderr, "The features in use were not checked. With "
 		    "ACLs, that needs a management token.\n");
 		a->unchecked = true;
@@ -274,6 +279,7 @@ run_step(const struct adopt *a, const char *name, const char *address,
 	int	status;
 
 	(void)snprintf(step, sizeof(step), "%s%s", prefix, args);
+	progress_end();
 	printf("%s (%s): %s\n", name, address, step);
 	fflush(stdout);
 	if (setenv("NODE", name, 1) == -1 ||
@@ -446,6 +452,8 @@ change(struct adopt *a, const struct adopt_host *h, enum adopt_step s)
 		take_vote(a, h);
 	if (run_step(a, h->name, h->address, "",
 	    adopt_step_args(h, s, args)) == 0) {
+		progress_begin("Waiting for step %s on %s", adopt_step_name(s),
+		    h->name);
 		if (await(a, step_done, &d) == 0) {
 			if (s == follower_step(a))
 				strmap_put(&a->changed, h->name, h->address);
@@ -544,6 +552,7 @@ next(struct adopt *a)
 	char			 why[256];
 	int			 rc;
 
+	progress_begin("Waiting for the servers to be ready");
 	(void)await(a, may_go_on, NULL);
 	if (look(a, &v, "retrieving members") == -1)
 		return -1;
@@ -571,11 +580,14 @@ run_all(struct adopt *a, const struct adopt_view *v)
 	}
 	while ((rc = next(a)) == 1)
 		;
+	if (rc == 0)
+		progress_begin("Waiting for all servers to be voters");
 	if (rc == 0 && await(a, all_vote, NULL) == -1) {
 		fprintf(stderr, "Some servers are not voters yet; check with "
 		    "\"discoctl operator raft list-peers\"\n");
 		rc = -1;
 	}
+	progress_end();
 	putchar('\n');
 	show_all(a);
 	return rc == 0 ? 0 : 1;

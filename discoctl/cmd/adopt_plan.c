@@ -18,6 +18,7 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/adopt_plan.h"
+#include "discoctl/lib/build_tag.h"
 #include "discoctl/lib/ctl.h"
 
 enum { ALIVE = 1, LEFT = 3 };		/* of a member's Status */
@@ -52,23 +53,6 @@ adopt_step_args(const struct adopt_host *h, enum adopt_step s,
 
 /* ---- who is there ---- */
 
-/*
- * Returns the three numbers of a version in a member's build tag, or NULL.
- * They reach a shell, so nothing else of the tag may.
- */
-static char *
-version_of(const char *build)
-{
-	const char	*disco = strstr(build, ":disco");
-	int		 n = 0;
-
-	if (disco != NULL)
-		build = disco + strlen(":disco");
-	if (sscanf(build, "%*3[0-9].%*3[0-9].%*3[0-9]%n", &n) != 0 || n == 0)
-		return NULL;
-	return xmemdup_str(build, (size_t)n);
-}
-
 static int
 by_name(const void *a, const void *b)
 {
@@ -97,12 +81,12 @@ adopt_view_init(struct adopt_view *v, const struct json *members,
 		h->name = xstrdup(text_of(m, "Name"));
 		h->address = xstrdup(text_of(m, "Addr"));
 		h->build = xstrdup(text_of(tags, "build"));
-		h->version = version_of(h->build);
+		h->version = build_tag_version(h->build);
 		h->id = xstrdup(text_of(tags, "id"));
 		h->alive = number_of(m, "Status") == ALIVE;
 		h->server = strcmp(text_of(tags, "role"), "consul") == 0;
 		h->read_replica = *text_of(tags, TAG_NONVOTER) != '\0';
-		h->disco = strstr(h->build, ":disco") != NULL;
+		h->disco = build_tag_is_disco(h->build);
 		xasprintf(&raft, strchr(h->address, ':') != NULL ? "[%s]:%s" :
 		    "%s:%s", h->address, text_of(tags, "port"));
 		h->leads = h->server && strcmp(raft, leader) == 0;

@@ -36,12 +36,29 @@ sorted(const struct json *obj, size_t *n)
 	return list;
 }
 
+static void
+print_stats(const struct json *stats)
+{
+	const struct json	**section, **pair;
+	size_t			  i, k, nsections, npairs;
+
+	section = sorted(stats, &nsections);
+	for (i = 0; i < nsections; i++) {
+		printf("%s:\n", section[i]->key);
+		pair = sorted(section[i], &npairs);
+		for (k = 0; k < npairs; k++)
+			printf("\t%s = %s\n", pair[k]->key,
+			    pair[k]->str == NULL ? "" : pair[k]->str);
+		free(pair);
+	}
+	free(section);
+}
+
 int
 cmd_info(struct ctl *c, int argc, char **argv)
 {
-	const struct json	*stats, **section, **pair;
+	const struct json	*stats;
 	struct answer		 ans;
-	size_t			 i, k, nsections, npairs;
 	int			 rc;
 
 	if (options_first(c, NULL, argc, argv, &rc) == -1)
@@ -55,16 +72,10 @@ cmd_info(struct ctl *c, int argc, char **argv)
 		answer_free(&ans);
 		return 1;
 	}
-	section = sorted(stats, &nsections);
-	for (i = 0; i < nsections; i++) {
-		printf("%s:\n", section[i]->key);
-		pair = sorted(section[i], &npairs);
-		for (k = 0; k < npairs; k++)
-			printf("\t%s = %s\n", pair[k]->key,
-			    pair[k]->str == NULL ? "" : pair[k]->str);
-		free(pair);
-	}
-	free(section);
+	if (json_wanted(c))
+		print_json(stats);
+	else
+		print_stats(stats);
 	answer_free(&ans);
 	return 0;
 }
@@ -80,8 +91,11 @@ cmd_reload(struct ctl *c, int argc, char **argv)
 	if (request(c, "PUT", "/v1/agent/reload", NULL, "reloading",
 	    &ans) == -1)
 		return 1;
-	answer_free(&ans);
 	printf("Configuration reload triggered\n");
+	fflush(stdout);
+	if (ans.warning != NULL && advice_wanted(c))
+		fprintf(stderr, "Warning: %s\n", ans.warning);
+	answer_free(&ans);
 	return 0;
 }
 
@@ -132,9 +146,11 @@ maint_show(struct ctl *c)
 				 service[] = SERVICE_MAINTENANCE;
 	const struct json	**checks;
 	struct answer		 ans;
-	const char		*id;
+	struct table		*t;
+	const char		*id, *reason;
 	size_t			 i, n;
 	char			*name;
+	bool			 whole;
 
 	if (request(c, "GET", "/v1/agent/self", NULL, "querying Consul agent",
 	    &ans) == -1)
@@ -150,16 +166,25 @@ maint_show(struct ctl *c)
 	permission_warn_instances(c, SCOPE_AGENT, NULL);
 	n = 0;
 	checks = ans.json == NULL ? NULL : sorted(ans.json, &n);
+	t = table_new(TABLE_GAP);
 	for (i = 0; i < n; i++) {
 		id = text_of(checks[i], "CheckID");
-		if (strcmp(id, node) == 0)
+		reason = text_of(checks[i], "Notes");
+		whole = strcmp(id, node) == 0;
+		if (!whole && strncmp(id, service, sizeof(service) - 1) != 0)
+			continue;
+		id = text_of(checks[i], "ServiceID");
+		if (json_wanted(c))
+			table_row(t, "%s\t%s\t%s", name, id, reason);
+		else if (whole)
 			printf("Node:\n  Name:   %s\n  Reason: %s\n\n", name,
-			    text_of(checks[i], "Notes"));
-		else if (strncmp(id, service, sizeof(service) - 1) == 0)
-			printf("Service:\n  ID:     %s\n  Reason: %s\n\n",
-			    text_of(checks[i], "ServiceID"),
-			    text_of(checks[i], "Notes"));
+			    reason);
+		else
+			printf("Service:\n  ID:     %s\n  Reason: %s\n\n", id,
+			    reason);
 	}
+	table_show(t, c, "Node\tService\tReason");
+	table_free(t);
 	free(checks);
 	free(name);
 	answer_free(&ans);

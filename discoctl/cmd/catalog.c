@@ -40,6 +40,7 @@ cmd_catalog_datacenters(struct ctl *c, int argc, char **argv)
 {
 	const struct json	*j;
 	struct answer		 ans;
+	struct table		*t;
 	int			 rc;
 
 	if (!options_only(c, NULL, argc, argv, &rc))
@@ -47,9 +48,12 @@ cmd_catalog_datacenters(struct ctl *c, int argc, char **argv)
 	if (request(c, "GET", "/v1/catalog/datacenters", NULL,
 	    "listing datacenters", &ans) == -1)
 		return 1;
+	t = table_new(TABLE_GAP);
 	for (j = ans.json == NULL ? NULL : ans.json->child; j != NULL;
 	    j = j->next)
-		printf("%s\n", j->str == NULL ? "" : j->str);
+		table_row(t, "%s", str_or(j->str, ""));
+	table_show(t, c, "Datacenter");
+	table_free(t);
 	answer_free(&ans);
 	return 0;
 }

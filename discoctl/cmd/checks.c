@@ -134,7 +134,7 @@ cmd_checks(struct ctl *c, int argc, char **argv)
 	bool			 json = false;
 	const struct opt	 opts[] = {
 		{ "json", OPT_FLAG, &json, NULL,
-		  "Print the agent's JSON response instead of a table.", NULL },
+		  "The same as -format=json.", NULL },
 		{ 0 }
 	};
 	struct answer		 ans;
@@ -154,7 +154,7 @@ cmd_checks(struct ctl *c, int argc, char **argv)
 		return 1;
 	if (argc == i)
 		permission_warn_instances(c, SCOPE_AGENT, NULL);
-	if (json)
+	if (json || json_wanted(c))
 		printf("%s\n", ans.body);
 	else if (argc > i && ans.json != NULL && ans.json->child != NULL)
 		show(ans.json->child);

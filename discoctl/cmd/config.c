@@ -176,6 +176,7 @@ cmd_config_list(struct ctl *ctl, int argc, char **argv)
 	const struct opt	 opts[] = { KIND_OPTION(&kind), { 0 } };
 	const struct json	*e;
 	struct answer		 a;
+	struct table		*t;
 	char			*what;
 	int			 status;
 
@@ -187,9 +188,12 @@ cmd_config_list(struct ctl *ctl, int argc, char **argv)
 	if (ask(ctl, "GET", entry_path(ctl, kind, NULL, NULL), NULL, what,
 	    &a) == -1)
 		return 1;
+	t = table_new(TABLE_GAP);
 	/* The mesh entry has no name but that of its kind. */
 	for (e = a.json != NULL ? a.json->child : NULL; e != NULL; e = e->next)
-		printf("%s\n", str_or(text_of(e, "Name"), kind));
+		table_row(t, "%s", str_or(text_of(e, "Name"), kind));
+	table_show(t, ctl, "Name");
+	table_free(t);
 	answer_free(&a);
 	return 0;
 }

@@ -131,6 +131,14 @@ keyring_path(const struct keyring *k)
 	return wb_detach_str(&b);
 }
 
+static void
+announce(const struct ctl *c, const char *doing)
+{
+	if (!json_wanted(c))
+		printf("==> %s...\n", doing);
+	fflush(stdout);
+}
+
 /* Prints the keys that a request leads to; returns the exit status. */
 static int
 keyring_shown(struct ctl *c, const char *method, const char *path, bool primary)
@@ -138,12 +146,13 @@ keyring_shown(struct ctl *c, const char *method, const char *path, bool primary)
 	const struct json	*pool;
 	struct answer		 ans;
 
-	fflush(stdout);
 	if (request(c, method, path, NULL, "error", &ans) == -1)
 		return 1;
-	for (pool = ans.json == NULL ? NULL : ans.json->child; pool != NULL;
-	    pool = pool->next)
-		print_pool(pool, primary);
+	if (json_wanted(c))
+		print_json_list(ans.json);
+	else if (ans.json != NULL)
+		for (pool = ans.json->child; pool != NULL; pool = pool->next)
+			print_pool(pool, primary);
 	answer_free(&ans);
 	return 0;
 }
@@ -154,8 +163,9 @@ keyring_list(struct ctl *c, const struct keyring *k)
 	char	*path = keyring_path(k);
 	int	 rc;
 
-	printf("==> Gathering installed %sencryption keys...\n",
-	    k->list_primary ? "primary " : "");
+	announce(c, k->list_primary ?
+	    "Gathering installed primary encryption keys" :
+	    "Gathering installed encryption keys");
 	rc = keyring_shown(c, "GET", path, k->list_primary);
 	free(path);
 	return rc;
@@ -164,7 +174,7 @@ keyring_list(struct ctl *c, const struct keyring *k)
 static int
 keyring_rotate(struct ctl *c)
 {
-	printf("==> Rotating the gossip encryption key on all members...\n");
+	announce(c, "Rotating the gossip encryption key on all members");
 	return keyring_shown(c, "PUT", "/v1/disco/keyring/rotate", false);
 }
 
@@ -177,8 +187,7 @@ keyring_change(struct ctl *c, const struct keyring *k, size_t action)
 	char		*path;
 	int		 rc;
 
-	printf("==> %s...\n", key_actions[action].doing);
-	fflush(stdout);
+	announce(c, key_actions[action].doing);
 	jw_obj(jw);
 	jw_key(jw, "Key");
 	jw_str(jw, key_of(k, action));

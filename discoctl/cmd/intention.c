@@ -148,13 +148,14 @@ create(struct ctl *ctl, const struct intention *x, bool replace)
 	struct answer		 list, a;
 	struct jw		*jw;
 	char			*path, *name, *what;
-	bool			 put;
+	bool			 put, exists;
 	int			 rc;
 
 	if (find_pair(ctl, source, destination, &list, &old) == -1)
 		return 1;
-	replace = replace && old != NULL;
-	put = replace || (old == NULL && is_by_name(list.json, destination));
+	exists = old != NULL;
+	replace = replace && exists;
+	put = replace || (!exists && is_by_name(list.json, destination));
 	path = replace ? path_of_stored(ctl, old) : put ?
 	    path_of_pair(ctl, "exact", source, destination) : path_of(ctl, "");
 	answer_free(&list);
@@ -169,6 +170,9 @@ create(struct ctl *ctl, const struct intention *x, bool replace)
 		printf("Created: %s\n", name);
 	if (rc == 0)
 		answer_free(&a);
+	else if (exists && !replace)
+		print_hint(ctl, "an intention from %s to %s already exists. "
+		    "Use -replace to change it.", source, destination);
 	jw_free(jw);
 	free(what);
 	free(name);
@@ -346,27 +350,32 @@ cmd_intention_get(struct ctl *ctl, int argc, char **argv)
 	return 0;
 }
 
+static void
+show_list(const struct ctl *ctl, const struct json *list)
+{
+	struct table	*t = table_new(TABLE_GAP);
+
+	table_row(t, "ID\tSource\tAction\tDestination\tPrecedence");
+	for (const struct json *x = first_item(list); x != NULL; x = x->next)
+		table_row(t, "%s\t%s\t%s\t%s\t%lld", text_of(x, "ID"),
+		    text_of(x, "SourceName"), text_of(x, "Action"),
+		    text_of(x, "DestinationName"), number_of(x, "Precedence"));
+	table_show(t, ctl, NULL);
+	table_free(t);
+}
+
 int
 cmd_intention_list(struct ctl *ctl, int argc, char **argv)
 {
-	const struct json	*x;
-	struct answer		 a;
-	struct table		*t;
-	int			 status;
+	struct answer	a;
+	int		status;
 
 	if (!options_only(ctl, no_options, argc, argv, &status))
 		return status;
 	if (ask(ctl, "GET", path_of(ctl, ""), NULL, "listing intentions",
 	    &a) == -1)
 		return 1;
-	t = table_new(TABLE_GAP);
-	table_row(t, "ID\tSource\tAction\tDestination\tPrecedence");
-	for (x = first_item(a.json); x != NULL; x = x->next)
-		table_row(t, "%s\t%s\t%s\t%s\t%lld", text_of(x, "ID"),
-		    text_of(x, "SourceName"), text_of(x, "Action"),
-		    text_of(x, "DestinationName"), number_of(x, "Precedence"));
-	table_show(t, ctl, NULL);
-	table_free(t);
+	show_list(ctl, a.json);
 	answer_free(&a);
 	return 0;
 }
@@ -400,10 +409,13 @@ cmd_intention_match(struct ctl *ctl, int argc, char **argv)
 	add_param(&path, "name", argv[first]);
 	if (ask(ctl, "GET", path, NULL, "matching intentions", &a) == -1)
 		return 1;
-	for (x = first_item(first_item(a.json)); x != NULL; x = x->next)
-		printf("%s => %s (%s)\n", text_of(x, "SourceName"),
-		    text_of(x, "DestinationName"),
-		    str_or(text_of(x, "Action"), "HTTP permissions"));
+	if (json_wanted(ctl))
+		show_list(ctl, first_item(a.json));
+	else
+		for (x = first_item(first_item(a.json)); x != NULL; x = x->next)
+			printf("%s => %s (%s)\n", text_of(x, "SourceName"),
+			    text_of(x, "DestinationName"),
+			    str_or(text_of(x, "Action"), "HTTP permissions"));
 	answer_free(&a);
 	return 0;
 }

@@ -102,28 +102,21 @@ get_keys(struct ctl *c, const char *key, const struct get *g)
 	free(path);
 	free(params);
 	free(sep);
-	if (rc == 0) {
+	if (rc == -1)
+		return 1;
+	if (json_wanted(c))
+		print_json_list(a.json);
+	else
 		for (k = first(&a); k != NULL; k = k->next)
 			printf("%s\n", k->str);
-		answer_free(&a);
-	}
-	return rc == -1;
+	answer_free(&a);
+	return 0;
 }
 
-static int
-get_tree(struct ctl *c, const char *key, const struct get *g)
+static void
+print_tree(const struct json *e, const struct get *g)
 {
-	const struct json	*e;
-	struct answer		 a;
-	char			*path = key_path(c, key, "recurse=");
-	int			 rc;
-
-	rc = request_bytes(c, "GET", path, NULL, 0, "querying Consul agent",
-	    &a);
-	free(path);
-	if (rc != 0)
-		return rc == -1;
-	for (e = first(&a); e != NULL; e = e->next) {
+	for (; e != NULL; e = e->next) {
 		if (g->detailed) {
 			print_detailed(e, g->base64);
 			if (e->next != NULL)
@@ -134,6 +127,24 @@ get_tree(struct ctl *c, const char *key, const struct get *g)
 		print_value(e, g->base64);
 		printf("\n");
 	}
+}
+
+static int
+get_tree(struct ctl *c, const char *key, const struct get *g)
+{
+	struct answer	 a;
+	char		*path = key_path(c, key, "recurse=");
+	int		 rc;
+
+	rc = request_bytes(c, "GET", path, NULL, 0, "querying Consul agent",
+	    &a);
+	free(path);
+	if (rc == -1)
+		return 1;
+	if (json_wanted(c))
+		print_json_list(a.json);
+	else
+		print_tree(first(&a), g);
 	answer_free(&a);
 	return 0;
 }
@@ -152,7 +163,9 @@ get_one(struct ctl *c, const char *key, const struct get *g)
 		fprintf(stderr, "Error! No key exists at: %s\n", key);
 	if (rc != 0)
 		return 1;
-	if (g->detailed)
+	if (json_wanted(c))
+		print_json(first(&a));
+	else if (g->detailed)
 		print_detailed(first(&a), g->base64);
 	else {
 		print_value(first(&a), g->base64);

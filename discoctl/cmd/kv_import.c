@@ -11,6 +11,7 @@
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/progress.h"
 
 /* In any spelling: the API's answers can be imported, too. */
 static const struct json *
@@ -230,6 +231,7 @@ cmd_kv_import(struct ctl *c, int argc, char **argv)
 		  "Write each key below this folder.", NULL },
 		{ 0 }
 	};
+	uint64_t		 done = 0, total = 0;
 	int			 a, rc;
 
 	if ((a = options(c, opts, argc, argv, &rc)) == -1)
@@ -246,10 +248,13 @@ cmd_kv_import(struct ctl *c, int argc, char **argv)
 	if ((tree = read_entries(argv[a])) == NULL)
 		return 1;
 	rc = 0;
-	for (e = tree->child; e != NULL && rc == 0; e = e->next)
+	for (e = tree->child; e != NULL && rc == 0; e = e->next, total++)
 		rc = check_one(e);
-	for (e = tree->child; e != NULL && rc == 0; e = e->next)
+	progress_begin("Importing keys");
+	for (e = tree->child; e != NULL && rc == 0; e = e->next, done++) {
+		progress_count(done, total);
 		rc = import_one(c, prefix, e);
+	}
 	json_free(tree);
 	return rc != 0;
 }

@@ -3,12 +3,35 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/codec/regex.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/lib/build_tag.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/permission.h"
+
+enum view { VIEW_BRIEF, VIEW_TAGS, VIEW_AGENTS };
+
+static const char *const headings[] = {
+	[VIEW_BRIEF] =
+	    "Node\tAddress\tStatus\tType\tBuild\tProtocol\tDC\tSegment",
+	[VIEW_TAGS] = "Node\tAddress\tStatus\tTags",
+	[VIEW_AGENTS] = "Node\tAddress\tStatus\tAgent\tVersion\tTags",
+};
+
+/* Scripts find the columns by position, so they get those of Consul. */
+static enum view
+view_of(const struct ctl *c, bool detailed)
+{
+	if (!detailed)
+		return VIEW_BRIEF;
+	if (json_wanted(c) ||
+	    (isatty(STDOUT_FILENO) == 1 && strcmp(c->prog, "consul") != 0))
+		return VIEW_AGENTS;
+	return VIEW_TAGS;
+}
 
 static const char *
 status_name(long long status)
@@ -51,20 +74,36 @@ tags_text(const struct json *tags)
 	return pair;
 }
 
+/* Returns the cells Agent and Version, each with a tab, to be freed. */
+static char *
+agent_cells(const struct json *tags)
+{
+	const char	*build = text_of(tags, "build");
+	char		*version = build_tag_version(build), *cells;
+
+	xasprintf(&cells, "%s\t%s\t", build_tag_is_disco(build) ? "disco" :
+	    version != NULL ? "Consul" : "unknown", str_or(version, "unknown"));
+	free(version);
+	return cells;
+}
+
 static void
-member_row(struct table *t, const struct json *m, bool detailed)
+member_row(struct table *t, const struct json *m, enum view view)
 {
 	const struct json	*tags = json_get(m, "Tags");
 	const char		*addr = text_of(m, "Addr"), *role, *build;
-	char			*where, *text;
+	char			*where, *text, *agent;
 	bool			 v6 = strchr(addr, ':') != NULL;
 
 	xasprintf(&where, "%s%s%s:%lld", v6 ? "[" : "", addr, v6 ? "]" : "",
 	    number_of(m, "Port"));
-	if (detailed) {
+	if (view != VIEW_BRIEF) {
+		agent = view == VIEW_AGENTS ? agent_cells(tags) : NULL;
 		text = tags_text(tags);
-		table_row(t, "%s\t%s\t%s\t%s", text_of(m, "Name"), where,
-		    status_name(number_of(m, "Status")), text);
+		table_row(t, "%s\t%s\t%s\t%s%s", text_of(m, "Name"), where,
+		    status_name(number_of(m, "Status")), str_or(agent, ""),
+		    text);
+		free(agent);
 		free(text);
 		free(where);
 		return;
@@ -96,7 +135,9 @@ cmd_members(struct ctl *c, int argc, char **argv)
 	const char		*filter = NULL;
 	const struct opt	 opts[] = {
 		{ "detailed", OPT_FLAG, &detailed, NULL,
-		  "Show each member's gossip tags.", NULL },
+		  "Show each member's gossip tags. On a terminal and in JSON, "
+		  "also show whether it runs disco or Consul, and which "
+		  "version.", NULL },
 		{ "filter", OPT_STR, &filter, "<string>",
 		  "List only members that match this filter expression.",
 		  NULL },
@@ -117,6 +158,7 @@ cmd_members(struct ctl *c, int argc, char **argv)
 	struct regex		*re;
 	const char		*state;
 	char			*path, *why, *seg;
+	enum view		 view;
 	int			 rc, shown = 0;
 
 	if (options_first(c, opts, argc, argv, &rc) == -1)
@@ -139,13 +181,13 @@ cmd_members(struct ctl *c, int argc, char **argv)
 		return 1;
 	}
 	t = table_new(TABLE_GAP);
-	table_row(t, detailed ? "Node\tAddress\tStatus\tTags" :
-	    "Node\tAddress\tStatus\tType\tBuild\tProtocol\tDC\tSegment");
+	view = view_of(c, detailed);
+	table_row(t, "%s", headings[view]);
 	for (m = ans.json == NULL ? NULL : ans.json->child; m != NULL;
 	    m = m->next) {
 		state = status_name(number_of(m, "Status"));
 		if (regex_match(re, state, strlen(state))) {
-			member_row(t, m, detailed);
+			member_row(t, m, view);
 			shown++;
 		}
 	}

@@ -162,27 +162,17 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 int
 cmd_version(struct ctl *c, int argc, char **argv)
 {
-	const char	*format = "pretty";
-	const struct opt opts[] = {
-		{ "format", OPT_STR, &format, "<pretty|json>",
-		  "Output format. Default: pretty.", NULL },
-		{ 0 }
-	};
-	int		 rc;
+	int	rc;
 
 	/* As -v it is no command, and has no options. */
-	if (c->cmd != NULL && options_first(c, opts, argc, argv, &rc) == -1)
+	if (c->cmd != NULL && options_first(c, NULL, argc, argv, &rc) == -1)
 		return rc;
-	if (strcmp(format, "json") == 0) {
+	if (json_wanted(c)) {
 		printf("{\n   \"Version\": \"1.8.7\",\n   \"Revision\": \"\",\n"
 		    "   \"Prerelease\": \"\",\n   \"RPC\": {\n"
 		    "      \"Default\": 2,\n      \"Min\": 2,\n"
 		    "      \"Max\": 3\n   }\n}\n");
 		return 0;
-	}
-	if (strcmp(format, "pretty") != 0) {
-		fprintf(stderr, "Unknown format: %s\n", format);
-		return 1;
 	}
 	if (strcmp(c->prog, "consul") == 0)
 		printf("Consul v1.8.7\n");

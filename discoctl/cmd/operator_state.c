@@ -122,6 +122,21 @@ print_connect(const struct json *usage)
 	table_free(t);
 }
 
+static void
+print_usage(const struct json *response, bool billable, bool connect)
+{
+	const struct json	*u;
+
+	for (u = first_of(response, "Usage"); u != NULL; u = u->next) {
+		if (billable)
+			print_billable(u);
+		if (billable && connect)
+			putchar('\n');
+		if (connect)
+			print_connect(u);
+	}
+}
+
 int
 cmd_usage_instances(struct ctl *c, int argc, char **argv)
 {
@@ -133,7 +148,6 @@ cmd_usage_instances(struct ctl *c, int argc, char **argv)
 		  "Show only the counts of proxies and gateways.", NULL },
 		{ 0 }
 	};
-	const struct json	*u;
 	struct answer		 ans;
 	int			 rc;
 
@@ -146,14 +160,10 @@ cmd_usage_instances(struct ctl *c, int argc, char **argv)
 	if (request_target(c, "GET", "/v1/operator/usage", NULL,
 	    "fetching usage information", &ans) == -1)
 		return 1;
-	for (u = first_of(ans.json, "Usage"); u != NULL; u = u->next) {
-		if (!connect)
-			print_billable(u);
-		if (!connect && !billable)
-			putchar('\n');
-		if (!billable)
-			print_connect(u);
-	}
+	if (json_wanted(c))
+		print_json(ans.json);
+	else
+		print_usage(ans.json, !connect, !billable);
 	answer_free(&ans);
 	return 0;
 }

@@ -13,10 +13,12 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/lib/build_tag.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/split_cluster.h"
 #include "discoctl/cmd/lock_proto.h"
 #include "discoctl/lib/permission.h"
+#include "discoctl/lib/progress.h"
 
 #define WAIT_NS	(120 * NS_PER_S)
 #define POLL_MS	200
@@ -67,7 +69,7 @@ read_place(const struct json *m, struct place *p)
 	if (p->key != NULL)
 		p->key++;
 	p->alive = number_of(m, "Status") == ALIVE;
-	p->disco = strstr(text_of(tags, "build"), ":disco") != NULL;
+	p->disco = build_tag_is_disco(text_of(tags, "build"));
 	p->server = strcmp(text_of(tags, "role"), "consul") == 0;
 }
 
@@ -304,17 +306,21 @@ is_alone(struct secure *s)
 	return alone;
 }
 
-/* Has everybody followed who can? */
+/* Has everybody followed who can?  Shows how many have. */
 static bool
 all_there(const struct secure *s, uint64_t order)
 {
 	const struct json	*m = NULL;
 	struct place		 p;
+	uint64_t		 there = 0, all = 0;
 
 	while ((m = next_member(s, m, &p)) != NULL)
-		if (p.alive && p.disco && p.order < order && !is_excepted(s, m))
-			return false;
-	return s->reached >= order;
+		if (p.alive && p.disco && !is_excepted(s, m)) {
+			all++;
+			there += p.order >= order;
+		}
+	progress_count(there, all);
+	return there == all && s->reached >= order;
 }
 
 static int
@@ -346,6 +352,7 @@ take_step(struct secure *s, unsigned to)
 
 	if (!all_near(s, to) || (s->first.order == 0 && !is_alone(s)))
 		return -1;
+	progress_begin("Moving the nodes to phase %s", steps[to].name);
 	xasprintf(&path, "/v1/disco/secure?order=%llu",
 	    (unsigned long long)order);
 	rc = request(s->ctl, "PUT", path, NULL, "changing the security phase",
@@ -373,6 +380,7 @@ go(struct secure *s, const char *to)
 	while (rc == 0 && s->first.step != i)
 		rc = take_step(s, s->first.step < i ? s->first.step + 1 :
 		    s->first.step - 1);
+	progress_end();
 	return rc == 0 ? 0 : 1;
 }
 

@@ -18,6 +18,7 @@
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/snapshot_consul.h"
 #include "discoctl/lib/ctl.h"
+#include "discoctl/lib/progress.h"
 
 #define KV_DEPTH	2	/* the default of -kvdepth */
 
@@ -71,11 +72,19 @@ read_archive(FILE *f, struct archive_in *a, struct archive_meta *m,
 {
 	uint8_t			 buf[65536];
 	size_t			 n;
+	uint64_t		 done = 0, total = 0;
+	struct stat		 st;
 	int			 rc = 0;
 
+	if (fstat(fileno(f), &st) == 0 && S_ISREG(st.st_mode))
+		total = (uint64_t)st.st_size;
+	progress_begin("Verifying the snapshot");
 	rewind(f);
-	while (rc == 0 && (n = fread(buf, 1, sizeof(buf), f)) > 0)
+	while (rc == 0 && (n = fread(buf, 1, sizeof(buf), f)) > 0) {
 		rc = archive_in_feed(a, buf, n);
+		done += n;
+		progress_bytes(done, total);
+	}
 	if (ferror(f)) {
 		(void)snprintf(why, len, "read: %s", reason());
 		rc = -1;
@@ -85,6 +94,7 @@ read_archive(FILE *f, struct archive_in *a, struct archive_meta *m,
 		if (rc == -1)
 			(void)snprintf(why, len, "%s", archive_in_error(a));
 	}
+	progress_end();
 	return rc;
 }
 
@@ -135,6 +145,7 @@ save_to(struct ctl *c, FILE *f, const char *tmp, const char *name)
 
 	xasprintf(&path, "/v1/snapshot%s", query);
 	free(query);
+	progress_begin("Saving the snapshot");
 	rc = request_files(c, "GET", path, NULL, 0, f, "saving snapshot",
 	    &ans);
 	free(path);
@@ -297,6 +308,7 @@ cmd_snapshot_restore(struct ctl *c, int argc, char **argv)
 	}
 	query = query_of(c);
 	xasprintf(&path, "/v1/snapshot%s", query);
+	progress_begin("Restoring the snapshot");
 	/* Of a pipe nobody knows how much will come. */
 	rc = request_files(c, "PUT", path, f, S_ISREG(st.st_mode) ?
 	    st.st_size : -1, NULL,

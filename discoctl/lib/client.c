@@ -5,6 +5,7 @@
 #include <ctype.h>
 #include <curl/curl.h>
 #include <errno.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +16,7 @@
 #include "common/base/util.h"
 #include "discoctl/lib/hint.h"
 #include "discoctl/lib/https.h"
+#include "discoctl/lib/progress.h"
 #include "discoctl/lib/socket.h"
 
 /* What goes out as the body, and where what comes is put. */
@@ -26,6 +28,7 @@ struct transfer {
 	bool		 any;		/* so is every status */
 	unsigned long long index;
 	char		*socket;	/* the agent's, if it names one */
+	char		*warning;
 	FILE		*from;
 	curl_off_t	 size;
 	FILE		*to;		/* of a 200; NULL: into out */
@@ -51,6 +54,22 @@ on_upload(char *p, size_t size, size_t n, void *arg)
 	struct transfer	*t = arg;
 
 	return fread(p, 1, size * n, t->from);
+}
+
+/* curl calls this about once a second even while it waits. */
+static int
+on_progress(void *arg, curl_off_t to_receive, curl_off_t received,
+    curl_off_t to_send, curl_off_t sent)
+{
+	const struct transfer	*t = arg;
+
+	if (t->from != NULL && sent > 0)
+		progress_bytes((uint64_t)sent, (uint64_t)to_send);
+	else if (t->to != NULL && received > 0)
+		progress_bytes((uint64_t)received, (uint64_t)to_receive);
+	else
+		progress_tick();
+	return 0;
 }
 
 /* What the line of a header has after this name, without the spaces; or NULL. */
@@ -81,6 +100,9 @@ on_header(char *p, size_t size, size_t n, void *arg)
 	} else if ((value = header_value(p, n, "X-Disco-Socket:")) != NULL) {
 		free(t->socket);
 		t->socket = value;
+	} else if ((value = header_value(p, n, "X-Disco-Warning:")) != NULL) {
+		free(t->warning);
+		t->warning = value;
 	}
 	return n;
 }
@@ -185,6 +207,9 @@ send_to(struct transfer *t, const struct target *target, const char *addr,
 	curl_easy_setopt(curl, CURLOPT_WRITEDATA, t);
 	curl_easy_setopt(curl, CURLOPT_HEADERFUNCTION, on_header);
 	curl_easy_setopt(curl, CURLOPT_HEADERDATA, t);
+	curl_easy_setopt(curl, CURLOPT_XFERINFOFUNCTION, on_progress);
+	curl_easy_setopt(curl, CURLOPT_XFERINFODATA, t);
+	curl_easy_setopt(curl, CURLOPT_NOPROGRESS, 0L);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, why);
 	if (t->from != NULL) {
 		rewind(t->from);
@@ -264,14 +289,28 @@ advice_wanted(const struct ctl *c)
 	return strcmp(c->prog, "consul") != 0 || isatty(STDERR_FILENO) == 1;
 }
 
-/* Prints and frees a hint.  Commands that retry print only the first one. */
-static void
-print_hint(struct ctl *c, char *hint)
+void
+print_hint(struct ctl *c, const char *fmt, ...)
 {
-	if (hint != NULL && !c->hinted && advice_wanted(c)) {
-		fprintf(stderr, "Hint: %s\n", hint);
-		c->hinted = true;
-	}
+	va_list	 ap;
+	char	*text;
+
+	if (c->hinted || !advice_wanted(c))
+		return;
+	c->hinted = true;
+	va_start(ap, fmt);
+	xvasprintf(&text, fmt, ap);
+	va_end(ap);
+	fprintf(stderr, "Hint: %s\n", text);
+	free(text);
+}
+
+/* Prints and frees a hint, which may be NULL. */
+static void
+give_hint(struct ctl *c, char *hint)
+{
+	if (hint != NULL)
+		print_hint(c, "%s", hint);
 	free(hint);
 }
 
@@ -283,7 +322,7 @@ print_bad_status(struct ctl *c, const char *what, const struct hint_response *r)
 	if (r->body_shown)
 		fprintf(stderr, " (%s)", r->body);
 	fprintf(stderr, "\n");
-	print_hint(c, hint_for_response(r));
+	give_hint(c, hint_for_response(r));
 }
 
 /*
@@ -376,13 +415,15 @@ transfer(struct ctl *c, struct transfer *t, const char *method,
 	} else if (rc != CURLE_OK && what != NULL) {
 		say_unreachable(rc, os_err, what, method, addr == NULL ?
 		    DEFAULT_ADDR : addr, path, why);
-		print_hint(c, hint_for_connection(addr, rc, (int)os_err));
+		give_hint(c, hint_for_connection(addr, rc, (int)os_err));
 	}
 	curl_easy_cleanup(t->curl);
 	if (rc != CURLE_OK) {
 		wb_free(&t->out);
+		free(t->warning);
 		return -1;
 	}
+	ans->warning = t->warning;
 	ans->index = t->index;
 	ans->len = t->out.len;
 	ans->body = wb_detach_str(&t->out);
@@ -494,6 +535,7 @@ answer_free(struct answer *ans)
 {
 	json_free(ans->json);
 	free(ans->body);
+	free(ans->warning);
 	memset(ans, 0, sizeof(*ans));
 }
 

@@ -125,7 +125,7 @@ int options_data(struct ctl *, const struct opt *, int max_args, int argc,
 int options_names(struct ctl *, const struct opt *, int argc, char **argv,
     int *status);
 /* After a failure, prints a hint if an argument looked like an option. */
-void options_hint(const struct ctl *);
+void options_hint(struct ctl *);
 /* The same for a command without arguments: false, with *status set. */
 bool options_only(struct ctl *, const struct opt *, int argc, char **argv,
     int *status);
@@ -155,6 +155,7 @@ struct answer {
 	size_t		 len;
 	struct json	*json;		/* of a 200 with a JSON body, else NULL */
 	unsigned long long index;	/* X-Consul-Index, or 0 */
+	char		*warning;	/* X-Disco-Warning, or NULL */
 };
 
 /*
@@ -178,6 +179,9 @@ void answer_free(struct answer *);
 bool token_given(const struct target *);
 /* A script that runs the program as "consul" gets no hints or warnings. */
 bool advice_wanted(const struct ctl *);
+/* Prints "Hint: ..." if advice is wanted, but only the first hint of a run. */
+void print_hint(struct ctl *, const char *fmt, ...)
+    __attribute__((format(printf, 2, 3)));
 /* "Error WHAT: ", as request() has it, for a reason that follows. */
 void say_what(const char *what);
 /* The same with a body of any bytes.  1: 404, which is an answer like others
@@ -231,6 +235,10 @@ void terminal_guard(void);
 void terminal_text(struct wbuf *, const void *, size_t);
 /* Like terminal_text(), but also escapes newlines, so it stays one line. */
 void terminal_line(struct wbuf *, const char *);
+/* Is standard error a terminal on which a line can be redrawn? */
+bool terminal_has_status(void);
+/* Draws that line, or erases it if text is NULL.  See progress.h. */
+void terminal_status(const char *text);
 /* Bytes that the user asked for: files and pipes get them unchanged. */
 void print_bytes(const void *, size_t);
 /* A sequence of our own: a colour, say. */
@@ -255,6 +263,8 @@ void table_show(struct table *, const struct ctl *, const char *headings);
 bool json_wanted(const struct ctl *);
 /* Prints a response as indented JSON.  NULL prints "null". */
 void print_json(const struct json *);
+/* The same for a list, which is "[]" if it is NULL or null. */
+void print_json_list(const struct json *);
 /* The cell in the colour of the state that it names, or as it is. */
 const char *colour_of(const char *cell, size_t len);
 #define COLOUR_END "\033[0m"

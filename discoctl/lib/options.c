@@ -378,8 +378,8 @@ finish(struct parser *p, bool trailing)
 	format = p->ctl->format;
 	if (format != NULL && strcmp(format, "json") != 0 &&
 	    strcmp(format, "pretty") != 0) {
-		fprintf(stderr,
-		    "Invalid format \"%s\": expected pretty or json\n", format);
+		fprintf(stderr, "Unknown format: %s\n", format);
+		print_hint(p->ctl, "use pretty or json.");
 		*p->status = 1;
 		return -1;
 	}
@@ -437,12 +437,12 @@ options_names(struct ctl *c, const struct opt *own, int argc, char **argv,
 }
 
 void
-options_hint(const struct ctl *c)
+options_hint(struct ctl *c)
 {
-	if (c->lookalike != NULL && advice_wanted(c))
-		fprintf(stderr, "Hint: a word that starts with a dash was read "
-		    "as an argument. If you meant the option -%s, put it "
-		    "before the arguments.\n", c->lookalike);
+	if (c->lookalike != NULL)
+		print_hint(c, "a word that starts with a dash was read as an "
+		    "argument. If you meant the option -%s, put it before the "
+		    "arguments.", c->lookalike);
 }
 
 bool

@@ -166,7 +166,8 @@ row_json(struct jw *w, const char *names, const char *row)
 	jw_obj(w);
 	for (;;) {
 		n = strcspn(names, "\t");
-		len = strcspn(row, "\t");
+		/* The last column can hold free text, with tabs. */
+		len = names[n] == '\0' ? strlen(row) : strcspn(row, "\t");
 		if (n > 0) {
 			name = xstrndup(names, n);
 			jw_key(w, name);
@@ -230,4 +231,13 @@ print_json(const struct json *j)
 		jw_tree(w, j);
 	puts(jw_text(w, NULL));
 	jw_free(w);
+}
+
+void
+print_json_list(const struct json *j)
+{
+	if (j == NULL || j->type == JSON_NULL)
+		puts("[]");
+	else
+		print_json(j);
 }

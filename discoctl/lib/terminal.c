@@ -10,11 +10,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include "common/base/util.h"
 #include "common/base/buf.h"
 #include "discoctl/lib/ctl.h"
+
+#define ERASE_LINE	"\r\033[K"
+#define DEFAULT_COLUMNS	80
 
 struct guarded {
 	int	 fd;
@@ -22,6 +26,7 @@ struct guarded {
 };
 static struct guarded	 out = { STDOUT_FILENO, false };
 static struct guarded	 err = { STDERR_FILENO, false };
+static bool		 status_shown;
 
 #ifndef __GLIBC__
 FILE	*terminal_stdout, *terminal_stderr;	/* see musl_stdio.h */
@@ -81,6 +86,46 @@ terminal_line(struct wbuf *w, const char *text)
 	}
 }
 
+bool
+terminal_has_status(void)
+{
+	return isatty(STDERR_FILENO) == 1 &&
+	    strcmp(str_or(getenv("TERM"), ""), "dumb") != 0;
+}
+
+/* A line that wrapped could not be erased, so it is cut to the width. */
+static void
+append_fitted(struct wbuf *w, const char *text)
+{
+	struct winsize	ws;
+	size_t		max = w->len + DEFAULT_COLUMNS - 1;
+
+	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &ws) == 0 && ws.ws_col > 0)
+		max = w->len + ws.ws_col - 1;
+	terminal_line(w, text);
+	if (w->len <= max)
+		return;
+	while ((w->p[max] & 0xc0) == 0x80)	/* inside a character */
+		max--;
+	w->len = max;
+}
+
+void
+terminal_status(const char *text)
+{
+	struct wbuf	w;
+
+	if (text == NULL && !status_shown)
+		return;
+	wb_init(&w, 0);
+	wb_str(&w, ERASE_LINE);
+	if (text != NULL)
+		append_fitted(&w, text);
+	(void)write_all(STDERR_FILENO, w.p, w.len);
+	wb_free(&w);
+	status_shown = text != NULL;
+}
+
 /* stdio's: the count, or 0 when it failed. */
 static ssize_t
 on_write(void *arg, const char *p, size_t n)
@@ -89,6 +134,8 @@ on_write(void *arg, const char *p, size_t n)
 	struct wbuf		 w;
 	int			 rc, error;
 
+	if (status_shown && isatty(g->fd) == 1)
+		terminal_status(NULL);
 	if (g->open)
 		return write_all(g->fd, (const uint8_t *)p, n) == 0 ?
 		    (ssize_t)n : 0;

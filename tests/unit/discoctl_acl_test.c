@@ -24,7 +24,8 @@ shown(void (*fn)(const struct acl_kind *, const struct acl_view *,
     const struct json *), const struct acl_kind *k, const char *format,
     const char *text)
 {
-	struct acl_view	 view = { .format = format };
+	struct ctl	 ctl = { .format = format };
+	struct acl_view	 view = { .ctl = &ctl };
 	struct json	*j = parse(text);
 	FILE		*was = stdout;
 	char		*got = NULL;
