@@ -125,6 +125,14 @@ static const struct route routes[] = {
 	    NULL },
 	{ "/v1/coordinate/update", M_PUT, JUDGED, ep_coordinate_update, NULL },
 	{ PATH_KV, M_GET | M_PUT | M_DELETE, JUDGED, ep_kv, NULL },
+	{ "/v1/disco/kv/expiring/", M_PUT | R_ALIASED | R_UPGRADE, JUDGED,
+	    ep_kv_ttl, PATH_KV },
+	{ "/v1/disco/lease/register", M_PUT | R_UPGRADE, JUDGED,
+	    ep_lease_register, NULL },
+	{ "/v1/disco/lease/renew/", M_PUT | R_UPGRADE, JUDGED, ep_lease_renew,
+	    NULL },
+	{ "/v1/disco/lease/deregister/", M_PUT | R_UPGRADE, JUDGED,
+	    ep_lease_deregister, NULL },
 	{ "/v1/session/create", M_PUT, JUDGED, ep_session_create, NULL },
 	{ "/v1/session/destroy/", M_PUT, JUDGED, ep_session_destroy, NULL },
 	{ "/v1/session/renew/", M_PUT, JUDGED, ep_session_renew, NULL },
@@ -315,6 +323,19 @@ blocked(const struct request *r, const char *path)
 	return false;
 }
 
+/* Is the other path of an R_ALIASED route closed? */
+static bool
+alias_blocked(const struct request *r)
+{
+	char	*path;
+	bool	 closed;
+
+	xasprintf(&path, "%s%s", r->route->arg, r->tail + strspn(r->tail, "/"));
+	closed = blocked(r, path);
+	free(path);
+	return closed;
+}
+
 /* May this client write, by http_config.allow_write_http_from? */
 static bool
 may_write(const struct request *r)
@@ -350,8 +371,7 @@ reply_early(struct request *r)
 	else if (!r->apid->http.unprintable && !path_printable(r->path))
 		reply_empty(r, 400);
 	else
-		return strncmp(r->path, PATH_KV, strlen(PATH_KV)) != 0 &&
-		    reply_clean(r);
+		return !path_has_key(r->path) && reply_clean(r);
 	return true;
 }
 
@@ -394,7 +414,7 @@ dispatch(struct request *r)
 	client_identify(r);
 	add_header(r, "Vary", "Accept-Encoding");
 	if (blocked(r, r->path) ||
-	    ((t->flags & R_ALIASED) != 0 && blocked(r, t->arg))) {
+	    ((t->flags & R_ALIASED) != 0 && alias_blocked(r))) {
 		reply_text(r, 403,
 		    "Endpoint is blocked by agent configuration");
 		return;

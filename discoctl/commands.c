@@ -374,6 +374,7 @@ const struct command commands[] = {
 	  "single word after KEY is always DATA, even if it starts with a "
 	  "dash.",
 	  "discoctl kv put app/port 8080\n"
+	  "discoctl kv put -ttl=30s app/busy yes\n"
 	  "discoctl kv put -cas -modify-index=42 app/config @config.json\n",
 	  cmd_kv_put },
 	{ "kv delete", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_NS,

@@ -140,6 +140,13 @@ path_key(const char *path)
 	return path + strspn(path, "/");
 }
 
+bool
+path_has_key(const char *path)
+{
+	return strncmp(path, PATH_KV, strlen(PATH_KV)) == 0 ||
+	    strncmp(path, PATH_DISCO_KV, strlen(PATH_DISCO_KV)) == 0;
+}
+
 char *
 path_settle(const char *path, bool writes)
 {
@@ -147,7 +154,8 @@ path_settle(const char *path, bool writes)
 	char		*settled = NULL;
 
 	if (key == NULL)
-		settled = writes ? path_clean(path) : NULL;
+		settled = writes && !path_has_key(path) ? path_clean(path) :
+		    NULL;
 	else if (strncmp(path, PATH_KV, strlen(PATH_KV)) != 0 ||
 	    key != path + strlen(PATH_KV))
 		xasprintf(&settled, PATH_KV "%s", key);

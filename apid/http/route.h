@@ -23,7 +23,8 @@ enum route_flag {
 	R_ANY_METHOD = 128,	/* the handler checks the method itself */
 	R_ALIASED = 256,	/* arg is another path of the same endpoint;
 				   block_endpoints blocks both or neither */
-	R_SECRET_TAIL = 512	/* R_LOGGED omits the rest of the path */
+	R_SECRET_TAIL = 512,	/* R_LOGGED omits the rest of the path */
+	R_UPGRADE = 1024	/* servers before 0.5 lack its methods */
 };
 
 /* Handles a request, and must reply to it now or later. */

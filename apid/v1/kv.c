@@ -12,8 +12,10 @@
 #include "apid/rpc/long_list.h"
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
+#include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/model/lease.h"
 #include "common/types/kv_session.h"
 
 #define VALUE_MAX_DEFAULT 524288
@@ -141,7 +143,8 @@ apply(struct request *r, struct kvs_request *q, const char *op)
 	str_set(&q->op, op);
 	str_set(&q->entry.key, r->tail);
 	FILL_WRITE(q, r);
-	ask_catalogd(r, "KVS.Apply", &kvs_request_schema, q, written);
+	ask_catalogd(r, q->entry.ttl != 0 ? "KVS.ApplyTTL" : "KVS.Apply",
+	    &kvs_request_schema, q, written);
 	schema_clear(&kvs_request_schema, q);
 }
 
@@ -162,12 +165,12 @@ refuse_large(struct request *r)
 }
 
 static void
-put(struct request *r)
+put(struct request *r, int64_t ttl_ns)
 {
 	static const char *const	 excluding[] = {
 		"cas", "acquire", "release"
 	};
-	struct kvs_request		 q = { 0 };
+	struct kvs_request		 q = { .entry.ttl = ttl_ns };
 	const char			*op = "set";
 
 	if (refuse_keyless(r) ||
@@ -320,11 +323,33 @@ get(struct request *r)
 	read_options_clear(&o);
 }
 
+/*
+ * A write with a TTL has a path of its own, because Consul and older agents
+ * would ignore a parameter and store the key for good.
+ */
+void
+ep_kv_ttl(struct request *r)
+{
+	const char	*fault;
+	int64_t		 ns;
+
+	if (dur_parse(params_get(&r->params, "ttl"), &ns) == -1)
+		ns = 0;
+	r->tail += strspn(r->tail, "/");
+	if ((fault = ttl_fault(ns)) != NULL)
+		reply_text(r, 400, "invalid parameter ttl: %s", fault);
+	else if (has(r, "acquire") || has(r, "release"))
+		reply_text(r, 400, "a lock cannot have a TTL; give its session "
+		    "a TTL and the behavior \"delete\" instead");
+	else
+		put(r, ns);
+}
+
 void
 ep_kv(struct request *r)
 {
 	if (r->method == M_PUT)
-		put(r);
+		put(r, 0);
 	else if (r->method == M_DELETE)
 		delete(r);
 	else

@@ -23,7 +23,7 @@ static const char *const namespaced[] = {
 	"/v1/catalog/node/", "/v1/catalog/node-services/",
 	"/v1/catalog/register", "/v1/catalog/service*", "/v1/config*",
 	"/v1/discovery-chain/", "/v1/health/*", "/v1/internal/ui/*", PATH_KV,
-	"/v1/session/*", NULL
+	"/v1/session/*", "/v1/disco/kv/*", "/v1/disco/lease/*", NULL
 };
 static const char *const everything[] = { "/v1/*", NULL };
 static const char *const catalog[] = {

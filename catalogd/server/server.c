@@ -32,6 +32,7 @@
 #include "catalogd/server/methods.h"
 #include "catalogd/server/rpc/config_bootstrap.h"
 #include "catalogd/server/rpc/coordinate.h"
+#include "catalogd/server/rpc/expiry.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
 #include "catalogd/server/rpc/unsupported.h"
@@ -98,6 +99,7 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 			phase_changed(srv);
 	}
 	session_applied(srv, index, &ch);
+	expiry_applied(srv, &ch);
 	leader_applied(srv, &ch);
 	judge_applied(srv);
 	audit_applied(srv, index, entry, len, &ch);
@@ -163,6 +165,7 @@ on_established(bool established, void *arg)
 	history_set_established(srv, established);
 	leader_set_established(srv, established);
 	session_set_established(srv, established);
+	expiry_set_established(srv, established);
 	acl_set_established(srv, established);
 	ca_set_established(srv, established);
 	config_bootstrap_set_established(srv, established);
@@ -240,6 +243,7 @@ server_new(struct ev *ev, const struct conf_agent *agent,
 	leader_init(srv);
 	coordinate_init(srv);
 	session_init(srv);
+	expiry_init(srv);
 	srv->store = store_new();
 	srv->life->tidy = ev_timer_new(ev, on_tidy, srv);
 	share_init(srv);
@@ -384,6 +388,7 @@ server_free(struct server *srv)
 	acl_lead_free(srv);
 	ca_lead_free(srv);
 	session_free(srv);
+	expiry_free(srv);
 	key_sets_free(srv);
 	snapshot_free(srv);
 	coordinate_free(srv);

@@ -8,6 +8,7 @@
  *	store_term.c		its secondary indexes
  *	store_kv.c		keys and tombstones
  *	store_session.c		sessions
+ *	store_lease.c		leases
  *	store_prepared.c	prepared queries
  *	store_acl.c		access control: entries, reading; policies, roles
  *	store_acl_rows.c	its rows, store_acl_token.c: tokens
@@ -28,6 +29,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_config_i.h"
+#include "catalogd/store/store_lease.h"
 #include "catalogd/store/store_security.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
@@ -515,6 +517,7 @@ union request {
 	struct deregister_request	dereg;
 	struct kvs_request		kv;
 	struct session_request		session;
+	struct lease_change		lease;
 	struct tombstone_request	tombstone;
 	struct query_request		query;
 	struct txn_request		txn;
@@ -536,6 +539,8 @@ entry_schema(enum store_entry type)
 		return &kvs_request_schema;
 	case ENTRY_SESSION:
 		return &session_request_schema;
+	case ENTRY_LEASE:
+		return &lease_change_schema;
 	case ENTRY_TOMBSTONE:
 		return &tombstone_request_schema;
 	case ENTRY_QUERY:
@@ -585,6 +590,7 @@ bool
 store_has_entry(uint8_t type)
 {
 	return type != ENTRY_NOOP && type != ENTRY_SECURITY &&
+	    type != ENTRY_LEASE &&
 	    (type == ENTRY_COORDINATES || type == ENTRY_CONFIG ||
 	    type == ENTRY_INTENTION ||
 	    entry_schema((enum store_entry)type) != NULL);
@@ -608,6 +614,10 @@ apply_request(struct store *s, uint64_t index, enum store_entry type,
 		break;
 	case ENTRY_SESSION:
 		apply_session(s, index, &r->session, a, ch);
+		break;
+	case ENTRY_LEASE:
+		history_begin(s, &r->lease.cause);
+		apply_lease(s, index, &r->lease, a, ch);
 		break;
 	case ENTRY_TOMBSTONE:
 		apply_tombstone(s, index, &r->tombstone, a);

@@ -52,6 +52,7 @@ enum store_entry {
 	ENTRY_ACL_BINDING_RULES_DELETE = 26,
 	ENTRY_ACL_AUTH_METHODS = 27,
 	ENTRY_ACL_AUTH_METHODS_DELETE = 28,
+	ENTRY_LEASE = 122,	/* see store_lease.h */
 	ENTRY_SECURITY = 124,	/* see store_security.h */
 	ENTRY_NOOP = 127	/* nothing but a history_note, which servers
 				   before 0.4 pass over */
@@ -98,6 +99,7 @@ enum watch_kind {
 	WATCH_INTENTIONS_FROM,	/* an entry that has or had that source */
 	WATCH_HISTORY,		/* any row of it */
 	WATCH_SECURITY,		/* any row of the security table */
+	WATCH_LEASE,		/* a lease, by store_lease_name() */
 	/* Names of these are keys, in which case matters. */
 	WATCH_KEY,		/* a key */
 	WATCH_PREFIX		/* any key that begins so; as a change: all of

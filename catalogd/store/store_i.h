@@ -453,6 +453,9 @@ void apply_history(struct store *, uint64_t index, struct history_note *,
 void apply_security(struct store *, uint64_t index, struct security_change *,
     struct store_answer *, struct changes *);
 void security_clear(struct store *);
+struct lease_change;
+void apply_lease(struct store *, uint64_t index, struct lease_change *,
+    struct store_answer *, struct changes *);
 
 /* ---- access control ---- */
 

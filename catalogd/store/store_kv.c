@@ -133,7 +133,10 @@ row_new(struct store *s, struct dir_entry *src)
 	return row;
 }
 
-/* Writes a row.  If nothing in it is new no index moves. */
+/*
+ * Writes a row.  If nothing in it is new no index moves, except with a TTL: an
+ * expiry that is already in the log must not delete the key after this write.
+ */
 static void
 row_write(struct store *s, uint64_t index, struct kv_row *row,
     struct dir_entry *src, struct changes *ch)
@@ -150,7 +153,8 @@ row_write(struct store *s, uint64_t index, struct kv_row *row,
 		src->create_index = index;
 		row = row_new(s, src);
 	} else {
-		if (same_value(src, &row->e)) {
+		if (src->ttl == 0 && row->e.ttl == 0 &&
+		    same_value(src, &row->e)) {
 			schema_clear(&dir_entry_schema, src);
 			return;
 		}

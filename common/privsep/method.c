@@ -104,10 +104,16 @@ method_limits(const struct method *m)
 	return &limits[m->size];
 }
 
+bool
+method_renews(const struct method *m)
+{
+	return m->id == METHOD_session_renew || m->id == METHOD_lease_renew;
+}
+
 enum method_class
 method_class(const struct method *m, bool blocking)
 {
-	if (!m->read || m->id == METHOD_session_renew)
+	if (!m->read || method_renews(m))
 		return METHOD_CLASS_WRITE;
 	return blocking ? METHOD_CLASS_WATCH : METHOD_CLASS_READ;
 }

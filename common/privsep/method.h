@@ -89,6 +89,8 @@ const struct method *method_find(const char *name);
 const struct method_limits *method_limits(const struct method *);
 /* blocking: the request has an index to wait for. */
 enum method_class method_class(const struct method *, bool blocking);
+/* Returns true for a read that restarts a TTL, and so counts as a write. */
+bool method_renews(const struct method *);
 /* No host but this one may call it. */
 bool method_private(const struct method *);
 /* Its right, if it is always the same one.  False: it needs none, or depends. */

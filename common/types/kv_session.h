@@ -11,12 +11,14 @@
 
 /* ---- keys ---- */
 
+/* The leader deletes a key that has not been written for its TTL. */
 #define DIR_ENTRY(F, T)							\
 	F(T, UINT, , lock_index, "LockIndex", 0, NULL)			\
 	F(T, STR, , key, "Key", 0, NULL)				\
 	F(T, UINT, , flags, "Flags", 0, NULL)				\
 	F(T, BYTES, , value, "Value", 0, NULL)				\
 	F(T, STR, , session, "Session", S_OMIT, NULL)			\
+	F(T, DUR, , ttl, "TTL", S_OMIT|S_OPT|S_DURTEXT, NULL)		\
 	RAFT_INDEX(F, T)
 SCHEMA_DECLARE(dir_entry, DIR_ENTRY)
 

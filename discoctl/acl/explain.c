@@ -75,9 +75,7 @@ right_of_method(const struct method *m, struct question *q)
 	    strlen(named[i].method)) != 0; i++)
 		;
 	q->resource = named[i].resource;
-	/* Who prolongs a session changes it. */
-	q->access = m->read && m->id != METHOD_session_renew ? MAY_READ :
-	    MAY_WRITE;
+	q->access = m->read && !method_renews(m) ? MAY_READ : MAY_WRITE;
 	return true;
 }
 

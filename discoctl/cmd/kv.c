@@ -7,6 +7,7 @@
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/kv_write.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/permission.h"
 
@@ -81,6 +82,8 @@ print_detailed(const struct json *e, bool base64)
 	printf("LockIndex        %s\n", text_of(e, "LockIndex"));
 	printf("ModifyIndex      %s\n", text_of(e, "ModifyIndex"));
 	printf("Session          %s\n", *session == '\0' ? "-" : session);
+	if (*text_of(e, "TTL") != '\0')
+		printf("TTL              %s\n", text_of(e, "TTL"));
 	printf("Value%s", *text_of(e, "Value") == '\0' ? "" : "            ");
 	print_value(e, base64);
 	printf("\n");
@@ -183,7 +186,7 @@ cmd_kv_get(struct ctl *c, int argc, char **argv)
 		{ "base64", OPT_FLAG, &g.base64, NULL,
 		  "Encode the value in Base64.", NULL },
 		{ "detailed", OPT_FLAG, &g.detailed, NULL,
-		  "Also show the indexes, flags and session.", NULL },
+		  "Also show the indexes, flags, session and TTL.", NULL },
 		{ "keys", OPT_FLAG, &g.keys, NULL,
 		  "List the names of the keys with this prefix, without "
 		  "values.", NULL },
@@ -215,7 +218,7 @@ cmd_kv_get(struct ctl *c, int argc, char **argv)
 
 struct put {
 	bool		 base64, cas, acquire, release;
-	const char	*session;
+	const char	*session, *ttl;
 	uint64_t	 flags, index;
 };
 
@@ -289,22 +292,42 @@ put_params(const struct put *p)
 	return wb_detach_str(&b);
 }
 
+int
+send_key_write(struct ctl *c, const struct key_write *w, const char *what,
+    struct answer *a)
+{
+	char	*path = key_path(c, w->key, w->params), *plain = path;
+	int	 rc;
+
+	if (w->ttl != NULL) {
+		xasprintf(&path, "/v1/disco/kv/expiring/%s",
+		    plain + strlen("/v1/kv/"));
+		free(plain);
+		add_param(&path, "ttl", w->ttl);
+	}
+	rc = request_bytes(c, "PUT", path, w->value, w->len, what, a);
+	free(path);
+	if (rc == 1 && w->ttl != NULL)
+		fprintf(stderr, "%s: the agent does not support keys with a "
+		    "TTL; use an agent of disco 0.5 or later\n", what);
+	return rc == 0 ? 0 : -1;
+}
+
 static int
 put_send(struct ctl *c, const struct put *p, const char *key,
     const char *value, size_t len)
 {
 	struct answer	 a;
-	char		*params = put_params(p), *path, *what;
+	char		*params = put_params(p), *what;
+	struct key_write w = { key, params, p->ttl, value, len };
 	int		 rc;
 
-	path = key_path(c, key, params);
 	if (p->cas)
 		xasprintf(&what, "Error! Did not write to %s", key);
 	else
 		what = xstrdup("Error! Failed writing data");
-	rc = request_bytes(c, "PUT", path, value, len, what, &a);
+	rc = send_key_write(c, &w, what, &a);
 	free(what);
-	free(path);
 	free(params);
 	if (rc != 0)
 		return 1;
@@ -346,6 +369,9 @@ cmd_kv_put(struct ctl *c, int argc, char **argv)
 		  "hold.", NULL },
 		{ "session", OPT_STR, &p.session, "<id>",
 		  "Session ID, for -acquire and -release.", NULL },
+		{ "ttl", OPT_STR, &p.ttl, "<duration>",
+		  "Delete the key after this time, from 1s to 24h, unless it "
+		  "is written again.", NULL },
 		{ 0 }
 	};
 	char		*value;
@@ -477,9 +503,13 @@ cmd_kv_export(struct ctl *c, int argc, char **argv)
 	for (; e != NULL; e = e->next) {
 		printf("\t{\n\t\t\"key\": ");
 		print_quoted(text_of(e, "Key"));
-		printf(",\n\t\t\"flags\": %s,\n\t\t\"value\": \"%s\"\n\t}%s\n",
-		    text_of(e, "Flags"), text_of(e, "Value"),
-		    e->next != NULL ? "," : "");
+		printf(",\n\t\t\"flags\": %s,\n\t\t\"value\": \"%s\"",
+		    text_of(e, "Flags"), text_of(e, "Value"));
+		if (*text_of(e, "TTL") != '\0') {
+			printf(",\n\t\t\"ttl\": ");
+			print_quoted(text_of(e, "TTL"));
+		}
+		printf("\n\t}%s\n", e->next != NULL ? "," : "");
 	}
 	printf("]\n");
 	answer_free(&ans);

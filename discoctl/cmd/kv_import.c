@@ -8,8 +8,11 @@
 #include <strings.h>
 
 #include "common/base/charset.h"
+#include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/model/lease.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/kv_write.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/progress.h"
 
@@ -60,7 +63,9 @@ is_uint(const struct json *m)
 static int
 check_types(const struct json *e)
 {
-	static const char *const	 texts[] = { "key", "value", "namespace" };
+	static const char *const	 texts[] = {
+		"key", "value", "namespace", "ttl"
+	};
 	const struct json		*m;
 	size_t				 i;
 
@@ -93,11 +98,22 @@ value_of(const struct json *e, size_t *len)
 	return value;
 }
 
+/* Returns what is wrong with the entry's TTL, or NULL. */
+static const char *
+entry_ttl_fault(const struct json *e)
+{
+	int64_t	ns;
+
+	if (member(e, "ttl") == NULL)
+		return NULL;
+	return ttl_fault(dur_parse(member_text(e, "ttl"), &ns) == 0 ? ns : 0);
+}
+
 /* 0, or -1: said why not. */
 static int
 check_one(const struct json *e)
 {
-	const char	*key, *ns;
+	const char	*key, *ns, *fault;
 	uint8_t		*value;
 	size_t		 len;
 
@@ -115,6 +131,9 @@ check_one(const struct json *e)
 		    "is in namespace %s, but disco has no namespaces; remove "
 		    "\"namespace\" and give the key a unique name\n", e->line,
 		    key, ns);
+	else if ((fault = entry_ttl_fault(e)) != NULL)
+		fprintf(stderr, "Error! Nothing was imported: line %u: key %s: "
+		    "%s\n", e->line, key, fault);
 	else if (value == NULL)
 		fprintf(stderr, "Error base 64 decoding value for key %s: "
 		    "illegal base64 data at input byte %zu\n", key,
@@ -151,7 +170,8 @@ import_one(struct ctl *c, const char *prefix, const struct json *e)
 	size_t		 len = 0;
 	uint8_t		*value = value_of(e, &len);
 	struct answer	 a;
-	char		*params, *path, *what;
+	struct key_write w = { .key = key, .value = value, .len = len };
+	char		*params, *what;
 	int		 rc = -1;
 
 	if (*flags == '\0' || strcmp(flags, "0") == 0)
@@ -159,13 +179,13 @@ import_one(struct ctl *c, const char *prefix, const struct json *e)
 	else
 		xasprintf(&params, "flags=%s", flags);
 	xasprintf(&what, "Error! Failed writing data for key %s", key);
-	path = key_path(c, key, params);
-	if (request_bytes(c, "PUT", path, value, len, what, &a) == 0) {
+	w.params = params;
+	w.ttl = str_or(member_text(e, "ttl"), NULL);
+	if (send_key_write(c, &w, what, &a) == 0) {
 		printf("Imported: %s\n", key);
 		answer_free(&a);
 		rc = 0;
 	}
-	free(path);
 	free(what);
 	free(params);
 	free(key);

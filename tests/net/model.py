@@ -365,7 +365,8 @@ class Model:
             if table in ACL_PATHS:
                 self.authors.append((key, 'subject "model"' if logged_in else "its own logout"
                                      if "ogout" in name else token.accessor))
-            self.changed[table] += token is not self.manager
+            leased = table == "service" and key[0].startswith("_lease.")
+            self.changed["lease" if leased else table] += token is not self.manager
 
     def check_response(self, name, token, request, response, story):
         kind, text = requests.KINDS[name], repr(request)
@@ -499,7 +500,7 @@ class Model:
         unused = [(k, v) for k in VERBS for v in VERBS[k] if (k, v) not in self.draw.used_verbs]
         told.told(not unused, "every transaction verb was sent", unused)
         idle = [t for t in ("node", "service", "check", "key", "session", "query", "token",
-                            "local service", "local check", "entry", "intention")
+                            "local service", "local check", "entry", "intention", "lease")
                 if not self.changed[t]]
         told.told(not idle and self.sent["pairs"] > 0,
                   "limited tokens have changed every kind of row, and reads were compared", idle)

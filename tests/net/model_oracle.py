@@ -99,6 +99,15 @@ class Change:
             parent in self.before["local service"] and \
             self.writes("service", self.before["local service"][parent]["Service"])
 
+    def follows_leases(self, node):
+        """The node of a service's leases comes with the first one and goes with the last."""
+        states = [s for s in (self.before, self.after) if node in s["node"]]
+        if len(states) != 1 or states[0]["node"][node]["Address"]:
+            return False
+        names = [row["Service"] for key, row in states[0]["service"].items() if key[0] == node]
+        return (len(names) == 1 and node == "_lease." + names[0].lower() and
+                self.writes("service", names[0]))
+
     def may_remove(self, table, key, row):
         if table.endswith(("service", "check")) and self.lost_parent(table, row):
             return True
@@ -122,7 +131,7 @@ class Change:
 
     def may_store(self, table, key, row, state):
         if table == "node":
-            return self.writes("node", row["Node"])
+            return self.writes("node", row["Node"]) or self.follows_leases(key)
         if table in ("service", "local service"):
             proxy = row.get("Kind") == "connect-proxy"
             return self.writes("service", row["Service"]) and (

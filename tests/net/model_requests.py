@@ -20,6 +20,7 @@ STATES = ["passing", "passing", "warning", "critical"]
 NO_ID = "dddddddd-dddd-4ddd-8ddd-dddddddddddd"
 ENTRY_KINDS = ["service-defaults", "service-intentions", "proxy-defaults", "terminating-gateway",
                "exported-services"]
+DAY_NS = 86400 * 10 ** 9
 BAD_VERBS = ["getx", "check-x", "", "SET"]
 
 # make(draw) returns an RPC's body, or the rest of a path and a body.
@@ -91,6 +92,18 @@ class Draw:
         return {"Node": self.one(NODES), **self.one([
             {}, {"ServiceID": self.one(IDS)}, {"CheckID": self.one(CHECKS)},
             {"ServiceID": self.one(IDS), "CheckID": self.one(CHECKS)}])}
+
+    def lease(self):
+        """The TTL outlasts the test.  Most requests name a lease that exists."""
+        held = [(row["Service"], row["ID"]) for key, row in sorted(self.state["service"].items())
+                if key[0].startswith("_lease.")]
+        name, key = self.one(held[:3] + [(self.one(SERVICES), self.one(IDS))])
+        return {"Name": self.one([name, name, name.swapcase()]), "ID": key,
+                "Address": "10.0.0.103", "Meta": {"m": self.marker()}}
+
+    def lease_write(self):
+        return {"Op": self.one(["register", "register", "revive", "deregister", "get"]),
+                "Lease": {**self.lease(), "TTL": DAY_NS}}
 
     def coordinate(self):
         """The height tells the driver which request stored the coordinate."""
@@ -303,6 +316,15 @@ def key_put(d):
     return key + how, d.marker().encode()
 
 
+def key_write_with_ttl(d):
+    write = d.key_write()
+    return {"Op": d.one(["set", write["Op"]]), "DirEnt": {**write["DirEnt"], "TTL": DAY_NS}}
+
+
+def lease_path(d):
+    return "{Name}/{ID}".format(**d.lease()), None
+
+
 def key_delete(d):
     key = d.one(KEYS)
     return d.one([key, f"{key}?cas={d.index_of('key', key)}",
@@ -404,11 +426,23 @@ KINDS = {
     "Disco.ServiceIndex": rows(lambda d: {"ServiceName": d.one(SERVICES)}),
     "Disco.Report": needs("node:write:n1", lambda d: {"Node": "n1"}),
 
+    # Leases.
+    "PUT /v1/disco/lease/register": rows(lambda d: ("", {**d.lease(), "TTL": "24h"}), weight=8),
+    **each(rows(lease_path, weight=3),
+           "PUT /v1/disco/lease/renew/, PUT /v1/disco/lease/deregister/"),
+    "Lease.Apply": rows(Draw.lease_write, weight=8),
+    "Lease.Renew": needs("service:write:web", lambda d: {"Lease": {"Name": "web", "ID": "web"}}),
+    "Catalog.Register (node of leases)": fails(lambda d: {
+        "Node": "_lease." + d.lease()["Name"], "SkipNodeUpdate": True, "Service": d.service()}),
+
     # Keys, sessions, prepared queries and events.
     "GET /v1/kv/": rows(key_read, table="key", weight=6, names=("key", bare)),
     "PUT /v1/kv/": rows(key_put, weight=12),
     "DELETE /v1/kv/": rows(key_delete, weight=5),
     "KVS.Apply": rows(Draw.key_write, weight=15),
+    "PUT /v1/disco/kv/expiring/": rows(lambda d: (d.one(KEYS) + "?ttl=24h", d.marker().encode()),
+                                       weight=3),
+    "KVS.ApplyTTL": rows(key_write_with_ttl, weight=3),
     "KVS.Get": rows(lambda d: {"Key": d.one(KEYS)}, table="key"),
     "KVS.List": rows(lambda d: {"Key": d.one(KEY_PREFIXES)}, table="key"),
     "KVS.ListKeys": rows(lambda d: {"Prefix": d.one(KEY_PREFIXES), "Seperator": d.one(["", "/"])},

@@ -14,6 +14,7 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
+#include "catalogd/server/rpc/kv.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"
@@ -286,6 +287,13 @@ START_TEST(waits_for_servers_that_do_not_know_it)
 	    "builtin/dns");
 	ck_assert(!templated_validate(w.srv, &token.templated, false, &r));
 	ck_assert_ptr_nonnull(strstr(r.error, "upgrade node2"));
+	/* It would also skip a lease, and store a key without its TTL. */
+	str_set(&r.error, NULL);
+	ck_assert(!kvs_allowed(w.srv, "set", &(struct dir_entry){
+	    .key = S("a"), .ttl = NS_PER_S }, &r));
+	ck_assert_ptr_nonnull(strstr(r.error, "upgrade node2"));
+	b.p[0] = ENTRY_LEASE;
+	ck_assert(!entry_fits(w.srv, &b, NULL));
 	schema_clear(&acl_token_schema, &token);
 	free(r.error);
 	wb_free(&b);

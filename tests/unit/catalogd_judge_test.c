@@ -18,6 +18,7 @@
 #include "common/types/chain.h"
 #include "common/types/connect.h"
 #include "common/types/config_entry.h"
+#include "common/types/lease.h"
 #include "common/types/phase.h"
 #include "common/types/msg.h"
 #include "common/types/kv_session.h"
@@ -72,6 +73,11 @@ static const struct { const char *method, *json; } requests[] = {
 	{ "Coordinate.Update", "{\"Node\":\"n-unseen\"}" },
 	{ "Coordinate.Node", "{\"Node\":\"n-unseen\"}" },
 	{ "KVS.Apply", "{\"Op\":\"set\",\"DirEnt\":{\"Key\":\"new\"}}" },
+	{ "KVS.ApplyTTL", "{\"Op\":\"set\",\"DirEnt\":{\"Key\":\"new\","
+	    "\"TTL\":\"1h\"}}" },
+	{ "Lease.Apply", "{\"Op\":\"register\",\"Lease\":{\"Name\":\"new\","
+	    "\"ID\":\"new\",\"Address\":\"10.0.0.9\",\"TTL\":\"1h\"}}" },
+	{ "Lease.Renew", "{\"Lease\":{\"Name\":\"new\",\"ID\":\"new\"}}" },
 	{ "KVS.Get", "{\"Key\":\"k-unseen\"}" },
 	{ "Session.Apply", "{\"Op\":\"create\",\"Session\":"
 	    "{\"Node\":\"n-unseen\"}}" },

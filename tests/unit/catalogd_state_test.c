@@ -12,7 +12,7 @@
 #include "catalogd/raft/raft_disk_int.h"
 #include "catalogd/raft/raft_i.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/server/rpc/session_int.h"
+#include "catalogd/server/rpc/expiry.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
@@ -375,7 +375,6 @@ END_TEST
 /* Its time is up, again and again, before there is space. */
 START_TEST(session_ends_however_long_the_disk_was_full)
 {
-	struct session_timer *t;
 	struct world w;
 	char *id;
 	int i;
@@ -385,19 +384,15 @@ START_TEST(session_ends_however_long_the_disk_was_full)
 	id = session(&w, "1h", 0);
 	w.srv->replica->disk->error = ENOSPC;
 	for (i = 0; i < 20; i++) {
-		t = RB_ROOT(&w.srv->sessions->timers);
-		ck_assert_ptr_nonnull(t);
-		ev_timer_set(t->timer, 0);
+		ck_assert_uint_eq(expiry_hasten(w.srv), 1);
 		world_run(&w, 1);
 	}
 	ck_assert_uint_eq(sessions(&w, "Session.Get", id), 1);
 	w.srv->replica->disk->error = 0;
-	t = RB_ROOT(&w.srv->sessions->timers);
-	ck_assert_ptr_nonnull(t);
-	ev_timer_set(t->timer, 0);
+	ck_assert_uint_eq(expiry_hasten(w.srv), 1);
 	while (sessions(&w, "Session.Get", id) > 0)
 		world_run(&w, 1);
-	ck_assert_ptr_null(RB_ROOT(&w.srv->sessions->timers));
+	ck_assert_uint_eq(expiry_hasten(w.srv), 0);
 	free(id);
 	world_clear(&w);
 }

@@ -19,6 +19,7 @@
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/store/store_lease.h"
 #include "common/base/log.h"
 #include "common/model/node_identity.h"
 #include "common/types/names.h"
@@ -481,7 +482,8 @@ leader_reconcile(struct server *srv, const char *name)
 	struct member_row *row;
 
 	if (!server_established(srv) || srv->leaving ||
-	    (row = member_find(srv, name)) == NULL || !is_ours(srv, &row->m))
+	    (row = member_find(srv, name)) == NULL ||
+	    !is_ours(srv, &row->m) || store_is_lease_node(srv->store, name))
 		return;
 	if (srv->conf.acl.enabled)
 		reconcile_guarded(srv, row);

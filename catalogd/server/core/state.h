@@ -104,6 +104,7 @@ struct server {
 	struct key_sets		*key_sets;	/* acl/jwks.c */
 	struct coord_queue	*coords;	/* rpc/coordinate.c */
 	struct sessions		*sessions;	/* rpc/session.c */
+	struct expiry		*expiry;	/* rpc/expiry.c */
 	struct ca_lead		*ca_lead;	/* ca/leader.c */
 	struct subscriptions	*subscriptions;	/* stream/subscription.c */
 	struct listener		*listener;	/* stream/listener.c */

@@ -112,6 +112,12 @@ config_ready(const struct server *srv, struct reply *r)
 }
 
 bool
+expiry_ready(const struct server *srv, struct reply *r)
+{
+	return peers_ready(srv, EXPIRY_MINOR, r);
+}
+
+bool
 entry_fits(const struct server *srv, const struct wbuf *entry,
     struct reply *r)
 {
@@ -122,6 +128,8 @@ entry_fits(const struct server *srv, const struct wbuf *entry,
 	if (entry->len > 0 && (entry->p[0] == ENTRY_CONFIG ||
 	    entry->p[0] == ENTRY_INTENTION))
 		return config_ready(srv, r);
+	if (entry->len > 0 && entry->p[0] == ENTRY_LEASE)
+		return expiry_ready(srv, r);
 	if (entry->len > 0 && entry->p[0] == ENTRY_CA &&
 	    (older = server_older(srv, CA_MINOR)) != NULL) {
 		if (r != NULL)

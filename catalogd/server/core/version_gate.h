@@ -19,6 +19,7 @@ struct wbuf;
 #define ENROLL_MINOR	5	/* claims and proofs in Ticket.Join */
 #define CA_MINOR	4
 #define CONFIG_MINOR	5	/* configuration entries and intentions */
+#define EXPIRY_MINOR	5	/* leases, and keys with a TTL */
 #define HISTORY_MINOR	4
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
@@ -47,6 +48,8 @@ bool servers_know(const struct server *, unsigned minor, const char *what,
 bool security_ready(const struct server *, struct reply *r);
 /* The same for configuration entries and intentions. */
 bool config_ready(const struct server *, struct reply *r);
+/* The same for leases, and for keys with a TTL. */
+bool expiry_ready(const struct server *, struct reply *r);
 /*
  * Returns false if the entry must not be proposed, because a peer could not
  * apply it or because it is an ACL entry and ACLs are disabled.  The reason

@@ -16,6 +16,7 @@
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/catalog.h"
+#include "catalogd/server/rpc/lease.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/sort_rtt.h"
 #include "common/codec/msgpack.h"
@@ -130,7 +131,7 @@ catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
 	else if (str_empty(req->address) && !req->skip_node_update)
 		reply_error(r,
 		    "Must provide address if SkipNodeUpdate is not set");
-	else
+	else if (!lease_refuses_write(srv, req->node, r))
 		check_node_id(req->id, r);
 	if (r->error == NULL && (holder = leader_id_holder(srv, req)) != NULL)
 		reply_error(r, "Node ID %s " ERR_ID_IN_USE " %s, which is "
@@ -167,13 +168,15 @@ catalog_deregister_write(struct server *srv, void *arg, struct wbuf *entry,
     struct reply *r)
 {
 	struct deregister_request *req = arg;
-	bool left = str_empty(req->service_id) && str_empty(req->check_id) &&
-	    strcmp(str_or(req->cause.why, ""), "left") == 0;
+	bool whole = str_empty(req->service_id) && str_empty(req->check_id);
+	bool left = whole && strcmp(str_or(req->cause.why, ""), "left") == 0;
 
 	if (str_empty(req->node)) {
 		reply_error(r, "Must provide node");
 		return;
 	}
+	if (!whole && lease_refuses_write(srv, req->node, r))
+		return;
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);
 	/* With ACLs, an agent that leaves deregisters its own node. */

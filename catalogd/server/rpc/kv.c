@@ -9,11 +9,13 @@
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/kv.h"
 #include "catalogd/server/rpc/session.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
+#include "common/model/lease.h"
 
 /* Is it one of disco's own, which nobody sees here, nor changes? */
 static bool
@@ -25,6 +27,20 @@ is_own(const char *key)
 }
 
 /* ---- writing ---- */
+
+/* A lock ends with its session, so it takes no TTL of its own. */
+static bool
+ttl_allowed(const struct server *srv, const char *op,
+    const struct dir_entry *e, struct reply *r)
+{
+	const char *fault = ttl_fault(e->ttl);
+
+	if (strcmp(op, "set") != 0 && strcmp(op, "cas") != 0)
+		fault = "only the operations set and cas take a TTL";
+	if (fault != NULL)
+		reply_error(r, "%s", fault);
+	return fault == NULL && expiry_ready(srv, r);
+}
 
 bool
 kvs_allowed(const struct server *srv, const char *op,
@@ -38,6 +54,8 @@ kvs_allowed(const struct server *srv, const char *op,
 		reply_error(r, "the key is reserved for disco's internal use");
 		return false;
 	}
+	if (e->ttl != 0 && !ttl_allowed(srv, op, e, r))
+		return false;
 	if (strcmp(op, "lock") != 0 || !lock_delayed(srv, e->key))
 		return true;
 	log_debug("key %s: cannot lock it during the lock delay of its "
@@ -253,6 +271,9 @@ kvs_list_keys_read(struct server *srv, const void *arg,
 /* ---- how each is carried out ---- */
 
 WRITE_METHOD(kvs_apply, .judge = judge_kv)
+const struct server_method kvs_apply_ttl_method = {
+	.write = kvs_apply_write, .judge = judge_kv
+};
 READ_METHOD(kvs_get, .judge = judge_key)
 READ_METHOD(kvs_list, .judge = judge_keys)
 READ_METHOD(kvs_list_keys, .judge = judge_key_list)

@@ -1,13 +1,8 @@
 /*
- * Session.*, and the timers of sessions, locks and tombstones, for the store
- * has no clock.  The leader arms a timer for each session with a time to live,
- * and puts its end into the log.  It keeps the delay of a lock whose holder's
- * session ended, and has tombstones reaped when nobody can ask for them any
- * more.
- *
- *	created, renewed -> armed (2 x TTL) -> expires -> destroy in the log
- *	                                    -> not taken -> again, later
- *	leader established -> armed for all   leadership lost -> all dropped
+ * Session.*, and the timers of locks and tombstones, for the store has no clock.
+ * A session expires after twice its TTL; see expiry.h.  The leader keeps the
+ * delay of a lock whose holder's session ended, and has tombstones reaped when
+ * nobody can ask for them any more.
  *
  * Every server keeps the delays as it applies the end of a session, so that a
  * new leader has them: they end there a little later than on the old one, never
@@ -15,16 +10,15 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
+#include "catalogd/server/rpc/expiry.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/session.h"
-#include "catalogd/server/rpc/session_int.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
@@ -32,122 +26,73 @@
 #define TTL_MIN_NS	(10 * NS_PER_S)
 #define TTL_MAX_NS	(24 * 3600 * NS_PER_S)
 #define TTL_GRACE	2		/* times the TTL that was asked for */
-#define EXPIRE_RETRY_MS	10000
 #define TOMB_KEEP_MS	(15 * 60 * 1000u)
 #define TOMB_STEP_MS	30000u
 
+/* A key that nobody may lock yet. */
+struct lock_hold {
+	RB_ENTRY(lock_hold)	 entry;
+	struct server		*srv;
+	struct ev_timer		*timer;		/* until then */
+	char			 key[];
+};
+RB_HEAD(lock_delays, lock_hold);
+
+/* Tombstones up to that index are reaped at that time. */
+struct tomb_bin {
+	TAILQ_ENTRY(tomb_bin)	 entry;
+	uint64_t		 at_ms, index;
+};
+TAILQ_HEAD(tomb_bins, tomb_bin);
+
+struct sessions {
+	struct lock_delays	 delays;	/* on every server */
+	struct tomb_bins	 tombs;		/* oldest first */
+	struct ev_timer		*tomb_timer;	/* NULL until first needed */
+};
+
 /* ---- a session's time ---- */
 
-static int
-session_timer_cmp(struct session_timer *a, struct session_timer *b)
+static uint64_t
+session_ttl_ms(const struct store *store, const char *id)
 {
-	return strcasecmp(a->id, b->id);
-}
+	const struct session *x = store_session(store, id);
+	int64_t ns;
 
-RB_GENERATE_INTERNAL(session_timers, session_timer, entry, session_timer_cmp,
-    TREE_STATIC)
-
-static struct session_timer *
-timer_new(struct server *srv, const char *id)
-{
-	struct session_timer *t;
-	size_t n = strlen(id) + 1;
-
-	t = xcalloc(1, sizeof(*t) + n);
-	memcpy(t->id, id, n);
-	t->srv = srv;
-	return t;
-}
-
-static struct session_timer *
-timer_find(struct server *srv, const char *id)
-{
-	struct session_timer *want = timer_new(srv, id), *t;
-
-	t = RB_FIND(session_timers, &srv->sessions->timers, want);
-	free(want);
-	return t;
+	if (x == NULL || str_empty(x->ttl) || dur_parse(x->ttl, &ns) == -1)
+		return 0;
+	return expiry_ms(ns) * TTL_GRACE;
 }
 
 static void
-timer_drop(struct session_timer *t)
-{
-	RB_REMOVE(session_timers, &t->srv->sessions->timers, t);
-	ev_timer_free(t->timer);
-	free(t);
-}
-
-static void
-propose_destroy(struct server *srv, const char *id)
+session_expire(struct server *srv, const char *id, struct wbuf *entry)
 {
 	struct session_request req;
-	struct wbuf w;
 
+	log_debug("session %s: TTL expired; destroying it", id);
 	memset(&req, 0, sizeof(req));
 	req.datacenter = srv->agent.datacenter;
 	req.op = (char *)(uintptr_t)"destroy";
 	req.session.id = (char *)(uintptr_t)id;
-	wb_init(&w, 0);
-	store_entry_session(&w, &req);
-	server_propose(srv, &w);
-	wb_free(&w);
-}
-
-/*
- * The session has expired: proposes its end again and again, until it is gone.
- * While the disk is full nothing is written, and a dead holder must not keep
- * its lock for that.
- */
-static void
-on_expired(void *arg)
-{
-	struct session_timer *t = arg;
-
-	if (store_session(t->srv->store, t->id) == NULL) {
-		timer_drop(t);
-		return;
-	}
-	log_debug("session %s: TTL expired; destroying it", t->id);
-	propose_destroy(t->srv, t->id);
-	ev_timer_set(t->timer, EXPIRE_RETRY_MS);
-}
-
-/* 0: the session lives until somebody ends it. */
-static int64_t
-ttl_ns(const struct session *x)
-{
-	int64_t ns;
-
-	if (str_empty(x->ttl) || dur_parse(x->ttl, &ns) == -1 || ns < 0)
-		return 0;
-	return ns;
-}
-
-static void
-session_arm(struct server *srv, const struct session *x)
-{
-	struct session_timer *t = timer_find(srv, x->id);
-	int64_t ns = ttl_ns(x);
-
-	if (ns == 0) {
-		if (t != NULL)
-			timer_drop(t);
-		return;
-	}
-	if (t == NULL) {
-		t = timer_new(srv, x->id);
-		t->timer = ev_timer_new(srv->ev, on_expired, t);
-		RB_INSERT(session_timers, &srv->sessions->timers, t);
-	}
-	ev_timer_set(t->timer, (uint64_t)(ns / NS_PER_MS) * TTL_GRACE);
+	store_entry_session(entry, &req);
 }
 
 static bool
-arm_one(const struct session *x, void *arg)
+start_session(const struct session *x, void *srv)
 {
-	session_arm(arg, x);
+	(void)expiry_restart(srv, &session_expiry, x->id);
 	return true;
 }
+
+static void
+start_sessions(struct server *srv)
+{
+	store_each_session(srv->store, NULL, start_session, srv);
+}
+
+const struct expiry_kind session_expiry = {
+	session_ttl_ms, session_expire, start_sessions, WATCH_SESSION
+};
 
 /* ---- delays of locks ---- */
 
@@ -295,19 +240,15 @@ void
 session_init(struct server *srv)
 {
 	srv->sessions = xcalloc(1, sizeof(*srv->sessions));
-	RB_INIT(&srv->sessions->timers);
 	RB_INIT(&srv->sessions->delays);
 	TAILQ_INIT(&srv->sessions->tombs);
 }
 
 static void
-leader_timers_drop(struct server *srv)
+tombs_drop(struct server *srv)
 {
-	struct session_timer *t;
 	struct tomb_bin *b;
 
-	while ((t = RB_MIN(session_timers, &srv->sessions->timers)) != NULL)
-		timer_drop(t);
 	while ((b = TAILQ_FIRST(&srv->sessions->tombs)) != NULL) {
 		TAILQ_REMOVE(&srv->sessions->tombs, b, entry);
 		free(b);
@@ -319,34 +260,19 @@ leader_timers_drop(struct server *srv)
 void
 session_set_established(struct server *srv, bool established)
 {
-	leader_timers_drop(srv);
-	if (!established)
-		return;
-	store_each_session(srv->store, NULL, arm_one, srv);
-	if (store_index(srv->store)->tombstones != 0)
+	tombs_drop(srv);
+	if (established && store_index(srv->store)->tombstones != 0)
 		tomb_hint(srv, store_applied(srv->store));
 }
 
 void
 session_applied(struct server *srv, uint64_t index, const struct changes *ch)
 {
-	const struct session *x;
-	struct session_timer *t;
 	size_t i;
 
 	for (i = 0; i < ch->ndelays; i++)
 		hold_set(srv, &ch->delay[i]);
-	if (!server_established(srv))
-		return;
-	for (i = 0; i < ch->n; i++) {
-		if (ch->item[i].kind != WATCH_SESSION)
-			continue;
-		if ((x = store_session(srv->store, ch->item[i].name)) != NULL)
-			session_arm(srv, x);
-		else if ((t = timer_find(srv, ch->item[i].name)) != NULL)
-			timer_drop(t);
-	}
-	if (ch->tombstones)
+	if (ch->tombstones && server_established(srv))
 		tomb_hint(srv, index);
 }
 
@@ -355,7 +281,7 @@ session_free(struct server *srv)
 {
 	struct lock_hold *h;
 
-	leader_timers_drop(srv);
+	tombs_drop(srv);
 	while ((h = RB_MIN(lock_delays, &srv->sessions->delays)) != NULL)
 		hold_drop(h);
 	ev_timer_free(srv->sessions->tomb_timer);
@@ -548,7 +474,7 @@ session_renew_read(struct server *srv, const void *arg,
 	m.known_leader = false;
 	if ((x = store_session(srv->store, id)) != NULL) {
 		add_session(x, &a);
-		session_arm(srv, x);
+		(void)expiry_restart(srv, &session_expiry, x->id);
 	}
 	reply_sessions(&a, &m, r);
 }

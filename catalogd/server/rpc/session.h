@@ -1,6 +1,6 @@
 /*
  * The timers of the Session service.  The store has no clock, so this module
- * expires sessions, enforces lock delays and has old tombstones deleted.
+ * enforces lock delays and has old tombstones deleted.
  */
 #ifndef CATALOGD_SERVER_RPC_SESSION_H
 #define CATALOGD_SERVER_RPC_SESSION_H
@@ -14,7 +14,7 @@ struct server;
 void session_init(struct server *);
 void session_free(struct server *);
 /*
- * Restarts all session timers on the leader, and stops them elsewhere.  Call
+ * Restarts the tombstones' timer on the leader, and stops it elsewhere.  Call
  * this when leadership changes and when the store is replaced.
  */
 void session_set_established(struct server *, bool);

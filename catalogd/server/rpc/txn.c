@@ -13,6 +13,7 @@
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/kv.h"
+#include "catalogd/server/rpc/lease.h"
 #include "catalogd/server/rpc/quota.h"
 #include "common/model/definition.h"
 
@@ -107,6 +108,21 @@ hide_absence(const struct acl *acl, struct txn_kv *op)
 		str_set(&op->verb, "get-or-empty");
 }
 
+/* Returns the node that an operation writes to but does not remove, or NULL. */
+static const char *
+written_node(const struct txn_op *op)
+{
+	if (op->kv != NULL)
+		return NULL;
+	if (op->node != NULL)
+		return is_get(op->node->verb) || strncmp(str_or(op->node->verb,
+		    ""), "delete", 6) == 0 ? NULL : op->node->node.node;
+	if (op->service != NULL)
+		return is_get(op->service->verb) ? NULL : op->service->node;
+	return op->check == NULL || is_get(op->check->verb) ? NULL :
+	    op->check->check.node;
+}
+
 /* The state of check_ops(). */
 struct review {
 	struct server		*srv;
@@ -132,7 +148,9 @@ check_op(const struct store *st, size_t i, void *arg)
 		check_node(op->node, &r);
 	else if (op->service != NULL)
 		check_txn_service(op->service, &r);
-	if (r.error == NULL && quota_txn_op(v->srv, op, &r))
+	if (r.error == NULL &&
+	    !lease_refuses_write(v->srv, written_node(op), &r) &&
+	    quota_txn_op(v->srv, op, &r))
 		return true;
 	e = VEC_ADD(v->errors);
 	e->op_index = (int64_t)i;
