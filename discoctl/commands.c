@@ -10,6 +10,7 @@
 #include "discoctl/acl/cmd.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/commands.h"
+#include "discoctl/keys/cmd.h"
 #include "discoctl/complete.h"
 #include "discoctl/doctor/cmd.h"
 #include "discoctl/lib/ctl.h"
@@ -399,6 +400,49 @@ const struct command commands[] = {
 	  "nothing is written.",
 	  "discoctl kv import @app.json\n",
 	  cmd_kv_import },
+	{ "kv history", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options] KEY",
+	  "Show the previous values of a key",
+	  "Lists the versions of a key with their time and author, newest "
+	  "first. History must be enabled with \"kv retention set\".",
+	  "discoctl kv history app/port\n"
+	  "discoctl kv history -index=42 app/config\n",
+	  cmd_kv_history },
+	{ "kv rollback", TASK_KEYS, CMD_HTTP | CMD_DC,
+	  "[options] KEY",
+	  "Restore a previous value of a key",
+	  "Writes the value and flags of a previous version to the key, also "
+	  "if the key was deleted. The rollback is a new version.",
+	  "discoctl kv rollback app/port\n"
+	  "discoctl kv rollback -index=42 app/config\n",
+	  cmd_kv_rollback },
+	{ "kv purge-history", TASK_KEYS, CMD_HTTP | CMD_DC,
+	  "[options] KEY_OR_PREFIX",
+	  "Remove the previous values of a key",
+	  "Removes all previous versions of a key, or of all keys with a "
+	  "prefix. The current values do not change.",
+	  "discoctl kv purge-history app/password\n",
+	  cmd_kv_purge_history },
+	{ "kv retention set", TASK_KEYS, CMD_HTTP | CMD_DC,
+	  "[options] PREFIX",
+	  "Enable history for the keys with a prefix",
+	  "Creates or replaces the retention rule for a prefix. The prefix / "
+	  "stands for all keys. The rule with the longest prefix applies.",
+	  "discoctl kv retention set -versions=20 app/\n",
+	  cmd_kv_retention_set },
+	{ "kv retention list", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_TABLE,
+	  "[options]",
+	  "List the prefixes that have history",
+	  "Lists the retention rules, with their limits and the bytes in use.",
+	  "discoctl kv retention list\n",
+	  cmd_kv_retention_list },
+	{ "kv retention delete", TASK_KEYS, CMD_HTTP | CMD_DC,
+	  "[options] PREFIX",
+	  "Disable history for the keys with a prefix",
+	  "Deletes a retention rule, and the history of the keys that no "
+	  "other rule covers.",
+	  "discoctl kv retention delete app/\n",
+	  cmd_kv_retention_delete },
 	{ "lock", TASK_KEYS, CMD_HTTP | CMD_DC,
 	  "[options] PREFIX COMMAND...",
 	  "Run a command while holding a lock",

@@ -123,42 +123,56 @@ path_clean(const char *path)
 	return clean;
 }
 
-/* The key in a path, however many slashes are before it; NULL: none. */
+/* Returns what follows the route, however many slashes there are, or NULL. */
 static const char *
-path_key(const char *path)
+path_after(const char *path, const char *route)
 {
-	static const char *const	part[] = { "v1", "kv" };
-	size_t				i, n;
+	size_t	n;
 
-	for (i = 0; i < NELEM(part); i++) {
+	for (route++; *route != '\0'; route += n) {
 		path += strspn(path, "/");
-		n = strlen(part[i]);
-		if (strncmp(path, part[i], n) != 0 || path[n] != '/')
+		n = strcspn(route, "/") + 1;
+		if (strncmp(path, route, n) != 0)
 			return NULL;
 		path += n;
 	}
 	return path + strspn(path, "/");
 }
 
+/* Returns the key in a path and sets its route, or returns NULL. */
+static const char *
+path_key(const char *path, const char **route)
+{
+	static const char *const	 routes[] = {
+		PATH_KV, "/v1/disco/kv/expiring/", "/v1/disco/kv/history/",
+		"/v1/disco/kv/rollback/"
+	};
+	const char			*key = NULL;
+
+	for (size_t i = 0; i < NELEM(routes) && key == NULL; i++)
+		key = path_after(path, *route = routes[i]);
+	return key;
+}
+
 bool
 path_has_key(const char *path)
 {
-	return strncmp(path, PATH_KV, strlen(PATH_KV)) == 0 ||
-	    strncmp(path, PATH_DISCO_KV, strlen(PATH_DISCO_KV)) == 0;
+	const char	*route;
+
+	return path_key(path, &route) != NULL;
 }
 
 char *
 path_settle(const char *path, bool writes)
 {
-	const char	*key = path_key(path);
+	const char	*route, *key = path_key(path, &route);
 	char		*settled = NULL;
 
 	if (key == NULL)
-		settled = writes && !path_has_key(path) ? path_clean(path) :
-		    NULL;
-	else if (strncmp(path, PATH_KV, strlen(PATH_KV)) != 0 ||
-	    key != path + strlen(PATH_KV))
-		xasprintf(&settled, PATH_KV "%s", key);
+		settled = writes ? path_clean(path) : NULL;
+	else if (strncmp(path, route, strlen(route)) != 0 ||
+	    key != path + strlen(route))
+		xasprintf(&settled, "%s%s", route, key);
 	return settled != NULL ? settled : xstrdup(path);
 }
 

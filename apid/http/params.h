@@ -34,7 +34,6 @@ void params_write(const struct params *, struct wbuf *);
 char *path_clean(const char *path);
 
 #define PATH_KV "/v1/kv/"
-#define PATH_DISCO_KV "/v1/disco/kv/"
 
 /* Returns true if the path ends in a key, which must not be cleaned. */
 bool path_has_key(const char *path);

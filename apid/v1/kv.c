@@ -142,6 +142,7 @@ apply(struct request *r, struct kvs_request *q, const char *op)
 {
 	str_set(&q->op, op);
 	str_set(&q->entry.key, r->tail);
+	str_set(&q->cause.by, r->asker.user);
 	FILL_WRITE(q, r);
 	ask_catalogd(r, q->entry.ttl != 0 ? "KVS.ApplyTTL" : "KVS.Apply",
 	    &kvs_request_schema, q, written);

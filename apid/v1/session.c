@@ -147,6 +147,7 @@ ep_session_destroy(struct request *r)
 	if (!require_name(r, "session"))
 		return;
 	str_set(&q.op, "destroy");
+	str_set(&q.cause.by, r->asker.user);
 	str_set(&q.session.id, r->tail);
 	FILL_WRITE(&q, r);
 	ask_catalogd(r, "Session.Apply", &session_request_schema, &q,

@@ -33,6 +33,7 @@
 #include "catalogd/server/rpc/config_bootstrap.h"
 #include "catalogd/server/rpc/coordinate.h"
 #include "catalogd/server/rpc/expiry.h"
+#include "catalogd/server/rpc/key_history.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
 #include "catalogd/server/rpc/unsupported.h"
@@ -100,6 +101,7 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	}
 	session_applied(srv, index, &ch);
 	expiry_applied(srv, &ch);
+	key_history_review(srv);
 	leader_applied(srv, &ch);
 	judge_applied(srv);
 	audit_applied(srv, index, entry, len, &ch);
@@ -166,6 +168,7 @@ on_established(bool established, void *arg)
 	leader_set_established(srv, established);
 	session_set_established(srv, established);
 	expiry_set_established(srv, established);
+	key_history_review(srv);
 	acl_set_established(srv, established);
 	ca_set_established(srv, established);
 	config_bootstrap_set_established(srv, established);
@@ -395,6 +398,7 @@ server_free(struct server *srv)
 	told_free(srv);
 	share_free(srv);
 	room_free(srv);
+	ev_timer_free(srv->key_history_timer);
 	ev_timer_free(srv->life->tidy);
 	ev_timer_free(srv->life->left_timer);
 	store_free(srv->store);

@@ -7,6 +7,7 @@
  *	store_query.c		reading the catalog
  *	store_term.c		its secondary indexes
  *	store_kv.c		keys and tombstones
+ *	store_key_history.c	previous versions of keys
  *	store_session.c		sessions
  *	store_lease.c		leases
  *	store_prepared.c	prepared queries
@@ -29,6 +30,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_config_i.h"
+#include "catalogd/store/store_key_history.h"
 #include "catalogd/store/store_lease.h"
 #include "catalogd/store/store_security.h"
 #include "common/codec/msgpack.h"
@@ -347,6 +349,7 @@ store_free(struct store *s)
 	if (s == NULL)
 		return;
 	memset(&ch, 0, sizeof(ch));
+	key_history_clear(s);
 	kv_clear(s);
 	while ((q = RB_MIN(query_tree, &s->queries)) != NULL)
 		query_remove(s, s->applied, q, &ch);
@@ -524,6 +527,7 @@ union request {
 	struct autopilot_request	autopilot;
 	struct history_note		history;
 	struct security_change		security;
+	struct key_history_entry	key_history;
 	union acl_entry			acl;
 };
 
@@ -573,6 +577,8 @@ entry_schema(enum store_entry type)
 		return &acl_auth_methods_set_schema;
 	case ENTRY_ACL_AUTH_METHODS_DELETE:
 		return &acl_auth_methods_delete_schema;
+	case ENTRY_KEY_HISTORY:
+		return &key_history_entry_schema;
 	case ENTRY_SECURITY:
 		return &security_change_schema;
 	case ENTRY_NOOP:
@@ -590,6 +596,7 @@ bool
 store_has_entry(uint8_t type)
 {
 	return type != ENTRY_NOOP && type != ENTRY_SECURITY &&
+	    type != ENTRY_KEY_HISTORY &&
 	    type != ENTRY_LEASE &&
 	    (type == ENTRY_COORDINATES || type == ENTRY_CONFIG ||
 	    type == ENTRY_INTENTION ||
@@ -610,9 +617,11 @@ apply_request(struct store *s, uint64_t index, enum store_entry type,
 		apply_deregister(s, index, &r->dereg, ch);
 		break;
 	case ENTRY_KV:
+		history_begin(s, &r->kv.cause);
 		apply_kv(s, index, &r->kv, a, ch);
 		break;
 	case ENTRY_SESSION:
+		history_begin(s, &r->session.cause);
 		apply_session(s, index, &r->session, a, ch);
 		break;
 	case ENTRY_LEASE:
@@ -645,6 +654,9 @@ apply_request(struct store *s, uint64_t index, enum store_entry type,
 	case ENTRY_ACL_AUTH_METHODS:
 	case ENTRY_ACL_AUTH_METHODS_DELETE:
 		apply_acl(s, index, type, &r->acl, a, ch);
+		break;
+	case ENTRY_KEY_HISTORY:
+		apply_key_history(s, index, &r->key_history, a);
 		break;
 	case ENTRY_SECURITY:
 		history_begin(s, &r->security.cause);

@@ -52,6 +52,7 @@ enum store_entry {
 	ENTRY_ACL_BINDING_RULES_DELETE = 26,
 	ENTRY_ACL_AUTH_METHODS = 27,
 	ENTRY_ACL_AUTH_METHODS_DELETE = 28,
+	ENTRY_KEY_HISTORY = 116,	/* see store_key_history.h */
 	ENTRY_LEASE = 122,	/* see store_lease.h */
 	ENTRY_SECURITY = 124,	/* see store_security.h */
 	ENTRY_NOOP = 127	/* nothing but a history_note, which servers

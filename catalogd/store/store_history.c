@@ -218,13 +218,14 @@ row_add(struct history *h, struct history_row *r)
 void
 history_begin(struct store *s, const struct cause *o)
 {
+	s->history.stamp = o;
 	s->history.cause = s->history.keep > 0 && o->at != 0 ? o : NULL;
 }
 
 void
 history_end(struct store *s)
 {
-	s->history.cause = NULL;
+	s->history.stamp = s->history.cause = NULL;
 }
 
 /* The first line, or as much of it as there is room for. */

@@ -234,6 +234,7 @@ struct history {
 	uint64_t		 index;
 	int64_t			 keep;		/* ns; 0: it is off */
 	/* while an entry is carried out: */
+	const struct cause	*stamp;	/* its cause, or NULL */
 	const struct cause	*cause;	/* NULL: it leaves no row */
 	unsigned		 within;	/* a node or service goes, and
 						   what is on it, too */
@@ -257,6 +258,7 @@ struct store {
 	struct trie		 keys, tombs;
 	struct tomb_list	 tombs_by_index;
 	struct trash_list	 trash;
+	struct key_history	*key_history;	/* NULL without a rule */
 	struct session_tree	 sessions;
 	struct node_session_tree node_sessions;
 	struct query_tree	 queries;
@@ -405,6 +407,20 @@ void kv_restore(struct store *, struct dir_entry *);
 void tomb_restore(struct store *, const char *key, uint64_t index);
 void tombs_sort(struct store *);
 void kv_clear(struct store *);
+
+/*
+ * Key history (store_key_history.c).  Call the first two just before keys
+ * change, and only if the store has a key_history.  The row is NULL for a new
+ * key, and the entry is NULL for a deletion.
+ */
+struct key_history_entry;
+void key_history_change(struct store *, uint64_t index, const struct kv_row *,
+    const struct dir_entry *);
+void key_history_delete_tree(struct store *, uint64_t index,
+    const char *prefix);
+void key_history_clear(struct store *);
+void apply_key_history(struct store *, uint64_t index,
+    const struct key_history_entry *, struct store_answer *);
 
 /* Sessions (store_session.c). */
 void session_restore(struct store *, struct session *);

@@ -148,16 +148,18 @@ row_write(struct store *s, uint64_t index, struct kv_row *row,
 		free(src->value.p);
 		memset(&src->value, 0, sizeof(src->value));
 	}
+	if (row != NULL && src->ttl == 0 && row->e.ttl == 0 &&
+	    same_value(src, &row->e)) {
+		schema_clear(&dir_entry_schema, src);
+		return;
+	}
+	if (s->key_history != NULL)
+		key_history_change(s, index, row, src);
 	src->modify_index = index;
 	if (row == NULL) {
 		src->create_index = index;
 		row = row_new(s, src);
 	} else {
-		if (src->ttl == 0 && row->e.ttl == 0 &&
-		    same_value(src, &row->e)) {
-			schema_clear(&dir_entry_schema, src);
-			return;
-		}
 		src->create_index = row->e.create_index;
 		/* The tree points to the row's key, so that string stays. */
 		key = src->key;
@@ -275,6 +277,8 @@ kv_delete(struct store *s, uint64_t index, const char *key,
 
 	if (row == NULL)
 		return;
+	if (s->key_history != NULL)
+		key_history_change(s, index, row, NULL);
 	tomb_put(s, index, row->e.key, ch);
 	s->index.kvs = index;
 	changes_add(ch, WATCH_KEY, row->e.key);
@@ -343,6 +347,8 @@ kv_delete_tree(struct store *s, uint64_t index, const char *prefix,
 	prefix = str_or(prefix, "");
 	if (trie_first(&s->keys, prefix) == NULL)
 		return;
+	if (s->key_history != NULL)
+		key_history_delete_tree(s, index, prefix);
 	if (free_some(&s->keys, prefix, TIDY_ROWS))
 		discard(s, prefix);
 	/*

@@ -412,6 +412,9 @@ restore_index(struct restore *r)
 		if (!security_restore(r->s, key + strlen(SECURITY_RECORD),
 		    x.value))
 			refuse(r, "a row of the security table is damaged");
+	} else if (has_prefix(key, KEY_HISTORY_RECORD)) {
+		if (!key_history_restore(r->s, key))
+			refuse(r, "a record of the key history is damaged");
 	} else if (strncmp(key, "service.", 8) != 0) {
 		named_get(r->s, key)->value = x.value;
 	} else if ((set = set_find(r->s, key + 8)) != NULL) {
@@ -699,6 +702,7 @@ finish(struct restore *r, uint64_t index, const char **why)
 		return -1;
 	}
 	intentions_restored(r->s);
+	key_history_restored(r->s);
 	default_indexes(r);
 	tombs_sort(r->s);
 	session_link(r->s);

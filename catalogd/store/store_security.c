@@ -297,44 +297,24 @@ store_security_index(const struct store *s)
 
 /* ---- snapshots ---- */
 
-/* Consul folds the case of an index's name, so the row is in hexadecimal. */
 void
 security_dump(const struct store *s, struct wbuf *out)
 {
 	struct security_node	*n;
-	struct snap_index	 x;
-	struct wbuf		 w;
-	size_t			 prefix = strlen(SECURITY_RECORD);
 
-	RB_FOREACH(n, security_tree, tree_of(s)) {
-		wb_init(&w, 0);
-		schema_encode_lean(&security_row_schema, &n->row, &w);
-		x.key = xmalloc(prefix + 2 * w.len + 1);
-		memcpy(x.key, SECURITY_RECORD, prefix);
-		hex_encode(w.p, w.len, x.key + prefix);
-		x.value = n->row.index;
-		wb_u8(out, REC_INDEX);
-		schema_encode(&snap_index_schema, &x, out);
-		free(x.key);
-		wb_free(&w);
-	}
+	RB_FOREACH(n, security_tree, tree_of(s))
+		snap_put_row(out, SECURITY_RECORD, &security_row_schema,
+		    &n->row, n->row.index);
 }
 
 bool
 security_restore(struct store *s, const char *hex, uint64_t index)
 {
-	struct security_row	 row;
-	size_t			 len = strlen(hex) / 2;
-	uint8_t			*bytes = xmalloc(len + 1);
-	bool			 ok;
+	struct security_row	row;
 
-	ok = hex_decode(hex, strlen(hex), bytes) != -1 &&
-	    schema_decode_all(&security_row_schema, bytes, len, &row,
-	    NULL) == 0;
-	if (ok) {
-		row_put(s, &row, index);
-		schema_clear(&security_row_schema, &row);
-	}
-	free(bytes);
-	return ok;
+	if (!snap_get_row(hex, &security_row_schema, &row))
+		return false;
+	row_put(s, &row, index);
+	schema_clear(&security_row_schema, &row);
+	return true;
 }

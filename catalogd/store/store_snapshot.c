@@ -236,6 +236,38 @@ put_indexes(struct wbuf *w, struct store *s)
 	free(v.item);
 }
 
+/* Consul folds the case of an index's name, so the row is in hexadecimal. */
+void
+snap_put_row(struct wbuf *out, const char *prefix, struct schema *schema,
+    const void *row, uint64_t index)
+{
+	struct snap_index x = { .value = index };
+	size_t n = strlen(prefix);
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	schema_encode_lean(schema, row, &w);
+	x.key = xmalloc(n + 2 * w.len + 1);
+	memcpy(x.key, prefix, n);
+	hex_encode(w.p, w.len, x.key + n);
+	put_record(out, REC_INDEX, &snap_index_schema, &x);
+	free(x.key);
+	wb_free(&w);
+}
+
+bool
+snap_get_row(const char *hex, struct schema *schema, void *row)
+{
+	size_t n = strlen(hex);
+	uint8_t *bytes = xmalloc(n / 2 + 1);
+	bool ok;
+
+	ok = hex_decode(hex, n, bytes) != -1 &&
+	    schema_decode_all(schema, bytes, n / 2, row, NULL) == 0;
+	free(bytes);
+	return ok;
+}
+
 uint64_t
 store_last_index(struct store *s)
 {
@@ -282,6 +314,7 @@ store_dump(const struct store *cs, struct wbuf *w)
 	config_dump(s, w);
 	put_indexes(w, s);
 	security_dump(s, w);
+	key_history_dump(s, w);
 	put_unknown(w, &s->trailing);
 	wb_u8(w, REC_CHUNKING);
 	mp_map(w, 1);

@@ -55,6 +55,16 @@ extern const struct snap_table snap_tables[SNAP_TABLES];
 /* Among Consul's indexes, and none: the last serial number of Connect's CA. */
 #define CA_SERIAL "connect-ca-builtin-serial"
 
+/*
+ * A row of a table that Consul does not have is saved as an index record, whose
+ * name is a prefix and the encoded row.  The index must not be 0.
+ * snap_get_row() decodes the rest of the name into a row that the caller
+ * clears, or returns false if it is invalid.
+ */
+void snap_put_row(struct wbuf *, const char *prefix, struct schema *,
+    const void *row, uint64_t index);
+bool snap_get_row(const char *hex, struct schema *, void *row);
+
 /* The name of an index record that holds a row of the security table. */
 #define SECURITY_RECORD "disco-security."
 
@@ -62,6 +72,15 @@ extern const struct snap_table snap_tables[SNAP_TABLES];
 void security_dump(const struct store *, struct wbuf *);
 /* Loads a row from the rest of such a name.  Returns false if it is invalid. */
 bool security_restore(struct store *, const char *hex, uint64_t index);
+
+/* Names of the records of key history.  The number is KEY_HISTORY_FORMAT. */
+#define KEY_HISTORY_RECORD "disco-key-history.1."
+
+void key_history_dump(const struct store *, struct wbuf *);
+/* Loads the record with this name.  Returns false if it is invalid. */
+bool key_history_restore(struct store *, const char *name);
+/* Call this after the last record. */
+void key_history_restored(struct store *);
 
 /* Keeps a record that means nothing here, to be written back. */
 void store_keep(struct kept_list *, uint8_t type, const uint8_t *, size_t);

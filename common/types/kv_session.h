@@ -28,7 +28,8 @@ SCHEMA_DECLARE(dir_entry, DIR_ENTRY)
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , op, "Op", 0, NULL)					\
 	F(T, STRUCT, dir_entry, entry, "DirEnt", 0, NULL)		\
-	WRITE_REQUEST(F, T)
+	WRITE_REQUEST(F, T)						\
+	CAUSE_FIELD(F, T)
 SCHEMA_DECLARE(kvs_request, KVS_REQUEST)
 
 #define KEY_REQUEST(F, T)						\
@@ -89,7 +90,8 @@ SCHEMA_DECLARE(session, SESSION)
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , op, "Op", 0, NULL)		/* create, destroy */	\
 	F(T, STRUCT, session, session, "Session", 0, NULL)		\
-	WRITE_REQUEST(F, T)
+	WRITE_REQUEST(F, T)						\
+	CAUSE_FIELD(F, T)
 SCHEMA_DECLARE(session_request, SESSION_REQUEST)
 
 /* Both have the same value; old servers know the second alone. */

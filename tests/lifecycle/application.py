@@ -16,6 +16,7 @@ class Application:
         self.leaks = []         # the times when it was not
         self.total = 0
         self.mesh_written = False   # whether the cluster must have an intention and defaults
+        self.history_written = False    # whether it must have the history of a key
         self._acknowledged = set()
         self._epoch = 0
         self._numbers = itertools.count()

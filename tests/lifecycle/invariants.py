@@ -12,7 +12,7 @@ _marks = itertools.count()
 def check(cluster):
     """Waits until every invariant holds."""
     for invariant in (servers_vote, members_are_alive, hosts_can_write, writes_are_kept,
-                      access_is_unchanged, dns_is_right, mesh_rules_are_kept):
+                      access_is_unchanged, dns_is_right, key_history_is_kept, mesh_rules_are_kept):
         note("invariant: " + invariant.__name__)
         eventually(invariant, cluster)
     # This comes last, because a reload could repair what the other invariants look for.
@@ -85,6 +85,20 @@ def dns_is_right(cluster):
         got = {(row[0], row[4]) for row in map(str.split, lines) if row[3:4] == ["A"]}
         require(got == want, "%s: DNS lacks %s, and has too many: %s" % (
             host, sorted(want - got), sorted(got - want)))
+
+
+def key_history_is_kept(cluster):
+    """Every server has the value of a key that was deleted before the first step."""
+    if cluster.old:
+        return      # Version 0.4 has no key history.
+    if not cluster.application.history_written:
+        for command in "retention set kept/", "put kept/key first", "delete kept/key":
+            cluster.admin().quietly("discoctl kv " + command)
+        cluster.application.history_written = True
+    for server in cluster.servers:
+        got = server.quietly("discoctl kv history -stale kept/key")
+        require("deleted (current)" in got and '"first"' in got,
+                "%s: the key's history is %r" % (server, got))
 
 
 def mesh_rules_are_kept(cluster):

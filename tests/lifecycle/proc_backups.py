@@ -30,6 +30,7 @@ def restore_running(cluster, rng):
     server.insist("discoctl snapshot restore /root/backup.snap")
     cluster.application.roll_back(backup.writes)
     cluster.application.mesh_written = not backup.old
+    cluster.application.history_written = not backup.old
     _readmit(cluster, backup, cluster.hosts)
     _remove_absent_nodes(cluster, backup)
     # The CA may have gone back, which is a rotation.
@@ -80,6 +81,7 @@ def _restore_on_new_hosts(cluster, rng, backup, same_addresses, with_keys=False)
         cluster.retire(server)
     cluster.application.roll_back(backup.writes)
     cluster.application.mesh_written = not backup.old
+    cluster.application.history_written = not backup.old
     if same_addresses:
         cluster.spare = lost + [host for host in cluster.spare if host not in lost]
 

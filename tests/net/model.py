@@ -156,6 +156,13 @@ class Model:
                            for c in self.admin("GET", "coordinate/nodes")}
         return s
 
+    def read_versions(self):
+        """Returns the history of each key that has one."""
+        lists = {key: self.client.rpc(self.root, "Disco.KeyHistory", {"Key": key}).body["Versions"]
+                 for key in requests.KEYS}
+        return {key: [(v["ModifyIndex"], repr(v["Value"])) for v in versions]
+                for key, versions in lists.items() if versions}
+
     def refresh(self):
         """Reads the state.  The servers' part changes only through the Raft log."""
         s, index = dict(self.state), self.last_index()
@@ -172,6 +179,9 @@ class Model:
             s["legacy"] = {row["ID"]: (row["Name"], row["Rules"], row["Type"])
                            for row in self.admin("GET", "acl/list") or []
                            if row["Type"] == "client"}
+            s["versions"] = self.read_versions()
+            s["retention"] = {row["Prefix"]: {**row, "UsedBytes": 0}
+                              for row in self.admin("GET", "disco/kv/retention")}
             s["autopilot"] = {"": self.admin("GET", "operator/autopilot/configuration")}
             s["ca"] = {"": self.admin("GET", "connect/ca/configuration")}
         s["local service"] = self.admin("GET", "agent/services")
@@ -205,6 +215,7 @@ class Model:
         self.admin("PUT", "acl/auth-method", {**d.acl_object("method"), "Name": "login"})
         self.admin("PUT", "acl/binding-rule",
                    {"AuthMethod": "login", "BindType": "service", "BindName": "web"})
+        self.admin("PUT", "disco/kv/retention?prefix=&versions=3")
         self.refresh()
         self.fixtures = {table: set(self.state[table]) for table in ACL_PATHS}
         self.manager = oracle.Token(self.root, [("acl", True, "", "write")], True,
@@ -440,6 +451,7 @@ class Model:
                     continue
                 if table == "key":
                     self.admin("DELETE", "kv/" + key)
+                    self.admin("DELETE", "disco/kv/history/" + key)
                 elif table == "entry":
                     # The source of an intention may read it, too.
                     if not any(token.may("read", "intention", source["Name"])
@@ -500,7 +512,8 @@ class Model:
         unused = [(k, v) for k in VERBS for v in VERBS[k] if (k, v) not in self.draw.used_verbs]
         told.told(not unused, "every transaction verb was sent", unused)
         idle = [t for t in ("node", "service", "check", "key", "session", "query", "token",
-                            "local service", "local check", "entry", "intention", "lease")
+                            "local service", "local check", "entry", "intention", "lease",
+                            "versions")
                 if not self.changed[t]]
         told.told(not idle and self.sent["pairs"] > 0,
                   "limited tokens have changed every kind of row, and reads were compared", idle)

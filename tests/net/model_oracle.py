@@ -158,6 +158,10 @@ class Change:
 
     def may_change(self, table, key):
         old, new = self.before[table].get(key), self.after[table].get(key)
+        if table == "versions":
+            # A write that may change the key also changes its history.
+            changed = self.before["key"].get(key) != self.after["key"].get(key)
+            return self.writes("key", key) or changed and self.may_change("key", key)
         if table == "local service" and old is not None:
             # Removing a proxy takes no permission for its destination.
             old = {**old, "Kind": ""}
@@ -206,7 +210,7 @@ def may_read(token, host, state, table, key):
         return reads("service", row["Service"])
     if table == "local check":
         return reads("service", row["ServiceName"]) if row["ServiceName"] else reads("node", host)
-    if table == "key":
+    if table in ("key", "versions"):
         return reads("key", key)
     if table == "session":
         return reads("session", row["Node"])

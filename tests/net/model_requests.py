@@ -154,6 +154,11 @@ class Draw:
         verb = self.verb("KV", self.verbs["KV"])
         return {"Op": verb, "DirEnt": self.entry(verb)}
 
+    def version(self):
+        """Returns a key and the index of one of its versions, which may be missing."""
+        key = self.one(KEYS)
+        return key, self.one([index for index, _ in self.state["versions"].get(key, [])] + [1])
+
     def session(self):
         node = self.one(NODES)
         checks = sorted(k[1] for k in self.state["check"] if k[0] == node.lower())
@@ -447,6 +452,19 @@ KINDS = {
     "KVS.List": rows(lambda d: {"Key": d.one(KEY_PREFIXES)}, table="key"),
     "KVS.ListKeys": rows(lambda d: {"Prefix": d.one(KEY_PREFIXES), "Seperator": d.one(["", "/"])},
                          table="key", weight=3, names=("key", listed("Keys"))),
+    "GET /v1/disco/kv/history/": rows(lambda d: (d.one(KEYS), None), table="key", weight=2),
+    "Disco.KeyHistory": rows(lambda d: {"Key": d.one(KEYS)}, table="key", weight=2),
+    "PUT /v1/disco/kv/rollback/": rows(lambda d: ("%s?index=%d" % d.version(), None), weight=3),
+    "Disco.RollBackKey": rows(lambda d: dict(zip(("Key", "Version"), d.version())), weight=3),
+    "DELETE /v1/disco/kv/history/": rows(lambda d: (
+        d.one([d.one(KEYS), d.one(KEY_PREFIXES) + "?recurse"]), None), weight=2),
+    "Disco.PurgeKeyHistory": rows(lambda d: {"Key": d.one(KEYS + KEY_PREFIXES),
+                                             "Recurse": d.chance(.5)}, weight=2),
+    **each(needs("operator:read"), "GET /v1/disco/kv/retention, Disco.KeyRetention"),
+    **each(needs("operator:write", tail("?prefix=other/")),
+           "PUT /v1/disco/kv/retention, DELETE /v1/disco/kv/retention"),
+    "Disco.SetKeyRetention": needs("operator:write", lambda d: {
+        "Rule": {"Prefix": "other/"}, "Remove": True}),
     "PUT /v1/session/create": rows(lambda d: ("", d.session()), weight=5),
     **each(rows(by_id("session"), weight=2), "PUT /v1/session/destroy/, PUT /v1/session/renew/"),
     "Session.Apply": rows(lambda d: {"Op": d.one(["create", "destroy", "get"]), "Session": {

@@ -99,6 +99,8 @@ static const struct {
 	{ "/v1/kv/a/../b/.", true, "/v1/kv/a/../b/." },
 	{ "/v1/kv//a//b//", true, "/v1/kv/a//b//" },
 	{ "//v1//kv///a", false, "/v1/kv/a" },
+	{ "/v1/disco/kv/history/a//b", true, "/v1/disco/kv/history/a//b" },
+	{ "/v1//disco/kv/rollback//a/..", true, "/v1/disco/kv/rollback/a/.." },
 	{ "/v1/kv", true, "/v1/kv" },
 	{ "/v1/kvs//a", true, "/v1/kvs/a" },
 	{ "//v1/agent//reload", true, "/v1/agent/reload" },

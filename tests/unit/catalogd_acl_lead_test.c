@@ -295,6 +295,11 @@ START_TEST(waits_for_servers_that_do_not_know_it)
 	b.p[0] = ENTRY_LEASE;
 	ck_assert(!entry_fits(w.srv, &b, NULL));
 	schema_clear(&acl_token_schema, &token);
+	/* It would also skip a retention rule of key history. */
+	str_set(&r.error, NULL);
+	b.p[0] = ENTRY_KEY_HISTORY;
+	ck_assert(!entry_fits(w.srv, &b, &r));
+	ck_assert_ptr_nonnull(strstr(r.error, "upgrade node2"));
 	free(r.error);
 	wb_free(&b);
 	ev_timer_free(o.answer);

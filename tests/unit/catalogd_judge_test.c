@@ -18,6 +18,7 @@
 #include "common/types/chain.h"
 #include "common/types/connect.h"
 #include "common/types/config_entry.h"
+#include "common/types/key_history.h"
 #include "common/types/lease.h"
 #include "common/types/phase.h"
 #include "common/types/msg.h"
@@ -79,6 +80,10 @@ static const struct { const char *method, *json; } requests[] = {
 	    "\"ID\":\"new\",\"Address\":\"10.0.0.9\",\"TTL\":\"1h\"}}" },
 	{ "Lease.Renew", "{\"Lease\":{\"Name\":\"new\",\"ID\":\"new\"}}" },
 	{ "KVS.Get", "{\"Key\":\"k-unseen\"}" },
+	{ "Disco.KeyHistory", "{\"Key\":\"k-unseen\"}" },
+	{ "Disco.RollBackKey", "{\"Key\":\"k-unseen\",\"Version\":1}" },
+	{ "Disco.PurgeKeyHistory", "{\"Key\":\"k-unseen\"}" },
+	{ "Disco.SetKeyRetention", "{\"Remove\":true}" },
 	{ "Session.Apply", "{\"Op\":\"create\",\"Session\":"
 	    "{\"Node\":\"n-unseen\"}}" },
 	{ "Session.Get", "{\"SessionID\":\"SESSION\"}" },

@@ -15,6 +15,7 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
+#include "catalogd/store/store_key_history.h"
 
 #define LOOK_MS		1000
 #define BY_MAX		128	/* bytes of who asked, as an agent says */
@@ -114,7 +115,7 @@ history_stamp(struct server *srv, struct cause *o, const struct acl *acl)
 {
 	char *by;
 
-	if (!history_recording(srv)) {
+	if (!history_recording(srv) && !store_key_history_on(srv->store)) {
 		schema_clear(&cause_schema, o);
 		return;
 	}

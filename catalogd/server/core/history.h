@@ -27,7 +27,7 @@ char *history_author(const struct server *, const struct acl *,
     const char *claim);
 /*
  * Stamps the cause of a new entry with the time and with history_author().  If
- * history is not being recorded, the cause is cleared.
+ * neither this history nor that of keys is recorded, the cause is cleared.
  */
 void history_stamp(struct server *, struct cause *, const struct acl *);
 /*

@@ -87,6 +87,8 @@ struct server {
 	uint64_t		 history_ms;
 	/* rpc/conditions.c: this node's, as discod has sent them. */
 	struct condition_report	 conditions;
+	/* rpc/key_history.c: NULL until there is a retention rule. */
+	struct ev_timer		*key_history_timer;
 	/* quota_use.c */
 	struct limit_peak	 quota_use[QUOTA_IDS];
 

@@ -130,6 +130,8 @@ entry_fits(const struct server *srv, const struct wbuf *entry,
 		return config_ready(srv, r);
 	if (entry->len > 0 && entry->p[0] == ENTRY_LEASE)
 		return expiry_ready(srv, r);
+	if (entry->len > 0 && entry->p[0] == ENTRY_KEY_HISTORY)
+		return peers_ready(srv, KEY_HISTORY_MINOR, r);
 	if (entry->len > 0 && entry->p[0] == ENTRY_CA &&
 	    (older = server_older(srv, CA_MINOR)) != NULL) {
 		if (r != NULL)

@@ -21,6 +21,7 @@ struct wbuf;
 #define CONFIG_MINOR	5	/* configuration entries and intentions */
 #define EXPIRY_MINOR	5	/* leases, and keys with a TTL */
 #define HISTORY_MINOR	4
+#define KEY_HISTORY_MINOR 5
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
 #define NEWER_FIELDS_MINOR 5	/* S_NEWER */

@@ -269,8 +269,7 @@ may_connect(const struct reply *r, const struct service_request *q)
 
 /* ---- keys ---- */
 
-/* One operation on a key, as KVS.Apply and Txn.Apply have them. */
-static bool
+bool
 judge_key_op(const struct acl *acl, const char *op, const char *key,
     struct reply *r)
 {

@@ -24,6 +24,9 @@ judge_fn judge_query, judge_query_get, judge_explain;
 judge_fn judge_event, judge_report;
 judge_fn judge_intention, judge_intentions;
 
+/* Authorizes one operation on a key, as KVS.Apply and Txn.Apply have them. */
+bool judge_key_op(const struct acl *, const char *op, const char *key,
+    struct reply *);
 /*
  * Authorizes one operation of a transaction, whose defaults are filled in.  The
  * store has the rows as the earlier operations leave them.  A denial sets r's

@@ -11,6 +11,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/authz_request.h"
+#include "catalogd/server/rpc/key_history.h"
 #include "catalogd/server/rpc/kv.h"
 #include "catalogd/server/rpc/session.h"
 #include "common/base/log.h"
@@ -99,6 +100,7 @@ kvs_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		return;
 	}
 	str_set(&req->token, NULL);
+	key_history_stamp(srv, &req->cause, r->acl);
 	store_entry_kv(entry, req);
 }
 

@@ -17,6 +17,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/expiry.h"
+#include "catalogd/server/rpc/key_history.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/session.h"
 #include "common/base/duration.h"
@@ -74,7 +75,10 @@ session_expire(struct server *srv, const char *id, struct wbuf *entry)
 	req.datacenter = srv->agent.datacenter;
 	req.op = (char *)(uintptr_t)"destroy";
 	req.session.id = (char *)(uintptr_t)id;
+	req.cause.by = xstrdup("session TTL");
+	key_history_stamp(srv, &req.cause, NULL);
 	store_entry_session(entry, &req);
+	schema_clear(&cause_schema, &req.cause);
 }
 
 static bool
@@ -354,6 +358,7 @@ session_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		str_set(&x->id, id);
 	}
 	str_set(&req->token, NULL);
+	key_history_stamp(srv, &req->cause, r->acl);
 	store_entry_session(entry, req);
 }
 

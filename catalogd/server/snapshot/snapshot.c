@@ -28,6 +28,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/expiry.h"
+#include "catalogd/server/rpc/key_history.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
 #include "catalogd/server/snapshot/amend.h"
@@ -156,6 +157,7 @@ install(struct server *srv, struct store *store)
 		return;
 	session_set_established(srv, server_established(srv));
 	expiry_set_established(srv, server_established(srv));
+	key_history_review(srv);
 	watch_wake_all(srv, call_stop_waiting);
 	srv->env.names(srv->env.arg);
 	ca_changed(srv);

@@ -1,0 +1,225 @@
+/*
+ * The RPC methods of key history, and the timer that expires old versions.
+ */
+#include <stdlib.h>
+
+#include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/history.h"
+#include "catalogd/server/core/method.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/state.h"
+#include "catalogd/server/rpc/authz_request.h"
+#include "catalogd/server/rpc/key_history.h"
+#include "catalogd/server/rpc/kv.h"
+#include "catalogd/store/store_key_history.h"
+#include "common/codec/msgpack.h"
+
+/* Expiry costs at most one log entry in this time. */
+#define EXPIRE_MS	5000
+
+void
+key_history_stamp(struct server *srv, struct cause *cause,
+    const struct acl *acl)
+{
+	if (store_key_history_on(srv->store))
+		history_stamp(srv, cause, acl);
+	else
+		schema_clear(&cause_schema, cause);
+}
+
+/* ---- expiry ---- */
+
+static void
+on_expire(void *arg)
+{
+	struct server			*srv = arg;
+	struct key_history_entry	 e = {
+		.op = KEY_HISTORY_EXPIRE, .now = ev_wall_ns()
+	};
+	struct wbuf			 w;
+
+	if (server_established(srv) &&
+	    store_key_history_due(srv->store, e.now)) {
+		wb_init(&w, 0);
+		store_entry_key_history(&w, &e);
+		server_propose(srv, &w);
+		wb_free(&w);
+	}
+	key_history_review(srv);
+}
+
+void
+key_history_review(struct server *srv)
+{
+	if (!store_key_history_on(srv->store))
+		return;
+	if (srv->key_history_timer == NULL)
+		srv->key_history_timer = ev_timer_new(srv->ev, on_expire, srv);
+	if (!ev_timer_pending(srv->key_history_timer))
+		ev_timer_set(srv->key_history_timer, EXPIRE_MS);
+}
+
+/* ---- Disco.KeyRetention, Disco.SetKeyRetention ---- */
+
+static void
+key_retention_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct key_retention_list	list = { 0 };
+
+	(void)req;
+	store_key_retention(srv->store, &list.rules);
+	META_PUT(&list, meta);
+	reply_encode(r, &key_retention_list_schema, &list);
+	free(list.rules.item);
+}
+
+static void
+key_retention_set_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	const struct key_retention_request	*req = arg;
+	struct key_history_entry		 e = { 0 };
+	const char				*error;
+
+	(void)srv;
+	if (req->remove) {
+		e.op = KEY_HISTORY_REMOVE_RULE;
+		e.key = req->rule.prefix;
+	} else if ((error = key_retention_error(&req->rule)) != NULL) {
+		reply_error(r, "%s", error);
+		return;
+	} else {
+		e.op = KEY_HISTORY_SET_RULE;
+		e.rule = req->rule;
+	}
+	store_entry_key_history(entry, &e);
+}
+
+/* ---- Disco.KeyHistory ---- */
+
+static void
+key_history_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct key_request	*req = arg;
+	struct key_version_list		 list = { 0 };
+
+	list.enabled = store_key_history_covers(srv->store, req->key);
+	store_key_versions(srv->store, req->key, &list.versions);
+	META_PUT(&list, meta);
+	reply_encode(r, &key_version_list_schema, &list);
+	free(list.versions.item);
+}
+
+/* ---- Disco.RollBackKey ---- */
+
+static bool
+judge_rollback(struct server *srv, const struct acl *acl, const void *arg,
+    struct reply *r)
+{
+	const struct key_rollback_request	*req = arg;
+
+	(void)srv;
+	return may(acl, ACL_KEY, MAY_WRITE, req->key, r);
+}
+
+/*
+ * Returns the ModifyIndex that the key must have.  That of the current version
+ * is accepted too, although a lock or a deletion makes the two differ.
+ */
+static uint64_t
+expected_index(const struct store *s, const struct key_rollback_request *req,
+    const struct key_version *current)
+{
+	const struct dir_entry	*e = store_key(s, req->key);
+
+	if (req->cas_index != current->modify_index)
+		return req->cas_index;
+	return e != NULL ? e->modify_index : 0;
+}
+
+static void
+key_rollback_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	static const char *const	 ops[2][2] = {
+		{ "set", "cas" }, { "delete", "delete-cas" }
+	};
+	struct key_rollback_request	*req = arg;
+	struct key_version_vec		 all = { 0 };
+	const struct key_version	*v = NULL;
+	struct kvs_request		 q = { .entry.key = req->key };
+
+	if (!kvs_allowed(srv, "set", &q.entry, r))
+		return;
+	store_key_versions(srv->store, req->key, &all);
+	for (size_t i = 0; i < all.n && v == NULL; i++)
+		if (all.item[i].modify_index == req->version)
+			v = &all.item[i];
+	if (v == NULL)
+		reply_encode(r, &key_rollback_result_schema,
+		    &(struct key_rollback_result){ .found = false });
+	else {
+		key_history_stamp(srv, &req->cause, r->acl);
+		q.op = (char *)(uintptr_t)ops[v->deleted][req->cas];
+		q.entry.value = v->value;
+		q.entry.flags = v->flags;
+		q.entry.modify_index = expected_index(srv->store, req, all.item);
+		q.cause = req->cause;
+		store_entry_kv(entry, &q);
+	}
+	free(all.item);
+}
+
+/* The store's result is false for an operation that has no condition. */
+static void
+key_rollback_done(struct server *srv, const void *arg, uint64_t index,
+    struct reply *r)
+{
+	const struct key_rollback_request	*req = arg;
+	struct key_rollback_result		 result = { .found = true };
+	struct rbuf				 body;
+
+	(void)srv;
+	(void)index;
+	rb_init(&body, r->body.p, r->body.len);
+	result.done = !req->cas || mp_get_bool(&body);
+	wb_reset(&r->body);
+	reply_encode(r, &key_rollback_result_schema, &result);
+}
+
+/* ---- Disco.PurgeKeyHistory ---- */
+
+static bool
+judge_purge(struct server *srv, const struct acl *acl, const void *arg,
+    struct reply *r)
+{
+	const struct key_purge_request	*req = arg;
+
+	(void)srv;
+	return judge_key_op(acl, req->recurse ? "delete-tree" : "delete",
+	    req->key, r);
+}
+
+static void
+key_purge_write(struct server *srv, void *arg, struct wbuf *entry,
+    struct reply *r)
+{
+	const struct key_purge_request	*req = arg;
+	const struct key_history_entry	 e = {
+		.op = req->recurse ? KEY_HISTORY_PURGE_PREFIX :
+		    KEY_HISTORY_PURGE_KEY,
+		.key = req->key
+	};
+
+	(void)srv;
+	(void)r;
+	store_entry_key_history(entry, &e);
+}
+
+ANSWER_METHOD(key_retention)
+WRITE_METHOD(key_retention_set, .yes = true)
+ANSWER_METHOD(key_history, .judge = judge_key)
+WRITE_METHOD(key_rollback, .judge = judge_rollback, .done = key_rollback_done)
+WRITE_METHOD(key_purge, .judge = judge_purge, .yes = true)

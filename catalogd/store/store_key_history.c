@@ -1,0 +1,688 @@
+/*
+ * The table of key history, its log entry and its snapshot records.
+ *
+ * A row is one change of one key.  It holds the version that the change
+ * replaced, so the current value is not stored twice, and a version's age
+ * counts from the time at which it stopped being current.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/store/store_key_history.h"
+#include "catalogd/store/store_snapshot.h"
+#include "common/base/util.h"
+
+/* Holds the index of the last ENTRY_KEY_HISTORY, which a restore must pass. */
+#define TABLE_INDEX	"disco-key-history"
+#define RULE_RECORD	KEY_HISTORY_RECORD "rule."
+#define CHANGE_RECORD	KEY_HISTORY_RECORD "change."
+
+/*
+ * Live is the key's ModifyIndex after the change and any later locking, or 0 if
+ * the change deleted the key.  If the newest change does not match the key, the
+ * key was written without history, for example while Consul had the backup.
+ *
+ * At is 0 if the entry had no time.  Old has no index if the change created a
+ * key that had no history.
+ */
+#define KEY_CHANGE(F, T)						\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	F(T, UINT, , index, "Index", 0, NULL)				\
+	F(T, UINT, , live, "Live", 0, NULL)				\
+	F(T, INT, , at, "At", 0, NULL)					\
+	F(T, STR, , by, "By", 0, NULL)					\
+	F(T, STRUCT, key_version, old, "Old", 0, NULL)
+SCHEMA_DECLARE(key_change, KEY_CHANGE)
+SCHEMA_DEFINE(key_change, KEY_CHANGE)
+SCHEMA_DEFINE(key_history_entry, KEY_HISTORY_ENTRY)
+
+struct change_row {
+	RB_ENTRY(change_row)	 key_entry, age_entry;
+	struct rule		*rule;		/* NULL: not assigned yet */
+	struct key_change	 c;
+};
+RB_HEAD(by_key, change_row);			/* then the newest first */
+RB_HEAD(by_age, change_row);			/* the oldest first */
+
+struct rule {
+	TAILQ_ENTRY(rule)	 entry;
+	struct key_retention	 r;		/* its prefix is never NULL */
+	struct by_age		 rows;
+	uint64_t		 burst_index;	/* the last entry with a row */
+	uint64_t		 burst_bytes;	/* what that entry has added */
+};
+TAILQ_HEAD(rule_list, rule);			/* by prefix */
+
+/* The store has this only while there is a rule. */
+struct key_history {
+	struct rule_list	 rules;
+	struct by_key		 rows;
+	size_t			 undated;	/* rows without a time */
+};
+
+static int
+index_cmp(uint64_t a, uint64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+static int
+key_cmp(struct change_row *a, struct change_row *b)
+{
+	int	c = strcmp(a->c.key, b->c.key);
+
+	return c != 0 ? c : index_cmp(b->c.index, a->c.index);
+}
+
+static int
+age_cmp(struct change_row *a, struct change_row *b)
+{
+	int	c = index_cmp(a->c.index, b->c.index);
+
+	return c != 0 ? c : strcmp(a->c.key, b->c.key);
+}
+
+RB_GENERATE_INTERNAL(by_key, change_row, key_entry, key_cmp,
+    static __attribute__((unused)))
+RB_GENERATE_INTERNAL(by_age, change_row, age_entry, age_cmp,
+    static __attribute__((unused)))
+
+static bool
+begins(const char *s, const char *prefix)
+{
+	return strncmp(s, prefix, strlen(prefix)) == 0;
+}
+
+/* ---- rows ---- */
+
+static uint64_t
+change_bytes(const struct key_change *c)
+{
+	return KEY_HISTORY_OVERHEAD + strlen(c->key) + c->old.value.n +
+	    strlen(str_or(c->by, "")) + strlen(str_or(c->old.author, ""));
+}
+
+/* Returns the newest row of the first key that is not less than this one. */
+static struct change_row *
+row_from(struct key_history *h, const char *key)
+{
+	struct change_row	want = {
+		.c = { .key = (char *)(uintptr_t)key, .index = UINT64_MAX }
+	};
+
+	return RB_NFIND(by_key, &h->rows, &want);
+}
+
+static struct change_row *
+row_if_key(struct change_row *row, const char *key)
+{
+	return row != NULL && strcmp(row->c.key, key) == 0 ? row : NULL;
+}
+
+static struct change_row *
+row_newest(struct key_history *h, const char *key)
+{
+	return row_if_key(row_from(h, key), key);
+}
+
+static struct change_row *
+row_older(struct change_row *row)
+{
+	return row_if_key(RB_NEXT(by_key, NULL, row), row->c.key);
+}
+
+static void
+row_assign(struct change_row *row, struct rule *rule)
+{
+	if (row->rule != NULL) {
+		RB_REMOVE(by_age, &row->rule->rows, row);
+		row->rule->r.used_bytes -= change_bytes(&row->c);
+	}
+	row->rule = rule;
+	if (rule != NULL) {
+		RB_INSERT(by_age, &rule->rows, row);
+		rule->r.used_bytes += change_bytes(&row->c);
+	}
+}
+
+static void
+row_remove(struct key_history *h, struct change_row *row)
+{
+	row_assign(row, NULL);
+	RB_REMOVE(by_key, &h->rows, row);
+	h->undated -= row->c.at == 0;
+	schema_clear(&key_change_schema, &row->c);
+	free(row);
+}
+
+/* Stores a copy of the change, in place of any with its key and index. */
+static struct change_row *
+row_add(struct key_history *h, const struct key_change *c)
+{
+	struct change_row	*row = xcalloc(1, sizeof(*row)), *same;
+
+	schema_copy(&key_change_schema, &row->c, c);
+	while ((same = RB_INSERT(by_key, &h->rows, row)) != NULL)
+		row_remove(h, same);
+	h->undated += row->c.at == 0;
+	return row;
+}
+
+/* Keeps the newest n rows of a key. */
+static void
+key_trim(struct key_history *h, const char *key, uint64_t n)
+{
+	struct change_row	*row, *older;
+
+	for (row = row_newest(h, key); row != NULL; row = older) {
+		older = row_older(row);
+		if (n > 0)
+			n--;
+		else
+			row_remove(h, row);
+	}
+}
+
+static void
+prefix_purge(struct key_history *h, const char *prefix)
+{
+	struct change_row	*row, *next;
+
+	for (row = row_from(h, prefix); row != NULL &&
+	    begins(row->c.key, prefix); row = next) {
+		next = RB_NEXT(by_key, &h->rows, row);
+		row_remove(h, row);
+	}
+}
+
+/* ---- rules ---- */
+
+/* Of the prefixes of a key, the longest is the last in the list. */
+static struct rule *
+rule_of(const struct key_history *h, const char *key)
+{
+	struct rule	*rule, *found = NULL;
+
+	if (h == NULL || begins(key, STORE_OWN_KEYS))
+		return NULL;
+	TAILQ_FOREACH(rule, &h->rules, entry)
+		if (begins(key, rule->r.prefix))
+			found = rule;
+	return found;
+}
+
+static struct rule *
+rule_find(const struct key_history *h, const char *prefix)
+{
+	struct rule	*rule;
+
+	if (h != NULL)
+		TAILQ_FOREACH(rule, &h->rules, entry)
+			if (strcmp(rule->r.prefix, prefix) == 0)
+				return rule;
+	return NULL;
+}
+
+static void
+rule_trim(struct key_history *h, struct rule *rule)
+{
+	while (rule->r.used_bytes > rule->r.max_bytes)
+		row_remove(h, RB_MIN(by_age, &rule->rows));
+}
+
+/* Gives the rows with this prefix to the rules that cover them, or drops them. */
+static void
+rules_enforce(struct key_history *h, const char *prefix)
+{
+	struct change_row	*row, *next, *newest = NULL;
+	struct rule		*rule = NULL;
+	uint64_t		 kept = 0;
+
+	for (row = row_from(h, prefix); row != NULL &&
+	    begins(row->c.key, prefix); row = next) {
+		next = RB_NEXT(by_key, &h->rows, row);
+		if (row_if_key(newest, row->c.key) == NULL) {
+			rule = rule_of(h, row->c.key);
+			newest = rule != NULL ? row : NULL;
+			kept = 0;
+		}
+		if (rule == NULL || kept++ >= rule->r.versions)
+			row_remove(h, row);
+		else if (row->rule != rule)
+			row_assign(row, rule);
+	}
+	TAILQ_FOREACH(rule, &h->rules, entry)
+		rule_trim(h, rule);
+}
+
+static struct key_history *
+history_of(struct store *s)
+{
+	if (s->key_history == NULL) {
+		s->key_history = xcalloc(1, sizeof(*s->key_history));
+		TAILQ_INIT(&s->key_history->rules);
+	}
+	return s->key_history;
+}
+
+/* Returns NULL if the rule can be stored, or else an error to be freed. */
+static char *
+rule_refusal(const struct key_history *h, const struct key_retention *r)
+{
+	const char		*error = key_retention_error(r);
+	const struct rule	*other;
+	uint64_t		 reserved = 0;
+	size_t			 n = 0;
+	char			*text = NULL;
+
+	if (error != NULL)
+		return xstrdup(error);
+	if (h != NULL)
+		TAILQ_FOREACH(other, &h->rules, entry)
+			if (strcmp(other->r.prefix, str_or(r->prefix, "")) != 0) {
+				reserved += other->r.max_bytes;
+				n++;
+			}
+	if (n >= RETENTION_RULES_MAX)
+		xasprintf(&text, "key history is limited to %d prefixes; "
+		    "delete another retention rule", RETENTION_RULES_MAX);
+	else if (reserved + r->max_bytes > RETENTION_TOTAL_BYTES)
+		xasprintf(&text, "key history is limited to %u bytes, and "
+		    "other prefixes reserve %llu; lower max-bytes",
+		    RETENTION_TOTAL_BYTES, (unsigned long long)reserved);
+	return text;
+}
+
+/* Adds or updates a rule.  The caller must call rules_enforce() afterwards. */
+static void
+rule_put(struct key_history *h, const struct key_retention *r)
+{
+	const char	*prefix = str_or(r->prefix, "");
+	struct rule	*rule = rule_find(h, prefix), *next;
+
+	if (rule == NULL) {
+		rule = xcalloc(1, sizeof(*rule));
+		rule->r.prefix = xstrdup(prefix);
+		TAILQ_FOREACH(next, &h->rules, entry)
+			if (strcmp(next->r.prefix, prefix) > 0)
+				break;
+		if (next != NULL)
+			TAILQ_INSERT_BEFORE(next, rule, entry);
+		else
+			TAILQ_INSERT_TAIL(&h->rules, rule, entry);
+	}
+	rule->r.versions = r->versions;
+	rule->r.max_age = r->max_age;
+	rule->r.max_bytes = r->max_bytes;
+}
+
+static void
+rule_remove(struct key_history *h, struct rule *rule)
+{
+	TAILQ_REMOVE(&h->rules, rule, entry);
+	rules_enforce(h, rule->r.prefix);
+	free(rule->r.prefix);
+	free(rule);
+}
+
+void
+key_history_clear(struct store *s)
+{
+	struct key_history	*h = s->key_history;
+
+	if (h == NULL)
+		return;
+	prefix_purge(h, "");
+	while (!TAILQ_EMPTY(&h->rules))
+		rule_remove(h, TAILQ_FIRST(&h->rules));
+	free(h);
+	s->key_history = NULL;
+}
+
+static void
+clear_if_unused(struct store *s)
+{
+	if (s->key_history != NULL && TAILQ_EMPTY(&s->key_history->rules))
+		key_history_clear(s);
+}
+
+/* ---- recording ---- */
+
+static uint64_t
+live_index(const struct dir_entry *e)
+{
+	return e != NULL ? e->modify_index : 0;
+}
+
+/* Describes a key, or its absence.  The result borrows from the arguments. */
+static struct key_version
+version_of(const struct dir_entry *e, const struct change_row *newest)
+{
+	struct key_version	v = {
+		.modify_index = live_index(e), .deleted = e == NULL
+	};
+
+	if (e != NULL) {
+		v.value = e->value;
+		v.flags = e->flags;
+	}
+	if (newest != NULL && newest->c.live == live_index(e)) {
+		v.modify_index = newest->c.index;
+		v.time = gotime_of(newest->c.at);
+		v.author = newest->c.by;
+	}
+	return v;
+}
+
+static bool
+same_content(const struct dir_entry *a, const struct dir_entry *b)
+{
+	return a != NULL && b != NULL && a->flags == b->flags &&
+	    a->value.n == b->value.n && (a->value.n == 0 ||
+	    memcmp(a->value.p, b->value.p, a->value.n) == 0);
+}
+
+/*
+ * Records that a key changes.  old or new is NULL if the key does not exist.
+ *
+ * One entry adds at most the rule's bytes, because more would evict its own
+ * rows.  Returns false once the entry has reached that limit.  A key whose
+ * change is not recorded loses its history, so that the history has no gap.
+ */
+static bool
+record(struct store *s, struct rule *rule, uint64_t index,
+    const struct dir_entry *old, const struct dir_entry *new)
+{
+	struct key_history	*h = s->key_history;
+	const struct cause	*cause = s->history.stamp;
+	struct key_change	 c = {
+		.key = old != NULL ? old->key : new->key, .index = index,
+		.live = new != NULL ? index : 0
+	};
+	struct change_row	*newest = row_newest(h, c.key);
+	uint64_t		 bytes;
+
+	/* A lock makes no version, and a transaction makes one per key. */
+	if (same_content(old, new) ||
+	    (newest != NULL && newest->c.index == index)) {
+		if (newest != NULL && newest->c.live == live_index(old))
+			newest->c.live = c.live;
+		return true;
+	}
+	if (cause != NULL) {
+		c.at = cause->at;
+		c.by = cause->by;
+	}
+	c.old = version_of(old, newest);
+	/* This transaction has locked the key, and versions need unique IDs. */
+	if (c.old.modify_index == index)
+		c.old.modify_index--;
+
+	if (rule->burst_index != index)
+		rule->burst_bytes = 0;
+	rule->burst_index = index;
+	bytes = change_bytes(&c);
+	if (rule->burst_bytes + bytes > rule->r.max_bytes) {
+		key_trim(h, c.key, 0);
+		return bytes > rule->r.max_bytes;
+	}
+	rule->burst_bytes += bytes;
+	row_assign(row_add(h, &c), rule);
+	key_trim(h, c.key, rule->r.versions);
+	rule_trim(h, rule);
+	return true;
+}
+
+void
+key_history_change(struct store *s, uint64_t index, const struct kv_row *row,
+    const struct dir_entry *new)
+{
+	const struct dir_entry	*old = row != NULL ? &row->e : NULL;
+	const char		*key = old != NULL ? old->key : new->key;
+	struct rule		*rule;
+
+	if (!str_empty(key) && (rule = rule_of(s->key_history, key)) != NULL)
+		(void)record(s, rule, index, old, new);
+}
+
+/* Records the deletion of a rule's keys.  Returns false if it left some out. */
+static bool
+record_tree(struct store *s, struct rule *rule, uint64_t index,
+    const char *prefix)
+{
+	struct trie_leaf	*l = trie_first(&s->keys, prefix);
+	const struct rule	*owner;
+
+	while (l != NULL && store_visit(s)) {
+		owner = rule_of(s->key_history, l->key);
+		if (owner == rule &&
+		    !record(s, rule, index, store_key(s, l->key), NULL))
+			return false;
+		l = owner == rule || owner == NULL ? trie_next(l, prefix) :
+		    trie_next_past(l, strlen(owner->r.prefix), prefix);
+	}
+	return true;
+}
+
+void
+key_history_delete_tree(struct store *s, uint64_t index, const char *prefix)
+{
+	struct key_history	*h = s->key_history;
+	struct change_row	*row;
+	struct rule		*rule;
+	const char		*common;
+
+	TAILQ_FOREACH(rule, &h->rules, entry) {
+		if (begins(rule->r.prefix, prefix))
+			common = rule->r.prefix;
+		else if (rule == rule_of(h, prefix))
+			common = prefix;
+		else
+			continue;
+		if (record_tree(s, rule, index, common))
+			continue;
+		/* The keys that were left out would have evicted these. */
+		while ((row = RB_MIN(by_age, &rule->rows)) != NULL &&
+		    row->c.index < index)
+			row_remove(h, row);
+	}
+}
+
+/* ---- log entries ---- */
+
+/* Returns the rule's oldest row if that has expired. */
+static struct change_row *
+row_expired(struct rule *rule, int64_t now)
+{
+	struct change_row	*row = RB_MIN(by_age, &rule->rows);
+
+	return row != NULL && now > row->c.at &&
+	    (uint64_t)now - (uint64_t)row->c.at > (uint64_t)rule->r.max_age ?
+	    row : NULL;
+}
+
+/* An entry that was proposed just before the first rule has no time. */
+static void
+expire(struct key_history *h, int64_t now)
+{
+	struct change_row	*row;
+	struct rule		*rule;
+
+	for (row = RB_MIN(by_key, &h->rows); row != NULL && h->undated > 0;
+	    row = RB_NEXT(by_key, &h->rows, row))
+		if (row->c.at == 0) {
+			row->c.at = now;
+			h->undated--;
+		}
+	TAILQ_FOREACH(rule, &h->rules, entry)
+		while ((row = row_expired(rule, now)) != NULL)
+			row_remove(h, row);
+}
+
+void
+store_entry_key_history(struct wbuf *w, const struct key_history_entry *e)
+{
+	struct key_history_entry	versioned = *e;
+
+	versioned.format = KEY_HISTORY_FORMAT;
+	wb_u8(w, ENTRY_KEY_HISTORY);
+	schema_encode_lean(&key_history_entry_schema, &versioned, w);
+}
+
+void
+apply_key_history(struct store *s, uint64_t index,
+    const struct key_history_entry *e, struct store_answer *a)
+{
+	struct key_history	*h = s->key_history;
+	const char		*key = str_or(e->key, "");
+	struct rule		*rule;
+
+	if (e->format != KEY_HISTORY_FORMAT) {
+		a->error = xstrdup("invalid log entry: unknown format of key "
+		    "history");
+		return;
+	}
+	if (e->op == KEY_HISTORY_SET_RULE) {
+		if ((a->error = rule_refusal(h, &e->rule)) != NULL)
+			return;
+		rule_put(history_of(s), &e->rule);
+		rules_enforce(s->key_history, str_or(e->rule.prefix, ""));
+	} else if (h == NULL)
+		return;
+	else if (e->op == KEY_HISTORY_REMOVE_RULE &&
+	    (rule = rule_find(h, key)) != NULL)
+		rule_remove(h, rule);
+	else if (e->op == KEY_HISTORY_PURGE_KEY)
+		key_trim(h, key, 0);
+	else if (e->op == KEY_HISTORY_PURGE_PREFIX)
+		prefix_purge(h, key);
+	else if (e->op == KEY_HISTORY_EXPIRE && e->now > 0)
+		expire(h, e->now);
+	clear_if_unused(s);
+	named_get(s, TABLE_INDEX)->value = index;
+}
+
+/* ---- reading ---- */
+
+bool
+store_key_history_on(const struct store *s)
+{
+	return s->key_history != NULL;
+}
+
+bool
+store_key_history_covers(const struct store *s, const char *key)
+{
+	return rule_of(s->key_history, str_or(key, "")) != NULL;
+}
+
+bool
+store_key_history_due(const struct store *s, int64_t now)
+{
+	struct rule	*rule;
+
+	if (s->key_history == NULL)
+		return false;
+	TAILQ_FOREACH(rule, &s->key_history->rules, entry)
+		if (row_expired(rule, now) != NULL)
+			return true;
+	return s->key_history->undated > 0;
+}
+
+void
+store_key_retention(const struct store *s, struct key_retention_vec *out)
+{
+	const struct rule	*rule;
+
+	if (s->key_history != NULL)
+		TAILQ_FOREACH(rule, &s->key_history->rules, entry)
+			*(struct key_retention *)VEC_ADD(out) = rule->r;
+}
+
+void
+store_key_versions(const struct store *s, const char *key,
+    struct key_version_vec *out)
+{
+	struct change_row	*row;
+	struct key_version	*current;
+
+	if (s->key_history == NULL ||
+	    (row = row_newest(s->key_history, str_or(key, ""))) == NULL)
+		return;
+	current = VEC_ADD(out);
+	*current = version_of(store_key(s, key), row);
+	current->current = true;
+	for (; row != NULL; row = row_older(row))
+		if (row->c.old.modify_index != 0)
+			*(struct key_version *)VEC_ADD(out) = row->c.old;
+}
+
+/* ---- snapshots ---- */
+
+void
+key_history_dump(const struct store *s, struct wbuf *w)
+{
+	struct change_row	*row;
+	struct key_retention	 r;
+	const struct rule	*rule;
+
+	if (s->key_history == NULL)
+		return;
+	TAILQ_FOREACH(rule, &s->key_history->rules, entry) {
+		r = rule->r;
+		r.used_bytes = 0;
+		snap_put_row(w, RULE_RECORD, &key_retention_schema, &r, 1);
+	}
+	RB_FOREACH(row, by_key, &s->key_history->rows)
+		snap_put_row(w, CHANGE_RECORD, &key_change_schema, &row->c,
+		    row->c.index);
+}
+
+static bool
+restore_rule(struct store *s, const char *hex)
+{
+	struct key_retention	 r;
+	char			*refusal;
+	bool			 ok;
+
+	if (!snap_get_row(hex, &key_retention_schema, &r))
+		return false;
+	refusal = rule_refusal(s->key_history, &r);
+	if ((ok = refusal == NULL))
+		rule_put(history_of(s), &r);
+	free(refusal);
+	schema_clear(&key_retention_schema, &r);
+	return ok;
+}
+
+static bool
+restore_change(struct store *s, const char *hex)
+{
+	struct key_change	c;
+	bool			ok;
+
+	if (!snap_get_row(hex, &key_change_schema, &c))
+		return false;
+	if ((ok = !str_empty(c.key) && c.index != 0))
+		(void)row_add(history_of(s), &c);
+	schema_clear(&key_change_schema, &c);
+	return ok;
+}
+
+/* Consul sorts these records by name, so they can come in any order. */
+bool
+key_history_restore(struct store *s, const char *name)
+{
+	if (begins(name, RULE_RECORD))
+		return restore_rule(s, name + strlen(RULE_RECORD));
+	return begins(name, CHANGE_RECORD) &&
+	    restore_change(s, name + strlen(CHANGE_RECORD));
+}
+
+void
+key_history_restored(struct store *s)
+{
+	clear_if_unused(s);
+	if (s->key_history != NULL)
+		rules_enforce(s->key_history, "");
+}

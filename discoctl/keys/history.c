@@ -1,0 +1,408 @@
+/*
+ * The commands for key history: kv history, rollback, purge-history and
+ * retention.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/duration.h"
+#include "common/base/utf8.h"
+#include "common/base/util.h"
+#include "common/types/key_history.h"
+#include "discoctl/keys/cmd.h"
+
+#define VALUE_SHOWN	40	/* bytes of a value in the table */
+
+/*
+ * Parses the options and returns the only argument, without a leading slash.
+ * Only a prefix can be empty.  Returns NULL with *rc set if the command ends.
+ */
+static const char *
+key_argument(struct ctl *c, const struct opt *own, const bool *is_prefix,
+    int argc, char **argv, int *rc)
+{
+	const char	*key;
+	int		 a;
+
+	if ((a = options(c, own, argc, argv, rc)) == -1)
+		return NULL;
+	*rc = 1;
+	if (argc - a > 1) {
+		fprintf(stderr, "Too many arguments (expected 1, got %d)\n",
+		    argc - a);
+		return NULL;
+	}
+	key = a < argc ? argv[a] + strspn(argv[a], "/") : NULL;
+	if (is_prefix != NULL && *is_prefix) {
+		if (key == NULL)
+			fprintf(stderr, "Error! Missing PREFIX argument; use / "
+			    "for all keys\n");
+	} else if (str_empty(key)) {
+		fprintf(stderr, "Error! Missing KEY argument\n");
+		return NULL;
+	}
+	return key;
+}
+
+/* Returns the path and the target's query, which the caller frees. */
+static char *
+path_of(const struct ctl *c, const char *endpoint, const char *key)
+{
+	char		*query = query_of(c);
+	struct wbuf	 b;
+
+	wb_init(&b, 0);
+	wb_printf(&b, "/v1/disco/kv/%s", endpoint);
+	wb_escaped(&b, key, ":/");
+	wb_str(&b, query);
+	free(query);
+	return wb_detach_str(&b);
+}
+
+static void
+add_number(char **path, const char *name, uint64_t n)
+{
+	char	text[24];
+
+	snprintf(text, sizeof(text), "%llu", (unsigned long long)n);
+	add_param(path, name, text);
+}
+
+/* Sends a write and frees the path.  Returns 1 for "true", 0, or -1 on error. */
+static int
+send_write(struct ctl *c, const char *method, char *path, const char *what)
+{
+	struct answer	ans;
+	int		rc;
+
+	if ((rc = request(c, method, path, NULL, what, &ans)) == 0) {
+		rc = strncmp(ans.body, "true", 4) == 0;
+		answer_free(&ans);
+	}
+	free(path);
+	return rc;
+}
+
+static int
+read_versions(struct ctl *c, const char *key, struct answer *ans)
+{
+	char	*path = path_of(c, "history/", key);
+	int	 rc;
+
+	rc = request(c, "GET", path, NULL, "reading the key's history", ans);
+	free(path);
+	return rc;
+}
+
+static const struct json *
+first_row(const struct answer *ans)
+{
+	return ans->json != NULL ? ans->json->child : NULL;
+}
+
+static bool
+is_set(const struct json *version, const char *field)
+{
+	const struct json	*j = json_get(version, field);
+
+	return j != NULL && j->type == JSON_BOOL && j->truth;
+}
+
+/* ---- history ---- */
+
+/* Appends the start of a value's first line, in quotes. */
+static void
+put_value(struct wbuf *b, const struct json *version)
+{
+	size_t	 len, n = 0;
+	char	*value = key_value(version, &len);
+
+	while (n < len && n < VALUE_SHOWN && (unsigned char)value[n] >= ' ')
+		n++;
+	n = utf8_good(value, n);
+	wb_u8(b, '"');
+	terminal_text(b, value, n);
+	wb_u8(b, '"');
+	if (n < len)
+		wb_printf(b, "... (%zu bytes)", len);
+	free(value);
+}
+
+static void
+add_version(struct table *t, const struct json *version)
+{
+	const char	*at = text_of(version, "Time");
+	char		 when[32] = "-", *value;
+	struct wbuf	 b;
+
+	if (strlen(at) >= 19 && strncmp(at, "0001", 4) != 0)
+		snprintf(when, sizeof(when), "%.10s %.8s UTC", at, at + 11);
+	wb_init(&b, 0);
+	if (is_set(version, "Deleted"))
+		wb_str(&b, "deleted");
+	else
+		put_value(&b, version);
+	if (is_set(version, "Current"))
+		wb_str(&b, " (current)");
+	value = wb_detach_str(&b);
+	table_row(t, "%s\t%s\t%s\t%s", text_of(version, "ModifyIndex"), when,
+	    *text_of(version, "Author") != '\0' ? text_of(version, "Author") :
+	    "-", value);
+	free(value);
+}
+
+static void
+print_versions(const struct answer *ans)
+{
+	struct table	*t = table_new(TABLE_GAP);
+
+	table_row(t, "Index\tTime\tAuthor\tValue");
+	for (const struct json *v = first_row(ans); v != NULL; v = v->next)
+		add_version(t, v);
+	table_print(t, stdout);
+	table_free(t);
+}
+
+static uint64_t
+index_of(const struct json *version)
+{
+	return strtoull(text_of(version, "ModifyIndex"), NULL, 10);
+}
+
+/* Prints the whole value of one version, and returns the exit status. */
+static int
+print_version(const struct ctl *c, const struct answer *ans, uint64_t index)
+{
+	const struct json	*v = first_row(ans);
+	char			*value;
+	size_t			 len;
+
+	while (v != NULL && index_of(v) != index)
+		v = v->next;
+	if (v == NULL || is_set(v, "Deleted")) {
+		fprintf(stderr, "Error! The key's history has no value with "
+		    "index %llu\n", (unsigned long long)index);
+		return 1;
+	}
+	if (json_wanted(c)) {
+		print_json(v);
+		return 0;
+	}
+	value = key_value(v, &len);
+	print_bytes(value, len);
+	printf("\n");
+	free(value);
+	return 0;
+}
+
+int
+cmd_kv_history(struct ctl *c, int argc, char **argv)
+{
+	uint64_t		 index = 0;
+	const struct opt	 own[] = {
+		{ "index", OPT_UINT, &index, "<uint>",
+		  "Print the whole value of the version with this index.",
+		  NULL },
+		{ 0 }
+	};
+	struct answer		 ans;
+	const char		*key;
+	int			 rc;
+
+	if ((key = key_argument(c, own, NULL, argc, argv, &rc)) == NULL)
+		return rc;
+	if (read_versions(c, key, &ans) == -1)
+		return 1;
+	rc = 0;
+	if (index != 0)
+		rc = print_version(c, &ans, index);
+	else if (json_wanted(c))
+		print_json(ans.json);
+	else
+		print_versions(&ans);
+	answer_free(&ans);
+	return rc;
+}
+
+/* ---- rollback ---- */
+
+/* Finds the newest previous value.  Prints an error if there is none. */
+static bool
+find_previous(struct ctl *c, const char *key, uint64_t *index,
+    uint64_t *current)
+{
+	const struct json	*v;
+	struct answer		 ans;
+
+	if (read_versions(c, key, &ans) == -1)
+		return false;
+	for (v = first_row(&ans); v != NULL && *index == 0; v = v->next)
+		if (is_set(v, "Current"))
+			*current = index_of(v);
+		else if (!is_set(v, "Deleted"))
+			*index = index_of(v);
+	answer_free(&ans);
+	if (*index == 0)
+		fprintf(stderr, "Error! The history of %s has no previous "
+		    "value\n", key);
+	return *index != 0;
+}
+
+int
+cmd_kv_rollback(struct ctl *c, int argc, char **argv)
+{
+	uint64_t		 index = 0, current = 0;
+	const struct opt	 own[] = {
+		{ "index", OPT_UINT, &index, "<uint>",
+		  "Restore the version with this index. Default: the previous "
+		  "value.", NULL },
+		{ 0 }
+	};
+	const char		*key;
+	char			*path;
+	bool			 cas;
+	int			 rc;
+
+	if ((key = key_argument(c, own, NULL, argc, argv, &rc)) == NULL)
+		return rc;
+	/* Another write would change which value is the previous one. */
+	cas = index == 0;
+	if (cas && !find_previous(c, key, &index, &current))
+		return 1;
+	path = path_of(c, "rollback/", key);
+	add_number(&path, "index", index);
+	if (cas)
+		add_number(&path, "cas", current);
+	rc = send_write(c, "PUT", path, "rolling back the key");
+	if (rc == 1)
+		printf("Success! Rolled back %s to index %llu\n", key,
+		    (unsigned long long)index);
+	else if (rc == 0)
+		fprintf(stderr, "Error! Did not roll back %s: it has just "
+		    "changed; check its history and try again\n", key);
+	return rc != 1;
+}
+
+/* ---- purge-history ---- */
+
+int
+cmd_kv_purge_history(struct ctl *c, int argc, char **argv)
+{
+	bool			 recurse = false;
+	const struct opt	 own[] = {
+		{ "recurse", OPT_FLAG, &recurse, NULL,
+		  "Purge the history of all keys with this prefix.", NULL },
+		{ 0 }
+	};
+	const char		*key;
+	char			*path;
+	int			 rc;
+
+	if ((key = key_argument(c, own, &recurse, argc, argv, &rc)) == NULL)
+		return rc;
+	path = path_of(c, "history/", key);
+	if (recurse)
+		add_param(&path, "recurse", "");
+	if (send_write(c, "DELETE", path, "purging the history") != 1)
+		return 1;
+	printf("Success! Purged the history of %s: %s\n",
+	    recurse ? "keys with prefix" : "key", *key != '\0' ? key : "/");
+	return 0;
+}
+
+/* ---- retention ---- */
+
+/* Sets a rule, or deletes it if limits is NULL.  Returns the exit status. */
+static int
+change_rule(struct ctl *c, const struct opt *own,
+    const struct key_retention *limits, int argc, char **argv)
+{
+	static const bool	 is_prefix = true;
+	const char		*prefix;
+	char			*path, age[32];
+	int			 rc;
+
+	if ((prefix = key_argument(c, own, &is_prefix, argc, argv, &rc)) ==
+	    NULL)
+		return rc;
+	path = path_of(c, "retention", "");
+	add_param(&path, "prefix", prefix);
+	if (limits != NULL) {
+		add_number(&path, "versions", limits->versions);
+		add_number(&path, "max-bytes", limits->max_bytes);
+		add_param(&path, "max-age",
+		    dur_format(limits->max_age, age, sizeof(age)));
+	}
+	if (send_write(c, limits != NULL ? "PUT" : "DELETE", path,
+	    "changing the retention rule") != 1)
+		return 1;
+	printf("Success! %s the retention rule for prefix: %s\n",
+	    limits != NULL ? "Set" : "Deleted", *prefix != '\0' ? prefix : "/");
+	return 0;
+}
+
+int
+cmd_kv_retention_set(struct ctl *c, int argc, char **argv)
+{
+	struct key_retention	limits = {
+		.versions = RETENTION_VERSIONS, .max_age = RETENTION_AGE,
+		.max_bytes = RETENTION_BYTES
+	};
+	const struct opt	own[] = {
+		{ "max-age", OPT_DUR, &limits.max_age, "<duration>",
+		  "Keep a version for this long after it was replaced. "
+		  "Default: 720h.", NULL },
+		{ "max-bytes", OPT_UINT, &limits.max_bytes, "<uint>",
+		  "Limit the history of all keys with the prefix to this size. "
+		  "Default: 8388608.", NULL },
+		{ "versions", OPT_UINT, &limits.versions, "<uint>",
+		  "Keep this many previous versions of each key. Default: 10.",
+		  NULL },
+		{ 0 }
+	};
+
+	return change_rule(c, own, &limits, argc, argv);
+}
+
+int
+cmd_kv_retention_delete(struct ctl *c, int argc, char **argv)
+{
+	return change_rule(c, NULL, NULL, argc, argv);
+}
+
+static void
+print_rules(const struct answer *ans)
+{
+	struct table	*t = table_new(TABLE_GAP);
+	const char	*prefix;
+
+	table_row(t, "Prefix\tVersions\tMaxAge\tMaxBytes\tUsedBytes");
+	for (const struct json *r = first_row(ans); r != NULL; r = r->next) {
+		prefix = text_of(r, "Prefix");
+		table_row(t, "%s\t%s\t%s\t%s\t%s",
+		    *prefix != '\0' ? prefix : "/", text_of(r, "Versions"),
+		    text_of(r, "MaxAge"), text_of(r, "MaxBytes"),
+		    text_of(r, "UsedBytes"));
+	}
+	table_print(t, stdout);
+	table_free(t);
+}
+
+int
+cmd_kv_retention_list(struct ctl *c, int argc, char **argv)
+{
+	struct answer	ans;
+	int		rc;
+
+	if (!options_only(c, NULL, argc, argv, &rc))
+		return rc;
+	if (request_target(c, "GET", "/v1/disco/kv/retention", NULL,
+	    "listing the retention rules", &ans) == -1)
+		return 1;
+	if (json_wanted(c))
+		print_json(ans.json);
+	else
+		print_rules(&ans);
+	answer_free(&ans);
+	return 0;
+}
