@@ -22,6 +22,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/helper.h"
 #include "common/snapshot/raft_dir.h"
 
@@ -144,19 +145,6 @@ api_new_token(void *arg)
 	catalogd_wake(c);
 }
 
-/* The worst of what the workers of dnsd say. */
-static uint8_t
-unanswered(const struct catalogd *c)
-{
-	uint8_t		 worst = 0;
-	unsigned	 i;
-
-	for (i = 0; i < c->ndns; i++)
-		if (c->unanswered[i] > worst)
-			worst = c->unanswered[i];
-	return worst;
-}
-
 static void
 api_stats(struct agent_stats *st, bool numbers, void *arg)
 {
@@ -173,7 +161,7 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 	strmap_put(&st->numbers, "dns.views_limit", n);
 	snprintf(n, sizeof(n), "%llu", (unsigned long long)c->evictions);
 	strmap_put(&st->numbers, "dns.view_evictions", n);
-	snprintf(n, sizeof(n), "%u", unanswered(c));
+	snprintf(n, sizeof(n), "%u", catalogd_unanswered(c));
 	strmap_put(&st->numbers, "dns.unanswered", n);
 	if (numbers)
 		sidecars_metrics(c->sidecars, &st->numbers);
@@ -271,10 +259,16 @@ on_conf_begin(struct child *child, void *arg)
 }
 
 /* err starts with an HTTP status, which a log line does not need. */
-static const char *
-reason(const char *err)
+static void
+not_registered(const char *kind, const char *name, const char *what,
+    const char *err)
 {
-	return strlen(err) > 4 ? err + 4 : err;
+	const char	*why = strlen(err) > 4 ? err + 4 : err;
+
+	name = str_or(name, "?");
+	log_errorx("%s %s: %snot registered: %s", kind, name, what, why);
+	condition_set(CONDITION_DEFINITION_IGNORED, name,
+	    "%s %s: %snot registered: %s", kind, name, what, why);
 }
 
 static void
@@ -283,12 +277,12 @@ file_services(struct catalogd *c, uint64_t now)
 	char	 err[512];
 	size_t	 i;
 
+	condition_clear(CONDITION_DEFINITION_IGNORED, NULL);
 	for (i = 0; i < c->services.n; i++)
 		if (agent_file_service(c->agent, &c->services.item[i], now,
 		    err, sizeof(err)) == -1)
-			log_errorx("service %s: not registered: %s",
-			    str_or(c->services.item[i].name, "?"),
-			    reason(err));
+			not_registered("service", c->services.item[i].name, "",
+			    err);
 }
 
 static void
@@ -300,9 +294,8 @@ file_sidecars(struct catalogd *c, uint64_t now)
 	for (i = 0; i < c->services.n; i++)
 		if (agent_file_sidecar(c->agent, &c->services.item[i], now,
 		    err, sizeof(err)) == -1)
-			log_errorx("service %s: sidecar_service is not "
-			    "registered: %s",
-			    str_or(c->services.item[i].name, "?"), reason(err));
+			not_registered("service", c->services.item[i].name,
+			    "sidecar_service is ", err);
 }
 
 static void
@@ -314,9 +307,7 @@ file_checks(struct catalogd *c, uint64_t now)
 	for (i = 0; i < c->checks.n; i++)
 		if (agent_file_check(c->agent, &c->checks.item[i], now, err,
 		    sizeof(err)) == -1)
-			log_errorx("check %s: not registered: %s",
-			    str_or(c->checks.item[i].name, "?"),
-			    reason(err));
+			not_registered("check", c->checks.item[i].name, "", err);
 }
 
 static void
@@ -780,6 +771,7 @@ on_report(struct loop_report *report, void *arg)
 		server_report(c->server, report);
 	if (c->mirrors != NULL)
 		mirrors_report(c->mirrors, report);
+	catalogd_check_conditions(c);
 }
 
 static void

@@ -176,6 +176,11 @@ enum rights_found catalogd_alias_token(const char *secret, const struct acl **,
     void *);
 void catalogd_token_not_found(const char *token, void *);
 
+/* catalogd_conditions.c: the problems that catalogd finds by looking. */
+void catalogd_check_conditions(struct catalogd *);
+/* Returns how many forwarded queries in a row the worst dnsd saw unanswered. */
+uint8_t catalogd_unanswered(const struct catalogd *);
+
 /* catalogd_standby.c: a client that is to become a server. */
 void standby_start(struct catalogd *);
 void standby_stop(struct catalogd *);

@@ -33,9 +33,9 @@ const struct command commands[] = {
 	  "Show the state of this node's daemons",
 	  "Lists the daemons of this node with their process ID, user, state, "
 	  "restart count, uptime, memory use, event loop lag, sync latency "
-	  "and sandbox. The last lines report stalled disks, dropped log "
-	  "lines, hangs, and whether queries are answered by the servers or "
-	  "in degraded mode.",
+	  "and sandbox. The last lines report whether queries are answered "
+	  "by the servers or in degraded mode, and the problems that \"doctor\" "
+	  "finds.",
 	  "discoctl status\n",
 	  cmd_status },
 	{ "why", TASK_DIAGNOSE, CMD_HTTP | CMD_DC | CMD_TABLE,

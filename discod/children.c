@@ -23,6 +23,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "discod/backoff.h"
 #include "discod/children.h"
 #include "discod/conditions.h"
@@ -392,6 +393,7 @@ kid_kill(struct kid *k, const char *why)
 	if (k->pid == 0 || k->killed)
 		return;
 	k->killed = true;
+	str_set(&k->kill_reason, why);
 	log_errorx("%s: killing pid %ld: %s", k->name, (long)k->pid, why);
 	(void)kill(k->pid, SIGKILL);
 }
@@ -635,6 +637,14 @@ died(struct kid *k, const char *how)
 	log_errorx("%s: pid %ld exited after %llu ms: %s%s%s; restarting it %s",
 	    k->name, (long)k->pid, (unsigned long long)lived_ms, how,
 	    *last != '\0' ? ": " : "", last, when);
+	free(k->last_end);
+	if (k->killed)
+		xasprintf(&k->last_end, "killed by discod: %s", k->kill_reason);
+	else
+		xasprintf(&k->last_end, "%s%s%s", how,
+		    *last != '\0' ? ": " : "", last);
+	condition_set(CONDITION_DAEMON_RESTARTED, k->name,
+	    "Process %ld ended with: %s.", (long)k->pid, k->last_end);
 	k->pid = 0;
 	ev_timer_set(k->timer, wait_ms);
 }
@@ -765,6 +775,8 @@ kids_clear(struct parent *p)
 	for (i = 0; i < p->nkids; i++) {
 		ipc_free(p->kids[i].ipc);
 		ev_timer_free(p->kids[i].timer);
+		free(p->kids[i].kill_reason);
+		free(p->kids[i].last_end);
 	}
 	schema_clear(&conf_tls_schema, &p->issued);
 	free(p->kids);

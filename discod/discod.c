@@ -36,6 +36,7 @@
 #include "discod/renew.h"
 #include "discod/save.h"
 #include "discod/sd_notify.h"
+#include "discod/self_check.h"
 #include "discod/socket_acl.h"
 #include "discod/standby.h"
 #include "discod/start.h"
@@ -181,6 +182,7 @@ log_start(struct parent *p)
 	    "client");
 	suite_log_warnings(&p->cfg);
 	suite_watch_expiry(p);
+	self_check_configuration(p);
 	reload_init(p);
 	if (!p->as_root)
 		log_warnx("not running as root: all daemons run as uid %lu, "

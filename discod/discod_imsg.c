@@ -24,6 +24,7 @@
 #include "discod/procstat.h"
 #include "discod/reload.h"
 #include "discod/renew.h"
+#include "discod/self_check.h"
 #include "discod/sidecar_bind.h"
 #include "discod/standby.h"
 #include "discod/watchdog.h"
@@ -105,6 +106,19 @@ add_daemon(struct parent *p, struct parent_status *s, struct kid *k)
 }
 
 static void
+list_conditions(struct parent *p, struct strs *kinds)
+{
+	struct condition_report	r = { 0 };
+	size_t			i;
+
+	node_conditions(p, &r);
+	for (i = 0; i < r.conditions.n; i++)
+		if (!strs_has(kinds, r.conditions.item[i].kind))
+			strs_add(kinds, r.conditions.item[i].kind);
+	schema_clear(&condition_report_schema, &r);
+}
+
+static void
 on_parent_status(void *arg, struct ipc *l, uint32_t id, void *body)
 {
 	struct parent		*p = arg;
@@ -117,6 +131,7 @@ on_parent_status(void *arg, struct ipc *l, uint32_t id, void *body)
 	s.daemons.set = true;
 	for (i = 0; i < p->nkids; i++)
 		add_daemon(p, &s, &p->kids[i]);
+	list_conditions(p, &s.conditions);
 	str_set(&s.version, DISCO_VERSION);
 	s.uptime = (int64_t)(ev_hrtime() / NS_PER_MS - p->started_ms) *
 	    NS_PER_MS;
@@ -138,6 +153,8 @@ on_parent_conditions(void *arg, struct ipc *l, uint32_t id, void *body)
 	struct condition_report	r = { 0 };
 
 	(void)body;
+	self_check_on_request(arg);
+	watchdog_check(arg, true);
 	node_conditions(arg, &r);
 	call_answer_schema(l, id, &condition_report_schema, &r);
 	schema_clear(&condition_report_schema, &r);

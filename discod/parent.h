@@ -10,6 +10,7 @@
  *	renew.c		certificate renewal and security phases
  *	watchdog.c	finding children that hang
  *	conditions.c	the node's current problems
+ *	self_check.c	those that discod finds itself
  *	standby.c, save.c, programs.c, host_files.c
  *	children.c	starting, linking and restarting the children
  *	listen.c, logfile.c, log_monitor.c, dirs.c, ...
@@ -61,6 +62,8 @@ struct kid {
 	uint64_t	 started_ms;
 	uint64_t	 restarts;
 	struct condition_report conditions;	/* see conditions.c */
+	char		*kill_reason;	/* while killed, or NULL */
+	char		*last_end;	/* of the last crash, or NULL */
 	uint8_t		 accused[PROC_MAX];	/* young ones, how often */
 	bool		 killed;	/* on purpose; it is about to end */
 	bool		 renewed;	/* ends to be started again, at once */
@@ -130,6 +133,10 @@ struct parent {
 
 	/* conditions.c */
 	struct condition_report	 published;	/* as catalogd has it */
+
+	/* self_check.c */
+	uint64_t		 files_stamp;	/* when they were read */
+	int64_t			 cert_ends_s;	/* the earliest expiry */
 
 	/* host_files.c */
 	struct host_files	*host_files;

@@ -8,6 +8,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/privsep/call.h"
+#include "common/privsep/condition.h"
 #include "discod/auto_reload.h"
 #include "discod/children.h"
 #include "discod/founding.h"
@@ -18,6 +19,7 @@
 #include "discod/reload.h"
 #include "discod/renew.h"
 #include "discod/sd_notify.h"
+#include "discod/self_check.h"
 #include "discod/socket_acl.h"
 #include "discod/standby.h"
 
@@ -109,6 +111,7 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 	memset(&cfg, 0, sizeof(cfg));
 	if (config_reload(&p->cfg, &cfg, err, errlen) != CONFIG_RUN) {
 		log_refusal(err);
+		condition_set(CONDITION_RELOAD_FAILED, "", "%s", err);
 		discod_tell_reloaded(p, err);
 		notify(p->notify_path,
 		    "READY=1\nSTATUS=reload failed, see the log");
@@ -122,6 +125,7 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 	log_set_level(monitor_level(p));
 	suite_log_warnings(&p->cfg);
 	suite_watch_expiry(p);
+	self_check_configuration(p);
 	auto_reload_update(p->auto_reload);
 	admins_admit(&p->cfg);
 	pv = programs_provision(p);

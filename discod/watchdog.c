@@ -6,6 +6,7 @@
  */
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -17,12 +18,14 @@
 #include "discod/hang_sample.h"
 #include "discod/logfile.h"
 #include "discod/sd_notify.h"
+#include "discod/self_check.h"
 #include "discod/watchdog.h"
 
 #define ROUND_MS	5000
 #define ROUNDS		12	/* the figures cover the last minute */
 #define LATE_SAMPLES	5	/* then a child is called unresponsive */
 #define STALL_NS	NS_PER_S	/* a write that waits longer has stalled */
+#define REPORT_STALL_S	3	/* it then becomes a condition */
 
 struct peaks {
 	int64_t		lag_ns, sync_ns;
@@ -38,6 +41,7 @@ struct health {
 	struct loop_report last;
 	uint64_t	dropped;	/* lines, by the current process */
 	uint64_t	dropped_before;	/* by earlier processes */
+	uint64_t	dropped_seen;	/* by check_disk_and_log() */
 	uint64_t	kills;
 };
 
@@ -66,6 +70,24 @@ raise_to(int64_t *peak, int64_t value)
 		*peak = value;
 }
 
+static void
+note_exceeded(const struct kid *k, const struct limit_use *now,
+    const struct loop_report *last)
+{
+	uint64_t	before = 0;
+	size_t		i;
+
+	for (i = 0; i < last->limits.n; i++)
+		if (strcmp(str_or(last->limits.item[i].name, ""),
+		    str_or(now->name, "")) == 0)
+			before = last->limits.item[i].exceeded;
+	if (now->exceeded > before)
+		condition_set(CONDITION_LIMIT_EXCEEDED, now->name, "The limit "
+		    "is %llu, and %s has counted %llu excesses since it "
+		    "started.", (unsigned long long)now->max, k->name,
+		    (unsigned long long)now->exceeded);
+}
+
 /* Takes over the report. */
 static void
 record(struct kid *k, const struct loop_report *r)
@@ -75,6 +97,8 @@ record(struct kid *k, const struct loop_report *r)
 
 	raise_to(&now->lag_ns, r->longest_turn);
 	raise_to(&now->sync_ns, r->longest_write);
+	for (size_t i = 0; i < r->limits.n; i++)
+		note_exceeded(k, &r->limits.item[i], &h->last);
 	schema_clear(&loop_report_schema, &h->last);
 	h->last = *r;
 	h->dropped = r->log_dropped;
@@ -179,7 +203,8 @@ on_round(void *arg)
 		w->health[i].peaks[w->slot] = (struct peaks){ 0 };
 		ping(&p->kids[i]);
 	}
-	record_own(p);
+	watchdog_check(p, false);
+	self_check_poll(p);
 	conditions_sweep(ev_hrtime() / NS_PER_MS);
 	node_conditions_publish(p);
 	if (!ev_timer_pending(w->sampler))
@@ -212,10 +237,37 @@ watchdog_pong(struct kid *k, const struct imsg *m)
 /* ---- status ---- */
 
 static bool
-is_unresponsive(const struct kid *k)
+is_late(const struct kid *k)
 {
-	return (is_waiting(k) && health_of(k)->hang.samples >= LATE_SAMPLES) ||
-	    hang_sample(k->pid).activity == HANG_STOPPED;
+	return is_waiting(k) && health_of(k)->hang.samples >= LATE_SAMPLES;
+}
+
+static bool
+is_stopped(const struct kid *k)
+{
+	return hang_sample(k->pid).activity == HANG_STOPPED;
+}
+
+/* Returns how long the daemon has been waiting for a stalled disk, or 0. */
+static int64_t
+disk_stall_ns(const struct kid *k)
+{
+	const struct health	*h = health_of(k);
+	int64_t			 ns = 0;
+
+	if (h->pid == k->pid && h->last.disk_wait >= STALL_NS)
+		ns = h->last.disk_wait;
+	if (is_waiting(k))
+		raise_to(&ns,
+		    (int64_t)h->hang.on_disk * HANG_SAMPLE_MS * NS_PER_MS);
+	return ns;
+}
+
+static uint64_t
+lines_dropped(const struct kid *k)
+{
+	return health_of(k)->dropped_before + health_of(k)->dropped +
+	    sink_dropped(k->sink);
 }
 
 void
@@ -226,24 +278,82 @@ watchdog_describe(struct kid *k, struct daemon_status *d)
 
 	if (k->proc == PROC_DISCOD)
 		record_own(k->parent);
-	else if (k->state == KID_RUNNING && is_unresponsive(k))
+	else if (k->state == KID_RUNNING && (is_late(k) || is_stopped(k)))
 		str_set(&d->state, "unresponsive");
 	for (i = 0; i < ROUNDS; i++) {
 		raise_to(&d->loop_lag, h->peaks[i].lag_ns);
 		raise_to(&d->sync_latency, h->peaks[i].sync_ns);
 	}
-	if (h->pid == k->pid && h->last.disk_wait >= STALL_NS)
-		d->disk_stall = h->last.disk_wait;
-	if (is_waiting(k)) {
+	if (is_waiting(k))
 		raise_to(&d->loop_lag, (int64_t)(ev_hrtime() - h->pinged_ns));
-		raise_to(&d->disk_stall,
-		    (int64_t)h->hang.on_disk * HANG_SAMPLE_MS * NS_PER_MS);
-	}
-	d->log_dropped = h->dropped_before + h->dropped + sink_dropped(k->sink);
+	d->disk_stall = disk_stall_ns(k);
+	d->log_dropped = lines_dropped(k);
 	d->watchdog_restarts = h->kills;
 	for (i = 0; i < h->last.limits.n; i++)
 		schema_copy(&limit_use_schema, VEC_ADD(&d->limits),
 		    &h->last.limits.item[i]);
+}
+
+/* ---- conditions ---- */
+
+static void
+check_disk_and_log(const struct kid *k)
+{
+	struct health	*h = health_of(k);
+	long long	 stall_s = disk_stall_ns(k) / NS_PER_S;
+	size_t		 i, slow = 0;
+
+	for (i = 0; i < ROUNDS; i++)
+		slow += h->peaks[i].sync_ns > STALL_NS;
+	if (stall_s >= REPORT_STALL_S)
+		condition_set(CONDITION_DISK_STALLED, k->name,
+		    "%s has been waiting for it for %lld s.", k->name, stall_s);
+	if (slow > ROUNDS / 2)
+		condition_set(CONDITION_DISK_SLOW, k->name, "In %zu of the "
+		    "last %d periods of five seconds, a write of %s took more "
+		    "than a second.", slow, ROUNDS, k->name);
+	if (lines_dropped(k) > h->dropped_seen)
+		condition_set(CONDITION_LOG_DROPPED, k->name,
+		    "It has dropped %llu of the lines of %s.",
+		    (unsigned long long)lines_dropped(k), k->name);
+	h->dropped_seen = lines_dropped(k);
+}
+
+static void
+check_child(const struct kid *k, bool thorough)
+{
+	const struct health	*h = health_of(k);
+	const struct limit_use	*l;
+	size_t			 i;
+
+	if (thorough && is_stopped(k))
+		condition_set(CONDITION_DAEMON_UNRESPONSIVE, k->name,
+		    "Process %ld was stopped by a signal.", (long)k->pid);
+	else if (is_late(k))
+		condition_set(CONDITION_DAEMON_UNRESPONSIVE, k->name,
+		    "Process %ld has not responded for %u s.", (long)k->pid,
+		    h->hang.samples);
+	for (i = 0; i < h->last.limits.n; i++) {
+		l = &h->last.limits.item[i];
+		if (l->max > 0 && l->used > l->max - l->max / 5)
+			condition_set(CONDITION_LIMIT_NEAR, l->name,
+			    "%s uses %llu of %llu.", k->name,
+			    (unsigned long long)l->used,
+			    (unsigned long long)l->max);
+	}
+}
+
+void
+watchdog_check(struct parent *p, bool thorough)
+{
+	const struct kid	*k;
+
+	record_own(p);
+	for (k = p->kids; k < p->kids + p->nkids; k++) {
+		check_disk_and_log(k);
+		if (k->state == KID_RUNNING)
+			check_child(k, thorough);
+	}
 }
 
 /* ---- systemd ---- */

@@ -22,4 +22,10 @@ void watchdog_pong(struct kid *, const struct imsg *);
  */
 void watchdog_describe(struct kid *, struct daemon_status *);
 
+/*
+ * Sets the conditions that follow from the figures.  With thorough, it also
+ * samples the children that have responded to their last ping.
+ */
+void watchdog_check(struct parent *, bool thorough);
+
 #endif

@@ -106,6 +106,8 @@ gauges_status(struct gauges *g, int64_t now_s)
 		anonymous += d->anonymous;
 		memory += d->memory;
 	}
+	for (i = 0; i < s->conditions.n; i++)
+		put(g, "", "condition", "kind", s->conditions.item[i], 1);
 	put(g, "runtime", "alloc_bytes", NULL, NULL, (double)anonymous);
 	put(g, "runtime", "sys_bytes", NULL, NULL, (double)memory);
 	if (s->disk_size > 0) {

@@ -11,7 +11,7 @@
 #include "common/types/errors.h"
 #include "common/types/rpc.h"
 
-#define CALL_MS		5000
+#define CALL_MS		3000
 #define SERVERS_MAX	64	/* gossip can name any number */
 
 struct survey;

@@ -16,6 +16,7 @@
 #include "common/base/util.h"
 #include "common/types/errors.h"
 
+#define PEEK_MS		600000
 #define FOUND_MAX	4096
 #define ASKS_MAX	1024	/* under way, for rights_too_busy() */
 #define SECRET_MAX	65536	/* bytes; a longer one is not sent to a server */
@@ -556,6 +557,20 @@ rights_follow(struct rights *r, const char *secret, const struct acl **acl,
 		    (left_ns > 0 ? (uint64_t)(left_ns / NS_PER_MS) : 0));
 	}
 	return RIGHTS_KNOWN;
+}
+
+enum rights_found
+rights_peek(struct rights *r, const char *secret, int64_t *expires_ns)
+{
+	struct found	*f = remember(r, secret);
+
+	if (!find_here(f, secret) && (f->acl == NULL ||
+	    is_over(r, f->expires_ns) || ev_now(r->ev) >= f->fresh_ms + PEEK_MS))
+		refresh(f, secret, NULL);
+	*expires_ns = f->acl != NULL ? f->expires_ns : 0;
+	if (f->acl != NULL)
+		return RIGHTS_KNOWN;
+	return err_is_acl_not_found(f->why) ? RIGHTS_REFUSED : RIGHTS_ASKING;
 }
 
 /* Returns the token's entry, or NULL unless other servers decide about it. */

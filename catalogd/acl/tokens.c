@@ -207,3 +207,9 @@ tokens_find(const char *name)
 			return (int)others[i].which;
 	return -1;
 }
+
+const char *
+tokens_name(enum own_token which)
+{
+	return own[which].name;
+}

@@ -46,5 +46,7 @@ char *tokens_file_with(const struct tokens *, enum own_token,
     const char *secret);
 /* "default", "agent", "agent_master" and "acl_token" ...; -1: no such name. */
 int tokens_find(const char *name);
+/* Returns the name that the token has below acl.tokens. */
+const char *tokens_name(enum own_token);
 
 #endif

@@ -245,6 +245,12 @@ replica_congested(const struct replica *r)
 }
 
 int
+replica_disk_error(const struct replica *r)
+{
+	return disk_error(r->disk);
+}
+
+int
 replica_write_error(const struct replica *r)
 {
 	if (replica_congested(r))

@@ -132,6 +132,8 @@ void replica_flush(struct replica *);
  * log's last write, or WRITER_EFULL if too much is waiting for the disk.
  */
 int replica_write_error(const struct replica *);
+/* Returns the errno value of the log's last write, or 0. */
+int replica_disk_error(const struct replica *);
 /*
  * Asks the other servers whether this one still leads.  Returns the number that
  * confirmed() will reach if it does, never from within.

@@ -12,6 +12,7 @@
 #include "catalogd/server/acl/leader.h"
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/quorum_check.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/acl_filter.h"
 #include "catalogd/server/core/audit.h"
@@ -356,11 +357,19 @@ server_report(const struct server *srv, struct loop_report *report)
 		replica_stats(srv->replica, &st);
 		loop_report_limit(report, "servers", st.servers,
 		    REPLICA_SERVERS_MAX, 0);
+		quorum_check(srv);
 	}
 	room_report(srv, report);
 	quota_report(srv, report);
 	listener_report(srv, report);
 	snapshot_report(srv, report);
+}
+
+bool
+server_awaits_peers(const struct server *srv, size_t alive)
+{
+	return srv->replica != NULL && replica_cluster(srv->replica) == 0 &&
+	    alive < srv->agent.bootstrap_expect;
 }
 
 void

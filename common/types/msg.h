@@ -228,6 +228,7 @@ SCHEMA_DECLARE(daemon_status, DAEMON_STATUS)
 					/* over, or within 30 days */	\
 	F(T, TIME, , cert_ends, "CertificateEnds", S_OMIT, NULL)	\
 					/* the first of all */		\
+	F(T, STRS, , conditions, "Conditions", S_OMIT, NULL) /* kinds */ \
 	F(T, UINT, , disk_size, "DiskSize", 0, NULL)	/* of the data */ \
 	F(T, UINT, , disk_free, "DiskFree", 0, NULL)
 SCHEMA_DECLARE(parent_status, PARENT_STATUS)

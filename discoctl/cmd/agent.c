@@ -8,6 +8,7 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/permission.h"
 #include "discoctl/lib/split_cluster.h"
@@ -317,26 +318,19 @@ milliseconds(long long ns, char *buf, size_t len)
 	return buf;
 }
 
-/* Prints a paragraph about a daemon's faults, if it has any. */
 static void
-show_faults(const struct json *d)
+show_conditions(struct ctl *c)
 {
-	const char	*name = text_of(d, "Name");
-	long long	 stall_s = number_of(d, "DiskStall") / NS_PER_S;
-	long long	 dropped = number_of(d, "LogDropped");
-	long long	 hangs = number_of(d, "WatchdogRestarts");
+	struct strs	lines = { 0 };
+	size_t		i;
 
-	if (stall_s > 0 || dropped > 0 || hangs > 0)
-		printf("\n");
-	if (stall_s > 0)
-		printf("A disk has stalled: %s has been waiting for it for "
-		    "%lld s.\n", name, stall_s);
-	if (dropped > 0)
-		printf("A slow or failing log output has dropped %lld line%s "
-		    "of %s.\n", dropped, dropped == 1 ? "" : "s", name);
-	if (hangs > 0)
-		printf("The watchdog has restarted %s %lld time%s because it "
-		    "hung.\n", name, hangs, hangs == 1 ? "" : "s");
+	fflush(stdout);
+	conditions_brief(c, &lines);
+	if (lines.n > 0)
+		printf("\n" CONDITIONS_HEADING "\n");
+	for (i = 0; i < lines.n; i++)
+		printf("  %s\n", lines.item[i]);
+	strs_clear(&lines);
 }
 
 int
@@ -371,12 +365,11 @@ cmd_status(struct ctl *c, int argc, char **argv)
 		    sizeof(sync)), text_of(d, "Sandbox"));
 	table_show(t, c, NULL);
 	table_free(t);
-	if (list != NULL && !json_wanted(c))
-		for (d = list->child; d != NULL; d = d->next)
-			show_faults(d);
 	answer_free(&ans);
-	if (!json_wanted(c))
+	if (!json_wanted(c)) {
 		show_source(c);
+		show_conditions(c);
+	}
 	split_cluster_warn(c);
 	return 0;
 }

@@ -20,8 +20,6 @@
 /* The exit statuses that monitoring plugins use. */
 enum { EXIT_HEALTHY, EXIT_WARNING, EXIT_CRITICAL, EXIT_UNKNOWN };
 
-#define PATH	CONDITIONS_PATH "?cluster"
-
 /* ---- an agent that does not respond ---- */
 
 static void __attribute__((format(printf, 3, 4)))
@@ -81,7 +79,7 @@ examine(struct ctl *c, const char *log_dir, struct condition_report *r)
 	struct answer	ans;
 	bool		ok;
 
-	if (request_any(c, "GET", PATH, NULL, NULL, &ans) == -1) {
+	if (request_any(c, "GET", CONDITIONS_PATH, NULL, NULL, &ans) == -1) {
 		explain_silence(c, log_dir, r);
 		return true;
 	}
@@ -93,7 +91,8 @@ examine(struct ctl *c, const char *log_dir, struct condition_report *r)
 	if (ok)
 		return true;
 	/* Repeat the request for the usual error message and hint. */
-	if (request(c, "GET", PATH, NULL, "checking the agent", &ans) == 0)
+	if (request(c, "GET", CONDITIONS_PATH, NULL, "checking the agent",
+	    &ans) == 0)
 		fprintf(stderr, "Error checking the agent: the response is "
 		    "not a list of conditions\n");
 	answer_free(&ans);
@@ -115,8 +114,9 @@ print_condition(const struct condition *x)
 	int64_t	age_s = (ev_wall_ns() - gotime_ns(&x->since)) / NS_PER_S;
 	char	age[32];
 
-	printf("%s: %s%s%s\n", str_or(x->severity, ""), str_or(x->node, ""),
-	    str_empty(x->node) ? "" : ": ", str_or(x->summary, ""));
+	printf("%s: %s%s%s [%s]\n", str_or(x->severity, ""),
+	    str_or(x->node, ""), str_empty(x->node) ? "" : ": ",
+	    str_or(x->summary, ""), str_or(x->kind, ""));
 	print_field("Observed:", x->evidence);
 	print_field("Guess:", x->guess);
 	print_field("Fix:", x->fix);
@@ -159,6 +159,19 @@ print_report(const struct ctl *c, const struct condition_report *r)
 	jw_free(jw);
 }
 
+static void
+drop_ignored(struct condition_vec *v, const struct strs *kinds)
+{
+	size_t	i, n = 0;
+
+	for (i = 0; i < v->n; i++)
+		if (strs_has(kinds, str_or(v->item[i].kind, "")))
+			schema_clear(&condition_schema, &v->item[i]);
+		else
+			v->item[n++] = v->item[i];
+	v->n = n;
+}
+
 static int
 exit_status(const struct condition_report *r)
 {
@@ -176,7 +189,11 @@ int
 cmd_doctor(struct ctl *c, int argc, char **argv)
 {
 	const char		*log_dir = NULL;
+	struct strs		 ignored = { 0 };
 	const struct opt	 opts[] = {
+		{ "ignore", OPT_LIST, &ignored, "<kind>",
+		  "Leave out the findings of this kind. You can repeat this "
+		  "option.", NULL },
 		{ "log-dir", OPT_STR, &log_dir, "<directory>",
 		  "Read the agent's log here if the agent does not respond. "
 		  "Default: " DEFAULT_LOG_DIR ", unless an address is given.",
@@ -186,15 +203,19 @@ cmd_doctor(struct ctl *c, int argc, char **argv)
 	struct condition_report	 r = { 0 };
 	int			 rc;
 
-	if (!options_only(c, opts, argc, argv, &rc))
+	if (!options_only(c, opts, argc, argv, &rc)) {
+		strs_clear(&ignored);
 		return rc == 0 ? EXIT_HEALTHY : EXIT_UNKNOWN;
+	}
 	if (log_dir == NULL && c->target.addr == NULL)
 		log_dir = DEFAULT_LOG_DIR;
 	rc = EXIT_UNKNOWN;
 	if (examine(c, log_dir, &r)) {
+		drop_ignored(&r.conditions, &ignored);
 		print_report(c, &r);
 		rc = exit_status(&r);
 	}
 	schema_clear(&condition_report_schema, &r);
+	strs_clear(&ignored);
 	return rc;
 }

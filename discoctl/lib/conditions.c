@@ -35,8 +35,8 @@ conditions_brief(struct ctl *c, struct strs *lines)
 		x = &r.conditions.item[i];
 		if (strcmp(str_or(x->severity, ""), "notice") == 0)
 			continue;
-		xasprintf(&line, "%s. %s", str_or(x->summary, ""),
-		    str_or(x->evidence, ""));
+		xasprintf(&line, "%s: %s. %s", str_or(x->node, ""),
+		    str_or(x->summary, ""), str_or(x->evidence, ""));
 		strs_add(lines, line);
 		free(line);
 	}

@@ -7,13 +7,14 @@
 #include "common/types/condition.h"
 #include "discoctl/lib/ctl.h"
 
-#define CONDITIONS_PATH	"/v1/disco/conditions"
+#define CONDITIONS_PATH	"/v1/disco/conditions?cluster"
+#define CONDITIONS_HEADING "Current problems (see \"discoctl doctor\"):"
 
 /* Decodes a response.  On failure it returns -1 and the report is empty. */
 int conditions_decode(const struct answer *, struct condition_report *);
 /*
- * Adds one line for each critical condition and warning of the agent's node.
- * It adds nothing if the agent does not provide them to this caller.
+ * Adds one line for each critical condition and warning of this node and the
+ * servers.  It adds nothing if the agent does not provide them to this caller.
  */
 void conditions_brief(struct ctl *, struct strs *lines);
 

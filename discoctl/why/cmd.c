@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
+#include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/history_format.h"
 #include "discoctl/why/cmd.h"
@@ -351,14 +352,14 @@ put_hints(struct wbuf *b, const struct why *w)
 }
 
 static void
-put_past(struct wbuf *b, const struct strs *past)
+put_section(struct wbuf *b, const char *heading, const struct strs *lines)
 {
 	size_t	n;
 
-	if (past->n > 0)
-		wb_str(b, "  Recent changes:\n");
-	for (n = 0; n < past->n; n++)
-		wb_printf(b, "    %s\n", past->item[n]);
+	if (lines->n > 0)
+		wb_printf(b, "  %s\n", heading);
+	for (n = 0; n < lines->n; n++)
+		wb_printf(b, "    %s\n", lines->item[n]);
 }
 
 static void
@@ -400,7 +401,7 @@ put_list(struct jw *jw, const char *name, const struct strs *lines)
 
 static void
 put_json(struct wbuf *b, const char *name, const struct why *w,
-    const struct strs *past)
+    const struct strs *problems, const struct strs *past)
 {
 	static const char *const words[] = {
 		[WHY_ANSWERED] = "answered",
@@ -435,6 +436,8 @@ put_json(struct wbuf *b, const char *name, const struct why *w,
 	}
 	jw_end_arr(jw);
 	put_list(jw, "Hints", &w->hints);
+	if (problems->n > 0)
+		put_list(jw, "Problems", problems);
 	put_list(jw, "History", past);
 	jw_end_obj(jw);
 	wb_str(b, jw_text(jw, NULL));
@@ -448,7 +451,7 @@ answer_once(struct ctl *c, const char *name, const char *destination,
     char **text)
 {
 	struct asking	a = { .ctl = c };
-	struct strs	past = { 0 };
+	struct strs	past = { 0 }, problems = { 0 };
 	struct why	w;
 	struct wbuf	b;
 	int		status;
@@ -464,14 +467,18 @@ answer_once(struct ctl *c, const char *name, const char *destination,
 	}
 	status = w.status;
 	history_last(a.ans[PAST].json, HISTORY_MAX, &past);
+	if (status != WHY_ANSWERED)
+		conditions_brief(c, &problems);
 	wb_init(&b, 0);
 	if (json_wanted(c))
-		put_json(&b, name, &w, &past);
+		put_json(&b, name, &w, &problems, &past);
 	else {
 		put_words(&b, &w);
-		put_past(&b, &past);
+		put_section(&b, CONDITIONS_HEADING, &problems);
+		put_section(&b, "Recent changes:", &past);
 	}
 	strs_clear(&past);
+	strs_clear(&problems);
 	*text = wb_detach_str(&b);
 	why_clear(&w);
 	asking_clear(&a);

@@ -292,13 +292,15 @@ problems_text(const struct problems *p, char *err, size_t len)
 
 static void
 read_all(const struct flags *f, struct values *v, struct defs *d,
-    struct strs *warnings, struct problems *p)
+    struct config *c, struct problems *p)
 {
+	struct strs *warnings = &c->warnings;
 	struct sources s;
 	char where[64];
 	size_t i;
 
 	sources_read(&s, &f->sources, f->syntax, warnings, p);
+	sources_unread(&s, &f->sources, &c->unread);
 	for (i = 0; i < s.n; i++)
 		values_tree(v, d, s.item[i].tree, s.item[i].file, warnings, p);
 	sources_clear(&s);
@@ -360,7 +362,7 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	values_init(c->values, f->dev);
 	if (f->service)
 		service_defaults(c->values);
-	read_all(f, c->values, &d, &c->warnings, p);
+	read_all(f, c->values, &d, c, p);
 	secrets_load(c->values, p);
 	if (f->service)
 		service_joins(c->values);
@@ -417,7 +419,7 @@ load_save(const struct flags *f, const char *cwd, struct config *c,
 	values_init(c->values, false);
 	if (f->service)
 		service_defaults(c->values);
-	read_all(f, c->values, &d, &c->warnings, p);
+	read_all(f, c->values, &d, c, p);
 	c->data_dir = path_absolute(cwd, v_str(c->values, KEY_DATA_DIR));
 	c->save = xstrdup(f->save);
 	if (p->line.n == 0 && c->data_dir == NULL)
@@ -509,7 +511,7 @@ load_ticket(const struct flags *f, const char *cwd, struct config *c)
 	values_init(v, false);
 	if (f->service)
 		service_defaults(v);
-	read_all(f, v, &d, &c->warnings, &p);
+	read_all(f, v, &d, c, &p);
 	secure_check(v, f->ticket, f->dev, &p);
 	if (gethostname(host, sizeof(host) - 1) == -1)
 		host[0] = '\0';
@@ -592,6 +594,7 @@ config_clear(struct config *c)
 	free(c->log_dir);
 	strs_clear(&c->warnings);
 	strs_clear(&c->need_restart);
+	strs_clear(&c->unread);
 	for (i = 0; i < (size_t)c->argc; i++)
 		free(c->argv[i]);
 	free(c->argv);

@@ -76,6 +76,7 @@ struct config {
 	int64_t			 leave_drain_ns;
 	struct strs		 warnings;	/* to be logged at start */
 	struct strs		 need_restart;	/* keys that a reload skipped */
+	struct strs		 unread;	/* see sources_unread() */
 
 	struct values		*values;	/* as read; config_int.h */
 	int			 argc;		/* kept for reload */
@@ -146,6 +147,8 @@ bool config_listens_on(const struct listen_vec *, enum socket_kind,
  * directory or of certificates, or there is one more or less.
  */
 uint64_t config_stamp(const struct config *);
+/* The same for the .json and .hcl files alone. */
+uint64_t config_files_stamp(const struct config *);
 /* The same for one file, which need not exist. */
 uint64_t config_file_stamp(const char *path);
 /*
@@ -153,6 +156,13 @@ uint64_t config_file_stamp(const char *path);
  * when the first of all ends, as certs_expiring().
  */
 int64_t config_expiring(const struct config *, bool past, struct strs *lines);
+
+/*
+ * Adds a line for each listener that needs no credentials: to public if it has
+ * a public address, and else to api if it offers the API to other hosts.
+ */
+void config_exposure(const struct config *, const struct iface_vec *,
+    struct strs *public, struct strs *api);
 
 /* Calls fn for each item that this child is to get, in order, encoded: one
  * byte of enum conf_kind, then the msgpack. */

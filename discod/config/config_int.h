@@ -224,6 +224,9 @@ struct sources { struct source *item; size_t n; };
 /* A file that is named twice counts once, at its last place. */
 void sources_read(struct sources *, const struct strs *paths, enum syntax,
     struct strs *warnings, struct problems *);
+/* Adds the files in those paths that seem to be configuration, but are unread. */
+void sources_unread(const struct sources *, const struct strs *paths,
+    struct strs *unread);
 void sources_clear(struct sources *);
 /* A text of -hcl, which comes after all else. */
 void sources_fragment(struct sources *, const char *text, const char *where,

@@ -157,6 +157,15 @@ is_of_rfc(const struct addr *a, unsigned long rfc)
 	return false;
 }
 
+bool
+ip_is_public(const char *ip)
+{
+	struct addr	a = { .v6 = strchr(ip, ':') != NULL };
+
+	return inet_pton(a.v6 ? AF_INET6 : AF_INET, ip, a.ip) == 1 &&
+	    !is_of_rfc(&a, ANY_RFC);
+}
+
 static bool
 is_forwardable(const struct addr *a)
 {

@@ -5,6 +5,7 @@
  * which the loop logs.  The next backup starts one interval later.
  */
 #include <sys/file.h>
+#include <sys/stat.h>
 
 #include <dirent.h>
 #include <errno.h>
@@ -24,12 +25,14 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 
 #define SUFFIX		".snap"
 #define TEMP		"unverified"
 #define MODE		0600		/* an archive holds secrets */
 #define DIR_MODE	0700
 #define REPORT_MAX	1024		/* less than a pipe holds */
+#define GRACE_S		60		/* for writing and verifying */
 
 struct snap_files {
 	struct ev		*ev;
@@ -39,6 +42,8 @@ struct snap_files {
 	struct ev_timer		*timer;		/* for the next backup */
 	struct worker		*worker;	/* NULL between backups */
 	int			 report_fd;	/* the worker's pipe */
+	int64_t			 saved_s;	/* the newest backup, or 0 */
+	int64_t			 enabled_s;	/* when the interval was set */
 };
 
 /* The state of the forked process. */
@@ -47,6 +52,34 @@ struct backup {
 	int			 dirfd;
 	char			 report[REPORT_MAX];
 };
+
+static int
+is_ours(const struct dirent *e)
+{
+	size_t	n = strlen(e->d_name), s = strlen(SUFFIX);
+
+	return n > s && strcmp(e->d_name + n - s, SUFFIX) == 0 &&
+	    e->d_name[0] >= '0' && e->d_name[0] <= '9';
+}
+
+/* Returns the time at which the newest backup was written, or 0. */
+static int64_t
+newest_time(const char *dir)
+{
+	const struct dirent	*e;
+	struct stat		 st;
+	DIR			*d;
+	int64_t			 newest = 0;
+
+	if ((d = opendir(dir)) == NULL)
+		return 0;
+	while ((e = readdir(d)) != NULL)
+		if (is_ours(e) && fstatat(dirfd(d), e->d_name, &st, 0) == 0 &&
+		    st.st_mtime > newest)
+			newest = st.st_mtime;
+	closedir(d);
+	return newest;
+}
 
 struct snap_files *
 snap_files_new(struct ev *ev, struct server *server, const char *dir,
@@ -58,6 +91,7 @@ snap_files_new(struct ev *ev, struct server *server, const char *dir,
 	f->server = server;
 	xasprintf(&f->dir, "%s/snapshots", dir);
 	xasprintf(&f->shown, "%s/snapshots", shown);
+	f->saved_s = newest_time(f->dir);
 	return f;
 }
 
@@ -139,15 +173,6 @@ publish(struct backup *b)
 	return 0;
 }
 
-static int
-is_ours(const struct dirent *e)
-{
-	size_t	n = strlen(e->d_name), s = strlen(SUFFIX);
-
-	return n > s && strcmp(e->d_name + n - s, SUFFIX) == 0 &&
-	    e->d_name[0] >= '0' && e->d_name[0] <= '9';
-}
-
 /* Adds a problem to the report of a backup that was saved. */
 static int
 prune_failed(struct backup *b, const char *verb, const char *name)
@@ -209,6 +234,8 @@ static void
 give_up(struct snap_files *f, const char *what, const char *why)
 {
 	log_errorx("snapshot: cannot save to %s: %s: %s", f->shown, what, why);
+	condition_set(CONDITION_BACKUP_FAILED, "", "cannot save to %s: %s: %s",
+	    f->shown, what, why);
 	schedule(f);
 }
 
@@ -226,10 +253,15 @@ on_ended(int status, void *arg)
 		give_up(f, "writing", "the writer process ended early");
 		return;
 	}
-	if (status == 0)
+	if (status == 0) {
 		log_info("snapshot: %.*s", (int)n, report);
-	else
+		condition_clear(CONDITION_BACKUP_FAILED, NULL);
+		f->saved_s = ev_wall_ns() / NS_PER_S;
+	} else {
 		log_errorx("snapshot: %.*s", (int)n, report);
+		condition_set(CONDITION_BACKUP_FAILED, "", "%.*s", (int)n,
+		    report);
+	}
 	schedule(f);
 }
 
@@ -271,9 +303,25 @@ snap_files_configure(struct snap_files *f, int64_t interval_ns, uint64_t retain)
 	if (ms == f->interval_ms)
 		return;
 	f->interval_ms = ms;
+	f->enabled_s = ev_wall_ns() / NS_PER_S;
+	condition_clear(CONDITION_BACKUP_FAILED, NULL);
 	if (f->timer == NULL)
 		f->timer = ev_timer_new(f->ev, on_timer, f);
 	/* A backup that is in progress is finished first. */
 	if (f->worker == NULL)
 		schedule(f);
+}
+
+void
+snap_files_check_age(const struct snap_files *f)
+{
+	int64_t	since_s = f->saved_s != 0 ? f->saved_s : f->enabled_s;
+	int64_t	age_s = ev_wall_ns() / NS_PER_S - since_s;
+	char	age[32];
+
+	if (f->interval_ms > 0 &&
+	    age_s > (int64_t)(2 * f->interval_ms / 1000) + GRACE_S)
+		condition_set(CONDITION_BACKUP_OLD, "", "No backup has been "
+		    "written to %s for %s.", f->shown,
+		    dur_format(age_s / 60 * 60 * NS_PER_S, age, sizeof(age)));
 }

@@ -21,4 +21,7 @@ void snap_files_free(struct snap_files *);	/* NULL is fine */
 void snap_files_configure(struct snap_files *, int64_t interval_ns,
     uint64_t retain);
 
+/* Sets the polled condition about a backup that is overdue. */
+void snap_files_check_age(const struct snap_files *);
+
 #endif

@@ -1,0 +1,163 @@
+/*
+ * The polled conditions of the agent half: the leader, this agent's tokens, and
+ * what it has registered.  The server's are in server/cluster/quorum_check.c.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/sidecars.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/privsep/condition.h"
+
+#define TOKEN_WARN_NS	((int64_t)7 * 24 * 3600 * NS_PER_S)
+#define UNSYNCED_MS	15000	/* an election or a restart is over by then */
+#define UNANSWERED_MIN	10
+
+static void
+check_leader(struct catalogd *c)
+{
+	struct peer		*p;
+	struct wbuf		 w;
+	char			*names;
+	size_t			 known = 0, alive = 0;
+
+	if (!leader_is_away(c))
+		return;
+	wb_init(&w, 0);
+	RB_FOREACH(p, server_peers, &c->server_peers) {
+		if (p->status == MEMBER_LEFT)
+			continue;
+		known++;
+		if (p->status == MEMBER_ALIVE)
+			alive++;
+		else if (w.len < CONDITION_EVIDENCE_MAX)
+			wb_printf(&w, " %s has failed.", p->name);
+	}
+	names = wb_detach_str(&w);
+	if (known == 0)
+		condition_set(CONDITION_NO_SERVERS, "", "Gossip lists %zu "
+		    "node%s, and no server among them.", c->npeers,
+		    c->npeers == 1 ? "" : "s");
+	else if (c->server == NULL || !server_awaits_peers(c->server, alive))
+		condition_set(CONDITION_NO_LEADER, "", "Gossip lists %zu of "
+		    "%zu servers as alive.%s", alive, known, names);
+	else
+		condition_set(CONDITION_SERVERS_MISSING, "", "bootstrap_expect "
+		    "is %llu, and gossip lists %zu live server%s.",
+		    (unsigned long long)c->conf.bootstrap_expect, alive,
+		    alive == 1 ? "" : "s");
+	free(names);
+}
+
+static void
+check_token(struct catalogd *c, enum own_token which)
+{
+	const char	*secret = tokens_get(c->tokens, which);
+	const char	*name = tokens_name(which);
+	int64_t		 expires_ns, left_ns;
+	char		 left[32];
+
+	/* An unset token stands for the default token. */
+	if (str_empty(secret) || (which != TOKEN_DEFAULT &&
+	    strcmp(secret, tokens_get(c->tokens, TOKEN_DEFAULT)) == 0))
+		return;
+	if (rights_peek(c->rights, secret, &expires_ns) == RIGHTS_REFUSED)
+		condition_set(CONDITION_TOKEN_INVALID, name, "A lookup of "
+		    "acl.tokens.%s found no such token.", name);
+	else if (expires_ns != 0 &&
+	    (left_ns = expires_ns - ev_wall_ns()) < TOKEN_WARN_NS)
+		condition_set(CONDITION_TOKEN_EXPIRING, name,
+		    "acl.tokens.%s expires in less than %s.", name,
+		    dur_format((left_ns / (60 * NS_PER_S) + 1) * 60 * NS_PER_S,
+		    left, sizeof(left)));
+}
+
+static void
+check_tokens(struct catalogd *c)
+{
+	int	which;
+
+	/* The tables of a server that is catching up may lack a valid token. */
+	if (!rights_enabled(c->rights) ||
+	    (c->server != NULL && !server_names_known(c->server)))
+		return;
+	for (which = 0; which < OWN_TOKENS; which++)
+		if (which != TOKEN_AGENT_MASTER)
+			check_token(c, (enum own_token)which);
+}
+
+static void
+check_unsynced(const struct catalogd *c, const char *kind, const char *name,
+    const struct untold *u, bool denied)
+{
+	if (u->why != NULL && (denied || (!leader_is_away(c) &&
+	    ev_now(c->ev) - u->since_ms >= UNSYNCED_MS)))
+		condition_set(CONDITION_REGISTRATION_REJECTED, name,
+		    "The last attempt for this %s failed with: %s", kind,
+		    u->why);
+}
+
+static void
+check_registrations(const struct catalogd *c)
+{
+	struct agent		*a = c->agent;
+	struct local_service	*s;
+	struct local_check	*k;
+
+	RB_FOREACH(k, local_checks, &a->checks)
+		check_unsynced(c, "check", str_or(k->chk.service_name,
+		    a->conf.node_name), &k->untold, k->refused > 0);
+	RB_FOREACH(s, local_services, &a->services)
+		check_unsynced(c, "service", s->svc.service, &s->untold,
+		    s->refused > 0);
+	check_unsynced(c, "node", a->conf.node_name, &a->node_untold,
+	    a->node_refused > 0);
+}
+
+static void
+check_sidecars(const struct catalogd *c)
+{
+	struct proxy_status		 status;
+	const struct sidecar_status	*s;
+	size_t				 i;
+
+	sidecars_status(c->sidecars, &status);
+	for (i = 0; i < status.sidecars.n; i++) {
+		s = &status.sidecars.item[i];
+		if (s->problems.n > 0)
+			condition_set(CONDITION_SIDECAR_IMPAIRED, s->id,
+			    "It reports: %s", s->problems.item[0]);
+	}
+	schema_clear(&proxy_status_schema, &status);
+}
+
+uint8_t
+catalogd_unanswered(const struct catalogd *c)
+{
+	uint8_t		 worst = 0;
+	unsigned	 i;
+
+	for (i = 0; i < c->ndns; i++)
+		if (c->unanswered[i] > worst)
+			worst = c->unanswered[i];
+	return worst;
+}
+
+void
+catalogd_check_conditions(struct catalogd *c)
+{
+	if (!c->started || c->leaving)
+		return;
+	check_leader(c);
+	check_tokens(c);
+	check_registrations(c);
+	check_sidecars(c);
+	if (catalogd_unanswered(c) >= UNANSWERED_MIN)
+		condition_set(CONDITION_RECURSORS_SILENT, "", "At least %u "
+		    "forwarded queries in a row got no answer.",
+		    catalogd_unanswered(c));
+	if (c->snap_files != NULL)
+		snap_files_check_age(c->snap_files);
+}

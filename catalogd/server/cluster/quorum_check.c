@@ -1,0 +1,74 @@
+/*
+ * The polled conditions of a server.  See quorum_check.h.
+ */
+#include <string.h>
+
+#include "catalogd/server/cluster/autopilot.h"
+#include "catalogd/server/cluster/quorum_check.h"
+#include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/members.h"
+#include "catalogd/server/core/state.h"
+#include "common/base/util.h"
+#include "common/privsep/condition.h"
+
+#define SILENT_MS	5000
+
+static void
+report_unhealthy(const struct server *srv, const struct replica_server *s,
+    int tolerance)
+{
+	const struct member	*m = membership_find_member(srv, s);
+	const char		*what = "is behind the leader's log";
+
+	if (s->heard_ms == 0 || ev_now(srv->ev) - s->heard_ms >= SILENT_MS)
+		what = "does not respond to the leader";
+	else if (m == NULL || m->status != MEMBER_ALIVE)
+		what = "responds to the leader, but is not alive in gossip";
+	condition_set(CONDITION_SERVER_UNHEALTHY, m != NULL ? m->name :
+	    s->node_id, "The server at %s %s. The cluster tolerates %d more "
+	    "failure%s.", s->address, what, tolerance,
+	    tolerance == 1 ? "" : "s");
+}
+
+static void
+check_peers(const struct server *srv)
+{
+	struct replica_server	s[REPLICA_SERVERS_MAX];
+	int64_t			since_ns;
+	size_t			i, n = replica_servers(srv->replica, s, NELEM(s));
+	int			voters = 0, healthy = 0, tolerance;
+
+	for (i = 0; i < n; i++) {
+		voters += s[i].voter;
+		healthy += s[i].voter &&
+		    (s[i].self || membership_healthy(srv, &s[i], &since_ns));
+	}
+	tolerance = healthy > voters / 2 ? healthy - voters / 2 - 1 : 0;
+	for (i = 0; i < n; i++)
+		if (!s[i].self && !membership_healthy(srv, &s[i], &since_ns))
+			report_unhealthy(srv, &s[i], tolerance);
+	if (n < srv->agent.bootstrap_expect)
+		condition_set(CONDITION_TOO_FEW_SERVERS, "", "The Raft "
+		    "configuration has %zu server%s, and bootstrap_expect is "
+		    "%llu. The cluster tolerates %d failure%s.", n,
+		    n == 1 ? "" : "s",
+		    (unsigned long long)srv->agent.bootstrap_expect, tolerance,
+		    tolerance == 1 ? "" : "s");
+	else if (voters == 2)
+		condition_set(CONDITION_TWO_VOTERS, "",
+		    "The Raft configuration has two voters.");
+}
+
+void
+quorum_check(const struct server *srv)
+{
+	int	error;
+
+	if (replica_in_memory(srv->replica))
+		return;
+	if ((error = replica_disk_error(srv->replica)) != 0)
+		condition_set(CONDITION_RAFT_UNWRITABLE, "",
+		    "The last write failed with: %s.", strerror(error));
+	if (server_established(srv) && srv->members_known)
+		check_peers(srv);
+}
