@@ -174,8 +174,8 @@ log_start(struct parent *p)
 {
 	size_t	i;
 
-	log_info(LOG_STARTING "node %s (%s), datacenter %s, %s",
-	    p->cfg.agent.node_name, p->cfg.agent.node_id,
+	log_info(LOG_STARTING DISCO_VERSION " starting: node %s (%s), "
+	    "datacenter %s, %s", p->cfg.agent.node_name, p->cfg.agent.node_id,
 	    p->cfg.agent.datacenter,
 	    p->standby ? "standby (runs as a client until it can join a "
 	    "cluster of disco servers)" : p->cfg.agent.server ? "server" :

@@ -5,11 +5,9 @@
 #ifndef COMMON_PRIVSEP_AGENT_LOG_H
 #define COMMON_PRIVSEP_AGENT_LOG_H
 
-#include "common/base/version.h"
-
 #define DEFAULT_LOG_DIR		"/var/log/disco"
 
-#define LOG_STARTING		"disco " DISCO_VERSION " starting: "
+#define LOG_STARTING		"disco "	/* "starting" or "is up" follows */
 #define LOG_START_FAILED	"cannot start: "
 #define LOG_STOPPING		"stopping"
 #define LOG_STOPPED		"stopped, exit status "

@@ -434,7 +434,7 @@ values_keep_fixed(struct values *vs, const struct values *running,
 		if (!(config_keys[i].flags & KF_FIXED) ||
 		    value_equal(&vs->v[i], &running->v[i]) ||
 		    is_from(&vs->v[i], moving) ||
-		    is_from(&running->v[i], moving))
+		    (is_from(&running->v[i], moving) && !vs->v[i].set))
 			continue;
 		warning(warnings, vs->v[i].where, "%s cannot be changed by a "
 		    "reload; restart the agent to apply the new value",

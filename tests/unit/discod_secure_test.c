@@ -144,12 +144,15 @@ START_TEST(a_running_node_takes_what_a_step_changes)
 	str_set(&before.v.v[KEY_ACL_ENABLED].where, path);
 	str_set(&before.v.v[KEY_ACL_PERSIST].where, path);
 	str_set(&before.v.v[KEY_TOKEN_MASTER].where, path);
+	str_set(&before.v.v[KEY_DOMAIN].where, path);
 	values_text(&now.v, KEY_BIND_ADDR, "10.0.0.1", "a.json", &now.p);
+	/* The user overrides a value that came from that file. */
+	values_text(&now.v, KEY_DOMAIN, "example", "a.json", &now.p);
 	(void)secure_defaults(&now.v, now.dir, &now.s, &now.p);
 	values_keep_fixed(&now.v, &before.v, path, &warnings, &kept);
-	ck_assert_uint_eq(warnings.n, 1);
-	ck_assert_uint_eq(kept.n, 1);
-	ck_assert_str_eq(kept.item[0], "bind_addr");
+	ck_assert_uint_eq(warnings.n, 2);
+	ck_assert_uint_eq(kept.n, 2);
+	ck_assert(strs_has(&kept, "bind_addr") && strs_has(&kept, "domain"));
 	ck_assert_str_eq(v_str(&now.v, KEY_BIND_ADDR), "0.0.0.0");
 	free(path);
 	strs_clear(&kept);
