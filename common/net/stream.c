@@ -104,6 +104,7 @@ stream_free(struct stream *s)
 	s->freed = true;
 	close_fd(s);
 	ev_timer_free(s->timer);
+	ev_timer_free(s->rest);
 	ev_job_free(s->job);
 	if (s->depth == 0)
 		destroy(s);
@@ -405,28 +406,63 @@ read_ended(struct stream *s, ssize_t res)
 	}
 }
 
+/* Returns false if nothing was there. */
+static bool
+read_once(struct stream *s)
+{
+	uint8_t	buf[READ_MAX];
+	size_t	room = s->limit > s->in.len ? s->limit - s->in.len : 1;
+	ssize_t	n = io_read(s, buf, room < sizeof(buf) ? room : sizeof(buf));
+
+	if (n <= 0) {
+		s->reads = 0;
+		read_ended(s, n);
+		return false;
+	}
+	s->rd_wants = EV_READ;
+	got(s, buf, (size_t)n);
+	return true;
+}
+
+static void
+on_rested(void *arg)
+{
+	struct stream	*s = arg;
+
+	s->more = true;
+	ev_job_set(s->job);
+}
+
 /*
- * What a layer holds already makes no event, so it is asked until it has no
- * more; after a while the others' turn comes first.
+ * Lets the loop poll before the next read.  A job would run in this same turn,
+ * so a fast sender could keep the loop for ever.
  */
+static void
+rest(struct stream *s)
+{
+	s->reads = 0;
+	s->more = false;
+	if (s->rest == NULL)
+		s->rest = ev_timer_new(s->ev, on_rested, s);
+	ev_timer_set(s->rest, 1);
+}
+
+/* Data that a layer holds causes no event, so it is read until it must wait. */
 void
 stream_read_some(struct stream *s)
 {
-	uint8_t	buf[READ_MAX];
-	size_t	room;
-	ssize_t	n;
-	int	i, times = s->layer != NULL ? LAYER_READS : 1;
+	bool	layered = s->layer != NULL;
 
-	for (i = 0; i < times && stream_reading(s); i++) {
-		room = s->limit > s->in.len ? s->limit - s->in.len : 1;
-		n = io_read(s, buf, room < sizeof(buf) ? room : sizeof(buf));
-		if (n <= 0) {
-			read_ended(s, n);
+	do {
+		if (!stream_reading(s))
+			break;
+		if (layered && ++s->reads > LAYER_READS) {
+			rest(s);
 			return;
 		}
-		s->rd_wants = EV_READ;
-		got(s, buf, (size_t)n);
-	}
+		if (!read_once(s))
+			return;
+	} while (layered);
 	if (stream_alive(s) && s->layer != NULL && !s->shaking) {
 		s->more = true;
 		ev_job_set(s->job);

@@ -16,6 +16,7 @@ struct stream {
 	struct ev			*ev;
 	struct ev_io			*io;	/* NULL: not watched any more */
 	struct ev_timer			*timer;	/* made at first use */
+	struct ev_timer			*rest;	/* the same; see rest() */
 	struct ev_job			*job;
 	int				 fd;
 	const struct stream_ops		*ops;
@@ -31,6 +32,7 @@ struct stream {
 	stream_fn			*secured, *on_eof, *on_hangup;
 	stream_fn			*on_write_error;
 	int				 rd_wants, wr_wants;	/* events */
+	unsigned			 reads;	/* since it last waited */
 	bool				 shaking;	/* rd_wants is for it */
 	bool				 more;	/* may be in the layer */
 	bool				 connecting, paused, redeliver;

@@ -18,7 +18,6 @@
 	"-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"	\
 	"-GROUP-ALL:+GROUP-SECP256R1:+GROUP-X25519:+GROUP-SECP384R1"
 #define HANDSHAKE_MAX	65536	/* bytes, of all the peer's messages */
-#define READS_PER_TURN	16	/* records of one connection */
 #define URI_MAX		1024
 #define ERROR_MAX	200
 
@@ -35,7 +34,6 @@ struct session {
 	void			*arg;
 	const char		*peer_purpose;	/* the OID that it must have */
 	bool			 was_probe;
-	unsigned		 reads;		/* since it last waited */
 	char			 error[ERROR_MAX];	/* empty: none */
 };
 
@@ -227,20 +225,8 @@ static ssize_t
 layer_read(void *arg, void *p, size_t len)
 {
 	struct session	*s = arg;
-	ssize_t		 n;
+	ssize_t		 n = gnutls_record_recv(s->tls, p, len);
 
-	/*
-	 * A stream reads until its layer has to wait, so a fast sender would
-	 * stop the event loop.  GnuTLS does not read ahead, so the socket
-	 * reports the records that are left.
-	 */
-	if (++s->reads > READS_PER_TURN &&
-	    gnutls_record_check_pending(s->tls) == 0) {
-		s->reads = 0;
-		return LAYER_READ;
-	}
-	if ((n = gnutls_record_recv(s->tls, p, len)) < 0)
-		s->reads = 0;
 	/*
 	 * Many programs close without an alert.  What they sent before must
 	 * still reach the application, which only knows the end of a stream.

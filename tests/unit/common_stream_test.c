@@ -380,7 +380,84 @@ START_TEST(local_address_that_is_not_ours_is_told_later)
 }
 END_TEST
 
+/* A layer that always has more data, like one under a very fast sender. */
+#define ENDLESS_READS_MAX 100000
+
+static void
+endless_attach(void *layer, int fd)
+{
+	(void)layer;
+	(void)fd;
+}
+
+static int
+endless_done(void *layer)
+{
+	(void)layer;
+	return 0;
+}
+
+static ssize_t
+endless_read(void *layer, void *p, size_t n)
+{
+	int	*reads = layer;
+
+	(void)n;
+	ck_assert_int_lt(++*reads, ENDLESS_READS_MAX);
+	*(char *)p = 'x';
+	return 1;
+}
+
+static void
+endless_free(void *layer)
+{
+	(void)layer;
+}
+
+/* It pauses and resumes the stream all the time, as a relay does. */
+static size_t
+on_endless_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
+{
+	(void)p;
+	(void)arg;
+	stream_pause(s);
+	stream_resume(s);
+	return n;
+}
+
+static void
+on_other_work(void *arg)
+{
+	ev_stop(arg);
+}
+
+START_TEST(an_endless_layer_lets_the_loop_do_other_work)
+{
+	static const struct stream_layer endless = {
+		.attach = endless_attach, .handshake = endless_done,
+		.read = endless_read, .finish = endless_done,
+		.free = endless_free
+	};
+	static const struct stream_ops reader = { .data = on_endless_data };
+	struct ev_timer	*other;
+	struct t	 t;
+	int		 reads = 0;
+
+	setup(&t);
+	stream_set_ops(t.s, &reader, &t);
+	stream_secure(t.s, &endless, &reads, on_connected);
+	other = ev_timer_new(t.ev, on_other_work, t.ev);
+	while (reads < 100) {
+		ev_timer_set(other, 1);
+		ev_run(t.ev);
+	}
+	ev_timer_free(other);
+	teardown(&t);
+}
+END_TEST
+
 UNIT_MAIN("common_stream",
+    an_endless_layer_lets_the_loop_do_other_work,
     what_is_left_over_comes_again_in_front,
     nothing_taken_up_to_the_limit_ends_it,
     pause_keeps_bytes_and_resume_brings_them,
