@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "checkd/fetch.h"
-#include "checkd/h1.h"
+#include "common/codec/h1.h"
 #include "checkd/target.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"

@@ -6,7 +6,7 @@
 #define CHECKD_H2_H
 
 #include "common/base/buf.h"
-#include "checkd/message.h"
+#include "common/codec/http_message.h"
 
 enum h2_state {
 	H2_WAITING,

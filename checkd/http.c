@@ -18,7 +18,7 @@
 #include <strings.h>
 
 #include "checkd/conn.h"
-#include "checkd/h1.h"
+#include "common/codec/h1.h"
 #include "checkd/h2.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"

@@ -8,7 +8,7 @@
 #include "common/base/addr.h"
 #include "common/base/util.h"
 #include "checkd/dial.h"
-#include "checkd/h1.h"
+#include "common/codec/h1.h"
 #include "checkd/h2.h"
 #include "checkd/health.h"
 #include "checkd/target.h"

@@ -3,11 +3,11 @@
  * Pure.  What it keeps of a head is bounded, and the body goes to a function in
  * pieces.
  */
-#ifndef CHECKD_H1_H
-#define CHECKD_H1_H
+#ifndef COMMON_CODEC_H1_H
+#define COMMON_CODEC_H1_H
 
 #include "common/base/buf.h"
-#include "checkd/message.h"
+#include "common/codec/http_message.h"
 
 enum h1_state {
 	H1_STATUS, H1_HEAD, H1_BODY_LENGTH, H1_BODY_EOF, H1_CHUNK_SIZE,

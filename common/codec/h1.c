@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "checkd/h1.h"
+#include "common/codec/h1.h"
 #include "common/base/util.h"
 
 #define LENGTH_MAX	(UINT64_C(1) << 62)

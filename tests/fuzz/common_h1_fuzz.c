@@ -1,11 +1,11 @@
 /*
- * checkd/h1: answers of HTTP servers.  However they are cut into pieces, the
+ * common/codec/h1: answers of HTTP servers.  However they are cut into pieces, the
  * result is the same, and nothing but the body reaches the body.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "checkd/h1.h"
+#include "common/codec/h1.h"
 #include "common/base/util.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

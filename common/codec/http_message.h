@@ -2,8 +2,8 @@
  * An HTTP request and the head of a response, independent of the version of
  * HTTP that carries them.
  */
-#ifndef CHECKD_MESSAGE_H
-#define CHECKD_MESSAGE_H
+#ifndef COMMON_CODEC_HTTP_MESSAGE_H
+#define COMMON_CODEC_HTTP_MESSAGE_H
 
 #include <stdbool.h>
 #include <stddef.h>
