@@ -45,7 +45,7 @@ SHAREDIR ?= $(PREFIX)/share/disco
 BASHCOMPDIR ?= $(PREFIX)/share/bash-completion/completions
 ZSHCOMPDIR ?= $(PREFIX)/share/zsh/site-functions
 
-DAEMONS	 = gossipd rpcd catalogd checkd dnsd apid execd proxyd
+DAEMONS	 = gossipd rpcd catalogd checkd dnsd apid execd proxyd dockd
 PROGRAMS = discod $(DAEMONS) discoctl
 FOLDERS	 = common $(PROGRAMS)
 
@@ -113,6 +113,7 @@ LIBS_dnsd     = -lunbound
 LIBS_apid     = -lmicrohttpd -lgnutls -lm -lz
 LIBS_execd    =
 LIBS_proxyd   = -lgnutls
+LIBS_dockd    =
 LIBS_discoctl = -lcurl -lgnutls -lpthread -lcrypto -lz
 LIBS_check    = -lcheck -lsubunit -lrt -lm -lpthread
 

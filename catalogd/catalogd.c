@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/agent_containers.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/containers.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/save.h"
 #include "catalogd/server/cluster/bootstrap.h"
@@ -359,6 +361,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	file_sidecars(c, now);
 	file_checks(c, now);
 	agent_files_end(c->agent, now);
+	agent_containers_review(c->agent, now);
 	agent_files_save_ports(c->files, c->agent);
 	defs_clear(c);
 	catalogd_wake(c);
@@ -650,6 +653,8 @@ load_agent(struct catalogd *c)
 	uint64_t	 now = ev_now(c->ev);
 
 	agent_configure(c->agent, &c->conf, &c->cat);
+	if (c->cat.containers)
+		c->containers = containers_new(c);
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
 	file_services(c, now);
 	agent_files_services(c->files, c->agent);
@@ -657,7 +662,8 @@ load_agent(struct catalogd *c)
 	agent_files_save_ports(c->files, c->agent);
 	file_checks(c, now);
 	agent_files_checks(c->files, c->agent, now, ev_wall_ns() / NS_PER_S);
-	agent_remember_end(c->agent);
+	if (c->containers == NULL)
+		agent_remember_end(c->agent);
 	agent_aliases(c->agent, now);
 	defs_clear(c);
 }
@@ -790,6 +796,7 @@ on_stop(struct child *child, void *arg)
 	if (c->leave_call != NULL)
 		route_cancel(c->leave_call, c->route);
 	sidecars_free(c->sidecars);
+	containers_free(c->containers);
 	standby_stop(c);
 	leader_stop(c);
 	steps_stop(c);

@@ -101,6 +101,7 @@ struct catalogd {
 	struct mirrors		*mirrors;	/* NULL on a server */
 	struct aliases		*aliases;
 	struct sidecars		*sidecars;	/* NULL without proxyd */
+	struct containers	*containers;	/* NULL unless enabled */
 
 	struct ev_job		*job;		/* settle() */
 	struct ev_timer		*timer;

@@ -9,6 +9,7 @@
 
 #include "catalogd/agent/user_event.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/containers.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/server/cluster/reconcile.h"
@@ -738,6 +739,7 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 	case PROC_CATALOGD:
 	case PROC_APID:
 	case PROC_EXECD:
+	case PROC_DOCKD:
 	case PROC_MAX:
 		break;
 	}
@@ -825,6 +827,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_PROXY_STATUS:
 		sidecars_observed(c->sidecars, m);
+		break;
+	case IMSG_CONTAINERS:
+		containers_listed(c->containers, m);
 		break;
 	case IMSG_NOTES:
 		notes_heard(c, m);

@@ -78,11 +78,13 @@ on_start(struct child *c, void *arg)
 	k->prober.net.poller = poller_new(ev);
 	k->prober.net.resolver = resolver_new(k->hosts);
 	k->prober.scripts = scripts_new();
+	k->prober.docker = scripts_new();
 	k->checks = checks_new(ev, &k->prober, rng_next(&rng), checkd_result,
 	    k);
 	k->fetches = fetches_new(&k->prober.net, k->system, checkd_fetched, k);
 	resolver_link(k->prober.net.resolver, child_link(c, PROC_DNSD));
 	scripts_link(k->prober.scripts, child_link(c, PROC_EXECD));
+	scripts_link(k->prober.docker, child_link(c, PROC_DOCKD));
 }
 
 static void
@@ -114,6 +116,7 @@ on_stop(struct child *c, void *arg)
 	fetches_free(k->fetches);
 	free(k->prober.agent_name);
 	scripts_free(k->prober.scripts);
+	scripts_free(k->prober.docker);
 	resolver_free(k->prober.net.resolver);
 	trust_free(k->prober.net.trust);
 	poller_free(k->prober.net.poller);

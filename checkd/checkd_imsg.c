@@ -1,6 +1,6 @@
 /*
  * What checkd hears and says: checks of catalogd and their results, names of
- * dnsd, commands of execd.
+ * dnsd, commands of execd and dockd.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -109,6 +109,9 @@ checkd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 	case IMSG_EXITED:
 		scripts_exited(k->prober.scripts, m);
 		break;
+	case IMSG_DOCKER_EXITED:
+		scripts_exited(k->prober.docker, m);
+		break;
 	case IMSG_HOST_FILE:
 		if (m->fd == -1)
 			break;
@@ -139,4 +142,6 @@ checkd_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 		resolver_link(k->prober.net.resolver, ipc);
 	else if (peer == PROC_EXECD)
 		scripts_link(k->prober.scripts, ipc);
+	else if (peer == PROC_DOCKD)
+		scripts_link(k->prober.docker, ipc);
 }

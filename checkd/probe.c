@@ -57,11 +57,11 @@ on_none(void *arg)
 	on_end(NULL, NULL, arg);
 }
 
-/* checkd has execd run the scripts, and knows nothing of the others. */
+/* checkd has execd and dockd run commands, and knows nothing of the others. */
 #define IN_CHECKD(kind)		&kind
 #define IN_EXECD(kind)		&kind
+#define IN_DOCKD(kind)		&kind
 #define IN_CATALOGD(kind)	NULL
-#define IN_NOWHERE(kind)	NULL
 #define PROBE(id, name, where, ...) [CHECK_##id] = IN_##where(name##_kind),
 static const struct probe_kind *const kinds[CHECK_KIND_MAX] = {
 	CHECK_KINDS(PROBE)

@@ -22,7 +22,8 @@ struct scripts;		/* all commands */
 
 struct prober {
 	struct net	 net;
-	struct scripts	*scripts;
+	struct scripts	*scripts;	/* run by execd */
+	struct scripts	*docker;	/* run by dockd */
 	char		*agent_name;	/* see conf_checkd; or NULL */
 	uint64_t	 output_max;	/* for checks that name none */
 };

@@ -1,5 +1,6 @@
 /*
- * Script checks: RUN to execd, EXITED back.  Deadline and limits are execd's.
+ * Checks that run a command: scripts go to execd, and Docker checks to dockd.
+ * Those daemons enforce the deadline and the limits.
  */
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
@@ -7,6 +8,7 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/types/container.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
 
@@ -93,14 +95,12 @@ scripts_exited(struct scripts *s, const struct imsg *m)
 	schema_clear(&msg_exited_schema, &e);
 }
 
-/* NULL: execd is not there. */
-static void *
-script_start(struct prober *pr, const struct msg_check *c, size_t output_max,
-    probe_fn *fn, void *arg)
+/* Returns NULL if the daemon is not there. */
+static struct script_probe *
+script_new(struct scripts *s, const struct msg_check *c, probe_fn *fn,
+    void *arg)
 {
-	struct scripts		*s = pr->scripts;
 	struct script_probe	*p;
-	struct msg_run		 run;
 
 	if (s->link == NULL)
 		return NULL;
@@ -111,12 +111,39 @@ script_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 	p->fn = fn;
 	p->arg = arg;
 	TAILQ_INSERT_TAIL(&s->running, p, entry);
-	memset(&run, 0, sizeof(run));
-	run.args = c->args;		/* lent */
-	run.timeout = p->timeout_ns;
-	run.output_max = output_max;
-	ipc_send_schema(s->link, IMSG_RUN, p->id, &msg_run_schema, &run);
+	return p;
+}
+
+static void *
+script_start(struct prober *pr, const struct msg_check *c, size_t output_max,
+    probe_fn *fn, void *arg)
+{
+	struct script_probe	*p = script_new(pr->scripts, c, fn, arg);
+	const struct msg_run	 run = {
+		.args = c->args, .timeout = c->timeout, .output_max = output_max
+	};
+
+	if (p != NULL)
+		ipc_send_schema(pr->scripts->link, IMSG_RUN, p->id,
+		    &msg_run_schema, &run);
+	return p;
+}
+
+static void *
+docker_start(struct prober *pr, const struct msg_check *c, size_t output_max,
+    probe_fn *fn, void *arg)
+{
+	struct script_probe		*p = script_new(pr->docker, c, fn, arg);
+	const struct container_run	 run = {
+		.command = { .container = c->target, .args = c->args },
+		.timeout = c->timeout, .output_max = output_max
+	};
+
+	if (p != NULL)
+		ipc_send_schema(pr->docker->link, IMSG_DOCKER_RUN, p->id,
+		    &container_run_schema, &run);
 	return p;
 }
 
 const struct probe_kind script_kind = { script_start, script_cancel };
+const struct probe_kind docker_kind = { docker_start, script_cancel };

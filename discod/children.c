@@ -86,6 +86,8 @@ kid_wanted(const struct parent *p, enum proc proc)
 		return p->cfg.need_exec;
 	case PROC_PROXYD:
 		return p->cfg.catalog.serve_sidecars;
+	case PROC_DOCKD:
+		return p->cfg.catalog.has_dockd;
 	case PROC_GOSSIPD:
 	case PROC_RPCD:
 	case PROC_CATALOGD:

@@ -16,6 +16,7 @@
 #include "discod/children.h"
 #include "discod/conditions.h"
 #include "discod/discod_imsg.h"
+#include "discod/engine/dial.h"
 #include "discod/founding.h"
 #include "discod/host.h"
 #include "discod/lifecycle.h"
@@ -340,6 +341,9 @@ on_message(struct kid *k, const struct imsg *m)
 		break;
 	case IMSG_ISSUED:
 		on_issued(p, m);
+		break;
+	case IMSG_ENGINE_DIAL:
+		engine_dial(p->cfg.engine, m);
 		break;
 	case IMSG_BIND:
 		sidecar_bind(k->ipc, m);

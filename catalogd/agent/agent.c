@@ -1,6 +1,7 @@
 /*
  * This node's own services and checks.  See agent.h.
  */
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +19,7 @@
 #define LOG_LINE_MAX	512
 #define EXPIRED		"TTL expired"
 
-/* IDs that differ only in case are neighbours; agent_judge.c relies on it. */
+/* IDs that differ only in case are neighbours; see first_spelling(). */
 static int
 id_cmp(const char *a, const char *b)
 {
@@ -155,6 +156,7 @@ agent_free(struct agent *a)
 	while ((c = RB_MIN(local_checks, &a->checks)) != NULL)
 		agent_check_forget(a, c);
 	agent_remember_end(a);
+	agent_containers_free(a);
 	strs_clear(&a->remote_changes);
 	value_clear(K_INTMAP, NULL, &a->file_ports);
 	free(a->node_untold.why);
@@ -219,6 +221,47 @@ agent_check_any(struct agent *a, const char *id)
 	memset(&key, 0, sizeof(key));
 	key.chk.check_id = (char *)(uintptr_t)str_or(id, "");
 	return RB_FIND(local_checks, &a->checks, &key);
+}
+
+/* Returns the spelling of an ID that sorts first.  The caller frees it. */
+static char *
+first_spelling(const char *id)
+{
+	char	*copy = xstrdup(id);
+
+	for (char *p = copy; *p != '\0'; p++)
+		*p = (char)toupper((unsigned char)*p);
+	return copy;
+}
+
+struct local_service *
+agent_service_spelled(struct agent *a, const char *id, struct local_service *s)
+{
+	struct local_service	 key = { 0 };
+
+	if (s != NULL)
+		s = RB_NEXT(local_services, &a->services, s);
+	else {
+		key.svc.id = first_spelling(id);
+		s = RB_NFIND(local_services, &a->services, &key);
+		free(key.svc.id);
+	}
+	return s != NULL && strcasecmp(s->svc.id, id) == 0 ? s : NULL;
+}
+
+struct local_check *
+agent_check_spelled(struct agent *a, const char *id, struct local_check *c)
+{
+	struct local_check	 key = { 0 };
+
+	if (c != NULL)
+		c = RB_NEXT(local_checks, &a->checks, c);
+	else {
+		key.chk.check_id = first_spelling(id);
+		c = RB_NFIND(local_checks, &a->checks, &key);
+		free(key.chk.check_id);
+	}
+	return c != NULL && strcasecmp(c->chk.check_id, id) == 0 ? c : NULL;
 }
 
 struct local_service *
@@ -432,6 +475,13 @@ agent_remembered(struct agent *a, const char *id)
 	struct remembered	 key = { .id = (char *)(uintptr_t)id };
 
 	return RB_FIND(remembered_states, &a->remembered, &key);
+}
+
+struct remembered *
+agent_remembered_next(struct agent *a, struct remembered *r)
+{
+	return r == NULL ? RB_MIN(remembered_states, &a->remembered) :
+	    RB_NEXT(remembered_states, &a->remembered, r);
 }
 
 /* ---- the state of a check ---- */
@@ -795,7 +845,7 @@ agent_service_stray(struct agent *a, const char *id)
 {
 	struct local_service	*s;
 
-	if (agent_service_any(a, id) != NULL)
+	if (agent_service_any(a, id) != NULL || agent_containers_awaits(a, id))
 		return;
 	s = xcalloc(1, sizeof(*s));
 	s->svc.id = xstrdup(id);
@@ -809,7 +859,7 @@ agent_check_stray(struct agent *a, const char *id)
 {
 	struct local_check	*c;
 
-	if (agent_check_any(a, id) != NULL)
+	if (agent_check_any(a, id) != NULL || agent_containers_awaits(a, id))
 		return;
 	c = xcalloc(1, sizeof(*c));
 	c->chk.check_id = xstrdup(id);

@@ -1,6 +1,7 @@
 /*
  * This node's own services and checks: where they came from (a file, the
- * API), what state each check is in, and whether the servers know it.
+ * API, a container), what state each check is in, and whether the servers know
+ * it.
  *
  * Pure: time is an argument in monotonic milliseconds, effects leave through
  * struct agent_ops.  common/model/definition.c knows what a definition may say,
@@ -31,7 +32,7 @@
 #define AGENT_PAST_MAX		8	/* changes remembered of a check */
 #define AGENT_PAST_OUTPUT	256	/* bytes of output with each */
 
-enum agent_source { AGENT_FILE, AGENT_REMOTE };
+enum agent_source { AGENT_FILE, AGENT_REMOTE, AGENT_CONTAINER };
 
 /* What a check was before, oldest first. */
 struct check_past {
@@ -191,6 +192,7 @@ struct agent {
 	uint64_t		 service_gen;	/* the latest of any service */
 	struct remembered_states remembered;	/* states found on disk */
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
+	struct agent_containers	*containers;	/* NULL: not followed */
 };
 
 int local_service_cmp(const struct local_service *,
@@ -223,6 +225,14 @@ struct local_check *agent_check_find(struct agent *, const char *id);
 /* These also find what is deleted and not yet forgotten. */
 struct local_service *agent_service_any(struct agent *, const char *id);
 struct local_check *agent_check_any(struct agent *, const char *id);
+/*
+ * Return the next item whose ID differs from id at most in case, including
+ * deleted ones.  Begin with NULL.
+ */
+struct local_service *agent_service_spelled(struct agent *, const char *id,
+    struct local_service *);
+struct local_check *agent_check_spelled(struct agent *, const char *id,
+    struct local_check *);
 /*
  * Returns the next service with that name in the order of IDs, including
  * deleted ones.  Begin with NULL.

@@ -15,6 +15,8 @@ struct remembered {
 	uint64_t	 left_ms;	/* of a TTL */
 };
 const struct remembered *agent_remembered(struct agent *, const char *id);
+/* Returns the one after that, or the first one after NULL. */
+struct remembered *agent_remembered_next(struct agent *, struct remembered *);
 
 void agent_say(struct agent *, bool warning, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
@@ -42,6 +44,23 @@ void agent_service_drop(struct agent *, struct local_service *);
 void agent_past_free(struct local_check *);
 /* c is the check that stands for a maintenance mode: it ends. */
 void agent_maintenance_off(struct agent *, struct local_check *c);
+
+/* Drops the services and checks whose `seen` is not set. */
+void agent_drop_unseen(struct agent *, uint64_t now);
+/* These register with the token for containers.  The second takes chk. */
+void agent_add_container_service(struct agent *, const struct service_def *,
+    uint64_t now);
+struct local_check *agent_add_container_check(struct agent *,
+    struct health_check *chk, uint64_t now);
+
+/* ---- agent_containers.c ---- */
+
+/* Can a service or check with this ID belong to the awaited first list? */
+bool agent_containers_awaits(const struct agent *, const char *id);
+/* Copies a stored check, to restore it with that list.  until: or 0. */
+void agent_containers_park(struct agent *, const struct health_check *,
+    const struct check_def *, const char *token, uint64_t until);
+void agent_containers_free(struct agent *);
 
 /* ---- agent_sidecar.c ---- */
 

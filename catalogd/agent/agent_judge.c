@@ -2,8 +2,6 @@
  * Who may change this node's services and checks, and read them.  See
  * agent_judge.h; the errors are Consul's.
  */
-#include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
@@ -30,17 +28,6 @@ may_write(const struct agent *a, const struct acl *acl, const char *service,
 	    def_error(err, errlen, 403, NO_RIGHT, "service", service);
 }
 
-/* Returns the spelling of an ID that sorts first.  The caller frees it. */
-static char *
-first_spelling(const char *id)
-{
-	char	*copy = xstrdup(id);
-
-	for (char *p = copy; *p != '\0'; p++)
-		*p = (char)toupper((unsigned char)*p);
-	return copy;
-}
-
 /*
  * The catalog ignores the case of IDs, so an ID stands for every local service
  * that has it in any case.  "consul" is the leader's entry for a server.
@@ -48,12 +35,9 @@ first_spelling(const char *id)
 static bool
 may_replace_service(struct agent *a, const struct acl *acl, const char *id)
 {
-	struct local_service	*s, key = { .svc.id = first_spelling(id) };
+	struct local_service	*s = NULL;
 
-	s = RB_NFIND(local_services, &a->services, &key);
-	free(key.svc.id);
-	for (; s != NULL && strcasecmp(s->svc.id, id) == 0;
-	    s = RB_NEXT(local_services, &a->services, s))
+	while ((s = agent_service_spelled(a, id, s)) != NULL)
 		if (!s->deleted &&
 		    !acl_allows(acl, ACL_SERVICE, MAY_WRITE, s->svc.service))
 			return false;
@@ -89,7 +73,7 @@ int
 judge_check_id(struct agent *a, const struct acl *acl, const char *id,
     char *err, size_t errlen)
 {
-	struct local_check	*c, key = { 0 };
+	struct local_check	*c = NULL;
 	struct local_service	*s;
 	const char		*owner;
 	size_t			 max = quota_scaled(QUOTA_NODE_CHECKS,
@@ -100,11 +84,7 @@ judge_check_id(struct agent *a, const struct acl *acl, const char *id,
 	if (a->nchecks >= max && agent_check_find(a, id) == NULL)
 		return def_error(err, errlen, 400, NO_ROOM, "checks", max);
 	/* As for services, case is ignored, and the leader has an entry. */
-	key.chk.check_id = first_spelling(id);
-	c = RB_NFIND(local_checks, &a->checks, &key);
-	free(key.chk.check_id);
-	for (; c != NULL && strcasecmp(c->chk.check_id, id) == 0;
-	    c = RB_NEXT(local_checks, &a->checks, c))
+	while ((c = agent_check_spelled(a, id, c)) != NULL)
 		if (!c->deleted &&
 		    may_write(a, acl, c->chk.service_name, err, errlen) == -1)
 			return -1;

@@ -100,9 +100,9 @@ check_begin(struct agent *a, struct local_check *c, uint64_t left_ms,
 		if (left_ms > 0 && now + left_ms < c->ttl_at)
 			c->ttl_at = now + left_ms;
 		agent_check_schedule(a, c);
-	} else if (c->kind == CHECK_DOCKER)
-		str_set(&c->chk.output,
-		    "This agent does not support Docker checks");
+	} else if (c->kind == CHECK_DOCKER && !a->cat.has_dockd)
+		str_set(&c->chk.output, "Docker checks from the API need "
+		    "containers.engine or DOCKER_HOST on this agent");
 	agent_probe_start(a, c);
 }
 
@@ -431,6 +431,8 @@ token_for(const struct agent *a, char *own, enum agent_source source)
 {
 	char	*files = agent_token(a, TOKEN_FILES);
 
+	if (source == AGENT_CONTAINER)
+		return a->cat.container_token;
 	return str_empty(own) && source == AGENT_FILE && !str_empty(files) ?
 	    files : own;
 }
@@ -478,6 +480,16 @@ service_def_admit(struct agent *a, const struct service_def *d,
 	return rc;
 }
 
+static void
+drop_container_checks(struct agent *a, const struct local_service *s)
+{
+	struct local_check	*c = NULL;
+
+	while ((c = agent_check_of(a, s->svc.id, c)) != NULL)
+		if (!c->deleted && c->source == AGENT_CONTAINER)
+			agent_check_drop(a, c);
+}
+
 enum {
 	ADD_REPLACE = 1,	/* removes the service's other checks */
 	ADD_SIDECAR = 2		/* it comes from a sidecar_service */
@@ -507,6 +519,9 @@ service_def_add(struct agent *a, const struct service_def *d,
 		return;
 	}
 	s = agent_service_any(a, svc.id);
+	/* A container's checks must not pass to another owner of the ID. */
+	if (s != NULL && s->source == AGENT_CONTAINER && source != s->source)
+		drop_container_checks(a, s);
 	gen = s == NULL ? 0 : s->gen;
 	s = service_add(a, &svc, token, source);
 	if (replace)
@@ -533,6 +548,28 @@ service_def_add(struct agent *a, const struct service_def *d,
 		alias_update_stale(a, now);
 }
 
+/* ---- containers ---- */
+
+void
+agent_add_container_service(struct agent *a, const struct service_def *d,
+    uint64_t now)
+{
+	service_def_add(a, d, AGENT_CONTAINER, 0, now);
+}
+
+struct local_check *
+agent_add_container_check(struct agent *a, struct health_check *chk,
+    uint64_t now)
+{
+	struct add		 n = { .chk = *chk, .source = AGENT_CONTAINER,
+				    .token = a->cat.container_token };
+	struct local_check	*c = check_add(a, &n, now);
+
+	str_set(&c->token, a->cat.container_token);
+	c->source = AGENT_CONTAINER;
+	return c;
+}
+
 /* ---- files ---- */
 
 void
@@ -542,9 +579,9 @@ agent_files_begin(struct agent *a)
 	struct local_check	*c;
 
 	RB_FOREACH(s, local_services, &a->services)
-		s->seen = s->source == AGENT_REMOTE;
+		s->seen = s->source != AGENT_FILE;
 	RB_FOREACH(c, local_checks, &a->checks)
-		c->seen = c->source == AGENT_REMOTE;
+		c->seen = c->source != AGENT_FILE;
 }
 
 int
@@ -633,7 +670,7 @@ agent_file_check(struct agent *a, const struct check_def *d, uint64_t now,
 }
 
 void
-agent_files_end(struct agent *a, uint64_t now)
+agent_drop_unseen(struct agent *a, uint64_t now)
 {
 	struct local_service	*s;
 	struct local_check	*c;
@@ -645,6 +682,12 @@ agent_files_end(struct agent *a, uint64_t now)
 		if (!c->seen && !c->deleted)
 			agent_check_drop(a, c);
 	alias_update_stale(a, now);
+}
+
+void
+agent_files_end(struct agent *a, uint64_t now)
+{
+	agent_drop_unseen(a, now);
 }
 
 /* ---- from disk ---- */
@@ -700,6 +743,13 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 		add_clear(&n);
 		return 0;
 	}
+	if (agent_containers_awaits(a, n.chk.service_id) &&
+	    agent_service_find(a, n.chk.service_id) == NULL) {
+		agent_containers_park(a, &n.chk, &n.def, token,
+		    left_ms == 0 ? 0 : now + left_ms);
+		add_clear(&n);
+		return 0;
+	}
 	/* That of a service has its id and name here alone. */
 	named = n.def;
 	named.id = n.chk.check_id;
@@ -716,9 +766,9 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 		add_clear(&n);
 		return -1;
 	}
-	/* A file can have taken the service's ID while the agent was down. */
+	/* The service's ID can have a new owner since the agent was down. */
 	s = agent_service_find(a, n.chk.service_id);
-	if (s != NULL && s->source == AGENT_FILE &&
+	if (s != NULL && s->source != AGENT_REMOTE &&
 	    check_loses_service(a, &n.chk, token, s->svc.service, s->token)) {
 		log_left_behind(a, &n.chk, s->svc.service);
 		a->ops.drop_check(n.chk.check_id, a->ops.arg);

@@ -9,7 +9,7 @@
 
 #define NO	0xc2	/* false, as msgpack has it; true is one more */
 
-enum where { NOWHERE, CATALOGD, CHECKD, EXECD };
+enum where { NOWHERE, CATALOGD, CHECKD, EXECD, DOCKD };
 
 #define ROW(id, name, where, timeout, ...) \
 	[CHECK_##id] = { #name, where, (timeout) * NS_PER_S },
@@ -42,7 +42,7 @@ said_of(const struct check_def *d, enum check_kind kind)
 bool
 check_kind_probed(enum check_kind kind)
 {
-	return kinds[kind].where == CHECKD || kinds[kind].where == EXECD;
+	return kinds[kind].where != NOWHERE && kinds[kind].where != CATALOGD;
 }
 
 bool

@@ -4,8 +4,8 @@
  * in checkd/.
  *
  *	id, name	the name is what the API shows as Type
- *	where		it runs: CHECKD and EXECD run it at each interval, which
- *			it must have; CATALOGD waits or looks; NOWHERE: refused
+ *	where		it runs: CHECKD, EXECD and DOCKD run it at each interval,
+ *			which it must have; CATALOGD waits or looks
  *	timeout		seconds, unless the definition says
  *	given		whether the definition *d is one
  *	target		what checkd is to look at
@@ -33,8 +33,8 @@
 	    d->h2ping_use_tls)						\
 	K(ALIAS, alias, CATALOGD, 0, TEXT(alias_service) ||		\
 	    TEXT(alias_node), NULL, false)				\
-	K(DOCKER, docker, NOWHERE, 0, TEXT(docker_container_id) &&	\
-	    d->args.n > 0, NULL, false)					\
+	K(DOCKER, docker, DOCKD, 30, TEXT(docker_container_id) &&	\
+	    d->args.n > 0, d->docker_container_id, false)		\
 	K(SCRIPT, script, EXECD, 30, d->args.n > 0, NULL, false)
 
 #define CHECK_KIND_ID(id, ...) CHECK_##id,

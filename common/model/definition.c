@@ -44,7 +44,6 @@ static const enum verdict verdicts[DEF_RULES][DEF_PLACES] = {
 	[DEF_STATUS]	= { WARN,   REFUSE, TAKE,   TAKE },
 	[DEF_SCRIPTS]	= { REFUSE, REFUSE, REFUSE, TAKE },
 	[DEF_MINIMUM]	= { WARN,   WARN,   TAKE,   TAKE },
-	[DEF_DOCKER]	= { WARN,   WARN,   TAKE,   TAKE },
 };
 
 /* Who is judged, and who hears of it. */
@@ -327,9 +326,6 @@ judge_rest(const struct judge *j, const struct check_def *d)
 	if (reap > 0 && reap < REAP_MIN_NS)
 		tell(j, DEF_MINIMUM, "deregister_critical_service_after below "
 		    "the minimum is raised to 1m", NULL);
-	if (check_def_kind(d) == CHECK_DOCKER)
-		tell(j, DEF_DOCKER, "Docker checks are not supported; the "
-		    "status of this check will not change", NULL);
 }
 
 void

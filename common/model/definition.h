@@ -40,7 +40,6 @@ enum def_rule {
 	DEF_STATUS,	/* passing, warning or critical */
 	DEF_SCRIPTS,	/* this agent runs them */
 	DEF_MINIMUM,	/* of an interval */
-	DEF_DOCKER,	/* never run */
 	DEF_RULES
 };
 

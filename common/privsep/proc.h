@@ -18,7 +18,8 @@
 	P(DNSD,		"dnsd",		"_disco",	"DNS")		\
 	P(APID,		"apid",		"_disco",	"HTTP API")	\
 	P(EXECD,	"execd",	"_discochk",	"scripts")	\
-	P(PROXYD,	"proxyd",	"_disco",	"service mesh")
+	P(PROXYD,	"proxyd",	"_disco",	"service mesh")	\
+	P(DOCKD,	"dockd",	"_disco",	"containers")
 
 enum proc {
 #define P(name, prog, user, what) PROC_##name,
@@ -47,8 +48,10 @@ enum proc {
 	L(CATALOGD, APID)						\
 	L(CATALOGD, EXECD)						\
 	L(CATALOGD, PROXYD)						\
+	L(CATALOGD, DOCKD)						\
 	L(DNSD, DNSD)							\
 	L(CHECKD, EXECD)						\
+	L(CHECKD, DOCKD)						\
 	L(CHECKD, DNSD)
 
 #define PROC_BIT(p) (1u << (p))

@@ -21,7 +21,8 @@
 	K(CHECKD,	conf_checkd)		/* checkd */		\
 	K(DNS,		conf_dns)		/* dnsd */		\
 	K(HTTP,		conf_http)		/* apid */		\
-	K(EXEC,		conf_exec)		/* execd */
+	K(EXEC,		conf_exec)		/* execd */		\
+	K(DOCK,		conf_dock)		/* dockd */
 
 enum conf_kind {
 	CONF_NONE,
@@ -201,6 +202,9 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, BOOL, , serve_gossip, "serve_gossip", 0, NULL)		\
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
 	F(T, BOOL, , serve_sidecars, "serve_sidecars", 0, NULL)		\
+	F(T, BOOL, , has_dockd, "has_dockd", 0, NULL)			\
+	F(T, BOOL, , containers, "containers", 0, NULL)			\
+	F(T, STR, , container_token, "container_token", S_SECRET, NULL)	\
 	F(T, INT, , sidecar_min_port, "sidecar_min_port", 0, NULL)	\
 	F(T, INT, , sidecar_max_port, "sidecar_max_port", 0, NULL)	\
 	F(T, BOOL, , central_config, "central_config", 0, NULL)		\
@@ -334,6 +338,18 @@ SCHEMA_DECLARE(exec_command, EXEC_COMMAND)
 	F(T, STRS, , watches, "watches", 0, NULL) /* JSON of each */	\
 	F(T, STR, , watch_api, "watch_api", 0, NULL) /* address to ask */
 SCHEMA_DECLARE(conf_exec, CONF_EXEC_)
+
+/* The command of a Docker check, and the ID or name of its container. */
+#define CONTAINER_COMMAND(F, T)						\
+	F(T, STR, , container, "container", 0, NULL)			\
+	F(T, STRS, , args, "args", 0, NULL)
+SCHEMA_DECLARE(container_command, CONTAINER_COMMAND)
+/* dockd runs only these commands, unless `any` is set. */
+#define CONF_DOCK_(F, T)						\
+	F(T, LIST, container_command, commands, "commands", 0, NULL)	\
+	F(T, BOOL, , any, "any", 0, NULL)				\
+	F(T, BOOL, , follow, "follow", 0, NULL)	/* containers.enabled */
+SCHEMA_DECLARE(conf_dock, CONF_DOCK_)
 
 /* ---- definitions, in files and in agent/{service,check}/register ---- */
 

@@ -3,7 +3,7 @@
  *
  * Each record of a snapshot shows some signs, such as "entry:service-router"
  * for a configuration entry, "service:mesh-gateway" for the kind of a service
- * and "check:docker" for the type of a check.  A feature lists its signs.
+ * and "check:os_service" for the type of a check.  A feature lists its signs.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -60,8 +60,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Queries to peers or targets", "They fail, or do not fail over.",
 	    { "query" }, NULL },
 	{ "External CAs and check types",
-	    "Vault and AWS do not sign; Docker and OS checks do not run.",
-	    { "provider", "check:docker", "check:os_service" }, NULL },
+	    "Vault and AWS do not sign; OS service checks do not run.",
+	    { "provider", "check:os_service" }, NULL },
 	{ "Auth methods other than jwt", "Logins fail.", { "auth method" },
 	    NULL },
 };

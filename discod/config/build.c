@@ -14,12 +14,14 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/model/consul_version.h"
+#include "common/model/check_kind.h"
 #include "common/model/sidecar_def.h"
 #include "common/net/capacity.h"
 #include "common/privsep/call.h"
 #include "common/snapshot/archive.h"
 #include "common/privsep/agent_log.h"
 #include "discod/config/config_int.h"
+#include "discod/engine/dial.h"
 
 #define DEFAULT_RUN_DIR		"/run/disco"
 
@@ -702,24 +704,30 @@ build_calls(const struct build *b)
 	strs_copy(&c->catalog.entries, &v->v[KEY_CONFIG_ENTRIES].list);
 }
 
+/* The command of a Docker check may run only in its container. */
 static void
-add_command(struct conf_exec *e, const struct check_def *c)
+add_command(struct config *c, const struct check_def *check)
 {
+	struct container_command *inside;
 	struct exec_command *cmd;
 
-	if (c->args.n == 0)
-		return;
-	cmd = VEC_ADD(&e->commands);
-	strs_copy(&cmd->args, &c->args);
+	if (check_def_kind(check) == CHECK_DOCKER) {
+		inside = VEC_ADD(&c->dock.commands);
+		inside->container = xstrdup(check->docker_container_id);
+		strs_copy(&inside->args, &check->args);
+	} else if (check->args.n > 0) {
+		cmd = VEC_ADD(&c->exec.commands);
+		strs_copy(&cmd->args, &check->args);
+	}
 }
 
 static void
-add_commands(struct conf_exec *exec, const struct service_def *s)
+add_commands(struct config *c, const struct service_def *s)
 {
 	if (s->check != NULL)
-		add_command(exec, s->check);
+		add_command(c, s->check);
 	for (size_t i = 0; i < s->checks.n; i++)
-		add_command(exec, &s->checks.item[i]);
+		add_command(c, &s->checks.item[i]);
 }
 
 static void
@@ -740,15 +748,15 @@ build_checks(const struct build *b, struct defs *d)
 	memset(&d->checks, 0, sizeof(d->checks));
 
 	for (i = 0; i < c->services.n; i++) {
-		add_commands(&c->exec, &c->services.item[i]);
+		add_commands(c, &c->services.item[i]);
 		if (scripts_in_files(v) && sidecar_def_expand(
 		    &c->services.item[i], &sidecar, why) == 1) {
-			add_commands(&c->exec, &sidecar);
+			add_commands(c, &sidecar);
 			schema_clear(&service_def_schema, &sidecar);
 		}
 	}
 	for (i = 0; i < c->checks.n; i++)
-		add_command(&c->exec, &c->checks.item[i]);
+		add_command(c, &c->checks.item[i]);
 	c->exec.any = any;
 	strs_copy(&c->exec.watches, &v->v[KEY_WATCHES].list);
 	c->need_exec = any || c->exec.commands.n > 0 ||
@@ -758,6 +766,32 @@ build_checks(const struct build *b, struct defs *d)
 		c->need_exec = true;
 	c->checkd.output_max_size = limit(v, KEY_OUTPUT_MAX);
 	strs_copy(&c->checkd.allow_targets, &v->v[KEY_CHECK_TARGETS].list);
+}
+
+/*
+ * A command in a container can amount to root on the host.  So callers of the
+ * API get that far only if the administrator has also asked for the engine.
+ */
+static void
+build_containers(const struct build *b)
+{
+	const struct values *v = b->v;
+	const struct config *running = b->env->running;
+	const char *key = v_str(v, KEY_CONTAINERS_ENGINE);
+	struct config *c = b->c;
+
+	if (!str_empty(key) && !engine_address_valid(key))
+		problem(b->p, v->v[KEY_CONTAINERS_ENGINE].where,
+		    "containers.engine: invalid address \"%s\"; "
+		    ENGINE_ADDRESS_HINT, key);
+	c->engine = xstrdup(str_or(key, str_or(b->env->docker_host, NULL)));
+	c->dock.follow = c->catalog.containers = v_bool(v, KEY_CONTAINERS);
+	c->dock.any = v_bool(v, KEY_SCRIPTS) &&
+	    (c->dock.follow || c->engine != NULL);
+	c->catalog.container_token = xstrdup(v_str(v, KEY_CONTAINERS_TOKEN));
+	c->catalog.has_dockd = c->dock.follow || c->dock.any ||
+	    c->dock.commands.n > 0 ||
+	    (running != NULL && running->catalog.has_dockd);
 }
 
 void
@@ -773,6 +807,7 @@ config_build(const struct values *v, struct defs *d,
 	build_acl(&b);
 	build_autopilot(&b);
 	build_checks(&b, d);
+	build_containers(&b);
 	build_gossip(&b);
 	tls_build(v, env, c, p);
 	auto_config_build(&b);

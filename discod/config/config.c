@@ -445,6 +445,7 @@ load(int argc, char **argv, const struct config *running, struct config *c,
 	if (getcwd(cwd, sizeof(cwd)) == NULL)
 		strlcpy(cwd, "/", sizeof(cwd));
 	env.xdg_runtime_dir = getenv("XDG_RUNTIME_DIR");
+	env.docker_host = getenv("DOCKER_HOST");
 	env.uid = geteuid();
 	env.temp_dir = temp_name(temp);
 	env.running = running;
@@ -570,6 +571,8 @@ config_clear(struct config *c)
 	schema_clear(&conf_dns_schema, &c->dns);
 	schema_clear(&conf_http_schema, &c->http);
 	schema_clear(&conf_exec_schema, &c->exec);
+	schema_clear(&conf_dock_schema, &c->dock);
+	free(c->engine);
 	for (i = 0; i < c->services.n; i++)
 		schema_clear(&service_def_schema, &c->services.item[i]);
 	free(c->services.item);
@@ -621,6 +624,7 @@ static const struct {
 	I(DNSD, CONF_DNS, conf_dns, dns),
 	I(APID, CONF_HTTP, conf_http, http),
 	I(EXECD, CONF_EXEC, conf_exec, exec),
+	I(DOCKD, CONF_DOCK, conf_dock, dock),
 #undef I
 };
 

@@ -41,6 +41,7 @@ struct config {
 	struct conf_dns		 dns;
 	struct conf_http	 http;
 	struct conf_exec	 exec;
+	struct conf_dock	 dock;
 	struct service_def_vec	 services;
 	struct check_def_vec	 checks;
 
@@ -59,6 +60,7 @@ struct config {
 	char			*restore;	/* what a new log begins with */
 	bool			 restore_found;	/* not named: it was there */
 	char			*run_dir;
+	char			*engine;	/* its address; NULL: default */
 	char			*pid_file;	/* NULL: run_dir/discod.pid */
 	char			*log_dir;	/* a file each; NULL: terminal */
 	enum log_level		 log_level;

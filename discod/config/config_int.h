@@ -249,6 +249,7 @@ struct config_env {
 	const char		*hostname;
 	const char		*cwd;
 	const char		*xdg_runtime_dir;	/* or NULL */
+	const char		*docker_host;		/* or NULL */
 	const char		*temp_dir;	/* a name nobody has, or NULL */
 	unsigned		 uid;
 	bool			 dev;

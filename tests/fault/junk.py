@@ -17,7 +17,8 @@ import sys
 PIDFD_OPEN, PIDFD_GETFD = 434, 438      # the same on every architecture
 # What each may say to one of the others, and with a body.
 SAYS = {"gossipd": "MEMBER", "rpcd": "CALL", "catalogd": "CHECK_SET", "checkd": "CHECK_RESULT",
-        "dnsd": "RESOLVED", "apid": "CALL", "execd": "EXITED", "proxyd": "PROXY_STATUS"}
+        "dnsd": "RESOLVED", "apid": "CALL", "execd": "EXITED", "proxyd": "PROXY_STATUS",
+        "dockd": "CONTAINERS"}
 
 libc = ctypes.CDLL(None, use_errno=True)
 

@@ -29,7 +29,7 @@ machines() {
 	for n in "$@"; do
 		mkdir -p "$T/$n/bin"
 		cp "$BIN/discod" "$BIN/discoctl" "$T/$n/bin/"
-		for d in gossipd rpcd catalogd checkd dnsd apid execd proxyd; do
+		for d in gossipd rpcd catalogd checkd dnsd apid execd proxyd dockd; do
 			printf '#!/bin/sh\nMACHINE="$(dirname "$0")/../machine" LD_PRELOAD=%s/machine.so exec %s/%s "$@"\n' "$T" "$BIN" "$d" >"$T/$n/bin/$d"
 			chmod 755 "$T/$n/bin/$d"
 		done

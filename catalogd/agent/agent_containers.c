@@ -1,0 +1,284 @@
+/*
+ * The services that containers declare; see agent_containers.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/agent_containers.h"
+#include "catalogd/agent/agent_int.h"
+#include "common/types/limits.h"
+#include "common/types/names.h"
+
+/* Labels can use up only this part of the node's quota of services. */
+#define QUOTA_SHARE	4
+
+/* A stored check whose service has not been reported yet. */
+struct parked {
+	struct health_check	 chk;
+	struct check_def	 def;
+	char			*token;
+	uint64_t		 until;		/* of maintenance; or 0 */
+};
+
+struct agent_containers {
+	struct container_list	 list;		/* the last one */
+	struct strs		 refusals;	/* logged for that list */
+	struct { struct parked *item; size_t n; bool set; } parked;
+	bool			 waiting;
+};
+
+static bool
+has_prefix(const char *s, const char *prefix)
+{
+	return strncmp(str_or(s, ""), prefix, strlen(prefix)) == 0;
+}
+
+static bool
+is_container_id(const char *id)
+{
+	return has_prefix(id, CONTAINER_ID_PREFIX) ||
+	    has_prefix(id, "service:" CONTAINER_ID_PREFIX) ||
+	    has_prefix(id, SERVICE_MAINTENANCE CONTAINER_ID_PREFIX);
+}
+
+/* ---- until the first list ---- */
+
+void
+agent_containers_expect(struct agent *a)
+{
+	a->containers = xcalloc(1, sizeof(*a->containers));
+	a->containers->waiting = true;
+}
+
+bool
+agent_containers_awaits(const struct agent *a, const char *id)
+{
+	return a->containers != NULL && a->containers->waiting &&
+	    is_container_id(id);
+}
+
+bool
+agent_containers_end_wait(struct agent *a)
+{
+	if (!a->containers->waiting)
+		return false;
+	a->containers->waiting = false;
+	agent_remember_end(a);
+	return true;
+}
+
+void
+agent_containers_park(struct agent *a, const struct health_check *chk,
+    const struct check_def *def, const char *token, uint64_t until)
+{
+	struct parked	*p = VEC_ADD(&a->containers->parked);
+
+	schema_copy(&health_check_schema, &p->chk, chk);
+	schema_copy(&check_def_schema, &p->def, def);
+	p->token = xstrdup(token);
+	p->until = until;
+}
+
+static void
+parked_clear(struct agent_containers *all)
+{
+	for (size_t i = 0; i < all->parked.n; i++) {
+		schema_clear(&health_check_schema, &all->parked.item[i].chk);
+		schema_clear(&check_def_schema, &all->parked.item[i].def);
+		free(all->parked.item[i].token);
+	}
+	free(all->parked.item);
+	memset(&all->parked, 0, sizeof(all->parked));
+}
+
+static void
+unpark(struct agent *a, struct parked *p, uint64_t now)
+{
+	uint64_t	 left_ms = p->until > now ? p->until - now : 1;
+	char		 err[256];
+
+	/* The API has registered it again meanwhile. */
+	if (agent_check_find(a, p->chk.check_id) != NULL)
+		return;
+	if (agent_service_find(a, p->chk.service_id) == NULL)
+		a->ops.drop_check(p->chk.check_id, a->ops.arg);
+	else if (agent_restore_check(a, &p->chk, &p->def, p->token,
+	    p->until == 0 ? 0 : left_ms, now, err, sizeof(err)) == -1)
+		agent_say(a, true, "a check of a container is not restored: %s",
+		    err);
+}
+
+/* ---- one service ---- */
+
+static void
+on_fault(const struct def_fault *f, void *arg)
+{
+	char	**why = arg;
+
+	if (f->refused && *why == NULL)
+		*why = xstrdup(f->why);
+}
+
+/* The catalog ignores case, so each spelling of an ID is the same entry. */
+static bool
+service_is_taken(struct agent *a, const char *id)
+{
+	struct local_service	*s = NULL;
+
+	while ((s = agent_service_spelled(a, id, s)) != NULL)
+		if (!s->deleted && (s->source != AGENT_CONTAINER || s->seen))
+			return true;
+	return false;
+}
+
+static bool
+check_is_taken(struct agent *a, const char *id)
+{
+	struct local_check	*c = NULL;
+
+	while ((c = agent_check_spelled(a, id, c)) != NULL)
+		if (!c->deleted && c->source != AGENT_CONTAINER)
+			return true;
+	return false;
+}
+
+/* Returns why a service cannot be registered, or NULL.  The caller frees it. */
+static char *
+refusal_of(struct agent *a, const struct service_def *d, const char *health_id)
+{
+	const char	*id;
+	char		*why = NULL;
+
+	if (!has_prefix(d->id, CONTAINER_ID_PREFIX) || d->check != NULL ||
+	    !str_empty(d->kind))
+		return xstrdup("its definition is not that of a container");
+	service_def_judge(d, DEF_API, false, on_fault, &why);
+	if (why == NULL && service_is_taken(a, d->id))
+		xasprintf(&why, "another service has the ID %s", d->id);
+	for (size_t i = 0; i <= d->checks.n && why == NULL; i++) {
+		id = i < d->checks.n ? d->checks.item[i].id : health_id;
+		if (!has_prefix(id, "service:" CONTAINER_ID_PREFIX) ||
+		    check_is_taken(a, id))
+			xasprintf(&why, "the check ID %s is not available",
+			    str_or(id, ""));
+	}
+	return why;
+}
+
+/* The engine runs this check, so it has no definition. */
+static void
+set_health(struct agent *a, const struct container_service *s, const char *id,
+    uint64_t now)
+{
+	struct health_check	 chk = { 0 };
+
+	str_set(&chk.check_id, id);
+	str_set(&chk.name, "Container health");
+	str_set(&chk.service_id, s->def.id);
+	str_set(&chk.type, "container");
+	agent_set_state(a, agent_add_container_check(a, &chk, now), s->health,
+	    str_or(s->output, ""), now);
+}
+
+static char *
+add_service(struct agent *a, const struct container_service *s, uint64_t now)
+{
+	char	*health_id, *why;
+
+	xasprintf(&health_id, "service:%s:health", str_or(s->def.id, ""));
+	if ((why = refusal_of(a, &s->def, health_id)) == NULL) {
+		agent_add_container_service(a, &s->def, now);
+		if (check_status_valid(s->health))
+			set_health(a, s, health_id, now);
+	}
+	free(health_id);
+	return why;
+}
+
+/* ---- the list ---- */
+
+/* Logs a refusal unless the previous list had it, too.  Frees why. */
+static void
+refuse(struct agent *a, const struct container_service *s, char *why,
+    struct strs *refusals)
+{
+	char	*line;
+
+	xasprintf(&line, "container %s: not registered: %s",
+	    str_or(s->container, "?"), why);
+	if (!strs_has(&a->containers->refusals, line))
+		agent_say(a, true, "%s", line);
+	strs_add(refusals, line);
+	free(line);
+	free(why);
+}
+
+static void
+add_services(struct agent *a, uint64_t now)
+{
+	const struct container_service_vec *v = &a->containers->list.services;
+	struct strs	 refusals = { 0 };
+	size_t		 max = quota_scaled(QUOTA_NODE_SERVICES,
+			    a->cat.quota_multiplier) / QUOTA_SHARE;
+	char		*why;
+
+	for (size_t i = 0; i < v->n && i < max; i++)
+		if ((why = add_service(a, &v->item[i], now)) != NULL)
+			refuse(a, &v->item[i], why, &refusals);
+	if (v->n > max) {
+		xasprintf(&why, "containers declare more than %zu services; "
+		    "the rest is left out, too", max);
+		refuse(a, &v->item[max], why, &refusals);
+	}
+	strs_clear(&a->containers->refusals);
+	a->containers->refusals = refusals;
+}
+
+void
+agent_containers_review(struct agent *a, uint64_t now)
+{
+	struct local_service	*s;
+	struct local_check	*c;
+
+	if (a->containers == NULL)
+		return;
+	RB_FOREACH(s, local_services, &a->services)
+		s->seen = s->source != AGENT_CONTAINER;
+	RB_FOREACH(c, local_checks, &a->checks)
+		c->seen = c->source != AGENT_CONTAINER;
+	add_services(a, now);
+	agent_drop_unseen(a, now);
+}
+
+void
+agent_containers_set(struct agent *a, struct container_service_vec *services,
+    uint64_t now)
+{
+	struct agent_containers	*all = a->containers;
+	struct remembered	*r;
+
+	schema_clear(&container_list_schema, &all->list);
+	all->list.services = *services;
+	memset(services, 0, sizeof(*services));
+	agent_containers_review(a, now);
+	for (size_t i = 0; i < all->parked.n; i++)
+		unpark(a, &all->parked.item[i], now);
+	parked_clear(all);
+	/* Containers that stopped while the agent was down leave no files. */
+	for (r = NULL; (r = agent_remembered_next(a, r)) != NULL;)
+		if (is_container_id(r->id) &&
+		    agent_check_find(a, r->id) == NULL)
+			a->ops.drop_state(r->id, a->ops.arg);
+	alias_update_stale(a, now);
+}
+
+void
+agent_containers_free(struct agent *a)
+{
+	if (a->containers == NULL)
+		return;
+	schema_clear(&container_list_schema, &a->containers->list);
+	strs_clear(&a->containers->refusals);
+	parked_clear(a->containers);
+	free(a->containers);
+}

@@ -1,0 +1,26 @@
+/*
+ * The services that containers declare.  They are not stored, because dockd
+ * reports all of them after each start.  They never replace a service or check
+ * from a file or the API, and they run no commands.  Pure, like agent.h.
+ */
+#ifndef CATALOGD_AGENT_CONTAINERS_H
+#define CATALOGD_AGENT_CONTAINERS_H
+
+#include "catalogd/agent/agent.h"
+#include "common/types/container.h"
+
+/*
+ * Call this before anything is restored from disk.  The agent then waits for
+ * the first list: it leaves the containers' entries in the catalog alone, and
+ * keeps the states and the stored checks that belong to them.
+ */
+void agent_containers_expect(struct agent *);
+/* Ends that wait, except for the stored checks.  False: it had ended. */
+bool agent_containers_end_wait(struct agent *);
+/* Takes the list, and makes the registrations match it. */
+void agent_containers_set(struct agent *, struct container_service_vec *,
+    uint64_t now);
+/* Applies the last list again, after a reload. */
+void agent_containers_review(struct agent *, uint64_t now);
+
+#endif

@@ -1,0 +1,250 @@
+/*
+ * HTTP requests to the container engine; see engine.h.
+ */
+#include <bsd/sys/queue.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "common/base/util.h"
+#include "common/codec/h1.h"
+#include "common/net/stream.h"
+#include "dockd/engine.h"
+#include "dockd/inspect.h"
+
+#define DEADLINE_MS	60000
+#define RESPONSE_MAX	(32u << 20)	/* a listed container takes a few kB */
+
+/* The paths have no version, so that the engine uses its own. */
+static const struct {
+	const char	*method, *before_id, *after_id;	/* NULL: no ID */
+	bool		 streamed;
+} ops[] = {
+	[ENGINE_EVENTS] = { "GET",
+	    "/events?filters=%7B%22type%22%3A%5B%22container%22%5D%7D", NULL,
+	    true },
+	[ENGINE_LIST] = { "GET", "/containers/json", NULL, false },
+	[ENGINE_INSPECT] = { "GET", "/containers/", "/json", false },
+	[ENGINE_EXEC_CREATE] = { "POST", "/containers/", "/exec", false },
+	[ENGINE_EXEC_START] = { "POST", "/exec/", "/start", true },
+	[ENGINE_EXEC_INSPECT] = { "GET", "/exec/", "/json", false }
+};
+
+struct engine_request {
+	TAILQ_ENTRY(engine_request)	 entry;
+	struct engine			*engine;
+	const struct engine_handler	*handler;
+	void				*arg;
+	struct stream			*stream;	/* NULL: not yet */
+	struct ev_timer			*timer;
+	const char			*timer_error;
+	struct wbuf			 out, body;
+	struct h1			 h1;
+	uint32_t			 id;
+	bool				 streamed, opened;
+};
+
+struct engine {
+	struct child			*child;
+	TAILQ_HEAD(, engine_request)	 requests;
+	uint32_t			 last_id;
+};
+
+struct engine *
+engine_new(struct child *child)
+{
+	struct engine	*e = xcalloc(1, sizeof(*e));
+
+	e->child = child;
+	TAILQ_INIT(&e->requests);
+	return e;
+}
+
+void
+engine_free(struct engine *e)
+{
+	free(e);
+}
+
+void
+engine_cancel(struct engine_request *r)
+{
+	if (r == NULL)
+		return;
+	TAILQ_REMOVE(&r->engine->requests, r, entry);
+	if (r->stream != NULL)
+		stream_free(r->stream);
+	ev_timer_free(r->timer);
+	wb_free(&r->out);
+	wb_free(&r->body);
+	h1_clear(&r->h1);
+	free(r);
+}
+
+static bool
+is_success(const struct engine_request *r)
+{
+	return r->h1.response.complete && r->h1.response.code / 100 == 2;
+}
+
+/* failure is NULL if the whole response has arrived. */
+static void
+finish(struct engine_request *r, const char *failure)
+{
+	const struct engine_handler	*handler = r->handler;
+	struct engine_reply		 reply = { 0 };
+	struct json			*json = NULL;
+	void				*arg = r->arg;
+	char				 error[512] = "", why[128] = "no body";
+
+	if (failure == NULL && r->body.len > 0)
+		json = json_parse((const char *)r->body.p, r->body.len, why,
+		    sizeof(why));
+	if (failure != NULL)
+		(void)snprintf(error, sizeof(error), "%s", failure);
+	else if (!is_success(r))
+		(void)snprintf(error, sizeof(error), "status %ld: %s",
+		    r->h1.response.code, json != NULL ?
+		    json_text(json, "message") : r->h1.response.status);
+	else if (!r->streamed && json == NULL)
+		(void)snprintf(error, sizeof(error), "invalid response: %s",
+		    why);
+	else
+		reply.json = json;
+	reply.error = str_or(error, NULL);
+	reply.code = r->h1.response.complete ? r->h1.response.code : 0;
+	engine_cancel(r);
+	handler->done(&reply, arg);
+	json_free(json);
+}
+
+static void
+on_timer(void *arg)
+{
+	struct engine_request	*r = arg;
+
+	finish(r, r->timer_error);
+}
+
+static void
+on_body(const uint8_t *p, size_t n, void *arg)
+{
+	struct engine_request	*r = arg;
+
+	if (r->streamed && is_success(r))
+		r->handler->data(p, n, r->arg);
+	else
+		wb_bytes(&r->body, p, n);
+}
+
+static size_t
+on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
+{
+	struct engine_request	*r = arg;
+
+	(void)s;
+	h1_feed(&r->h1, p, n, on_body, r);
+	if (r->streamed && !r->opened && is_success(r)) {
+		r->opened = true;
+		ev_timer_stop(r->timer);
+		if (r->handler->opened != NULL)
+			r->handler->opened(r->arg);
+	}
+	if (r->body.err)
+		finish(r, "the response is too large");
+	else if (r->h1.state == H1_BAD)
+		finish(r, r->h1.error);
+	else if (r->h1.state == H1_DONE)
+		finish(r, NULL);
+	return n;
+}
+
+/* An engine may reset the connection that carried the output of a command. */
+static void
+on_closed(struct stream *s, const char *why, void *arg)
+{
+	struct engine_request	*r = arg;
+
+	(void)s;
+	h1_eof(&r->h1);
+	finish(r, r->h1.state == H1_DONE ? NULL :
+	    str_or(why, "the engine closed the connection"));
+}
+
+void
+engine_dialed(struct engine *e, const struct imsg *m)
+{
+	static const struct stream_ops	 stream_ops = {
+		.data = on_data, .closed = on_closed
+	};
+	struct engine_request		*r;
+	char				*why;
+
+	TAILQ_FOREACH(r, &e->requests, entry)
+		if (r->id == m->id)
+			break;
+	if (r == NULL) {
+		if (m->fd != -1)
+			close(m->fd);
+	} else if (m->fd == -1) {
+		why = xmemdup_str(m->body, m->len);
+		finish(r, str_or(why, "too many open files"));
+		free(why);
+	} else {
+		r->stream = stream_new(child_ev(e->child), m->fd, &stream_ops,
+		    r);
+		stream_keep_alive(r->stream);
+		stream_write(r->stream, r->out.p, r->out.len);
+	}
+}
+
+static void
+write_request(struct wbuf *out, enum engine_op op, const char *id,
+    const char *body)
+{
+	char			 length[24], *path;
+	const struct field	 fields[] = {
+		{ "Content-Type", "application/json" },
+		{ "Content-Length", length }
+	};
+	struct request		 q = {
+		.method = ops[op].method, .authority = "localhost",
+		.fields = fields, .nfields = body != NULL ? NELEM(fields) : 0,
+		.body = body, .body_len = strlen(str_or(body, ""))
+	};
+
+	(void)snprintf(length, sizeof(length), "%zu", q.body_len);
+	xasprintf(&path, "%s%s%s", ops[op].before_id, id,
+	    str_or(ops[op].after_id, ""));
+	q.path = path;
+	h1_request(&q, out);
+	free(path);
+}
+
+struct engine_request *
+engine_start(struct engine *e, enum engine_op op, const char *id,
+    const char *body, const struct engine_handler *handler, void *arg)
+{
+	struct engine_request	*r = xcalloc(1, sizeof(*r));
+
+	r->engine = e;
+	r->handler = handler;
+	r->arg = arg;
+	r->id = ++e->last_id;
+	r->streamed = ops[op].streamed;
+	r->timer = ev_timer_new(child_ev(e->child), on_timer, r);
+	wb_init(&r->out, 0);
+	wb_init(&r->body, RESPONSE_MAX);
+	h1_init(&r->h1, false);
+	TAILQ_INSERT_TAIL(&e->requests, r, entry);
+	if (ops[op].after_id != NULL && !inspect_id_valid(id)) {
+		r->timer_error = "invalid container name or ID";
+		ev_timer_set(r->timer, 0);
+		return r;
+	}
+	write_request(&r->out, op, ops[op].after_id != NULL ? id : "", body);
+	r->timer_error = "the engine did not respond in time";
+	ev_timer_set(r->timer, DEADLINE_MS);
+	ipc_send(child_parent(e->child), IMSG_ENGINE_DIAL, r->id, NULL, 0, -1);
+	return r;
+}

@@ -1,0 +1,25 @@
+/*
+ * Follows the engine's containers, and reports their services to catalogd.
+ *
+ * An event only causes its container to be inspected, so the order of events
+ * does not matter.  The containers are also listed after each connection and
+ * once a minute, which makes up for lost events.  While the engine is
+ * unreachable, the last state stands, because containers can outlive it.
+ */
+#ifndef DOCKD_FOLLOW_H
+#define DOCKD_FOLLOW_H
+
+#include "dockd/engine.h"
+
+struct follower;
+
+/* The node's configuration is borrowed, and is read whenever it is needed. */
+struct follower *follow_new(struct child *, struct engine *,
+    const struct conf_agent *);
+void follow_free(struct follower *);	/* NULL is fine */
+/* Sends the state again, for a catalogd that has just started. */
+void follow_report(struct follower *);
+/* Lists and inspects the containers again. */
+void follow_refresh(struct follower *);
+
+#endif

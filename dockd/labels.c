@@ -1,0 +1,173 @@
+/*
+ * The table of a container's settings; see labels.h.
+ */
+#include <stdlib.h>
+
+#include "common/base/util.h"
+#include "common/schema/schema.h"
+#include "dockd/inspect.h"
+#include "dockd/labels.h"
+
+#define OWN_PREFIX		"disco."
+#define REGISTRATOR_PREFIX	"SERVICE_"
+#define META_PREFIX		"meta."
+#define LABELS_MAX		256
+#define VALUE_MAX		4096
+
+/* What follows the prefix and the optional port. */
+static const struct {
+	const char	*own, *registrator;
+	enum label_key	 key;
+} names[] = {
+	{ "service", "NAME", LABEL_SERVICE },
+	{ "ignore", "IGNORE", LABEL_IGNORE },
+	{ "port", NULL, LABEL_PORT },
+	{ "network", NULL, LABEL_NETWORK },
+	{ "tags", "TAGS", LABEL_TAGS },
+	{ "check.http", "CHECK_HTTP", LABEL_HTTP },
+	{ "check.https", "CHECK_HTTPS", LABEL_HTTPS },
+	{ "check.method", "CHECK_HTTP_METHOD", LABEL_METHOD },
+	{ NULL, "CHECK_HTTPS_METHOD", LABEL_METHOD },
+	{ "check.tcp", "CHECK_TCP", LABEL_TCP },
+	{ "check.grpc", "CHECK_GRPC", LABEL_GRPC },
+	{ "check.grpc_use_tls", "CHECK_GRPC_USE_TLS", LABEL_GRPC_TLS },
+	{ "check.tls_skip_verify", "CHECK_TLS_SKIP_VERIFY", LABEL_SKIP_VERIFY },
+	{ "check.ttl", "CHECK_TTL", LABEL_TTL },
+	{ "check.interval", "CHECK_INTERVAL", LABEL_INTERVAL },
+	{ "check.timeout", "CHECK_TIMEOUT", LABEL_TIMEOUT },
+	{ "check.status", "CHECK_INITIAL_STATUS", LABEL_STATUS },
+	{ NULL, "CHECK_SCRIPT", LABEL_COMMAND },
+	{ NULL, "CHECK_CMD", LABEL_COMMAND }
+};
+
+static const char *
+skip(const char *s, const char *prefix)
+{
+	size_t	 n = strlen(prefix);
+
+	return strncmp(s, prefix, n) == 0 ? s + n : NULL;
+}
+
+/* Sets the port and the key from the name.  False: the name is unknown. */
+static bool
+classify(struct label *l)
+{
+	const char	*rest, *end, *name;
+	uint16_t	 port;
+
+	rest = skip(l->name, l->registrator ? REGISTRATOR_PREFIX : OWN_PREFIX);
+	port = inspect_port_number(rest, &end);
+	if (port != 0 && *end == (l->registrator ? '_' : '.')) {
+		l->port = port;
+		rest = end + 1;
+	}
+	l->key = LABEL_META;
+	if (!l->registrator && (l->meta_key = skip(rest, META_PREFIX)) != NULL)
+		return true;
+	for (size_t i = 0; i < NELEM(names); i++) {
+		name = l->registrator ? names[i].registrator : names[i].own;
+		l->key = names[i].key;
+		if (name != NULL && strcmp(rest, name) == 0)
+			return l->key != LABEL_PORT || l->port == 0;
+	}
+	return false;
+}
+
+/*
+ * Takes the name.  Applications have SERVICE_* variables of their own, which
+ * can be secrets, so an unknown one is neither an error nor metadata.
+ */
+static char *
+add(struct labels *all, struct label l)
+{
+	char	*why = NULL;
+
+	if (!classify(&l)) {
+		if (!l.registrator)
+			xasprintf(&why, "unknown label %.200s; see dockd(8)",
+			    l.name);
+	} else if (strlen(l.value) > VALUE_MAX)
+		xasprintf(&why, "%.200s is longer than %d bytes", l.name,
+		    VALUE_MAX);
+	else if (all->n == LABELS_MAX)
+		xasprintf(&why, "it has more than %d settings", LABELS_MAX);
+	else {
+		*(struct label *)VEC_ADD(all) = l;
+		return NULL;
+	}
+	free(l.name);
+	return why;
+}
+
+static char *
+add_labels(struct labels *all, const struct json *container, bool registrator)
+{
+	const struct json	*j = inspect_first(container, "Config.Labels");
+	char			*why = NULL;
+
+	for (; j != NULL && why == NULL; j = j->next)
+		if (j->key != NULL && skip(j->key, registrator ?
+		    REGISTRATOR_PREFIX : OWN_PREFIX) != NULL)
+			why = add(all, (struct label){ .name = xstrdup(j->key),
+			    .value = inspect_text(j, ""),
+			    .registrator = registrator });
+	return why;
+}
+
+static char *
+add_environment(struct labels *all, const struct json *container)
+{
+	const struct json	*j = inspect_first(container, "Config.Env");
+	const char		*text, *equals;
+	char			*why = NULL;
+
+	for (; j != NULL && why == NULL; j = j->next) {
+		text = inspect_text(j, "");
+		if (skip(text, REGISTRATOR_PREFIX) != NULL &&
+		    (equals = strchr(text, '=')) != NULL)
+			why = add(all, (struct label){
+			    .name = xstrndup(text, (size_t)(equals - text)),
+			    .value = equals + 1, .registrator = true });
+	}
+	return why;
+}
+
+char *
+labels_read(const struct json *container, struct labels *all)
+{
+	char	*why;
+
+	memset(all, 0, sizeof(*all));
+	if ((why = add_labels(all, container, false)) != NULL ||
+	    (why = add_labels(all, container, true)) != NULL)
+		return why;
+	return add_environment(all, container);
+}
+
+void
+labels_clear(struct labels *all)
+{
+	for (size_t i = 0; i < all->n; i++)
+		free(all->item[i].name);
+	free(all->item);
+	memset(all, 0, sizeof(*all));
+}
+
+/* An empty value unsets, so that a label can undo what an image has set. */
+const struct label *
+labels_exact(const struct labels *all, uint16_t port, enum label_key key)
+{
+	for (size_t i = 0; i < all->n; i++)
+		if (all->item[i].port == port && all->item[i].key == key)
+			return *all->item[i].value != '\0' ? &all->item[i] :
+			    NULL;
+	return NULL;
+}
+
+const struct label *
+labels_find(const struct labels *all, uint16_t port, enum label_key key)
+{
+	const struct label	*l = labels_exact(all, port, key);
+
+	return l != NULL ? l : labels_exact(all, 0, key);
+}

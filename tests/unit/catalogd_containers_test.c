@@ -1,0 +1,169 @@
+/*
+ * The services of containers, beside those from files and the API.
+ */
+#include "catalogd/agent/agent_containers.h"
+#include "tests/unit/catalogd_agent_unit.h"
+
+#define ID	"container:c"
+#define HEALTH	"service:" ID ":health"
+#define WEB	"{\"ID\":\"" ID "\",\"Name\":\"web\"}"
+
+static char		 err[256];
+static struct effects	 e;
+
+static struct agent *
+begin(void)
+{
+	struct agent	*a = agent_make(&e);
+
+	agent_containers_expect(a);
+	return a;
+}
+
+static void
+end(struct agent *a)
+{
+	effects_clear(&e);
+	agent_free(a);
+}
+
+/* Reports one healthy container, or none for NULL. */
+static void
+report(struct agent *a, const char *json)
+{
+	struct container_service_vec	 list = { 0 };
+	struct container_service	*s;
+
+	if (json != NULL) {
+		s = VEC_ADD(&list);
+		s->container = xstrdup("c");
+		s->health = xstrdup("passing");
+		from_json(&service_def_schema, json, &s->def);
+	}
+	e.said[0] = '\0';
+	agent_containers_set(a, &list, 0);
+}
+
+START_TEST(a_service_lasts_as_long_as_its_container)
+{
+	struct agent	*a = begin();
+	uint64_t	 gen;
+
+	report(a, WEB);
+	status_is(a, HEALTH, "passing");
+	expect(&e, "");
+	gen = a->gen;
+	agent_files_begin(a);
+	agent_files_end(a, 0);
+	report(a, WEB);
+	ck_assert_uint_eq(a->gen, gen);
+	report(a, NULL);
+	ck_assert_ptr_null(agent_service_find(a, ID));
+	ck_assert_ptr_null(agent_check_find(a, HEALTH));
+	end(a);
+}
+END_TEST
+
+START_TEST(the_api_takes_an_id_and_keeps_it)
+{
+	struct agent	*a = begin();
+
+	report(a, WEB);
+	ck_assert_int_eq(register_service(a, "{\"ID\":\"" ID "\",\"Name\":"
+	    "\"db\"}", false, 0, err, sizeof(err)), 0);
+	ck_assert_ptr_null(agent_check_find(a, HEALTH));
+	report(a, "{\"ID\":\"container:C\",\"Name\":\"web\"}");
+	ck_assert_str_eq(e.said, "container c: not registered: another service "
+	    "has the ID container:C");
+	report(a, WEB);
+	report(a, WEB);
+	ck_assert_str_eq(e.said, "");
+	report(a, NULL);
+	ck_assert_str_eq(agent_service_find(a, ID)->svc.service, "db");
+	end(a);
+}
+END_TEST
+
+START_TEST(a_check_of_the_api_is_not_replaced)
+{
+	struct agent	*a = begin();
+
+	ck_assert_int_eq(register_check(a, "{\"Name\":\"" HEALTH "\",\"TTL\":"
+	    "\"1h\"}", 0, err, sizeof(err)), 0);
+	report(a, WEB);
+	ck_assert_ptr_null(agent_service_find(a, ID));
+	status_is(a, HEALTH, "critical");
+	end(a);
+}
+END_TEST
+
+START_TEST(a_list_can_name_no_command_and_no_other_id)
+{
+	static const char *const bad[] = {
+		"{\"ID\":\"web\",\"Name\":\"web\"}",
+		"{\"ID\":\"" ID "\",\"Name\":\"web\",\"Checks\":[{\"CheckID\":"
+		    "\"serfHealth\",\"TTL\":\"1h\"}]}",
+		"{\"ID\":\"" ID "\",\"Name\":\"web\",\"Checks\":[{\"CheckID\":"
+		    "\"service:" ID ":x\",\"Args\":[\"true\"],\"Interval\":"
+		    "\"1s\"}]}"
+	};
+	struct agent	*a = begin();
+
+	a->cat.script_checks_http = true;
+	for (size_t i = 0; i < NELEM(bad); i++) {
+		report(a, bad[i]);
+		ck_assert_ptr_nonnull(strstr(e.said, "not registered"));
+		ck_assert_uint_eq(a->nservices + a->nchecks, 0);
+	}
+	end(a);
+}
+END_TEST
+
+START_TEST(only_the_token_for_containers_is_used)
+{
+	struct agent	*a = begin();
+
+	report(a, "{\"ID\":\"" ID "\",\"Name\":\"web\",\"Token\":\"own\"}");
+	ck_assert_ptr_null(agent_service_find(a, ID)->token);
+	a->cat.container_token = xstrdup("t");
+	agent_containers_review(a, 0);
+	ck_assert_str_eq(agent_service_find(a, ID)->token, "t");
+	ck_assert_str_eq(agent_check_find(a, HEALTH)->token, "t");
+	end(a);
+}
+END_TEST
+
+static void
+restore_maintenance(struct agent *a, const char *service_id)
+{
+	struct health_check	 chk = { .service_id = xstrdup(service_id) };
+	struct check_def	 def = { 0 };
+
+	xasprintf(&chk.check_id, "_service_maintenance:%s", service_id);
+	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "", 0, 0, err,
+	    sizeof(err)), 0);
+}
+
+START_TEST(a_restart_waits_for_the_first_list)
+{
+	struct agent	*a = begin();
+
+	restore_maintenance(a, ID);
+	restore_maintenance(a, "container:gone");
+	agent_service_stray(a, ID);
+	agent_check_stray(a, HEALTH);
+	ck_assert_uint_eq(a->nservices + a->nchecks, 0);
+	ck_assert(agent_containers_end_wait(a));
+	agent_service_stray(a, ID);
+	ck_assert_uint_eq(a->nservices, 1);
+	report(a, WEB);
+	status_is(a, "_service_maintenance:" ID, "critical");
+	expect(&e, "drop check _service_maintenance:container:gone\n");
+	end(a);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_containers", a_service_lasts_as_long_as_its_container,
+    the_api_takes_an_id_and_keeps_it, a_check_of_the_api_is_not_replaced,
+    a_list_can_name_no_command_and_no_other_id,
+    only_the_token_for_containers_is_used, a_restart_waits_for_the_first_list)
