@@ -22,8 +22,8 @@
  * the change deleted the key.  If the newest change does not match the key, the
  * key was written without history, for example while Consul had the backup.
  *
- * At is 0 if the entry had no time.  Old has no index if the change created a
- * key that had no history.
+ * At is 0 if the entry had no time.  Old has no index if it is not to be shown,
+ * as when the change created a key that had no history.
  */
 #define KEY_CHANGE(F, T)						\
 	F(T, STR, , key, "Key", 0, NULL)				\
@@ -50,6 +50,7 @@ struct rule {
 	struct by_age		 rows;
 	uint64_t		 burst_index;	/* the last entry with a row */
 	uint64_t		 burst_bytes;	/* what that entry has added */
+	uint64_t		 skip_index;	/* the last that left one out */
 };
 TAILQ_HEAD(rule_list, rule);			/* by prefix */
 
@@ -414,15 +415,19 @@ record(struct store *s, struct rule *rule, uint64_t index,
 		c.by = cause->by;
 	}
 	c.old = version_of(old, newest);
-	/* This transaction has locked the key, and versions need unique IDs. */
+	/*
+	 * This transaction has locked the key, and versions need unique
+	 * indexes.  Or it has written the key, and that was not recorded.
+	 */
 	if (c.old.modify_index == index)
-		c.old.modify_index--;
+		c.old.modify_index = rule->skip_index == index ? 0 : index - 1;
 
 	if (rule->burst_index != index)
 		rule->burst_bytes = 0;
 	rule->burst_index = index;
 	bytes = change_bytes(&c);
 	if (rule->burst_bytes + bytes > rule->r.max_bytes) {
+		rule->skip_index = index;
 		key_trim(h, c.key, 0);
 		return bytes > rule->r.max_bytes;
 	}
@@ -464,11 +469,28 @@ record_tree(struct store *s, struct rule *rule, uint64_t index,
 	return true;
 }
 
+/*
+ * After record_tree() has left out keys, drops the rows that those would have
+ * evicted.  The remaining rows are from this entry, which may have written a
+ * key before it deleted the tree.
+ */
+static void
+rule_overflow(struct key_history *h, struct rule *rule, uint64_t index,
+    const char *prefix)
+{
+	struct change_row	*row, *next;
+
+	RB_FOREACH_SAFE(row, by_age, &rule->rows, next)
+		if (row->c.index < index)
+			row_remove(h, row);
+		else if (begins(row->c.key, prefix))
+			row->c.live = 0;
+}
+
 void
 key_history_delete_tree(struct store *s, uint64_t index, const char *prefix)
 {
 	struct key_history	*h = s->key_history;
-	struct change_row	*row;
 	struct rule		*rule;
 	const char		*common;
 
@@ -479,12 +501,8 @@ key_history_delete_tree(struct store *s, uint64_t index, const char *prefix)
 			common = prefix;
 		else
 			continue;
-		if (record_tree(s, rule, index, common))
-			continue;
-		/* The keys that were left out would have evicted these. */
-		while ((row = RB_MIN(by_age, &rule->rows)) != NULL &&
-		    row->c.index < index)
-			row_remove(h, row);
+		if (!record_tree(s, rule, index, common))
+			rule_overflow(h, rule, index, common);
 	}
 }
 

@@ -124,21 +124,6 @@ judge_rollback(struct server *srv, const struct acl *acl, const void *arg,
 	return may(acl, ACL_KEY, MAY_WRITE, req->key, r);
 }
 
-/*
- * Returns the ModifyIndex that the key must have.  That of the current version
- * is accepted too, although a lock or a deletion makes the two differ.
- */
-static uint64_t
-expected_index(const struct store *s, const struct key_rollback_request *req,
-    const struct key_version *current)
-{
-	const struct dir_entry	*e = store_key(s, req->key);
-
-	if (req->cas_index != current->modify_index)
-		return req->cas_index;
-	return e != NULL ? e->modify_index : 0;
-}
-
 static void
 key_rollback_write(struct server *srv, void *arg, struct wbuf *entry,
     struct reply *r)
@@ -147,25 +132,28 @@ key_rollback_write(struct server *srv, void *arg, struct wbuf *entry,
 		{ "set", "cas" }, { "delete", "delete-cas" }
 	};
 	struct key_rollback_request	*req = arg;
+	const struct dir_entry		*now = store_key(srv->store, req->key);
 	struct key_version_vec		 all = { 0 };
 	const struct key_version	*v = NULL;
 	struct kvs_request		 q = { .entry.key = req->key };
 
 	if (!kvs_allowed(srv, "set", &q.entry, r))
 		return;
+	q.entry.modify_index = now != NULL ? now->modify_index : 0;
 	store_key_versions(srv->store, req->key, &all);
 	for (size_t i = 0; i < all.n && v == NULL; i++)
 		if (all.item[i].modify_index == req->version)
 			v = &all.item[i];
-	if (v == NULL)
+	/* After a lock or a deletion, the key and its version differ in index. */
+	if (v == NULL || (req->cas && req->cas_index != q.entry.modify_index &&
+	    req->cas_index != all.item[0].modify_index))
 		reply_encode(r, &key_rollback_result_schema,
-		    &(struct key_rollback_result){ .found = false });
+		    &(struct key_rollback_result){ .found = v != NULL });
 	else {
 		key_history_stamp(srv, &req->cause, r->acl);
 		q.op = (char *)(uintptr_t)ops[v->deleted][req->cas];
 		q.entry.value = v->value;
 		q.entry.flags = v->flags;
-		q.entry.modify_index = expected_index(srv->store, req, all.item);
 		q.cause = req->cause;
 		store_entry_kv(entry, &q);
 	}
