@@ -52,6 +52,7 @@ settle(void *arg)
 	at = min_time(at, agent_api_run(c->api, now));
 	at = min_time(at, notes_run(c, now));
 	at = min_time(at, views_run(c->views, now));
+	at = min_time(at, catalogd_dns_run(c, now));
 	sidecars_review(c->sidecars);
 	if (at == AGENT_NEVER)
 		ev_timer_stop(c->timer);
@@ -325,6 +326,7 @@ configure_views(struct catalogd *c)
 {
 	views_limit(c->views, (size_t)c->cat.max_views);
 	views_correct(c->views, c->cat.serve_gossip);
+	views_with_meta(c->views, c->cat.dns_service_txt);
 	if (c->conf.use_acl)
 		views_guard(c->views, true);
 	route_set_views(c->route, c->views,
@@ -602,7 +604,7 @@ start_agent(struct catalogd *c)
 		.commit = api_commit, .end_commit = api_end_commit,
 		.new_token = api_new_token, .judge = catalogd_judge,
 		.stats = api_stats, .alone = leader_alone,
-		.sidecars = api_sidecars,
+		.sidecars = api_sidecars, .ask_dns = catalogd_ask_dns,
 		.call = route_call, .cancel = route_cancel,
 		.ask_runs = catalogd_ask_runs, .wall_ns = wall_ns, .arg = c
 	};

@@ -55,6 +55,8 @@ struct catalogd {
 	struct child		*child;
 	struct ipc		*dns[DNS_WORKERS_MAX];	/* NULL: not there */
 	unsigned		 ndns;		/* beyond it none ever was */
+	uint64_t		 dns_own_gen;	/* dnsd's service_gen */
+	uint64_t		 dns_own_due_ms;
 	uint64_t		 evictions;	/* of views, by all workers */
 	uint8_t			 unanswered[DNS_WORKERS_MAX]; /* what each says
 						   of the recursors */
@@ -147,6 +149,12 @@ void catalogd_view(const struct msg_view *, uint64_t workers, void *);
 /* What gossip says of a node, for views without a server. */
 enum member_status catalogd_member(const char *node, bool member,
     const char **address, void *);
+
+/* catalogd_dns.c: what dnsd makes of names. */
+bool catalogd_ask_dns(uint32_t id, const struct dns_name_request *, void *);
+void catalogd_dns_verdict(struct catalogd *, const struct imsg *);
+/* Sends the names of this agent's services.  Returns when to call again. */
+uint64_t catalogd_dns_run(struct catalogd *, uint64_t now);
 
 /* catalogd_rights.c: tokens, and what follows from them. */
 void catalogd_rights_start(struct catalogd *);

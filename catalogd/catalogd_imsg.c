@@ -688,7 +688,7 @@ on_watch(struct catalogd *c, const struct imsg *im)
 	uint8_t		 kind = im->body[0];
 	unsigned	 worker = child_peer_worker(c->child);
 
-	if (kind < VIEW_SERVICE || kind > VIEW_CONNECT)
+	if (kind < VIEW_SERVICE || kind > VIEW_COORDS)
 		imsg_fault(im, "unknown view kind");
 	else if (im->type == IMSG_WATCH)
 		views_watch(c->views, worker, kind, name, dc);
@@ -731,6 +731,8 @@ link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 		send_names(c, l);
 		catalogd_send_dns_rules(c, l);
 		leader_tell_dns(c);
+		c->dns_own_gen = UINT64_MAX;
+		catalogd_wake(c);
 		break;
 	case PROC_PROXYD:
 		sidecars_send_all(c->sidecars);
@@ -885,6 +887,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_LAST_VIEW:
 		on_last_view(c, m);
+		break;
+	case IMSG_DNS_VERDICT:
+		catalogd_dns_verdict(c, m);
 		break;
 	case IMSG_UNANSWERED:
 		c->unanswered[child_peer_worker(child)] = m->body[0];

@@ -29,8 +29,10 @@ void
 answerer_clear(struct answerer *e)
 {
 	free(e->slots);
+	free(e->ranks);
 	e->slots = NULL;
-	e->nslots = 0;
+	e->ranks = NULL;
+	e->nslots = e->nranks = 0;
 }
 
 /* ---- negative answers ---- */
@@ -96,39 +98,49 @@ static bool
 is_above(const struct answering *a, const struct view *v)
 {
 	const struct question	*q = &a->question;
-	size_t			 i;
+	const struct inst	*i;
+	struct tag_list		 tags;
+	size_t			 k;
 
 	if (v == NULL)
 		return a->above || (q->kind == Q_SERVICE &&
 		    q->name[0] == '_' && q->tag_len == 0);
-	for (i = 0; i < healthy(a, v); i++)
-		if (inst_has_tag_below(&v->inst[i], q->tag, q->tag_len))
+	tag_list_split(&tags, q, v);
+	for (k = 0; k < healthy(a, v) && tags.n > 0; k++) {
+		i = &v->inst[k];
+		if (inst_has_tag_below(i, q->tag, q->tag_len) || (tags.n > 1 &&
+		    inst_has_tag_below(i, tags.tag[0].text, tags.tag[0].len) &&
+		    tag_list_matches(&tags, 1, i)))
 			return true;
+	}
 	return false;
 }
 
 static void
 answer_service(struct answering *a)
 {
-	const struct question	*q = &a->question;
+	struct question		*q = &a->question;
 	const struct view	*v;
 	const struct inst	*i;
 	size_t			 m;
 	bool			 any;
 
-	if ((v = lookup(a, q->kind == Q_QUERY ? VIEW_QUERY :
-	    q->kind == Q_CONNECT ? VIEW_CONNECT : VIEW_SERVICE, q->name,
-	    q->name_len)) == NULL) {
+	if ((v = lookup_question(a, q, &a->self)) == NULL) {
 		negative(a, is_above(a, v) ? DNS_NOERROR : DNS_NXDOMAIN);
 		return;
 	}
 	m = candidates(a, v, q, a->q.qtype, &any);
+	if (a->q.qtype == DNS_T_TXT && !a->conf->service_txt)
+		m = 0;
+	sort_nearest(a, v, m);
 	if (!any)
 		negative(a, is_above(a, v) ? DNS_NOERROR : DNS_NXDOMAIN);
 	else if (m == 0)
 		nodata(a);
 	else if (a->q.qtype == DNS_T_SRV)
 		put_srvs(a, v, m);
+	else if (a->q.qtype == DNS_T_TXT)
+		put_abouts(a, v, m);
 	else {
 		i = draw(a, v, 0, m);
 		if (i->has & INST_HOST)
@@ -360,8 +372,8 @@ put_stale(struct answering *a, uint8_t *opt_len)
 }
 
 /*
- * Repeats the OPT record; scope 0 says that the answer fits every client
- * subnet.
+ * Repeats the OPT record.  Scope 0 says that the answer fits every client
+ * subnet, and the query's own prefix length that it fits only that one.
  */
 static void
 put_opt(struct answering *a)
@@ -383,7 +395,7 @@ put_opt(struct answering *a)
 		dns_put16(p + 11, DNS_OPTION_ECS);
 		dns_put16(p + 13, (uint16_t)a->q.ecs_len);
 		memcpy(p + 15, a->q.ecs, a->q.ecs_len);
-		p[15 + 3] = 0;
+		p[15 + 3] = a->by_client ? a->q.ecs[2] : 0;
 	}
 	if (a->alone)
 		put_stale(a, p + 9);

@@ -1,6 +1,6 @@
 /*
  * From a query to its answer: query, views, configuration and a random
- * generator in, bytes out.  Pure; nothing is allocated per query.
+ * generator in, bytes out.  Pure; no memory is kept per query.
  */
 #ifndef DNSD_ANSWER_H
 #define DNSD_ANSWER_H
@@ -21,7 +21,8 @@ struct answer_conf {
 	uint32_t	 udp_answer_limit;	/* 0: none */
 	uint32_t	 a_record_limit;	/* 0: none */
 	bool		 only_passing, truncate, node_meta_txt, compress;
-	bool		 recursion;
+	bool		 recursion, service_txt, nearest_first;
+	char		*node;			/* this agent's name */
 	struct dns_ttl_vec service_ttl;
 };
 /* 0, or -1 when a domain is no name.  The strings are copied. */
@@ -43,18 +44,26 @@ enum found {
 typedef enum found find_fn(enum view_kind, const char *name, size_t len,
     const struct view **, void *arg);
 
+struct answer_rank;
 struct answer_slot;
 struct answerer {
 	const struct answer_conf *conf;
 	struct rng		 rng;
 	find_fn			*find;
+	/* As names_may_read() and names_follow_absence(); may be NULL. */
+	bool			(*may_read)(const char *service, void *arg);
+	void			(*follow_absence)(const char *service,
+				    size_t len, void *arg);
 	void			*arg;
+	const uint8_t		*client;	/* its address, or NULL */
+	size_t			 client_len;	/* 4 or 16 */
 	uint32_t		 now;	/* seconds since 1970 */
 	uint32_t		 serial;	/* of the SOA */
 	enum view_source	 source;
 	size_t			 udp_max;	/* bytes to this client */
 	struct answer_slot	*slots;	/* grows with the largest view */
-	size_t			 nslots;
+	struct answer_rank	*ranks;	/* the same, for nearest first */
+	size_t			 nslots, nranks;
 	uint32_t		 stamp;
 };
 void answerer_init(struct answerer *, const struct answer_conf *, find_fn *,

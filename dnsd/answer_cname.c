@@ -27,15 +27,7 @@ static const struct view *
 view_of(struct answering *a, struct question *q, const struct owner *o)
 {
 	question_read(q, &a->conf->zone, o->name, o->len, a->q.qtype);
-	if (q->kind == Q_SERVICE)
-		return lookup(a, VIEW_SERVICE, q->name, q->name_len);
-	if (q->kind == Q_CONNECT)
-		return lookup(a, VIEW_CONNECT, q->name, q->name_len);
-	if (q->kind == Q_QUERY)
-		return lookup(a, VIEW_QUERY, q->name, q->name_len);
-	if (q->kind == Q_NODE)
-		return lookup(a, VIEW_NODE, q->name, q->name_len);
-	return NULL;
+	return lookup_question(a, q, o);
 }
 
 /* The recursors' answer for a name outside the domain, or NULL. */
@@ -118,6 +110,7 @@ chase(struct answering *a, const struct owner *o, unsigned depth)
 	}
 	if (m == 0)
 		return;
+	sort_nearest(a, v, m);
 	i = draw(a, v, 0, m);
 	if (i->has & INST_HOST)
 		put_cname(a, o, i, v->ttl, depth);
@@ -132,6 +125,7 @@ host_glue(struct answering *a, const struct owner *o)
 {
 	struct question		 q;
 	const struct view	*v;
+	struct tag_list		 tags;
 	size_t			 k, n, left = HOST_GLUE_MAX;
 	bool			 wait = a->wait, fail = a->fail;
 
@@ -143,9 +137,9 @@ host_glue(struct answering *a, const struct owner *o)
 	if (v == NULL || v->kind == VIEW_OUTSIDE)
 		return;
 	n = v->kind == VIEW_NODE ? v->n : healthy(a, v);
+	tag_list_split(&tags, &q, v);
 	for (k = 0; k < n && left > 0; k++) {
-		if (q.tag_len > 0 &&
-		    !inst_has_tag(&v->inst[k], q.tag, q.tag_len))
+		if (!tag_list_matches(&tags, 0, &v->inst[k]))
 			continue;
 		if (v->inst[k].any & (INST_V4 | INST_V6)) {
 			(void)put_addr(a, ADDITIONAL, o, &v->inst[k],

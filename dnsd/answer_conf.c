@@ -51,6 +51,9 @@ answer_conf_set(struct answer_conf *c, const struct conf_agent *a,
 	c->only_passing = d->only_passing;
 	c->truncate = d->enable_truncate;
 	c->node_meta_txt = d->node_meta_txt;
+	c->service_txt = d->service_txt;
+	c->nearest_first = d->nearest_first;
+	str_set(&c->node, a->node_name);
 	c->compress = !d->disable_compression;
 	c->recursion = d->recursors.n > 0;
 	for (i = 0; i < d->service_ttl.n; i++)
@@ -67,6 +70,7 @@ answer_conf_clear(struct answer_conf *c)
 	for (i = 0; i < c->service_ttl.n; i++)
 		schema_clear(&dns_ttl_schema, &c->service_ttl.item[i]);
 	free(c->service_ttl.item);
+	free(c->node);
 	memset(c, 0, sizeof(*c));
 }
 
@@ -99,6 +103,7 @@ answer_ttl(const struct answer_conf *c, const struct view *v,
 	case VIEW_NODE:
 		return c->node_ttl;
 	case VIEW_REVERSE:
+	case VIEW_COORDS:
 	case VIEW_OUTSIDE:
 		return 0;
 	case VIEW_SERVICE:

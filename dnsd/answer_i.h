@@ -4,7 +4,7 @@
  *	answer.c	the message, and what each kind of name is answered with
  *	answer_conf.c	what the configuration says about answers
  *	answer_rr.c	single records
- *	answer_pick.c	which instances, drawn at random, and how many
+ *	answer_pick.c	which instances, in which order, and how many
  *	answer_cname.c	addresses that are names, and where they lead
  *	answer_srv.c	SRV records with their additional section
  */
@@ -12,6 +12,7 @@
 #define DNSD_ANSWER_I_H
 
 #include "dnsd/answer.h"
+#include "dnsd/service_name.h"
 
 #define OPT_LEN 11
 #define UDP_ANSWERS_MAX 8	/* for clients without EDNS */
@@ -27,6 +28,13 @@ struct answer_slot {
 	uint32_t	seen;		/* stamps, by the ids of view.h */
 	uint32_t	target_glued, node_glued;
 	uint16_t	target_off;	/* of an answered SRV; 0: no pointer */
+};
+
+/* Scratch for sorting the candidates by their distance from the client. */
+struct answer_rank {
+	double		seconds;
+	uint32_t	tie;		/* random */
+	uint32_t	order;
 };
 
 enum section { ANSWERS, AUTHORITY, ADDITIONAL, SECTIONS };
@@ -51,6 +59,8 @@ struct answering {
 	bool			 above;	/* the name has others below it */
 	bool			 bad_version;	/* of EDNS */
 	bool			 alone;		/* from a view that is */
+	bool			 sorted;	/* by sort_nearest() */
+	bool			 by_client;	/* it decides the order */
 	size_t			 limit;
 };
 
@@ -73,6 +83,13 @@ void put_soa(struct answering *, enum section);
 /* Finds a view.  NULL: wait or fail is set, or there is no such name. */
 const struct view *lookup(struct answering *, enum view_kind,
     const char *name, size_t len);
+/*
+ * Finds the view of a question for a service, proxies, a prepared query or a
+ * node, as lookup().  The question was read from the owner.  A service's name
+ * may take labels from its tag.
+ */
+const struct view *lookup_question(struct answering *, struct question *,
+    const struct owner *);
 /* At least n slots, under a stamp that none of them has. */
 struct answer_slot *slots_for(struct answering *, size_t n);
 size_t healthy(const struct answering *, const struct view *);
@@ -81,6 +98,8 @@ unsigned wanted(const struct inst *, uint16_t qtype);
 bool follows_names(uint16_t qtype);
 size_t candidates(struct answering *, const struct view *,
     const struct question *, uint16_t qtype, bool *any);
+/* Puts the nearest of m candidates first, if that is configured. */
+void sort_nearest(struct answering *, const struct view *, size_t m);
 /* Draws the k-th of m by random and returns it. */
 const struct inst *draw(struct answering *, const struct view *, size_t k,
     size_t m);
@@ -94,6 +113,8 @@ void mark_trimmed(struct answering *);
 void mark_cut(struct answering *);
 void put_addresses(struct answering *, const struct view *,
     const struct owner *, uint16_t qtype, size_t m, size_t max);
+/* Writes the TXT records of m candidates. */
+void put_abouts(struct answering *, const struct view *, size_t m);
 
 /* answer_cname.c */
 /* Writes a CNAME, and the records of the name that it leads to, if known. */

@@ -1,12 +1,20 @@
 /*
- * Which instances an answer has: those that fit, in random order, as many as
- * this client may get.  See answer_i.h.
+ * Which instances an answer has: those that fit, in random order or nearest
+ * first, as many as this client may get.  See answer_i.h.
  */
+#include <math.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/base/rng.h"
+#include "common/model/cidr.h"
+#include "common/model/rtt.h"
 #include "dnsd/answer_i.h"
+
+#define COORDS_NAME	"nodes"		/* of the only VIEW_COORDS */
+#define ECS_FIXED	4		/* bytes before the address */
+enum { ECS_IPV4 = 1, ECS_IPV6 = 2 };
 
 const struct view *
 lookup(struct answering *a, enum view_kind kind, const char *name, size_t len)
@@ -16,7 +24,10 @@ lookup(struct answering *a, enum view_kind kind, const char *name, size_t len)
 	switch (a->env->find(kind, name, len, &v, a->env->arg)) {
 	case FOUND_VIEW:
 		a->alone = a->alone || v->alone;
-		return v;
+		if (!v->absent)
+			return v;
+		a->above = true;
+		break;
 	case FOUND_NONE:
 		break;
 	case FOUND_ABOVE:
@@ -29,6 +40,91 @@ lookup(struct answering *a, enum view_kind kind, const char *name, size_t len)
 		a->fail = true;
 		break;
 	}
+	return NULL;
+}
+
+struct search {
+	struct answering	*a;
+	const struct view	*view;		/* of the registered service */
+	unsigned		 tried;
+};
+
+static enum presence
+presence(const struct question *q, void *arg)
+{
+	struct search		*s = arg;
+	struct answering	*a = s->a;
+	const struct answerer	*e = a->env;
+	const struct view	*v;
+
+	s->tried++;
+	a->above = false;
+	v = lookup(a, VIEW_SERVICE, q->name, q->name_len);
+	if (v != NULL && v->n > 0) {
+		s->view = v;
+		return SERVICE_PRESENT;
+	}
+	if (a->wait || a->fail)
+		return a->wait ? SERVICE_PENDING : SERVICE_UNKNOWN;
+	if (e->may_read == NULL || e->may_read(q->name, e->arg))
+		return SERVICE_ABSENT;
+	a->above = false;
+	return SERVICE_HIDDEN;
+}
+
+static bool
+any_has_tags(const struct view *v, const struct question *q)
+{
+	struct tag_list	tags;
+	size_t		i;
+
+	tag_list_split(&tags, q, v);
+	for (i = 0; i < v->n; i++)
+		if (tag_list_matches(&tags, 0, &v->inst[i]))
+			return true;
+	return false;
+}
+
+/* The answer depends on the absence of the other names among the n tried. */
+static void
+follow_absences(const struct answering *a, const struct owner *o, unsigned n)
+{
+	const struct answerer	*e = a->env;
+	struct question		 q;
+
+	question_read(&q, &a->conf->zone, o->name, o->len, a->q.qtype);
+	do
+		e->follow_absence(q.name, q.name_len, e->arg);
+	while (--n > 0 && question_widen(&q));
+}
+
+static const struct view *
+lookup_service(struct answering *a, struct question *q, const struct owner *o)
+{
+	struct search	s = { .a = a };
+
+	if (q->tag_len == 0)
+		return lookup(a, VIEW_SERVICE, q->name, q->name_len);
+	if (service_choose(q, presence, &s, NULL) != SERVICE_PRESENT)
+		return NULL;
+	/* Queries with invented tags must not fill the table of views. */
+	if (s.tried > 1 && a->env->follow_absence != NULL &&
+	    any_has_tags(s.view, q))
+		follow_absences(a, o, s.tried);
+	return s.view;
+}
+
+const struct view *
+lookup_question(struct answering *a, struct question *q, const struct owner *o)
+{
+	if (q->kind == Q_SERVICE)
+		return lookup_service(a, q, o);
+	if (q->kind == Q_CONNECT)
+		return lookup(a, VIEW_CONNECT, q->name, q->name_len);
+	if (q->kind == Q_QUERY)
+		return lookup(a, VIEW_QUERY, q->name, q->name_len);
+	if (q->kind == Q_NODE)
+		return lookup(a, VIEW_NODE, q->name, q->name_len);
 	return NULL;
 }
 
@@ -68,6 +164,8 @@ wanted(const struct inst *i, uint16_t qtype)
 		return i->any & (INST_V4 | INST_V6);
 	case DNS_T_SRV:
 		return i->target_len > 0 ? INST_V4 : 0;
+	case DNS_T_TXT:
+		return i->about_len > 0 ? INST_V4 : 0;
 	default:
 		return 0;
 	}
@@ -86,12 +184,13 @@ candidates(struct answering *a, const struct view *v,
 {
 	struct answer_slot	*s = slots_for(a, v->n);
 	size_t			 i, n = healthy(a, v), m = 0;
+	struct tag_list		 tags;
 	bool			 names = false;
 
-	*any = false;
+	*any = a->sorted = false;
+	tag_list_split(&tags, q, v);
 	for (i = 0; i < n; i++) {
-		if (q->tag_len > 0 &&
-		    !inst_has_tag(&v->inst[i], q->tag, q->tag_len))
+		if (tags.n > 0 && !tag_list_matches(&tags, 0, &v->inst[i]))
 			continue;
 		*any = true;
 		names = names || (v->inst[i].has & INST_HOST);
@@ -101,10 +200,96 @@ candidates(struct answering *a, const struct view *v,
 	if (m > 0 || !names || !follows_names(qtype))
 		return m;
 	for (i = 0; i < n; i++)
-		if ((v->inst[i].has & INST_HOST) && (q->tag_len == 0 ||
-		    inst_has_tag(&v->inst[i], q->tag, q->tag_len)))
+		if ((v->inst[i].has & INST_HOST) &&
+		    tag_list_matches(&tags, 0, &v->inst[i]))
 			s[m++].order = (uint32_t)i;
 	return m;
+}
+
+/*
+ * Returns the node that asks, or NULL.  As in Consul, the address in an EDNS
+ * client subnet replaces that of the sender, whatever its prefix length is.
+ */
+static const char *
+client_node(const struct answering *a, const struct topology *map)
+{
+	const uint8_t	*ip = a->env->client;
+	uint8_t		 subnet[16] = { 0 };
+	size_t		 len = a->env->client_len;
+	uint16_t	 family;
+
+	if (a->q.ecs != NULL) {
+		family = dns_get16(a->q.ecs);
+		if (family != ECS_IPV4 && family != ECS_IPV6)
+			return NULL;
+		memcpy(subnet, a->q.ecs + ECS_FIXED, a->q.ecs_len - ECS_FIXED);
+		ip = subnet;
+		len = family == ECS_IPV4 ? 4 : 16;
+	}
+	if (ip == NULL)
+		return NULL;
+	return ip_is_loopback(ip, len) ? a->conf->node :
+	    topology_at(map, ip, len);
+}
+
+static int
+rank_cmp(const void *a, const void *b)
+{
+	const struct answer_rank	*x = a, *y = b;
+
+	if (x->seconds != y->seconds)
+		return x->seconds < y->seconds ? -1 : 1;
+	return x->tie < y->tie ? -1 : x->tie > y->tie;
+}
+
+/* The node's own instances come first, and those without a coordinate last. */
+static void
+sort_from(struct answerer *e, const struct view *v, size_t m,
+    const struct topology *map, const char *from)
+{
+	const struct coordinate	*here = topology_coordinate(map, from);
+	struct answer_rank	*r;
+	const char		*node;
+	size_t			 k;
+
+	if (m > e->nranks) {
+		e->ranks = xreallocarray(e->ranks, m, sizeof(*e->ranks));
+		e->nranks = m;
+	}
+	for (k = 0; k < m; k++) {
+		r = &e->ranks[k];
+		r->order = e->slots[k].order;
+		r->tie = (uint32_t)rng_next(&e->rng);
+		node = (const char *)v->inst[r->order].node_name;
+		r->seconds = strcasecmp(node, from) == 0 ? -INFINITY :
+		    coordinate_distance(here, topology_coordinate(map, node));
+		if (isnan(r->seconds))
+			r->seconds = INFINITY;
+	}
+	qsort(e->ranks, m, sizeof(*e->ranks), rank_cmp);
+	for (k = 0; k < m; k++)
+		e->slots[k].order = e->ranks[k].order;
+}
+
+void
+sort_nearest(struct answering *a, const struct view *v, size_t m)
+{
+	const struct view	*coords = NULL;
+	const char		*from;
+	enum found		 found;
+
+	if (!(v->kind == VIEW_QUERY ? v->near_client :
+	    a->conf->nearest_first) || m < 2 || v->remote)
+		return;
+	a->by_client = true;
+	found = a->env->find(VIEW_COORDS, COORDS_NAME, strlen(COORDS_NAME),
+	    &coords, a->env->arg);
+	a->wait = a->wait || found == FOUND_WAIT;
+	/* Without coordinates, any order is better than no answer. */
+	if (found != FOUND_VIEW || (from = client_node(a, coords->map)) == NULL)
+		return;
+	sort_from(a->env, v, m, coords->map, from);
+	a->sorted = true;
 }
 
 /* Draws one of the slots from k to m, by weight. */
@@ -137,7 +322,7 @@ draw(struct answering *a, const struct view *v, size_t k, size_t m)
 	uint32_t		 x = s[k].order;
 	size_t			 r;
 
-	if (m - k > 1 && !v->ordered) {
+	if (m - k > 1 && !v->ordered && !a->sorted) {
 		if (v->weighted && k < WEIGHTED_MAX &&
 		    a->q.qtype != DNS_T_SRV)
 			r = draw_weighted(a, v, k, m);
@@ -164,7 +349,8 @@ record_limit(const struct answering *a, uint16_t qtype)
 {
 	size_t	max = SIZE_MAX;
 
-	if (qtype != DNS_T_SRV && a->conf->a_record_limit > 0)
+	if (qtype != DNS_T_SRV && qtype != DNS_T_TXT &&
+	    a->conf->a_record_limit > 0)
 		max = a->conf->a_record_limit;
 	if (a->udp && a->limit <= DNS_UDP_PLAIN) {
 		if (max > UDP_ANSWERS_MAX)
@@ -213,4 +399,26 @@ put_addresses(struct answering *a, const struct view *v,
 		}
 		n++;
 	}
+}
+
+void
+put_abouts(struct answering *a, const struct view *v, size_t m)
+{
+	const struct inst	*i;
+	struct dw_mark		 mark;
+	size_t			 k, max = record_limit(a, DNS_T_TXT);
+
+	for (k = 0; k < m && k < max; k++) {
+		i = draw(a, v, k, m);
+		mark = dw_mark(&a->w);
+		put_owner(a, &a->self);
+		dw_fixed(&a->w, DNS_T_TXT, v->ttl, i->about_len);
+		dw_bytes(&a->w, i->about, i->about_len);
+		if (!record_done(a, ANSWERS, mark)) {
+			mark_cut(a);
+			return;
+		}
+	}
+	if (k < m)
+		mark_trimmed(a);
 }

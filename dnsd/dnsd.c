@@ -51,7 +51,9 @@ reply(const struct origin *o, const uint8_t *p, size_t n, void *arg)
 {
 	struct dnsd	*d = arg;
 
-	if (o->udp)
+	if (o->internal)
+		explain_answer(d->explainer, o, p, n);
+	else if (o->udp)
 		udp_reply(d->udp, o, p, n);
 	else
 		tcp_reply(d->tcp, o, p, n);
@@ -176,6 +178,8 @@ prepare(struct child *c, void *arg)
 	d->ev = child_ev(c);
 	rng_seed_os(&rng);
 	d->serve = serve_new(&serve_ops, d, rng_next(&rng));
+	d->explainer = explainer_new(d->ev, d->serve, &d->conf, dnsd_verdict,
+	    d);
 	d->udp = udp_new(d->ev, udp_query, d);
 	d->tcp = tcp_new(d->ev, tcp_query, d);
 	tcp_on_stream(d->tcp, on_stream);
@@ -306,6 +310,7 @@ conf_done(struct child *c, bool first, void *arg)
 	serve_conf(d->serve, &d->conf, d->dns.recursion_acl.n > 0 ?
 	    &d->recurse : NULL, &d->own,
 	    (uint32_t)d->dns.responses_per_second);
+	names_use_acl(serve_names(d->serve), d->agent.use_acl);
 	resolver_conf(d->resolver, &d->conf, &d->dns);
 	if (first || d->conf_changed)
 		dnsd_reset_zone(d);
@@ -355,6 +360,7 @@ stop(struct child *c, void *arg)
 	xfr_free(d->xfr);
 	udp_free(d->udp);
 	ev_timer_free(d->tick);
+	explainer_free(d->explainer);
 	serve_free(d->serve);
 	answer_conf_clear(&d->conf);
 	schema_clear(&conf_agent_schema, &d->agent);

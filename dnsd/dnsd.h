@@ -8,6 +8,7 @@
 #include "common/privsep/child.h"
 #include "common/privsep/loop_report.h"
 #include "dnsd/answer.h"
+#include "dnsd/explain.h"
 #include "dnsd/keep.h"
 #include "dnsd/resolve.h"
 #include "dnsd/serve.h"
@@ -28,6 +29,7 @@ struct dnsd {
 	struct tcp		*tcp;
 	struct resolver		*resolver;
 	struct xfr		*xfr;
+	struct explainer	*explainer;
 	struct keep		*keep;		/* NULL: nowhere to write */
 	struct ev_timer		*tick;
 	bool			 conf_changed;	/* since the last conf_done() */
@@ -52,6 +54,7 @@ struct view *dnsd_view(const struct msg_view *, void *dnsd);
 void dnsd_watch(enum view_kind, const char *name, void *);
 void dnsd_unwatch(enum view_kind, const char *name, void *);
 void dnsd_unanswered(void *);
+verdict_fn dnsd_verdict;
 /* Reports new evictions to catalogd, and now and then in the log. */
 void dnsd_evictions(struct dnsd *);
 /* workers.c; after d->tcp was made. */

@@ -5,6 +5,7 @@
  *			WATCH, UNWATCH, VIEW, LAST_VIEW: one name
  *			VIEWS_TRIM, VIEWS_EVICTED: the table of views is full
  *			DNS_RULES: which views may stay in the cache
+ *			DNS_EXPLAIN, DNS_VERDICT, DNS_OWN: explain.h
  *			SOURCE: whose word the answers are
  *			UNANSWERED: the recursors are silent
  *	gossipd, checkd	RESOLVE, RESOLVED: a host's addresses
@@ -130,6 +131,15 @@ dnsd_unanswered(void *arg)
 }
 
 void
+dnsd_verdict(uint32_t id, const struct dns_verdict *v, void *arg)
+{
+	struct dnsd	*d = arg;
+
+	ipc_send_schema(child_link(d->child, PROC_CATALOGD), IMSG_DNS_VERDICT,
+	    id, &dns_verdict_schema, v);
+}
+
+void
 dnsd_evictions(struct dnsd *d)
 {
 	struct ipc		*l = child_link(d->child, PROC_CATALOGD);
@@ -175,6 +185,8 @@ on_name(struct dnsd *d, const struct imsg *m)
 	names_set(serve_names(d->serve), (enum view_kind)m->body[0], name,
 	    m->body[1] == 1);
 	xfr_name(d->xfr, (enum view_kind)m->body[0], name, m->body[1] == 1);
+	if (m->body[0] == VIEW_SERVICE)
+		explain_listed(d->explainer, name);
 	free(name);
 }
 
@@ -185,6 +197,7 @@ on_names_end(struct dnsd *d)
 
 	names_end(serve_names(d->serve));
 	xfr_names(d->xfr);
+	explain_review(d->explainer);
 	names_stats(serve_names(d->serve), &st);
 	log_debug("dns: list of names: %zu", st.listed);
 }
@@ -204,6 +217,9 @@ dnsd_view(const struct msg_view *mv, void *arg)
 	struct view	*v = view_new(mv, &d->conf.zone);
 	size_t		 i;
 
+	if (mv->kind == VIEW_COORDS)
+		return v;
+	v->absent = !mv->exists;
 	limit_peak_note(&d->instances, mv->entries.n, ev_now(d->ev));
 	d->instances.exceeded += mv->entries.n > VIEW_MAX;
 	v->ttl = answer_ttl(&d->conf, v, str_or(mv->name, ""));
@@ -287,9 +303,11 @@ take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
 		no_answer(d, mv, name);
 		return;
 	}
-	if (mv->exists && str_empty(mv->error)) {
+	if (str_empty(mv->error) &&
+	    (mv->exists || names_absence_wanted(ns, kind, name))) {
 		v = dnsd_view(mv, d);
-		if (d->dns.serve_stale > 0 && !mv->alone)
+		/* Coordinates change too often to be saved. */
+		if (d->dns.serve_stale > 0 && !mv->alone && kind != VIEW_COORDS)
 			view_keep(v, m->body, m->len);
 	}
 	xfr_view(d->xfr, kind, name, v);
@@ -352,14 +370,39 @@ on_rules(struct dnsd *d, const struct imsg *m)
 	size_t		 n;
 
 	n = names_prune(serve_names(d->serve), may_read_view, acl);
-	acl_drop(acl);
-	if (n == 0)
+	names_set_acl(serve_names(d->serve), acl);
+	explain_review(d->explainer);
+	if (n == 0) {
+		xfr_names(d->xfr);
 		return;
+	}
 	log_info("dns: dropped %zu cached names after a check of the default "
 	    "token's permissions", n);
 	dnsd_reset_zone(d);
 	if (d->keep != NULL)
 		keep_soon(d->keep);
+}
+
+static void
+on_explain(struct dnsd *d, const struct imsg *m)
+{
+	struct dns_name_request	q;
+
+	if (!imsg_read(m, &dns_name_request_schema, &q))
+		return;
+	explain_name(d->explainer, m->id, &q);
+	schema_clear(&dns_name_request_schema, &q);
+}
+
+static void
+on_own_names(struct dnsd *d, const struct imsg *m)
+{
+	struct dns_own_names	own;
+
+	if (!imsg_read(m, &dns_own_names_schema, &own))
+		return;
+	explain_own_names(d->explainer, &own.services);
+	schema_clear(&dns_own_names_schema, &own);
 }
 
 static void
@@ -383,6 +426,12 @@ catalogd_msg(struct dnsd *d, const struct imsg *m)
 		break;
 	case IMSG_DNS_RULES:
 		on_rules(d, m);
+		break;
+	case IMSG_DNS_EXPLAIN:
+		on_explain(d, m);
+		break;
+	case IMSG_DNS_OWN:
+		on_own_names(d, m);
 		break;
 	case IMSG_SOURCE:
 		if (m->body[0] > SOURCE_LAST)
@@ -488,6 +537,7 @@ dnsd_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 	if (peer != PROC_CATALOGD)
 		return;
 	if (ipc == NULL) {
+		explain_cancel_all(d->explainer);
 		names_unlinked(serve_names(d->serve), ev_now(d->ev));
 		if (!d->catalog_gone)
 			log_warnx("dns: catalogd is down; answering from "

@@ -231,7 +231,8 @@ load_one(const uint8_t *raw, size_t len, uint64_t age_ms, void *arg)
 
 	if (schema_decode_all(&msg_view_schema, raw, len, &mv, &why) == -1)
 		return;
-	if (!str_empty(mv.name) && mv.exists && str_empty(mv.error) &&
+	if (!str_empty(mv.name) && str_empty(mv.error) &&
+	    (mv.exists || mv.kind == VIEW_SERVICE) &&
 	    mv.kind >= VIEW_SERVICE && mv.kind <= VIEW_CONNECT) {
 		name = view_name(&mv);
 		v = l->view(&mv, l->arg);

@@ -132,6 +132,8 @@ name_set_view(struct names *ns, struct name *e, struct view *v)
 	e->view = v;
 	e->unsure = e->aged = 0;
 	e->old = false;
+	if (v != NULL && v->absent)
+		e->absence_wanted = true;
 	if (v == NULL || v->raw == NULL)
 		return;
 	if (!names_make_room(ns, v->raw_len)) {
@@ -288,6 +290,8 @@ find_known(struct names *ns, struct name *e, uint64_t now,
 			*v = e->view;
 			return FOUND_VIEW;
 		}
+		if (name_optional(e) && (e->state == NAME_LIVE || !ns->linked))
+			return FOUND_NONE;
 		ns->wanted = e;
 		return FOUND_WAIT;
 	}
@@ -313,6 +317,9 @@ not_found(const struct names *ns, enum view_kind kind, const char *name,
 {
 	const char	*space = memchr(name, ' ', len);
 
+	if (kind == VIEW_SERVICE)
+		return above_has(&ns->services_above, name, len) ? FOUND_ABOVE :
+		    FOUND_NONE;
 	if (space != NULL)
 		len = (size_t)(space - name);
 	return (kind == VIEW_NODE || kind == VIEW_QUERY) &&
@@ -338,6 +345,58 @@ names_find(struct names *ns, enum view_kind kind, const char *name,
 	}
 	f = find_known(ns, e, now, v);
 	return f == FOUND_NONE ? not_found(ns, kind, name, len) : f;
+}
+
+void
+names_follow_absence(struct names *ns, const char *service, size_t len,
+    uint64_t now)
+{
+	struct name	*e = table_get(ns, VIEW_SERVICE, service, len);
+
+	if (e == NULL || e->state != NAME_NONE || !may_ask(ns, false))
+		return;
+	e->absence_wanted = true;
+	start_watch(ns, e, now);
+}
+
+bool
+names_absence_wanted(struct names *ns, enum view_kind kind, const char *name)
+{
+	const struct name	*e = name_by_text(ns, kind, name);
+
+	return e != NULL && e->absence_wanted;
+}
+
+/* ---- permissions ---- */
+
+void
+names_use_acl(struct names *ns, bool use_acl)
+{
+	ns->use_acl = use_acl;
+}
+
+void
+names_set_acl(struct names *ns, struct acl *acl)
+{
+	acl_drop(ns->acl);
+	ns->acl = acl;
+	ns->acl_known = true;
+}
+
+bool
+names_may_read(struct names *ns, const char *service)
+{
+	char	name[DNS_NAME_MAX + 1];
+
+	if (!ns->use_acl)
+		return true;
+	/* A saved view was checked against the permissions of its time. */
+	if (!ns->acl_known)
+		return names_has_view(ns, VIEW_SERVICE, service);
+	name[name_fold(service, name)] = '\0';
+	name[strcspn(name, " ")] = '\0';
+	return ns->acl != NULL &&
+	    acl_allows(ns->acl, ACL_SERVICE, MAY_READ, name);
 }
 
 /* ---- what catalogd says ---- */
@@ -438,7 +497,7 @@ names_failed(struct names *ns, enum view_kind kind, const char *name,
 
 	if (e == NULL || (e->state != NAME_WAITING && e->state != NAME_LIVE))
 		return;
-	if (e->view != NULL)
+	if (e->view != NULL || name_optional(e))
 		name_unsure(ns, e, now);
 	else if (e->state == NAME_WAITING)
 		give_up(ns, e, true, now);
@@ -448,8 +507,15 @@ void
 names_denied(struct names *ns, enum view_kind kind, const char *name,
     uint64_t now)
 {
-	if (names_watched(ns, kind, name))
-		give_up(ns, name_by_text(ns, kind, name), true, now);
+	struct name	*e = name_by_text(ns, kind, name);
+
+	if (!names_watched(ns, kind, name))
+		return;
+	if (name_optional(e)) {
+		name_set_view(ns, e, NULL);
+		name_unsure(ns, e, now);
+	} else
+		give_up(ns, e, true, now);
 }
 
 /* A name that is waiting stays watched, because queries are parked at it. */
@@ -583,6 +649,7 @@ names_free(struct names *ns)
 			view_free(e->view);
 			free(e);
 		}
+	acl_drop(ns->acl);
 	free(ns->bucket);
 	free(ns);
 }

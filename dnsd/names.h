@@ -18,6 +18,9 @@
  * templates ("prefix*").  Names of another datacenter ("web dc2") are in no
  * list: catalogd is asked for each.
  *
+ * The coordinates (VIEW_COORDS) only improve an answer.  If they cannot be had
+ * within NAMES_STALE_MS, they are FOUND_NONE until they arrive.
+ *
  * While catalogd is away, views and list stay as they are.  A view that is not
  * confirmed any more serves for as long as names_stale() says, if there is no
  * newer one.
@@ -27,6 +30,7 @@
 
 #include <bsd/sys/queue.h>
 
+#include "common/acl/acl.h"
 #include "common/types/conf.h"
 #include "common/types/msg.h"
 #include "dnsd/answer.h"
@@ -47,6 +51,7 @@
 /* Where an answer goes. */
 struct origin {
 	bool		 udp;
+	bool		 internal;	/* explain.c asks; conn is its ID */
 	uint32_t	 socket;	/* UDP: which one; TCP: its slot */
 	uint64_t	 conn;		/* TCP: number, as slots are reused */
 	uint8_t		 addr[28];	/* UDP: struct sockaddr_in or _in6 */
@@ -101,6 +106,23 @@ void names_unpin_all(struct names *);
 void names_limit(struct names *, size_t max, uint64_t now);
 /* Evicts views until at most n names of the catalog are watched, if it can. */
 void names_trim(struct names *, size_t n, uint64_t now);
+
+/*
+ * An answer for a name with dots depends on this service.  If names_find() has
+ * just reported it absent, that becomes a view like any other, so that queries
+ * do not wait for it, and it serves in an outage.
+ */
+void names_follow_absence(struct names *, const char *service, size_t len,
+    uint64_t now);
+/* Is that service to have a view with `absent` set if it does not exist? */
+bool names_absence_wanted(struct names *, enum view_kind, const char *name);
+
+/* Whether access control is on.  At first it is off. */
+void names_use_acl(struct names *, bool);
+/* Takes the permissions of DNS.  NULL: its token is denied. */
+void names_set_acl(struct names *, struct acl *);
+/* Would DNS see a service of that name, in any datacenter, if it existed? */
+bool names_may_read(struct names *, const char *service);
 
 /* There is a node of that name: what is above it is not denied. */
 void names_node(struct names *, const char *name);

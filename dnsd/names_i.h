@@ -48,6 +48,7 @@ struct name {
 	uint32_t		 list;		/* the last one that had it */
 	uint16_t		 len;
 	bool			 failed;	/* NAME_NONE: nobody could say */
+	bool			 absence_wanted; /* names_follow_absence() */
 	char			 text[];	/* folded, NUL, spelled, NUL */
 };
 TAILQ_HEAD(name_list, name);
@@ -72,6 +73,9 @@ struct names {
 	uint32_t		  list;		/* number of the current one */
 	uint64_t		  seed;
 	struct above		  above;	/* nodes and prepared queries */
+	struct above		  services_above;	/* listed services */
+	struct acl		 *acl;		/* names_set_acl() */
+	bool			  use_acl, acl_known;
 	const struct names_ops	 *ops;
 	void			 *arg;
 	struct name_queue	  once, reused;	/* live and not pinned */
@@ -80,6 +84,13 @@ struct names {
 	uint64_t		  seq, evictions;
 	uint64_t		  refused_lookups, refused_parks;
 };
+
+/* Can queries be answered without this view? */
+static inline bool
+name_optional(const struct name *e)
+{
+	return e->kind == VIEW_COORDS;
+}
 
 /* names.c */
 struct name *table_get(const struct names *, enum view_kind, const char *,

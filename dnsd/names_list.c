@@ -97,6 +97,8 @@ names_set(struct names *ns, enum view_kind kind, const char *name, bool exists)
 	memcpy(e->text + e->len + 1, name, n);
 	if (kind == VIEW_NODE || kind == VIEW_QUERY)
 		above_add(&ns->above, folded, n);
+	else if (kind == VIEW_SERVICE)
+		above_add(&ns->services_above, folded, n);
 	if (e->list == 0) {
 		ns->nlisted++;
 		ns->ntemplates += is_template(e);

@@ -385,7 +385,8 @@ sweep_waiting(struct names *ns, uint64_t now)
 
  again:
 	TAILQ_FOREACH(e, &ns->waiting, entry)
-		if (e->view != NULL && now - e->asked >= NAMES_STALE_MS) {
+		if ((e->view != NULL || name_optional(e)) &&
+		    now - e->asked >= NAMES_STALE_MS) {
 			/* A woken query may move other names in the list. */
 			name_unsure(ns, e, now);
 			goto again;

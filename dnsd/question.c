@@ -10,7 +10,9 @@
  *	...in-addr.arpa, ...ip6.arpa
  *
  * The keyword that stands furthest right counts; tags and node names may
- * contain dots.  Another datacenter's label becomes part of the name.
+ * contain dots.  A service's name is one label at first, and service_name.h
+ * decides whether it has more.  Another datacenter's label becomes part of the
+ * name.
  */
 #include <arpa/inet.h>
 #include <string.h>
@@ -99,14 +101,14 @@ join(const struct labels *l, size_t from, size_t to, size_t skip, char *out,
 static void
 read_service(struct question *q, const struct labels *l, size_t n)
 {
-	bool	 rfc2782;
-	int	 bad;
+	int	bad;
 
 	if (n == 0)
 		return;
-	rfc2782 = n == 2 && l->at[0][0] > 1 && l->at[0][1] == '_' &&
-	    l->at[1][0] > 1 && l->at[1][1] == '_';
-	if (rfc2782) {
+	if (n >= 2 && l->at[0][0] > 1 && l->at[0][1] == '_' &&
+	    l->at[n - 1][0] > 1 && l->at[n - 1][1] == '_')
+		q->form = n == 2 ? FORM_SRV : FORM_SRV_DOTTED;
+	if (q->form == FORM_SRV) {
 		bad = join(l, 0, 1, 1, q->name, &q->name_len);
 		/* _tcp says nothing; anything else is a tag */
 		if (!label_is(l->at[1], "_tcp"))
@@ -388,6 +390,7 @@ question_read(struct question *q, const struct dns_zone *z,
 	bool		 main_zone, alt_zone;
 
 	q->kind = Q_FOREIGN;
+	q->form = FORM_PLAIN;
 	q->name_len = q->tag_len = q->addr_len = 0;
 	q->name[0] = q->tag[0] = '\0';
 	q->other_dc = q->apex = false;
@@ -409,4 +412,46 @@ question_read(struct question *q, const struct dns_zone *z,
 	while (l.n > 0 && l.at[l.n - 1] >= qname + off)
 		l.n--;
 	read_ours(q, z, &l, qtype);
+}
+
+/* From "_tcp dc2" with the tag "_a.b" to "a.b dc2" without one. */
+static void
+widen_srv(struct question *q)
+{
+	char	last[DNS_NAME_MAX + 1];
+	size_t	n = strcspn(q->name, " "), dc_len = q->name_len - n;
+
+	memcpy(last, q->name, q->name_len + 1);
+	memcpy(q->name, q->tag + 1, q->tag_len - 1);
+	memcpy(q->name + q->tag_len - 1, last + n, dc_len + 1);
+	q->name_len = q->tag_len - 1 + dc_len;
+	q->tag_len = n == 4 && memcmp(last, "_tcp", 4) == 0 ? 0 : n - 1;
+	memcpy(q->tag, last + 1, q->tag_len);
+	q->tag[q->tag_len] = '\0';
+	q->form = FORM_SRV;
+}
+
+bool
+question_widen(struct question *q)
+{
+	const char	*dot;
+	size_t		 start, n;
+
+	if (q->tag_len == 0 || q->form == FORM_SRV)
+		return false;
+	if (q->form == FORM_SRV_DOTTED) {
+		widen_srv(q);
+		return true;
+	}
+	dot = memrchr(q->tag, '.', q->tag_len);
+	start = dot == NULL ? 0 : (size_t)(dot - q->tag) + 1;
+	n = q->tag_len - start;
+	/* Name and tag are out of one DNS name, so there is room. */
+	memmove(q->name + n + 1, q->name, q->name_len + 1);
+	memcpy(q->name, q->tag + start, n);
+	q->name[n] = '.';
+	q->name_len += n + 1;
+	q->tag_len = start == 0 ? 0 : start - 1;
+	q->tag[q->tag_len] = '\0';
+	return true;
 }

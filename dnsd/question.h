@@ -35,6 +35,11 @@ enum question_kind {
 	Q_ADDR,		/* addr; addr_len 0: a name without a record */
 	Q_REVERSE	/* name is the address as text; "": only part of one */
 };
+enum service_form {
+	FORM_PLAIN,	/* TAG.NAME; labels of the tag may belong to the name */
+	FORM_SRV,	/* _NAME._TAG */
+	FORM_SRV_DOTTED	/* read as FORM_PLAIN, but may be _NA.ME._TAG */
+};
 struct question {
 	enum question_kind kind;
 	bool	 apex;		/* Q_ABOVE: the domain itself */
@@ -43,6 +48,7 @@ struct question {
 	char	 name[DNS_NAME_MAX + 1];
 	size_t	 name_len;
 	bool	 other_dc;
+	enum service_form form;		/* Q_SERVICE */
 	char	 tag[DNS_NAME_MAX + 1];		/* folded; "": any */
 	size_t	 tag_len;
 	uint8_t	 addr[16];
@@ -52,5 +58,10 @@ struct question {
 };
 void question_read(struct question *, const struct dns_zone *,
     const uint8_t *qname, size_t len, uint16_t qtype);
+/*
+ * Changes a Q_SERVICE to the next service that its name can stand for: from
+ * "c" with the tag "a.b" to "b.c" with the tag "a".  False: there is none.
+ */
+bool question_widen(struct question *);
 
 #endif

@@ -36,6 +36,22 @@ find(enum view_kind kind, const char *name, size_t len, const struct view **v,
 	return names_find(s->names, kind, name, len, s->ops.now(s->arg), v);
 }
 
+static bool
+may_read(const char *service, void *arg)
+{
+	struct serve	*s = arg;
+
+	return names_may_read(s->names, service);
+}
+
+static void
+follow_absence(const char *service, size_t len, void *arg)
+{
+	struct serve	*s = arg;
+
+	names_follow_absence(s->names, service, len, s->ops.now(s->arg));
+}
+
 /* ---- the client ---- */
 
 const uint8_t *
@@ -131,7 +147,7 @@ serve_late(struct serve *s, const struct origin *o, uint8_t *p, size_t n)
 
 	if (n == 0)
 		return 0;
-	if (s->log.every != 0)
+	if (s->log.every != 0 && !o->internal)
 		log_answer(s, o, p, n);
 	if (s->rate == 0 || !o->udp)
 		return n;
@@ -164,7 +180,9 @@ handle(struct serve *s, const struct origin *o, const uint8_t *q, size_t len,
 		s->answerer.serial = s->ops.serial(s->arg);
 	}
 	s->answerer.conf = conf_for(s, o);
-	s->answerer.udp_max = is_local(o) ? DNS_UDP_MAX : DNS_UDP_FAR;
+	s->answerer.client = origin_ip(o, &s->answerer.client_len);
+	s->answerer.udp_max = ip_is_loopback(s->answerer.client,
+	    s->answerer.client_len) ? DNS_UDP_MAX : DNS_UDP_FAR;
 	switch (answer(&s->answerer, q, len, o->udp, out, &n)) {
 	case ANSWER_SEND:
 		return n;
@@ -271,6 +289,8 @@ serve_new(const struct serve_ops *ops, void *arg, uint64_t seed)
 	s->ops = *ops;
 	s->arg = arg;
 	answerer_init(&s->answerer, NULL, find, s);
+	s->answerer.may_read = may_read;
+	s->answerer.follow_absence = follow_absence;
 	rng_seed(&s->answerer.rng, seed);
 	s->names = names_new(&names_ops, s, rng_next(&s->answerer.rng));
 	return s;

@@ -8,6 +8,7 @@
  */
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,13 +17,13 @@
 #include "dnsd/view.h"
 
 #define TXT_RAW "rfc1035-"	/* key of metadata that is shown without it */
-#define TXT_MAX 4096		/* of one value; Consul allows 512 */
 
 /* While it is being built, pointers are offsets into the bytes. */
 struct build {
 	struct wbuf		 bytes;
 	const struct dns_zone	*zone;
 	struct view		*view;
+	bool			 with_meta;
 };
 
 static const uint8_t *
@@ -165,7 +166,7 @@ put_txt(struct build *b, struct inst *i, const char *key, const char *val)
 	else
 		xasprintf(&text, "%s=%s", key, val);
 	len = strlen(text);
-	if (len <= TXT_MAX) {
+	if (len <= VIEW_TXT_MAX) {
 		pieces = len == 0 ? 1 : (len + DNS_TEXT_MAX - 1) / DNS_TEXT_MAX;
 		wb_u16(&b->bytes, (uint16_t)(len + pieces));
 		for (at = 0; pieces > 0; pieces--, at += n) {
@@ -191,6 +192,41 @@ set_txt(struct build *b, struct inst *i, const struct strmap *meta)
 	i->txt = as_pointer(b->bytes.len);
 	for (k = 0; k < meta->n; k++)
 		put_txt(b, i, meta->item[k].key, meta->item[k].val);
+}
+
+/* Adds one string to the instance's TXT record, if it fits in both. */
+static void
+put_about(struct build *b, struct inst *i, const char *prefix, const char *key,
+    const char *val)
+{
+	char	text[DNS_TEXT_MAX + 1];
+	int	n;
+
+	n = snprintf(text, sizeof(text), "%s%s=%s", prefix, key,
+	    str_or(val, ""));
+	if (n < 0 || n > DNS_TEXT_MAX || i->about_len + 1 + n > VIEW_TXT_MAX)
+		return;
+	wb_u8(&b->bytes, (uint8_t)n);
+	wb_bytes(&b->bytes, text, (size_t)n);
+	i->about_len += (uint16_t)(1 + n);
+}
+
+static void
+set_about(struct build *b, struct inst *i, const struct view_entry *e)
+{
+	char	port[8];
+	size_t	k;
+
+	i->about = as_pointer(b->bytes.len);
+	(void)snprintf(port, sizeof(port), "%u", (unsigned)i->port);
+	put_about(b, i, "", "node", e->node);
+	put_about(b, i, "", "id", e->service_id);
+	put_about(b, i, "", "port", port);
+	for (k = 0; k < e->tags.n; k++)
+		put_about(b, i, "", "tag", e->tags.item[k]);
+	for (k = 0; k < e->service_meta.n; k++)
+		put_about(b, i, "meta.", e->service_meta.item[k].key,
+		    e->service_meta.item[k].val);
 }
 
 static void
@@ -224,6 +260,8 @@ set_node_name(struct build *b, struct inst *i, const char *node)
 	uint8_t	name[DNS_NAME_MAX];
 	size_t	len;
 
+	node = str_or(node, "");
+	i->node_name = as_pointer(put_bytes(b, node, strlen(node) + 1));
 	if ((len = make_name(b->zone, node, "node", name)) == 0)
 		return;
 	i->node = as_pointer(put_bytes(b, name, len));
@@ -284,6 +322,8 @@ add_entry(struct build *b, struct inst *i, const struct view_entry *e)
 	set_target(b, i, own);
 	set_txt(b, i, &e->node_meta);
 	set_tags(b, i, &e->tags);
+	if (service && b->with_meta)
+		set_about(b, i, e);
 }
 
 /* ---- equal ones share an id ---- */
@@ -375,6 +415,8 @@ settle(struct inst *i, const uint8_t *base)
 	i->node = base + (uintptr_t)i->node;
 	i->txt = base + (uintptr_t)i->txt;
 	i->tags = base + (uintptr_t)i->tags;
+	i->about = base + (uintptr_t)i->about;
+	i->node_name = base + (uintptr_t)i->node_name;
 }
 
 /* Passing first, then warning, then critical; a prepared query's as they
@@ -429,7 +471,15 @@ view_new(const struct msg_view *m, const struct dns_zone *zone)
 
 	if (n > VIEW_MAX)
 		n = VIEW_MAX;
+	if (m->kind == VIEW_COORDS) {
+		head.map = topology_new(m);
+		n = 0;
+	}
 	zone_of(zone, m, &there);
+	b.with_meta = m->with_meta;
+	head.remote = !dns_name_equal(there.dc, there.dc[0] + 1u, zone->dc,
+	    zone->dc[0] + 1u);
+	head.near_client = m->near_client;
 	head.kind = (enum view_kind)m->kind;
 	head.index = m->index;
 	head.ordered = m->ordered;
@@ -477,6 +527,7 @@ view_free(struct view *v)
 {
 	if (v == NULL)
 		return;
+	topology_free(v->map);
 	free(v->inst);
 	free(v->service);
 	free(v->raw);
@@ -496,6 +547,21 @@ inst_has_tag(const struct inst *i, const char *tag, size_t len)
 		p += n + 2;
 	}
 	return false;
+}
+
+size_t
+inst_longest_tag(const struct inst *i, const char *labels, size_t len)
+{
+	const uint8_t	*p = i->tags, *end = i->tags + i->tags_len;
+	size_t		 n, best = 0;
+
+	for (; p < end; p += n + 2) {
+		n = dns_get16(p);
+		if (n > best && n <= len && (n == len || labels[n] == '.') &&
+		    memcmp(p + 2, labels, n) == 0)
+			best = n;
+	}
+	return best;
 }
 
 bool

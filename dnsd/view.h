@@ -10,7 +10,10 @@
 #include <stdint.h>
 
 #include "common/types/msg.h"
+#include "dnsd/near/topology.h"
 #include "dnsd/question.h"
+
+#define VIEW_TXT_MAX 4096	/* bytes of one TXT record's text */
 
 enum { INST_V4 = 1, INST_V6 = 2, INST_HOST = 4 };
 
@@ -25,6 +28,7 @@ struct inst {
 	uint16_t	 port, weight;
 	uint16_t	 txt_len, ntxt;
 	uint16_t	 tags_len;
+	uint16_t	 about_len;
 	uint8_t		 v4[4], v6[16];
 	/* equal for equal addresses; targets; targets and ports; nodes */
 	uint32_t	 addr_id, target_id, srv_id, node_id;
@@ -33,6 +37,8 @@ struct inst {
 	const uint8_t	*node;		/* NAME.node.DC.DOMAIN */
 	const uint8_t	*txt;		/* ntxt times: u16 length, data */
 	const uint8_t	*tags;		/* u16 length, folded tag, ... */
+	const uint8_t	*about;		/* the data of its own TXT record */
+	const uint8_t	*node_name;	/* as registered, with a NUL */
 	uint32_t	 ttl;		/* VIEW_OUTSIDE: of this record */
 };
 
@@ -43,6 +49,9 @@ struct view {
 	int64_t		 own_ttl_ns;	/* a prepared query's; -1: none */
 	char		*service;	/* a prepared query's, for its TTL */
 	bool		 ordered;	/* the first ones are to be used first */
+	bool		 near_client;	/* a prepared query's Near is "_ip" */
+	bool		 remote;	/* it is of another datacenter */
+	bool		 absent;	/* names_follow_absence() */
 	bool		 weighted;	/* weights differ */
 	bool		 alone;		/* agents know it, not a server */
 	uint32_t	 born;		/* VIEW_OUTSIDE: when TTLs began */
@@ -53,6 +62,7 @@ struct view {
 	size_t		 npassing, nhealthy; /* the first ones of inst[]; all of
 					a prepared query's, judged by it */
 	struct inst	*inst;
+	struct topology	*map;		/* VIEW_COORDS, which has no inst[] */
 	uint8_t		 bytes[];	/* what inst[] points into */
 };
 
@@ -70,6 +80,8 @@ void view_keep(struct view *, const uint8_t *raw, size_t len);
 
 /* True if the instance has that tag (folded, len > 0). */
 bool inst_has_tag(const struct inst *, const char *tag, size_t len);
+/* Returns the length of its longest tag that is the first labels, or 0. */
+size_t inst_longest_tag(const struct inst *, const char *labels, size_t len);
 /* True if it has one that ends in a dot and these labels. */
 bool inst_has_tag_below(const struct inst *, const char *tag, size_t len);
 

@@ -97,6 +97,7 @@ name_remove(struct xfr *x, struct xname **p)
 	struct xname	*e = *p;
 
 	*p = e->next;
+	x->services_changed |= e->kind == VIEW_SERVICE;
 	zone_drop(x->zone, &e->part);
 	x->nnames--;
 	if (!e->known)
@@ -104,15 +105,54 @@ name_remove(struct xfr *x, struct xname **p)
 	free(e);
 }
 
+static enum presence
+presence(const struct question *q, void *arg)
+{
+	struct xfr		*x = arg;
+	const struct xname	*e = get(x, VIEW_SERVICE, q->name);
+
+	if (e != NULL && !e->empty)
+		return SERVICE_PRESENT;
+	return names_may_read(x->names, q->name) ? SERVICE_ABSENT :
+	    SERVICE_HIDDEN;
+}
+
 static void
 name_known(struct xfr *x, struct xname *e, const struct view *v)
 {
+	bool	empty = v == NULL || v->n == 0;
+
+	if (e->kind == VIEW_SERVICE && (!e->known || e->empty != empty))
+		x->services_changed = true;
+	e->empty = empty;
 	zone_drop(x->zone, &e->part);
 	if (v != NULL)
-		zone_add_view(x->zone, &e->part, x->conf, v, e->text);
+		zone_add_view(x->zone, &e->part, x->conf, v, e->text, presence,
+		    x);
 	if (!e->known)
 		x->nunknown--;
 	e->known = true;
+}
+
+/* Whether a service with a dot is in the zone depends on the other services. */
+static void
+review_dotted(struct xfr *x)
+{
+	const struct view	*v;
+	struct xname		*e;
+	size_t			 i;
+
+	for (i = 0; i < x->nbuckets; i++)
+		for (e = x->bucket[i]; e != NULL; e = e->next) {
+			if (e->kind != VIEW_SERVICE || e->empty ||
+			    strchr(e->text, '.') == NULL)
+				continue;
+			if (names_pin(x->names, e->kind, e->text, e->len,
+			    ev_now(x->ev), &v) != FOUND_VIEW)
+				v = NULL;
+			name_known(x, e, v);
+		}
+	x->services_changed = false;
 }
 
 /* ---- serials ---- */
@@ -170,6 +210,8 @@ on_commit(void *arg)
 
 	if (!xfr_complete(x))
 		return;		/* again when the last view has come */
+	if (x->services_changed)
+		review_dotted(x);
 	if (!zone_commit(x->zone, x->ops.wall(x->arg)))
 		return;
 	x->committed = ev_now(x->ev);
@@ -248,6 +290,7 @@ xfr_names(struct xfr *x)
 	for (i = 0; i < x->nbuckets; i++)
 		for (e = x->bucket[i]; e != NULL; e = e->next)
 			e->listed = false;
+	x->services_changed = true;
 	names_listed(x->names, add_listed, x);
 	for (i = 0; i < x->nbuckets; i++)
 		for (p = &x->bucket[i]; *p != NULL; ) {

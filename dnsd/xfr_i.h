@@ -18,6 +18,7 @@ struct xname {
 	enum view_kind	 kind;
 	bool		 known;		/* its view was here */
 	bool		 listed;
+	bool		 empty;		/* that view had no instance */
 	struct zone_part part;
 	uint16_t	 len;
 	char		 text[];	/* folded */
@@ -61,6 +62,7 @@ struct xfr {
 	struct zone_part	 apex;
 	struct xname		**bucket;
 	size_t			 nbuckets, nnames, nunknown;
+	bool			 services_changed; /* since the commit */
 	struct ev_timer		*pump, *commit;
 	uint64_t		 committed;	/* when, in ms; at first: the start */
 	TAILQ_HEAD(, transfer)	 transfers;

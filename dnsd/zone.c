@@ -93,10 +93,10 @@ zone_add(struct zone *z, struct zone_part *p, const uint8_t *owner,
     size_t owner_len, uint16_t type, uint32_t ttl, const uint8_t *data,
     size_t len)
 {
-	uint8_t		 wire[DNS_NAME_MAX + DNS_RR_FIXED + 1024];
+	uint8_t		 wire[DNS_NAME_MAX + DNS_RR_FIXED + VIEW_TXT_MAX];
 	struct zone_rr	*r;
 
-	if (owner_len == 0 || owner_len > DNS_NAME_MAX || len > 1024)
+	if (owner_len == 0 || owner_len > DNS_NAME_MAX || len > VIEW_TXT_MAX)
 		return;
 	memcpy(wire, owner, owner_len);
 	dns_put16(wire + owner_len, type);

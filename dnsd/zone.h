@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "dnsd/answer.h"
+#include "dnsd/service_name.h"
 
 #define ZONE_GONE_MAX 65536	/* records that are gone and remembered */
 
@@ -65,9 +66,13 @@ int zone_since(struct zone *, uint32_t serial, struct zone_diff *);
 void zone_unpin(struct zone *, struct zone_diff *);
 
 /* zone_view.c */
-/* The records of a view under its (folded) name, added to the part. */
+/*
+ * Adds the records of a view under its (folded) name to the part.  The function
+ * tells which other services there are, for a name that has dots.
+ */
 void zone_add_view(struct zone *, struct zone_part *,
-    const struct answer_conf *, const struct view *, const char *name);
+    const struct answer_conf *, const struct view *, const char *name,
+    presence_fn *, void *arg);
 /* The records that do not come from a view. */
 void zone_add_apex(struct zone *, struct zone_part *,
     const struct answer_conf *);

@@ -9,6 +9,8 @@
  *	HEX.addr.DC		what SRV records point to
  *	service.DC, node	DNAME: the same names with the datacenter, without
  *
+ * Names with several tags are left out, because there are too many of them.
+ *
  * Where all that an instance has is a name, NAME.service is a CNAME (of one of
  * them) and has no SRV, which may not stand beside it.
  */
@@ -25,6 +27,8 @@ struct adding {
 	struct zone_part	*part;
 	const struct answer_conf *c;
 	const struct view	*v;
+	presence_fn		*presence;
+	void			*arg;
 	size_t			 n;	/* healthy ones */
 };
 
@@ -102,12 +106,15 @@ add_instances(struct adding *a, const uint8_t *owner, size_t len,
 		if (addresses)
 			add_addr(a, owner, len, i, i->has);
 		add_srv(a, owner, len, i);
+		if (a->c->service_txt && i->about_len > 0)
+			zone_add(a->z, a->part, owner, len, DNS_T_TXT,
+			    a->v->ttl, i->about, i->about_len);
 	}
 }
 
 /*
  * Returns true if a query for owner asks for this service and tag.  It does not
- * if the service is called "web.db", for example: that is db with the tag web.
+ * if the service is called "web.db" and there is a service db, for example.
  */
 static bool
 owner_selects(const struct adding *a, const uint8_t *owner, size_t len,
@@ -116,7 +123,9 @@ owner_selects(const struct adding *a, const uint8_t *owner, size_t len,
 	struct question	q;
 
 	question_read(&q, &a->c->zone, owner, len, DNS_T_SRV);
-	return q.kind == Q_SERVICE && strcmp(q.name, name) == 0 &&
+	return q.kind == Q_SERVICE &&
+	    service_reach(&q, name, a->presence, a->arg, NULL) ==
+	    SERVICE_PRESENT && strcmp(q.name, name) == 0 &&
 	    strcmp(q.tag, tag == NULL ? "" : tag) == 0;
 }
 
@@ -212,9 +221,13 @@ add_node(struct adding *a)
 
 void
 zone_add_view(struct zone *z, struct zone_part *part,
-    const struct answer_conf *c, const struct view *v, const char *name)
+    const struct answer_conf *c, const struct view *v, const char *name,
+    presence_fn *presence, void *arg)
 {
-	struct adding	a = { .z = z, .part = part, .c = c, .v = v };
+	struct adding	a = {
+		.z = z, .part = part, .c = c, .v = v, .presence = presence,
+		.arg = arg
+	};
 
 	if (v->kind == VIEW_SERVICE)
 		add_service(&a, name);

@@ -4,6 +4,7 @@
  * accepted, with the reason.
  * /v1/disco/degraded (or alone): the agent's view while there is no leader.
  * /v1/disco/sidecars: the sidecars that proxyd serves.
+ * /v1/disco/dns/explain: what dnsd makes of a name.
  */
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
@@ -69,4 +70,23 @@ ep_disco_sidecars(struct request *r)
 	struct empty	none = { 0 };
 
 	ask_catalogd(r, "Agent.Sidecars", &empty_schema, &none, sidecar_list);
+}
+
+static void
+on_dns_verdict(struct request *r, const uint8_t *body, size_t len)
+{
+	reply_struct(r, &dns_verdict_schema, body, len);
+}
+
+void
+ep_disco_dns_explain(struct request *r)
+{
+	struct dns_name_request	q = { 0 };
+
+	str_set(&q.name, params_get(&r->params, "name"));
+	str_set(&q.service, params_get(&r->params, "service"));
+	str_set(&q.node, params_get(&r->params, "node"));
+	ask_catalogd(r, "Agent.DNSName", &dns_name_request_schema, &q,
+	    on_dns_verdict);
+	schema_clear(&dns_name_request_schema, &q);
 }

@@ -48,6 +48,9 @@ struct agent_api_ops {
 		    const char **why, void *arg);
 	/* Asks checkd about one check, or all for ""; false: it is down. */
 	bool	(*ask_runs)(const char *id, void *arg);
+	/* Asks dnsd about a name; false: it is down. */
+	bool	(*ask_dns)(uint32_t id, const struct dns_name_request *,
+		    void *arg);
 	int64_t	(*wall_ns)(void *arg);
 	void	*arg;
 };
@@ -83,6 +86,9 @@ void agent_api_stored(struct agent_api *, int error, uint64_t now);
 void agent_api_event(struct agent_api *, const struct msg_event *);
 /* What checkd answered.  Takes its elements. */
 void agent_api_runs(struct agent_api *, struct msg_check_runs *);
+/* dnsd's response to ops.ask_dns.  The caller frees it; it may be changed. */
+void agent_api_dns_verdict(struct agent_api *, uint32_t id,
+    struct dns_verdict *, uint64_t now);
 /* After a change, and when due: answers those that wait.  The next time. */
 uint64_t agent_api_run(struct agent_api *, uint64_t now);
 

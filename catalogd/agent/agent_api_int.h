@@ -66,6 +66,7 @@ struct agent_api {
 	struct user_events	 events;
 	struct msg_check_runs	 runs;		/* while somebody waits */
 	uint64_t		 runs_gen;	/* how often they were told */
+	uint32_t		 dns_id;	/* the last ID for dnsd */
 	TAILQ_HEAD(, agent_wait) waits;
 	TAILQ_HEAD(leaves, leaf) leaves;	/* agent_leaf.c */
 	size_t			 nleaves;

@@ -157,7 +157,7 @@ overlay_overtake(const struct overlay *o, const char *service,
 			n->overtaken = true;
 }
 
-/* Copies an instance; what the view knows of its node is kept. */
+/* Copies an instance, but keeps what a note lacks: its node and metadata. */
 static void
 replace(struct view_entry *e, const struct view_entry *by)
 {
@@ -165,6 +165,7 @@ replace(struct view_entry *e, const struct view_entry *by)
 
 	both.node_tagged = old.node_tagged;
 	both.node_meta = old.node_meta;
+	both.service_meta = old.service_meta;
 	both.service = NULL;
 	schema_copy(&view_entry_schema, e, &both);
 	schema_clear(&view_entry_schema, &old);

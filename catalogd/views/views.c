@@ -56,6 +56,15 @@ views_translate(struct views *vs, bool translate)
 	vs->translate = translate;
 }
 
+void
+views_with_meta(struct views *vs, bool with_meta)
+{
+	if (vs->with_meta == with_meta)
+		return;
+	vs->with_meta = with_meta;
+	views_lost(vs);
+}
+
 /* Frees a view that is not in the tree. */
 static void
 view_drop(struct view *v)
@@ -181,6 +190,9 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 		break;
 	case VIEW_QUERY:
 		v->follow = follow_new(vs, FOLLOW_EXPLAIN, v);
+		break;
+	case VIEW_COORDS:
+		v->follow = follow_new(vs, FOLLOW_COORDS, v);
 		break;
 	case VIEW_OUTSIDE:
 		break;

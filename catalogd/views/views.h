@@ -65,6 +65,8 @@ void views_free(struct views *);
 void views_limit(struct views *, size_t max);
 /* Whether names of other datacenters get WAN addresses. */
 void views_translate(struct views *, bool);
+/* Whether views include the metadata of services. */
+void views_with_meta(struct views *, bool);
 /*
  * worker: which dnsd, below DNS_WORKERS_MAX.
  * dc: NULL or "" is our own.  Another's views are followed in the same way,

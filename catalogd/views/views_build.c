@@ -220,6 +220,8 @@ put_instances(struct msg_view *v, const struct check_service_node_vec *a)
 		e = VEC_ADD(&v->entries);
 		put_node(e, &n->node);
 		view_instance(&n->service, &n->checks, e);
+		if (v->with_meta)
+			map_put(&e->service_meta, &n->service.meta);
 	}
 }
 
@@ -311,6 +313,29 @@ view_reverse_service(const struct indexed_service_nodes *a, struct msg_view *v)
 		str_set(&e->service_address, n->service_address);
 	}
 	finish(v);
+}
+
+void
+view_coords(const struct indexed_nodes *nodes,
+    const struct indexed_coordinates *coords, struct msg_view *v)
+{
+	const struct node_coordinate	*c;
+	struct view_entry		*e;
+	size_t				 i;
+
+	for (i = 0; i < nodes->nodes.n; i++) {
+		e = VEC_ADD(&v->entries);
+		str_set(&e->node, nodes->nodes.item[i].node);
+		str_set(&e->address, nodes->nodes.item[i].address);
+	}
+	for (i = 0; i < coords->coordinates.n; i++) {
+		c = &coords->coordinates.item[i];
+		if (str_empty(c->segment))
+			schema_copy(&node_coordinate_schema,
+			    VEC_ADD(&v->coords), c);
+	}
+	view_sort(v);
+	v->exists = true;
 }
 
 uint64_t

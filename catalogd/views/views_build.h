@@ -22,7 +22,10 @@ const struct view_entry *view_find(const struct msg_view *,
 unsigned view_own_health(const struct view_entry *);
 /* Are they the same, as far as their agent decides?  NULL: there is none. */
 bool view_same_instance(const struct view_entry *, const struct view_entry *);
-/* These fill in entries and exists; kind, name and index are the caller's. */
+/*
+ * These fill in entries and exists; kind, name, index and with_meta are the
+ * caller's.
+ */
 void view_service(const struct indexed_check_service_nodes *,
     struct msg_view *);
 void view_connect(const struct indexed_check_service_nodes *,
@@ -33,6 +36,8 @@ void view_reverse(const struct indexed_nodes *, const char *ip,
 /* For an address that no node has, but services. */
 void view_reverse_service(const struct indexed_service_nodes *,
     struct msg_view *);
+void view_coords(const struct indexed_nodes *,
+    const struct indexed_coordinates *, struct msg_view *);
 /* With m->ordered the order of the answer is kept. */
 void view_query(const struct query_execute_response *, struct msg_view *);
 /* A hash of the content, which ignores the index and the order of maps. */

@@ -9,7 +9,8 @@
  * After a denial, dnsd drops its view instead of serving it as in an outage.
  *
  * A service or a node is one query.  A reverse name is a query for the nodes
- * that have the address, and while there is none, one for the services.
+ * that have the address, and while there is none, one for the services.  The
+ * coordinates change all the time, so they and the list of nodes are polled.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -33,6 +34,10 @@
 #define GAP_ENTRIES	100
 #define QUERY_MS	1000	/* a prepared query is repeated so often */
 #define QUERY_ANSWER_MS	5000
+/* Every agent may poll the coordinates, so a large cluster does it rarely. */
+#define COORDS_MS	10000
+#define COORDS_NODE_MS	100
+#define COORDS_ANSWER_MS 30000
 
 /* ---- following ---- */
 
@@ -83,6 +88,15 @@ follow_again(struct follow *f)
 	wait_until(f, 0);
 }
 
+static void
+drop_coords(struct follow *f)
+{
+	if (f->coords != NULL)
+		schema_clear(&indexed_coordinates_schema, f->coords);
+	free(f->coords);
+	f->coords = NULL;
+}
+
 void
 follow_free(struct follow *f)
 {
@@ -92,6 +106,7 @@ follow_free(struct follow *f)
 		f->vs->ops.cancel(f->call, f->vs->ops.route);
 	if (f->waiting)
 		TAILQ_REMOVE(&f->vs->waiting, f, entry);
+	drop_coords(f);
 	free(f);
 }
 
@@ -116,7 +131,7 @@ follow_query(struct follow *f)
 	q.query = f->view->name;
 	q.agent.datacenter = vs->dc;
 	q.agent.node = (char *)(uintptr_t)vs->ops.node;
-	q.allow_stale = true;
+	q.allow_stale = q.for_dns = true;
 	f->call = vs->ops.call(explain ? "PreparedQuery.Explain" :
 	    "PreparedQuery.Execute", &query_execute_request_schema, &q,
 	    QUERY_ANSWER_MS, on_answer, f, vs->ops.route);
@@ -141,6 +156,19 @@ follow_nodes(struct follow *f)
 	    "Address == \"%.64s\" or Address contains \":\"", f->view->name);
 	f->call = vs->ops.call("Catalog.ListNodes", &dc_request_schema, &q,
 	    ANSWER_MS, on_answer, f, vs->ops.route);
+}
+
+static void
+follow_coords(struct follow *f)
+{
+	struct views		*vs = f->vs;
+	struct dc_request	 q = {
+		.datacenter = vs->dc, .allow_stale = true
+	};
+
+	f->call = vs->ops.call(f->kind == FOLLOW_COORDS ?
+	    "Coordinate.ListNodes" : "Catalog.ListNodes", &dc_request_schema,
+	    &q, COORDS_ANSWER_MS, on_answer, f, vs->ops.route);
 }
 
 void
@@ -189,6 +217,10 @@ follow_start(struct follow *f, uint64_t now)
 	case FOLLOW_EXPLAIN:
 	case FOLLOW_QUERY:
 		follow_query(f);
+		break;
+	case FOLLOW_COORDS:
+	case FOLLOW_ADDRESSES:
+		follow_coords(f);
 		break;
 	}
 }
@@ -299,6 +331,7 @@ take_service(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	    why) == -1)
 		return -1;
 	memset(&m, 0, sizeof(m));
+	m.with_meta = f->vs->with_meta;
 	translate(f->vs, &a.nodes);
 	if (f->view->kind == VIEW_CONNECT)
 		view_connect(&a, &m);
@@ -380,22 +413,52 @@ take_nodes(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	return 0;
 }
 
-/*
- * Near "_ip" means near to each client, which is not known here: then the order
- * of the answer says nothing.
- */
+static int
+take_coords(struct follow *f, const uint8_t *p, size_t len, size_t *n,
+    const char **why)
+{
+	struct indexed_coordinates	a;
+
+	if (schema_decode_all(&indexed_coordinates_schema, p, len, &a,
+	    why) == -1)
+		return -1;
+	drop_coords(f);
+	f->coords = xmalloc(sizeof(*f->coords));
+	*f->coords = a;
+	f->kind = FOLLOW_ADDRESSES;
+	*n = 0;
+	return 0;
+}
+
+static int
+take_addresses(struct follow *f, const uint8_t *p, size_t len, size_t *n,
+    const char **why)
+{
+	struct indexed_nodes	a;
+	struct msg_view		m = { 0 };
+
+	if (schema_decode_all(&indexed_nodes_schema, p, len, &a, why) == -1)
+		return -1;
+	view_coords(&a, f->coords, &m);
+	*n = a.nodes.n;
+	schema_clear(&indexed_nodes_schema, &a);
+	drop_coords(f);
+	f->kind = FOLLOW_COORDS;
+	view_send(f->vs, f->view, 0, &m);
+	return 0;
+}
+
+/* Consul's servers and those before 0.5 do not send the order with a result. */
 static int
 take_explain(struct follow *f, const uint8_t *p, size_t len, size_t *n,
     const char **why)
 {
 	struct query_explain_response	 a;
-	const char			*near;
 
 	if (schema_decode_all(&query_explain_response_schema, p, len, &a,
 	    why) == -1)
 		return -1;
-	near = str_or(a.query.service.near, "");
-	f->ordered = *near != '\0' && strcmp(near, "_ip") != 0;
+	f->order = query_order(a.query.service.near);
 	f->kind = FOLLOW_QUERY;
 	*n = 0;
 	schema_clear(&query_explain_response_schema, &a);
@@ -413,7 +476,11 @@ take_query(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	    why) == -1)
 		return -1;
 	memset(&m, 0, sizeof(m));
-	m.ordered = f->ordered;
+	if (a.order != QUERY_ORDER_UNKNOWN && a.order <= QUERY_ORDER_CLIENT)
+		f->order = (enum query_order)a.order;
+	m.ordered = f->order == QUERY_ORDER_GIVEN;
+	m.near_client = f->order == QUERY_ORDER_CLIENT;
+	m.with_meta = f->vs->with_meta;
 	translate(f->vs, &a.nodes);
 	view_query(&a, &m);
 	*n = m.entries.n;
@@ -430,6 +497,8 @@ static int (*const take[])(struct follow *, const uint8_t *, size_t, size_t *,
 	[FOLLOW_ADDR] = take_addr,
 	[FOLLOW_EXPLAIN] = take_explain,
 	[FOLLOW_QUERY] = take_query,
+	[FOLLOW_COORDS] = take_coords,
+	[FOLLOW_ADDRESSES] = take_addresses,
 };
 
 static void
@@ -485,7 +554,7 @@ unread_query(struct follow *f, const char *error)
 {
 	if (f->kind != FOLLOW_EXPLAIN || !err_is_permission_denied(error))
 		return false;
-	f->ordered = true;
+	f->order = QUERY_ORDER_GIVEN;
 	f->kind = FOLLOW_QUERY;
 	return true;
 }
@@ -494,8 +563,10 @@ unread_query(struct follow *f, const char *error)
 static uint64_t
 gap(enum follow_kind was, size_t n)
 {
-	if (was == FOLLOW_EXPLAIN)
+	if (was == FOLLOW_EXPLAIN || was == FOLLOW_COORDS)
 		return 0;
+	if (was == FOLLOW_ADDRESSES)
+		return COORDS_MS + n * COORDS_NODE_MS;
 	return (was == FOLLOW_QUERY ? QUERY_MS : GAP_MS) + n / GAP_ENTRIES;
 }
 

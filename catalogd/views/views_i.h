@@ -14,10 +14,11 @@
 #include "common/base/rng.h"
 #include "common/privsep/proc.h"
 #include "common/types/conf.h"
+#include "common/types/kv_session.h"
 
 enum follow_kind {
 	FOLLOW_SERVICE, FOLLOW_NODE, FOLLOW_NODES, FOLLOW_ADDR,
-	FOLLOW_EXPLAIN, FOLLOW_QUERY
+	FOLLOW_EXPLAIN, FOLLOW_QUERY, FOLLOW_COORDS, FOLLOW_ADDRESSES
 };
 
 struct view;
@@ -32,7 +33,8 @@ struct follow {
 	uint64_t		 at, started;
 	uint64_t		 index;
 	unsigned		 failures;
-	bool			 ordered;	/* FOLLOW_QUERY */
+	enum query_order	 order;		/* FOLLOW_QUERY */
+	struct indexed_coordinates *coords;	/* FOLLOW_ADDRESSES */
 };
 TAILQ_HEAD(follows, follow);
 
@@ -71,6 +73,7 @@ struct views {
 	bool			 resized;	/* since the last trim */
 	struct follows		 waiting;
 	bool			 translate;	/* views_translate() */
+	bool			 with_meta;	/* views_with_meta() */
 	size_t			 nbase;		/* views with one */
 	struct said		*said;
 	struct health		*health;

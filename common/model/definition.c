@@ -241,6 +241,19 @@ dns_name_fault(const char *name)
 	return NULL;
 }
 
+/* Unlike a node's name, a service's may have several labels. */
+static const char *
+service_name_fault(const char *name)
+{
+	char		*copy = xstrdup(name), *rest = copy, *label;
+	const char	*fault = NULL;
+
+	while (fault == NULL && (label = strsep(&rest, ".")) != NULL)
+		fault = dns_name_fault(str_or(label, name));
+	free(copy);
+	return fault;
+}
+
 bool
 check_status_valid(const char *s)
 {
@@ -382,7 +395,7 @@ service_def_judge(const struct service_def *d, enum def_place place,
 	judge_meta(&j, &d->meta);
 	judge_proxy(&j, d->kind, d->port != 0 || !str_empty(d->socket_path),
 	    d->connect.native, &d->proxy);
-	tell(&j, DEF_DNS, dns_name_fault(str_or(d->name, "")), NULL);
+	tell(&j, DEF_DNS, service_name_fault(str_or(d->name, "")), NULL);
 	judge_checks(&j, d, judge_check_size);
 	judge_checks(&j, d, judge_fields);
 	judge_checks(&j, d, judge_status);

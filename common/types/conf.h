@@ -200,6 +200,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, BOOL, , script_checks_files, "script_checks_files", 0, NULL) \
 	F(T, DUR, , rpc_hold_timeout, "rpc_hold_timeout", 0, NULL)	\
 	F(T, BOOL, , serve_gossip, "serve_gossip", 0, NULL)		\
+	F(T, BOOL, , dns_service_txt, "dns_service_txt", 0, NULL)	\
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
 	F(T, BOOL, , serve_sidecars, "serve_sidecars", 0, NULL)		\
 	F(T, BOOL, , has_dockd, "has_dockd", 0, NULL)			\
@@ -260,6 +261,8 @@ SCHEMA_DECLARE(dns_ttl, DUR_PAIR_)
 	F(T, UINT, , udp_answer_limit, "udp_answer_limit", 0, NULL)	\
 	F(T, UINT, , a_record_limit, "a_record_limit", 0, NULL)		\
 	F(T, BOOL, , node_meta_txt, "node_meta_txt", 0, NULL)		\
+	F(T, BOOL, , service_txt, "service_txt", 0, NULL)		\
+	F(T, BOOL, , nearest_first, "nearest_first", 0, NULL)		\
 	F(T, BOOL, , disable_compression, "disable_compression", 0, NULL) \
 	F(T, UINT, , soa_refresh, "soa_refresh", 0, NULL)		\
 	F(T, UINT, , soa_retry, "soa_retry", 0, NULL)			\

@@ -3,6 +3,9 @@
  */
 #include <stddef.h>
 
+#include <string.h>
+
+#include "common/base/util.h"
 #include "common/types/kv_session.h"
 
 SCHEMA_DEFINE(dir_entry, DIR_ENTRY)
@@ -49,3 +52,12 @@ SCHEMA_DEFINE(raft_server_request, RAFT_SERVER_REQUEST)
 SCHEMA_DEFINE(transfer_answer, TRANSFER_ANSWER)
 SCHEMA_DEFINE(raft_recover_request, RAFT_RECOVER_REQUEST)
 SCHEMA_DEFINE(raft_recover_answer, RAFT_RECOVER_ANSWER)
+
+enum query_order
+query_order(const char *near)
+{
+	if (str_empty(near))
+		return QUERY_ORDER_RANDOM;
+	return strcmp(near, "_ip") == 0 ? QUERY_ORDER_CLIENT :
+	    QUERY_ORDER_GIVEN;
+}

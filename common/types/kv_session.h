@@ -245,6 +245,7 @@ SCHEMA_DECLARE(indexed_queries, INDEXED_QUERIES)
 	F(T, BOOL, , connect, "Connect", 0, NULL)			\
 	F(T, STRUCT, query_source, source, "Source", 0, NULL)		\
 	F(T, STRUCT, query_source, agent, "Agent", 0, NULL)		\
+	F(T, BOOL, , for_dns, "DiscoForDNS", S_OPT, NULL)		\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(query_execute_request, QUERY_EXECUTE_REQUEST)
 
@@ -257,12 +258,22 @@ SCHEMA_DECLARE(query_execute_request, QUERY_EXECUTE_REQUEST)
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(query_remote_request, QUERY_REMOTE_REQUEST)
 
+/* How a result is to be ordered.  Only a request with DiscoForDNS gets this. */
+enum query_order {
+	QUERY_ORDER_UNKNOWN,
+	QUERY_ORDER_RANDOM,
+	QUERY_ORDER_GIVEN,	/* the server has put the nearest first */
+	QUERY_ORDER_CLIENT	/* nearest to each client: Near is "_ip" */
+};
+/* Returns the order that the Near field of a query asks for. */
+enum query_order query_order(const char *near);
 #define QUERY_EXECUTE_RESPONSE(F, T)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, LIST, check_service_node, nodes, "Nodes", S_EMPTY, NULL)	\
 	F(T, STRUCT, query_dns, dns, "DNS", 0, NULL)			\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, INT, , failovers, "Failovers", 0, NULL)			\
+	F(T, UINT, , order, "DiscoOrder", S_OPT|S_NOJSON, NULL)		\
 	QUERY_META_SHOWN(F, T)
 SCHEMA_DECLARE(query_execute_response, QUERY_EXECUTE_RESPONSE)
 

@@ -5,6 +5,7 @@
 #define COMMON_TYPES_MSG_H
 
 #include "common/types/condition.h"
+#include "common/types/dns_name.h"
 #include "common/types/rpc.h"
 #include "common/schema/schema.h"
 
@@ -343,6 +344,7 @@ enum view_source {
 enum view_kind {
 	VIEW_SERVICE = 1, VIEW_NODE, VIEW_REVERSE, VIEW_QUERY,
 	VIEW_CONNECT,	/* the proxies and native instances of a service */
+	VIEW_COORDS,	/* the address and coordinate of every node */
 	VIEW_OUTSIDE	/* dnsd's own: a recursor's answer; never asked for */
 };
 /*
@@ -369,6 +371,7 @@ enum view_health { VIEW_PASSING, VIEW_WARNING, VIEW_CRITICAL };
 					when the address is a service's */ \
 	F(T, STRMAP, , service_tagged, "service_tagged", S_OPT, NULL) /* name
 					to address: lan_ipv4, lan_ipv6 */ \
+	F(T, STRMAP, , service_meta, "service_meta", S_OPT, NULL)	\
 	/* its node has failed: health + 1 and weight without that */	\
 	F(T, UINT, , own_health, "own_health", S_OPT, NULL)		\
 	F(T, INT, , own_weight, "own_weight", S_OPT, NULL)		\
@@ -389,12 +392,17 @@ SCHEMA_DECLARE(view_entry, VIEW_ENTRY)
 	F(T, STR, , ttl, "ttl", S_OPT, NULL)				\
 	F(T, STR, , answered_by, "answered_by", S_OPT, NULL)		\
 	F(T, BOOL, , ordered, "ordered", S_OPT, NULL)			\
+	/* a prepared query's: each client gets the nearest first */	\
+	F(T, BOOL, , near_client, "near_client", S_OPT, NULL)		\
+	/* the entries have service_meta, for TXT records */		\
+	F(T, BOOL, , with_meta, "with_meta", S_OPT, NULL)		\
 	F(T, BOOL, , alone, "alone", S_OPT, NULL) /* no server has confirmed \
 				it: the last view, and what agents know */ \
 	F(T, BOOL, , recall, "recall", S_OPT, NULL) /* says nothing, and asks \
 				for LAST_VIEW */			\
 	F(T, STR, , error, "error", S_OPT, NULL) /* no server: SERVFAIL, or
 					what dnsd has */		\
+	F(T, LIST, node_coordinate, coords, "coords", S_OPT, NULL)	\
 	F(T, LIST, view_entry, entries, "entries", 0, NULL)
 SCHEMA_DECLARE(msg_view, MSG_VIEW)
 

@@ -438,6 +438,8 @@ build_dns(const struct build *b)
 	d->udp_answer_limit = limit(v, KEY_DNS_UDP_LIMIT);
 	d->a_record_limit = limit(v, KEY_DNS_A_LIMIT);
 	d->node_meta_txt = v_bool(v, KEY_DNS_META_TXT);
+	d->service_txt = v_bool(v, KEY_DNS_SERVICE_TXT);
+	d->nearest_first = v_bool(v, KEY_DNS_NEAREST);
 	d->disable_compression = v_bool(v, KEY_DNS_NO_COMPRESS);
 	strs_copy(&d->recursion_acl, &v->v[KEY_DNS_ACL].list);
 	d->recursion = v_bool(v, KEY_DNS_RECURSION);
@@ -677,6 +679,7 @@ build_calls(const struct build *b)
 	c->catalog.sidecar_max_port = v_num(v, KEY_PORT_SIDECAR_MAX);
 	c->catalog.central_config = v_bool(v, KEY_CENTRAL_CONFIG);
 	c->catalog.serve_stale = v_num(v, KEY_DNS_SERVE_STALE);
+	c->catalog.dns_service_txt = v_bool(v, KEY_DNS_SERVICE_TXT);
 	c->catalog.max_views = max_views(v);
 	c->catalog.raft_multiplier = limit(v, KEY_RAFT_MULT);
 	c->catalog.session_ttl_min = v_num(v, KEY_SESSION_TTL_MIN);

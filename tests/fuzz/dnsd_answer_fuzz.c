@@ -13,7 +13,7 @@
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
-#define VIEWS 6			/* as many as kinds */
+#define VIEWS 7			/* as many as kinds */
 
 struct world {
 	struct answer_conf	 conf;
@@ -32,7 +32,7 @@ find(enum view_kind kind, const char *name, size_t len, const struct view **v,
 
 	if (strlen(name) != len || len == 0)
 		abort();
-	if (w->options & O_NONE)
+	if ((w->options & O_NONE) && (name[0] & 3) != 0)
 		return name[0] & 1 ? FOUND_NONE : FOUND_WAIT;
 	*v = w->view[kind - VIEW_SERVICE];
 	return FOUND_VIEW;
@@ -51,6 +51,7 @@ configure(struct world *w)
 	d.enable_truncate = w->options & O_TRUNCATE;
 	d.a_record_limit = w->options & O_LIMIT ? 2 : 0;
 	d.only_passing = w->options & O_PASSING;
+	d.service_txt = d.nearest_first = w->options & O_TRUNCATE;
 	if (w->options & O_RECURSE)
 		strs_add(&d.recursors, "10.0.0.53");
 	if (answer_conf_set(&w->conf, &a, &d) == -1)
@@ -65,7 +66,7 @@ static const uint8_t outside[] = "\0\0\x81\x80\0\1\0\2\0\0\0\0"
     "\xc0\x0c\0\5\0\1\0\0\0\x3c\0\4\1b\xc0\x0e"
     "\xc0\x27\0\1\0\1\0\0\0\x3c\0\4\xc0\0\2\1";
 
-/* Five kinds of the same entry; of many instances, each with its port and
+/* Six kinds of the same entry; of many instances, each with its port and
  * weight.  A prepared query's are in order or not. */
 static void
 make_views(struct world *w, const uint8_t *p, size_t n)
@@ -81,6 +82,7 @@ make_views(struct world *w, const uint8_t *p, size_t n)
 	for (k = 0; k < VIEWS - 1; k++) {
 		memset(&m, 0, sizeof(m));
 		m.kind = VIEW_SERVICE + k;
+		m.with_meta = true;
 		m.ordered = k + VIEW_SERVICE == VIEW_QUERY &&
 		    (w->options & O_LIMIT);
 		for (i = 0; i < count; i++) {
@@ -132,6 +134,8 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	make_views(&w, p + 2, l);
 	answerer_init(&a, &w.conf, find, &w);
 	rng_seed(&a.rng, 1);
+	a.client = (const uint8_t *)"\x0a\0\0\1";
+	a.client_len = 4;
 	if (answer(&a, p + 2 + l, n - 2 - l, udp, out, &outlen) ==
 	    ANSWER_SEND)
 		check(out, outlen, udp);

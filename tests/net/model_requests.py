@@ -534,6 +534,7 @@ KINDS = {
     **each(rows(local("service")), "GET /v1/agent/service/, GET /v1/agent/health/service/id/"),
     "GET /v1/agent/health/service/name/": rows(of(SERVICES)),
     "GET /v1/disco/checks/": rows(local("check")),
+    "GET /v1/disco/dns/explain": rows(lambda d: ("?service=" + d.one(SERVICES), None)),
     **each(rows(), """GET /v1/agent/services, GET /v1/agent/checks, GET /v1/agent/members,
            GET /v1/disco/checks, GET /v1/disco/degraded, GET /v1/disco/alone,
            GET /v1/disco/unsynced, GET /v1/disco/untold, GET /v1/disco/sidecars"""),
@@ -654,5 +655,5 @@ KINDS = {
            Agent.DeregisterService, Agent.RegisterCheck, Agent.DeregisterCheck, Agent.UpdateCheck,
            Agent.Maintenance, Agent.CheckRuns, Agent.Untold, Agent.Alone, Agent.Stats,
            Agent.EventFire, Agent.EventList, Agent.Authorize, Agent.Token, Agent.Leaf,
-           Agent.Health, Agent.Sidecars, Agent.RaftRecover"""),
+           Agent.Health, Agent.DNSName, Agent.Sidecars, Agent.RaftRecover"""),
 }

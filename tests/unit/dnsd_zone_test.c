@@ -209,12 +209,19 @@ service(const char *address)
 	return v;
 }
 
+static enum presence
+only_db(const struct question *q, void *arg)
+{
+	(void)arg;
+	return strcmp(q->name, "db") == 0 ? SERVICE_PRESENT : SERVICE_ABSENT;
+}
+
 START_TEST(a_service_is_there_under_each_of_its_names)
 {
 	struct zone_part	p = { 0 };
 	struct view		*v = service("10.0.0.9");
 
-	zone_add_view(z, &p, &conf, v, "web");
+	zone_add_view(z, &p, &conf, v, "web", only_db, NULL);
 	zone_add_apex(z, &p, &conf);
 	zone_commit(z, 1);
 	ck_assert(has_record("web.service.consul", DNS_T_A));
@@ -236,8 +243,8 @@ START_TEST(a_service_cannot_appear_under_the_names_of_another)
 	struct zone_part	p = { 0 };
 	struct view		*v = service("10.0.0.9");
 
-	zone_add_view(z, &p, &conf, v, "web.db");
-	zone_add_view(z, &p, &conf, v, "_tcp");
+	zone_add_view(z, &p, &conf, v, "web.db", only_db, NULL);
+	zone_add_view(z, &p, &conf, v, "_tcp", only_db, NULL);
 	zone_commit(z, 1);
 	ck_assert(!has_record("web.db.service.consul", DNS_T_A));
 	ck_assert(!has_record("blue.web.db.service.consul", DNS_T_A));
@@ -253,7 +260,7 @@ START_TEST(a_name_as_address_stands_alone)
 	struct zone_part	p = { 0 };
 	struct view		*v = service("www.example.org");
 
-	zone_add_view(z, &p, &conf, v, "web");
+	zone_add_view(z, &p, &conf, v, "web", only_db, NULL);
 	zone_commit(z, 1);
 	ck_assert(has_record("web.service.consul", DNS_T_CNAME));
 	ck_assert(!has_record("web.service.consul", DNS_T_SRV));

@@ -1,0 +1,54 @@
+/*
+ * Messages about what dnsd makes of a name: the method Agent.DNSName, and the
+ * list of a node's own names.
+ */
+#ifndef COMMON_TYPES_DNS_NAME_H
+#define COMMON_TYPES_DNS_NAME_H
+
+#include "common/schema/schema.h"
+
+#define DNS_REQUEST_NAME_MAX	1024	/* bytes; longer names are refused */
+
+/* A DNS name, or else the service or node whose usual DNS name is meant. */
+#define DNS_NAME_REQUEST(F, T)						\
+	F(T, STR, , name, "Name", S_OPT, NULL)				\
+	F(T, STR, , service, "Service", S_OPT, NULL)			\
+	F(T, STR, , node, "Node", S_OPT, NULL)
+SCHEMA_DECLARE(dns_name_request, DNS_NAME_REQUEST)
+
+#define DNS_KIND_SERVICE	"service"
+#define DNS_KIND_CONNECT	"connect"
+#define DNS_KIND_NODE		"node"
+#define DNS_KIND_QUERY		"query"
+#define DNS_KIND_OTHER		"other"		/* in the domain */
+#define DNS_KIND_OUTSIDE	"outside"
+
+/* The result is "" for a name outside the domain. */
+#define DNS_RESULT_ANSWERED	"answered"
+#define DNS_RESULT_EMPTY	"empty"		/* NXDOMAIN or NODATA */
+#define DNS_RESULT_FAILED	"failed"	/* SERVFAIL */
+#define DNS_RESULT_DENIED	"denied"	/* the caller may not know */
+
+/* A service that a name could stand for, and the labels to the left of it. */
+#define DNS_READING(F, T)						\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, STR, , rest, "Rest", 0, NULL)
+SCHEMA_DECLARE(dns_reading, DNS_READING)
+
+/* `tried` has the services whose existence has decided the verdict. */
+#define DNS_VERDICT(F, T)						\
+	F(T, STR, , kind, "Kind", 0, NULL)				\
+	F(T, STR, , name, "Name", 0, NULL)				\
+	F(T, STRS, , tags, "Tags", S_EMPTY, NULL)			\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL) /* "": ours */	\
+	F(T, STR, , result, "Result", 0, NULL)				\
+	F(T, STR, , problem, "Problem", 0, NULL)			\
+	F(T, LIST, dns_reading, tried, "Tried", S_OPT|S_NOJSON, NULL)
+SCHEMA_DECLARE(dns_verdict, DNS_VERDICT)
+
+/* The names of the services that are registered with this agent. */
+#define DNS_OWN_NAMES(F, T)						\
+	F(T, STRS, , services, "Services", 0, NULL)
+SCHEMA_DECLARE(dns_own_names, DNS_OWN_NAMES)
+
+#endif
