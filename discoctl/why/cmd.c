@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
+#include "common/types/dns_name.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/history_format.h"
@@ -21,13 +22,14 @@
 #define SHOWN_MAX	10	/* instances without fault, in words */
 #define DATACENTERS_MAX	8	/* that are asked for a missing service */
 #define WATCH_S		2
+#define SETTLE_S	4	/* for DNS to catch up with the catalog */
 #define HISTORY		"/v1/disco/history?"
 #define HISTORY_MAX	3	/* of its last lines */
 
 /* Answers that live as long as the facts that point into them. */
 enum {
 	SELF, MAIN, OLD, NODE, SESSION, MEMBERS, SERVICES, RUNS, KNOWN_SERVICES,
-	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, PAST, NANSWERS
+	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, PAST, VERDICT, NANSWERS
 };
 
 struct asking {
@@ -77,6 +79,23 @@ ask_main(struct asking *a, const char *start)
 	a->f.old = (struct why_answer){ ans->status, ans->json, ans->body };
 }
 
+/* Returns dnsd's verdict on a "name", "service" or "node", or NULL. */
+static const struct json *
+ask_verdict(struct asking *a, const char *what, const char *name)
+{
+	struct answer	*ans = &a->ans[VERDICT];
+	char		*path = xstrdup("/v1/disco/dns/explain");
+
+	add_param(&path, what, name);
+	answer_free(ans);
+	(void)request_any(a->ctl, "GET", path, NULL, NULL, ans);
+	free(path);
+	a->f.unexplained = ans->status == 404;
+	a->f.result = text_of(ans->json, "Result");
+	a->f.problem = text_of(ans->json, "Problem");
+	return ans->json;
+}
+
 /* -1: there is no agent, which was said. */
 static int
 ask_agent(struct asking *a, const char *text)
@@ -96,14 +115,15 @@ ask_agent(struct asking *a, const char *text)
 	j = json_get(debug, "DNSOnlyPassing");
 	a->f.only_passing = j != NULL && j->truth;
 	a->f.domain = str_or(text_of(debug, "DNSDomain"), "consul.");
-	why_name_parse(&a->name, text, a->f.domain);
+	why_name_init(&a->name, text, strchr(text, '/') == NULL &&
+	    strchr(text, '.') != NULL ? ask_verdict(a, "name", text) : NULL);
 	if (a->name.datacenter == NULL &&
-	    !str_empty(a->ctl->target.datacenter))
+	    !str_empty(a->ctl->target.datacenter) &&
+	    strcasecmp(a->ctl->target.datacenter,
+	    text_of(config, "Datacenter")) != 0) {
 		a->name.datacenter = xstrdup(a->ctl->target.datacenter);
-	if (a->name.datacenter != NULL && strcasecmp(a->name.datacenter,
-	    text_of(config, "Datacenter")) == 0) {
-		free(a->name.datacenter);
-		a->name.datacenter = NULL;
+		/* The verdict was for the agent's own datacenter. */
+		a->f.result = a->f.problem = NULL;
 	}
 	a->f.members = ask(a, MEMBERS, "/v1/agent/members", NULL, false);
 	a->f.services = ask(a, SERVICES, "/v1/agent/services", NULL, false);
@@ -253,25 +273,60 @@ is_here(const struct target *t)
 	    strstr(addr, "localhost") != NULL;
 }
 
-/* A name that others answer for: what does the agent's DNS say? */
-static void
-ask_outside(struct asking *a)
+/* Queries the agent's DNS port, and returns as why_dns_ask(). */
+static int
+ask_dns_port(struct asking *a, const char *name)
 {
 	const struct json	*j = json_get(json_get(a->ans[SELF].json,
 				    "DebugConfig"), "DNSAddrs");
 	const char		*addr;
 
-	a->name.kind = WHY_OUTSIDE;
-	a->f.dns = WHY_DNS_UNASKED;
-	if (!has_rows(a->f.recursors) || !is_here(&a->ctl->target))
-		return;
+	if (!is_here(&a->ctl->target))
+		return WHY_DNS_UNASKED;
 	for (j = j == NULL ? NULL : j->child; j != NULL; j = j->next) {
 		addr = str_or(j->str, "");
-		if (strncmp(addr, "udp://", 6) != 0)
-			continue;
-		a->f.dns = why_dns_ask(addr + 6, a->name.name);
+		if (strncmp(addr, "udp://", 6) == 0)
+			return why_dns_ask(addr + 6, name);
+	}
+	return WHY_DNS_UNASKED;
+}
+
+/* Finds out what DNS makes of a service or node that was given by its name. */
+static void
+ask_dns_of_bare(struct asking *a)
+{
+	const char	*what = a->name.kind == WHY_NODE ? "node" : "service";
+	char		*name;
+
+	(void)ask_verdict(a, what, a->name.name);
+	if (!a->f.unexplained)
+		return;
+	xasprintf(&name, "%s.%s.%s", a->name.name, what, a->f.domain);
+	a->f.result = why_dns_result(ask_dns_port(a, name));
+	free(name);
+}
+
+/* The name has a dot, and is that of no service, node or key. */
+static void
+ask_dns_name(struct asking *a)
+{
+	const struct answer	*ans = &a->ans[VERDICT];
+
+	if (ans->json != NULL ? strcmp(text_of(ans->json, "Kind"),
+	    DNS_KIND_OUTSIDE) == 0 :
+	    why_name_outside(a->name.name, a->f.domain)) {
+		a->name.kind = WHY_OUTSIDE;
+		a->f.dns = has_rows(a->f.recursors) ?
+		    ask_dns_port(a, a->name.name) : WHY_DNS_UNASKED;
 		return;
 	}
+	a->name.kind = WHY_DNS;
+	a->f.main = (struct why_answer){ ans->status, ans->json, ans->body };
+	if (!a->f.unexplained)
+		return;
+	a->f.result = why_dns_result(ask_dns_port(a, a->name.name));
+	a->f.known_services = ask(a, KNOWN_SERVICES, "/v1/catalog/services",
+	    NULL, false);
 }
 
 static int
@@ -287,11 +342,12 @@ find_out(struct asking *a, const char *text)
 	case WHY_ANY:
 		ask_any(a);
 		if (!has_rows(a->f.main.json) && a->name.kind != WHY_NODE &&
-		    !agent_has(a) && why_name_outside(text, a->f.domain)) {
-			ask_outside(a);
+		    !agent_has(a) && strchr(text, '.') != NULL) {
+			ask_dns_name(a);
 			return 0;
 		}
 		break;
+	case WHY_DNS:
 	case WHY_OUTSIDE:
 	case WHY_SERVICE:
 		ask_main(a, "/v1/health/service/");
@@ -307,6 +363,9 @@ find_out(struct asking *a, const char *text)
 		return 0;
 	if (a->f.acls)
 		ask_rights(a);
+	if (a->name.bare && a->name.datacenter == NULL &&
+	    (a->name.kind == WHY_SERVICE || a->name.kind == WHY_NODE))
+		ask_dns_of_bare(a);
 	if (!has_rows(a->f.main.json))
 		ask_around(a);
 	if (a->name.kind == WHY_SERVICE || a->name.kind == WHY_NODE)
@@ -323,6 +382,25 @@ asking_clear(struct asking *a)
 	for (i = 0; i < NANSWERS; i++)
 		answer_free(&a->ans[i]);
 	why_name_clear(&a->name);
+}
+
+/* Repeats the diagnosis for a while if DNS and the catalog disagree. */
+static int
+diagnose(struct asking *a, const char *name, struct why *w)
+{
+	int	waited;
+
+	for (waited = 0;; waited++) {
+		if (find_out(a, name) == -1)
+			return -1;
+		why_judge(&a->f, w);
+		if (!w->unsettled || waited == SETTLE_S)
+			return 0;
+		why_clear(w);
+		asking_clear(a);
+		*a = (struct asking){ .ctl = a->ctl };
+		sleep(1);
+	}
 }
 
 /* ---- telling ---- */
@@ -459,9 +537,7 @@ answer_once(struct ctl *c, const char *name, const char *destination,
 	*text = NULL;
 	if (destination != NULL)
 		why_mesh(c, name, destination, &w);
-	else if (find_out(&a, name) == 0)
-		why_judge(&a.f, &w);
-	else {
+	else if (diagnose(&a, name, &w) == -1) {
 		asking_clear(&a);
 		return WHY_NOT_KNOWN;
 	}

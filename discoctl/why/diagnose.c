@@ -13,6 +13,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/types/dns_name.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"
 #include "discoctl/lib/ctl.h"
@@ -407,12 +408,39 @@ has_tag(const struct json *service, const char *tag)
 {
 	const struct json	*t;
 
-	if (tag == NULL)
-		return true;
 	for (t = first(json_get(service, "Tags")); t != NULL; t = t->next)
 		if (strcasecmp(str_or(t->str, ""), tag) == 0)
 			return true;
 	return false;
+}
+
+/* Returns the first of the name's tags that the service lacks, or NULL. */
+static const char *
+missing_tag(const struct why_facts *f, const struct json *service)
+{
+	size_t	i;
+
+	for (i = 0; i < f->name->tags.n; i++)
+		if (!has_tag(service, f->name->tags.item[i]))
+			return f->name->tags.item[i];
+	return NULL;
+}
+
+static void
+report_no_tags(const struct why_facts *f, struct why *w)
+{
+	const struct strs	*tags = &f->name->tags;
+	struct wbuf		 b;
+	size_t			 i;
+
+	wb_init(&b, 0);
+	for (i = 0; i < tags->n; i++)
+		wb_printf(&b, "%s\"%s\"", i == 0 ? "" : " and ", tags->item[i]);
+	verdict(w, WHY_NOT_ANSWERED,
+	    "%s does not resolve: no instance of %s has the tag%s %.*s",
+	    f->asked, f->name->name, tags->n == 1 ? "" : "s", (int)b.len,
+	    (const char *)b.p);
+	wb_free(&b);
 }
 
 static void
@@ -420,6 +448,7 @@ add_instance(const struct why_facts *f, struct why *w, const struct json *row)
 {
 	const struct json	*node = json_get(row, "Node");
 	const struct json	*svc = json_get(row, "Service");
+	const char		*missing = missing_tag(f, svc);
 	struct why_item		*i;
 	char			*tags;
 
@@ -429,11 +458,11 @@ add_instance(const struct why_facts *f, struct why *w, const struct json *row)
 	i->node = xstrdup(text_of(node, "Node"));
 	xasprintf(&i->address, "%s:%lld", str_or(text_of(svc, "Address"),
 	    text_of(node, "Address")), number_of(svc, "Port"));
-	if (!has_tag(svc, f->name->tag)) {
+	if (missing != NULL) {
 		tags = listed(json_get(svc, "Tags"));
 		xasprintf(&i->why,
 		    "it does not have the tag \"%s\" (its tags: %s)",
-		    f->name->tag, str_or(tags, "none"));
+		    missing, str_or(tags, "none"));
 		free(tags);
 		i->answered = false;
 	} else
@@ -556,15 +585,13 @@ judge_instances(const struct why_facts *f, struct why *w,
 	for (j = first(rows); j != NULL; j = j->next) {
 		add_instance(f, w, j);
 		good += w->item[w->n - 1].answered;
-		tagged += has_tag(json_get(j, "Service"), f->name->tag);
+		tagged += missing_tag(f, json_get(j, "Service")) == NULL;
 	}
 	qsort(w->item, w->n, sizeof(*w->item), item_cmp);
 	if (f->main.status != 200)
 		return;
 	if (tagged == 0)
-		verdict(w, WHY_NOT_ANSWERED,
-		    "%s does not resolve: no instance of %s has the tag \"%s\"",
-		    f->asked, f->name->name, f->name->tag);
+		report_no_tags(f, w);
 	else if (good == 0)
 		verdict(w, WHY_NOT_ANSWERED, w->n == 1 ?
 		    "%s does not resolve: its only instance is excluded" :
@@ -694,6 +721,108 @@ judge_key(const struct why_facts *f, struct why *w)
 		    node, session);
 }
 
+/* ---- the verdict of DNS ---- */
+
+static bool
+result_is(const struct why_facts *f, const char *result)
+{
+	return strcmp(str_or(f->result, ""), result) == 0;
+}
+
+/* Names the registered service that is one of the labels, if there is one. */
+static void
+hint_unexplained(const struct why_facts *f, struct why *w)
+{
+	const struct json	*j;
+	const char		*service = NULL, *at;
+
+	for (j = first(f->known_services); j != NULL; j = j->next)
+		if ((at = strcasestr(f->asked, j->key)) != NULL &&
+		    at[strlen(j->key)] == '.' &&
+		    at[strlen(j->key) + 1] != '\0' &&
+		    (at == f->asked || at[-1] == '.' || at[-1] == '_'))
+			service = j->key;
+	hint(w, "This agent cannot explain DNS names, because it runs Consul "
+	    "or disco before 0.5. For the reasons, give the name of the "
+	    "service or node alone: discoctl why %s", str_or(service, "NAME"));
+}
+
+static void
+judge_dns(const struct why_facts *f, struct why *w)
+{
+	if (judge_answer(f, w, "service"))
+		return;
+	if (result_is(f, DNS_RESULT_ANSWERED))
+		verdict(w, WHY_ANSWERED, "%s resolves", f->asked);
+	else if (result_is(f, DNS_RESULT_EMPTY))
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: DNS on %s "
+		    "has no address for it", f->asked, f->node);
+	else if (result_is(f, DNS_RESULT_FAILED))
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: DNS on %s "
+		    "returns SERVFAIL for it", f->asked, f->node);
+	else if (result_is(f, DNS_RESULT_DENIED))
+		verdict(w, WHY_NOT_KNOWN, "%s: you are not allowed to see it: "
+		    "your token cannot read that service or prepared query",
+		    f->asked);
+	else
+		verdict(w, WHY_NOT_KNOWN, "%s: it is not known whether DNS on "
+		    "%s has records for it", f->asked, f->node);
+	if (f->unexplained)
+		hint_unexplained(f, w);
+}
+
+static void
+overrule_answered(const struct why_facts *f, struct why *w)
+{
+	verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is healthy in "
+	    "the catalog, but DNS on %s %s", f->asked, f->node,
+	    result_is(f, DNS_RESULT_FAILED) ? "returns SERVFAIL for it" :
+	    "has no address for it");
+	if (f->unexplained)
+		hint(w, "Consul and disco before 0.5 cannot serve a service "
+		    "with a dot in its name, or any name with a space.");
+	else if (f->acls)
+		hint(w, "Check that the token of DNS may read the service and "
+		    "its nodes.");
+	w->unsettled = true;
+}
+
+static void
+overrule_not_answered(const struct why_facts *f, struct why *w)
+{
+	if (w->n == 0 && why_row(f->services, "Service", f->name->name) != NULL)
+		hint(w, "Meanwhile, DNS on %s answers for it from gossip. Other "
+		    "agents may not.", f->node);
+	else if (w->n == 0 || !w->item[w->n - 1].answered) {
+		verdict(w, WHY_ANSWERED, "%s resolves in DNS on %s, although "
+		    "the catalog shows you no healthy instance for it",
+		    f->asked, f->node);
+		w->unsettled = true;
+	}
+}
+
+/* The catalog provides the reasons, but DNS has the last word. */
+static void
+confirm_with_dns(const struct why_facts *f, struct why *w)
+{
+	if (f->main.status != 200)
+		return;
+	if (!str_empty(f->problem) &&
+	    (f->name->bare || w->status == WHY_ANSWERED)) {
+		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve in DNS: %s",
+		    f->asked, f->problem);
+		return;
+	}
+	if (!str_empty(f->problem))
+		hint(w, "DNS tries no other meaning: %s.", f->problem);
+	if (w->status == WHY_ANSWERED && (result_is(f, DNS_RESULT_EMPTY) ||
+	    result_is(f, DNS_RESULT_FAILED)))
+		overrule_answered(f, w);
+	else if (w->status == WHY_NOT_ANSWERED &&
+	    f->name->kind != WHY_NODE && result_is(f, DNS_RESULT_ANSWERED))
+		overrule_not_answered(f, w);
+}
+
 /* ---- names of others ---- */
 
 static void
@@ -741,6 +870,7 @@ why_judge(const struct why_facts *f, struct why *w)
 	switch (f->name->kind) {
 	case WHY_NODE:
 		judge_node(f, w);
+		confirm_with_dns(f, w);
 		break;
 	case WHY_KEY:
 		judge_key(f, w);
@@ -748,9 +878,13 @@ why_judge(const struct why_facts *f, struct why *w)
 	case WHY_OUTSIDE:
 		judge_outside(f, w);
 		break;
+	case WHY_DNS:
+		judge_dns(f, w);
+		break;
 	case WHY_ANY:
 	case WHY_SERVICE:
 		judge_service(f, w);
+		confirm_with_dns(f, w);
 		break;
 	}
 }

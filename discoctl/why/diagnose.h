@@ -15,21 +15,24 @@
 
 /* ---- the name ---- */
 
-enum why_kind { WHY_ANY, WHY_SERVICE, WHY_NODE, WHY_KEY, WHY_OUTSIDE };
+enum why_kind {
+	WHY_ANY, WHY_SERVICE, WHY_NODE, WHY_KEY, WHY_OUTSIDE,
+	WHY_DNS		/* in the domain; only the answer of DNS is known */
+};
 
 struct why_name {
 	enum why_kind	 kind;
 	char		*name;
-	char		*tag;		/* NULL: any */
 	char		*datacenter;	/* NULL: the agent's */
+	struct strs	 tags;		/* an instance needs all of them */
+	bool		 bare;		/* it was not given as a DNS name */
 };
 
 /*
- * Takes a name of DNS apart: v1.web.service.dc2.consul, _web._tcp.service.consul,
- * node1.node.consul.  Anything else stays as it is: a key when it has a slash.
- * domain: "consul.", the agent's.
+ * Takes the service or node from a response of /v1/disco/dns/explain, which may
+ * be NULL.  Anything else stays as it is, and is a key if it has a slash.
  */
-void why_name_parse(struct why_name *, const char *text, const char *domain);
+void why_name_init(struct why_name *, const char *text, const struct json *);
 void why_name_clear(struct why_name *);
 /* Is it one of DNS that others answer for, as example.com? */
 bool why_name_outside(const char *text, const char *domain);
@@ -64,6 +67,9 @@ struct why_facts {
 	const struct json	*certificates;	/* of disco/status */
 	const struct json	*recursors;	/* as configured */
 	int			 dns;
+	bool			 unexplained;	/* it lacks dns/explain */
+	const char		*result;	/* DNS_RESULT_*, or NULL */
+	const char		*problem;	/* from dnsd, or NULL */
 	const struct json	*known_services, *known_nodes;	/* catalog */
 	const struct json	*datacenters;
 	const char		*elsewhere;	/* a datacenter that has it */
@@ -85,6 +91,7 @@ struct why_item {
 
 struct why {
 	int		 status;
+	bool		 unsettled;	/* DNS and the catalog disagree */
 	char		*verdict;	/* the first line */
 	struct why_item	*item;		/* those left out come first */
 	size_t		 n;
@@ -113,5 +120,7 @@ char *why_near(const struct why_facts *);
  * at most.
  */
 int why_dns_ask(const char *server, const char *name);
+/* Returns the DNS_RESULT_* for what that has returned, or NULL. */
+const char *why_dns_result(int code);
 
 #endif

@@ -1,6 +1,6 @@
 /*
- * One question to the agent's DNS, about a name that it has to ask others for.
- * The answer's code alone counts.
+ * One query to the agent's DNS port: for a name outside the domain, or to an
+ * agent that cannot explain names.  Only the response code counts.
  */
 #include <arpa/nameser.h>
 #include <netinet/in.h>
@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/addr.h"
+#include "common/types/dns_name.h"
 #include "discoctl/why/diagnose.h"
 
 #define PACKET_MAX	4096
@@ -61,4 +62,20 @@ why_dns_ask(const char *server, const char *name)
 	}
 	close(p.fd);
 	return code;
+}
+
+const char *
+why_dns_result(int code)
+{
+	switch (code) {
+	case ns_r_noerror:
+		return DNS_RESULT_ANSWERED;
+	case ns_r_nxdomain:
+		return DNS_RESULT_EMPTY;
+	case ns_r_servfail:
+		return DNS_RESULT_FAILED;
+	default:
+		/* A name without an A record may have other records. */
+		return NULL;
+	}
 }

@@ -6,51 +6,9 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "discoctl/lib/ctl.h"
 #include "discoctl/why/diagnose.h"
 #include "tests/unit/common_unit.h"
-
-/* "kind tag name datacenter" */
-static const char *
-parsed(const char *text)
-{
-	static const char *const kinds[] = { "any", "service", "node", "key" };
-	static char		 buf[128];
-	struct why_name		 w;
-
-	why_name_parse(&w, text, "consul.");
-	(void)snprintf(buf, sizeof(buf), "%s %s %s %s", kinds[w.kind],
-	    str_or(w.tag, "-"), w.name, str_or(w.datacenter, "-"));
-	why_name_clear(&w);
-	return buf;
-}
-
-START_TEST(names_of_dns_are_taken_apart)
-{
-	ck_assert_str_eq(parsed("web"), "any - web -");
-	ck_assert_str_eq(parsed("web.service.consul"), "service - web -");
-	ck_assert_str_eq(parsed("v1.web.SERVICE.dc2.Consul."),
-	    "service v1 web dc2");
-	ck_assert_str_eq(parsed("_web._tcp.service.consul"), "service - web -");
-	ck_assert_str_eq(parsed("_web._v1.service.consul"), "service v1 web -");
-	ck_assert_str_eq(parsed("n1.node.dc1.consul"), "node - n1 dc1");
-	/* A service and a node may be named like these words. */
-	ck_assert_str_eq(parsed("node.service.consul"), "service - node -");
-	ck_assert_str_eq(parsed("service.node.consul"), "node - service -");
-}
-END_TEST
-
-START_TEST(other_names_stay_as_they_are)
-{
-	ck_assert_str_eq(parsed("a/b.service.consul"), "key - a/b.service.consul "
-	    "-");
-	ck_assert_str_eq(parsed("consul"), "any - consul -");
-	ck_assert_str_eq(parsed(".consul"), "any - .consul -");
-	ck_assert_str_eq(parsed("service.consul"), "any - service.consul -");
-	ck_assert_str_eq(parsed("a.b.c.d.e.f.g.h.i.service.consul"),
-	    "any - a.b.c.d.e.f.g.h.i.service.consul -");
-	ck_assert_str_eq(parsed("host.example.com"), "any - host.example.com -");
-}
-END_TEST
 
 static struct json *
 tree(const char *text)
@@ -62,19 +20,63 @@ tree(const char *text)
 	return j;
 }
 
+#define WEB_WITH(tags)							\
+	"{\"Kind\":\"service\",\"Name\":\"web\",\"Tags\":[" tags "]}"
+
+/* "kind tags name datacenter" */
+static const char *
+parsed(const char *text, const char *verdict)
+{
+	static const char *const kinds[] = { "any", "service", "node", "key" };
+	static char		 buf[128];
+	struct json		*j = tree(verdict);
+	struct why_name		 w;
+
+	why_name_init(&w, text, j);
+	(void)snprintf(buf, sizeof(buf), "%s %zu %s %s", kinds[w.kind],
+	    w.tags.n, w.name, str_or(w.datacenter, "-"));
+	why_name_clear(&w);
+	json_free(j);
+	return buf;
+}
+
+START_TEST(names_of_dns_are_read_as_dnsd_says)
+{
+	ck_assert_str_eq(parsed("x.y", WEB_WITH("\"a\",\"b\"")),
+	    "service 2 web -");
+	ck_assert_str_eq(parsed("x.y", "{\"Kind\":\"node\",\"Name\":\"n1\","
+	    "\"Datacenter\":\"dc2\"}"), "node 0 n1 dc2");
+}
+END_TEST
+
+START_TEST(other_names_stay_as_they_are)
+{
+	ck_assert_str_eq(parsed("a/b.service.consul", "{}"),
+	    "key 0 a/b.service.consul -");
+	ck_assert_str_eq(parsed("consul", "{}"), "any 0 consul -");
+	ck_assert_str_eq(parsed("service.consul", "{\"Kind\":\"other\"}"),
+	    "any 0 service.consul -");
+	ck_assert_str_eq(parsed("example.com", "{\"Kind\":\"outside\"}"),
+	    "any 0 example.com -");
+}
+END_TEST
+
 /* The verdict on "web" with these instances, and what is said of the first. */
 static void
-judge(struct why *w, const char *name, const char *health, const char *runs)
+judge(struct why *w, const char *dnsd, const char *health, const char *runs)
 {
 	struct why_name		 n;
 	struct json		*h = tree(health), *r = tree(runs);
-	struct why_facts	 f = { .asked = name, .name = &n, .node = "n1",
-				     .runs = r };
+	struct json		*v = tree(dnsd);
+	struct why_facts	 f = { .asked = "web", .name = &n, .node = "n1",
+				     .runs = r, .result = text_of(v, "Result"),
+				     .problem = text_of(v, "Problem") };
 
-	why_name_parse(&n, name, "consul.");
+	why_name_init(&n, "web", v);
 	f.main = (struct why_answer){ .status = 200, .json = h };
 	why_judge(&f, w);
 	why_name_clear(&n);
+	json_free(v);
 	json_free(h);
 	json_free(r);
 }
@@ -91,7 +93,7 @@ START_TEST(instances_that_are_left_out_come_first)
 {
 	struct why	w;
 
-	judge(&w, "web", "[" INSTANCE("n1", CHECK("n1", "c", "warning")) ","
+	judge(&w, "{}", "[" INSTANCE("n1", CHECK("n1", "c", "warning")) ","
 	    INSTANCE("n2", CHECK("n2", "c", "critical")) "]", "[]");
 	ck_assert_int_eq(w.status, WHY_ANSWERED);
 	ck_assert_str_eq(w.verdict, "web resolves to 1 of 2 instances");
@@ -106,7 +108,7 @@ START_TEST(a_dead_node_explains_its_checks)
 {
 	struct why	w;
 
-	judge(&w, "web", "[" INSTANCE("n2", CHECK("n2", "c", "critical") ","
+	judge(&w, "{}", "[" INSTANCE("n2", CHECK("n2", "c", "critical") ","
 	    CHECK("n2", "serfHealth", "critical")) "]", "[]");
 	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
 	ck_assert_str_eq(w.item[0].why, "n2 has failed: the other nodes cannot "
@@ -122,12 +124,12 @@ START_TEST(the_last_change_says_since_when_on_its_own_node_alone)
 	    "{\"At\":\"2026-01-01T00:00:00Z\"}]}]";
 	struct why		w;
 
-	judge(&w, "web", "[" INSTANCE("n1", CHECK("n1", "c", "critical")) "]",
+	judge(&w, "{}", "[" INSTANCE("n1", CHECK("n1", "c", "critical")) "]",
 	    runs);
 	ck_assert_str_eq(w.item[0].why, "check \"c\" on n1 is critical since "
 	    "2026-01-02 03:04:05 UTC: refused");
 	why_clear(&w);
-	judge(&w, "web", "[" INSTANCE("n2", CHECK("n2", "c", "critical")) "]",
+	judge(&w, "{}", "[" INSTANCE("n2", CHECK("n2", "c", "critical")) "]",
 	    runs);
 	ck_assert_ptr_null(strstr(w.item[0].why, "since"));
 	why_clear(&w);
@@ -138,14 +140,69 @@ START_TEST(an_instance_without_the_tag_does_not_count)
 {
 	struct why	w;
 
-	judge(&w, "v2.web.service.consul", "[" INSTANCE("n1", "") "]", "[]");
+	judge(&w, WEB_WITH("\"v2\""), "[" INSTANCE("n1", "") "]", "[]");
 	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
 	ck_assert_str_eq(w.item[0].why,
 	    "it does not have the tag \"v2\" (its tags: v1)");
 	why_clear(&w);
-	judge(&w, "V1.web.service.consul", "[" INSTANCE("n1", "") "]", "[]");
+	judge(&w, WEB_WITH("\"V1\""), "[" INSTANCE("n1", "") "]", "[]");
 	ck_assert_int_eq(w.status, WHY_ANSWERED);
 	why_clear(&w);
+}
+END_TEST
+
+START_TEST(an_instance_needs_all_tags)
+{
+	struct why	w;
+
+	judge(&w, WEB_WITH("\"v1\",\"eu\""), "[" INSTANCE("n1", "") "]", "[]");
+	ck_assert_str_eq(w.verdict, "web does not resolve: no instance of web "
+	    "has the tags \"v1\" and \"eu\"");
+	ck_assert_str_eq(w.item[0].why,
+	    "it does not have the tag \"eu\" (its tags: v1)");
+	why_clear(&w);
+}
+END_TEST
+
+START_TEST(dns_has_the_last_word)
+{
+	struct why	w;
+
+	judge(&w, "{\"Result\":\"empty\"}", "[" INSTANCE("n1", "") "]", "[]");
+	ck_assert(w.status == WHY_NOT_ANSWERED && w.unsettled);
+	why_clear(&w);
+	judge(&w, "{\"Result\":\"answered\"}",
+	    "[" INSTANCE("n1", CHECK("n1", "c", "critical")) "]", "[]");
+	ck_assert(w.status == WHY_ANSWERED && w.unsettled);
+	why_clear(&w);
+	judge(&w, "{\"Result\":\"answered\",\"Problem\":\"it is taken\"}",
+	    "[" INSTANCE("n1", "") "]", "[]");
+	ck_assert(w.status == WHY_NOT_ANSWERED && !w.unsettled);
+	ck_assert_str_eq(w.verdict, "web does not resolve in DNS: it is taken");
+	why_clear(&w);
+}
+END_TEST
+
+START_TEST(an_older_agent_still_gets_an_answer_and_a_next_step)
+{
+	struct json		*known = tree("{\"web\":[],\"consul\":[]}");
+	struct why_name		 n = { .kind = WHY_DNS };
+	struct why_facts	 f = { .asked = "v2.web.service.consul",
+				     .name = &n, .node = "n1",
+				     .main.status = 404, .unexplained = true,
+				     .result = "empty",
+				     .known_services = known };
+	struct why		 w;
+
+	why_judge(&f, &w);
+	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
+	ck_assert_ptr_nonnull(strstr(w.hints.item[0], "discoctl why web"));
+	why_clear(&w);
+	f.result = NULL;
+	why_judge(&f, &w);
+	ck_assert_int_eq(w.status, WHY_NOT_KNOWN);
+	why_clear(&w);
+	json_free(known);
 }
 END_TEST
 
@@ -161,7 +218,7 @@ offers(const char *name, const char *want)
 	struct why		 w;
 	const char		*got;
 
-	why_name_parse(&n, name, "consul.");
+	why_name_init(&n, name, NULL);
 	f.main = (struct why_answer){ .status = 200, .json = none };
 	why_judge(&f, &w);
 	got = strstr(w.verdict, "; did you mean ");
@@ -202,7 +259,7 @@ START_TEST(without_servers_it_says_who_is_away_and_what_was_last)
 				     .members = members };
 	struct why		 w;
 
-	why_name_parse(&n, "web", "consul.");
+	why_name_init(&n, "web", NULL);
 	f.main = (struct why_answer){ 500, NULL, "No cluster leader" };
 	f.old = (struct why_answer){ 200, old, NULL };
 	why_judge(&f, &w);
@@ -245,7 +302,7 @@ START_TEST(a_service_of_another_datacenter_is_found_there)
 				     .domain = "consul.", .elsewhere = "dc2" };
 	struct why		 w;
 
-	why_name_parse(&n, "web", "consul.");
+	why_name_init(&n, "web", NULL);
 	f.main = (struct why_answer){ 200, none, NULL };
 	why_judge(&f, &w);
 	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
@@ -271,7 +328,7 @@ START_TEST(what_the_servers_do_not_take_is_quoted)
 				     .services = services, .untold = untold };
 	struct why		 w;
 
-	why_name_parse(&n, "web", "consul.");
+	why_name_init(&n, "web", NULL);
 	f.main = (struct why_answer){ 200, none, NULL };
 	why_judge(&f, &w);
 	ck_assert_int_eq(w.status, WHY_NOT_ANSWERED);
@@ -325,12 +382,15 @@ START_TEST(names_of_others_are_the_recursors)
 END_TEST
 
 UNIT_MAIN("discoctl_why",
-    names_of_dns_are_taken_apart,
+    names_of_dns_are_read_as_dnsd_says,
     other_names_stay_as_they_are,
     instances_that_are_left_out_come_first,
     a_dead_node_explains_its_checks,
     the_last_change_says_since_when_on_its_own_node_alone,
     an_instance_without_the_tag_does_not_count,
+    an_instance_needs_all_tags,
+    dns_has_the_last_word,
+    an_older_agent_still_gets_an_answer_and_a_next_step,
     near_names_are_offered_and_far_ones_are_not,
     without_servers_it_says_who_is_away_and_what_was_last,
     a_certificate_that_is_over_explains_missing_servers,
