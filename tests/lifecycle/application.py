@@ -17,6 +17,7 @@ class Application:
         self.total = 0
         self.mesh_written = False   # whether the cluster must have an intention and defaults
         self.history_written = False    # whether it must have the history of a key
+        self.lease_written = False  # whether it must have a lease and a key with a TTL
         self._acknowledged = set()
         self._epoch = 0
         self._numbers = itertools.count()

@@ -11,8 +11,9 @@ _marks = itertools.count()
 
 def check(cluster):
     """Waits until every invariant holds."""
-    for invariant in (servers_vote, members_are_alive, hosts_can_write, writes_are_kept,
-                      access_is_unchanged, dns_is_right, key_history_is_kept, mesh_rules_are_kept):
+    for invariant in (servers_vote, members_are_alive, hosts_can_write, ttls_are_accepted,
+                      writes_are_kept, access_is_unchanged, dns_is_right, key_history_is_kept,
+                      mesh_rules_are_kept, only_short_ttls_expire):
         note("invariant: " + invariant.__name__)
         eventually(invariant, cluster)
     # This comes last, because a reload could repair what the other invariants look for.
@@ -117,6 +118,36 @@ def mesh_rules_are_kept(cluster):
                 ("config read -stale -kind=service-defaults -name=db", '"Protocol": "http"')):
             got = server.quietly("discoctl " + command)
             require(want in got, "%s: discoctl %s prints %r" % (server, command, got))
+
+
+def _lease(server, path, body=None):
+    server.quietly("curl -sS --fail-with-body --unix-socket /run/disco/disco.sock -X PUT "
+                   "-d '%s' localhost/v1/disco/lease/%s" % (json.dumps(body), path))
+
+
+def ttls_are_accepted(cluster):
+    """Writes a lease and a key that last one second, and only once two that last a day."""
+    if cluster.old:
+        return      # Version 0.4 cannot store them.
+    admin = cluster.admin()
+    for ttl in ["1s"] if cluster.application.lease_written else ["1s", "24h"]:
+        admin.quietly("discoctl kv put -ttl=%s ttl/%s" % (ttl, ttl))
+        _lease(admin, "register", {"Name": "leased", "ID": ttl, "Address": "192.0.2.1",
+                                   "TTL": ttl, "DeregisterCriticalServiceAfter": ttl})
+    cluster.application.lease_written = True
+
+
+def only_short_ttls_expire(cluster):
+    if cluster.old:
+        return
+    for server in cluster.servers:
+        _lease(server, "renew/leased/24h")
+        keys = json.loads(server.quietly("discoctl kv export -stale ttl/"))
+        checks = json.loads(server.quietly("curl -sSf --unix-socket /run/disco/disco.sock "
+                                           "localhost/v1/health/checks/leased?stale"))
+        got = ([(key["key"], key.get("ttl")) for key in keys] +
+               [(check["ServiceID"], check["Status"]) for check in checks])
+        require(got == [("ttl/24h", "24h0m0s"), ("24h", "passing")], "%s has %s" % (server, got))
 
 
 def agents_are_registered(cluster, mark):

@@ -31,6 +31,7 @@ def restore_running(cluster, rng):
     cluster.application.roll_back(backup.writes)
     cluster.application.mesh_written = not backup.old
     cluster.application.history_written = not backup.old
+    cluster.application.lease_written = not backup.old
     _readmit(cluster, backup, cluster.hosts)
     _remove_absent_nodes(cluster, backup)
     # The CA may have gone back, which is a rotation.
