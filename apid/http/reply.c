@@ -269,10 +269,11 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 			reply_text(r, 400, "Bad request: Provider State is "
 			    "read-only. It must be omitted or identical to "
 			    "the current value");
-		else if (r->route != NULL && (r->route->flags & R_UPGRADE) != 0 &&
-		    err_is_unimplemented(error))
-			reply_text(r, 500, "this operation requires disco 0.5 or "
-			    "later on all servers; upgrade them (%s)", error);
+		else if (err_is_unimplemented(error) && r->route != NULL &&
+		    (r->route->flags & R_UPGRADE) != 0)
+			reply_text(r, 500, "this operation requires disco 0.5 "
+			    "or later on all servers; upgrade them (%s)",
+			    error);
 		/* Errors of our own methods begin with the status. */
 		else if (error[0] >= '4' && error[0] <= '5' && strlen(error) > 4 &&
 		    error[3] == ' ' && (code = (unsigned)atoi(error)) >= 400 &&

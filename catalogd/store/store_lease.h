@@ -1,8 +1,8 @@
 /*
- * Leases in the store.  They have no table: a lease is an ordinary instance with
- * one check, whose definition has the TTL.  All leases of a service are on one
+ * Leases in the store.  They have no table: a lease is an ordinary instance
+ * with one check, whose definition has the TTL.  Snapshots, backups and readers
+ * therefore need to know nothing of leases.  All leases of a service are on one
  * node, which has no address and no agent, and exists only while it has leases.
- * Snapshots, backups and every reader therefore need to know nothing of leases.
  */
 #ifndef CATALOGD_STORE_LEASE_H
 #define CATALOGD_STORE_LEASE_H

@@ -1,6 +1,6 @@
 /*
- * The timers of sessions, keys and leases; see expiry.h.  They are in two trees,
- * by name and by deadline, and share one timer of the event loop.
+ * The timers of sessions, keys and leases; see expiry.h.  They are in two
+ * trees, by name and by deadline, and share one timer of the event loop.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -24,7 +24,7 @@ struct row_timer {
 	const struct expiry_kind	*kind;
 	const char			*name;		/* follows the struct */
 	uint64_t			 due_ms;
-	bool				 proposed;	/* since the last write */
+	bool				 proposed;	/* since its write */
 };
 RB_HEAD(timers_by_name, row_timer);
 RB_HEAD(timers_by_due, row_timer);

@@ -197,7 +197,8 @@ lease_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 	const char		*fault;
 	struct lease_change	 change = { 0 };
 
-	if ((fault = registers ? lease_fault(l) : lease_name_fault(l)) != NULL) {
+	fault = registers ? lease_fault(l) : lease_name_fault(l);
+	if (fault != NULL) {
 		reply_error(r, "invalid lease: %s", fault);
 		return;
 	}

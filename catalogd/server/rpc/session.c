@@ -1,5 +1,5 @@
 /*
- * Session.*, and the timers of locks and tombstones, for the store has no clock.
+ * Session.*, and the timers of locks and tombstones; the store has no clock.
  * A session expires after twice its TTL; see expiry.h.  The leader keeps the
  * delay of a lock whose holder's session ended, and has tombstones reaped when
  * nobody can ask for them any more.
