@@ -16,6 +16,14 @@
 
 const uint8_t consul_vsn[VSN_LEN] = { 1, 5, 2, 2, 5, 4 };
 
+static const char why_client_dc[] = "it belongs to another datacenter";
+static const char why_server_dc[] = "it is a server of another datacenter";
+static const char why_own_id[] =
+    "it has this node's ID under another name: " WHO_COPY;
+static const char why_no_server[] = "it is not a server";
+static const char why_lan_name[] =
+    "its name does not end with its datacenter, so it belongs to a LAN pool";
+
 static int
 pair_cmp(const void *a, const void *b)
 {
@@ -233,10 +241,9 @@ admit_wan(const struct consul_rules *c, const struct swim_said *a, size_t n)
 
 	for (i = 0; i < n; i++) {
 		if (!consul_valid_server(a[i].meta))
-			return "it is not a server";
+			return why_no_server;
 		if (n == 1 && !named_for_wan(&a[i]))
-			return "its name does not end with its datacenter, so "
-			    "it belongs to a LAN pool";
+			return why_lan_name;
 		if (n == 1 && (why = consul_server_clash(c, a)) != NULL)
 			return why;
 	}
@@ -251,11 +258,11 @@ admit_one(const struct consul_rules *c, const struct swim_said *a,
 	bool		in_dc = tag_is(a->meta, "dc", c->dc);
 
 	if (id.n > 0 && span_is(id, c->id) && !span_is(a->name, c->name))
-		return "it has this node's ID under another name: " WHO_COPY;
+		return why_own_id;
 	if (tag_is(a->meta, "role", "node") && !in_dc)
-		return "it belongs to another datacenter";
+		return why_client_dc;
 	if (consul_valid_server(a->meta) && !in_dc)
-		return "it is a server of another datacenter";
+		return why_server_dc;
 	if (tag_get(a->meta, "segment", &segment) && segment.n > 0)
 		return "it belongs to another segment";
 	return NULL;
@@ -293,4 +300,22 @@ const char *
 consul_admit(const struct consul_rules *c, const struct swim_said *a, size_t n)
 {
 	return c->wan ? admit_wan(c, a, n) : admit_lan(c, a, n);
+}
+
+bool
+consul_is_other_datacenter(const char *why)
+{
+	return why == why_client_dc || why == why_server_dc;
+}
+
+bool
+consul_is_own_id(const char *why)
+{
+	return why == why_own_id;
+}
+
+bool
+consul_is_lan_member(const char *why)
+{
+	return why == why_no_server || why == why_lan_name;
 }

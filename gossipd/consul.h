@@ -46,5 +46,9 @@ const struct swim_said *consul_find_clash(const struct consul_rules *,
  */
 const char *consul_admit(const struct consul_rules *, const struct swim_said *,
     size_t n);
+/* Classify a reason that consul_admit() has returned. */
+bool consul_is_other_datacenter(const char *why);
+bool consul_is_own_id(const char *why);
+bool consul_is_lan_member(const char *why);
 
 #endif

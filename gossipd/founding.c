@@ -7,9 +7,6 @@
 #include "gossipd/founding.h"
 #include "gossipd/swim/tags.h"
 
-/* A cluster tries to reconnect to a failed member about every 30 seconds. */
-#define RECENT_NS	(300 * NS_PER_S)
-
 #define USE_A_TICKET	"only one server creates a secure cluster, so run " \
 			"\"discoctl ticket -server\" on a running server and " \
 			"start this one with -ticket; if none is running " \
@@ -88,6 +85,7 @@ founding_note_key(struct pool *p, const struct sockaddr_storage *peer,
     bool incoming)
 {
 	struct gaddr	from = gaddr_from_sockaddr(peer);
+	char		ip[ADDR_TEXT_MAX];
 
 	if (p->wan || !p->g->agent.server)
 		return;
@@ -95,18 +93,10 @@ founding_note_key(struct pool *p, const struct sockaddr_storage *peer,
 		(void)addr_ip(peer, p->foreign_peer, sizeof(p->foreign_peer));
 		return;
 	}
-	(void)addr_ip(peer, p->foreign_caller, sizeof(p->foreign_caller));
-	p->foreign_until_ns = gossipd_now() + RECENT_NS;
 	if (pool_take_line(p, SAY_FOREIGN, &from))
 		log_errorx("%s contacts this server with an unknown gossip "
 		    "key; if this server has lost its data directory, it now "
 		    "runs a second, empty cluster and must be enrolled again; "
 		    "otherwise that host has an outdated key",
-		    p->foreign_caller);
-}
-
-const char *
-founding_foreign_caller(const struct pool *p)
-{
-	return gossipd_now() < p->foreign_until_ns ? p->foreign_caller : NULL;
+		    gaddr_ip_text(&from, ip));
 }

@@ -32,7 +32,4 @@ char *founding_obstacle(struct gossipd *, bool final);
 void founding_note_key(struct pool *, const struct sockaddr_storage *peer,
     bool incoming);
 
-/* Returns the IP address that recently sent such a stream (borrowed), or NULL. */
-const char *founding_foreign_caller(const struct pool *);
-
 #endif

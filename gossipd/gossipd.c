@@ -160,6 +160,19 @@ on_msg(struct child *c, enum proc peer, struct ipc *ipc, const struct imsg *m,
 	imsg_msg(arg, peer, ipc, m);
 }
 
+static void
+on_report(struct loop_report *report, void *arg)
+{
+	struct gossipd	*g = arg;
+
+	(void)report;
+	if (g->leaving || pool_of(g, false) == NULL)
+		return;
+	pool_report_conditions(&g->lan);
+	if (pool_of(g, true) != NULL)
+		pool_report_conditions(&g->wan);
+}
+
 /* ---- leaving: the WAN pool first ---- */
 
 void
@@ -211,6 +224,7 @@ static const struct child_ops ops = {
 	.conf_item = on_conf_item,
 	.start = on_start,
 	.msg = on_msg,
+	.report = on_report,
 	.leave = on_leave,
 	.stop = on_stop,
 	.role = &role,

@@ -4,11 +4,13 @@
  *	gossipd.c	start, the clock, leaving, the end
  *	pool.c		one pool: its settings, its clock
  *	pool_limits.c	the limits that depend on its size
+ *	pool_conditions.c  its problems, for discoctl doctor
  *	pool_ops.c	what its Serf core wants done, who is let in
  *	gossipd_udp.c	datagrams
  *	gossipd_net.c	streams
  *	gossipd_join.c	joining: from names to exchanges of state
  *	gossipd_retry.c	joins that no call asked for, and their repetition
+ *	join_faults.c	the reasons why joins fail
  *	gossipd_clash.c	Consul's servers among the members
  *	founding.c	an existing cluster, seen by a server that would create one
  *	gossipd_imsg.c	messages to and from the other daemons
@@ -29,6 +31,7 @@
 #include "common/model/cidr.h"
 #include "common/net/stream.h"
 #include "gossipd/consul.h"
+#include "gossipd/join_faults.h"
 #include "gossipd/lines.h"
 #include "gossipd/serf/serf.h"
 #include "gossipd/serf/snapshot.h"
@@ -68,6 +71,20 @@ struct seen {
 	/* where Consul's servers are said to be, who may be gone by now */
 	struct gaddr	 heard[8];
 	unsigned	 nheard;
+	enum condition_kind fault;	/* if it failed */
+};
+
+/* Members that have something in common, and a list of the first few. */
+struct member_group {
+	struct wbuf	 examples;
+	size_t		 n;
+};
+
+/* The members that the conditions mention.  A large pool is counted rarely. */
+struct census {
+	struct member_group	 failed, other_disco, consul;
+	uint64_t		 next_ns;
+	bool			 current;
 };
 
 /*
@@ -104,7 +121,6 @@ struct pool {
 
 	struct ev_timer		*timer;		/* when the core has to run */
 	uint64_t		 timer_at;
-	struct ev_timer		*heard_timer;	/* did a join work? */
 	struct retry		 rejoin, retry_join;
 	bool			 settled;	/* members of an earlier life
 						   are back, or given up */
@@ -112,10 +128,12 @@ struct pool {
 	char			 clash[NAME_MAX_LEN + 128]; /* a server that we
 						looked at and cannot be with */
 	bool			 reached_itself; /* by a join address */
-	/* The last hosts with an unknown key that we called and that called. */
+	/* The last host with an unknown key that this node has called. */
 	char			 foreign_peer[ADDR_TEXT_MAX];
-	char			 foreign_caller[ADDR_TEXT_MAX];
-	uint64_t		 foreign_until_ns; /* the caller is reported */
+	struct join_faults	 join_faults[JOIN_REPORTED];
+	struct rejection	 unknown_key, rejected;
+	struct name_holder	 name_holder;
+	struct census		 census;
 	struct seen		 seen;
 	struct lines		 lines;
 	struct gaddr		 from;		/* whose message is being taken;
@@ -208,8 +226,13 @@ bool pool_take_line(struct pool *, enum say, const struct gaddr *);
  * False: there were too many.
  */
 bool pool_take_news(struct pool *);
-/* Somebody was joined: warns later if nobody has probed this node by then. */
-void pool_joined(struct pool *);
+/* Is another server alive?  In the WAN pool, it must be a remote one. */
+bool pool_has_server(struct pool *);
+
+/* pool_conditions.c */
+/* Sets the conditions that are true at this moment. */
+void pool_report_conditions(struct pool *);
+void pool_census_clear(struct census *);
 
 /* pool_limits.c */
 /* Returns limits.gossip_max_members. */
@@ -277,11 +300,11 @@ void joins_stop(struct gossipd *);
 typedef void join_fn(struct pool *, unsigned joined, unsigned others,
     const char *text, void *arg);
 /*
- * Joins by these addresses, of which the first 256 count.  one: a single
- * success is enough.
+ * Joins by these addresses, of which the first 256 count.  For JOIN_EARLIER and
+ * JOIN_MET, a single success is enough.
  */
-void join_start(struct pool *, const struct strs *addrs, bool one, join_fn *,
-    void *arg);
+void join_start(struct pool *, const struct strs *addrs, enum join_origin,
+    join_fn *, void *arg);
 /* How many are under way: whoever lets others begin some has a limit. */
 unsigned joins_running(const struct gossipd *);
 void join_resolved(struct gossipd *, const struct imsg *);

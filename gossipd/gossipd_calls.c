@@ -8,7 +8,6 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/tags.h"
 
@@ -128,6 +127,7 @@ stats_of(struct pool *p, struct strmap *st)
 	struct swim		*swim = serf_swim(p->serf);
 	struct bcast		*b = swim_bcast(swim);
 	struct serf_clocks	 c = serf_clocks(p->serf);
+	char			 ip[ADDR_TEXT_MAX];
 
 	tags_put_number(st, "coordinate_resets", serf_coord_resets(p->serf));
 	tags_put_number(st, "dropped_members", p->refused);
@@ -138,8 +138,10 @@ stats_of(struct pool *p, struct strmap *st)
 	tags_put_number(st, "event_time", c.event);
 	tags_put_number(st, "failed", serf_count(p->serf, MEMBER_FAILED));
 	tags_put_number(st, "failed_servers", failed_servers(p));
-	if (founding_foreign_caller(p) != NULL)
-		strmap_put(st, "foreign_caller", founding_foreign_caller(p));
+	if (!p->wan && p->g->agent.server &&
+	    rejection_is_recent(&p->unknown_key))
+		strmap_put(st, "foreign_caller",
+		    gaddr_ip_text(&p->unknown_key.from, ip));
 	tags_put_number(st, "health_score", swim_health(swim));
 	tags_put_number(st, "intent_queue", bcast_count(b, BC_INTENT));
 	tags_put_number(st, "left", serf_count(p->serf, MEMBER_LEFT));
@@ -231,7 +233,8 @@ on_gossip_join(void *arg, struct ipc *ipc, uint32_t id, void *body)
 		call_error(ipc, id, "too many joins are in progress");
 		return;
 	}
-	join_start(p, &req->addrs, false, join_done, link_call_keep(&who));
+	join_start(p, &req->addrs, JOIN_MANUAL, join_done,
+	    link_call_keep(&who));
 }
 
 /*

@@ -99,12 +99,13 @@ clash_in(struct pool *p, const struct sockaddr_storage *peer, const uint8_t *m,
 		p->seen.itself = h.nodes == 1 && is_this_node(p, &a);
 		if (consul_server_clash(&p->rules, &a) == NULL)
 			continue;
-		if (h.nodes != 1 && !span_same(gaddr_plain_ip(&a.addr),
-		    gaddr_plain_ip(&from))) {
+		if (h.nodes != 1 && !gaddr_same_ip(&a.addr, &from)) {
 			note_heard(&p->seen, &a.addr);
 			continue;
 		}
 		clash_say(p, &a);
+		rejection_note(&p->rejected, &from,
+		    consul_server_clash(&p->rules, &a));
 		(void)xasprintf(&why, "%.*s: %s", (int)a.name.n,
 		    (const char *)a.name.p, consul_server_clash(&p->rules, &a));
 	}

@@ -56,8 +56,10 @@ struct join {
 	size_t			 n;
 	unsigned		 nlookups, running, joined, itself;
 	unsigned		 width;	/* attempts that may run at once */
+	enum join_origin	 origin;
 	bool			 one;
 	struct strs		 errors;
+	struct join_faults	 faults;
 	join_fn			*done;
 	void			*arg;
 	struct ev_timer		*kick;	/* so that done() is never called
@@ -92,6 +94,15 @@ add_error(struct join *j, const char *what, const char *host, const char *why)
 	free(text);
 }
 
+/* A name or a program has yielded no address. */
+static void
+add_lookup_error(struct join *j, bool runs, const char *host, const char *why)
+{
+	add_error(j, runs ? "run" : "resolve", host, why);
+	join_faults_add(&j->faults, runs ? CONDITION_JOIN_FAILED :
+	    CONDITION_JOIN_UNRESOLVED, host, why);
+}
+
 /* The errors as peers list them: "1 error occurred:", and a line for each. */
 static char *
 error_text(const struct strs *errors)
@@ -120,10 +131,12 @@ join_report(struct join *j)
 		return;
 	j->done = NULL;
 	text = j->errors.n > 0 ? error_text(&j->errors) : NULL;
-	if (j->joined > 0) {
+	if (j->joined > 0)
 		serf_announce(p->serf, gossipd_now());
-		pool_joined(p);
-	}
+	if (j->joined > j->itself)
+		join_faults_forget(p, j->origin);
+	else
+		join_faults_keep(p, j->origin, &j->faults);
 	done(p, j->joined, j->joined - j->itself, text, j->arg);
 	free(text);
 }
@@ -159,6 +172,7 @@ heard_done(void *arg, const char *why)
 		return;
 	if (p->clash[0] != '\0') {
 		a->looked = true;
+		p->seen.fault = CONDITION_JOIN_FAILED;
 		attempt_done(a, p->clash);
 	} else
 		attempt_join(a);
@@ -205,8 +219,11 @@ attempt_done(void *arg, const char *why)
 		j->joined++;
 		j->itself += j->p->seen.itself;
 		j->p->reached_itself |= j->p->seen.itself;
-	} else
+	} else {
 		add_error(j, "join", addr_ip(&a->to, ip, sizeof(ip)), why);
+		join_faults_add(&j->faults, j->p->seen.fault,
+		    addr_text(&a->to, ip, sizeof(ip)), why);
+	}
 	if (j->one && j->joined > 0)
 		join_report(j);		/* other attempts may go on */
 	join_next(j);
@@ -275,7 +292,7 @@ lookup_fail(struct lookup *l, const char *why)
 {
 	struct join	*j = l->join;
 
-	add_error(j, l->runs ? "run" : "resolve", l->host, why);
+	add_lookup_error(j, l->runs, l->host, why);
 	lookup_free(l);
 	join_next(j);
 }
@@ -401,7 +418,7 @@ run_start(struct join *j, const char *text)
 	struct lookup	*l;
 
 	if (!may_run(&g->conf, text) || join_exec_args(text, &m.args) == -1)
-		add_error(j, "run", text, "not in the configuration");
+		add_lookup_error(j, true, text, "not in the configuration");
 	else {
 		l = lookup_new(j, m.args.item[0], RUN_END_MS);
 		l->runs = true;
@@ -502,7 +519,7 @@ add_name(struct join *j, const char *text)
 	}
 	if (hostport_split(text, host, sizeof(host), &given) == -1 ||
 	    host[0] == '\0') {
-		add_error(j, "resolve", text, "not an address");
+		add_lookup_error(j, false, text, "not an address");
 		return;
 	}
 	if (given > 0)
@@ -529,15 +546,16 @@ on_kick(void *arg)
 }
 
 void
-join_start(struct pool *p, const struct strs *addrs, bool one, join_fn *done,
-    void *arg)
+join_start(struct pool *p, const struct strs *addrs, enum join_origin origin,
+    join_fn *done, void *arg)
 {
 	struct join	*j = xcalloc(1, sizeof(*j));
 	size_t		 i;
 
 	j->p = p;
-	j->one = one;
-	j->width = one && pool_transfer_ms(p) > 0 ? 0 : PARALLEL;
+	j->origin = origin;
+	j->one = origin == JOIN_EARLIER || origin == JOIN_MET;
+	j->width = j->one && pool_transfer_ms(p) > 0 ? 0 : PARALLEL;
 	j->done = done;
 	j->arg = arg;
 	TAILQ_INSERT_TAIL(&p->g->joins->joins, j, link);

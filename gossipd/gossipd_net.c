@@ -23,6 +23,7 @@
 #include "common/base/util.h"
 #include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/swim/path.h"
 
 #define STREAMS_MAX	127		/* incoming, as for peers */
 #define SOURCE_STREAMS_MAX 32		/* from one address */
@@ -49,6 +50,7 @@ struct session {
 	/* ours */
 	uint64_t		 end_ms;	/* of the whole exchange */
 	enum net_exchange	 what;
+	enum condition_kind	 fault;		/* if it fails */
 	uint32_t		 seq;
 	struct ident		*target;	/* of a ping; a reference */
 	net_done_fn		*done;
@@ -91,6 +93,8 @@ session_end(struct session *s, const char *why)
 	net_done_fn	*done = s->done;
 	void		*arg = s->arg;
 
+	if (done != NULL)
+		s->p->seen.fault = s->fault;
 	stream_free(s->stream);
 	session_free(s);
 	if (done != NULL)
@@ -211,6 +215,7 @@ answer_ping(struct session *s)
 		session_end(s, NULL);
 		return;
 	}
+	swim_count_ping(serf_swim(s->p->serf));
 	ack.seq = ping.seq;
 	w = new_message(s->p, ML_ACK);
 	body_encode(&ml_ack_body, &ack, w);
@@ -242,6 +247,8 @@ answer_exchange(struct session *s)
 	if (!write_frame(s, true, w))
 		complain(s, "the response is too large" RAISE_LIMIT);
 	give_back(w);
+	if (h.nodes > 0)
+		rejections_forget(p, &p->from);
 	why = serf_merge(p->serf, gossipd_now(), false, m, n);
 	if (why != NULL) {
 		(void)snprintf(text, sizeof(text), "state discarded: %s", why);
@@ -307,6 +314,7 @@ got_state(struct session *s)
 	else if (s->what != NET_LOOK)
 		why = serf_merge(p->serf, gossipd_now(), s->what == NET_JOIN,
 		    m, n);
+	s->fault = join_fault_of_merge(why);
 	if (why == NULL && !p->wan && swim_count_alive(serf_swim(p->serf)) > 0)
 		imsg_pool_seen(p->g);
 	session_end(s, why);
@@ -351,8 +359,10 @@ got_answer(struct session *s)
 		got_ack(s);
 	else if (s->kind != SESS_PING && type == ML_PUSHPULL)
 		got_state(s);
-	else
+	else {
+		s->fault = CONDITION_JOIN_NOT_GOSSIP;
 		session_end(s, "the response has an unexpected type");
+	}
 }
 
 /* ---- the stream's callbacks ---- */
@@ -381,6 +391,29 @@ buffers_are_full(const struct pool *p, const struct sockaddr_storage *from)
 	    share_of(p->net, from).bytes > pool_scale(p, SOURCE_BYTES_MAX);
 }
 
+/* Records why a request or a response was unreadable, for the conditions. */
+static void
+note_bad_frame(struct session *s)
+{
+	struct pool		*p = s->p;
+	const struct frame	*f = &s->frame;
+
+	if (f->unknown_key) {
+		founding_note_key(p, &s->addr, s->kind == SESS_IN);
+		s->fault = pool_encrypted(p) ? CONDITION_JOIN_WRONG_KEY :
+		    CONDITION_JOIN_KEY_MISSING;
+	} else if (f->unencrypted)
+		s->fault = CONDITION_JOIN_KEY_UNEXPECTED;
+	else if (!f->too_large)
+		s->fault = CONDITION_JOIN_NOT_GOSSIP;
+	if (s->kind == SESS_IN && f->unknown_key)
+		rejection_note(&p->unknown_key, &p->from, pool_encrypted(p) ?
+		    "it uses another gossip key" :
+		    "it uses a gossip key, but this node has none");
+	if (s->kind == SESS_IN && f->unencrypted)
+		rejection_note(&p->rejected, &p->from, "it has no gossip key");
+}
+
 static void
 on_frame(struct session *s, enum frame_result result)
 {
@@ -392,8 +425,7 @@ on_frame(struct session *s, enum frame_result result)
 		(void)snprintf(why, sizeof(why), "%s%s", s->frame.why,
 		    s->frame.too_large ? RAISE_LIMIT : "");
 		complain(s, why);
-		if (s->frame.unknown_key)
-			founding_note_key(s->p, &s->addr, s->kind == SESS_IN);
+		note_bad_frame(s);
 		if (s->kind == SESS_IN)
 			answer_error(s, s->frame.why);
 		else
@@ -479,6 +511,12 @@ on_closed(struct stream *st, const char *why, void *arg)
 	struct session	*s = arg;
 	char		 text[256], lower[128];
 
+	if (stream_cause(st) == STREAM_TIMED_OUT)
+		s->fault = s->connected ? CONDITION_JOIN_NO_RESPONSE :
+		    CONDITION_JOIN_TIMEOUT;
+	else
+		s->fault = s->connected ? CONDITION_JOIN_NOT_GOSSIP :
+		    CONDITION_JOIN_UNREACHABLE;
 	if (why == NULL)
 		(void)snprintf(text, sizeof(text), "EOF");
 	else if (stream_cause(st) == STREAM_TIMED_OUT)
@@ -510,6 +548,7 @@ session_new(struct pool *p, enum session_kind kind,
 
 	s->p = p;
 	s->kind = kind;
+	s->fault = CONDITION_JOIN_FAILED;
 	s->addr = *ss;
 	frame_init(&s->frame, kind != SESS_IN);
 	(void)addr_text(ss, s->peer, sizeof(s->peer));

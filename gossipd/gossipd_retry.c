@@ -199,16 +199,7 @@ wait_for_others(struct retry *r)
 static bool
 needs_server(struct pool *p)
 {
-	const struct serf_member	*m;
-	uint32_t			 i = 0;
-
-	if (p->wan || p->g->agent.server)
-		return false;
-	while ((m = serf_member_next(p->serf, &i)) != NULL)
-		if (m->status == MEMBER_ALIVE &&
-		    consul_valid_server(ident_meta(m->id)))
-			return false;
-	return true;
+	return !p->wan && !p->g->agent.server && !pool_has_server(p);
 }
 
 void
@@ -299,7 +290,8 @@ retry_again(void *arg)
 		return;
 	if (r->found && !needs_server(p))
 		return;
-	join_start(p, &r->addrs, r->one, retry_done, r);
+	join_start(p, &r->addrs, r->one ? JOIN_EARLIER : JOIN_CONFIGURED,
+	    retry_done, r);
 }
 
 static void
@@ -412,7 +404,7 @@ pool_joins(struct pool *p)
 	if (list->n > 0) {
 		p->g->start_joins++;
 		p->g->first_joins += !p->wan;
-		join_start(p, list, false, start_join_done, NULL);
+		join_start(p, list, JOIN_CONFIGURED, start_join_done, NULL);
 	}
 	strs_copy(&p->retry_join.addrs,
 	    p->wan ? &c->retry_join_wan : &c->retry_join);
@@ -456,7 +448,7 @@ retry_met(struct pool *p, const struct gaddr *at)
 		return;
 	p->met_at = now + MET_NS;
 	strs_add(&list, addr_text(&ss, addr, sizeof(addr)));
-	join_start(p, &list, true, met_done, NULL);
+	join_start(p, &list, JOIN_MET, met_done, NULL);
 	strs_clear(&list);
 }
 
@@ -521,7 +513,7 @@ retry_flood(struct gossipd *g, const struct serf_member *m)
 	    in_wan(g, wan, m))
 		return;
 	strs_add(&list, addr_text(&ss, addr, sizeof(addr)));
-	join_start(wan, &list, false, flood_done, NULL);
+	join_start(wan, &list, JOIN_FLOOD, flood_done, NULL);
 	strs_clear(&list);
 }
 

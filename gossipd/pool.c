@@ -16,8 +16,6 @@
 #include "gossipd/swim/tags.h"
 
 #define SNAPSHOT_MS	500		/* between writes */
-#define LAN_HEARD_MS	15000		/* a member is probed once a second */
-#define WAN_HEARD_MS	60000		/* or in five */
 
 uint64_t
 gossipd_now(void)
@@ -63,27 +61,19 @@ pool_encrypted(const struct pool *p)
 	return keyring_count(p->ring) > 0;
 }
 
-/* A peer that refuses stays silent, so the join looks successful. */
-static void
-on_heard_timer(void *arg)
+bool
+pool_has_server(struct pool *p)
 {
-	struct pool	*p = arg;
-	struct swim	*swim = serf_swim(p->serf);
+	const struct serf_member	*m;
+	uint32_t			 i = 0;
 
-	if (!swim_pinged(swim) && swim_count_alive(swim) > 0)
-		log_warnx("%sjoined, but no member has probed this node in %u "
-		    "ms; check that its datacenter is right, that its node ID "
-		    "and name are unique, and that UDP port %u is open",
-		    p->prefix, p->wan ? WAN_HEARD_MS : LAN_HEARD_MS,
-		    swim_self(swim)->addr.port);
-}
-
-void
-pool_joined(struct pool *p)
-{
-	if (!ev_timer_pending(p->heard_timer))
-		ev_timer_set(p->heard_timer,
-		    p->wan ? WAN_HEARD_MS : LAN_HEARD_MS);
+	while ((m = serf_member_next(p->serf, &i)) != NULL)
+		if (m->status == MEMBER_ALIVE &&
+		    consul_valid_server(ident_meta(m->id)) &&
+		    m->id->num != swim_self(serf_swim(p->serf))->num &&
+		    (!p->wan || !tag_is(ident_meta(m->id), "dc", p->rules.dc)))
+			return true;
+	return false;
 }
 
 /* ---- the clock ---- */
@@ -140,6 +130,12 @@ num_or(uint64_t n, unsigned fallback)
 	return n > 0 ? (unsigned)n : fallback;
 }
 
+static int64_t
+wall_ms(void)
+{
+	return ev_wall_ns() / NS_PER_MS;
+}
+
 /* memberlist's values for a WAN, with the gossip nodes that Consul sets. */
 static void
 conf_wan(struct swim_conf *s)
@@ -175,6 +171,7 @@ pool_conf(const struct pool *p)
 	    s.swim.retransmit_mult);
 	s.swim.members_max = pool_members_max(p);
 	s.members_max = SERF_MEMBERS_FACTOR * s.swim.members_max;
+	s.swim.wall_ms = wall_ms;
 	s.swim.overhead = layers_overhead(&p->layers);
 	s.reconnect_timeout_ns = ns_or(p->wan ? g->reconnect_timeout_wan :
 	    g->reconnect_timeout, s.reconnect_timeout_ns);
@@ -245,7 +242,7 @@ come_alive(struct pool *p, const struct sockaddr_storage *ss)
 	    span_of(meta.p, meta.len), consul_vsn);
 	/* Services are one datacenter's. */
 	if (!p->wan)
-		serf_notes_start(p->serf, (uint64_t)(ev_wall_ns() / NS_PER_MS));
+		serf_notes_start(p->serf, (uint64_t)wall_ms());
 	wb_free(&meta);
 }
 
@@ -318,7 +315,6 @@ pool_start(struct pool *p)
 	};
 	p->timer = ev_timer_new(g->ev, on_timer, p);
 	p->snapshot_timer = ev_timer_new(g->ev, files_snapshot_flush, p);
-	p->heard_timer = ev_timer_new(g->ev, on_heard_timer, p);
 	files_snapshot_open(p);
 	come_alive(p, &ss);
 	udp_start(p);
@@ -344,7 +340,7 @@ pool_stop(struct pool *p)
 	udp_stop(p);
 	ev_timer_free(p->timer);
 	ev_timer_free(p->snapshot_timer);
-	ev_timer_free(p->heard_timer);
+	pool_census_clear(&p->census);
 	serf_free(p->serf);
 	idents_free(p->idents);
 	layers_clear(&p->layers);

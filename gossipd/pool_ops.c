@@ -10,6 +10,7 @@
 #include "common/model/node_identity.h"
 #include "common/base/buf.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/swim/path.h"
 #include "gossipd/swim/tags.h"
 
 #define SPELLINGS_MAX	8	/* known names that differ only in case */
@@ -68,19 +69,19 @@ static void
 say_refused(struct pool *p, const struct swim_said *a, size_t n,
     const char *why)
 {
-	struct sockaddr_storage	ss;
-	char			addr[ADDR_TEXT_MAX] = "?";
+	char	addr[ADDR_TEXT_MAX];
 
 	p->refused++;
 	if (n == 0)
 		return;
 	a = refused_one(p, a, n, why);
+	/* What one member reports about another may be outdated. */
+	if (n > 1 || gaddr_same_ip(&a->addr, &p->from))
+		rejection_note(&p->rejected, &p->from, why);
 	if (!take_line_of(p, a->name))
 		return;
-	if (gaddr_to_sockaddr(&a->addr, &ss) == 0)
-		(void)addr_text(&ss, addr, sizeof(addr));
 	log_warnx("%smember %.*s (%s): rejected: %s", p->prefix, (int)a->name.n,
-	    (const char *)a->name.p, addr, why);
+	    (const char *)a->name.p, gaddr_text(&a->addr, addr), why);
 }
 
 /*
@@ -247,6 +248,9 @@ on_member(void *arg, enum serf_event ev, const struct serf_member *m)
 	if (pool_take_news(p))
 		log_info("%smember %s: %s (%s)", p->prefix, ident_name(m->id),
 		    what[ev], addr);
+	p->census.current = false;
+	if (ev == SERF_JOINED)
+		rejections_forget(p, &m->id->addr);
 	remember(p, ev, m);
 	imsg_member(p, m);
 	if (!p->wan && (ev == SERF_JOINED || ev == SERF_UPDATED))
@@ -261,6 +265,26 @@ on_suspicion(void *arg, const struct serf_member *m)
 {
 	if (consul_valid_server(ident_meta(m->id)))
 		imsg_suspicion(arg, m);
+}
+
+static void
+on_conflict(void *arg, const struct ident *have, const struct gaddr *claimed,
+    bool moved, bool joining)
+{
+	struct pool	*p = arg;
+	struct swim	*swim = serf_swim(p->serf);
+
+	if (joining && have->num == swim_self(swim)->num)
+		p->name_holder = (struct name_holder){
+			.since_ns = p->name_holder.at.len > 0 ?
+			    p->name_holder.since_ns : gossipd_now(),
+			.pings = swim_pings(swim), .at = *claimed,
+			.same_id = moved
+		};
+	else if (gaddr_same_ip(claimed, &p->from))
+		rejection_note(&p->rejected, &p->from, moved ?
+		    "a member at another address has its name and node ID" :
+		    "a member at another address has its name");
 }
 
 /* User events concern one datacenter, so those of the WAN pool are dropped. */
@@ -337,7 +361,7 @@ const struct serf_ops pool_serf_ops = {
 	.send = on_send, .tcp_ping = on_tcp_ping, .met = on_met,
 	.pushpull = on_pushpull,
 	.admit = on_admit, .member = on_member, .event = on_event,
-	.suspicion = on_suspicion, .notes = on_notes,
+	.suspicion = on_suspicion, .conflict = on_conflict, .notes = on_notes,
 	.save_keys = on_save_keys, .sealed = on_sealed, .left = on_left,
 	.note = on_note,
 };

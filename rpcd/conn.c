@@ -448,6 +448,8 @@ on_closed(struct stream *s, const char *why, void *arg)
 
 	log_info("server %s: connection closed: %s", conn->id.name,
 	    str_or(why, "EOF"));
+	if (!conn->heard)
+		dialler_unanswered(conn->from, s, &conn->id, why);
 	if (dialler_refused(conn->from, s, conn->id.name))
 		conn_end(conn, POOL_REFUSED, why);
 	else
@@ -499,6 +501,7 @@ conn_dial(const struct dialler *d, const struct server_id *id,
 	conn->id.dc = xstrdup(id->dc);
 	conn->id.addr = id->addr;
 	conn->id.disco = id->disco;
+	conn->id.use_tls = id->use_tls;
 	TAILQ_INIT(&conn->calls);
 	TAILQ_INIT(&conn->waiting);
 	TAILQ_INIT(&conn->idle);

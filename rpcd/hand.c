@@ -281,6 +281,7 @@ choose_server(struct hand *h, const char *address, struct server_id *to)
 	    addr_port(&to->addr) == 0)
 		return "no address";
 	known = servers_at(h->servers, &to->addr);
+	to->disco = known != NULL && known->disco;
 	to->use_tls = known != NULL && known->use_tls;
 	to->name = known != NULL ? known->name : NULL;
 	return NULL;

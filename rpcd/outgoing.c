@@ -25,9 +25,8 @@
 struct outgoing {
 	struct stream		*stream;
 	const struct dialler	*from;
-	struct sockaddr_storage	 to;
-	char			*name, *dc;
-	bool			 use_tls;
+	struct server_id	 to;
+	bool			 connected;
 	uint8_t			 type;
 	outgoing_fn		*fn;
 	void			*arg;
@@ -39,8 +38,8 @@ outgoing_free(struct outgoing *o)
 	if (o == NULL)
 		return;
 	stream_free(o->stream);
-	free(o->name);
-	free(o->dc);
+	free(o->to.name);
+	free(o->to.dc);
 	free(o);
 }
 
@@ -58,6 +57,43 @@ dialler_refused(const struct dialler *d, struct stream *s, const char *server)
 	return true;
 }
 
+static void
+dialler_failed(const struct dialler *d, const struct server_id *id,
+    enum condition_kind kind, const char *why)
+{
+	char	text[512], to[ADDR_TEXT_MAX];
+
+	if (d->failed == NULL)
+		return;
+	(void)snprintf(text, sizeof(text), "%s: %s",
+	    addr_text(&id->addr, to, sizeof(to)), why);
+	d->failed(id, kind, text, d->failed_arg);
+}
+
+/* A server cannot tell a client that only one of them uses TLS. */
+void
+dialler_unanswered(const struct dialler *d, struct stream *s,
+    const struct server_id *id, const char *why)
+{
+	enum condition_kind	kind = CONDITION_RPC_NO_RESPONSE;
+	bool			secure = stream_is_secure(s);
+	bool			closed = stream_cause(s) != STREAM_TIMED_OUT;
+
+	if (stream_cause(s) == STREAM_LAYER_FAILED)
+		kind = tls_layer_fault(stream_layer(s));
+	if (closed && id->disco && secure != id->use_tls &&
+	    (kind == CONDITION_RPC_NO_RESPONSE ||
+	    kind == CONDITION_TLS_FAILED)) {
+		kind = CONDITION_TLS_ONE_SIDED;
+		why = secure ? "the server closes the connection; this node "
+		    "uses TLS, but the server does not advertise it" :
+		    "the server closes the connection; it advertises TLS, but "
+		    "this node does not use it";
+	}
+	dialler_failed(d, id, kind, str_or(why,
+	    "the server closes the connection"));
+}
+
 /* Reports a failed dial, in the words of Consul's agents, and frees it. */
 static void
 outgoing_fail(struct outgoing *o, const char *reason)
@@ -70,7 +106,7 @@ outgoing_fail(struct outgoing *o, const char *reason)
 	if (o->from->has_local)
 		addr_text(&o->from->local, from, sizeof(from));
 	(void)snprintf(error, sizeof(error), "dial tcp %s->%s: %s", from,
-	    addr_text(&o->to, to, sizeof(to)), reason);
+	    addr_text(&o->to.addr, to, sizeof(to)), reason);
 	outgoing_free(o);
 	fn(NULL, error, arg);
 }
@@ -99,7 +135,8 @@ on_connected(struct stream *s, void *arg)
 	void			*layer;
 	bool			 anybody = o->type == RPC_TYPE_ANYBODY;
 
-	if (!anybody && !tls_set_dials(tls->set, o->use_tls)) {
+	o->connected = true;
+	if (!anybody && !tls_set_dials(tls->set, o->to.use_tls)) {
 		outgoing_done(s, o);
 		return;
 	}
@@ -107,7 +144,7 @@ on_connected(struct stream *s, void *arg)
 		outgoing_fail(o, "TLS: no CA is configured");
 		return;
 	}
-	layer = tls_layer_dial(tls->set, rpc_tls_name(tls, o->dc, name),
+	layer = tls_layer_dial(tls->set, rpc_tls_name(tls, o->to.dc, name),
 	    anybody ? RPC_TYPE_ANYBODY : RPC_TYPE_TLS, err, sizeof(err));
 	if (layer == NULL) {
 		(void)snprintf(why, sizeof(why), "TLS: %s", err);
@@ -122,9 +159,14 @@ on_connected(struct stream *s, void *arg)
 static size_t
 on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 {
+	static const char	 why[] =
+	    "connect: the server sent unexpected data";
+	struct outgoing		*o = arg;
+
 	(void)s;
 	(void)p;
-	outgoing_fail(arg, "connect: the server sent unexpected data");
+	dialler_failed(o->from, &o->to, CONDITION_RPC_NO_RESPONSE, why);
+	outgoing_fail(o, why);
 	return n;
 }
 
@@ -134,7 +176,9 @@ on_closed(struct stream *s, const char *why, void *arg)
 	struct outgoing	*o = arg;
 	char		 text[320];
 
-	(void)dialler_refused(o->from, s, o->name);
+	(void)dialler_refused(o->from, s, o->to.name);
+	if (o->connected)
+		dialler_unanswered(o->from, s, &o->to, why);
 	/* A server that closes during the handshake refuses it so. */
 	if (why == NULL)
 		why = stream_is_secure(s) ? "TLS: closed during the handshake" :
@@ -146,6 +190,8 @@ on_closed(struct stream *s, const char *why, void *arg)
 		    tolower((unsigned char)*why), why + 1);
 		why = text;
 	}
+	if (!o->connected)
+		dialler_failed(o->from, &o->to, CONDITION_RPC_UNREACHABLE, why);
 	outgoing_fail(o, why);
 }
 
@@ -187,10 +233,9 @@ outgoing_new(const struct dialler *d, const struct server_id *id, uint8_t type,
 	struct outgoing			*o = xcalloc(1, sizeof(*o));
 
 	o->from = d;
-	o->to = id->addr;
-	o->name = xstrdup(id->name);
-	o->dc = xstrdup(id->dc);
-	o->use_tls = id->use_tls;
+	o->to = *id;
+	o->to.name = xstrdup(id->name);
+	o->to.dc = xstrdup(id->dc);
 	o->type = type;
 	o->fn = fn;
 	o->arg = arg;

@@ -10,8 +10,13 @@
 
 #include "common/net/ev.h"
 #include "common/net/stream.h"
+#include "common/privsep/condition.h"
 #include "rpcd/servers.h"
 #include "rpcd/tls.h"
+
+/* A connection has ended before the server sent anything.  why is borrowed. */
+typedef void dial_failed_fn(const struct server_id *, enum condition_kind,
+    const char *why, void *arg);
 
 /* How to dial: the same for all outgoing connections. */
 struct dialler {
@@ -28,11 +33,19 @@ struct dialler {
 	void			(*refused)(const char *server, enum tls_refusal,
 				    void *);
 	void			*arg;
+	dial_failed_fn		*failed;	/* may be NULL */
+	void			*failed_arg;
 };
 
 /* Tells that, if it is why a connection ended.  True: nothing was done on it. */
 bool dialler_refused(const struct dialler *, struct stream *,
     const char *server);
+/*
+ * Reports a connection that the server has accepted, but that has ended before
+ * any response.  why is the stream's reason.
+ */
+void dialler_unanswered(const struct dialler *, struct stream *,
+    const struct server_id *, const char *why);
 
 struct outgoing;
 

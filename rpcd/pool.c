@@ -159,6 +159,13 @@ pool_set_refused(struct pool *p, void (*fn)(const char *, enum tls_refusal,
 	p->dialler.arg = arg;
 }
 
+void
+pool_set_failed(struct pool *p, dial_failed_fn *fn, void *arg)
+{
+	p->dialler.failed = fn;
+	p->dialler.failed_arg = arg;
+}
+
 const struct dialler *
 pool_dialler(const struct pool *p)
 {

@@ -36,6 +36,8 @@ void pool_set_home(struct pool *, const struct sockaddr_storage *);
 /* Who is told that a server did not take our certificate. */
 void pool_set_refused(struct pool *, void (*)(const char *server,
     enum tls_refusal, void *), void *);
+/* Sets the callback for connections that fail, or removes it. */
+void pool_set_failed(struct pool *, dial_failed_fn *, void *arg);
 /* A call whose response has a longer body ends with POOL_ERROR. */
 void pool_set_response_max(struct pool *, size_t bytes);
 /* Adds the size of the largest recent response to the report. */

@@ -244,6 +244,7 @@ on_start(struct child *c, void *arg)
 		pool_set_home(r->pool, &a);
 	pool_set_refused(r->pool, on_refused, r);
 	r->forward = forward_new(ev, r->pool, r->servers, rpcd_answer, r);
+	r->reach = reach_new(ev, r->pool, r->servers);
 	if (!r->agent.server)
 		r->rebalance = rebalance_new(ev, r->pool, r->servers);
 	r->calls = calls_new(ev);
@@ -270,6 +271,8 @@ on_report(struct loop_report *report, void *arg)
 
 	if (r->pool != NULL)
 		pool_report(r->pool, report);
+	if (r->reach != NULL)
+		reach_report(r->reach);
 	if (r->serve != NULL && r->agent.server)
 		serve_report(r->serve, report);
 }
@@ -285,6 +288,7 @@ on_stop(struct child *c, void *arg)
 	serve_free(r->serve);
 	hand_free(r->hand);
 	rebalance_free(r->rebalance);
+	reach_free(r->reach);
 	forward_free(r->forward);
 	pool_free(r->pool);
 	servers_free(r->servers);

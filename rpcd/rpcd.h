@@ -10,6 +10,7 @@
 #include "rpcd/forward.h"
 #include "rpcd/hand.h"
 #include "rpcd/pool.h"
+#include "rpcd/reach.h"
 #include "rpcd/rebalance.h"
 #include "rpcd/roots.h"
 #include "rpcd/serve.h"
@@ -32,6 +33,7 @@ struct rpcd {
 	struct known		*known;
 	struct pool		*pool;
 	struct forward		*forward;
+	struct reach		*reach;
 	struct rebalance	*rebalance;	/* on clients alone */
 	struct calls		*calls;		/* to catalogd */
 	struct roots		*roots;		/* NULL: Connect's CA counts for

@@ -496,6 +496,17 @@ is_full(const struct serve *s, const struct sockaddr_storage *addr)
 	    s->known == NULL || !known_at(s->known, addr, false, ev_now(s->ev));
 }
 
+/* Only the last address is kept, because any host can reach its own limit. */
+static void
+note_address_limit(const struct serve *s, const struct sockaddr_storage *addr)
+{
+	char	ip[ADDR_TEXT_MAX];
+
+	condition_set(CONDITION_RPC_CLIENT_LIMIT, "", "This server has closed "
+	    "a connection from %s, which already had %zu.",
+	    addr_ip(addr, ip, sizeof(ip)), s->limits.conns_per_ip);
+}
+
 static void
 on_accept(int fd, const struct sockaddr_storage *addr, void *arg)
 {
@@ -511,6 +522,8 @@ on_accept(int fd, const struct sockaddr_storage *addr, void *arg)
 	addr_text(addr, text, sizeof(text));
 	if (full)
 		s->clients_refused++;
+	if (!allowed)
+		note_address_limit(s, addr);
 	if (full || !allowed) {
 		if (ev_now(s->ev) >= s->full_warn_ms) {
 			s->full_warn_ms = ev_now(s->ev) + WARN_MS;

@@ -454,6 +454,20 @@ servers_find(const struct servers *s, const char *name)
 }
 
 const struct server_id *
+servers_find_in(const struct servers *s, const char *dc, const char *name)
+{
+	const struct remote	*r;
+	const struct entry	*e;
+
+	if (dc == NULL)
+		return servers_find(s, name);
+	if ((r = remote_find(s, dc)) == NULL ||
+	    (e = entry_in(&r->alive, name)) == NULL)
+		return NULL;
+	return &e->id;
+}
+
+const struct server_id *
 servers_at(const struct servers *s, const struct sockaddr_storage *addr)
 {
 	struct entry	*e;

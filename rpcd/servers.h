@@ -51,6 +51,9 @@ size_t servers_nodes(const struct servers *);	/* alive LAN members */
  */
 const struct server_id *servers_first(const struct servers *);
 const struct server_id *servers_find(const struct servers *, const char *name);
+/* The same for any datacenter.  dc is NULL for the LAN pool. */
+const struct server_id *servers_find_in(const struct servers *, const char *dc,
+    const char *name);
 const struct server_id *servers_at(const struct servers *,
     const struct sockaddr_storage *);
 /* A call to the server failed.  If it is the preferred one, it goes last. */

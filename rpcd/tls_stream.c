@@ -40,6 +40,7 @@ struct layer {
 	char		*expected;	/* the server name to verify, or NULL */
 	X509		*peer;		/* its certificate, parsed on demand */
 	enum tls_refusal refusal;
+	enum condition_kind fault;
 	char		 why[256];
 };
 
@@ -334,6 +335,7 @@ layer_new(int first_in, int first_out)
 	struct layer	*l = xcalloc(1, sizeof(*l));
 
 	l->fd = -1;
+	l->fault = CONDITION_TLS_FAILED;
 	l->first_in = first_in;
 	l->first_out = first_out;
 	return l;
@@ -419,6 +421,23 @@ static const struct {
 	    TLS_BAD_CERT },
 };
 
+/* libtls has no error codes for these, only OpenSSL's texts and its own. */
+static const struct {
+	const char		*says;
+	enum condition_kind	 fault;
+} faults[] = {
+	{ "unable to get local issuer", CONDITION_TLS_UNKNOWN_CA },
+	{ "unable to get issuer", CONDITION_TLS_UNKNOWN_CA },
+	{ "signed certificate", CONDITION_TLS_UNKNOWN_CA },
+	{ "certificate signature failure", CONDITION_TLS_UNKNOWN_CA },
+	{ "alert unknown ca", CONDITION_TLS_UNKNOWN_CA },
+	{ "certificate has expired", CONDITION_TLS_EXPIRED },
+	{ "certificate is not yet valid", CONDITION_TLS_EXPIRED },
+	{ "alert certificate expired", CONDITION_TLS_EXPIRED },
+	{ "not present in server certificate", CONDITION_TLS_WRONG_NAME },
+	{ "alert certificate required", CONDITION_TLS_NO_CERTIFICATE },
+};
+
 /* libtls leaves the reason for a client's rejection in the server's context. */
 static void
 explain_weak_client(struct layer *l)
@@ -453,6 +472,9 @@ result(struct layer *l, ssize_t n)
 			    "TLS: handshake failed: %s", reasons[i].means);
 			l->refusal = reasons[i].refusal;
 		}
+	for (i = 0; i < NELEM(faults); i++)
+		if (strstr(text, faults[i].says) != NULL)
+			l->fault = faults[i].fault;
 	if (strstr(text, "certificate verify failed") != NULL)
 		explain_weak_client(l);
 	return n;
@@ -469,6 +491,7 @@ layer_handshake(void *arg)
 		return rc;
 	(void)snprintf(l->why, sizeof(l->why), "TLS: handshake failed: the "
 	    "peer's certificate is not that of a server named %s", l->expected);
+	l->fault = CONDITION_TLS_WRONG_NAME;
 	return LAYER_FAIL;
 }
 
@@ -533,6 +556,14 @@ tls_layer_refused(void *arg)
 	struct layer	*l = arg;
 
 	return l->refusal;
+}
+
+enum condition_kind
+tls_layer_fault(void *arg)
+{
+	struct layer	*l = arg;
+
+	return l->fault;
 }
 
 /* Returns the peer's certificate, which the layer owns, or NULL. */

@@ -12,6 +12,7 @@
 
 #include "common/types/conf.h"
 #include "common/net/stream.h"
+#include "common/privsep/condition.h"
 
 /* The contexts of one configuration. */
 struct tls_set;
@@ -58,6 +59,8 @@ bool tls_layer_certified(void *layer);
 /* Did the other end refuse our certificate, and for its CA or for its time? */
 enum tls_refusal { TLS_NOT_REFUSED, TLS_UNKNOWN_CA, TLS_BAD_CERT };
 enum tls_refusal tls_layer_refused(void *layer);
+/* Returns the condition for the failure of a connection to a server. */
+enum condition_kind tls_layer_fault(void *layer);
 /* After the handshake: the protocol agreed upon, or NULL. */
 const char *tls_layer_alpn(void *layer);
 /* "TLSv1.3", for logs. */

@@ -20,3 +20,20 @@ first_finding() {
 no_findings() {
 	like '.Conditions == [] and all(.NotChecked[]; .Check == "backups")' findings "$@"
 }
+# has_finding NODE KIND [TEXT]: the same as first_finding, for any finding.
+has_finding() {
+	like "any(.Conditions[]; .Kind == \"$2\" and any(.[]; contains(\"${3:-}\")))" findings "$1"
+}
+# network_is_healthy NODE: is there a leader, and no finding except about disks?  A
+# dozen agents can really overload the disk of a test machine.
+network_is_healthy() {
+	has_leader "$1" && like '.Conditions | all(.Kind | startswith("disk-"))' findings "$1"
+}
+# quick_probes NODE...: shortens the probe interval, on which many delays depend.
+quick_probes() {
+	local n
+	for n; do
+		echo '{ "gossip_lan": { "probe_interval": "300ms", "probe_timeout": "150ms",
+		    "suspicion_mult": 12 } }' >"$T/$n/consul.json"
+	done
+}

@@ -363,6 +363,7 @@ server_report(const struct server *srv, struct loop_report *report)
 	quota_report(srv, report);
 	listener_report(srv, report);
 	snapshot_report(srv, report);
+	autopilot_report(srv);
 }
 
 bool

@@ -11,7 +11,6 @@
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/permission.h"
-#include "discoctl/lib/split_cluster.h"
 
 static int
 key_cmp(const void *a, const void *b)
@@ -370,6 +369,5 @@ cmd_status(struct ctl *c, int argc, char **argv)
 		show_source(c);
 		show_conditions(c);
 	}
-	split_cluster_warn(c);
 	return 0;
 }

@@ -13,9 +13,9 @@
 #include "common/base/util.h"
 #include "common/types/names.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/lib/conditions.h"
 #include "discoctl/lib/build_tag.h"
 #include "discoctl/lib/ctl.h"
-#include "discoctl/lib/split_cluster.h"
 #include "discoctl/cmd/lock_proto.h"
 #include "discoctl/lib/permission.h"
 #include "discoctl/lib/progress.h"
@@ -410,7 +410,7 @@ cmd_secure(struct ctl *c, int argc, char **argv)
 	if (to != NULL)
 		rc = s.known ? go(&s, to) : 1;
 	show(&s);
-	split_cluster_warn(c);
+	conditions_warn_of_split(c);
 	answer_free(&s.members);
 	strs_clear(&s.except);
 	strs_clear(&s.lost);

@@ -1,10 +1,12 @@
 /*
  * Fetching the agent's conditions.  See conditions.h.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "discoctl/lib/conditions.h"
 
 int
@@ -39,6 +41,36 @@ conditions_brief(struct ctl *c, struct strs *lines)
 		    str_or(x->summary, ""), str_or(x->evidence, ""));
 		strs_add(lines, line);
 		free(line);
+	}
+	schema_clear(&condition_report_schema, &r);
+	answer_free(&ans);
+}
+
+static bool
+is_kind(const struct condition *x, enum condition_kind kind)
+{
+	return strcmp(str_or(x->kind, ""), condition_name(kind)) == 0;
+}
+
+void
+conditions_warn_of_split(struct ctl *c)
+{
+	struct condition_report	 r;
+	const struct condition	*x;
+	struct answer		 ans;
+	size_t			 i;
+
+	if (request(c, "GET", CONDITIONS_NODE_PATH, NULL, NULL, &ans) == -1)
+		return;
+	(void)conditions_decode(&ans, &r);
+	fflush(stdout);
+	for (i = 0; i < r.conditions.n; i++) {
+		x = &r.conditions.item[i];
+		if (is_kind(x, CONDITION_SECOND_CLUSTER) ||
+		    is_kind(x, CONDITION_ISOLATED_SERVER))
+			fprintf(stderr, "\nWarning: %s.\nPossible cause: %s\n"
+			    "%s\n", str_or(x->summary, ""),
+			    str_or(x->guess, ""), str_or(x->fix, ""));
 	}
 	schema_clear(&condition_report_schema, &r);
 	answer_free(&ans);

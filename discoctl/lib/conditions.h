@@ -7,7 +7,8 @@
 #include "common/types/condition.h"
 #include "discoctl/lib/ctl.h"
 
-#define CONDITIONS_PATH	"/v1/disco/conditions?cluster"
+#define CONDITIONS_NODE_PATH "/v1/disco/conditions"
+#define CONDITIONS_PATH	CONDITIONS_NODE_PATH "?cluster"
 #define CONDITIONS_HEADING "Current problems (see \"discoctl doctor\"):"
 
 /* Decodes a response.  On failure it returns -1 and the report is empty. */
@@ -17,5 +18,7 @@ int conditions_decode(const struct answer *, struct condition_report *);
  * servers.  It adds nothing if the agent does not provide them to this caller.
  */
 void conditions_brief(struct ctl *, struct strs *lines);
+/* Warns on standard error if this node has signs of a second cluster. */
+void conditions_warn_of_split(struct ctl *);
 
 #endif

@@ -54,17 +54,16 @@ static void
 on_conflict(void *arg, const struct ident *have, const struct gaddr *claimed,
     bool moved)
 {
-	struct serf		*s = arg;
-	struct sockaddr_storage	 ss;
-	char			 a[ADDR_TEXT_MAX] = "?", b[ADDR_TEXT_MAX] = "?";
+	struct serf	*s = arg;
+	char		 a[ADDR_TEXT_MAX], b[ADDR_TEXT_MAX];
 
+	if (s->ops.conflict != NULL)
+		s->ops.conflict(s->arg, have, claimed, moved, s->own_join);
 	if (s->now < s->conflict_at)
 		return;
 	s->conflict_at = s->now + CONFLICT_NOTE_NS;
-	if (gaddr_to_sockaddr(&have->addr, &ss) == 0)
-		(void)addr_text(&ss, a, sizeof(a));
-	if (gaddr_to_sockaddr(claimed, &ss) == 0)
-		(void)addr_text(&ss, b, sizeof(b));
+	(void)gaddr_text(&have->addr, a);
+	(void)gaddr_text(claimed, b);
 	if (have->num == swim_self(s->swim)->num && moved)
 		swim_note(s->swim, SWIM_INFO, "this node is still known at %s, "
 		    "which is either its previous address or that of a clone",

@@ -74,6 +74,12 @@ struct serf_ops {
 		    const struct serf_member *);
 	/* A member became a suspect, or refuted that.  May be NULL. */
 	void	(*suspicion)(void *arg, const struct serf_member *);
+	/*
+	 * A member's name is claimed for another address.  moved: with its node
+	 * ID.  joining: in the response to this node's join.  May be NULL.
+	 */
+	void	(*conflict)(void *arg, const struct ident *have,
+		    const struct gaddr *claimed, bool moved, bool joining);
 	void	(*event)(void *arg, const struct sf_event *);
 	/* Another agent's notes have changed.  Not called without notes. */
 	void	(*notes)(void *arg, struct span author);

@@ -83,6 +83,8 @@ enum ml_type {
 };
 
 #define ML_PING_(F, T)							\
+	/* disco's own; others skip it: path.h */			\
+	F(T, BYTES, pad, "DiscoPad", true)				\
 	F(T, STR, node, "Node", false)					\
 	F(T, U32, seq, "SeqNo", false)					\
 	F(T, BYTES, src_addr, "SourceAddr", true)			\
@@ -102,6 +104,8 @@ BODY_DECLARE(ml_ping, ML_PING_)
 BODY_DECLARE(ml_indirect, ML_INDIRECT_)
 
 #define ML_ACK_(F, T)							\
+	/* disco's own: Unix time, in reply to a ping with padding */	\
+	F(T, I64, wall_ms, "DiscoTime", true)				\
 	F(T, BYTES, payload, "Payload", false)				\
 	F(T, U32, seq, "SeqNo", false)
 BODY_DECLARE(ml_ack, ML_ACK_)

@@ -73,6 +73,32 @@ gaddr_to_sockaddr(const struct gaddr *a, struct sockaddr_storage *ss)
 	return addr_from_bytes(a->ip, a->len, a->port, ss);
 }
 
+bool
+gaddr_same_ip(const struct gaddr *a, const struct gaddr *b)
+{
+	return span_same(gaddr_plain_ip(a), gaddr_plain_ip(b));
+}
+
+const char *
+gaddr_text(const struct gaddr *a, char buf[ADDR_TEXT_MAX])
+{
+	struct sockaddr_storage	ss;
+
+	if (gaddr_to_sockaddr(a, &ss) == -1)
+		ss.ss_family = AF_UNSPEC;
+	return addr_text(&ss, buf, ADDR_TEXT_MAX);
+}
+
+const char *
+gaddr_ip_text(const struct gaddr *a, char buf[ADDR_TEXT_MAX])
+{
+	struct sockaddr_storage	ss;
+
+	if (gaddr_to_sockaddr(a, &ss) == -1)
+		ss.ss_family = AF_UNSPEC;
+	return addr_ip(&ss, buf, ADDR_TEXT_MAX);
+}
+
 struct gaddr
 gaddr_from_sockaddr(const struct sockaddr_storage *ss)
 {

@@ -11,6 +11,7 @@
 #include <sys/socket.h>
 #include <bsd/sys/queue.h>
 
+#include "common/base/addr.h"
 #include "gossipd/swim/codec.h"
 
 #define IDENT_NONE	UINT32_MAX
@@ -28,11 +29,16 @@ struct gaddr gaddr_of(struct span ip, uint16_t port);	/* len 0 if malformed */
 bool gaddr_equal(const struct gaddr *, const struct gaddr *);
 /* The same, even if one is an IPv4 address and the other its mapped form. */
 bool gaddr_same(const struct gaddr *, const struct gaddr *);
+/* The same without regard to the ports. */
+bool gaddr_same_ip(const struct gaddr *, const struct gaddr *);
 struct span gaddr_ip(const struct gaddr *);
 /* The same without the prefix of a mapped IPv4 address. */
 struct span gaddr_plain_ip(const struct gaddr *);
 int gaddr_to_sockaddr(const struct gaddr *, struct sockaddr_storage *);
 struct gaddr gaddr_from_sockaddr(const struct sockaddr_storage *);
+/* Format an address with and without its port, and return the buffer. */
+const char *gaddr_text(const struct gaddr *, char buf[ADDR_TEXT_MAX]);
+const char *gaddr_ip_text(const struct gaddr *, char buf[ADDR_TEXT_MAX]);
 
 enum { VSN_PMIN, VSN_PMAX, VSN_PCUR, VSN_DMIN, VSN_DMAX, VSN_DCUR };
 

@@ -102,6 +102,7 @@ layers_overhead(const struct layers *l)
 static const char frame_undecrypted[] =
     "No installed keys could decrypt the message";
 static const char undecrypted[] = "no installed key can decrypt it";
+static const char unknown_type[] = "unknown message type on a stream";
 static const char expands_too_far[] = "too large after decompression";
 
 struct opening {
@@ -501,7 +502,7 @@ read_message(struct frame *f, const struct layers *l, const uint8_t *p,
 			return stopped(f, &r, p + 1, n - 1, whole);
 		return done(f, p, n - r.n);
 	default:
-		return bad(f, "unknown message type on a stream");
+		return bad(f, unknown_type);
 	}
 }
 
@@ -579,10 +580,14 @@ read_labelled(struct frame *f, struct layers *l, const uint8_t *p, size_t n)
 			    "encryption is not configured");
 		return read_encrypted(f, l, p, n);
 	}
-	if (keys && l->verify_in)
-		return bad(f, "Encryption is configured but remote state is "
-		    "not encrypted");
-	return read_compressed(f, l, p, n, false);
+	if (!keys || !l->verify_in)
+		return read_compressed(f, l, p, n, false);
+	f->unencrypted = p[0] == ML_COMPRESS || p[0] == ML_PUSHPULL ||
+	    p[0] == ML_ERROR;
+	if (f->answer && p[0] > ML_ERROR)
+		return bad(f, unknown_type);
+	return bad(f, "Encryption is configured but remote state is not "
+	    "encrypted");
 }
 
 enum frame_result

@@ -83,6 +83,7 @@ struct frame {
 	size_t		 len;
 	const char	*why;		/* FRAME_BAD, in the words of peers */
 	bool		 unknown_key;	/* FRAME_BAD: it cannot be decrypted */
+	bool		 unencrypted;	/* FRAME_BAD: gossip, but in clear */
 	bool		 too_large;	/* FRAME_BAD: because of frame_max */
 	/* progress in an unencrypted message without length */
 	size_t		 at;

@@ -78,8 +78,8 @@ next_target(struct swim *s, uint64_t now)
 	return NULL;
 }
 
-static struct ml_ping
-ping_of(const struct swim *s, uint32_t seq, struct span node)
+struct ml_ping
+swim_ping_of(const struct swim *s, uint32_t seq, struct span node)
 {
 	struct ml_ping	p = {
 		.node = node, .seq = seq,
@@ -132,7 +132,7 @@ ping_suspect(struct swim *s, const struct sview *v)
 static void
 put_ping(struct swim *s)
 {
-	struct ml_ping	 ping = ping_of(s, s->probe.seq,
+	struct ml_ping	 ping = swim_ping_of(s, s->probe.seq,
 			    ident_name_span(s->probe.id));
 
 	body_encode(&ml_ping_body, &ping, swim_msg(s, ML_PING));
@@ -238,6 +238,7 @@ probe_fail(struct swim *s, uint64_t now)
 	if (p->tcp_acked) {
 		swim_tell(s, now, SWIM_WARN, "member %s: answers by TCP but "
 		    "not by UDP: is UDP blocked?", ident_name(p->id));
+		swim_path_probed(s, p->id, false);
 		probe_end(s, -1);
 		return;
 	}
@@ -265,6 +266,7 @@ probe_fail(struct swim *s, uint64_t now)
 void
 swim_tcp_acked(struct swim *s, uint32_t seq)
 {
+	swim_path_tcp_acked(s, seq);
 	if (s->probe.phase == PROBE_IDLE || s->probe.seq != seq)
 		return;
 	s->probe.tcp_acked = true;
@@ -329,12 +331,9 @@ send_answer(struct swim *s, const struct gaddr *to, bool member)
 }
 
 static void
-send_ack(struct swim *s, const struct asker *to, uint32_t seq,
-    struct span payload)
+send_ack(struct swim *s, const struct asker *to, const struct ml_ack *ack)
 {
-	struct ml_ack	ack = { .payload = payload, .seq = seq };
-
-	body_encode(&ml_ack_body, &ack, swim_msg(s, ML_ACK));
+	body_encode(&ml_ack_body, ack, swim_msg(s, ML_ACK));
 	send_answer(s, &to->at, to->member);
 }
 
@@ -343,12 +342,13 @@ swim_on_ping(struct swim *s, uint64_t now, const struct gaddr *from,
     struct rbuf *r)
 {
 	struct ml_ping	p;
+	struct ml_ack	ack = { 0 };
 	struct asker	to;
 
 	body_decode(&ml_ping_body, r, &p);
 	if (!rb_ok(r) || (p.node.n > 0 && !swim_is_self(s, p.node)))
 		return;
-	s->pinged = true;
+	swim_count_ping(s);
 	to = asker_of(s, from, p.src_addr, p.src_port, p.src_node);
 	if (!take_answer(s, now, to.member))
 		return;
@@ -358,8 +358,12 @@ swim_on_ping(struct swim *s, uint64_t now, const struct gaddr *from,
 	wb_reset(&s->payload);
 	if (to.member)
 		s->ops.ack_write(s->arg, &s->payload);
-	send_ack(s, &to, p.seq, s->payload.len == 0 ? span_of(NULL, 0) :
-	    span_of(s->payload.p, s->payload.len));
+	if (s->payload.len > 0)
+		ack.payload = span_of(s->payload.p, s->payload.len);
+	if (to.member && p.pad.n > 0 && s->conf.wall_ms != NULL)
+		ack.wall_ms = s->conf.wall_ms();
+	ack.seq = p.seq;
+	send_ack(s, &to, &ack);
 }
 
 void
@@ -397,7 +401,7 @@ swim_on_indirect(struct swim *s, uint64_t now, const struct gaddr *from,
 	y->nack_at = now + NACK_AFTER(s->conf.probe_timeout_ns);
 	TAILQ_INSERT_TAIL(&s->relays, y, link);
 	s->nrelays++;
-	ping = ping_of(s, y->seq, m.node);
+	ping = swim_ping_of(s, y->seq, m.node);
 	body_encode(&ml_ping_body, &ping, swim_msg(s, ML_PING));
 	send_answer(s, &target, known);
 }
@@ -426,9 +430,11 @@ swim_on_ack(struct swim *s, uint64_t now, struct rbuf *r)
 		    s->ops.ack_read != NULL)
 			s->ops.ack_read(s->arg, p->id, now - p->start,
 			    ack.payload);
+		swim_path_probed(s, p->id, p->phase == PROBE_DIRECT);
 		probe_end(s, -1);
 		return;
 	}
+	swim_path_acked(s, now, &ack);
 	TAILQ_FOREACH(y, &s->relays, link)
 		if (y->seq == ack.seq)
 			break;
@@ -437,7 +443,7 @@ swim_on_ack(struct swim *s, uint64_t now, struct rbuf *r)
 	if (now <= y->until) {
 		to.at = y->to;
 		to.member = y->member;
-		send_ack(s, &to, y->their_seq, span_of(NULL, 0));
+		send_ack(s, &to, &(struct ml_ack){ .seq = y->their_seq });
 	}
 	relay_drop(s, y);
 }
@@ -490,6 +496,7 @@ swim_probe_tick(struct swim *s, uint64_t now)
 	s->probe_at += s->conf.probe_interval_ns;
 	if (s->probe_at <= now)
 		s->probe_at = now + s->conf.probe_interval_ns;
+	swim_path_tick(s, now);
 	if (p->phase == PROBE_IDLE)
 		probe_start(s, now);
 }

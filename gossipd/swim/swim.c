@@ -128,6 +128,8 @@ swim_new(const struct swim_conf *conf, struct idents *idents,
 	s->idents = idents;
 	rng_seed(&s->rng, seed);
 	s->bcast = bcast_new();
+	if (conf->wall_ms != NULL)
+		s->paths = xcalloc(PATHS_MAX, sizeof(*s->paths));
 	RB_INIT(&s->suspects);
 	RB_INIT(&s->dues);
 	TAILQ_INIT(&s->relays);
@@ -148,6 +150,7 @@ swim_free(struct swim *s)
 		return;
 	suspicion_clear(s);
 	swim_probe_clear(s);
+	swim_path_clear(s);
 	for (i = 0; i < s->n; i++)
 		ident_unref(s->idents, s->view[s->list[i]].id);
 	free(s->view);
@@ -351,6 +354,7 @@ swim_input(struct swim *s, uint64_t now, const struct gaddr *from,
 	if (n == 0 || s->self == NULL)
 		return;
 	s->from = from;
+	swim_path_heard(s, from);
 	rb_init(&r, msg + 1, n - 1);
 	switch (msg[0]) {
 	case ML_PING:
@@ -585,12 +589,6 @@ unsigned
 swim_health(const struct swim *s)
 {
 	return s->health;
-}
-
-bool
-swim_pinged(const struct swim *s)
-{
-	return s->pinged;
 }
 
 int

@@ -56,6 +56,8 @@ struct swim_conf {
 	size_t		members_max;	/* of the table; 0: the default */
 	size_t		packet_max;	/* before CRC */
 	size_t		overhead;	/* of encryption and label */
+	/* Returns Unix time in milliseconds; NULL: no path checks (path.h). */
+	int64_t		(*wall_ms)(void);
 };
 /* memberlist's LAN values, with the reclaim time that Consul sets. */
 extern const struct swim_conf swim_conf_lan;
@@ -199,7 +201,6 @@ size_t swim_members_max(const struct swim *);
 /* Returns how many new members and states were rejected at members_max. */
 uint64_t swim_overflows(const struct swim *);
 unsigned swim_health(const struct swim *);
-bool swim_pinged(const struct swim *);		/* was this node ever pinged? */
 /* The state of a member, or -1 when it is not in the table. */
 int swim_lookup(const struct swim *, struct span name, uint32_t *inc);
 

@@ -7,6 +7,7 @@
  *	suspect.c	how long a suspect has to refute
  *	claim.c		members that are said to be at another address
  *	probe.c		pings and their answers
+ *	path.c		checks of the network path to a member
  *	sync.c		push/pull: the exchange of the full state
  */
 #ifndef GOSSIPD_SWIM_SWIM_INT_H
@@ -18,6 +19,7 @@
 #include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "gossipd/swim/packet.h"
+#include "gossipd/swim/path.h"
 #include "gossipd/swim/swim.h"
 
 #define SUSPICION_K_MAX	16	/* confirmations that shorten it */
@@ -79,6 +81,21 @@ struct probe {
 	bool			 tcp_acked;
 };
 
+/* A path check. */
+struct path {
+	struct path_result	 result;
+	int64_t			 sent_ms;	/* by the wall clock */
+	uint64_t		 pings_before;	/* swim.pings at its start */
+	uint32_t		 seq;
+	enum path_fault		 suspected;
+	unsigned		 streak;	/* rounds that showed it */
+	unsigned		 silent;	/* rounds that showed nothing */
+	unsigned		 rounds;
+	unsigned		 rest;		/* intervals until the next */
+	bool			 large_sent;
+	bool			 udp_acked, large_acked, tcp_acked;
+};
+
 struct swim {
 	struct swim_conf	 conf;
 	struct swim_ops		 ops;
@@ -89,7 +106,7 @@ struct swim {
 	struct ident		*self;
 	uint32_t		 inc, seq;	/* own, last used */
 	unsigned		 health;
-	bool			 leaving, pinged;
+	bool			 leaving;
 	uint8_t			*behind;	/* bits by number, or NULL */
 
 	struct sview		*view;
@@ -110,6 +127,10 @@ struct swim {
 	TAILQ_HEAD(, relay)	 relays;
 	unsigned		 nrelays;
 	struct probe		 probe;
+	struct path		*paths;		/* PATHS_MAX, or NULL */
+	uint64_t		 pings;		/* received */
+	unsigned		 unprobed;	/* intervals since the last */
+	unsigned		 probes;	/* that succeeded at once */
 	uint64_t		 probe_at, gossip_at, pushpull_at;
 	uint64_t		 accused_at;	/* next line about it */
 	uint64_t		 told_at;	/* second of `told` */
@@ -215,7 +236,19 @@ void suspicion_tick(struct swim *, uint64_t now);
 uint64_t suspicion_next(struct swim *);
 void suspicion_shift(struct swim *, uint64_t by);
 
+/* path.c */
+/* Begins a check, if one is due, after a member has replied to a probe. */
+void swim_path_probed(struct swim *, struct ident *, bool by_udp);
+void swim_path_acked(struct swim *, uint64_t now, const struct ml_ack *);
+void swim_path_tcp_acked(struct swim *, uint32_t seq);
+void swim_path_heard(struct swim *, const struct gaddr *from);
+/* Called once per probe interval. */
+void swim_path_tick(struct swim *, uint64_t now);
+void swim_path_clear(struct swim *);
+
 /* probe.c */
+struct ml_ping swim_ping_of(const struct swim *, uint32_t seq,
+    struct span node);
 void swim_on_ping(struct swim *, uint64_t now, const struct gaddr *from,
     struct rbuf *);
 void swim_on_indirect(struct swim *, uint64_t now, const struct gaddr *from,

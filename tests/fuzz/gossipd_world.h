@@ -192,6 +192,12 @@ world_sealed(void *arg)
 	return ++((struct world *)arg)->asked % 5 != 0;
 }
 
+static int64_t
+world_wall_ms(void)
+{
+	return 1800000000000;
+}
+
 static const struct serf_ops world_ops = {
 	.send = world_send, .tcp_ping = world_tcp_ping,
 	.pushpull = world_pushpull, .admit = world_admit,
@@ -247,6 +253,7 @@ world_init(struct world *w, struct keyring *ring, struct layers *l)
 
 	memset(w, 0, sizeof(*w));
 	conf.swim = swim_conf_lan;
+	conf.swim.wall_ms = world_wall_ms;
 	conf.ring = ring;
 	w->ring = ring;
 	w->layers = l;

@@ -378,7 +378,7 @@ START_TEST(an_early_lookup_failure_does_not_end_a_join)
 	strs_add(&addrs, addr_text(&ss, text, sizeof(text)));
 	strs_add(&addrs, "unknown.invalid");
 	joins_start(&g);
-	join_start(&g.lan, &addrs, true, NULL, NULL);
+	join_start(&g.lan, &addrs, JOIN_EARLIER, NULL, NULL);
 	join_peer_gone(&g, PROC_DNSD);
 	ck_assert_uint_eq(joins_running(&g), 1);
 	joins_stop(&g);

@@ -5,6 +5,7 @@
 #ifndef GOSSIPD_MESH_H
 #define GOSSIPD_MESH_H
 
+#include <assert.h>
 #include <check.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -61,6 +62,8 @@ struct mesh {
 	bool		 cut[MESH_MAX][MESH_MAX];
 	bool		 plain;
 	double		 loss;		/* of datagrams */
+	size_t		 datagram_max;	/* larger ones are lost; 0: none are */
+	int64_t		 (*wall_ms)(void); /* of the nodes that start next */
 	struct rng	 rng;
 };
 
@@ -253,6 +256,7 @@ mesh_start(struct mesh *m, struct peer *x)
 	struct wbuf		 meta;
 
 	conf.swim = swim_conf_lan;
+	conf.swim.wall_ms = m->wall_ms;
 	conf.ring = x->ring;
 	x->serf = serf_new(&conf, m->idents, &mesh_ops, x,
 	    (uint64_t)x->n * 77 + 5);
@@ -303,10 +307,19 @@ mesh_deliver(struct mesh *m, struct pkt *k)
 	struct peer	*from = mesh_at(m, &k->from);
 
 	if (!mesh_hear(from, in.to) || in.to->deaf_udp ||
+	    (m->datagram_max > 0 && k->n > m->datagram_max) ||
 	    rng_double(&m->rng) < m->loss)
 		return;
 	if (packet_open(&in.to->layers, k->p, k->n, mesh_input, &in) != NULL)
 		in.to->unreadable++;
+}
+
+/* The assertion tells static analysis that the head has changed. */
+static void
+mesh_dequeue(struct mesh *m, struct pkt *first)
+{
+	TAILQ_REMOVE(&m->pkts, first, link);
+	assert(TAILQ_FIRST(&m->pkts) != first);
 }
 
 static void
@@ -327,7 +340,7 @@ mesh_run(struct mesh *m, uint64_t ms)
 		if (at > m->now)
 			m->now = at;
 		if (k != NULL && k->at <= m->now) {
-			TAILQ_REMOVE(&m->pkts, k, link);
+			mesh_dequeue(m, k);
 			mesh_deliver(m, k);
 			free(k);
 			continue;
@@ -378,7 +391,7 @@ mesh_free(struct mesh *m)
 		keyring_free(m->node[i].ring);
 	}
 	while ((k = TAILQ_FIRST(&m->pkts)) != NULL) {
-		TAILQ_REMOVE(&m->pkts, k, link);
+		mesh_dequeue(m, k);
 		free(k);
 	}
 	ck_assert_uint_eq(idents_find(m->idents, span_str("n0")), IDENT_NONE);

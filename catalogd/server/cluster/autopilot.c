@@ -36,6 +36,7 @@
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 #include "common/base/version.h"
 
 #define ROUND_MS 1000
@@ -345,6 +346,17 @@ autopilot_foreign_server(const struct server *srv)
 		    membership_tag(&row->m, "id"))))
 			return row->m.name;
 	return NULL;
+}
+
+void
+autopilot_report(const struct server *srv)
+{
+	const char *foreign = autopilot_foreign_server(srv);
+
+	if (foreign != NULL)
+		condition_set(CONDITION_SECOND_CLUSTER, foreign, "Its Raft log "
+		    "has another cluster ID than that of the leader %s.",
+		    srv->agent.node_name);
 }
 
 static void
