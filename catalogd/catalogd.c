@@ -10,6 +10,7 @@
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
+#include "catalogd/externals.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/save.h"
 #include "catalogd/server/cluster/bootstrap.h"
@@ -358,6 +359,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	roots_review(c);
 	known_servers_review(c);
 	sidecars_refresh(c->sidecars);
+	externals_configure(c);
 	agent_files_begin(c->agent);
 	file_services(c, now);
 	file_sidecars(c, now);
@@ -699,6 +701,7 @@ on_start(struct child *child, void *arg)
 	roots_start(c);
 	if (c->cat.serve_sidecars)
 		c->sidecars = sidecars_new(c);
+	externals_configure(c);
 	catalogd_links_start(c);
 	on_alive(c);
 	catalogd_wake(c);
@@ -799,6 +802,7 @@ on_stop(struct child *child, void *arg)
 		route_cancel(c->leave_call, c->route);
 	sidecars_free(c->sidecars);
 	containers_free(c->containers);
+	externals_free(c->externals);
 	standby_stop(c);
 	leader_stop(c);
 	steps_stop(c);

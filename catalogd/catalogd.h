@@ -31,6 +31,7 @@ struct peer {
 	bool		 server;	/* one that can be asked */
 	bool		 consul;	/* and is Consul's */
 	bool		 streams;	/* and serves disco's change streams */
+	bool		 external_checks; /* it has that tag */
 	bool		 was_server;	/* when it was last alive */
 	uint16_t	 gossip_port;
 	enum member_status status;
@@ -104,6 +105,7 @@ struct catalogd {
 	struct aliases		*aliases;
 	struct sidecars		*sidecars;	/* NULL without proxyd */
 	struct containers	*containers;	/* NULL unless enabled */
+	struct externals	*externals;	/* NULL unless enabled */
 
 	struct ev_job		*job;		/* settle() */
 	struct ev_timer		*timer;

@@ -10,6 +10,7 @@
 #include "catalogd/agent/user_event.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
+#include "catalogd/externals.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/server/cluster/reconcile.h"
@@ -19,6 +20,7 @@
 #include "catalogd/sidecars.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/types/names.h"
 
 #define NEW_LEADER	"consul:new-leader"
 #define GONE_KEPT_MS	(24 * 3600 * 1000ull)	/* as long as a view serves */
@@ -139,6 +141,7 @@ peer_update(struct catalogd *c, const struct member *m)
 	p->lost = 0;
 	p->status = m->status;
 	str_set(&p->address, m->addr);
+	p->external_checks = strmap_get(&m->tags, TAG_EXTERNAL_CHECKS) != NULL;
 	p->gossip_port = (uint16_t)m->port;
 	c->servers_changed |= server || p->was_server;
 	if (m->status == MEMBER_ALIVE)
@@ -713,6 +716,7 @@ on_last_view(struct catalogd *c, const struct imsg *im)
 static void
 link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 {
+	externals_link(c->externals, peer);
 	switch (peer) {
 	case PROC_RPCD:
 		route_rpcd(c->route, l);
@@ -871,6 +875,9 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 		break;
 	case IMSG_CHECK_RESULT:
 		on_result(c, m);
+		break;
+	case IMSG_EXTERNAL_RAN:
+		externals_result(c->externals, m);
 		break;
 	case IMSG_FETCHED:
 		on_fetched(c, m);

@@ -31,6 +31,8 @@ on_prepare(struct child *c, void *arg)
 	k->prober.net.trust = trust_new(roots);
 	trust_allow_legacy(k->prober.net.trust);
 	k->system = trust_new(roots == -1 ? -1 : dup(roots));
+	k->external.net.trust = trust_new(roots == -1 ? -1 : dup(roots));
+	trust_allow_legacy(k->external.net.trust);
 }
 
 static void
@@ -58,11 +60,39 @@ on_conf_done(struct child *c, bool first, void *arg)
 	(void)first;
 	k->prober.output_max = k->conf.output_max_size;
 	str_set(&k->prober.agent_name, k->conf.agent_name);
-	if (nets_set(&k->prober.net.allow, &k->conf.allow_targets) == -1)
+	if (nets_set(&k->prober.net.allow, &k->conf.allow_targets) == -1 ||
+	    nets_set(&k->external.net.allow, &k->conf.allow_targets) == -1)
 		fatalx("check_allow_targets contains an invalid network");
 	trust_configure(k->prober.net.trust, &k->conf.tls);
 	if (k->conf.tls.key != NULL)
 		explicit_bzero(k->conf.tls.key, strlen(k->conf.tls.key));
+}
+
+/*
+ * External checks are defined by any client that may write the catalog.  They
+ * therefore never get the agent's certificate, or the link to execd.
+ */
+static void
+start_external(struct checkd *k, uint64_t seed)
+{
+	struct net	*net = &k->external.net;
+
+	net->ev = k->prober.net.ev;
+	net->poller = k->prober.net.poller;
+	net->resolver = k->prober.net.resolver;
+	net->external = true;
+	k->external.scripts = scripts_new();
+	k->external_checks = checks_new(net->ev, &k->external, seed,
+	    checkd_external_result, k);
+}
+
+static void
+stop_external(struct checkd *k)
+{
+	checks_free(k->external_checks);
+	scripts_free(k->external.scripts);
+	trust_free(k->external.net.trust);
+	nets_clear(&k->external.net.allow);
 }
 
 static void
@@ -81,6 +111,7 @@ on_start(struct child *c, void *arg)
 	k->prober.docker = scripts_new();
 	k->checks = checks_new(ev, &k->prober, rng_next(&rng), checkd_result,
 	    k);
+	start_external(k, rng_next(&rng));
 	k->fetches = fetches_new(&k->prober.net, k->system, checkd_fetched, k);
 	resolver_link(k->prober.net.resolver, child_link(c, PROC_DNSD));
 	scripts_link(k->prober.scripts, child_link(c, PROC_EXECD));
@@ -92,8 +123,11 @@ on_report(struct loop_report *report, void *arg)
 {
 	const struct checkd	*k = arg;
 
-	if (k->checks != NULL)
-		checks_report(k->checks, report);
+	if (k->checks == NULL)
+		return;
+	checks_report(k->checks, report);
+	if (checks_count(k->external_checks) > 0)
+		checks_report(k->external_checks, report);
 }
 
 static void
@@ -102,6 +136,7 @@ on_leave(struct child *c, void *arg)
 	struct checkd	*k = arg;
 
 	checks_stop(k->checks);
+	checks_stop(k->external_checks);
 	child_left(c);
 }
 
@@ -113,6 +148,7 @@ on_stop(struct child *c, void *arg)
 	(void)c;
 	checks_free(k->checks);
 	k->checks = NULL;
+	stop_external(k);
 	fetches_free(k->fetches);
 	free(k->prober.agent_name);
 	scripts_free(k->prober.scripts);

@@ -10,22 +10,22 @@
 #include "checkd/checkd.h"
 
 static void
-on_check_set(struct checkd *k, const struct imsg *m)
+on_check_set(struct checks *checks, const struct imsg *m)
 {
 	struct msg_check	 def;
 
 	if (!imsg_read(m, &msg_check_schema, &def))
 		return;
-	checks_set(k->checks, &def);
+	checks_set(checks, &def);
 	schema_clear(&msg_check_schema, &def);
 }
 
 static void
-on_check_remove(struct checkd *k, const struct imsg *m)
+on_check_remove(struct checks *checks, const struct imsg *m)
 {
 	char	*id = xmemdup_str(m->body, m->len);
 
-	checks_remove(k->checks, id);
+	checks_remove(checks, id);
 	free(id);
 }
 
@@ -48,6 +48,15 @@ checkd_result(const struct msg_result *r, void *arg)
 
 	ipc_send_schema(child_link(k->child, PROC_CATALOGD),
 	    IMSG_CHECK_RESULT, 0, &msg_result_schema, r);
+}
+
+void
+checkd_external_result(const struct msg_result *r, void *arg)
+{
+	struct checkd	*k = arg;
+
+	ipc_send_schema(child_link(k->child, PROC_CATALOGD),
+	    IMSG_EXTERNAL_RAN, 0, &msg_result_schema, r);
 }
 
 static void
@@ -92,13 +101,19 @@ checkd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 		checks_begin(k->checks);
 		break;
 	case IMSG_CHECK_SET:
-		on_check_set(k, m);
+		on_check_set(k->checks, m);
 		break;
 	case IMSG_CHECKS_END:
 		checks_end(k->checks);
 		break;
 	case IMSG_CHECK_REMOVE:
-		on_check_remove(k, m);
+		on_check_remove(k->checks, m);
+		break;
+	case IMSG_EXTERNAL_SET:
+		on_check_set(k->external_checks, m);
+		break;
+	case IMSG_EXTERNAL_STOP:
+		on_check_remove(k->external_checks, m);
 		break;
 	case IMSG_CHECKS_ASK:
 		on_checks_ask(k, ipc, m);
@@ -135,10 +150,12 @@ checkd_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 	(void)c;
 	if (k->checks == NULL)
 		return;
-	/* It counts its requests anew. */
-	if (peer == PROC_CATALOGD)
+	/* A new catalogd has no requests, and no share of external checks. */
+	if (peer == PROC_CATALOGD) {
 		fetches_forget(k->fetches);
-	else if (peer == PROC_DNSD)
+		checks_begin(k->external_checks);
+		checks_end(k->external_checks);
+	} else if (peer == PROC_DNSD)
 		resolver_link(k->prober.net.resolver, ipc);
 	else if (peer == PROC_EXECD)
 		scripts_link(k->prober.scripts, ipc);

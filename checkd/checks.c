@@ -99,7 +99,8 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	struct checks	*cs = xcalloc(1, sizeof(*cs));
 
 	cs->ev = ev;
-	cs->max = probes_max();
+	/* External checks leave descriptors for those of this node. */
+	cs->max = prober->net.external ? probes_max() / 2 : probes_max();
 	cs->prober = prober;
 	cs->fn = fn;
 	cs->arg = arg;
@@ -367,5 +368,6 @@ checks_count(const struct checks *cs)
 void
 checks_report(const struct checks *cs, struct loop_report *report)
 {
-	loop_report_limit(report, "network_checks", cs->nrunning, cs->max, 0);
+	loop_report_limit(report, cs->prober->net.external ? "external_checks" :
+	    "network_checks", cs->nrunning, cs->max, 0);
 }

@@ -299,7 +299,7 @@ conn_start(struct net *net, const struct target *t,
 	c->ops = ops;
 	c->arg = arg;
 	wb_init(&c->out, OUT_MAX);
-	c->dial = dial_start(net->ev, net->resolver, &net->allow, t, on_dial,
-	    c);
+	c->dial = dial_start(net->ev, net->resolver, &net->allow,
+	    net->external, t, on_dial, c);
 	return c;
 }

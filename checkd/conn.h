@@ -17,6 +17,11 @@ struct net {
 	struct trust		*trust;
 	struct poller		*poller;
 	struct nets		 allow;
+	/*
+	 * The checks come from the catalog.  They must not reach this host, and
+	 * their output must not quote the target.
+	 */
+	bool			 external;
 };
 
 /* None comes from within conn_start(); conn_free() may be called in all. */

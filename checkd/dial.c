@@ -31,6 +31,7 @@ struct dial {
 	const struct nets	*allow;
 	char			 host[256], zone[16];
 	uint16_t		 port;
+	bool			 external;
 	struct sockaddr_storage	 addrs[RESOLVER_ADDRS_MAX];
 	struct attempt		 tries[RESOLVER_ADDRS_MAX];
 	size_t			 n, nbegun, nfailed;
@@ -251,16 +252,16 @@ on_lookup(const struct sockaddr_storage *addrs, size_t n, const char *error,
 		return;
 	}
 	for (i = 0; i < n && d->n < NELEM(d->addrs); i++) {
-		if (!may_dial(d->allow, &addrs[i]))
+		if (dial_refusal(d->allow, d->external, &addrs[i]) != NULL)
 			continue;
 		d->addrs[d->n] = addrs[i];
 		dial_set_zone(&d->addrs[d->n], d->zone);
 		addr_set_port(&d->addrs[d->n++], d->port);
 	}
 	if (d->n == 0) {
-		(void)snprintf(d->error, sizeof(d->error), "dial tcp %s: "
-		    "not in check_allow_targets",
-		    addr_ip(&addrs[0], addr, sizeof(addr)));
+		(void)snprintf(d->error, sizeof(d->error), "dial tcp %s: %s",
+		    addr_ip(&addrs[0], addr, sizeof(addr)),
+		    dial_refusal(d->allow, d->external, &addrs[0]));
 		ev_job_set(d->job);
 		return;
 	}
@@ -271,6 +272,23 @@ bool
 may_dial(const struct nets *allow, const struct sockaddr_storage *ss)
 {
 	return allow->n == 0 || nets_have_addr(allow, ss);
+}
+
+const char *
+dial_refusal(const struct nets *allow, bool external,
+    const struct sockaddr_storage *ss)
+{
+	/* A connection to the unspecified address reaches this host, too. */
+	static struct prefix		 local[] = {
+		{ { 0 }, 4, 8 }, { { 127 }, 4, 8 }, { { 169, 254 }, 4, 16 },
+		{ { 0 }, 16, 127 }, { { 0xfe, 0x80 }, 16, 10 }
+	};
+	static const struct nets	 deny = { local, NELEM(local) };
+
+	if (external && nets_have_addr(&deny, ss))
+		return "external checks cannot use loopback or link-local "
+		    "addresses";
+	return may_dial(allow, ss) ? NULL : "not in check_allow_targets";
 }
 
 /* The sandbox forbids the ioctl of if_nametoindex(3).  Returns 0 on failure. */
@@ -303,7 +321,7 @@ dial_set_zone(struct sockaddr_storage *ss, const char *zone)
 
 struct dial *
 dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
-    const struct target *t, dial_fn *fn, void *arg)
+    bool external, const struct target *t, dial_fn *fn, void *arg)
 {
 	const char		*host = t->host;
 	struct dial		*d = xcalloc(1, sizeof(*d));
@@ -317,6 +335,7 @@ dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
 	d->port = t->port;
 	(void)snprintf(d->zone, sizeof(d->zone), "%s", t->zone);
 	d->allow = allow;
+	d->external = external;
 	(void)snprintf(d->host, sizeof(d->host), "%s", host);
 	d->timer = ev_timer_new(ev, on_timer, d);
 	d->job = ev_job_new(ev, on_job, d);

@@ -19,9 +19,15 @@ typedef void dial_fn(int fd, const char *error, void *arg);
 /* Addresses that are not allowed are not dialled; none left is an error.  The
  * list must outlive the dial. */
 struct dial *dial_start(struct ev *, struct resolver *, const struct nets *,
-    const struct target *, dial_fn *, void *arg);
+    bool external, const struct target *, dial_fn *, void *arg);
 /* Is it in the list?  Of none: all are. */
 bool may_dial(const struct nets *, const struct sockaddr_storage *);
+/*
+ * Returns why a check may not contact the address, or NULL if it may.  An
+ * external check may also not contact loopback and link-local addresses.
+ */
+const char *dial_refusal(const struct nets *, bool external,
+    const struct sockaddr_storage *);
 /*
  * Gives an IPv6 address a zone, which is the name or the index of an interface.
  * Without a known zone, a connection to a link-local address fails.

@@ -19,6 +19,7 @@ struct grpc_probe {
 	struct wbuf	 request, response;
 	long		 grpc_status;	/* -1: none */
 	char		*message;
+	bool		 external;	/* see struct net */
 };
 
 static void
@@ -108,7 +109,7 @@ on_field(const char *name, const char *value, void *arg)
 
 	if (strcmp(name, "grpc-status") == 0 && *value >= '0' && *value <= '9')
 		p->grpc_status = strtol(value, NULL, 10);
-	else if (strcmp(name, "grpc-message") == 0) {
+	else if (strcmp(name, "grpc-message") == 0 && !p->external) {
 		free(p->message);
 		p->message = health_message(value, strlen(value));
 	}
@@ -183,6 +184,7 @@ grpc_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 
 	(void)output_max;
 	p->grpc_status = -1;
+	p->external = pr->net.external;
 	wb_init(&p->request, 0);
 	wb_init(&p->response, HEALTH_ANSWER_MAX);
 	health_request(c->target[n] == '/' ? c->target + n + 1 : "",

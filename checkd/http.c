@@ -93,19 +93,38 @@ http_end(struct http_probe *p, const char *status, char *output)
 	free(output);
 }
 
+/* An external check does not show the URL that a redirect has named. */
+static char *
+failure_text(const struct http_probe *p, const char *url, const char *reason)
+{
+	char	*first, *text;
+
+	if (!p->prober->net.external)
+		return http_failure(p->method, url, reason);
+	first = url_shown(p->check->target);
+	text = http_failure(p->method, first, reason);
+	free(first);
+	return text;
+}
+
 static void
 http_fail(struct http_probe *p, const char *url, const char *reason)
 {
-	http_end(p, critical, http_failure(p->method, url, reason));
+	http_end(p, critical, failure_text(p, url, reason));
 }
 
 static void
 http_answered(struct http_probe *p)
 {
-	char	*url = url_shown(p->check->target), *output;
+	const char	*method = str_or(p->check->method, "GET");
+	char		*url = url_shown(p->check->target), *output;
 
-	output = http_output(str_empty(p->check->method) ? "GET" :
-	    p->check->method, url, p->response->status, &p->body);
+	if (p->prober->net.external)
+		xasprintf(&output, "HTTP %s %s: %ld %s", method, url,
+		    p->response->code, http_reason(p->response->code));
+	else
+		output = http_output(method, url, p->response->status,
+		    &p->body);
 	free(url);
 	http_end(p, http_status(p->response->code), output);
 }
@@ -482,6 +501,10 @@ request(struct http_probe *p, const char *url)
 
 	target_clear(&p->target);
 	if (target_url(url, p->method, &p->target, &err) == -1) {
+		if (p->prober->net.external && p->nrequests > 0) {
+			free(err);
+			err = failure_text(p, url, "invalid redirect");
+		}
 		fail_later(p, err);
 		return;
 	}

@@ -1,20 +1,30 @@
 /*
- * UDP checks: a datagram that nobody refuses passes.  Most services of this
- * kind do not answer what they do not understand, so silence until the timeout
- * passes, as with later versions of Consul; an ICMP error is critical.
+ * Checks that send a datagram: UDP and ping.
+ *
+ * A UDP datagram that nobody refuses passes.  Most services of this kind do not
+ * answer what they do not understand, so silence until the timeout passes, as
+ * with later versions of Consul; an ICMP error is critical.
+ *
+ * A ping needs a reply.  It uses the kernel's unprivileged ICMP sockets, which
+ * fill in the identifier and the checksum, and deliver only matching replies.
  */
 #include <errno.h>
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "common/base/addr.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
 #include "checkd/target.h"
 
 #define DATAGRAM_MAX	1200	/* of a datagram */
+#define ECHO_EVERY_MS	1000	/* one lost packet does not fail a ping */
+#define ECHO_REQUEST_4	8	/* RFC 792 */
+#define ECHO_REQUEST_6	128	/* RFC 4443 */
 
 struct udp_probe {
 	struct net		*net;
@@ -22,6 +32,9 @@ struct udp_probe {
 	struct target		 target;
 	struct lookup		*lookup;
 	int			 fd;
+	uint8_t			 echo_type;
+	bool			 denied;	/* no ICMP socket: no result */
+	struct ev_timer		*echo;		/* NULL: it is no ping */
 	struct ev_io		*io;
 	struct ev_timer		*deadline;	/* or the end of a bad one */
 	char			*bad;
@@ -40,6 +53,7 @@ udp_cancel(void *arg)
 	if (p->fd != -1)
 		close(p->fd);
 	ev_timer_free(p->deadline);
+	ev_timer_free(p->echo);
 	target_clear(&p->target);
 	free(p->bad);
 	free(p);
@@ -56,12 +70,19 @@ udp_end(struct udp_probe *p, const char *status, char *output)
 	free(output);
 }
 
+static const char *
+protocol(const struct udp_probe *p)
+{
+	return p->echo != NULL ? "icmp" : "udp";
+}
+
 static void
 udp_success(struct udp_probe *p)
 {
 	char	*text;
 
-	xasprintf(&text, "UDP connect %s: Success", p->check->target);
+	xasprintf(&text, "%s %s: Success",
+	    p->echo != NULL ? "Ping" : "UDP connect", p->check->target);
 	udp_end(p, passing, text);
 }
 
@@ -73,10 +94,12 @@ on_deadline(void *arg)
 
 	p->bad = NULL;
 	if (bad == NULL && p->lookup != NULL)
-		xasprintf(&bad, "dial udp: lookup %s: i/o timeout",
+		xasprintf(&bad, "dial %s: lookup %s: i/o timeout", protocol(p),
 		    p->target.host);
+	if (bad == NULL && p->echo != NULL)
+		xasprintf(&bad, "Ping %s: no reply", p->check->target);
 	if (bad != NULL)
-		udp_end(p, critical, bad);
+		udp_end(p, p->denied ? NULL : critical, bad);
 	else
 		udp_success(p);
 }
@@ -90,12 +113,13 @@ fail_later(struct udp_probe *p, char *text)
 }
 
 static char *
-failed(const struct sockaddr_storage *ss, const char *what, int error)
+failed(const struct udp_probe *p, const struct sockaddr_storage *ss,
+    const char *what, int error)
 {
 	char	*text, addr[ADDR_TEXT_MAX], why[128];
 
-	xasprintf(&text, "%s udp %s: %s", what,
-	    addr_text(ss, addr, sizeof(addr)),
+	xasprintf(&text, "%s %s %s: %s", what, protocol(p), p->echo != NULL ?
+	    addr_ip(ss, addr, sizeof(addr)) : addr_text(ss, addr, sizeof(addr)),
 	    error_text(error, why, sizeof(why)));
 	return text;
 }
@@ -117,8 +141,54 @@ on_readable(struct ev_io *io, int fd, int events, void *arg)
 
 		memset(&ss, 0, sizeof(ss));
 		(void)getpeername(fd, (struct sockaddr *)&ss, &len);
-		udp_end(p, critical, failed(&ss, "read", error));
+		udp_end(p, critical, failed(p, &ss, "read", error));
 	}
+}
+
+/* Takes the socket, which may be -1.  Returns false if the probe has failed. */
+static bool
+connect_socket(struct udp_probe *p, int fd, const struct sockaddr_storage *ss)
+{
+	p->fd = fd;
+	if (fd == -1 ||
+	    connect(fd, (const struct sockaddr *)ss, addr_len(ss)) == -1) {
+		fail_later(p, failed(p, ss, "dial", errno));
+		return false;
+	}
+	p->io = ev_io_new(p->net->ev, fd, on_readable, p);
+	ev_io_set(p->io, EV_READ);
+	return true;
+}
+
+static void
+on_echo(void *arg)
+{
+	struct udp_probe	*p = arg;
+	const uint8_t		 request[8] = { p->echo_type };
+
+	(void)send(p->fd, request, sizeof(request), 0);
+	ev_timer_set(p->echo, ECHO_EVERY_MS);
+}
+
+static void
+ping_send(struct udp_probe *p, const struct sockaddr_storage *ss)
+{
+	bool	 ipv6 = ss->ss_family == AF_INET6;
+	int	 fd = socket(ss->ss_family, SOCK_DGRAM | SOCK_NONBLOCK |
+		    SOCK_CLOEXEC, ipv6 ? IPPROTO_ICMPV6 : IPPROTO_ICMP);
+
+	/* That says nothing about the target. */
+	p->denied = fd == -1 && (errno == EACCES || errno == EPERM ||
+	    errno == EPROTONOSUPPORT);
+	p->echo_type = ipv6 ? ECHO_REQUEST_6 : ECHO_REQUEST_4;
+	if (connect_socket(p, fd, ss))
+		on_echo(p);
+	if (p->denied)
+		condition_set(CONDITION_PING_DENIED, "", "The kernel refused "
+		    "an ICMP socket to checkd, which runs with group ID %u.",
+		    (unsigned)getegid());
+	else
+		condition_clear(CONDITION_PING_DENIED, "");
 }
 
 static void
@@ -128,19 +198,10 @@ udp_send(struct udp_probe *p, const struct sockaddr_storage *ss)
 			    p->check->body;
 	size_t		 n = strnlen(body, DATAGRAM_MAX);
 
-	p->fd = socket(ss->ss_family, SOCK_DGRAM | SOCK_NONBLOCK |
-	    SOCK_CLOEXEC, 0);
-	if (p->fd == -1 || connect(p->fd, (const struct sockaddr *)ss,
-	    addr_len(ss)) == -1) {
-		fail_later(p, failed(ss, "dial", errno));
-		return;
-	}
-	if (send(p->fd, body, n, 0) == -1) {
-		fail_later(p, failed(ss, "write", errno));
-		return;
-	}
-	p->io = ev_io_new(p->net->ev, p->fd, on_readable, p);
-	ev_io_set(p->io, EV_READ);
+	if (connect_socket(p, socket(ss->ss_family, SOCK_DGRAM |
+	    SOCK_NONBLOCK | SOCK_CLOEXEC, 0), ss) &&
+	    send(p->fd, body, n, 0) == -1)
+		fail_later(p, failed(p, ss, "write", errno));
 }
 
 /* The first address that is allowed: what is silent cannot be told from what
@@ -150,30 +211,35 @@ on_lookup(const struct sockaddr_storage *addrs, size_t n, const char *error,
     void *arg)
 {
 	struct udp_probe	*p = arg;
+	const struct net	*net = p->net;
 	struct sockaddr_storage	 ss;
 	char			*text, addr[ADDR_TEXT_MAX];
 	size_t			 i;
 
 	p->lookup = NULL;
 	if (n == 0) {
-		xasprintf(&text, "dial udp: lookup %s: %.200s",
+		xasprintf(&text, "dial %s: lookup %s: %.200s", protocol(p),
 		    p->target.host, error);
 		fail_later(p, text);
 		return;
 	}
 	for (i = 0; i < n; i++)
-		if (may_dial(&p->net->allow, &addrs[i]))
+		if (dial_refusal(&net->allow, net->external, &addrs[i]) == NULL)
 			break;
 	if (i == n) {
-		xasprintf(&text, "dial udp %s: not in check_allow_targets",
-		    addr_ip(&addrs[0], addr, sizeof(addr)));
+		xasprintf(&text, "dial %s %s: %s", protocol(p),
+		    addr_ip(&addrs[0], addr, sizeof(addr)),
+		    dial_refusal(&net->allow, net->external, &addrs[0]));
 		fail_later(p, text);
 		return;
 	}
 	ss = addrs[i];
 	dial_set_zone(&ss, p->target.zone);
 	addr_set_port(&ss, p->target.port);
-	udp_send(p, &ss);
+	if (p->echo != NULL)
+		ping_send(p, &ss);
+	else
+		udp_send(p, &ss);
 }
 
 static void *
@@ -192,7 +258,13 @@ udp_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 	p->fn = fn;
 	p->arg = arg;
 	p->deadline = ev_timer_new(pr->net.ev, on_deadline, p);
-	if (target_hostport(c->target, "udp", &p->target, &p->bad) == -1) {
+	if (c->kind == CHECK_PING) {
+		p->echo = ev_timer_new(pr->net.ev, on_echo, p);
+		if (target_host(&p->target, str_or(c->target, "")) == -1)
+			p->bad = xstrdup("Ping: the node's address is invalid");
+	} else
+		(void)target_hostport(c->target, "udp", &p->target, &p->bad);
+	if (p->bad != NULL) {
 		ev_timer_set(p->deadline, 0);
 		return p;
 	}
@@ -206,3 +278,4 @@ udp_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 }
 
 const struct probe_kind udp_kind = { udp_start, udp_cancel };
+const struct probe_kind ping_kind = { udp_start, udp_cancel };

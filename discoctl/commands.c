@@ -681,6 +681,9 @@ const struct command commands[] = {
 	  "reachable\n"
 	  "    master       the same as recovery\n"
 	  "    replication  for copying ACLs from the primary datacenter\n"
+	  "    external_checks\n"
+	  "                 for checks of external services; falls back to "
+	  "agent\n"
 	  "    config_file_service_registration\n"
 	  "                 for services and checks in configuration files",
 	  "discoctl acl set-agent-token dns @dns.token\n",

@@ -184,6 +184,7 @@ struct gossipd {
 	bool			 members_ready;	/* the lists may be told */
 	bool			 pool_seen;	/* a member of the LAN has told who
 						   there is */
+	bool			 external_checks; /* has that tag */
 	bool			 leaving;
 	bool			 refused;	/* IMSG_REFUSE was sent */
 	bool			 has_log;	/* a server's, of an earlier

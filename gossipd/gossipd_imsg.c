@@ -351,6 +351,15 @@ imsg_event(struct gossipd *g, const struct sf_event *e)
 	schema_clear(&msg_event_schema, &out);
 }
 
+static void
+offer_external_checks(struct gossipd *g, bool offer)
+{
+	if (offer == g->external_checks || g->leaving)
+		return;
+	g->external_checks = offer;
+	pool_retag(&g->lan);
+}
+
 void
 imsg_link(struct gossipd *g, enum proc peer, struct ipc *ipc)
 {
@@ -359,6 +368,8 @@ imsg_link(struct gossipd *g, enum proc peer, struct ipc *ipc)
 	g->link_epoch[peer]++;
 	g->behind[peer] = false;
 	g->list_bytes[peer] = 0;
+	if (peer == PROC_CATALOGD)
+		offer_external_checks(g, false);
 	if (ipc == NULL) {
 		if ((peer == PROC_DNSD || peer == PROC_EXECD) &&
 		    g->joins != NULL)
@@ -417,6 +428,9 @@ imsg_msg(struct gossipd *g, enum proc peer, struct ipc *ipc,
 		break;
 	case IMSG_MEMBER_GONE:
 		on_member_gone(g, m);
+		break;
+	case IMSG_EXTERNAL_TAG:
+		offer_external_checks(g, m->body[0] != 0);
 		break;
 	case IMSG_NOTES:
 		on_notes(g, m);

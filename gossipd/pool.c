@@ -12,6 +12,7 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/types/names.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/tags.h"
 
@@ -208,6 +209,8 @@ put_tags(const struct pool *p, struct wbuf *meta)
 		consul_tags_wan(&p->g->agent, &tags);
 	else
 		consul_tags(&p->g->agent, &tags);
+	if (!p->wan && p->g->external_checks)
+		strmap_put(&tags, TAG_EXTERNAL_CHECKS, "1");
 	wb_init(meta, 0);
 	tags_encode(&tags, meta);
 	strmap_clear(&tags);

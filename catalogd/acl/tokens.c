@@ -13,7 +13,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 
-#define FILE_BYTES_MAX	65536		/* six tokens of any length */
+#define FILE_BYTES_MAX	65536		/* all tokens, of any length */
 
 /* In the order in which Consul writes them; later versions call one anew. */
 #define KEPT_TOKENS(F, T)						\
@@ -24,7 +24,8 @@
 	F(T, STR, , agent, "agent", S_OMIT, NULL)			\
 	F(T, STR, , files, "config_file_service_registration", S_OMIT,	\
 	    NULL)							\
-	F(T, STR, , dns, "dns", S_OMIT, NULL)
+	F(T, STR, , dns, "dns", S_OMIT, NULL)			\
+	F(T, STR, , external, "external_checks", S_OMIT, NULL)
 SCHEMA_DECLARE(kept_tokens, KEPT_TOKENS)
 SCHEMA_DEFINE(kept_tokens, KEPT_TOKENS)
 
@@ -40,6 +41,7 @@ static const struct {
 	[TOKEN_REPLICATION] = OWN(replication, "replication"),
 	[TOKEN_DNS] = OWN(dns, "dns"),
 	[TOKEN_FILES] = OWN(files, "config_file_service_registration"),
+	[TOKEN_EXTERNAL] = OWN(external, "external_checks"),
 #undef OWN
 };
 
@@ -173,6 +175,8 @@ tokens_configure(struct tokens *t, const struct conf_acl *c)
 const char *
 tokens_get(const struct tokens *t, enum own_token which)
 {
+	if (which == TOKEN_EXTERNAL && str_empty(t->token[which].secret))
+		which = TOKEN_AGENT;
 	if ((which == TOKEN_AGENT || which == TOKEN_DNS) &&
 	    str_empty(t->token[which].secret))
 		which = TOKEN_DEFAULT;

@@ -20,6 +20,7 @@ enum own_token {
 	TOKEN_REPLICATION,	/* for reading the primary datacenter's ACLs */
 	TOKEN_DNS,		/* of DNS queries; unset: the default's */
 	TOKEN_FILES,		/* of definitions in files that have none */
+	TOKEN_EXTERNAL,		/* of external checks; unset: the agent's */
 	OWN_TOKENS
 };
 

@@ -31,6 +31,8 @@
 	K(GRPC, grpc, CHECKD, 10, TEXT(grpc), d->grpc, d->grpc_use_tls)	\
 	K(H2PING, h2ping, CHECKD, 10, TEXT(h2ping), d->h2ping,		\
 	    d->h2ping_use_tls)						\
+	/* Only catalogd/external/ makes this kind. */			\
+	K(PING, ping, CHECKD, 5, false, NULL, false)			\
 	K(ALIAS, alias, CATALOGD, 0, TEXT(alias_service) ||		\
 	    TEXT(alias_node), NULL, false)				\
 	K(DOCKER, docker, DOCKD, 30, TEXT(docker_container_id) &&	\

@@ -164,6 +164,7 @@ SCHEMA_DECLARE(conf_rpc, CONF_RPC_)
 	F(T, STR, , default_token, "default", S_SECRET, NULL)		\
 	F(T, STR, , replication, "replication", S_SECRET, NULL)		\
 	F(T, STR, , dns, "dns", S_SECRET, NULL)				\
+	F(T, STR, , external, "external", S_SECRET, NULL)		\
 	F(T, STR, , files, "files", S_SECRET, NULL)			\
 	F(T, STR, , reset, "reset", S_OPT, NULL) /* -dev: acl-bootstrap-reset */
 SCHEMA_DECLARE(conf_acl, CONF_ACL_)
@@ -198,6 +199,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, UINT, , check_output_max_size, "check_output_max_size", 0, NULL) \
 	F(T, BOOL, , script_checks_http, "script_checks_http", 0, NULL)	\
 	F(T, BOOL, , script_checks_files, "script_checks_files", 0, NULL) \
+	F(T, BOOL, , external_checks, "external_checks", 0, NULL)	\
 	F(T, DUR, , rpc_hold_timeout, "rpc_hold_timeout", 0, NULL)	\
 	F(T, BOOL, , serve_gossip, "serve_gossip", 0, NULL)		\
 	F(T, BOOL, , dns_service_txt, "dns_service_txt", 0, NULL)	\

@@ -20,5 +20,7 @@
  */
 #define TAG_NONVOTER		"nonvoter"
 #define TAG_READ_REPLICA	"read_replica"
+/* An agent has this tag while it takes a share of the external checks. */
+#define TAG_EXTERNAL_CHECKS	"external_checks"
 
 #endif

@@ -257,6 +257,7 @@ agent_token_name(const char *type)
 		{ "default", "default" }, { "agent", "agent" },
 		{ "master", "agent_master" }, { "replication", "replication" },
 		{ "recovery", "agent_master" }, { "dns", "dns" },
+		{ "external_checks", "external_checks" },
 		{ "config_file_service_registration",
 		    "config_file_service_registration" }
 	};

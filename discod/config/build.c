@@ -574,6 +574,7 @@ build_acl(const struct build *b)
 	a->default_token = xstrdup(v_str(v, KEY_TOKEN_DEFAULT));
 	a->replication = xstrdup(v_str(v, KEY_TOKEN_REPLICATION));
 	a->dns = xstrdup(v_str(v, KEY_TOKEN_DNS));
+	a->external = xstrdup(v_str(v, KEY_TOKEN_EXTERNAL));
 	a->files = xstrdup(v_str(v, KEY_TOKEN_FILES));
 	a->intention_policy = xstrdup(v_str(v, KEY_INTENTION_POLICY));
 	b->c->http.intention_policy = xstrdup(a->intention_policy);
@@ -671,6 +672,7 @@ build_calls(const struct build *b)
 	c->catalog.check_output_max_size = limit(v, KEY_OUTPUT_MAX);
 	c->catalog.script_checks_http = v_bool(v, KEY_SCRIPTS);
 	c->catalog.script_checks_files = scripts_in_files(v);
+	c->catalog.external_checks = v_bool(v, KEY_EXTERNAL_CHECKS);
 	c->catalog.rpc_hold_timeout = v_num(v, KEY_RPC_HOLD);
 	c->catalog.serve_gossip = v_bool(v, KEY_SERVE_GOSSIP);
 	c->catalog.streaming = v_bool(v, KEY_STREAMING);

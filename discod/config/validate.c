@@ -330,6 +330,17 @@ check_read_replica(const struct build *b)
 }
 
 static void
+check_external_checks(const struct build *b)
+{
+	if (v_bool(b->v, KEY_EXTERNAL_CHECKS) &&
+	    b->v->v[KEY_CHECK_TARGETS].list.n == 0)
+		warning(&b->c->warnings, v_where(b->v, KEY_EXTERNAL_CHECKS),
+		    "enable_external_checks: any client that may write the "
+		    "catalog can make this agent connect to any host; set "
+		    "check_allow_targets");
+}
+
+static void
 check_bootstrap(const struct build *b)
 {
 	const struct values *v = b->v;
@@ -508,6 +519,7 @@ config_rules(const struct build *b)
 	check_choices(b);
 	check_bootstrap(b);
 	check_read_replica(b);
+	check_external_checks(b);
 	check_encrypt(b);
 	check_encrypt_rotate(b);
 	joins_check(b);

@@ -73,6 +73,7 @@ START_TEST(the_agents_is_the_default_ones_where_there_is_none)
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT_MASTER), "");
 	set(t, TOKEN_AGENT, "a");
 	ck_assert_str_eq(tokens_get(t, TOKEN_AGENT), "a");
+	ck_assert_str_eq(tokens_get(t, TOKEN_EXTERNAL), "a");
 	tokens_free(t);
 }
 END_TEST

@@ -334,6 +334,28 @@ END_TEST
 
 /* ---- targets ---- */
 
+START_TEST(external_checks_may_not_probe_local_addresses)
+{
+	static const struct { const char *addr; bool ok; } v[] = {
+		{ "192.0.2.1", true }, { "2001:db8::1", true },
+		{ "127.0.0.2", false }, { "::1", false },
+		{ "0.0.0.0", false }, { "::", false },
+		{ "169.254.0.1", false }, { "fe80::1", false },
+		{ "::ffff:127.0.0.1", false }
+	};
+	const struct nets	 all = { 0 };
+	struct sockaddr_storage	 ss;
+	size_t			 i;
+
+	for (i = 0; i < NELEM(v); i++) {
+		ck_assert_int_eq(addr_parse(v[i].addr, 0, &ss), 0);
+		ck_assert_ptr_null(dial_refusal(&all, false, &ss));
+		ck_assert_msg((dial_refusal(&all, true, &ss) == NULL) ==
+		    v[i].ok, "%s", v[i].addr);
+	}
+}
+END_TEST
+
 START_TEST(networks_that_may_be_probed)
 {
 	static const struct { const char *addr; bool ok; } v[] = {
@@ -399,6 +421,7 @@ main(void)
 	tcase_add_test(tc, http2_values_have_no_white_space_around_them);
 	tcase_add_test(tc, http2_frames_and_fields_are_bounded);
 	tcase_add_test(tc, health_messages);
+	tcase_add_test(tc, external_checks_may_not_probe_local_addresses);
 	tcase_add_test(tc, networks_that_may_be_probed);
 	tcase_add_test(tc, passwords_are_not_shown);
 	return unit_case_run("checkd_answer", tc);
