@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apid/explain.h"
 #include "apid/http/peer.h"
 #include "apid/http/reply.h"
 #include "apid/http/route.h"
@@ -242,6 +243,7 @@ static const struct route routes[] = {
 	{ "/v1/acl/token", M_PUT | R_LOGGED, JUDGED, ep_acl_create, "token" },
 	{ "/v1/acl/token/", M_GET | M_PUT | M_DELETE | R_READ | R_LOGGED,
 	    JUDGED, ep_acl_token, "token" },
+	{ "/v1/disco/acl/explain/", M_GET, ACL_READ, ep_acl_explain, NULL },
 	{ "/v1/internal/acl/authorize", M_POST, JUDGED, ep_acl_authorize,
 	    NULL },
 	{ "/v1/agent/token/", M_PUT | R_LOGGED, AGENT_WRITE, ep_agent_token,

@@ -162,8 +162,6 @@ void acl_grants_clear(struct acl_grants *);
  */
 bool acl_variable_parse(const struct strs *, char separator,
     const char **value);
-/* Returns the value in an object of variables, which may be NULL, or NULL. */
-const char *acl_variable_of(const struct json *);
 /* Writes the object of a template's variables.  value may be NULL. */
 void acl_variable_put(struct jw *, const char *value);
 

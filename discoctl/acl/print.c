@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/acl/explain.h"
 #include "common/base/util.h"
 #include "discoctl/acl/acl.h"
 

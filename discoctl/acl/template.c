@@ -30,18 +30,6 @@ acl_variable_parse(const struct strs *args, char separator, const char **value)
 	return true;
 }
 
-/* Consul writes the key in lower case. */
-const char *
-acl_variable_of(const struct json *vars)
-{
-	const struct json	*j;
-
-	for (j = vars == NULL ? NULL : vars->child; j != NULL; j = j->next)
-		if (strcasecmp(str_or(j->key, ""), "name") == 0)
-			return j->str;
-	return NULL;
-}
-
 void
 acl_variable_put(struct jw *w, const char *value)
 {

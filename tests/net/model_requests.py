@@ -615,6 +615,8 @@ KINDS = {
     **each(fails(), "PUT /v1/acl/bootstrap, ACL.Bootstrap, ACL.BootstrapTokens"),
     "POST /v1/internal/acl/authorize": rows(tail("", ASKED)),
     "ACL.Authorize": rows(lambda d: {"Requests": ASKED}),
+    "GET /v1/disco/acl/explain/": needs(
+        "acl:read", lambda d: (d.spare["token"] + "?permission=key:read", None)),
     "GET /v1/acl/templated-policies": needs("acl:read"),
     "GET /v1/acl/templated-policy/name/": needs("acl:read", tail("builtin/dns")),
     "POST /v1/acl/templated-policy/preview/": needs("acl:read", tail("builtin/dns", {})),
