@@ -21,21 +21,20 @@
 	extern const char page_##sym[] __attribute__((visibility("hidden"))); \
 	extern const char page_##sym##_end[] __attribute__((visibility("hidden")))
 
+/* The modules, each in apid/page/NAME.js. */
+#define SCRIPTS(X)							\
+	X(acl) X(actions) X(alone) X(api) X(conditions) X(day)		\
+	X(dialog) X(diff) X(dom) X(editor) X(intentions) X(keys)	\
+	X(list) X(map) X(now) X(page) X(past) X(policies) X(rows)	\
+	X(search) X(strip) X(token) X(tokens) X(value) X(versions)	\
+	X(views) X(widgets)
+
+#define EMBED_SCRIPT(name) EMBED(name, #name ".js");
+#define SCRIPT_ROW(name) { #name ".js", JS, page_##name, page_##name##_end },
+
 EMBED(html, "index.html");
 EMBED(css, "page.css");
-EMBED(page, "page.js");
-EMBED(views, "views.js");
-EMBED(now, "now.js");
-EMBED(map, "map.js");
-EMBED(list, "list.js");
-EMBED(rows, "rows.js");
-EMBED(past, "past.js");
-EMBED(day, "day.js");
-EMBED(strip, "strip.js");
-EMBED(api, "api.js");
-EMBED(alone, "alone.js");
-EMBED(dom, "dom.js");
-EMBED(token, "token.js");
+SCRIPTS(EMBED_SCRIPT)
 
 #define HTML "text/html; charset=utf-8"
 #define CSS "text/css; charset=utf-8"
@@ -47,19 +46,7 @@ static const struct {
 	{ "", HTML, page_html, page_html_end },
 	{ "index.html", HTML, page_html, page_html_end },
 	{ "page.css", CSS, page_css, page_css_end },
-	{ "page.js", JS, page_page, page_page_end },
-	{ "views.js", JS, page_views, page_views_end },
-	{ "now.js", JS, page_now, page_now_end },
-	{ "map.js", JS, page_map, page_map_end },
-	{ "list.js", JS, page_list, page_list_end },
-	{ "rows.js", JS, page_rows, page_rows_end },
-	{ "past.js", JS, page_past, page_past_end },
-	{ "day.js", JS, page_day, page_day_end },
-	{ "strip.js", JS, page_strip, page_strip_end },
-	{ "api.js", JS, page_api, page_api_end },
-	{ "alone.js", JS, page_alone, page_alone_end },
-	{ "dom.js", JS, page_dom, page_dom_end },
-	{ "token.js", JS, page_token, page_token_end },
+	SCRIPTS(SCRIPT_ROW)
 };
 
 /* The page may load and run nothing but these files, and be in no frame. */

@@ -7,6 +7,7 @@ import { reader } from "./rows.js";
 
 const PAUSE_MS = 1000;		/* after an error, doubled up to the next */
 const PAUSE_MAX_MS = 15000;
+const BAD_NAME = "The UI cannot use this name, because the HTTP API does not accept it in a URL.";
 const GAP_MS = 1000;		/* between two changes that are shown */
 export const SHARE = 20;	/* of its time the page asks and draws one part of so many */
 
@@ -14,19 +15,22 @@ let datacenter = null;		/* null: the agent's own */
 let token = null;		/* of access control: nowhere else than here */
 let onLink = () => {}, onRefusal = () => {};
 let instead = null;		/* who answers while no server leads */
-let turn = new AbortController();	/* aborted when that begins or ends */
+let turn = new AbortController();	/* aborted when that or the token changes */
 
 /* The agent that answers; "" where the token may not see that.  judged: there is
- * access control, and lists have only what the token may read. */
-export const here = { node: "", datacenter: "", judged: false };
+ * access control, and lists have only what the token may read.  open: the agent
+ * has reported that ACLs are disabled.  An "identified" event follows each change. */
+export const here = { node: "", datacenter: "", judged: false, open: false };
 let tellKnown;
 export const known = new Promise(done => { tellKnown = done; });
 
 export function meet(config, judged) {
 	here.judged = judged;
+	here.open = !judged && config !== undefined;
 	here.node = config?.NodeName || "";
 	here.datacenter = config?.Datacenter || "";
 	tellKnown();
+	dispatchEvent(new Event("identified"));
 }
 
 export function useDatacenter(dc) {
@@ -40,6 +44,7 @@ export const chosen = () => datacenter || "";
 export function useToken(secret) {
 	token = secret;
 	useKnown(null);		/* it is what the one before may see */
+	restartFollowers();
 }
 
 export const hasToken = () => token !== null;
@@ -62,30 +67,40 @@ export function useKnown(fn) {
 	const turns = (fn === null) !== (instead === null);
 
 	instead = fn;
-	if (!turns)
-		return;
+	if (turns)
+		restartFollowers();
+}
+
+function restartFollowers() {
 	turn.abort();
 	turn = new AbortController();
 }
 
-/* Parts of a path are escaped each by itself. */
+/*
+ * Returns a route, whose last part may be any name.  A browser would resolve "."
+ * and ".." in that name and request another route, so its slashes are escaped then.
+ */
 export function path(...parts) {
-	return "/v1/" + parts.map(p => p.split("/").map(encodeURIComponent).join("/")).join("/");
+	const name = parts.pop(), odd = /^\/|\/\/|(^|\/)\.\.?(\/|$)/.test(name);
+
+	return ["/v1", ...parts].join("/") +
+		(odd ? encodeURIComponent("/" + name) : "/" + name.split("/").map(encodeURIComponent).join("/"));
 }
 
+/*
+ * Throws for a name that the agent would take for another one.  It removes the
+ * slashes at the start of a key, and resolves ".." and "//" in all other paths.
+ */
 function url(where, params) {
 	const u = new URL(where, location.origin);
 
+	if (where.includes("%2F") && !/^\/v1\/(kv|disco\/kv\/\w+)%2F(?!%2F)/.test(where))
+		throw new ApiError(400, BAD_NAME);
 	if (datacenter !== null)
 		u.searchParams.set("dc", datacenter);
 	for (const [k, v] of Object.entries(params))
 		u.searchParams.set(k, v);
 	return u;
-}
-
-/* A token goes with each request, as a header: addresses are kept in many places. */
-function ask(where, params, options) {
-	return fetch(url(where, params), { ...options, headers: token === null ? {} : { "X-Consul-Token": token } });
 }
 
 export class ApiError extends Error {
@@ -95,30 +110,62 @@ export class ApiError extends Error {
 	}
 }
 
+async function errorOf(response) {
+	const text = await response.text();
+
+	/* The agent sends no text if a path has control characters. */
+	return new ApiError(response.status, text || (response.status === 400 ? BAD_NAME : ""));
+}
+
+/* A key's flags have 64 bits, which JSON.parse() would round.  They become a string. */
+const exactFlags = json => json.replace(/([{,]\s*"Flags":\s*)(\d+)/g, '$1"$2"');
+
 /* { text, index }; the text is JSON, null where there is nothing (404). */
 async function answer(where, { params = {}, signal, accept = [] }) {
 	const made = instead !== null && isHome() ? instead(where, params) : undefined;
 
 	if (made !== undefined)
 		return { text: JSON.stringify(made), index: 0 };
-	const r = await ask(where, params, { signal });
+	/* A token goes in a header, because URLs are logged.  A redirect would lead to another name. */
+	const r = await fetch(url(where, params), { signal, redirect: where.includes("%2F") ? "manual" : "follow",
+		headers: token === null ? {} : { "X-Consul-Token": token } });
+	const missing = r.status === 404 || r.type === "opaqueredirect";
+
+	if (!r.ok && !missing && !accept.includes(r.status))
+		throw await errorOf(r);
 	const text = await r.text();
 
-	if (!r.ok && r.status !== 404 && !accept.includes(r.status))
-		throw new ApiError(r.status, text);
-	return { text: r.status === 404 ? "null" : text, index: Number(r.headers.get("X-Consul-Index")) };
+	return { text: missing ? "null" : /^\/v1\/(disco\/)?kv/.test(where) ? exactFlags(text) : text,
+		index: Number(r.headers.get("X-Consul-Index")) };
 }
 
 export async function get(where, options = {}) {
 	return JSON.parse((await answer(where, options)).text);
 }
 
-export async function send(method, where, { params = {}, body } = {}) {
-	const r = await ask(where, params, { method, body });
+/**
+ * Sends a write.  It always names a token, because the agent would otherwise use its
+ * default token.  Without ACLs the agent ignores the header.
+ * @param {string} method
+ * @param {string} where
+ * @param {{ params?: object, body?: BodyInit }} [options]
+ * @returns {Promise<Response>}
+ */
+export async function request(method, where, { params = {}, body } = {}) {
+	const r = await fetch(url(where, params), { method, body, redirect: "error",
+		headers: { "X-Consul-Token": token ?? "anonymous", "X-Disco-Explain": "1" } });
 
 	if (!r.ok)
-		throw new ApiError(r.status, await r.text());
-	return r.json();
+		throw await errorOf(r);
+	return r;
+}
+
+/**
+ * The same, but returns the JSON of the response, or null if it is empty.
+ * @param {Parameters<typeof request>} args
+ */
+export async function send(...args) {
+	return JSON.parse(await (await request(...args)).text() || "null");
 }
 
 function pause(ms, signal) {
@@ -155,8 +202,16 @@ function either(a, b) {
  * between two questions, for what has no index, or where others wait already: a
  * browser has six connections for all its pages of an agent.  aside: the view
  * does without it where the token may not see it, or no server leads.
+ * failed(error) is called for errors that leave the caller without data.
  */
-export async function follow(where, fn, { signal, params = {}, every = 0, accept = [], aside = false }) {
+/**
+ * @typedef {{ signal: AbortSignal, params?: object, every?: number, accept?: number[], aside?: boolean,
+ *     failed?: (error: Error) => void }} FollowOptions
+ * @param {string} where
+ * @param {(data: any) => unknown} fn
+ * @param {FollowOptions} options
+ */
+export async function follow(where, fn, { signal, params = {}, every = 0, accept = [], aside = false, failed }) {
 	const read = reader();
 	let index = 0, wait = PAUSE_MS, last, until = either(signal, turn.signal);
 
@@ -176,11 +231,15 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 				index = 0;
 				continue;
 			}
-			if (e.status === 403) {
+			if (e.status === 403 && !aside) {
 				onLink(null);
-				if (!aside)
-					onRefusal(e.message, last !== undefined);
-			} else if (instead === null || !aside)
+				onRefusal(e.message, last !== undefined);
+				if (last === undefined)
+					failed?.(e);
+			} else if (failed !== undefined && (last === undefined || aside)) {
+				failed(e);
+				last = undefined;
+			} else if (!aside)
 				onLink(e);
 			await pause(wait, until);
 			wait = Math.min(wait * 2, PAUSE_MAX_MS);
@@ -197,9 +256,35 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 			fn(data);
 		last = a.text;
 		const now = performance.now();
-		if (every > 0 || index === 0)
+		/* The time that a blocking query has waited is no work. */
+		if (p === params && (every > 0 || index === 0))
 			await pause(Math.max(every || PAUSE_MS, (now - asked) * SHARE), until);
 		else
 			await pause(Math.max(GAP_MS - (now - asked), (now - came) * SHARE), until);
 	}
+}
+
+/**
+ * Like follow(), but returns a function that reads again at once, for use after a
+ * write.  Its promise resolves when fn has the new data, or the read has failed.
+ * @param {string} where
+ * @param {(data: any) => unknown} fn
+ * @param {FollowOptions} options
+ * @returns {() => Promise<void>}
+ */
+export function watch(where, fn, options) {
+	let current = new AbortController();
+
+	function refresh() {
+		current.abort();
+		current = new AbortController();
+		return new Promise(done => {
+			const failed = error => { options.failed?.(error); done(); };
+
+			follow(where, data => { fn(data); done(); }, { ...options, failed, signal: either(options.signal, current.signal) })
+				.then(done);
+		});
+	}
+	refresh();
+	return refresh;
 }

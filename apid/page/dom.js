@@ -32,7 +32,8 @@ export const compare = (a, b) => a < b ? -1 : a > b ? 1 : 0;
 
 /* A word, a sign and a colour: none of them alone. */
 const STATES = {
-	passing: ["ok", "✓"], alive: ["ok", "✓"], healthy: ["ok", "✓"], running: ["ok", "✓"],
+	passing: ["ok", "✓"], alive: ["ok", "✓"], healthy: ["ok", "✓"], running: ["ok", "✓"], allow: ["ok", "✓"],
+	notice: ["", "i"], deny: ["bad", "✕"],
 	warning: ["warn", "!"], starting: ["warn", "!"], leaving: ["warn", "!"], left: ["warn", "–"],
 	critical: ["bad", "✕"], failed: ["bad", "✕"], down: ["bad", "✕"], unhealthy: ["bad", "✕"],
 };
@@ -49,7 +50,7 @@ export function state(word, text = word) {
 }
 
 export function tags(list) {
-	return (list || []).map(t => el("span", { class: "tag" }, t));
+	return (list || []).map(t => el("span", { class: "tag", title: t }, t));
 }
 
 let format = null;
@@ -70,17 +71,21 @@ export function time(at) {
 		d.toDateString() === new Date().toDateString() ? text : d.toLocaleDateString() + " " + text);
 }
 
+/* A column without a name holds buttons. */
+const classOf = c => c.n ? "n" : c.wide ? "wide" : c.name === "" ? "actions" : null;
+
 export function head(columns) {
-	return el("thead", {}, el("tr", {}, columns.map(c => el("th", { scope: "col", class: c.n ? "n" : null }, c.name))));
+	return el("thead", {}, el("tr", {}, columns.map(c =>
+		el("th", { scope: "col", class: classOf(c), "aria-label": c.name === "" && "Actions" }, c.name))));
 }
 
 export function line(columns, row) {
 	return el("tr", {}, columns.map((c, i) =>
-		el(i === 0 ? "th" : "td", { scope: i === 0 ? "row" : null, class: c.n ? "n" : null, "data-label": c.name },
-			c.cell(row))));
+		el(i === 0 ? "th" : "td", { scope: i === 0 ? "row" : null, class: classOf(c), "data-label": c.name || null },
+			el("div", { class: "cell" }, c.cell(row)))));
 }
 
-/* columns: [{ name, cell(row) -> content, n: true for numbers }]; the first is the row's header. */
+/* columns: see Column in widgets.js; the first is the row's header. */
 export function table(caption, columns, rows) {
 	return el("table", {}, el("caption", {}, caption), head(columns),
 		el("tbody", {}, rows.map(r => line(columns, r))));
@@ -91,7 +96,7 @@ export function put(place, ...content) {
 	const at = document.activeElement;
 	const mark = at !== null && place.contains(at) ? at.getAttribute("href") || at.id : null;
 
-	place.replaceChildren(...content.flat(Infinity));
+	place.replaceChildren(...content.flat(Infinity).filter(c => c !== null && c !== undefined));
 	if (mark === null)
 		return;
 	for (const e of place.querySelectorAll("a, [id]"))

@@ -45,7 +45,7 @@ function takeOver(old, fresh) {
  * key(row): a text that no other row has.  more(row): what is shown besides the
  * row itself, and given to cells as row.more.  Returns { element, set(caption, rows) }.
  */
-export function list(columns, key, signal, more = () => null) {
+export function list(columns, key, signal, more = /** @type {(row: any) => any} */ (() => null)) {
 	const caption = el("caption");
 	const table = el("table", {}, caption, head(columns));
 	const seen = new IntersectionObserver(on => on.forEach(e => e.isIntersecting ? draw(e.target) : clear(e.target)),

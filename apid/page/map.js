@@ -5,10 +5,11 @@
 import { follow, here, known, path } from "./api.js";
 import { compare, count, el, hash, put, svg } from "./dom.js";
 import { list } from "./list.js";
+import { emptyState, heading, loading } from "./widgets.js";
 
 const POLL_MS = 5000;
 const WIDTH = 1000, HEIGHT = 560, EDGE = 50;	/* of the drawing */
-const PHONE = 640;		/* has larger letters: page.css */
+const PHONE = 768;		/* has larger letters: page.css */
 const PEERS = 24;		/* others that a node's place and distance go by */
 const ROUNDS = 40;
 const NAMED = 40;		/* nodes that get a name in the drawing if there is room */
@@ -110,16 +111,16 @@ function draw(nodes) {
 
 export async function map(v) {
 	const from = v.rest.join("/");
-	const at = el("div", {}, el("p", { class: "dim asking" }, "Loading …"));
+	const at = el("div", {}, loading());
 	const rows = list([
-		{ name: "Node", cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
+		{ name: "Node", wide: true, cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
 		{ name: "Median round trip", n: true, cell: n => el("span", { class: n.far ? "state bad" : null }, showMs(n.usual)) },
 		{ name: "From " + (from || "this node"), n: true, cell: n => n.from === null ? "" : showMs(n.from) },
 		{ name: "", cell: n => el("a", { href: hash("map", n.Node) }, "Measure from " + n.Node) },
 	], n => n.Node, v.signal);
 	let was = new Map();
 
-	v.main.append(el("h1", {}, "Latency map"), at, rows.element);
+	v.main.append(heading({ title: "Latency map" }), at, rows.element);
 	rows.element.hidden = true;
 	await known;
 	return follow(path("coordinate", "nodes"), all => {
@@ -128,7 +129,7 @@ export async function map(v) {
 
 		rows.element.hidden = nodes.length < 2;
 		if (nodes.length < 2)
-			return put(at, el("p", {}, "There are no round-trip times yet. The map needs at least two agents, which measure them as they probe each other."));
+			return put(at, emptyState("No round-trip times yet", "The map needs at least two agents, which measure them as they probe each other."));
 		nodes.forEach((n, i) => {
 			n.peers = peersOf(nodes, i);
 			n.ms = n.peers.map(p => distance(n.Coord, p.Coord));

@@ -1,15 +1,16 @@
 /*
  * The first view: what fails, why and since when; the checks behind it with their
- * last output; and what is wrong with this agent itself.
+ * last output; and the findings of "discoctl doctor".
  */
 import { FAILING } from "./alone.js";
 import { follow, get, here, known, path } from "./api.js";
-import { change, compare, count, el, hash, put, state, table, time } from "./dom.js";
+import { showConditions } from "./conditions.js";
+import { change, compare, count, el, hash, put, state, time } from "./dom.js";
 import { list } from "./list.js";
 import { followHistory, followRuns, saw, showSince, since } from "./past.js";
+import { heading, loading, notice } from "./widgets.js";
 
 const POLL_MS = 3000;
-const DISK_LOW = 0.05;		/* of its size */
 const FAILED = 4;		/* a member's status */
 const HOUR_MS = 3600000;
 const MINUTE_MS = 60000;
@@ -78,8 +79,8 @@ export const CHECKS = [
 	{ name: "Node", cell: c => el("a", { href: hash("nodes", c.Node) }, c.Node) },
 	{ name: "Service", cell: c => c.ServiceName ?
 		[el("a", { href: hash("services", c.ServiceName) }, c.ServiceName),
-			c.ServiceID === c.ServiceName ? "" : " " + c.ServiceID] : "" },
-	{ name: "Output", cell: c => el("pre", {}, c.Output || "No output yet.") },
+			c.ServiceID === c.ServiceName ? "" : el("p", { class: "dim" }, c.ServiceID)] : "" },
+	{ name: "Output", wide: true, cell: c => el("pre", {}, c.Output || "No output yet.") },
 	{ name: "Since", cell: c => showSince(c.more) },
 ];
 export const checkKey = c => c.Node + "/" + c.CheckID;
@@ -103,24 +104,40 @@ function announce(was, is, say) {
 			say(p.name + " has recovered");
 }
 
+/* bad, good: as for problems(). */
+function totals(bad, good, leader) {
+	const instances = services => [...services.values()].reduce((n, s) => n + s.InstanceCount, 0);
+	const tile = (name, value, href, alarm) => el("a", { href }, name, el("strong", { class: alarm && "bad" }, value));
+
+	return [tile("Services", new Set([...bad.keys(), ...good.keys()]).size, "#/services"),
+		tile("Healthy instances", instances(good), "#/services"),
+		tile("Failing instances", instances(bad), "#/checks?status=critical", bad.size > 0),
+		tile("Leader", leader || "None", "#/servers", !leader)];
+}
+
 export async function now(v) {
-	const title = el("h1", { class: "asking" }, "Loading …");
-	const wrong = el("div", {}), behind = el("section", { hidden: true }), own = el("section", {});
+	const top = heading({ title: "Overview" }), title = top.querySelector("h1"), placeholder = loading();
+	const wrong = el("div", {}), tiles = el("div", { class: "totals" }), findings = el("section", {});
+	const broken = el("section", { hidden: true }), behind = el("section", { hidden: true });
 	const past = el("section", { hidden: true });
 	const failing = list([
 		{ name: "Name", cell: p => el("a", { href: hash(p.view, p.name) }, p.name) },
 		{ name: "Status", cell: p => state(p.status, p.text) },
-		{ name: "Reason", cell: p => p.why },
+		{ name: "Reason", wide: true, cell: p => p.why },
 		{ name: "Since", cell: p => showSince(p.since) },
 	], p => p.view + "/" + p.name, v.signal);
 	const outputs = list(CHECKS, checkKey, v.signal, since);
-	let critical = null, warning = [], bad = null, good = null, before = null, led = true;
+	let critical = null, warning = [], bad = null, good = null, before = null, leader;
 
 	behind.append(el("h2", {}, "Critical and warning checks"), outputs.element);
-	v.main.append(title, wrong, failing.element, behind, own, past);
-	failing.element.hidden = true;
+	broken.append(el("h2", {}, "Failing services and nodes"), failing.element);
+	v.main.append(top, wrong, placeholder, tiles, findings, broken, behind, past);
 
 	function draw() {
+		const led = leader !== "";
+
+		if (bad !== null && good !== null && leader !== undefined)
+			put(tiles, totals(bad, good, leader?.replace(/:\d+$/, "")));
 		if (critical === null) {
 			if (!led)
 				title.textContent = "The cluster has no leader";
@@ -129,12 +146,12 @@ export async function now(v) {
 		const rows = problems(critical, bad, good), names = new Map(rows.map(p => [p.view + "/" + p.name, p]));
 		const checks = [...critical, ...warning], text = led ? headline(rows) : "The cluster has no leader";
 
-		title.className = "";
+		placeholder.remove();
 		title.textContent = text;
 		v.title(text);
 		announce(before || names, names, v.say);
 		before = names;
-		failing.element.hidden = rows.length === 0;
+		broken.hidden = rows.length === 0;
 		failing.set("Most severe first", rows);
 		behind.hidden = checks.length === 0;
 		outputs.set(critical.length + " critical, " + warning.length + " warning", checks);
@@ -159,8 +176,8 @@ export async function now(v) {
 	follow(where, all => { good = byName(all); draw(); },
 		{ ...sums, params: { stale: "", filter: "not (" + FAILING + ")" } });
 	followRuns(v, draw);
-	servers(v, wrong, leader => { led = leader !== ""; draw(); });
-	agent(v, own);
+	servers(v, wrong, address => { leader = address; draw(); });
+	showConditions(v, findings);
 	hour(v, past, draw);
 }
 
@@ -172,7 +189,7 @@ function hour(v, at, fn) {
 			r.Service ? [el("a", { href: hash("services", r.Service) }, r.Service), " on "] : "",
 			r.Node ? el("a", { href: hash("nodes", r.Node) }, r.Node) : ""] },
 		{ name: "Change", cell: r => change(r.From, r.To) },
-		{ name: "Reason", cell: r => [r.Why, r.By ? " by " + r.By : ""] },
+		{ name: "Reason", wide: true, cell: r => [r.Why, r.By ? " by " + r.By : ""] },
 	], r => [r.Index, r.Kind, r.Node, r.ServiceID, r.CheckID].join("/"), v.signal);
 
 	const clock = setInterval(draw, MINUTE_MS);
@@ -208,33 +225,9 @@ function servers(v, at, tell) {
 		const away = all.filter(m => m.Tags.role === "consul" && !m.Tags.nonvoter && m.Status === FAILED)
 			.map(m => m.Name);
 
-		put(at, el("p", { class: "error" }, state("critical", "This data may be out of date."),
+		put(at, notice("bad", el("strong", {}, "This data may be out of date."),
 			" The catalog cannot be updated without a leader. ",
 			away.length > 0 ? "Unreachable servers: " + away.join(", ") + ". " : "",
 			"Electing a leader requires more than half of the servers."));
-	}, { ...v, params: {}, every: POLL_MS, aside: true });
-}
-
-/* What is wrong with the agent whose page this is. */
-function agent(v, at) {
-	const own = el("div", {}), untold = el("div", {});
-
-	at.append(own, untold);
-	follow(path("disco", "status"), s => {
-		const said = s.Certificates.map(c => ["Certificate", c]);
-
-		if (s.DiskSize > 0 && s.DiskFree < s.DiskSize * DISK_LOW)
-			said.push(["Disk", (s.DiskFree / 1048576).toFixed(0) + " MB free in the data directory"]);
-		for (const d of s.Daemons.filter(d => d.State !== "running"))
-			said.push(["Process", d.Name + " is " + d.State]);
-		put(own, said.length === 0 ? [] : [el("h2", {}, "Problems on this agent"), table(count(said.length, "problem"), [
-			{ name: "Component", cell: r => r[0] }, { name: "Details", cell: r => r[1] }], said)]);
-	}, { ...v, params: {}, every: POLL_MS, aside: true });
-	follow(path("disco", "unsynced"), all => put(untold, all.length === 0 ? [] : [
-		el("h2", {}, "Unsynced registrations on this agent"),
-		table("The servers have not accepted " + count(all.length, "registration") + ".", [
-			{ name: "Registration", cell: u => u.Kind + " " + u.ID },
-			{ name: "Reason", cell: u => (u.Ending ? "deregistration failed: " : "") + u.Why },
-			{ name: "Since", cell: u => time(u.Since) },
-		], all)]), { ...v, params: {}, every: POLL_MS, aside: true });
+	}, { signal: v.signal, every: POLL_MS, aside: true });
 }

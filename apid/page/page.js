@@ -4,12 +4,33 @@
  */
 import { watchAlone } from "./alone.js";
 import { follow, here, path, useDatacenter, watchLink } from "./api.js";
+import { closeDialog } from "./dialog.js";
 import { el } from "./dom.js";
+import { intentions } from "./intentions.js";
+import { keys } from "./keys.js";
+import { map } from "./map.js";
+import { now } from "./now.js";
+import { policies } from "./policies.js";
+import { search } from "./search.js";
 import { watchToken } from "./token.js";
-import { NAMES, VIEWS } from "./views.js";
+import { tokens } from "./tokens.js";
+import { checks, members, nodes, servers, services } from "./views.js";
+import { code, emptyState, heading } from "./widgets.js";
+
+/* The sections of the navigation, and each view's address, name and function. */
+const SECTIONS = [
+	["", [["now", "Overview", now], ["search", "Search", search]]],
+	["Catalog", [["services", "Services", services], ["nodes", "Nodes", nodes], ["checks", "Checks", checks], ["kv", "Keys", keys]]],
+	["Access", [["intentions", "Intentions", intentions], ["tokens", "Tokens", tokens], ["policies", "Policies", policies]]],
+	["Cluster", [["members", "Members", members], ["servers", "Servers", servers], ["map", "Latency map", map]]],
+];
+const VIEWS = new Map(SECTIONS.flatMap(([, views]) => views.map(([address, , view]) => [address, view])));
+/* Consul's UI has these addresses for the same views. */
+const ALIASES = new Map([["", "now"], ["overview", "now"], ["acls", "tokens"]]);
 
 const main = document.getElementById("main");
 const link = document.getElementById("link");
+const menu = document.getElementById("menu");
 const said = document.getElementById("said");
 let leave = null;		/* ends what the view follows */
 
@@ -21,10 +42,13 @@ function place() {
 	try {
 		parts = where.split("/").map(decodeURIComponent);
 	} catch {
-		parts = [""];		/* a stray % */
+		parts = [where];		/* a stray % */
 	}
-	return { view: Object.hasOwn(VIEWS, parts[0]) ? parts[0] : "now", rest: parts.slice(1),
-		params: new URLSearchParams(query) };
+	if (parts[0] === "acls" && parts.length > 1)
+		parts.shift();
+	if (parts.length === 2 && parts[1] === "")
+		parts.pop();
+	return { view: ALIASES.get(parts[0]) ?? parts[0], rest: parts.slice(1), params: new URLSearchParams(query) };
 }
 
 /*
@@ -44,6 +68,22 @@ function title(text) {
 	document.title = text + " · disco";
 }
 
+function notFound(v) {
+	v.main.append(heading({ title: "Page not found" }),
+		emptyState("There is no page at this address", code(location.hash), " may be mistyped or out of date. Go to the ",
+			el("a", { href: "#/" }, "overview"), ", or ", el("a", { href: "#/search" }, "search"), " for a service, node or key."));
+}
+
+/* Turns the view's placeholders into an error.  follow() goes on trying. */
+function failed(error) {
+	const placeholders = main.querySelectorAll(".loading");
+
+	if (placeholders.length === 0 && error.status !== 403)
+		showLink(error);
+	for (const e of placeholders)
+		e.textContent = error.status === 403 ? "This view cannot be displayed." : "This view could not be loaded. " + error.message;
+}
+
 function show(first) {
 	const at = place();
 
@@ -55,14 +95,15 @@ function show(first) {
 	if (leave !== null)
 		leave.abort();
 	leave = new AbortController();
-	for (const a of document.querySelectorAll("nav a"))
+	for (const a of document.querySelectorAll("#views a"))
 		if (a.dataset.view === at.view)
 			a.setAttribute("aria-current", "page");
 		else
 			a.removeAttribute("aria-current");
 	main.replaceChildren();
-	VIEWS[at.view]({
-		main, signal: leave.signal, rest: at.rest, params: at.params, remember, title,
+	menu.setAttribute("aria-expanded", "false");
+	(VIEWS.get(at.view) ?? notFound)({
+		main, signal: leave.signal, rest: at.rest, params: at.params, remember, title, failed,
 		say: text => { said.textContent = text; },
 		/* The field of that name has chosen it, and keeps the focus. */
 		go: (name, value) => {
@@ -73,17 +114,23 @@ function show(first) {
 	});
 	title(main.querySelector("h1").textContent);
 	if (first !== true)
-		main.focus();
+		scrollTo(0, 0);
+	if (at.view === "search")
+		document.getElementById("filter").focus();
+	else if (first !== true)
+		main.focus({ preventScroll: true });
 }
 
-/* The first field that filters takes "/"; Escape gives it back. */
+/* "/" goes to the view's search field, or else to the search view.  Escape leaves the field. */
 document.addEventListener("keydown", e => {
 	const field = main.querySelector("input[type=search]");
 	const typing = /^(INPUT|TEXTAREA|SELECT)$/.test(document.activeElement.tagName);
 
-	if (e.key === "/" && !typing && field !== null) {
+	if (e.key === "/" && !typing && document.querySelector("dialog[open]") === null) {
 		e.preventDefault();
-		field.focus();
+		if (field === null)
+			location.hash = "#/search";
+		field?.focus();
 	} else if (e.key === "Escape" && document.activeElement === field) {
 		field.blur();
 	}
@@ -95,13 +142,19 @@ document.querySelector(".skip").addEventListener("click", e => {
 	main.focus();
 });
 
-watchLink(error => {
-	link.textContent = error === null ? "" : "Request failed: " + error.message;
-	link.className = error === null ? "" : "off";
-});
+function showLink(error) {
+	const text = error === null ? "" : "This page may be out of date. A request failed: " + error.message;
 
-document.getElementById("views").append(...Object.entries(NAMES).map(([view, name]) =>
-	el("li", {}, el("a", { href: "#/" + view, "data-view": view }, name))));
+	link.hidden = error === null;
+	if (link.textContent !== text)
+		link.textContent = text;
+}
+watchLink(showLink);
+
+menu.addEventListener("click", () => menu.setAttribute("aria-expanded", menu.getAttribute("aria-expanded") !== "true"));
+document.getElementById("views").append(...SECTIONS.map(([section, views]) => el("div", {},
+	section === "" ? null : el("p", {}, section),
+	el("ul", {}, views.map(([view, name]) => el("li", {}, el("a", { href: "#/" + view, "data-view": view }, name)))))));
 
 const choice = document.getElementById("dc");
 let chosen = "";		/* "": the agent's own */
@@ -128,5 +181,8 @@ watchToken(self => {
 	choice.value = chosen || here.datacenter;
 }, () => show(true));
 
-addEventListener("hashchange", show);
+addEventListener("hashchange", () => {
+	closeDialog();
+	show();
+});
 show(true);

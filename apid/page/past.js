@@ -34,7 +34,7 @@ export async function followRuns(v, fn) {
 		for (const r of all)
 			runs.set(r.CheckID, r);
 		fn();
-	}, { ...v, params: {}, every: RUNS_MS, aside: true });
+	}, { signal: v.signal, every: RUNS_MS, aside: true });
 }
 
 /* fn(rows): the history, the newest first. */
@@ -47,7 +47,7 @@ export function followHistory(v, fn) {
 			else if (r.Kind === "member")
 				changed.set(id({ Node: r.Node, CheckID: "serfHealth" }), r);
 		fn(all.reverse());
-	}, { ...v, params: { stale: "" }, every: HISTORY_MS, aside: true });
+	}, { signal: v.signal, params: { stale: "" }, every: HISTORY_MS, aside: true });
 }
 
 export function runOf(check) {

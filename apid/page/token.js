@@ -3,8 +3,9 @@
  * something is refused, and kept in api.js alone: no storage, cookie or address
  * has it, so it is gone with the page.
  */
-import { get, hasToken, meet, path, useToken, watchRefusals } from "./api.js";
+import { get, hasToken, here, known, meet, path, useToken, watchRefusals } from "./api.js";
 import { el } from "./dom.js";
+import { notice } from "./widgets.js";
 
 const button = document.getElementById("token");
 const login = document.getElementById("login");
@@ -12,6 +13,8 @@ const secret = document.getElementById("secret");
 const why = document.getElementById("login-why");
 const main = document.getElementById("main");
 let declined = false;		/* do not ask again by ourselves */
+let asking = false;		/* the dialog has no outcome yet */
+let waiting = null;		/* continues the action that needs a token */
 let turn = 0;			/* counts changes of the token: late answers are not its own */
 
 async function answerOf(where) {
@@ -46,28 +49,52 @@ async function identify(onSelf) {
 	onSelf(self.data || null);
 }
 
-function ask(text) {
+export function askForToken(text) {
+	asking = true;
 	why.textContent = text;
 	document.getElementById("forget").hidden = !hasToken();
 	if (!login.open)
 		login.showModal();
 }
 
+function closeLogin(used) {
+	login.close();
+	secret.value = "";
+	asking = false;
+	declined = !used;
+	waiting?.();
+	waiting = null;
+}
+
+/* With ACLs, an action needs the user's own token.  Throws if the user enters none. */
+export async function requireToken() {
+	await known;
+	if (here.judged && !hasToken())
+		await new Promise(done => {
+			waiting = done;
+			askForToken("Changes need your own token. The UI does not use the agent's default token for them.");
+		});
+	if (here.judged && !hasToken())
+		throw new Error("This action needs your own ACL token.");
+}
+
 /* Says once in a view that it is not all there. */
 function note(text) {
-	for (const e of main.querySelectorAll(".asking"))
-		e.textContent = "This view cannot be displayed.";
 	if (document.getElementById("refused") === null)
-		main.append(el("p", { id: "refused", class: "error" }, "The agent denied the request: " + text));
+		main.querySelector(".heading").after(el("div", { id: "refused" },
+			notice("bad", el("p", {}, "The agent denied the request: " + text),
+				el("button", { type: "button", onclick: () => askForToken("") }, "Enter a token"))));
 }
 
 /* restart(): all views are asked anew, with nothing left of what they showed. */
 export function watchToken(onSelf, restart) {
 	function use(token) {
+		const forAction = waiting !== null;
+
 		useToken(token);
-		login.returnValue = "used";
-		login.close();
-		restart();
+		closeLogin(true);
+		if (!forAction)
+			restart();
 		identify(onSelf);
 	}
 
@@ -76,19 +103,20 @@ export function watchToken(onSelf, restart) {
 			restart();
 		note(text);
 		if (!declined)
-			ask(text);
+			askForToken(text);
 	});
-	button.addEventListener("click", () => ask(""));
+	button.addEventListener("click", () => askForToken(""));
 	login.querySelector("form").addEventListener("submit", e => {
 		e.preventDefault();
 		use(secret.value.trim() || null);
 	});
 	document.getElementById("forget").addEventListener("click", () => use(null));
-	document.getElementById("cancel").addEventListener("click", () => login.close());
+	document.getElementById("cancel").addEventListener("click", () => closeLogin(false));
+	login.addEventListener("cancel", () => closeLogin(false));
+	/* A browser can skip "cancel".  This event is late, and the dialog may be open again. */
 	login.addEventListener("close", () => {
-		secret.value = "";
-		declined = login.returnValue !== "used";
-		login.returnValue = "";
+		if (asking && !login.open)
+			closeLogin(false);
 	});
 	identify(onSelf);
 }

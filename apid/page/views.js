@@ -1,22 +1,18 @@
 /*
- * The views: each is given its place and follows what it shows until it is left.
+ * The views of the catalog and the cluster.  Each follows its data until it is left.
  */
-import { follow, get, here, isHome, path, send } from "./api.js";
+import { instanceActions, nodeActions } from "./actions.js";
+import { follow, get, here, isHome, path } from "./api.js";
 import { compare, count, el, hash, put, state, table, tags } from "./dom.js";
-import { list } from "./list.js";
-import { map } from "./map.js";
-import { CHECKS, checkKey, now } from "./now.js";
+import { CHECKS, checkKey } from "./now.js";
 import { followRuns, runOf, showRun, since } from "./past.js";
 import { dayOfInstance, dayOfNode, dayOfService, followDays, strip, stripAndWords } from "./strip.js";
+import { emptyState, facts, filteredList, heading, loading, notice, select } from "./widgets.js";
 
 const POLL_MS = 2000;		/* of what has no index to wait for */
 const SLOW_POLL_MS = 5000;
 const CHECKS_MANY = 20000;	/* the list of more starts with the critical ones */
 const MB = 1048576;
-
-/* What the navigation has, in its order. */
-export const NAMES = { now: "Overview", services: "Services", nodes: "Nodes", map: "Map", checks: "Checks", kv: "Keys",
-	members: "Members", servers: "Servers" };
 
 /* The worst of some checks, in Consul's order. */
 function worst(checks) {
@@ -26,34 +22,9 @@ function worst(checks) {
 	return "passing";
 }
 
-/*
- * A list that can be filtered; what is typed is part of the view's link.  Returns
- * the function that takes new data; its again() draws what cells find elsewhere.
- */
-function listView(v, title, what, columns, { matches, key, more, extra = [] }) {
-	const field = el("input", { type: "search", id: "filter", autocomplete: "off", value: v.params.get("filter"),
-		oninput: () => { v.remember("filter", field.value); draw(); } });
-	const asking = el("p", { class: "dim asking" }, "Loading …");
-	const rows = list(columns, key, v.signal, more);
-	let data = null;
-
-	rows.element.hidden = true;
-	v.main.append(el("h1", {}, title),
-		el("form", { class: "tools", role: "search", onsubmit: e => e.preventDefault() },
-			el("label", { for: "filter" }, "Filter ", field), extra),
-		asking, rows.element);
-
-	function draw() {
-		if (data === null)
-			return;
-		const want = field.value.trim().toLowerCase();
-		const some = want === "" ? data : data.filter(r => matches(r).toLowerCase().includes(want));
-
-		asking.remove();
-		rows.element.hidden = false;
-		rows.set((want ? some.length + " of " : "") + count(data.length, ...what), some);
-	}
-	return Object.assign(all => { data = all; draw(); }, { again: rows.again });
+/* Buttons depend on which agent this is, and a new token can reveal that. */
+function onIdentified(v, fn) {
+	addEventListener("identified", fn, { signal: v.signal });
 }
 
 /* ---- services ---- */
@@ -67,22 +38,25 @@ function summary(s) {
 	return state(status(s), n > 0 ? n + " " + status(s) : undefined);
 }
 
-function services(v) {
+export function services(v) {
 	if (v.rest.length > 0)
 		return service(v, v.rest.join("/"));
-	const take = listView(v, "Services", ["service"], [
-		{ name: "Service", cell: s => el("a", { href: hash("services", s.Name) }, s.Name) },
-		{ name: "Health", cell: summary },
-		DAY,
-		{ name: "Instances", n: true, cell: s => s.InstanceCount },
-		{ name: "Tags", cell: s => tags(s.Tags) },
-	], {
-		key: s => s.Name, matches: s => s.Name + " " + (s.Tags || []).join(" "),
+	v.main.append(heading({ title: "Services" }));
+	const rows = filteredList(v, {
+		noun: "service", key: s => s.Name, matches: s => s.Name + " " + (s.Tags || []).join(" "),
 		more: s => dayOfService(s.Name, s.Nodes, status(s), s.InstanceCount),
+		none: "No services are registered, or you do not have permission to read them.",
+		columns: [
+			{ name: "Service", cell: s => el("a", { href: hash("services", s.Name) }, s.Name) },
+			{ name: "Health", cell: summary },
+			DAY,
+			{ name: "Instances", n: true, cell: s => s.InstanceCount },
+			{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
+		],
 	});
 	const bad = new Map();
 
-	followDays(v, take.again);
+	followDays(v, rows.redraw);
 	return follow(path("internal", "ui", "services"), all => {
 		for (const s of all) {
 			const was = bad.get(s.Name), now = s.ChecksCritical;
@@ -91,7 +65,7 @@ function services(v) {
 				v.say(s.Name + ": " + (now > 0 ? count(now, "check") + " critical" : "no critical checks"));
 			bad.set(s.Name, now);
 		}
-		take(all);
+		rows.set(all);
 	}, v);
 }
 
@@ -109,30 +83,33 @@ function checkList(checks) {
 }
 
 function service(v, name) {
-	const take = listView(v, name, ["instance"], [
-		{ name: "Instance", cell: i => i.Service.ID },
-		{ name: "Health", cell: i => state(worst(i.Checks)) },
-		{ name: "Last 24 hours", cell: i => strip(i.more[1]) },
-		{ name: "Node", cell: i => el("a", { href: hash("nodes", i.Node.Node) }, i.Node.Node) },
-		{ name: "Address", cell: i => el("span", { class: "mono" }, address(i)) },
-		{ name: "Tags", cell: i => tags(i.Service.Tags) },
-		{ name: "Checks", cell: i => checkList(i.Checks) },
-	], {
-		key: i => i.Node.Node + "/" + i.Service.ID,
+	const day = el("p", { class: "timeline" });
+
+	v.main.append(heading({ title: name, parents: [["Services", "#/services"]] }), day);
+	const rows = filteredList(v, {
+		noun: "instance", key: i => i.Node.Node + "/" + i.Service.ID,
 		matches: i => [i.Service.ID, i.Node.Node, address(i), ...(i.Service.Tags || [])].join(" "),
-		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, worst(i.Checks))],
+		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, worst(i.Checks)), here.node],
+		none: "This service is not registered, or you do not have permission to read it.",
+		columns: [
+			{ name: "Instance", cell: i => [i.Service.ID, el("p", { class: "mono dim" }, address(i)),
+				el("p", { class: "tags" }, tags(i.Service.Tags))] },
+			{ name: "Node", cell: i => el("a", { href: hash("nodes", i.Node.Node) }, i.Node.Node) },
+			{ name: "Health", cell: i => [state(worst(i.Checks)), el("p", {}, strip(i.more[1]))] },
+			{ name: "Checks", wide: true, cell: i => checkList(i.Checks) },
+			{ name: "", cell: i => el("div", { class: "stack" }, instanceActions(i.Node.Node, i.Service.ID, i.Checks)) },
+		],
 	});
-	const day = el("p", {});
 	let all = [];
 
 	function drawDay() {
 		put(day, all.length === 0 ? [] : stripAndWords(dayOfService(name, all.map(i => i.Node.Node),
 			worst(all.flatMap(i => i.Checks)), all.length)));
 	}
-	v.main.querySelector("h1").after(day);
-	followRuns(v, take.again);
-	followDays(v, () => { take.again(); drawDay(); });
-	return follow(path("health", "service", name), now => { all = now; take(all); drawDay(); }, v);
+	onIdentified(v, rows.redraw);
+	followRuns(v, rows.redraw);
+	followDays(v, () => { rows.redraw(); drawDay(); });
+	return follow(path("health", "service", name), now => { all = now; rows.set(all); drawDay(); }, v);
 }
 
 function address(i) {
@@ -144,26 +121,32 @@ function address(i) {
 
 /* ---- nodes ---- */
 
-function nodes(v) {
+export function nodes(v) {
 	if (v.rest.length > 0)
 		return node(v, v.rest.join("/"));
-	const take = listView(v, "Nodes", ["node"], [
-		{ name: "Node", cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
-		{ name: "Health", cell: n => state(status(n)) },
-		DAY,
-		{ name: "Address", cell: n => el("span", { class: "mono" }, n.Address) },
-		{ name: "Services", cell: n => n.Services.join(", ") },
-	], { key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, status(n)) });
+	v.main.append(heading({ title: "Nodes" }));
+	const rows = filteredList(v, {
+		noun: "node", key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, status(n)),
+		none: "You do not have permission to read any nodes.",
+		columns: [
+			{ name: "Node", cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
+			{ name: "Health", cell: n => state(status(n)) },
+			DAY,
+			{ name: "Address", cell: n => el("span", { class: "mono" }, n.Address) },
+			{ name: "Services", wide: true, cell: n => tags([...new Set(n.Services)]) },
+		],
+	});
 
-	followDays(v, take.again);
-	return follow(path("internal", "ui", "nodes"), take, { ...v, params: { summary: "" } });
+	followDays(v, rows.redraw);
+	return follow(path("internal", "ui", "nodes"), rows.set, { ...v, params: { summary: "" } });
 }
 
 function node(v, name) {
-	const at = el("div", {}), day = el("p", {}), checks = el("div", {});
+	const at = el("div", {}, loading()), day = el("p", { class: "timeline" }), checks = el("div", { class: "card" });
+	const top = heading({ title: name, parents: [["Nodes", "#/nodes"]] });
 	let last = null;
 
-	v.main.append(el("h1", {}, name), day, at);
+	v.main.append(top, at);
 	/* Its own agent alone knows more of the checks than their state. */
 	function drawChecks() {
 		if (last === null)
@@ -176,39 +159,44 @@ function node(v, name) {
 	function drawDay() {
 		put(day, last === null ? [] : stripAndWords(dayOfNode(last.Node, worst(last.Checks))));
 	}
-	followRuns(v, drawChecks);
-	followDays(v, drawDay);
-	return follow(path("internal", "ui", "node", name), n => {
+	function draw(n) {
+		const meta = Object.entries(n?.Meta || {}).filter(m => m[1] !== "");
+
 		last = n;
 		drawDay();
-		if (n === null) {
-			put(at, el("p", { class: "error" }, "No node with this name is registered."));
-			return;
-		}
 		drawChecks();
-		put(at, el("p", {}, state(worst(n.Checks)), " ", el("span", { class: "mono" }, n.Address)),
-			table(count(n.Services.length, "service"), [
+		put(top.querySelector(".buttons"), n === null ? [] : nodeActions(n.Node, n.Checks));
+		put(at, n === null ? emptyState("Node not found", "No node with this name is registered, or you do not have permission to read it.") : [
+			facts([["Health", state(worst(n.Checks))], ["Address", el("span", { class: "mono" }, n.Address)],
+				["Metadata", tags(meta.map(m => m.join("=")))]]),
+			day, el("h2", {}, "Services"),
+			n.Services.length === 0 ? el("p", { class: "dim" }, "This node has no services.") : table(count(n.Services.length, "service"), [
 				{ name: "Service", cell: s => el("a", { href: hash("services", s.Service) }, s.Service) },
 				{ name: "ID", cell: s => s.ID },
 				{ name: "Port", n: true, cell: s => s.Port || "" },
-				{ name: "Tags", cell: s => tags(s.Tags) },
+				{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
+				{ name: "", cell: s => instanceActions(n.Node, s.ID, n.Checks) },
 			], n.Services),
-			el("h2", {}, "Checks"), checks,
-			el("h2", {}, "Metadata"), table("Key/value pairs set on the node", [
-				{ name: "Key", cell: m => m[0] }, { name: "Value", cell: m => m[1] },
-			], Object.entries(n.Meta || {})));
-	}, v);
+			el("h2", {}, "Checks"), n.Checks.length === 0 ? el("p", { class: "dim" }, "This node has no health checks.") : checks]);
+	}
+	followRuns(v, drawChecks);
+	followDays(v, drawDay);
+	onIdentified(v, () => last !== null && draw(last));
+	return follow(path("internal", "ui", "node", name), draw, v);
 }
 
 /* ---- checks ---- */
 
-async function checks(v) {
+export async function checks(v) {
 	const chosen = v.params.get("status");
-	const choice = el("select", { id: "status", onchange: () => v.go("status", choice.value) },
-		["any", "critical", "warning", "passing"].map(s => el("option", { value: s, selected: s === (chosen || "any") }, s)));
-	const take = listView(v, "Checks", ["check"], CHECKS, {
-		key: checkKey, more: since, extra: el("label", { for: "status" }, "Status ", choice),
+	const choice = select("status", ["any", "critical", "warning", "passing"], chosen || "any");
+
+	choice.addEventListener("change", () => v.go("status", choice.value));
+	v.main.append(heading({ title: "Checks" }));
+	const rows = filteredList(v, {
+		noun: "check", columns: CHECKS, key: checkKey, more: since, tools: el("label", { for: "status" }, "Status ", choice),
 		matches: c => [c.Name, c.Node, c.ServiceName, c.Output].join(" "),
+		none: "No health checks that you can read have this status.",
 	});
 	const order = { critical: 0, warning: 1, passing: 2 };
 	const sums = chosen ? [] :
@@ -219,139 +207,50 @@ async function checks(v) {
 		return;
 	if (total > CHECKS_MANY) {
 		choice.value = "critical";
-		v.main.querySelector("h1").after(el("p", { class: "dim" },
+		v.main.querySelector(".heading").after(notice("info",
 			"There are " + count(total, "check") + ". Select a status to load others than the critical ones."));
 	}
-	followRuns(v, take.again);
+	followRuns(v, rows.redraw);
 	await follow(path("health", "state", total > CHECKS_MANY ? "critical" : chosen || "any"),
-		all => take(all.sort((a, b) => order[a.Status] - order[b.Status] || compare(a.Node, b.Node))), v);
-}
-
-/* ---- keys ---- */
-
-/* Every folder above a key, as links. */
-function trail(key) {
-	const parts = key.split("/").slice(0, key.endsWith("/") ? -2 : -1);
-
-	return el("p", {}, el("a", { href: "#/kv" }, "All keys"),
-		parts.map((p, i) => [" / ", el("a", { href: hash("kv", parts.slice(0, i + 1).join("/") + "/") }, p)]));
-}
-
-function kv(v) {
-	const key = v.rest.join("/");
-
-	return key === "" || key.endsWith("/") ? folder(v, key) : value(v, key);
-}
-
-function folder(v, prefix) {
-	const name = el("input", { id: "name", required: true });
-	const take = listView(v, prefix || "Keys", ["key"], [
-		{ name: "Key", cell: k => el("a", { href: hash("kv", k) }, k.slice(prefix.length) || k) },
-	], { key: k => k, matches: k => k, extra: el("label", { for: "name" }, "New key ", name) });
-
-	v.main.querySelector("h1").after(trail(prefix));
-	v.main.querySelector("form").append(el("button", {}, "Create"));
-	v.main.querySelector("form").addEventListener("submit", () => {
-		location.hash = hash("kv", prefix + name.value);
-	});
-	return follow(path("kv", prefix), k => take(k || []), { ...v, params: { keys: "", separator: "/" } });
-}
-
-/* The text of a value, or null where its bytes are no UTF-8. */
-function textOf(base64) {
-	const bytes = Uint8Array.from(atob(base64 || ""), c => c.charCodeAt(0));
-
-	try {
-		return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
-	} catch {
-		return null;
-	}
-}
-
-function value(v, key) {
-	const text = el("textarea", { id: "value", spellcheck: "false", oninput: () => { changed = true; } });
-	const facts = el("p", { class: "dim asking" }, "Loading …");
-	const done = el("p", { role: "status" });
-	let latest = null, modified = 0, changed = false;
-
-	/* What is now there, and its index, unless something else is being typed. */
-	function load() {
-		const now = latest === null ? "" : textOf(latest.Value);
-
-		text.disabled = now === null;
-		text.value = now === null ? "" : now;
-		modified = latest === null ? 0 : latest.ModifyIndex;
-		changed = false;
-	}
-	/* Written only if nobody else has since typing began: its index is sent along. */
-	async function save(e) {
-		e.preventDefault();
-		const body = text.value;
-
-		await answered(async () => {
-			if (!await send("PUT", path("kv", key), { params: { cas: modified }, body }))
-				return "Not saved: another client changed this key. Select Reload to see the current value.";
-			changed = text.value !== body;
-			return "Saved.";
-		});
-	}
-	async function remove() {
-		if (confirm("Delete " + key + "?"))
-			await answered(async () => await send("DELETE", path("kv", key), { params: { cas: modified } }) ?
-				"Deleted." : "Not deleted: another client changed this key. Select Reload to see the current value.");
-	}
-	async function answered(fn) {
-		done.className = "";
-		try {
-			done.textContent = await fn();
-		} catch (e) {
-			done.className = "error";
-			done.textContent = e.message;
-		}
-	}
-
-	v.main.append(el("h1", {}, key), trail(key), facts,
-		el("form", { onsubmit: save }, el("label", { for: "value" }, "Value"), text,
-			el("p", { class: "tools" }, el("button", {}, "Save"),
-				el("button", { type: "button", onclick: load }, "Reload"),
-				el("button", { type: "button", class: "danger", onclick: remove }, "Delete"))),
-		done);
-	return follow(path("kv", key), rows => {
-		const row = rows === null ? null : rows[0];
-
-		latest = row;
-		if (!changed)
-			load();
-		put(facts, row === null ? "This key does not exist. Select Save to create it." : [
-			"Modify index " + row.ModifyIndex + ", flags " + row.Flags,
-			row.Session ? [", locked by session ", el("code", {}, row.Session)] : "",
-			textOf(row.Value) === null ? ". The value is binary (" + count(atob(row.Value).length, "byte") + ") and cannot be displayed." : ".",
-		]);
-	}, v);
+		all => rows.set(all.sort((a, b) => order[a.Status] - order[b.Status] || compare(a.Node, b.Node))), v);
 }
 
 /* ---- members, servers ---- */
 
 const MEMBER = ["none", "alive", "leaving", "left", "failed"];
 
-function members(v) {
-	const take = listView(v, "Members", ["member"], [
-		{ name: "Member", cell: m => el("a", { href: hash("nodes", m.Name) }, m.Name) },
-		{ name: "Status", cell: m => state(MEMBER[m.Status] || "none") },
-		{ name: "Address", cell: m => el("span", { class: "mono" }, m.Addr + ":" + m.Port) },
-		{ name: "Type", cell: m => m.Tags.role !== "consul" ? "client" : m.Tags.nonvoter ? "read replica" : "server" },
-		{ name: "Build", cell: m => (m.Tags.build || "").replace(/:$/, "") },
-		{ name: "Datacenter", cell: m => m.Tags.dc || "" },
-	], { key: m => m.Name, matches: m => [m.Name, m.Addr, MEMBER[m.Status], m.Tags.role].join(" ") });
+/* disco's build tag is "1.8.7:disco0.5.0", and Consul's has a commit after the colon. */
+export function software({ role, build }) {
+	const [, consul, disco] = /^([^:]*)(?::disco(.*))?/.exec(build || "");
 
-	return follow(path("agent", "members"), all => take(all.sort((a, b) => compare(a.Name, b.Name))),
+	if (disco !== undefined)
+		return ("disco " + disco).trim();
+	return role === "consul" || role === "node" ? ("Consul " + consul).trim() : "unknown";
+}
+
+export function members(v) {
+	v.main.append(heading({ title: "Members", summary: "The agents in this agent's gossip pool." }));
+	const rows = filteredList(v, {
+		noun: "member", key: m => m.Name, matches: m => [m.Name, m.Addr, MEMBER[m.Status], m.Tags.role, software(m.Tags)].join(" "),
+		none: "You do not have permission to read any nodes.",
+		columns: [
+			{ name: "Member", cell: m => el("a", { href: hash("nodes", m.Name) }, m.Name) },
+			{ name: "Status", cell: m => state(MEMBER[m.Status] || "none") },
+			{ name: "Address", cell: m => el("span", { class: "mono" }, m.Addr + ":" + m.Port) },
+			{ name: "Type", cell: m => m.Tags.role !== "consul" ? "client" : m.Tags.nonvoter ? "read replica" : "server" },
+			{ name: "Software", cell: m => software(m.Tags) },
+			{ name: "Datacenter", cell: m => m.Tags.dc || "" },
+		],
+	});
+
+	return follow(path("agent", "members"), all => rows.set(all.sort((a, b) => compare(a.Name, b.Name))),
 		{ ...v, every: POLL_MS });
 }
 
-function servers(v) {
-	const raft = el("div", {}), health = el("div", {}), daemons = el("div", {});
+export function servers(v) {
+	const raft = el("div", {}, loading()), health = el("div", {}, loading()), daemons = el("div", {}, loading());
 
-	v.main.append(el("h1", {}, "Servers"), el("h2", {}, "Raft"), raft, el("h2", {}, "Autopilot"), health,
+	v.main.append(heading({ title: "Servers" }), el("h2", {}, "Raft"), raft, el("h2", {}, "Autopilot"), health,
 		el("h2", {}, "This agent's processes"), daemons);
 	follow(path("operator", "raft", "configuration"), c => put(raft, table(
 		count(c.Servers.length, "server") + " in the Raft configuration", [
@@ -359,7 +258,7 @@ function servers(v) {
 			{ name: "Role", cell: s => s.Leader ? "leader" : "follower" },
 			{ name: "Voter", cell: s => s.Voter ? "yes" : "no" },
 			{ name: "Address", cell: s => el("span", { class: "mono" }, s.Address) },
-			{ name: "ID", cell: s => el("span", { class: "mono" }, s.ID) },
+			{ name: "ID", wide: true, cell: s => el("span", { class: "mono" }, s.ID) },
 		], c.Servers)), { ...v, every: SLOW_POLL_MS });
 	follow(path("operator", "autopilot", "health"), h => put(health, table(
 		(h.Healthy ? "All servers are healthy. " : "Some servers are unhealthy. ") +
@@ -377,8 +276,6 @@ function servers(v) {
 		{ name: "User", cell: d => d.User },
 		{ name: "Restarts", n: true, cell: d => d.Restarts },
 		{ name: "Memory", n: true, cell: d => (d.Memory / MB).toFixed(1) + " MB" },
-		{ name: "Sandbox", cell: d => d.Sandbox },
+		{ name: "Sandbox", wide: true, cell: d => d.Sandbox },
 	], s.Daemons)), { ...v, every: SLOW_POLL_MS });
 }
-
-export const VIEWS = { now, services, nodes, map, checks, kv, members, servers };

@@ -10,6 +10,7 @@ import sys
 sys.path.append("tests")
 import told
 from chromium import Browser, call
+from page_audit import audit
 
 ATTACK = "<img src=x onerror=document.title='owned'>"
 
@@ -22,72 +23,14 @@ def within(what, fn):
     told.within(what, fn, lambda: "the page: %r" % b.text()[:600])
 
 
-# What somebody who cannot see, or has no mouse, needs of every view.
-OUTLINE = """
-const wrong = [], main = document.getElementById("main");
-if (document.querySelectorAll("h1").length !== 1) wrong.push("h1");
-if (document.documentElement.lang === "") wrong.push("lang");
-for (const t of document.querySelectorAll("table")) {
-	if (t.caption === null || t.caption.textContent.trim() === "") wrong.push("caption");
-	for (const h of t.querySelectorAll("th")) if (!h.scope) wrong.push("scope");
-}
-for (const f of document.querySelectorAll("input, select, textarea"))
-	if (f.labels.length === 0 || f.labels[0].textContent.trim() === "") wrong.push("label of " + f.id);
-for (const e of document.querySelectorAll("a, button, summary"))
-	if (e.innerText.trim() === "" && e.offsetParent !== null) wrong.push("name of " + e.outerHTML);
-for (const s of document.querySelectorAll("svg"))
-	if (s.getAttribute("role") !== "img" || !s.getAttribute("aria-label")) wrong.push("name of a drawing");
-const ids = [...document.querySelectorAll("[id]")].map(e => e.id);
-if (new Set(ids).size !== ids.length) wrong.push("ids");
-return wrong;
-"""
-# WCAG 2: the contrast with what is behind it is 4.5 or more for every text, those of
-# page.css among them, and 3 for the edge of a field and for what is drawn.
-CONTRAST = """
-function parts(c) { return c.match(/[0-9.]+/g).map(Number); }
-function light([r, g, b]) {
-	const f = v => (v /= 255) <= .03928 ? v / 12.92 : ((v + .055) / 1.055) ** 2.4;
-	return .2126 * f(r) + .7152 * f(g) + .0722 * f(b);
-}
-function behind(e) {
-	for (; e !== null; e = e.parentElement) {
-		const c = parts(getComputedStyle(e).backgroundColor);
-		if (c.length === 3 || c[3] === 1) return c;
-	}
-	return [255, 255, 255];
-}
-const wrong = new Set();
-function see(e, what, colour, at, least) {
-	const [a, b] = [light(parts(colour)), light(behind(at))].sort((x, y) => y - x);
-	if ((a + .05) / (b + .05) < least) wrong.add(what + " of " + e.tagName + "." + e.getAttribute("class"));
-}
-for (const e of document.querySelectorAll("body *")) {
-	const style = getComputedStyle(e), before = getComputedStyle(e, "::before"), drawn = e instanceof SVGElement;
-	if ([...e.childNodes].some(n => n.nodeType === 3 && n.data.trim() !== ""))
-		see(e, "text", drawn ? style.fill : style.color, e, 4.5);
-	if (before.content !== "none") see(e, "label", before.color, e, 4.5);
-	if (e.matches("input, select, textarea, button")) see(e, "edge", style.borderTopColor, e.parentElement, 3);
-	if (e.matches("path")) see(e, "colour", style.fill === "none" ? style.stroke : style.fill, e, 3);
-}
-return [...wrong];
-"""
-
-
 def views():
     for view, word in (("now", "No services or nodes are failing"), ("map", "from node2"), ("services", "web"), ("nodes", "node2"), ("checks", "serf"), ("kv", "Keys"),
-                       ("members", "alive"), ("servers", "gossipd"), ("services/web", "8080"), ("nodes/node2", "web")):
+                       ("members", "disco 0."), ("servers", "gossipd"), ("services/web", "8080"), ("nodes/node2", "web"),
+                       ("search", "node2"), ("tokens", "Access control is disabled"), ("no/such/view", "Page not found")):
         b.go("/ui/#/" + view)
         b.reload()
         within("%s is shown" % view, lambda: word.lower() in b.text().lower() and "Loading" not in b.text())
-        wrong = b.js(OUTLINE)
-        told.told(wrong == [], "%s can be read aloud" % view, wrong)
-        for width, height in (360, 740), (400, 800), (1200, 900):
-            b.size(width, height)
-            told.told(b.js("return document.documentElement.scrollWidth <= innerWidth"), "%s fits into %d pixels" % (view, width))
-            for scheme in ("light", "dark") if width != 360 else ():
-                b.scheme(scheme)
-                wrong = b.js(CONTRAST)
-                told.told(wrong == [], "%s: contrast, %s, %d pixels" % (view, scheme, width), wrong)
+        audit(b, view)
 
 
 # Rows of a day, the oldest first: hours ago, from, to, and what differs from a
@@ -163,6 +106,16 @@ def rows():
             });
         """, row)
         told.told(got == [True, True, same], "a long list: " + what, got)
+
+
+def functions():
+    got = b.js("""return import("/ui/views.js").then(views => arguments[0].map(views.software))""", [
+        {"role": "consul", "build": "1.8.7:disco0.4.0"}, {"role": "node", "build": "1.16.4:349cec17"}, {"role": "web"}])
+    told.told(got == ["disco 0.4.0", "Consul 1.16.4", "unknown"], "members are told apart by their software", got)
+    got = b.js("""return import("/ui/diff.js").then(diff => arguments[0].map(pair =>
+        diff.diffLines(...pair).map(line => line.join("")).join("|")))""",
+               [["a\nb\nc\nd", "x\nb\nd\ne"], ["", "a"], ["a\na", "a"], ["a", "a\n"]])
+    told.told(got == ["-a|+x| b|-c| d|+e", "+a", " a|-a", " a|+"], "a diff keeps the common lines", got)
 
 
 def live(pid):
@@ -288,6 +241,7 @@ try:
     own()
     days()
     rows()
+    functions()
     many()
     live(int(open(sys.argv[1]).read()))
     foreign = b.js("return performance.getEntriesByType('resource').map(e => e.name)"

@@ -1,0 +1,62 @@
+/*
+ * The findings of "discoctl doctor": the conditions of this agent and of the
+ * servers, worst first.
+ */
+import { follow, here, isHome, path } from "./api.js";
+import { count, el, put, state, time } from "./dom.js";
+import { facts, loading, notice } from "./widgets.js";
+
+const POLL_MS = 10000;
+
+/**
+ * @typedef {object} Condition
+ * @property {"critical" | "warning" | "notice"} Severity
+ * @property {string} Node
+ * @property {string} Subject
+ * @property {string} Summary
+ * @property {string} Evidence
+ * @property {string} Guess
+ * @property {string} Fix
+ * @property {string} Since
+ */
+
+/** @typedef {{ Conditions: Condition[], NotChecked?: { Check: string, Reason: string }[] }} Report */
+
+/** @param {Condition} c @returns {HTMLElement} */
+function card(c) {
+	return el("li", { class: "card" },
+		el("h3", {}, state(c.Severity), " ", c.Summary),
+		el("p", { class: "dim" }, [c.Node, c.Subject].filter(Boolean).join(" · "),
+			Date.parse(c.Since) > 0 ? [" · since ", time(c.Since)] : null),
+		facts([["Evidence", c.Evidence], ["Possible cause", c.Guess], ["Fix", c.Fix]]));
+}
+
+/** @param {Report} report @returns {import("./widgets.js").Content} */
+function show({ Conditions, NotChecked }) {
+	const skipped = NotChecked ?? [];
+
+	return [
+		Conditions.length > 0 ? el("ul", { class: "cards findings" }, Conditions.map(card)) :
+			skipped.length > 0 ? notice("info", "The checks that could run found no problems.") :
+				el("p", { class: "card" }, state("healthy"), " No problems were found with this agent or the servers."),
+		skipped.length === 0 ? null : el("details", { open: true },
+			el("summary", {}, count(skipped.length, "check") + " could not run"),
+			el("ul", {}, skipped.map(s => el("li", {}, s.Check + ": " + s.Reason)))),
+	];
+}
+
+/** @param {import("./widgets.js").View} v @param {HTMLElement} section */
+export function showConditions(v, section) {
+	const place = el("div", {}, loading());
+
+	section.append(el("h2", {}, "Diagnostics" + (isHome() ? "" : " of " + (here.datacenter || "this agent's datacenter"))), place);
+	follow(path("disco", "conditions"), (/** @type {Report | null} */ report) =>
+		put(place, report === null ? notice("info", "This agent has no diagnostics.") : show(report)), {
+		signal: v.signal,
+		params: { cluster: "", dc: "" },
+		every: POLL_MS,
+		aside: true,
+		failed: (/** @type {Error & { status?: number }} */ error) => put(place, notice("info", error.status === 403 ?
+			"Diagnostics need a token with agent:read." : "Could not load the diagnostics: " + error.message)),
+	});
+}

@@ -1,0 +1,236 @@
+/*
+ * The editor of a key's value.
+ *
+ * Every write is a check-and-set against the version that the edit began with.  If
+ * another client writes first, the editor keeps the user's text and shows both.
+ */
+import { chosen, path, send, watch } from "./api.js";
+import { actionDialog, failure } from "./dialog.js";
+import { showDiff } from "./diff.js";
+import { count, el, put } from "./dom.js";
+import { requireToken } from "./token.js";
+import { bytesOf, decodeValue, encodeValue } from "./value.js";
+import { button, code, facts, field, loading, notice, textarea } from "./widgets.js";
+
+/**
+ * @typedef {object} Entry A key as the API returns it.
+ * @property {string | null} Value
+ * @property {string} Flags A 64-bit number; see exactFlags() in api.js.
+ * @property {string} [Session]
+ * @property {string} [TTL]
+ * @property {number} ModifyIndex
+ */
+
+/**
+ * @typedef {object} Edit
+ * @property {number} index The ModifyIndex that the edit began with; 0 for a new key.
+ * @property {string} flags
+ * @property {string} [ttl]
+ * @property {import("./value.js").Editable} original
+ */
+
+/**
+ * Unsaved edits by datacenter and key.  They outlast a visit to another view and
+ * a change of token, but not the page.
+ * @type {Map<string, Edit & { text: string }>}
+ */
+const drafts = new Map();
+
+addEventListener("beforeunload", e => {
+	if (drafts.size > 0)
+		e.preventDefault();
+});
+
+/** @param {Entry | null} entry @returns {Edit} */
+const editOf = entry => ({ index: entry?.ModifyIndex ?? 0, flags: entry?.Flags ?? "0", ttl: entry?.TTL, original: decodeValue(entry?.Value) });
+
+/**
+ * Returns why the UI does not change this key's value, or null if it does.
+ * @param {Entry | null} entry @returns {HTMLElement | null}
+ */
+export function writeRefusal(entry) {
+	if (entry?.Session)
+		return notice("warn", "This key is locked by session ", code(entry.Session),
+			". You can change its value after the lock is released.");
+	return null;
+}
+
+/** @param {string} key @param {Entry | null} entry @returns {import("./widgets.js").Content} */
+function describe(key, entry) {
+	if (entry === null && key.includes("\ufffd"))
+		return notice("warn", "This key was not found. Its name may not be valid UTF-8, and the UI cannot open such a key.");
+	if (entry === null)
+		return notice("info", "This key does not exist. Select Save to create it.");
+	return [facts([["Size", count(bytesOf(entry.Value ?? "").length, "byte")], ["Modify index", entry.ModifyIndex],
+		["Flags", entry.Flags], ["TTL", entry.TTL && entry.TTL + ", restarted by each save"]]), writeRefusal(entry)];
+}
+
+const HINTS = {
+	text: "",
+	crlf: "The lines of this value end in CR LF, and are saved that way.",
+	base64: "This value is binary or has mixed line endings, so it is shown and edited as Base64.",
+};
+
+/** @param {import("./widgets.js").View} v @param {string} key */
+export function keyEditor(v, key) {
+	const id = chosen() + "\n" + key, where = path("kv", key);
+	const area = textarea("value"), valueField = field("Value", area, " ");
+	const about = el("div", {}, loading()), conflict = el("div", { id: "conflict" }), result = el("div", { role: "status" });
+	const save = el("button", { class: "primary" }, "Save");
+	const discard = button("Discard changes", reset), remove = button("Delete", confirmDelete, "danger");
+	const form = el("form", { hidden: true, onsubmit }, valueField, el("div", { class: "buttons" }, save, discard, remove));
+	/** @type {Entry | null} */
+	let stored = null;
+	let edit = editOf(null), saving = false;
+
+	const isDirty = () => area.value !== edit.original.text;
+
+	function keepDraft() {
+		if (isDirty())
+			drafts.set(id, { ...edit, text: area.value });
+		else
+			drafts.delete(id);
+	}
+
+	function drawConflict() {
+		const current = editOf(stored);
+
+		if (saving || current.index === edit.index)
+			return put(conflict);
+		put(conflict, notice("warn",
+			el("h2", {}, "Another client " + (stored === null ? "deleted" : "changed") + " this key while you were editing it"),
+			el("p", {}, "Your text is not saved. These are its differences from the current value:"),
+			showDiff(current.original.text, area.value),
+			writeRefusal(stored) ? null : button("Overwrite with my text", confirmOverwrite, "danger")));
+	}
+
+	function draw() {
+		form.hidden = stored === null && key.includes("\ufffd");
+		save.disabled = writeRefusal(stored) !== null;
+		area.readOnly = save.disabled && !isDirty();
+		discard.disabled = !isDirty() && edit.index === editOf(stored).index;
+		remove.hidden = stored === null;
+		put(valueField.querySelector(".hint"), HINTS[edit.original.format]);
+		put(about, describe(key, stored));
+		drawConflict();
+	}
+
+	function reset() {
+		edit = editOf(stored);
+		area.value = edit.original.text;
+		keepDraft();
+		put(result);
+		draw();
+		area.focus();
+	}
+
+	/** @param {Entry[] | null} entries */
+	function onChange(entries) {
+		const draft = form.hidden ? drafts.get(id) : undefined;
+
+		if (draft !== undefined) {
+			edit = draft;
+			area.value = draft.text;
+		}
+		stored = entries?.[0] ?? null;
+		const current = editOf(stored), { text, format } = current.original;
+
+		if (!isDirty()) {
+			edit = current;
+			if (area.value !== text)
+				area.value = text;
+		} else if (stored !== null && format === edit.original.format && (text === edit.original.text || text === area.value))
+			edit = current;		/* no value would be lost by saving */
+		keepDraft();
+		draw();
+	}
+
+	/**
+	 * Writes the text if the key still has that index.  The flags and the TTL stay as they are.
+	 * @param {number} index @returns {Promise<boolean>}
+	 */
+	async function write(index) {
+		const value = { text: area.value, format: edit.original.format }, before = edit;
+		const { flags, ttl } = stored === null ? edit : editOf(stored);
+		const route = ttl ? path("disco", "kv", "expiring", key) : where;
+		/* If the watch has reported the write already, the edit is up to date. */
+		const markSaved = () => {
+			if (edit === before)
+				edit = { index, flags, ttl, original: value };
+			keepDraft();
+		};
+
+		saving = true;
+		try {
+			if (!await send("PUT", route, { params: { cas: index, flags, ...ttl && { ttl } }, body: encodeValue(value) }))
+				return false;
+			markSaved();
+			return true;
+		} finally {
+			await refresh();
+			saving = false;
+			draw();
+		}
+	}
+
+	/** @param {Event} e */
+	async function onsubmit(e) {
+		e.preventDefault();
+		if (saving)
+			return;
+		put(result);
+		try {
+			await requireToken();
+			put(result, await write(edit.index) ? notice("ok", "Saved.") :
+				notice("bad", "Not saved: another client changed this key first."));
+		} catch (error) {
+			if (error instanceof Error)
+				error.message = "Not saved: " + error.message;
+			put(result, failure(error));
+		}
+	}
+
+	function confirmOverwrite() {
+		const current = editOf(stored);
+
+		actionDialog({
+			title: "Overwrite the other client's change?",
+			body: showDiff(current.original.text, area.value),
+			label: "Overwrite",
+			danger: true,
+			async run() {
+				if (!await write(current.index))
+					throw new Error("Not saved: the key has changed again. Select Cancel to see the new value.");
+				put(result);
+				return "Saved " + key + ".";
+			},
+		});
+	}
+
+	function confirmDelete() {
+		const cas = editOf(stored).index;
+
+		actionDialog({
+			title: "Delete this key?",
+			body: el("p", {}, "This deletes ", code(key), ".", stored?.Session ? " The session that holds its lock loses the lock." : ""),
+			label: "Delete",
+			danger: true,
+			async run() {
+				if (!await send("DELETE", where, { params: { cas } }))
+					throw new Error("Not deleted: another client has changed this key. Select Cancel to see the new value.");
+				await refresh();
+				reset();
+				return "Deleted " + key + ".";
+			},
+		});
+	}
+
+	area.addEventListener("input", () => {
+		keepDraft();
+		put(result);
+		discard.disabled = false;
+		drawConflict();
+	});
+	v.main.append(about, form, result, conflict);
+	const refresh = watch(where, onChange, v);
+}

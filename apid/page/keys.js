@@ -1,0 +1,107 @@
+/*
+ * The key/value store: folders, new keys, and the frame of a key's page.
+ */
+import { get, path, send, watch } from "./api.js";
+import { actionDialog } from "./dialog.js";
+import { count, el, hash, put } from "./dom.js";
+import { keyEditor } from "./editor.js";
+import { keyHistory } from "./versions.js";
+import { button, code, field, filteredList, heading, input, textarea } from "./widgets.js";
+
+/** @typedef {import("./widgets.js").View} View */
+
+/**
+ * Returns the address of a key's value.  A folder can have a value too.
+ * @param {string} key @returns {string}
+ */
+export const keyAddress = key => hash("kv", key) + (key.endsWith("/") ? "?tab=value" : "");
+
+/** @param {string} key @returns {import("./widgets.js").Heading} */
+function headingOf(key) {
+	/** @type {string[]} */
+	const parts = key.match(/[^/]*\/|[^/]+$/g) ?? [];
+	/** @type {[string, string][]} */
+	const folders = parts.slice(0, -1).map((p, i) => [p.slice(0, -1) || "(empty)", hash("kv", parts.slice(0, i + 1).join(""))]);
+
+	return key === "" ? { title: "Keys" } : { title: parts[parts.length - 1], parents: [["Keys", "#/kv"], ...folders] };
+}
+
+/** @param {string} prefix */
+function createKey(prefix) {
+	const name = input("key-name", { required: true, value: prefix }), value = textarea("key-value");
+
+	actionDialog({
+		title: "New key",
+		body: [field("Key", name, "Slashes separate folders."), field("Value", value)],
+		label: "Create",
+		async run() {
+			const key = name.value;
+
+			if (/^\/|\/\/|(^|\/)\.\.?(\/|$)/.test(key))
+				throw new Error("A folder or key cannot be empty or be named \".\" or \"..\", because most clients cannot read such a key.");
+			if (!await send("PUT", path("kv", key), { params: { cas: 0 }, body: value.value }))
+				throw new Error("This key already exists. Choose another name, or open the key to edit it.");
+			location.hash = hash("kv", key);
+			return "Created " + key + ".";
+		},
+	});
+	name.setSelectionRange(prefix.length, prefix.length);
+}
+
+/** @param {string} prefix */
+async function deleteFolder(prefix) {
+	const keys = await get(path("kv", prefix), { params: { keys: "" } }).catch(() => null);
+
+	actionDialog({
+		title: "Delete this folder?",
+		body: el("p", {}, "This deletes every key that starts with ", code(prefix), ", including those in subfolders.",
+			keys === null ? "" : " The folder has " + count(keys.length, "key") + "."),
+		label: "Delete folder",
+		danger: true,
+		async run() {
+			await send("DELETE", path("kv", prefix), { params: { recurse: "" } });
+			location.hash = hash("kv", prefix.replace(/[^/]*\/$/, ""));
+			return "Deleted " + prefix + ".";
+		},
+	});
+}
+
+/** @param {View} v @param {string} prefix */
+function folder(v, prefix) {
+	const isFolder = (/** @type {string} */ k) => k !== prefix && k.endsWith("/");
+	const remove = button("Delete folder", () => deleteFolder(prefix), "danger");
+
+	remove.hidden = true;
+	v.main.append(heading({ ...headingOf(prefix), actions: [remove, button("New key", () => createKey(prefix), "primary")] }));
+	const rows = filteredList(v, {
+		noun: "key",
+		key: (/** @type {string} */ k) => k,
+		matches: k => k.slice(prefix.length),
+		none: "Select New key to create one.",
+		columns: [
+			{ name: "Name", wide: true, cell: k => el("a", { href: isFolder(k) ? hash("kv", k) : keyAddress(k) },
+				k.slice(prefix.length) || "(the folder's own value)") },
+			{ name: "Type", cell: k => el("span", { class: "dim" }, isFolder(k) ? "Folder" : "Key") },
+		],
+	});
+
+	watch(path("kv", prefix), (/** @type {string[] | null} */ keys) => {
+		remove.hidden = prefix === "" || keys === null;
+		rows.set([...keys?.filter(isFolder) ?? [], ...keys?.filter(k => !isFolder(k)) ?? []]);
+	}, { ...v, params: { keys: "", separator: "/" } });
+}
+
+/** @param {View} v */
+export function keys(v) {
+	const key = v.rest.join("/"), tab = v.params.get("tab");
+
+	if (key === "" || (key.endsWith("/") && tab === null))
+		return folder(v, key);
+	const tabs = el("nav", { class: "tabs", "aria-label": "Key" });
+	const history = tab === "history";
+
+	put(tabs, el("a", { href: keyAddress(key), "aria-current": !history && "true" }, "Value"),
+		el("a", { href: hash("kv", key) + "?tab=history", "aria-current": history && "true" }, "History"));
+	v.main.append(heading(headingOf(key)), tabs);
+	return history ? keyHistory(v, key) : keyEditor(v, key);
+}

@@ -1,0 +1,116 @@
+/*
+ * The history of a key: its versions, what each of them changed, and rollback.
+ */
+import { get, path, send, watch } from "./api.js";
+import { actionDialog, infoDialog, failure } from "./dialog.js";
+import { showDiff } from "./diff.js";
+import { el, put, time } from "./dom.js";
+import { writeRefusal } from "./editor.js";
+import { decodeValue } from "./value.js";
+import { button, code, emptyState, loading, notice } from "./widgets.js";
+
+const POLL_MS = 5000;
+const EXPANDED = 5;		/* versions whose changes are shown at first */
+
+/**
+ * @typedef {object} Version
+ * @property {number} ModifyIndex
+ * @property {string | null} Value
+ * @property {string} Flags
+ * @property {boolean} Deleted
+ * @property {string} [Time]
+ * @property {string} [Author]
+ * @property {boolean} Current
+ */
+
+/**
+ * @param {{ Value: string | null, Flags: string } | null | undefined} from
+ * @param {Version} to
+ * @returns {import("./widgets.js").Content}
+ */
+function changes(from, to) {
+	const [before, after] = [decodeValue(from?.Value), decodeValue(to.Value)];
+	const note = (/** @type {string} */ text) => el("p", { class: "dim" }, text);
+
+	return [
+		showDiff(before.text, after.text),
+		[before.format, after.format].includes("base64") ? note("Binary values are shown as Base64.") : null,
+		from?.Value && to.Value && (before.format === "crlf") !== (after.format === "crlf") ? note("The line endings differ.") : null,
+		!to.Deleted && to.Flags !== (from?.Flags ?? "0") ? note("Flags: " + (from?.Flags ?? 0) + " → " + to.Flags) : null,
+	];
+}
+
+/** @param {string} key @param {Version} version @param {() => Promise<void>} refresh */
+async function rollBack(key, version, refresh) {
+	let current;
+
+	try {
+		current = (await get(path("kv", key)))?.[0] ?? null;
+	} catch (error) {
+		return infoDialog("Cannot roll back", failure(error));
+	}
+	if (writeRefusal(current) !== null)
+		return infoDialog("Cannot roll back", writeRefusal(current));
+	const params = { index: version.ModifyIndex, cas: current?.ModifyIndex ?? 0 };
+
+	actionDialog({
+		title: "Roll back to version " + version.ModifyIndex + "?",
+		body: [el("p", {}, "This makes the following changes to ", code(key), ":"), changes(current, version),
+			current?.TTL ? notice("warn", "The key loses its TTL of " + current.TTL + ", and no longer expires.") : null],
+		label: "Roll back",
+		danger: true,
+		async run() {
+			if (!await send("PUT", path("disco", "kv", "rollback", key), { params }))
+				throw new Error("Not rolled back: another client has changed this key. Select Cancel to see the new version.");
+			await refresh();
+			return "Rolled back " + key + ".";
+		},
+	});
+}
+
+/** @param {string} key @param {() => Promise<void>} refresh */
+function purge(key, refresh) {
+	actionDialog({
+		title: "Purge the history of this key?",
+		body: el("p", {}, "This permanently deletes the previous versions of ", code(key), ". The current value stays."),
+		label: "Purge history",
+		danger: true,
+		async run() {
+			await send("DELETE", path("disco", "kv", "history", key));
+			await refresh();
+			return "Purged the history of " + key + ".";
+		},
+	});
+}
+
+/** @param {import("./widgets.js").View} v @param {string} key */
+export function keyHistory(v, key) {
+	const place = el("div", {}, loading());
+
+	/** @param {Version} version @param {number} i @param {Version[]} all */
+	function card(version, i, all) {
+		const previous = all[i + 1], written = Date.parse(version.Time ?? "");
+		const details = el("details", { open: i < EXPANDED }, el("summary", {}, previous ? "Changes" : "Value"));
+
+		details.addEventListener("toggle", () => details.append(el("div", {},
+			changes(previous?.Deleted ? null : previous, version))), { once: true });
+		return el("li", { class: "card" },
+			el("div", { class: "heading" },
+				el("div", {},
+					el("h2", {}, "Version " + version.ModifyIndex, " ",
+						version.Deleted ? el("span", { class: "tag" }, "deleted") :
+							version.Current ? el("span", { class: "tag" }, "current") : null),
+					el("p", { class: "dim" }, written > 0 ? time(written) : "Time unknown", version.Author ? " by " + version.Author : "")),
+				version.Current || version.Deleted ? null : button("Roll back", () => rollBack(key, version, refresh))),
+			details);
+	}
+
+	v.main.append(place);
+	const refresh = watch(path("disco", "kv", "history", key), (/** @type {Version[] | null} */ versions) => put(place,
+		versions === null ?
+			emptyState("No history", "The servers keep previous versions only below a prefix that has a retention rule. To add a rule, run ",
+				code("discoctl kv retention set PREFIX"), ".") :
+			[el("ol", { class: "cards" }, versions.map(card)),
+				el("div", { class: "buttons" }, button("Purge history", () => purge(key, refresh), "danger"))]),
+	{ ...v, every: POLL_MS });
+}

@@ -1,0 +1,479 @@
+"""
+Uses the actions of the web UI at 127.0.0.1:8500 in Chromium, and checks their effects
+through the API.
+
+page_actions.py SECRET PID FILE    a management token, node2's discod, node1's configuration
+"""
+import base64
+import http.client
+import json
+import os
+import signal
+import sys
+import time
+from urllib.parse import quote
+
+sys.path.append("tests")
+import told  # noqa: E402
+from chromium import Browser  # noqa: E402
+from page_audit import audit  # noqa: E402
+
+MANAGER, NODE2, CONFIG = sys.argv[1], int(sys.argv[2]), sys.argv[3]
+MARKUP = "<img src=x onerror=document.title='owned'>"
+FLAGS = 2 ** 64 - 1
+NARROW = """
+key_prefix "" { policy = "read" }
+key_prefix "app/" { policy = "write" }
+node_prefix "" { policy = "read" }
+service_prefix "" { policy = "read" }
+service "web" { policy = "write" }
+agent_prefix "" { policy = "read" }
+"""
+# The part of the page that takes input: the topmost dialog, or else the view.
+ACTIVE = """
+const active = document.querySelector("#login[open]") ?? document.querySelector("dialog[open]") ??
+  document.getElementById("main");
+"""
+
+
+def api(method, path, body=None):
+    """Returns the JSON of the response, or None for 404 and for an empty one."""
+    c = http.client.HTTPConnection("127.0.0.1", 8500, timeout=told.DEADLINE_S)
+    c.request(method, "/v1/" + path, json.dumps(body) if isinstance(body, dict) else body)
+    r = c.getresponse()
+    text = r.read()
+    c.close()
+    if r.status not in (200, 404):
+        raise OSError(f"{method} {path}: {r.status} {text}")
+    return json.loads(text) if text and r.status == 200 else None
+
+
+def entry(key):
+    return (api("GET", "kv/" + quote(key)) or [None])[0]
+
+
+def value(key):
+    found = entry(key)
+    return found and base64.b64decode(found["Value"] or "")
+
+
+def text():
+    return b.js(ACTIVE + "return active.innerText")
+
+
+def wait(what, fn):
+    """Waits for a step that is no check of its own."""
+    deadline = time.monotonic() + told.DEADLINE_S
+    while not fn():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"{what}; the page shows {text()[:600]!r}")
+        time.sleep(0.05)
+
+
+def shows(what, *parts):
+    told.within(what, lambda: all(p in text() for p in parts), lambda: text()[:600])
+
+
+def go(view):
+    """Returns after the view has replaced the previous one."""
+    b.js("document.querySelector('h1')?.classList.add('old')")
+    b.js("location.hash === arguments[0] ? dispatchEvent(new Event('hashchange')) :"
+         " location.hash = arguments[0]", "#/" + view)
+    wait(view, lambda: b.js("return document.querySelector('h1:not(.old)') !== null"))
+
+
+def press(label, row=None):
+    """Presses a visible button or link; with row, the one in the row with that text."""
+    wait("the button " + label, lambda: b.js(ACTIVE + """
+        const [label, row] = arguments;
+        const found = [...active.querySelectorAll("button:enabled:not([aria-busy]), a")].find(e =>
+          e.checkVisibility() && e.innerText === label &&
+          (row === null || e.closest("tr, li")?.innerText.includes(row)));
+        found?.click();
+        return found !== undefined;
+    """, label, row))
+
+
+def fill(field, content):
+    wait("the field " + field, lambda: b.js("""
+        const field = document.getElementById(arguments[0]);
+        if (!field?.checkVisibility())
+          return false;
+        field.value = arguments[1];
+        return field.dispatchEvent(new Event("input", { bubbles: true }));
+    """, field, content))
+
+
+def finish(label):
+    """Submits the dialog, and waits until its action has succeeded."""
+    b.js("document.getElementById('toast').replaceChildren()")
+    press(label)
+    wait("the result of " + label, lambda: b.js(
+        "return document.getElementById('toast').textContent !== ''"))
+
+
+def editor():
+    return b.js("return document.getElementById('value').value")
+
+
+def open_key(key):
+    go("kv/" + quote(key, safe=""))
+    wait("the editor", lambda: b.js("return document.getElementById('value').checkVisibility()"))
+
+
+def save(content):
+    fill("value", content)
+    press("Save")
+    wait("Saved.", lambda: "Saved." in text())
+
+
+def use_token(secret, name):
+    b.js("document.getElementById('token').click()")
+    fill("secret", secret)
+    press("Use token")
+    wait("the token's name", lambda: name in b.js(
+        "return document.getElementById('token').textContent"))
+
+
+def without_token(narrow):
+    api("PUT", "kv/app/port", "80")
+    open_key("app/port")
+    fill("value", "81")
+    press("Save")
+    shows("a write without a token asks for one", "Changes need your own token")
+    press("Cancel")
+    shows("and fails if there is none", "Not saved", "your own ACL token")
+    status = b.js("""return import("./api.js").then(api =>
+        api.send("PUT", "/v1/kv/app/port", { body: "x" })).catch(e => e.status)""")
+    told.told(status == 403, "the agent denies a write that skips that question", status)
+    told.told(value("app/port") == b"80", "the default token has written nothing")
+    press("Save")
+    fill("secret", narrow)
+    b.keys("Enter")
+    shows("the write continues with the token", "Saved.")
+    told.told(value("app/port") == b"81", "and has the text that was typed before")
+
+
+def with_narrow_token():
+    api("PUT", "kv/other", "theirs")
+    open_key("other")
+    fill("value", "mine")
+    press("Save")
+    shows("a denial names the missing permission", "Not saved", "key:write")
+    press("Delete")
+    press("Delete")
+    shows("a denied deletion leaves its dialog open", "Delete this key?", "Permission denied")
+    told.told(value("other") == b"theirs", "the key is unchanged")
+    go("nodes/node1")
+    press("Start maintenance", "web")
+    fill("reason", MARKUP)
+    finish("Start maintenance")
+    shows("the token can put its own service into maintenance", MARKUP)
+    press("End maintenance", "web")
+    finish("End maintenance")
+    told.told(api("GET", "agent/checks") == {}, "and end it")
+    press("Start maintenance")
+    press("Start maintenance")
+    shows("but not the node", "Permission denied")
+    go("tokens")
+    shows("it cannot list tokens", "Enter an ACL token", "Permission denied")
+    press("Cancel")
+    use_token(MANAGER, "Master Token")
+    open_key("other")
+    told.told(editor() == "mine", "an unsaved text outlasts other views and a new token", editor())
+    press("Discard changes")
+
+
+def create_and_delete():
+    go("kv")
+    press("New key")
+    fill("key-name", "other")
+    press("Create")
+    shows("a new key does not replace an existing one", "already exists")
+    audit(b, "the dialog for a new key")
+    key = "new é/50% ?#" + MARKUP
+    fill("key-name", key)
+    fill("key-value", MARKUP)
+    finish("Create")
+    told.told(value(key) == MARKUP.encode(), "a key with an odd name is created", value(key))
+    shows("and opened", "Modify index")
+    press("Delete")
+    b.keys("Enter")
+    wait("the view", lambda: "Modify index" in text())
+    told.told(value(key) is not None, "Enter cancels a deletion")
+    press("Delete")
+    api("PUT", "kv/" + quote(key), "newer")
+    press("Delete")
+    shows("a key that changed after the question is not deleted", "Not deleted")
+    press("Cancel")
+    wait("the new value", lambda: editor() == "newer")
+    press("Delete")
+    finish("Delete")
+    told.told(value(key) is None, "a confirmed deletion removes the key")
+    for key in "tree/a", "tree/b/c", "trees":
+        api("PUT", "kv/" + key, "x")
+    go("kv/tree%2F")
+    press("Delete folder")
+    shows("a folder's deletion counts its keys", "has 2 keys")
+    finish("Delete folder")
+    told.told(api("GET", "kv/tree?keys") == ["trees"], "and deletes only those")
+
+
+def conflict():
+    open_key("app/port")
+    fill("value", "mine")
+    api("PUT", "kv/app/port", "theirs")
+    press("Save")
+    shows("a conflict shows both texts", "Not saved", "- theirs", "+ mine")
+    told.told((editor(), value("app/port")) == ("mine", b"theirs"), "and loses neither")
+    audit(b, "a conflict")
+    press("Overwrite with my text")
+    finish("Overwrite")
+    told.told(value("app/port") == b"mine", "the user can overwrite the other change")
+    save("again")
+    told.told(value("app/port") == b"again", "the next save is no conflict")
+
+
+def special_values():
+    for what, before, typed, after in (
+            ("a binary value", b"\xff\x00\x01", lambda t: t + "Ag==", b"\xff\x00\x01\x02"),
+            ("CR LF", b"a\r\nb\r\n", lambda t: t + "c\n", b"a\r\nb\r\nc\r\n"),
+            ("mixed line endings", b"\r\n\n", lambda t: t + "Cg==", b"\r\n\n\n"),
+            ("a byte order mark", b"\xef\xbb\xbf\na", lambda t: t + "b", b"\xef\xbb\xbf\nab")):
+        api("PUT", f"kv/special?flags={FLAGS}", before)
+        open_key("special")
+        save(typed(editor()))
+        got = value("special"), entry("special")["Flags"]
+        told.told(got == (after, FLAGS), f"an edit preserves {what} and 64-bit flags", got)
+    api("PUT", "disco/kv/expiring/brief?ttl=24h", "a")
+    open_key("brief")
+    save("b")
+    told.told((value("brief"), entry("brief").get("TTL")) == (b"b", "24h0m0s"),
+              "an edit preserves the TTL", entry("brief"))
+    for key in "dots/../other", "..", "two//slashes":
+        api("PUT", "kv/" + key, "a")
+        open_key(key)
+        save(editor() + "b")
+        told.told((value(key), value("other")) == (b"ab", b"theirs"), "an edit reaches " + key)
+    open_key("missing/../other")
+    told.told(editor() == "", "a missing key does not show another key's value", editor())
+    api("PUT", "txn", json.dumps([{"KV": {"Verb": "set", "Key": "/other"}}]))
+    for view in "kv/%2Fother", "kv/%2F":
+        go(view)
+        shows("a leading slash does not lead to other keys: " + view, "cannot use this name")
+        told.told("Delete" not in text(), "and nothing can be deleted there", text())
+    session = api("PUT", "session/create", {"Checks": []})["ID"]
+    api("PUT", "kv/lock?acquire=" + session, "holder")
+    open_key("lock")
+    told.told(session in text() and b.js("return document.querySelector('main .primary').disabled"),
+              "a locked key cannot be saved, and names its session", text())
+
+
+def history():
+    go("kv/other?tab=history")
+    shows("a key without history explains how to enable it", "kv retention set")
+    api("PUT", "disco/kv/retention?prefix=conf/")
+    api("PUT", "kv/conf/db", "host=a\nport=1")
+    first = "Version %d" % entry("conf/db")["ModifyIndex"]
+    api("PUT", "kv/conf/db", "host=a\nport=2")
+    go("kv/conf%2Fdb?tab=history")
+    shows("the history shows what each version changed", first, "- port=1", "+ port=2")
+    audit(b, "the history")
+    press("Roll back", first)
+    shows("a rollback shows what it will change", "- port=2", "+ port=1")
+    api("DELETE", "kv/conf/db")
+    press("Roll back")
+    shows("and fails if the key has changed since", "Not rolled back")
+    press("Cancel")
+    press("Roll back", first)
+    wait("the dialog", lambda: "Roll back to" in text())
+    finish("Roll back")
+    told.told(value("conf/db") == b"host=a\nport=1", "a rollback restores a deleted key")
+    press("Purge history")
+    finish("Purge history")
+    versions = api("GET", "disco/kv/history/conf/db") or []
+    told.told(all(v["Current"] for v in versions), "a purge removes the old versions", versions)
+
+
+def policies():
+    go("policies")
+    press("New policy")
+    fill("name", "reader")
+    fill("rules", 'key_prefix "a/" {')
+    press("Create")
+    shows("invalid rules get the server's error", "Failed to parse ACL rules")
+    fill("rules", 'key_prefix "a/" { policy = "read" }')
+    finish("Create")
+    policy = api("GET", "acl/policy/name/reader")
+    press("reader")
+    press("Edit")
+    api("PUT", "acl/policy/" + policy["ID"], {**policy, "Datacenters": ["dc1"]})
+    press("Save")
+    shows("an edit does not overwrite another change to a policy", "Not saved")
+    press("Cancel")
+    wait("the change", lambda: "dc1" in text())
+    audit(b, "a policy")
+    press("Edit")
+    fill("rules", 'key_prefix "b/" { policy = "read" }')
+    finish("Save")
+    policy = api("GET", "acl/policy/name/reader")
+    told.told('"b/"' in policy["Rules"] and policy["Datacenters"] == ["dc1"],
+              "an edit changes the rules and keeps the datacenters", policy)
+    return policy["ID"]
+
+
+def explain(permission, name, verdict):
+    fill("permission", permission)
+    fill("resource", name)
+    press("Explain")
+    shows(f"explain {permission} {name}", verdict)
+
+
+def tokens(policy):
+    go("tokens")
+    press("New token")
+    fill("description", MARKUP)
+    fill("ttl", "12h")
+    b.js("document.getElementById(arguments[0]).click()", "policy-" + policy)
+    finish("Create")
+    secret = b.js("return document.getElementById('new-secret').value")
+    token = api("GET", "acl/token/self?token=" + secret)
+    told.told(token["Policies"][0]["ID"] == policy, "a new token has its policy", token)
+    press("Close")
+    audit(b, "the tokens")
+    where = "acl/token/" + token["AccessorID"]
+    api("PUT", "acl/role", {"Name": "db", "ServiceIdentities": [{"ServiceName": "db"}]})
+    api("PUT", where, {**token, "Roles": [{"Name": "db"}]})
+    go("tokens/" + token["AccessorID"])
+    explain("key:read", "b/x", 'Allowed: policy reader sets key_prefix "b/" to read')
+    explain("key:write", "b/x", 'Denied: policy reader sets key_prefix "b/" to read')
+    explain("service:write", "db", "Allowed: policy for service identity db")
+    explain("node:write", "n", "Denied: policy for service identity db")
+    explain("acl:read", "", "Denied: no rule matches")
+    audit(b, "a token")
+    told.told(secret not in b.js("return document.body.outerHTML"), "the secret is shown only once")
+    press("Edit")
+    fill("description", "renamed")
+    finish("Save")
+    now = api("GET", where)
+    told.told(now["Description"] == "renamed" and now["Roles"][0]["Name"] == "db" and
+              all(now[f] == token[f] for f in ("SecretID", "Policies", "ExpirationTime")),
+              "an edit keeps the token's secret, policies, roles and expiry", now)
+    go("policies/" + policy)
+    press("Delete")
+    finish("Delete")
+    wait("the list", lambda: "New policy" in text())
+    told.told(policy not in str(api("GET", "acl/policies")), "a policy is deleted")
+    go("tokens/" + token["AccessorID"])
+    explain("key:read", "b/x", "Denied: no rule matches")
+    press("Delete")
+    finish("Delete")
+    wait("the list", lambda: "New token" in text())
+    told.told(secret not in str(api("GET", "acl/tokens")), "a token is deleted")
+
+
+def intentions():
+    def stored():
+        return {x["SourceName"]: x["Action"] for x in api("GET", "connect/intentions")}
+
+    api("PUT", "connect/intentions/exact?source=named&destination=cache", {"Action": "allow"})
+    go("intentions")
+    for source, destination in ("front", "db"), ("batch", "cache"):
+        press("New intention")
+        fill("source", source)
+        fill("destination", destination)
+        finish("Create")
+    fill("check-source", "front")
+    fill("check-destination", "db")
+    press("Test")
+    shows("a new intention allows the connection", "Allowed: connections from front")
+    audit(b, "the intentions")
+    for source in "front", "named":
+        press("Edit", source)
+        fill("action", "deny")
+        finish("Save")
+    told.told(stored() == {"front": "deny", "named": "deny", "batch": "allow"},
+              "intentions are edited, with and without an ID", stored())
+    for source in "front", "named":
+        press("Delete", source)
+        finish("Delete")
+    told.told(stored() == {"batch": "allow"}, "and deleted", stored())
+
+
+def catalog():
+    go("nodes/node1")
+    press("Start maintenance")
+    finish("Start maintenance")
+    told.told("_node_maintenance" in api("GET", "agent/checks"), "the node enters maintenance")
+    press("End maintenance")
+    finish("End maintenance")
+    told.told(api("GET", "agent/checks") == {}, "and leaves it")
+    api("PUT", "agent/service/register", {"Name": "odd", "ID": "../../leave"})
+    press("Deregister", "odd")
+    press("Deregister")
+    shows("an ID that would lead to another route is refused", "does not accept it in a URL")
+    press("Cancel")
+    press("Deregister", "web")
+    finish("Deregister")
+    told.told("web" not in api("GET", "agent/services"), "a local instance is deregistered")
+    go("services/web")
+    press("Manage", "node2")
+    shows("another agent's instance gets the command", "maint -enable -service=web")
+    for name in "a", "b":
+        api("PUT", "catalog/register",
+            {"Node": "ext", "Address": "192.0.2.1", "Service": {"Service": "ext-" + name}})
+    go("nodes/ext")
+    press("Deregister", "ext-a")
+    finish("Deregister")
+    told.told(list(api("GET", "catalog/node/ext")["Services"]) == ["ext-b"],
+              "an instance without an agent is deregistered")
+    press("Deregister")
+    finish("Deregister")
+    told.told(api("GET", "catalog/node/ext") is None, "and so is its node")
+    os.kill(NODE2, signal.SIGKILL)
+    wait("node2's failure", lambda: any(
+        m["Name"] == "node2" and m["Status"] == 4 for m in api("GET", "agent/members")))
+    go("nodes/node2")
+    press("Deregister")
+    finish("Deregister")
+    shows("a dead node is deregistered", "Node not found")
+
+
+def diagnostics():
+    with open(CONFIG, "a") as f:
+        f.write("}")
+    try:
+        api("PUT", "agent/reload")
+    except OSError:
+        pass
+
+    def finding():
+        conditions = api("GET", "disco/conditions")["Conditions"]
+        return next((c for c in conditions if c["Kind"] == "reload-failed"), None)
+
+    wait("the condition", finding)
+    go("now")
+    shows("the first page has doctor's findings", finding()["Summary"], "consul.json")
+    audit(b, "the findings")
+
+
+api("PUT", "acl/policy", {"Name": "narrow", "Rules": NARROW})
+narrow = api("PUT", "acl/token", {"Description": "narrow", "Policies": [{"Name": "narrow"}]})
+b = Browser()
+try:
+    b.go("/ui/#/nodes")
+    without_token(narrow["SecretID"])
+    with_narrow_token()
+    create_and_delete()
+    conflict()
+    special_values()
+    history()
+    tokens(policies())
+    intentions()
+    catalog()
+    diagnostics()
+    told.told(b.js("return document.images.length === 0"), "users' text has stayed text")
+    errors = [e["message"] for e in b.log() if e["level"] == "SEVERE" and e["source"] != "network"]
+    told.told(errors == [], "no script has failed", errors[:5])
+finally:
+    b.quit()
