@@ -56,12 +56,14 @@ check_token(struct catalogd *c, enum own_token which)
 {
 	const char	*secret = tokens_get(c->tokens, which);
 	const char	*name = tokens_name(which);
+	enum own_token	 fallback = which == TOKEN_EXTERNAL ? TOKEN_AGENT :
+			    TOKEN_DEFAULT;
 	int64_t		 expires_ns, left_ns;
 	char		 left[32];
 
-	/* An unset token stands for the default token. */
-	if (str_empty(secret) || (which != TOKEN_DEFAULT &&
-	    strcmp(secret, tokens_get(c->tokens, TOKEN_DEFAULT)) == 0))
+	/* An unset token stands for its fallback, which is reported itself. */
+	if (str_empty(secret) || (which != fallback &&
+	    strcmp(secret, tokens_get(c->tokens, fallback)) == 0))
 		return;
 	if (rights_peek(c->rights, secret, &expires_ns) == RIGHTS_REFUSED)
 		condition_set(CONDITION_TOKEN_INVALID, name, "A lookup of "

@@ -70,7 +70,7 @@ on_conf_done(struct child *c, bool first, void *arg)
 
 /*
  * External checks are defined by any client that may write the catalog.  They
- * therefore never get the agent's certificate, or the link to execd.
+ * therefore never get the agent's certificate, or a link to execd or dockd.
  */
 static void
 start_external(struct checkd *k, uint64_t seed)
@@ -81,7 +81,7 @@ start_external(struct checkd *k, uint64_t seed)
 	net->poller = k->prober.net.poller;
 	net->resolver = k->prober.net.resolver;
 	net->external = true;
-	k->external.scripts = scripts_new();
+	k->external.scripts = k->external.docker = scripts_new();
 	k->external_checks = checks_new(net->ev, &k->external, seed,
 	    checkd_external_result, k);
 }
