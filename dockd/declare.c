@@ -312,7 +312,8 @@ add_labelled_ports(struct declaration *d)
 
 /* Can the general name stand for this port? */
 static bool
-is_candidate(struct declaration *d, const struct inspect_port *p, bool published)
+is_candidate(struct declaration *d, const struct inspect_port *p,
+    bool published)
 {
 	d->port = p->number;
 	return (p->host_port != 0) == published && !flag(d, LABEL_IGNORE) &&

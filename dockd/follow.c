@@ -34,7 +34,7 @@ struct container {
 	char			*fault;		/* of its labels, as logged */
 	struct container_list	 list;
 	struct engine_request	*request;
-	struct ev_timer		*settle;	/* inspects again after an event */
+	struct ev_timer		*settle;	/* repeats an inspection */
 	unsigned		 failures;	/* of inspections, in a row */
 	bool			 awaited;	/* by the first report */
 	bool			 queued;
@@ -75,10 +75,11 @@ static void
 on_report(void *arg)
 {
 	struct follower		*f = arg;
-	struct container_list	 all = { .known = f->listed && f->awaited == 0 };
+	struct container_list	 all = { 0 };
 	struct container	*c;
 
 	/* A partial list would deregister the other containers. */
+	all.known = f->listed && f->awaited == 0;
 	if (!all.known && f->error == NULL)
 		return;
 	RB_FOREACH(c, containers, &f->containers)
@@ -182,10 +183,11 @@ enqueue(struct container *c)
 static void
 set_running(struct container *c, const struct json *description)
 {
-	const char		*name = str_or(inspect_name(description), c->id);
+	const char		*name;
 	struct container_list	 list;
 	char			*fault;
 
+	name = str_or(inspect_name(description), c->id);
 	if (strcmp(name, str_or(c->name, "")) != 0)
 		set_fault(c, NULL);
 	str_set(&c->name, name);
@@ -338,7 +340,7 @@ on_listed(const struct engine_reply *r, void *arg)
 void
 follow_refresh(struct follower *f)
 {
-	static const struct engine_handler	 handler = { .done = on_listed };
+	static const struct engine_handler handler = { .done = on_listed };
 
 	if (f->listing != NULL)
 		f->recheck = true;

@@ -4,7 +4,7 @@
 #include "dockd/frames.h"
 #include "dockd/inspect.h"
 
-#define STREAM_MAX	3	/* a frame begins with the number of its stream */
+#define STREAM_MAX	3	/* a frame begins with its stream's number */
 
 static void
 end_line(struct wbuf *line, event_fn *fn, void *arg)

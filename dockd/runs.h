@@ -9,7 +9,8 @@
 struct runs;
 
 /* The configuration is borrowed, and is read for each run. */
-struct runs *runs_new(struct child *, struct engine *, const struct conf_dock *);
+struct runs *runs_new(struct child *, struct engine *,
+    const struct conf_dock *);
 void runs_free(struct runs *);
 /* Handles DOCKER_RUN, which is answered once with DOCKER_EXITED. */
 void runs_start(struct runs *, const struct imsg *);

@@ -4,8 +4,8 @@
  * in checkd/.
  *
  *	id, name	the name is what the API shows as Type
- *	where		it runs: CHECKD, EXECD and DOCKD run it at each interval,
- *			which it must have; CATALOGD waits or looks
+ *	where		it runs: CHECKD, EXECD and DOCKD run it at each
+ *			interval, which it must have; CATALOGD waits or looks
  *	timeout		seconds, unless the definition says
  *	given		whether the definition *d is one
  *	target		what checkd is to look at

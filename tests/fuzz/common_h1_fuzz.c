@@ -1,6 +1,6 @@
 /*
- * common/codec/h1: answers of HTTP servers.  However they are cut into pieces, the
- * result is the same, and nothing but the body reaches the body.
+ * common/codec/h1: answers of HTTP servers.  However they are cut into pieces,
+ * the result is the same, and nothing but the body reaches the body.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /*
- * dockd/declare: descriptions of containers.  Whatever the labels say, a service
- * has a container's ID, runs no command, and probes only its own address.
+ * dockd/declare: descriptions of containers.  Whatever the labels say, a
+ * service has a container's ID, runs no command, and probes only itself.
  */
 #include <stdlib.h>
 
@@ -15,7 +15,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 static void
 verify_check(const struct check_def *c, const char *target)
 {
-	const char	*host = c->http != NULL ? strchr(c->http, '/') + 2 : NULL;
+	const char	*host = c->http == NULL ? NULL :
+			    strchr(c->http, '/') + 2;
 	size_t		 n = strlen(target);
 
 	if (c->args.n > 0 || c->docker_container_id != NULL ||

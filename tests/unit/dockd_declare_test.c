@@ -36,7 +36,8 @@ describe(struct wbuf *w, const struct container_service *s)
 	for (size_t i = 0; i < d->tags.n; i++)
 		wb_printf(w, " #%s", d->tags.item[i]);
 	for (size_t i = 0; i < d->meta.n; i++)
-		wb_printf(w, " %s=%s", d->meta.item[i].key, d->meta.item[i].val);
+		wb_printf(w, " %s=%s", d->meta.item[i].key,
+		    d->meta.item[i].val);
 	for (size_t i = 0; i < d->checks.n; i++) {
 		c = &d->checks.item[i];
 		wb_printf(w, " %s", str_or(c->http, str_or(c->tcp,
@@ -127,7 +128,8 @@ START_TEST(the_settings_of_registrator_work)
 {
 	static const struct example examples[] = {
 		{ "", "'SERVICE_NAME=db','SERVICE_TAGS=a','SERVICE_ID=consul',"
-		    "'SERVICE_PASSWORD=x','SERVICE_80_CHECK_HTTP=/h'", PUBLISHED,
+		    "'SERVICE_PASSWORD=x','SERVICE_80_CHECK_HTTP=/h'",
+		    PUBLISHED,
 		    "[container:c db node:8080 #a http://10.0.0.2:8080/h]" },
 		{ "'SERVICE_NAME':'db'", "'SERVICE_NAME=env'", TWO,
 		    "[container:c:80 db-80 node:8080]"
