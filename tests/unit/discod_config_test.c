@@ -285,6 +285,27 @@ START_TEST(services_keep_what_the_file_says)
 }
 END_TEST
 
+START_TEST(the_api_reaches_the_engine_only_with_both_opt_ins)
+{
+	struct got g;
+
+	build_ok(&g, "{" BASE ", \"enable_script_checks\": true}");
+	ck_assert(!g.c.catalog.has_dockd && !g.c.dock.any);
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"enable_local_script_checks\": true, "
+	    "\"containers\": {\"enabled\": true}}");
+	ck_assert(g.c.catalog.has_dockd && !g.c.dock.any);
+	got_clear(&g);
+	build_ok(&g, "{" BASE ", \"enable_script_checks\": true, "
+	    "\"containers\": {\"engine\": \"tcp://localhost\"}}");
+	ck_assert(g.c.catalog.has_dockd && g.c.dock.any && !g.c.dock.follow);
+	got_clear(&g);
+	build(&g, "{" BASE ", \"containers\": {\"engine\": \"ssh://a\"}}");
+	ck_assert(any_line(&g.p.line, "containers.engine: invalid address"));
+	got_clear(&g);
+}
+END_TEST
+
 START_TEST(execd_gets_the_commands_of_files_and_no_others)
 {
 	struct got g;
@@ -679,6 +700,7 @@ UNIT_MAIN("discod_config",
     keys_without_effect_are_warned_about_when_they_mislead,
     services_keep_what_the_file_says,
     execd_gets_the_commands_of_files_and_no_others,
+    the_api_reaches_the_engine_only_with_both_opt_ins,
     any_address_advertises_the_one_private_address,
     any_address_needs_a_choice_among_several,
     addresses_may_be_several_templates_and_sockets,
