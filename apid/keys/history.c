@@ -146,7 +146,7 @@ on_rules(struct request *r, const uint8_t *body, size_t len)
 	reply_rows(r, &key_retention_list_schema, body, len);
 }
 
-/* Reads and validates a rule's limits.  Replies 400 and returns false if bad. */
+/* Reads a rule's limits.  Replies 400 and returns false if it is invalid. */
 static bool
 read_limits(struct request *r, struct key_retention *rule)
 {

@@ -227,27 +227,32 @@ rule_find(const struct key_history *h, const char *prefix)
 static void
 rule_trim(struct key_history *h, struct rule *rule)
 {
-	while (rule->r.used_bytes > rule->r.max_bytes)
-		row_remove(h, RB_MIN(by_age, &rule->rows));
+	struct change_row	*row, *next;
+
+	RB_FOREACH_SAFE(row, by_age, &rule->rows, next) {
+		if (rule->r.used_bytes <= rule->r.max_bytes)
+			break;
+		row_remove(h, row);
+	}
 }
 
-/* Gives the rows with this prefix to the rules that cover them, or drops them. */
+/* Gives each row with this prefix to the rule that covers it, or drops it. */
 static void
 rules_enforce(struct key_history *h, const char *prefix)
 {
-	struct change_row	*row, *next, *newest = NULL;
+	struct change_row	*row, *next;
 	struct rule		*rule = NULL;
-	uint64_t		 kept = 0;
+	uint64_t		 newer = 0;	/* rows of the same key */
+	bool			 keep;
 
 	for (row = row_from(h, prefix); row != NULL &&
 	    begins(row->c.key, prefix); row = next) {
 		next = RB_NEXT(by_key, &h->rows, row);
-		if (row_if_key(newest, row->c.key) == NULL) {
+		if (newer == 0)
 			rule = rule_of(h, row->c.key);
-			newest = rule != NULL ? row : NULL;
-			kept = 0;
-		}
-		if (rule == NULL || kept++ >= rule->r.versions)
+		keep = rule != NULL && newer < rule->r.versions;
+		newer = row_if_key(next, row->c.key) != NULL ? newer + 1 : 0;
+		if (!keep)
 			row_remove(h, row);
 		else if (row->rule != rule)
 			row_assign(row, rule);
@@ -271,6 +276,7 @@ static char *
 rule_refusal(const struct key_history *h, const struct key_retention *r)
 {
 	const char		*error = key_retention_error(r);
+	const char		*prefix = str_or(r->prefix, "");
 	const struct rule	*other;
 	uint64_t		 reserved = 0;
 	size_t			 n = 0;
@@ -280,7 +286,7 @@ rule_refusal(const struct key_history *h, const struct key_retention *r)
 		return xstrdup(error);
 	if (h != NULL)
 		TAILQ_FOREACH(other, &h->rules, entry)
-			if (strcmp(other->r.prefix, str_or(r->prefix, "")) != 0) {
+			if (strcmp(other->r.prefix, prefix) != 0) {
 				reserved += other->r.max_bytes;
 				n++;
 			}
@@ -391,13 +397,13 @@ same_content(const struct dir_entry *a, const struct dir_entry *b)
  * change is not recorded loses its history, so that the history has no gap.
  */
 static bool
-record(struct store *s, struct rule *rule, uint64_t index,
+record(struct store *s, struct rule *rule, uint64_t index, const char *key,
     const struct dir_entry *old, const struct dir_entry *new)
 {
 	struct key_history	*h = s->key_history;
 	const struct cause	*cause = s->history.stamp;
 	struct key_change	 c = {
-		.key = old != NULL ? old->key : new->key, .index = index,
+		.key = (char *)(uintptr_t)key, .index = index,
 		.live = new != NULL ? index : 0
 	};
 	struct change_row	*newest = row_newest(h, c.key);
@@ -447,7 +453,7 @@ key_history_change(struct store *s, uint64_t index, const struct kv_row *row,
 	struct rule		*rule;
 
 	if (!str_empty(key) && (rule = rule_of(s->key_history, key)) != NULL)
-		(void)record(s, rule, index, old, new);
+		(void)record(s, rule, index, key, old, new);
 }
 
 /* Records the deletion of a rule's keys.  Returns false if it left some out. */
@@ -461,7 +467,7 @@ record_tree(struct store *s, struct rule *rule, uint64_t index,
 	while (l != NULL && store_visit(s)) {
 		owner = rule_of(s->key_history, l->key);
 		if (owner == rule &&
-		    !record(s, rule, index, store_key(s, l->key), NULL))
+		    !record(s, rule, index, l->key, store_key(s, l->key), NULL))
 			return false;
 		l = owner == rule || owner == NULL ? trie_next(l, prefix) :
 		    trie_next_past(l, strlen(owner->r.prefix), prefix);

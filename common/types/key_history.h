@@ -91,7 +91,7 @@ SCHEMA_DECLARE(key_rollback_result, KEY_ROLLBACK_RESULT)
 	WRITE_REQUEST(F, T)
 SCHEMA_DECLARE(key_purge_request, KEY_PURGE_REQUEST)
 
-/* Returns NULL if the rule is valid, or else a static text that says why not. */
+/* Returns NULL if the rule is valid, or else a static error text. */
 const char *key_retention_error(const struct key_retention *);
 
 #endif

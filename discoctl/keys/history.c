@@ -68,7 +68,7 @@ add_number(char **path, const char *name, uint64_t n)
 	add_param(path, name, text);
 }
 
-/* Sends a write and frees the path.  Returns 1 for "true", 0, or -1 on error. */
+/* Sends a write and frees the path.  Returns 1 (true), 0 (false) or -1. */
 static int
 send_write(struct ctl *c, const char *method, char *path, const char *what)
 {

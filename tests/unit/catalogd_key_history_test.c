@@ -263,7 +263,7 @@ observe(struct model *m, size_t k)
 	const struct state		*last = &log->item[log->n - 1];
 	struct key_version_vec		 v = { 0 };
 
-	/* A transaction that creates and deletes a key may count as a change. */
+	/* A transaction that undoes its own write counts as a change. */
 	store_key_versions(m->f.s, keys[k], &v);
 	if (!has_content(last, e != NULL, e != NULL ? &e->value : NULL,
 	    e != NULL ? e->flags : 0) ||
@@ -290,7 +290,7 @@ check_key(struct model *m, size_t k)
 
 	store_key_versions(m->f.s, keys[k], &all);
 	ck_assert(all.n <= (log->changes == 0 ? 0 : log->changes + 1));
-	/* Only the absence of the key before its first change may be missing. */
+	/* Only the absence of the key before the changes may be missing. */
 	if (!m->tight && log->changes > 0)
 		ck_assert(all.n >= log->changes +
 		    (log->item[log->n - 1 - log->changes].value != NULL));

@@ -144,7 +144,7 @@ key_rollback_write(struct server *srv, void *arg, struct wbuf *entry,
 	for (size_t i = 0; i < all.n && v == NULL; i++)
 		if (all.item[i].modify_index == req->version)
 			v = &all.item[i];
-	/* After a lock or a deletion, the key and its version differ in index. */
+	/* After a lock or a deletion, the two indexes differ. */
 	if (v == NULL || (req->cas && req->cas_index != q.entry.modify_index &&
 	    req->cas_index != all.item[0].modify_index))
 		reply_encode(r, &key_rollback_result_schema,
