@@ -160,6 +160,9 @@ static struct {
 	HOLDER("node1", WRITES("node", "node1")),
 	HOLDER("queries", WRITES("query_prefix", "")),
 	HOLDER("keyring", "keyring = \"read\""),
+	HOLDER("this-agent", WRITES("agent", "node1")),
+	HOLDER("other-agents", WRITES("agent_prefix", "")
+	    "agent \"node1\" { policy = \"deny\" }"),
 	HOLDER("reader", "service_prefix \"\" { policy = \"read\" } "
 	    "node \"n2\" { policy = \"read\" }"),
 	HOLDER("most", WRITES("node_prefix", "") WRITES("service_prefix", "")
@@ -759,6 +762,24 @@ START_TEST(a_rotation_needs_keyring_write_whatever_its_operation)
 }
 END_TEST
 
+START_TEST(an_agent_permission_is_for_the_server_that_answers)
+{
+	const struct known	*m = &methods[METHOD_server_conditions];
+	struct answer		 a;
+	struct closed		 c;
+
+	closed_init(&c);
+	ask_as(&c, m, "this-agent", &a);
+	ck_assert_pstr_eq(a.error, NULL);
+	answer_clear(&a);
+	ask_as(&c, m, "other-agents", &a);
+	ck_assert_ptr_nonnull(strstr(str_or(a.error, ""), DENIED));
+	ck_assert_ptr_null(strstr(a.error, "node1"));
+	answer_clear(&a);
+	closed_clear(&c);
+}
+END_TEST
+
 static bool
 reader_sees(struct closed *c, int method, const char *json, const char *what)
 {
@@ -912,6 +933,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     a_transaction_is_authorized_after_the_callers_earlier_writes,
     a_certificate_needs_permission_for_the_stored_name,
     a_rotation_needs_keyring_write_whatever_its_operation,
+    an_agent_permission_is_for_the_server_that_answers,
     only_permitted_writes_reach_the_log,
     permission_for_every_touched_row_is_enough,
     nobody_sees_or_changes_anything,

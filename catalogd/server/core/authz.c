@@ -140,8 +140,11 @@ is_allowed(struct server_call *c, struct reply *r)
 	enum acl_resource resource;
 	enum acl_access access;
 
+	/* The caller may not be allowed to know this node's name. */
 	if (method_needs(m, &resource, &access))
-		return may(c->acl, resource, access, "", r);
+		return acl_allows(c->acl, resource, access,
+		    resource == ACL_AGENT ? c->srv->agent.node_name : "") ||
+		    lacks(resource, access, "", r);
 	if (m->right & METHOD_NAMES)
 		return c->how->judge != NULL &&
 		    c->how->judge(c->srv, c->acl, c->req, r);
