@@ -419,8 +419,10 @@ SCHEMA_DECLARE(check_def, CHECK_DEF_FIELDS)
 	    S_OPT, "tagged_addresses")					\
 	F(T, STRMAP, , meta, "Meta", S_OPT, "meta")			\
 	F(T, INT, , port, "Port", S_OPT, "port")			\
-	F(T, STR, , socket_path, "SocketPath", S_OPT, "socket_path")	\
-	F(T, PTR, locality, locality, "Locality", S_OPT, "locality")	\
+	F(T, STR, , socket_path, "SocketPath", S_OPT|S_OMIT,		\
+	    "socket_path")						\
+	F(T, PTR, locality, locality, "Locality", S_OPT|S_OMIT,		\
+	    "locality")							\
 	F(T, BOOL, , enable_tag_override, "EnableTagOverride", S_OPT,	\
 	    "enable_tag_override")					\
 	F(T, PTR, service_weights, weights, "Weights", S_OPT, "weights") \
