@@ -818,6 +818,10 @@ on_stop(struct child *child, void *arg)
 		call_cancel(c->coord_ask);
 	if (c->rights != NULL)
 		rights_stop_asking(c->rights);
+	/* Calls from links wait in the API, and the API has calls of its own. */
+	for (int peer = 0; c->route != NULL && peer < PROC_MAX; peer++)
+		route_link_lost(c->route, (enum proc)peer);
+	agent_api_free(c->api);
 	route_free(c->route);
 	c->route = NULL;
 	mirrors_free(c->mirrors);
@@ -826,7 +830,6 @@ on_stop(struct child *child, void *arg)
 	coord_send_free(c->coord);
 	sync_free(c->sync);
 	c->sync = NULL;
-	agent_api_free(c->api);
 	agent_free(c->agent);
 	exchanges_free(c->exchanges);
 	snap_files_free(c->snap_files);

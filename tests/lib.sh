@@ -189,6 +189,10 @@ finish() {
 	if grep -l 'AddressSanitizer\|runtime error:' "$T"/*/log/*.log "$T"/*/discod.out 2>/dev/null; then
 		fail "no sanitizer report in a log"
 	fi
+	# SIGABRT or SIGSEGV; nothing else notices a crash while an agent stops.
+	if grep -E 'exited: killed by signal (6|11) ' "$T"/*/log/discod.log 2>/dev/null; then
+		fail "no daemon has crashed while it stopped"
+	fi
 	if [ "$FAILED" -ne 0 ] && [ "${LOGLINES:-}" != 0 ]; then
 		for f in "$T"/*/log/*.log "$T"/*/consul.log "$T"/*/serf.log; do
 			[ -s "$f" ] && { echo "# --- ${f#"$T"/}"; tail -n "${LOGLINES:-15}" "$f" | cut -c1-300 | sed 's/^/#   /'; }
