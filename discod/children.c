@@ -672,6 +672,8 @@ ended_to_start(struct kid *k)
 	log_info("%s: pid %ld stopped for a planned restart", k->name,
 	    (long)k->pid);
 	k->restarts++;
+	/* Earlier crashes must not make the new process look like one more. */
+	k->backoff = (struct backoff){ 0 };
 	set_state(k, KID_DOWN);
 	k->pid = 0;
 	start_kid(k);
