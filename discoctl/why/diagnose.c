@@ -778,7 +778,8 @@ overrule_answered(const struct why_facts *f, struct why *w)
 	    "the catalog, but DNS on %s %s", f->asked, f->node,
 	    result_is(f, DNS_RESULT_FAILED) ? "returns SERVFAIL for it" :
 	    "has no address for it");
-	if (f->unexplained)
+	if (f->unexplained && strpbrk(f->name->name,
+	    f->name->kind == WHY_NODE ? " " : ". ") != NULL)
 		hint(w, "Consul and disco before 0.5 cannot serve a service "
 		    "with a dot in its name, or any name with a space.");
 	else if (f->acls)
@@ -860,6 +861,9 @@ judge_outside(const struct why_facts *f, struct why *w)
 		hint(w, "Check that they are running and that %s can reach "
 		    "them on port 53.", f->node);
 	}
+	if (count(f->recursors) == 0 || f->dns == ns_r_nxdomain)
+		hint(w, "If you meant a service with dots in its name, run: "
+		    "discoctl why %s.service.%s", f->asked, f->domain);
 	free(recursors);
 }
 

@@ -206,6 +206,62 @@ START_TEST(an_older_agent_still_gets_an_answer_and_a_next_step)
 }
 END_TEST
 
+/* Checks the last hint when an older agent has no answer for the service. */
+static void
+hints_at(const char *service, const char *want)
+{
+	struct json		*rows = tree("[" INSTANCE("n1", "") "]");
+	struct why_name		 n;
+	struct why_facts	 f = { .asked = "web", .name = &n, .node = "n1",
+				     .main = { .status = 200, .json = rows },
+				     .unexplained = true, .acls = true,
+				     .result = "empty" };
+	struct why		 w;
+
+	why_name_init(&n, service, NULL);
+	why_judge(&f, &w);
+	ck_assert_ptr_nonnull(strstr(w.hints.item[w.hints.n - 1], want));
+	why_clear(&w);
+	why_name_clear(&n);
+	json_free(rows);
+}
+
+START_TEST(an_older_agent_is_blamed_for_dots_only_if_there_are_any)
+{
+	hints_at("web", "the token of DNS");
+	hints_at("my.web", "with a dot");
+}
+END_TEST
+
+START_TEST(a_mistyped_service_with_dots_leads_to_the_right_one)
+{
+	struct json		*none = tree("[]");
+	struct json		*known = tree("{\"com.example.sales\":[]}");
+	struct json		*v = tree("{\"Kind\":\"service\",\"Name\":"
+				    "\"sale\",\"Tags\":[\"com\",\"example\"]}");
+	struct why_name		 n = { .kind = WHY_OUTSIDE };
+	struct why_facts	 f = { .asked = "com.example.sale", .name = &n,
+				     .node = "n1", .domain = "consul.",
+				     .main = { .status = 200, .json = none },
+				     .known_services = known };
+	struct why		 w;
+
+	why_judge(&f, &w);
+	ck_assert_ptr_nonnull(strstr(w.hints.item[w.hints.n - 1],
+	    "discoctl why com.example.sale.service.consul"));
+	why_clear(&w);
+	f.asked = "com.example.sale.service.consul";
+	why_name_init(&n, f.asked, v);
+	why_judge(&f, &w);
+	ck_assert_ptr_nonnull(strstr(w.verdict, "mean com.example.sales?"));
+	why_clear(&w);
+	why_name_clear(&n);
+	json_free(v);
+	json_free(known);
+	json_free(none);
+}
+END_TEST
+
 /* What is offered for a name that nobody has. */
 static void
 offers(const char *name, const char *want)
@@ -391,6 +447,8 @@ UNIT_MAIN("discoctl_why",
     an_instance_needs_all_tags,
     dns_has_the_last_word,
     an_older_agent_still_gets_an_answer_and_a_next_step,
+    an_older_agent_is_blamed_for_dots_only_if_there_are_any,
+    a_mistyped_service_with_dots_leads_to_the_right_one,
     near_names_are_offered_and_far_ones_are_not,
     without_servers_it_says_who_is_away_and_what_was_last,
     a_certificate_that_is_over_explains_missing_servers,
