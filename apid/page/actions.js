@@ -10,6 +10,7 @@ import { el } from "./dom.js";
 import { button, code, field, input } from "./widgets.js";
 
 const MEMBER_ALIVE = 1;
+const LEASE_NODE = "_lease.";	/* how the names of the nodes that hold leases begin */
 
 /** @typedef {{ CheckID: string, Status: string }} Check */
 /** @typedef {import("./widgets.js").Content} Content */
@@ -120,12 +121,20 @@ export function nodeActions(node, checks) {
 		"The node returns if its agent joins again." : ""], () => removeNode(node));
 }
 
-/** @param {string} node @param {string} id @param {Check[]} checks Including the node's. @returns {Content} */
-export function instanceActions(node, id, checks) {
+/**
+ * @param {string} node
+ * @param {{ ID: string, Service: string }} instance
+ * @param {Check[]} checks Including the node's.
+ * @returns {Content}
+ */
+export function instanceActions(node, { ID: id, Service: service }, checks) {
 	const hasAgent = agentCheck(checks) !== undefined;
 
 	if (id === "consul" && hasAgent)
 		return null;		/* the leader registers it for each server */
+	if (node.startsWith(LEASE_NODE))
+		return deregisterButton(id, "This ends the lease of the instance. It returns if its process registers it again.",
+			() => send("PUT", path("disco", "lease", "deregister", service + "/" + id)));
 	if (isLocal(node))
 		return [maintenanceButton(id, path("agent", "service", "maintenance", id),
 			checks.some(c => c.CheckID === "_service_maintenance:" + id), "this instance"),

@@ -3,7 +3,7 @@
  * servers, worst first.
  */
 import { follow, here, isHome, path } from "./api.js";
-import { count, el, put, state, time } from "./dom.js";
+import { el, put, state, time } from "./dom.js";
 import { facts, loading, notice } from "./widgets.js";
 
 const POLL_MS = 10000;
@@ -33,16 +33,10 @@ function card(c) {
 
 /** @param {Report} report @returns {import("./widgets.js").Content} */
 function show({ Conditions, NotChecked }) {
-	const skipped = NotChecked ?? [];
+	const skipped = (NotChecked ?? []).map(s => el("p", { class: "hint" }, "Not checked: " + s.Check + ". " + s.Reason));
 
-	return [
-		Conditions.length > 0 ? el("ul", { class: "cards findings" }, Conditions.map(card)) :
-			skipped.length > 0 ? notice("info", "The checks that could run found no problems.") :
-				el("p", { class: "card" }, state("healthy"), " No problems were found with this agent or the servers."),
-		skipped.length === 0 ? null : el("details", { open: true },
-			el("summary", {}, count(skipped.length, "check") + " could not run"),
-			el("ul", {}, skipped.map(s => el("li", {}, s.Check + ": " + s.Reason)))),
-	];
+	return Conditions.length > 0 ? [el("ul", { class: "cards" }, Conditions.map(card)), skipped] :
+		el("div", { class: "card" }, "No problems were found with this agent or the servers.", skipped);
 }
 
 /** @param {import("./widgets.js").View} v @param {HTMLElement} section */

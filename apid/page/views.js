@@ -97,7 +97,7 @@ function service(v, name) {
 			{ name: "Node", cell: i => el("a", { href: hash("nodes", i.Node.Node) }, i.Node.Node) },
 			{ name: "Health", cell: i => [state(worst(i.Checks)), el("p", {}, strip(i.more[1]))] },
 			{ name: "Checks", wide: true, cell: i => checkList(i.Checks) },
-			{ name: "", cell: i => el("div", { class: "stack" }, instanceActions(i.Node.Node, i.Service.ID, i.Checks)) },
+			{ name: "", cell: i => el("div", { class: "stack" }, instanceActions(i.Node.Node, i.Service, i.Checks)) },
 		],
 	});
 	let all = [];
@@ -175,7 +175,7 @@ function node(v, name) {
 				{ name: "ID", cell: s => s.ID },
 				{ name: "Port", n: true, cell: s => s.Port || "" },
 				{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
-				{ name: "", cell: s => instanceActions(n.Node, s.ID, n.Checks) },
+				{ name: "", cell: s => instanceActions(n.Node, s, n.Checks) },
 			], n.Services),
 			el("h2", {}, "Checks"), n.Checks.length === 0 ? el("p", { class: "dim" }, "This node has no health checks.") : checks]);
 	}

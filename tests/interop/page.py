@@ -127,7 +127,8 @@ def live(pid):
     within("a service fails, and the page says so by itself, with the reason", lambda:
            "1 service is failing" in b.text() and "no healthy instances" in b.text() and "connection refused" in b.text())
     told.told(b.js("return window.mark") == 1, "without being loaded again")
-    told.told(b.js("return document.querySelector('main time') !== null") and "before" not in b.text(),
+    told.told(b.js("const all = [...document.querySelectorAll('.since')];"
+                   "return all.length > 0 && all.every(e => e.querySelector('time') && !e.innerText.includes('before'))"),
               "and since when", b.text()[:300])
     told.told(b.js("return document.title").startswith("1 service is failing"), "as its title does")
     within("the last hour has it, too", lambda: "Changes in the last hour" in b.text() and "passing → " in b.text())

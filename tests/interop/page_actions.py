@@ -430,6 +430,12 @@ def catalog():
     press("Deregister")
     finish("Deregister")
     told.told(api("GET", "catalog/node/ext") is None, "and so is its node")
+    api("PUT", "disco/lease/register",
+        {"Name": "job", "ID": "job-1", "Address": "192.0.2.2", "TTL": "1h"})
+    go("services/job")
+    press("Deregister", "job-1")
+    finish("Deregister")
+    told.told(api("GET", "catalog/service/job") == [], "a lease is deregistered")
     os.kill(NODE2, signal.SIGKILL)
     wait("node2's failure", lambda: any(
         m["Name"] == "node2" and m["Status"] == 4 for m in api("GET", "agent/members")))
