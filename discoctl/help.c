@@ -15,6 +15,7 @@
 static const char *const task_titles[] = {
 	[TASK_DIAGNOSE] = "Monitor and diagnose",
 	[TASK_SECURE] = "Secure a cluster",
+	[TASK_MESH] = "Run the service mesh",
 	[TASK_MIGRATE] = "Migrate",
 	[TASK_SERVICES] = "Register and find services",
 	[TASK_KEYS] = "Use keys, locks and events",

@@ -192,8 +192,7 @@ cmd_doctor(struct ctl *c, int argc, char **argv)
 	struct strs		 ignored = { 0 };
 	const struct opt	 opts[] = {
 		{ "ignore", OPT_LIST, &ignored, "<kind>",
-		  "Leave out the findings of this kind. You can repeat this "
-		  "option.", NULL },
+		  "Leave out the findings of this kind.", NULL },
 		{ "log-dir", OPT_STR, &log_dir, "<directory>",
 		  "Read the agent's log here if the agent does not respond. "
 		  "Default: " DEFAULT_LOG_DIR ", unless an address is given.",

@@ -36,10 +36,7 @@ health_service_nodes_depends(struct server *srv, const void *arg,
 	const struct service_request *req = arg;
 
 	if (req->ingress) {
-		/*
-		 * There are no configuration entries that give a gateway its
-		 * services.
-		 */
+		/* Gateways' entries are stored, but have no effect. */
 		d->index = 1;
 		return;
 	}
