@@ -14,6 +14,7 @@
 #include "dockd/labels.h"
 
 #define SERVICES_MAX	32		/* of one container */
+#define DECLARED_MAX	(128u << 10)	/* bytes of those services */
 #define OUTPUT_MAX	1024
 #define INTERVAL_NS	(10 * NS_PER_S)
 
@@ -363,6 +364,23 @@ add_services(struct declaration *d)
 		add_service(d, number, name, NAMED_ONLY);
 }
 
+/*
+ * Each service repeats the general labels, and the services of all containers
+ * must fit into one message.
+ */
+static void
+limit_size(struct declaration *d)
+{
+	struct wbuf	 w;
+
+	wb_init(&w, DECLARED_MAX);
+	schema_encode(&container_list_schema, d->out, &w);
+	if (w.err)
+		fail(d, "its services are larger than %u KiB in total",
+		    DECLARED_MAX >> 10);
+	wb_free(&w);
+}
+
 char *
 declare_services(const struct json *container, const char *node_ip,
     struct container_list *out)
@@ -375,6 +393,7 @@ declare_services(const struct json *container, const char *node_ip,
 	inspect_ports(container, &d.ports);
 	if ((d.fault = labels_read(container, &d.labels)) == NULL)
 		add_services(&d);
+	limit_size(&d);
 	if (d.fault != NULL)
 		schema_clear(&container_list_schema, out);
 	labels_clear(&d.labels);

@@ -23,6 +23,8 @@
 #define INSPECTS_MAX	4	/* at once */
 /* An inspection can fail once while the container is being removed. */
 #define FAILURES_MAX	3
+/* The inspection of a stuck container can hang.  catalogd waits a minute. */
+#define STALL_MS	20000
 #define CONTAINERS_MAX	16384
 
 struct container {
@@ -39,6 +41,7 @@ struct container {
 	bool			 awaited;	/* by the first report */
 	bool			 queued;
 	bool			 outdated;	/* changed during the request */
+	bool			 died;		/* since the request began */
 	bool			 listed;
 };
 RB_HEAD(containers, container);
@@ -54,6 +57,7 @@ struct follower {
 	struct wbuf		 line;
 	struct ev_timer		*timer;		/* connects or refreshes */
 	struct ev_timer		*report;
+	struct ev_timer		*stall;		/* of the awaited inspections */
 	char			*error;		/* NULL: the engine responds */
 	bool			 listed;	/* at least once */
 	bool			 recheck;	/* list again soon */
@@ -96,6 +100,27 @@ follow_report(struct follower *f)
 {
 	if (!ev_timer_pending(f->report))
 		ev_timer_set(f->report, REPORT_MS);
+}
+
+/* One stuck container must not keep the others from being registered. */
+static void
+on_stall(void *arg)
+{
+	struct follower		*f = arg;
+	struct container	*c;
+
+	if (f->awaited == 0)
+		return;
+	if (f->error != NULL) {
+		ev_timer_set(f->stall, STALL_MS);
+		return;
+	}
+	log_warnx("container engine: %zu of its containers could not be "
+	    "inspected in time; registering the others", f->awaited);
+	RB_FOREACH(c, containers, &f->containers)
+		c->awaited = false;
+	f->awaited = 0;
+	follow_report(f);
 }
 
 /* NULL ends an outage. */
@@ -221,6 +246,7 @@ on_inspected(const struct engine_reply *r, void *arg)
 	c->failures = r->error != NULL && r->code != 404 ? c->failures + 1 : 0;
 	if (c->awaited && (c->failures == 0 || c->failures >= FAILURES_MAX)) {
 		c->awaited = false;
+		ev_timer_set(f->stall, STALL_MS);
 		if (--f->awaited == 0)
 			follow_report(f);
 	}
@@ -231,7 +257,7 @@ on_inspected(const struct engine_reply *r, void *arg)
 		if (f->events != NULL && !f->recheck)
 			ev_timer_set(f->timer, RECHECK_MS);
 		f->recheck = true;
-	} else if (inspect_running(r->json))
+	} else if (!c->died && inspect_running(r->json))
 		set_running(c, r->json);
 	else
 		set_stopped(c);
@@ -253,7 +279,7 @@ start_inspects(struct follower *f)
 	while (f->inspects < INSPECTS_MAX &&
 	    (c = TAILQ_FIRST(&f->queue)) != NULL) {
 		TAILQ_REMOVE(&f->queue, c, queue);
-		c->queued = c->outdated = false;
+		c->queued = c->outdated = c->died = false;
 		c->request = engine_start(f->engine, ENGINE_INSPECT, c->id,
 		    NULL, &handler, c);
 		f->inspects++;
@@ -315,6 +341,8 @@ reconcile(struct follower *f, const struct json *list)
 			enqueue(c);
 		c->listed = false;
 	}
+	if (!f->listed)
+		ev_timer_set(f->stall, STALL_MS);
 	f->listed = true;
 	start_inspects(f);
 	follow_report(f);
@@ -352,13 +380,17 @@ follow_refresh(struct follower *f)
 /* ---- events ---- */
 
 static void
-on_event(const char *id, void *arg)
+on_event(const char *id, bool died, void *arg)
 {
 	struct container	*c;
 
 	if (id == NULL)
 		follow_refresh(arg);
 	else if ((c = container_get(arg, id)) != NULL) {
+		if (died) {
+			c->died = true;
+			set_stopped(c);
+		}
 		enqueue(c);
 		ev_timer_set(c->settle, SETTLE_MS);
 	}
@@ -424,6 +456,7 @@ follow_new(struct child *child, struct engine *engine,
 	wb_init(&f->line, EVENT_LINE_MAX);
 	f->timer = ev_timer_new(child_ev(child), on_timer, f);
 	f->report = ev_timer_new(child_ev(child), on_report, f);
+	f->stall = ev_timer_new(child_ev(child), on_stall, f);
 	ev_timer_set(f->timer, 0);
 	return f;
 }
@@ -441,6 +474,7 @@ follow_free(struct follower *f)
 	engine_cancel(f->listing);
 	ev_timer_free(f->timer);
 	ev_timer_free(f->report);
+	ev_timer_free(f->stall);
 	wb_free(&f->line);
 	free(f->error);
 	free(f);

@@ -1,10 +1,13 @@
 /*
  * Follows the engine's containers, and reports their services to catalogd.
  *
- * An event only causes its container to be inspected, so the order of events
- * does not matter.  The containers are also listed after each connection and
- * once a minute, which makes up for lost events.  While the engine is
- * unreachable, the last state stands, because containers can outlive it.
+ * An event causes its container to be inspected, so the order of events does
+ * not matter.  The containers are also listed after each connection and once a
+ * minute, which makes up for lost events.  While the engine is unreachable, the
+ * last state stands, because containers can outlive it.
+ *
+ * A container that dies is deregistered before its inspection.  When Docker
+ * shuts down, it stops accepting requests first and stops its containers next.
  */
 #ifndef DOCKD_FOLLOW_H
 #define DOCKD_FOLLOW_H

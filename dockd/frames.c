@@ -19,7 +19,7 @@ end_line(struct wbuf *line, event_fn *fn, void *arg)
 		event = json_parse((const char *)line->p, line->len, why,
 		    sizeof(why));
 	if ((id = inspect_event(event)) != NULL || event == NULL)
-		fn(id, arg);
+		fn(id, inspect_event_died(event), arg);
 	json_free(event);
 	wb_reset(line);
 }

@@ -91,6 +91,12 @@ inspect_event(const struct json *event)
 	return NULL;
 }
 
+bool
+inspect_event_died(const struct json *event)
+{
+	return strcmp(inspect_text(event, "Action"), "die") == 0;
+}
+
 const char *
 inspect_name(const struct json *container)
 {

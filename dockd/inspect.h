@@ -29,6 +29,7 @@ const struct json *inspect_first(const struct json *, const char *path);
 
 /* Returns the ID of the container that an event may have changed, or NULL. */
 const char *inspect_event(const struct json *);
+bool inspect_event_died(const struct json *);
 
 const char *inspect_name(const struct json *container);
 /* A paused container is not running. */

@@ -3,7 +3,8 @@
 Each file NAME.json in the directory is a running container, and holds its
 labels.  The directory outlives the engine, so a test can change it while the
 engine is down.  A command in a container is "exit STATUS" or "hang", and is
-logged in the file "commands".  SOCKET is a path, or a TCP port on loopback.
+logged in the file "commands".  The inspection of a container with the label
+"stuck" hangs.  SOCKET is a path, or a TCP port on loopback.
 """
 import json
 import os
@@ -26,6 +27,8 @@ def running():
 def describe(name):
     with open(f"{directory}/{name}.json") as f:
         labels = json.load(f)
+    if "stuck" in labels:
+        time.sleep(3600)
     return {"Id": name, "Name": "/" + name, "State": {"Running": True},
             "Config": {"Labels": labels, "ExposedPorts": {"80/tcp": {}}},
             "NetworkSettings": {"IPAddress": labels.get("ip", "127.0.0.1")}}

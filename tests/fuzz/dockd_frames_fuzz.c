@@ -11,12 +11,13 @@
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
 static void
-on_event(const char *id, void *arg)
+on_event(const char *id, bool died, void *arg)
 {
 	uint64_t	*sum = arg;
 
 	if (id != NULL && !inspect_id_valid(id))
 		abort();
+	*sum += died;
 	*sum = hash_bytes(str_or(id, "?"), strlen(str_or(id, "?")), *sum);
 }
 

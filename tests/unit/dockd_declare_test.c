@@ -185,6 +185,41 @@ START_TEST(a_bad_label_leaves_the_whole_container_out)
 }
 END_TEST
 
+/* Declares 32 services with two checks each.  Returns the fault. */
+static char *
+declare_many(int meta_items)
+{
+	struct container_list	 list;
+	struct json		*j;
+	struct wbuf		 w;
+	char			*fault;
+
+	wb_init(&w, 0);
+	wb_str(&w, "{'Name':'/c'," HOST ",'Config':{'Labels':{");
+	for (int port = 1; port <= 32; port++)
+		wb_printf(&w, "'disco.%d.service':'web',", port);
+	for (int i = 0; i < meta_items; i++)
+		wb_printf(&w, "'disco.meta.k%d':'%0500d',", i, 0);
+	wb_str(&w, "'disco.check.http':'/','disco.check.tcp':'true'}}}");
+	j = parse(wb_detach_str(&w));
+	fault = declare_services(j, "10.0.0.2", &list);
+	ck_assert_uint_eq(list.services.n, fault == NULL ? 32 : 0);
+	schema_clear(&container_list_schema, &list);
+	json_free(j);
+	return fault;
+}
+
+START_TEST(the_services_of_a_container_are_limited_in_size)
+{
+	char	*fault = declare_many(64);
+
+	ck_assert_pstr_eq(fault,
+	    "its services are larger than 128 KiB in total");
+	free(fault);
+	ck_assert_pstr_eq(declare_many(2), NULL);
+}
+END_TEST
+
 START_TEST(an_id_is_one_segment_of_a_path)
 {
 	static const char *const bad[] = {
@@ -214,15 +249,16 @@ START_TEST(a_paused_or_restarting_container_is_not_running)
 END_TEST
 
 static void
-on_event(const char *id, void *arg)
+on_event(const char *id, bool died, void *arg)
 {
-	wb_printf(arg, "%s;", str_or(id, "?"));
+	wb_printf(arg, "%s%s;", str_or(id, "?"), died ? " died" : "");
 }
 
 START_TEST(streams_are_decoded_from_single_bytes)
 {
 	static const uint8_t	 events[] =
 	    "{\"Action\":\"health_status: healthy\",\"Actor\":{\"ID\":\"a\"}}\n"
+	    "{\"Action\":\"die\",\"Actor\":{\"ID\":\"c\"}}\n"
 	    "{\"Action\":\"exec_die\",\"Actor\":{\"ID\":\"b\"}}\n\n{\n";
 	static const uint8_t	 output[] =
 	    "\1\0\0\0\0\0\0\3out\1\0\0\0\0\0\0\0\2\0\0\0\0\0\0\3err";
@@ -239,7 +275,7 @@ START_TEST(streams_are_decoded_from_single_bytes)
 	for (size_t i = 0; i < sizeof(output) - 1; i++)
 		frames_output(&frames, output + i, 1, &out);
 	wb_u8(&seen, 0);
-	ck_assert_str_eq((char *)seen.p, "a;?;");
+	ck_assert_str_eq((char *)seen.p, "a;c died;?;");
 	ck_assert_uint_eq(out.total, 6);
 	ck_assert_mem_eq(tail_bytes(&out, &len), "outerr", 6);
 	tail_clear(&out);
@@ -251,5 +287,6 @@ END_TEST
 UNIT_MAIN("dockd_declare", the_address_follows_from_the_network,
     the_settings_of_registrator_work,
     a_bad_label_leaves_the_whole_container_out, an_id_is_one_segment_of_a_path,
+    the_services_of_a_container_are_limited_in_size,
     a_paused_or_restarting_container_is_not_running,
     streams_are_decoded_from_single_bytes)
