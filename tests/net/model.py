@@ -390,6 +390,9 @@ class Model:
         if "atch" in name and "ntention" in name:
             # Whoever may read a service's intentions also gets those with a wildcard.
             found = [x for x in found if not x.endswith("'*')") and "('*'" not in x]
+        if name == "Intention.Match" and token.may("read", "intention", "web"):
+            # The intentions that apply to web can be stored under WEB.
+            found = [x for x in found if not x.endswith(", 'web')")]
         if kind.names and not response.error:
             resource, names = kind.names
             found += [f"{resource} {n}" for n in names(response.body) if not (
