@@ -380,7 +380,8 @@ reply_early(struct request *r)
 	else if (!r->apid->http.unprintable && !path_printable(r->path))
 		reply_empty(r, 400);
 	else
-		return !path_has_key(r->path) && reply_clean(r);
+		return (r->method & M_WRITES) == 0 && !path_has_key(r->path) &&
+		    reply_clean(r);
 	return true;
 }
 

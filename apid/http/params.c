@@ -162,6 +162,17 @@ path_has_key(const char *path)
 	return path_key(path, &route) != NULL;
 }
 
+static bool
+has_parent_segment(const char *path)
+{
+	const char	*p;
+
+	for (p = path; (p = strstr(p, "/..")) != NULL; p += 3)
+		if (p[3] == '/' || p[3] == '\0')
+			return true;
+	return false;
+}
+
 char *
 path_settle(const char *path, bool writes)
 {
@@ -169,7 +180,8 @@ path_settle(const char *path, bool writes)
 	char		*settled = NULL;
 
 	if (key == NULL)
-		settled = writes ? path_clean(path) : NULL;
+		settled = writes && !has_parent_segment(path) ?
+		    path_clean(path) : NULL;
 	else if (strncmp(path, route, strlen(route)) != 0 ||
 	    key != path + strlen(route))
 		xasprintf(&settled, "%s%s", route, key);

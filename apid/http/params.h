@@ -42,7 +42,8 @@ bool path_has_key(const char *path);
  * The path that a request is for, which the caller frees.  Go's server redirects
  * to the clean path, and who follows with a write loses what it writes.  So a
  * write is for the clean path at once, and a key stays as it is written, but for
- * slashes at its beginning: Consul's programs drop those.
+ * slashes at its beginning: Consul's programs drop those.  The path of a write
+ * also stays if it has "..", or an ID could lead a write to another endpoint.
  */
 char *path_settle(const char *path, bool writes);
 /* Writes a path escaped as Go's server does in a redirect. */

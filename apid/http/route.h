@@ -14,6 +14,7 @@ struct request;
 enum http_method {
 	M_GET = 1, M_PUT = 2, M_DELETE = 4, M_POST = 8, M_OTHER = 0
 };
+#define M_WRITES (M_PUT | M_DELETE | M_POST)
 
 /* These share one mask with the methods that a route accepts. */
 enum route_flag {

@@ -160,8 +160,7 @@ request_new(struct listener *l, struct MHD_Connection *conn, const char *url,
 	    strcmp(method, "PUT") == 0 ? M_PUT :
 	    strcmp(method, "DELETE") == 0 ? M_DELETE :
 	    strcmp(method, "POST") == 0 ? M_POST : M_OTHER;
-	r->path = path_settle(head_path(url),
-	    (r->method & (M_PUT | M_DELETE | M_POST)) != 0);
+	r->path = path_settle(head_path(url), (r->method & M_WRITES) != 0);
 	wb_init(&r->body, body_max(&l->apid->http));
 	wb_init(&r->answer, 0);
 	wb_init(&r->headers, 0);

@@ -89,7 +89,7 @@ export function path(...parts) {
 
 /*
  * Throws for a name that the agent would take for another one.  It removes the
- * slashes at the start of a key, and resolves ".." and "//" in all other paths.
+ * slashes at the start of a key, and can resolve ".." and "//" in other paths.
  */
 function url(where, params) {
 	const u = new URL(where, location.origin);

@@ -1,6 +1,6 @@
 /*
  * The kinds of checks, a row each.  A new one is a row here, its field in
- * CHECK_DEF_FIELDS (common/types/conf.h) and, when checkd runs it, NAME_probe
+ * CHECK_DEF_FIELDS (common/types/conf.h) and, when checkd runs it, NAME_kind
  * in checkd/.
  *
  *	id, name	the name is what the API shows as Type

@@ -105,6 +105,8 @@ static const struct {
 	{ "/v1/kvs//a", true, "/v1/kvs/a" },
 	{ "//v1/agent//reload", true, "/v1/agent/reload" },
 	{ "//v1/agent//self", false, "//v1/agent//self" },
+	{ "/v1/query/../agent/leave", true, "/v1/query/../agent/leave" },
+	{ "/v1/query//..a", true, "/v1/query/..a" },
 	{ "*", false, "*" },
 };
 
