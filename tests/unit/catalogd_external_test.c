@@ -370,6 +370,27 @@ START_TEST(a_probed_node_gets_a_check_of_its_own)
 }
 END_TEST
 
+START_TEST(the_result_of_a_ping_is_removed_with_the_probe)
+{
+	register_json("\"NodeMeta\":{\"external-probe\":\"true\"}");
+	assign();
+	result(started.id, "critical", "");
+	ck_assert_uint_eq(flush(), 1);
+	register_json("\"NodeMeta\":{\"external-probe\":\"false\"}");
+	assign();
+	result(started.id, "passing", "");
+	ck_assert_uint_eq(flush(), 1);
+	ck_assert_ptr_null(row(EXTERNAL_NODE_HEALTH));
+	ck_assert_uint_eq(starts, 1);
+
+	/* A check with that ID that another program has written stays. */
+	register_json("\"Checks\":[{\"Node\":\"ext\",\"CheckID\":\""
+	    EXTERNAL_NODE_HEALTH "\",\"Output\":\"by hand\"}]");
+	assign();
+	ck_assert_uint_eq(tasks_count(tasks), 0);
+}
+END_TEST
+
 START_TEST(scripts_and_huge_checks_are_never_run)
 {
 	char *huge;
@@ -435,6 +456,7 @@ main(void)
 	tcase_add_test(tc, only_a_new_status_is_written_at_once);
 	tcase_add_test(tc, a_service_is_removed_after_an_unbroken_failure);
 	tcase_add_test(tc, a_probed_node_gets_a_check_of_its_own);
+	tcase_add_test(tc, the_result_of_a_ping_is_removed_with_the_probe);
 	tcase_add_test(tc, scripts_and_huge_checks_are_never_run);
 	tcase_add_test(tc, a_check_that_the_token_may_not_write_is_not_run);
 	tcase_add_test(tc, names_with_slashes_do_not_collide);
