@@ -160,7 +160,8 @@ swim_path_tick(struct swim *s, uint64_t now)
 
 	if (s->paths == NULL)
 		return;
-	if (s->nalive == 0)
+	/* A node that reaches no member is cut off, whatever its address is. */
+	if (s->nalive == 0 || ++s->unanswered > UNPROBED_ROUNDS / 2)
 		s->unprobed = 0;
 	else if (++s->unprobed == UNPROBED_ROUNDS)
 		swim_note(s, SWIM_WARN, "no member has probed this node for %d "
@@ -178,6 +179,7 @@ swim_path_probed(struct swim *s, struct ident *id, bool by_udp)
 	struct path	*unused = NULL;
 	size_t		 i;
 
+	s->unanswered = 0;
 	if (s->paths == NULL || (by_udp && s->probes++ % PROBES_PER_CHECK != 0))
 		return;
 	for (i = 0; i < PATHS_MAX; i++) {

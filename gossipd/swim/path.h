@@ -37,7 +37,7 @@ struct path_result {
 /* Returns result i of PATHS_MAX, valid until the next input or tick. */
 const struct path_result *swim_path_result(const struct swim *, size_t i);
 /*
- * Returns true if other members are alive, but none has pinged this node for
+ * Returns true if other members reply to this node, but none has pinged it for
  * UNPROBED_ROUNDS probe intervals.
  */
 bool swim_is_unprobed(const struct swim *);

@@ -131,6 +131,7 @@ struct swim {
 	uint64_t		 pings;		/* received */
 	unsigned		 unprobed;	/* intervals since the last */
 	unsigned		 probes;	/* that succeeded at once */
+	unsigned		 unanswered;	/* intervals since any did */
 	uint64_t		 probe_at, gossip_at, pushpull_at;
 	uint64_t		 accused_at;	/* next line about it */
 	uint64_t		 told_at;	/* second of `told` */

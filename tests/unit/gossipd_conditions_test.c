@@ -92,6 +92,19 @@ START_TEST(a_member_that_stops_is_no_fault_of_a_path)
 }
 END_TEST
 
+/* It takes longer than UNPROBED_ROUNDS to suspect all of these members. */
+START_TEST(a_node_that_is_cut_off_does_not_blame_its_address)
+{
+	int	i;
+
+	cluster(MESH_MAX);
+	for (i = 1; i < MESH_MAX; i++)
+		m.cut[0][i] = m.cut[i][0] = true;
+	expect_nothing_for(60);
+	mesh_free(&m);
+}
+END_TEST
+
 START_TEST(large_pings_have_the_size_of_full_packets)
 {
 	cluster(2);
@@ -244,6 +257,7 @@ END_TEST
 UNIT_MAIN("gossipd_conditions",
     random_loss_is_no_fault_of_a_path,
     a_member_that_stops_is_no_fault_of_a_path,
+    a_node_that_is_cut_off_does_not_blame_its_address,
     large_pings_have_the_size_of_full_packets,
     blocked_udp_is_found_with_its_direction,
     a_node_that_nothing_reaches_does_not_blame_udp,
