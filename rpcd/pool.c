@@ -91,7 +91,7 @@ conn_suits(const struct pool *p, const struct conn *conn,
 }
 
 static struct conn *
-conn_get(struct pool *p, const struct server_id *id)
+conn_find(const struct pool *p, const struct server_id *id)
 {
 	struct conn	*conn;
 
@@ -100,7 +100,25 @@ conn_get(struct pool *p, const struct server_id *id)
 		    addr_equal_ip(&conn->id.addr, &id->addr) &&
 		    addr_port(&conn->id.addr) == addr_port(&id->addr) &&
 		    conn_suits(p, conn, id))
-			return conn;
+			break;
+	return conn;
+}
+
+bool
+pool_is_connected(const struct pool *p, const struct server_id *id)
+{
+	const struct conn	*conn = conn_find(p, id);
+
+	return conn != NULL && conn->heard;
+}
+
+static struct conn *
+conn_get(struct pool *p, const struct server_id *id)
+{
+	struct conn	*conn = conn_find(p, id);
+
+	if (conn != NULL)
+		return conn;
 	conn = conn_dial(&p->dialler, id, &p->owner);
 	TAILQ_INSERT_HEAD(&p->conns, conn, entry);
 	p->n++;

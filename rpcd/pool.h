@@ -61,6 +61,8 @@ bool pool_call_sent(const struct pool_call *);
  * The callbacks must not call that server again.
  */
 void pool_drop(struct pool *, const char *server, const char *why);
+/* Returns true if the server has responded on a connection that is open. */
+bool pool_is_connected(const struct pool *, const struct server_id *);
 size_t pool_nconns(const struct pool *);
 
 #endif

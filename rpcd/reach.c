@@ -128,17 +128,23 @@ on_failed(const struct server_id *id, enum condition_kind kind, const char *why,
 	str_set(&o->why, why);
 }
 
+/* In a large cluster, other calls find the server long before a ping does. */
 void
-reach_report(const struct reach *r)
+reach_report(struct reach *r)
 {
-	const struct outage	*o;
+	struct outage		*o, *next;
+	const struct server_id	*id;
 
-	LIST_FOREACH(o, &r->outages, entry)
-		if (o->last_ms >= o->first_ms + REPORT_MS &&
-		    live_server(r, o->dc, o->name) != NULL)
+	LIST_FOREACH_SAFE(o, &r->outages, entry, next) {
+		if ((id = live_server(r, o->dc, o->name)) == NULL)
+			continue;
+		if (pool_is_connected(r->pool, id))
+			outage_free(o);
+		else if (o->last_ms >= o->first_ms + REPORT_MS)
 			condition_set(o->kind, o->name, "Gossip lists the "
 			    "server as alive, but RPC connections to it keep "
 			    "failing: %s.", o->why);
+	}
 }
 
 struct reach *

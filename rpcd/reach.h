@@ -17,6 +17,6 @@ struct reach;
 struct reach *reach_new(struct ev *, struct pool *, const struct servers *);
 void reach_free(struct reach *);	/* NULL is fine */
 /* Sets the conditions that are true at this moment. */
-void reach_report(const struct reach *);
+void reach_report(struct reach *);
 
 #endif

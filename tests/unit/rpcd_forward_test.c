@@ -13,7 +13,7 @@
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/types/errors.h"
-#include "common/types/errors.h"
+#include "rpcd/reach.h"
 #include "tests/unit/common_unit.h"
 #include "tests/unit/rpcd_world.h"
 
@@ -648,6 +648,27 @@ START_TEST(moved_query_of_the_agent_itself_waits_briefly)
 }
 END_TEST
 
+/* The ping would follow three seconds after the failure. */
+START_TEST(any_response_ends_the_outage_of_a_server)
+{
+	struct world		*w = world_new();
+	struct reach		*reach = reach_new(w->ev, w->pool, w->servers);
+	const struct dialler	*d = pool_dialler(w->pool);
+	size_t			 asked;
+
+	world_call(w, 1, ECHO, CALL_SERVER, 0, "\x80", 1);
+	world_run(w, 1);
+	asked = w->nasked;
+	d->failed(servers_first(w->servers), CONDITION_RPC_UNREACHABLE,
+	    "refused", d->failed_arg);
+	reach_report(reach);
+	(void)unit_loop(w->ev, 3500);
+	ck_assert_uint_eq(w->nasked, asked);
+	reach_free(reach);
+	world_free(w);
+}
+END_TEST
+
 UNIT_MAIN("rpcd_forward",
     echo_comes_back,
     a_request_that_is_too_long_is_refused_and_the_next_is_not,
@@ -675,4 +696,5 @@ UNIT_MAIN("rpcd_forward",
     write_for_a_silent_leader_comes_back_unsent,
     moved_query_waits_only_for_the_rest_of_its_time,
     moved_query_of_the_agent_itself_waits_briefly,
-    client_that_goes_away_cancels_its_calls)
+    client_that_goes_away_cancels_its_calls,
+    any_response_ends_the_outage_of_a_server)
