@@ -241,6 +241,8 @@ void leader_stop(struct catalogd *);
 void leader_doubt(struct catalogd *);
 /* None is known for longer than an election takes. */
 bool leader_is_away(const struct catalogd *);
+/* Does a client know no leader because no server responded to its last call? */
+bool leader_call_failed(const struct catalogd *);
 /* Says so to each dnsd. */
 void leader_tell_dns(struct catalogd *);
 /* Says so, in Consul's section. */

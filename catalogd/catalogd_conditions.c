@@ -40,6 +40,10 @@ check_leader(struct catalogd *c)
 		condition_set(CONDITION_NO_SERVERS, "", "Gossip lists %zu "
 		    "node%s, and no server among them.", c->npeers,
 		    c->npeers == 1 ? "" : "s");
+	else if (alive > known / 2 && leader_call_failed(c))
+		condition_set(CONDITION_SERVERS_SILENT, "", "Gossip lists %zu "
+		    "of %zu servers as alive, but the last request for the "
+		    "leader's address failed.%s", alive, known, names);
 	else if (c->server == NULL || !server_awaits_peers(c->server, alive))
 		condition_set(CONDITION_NO_LEADER, "", "Gossip lists %zu of "
 		    "%zu servers as alive.%s", alive, known, names);
@@ -119,6 +123,20 @@ check_registrations(const struct catalogd *c)
 }
 
 static void
+check_maintenance(const struct catalogd *c)
+{
+	struct local_check	*k;
+
+	RB_FOREACH(k, local_checks, &c->agent->checks)
+		if (agent_maintenance_is_endless(k))
+			condition_set(str_empty(k->chk.service_id) ?
+			    CONDITION_NODE_IN_MAINTENANCE :
+			    CONDITION_SERVICE_IN_MAINTENANCE, k->chk.service_id,
+			    "No end time is set. The reason is: %s",
+			    str_or(k->chk.notes, ""));
+}
+
+static void
 check_sidecars(const struct catalogd *c)
 {
 	struct proxy_status		 status;
@@ -155,6 +173,7 @@ catalogd_check_conditions(struct catalogd *c)
 	check_leader(c);
 	check_tokens(c);
 	check_registrations(c);
+	check_maintenance(c);
 	check_sidecars(c);
 	if (catalogd_unanswered(c) >= UNANSWERED_MIN)
 		condition_set(CONDITION_RECURSORS_SILENT, "", "At least %u "

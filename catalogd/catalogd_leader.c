@@ -37,6 +37,7 @@ struct leader {
 						   there is one */
 	uint64_t		 doubt;		/* until then it is asked often */
 	bool			 away;		/* for NONE_MS */
+	bool			 silent;	/* the last call failed */
 	int64_t			 known_ns;	/* when there was one last */
 };
 
@@ -116,6 +117,7 @@ on_leader(enum call_status status, const char *error, const uint8_t *body,
 
 	(void)error;
 	c->leader->call = NULL;
+	c->leader->silent = status != CALL_OK;
 	rb_init(&r, body, status == CALL_OK ? len : 0);
 	(void)mp_get_raw(&r, &n);
 	take(c, rb_ok(&r) && n > 0);
@@ -153,6 +155,12 @@ bool
 leader_is_away(const struct catalogd *c)
 {
 	return c->leader != NULL && c->leader->away;
+}
+
+bool
+leader_call_failed(const struct catalogd *c)
+{
+	return c->server == NULL && leader_is_away(c) && c->leader->silent;
 }
 
 void

@@ -4,10 +4,20 @@
  */
 #include "catalogd/catalogd.h"
 #include "common/base/log.h"
+#include "common/types/errors.h"
 
 #define SYNC_MS		60000	/* a server that does not answer is no server */
 #define COORD_ASK_MS	5000
 #define COORD_SEND_MS	30000
+
+/* The error does not say which token was unknown, so a lookup decides. */
+static void
+doubt_agent_token(struct catalogd *c, enum call_status status,
+    const char *error)
+{
+	if (status != CALL_OK && err_is_acl_not_found(error))
+		rights_doubt(c->rights, tokens_get(c->tokens, TOKEN_AGENT));
+}
 
 /* ---- anti-entropy ---- */
 
@@ -20,6 +30,7 @@ on_sync_answer(enum call_status status, const char *error, const uint8_t *p,
 	c->sync_call = NULL;
 	if (status != CALL_OK && error == NULL)
 		error = "no response";
+	doubt_agent_token(c, status, error);
 	sync_answer(c->sync, status == CALL_OK ? NULL : error, p, len,
 	    ev_now(c->ev));
 	if (sync_heard(c->sync) == SYNC_ALONE)
@@ -92,6 +103,7 @@ on_coord_sent(enum call_status status, const char *error, const uint8_t *p,
 	c->coord_call = NULL;
 	if (status != CALL_OK && error == NULL)
 		error = "no response";
+	doubt_agent_token(c, status, error);
 	coord_send_done(c->coord, status == CALL_OK ? NULL : error,
 	    ev_now(c->ev));
 	catalogd_wake(c);

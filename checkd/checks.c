@@ -16,6 +16,7 @@
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
 #include "common/net/capacity.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
 /*
@@ -126,6 +127,7 @@ check_free(struct check *c)
 	struct checks	*cs = c->checks;
 
 	probe_end(c);
+	condition_clear(CONDITION_SCRIPT_NOT_RUN, c->def.id);
 	sched_remove(&cs->sched, &c->sched);
 	RB_REMOVE(check_tree, &cs->tree, c);
 	cs->n--;

@@ -8,6 +8,7 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "common/types/container.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
@@ -15,6 +16,7 @@
 struct script_probe {
 	TAILQ_ENTRY(script_probe) entry;
 	struct scripts		*scripts;
+	const char		*check_id;	/* NULL for a Docker check */
 	uint32_t		 id;
 	int64_t			 timeout_ns;
 	probe_fn		*fn;
@@ -75,6 +77,17 @@ scripts_link(struct scripts *s, struct ipc *link)
 		script_end(TAILQ_FIRST(&s->running), NULL, NULL);
 }
 
+static void
+update_condition(const char *check_id, const struct msg_exited *e,
+    const char *output)
+{
+	if (e->end == RUN_FAILED || e->end == RUN_REFUSED)
+		condition_set(CONDITION_SCRIPT_NOT_RUN, check_id,
+		    "The last attempt failed with: %s", output);
+	else
+		condition_clear(CONDITION_SCRIPT_NOT_RUN, check_id);
+}
+
 void
 scripts_exited(struct scripts *s, const struct imsg *m)
 {
@@ -89,6 +102,8 @@ scripts_exited(struct scripts *s, const struct imsg *m)
 			break;
 	if (p != NULL) {
 		output = script_output(&e, p->timeout_ns);
+		if (p->check_id != NULL)
+			update_condition(p->check_id, &e, output);
 		script_end(p, script_status(&e), output);
 		free(output);
 	}
@@ -123,9 +138,11 @@ script_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 		.args = c->args, .timeout = c->timeout, .output_max = output_max
 	};
 
-	if (p != NULL)
-		ipc_send_schema(pr->scripts->link, IMSG_RUN, p->id,
-		    &msg_run_schema, &run);
+	if (p == NULL)
+		return NULL;
+	p->check_id = c->id;
+	ipc_send_schema(pr->scripts->link, IMSG_RUN, p->id, &msg_run_schema,
+	    &run);
 	return p;
 }
 

@@ -206,6 +206,7 @@ clear(struct parent *p)
 	dirs_remove(p);
 	watchdog_free(p);
 	node_conditions_free(p);
+	self_check_free(p);
 	host_files_stop(p);
 	address_watch_stop(p);
 	sinks_close(p);

@@ -28,6 +28,7 @@
 #include "common/privsep/proc.h"
 #include "common/types/condition.h"
 #include "discod/backoff.h"
+#include "discod/config/address_move.h"
 #include "discod/config/config.h"
 
 struct address_watch;
@@ -137,6 +138,8 @@ struct parent {
 	/* self_check.c */
 	uint64_t		 files_stamp;	/* when they were read */
 	int64_t			 cert_ends_s;	/* the earliest expiry */
+	struct address_move	 advertised;	/* where the host had it */
+	bool			 had_raft_log;
 
 	/* host_files.c */
 	struct host_files	*host_files;

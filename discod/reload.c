@@ -8,7 +8,6 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/privsep/call.h"
-#include "common/privsep/condition.h"
 #include "discod/auto_reload.h"
 #include "discod/children.h"
 #include "discod/founding.h"
@@ -111,7 +110,7 @@ suite_reload(struct parent *p, char *err, size_t errlen)
 	memset(&cfg, 0, sizeof(cfg));
 	if (config_reload(&p->cfg, &cfg, err, errlen) != CONFIG_RUN) {
 		log_refusal(err);
-		condition_set(CONDITION_RELOAD_FAILED, "", "%s", err);
+		self_check_reload_failed(p, err);
 		discod_tell_reloaded(p, err);
 		notify(p->notify_path,
 		    "READY=1\nSTATUS=reload failed, see the log");

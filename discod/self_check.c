@@ -1,6 +1,9 @@
 /*
  * The conditions that discod finds by looking.  See self_check.h.
  */
+#include <sys/stat.h>
+
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,6 +37,23 @@ set_lines(enum condition_kind kind, const struct strs *lines)
 	text = wb_detach_str(&w);
 	condition_set(kind, "", "%s", text);
 	free(text);
+}
+
+/* An address that the host never had can be a NAT gateway's. */
+static void
+check_address(struct parent *p)
+{
+	struct iface_vec	 ifs = { 0 };
+	const char		*ip = p->cfg.agent.advertise_addr;
+
+	config_ifaces_read(&ifs);
+	if (ifs.n > 0 && address_move_is_lost(&p->advertised, &ifs, ip))
+		condition_set(CONDITION_ADDRESS_LOST, ip, "The interface %s "
+		    "had this address, and no interface has it now.",
+		    p->advertised.iface);
+	else
+		condition_clear(CONDITION_ADDRESS_LOST, NULL);
+	config_ifaces_clear(&ifs);
 }
 
 /* ---- the configuration ---- */
@@ -72,11 +92,21 @@ self_check_configuration(struct parent *p)
 		    p->cfg.need_restart.item[i], "The last reload found a new "
 		    "value, which only a restart applies.");
 	check_exposure(&p->cfg);
+	check_address(p);
 	p->files_stamp = config_files_stamp(&p->cfg);
 	p->cert_ends_s = config_expiring(&p->cfg, true, &lines);
 	strs_clear(&lines);
 	condition_clear(CONDITION_CERTIFICATE_EXPIRED, NULL);
 	condition_clear(CONDITION_CERTIFICATE_EXPIRING, NULL);
+}
+
+void
+self_check_reload_failed(struct parent *p, const char *error)
+{
+	condition_set(CONDITION_RELOAD_FAILED, "", "%s", error);
+	/* Another reload of the same files would not help. */
+	condition_clear(CONDITION_RELOAD_NEEDED, NULL);
+	p->files_stamp = config_files_stamp(&p->cfg);
 }
 
 static void
@@ -118,6 +148,41 @@ check_disk(const char *dir)
 		    (unsigned long long)fs.f_files);
 }
 
+/* Returns false if the file is certainly missing from the data directory. */
+static bool
+has_file(const struct parent *p, const char *name)
+{
+	struct stat	st;
+
+	return fstatat(p->data_fd, name, &st, 0) == 0 || errno != ENOENT;
+}
+
+/* The daemons keep writing to their open files, and so notice nothing. */
+static void
+check_data_dir(struct parent *p)
+{
+	const char	*dir = p->cfg.data_dir;
+	struct stat	 held, named;
+
+	if (p->data_fd == -1 || fstat(p->data_fd, &held) == -1)
+		return;
+	if (stat(dir, &named) == -1) {
+		if (errno == ENOENT)
+			condition_set(CONDITION_DATA_DIR_LOST, dir,
+			    "%s does not exist.", dir);
+	} else if (named.st_dev != held.st_dev || named.st_ino != held.st_ino)
+		condition_set(CONDITION_DATA_DIR_LOST, dir, "%s is not the "
+		    "directory that the agent opened when it started.", dir);
+	else if (!has_file(p, "catalog"))
+		condition_set(CONDITION_DATA_DIR_LOST, dir,
+		    "%s/catalog does not exist.", dir);
+	else if (has_file(p, "catalog/raft/meta"))
+		p->had_raft_log = p->cfg.agent.server;
+	else if (p->had_raft_log)
+		condition_set(CONDITION_DATA_DIR_LOST, dir,
+		    "The Raft log in %s/catalog/raft has disappeared.", dir);
+}
+
 static void
 check_crash_loop(const struct kid *k)
 {
@@ -135,6 +200,7 @@ self_check_poll(struct parent *p)
 {
 	size_t	i;
 
+	check_data_dir(p);
 	check_disk(p->cfg.data_dir);
 	check_certificates(p);
 	for (i = 0; i < p->nkids; i++)
@@ -145,10 +211,17 @@ void
 self_check_on_request(struct parent *p)
 {
 	self_check_poll(p);
+	check_address(p);
 	if (p->cfg.auto_reload || config_files_stamp(&p->cfg) == p->files_stamp)
 		condition_clear(CONDITION_RELOAD_NEEDED, NULL);
 	else
 		condition_set(CONDITION_RELOAD_NEEDED, "", "A configuration "
 		    "file has been added, changed or removed since the agent "
 		    "last read them.");
+}
+
+void
+self_check_free(struct parent *p)
+{
+	address_move_clear(&p->advertised);
 }

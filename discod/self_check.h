@@ -1,6 +1,6 @@
 /*
  * The conditions that discod finds by looking: at the configuration, the disk,
- * the certificates and the daemons.
+ * the address, the certificates and the daemons.
  */
 #ifndef DISCOD_SELF_CHECK_H
 #define DISCOD_SELF_CHECK_H
@@ -9,9 +9,11 @@
 
 /* Call this after the start and after each successful reload. */
 void self_check_configuration(struct parent *);
+void self_check_reload_failed(struct parent *, const char *error);
 /* Sets the polled conditions.  The watchdog's round calls it. */
 void self_check_poll(struct parent *);
 /* The same with the checks that are worth their cost only if a user asks. */
 void self_check_on_request(struct parent *);
+void self_check_free(struct parent *);
 
 #endif

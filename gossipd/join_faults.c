@@ -87,6 +87,15 @@ is_obsolete(struct pool *p, size_t origin)
 	return swim_count_alive(serf_swim(p->serf)) > 0;
 }
 
+/* Every member reports the same conflict of IDs, which is one finding. */
+static void
+report_fault(const struct pool *p, const struct join_fault *x)
+{
+	condition_set(x->kind, x->kind == CONDITION_NODE_ID_CONFLICT ? "" :
+	    x->target, "The last attempt to join the %s pool failed: %s.",
+	    p->what, x->why);
+}
+
 static void
 report_own_joins(struct pool *p)
 {
@@ -99,9 +108,7 @@ report_own_joins(struct pool *p)
 		    (gossipd_now() >= f->until_ns || is_obsolete(p, origin)))
 			f->n = 0;
 		for (i = 0; i < f->n; i++)
-			condition_set(f->item[i].kind, f->item[i].target,
-			    "The last attempt to join the %s pool failed: %s.",
-			    p->what, f->item[i].why);
+			report_fault(p, &f->item[i]);
 	}
 }
 

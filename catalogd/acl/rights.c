@@ -621,6 +621,18 @@ rights_not_found(struct rights *r, const char *secret)
 		set_not_found(f);
 }
 
+void
+rights_doubt(struct rights *r, const char *secret)
+{
+	struct found	*f;
+
+	if (str_empty(secret) || (f = remote_entry(r, secret)) == NULL ||
+	    f->acl == NULL)
+		return;
+	f->refresh_ms = 0;
+	refresh(f, secret, NULL);
+}
+
 /* ---- judging ---- */
 
 bool

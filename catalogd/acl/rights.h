@@ -98,6 +98,8 @@ enum rights_found rights_peek(struct rights *, const char *secret,
 /* Report that a server of this datacenter accepted a token, or did not know it. */
 void rights_accepted(struct rights *, const char *secret);
 void rights_not_found(struct rights *, const char *secret);
+/* Looks up a token again at once if it is cached as valid. */
+void rights_doubt(struct rights *, const char *secret);
 /* The secret of a token that may do everything, from a server's own tables; "":
  * there is none yet, or this is a client. */
 const char *rights_admin_secret(struct rights *);

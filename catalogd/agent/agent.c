@@ -783,11 +783,13 @@ agent_run(struct agent *a, uint64_t now)
 	return a->wake_at;
 }
 
-static bool
-is_maintenance(const struct local_check *c)
+bool
+agent_maintenance_is_endless(const struct local_check *c)
 {
 	const char	*id = c->chk.check_id;
 
+	if (c->deleted || c->until != AGENT_NEVER)
+		return false;
 	return strcmp(id, NODE_MAINTENANCE) == 0 || strncmp(id,
 	    SERVICE_MAINTENANCE, strlen(SERVICE_MAINTENANCE)) == 0;
 }
@@ -811,7 +813,7 @@ agent_count(struct agent *a, struct agent_counts *n)
 		n->checks++;
 		n->ttls += c->kind == CHECK_TTL;
 		n->monitors += c->kind == CHECK_SCRIPT;
-		n->endless += is_maintenance(c) && c->until == AGENT_NEVER;
+		n->endless += agent_maintenance_is_endless(c);
 	}
 }
 

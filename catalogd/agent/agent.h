@@ -123,6 +123,8 @@ RB_HEAD(remembered_states, remembered);
 
 /* Is the check critical because of a result, and not only initially? */
 bool agent_check_failing(const struct local_check *);
+/* Does the check stand for a maintenance mode that has no end time? */
+bool agent_maintenance_is_endless(const struct local_check *);
 
 struct agent_ops {
 	/* checkd is to run this, or no longer. */

@@ -360,7 +360,10 @@ judge_servers(const struct why_facts *f, struct why *w)
 	wb_free(&b);
 	if (replicas)
 		hint(w, "Read replicas do not count toward the quorum.");
-	if (!leaderless && !tls)
+	if (away == 0 && err_is_no_servers(f->main.text))
+		hint(w, "Check that %s has joined the cluster.",
+		    str_or(f->node, "this node"));
+	else if (!leaderless && !tls)
 		hint(w,
 		    "Check that %s can connect to port 8300 on the servers.",
 		    str_or(f->node, "this node"));
