@@ -83,7 +83,7 @@ try:
     b.log("performance")
     for view in VIEWS:
         b.go("/ui/#/" + view)
-        b.js("location.reload()")
+        b.reload()
         b.js(OBSERVE)
         time.sleep(FOR_S)
         long = b.js("return window.long")
