@@ -4,7 +4,7 @@
  * A running agent owns its registrations, and only its own API changes them.  The
  * catalog's API is for nodes whose agent is dead, and for nodes without an agent.
  */
-import { get, here, isHome, path, send } from "./api.js";
+import { chosen, get, here, isHome, path, send } from "./api.js";
 import { actionDialog, infoDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { button, code, field, input } from "./widgets.js";
@@ -83,7 +83,8 @@ function deregisterButton(name, effect, deregister) {
 }
 
 /** @param {{ Node: string, ServiceID?: string }} what */
-const deregisterInCatalog = what => send("PUT", path("catalog", "deregister"), { body: JSON.stringify(what) });
+const deregisterInCatalog = (what, dc = chosen()) =>
+	send("PUT", path("catalog", "deregister"), { params: { dc }, body: JSON.stringify(what) });
 
 /**
  * The leader would register a failed member again, so it must leave the pool first.
@@ -91,6 +92,7 @@ const deregisterInCatalog = what => send("PUT", path("catalog", "deregister"), {
  * @param {string} node
  */
 async function removeNode(node) {
+	const dc = chosen();		/* the user may choose another one between the requests */
 	/** @type {{ Name: string, Status: number }[]} */
 	const members = isHome() ? await get(path("agent", "members")) : [];
 	const member = members.find(m => m.Name === node);
@@ -98,9 +100,9 @@ async function removeNode(node) {
 	if (member?.Status === MEMBER_ALIVE)
 		throw new Error("Not deregistered: the agent on " + node + " is running.");
 	if (member === undefined)
-		return deregisterInCatalog({ Node: node });
+		return deregisterInCatalog({ Node: node }, dc);
 	await send("PUT", path("agent", "force-leave", node), { params: { prune: "" } });
-	return deregisterInCatalog({ Node: node }).catch(() => null);
+	return deregisterInCatalog({ Node: node }, dc).catch(() => null);
 }
 
 /** @param {string} node @param {Check[]} checks @returns {Content} */

@@ -28,13 +28,13 @@ export function meet(config, judged) {
 	here.judged = judged;
 	here.open = !judged && config !== undefined;
 	here.node = config?.NodeName || "";
-	here.datacenter = config?.Datacenter || "";
+	here.datacenter = config?.Datacenter || here.datacenter;
 	tellKnown();
 	dispatchEvent(new Event("identified"));
 }
 
 export function useDatacenter(dc) {
-	datacenter = dc;
+	datacenter = dc || null;
 }
 
 export const isHome = () => datacenter === null || datacenter === here.datacenter;
@@ -126,8 +126,11 @@ async function answer(where, { params = {}, signal, accept = [] }) {
 
 	if (made !== undefined)
 		return { text: JSON.stringify(made), index: 0 };
-	/* A token goes in a header, because URLs are logged.  A redirect would lead to another name. */
-	const r = await fetch(url(where, params), { signal, redirect: where.includes("%2F") ? "manual" : "follow",
+	/*
+	 * A token goes in a header, because URLs are logged.  The browser's cache would put
+	 * secrets on its disk.  A redirect would lead to another name.
+	 */
+	const r = await fetch(url(where, params), { signal, cache: "no-store", redirect: where.includes("%2F") ? "manual" : "follow",
 		headers: token === null ? {} : { "X-Consul-Token": token } });
 	const missing = r.status === 404 || r.type === "opaqueredirect";
 
@@ -152,7 +155,7 @@ export async function get(where, options = {}) {
  * @returns {Promise<Response>}
  */
 export async function request(method, where, { params = {}, body } = {}) {
-	const r = await fetch(url(where, params), { method, body, redirect: "error",
+	const r = await fetch(url(where, params), { method, body, cache: "no-store", redirect: "error",
 		headers: { "X-Consul-Token": token ?? "anonymous", "X-Disco-Explain": "1" } });
 
 	if (!r.ok)

@@ -56,6 +56,11 @@ function open(title, body, closeLabel, submit) {
 	return dialog;
 }
 
+addEventListener("beforeunload", e => {
+	if (document.querySelector("dialog.typed[open]") !== null)
+		e.preventDefault();
+});
+
 export function closeDialog() {
 	const dialog = /** @type {HTMLDialogElement | null} */ (document.getElementById("dialog"));
 
@@ -81,12 +86,11 @@ export function actionDialog({ title, body, label, danger = false, run }) {
 	const result = el("div", { role: "alert" });
 	const dialog = open(title, [body, result], "Cancel", submit);
 	const isRunning = () => submit.hasAttribute("aria-busy");
-	let typed = false;
 
-	dialog.addEventListener("input", () => { typed = true; });
+	dialog.addEventListener("input", () => dialog.classList.add("typed"));
 	/* One Escape does not discard what the user has typed. */
 	dialog.addEventListener("cancel", e => {
-		if (typed || isRunning())
+		if (dialog.classList.contains("typed") || isRunning())
 			e.preventDefault();
 	});
 	dialog.addEventListener("submit", async e => {

@@ -44,7 +44,7 @@ export function change(from, to) {
 }
 
 export function state(word, text = word) {
-	const [kind, sign] = STATES[word] || ["", "?"];
+	const [kind, sign] = Object.hasOwn(STATES, word) ? STATES[word] : ["", "?"];
 
 	return el("span", { class: "state " + kind }, el("span", { "aria-hidden": "true" }, sign + " "), text);
 }

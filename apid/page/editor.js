@@ -4,7 +4,7 @@
  * Every write is a check-and-set against the version that the edit began with.  If
  * another client writes first, the editor keeps the user's text and shows both.
  */
-import { chosen, path, send, watch } from "./api.js";
+import { chosen, here, path, send, watch } from "./api.js";
 import { actionDialog, failure } from "./dialog.js";
 import { showDiff } from "./diff.js";
 import { count, el, put } from "./dom.js";
@@ -73,7 +73,9 @@ const HINTS = {
 
 /** @param {import("./widgets.js").View} v @param {string} key */
 export function keyEditor(v, key) {
-	const id = chosen() + "\n" + key, where = path("kv", key);
+	const dc = chosen(), where = path("kv", key);
+	/* The agent's datacenter may be chosen by its name, or by default. */
+	const id = () => (dc === here.datacenter ? "" : dc) + "\n" + key;
 	const area = textarea("value"), valueField = field("Value", area, " ");
 	const about = el("div", {}, loading()), conflict = el("div", { id: "conflict" }), result = el("div", { role: "status" });
 	const save = el("button", { class: "primary" }, "Save");
@@ -87,9 +89,9 @@ export function keyEditor(v, key) {
 
 	function keepDraft() {
 		if (isDirty())
-			drafts.set(id, { ...edit, text: area.value });
+			drafts.set(id(), { ...edit, text: area.value });
 		else
-			drafts.delete(id);
+			drafts.delete(id());
 	}
 
 	function drawConflict() {
@@ -126,7 +128,7 @@ export function keyEditor(v, key) {
 
 	/** @param {Entry[] | null} entries */
 	function onChange(entries) {
-		const draft = form.hidden ? drafts.get(id) : undefined;
+		const draft = form.hidden ? drafts.get(id()) : undefined;
 
 		if (draft !== undefined) {
 			edit = draft;

@@ -48,10 +48,12 @@ function createKey(prefix) {
 	name.setSelectionRange(prefix.length, prefix.length);
 }
 
-/** @param {string} prefix */
-async function deleteFolder(prefix) {
+/** @param {View} v @param {string} prefix */
+async function deleteFolder(v, prefix) {
 	const keys = await get(path("kv", prefix), { params: { keys: "" } }).catch(() => null);
 
+	if (v.signal.aborted)
+		return;
 	actionDialog({
 		title: "Delete this folder?",
 		body: el("p", {}, "This deletes every key that starts with ", code(prefix), ", including those in subfolders.",
@@ -69,7 +71,7 @@ async function deleteFolder(prefix) {
 /** @param {View} v @param {string} prefix */
 function folder(v, prefix) {
 	const isFolder = (/** @type {string} */ k) => k !== prefix && k.endsWith("/");
-	const remove = button("Delete folder", () => deleteFolder(prefix), "danger");
+	const remove = button("Delete folder", () => deleteFolder(v, prefix), "danger");
 
 	remove.hidden = true;
 	v.main.append(heading({ ...headingOf(prefix), actions: [remove, button("New key", () => createKey(prefix), "primary")] }));

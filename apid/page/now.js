@@ -90,7 +90,7 @@ function headline(rows) {
 	const some = ["service", "node"].map(w => [rows.filter(p => p.view === w + "s").length, w]).filter(n => n[0] > 0);
 
 	if (some.length === 0)
-		return here.judged ? "No failures are visible with your permissions" : "No services or nodes are failing";
+		return here.judged ? "No services or nodes that you can see are failing" : "No services or nodes are failing";
 	return some.map(n => count(...n)).join(" and ") + (rows.length === 1 ? " is failing" : " are failing");
 }
 

@@ -3,7 +3,7 @@
  * all of them have: the navigation, the datacenter, whether the agent answers.
  */
 import { watchAlone } from "./alone.js";
-import { follow, here, path, useDatacenter, watchLink } from "./api.js";
+import { follow, here, isHome, path, useDatacenter, watchLink } from "./api.js";
 import { closeDialog } from "./dialog.js";
 import { el } from "./dom.js";
 import { intentions } from "./intentions.js";
@@ -159,9 +159,17 @@ document.getElementById("views").append(...SECTIONS.map(([section, views]) => el
 const choice = document.getElementById("dc");
 let chosen = "";		/* "": the agent's own */
 
+/* A phone hides the selector, so the header names the datacenter that the views act on. */
+function showPlace() {
+	choice.value = chosen || here.datacenter;
+	document.getElementById("place").textContent = here.node === "" ? chosen :
+		isHome() ? here.node + " · " + here.datacenter : chosen + " via " + here.node;
+}
+
 function choose(dc) {
-	chosen = choice.value = dc;
+	chosen = dc;
 	useDatacenter(dc);
+	showPlace();
 }
 
 choice.addEventListener("change", () => {
@@ -172,14 +180,11 @@ choice.addEventListener("change", () => {
 follow(path("catalog", "datacenters"), all => {
 	document.getElementById("dcs").hidden = all.length < 2;
 	choice.replaceChildren(...all.sort().map(dc => el("option", { value: dc }, dc)));
-	choice.value = chosen || here.datacenter;
+	showPlace();
 }, { signal: new AbortController().signal, every: 30000, aside: true });
 watchAlone();
 
-watchToken(self => {
-	document.getElementById("place").textContent = self === null ? "" : here.node + " · " + here.datacenter;
-	choice.value = chosen || here.datacenter;
-}, () => show(true));
+watchToken(showPlace, () => show(true));
 
 addEventListener("hashchange", () => {
 	closeDialog();

@@ -34,11 +34,12 @@ async function nameOfToken() {
 	return "Token: " + (data ? data.Description || data.AccessorID.slice(0, 8) : "unknown");
 }
 
-/* onSelf(agent/self, or null where it may not be seen) */
+/* Calls onSelf() after it has updated `here`. */
 async function identify(onSelf) {
 	const mine = ++turn;
 	const self = await answerOf(path("agent", "self"));
-	const on = self.refused || self.data?.Stats?.consul?.acl === "enabled";
+	/* The button must stay while there is a token to clear, even if the request failed. */
+	const on = self.refused || hasToken() || self.data?.Stats?.consul?.acl === "enabled";
 	const name = on ? await nameOfToken() : "";
 
 	if (mine !== turn)
@@ -46,7 +47,7 @@ async function identify(onSelf) {
 	button.hidden = !on;
 	button.textContent = name;
 	meet(self.data?.Config, on);
-	onSelf(self.data || null);
+	onSelf();
 }
 
 export function askForToken(text) {
@@ -104,6 +105,11 @@ export function watchToken(onSelf, restart) {
 		note(text);
 		if (!declined)
 			askForToken(text);
+	});
+	/* An action must not continue in another view, whose datacenter may differ. */
+	addEventListener("hashchange", () => {
+		if (waiting !== null)
+			closeLogin(false);
 	});
 	button.addEventListener("click", () => askForToken(""));
 	login.querySelector("form").addEventListener("submit", e => {

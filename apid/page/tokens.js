@@ -54,8 +54,8 @@ function showSecret(token) {
 	secret.select();
 }
 
-/** @param {Token | null} token null creates one. */
-async function editToken(token) {
+/** @param {View} v @param {Token | null} token null creates one. */
+async function editToken(v, token) {
 	/** @type {Link[]} */
 	let policies;
 
@@ -64,6 +64,8 @@ async function editToken(token) {
 	} catch (error) {
 		return infoDialog("Cannot list the policies", failure(error));
 	}
+	if (v.signal.aborted)
+		return;
 	const description = input("description", { value: token?.Description }), ttl = input("ttl", { placeholder: "24h" });
 	const boxes = policies.sort((a, b) => compare(a.Name, b.Name)).map(p =>
 		input("policy-" + p.ID, { type: "checkbox", value: p.ID, checked: token?.Policies?.some(l => l.ID === p.ID) }));
@@ -129,9 +131,10 @@ async function oneToken(v, accessor) {
 			return;
 		shown = JSON.stringify(t);
 		explain.hidden = t === undefined;
+		put(explain.querySelector("#verdict"));
 		put(top, heading(t === undefined ? { title: "Token", parents } : { title: tokenName(t), parents, actions: [
 			accessor === ANONYMOUS ? null : button("Delete", () => deleteToken(t), "danger"),
-			t.Legacy ? null : button("Edit", () => editToken(t), "primary")] }));
+			t.Legacy ? null : button("Edit", () => editToken(v, t), "primary")] }));
 		put(about, t === undefined ? emptyState("Token not found", "No token has the accessor ID ", code(accessor), ".") : facts([
 			["Accessor ID", code(t.AccessorID)], ["Scope", t.Local ? "This datacenter" : "Global"],
 			["Created", time(t.CreateTime)], ["Expires", t.ExpirationTime ? time(t.ExpirationTime) : "Never"],
@@ -144,7 +147,7 @@ async function oneToken(v, accessor) {
 export async function tokens(v) {
 	if (v.rest.length > 0)
 		return oneToken(v, v.rest.join("/"));
-	const create = button("New token", () => editToken(null), "primary");
+	const create = button("New token", () => editToken(v, null), "primary");
 
 	create.hidden = true;
 	v.main.append(heading({ title: "Tokens", summary: "A token identifies a client, and has the permissions of its policies.", actions: create }));

@@ -40,8 +40,8 @@ function changes(from, to) {
 	];
 }
 
-/** @param {string} key @param {Version} version @param {() => Promise<void>} refresh */
-async function rollBack(key, version, refresh) {
+/** @param {AbortSignal} left @param {string} key @param {Version} version @param {() => Promise<void>} refresh */
+async function rollBack(left, key, version, refresh) {
 	let current;
 
 	try {
@@ -49,6 +49,8 @@ async function rollBack(key, version, refresh) {
 	} catch (error) {
 		return infoDialog("Cannot roll back", failure(error));
 	}
+	if (left.aborted)
+		return;
 	if (writeRefusal(current) !== null)
 		return infoDialog("Cannot roll back", writeRefusal(current));
 	const params = { index: version.ModifyIndex, cas: current?.ModifyIndex ?? 0 };
@@ -101,7 +103,7 @@ export function keyHistory(v, key) {
 						version.Deleted ? el("span", { class: "tag" }, "deleted") :
 							version.Current ? el("span", { class: "tag" }, "current") : null),
 					el("p", { class: "dim" }, written > 0 ? time(written) : "Time unknown", version.Author ? " by " + version.Author : "")),
-				version.Current || version.Deleted ? null : button("Roll back", () => rollBack(key, version, refresh))),
+				version.Current || version.Deleted ? null : button("Roll back", () => rollBack(v.signal, key, version, refresh))),
 			details);
 	}
 

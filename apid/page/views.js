@@ -234,7 +234,7 @@ export function members(v) {
 		noun: "member", key: m => m.Name, matches: m => [m.Name, m.Addr, MEMBER[m.Status], m.Tags.role, software(m.Tags)].join(" "),
 		none: "You do not have permission to read any nodes.",
 		columns: [
-			{ name: "Member", cell: m => el("a", { href: hash("nodes", m.Name) }, m.Name) },
+			{ name: "Member", cell: m => el("a", { href: hash("nodes", m.Name) + (isHome() ? "" : "?dc=") }, m.Name) },
 			{ name: "Status", cell: m => state(MEMBER[m.Status] || "none") },
 			{ name: "Address", cell: m => el("span", { class: "mono" }, m.Addr + ":" + m.Port) },
 			{ name: "Type", cell: m => m.Tags.role !== "consul" ? "client" : m.Tags.nonvoter ? "read replica" : "server" },

@@ -70,69 +70,95 @@ def wait(what, fn):
         time.sleep(0.05)
 
 
+def soon(script, *args):
+    """Does the script return true within a second?  The page polls, which is cheaper."""
+    return b.js("""
+        const attempt = function () {""" + ACTIVE + script + """};
+        const deadline = performance.now() + 1000;
+        while (!attempt(...arguments)) {
+          if (performance.now() > deadline)
+            return false;
+          await new Promise(done => setTimeout(done, 20));
+        }
+        return true;
+    """, *args)
+
+
+def until(what, script, *args):
+    wait(what, lambda: soon(script, *args))
+
+
+def appears(part):
+    until(part, "return active.innerText.includes(arguments[0])", part)
+
+
 def shows(what, *parts):
-    told.within(what, lambda: all(p in text() for p in parts), lambda: text()[:600])
+    told.within(what, lambda: soon("return arguments[0].every(p => active.innerText.includes(p))",
+                                   parts), lambda: text()[:600])
 
 
 def go(view):
     """Returns after the view has replaced the previous one."""
-    b.js("document.querySelector('h1')?.classList.add('old')")
-    b.js("location.hash === arguments[0] ? dispatchEvent(new Event('hashchange')) :"
+    b.js("document.querySelector('h1')?.classList.add('old');"
+         "location.hash === arguments[0] ? dispatchEvent(new Event('hashchange')) :"
          " location.hash = arguments[0]", "#/" + view)
-    wait(view, lambda: b.js("return document.querySelector('h1:not(.old)') !== null"))
+    until(view, "return document.querySelector('h1:not(.old)')")
 
 
 def press(label, row=None):
     """Presses a visible button or link; with row, the one in the row with that text."""
-    wait("the button " + label, lambda: b.js(ACTIVE + """
+    until("the button " + label, """
         const [label, row] = arguments;
         const found = [...active.querySelectorAll("button:enabled:not([aria-busy]), a")].find(e =>
           e.checkVisibility() && e.innerText === label &&
           (row === null || e.closest("tr, li")?.innerText.includes(row)));
+        document.getElementById("toast").replaceChildren();
         found?.click();
         return found !== undefined;
-    """, label, row))
+    """, label, row)
 
 
 def fill(field, content):
-    wait("the field " + field, lambda: b.js("""
+    until("the field " + field, """
         const field = document.getElementById(arguments[0]);
         if (!field?.checkVisibility())
           return false;
         field.value = arguments[1];
         return field.dispatchEvent(new Event("input", { bubbles: true }));
-    """, field, content))
+    """, field, content)
 
 
 def finish(label):
     """Submits the dialog, and waits until its action has succeeded."""
-    b.js("document.getElementById('toast').replaceChildren()")
     press(label)
-    wait("the result of " + label, lambda: b.js(
-        "return document.getElementById('toast').textContent !== ''"))
+    until("the result of " + label, "return document.getElementById('toast').textContent")
 
 
 def editor():
     return b.js("return document.getElementById('value').value")
 
 
-def open_key(key):
-    go("kv/" + quote(key, safe=""))
-    wait("the editor", lambda: b.js("return document.getElementById('value').checkVisibility()"))
+def open_key(key, query=""):
+    go("kv/" + quote(key, safe="") + query)
+    until("the editor", "return document.getElementById('value').checkVisibility()")
 
 
 def save(content):
     fill("value", content)
     press("Save")
-    wait("Saved.", lambda: "Saved." in text())
+    appears("Saved.")
+
+
+def token_named(name):
+    until("the token's name",
+          "return document.getElementById('token').textContent.includes(arguments[0])", name)
 
 
 def use_token(secret, name):
     b.js("document.getElementById('token').click()")
     fill("secret", secret)
     press("Use token")
-    wait("the token's name", lambda: name in b.js(
-        "return document.getElementById('token').textContent"))
+    token_named(name)
 
 
 def without_token(narrow):
@@ -147,11 +173,28 @@ def without_token(narrow):
         api.send("PUT", "/v1/kv/app/port", { body: "x" })).catch(e => e.status)""")
     told.told(status == 403, "the agent denies a write that skips that question", status)
     told.told(value("app/port") == b"80", "the default token has written nothing")
+    press("Delete")
+    press("Delete")
+    appears("Changes need your own token")
+    go("kv?dc=elsewhere")
+    told.told("Changes need" not in text(), "leaving the view cancels an action that waits", text())
+    told.within("the header names another datacenter", lambda: b.js(
+        "return document.getElementById('place').textContent") == "elsewhere via node1")
+    open_key("app/port", "?dc=dc1")
+    told.told(editor() == "81", "an unsaved text outlasts a visit to it", editor())
     press("Save")
+    fill("secret", narrow + "\u200b")
+    press("Use token")
+    told.told("Secret ID" in text(), "a secret that no header can hold is refused", text())
     fill("secret", narrow)
     b.keys("Enter")
     shows("the write continues with the token", "Saved.")
     told.told(value("app/port") == b"81", "and has the text that was typed before")
+    token_named("narrow")
+    cached = b.js("""return fetch("/v1/acl/token/self?dc=dc1",
+        { cache: "only-if-cached", mode: "same-origin" }).then(r => r.text(), () => "")""")
+    told.told(narrow not in cached, "the browser's cache does not have the secret")
+    go("nodes?dc=")
 
 
 def with_narrow_token():
@@ -199,7 +242,7 @@ def create_and_delete():
     shows("and opened", "Modify index")
     press("Delete")
     b.keys("Enter")
-    wait("the view", lambda: "Modify index" in text())
+    appears("Modify index")
     told.told(value(key) is not None, "Enter cancels a deletion")
     press("Delete")
     api("PUT", "kv/" + quote(key), "newer")
@@ -212,6 +255,22 @@ def create_and_delete():
     told.told(value(key) is None, "a confirmed deletion removes the key")
     for key in "tree/a", "tree/b/c", "trees":
         api("PUT", "kv/" + key, "x")
+    go("kv/tree%2F")
+    appears("Delete folder")
+    opened = b.js("""
+        const original = fetch;
+        return new Promise(done => {
+          window.fetch = async (...args) => {
+            window.fetch = original;
+            location.hash = "#/kv";
+            await new Promise(left => addEventListener("hashchange", left, { once: true }));
+            setTimeout(() => done(document.querySelector("dialog[open]") !== null));
+            return { ok: true, headers: new Headers(), text: async () => "[]" };
+          };
+          document.querySelector("main .danger").click();
+        });
+    """)
+    told.told(not opened, "a slow read does not open its dialog in the next view")
     go("kv/tree%2F")
     press("Delete folder")
     shows("a folder's deletion counts its keys", "has 2 keys")
@@ -286,7 +345,7 @@ def history():
     shows("and fails if the key has changed since", "Not rolled back")
     press("Cancel")
     press("Roll back", first)
-    wait("the dialog", lambda: "Roll back to" in text())
+    appears("Roll back to")
     finish("Roll back")
     told.told(value("conf/db") == b"host=a\nport=1", "a rollback restores a deleted key")
     press("Purge history")
@@ -300,6 +359,8 @@ def policies():
     press("New policy")
     fill("name", "reader")
     fill("rules", 'key_prefix "a/" {')
+    told.told(b.js("return !dispatchEvent(new Event('beforeunload', { cancelable: true }))"),
+              "a reload asks before it discards a dialog's input")
     press("Create")
     shows("invalid rules get the server's error", "Failed to parse ACL rules")
     fill("rules", 'key_prefix "a/" { policy = "read" }')
@@ -311,7 +372,7 @@ def policies():
     press("Save")
     shows("an edit does not overwrite another change to a policy", "Not saved")
     press("Cancel")
-    wait("the change", lambda: "dc1" in text())
+    appears("dc1")
     audit(b, "a policy")
     press("Edit")
     fill("rules", 'key_prefix "b/" { policy = "read" }')
@@ -355,6 +416,8 @@ def tokens(policy):
     press("Edit")
     fill("description", "renamed")
     finish("Save")
+    shows("the page shows the edit", "renamed")
+    told.told("Denied" not in text(), "and drops the verdict from before it", text())
     now = api("GET", where)
     told.told(now["Description"] == "renamed" and now["Roles"][0]["Name"] == "db" and
               all(now[f] == token[f] for f in ("SecretID", "Policies", "ExpirationTime")),
@@ -362,13 +425,13 @@ def tokens(policy):
     go("policies/" + policy)
     press("Delete")
     finish("Delete")
-    wait("the list", lambda: "New policy" in text())
+    appears("New policy")
     told.told(policy not in str(api("GET", "acl/policies")), "a policy is deleted")
     go("tokens/" + token["AccessorID"])
     explain("key:read", "b/x", "Denied: no rule matches")
     press("Delete")
     finish("Delete")
-    wait("the list", lambda: "New token" in text())
+    appears("New token")
     told.told(secret not in str(api("GET", "acl/tokens")), "a token is deleted")
 
 
@@ -400,6 +463,14 @@ def intentions():
     told.told(stored() == {"batch": "allow"}, "and deleted", stored())
 
 
+def other_agent():
+    go("services/web")
+    press("Manage", "node2")
+    shows("another agent's instance gets the command", "maint -enable -service=web")
+    # Gossip detects the failure while the next steps run.
+    os.kill(NODE2, signal.SIGKILL)
+
+
 def catalog():
     go("nodes/node1")
     press("Start maintenance")
@@ -416,13 +487,12 @@ def catalog():
     press("Deregister", "web")
     finish("Deregister")
     told.told("web" not in api("GET", "agent/services"), "a local instance is deregistered")
-    go("services/web")
-    press("Manage", "node2")
-    shows("another agent's instance gets the command", "maint -enable -service=web")
     for name in "a", "b":
         api("PUT", "catalog/register",
-            {"Node": "ext", "Address": "192.0.2.1", "Service": {"Service": "ext-" + name}})
+            {"Node": "ext", "Address": "192.0.2.1", "Service": {"Service": "ext-" + name},
+             "Check": {"Name": "odd status", "Status": "constructor"}})
     go("nodes/ext")
+    shows("a check's status can be any word", "constructor")
     press("Deregister", "ext-a")
     finish("Deregister")
     told.told(list(api("GET", "catalog/node/ext")["Services"]) == ["ext-b"],
@@ -436,7 +506,6 @@ def catalog():
     press("Deregister", "job-1")
     finish("Deregister")
     told.told(api("GET", "catalog/service/job") == [], "a lease is deregistered")
-    os.kill(NODE2, signal.SIGKILL)
     wait("node2's failure", lambda: any(
         m["Name"] == "node2" and m["Status"] == 4 for m in api("GET", "agent/members")))
     go("nodes/node2")
@@ -470,6 +539,7 @@ try:
     b.go("/ui/#/nodes")
     without_token(narrow["SecretID"])
     with_narrow_token()
+    other_agent()
     create_and_delete()
     conflict()
     special_values()

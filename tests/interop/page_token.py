@@ -45,7 +45,7 @@ def limited():
 
 def nothing():
     b.go("/ui/")
-    within("who sees nothing is not told that all is well", lambda: "No failures are visible with your permissions" in b.text())
+    within("who sees nothing is not told that all is well", lambda: "No services or nodes that you can see are failing" in b.text())
 
 
 def refused():
