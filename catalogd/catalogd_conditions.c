@@ -1,11 +1,13 @@
 /*
- * The polled conditions of the agent half: the leader, this agent's tokens, and
- * what it has registered.  The server's are in server/cluster/quorum_check.c.
+ * The polled conditions of the agent half: the leader, this agent's tokens,
+ * what it has registered, and external checks that no member runs.  The
+ * server's are in server/cluster/quorum_check.c.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/external/demand.h"
 #include "catalogd/sidecars.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -153,6 +155,24 @@ check_sidecars(const struct catalogd *c)
 	schema_clear(&proxy_status_schema, &status);
 }
 
+static void
+check_external_agents(struct catalogd *c)
+{
+	const struct health_check	*row;
+	struct peer			*p;
+
+	if (c->server == NULL || !server_is_leader(c->server) ||
+	    (row = external_demand(server_store(c->server))) == NULL)
+		return;
+	RB_FOREACH(p, peers, &c->peers)
+		if (p->external_checks && p->status == MEMBER_ALIVE)
+			return;
+	condition_set(CONDITION_EXTERNAL_CHECKS_NO_AGENT, "", "The catalog has "
+	    "external checks, such as \"%.200s\" on %.200s, and no live member "
+	    "has the tag external_checks.", str_or(row->check_id, ""),
+	    str_or(row->node, ""));
+}
+
 uint8_t
 catalogd_unanswered(const struct catalogd *c)
 {
@@ -175,6 +195,7 @@ catalogd_check_conditions(struct catalogd *c)
 	check_registrations(c);
 	check_maintenance(c);
 	check_sidecars(c);
+	check_external_agents(c);
 	if (catalogd_unanswered(c) >= UNANSWERED_MIN)
 		condition_set(CONDITION_RECURSORS_SILENT, "", "At least %u "
 		    "forwarded queries in a row got no answer.",

@@ -476,6 +476,12 @@ server_is_leader(const struct server *srv)
 	return server_established(srv);
 }
 
+const struct store *
+server_store(const struct server *srv)
+{
+	return srv->store;
+}
+
 const char *
 server_leader_name(const struct server *srv)
 {

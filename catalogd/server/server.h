@@ -37,6 +37,7 @@ struct rights;
 struct server;
 struct condition_report;
 struct server_env;
+struct store;
 struct strmap;
 
 /*
@@ -73,6 +74,8 @@ bool server_names_known(const struct server *);
 void server_names(struct server *, void (*)(enum view_kind, const char *name,
     void *arg), void *arg);
 bool server_is_leader(const struct server *);
+/* Returns the store, which is borrowed until the loop runs again. */
+const struct store *server_store(const struct server *);
 /* Returns the leader's name (borrowed), "" for this server, or NULL if none. */
 const char *server_leader_name(const struct server *);
 /* Adds the "consul" and "raft" sections of "discoctl info". */

@@ -3,6 +3,7 @@
  */
 #include <stdio.h>
 
+#include "catalogd/external/demand.h"
 #include "catalogd/external/rendezvous.h"
 #include "catalogd/external/row.h"
 #include "catalogd/external/tasks.h"
@@ -10,6 +11,7 @@
 #include "tests/unit/catalogd_store_unit.h"
 
 #define MINUTE_MS	60000ull
+#define EXTERNAL	"\"NodeMeta\":{\"external-node\":\"true\"}"
 #define TCP		"\"TCP\":\"192.0.2.1:1\",\"Interval\":\"5s\""
 
 static struct fixture		 f;
@@ -84,15 +86,23 @@ register_json(const char *members)
 
 /* Registers a service, and a check with the same ID. */
 static void
-define(const char *id, const char *definition)
+define_with_output(const char *id, const char *definition, const char *output)
 {
 	char *text;
 
-	xasprintf(&text, "\"Service\":{\"ID\":\"%s\",\"Service\":\"%s\"},"
+	xasprintf(&text, EXTERNAL ","
+	    "\"Service\":{\"ID\":\"%s\",\"Service\":\"%s\"},"
 	    "\"Checks\":[{\"Node\":\"ext\",\"CheckID\":\"%s\",\"ServiceID\":"
-	    "\"%s\",\"Definition\":{%s}}]", id, id, id, id, definition);
+	    "\"%s\",\"Output\":\"%s\",\"Definition\":{%s}}]", id, id, id, id,
+	    output, definition);
 	register_json(text);
 	free(text);
+}
+
+static void
+define(const char *id, const char *definition)
+{
+	define_with_output(id, definition, "");
 }
 
 static void
@@ -316,13 +326,73 @@ START_TEST(only_a_new_status_is_written_at_once)
 	result("ext/db", "warning", "2");
 	ck_assert_uint_eq(flush(), 1);
 
-	/* Another writer is corrected after one interval. */
-	define("db", TCP);
+	/* Another agent is corrected after one interval. */
+	define_with_output("db", TCP, "down (checked by b)");
 	assign();
 	ck_assert_uint_eq(flush(), 0);
 	now += 5000;
 	ck_assert_uint_eq(flush(), 1);
 	ck_assert_str_eq(row("db")->status, "warning");
+}
+END_TEST
+
+START_TEST(a_repeated_registration_is_corrected_at_once)
+{
+	int i;
+
+	define("db", TCP);
+	assign();
+	result("ext/db", "passing", "up");
+	for (i = 0; i < 3; i++) {
+		ck_assert_str_eq(row("db")->status, "critical");
+		ck_assert_uint_eq(flush(), 1);
+		ck_assert_str_eq(row("db")->status, "passing");
+		/* The agent may or may not see its own write first. */
+		if (i == 0)
+			assign();
+		define("db", TCP);
+		assign();
+	}
+	ck_assert_uint_eq(starts, 1);
+}
+END_TEST
+
+START_TEST(checks_need_an_agent_unless_another_program_runs_them)
+{
+	define("db", TCP);
+	register_json("\"NodeMeta\":{}");
+	ck_assert_ptr_null(external_demand(f.s));
+	register_json(EXTERNAL);
+	ck_assert_ptr_eq(external_demand(f.s), row("db"));
+	define("db", "");
+	ck_assert_ptr_null(external_demand(f.s));
+	define_with_output("db", TCP, "up (checked by a)");
+	define_with_output("manual", "", "set by hand");
+	ck_assert_ptr_eq(external_demand(f.s), row("db"));
+
+	define_with_output("web", TCP, "TCP connect 192.0.2.1:1: Success");
+	ck_assert_ptr_null(external_demand(f.s));
+	deregister("web");
+	ck_assert_ptr_nonnull(external_demand(f.s));
+	define("consul-esm", "");
+	ck_assert_ptr_null(external_demand(f.s));
+}
+END_TEST
+
+START_TEST(the_search_for_such_checks_is_bounded)
+{
+	uint64_t	visits;
+	char		id[32];
+	int		i;
+
+	for (i = 0; i < 2 * EXTERNAL_DEMAND_ROWS; i++) {
+		(void)snprintf(id, sizeof(id), "c%d", i);
+		define(id, TCP);
+	}
+	visits = store_count_visits(f.s);
+	ck_assert_ptr_nonnull(external_demand(f.s));
+	ck_assert_uint_le(store_count_visits(f.s) - visits,
+	    EXTERNAL_DEMAND_ROWS + 1);
 }
 END_TEST
 
@@ -454,6 +524,10 @@ main(void)
 	tcase_add_test(tc, a_result_does_not_touch_a_newer_definition);
 	tcase_add_test(tc, a_failed_write_is_retried_and_reported);
 	tcase_add_test(tc, only_a_new_status_is_written_at_once);
+	tcase_add_test(tc, a_repeated_registration_is_corrected_at_once);
+	tcase_add_test(tc,
+	    checks_need_an_agent_unless_another_program_runs_them);
+	tcase_add_test(tc, the_search_for_such_checks_is_bounded);
 	tcase_add_test(tc, a_service_is_removed_after_an_unbroken_failure);
 	tcase_add_test(tc, a_probed_node_gets_a_check_of_its_own);
 	tcase_add_test(tc, the_result_of_a_ping_is_removed_with_the_probe);
