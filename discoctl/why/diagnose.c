@@ -216,6 +216,9 @@ put_check(struct wbuf *b, const struct why_facts *f, const struct json *check)
 	if (n > 0)
 		wb_printf(b, ": %.*s", n > OUTPUT_MAX ? OUTPUT_MAX : (int)n,
 		    output);
+	else if (why_check_not_run(check))
+		wb_str(b, ": it has a definition, but has not been run since "
+		    "it was registered");
 	else
 		wb_str(b, " (no output)");
 }
@@ -593,6 +596,10 @@ judge_instances(const struct why_facts *f, struct why *w,
 	qsort(w->item, w->n, sizeof(*w->item), item_cmp);
 	if (f->main.status != 200)
 		return;
+	for (j = first(rows); j != NULL; j = j->next)
+		if (why_hint_not_run(f, w, json_get(j, "Node"),
+		    json_get(j, "Checks")))
+			break;
 	if (tagged == 0)
 		report_no_tags(f, w);
 	else if (good == 0)
@@ -663,6 +670,7 @@ judge_node(const struct why_facts *f, struct why *w)
 			judge_unknown(f, w, "node");
 		return;
 	}
+	(void)why_hint_not_run(f, w, f->node_row, f->main.json);
 	if (failing(f, f->main.json, true, &why) > 0) {
 		verdict(w, WHY_NOT_ANSWERED,
 		    "%s: all services on this node are excluded: %s", f->asked,

@@ -108,6 +108,17 @@ bool why_no_servers(const struct why_answer *);
 const struct json *why_row(const struct json *list, const char *key,
     const char *text);
 
+/* ---- external.c ---- */
+
+/* Returns true if the check has a definition to run, but no result. */
+bool why_check_not_run(const struct json *check);
+/*
+ * If one of the node's checks is such a check, adds a hint about the agents
+ * that should run it, and returns true.
+ */
+bool why_hint_not_run(const struct why_facts *, struct why *,
+    const struct json *node, const struct json *checks);
+
 /* ---- suggest.c ---- */
 
 /* "; did you mean X or Y?", or "", for the caller to free. */

@@ -104,6 +104,56 @@ START_TEST(instances_that_are_left_out_come_first)
 }
 END_TEST
 
+#define EXTERNAL(meta, output)						\
+	"[{\"Node\":{\"Node\":\"x\",\"Meta\":{" meta "}},"		\
+	"\"Checks\":[{\"Node\":\"x\",\"CheckID\":\"c\",\"Status\":"	\
+	"\"critical\",\"Output\":\"" output "\","			\
+	"\"Definition\":{\"TCP\":\"x:1\"}}]}]"
+#define MARKED	"\"external-node\":\"true\""
+#define OFFERS(name, status)						\
+	"{\"Name\":\"" name "\",\"Status\":" status			\
+	",\"Tags\":{\"external_checks\":\"1\"}}"
+
+START_TEST(an_external_check_without_a_result_is_explained)
+{
+	static const struct {
+		const char *health, *members, *why, *hint;
+	} cases[] = {
+		{ EXTERNAL("", ""), "[" OFFERS("a", "1") "]",
+		  "has not been run", "lacks the metadata \"external-node\"" },
+		{ EXTERNAL(MARKED, ""),
+		  "[{\"Name\":\"b\",\"Status\":1}," OFFERS("a", "4") "]",
+		  "has not been run", "No live member" },
+		{ EXTERNAL(MARKED, ""), "[" OFFERS("a", "1") ","
+		  OFFERS("b", "4") "," OFFERS("c", "1") "]",
+		  "has not been run", "external checks: a, c. If" },
+		{ EXTERNAL(MARKED, "refused"), "[]", "critical: refused", NULL }
+	};
+	struct why_name		 n = { .kind = WHY_SERVICE };
+	struct why_facts	 f = { .asked = "db", .name = &n, .node = "a" };
+	struct json		*health, *members;
+	struct why		 w;
+	size_t			 i;
+
+	n.name = xstrdup("db");
+	for (i = 0; i < NELEM(cases); i++) {
+		health = tree(cases[i].health);
+		f.members = members = tree(cases[i].members);
+		f.main = (struct why_answer){ .status = 200, .json = health };
+		why_judge(&f, &w);
+		ck_assert_ptr_nonnull(strstr(w.item[0].why, cases[i].why));
+		ck_assert_uint_eq(w.hints.n, cases[i].hint != NULL);
+		if (cases[i].hint != NULL)
+			ck_assert_msg(strstr(w.hints.item[0], cases[i].hint) !=
+			    NULL, "%s", w.hints.item[0]);
+		why_clear(&w);
+		json_free(health);
+		json_free(members);
+	}
+	why_name_clear(&n);
+}
+END_TEST
+
 START_TEST(a_dead_node_explains_its_checks)
 {
 	struct why	w;
@@ -441,6 +491,7 @@ UNIT_MAIN("discoctl_why",
     names_of_dns_are_read_as_dnsd_says,
     other_names_stay_as_they_are,
     instances_that_are_left_out_come_first,
+    an_external_check_without_a_result_is_explained,
     a_dead_node_explains_its_checks,
     the_last_change_says_since_when_on_its_own_node_alone,
     an_instance_without_the_tag_does_not_count,
