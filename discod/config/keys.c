@@ -605,6 +605,29 @@ walk_secret_file(struct walk *w, const struct json *n, enum key key,
 	v->file = xstrdup(n->str);
 }
 
+/* Suggests the key of that name in another block, if there is exactly one. */
+static void
+report_unknown(struct walk *w, const char *path, const char *name,
+    const char *where)
+{
+	const char *other, *last, *match = NULL;
+	size_t i, n = 0;
+
+	for (i = 0; i < KEY_MAX; i++) {
+		other = config_keys[i].path;
+		last = strrchr(other, '.');
+		if (strcasecmp(last != NULL ? last + 1 : other, name) == 0) {
+			match = other;
+			n++;
+		}
+	}
+	if (n == 1)
+		problem(w->problems, where,
+		    "invalid config key %s; did you mean %s?", path, match);
+	else
+		problem(w->problems, where, "invalid config key %s", path);
+}
+
 static void
 walk_object(struct walk *w, struct json *obj, const char *prefix)
 {
@@ -625,8 +648,7 @@ walk_object(struct walk *w, struct json *obj, const char *prefix)
 		else if ((name = name_find(path, &group)) != NULL)
 			walk_name(w, c, name, where);
 		else if (!group)
-			problem(w->problems, where, "invalid config key %s",
-			    path);
+			report_unknown(w, path, c->key, where);
 		else {
 			json_only(c);
 			if (c->type == JSON_OBJECT)

@@ -35,6 +35,10 @@ static const struct { const char *text, *want; } bad[] = {
 	{ "{\"encrypt_rotate\": \"24h\", \"disable_keyring_file\": true}",
 	    "encrypt_rotate requires keyring files" },
 	{ "{\"advertise_addr_lan_ipv6\": \"::1\"}", "invalid config key" },
+	{ "{\"enable_service_txt\": true}", "invalid config key "
+	    "enable_service_txt; did you mean dns_config.enable_service_txt?" },
+	{ "{\"dns_config\": {\"recursors\": []}}", "invalid config key "
+	    "dns_config.recursors; did you mean recursors?" },
 	/* types */
 	{ "{\"server\": \"yes\"}", "server: expected true or false" },
 	{ "{\"ports\": {\"dns\": \"53\"}}", "ports.dns: expected a whole" },
@@ -263,6 +267,17 @@ START_TEST(refuses_with_place_key_and_reason)
 }
 END_TEST
 
+START_TEST(suggests_no_block_if_several_have_the_key)
+{
+	struct got g;
+
+	build(&g, "{\"enabled\": true}");
+	ck_assert(any_line(&g.p.line, "invalid config key enabled"));
+	ck_assert(!any_line(&g.p.line, "did you mean"));
+	got_clear(&g);
+}
+END_TEST
+
 START_TEST(lists_every_unknown_key)
 {
 	struct got g;
@@ -411,6 +426,7 @@ main(void)
 
 	tcase_add_loop_test(tc, refuses_with_place_key_and_reason, 0,
 	    NELEM(bad));
+	tcase_add_test(tc, suggests_no_block_if_several_have_the_key);
 	tcase_add_test(tc, lists_every_unknown_key);
 	tcase_add_loop_test(tc, accepts_what_consul_accepts, 0,
 	    NELEM(good));
