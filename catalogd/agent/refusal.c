@@ -10,8 +10,9 @@
 
 #define UNTOLD_MAX	512	/* bytes: servers may say much */
 
-void
-refusal_text(const struct refusal *r, char *buf, size_t len)
+/* Returns the token that the operator must correct. */
+static const char *
+token_name(const struct refusal *r)
 {
 	static const char *const keys[OWN_TOKENS] = {
 		[TOKEN_DEFAULT] = "acl.tokens.default",
@@ -19,8 +20,22 @@ refusal_text(const struct refusal *r, char *buf, size_t len)
 		[TOKEN_AGENT_MASTER] = "acl.tokens.agent_master",
 		[TOKEN_REPLICATION] = "acl.tokens.replication"
 	};
-	const char	*token = str_empty(r->own) ? keys[r->or_else] :
-			    "the token that it was registered with";
+
+	if (!str_empty(r->own))
+		return r->container ? "containers.token" :
+		    "the token that it was registered with";
+	if (!r->container)
+		return keys[r->or_else];
+	/* Every local caller would gain a permission of the default token. */
+	return err_is_acl_not_found(r->error) ?
+	    "acl.tokens.default, and containers.token is not set" :
+	    "containers.token, which is not set,";
+}
+
+void
+refusal_text(const struct refusal *r, char *buf, size_t len)
+{
+	const char	*token = token_name(r);
 
 	/* A long name may cut it. */
 	if (err_is_acl_not_found(r->error))

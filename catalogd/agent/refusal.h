@@ -13,6 +13,7 @@ struct refusal {
 	/* The token that was shown: one of its own, or this agent's. */
 	const char		*own;
 	enum own_token		 or_else;
+	bool			 container;	/* own is containers.token */
 	/* The right that it needs. */
 	enum acl_resource	 resource;
 	const char		*name;

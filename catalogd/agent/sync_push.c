@@ -402,10 +402,12 @@ refused(struct sync *s, const char *error, uint64_t now)
 		r.name = a->conf.node_name;
 	} else if (l != NULL) {
 		r.own = l->token;
+		r.container = l->source == AGENT_CONTAINER;
 		r.resource = ACL_SERVICE;
 		r.name = str_or(l->svc.service, s->id);
 	} else if (c != NULL) {
 		r.own = c->token;
+		r.container = c->source == AGENT_CONTAINER;
 		r.resource = str_empty(c->chk.service_name) ? ACL_NODE :
 		    ACL_SERVICE;
 		r.name = r.resource == ACL_NODE ? a->conf.node_name :

@@ -249,24 +249,40 @@ cmd_acl_list(struct ctl *c, int argc, char **argv)
 
 /* ---- set-agent-token ---- */
 
+static const struct { const char *type, *name; } token_types[] = {
+	{ "default", "default" }, { "agent", "agent" },
+	{ "master", "agent_master" }, { "replication", "replication" },
+	{ "recovery", "agent_master" }, { "dns", "dns" },
+	{ "external_checks", "external_checks" },
+	{ "config_file_service_registration",
+	    "config_file_service_registration" }
+};
+
 /* What the API calls that token, or NULL. */
 static const char *
 agent_token_name(const char *type)
 {
-	static const struct { const char *type, *name; } types[] = {
-		{ "default", "default" }, { "agent", "agent" },
-		{ "master", "agent_master" }, { "replication", "replication" },
-		{ "recovery", "agent_master" }, { "dns", "dns" },
-		{ "external_checks", "external_checks" },
-		{ "config_file_service_registration",
-		    "config_file_service_registration" }
-	};
 	size_t	i;
 
-	for (i = 0; i < NELEM(types); i++)
-		if (strcmp(type, types[i].type) == 0)
-			return types[i].name;
+	for (i = 0; i < NELEM(token_types); i++)
+		if (strcmp(type, token_types[i].type) == 0)
+			return token_types[i].name;
 	return NULL;
+}
+
+static void
+hint_token_types(struct ctl *c)
+{
+	struct wbuf	b;
+	size_t		i;
+
+	wb_init(&b, 0);
+	for (i = 0; i < NELEM(token_types); i++)
+		wb_printf(&b, "%s%s", i > 0 ? ", " : "", token_types[i].type);
+	print_hint(c, "the types are %.*s. For containers, set "
+	    "containers.token in the configuration.", (int)b.len,
+	    (const char *)b.p);
+	wb_free(&b);
 }
 
 /* The token of the arguments, or NULL: said what is wrong with them. */
@@ -308,6 +324,7 @@ cmd_set_agent_token(struct ctl *c, int argc, char **argv)
 		return 1;
 	if ((name = agent_token_name(argv[a])) == NULL) {
 		fprintf(stderr, "Unknown token type\n");
+		hint_token_types(c);
 		free(token);
 		return 1;
 	}

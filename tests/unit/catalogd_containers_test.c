@@ -2,6 +2,7 @@
  * The services of containers, beside those from files and the API.
  */
 #include "catalogd/agent/agent_containers.h"
+#include "catalogd/agent/refusal.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 #define ID	"container:c"
@@ -163,7 +164,23 @@ START_TEST(a_restart_waits_for_the_first_list)
 }
 END_TEST
 
+START_TEST(a_denial_names_the_token_for_containers)
+{
+	struct refusal	 r = { .error = "Permission denied", .container = true,
+			    .resource = ACL_SERVICE, .name = "web" };
+
+	refusal_text(&r, err, sizeof(err));
+	ck_assert_str_eq(err, "Permission denied: containers.token, which is "
+	    "not set, needs service:write on \"web\"");
+	r.own = "secret";
+	refusal_text(&r, err, sizeof(err));
+	ck_assert_str_eq(err, "Permission denied: containers.token needs "
+	    "service:write on \"web\"");
+}
+END_TEST
+
 UNIT_MAIN("catalogd_containers", a_service_lasts_as_long_as_its_container,
+    a_denial_names_the_token_for_containers,
     the_api_takes_an_id_and_keeps_it, a_check_of_the_api_is_not_replaced,
     a_list_can_name_no_command_and_no_other_id,
     only_the_token_for_containers_is_used, a_restart_waits_for_the_first_list)
