@@ -253,6 +253,11 @@ ask_rights(struct asking *a)
 	    resource, "read", name);
 	if (a->name.kind == WHY_NODE)
 		return;
+	f->may_read_nodes = permission_test(a->ctl, SCOPE_SERVERS,
+	    "node", "read-prefix", "");
+	if (a->name.kind == WHY_ANY)
+		f->may_read_key = permission_test(a->ctl, SCOPE_SERVERS,
+		    "key", "read", name);
 	f->may_register = permission_test(a->ctl, SCOPE_DEFAULT,
 	    resource, "write", name);
 	if (f->dns_may_read != PERMISSION_ALLOWED || !has_rows(f->main.json))
@@ -306,6 +311,21 @@ ask_dns_of_bare(struct asking *a)
 	free(name);
 }
 
+/* A name outside the domain may be that of a service without its ending. */
+static void
+ask_outside(struct asking *a)
+{
+	char	*name;
+
+	a->f.dns = has_rows(a->f.recursors) ?
+	    ask_dns_port(a, a->name.name) : WHY_DNS_UNASKED;
+	if (a->name.datacenter != NULL)
+		return;
+	xasprintf(&name, "%s.service.%s", a->name.name, a->f.domain);
+	(void)ask_verdict(a, "name", name);
+	free(name);
+}
+
 /* The name has a dot, and is that of no service, node or key. */
 static void
 ask_dns_name(struct asking *a)
@@ -316,8 +336,7 @@ ask_dns_name(struct asking *a)
 	    DNS_KIND_OUTSIDE) == 0 :
 	    why_name_outside(a->name.name, a->f.domain)) {
 		a->name.kind = WHY_OUTSIDE;
-		a->f.dns = has_rows(a->f.recursors) ?
-		    ask_dns_port(a, a->name.name) : WHY_DNS_UNASKED;
+		ask_outside(a);
 		return;
 	}
 	a->name.kind = WHY_DNS;
@@ -364,7 +383,8 @@ find_out(struct asking *a, const char *text)
 	if (a->f.acls)
 		ask_rights(a);
 	if (a->name.bare && a->name.datacenter == NULL &&
-	    (a->name.kind == WHY_SERVICE || a->name.kind == WHY_NODE))
+	    (a->name.kind == WHY_SERVICE || a->name.kind == WHY_NODE ||
+	    (a->name.kind == WHY_ANY && why_may_be_hidden(&a->f))))
 		ask_dns_of_bare(a);
 	if (!has_rows(a->f.main.json))
 		ask_around(a);

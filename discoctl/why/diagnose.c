@@ -13,6 +13,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/types/container.h"
 #include "common/types/dns_name.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"
@@ -89,6 +90,12 @@ listed(const struct json *list)
 	if (j != NULL)
 		wb_str(&b, ", ...");
 	return wb_detach_str(&b);
+}
+
+static bool
+result_is(const struct why_facts *f, const char *result)
+{
+	return strcmp(str_or(f->result, ""), result) == 0;
 }
 
 /* ---- checks ---- */
@@ -275,11 +282,26 @@ hint_enable_dns(struct why *w)
 	    "accessor ID.");
 }
 
-static void
-hint_service_token(const struct why_facts *f, struct why *w)
+/* Takes the ID of a service or check. */
+static bool
+is_of_container(const char *id)
 {
-	hint(w, "Run \"discoctl acl service-token %s\" on a server, and "
-	    "register the service with that token.", f->name->name);
+	return strstr(id, CONTAINER_ID_PREFIX) == id ||
+	    strstr(id, "service:" CONTAINER_ID_PREFIX) == id;
+}
+
+static void
+hint_service_token(const struct why_facts *f, struct why *w, const char *id)
+{
+	if (is_of_container(id))
+		hint(w, "Run \"discoctl acl token create -service-identity "
+		    "%s\" on a server, and repeat the option for the services "
+		    "of the other containers. Put the secret in "
+		    "containers.token on %s, and run \"discoctl reload\".",
+		    f->name->name, f->node);
+	else
+		hint(w, "Run \"discoctl acl service-token %s\" on a server, "
+		    "and register the service with that token.", f->name->name);
 }
 
 /* Adds that hint if the servers rejected the token of a service. */
@@ -291,7 +313,50 @@ hint_if_token_rejected(const struct why_facts *f, struct why *w,
 
 	if (strcmp(text_of(unsynced, "Kind"), "node") != 0 &&
 	    (err_is_permission_denied(error) || err_is_acl_not_found(error)))
-		hint_service_token(f, w);
+		hint_service_token(f, w, text_of(unsynced, "ID"));
+}
+
+/* The servers omit an instance unless the token may also read its node. */
+bool
+why_may_be_hidden(const struct why_facts *f)
+{
+	if (!f->acls)
+		return false;
+	if (f->name->kind != WHY_ANY && f->name->kind != WHY_SERVICE)
+		return f->may_read == PERMISSION_DENIED;
+	return f->may_read != PERMISSION_ALLOWED ||
+	    f->may_read_nodes != PERMISSION_ALLOWED;
+}
+
+/* The token sees nothing that resolves, but that proves nothing. */
+static void
+report_hidden(const struct why_facts *f, struct why *w, const char *what)
+{
+	const char	*name = f->name->name;
+	char		*near;
+
+	if (result_is(f, DNS_RESULT_ANSWERED))
+		verdict(w, WHY_ANSWERED, "%s resolves in DNS on %s, but your "
+		    "token is not allowed to see the details", f->asked,
+		    f->node);
+	else if (f->may_read == PERMISSION_DENIED)
+		verdict(w, WHY_NOT_KNOWN, "%s: you are not allowed to see it: "
+		    "your token needs %s:read on \"%s\"", f->asked, what, name);
+	else if (w->n > 0 || json_get(f->known_services, name) != NULL)
+		verdict(w, WHY_NOT_KNOWN, "%s: the service is registered, but "
+		    "your token may not see all of its instances: it needs "
+		    "node:read on their nodes", f->asked);
+	else {
+		near = why_near(f);
+		verdict(w, WHY_NOT_KNOWN, "%s: your token sees nothing named "
+		    "\"%s\", but it may not see all services and nodes%s",
+		    f->asked, name, near);
+		free(near);
+	}
+	if (w->status != WHY_ANSWERED && f->dns_may_read == PERMISSION_DENIED)
+		hint_enable_dns(w);
+	hint(w, "For a full diagnosis, run this command as root on a server, "
+	    "or give a token with more permissions.");
 }
 
 static void
@@ -494,6 +559,8 @@ judge_untold(const struct why_facts *f, struct why *w)
 {
 	const char		*name = f->name->name;
 	const struct json	*u = why_row(f->untold, "Service", name);
+	const char		*id = text_of(why_row(f->services, "Service",
+				    name), "ID");
 	struct wbuf		 since;
 
 	/* Without its node none of its services is taken. */
@@ -512,14 +579,19 @@ judge_untold(const struct why_facts *f, struct why *w)
 		hint_if_token_rejected(f, w, u);
 		return;
 	}
+	if (why_may_be_hidden(f)) {
+		report_hidden(f, w, "service");
+		return;
+	}
 	if (f->acls && f->may_register == PERMISSION_DENIED) {
 		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is "
 		    "registered on %s, but its token is not allowed to add it "
 		    "to the catalog", f->asked, f->node);
 		hint(w, "Permission denied: the token used for the "
-		    "registration (by default acl.tokens.default on %s) needs "
-		    "service:write on \"%s\".", f->node, name);
-		hint_service_token(f, w);
+		    "registration (%s on %s) needs service:write on \"%s\".",
+		    is_of_container(id) ? "containers.token" :
+		    "by default acl.tokens.default", f->node, name);
+		hint_service_token(f, w, id);
 		return;
 	}
 	verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is registered on "
@@ -552,12 +624,8 @@ judge_unknown(const struct why_facts *f, struct why *w, const char *what)
 {
 	char	*near;
 
-	if (f->acls && f->may_read == PERMISSION_DENIED) {
-		verdict(w, WHY_NOT_KNOWN, "%s: you are not allowed to see it: "
-		    "your token needs %s:read on \"%s\"", f->asked, what,
-		    f->name->name);
-		if (f->dns_may_read == PERMISSION_DENIED)
-			hint_enable_dns(w);
+	if (why_may_be_hidden(f)) {
+		report_hidden(f, w, what);
 		return;
 	}
 	if (f->elsewhere != NULL) {
@@ -568,11 +636,13 @@ judge_unknown(const struct why_facts *f, struct why *w, const char *what)
 		    f->elsewhere, f->domain);
 		return;
 	}
+	if (f->name->kind == WHY_ANY)
+		what = f->may_read_key == PERMISSION_DENIED ?
+		    "service or node" : "service, node or key";
 	near = why_near(f);
 	verdict(w, WHY_NOT_ANSWERED,
 	    "%s does not resolve: there is no %s named \"%s\"%s", f->asked,
-	    f->name->kind == WHY_ANY ? "service, node or key" : what,
-	    f->name->name, near);
+	    what, f->name->name, near);
 	free(near);
 	if (f->acls)
 		hint(w, "If the servers rejected its registration, only its "
@@ -600,7 +670,10 @@ judge_instances(const struct why_facts *f, struct why *w,
 		if (why_hint_not_run(f, w, json_get(j, "Node"),
 		    json_get(j, "Checks")))
 			break;
-	if (tagged == 0)
+	if (good == 0 && why_may_be_hidden(f) &&
+	    !result_is(f, DNS_RESULT_EMPTY))
+		report_hidden(f, w, "service");
+	else if (tagged == 0)
 		report_no_tags(f, w);
 	else if (good == 0)
 		verdict(w, WHY_NOT_ANSWERED, w->n == 1 ?
@@ -734,12 +807,6 @@ judge_key(const struct why_facts *f, struct why *w)
 
 /* ---- the verdict of DNS ---- */
 
-static bool
-result_is(const struct why_facts *f, const char *result)
-{
-	return strcmp(str_or(f->result, ""), result) == 0;
-}
-
 /* Names the registered service that is one of the labels, if there is one. */
 static void
 hint_unexplained(const struct why_facts *f, struct why *w)
@@ -802,7 +869,10 @@ overrule_answered(const struct why_facts *f, struct why *w)
 static void
 overrule_not_answered(const struct why_facts *f, struct why *w)
 {
-	if (w->n == 0 && why_row(f->services, "Service", f->name->name) != NULL)
+	if (w->n == 0 && why_may_be_hidden(f))
+		report_hidden(f, w, "service");
+	else if (w->n == 0 &&
+	    why_row(f->services, "Service", f->name->name) != NULL)
 		hint(w, "Meanwhile, DNS on %s answers for it from gossip. Other "
 		    "agents may not.", f->node);
 	else if (w->n == 0 || !w->item[w->n - 1].answered) {
@@ -840,8 +910,17 @@ confirm_with_dns(const struct why_facts *f, struct why *w)
 static void
 judge_outside(const struct why_facts *f, struct why *w)
 {
-	char	*recursors = listed(f->recursors);
+	char	*recursors;
 
+	if (result_is(f, DNS_RESULT_ANSWERED) &&
+	    (count(f->recursors) == 0 || f->dns != ns_r_noerror)) {
+		verdict(w, WHY_ANSWERED, "%s resolves as %s.service.%s",
+		    f->asked, f->asked, f->domain);
+		hint(w, "DNS needs that full name. For its instances, run: "
+		    "discoctl why %s.service.%s", f->asked, f->domain);
+		return;
+	}
+	recursors = listed(f->recursors);
 	if (count(f->recursors) == 0) {
 		verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is "
 		    "outside the domain %s and %s has no recursors", f->asked,
@@ -873,8 +952,9 @@ judge_outside(const struct why_facts *f, struct why *w)
 		    "them on port 53.", f->node);
 	}
 	if (count(f->recursors) == 0 || f->dns == ns_r_nxdomain)
-		hint(w, "If you meant a service with dots in its name, run: "
-		    "discoctl why %s.service.%s", f->asked, f->domain);
+		hint(w, "If you meant a service with a tag or with dots in its "
+		    "name, run: discoctl why %s.service.%s", f->asked,
+		    f->domain);
 	free(recursors);
 }
 

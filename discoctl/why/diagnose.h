@@ -68,12 +68,15 @@ struct why_facts {
 	const struct json	*recursors;	/* as configured */
 	int			 dns;
 	bool			 unexplained;	/* it lacks dns/explain */
-	const char		*result;	/* DNS_RESULT_*, or NULL */
+	/* DNS_RESULT_*, or NULL.  For WHY_OUTSIDE, of NAME.service.DOMAIN. */
+	const char		*result;
 	const char		*problem;	/* from dnsd, or NULL */
 	const struct json	*known_services, *known_nodes;	/* catalog */
 	const struct json	*datacenters;
 	const char		*elsewhere;	/* a datacenter that has it */
 	enum permission		 may_read;	/* the caller */
+	enum permission		 may_read_nodes;	/* all of them */
+	enum permission		 may_read_key;	/* of that name */
 	enum permission		 dns_may_read;	/* acl.tokens.default */
 	enum permission		 may_register;	/* the same token */
 };
@@ -103,6 +106,8 @@ void why_judge(const struct why_facts *, struct why *);
 void why_clear(struct why *);
 /* Is the answer's error one of the servers, not of the name? */
 bool why_no_servers(const struct why_answer *);
+/* Could the name, or an instance of it, exist without the caller seeing it? */
+bool why_may_be_hidden(const struct why_facts *);
 
 /* The row of a list whose member has this text, whatever the case; or NULL. */
 const struct json *why_row(const struct json *list, const char *key,

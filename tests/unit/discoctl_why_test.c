@@ -487,7 +487,57 @@ START_TEST(names_of_others_are_the_recursors)
 }
 END_TEST
 
+/* Checks the verdict on a bare name. */
+static void
+concludes(struct why_facts *f, int status, const char *want)
+{
+	struct why_name	n;
+	struct why	w;
+
+	why_name_init(&n, f->asked, NULL);
+	f->name = &n;
+	why_judge(f, &w);
+	f->name = NULL;
+	ck_assert_msg(strstr(w.verdict, want) != NULL, "%s", w.verdict);
+	ck_assert_int_eq(w.status, status);
+	why_clear(&w);
+	why_name_clear(&n);
+}
+
+START_TEST(what_the_token_may_not_see_is_not_denied)
+{
+	struct json		*none = tree("[]");
+	struct json		*known = tree("{\"web\":[]}");
+	struct json		*ill = tree("[" INSTANCE("n1",
+				    CHECK("n1", "c", "critical")) "]");
+	struct why_facts	 f = { .asked = "wbe", .node = "n1",
+				     .main = { .status = 200, .json = none },
+				     .acls = true, .known_services = known,
+				     .may_read = PERMISSION_ALLOWED,
+				     .may_read_nodes = PERMISSION_ALLOWED,
+				     .may_read_key = PERMISSION_DENIED };
+
+	concludes(&f, WHY_NOT_ANSWERED, "there is no service or node named");
+	f.may_read_nodes = PERMISSION_DENIED;
+	concludes(&f, WHY_NOT_KNOWN, "and nodes; did you mean web?");
+	f.asked = "web";
+	concludes(&f, WHY_NOT_KNOWN, "needs node:read on their nodes");
+	f.result = "answered";
+	concludes(&f, WHY_ANSWERED, "web resolves in DNS on n1");
+	f.main.json = ill;
+	concludes(&f, WHY_ANSWERED, "web resolves in DNS on n1");
+	f.result = NULL;
+	concludes(&f, WHY_NOT_KNOWN, "needs node:read on their nodes");
+	f.result = "empty";
+	concludes(&f, WHY_NOT_ANSWERED, "web does not resolve");
+	json_free(none);
+	json_free(known);
+	json_free(ill);
+}
+END_TEST
+
 UNIT_MAIN("discoctl_why",
+    what_the_token_may_not_see_is_not_denied,
     names_of_dns_are_read_as_dnsd_says,
     other_names_stay_as_they_are,
     instances_that_are_left_out_come_first,
