@@ -125,6 +125,30 @@ check_registrations(const struct catalogd *c)
 }
 
 static void
+check_dns_permission(const struct catalogd *c)
+{
+	struct local_service	*s;
+	bool			 any = false;
+
+	/* An invalid token has its own condition. */
+	if (!rights_enabled(c->rights) || c->dns_acl == NULL ||
+	    c->dns_rules.len == 0)
+		return;
+	RB_FOREACH(s, local_services, &c->agent->services) {
+		if (s->deleted)
+			continue;
+		if (catalogd_dns_may(c, VIEW_SERVICE, s->svc.service) &&
+		    catalogd_dns_may(c, VIEW_NODE, c->agent->conf.node_name))
+			return;
+		any = true;
+	}
+	if (any)
+		condition_set(CONDITION_DNS_NOT_ALLOWED, "", "The token of DNS "
+		    "lacks service:read on each of them, or node:read on this "
+		    "node.");
+}
+
+static void
 check_maintenance(const struct catalogd *c)
 {
 	struct local_check	*k;
@@ -193,6 +217,7 @@ catalogd_check_conditions(struct catalogd *c)
 	check_leader(c);
 	check_tokens(c);
 	check_registrations(c);
+	check_dns_permission(c);
 	check_maintenance(c);
 	check_sidecars(c);
 	check_external_agents(c);

@@ -1,6 +1,7 @@
 /*
  * From a container's settings and ports to service definitions; see declare.h.
  */
+#include <arpa/inet.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -8,6 +9,7 @@
 #include "common/base/duration.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
+#include "common/model/cidr.h"
 #include "common/model/definition.h"
 #include "dockd/declare.h"
 #include "dockd/inspect.h"
@@ -25,7 +27,9 @@ struct declaration {
 	struct labels		 labels;
 	struct inspect_ports	 ports;
 	char			*fault;		/* the first one */
+	char			*warning;	/* the first one */
 	uint16_t		 port;		/* whose settings are read */
+	bool			 not_tcp;	/* how that is published */
 };
 
 static void __attribute__((format(printf, 2, 3)))
@@ -37,6 +41,18 @@ fail(struct declaration *d, const char *fmt, ...)
 		return;
 	va_start(ap, fmt);
 	xvasprintf(&d->fault, fmt, ap);
+	va_end(ap);
+}
+
+static void __attribute__((format(printf, 2, 3)))
+add_warning(struct declaration *d, const char *fmt, ...)
+{
+	va_list	 ap;
+
+	if (d->warning != NULL)
+		return;
+	va_start(ap, fmt);
+	xvasprintf(&d->warning, fmt, ap);
 	va_end(ap);
 }
 
@@ -166,16 +182,12 @@ add_http(struct declaration *d, struct service_def *s, enum label_key key,
 }
 
 static void
-add_checks(struct declaration *d, struct service_def *s)
+add_probes(struct declaration *d, struct service_def *s)
 {
-	const struct label	*command = setting(d, LABEL_COMMAND);
 	struct sockaddr_storage	 address = { 0 };
 	struct check_def	*c;
 	char			 target[ADDR_TEXT_MAX];
 
-	if (command != NULL)
-		fail(d, "%s: a container cannot ask for a command to be run; "
-		    "give it a HEALTHCHECK instead", command->name);
 	(void)addr_parse(str_or(s->address, d->node_ip), (uint16_t)s->port,
 	    &address);
 	(void)addr_text(&address, target, sizeof(target));
@@ -188,6 +200,25 @@ add_checks(struct declaration *d, struct service_def *s)
 		c->grpc = xstrdup(target);
 		c->grpc_use_tls = flag(d, LABEL_GRPC_TLS);
 	}
+}
+
+static void
+add_checks(struct declaration *d, struct service_def *s)
+{
+	const struct label	*command = setting(d, LABEL_COMMAND);
+
+	if (command != NULL)
+		fail(d, "%s: a container cannot ask for a command to be run; "
+		    "give it a HEALTHCHECK instead", command->name);
+	/* The host's TCP port of that number belongs to another program. */
+	if (!d->not_tcp)
+		add_probes(d, s);
+	else if (setting(d, LABEL_HTTP) != NULL ||
+	    setting(d, LABEL_HTTPS) != NULL || flag(d, LABEL_TCP) ||
+	    flag(d, LABEL_GRPC))
+		add_warning(d, "%s has no network check, because port %u is "
+		    "not published for TCP; use a HEALTHCHECK", s->name,
+		    d->port);
 	if (setting(d, LABEL_TTL) != NULL)
 		add_check(d, s, "ttl")->ttl = duration(d, LABEL_TTL, 0);
 }
@@ -203,6 +234,41 @@ publishes_any(const struct declaration *d)
 	return false;
 }
 
+static bool
+is_loopback(const char *ip)
+{
+	uint8_t	 bytes[16];
+
+	if (ip != NULL && inet_pton(AF_INET, ip, bytes) == 1)
+		return ip_is_loopback(bytes, 4);
+	return ip != NULL && inet_pton(AF_INET6, ip, bytes) == 1 &&
+	    ip_is_loopback(bytes, sizeof(bytes));
+}
+
+/* Warns if the service has no port, or if a label has the host's port. */
+static void
+review_port(struct declaration *d, const struct service_def *s)
+{
+	const struct inspect_port	*p, *meant = NULL;
+
+	if (d->port == 0) {
+		add_warning(d, "%s has the port 0; publish a port or set "
+		    "disco.port", s->name);
+		return;
+	}
+	for (size_t i = 0; i < d->ports.n; i++) {
+		p = &d->ports.item[i];
+		if (p->number == d->port && p->host_port != 0)
+			return;
+		if (p->host_port == d->port)
+			meant = p;
+	}
+	if (meant != NULL)
+		add_warning(d, "%s has the container's address with the host's "
+		    "port %u; use the container's port %u in the label",
+		    s->name, d->port, meant->number);
+}
+
 /* An empty address stands for that of the node. */
 static void
 set_address(struct declaration *d, struct service_def *s)
@@ -211,6 +277,7 @@ set_address(struct declaration *d, struct service_def *s)
 	const struct inspect_port	*p;
 
 	s->port = d->port;
+	d->not_tcp = false;
 	if (network == NULL && strcmp(inspect_text(d->container,
 	    "HostConfig.NetworkMode"), "host") == 0)
 		return;
@@ -219,6 +286,12 @@ set_address(struct declaration *d, struct service_def *s)
 		if (p->number == d->port && p->host_port != 0) {
 			str_set(&s->address, p->host_ip);
 			s->port = p->host_port;
+			d->not_tcp = p->not_tcp;
+			if (is_loopback(p->host_ip) && !is_loopback(d->node_ip))
+				add_warning(d, "%s has the address %s, which "
+				    "other hosts cannot reach; publish port %u "
+				    "on another address", s->name, p->host_ip,
+				    d->port);
 			return;
 		}
 	}
@@ -287,6 +360,7 @@ add_service(struct declaration *d, uint16_t port, const struct label *name,
 	read_meta(d, 0, &s->def.meta);
 	read_meta(d, port, &s->def.meta);
 	set_address(d, &s->def);
+	review_port(d, &s->def);
 	add_checks(d, &s->def);
 	set_health(d, s);
 	service_def_judge(&s->def, DEF_API, false, on_fault, d);
@@ -383,7 +457,7 @@ limit_size(struct declaration *d)
 
 char *
 declare_services(const struct json *container, const char *node_ip,
-    struct container_list *out)
+    struct container_list *out, char **warning)
 {
 	struct declaration	 d = {
 		.container = container, .node_ip = node_ip, .out = out
@@ -394,8 +468,11 @@ declare_services(const struct json *container, const char *node_ip,
 	if ((d.fault = labels_read(container, &d.labels)) == NULL)
 		add_services(&d);
 	limit_size(&d);
-	if (d.fault != NULL)
+	if (d.fault != NULL) {
 		schema_clear(&container_list_schema, out);
+		str_set(&d.warning, NULL);
+	}
+	*warning = d.warning;
 	labels_clear(&d.labels);
 	free(d.ports.item);
 	return d.fault;

@@ -13,9 +13,10 @@
 /*
  * Fills out, which the caller clears.  Returns NULL, or what is wrong with the
  * labels, which the caller frees; the list is then empty.  node_ip is the
- * address that this node advertises.
+ * address that this node advertises.  *warning is NULL, or says why a service
+ * in the list is probably not what the user wants; the caller frees it.
  */
 char *declare_services(const struct json *container, const char *node_ip,
-    struct container_list *out);
+    struct container_list *out, char **warning);
 
 #endif

@@ -34,6 +34,7 @@ struct container {
 	char			*id;
 	char			*name;		/* NULL: not inspected yet */
 	char			*fault;		/* of its labels, as logged */
+	char			*warning;	/* about its services */
 	struct container_list	 list;
 	struct engine_request	*request;
 	struct ev_timer		*settle;	/* repeats an inspection */
@@ -155,6 +156,19 @@ set_fault(struct container *c, const char *fault)
 	str_set(&c->fault, fault);
 }
 
+static void
+set_warning(struct container *c, const char *warning)
+{
+	if (warning != NULL && strcmp(warning, str_or(c->warning, "")) != 0)
+		log_warnx("container %s: the service %s", c->name, warning);
+	if (warning != NULL)
+		condition_set(CONDITION_CONTAINER_MISCONFIGURED, c->name,
+		    "The service %s.", warning);
+	else if (c->warning != NULL)
+		condition_clear(CONDITION_CONTAINER_MISCONFIGURED, c->name);
+	str_set(&c->warning, warning);
+}
+
 /* The output of a HEALTHCHECK can differ each time, so it is not a change. */
 static void
 keep_output(const struct container_service_vec *old,
@@ -191,6 +205,7 @@ container_free(struct container *c)
 	free(c->id);
 	free(c->name);
 	free(c->fault);
+	free(c->warning);
 	free(c);
 }
 
@@ -210,17 +225,21 @@ set_running(struct container *c, const struct json *description)
 {
 	const char		*name;
 	struct container_list	 list;
-	char			*fault;
+	char			*fault, *warning;
 
 	name = str_or(inspect_name(description), c->id);
-	if (strcmp(name, str_or(c->name, "")) != 0)
+	if (strcmp(name, str_or(c->name, "")) != 0) {
 		set_fault(c, NULL);
+		set_warning(c, NULL);
+	}
 	str_set(&c->name, name);
 	fault = declare_services(description,
-	    str_or(c->follower->conf->advertise_addr, ""), &list);
+	    str_or(c->follower->conf->advertise_addr, ""), &list, &warning);
 	set_fault(c, fault);
+	set_warning(c, warning);
 	set_services(c, &list);
 	free(fault);
+	free(warning);
 }
 
 static void
@@ -231,6 +250,7 @@ set_stopped(struct container *c)
 	if (c->list.services.n > 0)
 		log_info("container %s: no longer running", c->name);
 	set_fault(c, NULL);
+	set_warning(c, NULL);
 	set_services(c, &none);
 	str_set(&c->name, NULL);
 }

@@ -162,12 +162,13 @@ add_port(struct inspect_ports *ports, const struct json *j)
 
 	if (port.number == 0)
 		return;
+	port.not_tcp = *rest != '\0' && strcmp(rest, "/tcp") != 0;
 	while (i < ports->n && ports->item[i].number != port.number)
 		i++;
 	if (i == ports->n && ports->n < PORTS_MAX)
 		*(struct inspect_port *)VEC_ADD(ports) = port;
 	else if (i < ports->n && port.host_port != 0 &&
-	    (ports->item[i].host_port == 0 || strcmp(rest, "/tcp") == 0))
+	    (ports->item[i].host_port == 0 || !port.not_tcp))
 		ports->item[i] = port;
 }
 

@@ -12,6 +12,7 @@ struct inspect_port {
 	const char	*host_ip;	/* NULL: on every address */
 	uint16_t	 number;
 	uint16_t	 host_port;	/* 0: it is not published */
+	bool		 not_tcp;	/* it is for UDP or SCTP only */
 };
 struct inspect_ports { struct inspect_port *item; size_t n; bool set; };
 

@@ -4,7 +4,8 @@ Each file NAME.json in the directory is a running container, and holds its
 labels.  The directory outlives the engine, so a test can change it while the
 engine is down.  A command in a container is "exit STATUS" or "hang", and is
 logged in the file "commands".  The inspection of a container with the label
-"stuck" hangs.  SOCKET is a path, or a TCP port on loopback.
+"stuck" hangs, and one with "portless" exposes no port.
+SOCKET is a path, or a TCP port on loopback.
 """
 import json
 import os
@@ -29,8 +30,9 @@ def describe(name):
         labels = json.load(f)
     if "stuck" in labels:
         time.sleep(3600)
+    ports = {} if "portless" in labels else {"80/tcp": {}}
     return {"Id": name, "Name": "/" + name, "State": {"Running": True},
-            "Config": {"Labels": labels, "ExposedPorts": {"80/tcp": {}}},
+            "Config": {"Labels": labels, "ExposedPorts": ports},
             "NetworkSettings": {"IPAddress": labels.get("ip", "127.0.0.1")}}
 
 

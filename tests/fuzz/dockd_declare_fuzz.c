@@ -47,17 +47,18 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	struct container_list	 list;
-	char			 why[128], *fault;
+	char			 why[128], *fault, *warning;
 	struct json		*j = json_parse((const char *)p, n, why,
 				    sizeof(why));
 
-	fault = declare_services(j, NODE_IP, &list);
+	fault = declare_services(j, NODE_IP, &list, &warning);
 	if (fault != NULL && list.services.n > 0)
 		abort();
 	for (size_t i = 0; i < list.services.n; i++)
 		verify_service(&list.services.item[i].def);
 	schema_clear(&container_list_schema, &list);
 	free(fault);
+	free(warning);
 	json_free(j);
 	return 0;
 }

@@ -21,6 +21,7 @@
 #define TWO		NETWORK(BOUND("80/tcp", "", "8080") ","		\
 			    BOUND("81/tcp", "::", "8081"))
 #define HOST		"'HostConfig':{'NetworkMode':'host'}"
+#define NO_PORT		"web has the port 0; publish a port or set disco.port"
 #define WEB		"'disco.service':'web'"
 
 struct example { const char *labels, *env, *rest, *want; };
@@ -68,22 +69,24 @@ verify(const struct example *e, size_t n)
 	struct container_list	 list;
 	struct json		*j;
 	struct wbuf		 w;
-	char			*text, *fault;
+	char			*text, *fault, *warning;
 
 	for (; n > 0; n--, e++) {
 		xasprintf(&text, "{'Name':'/c','Config':{'Labels':{%s},"
 		    "'Env':[%s]},%s}", e->labels, e->env, e->rest);
 		j = parse(text);
-		fault = declare_services(j, "10.0.0.2", &list);
+		fault = declare_services(j, "10.0.0.2", &list, &warning);
 		wb_init(&w, 0);
 		wb_str(&w, str_or(fault, ""));
 		for (size_t i = 0; i < list.services.n; i++)
 			describe(&w, &list.services.item[i]);
+		wb_str(&w, str_or(warning, ""));
 		text = wb_detach_str(&w);
 		ck_assert_str_eq(text, e->want);
 		schema_clear(&container_list_schema, &list);
 		json_free(j);
 		free(fault);
+		free(warning);
 		free(text);
 	}
 }
@@ -105,7 +108,7 @@ START_TEST(the_address_follows_from_the_network)
 		    "[container:c web fd00::2:80 https://[fd00::2]:80/]" },
 		{ WEB ",'disco.port':'90'", "", HOST,
 		    "[container:c web node:90]" },
-		{ WEB, "", HOST, "[container:c web node:0]" },
+		{ WEB, "", HOST, "[container:c web node:0]" NO_PORT },
 		{ WEB, "", NETWORK(BOUND("53/udp", "", "1") ","
 		    BOUND("53/tcp", "", "2")), "[container:c web node:2]" },
 		{ WEB ",'disco.tags':'a, b,','disco.meta.k':'v',"
@@ -114,10 +117,47 @@ START_TEST(the_address_follows_from_the_network)
 		    "[container:c:81 stats node:8081 #a #b k=w ttl]"
 		    "[container:c web node:8080 #a #b k=v]" },
 		{ WEB, "", HOST ",'State':{'Health':{'Status':'starting'}}",
-		    "[container:c web node:0 critical(starting)]" },
+		    "[container:c web node:0 critical(starting)]" NO_PORT },
 		{ WEB, "", HOST ",'State':{'Health':{'Status':'healthy','Log':"
 		    "[{'Output':'a'},{'Output':'b'}]}}",
-		    "[container:c web node:0 passing(b)]" }
+		    "[container:c web node:0 passing(b)]" NO_PORT }
+	};
+
+	verify(examples, NELEM(examples));
+}
+END_TEST
+
+START_TEST(an_unusable_address_or_check_gets_a_warning)
+{
+	static const struct example examples[] = {
+		{ WEB, "", NETWORK(BOUND("80/tcp", "127.0.0.1", "8088")),
+		    "[container:c web 127.0.0.1:8088]web has the address "
+		    "127.0.0.1, which other hosts cannot reach; publish port "
+		    "80 on another address" },
+		{ WEB, "", NETWORK(BOUND("80/tcp", "::1", "8088")),
+		    "[container:c web ::1:8088]web has the address ::1, which "
+		    "other hosts cannot reach; publish port 80 on another "
+		    "address" },
+		{ WEB, "", NETWORK(""),
+		    "[container:c web 172.17.0.2:0]" NO_PORT },
+		{ WEB ",'disco.port':'8080'", "", PUBLISHED,
+		    "[container:c web 172.17.0.2:8080]web has the container's "
+		    "address with the host's port 8080; use the container's "
+		    "port 80 in the label" },
+		{ WEB ",'disco.port':'80'", "", NETWORK(BOUND("81/tcp", "",
+		    "80") "," BOUND("80/tcp", "", "81")),
+		    "[container:c web node:81]" },
+		{ WEB ",'disco.check.tcp':'true','disco.check.http':'/',"
+		    "'disco.check.ttl':'5s'", "",
+		    NETWORK(BOUND("53/udp", "", "22") ",'53/tcp':null"),
+		    "[container:c web node:22 ttl]web has no network check, "
+		    "because port 53 is not published for TCP; use a "
+		    "HEALTHCHECK" },
+		{ WEB, "", NETWORK(BOUND("53/udp", "", "22")),
+		    "[container:c web node:22]" },
+		{ WEB ",'disco.check.tcp':'true'", "", NETWORK(BOUND("53/tcp",
+		    "", "2") "," BOUND("53/udp", "", "1")),
+		    "[container:c web node:2 10.0.0.2:2]" }
 	};
 
 	verify(examples, NELEM(examples));
@@ -140,7 +180,8 @@ START_TEST(the_settings_of_registrator_work)
 		    "[container:c:81 db node:8081]" },
 		{ "", "'SERVICE_NAME=db','SERVICE_90_CHECK_TCP=1'", HOST,
 		    "[container:c db node:90 10.0.0.2:90]" },
-		{ WEB, "'SERVICE_NAME=db'", HOST, "[container:c web node:0]" },
+		{ WEB, "'SERVICE_NAME=db'", HOST,
+		    "[container:c web node:0]" NO_PORT },
 		{ "'disco.service':''", "'SERVICE_NAME=db'", HOST, "" },
 		{ "'disco.ignore':'true'", "'SERVICE_80_NAME=db'", TWO, "" }
 	};
@@ -192,7 +233,7 @@ declare_many(int meta_items)
 	struct container_list	 list;
 	struct json		*j;
 	struct wbuf		 w;
-	char			*fault;
+	char			*fault, *warning;
 
 	wb_init(&w, 0);
 	wb_str(&w, "{'Name':'/c'," HOST ",'Config':{'Labels':{");
@@ -202,7 +243,8 @@ declare_many(int meta_items)
 		wb_printf(&w, "'disco.meta.k%d':'%0500d',", i, 0);
 	wb_str(&w, "'disco.check.http':'/','disco.check.tcp':'true'}}}");
 	j = parse(wb_detach_str(&w));
-	fault = declare_services(j, "10.0.0.2", &list);
+	fault = declare_services(j, "10.0.0.2", &list, &warning);
+	ck_assert_ptr_null(warning);
 	ck_assert_uint_eq(list.services.n, fault == NULL ? 32 : 0);
 	schema_clear(&container_list_schema, &list);
 	json_free(j);
@@ -285,6 +327,7 @@ START_TEST(streams_are_decoded_from_single_bytes)
 END_TEST
 
 UNIT_MAIN("dockd_declare", the_address_follows_from_the_network,
+    an_unusable_address_or_check_gets_a_warning,
     the_settings_of_registrator_work,
     a_bad_label_leaves_the_whole_container_out, an_id_is_one_segment_of_a_path,
     the_services_of_a_container_are_limited_in_size,
