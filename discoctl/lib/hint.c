@@ -10,6 +10,7 @@
 
 #define DISCO_PATHS	"/v1/disco/"
 #define REGISTER_PATH	"/v1/agent/service/register"
+#define DEREGISTER_PATH	"/v1/agent/service/deregister/"
 #define SELF_PATH	"/v1/acl/token/self"
 
 /* Errors of the protocol whose text does not tell the user what to do. */
@@ -64,6 +65,12 @@ response_advice(const struct hint_response *r)
 	if (strncmp(r->path, REGISTER_PATH, strlen(REGISTER_PATH)) == 0 &&
 	    r->status == 403 && strchr(r->body, ':') != NULL)
 		return NULL;
+	if (strncmp(r->path, DEREGISTER_PATH, strlen(DEREGISTER_PATH)) == 0 &&
+	    err_is_not_registered(r->body))
+		return "nothing was deregistered, because this agent has no "
+		    "instance with that ID. Run the command on the instance's "
+		    "node. To remove a lease, send PUT "
+		    "/v1/disco/lease/deregister/SERVICE/ID.";
 	for (i = 0; i < NELEM(known_errors); i++)
 		if (known_errors[i].matches(r->body))
 			return known_errors[i].hint;
