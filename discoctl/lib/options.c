@@ -256,6 +256,21 @@ reject(const struct parser *p, const char *suggestion)
 	return false;
 }
 
+/* Follows the error about a value with what is expected, or with the help. */
+static bool
+reject_value(const struct parser *p, const struct opt *o)
+{
+	bool	duration = o->kind == OPT_DUR || o->kind == OPT_DUR_TIME;
+
+	if (!advice_wanted(p->ctl) || (!duration && o->kind != OPT_UINT))
+		return reject(p, NULL);
+	print_hint(p->ctl, "-%s takes %s.", o->name, duration ?
+	    "a number with the unit ms, s, m or h, such as 90s, or 720h for "
+	    "30 days" : "a whole number without a unit");
+	*p->status = 1;
+	return false;
+}
+
 /* Consumes one option and its value.  Returns false with the status set. */
 static bool
 take_option(struct parser *p)
@@ -289,7 +304,7 @@ take_option(struct parser *p)
 		return reject(p, NULL);
 	}
 	return set_value(o, o->kind == OPT_SECRET ? hide(p->ctl, value) :
-	    value) || reject(p, NULL);
+	    value) || reject_value(p, o);
 }
 
 /* Applies the environment and the options before the first argument. */
