@@ -51,7 +51,9 @@ ep_lease_register(struct request *r)
 {
 	struct lease_request	q = { 0 };
 
-	if (body_json(r, &lease_schema, SJ_STRICT | SJ_FOLD, &q.lease) == -1)
+	/* A number is nanoseconds, so lease_fault() explains a TTL of 30. */
+	if (body_json(r, &lease_schema, SJ_STRICT | SJ_FOLD | SJ_DURNUM,
+	    &q.lease) == -1)
 		return;
 	str_set(&q.op, LEASE_REGISTER);
 	ask(r, "Lease.Apply", &q, lease_fault(&q.lease), done_empty);

@@ -4,12 +4,17 @@
  */
 #include <arpa/inet.h>
 #include <bsd/string.h>
+#include <ctype.h>
 #include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/addr.h"
+
+/* The limits of DNS. */
+#define HOST_NAME_BYTES	253
+#define LABEL_BYTES	63
 
 static struct sockaddr_in *
 in4(struct sockaddr_storage *ss)
@@ -204,4 +209,33 @@ addr_equal_ip(const struct sockaddr_storage *a,
 	size_t	 n = addr_to_bytes(a, x);
 
 	return n != 0 && n == addr_to_bytes(b, y) && memcmp(x, y, n) == 0;
+}
+
+bool
+addr_is_ip(const char *s)
+{
+	struct in6_addr	a;
+
+	return inet_pton(AF_INET, s, &a) == 1 ||
+	    inet_pton(AF_INET6, s, &a) == 1;
+}
+
+bool
+addr_is_host_name(const char *s)
+{
+	const char	*label = s;
+	size_t		 n;
+
+	for (;; label += n + 1) {
+		for (n = 0; isalnum((unsigned char)label[n]) ||
+		    label[n] == '-' || label[n] == '_'; n++)
+			;
+		if (n == 0 || n > LABEL_BYTES ||
+		    label + n - s > HOST_NAME_BYTES)
+			return false;
+		if (label[n] != '.' || label[n + 1] == '\0')
+			break;
+	}
+	return isalpha((unsigned char)*label) &&
+	    (label[n] == '\0' || label[n] == '.');
 }

@@ -22,6 +22,15 @@
  */
 int addr_parse(const char *, uint16_t defport, struct sockaddr_storage *);
 
+/* Returns true for an IPv4 or IPv6 address without a port or brackets. */
+bool addr_is_ip(const char *);
+
+/*
+ * Returns true for a host name, which may end in a dot.  Its last label must
+ * begin with a letter, so that a mistyped IP address is not a name.
+ */
+bool addr_is_host_name(const char *);
+
 /*
  * Splits "host:port", where the host may be a name, and removes the brackets
  * around an IPv6 address.  *port is -1 if the text has no port.  Returns 0, or

@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/model/lease.h"
@@ -27,8 +28,7 @@ ttl_fault(int64_t ns)
 static bool
 name_is_valid(const char *name)
 {
-	if (name == NULL || !isalnum((unsigned char)name[0]) ||
-	    strlen(name) > NAME_BYTES)
+	if (!isalnum((unsigned char)name[0]) || strlen(name) > NAME_BYTES)
 		return false;
 	for (; *name != '\0'; name++)
 		if (!isalnum((unsigned char)*name) &&
@@ -40,8 +40,13 @@ name_is_valid(const char *name)
 const char *
 lease_name_fault(const struct lease *l)
 {
+	if (str_empty(l->name))
+		return "the service's Name is missing";
 	if (!name_is_valid(l->name))
 		return "the service's Name" NAME_RULE;
+	if (str_empty(l->id))
+		return "the instance's ID is missing; give each instance of "
+		    "the service its own";
 	return name_is_valid(l->id) ? NULL : "the instance's ID" NAME_RULE;
 }
 
@@ -55,6 +60,9 @@ lease_fault(const struct lease *l)
 	if (str_empty(l->address))
 		return "the Address is missing; a lease has no host whose "
 		    "address it could use";
+	if (!addr_is_ip(l->address) && !addr_is_host_name(l->address))
+		return "the Address must be an IP address or a host name, "
+		    "without a scheme or a port; put the port in Port";
 	if (l->port < 0 || l->port > UINT16_MAX)
 		return "the Port must be from 0 to 65535";
 	if (l->deregister_after != 0 && ttl_fault(l->deregister_after) != NULL)

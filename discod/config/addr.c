@@ -5,13 +5,13 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 #include <arpa/inet.h>
-#include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/model/join_exec.h"
+#include "common/base/addr.h"
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
 
@@ -27,14 +27,6 @@ is_ip4(const char *s)
 	struct in_addr a;
 
 	return inet_pton(AF_INET, s, &a) == 1;
-}
-
-static bool
-is_ip(const char *s)
-{
-	struct in6_addr a;
-
-	return is_ip4(s) || inet_pton(AF_INET6, s, &a) == 1;
 }
 
 static bool
@@ -82,7 +74,7 @@ addr_list(const struct values *v, enum key key, enum key other, bool unix_ok,
 			tok[n - 1] = '\0';
 			tok++;
 		}
-		if (is_ip(tok))
+		if (addr_is_ip(tok))
 			strs_add(out, tok);
 		else
 			problem(p, where, "%s: invalid ip address: %s", name,
@@ -116,28 +108,12 @@ addr_one(const struct values *v, enum key key,
 	return ip;
 }
 
-/* The last label begins with a letter, so a mistyped address is no name. */
-static bool
-is_host_name(const char *s)
-{
-	const char *last = s;
-	size_t i;
-
-	for (i = 0; s[i] != '\0'; i++)
-		if (s[i] == '.' && s[i + 1] != '\0')
-			last = s + i + 1;
-		else if (!isalnum((unsigned char)s[i]) &&
-		    strchr("-_.", s[i]) == NULL)
-			return false;
-	return isalpha((unsigned char)*last);
-}
-
 /* As addr_one(), but a host name is returned for discod to resolve. */
 static char *
 addr_or_name(const struct values *v, enum key key,
     const struct config_env *env, struct problems *p)
 {
-	if (v_str(v, key) != NULL && is_host_name(v_str(v, key)))
+	if (v_str(v, key) != NULL && addr_is_host_name(v_str(v, key)))
 		return xstrdup(v_str(v, key));
 	return addr_one(v, key, env, p);
 }
@@ -154,7 +130,7 @@ service_address(const struct build *b, const char *service, char **address)
 	if (text == NULL)
 		problem(b->p, NULL, "service %s: cannot evaluate the address "
 		    "%s: %s", service, *address, why);
-	else if (!is_ip(text))
+	else if (!addr_is_ip(text))
 		problem(b->p, NULL, "service %s: the address %s must select "
 		    "one address of this host, but gives \"%s\"", service,
 		    *address, text);
@@ -240,7 +216,7 @@ tag_address(struct strmap *m, const char *pool, const char *ip)
 
 	snprintf(key, sizeof(key), "%s_%s", pool, is_ip4(ip) ? "ipv4" :
 	    "ipv6");
-	if (is_ip(ip) && strmap_get(m, key) == NULL)
+	if (addr_is_ip(ip) && strmap_get(m, key) == NULL)
 		strmap_put(m, key, ip);
 }
 
