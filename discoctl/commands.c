@@ -403,12 +403,13 @@ const struct command commands[] = {
 	  "discoctl kv import @app.json\n",
 	  cmd_kv_import },
 	{ "kv history", TASK_KEYS, CMD_HTTP | CMD_DC | CMD_TABLE,
-	  "[options] KEY",
+	  "[options] KEY_OR_PREFIX",
 	  "Show the previous values of a key",
 	  "Lists the versions of a key with their time and author, newest "
 	  "first. History must be enabled with \"kv retention set\".",
 	  "discoctl kv history app/port\n"
-	  "discoctl kv history -index=42 app/config\n",
+	  "discoctl kv history -index=42 app/config\n"
+	  "discoctl kv history -recurse app/\n",
 	  cmd_kv_history },
 	{ "kv rollback", TASK_KEYS, CMD_HTTP | CMD_DC,
 	  "[options] KEY",

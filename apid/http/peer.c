@@ -189,7 +189,8 @@ client_identify(struct request *r)
 	    field(r, "X-Consul-Token"), field(r, "Authorization"));
 	r->asker.admin = r->apid->http.acl && r->asker.token == NULL &&
 	    client_is_admin(r);
-	r->explain = field(r, "X-Disco-Explain") != NULL ||
+	r->explain = (r->route->flags & R_EXPLAIN) != 0 ||
+	    field(r, "X-Disco-Explain") != NULL ||
 	    consul_version_has(r->apid->agent.version, CONSUL_DENIAL_DETAIL);
 	if (r->method != M_GET && r->listener->kind == SOCK_HTTP_UNIX &&
 	    client_process(r, &peer))

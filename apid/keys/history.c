@@ -12,6 +12,7 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "common/types/key_history.h"
 #include "common/types/kv_session.h"
 
@@ -29,6 +30,16 @@ read_number(struct request *r, const char *name, uint64_t *out)
 		return true;
 	reply_text(r, 400, "Invalid %s: \"%s\"; use a whole number", name, s);
 	return false;
+}
+
+/* Replies false if there was nothing to remove, and otherwise true. */
+static void
+on_changed(struct request *r, const uint8_t *body, size_t len)
+{
+	struct rbuf	rb;
+
+	rb_init(&rb, body, len);
+	reply_bool(r, mp_get_bool(&rb));
 }
 
 /* ---- history ---- */
@@ -57,44 +68,51 @@ on_versions(struct request *r, const uint8_t *body, size_t len)
 }
 
 static void
-history_get(struct request *r)
+on_keys(struct request *r, const uint8_t *body, size_t len)
+{
+	meta_headers(r, body, len, false);
+	reply_rows(r, &recorded_key_list_schema, body, len);
+}
+
+static void
+history_get(struct request *r, bool recurse)
 {
 	struct key_request	q = { 0 };
 	struct read_options	o;
 
-	if (!require_name(r, "key name") || read_options_at_once(r, &o) == -1)
+	if (read_options_at_once(r, &o) == -1)
 		return;
 	FILL_OPTIONS(&q, &o);
 	str_set(&q.key, r->tail);
-	ask_catalogd(r, "Disco.KeyHistory", &key_request_schema, &q,
-	    on_versions);
+	ask_catalogd(r, recurse ? "Disco.KeyHistoryList" : "Disco.KeyHistory",
+	    &key_request_schema, &q, recurse ? on_keys : on_versions);
 	schema_clear(&key_request_schema, &q);
 	read_options_clear(&o);
 }
 
 static void
-history_purge(struct request *r)
+history_purge(struct request *r, bool recurse)
 {
-	struct key_purge_request	q = {
-		.recurse = params_get(&r->params, "recurse") != NULL
-	};
+	struct key_purge_request	q = { .recurse = recurse };
 
-	if (!q.recurse && !require_name(r, "key name"))
-		return;
 	FILL_WRITE(&q, r);
 	str_set(&q.key, r->tail);
 	ask_catalogd(r, "Disco.PurgeKeyHistory", &key_purge_request_schema, &q,
-	    done_true);
+	    on_changed);
 	schema_clear(&key_purge_request_schema, &q);
 }
 
 void
 ep_key_history(struct request *r)
 {
+	bool	recurse = params_get(&r->params, "recurse") != NULL;
+
+	if (!recurse && !require_name(r, "key name"))
+		return;
 	if (r->method == M_DELETE)
-		history_purge(r);
+		history_purge(r, recurse);
 	else
-		history_get(r);
+		history_get(r, recurse);
 }
 
 /* ---- rollback ---- */
@@ -187,6 +205,6 @@ ep_key_retention(struct request *r)
 	FILL_WRITE(&q, r);
 	if (q.remove || read_limits(r, &q.rule))
 		ask_catalogd(r, "Disco.SetKeyRetention",
-		    &key_retention_request_schema, &q, done_true);
+		    &key_retention_request_schema, &q, on_changed);
 	schema_clear(&key_retention_request_schema, &q);
 }

@@ -78,9 +78,10 @@ function purge(key, refresh) {
 		label: "Purge history",
 		danger: true,
 		async run() {
-			await send("DELETE", path("disco", "kv", "history", key));
+			const purged = await send("DELETE", path("disco", "kv", "history", key));
+
 			await refresh();
-			return "Purged the history of " + key + ".";
+			return purged ? "Purged the history of " + key + "." : "Nothing was purged: " + key + " has no history.";
 		},
 	});
 }

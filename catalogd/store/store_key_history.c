@@ -11,6 +11,7 @@
 #include "catalogd/store/store_key_history.h"
 #include "catalogd/store/store_snapshot.h"
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
 
 /* Holds the index of the last ENTRY_KEY_HISTORY, which a restore must pass. */
 #define TABLE_INDEX	"disco-key-history"
@@ -184,16 +185,20 @@ key_trim(struct key_history *h, const char *key, uint64_t n)
 	}
 }
 
-static void
+/* Returns false if no key with the prefix has a row. */
+static bool
 prefix_purge(struct key_history *h, const char *prefix)
 {
 	struct change_row	*row, *next;
+	bool			 found = false;
 
 	for (row = row_from(h, prefix); row != NULL &&
 	    begins(row->c.key, prefix); row = next) {
 		next = RB_NEXT(by_key, &h->rows, row);
 		row_remove(h, row);
+		found = true;
 	}
+	return found;
 }
 
 /* ---- rules ---- */
@@ -339,7 +344,7 @@ key_history_clear(struct store *s)
 
 	if (h == NULL)
 		return;
-	prefix_purge(h, "");
+	(void)prefix_purge(h, "");
 	while (!TAILQ_EMPTY(&h->rules))
 		rule_remove(h, TAILQ_FIRST(&h->rules));
 	free(h);
@@ -553,13 +558,32 @@ store_entry_key_history(struct wbuf *w, const struct key_history_entry *e)
 	schema_encode_lean(&key_history_entry_schema, &versioned, w);
 }
 
+/* Applies an entry that removes something.  Returns false if none matched. */
+static bool
+apply_removal(struct key_history *h, const struct key_history_entry *e)
+{
+	const char	*key = str_or(e->key, "");
+	struct rule	*rule;
+
+	if (e->op == KEY_HISTORY_REMOVE_RULE &&
+	    (rule = rule_find(h, key)) != NULL)
+		rule_remove(h, rule);
+	else if (e->op == KEY_HISTORY_PURGE_KEY && row_newest(h, key) != NULL)
+		key_trim(h, key, 0);
+	else if (e->op == KEY_HISTORY_PURGE_PREFIX)
+		return prefix_purge(h, key);
+	else if (e->op == KEY_HISTORY_EXPIRE && e->now > 0)
+		expire(h, e->now);
+	else
+		return false;
+	return true;
+}
+
 void
 apply_key_history(struct store *s, uint64_t index,
     const struct key_history_entry *e, struct store_answer *a)
 {
 	struct key_history	*h = s->key_history;
-	const char		*key = str_or(e->key, "");
-	struct rule		*rule;
 
 	if (e->format != KEY_HISTORY_FORMAT) {
 		a->error = xstrdup("invalid log entry: unknown format of key "
@@ -571,17 +595,12 @@ apply_key_history(struct store *s, uint64_t index,
 			return;
 		rule_put(history_of(s), &e->rule);
 		rules_enforce(s->key_history, str_or(e->rule.prefix, ""));
-	} else if (h == NULL)
+		mp_bool(&a->body, true);
+	} else if (h == NULL) {
+		mp_bool(&a->body, false);
 		return;
-	else if (e->op == KEY_HISTORY_REMOVE_RULE &&
-	    (rule = rule_find(h, key)) != NULL)
-		rule_remove(h, rule);
-	else if (e->op == KEY_HISTORY_PURGE_KEY)
-		key_trim(h, key, 0);
-	else if (e->op == KEY_HISTORY_PURGE_PREFIX)
-		prefix_purge(h, key);
-	else if (e->op == KEY_HISTORY_EXPIRE && e->now > 0)
-		expire(h, e->now);
+	} else
+		mp_bool(&a->body, apply_removal(h, e));
 	clear_if_unused(s);
 	named_get(s, TABLE_INDEX)->value = index;
 }
@@ -639,6 +658,22 @@ store_key_versions(const struct store *s, const char *key,
 	for (; row != NULL; row = row_older(row))
 		if (row->c.old.modify_index != 0)
 			*(struct key_version *)VEC_ADD(out) = row->c.old;
+}
+
+void
+store_recorded_keys(const struct store *s, const char *prefix,
+    struct recorded_key_vec *out)
+{
+	struct change_row	*row;
+
+	if (s->key_history == NULL)
+		return;
+	for (row = row_from(s->key_history, prefix); row != NULL &&
+	    begins(row->c.key, prefix); row = RB_NEXT(by_key, NULL, row))
+		if (row_older(row) == NULL)
+			*(struct recorded_key *)VEC_ADD(out) =
+			    (struct recorded_key){ .key = row->c.key,
+			    .deleted = store_key(s, row->c.key) == NULL };
 }
 
 /* ---- snapshots ---- */

@@ -41,7 +41,10 @@ enum key_history_op {
 	F(T, INT, , now, "Now", 0, NULL)
 SCHEMA_DECLARE(key_history_entry, KEY_HISTORY_ENTRY)
 
-/* Encodes a log entry, and sets its format. */
+/*
+ * Encodes a log entry, and sets its format.  The entry's result is a boolean,
+ * which is false if there was no such rule or nothing to purge.
+ */
 void store_entry_key_history(struct wbuf *, const struct key_history_entry *);
 
 /* Returns true if there is at least one rule. */
@@ -52,11 +55,13 @@ bool store_key_history_due(const struct store *, int64_t now);
 
 /*
  * These append to a list whose elements borrow from the store.  The caller
- * frees only the array.  Rules are ordered by prefix.  Versions start with the
+ * frees only the array.  Rules and keys are sorted.  Versions start with the
  * current one, and there are none if no change of the key is recorded.
  */
 void store_key_retention(const struct store *, struct key_retention_vec *);
 void store_key_versions(const struct store *, const char *key,
     struct key_version_vec *);
+void store_recorded_keys(const struct store *, const char *prefix,
+    struct recorded_key_vec *);
 
 #endif

@@ -8,8 +8,8 @@
 #define CATALOGD_STORE_LEASE_H
 
 #include "catalogd/store/store.h"
+#include "common/types/lease.h"
 
-#define LEASE_NODE_PREFIX	"_lease."	/* and the service's name */
 #define LEASE_CHECK_PREFIX	"lease:"	/* and the instance's ID */
 /* The metadata key that marks such a node.  Its value is the format version. */
 #define LEASE_META		"disco-lease"

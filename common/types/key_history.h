@@ -67,6 +67,18 @@ SCHEMA_DECLARE(key_version, KEY_VERSION)
 	QUERY_META(F, T)
 SCHEMA_DECLARE(key_version_list, KEY_VERSION_LIST)
 
+/* A key that has history. */
+#define RECORDED_KEY(F, T)						\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	F(T, BOOL, , deleted, "Deleted", 0, NULL)
+SCHEMA_DECLARE(recorded_key, RECORDED_KEY)
+
+/* The response of Disco.KeyHistoryList. */
+#define RECORDED_KEY_LIST(F, T)						\
+	F(T, LIST, recorded_key, keys, "Keys", S_EMPTY, NULL)		\
+	QUERY_META(F, T)
+SCHEMA_DECLARE(recorded_key_list, RECORDED_KEY_LIST)
+
 /* Disco.RollBackKey.  Version is the ModifyIndex of a key_version. */
 #define KEY_ROLLBACK_REQUEST(F, T)					\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\

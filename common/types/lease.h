@@ -7,6 +7,8 @@
 
 #include "common/types/rpc.h"
 
+#define LEASE_NODE_PREFIX	"_lease."	/* and the service's name */
+
 /* The service's name and the ID together identify a lease. */
 #define LEASE(F, T)							\
 	F(T, STR, , name, "Name", 0, NULL)				\

@@ -94,6 +94,26 @@ read_versions(struct ctl *c, const char *key, struct answer *ans)
 	return rc;
 }
 
+/* Lists the keys with history.  If what is NULL, it prints no error. */
+static int
+read_keys(struct ctl *c, const char *prefix, const char *what,
+    struct answer *ans)
+{
+	char	*path = path_of(c, "history/", prefix);
+	int	 rc;
+
+	add_param(&path, "recurse", "");
+	rc = request(c, "GET", path, NULL, what, ans);
+	free(path);
+	return rc;
+}
+
+static const char *
+prefix_text(const char *prefix)
+{
+	return *prefix != '\0' ? prefix : "/";
+}
+
 static const struct json *
 first_row(const struct answer *ans)
 {
@@ -195,22 +215,58 @@ print_version(const struct ctl *c, const struct answer *ans, uint64_t index)
 	return 0;
 }
 
+/* Prints the keys that have history, and returns the exit status. */
+static int
+list_keys(struct ctl *c, const char *prefix)
+{
+	struct answer	 ans;
+	struct table	*t;
+
+	if (read_keys(c, prefix, "listing the keys with history", &ans) == -1)
+		return 1;
+	if (json_wanted(c))
+		print_json(ans.json);
+	else {
+		t = table_new(TABLE_GAP);
+		table_row(t, "Key\tState");
+		for (const struct json *k = first_row(&ans); k != NULL;
+		    k = k->next)
+			table_row(t, "%s\t%s", text_of(k, "Key"),
+			    is_set(k, "Deleted") ? "deleted" : "exists");
+		table_print(t, stdout);
+		table_free(t);
+	}
+	answer_free(&ans);
+	return 0;
+}
+
 int
 cmd_kv_history(struct ctl *c, int argc, char **argv)
 {
 	uint64_t		 index = 0;
+	bool			 recurse = false;
 	const struct opt	 own[] = {
 		{ "index", OPT_UINT, &index, "<uint>",
 		  "Print the whole value of the version with this index.",
 		  NULL },
+		{ "recurse", OPT_FLAG, &recurse, NULL,
+		  "List the keys with this prefix that have history, including "
+		  "deleted ones.", NULL },
 		{ 0 }
 	};
 	struct answer		 ans;
 	const char		*key;
 	int			 rc;
 
-	if ((key = key_argument(c, own, NULL, argc, argv, &rc)) == NULL)
+	if ((key = key_argument(c, own, &recurse, argc, argv, &rc)) == NULL)
 		return rc;
+	if (recurse && index != 0) {
+		fprintf(stderr, "Error! Specify -index or -recurse, not "
+		    "both\n");
+		return 1;
+	}
+	if (recurse)
+		return list_keys(c, key);
 	if (read_versions(c, key, &ans) == -1)
 		return 1;
 	rc = 0;
@@ -285,6 +341,23 @@ cmd_kv_rollback(struct ctl *c, int argc, char **argv)
 
 /* ---- purge-history ---- */
 
+static void
+report_not_purged(struct ctl *c, const char *key, bool recurse)
+{
+	struct answer	ans = { 0 };
+
+	fprintf(stderr, "Error! Nothing was purged: there is no history for "
+	    "%s: %s\n", recurse ? "keys with prefix" : "key", prefix_text(key));
+	if (!recurse && read_keys(c, key, NULL, &ans) == 0 &&
+	    first_row(&ans) != NULL)
+		print_hint(c, "keys with that prefix have history. To purge "
+		    "all of them, add -recurse.");
+	else
+		print_hint(c, "list the keys that have history with \"discoctl "
+		    "kv history -recurse /\".");
+	answer_free(&ans);
+}
+
 int
 cmd_kv_purge_history(struct ctl *c, int argc, char **argv)
 {
@@ -303,14 +376,39 @@ cmd_kv_purge_history(struct ctl *c, int argc, char **argv)
 	path = path_of(c, "history/", key);
 	if (recurse)
 		add_param(&path, "recurse", "");
-	if (send_write(c, "DELETE", path, "purging the history") != 1)
-		return 1;
-	printf("Success! Purged the history of %s: %s\n",
-	    recurse ? "keys with prefix" : "key", *key != '\0' ? key : "/");
-	return 0;
+	rc = send_write(c, "DELETE", path, "purging the history");
+	if (rc == 1)
+		printf("Success! Purged the history of %s: %s\n",
+		    recurse ? "keys with prefix" : "key", prefix_text(key));
+	else if (rc == 0)
+		report_not_purged(c, key, recurse);
+	return rc != 1;
 }
 
 /* ---- retention ---- */
+
+/* Names a rule that keeps history for some or all keys with the prefix. */
+static void
+hint_remaining_rule(struct ctl *c, const char *prefix)
+{
+	const char	*other, *found = NULL;
+	struct answer	 ans;
+
+	if (request_target(c, "GET", "/v1/disco/kv/retention", NULL, NULL,
+	    &ans) == -1)
+		return;
+	for (const struct json *r = first_row(&ans); r != NULL; r = r->next) {
+		other = text_of(r, "Prefix");
+		if (strncmp(other, prefix, strlen(other)) == 0 ||
+		    strncmp(other, prefix, strlen(prefix)) == 0)
+			found = other;
+	}
+	if (found != NULL)
+		print_hint(c, "the rule for \"%s\" still keeps history under "
+		    "that prefix; see \"discoctl kv retention list\".",
+		    prefix_text(found));
+	answer_free(&ans);
+}
 
 /* Sets a rule, or deletes it if limits is NULL.  Returns the exit status. */
 static int
@@ -333,12 +431,20 @@ change_rule(struct ctl *c, const struct opt *own,
 		add_param(&path, "max-age",
 		    dur_format(limits->max_age, age, sizeof(age)));
 	}
-	if (send_write(c, limits != NULL ? "PUT" : "DELETE", path,
-	    "changing the retention rule") != 1)
+	rc = send_write(c, limits != NULL ? "PUT" : "DELETE", path,
+	    "changing the retention rule");
+	if (rc == -1)
 		return 1;
-	printf("Success! %s the retention rule for prefix: %s\n",
-	    limits != NULL ? "Set" : "Deleted", *prefix != '\0' ? prefix : "/");
-	return 0;
+	if (rc == 1)
+		printf("Success! %s the retention rule for prefix: %s\n",
+		    limits != NULL ? "Set" : "Deleted", prefix_text(prefix));
+	else
+		fprintf(stderr, "Error! Nothing was deleted: there is no "
+		    "retention rule for prefix: %s\n", prefix_text(prefix));
+	fflush(stdout);
+	if (limits == NULL)
+		hint_remaining_rule(c, prefix);
+	return rc != 1;
 }
 
 int
@@ -351,10 +457,10 @@ cmd_kv_retention_set(struct ctl *c, int argc, char **argv)
 	const struct opt	own[] = {
 		{ "max-age", OPT_DUR, &limits.max_age, "<duration>",
 		  "Keep a version for this long after it was replaced. "
-		  "Default: 720h.", NULL },
+		  "Default: 720h (30 days).", NULL },
 		{ "max-bytes", OPT_UINT, &limits.max_bytes, "<uint>",
-		  "Limit the history of all keys with the prefix to this size. "
-		  "Default: 8388608.", NULL },
+		  "Limit the history of all keys with the prefix to this many "
+		  "bytes. Default: 8388608 (8 MiB).", NULL },
 		{ "versions", OPT_UINT, &limits.versions, "<uint>",
 		  "Keep this many previous versions of each key. Default: 10.",
 		  NULL },
@@ -374,16 +480,13 @@ static void
 print_rules(const struct answer *ans)
 {
 	struct table	*t = table_new(TABLE_GAP);
-	const char	*prefix;
 
 	table_row(t, "Prefix\tVersions\tMaxAge\tMaxBytes\tUsedBytes");
-	for (const struct json *r = first_row(ans); r != NULL; r = r->next) {
-		prefix = text_of(r, "Prefix");
+	for (const struct json *r = first_row(ans); r != NULL; r = r->next)
 		table_row(t, "%s\t%s\t%s\t%s\t%s",
-		    *prefix != '\0' ? prefix : "/", text_of(r, "Versions"),
+		    prefix_text(text_of(r, "Prefix")), text_of(r, "Versions"),
 		    text_of(r, "MaxAge"), text_of(r, "MaxBytes"),
 		    text_of(r, "UsedBytes"));
-	}
 	table_print(t, stdout);
 	table_free(t);
 }

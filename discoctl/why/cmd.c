@@ -24,12 +24,14 @@
 #define WATCH_S		2
 #define SETTLE_S	4	/* for DNS to catch up with the catalog */
 #define HISTORY		"/v1/disco/history?"
+#define KEY_HISTORY	"/v1/disco/kv/history/"
 #define HISTORY_MAX	3	/* of its last lines */
 
 /* Answers that live as long as the facts that point into them. */
 enum {
 	SELF, MAIN, OLD, NODE, SESSION, MEMBERS, SERVICES, RUNS, KNOWN_SERVICES,
-	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, PAST, VERDICT, NANSWERS
+	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, PAST, VERDICT, VERSIONS,
+	NANSWERS
 };
 
 struct asking {
@@ -55,6 +57,7 @@ ask(struct asking *a, int which, const char *start, const char *name,
 	if (a->name.datacenter != NULL &&
 	    strncmp(start, "/v1/agent/", 10) != 0 &&
 	    (strncmp(start, "/v1/disco/", 10) != 0 ||
+	    strcmp(start, KEY_HISTORY) == 0 ||
 	    strncmp(start, HISTORY, strlen(HISTORY)) == 0))
 		add_param(&path, "dc", a->name.datacenter);
 	if (stale || a->ctl->target.stale)
@@ -171,6 +174,11 @@ ask_key(struct asking *a)
 		free(a->name.name);
 		a->name.name = name;
 	}
+	if (a->f.main.status == 404) {
+		j = ask(a, VERSIONS, KEY_HISTORY, name, false);
+		/* The first version is the deletion. */
+		a->f.restorable = has_rows(j) && j->child->next != NULL;
+	}
 	row = has_rows(a->f.main.json) ? a->f.main.json->child : NULL;
 	if (*text_of(row, "Session") == '\0')
 		return;
@@ -195,7 +203,7 @@ ask_any(struct asking *a)
 		return;
 	}
 	ask_key(a);
-	if (has_rows(a->f.main.json)) {
+	if (has_rows(a->f.main.json) || a->f.restorable) {
 		a->name.kind = WHY_KEY;
 		return;
 	}
@@ -361,7 +369,8 @@ find_out(struct asking *a, const char *text)
 	case WHY_ANY:
 		ask_any(a);
 		if (!has_rows(a->f.main.json) && a->name.kind != WHY_NODE &&
-		    !agent_has(a) && strchr(text, '.') != NULL) {
+		    a->name.kind != WHY_KEY && !agent_has(a) &&
+		    strchr(text, '.') != NULL) {
 			ask_dns_name(a);
 			return 0;
 		}

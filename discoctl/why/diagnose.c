@@ -16,6 +16,7 @@
 #include "common/types/container.h"
 #include "common/types/dns_name.h"
 #include "common/types/errors.h"
+#include "common/types/lease.h"
 #include "common/types/names.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/why/diagnose.h"
@@ -723,6 +724,20 @@ judge_service(const struct why_facts *f, struct why *w)
 /* ---- nodes ---- */
 
 static void
+report_no_address(const struct why_facts *f, struct why *w)
+{
+	const char	*node = text_of(f->node_row, "Node");
+	size_t		 len = strlen(LEASE_NODE_PREFIX);
+
+	verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: the node has no "
+	    "address", f->asked);
+	if (strncmp(node, LEASE_NODE_PREFIX, len) == 0)
+		hint(w, "It only holds the leases of a service, which have "
+		    "their own addresses. To check them, run: discoctl why %s",
+		    node + len);
+}
+
+static void
 judge_node(const struct why_facts *f, struct why *w)
 {
 	const struct json	*m = why_row(f->members, "Name",
@@ -741,6 +756,10 @@ judge_node(const struct why_facts *f, struct why *w)
 			    "catalog yet", f->asked);
 		else
 			judge_unknown(f, w, "node");
+		return;
+	}
+	if (f->node_row != NULL && *text_of(f->node_row, "Address") == '\0') {
+		report_no_address(f, w);
 		return;
 	}
 	(void)why_hint_not_run(f, w, f->node_row, f->main.json);
@@ -781,6 +800,10 @@ judge_key(const struct why_facts *f, struct why *w)
 		else
 			verdict(w, WHY_NOT_ANSWERED,
 			    "%s: the key does not exist", f->asked);
+		if (f->restorable)
+			hint(w, "It was deleted, and its history has a "
+			    "previous value. To restore that, run: discoctl "
+			    "kv rollback %s", f->name->name);
 		return;
 	}
 	if (*session == '\0') {

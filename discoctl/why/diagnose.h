@@ -56,6 +56,7 @@ struct why_facts {
 	const char		*domain;	/* "consul." */
 	time_t			 now;
 	bool			 acls, only_passing, token_given;
+	bool			 restorable;	/* a deleted key with history */
 	struct why_answer	 main;		/* health/service, health/node, kv */
 	struct why_answer	 old;		/* the same with ?stale */
 	const struct json	*node_row;	/* Node of catalog/node */

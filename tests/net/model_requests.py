@@ -374,6 +374,10 @@ def listed(field):
     return lambda body: (body.get(field) if field else body) or []
 
 
+def recorded_keys(body):
+    return [row["Key"] for row in body or []]
+
+
 def bare(body):
     return [x for x in body if isinstance(x, str)] if isinstance(body, list) else []
 
@@ -453,6 +457,10 @@ KINDS = {
     "KVS.ListKeys": rows(lambda d: {"Prefix": d.one(KEY_PREFIXES), "Seperator": d.one(["", "/"])},
                          table="key", weight=3, names=("key", listed("Keys"))),
     "GET /v1/disco/kv/history/": rows(lambda d: (d.one(KEYS), None), table="key", weight=2),
+    "GET /v1/disco/kv/history/ (keys)": rows(lambda d: (d.one(KEY_PREFIXES) + "?recurse", None),
+                                             table="key", names=("key", recorded_keys)),
+    "Disco.KeyHistoryList": rows(lambda d: {"Key": d.one(KEY_PREFIXES)}, table="key",
+                                 names=("key", lambda body: recorded_keys(body["Keys"]))),
     "Disco.KeyHistory": rows(lambda d: {"Key": d.one(KEYS)}, table="key", weight=2),
     "PUT /v1/disco/kv/rollback/": rows(lambda d: ("%s?index=%d" % d.version(), None), weight=3),
     "Disco.RollBackKey": rows(lambda d: dict(zip(("Key", "Version"), d.version())), weight=3),

@@ -81,6 +81,7 @@ static const struct { const char *method, *json; } requests[] = {
 	{ "Lease.Renew", "{\"Lease\":{\"Name\":\"new\",\"ID\":\"new\"}}" },
 	{ "KVS.Get", "{\"Key\":\"k-unseen\"}" },
 	{ "Disco.KeyHistory", "{\"Key\":\"k-unseen\"}" },
+	{ "Disco.KeyHistoryList", "{\"Key\":\"k-\"}" },
 	{ "Disco.RollBackKey", "{\"Key\":\"k-unseen\",\"Version\":1}" },
 	{ "Disco.PurgeKeyHistory", "{\"Key\":\"k-unseen\"}" },
 	{ "Disco.SetKeyRetention", "{\"Remove\":true}" },

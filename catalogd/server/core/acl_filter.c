@@ -384,6 +384,7 @@ see_whole_result(const struct server_call *c)
 
 	switch (c->method->id) {
 	case METHOD_kvs_list:
+	case METHOD_key_history_list:
 		return acl_reads_prefix(acl, ACL_KEY, str_or(key->key, ""));
 	case METHOD_kvs_list_keys:
 		return acl_reads_prefix(acl, ACL_KEY, str_or(keys->prefix, ""));

@@ -83,7 +83,7 @@ explain_denial(const struct acl *acl, struct reply *r)
 		return;
 	free(r->error);
 	r->error = err_denial_new(acl_accessor(acl),
-	    may_know_missing(acl, m->resource) ?
+	    m->is_asked || may_know_missing(acl, m->resource) ?
 	    acl_resource_names[m->resource] : NULL,
 	    acl_access_names[m->access], m->name);
 }

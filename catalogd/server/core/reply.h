@@ -25,6 +25,7 @@ struct schema;
 struct missing {
 	bool			 is;		/* the other fields are set */
 	bool			 is_error;	/* it set the reply's error */
+	bool			 is_asked;	/* no stored row decided it */
 	enum acl_resource	 resource;
 	enum acl_access		 access;
 	char			 name[128];	/* truncated if longer */

@@ -96,7 +96,7 @@ key_retention_set_write(struct server *srv, void *arg, struct wbuf *entry,
 	store_entry_key_history(entry, &e);
 }
 
-/* ---- Disco.KeyHistory ---- */
+/* ---- Disco.KeyHistory, Disco.KeyHistoryList ---- */
 
 static void
 key_history_read(struct server *srv, const void *arg,
@@ -110,6 +110,28 @@ key_history_read(struct server *srv, const void *arg,
 	META_PUT(&list, meta);
 	reply_encode(r, &key_version_list_schema, &list);
 	free(list.versions.item);
+}
+
+static void
+key_history_list_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct key_request	*req = arg;
+	struct recorded_key_list	 list = { 0 };
+	struct recorded_key_vec		*keys = &list.keys;
+	size_t				 shown = 0;
+
+	store_recorded_keys(srv->store, str_or(req->key, ""), keys);
+	for (size_t i = 0; i < keys->n; i++)
+		if (!r->rows ||
+		    acl_allows(r->acl, ACL_KEY, MAY_READ, keys->item[i].key))
+			keys->item[shown++] = keys->item[i];
+	keys->n = shown;
+	/* Nil and an empty list would show whether keys are hidden. */
+	keys->set = true;
+	META_PUT(&list, meta);
+	reply_encode(r, &recorded_key_list_schema, &list);
+	free(keys->item);
 }
 
 /* ---- Disco.RollBackKey ---- */
@@ -207,7 +229,8 @@ key_purge_write(struct server *srv, void *arg, struct wbuf *entry,
 }
 
 ANSWER_METHOD(key_retention)
-WRITE_METHOD(key_retention_set, .yes = true)
+WRITE_METHOD(key_retention_set)
 ANSWER_METHOD(key_history, .judge = judge_key)
+ANSWER_METHOD(key_history_list, .judge = judge_keys)
 WRITE_METHOD(key_rollback, .judge = judge_rollback, .done = key_rollback_done)
-WRITE_METHOD(key_purge, .judge = judge_purge, .yes = true)
+WRITE_METHOD(key_purge, .judge = judge_purge)

@@ -178,12 +178,16 @@ judge_lease(struct server *srv, const struct acl *acl, const void *arg,
 {
 	const struct lease_request	*req = arg;
 	const struct node_service	*old;
-	char				*node = node_of(&req->lease);
+	char				*node;
 
+	if (!may(acl, ACL_SERVICE, MAY_WRITE, req->lease.name, r)) {
+		r->missing.is_asked = true;
+		return false;
+	}
+	node = node_of(&req->lease);
 	old = store_service(srv->store, node, req->lease.id);
 	free(node);
-	return may(acl, ACL_SERVICE, MAY_WRITE, req->lease.name, r) &&
-	    (old == NULL || may(acl, ACL_SERVICE, MAY_WRITE, old->service, r));
+	return old == NULL || may(acl, ACL_SERVICE, MAY_WRITE, old->service, r);
 }
 
 static void
