@@ -187,16 +187,14 @@ answer_one(struct udp_socket *s, size_t i, size_t n)
 	struct udp_batch	*b = s->udp->batch;
 	struct msghdr		*in = &b->in[i].msg_hdr,
 				*out = &b->out[n].msg_hdr;
-	struct origin		 o;
+	struct origin		 o = { .udp = true };
 	size_t			 len;
 
 	if ((in->msg_flags & MSG_TRUNC) || in->msg_namelen > sizeof(o.addr))
 		return false;
-	o.udp = true;
 	o.socket = s->index;
 	o.addr_len = (uint8_t)in->msg_namelen;
 	memcpy(o.addr, in->msg_name, in->msg_namelen);
-	o.local_len = 0;
 	if (s->any)
 		read_local(&o, in);
 	len = s->udp->query(&o, b->query[i], b->in[i].msg_len,
