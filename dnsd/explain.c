@@ -2,11 +2,11 @@
  * Verdicts on names: see explain.h.
  *
  * A request becomes an ordinary query, which waits for its views like any
- * other.  When its answer is ready, those views tell how the name was read.
+ * other.  When its answer is ready, those views show how the name was read.
  *
  * The review of registered names looks only at the suspects, whose names have
  * a problem or depend on other services.  It is repeated while there are any,
- * because a client is not told when such a service appears.
+ * because a client is not notified when such a service appears.
  */
 #include <netinet/in.h>
 #include <stdlib.h>

@@ -12,7 +12,7 @@ struct runs;
 struct runs *runs_new(struct child *, struct engine *,
     const struct conf_dock *);
 void runs_free(struct runs *);
-/* Handles DOCKER_RUN, which is answered once with DOCKER_EXITED. */
+/* Handles DOCKER_RUN, and replies once with DOCKER_EXITED. */
 void runs_start(struct runs *, const struct imsg *);
 /* checkd is gone, so the runs in progress are not answered. */
 void runs_disown(struct runs *);

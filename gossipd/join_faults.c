@@ -36,7 +36,7 @@ join_faults_add(struct join_faults *f, enum condition_kind kind,
 	(void)strlcpy(x->why, why, sizeof(x->why));
 }
 
-/* A server that is a cluster by itself does not need its former members. */
+/* The only server of a cluster does not need its former members. */
 static bool
 needs_earlier_members(const struct pool *p)
 {

@@ -70,7 +70,7 @@ dialler_failed(const struct dialler *d, const struct server_id *id,
 	d->failed(id, kind, text, d->failed_arg);
 }
 
-/* A server cannot tell a client that only one of them uses TLS. */
+/* A server cannot report to a client that only one of them uses TLS. */
 void
 dialler_unanswered(const struct dialler *d, struct stream *s,
     const struct server_id *id, const char *why)

@@ -1,6 +1,6 @@
 /*
- * The gossip tag "build", which tells disco from Consul: "1.8.7:disco0.5.0" for
- * the one, and "1.16.4:REVISION" for the other.
+ * The gossip tag "build", which identifies the product: "1.8.7:disco0.5.0" for
+ * disco, and "1.16.4:REVISION" for Consul.
  */
 #ifndef DISCOCTL_LIB_BUILD_TAG_H
 #define DISCOCTL_LIB_BUILD_TAG_H

@@ -102,7 +102,7 @@ struct command {
 
 /*
  * Parses options (one or two dashes, = or a space), those of the command and,
- * as its flags say, of a target.  They can stand before, between and after the
+ * as its flags say, of a target.  They can come before, between and after the
  * arguments, up to "--".  Moves the arguments to the end of argv and returns
  * the index of the first, or -1 with *status set: help was asked for, or an
  * option is wrong (said on standard error).
