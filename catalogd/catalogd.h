@@ -125,34 +125,65 @@ struct catalogd {
 /* Something happened: runs what is due at the end of this turn. */
 void catalogd_wake(struct catalogd *);
 
-/* catalogd_imsg.c: links, and what is said on them. */
+/* catalogd_imsg.c: the links to the other daemons. */
 void catalogd_link(struct child *, enum proc, struct ipc *, void *);
 void catalogd_msg(struct child *, enum proc, struct ipc *, const struct imsg *,
     void *);
 void catalogd_links_start(struct catalogd *);
-void catalogd_peers_clear(struct catalogd *);
+
+/* catalogd_agent.c: the side effects of the local agent. */
 extern const struct agent_ops catalogd_agent_ops;
-void catalogd_names(void *);
-void catalogd_dial(uint32_t id, const char *address, void *);
-bool catalogd_fetch(uint32_t id, const char *url, const char *ca, void *);
-void catalogd_dial_snapshot(uint32_t id, const char *address, void *);
-channel_dial_fn catalogd_dial_stream;
+
+/* catalogd_members.c: members and events. */
+void catalogd_on_members_begin(struct catalogd *);
+void catalogd_on_member(struct catalogd *, const struct imsg *);
+void catalogd_on_members_end(struct catalogd *, const struct imsg *);
+void catalogd_on_event(struct catalogd *, const struct imsg *);
+void catalogd_peers_clear(struct catalogd *);
+/* Retries the calls that failed while no server was reachable. */
+void catalogd_server_up(struct catalogd *);
 /* Uses change streams if the configuration and all servers allow it. */
 void catalogd_review_streams(struct catalogd *);
 void catalogd_force_leave(const char *node, void *);
-void catalogd_open_log(void *);
-/* What this node did, for the history. */
-void catalogd_report(const struct history_report *, void *);
-void catalogd_name(enum view_kind, const char *, bool, void *);
-void catalogd_trim(unsigned worker, size_t n, void *);
-bool catalogd_ask_runs(const char *id, void *);
 bool catalogd_fire(const char *, const void *, size_t, void *);
-void catalogd_view(const struct msg_view *, uint64_t workers, void *);
-/* What gossip says of a node, for views without a server. */
+/* Returns a node's status in gossip, for the views of degraded mode. */
 enum member_status catalogd_member(const char *node, bool member,
     const char **address, void *);
 
-/* catalogd_dns.c: what dnsd makes of names. */
+/* catalogd_history.c: the history log, and this node's reports. */
+void catalogd_open_log(void *);
+void catalogd_on_history_log(struct catalogd *, const struct imsg *);
+/* Records an action of this node in the cluster's history. */
+void catalogd_report(const struct history_report *, void *);
+void catalogd_on_reloaded(struct catalogd *, const struct imsg *);
+
+/* catalogd_dial.c: connections that rpcd hands over. */
+void catalogd_dial(uint32_t id, const char *address, void *);
+void catalogd_dial_snapshot(uint32_t id, const char *address, void *);
+channel_dial_fn catalogd_dial_stream;
+void catalogd_on_dialed(struct catalogd *, const struct imsg *);
+void catalogd_on_peer(struct catalogd *, const struct imsg *);
+
+/* catalogd_checks.c: messages to and from checkd. */
+void catalogd_send_check(const struct msg_check *, void *);
+void catalogd_remove_check(const char *id, void *);
+void catalogd_send_checks(struct catalogd *);
+void catalogd_on_result(struct catalogd *, const struct imsg *);
+bool catalogd_ask_runs(const char *id, void *);
+void catalogd_on_check_runs(struct catalogd *, const struct imsg *);
+bool catalogd_fetch(uint32_t id, const char *url, const char *ca, void *);
+void catalogd_on_fetched(struct catalogd *, const struct imsg *);
+
+/* catalogd_dns.c: messages to and from dnsd. */
+void catalogd_send_names(struct catalogd *, struct ipc *);
+/* Sends the list of names to every dnsd. */
+void catalogd_names(void *);
+void catalogd_name(enum view_kind, const char *, bool, void *);
+void catalogd_view(const struct msg_view *, uint64_t workers, void *);
+void catalogd_trim(unsigned worker, size_t n, void *);
+void catalogd_on_evicted(struct catalogd *, const struct imsg *);
+void catalogd_on_watch(struct catalogd *, const struct imsg *);
+void catalogd_on_last_view(struct catalogd *, const struct imsg *);
 bool catalogd_ask_dns(uint32_t id, const struct dns_name_request *, void *);
 void catalogd_dns_verdict(struct catalogd *, const struct imsg *);
 /* Sends the names of this agent's services.  Returns when to call again. */

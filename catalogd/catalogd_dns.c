@@ -1,6 +1,6 @@
 /*
- * Messages with which the first dnsd checks names: a user's request for its
- * verdict, and the list of this agent's services.
+ * Messages to and from dnsd: the names that exist, their views, and the checks
+ * of whether a name resolves.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +8,158 @@
 #include "catalogd/catalogd.h"
 
 #define OWN_NAMES_MS	2000	/* between two lists */
+#define VIEW_BYTES_MAX	(64u << 20)	/* of a message between daemons */
+
+/* ---- names and views ---- */
+
+static void
+send_name(struct ipc *l, enum view_kind kind, const char *name, bool exists)
+{
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	wb_u8(&w, (uint8_t)kind);
+	wb_u8(&w, exists);
+	wb_str(&w, name);
+	/* No DNS query can contain a longer name. */
+	if (w.len <= 1024)
+		ipc_send(l, IMSG_NAME, 0, w.p, w.len, -1);
+	wb_free(&w);
+}
+
+struct names_to {
+	struct catalogd	*c;
+	struct ipc	*l;
+};
+
+static void
+each_name(enum view_kind kind, const char *name, void *arg)
+{
+	const struct names_to	*to = arg;
+
+	if (catalogd_dns_may(to->c, kind, name))
+		send_name(to->l, kind, name, true);
+}
+
+/* A server's list is complete.  On a client, dnsd asks for each name. */
+void
+catalogd_send_names(struct catalogd *c, struct ipc *l)
+{
+	struct names_to	 to = { c, l };
+	uint8_t		 decides = c->server != NULL;
+
+	/* Until the names are known, dnsd keeps its previous list. */
+	if (l == NULL || (decides && !server_names_known(c->server)))
+		return;
+	ipc_send(l, IMSG_NAMES_BEGIN, 0, &decides, 1, -1);
+	if (c->server != NULL)
+		server_names(c->server, each_name, &to);
+	ipc_send(l, IMSG_NAMES_END, 0, NULL, 0, -1);
+}
+
+void
+catalogd_names(void *arg)
+{
+	struct catalogd	*c = arg;
+	unsigned	 i;
+
+	for (i = 0; c->started && i < c->ndns; i++)
+		catalogd_send_names(c, c->dns[i]);
+}
+
+void
+catalogd_name(enum view_kind kind, const char *name, bool exists, void *arg)
+{
+	struct catalogd	*c = arg;
+	unsigned	 i;
+
+	/* Earlier changes are part of the first list. */
+	if (!c->started || !server_names_known(c->server) ||
+	    !catalogd_dns_may(c, kind, name))
+		return;
+	for (i = 0; i < c->ndns; i++)
+		if (c->dns[i] != NULL)
+			send_name(c->dns[i], kind, name, exists);
+}
+
+void
+catalogd_view(const struct msg_view *v, uint64_t workers, void *arg)
+{
+	struct catalogd	*c = arg;
+	struct msg_view	 m;
+	struct wbuf	 w;
+	char		 large[] = "too many instances for one view";
+	unsigned	 i;
+
+	wb_init(&w, VIEW_BYTES_MAX);
+	schema_encode(&msg_view_schema, v, &w);
+	if (w.err) {
+		memset(&m, 0, sizeof(m));
+		m.kind = v->kind;
+		m.name = v->name;
+		m.datacenter = v->datacenter;
+		m.error = large;
+		wb_free(&w);
+		wb_init(&w, VIEW_BYTES_MAX);
+		schema_encode(&msg_view_schema, &m, &w);
+	}
+	for (i = 0; i < c->ndns; i++)
+		if (workers >> i & 1)
+			ipc_send(c->dns[i], IMSG_VIEW, 0, w.p, w.len, -1);
+	wb_free(&w);
+}
+
+void
+catalogd_trim(unsigned worker, size_t n, void *arg)
+{
+	struct catalogd	*c = arg;
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	wb_u32(&w, (uint32_t)n);
+	ipc_send(c->dns[worker], IMSG_VIEWS_TRIM, 0, w.p, w.len, -1);
+	wb_free(&w);
+}
+
+void
+catalogd_on_evicted(struct catalogd *c, const struct imsg *im)
+{
+	struct rbuf	r;
+
+	rb_init(&r, im->body, im->len);
+	c->evictions += rb_u32(&r);
+}
+
+void
+catalogd_on_watch(struct catalogd *c, const struct imsg *im)
+{
+	char		*name = xmemdup_str(im->body + 1, im->len - 1);
+	size_t		 n = strlen(name);
+	const char	*dc = n < im->len - 1 ? name + n + 1 : NULL;
+	uint8_t		 kind = im->body[0];
+	unsigned	 worker = child_peer_worker(c->child);
+
+	if (kind < VIEW_SERVICE || kind > VIEW_COORDS)
+		imsg_fault(im, "unknown view kind");
+	else if (im->type == IMSG_WATCH)
+		views_watch(c->views, worker, kind, name, dc);
+	else
+		views_unwatch(c->views, worker, kind, name, dc);
+	free(name);
+}
+
+void
+catalogd_on_last_view(struct catalogd *c, const struct imsg *im)
+{
+	struct msg_view	 v;
+
+	if (!imsg_read(im, &msg_view_schema, &v))
+		return;
+	views_last(c->views, child_peer_worker(c->child), &v);
+	schema_clear(&msg_view_schema, &v);
+}
+
+/* ---- checks of names, which the first dnsd performs ---- */
 
 bool
 catalogd_ask_dns(uint32_t id, const struct dns_name_request *q, void *arg)

@@ -1,0 +1,101 @@
+/*
+ * The side effects of the local agent: its files, its checks and its log.
+ */
+#include "catalogd/catalogd.h"
+#include "common/base/duration.h"
+#include "common/base/log.h"
+
+static void
+stage_service(const char *id, const struct local_service *s, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	agent_files_stage_service(c->files, id, s);
+}
+
+static void
+stage_check(const char *id, const struct local_check *chk, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	agent_files_stage_check(c->files, id, chk, ev_now(c->ev), ev_wall_ns());
+}
+
+static void
+stage_tokens(const char *text, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	agent_files_stage_tokens(c->files, text);
+}
+
+static void
+drop_service(const char *id, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	agent_files_drop_service(c->files, id);
+}
+
+static void
+drop_check(const char *id, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	agent_files_drop_check(c->files, id);
+}
+
+static void
+save_state(const char *id, const char *status, const char *output,
+    int64_t ttl_ns, void *arg)
+{
+	struct catalogd	*c = arg;
+	int64_t		 expires = 0;
+
+	if (ttl_ns > 0)
+		expires = (ev_wall_ns() + ttl_ns) / NS_PER_S;
+	agent_files_save_state(c->files, id, status, output, expires);
+}
+
+static void
+drop_state(const char *id, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	agent_files_drop_state(c->files, id);
+}
+
+static void
+agent_changed(void *arg)
+{
+	struct catalogd	*c = arg;
+
+	if (c->sync != NULL)
+		sync_changed(c->sync);
+	notes_changed(c);
+	catalogd_wake(c);
+}
+
+static void
+say(bool warning, const char *text, void *arg)
+{
+	(void)arg;
+	if (warning)
+		log_warnx("%s", text);
+	else
+		log_info("%s", text);
+}
+
+const struct agent_ops catalogd_agent_ops = {
+	.check_set = catalogd_send_check,
+	.check_remove = catalogd_remove_check,
+	.stage_service = stage_service,
+	.stage_check = stage_check,
+	.stage_tokens = stage_tokens,
+	.drop_service = drop_service,
+	.drop_check = drop_check,
+	.save_state = save_state,
+	.drop_state = drop_state,
+	.changed = agent_changed,
+	.log = say,
+};

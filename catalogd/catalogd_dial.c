@@ -1,0 +1,81 @@
+/*
+ * Connections for Raft, snapshots and change streams.  rpcd opens or accepts
+ * them, and passes their descriptors to catalogd.
+ */
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/server/stream/listener.h"
+
+enum { KIND_RAFT = 1, KIND_SNAPSHOT = 5, KIND_GRPC = 8 };
+
+static void
+dial(struct catalogd *c, uint8_t kind, uint32_t id, const char *address)
+{
+	struct wbuf	 w;
+
+	wb_init(&w, 0);
+	wb_u8(&w, kind);
+	wb_str(&w, address);
+	ipc_send(child_link(c->child, PROC_RPCD), IMSG_DIAL, id, w.p, w.len,
+	    -1);
+	wb_free(&w);
+}
+
+void
+catalogd_dial(uint32_t id, const char *address, void *arg)
+{
+	dial(arg, KIND_RAFT, id, address);
+}
+
+void
+catalogd_dial_snapshot(uint32_t id, const char *address, void *arg)
+{
+	dial(arg, KIND_SNAPSHOT, id, address);
+}
+
+bool
+catalogd_dial_stream(uint32_t id, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	dial(c, KIND_GRPC, id, "*");
+	return child_link(c->child, PROC_RPCD) != NULL;
+}
+
+void
+catalogd_on_peer(struct catalogd *c, const struct imsg *im)
+{
+	char	*from;
+
+	if (im->fd == -1)
+		return;
+	from = xmemdup_str(im->body + 1, im->len - 1);
+	if (c->server != NULL && im->body[0] == KIND_RAFT)
+		server_accept_peer(c->server, im->fd, from);
+	else if (c->server != NULL && im->body[0] == KIND_SNAPSHOT)
+		exchanges_serve(c->exchanges, im->fd, from, NULL);
+	else if (c->server != NULL && im->body[0] == KIND_GRPC)
+		listener_accept(c->server, im->fd, from);
+	else
+		close(im->fd);
+	free(from);
+}
+
+void
+catalogd_on_dialed(struct catalogd *c, const struct imsg *im)
+{
+	char	*why = im->type == IMSG_DIALED && im->fd == -1 ?
+		    xstrdup("too many open files") :
+		    xmemdup_str(im->body, im->len);
+
+	if (im->id & EXCHANGE_DIAL)
+		exchanges_dialed(c->exchanges, im->id, im->fd, why);
+	else if (c->server != NULL)
+		server_dialed(c->server, im->id, im->fd, why);
+	else
+		channel_dialed(mirrors_channel(c->mirrors), im->id, im->fd,
+		    why);
+	free(why);
+}

@@ -1,0 +1,326 @@
+/*
+ * catalogd's copy of the LAN members, and the gossip events that it sends and
+ * receives.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/user_event.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/known_servers.h"
+#include "catalogd/server/cluster/reconcile.h"
+#include "catalogd/server/core/version_gate.h"
+#include "catalogd/server/stream/listener.h"
+#include "common/base/log.h"
+#include "common/types/names.h"
+
+#define NEW_LEADER	"consul:new-leader"
+#define GONE_KEPT_MS	(24 * 3600 * 1000ull)	/* the lifetime of a view */
+
+/* ---- members ---- */
+
+static int
+peer_cmp(const struct peer *a, const struct peer *b)
+{
+	return strcmp(a->name, b->name);
+}
+
+RB_GENERATE(peers, peer, entry, peer_cmp)
+RB_GENERATE(server_peers, peer, server_entry, peer_cmp)
+
+static void
+peer_set_was_server(struct catalogd *c, struct peer *p, bool was_server)
+{
+	if (was_server && !p->was_server)
+		RB_INSERT(server_peers, &c->server_peers, p);
+	else if (!was_server && p->was_server)
+		RB_REMOVE(server_peers, &c->server_peers, p);
+	p->was_server = was_server;
+}
+
+static void
+peer_set_queued(struct catalogd *c, struct peer *p, bool queued)
+{
+	if (queued && !p->queued)
+		LIST_INSERT_HEAD(&c->unnamed_peers, p, unnamed_entry);
+	else if (!queued && p->queued)
+		LIST_REMOVE(p, unnamed_entry);
+	p->queued = queued;
+}
+
+static void
+peer_free(struct catalogd *c, struct peer *p)
+{
+	RB_REMOVE(peers, &c->peers, p);
+	c->npeers--;
+	c->nservers -= p->server;
+	c->servers_changed |= p->was_server;
+	peer_set_was_server(c, p, false);
+	peer_set_queued(c, p, false);
+	free(p->name);
+	free(p->address);
+	free(p->roots);
+	free(p);
+}
+
+void
+catalogd_peers_clear(struct catalogd *c)
+{
+	struct peer	*p;
+
+	while ((p = RB_ROOT(&c->peers)) != NULL)
+		peer_free(c, p);
+}
+
+/* Is it a server of this datacenter that gossip lists as alive? */
+static bool
+is_server(const struct catalogd *c, const struct member *m)
+{
+	const char	*role = strmap_get(&m->tags, "role");
+	const char	*dc = strmap_get(&m->tags, "dc");
+
+	return m->status == MEMBER_ALIVE && role != NULL &&
+	    strcmp(role, "consul") == 0 && dc != NULL &&
+	    strcmp(dc, str_or(c->conf.datacenter, "")) == 0;
+}
+
+static bool
+uses_acls(const struct member *m)
+{
+	return strcmp(str_or(strmap_get(&m->tags, "acls"), "0"), "0") != 0;
+}
+
+/* Can this server require a token or a certificate for a registration? */
+static bool
+is_guard(const struct member *m)
+{
+	return uses_acls(m) || strmap_get(&m->tags, "use_tls") != NULL;
+}
+
+void
+catalogd_server_up(struct catalogd *c)
+{
+	sync_server_up(c->sync, ev_now(c->ev));
+	views_retry(c->views);
+	leader_doubt(c);
+	catalogd_wake(c);
+}
+
+static void
+peer_update(struct catalogd *c, const struct member *m)
+{
+	struct peer	 key, *p;
+	const char	*id = str_or(strmap_get(&m->tags, "id"), "");
+	uint64_t	 hash = hash_bytes(id, strlen(id), 0), before;
+	bool		 server = is_server(c, m), consul;
+
+	key.name = m->name;
+	p = RB_FIND(peers, &c->peers, &key);
+	if (m->status == MEMBER_NONE) {
+		if (p != NULL)
+			peer_free(c, p);
+		return;
+	}
+	if (p == NULL) {
+		p = xcalloc(1, sizeof(*p));
+		p->name = xstrdup(str_or(m->name, ""));
+		RB_INSERT(peers, &c->peers, p);
+		c->npeers++;
+	}
+	p->seen = true;
+	p->lost = 0;
+	p->status = m->status;
+	str_set(&p->address, m->addr);
+	p->external_checks = strmap_get(&m->tags, TAG_EXTERNAL_CHECKS) != NULL;
+	p->gossip_port = (uint16_t)m->port;
+	c->servers_changed |= server || p->was_server;
+	if (m->status == MEMBER_ALIVE)
+		peer_set_was_server(c, p, server);
+	peer_set_queued(c, p, m->status == MEMBER_ALIVE && !p->named);
+	before = p->id;
+	p->id = hash;
+	consul = server && strmap_get(&m->tags, "disco") == NULL;
+	/* Another server has taken its place, with a different catalog. */
+	if (server && p->server && (before != hash || consul != p->consul))
+		catalogd_server_up(c);
+	p->consul = consul;
+	p->streams = server && !consul &&
+	    version_minor(strmap_get(&m->tags, "disco")) >= STREAM_MINOR;
+	if (server && is_guard(m))
+		views_guard(c->views, uses_acls(m));
+	steps_look(c, p, m);
+	roots_look(c, p, m);
+	if (server == p->server)
+		return;
+	p->server = server;
+	if (server) {
+		c->nservers++;
+		catalogd_server_up(c);
+		return;
+	}
+	leader_doubt(c);
+	if (--c->nservers == 0 && c->server == NULL)
+		views_lost(c->views);
+}
+
+enum member_status
+catalogd_member(const char *node, bool member, const char **address, void *arg)
+{
+	struct catalogd	*c = arg;
+	struct peer	 key, *p;
+
+	key.name = (char *)(uintptr_t)node;
+	/* A node that joins is not told about failed members. */
+	if ((p = RB_FIND(peers, &c->peers, &key)) == NULL)
+		return member && c->seen_pool ? MEMBER_FAILED : MEMBER_NONE;
+	if (address != NULL)
+		*address = p->address;
+	return p->status;
+}
+
+void
+catalogd_review_streams(struct catalogd *c)
+{
+	struct peer	*p;
+	bool		 use = c->cat.streaming;
+
+	RB_FOREACH(p, server_peers, &c->server_peers)
+		use = use && (!p->server || p->streams);
+	if (c->mirrors != NULL)
+		mirrors_enable(c->mirrors, use);
+}
+
+static void
+members_counted(struct catalogd *c)
+{
+	catalogd_review_streams(c);
+	views_members(c->views);
+	notes_names(c);
+	notes_changed(c);
+	sync_members(c->sync, c->npeers);
+	coord_send_members(c->coord, c->npeers);
+	standby_review(c);
+	steps_review(c);
+	roots_review(c);
+	known_servers_review(c);
+	catalogd_wake(c);
+}
+
+void
+catalogd_on_member(struct catalogd *c, const struct imsg *im)
+{
+	struct member	 m;
+
+	if (!imsg_read(im, &member_schema, &m))
+		return;
+	if (c->server != NULL)
+		server_member(c->server, &m);
+	datacenters_member(gossip_datacenters(c->gossip), &m);
+	if (!m.wan && !str_empty(m.name)) {
+		peer_update(c, &m);
+		if (!c->members_telling)
+			members_counted(c);
+	}
+	schema_clear(&member_schema, &m);
+}
+
+void
+catalogd_on_members_begin(struct catalogd *c)
+{
+	struct peer	*p;
+
+	c->members_telling = true;
+	views_said_begin(c->views);
+	RB_FOREACH(p, peers, &c->peers)
+		p->seen = false;
+	if (c->server != NULL)
+		server_members_begin(c->server);
+	datacenters_begin(gossip_datacenters(c->gossip));
+}
+
+/*
+ * A restarted gossipd does not learn about members that failed or left.  They
+ * are remembered here, or their instances would return in degraded mode.
+ */
+static bool
+is_gone(struct peer *p, uint64_t now)
+{
+	if (p->lost == 0)
+		p->lost = now;
+	return (p->status == MEMBER_FAILED || p->status == MEMBER_LEFT) &&
+	    now - p->lost < GONE_KEPT_MS;
+}
+
+void
+catalogd_on_members_end(struct catalogd *c, const struct imsg *m)
+{
+	struct peer	*p, *next;
+
+	RB_FOREACH_SAFE(p, peers, &c->peers, next)
+		if (!p->seen && !is_gone(p, ev_now(c->ev)))
+			peer_free(c, p);
+	c->members_telling = false;
+	c->seen_pool = false;
+	views_said_end(c->views);
+	datacenters_end(gossip_datacenters(c->gossip));
+	if (c->server != NULL) {
+		server_members_extent(c->server, (enum members_extent)m->id);
+		server_members_end(c->server);
+	}
+	members_counted(c);
+}
+
+/* ---- events ---- */
+
+void
+catalogd_on_event(struct catalogd *c, const struct imsg *im)
+{
+	struct msg_event	 e;
+	bool			 mine;
+
+	if (!imsg_read(im, &msg_event_schema, &e))
+		return;
+	if (strcmp(str_or(e.name, ""), NEW_LEADER) == 0) {
+		mine = c->server != NULL && server_is_leader(c->server);
+		if (mine)
+			/* The calls are local, so they need no random delay. */
+			sync_full(c->sync, ev_now(c->ev));
+		else
+			log_info("New leader elected: payload=%.*s",
+			    (int)e.payload.n, (const char *)e.payload.p);
+		catalogd_server_up(c);
+	} else if (strncmp(str_or(e.name, ""), USER_EVENT_PREFIX,
+	    strlen(USER_EVENT_PREFIX)) == 0) {
+		agent_api_event(c->api, &e);
+		catalogd_wake(c);
+	} else
+		log_debug("event %s: ignored: unknown event type",
+		    str_or(e.name, ""));
+	schema_clear(&msg_event_schema, &e);
+}
+
+bool
+catalogd_fire(const char *name, const void *payload, size_t len, void *arg)
+{
+	struct catalogd		*c = arg;
+	struct ipc		*l = child_link(c->child, PROC_GOSSIPD);
+	struct msg_event	 e;
+
+	if (l == NULL)
+		return false;
+	memset(&e, 0, sizeof(e));
+	e.name = xstrdup(name);
+	bytes_set(&e.payload, payload, len);
+	ipc_send_schema(l, IMSG_FIRE, 0, &msg_event_schema, &e);
+	schema_clear(&msg_event_schema, &e);
+	return true;
+}
+
+void
+catalogd_force_leave(const char *node, void *arg)
+{
+	struct catalogd	*c = arg;
+
+	ipc_send(child_link(c->child, PROC_GOSSIPD), IMSG_MEMBER_GONE, 0,
+	    node, strlen(node), -1);
+}
