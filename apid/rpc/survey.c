@@ -2,11 +2,13 @@
  * Collects the servers' conditions.  See survey.h.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "apid/rpc/coalesce.h"
 #include "apid/rpc/query_options.h"
 #include "apid/rpc/survey.h"
 #include "common/base/util.h"
+#include "common/net/ev.h"
 #include "common/privsep/condition.h"
 #include "common/types/errors.h"
 #include "common/types/rpc.h"
@@ -26,6 +28,7 @@ struct survey {
 	struct request		*request;
 	survey_fn		*fn;
 	struct condition_report	 report;
+	struct condition	 unchecked;	/* the first call that failed */
 	struct question		 questions[1 + SERVERS_MAX];
 	size_t			 asked, answered;
 };
@@ -44,7 +47,20 @@ survey_free(void *arg)
 		free(s->questions[i].server);
 	}
 	schema_clear(&condition_report_schema, &s->report);
+	schema_clear(&condition_schema, &s->unchecked);
 	free(s);
+}
+
+static void
+note_unchecked(struct condition *c, const char *server, const char *error)
+{
+	if (c->kind != NULL)
+		return;
+	c->kind = xstrdup(condition_name(CONDITION_SERVER_NOT_CHECKED));
+	c->subject = xstrdup(server);
+	c->since = gotime_of(ev_wall_ns());
+	xasprintf(&c->evidence, "The call to %s failed: %s",
+	    str_or(server, "the servers"), str_or(error, "no response"));
 }
 
 static void
@@ -57,11 +73,31 @@ note_failure(const struct question *q, const char *error)
 		    "it, or run the command as root on a server.";
 	else if (err_is_unknown_method(error))
 		error = "That requires disco 0.5 or later there.";
+	else
+		note_unchecked(&q->survey->unchecked, q->server, error);
 	xasprintf(&check, "%s%s", q->server != NULL ? "server " : "servers",
 	    str_or(q->server, ""));
 	condition_report_skip(&q->survey->report, check, "%s",
 	    str_or(error, "There was no response."));
 	free(check);
+}
+
+/*
+ * The conditions that explain a silent server take seconds to appear, or a
+ * minute on an idle client.  Until then, the report must not look healthy.
+ */
+static void
+finish_report(struct survey *s)
+{
+	const struct condition_vec	*found = &s->report.conditions;
+
+	condition_report_sort(&s->report);
+	if (s->unchecked.kind == NULL || (found->n > 0 &&
+	    strcmp(str_or(found->item[0].severity, ""), "notice") != 0))
+		return;
+	condition_report_add(&s->report, &s->unchecked,
+	    s->request->apid->agent.node_name);
+	condition_report_sort(&s->report);
 }
 
 static void
@@ -97,7 +133,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	if (++s->answered < s->asked)
 		return;
 	request_on_cancel(s->request, NULL, NULL);
-	condition_report_sort(&s->report);
+	finish_report(s);
 	s->fn(s->request, &s->report);
 	survey_free(s);
 }
