@@ -7,6 +7,7 @@
 #include "apid/rpc/coalesce.h"
 #include "apid/rpc/query_options.h"
 #include "apid/rpc/survey.h"
+#include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/net/ev.h"
 #include "common/privsep/condition.h"
@@ -58,7 +59,7 @@ note_unchecked(struct condition *c, const char *server, const char *error)
 		return;
 	c->kind = xstrdup(condition_name(CONDITION_SERVER_NOT_CHECKED));
 	c->subject = xstrdup(server);
-	c->since = gotime_of(ev_wall_ns());
+	c->since = gotime_of(ev_wall_ns() / NS_PER_S * NS_PER_S);
 	xasprintf(&c->evidence, "The call to %s failed: %s",
 	    str_or(server, "the servers"), str_or(error, "no response"));
 }

@@ -294,7 +294,7 @@ show_source(struct ctl *c)
 	if (ans.json != NULL && (stats = json_get(ans.json, "Stats")) != NULL)
 		stats = json_get(stats, "consul");
 	if (stats != NULL && json_get(stats, "follows_gossip") == NULL)
-		printf("\nQueries are answered by the servers.\n");
+		printf("\nQueries are sent to the servers.\n");
 	else if (stats != NULL) {
 		last = text_of(stats, "last_leader");
 		printf("\nDegraded mode: no leader is reachable%s%s%s.\n"
