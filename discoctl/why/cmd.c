@@ -19,6 +19,7 @@
 #include "discoctl/why/diagnose.h"
 #include "discoctl/why/mesh.h"
 
+#define ID_PREFIX_MIN	8	/* a shorter bare name is not taken for an ID */
 #define SHOWN_MAX	10	/* instances without fault, in words */
 #define DATACENTERS_MAX	8	/* that are asked for a missing service */
 #define WATCH_S		2
@@ -197,6 +198,10 @@ ask_any(struct asking *a)
 		return;
 	}
 	ask_node(a);
+	/* The catalog also matches the start of a node ID, such as "db". */
+	if (strlen(a->name.name) < ID_PREFIX_MIN &&
+	    strcasecmp(text_of(a->f.node_row, "Node"), a->name.name) != 0)
+		a->f.node_row = NULL;
 	if (a->f.node_row != NULL ||
 	    why_row(a->f.members, "Name", a->name.name) != NULL) {
 		a->name.kind = WHY_NODE;
