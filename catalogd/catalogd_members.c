@@ -170,7 +170,7 @@ catalogd_member(const char *node, bool member, const char **address, void *arg)
 	struct peer	 key, *p;
 
 	key.name = (char *)(uintptr_t)node;
-	/* A node that joins is not told about failed members. */
+	/* A node that joins does not learn about failed members. */
 	if ((p = RB_FIND(peers, &c->peers, &key)) == NULL)
 		return member && c->seen_pool ? MEMBER_FAILED : MEMBER_NONE;
 	if (address != NULL)
