@@ -10,7 +10,7 @@
 struct dockd {
 	struct conf_agent	 agent;
 	struct conf_dock	 conf;
-	struct engine		*engine;
+	struct docker		*engine;
 	struct runs		*runs;		/* NULL before the start */
 	struct follower		*follower;	/* NULL: Docker checks only */
 };
@@ -49,7 +49,7 @@ on_start(struct child *child, void *arg)
 {
 	struct dockd	*d = arg;
 
-	d->engine = engine_new(child);
+	d->engine = docker_new(child);
 	d->runs = runs_new(child, d->engine, &d->conf);
 	if (d->conf.follow)
 		d->follower = follow_new(child, d->engine, &d->agent);
@@ -79,7 +79,7 @@ on_message(struct child *child, enum proc peer, struct ipc *link,
 	switch ((int)m->type) {
 	case IMSG_ENGINE_DIALED:
 	case IMSG_ENGINE_FAILED:
-		engine_dialed(d->engine, m);
+		docker_dialed(d->engine, m);
 		break;
 	case IMSG_DOCKER_RUN:
 		runs_start(d->runs, m);
@@ -97,7 +97,7 @@ on_stop(struct child *child, void *arg)
 	(void)child;
 	follow_free(d->follower);
 	runs_free(d->runs);
-	engine_free(d->engine);
+	docker_free(d->engine);
 	schema_clear(&conf_agent_schema, &d->agent);
 	schema_clear(&conf_dock_schema, &d->conf);
 }

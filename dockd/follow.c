@@ -36,7 +36,7 @@ struct container {
 	char			*fault;		/* of its labels, as logged */
 	char			*warning;	/* about its services */
 	struct container_list	 list;
-	struct engine_request	*request;
+	struct docker_request	*request;
 	struct ev_timer		*settle;	/* repeats an inspection */
 	unsigned		 failures;	/* of inspections, in a row */
 	bool			 awaited;	/* by the first report */
@@ -49,12 +49,12 @@ RB_HEAD(containers, container);
 
 struct follower {
 	struct child		*child;
-	struct engine		*engine;
+	struct docker		*engine;
 	const struct conf_agent	*conf;
 	struct containers	 containers;
 	TAILQ_HEAD(, container)	 queue;		/* to be inspected */
 	size_t			 count, inspects, awaited;
-	struct engine_request	*events, *listing;
+	struct docker_request	*events, *listing;
 	struct wbuf		 line;
 	struct ev_timer		*timer;		/* connects or refreshes */
 	struct ev_timer		*report;
@@ -199,7 +199,7 @@ container_free(struct container *c)
 {
 	RB_REMOVE(containers, &c->follower->containers, c);
 	c->follower->count--;
-	engine_cancel(c->request);
+	docker_cancel(c->request);
 	ev_timer_free(c->settle);
 	schema_clear(&container_list_schema, &c->list);
 	free(c->id);
@@ -256,7 +256,7 @@ set_stopped(struct container *c)
 }
 
 static void
-on_inspected(const struct engine_reply *r, void *arg)
+on_inspected(const struct docker_reply *r, void *arg)
 {
 	struct container	*c = arg;
 	struct follower		*f = c->follower;
@@ -291,7 +291,7 @@ on_inspected(const struct engine_reply *r, void *arg)
 static void
 start_inspects(struct follower *f)
 {
-	static const struct engine_handler	 handler = {
+	static const struct docker_handler	 handler = {
 		.done = on_inspected
 	};
 	struct container			*c;
@@ -300,7 +300,7 @@ start_inspects(struct follower *f)
 	    (c = TAILQ_FIRST(&f->queue)) != NULL) {
 		TAILQ_REMOVE(&f->queue, c, queue);
 		c->queued = c->outdated = c->died = false;
-		c->request = engine_start(f->engine, ENGINE_INSPECT, c->id,
+		c->request = docker_start(f->engine, DOCKER_INSPECT, c->id,
 		    NULL, &handler, c);
 		f->inspects++;
 	}
@@ -369,7 +369,7 @@ reconcile(struct follower *f, const struct json *list)
 }
 
 static void
-on_listed(const struct engine_reply *r, void *arg)
+on_listed(const struct docker_reply *r, void *arg)
 {
 	struct follower	*f = arg;
 
@@ -388,12 +388,12 @@ on_listed(const struct engine_reply *r, void *arg)
 void
 follow_refresh(struct follower *f)
 {
-	static const struct engine_handler handler = { .done = on_listed };
+	static const struct docker_handler handler = { .done = on_listed };
 
 	if (f->listing != NULL)
 		f->recheck = true;
 	else if (f->events != NULL)
-		f->listing = engine_start(f->engine, ENGINE_LIST, NULL, NULL,
+		f->listing = docker_start(f->engine, DOCKER_LIST, NULL, NULL,
 		    &handler, f);
 }
 
@@ -435,11 +435,11 @@ on_events_opened(void *arg)
 }
 
 static void
-on_events_done(const struct engine_reply *r, void *arg)
+on_events_done(const struct docker_reply *r, void *arg)
 {
 	struct follower	*f = arg;
 
-	engine_cancel(f->listing);
+	docker_cancel(f->listing);
 	f->events = f->listing = NULL;
 	set_error(f, str_or(r->error, "the engine ended its events"));
 	ev_timer_set(f->timer, RETRY_MS);
@@ -448,7 +448,7 @@ on_events_done(const struct engine_reply *r, void *arg)
 static void
 on_timer(void *arg)
 {
-	static const struct engine_handler	 handler = {
+	static const struct docker_handler	 handler = {
 		on_events_opened, on_events_data, on_events_done
 	};
 	struct follower				*f = arg;
@@ -458,12 +458,12 @@ on_timer(void *arg)
 		return;
 	}
 	wb_reset(&f->line);
-	f->events = engine_start(f->engine, ENGINE_EVENTS, NULL, NULL, &handler,
+	f->events = docker_start(f->engine, DOCKER_EVENTS, NULL, NULL, &handler,
 	    f);
 }
 
 struct follower *
-follow_new(struct child *child, struct engine *engine,
+follow_new(struct child *child, struct docker *engine,
     const struct conf_agent *conf)
 {
 	struct follower	*f = xcalloc(1, sizeof(*f));
@@ -490,8 +490,8 @@ follow_free(struct follower *f)
 		return;
 	RB_FOREACH_SAFE(c, containers, &f->containers, next)
 		container_free(c);
-	engine_cancel(f->events);
-	engine_cancel(f->listing);
+	docker_cancel(f->events);
+	docker_cancel(f->listing);
 	ev_timer_free(f->timer);
 	ev_timer_free(f->report);
 	ev_timer_free(f->stall);

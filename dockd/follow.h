@@ -12,12 +12,12 @@
 #ifndef DOCKD_FOLLOW_H
 #define DOCKD_FOLLOW_H
 
-#include "dockd/engine.h"
+#include "dockd/docker.h"
 
 struct follower;
 
 /* The node's configuration is borrowed, and is read whenever it is needed. */
-struct follower *follow_new(struct child *, struct engine *,
+struct follower *follow_new(struct child *, struct docker *,
     const struct conf_agent *);
 void follow_free(struct follower *);	/* NULL is fine */
 /* Sends the state again, for a catalogd that has just started. */

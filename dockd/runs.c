@@ -23,7 +23,7 @@ struct run {
 	TAILQ_ENTRY(run)	 entry;
 	struct runs		*runs;
 	struct container_run	 order;
-	struct engine_request	*request;	/* NULL: waits for `poll` */
+	struct docker_request	*request;	/* NULL: waits for `poll` */
 	struct ev_timer		*deadline, *poll;
 	char			*exec_id;
 	struct frames_output	 frames;
@@ -36,7 +36,7 @@ struct run {
 
 struct runs {
 	struct child		*child;
-	struct engine		*engine;
+	struct docker		*engine;
 	const struct conf_dock	*conf;
 	TAILQ_HEAD(, run)	 list;
 	size_t			 count;
@@ -47,7 +47,7 @@ run_free(struct run *r)
 {
 	TAILQ_REMOVE(&r->runs->list, r, entry);
 	r->runs->count--;
-	engine_cancel(r->request);
+	docker_cancel(r->request);
 	ev_timer_free(r->deadline);
 	ev_timer_free(r->poll);
 	schema_clear(&container_run_schema, &r->order);
@@ -94,7 +94,7 @@ on_deadline(void *arg)
 }
 
 static void
-on_inspected(const struct engine_reply *reply, void *arg)
+on_inspected(const struct docker_reply *reply, void *arg)
 {
 	struct run		*r = arg;
 	const struct json	*code = inspect_get(reply->json, "ExitCode");
@@ -115,12 +115,12 @@ on_inspected(const struct engine_reply *reply, void *arg)
 static void
 read_status(void *arg)
 {
-	static const struct engine_handler	 handler = {
+	static const struct docker_handler	 handler = {
 		.done = on_inspected
 	};
 	struct run				*r = arg;
 
-	r->request = engine_start(r->runs->engine, ENGINE_EXEC_INSPECT,
+	r->request = docker_start(r->runs->engine, DOCKER_EXEC_INSPECT,
 	    r->exec_id, NULL, &handler, r);
 }
 
@@ -133,7 +133,7 @@ on_output(const uint8_t *p, size_t n, void *arg)
 }
 
 static void
-on_output_end(const struct engine_reply *reply, void *arg)
+on_output_end(const struct docker_reply *reply, void *arg)
 {
 	struct run	*r = arg;
 
@@ -148,9 +148,9 @@ on_output_end(const struct engine_reply *reply, void *arg)
 }
 
 static void
-on_created(const struct engine_reply *reply, void *arg)
+on_created(const struct docker_reply *reply, void *arg)
 {
-	static const struct engine_handler	 handler = {
+	static const struct docker_handler	 handler = {
 		.data = on_output, .done = on_output_end
 	};
 	struct run				*r = arg;
@@ -162,7 +162,7 @@ on_created(const struct engine_reply *reply, void *arg)
 	}
 	r->exec_id = xstrdup(inspect_text(reply->json, "Id"));
 	r->executing = true;
-	r->request = engine_start(r->runs->engine, ENGINE_EXEC_START,
+	r->request = docker_start(r->runs->engine, DOCKER_EXEC_START,
 	    r->exec_id, "{\"Detach\":false,\"Tty\":false}", &handler, r);
 }
 
@@ -170,7 +170,7 @@ on_created(const struct engine_reply *reply, void *arg)
 static void
 create(struct run *r)
 {
-	static const struct engine_handler	 handler = {
+	static const struct docker_handler	 handler = {
 		.done = on_created
 	};
 	const struct container_command		*c = &r->order.command;
@@ -192,7 +192,7 @@ create(struct run *r)
 	jw_end_obj(w);
 	text = jw_text(w, &len);
 	body = xmemdup_str(text, len);
-	r->request = engine_start(r->runs->engine, ENGINE_EXEC_CREATE,
+	r->request = docker_start(r->runs->engine, DOCKER_EXEC_CREATE,
 	    c->container, body, &handler, r);
 	free(body);
 	jw_free(w);
@@ -260,7 +260,7 @@ runs_disown(struct runs *all)
 }
 
 struct runs *
-runs_new(struct child *child, struct engine *engine,
+runs_new(struct child *child, struct docker *engine,
     const struct conf_dock *conf)
 {
 	struct runs	*all = xcalloc(1, sizeof(*all));

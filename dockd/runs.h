@@ -4,12 +4,12 @@
 #ifndef DOCKD_RUNS_H
 #define DOCKD_RUNS_H
 
-#include "dockd/engine.h"
+#include "dockd/docker.h"
 
 struct runs;
 
 /* The configuration is borrowed, and is read for each run. */
-struct runs *runs_new(struct child *, struct engine *,
+struct runs *runs_new(struct child *, struct docker *,
     const struct conf_dock *);
 void runs_free(struct runs *);
 /* Handles DOCKER_RUN, and replies once with DOCKER_EXITED. */

@@ -1,5 +1,5 @@
 /*
- * HTTP requests to the container engine; see engine.h.
+ * HTTP requests to the container engine; see docker.h.
  */
 #include <bsd/sys/queue.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 #include "common/base/util.h"
 #include "common/codec/h1.h"
 #include "common/net/stream.h"
-#include "dockd/engine.h"
+#include "dockd/docker.h"
 #include "dockd/inspect.h"
 
 #define DEADLINE_MS	60000
@@ -20,20 +20,20 @@ static const struct {
 	const char	*method, *before_id, *after_id;	/* NULL: no ID */
 	bool		 streamed;
 } ops[] = {
-	[ENGINE_EVENTS] = { "GET",
+	[DOCKER_EVENTS] = { "GET",
 	    "/events?filters=%7B%22type%22%3A%5B%22container%22%5D%7D", NULL,
 	    true },
-	[ENGINE_LIST] = { "GET", "/containers/json", NULL, false },
-	[ENGINE_INSPECT] = { "GET", "/containers/", "/json", false },
-	[ENGINE_EXEC_CREATE] = { "POST", "/containers/", "/exec", false },
-	[ENGINE_EXEC_START] = { "POST", "/exec/", "/start", true },
-	[ENGINE_EXEC_INSPECT] = { "GET", "/exec/", "/json", false }
+	[DOCKER_LIST] = { "GET", "/containers/json", NULL, false },
+	[DOCKER_INSPECT] = { "GET", "/containers/", "/json", false },
+	[DOCKER_EXEC_CREATE] = { "POST", "/containers/", "/exec", false },
+	[DOCKER_EXEC_START] = { "POST", "/exec/", "/start", true },
+	[DOCKER_EXEC_INSPECT] = { "GET", "/exec/", "/json", false }
 };
 
-struct engine_request {
-	TAILQ_ENTRY(engine_request)	 entry;
-	struct engine			*engine;
-	const struct engine_handler	*handler;
+struct docker_request {
+	TAILQ_ENTRY(docker_request)	 entry;
+	struct docker			*engine;
+	const struct docker_handler	*handler;
 	void				*arg;
 	struct stream			*stream;	/* NULL: not yet */
 	struct ev_timer			*timer;
@@ -44,16 +44,16 @@ struct engine_request {
 	bool				 streamed, opened;
 };
 
-struct engine {
+struct docker {
 	struct child			*child;
-	TAILQ_HEAD(, engine_request)	 requests;
+	TAILQ_HEAD(, docker_request)	 requests;
 	uint32_t			 last_id;
 };
 
-struct engine *
-engine_new(struct child *child)
+struct docker *
+docker_new(struct child *child)
 {
-	struct engine	*e = xcalloc(1, sizeof(*e));
+	struct docker	*e = xcalloc(1, sizeof(*e));
 
 	e->child = child;
 	TAILQ_INIT(&e->requests);
@@ -61,13 +61,13 @@ engine_new(struct child *child)
 }
 
 void
-engine_free(struct engine *e)
+docker_free(struct docker *e)
 {
 	free(e);
 }
 
 void
-engine_cancel(struct engine_request *r)
+docker_cancel(struct docker_request *r)
 {
 	if (r == NULL)
 		return;
@@ -82,17 +82,17 @@ engine_cancel(struct engine_request *r)
 }
 
 static bool
-is_success(const struct engine_request *r)
+is_success(const struct docker_request *r)
 {
 	return r->h1.response.complete && r->h1.response.code / 100 == 2;
 }
 
 /* failure is NULL if the whole response has arrived. */
 static void
-finish(struct engine_request *r, const char *failure)
+finish(struct docker_request *r, const char *failure)
 {
-	const struct engine_handler	*handler = r->handler;
-	struct engine_reply		 reply = { 0 };
+	const struct docker_handler	*handler = r->handler;
+	struct docker_reply		 reply = { 0 };
 	struct json			*json = NULL;
 	void				*arg = r->arg;
 	char				 error[512] = "", why[128] = "no body";
@@ -113,7 +113,7 @@ finish(struct engine_request *r, const char *failure)
 		reply.json = json;
 	reply.error = str_or(error, NULL);
 	reply.code = r->h1.response.complete ? r->h1.response.code : 0;
-	engine_cancel(r);
+	docker_cancel(r);
 	handler->done(&reply, arg);
 	json_free(json);
 }
@@ -121,7 +121,7 @@ finish(struct engine_request *r, const char *failure)
 static void
 on_timer(void *arg)
 {
-	struct engine_request	*r = arg;
+	struct docker_request	*r = arg;
 
 	finish(r, r->timer_error);
 }
@@ -129,7 +129,7 @@ on_timer(void *arg)
 static void
 on_body(const uint8_t *p, size_t n, void *arg)
 {
-	struct engine_request	*r = arg;
+	struct docker_request	*r = arg;
 
 	if (r->streamed && is_success(r))
 		r->handler->data(p, n, r->arg);
@@ -140,7 +140,7 @@ on_body(const uint8_t *p, size_t n, void *arg)
 static size_t
 on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 {
-	struct engine_request	*r = arg;
+	struct docker_request	*r = arg;
 
 	(void)s;
 	h1_feed(&r->h1, p, n, on_body, r);
@@ -163,7 +163,7 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 static void
 on_closed(struct stream *s, const char *why, void *arg)
 {
-	struct engine_request	*r = arg;
+	struct docker_request	*r = arg;
 
 	(void)s;
 	h1_eof(&r->h1);
@@ -172,12 +172,12 @@ on_closed(struct stream *s, const char *why, void *arg)
 }
 
 void
-engine_dialed(struct engine *e, const struct imsg *m)
+docker_dialed(struct docker *e, const struct imsg *m)
 {
 	static const struct stream_ops	 stream_ops = {
 		.data = on_data, .closed = on_closed
 	};
-	struct engine_request		*r;
+	struct docker_request		*r;
 	char				*why;
 
 	TAILQ_FOREACH(r, &e->requests, entry)
@@ -199,7 +199,7 @@ engine_dialed(struct engine *e, const struct imsg *m)
 }
 
 static void
-write_request(struct wbuf *out, enum engine_op op, const char *id,
+write_request(struct wbuf *out, enum docker_op op, const char *id,
     const char *body)
 {
 	char			 length[24], *path;
@@ -221,11 +221,11 @@ write_request(struct wbuf *out, enum engine_op op, const char *id,
 	free(path);
 }
 
-struct engine_request *
-engine_start(struct engine *e, enum engine_op op, const char *id,
-    const char *body, const struct engine_handler *handler, void *arg)
+struct docker_request *
+docker_start(struct docker *e, enum docker_op op, const char *id,
+    const char *body, const struct docker_handler *handler, void *arg)
 {
-	struct engine_request	*r = xcalloc(1, sizeof(*r));
+	struct docker_request	*r = xcalloc(1, sizeof(*r));
 
 	r->engine = e;
 	r->handler = handler;
