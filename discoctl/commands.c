@@ -10,7 +10,6 @@
 #include "discoctl/acl/cmd.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/commands.h"
-#include "discoctl/keys/cmd.h"
 #include "discoctl/complete.h"
 #include "discoctl/doctor/cmd.h"
 #include "discoctl/lib/ctl.h"

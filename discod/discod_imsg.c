@@ -16,7 +16,7 @@
 #include "discod/children.h"
 #include "discod/conditions.h"
 #include "discod/discod_imsg.h"
-#include "discod/engine/dial.h"
+#include "discod/engine_dial.h"
 #include "discod/founding.h"
 #include "discod/host.h"
 #include "discod/lifecycle.h"

@@ -10,8 +10,8 @@
 #include <stdint.h>
 
 #include "common/types/msg.h"
-#include "dnsd/near/topology.h"
 #include "dnsd/question.h"
+#include "dnsd/topology.h"
 
 #define VIEW_TXT_MAX 4096	/* bytes of one TXT record's text */
 

@@ -21,7 +21,7 @@
 #include "common/snapshot/archive.h"
 #include "common/privsep/agent_log.h"
 #include "discod/config/config_int.h"
-#include "discod/engine/dial.h"
+#include "discod/config/engine_address.h"
 
 #define DEFAULT_RUN_DIR		"/run/disco"
 
@@ -784,8 +784,9 @@ build_containers(const struct build *b)
 	const struct config *running = b->env->running;
 	const char *key = v_str(v, KEY_CONTAINERS_ENGINE);
 	struct config *c = b->c;
+	struct sockaddr_storage engine;
 
-	if (!str_empty(key) && !engine_address_valid(key))
+	if (!str_empty(key) && engine_address_parse(key, &engine) == 0)
 		problem(b->p, v->v[KEY_CONTAINERS_ENGINE].where,
 		    "containers.engine: invalid address \"%s\"; "
 		    ENGINE_ADDRESS_HINT, key);

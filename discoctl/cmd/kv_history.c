@@ -9,7 +9,7 @@
 #include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/types/key_history.h"
-#include "discoctl/keys/cmd.h"
+#include "discoctl/cmd/cmd.h"
 
 #define VALUE_SHOWN	40	/* bytes of a value in the table */
 

@@ -6,13 +6,8 @@
 #ifndef DISCOD_ENGINE_DIAL_H
 #define DISCOD_ENGINE_DIAL_H
 
-#include <stdbool.h>
-
 #include "common/privsep/ipc.h"
 
-#define ENGINE_ADDRESS_HINT	"use unix:///PATH or tcp://IP:PORT"
-
-bool engine_address_valid(const char *);
 /* Answers ENGINE_DIAL.  A NULL address tries Docker's socket, then Podman's. */
 void engine_dial(const char *address, const struct imsg *);
 

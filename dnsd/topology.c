@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "common/base/util.h"
-#include "dnsd/near/topology.h"
+#include "dnsd/topology.h"
 
 #define IP_LEN	16	/* IPv4 addresses are mapped to IPv6 */
 

@@ -2,8 +2,8 @@
  * The topology: the address and network coordinate of every node, with which
  * dnsd puts the instances that are nearest to a client first.  Pure.
  */
-#ifndef DNSD_NEAR_TOPOLOGY_H
-#define DNSD_NEAR_TOPOLOGY_H
+#ifndef DNSD_TOPOLOGY_H
+#define DNSD_TOPOLOGY_H
 
 #include "common/types/msg.h"
 

@@ -1,57 +1,24 @@
 /*
- * Connections to the container engine; see dial.h.
+ * Connections to the container engine; see engine_dial.h.
  */
-#include <bsd/string.h>
 #include <errno.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/socket.h>
-#include <sys/un.h>
 #include <unistd.h>
 
-#include "common/base/addr.h"
-#include "discod/engine/dial.h"
+#include "discod/config/engine_address.h"
+#include "discod/engine_dial.h"
 
 #define DOCKER_SOCKET	"/var/run/docker.sock"
 #define PODMAN_SOCKET	"/run/podman/podman.sock"
-#define DOCKER_PORT	2375
-
-/* Returns the length of the socket address, or 0 if the text is invalid. */
-static socklen_t
-parse(const char *text, struct sockaddr_storage *to)
-{
-	struct sockaddr_un	*local = (struct sockaddr_un *)to;
-	char			 host[ADDR_TEXT_MAX];
-	int			 port;
-
-	memset(to, 0, sizeof(*to));
-	if (strncmp(text, "unix:///", 8) == 0) {
-		local->sun_family = AF_UNIX;
-		return strlcpy(local->sun_path, text + 7,
-		    sizeof(local->sun_path)) < sizeof(local->sun_path) ?
-		    sizeof(*local) : 0;
-	}
-	if (strncmp(text, "tcp://", 6) != 0 ||
-	    hostport_split(text + 6, host, sizeof(host), &port) == -1 ||
-	    addr_parse(strcmp(host, "localhost") == 0 ? "127.0.0.1" : host,
-	    port == -1 ? DOCKER_PORT : (uint16_t)port, to) == -1)
-		return 0;
-	return addr_len(to);
-}
-
-bool
-engine_address_valid(const char *text)
-{
-	struct sockaddr_storage	to;
-
-	return parse(text, &to) != 0;
-}
 
 /* Never blocks.  Returns a socket that may still be connecting, or -1. */
 static int
 dial(const char *address, const char **why)
 {
 	struct sockaddr_storage	to;
-	socklen_t		len = parse(address, &to);
+	socklen_t		len = engine_address_parse(address, &to);
 	int			fd;
 
 	if (len == 0) {
