@@ -285,6 +285,7 @@ check-long: all $(SIM)
 	BUILD=$(BUILD) tests/fault/bigsnap
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4
 	BUILD=$(BUILD) CELLS=. tests/fault/matrix
+	RELEASE=earlier tests/run $(BUILD) net/upgrade-secure lifecycle
 	SEED=$$(date +%s) tests/run $(BUILD) interop/acl-rules interop/soak
 
 lint:

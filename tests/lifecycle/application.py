@@ -15,9 +15,6 @@ class Application:
         self.closed = False     # whether a caller without a token must be denied
         self.leaks = []         # the times when it was not
         self.total = 0
-        self.mesh_written = False   # whether the cluster must have an intention and defaults
-        self.history_written = False    # whether it must have the history of a key
-        self.lease_written = False  # whether it must have a lease and a key with a TTL
         self._acknowledged = set()
         self._epoch = 0
         self._numbers = itertools.count()
@@ -58,7 +55,7 @@ class Application:
     @staticmethod
     def _repeat(cluster, job):
         for turn in itertools.count():
-            time.sleep(0.2)
+            time.sleep(0.25)
             hosts = cluster.hosts
             try:
                 if hosts:

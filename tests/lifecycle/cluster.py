@@ -1,19 +1,21 @@
 """What the administrator knows about the cluster, and the commands that show its state."""
 import collections
-import json
 
 from waiting import eventually, require
 
 # A snapshot file, the server that saved it, the writes that it must contain, the hosts that
-# it knows, and whether the old release wrote it.
-Backup = collections.namedtuple("Backup", "path server writes admissions old")
+# it knows, whether it has the data of features.py, and the version that wrote it.
+Backup = collections.namedtuple("Backup", "path server writes admissions features version")
+MEMBER_STATUS = ["none", "alive", "leaving", "left", "failed"]
 
 
 class Cluster:
-    def __init__(self, kind, hosts, package, old, application, tmp):
+    def __init__(self, kind, hosts, new_package, old_package, application, tmp):
         self.kind = kind        # "open", "acl" or "secure"
-        self.package = package  # the programs that a new host gets
-        self.old = old          # whether they are those of the previous release
+        self.new_package = new_package
+        self.old_package = old_package      # None if the history lacks it
+        self.package = new_package          # the one that a new host gets
+        self.has_features = False           # whether it must have the data of features.py
         self.application = application
         self.tmp = tmp
         self.spare = list(hosts)
@@ -30,6 +32,15 @@ class Cluster:
     @property
     def hosts(self):
         return self.servers + self.clients
+
+    @property
+    def old(self):
+        return self.package is self.old_package
+
+    @property
+    def version(self):
+        """The oldest version that a host runs."""
+        return min(host.package.version for host in self.hosts)
 
     def admin(self, but=None):
         """Returns the server on which the administrator works."""
@@ -54,7 +65,7 @@ class Cluster:
         self.spare.append(host)
 
     def deregister(self, host):
-        self.admin().insist(
+        self.admin().run(
             "curl -sf --unix-socket /run/disco/disco.sock -X PUT -d '{ \"Node\": \"%s\" }' "
             "localhost/v1/catalog/deregister" % host)
 
@@ -69,36 +80,39 @@ class Cluster:
         eventually(down)
 
 
-def table(host, command):
-    """Returns the rows that a command prints, without the heading, as lists of words."""
-    return [line.split() for line in host.quietly(command).splitlines()[1:] if line]
-
-
 def members(host):
     """Returns the status of each member by name."""
-    return {row[0]: row[2] for row in table(host, "discoctl members")}
+    return {member["Name"]: MEMBER_STATUS[member["Status"]]
+            for member in host.read("/v1/agent/members")}
 
 
-def leader(host):
-    rows = table(host, "discoctl operator raft list-peers")
-    names = [row[0] for row in rows if row[3] == "leader"]
-    require(names, "%s knows no leader" % host)
+def _raft_peers(server):
+    return server.read("/v1/operator/raft/configuration")["Servers"]
+
+
+def leader(server):
+    """Returns the name of the leader."""
+    names = [peer["Node"] for peer in _raft_peers(server) if peer["Leader"]]
+    require(names, "%s knows no leader" % server)
     return names[0]
+
+
+def require_leader(host):
+    """A server or a client reaches a leader."""
+    require(host.read("/v1/status/leader"), "%s knows no leader" % host)
 
 
 def require_voters(viewer, servers):
     """The Raft configuration has exactly these servers, with their present IDs, as voters."""
-    got = sorted((row[0], row[1], row[4])
-                 for row in table(viewer, "discoctl operator raft list-peers"))
-    want = sorted((server.name, node_id(server), "true") for server in servers)
+    got = sorted((peer["Node"], peer["ID"], peer["Voter"]) for peer in _raft_peers(viewer))
+    want = sorted((server.name, node_id(server), True) for server in servers)
     require(got == want, "%s: the Raft peers are %s, not %s" % (viewer, got, want))
 
 
 def require_healthy(server):
     """Autopilot finds every server healthy, so that the next one may be stopped."""
-    health = server.quietly("curl -sS --unix-socket /run/disco/disco.sock "
-                            "localhost/v1/operator/autopilot/health")
-    require(health.startswith("{") and json.loads(health)["Healthy"], "%s: %s" % (server, health))
+    health = server.read("/v1/operator/autopilot/health")
+    require(health["Healthy"], "%s: %s" % (server, health))
 
 
 def node_id(host):

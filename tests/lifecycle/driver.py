@@ -1,9 +1,9 @@
 """
 Draws a sequence of procedures, checks the invariants after each, and reports a failure.
 
-    driver.py KIND DIRECTORY NAMESPACE-PREFIX PROGRAMS HANG-SECONDS HOST...
+    driver.py KIND DIRECTORY NAMESPACE-PREFIX PROGRAMS OLD-PROGRAMS HANG-SECONDS HOST...
 
-README describes the environment variables.
+OLD-PROGRAMS may be empty.  README describes the environment variables.
 """
 import glob
 import os
@@ -18,11 +18,12 @@ import proc_hosts       # noqa: F401
 import proc_mesh        # noqa: F401
 import proc_quorum      # noqa: F401
 import proc_security    # noqa: F401
+import proc_versions    # noqa: F401
 import procedures
 import waiting
 from application import Application
 from cluster import Cluster
-from hosts import Host
+from hosts import Host, find_package
 
 # Without SEED, each kind of cluster runs these steps, and the seed only picks the hosts.
 FIXED_SEED = 1
@@ -96,35 +97,36 @@ def create(cluster, rng, servers):
     proc_backups.save_backup(cluster, rng)
 
 
-def main(kind, tmp, tag, programs, hang_s, *names):
+def main(kind, tmp, tag, programs, old_programs, hang_s, *names):
     waiting.hang_s = int(hang_s)
-    seed, old_programs = os.environ.get("SEED"), os.environ.get("OLD_BIN")
+    seed = os.environ.get("SEED")
     rng = random.Random("%s %s" % (kind, seed or FIXED_SEED))
     if seed:
         servers, old = rng.choice([1, 3, 3]), rng.random() < 0.4
     else:
         servers, old = 3, "upgrade" in FIXED[kind]
-    if not old_programs:
-        old = False
-        say("OLD_BIN is not set, so the upgrade from version 0.4 is not drawn")
+    new_package = find_package("new", programs)
+    old_package = find_package("old", old_programs) if old_programs else None
 
-    hosts = [Host(name, tmp, tag, programs) for name in names]
-    package = os.path.abspath(old_programs) if old else programs
-    cluster = Cluster(kind, hosts, package, old, Application(), tmp)
+    hosts = [Host(name, tmp, tag, list(filter(None, (new_package, old_package))))
+             for name in names]
+    cluster = Cluster(kind, hosts, new_package, old_package, Application(), tmp)
+    if old and old_package:
+        cluster.package = old_package
     steps = os.environ.get("STEPS", "8")
     if not steps.isdigit():
         sequence = steps.split(",")
     elif seed:
         sequence = draw(cluster, rng, int(steps))
     else:
-        sequence = [name for name in FIXED[kind] if old or name != "upgrade"]
-    command = " ".join(["%s=%s" % (name, os.environ[name]) for name in ("SEED", "STEPS", "OLD_BIN")
+        sequence = [name for name in FIXED[kind] if old_package or name != "upgrade"]
+    command = " ".join(["%s=%s" % (name, os.environ[name]) for name in ("SEED", "STEPS", "RELEASE")
                         if os.environ.get(name)] + ["tests/lifecycle/" + kind])
     say("seed %s: %s" % (seed or FIXED_SEED, command))
 
     run = Run(cluster)
     try:
-        run.step("create_old" if old else "create", create, rng, servers)
+        run.step("create_old" if cluster.old else "create", create, rng, servers)
         for name in sequence:
             run.step(name, procedures.ALL[name].run, rng)
     except Exception as error:

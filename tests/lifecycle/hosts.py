@@ -2,9 +2,12 @@
 A host with the disco package: a network namespace of tests/lib.sh with its own name,
 /etc/disco, /var/lib/disco, /run and /root, so that the manual's commands run unchanged.
 """
+import collections
 import ctypes
 import http.client
+import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -20,9 +23,10 @@ libc = ctypes.CDLL(None, use_errno=True)
 BOOT = """
 hostname "$NAME"
 mount -t tmpfs -o mode=755 run /run
-mkdir /run/package /run/new-package /run/etc /run/etc.work /run/host
-mount --bind "$PACKAGE" /run/package
-mount --bind "$NEW_PACKAGE" /run/new-package
+mkdir /run/package /run/new /run/old /run/etc /run/etc.work /run/host
+mount --bind "$NEW" /run/new
+[ -z "$OLD" ] || mount --bind "$OLD" /run/old
+mount --bind "/run/$PACKAGE" /run/package
 mount --bind "$HOST" /run/host
 cp /etc/hosts /run/etc/
 mount -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/etc.work etc /etc
@@ -41,6 +45,16 @@ exec sleep infinity
 """
 
 
+# The programs of one version.  The name is "new" or "old", and the version is like (0, 5).
+Package = collections.namedtuple("Package", "name directory version")
+
+
+def find_package(name, directory):
+    output = subprocess.check_output([directory + "/discoctl", "version"], text=True)
+    version = re.search(r"disco v?(\d+)\.(\d+)", output)
+    return Package(name, directory, (int(version[1]), int(version[2])))
+
+
 def _gone(pids):
     require(not any(os.path.exists("/proc/%d" % pid) for pid in pids), "%s still run" % pids)
 
@@ -52,13 +66,13 @@ def _enter(namespace_path):
 
 
 class Host:
-    def __init__(self, name, tmp, tag, new_package):
+    def __init__(self, name, tmp, tag, packages):
         self.name = name
         self.address = "10.0.0.%d" % (int(name[len("node"):]) + 1)
         self.dir = os.path.join(tmp, name)
         self.namespace = tag + name
-        self.new_package = new_package
-        self.package = None     # the directory of the installed programs
+        self.packages = packages    # all that can be installed
+        self.package = None     # the one that is
         self.options = ""       # DISCO_OPTS of /etc/default/disco
         self.init = None        # the process that holds the namespaces
         os.mkdir(self.dir + "/log")
@@ -79,18 +93,18 @@ class Host:
         self.package, self.options = package, ""
         self.power_on()
 
-    def upgrade(self):
-        """Installs the version under test and restarts the agent, as apt does."""
-        note("%s# apt install -y /root/new/disco_*.deb" % self)
-        self.quietly("mount --bind /run/new-package /run/package")
-        self.package = self.new_package
+    def replace_package(self, package):
+        """Installs another version and restarts the agent, as apt does."""
+        note("%s# apt install -y --allow-downgrades /root/%s/disco_*.deb" % (self, package.name))
+        self.quietly("mount --bind /run/%s /run/package" % package.name)
+        self.package = package
         self.systemctl("restart")
 
     def power_on(self):
+        env = dict(os.environ, NAME=self.name, HOST=self.dir, PACKAGE=self.package.name, OLD="")
+        env.update((package.name.upper(), package.directory) for package in self.packages)
         self.init = subprocess.Popen(
-            ["ip", "netns", "exec", self.namespace, "unshare", "-u", "sh", "-ec", BOOT],
-            env=dict(os.environ, NAME=self.name, HOST=self.dir, PACKAGE=self.package,
-                     NEW_PACKAGE=self.new_package),
+            ["ip", "netns", "exec", self.namespace, "unshare", "-u", "sh", "-ec", BOOT], env=env,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         line = self.init.stdout.readline()
         require(line == "booted\n", "%s does not boot: %s" % (self, line))
@@ -138,7 +152,7 @@ class Host:
     def quietly(self, command):
         """Like run(), but leaves the command out of the transcript."""
         env = {"PATH": "/run/package:" + os.environ["PATH"], "HOME": "/root"}
-        if self.package != self.new_package:
+        if self.package.version < (0, 5):
             # In version 0.4, discoctl does not choose the socket automatically.
             env["CONSUL_HTTP_ADDR"] = "unix:///run/disco/disco.sock"
         try:
@@ -152,20 +166,24 @@ class Host:
             self, command, done.returncode, (done.stdout + done.stderr).rstrip()))
         return done.stdout
 
-    def insist(self, command):
-        """Like run(), for a command that can meet an election, and is then repeated."""
-        note("%s# %s" % (self, command))
-        errors = set()
+    def wait_for(self, command):
+        """Like run(), but repeats the command until it succeeds.  It must only read."""
+        note("%s# until %s" % (self, command))
+        return eventually(self.quietly, command)
 
-        def attempt():
+    def read(self, path):
+        """Returns the JSON that root gets from the agent's socket, or [] for status 404."""
+        with socket.socket(socket.AF_UNIX) as connection:
+            connection.settimeout(15)
             try:
-                return self.quietly(command)
-            except Failure as failure:
-                if str(failure) not in errors:
-                    errors.add(str(failure))
-                    note("repeated after: %s" % failure)
-                raise
-        return eventually(attempt)
+                connection.connect(self.path("/run/disco/disco.sock"))
+            except OSError as error:
+                raise Failure("%s: cannot connect to the agent's socket: %s" % (self, error))
+            status, body = self._request(connection, "GET", path)
+        if status == 404:
+            return []
+        require(status == 200, "%s: GET %s: status %d: %s" % (self, path, status, body))
+        return json.loads(body)
 
     def set_options(self, options):
         note("%s# echo 'DISCO_OPTS=\"%s\"' > /etc/default/disco" % (self, options))
@@ -206,8 +224,11 @@ class Host:
 
     def http(self, method, path, token=None, body=None):
         """Sends a request to the host's agent, and returns the status and the body."""
+        return self._request(self.connect("127.0.0.1", 8500), method, path, token, body)
+
+    def _request(self, connection, method, path, token=None, body=None):
         client = http.client.HTTPConnection("localhost")
-        client.sock = self.connect("127.0.0.1", 8500)
+        client.sock = connection
         try:
             client.request(method, path, body, {"X-Consul-Token": token} if token else {})
             response = client.getresponse()

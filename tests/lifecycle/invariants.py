@@ -3,6 +3,7 @@ import base64
 import itertools
 import json
 
+import features
 from cluster import members, node_id, require_healthy, require_voters
 from waiting import Failure, eventually, note, require
 
@@ -10,17 +11,28 @@ _marks = itertools.count()
 
 
 def check(cluster):
-    """Waits until every invariant holds."""
-    for invariant in (servers_vote, members_are_alive, hosts_can_write, ttls_are_accepted,
-                      writes_are_kept, access_is_unchanged, dns_is_right, key_history_is_kept,
-                      mesh_rules_are_kept, only_short_ttls_expire):
-        note("invariant: " + invariant.__name__)
-        eventually(invariant, cluster)
+    """Waits with reads until every invariant holds.  No write is repeated."""
+    def wait_for(*invariants):
+        for invariant in invariants:
+            note("invariant: " + invariant.__name__)
+            eventually(invariant, cluster)
+
+    wait_for(servers_vote, members_are_alive, hosts_can_read)
+    note("invariant: every host accepts a write")
+    for host in cluster.hosts:
+        cluster.application.write(host)
+        _expect_anonymous(cluster, host, "PUT")
+    if cluster.has_features:
+        wait_for(features.are_kept)
+    if cluster.version >= (0, 5):
+        features.use(cluster)
+        wait_for(features.are_kept, features.expire)
+    wait_for(writes_are_kept, access_is_unchanged, dns_is_right)
     # This comes last, because a reload could repair what the other invariants look for.
     mark = str(next(_marks))
     for host in cluster.hosts:
         host.write("/etc/disco/mark.json", json.dumps({"node_meta": {"mark": mark}}))
-        host.insist("discoctl reload")
+        host.run("discoctl reload")
     eventually(agents_are_registered, cluster, mark)
     application = cluster.application
     require(not application.leaks, "a read without a token was allowed: %s" % application.leaks)
@@ -41,9 +53,10 @@ def members_are_alive(cluster):
         require(got == want, "%s sees %s, but exactly %s are running" % (host, status, want))
 
 
-def hosts_can_write(cluster):
+def hosts_can_read(cluster):
     for host in cluster.hosts:
-        cluster.application.write(host)
+        response = host.http("GET", "/v1/kv/app/0?consistent", cluster.application.token)
+        require(response[0] in (200, 404), "%s: a read returns %s" % (host, response))
 
 
 def writes_are_kept(cluster):
@@ -63,16 +76,20 @@ def access_is_unchanged(cluster):
     A caller without credentials can do exactly what this kind of cluster allows.  The open
     cluster shows that each probe can succeed.
     """
-    def expect(host, what, got, want):
-        require(got == want, "%s: %s: %s, not %s" % (host, what, got, want))
-
-    status = 200 if cluster.kind == "open" else 403
     for host in cluster.hosts:
-        for method, path in ("PUT", "/v1/kv/anonymous"), ("GET", "/v1/kv/anonymous"):
-            expect(host, method + " without a token", host.http(method, path)[0], status)
-        expect(host, "plaintext gossip", _answers_gossip(host), cluster.kind == "open")
+        _expect_anonymous(cluster, host, "GET")
+        _expect(host, "plaintext gossip", _answers_gossip(host), cluster.kind == "open")
     for server in cluster.servers:
-        expect(server, "plaintext RPC", _answers_rpc(server), cluster.kind != "secure")
+        _expect(server, "plaintext RPC", _answers_rpc(server), cluster.kind != "secure")
+
+
+def _expect(host, what, got, want):
+    require(got == want, "%s: %s: %s, not %s" % (host, what, got, want))
+
+
+def _expect_anonymous(cluster, host, method):
+    _expect(host, method + " without a token", host.http(method, "/v1/kv/anonymous")[0],
+            200 if cluster.kind == "open" else 403)
 
 
 def dns_is_right(cluster):
@@ -86,68 +103,6 @@ def dns_is_right(cluster):
         got = {(row[0], row[4]) for row in map(str.split, lines) if row[3:4] == ["A"]}
         require(got == want, "%s: DNS lacks %s, and has too many: %s" % (
             host, sorted(want - got), sorted(got - want)))
-
-
-def key_history_is_kept(cluster):
-    """Every server has the value of a key that was deleted before the first step."""
-    if cluster.old:
-        return      # Version 0.4 has no key history.
-    if not cluster.application.history_written:
-        for command in "retention set kept/", "put kept/key first", "delete kept/key":
-            cluster.admin().quietly("discoctl kv " + command)
-        cluster.application.history_written = True
-    for server in cluster.servers:
-        got = server.quietly("discoctl kv history -stale kept/key")
-        require("deleted (current)" in got and '"first"' in got,
-                "%s: the key's history is %r" % (server, got))
-
-
-def mesh_rules_are_kept(cluster):
-    """The deny intention and the defaults from before the first step are on every server."""
-    if cluster.old:
-        return      # Version 0.4 cannot store them.
-    if not cluster.application.mesh_written:
-        admin = cluster.admin()
-        admin.quietly("discoctl intention create -replace -deny web db")
-        admin.write("/run/db.hcl", 'Kind = "service-defaults"\nName = "db"\nProtocol = "http"\n')
-        admin.quietly("discoctl config write /run/db.hcl")
-        cluster.application.mesh_written = True
-    for server in cluster.servers:
-        for command, want in (
-                ("intention match -stale db", "web => db (deny)"),
-                ("config read -stale -kind=service-defaults -name=db", '"Protocol": "http"')):
-            got = server.quietly("discoctl " + command)
-            require(want in got, "%s: discoctl %s prints %r" % (server, command, got))
-
-
-def _lease(server, path, body=None):
-    server.quietly("curl -sS --fail-with-body --unix-socket /run/disco/disco.sock -X PUT "
-                   "-d '%s' localhost/v1/disco/lease/%s" % (json.dumps(body), path))
-
-
-def ttls_are_accepted(cluster):
-    """Writes a lease and a key that last one second, and only once two that last a day."""
-    if cluster.old:
-        return      # Version 0.4 cannot store them.
-    admin = cluster.admin()
-    for ttl in ["1s"] if cluster.application.lease_written else ["1s", "24h"]:
-        admin.quietly("discoctl kv put -ttl=%s ttl/%s" % (ttl, ttl))
-        _lease(admin, "register", {"Name": "leased", "ID": ttl, "Address": "192.0.2.1",
-                                   "TTL": ttl, "DeregisterCriticalServiceAfter": ttl})
-    cluster.application.lease_written = True
-
-
-def only_short_ttls_expire(cluster):
-    if cluster.old:
-        return
-    for server in cluster.servers:
-        _lease(server, "renew/leased/24h")
-        keys = json.loads(server.quietly("discoctl kv export -stale ttl/"))
-        checks = json.loads(server.quietly("curl -sSf --unix-socket /run/disco/disco.sock "
-                                           "localhost/v1/health/checks/leased?stale"))
-        got = ([(key["key"], key.get("ttl")) for key in keys] +
-               [(check["ServiceID"], check["Status"]) for check in checks])
-        require(got == [("ttl/24h", "24h0m0s"), ("24h", "passing")], "%s has %s" % (server, got))
 
 
 def agents_are_registered(cluster, mark):

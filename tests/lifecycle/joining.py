@@ -5,14 +5,14 @@ high-availability.md, access-control.md and secure-cluster.md in docs/guides.
 import json
 import re
 
-from cluster import leader, node_id
+from cluster import node_id, require_leader
 from waiting import eventually, require
 
-# These only shorten the waits, and keep a busy machine from looking like a fault.
+# These only shorten the waits.  Raft and gossip have their default timeouts.
 TIMING = {
     "retry_interval": "2s",
-    "autopilot": {"server_stabilization_time": "1s", "last_contact_threshold": "5s"},
-    "performance": {"raft_multiplier": 3, "leave_drain_time": "1s"},
+    "autopilot": {"server_stabilization_time": "1s"},
+    "performance": {"leave_drain_time": "1s"},
 }
 ACL = {"acl": {"enabled": True, "default_policy": "deny", "enable_token_persistence": True}}
 LOOKUP = " ".join('%s_prefix "" { policy = "read" }' % r for r in ("node", "service", "query"))
@@ -41,10 +41,9 @@ def _create_by_hand(cluster, count):
     first = cluster.admin()
     if count == 1:
         first.set_options("")
-    if cluster.kind == "acl":
-        # An attempt that met an election may have created the token.
-        first.insist("discoctl acl bootstrap || discoctl acl token list | grep 'Bootstrap Token'")
     cluster.wait_for_voters()
+    if cluster.kind == "acl":
+        first.run("discoctl acl bootstrap")
     for server in cluster.servers:
         give_token(cluster, server)
 
@@ -54,10 +53,12 @@ def _create_secure(cluster, count):
     configure(cluster, first)
     names = [host.name for host in [first] + cluster.spare[:count - 1]]
     first.write("/etc/disco/cluster.json", json.dumps({"retry_join": names}))
-    first.set_options("-secure -server -bootstrap-expect=%d" % (1 if cluster.old else count))
+    expect = count if cluster.version >= (0, 5) else 1
+    first.set_options("-secure -server -bootstrap-expect=%d" % expect)
     first.systemctl("restart")
     first.set_options("-secure")
     cluster.admitted(first)
+    cluster.wait_for_voters()
     for _ in range(count - 1):
         add(cluster, cluster.servers)
     list_servers(cluster)
@@ -76,7 +77,7 @@ def configure(cluster, host):
 
 def list_servers(cluster, hosts=None):
     """Updates retry_join, by default on every host.  A secure cluster does not need that."""
-    if cluster.kind != "secure" or cluster.old:
+    if cluster.kind != "secure" or cluster.version < (0, 5):
         for host in hosts or cluster.hosts:
             write_retry_join(cluster, host)
 
@@ -120,7 +121,7 @@ def start_with_ticket(cluster, host):
     role = " -server" if host in cluster.servers else ""
     # A name that has been in use may still be in the catalog.
     name = " -node=" + host.name if host in cluster.ever_admitted else ""
-    ticket = cluster.admin(but=host).insist("discoctl ticket" + role + name)
+    ticket = cluster.admin(but=host).run("discoctl ticket" + role + name)
     host.write("/root/ticket", ticket.strip())
     host.set_options("-secure%s -ticket /root/ticket" % role)
     host.systemctl("restart")
@@ -149,31 +150,29 @@ def set_agent_token(cluster, host):
     """access-control.md, "Give each agent a token"."""
     options = '-description="agent of {0}" -node-identity={0}:dc1'.format(host)
     secret = _create_token(cluster, options)
-    host.insist("discoctl acl set-agent-token agent - <<< " + secret)
+    eventually(require_leader, host)
+    host.run("discoctl acl set-agent-token agent - <<< " + secret)
     cluster.tokens_set_by_hand.add(host)
 
 
 def grant_permissions(cluster):
     """Allows DNS, and creates the tokens of the service and of the application."""
     admin = cluster.admin()
-    eventually(leader, admin)
-    if cluster.old:
+    if cluster.version < (0, 5):
         _create_policy(admin, "lookup", LOOKUP)
-        admin.insist("discoctl acl token update -id=anonymous -policy-name=lookup")
+        admin.run("discoctl acl token update -id=anonymous -policy-name=lookup")
         cluster.web_token = _create_token(cluster, "-description=web -service-identity=web")
     else:
-        admin.insist("discoctl acl enable-dns")
-        cluster.web_token = admin.insist("discoctl acl service-token web").strip()
+        admin.run("discoctl acl enable-dns")
+        cluster.web_token = admin.run("discoctl acl service-token web").strip()
     _create_policy(admin, "app", 'key_prefix "app/" { policy = "write" }')
     cluster.application.token = _create_token(cluster, "-description=app -policy-name=app")
 
 
 def _create_policy(admin, name, rules):
-    # An attempt that met an election may have created the policy.
-    admin.insist("discoctl acl policy create -name=%s -rules='%s' || "
-                 "discoctl acl policy read -name=%s" % (name, rules, name))
+    admin.run("discoctl acl policy create -name=%s -rules='%s'" % (name, rules))
 
 
 def _create_token(cluster, options):
-    output = cluster.admin().insist("discoctl acl token create " + options)
+    output = cluster.admin().run("discoctl acl token create " + options)
     return re.search(r"^SecretID: +(\S+)", output, re.M)[1]

@@ -5,9 +5,12 @@
 # lifecycle KIND: runs one sequence on a cluster of this kind.
 lifecycle() {
 	need dig bind9-dnsutils
+	# Without them, the driver leaves out the steps that need them.
+	old_programs
 	net_up 14
 	# shellcheck disable=SC2086 # NODES is a list.
-	if python3 -B tests/lifecycle/driver.py "$1" "$T" "$TAG" "$BIN" "$HANGS_S" $NODES; then
+	if python3 -B tests/lifecycle/driver.py "$1" "$T" "$TAG" "$BIN" "$OLD_PROGRAMS" \
+	    "$HANGS_S" $NODES; then
 		pass "the invariants held after every step"
 	else
 		fail "the invariants held after every step"

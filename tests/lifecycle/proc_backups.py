@@ -12,8 +12,9 @@ from waiting import eventually
 def save_backup(cluster, rng):
     server = rng.choice(cluster.servers)
     backup = Backup("%s/backup%d.snap" % (cluster.tmp, len(cluster.backups)), server,
-                    cluster.application.acknowledged(), dict(cluster.admissions), cluster.old)
-    server.insist("discoctl snapshot save /root/backup.snap")
+                    cluster.application.acknowledged(), dict(cluster.admissions),
+                    cluster.has_features, cluster.version)
+    server.run("discoctl snapshot save /root/backup.snap")
     shutil.copy(server.path("/root/backup.snap"), backup.path)
     if cluster.kind == "secure":
         server.run("tar -C /var/lib/disco -czf /root/keys.tar.gz "
@@ -27,11 +28,9 @@ def restore_running(cluster, rng):
     """Restores any earlier backup, as in "Restore a running cluster"."""
     backup, server = rng.choice(cluster.backups), rng.choice(cluster.servers)
     shutil.copy(backup.path, server.path("/root/backup.snap"))
-    server.insist("discoctl snapshot restore /root/backup.snap")
+    server.run("discoctl snapshot restore /root/backup.snap")
     cluster.application.roll_back(backup.writes)
-    cluster.application.mesh_written = not backup.old
-    cluster.application.history_written = not backup.old
-    cluster.application.lease_written = not backup.old
+    cluster.has_features = backup.features
     _readmit(cluster, backup, cluster.hosts)
     _remove_absent_nodes(cluster, backup)
     # The CA may have gone back, which is a rotation.
@@ -68,7 +67,8 @@ def restore_from_disks(cluster, rng):
         output = server.run("discoctl snapshot inspect /root/last.snap")
         indexes[server] = int(re.search(r"^Index +(\d+)", output, re.M)[1])
     best = max(indexes, key=indexes.get)
-    backup = Backup(cluster.tmp + "/last.snap", best, writes, dict(cluster.admissions), old=False)
+    backup = Backup(cluster.tmp + "/last.snap", best, writes, dict(cluster.admissions),
+                    cluster.has_features, cluster.version)
     shutil.copy(best.path("/root/last.snap"), backup.path)
     _restore_on_new_hosts(cluster, rng, backup, same_addresses=rng.choice([True, False]))
 
@@ -81,8 +81,7 @@ def _restore_on_new_hosts(cluster, rng, backup, same_addresses, with_keys=False)
     for server in lost:
         cluster.retire(server)
     cluster.application.roll_back(backup.writes)
-    cluster.application.mesh_written = not backup.old
-    cluster.application.history_written = not backup.old
+    cluster.has_features = backup.features
     if same_addresses:
         cluster.spare = lost + [host for host in cluster.spare if host not in lost]
 
@@ -90,7 +89,7 @@ def _restore_on_new_hosts(cluster, rng, backup, same_addresses, with_keys=False)
     for _ in lost[1:]:
         joining.add(cluster, cluster.servers)
     joining.list_servers(cluster)
-    if cluster.kind == "secure" and backup.old and not with_keys:
+    if cluster.kind == "secure" and backup.version < (0, 5) and not with_keys:
         for client in cluster.clients:
             joining.enroll_again(cluster, client)
     else:
@@ -102,7 +101,7 @@ def _restore_on_new_hosts(cluster, rng, backup, same_addresses, with_keys=False)
     _remove_absent_nodes(cluster, backup)
     for server in lost:
         if server not in cluster.servers and server.name in eventually(members, first):
-            first.insist("discoctl force-leave -prune " + server.name)
+            first.run("discoctl force-leave -prune " + server.name)
     # The earlier backups do not know any of the servers.
     cluster.backups.clear()
     save_backup(cluster, rng)

@@ -1,6 +1,6 @@
-"""Procedures that add, replace, remove, reboot and upgrade hosts."""
+"""Procedures that add, replace, remove and reboot hosts."""
 import joining
-from cluster import leader, members, require_healthy
+from cluster import members
 from procedures import procedure
 from waiting import eventually
 
@@ -29,7 +29,7 @@ def lose_client(cluster, rng):
 def force_leave(cluster, host):
     cluster.wait_until_down(host)
     if host.name in eventually(members, cluster.admin()):
-        cluster.admin().insist("discoctl force-leave " + host.name)
+        cluster.admin().run("discoctl force-leave " + host.name)
     else:
         cluster.deregister(host)
 
@@ -128,15 +128,3 @@ def reboot_host(cluster, rng):
 @procedure(old_too=True)
 def reboot_all(cluster, rng):
     _reboot(rng.sample(cluster.hosts, len(cluster.hosts)), rng)
-
-
-@procedure(when=lambda c: c.old, old_too=True)
-def upgrade(cluster, rng):
-    """upgrade.md: the clients, then the followers, and the leader last."""
-    for client in cluster.clients:
-        client.upgrade()
-    last = eventually(leader, cluster.admin())
-    for server in sorted(cluster.servers, key=lambda server: server.name == last):
-        server.upgrade()
-        eventually(require_healthy, server)
-    cluster.package, cluster.old = cluster.admin().package, False

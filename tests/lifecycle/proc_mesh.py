@@ -21,22 +21,18 @@ def use_service_mesh(cluster, rng):
     token = _add_sidecar(admin, callee, BACK)
     eventually(_is_refused, caller, callee, "denied front at .* by the default policy")
 
-    # With -replace, an attempt that met an election can be repeated.
-    admin.insist("discoctl intention create -replace -allow front back")
-    caller.insist(CALL)
+    admin.run("discoctl intention create -allow front back")
+    caller.wait_for(CALL)
     callee.systemctl("restart")
-    caller.insist(CALL)
+    caller.wait_for(CALL)
 
     read = "discoctl acl token read -self -token=" + token
-    accessor = re.search(r"^AccessorID: +(\S+)", admin.insist(read), re.M)[1]
-    # An attempt that met an election may have deleted the token.
-    admin.insist("discoctl acl token delete -id=%s || grep 'ACL not found' <(%s 2>&1)" % (
-        accessor, read))
+    accessor = re.search(r"^AccessorID: +(\S+)", admin.run(read), re.M)[1]
+    admin.run("discoctl acl token delete -id=" + accessor)
     eventually(_is_refused, caller, callee, "the intentions of back: .*ACL not found")
 
     # The procedure can be drawn again, and then begins without an intention.
-    admin.insist("discoctl intention delete front back || "
-                 "grep Denied <(discoctl intention check front back)")
+    admin.run("discoctl intention delete front back")
     for host in caller, callee:
         host.run("rm /etc/disco/mesh.json")
         host.systemctl("restart")
@@ -44,7 +40,7 @@ def use_service_mesh(cluster, rng):
 
 def _add_sidecar(admin, host, service):
     """Returns the service's token."""
-    token = admin.insist("discoctl acl service-token " + service["name"]).strip()
+    token = admin.run("discoctl acl service-token " + service["name"]).strip()
     host.write("/etc/disco/mesh.json", json.dumps(
         {"connect": {"proxyd": True}, "service": dict(service, token=token)}))
     host.systemctl("restart")

@@ -64,8 +64,8 @@ def start_stopped_servers(cluster, rng):
 @procedure(when=lambda c: len(c.servers) >= 2)
 def continue_with_one_server(cluster, rng):
     survivors, lost = _lose_for_good(cluster, rng, 1)
-    survivors[0].insist("discoctl operator raft recover")
-    survivors[0].insist("discoctl operator raft recover -yes")
+    survivors[0].run("discoctl operator raft recover")
+    survivors[0].run("discoctl operator raft recover -yes")
     cluster.wait_for_voters(survivors)
     _bring_back(cluster, rng, lost)
 

@@ -2,7 +2,6 @@
 import re
 
 import joining
-from cluster import table
 from proc_backups import save_backup
 from procedures import procedure
 from waiting import eventually, require
@@ -12,12 +11,12 @@ from waiting import eventually, require
 def secure_cluster(cluster, rng):
     """secure-cluster.md, "Secure a running cluster"."""
     admin = cluster.admin()
-    admin.insist("discoctl secure -to=tokens")
+    admin.run("discoctl secure -to=tokens")
     joining.grant_permissions(cluster)
     for client in cluster.clients:
         joining.define_service(cluster, client)
         client.run("discoctl reload")
-    admin.insist("discoctl secure -to=closed")
+    admin.run("discoctl secure -to=closed")
     for host in cluster.hosts:
         host.set_options("-secure")
     cluster.kind = "secure"
@@ -30,8 +29,8 @@ def secure_cluster(cluster, rng):
 def rotate_gossip_key(cluster, rng):
     """encryption.md, "Rotate the gossip key"."""
     admin = cluster.admin()
-    before = _only_key(admin.insist("discoctl keyring -list"))
-    key = _only_key(admin.insist("discoctl keyring -rotate"))
+    before = _only_key(admin.run("discoctl keyring -list"))
+    key = _only_key(admin.run("discoctl keyring -rotate"))
     require(key != before, "the gossip key has not changed")
     if cluster.kind == "acl":
         cluster.gossip_key = key
@@ -69,13 +68,14 @@ def rotate_ca_without_client(cluster, rng):
 
 def _rotate_ca(cluster, running):
     before = eventually(_active_root, cluster, running)
-    cluster.admin().insist("discoctl tls rotate")
+    cluster.admin().run("discoctl tls rotate")
     eventually(lambda: require(_active_root(cluster, running) != before, "the root is the same"))
 
 
 def _active_root(cluster, hosts):
     """Returns the ID of the active root, once it covers this many hosts."""
-    rows = [row for row in table(cluster.admin(), "discoctl tls list") if row[1:2] == ["yes"]]
+    lines = cluster.admin().quietly("discoctl tls list").splitlines()
+    rows = [row for row in map(str.split, lines) if row[1:2] == ["yes"]]
     require(rows and int(rows[0][3]) >= len(hosts),
             "the active root does not cover %s: %s" % (hosts, rows))
     return rows[0][0]

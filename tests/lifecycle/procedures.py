@@ -12,8 +12,8 @@ ALL = {}
 
 def procedure(when=lambda cluster: True, old_too=False):
     """
-    Registers a procedure.  It is drawn only if when(cluster) is true, and before the
-    upgrade only if old_too is set.
+    Registers a procedure.  It is drawn only if when(cluster) is true, and in a cluster
+    of the old release only if old_too is set.
     """
     def register(run):
         ALL[run.__name__] = Procedure(run.__name__, run, when, old_too)
