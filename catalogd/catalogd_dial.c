@@ -55,7 +55,7 @@ catalogd_on_peer(struct catalogd *c, const struct imsg *im)
 	if (c->server != NULL && im->body[0] == KIND_RAFT)
 		server_accept_peer(c->server, im->fd, from);
 	else if (c->server != NULL && im->body[0] == KIND_SNAPSHOT)
-		exchanges_serve(c->exchanges, im->fd, from, NULL);
+		exchanges_serve(c->exchanges, im->fd, from, NULL, false);
 	else if (c->server != NULL && im->body[0] == KIND_GRPC)
 		listener_accept(c->server, im->fd, from);
 	else

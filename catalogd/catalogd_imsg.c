@@ -161,7 +161,8 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 	case IMSG_SNAPSHOT:
 		if (m->fd != -1)
 			exchanges_serve(c->exchanges, m->fd, "the local API",
-			    route_user_token(c->route, m->body[0] == 1));
+			    route_user_token(c->route, m->body[0] == 1),
+			    m->body[0] == 1);
 		break;
 	case IMSG_DIALED:
 	case IMSG_DIAL_FAILED:

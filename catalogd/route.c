@@ -28,6 +28,7 @@
 #include "catalogd/rate_limit.h"
 #include "catalogd/route.h"
 #include "catalogd/server/core/dispatch.h"
+#include "catalogd/server/core/forward.h"
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/views/health.h"
 #include "common/base/log.h"
@@ -219,38 +220,6 @@ has_token(const uint8_t *body, size_t len)
 	return false;
 }
 
-/* Writes the request with that token; what it had for one is left out. */
-static void
-put_token(const uint8_t *body, size_t len, const char *token, struct wbuf *w)
-{
-	struct rbuf	 r;
-	const uint8_t	*key, *from;
-	size_t		 n, left, keylen, head;
-	uint16_t	 kept = 1;
-
-	rb_init(&r, body, len);
-	n = mp_get_map(&r);
-	/* No request has so many fields. */
-	if (n >= UINT16_MAX) {
-		wb_bytes(w, body, len);
-		return;
-	}
-	head = mp_map_open(w, (uint16_t)(n + 1));
-	mp_str(w, "Token");
-	mp_str(w, token);
-	for (left = n; left > 0 && rb_ok(&r); left--) {
-		from = r.p;
-		key = mp_get_raw(&r, &keylen);
-		mp_skip(&r);
-		if (key == NULL || (keylen == 5 &&
-		    memcmp(key, "Token", 5) == 0))
-			continue;
-		wb_bytes(w, from, (size_t)(r.p - from));
-		kept++;
-	}
-	mp_map_close(w, head, (uint16_t)(n + 1), kept);
-}
-
 /* ---- to the servers ---- */
 
 static void
@@ -390,7 +359,7 @@ call_with_token(struct route *r, const struct msg_call *m, const char *token,
 	    method_find(m->method)->right == METHOD_ANYBODY)
 		return call_out(r, m, body, len, timeout_ms, fn, arg);
 	wb_init(&w, 0);
-	put_token(body, len, token, &w);
+	forward_put_token(body, len, token, &w);
 	c = call_out(r, m, w.p, w.len, timeout_ms, fn, arg);
 	wb_free(&w);
 	return c;

@@ -8,8 +8,9 @@
  *
  * A call to a daemon that is down starts as PARKED.
  *
- * While rpcd restarts, catalogd reports that it knows no servers.  Such a call
- * was not sent, so even a write is retried, if a call succeeded recently.
+ * While rpcd restarts, and until a new agent has joined, catalogd reports that
+ * it knows no servers.  Such a call was not sent, so even a write is retried, if
+ * catalogd has started or a call has succeeded recently.
  *
  * A read that crashes the daemon would do so on every retry.  It fails after
  * CRASHES_MAX crashes in quick succession.
@@ -53,7 +54,7 @@ struct retry {
 	TAILQ_HEAD(, retry_call) parked;
 	size_t			 nparked, parked_bytes;
 	struct ev_timer		*timer;
-	uint64_t		 served_ms;	/* catalogd's last success */
+	uint64_t		 served_ms;	/* catalogd's start or success */
 };
 
 static void	send_call(struct retry_call *);
@@ -281,6 +282,8 @@ void
 retry_link(struct retry *rt, enum proc peer, bool up)
 {
 	rt->down[peer] = !up;
+	if (up && peer == PROC_CATALOGD)
+		rt->served_ms = ev_now(rt->apid->ev);
 	if (up && rt->nparked > 0)
 		ev_timer_set(rt->timer, 0);
 }

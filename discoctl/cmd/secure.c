@@ -22,6 +22,7 @@
 
 #define WAIT_NS	(120 * NS_PER_S)
 #define POLL_MS	200
+#define RETURN_NS (30 * NS_PER_S)	/* until the catalog follows gossip */
 
 enum { ALIVE = 1, LEFT = 3 };		/* as in /v1/agent/members */
 
@@ -342,6 +343,36 @@ await(struct secure *s, uint64_t order)
 	return 0;
 }
 
+/* Does the catalog still list a node as failed that is alive again? */
+static bool
+any_returning(const struct secure *s)
+{
+	const struct json	*m = NULL;
+	struct place		 p;
+
+	while ((m = next_member(s, m, &p)) != NULL)
+		if (p.alive && !is_excepted(s, m) &&
+		    has_name(&s->lost, text_of(m, "Name")))
+			return true;
+	return false;
+}
+
+/* Waits a while for such nodes.  Returns -1 if a request fails. */
+static int
+await_returning(struct secure *s)
+{
+	struct timespec	pause = { 0, POLL_MS * NS_PER_MS };
+	int64_t		ns = s->wait_ns < RETURN_NS ? s->wait_ns : RETURN_NS;
+	uint64_t	end = lock_now_ms() + (uint64_t)(ns / NS_PER_MS);
+
+	while (any_returning(s) && lock_now_ms() < end) {
+		nanosleep(&pause, NULL);
+		if (look(s, "retrieving members") == -1)
+			return -1;
+	}
+	return 0;
+}
+
 static int
 take_step(struct secure *s, unsigned to)
 {
@@ -350,7 +381,8 @@ take_step(struct secure *s, unsigned to)
 	char		*path;
 	int		 rc;
 
-	if (!all_near(s, to) || (s->first.order == 0 && !is_alone(s)))
+	if (await_returning(s) == -1 || !all_near(s, to) ||
+	    (s->first.order == 0 && !is_alone(s)))
 		return -1;
 	progress_begin("Moving the nodes to phase %s", steps[to].name);
 	xasprintf(&path, "/v1/disco/secure?order=%llu",

@@ -160,6 +160,24 @@ START_TEST(what_will_not_be_otherwise_soon_is_said_at_once)
 }
 END_TEST
 
+START_TEST(call_waits_for_a_server_only_just_after_the_start)
+{
+	begin();
+	pass(60000);
+	(void)read_of(0, 0);
+	fail_as("No known Consul servers");
+	ck_assert_uint_eq(nended, 1);
+	retry_link(apid.retry, PROC_CATALOGD, true);
+	(void)read_of(0, 0);
+	fail_as("No known Consul servers");
+	ck_assert_uint_eq(nended, 1);
+	pass(100);
+	answer(1, "joined");
+	ck_assert_uint_eq(nended, 2);
+	ck_assert_int_eq(ended_as, CALL_OK);
+}
+END_TEST
+
 /* ---- a message that is known ---- */
 
 static void
@@ -326,4 +344,5 @@ UNIT_MAIN("apid_retry",
     client_that_leaves_is_not_waited_for,
     cancelled_calls_do_not_use_up_the_memory_for_waiting,
     read_that_kills_the_daemon_is_not_asked_for_ever,
+    call_waits_for_a_server_only_just_after_the_start,
     what_will_not_be_otherwise_soon_is_said_at_once)

@@ -86,7 +86,7 @@ open_one(struct bench *b)
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
 	    sv), 0);
 	b->fd = sv[0];
-	exchanges_serve(b->all, sv[1], "test", NULL);
+	exchanges_serve(b->all, sv[1], "test", NULL, false);
 }
 
 static void
@@ -473,8 +473,37 @@ START_TEST(a_server_that_is_not_reached_is_an_answer)
 	open_one(&b);
 	ck_assert_int_eq(write(b.fd, out.p, out.len), (ssize_t)out.len);
 	world_run(&b.w, 20);
-	fail_dials(&b, "No known Consul servers");
+	fail_dials(&b, "connection refused");
 	ck_assert_int_gt(read(b.fd, buf, sizeof(buf)), 0);
+	ck_assert_ptr_nonnull(memmem(buf, sizeof(buf),
+	    "connection refused", 18));
+	wb_free(&out);
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(a_client_waits_a_while_for_its_first_server)
+{
+	struct wbuf out;
+	struct bench b;
+	uint8_t buf[256] = { 0 };
+	uint32_t last = 0;
+	unsigned dials = 0;
+
+	setup(&b, false);
+	wb_init(&out, 0);
+	put_request(&out, "dc1", false, SNAPSHOT_SAVE);
+	open_one(&b);
+	ck_assert_int_eq(write(b.fd, out.p, out.len), (ssize_t)out.len);
+	while (read(b.fd, buf, sizeof(buf)) == -1) {
+		world_run(&b.w, 20);
+		if (b.dialled == last)
+			continue;
+		last = b.dialled;
+		dials++;
+		exchanges_dialed(b.all, last, -1, "No known Consul servers");
+	}
+	ck_assert_uint_gt(dials, 10);
 	ck_assert_ptr_nonnull(memmem(buf, sizeof(buf),
 	    "No known Consul servers", 23));
 	wb_free(&out);
@@ -698,7 +727,7 @@ open_from(struct bench *b, const char *from, int *fd, size_t n)
 		ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM |
 		    SOCK_NONBLOCK, 0, sv), 0);
 		fd[i] = sv[0];
-		exchanges_serve(b->all, sv[1], from, NULL);
+		exchanges_serve(b->all, sv[1], from, NULL, false);
 	}
 	return exchanges_count(b->all);
 }
@@ -767,6 +796,7 @@ main(void)
 	tcase_add_test(t, a_client_joins_it_to_a_server);
 	tcase_add_test(t, a_relayed_save_ends_its_request_before_the_response);
 	tcase_add_test(t, a_server_that_is_not_reached_is_an_answer);
+	tcase_add_test(t, a_client_waits_a_while_for_its_first_server);
 	tcase_add_test(t, another_datacenters_is_asked_of_a_server_of_it);
 	tcase_add_test(t, a_snapshot_of_the_log_in_the_middle_of_a_restore);
 	tcase_add_test(t, pieces_that_do_not_belong_together_change_nothing);

@@ -284,6 +284,7 @@ struct ring {
 	size_t		 n;
 	char		 log[256];	/* what they were asked */
 	const char	*fail;		/* one is silent at that */
+	bool		 fail_once;
 };
 
 static void
@@ -325,8 +326,9 @@ ring_answer(struct bench *b, struct ring *r)
 	if (r->fail != NULL && strcmp(r->fail, k.operation) == 0) {
 		a.error = xstrdup("2/3 nodes reported success");
 		strmap_put(&a.messages, "node3", "it does not answer");
-	}
-	if (strcmp(k.operation, "list") != 0)
+		if (r->fail_once)
+			r->fail = NULL;
+	} else if (strcmp(k.operation, "list") != 0)
 		ring_change(r, k.operation, k.key);
 	for (i = 0; i < r->n; i++) {
 		p = VEC_ADD(&a.keys);
@@ -424,19 +426,33 @@ START_TEST(rotation_stops_at_a_silent_member_and_goes_on_later)
 	ck_assert_ptr_nonnull(strstr(b.error, "node3: it does not answer"));
 	ck_assert_uint_eq(r.n, 1);
 	rotate(&b, &r, "use");
-	ck_assert_str_eq(r.log, " list install list use");
+	ck_assert_str_eq(r.log, " list install list use list use list use");
 	ck_assert_ptr_nonnull(strstr(b.error, "stopped at the use step: "
 	    "dc1 (LAN): 2/3 nodes reported success, node3: it does not "
 	    "answer; the old"));
 	ck_assert_uint_eq(r.n, 2);
-	strcpy(key, r.key[0]);
+	strcpy(key, r.key[1]);
 	rotate(&b, &r, NULL);
 	ck_assert_str_eq(r.log, " list install list use list remove list "
 	    "remove list");
 	ck_assert_int_eq(b.status, CALL_OK);
 	ck_assert_uint_eq(r.n, 1);
-	/* The silent member has received that key. */
+	/* The silent member may have received that key. */
 	ck_assert_str_ne(r.key[0], key);
+	bench_free(&b);
+}
+END_TEST
+
+START_TEST(rotation_repeats_an_operation_that_a_member_missed)
+{
+	struct ring	 r = { .key = { "old" }, .n = 1, .fail_once = true };
+	struct bench	 b;
+
+	bench_init(&b, 0);
+	rotate(&b, &r, "use");
+	ck_assert_int_eq(b.status, CALL_OK);
+	ck_assert_str_eq(r.log, " list install list use list use list remove "
+	    "list");
 	bench_free(&b);
 }
 END_TEST
@@ -465,9 +481,13 @@ on_sent_on(const struct msg_call *m, const uint8_t *p, size_t len,
 	(void)p;
 	(void)len;
 	(void)timeout_ms;
-	ck_assert_str_eq(m->method, "Internal.KeyringRotate");
-	ck_assert_uint_eq(m->target, CALL_SERVER);
-	ck_assert_str_eq(m->server, l->name);
+	if (l->name == NULL)
+		ck_assert_uint_eq(m->target, CALL_HERE);
+	else {
+		ck_assert_str_eq(m->method, "Internal.KeyringRotate");
+		ck_assert_uint_eq(m->target, CALL_SERVER);
+		ck_assert_str_eq(m->server, l->name);
+	}
 	l->fn = fn;
 	l->arg = fn_arg;
 	ev_stop(l->b->ev);
@@ -493,8 +513,11 @@ START_TEST(rotation_is_for_the_leader)
 	b.answers = 0;
 	l.name = NULL;
 	(void)call(&b, "Internal.KeyringRotate", &keyring_request_schema, &q);
-	while (b.answers == 0)
+	for (l.fn = NULL; l.fn == NULL;)
 		unit_await(b.ev);
+	/* It waits for as long as the server holds a read. */
+	ck_assert_int_eq(b.answers, 0);
+	l.fn(CALL_ERROR, "No cluster leader", NULL, 0, l.arg);
 	ck_assert_str_eq(b.error, "No cluster leader");
 	ck_assert_int_eq(b.asked, 0);
 	bench_free(&b);
@@ -949,6 +972,7 @@ UNIT_MAIN("catalogd_gossip", asks_the_wan_pool_and_then_the_lan,
     what_is_done_with_keys_is_reported_but_no_key,
     rotation_removes_the_old_key_when_all_use_the_new,
     rotation_stops_at_a_silent_member_and_goes_on_later,
+    rotation_repeats_an_operation_that_a_member_missed,
     rotation_is_for_the_leader,
     asks_the_lan_alone_without_a_wan_pool_or_when_told,
     one_pools_error_does_not_keep_the_other_from_being_asked,

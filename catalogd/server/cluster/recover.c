@@ -45,10 +45,10 @@ what_is_left(struct server *srv, const struct replica_server *s)
 
 /*
  * Writes what would become of each server.  NULL, or why this server must not
- * go on alone.
+ * go on alone.  *passing is set if that reason should end soon.
  */
 static const char *
-recovery_plan(struct server *srv, struct wbuf *w)
+recovery_plan(struct server *srv, struct wbuf *w, bool *passing)
 {
 	static const char *const fate[] = {
 		[SELF] = "this server: continues as the only server",
@@ -79,8 +79,11 @@ recovery_plan(struct server *srv, struct wbuf *w)
 		    membership_is_read_replica(srv, &s[i]) ? "read replica" :
 		    "non-voter", fate[lost]);
 	}
-	if (replica_leader(srv->replica, &leader))
+	if (replica_leader(srv->replica, &leader)) {
+		/* A leader without a quorum steps down after a timeout. */
+		*passing = there <= voters / 2;
 		return "the cluster has a leader";
+	}
 	if (there > voters / 2)
 		return "a quorum of the servers is alive";
 	if (ahead)
@@ -156,12 +159,15 @@ agent_raft_recover_read(struct server *srv, const void *arg,
 	struct raft_recover_answer a = { 0 };
 	const char *why;
 	struct wbuf w;
+	bool passing = false;
 
 	(void)meta;
 	wb_init(&w, 0);
-	why = recovery_plan(srv, &w);
+	why = recovery_plan(srv, &w, &passing);
 	a.plan = wb_detach_str(&w);
-	if (why != NULL)
+	if (passing)
+		r->later = "recovery refused: the cluster has a leader";
+	else if (why != NULL)
 		reply_error(r, "recovery refused: %s\n%s", why, a.plan);
 	else if (req->doit)
 		a.begun = recovery_begin(srv, a.plan, r);

@@ -29,6 +29,7 @@
 #include "catalogd/server/core/state.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
+#include "common/codec/msgpack.h"
 #include "common/types/errors.h"
 
 #define RETRY_FRACTION 16	/* pause: this part of the hold time */
@@ -180,6 +181,68 @@ forward_give_up(struct server_call *c)
 	call_move(c, CALL_QUEUED);
 }
 
+void
+forward_put_token(const uint8_t *body, size_t len, const char *token,
+    struct wbuf *w)
+{
+	struct rbuf	 r;
+	const uint8_t	*key, *from;
+	size_t		 n, left, keylen, head;
+	uint16_t	 kept = 1;
+
+	rb_init(&r, body, len);
+	n = mp_get_map(&r);
+	/* No request has so many fields. */
+	if (n >= UINT16_MAX) {
+		wb_bytes(w, body, len);
+		return;
+	}
+	head = mp_map_open(w, (uint16_t)(n + 1));
+	mp_str(w, "Token");
+	mp_str(w, token);
+	for (left = n; left > 0 && rb_ok(&r); left--) {
+		from = r.p;
+		key = mp_get_raw(&r, &keylen);
+		mp_skip(&r);
+		if (key == NULL || (keylen == 5 &&
+		    memcmp(key, "Token", 5) == 0))
+			continue;
+		wb_bytes(w, from, (size_t)(r.p - from));
+		kept++;
+	}
+	mp_map_close(w, head, (uint16_t)(n + 1), kept);
+}
+
+/*
+ * Root's call reaches the leader with a management token from this server's
+ * tables.  A server that has just started has none until it has applied its
+ * log, so the call may have arrived without it.  Returns false if the call must
+ * wait for the token.
+ */
+static bool
+add_admin_token(struct server_call *c)
+{
+	struct server *srv = c->srv;
+	const char *secret;
+	struct wbuf w;
+
+	if (!c->admin || srv->rights == NULL || !rights_enabled(srv->rights) ||
+	    c->method->right == METHOD_ANYBODY)
+		return true;
+	secret = rights_admin_secret(srv->rights);
+	if (str_empty(secret))
+		return c->expired || replica_current(srv->replica);
+	if (strcmp(secret, str_or(c->head.token, "")) == 0)
+		return true;
+	wb_init(&w, 0);
+	forward_put_token(c->body, c->len, secret, &w);
+	free(c->body);
+	c->body = (uint8_t *)xmemdup_str(w.p, w.len);
+	c->len = w.len;
+	wb_free(&w);
+	return true;
+}
+
 bool
 forward_call(struct server_call *c)
 {
@@ -200,7 +263,8 @@ forward_call(struct server_call *c)
 		call_fail(c, ERR_NO_LEADER);
 		return true;
 	}
-	if (!known || (m = membership_find_member(srv, &leader)) == NULL)
+	if (!known || (m = membership_find_member(srv, &leader)) == NULL ||
+	    !add_admin_token(c))
 		return false;
 	/* With each new leader, a blocking query gets a new hold time. */
 	if (leader.id != c->forward_to)

@@ -6,13 +6,21 @@
 #define CATALOGD_SERVER_CORE_FORWARD_H
 
 #include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
 
 struct server;
 struct server_call;
+struct wbuf;
+
+/* Appends the request to the buffer, with this token in place of its own. */
+void forward_put_token(const uint8_t *body, size_t len, const char *token,
+    struct wbuf *);
 
 /*
  * Sends the call to the leader.  Returns false and leaves the call unchanged
- * if no other server is known as the leader.  A call that another server has
+ * if no other server is known as the leader, or if it is root's call and this
+ * server has yet to load the token for it.  A call that another server has
  * forwarded is failed and freed instead of being sent.
  */
 bool forward_call(struct server_call *);

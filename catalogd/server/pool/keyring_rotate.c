@@ -8,7 +8,9 @@
  * What is next follows from the last look alone: an old key goes only when
  * every member has the new one and encrypts with it.
  *
- * Failures: a member that refuses, is silent or has failed ends it, by name.
+ * Failures: after a member has refused, been silent or failed, it looks again,
+ * because queries and responses can be lost.  The third failure ends it, and
+ * the error names the member.
  * By then both keys are wherever one of them is in use, so all go on to hear
  * each other.  A scheduled retry continues with the same key.  An operator's
  * rotation always makes a new one, because a member that has since been
@@ -30,6 +32,7 @@
 
 #define KEY_BYTES	32
 #define CHANGES_MAX	64	/* more do not settle: somebody adds keys */
+#define FAILURES_MAX	3	/* operations that some member has missed */
 #define FORWARD_MS	290000	/* a little less than apid waits */
 #define LOOK_MS		60000	/* at the clock, which may be set */
 #define AGAIN_MS	600000	/* after a failure */
@@ -42,7 +45,7 @@ struct rotation {
 	char			*key;		/* NULL: none is half done */
 	char			*token;
 	char			*by;	/* who wants it, for the history */
-	unsigned		 nchanges;
+	unsigned		 nchanges, nfailures;
 
 	struct ev_timer		*clock;
 	int64_t			 every_ns, looked_ns;
@@ -259,9 +262,9 @@ on_operation(enum call_status status, const char *error, const uint8_t *body,
 	for (i = 0; i < a.responses.n; i++)
 		put_error(&a.responses.item[i], &w);
 	why = wb_detach_str(&w);
-	if (!str_empty(why))
+	if (!str_empty(why) && ++r->nfailures == FAILURES_MAX)
 		stopped(r, why);
-	else if (strcmp(r->operation, "list") == 0)
+	else if (str_empty(why) && strcmp(r->operation, "list") == 0)
 		looked(r, &a, body, len);
 	else
 		operate(r, "list", NULL);
@@ -285,7 +288,7 @@ begin(struct rotation *r, const char *token, const char *by, bool by_clock)
 	}
 	str_set(&r->token, token);
 	str_set(&r->by, by);
-	r->nchanges = 0;
+	r->nchanges = r->nfailures = 0;
 	r->by_clock = by_clock;
 	operate(r, "list", NULL);
 }
@@ -361,11 +364,46 @@ leader_of(const struct gossip *g)
 	return g->remote.leader == NULL ? "" : g->remote.leader(g->remote.arg);
 }
 
+static void
+on_leader(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct gossip_call	*c = arg;
+
+	(void)status;
+	(void)error;
+	(void)body;
+	(void)len;
+	c->sent_on = NULL;
+	/* A server that was starting has loaded root's token by now. */
+	if (c->admin && !str_empty(gossip_admin_token(c)))
+		str_set(&c->keyring.token, gossip_admin_token(c));
+	gossip_run(c);
+}
+
+/* Waits for a leader with a read, which is held while there is none. */
+static void
+await_leader(struct gossip_call *c)
+{
+	struct dc_request	 q = { 0 };
+	struct msg_call		 m = { .target = CALL_HERE, .flags = CALL_ADMIN };
+	struct wbuf		 w;
+
+	m.method = (char[]){ "Operator.RaftGetConfiguration" };
+	q.datacenter = (char *)(uintptr_t)datacenters_own(c->g->dcs);
+	wb_init(&w, 0);
+	schema_encode(&dc_request_schema, &q, &w);
+	c->sent_on = c->g->remote.call(&m, w.p, w.len, FORWARD_MS, on_leader, c,
+	    c->g->remote.arg);
+	wb_free(&w);
+}
+
 static bool
 rotate_run(struct gossip_call *c)
 {
 	const char	*leader = leader_of(c->g);
 	char		*dc;
+	bool		 first = c->step == STEP_START;
 
 	if (c->step == STEP_END)
 		return false;
@@ -373,6 +411,8 @@ rotate_run(struct gossip_call *c)
 	dc = home(c->g);
 	if (strcmp(dc, datacenters_own(c->g->dcs)) != 0)
 		send_on(c, dc, NULL);
+	else if (leader == NULL && first)
+		await_leader(c);
 	else if (leader == NULL || *leader != '\0')
 		send_on(c, NULL, leader);
 	else

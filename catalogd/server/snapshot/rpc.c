@@ -12,6 +12,9 @@
  * peer that stands still: closed.  A restore that was begun goes on without its
  * client.  A transfer ends when its token loses the permission.
  *
+ * Like any call, a request that needs the leader is held while there is none.
+ * On a client that knows no server yet, it waits for one for a few seconds.
+ *
  * If another server has to respond and cannot be reached, the request starts
  * again.  So does a save whose connection ends before the response, as it does
  * when gossip declares that server failed.  A restore is sent only once.
@@ -60,6 +63,8 @@
 #define INDEX_MAX	((uint64_t)1 << 62)
 #define OUT_HIGH	(256u << 10)
 #define DIALS_MAX	3		/* for one request */
+#define JOIN_PAUSE_MS	100		/* while no server is known */
+#define JOIN_PAUSES_MAX	50
 #define DIAL_TEXT_MAX	128		/* DIAL has 255 for it */
 
 enum state {
@@ -83,12 +88,14 @@ struct exchange {
 	struct peer		*host;
 	struct snapshot_request	 req;
 	char			*token;		/* if the request has none */
+	bool			 admin;		/* root's, without a token */
 	char			*author;	/* for the history, or NULL */
 	struct rights_wait	*judging;	/* X_JUDGING */
 	struct ev_timer		*recheck;	/* of the token, or NULL */
 	struct server_call	*confirm;	/* do we lead? */
 	uint32_t		 dial;
-	unsigned		 ndials;
+	unsigned		 ndials, npauses;
+	struct ev_timer		*pause;		/* before the next dial */
 	struct stream		*there;		/* to the server that has a save */
 	struct archive_in	*in;
 	size_t			 came;		/* of it, since the deadline */
@@ -141,6 +148,7 @@ exchange_drop(struct exchange *x)
 	if (x->confirm != NULL)
 		server_call_cancel(x->confirm);
 	ev_timer_free(x->recheck);
+	ev_timer_free(x->pause);
 	free(x->token);
 	stream_free(x->s);
 	stream_free(x->there);
@@ -447,74 +455,19 @@ serve_here(struct exchange *x)
 	stream_deadline(x->s, STILL_MS);
 }
 
-static void	 confirm(struct exchange *);
-
-/*
- * Lets the leader answer, which may be this server.  confirmed: it has just
- * made sure that it leads.
- */
+/* Lets the leader answer, which may be this server, unless any server may. */
 static void
-serve_leader(struct exchange *x, bool confirmed)
+serve(struct exchange *x)
 {
 	char	addr[ADDR_TEXT_MAX];
 	int	led = server_leader(x->all->server, addr, sizeof(addr));
 
-	if (led == 1 && x->req.op == SNAPSHOT_SAVE && !confirmed)
-		confirm(x);
-	else if (led == 1)
+	if (led == 1 || x->req.allow_stale)
 		serve_here(x);
 	else if (led == 0)
 		dial(x, addr);
 	else
 		refuse(x, ERR_NO_LEADER);
-}
-
-static void
-on_confirmed(enum call_status status, const char *error, const uint8_t *p,
-    size_t len, void *arg)
-{
-	struct exchange	*x = arg;
-
-	(void)p;
-	(void)len;
-	x->confirm = NULL;
-	stream_resume(x->s);
-	if (status == CALL_OK)
-		serve_leader(x, true);
-	else
-		refuse(x, str_or(error, ERR_NO_LEADER));
-}
-
-/*
- * A leader that was stopped for a while does not know that another leads now.
- * Any read that is not stale finds out, and the real leader answers it.
- */
-static void
-confirm(struct exchange *x)
-{
-	struct dc_request	q = { .datacenter = x->all->dc };
-	char			method[] = "Operator.RaftGetConfiguration";
-	/* It is we who ask; the client was judged. */
-	struct msg_call		mc = { .method = method, .flags = CALL_ADMIN };
-	struct wbuf		w;
-
-	x->state = X_CONFIRMING;
-	stream_pause(x->s);
-	stream_deadline(x->s, STILL_MS);
-	wb_init(&w, 0);
-	schema_encode(&dc_request_schema, &q, &w);
-	x->confirm = server_call(x->all->server, &mc, w.p, w.len,
-	    on_confirmed, x);
-	wb_free(&w);
-}
-
-static void
-serve(struct exchange *x)
-{
-	if (x->req.op == SNAPSHOT_SAVE && x->req.allow_stale)
-		serve_here(x);
-	else
-		serve_leader(x, false);
 }
 
 /*
@@ -567,13 +520,61 @@ judge(void *arg)
 }
 
 static void
+on_confirmed(enum call_status status, const char *error, const uint8_t *p,
+    size_t len, void *arg)
+{
+	struct exchange	*x = arg;
+	struct rights	*r = x->all->rights;
+
+	(void)p;
+	(void)len;
+	x->confirm = NULL;
+	stream_resume(x->s);
+	/* A denial also comes from the leader. */
+	if (status != CALL_OK && !err_is_denial(error)) {
+		refuse(x, str_or(error, ERR_NO_LEADER));
+		return;
+	}
+	/* A server that was starting has loaded root's token by now. */
+	if (x->admin && r != NULL && !str_empty(rights_admin_secret(r)))
+		str_set(&x->req.token, rights_admin_secret(r));
+	judge(x);
+}
+
+/*
+ * Makes a read that only the leader answers, and that is held while there is
+ * none.  A leader that was stopped for a while learns that another leads now.
+ */
+static void
+confirm(struct exchange *x)
+{
+	struct dc_request	q = { .datacenter = x->all->dc };
+	char			method[] = "Operator.RaftGetConfiguration";
+	/* The response is discarded, so the client needs no permission. */
+	struct msg_call		mc = { .method = method, .flags = CALL_ADMIN };
+	struct wbuf		w;
+
+	x->state = X_CONFIRMING;
+	stream_pause(x->s);
+	stream_deadline(x->s, STILL_MS);
+	wb_init(&w, 0);
+	schema_encode(&dc_request_schema, &q, &w);
+	x->confirm = server_call(x->all->server, &mc, w.p, w.len,
+	    on_confirmed, x);
+	wb_free(&w);
+}
+
+static void
 on_request(struct exchange *x)
 {
 	const struct snapshot_request	*q = &x->req;
 	struct exchanges		*all = x->all;
 	char				 text[64];
 
-	if (str_empty(q->token) && x->token != NULL)
+	/* A request that starts again keeps the token that it has by then. */
+	if (!str_empty(q->token))
+		x->admin = false;
+	else if (x->token != NULL)
 		str_set(&x->req.token, x->token);
 	if (q->op == SNAPSHOT_RESTORE && q->allow_stale) {
 		refuse(x, "stale not allowed for restore");
@@ -593,7 +594,10 @@ on_request(struct exchange *x)
 		dial_datacenter(x, q->datacenter);
 		return;
 	}
-	judge(x);
+	if (q->allow_stale)
+		judge(x);
+	else
+		confirm(x);
 }
 
 /* Reads the request.  Returns its length; 0: more is needed; -1: it is none. */
@@ -708,7 +712,7 @@ exchanges_set_rights(struct exchanges *all, struct rights *rights)
 
 void
 exchanges_serve(struct exchanges *all, int fd, const char *from,
-    const char *token)
+    const char *token, bool admin)
 {
 	struct sockaddr_storage	 addr;
 	struct exchange		*x = xcalloc(1, sizeof(*x));
@@ -719,6 +723,7 @@ exchanges_serve(struct exchanges *all, int fd, const char *from,
 		memset(&addr, 0, sizeof(addr));
 	x->all = all;
 	str_set(&x->token, token);
+	x->admin = admin;
 	(void)snprintf(x->from, sizeof(x->from), "%s", from);
 	x->host = peer_came(all->hosts, &addr);
 	TAILQ_INSERT_TAIL(&all->list, x, entry);
@@ -733,6 +738,28 @@ exchanges_serve(struct exchanges *all, int fd, const char *from,
 	stream_on_eof(x->s, on_eof);
 	stream_limit(x->s, REQUEST_MAX);
 	stream_deadline(x->s, REQUEST_MS);
+}
+
+static void
+on_pause_end(void *arg)
+{
+	struct exchange	*x = arg;
+
+	if (x->state == X_DIALLING)
+		dial(x, "*");
+}
+
+/* Waits for a client to join.  Returns false once it has waited long enough. */
+static bool
+await_server(struct exchange *x)
+{
+	if (x->all->server != NULL || x->npauses++ >= JOIN_PAUSES_MAX)
+		return false;
+	if (x->pause == NULL)
+		x->pause = ev_timer_new(x->all->ev, on_pause_end, x);
+	ev_timer_set(x->pause, JOIN_PAUSE_MS);
+	x->ndials--;
+	return true;
 }
 
 /* Nothing has happened on the other server, so another one may be tried. */
@@ -795,7 +822,8 @@ exchanges_dialed(struct exchanges *all, uint32_t id, int fd, const char *why)
 		return;
 	}
 	if (fd == -1) {
-		dial_again(x, why);
+		if (!err_is_no_servers(why) || !await_server(x))
+			dial_again(x, why);
 		return;
 	}
 	x->there = stream_new(all->ev, fd, &server_ops, x);

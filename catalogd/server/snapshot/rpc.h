@@ -34,10 +34,11 @@ struct rights;
 void exchanges_set_rights(struct exchanges *, struct rights *);
 /*
  * Takes the descriptor; from is for logs.  token: of a request that has none;
- * NULL: it comes from the network, and has what it has.
+ * NULL: it comes from the network, and has what it has.  admin: the caller is
+ * root on this node.
  */
 void exchanges_serve(struct exchanges *, int fd, const char *from,
-    const char *token);
+    const char *token, bool admin);
 /* Answers env.dial(): a descriptor, which is taken, or -1 and why. */
 void exchanges_dialed(struct exchanges *, uint32_t id, int fd,
     const char *why);
