@@ -102,7 +102,19 @@ need_system() {
 
 # machine NODE: prints the directory that is its root.
 machine() { echo "$T/$1/root"; }
-pid1() { pgrep -P "$(cat "$T/$1/nspawn")" -x systemd; }
+
+# pid1 NODE: prints the process ID of its systemd.  pgrep reads every process of
+# the system, so the result is reused for as long as it is a child of nspawn.
+pid1() {
+	local pid parent nspawn
+	read -r nspawn <"$T/$1/nspawn" || return 1
+	if ! { read -r pid <"$T/$1/pid1" && read -r _ _ _ parent _ <"/proc/$pid/stat" &&
+	    [ "$parent" = "$nspawn" ]; } 2>/dev/null; then
+		pid=$(pgrep -P "$nspawn" -x systemd) || return 1
+		echo "$pid" >"$T/$1/pid1"
+	fi
+	echo "$pid"
+}
 
 # in_machine NODE COMMAND...: runs the command there, as root.
 in_machine() {

@@ -8,10 +8,6 @@
 PAGE=
 WORK=$T/page
 # Extended regular expressions that select commands.
-RETRIED='^(dig|getent|resolvectl|journalctl|grep|tail|cat [^<>]*$|ls |ss )'
-RETRIED+='|^systemctl (is-|status)|^(discoctl|consul) (members|status|info|why'
-RETRIED+='|checks|history|catalog|kv get|operator raft list-peers|keyring -list'
-RETRIED+='|acl [a-z-]+ (list|read))'
 UNORDERED='^(dig|getent) |^discoctl operator raft list-peers'
 FAILING='^$'
 
@@ -24,7 +20,6 @@ page() { # FILE
 	mkdir "$WORK"
 	page_tool split "$PAGE" "$WORK" || { fail "$PAGE can be parsed"; finish; }
 }
-retried() { RETRIED+="|$1"; }
 unordered() { UNORDERED+="|$1"; }
 failing() { FAILING+="|$1"; }
 varies() { printf '%s\n' "$@" >>"$WORK/varies"; }
@@ -128,11 +123,6 @@ type_in_tree() {
 	    bash -c "$PROMPT_SHELL" bash "$T/prompt" "$2"
 }
 
-is_retried() {
-	local writes=' (-X ?(PUT|POST|DELETE)|-d|--data[a-z-]*|-T) '
-	[[ $1 =~ $RETRIED ]] || [[ $1 == 'curl '* && ! $1 =~ $writes ]]
-}
-
 # try_step STEP HOST PROMPT COMMAND: runs it once; sets STATUS.
 try_step() {
 	local order=ordered
@@ -142,14 +132,17 @@ try_step() {
 	type_on "$2" "$3" "$4" >"$WORK/output" 2>&1 </dev/null
 	STATUS=$?
 	[ "$STATUS" -eq 0 ] || [[ $4 =~ $FAILING ]] || return 1
+	# Most commands print nothing, and Python is slow to start.
+	[ -s "$WORK/output" ] || [ -s "$WORK/$1.shown" ] || return 0
 	page_tool match "$1" "$WORK" $order
 }
 
 run_step() { # STEP LINE HOST PROMPT
-	local command what end=$((SECONDS + HANGS_S))
+	local command what pause=1 end=$((SECONDS + HANGS_S))
 	[ -z "${DRAFT:-}" ] || end=$((SECONDS + DRAFT))
 	touch "$WORK/$1.done"
-	command=$(page_tool typed "$1.command" "$WORK")
+	command=$(<"$WORK/$1.command")
+	[ ! -e "$WORK/$1.values" ] || command=$(page_tool typed "$1.command" "$WORK")
 	if [ "$4" = file ]; then
 		page_tool typed "$1.shown" "$WORK" >"$WORK/file"
 		check "line $2: $3 has $command" write_file "$3" "$command" <"$WORK/file"
@@ -157,8 +150,9 @@ run_step() { # STEP LINE HOST PROMPT
 	fi
 	what="line $2: $3$4 $(head -n 1 "$WORK/$1.command")"
 	until try_step "$1" "$3" "$4" "$command"; do
-		if is_retried "$command" && [ "$SECONDS" -lt "$end" ]; then
-			sleep 0.5
+		if [ -e "$WORK/$1.repeated" ] && [ "$SECONDS" -lt "$end" ]; then
+			sleep $pause
+			pause=2
 			continue
 		fi
 		fail "$what"

@@ -10,6 +10,7 @@ tests/docs/README describes the conventions.  tests/docs/lib.sh is the caller.
 
 import json
 import re
+import shlex
 import sys
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -17,7 +18,18 @@ from pathlib import Path
 PROMPT = re.compile(r"([a-z][a-z0-9-]*)([#$]) (.*)")
 HEREDOC = re.compile(r"(?<!<)<<-?\s*['\"]?(\w+)")
 DIRECTIVE = re.compile(r"<!-- (file|also on|tested by):? (.*) -->")
+REPEAT = re.compile(r"<!-- repeat (.*) -->")
 SHELLS = ("sh", "bash", "shell")
+
+# What a page may repeat: every program in the command line must match this.
+READ_ONLY = (
+    r"(podman exec \S+ |nomad alloc exec .*? -job \S+ )?("
+    r"dig|getent|journalctl|grep|head|tail|awk|jq|promtool query"
+    r"|curl(?!.* (-[a-zA-Z]*[XdTF]|--data|--json|--request|--upload|--form))"
+    r"|(discoctl|consul) (members|status|why|doctor|checks|catalog|kv get"
+    r"|operator raft list-peers|keyring -list|tls list|secure$))( .*)?")
+# The paragraph above a repeated command tells the reader to wait, or how long.
+WAITING = r"(?i)\b(wait|seconds|minute|moment)"
 
 # Values that a later command may repeat: tickets, UUIDs, keys and hashes.
 IDENTIFIERS = [
@@ -51,6 +63,7 @@ class Step:
     kind: str
     text: str
     shown: list[str] = field(default_factory=list)
+    repeated: bool = False
 
 
 def is_complete(command: str) -> bool:
@@ -101,39 +114,84 @@ def block_steps(language: str, body: list[str], first: int, section: str,
     return []
 
 
+def only_reads(command: str) -> bool:
+    """Return whether the command is a pipeline of programs that only read."""
+    words = shlex.shlex(command, posix=True, punctuation_chars=True)
+    words.whitespace_split = True
+    programs: list[list[str]] = [[]]
+    for word in words:
+        if word == "|":
+            programs.append([])
+        elif set(word) <= set(words.punctuation_chars):
+            return False
+        else:
+            programs[-1].append(word)
+    return not re.search(r"\n|`|\$\(", command) and all(
+        re.fullmatch(READ_ONLY, " ".join(p)) for p in programs)
+
+
+def mark_repeated(steps: list[Step], text: str, prose: str, line: int) -> None:
+    """Mark the commands that contain the text of a "repeat" comment."""
+    marked = [step for step in steps if text in step.text]
+    if not marked:
+        raise PageError(f'{line}: no command in the block contains "{text}"')
+    if not re.search(WAITING, prose):
+        raise PageError(f"{line}: the paragraph above a repeated command "
+                        "must tell the reader to wait")
+    for step in marked:
+        if not only_reads(step.text):
+            raise PageError(f"{step.line}: only a command that is known to "
+                            "be a read may be repeated")
+        step.repeated = True
+
+
 def parse(page: Path) -> list[Step]:
     """Return the steps of a page in their order."""
     steps: list[Step] = []
-    section, directive, words = "", "", []
+    section, prose, directive, words, repeats = "", "", "", [], []
     lines = enumerate(page.read_text().splitlines(), 1)
     for number, line in lines:
         text = line.strip()
-        comment = DIRECTIVE.fullmatch(text)
-        if comment:
+        if comment := DIRECTIVE.fullmatch(text):
             directive, words = comment[1], comment[2].split()
+        elif comment := REPEAT.fullmatch(text):
+            repeats += comment[1].split(", ")
         elif text.startswith("```"):
             indent, body = line.index("`"), []
             for _, inner in lines:
                 if inner.strip() == "```":
                     break
                 body.append(inner[indent:])
-            steps += block_steps(text[3:], body, number + 1, section,
-                                 directive, words)
-            directive, words = "", []
-        elif directive and text:
+            block = block_steps(text[3:], body, number + 1, section,
+                                directive, words)
+            for repeat in repeats:
+                mark_repeated(block, repeat, prose, number)
+            steps += block
+            prose, directive, words, repeats = "", "", [], []
+        elif (directive or repeats) and text:
             raise PageError(f"{number}: expected a block after the comment")
         elif line.startswith("#"):
-            section = line.lstrip("# ")
+            section, prose = line.lstrip("# "), ""
+        elif text:
+            prose = text
     return steps
 
 
 def split(page: Path, work: Path) -> None:
-    """Write N.command and N.shown for each step, and the index "steps"."""
+    """Write N.command and N.shown for each step, and the index "steps".
+
+    The empty file N.repeated marks a step that may be repeated, and N.values
+    one that may need real values in place of the shown ones.
+    """
     index = ""
     for n, step in enumerate(parse(page)):
         (work / f"{n}.command").write_text(step.text)
         (work / f"{n}.shown").write_text(
             "".join(line + "\n" for line in step.shown))
+        if step.repeated:
+            (work / f"{n}.repeated").touch()
+        if re.search("|".join(IDENTIFIERS), step.text) or step.kind == "file":
+            (work / f"{n}.values").touch()
         index += f"{n} {step.line} {step.host} {step.kind} {step.section}\n"
     (work / "steps").write_text(index)
     (work / "values").write_text("{}")

@@ -31,55 +31,23 @@ settled() {
 }
 machine_socket() { echo "/proc/$(pid1 "$1")/root/run/disco/disco.sock"; }
 
-# A host gets no response while its own agent restarts, which is not a failure.
-query_dns() { # NODE
-	local got
-	while [ ! -e "$T/stop" ] && [ -d "$T" ]; do
-		got=$(digq "$1" web.service.consul |
-		    grep -E 'status:|IN[[:space:]]+A[[:space:]]')
-		case $got in
-		*10.0.0.5*) echo yes >>"$T/dns.$1.seen" ;;
-		*status:*) echo "$got" >>"$T/dns.$1.missed" ;;
-		esac
-		sleep 0.5
-	done
-}
-
-# query_api NODE NAME WANTED CURL-ARGUMENT...: sends the token in the host's
-# /root/app-token once that file exists.
-query_api() {
-	local n=$1 name=$2 wanted=$3 got token
-	shift 3
-	while [ ! -e "$T/stop" ] && [ -d "$T" ]; do
-		token=$(cat "$(machine "$n")/root/app-token" 2>/dev/null)
-		got=$(on "$n" curl -s -m 60 -w ' %{http_code}' \
-		    ${token:+-H "X-Consul-Token: $token"} "$@")
-		case $got in
-		*"$wanted"*" 200") echo yes >>"$T/$name.$n.seen" ;;
-		# If the server of a request stops, the result is unknown.
-		*" 000" | *": EOF 500") ;;
-		# An agent that has just started may not have found a server yet.
-		*"No known Consul servers 500") ;;
-		*) echo "$got" >>"$T/$name.$n.missed" ;;
-		esac
-		sleep 0.5
-	done
+send_traffic() { # NODE KIND
+	on "$1" python3 -S tests/docs/traffic.py "$2" "$T/$2.$1" "$T/stop" \
+	    "$(machine "$1")/root/app-token" &
+	TRAFFIC_PIDS+=($!)
 }
 
 traffic_start() {
-	local n api=http://127.0.0.1:8500/v1
+	local n
 	for n in $AGENTS; do
 		eventually "$n resolves the service" \
 		    dns_is "$n" web.service.consul 10.0.0.5 || finish
 	done
 	for n in $AGENTS; do
-		query_dns "$n" &
-		TRAFFIC_PIDS+=($!)
-		query_api "$n" lookup '"web"' "$api/health/service/web?passing" &
-		TRAFFIC_PIDS+=($!)
+		send_traffic "$n" dns
+		send_traffic "$n" lookup
 	done
-	query_api node4 write true -X PUT -d 1 "$api/kv/app/x" &
-	TRAFFIC_PIDS+=($!)
+	send_traffic node4 write
 }
 
 never_failed() { # NODE NAME
@@ -89,10 +57,12 @@ never_failed() { # NODE NAME
 
 # traffic_stop: asserts that no request has failed since traffic_start.
 traffic_stop() {
-	local n
+	local n pid
 	sleep 5		# A request may only begin to fail after the last step.
 	touch "$T/stop"
-	wait "${TRAFFIC_PIDS[@]}"
+	for pid in "${TRAFFIC_PIDS[@]}"; do
+		wait "$pid" || fail "traffic.py runs to the end"
+	done
 	for n in $AGENTS; do
 		check "$n: DNS always had the service" never_failed "$n" dns
 		check "$n: the API always had the service" never_failed "$n" lookup
