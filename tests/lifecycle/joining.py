@@ -41,9 +41,10 @@ def _create_by_hand(cluster, count):
     first = cluster.admin()
     if count == 1:
         first.set_options("")
-    cluster.wait_for_voters()
     if cluster.kind == "acl":
+        eventually(require_leader, first)
         first.run("discoctl acl bootstrap")
+    cluster.wait_for_voters()
     for server in cluster.servers:
         give_token(cluster, server)
 
