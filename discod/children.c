@@ -218,6 +218,8 @@ send_setup(struct kid *k)
 
 	m.log_level = (char *)(uintptr_t)level;
 	m.dir = dir;
+	if (k->proc == PROC_CATALOGD && dir != NULL)
+		(void)stat(dir, &p->catalog_dir);
 	if (k->proc == PROC_CATALOGD || k->proc == PROC_GOSSIPD)
 		m.restore = p->cfg.restore;
 	m.restore_found = p->cfg.restore_found;

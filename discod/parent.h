@@ -22,6 +22,7 @@
 #define DISCOD_PARENT_H
 
 #include <sys/types.h>
+#include <sys/stat.h>
 
 #include "common/net/ev.h"
 #include "common/privsep/ipc.h"
@@ -139,7 +140,7 @@ struct parent {
 	uint64_t		 files_stamp;	/* when they were read */
 	int64_t			 cert_ends_s;	/* the earliest expiry */
 	struct address_move	 advertised;	/* where the host had it */
-	bool			 had_raft_log;
+	struct stat		 catalog_dir;	/* that catalogd was given */
 
 	/* host_files.c */
 	struct host_files	*host_files;

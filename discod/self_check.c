@@ -148,39 +148,43 @@ check_disk(const char *dir)
 		    (unsigned long long)fs.f_files);
 }
 
-/* Returns false if the file is certainly missing from the data directory. */
+/* Sets the condition, and returns true, unless path still leads to held. */
 static bool
-has_file(const struct parent *p, const char *name)
+check_lost(const struct parent *p, const char *path, const struct stat *held)
 {
-	struct stat	st;
+	struct stat	named;
 
-	return fstatat(p->data_fd, name, &st, 0) == 0 || errno != ENOENT;
+	if (stat(path, &named) == -1) {
+		if (errno != ENOENT && errno != ENOTDIR)
+			return false;
+		condition_set(CONDITION_DATA_DIR_LOST, p->cfg.data_dir,
+		    "%s does not exist.", path);
+		return true;
+	}
+	if (named.st_dev == held->st_dev && named.st_ino == held->st_ino)
+		return false;
+	condition_set(CONDITION_DATA_DIR_LOST, p->cfg.data_dir, "%s is not the "
+	    "directory that the agent opened when it started.", path);
+	return true;
 }
 
-/* The daemons keep writing to their open files, and so notice nothing. */
+/*
+ * catalogd verifies its own files, but cannot see what happens to its root
+ * directory.  A server stops acknowledging writes when it gets this condition.
+ */
 static void
-check_data_dir(struct parent *p)
+check_data_dir(const struct parent *p)
 {
-	const char	*dir = p->cfg.data_dir;
-	struct stat	 held, named;
+	struct stat	 held;
+	char		*catalog;
 
-	if (p->data_fd == -1 || fstat(p->data_fd, &held) == -1)
+	if (p->data_fd == -1 || fstat(p->data_fd, &held) == -1 ||
+	    check_lost(p, p->cfg.data_dir, &held) ||
+	    !S_ISDIR(p->catalog_dir.st_mode))
 		return;
-	if (stat(dir, &named) == -1) {
-		if (errno == ENOENT)
-			condition_set(CONDITION_DATA_DIR_LOST, dir,
-			    "%s does not exist.", dir);
-	} else if (named.st_dev != held.st_dev || named.st_ino != held.st_ino)
-		condition_set(CONDITION_DATA_DIR_LOST, dir, "%s is not the "
-		    "directory that the agent opened when it started.", dir);
-	else if (!has_file(p, "catalog"))
-		condition_set(CONDITION_DATA_DIR_LOST, dir,
-		    "%s/catalog does not exist.", dir);
-	else if (has_file(p, "catalog/raft/meta"))
-		p->had_raft_log = p->cfg.agent.server;
-	else if (p->had_raft_log)
-		condition_set(CONDITION_DATA_DIR_LOST, dir,
-		    "The Raft log in %s/catalog/raft has disappeared.", dir);
+	xasprintf(&catalog, "%s/catalog", p->cfg.data_dir);
+	(void)check_lost(p, catalog, &p->catalog_dir);
+	free(catalog);
 }
 
 static void

@@ -227,6 +227,10 @@ replica_on_disk_error(void *arg)
 	if (error == ENOSPC || error == EDQUOT)
 		log_errorx("raft: the disk is full; rejecting writes until "
 		    "space is freed");
+	else if (error == ESTALE)
+		log_errorx("raft: the log's files were removed or replaced; "
+		    "rejecting writes; do not restart this server before you "
+		    "have run \"discoctl doctor\"");
 	else if (error != 0)
 		log_errorx("raft: the disk is failing; rejecting writes until "
 		    "it works again");
@@ -234,8 +238,34 @@ replica_on_disk_error(void *arg)
 		log_info("raft: the disk is writable again; accepting writes");
 	if (!r->running)
 		return;
+	/* The others need an entry to show that they can commit without us. */
+	if (error != 0 && disk_backlog(r->disk) == 0 && !replica_alone(r)) {
+		rcore_propose_noop(r->core);
+		ev_job_set(r->turn);
+	}
 	check_disk(r);
 	replica_settle(r);
+}
+
+void
+replica_set_displaced(struct replica *r, bool displaced)
+{
+	disk_set_displaced(r->disk, displaced);
+}
+
+bool
+replica_lost_file(const struct replica *r, char *buf, size_t len)
+{
+	return disk_lost_file(r->disk, buf, len);
+}
+
+const char *
+replica_strerror(int error)
+{
+	return error != ESTALE ? writer_strerror(error) :
+	    "its files were removed or replaced; do not restart that server, "
+	    "save a backup with \"discoctl snapshot save\", and run "
+	    "\"discoctl doctor\"";
 }
 
 bool

@@ -132,8 +132,20 @@ void replica_flush(struct replica *);
  * log's last write, or WRITER_EFULL if too much is waiting for the disk.
  */
 int replica_write_error(const struct replica *);
-/* Returns the errno value of the log's last write, or 0. */
+/*
+ * Returns the errno value of the log's last write, or 0.  ESTALE means that its
+ * files were removed or replaced.
+ */
 int replica_disk_error(const struct replica *);
+/* Returns the static text for an error of these two functions. */
+const char *replica_strerror(int error);
+/* Writes the path of a removed or replaced file to buf, or returns false. */
+bool replica_lost_file(const struct replica *, char *buf, size_t len);
+/*
+ * Reports whether a directory above the log's was moved or replaced, which
+ * cannot be seen from inside a chroot.  The files then count as removed.
+ */
+void replica_set_displaced(struct replica *, bool);
 /*
  * Asks the other servers whether this one still leads.  Returns the number that
  * confirmed() will reach if it does, never from within.

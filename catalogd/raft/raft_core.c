@@ -498,6 +498,16 @@ rcore_propose(struct rcore *c, const uint8_t *p, size_t len, void *tag)
 }
 
 void
+rcore_propose_noop(struct rcore *c)
+{
+	static const uint8_t zero[8];
+
+	if (rcore_propose(c, zero, sizeof(zero), NULL) == 0)
+		c->batch.item[c->batch.head + rcore_slots_count(&c->batch) -
+		    1].type = RAFT_BARRIER;
+}
+
+void
 rcore_flush(struct rcore *c, uint64_t now)
 {
 	struct raft_entry *entries;
@@ -514,7 +524,7 @@ rcore_flush(struct rcore *c, uint64_t now)
 	entries = xcalloc(n, sizeof(*entries));
 	for (i = 0; i < n; i++) {
 		entries[i].term = raft_current_term(&c->core);
-		entries[i].type = RAFT_COMMAND;
+		entries[i].type = c->batch.item[c->batch.head + i].type;
 		entries[i].buf.base = c->batch.item[c->batch.head + i].p;
 		entries[i].buf.len = c->batch.item[c->batch.head + i].len;
 	}

@@ -122,6 +122,8 @@ void rcore_persisted(struct rcore *, uint64_t now, uint64_t index);
  * leader.
  */
 int rcore_propose(struct rcore *, const uint8_t *, size_t, void *tag);
+/* The same for an entry without content.  A follower ignores the call. */
+void rcore_propose_noop(struct rcore *);
 void rcore_flush(struct rcore *, uint64_t now);
 /*
  * Proposes a new membership, in which one server differs, and not the leader.

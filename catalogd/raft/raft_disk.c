@@ -17,6 +17,7 @@
 #include "common/net/writer.h"
 
 #define RETRY_MS	500	/* after a failed write */
+#define VERIFY_MS	1000	/* after a successful one */
 
 void
 disk_run(struct disk *d, int (*work)(void *), void (*done)(void *, int),
@@ -31,7 +32,8 @@ disk_describe(const struct disk *d, const struct disk_fault *f, int error,
     char *buf, size_t len)
 {
 	(void)snprintf(buf, len, "cannot %s %s/%s: %s", f->verb, d->shown,
-	    f->name, strerror(error));
+	    f->name, error == ESTALE ? "it was removed or replaced" :
+	    strerror(error));
 }
 
 static void
@@ -58,7 +60,7 @@ static bool
 has_work(const struct disk *d)
 {
 	return d->meta_due || d->install != NULL || !TAILQ_EMPTY(&d->frames) ||
-	    d->error != 0;
+	    d->error != 0 || d->step_due;
 }
 
 static void
@@ -69,7 +71,8 @@ step_begin(struct disk *d)
 	wb_reset(&s->meta);
 	if (d->meta_due)
 		log_meta_encode(&s->meta, &d->meta);
-	d->meta_due = s->meta_stored = false;
+	d->meta_due = d->step_due = s->meta_stored = false;
+	s->displaced = d->displaced;
 	s->install = d->install;
 	d->install = NULL;
 	if ((s->frame = TAILQ_FIRST(&d->frames)) == NULL)
@@ -86,7 +89,13 @@ step_work(void *arg)
 	struct disk	*d = arg;
 	int		 error;
 
-	if ((error = log_files_step(&d->files, &d->step)) != 0)
+	if (d->step.displaced) {
+		d->step.fault = (struct disk_fault){ .verb = "find" };
+		return ESTALE;
+	}
+	error = log_files_verify(&d->files, d->dir) ?
+	    log_files_step(&d->files, &d->step) : ESTALE;
+	if (error != 0)
 		d->step.fault = d->files.fault;
 	return error;
 }
@@ -117,6 +126,7 @@ step_end(struct disk *d, int error)
 
 	d->error = error;
 	if (error != 0) {
+		d->fault = d->step.fault;
 		step_requeue(d);
 		return 0;
 	}
@@ -145,11 +155,20 @@ step_start(void *arg)
 }
 
 static void
+on_timer(void *arg)
+{
+	struct disk	*d = arg;
+
+	d->step_due = true;
+	step_start(d);
+}
+
+static void
 log_fault(const struct disk *d)
 {
 	char	text[512];
 
-	disk_describe(d, &d->step.fault, d->error, text, sizeof(text));
+	disk_describe(d, &d->fault, d->error, text, sizeof(text));
 	log_errorx("raft: %s", text);
 }
 
@@ -170,9 +189,8 @@ on_step(void *arg, int error)
 	/* The disk works on the next step while the callbacks run. */
 	if (error == 0)
 		step_start(d);
-	else if (!d->stopped)
-		ev_timer_set(d->retry, RETRY_MS);
 	if (!d->stopped) {
+		ev_timer_set(d->timer, error != 0 ? RETRY_MS : VERIFY_MS);
 		if (meta_stored)
 			d->ops.meta_stored(d->ops.arg);
 		if (changed)
@@ -248,6 +266,15 @@ disk_queue_install(struct disk *d, struct snapshot_job *j)
 	step_start(d);
 }
 
+void
+disk_set_displaced(struct disk *d, bool displaced)
+{
+	if (displaced == d->displaced)
+		return;
+	d->displaced = displaced;
+	on_timer(d);
+}
+
 /* ---- start and stop ---- */
 
 int
@@ -261,7 +288,7 @@ disk_sync(struct disk *d, char *err, size_t errlen)
 	} while (d->error == 0 && has_work(d));
 	if (d->error == 0)
 		return 0;
-	disk_describe(d, &d->step.fault, d->error, err, errlen);
+	disk_describe(d, &d->fault, d->error, err, errlen);
 	errno = d->error;
 	return -1;
 }
@@ -274,7 +301,8 @@ disk_start(struct disk *d, struct ev *ev, const struct disk_ops *ops)
 	if (disk_in_memory(d))
 		return;
 	d->writer = writer_new(ev, SIZE_MAX);
-	d->retry = ev_timer_new(ev, step_start, d);
+	d->timer = ev_timer_new(ev, on_timer, d);
+	ev_timer_set(d->timer, VERIFY_MS);
 	step_start(d);
 }
 
@@ -283,7 +311,7 @@ static void
 drain(struct disk *d)
 {
 	d->stopped = true;
-	ev_timer_stop(d->retry);
+	ev_timer_stop(d->timer);
 	step_start(d);
 	(void)writer_wait(d->writer, 0);
 }
@@ -321,7 +349,7 @@ disk_close(struct disk *d)
 		writer_free(d->writer);
 	}
 	log_files_close_segment(&d->files);
-	ev_timer_free(d->retry);
+	ev_timer_free(d->timer);
 	drop_frames(d);
 	disk_snapshot_free(d->snap);
 	disk_snapshot_free(d->install);
@@ -342,6 +370,16 @@ int
 disk_error(const struct disk *d)
 {
 	return d->error;
+}
+
+bool
+disk_lost_file(const struct disk *d, char *buf, size_t len)
+{
+	if (d->error != ESTALE || d->displaced)
+		return false;
+	(void)snprintf(buf, len, "%s%s%s", d->shown,
+	    d->fault.name[0] != '\0' ? "/" : "", d->fault.name);
+	return true;
 }
 
 size_t

@@ -9,6 +9,10 @@
  * After a failed write or sync, the log is cut back to its last synced record,
  * and the data is written again from memory until that succeeds.
  *
+ * Before each write, and every second without one, the writer verifies that the
+ * files are still in place.  If they are not, it writes nothing, and the error
+ * is ESTALE until they are back.
+ *
  * Without a directory, metadata is discarded and nothing else may be written.
  */
 #ifndef CATALOGD_RAFT_DISK_H
@@ -96,6 +100,9 @@ void disk_meta_write(struct disk *, const struct log_meta *);
 /* Queues consecutive entries, which replace all from the first one's index. */
 void disk_append(struct disk *, const struct log_entry *, size_t n);
 
+/* While this is set, the files count as removed. */
+void disk_set_displaced(struct disk *, bool);
+
 /* ---- snapshots; only one may be in progress ---- */
 
 /*
@@ -137,6 +144,11 @@ void disk_reader_free(struct disk_reader *);
 
 /* Returns the errno value of the log's last write, or 0 if it succeeded. */
 int disk_error(const struct disk *);
+/*
+ * If disk_error() is ESTALE because of a file or the directory itself, writes
+ * its path to buf and returns true.
+ */
+bool disk_lost_file(const struct disk *, char *buf, size_t len);
 /* Returns the bytes of entries that are queued and not yet durable. */
 size_t disk_backlog(const struct disk *);
 /* Returns the bytes of log that no snapshot covered at start, or came since. */

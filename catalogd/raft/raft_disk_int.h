@@ -6,6 +6,7 @@
  *	raft_disk_snapshot.c	has snapshots written
  *	raft_disk_read.c	reads snapshots for other servers
  *	raft_disk_write.c	the blocking operations on the log
+ *	raft_disk_verify.c	notices files that were removed or replaced
  *
  * There is no lock.  struct log_files belongs to the writer's thread, and a job
  * belongs to it from writer_run() until its callback.
@@ -46,6 +47,9 @@ struct disk_fault {
 struct log_files {
 	int		 dirfd;		/* constant; -1 in memory */
 	char		*meta_path;
+	bool		 has_meta;
+	char		 snapshot[DISK_NAME_MAX];	/* the newest, or "" */
+	uint64_t	 snapshot_size;
 	struct segment	*seg;
 	size_t		 nseg;
 	int		 segfd;		/* of the last segment, or -1 */
@@ -85,6 +89,7 @@ struct log_step {
 	struct snapshot_job	*install;
 	struct frame_job	*frame;
 	bool			 meta_stored;	/* even if a later part failed */
+	bool			 displaced;	/* so nothing is written */
 	struct disk_fault	 fault;
 };
 
@@ -110,7 +115,10 @@ struct disk {
 	struct log_step	 step;
 	bool		 stepping;	/* the writer has the step */
 	int		 error;		/* of the last step */
-	struct ev_timer	*retry;
+	struct disk_fault fault;	/* that goes with the error */
+	struct ev_timer	*timer;		/* starts a step after a pause */
+	bool		 step_due;	/* even if it has nothing to write */
+	bool		 displaced;	/* see disk_set_displaced() */
 
 	struct snapshot_job *snap;	/* being written, or staged */
 	size_t		 nreaders;
@@ -129,6 +137,12 @@ void disk_queue_install(struct disk *, struct snapshot_job *);
 /* Writes "cannot VERB DIRECTORY/NAME: REASON" to buf. */
 void disk_describe(const struct disk *, const struct disk_fault *, int error,
     char *buf, size_t len);
+
+/*
+ * raft_disk_verify.c.  Blocks.  Returns false if a start would not find a file
+ * as it was written, after it has set the fault of the struct log_files.
+ */
+bool log_files_verify(struct log_files *, const char *dir);
 
 /* raft_disk_snapshot.c */
 void disk_snapshot_free(struct snapshot_job *);

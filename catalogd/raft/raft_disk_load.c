@@ -132,7 +132,7 @@ load_meta(struct loader *l)
 			    l->errlen);
 		return 0;
 	}
-	f->has_meta = true;
+	f->has_meta = l->d->files.has_meta = true;
 	if (log_meta_decode((uint8_t *)p, len, &f->meta) == -1) {
 		free(p);
 		return damaged(l->d, "meta", 0, "the file is corrupt",
@@ -150,12 +150,12 @@ static int
 load_snapshot(struct loader *l)
 {
 	struct disk_found *f = l->found;
-	char name[64];
+	char *name = l->d->files.snapshot;
 	size_t len;
 
 	if (l->snap_index == 0)
 		return 0;
-	disk_snapshot_name(name, sizeof(name), l->snap_index, l->snap_term);
+	disk_snapshot_name(name, DISK_NAME_MAX, l->snap_index, l->snap_term);
 	f->snapshot_file = disk_read(l->d, name, SNAPSHOT_READ_MAX, &len);
 	if (f->snapshot_file == NULL)
 		return failed(l->d, name, l->err, l->errlen);
@@ -164,6 +164,7 @@ load_snapshot(struct loader *l)
 		return damaged(l->d, name, 0, "the file is corrupt", l->err,
 		    l->errlen);
 	f->has_snapshot = true;
+	l->d->files.snapshot_size = len;
 	return 0;
 }
 

@@ -123,7 +123,7 @@ segment_open(struct log_files *f)
 	if (f->segfd != -1)
 		return 0;
 	disk_segment_name(name, sizeof(name), last_segment(f)->first);
-	f->segfd = openat(f->dirfd, name, O_WRONLY | O_CLOEXEC);
+	f->segfd = openat(f->dirfd, name, O_RDWR | O_CLOEXEC);
 	return f->segfd == -1 ? fault(f, "open", name) : 0;
 }
 
@@ -173,7 +173,7 @@ segment_new(struct log_files *f, uint64_t first)
 	log_files_close_segment(f);
 	disk_segment_name(name, sizeof(name), first);
 	f->segfd = openat(f->dirfd, name,
-	    O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	    O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (f->segfd == -1)
 		return fault(f, "create", name);
 	f->seg = xreallocarray(f->seg, f->nseg + 1, sizeof(*f->seg));
@@ -338,6 +338,8 @@ log_files_publish(struct log_files *f, struct snapshot_job *j)
 			return fault(f, "rename", j->temp);
 		j->size = (uint64_t)st.st_size;
 		j->temp[0] = '\0';
+		(void)strlcpy(f->snapshot, name, sizeof(f->snapshot));
+		f->snapshot_size = j->size;
 	}
 	return sync_directory(f);
 }
@@ -413,6 +415,7 @@ log_files_step(struct log_files *f, struct log_step *s)
 	if (error == 0 && s->meta.len > 0) {
 		error = write_meta(f, s->meta.p, s->meta.len);
 		s->meta_stored = error == 0;
+		f->has_meta |= s->meta_stored;
 	}
 	if (error == 0 && s->install != NULL)
 		error = install(f, s->install);

@@ -47,6 +47,7 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/codec/msgpack.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
 #define LEAVE_MS 3000	/* how long another server may take to take over */
@@ -373,11 +374,27 @@ server_awaits_peers(const struct server *srv, size_t alive)
 	    alive < srv->agent.bootstrap_expect;
 }
 
+/* discod's finding has a subject.  One without is this server's own. */
+static bool
+is_displaced(const struct condition_report *r)
+{
+	for (size_t i = 0; i < r->conditions.n; i++) {
+		const struct condition *c = &r->conditions.item[i];
+
+		if (!str_empty(c->subject) && strcmp(str_or(c->kind, ""),
+		    condition_name(CONDITION_DATA_DIR_LOST)) == 0)
+			return true;
+	}
+	return false;
+}
+
 void
 server_set_conditions(struct server *srv, const struct condition_report *r)
 {
 	schema_clear(&condition_report_schema, &srv->conditions);
 	srv->conditions = *r;
+	if (srv->replica != NULL)
+		replica_set_displaced(srv->replica, is_displaced(r));
 }
 
 void

@@ -378,7 +378,111 @@ START_TEST(snapshot_from_elsewhere_ends_the_wait_for_space)
 }
 END_TEST
 
+/* ---- files that are lost ---- */
+
+static void
+on_stored(uint64_t index, void *arg)
+{
+	struct bench *w = arg;
+
+	w->persisted = index;
+	ev_stop(w->ev);
+}
+
+static void
+on_error_changed(void *arg)
+{
+	struct bench *w = arg;
+
+	ev_stop(w->ev);
+}
+
+static void
+append(struct bench *w, uint64_t index)
+{
+	disk_append(w->d, &(struct log_entry){ .index = index, .term = 3,
+	    .p = (const uint8_t *)"entry", .len = 5 }, 1);
+}
+
+/* Starts a disk with metadata, a snapshot and entry 6. */
+static void
+setup_files(struct bench *w)
+{
+	struct disk_ops ops = { .persisted = on_stored,
+	    .error_changed = on_error_changed, .arg = w };
+	char err[256];
+
+	setup(w);
+	disk_begin(w);
+	disk_meta_write(w->d, &(struct log_meta){ .id = 1, .term = 3 });
+	ck_assert_int_eq(disk_snapshot_sync(w->d, &elsewhere, err,
+	    sizeof(err)), 0);
+	disk_start(w->d, w->ev, &ops);
+	append(w, 6);
+	unit_await(w->ev);
+}
+
+START_TEST(nothing_is_persisted_while_a_file_is_missing)
+{
+	static const char *const names[] = { "meta", "snap-", "log-", NULL };
+	struct bench w;
+	char path[512], away[520], lost[512];
+
+	for (size_t i = 0; i < NELEM(names); i++) {
+		setup_files(&w);
+		strlcpy(path, w.dir, sizeof(path));
+		if (names[i] != NULL)
+			ck_assert_uint_eq(unit_dir_files(w.dir, names[i], path,
+			    sizeof(path)), 1);
+		snprintf(away, sizeof(away), "%s.away", path);
+		ck_assert_int_eq(rename(path, away), 0);
+		unit_await(w.ev);
+		ck_assert(disk_lost_file(w.d, lost, sizeof(lost)));
+		ck_assert_str_eq(lost, path);
+		append(&w, 7);
+		ck_assert(!unit_loop(w.ev, 600));
+		ck_assert_int_eq(rename(away, path), 0);
+		unit_await(w.ev);
+		ck_assert_int_eq(disk_error(w.d), 0);
+		ck_assert_uint_eq(w.persisted, 7);
+		disk_end(&w);
+		teardown(&w);
+	}
+}
+END_TEST
+
+START_TEST(older_copy_of_the_open_segment_is_noticed)
+{
+	struct bench w;
+	char path[512], *copy;
+	size_t len;
+	int fd;
+
+	for (int in_place = 0; in_place <= 1; in_place++) {
+		setup_files(&w);
+		unit_dir_files(w.dir, "log-", path, sizeof(path));
+		ck_assert_ptr_nonnull(copy = file_read(path, 1 << 20, &len));
+		append(&w, 7);
+		unit_await(w.ev);
+		if (!in_place)
+			ck_assert_int_eq(unlink(path), 0);
+		fd = open(path, O_WRONLY | O_CREAT, 0600);
+		ck_assert_int_eq(fd_write_all(fd, copy, len), 0);
+		close(fd);
+		append(&w, 8);
+		unit_await(w.ev);
+		ck_assert_int_eq(disk_error(w.d), ESTALE);
+		ck_assert_uint_eq(w.persisted, 7);
+		free(copy);
+		disk_end(&w);
+		teardown(&w);
+	}
+}
+END_TEST
+
 UNIT_MAIN("catalogd_raft_disk",
+    nothing_is_persisted_while_a_file_is_missing,
+    older_copy_of_the_open_segment_is_noticed,
     snapshot_gets_on_under_a_load_that_never_pauses,
     snapshot_by_another_process_ends_well_or_leaves_nothing,
     stop_while_another_process_writes_leaves_no_snapshot,

@@ -1,6 +1,8 @@
 /*
  * The polled conditions of a server.  See quorum_check.h.
  */
+#include <errno.h>
+#include <limits.h>
 #include <string.h>
 
 #include "catalogd/server/cluster/autopilot.h"
@@ -62,11 +64,16 @@ check_peers(const struct server *srv)
 void
 quorum_check(const struct server *srv)
 {
+	char	path[PATH_MAX];
 	int	error;
 
 	if (replica_in_memory(srv->replica))
 		return;
-	if ((error = replica_disk_error(srv->replica)) != 0)
+	error = replica_disk_error(srv->replica);
+	if (replica_lost_file(srv->replica, path, sizeof(path)))
+		condition_set(CONDITION_DATA_DIR_LOST, "", "%s was removed or "
+		    "replaced. The server acknowledges no writes.", path);
+	else if (error != 0 && error != ESTALE)
 		condition_set(CONDITION_RAFT_UNWRITABLE, "",
 		    "The last write failed with: %s.", strerror(error));
 	if (server_established(srv) && srv->members_known)

@@ -39,7 +39,6 @@
 #include "common/model/config_entry.h"
 #include "common/model/query_wait.h"
 #include "common/model/scope.h"
-#include "common/net/writer.h"
 #include "common/types/errors.h"
 #include "common/types/limits.h"
 
@@ -386,7 +385,7 @@ disk_accepts_writes(const struct server *srv, struct reply *r)
 		    "until space is freed (%s)", strerror(error));
 	else if (error != 0)
 		reply_error(r, "the leader cannot write its Raft log: %s",
-		    writer_strerror(error));
+		    replica_strerror(error));
 	return error == 0;
 }
 
@@ -539,7 +538,7 @@ fail_proposed(struct server *srv, int error)
 
 	(void)snprintf(text, sizeof(text), "the leader cannot write its Raft "
 	    "log: %s; this write may still be applied later",
-	    writer_strerror(error));
+	    replica_strerror(error));
 	TAILQ_FOREACH(c, &srv->list[CALL_PROPOSED], entry)
 		if ((fn = c->fn) != NULL) {
 			c->fn = NULL;
