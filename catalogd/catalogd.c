@@ -528,6 +528,17 @@ remove_file(const char *path, void *arg)
 		on_file_removed(shown, error);
 }
 
+static void
+save_file(const char *path, const char *text, void *arg)
+{
+	struct catalogd		*c = arg;
+	struct writer_file	 file = {
+		WRITER_REPLACE, path, text, strlen(text), 0600
+	};
+
+	(void)writer_change(child_writer(c->child), &file, NULL, NULL);
+}
+
 /* 0, or -1: the suite is being stopped. */
 static int
 start_server(struct catalogd *c)
@@ -556,6 +567,7 @@ start_server(struct catalogd *c)
 	env.force_leave = catalogd_force_leave;
 	env.open_log = catalogd_open_log;
 	env.remove_file = remove_file;
+	env.save_file = save_file;
 	env.arg = c;
 	c->server = server_new(c->ev, &c->conf, &c->cat,
 	    str_or(child_dir(c->child), ""), &env);

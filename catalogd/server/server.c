@@ -21,6 +21,7 @@
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/claims.h"
+#include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/forward.h"
 #include "catalogd/server/core/history.h"
@@ -185,6 +186,7 @@ on_current(void *arg)
 {
 	struct server *srv = arg;
 
+	server_clock_seed(srv);
 	srv->env.names(srv->env.arg);
 	ca_changed(srv);
 	phase_changed(srv);
@@ -307,6 +309,7 @@ server_start(struct server *srv, char *err, size_t errlen)
 	if (srv->replica == NULL)
 		return -1;
 	srv->started = true;
+	server_clock_start(srv);
 	replica_stats(srv->replica, &st);
 	if (st.servers == 0 && srv->agent.read_replica)
 		log_info("raft: no log yet; this server is a read replica, and "
@@ -425,6 +428,7 @@ server_free(struct server *srv)
 	told_free(srv);
 	share_free(srv);
 	room_free(srv);
+	server_clock_free(srv);
 	ev_timer_free(srv->key_history_timer);
 	ev_timer_free(srv->life->tidy);
 	ev_timer_free(srv->life->left_timer);

@@ -60,6 +60,7 @@ struct key_history {
 	struct rule_list	 rules;
 	struct by_key		 rows;
 	size_t			 undated;	/* rows without a time */
+	int64_t			 latest;	/* no row has a later time */
 };
 
 static int
@@ -167,6 +168,8 @@ row_add(struct key_history *h, const struct key_change *c)
 	while ((same = RB_INSERT(by_key, &h->rows, row)) != NULL)
 		row_remove(h, same);
 	h->undated += row->c.at == 0;
+	if (row->c.at > h->latest)
+		h->latest = row->c.at;
 	return row;
 }
 
@@ -542,10 +545,23 @@ expire(struct key_history *h, int64_t now)
 		if (row->c.at == 0) {
 			row->c.at = now;
 			h->undated--;
+			if (now > h->latest)
+				h->latest = now;
 		}
 	TAILQ_FOREACH(rule, &h->rules, entry)
 		while ((row = row_expired(rule, now)) != NULL)
 			row_remove(h, row);
+}
+
+static void
+redate(struct key_history *h, int64_t now)
+{
+	struct change_row	*row;
+
+	RB_FOREACH(row, by_key, &h->rows)
+		if (row->c.at > now)
+			row->c.at = now;
+	h->latest = now;
 }
 
 void
@@ -574,6 +590,8 @@ apply_removal(struct key_history *h, const struct key_history_entry *e)
 		return prefix_purge(h, key);
 	else if (e->op == KEY_HISTORY_EXPIRE && e->now > 0)
 		expire(h, e->now);
+	else if (e->op == KEY_HISTORY_REDATE && e->now > 0)
+		redate(h, e->now);
 	else
 		return false;
 	return true;
@@ -630,6 +648,12 @@ store_key_history_due(const struct store *s, int64_t now)
 		if (row_expired(rule, now) != NULL)
 			return true;
 	return s->key_history->undated > 0;
+}
+
+bool
+store_key_history_after(const struct store *s, int64_t time)
+{
+	return s->key_history != NULL && s->key_history->latest > time;
 }
 
 void

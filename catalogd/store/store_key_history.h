@@ -30,7 +30,8 @@ enum key_history_op {
 	KEY_HISTORY_REMOVE_RULE = 2,	/* Key is the rule's prefix */
 	KEY_HISTORY_PURGE_KEY = 3,	/* Key */
 	KEY_HISTORY_PURGE_PREFIX = 4,	/* Key */
-	KEY_HISTORY_EXPIRE = 5		/* Now, in nanoseconds since 1970 */
+	KEY_HISTORY_EXPIRE = 5,		/* Now, in nanoseconds since 1970 */
+	KEY_HISTORY_REDATE = 6		/* Now replaces all later times */
 };
 
 #define KEY_HISTORY_ENTRY(F, T)						\
@@ -52,6 +53,8 @@ bool store_key_history_on(const struct store *);
 bool store_key_history_covers(const struct store *, const char *key);
 /* Returns true if KEY_HISTORY_EXPIRE with this time would change something. */
 bool store_key_history_due(const struct store *, int64_t now);
+/* Returns false if no row is dated after this time.  True is only a hint. */
+bool store_key_history_after(const struct store *, int64_t time);
 
 /*
  * These append to a list whose elements borrow from the store.  The caller

@@ -470,6 +470,31 @@ START_TEST(change_without_a_time_ages_from_the_next_expiry)
 }
 END_TEST
 
+START_TEST(change_from_the_future_ages_from_its_redating)
+{
+	struct fixture	f;
+
+	setup(&f);
+	set_rule(&f, "", ROOMY);
+	set(&f, "early", "1");
+	expire(&f, 900 * NS_PER_S);
+	set(&f, "k", "1");
+	expire(&f, 100 * NS_PER_S);
+	ck_assert(!store_key_history_due(f.s, 110 * NS_PER_S));
+	ck_assert(store_key_history_after(f.s, 110 * NS_PER_S));
+	submit(&f, &(struct key_history_entry){ .op = KEY_HISTORY_REDATE,
+	    .now = 110 * NS_PER_S });
+	ck_assert(!store_key_history_after(f.s, 110 * NS_PER_S));
+	ck_restored(&f);
+	expire(&f, 111 * NS_PER_S);
+	ck_assert_uint_eq(count_versions(&f, "early"), 1);
+	expire(&f, 112 * NS_PER_S);
+	ck_assert_uint_eq(count_versions(&f, "early"), 0);
+	ck_assert_uint_eq(count_versions(&f, "k"), 0);
+	teardown(&f);
+}
+END_TEST
+
 START_TEST(reserved_keys_have_no_history)
 {
 	struct fixture	f;
@@ -506,5 +531,6 @@ UNIT_MAIN("catalogd_key_history",
     tree_deletion_visits_only_the_keys_that_fit,
     rules_are_bounded_in_number_and_total_bytes,
     change_without_a_time_ages_from_the_next_expiry,
+    change_from_the_future_ages_from_its_redating,
     reserved_keys_have_no_history,
     large_value_survives_a_snapshot)

@@ -20,6 +20,7 @@
 #include "catalogd/server/acl/replicate.h"
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/audit.h"
+#include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
@@ -249,9 +250,10 @@ reap_token(const struct acl_token *t, void *arg)
 static void
 reap(struct acl_lead *l, bool local)
 {
-	struct reaping			 r = { .now_ns = ev_wall_ns() };
+	struct reaping			 r = { 0 };
 	struct acl_tokens_delete	 e;
 
+	r.now_ns = server_clock(l->srv).earliest;
 	store_each_acl_expiring(l->srv->store, local, reap_token, &r);
 	if (r.ids.n > 0) {
 		e.ids = r.ids;

@@ -17,6 +17,7 @@
 #include "catalogd/server/ca/cluster_ca.h"
 #include "catalogd/server/ca/node_cert.h"
 #include "catalogd/server/cluster/autopilot_int.h"
+#include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/reply.h"
@@ -97,7 +98,8 @@ ca_is_strange(const struct server *srv, const struct ca_now *ca)
 
 /* A root of the files that the catalog does not have becomes an old one of it. */
 static void
-add_old(const struct ca_now *ca, const char *cert, struct ca_change *e)
+add_old(const struct server *srv, const struct ca_now *ca, const char *cert,
+    struct ca_change *e)
 {
 	struct ca_root	 x;
 	char		 err[64];
@@ -112,7 +114,7 @@ add_old(const struct ca_now *ca, const char *cert, struct ca_change *e)
 			return;
 		}
 	x.active = false;
-	x.rotated = gotime_of(ev_wall_ns());
+	x.rotated = gotime_of(server_clock(srv).latest);
 	*(struct ca_root *)VEC_ADD(&e->roots) = x;
 }
 
@@ -142,7 +144,7 @@ add_own(const struct server *srv, const struct ca_now *ca,
 	free(cert);
 	for (at = srv->conf.certs.ca; (cert = next_cert(&at)) != NULL;
 	    free(cert))
-		add_old(ca, cert, e);
+		add_old(srv, ca, cert, e);
 	for (at = srv->conf.certs.ca_key; e->roots.n > n &&
 	    (cert = next_cert(&at)) != NULL; free(cert))
 		strs_add(&e->roots.item[n].intermediates, cert);

@@ -13,6 +13,7 @@
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/core/call.h"
+#include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/reply.h"
@@ -261,6 +262,7 @@ drop_roots(struct server *srv, const struct ca_now *ca)
 				    .op = (char *)(uintptr_t)"set-roots" };
 	const struct ca_root	*x;
 	struct ca_root		*kept;
+	struct clock_range	 now = server_clock(srv);
 	bool			 redated = false;
 	bool			 awaited = ca->t.roots.n > 1 &&
 				    ca_is_awaited(srv, ca);
@@ -271,7 +273,7 @@ drop_roots(struct server *srv, const struct ca_now *ca)
 	for (i = 0; i < ca->t.roots.n; i++) {
 		x = &ca->t.roots.item[i];
 		left = gotime_ns(&x->rotated) + 2 * ca->options.leaf_ns -
-		    ev_wall_ns();
+		    now.earliest;
 		if (!x->active && x->rotated.sec != 0 && left <= 0 &&
 		    !awaited) {
 			log_info("connect: removing the old root %s", x->id);
@@ -283,8 +285,8 @@ drop_roots(struct server *srv, const struct ca_now *ca)
 		*kept = *x;	/* lent */
 		/* A rotation by a clock that was ahead counts from now. */
 		if (x->rotated.sec != 0 &&
-		    gotime_ns(&x->rotated) > ev_wall_ns() + SKEW_MAX_NS) {
-			kept->rotated = gotime_of(ev_wall_ns());
+		    gotime_ns(&x->rotated) > now.latest + SKEW_MAX_NS) {
+			kept->rotated = gotime_of(now.latest);
 			redated = true;
 		}
 	}

@@ -13,6 +13,7 @@
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/ca/node_cert.h"
 #include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
@@ -67,7 +68,7 @@ rotate(struct server *srv, struct ca_now *ca, const struct ca_options *o,
 		if (strcmp(str_or(old->id, ""), e->roots.item[0].id) == 0)
 			continue;
 		if (old->active)
-			old->rotated = gotime_of(ev_wall_ns());
+			old->rotated = gotime_of(server_clock(srv).latest);
 		old->active = false;
 		*(struct ca_root *)VEC_ADD(&e->roots) = *old;
 		memset(old, 0, sizeof(*old));

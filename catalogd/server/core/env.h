@@ -73,6 +73,8 @@ struct server_env {
 	void	(*open_log)(void *arg);
 	/* Removes a file in the background.  Needed if there is a directory. */
 	void	(*remove_file)(const char *path, void *arg);
+	/* Optional.  Replaces a file in the background, and ignores errors. */
+	void	(*save_file)(const char *path, const char *text, void *arg);
 	void	*arg;
 };
 

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "catalogd/acl/rights.h"
+#include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
@@ -31,20 +32,37 @@ propose(struct server *srv, const struct history_note *n)
 	wb_free(&w);
 }
 
+/*
+ * The store drops old rows by the time of each new one, so the retention has to
+ * cover the doubt about that time.  A power of two keeps jitter out of the log.
+ */
+static int64_t
+margin_ns(const struct server *srv)
+{
+	struct clock_range now = server_clock(srv);
+	int64_t margin = 0;
+
+	while (margin < now.latest - now.earliest)
+		margin = margin * 2 + 1;
+	return margin;
+}
+
 /* How long rows are to be kept now; 0: none are to be made. */
 static int64_t
 wanted(const struct server *srv)
 {
 	struct replica_server s[2];
+	int64_t keep = srv->conf.history_retain;
 
-	if (srv->conf.history_retain <= 0)
+	if (keep <= 0)
 		return 0;
+	keep = srv->history_margin_ns > INT64_MAX - keep ? INT64_MAX :
+	    keep + srv->history_margin_ns;
 	/* Until gossip has told who is there, nobody knows how old they are. */
 	if (!srv->members_known && replica_servers(srv->replica, s,
 	    NELEM(s)) > 1)
-		return store_history_keep(srv->store);
-	return server_older(srv, HISTORY_MINOR) == NULL ?
-	    srv->conf.history_retain : 0;
+		return store_history_keep(srv->store) > 0 ? keep : 0;
+	return server_older(srv, HISTORY_MINOR) == NULL ? keep : 0;
 }
 
 void
@@ -54,6 +72,7 @@ history_review(struct server *srv)
 
 	if (!server_established(srv))
 		return;
+	srv->history_margin_ns = margin_ns(srv);
 	n.keep = wanted(srv);
 	srv->history_ms = ev_now(srv->ev) + LOOK_MS;
 	srv->history_on = n.keep > 0;
@@ -68,7 +87,8 @@ history_review(struct server *srv)
 bool
 history_recording(struct server *srv)
 {
-	if (ev_now(srv->ev) >= srv->history_ms)
+	if (ev_now(srv->ev) >= srv->history_ms ||
+	    margin_ns(srv) != srv->history_margin_ns)
 		history_review(srv);
 	return srv->history_on;
 }
@@ -113,13 +133,14 @@ history_author(const struct server *srv, const struct acl *acl,
 void
 history_stamp(struct server *srv, struct cause *o, const struct acl *acl)
 {
+	int64_t now = server_clock(srv).latest;
 	char *by;
 
 	if (!history_recording(srv) && !store_key_history_on(srv->store)) {
 		schema_clear(&cause_schema, o);
 		return;
 	}
-	o->at = ev_wall_ns();
+	o->at = now;
 	by = history_author(srv, acl, o->by);
 	free(o->by);
 	o->by = by;
@@ -133,8 +154,8 @@ history_add(struct server *srv, const char *kind, const char *to,
     const char *by)
 {
 	struct history_row r = {
-		.time = gotime_of(ev_wall_ns()), .kind = (char *)(uintptr_t)kind,
-		.node = srv->agent.node_name,
+		.time = gotime_of(server_clock(srv).latest),
+		.kind = (char *)(uintptr_t)kind, .node = srv->agent.node_name,
 		.address = srv->agent.advertise_addr,
 		.to = (char *)(uintptr_t)to, .by = (char *)(uintptr_t)by
 	};

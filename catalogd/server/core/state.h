@@ -85,6 +85,7 @@ struct server {
 	/* history.c: whether history is recorded, and when to check again. */
 	bool			 history_on;
 	uint64_t		 history_ms;
+	int64_t			 history_margin_ns; /* for a doubtful clock */
 	/* rpc/conditions.c: this node's, as discod has sent them. */
 	struct condition_report	 conditions;
 	/* rpc/key_history.c: NULL until there is a retention rule. */
@@ -95,6 +96,7 @@ struct server {
 	struct server_life	*life;		/* server.c */
 	struct watches		*watches;	/* core/blocking.c */
 	struct claims		*claims;	/* core/claims.c */
+	struct server_clock	*clock;		/* core/clock.c */
 	struct share		*share;		/* core/result_cache.c */
 	struct room		*room;		/* core/backpressure.c */
 	struct told		*told;		/* core/history_log.c */

@@ -118,6 +118,12 @@ expiry_ready(const struct server *srv, struct reply *r)
 }
 
 bool
+redate_ready(const struct server *srv)
+{
+	return peers_are_known(srv) && peers_ready(srv, REDATE_MINOR, NULL);
+}
+
+bool
 entry_fits(const struct server *srv, const struct wbuf *entry,
     struct reply *r)
 {

@@ -22,6 +22,7 @@ struct wbuf;
 #define EXPIRY_MINOR	5	/* leases, and keys with a TTL */
 #define HISTORY_MINOR	4
 #define KEY_HISTORY_MINOR 5
+#define REDATE_MINOR	6	/* KEY_HISTORY_REDATE */
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
 #define NEWER_FIELDS_MINOR 5	/* S_NEWER */
@@ -51,6 +52,8 @@ bool security_ready(const struct server *, struct reply *r);
 bool config_ready(const struct server *, struct reply *r);
 /* The same for leases, and for keys with a TTL. */
 bool expiry_ready(const struct server *, struct reply *r);
+/* The same for KEY_HISTORY_REDATE. */
+bool redate_ready(const struct server *);
 /*
  * Returns false if the entry must not be proposed, because a peer could not
  * apply it or because it is an ACL entry and ACLs are disabled.  The reason

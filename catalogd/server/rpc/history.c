@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "catalogd/server/core/blocking.h"
+#include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
@@ -38,7 +39,7 @@ history_report_write(struct server *srv, void *arg, struct wbuf *entry,
 	const struct history_report *q = arg;
 	const struct node *n = store_node(srv->store, q->node);
 	struct history_row row = {
-		.time = gotime_of(ev_wall_ns()),
+		.time = gotime_of(server_clock(srv).latest),
 		.kind = (char *)(uintptr_t)HISTORY_CONFIG, .node = q->node,
 		.address = n != NULL ? n->address : NULL,
 		.to = (char *)(uintptr_t)(q->refused ? "refused" : "reloaded"),

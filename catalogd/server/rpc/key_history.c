@@ -4,10 +4,13 @@
 #include <stdlib.h>
 
 #include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/clock.h"
+#include "catalogd/server/core/clock_trust.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/key_history.h"
 #include "catalogd/server/rpc/kv.h"
@@ -30,21 +33,37 @@ key_history_stamp(struct server *srv, struct cause *cause,
 /* ---- expiry ---- */
 
 static void
+propose_time(struct server *srv, enum key_history_op op, int64_t now)
+{
+	struct wbuf	w;
+
+	wb_init(&w, 0);
+	store_entry_key_history(&w,
+	    &(struct key_history_entry){ .op = op, .now = now });
+	server_propose(srv, &w);
+	wb_free(&w);
+}
+
+/* Rows expire in the order of the log, so one from the future blocks others. */
+static void
+expire(struct server *srv)
+{
+	struct clock_range	now = server_clock(srv);
+
+	if (store_key_history_after(srv->store, now.latest + CLOCK_STEP_NS) &&
+	    redate_ready(srv))
+		propose_time(srv, KEY_HISTORY_REDATE, now.latest);
+	if (store_key_history_due(srv->store, now.earliest))
+		propose_time(srv, KEY_HISTORY_EXPIRE, now.earliest);
+}
+
+static void
 on_expire(void *arg)
 {
-	struct server			*srv = arg;
-	struct key_history_entry	 e = {
-		.op = KEY_HISTORY_EXPIRE, .now = ev_wall_ns()
-	};
-	struct wbuf			 w;
+	struct server	*srv = arg;
 
-	if (server_established(srv) &&
-	    store_key_history_due(srv->store, e.now)) {
-		wb_init(&w, 0);
-		store_entry_key_history(&w, &e);
-		server_propose(srv, &w);
-		wb_free(&w);
-	}
+	if (server_established(srv))
+		expire(srv);
 	key_history_review(srv);
 }
 

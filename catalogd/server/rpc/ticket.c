@@ -16,6 +16,7 @@
 
 #include "catalogd/server/acl/node_token.h"
 #include "catalogd/server/core/authz.h"
+#include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
@@ -75,9 +76,9 @@ is_hash(const char *s)
 
 /* Was the ticket made while the leader's clock was far ahead? */
 static bool
-is_from_future(const struct ticket_row *t)
+is_from_future(const struct ticket_row *t, int64_t now_ns)
 {
-	return gotime_ns(&t->expires) > ev_wall_ns() + LASTS_MAX_NS + KEEP_NS;
+	return gotime_ns(&t->expires) > now_ns + LASTS_MAX_NS + KEEP_NS;
 }
 
 /* ---- rights ---- */
@@ -116,15 +117,21 @@ wrong_with(const struct ticket_row *t)
 	return NULL;
 }
 
+struct tidying {
+	struct security_change	*change;
+	struct clock_range	 now;
+};
+
 static bool
 add_old(const struct security_row *row, void *arg)
 {
-	struct security_change *c = arg;
+	const struct tidying *x = arg;
+	struct security_change *c = x->change;
 	struct ticket_row t;
 
 	if (read_row(row, &t) == 0 &&
-	    (gotime_ns(&t.expires) < ev_wall_ns() - KEEP_NS ||
-	    is_from_future(&t)) &&
+	    (gotime_ns(&t.expires) < x->now.earliest - KEEP_NS ||
+	    is_from_future(&t, x->now.latest)) &&
 	    strcmp(str_or(row->name, ""), c->ops.item[0].row.name) != 0)
 		security_change_add(c, SECURITY_TICKET, row->name, NULL, NULL);
 	schema_clear(&ticket_row_schema, &t);
@@ -136,6 +143,7 @@ make_ticket(struct server *srv, struct ticket_row *t, struct wbuf *entry,
     struct reply *r)
 {
 	struct security_change c = { 0 };
+	struct tidying x = { &c, server_clock(srv) };
 	const char *why;
 
 	if (str_empty(t->role))
@@ -152,7 +160,7 @@ make_ticket(struct server *srv, struct ticket_row *t, struct wbuf *entry,
 	t->lasts = 0;
 	security_change_add(&c, SECURITY_TICKET, t->hash, &ticket_row_schema,
 	    t);
-	store_each_security(srv->store, SECURITY_TICKET, add_old, &c);
+	store_each_security(srv->store, SECURITY_TICKET, add_old, &x);
 	write_change(srv, &c, entry);
 	log_info("ticket %.8s: created for %llu %s%s", t->hash,
 	    (unsigned long long)t->uses, t->role, t->uses > 1 ? "s" : "");
@@ -274,7 +282,7 @@ is_good(const struct ticket_row *t, const struct ticket_use *q, bool repeated,
 	if (gotime_ns(&t->expires) <= ev_wall_ns())
 		reply_error(r, "the ticket has expired; create a new one with "
 		    "\"discoctl ticket\"");
-	else if (is_from_future(t))
+	else if (is_from_future(t, ev_wall_ns()))
 		reply_error(r, "the ticket was created while the leader's "
 		    "clock was ahead; create a new one with \"discoctl "
 		    "ticket\"");

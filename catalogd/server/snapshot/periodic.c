@@ -50,6 +50,7 @@ struct snap_files {
 struct backup {
 	const struct snap_files	*files;
 	int			 dirfd;
+	char			 name[64];	/* once it is published */
 	char			 report[REPORT_MAX];
 };
 
@@ -156,14 +157,14 @@ static int
 publish(struct backup *b)
 {
 	unsigned long long	index = server_snapshot_index(b->files->server);
-	char			when[32], name[64];
+	char			when[32], *name = b->name;
 	time_t			now = (time_t)(ev_wall_ns() / NS_PER_S);
 	struct tm		tm;
 
 	if (gmtime_r(&now, &tm) == NULL ||
 	    strftime(when, sizeof(when), "%Y%m%dT%H%M%SZ", &tm) == 0)
 		(void)snprintf(when, sizeof(when), "%lld", (long long)now);
-	(void)snprintf(name, sizeof(name), "%s-%llu" SUFFIX, when, index);
+	(void)snprintf(name, sizeof(b->name), "%s-%llu" SUFFIX, when, index);
 	if (renameat(b->dirfd, TEMP, b->dirfd, name) == -1 ||
 	    fsync(b->dirfd) == -1)
 		return fail(b, name, strerror(errno));
@@ -184,21 +185,29 @@ prune_failed(struct backup *b, const char *verb, const char *name)
 	return -1;
 }
 
-/* Removes the oldest backups.  Their names start with their times. */
+/*
+ * Removes the oldest backups.  Their names start with their times.  A name that
+ * sorts after the new one is older too, because one of the clocks was wrong.
+ */
 static int
 prune(struct backup *b)
 {
 	struct dirent	**list;
-	int		  i, n, rc = 0;
+	const char	 *name;
+	int		  i, n, first = 0, rc = 0;
 
 	if ((n = scandir(b->files->dir, &list, is_ours, alphasort)) == -1)
 		return prune_failed(b, "list", "the directory");
-	for (i = 0; i < n; i++) {
-		if ((uint64_t)(n - i) > b->files->retain &&
-		    unlinkat(b->dirfd, list[i]->d_name, 0) == -1)
-			rc = prune_failed(b, "remove", list[i]->d_name);
-		free(list[i]);
+	for (i = 0; i < n; i++)
+		if (strcmp(list[i]->d_name, b->name) == 0)
+			first = i + 1;
+	for (i = 0; (uint64_t)(n - i) > b->files->retain; i++) {
+		name = list[(first + i) % n]->d_name;
+		if (unlinkat(b->dirfd, name, 0) == -1)
+			rc = prune_failed(b, "remove", name);
 	}
+	for (i = 0; i < n; i++)
+		free(list[i]);
 	free(list);
 	return rc;
 }
