@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_config_i.h"
+#include "catalogd/store/store_lock_delay.h"
 #include "catalogd/store/store_snapshot.h"
 #include "common/codec/msgpack.h"
 #include "catalogd/store/store_acl_hash.h"
@@ -647,6 +648,23 @@ load_header(struct store_load *l)
 		return;
 	l->r.last = h.last_index;
 	l->begun = true;
+	schema_clear(&snap_header_schema, &h);
+}
+
+void
+store_each_dumped_delay(const uint8_t *p, size_t len, store_delay_fn *fn,
+    void *arg)
+{
+	struct snap_header h;
+	struct rbuf r;
+
+	rb_init(&r, p, len);
+	if (schema_decode(&snap_header_schema, &r, &h) == -1)
+		return;
+	for (size_t i = 0; i < h.lock_delays.n; i++)
+		fn(str_or(h.lock_delays.item[i].key, ""),
+		    h.lock_delays.item[i].val, arg);
+	schema_clear(&snap_header_schema, &h);
 }
 
 /* Returns true if all bytes of the next record are there. */

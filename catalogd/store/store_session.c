@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
+#include "catalogd/store/store_lock_delay.h"
 #include "common/codec/msgpack.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -121,6 +122,13 @@ session_has_check(const struct session *x, const char *check_id)
 
 /* ---- ends ---- */
 
+static int64_t
+delay_of(const struct session *x)
+{
+	return x->lock_delay < LOCK_DELAY_MAX_NS ? x->lock_delay :
+	    LOCK_DELAY_MAX_NS;
+}
+
 static void
 delay_add(struct changes *ch, const char *key, int64_t ns)
 {
@@ -150,12 +158,10 @@ void
 session_end(struct store *s, uint64_t index, struct session_row *row,
     struct changes *ch)
 {
-	int64_t delay = row->s.lock_delay;
+	int64_t delay = delay_of(&row->s);
 	struct query_row *q;
 	struct kv_row *k;
 
-	if (delay > LOCK_DELAY_MAX_NS)
-		delay = LOCK_DELAY_MAX_NS;
 	while ((k = LIST_FIRST(&row->held)) != NULL) {
 		if (delay > 0)
 			delay_add(ch, k->e.key, delay);
@@ -346,6 +352,25 @@ session_link(struct store *s)
 			continue;
 		q->bound = to;
 		LIST_INSERT_HEAD(&to->bound, q, bound_entry);
+	}
+}
+
+void
+store_each_lost_lock(const struct store *old, const struct store *next,
+    store_delay_fn *fn, void *arg)
+{
+	const struct dir_entry *e;
+	struct session_row *row;
+	struct kv_row *k;
+
+	RB_FOREACH(row, session_tree,
+	    (struct session_tree *)(uintptr_t)&old->sessions) {
+		if (delay_of(&row->s) <= 0)
+			continue;
+		LIST_FOREACH(k, &row->held, held_entry)
+			if ((e = store_key(next, k->e.key)) == NULL ||
+			    strcmp(str_or(e->session, ""), k->e.session) != 0)
+				fn(k->e.key, delay_of(&row->s), arg);
 	}
 }
 

@@ -2,6 +2,7 @@
  * Writes the store as records, in the order of Consul's own snapshots.  Tables
  * that mean nothing here are written back as they came.
  */
+#include "catalogd/store/store_lock_delay.h"
 #include "catalogd/store/store_snapshot.h"
 
 #include <stdlib.h>
@@ -285,7 +286,14 @@ store_last_index(struct store *s)
 }
 
 void
-store_dump(const struct store *cs, struct wbuf *w)
+store_dump(const struct store *s, struct wbuf *w)
+{
+	store_dump_with_delays(s, &(struct intmap){ 0 }, w);
+}
+
+void
+store_dump_with_delays(const struct store *cs, const struct intmap *delays,
+    struct wbuf *w)
 {
 	struct store *s = (struct store *)(uintptr_t)cs; /* for the macros */
 	struct session_row *x;
@@ -294,6 +302,7 @@ store_dump(const struct store *cs, struct wbuf *w)
 	struct node_row *n;
 
 	h.last_index = store_last_index(s);
+	h.lock_delays = *delays;
 	schema_encode(&snap_header_schema, &h, w);
 	put_unknown(w, &s->leading);
 	RB_FOREACH(n, node_tree, &s->nodes)

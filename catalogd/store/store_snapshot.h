@@ -36,7 +36,8 @@ enum record {
 };
 
 #define SNAP_HEADER(F, T)						\
-	F(T, UINT, , last_index, "LastIndex", 0, NULL)
+	F(T, UINT, , last_index, "LastIndex", 0, NULL)			\
+	F(T, INTMAP, , lock_delays, "LockDelays", S_OPT, NULL)
 SCHEMA_DECLARE(snap_header, SNAP_HEADER)
 
 #define SNAP_INDEX(F, T)						\

@@ -6,7 +6,8 @@
  *
  * Every server keeps the delays as it applies the end of a session, so that a
  * new leader has them: they end there a little later than on the old one, never
- * earlier.
+ * earlier.  Raft snapshots carry the running delays, and a server that loads
+ * one starts them again in full, as it does when it replays the log.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +21,7 @@
 #include "catalogd/server/rpc/key_history.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/server/rpc/session.h"
+#include "catalogd/store/store_lock_delay.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
@@ -35,6 +37,7 @@ struct lock_hold {
 	RB_ENTRY(lock_hold)	 entry;
 	struct server		*srv;
 	struct ev_timer		*timer;		/* until then */
+	int64_t			 ns;		/* the whole delay */
 	char			 key[];
 };
 RB_HEAD(lock_delays, lock_hold);
@@ -135,9 +138,10 @@ on_delay_over(void *arg)
 }
 
 static void
-hold_set(struct server *srv, const struct lock_delay *d)
+hold_set(const char *key, int64_t ns, void *arg)
 {
-	struct lock_hold *h = hold_new(srv, d->key), *old;
+	struct server *srv = arg;
+	struct lock_hold *h = hold_new(srv, key), *old;
 
 	if ((old = RB_FIND(lock_delays, &srv->sessions->delays, h)) != NULL) {
 		free(h);
@@ -146,24 +150,67 @@ hold_set(struct server *srv, const struct lock_delay *d)
 		h->timer = ev_timer_new(srv->ev, on_delay_over, h);
 		RB_INSERT(lock_delays, &srv->sessions->delays, h);
 	}
-	ev_timer_set(h->timer, (uint64_t)((d->ns + NS_PER_MS - 1) /
-	    NS_PER_MS));
+	h->ns = ns;
+	ev_timer_set(h->timer, expiry_ms(ns));
+}
+
+static struct lock_hold *
+hold_find(const struct server *srv, const char *key)
+{
+	struct lock_hold *want, *h;
+
+	if (RB_EMPTY(&srv->sessions->delays))
+		return NULL;
+	want = hold_new(NULL, str_or(key, ""));
+	h = RB_FIND(lock_delays, &srv->sessions->delays, want);
+	free(want);
+	return h;
+}
+
+/*
+ * A key that has been locked again is past its delay.  Without this, a replay
+ * of the log would delay the key once more.
+ */
+static void
+hold_review(struct server *srv, const char *key)
+{
+	struct lock_hold *h = hold_find(srv, key);
+	const struct dir_entry *e;
+
+	if (h != NULL && (e = store_key(srv->store, key)) != NULL &&
+	    !str_empty(e->session))
+		hold_drop(h);
 }
 
 bool
 lock_delayed(const struct server *srv, const char *key)
 {
-	struct lock_hold *want;
-	bool held;
+	return hold_find(srv, key) != NULL;
+}
 
-	if (RB_EMPTY(&srv->sessions->delays))
-		return false;
-	want = hold_new(NULL, str_or(key, ""));
-	held = RB_FIND(lock_delays,
-	    (struct lock_delays *)(uintptr_t)&srv->sessions->delays,
-	    want) != NULL;
-	free(want);
-	return held;
+void
+lock_delays_dump(const struct server *srv, struct wbuf *w)
+{
+	struct intmap all = { 0 };
+	struct lock_hold *h;
+
+	RB_FOREACH(h, lock_delays, &srv->sessions->delays)
+		*(struct int_pair *)VEC_ADD(&all) =
+		    (struct int_pair){ h->key, h->ns };
+	store_dump_with_delays(srv->store, &all, w);
+	free(all.item);
+}
+
+void
+lock_delays_load(struct server *srv, const uint8_t *dump, size_t len)
+{
+	store_each_dumped_delay(dump, len, hold_set, srv);
+}
+
+void
+lock_delays_restore(struct server *srv, const struct store *next)
+{
+	store_each_lost_lock(srv->store, next, hold_set, srv);
 }
 
 /* ---- tombstones ---- */
@@ -275,7 +322,10 @@ session_applied(struct server *srv, uint64_t index, const struct changes *ch)
 	size_t i;
 
 	for (i = 0; i < ch->ndelays; i++)
-		hold_set(srv, &ch->delay[i]);
+		hold_set(ch->delay[i].key, ch->delay[i].ns, srv);
+	for (i = 0; i < ch->n; i++)
+		if (ch->item[i].kind == WATCH_KEY)
+			hold_review(srv, ch->item[i].name);
 	if (ch->tombstones && server_established(srv))
 		tomb_hint(srv, index);
 }

@@ -6,10 +6,13 @@
 #define CATALOGD_SERVER_RPC_SESSION_H
 
 #include <stdbool.h>
+#include <stddef.h>
 #include <stdint.h>
 
 struct changes;
 struct server;
+struct store;
+struct wbuf;
 
 void session_init(struct server *);
 void session_free(struct server *);
@@ -22,5 +25,14 @@ void session_set_established(struct server *, bool);
 void session_applied(struct server *, uint64_t index, const struct changes *);
 /* Returns true while the lock delay of the key's last holder is running. */
 bool lock_delayed(const struct server *, const char *key);
+/* Writes the store with the running delays, for a Raft snapshot. */
+void lock_delays_dump(const struct server *, struct wbuf *);
+/* Starts the delays in such a dump. */
+void lock_delays_load(struct server *, const uint8_t *, size_t);
+/*
+ * Starts a delay for each lock that a restore takes from its holder.  Call this
+ * with the restored store, before that replaces the server's.
+ */
+void lock_delays_restore(struct server *, const struct store *);
 
 #endif

@@ -199,6 +199,7 @@ part_install(struct server *srv, uint64_t index)
 	/* An archive has none: what happened here goes on. */
 	store_move_history(store, srv->store);
 	store_security_carry_over(store, srv->store);
+	lock_delays_restore(srv, store);
 	install(srv, store);
 	log_info("restored a snapshot with index %llu; new indexes continue "
 	    "from %llu", (unsigned long long)p->meta_index,
@@ -490,7 +491,7 @@ snapshot_dump(struct wbuf *w, void *arg)
 	wb_u64(w, s->part.total);
 	wb_u64(w, s->part.bytes.len);
 	wb_bytes(w, s->part.bytes.p, s->part.bytes.len);
-	store_dump(srv->store, w);
+	lock_delays_dump(srv, w);
 	store_dump_history(srv->store, w);
 }
 
@@ -533,6 +534,7 @@ snapshot_restore(uint64_t index, const uint8_t *p, size_t len,
 		s->part = part;
 		s->shift = shift;
 		install(srv, store);
+		lock_delays_load(srv, r.p, r.n);
 		return 0;
 	}
 	/* The reason is freed with the store. */
