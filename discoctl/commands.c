@@ -449,8 +449,10 @@ const struct command commands[] = {
 	  "[options] PREFIX COMMAND...",
 	  "Run a command while holding a lock",
 	  "Acquires the lock at the key prefix PREFIX, runs the command, and "
-	  "releases the lock when the command exits. If the lock is lost, the "
-	  "command receives SIGTERM, and SIGKILL 5 seconds later.",
+	  "releases the lock when the command exits. If the lock is lost or "
+	  "cannot be confirmed for 9 seconds, the command and its descendants "
+	  "receive SIGTERM, and SIGKILL 5 seconds later. DISCO_FENCING_TOKEN "
+	  "holds a number that grows with every holder.",
 	  "discoctl lock -timeout=1m locks/backup ./backup.sh\n",
 	  cmd_lock },
 	{ "watch", TASK_KEYS, CMD_HTTP | CMD_DC,

@@ -1,32 +1,38 @@
 /*
- * lock: runs a command while a lock is held.  Beside the command runs a copy of
- * this process, which renews the session and watches the lock; when it ends
- * first, the lock is lost, and the command is told to end.
+ * lock: runs a command while a lock is held.  This process acquires and
+ * releases the lock.  In between, it waits for two children:
+ *
+ *	the watcher	renews the session and confirms the lock; it exits when
+ *			the lock is lost or this process dies
+ *	the guard	reads the confirmations from a pipe, and starts and ends
+ *			the command; see lock_guard.h
  */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/descendants.h"
+#include "discoctl/cmd/lock_guard.h"
 #include "discoctl/cmd/lock_proto.h"
 
 #define WAIT_S		2	/* a signal is noticed so late */
-#define WATCH_S		5
-#define GRACE_MS	5000	/* from SIGTERM to SIGKILL */
-#define POLL_MS		50
 
 struct run {
 	struct lock	 lock;
 	bool		 child_exit_code, pass_stdin, shell, verbose;
 	int64_t		 timeout_ns;
 	uint64_t	 retries;
+	char		**argv;		/* of the command */
+	sigset_t	 mask;		/* the signals that the caller blocks */
 };
 
 static volatile sig_atomic_t	 told_to_stop;
@@ -96,20 +102,24 @@ joined(char **argv)
 }
 
 static void __attribute__((noreturn))
-exec_command(const struct run *r, char **argv)
+exec_command(uint64_t fencing_token, void *arg)
 {
+	const struct run *r = arg;
 	const char	*shell = getenv("SHELL");
-	char		*line = joined(argv);
+	char		**argv = r->argv, *line = joined(argv), *token;
 	int		 fd;
 
 	signal(SIGINT, SIG_DFL);
 	signal(SIGTERM, SIG_DFL);
 	signal(SIGHUP, SIG_DFL);
+	sigprocmask(SIG_SETMASK, &r->mask, NULL);
 	if (!r->pass_stdin && (fd = open("/dev/null", O_RDONLY)) != -1) {
 		dup2(fd, STDIN_FILENO);
 		close(fd);
 	}
 	setenv("CONSUL_LOCK_HELD", "true", 1);
+	xasprintf(&token, "%llu", (unsigned long long)fencing_token);
+	setenv("DISCO_FENCING_TOKEN", token, 1);
 	if (!r->shell)
 		execvp(argv[0], argv);
 	else {
@@ -121,14 +131,19 @@ exec_command(const struct run *r, char **argv)
 	_exit(127);
 }
 
-/* Until the lock is lost, or who took it was killed: errors are borne so many
- * times in a row. */
+/*
+ * Writes confirmations to the descriptor until the lock is lost, or more than
+ * r->retries attempts in a row have failed.
+ */
 static void __attribute__((noreturn))
-watch(struct run *r, pid_t owner)
+watch(struct run *r, pid_t owner, int out)
 {
+	struct lock_confirmation c;
 	uint64_t	 failed = 0;
 	int		 fd;
 
+	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid() != owner)
+		_exit(1);
 	/* What it cannot ask it asks again; nobody has to read that, or to wait
 	 * for more on standard output. */
 	if ((fd = open("/dev/null", O_WRONLY)) != -1) {
@@ -136,10 +151,12 @@ watch(struct run *r, pid_t owner)
 		dup2(fd, STDERR_FILENO);
 	}
 	r->lock.index = 0;
-	while (!told_to_stop && getppid() == owner) {
-		switch (lock_watch(&r->lock, WATCH_S)) {
+	for (;;) {
+		switch (lock_confirm(&r->lock, &c)) {
 		case LOCK_OURS:
 			failed = 0;
+			if (write(out, &c, sizeof(c)) != sizeof(c))
+				_exit(0);
 			break;
 		case LOCK_WAIT:
 			_exit(1);
@@ -150,45 +167,75 @@ watch(struct run *r, pid_t owner)
 			break;
 		}
 	}
-	_exit(0);
 }
 
-/* Told to end, then made to. */
+/*
+ * Starts both children.  The guard writes its result into shared memory.
+ * Returns -1 on failure, and then no command runs.
+ */
 static int
-end_command(pid_t child)
+start_children(struct run *r, struct guard_result *result, pid_t *guard,
+    pid_t *watcher)
 {
-	struct timespec	 pause = { 0, POLL_MS * 1000000 };
-	uint64_t	 start = lock_now_ms();
-	int		 status = 0;
+	pid_t	 owner = getpid();
+	int	 fds[2];
 
-	kill(child, SIGTERM);
-	while (waitpid(child, &status, WNOHANG) == 0) {
-		if (lock_now_ms() - start > GRACE_MS)
-			kill(child, SIGKILL);
-		nanosleep(&pause, NULL);
+	if (descendants_adopt() == -1 || pipe2(fds, O_CLOEXEC) == -1)
+		return -1;
+	if ((*guard = fork()) == 0) {
+		close(fds[1]);
+		*result = guard_run(fds[0], exec_command, r);
+		_exit(0);
 	}
-	return status;
+	close(fds[0]);
+	if (*guard != -1 && (*watcher = fork()) == 0)
+		watch(r, owner, fds[1]);
+	close(fds[1]);
+	return *guard == -1 || *watcher == -1 ? -1 : 0;
 }
 
-/* Its status; *lost: it was ended, for the lock is not ours any more. */
-static int
-wait_command(const struct run *r, pid_t child, pid_t watcher, bool *lost)
+/*
+ * Waits for the guard, and passes a request to stop on to it.  The signals must
+ * be blocked.  The watcher keeps the session alive until the command has ended.
+ */
+static void
+wait_guard(const sigset_t *signals, pid_t guard)
 {
-	int	 status;
-	pid_t	 pid;
+	if (told_to_stop)
+		kill(guard, SIGTERM);
+	while (waitpid(guard, NULL, WNOHANG) == 0) {
+		int	 sig = sigwaitinfo(signals, NULL);
 
-	for (;;) {
-		pid = waitpid(-1, &status, 0);
-		if (pid == child)
-			return status;
-		if (pid == watcher) {
-			*lost = true;
-			say(r, "Lock lost, killing child");
-			return end_command(child);
-		}
-		if (told_to_stop)
-			return end_command(child);
+		if (sig != -1 && sig != SIGCHLD)
+			kill(guard, SIGTERM);
 	}
+}
+
+/* Runs the command under the guard.  Returns -1 if that cannot start. */
+static int
+run_guarded(struct run *r, struct guard_result *result)
+{
+	sigset_t	 signals;
+	pid_t		 guard, watcher;
+	int		 rc;
+
+	sigemptyset(&signals);
+	sigaddset(&signals, SIGCHLD);
+	sigaddset(&signals, SIGHUP);
+	sigaddset(&signals, SIGINT);
+	sigaddset(&signals, SIGTERM);
+	signal(SIGCHLD, SIG_DFL);
+	sigprocmask(SIG_BLOCK, &signals, &r->mask);
+	if ((rc = start_children(r, result, &guard, &watcher)) == 0) {
+		wait_guard(&signals, guard);
+		kill(watcher, SIGKILL);
+		waitpid(watcher, NULL, 0);
+		/* If the guard was killed, its descendants are now ours. */
+		if (result->cause == GUARD_FAILED)
+			guard_kill_all();
+	}
+	sigprocmask(SIG_SETMASK, &r->mask, NULL);
+	return rc;
 }
 
 static void
@@ -202,40 +249,60 @@ say_status(int status)
 		    WEXITSTATUS(status));
 }
 
+/* Reports how the command has ended, and returns the exit status. */
+static int
+report(const struct run *r, const struct guard_result *result)
+{
+	if (result->cause != GUARD_FAILED && !result->started) {
+		fprintf(stderr, "The command was not started because %s.\n",
+		    result->cause == GUARD_STOPPED ? "a signal arrived" :
+		    "the lock could not be confirmed");
+		return 1;
+	}
+	if (result->cause == GUARD_EXITED || result->cause == GUARD_STOPPED) {
+		say(r, "Child terminated, releasing lock");
+		say_status(result->status);
+		return r->child_exit_code && result->status != 0 ? 2 : 0;
+	}
+	say(r, "Lock lost, killing child");
+	say_status(result->status);
+	if (result->cause == GUARD_UNCONFIRMED)
+		fprintf(stderr, "The command was ended because the servers did "
+		    "not confirm the lock for %d seconds.\n",
+		    GUARD_SILENCE_MS / 1000);
+	else if (result->cause == GUARD_LOST)
+		fprintf(stderr, "The command was ended because the lock was "
+		    "lost or could not be read.\n");
+	else
+		fprintf(stderr, "The command was ended because the process "
+		    "that supervised it has died.\n");
+	return 1;
+}
+
 /* The exit status. */
 static int
-run_command(struct run *r, char **argv)
+run_command(struct run *r)
 {
-	pid_t	 owner = getpid(), child, watcher;
-	bool	 lost = false;
-	int	 status;
+	struct guard_result	*result;
+	int			 rc = 1;
 
 	say(r, "Starting handler");
-	if ((child = fork()) == 0)
-		exec_command(r, argv);
-	if (child == -1 || (watcher = fork()) == -1) {
+	result = mmap(NULL, sizeof(*result), PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (result == MAP_FAILED || run_guarded(r, result) == -1)
 		fprintf(stderr, "Error running handler: %s\n",
 		    strerror(errno));
-		return 1;
-	}
-	if (watcher == 0)
-		watch(r, owner);
-	status = wait_command(r, child, watcher, &lost);
-	if (!lost) {
-		kill(watcher, SIGKILL);
-		waitpid(watcher, NULL, 0);
-		say(r, "Child terminated, releasing lock");
-	}
-	say_status(status);
-	if (lost)
-		return 1;
-	return r->child_exit_code && status != 0 ? 2 : 0;
+	else
+		rc = report(r, result);
+	if (result != MAP_FAILED)
+		munmap(result, sizeof(*result));
+	return rc;
 }
 
 /* ---- the command line ---- */
 
 static int
-with_lock(struct run *r, char **argv)
+with_lock(struct run *r)
 {
 	enum lock_state	 s;
 	bool		 gone;
@@ -252,7 +319,7 @@ with_lock(struct run *r, char **argv)
 	say(r, "Attempting lock acquisition");
 	s = acquire(r);
 	if (s == LOCK_OURS && !told_to_stop)
-		rc = run_command(r, argv);
+		rc = run_command(r);
 	else if (s != LOCK_FAILED)
 		fprintf(stderr, "Shutdown triggered or timeout during lock "
 		    "acquisition\n");
@@ -336,7 +403,10 @@ cmd_lock(struct ctl *c, int argc, char **argv)
 	xasprintf(&name, "Consul lock for '%s' at '%s'", line, r.lock.prefix);
 	if (str_empty(r.lock.name))
 		r.lock.name = name;
-	rc = with_lock(&r, argv + a + 1);
+	r.argv = argv + a + 1;
+	/* A lock is always read from the leader. */
+	c->target.stale = 0;
+	rc = with_lock(&r);
 	free(line);
 	free(name);
 	free(prefix);

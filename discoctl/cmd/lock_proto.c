@@ -6,6 +6,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/base/duration.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/lock_proto.h"
 
@@ -14,6 +15,8 @@
 #define SEM_FLAGS	"16210313421097356768"
 #define SESSION_TTL	"15s"
 #define RENEW_MS	5000
+#define CONFIRM_S	1
+#define SLOW_MS		2000	/* a confirmation took longer than its wait */
 #define RELEASE_TRIES	10
 #define WHAT		"Lock acquisition failed"
 
@@ -22,7 +25,7 @@ lock_now_ms(void)
 {
 	struct timespec	t;
 
-	clock_gettime(CLOCK_MONOTONIC, &t);
+	clock_gettime(LOCK_CLOCK, &t);
 	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
 }
 
@@ -83,6 +86,36 @@ delete_cas(struct lock *l, const char *key, const char *index)
 	return done;
 }
 
+/* Returns the key of a semaphore's contender, which the caller frees. */
+static char *
+contender_key(const struct lock *l, const char *session)
+{
+	char	*key;
+
+	xasprintf(&key, "%s/%s", l->prefix, session);
+	return key;
+}
+
+/* Acquires a contender's key with our session.  Returns what put() does. */
+static int
+acquire_contender(struct lock *l, const char *session, const char *value)
+{
+	char	*key = contender_key(l, session);
+	int	 rc = put(l, key, "acquire", l->session, value);
+
+	free(key);
+	return rc;
+}
+
+static void
+delete_contender(struct lock *l, const char *session)
+{
+	char	*key = contender_key(l, session);
+
+	delete_cas(l, key, NULL);
+	free(key);
+}
+
 /* The lock's key, or all below the prefix; waits for news. */
 static int
 look(struct lock *l, unsigned wait_s, struct answer *a)
@@ -134,6 +167,8 @@ lock_open(struct lock *l)
 	jw_str(jw, l->name);
 	jw_key(jw, "TTL");
 	jw_str(jw, SESSION_TTL);
+	jw_key(jw, "LockDelay");
+	jw_uint(jw, LOCK_DELAY_MS * (uint64_t)NS_PER_MS);
 	jw_end_obj(jw);
 	rc = session_op(l, "create", jw_text(jw, &len), &a);
 	jw_free(jw);
@@ -150,10 +185,13 @@ static int
 renew(struct lock *l)
 {
 	struct answer	 a;
+	int		 rc;
 
 	if (lock_now_ms() - l->renewed_ms < RENEW_MS)
 		return 0;
-	if (session_op(l, "renew", NULL, &a) != 0)
+	if ((rc = session_op(l, "renew", NULL, &a)) == 1)
+		fprintf(stderr, "%s: session %s has ended\n", WHAT, l->session);
+	if (rc != 0)
 		return -1;
 	answer_free(&a);
 	l->renewed_ms = lock_now_ms();
@@ -208,8 +246,16 @@ try_lock(struct lock *l, const struct json *e)
 struct holders {
 	const struct json	*entry;		/* of .lock, or NULL */
 	struct strs		 ids;		/* those who are alive */
+	struct strs		 dead;		/* their session has ended */
 	bool			 ours;
 };
+
+static void
+holders_clear(struct holders *h)
+{
+	strs_clear(&h->ids);
+	strs_clear(&h->dead);
+}
 
 static const struct json *
 entry_of(const struct lock *l, const struct answer *a, const char *name)
@@ -223,8 +269,7 @@ entry_of(const struct lock *l, const struct answer *a, const char *name)
 	return NULL;
 }
 
-/* The list in .lock without those whose session ended.  -1: said why it makes
- * no sense. */
+/* Reads the list in .lock.  Returns -1, with a message, if it is invalid. */
 static int
 read_holders(const struct lock *l, const struct answer *a, struct holders *h)
 {
@@ -257,8 +302,12 @@ read_holders(const struct lock *l, const struct answer *a, struct holders *h)
 	list = json_get(tree, "Holders");
 	for (id = list == NULL ? NULL : list->child; id != NULL;
 	    id = id->next) {
-		if (*text_of(entry_of(l, a, id->key), "Session") == '\0')
+		if (strcmp(text_of(entry_of(l, a, id->key), "Session"),
+		    id->key) != 0) {
+			if (uuid_valid(id->key))
+				strs_add(&h->dead, id->key);
 			continue;
+		}
 		strs_add(&h->ids, id->key);
 		h->ours = h->ours || strcmp(id->key, l->session) == 0;
 	}
@@ -286,6 +335,10 @@ write_holders(struct lock *l, const struct holders *h, bool with_us)
 		jw_key(jw, h->ids.item[i]);
 		jw_bool(jw, true);
 	}
+	for (i = 0; i < h->dead.n; i++) {
+		jw_key(jw, h->dead.item[i]);
+		jw_bool(jw, true);
+	}
 	if (with_us) {
 		jw_key(jw, l->session);
 		jw_bool(jw, true);
@@ -299,31 +352,63 @@ write_holders(struct lock *l, const struct holders *h, bool with_us)
 	return rc;
 }
 
+/* Drops the dead holders whose lock delay is over.  Returns -1 on an error. */
+static int
+drop_dead(struct lock *l, struct holders *h)
+{
+	struct strs	delayed = { 0 };
+	int		rc = 0;
+
+	for (size_t i = 0; i < h->dead.n; i++) {
+		if (rc != -1)
+			rc = acquire_contender(l, h->dead.item[i], NULL);
+		if (rc == 1)
+			delete_contender(l, h->dead.item[i]);
+		else
+			strs_add(&delayed, h->dead.item[i]);
+	}
+	strs_clear(&h->dead);
+	h->dead = delayed;
+	return rc == -1 ? -1 : 0;
+}
+
+static enum lock_state
+take_slot(struct lock *l, struct holders *h)
+{
+	int	 rc;
+
+	l->index = 0;
+	if (drop_dead(l, h) == -1)
+		return LOCK_FAILED;
+	if (h->ids.n + h->dead.n >= l->limit) {
+		sleep(1);	/* the end of a lock delay wakes no query */
+		return LOCK_WAIT;
+	}
+	if ((rc = write_holders(l, h, true)) != 1)
+		return rc == 0 ? LOCK_WAIT : LOCK_FAILED;
+	/* The index of this write is this holder's own fencing token. */
+	return acquire_contender(l, l->session, "holder") == 1 ? LOCK_OURS :
+	    LOCK_FAILED;
+}
+
 static enum lock_state
 try_semaphore(struct lock *l, const struct answer *a)
 {
 	struct holders	 h;
 	enum lock_state	 s = LOCK_WAIT;
-	char		*contender;
-	int		 rc = 1;
 
 	if (entry_of(l, a, l->session) == NULL) {
-		xasprintf(&contender, "%s/%s", l->prefix, l->session);
-		rc = put(l, contender, "acquire", l->session, NULL);
-		free(contender);
 		l->index = 0;		/* look again, with us there */
-		return rc == 1 ? LOCK_WAIT : LOCK_FAILED;
+		return acquire_contender(l, l->session, NULL) == 1 ? LOCK_WAIT :
+		    LOCK_FAILED;
 	}
 	if (read_holders(l, a, &h) == -1)
 		return LOCK_FAILED;
 	if (h.ours)
 		s = LOCK_OURS;
-	else if (h.ids.n < l->limit) {
-		rc = write_holders(l, &h, true);
-		s = rc == 1 ? LOCK_OURS : rc == 0 ? LOCK_WAIT : LOCK_FAILED;
-		l->index = 0;
-	}
-	strs_clear(&h.ids);
+	else if (h.ids.n < l->limit)
+		s = take_slot(l, &h);
+	holders_clear(&h);
 	return s;
 }
 
@@ -332,7 +417,6 @@ release_semaphore(struct lock *l)
 {
 	struct answer	 a;
 	struct holders	 h;
-	char		*contender;
 	int		 i, done = 0;
 
 	for (i = 0; i < RELEASE_TRIES && done == 0; i++) {
@@ -342,12 +426,10 @@ release_semaphore(struct lock *l)
 		done = 1;
 		if (read_holders(l, &a, &h) == 0 && h.ours)
 			done = write_holders(l, &h, false);
-		strs_clear(&h.ids);
+		holders_clear(&h);
 		answer_free(&a);
 	}
-	xasprintf(&contender, "%s/%s", l->prefix, l->session);
-	delete_cas(l, contender, NULL);
-	free(contender);
+	delete_contender(l, l->session);
 }
 
 /* ---- either ---- */
@@ -366,19 +448,32 @@ lock_try(struct lock *l, unsigned wait_s)
 }
 
 enum lock_state
-lock_watch(struct lock *l, unsigned wait_s)
+lock_confirm(struct lock *l, struct lock_confirmation *c)
 {
-	struct answer	 a;
-	struct holders	 h;
-	enum lock_state	 s = LOCK_WAIT;
+	const struct json	*held;
+	struct answer		 a;
+	struct holders		 h;
+	enum lock_state		 s = LOCK_WAIT;
+	uint64_t		 start = lock_now_ms();
 
-	if (renew(l) == -1 || look(l, wait_s, &a) == -1)
+	if (renew(l) == -1) {
+		l->index = 0;
 		return LOCK_FAILED;
+	}
+	if (lock_now_ms() - start > SLOW_MS)
+		l->index = 0;
+	c->sent_ms = lock_now_ms();
+	if (look(l, CONFIRM_S, &a) == -1)
+		return LOCK_FAILED;
+	if (lock_now_ms() - c->sent_ms > SLOW_MS)
+		l->index = 0;
+	held = l->limit == 1 ? first(&a) : entry_of(l, &a, l->session);
+	c->fencing_token = (uint64_t)number_of(held, "ModifyIndex");
 	if (l->limit == 1)
-		s = lock_state(l, first(&a));
+		s = lock_state(l, held);
 	else if (read_holders(l, &a, &h) == 0) {
 		s = h.ours ? LOCK_OURS : LOCK_WAIT;
-		strs_clear(&h.ids);
+		holders_clear(&h);
 	}
 	answer_free(&a);
 	return s;
@@ -399,9 +494,9 @@ clean_up(struct lock *l)
 	memset(&h, 0, sizeof(h));
 	e = l->limit == 1 ? first(&a) : entry_of(l, &a, ".lock");
 	if (e != NULL && *text_of(e, "Session") == '\0' && (l->limit == 1 ||
-	    (read_holders(l, &a, &h) == 0 && h.ids.n == 0)))
+	    (read_holders(l, &a, &h) == 0 && h.ids.n + h.dead.n == 0)))
 		done = delete_cas(l, l->key, text_of(e, "ModifyIndex"));
-	strs_clear(&h.ids);
+	holders_clear(&h);
 	answer_free(&a);
 	return done;
 }

@@ -1,0 +1,200 @@
+/*
+ * The guard of "discoctl lock".  See lock_guard.h.
+ */
+#include <err.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/timerfd.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/base/util.h"
+#include "discoctl/cmd/descendants.h"
+#include "discoctl/cmd/lock_guard.h"
+
+#define KILL_AGAIN_MS	50	/* for processes that were created meanwhile */
+
+struct guard {
+	int		 confirmations, signals, timer;
+	guard_exec_fn	*exec;
+	void		*arg;
+	bool		 started;
+	pid_t		 command;	/* 0 before it starts and once reaped */
+	int		 status;
+	uint64_t	 confirmed_ms;
+};
+
+/* Reaps the children that have ended.  Returns true if any are left. */
+static bool
+reap(struct guard *g)
+{
+	pid_t	pid;
+	int	status;
+
+	while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
+		if (pid == g->command) {
+			g->command = 0;
+			g->status = status;
+		}
+	return pid == 0;
+}
+
+static void
+signal_all(const struct guard *g, int sig)
+{
+	if (!descendants_signal(sig) && g->command != 0)
+		(void)kill(g->command, sig);
+}
+
+static void
+kill_all(struct guard *g)
+{
+	while (reap(g)) {
+		signal_all(g, SIGKILL);
+		(void)poll(NULL, 0, KILL_AGAIN_MS);
+	}
+}
+
+void
+guard_kill_all(void)
+{
+	kill_all(&(struct guard){ 0 });
+}
+
+/*
+ * Waits for a signal, for input on fd unless that is -1, or until the time
+ * unless that is 0.  Returns true if there is input.  A timeout of poll() would
+ * not count the time for which the machine is suspended.
+ */
+static bool
+await(const struct guard *g, int fd, uint64_t until_ms)
+{
+	struct itimerspec	at = { .it_value = {
+		.tv_sec = (time_t)(until_ms / 1000),
+		.tv_nsec = (long)(until_ms % 1000) * 1000000
+	} };
+	struct pollfd		fds[] = {
+		{ .fd = fd, .events = POLLIN },
+		{ .fd = g->signals, .events = POLLIN },
+		{ .fd = g->timer, .events = POLLIN }
+	};
+
+	if (timerfd_settime(g->timer, TFD_TIMER_ABSTIME, &at, NULL) == -1)
+		err(1, "cannot set the lock's timer");
+	return poll(fds, NELEM(fds), -1) > 0 && fds[0].revents != 0;
+}
+
+/* Consumes the pending signals.  Returns true if SIGTERM was among them. */
+static bool
+take_signals(const struct guard *g)
+{
+	struct signalfd_siginfo	info;
+	bool			stop = false;
+
+	while (read(g->signals, &info, sizeof(info)) == sizeof(info))
+		if (info.ssi_signo == SIGTERM)
+			stop = true;
+	return stop;
+}
+
+static void
+start_command(struct guard *g, uint64_t fencing_token)
+{
+	pid_t	guard = getpid();
+
+	if ((g->command = fork()) == -1)
+		err(1, "cannot start the command");
+	if (g->command == 0) {
+		if (prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 && getppid() == guard)
+			g->exec(fencing_token, g->arg);
+		_exit(127);
+	}
+	g->started = true;
+	/*
+	 * The command stays in the caller's process group and keeps its
+	 * terminal.  Stopping or killing that group must not affect the guard.
+	 */
+	(void)setsid();
+}
+
+static uint64_t
+stop_time(const struct guard *g)
+{
+	return g->confirmed_ms + GUARD_SILENCE_MS;
+}
+
+/* Runs the command until it has ended or must be ended, and returns why. */
+static enum guard_cause
+supervise(struct guard *g)
+{
+	struct lock_confirmation	c;
+	bool				input;
+
+	for (;;) {
+		input = await(g, g->confirmations,
+		    g->started ? stop_time(g) : 0);
+		if (take_signals(g))
+			return GUARD_STOPPED;
+		if (input) {
+			if (read(g->confirmations, &c, sizeof(c)) != sizeof(c))
+				return GUARD_LOST;
+			g->confirmed_ms = c.sent_ms;
+			if (!g->started && lock_now_ms() < stop_time(g))
+				start_command(g, c.fencing_token);
+		}
+		if (!g->started)
+			continue;
+		if (lock_now_ms() >= stop_time(g))
+			return GUARD_UNCONFIRMED;
+		(void)reap(g);
+		if (g->command == 0)
+			return GUARD_EXITED;
+	}
+}
+
+static void
+end_command(struct guard *g)
+{
+	uint64_t	now = lock_now_ms(), kill_ms;
+
+	/* After a suspension, little or nothing is left of the grace time. */
+	kill_ms = (now < stop_time(g) ? now : stop_time(g)) + GUARD_GRACE_MS;
+	if (now < kill_ms)
+		signal_all(g, SIGTERM);
+	while (reap(g) && lock_now_ms() < kill_ms) {
+		(void)await(g, -1, kill_ms);
+		(void)take_signals(g);
+	}
+	kill_all(g);
+}
+
+struct guard_result
+guard_run(int fd, guard_exec_fn *exec, void *arg)
+{
+	struct guard		g = { .confirmations = fd, .exec = exec,
+				    .arg = arg };
+	enum guard_cause	cause;
+	sigset_t		set;
+
+	/* "killall -KILL discoctl" must leave the guard to end the command. */
+	(void)prctl(PR_SET_NAME, "disco-guard");
+	sigfillset(&set);
+	sigprocmask(SIG_SETMASK, &set, NULL);
+	sigemptyset(&set);
+	sigaddset(&set, SIGCHLD);
+	sigaddset(&set, SIGTERM);
+	g.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	g.timer = timerfd_create(LOCK_CLOCK, TFD_CLOEXEC);
+	if (g.signals == -1 || g.timer == -1 || descendants_adopt() == -1)
+		err(1, "cannot supervise the command");
+
+	cause = supervise(&g);
+	/* A command that exits may have started a daemon on purpose. */
+	if (cause != GUARD_EXITED || WIFSIGNALED(g.status))
+		end_command(&g);
+	close(g.signals);
+	close(g.timer);
+	return (struct guard_result){ cause, g.started, g.status };
+}
