@@ -21,6 +21,8 @@ established() { on "$1" curl -sSf -m 30 -o /dev/null 'http://127.0.0.1:8500/v1/c
 catalog_has() { # NODE SERVICE PASSING
 	http "$1" "/v1/health/service/$2?passing" | jq -e "length == $3"
 }
-quiet_log() { # LOG: no error lines but of who waits for a server
-	! grep -E '\[(ERROR|ERR)\]' "$1" | grep -v 'no known servers\|No known Consul servers\|No cluster leader' | grep .
+# quiet_log LOG: has Consul written to it, but no error except while it waited for a server?
+quiet_log() {
+	[ -s "$1" ] || { echo "$1 is missing or empty"; return 1; }
+	omits '\[(ERROR|ERR)\]' grep -v 'no known servers\|No known Consul servers\|No cluster leader' "$1"
 }
