@@ -30,6 +30,7 @@ network_is_healthy() {
 	has_leader "$1" && like '.Conditions | all(.Kind | startswith("disk-"))' findings "$1"
 }
 # quick_probes NODE...: shortens the probe interval, on which many delays depend.
+# The multiplier keeps the time until a member counts as failed near its default.
 quick_probes() {
 	local n
 	for n; do

@@ -72,7 +72,7 @@ class Cluster:
         address = {f"server{i}": new_address() for i in (1, 2, 3, 4)}
         one = {"server": True, "gossip_wan": LIKE_LAN,
                "enable_script_checks": False, "retry_interval": "1s",
-               "retry_interval_wan": "1s", "node_meta": {}, "performance": {"raft_multiplier": 10}}
+               "retry_interval_wan": "1s", "node_meta": {}}
         three = {**one, "bootstrap_expect": 3, "services": [{"name": "web", "port": 80}],
                  "retry_join": [f"{address[f'server{i}']}:28301" for i in (1, 2, 3)]}
         far = {**one, "bootstrap_expect": 1, "datacenter": "dc2",
