@@ -13,6 +13,12 @@ MACHINE_PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 # What an administrator's host has besides the package's dependencies.
 MACHINE_TOOLS="bind9-dnsutils, ca-certificates, curl, iproute2, jq, nftables,
     openssl, procps, python3"
+# Units that no test needs, and that would only slow the boot down.
+MACHINE_MASKED="apt-daily.timer apt-daily-upgrade.timer dev-hugepages.mount
+    dpkg-db-backup.timer e2scrub_all.timer e2scrub_reap.service getty.target
+    sys-fs-fuse-connections.mount
+    systemd-network-generator.service systemd-update-utmp.service
+    systemd-update-utmp-runlevel.service"
 
 need debootstrap
 need systemd-nspawn systemd-container
@@ -141,8 +147,9 @@ cgroups_of() {
 
 # boot NODE: starts the machine.  After power_off it has the same disk again.
 boot() {
-	local n=$1 m group
+	local n=$1 m group unit masks=()
 	m=$(machine "$n")
+	for unit in $MACHINE_MASKED; do masks+=("systemd.mask=$unit"); done
 	if ! mountpoint -q "$m"; then
 		mkdir -p "$m" "$T/$n/up" "$T/$n/work"
 		mount -t overlay overlay \
@@ -160,7 +167,7 @@ boot() {
 		done
 		exec systemd-nspawn -q -D "$m" -M "$(ns "$n")" --hostname="$n" \
 		    --register=no --keep-unit --resolv-conf=off --console=pipe \
-		    --network-namespace-path="/run/netns/$(ns "$n")" -b
+		    --network-namespace-path="/run/netns/$(ns "$n")" -b "${masks[@]}"
 	) >>"$T/$n/console" 2>&1 </dev/null &
 	echo $! >"$T/$n/nspawn"
 	disown
