@@ -9,8 +9,8 @@
  * A call to a daemon that is down starts as PARKED.
  *
  * While rpcd restarts, and until a new agent has joined, catalogd reports that
- * it knows no servers.  Such a call was not sent, so even a write is retried, if
- * catalogd has started or a call has succeeded recently.
+ * it knows no servers.  Such a call was not sent, so even a write is retried,
+ * if catalogd has started or a call has succeeded recently.
  *
  * A read that crashes the daemon would do so on every retry.  It fails after
  * CRASHES_MAX crashes in quick succession.
@@ -54,7 +54,7 @@ struct retry {
 	TAILQ_HEAD(, retry_call) parked;
 	size_t			 nparked, parked_bytes;
 	struct ev_timer		*timer;
-	uint64_t		 served_ms;	/* catalogd's start or success */
+	uint64_t		 served_ms;	/* last start or success */
 };
 
 static void	send_call(struct retry_call *);

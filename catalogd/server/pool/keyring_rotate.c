@@ -386,9 +386,10 @@ static void
 await_leader(struct gossip_call *c)
 {
 	struct dc_request	 q = { 0 };
-	struct msg_call		 m = { .target = CALL_HERE, .flags = CALL_ADMIN };
+	struct msg_call		 m = { .flags = CALL_ADMIN };
 	struct wbuf		 w;
 
+	m.target = CALL_HERE;
 	m.method = (char[]){ "Operator.RaftGetConfiguration" };
 	q.datacenter = (char *)(uintptr_t)datacenters_own(c->g->dcs);
 	wb_init(&w, 0);
