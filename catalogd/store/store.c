@@ -1,7 +1,9 @@
 /*
  * The store's frame: its life, looking up rows, noting changes, and the
- * dispatch of log entries.
+ * encoding of log entries.
  *
+ *	store_apply.c		applying the entries of entry.def
+ *	store_tables.c		the list of all tables
  *	store_rows.c		nodes, services, checks, coordinates
  *	store_register.c	the rules of registration
  *	store_query.c		reading the catalog
@@ -29,10 +31,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/store/store_config_i.h"
-#include "catalogd/store/store_key_history.h"
-#include "catalogd/store/store_lease.h"
-#include "catalogd/store/store_security.h"
+#include "catalogd/store/store_snapshot.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
 
@@ -325,46 +324,18 @@ store_new(void)
 	return s;
 }
 
-static void
-catalog_clear(struct store *s)
-{
-	struct node_row *n;
-	struct changes ch;
-
-	memset(&ch, 0, sizeof(ch));
-	while ((n = RB_MIN(node_tree, &s->nodes)) != NULL) {
-		node_remove(s, s->applied, n, &ch);
-		changes_clear(&ch);
-	}
-}
-
 void
 store_free(struct store *s)
 {
-	struct session_row *x;
 	struct named_index *i;
-	struct query_row *q;
-	struct changes ch;
 
 	if (s == NULL)
 		return;
-	memset(&ch, 0, sizeof(ch));
-	key_history_clear(s);
-	kv_clear(s);
-	while ((q = RB_MIN(query_tree, &s->queries)) != NULL)
-		query_remove(s, s->applied, q, &ch);
-	while ((x = RB_MIN(session_tree, &s->sessions)) != NULL)
-		session_end(s, s->applied, x, &ch);
-	changes_clear(&ch);
-	catalog_clear(s);
-	schema_clear(&autopilot_config_schema, &s->autopilot);
-	acl_clear(s);
-	security_clear(s);
-	config_clear(s);
+	for (size_t k = store_ntables; k-- > 0;)
+		if (store_tables[k].clear != NULL)
+			store_tables[k].clear(s);
+	/* Removing a row can still write to these two. */
 	history_clear(&s->history);
-	kept_clear(&s->kept);
-	kept_clear(&s->leading);
-	kept_clear(&s->trailing);
 	while ((i = RB_MIN(named_tree, &s->named)) != NULL) {
 		RB_REMOVE(named_tree, &s->named, i);
 		free(i->name);
@@ -449,38 +420,30 @@ store_entry_autopilot(struct wbuf *w, const struct autopilot_request *r)
 	schema_encode_lean(&autopilot_request_schema, r, w);
 }
 
-static void
-malformed(struct store_answer *a, const char *why)
-{
-	xasprintf(&a->error, "invalid log entry: %s", why);
-	a->malformed = true;
-}
-
-static void
-entry_coordinates(struct store *s, uint64_t index, struct rbuf *r,
+bool
+apply_coordinates(struct store *s, uint64_t index, const uint8_t *p, size_t len,
     struct store_answer *a, struct changes *ch)
 {
 	struct coordinate_update *u;
+	struct rbuf r;
 	size_t i, n, got;
 
-	n = mp_get_array(r);
-	if (n > COORDINATES_MAX)
-		rb_fail(r, "too many coordinates");
-	if (!rb_ok(r))
-		n = 0;
+	(void)a;
+	rb_init(&r, p, len);
+	n = mp_get_array(&r);
+	if (n > COORDINATES_MAX || !rb_ok(&r))
+		return false;
 	u = xcalloc(n + 1, sizeof(*u));
 	for (got = 0; got < n; got++)
-		if (schema_decode(&coordinate_update_schema, r, &u[got]) == -1)
+		if (schema_decode(&coordinate_update_schema, &r, &u[got]) == -1)
 			break;
-	if (!rb_done(r))
-		malformed(a, str_or(r->err, "trailing data"));
-	else
-		for (i = 0; i < n; i++)
-			coordinate_put(s, index, u[i].node, u[i].segment,
-			    &u[i].coord, ch);
+	for (i = 0; rb_done(&r) && i < n; i++)
+		coordinate_put(s, index, u[i].node, u[i].segment, &u[i].coord,
+		    ch);
 	for (i = 0; i < got; i++)
 		schema_clear(&coordinate_update_schema, &u[i]);
 	free(u);
+	return rb_done(&r);
 }
 
 /*
@@ -489,11 +452,12 @@ entry_coordinates(struct store *s, uint64_t index, struct rbuf *r,
  */
 void
 apply_autopilot(struct store *s, uint64_t index,
-    struct autopilot_request *req, struct store_answer *a)
+    struct autopilot_request *req, struct store_answer *a, struct changes *ch)
 {
 	struct autopilot_config *c = &req->config;
 	bool done;
 
+	(void)ch;
 	done = !req->cas || c->modify_index == (s->autopilot_set ?
 	    s->autopilot.modify_index : 1);
 	if (done) {
@@ -512,207 +476,4 @@ const struct autopilot_config *
 store_autopilot(const struct store *s)
 {
 	return s->autopilot_set ? &s->autopilot : NULL;
-}
-
-/* A request of any kind. */
-union request {
-	struct register_request		reg;
-	struct deregister_request	dereg;
-	struct kvs_request		kv;
-	struct session_request		session;
-	struct lease_change		lease;
-	struct tombstone_request	tombstone;
-	struct query_request		query;
-	struct txn_request		txn;
-	struct autopilot_request	autopilot;
-	struct history_note		history;
-	struct security_change		security;
-	struct key_history_entry	key_history;
-	union acl_entry			acl;
-};
-
-static struct schema *
-entry_schema(enum store_entry type)
-{
-	switch (type) {
-	case ENTRY_REGISTER:
-		return &register_request_schema;
-	case ENTRY_DEREGISTER:
-		return &deregister_request_schema;
-	case ENTRY_KV:
-		return &kvs_request_schema;
-	case ENTRY_SESSION:
-		return &session_request_schema;
-	case ENTRY_LEASE:
-		return &lease_change_schema;
-	case ENTRY_TOMBSTONE:
-		return &tombstone_request_schema;
-	case ENTRY_QUERY:
-		return &query_request_schema;
-	case ENTRY_TXN:
-		return &txn_request_schema;
-	case ENTRY_AUTOPILOT:
-		return &autopilot_request_schema;
-	case ENTRY_ACL_OLD:
-		return &old_acl_set_schema;
-	case ENTRY_ACL_BOOTSTRAP:
-		return &acl_bootstrap_schema;
-	case ENTRY_ACL_TOKENS:
-		return &acl_tokens_set_schema;
-	case ENTRY_ACL_TOKENS_DELETE:
-		return &acl_tokens_delete_schema;
-	case ENTRY_ACL_POLICIES:
-		return &acl_policies_set_schema;
-	case ENTRY_ACL_POLICIES_DELETE:
-		return &acl_policies_delete_schema;
-	case ENTRY_ACL_ROLES:
-		return &acl_roles_set_schema;
-	case ENTRY_ACL_ROLES_DELETE:
-		return &acl_roles_delete_schema;
-	case ENTRY_ACL_BINDING_RULES:
-		return &acl_binding_rules_set_schema;
-	case ENTRY_ACL_BINDING_RULES_DELETE:
-		return &acl_binding_rules_delete_schema;
-	case ENTRY_ACL_AUTH_METHODS:
-		return &acl_auth_methods_set_schema;
-	case ENTRY_ACL_AUTH_METHODS_DELETE:
-		return &acl_auth_methods_delete_schema;
-	case ENTRY_KEY_HISTORY:
-		return &key_history_entry_schema;
-	case ENTRY_SECURITY:
-		return &security_change_schema;
-	case ENTRY_NOOP:
-		return &history_note_schema;
-	case ENTRY_COORDINATES:
-	case ENTRY_CA:
-	case ENTRY_CONFIG:
-	case ENTRY_INTENTION:
-		break;
-	}
-	return NULL;
-}
-
-bool
-store_has_entry(uint8_t type)
-{
-	return type != ENTRY_NOOP && type != ENTRY_SECURITY &&
-	    type != ENTRY_KEY_HISTORY &&
-	    type != ENTRY_LEASE &&
-	    (type == ENTRY_COORDINATES || type == ENTRY_CONFIG ||
-	    type == ENTRY_INTENTION ||
-	    entry_schema((enum store_entry)type) != NULL);
-}
-
-static void
-apply_request(struct store *s, uint64_t index, enum store_entry type,
-    union request *r, struct store_answer *a, struct changes *ch)
-{
-	switch (type) {
-	case ENTRY_REGISTER:
-		history_begin(s, &r->reg.cause);
-		apply_register(s, index, &r->reg, a, ch);
-		break;
-	case ENTRY_DEREGISTER:
-		history_begin(s, &r->dereg.cause);
-		apply_deregister(s, index, &r->dereg, ch);
-		break;
-	case ENTRY_KV:
-		history_begin(s, &r->kv.cause);
-		apply_kv(s, index, &r->kv, a, ch);
-		break;
-	case ENTRY_SESSION:
-		history_begin(s, &r->session.cause);
-		apply_session(s, index, &r->session, a, ch);
-		break;
-	case ENTRY_LEASE:
-		history_begin(s, &r->lease.cause);
-		apply_lease(s, index, &r->lease, a, ch);
-		break;
-	case ENTRY_TOMBSTONE:
-		apply_tombstone(s, index, &r->tombstone, a);
-		break;
-	case ENTRY_QUERY:
-		apply_query(s, index, &r->query, a, ch);
-		break;
-	case ENTRY_TXN:
-		history_begin(s, &r->txn.cause);
-		apply_txn(s, index, &r->txn, a, ch);
-		break;
-	case ENTRY_AUTOPILOT:
-		apply_autopilot(s, index, &r->autopilot, a);
-		break;
-	case ENTRY_ACL_OLD:
-	case ENTRY_ACL_BOOTSTRAP:
-	case ENTRY_ACL_TOKENS:
-	case ENTRY_ACL_TOKENS_DELETE:
-	case ENTRY_ACL_POLICIES:
-	case ENTRY_ACL_POLICIES_DELETE:
-	case ENTRY_ACL_ROLES:
-	case ENTRY_ACL_ROLES_DELETE:
-	case ENTRY_ACL_BINDING_RULES:
-	case ENTRY_ACL_BINDING_RULES_DELETE:
-	case ENTRY_ACL_AUTH_METHODS:
-	case ENTRY_ACL_AUTH_METHODS_DELETE:
-		apply_acl(s, index, type, &r->acl, a, ch);
-		break;
-	case ENTRY_KEY_HISTORY:
-		apply_key_history(s, index, &r->key_history, a);
-		break;
-	case ENTRY_SECURITY:
-		history_begin(s, &r->security.cause);
-		apply_security(s, index, &r->security, a, ch);
-		break;
-	case ENTRY_NOOP:
-		apply_history(s, index, &r->history, ch);
-		break;
-	case ENTRY_COORDINATES:
-	case ENTRY_CA:
-	case ENTRY_CONFIG:
-	case ENTRY_INTENTION:
-		break;
-	}
-	history_end(s);
-}
-
-void
-store_apply(struct store *s, uint64_t index, const uint8_t *entry, size_t len,
-    struct store_answer *a, struct changes *ch)
-{
-	enum store_entry type;
-	struct schema *schema;
-	union request req;
-	struct rbuf r;
-	const char *err;
-
-	memset(a, 0, sizeof(*a));
-	if (index <= s->applied)
-		return;
-	s->applied = index;
-
-	rb_init(&r, entry, len);
-	type = (enum store_entry)rb_u8(&r);
-	if (!rb_ok(&r)) {
-		malformed(a, "empty");
-	} else if (type == ENTRY_NOOP && r.n == 0) {
-		return;
-	} else if (type == ENTRY_COORDINATES) {
-		entry_coordinates(s, index, &r, a, ch);
-	} else if (type == ENTRY_CA) {
-		if (!apply_ca(s, index, r.p, r.n, a, ch))
-			malformed(a, "malformed CA change");
-	} else if (type == ENTRY_CONFIG) {
-		if (!apply_config(s, index, r.p, r.n, a, ch))
-			malformed(a, "malformed configuration entry");
-	} else if (type == ENTRY_INTENTION) {
-		if (!apply_intention(s, index, r.p, r.n, a, ch))
-			malformed(a, "malformed intention");
-	} else if ((schema = entry_schema(type)) == NULL) {
-		malformed(a, "unknown type");
-	} else if (schema_decode_all(schema, r.p, r.n, &req, &err) == -1) {
-		malformed(a, err);
-	} else {
-		apply_request(s, index, type, &req, a, ch);
-		schema_clear(schema, &req);
-	}
-	a->refused = a->refused || a->error != NULL;
 }

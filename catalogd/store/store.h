@@ -22,41 +22,10 @@
 
 struct store;
 
-/*
- * First byte of a log entry; the body is the msgpack of the RPC request.  The
- * numbers are those of Consul's log and of its snapshot records.
- */
+/* The first byte of a log entry. */
 enum store_entry {
-	ENTRY_REGISTER = 0,
-	ENTRY_DEREGISTER = 1,
-	ENTRY_KV = 2,
-	ENTRY_SESSION = 3,
-	ENTRY_TOMBSTONE = 5,
-	ENTRY_COORDINATES = 6,	/* an array of coordinate_update */
-	ENTRY_QUERY = 7,
-	ENTRY_TXN = 8,
-	ENTRY_AUTOPILOT = 9,
-	ENTRY_INTENTION = 12,	/* see store_config.h */
-	ENTRY_CA = 13,		/* a ca_change */
-	ENTRY_CONFIG = 22,	/* see store_config.h */
-	/* Bodies are common/types/acl.h's. */
-	ENTRY_ACL_OLD = 4,	/* an old_acl_set */
-	ENTRY_ACL_BOOTSTRAP = 11,
-	ENTRY_ACL_TOKENS = 17,
-	ENTRY_ACL_TOKENS_DELETE = 18,
-	ENTRY_ACL_POLICIES = 19,
-	ENTRY_ACL_POLICIES_DELETE = 20,
-	ENTRY_ACL_ROLES = 23,
-	ENTRY_ACL_ROLES_DELETE = 24,
-	ENTRY_ACL_BINDING_RULES = 25,
-	ENTRY_ACL_BINDING_RULES_DELETE = 26,
-	ENTRY_ACL_AUTH_METHODS = 27,
-	ENTRY_ACL_AUTH_METHODS_DELETE = 28,
-	ENTRY_KEY_HISTORY = 116,	/* see store_key_history.h */
-	ENTRY_LEASE = 122,	/* see store_lease.h */
-	ENTRY_SECURITY = 124,	/* see store_security.h */
-	ENTRY_NOOP = 127	/* nothing but a history_note, which servers
-				   before 0.4 pass over */
+#define ENTRY_ROW(name, type, since, flags) ENTRY_##name = (type),
+#include "catalogd/store/entry.def"
 };
 
 /* The things that a blocking call can wait for. */
@@ -172,8 +141,10 @@ void store_free(struct store *);
 void store_apply(struct store *, uint64_t index, const uint8_t *entry,
     size_t len, struct store_answer *, struct changes *);
 bool store_is_acl_entry(uint8_t type);
-/* Is there such a type of entry?  Consul has others, too. */
+/* Returns true if Consul's log has such entries, and the store applies them. */
 bool store_has_entry(uint8_t type);
+/* Returns the feature level of a type of entry, or 0 if it is unknown. */
+unsigned store_entry_since(uint8_t type);
 /*
  * An entry of Consul's log that means nothing here, without its type: changes
  * what a snapshot of Consul had of it, and what store_dump() writes.  False: it

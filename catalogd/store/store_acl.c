@@ -19,14 +19,6 @@ store_entry_acl(struct wbuf *w, enum store_entry type, struct schema *s,
 	schema_encode_lean(s, obj, w);
 }
 
-bool
-store_is_acl_entry(uint8_t type)
-{
-	return type == ENTRY_ACL_OLD || type == ENTRY_ACL_BOOTSTRAP ||
-	    (type >= ENTRY_ACL_TOKENS && type != ENTRY_CONFIG &&
-	    type <= ENTRY_ACL_AUTH_METHODS_DELETE);
-}
-
 /* ---- reading ---- */
 
 static const void *

@@ -405,7 +405,7 @@ history_event(struct store *s, uint64_t index, const struct history_row *event,
 void
 store_entry_history(struct wbuf *w, const struct history_note *n)
 {
-	wb_u8(w, ENTRY_NOOP);
+	wb_u8(w, ENTRY_NOTE);
 	schema_encode_lean(&history_note_schema, n, w);
 }
 
@@ -442,11 +442,12 @@ add_noted(struct store *s, uint64_t index, struct history_row *r)
 
 void
 apply_history(struct store *s, uint64_t index, struct history_note *n,
-    struct changes *ch)
+    struct store_answer *a, struct changes *ch)
 {
 	struct history	*h = &s->history;
 	size_t		 i;
 
+	(void)a;
 	if (n->keep != 0)
 		h->keep = n->keep > 0 ? n->keep : 0;
 	if (h->keep == 0) {

@@ -420,7 +420,7 @@ void key_history_delete_tree(struct store *, uint64_t index,
     const char *prefix);
 void key_history_clear(struct store *);
 void apply_key_history(struct store *, uint64_t index,
-    const struct key_history_entry *, struct store_answer *);
+    const struct key_history_entry *, struct store_answer *, struct changes *);
 
 /* Sessions (store_session.c). */
 void session_restore(struct store *, struct session *);
@@ -447,11 +447,11 @@ struct store *store_part(const struct store *, const struct txn_op_vec *);
 void apply_register(struct store *, uint64_t index, struct register_request *,
     struct store_answer *, struct changes *);
 void apply_deregister(struct store *, uint64_t index,
-    const struct deregister_request *, struct changes *);
+    const struct deregister_request *, struct store_answer *, struct changes *);
 void apply_kv(struct store *, uint64_t index, struct kvs_request *,
     struct store_answer *, struct changes *);
 void apply_tombstone(struct store *, uint64_t index,
-    const struct tombstone_request *, struct store_answer *);
+    const struct tombstone_request *, struct store_answer *, struct changes *);
 void apply_session(struct store *, uint64_t index, struct session_request *,
     struct store_answer *, struct changes *);
 void apply_query(struct store *, uint64_t index, struct query_request *,
@@ -463,9 +463,11 @@ void kept_clear(struct kept_list *);
 bool apply_ca(struct store *, uint64_t index, const uint8_t *, size_t,
     struct store_answer *, struct changes *);
 void apply_autopilot(struct store *, uint64_t index,
-    struct autopilot_request *, struct store_answer *);
+    struct autopilot_request *, struct store_answer *, struct changes *);
+bool apply_coordinates(struct store *, uint64_t index, const uint8_t *, size_t,
+    struct store_answer *, struct changes *);
 void apply_history(struct store *, uint64_t index, struct history_note *,
-    struct changes *);
+    struct store_answer *, struct changes *);
 void apply_security(struct store *, uint64_t index, struct security_change *,
     struct store_answer *, struct changes *);
 void security_clear(struct store *);

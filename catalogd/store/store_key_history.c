@@ -15,8 +15,10 @@
 
 /* Holds the index of the last ENTRY_KEY_HISTORY, which a restore must pass. */
 #define TABLE_INDEX	"disco-key-history"
-#define RULE_RECORD	KEY_HISTORY_RECORD "rule."
-#define CHANGE_RECORD	KEY_HISTORY_RECORD "change."
+#define RULE_PART	"rule."
+#define CHANGE_PART	"change."
+#define RULE_RECORD	KEY_HISTORY_RECORD RULE_PART
+#define CHANGE_RECORD	KEY_HISTORY_RECORD CHANGE_PART
 
 /*
  * Live is the key's ModifyIndex after the change and any later locking, or 0 if
@@ -599,10 +601,12 @@ apply_removal(struct key_history *h, const struct key_history_entry *e)
 
 void
 apply_key_history(struct store *s, uint64_t index,
-    const struct key_history_entry *e, struct store_answer *a)
+    const struct key_history_entry *e, struct store_answer *a,
+    struct changes *ch)
 {
 	struct key_history	*h = s->key_history;
 
+	(void)ch;
 	if (e->format != KEY_HISTORY_FORMAT) {
 		a->error = xstrdup("invalid log entry: unknown format of key "
 		    "history");
@@ -754,12 +758,13 @@ restore_change(struct store *s, const char *hex)
 
 /* Consul sorts these records by name, so they can come in any order. */
 bool
-key_history_restore(struct store *s, const char *name)
+key_history_restore(struct store *s, const char *rest, uint64_t index)
 {
-	if (begins(name, RULE_RECORD))
-		return restore_rule(s, name + strlen(RULE_RECORD));
-	return begins(name, CHANGE_RECORD) &&
-	    restore_change(s, name + strlen(CHANGE_RECORD));
+	(void)index;
+	if (begins(rest, RULE_PART))
+		return restore_rule(s, rest + strlen(RULE_PART));
+	return begins(rest, CHANGE_PART) &&
+	    restore_change(s, rest + strlen(CHANGE_PART));
 }
 
 void

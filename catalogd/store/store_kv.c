@@ -75,10 +75,12 @@ tomb_free(struct store *s, struct tomb_row *t)
 
 void
 apply_tombstone(struct store *s, uint64_t index,
-    const struct tombstone_request *req, struct store_answer *a)
+    const struct tombstone_request *req, struct store_answer *a,
+    struct changes *ch)
 {
 	struct tomb_row *t;
 
+	(void)ch;
 	(void)index;
 	if (strcmp(str_or(req->op, ""), "reap") != 0) {
 		xasprintf(&a->error, "Invalid tombstone operation '%s'",

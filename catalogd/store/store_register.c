@@ -258,12 +258,14 @@ apply_register(struct store *s, uint64_t index, struct register_request *req,
 
 void
 apply_deregister(struct store *s, uint64_t index,
-    const struct deregister_request *req, struct changes *ch)
+    const struct deregister_request *req, struct store_answer *a,
+    struct changes *ch)
 {
 	struct service_row *svc;
 	struct check_row *c;
 	struct node_row *n;
 
+	(void)a;
 	if ((n = node_find(s, req->node)) == NULL)
 		return;
 	if (!str_empty(req->service_id)) {

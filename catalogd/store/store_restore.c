@@ -381,9 +381,21 @@ has_prefix(const char *s, const char *prefix)
 	return strncmp(s, prefix, strlen(prefix)) == 0;
 }
 
+/* Returns the table whose row is in the name of an index record, or NULL. */
+static const struct store_table *
+table_of(const char *name)
+{
+	for (size_t i = 0; i < store_ntables; i++)
+		if (store_tables[i].prefix != NULL &&
+		    has_prefix(name, store_tables[i].prefix))
+			return &store_tables[i];
+	return NULL;
+}
+
 static void
 restore_index(struct restore *r)
 {
+	const struct store_table *t;
 	struct service_set *set;
 	struct snap_index x;
 	const char *key;
@@ -409,13 +421,10 @@ restore_index(struct restore *r)
 		    x.value > *snap_table_index(r->s, i))
 			*snap_table_index(r->s, i) = x.value;
 		r->seen |= 1u << i;
-	} else if (has_prefix(key, SECURITY_RECORD)) {
-		if (!security_restore(r->s, key + strlen(SECURITY_RECORD),
-		    x.value))
-			refuse(r, "a row of the security table is damaged");
-	} else if (has_prefix(key, KEY_HISTORY_RECORD)) {
-		if (!key_history_restore(r->s, key))
-			refuse(r, "a record of the key history is damaged");
+	} else if ((t = table_of(key)) != NULL) {
+		if (!t->restore(r->s, key + strlen(t->prefix), x.value))
+			refuse(r, "a record with the prefix \"%s\" is damaged",
+			    t->prefix);
 	} else if (strncmp(key, "service.", 8) != 0) {
 		named_get(r->s, key)->value = x.value;
 	} else if ((set = set_find(r->s, key + 8)) != NULL) {
@@ -719,11 +728,10 @@ finish(struct restore *r, uint64_t index, const char **why)
 		*why = r->rb.err;
 		return -1;
 	}
-	intentions_restored(r->s);
-	key_history_restored(r->s);
+	for (size_t i = 0; i < store_ntables; i++)
+		if (store_tables[i].restored != NULL)
+			store_tables[i].restored(r->s);
 	default_indexes(r);
-	tombs_sort(r->s);
-	session_link(r->s);
 	r->s->applied = index;
 	return 0;
 }

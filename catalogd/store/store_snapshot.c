@@ -2,14 +2,13 @@
  * Writes the store as records, in the order of Consul's own snapshots.  Tables
  * that mean nothing here are written back as they came.
  */
-#include "catalogd/store/store_lock_delay.h"
 #include "catalogd/store/store_snapshot.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/store/store_config_i.h"
+#include "catalogd/store/store_lock_delay.h"
 #include "common/codec/msgpack.h"
 #include "common/base/util.h"
 
@@ -125,8 +124,8 @@ put_acl(struct schema *schema, const void *row, void *arg)
 	put_record(o->w, o->type, schema, row);
 }
 
-static void
-put_acls(struct wbuf *w, const struct store *s)
+void
+acl_dump(const struct store *s, struct wbuf *w)
 {
 	struct acl_out o = { .w = w };
 
@@ -136,8 +135,8 @@ put_acls(struct wbuf *w, const struct store *s)
 	}
 }
 
-static void
-put_kept(struct wbuf *w, const struct store *s)
+void
+kept_dump(const struct store *s, struct wbuf *w)
 {
 	const struct kept_record *k;
 	size_t i;
@@ -168,12 +167,13 @@ put_key(const struct dir_entry *e, void *arg)
 	return true;
 }
 
-static void
-put_stones(struct wbuf *w, const struct store *s)
+void
+kv_dump(const struct store *s, struct wbuf *w)
 {
 	const struct trie_leaf *l;
 	struct dir_entry e;
 
+	store_each_key(s, "", put_key, w);
 	memset(&e, 0, sizeof(e));
 	for (l = trie_first(&s->tombs, ""); l != NULL; l = trie_next(l, "")) {
 		e.key = (char *)(uintptr_t)l->key;
@@ -213,9 +213,10 @@ index_cmp(const void *pa, const void *pb)
 	return c != 0 ? c : strcmp(a->key, b->key);
 }
 
-static void
-put_indexes(struct wbuf *w, struct store *s)
+void
+indexes_dump(const struct store *cs, struct wbuf *w)
 {
+	struct store *s = (struct store *)(uintptr_t)cs; /* for the macros */
 	struct index_list v;
 	struct named_index *x;
 	struct service_set *set;
@@ -286,44 +287,62 @@ store_last_index(struct store *s)
 }
 
 void
+catalog_dump(const struct store *cs, struct wbuf *w)
+{
+	struct store *s = (struct store *)(uintptr_t)cs; /* for the macros */
+	struct node_row *n;
+
+	put_unknown(w, &s->leading);
+	RB_FOREACH(n, node_tree, &s->nodes)
+		put_node(w, n);
+	RB_FOREACH(n, node_tree, &s->nodes)
+		put_coordinates(w, n);
+}
+
+void
+sessions_dump(const struct store *s, struct wbuf *w)
+{
+	struct session_row *x;
+
+	RB_FOREACH(x, session_tree,
+	    (struct session_tree *)(uintptr_t)&s->sessions)
+		put_record(w, REC_SESSION, &session_schema, &x->s);
+}
+
+void
+queries_dump(const struct store *s, struct wbuf *w)
+{
+	struct query_row *q;
+
+	RB_FOREACH(q, query_tree, (struct query_tree *)(uintptr_t)&s->queries)
+		put_record(w, REC_QUERY, &prepared_query_schema, &q->q);
+}
+
+void
+autopilot_dump(const struct store *s, struct wbuf *w)
+{
+	if (s->autopilot_set)
+		put_record(w, REC_AUTOPILOT, &autopilot_config_schema,
+		    &s->autopilot);
+}
+
+void
 store_dump(const struct store *s, struct wbuf *w)
 {
 	store_dump_with_delays(s, &(struct intmap){ 0 }, w);
 }
 
 void
-store_dump_with_delays(const struct store *cs, const struct intmap *delays,
+store_dump_with_delays(const struct store *s, const struct intmap *delays,
     struct wbuf *w)
 {
-	struct store *s = (struct store *)(uintptr_t)cs; /* for the macros */
-	struct session_row *x;
 	struct snap_header h;
-	struct query_row *q;
-	struct node_row *n;
 
-	h.last_index = store_last_index(s);
+	h.last_index = store_last_index((struct store *)(uintptr_t)s);
 	h.lock_delays = *delays;
 	schema_encode(&snap_header_schema, &h, w);
-	put_unknown(w, &s->leading);
-	RB_FOREACH(n, node_tree, &s->nodes)
-		put_node(w, n);
-	RB_FOREACH(n, node_tree, &s->nodes)
-		put_coordinates(w, n);
-	RB_FOREACH(x, session_tree, &s->sessions)
-		put_record(w, REC_SESSION, &session_schema, &x->s);
-	put_acls(w, s);
-	store_each_key(s, "", put_key, w);
-	put_stones(w, s);
-	RB_FOREACH(q, query_tree, &s->queries)
-		put_record(w, REC_QUERY, &prepared_query_schema, &q->q);
-	if (s->autopilot_set)
-		put_record(w, REC_AUTOPILOT, &autopilot_config_schema,
-		    &s->autopilot);
-	put_kept(w, s);
-	config_dump(s, w);
-	put_indexes(w, s);
-	security_dump(s, w);
-	key_history_dump(s, w);
+	for (size_t i = 0; i < store_ntables; i++)
+		store_tables[i].dump(s, w);
 	put_unknown(w, &s->trailing);
 	wb_u8(w, REC_CHUNKING);
 	mp_map(w, 1);

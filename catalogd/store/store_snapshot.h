@@ -66,21 +66,43 @@ void snap_put_row(struct wbuf *, const char *prefix, struct schema *,
     const void *row, uint64_t index);
 bool snap_get_row(const char *hex, struct schema *, void *row);
 
-/* The name of an index record that holds a row of the security table. */
-#define SECURITY_RECORD "disco-security."
+/*
+ * A table of the store.  store_tables[] is in the order of a snapshot, and is
+ * cleared in reverse.  Only dump is required.
+ */
+struct store_table {
+	void		(*clear)(struct store *);
+	void		(*dump)(const struct store *, struct wbuf *);
+	/* Runs after the last record of a snapshot. */
+	void		(*restored)(struct store *);
+	/*
+	 * For a table that uses snap_put_row(): the prefix, and the function
+	 * that loads a row from the rest of the name.  It returns false if the
+	 * row is invalid.  store_restore.c reads the records of Consul's tables.
+	 */
+	const char	*prefix;
+	bool		(*restore)(struct store *, const char *, uint64_t index);
+};
+extern const struct store_table store_tables[];
+extern const size_t store_ntables;
 
-/* Writes the security table as index records. */
+void acl_dump(const struct store *, struct wbuf *);
+void autopilot_dump(const struct store *, struct wbuf *);
+void catalog_dump(const struct store *, struct wbuf *);
+void indexes_dump(const struct store *, struct wbuf *);
+void kept_dump(const struct store *, struct wbuf *);
+void kv_dump(const struct store *, struct wbuf *);
+void queries_dump(const struct store *, struct wbuf *);
+void sessions_dump(const struct store *, struct wbuf *);
+
+#define SECURITY_RECORD "disco-security."
 void security_dump(const struct store *, struct wbuf *);
-/* Loads a row from the rest of such a name.  Returns false if it is invalid. */
 bool security_restore(struct store *, const char *hex, uint64_t index);
 
-/* Names of the records of key history.  The number is KEY_HISTORY_FORMAT. */
+/* The number is KEY_HISTORY_FORMAT. */
 #define KEY_HISTORY_RECORD "disco-key-history.1."
-
 void key_history_dump(const struct store *, struct wbuf *);
-/* Loads the record with this name.  Returns false if it is invalid. */
-bool key_history_restore(struct store *, const char *name);
-/* Call this after the last record. */
+bool key_history_restore(struct store *, const char *rest, uint64_t index);
 void key_history_restored(struct store *);
 
 /* Keeps a record that means nothing here, to be written back. */
