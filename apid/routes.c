@@ -176,6 +176,8 @@ static const struct route routes[] = {
 	    NULL },
 	{ "/v1/disco/ticket/", M_DELETE | R_LOGGED, JUDGED, ep_disco_ticket,
 	    NULL },
+	{ "/v1/disco/downgrade", M_GET | M_PUT | M_DELETE | R_LOGGED, JUDGED,
+	    ep_disco_downgrade, NULL },
 	{ "/v1/disco/raft/recover", M_GET | M_PUT | R_LOGGED, JUDGED,
 	    ep_disco_recover, NULL },
 	{ "/v1/operator/autopilot/configuration", M_GET | M_PUT | R_LOGGED,

@@ -597,6 +597,19 @@ const struct command commands[] = {
 	  "discoctl operator raft recover\n"
 	  "discoctl operator raft recover -yes\n",
 	  cmd_recover },
+	{ "operator downgrade", TASK_SERVERS, CMD_HTTP | CMD_DC,
+	  "[options]",
+	  "Prepare the servers for an older version of disco",
+	  "Lists what prevents a downgrade of this datacenter, and exits with "
+	  "status 0 only if nothing does. With -apply, it turns the newer "
+	  "features off and waits until the older version can read every "
+	  "server's data. Other writes continue meanwhile.\n\n"
+	  "The features stay off until you upgrade again or use -cancel. "
+	  "Requires operator:read, and operator:write for a change.",
+	  "discoctl operator downgrade -to=0.5\n"
+	  "discoctl operator downgrade -to=0.5 -apply\n"
+	  "discoctl operator downgrade -cancel\n",
+	  cmd_downgrade },
 	{ "operator autopilot get-config", TASK_SERVERS, CMD_HTTP | CMD_DC,
 	  "[options]",
 	  "Show the autopilot settings",

@@ -17,6 +17,7 @@
 #include "common/base/time64.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/types/downgrade.h"
 #include "common/types/kv_session.h"
 
 #define UNHEALTHY 429
@@ -124,6 +125,27 @@ ep_disco_recover(struct request *r)
 	q.doit = r->method == M_PUT;
 	ask_catalogd(r, "Agent.RaftRecover", &raft_recover_request_schema, &q,
 	    recovery);
+}
+
+static void
+on_plan(struct request *r, const uint8_t *body, size_t len)
+{
+	struct downgrade_plan	 a;
+
+	show(r, &downgrade_plan_schema, body, len, &a);
+}
+
+void
+ep_disco_downgrade(struct request *r)
+{
+	struct downgrade_request	q = { .cancel = r->method == M_DELETE };
+
+	FILL_WRITE(&q, r);
+	if (!q.cancel)
+		str_set(&q.to, params_get(&r->params, "to"));
+	ask_catalogd(r, r->method == M_GET ? "Disco.DowngradePlan" :
+	    "Disco.Downgrade", &downgrade_request_schema, &q, on_plan);
+	schema_clear(&downgrade_request_schema, &q);
 }
 
 /* ---- autopilot ---- */

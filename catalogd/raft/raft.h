@@ -21,6 +21,7 @@
  *	raft_parts.c	puts core, disk, connections and time together
  *	raft_start.c	how a server begins, and its end
  *	raft_snapshot.c	when a snapshot is written, sent or installed
+ *	raft_level.c	keeps older versions away from newer data
  *	raft_recover.c	going on by peers.json without a quorum
  *	raft_look.c	what a stopped server has
  *	raft_core*.c	the consensus, pure, around libraft's core
@@ -57,6 +58,12 @@ struct replica_conf {
 	bool		 bootstrap;	/* no log yet: begin one alone */
 	const struct replica_state *state;	/* and with that; or NULL */
 	unsigned	 multiplier;	/* of election timeouts; 0: 5 */
+};
+
+/* What the applied state says about versions; see raft_level.c. */
+struct replica_level {
+	unsigned	 minimum;	/* x of the oldest reader 0.x, or 0 */
+	uint64_t	 downgraded;	/* changes with each downgrade */
 };
 
 struct replica_ops {
@@ -100,6 +107,12 @@ struct replica_ops {
 	void	(*dial)(uint32_t id, const char *address, void *arg);
 	/* The address that gossip knows for a node.  False: none. */
 	bool	(*where)(const char *node_id, char *, size_t, void *arg);
+	/* The next three are either all set or all NULL. */
+	struct replica_level (*level)(void *arg);
+	/* Returns the minimum that an entry sets, or 0. */
+	unsigned (*entry_minimum)(const uint8_t *, size_t);
+	/* Returns the x of a server's version 0.x, or 0 if it is unknown. */
+	unsigned (*peer_version)(const char *node_id, void *arg);
 	void	*arg;
 };
 
@@ -230,6 +243,14 @@ bool replica_current(const struct replica *);
 bool replica_lagging(const struct replica *);
 /* How long ago the leader was heard; 0 on the leader.  False: never any. */
 bool replica_last_contact(const struct replica *, uint64_t *ms);
+
+/* Returns the last downgrade for which this server's files are ready, or 0. */
+uint64_t replica_downgraded(const struct replica *);
+/*
+ * If a version before 0.6 ran on this directory last, and saw a new term,
+ * returns the last index of the log that it left.  Otherwise returns 0.
+ */
+uint64_t replica_older_index(const struct replica *);
 
 struct replica_stats {
 	const char	*state;		/* "Leader", "Follower", "Candidate" */

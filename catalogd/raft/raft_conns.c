@@ -166,6 +166,8 @@ on_snap_read(const uint8_t *p, size_t n, int error, void *arg)
 		return;
 	}
 	conns_send(o->peers, o->id, &m);
+	if (o->state != OUT_UP)
+		return;
 	if ((o->offset += n) < o->size) {
 		snap_pump(o);
 		return;
@@ -220,6 +222,20 @@ static const struct stream_ops out_ops = {
 	.data = on_out_data, .drained = on_out_drained, .closed = on_out_closed
 };
 
+static void
+out_redial(struct out *o, const char *why)
+{
+	log_info("raft: server %s: reconnecting: %s", o->address, why);
+	stream_free(o->stream);
+	o->stream = NULL;
+	o->said = true;		/* it is no failure */
+	out_down(o, why);
+	o->said = o->said_up = false;
+	o->pause_ms = 0;
+	o->retry_ms = 0;
+	out_dial(o);
+}
+
 /* Dials anew what goes out without TLS, and ends what came in so. */
 static void
 end_clear(struct conns *p, const char *why)
@@ -227,19 +243,18 @@ end_clear(struct conns *p, const char *why)
 	struct out *o;
 
 	conns_in_end_clear(p);
-	LIST_FOREACH(o, &p->outs, entry) {
-		if (o->state != OUT_UP || !conns_is_clear(o->stream))
-			continue;
-		log_info("raft: server %s: reconnecting: %s", o->address, why);
-		stream_free(o->stream);
-		o->stream = NULL;
-		o->said = true;		/* it is no failure */
-		out_down(o, why);
-		o->said = o->said_up = false;
-		o->pause_ms = 0;
-		o->retry_ms = 0;
-		out_dial(o);
-	}
+	LIST_FOREACH(o, &p->outs, entry)
+		if (o->state == OUT_UP && conns_is_clear(o->stream))
+			out_redial(o, why);
+}
+
+static uint8_t
+hello_version(const struct out *o, uint8_t current)
+{
+	const struct conns_ops *ops = &o->peers->ops;
+
+	return ops->version != NULL ? ops->version(o->id, current, ops->arg) :
+	    PEER_VERSION_ANY;
 }
 
 void
@@ -268,6 +283,7 @@ conns_dialed(struct conns *p, uint32_t id, int fd, const char *why)
 	o->state = OUT_UP;
 	o->stream = stream_new(p->ev, fd, &out_ops, o);
 	h.to = o->id;
+	h.version = o->version = hello_version(o, 0);
 	wb_init(&w, 0);
 	peer_hello_encode(&w, &h);
 	stream_write(o->stream, w.p, w.len);
@@ -299,6 +315,8 @@ conns_send(struct conns *p, uint64_t to, const struct peer_msg *m)
 	if (o->state == OUT_DIALING &&
 	    ev_now(p->ev) - o->dialed_ms > DIAL_MAX_MS)
 		out_down(o, "timed out");
+	if (o->state == OUT_UP && hello_version(o, o->version) != o->version)
+		out_redial(o, "the cluster's data now needs a newer version");
 	if (o->state == OUT_IDLE)
 		out_dial(o);
 	if (o->state == OUT_DIALING && m->type != PEER_APPEND &&

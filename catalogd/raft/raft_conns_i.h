@@ -22,6 +22,7 @@ struct out {
 	uint64_t	 id;
 	enum out_state	 state;
 	struct stream	*stream;
+	uint8_t		 version;	/* of its hello */
 	uint32_t	 dial;
 	uint64_t	 dialed_ms, up_ms;
 	uint64_t	 retry_ms;	/* no dial before this */

@@ -142,6 +142,9 @@ int rcore_transfer(struct rcore *, uint64_t now, uint64_t to);
 uint64_t rcore_confirm(struct rcore *, uint64_t now);
 uint64_t rcore_confirmed(const struct rcore *);
 
+/* Drops the applied entries up to index, so that followers need a snapshot. */
+void rcore_forget(struct rcore *, uint64_t index);
+
 /* A snapshot holds at least that many entries. */
 #define RCORE_SNAPSHOT_MIN 2
 /* A snapshot was written: the entries it covers are no longer needed. */

@@ -127,3 +127,11 @@ rcore_log_trim(struct rcore *c)
 	    c->log.bytes > keep)
 		slots_shift(&c->log);
 }
+
+void
+rcore_forget(struct rcore *c, uint64_t index)
+{
+	while (rcore_slots_count(&c->log) > 0 &&
+	    c->log.item[c->log.head].index <= index)
+		slots_shift(&c->log);
+}

@@ -14,6 +14,7 @@
 
 #include "common/base/file.h"
 #include "common/base/util.h"
+#include "common/base/version.h"
 
 #define SEGMENT_READ_MAX (64u << 20)	/* a full segment and one frame more */
 #define SNAPSHOT_READ_MAX (SIZE_MAX / 2)	/* whatever this server wrote */
@@ -123,7 +124,7 @@ load_meta(struct loader *l)
 	size_t len;
 	char *p;
 
-	if ((p = disk_read(l->d, "meta", 4096, &len)) == NULL) {
+	if ((p = disk_read(l->d, "meta", META_MARKED_LEN, &len)) == NULL) {
 		if (errno != ENOENT)
 			return failed(l->d, "meta", l->err, l->errlen);
 		if (l->nfirst > 0 || l->snap_index > 0)
@@ -139,6 +140,13 @@ load_meta(struct loader *l)
 		    l->err, l->errlen);
 	}
 	free(p);
+	if (f->meta.minimum > DISCO_LEVEL) {
+		snprintf(l->err, l->errlen, "%s: the data needs disco 0.%u or "
+		    "later, and this is " DISCO_VERSION "; start that version, "
+		    "and run \"discoctl operator downgrade\"", l->d->shown,
+		    f->meta.minimum);
+		return -1;
+	}
 	if ((f->meta.flags & META_HAS_LOG) != 0 && l->nfirst == 0)
 		return damaged(l->d, "meta", 0,
 		    "the log that this file refers to is missing", l->err,

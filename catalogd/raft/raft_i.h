@@ -46,6 +46,13 @@ struct replica {
 	uint8_t		*first_conf;	/* of the log that began here */
 	uint64_t	 mem_last;	/* no disk: not yet reported */
 
+	/* raft_level.c */
+	struct replica_level snap_level, taking_level;
+	unsigned	 noted;		/* the highest minimum in the log */
+	uint64_t	 noted_index;
+	bool		 marking;	/* meta.minimum is not durable yet */
+	uint64_t	 older_index;
+
 	/*
 	 * The answer of replica_current(), and what it waits for: the leader's
 	 * commit index as first heard in that term.
@@ -78,6 +85,20 @@ uint8_t *replica_encode(const struct replica_server *, size_t n, size_t *len);
 /* A server of the core's membership, as the rest of catalogd knows it. */
 void replica_describe(const struct replica *, const struct rcore_server *,
     struct replica_server *);
+
+/* raft_level.c */
+/* Returns what the applied state needs. */
+struct replica_level replica_level(const struct replica *);
+/* Call this once the snapshot that was found has been loaded. */
+void replica_level_start(struct replica *, const struct disk_found *);
+/* Call this before entries are queued for the disk. */
+void replica_level_append(struct replica *, const struct log_entry *, size_t n);
+/* Call this before the leader's snapshot is queued for installation. */
+void replica_level_install(struct replica *);
+/* Call this after replica_note_snapshot(), with that snapshot's level. */
+void replica_level_snapshot(struct replica *, struct replica_level);
+/* For struct conns_ops. */
+uint8_t replica_hello_version(uint64_t server, uint8_t current, void *);
 
 /* raft_parts.c */
 void replica_save_cluster(struct replica *, uint64_t cluster);

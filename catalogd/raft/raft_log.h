@@ -17,7 +17,7 @@
  *	body:     count times { term u64, type u8, len u32, bytes }, then 0xa5
  *	metadata: "DISCOMD3" id u64  term u64  vote u64  cluster u64  last u64
  *		  flags u32  crc u32 (older: "DISCOMD2" has no last, "DISCOMD1"
- *		  no cluster either)
+ *		  no cluster either), then the marker if there is a minimum
  *	snapshot: "DISCOSN1" index u64  term u64  conf index u64  conf u32
  *		  data u64  crc u32 (conf and data)  crc u32 (of these)
  */
@@ -86,7 +86,17 @@ struct log_meta {
 	uint64_t	id, term, vote, cluster;
 	uint32_t	flags;
 	uint64_t	last;
+	/*
+	 * The x of the oldest disco 0.x that may open the log, or 0.  It is at
+	 * least META_MARKED_MIN, and makes the file larger than the versions
+	 * before that one can read.
+	 */
+	unsigned	minimum;
+	/* Only decoded: a version before 0.6 has written this term. */
+	bool		by_older;
 };
+#define META_MARKED_MIN	6
+#define META_MARKED_LEN	4608
 void log_meta_encode(struct wbuf *, const struct log_meta *);
 int log_meta_decode(const uint8_t *, size_t, struct log_meta *);
 

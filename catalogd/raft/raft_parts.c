@@ -45,6 +45,7 @@ core_append(const struct log_entry *e, size_t n, void *arg)
 		r->mem_last = e[n - 1].index;
 		return;
 	}
+	replica_level_append(r, e, n);
 	disk_append(r->disk, e, n);
 }
 
@@ -196,7 +197,7 @@ replica_make_core(struct replica *r, const struct replica_conf *c)
 	static const struct conns_ops pops = { peer_dial, peer_where,
 	    peer_member, peer_receive, peer_refuses, replica_snap_begin,
 	    replica_snap_add, replica_take_snapshot, replica_snap_drop,
-	    peer_cluster, NULL };
+	    peer_cluster, NULL, replica_hello_version };
 	struct rcore_ops ops = { core_meta, core_append, core_send,
 	    replica_send_snapshot, core_want_snapshot, core_apply, core_lost,
 	    r };

@@ -83,6 +83,9 @@ is_due(struct replica *r)
 	uint64_t entries = rcore_applied(r->core) - r->snap_index;
 	uint64_t log = disk_log_bytes(r->disk) - r->snap_log;
 
+	/* After a downgrade, the earlier entries must leave the disk. */
+	if (replica_level(r).downgraded != r->snap_level.downgraded)
+		return true;
 	return (entries >= SNAPSHOT_ENTRIES || log >= SNAPSHOT_BYTES) &&
 	    log >= r->snap_bytes / SNAPSHOT_PART;
 }
@@ -117,6 +120,7 @@ replica_maybe_snapshot(struct replica *r)
 	r->taking.conf = r->taking_conf.p;
 	r->taking.conf_len = r->taking_conf.len;
 	r->taking_log = disk_log_bytes(r->disk);
+	r->taking_level = replica_level(r);
 	log_info("snapshot: writing: index %llu",
 	    (unsigned long long)r->taking.index);
 	if (disk_snapshot_fork(r->disk, &r->taking, r->ops.dump,
@@ -166,6 +170,7 @@ replica_on_staged(bool ok, void *arg)
 		log_info("snapshot: received from the leader: index %llu, %zu "
 		    "bytes", (unsigned long long)r->installing.index,
 		    r->received->len);
+		replica_level_install(r);
 		disk_snapshot_install(r->disk);
 	}
 	replica_settle(r);
@@ -247,6 +252,7 @@ finish_install(struct replica *r)
 		    (unsigned long long)s->index, why);
 	replica_note_snapshot(r, s->index, s->term, r->received->len,
 	    disk_log_bytes(r->disk));
+	replica_level_snapshot(r, replica_level(r));
 	log_info("snapshot: installed: index %llu",
 	    (unsigned long long)s->index);
 	forget_install(r);
@@ -270,6 +276,7 @@ replica_on_snapshotted(uint64_t index, uint64_t size, void *arg)
 	else {
 		replica_note_snapshot(r, index, r->taking.term, size,
 		    r->taking_log);
+		replica_level_snapshot(r, r->taking_level);
 		log_info("snapshot: written: index %llu",
 		    (unsigned long long)index);
 		rcore_snapshot(r->core, ev_now(r->ev), &r->taking);

@@ -136,6 +136,7 @@ on_meta_stored(void *arg)
 {
 	struct replica *r = arg;
 
+	r->marking = false;
 	rcore_meta_stored(r->core, ev_now(r->ev));
 	replica_settle(r);
 }
@@ -280,13 +281,16 @@ sync_log(struct replica *r, const struct replica_conf *c, struct disk_found *f,
 	if (f->cut > 0)
 		log_warnx("%s: discarded %llu bytes of an incomplete write at "
 		    "the end of the log", c->shown, (unsigned long long)f->cut);
+	replica_level_start(r, f);
 	if (prepare_log(r, c, f, err, errlen) == -1)
 		return -1;
 	if (!disk_in_memory(r->disk) && recover_at_start(r->disk, f, &r->meta,
 	    c->dir, c->shown, r->node_id, err, errlen) == -1)
 		return -1;
-	if (disk_sync(r->disk, err, errlen) == 0)
+	if (disk_sync(r->disk, err, errlen) == 0) {
+		r->marking = false;
 		return 0;
+	}
 	if (errno != ENOSPC && errno != EDQUOT)
 		return -1;
 	log_errorx("raft: %s", err);

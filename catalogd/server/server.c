@@ -31,6 +31,7 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/methods.h"
 #include "catalogd/server/rpc/config_bootstrap.h"
 #include "catalogd/server/rpc/coordinate.h"
@@ -68,6 +69,7 @@ static const struct server_upcalls upcalls = {
 	.handlers = server_handlers,
 	.unsupported = quiet_refusal,
 	.peer_minor = membership_peer_minor,
+	.store_index = snapshot_index,
 	.acl_being_made = acl_being_made
 };
 
@@ -94,6 +96,7 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	memset(&ch, 0, sizeof(ch));
 	subscriptions_watch(srv, &ch);
 	store_apply(srv->store, index, entry, len, &a, &ch);
+	level_applied(srv, entry, len);
 	subscriptions_applied(srv, index);
 	for (i = 0; i < ch.n; i++) {
 		watch_wake(srv, &ch.item[i], call_wake);
@@ -166,6 +169,7 @@ on_established(bool established, void *arg)
 	if (established)
 		srv->leader_ns = ev_wall_ns();
 	claims_reset(srv);
+	level_set_established(srv);
 	snapshot_set_established(srv, established);
 	history_set_established(srv, established);
 	leader_set_established(srv, established);
@@ -224,6 +228,31 @@ on_where(const char *node_id, char *buf, size_t len, void *arg)
 	return membership_node_address(srv, node_id, buf, len);
 }
 
+static struct replica_level
+on_level(void *arg)
+{
+	const struct server *srv = arg;
+	const struct level_state *l = store_level(srv->store);
+
+	return (struct replica_level){
+		l->level != 0 ? (unsigned)l->minimum : 0, l->downgraded
+	};
+}
+
+static unsigned
+on_entry_minimum(const uint8_t *entry, size_t len)
+{
+	struct level_state l;
+
+	return store_entry_is_level(entry, len, &l) ? (unsigned)l.minimum : 0;
+}
+
+static unsigned
+on_peer_version(const char *node_id, void *arg)
+{
+	return peer_version(arg, node_id);
+}
+
 /* ---- life ---- */
 
 struct server *
@@ -267,6 +296,7 @@ void
 server_begin_with(struct server *srv, const struct replica_state *state)
 {
 	srv->life->begin = state;
+	srv->imported = state != NULL;
 }
 
 int
@@ -278,7 +308,9 @@ server_start(struct server *srv, char *err, size_t errlen)
 		.changed = on_changed, .confirmed = calls_confirmed,
 		.unwritable = calls_unwritable,
 		.dump = snapshot_dump, .restore = snapshot_restore,
-		.dial = on_dial, .where = on_where, .arg = srv
+		.dial = on_dial, .where = on_where, .level = on_level,
+		.entry_minimum = on_entry_minimum,
+		.peer_version = on_peer_version, .arg = srv
 	};
 	struct replica_conf rc;
 	struct replica_stats st;

@@ -22,6 +22,7 @@
  *	store_config_graph.c	the rules between them
  *	store_intention.c	intentions, store_intention_old.c: of Consul 1.8
  *	store_security.c	the security phase, tickets and enrollment
+ *	store_level.c		the feature level
  *	store_history.c		what happened to the catalog
  */
 #include "catalogd/store/store.h"

@@ -442,12 +442,11 @@ add_noted(struct store *s, uint64_t index, struct history_row *r)
 
 void
 apply_history(struct store *s, uint64_t index, struct history_note *n,
-    struct store_answer *a, struct changes *ch)
+    struct changes *ch)
 {
 	struct history	*h = &s->history;
 	size_t		 i;
 
-	(void)a;
 	if (n->keep != 0)
 		h->keep = n->keep > 0 ? n->keep : 0;
 	if (h->keep == 0) {
@@ -533,7 +532,7 @@ store_dump_history(const struct store *s, struct wbuf *w)
 	if (n.keep == 0)
 		return;
 	store_each_history(s, collect, &n);
-	wb_u8(w, REC_HISTORY);
+	wb_u8(w, REC_NOTE);
 	schema_encode_lean(&history_note_schema, &n, w);
 	free(n.rows.item);
 }

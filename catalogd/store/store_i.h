@@ -6,6 +6,7 @@
 #include <bsd/sys/tree.h>
 
 #include "catalogd/store/store.h"
+#include "catalogd/store/store_level.h"
 #include "catalogd/store/template.h"
 #include "catalogd/store/trie.h"
 #include "common/acl/acl.h"
@@ -275,6 +276,7 @@ struct store {
 	struct kept_list	 leading, trailing;
 	struct named_tree	 named;
 	struct history		 history;
+	struct level_state	 level;
 	struct store_index	 index;
 	uint64_t		 applied;
 	uint64_t		 visits;	/* store_count_visits() */
@@ -422,6 +424,15 @@ void key_history_clear(struct store *);
 void apply_key_history(struct store *, uint64_t index,
     const struct key_history_entry *, struct store_answer *, struct changes *);
 
+/* The feature level (store_level.c). */
+/* Returns the oldest version whose data is correct after this decoded entry. */
+unsigned level_of_body(uint8_t type, const void *body);
+/* Records that the entry at index needs that version. */
+void level_use(struct store *, uint64_t index, unsigned minimum);
+void note_restore(struct store *, const struct log_note *);
+/* Estimates the minimum if the snapshot had no level. */
+void level_restored(struct store *);
+
 /* Sessions (store_session.c). */
 void session_restore(struct store *, struct session *);
 /* Ties keys and queries to the sessions that they name. */
@@ -467,6 +478,8 @@ void apply_autopilot(struct store *, uint64_t index,
 bool apply_coordinates(struct store *, uint64_t index, const uint8_t *, size_t,
     struct store_answer *, struct changes *);
 void apply_history(struct store *, uint64_t index, struct history_note *,
+    struct changes *);
+void apply_note(struct store *, uint64_t index, const struct log_note *,
     struct store_answer *, struct changes *);
 void apply_security(struct store *, uint64_t index, struct security_change *,
     struct store_answer *, struct changes *);

@@ -363,14 +363,14 @@ restore_foreign(struct restore *r, uint8_t type)
 }
 
 static void
-restore_history(struct restore *r)
+restore_note(struct restore *r)
 {
-	struct history_note n;
+	struct log_note n;
 
-	if (schema_decode(&history_note_schema, &r->rb, &n) == -1)
+	if (schema_decode(&log_note_schema, &r->rb, &n) == -1)
 		return;
-	history_restore(r->s, &n);
-	schema_clear(&history_note_schema, &n);
+	note_restore(r->s, &n);
+	schema_clear(&log_note_schema, &n);
 }
 
 /* ---- indexes ---- */
@@ -601,8 +601,8 @@ restore_record(struct restore *r)
 	case REC_METADATA:
 		restore_kept(r, &r->s->kept, type);
 		break;
-	case REC_HISTORY:
-		restore_history(r);
+	case REC_NOTE:
+		restore_note(r);
 		break;
 	default:
 		restore_unknown(r, type);
@@ -732,6 +732,7 @@ finish(struct restore *r, uint64_t index, const char **why)
 		if (store_tables[i].restored != NULL)
 			store_tables[i].restored(r->s);
 	default_indexes(r);
+	level_restored(r->s);
 	r->s->applied = index;
 	return 0;
 }

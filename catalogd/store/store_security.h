@@ -11,9 +11,6 @@
  * therefore come back: to record that something has been used up, change its
  * row instead of deleting it.  Tickets are an exception, because the leader
  * removes them from the backup (catalogd/server/snapshot/amend.h).
- *
- * Servers before 0.5 cannot apply the table's log entry; see security_ready()
- * in catalogd/server/core/version_gate.h.
  */
 #ifndef CATALOGD_STORE_STORE_SECURITY_H
 #define CATALOGD_STORE_STORE_SECURITY_H

@@ -32,7 +32,7 @@ enum record {
 	REC_CHUNKING = 29,
 	REC_FEDERATION = 30,
 	REC_METADATA = 31,
-	REC_HISTORY = 125	/* ours alone: store_dump_history() */
+	REC_NOTE = 125		/* a log_note, only in Raft snapshots */
 };
 
 #define SNAP_HEADER(F, T)						\

@@ -24,6 +24,9 @@
 /* The limit before version 0.5, and the least default for a restore. */
 #define ARCHIVE_STATE_OLD_MAX (1u << 30)
 
+/* The key of meta.json with the minimum, such as "0.5".  Consul ignores it. */
+#define ARCHIVE_MINIMUM_KEY "DiscoMinimumVersion"
+
 struct archive_server { char *id, *address; bool nonvoter; };
 struct archive_server_vec { struct archive_server *item; size_t n; bool set; };
 
@@ -32,6 +35,8 @@ struct archive_meta {
 	char			*id;	/* term-index-milliseconds */
 	uint64_t		 index, term, conf_index;
 	int64_t			 size;		/* of the state */
+	/* The x of the oldest disco 0.x that can use the state, or 0. */
+	unsigned		 minimum;
 	struct archive_server_vec servers;	/* not read back */
 };
 void archive_meta_clear(struct archive_meta *);

@@ -7,6 +7,7 @@
  */
 #include <ctype.h>
 #include <openssl/evp.h>
+#include <limits.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 #include "common/snapshot/archive.h"
 #include "common/codec/json.h"
 #include "common/base/util.h"
+#include "common/base/version.h"
 
 #define BLOCK		512
 #define GZIP_HEADER	10
@@ -564,6 +566,22 @@ take_uint(struct archive_in *a, const struct json *top, const char *key,
 	    json_type_name(j->type), key);
 }
 
+/* A value that is not "0.x" can only be from a much newer version. */
+static unsigned
+take_minimum(const struct json *top)
+{
+	const struct json	*v = json_get(top, ARCHIVE_MINIMUM_KEY);
+	unsigned long		 minor;
+	char			*end;
+
+	if (v == NULL)
+		return 0;
+	if (v->type != JSON_STRING || strncmp(v->str, "0.", 2) != 0)
+		return UINT_MAX;
+	minor = strtoul(v->str + 2, &end, 10);
+	return *end == '\0' && minor < UINT_MAX ? (unsigned)minor : UINT_MAX;
+}
+
 static int
 take_meta(struct archive_in *a, struct archive_meta *m)
 {
@@ -590,6 +608,7 @@ take_meta(struct archive_in *a, struct archive_meta *m)
 	    take_uint(a, top, "Size", INT64_MAX, &size) == 0) {
 		m->version = (int64_t)version;
 		m->size = (int64_t)size;
+		m->minimum = take_minimum(top);
 		id = json_get(top, "ID");
 		m->id = xstrdup(id != NULL && id->type == JSON_STRING ?
 		    id->str : "");
@@ -660,6 +679,10 @@ archive_meta_refusal(const struct archive_meta *m, size_t len, char *buf,
 		(void)snprintf(buf, buflen, RAFT "failed to write snapshot, "
 		    "size didn't match (%zu != %lld)", len,
 		    (long long)m->size);
+	else if (m->minimum > DISCO_LEVEL)
+		(void)snprintf(buf, buflen, "failed to restore snapshot: its "
+		    "data needs a newer version than disco " DISCO_VERSION
+		    "; see " ARCHIVE_MINIMUM_KEY " in its meta.json");
 	else
 		return NULL;
 	return buf;

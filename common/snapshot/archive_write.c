@@ -110,7 +110,7 @@ put_meta(struct wbuf *w, const struct archive_meta *m)
 {
 	struct jw	*jw = jw_new(false);
 	const char	*text;
-	char		*peers = peers_text(m);
+	char		*peers = peers_text(m), version[16];
 	size_t		 i, len;
 
 	jw_obj(jw);
@@ -144,6 +144,11 @@ put_meta(struct wbuf *w, const struct archive_meta *m)
 	jw_uint(jw, m->conf_index);
 	jw_key(jw, "Size");
 	jw_int(jw, m->size);
+	if (m->minimum != 0) {
+		(void)snprintf(version, sizeof(version), "0.%u", m->minimum);
+		jw_key(jw, ARCHIVE_MINIMUM_KEY);
+		jw_str(jw, version);
+	}
 	jw_end_obj(jw);
 	text = jw_text(jw, &len);
 	wb_bytes(w, text, len);

@@ -55,6 +55,7 @@ int cmd_list_peers(struct ctl *, int, char **);
 int cmd_raft_leader(struct ctl *, int, char **);
 int cmd_lock(struct ctl *, int, char **);
 int cmd_maint(struct ctl *, int, char **);
+int cmd_downgrade(struct ctl *, int, char **);
 int cmd_members(struct ctl *, int, char **);
 int cmd_monitor(struct ctl *, int, char **);
 int cmd_recover(struct ctl *, int, char **);

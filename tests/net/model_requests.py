@@ -569,6 +569,9 @@ KINDS = {
     "PUT /v1/operator/autopilot/configuration": needs(
         "operator:write", tail("", {"MaxTrailingLogs": 200})),
     "Operator.AutopilotSetConfiguration": needs("operator:write", lambda d: {"Config": AUTOPILOT}),
+    **each(needs("operator:read"), "GET /v1/disco/downgrade, Disco.DowngradePlan"),
+    **each(dangerous("operator:write"),
+           "PUT /v1/disco/downgrade, DELETE /v1/disco/downgrade, Disco.Downgrade"),
     "DELETE /v1/operator/raft/peer": dangerous("operator:write", tail("?id=" + NO_ID)),
     **each(dangerous("operator:write"), """POST /v1/operator/raft/transfer-leader,
            PUT /v1/operator/raft/transfer-leader, Operator.TransferLeader,

@@ -8,7 +8,6 @@
 #include "catalogd/acl/authorize.h"
 #include "catalogd/server/cluster/autopilot_int.h"
 #include "catalogd/server/cluster/reconcile.h"
-#include "catalogd/server/acl/templated.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/reply.h"
@@ -138,10 +137,10 @@ START_TEST(writes_nothing_while_access_control_is_off)
 	ck_assert_uint_eq(store_index(w.srv->store)->acl_policies, 0);
 	wb_init(&b, 0);
 	wb_u8(&b, ENTRY_ACL_TOKENS);
-	ck_assert(!entry_fits(w.srv, &b, &r));
+	ck_assert(!entry_admit(w.srv, &b, &r));
 	ck_assert_str_eq(r.error, "ACL support disabled");
 	b.p[0] = ENTRY_KV;
-	ck_assert(entry_fits(w.srv, &b, NULL));
+	ck_assert(entry_admit(w.srv, &b, NULL));
 	free(r.error);
 	wb_free(&b);
 	world_clear(&w);
@@ -250,6 +249,13 @@ tell_server(struct world *w, const char *name, const char *addr,
 	schema_clear(&member_schema, &m);
 }
 
+static void
+await_level(struct world *w, unsigned level)
+{
+	while (store_level(w->srv->store)->level != level)
+		world_run(w, 10);
+}
+
 START_TEST(waits_for_servers_that_do_not_know_it)
 {
 	struct reply r = { 0 };
@@ -271,21 +277,25 @@ START_TEST(waits_for_servers_that_do_not_know_it)
 	tell_server(&w, "node2", "10.77.0.2", A2, "0.2.7");
 	server_members_end(w.srv);
 	world_until(&w, &o.ndialled, 1);
+	await_level(&w, 2);
 	w.srv->conf.acl.enabled = true;
 	wb_init(&b, 0);
 	wb_u8(&b, ENTRY_ACL_TOKENS);
-	ck_assert(!entry_fits(w.srv, &b, &r));
+	ck_assert(!entry_admit(w.srv, &b, &r));
 	ck_assert_str_eq(r.error, "access control requires disco 0.3 or later "
 	    "on all servers; upgrade node2");
-	ck_assert_ptr_null(server_older(w.srv, 2));
+	ck_assert(level_reached(w.srv, 2, NULL));
 	tell_server(&w, "node2", "10.77.0.2", A2, "0.3.0");
-	ck_assert(entry_fits(w.srv, &b, NULL));
+	await_level(&w, 3);
+	ck_assert(entry_admit(w.srv, &b, NULL));
 	/* A server before 0.5 would drop the templated policies of a token. */
 	str_set(&r.error, NULL);
-	ck_assert(templated_validate(w.srv, &token.templated, false, &r));
 	str_set(&((struct acl_templated *)VEC_ADD(&token.templated))->name,
 	    "builtin/dns");
-	ck_assert(!templated_validate(w.srv, &token.templated, false, &r));
+	wb_reset(&b);
+	store_entry_acl(&b, ENTRY_ACL_TOKENS, &acl_tokens_set_schema,
+	    &(struct acl_tokens_set){ .tokens = { &token, 1, true } });
+	ck_assert(!entry_admit(w.srv, &b, &r));
 	ck_assert_ptr_nonnull(strstr(r.error, "upgrade node2"));
 	/* It would also skip a lease, and store a key without its TTL. */
 	str_set(&r.error, NULL);
@@ -293,32 +303,36 @@ START_TEST(waits_for_servers_that_do_not_know_it)
 	    .key = S("a"), .ttl = NS_PER_S }, &r));
 	ck_assert_ptr_nonnull(strstr(r.error, "upgrade node2"));
 	b.p[0] = ENTRY_LEASE;
-	ck_assert(!entry_fits(w.srv, &b, NULL));
+	ck_assert(!entry_admit(w.srv, &b, NULL));
 	schema_clear(&acl_token_schema, &token);
 	/* It would also skip a retention rule of key history. */
 	str_set(&r.error, NULL);
 	b.p[0] = ENTRY_KEY_HISTORY;
-	ck_assert(!entry_fits(w.srv, &b, &r));
+	ck_assert(!entry_admit(w.srv, &b, &r));
 	ck_assert_ptr_nonnull(strstr(r.error, "upgrade node2"));
 	free(r.error);
 	wb_free(&b);
 	ev_timer_free(o.answer);
 	world_clear(&w);
 
-	/* After a restart it has to hear first who the other one is. */
+	/* After a restart, the log has the level, and gossip is not needed. */
 	world_init(&w, dir);
 	w.own = &o;
 	w.env.dial = on_dial;
 	w.conf.acl.enabled = true;
 	world_start(&w);
-	while (!server_is_leader(w.srv))
-		world_run(&w, 10);
-	world_run(&w, SOON_MS);
-	ck_assert_uint_eq(store_index(w.srv->store)->acl_policies, 0);
-	tell_server(&w, "node2", "10.77.0.2", A2, "0.3.0");
-	server_members_end(w.srv);
 	while (store_index(w.srv->store)->acl_policies == 0)
 		world_run(&w, 10);
+	ck_assert(!level_reached(w.srv, 4, NULL));
+
+	/* A tag that the server has not confirmed does not lower the level. */
+	tell_server(&w, "node2", "10.77.0.2", A2, "0.5.0");
+	await_level(&w, 5);
+	tell_server(&w, "node2", "10.77.0.2", A2, "0.4.0");
+	level_review(w.srv);
+	ck_assert(level_reached(w.srv, 5, NULL));
+	w.srv->conf.acl.enabled = false;
+	await_level(&w, 4);
 	world_clear(&w);
 	unit_dir_remove(dir);
 }

@@ -18,6 +18,7 @@
 #include "common/types/chain.h"
 #include "common/types/connect.h"
 #include "common/types/config_entry.h"
+#include "common/types/downgrade.h"
 #include "common/types/key_history.h"
 #include "common/types/lease.h"
 #include "common/types/phase.h"

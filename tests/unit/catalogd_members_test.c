@@ -580,27 +580,6 @@ START_TEST(a_forged_member_does_not_speak_for_a_server)
 }
 END_TEST
 
-START_TEST(a_tag_cannot_lower_the_version_once_the_security_table_is_used)
-{
-	struct ticket_set q = { .datacenter = DC };
-	struct world w;
-
-	world_init(&w, "");
-	w.conf.certs.ca_key = xstrdup("the leader has one");
-	world_start(&w);
-	w.srv->conf.acl.enabled = true;
-	ck_assert_uint_eq(membership_peer_minor(w.srv, OLD, 2), 2);
-	w.srv->conf.acl.enabled = false;
-	q.ticket.hash = S("11111111111111111111111111111111"
-	    "11111111111111111111111111111111");
-	ck_error(&w, "Ticket.Set", &ticket_set_schema, &q, NULL);
-	ck_assert_uint_eq(membership_peer_minor(w.srv, OLD, 2), 2);
-	w.srv->conf.acl.enabled = true;
-	ck_assert_uint_eq(membership_peer_minor(w.srv, OLD, 2), 5);
-	world_clear(&w);
-}
-END_TEST
-
 UNIT_MAIN("catalogd_members",
     members_are_registered_marked_and_removed,
     a_large_pool_is_reconciled_in_steps,
@@ -614,5 +593,4 @@ UNIT_MAIN("catalogd_members",
     a_recreated_host_takes_the_place_of_the_one_before,
     a_clone_does_not_remove_the_original,
     server_in_anothers_place_waits_until_gossip_knows_it,
-    a_forged_member_does_not_speak_for_a_server,
-    a_tag_cannot_lower_the_version_once_the_security_table_is_used)
+    a_forged_member_does_not_speak_for_a_server)

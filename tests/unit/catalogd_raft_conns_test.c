@@ -140,7 +140,7 @@ setup(struct world *w)
 {
 	struct conns_ops ops = { on_dial, on_where, on_member, on_receive,
 	    on_refuses, on_snap_begin, on_snap_add, on_snap_done, on_snap_drop,
-	    on_cluster, w };
+	    on_cluster, w, NULL };
 
 	log_set_level(LOG_L_ERR);
 	memset(w, 0, sizeof(*w));

@@ -13,7 +13,6 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
-#include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
@@ -360,8 +359,7 @@ check_rule(struct server *srv, const struct acl_binding_rule *rule,
 		reply_error(r, "cannot find auth method with name \"%s\"",
 		    rule->auth_method);
 	else if (jwt_config_load(m, &conf, r)) {
-		if (binding_check(rule, &conf, r) && binding_is_recent(rule))
-			(void)security_ready(srv, r);
+		(void)binding_check(rule, &conf, r);
 		schema_clear(&jwt_config_schema, &conf);
 	}
 }

@@ -56,8 +56,6 @@ bool key_set_renew(struct server *, const struct jwt_config *);
 /* Could the rule ever give something?  False: the reply has the error. */
 bool binding_check(const struct acl_binding_rule *, const struct jwt_config *,
     struct reply *);
-/* Returns true if servers before 0.5 do not know the type of the rule. */
-bool binding_is_recent(const struct acl_binding_rule *);
 /*
  * Gives a token the roles and identities that the method's rules have for such
  * a bearer.  False: the reply has the error.

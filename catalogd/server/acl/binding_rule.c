@@ -265,15 +265,6 @@ check_template(const struct acl_binding_rule *rule,
 }
 
 bool
-binding_is_recent(const struct acl_binding_rule *rule)
-{
-	const struct bind_type *type = type_of(rule);
-
-	return binds_template(rule) ||
-	    (type != NULL && type->give == give_policy);
-}
-
-bool
 binding_check(const struct acl_binding_rule *rule,
     const struct jwt_config *conf, struct reply *r)
 {

@@ -298,7 +298,7 @@ look(void *arg)
 	struct server	*srv = l->srv;
 
 	ev_timer_set(l->timer, LOOK_MS);
-	if (waits(l) || !servers_know(srv, ACL_MINOR, "acl", &l->told))
+	if (waits(l) || !level_allows_duty(srv, ACL_MINOR, "acl", &l->told))
 		return;
 	l->wrote = false;
 	l->seen = store_acl_changed(srv->store);
@@ -306,7 +306,7 @@ look(void *arg)
 	if (acl_primary(srv)) {
 		make_policy(l, &management);
 		/* An older leader would let users change it. */
-		if (security_ready(srv, NULL))
+		if (level_reached(srv, SECURITY_MINOR, NULL))
 			make_policy(l, &read_only);
 		make_master(l);
 		make_anonymous(l);
@@ -323,7 +323,7 @@ acl_being_made(const struct server *srv)
 {
 	return srv->replica != NULL && acl_primary(srv) &&
 	    store_acl_token(srv->store, ACL_SECRET_ANONYMOUS) == NULL &&
-	    server_older(srv, ACL_MINOR) == NULL;
+	    level_reached(srv, ACL_MINOR, NULL);
 }
 
 void

@@ -607,7 +607,7 @@ acl_role_set_write(struct server *srv, void *arg, struct wbuf *entry,
 	    !acl_link_policies(srv, &role->policies, "role", r) ||
 	    !acl_check_identities(&role->service_identities,
 	    &role->node_identities, "role", false, r) ||
-	    !templated_validate(srv, &role->templated, false, r))
+	    !templated_validate(&role->templated, false, r))
 		return;
 	acl_role_hash(role);
 	store_entry_acl(entry, ENTRY_ACL_ROLES, &acl_roles_set_schema, &e);

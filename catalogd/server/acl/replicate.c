@@ -262,7 +262,7 @@ compare_entries(struct follower *f)
 		    f->what == FOLLOW_INTENTIONS, &f->changes);
 	if (f->changes.n == 0)
 		succeed(f);
-	else if (!config_ready(srv, NULL))
+	else if (!level_reached(srv, CONFIG_MINOR, NULL))
 		fail(f, "not all servers here are known to run disco 0.5 or "
 		    "later");
 	else if (f->written_ms == 0)

@@ -8,7 +8,6 @@
 
 #include "catalogd/server/acl/acl_int.h"
 #include "catalogd/server/acl/templated.h"
-#include "catalogd/server/core/version_gate.h"
 #include "catalogd/store/store_acl_hash.h"
 #include "common/base/digest.h"
 
@@ -56,8 +55,7 @@ remove_duplicates(struct acl_templated_vec *v)
 }
 
 bool
-templated_validate(const struct server *srv, struct acl_templated_vec *v,
-    bool local, struct reply *r)
+templated_validate(struct acl_templated_vec *v, bool local, struct reply *r)
 {
 	if (v->n > TEMPLATED_MAX)
 		reply_error(r, "too many templated policies (limit: %d)",
@@ -67,7 +65,7 @@ templated_validate(const struct server *srv, struct acl_templated_vec *v,
 	if (r->error != NULL)
 		return false;
 	remove_duplicates(v);
-	return v->n == 0 || security_ready(srv, r);
+	return true;
 }
 
 /* Returns a UUID that differs for any two entries that grant differently. */

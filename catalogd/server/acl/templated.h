@@ -18,11 +18,9 @@ struct server;
 
 /*
  * Validates the list, sets its template IDs and removes duplicates.  local: it
- * belongs to a local token.  Returns false with the error in the reply, also
- * while a server is too old to store the list.
+ * belongs to a local token.  Returns false with the error in the reply.
  */
-bool templated_validate(const struct server *, struct acl_templated_vec *,
-    bool local, struct reply *);
+bool templated_validate(struct acl_templated_vec *, bool local, struct reply *);
 /* Appends an owned link to the synthetic policy of each entry. */
 void templated_add_links(const struct acl_templated_vec *,
     struct acl_link_vec *);

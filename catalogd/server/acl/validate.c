@@ -568,7 +568,7 @@ token_write(struct server *srv, struct acl_token *t, unsigned how,
 	    !link_roles(srv, &t->roles, r) ||
 	    !acl_check_identities(&t->service_identities, &t->node_identities,
 	    "token", t->local, r) ||
-	    !templated_validate(srv, &t->templated, t->local, r))
+	    !templated_validate(&t->templated, t->local, r))
 		return;
 	if (!str_empty(t->rules))
 		reply_error(r, "Rules cannot be specified for this token");

@@ -333,7 +333,7 @@ look(void *arg)
 	uint64_t	 now = ev_now(srv->ev);
 
 	ev_timer_set(l->timer, LOOK_MS);
-	if (!servers_know(srv, CA_MINOR, "connect", &l->told))
+	if (!level_allows_duty(srv, CA_MINOR, "connect", &l->told))
 		return;
 	if (ca_open(srv, &ca, &r) && ca_is_strange(srv, &ca)) {
 		if (now >= l->wait_ms) {

@@ -32,7 +32,6 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
-#include "catalogd/store/store_security.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -173,14 +172,12 @@ membership_peer_minor(const struct server *srv, const char *node_id,
 
 	if (!srv->conf.acl.enabled)
 		return claimed;
-	/* All servers had this version when the table was first written. */
-	if (store_security_index(srv->store) != 0 && claimed < SECURITY_MINOR)
-		claimed = SECURITY_MINOR;
 	if (!server_established(srv) || i == NULL || i->told_ms == 0)
 		return claimed;
 	if (!str_empty(i->is.version))
 		return version_minor(i->is.version);
-	return claimed < UNVERSIONED_MINOR ? claimed : UNVERSIONED_MINOR;
+	return claimed != 0 && claimed < UNVERSIONED_MINOR ? claimed :
+	    UNVERSIONED_MINOR;
 }
 
 static bool
@@ -299,6 +296,7 @@ status_disco_server_read(struct server *srv, const void *req,
 	a.version = version;
 	a.leaving = srv->leaving;
 	a.read_replica = srv->agent.read_replica;
+	a.downgraded = replica_downgraded(srv->replica);
 	if (srv->leaving && has_other_leader(srv))
 		srv->membership->leave_confirmed = true;
 	reply_schema(r, &disco_server_schema, &a);
@@ -359,6 +357,27 @@ autopilot_report(const struct server *srv)
 		    srv->agent.node_name);
 }
 
+/* Returns true, and logs it, if the server cannot read the cluster's data. */
+static bool
+is_too_old(struct server *srv, const struct member *m, struct ident *id)
+{
+	unsigned version = peer_version(srv, id->node_id);
+	unsigned minimum = (unsigned)level_current(srv).minimum;
+
+	if (version == 0 || version >= minimum)
+		return false;
+	/* This also keeps its version current, and its ident from expiring. */
+	membership_ask(srv, m, ASK_AGAIN_MS);
+	if (id->refused_ms == 0 || ev_now(srv->ev) - id->refused_ms > WARN_MS) {
+		id->refused_ms = ev_now(srv->ev);
+		log_warnx("raft: refusing server %s: it runs disco 0.%u, and "
+		    "the cluster's data needs 0.%u or later; upgrade it, or "
+		    "run \"discoctl operator downgrade\"", m->name, version,
+		    minimum);
+	}
+	return true;
+}
+
 static void
 add(struct server *srv, struct replica_server *s, size_t n,
     const struct member *m, const struct ident *id)
@@ -405,6 +424,8 @@ look_at_member(struct server *srv, struct replica_server *s, size_t n,
 
 	if (srv->conf.acl.enabled && !membership_verified(srv, m) &&
 	    !ident_confirms(id, m))
+		return;
+	if (is_too_old(srv, m, id))
 		return;
 	for (i = 0; i < n; i++)
 		if (strcmp(s[i].node_id, membership_tag(m, "id")) == 0)
@@ -464,9 +485,8 @@ contact_ms(const struct server *srv)
 	return contact > 3 * st.heartbeat_ms ? contact : 3 * st.heartbeat_ms;
 }
 
-/* Returns true if the peer has stopped responding to this leader. */
-static bool
-is_silent(const struct server *srv, const struct replica_server *s)
+bool
+membership_is_silent(const struct server *srv, const struct replica_server *s)
 {
 	uint64_t since = s->heard_ms > srv->membership->leader_ms ?
 	    s->heard_ms : srv->membership->leader_ms;
@@ -484,14 +504,15 @@ has_left(const struct server *srv, const struct replica_server *s)
 	if (s->self || m == NULL || m->status != MEMBER_LEFT)
 		return false;
 	if (!srv->conf.acl.enabled || (id != NULL && id->is.leaving) ||
-	    is_silent(srv, s))
+	    membership_is_silent(srv, s))
 		return true;
 	/*
 	 * An older server cannot confirm its leave, and waiting for its silence
-	 * could cost the quorum.
+	 * could cost the quorum.  Gossip alone must not make it look older.
 	 */
-	return membership_peer_minor(srv, s->node_id,
-	    version_minor(membership_tag(m, "disco"))) <= UNVERSIONED_MINOR;
+	return peer_version(srv, s->node_id) <= UNVERSIONED_MINOR &&
+	    ((id != NULL && id->told_ms != 0) ||
+	    !level_reached(srv, UNVERSIONED_MINOR + 1, NULL));
 }
 
 static void
@@ -520,7 +541,7 @@ judge(struct server *srv, const struct replica_server *s)
 	dead = !s->self && (m == NULL || m->status == MEMBER_NONE ||
 	    (m->status == MEMBER_FAILED && (s->heard_ms == 0 ||
 	    now - s->heard_ms > contact + ROUND_MS)));
-	if (srv->conf.acl.enabled && !is_silent(srv, s))
+	if (srv->conf.acl.enabled && !membership_is_silent(srv, s))
 		dead = false;
 	if (!dead)
 		h->dead_ms = 0;
@@ -729,6 +750,7 @@ on_round(void *arg)
 			srv->membership->leader_term = st.term;
 			srv->membership->leader_ms = ev_now(srv->ev);
 		}
+		level_review(srv);
 		autopilot_seed(srv);
 		if (srv->members_known)
 			leader_round(srv);

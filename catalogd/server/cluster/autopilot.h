@@ -42,7 +42,7 @@ bool membership_is_read_replica(const struct server *,
 bool membership_verified(const struct server *, const struct member *);
 /*
  * Returns the x of a peer's version 0.x.  That is claimed, the value from
- * gossip, unless ACLs are enabled and the peer has told this leader otherwise.
+ * gossip or 0, unless ACLs are enabled and the peer has told this leader.
  */
 unsigned membership_peer_minor(const struct server *, const char *node_id,
     unsigned claimed);

@@ -21,7 +21,9 @@
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, STR, , version, "Version", 0, NULL)			\
 	F(T, BOOL, , leaving, "Leaving", 0, NULL)			\
-	F(T, BOOL, , read_replica, "ReadReplica", S_OPT, NULL)
+	F(T, BOOL, , read_replica, "ReadReplica", S_OPT, NULL)	\
+	/* replica_downgraded(), since 0.6 */				\
+	F(T, UINT, , downgraded, "Downgraded", S_OPT, NULL)
 SCHEMA_DECLARE(disco_server, DISCO_SERVER)
 
 /* What another server has said of itself, and the call that asks it. */
@@ -31,6 +33,7 @@ struct ident {
 	char			*node_id;
 	void			*call;
 	uint64_t		 asked_ms, told_ms;	/* 0: never */
+	uint64_t		 refused_ms;	/* last logged as too old */
 	char			 asked_at[ADDR_TEXT_MAX];
 	struct disco_server	 is;
 };
@@ -75,6 +78,8 @@ struct membership {
 struct ident *membership_ident(struct server *, const char *node_id);
 /* Asks that server who it is, unless it was asked within again_ms. */
 void membership_ask(struct server *, const struct member *, uint64_t again_ms);
+/* Returns true if the peer has stopped responding to this leader. */
+bool membership_is_silent(const struct server *, const struct replica_server *);
 
 /* bootstrap.c: begins a log, if it is time. */
 void boot_round(struct server *);

@@ -411,7 +411,7 @@ run_write(struct server_call *c, struct reply *r)
 	if (r->later != NULL)
 		call_postpone(c, r);
 	else if (r->error != NULL || entry.len == 0 ||
-	    !entry_fits(srv, &entry, r))
+	    !entry_admit(srv, &entry, r))
 		call_end(c, r);
 	else if (replica_propose(srv->replica, entry.p, entry.len, c) == -1) {
 		/* Raft has stepped down, and reports that in its next turn. */

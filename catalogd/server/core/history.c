@@ -51,18 +51,12 @@ margin_ns(const struct server *srv)
 static int64_t
 wanted(const struct server *srv)
 {
-	struct replica_server s[2];
 	int64_t keep = srv->conf.history_retain;
 
-	if (keep <= 0)
+	if (keep <= 0 || !level_reached(srv, HISTORY_MINOR, NULL))
 		return 0;
-	keep = srv->history_margin_ns > INT64_MAX - keep ? INT64_MAX :
+	return srv->history_margin_ns > INT64_MAX - keep ? INT64_MAX :
 	    keep + srv->history_margin_ns;
-	/* Until gossip has told who is there, nobody knows how old they are. */
-	if (!srv->members_known && replica_servers(srv->replica, s,
-	    NELEM(s)) > 1)
-		return store_history_keep(srv->store) > 0 ? keep : 0;
-	return server_older(srv, HISTORY_MINOR) == NULL ? keep : 0;
 }
 
 void

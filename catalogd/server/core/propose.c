@@ -16,7 +16,7 @@ void
 server_propose(struct server *srv, const struct wbuf *entry)
 {
 	if (srv->replica != NULL && replica_write_error(srv->replica) == 0 &&
-	    entry->len <= REPLICA_ENTRY_MAX && entry_fits(srv, entry, NULL) &&
+	    entry->len <= REPLICA_ENTRY_MAX && entry_admit(srv, entry, NULL) &&
 	    replica_propose(srv->replica, entry->p, entry->len, NULL) == 0)
 		claims_add(srv, entry, NULL);
 }

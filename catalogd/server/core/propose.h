@@ -15,7 +15,7 @@ bool server_established(const struct server *);
 /*
  * Proposes a copy of the entry to Raft.  No failure is reported: the entry is
  * dropped if this server is not the leader, the disk is full, the entry is too
- * large or entry_fits() rejects it.  Check the store later and try again.
+ * large or entry_admit() rejects it.  Check the store later and try again.
  */
 void server_propose(struct server *, const struct wbuf *entry);
 

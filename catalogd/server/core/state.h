@@ -18,6 +18,7 @@
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/quota_use.h"
 #include "catalogd/store/store.h"
+#include "catalogd/store/store_level.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/net/ev.h"
@@ -47,6 +48,8 @@ struct server_upcalls {
 	/* Returns the x of a peer's version 0.x, given what gossip claims. */
 	unsigned	 (*peer_minor)(const struct server *,
 			    const char *node_id, unsigned claimed);
+	/* Converts a Raft index to a store index. */
+	uint64_t	 (*store_index)(const struct server *, uint64_t);
 };
 
 struct server {
@@ -62,6 +65,8 @@ struct server {
 	struct store		*store;		/* a restore replaces it */
 	struct replica		*replica;	/* Raft; NULL until started */
 	bool			 started, leaving;
+	bool			 imported;	/* this process began the log
+						   with a backup */
 	uint64_t		 transfer_end_ms; /* while leaving: until when
 						   another may take over */
 	int64_t			 leader_ns;	/* wall clock time at which it
@@ -80,6 +85,9 @@ struct server {
 
 	/* authz.c: store_acl_changed() when held calls were last run. */
 	uint64_t		 acl_changed;
+	/* version_gate.c: the leader's unapplied levels, and the last one. */
+	unsigned		 level_proposals;
+	struct level_state	 level_proposed;
 	/* version_gate.c: whether dropped fields have been logged. */
 	bool			 told_newer_fields;
 	/* history.c: whether history is recorded, and when to check again. */

@@ -1,6 +1,6 @@
 /*
  * Version gates: a feature writes to the Raft log only when every server can
- * apply its entries.
+ * apply its entries.  See version_gate.h.
  */
 #include <limits.h>
 #include <stdio.h>
@@ -8,12 +8,16 @@
 #include <string.h>
 
 #include "catalogd/server/core/members.h"
+#include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
 #include "catalogd/store/store_security.h"
 #include "common/base/log.h"
+#include "common/base/version.h"
 #include "common/types/errors.h"
+
+/* ---- the versions of other nodes ---- */
 
 unsigned
 version_minor(const char *version)
@@ -24,155 +28,6 @@ version_minor(const char *version)
 	    major == 0 ? minor : UINT_MAX;
 }
 
-const char *
-server_older(const struct server *srv, unsigned minor)
-{
-	struct replica_server	 s[REPLICA_SERVERS_MAX];
-	const struct member	*m;
-	unsigned		 claimed;
-	size_t			 n;
-
-	n = replica_servers(srv->replica, s, NELEM(s));
-	for (size_t i = 0; i < n; i++) {
-		if (s[i].self)
-			continue;
-		m = membership_find_member(srv, &s[i]);
-		claimed = m == NULL ? UINT_MAX :
-		    version_minor(membership_tag(m, "disco"));
-		if (srv->upcalls->peer_minor(srv, s[i].node_id, claimed) <
-		    minor)
-			return m != NULL ? m->name : "(unknown)";
-	}
-	return NULL;
-}
-
-bool
-servers_know(const struct server *srv, unsigned minor, const char *what,
-    bool *told)
-{
-	struct replica_server	 s[2];
-	const char		*older = server_older(srv, minor);
-
-	if (!srv->members_known &&
-	    replica_servers(srv->replica, s, NELEM(s)) > 1)
-		return false;
-	if (older != NULL && !*told)
-		log_warnx("%s: disabled until all servers run disco 0.%u or "
-		    "later; upgrade %s", what, minor, older);
-	*told = older != NULL;
-	return older == NULL;
-}
-
-static bool
-peers_are_known(const struct server *srv)
-{
-	struct replica_server	 s[REPLICA_SERVERS_MAX];
-	size_t			 n;
-
-	n = replica_servers(srv->replica, s, NELEM(s));
-	for (size_t i = 0; i < n; i++)
-		if (!s[i].self && membership_find_member(srv, &s[i]) == NULL)
-			return false;
-	return true;
-}
-
-/*
- * An entry of the security table proves that all servers have run 0.5.  Without
- * one, gossip must know every peer.
- */
-static bool
-peers_ready(const struct server *srv, unsigned minor, struct reply *r)
-{
-	const char	*older = server_older(srv, minor);
-
-	if (older == NULL && (store_security_index(srv->store) != 0 ||
-	    peers_are_known(srv)))
-		return true;
-	if (r != NULL && older != NULL)
-		reply_error(r, "this operation requires disco 0.%u or later on "
-		    "all servers; upgrade %s", minor, older);
-	else if (r != NULL)
-		reply_error(r, "this operation requires disco 0.%u or later on "
-		    "all servers, and the version of one is unknown; start "
-		    "that server, or remove it with \"discoctl operator raft "
-		    "remove-peer\"", minor);
-	return false;
-}
-
-bool
-security_ready(const struct server *srv, struct reply *r)
-{
-	return peers_ready(srv, SECURITY_MINOR, r);
-}
-
-bool
-config_ready(const struct server *srv, struct reply *r)
-{
-	return peers_ready(srv, CONFIG_MINOR, r);
-}
-
-bool
-expiry_ready(const struct server *srv, struct reply *r)
-{
-	return peers_ready(srv, EXPIRY_MINOR, r);
-}
-
-bool
-redate_ready(const struct server *srv)
-{
-	return peers_are_known(srv) && peers_ready(srv, REDATE_MINOR, NULL);
-}
-
-bool
-entry_fits(const struct server *srv, const struct wbuf *entry,
-    struct reply *r)
-{
-	const char	*older = NULL;
-
-	if (entry->len > 0 && entry->p[0] == ENTRY_SECURITY)
-		return security_ready(srv, r);
-	if (entry->len > 0 && (entry->p[0] == ENTRY_CONFIG ||
-	    entry->p[0] == ENTRY_INTENTION))
-		return config_ready(srv, r);
-	if (entry->len > 0 && entry->p[0] == ENTRY_LEASE)
-		return expiry_ready(srv, r);
-	if (entry->len > 0 && entry->p[0] == ENTRY_KEY_HISTORY)
-		return peers_ready(srv, KEY_HISTORY_MINOR, r);
-	if (entry->len > 0 && entry->p[0] == ENTRY_CA &&
-	    (older = server_older(srv, CA_MINOR)) != NULL) {
-		if (r != NULL)
-			reply_error(r, "the Connect CA requires disco 0.%u or "
-			    "later on all servers; upgrade %s", CA_MINOR,
-			    older);
-		return false;
-	}
-	if (entry->len == 0 || !store_is_acl_entry(entry->p[0]))
-		return true;
-	if (srv->conf.acl.enabled &&
-	    (older = server_older(srv, ACL_MINOR)) == NULL)
-		return true;
-	if (r != NULL && older == NULL)
-		reply_error(r, ERR_ACL_DISABLED);
-	else if (r != NULL)
-		reply_error(r, "access control requires disco 0.%u or later on "
-		    "all servers; upgrade %s", ACL_MINOR, older);
-	return false;
-}
-
-void
-drop_newer_fields(struct server *srv, struct schema *schema, void *request)
-{
-	const char	*older = server_older(srv, NEWER_FIELDS_MINOR);
-
-	if (older == NULL || !schema_clear_flagged(schema, request, S_NEWER))
-		return;
-	if (!srv->told_newer_fields)
-		log_warnx("catalog: fields of Consul 1.9 and later are not "
-		    "stored until all servers run disco 0.%u or later; upgrade "
-		    "%s", NEWER_FIELDS_MINOR, older);
-	srv->told_newer_fields = true;
-}
-
 bool
 member_is_older(const struct member *m, unsigned minor)
 {
@@ -180,4 +35,277 @@ member_is_older(const struct member *m, unsigned minor)
 	const char *build = strstr(membership_tag(m, "build"), mark);
 
 	return build != NULL && strtoul(build + strlen(mark), NULL, 10) < minor;
+}
+
+unsigned
+peer_version(const struct server *srv, const char *node_id)
+{
+	const struct member	*m = membership_by_id(srv, node_id);
+
+	return srv->upcalls->peer_minor(srv, node_id,
+	    m == NULL ? 0 : version_minor(membership_tag(m, "disco")));
+}
+
+/* The other Raft peers, as far as this server knows them. */
+struct survey {
+	unsigned	 oldest;	/* at most DISCO_LEVEL */
+	const char	*name;		/* of a peer with that version */
+	bool		 unknown;	/* the version of one is unknown */
+	bool		 below;		/* one is surely below the level */
+};
+
+/* With ACLs, gossip alone must not lower the level that the log records. */
+static bool
+is_below(const struct server *srv, const char *node_id, unsigned version)
+{
+	unsigned	level = (unsigned)level_current(srv).level;
+
+	return version < level && (!srv->conf.acl.enabled ||
+	    store_level(srv->store)->level == 0 ||
+	    srv->upcalls->peer_minor(srv, node_id, level) < level);
+}
+
+/* Peers below the minimum get no entries, so they do not count. */
+static struct survey
+survey_peers(const struct server *srv, uint64_t minimum)
+{
+	struct replica_server	 s[REPLICA_SERVERS_MAX];
+	struct survey		 v = { .oldest = DISCO_LEVEL, .name = "?" };
+	const struct member	*m;
+	size_t			 n = replica_servers(srv->replica, s, NELEM(s));
+
+	for (size_t i = 0; i < n; i++) {
+		unsigned	version;
+
+		if (s[i].self)
+			continue;
+		version = peer_version(srv, s[i].node_id);
+		v.unknown |= version == 0;
+		if (version == 0 || version < minimum)
+			continue;
+		v.below |= is_below(srv, s[i].node_id, version);
+		if (version >= v.oldest)
+			continue;
+		v.oldest = version;
+		if ((m = membership_find_member(srv, &s[i])) != NULL)
+			v.name = m->name;
+	}
+	return v;
+}
+
+/* ---- the gates ---- */
+
+struct level_state
+level_current(const struct server *srv)
+{
+	struct level_state	l = *store_level(srv->store);
+
+	if (srv->level_proposals > 0)
+		return srv->level_proposed;
+	/* Such a server is alone, and no other version ever sees its data. */
+	if (srv->replica != NULL && replica_in_memory(srv->replica))
+		l.level = l.minimum = DISCO_LEVEL;
+	if (l.level != 0)
+		return l;
+	/* In a log of an older version, the data shows what all servers ran. */
+	l.level = store_security_index(srv->store) != 0 ? SECURITY_MINOR :
+	    LEVEL_BASE;
+	if (l.level < l.minimum)
+		l.level = l.minimum;
+	return l;
+}
+
+/* Returns what the operator must do to reach a level.  The caller frees it. */
+static char *
+remedy(const struct server *srv, unsigned minor)
+{
+	struct level_state	 l = level_current(srv);
+	struct survey		 v = survey_peers(srv, l.minimum);
+	char			*text;
+
+	if (v.oldest < minor)
+		xasprintf(&text, "; upgrade %s", v.name);
+	else if (l.held)
+		xasprintf(&text, ", and the cluster is being downgraded to "
+		    "0.%u; to keep this version, run \"discoctl operator "
+		    "downgrade -cancel\"", (unsigned)l.level);
+	else if (v.unknown)
+		text = xstrdup(", and the version of one is unknown; start "
+		    "that server, or remove it with \"discoctl operator raft "
+		    "remove-peer\"");
+	else
+		text = xstrdup(", and the leader has not recorded that yet; "
+		    "try again");
+	return text;
+}
+
+bool
+level_reached(const struct server *srv, unsigned minor, struct reply *r)
+{
+	char	*text;
+
+	if (level_current(srv).level >= minor)
+		return true;
+	if (r == NULL)
+		return false;
+	text = remedy(srv, minor);
+	reply_error(r, "%s requires disco 0.%u or later on all servers%s",
+	    minor == ACL_MINOR ? "access control" :
+	    minor == CA_MINOR ? "the Connect CA" : "this operation", minor,
+	    text);
+	free(text);
+	return false;
+}
+
+bool
+level_allows_duty(const struct server *srv, unsigned minor, const char *what,
+    bool *told)
+{
+	bool	 reached = level_reached(srv, minor, NULL);
+	char	*text;
+
+	if (!reached && !*told) {
+		text = remedy(srv, minor);
+		log_warnx("%s: disabled until all servers run disco 0.%u or "
+		    "later%s", what, minor, text);
+		free(text);
+	}
+	*told = !reached;
+	return reached;
+}
+
+static void
+propose_level(struct server *srv, const struct level_state *l)
+{
+	struct level_state	note = {
+		.level = l->level, .minimum = l->minimum, .held = l->held
+	};
+	struct wbuf		w;
+
+	wb_init(&w, 0);
+	store_entry_level(&w, &note);
+	server_propose(srv, &w);
+	wb_free(&w);
+}
+
+/*
+ * Returns the minimum after the first use of a feature.  No marker in the data
+ * directory stops 0.4 and admits 0.5, so it excludes both where it can.
+ */
+static uint64_t
+minimum_for(uint64_t minor, uint64_t level)
+{
+	return minor > LEVEL_BASE && minor < LEVEL_MINOR &&
+	    level >= LEVEL_MINOR ? LEVEL_MINOR : minor;
+}
+
+bool
+level_claim(struct server *srv, unsigned minor, struct reply *r)
+{
+	struct level_state	l = level_current(srv);
+
+	if (!level_reached(srv, minor, r))
+		return false;
+	if (minor <= LEVEL_BASE || minor <= l.minimum)
+		return true;
+	l.minimum = minimum_for(minor, l.level);
+	propose_level(srv, &l);
+	if (level_current(srv).minimum >= minor)
+		return true;
+	if (r != NULL)
+		reply_error(r, "the leader cannot write its Raft log");
+	return false;
+}
+
+bool
+entry_admit(struct server *srv, const struct wbuf *entry, struct reply *r)
+{
+	struct level_state	note;
+	unsigned		since = store_entry_since(entry->p[0]);
+
+	if (store_entry_is_level(entry->p, entry->len, &note)) {
+		srv->level_proposed = note;
+		srv->level_proposals++;
+		return true;
+	}
+	if (store_is_acl_entry(entry->p[0]) && !srv->conf.acl.enabled) {
+		if (r != NULL)
+			reply_error(r, ERR_ACL_DISABLED);
+		return false;
+	}
+	/* Decoding the entry is needed only while its fields can matter. */
+	return level_reached(srv, since, r) && level_claim(srv,
+	    level_current(srv).minimum >= LEVEL_FIELDS ? since :
+	    store_entry_minimum(entry->p, entry->len), r);
+}
+
+void
+drop_newer_fields(struct server *srv, struct schema *schema, void *request)
+{
+	if (!level_reached(srv, NEWER_FIELDS_MINOR, NULL) &&
+	    schema_clear_flagged(schema, request, S_NEWER))
+		(void)level_allows_duty(srv, NEWER_FIELDS_MINOR,
+		    "catalog: fields of Consul 1.9 and later",
+		    &srv->told_newer_fields);
+}
+
+/* ---- moving the level ---- */
+
+/*
+ * Returns true if an older version has run since the last downgrade.  From then
+ * on, the level follows the servers' versions again.
+ */
+static bool
+downgrade_has_begun(const struct server *srv, const struct level_state *l,
+    const struct survey *v)
+{
+	uint64_t	older = replica_older_index(srv->replica);
+
+	return v->oldest <= l->level || (older != 0 &&
+	    l->downgraded <= srv->upcalls->store_index(srv, older));
+}
+
+void
+level_review(struct server *srv)
+{
+	const struct level_state	*stored = store_level(srv->store);
+	struct level_state		 l = level_current(srv);
+	struct survey			 v;
+
+	if (!server_established(srv) || srv->level_proposals > 0 ||
+	    replica_in_memory(srv->replica))
+		return;
+	v = survey_peers(srv, stored->level != 0 ? l.minimum : 0);
+	if (l.held && downgrade_has_begun(srv, &l, &v))
+		l.held = false;
+	if (v.below || (v.oldest > l.level && !v.unknown && !l.held))
+		l.level = v.oldest;
+	if (l.minimum > l.level)
+		l.minimum = l.level;
+	if (stored->level == 0 && srv->imported)
+		l.minimum = minimum_for(l.minimum, l.level);
+	if (l.level != stored->level || l.held != stored->held)
+		propose_level(srv, &l);
+}
+
+void
+level_set_established(struct server *srv)
+{
+	srv->level_proposals = 0;
+	level_review(srv);
+}
+
+void
+level_applied(struct server *srv, const uint8_t *entry, size_t len)
+{
+	const struct level_state	*l = store_level(srv->store);
+	struct level_state		 note;
+
+	if (srv->level_proposals == 0 ||
+	    !store_entry_is_level(entry, len, &note))
+		return;
+	srv->level_proposals--;
+	log_info("the feature level is 0.%u%s, and the data needs disco 0.%u "
+	    "or later", (unsigned)l->level, l->held ? " for a downgrade" : "",
+	    l->minimum > 0 ? (unsigned)l->minimum : 1);
 }

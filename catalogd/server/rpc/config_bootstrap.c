@@ -63,7 +63,7 @@ create_next(void *arg)
 	struct config_seed	*seed = srv->config_seed;
 	struct config_entry	 e;
 
-	if (!config_ready(srv, NULL)) {
+	if (!level_reached(srv, CONFIG_MINOR, NULL)) {
 		ev_timer_set(seed->timer, RETRY_MS);
 		return;
 	}

@@ -51,7 +51,7 @@ expire(struct server *srv)
 	struct clock_range	now = server_clock(srv);
 
 	if (store_key_history_after(srv->store, now.latest + CLOCK_STEP_NS) &&
-	    redate_ready(srv))
+	    level_reached(srv, REDATE_MINOR, NULL))
 		propose_time(srv, KEY_HISTORY_REDATE, now.latest);
 	if (store_key_history_due(srv->store, now.earliest))
 		propose_time(srv, KEY_HISTORY_EXPIRE, now.earliest);

@@ -40,7 +40,7 @@ ttl_allowed(const struct server *srv, const char *op,
 		fault = "only the operations set and cas take a TTL";
 	if (fault != NULL)
 		reply_error(r, "%s", fault);
-	return fault == NULL && expiry_ready(srv, r);
+	return fault == NULL && level_reached(srv, EXPIRY_MINOR, r);
 }
 
 bool

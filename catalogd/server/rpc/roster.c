@@ -137,7 +137,8 @@ roster_use(const struct server *srv, const struct ticket_use *request,
 	else if (!str_empty(row.claim) && strcmp(row.claim, claim) != 0)
 		reply_error(reply, "node %s has already enrolled with another "
 		    "claim; it needs a ticket", node);
-	else if (str_empty(row.claim) && security_ready(srv, NULL) &&
+	else if (str_empty(row.claim) &&
+	    level_reached(srv, SECURITY_MINOR, NULL) &&
 	    (!recorded || *claim != '\0')) {
 		str_set(&row.claim, claim);
 		op = security_change_add(&change, SECURITY_NODE, node,

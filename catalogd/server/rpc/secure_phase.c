@@ -146,7 +146,7 @@ phase_get_read(struct server *srv, const void *req,
 
 	(void)req;
 	(void)meta;
-	if (!security_ready(srv, r))
+	if (!level_reached(srv, SECURITY_MINOR, r))
 		return;
 	n = replica_servers(srv->replica, s, NELEM(s));
 	for (size_t i = 0; i < n; i++) {
@@ -220,7 +220,7 @@ phase_set_write(struct server *srv, void *arg, struct wbuf *entry,
 	struct phase_row	 row = { .order = q->order };
 	uint64_t		 current = current_order(srv);
 
-	if (!security_ready(srv, r))
+	if (!level_reached(srv, SECURITY_MINOR, r))
 		return;
 	if (!order_follows(current, q->order)) {
 		reply_error(r, "the cluster cannot reach that security phase "
@@ -283,6 +283,19 @@ add_settings(const struct server *srv, const char *gossip_key,
 	schema_clear(&secure_state_schema, &stored);
 }
 
+/*
+ * An entry of the table would move the tickets of 0.4 out of that version's
+ * reach.  While one can still be used, that must wait for a reason other than
+ * the upgrade.
+ */
+static bool
+must_keep_tickets(const struct server *srv)
+{
+	return level_current(srv).minimum < SECURITY_MINOR &&
+	    store_has_legacy_tickets(srv->store) &&
+	    store_open_tickets(srv->store, ev_wall_ns()) > 0;
+}
+
 void
 phase_record(struct server *srv, const char *gossip_key)
 {
@@ -292,7 +305,7 @@ phase_record(struct server *srv, const char *gossip_key)
 	uint64_t		logged = logged_order(srv->store);
 
 	if (row.order == 0 || !server_established(srv) ||
-	    !security_ready(srv, NULL))
+	    !level_reached(srv, SECURITY_MINOR, NULL) || must_keep_tickets(srv))
 		return;
 	if (row.order > logged)
 		add_phase(srv, &row, &c);

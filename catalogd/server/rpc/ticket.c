@@ -54,13 +54,13 @@ read_row(const struct security_row *row, struct ticket_row *t)
 
 /*
  * Encodes a change whose first operation is on a ticket, and clears the change.
- * Until the security table is in use, only that operation is written.
+ * Below the level of the security table, only that operation is written.
  */
 static void
 write_change(const struct server *srv, struct security_change *c,
     struct wbuf *entry)
 {
-	if (store_security_index(srv->store) != 0 || security_ready(srv, NULL))
+	if (level_reached(srv, SECURITY_MINOR, NULL))
 		store_entry_security(entry, c);
 	else
 		store_entry_legacy_ticket(entry, &c->ops.item[0]);

@@ -247,14 +247,9 @@ txn_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 {
 	struct txn_request *req = arg;
 	struct txn_response out;
-	const char *older;
 
-	if (needs_new_servers(&req->ops) &&
-	    (older = server_older(srv, 2)) != NULL) {
-		reply_error(r, "the verb get-or-empty requires disco 0.2 or "
-		    "later on all servers; upgrade %s", older);
+	if (needs_new_servers(&req->ops) && !level_reached(srv, 2, r))
 		return;
-	}
 	if (!store_txn_fits(srv->store, &req->ops)) {
 		refuse_results(r);
 		return;

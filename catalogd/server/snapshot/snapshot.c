@@ -24,6 +24,7 @@
 #include "catalogd/server/core/history_log.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
@@ -44,6 +45,7 @@
 
 #define PIECE		(1u << 20)
 #define JOB_MS		60000		/* for one entry to be applied */
+#define LARGE_MINOR	5		/* above ARCHIVE_STATE_OLD_MAX */
 #define HEAD_MAGIC	0x00445301u	/* a bare state begins with 0x8. */
 
 enum { OP_BEGIN, OP_DATA, OP_END };
@@ -66,6 +68,7 @@ struct job {
 	struct state_check *check;
 	struct ev_timer	*look;
 	size_t		 off;		/* and then proposed */
+	unsigned	 minimum;	/* the version that the state needs */
 	bool		 ending;
 	char		*by;		/* for the history, or NULL */
 	struct ev_timer	*timer;
@@ -200,6 +203,7 @@ part_install(struct server *srv, uint64_t index)
 	store_move_history(store, srv->store);
 	store_security_carry_over(store, srv->store);
 	lock_delays_restore(srv, store);
+	store_level_carry_over(store, srv->store);
 	install(srv, store);
 	log_info("restored a snapshot with index %llu; new indexes continue "
 	    "from %llu", (unsigned long long)p->meta_index,
@@ -218,17 +222,14 @@ configured_max(const struct server *srv)
 	    ARCHIVE_STATE_OLD_MAX;
 }
 
-/*
- * A server before 0.5 would skip a larger restore and keep its old state.
- * security_ready() is the gate that also waits for peers of unknown version.
- */
+/* A server before 0.5 would skip a larger restore and keep its old state. */
 size_t
 server_restore_max(const struct server *srv)
 {
 	size_t max = configured_max(srv);
 
-	return max <= ARCHIVE_STATE_OLD_MAX || security_ready(srv, NULL) ? max :
-	    ARCHIVE_STATE_OLD_MAX;
+	return max <= ARCHIVE_STATE_OLD_MAX ||
+	    level_reached(srv, LARGE_MINOR, NULL) ? max : ARCHIVE_STATE_OLD_MAX;
 }
 
 void
@@ -263,6 +264,29 @@ propose(struct server *srv, uint8_t op, const void *p, size_t n)
 	return rc == 0;
 }
 
+static void
+job_refuse(struct server *srv, const char *why)
+{
+	char *text;
+
+	xasprintf(&text, "failed to restore snapshot: %s", why);
+	job_end(srv, text);
+	free(text);
+}
+
+/* Returns false, and ends the restore, if a server could not use the state. */
+static bool
+job_claim_level(struct server *srv)
+{
+	struct reply r = { 0 };
+
+	if (level_claim(srv, srv->snapshot->job->minimum, &r))
+		return true;
+	job_refuse(srv, r.error);
+	free(r.error);
+	return false;
+}
+
 /* The last entry was applied: proposes the next. */
 static void
 job_step(struct server *srv)
@@ -271,6 +295,9 @@ job_step(struct server *srv)
 	size_t n = j->state.len - j->off;
 	bool ok;
 
+	/* A downgrade can have lowered the level since the last piece. */
+	if (!job_claim_level(srv))
+		return;
 	n = n < PIECE ? n : PIECE;
 	if (n > 0)
 		ok = propose(srv, OP_DATA, j->state.p + j->off, n);
@@ -372,6 +399,8 @@ job_begin(struct server *srv)
 	struct job *j = srv->snapshot->job;
 	struct wbuf w;
 
+	if (!job_claim_level(srv))
+		return;
 	state_check_free(j->check);
 	store_free(j->scratch);
 	j->check = NULL;
@@ -382,16 +411,6 @@ job_begin(struct server *srv)
 	if (!propose(srv, OP_BEGIN, w.p, w.len))
 		job_end(srv, ERR_NO_LEADER);
 	wb_free(&w);
-}
-
-static void
-job_refuse(struct server *srv, const char *why)
-{
-	char *text;
-
-	xasprintf(&text, "failed to restore snapshot: %s", why);
-	job_end(srv, text);
-	free(text);
 }
 
 /* Returns false if the state must not be restored; see amend.h. */
@@ -424,6 +443,10 @@ on_look(void *arg)
 		ev_timer_set(j->look, NEXT_TURN_MS);
 		break;
 	case 0:
+		j->minimum = (unsigned)store_level(j->scratch)->minimum;
+		if (j->state.len > ARCHIVE_STATE_OLD_MAX &&
+		    j->minimum < LARGE_MINOR)
+			j->minimum = LARGE_MINOR;
 		if (phase_would_expose(srv, j->scratch))
 			job_refuse(srv, "it is the backup of a closed cluster, "
 			    "and this cluster admits requests without a token; "
@@ -492,6 +515,7 @@ snapshot_dump(struct wbuf *w, void *arg)
 	wb_u64(w, s->part.bytes.len);
 	wb_bytes(w, s->part.bytes.p, s->part.bytes.len);
 	lock_delays_dump(srv, w);
+	store_dump_level(srv->store, w);
 	store_dump_history(srv->store, w);
 }
 
@@ -568,6 +592,7 @@ snapshot_archive(struct server *srv, uint64_t term, uint64_t index,
 {
 	memset(m, 0, sizeof(*m));
 	m->version = 1;
+	m->minimum = store_data_minimum(srv->store);
 	m->term = term;
 	m->index = archive_index(srv, index);
 	xasprintf(&m->id, "%llu-%llu-%lld", (unsigned long long)m->term,
