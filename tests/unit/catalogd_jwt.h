@@ -31,10 +31,12 @@ key_pem(EVP_PKEY *k)
 {
 	BIO *bio = BIO_new(BIO_s_mem());
 	char *p, *text;
+	long len;
 
 	if (PEM_write_bio_PUBKEY(bio, k) != 1)
 		abort();
-	text = xstrndup(p, (size_t)BIO_get_mem_data(bio, &p));
+	len = BIO_get_mem_data(bio, &p);
+	text = xstrndup(p, (size_t)len);
 	BIO_free(bio);
 	return text;
 }

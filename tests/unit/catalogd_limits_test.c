@@ -20,7 +20,7 @@
 static void
 cap_memory(size_t mb)
 {
-#ifndef __SANITIZE_ADDRESS__
+#if !defined(DISCO_SANITIZED) && !defined(__SANITIZE_ADDRESS__)
 	struct rlimit	 r;
 	unsigned long	 pages;
 	FILE		*f = fopen("/proc/self/statm", "r");

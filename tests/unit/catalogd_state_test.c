@@ -202,17 +202,34 @@ START_TEST(missing_key_waits_for_its_neighbourhood)
 }
 END_TEST
 
+/* Returns the processor time of a write that nobody waits for. */
+static clock_t
+unwatched_write_time(struct world *w, const char *value)
+{
+	clock_t start;
+	char key[32];
+
+	kv(w, "set", "none/x", value, "");
+	start = clock();
+	for (size_t i = 0; i < 100; i++) {
+		snprintf(key, sizeof(key), "none/%zu", i);
+		kv(w, "set", key, value, "");
+	}
+	return (clock() - start) / 100;
+}
+
 START_TEST(ten_thousand_wait_and_one_is_woken)
 {
 	struct answer *a = xcalloc(MANY, sizeof(*a));
 	struct mallinfo2 before, after;
 	struct world w;
-	clock_t start, one;	/* of the processor */
+	clock_t alone, one;
 	char key[32];
 	size_t i;
 
 	setup(&w);
 	kv(&w, "set", "k/1", "1", "");
+	alone = unwatched_write_time(&w, "1");
 	before = mallinfo2();
 	for (i = 0; i < MANY; i++) {
 		snprintf(key, sizeof(key), "k/%zu/", i);
@@ -220,19 +237,13 @@ START_TEST(ten_thousand_wait_and_one_is_woken)
 	}
 	world_run(&w, 50);
 	after = mallinfo2();
-	kv(&w, "set", "none/x", "1", "");
-	start = clock();
-	for (i = 0; i < 100; i++) {
-		snprintf(key, sizeof(key), "none/%zu", i);
-		kv(&w, "set", key, "1", "");
-	}
-	one = (clock() - start) / 100;
-	ck_assert_uint_eq(w.nanswers, 102);
+	one = unwatched_write_time(&w, "2");
+	ck_assert_uint_eq(w.nanswers, 203);
 	printf("# %d wait: %zu bytes each; a write beside them %ld us\n",
 	    MANY, (after.uordblks - before.uordblks) / MANY,
 	    (long)one * 1000000 / CLOCKS_PER_SEC);
 	/* A write that looked at all of them would take longer. */
-	ck_assert_int_lt(one, 2 * CLOCKS_PER_SEC / 1000);
+	ck_assert_int_lt(one, 3 * alone + CLOCKS_PER_SEC / 1000);
 	server_free(w.srv);
 	w.srv = NULL;
 	for (i = 0; i < MANY; i++)

@@ -40,11 +40,12 @@ find_old(const struct listed *before, struct instances *in)
 	const struct list_row *row, *end;
 	struct instance *x;
 
-	if (before == NULL)
+	if (before == NULL || before->n == 0)
 		return;
 	row = before->item;
 	end = row + before->n;
-	for (x = in->item; x < in->item + in->n; x++) {
+	for (size_t i = 0; i < in->n; i++) {
+		x = &in->item[i];
 		if (store_instance_touched(x->service) > before->applied)
 			continue;
 		while (row < end && row->of != x->service)
@@ -83,7 +84,8 @@ hide_unseen(const struct reply *r, struct instances *in)
 	struct instance *x;
 	size_t n = 0;
 
-	for (x = in->item; x < in->item + in->n; x++) {
+	for (size_t i = 0; i < in->n; i++) {
+		x = &in->item[i];
 		if (x->old != NULL) {
 			x->hidden = x->old->len == 0;
 			continue;
@@ -110,7 +112,8 @@ hide_unwanted(struct reply *r, struct instances *in, size_t n)
 		return true;
 	if (!reply_filter_begin(r, n))
 		return false;
-	for (x = in->item; x < in->item + in->n; x++) {
+	for (size_t i = 0; i < in->n; i++) {
+		x = &in->item[i];
 		if (x->old != NULL || x->hidden)
 			continue;
 		make_row(x, &row);

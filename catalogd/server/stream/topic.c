@@ -635,8 +635,9 @@ deliver(struct subscriber *s, const struct events *events, uint64_t index,
 {
 	size_t	n = 0, backlog = s->queue.bytes - s->snapshot_left;
 
-	for (const struct event *e = events->item;
-	    e < events->item + events->n; e++) {
+	for (size_t i = 0; i < events->n; i++) {
+		const struct event *e = &events->item[i];
+
 		if (!may_read(s, e->node, e->service))
 			continue;
 		visible[n++] = e->update;
