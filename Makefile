@@ -13,20 +13,23 @@
 ##
 ## Test (see docs/internals/testing.md)
 ##   make check           set up, build, and run the core tests in five minutes
+##   make check-changed   run the tests for the files that differ from BASE
 ##   make check-all       also run the other clusters, real peers, faults,
 ##                        packages and the manual's commands
 ##   make check-KIND      run one kind: unit, fuzz, sim, golden, net, interop,
 ##                        fault, lifecycle, package or docs
-##   make check-long      run an hour of random faults and disk faults
+##   make check-long      run what takes too long for CI; do so before a release
 ##   make tests-built     build the test programs
 ##   make lint            run the static checks
-##   make fuzz            build the fuzzers into build/fuzz (mk/fuzz runs them)
+##   make fuzz            build the fuzzers into build/asan (mk/fuzz runs them)
 ##   make coverage        report the line coverage of each folder
 ##
 ## Variables
 ##   V=1                  show the commands, and the output of passing tests
 ##   WERROR=1             treat warnings as errors
-##   VARIANT=asan         build with ASan and UBSan into build/asan
+##   VARIANT=asan         build with clang, ASan and UBSan into build/asan
+##   TESTS=WHAT           the tests of make check, as arguments of tests/run
+##   BASE=COMMIT          what make check-changed compares with (default HEAD)
 ##   BUILD=DIR            build into another directory
 ##   RAFT_SRC=FILE        build libraft from this release archive
 
@@ -65,9 +68,7 @@ MAKEFLAGS += --no-print-directory
 
 CC	?= cc
 STRIP	?= -s
-OPT_asan = -O1 -g1
-OPT_fuzz = -O1 -g1
-OPT_clang = -O0
+OPT_asan = -O0 -g1
 OPT	?= $(or $(OPT_$(VARIANT)),-O2 -g)
 WARN	 = -Wall -Wextra -Wmissing-prototypes -Wstrict-prototypes -Wshadow \
 	   -Werror=implicit-function-declaration -Wpointer-arith -Wwrite-strings -Wundef -Wformat=2 -Wvla
@@ -78,15 +79,15 @@ CFLAGS_ALL = -std=gnu11 $(OPT) $(WARN) $(if $(WERROR),-Werror) -D_GNU_SOURCE $(L
 LDFLAGS_ALL = -pie -Wl,-z,relro,-z,now -Wl,--as-needed $(VARIANT_CFLAGS) \
 	   $(LDFLAGS)
 
+# One build serves the sanitizers, the fuzzers and clang's warnings.
 ifeq ($(VARIANT),asan)
-VARIANT_CFLAGS = -fsanitize=address,undefined -fno-sanitize-recover=all \
-	   -fno-omit-frame-pointer -DDISCO_SANITIZED
-else ifeq ($(VARIANT),fuzz)
 CC	 = clang
+WERROR	?= 1
 VARIANT_CFLAGS = -fsanitize=fuzzer-no-link,address,undefined \
-	   -fno-sanitize-recover=all -DDISCO_SANITIZED
-else ifeq ($(VARIANT),clang)
-CC	 = clang
+	   -fno-sanitize-recover=all -fno-omit-frame-pointer -DDISCO_SANITIZED
+LDFLAGS_ALL += -fuse-ld=lld
+# Optimizing triples the time to compile, so only the busiest code gets it.
+$(BUILD)/common/%.o $(BUILD)/gossipd/%.o $(BUILD)/tests/sim/%.o: CFLAGS_ALL += -O1
 else
 # What nothing calls is not linked.
 CFLAGS_ALL += -D_FORTIFY_SOURCE=2 -ffunction-sections -fdata-sections
@@ -131,9 +132,9 @@ SIM_OBJS = $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/sim/*.c))
 CHECKS	 = $(addprefix check-,unit fuzz sim golden net interop fault lifecycle \
 	   package docs)
 
-.PHONY: all help quickstart check check-all $(CHECKS) check-long lint fuzz \
-	coverage tests-built objects program-objects install uninstall install-consul deb repo \
-	image clean deps-build deps-unit deps-test deps-all users
+.PHONY: all help quickstart check check-changed check-all $(CHECKS) check-long \
+	lint fuzz coverage tests-built objects program-objects install uninstall \
+	install-consul deb repo image clean deps-build deps-unit deps-test deps-all users
 all: $(PROGRAMS:%=$(BUILD)/bin/%)
 
 $(BUILD)/%.o: %.c
@@ -185,9 +186,11 @@ $(1): $(1).o $(call helpers,$(call folder,$(1))) $(call libs,$(call folder,$(1))
 endef
 $(foreach t,$(UNIT),$(eval $(call test_rules,$(t))))
 $(BUILD)/tests/unit/catalogd%.o $(BUILD)/tests/fuzz/catalogd%.o: CFLAGS_tests = $(RAFT_CFLAGS)
+# Optimizing the tests' own code would take longer than it saves.
+$(BUILD)/tests/unit/%.o: CFLAGS_ALL += -O0 -U_FORTIFY_SOURCE
 
-# A fuzz target replays its corpus, or under VARIANT=fuzz is a fuzzer.
-ifeq ($(VARIANT),fuzz)
+# A fuzz target replays its corpus, or under VARIANT=asan is a fuzzer.
+ifeq ($(VARIANT),asan)
 FUZZ_MAIN = -fsanitize=fuzzer
 else
 FUZZ_MAIN = $(BUILD)/tests/fuzz/replay.o
@@ -225,7 +228,7 @@ objects: program-objects $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/unit/*.c \
 	   tests/fuzz/*.c tests/sim/*.c tests/interop/*.c))
 
 fuzz:
-	$(MAKE) VARIANT=fuzz $(FUZZ:$(BUILD)/%=build/fuzz/%)
+	$(MAKE) VARIANT=asan BUILD=build/asan $(FUZZ:$(BUILD)/%=build/asan/%)
 
 $(RAFT_A):
 	CC='$(CC)' PKG_CONFIG=$(PKG_CONFIG) mk/libraft $(RAFTDIR)
@@ -254,14 +257,20 @@ users: deps-test
 $(UNIT:=.o) $(BUILD)/tests/unit/common_unit.o: | deps-unit
 
 JOBS	?= $(shell nproc)
+TESTS	?= core
+BASE	?= HEAD
+# The C test programs among TESTS.
+CHOSEN	 = $(filter $(foreach t,$(shell tests/run -n $(BUILD) $(TESTS)), \
+	   $(addprefix $(BUILD)/tests/$(t),_test _fuzz /sim)),$(UNIT) $(FUZZ) $(SIM))
 # A second make builds, because this one looked for libraries before they were
 # installed.  tests/plan lists the core tests.
 check: deps-test users
-	$(MAKE) -j$(JOBS) all tests-built
-	tests/run $(BUILD) core
-check-all: deps-all users
-	$(MAKE) -j$(JOBS) all tests-built
-	tests/run $(BUILD) all
+	$(MAKE) -j$(JOBS) all $(CHOSEN) $(JUDGE) $(BENCH)
+	tests/run $(BUILD) $(TESTS)
+check-changed: deps-all
+	tests=$$(tests/changed $(BASE)) && $(MAKE) check TESTS="$$tests"
+check-all: deps-all
+	$(MAKE) check TESTS=all
 
 $(CHECKS): check-%:
 	tests/run $(BUILD) $*
@@ -275,12 +284,16 @@ check-net: $(BENCH)
 check-interop: $(JUDGE)
 # What takes long: faults by the dozen, kill -9 again and again, restores that
 # are cut off, 100 MB to a new server, data damaged by the hundred.
-check-long: all $(SIM)
+check-long: all $(SIM) deps-all users
+	SINCE= mk/lint
+	tests/run $(BUILD) long
+	BUILD=$(BUILD) TESTS=core RAFT_SOURCE=yes tests/package/debian bookworm trixie
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do \
 		$(SIM) -s $$(date +%s)$$i -n 80 mixed || exit 1; done
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=60 tests/net/model
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/servers 600
 	BUILD=$(BUILD) SEED=$$(date +%s) FAULTS="all kill" tests/fault/servers 180
+	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=20 tests/fault/lock-contenders
 	BUILD=$(BUILD) tests/fault/restore 30
 	BUILD=$(BUILD) tests/fault/bigsnap
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4

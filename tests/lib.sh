@@ -95,7 +95,8 @@ within() {
 		if out=$("$@" 2>&1); then pass "$what"; return 0; fi
 		[ $((SECONDS - began)) -lt "$seconds" ] || break
 		sleep $pause
-		[ $((SECONDS - began)) -lt 3 ] || pause=0.4	# asking costs, too
+		# Polling takes most of the processor time of a cluster test.
+		case $((SECONDS - began)) in 0 | 1) pause=0.2 ;; [2-9]) pause=0.4 ;; *) pause=0.8 ;; esac
 	done
 	fail "$what"
 	printf '%s\n' "$out" | sed 's/^/#   /' | head -n 20
