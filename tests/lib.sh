@@ -109,7 +109,7 @@ awaited() {
 	local end=$((SECONDS + HANGS_S)) out
 	until out=$("$@"); do
 		[ "$SECONDS" -lt "$end" ] || return 1
-		sleep 0.1
+		sleep 0.2
 	done
 	printf '%s\n' "$out"
 }
@@ -124,7 +124,7 @@ always() {
 			printf '%s\n' "$out" | sed 's/^/#   /' | head -n 20
 			return 1
 		fi
-		sleep 0.2
+		sleep 0.3
 	done
 	pass "$what"
 }
@@ -266,11 +266,16 @@ server() { local n=$1; shift; agent "$n" -server -bootstrap-expect=1 "$@"; }
 client() { local n=$1; shift; agent "$n" -join node1 "$@"; }
 
 pid_of() { cat "$T/$1/run/discod.pid" 2>/dev/null; }
-# Pid of one child on a node.
-child_pid() { # NODE PROGRAM
-	local p
+# child_pid NODE PROGRAM: prints the daemon's process ID, or nothing.  pgrep would read
+# the processes of all tests that are running.
+child_pid() {
+	local p child name
 	p=$(pid_of "$1") || return 1
-	pgrep -P "$p" -x "$2" | head -n 1
+	for child in $(cat "/proc/$p"/task/*/children 2>/dev/null); do
+		read -r name 2>/dev/null <"/proc/$child/comm" && [ "$name" = "$2" ] || continue
+		echo "$child"
+		break
+	done
 }
 # Has the discod of a node ended?  By its directory: another test's nodes have the same names.
 ended() { no_process -f "^$BIN/discod .*-data-dir $T/$1/data "; }
@@ -405,7 +410,7 @@ source_is() { is "\"source=$2\"" digq "$1" consul TXT +short; }	# VIEWER servers
 record() {
 	local got last=none
 	while [ -e "$3" ]; do
-		sleep 0.05
+		sleep 0.1
 		got=$(digq "$1" "$2" +short) || continue
 		got=$(sort <<<"$got" | tr '\n' ' ')
 		[ "$got" = "$last" ] || echo "$got"

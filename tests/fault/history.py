@@ -25,7 +25,7 @@ import time
 REGISTERS = 4       # keys that clients fight for
 EPOCH_S = 5         # then others, so that histories stay short
 TIMEOUT_S = 9       # above what a server holds a call
-THINK_S = 0.015     # between two operations
+THINK_S = float(os.environ.get("THINK_S", 0.04))    # between two operations
 LOCKS = 3
 TTL_S, DELAY_S = 4, 1
 SESSION_NODE = "anchor"     # the caller registers it

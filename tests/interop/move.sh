@@ -44,7 +44,7 @@ pids() {
 case $1 in
 disable)
 	pids | xargs -r kill "-$(sed -n s/KillSignal=SIG//p "$D/units/$unit.service.d/disco-move.conf")"
-	while pids >/dev/null; do sleep 0.05; done ;;
+	while pids >/dev/null; do sleep 0.2; done ;;
 enable)
 	! rm "$D/broken.$unit" 2>/dev/null || exit 1
 	! pids >/dev/null || exit 0
