@@ -32,8 +32,9 @@ call(struct ctl *c, const char *method, const char *to,
 	free(path);
 	if (rc == -1)
 		return -1;
-	if (ans.json == NULL || schema_json_decode(&downgrade_plan_schema,
-	    ans.json, 0, plan, err, sizeof(err), NULL) == -1) {
+	if (ans.json == NULL || json_get(ans.json, "Level") == NULL ||
+	    schema_json_decode(&downgrade_plan_schema, ans.json, 0, plan, err,
+	    sizeof(err), NULL) == -1) {
 		fputs("Error preparing the downgrade: invalid response\n",
 		    stderr);
 		rc = -1;
