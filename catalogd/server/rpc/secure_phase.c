@@ -286,12 +286,12 @@ add_settings(const struct server *srv, const char *gossip_key,
 /*
  * An entry of the table would move the tickets of 0.4 out of that version's
  * reach.  While one can still be used, that must wait for a reason other than
- * the upgrade.
+ * the upgrade.  A log that began with a backup was not upgraded.
  */
 static bool
 must_keep_tickets(const struct server *srv)
 {
-	return level_current(srv).minimum < SECURITY_MINOR &&
+	return !srv->imported && level_current(srv).minimum < SECURITY_MINOR &&
 	    store_has_legacy_tickets(srv->store) &&
 	    store_open_tickets(srv->store, ev_wall_ns()) > 0;
 }
