@@ -1,6 +1,6 @@
 /*
  * A machine whose clock and disk the test spoils.  Preloaded; a mapped file of
- * two numbers says how:
+ * two numbers, $MACHINE or else /run/machine, says how:
  *
  *	seconds that are added to CLOCK_REALTIME; the monotonic clock is left
  *	alone, as a machine's is when somebody sets its time
@@ -33,7 +33,9 @@ begin(void)
 	void *p;
 	int fd;
 
-	if (path == NULL || (fd = open(path, O_RDONLY | O_CLOEXEC)) == -1)
+	if (path == NULL)
+		path = "/run/machine";
+	if ((fd = open(path, O_RDONLY | O_CLOEXEC)) == -1)
 		return;
 	p = mmap(NULL, sizeof(*machine), PROT_READ, MAP_SHARED, fd, 0);
 	close(fd);

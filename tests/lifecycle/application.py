@@ -35,9 +35,13 @@ class Application:
             self._acknowledged = set(keys)
             self._epoch += 1
 
-    def write(self, host):
-        epoch, key = self._epoch, "app/%d" % next(self._numbers)
-        response = host.http("PUT", "/v1/kv/" + key, self.token, key)
+    def new_key(self):
+        return "app/%d" % next(self._numbers)
+
+    def write(self, host, key=None):
+        """Creates a key with a check-and-set, so the key must not exist."""
+        epoch, key = self._epoch, key or self.new_key()
+        response = host.http("PUT", "/v1/kv/%s?cas=0" % key, self.token, key)
         if response[0] != 200 or response[1].strip() != "true":
             raise Failure("%s: a write returns %s" % (host, response))
         with self._lock:

@@ -69,6 +69,11 @@ class Cluster:
             "curl -sf --unix-socket /run/disco/disco.sock -X PUT -d '{ \"Node\": \"%s\" }' "
             "localhost/v1/catalog/deregister" % host)
 
+    def unused_tickets(self, server):
+        """Returns their hashes."""
+        tickets = server.read("/v1/disco/ticket")["Tickets"] if self.kind == "secure" else []
+        return {ticket["Hash"] for ticket in tickets or [] if ticket["Used"] < ticket["Uses"]}
+
     def wait_for_voters(self, servers=None):
         servers = servers or self.servers
         eventually(require_voters, servers[0], servers)

@@ -14,6 +14,7 @@ import traceback
 import invariants
 import joining
 import proc_backups
+import proc_clocks      # noqa: F401
 import proc_hosts       # noqa: F401
 import proc_mesh        # noqa: F401
 import proc_quorum      # noqa: F401
@@ -29,17 +30,20 @@ from hosts import Host, find_package
 FIXED_SEED = 1
 FIXED = {
     "open": ["add_client", "promote_client", "restore_running", "continue_with_several_servers",
-             "remove_server", "restore_from_disks", "secure_cluster", "rotate_ca_without_client",
-             "restore_with_keys"],
+             "remove_server", "leader_boots_behind", "restore_from_disks", "secure_cluster",
+             "rotate_ca_without_client", "restore_with_keys", "follower_boots_ahead",
+             "downgrade_unprepared"],
     "acl": ["recreate_server", "start_stopped_servers", "save_backup", "remove_client",
-            "add_client", "restore_at_new_addresses", "continue_with_one_server", "add_server",
-            "discard_raft_log", "reboot_host"],
-    "secure": ["upgrade", "replace_server", "rotate_gossip_key", "recreate_client", "rotate_ca",
-               "use_service_mesh", "restore_at_same_addresses", "enroll_again", "reboot_all",
-               "lose_client"],
+            "add_client", "leader_boots_ahead", "restore_beside_old_server",
+            "restore_at_new_addresses", "continue_with_one_server", "all_boot_behind",
+            "add_server", "discard_raft_log", "follower_boots_behind", "reboot_host"],
+    "secure": ["revert_upgrade", "upgrade", "replace_server", "rotate_gossip_key",
+               "recreate_client", "rotate_ca", "all_boot_ahead", "use_service_mesh",
+               "restore_at_same_addresses", "enroll_again", "reboot_all", "lose_client",
+               "downgrade"],
 }
 assert set(sum(FIXED.values(), [])) == set(procedures.ALL), "a procedure is not in FIXED"
-# These happen only once in a cluster's life, and other steps should follow them.
+# Other steps become possible only after these.
 WEIGHTS = {"upgrade": 3, "secure_cluster": 3}
 
 
@@ -73,11 +77,11 @@ class Run:
         self.transcript_start = len(waiting.transcript)
         waiting.note("step %d: %s" % (len(self.steps) - 1, name))
         began = waiting.elapsed_s()
-        action(self.cluster, *args)
+        outcome = action(self.cluster, *args)
         invariants.check(self.cluster)
-        say("step %d: %s, %d s; servers %s, clients %s" % (
-            len(self.steps) - 1, name, waiting.elapsed_s() - began,
-            self.cluster.servers, self.cluster.clients))
+        say("step %d: %s%s, %d s; servers %s, clients %s" % (
+            len(self.steps) - 1, name, " (%s)" % outcome if outcome else "",
+            waiting.elapsed_s() - began, self.cluster.servers, self.cluster.clients))
 
     def show_last_step(self):
         say("--- the commands of the last step")
@@ -99,12 +103,13 @@ def create(cluster, rng, servers):
 
 def main(kind, tmp, tag, programs, old_programs, hang_s, *names):
     waiting.hang_s = int(hang_s)
-    seed = os.environ.get("SEED")
+    seed, steps = os.environ.get("SEED"), os.environ.get("STEPS", "8")
     rng = random.Random("%s %s" % (kind, seed or FIXED_SEED))
     if seed:
         servers, old = rng.choice([1, 3, 3]), rng.random() < 0.4
     else:
-        servers, old = 3, "upgrade" in FIXED[kind]
+        first = FIXED[kind][0] if steps.isdigit() else steps.split(",")[0]
+        servers, old = 3, first in ("upgrade", "revert_upgrade")
     new_package = find_package("new", programs)
     old_package = find_package("old", old_programs) if old_programs else None
 
@@ -113,13 +118,12 @@ def main(kind, tmp, tag, programs, old_programs, hang_s, *names):
     cluster = Cluster(kind, hosts, new_package, old_package, Application(), tmp)
     if old and old_package:
         cluster.package = old_package
-    steps = os.environ.get("STEPS", "8")
     if not steps.isdigit():
         sequence = steps.split(",")
     elif seed:
         sequence = draw(cluster, rng, int(steps))
     else:
-        sequence = [name for name in FIXED[kind] if old_package or name != "upgrade"]
+        sequence = [name for name in FIXED[kind] if procedures.available(cluster, name)]
     command = " ".join(["%s=%s" % (name, os.environ[name]) for name in ("SEED", "STEPS", "RELEASE")
                         if os.environ.get(name)] + ["tests/lifecycle/" + kind])
     say("seed %s: %s" % (seed or FIXED_SEED, command))

@@ -11,6 +11,7 @@ import re
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 
 import waiting
@@ -55,8 +56,18 @@ def find_package(name, directory):
     return Package(name, directory, (int(version[1]), int(version[2])))
 
 
+def _runs(pid):
+    """A zombie does not run.  The init of a container can take seconds to reap it."""
+    try:
+        with open("/proc/%d/status" % pid) as f:
+            status = f.read()
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+    return not ("State:\tZ" in status and "Threads:\t1\n" in status)
+
+
 def _gone(pids):
-    require(not any(os.path.exists("/proc/%d" % pid) for pid in pids), "%s still run" % pids)
+    require(not any(map(_runs, pids)), "%s still run" % pids)
 
 
 def _enter(namespace_path):
@@ -125,6 +136,16 @@ class Host:
                 except ProcessLookupError:
                     pass
             eventually(_gone, pids)
+
+    def set_clock(self, shift_s):
+        """Shifts the wall clock until the next boot.  Call it first before any daemon runs."""
+        note("%s: the clock is set to %+d s" % (self, shift_s))
+        # The programs have mapped this file, so it must not be truncated.
+        with open(os.open(self.path("/run/machine"), os.O_WRONLY | os.O_CREAT), "wb") as f:
+            f.write(struct.pack("=qq", shift_s, 0))
+        if not os.path.exists(self.path("/run/machine.so")):
+            shutil.copy(self.dir + "/../machine.so", self.path("/run/machine.so"))
+            self.quietly("echo /run/machine.so >> /etc/ld.so.preload")
 
     def unplug(self):
         self._ip("-n", self.namespace, "link", "set", "eth0", "down")

@@ -7,6 +7,8 @@ lifecycle() {
 	need dig bind9-dnsutils
 	# Without them, the driver leaves out the steps that need them.
 	old_programs
+	check "the library that shifts clocks is built" \
+	    cc -shared -fPIC -o "$T/machine.so" tests/fault/machine.c -ldl
 	net_up 14
 	# shellcheck disable=SC2086 # NODES is a list.
 	if python3 -B tests/lifecycle/driver.py "$1" "$T" "$TAG" "$BIN" "$OLD_PROGRAMS" \

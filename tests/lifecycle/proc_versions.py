@@ -1,13 +1,22 @@
-"""The procedures of upgrade.md."""
+"""The procedures of upgrade.md, and two mistakes that an administrator can make."""
+import shutil
+
+import features
+import invariants
+import joining
 from cluster import leader, require_healthy
+from proc_backups import save_backup
 from procedures import procedure
-from waiting import eventually
+from waiting import Failure, eventually, note, require
 
 
-def _in_order(cluster):
-    """Returns the clients, then the followers, and the leader last."""
+def _name(package):
+    return "%d.%d" % package.version
+
+
+def _leader_last(cluster):
     last = eventually(leader, cluster.admin())
-    return cluster.clients + sorted(cluster.servers, key=lambda server: server.name == last)
+    return sorted(cluster.servers, key=lambda server: server.name == last)
 
 
 def _install(cluster, package, hosts):
@@ -18,10 +27,118 @@ def _install(cluster, package, hosts):
 
 
 def _install_everywhere(cluster, package):
-    _install(cluster, package, _in_order(cluster))
+    _install(cluster, package, cluster.clients + _leader_last(cluster))
     cluster.package = package
 
 
-@procedure(when=lambda c: c.old, old_too=True)
+@procedure(when=lambda c: c.old, old_too=True, two_versions=True)
 def upgrade(cluster, rng):
     _install_everywhere(cluster, cluster.new_package)
+
+    def raised():
+        state = cluster.admin().read("/v1/disco/downgrade")
+        require(state and state["Level"] == _name(cluster.package), "the level is %s" % state)
+    eventually(raised)
+
+
+@procedure(when=lambda c: c.old, old_too=True, two_versions=True)
+def revert_upgrade(cluster, rng):
+    """An upgrade alone needs no preparation to be reversed."""
+    _issue_ticket(cluster)
+    upgrade(cluster, rng)
+    _go_back(cluster)
+
+
+@procedure(two_versions=True)
+def downgrade(cluster, rng):
+    _issue_ticket(cluster)
+    _prepare_downgrade(cluster, rng)
+    _go_back(cluster)
+
+
+def _issue_ticket(cluster):
+    if cluster.kind == "secure":
+        cluster.admin().run("discoctl ticket")
+
+
+def _go_back(cluster):
+    """Installs the old programs.  They store tickets in another way, but must have the same."""
+    before = cluster.unused_tickets(cluster.admin())
+    _install_everywhere(cluster, cluster.old_package)
+    joining.list_servers(cluster)
+    for server in cluster.servers:
+        after = cluster.unused_tickets(server)
+        require(after == before, "%s has the tickets %s, not %s" % (server, after, before))
+
+
+def _prepare_downgrade(cluster, rng):
+    server = rng.choice(cluster.servers)
+    command = "discoctl operator downgrade -to=" + _name(cluster.old_package)
+    if cluster.old_package.version < (0, 5):
+        for option in "", " -apply":
+            output = server.run("! %s%s 2>&1" % (command, option))
+            missing = [name for name in features.NAMES if name not in output]
+            require(not missing, "the list of obstacles lacks %s:\n%s" % (missing, output))
+        invariants.check(cluster)
+        features.reuse_expired_key(cluster)
+        features.remove(cluster)
+        for ticket in sorted(cluster.unused_tickets(server)):
+            server.run("discoctl ticket -revoke=" + ticket[:8])
+    server.run(command)
+    server.run(command + " -apply")
+
+
+@procedure(two_versions=True)
+def downgrade_unprepared(cluster, rng):
+    """The old programs either work with all the data, or refuse it without changing it."""
+    if cluster.old_package.version < (0, 5):
+        features.reuse_expired_key(cluster)
+        if rng.choice(["the data stays", "the data is deleted"]) == "the data is deleted":
+            features.remove(cluster)
+    servers = _leader_last(cluster)
+    for done, server in enumerate(servers):
+        server.systemctl("stop")
+        before = _checksums(server)
+        try:
+            server.replace_package(cluster.old_package)
+        except Failure as refusal:
+            note("refused: %s" % refusal)
+            changed = before ^ _checksums(server)
+            require(not changed, "%s refused to start, but changed %s" % (server, sorted(changed)))
+            _install(cluster, cluster.new_package, [server] + servers[:done])
+            return "refused"
+        eventually(require_healthy, server)
+    _install(cluster, cluster.old_package, cluster.clients)
+    cluster.package = cluster.old_package
+    joining.list_servers(cluster)
+    return "accepted"
+
+
+def _checksums(host):
+    """Leaves out the caches of dnsd and gossipd, which start before catalogd refuses."""
+    return set(host.quietly("find /var/lib/disco -type f ! -path '*/dns/views' "
+                            "! -path '*/serf/*.snapshot' -exec cksum {} +").splitlines())
+
+
+@procedure(when=lambda c: len(c.servers) >= 3, two_versions=True)
+def restore_beside_old_server(cluster, rng):
+    """A downgrade has reached one follower when a backup from before it is restored."""
+    save_backup(cluster, rng)
+    backup, server = cluster.backups[-1], rng.choice(cluster.servers)
+    _prepare_downgrade(cluster, rng)
+    follower = _leader_last(cluster)[0]
+    _install(cluster, cluster.old_package, [follower])
+    cluster.application.write(server)
+    shutil.copy(backup.path, server.path("/root/backup.snap"))
+    try:
+        server.run("discoctl snapshot restore /root/backup.snap")
+    except Failure as refusal:
+        require("requires disco" in str(refusal), "it does not give the reason: %s" % refusal)
+        outcome = "refused"
+    else:
+        cluster.application.roll_back(backup.writes)
+        cluster.has_features = backup.features
+        outcome = "accepted"
+    invariants.check(cluster)
+    _install(cluster, cluster.new_package, [follower])
+    return outcome

@@ -32,4 +32,4 @@ def eventually(attempt, *args):
         except Failure as failure:
             waited = time.monotonic() - began
             require(waited < hang_s, "after %d s: %s" % (waited, failure))
-            time.sleep(0.2 if waited < 3 else 0.5)
+            time.sleep(min(0.05 + waited / 2, 0.5))
