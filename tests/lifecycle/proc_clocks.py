@@ -54,17 +54,16 @@ def _boot_with_wrong_clock(cluster, rng, who, shift_s):
              "follower": [server for server in cluster.servers if server.name != first][:1],
              "all": cluster.hosts}[who]
     _reboot(hosts, shift_s)
-    # To a server that is ahead on its own, the certificates of the others have expired.
-    isolated = cluster.kind == "secure" and shift_s > 0 and not set(cluster.servers) <= set(hosts)
-    writer = cluster.admin(but=hosts[0]) if isolated else hosts[0]
-    eventually(leader if isolated else require_healthy, writer)
-    if who == "leader" and not isolated and leader(writer) != writer.name:
+    writer = hosts[0]
+    eventually(require_healthy, writer)
+    if who == "leader" and leader(writer) != writer.name:
         writer.run("discoctl operator raft transfer-leader -id=" + node_id(writer))
         eventually(lambda: require(leader(writer) == writer.name, "%s does not lead" % writer))
 
     features.write_short_lived(writer)
     writer.run("discoctl kv put kept/clock old && discoctl kv put kept/clock new")
-    if token and shift_s > 0 and not isolated:
+    # A follower forwards the read, so the leader's clock decides.
+    if token and shift_s > 0 and who != "follower":
         response = writer.http("GET", "/v1/kv/app/0", token)
         require(response[0] == 403, "%s accepts an expired token: %s" % (writer, response))
     time.sleep(WRONG_FOR_S)
