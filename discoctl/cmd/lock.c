@@ -25,6 +25,7 @@
 #include "discoctl/cmd/lock_proto.h"
 
 #define WAIT_S		2	/* a signal is noticed so late */
+#define ABANDON_S	3	/* the time for releasing a lost lock */
 
 struct run {
 	struct lock	 lock;
@@ -61,6 +62,19 @@ say(const struct run *r, const char *line)
 	if (r->verbose)
 		printf("%s\n", line);
 	fflush(stdout);
+}
+
+static void
+discard_output(void)
+{
+	int	 fd = open("/dev/null", O_WRONLY);
+
+	if (fd == -1)
+		return;
+	dup2(fd, STDOUT_FILENO);
+	dup2(fd, STDERR_FILENO);
+	if (fd > STDERR_FILENO)
+		close(fd);
 }
 
 /* ---- getting it ---- */
@@ -140,16 +154,12 @@ watch(struct run *r, pid_t owner, int out)
 {
 	struct lock_confirmation c;
 	uint64_t	 failed = 0;
-	int		 fd;
 
 	if (prctl(PR_SET_PDEATHSIG, SIGKILL) == -1 || getppid() != owner)
 		_exit(1);
 	/* What it cannot ask it asks again; nobody has to read that, or to wait
 	 * for more on standard output. */
-	if ((fd = open("/dev/null", O_WRONLY)) != -1) {
-		dup2(fd, STDOUT_FILENO);
-		dup2(fd, STDERR_FILENO);
-	}
+	discard_output();
 	r->lock.index = 0;
 	for (;;) {
 		switch (lock_confirm(&r->lock, &c)) {
@@ -279,7 +289,7 @@ report(const struct run *r, const struct guard_result *result)
 	return 1;
 }
 
-/* The exit status. */
+/* Returns the exit status, which is 1 if the lock was lost or not used. */
 static int
 run_command(struct run *r)
 {
@@ -297,6 +307,33 @@ run_command(struct run *r)
 	if (result != MAP_FAILED)
 		munmap(result, sizeof(*result));
 	return rc;
+}
+
+static void
+on_alarm(int sig)
+{
+	(void)sig;
+	_exit(1);
+}
+
+/*
+ * Tries to release the lock silently, and exits with status 1 if that takes too
+ * long.  The servers may be unreachable, and a supervisor must learn that the
+ * command no longer runs.  The session's TTL then frees the lock.
+ */
+static void
+abandon(struct lock *l)
+{
+	sigset_t	 set;
+
+	discard_output();
+	signal(SIGALRM, on_alarm);
+	sigemptyset(&set);
+	sigaddset(&set, SIGALRM);
+	sigprocmask(SIG_UNBLOCK, &set, NULL);
+	alarm(ABANDON_S);
+	(void)lock_close(l, true);
+	alarm(0);
 }
 
 /* ---- the command line ---- */
@@ -318,9 +355,12 @@ with_lock(struct run *r)
 		    (unsigned long long)r->lock.limit, r->lock.prefix);
 	say(r, "Attempting lock acquisition");
 	s = acquire(r);
-	if (s == LOCK_OURS && !told_to_stop)
-		rc = run_command(r);
-	else if (s != LOCK_FAILED)
+	if (s == LOCK_OURS && !told_to_stop) {
+		if ((rc = run_command(r)) == 1) {
+			abandon(&r->lock);
+			return 1;
+		}
+	} else if (s != LOCK_FAILED)
 		fprintf(stderr, "Shutdown triggered or timeout during lock "
 		    "acquisition\n");
 	gone = lock_close(&r->lock, s == LOCK_OURS);
