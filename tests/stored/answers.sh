@@ -27,6 +27,9 @@ answers() {
 }
 
 # answers_are FILE: is everything answered again as it is there?
+# The files were written by jq 1.6, which rounds large numbers.
 answers_are() {
-	jq -r 'keys[]' "$1" | answers "$T/answers" && diff "$1" "$T/answers"
+	local rounded='(.. | numbers) += 0'
+	jq -r 'keys[]' "$1" | answers "$T/answers" && jq -S "$rounded" "$1" >"$T/expected" &&
+	    jq -S "$rounded" "$T/answers" | diff "$T/expected" -
 }
