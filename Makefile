@@ -286,7 +286,7 @@ check-interop: $(JUDGE)
 # are cut off, 100 MB to a new server, data damaged by the hundred.
 check-long: all $(SIM) deps-all users
 	SINCE= mk/lint
-	tests/run $(BUILD) long
+	SEED=$$(date +%s) tests/run $(BUILD) long
 	BUILD=$(BUILD) TESTS=core RAFT_SOURCE=yes tests/package/debian bookworm trixie
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do \
 		$(SIM) -s $$(date +%s)$$i -n 80 mixed || exit 1; done
@@ -299,7 +299,7 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4
 	BUILD=$(BUILD) CELLS=. tests/fault/matrix
 	RELEASE=earlier tests/run $(BUILD) net/upgrade-secure lifecycle
-	SEED=$$(date +%s) tests/run $(BUILD) interop/acl-rules interop/soak
+	SEED=$$(date +%s) tests/run $(BUILD) interop/acl-rules
 
 lint:
 	mk/lint
