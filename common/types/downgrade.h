@@ -24,7 +24,7 @@ SCHEMA_DECLARE(downgrade_obstacle, DOWNGRADE_OBSTACLE)
 
 /*
  * Lowered: the level permits the version.  Waiting then names the servers whose
- * files do not permit it yet.
+ * files do not permit it yet.  Cancelled: the request has ended a downgrade.
  */
 #define DOWNGRADE_PLAN(F, T)						\
 	F(T, STR, , level, "Level", 0, NULL)				\
@@ -32,7 +32,8 @@ SCHEMA_DECLARE(downgrade_obstacle, DOWNGRADE_OBSTACLE)
 	F(T, LIST, downgrade_obstacle, obstacles, "Obstacles", S_EMPTY,	\
 	    NULL)							\
 	F(T, BOOL, , lowered, "Lowered", 0, NULL)			\
-	F(T, STRS, , waiting, "Waiting", S_EMPTY, NULL)
+	F(T, STRS, , waiting, "Waiting", S_EMPTY, NULL)		\
+	F(T, BOOL, , cancelled, "Cancelled", 0, NULL)
 SCHEMA_DECLARE(downgrade_plan, DOWNGRADE_PLAN)
 
 #endif

@@ -46,8 +46,8 @@ call(struct ctl *c, const char *method, const char *to,
 static void
 print_level(const struct downgrade_plan *plan)
 {
-	printf("The feature level is %s, and the servers must run %s or "
-	    "later.\n", str_or(plan->level, ""), str_or(plan->minimum, ""));
+	printf("The feature level is %s, and the minimum version is %s.\n",
+	    str_or(plan->level, ""), str_or(plan->minimum, ""));
 }
 
 static void
@@ -66,35 +66,67 @@ print_obstacles(const struct downgrade_plan *plan, const char *to)
 	}
 }
 
+static void
+print_ready(const char *to)
+{
+	printf("The servers are ready. Install version %s on one node at a "
+	    "time.\n", to);
+}
+
 static int
-show_plan(struct ctl *c, const char *method, const char *to)
+show_plan(struct ctl *c, const char *to)
 {
 	struct downgrade_plan	plan;
 	bool			blocked;
 
-	if (call(c, method, to, &plan) == -1)
+	if (call(c, "GET", to, &plan) == -1)
 		return 1;
 	print_level(&plan);
 	if ((blocked = plan.obstacles.n > 0))
 		print_obstacles(&plan, to);
-	else if (to != NULL)
-		printf("Nothing prevents a downgrade to %s. To prepare it, add "
-		    "-apply.\n", to);
+	else if (!plan.lowered)
+		printf("Nothing prevents a downgrade to %s once it is prepared. "
+		    "To prepare it, add -apply.\n", to);
+	else if (plan.waiting.n > 0)
+		printf("The downgrade to %s is being prepared. To wait until "
+		    "all servers are ready, add -apply.\n", to);
+	else {
+		printf("The downgrade to %s is prepared.\n", to);
+		print_ready(to);
+	}
 	schema_clear(&downgrade_plan_schema, &plan);
 	return blocked;
 }
 
+static int
+cancel_downgrade(struct ctl *c)
+{
+	struct downgrade_plan	plan;
+
+	if (call(c, "DELETE", NULL, &plan) == -1)
+		return 1;
+	puts(plan.cancelled ? "The downgrade is cancelled." :
+	    "There is no downgrade to cancel.");
+	print_level(&plan);
+	schema_clear(&downgrade_plan_schema, &plan);
+	return 0;
+}
+
 enum progress { LOWERING, WAITING, READY, FAILED };
 
-/* Makes one request, and returns what is to be done next. */
+/*
+ * Makes one request, and returns what is to be done next.  Updates *lowered if
+ * there is a response.
+ */
 static enum progress
-step(struct ctl *c, const char *to, enum progress now)
+step(struct ctl *c, const char *to, enum progress now, bool *lowered)
 {
 	struct downgrade_plan	plan;
 	enum progress		next;
 
 	if (call(c, now == LOWERING ? "PUT" : "GET", to, &plan) == -1)
 		return FAILED;
+	*lowered = plan.lowered;
 	if (plan.obstacles.n > 0 && (now == LOWERING || plan.waiting.n > 0)) {
 		print_level(&plan);
 		print_obstacles(&plan, to);
@@ -111,22 +143,22 @@ static int
 apply(struct ctl *c, const char *to)
 {
 	enum progress	now = LOWERING;
-	bool		begun = false;
+	bool		lowered = false;
 
 	for (int i = 0; i < POLLS_MAX && now != FAILED; i++) {
-		if ((now = step(c, to, now)) == READY) {
-			printf("The servers are ready. Install version %s on "
-			    "one node at a time.\n", to);
+		if ((now = step(c, to, now, &lowered)) == READY) {
+			print_ready(to);
 			return 0;
 		}
-		begun |= now == WAITING;
 		usleep(POLL_US);
 	}
 	fflush(stdout);
-	if (begun)
-		fputs("Not all servers are ready, so do not install the older "
-		    "version yet. Check their logs,\nand run this command "
-		    "again, or with -cancel.\n", stderr);
+	if (lowered)
+		fputs("The feature level is already lowered, so the newer "
+		    "features are off. Not all\nservers are known to be ready, "
+		    "so do not install the older version yet.\nRepeat this "
+		    "command, or run \"discoctl operator downgrade "
+		    "-cancel\".\n", stderr);
 	return 1;
 }
 
@@ -154,5 +186,7 @@ cmd_downgrade(struct ctl *c, int argc, char **argv)
 		    "version, or only -cancel\n", stderr);
 		return 1;
 	}
-	return doit ? apply(c, to) : show_plan(c, cancel ? "DELETE" : "GET", to);
+	if (cancel)
+		return cancel_downgrade(c);
+	return doit ? apply(c, to) : show_plan(c, to);
 }

@@ -71,7 +71,24 @@ def _go_back(cluster):
         require(after == before, "%s has the tickets %s, not %s" % (server, after, before))
 
 
+def _prune_former_servers(cluster):
+    """Gossip lists a removed server for a while, and that prevents a downgrade."""
+    current = {server.name for server in cluster.servers}
+
+    def former(server):
+        return {member["Name"] for member in server.read("/v1/agent/members")
+                if member["Tags"].get("role") == "consul"} - current
+
+    for server in cluster.servers:
+        for name in sorted(eventually(former, server)):
+            # The command on another server can have removed it meanwhile.
+            server.run("discoctl force-leave -prune %s || ! discoctl members | grep '^%s '"
+                       % (name, name))
+        eventually(lambda: require(not former(server), "%s lists a former server" % server))
+
+
 def _prepare_downgrade(cluster, rng):
+    _prune_former_servers(cluster)
     server = rng.choice(cluster.servers)
     command = "discoctl operator downgrade -to=" + _name(cluster.old_package)
     if cluster.old_package.version < (0, 5):

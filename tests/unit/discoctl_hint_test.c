@@ -47,6 +47,9 @@ START_TEST(a_response_gets_its_cause_and_the_next_step)
 		  false, false }, "no leader" },
 		{ { "/v1/disco/status", 404, "", true, false },
 		  "does not support this command" },
+		{ { "/v1/disco/downgrade", 500, "rpc error making call: rpc: "
+		  "can't find method Disco.DowngradePlan", true, false },
+		  "Upgrade all servers" },
 		{ { "/v1/agent/service/deregister/a", 500,
 		  "Unknown service {\"a\" {}}", true, true },
 		  "remove a lease" },

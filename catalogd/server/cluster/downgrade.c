@@ -31,6 +31,10 @@ static const struct store_feature silent_servers = { 0,
 	"servers that do not respond",
 	"start them, or remove them with \"discoctl operator raft "
 	"remove-peer\"" };
+static const struct store_feature absent_servers = { 0,
+	"servers that are not Raft peers",
+	"start them with version " DISCO_VERSION " and wait until they rejoin; "
+	"if one is gone for good, run \"discoctl force-leave -prune NAME\"" };
 static const struct store_feature other_servers = { 0,
 	"servers that cannot prepare their data",
 	"upgrade them to " DISCO_VERSION " first" };
@@ -121,6 +125,31 @@ check_server(struct server *srv, const struct replica_server *s, unsigned to,
 		strs_add(&x->plan->waiting, name);
 }
 
+/*
+ * Autopilot removes a stopped server from Raft within seconds.  Its data
+ * directory would miss the downgrade, and the older version would refuse it.
+ */
+static void
+check_absent(struct server *srv, const struct replica_server *s, size_t n,
+    unsigned to, struct search *x)
+{
+	struct member_row	*row;
+
+	SERVER_MEMBERS_FOREACH(row, srv) {
+		const char	*id = membership_tag(&row->m, "id");
+		size_t		 i = 0;
+
+		while (i < n && strcmp(s[i].node_id, id) != 0)
+			i++;
+		if (!row->peer || i < n ||
+		    version_minor(membership_tag(&row->m, "disco")) <= to)
+			continue;
+		add_obstacle(&absent_servers, row->m.name, NULL, x);
+		if (x->plan->lowered)
+			strs_add(&x->plan->waiting, row->m.name);
+	}
+}
+
 /* Fills in a plan that the caller clears.  A version of 0 checks nothing. */
 static void
 plan_make(struct server *srv, unsigned to, const struct acl *acl,
@@ -143,6 +172,7 @@ plan_make(struct server *srv, unsigned to, const struct acl *acl,
 	n = replica_servers(srv->replica, s, NELEM(s));
 	for (size_t i = 0; i < n; i++)
 		check_server(srv, &s[i], to, &x);
+	check_absent(srv, s, n, to, &x);
 	/* operator:read does not include the names of keys and services. */
 	x.hide_names = acl != NULL && !acl_allows(acl, ACL_ACL, MAY_WRITE, "");
 	check_data(srv, to, &x);
@@ -165,11 +195,11 @@ check_target(const struct server *srv, const struct downgrade_request *q,
 	unsigned	to = target_of(q);
 
 	if (to < LEVEL_BASE || to >= DISCO_LEVEL)
-		reply_error(r, "400 cannot downgrade to \"%.32s\": the version "
+		reply_error(r, "cannot downgrade to \"%.32s\": the version "
 		    "must be from 0.%u to 0.%u", str_or(q->to, ""), LEVEL_BASE,
 		    DISCO_LEVEL - 1);
 	else if (replica_in_memory(srv->replica))
-		reply_error(r, "400 cannot downgrade: this server keeps no "
+		reply_error(r, "cannot downgrade: this server keeps no "
 		    "data on disk");
 	return r->error == NULL;
 }
@@ -200,14 +230,14 @@ downgrade_apply_write(struct server *srv, void *req, struct wbuf *entry,
 	struct downgrade_plan		 plan;
 	unsigned			 to = target_of(q);
 
-	if (q->cancel) {
+	if (q->cancel && l.held) {
 		store_entry_level(entry, &note);
 		return;
 	}
-	if (!check_target(srv, q, r))
+	if (!q->cancel && !check_target(srv, q, r))
 		return;
-	plan_make(srv, to, r->acl, &plan);
-	if (plan.obstacles.n > 0)
+	plan_make(srv, q->cancel ? 0 : to, r->acl, &plan);
+	if (q->cancel || plan.obstacles.n > 0)
 		reply_schema(r, &downgrade_plan_schema, &plan);
 	else {
 		note.level = l.level < to ? l.level : to;
@@ -224,12 +254,13 @@ static void
 downgrade_apply_done(struct server *srv, const void *req, uint64_t index,
     struct reply *r)
 {
-	struct downgrade_plan	plan;
+	const struct downgrade_request	*q = req;
+	struct downgrade_plan		 plan;
 
-	(void)req;
 	level_review(srv);
 	plan_make(srv, 0, NULL, &plan);
 	plan.lowered = store_level(srv->store)->downgraded == index;
+	plan.cancelled = q->cancel;
 	reply_schema(r, &downgrade_plan_schema, &plan);
 	schema_clear(&downgrade_plan_schema, &plan);
 }
