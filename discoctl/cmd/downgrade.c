@@ -85,8 +85,8 @@ show_plan(struct ctl *c, const char *to)
 	if ((blocked = plan.obstacles.n > 0))
 		print_obstacles(&plan, to);
 	else if (!plan.lowered)
-		printf("Nothing prevents a downgrade to %s once it is prepared. "
-		    "To prepare it, add -apply.\n", to);
+		printf("Nothing prevents a downgrade to %s once it is "
+		    "prepared. To prepare it, add -apply.\n", to);
 	else if (plan.waiting.n > 0)
 		printf("The downgrade to %s is being prepared. To wait until "
 		    "all servers are ready, add -apply.\n", to);

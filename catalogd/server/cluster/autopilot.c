@@ -346,15 +346,37 @@ autopilot_foreign_server(const struct server *srv)
 	return NULL;
 }
 
+/* Reports a server that is_too_old() has refused, until it is upgraded. */
+static void
+report_too_old(const struct server *srv, const struct member *m)
+{
+	const struct ident *id = ident_find(srv, membership_tag(m, "id"));
+	unsigned minimum = (unsigned)level_current(srv).minimum, version;
+
+	if (id == NULL || id->refused_ms == 0)
+		return;
+	version = peer_version(srv, id->node_id);
+	if (version != 0 && version < minimum)
+		condition_set(CONDITION_SERVER_TOO_OLD, m->name, "It runs "
+		    "disco 0.%u, and the cluster's data needs 0.%u or later.",
+		    version, minimum);
+}
+
 void
 autopilot_report(const struct server *srv)
 {
 	const char *foreign = autopilot_foreign_server(srv);
+	struct member_row *row;
 
 	if (foreign != NULL)
 		condition_set(CONDITION_SECOND_CLUSTER, foreign, "Its Raft log "
 		    "has another cluster ID than that of the leader %s.",
 		    srv->agent.node_name);
+	if (!server_established(srv))
+		return;
+	SERVER_MEMBERS_FOREACH(row, srv)
+		if (row->peer && row->m.status == MEMBER_ALIVE)
+			report_too_old(srv, &row->m);
 }
 
 /* Returns true, and logs it, if the server cannot read the cluster's data. */

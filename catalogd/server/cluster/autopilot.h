@@ -54,7 +54,7 @@ bool membership_leave_pending(const struct server *);
  * to another cluster.  Otherwise returns NULL.
  */
 const char *autopilot_foreign_server(const struct server *);
-/* Sets the condition for such a server. */
+/* Sets the conditions for such a server, and for those that are too old. */
 void autopilot_report(const struct server *);
 
 #endif
