@@ -235,7 +235,8 @@ START_TEST(ten_thousand_wait_and_one_is_woken)
 		snprintf(key, sizeof(key), "k/%zu/", i);
 		watch(&w, "KVS.List", key, 1000, &a[i]);
 	}
-	world_run(&w, 50);
+	while (!TAILQ_EMPTY(&w.srv->list[CALL_QUEUED]))
+		world_run(&w, 10);
 	after = mallinfo2();
 	one = unwatched_write_time(&w, "2");
 	ck_assert_uint_eq(w.nanswers, 203);
