@@ -299,7 +299,8 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4
 	BUILD=$(BUILD) CELLS=. tests/fault/matrix
 	RELEASE=earlier tests/run $(BUILD) net/upgrade-secure lifecycle
-	SEED=$$(date +%s) N=3000 tests/run $(BUILD) interop/acl-rules interop/differential
+	SEED=$$(date +%s) tests/run $(BUILD) interop/acl-rules
+	SEED=$$(date +%s) N=3000 tests/run $(BUILD) interop/differential
 
 lint:
 	mk/lint
