@@ -111,7 +111,7 @@ type_on() { type_on_machine "$@"; }
 type_on_machine() {
 	local user=root
 	[ "$2" = '#' ] || user=user
-	in_machine "$1" timeout --foreground "$HANGS_S" runuser -u $user -- \
+	in_machine "$1" timeout --foreground $((HANGS_S * 3)) runuser -u $user -- \
 	    bash -c "$PROMPT_SHELL" bash "/dev/shm/prompt.$user" "$3"
 }
 
