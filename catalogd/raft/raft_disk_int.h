@@ -46,8 +46,8 @@ struct disk_fault {
 
 struct log_files {
 	int		 dirfd;		/* constant; -1 in memory */
-	char		*meta_path;
 	bool		 has_meta;
+	char		*meta_path;
 	char		 snapshot[DISK_NAME_MAX];	/* the newest, or "" */
 	uint64_t	 snapshot_size;
 	struct segment	*seg;
