@@ -42,7 +42,12 @@
 #define ENTRY_BYTES	(256u << 10)
 #define FETCH_MAX	4096		/* ids in one question */
 
-#define LIST_TIMEOUT_MS	(330 * 1000)	/* it blocks for 300 s, and 1/16 */
+/*
+ * A restore in the primary between two queries can lower a list's index.  The
+ * next query then blocks although the list has changed, so it must end soon.
+ */
+#define LIST_WAIT_NS	((int64_t)60 * NS_PER_S)
+#define LIST_TIMEOUT_MS	(90 * 1000)
 #define FETCH_TIMEOUT_MS (60 * 1000)
 #define LOOK_MS		100		/* whether entries are applied */
 #define APPLY_MAX_MS	10000
@@ -304,7 +309,9 @@ on_entries(enum call_status status, const char *error, const uint8_t *body,
 static void
 ask_entries(struct follower *f, uint64_t index)
 {
-	struct follow_ask q = { .min_query_index = index };
+	struct follow_ask q = {
+		.min_query_index = index, .max_query_time = LIST_WAIT_NS
+	};
 
 	for (const struct config_kind *k = config_kinds; k->name != NULL; k++)
 		if ((strcmp(k->name, KIND_INTENTIONS) == 0) ==
@@ -363,7 +370,8 @@ static void
 list(struct follower *f)
 {
 	struct follow_ask q = {
-		.min_query_index = f->index, .global = f->what == FOLLOW_TOKENS
+		.min_query_index = f->index, .max_query_time = LIST_WAIT_NS,
+		.global = f->what == FOLLOW_TOKENS
 	};
 	uint64_t wait = pace(f);
 
