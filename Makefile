@@ -282,8 +282,7 @@ check-net check-interop check-fault check-lifecycle check-package check-docs: \
     all deps-all users
 check-net: $(BENCH)
 check-interop: $(JUDGE)
-# What takes long: faults by the dozen, kill -9 again and again, restores that
-# are cut off, 100 MB to a new server, data damaged by the hundred.
+# "Long checks" in docs/internals/testing.md lists these.
 check-long: all $(SIM) deps-all users
 	SINCE= mk/lint
 	SEED=$$(date +%s) tests/run $(BUILD) long

@@ -6,7 +6,7 @@
  *	semaphore	each contender acquires PREFIX/SESSION; who holds is a
  *			list in PREFIX/.lock that is changed by compare and swap
  *
- * When a session ends, the servers let nobody acquire its keys for the lock
+ * When a session ends, no other session can acquire its keys during the lock
  * delay.  A contender therefore takes the slot of a dead holder only after it
  * has acquired that holder's key.
  */

@@ -41,8 +41,9 @@ bool membership_is_read_replica(const struct server *,
  */
 bool membership_verified(const struct server *, const struct member *);
 /*
- * Returns the x of a peer's version 0.x.  That is claimed, the value from
- * gossip or 0, unless ACLs are enabled and the peer has told this leader.
+ * Returns the x of a peer's version 0.x.  With ACLs, a version that the peer has
+ * reported to this leader takes precedence.  Otherwise the result is claimed,
+ * which is the value from gossip, or 0.
  */
 unsigned membership_peer_minor(const struct server *, const char *node_id,
     unsigned claimed);

@@ -543,7 +543,7 @@ on_confirmed(enum call_status status, const char *error, const uint8_t *p,
 
 /*
  * Makes a read that only the leader answers, and that is held while there is
- * none.  A leader that was stopped for a while learns that another leads now.
+ * none.  A leader that was paused thereby learns that it has been replaced.
  */
 static void
 confirm(struct exchange *x)
