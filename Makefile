@@ -285,6 +285,7 @@ check-interop: $(JUDGE)
 # "Long checks" in docs/internals/testing.md lists these.
 check-long: all $(SIM) deps-all users
 	SINCE= mk/lint
+	$(MAKE) -j$(JOBS) VARIANT=asan BUILD=build/asan check-sim
 	SEED=$$(date +%s) tests/run $(BUILD) long
 	BUILD=$(BUILD) TESTS=core RAFT_SOURCE=yes tests/package/debian bookworm trixie
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do \
