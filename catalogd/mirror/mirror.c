@@ -144,7 +144,7 @@ apply_update(const struct row_update *u, void *arg)
 	struct mirror_row		*row, *old;
 
 	if (u->row == NULL) {
-		m->permissions = u->permissions;
+		m->permissions = u->summary.permissions;
 		return true;
 	}
 	/* A stream that resumes has no rows before its snapshot ends. */

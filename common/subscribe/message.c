@@ -23,8 +23,29 @@ SCHEMA_DEFINE(subscribe_request, SUBSCRIBE_REQUEST)
 #define KEY_OP			(1 << 3 | PB_VARINT)
 #define KEY_ROW			(1000 << 3 | PB_BYTES)
 #define KEY_PERMISSIONS		(1001 << 3 | PB_VARINT)
+#define KEY_SUMMARY_HISTORY	(1002 << 3 | PB_VARINT)
+#define KEY_SUMMARY_DIGEST	(1003 << 3 | PB_VARINT)
+#define KEY_FILTERED		(1004 << 3 | PB_VARINT)
+#define KEY_GRANTED		(1005 << 3 | PB_VARINT)
 /* Of SubscribeRequest. */
 #define KEY_DIGEST		(1000 << 3 | PB_VARINT)
+#define KEY_HISTORY		(1001 << 3 | PB_VARINT)
+#define KEY_RESUME		(1002 << 3 | PB_VARINT)
+
+/*
+ * A grant has a topic of its own on the wire.  An older server would ignore a
+ * field, and send the rows.
+ */
+#define GRANT_OFFSET		100
+
+static void
+put_nonzero(struct wbuf *w, uint64_t key, uint64_t n)
+{
+	if (n == 0)
+		return;
+	pb_put(w, key);
+	pb_put(w, n);
+}
 
 /* ---- requests ---- */
 
@@ -33,12 +54,14 @@ subscribe_request_encode(const struct subscribe_request *req, struct wbuf *w)
 {
 	struct subscribe_request	plain = *req;
 
-	plain.digest = 0;
+	plain.digest = plain.history = 0;
+	plain.resume = plain.grant = false;
+	if (req->grant)
+		plain.topic += GRANT_OFFSET;
 	pb_encode(&subscribe_request_schema, &plain, w);
-	if (req->digest != 0) {
-		pb_put(w, KEY_DIGEST);
-		pb_put(w, req->digest);
-	}
+	put_nonzero(w, KEY_DIGEST, req->digest);
+	put_nonzero(w, KEY_HISTORY, req->history);
+	put_nonzero(w, KEY_RESUME, req->resume);
 }
 
 int
@@ -49,9 +72,20 @@ subscribe_request_decode(const void *p, size_t n, struct subscribe_request *req)
 
 	if (pb_decode(&subscribe_request_schema, p, n, req) == -1)
 		return -1;
+	/* The positions of our fields are numbers that Consul may use. */
+	req->digest = req->history = 0;
+	req->resume = false;
+	req->grant = req->topic >= TOPIC_ROWS + GRANT_OFFSET &&
+	    req->topic <= TOPIC_NODES + GRANT_OFFSET;
+	if (req->grant)
+		req->topic -= GRANT_OFFSET;
 	for (rb_init(&r, p, n); r.n > 0;) {
 		if ((key = pb_get(&r)) == KEY_DIGEST)
 			req->digest = pb_get(&r);
+		else if (key == KEY_HISTORY)
+			req->history = pb_get(&r);
+		else if (key == KEY_RESUME)
+			req->resume = pb_get(&r) != 0;
 		else
 			pb_skip(&r, key);
 	}
@@ -65,17 +99,14 @@ subscribe_request_decode(const void *p, size_t n, struct subscribe_request *req)
 /* ---- encoding events ---- */
 
 void
-subscribe_put_row(struct wbuf *w, enum update_op op,
-    const struct check_service_node *row)
+subscribe_put_element(struct wbuf *w, enum update_op op, struct schema *schema,
+    const void *row)
 {
 	struct wbuf	encoded;
 
 	wb_init(&encoded, w->max);
-	schema_encode_lean(&check_service_node_schema, row, &encoded);
-	if (op != UPDATE_REGISTER) {
-		pb_put(w, KEY_OP);
-		pb_put(w, op);
-	}
+	schema_encode_lean(schema, row, &encoded);
+	put_nonzero(w, KEY_OP, op);
 	pb_put(w, KEY_ROW);
 	pb_put(w, encoded.len);
 	wb_bytes(w, encoded.p, encoded.len);
@@ -84,10 +115,24 @@ subscribe_put_row(struct wbuf *w, enum update_op op,
 }
 
 void
-subscribe_put_permissions(struct wbuf *w, uint64_t version)
+subscribe_put_row(struct wbuf *w, enum update_op op,
+    const struct check_service_node *row)
+{
+	subscribe_put_element(w, op, &check_service_node_schema, row);
+}
+
+void
+subscribe_put_summary(struct wbuf *w, const struct stream_summary *summary)
 {
 	pb_put(w, KEY_PERMISSIONS);
-	pb_put(w, version);
+	pb_put(w, summary->permissions);
+	put_nonzero(w, KEY_SUMMARY_HISTORY, summary->history);
+	if (summary->has_digest) {
+		pb_put(w, KEY_SUMMARY_DIGEST);
+		pb_put(w, summary->digest);
+	}
+	put_nonzero(w, KEY_FILTERED, summary->filtered);
+	put_nonzero(w, KEY_GRANTED, summary->granted);
 }
 
 uint64_t
@@ -164,6 +209,33 @@ get_sized(struct rbuf *r)
 	return field;
 }
 
+/* Reads a field of the summary, and skips any other. */
+static void
+get_summary_field(struct rbuf *r, uint64_t key, struct stream_summary *summary)
+{
+	switch (key) {
+	case KEY_PERMISSIONS:
+		summary->permissions = pb_get(r);
+		break;
+	case KEY_SUMMARY_HISTORY:
+		summary->history = pb_get(r);
+		break;
+	case KEY_SUMMARY_DIGEST:
+		summary->digest = pb_get(r);
+		summary->has_digest = true;
+		break;
+	case KEY_FILTERED:
+		summary->filtered = pb_get(r) != 0;
+		break;
+	case KEY_GRANTED:
+		summary->granted = pb_get(r) != 0;
+		break;
+	default:
+		pb_skip(r, key);
+		break;
+	}
+}
+
 static bool
 get_update(struct rbuf r, const struct decoder *d)
 {
@@ -177,14 +249,12 @@ get_update(struct rbuf r, const struct decoder *d)
 		known |= key == KEY_ROW || key == KEY_PERMISSIONS;
 		if (key == KEY_OP)
 			op = pb_get(&r);
-		else if (key == KEY_PERMISSIONS)
-			u.permissions = pb_get(&r);
 		else if (key == KEY_ROW) {
 			row = get_sized(&r);
 			u.row = row.p;
 			u.row_len = row.n;
 		} else
-			pb_skip(&r, key);
+			get_summary_field(&r, key, &u.summary);
 	}
 	if (!rb_ok(&r) || !known || op > UPDATE_DEREGISTER)
 		return false;

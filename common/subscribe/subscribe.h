@@ -17,6 +17,7 @@ enum grpc_status {
 	GRPC_OK = 0,
 	GRPC_UNKNOWN = 2,
 	GRPC_INVALID_ARGUMENT = 3,
+	GRPC_PERMISSION_DENIED = 7,
 	GRPC_RESOURCE_EXHAUSTED = 8,
 	GRPC_FAILED_PRECONDITION = 9,
 	GRPC_ABORTED = 10,	/* the client starts again with index 0 */
@@ -29,13 +30,22 @@ enum subscribe_topic {
 	TOPIC_HEALTH = 1,	/* the instances of a service */
 	TOPIC_CONNECT = 2,	/* those that accept Connect traffic for it */
 	/*
-	 * For disco's clients: the instances of TOPIC_HEALTH as rows of
-	 * Health.ServiceNodes, which Consul's messages cannot carry exactly.
+	 * The row topics, for disco's clients.  A row is an element of an RPC
+	 * response, which Consul's messages cannot carry exactly.
 	 */
-	TOPIC_ROWS = 1000
+	TOPIC_ROWS = 1000,	/* check_service_node: as TOPIC_HEALTH */
+	TOPIC_MESH = 1001,	/* check_service_node: as TOPIC_CONNECT */
+	TOPIC_KEYS = 1002,	/* dir_entry: the keys under a prefix */
+	TOPIC_CHECKS = 1003,	/* health_check: those in a state */
+	TOPIC_NODES = 1004	/* node: all nodes, with an empty key */
 };
 
-/* The position of a field in these lists is its number, except for Digest. */
+/* The key of TOPIC_CHECKS for all states. */
+#define SUBSCRIBE_ANY		"any"
+/* The key of TOPIC_CHECKS and TOPIC_NODES that selects the external nodes. */
+#define SUBSCRIBE_EXTERNAL	"external"
+
+/* The position of a field in these lists is its number, unless it is ours. */
 #define SUBSCRIBE_SUBJECT(F, T)						\
 	F(T, STR, , key, "Key", 0, NULL)				\
 	F(T, STR, , name_space, "Namespace", 0, NULL)			\
@@ -54,7 +64,10 @@ SCHEMA_DECLARE(subscribe_subject, SUBSCRIBE_SUBJECT)
 	F(T, STR, , peer, "PeerName", 0, NULL)				\
 	F(T, BOOL, , wildcard, "WildcardSubject", 0, NULL)		\
 	F(T, PTR, subscribe_subject, subject, "NamedSubject", 0, NULL)	\
-	F(T, UINT, , digest, "Digest", S_NOWIRE, NULL)
+	F(T, UINT, , digest, "Digest", S_NOWIRE, NULL)			\
+	F(T, UINT, , history, "History", S_NOWIRE, NULL)		\
+	F(T, BOOL, , resume, "Resume", S_NOWIRE, NULL)			\
+	F(T, BOOL, , grant, "Grant", S_NOWIRE, NULL)
 SCHEMA_DECLARE(subscribe_request, SUBSCRIBE_REQUEST)
 
 /*
@@ -69,15 +82,26 @@ enum update_op { UPDATE_REGISTER, UPDATE_DEREGISTER };
 
 /*
  * These append a ServiceHealthUpdate: in Consul's form, in which invalid UTF-8
- * becomes U+FFFD, or in that of TOPIC_ROWS.  A deregistration needs only the
- * names of the node and the service, and the service's ID.
+ * becomes U+FFFD, or in that of a row topic.  A deregistration needs only the
+ * fields that name its row.
  */
 void subscribe_put_instance(struct wbuf *, enum update_op,
     const struct check_service_node *);
 void subscribe_put_row(struct wbuf *, enum update_op,
     const struct check_service_node *);
-/* Appends the update with the version of the subscriber's permissions. */
-void subscribe_put_permissions(struct wbuf *, uint64_t version);
+void subscribe_put_element(struct wbuf *, enum update_op, struct schema *,
+    const void *row);
+
+/* The update without a row that precedes EndOfSnapshot in a row topic. */
+struct stream_summary {
+	uint64_t	 permissions;	/* the version of the token's */
+	uint64_t	 history;	/* the server's ID of it, or 0 */
+	uint64_t	 digest;	/* of the client's rows by now */
+	bool		 has_digest;	/* false from a server of 0.5 */
+	bool		 filtered;	/* as in the RPC's query metadata */
+	bool		 granted;	/* it confirms a grant */
+};
+void subscribe_put_summary(struct wbuf *, const struct stream_summary *);
 /* Returns what an encoded update adds to the Digest of a request. */
 uint64_t subscribe_digest(const uint8_t *update, size_t);
 
@@ -101,13 +125,13 @@ enum event_head {
 size_t subscribe_head(enum event_head, uint64_t index, size_t body_len,
     uint8_t out[EVENT_HEAD_MAX]);
 
-/* An update of TOPIC_ROWS.  The row points into the event. */
+/* An update of a row topic.  The row points into the event. */
 struct row_update {
 	enum update_op	 op;
-	const uint8_t	*row;		/* NULL: it has only permissions */
+	const uint8_t	*row;		/* NULL: it is the summary */
 	size_t		 row_len;
-	uint64_t	 digest;
-	uint64_t	 permissions;
+	uint64_t	 digest;	/* subscribe_digest() of the update */
+	struct stream_summary summary;
 };
 struct subscribe_event {
 	uint64_t	 index;
@@ -117,8 +141,8 @@ struct subscribe_event {
 typedef bool row_update_fn(const struct row_update *, void *arg);
 
 /*
- * Decodes an Event of TOPIC_ROWS, without gRPC's prefix, and calls the function
- * for each of its updates.  Returns 0, or -1, possibly after some calls.
+ * Decodes an Event of a row topic, without gRPC's prefix, and calls the
+ * function for each update.  Returns 0, or -1, possibly after some calls.
  */
 int subscribe_event_decode(const uint8_t *, size_t, struct subscribe_event *,
     row_update_fn *, void *arg);

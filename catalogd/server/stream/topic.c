@@ -483,7 +483,8 @@ queue_permissions(struct subscriber *s, uint64_t index)
 	struct wbuf	 w;
 
 	wb_init(&w, 0);
-	subscribe_put_permissions(&w, s->permissions);
+	subscribe_put_summary(&w,
+	    &(struct stream_summary){ .permissions = s->permissions });
 	update = update_new(&w, &s->topics->memory);
 	queue_updates(&s->queue, index, &update, 1);
 	update_drop(update, &s->topics->memory);
