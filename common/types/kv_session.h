@@ -172,6 +172,7 @@ SCHEMA_DECLARE(txn_response, TXN_RESPONSE)
 #define QUERY_META_SHOWN(F, T)						\
 	F(T, UINT, , index, "Index", 0, NULL)				\
 	F(T, DUR, , last_contact, "LastContact", 0, NULL)		\
+	HISTORY_ID(F, T)						\
 	F(T, BOOL, , known_leader, "KnownLeader", 0, NULL)		\
 	F(T, STR, , consistency_level, "ConsistencyLevel", 0, NULL)
 #define TXN_READ_RESPONSE(F, T)						\

@@ -10,10 +10,22 @@
 
 /* ---- groups that other lists take in (they travel flattened) ---- */
 
+/*
+ * The history ID changes whenever the servers' data is restored.  A response
+ * has it only if the request has one, and a blocking query with another ID
+ * returns at once.  Consul and disco before 0.6 ignore it, and send none.
+ */
+#define HISTORY_ID_KEY "DiscoHistoryID"
+#define HISTORY_ID_UNKNOWN 1	/* in a request: only asks for the ID */
+#define HISTORY_ID(F, T)						\
+	F(T, UINT, , history_id, HISTORY_ID_KEY,			\
+	    S_NOJSON|S_OPT|S_NOFILTER, NULL)
+
 #define QUERY_OPTIONS(F, T)						\
 	F(T, STR, , token, "Token", S_SECRET, NULL)			\
 	F(T, UINT, , min_query_index, "MinQueryIndex", 0, NULL)		\
 	F(T, DUR, , max_query_time, "MaxQueryTime", 0, NULL)		\
+	HISTORY_ID(F, T)						\
 	F(T, BOOL, , allow_stale, "AllowStale", 0, NULL)		\
 	F(T, BOOL, , require_consistent, "RequireConsistent", 0, NULL)	\
 	F(T, BOOL, , use_cache, "UseCache", 0, NULL)			\
@@ -25,6 +37,7 @@
 
 #define QUERY_META(F, T)						\
 	F(T, UINT, , index, "Index", S_NOJSON, NULL)			\
+	HISTORY_ID(F, T)						\
 	F(T, DUR, , last_contact, "LastContact", S_NOJSON, NULL)	\
 	F(T, BOOL, , known_leader, "KnownLeader", S_NOJSON, NULL)	\
 	F(T, STR, , consistency_level, "ConsistencyLevel", S_NOJSON, NULL)
