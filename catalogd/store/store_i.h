@@ -283,6 +283,7 @@ struct store {
 	size_t			 nnodes, nservices, nchecks, nqueries;
 	struct store_unused	 unused;
 	uint64_t		 restored;	/* the highest index that came */
+	uint64_t		 restore_mark;	/* store_restore_mark() */
 	char			 why[256];	/* a restore failed */
 };
 

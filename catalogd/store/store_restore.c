@@ -421,6 +421,8 @@ restore_index(struct restore *r)
 		    x.value > *snap_table_index(r->s, i))
 			*snap_table_index(r->s, i) = x.value;
 		r->seen |= 1u << i;
+	} else if (strcmp(key, RESTORE_MARK) == 0) {
+		r->s->restore_mark = x.value;
 	} else if ((t = table_of(key)) != NULL) {
 		if (!t->restore(r->s, key + strlen(t->prefix), x.value))
 			refuse(r, "a record with the prefix \"%s\" is damaged",
@@ -762,6 +764,12 @@ uint64_t
 store_restored_index(const struct store *s)
 {
 	return s->restored;
+}
+
+uint64_t
+store_restore_mark(const struct store *s)
+{
+	return s->restore_mark;
 }
 
 const struct store_unused *

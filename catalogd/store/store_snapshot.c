@@ -238,6 +238,16 @@ indexes_dump(const struct store *cs, struct wbuf *w)
 	free(v.item);
 }
 
+void
+store_dump_restore_mark(uint64_t mark, struct wbuf *w)
+{
+	char key[] = RESTORE_MARK;
+	struct snap_index x = { .key = key, .value = mark };
+
+	if (mark != 0)
+		put_record(w, REC_INDEX, &snap_index_schema, &x);
+}
+
 /* Consul folds the case of an index's name, so the row is in hexadecimal. */
 void
 snap_put_row(struct wbuf *out, const char *prefix, struct schema *schema,

@@ -55,6 +55,8 @@ extern const struct snap_table snap_tables[SNAP_TABLES];
 
 /* Among Consul's indexes, and none: the last serial number of Connect's CA. */
 #define CA_SERIAL "connect-ca-builtin-serial"
+/* The index record of store_restore_mark(). */
+#define RESTORE_MARK "disco-restore-mark"
 
 /*
  * A row of a table that Consul does not have is saved as an index record, whose

@@ -180,12 +180,15 @@ watch_unchanged(const struct server *srv, const struct depends *d,
 }
 
 uint64_t
-watch_node_change(const struct server *srv, const struct depends *d)
+watch_last_fall(const struct server *srv, const struct depends *d)
 {
+	uint64_t index = srv->watches->unknown_until;
+
 	for (size_t i = 0; i < d->n; i++)
-		if (d->on[i].kind == WATCH_NODE)
-			return *last_change(srv, WATCH_NODE, d->on[i].name);
-	return 0;
+		if (d->on[i].kind == WATCH_NODE &&
+		    *last_change(srv, WATCH_NODE, d->on[i].name) > index)
+			index = *last_change(srv, WATCH_NODE, d->on[i].name);
+	return index;
 }
 
 /* ---- waking ---- */

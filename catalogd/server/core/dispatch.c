@@ -232,6 +232,15 @@ server_freshness(struct server *srv, struct query_meta *meta)
 	meta->last_contact = (int64_t)ms * NS_PER_MS;
 }
 
+uint64_t
+server_history_id(const struct server *srv)
+{
+	uint64_t log = srv->replica != NULL ? replica_cluster(srv->replica) : 0;
+
+	/* The ID of a log is random, and a mark is an index. */
+	return (log / 4 ^ store_restore_mark(srv->store)) | UINT64_C(1) << 62;
+}
+
 /* As for a leader, it waits no longer than the hold time. */
 static void
 call_postpone(struct server_call *c, const struct reply *r)
@@ -308,6 +317,13 @@ run_answer(struct server_call *c, const struct query_meta *meta,
 		call_end(c, r);
 }
 
+static bool
+names_other_history(const struct server_call *c)
+{
+	return c->head.history_id > HISTORY_ID_UNKNOWN &&
+	    c->head.history_id != server_history_id(c->srv);
+}
+
 /* Parks a blocking query without news.  Returns false if it must respond. */
 static bool
 call_block(struct server_call *c, struct depends *d)
@@ -315,17 +331,18 @@ call_block(struct server_call *c, struct depends *d)
 	uint64_t changed;
 
 	if (d->n == 0 || c->head.min_query_index == 0 || c->expired ||
-	    c->len > WAIT_BYTES)
+	    c->len > WAIT_BYTES || names_other_history(c))
 		return false;
 	/* The index of a node's services falls when the node is removed. */
 	if (c->watching && d->index < c->watch_index)
 		return false;
 	/*
-	 * The node was removed before this call.  The response has the index of
-	 * that change, so the next call waits even if it keeps the higher one.
+	 * The caller missed a restore or the removal of its node.  The response
+	 * has the index of that change, so the next call waits even if it keeps
+	 * the higher one.
 	 */
 	if (d->index < c->head.min_query_index &&
-	    (changed = watch_node_change(c->srv, d)) >
+	    (changed = watch_last_fall(c->srv, d)) >
 	    c->head.min_query_index) {
 		d->index = changed;
 		return false;
@@ -370,6 +387,8 @@ run_read(struct server_call *c, struct reply *r)
 		return;
 	}
 	meta.index = d.index;
+	if (c->head.history_id != 0)
+		meta.history_id = server_history_id(srv);
 	meta.filtered = r->rows && rows_may_be_hidden(c);
 	server_freshness(srv, &meta);
 	run_answer(c, &meta, &d, r);

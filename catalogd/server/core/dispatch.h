@@ -26,6 +26,11 @@ struct server_call *server_call(struct server *, const struct msg_call *,
 void server_call_cancel(struct server_call *);
 /* Fills in whether there is a leader, and the time since its last contact. */
 void server_freshness(struct server *, struct query_meta *);
+/*
+ * Returns the history ID (common/types/rpc.h).  It is equal on all servers of a
+ * log that have applied the same restores, and is above HISTORY_ID_UNKNOWN.
+ */
+uint64_t server_history_id(const struct server *);
 
 /* ---- for server.c ---- */
 

@@ -46,6 +46,20 @@ reply_empty(struct reply *r)
 }
 
 void
+reply_begin_map(struct reply *r, const struct query_meta *meta, size_t n)
+{
+	mp_map(&r->body, n + 4 + (meta->history_id != 0));
+	mp_str(&r->body, "ConsistencyLevel");
+	mp_str(&r->body, meta->consistency_level);
+	if (meta->history_id != 0) {
+		mp_str(&r->body, HISTORY_ID_KEY);
+		mp_uint(&r->body, meta->history_id);
+	}
+	mp_str(&r->body, "Index");
+	mp_uint(&r->body, meta->index);
+}
+
+void
 reply_mark_filtered(struct reply *r)
 {
 	struct wbuf marked;

@@ -16,6 +16,7 @@
 #include "common/base/refbuf.h"
 #include "common/filter/filter.h"
 
+struct query_meta;
 struct schema;
 
 /* Replaces a secret that the caller may not see. */
@@ -73,11 +74,17 @@ struct reply {
 /* Copies a struct query_meta into the fields that start a read's result. */
 #define META_PUT(a, m) do {						\
 	(a)->index = (m)->index;					\
+	(a)->history_id = (m)->history_id;				\
 	(a)->last_contact = (m)->last_contact;				\
 	(a)->known_leader = (m)->known_leader;				\
 	(a)->consistency_level = (m)->consistency_level;		\
 } while (0)
 
+/*
+ * For a result that is encoded by hand: begins a map of n fields and those of
+ * QUERY_META, and writes the latter up to Index.
+ */
+void reply_begin_map(struct reply *, const struct query_meta *, size_t n);
 /* Frees the outputs.  The reply cannot be used afterwards. */
 void reply_clear(struct reply *);
 /* Sets the error, cut to 1,023 bytes, unless one is already set. */

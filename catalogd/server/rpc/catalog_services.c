@@ -217,11 +217,7 @@ static void
 put_services(const struct services_arg *x, const struct query_meta *meta,
     struct reply *r)
 {
-	mp_map(&r->body, 5);
-	mp_str(&r->body, "ConsistencyLevel");
-	mp_str(&r->body, meta->consistency_level);
-	mp_str(&r->body, "Index");
-	mp_uint(&r->body, meta->index);
+	reply_begin_map(r, meta, 1);
 	mp_str(&r->body, "KnownLeader");
 	mp_bool(&r->body, meta->known_leader);
 	mp_str(&r->body, "LastContact");

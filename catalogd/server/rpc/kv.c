@@ -252,11 +252,7 @@ kvs_list_keys_read(struct server *srv, const void *arg,
 	x.acl = r->rows ? r->acl : NULL;
 	wb_init(&x.w, 0);
 	store_each_subkey(srv->store, req->prefix, req->separator, add_key, &x);
-	mp_map(w, 5);
-	mp_str(w, "ConsistencyLevel");
-	mp_str(w, meta->consistency_level);
-	mp_str(w, "Index");
-	mp_uint(w, meta->index);
+	reply_begin_map(r, meta, 1);
 	mp_str(w, "Keys");
 	if (x.n == 0)
 		mp_nil(w);

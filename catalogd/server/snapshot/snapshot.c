@@ -392,6 +392,22 @@ snapshot_set_established(struct server *srv, bool established)
 		drop_part(srv);
 }
 
+/*
+ * Gives the restore a new history ID.  The mark is part of the state, so that
+ * servers of every version store it.  A state at its size limit gets none.
+ */
+static void
+job_mark(struct server *srv)
+{
+	struct job *j = srv->snapshot->job;
+	size_t len = j->state.len;
+
+	store_dump_restore_mark(server_snapshot_index(srv), &j->state);
+	if (j->state.len > (j->minimum < LARGE_MINOR ? ARCHIVE_STATE_OLD_MAX :
+	    ARCHIVE_STATE_MAX))
+		j->state.len = len;
+}
+
 /* The state is good: it goes into the log. */
 static void
 job_begin(struct server *srv)
@@ -405,6 +421,7 @@ job_begin(struct server *srv)
 	store_free(j->scratch);
 	j->check = NULL;
 	j->scratch = NULL;
+	job_mark(srv);
 	wb_init(&w, 0);
 	wb_u64(&w, j->meta_index);
 	wb_u64(&w, j->state.len);
@@ -515,6 +532,7 @@ snapshot_dump(struct wbuf *w, void *arg)
 	wb_u64(w, s->part.bytes.len);
 	wb_bytes(w, s->part.bytes.p, s->part.bytes.len);
 	lock_delays_dump(srv, w);
+	store_dump_restore_mark(store_restore_mark(srv->store), w);
 	store_dump_level(srv->store, w);
 	store_dump_history(srv->store, w);
 }
