@@ -49,7 +49,7 @@ struct agent_wait {
 	/* Agent.Leaf: the servers' answer, or what there is at that time */
 	struct leaf_request	 leaf;
 	char			*key;
-	char			*root;		/* the ID of the active root */
+	char			*root;		/* names the active root */
 	uint64_t		 asked_ms, end_ms;
 };
 

@@ -6,7 +6,7 @@
  *	else           -> the trust domain is asked for -> the servers sign
  *
  * A certificate is kept for who asked with the same token, until half of its
- * life is over or the CA has another active root.
+ * life is over or the CA has another active root or trust domain.
  */
 #include <openssl/x509v3.h>
 #include <stdlib.h>
@@ -27,7 +27,7 @@
 struct leaf {
 	TAILQ_ENTRY(leaf)	 entry;		/* the newest first */
 	char			*service, *secret;
-	char			*root;		/* the ID of its root */
+	char			*root;		/* from root_name() */
 	struct issued_cert	 issued;
 	uint64_t		 renew_ms;
 };
@@ -46,6 +46,20 @@ leaf_free(struct agent_api *api, struct leaf *l)
 
 /* ---- changes of the root ---- */
 
+/*
+ * Names the active root; the caller frees the result.  The ID alone is not
+ * enough: a cluster that is rebuilt with the same root has a new trust domain.
+ */
+static char *
+root_name(const struct ca_roots *roots)
+{
+	char *name;
+
+	xasprintf(&name, "%s %s", str_or(roots->active, ""),
+	    str_or(roots->domain, ""));
+	return name;
+}
+
 static void
 watch_reset(struct agent_api *api)
 {
@@ -62,6 +76,7 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	struct agent_api	*api = arg;
 	struct ca_roots		 a;
 	struct leaf		*l;
+	char			*root;
 
 	(void)error;
 	api->roots.call = NULL;
@@ -71,9 +86,11 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	    schema_decode_all(&ca_roots_schema, body, len, &a, NULL) == -1)
 		return;
 	api->roots.index = a.index;
+	root = root_name(&a);
 	TAILQ_FOREACH(l, &api->leaves, entry)
-		if (!str_empty(a.active) && strcmp(l->root, a.active) != 0)
+		if (!str_empty(a.active) && strcmp(l->root, root) != 0)
 			l->renew_ms = 0;
+	free(root);
 	schema_clear(&ca_roots_schema, &a);
 }
 
@@ -231,7 +248,8 @@ on_domain(enum call_status status, const char *error, const uint8_t *body,
 		fail(w, CALL_ERROR, "malformed response to ConnectCA.Roots");
 		return;
 	}
-	str_set(&w->root, str_or(a.active, ""));
+	free(w->root);
+	w->root = root_name(&a);
 	crt_key_free(w->key);
 	w->key = NULL;
 	if (make_request(w->leaf.service, str_or(q.datacenter, ""),

@@ -23,9 +23,6 @@ struct ca {
 };
 void ca_clear(struct ca *);		/* wipes the key */
 
-/* A cluster's ID is a UUID; its trust domain is that and this. */
-#define CA_DOMAIN_END ".consul"
-
 /*
  * Roots, cross-signed roots and node certificates are valid from this time,
  * 2025-01-01.  A cluster cannot work without them, so they must also be valid

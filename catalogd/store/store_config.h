@@ -49,7 +49,8 @@ char *store_service_protocol(const struct store *, const char *service);
 /* Which intentions to list.  Members that are NULL select all. */
 struct intention_select {
 	const char	*id, *source, *destination;
-	bool		 wildcards;	/* also select "*" for a name */
+	/* Also select "*" for a name, and the denies that cover the source. */
+	bool		 wildcards;
 };
 /* Fills in copies, in order of precedence.  The caller clears them. */
 void store_intentions(const struct store *, const struct intention_select *,

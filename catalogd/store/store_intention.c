@@ -107,8 +107,34 @@ precedence_cmp(const void *pa, const void *pb)
 	    str_or(b->destination_name, ""));
 }
 
+/* Of the intentions that apply to one source, the one that decides is first. */
+static int
+decision_cmp(const void *pa, const void *pb)
+{
+	const struct intention	*a = pa, *b = pb;
+	int			 c;
+
+	if (a->precedence != b->precedence)
+		return precedence_cmp(a, b);
+	if ((c = strcmp(str_or(a->destination_name, ""),
+	    str_or(b->destination_name, ""))) != 0 ||
+	    (c = intention_allows(a) - intention_allows(b)) != 0)
+		return c;
+	return precedence_cmp(a, b);
+}
+
 static bool
-is_selected(const struct entry_source *s, const struct intention_select *sel)
+denies(const struct config_entry *e, const struct entry_source *s,
+    const char *caller)
+{
+	return intention_deny_covers(str_or(s->name, ""), caller) &&
+	    !intention_allows(&(struct intention){ .action = s->action,
+	    .permissions = s->permissions, .jwt = e->jwt });
+}
+
+static bool
+is_selected(const struct config_entry *e, const struct entry_source *s,
+    const struct intention_select *sel)
 {
 	if (sel->id != NULL && strcasecmp(str_or(s->id, ""), sel->id) != 0)
 		return false;
@@ -117,8 +143,8 @@ is_selected(const struct entry_source *s, const struct intention_select *sel)
 	if (sel->source == NULL)
 		return true;
 	return str_empty(s->peer) && str_empty(s->group) &&
-	    (same(s->name, sel->source) ||
-	    (sel->wildcards && same(s->name, INTENTION_WILDCARD)));
+	    (same(s->name, sel->source) || (sel->wildcards &&
+	    (same(s->name, INTENTION_WILDCARD) || denies(e, s, sel->source))));
 }
 
 static void
@@ -126,7 +152,7 @@ select_from(const struct config_entry *e, const struct intention_select *sel,
     struct intention_vec *list)
 {
 	for (size_t i = 0; e != NULL && i < e->sources.n; i++)
-		if (is_selected(&e->sources.item[i], sel))
+		if (is_selected(e, &e->sources.item[i], sel))
 			intention_of_source(e, &e->sources.item[i],
 			    VEC_ADD(list));
 }
@@ -150,7 +176,8 @@ store_intentions(const struct store *s, const struct intention_select *sel,
 			    INTENTION_WILDCARD), sel, list);
 	}
 	if (list->n > 0)
-		qsort(list->item, list->n, sizeof(*list->item), precedence_cmp);
+		qsort(list->item, list->n, sizeof(*list->item),
+		    sel->source != NULL ? decision_cmp : precedence_cmp);
 }
 
 struct entry_source *
@@ -190,7 +217,7 @@ source_named(const struct config_entry *e, const char *name)
 	const struct intention_select sel = { .source = str_or(name, "") };
 
 	for (size_t i = 0; i < e->sources.n; i++)
-		if (is_selected(&e->sources.item[i], &sel))
+		if (is_selected(e, &e->sources.item[i], &sel))
 			return &e->sources.item[i];
 	return NULL;
 }

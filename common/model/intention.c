@@ -2,10 +2,12 @@
  * The rule by which intentions decide a connection; see intention.h.
  */
 #include <string.h>
+#include <strings.h>
 
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/model/intention.h"
+#include "common/model/sidecar_def.h"
 #include "common/types/config_entry.h"
 
 #define MSGPACK_NIL		0xc0
@@ -88,6 +90,23 @@ has_rules(const struct bytes *value)
 	    value->p[0] != MSGPACK_EMPTY_ARRAY;
 }
 
+bool
+intention_is_sidecar(const char *name)
+{
+	size_t n = strlen(name), suffix = strlen(SIDECAR_SUFFIX);
+
+	return n > suffix && strcasecmp(name + n - suffix, SIDECAR_SUFFIX) == 0;
+}
+
+bool
+intention_deny_covers(const char *denied, const char *caller)
+{
+	size_t n = strlen(denied);
+
+	return strncasecmp(denied, caller, n) == 0 && (caller[n] == '\0' ||
+	    strcasecmp(caller + n, SIDECAR_SUFFIX) == 0);
+}
+
 static bool
 matches_source(const struct intention *intention, const char *source)
 {
@@ -98,18 +117,27 @@ matches_source(const struct intention *intention, const char *source)
 	    !str_empty(intention->source_group))
 		return false;
 	return strcmp(name, INTENTION_WILDCARD) == 0 ||
-	    strcmp(name, source) == 0;
+	    strcmp(name, source) == 0 || (!intention_allows(intention) &&
+	    intention_deny_covers(name, source));
 }
 
 const struct intention *
 intention_for_source(const struct intention_vec *list, const char *source)
 {
-	size_t i;
+	const struct intention *allow = NULL, *x;
 
-	for (i = 0; i < list->n; i++)
-		if (matches_source(&list->item[i], source))
-			return &list->item[i];
-	return NULL;
+	for (size_t i = 0; i < list->n; i++) {
+		x = &list->item[i];
+		if (allow != NULL && x->precedence < allow->precedence)
+			break;
+		if (!matches_source(x, source))
+			continue;
+		if (!intention_allows(x))
+			return x;
+		if (allow == NULL)
+			allow = x;
+	}
+	return allow;
 }
 
 bool

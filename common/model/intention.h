@@ -38,10 +38,19 @@ void intention_source_settle(struct entry_source *list, size_t i);
 int intention_match_decode(const uint8_t *body, size_t len,
     struct indexed_intentions *);
 
+/* Returns true if the name ends like that of a service's sidecar. */
+bool intention_is_sidecar(const char *name);
+/*
+ * Returns true if a deny of the source "denied" applies to a caller.  The
+ * catalog ignores letter case, and a service's token can also obtain the
+ * certificate of its sidecar.  An allow applies only to the exact name.
+ */
+bool intention_deny_covers(const char *denied, const char *caller);
+
 /*
  * Returns the intention that decides for a source service, or NULL if the
  * default policy does.  The list holds the intentions that match one
- * destination, in order of precedence.
+ * destination, in order of precedence.  At equal precedence, a deny decides.
  */
 const struct intention *intention_for_source(const struct intention_vec *,
     const char *source);

@@ -10,14 +10,12 @@
 #include "common/model/sidecar_def.h"
 #include "common/schema/walk.h"
 
-#define SUFFIX	"-sidecar-proxy"
-
 char *
 sidecar_id(const char *service_id)
 {
 	char *id;
 
-	xasprintf(&id, "%s" SUFFIX, service_id);
+	xasprintf(&id, "%s" SIDECAR_SUFFIX, service_id);
 	return id;
 }
 

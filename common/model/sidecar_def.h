@@ -10,6 +10,8 @@
 #include "common/types/conf.h"
 
 #define SIDECAR_FAULT_MAX	512
+/* A sidecar's ID and default name are those of its service with this suffix. */
+#define SIDECAR_SUFFIX		"-sidecar-proxy"
 
 /* Returns the ID of a service's sidecar, which the caller frees. */
 char *sidecar_id(const char *service_id);

@@ -18,6 +18,8 @@
 #include <stdbool.h>
 
 #define IDENTITY_SCHEME	"spiffe://"
+/* The trust domain of a cluster is its ID with this suffix. */
+#define CA_DOMAIN_END	".consul"
 
 enum identity_role {
 	IDENTITY_NONE,		/* the certificate names no role */

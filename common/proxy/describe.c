@@ -7,6 +7,7 @@
 
 #include "common/base/addr.h"
 #include "common/base/util.h"
+#include "common/pki/identity.h"
 #include "common/proxy/describe.h"
 #include "common/schema/walk.h"
 #include "common/types/names.h"
@@ -276,5 +277,24 @@ sidecar_set_instances(struct sidecar_upstream *upstream,
 		    str_or(upstream->datacenter, datacenter)));
 		instance->local = strcasecmp(instance->node, node) == 0 &&
 		    strcasecmp(instance->datacenter, datacenter) == 0;
+	}
+}
+
+void
+sidecar_peer_domains(const struct ca_roots *ca, struct strs *domains)
+{
+	char *domain;
+
+	strs_clear(domains);
+	if (!str_empty(ca->domain))
+		strs_add(domains, ca->domain);
+	for (size_t i = 0; i < ca->roots.n; i++) {
+		if (str_empty(ca->roots.item[i].cluster))
+			continue;
+		xasprintf(&domain, "%s" CA_DOMAIN_END,
+		    ca->roots.item[i].cluster);
+		if (!strs_has(domains, domain))
+			strs_add(domains, domain);
+		free(domain);
 	}
 }

@@ -5,6 +5,7 @@
 #define COMMON_PROXY_DESCRIBE_H
 
 #include "common/types/rpc.h"
+#include "common/types/connect.h"
 #include "common/types/sidecar.h"
 
 #define SIDECAR_HANDSHAKE_MS	10000
@@ -38,5 +39,11 @@ const char *sidecar_instance_fault(const struct check_service_node *);
 void sidecar_set_instances(struct sidecar_upstream *,
     const struct check_service_node_vec *, const char *node,
     const char *datacenter);
+
+/*
+ * Replaces the list with the CA's trust domain and those that its roots were
+ * made for.  They differ while a datacenter moves to another trust domain.
+ */
+void sidecar_peer_domains(const struct ca_roots *, struct strs *);
 
 #endif

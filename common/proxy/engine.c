@@ -257,14 +257,15 @@ update_keys(struct engine_sidecar *sidecar, const struct sidecar *old)
 	const char		*error;
 
 	if (str_empty(state->roots) || (same_text(state->cert, old->cert) &&
-	    same_text(state->roots, old->roots)))
+	    same_text(state->roots, old->roots) &&
+	    strs_equal(&state->peer_domains, &old->peer_domains)))
 		return;
 	mtls_keys_unref(sidecar->keys);
 	sidecar->keys = NULL;
 	if (str_empty(state->cert))
 		return;
 	sidecar->keys = mtls_keys_new(state->cert, state->key, state->roots,
-	    &error);
+	    &state->peer_domains, &error);
 	if (sidecar->keys == NULL)
 		engine_report(sidecar, "cannot load the certificate of %s: %s",
 		    state->service, error);

@@ -173,6 +173,7 @@ feed_roots(struct feed *feed, uint64_t index, const struct ca_roots *roots)
 	free(state->roots);
 	state->roots = wb_detach_str(&pem);
 	str_set(&state->trust_domain, roots->domain);
+	sidecar_peer_domains(roots, &state->peer_domains);
 }
 
 void

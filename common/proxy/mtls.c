@@ -24,6 +24,7 @@
 struct mtls_keys {
 	gnutls_certificate_credentials_t	 credentials;
 	gnutls_priority_t			 priorities;
+	struct strs				 domains;
 	unsigned				 refs;
 };
 
@@ -70,12 +71,13 @@ load_keys(struct mtls_keys *keys, gnutls_datum_t cert, gnutls_datum_t key,
 
 struct mtls_keys *
 mtls_keys_new(const char *cert, const char *key, const char *roots,
-    const char **error)
+    const struct strs *domains, const char **error)
 {
 	struct mtls_keys	*keys = xcalloc(1, sizeof(*keys));
 	int			 status;
 
 	keys->refs = 1;
+	strs_copy(&keys->domains, domains);
 	status = load_keys(keys, datum_of(cert), datum_of(key),
 	    datum_of(roots));
 	if (status >= 0)
@@ -94,6 +96,7 @@ mtls_keys_unref(struct mtls_keys *keys)
 		gnutls_certificate_free_credentials(keys->credentials);
 	if (keys->priorities != NULL)
 		gnutls_priority_deinit(keys->priorities);
+	strs_clear(&keys->domains);
 	free(keys);
 }
 
@@ -166,6 +169,9 @@ on_certificate(gnutls_session_t tls)
 		read_identity(s, &id);
 		if (id.role != IDENTITY_SERVICE)
 			error = "the peer's certificate names no service";
+		else if (!strs_has_nocase(&s->keys->domains, id.trust_domain))
+			error = "the peer's certificate is from another trust "
+			    "domain";
 		else if (!s->check(&id, s->arg))
 			error = "the peer's certificate is for another service";
 		identity_clear(&id);

@@ -1,8 +1,9 @@
 /*
  * Mutual TLS between services, as a layer of a stream.  It uses GnuTLS, whose
  * handshake costs a quarter of OpenSSL 3.0's.  Both ends verify the other's
- * chain against the CA's roots and identify it by its SPIFFE ID.  No session is
- * resumed, so every connection proves a certificate that is valid now.
+ * chain against the CA's roots and identify it by its SPIFFE ID, which must be
+ * in the cluster's trust domain.  No session is resumed, so every connection
+ * proves a certificate that is valid now.
  */
 #ifndef COMMON_PROXY_MTLS_H
 #define COMMON_PROXY_MTLS_H
@@ -11,15 +12,17 @@
 
 #include "common/net/stream.h"
 #include "common/pki/identity.h"
+#include "common/schema/schema.h"
 
 struct mtls_keys;
 
 /*
- * Loads a certificate chain, its key and the trusted roots, all in PEM.
- * Returns NULL and a static message in *error if they are unusable.
+ * Loads a certificate chain, its key and the trusted roots, all in PEM, and
+ * copies the trust domains that peers may have.  Returns NULL and a static
+ * message in *error if they are unusable.
  */
 struct mtls_keys *mtls_keys_new(const char *cert, const char *key,
-    const char *roots, const char **error);
+    const char *roots, const struct strs *domains, const char **error);
 /* Connections that use the keys hold their own reference.  Accepts NULL. */
 void mtls_keys_unref(struct mtls_keys *);
 

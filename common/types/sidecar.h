@@ -38,6 +38,7 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
  * service behind it.  Callers connect to Listen, which is empty if the sidecar
  * only has upstreams, and are relayed to Target.  Intentions are in order of
  * precedence.  They and the certificate are nil if access to them was denied.
+ * A peer's certificate must be of one of the PeerDomains.
  */
 #define SIDECAR(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
@@ -53,6 +54,7 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 	F(T, TIME, , cert_to, "ValidBefore", 0, NULL)			\
 	F(T, STR, , roots, "Roots", 0, NULL)				\
 	F(T, STR, , trust_domain, "TrustDomain", 0, NULL)		\
+	F(T, STRS, , peer_domains, "PeerDomains", 0, NULL)		\
 	F(T, LIST, intention, intentions, "Intentions", 0, NULL)	\
 	F(T, BOOL, , default_allow, "DefaultAllow", 0, NULL)
 SCHEMA_DECLARE(sidecar, SIDECAR)

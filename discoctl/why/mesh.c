@@ -67,7 +67,15 @@ check_intentions(struct diagnosis *d, const struct mesh_result *result)
 		    str_or(match->destination_name, ""), allowed ? "allows it" :
 		    strcmp(str_or(match->action, ""), "deny") == 0 ?
 		    "denies it" : "has HTTP or JWT rules, which count as deny");
-	if (!allowed)
+	if (allowed)
+		return;
+	/* Under another name, such a deny outranks the new allow as well. */
+	if (match != NULL && strcmp(match->source_name, d->source) != 0 &&
+	    match->precedence >= intention_precedence(d->source, d->destination))
+		note(d, REMARK, "A deny of %s also covers %s. To lift it, run: "
+		    "discoctl intention delete %s %s", match->source_name,
+		    d->source, match->source_name, d->destination);
+	else
 		note(d, REMARK, "To allow it, run: discoctl intention create "
 		    "-replace -allow %s %s", d->source, d->destination);
 }

@@ -393,6 +393,11 @@ class Model:
         if name == "Intention.Match" and token.may("read", "intention", "web"):
             # The intentions that apply to web can be stored under WEB.
             found = [x for x in found if not x.endswith(", 'web')")]
+        if name == "GET /v1/connect/intentions/match" and token.may("read", "intention", "db"):
+            # A deny of DB applies to db, too.
+            denies = [f"intention {key}" for key, row in self.state["intention"].items()
+                      if key[0] == "DB" and row.get("Action") != "allow"]
+            found = [x for x in found if x not in denies]
         if kind.names and not response.error:
             resource, names = kind.names
             found += [f"{resource} {n}" for n in names(response.body) if not (

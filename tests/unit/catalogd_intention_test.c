@@ -477,7 +477,74 @@ START_TEST(consul_1_8_is_not_told_to_allow_more)
 }
 END_TEST
 
+/* Returns the verdict of the first intention that a match by source lists. */
+static enum verdict
+listed_first(const struct store *s, const char *from, const char *to)
+{
+	const struct intention_select	 sel = {
+		.source = from, .destination = to, .wildcards = true
+	};
+	struct indexed_intentions	 list = { 0 };
+	enum verdict			 v = NO_RULE;
+
+	store_intentions(s, &sel, &list.intentions);
+	if (list.intentions.n > 0)
+		v = intention_allows(list.intentions.item) ? ALLOW : DENY;
+	schema_clear(&indexed_intentions_schema, &list);
+	return v;
+}
+
+START_TEST(a_deny_covers_other_names_and_an_allow_does_not)
+{
+	static const struct {
+		const char	*from, *to;
+		enum verdict	 verdict;
+	} cases[] = {
+		{ "Web", "db", DENY }, { "WEB", "DB", DENY },
+		{ "web-sidecar-proxy", "db", DENY },
+		{ "wEb-Sidecar-Proxy", "db", DENY },
+		{ "web-2", "db", ALLOW }, { "we", "db", ALLOW },
+		{ "web-sidecar-proxy-2", "db", ALLOW },
+		/* At equal precedence, a deny overrides an allow. */
+		{ "Batch", "db", DENY }, { "batch", "db", DENY },
+		{ "batch-sidecar-proxy", "db", DENY },
+		/* HTTP permissions count as a deny. */
+		{ "CRON", "db", DENY },
+		{ "web", "pay", ALLOW }, { "Web", "pay", NO_RULE },
+		{ "web-sidecar-proxy", "pay", NO_RULE },
+		/* A higher precedence still overrides a deny. */
+		{ "OLD", "api", DENY }, { "OLD", "db", ALLOW },
+		{ "old-sidecar-proxy", "pay", ALLOW }, { "old", "pay", DENY }
+	};
+	struct fixture f;
+
+	setup(&f);
+	write_text(&f, "upsert", "Kind = \"service-defaults\" Name = \"db\" "
+	    "Protocol = \"http\"");
+	write_text(&f, "upsert", "Kind = \"" KIND_INTENTIONS "\" Name = \"db\" "
+	    "Sources = [{ Name = \"cron\" Permissions = ["
+	    "{ Action = \"allow\" HTTP { PathPrefix = \"/\" } }] }]");
+	mutate(&f, "upsert", NULL, "*", "db", ALLOW);
+	mutate(&f, "upsert", NULL, "web", "db", DENY);
+	mutate(&f, "upsert", NULL, "Batch", "db", ALLOW);
+	mutate(&f, "upsert", NULL, "batch", "db", DENY);
+	mutate(&f, "upsert", NULL, "batch-sidecar-proxy", "db", ALLOW);
+	mutate(&f, "upsert", NULL, "web", "pay", ALLOW);
+	mutate(&f, "upsert", NULL, "old", "*", DENY);
+	mutate(&f, "upsert", NULL, "old-sidecar-proxy", "pay", ALLOW);
+	for (size_t i = 0; i < NELEM(cases); i++) {
+		const char *from = cases[i].from, *to = cases[i].to;
+
+		ck_assert_msg(decided(f.s, from, to) == cases[i].verdict &&
+		    listed_first(f.s, from, to) == cases[i].verdict,
+		    "%s => %s", from, to);
+	}
+	teardown(&f);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_intention", random_writes_agree_with_the_oracle,
+    a_deny_covers_other_names_and_an_allow_does_not,
     consul_1_8_is_not_told_to_allow_more,
     only_an_import_applies_the_intentions_of_a_transaction,
     a_change_drops_the_hash_that_consul_replicates_by,

@@ -246,6 +246,28 @@ START_TEST(another_root_ends_the_wait)
 }
 END_TEST
 
+START_TEST(another_trust_domain_ends_the_wait)
+{
+	char		 domain[] = "rebuilt" CA_DOMAIN_END;
+	struct ca_roots	 r = { .domain = domain, .active = servers.root };
+
+	setup();
+	servers.root[0] = 'a';
+	(void)ask("one", 0, 1000);
+	answer_roots();
+	answer_signed();
+	is_leaf(1);
+	ck_assert(ask("one", 1, 1000) != NULL);
+	(void)agent_api_run(api, 1000);
+	answer(&ca_roots_schema, &r);
+	(void)agent_api_run(api, 1000);
+	answer_roots();
+	answer_signed();
+	is_leaf(2);
+	teardown();
+}
+END_TEST
+
 START_TEST(what_the_servers_refuse_is_said)
 {
 	setup();
@@ -278,4 +300,5 @@ END_TEST
 UNIT_MAIN("catalogd_leaf", a_certificate_is_kept_for_half_of_its_life,
     a_certificate_from_the_future_is_kept_for_a_minute,
     who_has_it_waits_for_the_next, another_root_ends_the_wait,
+    another_trust_domain_ends_the_wait,
     what_the_servers_refuse_is_said)

@@ -20,6 +20,7 @@
 #define LIMIT	16	/* of db's engine */
 #define RECORDS	200
 #define SERVICE	"spiffe://test.consul/ns/default/dc/dc1/svc/"
+#define FOREIGN	"spiffe://other.consul/ns/default/dc/dc1/svc/"
 
 struct world {
 	struct ev	*near_ev, *far_ev;
@@ -81,6 +82,7 @@ sidecar_init(const struct world *w, struct sidecar *s, const char *name,
 		.cert = pem_of(cert), .roots = pem_of(w->root),
 		.key = crt_text(bio)
 	};
+	strs_add(&s->peer_domains, "test.consul");
 	X509_free(cert);
 }
 
@@ -290,6 +292,37 @@ START_TEST(an_agent_certificate_is_refused)
 }
 END_TEST
 
+START_TEST(a_caller_must_be_of_a_known_trust_domain)
+{
+	struct world	 w;
+	char		*upstream;
+
+	setup(&w);
+	upstream = add_caller(&w, "foreign", FOREIGN "web");
+	ck_assert_int_eq(call(&w, upstream).server, -1);
+	strs_add(&w.db.peer_domains, "OTHER.consul");
+	engine_update(w.far, &w.db);
+	ck_assert(carries(&w, call(&w, upstream)));
+	free(upstream);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(an_upstream_of_another_trust_domain_is_refused)
+{
+	struct world	 w;
+	struct sidecar	 foreign;
+
+	setup(&w);
+	sidecar_init(&w, &foreign, "db", FOREIGN "db");
+	str_set(&w.db.cert, foreign.cert);
+	engine_update(w.far, &w.db);
+	ck_assert_int_eq(call(&w, w.web).server, -1);
+	schema_clear(&sidecar_schema, &foreign);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(a_deny_applies_before_a_new_certificate_is_there)
 {
 	struct world		 w;
@@ -372,6 +405,8 @@ END_TEST
 UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     at_the_limit_the_oldest_handshake_gives_way,
     one_service_leaves_room_for_another, an_agent_certificate_is_refused,
+    a_caller_must_be_of_a_known_trust_domain,
+    an_upstream_of_another_trust_domain_is_refused,
     a_deny_applies_before_a_new_certificate_is_there,
     a_response_arrives_although_the_request_was_cut_off,
     a_fast_sender_does_not_stop_the_event_loop)

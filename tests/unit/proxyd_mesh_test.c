@@ -46,7 +46,8 @@ START_TEST(the_first_matching_intention_decides)
 	    &list);
 	rules = list.intentions.item;
 	ck_assert(intention_for_source(&list.intentions, "web") == &rules[1]);
-	ck_assert(intention_for_source(&list.intentions, "Web") == &rules[4]);
+	ck_assert(intention_for_source(&list.intentions, "Web") == &rules[1]);
+	ck_assert(intention_for_source(&list.intentions, "web2") == &rules[4]);
 	ck_assert(!intention_allows(&rules[1]));
 	ck_assert(!intention_allows(&rules[2]));
 	ck_assert(!intention_allows(&rules[3]));
@@ -231,7 +232,8 @@ START_TEST(a_follower_survives_outages_but_not_denials)
 
 	decode(&sidecar_schema, "{'ID': 'p', 'Service': 'db', 'Listen': 'x'}",
 	    &settings);
-	decode(&ca_roots_schema, "{'Roots': [{'RootCert': 'R'}]}", &roots);
+	decode(&ca_roots_schema, "{'TrustDomain': 'new.consul', 'Roots': "
+	    "[{'RootCert': 'R', 'ExternalTrustDomain': 'old'}]}", &roots);
 	decode(&indexed_intentions_schema, "{'Intentions': [{}]}", &deny);
 	f = follower_new(o.ev, &settings, "n1", "dc1", &ops, &o);
 	feed_roots(next_request(&o, FEED_ROOTS), 1, &roots);
@@ -249,6 +251,8 @@ START_TEST(a_follower_survives_outages_but_not_denials)
 	feed_leaf(feed, 1, &(struct issued_cert){ 0 });
 	(void)next_request(&o, FEED_LEAF);
 	ck_assert_str_eq(follower_state(f)->roots, "R\n");
+	ck_assert(strs_has(&follower_state(f)->peer_domains, "new.consul"));
+	ck_assert(strs_has(&follower_state(f)->peer_domains, "old.consul"));
 
 	/* Neither an outage nor a server that lags removes the deny. */
 	feed = next_request(&o, FEED_INTENTIONS);

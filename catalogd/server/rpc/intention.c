@@ -152,8 +152,15 @@ intention_match_depends(struct server *srv, const void *req, struct depends *d)
 	    WATCH_INTENTIONS_TO;
 	d->index = store_config_index(srv->store);
 	depends_on(d, kind, INTENTION_WILDCARD);
-	for (size_t i = 0; i < m->entries.n; i++)
-		depends_on(d, kind, m->entries.item[i].name);
+	for (size_t i = 0; i < m->entries.n; i++) {
+		const char *name = str_or(m->entries.item[i].name, "");
+
+		/* The denies of its service apply to a sidecar, too. */
+		if (kind == WATCH_INTENTIONS_FROM && intention_is_sidecar(name))
+			depends_on(d, WATCH_CONFIG_KIND, KIND_INTENTIONS);
+		else
+			depends_on(d, kind, name);
+	}
 }
 
 static void
