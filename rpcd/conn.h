@@ -60,6 +60,7 @@ struct conn {
 	struct pool_streams	 idle;		/* of past calls */
 	size_t			 nidle;
 	struct ev_timer		*idle_timer;
+	uint64_t		 heard_ms;	/* last bytes of a response */
 	bool			 heard;		/* the server has sent bytes */
 	bool			 closing;
 };

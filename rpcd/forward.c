@@ -8,9 +8,13 @@
  * call's time is up; catalogd cancels it, or goes away.  After an overloaded
  * server has refused a call, the delay before each further try doubles.
  *
- * A server that is frozen or unplugged causes none of these failures for a long
- * time.  Its calls therefore move to another server as soon as gossip suspects
- * it.  A write that was sent never moves, because it may be in the log.
+ * A server that is frozen, unplugged or cut off from its leader causes none of
+ * these failures for a long time.  Its calls therefore move to another server as
+ * soon as gossip suspects it, or it is left after failed probes.  A write that
+ * was sent never moves, because it may be in the log.
+ *
+ * After any change of server, a watcher's stale query can end at a server that
+ * is behind the previous one.  The leader is then asked for the response.
  */
 #include <bsd/sys/tree.h>
 #include <stdlib.h>
@@ -43,6 +47,7 @@ struct link_call {
 	char		*server;	/* tried now */
 	uint8_t		*body;
 	size_t		 len;
+	struct wbuf	 older;		/* a response that went backwards */
 	unsigned	 via;		/* CALL_VIA_ */
 	bool		 write;
 	bool		 resync;	/* CALL_RESYNC */
@@ -61,6 +66,7 @@ struct forward {
 	struct ev		*ev;
 	struct pool		*pool;
 	struct servers		*servers;
+	struct probes		*probes;	/* or NULL */
 	struct link_calls	 calls;
 	struct rng		 rng;
 	uint64_t		 hold_ms;
@@ -107,6 +113,7 @@ link_call_free(struct link_call *c)
 	free(c->dc);
 	free(c->server);
 	free(c->body);
+	wb_free(&c->older);
 	free(c);
 }
 
@@ -136,6 +143,12 @@ forward_set_barrier(struct forward *f, const char *why)
 }
 
 void
+forward_set_probes(struct forward *f, struct probes *probes)
+{
+	f->probes = probes;
+}
+
+void
 forward_set_hold(struct forward *f, uint64_t hold_ms)
 {
 	f->hold_ms = hold_ms > 0 ? hold_ms : HOLD_MS;
@@ -156,9 +169,16 @@ answer(struct link_call *c, enum call_status status, const char *error,
 {
 	struct forward	*f = c->f;
 	uint32_t	 id = c->id;
+	struct wbuf	 older = c->older;
 
+	wb_init(&c->older, 0);
 	link_call_free(c);
-	f->fn(id, status, error, body, len, f->arg);
+	/* A stale query must not fail because there is no leader. */
+	if (status != CALL_OK && older.len > 0 && !err_is_denial(error))
+		f->fn(id, CALL_OK, NULL, older.p, older.len, f->arg);
+	else
+		f->fn(id, status, error, body, len, f->arg);
+	wb_free(&older);
 }
 
 bool
@@ -205,6 +225,23 @@ retry(struct link_call *c, const char *error)
 	return true;
 }
 
+/* Returns true if the response is held back while the leader is asked. */
+static bool
+ask_leader_instead(struct link_call *c, const uint8_t *body, size_t len)
+{
+	if (c->write || c->fixed != NULL ||
+	    !servers_have_choice(c->f->servers, c->dc) ||
+	    !servers_may_have_leader(c->f->servers, c->dc) ||
+	    !query_went_back(c->body, c->len, body, len))
+		return false;
+	wb_bytes(&c->older, body, len);
+	query_ask_leader(c->body, c->len);
+	c->first_ms = ev_now(c->f->ev);
+	c->ndials = 0;
+	ev_timer_set(c->retry, 0);
+	return true;
+}
+
 static void
 on_result(enum pool_result res, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -215,13 +252,18 @@ on_result(enum pool_result res, const char *error, const uint8_t *body,
 	c->call = NULL;
 	ev_timer_stop(c->retry);
 	if (res == POOL_OK) {
-		answer(c, CALL_OK, NULL, body, len);
+		if (!ask_leader_instead(c, body, len))
+			answer(c, CALL_OK, NULL, body, len);
 		return;
 	}
 	if (c->fixed == NULL)
 		servers_failed(c->f->servers, c->server);
 	/* The time that a blocking query has waited is not hold time. */
 	if (res == POOL_LOST && ev_now(c->f->ev) - c->sent_ms >= c->f->hold_ms)
+		c->first_ms = ev_now(c->f->ev);
+	/* Nor is the time that a write was held by a server that is avoided. */
+	if (c->fixed == NULL && err_is_no_leader(error) &&
+	    servers_have_better(c->f->servers, c->dc, c->server))
 		c->first_ms = ev_now(c->f->ev);
 	/* There may soon be another certificate, or it may soon be known. */
 	if (res == POOL_REFUSED && try_later(c))
@@ -279,6 +321,8 @@ try_call(struct link_call *c)
 	}
 	c->sent_ms = ev_now(c->f->ev);
 	str_set(&c->server, id->name);
+	if (c->fixed == NULL)
+		probes_use(c->f->probes, id, !c->write);
 	c->call = pool_call(c->f->pool, id, c->method, c->via, c->body,
 	    c->len, on_result, c);
 	if (c->write && (c->via & CALL_VIA_SERVER) != 0 &&

@@ -8,6 +8,7 @@
 #include "common/base/rng.h"
 #include "common/privsep/call.h"
 #include "rpcd/pool.h"
+#include "rpcd/probes.h"
 #include "rpcd/servers.h"
 
 struct forward;
@@ -18,6 +19,8 @@ typedef void forward_answer_fn(uint32_t id, enum call_status,
 struct forward *forward_new(struct ev *, struct pool *, struct servers *,
     forward_answer_fn *, void *arg);
 void forward_free(struct forward *);
+/* The servers that are chosen for calls are reported to these probes. */
+void forward_set_probes(struct forward *, struct probes *);
 void forward_set_hold(struct forward *, uint64_t hold_ms);
 /*
  * Until this is NULL, calls wait for as long as they may be tried again, and

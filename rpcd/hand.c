@@ -45,6 +45,7 @@ struct hand {
 	const struct dialler	*dialler;
 	struct servers		*servers;
 	struct known		*known;
+	struct probes		*probes;
 	struct relays		*relays;
 	struct ipc		*ipc;
 	LIST_HEAD(, dial)	 dials;
@@ -52,7 +53,7 @@ struct hand {
 
 struct hand *
 hand_new(struct ev *ev, const struct dialler *d, struct servers *servers,
-    struct known *known)
+    struct known *known, struct probes *probes)
 {
 	struct hand	*h = xcalloc(1, sizeof(*h));
 
@@ -61,6 +62,7 @@ hand_new(struct ev *ev, const struct dialler *d, struct servers *servers,
 	h->dialler = d;
 	h->servers = servers;
 	h->known = known;
+	h->probes = probes;
 	h->relays = relays_new(ev, LINGER_MS, true);
 	LIST_INIT(&h->dials);
 	return h;
@@ -180,11 +182,23 @@ hand_review_streams(struct hand *h)
 			continue;
 		id = servers_find(h->servers, d->name);
 		if (servers_have_better(h->servers, NULL, d->name))
-			dial_end(d, "the server does not respond");
+			dial_end(d, "another server is preferred");
 		else if (d->clear && id != NULL &&
 		    tls_set_dials(h->dialler->tls->set, id->use_tls))
 			dial_end(d, "the server now uses TLS");
 	}
+}
+
+bool
+hand_has_streams(const struct hand *h, const char *server)
+{
+	const struct dial	*d;
+
+	LIST_FOREACH(d, &h->dials, entry)
+		if (d->type == RPC_TYPE_GRPC && d->name != NULL &&
+		    strcmp(d->name, server) == 0)
+			return true;
+	return false;
 }
 
 static void
@@ -300,6 +314,8 @@ hand_dial(struct hand *h, uint32_t id, uint8_t type, const char *address)
 	}
 	if (type == RPC_TYPE_RAFT)
 		known_dialled(h->known, &to.addr, ev_now(h->ev));
+	if (type == RPC_TYPE_GRPC && to.name != NULL)
+		probes_use(h->probes, &to, true);
 	d = xcalloc(1, sizeof(*d));
 	d->hand = h;
 	d->id = id;

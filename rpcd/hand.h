@@ -11,12 +11,13 @@
 #include "common/net/relay.h"
 #include "rpcd/known.h"
 #include "rpcd/outgoing.h"
+#include "rpcd/probes.h"
 #include "rpcd/servers.h"
 
 struct hand;
 
 struct hand *hand_new(struct ev *, const struct dialler *, struct servers *,
-    struct known *);
+    struct known *, struct probes *);
 void hand_free(struct hand *);
 /* The link to catalogd; NULL: it is away, and its dials are dropped. */
 void hand_link(struct hand *, struct ipc *);
@@ -39,6 +40,8 @@ void hand_drop(struct hand *, const char *server, const char *why);
  * connection for change streams if a call would no longer be sent that way.
  */
 void hand_review_streams(struct hand *);
+/* Returns true if the connection for change streams goes to that server. */
+bool hand_has_streams(const struct hand *, const char *server);
 
 /*
  * There is TLS from now on: has catalogd end what it speaks in clear, and dial it

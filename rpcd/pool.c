@@ -112,6 +112,18 @@ pool_is_connected(const struct pool *p, const struct server_id *id)
 	return conn != NULL && conn->heard;
 }
 
+bool
+pool_is_busy(const struct pool *p, const struct server_id *id)
+{
+	const struct conn	*conn;
+
+	TAILQ_FOREACH(conn, &p->conns, entry)
+		if (strcmp(conn->id.name, id->name) == 0 &&
+		    !(TAILQ_EMPTY(&conn->calls) && TAILQ_EMPTY(&conn->waiting)))
+			return true;
+	return false;
+}
+
 static struct conn *
 conn_get(struct pool *p, const struct server_id *id)
 {
@@ -150,6 +162,12 @@ bool
 pool_call_sent(const struct pool_call *c)
 {
 	return c->stream != NULL;
+}
+
+uint64_t
+pool_call_heard_ms(const struct pool_call *c)
+{
+	return c->conn->heard_ms;
 }
 
 void

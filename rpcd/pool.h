@@ -55,6 +55,8 @@ struct pool_call *pool_call(struct pool *, const struct server_id *,
 void pool_cancel(struct pool_call *);
 /* Returns false while no byte of the call can have reached the server. */
 bool pool_call_sent(const struct pool_call *);
+/* Returns when its connection last had bytes of any response, or 0. */
+uint64_t pool_call_heard_ms(const struct pool_call *);
 /*
  * Closes the connections to a server.  Their calls end from within this, with
  * POOL_DIAL and the given text if the dial had not ended, or with POOL_LOST.
@@ -63,6 +65,8 @@ bool pool_call_sent(const struct pool_call *);
 void pool_drop(struct pool *, const char *server, const char *why);
 /* Returns true if the server has responded on a connection that is open. */
 bool pool_is_connected(const struct pool *, const struct server_id *);
+/* Returns true if calls are waiting for the server. */
+bool pool_is_busy(const struct pool *, const struct server_id *);
 size_t pool_nconns(const struct pool *);
 
 #endif

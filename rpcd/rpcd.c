@@ -225,6 +225,18 @@ local_addr(const struct rpcd *r, struct sockaddr_storage *a)
 	return memcmp(bytes, zero, n) == 0 ? NULL : a;
 }
 
+static bool
+server_is_busy(const struct server_id *id, void *arg)
+{
+	const struct rpcd	*r = arg;
+
+	return pool_is_busy(r->pool, id) || hand_has_streams(r->hand, id->name);
+}
+
+static const struct probes_ops probes_ops = {
+	.busy = server_is_busy, .changed = rpcd_fail_over
+};
+
 static void
 on_start(struct child *c, void *arg)
 {
@@ -244,13 +256,16 @@ on_start(struct child *c, void *arg)
 		pool_set_home(r->pool, &a);
 	pool_set_refused(r->pool, on_refused, r);
 	r->forward = forward_new(ev, r->pool, r->servers, rpcd_answer, r);
+	r->probes = probes_new(ev, r->pool, r->servers, &probes_ops, r);
+	forward_set_probes(r->forward, r->probes);
 	r->reach = reach_new(ev, r->pool, r->servers);
 	if (!r->agent.server)
 		r->rebalance = rebalance_new(ev, r->pool, r->servers);
 	r->calls = calls_new(ev);
 	r->serve = serve_new(ev, r->calls, &r->tls);
 	serve_set_known(r->serve, r->known);
-	r->hand = hand_new(ev, pool_dialler(r->pool), r->servers, r->known);
+	r->hand = hand_new(ev, pool_dialler(r->pool), r->servers, r->known,
+	    r->probes);
 	if (r->agent.server)
 		serve_set_hand(r->serve, hand_in, r->hand);
 	set_limits(r);
@@ -290,6 +305,7 @@ on_stop(struct child *c, void *arg)
 	rebalance_free(r->rebalance);
 	reach_free(r->reach);
 	forward_free(r->forward);
+	probes_free(r->probes);
 	pool_free(r->pool);
 	servers_free(r->servers);
 	known_free(r->known);

@@ -10,6 +10,7 @@
 #include "rpcd/forward.h"
 #include "rpcd/hand.h"
 #include "rpcd/pool.h"
+#include "rpcd/probes.h"
 #include "rpcd/reach.h"
 #include "rpcd/rebalance.h"
 #include "rpcd/roots.h"
@@ -33,6 +34,7 @@ struct rpcd {
 	struct known		*known;
 	struct pool		*pool;
 	struct forward		*forward;
+	struct probes		*probes;
 	struct reach		*reach;
 	struct rebalance	*rebalance;	/* on clients alone */
 	struct calls		*calls;		/* to catalogd */
@@ -46,6 +48,8 @@ struct rpcd {
 void rpcd_msg(struct child *, enum proc, struct ipc *, const struct imsg *,
     void *arg);
 void rpcd_link(struct child *, enum proc, struct ipc *, void *arg);
+/* Moves calls and streams away from the servers that have a better one. */
+void rpcd_fail_over(void *rpcd);
 /* Answers a call of catalogd: a forward_answer_fn. */
 void rpcd_answer(uint32_t id, enum call_status, const char *error,
     const uint8_t *body, size_t len, void *arg);

@@ -18,6 +18,15 @@ has_server(const struct rpcd *r, const char *name, bool tls)
 	return id != NULL && id->use_tls == tls;
 }
 
+void
+rpcd_fail_over(void *arg)
+{
+	struct rpcd	*r = arg;
+
+	forward_fail_over(r->forward);
+	hand_review_streams(r->hand);
+}
+
 /*
  * Stops waiting for a server that gossip suspects or has declared failed.  If
  * no other server could take over, waiting is still the best chance.
@@ -30,8 +39,7 @@ fail_over(struct rpcd *r, const struct member *m)
 	if (str_empty(m->name) ||
 	    strcmp(str_or(strmap_get(&m->tags, "role"), ""), "consul") != 0)
 		return;
-	forward_fail_over(r->forward);
-	hand_review_streams(r->hand);
+	rpcd_fail_over(r);
 	if (m->wan)
 		dc = str_or(strmap_get(&m->tags, "dc"), "");
 	if (m->status == MEMBER_FAILED &&
@@ -113,8 +121,7 @@ rpcd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 	case IMSG_MEMBERS_END:
 		servers_end(r->servers);
 		known_end(r->known);
-		forward_fail_over(r->forward);
-		hand_review_streams(r->hand);
+		rpcd_fail_over(r);
 		break;
 	case IMSG_EVENT:
 		/* User events are catalogd's. */

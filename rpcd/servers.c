@@ -17,10 +17,20 @@
 #define REBALANCE_JITTER_MS	60000
 /* New connections a second that a whole cluster makes to one server. */
 #define REBALANCE_PER_SERVER	64
+/* Plus 1 ms per node, so that all nodes send at most 1,000 probes a second. */
+#define PROBE_MS		1500
+#define PROBE_JITTER_MS		500
+/* A server that has lost its leader usually has another after this time. */
+#define ELECTION_MS		2000
 
 struct entry {
 	TAILQ_ENTRY(entry)	 entry;
 	struct server_id	 id;
+	uint64_t		 overdue_ms;	/* first failure + election */
+	uint64_t		 failed_ms;	/* of the last failed probe */
+	uint64_t		 passed_ms;	/* of the last good one */
+	bool			 failing;	/* its last probe has failed */
+	bool			 left;		/* and another had a leader */
 	bool			 seen;
 };
 TAILQ_HEAD(entries, entry);
@@ -213,6 +223,24 @@ entry_set(struct entry *e, const struct member *m,
 	e->seen = true;
 }
 
+/* Returns the first entry that may have a leader, or NULL. */
+static struct entry *
+entry_candidate(const struct entries *list)
+{
+	struct entry	*e;
+
+	TAILQ_FOREACH(e, list, entry)
+		if (!e->id.suspect && !e->failing)
+			break;
+	return e;
+}
+
+static bool
+entry_usable(const struct entries *list, const struct entry *e)
+{
+	return !e->id.suspect && (!e->left || entry_candidate(list) == NULL);
+}
+
 /* Returns the entry that gets new calls, or NULL if the list is empty. */
 static struct entry *
 entry_preferred(const struct entries *list)
@@ -220,7 +248,7 @@ entry_preferred(const struct entries *list)
 	struct entry	*e;
 
 	TAILQ_FOREACH(e, list, entry)
-		if (!e->id.suspect)
+		if (entry_usable(list, e))
 			return e;
 	return TAILQ_FIRST(list);
 }
@@ -500,21 +528,41 @@ servers_failed(struct servers *s, const char *name)
 		first_to_last(&r->alive, name);
 }
 
+/* Returns the alive servers of a datacenter, which may be unknown. */
+static const struct entries *
+entries_of(const struct servers *s, const char *dc)
+{
+	static const struct entries	 none;
+	const struct remote		*r;
+
+	if (dc == NULL)
+		return &s->list;
+	return (r = remote_find(s, dc)) != NULL ? &r->alive : &none;
+}
+
 bool
 servers_have_better(const struct servers *s, const char *dc, const char *name)
 {
-	const struct entries	*list = &s->list;
-	const struct remote	*r;
+	const struct entries	*list = entries_of(s, dc);
 	const struct entry	*e;
 
-	if (dc != NULL) {
-		if ((r = remote_find(s, dc)) == NULL)
-			return false;
-		list = &r->alive;
-	}
-	if ((e = entry_in(list, name)) != NULL && !e->id.suspect)
+	if ((e = entry_in(list, name)) != NULL && entry_usable(list, e))
 		return false;
 	return (e = entry_preferred(list)) != NULL && !e->id.suspect;
+}
+
+bool
+servers_have_choice(const struct servers *s, const char *dc)
+{
+	const struct entry	*e = TAILQ_FIRST(entries_of(s, dc));
+
+	return e != NULL && TAILQ_NEXT(e, entry) != NULL;
+}
+
+bool
+servers_may_have_leader(const struct servers *s, const char *dc)
+{
+	return entry_candidate(entries_of(s, dc)) != NULL;
 }
 
 void
@@ -562,4 +610,98 @@ servers_rebalance_ms(const struct servers *s, struct rng *rng)
 		return ms;
 	spread = s->alive.n * 1000 / (REBALANCE_PER_SERVER * s->n);
 	return ms > spread ? ms : spread;
+}
+
+/* ---- probes ---- */
+
+uint64_t
+servers_probe_ms(const struct servers *s, struct rng *rng)
+{
+	return PROBE_MS + s->alive.n + rng_below(rng, PROBE_JITTER_MS);
+}
+
+/*
+ * Asks a server that is due to be left once more.  It may have learned of the
+ * same leader since its last probe.
+ */
+static void
+probe_passed(const struct entries *list, struct entry *e, uint64_t now_ms,
+    struct probe_plan *plan)
+{
+	const struct entry	*other;
+
+	plan->changed = e->failing;
+	e->failing = e->left = false;
+	e->passed_ms = now_ms;
+	TAILQ_FOREACH(other, list, entry)
+		if (other->failing && !other->left &&
+		    other->failed_ms >= other->overdue_ms) {
+			plan->other = &other->id;
+			break;
+		}
+}
+
+/* Returns a server that has passed a probe since e last failed one, or NULL. */
+static struct entry *
+entry_successor(const struct entries *list, const struct entry *e)
+{
+	struct entry	*other;
+
+	if (e->failed_ms < e->overdue_ms)
+		return NULL;
+	TAILQ_FOREACH(other, list, entry)
+		if (!other->id.suspect && !other->failing &&
+		    other->passed_ms >= e->failed_ms)
+			break;
+	return other;
+}
+
+static void
+probe_failed(struct entries *list, struct entry *e, uint64_t now_ms,
+    struct probe_plan *plan)
+{
+	struct entry	*other;
+
+	if (!e->failing) {
+		e->failing = true;
+		e->overdue_ms = now_ms + ELECTION_MS;
+	} else if (!e->left && (other = entry_successor(list, e)) != NULL) {
+		e->left = plan->changed = true;
+		plan->successor = &other->id;
+		TAILQ_REMOVE(list, other, entry);
+		TAILQ_INSERT_HEAD(list, other, entry);
+	} else if (!e->left && now_ms >= e->overdue_ms &&
+	    (other = entry_candidate(list)) != NULL)
+		plan->other = &other->id;
+	e->failed_ms = now_ms;
+}
+
+void
+servers_probed(struct servers *s, const char *dc, const char *name,
+    enum probe_result result, uint64_t now_ms, struct rng *rng,
+    struct probe_plan *plan)
+{
+	struct remote	*r = dc != NULL ? remote_find(s, dc) : NULL;
+	struct entries	*list = r != NULL ? &r->alive : &s->list;
+	struct entry	*e;
+	uint64_t	 nservers = 0;
+
+	memset(plan, 0, sizeof(*plan));
+	plan->delay_ms = servers_probe_ms(s, rng);
+	if ((dc != NULL && r == NULL) || (e = entry_in(list, name)) == NULL)
+		return;
+	if (result == PROBE_LEADER)
+		probe_passed(list, e, now_ms, plan);
+	else if (result != PROBE_REFUSED)
+		probe_failed(list, e, now_ms, plan);
+	if (!(plan->again = e->failing))
+		return;
+	if (now_ms < e->overdue_ms)
+		plan->delay_ms = e->overdue_ms - now_ms;
+	else if (e->left || entry_candidate(list) == NULL) {
+		/* An outage of all servers causes no more probes than usual. */
+		TAILQ_FOREACH(e, list, entry)
+			nservers++;
+		plan->delay_ms *= nservers;
+	}
 }

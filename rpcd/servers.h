@@ -1,7 +1,7 @@
 /*
  * Which servers there are, and which one to call first (rpc.md 7.1): this
  * datacenter's by the LAN pool, those of others by the WAN pool.  Pure: fed
- * with members as gossipd tells them.
+ * with members as gossipd tells them, and with the results of probes.
  */
 #ifndef RPCD_SERVERS_H
 #define RPCD_SERVERS_H
@@ -46,8 +46,8 @@ bool servers_parse(const struct member *, const char *datacenter,
 size_t servers_count(const struct servers *);
 size_t servers_nodes(const struct servers *);	/* alive LAN members */
 /*
- * Returns the first server that gossip does not suspect, or else the first one,
- * or NULL.  Pointers hold until the next change.
+ * Returns the first server that is neither suspected by gossip nor avoided, or
+ * else the first one, or NULL.  Pointers hold until the next change.
  */
 const struct server_id *servers_first(const struct servers *);
 const struct server_id *servers_find(const struct servers *, const char *name);
@@ -59,12 +59,42 @@ const struct server_id *servers_at(const struct servers *,
 /* A call to the server failed.  If it is the preferred one, it goes last. */
 void servers_failed(struct servers *, const char *name);
 /*
- * Returns true if gossip suspects the named server or no longer lists it as
- * alive, and another server of its datacenter is alive and not suspected.  dc
- * is NULL for the LAN pool.
+ * Returns true if the named server is avoided, suspected or no longer alive,
+ * and another server of its datacenter is none of these.  dc is NULL for the
+ * LAN pool.
  */
 bool servers_have_better(const struct servers *, const char *dc,
     const char *name);
+/* Returns true if the datacenter has more than one alive server. */
+bool servers_have_choice(const struct servers *, const char *dc);
+/* Returns false if every server there is suspected or failed its last probe. */
+bool servers_may_have_leader(const struct servers *, const char *dc);
+
+enum probe_result {
+	PROBE_LEADER,
+	PROBE_NO_LEADER,
+	PROBE_SILENT,		/* no response, or no connection */
+	PROBE_REFUSED		/* for overload, which proves nothing */
+};
+
+struct probe_plan {
+	const struct server_id	*other;		/* probe it now, or NULL */
+	const struct server_id	*successor;	/* NULL unless it is left now */
+	uint64_t		 delay_ms;	/* until its own next probe */
+	bool			 again;		/* even if it is not in use */
+	bool			 changed;	/* calls may have to move */
+};
+
+/*
+ * Records the result of a probe.  A server is left when it has had no leader
+ * for longer than an election takes, and still has none after another server
+ * has reported one.  It is then avoided until it passes a probe, except while
+ * servers_may_have_leader() is false.
+ */
+void servers_probed(struct servers *, const char *dc, const char *name,
+    enum probe_result, uint64_t now_ms, struct rng *, struct probe_plan *);
+/* Returns the time between two probes of a server that is in use. */
+uint64_t servers_probe_ms(const struct servers *, struct rng *);
 
 /*
  * The server to call in another datacenter; *n is how many there are.  They are

@@ -16,6 +16,7 @@
 
 #define WAIT_KEY "MaxQueryTime"
 #define INDEX_KEY "MinQueryIndex"
+#define STALE_KEY "AllowStale"
 
 uint64_t
 query_wait_ms(int64_t wait_ns, const struct conf_catalog *conf, struct rng *rng)
@@ -124,4 +125,48 @@ void
 query_wait_limit(uint8_t *request, size_t *len, int64_t max_ns)
 {
 	rewrite_wait(request, len, 0, max_ns);
+}
+
+bool
+query_went_back(const uint8_t *request, size_t len, const uint8_t *response,
+    size_t response_len)
+{
+	struct rbuf	r;
+	uint64_t	seen;
+
+	rb_init(&r, request, len);
+	if (!find_field(&r, STALE_KEY) || !mp_get_bool(&r))
+		return false;
+	rb_init(&r, request, len);
+	if (!find_field(&r, INDEX_KEY) || (seen = mp_get_uint(&r)) == 0)
+		return false;
+	rb_init(&r, response, response_len);
+	return find_field(&r, "Index") && mp_get_uint(&r) < seen && rb_ok(&r);
+}
+
+/* Sets a boolean to false or an integer to zero, and keeps its length. */
+static void
+zero_field(uint8_t *request, size_t len, const char *name, uint8_t one_byte)
+{
+	struct rbuf	r;
+	size_t		at, size;
+
+	rb_init(&r, request, len);
+	if (!find_field(&r, name))
+		return;
+	at = len - r.n;
+	mp_skip(&r);
+	if (!rb_ok(&r))
+		return;
+	if ((size = len - r.n - at) == 1)
+		request[at] = one_byte;
+	else
+		memset(request + at + 1, 0, size - 1);
+}
+
+void
+query_ask_leader(uint8_t *request, size_t len)
+{
+	zero_field(request, len, STALE_KEY, 0xc2);
+	zero_field(request, len, INDEX_KEY, 0);
 }

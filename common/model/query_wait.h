@@ -1,6 +1,6 @@
 /*
- * Blocking queries: recognizing an encoded one, its wait time, and shortening
- * that time when the query is sent again.
+ * Blocking queries: recognizing an encoded one, its wait time, and the changes
+ * that it needs when it is sent again.
  */
 #ifndef COMMON_MODEL_QUERY_WAIT_H
 #define COMMON_MODEL_QUERY_WAIT_H
@@ -50,5 +50,14 @@ int64_t query_wait_left_ns(int64_t wait_ns, uint64_t elapsed_ms);
 void query_wait_shorten(uint8_t *request, size_t *len, uint64_t elapsed_ms);
 /* Likewise, lowers MaxQueryTime to max_ns if it is higher. */
 void query_wait_limit(uint8_t *request, size_t *len, int64_t max_ns);
+
+/*
+ * Returns true if the request is a stale blocking query, and the response has a
+ * lower index than the one that it waited for.
+ */
+bool query_went_back(const uint8_t *request, size_t len,
+    const uint8_t *response, size_t response_len);
+/* Changes a request in place, so that the leader responds without waiting. */
+void query_ask_leader(uint8_t *request, size_t len);
 
 #endif

@@ -1,10 +1,13 @@
 /*
  * rpcd/rpc_stream: a message cut in pieces ends where it does in one piece,
- * and the scanner agrees with the decoder about what one object is.
+ * and the scanner agrees with the decoder about what one object is.  A query
+ * that is changed for the leader keeps its structure.
  */
 #include <stdlib.h>
 
+#include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/model/query_wait.h"
 #include "rpcd/rpc_stream.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -42,6 +45,27 @@ compare_with_decoder(const uint8_t *p, size_t n)
 		abort();
 }
 
+/* The input is a request, and the rest is its response. */
+static void
+rewrite_query(const uint8_t *p, size_t n)
+{
+	struct rbuf	 before, after;
+	uint8_t		*copy;
+
+	rb_init(&before, p, n);
+	mp_skip(&before);
+	if (!rb_ok(&before) || !query_went_back(p, n, before.p, before.n))
+		return;
+	copy = (uint8_t *)xmemdup_str(p, n);
+	query_ask_leader(copy, n);
+	rb_init(&after, copy, n);
+	mp_skip(&after);
+	if (!rb_ok(&after) || after.n != before.n ||
+	    query_went_back(copy, n, before.p, before.n))
+		abort();
+	free(copy);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
@@ -64,6 +88,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 			abort();
 	}
 	compare_with_decoder(p, n);
+	rewrite_query(p, n);
 	rpc_reader_clear(&whole);
 	rpc_reader_clear(&cut);
 	return 0;

@@ -12,6 +12,7 @@
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
+#include "common/model/query_wait.h"
 #include "common/types/errors.h"
 #include "rpcd/reach.h"
 #include "tests/unit/common_unit.h"
@@ -648,6 +649,74 @@ START_TEST(moved_query_of_the_agent_itself_waits_briefly)
 }
 END_TEST
 
+/* Waits for the stand-in's nth call, and responds with an index or an error. */
+static void
+respond(struct world *w, size_t nth, uint64_t index, const char *error)
+{
+	struct query_meta	meta = { .index = index };
+
+	while (w->nasked < nth)
+		unit_loop(w->ev, 10);
+	if (error != NULL)
+		call_error(w->catalogd_end, w->asked, "%s", error);
+	else
+		call_answer_schema(w->catalogd_end, w->asked,
+		    &query_meta_schema, &meta);
+}
+
+static const struct {
+	uint64_t	 first, second;	/* indexes; 0: there is no such call */
+	const char	*error;		/* of the second call */
+	uint64_t	 result;	/* 0: the error */
+} went_back[] = {
+	{ 700, 0, NULL, 700 },
+	{ 600, 800, NULL, 800 },
+	{ 600, 5, NULL, 5 },		/* after a restore */
+	{ 600, 1, "it failed", 600 },
+	{ 600, 1, ERR_ACL_NOT_FOUND, 0 }
+};
+
+static void
+check_going_back(size_t i)
+{
+	struct world	*w = world_new();
+	struct query_head head = { .min_query_index = 700,
+			    .allow_stale = true };
+	struct query_meta meta;
+	struct wbuf	 body;
+
+	world_server(w, NULL, "s2", w->port);
+	wb_init(&body, 0);
+	schema_encode(&query_head_schema, &head, &body);
+	world_call(w, 1, SILENT, CALL_ANY_SERVER, 0, body.p, body.len);
+	respond(w, 1, went_back[i].first, NULL);
+	if (went_back[i].second != 0)
+		respond(w, 2, went_back[i].second, went_back[i].error);
+	world_run(w, 1);
+	if (went_back[i].result == 0)
+		ck_assert(err_is_denial(w->answers[1].error));
+	else {
+		ck_assert_int_eq(schema_decode_all(&query_meta_schema,
+		    w->answers[1].body, w->answers[1].len, &meta, NULL), 0);
+		ck_assert_uint_eq(meta.index, went_back[i].result);
+		schema_clear(&query_meta_schema, &meta);
+	}
+	query_ask_leader(body.p, body.len);
+	ck_assert_int_eq(schema_decode_all(&query_head_schema, body.p, body.len,
+	    &head, NULL), 0);
+	ck_assert(!head.allow_stale && head.min_query_index == 0);
+	schema_clear(&query_head_schema, &head);
+	wb_free(&body);
+	world_free(w);
+}
+
+START_TEST(leader_replaces_a_stale_response_that_goes_back)
+{
+	for (size_t i = 0; i < NELEM(went_back); i++)
+		check_going_back(i);
+}
+END_TEST
+
 /* The ping would follow three seconds after the failure. */
 START_TEST(any_response_ends_the_outage_of_a_server)
 {
@@ -696,5 +765,6 @@ UNIT_MAIN("rpcd_forward",
     write_for_a_silent_leader_comes_back_unsent,
     moved_query_waits_only_for_the_rest_of_its_time,
     moved_query_of_the_agent_itself_waits_briefly,
+    leader_replaces_a_stale_response_that_goes_back,
     client_that_goes_away_cancels_its_calls,
     any_response_ends_the_outage_of_a_server)

@@ -360,6 +360,157 @@ START_TEST(retries_what_no_leader_took_and_reads_that_were_cut)
 }
 END_TEST
 
+/* ---- probes ---- */
+
+static struct servers *
+three_servers(const char *dc)
+{
+	static const char *const	 names[] = { "a", "b", "c" };
+	struct servers			*s = servers_new("dc1");
+
+	for (size_t i = 0; i < NELEM(names); i++)
+		if (dc == NULL)
+			tell(s, names[i], "10.0.0.2", MEMBER_ALIVE);
+		else
+			tell_wan(s, names[i], dc, MEMBER_ALIVE);
+	return s;
+}
+
+static struct probe_plan
+probed(struct servers *s, const char *dc, const char *name,
+    enum probe_result result, uint64_t now_ms)
+{
+	struct probe_plan	 plan;
+	struct rng		 rng;
+
+	rng_seed(&rng, now_ms);
+	servers_probed(s, dc, name, result, now_ms, &rng, &plan);
+	return plan;
+}
+
+/* Server a fails its probes, while b has a leader. */
+static void
+leave_a(struct servers *s, const char *dc)
+{
+	struct probe_plan	 plan;
+
+	plan = probed(s, dc, "a", PROBE_NO_LEADER, 1000);
+	ck_assert(plan.again && plan.other == NULL);
+	ck_assert_uint_eq(plan.delay_ms, 2000);
+	plan = probed(s, dc, "a", PROBE_SILENT, 3000);
+	ck_assert_str_eq(plan.other->name, "b");
+	plan = probed(s, dc, "b", PROBE_LEADER, 3001);
+	ck_assert_str_eq(plan.other->name, "a");
+	ck_assert(!plan.again && !servers_have_better(s, dc, "a"));
+	plan = probed(s, dc, "a", PROBE_NO_LEADER, 3002);
+	ck_assert_str_eq(plan.successor->name, "b");
+	ck_assert(plan.changed && plan.again);
+	ck_assert(servers_have_better(s, dc, "a"));
+}
+
+START_TEST(server_without_a_leader_is_avoided_until_it_has_one)
+{
+	struct servers	*s = three_servers(NULL);
+
+	leave_a(s, NULL);
+	ck_assert_str_eq(first(s), "b");
+	servers_failed(s, "b");
+	ck_assert_str_eq(first(s), "c");
+	servers_failed(s, "c");
+	ck_assert_str_eq(first(s), "b");
+	ck_assert(!probed(s, NULL, "a", PROBE_LEADER, 9000).again);
+	ck_assert_str_eq(first(s), "a");
+	servers_free(s);
+}
+END_TEST
+
+START_TEST(remote_server_without_a_leader_is_avoided_in_every_order)
+{
+	struct servers	*s = three_servers("dc2");
+	size_t		 n;
+
+	leave_a(s, "dc2");
+	for (uint64_t hour = 1; hour < 20; hour++)
+		ck_assert_str_ne(remote(s, "dc2", hour * 3600000, &n), "a");
+	servers_free(s);
+}
+END_TEST
+
+START_TEST(election_moves_nothing)
+{
+	struct servers	*s = three_servers(NULL);
+
+	(void)probed(s, NULL, "a", PROBE_NO_LEADER, 1000);
+	ck_assert_ptr_null(probed(s, NULL, "b", PROBE_LEADER, 1500).other);
+	ck_assert_ptr_null(probed(s, NULL, "a", PROBE_NO_LEADER, 2000).other);
+	/* A long one: b only hears of the new leader first. */
+	ck_assert(!probed(s, NULL, "a", PROBE_NO_LEADER, 3000).changed);
+	(void)probed(s, NULL, "b", PROBE_LEADER, 3001);
+	(void)probed(s, NULL, "a", PROBE_LEADER, 3002);
+	ck_assert(!servers_have_better(s, NULL, "a"));
+	ck_assert_str_eq(first(s), "a");
+	servers_free(s);
+}
+END_TEST
+
+START_TEST(overload_is_no_reason_to_leave)
+{
+	struct servers	*s = three_servers(NULL);
+
+	for (uint64_t ms = 1000; ms < 20000; ms += 1000) {
+		(void)probed(s, NULL, "b", PROBE_LEADER, ms);
+		ck_assert(!probed(s, NULL, "a", PROBE_REFUSED, ms).changed);
+	}
+	ck_assert_str_eq(first(s), "a");
+	servers_free(s);
+}
+END_TEST
+
+/* Follows the plans for ten minutes. */
+START_TEST(outage_of_all_servers_moves_nothing_and_adds_no_probes)
+{
+	struct servers		*s = three_servers(NULL);
+	struct probe_plan	 plan;
+	uint64_t		 due_ms[] = { 1, UINT64_MAX, UINT64_MAX };
+	uint64_t		 now_ms = 0;
+	size_t			 next, nprobes = 0;
+	char			 name[] = "a";
+
+	for (; now_ms < 600000; nprobes++) {
+		next = due_ms[1] < due_ms[0];
+		next = due_ms[2] < due_ms[next] ? 2 : next;
+		now_ms = due_ms[next];
+		name[0] = (char)('a' + next);
+		plan = probed(s, NULL, name, PROBE_NO_LEADER, now_ms);
+		ck_assert(plan.again && !plan.changed);
+		due_ms[next] = now_ms + plan.delay_ms;
+		if (plan.other != NULL)
+			due_ms[plan.other->name[0] - 'a'] = now_ms + 1;
+	}
+	ck_assert_uint_le(nprobes, 600000 / 1500);
+	ck_assert(!servers_may_have_leader(s, NULL));
+	ck_assert_str_eq(first(s), "a");
+	servers_free(s);
+}
+END_TEST
+
+/* It may be the only one that still serves stale reads. */
+START_TEST(no_server_is_avoided_while_none_has_a_leader)
+{
+	struct servers	*s = three_servers(NULL);
+
+	leave_a(s, NULL);
+	(void)probed(s, NULL, "b", PROBE_SILENT, 5000);
+	(void)probed(s, NULL, "c", PROBE_SILENT, 5000);
+	servers_failed(s, "b");
+	ck_assert_str_eq(first(s), "a");
+	ck_assert(probed(s, NULL, "c", PROBE_LEADER, 9000).changed);
+	ck_assert(servers_have_better(s, NULL, "a"));
+	ck_assert_str_eq(first(s), "c");
+	servers_free(s);
+}
+END_TEST
+
 int
 main(void)
 {
@@ -378,5 +529,13 @@ main(void)
 	tcase_add_test(tc, remote_servers_take_turns_at_failure_and_with_time);
 	tcase_add_test(tc, rebalance_stretches_with_the_cluster);
 	tcase_add_test(tc, retries_what_no_leader_took_and_reads_that_were_cut);
+	tcase_add_test(tc, server_without_a_leader_is_avoided_until_it_has_one);
+	tcase_add_test(tc,
+	    remote_server_without_a_leader_is_avoided_in_every_order);
+	tcase_add_test(tc, election_moves_nothing);
+	tcase_add_test(tc, overload_is_no_reason_to_leave);
+	tcase_add_test(tc,
+	    outage_of_all_servers_moves_nothing_and_adds_no_probes);
+	tcase_add_test(tc, no_server_is_avoided_while_none_has_a_leader);
 	return unit_case_run("rpcd_servers", tc);
 }
