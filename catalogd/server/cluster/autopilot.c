@@ -400,10 +400,33 @@ is_too_old(struct server *srv, const struct member *m, struct ident *id)
 	return true;
 }
 
+/*
+ * Returns the index of the peer that a new server at this address has replaced,
+ * or n.  A peer that gossip has alive elsewhere has only moved.
+ */
+static size_t
+replaced_peer(const struct server *srv, const struct replica_server *s,
+    size_t n, const char *address)
+{
+	const struct member *m;
+
+	for (size_t i = 0; i < n; i++) {
+		if (s[i].self || strcmp(s[i].address, address) != 0)
+			continue;
+		m = membership_find_member(srv, &s[i]);
+		if (m == NULL || m->status != MEMBER_ALIVE)
+			return i;
+	}
+	return n;
+}
+
 static void
 add(struct server *srv, struct replica_server *s, size_t n,
     const struct member *m, const struct ident *id)
 {
+	char addr[ADDR_TEXT_MAX];
+	size_t old;
+
 	if (is_foreign(srv, id)) {
 		if (ev_now(srv->ev) - srv->membership->warned_ms > WARN_MS ||
 		    srv->membership->warned_ms == 0) {
@@ -421,12 +444,19 @@ add(struct server *srv, struct replica_server *s, size_t n,
 		}
 		return;
 	}
+	/* While both vote, the failure of this one host counts twice. */
+	membership_rpc(m, addr, sizeof(addr));
+	if ((old = replaced_peer(srv, s, n, addr)) < n) {
+		drop(srv, s, n, old,
+		    "removed because a new server has its address");
+		return;
+	}
 	if (n == REPLICA_SERVERS_MAX)
 		return;
 	memset(&s[n], 0, sizeof(s[n]));
 	s[n].id = id->is.raft_id;
 	(void)strlcpy(s[n].node_id, membership_tag(m, "id"), sizeof(s[n].node_id));
-	membership_rpc(m, s[n].address, sizeof(s[n].address));
+	(void)strlcpy(s[n].address, addr, sizeof(s[n].address));
 	change(srv, s, n + 1, &s[n], member_is_read_replica(m) ?
 	    "added as a read replica" : "added as a non-voter");
 }
