@@ -586,20 +586,38 @@ wall_ns(void *arg)
 	return ev_wall_ns();
 }
 
-static void
-start_mirrors(struct catalogd *c)
+static void *
+lists_call(const char *method, const uint8_t *body, size_t len,
+    uint64_t timeout_ms, call_fn *fn, void *fn_arg, void *arg)
 {
-	uint64_t			memory = c->cat.stream_memory / 8;
-	const struct mirrors_env	env = {
-		.call = server_calls, .cancel = server_cancels,
+	struct catalogd	*c = arg;
+
+	return route_call_encoded(c->route, method, body, len, timeout_ms, fn,
+	    fn_arg);
+}
+
+static void
+start_lists(struct catalogd *c)
+{
+	uint64_t		memory = c->cat.stream_memory / 8;
+	const struct lists_env	env = {
+		.call = lists_call, .cancel = server_cancels,
 		.dial = catalogd_dial_stream, .arg = c,
-		.datacenter = c->conf.datacenter, .conf = &c->cat,
-		.large = MIRRORS_LARGE,
-		.memory_max = memory > MIRRORS_MEMORY_MAX ? (size_t)memory :
-		    MIRRORS_MEMORY_MAX
+		.datacenter = c->conf.datacenter, .large = LISTS_LARGE,
+		.memory_max = memory > LISTS_MEMORY_MAX ? (size_t)memory :
+		    LISTS_MEMORY_MAX
+	};
+	struct mirrors_env	calls = {
+		.call = server_calls, .cancel = server_cancels, .arg = c,
+		.conf = &c->cat
 	};
 
-	c->mirrors = mirrors_new(c->ev, &env, seed());
+	calls.lists = c->lists = lists_new(c->ev, &env, seed());
+	if (c->server != NULL) {
+		catalogd_review_streams(c);
+		return;
+	}
+	c->mirrors = mirrors_new(c->ev, &calls, seed());
 	route_set_mirrors(c->route, c->mirrors);
 }
 
@@ -644,8 +662,7 @@ start_agent(struct catalogd *c)
 	gossip_rotate_every(c->gossip, c->cat.encrypt_rotate);
 	c->route = route_new(c->ev, c->server, c->gossip);
 	route_set_rates(c->route, &c->cat.rates);
-	if (c->server == NULL)
-		start_mirrors(c);
+	start_lists(c);
 	aops.route = vops.route = lops.route = c->route;
 	catalogd_rights_start(c);
 	ops.token = catalogd_alias_token;
@@ -838,6 +855,8 @@ on_stop(struct child *child, void *arg)
 	c->route = NULL;
 	mirrors_free(c->mirrors);
 	c->mirrors = NULL;
+	lists_free(c->lists);
+	c->lists = NULL;
 	gossip_free(c->gossip);
 	coord_send_free(c->coord);
 	sync_free(c->sync);

@@ -30,11 +30,11 @@ struct peer {
 	char		*name;
 	bool		 server;	/* one that can be asked */
 	bool		 consul;	/* and is Consul's */
-	bool		 streams;	/* and serves disco's change streams */
 	bool		 external_checks; /* it has that tag */
 	bool		 was_server;	/* when it was last alive */
 	uint16_t	 gossip_port;
 	enum member_status status;
+	enum list_streams streams;	/* that a server offers */
 	char		*address;
 	uint64_t	 id;		/* hash of its node id: another has
 					   lost what the last one knew */
@@ -101,6 +101,7 @@ struct catalogd {
 	uint64_t		 roots_ms;	/* until the next attempt */
 	bool			 strange;	/* no server knows this one's */
 	struct views		*views;
+	struct lists		*lists;
 	struct mirrors		*mirrors;	/* NULL on a server */
 	struct aliases		*aliases;
 	struct sidecars		*sidecars;	/* NULL without proxyd */

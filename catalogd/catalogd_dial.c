@@ -2,6 +2,8 @@
  * Connections for Raft, snapshots and change streams.  rpcd opens or accepts
  * them, and passes their descriptors to catalogd.
  */
+#include <sys/socket.h>
+
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -35,11 +37,27 @@ catalogd_dial_snapshot(uint32_t id, const char *address, void *arg)
 	dial(arg, KIND_SNAPSHOT, id, address);
 }
 
+/* A server subscribes to itself, like any client. */
+static bool
+dial_self(struct catalogd *c, uint32_t id)
+{
+	int	fd[2];
+
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0,
+	    fd) == -1)
+		return false;
+	listener_accept(c->server, fd[0], "0.0.0.0:0");
+	channel_dialed(lists_channel(c->lists), id, fd[1], NULL);
+	return true;
+}
+
 bool
 catalogd_dial_stream(uint32_t id, void *arg)
 {
 	struct catalogd	*c = arg;
 
+	if (c->server != NULL)
+		return dial_self(c, id);
 	dial(c, KIND_GRPC, id, "*");
 	return child_link(c->child, PROC_RPCD) != NULL;
 }
@@ -75,7 +93,6 @@ catalogd_on_dialed(struct catalogd *c, const struct imsg *im)
 	else if (c->server != NULL)
 		server_dialed(c->server, im->id, im->fd, why);
 	else
-		channel_dialed(mirrors_channel(c->mirrors), im->id, im->fd,
-		    why);
+		channel_dialed(lists_channel(c->lists), im->id, im->fd, why);
 	free(why);
 }

@@ -70,7 +70,7 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 		if (c->server != NULL)
 			server_dials_lost(c->server);
 		else
-			channel_dial_lost(mirrors_channel(c->mirrors));
+			channel_dial_lost(lists_channel(c->lists));
 		exchanges_dials_lost(c->exchanges);
 	}
 	if (peer == PROC_CHECKD && c->server != NULL)

@@ -102,8 +102,19 @@ catalogd_server_up(struct catalogd *c)
 {
 	sync_server_up(c->sync, ev_now(c->ev));
 	views_retry(c->views);
+	lists_retry(c->lists);
 	leader_doubt(c);
 	catalogd_wake(c);
+}
+
+/* The version is NULL for Consul. */
+static enum list_streams
+offered_streams(const char *version)
+{
+	if (version == NULL || version_minor(version) < STREAM_MINOR)
+		return STREAMS_NONE;
+	return version_minor(version) < LISTS_MINOR ? STREAMS_SERVICES :
+	    STREAMS_ALL;
 }
 
 static void
@@ -144,8 +155,7 @@ peer_update(struct catalogd *c, const struct member *m)
 	if (server && p->server && (before != hash || consul != p->consul))
 		catalogd_server_up(c);
 	p->consul = consul;
-	p->streams = server && !consul &&
-	    version_minor(strmap_get(&m->tags, "disco")) >= STREAM_MINOR;
+	p->streams = offered_streams(strmap_get(&m->tags, "disco"));
 	if (server && is_guard(m))
 		views_guard(c->views, uses_acls(m));
 	steps_look(c, p, m);
@@ -181,13 +191,13 @@ catalogd_member(const char *node, bool member, const char **address, void *arg)
 void
 catalogd_review_streams(struct catalogd *c)
 {
-	struct peer	*p;
-	bool		 use = c->cat.streaming;
+	enum list_streams	 use = STREAMS_ALL;
+	struct peer		*p;
 
 	RB_FOREACH(p, server_peers, &c->server_peers)
-		use = use && (!p->server || p->streams);
-	if (c->mirrors != NULL)
-		mirrors_enable(c->mirrors, use);
+		if (c->server == NULL && p->server && p->streams < use)
+			use = p->streams;
+	lists_set_streams(c->lists, c->cat.streaming ? use : STREAMS_NONE);
 }
 
 static void

@@ -365,31 +365,58 @@ call_with_token(struct route *r, const struct msg_call *m, const char *token,
 	return c;
 }
 
+/* Returns a call that fails if limits.rpc_rate is reached, and else NULL. */
+static struct route_call *
+limit_own_call(struct route *r, const char *method, call_fn *fn, void *arg)
+{
+	struct route_call	*c;
+
+	if (rate_limits_exempt(method_find(method)) ||
+	    rate_limits_send(&r->rates, ev_now(r->ev)))
+		return NULL;
+	c = call_new(r, fn, arg);
+	call_fail_soon(c, ERR_RATE_LIMITED);
+	return c;
+}
+
+static struct msg_call
+own_head(const struct route *r, const char *method)
+{
+	return (struct msg_call){
+		.method = (char *)(uintptr_t)method,
+		.target = r->server != NULL ? CALL_HERE : CALL_ANY_SERVER,
+		.flags = CALL_LEAN | CALL_RESYNC
+	};
+}
+
 static struct route_call *
 call_as(struct route *r, enum own_token which, const char *method,
     struct schema *s, const void *obj, uint64_t timeout_ms, call_fn *fn,
     void *arg)
 {
-	struct route_call	*c;
-	struct msg_call		 m;
+	struct route_call	*c = limit_own_call(r, method, fn, arg);
+	struct msg_call		 m = own_head(r, method);
 	struct wbuf		 w;
 
-	if (!rate_limits_exempt(method_find(method)) &&
-	    !rate_limits_send(&r->rates, ev_now(r->ev))) {
-		c = call_new(r, fn, arg);
-		call_fail_soon(c, ERR_RATE_LIMITED);
+	if (c != NULL)
 		return c;
-	}
-	memset(&m, 0, sizeof(m));
-	m.method = (char *)(uintptr_t)method;
-	m.target = r->server != NULL ? CALL_HERE : CALL_ANY_SERVER;
-	m.flags = CALL_LEAN | CALL_RESYNC;
 	wb_init(&w, 0);
 	schema_encode(s, obj, &w);
 	c = call_with_token(r, &m, r->tokens == NULL ? "" :
 	    tokens_get(r->tokens, which), w.p, w.len, timeout_ms, fn, arg);
 	wb_free(&w);
 	return c;
+}
+
+struct route_call *
+route_call_encoded(struct route *r, const char *method, const uint8_t *body,
+    size_t len, uint64_t timeout_ms, call_fn *fn, void *arg)
+{
+	struct route_call	*c = limit_own_call(r, method, fn, arg);
+	struct msg_call		 m = own_head(r, method);
+
+	return c != NULL ? c :
+	    route_call_server(r, &m, body, len, timeout_ms, fn, arg);
 }
 
 void *

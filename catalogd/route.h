@@ -57,6 +57,9 @@ void *route_call(const char *method, struct schema *, const void *body,
 /* The same with the token of DNS in place of the default token. */
 void *route_call_dns(const char *method, struct schema *, const void *body,
     uint64_t timeout_ms, call_fn *, void *arg, void *route);
+/* The same for the lists: it adds no token, and no mirror serves it. */
+struct route_call *route_call_encoded(struct route *, const char *method,
+    const uint8_t *body, size_t len, uint64_t timeout_ms, call_fn *, void *arg);
 void route_cancel(void *call, void *route);
 
 /* The same as it is, to the server or the datacenter that it names; with

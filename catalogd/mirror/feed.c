@@ -1,151 +1,282 @@
 /*
- * Feeds: when a client subscribes, and what happens when a stream ends.
+ * Feeds: when to subscribe, when to query, and what happens when either ends.
  *
- *	idle --reader--> waiting --timer--> loading --snapshot--> live
- *	  ^                 ^                  |                    |
- *	  |                 +------------------|-- stream is lost --+
- *	  +------ failure ---------------------+-- reset by server -+
+ *	query --response, and it may stream--> loading --snapshot--> live
+ *	  ^                                     |   ^                  |
+ *	  +------------- failure ---------------+   +-- stream is lost +
+ *	  +------------------------ reset by the server ---------------+
  *
- * Readers stay attached while a lost stream is resumed.  After a failure they
- * go to the servers, and only a later reader starts the next attempt.
+ * A feed has a stream or a query, never both.  Only queries report errors to
+ * the readers, so an outage looks the same whether or not a list was streamed.
  */
-#include <bsd/sys/tree.h>
-
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "catalogd/mirror/feed.h"
+#include "common/base/duration.h"
 #include "common/base/log.h"
-#include "common/base/rng.h"
 #include "common/base/util.h"
+#include "common/model/query_loop.h"
+#include "common/types/errors.h"
 
-#define UNUSED_MS	60000
+#define WAIT_MS		600000	/* of a blocking query */
+#define TIMEOUT_MS	660000	/* that, the server's jitter, and a margin */
 #define SILENCE_MS	10000	/* allowed between the events of a snapshot */
-/* The backoff doubles.  Readers wait only for the first. */
-#define BACKOFF_MIN_MS	500
-#define BACKOFF_MAX_MS	60000
+#define ROWS_PER_MS	100	/* a longer list is queried less often */
+#define EXTERNAL_GAP_MS	1000	/* every agent may query the external lists */
+#define LONG_FAILURES	8	/* enough for the longest backoff */
+
+static const struct query_pace query_pace = {
+	.gap_ms = 20, .retry_min_ms = 500, .retry_max_ms = 10000, .stale = true
+};
+static const struct query_pace stream_pace = {
+	.retry_min_ms = 500, .retry_max_ms = 60000
+};
 
 struct feed {
-	RB_ENTRY(feed)		 entry;
-	struct feeds		*feeds;
-	char			*service, *token;
+	struct feeds		*all;
+	const struct list_query	*query;
+	const struct feed_ops	*ops;
+	void			*arg;
 	struct mirror		 mirror;
-	enum feed_mark		 mark;
-	size_t			 charged;	/* bytes in feeds->usage */
-	struct channel_call	*call;		/* NULL: idle or waiting */
-	TAILQ_HEAD(, feed_reader) readers;
-	uint64_t		 old_index, old_digest;	/* before this stream */
-	uint64_t		 min_index;	/* for taking readers */
-	uint64_t		 backoff_ms;	/* 0 after a success */
-	uint64_t		 retry_ms;	/* earliest next attempt */
-	struct ev_timer		*timer;		/* ends waiting or loading */
-	struct ev_timer		*unused;
+	struct query_loop	 loop;
+	void			*call;		/* the query; NULL: none */
+	struct channel_call	*stream;	/* NULL: none is requested */
+	struct ev_timer		*timer;
+	size_t			 charged;	/* bytes in all->usage */
+	uint64_t		 called_ms;	/* when the query started */
+	/* The earliest times for a query, a subscription, and either. */
+	uint64_t		 query_ms, stream_ms, start_ms;
+	unsigned		 failures;	/* of streams, in a row */
+	struct feed_mode	 mode;
+	bool			 subscribed;	/* or waiting for prepare() */
+	bool			 pulled;	/* see feed_pull() */
+	bool			 urged;		/* see feed_subscribe_in() */
+	bool			 afresh;	/* it must not resume */
+	bool			 counted;	/* in all->usage.nlive */
 };
 
-struct feeds {
-	struct ev		*ev;
-	struct channel		*channel;
-	struct rng		 rng;
-	RB_HEAD(feed_tree, feed) tree;
-	struct feed_usage	 usage;		/* without nlive */
-};
-
-static int
-feed_cmp(const struct feed *a, const struct feed *b)
+static uint64_t
+now_ms(const struct feed *f)
 {
-	int	c = strcasecmp(a->service, b->service);
-
-	return c != 0 ? c : strcmp(a->token, b->token);
+	return ev_now(f->all->ev);
 }
 
-RB_GENERATE_INTERNAL(feed_tree, feed, entry, feed_cmp,
-    __attribute__((unused)) static)
-
-static struct feed *
-feed_find(struct feeds *all, const char *service, const char *token)
-{
-	struct feed	key;
-
-	key.service = (char *)(uintptr_t)str_or(service, "");
-	key.token = (char *)(uintptr_t)str_or(token, "");
-	return RB_FIND(feed_tree, &all->tree, &key);
-}
-
-static void
-notify(struct feed *f, enum feed_news news)
-{
-	struct feed_reader	*r, *next;
-
-	TAILQ_FOREACH_SAFE(r, &f->readers, entry, next)
-		r->notify(r, news);
-}
-
-/* Brings the total up to date after the mirror has changed. */
+/* Brings the totals up to date.  A list that is queried has no limit. */
 static void
 charge(struct feed *f)
 {
-	f->feeds->usage.memory += f->mirror.bytes - f->charged;
-	f->charged = f->mirror.bytes;
+	struct feed_usage	*usage = &f->all->usage;
+	size_t			 bytes = f->mirror.rows.bytes;
+
+	/* A snapshot replaces the rows, so only the larger of them counts. */
+	if (!f->mirror.input.whole)
+		bytes += f->mirror.input.rows.bytes;
+	else if (f->mirror.input.rows.bytes > bytes)
+		bytes = f->mirror.input.rows.bytes;
+	if (!f->subscribed && (f->mode.query || !f->mode.stream))
+		bytes = 0;
+	usage->memory += bytes - f->charged;
+	f->charged = bytes;
+	usage->nlive += (size_t)f->mirror.live - (size_t)f->counted;
+	f->counted = f->mirror.live;
+}
+
+/* ---- what comes next ---- */
+
+/* After an error or a doubt, a query has to succeed first. */
+static bool
+wants_stream(const struct feed *f)
+{
+	return f->mode.stream &&
+	    (f->mode.query ? f->loop.index != 0 || f->urged : f->pulled);
+}
+
+static void
+schedule(struct feed *f)
+{
+	uint64_t	at = UINT64_MAX, now = now_ms(f);
+
+	if (f->subscribed)
+		return;
+	if (f->mode.query && f->call == NULL)
+		at = f->query_ms;
+	if (wants_stream(f) && f->stream_ms < at)
+		at = f->stream_ms;
+	if (at < f->start_ms)
+		at = f->start_ms;
+	if (at == UINT64_MAX)
+		ev_timer_stop(f->timer);
+	else
+		ev_timer_set(f->timer, at > now ? at - now : 0);
+}
+
+static void
+cancel_query(struct feed *f)
+{
+	if (f->call != NULL)
+		f->all->cancel(f->call, f->all->arg);
+	f->call = NULL;
+}
+
+static void
+unsubscribe(struct feed *f)
+{
+	if (f->stream != NULL)
+		channel_cancel(f->stream);
+	f->stream = NULL;
+	f->subscribed = false;
+	mirror_pause(&f->mirror);
+	charge(f);
+}
+
+/* Confirms the rows, with the index that they have. */
+static void
+confirm(struct feed *f, struct query_meta meta)
+{
+	meta.index = f->mirror.index;
+	meta.history_id = f->mirror.summary.history;
+	meta.filtered = f->mirror.summary.filtered;
+	f->ops->current(&meta, f->arg);
+}
+
+/* ---- blocking queries ---- */
+
+static void
+query_failed(struct feed *f, enum call_status status, const char *error)
+{
+	mirror_pause(&f->mirror);
+	query_loop_failed(&f->loop);
+	f->query_ms = now_ms(f) + query_loop_delay_ms(&f->loop, &f->all->rng);
+	schedule(f);
+	f->ops->failed(status, error, f->arg);
+}
+
+static void
+pause_queries(struct feed *f)
+{
+	uint64_t	ms = query_loop_delay_ms(&f->loop, &f->all->rng);
+
+	if (f->query->external && ms < EXTERNAL_GAP_MS)
+		ms = EXTERNAL_GAP_MS;
+	f->query_ms = f->called_ms + ms + f->mirror.input.rows.n / ROWS_PER_MS;
+}
+
+static void
+on_response(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct feed		*f = arg;
+	struct query_meta	 meta;
+	enum query_verdict	 verdict;
+
+	f->call = NULL;
+	if (status != CALL_OK) {
+		query_failed(f, status, str_or(error, "no response"));
+		return;
+	}
+	if (mirror_take_response(&f->mirror, body, len, &meta) == -1) {
+		query_failed(f, CALL_ERROR, "malformed response from a server");
+		return;
+	}
+	verdict = QUERY_LOOP_ACCEPT(&f->loop, &meta);
+	if (verdict == QUERY_KEEP && f->mirror.index == 0) {
+		query_failed(f, CALL_ERROR, ERR_NO_LEADER);
+		return;
+	}
+	pause_queries(f);
+	if (verdict >= QUERY_USE && !f->ops->accept(&meta, len, f->arg)) {
+		query_loop_invalidate(&f->loop);
+		verdict = QUERY_DROP;
+	}
+	if (verdict >= QUERY_USE)
+		(void)mirror_apply(&f->mirror, false, f->ops->row, f->arg);
+	mirror_pause(&f->mirror);
+	schedule(f);
+	if (verdict != QUERY_DROP)
+		confirm(f, meta);
+}
+
+static void
+send_query(struct feed *f)
+{
+	const struct kind	*kind = kind_get(f->query->kind);
+	struct kind_options	 options = {
+		.token = f->ops->token(f->arg),
+		.max_query_time = WAIT_MS * NS_PER_MS
+	};
+	union kind_request	 req;
+	struct wbuf		 w;
+
+	QUERY_LOOP_FILL(&f->loop, &options);
+	kind_request(f->query, &options, &req);
+	wb_init(&w, 0);
+	schema_encode(kind->request, &req, &w);
+	f->called_ms = now_ms(f);
+	f->call = f->all->call(kind->method, w.p, w.len, TIMEOUT_MS,
+	    on_response, f, f->all->arg);
+	wb_free(&w);
 }
 
 /* ---- the end of a stream ---- */
 
 static void
-unsubscribe(struct feed *f)
-{
-	if (f->call != NULL)
-		channel_cancel(f->call);
-	f->call = NULL;
-	ev_timer_stop(f->timer);
-	mirror_pause(&f->mirror);
-	f->mark = MARK_UNKNOWN;
-	f->min_index = 0;
-	charge(f);
-}
-
-/* Ends the stream, and returns the random delay before the next attempt. */
-static uint64_t
 back_off(struct feed *f, const char *why)
 {
-	uint64_t	ms = f->backoff_ms * 2;
-
-	log_debug("change stream of service %s: ended: %s", f->service, why);
+	log_debug("change stream of %s %s: ended: %s",
+	    kind_get(f->query->kind)->noun, f->query->name, why);
 	unsubscribe(f);
-	f->backoff_ms = ms < BACKOFF_MIN_MS ? BACKOFF_MIN_MS :
-	    ms > BACKOFF_MAX_MS ? BACKOFF_MAX_MS : ms;
-	ms = f->backoff_ms / 2 +
-	    rng_below(&f->feeds->rng, (uint32_t)f->backoff_ms / 2 + 1);
-	f->retry_ms = ev_now(f->feeds->ev) + ms;
-	return ms;
+	if (f->failures < LONG_FAILURES)
+		f->failures++;
+	f->stream_ms = now_ms(f) +
+	    query_backoff_ms(&stream_pace, f->failures, &f->all->rng);
 }
 
 static void
 fail(struct feed *f, const char *why)
 {
-	f->feeds->usage.failures++;
-	(void)back_off(f, why);
-	notify(f, FEED_FAILED);
+	f->all->usage.failures++;
+	back_off(f, why);
+	f->pulled = false;
+	f->query_ms = 0;
+	schedule(f);
+	f->ops->news(FEED_FAILED, f->arg);
 }
 
 /* The next attempt would end in the same way, so it comes late. */
 static void
 fail_for_long(struct feed *f, const char *why)
 {
-	log_warnx("change stream of service %s: %s; using blocking queries",
-	    f->service, why);
-	mirror_clear(&f->mirror);
-	f->backoff_ms = BACKOFF_MAX_MS;
+	log_warnx("change stream of %s %s: %s; using blocking queries",
+	    kind_get(f->query->kind)->noun, f->query->name, why);
+	if (!f->mode.query)
+		mirror_clear(&f->mirror, f->ops->row, f->arg);
+	f->failures = LONG_FAILURES;
 	fail(f, why);
 }
 
-static void
-resume_soon(struct feed *f, const char *why)
+/*
+ * A reset follows a restore or a change of permissions.  A query finds out
+ * which, but the rows of a shared feed depend on no token.
+ */
+void
+feed_interrupt(struct feed *f, enum grpc_status status, const char *why)
 {
-	uint64_t	ms = back_off(f, why);
-
-	if (!TAILQ_EMPTY(&f->readers))
-		ev_timer_set(f->timer, ms);
+	if (!f->subscribed)
+		return;
+	if (!f->mirror.live) {
+		fail(f, why);
+		return;
+	}
+	back_off(f, why);
+	if (status == GRPC_ABORTED && !f->mode.shared) {
+		query_loop_invalidate(&f->loop);
+		f->query_ms = 0;
+	} else
+		f->query_ms = f->stream_ms;
+	schedule(f);
+	if (status == GRPC_ABORTED)
+		f->ops->news(FEED_RESET, f->arg);
 }
 
 static void
@@ -153,227 +284,250 @@ on_end(enum grpc_status status, const char *why, void *arg)
 {
 	struct feed	*f = arg;
 
-	f->call = NULL;
-	if (!f->mirror.live)
-		fail(f, why);
-	else if (status == GRPC_ABORTED) {
-		(void)back_off(f, why);
-		notify(f, FEED_RESET);
-	} else
-		resume_soon(f, why);
+	f->stream = NULL;
+	feed_interrupt(f, status, why);
 }
 
 /* ---- events ---- */
 
-/*
- * A lower index is from a server that is behind or was restored.  Other rows at
- * the same index mean that the permissions have changed.
- */
-static enum feed_news
-snapshot_news(const struct feed *f)
+/* Returns false if the input is older than the rows, or of another history. */
+static bool
+continues_history(struct feed *f)
 {
-	if (f->mirror.index < f->old_index)
-		return FEED_FAILED;
-	return f->mirror.index == f->old_index &&
-	    f->mirror.digest != f->old_digest ? FEED_RESET : FEED_CHANGED;
+	const struct mirror	*m = &f->mirror;
+
+	f->loop.consistent = false;
+	query_loop_begin(&f->loop);
+	return query_loop_accept(&f->loop, m->input.index,
+	    m->input.summary.history, true) >= QUERY_USE;
+}
+
+static void
+apply_input(struct feed *f)
+{
+	struct mirror	*m = &f->mirror;
+	uint64_t	 old_index = m->index;
+	enum feed_news	 news = FEED_CHANGED;
+
+	if (!m->live && f->mode.shared && m->input.summary.filtered) {
+		fail(f, "its token has lost permissions");
+		return;
+	}
+	if (!continues_history(f)) {
+		if (f->mode.query) {
+			fail(f, "the server is behind, or was restored");
+			return;
+		}
+		/* Each waiting call has its own index, and asks a server. */
+		query_loop_init(&f->loop, &query_pace);
+		(void)continues_history(f);
+		news = FEED_RESET;
+	}
+	if (mirror_apply(m, true, f->ops->row, f->arg) && m->index == old_index)
+		news = FEED_RESET;
+	charge(f);
+	f->failures = 0;
+	f->afresh = false;
+	ev_timer_set(f->timer, WAIT_MS);
+	f->ops->news(news, f->arg);
+	/* A server streams only while it follows a leader. */
+	if (m->live)
+		confirm(f, (struct query_meta){ .known_leader = true });
 }
 
 static void
 on_message(const uint8_t *p, size_t n, void *arg)
 {
 	struct feed		*f = arg;
-	struct feed_usage	*usage = &f->feeds->usage;
-	bool			 was_live = f->mirror.live;
-	int			 rc = mirror_apply(&f->mirror, p, n);
+	struct feed_usage	*usage = &f->all->usage;
+	enum mirror_step	 step = mirror_take_event(&f->mirror, p, n);
 
 	charge(f);
-	if (rc == -1)
+	if (step == MIRROR_INVALID)
 		fail_for_long(f, "the server sent an invalid event");
 	else if (usage->memory > usage->memory_max) {
 		usage->overflows++;
 		fail_for_long(f, "the memory limit for mirrors is reached");
-	} else if (was_live)
-		notify(f, FEED_CHANGED);
-	else if (f->mirror.live) {
-		ev_timer_stop(f->timer);
-		f->backoff_ms = 0;
-		notify(f, snapshot_news(f));
-	} else
+	} else if (step == MIRROR_DIFFERENT) {
+		unsubscribe(f);
+		f->afresh = true;
+		feed_subscribe_in(f, 0);
+	} else if (step == MIRROR_COMPLETE)
+		apply_input(f);
+	else
 		ev_timer_set(f->timer, SILENCE_MS);
 }
 
-static const struct channel_call_ops call_ops = {
-	.message = on_message, .end = on_end
-};
-
-static void
-on_timer(void *arg)
+void
+feed_proceed(struct feed *f)
 {
-	struct feed			*f = arg;
-	struct subscribe_request	 req = {
-		.topic = TOPIC_ROWS, .key = f->service, .token = f->token,
-		.index = f->mirror.index, .digest = f->mirror.digest
+	static const struct channel_call_ops ops = {
+		.message = on_message, .end = on_end
+	};
+	struct subscribe_request	req = {
+		.topic = kind_get(f->query->kind)->topic,
+		.key = (char *)(uintptr_t)kind_topic_key(f->query)
 	};
 
-	if (f->call != NULL) {
-		fail(f, "the server sends no snapshot");
+	if (!f->subscribed || f->stream != NULL)
 		return;
-	}
-	f->old_index = req.index;
-	f->old_digest = req.digest;
-	f->call = channel_subscribe(f->feeds->channel, &req, &call_ops, f);
+	req.token = (char *)(uintptr_t)f->ops->token(f->arg);
+	mirror_subscribe(&f->mirror, !f->afresh, &req);
+	f->stream = channel_subscribe(f->all->channel, &req, &ops, f);
 	ev_timer_set(f->timer, SILENCE_MS);
 }
 
-/* ---- readers ---- */
-
-/*
- * The index of a service without instances rises without an event, whenever
- * another service disappears.  An empty mirror therefore takes no readers.
- */
-bool
-feed_attach(struct feeds *all, struct feed_reader *r, const char *service,
-    const char *token)
-{
-	struct feed	*f = feed_find(all, service, token);
-	uint64_t	 now = ev_now(all->ev);
-
-	if (f == NULL || f->retry_ms > now + BACKOFF_MIN_MS ||
-	    f->mirror.index < f->min_index ||
-	    (f->mirror.live && f->mirror.nrows == 0))
-		return false;
-	if (f->call == NULL && !ev_timer_pending(f->timer))
-		ev_timer_set(f->timer, f->retry_ms > now ?
-		    f->retry_ms - now : 0);
-	ev_timer_stop(f->unused);
-	r->feed = f;
-	TAILQ_INSERT_TAIL(&f->readers, r, entry);
-	return true;
-}
-
-void
-feed_detach(struct feed_reader *r)
-{
-	struct feed	*f = r->feed;
-
-	if (f == NULL)
-		return;
-	r->feed = NULL;
-	TAILQ_REMOVE(&f->readers, r, entry);
-	if (TAILQ_EMPTY(&f->readers))
-		ev_timer_set(f->unused, UNUSED_MS);
-}
-
-const struct mirror *
-feed_mirror(const struct feed_reader *r)
-{
-	return r->feed->mirror.live ? &r->feed->mirror : NULL;
-}
-
-enum feed_mark *
-feed_mark(const struct feed_reader *r)
-{
-	return &r->feed->mark;
-}
-
-void
-feed_restart(const struct feed_reader *r)
-{
-	if (r->feed->mirror.live)
-		resume_soon(r->feed, "it disagrees with a query");
-}
-
-void
-feed_suspend(const struct feed_reader *r, uint64_t index)
-{
-	struct feed	*f = r->feed;
-
-	f->min_index = index;
-	notify(f, FEED_FAILED);
-}
-
-/* ---- the table ---- */
-
 static void
-feed_free(void *arg)
+subscribe(struct feed *f)
+{
+	cancel_query(f);
+	f->subscribed = true;
+	f->urged = false;
+	ev_timer_set(f->timer, SILENCE_MS);
+	if (f->ops->prepare(f->arg))
+		feed_proceed(f);
+}
+
+/* A quiet stream confirms its rows as often as a blocking query would. */
+static void
+on_timer(void *arg)
 {
 	struct feed	*f = arg;
+	uint64_t	 now = now_ms(f);
 
-	mirror_clear(&f->mirror);
+	if (f->mirror.live) {
+		ev_timer_set(f->timer, WAIT_MS);
+		confirm(f, (struct query_meta){ .known_leader = true });
+	} else if (f->subscribed)
+		fail(f, "the server sends no snapshot");
+	else if (wants_stream(f) && f->stream_ms <= now)
+		subscribe(f);
+	else {
+		if (f->mode.query && f->call == NULL && f->query_ms <= now)
+			send_query(f);
+		schedule(f);
+	}
+}
+
+/* ---- the owner's side ---- */
+
+struct feed *
+feed_new(struct feeds *all, const struct list_query *query,
+    const struct mirror *from, const struct feed_ops *ops, void *arg)
+{
+	struct feed	*f = xcalloc(1, sizeof(*f));
+
+	f->all = all;
+	f->query = query;
+	f->ops = ops;
+	f->arg = arg;
+	f->mirror.kind = query->kind;
+	f->timer = ev_timer_new(all->ev, on_timer, f);
+	query_loop_init(&f->loop, &query_pace);
+	if (from != NULL && from->index != 0) {
+		mirror_copy(&f->mirror, from);
+		(void)query_loop_accept(&f->loop, from->index,
+		    from->summary.history, true);
+		query_loop_invalidate(&f->loop);
+	}
+	return f;
+}
+
+void
+feed_free(struct feed *f)
+{
+	cancel_query(f);
+	mirror_clear(&f->mirror, NULL, NULL);
 	unsubscribe(f);
-	RB_REMOVE(feed_tree, &f->feeds->tree, f);
-	f->feeds->usage.nfeeds--;
 	ev_timer_free(f->timer);
-	ev_timer_free(f->unused);
-	explicit_bzero(f->token, strlen(f->token));
-	free(f->token);
-	free(f->service);
 	free(f);
 }
 
 void
-feeds_add(struct feeds *all, const char *service, const char *token)
+feed_set_mode(struct feed *f, struct feed_mode mode)
 {
-	struct feed	*f;
+	bool	was_idle = !f->mode.query && !f->subscribed;
 
-	if (feed_find(all, service, token) != NULL)
-		return;
-	if (all->usage.nfeeds == FEEDS_MAX) {
-		all->usage.refused++;
-		return;
-	}
-	f = xcalloc(1, sizeof(*f));
-	f->feeds = all;
-	f->service = xstrdup(str_or(service, ""));
-	f->token = xstrdup(str_or(token, ""));
-	TAILQ_INIT(&f->readers);
-	f->timer = ev_timer_new(all->ev, on_timer, f);
-	f->unused = ev_timer_new(all->ev, feed_free, f);
-	ev_timer_set(f->unused, UNUSED_MS);
-	RB_INSERT(feed_tree, &all->tree, f);
-	all->usage.nfeeds++;
+	f->mode = mode;
+	if (!mode.query)
+		cancel_query(f);
+	else if (was_idle)
+		query_loop_invalidate(&f->loop);
+	if (!mode.stream && f->subscribed)
+		unsubscribe(f);
+	charge(f);
+	schedule(f);
+}
+
+struct mirror *
+feed_mirror(struct feed *f)
+{
+	return &f->mirror;
 }
 
 void
-feeds_clear(struct feeds *all)
+feed_empty(struct feed *f)
 {
-	struct feed	*f, *next;
-
-	RB_FOREACH_SAFE(f, feed_tree, &all->tree, next) {
-		notify(f, FEED_FAILED);
-		feed_free(f);
-	}
-}
-
-struct feed_usage
-feeds_usage(const struct feeds *all)
-{
-	struct feed_usage	 usage = all->usage;
-	struct feed_tree	 tree = all->tree;
-	struct feed		*f;
-
-	RB_FOREACH(f, feed_tree, &tree)
-		usage.nlive += f->mirror.live;
-	return usage;
-}
-
-struct feeds *
-feeds_new(struct ev *ev, struct channel *channel, size_t memory_max,
-    uint64_t seed)
-{
-	struct feeds	*all = xcalloc(1, sizeof(*all));
-
-	all->ev = ev;
-	all->channel = channel;
-	rng_seed(&all->rng, seed);
-	RB_INIT(&all->tree);
-	all->usage.memory_max = memory_max;
-	return all;
+	mirror_clear(&f->mirror, f->ops->row, f->arg);
+	charge(f);
 }
 
 void
-feeds_free(struct feeds *all)
+feed_delay(struct feed *f, uint64_t ms)
 {
-	feeds_clear(all);
-	free(all);
+	f->start_ms = now_ms(f) + ms;
+	schedule(f);
+}
+
+void
+feed_refresh(struct feed *f)
+{
+	cancel_query(f);
+	unsubscribe(f);
+	query_loop_invalidate(&f->loop);
+	f->urged = false;
+	f->query_ms = f->start_ms = 0;
+	schedule(f);
+}
+
+static bool
+backoff_ends_soon(const struct feed *f)
+{
+	return f->stream_ms <= now_ms(f) + stream_pace.retry_min_ms;
+}
+
+void
+feed_retry(struct feed *f)
+{
+	if (f->loop.failures > 0)
+		f->query_ms = 0;
+	/* Streams come back one by one, because each may cost a snapshot. */
+	if (!f->subscribed && !backoff_ends_soon(f)) {
+		f->failures = 1;
+		f->stream_ms = now_ms(f) +
+		    query_backoff_ms(&stream_pace, 2, &f->all->rng);
+	}
+	schedule(f);
+}
+
+void
+feed_pull(struct feed *f)
+{
+	f->pulled = true;
+	schedule(f);
+}
+
+bool
+feed_is_usable(const struct feed *f)
+{
+	return f->subscribed || (backoff_ends_soon(f) &&
+	    (!f->mode.query || wants_stream(f)));
+}
+
+void
+feed_subscribe_in(struct feed *f, uint64_t ms)
+{
+	f->urged = f->pulled = true;
+	f->query_ms = f->stream_ms = now_ms(f) + ms;
+	schedule(f);
 }

@@ -4,41 +4,43 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "catalogd/mirror/mirror.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/filter/filter.h"
 #include "common/model/instance_match.h"
-#include "common/subscribe/subscribe.h"
 
 struct mirror_row {
-	RB_ENTRY(mirror_row)	 entry;
-	const char		*node, *id;	/* stored after the encoding */
-	uint64_t		 digest;
-	uint64_t		 tags;		/* a bit for each slot */
-	size_t			 size;		/* of this allocation */
-	size_t			 len;
-	uint8_t			 encoded[];
+	RB_ENTRY(mirror_row)	entry;
+	uint64_t		digest;		/* 0: not computed yet */
+	uint64_t		tags;		/* a bit for each slot */
+	size_t			key_len;
+	size_t			len;		/* 0: a removal, in the input */
+	uint8_t			bytes[];	/* the key, then the encoding */
 };
 
-/* What the updates of one event have done. */
+/* An input that is being applied. */
 struct change {
 	struct mirror	*mirror;
+	list_row_fn	*fn;
+	void		*arg;
 	uint64_t	 tags;		/* slots of the old and new rows */
+	bool		 any;
 };
 
-/* This is the order of the store, and therefore of a server's response. */
 static int
 row_cmp(const struct mirror_row *a, const struct mirror_row *b)
 {
-	int	c = strcasecmp(a->node, b->node);
+	int	c = memcmp(a->bytes, b->bytes,
+		    a->key_len < b->key_len ? a->key_len : b->key_len);
 
-	return c != 0 ? c : strcasecmp(a->id, b->id);
+	if (c != 0)
+		return c;
+	return a->key_len < b->key_len ? -1 : a->key_len > b->key_len;
 }
 
-RB_GENERATE_INTERNAL(mirror_rows, mirror_row, entry, row_cmp,
+RB_GENERATE_INTERNAL(mirror_tree, mirror_row, entry, row_cmp,
     __attribute__((unused)) static)
 
 /* ---- tags ---- */
@@ -67,7 +69,7 @@ tag_bits(const struct strs *tags)
 static uint64_t
 required_bits(const struct service_request *req)
 {
-	if (!req->tag_filter)
+	if (req == NULL || !req->tag_filter)
 		return 0;
 	return str_empty(req->service_tag) ? tag_bits(&req->service_tags) :
 	    tag_bit(req->service_tag);
@@ -75,216 +77,507 @@ required_bits(const struct service_request *req)
 
 /* ---- rows ---- */
 
-static struct mirror_row *
-row_new(const struct row_update *u, const struct check_service_node *decoded)
+static size_t
+row_size(const struct mirror_row *row)
 {
-	const char		*node = str_or(decoded->node.node, "");
-	const char		*id = str_or(decoded->service.id, "");
-	size_t			 node_size = strlen(node) + 1;
-	size_t			 id_size = strlen(id) + 1, size;
-	struct mirror_row	*row;
+	return sizeof(*row) + row->key_len + row->len;
+}
 
-	size = sizeof(*row) + u->row_len + node_size + id_size;
-	row = xmalloc(size);
-	memcpy(row->encoded, u->row, u->row_len);
-	row->node = memcpy(row->encoded + u->row_len, node, node_size);
-	row->id = memcpy(row->encoded + u->row_len + node_size, id, id_size);
-	row->digest = u->digest;
-	row->tags = tag_bits(&decoded->service.tags);
-	row->size = size;
-	row->len = u->row_len;
+static const uint8_t *
+row_data(const struct mirror_row *row)
+{
+	return row->bytes + row->key_len;
+}
+
+static struct mirror_row *
+row_new(enum list_kind kind, const union kind_row *decoded, const uint8_t *data,
+    size_t len)
+{
+	struct mirror_row	*row;
+	struct wbuf		 key;
+
+	wb_init(&key, 0);
+	kind_put_key(kind, decoded, &key);
+	row = xcalloc(1, sizeof(*row) + key.len + len);
+	row->key_len = key.len;
+	row->len = len;
+	if (key.len > 0)
+		memcpy(row->bytes, key.p, key.len);
+	memcpy(row->bytes + key.len, data, len);
+	if (kind_has_instances(kind))
+		row->tags = tag_bits(&decoded->instance.service.tags);
+	wb_free(&key);
 	return row;
 }
 
-static void
-row_insert(struct mirror *m, struct mirror_row *row)
+static bool
+row_equal(const struct mirror_row *a, const struct mirror_row *b)
 {
-	RB_INSERT(mirror_rows, &m->rows, row);
-	m->nrows++;
-	m->bytes += row->size;
-	m->digest += row->digest;
+	return a->len == b->len &&
+	    memcmp(row_data(a), row_data(b), a->len) == 0;
 }
 
 static void
-row_remove(struct mirror *m, struct mirror_row *row)
+row_report(const struct mirror_row *row, bool removed, list_row_fn *fn,
+    void *arg)
 {
-	RB_REMOVE(mirror_rows, &m->rows, row);
-	m->nrows--;
-	m->bytes -= row->size;
-	m->digest -= row->digest;
-	free(row);
+	struct list_row	out = {
+		.key = row->bytes, .key_len = row->key_len,
+		.data = removed ? NULL : row_data(row),
+		.len = removed ? 0 : row->len
+	};
+
+	if (fn != NULL)
+		fn(&out, arg);
 }
 
-void
-mirror_clear(struct mirror *m)
+static struct mirror_row *
+rows_first(const struct mirror_rows *rows)
+{
+	struct mirror_tree	tree = rows->tree;
+
+	return RB_MIN(mirror_tree, &tree);
+}
+
+static struct mirror_row *
+row_next(struct mirror_row *row)
+{
+	return RB_NEXT(mirror_tree, NULL, row);
+}
+
+static void
+rows_remove(struct mirror_rows *rows, struct mirror_row *row)
+{
+	RB_REMOVE(mirror_tree, &rows->tree, row);
+	rows->n--;
+	rows->bytes -= row_size(row);
+	rows->digest -= row->digest;
+}
+
+/* Takes over the row, and frees one that has the same key. */
+static void
+rows_put(struct mirror_rows *rows, struct mirror_row *row)
+{
+	struct mirror_row	*old = RB_INSERT(mirror_tree, &rows->tree, row);
+
+	if (old != NULL) {
+		rows_remove(rows, old);
+		free(old);
+		RB_INSERT(mirror_tree, &rows->tree, row);
+	}
+	rows->n++;
+	rows->bytes += row_size(row);
+	rows->digest += row->digest;
+}
+
+static void
+rows_clear(struct mirror_rows *rows, list_row_fn *fn, void *arg)
 {
 	struct mirror_row	*row, *next;
 
-	RB_FOREACH_SAFE(row, mirror_rows, &m->rows, next)
-		row_remove(m, row);
-	memset(m, 0, sizeof(*m));
+	RB_FOREACH_SAFE(row, mirror_tree, &rows->tree, next) {
+		rows_remove(rows, row);
+		row_report(row, true, fn, arg);
+		free(row);
+	}
+}
+
+static void
+drop_input(struct mirror *m)
+{
+	rows_clear(&m->input.rows, NULL, NULL);
+	memset(&m->input, 0, sizeof(m->input));
 }
 
 void
 mirror_pause(struct mirror *m)
 {
-	m->live = false;
-	if (m->index == 0)
-		mirror_clear(m);
+	drop_input(m);
+	m->live = m->marked = false;
+}
+
+void
+mirror_clear(struct mirror *m, list_row_fn *fn, void *arg)
+{
+	drop_input(m);
+	rows_clear(&m->rows, fn, arg);
+	*m = (struct mirror){ .kind = m->kind };
+}
+
+void
+mirror_copy(struct mirror *m, const struct mirror *from)
+{
+	struct mirror_row	*row;
+
+	for (row = rows_first(&from->rows); row != NULL; row = row_next(row))
+		rows_put(&m->rows, memcpy(xmalloc(row_size(row)), row,
+		    row_size(row)));
+	m->index = from->index;
+	m->summary = from->summary;
+	memcpy(m->tag_change, from->tag_change, sizeof(m->tag_change));
+}
+
+void
+mirror_mark(struct mirror *m, bool filtered)
+{
+	m->marked = true;
+	m->summary.filtered = filtered;
+}
+
+void
+mirror_each(const struct mirror *m, list_row_fn *fn, void *arg)
+{
+	struct mirror_row	*row;
+
+	for (row = rows_first(&m->rows); row != NULL; row = row_next(row))
+		row_report(row, false, fn, arg);
+}
+
+bool
+mirror_compare(const struct mirror *from, const struct mirror *to,
+    list_row_fn *fn, void *arg)
+{
+	struct mirror_row	*a = rows_first(&from->rows);
+	struct mirror_row	*b = rows_first(&to->rows);
+	bool			 differ = false;
+	int			 c;
+
+	while (a != NULL || b != NULL) {
+		c = a == NULL ? 1 : b == NULL ? -1 : row_cmp(a, b);
+		if (c != 0 || !row_equal(a, b)) {
+			differ = true;
+			row_report(c < 0 ? a : b, c < 0, fn, arg);
+		}
+		if (c <= 0)
+			a = row_next(a);
+		if (c >= 0)
+			b = row_next(b);
+	}
+	return differ;
 }
 
 /* ---- events ---- */
 
-static bool
-apply_update(const struct row_update *u, void *arg)
+/* Gives a row from a response the digest that it would have in a stream. */
+static void
+add_digest(struct mirror *m, struct mirror_row *row)
 {
-	struct change			*ch = arg;
-	struct mirror			*m = ch->mirror;
-	struct check_service_node	 decoded;
-	struct mirror_row		*row, *old;
+	struct schema	*schema = kind_get(m->kind)->row;
+	union kind_row	 decoded;
+	struct wbuf	 w;
+
+	if (schema_decode_all(schema, row_data(row), row->len, &decoded,
+	    NULL) == -1)
+		return;
+	wb_init(&w, 0);
+	subscribe_put_element(&w, UPDATE_REGISTER, schema, &decoded);
+	row->digest = subscribe_digest(w.p, w.len);
+	m->rows.digest += row->digest;
+	wb_free(&w);
+	schema_clear(schema, &decoded);
+}
+
+void
+mirror_subscribe(struct mirror *m, bool resume, struct subscribe_request *req)
+{
+	struct mirror_row	*row;
+
+	mirror_pause(m);
+	m->input.whole = !resume || m->index == 0;
+	if (m->input.whole)
+		return;
+	RB_FOREACH(row, mirror_tree, &m->rows.tree)
+		if (row->digest == 0)
+			add_digest(m, row);
+	req->resume = true;
+	req->index = m->index;
+	req->digest = m->rows.digest;
+	req->history = m->summary.history;
+}
+
+static bool
+take_update(const struct row_update *u, void *arg)
+{
+	struct mirror		*m = arg;
+	struct schema		*schema = kind_get(m->kind)->row;
+	bool			 removed = u->op != UPDATE_REGISTER;
+	struct mirror_row	*row;
+	union kind_row		 decoded;
 
 	if (u->row == NULL) {
-		m->permissions = u->summary.permissions;
+		m->input.summary = u->summary;
 		return true;
 	}
-	/* A stream that resumes has no rows before its snapshot ends. */
-	if ((!m->live && m->index != 0) ||
-	    schema_decode_all(&check_service_node_schema, u->row, u->row_len,
-	    &decoded, NULL) == -1)
+	if (schema_decode_all(schema, u->row, u->row_len, &decoded, NULL) == -1)
 		return false;
-	row = row_new(u, &decoded);
-	schema_clear(&check_service_node_schema, &decoded);
-	ch->tags |= row->tags;
-	if ((old = RB_FIND(mirror_rows, &m->rows, row)) != NULL) {
-		ch->tags |= old->tags;
-		row_remove(m, old);
-	}
-	if (u->op == UPDATE_REGISTER)
-		row_insert(m, row);
-	else
-		free(row);
+	row = row_new(m->kind, &decoded, u->row, removed ? 0 : u->row_len);
+	row->digest = removed ? 0 : u->digest;
+	schema_clear(schema, &decoded);
+	rows_put(&m->input.rows, row);
 	return true;
 }
 
-static void
-advance(struct mirror *m, uint64_t index, uint64_t tags)
+/* Returns the digest that the rows will have with the input. */
+static uint64_t
+next_digest(struct mirror *m)
 {
-	m->index = index;
-	for (size_t i = 0; i < MIRROR_TAG_SLOTS; i++)
-		if ((tags >> i & 1) != 0)
-			m->tag_change[i] = index;
+	struct mirror_row	*row, *old;
+	uint64_t		 digest = m->rows.digest + m->input.rows.digest;
+
+	RB_FOREACH(row, mirror_tree, &m->input.rows.tree)
+		if ((old = RB_FIND(mirror_tree, &m->rows.tree, row)) != NULL)
+			digest -= old->digest;
+	return digest;
 }
 
-/* Takes an event whose updates are applied.  False: it is out of order. */
-static bool
-end_event(struct mirror *m, const struct subscribe_event *e, uint64_t tags)
+static enum mirror_step
+end_snapshot(struct mirror *m)
 {
-	if (m->live) {
-		if (e->new_snapshot || e->end_of_snapshot ||
-		    e->index <= m->index)
-			return false;
-		advance(m, e->index, tags);
-	} else if (e->new_snapshot)
-		mirror_clear(m);
-	else if (e->end_of_snapshot) {
-		if (e->index == 0 || (m->index != 0 && m->index != e->index))
-			return false;
-		advance(m, e->index, m->index == 0 ? UINT64_MAX : 0);
-		m->live = true;
+	const struct mirror_input	*in = &m->input;
+
+	if (in->index == 0)
+		return MIRROR_INVALID;
+	if (in->whole)
+		return MIRROR_COMPLETE;
+	/* A server of disco 0.5 resumes only if nothing has changed. */
+	if (!in->summary.has_digest)
+		return in->rows.n == 0 && in->index == m->index ?
+		    MIRROR_COMPLETE : MIRROR_INVALID;
+	return in->summary.digest == next_digest(m) ? MIRROR_COMPLETE :
+	    MIRROR_DIFFERENT;
+}
+
+enum mirror_step
+mirror_take_event(struct mirror *m, const uint8_t *p, size_t n)
+{
+	struct subscribe_event	e;
+
+	if (subscribe_event_decode(p, n, &e, take_update, m) == -1)
+		return MIRROR_INVALID;
+	m->input.index = e.index;
+	if (m->live)
+		return e.new_snapshot || e.end_of_snapshot ||
+		    e.index <= m->index ? MIRROR_INVALID : MIRROR_COMPLETE;
+	if (e.new_snapshot) {
+		drop_input(m);
+		m->input.whole = true;
+	} else if (e.end_of_snapshot)
+		return end_snapshot(m);
+	return MIRROR_INCOMPLETE;
+}
+
+/* ---- responses of servers ---- */
+
+/* Rows are encoded again, so that equal rows have equal bytes. */
+static int
+take_rows(struct mirror *m, struct rbuf *r)
+{
+	struct schema	*schema = kind_get(m->kind)->row;
+	union kind_row	 decoded;
+	struct wbuf	 w;
+	size_t		 n;
+
+	wb_init(&w, 0);
+	for (n = mp_get_array(r); n > 0; n--) {
+		if (schema_decode(schema, r, &decoded) == -1)
+			break;
+		wb_reset(&w);
+		schema_encode_lean(schema, &decoded, &w);
+		rows_put(&m->input.rows, row_new(m->kind, &decoded, w.p,
+		    w.len));
+		schema_clear(schema, &decoded);
 	}
-	return true;
+	wb_free(&w);
+	return n == 0 ? 0 : -1;
 }
 
 int
-mirror_apply(struct mirror *m, const uint8_t *p, size_t n)
+mirror_take_response(struct mirror *m, const uint8_t *p, size_t len,
+    struct query_meta *meta)
 {
-	struct change		ch = { .mirror = m };
-	struct subscribe_event	e;
+	const uint8_t	*key;
+	struct rbuf	 r;
+	size_t		 key_len;
 
-	if (subscribe_event_decode(p, n, &e, apply_update, &ch) == 0 &&
-	    end_event(m, &e, ch.tags))
-		return 0;
-	mirror_clear(m);
-	return -1;
+	mirror_pause(m);
+	if (schema_decode_all(&query_meta_schema, p, len, meta, NULL) == -1)
+		return -1;
+	str_set(&meta->consistency_level, NULL);
+	/* A query with index 0 would not block. */
+	if (meta->index == 0)
+		meta->index = 1;
+	rb_init(&r, p, len);
+	for (size_t n = mp_get_map(&r); n > 0 && rb_ok(&r); n--) {
+		key = mp_get_raw(&r, &key_len);
+		if (!mp_raw_is(key, key_len, kind_get(m->kind)->field))
+			mp_skip(&r);
+		else if (take_rows(m, &r) == -1)
+			return -1;
+	}
+	m->input.whole = true;
+	m->input.index = meta->index;
+	m->input.summary.history = meta->history_id;
+	m->input.summary.filtered = meta->filtered;
+	return rb_ok(&r) ? 0 : -1;
+}
+
+/* ---- applying the input ---- */
+
+static void
+note_change(struct change *ch, const struct mirror_row *row, bool removed)
+{
+	ch->any = true;
+	ch->tags |= row->tags;
+	row_report(row, removed, ch->fn, ch->arg);
+}
+
+static void
+remove_row(struct change *ch, struct mirror_row *row)
+{
+	rows_remove(&ch->mirror->rows, row);
+	note_change(ch, row, true);
+	free(row);
+}
+
+/* Takes over a row that has left the input. */
+static void
+apply_row(struct change *ch, struct mirror_row *row)
+{
+	struct mirror_rows	*rows = &ch->mirror->rows;
+	struct mirror_row	*old = RB_FIND(mirror_tree, &rows->tree, row);
+
+	if (row->len == 0) {
+		if (old != NULL)
+			remove_row(ch, old);
+		free(row);
+		return;
+	}
+	if (old == NULL || !row_equal(old, row)) {
+		ch->tags |= old != NULL ? old->tags : 0;
+		note_change(ch, row, false);
+	}
+	rows_put(rows, row);
+}
+
+bool
+mirror_apply(struct mirror *m, bool streamed, list_row_fn *fn, void *arg)
+{
+	struct change		 ch = { .mirror = m, .fn = fn, .arg = arg };
+	struct mirror_input	*in = &m->input;
+	struct mirror_row	*row, *next;
+
+	if (in->whole) {
+		RB_FOREACH_SAFE(row, mirror_tree, &m->rows.tree, next)
+			if (RB_FIND(mirror_tree, &in->rows.tree, row) == NULL)
+				remove_row(&ch, row);
+	}
+	RB_FOREACH_SAFE(row, mirror_tree, &in->rows.tree, next) {
+		rows_remove(&in->rows, row);
+		apply_row(&ch, row);
+	}
+	/* Only an event shows that the other tags had no change meanwhile. */
+	if (!m->live && (in->whole || in->index != m->index))
+		ch.tags = UINT64_MAX;
+	for (size_t i = 0; i < MIRROR_TAG_SLOTS; i++)
+		if ((ch.tags >> i & 1) != 0)
+			m->tag_change[i] = in->index;
+	if (!m->live) {
+		m->summary = in->summary;
+		m->marked = in->summary.has_digest;
+	}
+	m->index = in->index;
+	m->live = streamed;
+	drop_input(m);
+	return ch.any;
 }
 
 /* ---- queries ---- */
 
 /* As on a server, a change wakes only the queries whose tags it concerns. */
 bool
-mirror_has_news(const struct mirror *m, const struct service_request *req)
+mirror_has_news(const struct mirror *m, const struct mirror_match *match,
+    uint64_t index)
 {
-	uint64_t	bits = required_bits(req);
+	uint64_t	bits = required_bits(match->instances);
 
 	for (size_t i = 0; i < MIRROR_TAG_SLOTS; i++)
-		if ((bits >> i & 1) != 0 &&
-		    m->tag_change[i] <= req->min_query_index)
+		if ((bits >> i & 1) != 0 && m->tag_change[i] <= index)
 			return false;
-	return m->index > req->min_query_index;
+	return m->index > index;
 }
 
 static bool
-row_matches(const struct mirror_row *row, const struct service_request *req,
-    const struct filter *filter)
+row_matches(const struct mirror *m, const struct mirror_row *row,
+    const struct mirror_match *match)
 {
-	struct check_service_node	decoded;
-	bool				match;
+	const struct service_request	*req = match->instances;
+	struct schema			*schema = kind_get(m->kind)->row;
+	union kind_row			 decoded;
+	bool				 ok = true;
 
-	if (!req->tag_filter && req->node_meta_filters.n == 0 && filter == NULL)
+	if (req != NULL && !req->tag_filter && req->node_meta_filters.n == 0)
+		req = NULL;
+	if (req == NULL && match->filter == NULL)
 		return true;
-	if (schema_decode_all(&check_service_node_schema, row->encoded,
-	    row->len, &decoded, NULL) == -1)
+	if (schema_decode_all(schema, row_data(row), row->len, &decoded,
+	    NULL) == -1)
 		return false;
-	match = tags_match(&decoded.service.tags, req) &&
-	    node_meta_matches(&decoded.node, &req->node_meta_filters) &&
-	    (filter == NULL || filter_match(filter, &decoded));
-	schema_clear(&check_service_node_schema, &decoded);
-	return match;
+	if (req != NULL)
+		ok = tags_match(&decoded.instance.service.tags, req) &&
+		    node_meta_matches(&decoded.instance.node,
+		    &req->node_meta_filters);
+	if (ok && match->filter != NULL)
+		ok = filter_match(match->filter, &decoded);
+	schema_clear(schema, &decoded);
+	return ok;
 }
 
-/* Writes an indexed_check_service_nodes, up to its n rows. */
+/* Writes a response, up to its n rows. */
 static void
-put_head(struct wbuf *w, uint64_t index, const struct query_meta *meta,
+put_head(struct wbuf *w, const struct mirror *m, const struct query_meta *meta,
     size_t n)
 {
-	mp_map(w, 4 + (size_t)meta->filtered);
+	mp_map(w, 4 + (size_t)meta->filtered + (meta->history_id != 0));
 	if (meta->filtered) {
 		mp_str(w, FILTERED_KEY);
 		mp_bool(w, true);
 	}
+	if (meta->history_id != 0) {
+		mp_str(w, HISTORY_ID_KEY);
+		mp_uint(w, meta->history_id);
+	}
 	mp_str(w, "Index");
-	mp_uint(w, index);
+	mp_uint(w, m->index > meta->index ? m->index : meta->index);
 	mp_str(w, "KnownLeader");
 	mp_bool(w, meta->known_leader);
 	mp_str(w, "LastContact");
 	mp_int(w, meta->last_contact);
-	mp_str(w, "Nodes");
+	mp_str(w, kind_get(m->kind)->field);
 	mp_array(w, n);
 }
 
 int
-mirror_respond(const struct mirror *m, const struct service_request *req,
-    const struct filter *filter, const struct query_meta *meta, struct wbuf *w)
+mirror_respond(const struct mirror *m, const struct mirror_match *match,
+    const struct query_meta *meta, struct wbuf *w)
 {
-	struct mirror_rows	 rows = m->rows;
+	const struct filter	*filter = match->filter;
 	struct mirror_row	*row, **found;
-	uint64_t		 bits = required_bits(req);
+	uint64_t		 bits = required_bits(match->instances);
 	size_t			 n = 0, len = 0;
 
-	if (filter != NULL && !filter_begin(filter, m->nrows, FILTER_WORK_MAX))
+	if (filter != NULL && !filter_begin(filter, m->rows.n, FILTER_WORK_MAX))
 		return -1;
-	found = xcalloc(m->nrows + 1, sizeof(struct mirror_row *));
-	RB_FOREACH(row, mirror_rows, &rows) {
-		if ((row->tags & bits) != bits ||
-		    !row_matches(row, req, filter))
+	found = xcalloc(m->rows.n + 1, sizeof(struct mirror_row *));
+	for (row = rows_first(&m->rows); row != NULL; row = row_next(row)) {
+		if ((row->tags & bits) != bits || !row_matches(m, row, match))
 			continue;
 		found[n++] = row;
 		len += row->len;
 	}
-	put_head(w, m->index, meta, n);
+	put_head(w, m, meta, n);
 	(void)wb_grow(w, len);
 	for (size_t i = 0; i < n; i++)
-		wb_bytes(w, found[i]->encoded, found[i]->len);
+		wb_bytes(w, row_data(found[i]), found[i]->len);
 	free(found);
 	return w->err || (filter != NULL && filter_ran_out(filter)) ? -1 : 0;
 }

@@ -1,11 +1,11 @@
 /*
- * Health queries that are served from mirrors.
+ * Blocking queries that are served from mirrors.
  *
  *	parked --news, or end of its wait--> checking --> behind --> ready
  *	   +---- an event, if it allows a stale read --------------->
  *
  * A stream is only as current as a stale read.  Before a call responds, it
- * therefore reads the service's index with its own consistency mode and token,
+ * therefore reads the list's index with its own consistency mode and token,
  * and waits until the mirror has reached that index.  This check also gives the
  * call the headers or the error that the server would have sent.
  *
@@ -16,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/mirror/feed.h"
 #include "catalogd/mirror/mirrors.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
@@ -26,7 +25,6 @@
 #include "common/types/conf.h"
 #include "common/types/errors.h"
 
-#define METHOD_NAME	"Health.ServiceNodes"
 #define BEHIND_MS	1000	/* for a mirror to reach the checked index */
 #define TURN_NS		(10 * NS_PER_MS)	/* for responses, in one turn */
 #define REQUEST_MAX	32768	/* bytes; a server does not park more either */
@@ -34,11 +32,13 @@
 enum state { SENT, PARKED, CHECKING, BEHIND, READY };
 
 struct mirror_call {
-	struct feed_reader	 reader;	/* must be first */
+	struct list_waiter	 waiter;	/* must be first */
 	TAILQ_ENTRY(mirror_call) entry;		/* while READY */
 	struct mirrors		*all;
 	enum state		 state;
-	struct service_request	 req;
+	union kind_request	 req;
+	struct list_query	 query;		/* these two borrow from req */
+	struct kind_options	 options;
 	uint64_t		 flags;		/* of msg_call */
 	uint64_t		 wait_end_ms;
 	uint64_t		 timeout_end_ms; /* 0: none */
@@ -55,11 +55,7 @@ struct mirror_call {
 struct mirrors {
 	struct ev		*ev;
 	struct mirrors_env	 env;
-	char			*datacenter;
 	struct rng		 rng;
-	bool			 enabled;
-	struct channel		*channel;
-	struct feeds		*feeds;
 	TAILQ_HEAD(, mirror_call) ready;
 	struct ev_timer		*turn;
 	uint64_t		 responses;	/* made from mirrors */
@@ -79,7 +75,7 @@ set_state(struct mirror_call *c, enum state state)
 	if (c->state == READY)
 		TAILQ_REMOVE(&all->ready, c, entry);
 	if ((c->state = state) == SENT)
-		feed_detach(&c->reader);
+		waiter_detach(&c->waiter);
 	if (state != READY)
 		return;
 	TAILQ_INSERT_TAIL(&all->ready, c, entry);
@@ -92,7 +88,7 @@ mirrors_cancel(struct mirror_call *c)
 {
 	set_state(c, SENT);
 	ev_timer_free(c->timer);
-	schema_clear(&service_request_schema, &c->req);
+	schema_clear(kind_get(c->query.kind)->request, &c->req);
 	free(c);
 }
 
@@ -119,8 +115,8 @@ ms_until(const struct mirror_call *c, uint64_t end_ms)
 }
 
 static void
-call_server(struct mirror_call *c, const char *method,
-    const struct service_request *req, call_fn *fn)
+call_server(struct mirror_call *c, const char *method, struct schema *schema,
+    const void *req, call_fn *fn)
 {
 	struct mirrors_env	*env = &c->all->env;
 	struct wbuf		 w;
@@ -132,7 +128,7 @@ call_server(struct mirror_call *c, const char *method,
 	};
 
 	wb_init(&w, 0);
-	schema_encode(&service_request_schema, req, &w);
+	schema_encode(schema, req, &w);
 	c->remote = env->call(&m, w.p, w.len, m.timeout_ms, fn, c, env->arg);
 	wb_free(&w);
 }
@@ -142,30 +138,33 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
 	struct mirror_call	*c = arg;
-	struct mirrors		*all = c->all;
 
 	c->remote = NULL;
-	if (status == CALL_OK && len >= all->env.large && all->enabled)
-		feeds_add(all->feeds, c->req.service_name, c->req.token);
+	if (status == CALL_OK)
+		lists_saw_response(c->all->env.lists, &c->query, len);
 	finish(c, status, error, body, len);
 }
 
 static void
 send_call(struct mirror_call *c)
 {
+	const struct kind	*kind = kind_get(c->query.kind);
+	union kind_request	 req;
+
 	set_state(c, SENT);
-	call_server(c, METHOD_NAME, &c->req, on_response);
+	kind_request(&c->query, &c->options, &req);
+	call_server(c, kind->method, kind->request, &req, on_response);
 }
 
 /* Has a server wait for the rest of the call's time. */
 static void
 send_to_wait(struct mirror_call *c)
 {
-	c->req.max_query_time = query_wait_within_ns(ms_until(c,
+	c->options.max_query_time = query_wait_within_ns(ms_until(c,
 	    c->wait_end_ms));
 	if ((c->flags & CALL_RESYNC) != 0 &&
-	    c->req.max_query_time > QUERY_RESYNC_NS)
-		c->req.max_query_time = QUERY_RESYNC_NS;
+	    c->options.max_query_time > QUERY_RESYNC_NS)
+		c->options.max_query_time = QUERY_RESYNC_NS;
 	send_call(c);
 }
 
@@ -173,7 +172,7 @@ send_to_wait(struct mirror_call *c)
 static void
 send_to_read(struct mirror_call *c)
 {
-	c->req.min_query_index = 0;
+	c->options.min_query_index = 0;
 	send_call(c);
 }
 
@@ -181,39 +180,59 @@ send_to_read(struct mirror_call *c)
 
 /* Returns false if the expression is invalid.  The caller frees the filter. */
 static bool
-compile_filter(const struct service_request *req, struct filter **filter)
+compile_filter(const struct mirror_call *c, struct filter **filter)
 {
 	char	*why = NULL;
 
 	*filter = NULL;
-	if (str_empty(req->filter))
+	if (str_empty(c->options.filter))
 		return true;
-	*filter = filter_new(&check_service_node_schema, req->filter, &why);
+	*filter = filter_new(kind_get(c->query.kind)->row, c->options.filter,
+	    &why);
 	if (*filter == NULL)
 		free(why);
 	return *filter != NULL;
 }
 
+/* Returns the mirror if it is live, and agrees with the call's check. */
+static const struct mirror *
+confirmed_mirror(struct mirror_call *c)
+{
+	const struct mirror	*m = waiter_mirror(&c->waiter);
+
+	if (m == NULL || !c->checked)
+		return m;
+	/* The server of the stream may not know of a revocation yet. */
+	if (c->permissions != waiter_permissions(&c->waiter)) {
+		waiter_restart(&c->waiter);
+		return NULL;
+	}
+	/* Nor may it know of a restore. */
+	if (c->meta.history_id != 0 && m->summary.history != 0 &&
+	    c->meta.history_id != m->summary.history)
+		return NULL;
+	waiter_set_mark(&c->waiter, c->meta.filtered);
+	return m->index >= c->meta.index ? m : NULL;
+}
+
 static void
 respond(struct mirror_call *c)
 {
-	const struct mirror	*m = feed_mirror(&c->reader);
+	const struct mirror	*m = confirmed_mirror(c);
 	struct filter		*filter = NULL;
+	struct mirror_match	 match = { c->options.instances, NULL };
 	struct wbuf		 w;
 
-	/* The server of the stream may not know of a revocation yet. */
-	if (m != NULL && c->checked && c->permissions != m->permissions) {
-		feed_restart(&c->reader);
-		m = NULL;
+	if (m == NULL || !compile_filter(c, &filter)) {
+		send_to_read(c);
+		return;
 	}
+	match.filter = filter;
+	c->meta.filtered = m->summary.filtered;
+	c->meta.history_id = c->options.history_id != 0 ? m->summary.history : 0;
 	wb_init(&w, CALL_BODY_MAX);
-	if (m != NULL && m->index >= c->meta.index &&
-	    compile_filter(&c->req, &filter) &&
-	    mirror_respond(m, &c->req, filter, &c->meta, &w) == 0) {
+	if (mirror_respond(m, &match, &c->meta, &w) == 0) {
 		c->all->responses++;
-		if (c->checked)
-			*feed_mark(&c->reader) = c->meta.filtered ?
-			    MARK_FILTERED : MARK_NONE;
 		finish(c, CALL_OK, NULL, w.p, w.len);
 	} else
 		send_to_read(c);
@@ -241,7 +260,7 @@ on_turn(void *arg)
 static void
 respond_if_current(struct mirror_call *c)
 {
-	const struct mirror	*m = feed_mirror(&c->reader);
+	const struct mirror	*m = waiter_mirror(&c->waiter);
 
 	if (m != NULL && m->index >= c->meta.index)
 		set_state(c, READY);
@@ -268,7 +287,8 @@ on_checked(enum call_status status, const char *error, const uint8_t *body,
 	c->checked = true;
 	c->permissions = a.permissions;
 	c->meta = (struct query_meta){ .index = a.index,
-	    .known_leader = a.known_leader, .last_contact = a.last_contact };
+	    .history_id = a.history_id, .known_leader = a.known_leader,
+	    .last_contact = a.last_contact };
 	schema_clear(&service_index_schema, &a);
 	if (schema_decode_all(&query_meta_schema, body, len, &meta,
 	    NULL) == 0) {
@@ -276,7 +296,7 @@ on_checked(enum call_status status, const char *error, const uint8_t *body,
 		schema_clear(&query_meta_schema, &meta);
 	}
 	/* Only a restore lowers the leader's index. */
-	if (!c->req.allow_stale && c->meta.index < c->seen) {
+	if (!c->options.allow_stale && c->meta.index < c->seen) {
 		send_to_read(c);
 		return;
 	}
@@ -285,50 +305,79 @@ on_checked(enum call_status status, const char *error, const uint8_t *body,
 	respond_if_current(c);
 }
 
+static bool
+can_check(const struct mirror_call *c)
+{
+	return c->query.kind == LIST_SERVICE;
+}
+
 static void
 check(struct mirror_call *c)
 {
-	struct service_request	req = {
-		.datacenter = c->req.datacenter, .token = c->req.token,
-		.service_name = c->req.service_name,
-		.allow_stale = c->req.allow_stale
+	const struct list_query	*q = &c->query;
+	struct service_request	 req = {
+		.datacenter = (char *)(uintptr_t)q->datacenter,
+		.token = (char *)(uintptr_t)q->token,
+		.service_name = (char *)(uintptr_t)q->name,
+		.history_id = HISTORY_ID_UNKNOWN,
+		.allow_stale = c->options.allow_stale
 	};
 
+	if (!can_check(c)) {
+		send_to_read(c);
+		return;
+	}
 	set_state(c, CHECKING);
-	c->seen = feed_mirror(&c->reader)->index;
-	call_server(c, "Disco.ServiceIndex", &req, on_checked);
+	c->seen = waiter_mirror(&c->waiter)->index;
+	call_server(c, "Disco.ServiceIndex", &service_request_schema, &req,
+	    on_checked);
 }
 
 /* ---- waiting ---- */
 
-static void
-on_change(struct mirror_call *c)
+/* Returns false if the caller's index may be of another history. */
+static bool
+has_same_history(const struct mirror_call *c, const struct mirror *m)
 {
-	if (c->state == BEHIND)
-		respond_if_current(c);
-	if (c->state != PARKED ||
-	    !mirror_has_news(feed_mirror(&c->reader), &c->req))
+	if (c->options.history_id > HISTORY_ID_UNKNOWN &&
+	    m->summary.history != 0)
+		return c->options.history_id == m->summary.history;
+	return c->options.min_query_index <= m->index;
+}
+
+/* Decides about a parked call, after an event or when it arrives. */
+static void
+review(struct mirror_call *c, bool by_event)
+{
+	const struct mirror	*m = waiter_mirror(&c->waiter);
+	struct mirror_match	 match = { c->options.instances, NULL };
+
+	if (!has_same_history(c, m))
+		send_to_wait(c);
+	else if (!mirror_has_news(m, &match, c->options.min_query_index))
 		return;
-	/* A server streams only while it follows a leader. */
-	c->meta.known_leader = true;
-	c->meta.filtered = *feed_mark(&c->reader) == MARK_FILTERED;
-	if (c->req.allow_stale && *feed_mark(&c->reader) != MARK_UNKNOWN)
+	else if (c->options.allow_stale && m->marked &&
+	    (by_event || !can_check(c))) {
+		/* A server streams only while it follows a leader. */
+		c->meta.known_leader = true;
 		set_state(c, READY);
-	else
+	} else
 		check(c);
 }
 
 static void
-on_news(struct feed_reader *reader, enum feed_news news)
+on_news(struct list_waiter *waiter, enum feed_news news)
 {
-	struct mirror_call	*c = (struct mirror_call *)reader;
+	struct mirror_call	*c = (struct mirror_call *)waiter;
 
-	if (news == FEED_CHANGED)
-		on_change(c);
-	else if (news == FEED_FAILED && c->state == PARKED)
+	if (news == FEED_FAILED && c->state == PARKED)
 		send_to_wait(c);
-	else
+	else if (news != FEED_CHANGED)
 		send_to_read(c);
+	else if (c->state == BEHIND)
+		respond_if_current(c);
+	else if (c->state == PARKED)
+		review(c, true);
 }
 
 static void
@@ -336,62 +385,34 @@ on_timer(void *arg)
 {
 	struct mirror_call	*c = arg;
 
-	if (feed_mirror(&c->reader) == NULL)
+	if (waiter_mirror(&c->waiter) == NULL)
 		send_to_read(c);
 	else if (c->state == PARKED)
 		check(c);
 	else
-		feed_suspend(&c->reader, c->meta.index);
-}
-
-/*
- * Returns true if a mirror has all that the request selects.  The fields are
- * listed, so that a request with any other field goes to a server.
- */
-static bool
-is_covered(const struct service_request *req)
-{
-	struct service_request	known = {
-		.datacenter = req->datacenter,
-		.node_meta_filters = req->node_meta_filters,
-		.service_name = req->service_name,
-		.service_tag = req->service_tag,
-		.service_tags = req->service_tags,
-		.tag_filter = req->tag_filter,
-		.token = req->token,
-		.min_query_index = req->min_query_index,
-		.max_query_time = req->max_query_time,
-		.allow_stale = req->allow_stale,
-		.use_cache = req->use_cache,
-		.stale_if_error = req->stale_if_error,
-		.filter = req->filter
-	};
-
-	return schema_equal(&service_request_schema, req, &known);
+		waiter_suspend(&c->waiter, c->meta.index);
 }
 
 /* Returns false if the call has to go to a server. */
 static bool
 park(struct mirror_call *c)
 {
-	struct mirrors		*all = c->all;
-	const struct mirror	*m;
-	struct filter		*filter;
-	uint64_t		 ms;
+	struct mirrors	*all = c->all;
+	struct filter	*filter;
+	uint64_t	 ms;
 
-	if (c->req.min_query_index == 0 ||
-	    !feed_attach(all->feeds, &c->reader, c->req.service_name,
-	    c->req.token) || !compile_filter(&c->req, &filter))
+	if (c->options.min_query_index == 0 ||
+	    !waiter_attach(all->env.lists, &c->waiter, &c->query) ||
+	    !compile_filter(c, &filter))
 		return false;
 	filter_free(filter);
-	ms = query_wait_ms(c->req.max_query_time, all->env.conf, &all->rng);
+	ms = query_wait_ms(c->options.max_query_time, all->env.conf, &all->rng);
 	c->wait_end_ms = ev_now(all->ev) + ms;
 	c->timer = ev_timer_new(all->ev, on_timer, c);
 	set_state(c, PARKED);
 	ev_timer_set(c->timer, ms);
-	if ((m = feed_mirror(&c->reader)) != NULL &&
-	    mirror_has_news(m, &c->req))
-		check(c);
+	if (waiter_mirror(&c->waiter) != NULL)
+		review(c, false);
 	return true;
 }
 
@@ -399,23 +420,23 @@ struct mirror_call *
 mirrors_call(struct mirrors *all, const struct msg_call *m, const uint8_t *body,
     size_t len, uint64_t timeout_ms, call_fn *fn, void *arg)
 {
-	struct service_request	 req;
 	struct mirror_call	*c;
 
-	if (!all->enabled || len > REQUEST_MAX ||
-	    strcmp(m->method, METHOD_NAME) != 0 ||
-	    schema_decode_all(&service_request_schema, body, len, &req,
-	    NULL) == -1)
+	if (len > REQUEST_MAX)
 		return NULL;
-	if (strcmp(str_or(req.datacenter, ""), all->datacenter) != 0 ||
-	    !is_covered(&req)) {
-		schema_clear(&service_request_schema, &req);
+	c = xcalloc(1, sizeof(*c));
+	if (!kind_parse(m->method, body, len, &c->req, &c->query,
+	    &c->options)) {
+		free(c);
 		return NULL;
 	}
-	c = xcalloc(1, sizeof(*c));
-	c->reader.notify = on_news;
+	c->waiter.notify = on_news;
 	c->all = all;
-	c->req = req;
+	if (!lists_can_stream(all->env.lists, &c->query) ||
+	    (!c->options.allow_stale && !can_check(c))) {
+		mirrors_cancel(c);
+		return NULL;
+	}
 	c->flags = m->flags;
 	c->timeout_end_ms = timeout_ms == 0 ? 0 : ev_now(all->ev) + timeout_ms;
 	c->fn = fn;
@@ -434,12 +455,7 @@ mirrors_new(struct ev *ev, const struct mirrors_env *env, uint64_t seed)
 
 	all->ev = ev;
 	all->env = *env;
-	all->datacenter = xstrdup(str_or(env->datacenter, ""));
 	rng_seed(&all->rng, seed);
-	all->channel = channel_new(ev, env->dial, env->arg,
-	    rng_next(&all->rng));
-	all->feeds = feeds_new(ev, all->channel, env->memory_max,
-	    rng_next(&all->rng));
 	TAILQ_INIT(&all->ready);
 	all->turn = ev_timer_new(ev, on_turn, all);
 	return all;
@@ -450,39 +466,22 @@ mirrors_free(struct mirrors *all)
 {
 	if (all == NULL)
 		return;
-	feeds_free(all->feeds);
-	channel_free(all->channel);
 	ev_timer_free(all->turn);
-	free(all->datacenter);
 	free(all);
-}
-
-void
-mirrors_enable(struct mirrors *all, bool enabled)
-{
-	all->enabled = enabled;
-	if (!enabled)
-		feeds_clear(all->feeds);
-}
-
-struct channel *
-mirrors_channel(const struct mirrors *all)
-{
-	return all->channel;
 }
 
 void
 mirrors_metrics(const struct mirrors *all, struct strmap *m)
 {
-	struct feed_usage	usage = feeds_usage(all->feeds);
+	struct list_usage	usage = lists_usage(all->env.lists);
 	char			text[24];
 	const struct {
 		const char	*name;
 		unsigned long long value;
 	} metrics[] = {
-		{ "stream.mirrors", usage.nlive },
-		{ "stream.mirror_responses", all->responses },
-		{ "stream.mirror_failures", usage.failures }
+		{ "stream.mirrors", usage.feeds.nlive },
+		{ "stream.mirror_responses", all->responses + usage.updates },
+		{ "stream.mirror_failures", usage.feeds.failures }
 	};
 
 	for (size_t i = 0; i < NELEM(metrics); i++) {
@@ -494,10 +493,10 @@ mirrors_metrics(const struct mirrors *all, struct strmap *m)
 void
 mirrors_report(const struct mirrors *all, struct loop_report *report)
 {
-	struct feed_usage	usage = feeds_usage(all->feeds);
+	struct list_usage	usage = lists_usage(all->env.lists);
 
-	loop_report_limit(report, "mirrors", usage.nfeeds, FEEDS_MAX,
-	    usage.refused);
-	loop_report_limit(report, "mirror_memory", usage.memory,
-	    usage.memory_max, usage.overflows);
+	loop_report_limit(report, "mirrors", usage.nstreamed,
+	    LISTS_STREAMED_MAX, usage.refused);
+	loop_report_limit(report, "mirror_memory", usage.feeds.memory,
+	    usage.feeds.memory_max, usage.feeds.overflows);
 }

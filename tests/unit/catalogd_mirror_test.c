@@ -18,6 +18,7 @@
 
 struct rig {
 	struct stage	 t;
+	struct lists	*lists;
 	struct mirrors	*mirrors;
 	struct ev_timer	*dial;
 	uint32_t	 dial_id;
@@ -44,6 +45,15 @@ on_call(const struct msg_call *m, const uint8_t *body, size_t len,
 	schema_clear(&service_request_schema, &req);
 	g->queries += strcmp(m->method, "Health.ServiceNodes") == 0;
 	return server_call(g->t.w.srv, m, body, len, fn, fn_arg);
+}
+
+static void *
+on_query(const char *method, const uint8_t *body, size_t len,
+    uint64_t timeout_ms, call_fn *fn, void *fn_arg, void *arg)
+{
+	struct msg_call	m = { .method = S(method) };
+
+	return on_call(&m, body, len, timeout_ms, fn, fn_arg, arg);
 }
 
 static void
@@ -107,7 +117,7 @@ on_dial_due(void *arg)
 		    "127.0.0.1:1");
 		fd = open_pair(g, &g->to_client);
 	}
-	channel_dialed(mirrors_channel(g->mirrors), g->dial_id, fd, "refused");
+	channel_dialed(lists_channel(g->lists), g->dial_id, fd, "refused");
 }
 
 static bool
@@ -124,17 +134,21 @@ on_dial(uint32_t id, void *arg)
 static void
 rig_init(struct rig *g, size_t large, size_t memory_max)
 {
-	struct mirrors_env	env = {
-		.call = on_call, .cancel = on_cancel, .dial = on_dial, .arg = g,
-		.datacenter = "dc1", .conf = &g->t.w.conf, .large = large,
-		.memory_max = memory_max
+	struct lists_env	env = {
+		.call = on_query, .cancel = on_cancel, .dial = on_dial, .arg = g,
+		.datacenter = "dc1", .large = large, .memory_max = memory_max
+	};
+	struct mirrors_env	calls = {
+		.call = on_call, .cancel = on_cancel, .arg = g,
+		.conf = &g->t.w.conf
 	};
 
 	memset(g, 0, sizeof(*g));
 	stage_setup(&g->t, "");
 	g->dial = ev_timer_new(g->t.w.ev, on_dial_due, g);
-	g->mirrors = mirrors_new(g->t.w.ev, &env, 1);
-	mirrors_enable(g->mirrors, true);
+	calls.lists = g->lists = lists_new(g->t.w.ev, &env, 1);
+	g->mirrors = mirrors_new(g->t.w.ev, &calls, 1);
+	lists_set_streams(g->lists, STREAMS_ALL);
 }
 
 static uint64_t
@@ -166,9 +180,10 @@ memory_limit(const struct rig *g)
 static void
 rig_clear(struct rig *g)
 {
-	mirrors_enable(g->mirrors, false);
+	lists_set_streams(g->lists, STREAMS_NONE);
 	ck_assert_uint_eq(memory_limit(g).used, 0);
 	mirrors_free(g->mirrors);
+	lists_free(g->lists);
 	cut(g);
 	ev_timer_free(g->dial);
 	stage_clear(&g->t);
@@ -292,7 +307,7 @@ put_instance(struct rig *g, int host, const char *tag, int port)
 static struct service_request
 setup_web(struct rig *g, size_t memory_max)
 {
-	rig_init(g, MIRRORS_LARGE, memory_max);
+	rig_init(g, LISTS_LARGE, memory_max);
 	for (int i = 0; i < 40; i++)
 		put_instance(g, i, i == 0 ? "canary" : "v1", 1);
 	return (struct service_request){ .datacenter = DC,
@@ -302,7 +317,7 @@ setup_web(struct rig *g, size_t memory_max)
 START_TEST(change_costs_one_instance_for_all_queries)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 	struct answer		a[10];
 	uint64_t		index = follow(&g, &req);
 
@@ -327,7 +342,7 @@ START_TEST(small_service_opens_no_connection)
 	struct service_request	req = { .datacenter = DC,
 	    .service_name = S("web") };
 
-	rig_init(&g, MIRRORS_LARGE, MIRRORS_MEMORY_MAX);
+	rig_init(&g, LISTS_LARGE, LISTS_MEMORY_MAX);
 	req.token = g.t.secret;
 	put_instance(&g, 1, "v1", 1);
 	for (int i = 0; i < 3; i++)
@@ -341,7 +356,7 @@ END_TEST
 START_TEST(other_reads_go_to_a_server)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 	struct service_request	other[5];
 	struct answer		a;
 	uint64_t		index = follow(&g, &req);
@@ -350,7 +365,7 @@ START_TEST(other_reads_go_to_a_server)
 		other[i] = req;
 	other[0].require_consistent = true;
 	other[1].datacenter = S("dc2");
-	other[2].connect = true;
+	other[2].ingress = true;
 	other[3].source.node = S("h1");
 	other[4].max_stale_duration = NS_PER_S;
 	for (size_t i = 0; i < NELEM(other); i++)
@@ -372,7 +387,7 @@ END_TEST
 START_TEST(wait_ends_with_the_same_index)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 	struct answer		a;
 	uint64_t		index = follow(&g, &req);
 
@@ -388,7 +403,7 @@ END_TEST
 START_TEST(query_with_a_tag_sleeps_through_other_changes)
 {
 	struct rig		g;
-	struct service_request	all = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	all = setup_web(&g, LISTS_MEMORY_MAX);
 	struct service_request	req = all;
 	struct answer		a;
 	uint64_t		index = follow(&g, &all);
@@ -410,7 +425,7 @@ END_TEST
 START_TEST(stalled_stream_gives_no_old_result)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 
 	(void)follow(&g, &req);
 	stream_pause(g.to_server);
@@ -430,7 +445,7 @@ END_TEST
 START_TEST(lagging_mirror_keeps_no_query_waiting)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 	struct answer		a;
 	uint64_t		index = follow(&g, &req);
 
@@ -455,7 +470,7 @@ END_TEST
 START_TEST(stalled_stream_does_not_outlast_a_default_policy)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 
 	req.token = NULL;
 	g.t.w.conf.acl.default_allow = true;
@@ -472,7 +487,7 @@ END_TEST
 START_TEST(stalled_stream_does_not_outlast_a_revocation)
 {
 	struct rig		 g;
-	struct service_request	 req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	 req = setup_web(&g, LISTS_MEMORY_MAX);
 	struct answer		 a;
 	char			*policy, *accessor;
 
@@ -509,7 +524,7 @@ END_TEST
 START_TEST(lost_stream_resumes_without_a_snapshot)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 	struct answer		a;
 	uint64_t		index = follow(&g, &req);
 
@@ -555,7 +570,7 @@ refuse(struct rig *g)
 static void
 disable(struct rig *g)
 {
-	mirrors_enable(g->mirrors, false);
+	lists_set_streams(g->lists, STREAMS_NONE);
 }
 
 static void
@@ -567,7 +582,7 @@ nothing(struct rig *g)
 START_TEST(waiting_query_moves_to_a_server)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 
 	expect_fallback(&g, &req, follow(&g, &req), refuse);
 	ck_assert_uint_ge(metric(&g, "stream.mirror_failures"), 1);
@@ -582,11 +597,11 @@ END_TEST
 START_TEST(moved_query_gets_its_jitter_only_once)
 {
 	struct rig		g;
-	struct service_request	req = setup_web(&g, MIRRORS_MEMORY_MAX);
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
 
 	req.max_query_time = 320 * NS_PER_S;
 	for (int i = 0; i < 5; i++) {
-		mirrors_enable(g.mirrors, true);
+		lists_set_streams(g.lists, STREAMS_ALL);
 		expect_fallback(&g, &req, follow(&g, &req), disable);
 		ck_assert_int_gt(g.wait_ns, 0);
 		ck_assert_int_le(g.wait_ns, req.max_query_time);
@@ -677,7 +692,7 @@ START_TEST(mirror_equals_a_read_after_random_operations)
 	size_t		 i, woken = 0;
 
 	rng_seed(&rng, strtoull(str_or(getenv("SEED"), "1"), NULL, 10));
-	rig_init(&g, 0, MIRRORS_MEMORY_MAX);
+	rig_init(&g, 0, LISTS_MEMORY_MAX);
 	make_tokens(&g.t, &rng, policy, secret);
 	/* From here on, a service without instances has an index above 1. */
 	put_instance(&g, 1, "v1", 1);

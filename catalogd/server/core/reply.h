@@ -33,13 +33,13 @@ struct missing {
 };
 
 /* The position of one row in an encoded list; see result_rows.h. */
-struct list_row {
+struct listed_row {
 	const void	*of;		/* the store's row, which may have been
 					   freed: only compare this pointer */
 	uint32_t	 at, len;	/* bytes; len is 0 for a hidden row */
 };
 struct listed {
-	struct list_row	*item;
+	struct listed_row	*item;
 	size_t		 n;
 	bool		 set;
 	uint64_t	 applied;	/* store_applied() when it was built */

@@ -37,7 +37,7 @@ struct lister {
 static void
 find_old(const struct listed *before, struct instances *in)
 {
-	const struct list_row *row, *end;
+	const struct listed_row *row, *end;
 	struct instance *x;
 
 	if (before == NULL || before->n == 0)
@@ -142,7 +142,7 @@ end_run(struct lister *l)
 }
 
 static void
-copy_row(struct lister *l, const struct list_row *old)
+copy_row(struct lister *l, const struct listed_row *old)
 {
 	if (l->run > 0 && old->at != l->run_at + l->run)
 		end_run(l);
@@ -191,7 +191,7 @@ reply_instances(struct server *srv, const struct query_meta *meta,
     struct instances *in, struct reply *r)
 {
 	struct lister l = { .r = r };
-	struct list_row *row;
+	struct listed_row *row;
 	size_t i, at;
 
 	find_old(r->before, in);

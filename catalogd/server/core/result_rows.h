@@ -21,7 +21,7 @@ struct instance {
 	const struct node		*node;
 	const struct node_service	*service;
 	/* Leave these zero; reply_instances() uses them. */
-	const struct list_row		*old;
+	const struct listed_row		*old;
 	bool				 hidden;
 };
 struct instances {

@@ -28,6 +28,7 @@ struct wbuf;
 #define EXPIRY_MINOR	5	/* leases, and keys with a TTL */
 #define HISTORY_MINOR	4
 #define LEVEL_MINOR	6	/* the feature level itself */
+#define LISTS_MINOR	6	/* the other row topics, and grants */
 #define REDATE_MINOR	6	/* KEY_HISTORY_REDATE */
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */

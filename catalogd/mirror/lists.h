@@ -1,0 +1,88 @@
+/*
+ * The table of all lists, for the code that sets it up, and the waiters through
+ * which blocking calls read it.  Other readers need only list.h.
+ */
+#ifndef CATALOGD_MIRROR_LISTS_H
+#define CATALOGD_MIRROR_LISTS_H
+
+#include <bsd/sys/queue.h>
+
+#include "catalogd/mirror/feed.h"
+
+/* A list is streamed once a response for it has had this many bytes. */
+#define LISTS_LARGE		8192
+/* An eighth of limits.stream_memory replaces this if it is more. */
+#define LISTS_MEMORY_MAX	((size_t)64 << 20)
+/* Streamed lists, counted once per token: half of a server's limit per host. */
+#define LISTS_STREAMED_MAX	4096
+
+/* What all servers offer. */
+enum list_streams {
+	STREAMS_NONE,
+	STREAMS_SERVICES,	/* only LIST_SERVICE, and no grants */
+	STREAMS_ALL
+};
+
+struct lists_env {
+	feed_call_fn	*call;
+	void		 (*cancel)(void *call, void *arg);
+	channel_dial_fn	*dial;
+	void		*arg;
+	const char	*datacenter;	/* copied */
+	size_t		 large;		/* as LISTS_LARGE */
+	size_t		 memory_max;
+};
+
+struct list_usage {
+	struct feed_usage feeds;
+	size_t		 nstreamed;	/* of LISTS_STREAMED_MAX */
+	uint64_t	 refused;	/* because of that limit */
+	uint64_t	 updates;	/* that streams have brought readers */
+};
+
+/* They start with STREAMS_NONE. */
+struct lists *lists_new(struct ev *, const struct lists_env *, uint64_t seed);
+/* All readers and waiters must have ended.  NULL is fine. */
+void lists_free(struct lists *);
+void lists_set_streams(struct lists *, enum list_streams);
+/* Returns the connection (borrowed), to which the results of dials go. */
+struct channel *lists_channel(const struct lists *);
+struct list_usage lists_usage(const struct lists *);
+
+/* ---- waiters ---- */
+
+/* A waiter reads a copy only while a stream keeps it current. */
+struct list_waiter {
+	TAILQ_ENTRY(list_waiter) entry;
+	struct list_user	*user;		/* NULL: not attached */
+	/* May detach this waiter, and must do nothing else to the lists. */
+	void			(*notify)(struct list_waiter *, enum feed_news);
+};
+
+/* Returns true if the servers can stream this list. */
+bool lists_can_stream(const struct lists *, const struct list_query *);
+/*
+ * Reports the size of a server's response.  Waiters can attach to a large list
+ * from then on, until it has had none for a minute.
+ */
+void lists_saw_response(struct lists *, const struct list_query *, size_t len);
+/* Returns false if the list is not streamed, or cannot be used for now. */
+bool waiter_attach(struct lists *, struct list_waiter *,
+    const struct list_query *);
+/* Does nothing if the waiter is not attached. */
+void waiter_detach(struct list_waiter *);
+/* Returns the waiter's mirror, or NULL if it is not live. */
+const struct mirror *waiter_mirror(const struct list_waiter *);
+/* Returns the version of the permissions under which it reads that mirror. */
+uint64_t waiter_permissions(const struct list_waiter *);
+/* Records a query's filtered mark, which a stream of disco 0.5 lacks. */
+void waiter_set_mark(const struct list_waiter *, bool filtered);
+/* Subscribes again, because the stream of a live mirror is in doubt. */
+void waiter_restart(const struct list_waiter *);
+/*
+ * Reports that a live mirror lags behind this index.  All of its waiters get
+ * FEED_FAILED, and none can attach until it has caught up or its stream ends.
+ */
+void waiter_suspend(const struct list_waiter *, uint64_t index);
+
+#endif

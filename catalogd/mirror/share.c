@@ -1,0 +1,345 @@
+/*
+ * Sharing: the tokens that may read all of a list use one copy of it.
+ *
+ * A grant is a subscription without rows.  It lasts for as long as the token's
+ * policies allow every row that the list could have.
+ *
+ *	own copy --grant--> candidate --shared copy is live--> sharing
+ *	   ^                                                    |  ^
+ *	   +-- refused -- lapsed <------- grant has ended ------+  |
+ *	                    +------------ grant -------------------+
+ *
+ * The shared copy takes no events while one of its users has lapsed.  It takes
+ * the rows of a query only while the servers have no leader, because they then
+ * neither give grants nor change a permission.
+ */
+#include <stdlib.h>
+
+#include "catalogd/mirror/copy.h"
+#include "common/base/util.h"
+#include "common/model/query_loop.h"
+
+#define JOIN_MS		2000	/* a new user waits this long for a grant */
+#define PROBES_MAX	4	/* see share_accept() */
+#define PROBE_MS	500	/* between them */
+#define LONG_FAILURES	8	/* enough for the longest backoff */
+
+static const struct query_pace grant_pace = {
+	.retry_min_ms = 500, .retry_max_ms = 60000
+};
+
+static bool
+is_sharing(const struct list_user *u)
+{
+	return copy_is_shared(u->copy);
+}
+
+static bool
+may_share(const struct list_user *u)
+{
+	return u->streamed && u->list->all->streams == STREAMS_ALL &&
+	    (u->list->nusers > 1 || is_sharing(u));
+}
+
+static void
+set_granted(struct list_user *u, bool granted)
+{
+	struct list	*l = u->list;
+
+	if (u->granted == granted)
+		return;
+	u->granted = granted;
+	if (is_sharing(u)) {
+		l->nlapsed = granted ? l->nlapsed - 1 : l->nlapsed + 1;
+		return;
+	}
+	if (granted)
+		LIST_INSERT_HEAD(&l->candidates, u, candidate_entry);
+	else
+		LIST_REMOVE(u, candidate_entry);
+	if (l->shared == NULL)
+		l->shared = copy_new(l, NULL, NULL);
+	copy_review(l->shared);
+}
+
+static void
+drop_grant(struct list_user *u)
+{
+	if (u->grant != NULL)
+		channel_cancel(u->grant);
+	u->grant = NULL;
+	set_granted(u, false);
+}
+
+/* Returns a user with a grant, or else one that has had a grant. */
+static struct list_user *
+provider(struct list *l)
+{
+	struct list_user	*u, *lapsed = NULL;
+
+	RB_FOREACH(u, list_users, &l->users) {
+		if (u->granted)
+			return u;
+		if (lapsed == NULL && is_sharing(u))
+			lapsed = u;
+	}
+	return lapsed;
+}
+
+static void
+proceed_if_granted(struct list *l)
+{
+	if (l->nlapsed == 0 && provider(l) != NULL)
+		feed_proceed(l->shared->feed);
+}
+
+/* Has a user that does not share the list ask for a grant after a backoff. */
+static void
+ask_later(struct list_user *u)
+{
+	if (u->failures < LONG_FAILURES)
+		u->failures++;
+	if (may_share(u))
+		ev_timer_set(u->ask, query_backoff_ms(&grant_pace, u->failures,
+		    &u->list->all->feeds.rng));
+	feed_delay(u->copy->feed, 0);
+}
+
+/* Gives a user its own copy, with the rows that it has already received. */
+static void
+separate(struct list_user *u)
+{
+	struct list	*l = u->list;
+	struct copy	*own = copy_new(l, u, copy_mirror(l->shared));
+
+	drop_grant(u);
+	l->nlapsed--;
+	own->state = l->shared->state;
+	own->meta = l->shared->meta;
+	own->status = l->shared->status;
+	str_set(&own->error, l->shared->error);
+	copy_move_user(u, own);
+	ask_later(u);
+	proceed_if_granted(l);
+}
+
+/* ---- grants ---- */
+
+static void
+on_end(enum grpc_status status, const char *why, void *arg)
+{
+	struct list_user	*u = arg;
+	bool			 lapses = status == GRPC_UNAVAILABLE ||
+				    (status == GRPC_ABORTED && u->granted);
+
+	u->grant = NULL;
+	set_granted(u, false);
+	if (status == GRPC_PERMISSION_DENIED)
+		u->failures = LONG_FAILURES;
+	if (!is_sharing(u))
+		ask_later(u);
+	else if (lapses)
+		feed_interrupt(u->copy->feed, status, why);
+	else
+		separate(u);
+}
+
+static bool
+take_summary(const struct row_update *update, void *arg)
+{
+	struct list_user	*u = arg;
+
+	u->summary = update->summary;
+	return update->row == NULL;
+}
+
+static void
+on_message(const uint8_t *p, size_t n, void *arg)
+{
+	struct list_user	*u = arg;
+	struct list		*l = u->list;
+	struct subscribe_event	 e;
+
+	if (u->granted || subscribe_event_decode(p, n, &e, take_summary,
+	    u) == -1 || (e.end_of_snapshot && !u->summary.granted)) {
+		channel_cancel(u->grant);
+		on_end(GRPC_PERMISSION_DENIED, "invalid grant", u);
+		return;
+	}
+	if (!e.end_of_snapshot)
+		return;
+	u->failures = 0;
+	set_granted(u, true);
+	if (is_sharing(u))
+		proceed_if_granted(l);
+	else {
+		feed_pull(l->shared->feed);
+		if (!feed_is_usable(l->shared->feed))
+			feed_delay(u->copy->feed, 0);
+		share_admit(l);
+	}
+}
+
+static void
+ask(void *arg)
+{
+	static const struct channel_call_ops ops = {
+		.message = on_message, .end = on_end
+	};
+	struct list_user		*u = arg;
+	const struct list_query		*q = &u->list->query;
+	struct subscribe_request	 req = {
+		.topic = kind_get(q->kind)->topic, .grant = true,
+		.key = (char *)(uintptr_t)kind_topic_key(q), .token = u->token
+	};
+
+	if (u->grant != NULL || !may_share(u))
+		return;
+	u->summary = (struct stream_summary){ 0 };
+	u->grant = channel_subscribe(u->list->all->feeds.channel, &req, &ops, u);
+}
+
+void
+share_review(struct list_user *u)
+{
+	if (!may_share(u)) {
+		if (is_sharing(u))
+			separate(u);
+		drop_grant(u);
+		feed_delay(u->copy->feed, 0);
+		return;
+	}
+	if (u->ask == NULL)
+		u->ask = ev_timer_new(u->list->all->feeds.ev, ask, u);
+	if (u->grant != NULL || is_sharing(u) || ev_timer_pending(u->ask))
+		return;
+	ev_timer_set(u->ask, 0);
+	/* The shared copy will probably make its first query unnecessary. */
+	if (u->copy->state == COPY_UNKNOWN && copy_mirror(u->copy)->index == 0)
+		feed_delay(u->copy->feed, JOIN_MS);
+}
+
+void
+share_forget(struct list_user *u)
+{
+	struct list	*l = u->list;
+
+	drop_grant(u);
+	ev_timer_free(u->ask);
+	if (!is_sharing(u))
+		return;
+	l->nlapsed--;
+	proceed_if_granted(l);
+}
+
+void
+share_doubt(struct list_user *u)
+{
+	if (u->grant == NULL)
+		return;
+	drop_grant(u);
+	if (!is_sharing(u))
+		ask_later(u);
+}
+
+/* ---- the shared copy ---- */
+
+static bool
+is_as_recent(const struct mirror *shared, const struct mirror *own)
+{
+	if (own->index == 0)
+		return true;
+	/* The index of some lists also rises while their rows stay the same. */
+	return shared->summary.history == own->summary.history &&
+	    (shared->index >= own->index ||
+	    !mirror_compare(own, shared, NULL, NULL));
+}
+
+static struct list_user *
+next_to_admit(struct list *l)
+{
+	struct list_user	*u;
+
+	if (l->shared == NULL || l->shared->state != COPY_CURRENT ||
+	    !copy_mirror(l->shared)->live)
+		return NULL;
+	LIST_FOREACH(u, &l->candidates, candidate_entry)
+		if (is_as_recent(copy_mirror(l->shared), copy_mirror(u->copy)))
+			return u;
+	return NULL;
+}
+
+/* A reader's callback can change the candidates, so each search starts over. */
+void
+share_admit(struct list *l)
+{
+	struct list_user	*u;
+
+	while ((u = next_to_admit(l)) != NULL) {
+		LIST_REMOVE(u, candidate_entry);
+		copy_move_user(u, l->shared);
+	}
+}
+
+void
+share_failed(struct list *l)
+{
+	struct list_user	*u;
+
+	LIST_FOREACH(u, &l->candidates, candidate_entry)
+		feed_delay(u->copy->feed, 0);
+	if (!LIST_EMPTY(&l->candidates))
+		feed_pull(l->shared->feed);
+}
+
+const char *
+share_token(struct list *l)
+{
+	return provider(l)->token;
+}
+
+void
+share_denied(struct list *l)
+{
+	struct list_user	*u = provider(l);
+
+	feed_refresh(l->shared->feed);
+	if (is_sharing(u))
+		separate(u);
+	else
+		share_doubt(u);
+}
+
+bool
+share_prepare(struct list *l)
+{
+	struct list_user	*u;
+
+	RB_FOREACH(u, list_users, &l->users)
+		if (is_sharing(u))
+			ask(u);
+	return l->nlapsed == 0;
+}
+
+/*
+ * A response from a server with a leader shows that there is no outage.  If the
+ * streams still fail after a few of those, each user has to make its own query.
+ */
+bool
+share_accept(struct list *l, const struct query_meta *meta)
+{
+	struct list_user	*u;
+
+	if (!meta->known_leader && !meta->filtered)
+		return true;
+	if (l->nprobes < PROBES_MAX) {
+		feed_subscribe_in(l->shared->feed,
+		    l->nprobes++ == 0 ? 0 : PROBE_MS);
+		return false;
+	}
+	l->nprobes = 0;
+	RB_FOREACH(u, list_users, &l->users)
+		if (is_sharing(u))
+			separate(u);
+	return false;
+}
