@@ -231,6 +231,18 @@ on_close(nghttp2_session *session, int32_t id, uint32_t error, void *arg)
 	return 0;
 }
 
+/* After GOAWAY no new call can start, so all calls move to a new connection. */
+static int
+on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
+{
+	struct channel	*ch = arg;
+
+	(void)session;
+	if (frame->hd.type == NGHTTP2_GOAWAY)
+		ch->failure = "the server has sent GOAWAY";
+	return 0;
+}
+
 /* ---- the connection ---- */
 
 /* Must not be called from within nghttp2. */
@@ -238,17 +250,21 @@ static void
 disconnect(struct channel *ch, const char *why)
 {
 	struct channel_call	*c, *next;
+	struct stream		*socket = ch->socket;
 
 	nghttp2_session_del(ch->session);
 	ch->session = NULL;
+	ch->socket = NULL;
 	ch->failure = NULL;
 	ev_timer_stop(ch->tick);
+	/* A callback may open the next session, where these IDs are others'. */
+	LIST_FOREACH(c, &ch->calls, entry)
+		c->id = -1;
 	LIST_FOREACH_SAFE(c, &ch->calls, entry, next) {
 		report_end(c, GRPC_UNAVAILABLE, why);
 		call_free(c);
 	}
-	stream_free(ch->socket);
-	ch->socket = NULL;
+	stream_free(socket);
 }
 
 static void
@@ -334,6 +350,7 @@ open_session(struct channel *ch)
 		fatalx("nghttp2: out of memory");
 	nghttp2_session_callbacks_set_on_header_callback(cb, on_header);
 	nghttp2_session_callbacks_set_on_data_chunk_recv_callback(cb, on_chunk);
+	nghttp2_session_callbacks_set_on_frame_recv_callback(cb, on_frame);
 	nghttp2_session_callbacks_set_on_stream_close_callback(cb, on_close);
 	if (nghttp2_session_client_new(&ch->session, cb, ch) != 0 ||
 	    nghttp2_submit_settings(ch->session, NGHTTP2_FLAG_NONE, settings,

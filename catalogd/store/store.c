@@ -259,20 +259,27 @@ store_answer_clear(struct store_answer *a)
 }
 
 void
-changes_instance(struct changes *c, const struct service_row *svc)
+changes_row(struct changes *c, struct row_ref row)
 {
 	if (c->touched != NULL)
-		c->touched(&svc->node->n, &svc->s, c->touched_arg);
+		c->touched(&row, c->touched_arg);
+}
+
+void
+changes_instance(struct changes *c, const struct service_row *svc)
+{
+	changes_row(c, (struct row_ref){ .node = &svc->node->n,
+	    .service = &svc->s });
 }
 
 /* An instance has changed: raises the index of its service, and of its kind. */
 void
 service_touch(struct service_row *svc, uint64_t index, struct changes *ch)
 {
+	changes_instance(ch, svc);
 	svc->touched = svc->set->index = index;
 	svc->kind->value = index;
 	changes_add(ch, WATCH_SERVICE, svc->set->name);
-	changes_instance(ch, svc);
 	terms_touch(&svc->terms, WATCH_TERM_HEALTH, ch);
 }
 

@@ -98,6 +98,17 @@ struct lock_delay {
 	char	*key;
 	int64_t	 ns;
 };
+/*
+ * A row that the store lends: a node, an instance or a check with its node, or
+ * a key.  The other members are NULL.
+ */
+struct row_ref {
+	const struct node		*node;
+	const struct node_service	*service;
+	const struct health_check	*check;
+	const struct dir_entry		*key;
+	const char			*prefix;	/* of deleted keys */
+};
 struct changes {
 	struct change		*item;
 	size_t			 n, cap;
@@ -108,11 +119,11 @@ struct changes {
 	struct strs		 acl;		/* "role a (ID): deleted" */
 	bool			 tombstones;	/* new ones: reap them later */
 	/*
-	 * Optional, and set by the caller.  Runs for each instance that the
-	 * entry may change, while the store is still inconsistent.
+	 * Optional, and set by the caller.  Runs for each row that the entry
+	 * may change, while the store is still inconsistent.  A row whose names
+	 * or lists can change is reported both before and after.
 	 */
-	void			(*touched)(const struct node *,
-				    const struct node_service *, void *arg);
+	void			(*touched)(const struct row_ref *, void *arg);
 	void			*touched_arg;
 };
 void changes_clear(struct changes *);	/* frees, then zeroes */

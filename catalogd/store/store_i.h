@@ -329,6 +329,7 @@ struct session_row *session_next(struct session_row *);
 void changes_add(struct changes *, enum watch_kind, const char *name);
 void changes_name(struct changes *, enum view_kind, const char *name,
     bool exists);
+void changes_row(struct changes *, struct row_ref);
 void changes_instance(struct changes *, const struct service_row *);
 void node_touch_services(struct store *, struct node_row *, uint64_t index,
     struct changes *);

@@ -175,6 +175,7 @@ row_write(struct store *s, uint64_t index, struct kv_row *row,
 	row_hold(s, row);
 	s->index.kvs = index;
 	changes_add(ch, WATCH_KEY, row->e.key);
+	changes_row(ch, (struct row_ref){ .key = &row->e });
 }
 
 static void
@@ -284,6 +285,7 @@ kv_delete(struct store *s, uint64_t index, const char *key,
 	tomb_put(s, index, row->e.key, ch);
 	s->index.kvs = index;
 	changes_add(ch, WATCH_KEY, row->e.key);
+	changes_row(ch, (struct row_ref){ .key = &row->e });
 	row_free(&s->keys, row);
 }
 
@@ -365,6 +367,7 @@ kv_delete_tree(struct store *s, uint64_t index, const char *prefix,
 	s->index.tombstones = index;
 	s->index.kvs = index;
 	changes_add(ch, WATCH_PREFIX, prefix);
+	changes_row(ch, (struct row_ref){ .prefix = prefix });
 }
 
 /* ---- entries ---- */

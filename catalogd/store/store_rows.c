@@ -87,6 +87,10 @@ node_put(struct store *s, uint64_t index, struct node *src,
 			return n;
 		}
 		src->modify_index = index;
+		changes_row(ch, (struct row_ref){ .node = &n->n });
+		if (strcmp(str_or(src->node, ""), str_or(n->n.node, "")) != 0)
+			RB_FOREACH(svc, service_tree, &n->services)
+				changes_instance(ch, svc);
 		node_unlink_id(s, n, ch);
 		/*
 		 * The names differ at most in case, so the tree keeps its
@@ -98,6 +102,7 @@ node_put(struct store *s, uint64_t index, struct node *src,
 	memset(src, 0, sizeof(*src));
 	node_link_id(s, n, ch);
 	terms_set_node(s, n, ch);
+	changes_row(ch, (struct row_ref){ .node = &n->n });
 	s->index.nodes = index;
 	changes_add(ch, WATCH_NODES, "");
 	changes_add(ch, WATCH_NODE, n->n.node);
@@ -135,6 +140,7 @@ node_remove(struct store *s, uint64_t index, struct node_row *n,
 	struct service_row *svc;
 	struct check_row *c;
 
+	changes_row(ch, (struct row_ref){ .node = &n->n });
 	history_node_gone(s, index, n, ch);
 	s->history.within++;
 	while ((svc = RB_MIN(service_tree, &n->services)) != NULL)
@@ -355,10 +361,19 @@ group_of(struct check_row *c)
 }
 
 static void
+changes_check(struct changes *ch, const struct check_row *c)
+{
+	struct row_ref row = { .node = &c->node->n, .check = &c->c };
+
+	changes_row(ch, row);
+}
+
+static void
 check_touch(struct store *s, uint64_t index, struct check_row *c,
     struct changes *ch)
 {
 	s->index.checks = index;
+	changes_check(ch, c);
 	changes_add(ch, WATCH_CHECKS, "");
 	changes_add(ch, WATCH_STATE, str_or(c->c.status, ""));
 	changes_add(ch, WATCH_NODE_CHECKS, c->node->n.node);
@@ -419,6 +434,7 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 		 */
 		if (c->service != svc)
 			check_touch(s, index, c, ch);
+		changes_check(ch, c);
 		changes_add(ch, WATCH_STATE, str_or(c->c.status, ""));
 		RB_REMOVE(check_group, group_of(c), c);
 		was = c->c.status;

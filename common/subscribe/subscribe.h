@@ -99,7 +99,7 @@ struct stream_summary {
 	uint64_t	 digest;	/* of the client's rows by now */
 	bool		 has_digest;	/* false from a server of 0.5 */
 	bool		 filtered;	/* as in the RPC's query metadata */
-	bool		 granted;	/* it confirms a grant */
+	bool		 granted;	/* the token may read every row */
 };
 void subscribe_put_summary(struct wbuf *, const struct stream_summary *);
 /* Returns what an encoded update adds to the Digest of a request. */

@@ -86,16 +86,17 @@ bare_clear(struct bare *b)
 {
 	ck_assert_uint_eq(b->topics.memory, 0);
 	ck_assert(RB_EMPTY(&b->topics.tree));
+	journal_clear(&b->topics.journal);
 	store_free(b->store);
 }
 
 static void
 bare_apply(struct bare *b, uint64_t index, struct wbuf *entry)
 {
-	struct changes		ch = { .touched = topics_touch,
-				    .touched_arg = &b->topics };
+	struct changes		ch = { 0 };
 	struct store_answer	a;
 
+	journal_watch(&b->topics.journal, b->store, &ch);
 	store_apply(b->store, index, entry->p, entry->len, &a, &ch);
 	ck_assert_pstr_eq(a.error, NULL);
 	topics_publish(&b->topics, b->store, index);
@@ -135,7 +136,7 @@ bare_start(struct bare *b, struct subscriber *s)
 	    .key = S("web") };
 
 	subscriber_init(s, &b->topics, no_wake, NULL);
-	subscriber_start(s, b->store, &req, NULL);
+	subscriber_start(s, &req, &(struct start_context){ .store = b->store });
 }
 
 /* Starts the subscription of the recording that has this name. */
@@ -152,7 +153,7 @@ start_recorded(struct bare *b, struct subscriber *s, const char *name)
 	put_hex(&w, strstr(line, key) + strlen(key));
 	ck_assert_int_eq(subscribe_request_decode(w.p, w.len, &req), 0);
 	subscriber_init(s, &b->topics, no_wake, NULL);
-	subscriber_start(s, b->store, &req, NULL);
+	subscriber_start(s, &req, &(struct start_context){ .store = b->store });
 	schema_clear(&subscribe_request_schema, &req);
 	wb_free(&w);
 	free(line);
@@ -432,7 +433,7 @@ subscribe(struct world *w, const struct subscribe_request *req)
 	struct wbuf		 bytes;
 
 	wb_init(&bytes, 0);
-	pb_encode(&subscribe_request_schema, req, &bytes);
+	subscribe_request_encode(req, &bytes);
 	s = subscription_new(w->srv, bytes.p, bytes.len, no_wake, NULL);
 	wb_free(&bytes);
 	return s;

@@ -18,6 +18,12 @@
 
 /* The bytes of all incomplete requests on one connection. */
 #define PARTIAL_MAX	((size_t)64 << 10)
+/*
+ * The resets that a peer may send at once, and then per second.  A client may
+ * end all its streams together, but one that exceeds this loses its connection.
+ */
+#define RESET_BURST	((uint64_t)2 * GRPC_STREAMS_MAX)
+#define RESET_RATE	256
 
 /* Consul's proxies call this, and take one status for "peering is off". */
 #define TRUST_BUNDLES_PATH "/hashicorp.consul.internal.peering." \
@@ -34,6 +40,7 @@ struct grpc_call {
 	void			*handle;	/* from open(), or NULL */
 	bool			 responded;	/* more input is ignored */
 	bool			 deferred;	/* read() had nothing */
+	bool			 ended;		/* its trailers are submitted */
 };
 
 struct grpc {
@@ -42,6 +49,7 @@ struct grpc {
 	void			*arg;
 	LIST_HEAD(, grpc_call)	 calls;
 	size_t			 partial;	/* bytes in their requests */
+	bool			 over;		/* GOAWAY has been sent */
 };
 
 static nghttp2_nv
@@ -125,12 +133,15 @@ on_read(nghttp2_session *session, int32_t id, uint8_t *buf, size_t len,
 	size_t			 n;
 
 	(void)session;
+	if (c->ended)
+		return NGHTTP2_ERR_DEFERRED;
 	if ((n = g->ops->read(c->handle, buf, len, &status, &message)) > 0)
 		return (ssize_t)n;
 	if (status == GRPC_OK) {
 		c->deferred = true;
 		return NGHTTP2_ERR_DEFERRED;
 	}
+	c->ended = true;
 	*flags |= NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM;
 	return submit_status(g, id, true, status, message) == 0 ? 0 :
 	    NGHTTP2_ERR_CALLBACK_FAILURE;
@@ -163,6 +174,19 @@ grpc_resume(void *call)
 		return;
 	c->deferred = false;
 	(void)nghttp2_session_resume_data(c->grpc->session, c->id);
+	c->grpc->ops->wake(c->grpc->arg);
+}
+
+/* nghttp2 sends all waiting header blocks before it reads more data. */
+void
+grpc_end_now(void *call, enum grpc_status status, const char *message)
+{
+	struct grpc_call	*c = call;
+
+	c->ended = true;
+	c->deferred = false;
+	if (submit_status(c->grpc, c->id, true, status, message) != 0)
+		c->grpc->over = true;
 	c->grpc->ops->wake(c->grpc->arg);
 }
 
@@ -274,13 +298,16 @@ on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 	return 0;
 }
 
-/* A client that has not closed its half would keep an ended stream open. */
 static int
 on_sent(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 {
-	int32_t	id = frame->hd.stream_id;
+	struct grpc	*g = arg;
+	int32_t		 id = frame->hd.stream_id;
 
-	(void)arg;
+	/* nghttp2 would keep the connection, and ignore every new stream. */
+	if (frame->hd.type == NGHTTP2_GOAWAY)
+		g->over = true;
+	/* A client that has not closed its half would keep the stream open. */
 	if (frame->hd.type != NGHTTP2_HEADERS ||
 	    !(frame->hd.flags & NGHTTP2_FLAG_END_STREAM) ||
 	    nghttp2_session_get_stream_remote_close(session, id) != 0)
@@ -329,6 +356,8 @@ grpc_new(const struct grpc_ops *ops, void *arg)
 	nghttp2_session_callbacks_set_on_frame_send_callback(cb, on_sent);
 	nghttp2_session_callbacks_set_on_stream_close_callback(cb, on_close);
 	nghttp2_option_set_no_closed_streams(option, 1);
+	nghttp2_option_set_stream_reset_rate_limit(option, RESET_BURST,
+	    RESET_RATE);
 	if (nghttp2_session_server_new2(&g->session, cb, g, option) != 0 ||
 	    nghttp2_submit_settings(g->session, NGHTTP2_FLAG_NONE, settings,
 	    NELEM(settings)) != 0)
@@ -360,7 +389,7 @@ grpc_input(struct grpc *g, const uint8_t *p, size_t n)
 ssize_t
 grpc_output(struct grpc *g, const uint8_t **p)
 {
-	ssize_t	n = nghttp2_session_mem_send(g->session, p);
+	ssize_t	n = g->over ? -1 : nghttp2_session_mem_send(g->session, p);
 
 	if (n == 0 && !nghttp2_session_want_read(g->session) &&
 	    !nghttp2_session_want_write(g->session))

@@ -50,5 +50,10 @@ ssize_t grpc_output(struct grpc *, const uint8_t **p);
 size_t grpc_control_frames(struct grpc *);
 /* Reports that read() has something new for a struct grpc_call. */
 void grpc_resume(void *call);
+/*
+ * Ends an open struct grpc_call without its unread messages.  The end is sent
+ * before anything that read() returns later for any call of the connection.
+ */
+void grpc_end_now(void *call, enum grpc_status, const char *message);
 
 #endif

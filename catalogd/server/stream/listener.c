@@ -109,9 +109,12 @@ on_release(void *arg)
 static void *
 on_open(struct grpc_call *call, const uint8_t *p, size_t n, void *arg)
 {
-	struct conn	*c = arg;
+	struct conn		*c = arg;
+	struct subscriber	*s;
 
-	return subscription_new(c->srv, p, n, grpc_resume, call);
+	s = subscription_new(c->srv, p, n, grpc_resume, call);
+	s->revoke = grpc_end_now;
+	return s;
 }
 
 static size_t

@@ -26,7 +26,7 @@ struct event_queue {
 
 /* Appends one message.  A queue takes references of its own to updates. */
 void queue_marker(struct event_queue *, enum event_head, uint64_t index);
-/* More than one update becomes a batch.  n must not be 0. */
+/* Any number of updates other than one becomes a batch. */
 void queue_updates(struct event_queue *, uint64_t index,
     struct shared *const *, size_t n);
 /* Moves up to len bytes into buf, and returns their number. */

@@ -2,11 +2,14 @@
  * Subscriptions: validates their requests, starts them a few at a time, and
  * resets them when the permissions of their token change.
  */
+#include <sys/param.h>
+
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/method.h"
+#include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/stream/subscription.h"
 #include "common/base/digest.h"
@@ -14,9 +17,14 @@
 #include "common/types/errors.h"
 #include "common/types/limits.h"
 
-/* Snapshots yield to other work after they have visited this many instances. */
-#define TURN_INSTANCES	10000
-#define START_COST	20	/* of a subscription, in instances */
+/* Snapshots yield to other work after they have visited this many rows. */
+#define TURN_ROWS	10000
+#define START_COST	20	/* of a subscription, in rows */
+/* How long a subscription waits for this server to reach its index. */
+#define CATCH_UP_MS	3000
+#define CATCH_UP_POLL_MS 50
+/* A follower that has heard from its leader this recently does not lag. */
+#define CONTACT_NS	NS_PER_S
 /* How often to check the replica, and a token that other servers resolve. */
 #define POLL_MS		1000
 /* The longest timer for a token's expiry, because the wall clock can jump. */
@@ -48,16 +56,22 @@ struct subscription {
 	struct reader		*reader;	/* NULL without a resolver */
 	struct subscribe_request req;		/* until it has started */
 	size_t			 req_len;	/* counted as memory */
-	bool			 queued;	/* in the list of starts */
+	struct subscription_list *queue;	/* starts, ahead or NULL */
+	uint64_t		 deadline_ms;	/* for catching up */
 };
 
 struct subscriptions {
 	struct topics		 topics;
 	RB_HEAD(reader_tree, reader) readers;
 	struct subscription_list starts;
+	struct subscription_list ahead;		/* of this server's index */
+	struct ev_timer		*catch_up;	/* tries those again */
 	struct ev_timer		*turn;		/* reviews and starts */
 	struct ev_timer		*poll;		/* checks the replica */
 	uint64_t		 acl_changed;	/* at the last review */
+	/* The first entry with this history and these ACL settings. */
+	uint64_t		 settled;
+	uint64_t		 settings;	/* acl_settings() since then */
 	bool			 review_due;	/* of every token */
 	bool			 leaderless;	/* at the last poll */
 };
@@ -77,17 +91,26 @@ schedule_turn(struct subscriptions *all)
 		ev_timer_set(all->turn, NEXT_TURN_MS);
 }
 
+/* Moves a subscription to the end of a queue, or to none. */
+static void
+set_queue(struct subscription *sub, struct subscription_list *queue)
+{
+	if (sub->queue != NULL)
+		TAILQ_REMOVE(sub->queue, sub, start_entry);
+	if ((sub->queue = queue) != NULL)
+		TAILQ_INSERT_TAIL(queue, sub, start_entry);
+}
+
 /* Queues a subscription for its snapshot, unless it has started or ended. */
 static void
 queue_start(struct subscription *sub)
 {
 	struct subscriptions	*all = sub->srv->subscriptions;
 
-	if (sub->queued || sub->subscriber.topic != NULL ||
+	if (sub->queue != NULL || sub->subscriber.topic != NULL ||
 	    sub->subscriber.status != GRPC_OK)
 		return;
-	sub->queued = true;
-	TAILQ_INSERT_TAIL(&all->starts, sub, start_entry);
+	set_queue(sub, &all->starts);
 	schedule_turn(all);
 }
 
@@ -124,6 +147,56 @@ permissions_version(const struct server *srv, const char *token)
 		return 0;
 	return token_version(srv, str_or(token, ACL_SECRET_ANONYMOUS)) << 1 |
 	    !srv->conf.acl.default_allow;
+}
+
+static uint64_t
+acl_settings(const struct server *srv)
+{
+	if (srv->rights == NULL || !rights_enabled(srv->rights))
+		return 0;
+	return srv->conf.acl.default_allow ? 1 : 2;
+}
+
+struct link_walk {
+	const struct store	*store;
+	uint64_t		 index;
+};
+
+/* A missing role or policy may have been the last one that was deleted. */
+static bool
+raise_to_link(const char *id, void *arg)
+{
+	struct link_walk	*w = arg;
+	const struct store_index *ix = store_index(w->store);
+	const struct acl_policy	*policy = store_acl_policy(w->store, id);
+	const struct acl_role	*role = store_acl_role(w->store, id);
+
+	if (policy != NULL)
+		w->index = MAX(w->index, policy->modify_index);
+	if (role != NULL)
+		w->index = MAX(w->index, role->modify_index);
+	if (policy == NULL && role == NULL)
+		w->index = MAX(w->index, MAX(ix->acl_policies, ix->acl_roles));
+	return true;
+}
+
+/* Returns the same_since of a start_context, or UINT64_MAX if it is unknown. */
+static uint64_t
+same_since(const struct server *srv, const char *token)
+{
+	const struct subscriptions *all = srv->subscriptions;
+	const char		*secret = str_or(token, ACL_SECRET_ANONYMOUS);
+	const struct acl_token	*t = store_acl_token(srv->store, secret);
+	struct link_walk	 w = { srv->store, all->settled };
+
+	if (all->settings != acl_settings(srv))
+		return UINT64_MAX;
+	if (all->settings == 0)
+		return all->settled;
+	if (!is_own_token(srv, t))
+		return UINT64_MAX;
+	(void)store_each_acl_link(srv->store, secret, raise_to_link, &w);
+	return MAX(w.index, t->modify_index);
 }
 
 /* Sets the timer for a change that no log entry would announce. */
@@ -293,7 +366,69 @@ release_request(struct subscription *sub)
 	sub->req_len = 0;
 }
 
-/* Returns the work that it did, in instances. */
+/*
+ * Returns true if the client's index is above this server's, and may be from
+ * the same history.  The subscription then waits, or has ended.
+ */
+static bool
+hold_if_ahead(struct subscription *sub)
+{
+	struct server		*srv = sub->srv;
+	struct subscriptions	*all = srv->subscriptions;
+	struct query_meta	 meta = { 0 };
+	bool same_history = sub->req.history == server_history_id(srv);
+
+	if (sub->req.index <= MAX(store_applied(srv->store), 1) ||
+	    (!same_history && server_established(srv)))
+		return false;
+	if (ev_now(srv->ev) < sub->deadline_ms) {
+		set_queue(sub, &all->ahead);
+		if (!ev_timer_pending(all->catch_up))
+			ev_timer_set(all->catch_up, CATCH_UP_POLL_MS);
+		return true;
+	}
+	server_freshness(srv, &meta);
+	if (!same_history && meta.known_leader &&
+	    meta.last_contact < CONTACT_NS)
+		return false;
+	subscriber_end(&sub->subscriber, GRPC_UNAVAILABLE, BEHIND_TEXT);
+	return true;
+}
+
+static void
+on_catch_up(void *arg)
+{
+	struct subscriptions	*all = arg;
+
+	while (!TAILQ_EMPTY(&all->ahead))
+		set_queue(TAILQ_FIRST(&all->ahead), &all->starts);
+	schedule_turn(all);
+}
+
+/* Returns false if the subscription has ended, or waits for its token. */
+static bool
+authorize(struct subscription *sub)
+{
+	struct subscriber	*s = &sub->subscriber;
+	struct reader		*r = sub->reader;
+
+	if (rights_too_busy(sub->srv->rights, r->secret)) {
+		subscriber_end(s, GRPC_RESOURCE_EXHAUSTED, LOOKUPS_TEXT);
+		return false;
+	}
+	reader_resolve(r);
+	if (r->wait != NULL)
+		return false;
+	if (r->acl == NULL)
+		subscriber_end(s, GRPC_UNKNOWN, r->refusal);
+	else if (sub->req.topic == TOPIC_KEYS && sub->srv->conf.acl.key_list &&
+	    !acl_allows(r->acl, ACL_KEY, MAY_LIST, sub->req.key))
+		subscriber_end(s, GRPC_PERMISSION_DENIED,
+		    ERR_PERMISSION_DENIED);
+	return s->status == GRPC_OK;
+}
+
+/* Returns the work that it did, in rows. */
 static size_t
 start(struct subscription *sub)
 {
@@ -305,27 +440,19 @@ start(struct subscription *sub)
 		subscriber_end(s, GRPC_UNAVAILABLE, BEHIND_TEXT);
 		return 0;
 	}
-	if (sub->req.topic == TOPIC_ROWS && !knows_leader(sub->srv)) {
+	if (sub->req.topic >= TOPIC_ROWS && !knows_leader(sub->srv)) {
 		subscriber_end(s, GRPC_UNAVAILABLE, ERR_NO_LEADER);
 		return 0;
 	}
-	if (r != NULL) {
-		if (rights_too_busy(sub->srv->rights, r->secret)) {
-			subscriber_end(s, GRPC_RESOURCE_EXHAUSTED,
-			    LOOKUPS_TEXT);
-			return 0;
-		}
-		reader_resolve(r);
-		if (r->wait != NULL)
-			return 0;
-		if (r->acl == NULL) {
-			subscriber_end(s, GRPC_UNKNOWN, r->refusal);
-			return 0;
-		}
-	}
-	s->permissions = permissions_version(sub->srv, sub->req.token);
-	visited = subscriber_start(s, sub->srv->store, &sub->req,
-	    r != NULL ? r->acl : NULL);
+	if (hold_if_ahead(sub) || (r != NULL && !authorize(sub)))
+		return 0;
+	visited = subscriber_start(s, &sub->req, &(struct start_context){
+		.store = sub->srv->store,
+		.acl = r != NULL ? r->acl : NULL,
+		.permissions = permissions_version(sub->srv, sub->req.token),
+		.history = server_history_id(sub->srv),
+		.same_since = same_since(sub->srv, sub->req.token)
+	});
 	release_request(sub);
 	return visited;
 }
@@ -339,11 +466,11 @@ on_turn(void *arg)
 	size_t			 work = 0;
 
 	review(srv);
-	while (work < TURN_INSTANCES &&
+	while (work < TURN_ROWS &&
 	    (sub = TAILQ_FIRST(&all->starts)) != NULL) {
 		work += START_COST + start(sub);
-		TAILQ_REMOVE(&all->starts, sub, start_entry);
-		sub->queued = false;
+		if (sub->queue == &all->starts)
+			set_queue(sub, NULL);
 	}
 	if (!TAILQ_EMPTY(&all->starts))
 		schedule_turn(all);
@@ -361,8 +488,7 @@ on_poll(void *arg)
 	/* An election that ends within one poll leaves the streams alone. */
 	all->leaderless = !knows_leader(srv);
 	if (all->leaderless && was_leaderless)
-		topics_end_kind(&all->topics, TOPIC_ROWS, GRPC_UNAVAILABLE,
-		    ERR_NO_LEADER);
+		topics_end_ours(&all->topics, GRPC_UNAVAILABLE, ERR_NO_LEADER);
 	if (all->topics.nsubscribers > 0)
 		ev_timer_set(all->poll, POLL_MS);
 }
@@ -372,7 +498,8 @@ static enum grpc_status
 validate(const struct server *srv, const struct subscribe_request *req,
     struct wbuf *why)
 {
-	const char	*dc = str_or(srv->agent.datacenter, "");
+	const char	*dc = str_or(srv->agent.datacenter, ""), *fault;
+	enum stream_kind kind;
 
 	if (!str_empty(req->datacenter) && strcmp(req->datacenter, dc) != 0) {
 		wb_printf(why, "this server streams only its own datacenter, "
@@ -380,8 +507,7 @@ validate(const struct server *srv, const struct subscribe_request *req,
 		    "on the client", dc);
 		return GRPC_UNIMPLEMENTED;
 	}
-	if (req->topic != TOPIC_HEALTH && req->topic != TOPIC_CONNECT &&
-	    req->topic != TOPIC_ROWS) {
+	if (!kind_of_topic(req->topic, &kind)) {
 		wb_printf(why, "unknown topic %lld", (long long)req->topic);
 		return GRPC_UNKNOWN;
 	}
@@ -389,11 +515,13 @@ validate(const struct server *srv, const struct subscribe_request *req,
 		wb_str(why, "cluster peering is not supported");
 		return GRPC_FAILED_PRECONDITION;
 	}
-	if (req->wildcard || str_empty(req->key)) {
-		wb_str(why, "the request must name a service");
+	if ((fault = kind_name_fault(kind, req->wildcard ? "" : req->key)) !=
+	    NULL) {
+		wb_str(why, fault);
 		return GRPC_INVALID_ARGUMENT;
 	}
-	if (strlen(req->key) > LIMITS_NAME_MAX) {
+	if (kind != STREAM_KEYS && strlen(str_or(req->key, "")) >
+	    LIMITS_NAME_MAX) {
 		wb_printf(why, "the service name is longer than %d bytes",
 		    LIMITS_NAME_MAX);
 		return GRPC_INVALID_ARGUMENT;
@@ -438,6 +566,7 @@ subscription_new(struct server *srv, const uint8_t *p, size_t n,
 	struct subscription	*sub = xcalloc(1, sizeof(*sub));
 
 	sub->srv = srv;
+	sub->deadline_ms = ev_now(srv->ev) + CATCH_UP_MS;
 	subscriber_init(&sub->subscriber, &all->topics, wake, arg);
 	if (!accept_request(sub, p, n))
 		return &sub->subscriber;
@@ -459,9 +588,7 @@ subscription_free(struct subscriber *s)
 	struct subscription	*sub = (struct subscription *)s;
 	struct reader		*r = sub->reader;
 
-	if (sub->queued)
-		TAILQ_REMOVE(&sub->srv->subscriptions->starts, sub,
-		    start_entry);
+	set_queue(sub, NULL);
 	if (r != NULL) {
 		TAILQ_REMOVE(&r->members, sub, reader_entry);
 		if (TAILQ_EMPTY(&r->members))
@@ -502,6 +629,9 @@ subscriptions_init(struct server *srv)
 	topics_set_memory(&all->topics, srv->conf.stream_memory);
 	RB_INIT(&all->readers);
 	TAILQ_INIT(&all->starts);
+	TAILQ_INIT(&all->ahead);
+	all->settled = UINT64_MAX;
+	all->catch_up = ev_timer_new(srv->ev, on_catch_up, all);
 	all->turn = ev_timer_new(srv->ev, on_turn, srv);
 	all->poll = ev_timer_new(srv->ev, on_poll, srv);
 	srv->subscriptions = all;
@@ -510,6 +640,8 @@ subscriptions_init(struct server *srv)
 void
 subscriptions_free(struct server *srv)
 {
+	journal_clear(&srv->subscriptions->topics.journal);
+	ev_timer_free(srv->subscriptions->catch_up);
 	ev_timer_free(srv->subscriptions->turn);
 	ev_timer_free(srv->subscriptions->poll);
 	free(srv->subscriptions);
@@ -525,8 +657,7 @@ subscriptions_topics(const struct server *srv)
 void
 subscriptions_watch(struct server *srv, struct changes *ch)
 {
-	ch->touched = topics_touch;
-	ch->touched_arg = &srv->subscriptions->topics;
+	journal_watch(&srv->subscriptions->topics.journal, srv->store, ch);
 }
 
 /*
@@ -538,7 +669,15 @@ subscriptions_applied(struct server *srv, uint64_t index)
 {
 	struct subscriptions	*all = srv->subscriptions;
 
-	if (!STAILQ_EMPTY(&all->topics.touched)) {
+	/* A replayed entry may have been written under other settings. */
+	if (srv->replica == NULL || !replica_current(srv->replica))
+		all->settled = UINT64_MAX;
+	else if (all->settled == UINT64_MAX ||
+	    all->settings != acl_settings(srv)) {
+		all->settled = index;
+		all->settings = acl_settings(srv);
+	}
+	if (!RB_EMPTY(&all->topics.journal.touched)) {
 		review(srv);
 		topics_publish(&all->topics, srv->store, index);
 	} else if (review_is_due(srv))
@@ -548,6 +687,8 @@ subscriptions_applied(struct server *srv, uint64_t index)
 void
 subscriptions_reset(struct server *srv)
 {
+	srv->subscriptions->settled = UINT64_MAX;
+	journal_clear(&srv->subscriptions->topics.journal);
 	topics_end_all(&srv->subscriptions->topics, GRPC_ABORTED,
 	    STREAM_RESET_TEXT);
 }
@@ -556,6 +697,8 @@ void
 subscriptions_review(struct server *srv)
 {
 	topics_set_memory(&srv->subscriptions->topics, srv->conf.stream_memory);
+	if (srv->subscriptions->settings != acl_settings(srv))
+		srv->subscriptions->settled = UINT64_MAX;
 	srv->subscriptions->review_due = true;
 	schedule_turn(srv->subscriptions);
 }

@@ -1,11 +1,16 @@
 /*
- * Change streams: subscriptions to the instances of a service.  This folder has
- * the server's side of Consul's Subscribe protocol:
+ * Change streams: subscriptions to the rows of a list.  This folder has the
+ * server's side of Consul's Subscribe protocol:
  *
  *	listener.c	connections that rpcd has handed over, and their limits
  *	grpc.c		HTTP/2 and gRPC, without descriptors
  *	subscription.c	requests, tokens, and the hooks for the server
- *	topic.c		snapshots and events, from the store's changes
+ *	kind.c		the kinds of lists, and their rows in the store
+ *	journal.c	the rows that an entry touches, and those that have left
+ *	topic.c		the encoded rows that subscribers share
+ *	start.c		snapshots, resuming and grants
+ *	publish.c	events, from the rows that an entry has touched
+ *	subscriber.c	the end of a stream, and the memory limit
  *	queue.c		what one subscriber has not read yet
  */
 #ifndef CATALOGD_SERVER_STREAM_SUBSCRIPTION_H
