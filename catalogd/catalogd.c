@@ -262,13 +262,10 @@ on_conf_begin(struct child *child, void *arg)
 		origin_read(c->origin, child_setup(child)->sandbox);
 }
 
-/* err starts with an HTTP status, which a log line does not need. */
 static void
 not_registered(const char *kind, const char *name, const char *what,
-    const char *err)
+    const char *why)
 {
-	const char	*why = strlen(err) > 4 ? err + 4 : err;
-
 	name = str_or(name, "?");
 	log_errorx("%s %s: %snot registered: %s", kind, name, what, why);
 	condition_set(CONDITION_DEFINITION_IGNORED, name,
@@ -278,40 +275,41 @@ not_registered(const char *kind, const char *name, const char *what,
 static void
 file_services(struct catalogd *c, uint64_t now)
 {
-	char	 err[512];
-	size_t	 i;
+	struct agent_error	 err;
+	size_t			 i;
 
 	condition_clear(CONDITION_DEFINITION_IGNORED, NULL);
 	for (i = 0; i < c->services.n; i++)
 		if (agent_file_service(c->agent, &c->services.item[i], now,
-		    err, sizeof(err)) == -1)
+		    &err) == -1)
 			not_registered("service", c->services.item[i].name, "",
-			    err);
+			    err.text);
 }
 
 static void
 file_sidecars(struct catalogd *c, uint64_t now)
 {
-	char	 err[1024];
-	size_t	 i;
+	struct agent_error	 err;
+	size_t			 i;
 
 	for (i = 0; i < c->services.n; i++)
 		if (agent_file_sidecar(c->agent, &c->services.item[i], now,
-		    err, sizeof(err)) == -1)
+		    &err) == -1)
 			not_registered("service", c->services.item[i].name,
-			    "sidecar_service is ", err);
+			    "sidecar_service is ", err.text);
 }
 
 static void
 file_checks(struct catalogd *c, uint64_t now)
 {
-	char	 err[512];
-	size_t	 i;
+	struct agent_error	 err;
+	size_t			 i;
 
 	for (i = 0; i < c->checks.n; i++)
-		if (agent_file_check(c->agent, &c->checks.item[i], now, err,
-		    sizeof(err)) == -1)
-			not_registered("check", c->checks.item[i].name, "", err);
+		if (agent_file_check(c->agent, &c->checks.item[i], now,
+		    &err) == -1)
+			not_registered("check", c->checks.item[i].name, "",
+			    err.text);
 }
 
 static void

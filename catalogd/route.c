@@ -650,7 +650,7 @@ on_link_answer(enum call_status status, const char *error,
 
 	if (c->old != NULL && take_old(c, status, error, body, len))
 		return;
-	if (c->acl != NULL && status == CALL_ERROR)
+	if (c->acl != NULL && status == CALL_DENIED)
 		log_refusal(c, error);
 	/* The one whom it answers from within frees it. */
 	c->answered = true;
@@ -749,7 +749,7 @@ deny(struct link_call *c, const struct method *m, const struct acl *acl)
 	char			*text;
 
 	if (!method_needs(m, &resource, &access)) {
-		call_error(c->ipc, c->id, "403 " ERR_PERMISSION_DENIED);
+		call_deny(c->ipc, c->id, ERR_PERMISSION_DENIED);
 		return;
 	}
 	name = resource == ACL_AGENT ? r->node : "";
@@ -757,7 +757,7 @@ deny(struct link_call *c, const struct method *m, const struct acl *acl)
 	/* The caller may not be allowed to know the node's name. */
 	text = err_denial_new(acl_accessor(acl), acl_resource_names[resource],
 	    acl_access_names[access], NULL);
-	call_error(c->ipc, c->id, "403 %s", text);
+	call_deny(c->ipc, c->id, text);
 	free(text);
 }
 
@@ -791,7 +791,7 @@ judge(struct link_call *c, const struct method *m,
 		deny(c, m, *acl);
 		acl_drop(*acl);
 	} else
-		call_error(c->ipc, c->id, "403 %s", why);
+		call_deny(c->ipc, c->id, why);
 	link_call_free(c);
 	return false;
 }

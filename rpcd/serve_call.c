@@ -282,9 +282,6 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		else
 			serve_call_answer(sc, NULL, body, len);
 		break;
-	case CALL_ERROR:
-		serve_call_answer(sc, str_or(error, "unknown error"), NULL, 0);
-		break;
 	case CALL_BUSY:
 		/* The call has run, so only a read may be retried. */
 		serve_call_answer(sc, sc->method->read ? ERR_OVERLOADED :
@@ -295,6 +292,9 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		/* The outcome is unknown; callers take EOF to mean that. */
 		serve_call_close(sc);
 		break;
+	default:
+		/* The protocol has no codes. */
+		serve_call_answer(sc, str_or(error, "unknown error"), NULL, 0);
 	}
 }
 

@@ -257,12 +257,10 @@ shown(const struct request *r, const char *error)
 void
 reply_failure(struct request *r, enum call_status status, const char *error)
 {
-	unsigned	code;
-
+	error = str_or(error, "");
 	switch (status) {
 	case CALL_OK:
 	case CALL_ERROR:
-		error = str_or(error, "");
 		if (err_is_acl_bootstrapped(error))
 			reply_text(r, 403, ERR_PERMISSION_DENIED ": %s", error);
 		else if (err_is_ca_state_read_only(error))
@@ -274,13 +272,6 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 			reply_text(r, 500, "this operation requires disco 0.5 "
 			    "or later on all servers; upgrade them (%s)",
 			    error);
-		/* Errors of our own methods begin with the status. */
-		else if (error[0] >= '4' && error[0] <= '5' && strlen(error) > 4 &&
-		    error[3] == ' ' && (code = (unsigned)atoi(error)) >= 400 &&
-		    code < 600)
-			reply_text(r, code, "%.*s%s", shown(r, error + 4),
-			    error + 4,
-			    code == 403 ? str_or(r->advice, "") : "");
 		else
 			reply_text(r, status_of(error), "%.*s",
 			    shown(r, error), error);
@@ -297,6 +288,10 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 		reply_text(r, 500, ERR_CALL_PREFIX "too many calls at "
 		    "once");
 		return;
+	default:
+		reply_text(r, call_status_http(status), "%.*s%s",
+		    shown(r, error), error,
+		    status == CALL_DENIED ? str_or(r->advice, "") : "");
 	}
 }
 

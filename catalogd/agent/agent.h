@@ -261,44 +261,44 @@ void agent_remember(struct agent *, const char *id, const char *status,
 void agent_remember_end(struct agent *);
 /* Both take what they point to.  -1 and err: not restored. */
 int agent_restore_service(struct agent *, struct node_service *,
-    const char *token, char *err, size_t errlen);
+    const char *token, struct agent_error *err);
 /* left_ms: of a maintenance mode that ends by itself; 0: it does not. */
 int agent_restore_check(struct agent *, struct health_check *,
     struct check_def *, const char *token, uint64_t left_ms, uint64_t now,
-    char *err, size_t errlen);
+    struct agent_error *err);
 
 /* Definitions in files: what is not named between begin and end goes. */
 void agent_files_begin(struct agent *);
 int agent_file_service(struct agent *, const struct service_def *,
-    uint64_t now, char *err, size_t errlen);
+    uint64_t now, struct agent_error *err);
 /*
  * Registers the definition's sidecar_service, if it has one.  Call it after all
  * services have been added, so that the sidecar takes none of their ports.
  */
 int agent_file_sidecar(struct agent *, const struct service_def *,
-    uint64_t now, char *err, size_t errlen);
+    uint64_t now, struct agent_error *err);
 int agent_file_check(struct agent *, const struct check_def *, uint64_t now,
-    char *err, size_t errlen);
+    struct agent_error *err);
 void agent_files_end(struct agent *, uint64_t now);
 /* Updates file_ports, and returns true if they have changed. */
 bool agent_record_ports(struct agent *);
 
 /*
- * The API.  0, or -1 with "CODE text" in err.  acl: what the caller may do.
+ * The API.  0, or -1 with err set.  acl: what the caller may do.
  * While `staging` is set, all but agent_update_check() change nothing.  They
  * validate the request and report its files to the stage_* callbacks.
  */
 int agent_register_service(struct agent *, const struct agent_register *,
-    const struct acl *acl, uint64_t now, char *err, size_t errlen);
+    const struct acl *acl, uint64_t now, struct agent_error *err);
 int agent_register_check(struct agent *, const struct check_def *,
-    const struct acl *acl, uint64_t now, char *err, size_t errlen);
+    const struct acl *acl, uint64_t now, struct agent_error *err);
 void agent_deregister_service(struct agent *, const char *id, uint64_t now);
 void agent_deregister_check(struct agent *, const char *id, uint64_t now);
 int agent_update_check(struct agent *, const struct agent_update *,
-    uint64_t now, char *err, size_t errlen);
+    uint64_t now, struct agent_error *err);
 /* token: whose owner it is; "" or NULL: the service's, or the agent's. */
 int agent_maintenance(struct agent *, const struct agent_maintenance *,
-    const char *token, uint64_t now, char *err, size_t errlen);
+    const char *token, uint64_t now, struct agent_error *err);
 
 /* What checkd found; an unknown id is ignored (it was just removed). */
 void agent_result(struct agent *, const struct msg_result *, uint64_t now);

@@ -39,7 +39,7 @@ answer_empty(struct api_request *r)
 void
 api_error(struct api_request *r)
 {
-	r->fn(CALL_ERROR, r->err, NULL, 0, r->arg);
+	r->fn(r->err.status, r->err.text, NULL, 0, r->arg);
 }
 
 /* ---- reading ---- */
@@ -227,11 +227,10 @@ service_answer(struct api_request *r, const struct agent_id *id)
 	char			*hash;
 
 	if ((s = agent_service_find(r->api->agent, id->id)) == NULL)
-		return def_error(r->err, sizeof(r->err), 404,
+		return def_error(&r->err, CALL_NOT_FOUND,
 		    "unknown service ID: %s", str_or(id->id, ""));
 	if (!may_read_service(r->acl, s))
-		return def_error(r->err, sizeof(r->err), 403,
-		    ERR_PERMISSION_DENIED);
+		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
 	show_service(&s->svc, &out);
 	hash = hash_text(r->api->agent, &out);
 	if (!str_empty(id->hash) && strcmp(id->hash, hash) == 0) {
@@ -401,8 +400,8 @@ register_service(struct api_request *r)
 	struct agent_register	*q = r->body;
 
 	keep_token(r, &q->service.token);
-	return agent_register_service(r->api->agent, q, r->acl, r->now, r->err,
-	    sizeof(r->err));
+	return agent_register_service(r->api->agent, q, r->acl, r->now,
+	    &r->err);
 }
 
 static int
@@ -411,8 +410,7 @@ register_check(struct api_request *r)
 	struct check_def	*q = r->body;
 
 	keep_token(r, &q->token);
-	return agent_register_check(r->api->agent, q, r->acl, r->now, r->err,
-	    sizeof(r->err));
+	return agent_register_check(r->api->agent, q, r->acl, r->now, &r->err);
 }
 
 static int
@@ -420,8 +418,7 @@ deregister_service(struct api_request *r)
 {
 	const struct agent_id	*q = r->body;
 
-	if (judge_service_change(r->api->agent, r->acl, q->id, r->err,
-	    sizeof(r->err)) == -1)
+	if (judge_service_change(r->api->agent, r->acl, q->id, &r->err) == -1)
 		return -1;
 	agent_deregister_service(r->api->agent, str_or(q->id, ""), r->now);
 	return 0;
@@ -432,8 +429,7 @@ deregister_check(struct api_request *r)
 {
 	const struct agent_id	*q = r->body;
 
-	if (judge_check_change(r->api->agent, r->acl, q->id, r->err,
-	    sizeof(r->err)) == -1)
+	if (judge_check_change(r->api->agent, r->acl, q->id, &r->err) == -1)
 		return -1;
 	agent_deregister_check(r->api->agent, str_or(q->id, ""), r->now);
 	return 0;
@@ -446,10 +442,10 @@ on_agent_update_check(struct api_request *r)
 
 	/* What is no status is an error whoever says it. */
 	if (check_status_valid(q->status) && judge_check_change(r->api->agent,
-	    r->acl, q->id, r->err, sizeof(r->err)) == -1)
+	    r->acl, q->id, &r->err) == -1)
 		return -1;
 	return api_answer_when_synced(r, agent_update_check(r->api->agent, q,
-	    r->now, r->err, sizeof(r->err)));
+	    r->now, &r->err));
 }
 
 static int
@@ -462,12 +458,11 @@ set_maintenance(struct api_request *r)
 
 	if (str_empty(q->service_id) && !acl_allows(r->acl, ACL_NODE,
 	    MAY_WRITE, a->conf.node_name))
-		return def_error(r->err, sizeof(r->err), 403,
-		    ERR_PERMISSION_DENIED);
+		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
 	if (!str_empty(q->service_id) && judge_service_change(a, r->acl,
-	    q->service_id, r->err, sizeof(r->err)) == -1)
+	    q->service_id, &r->err) == -1)
 		return -1;
-	return agent_maintenance(a, q, token, r->now, r->err, sizeof(r->err));
+	return agent_maintenance(a, q, token, r->now, &r->err);
 }
 
 int
@@ -484,7 +479,7 @@ on_agent_authorize(struct api_request *r)
 		free(out.decided.item);		/* the strings are q's */
 		return 0;
 	}
-	(void)def_error(r->err, sizeof(r->err), 400, "Bad request: %s", why);
+	(void)def_error(&r->err, CALL_INVALID, "Bad request: %s", why);
 	free(why);
 	return -1;
 }
@@ -499,10 +494,9 @@ set_token(struct api_request *r)
 	int				 which = tokens_find(name);
 
 	if (!a->cat.acl.enabled || a->tokens == NULL)
-		return def_error(r->err, sizeof(r->err), 401,
-		    ERR_ACL_DISABLED);
+		return def_error(&r->err, CALL_NO_ACLS, ERR_ACL_DISABLED);
 	if (which == -1)
-		return def_error(r->err, sizeof(r->err), 404,
+		return def_error(&r->err, CALL_NOT_FOUND,
 		    "Token \"%s\" is unknown", name);
 	if (a->staging) {
 		text = tokens_file_with(a->tokens, (enum own_token)which,
@@ -660,7 +654,7 @@ handle(struct api_request *r, const struct handler *h, const uint8_t *p,
 		if (r->body != NULL)	/* api_change() can take it */
 			schema_clear(h->request, r->body);
 	} else
-		rc = def_error(r->err, sizeof(r->err), 400,
+		rc = def_error(&r->err, CALL_INVALID,
 		    "Request decode failed: %s", why);
 	free(r->body);
 	return rc;
@@ -690,12 +684,12 @@ agent_api_call(struct agent_api *api, const char *method, const uint8_t *p,
 	bool			 done;
 
 	m = method_admit(method, p, len, METHOD_FROM_HTTP | METHOD_FROM_OWN,
-	    r.err, sizeof(r.err));
+	    r.err.text, sizeof(r.err.text));
+	r.err.status = CALL_ERROR;
 	if (caller->acl == NULL)
-		(void)def_error(r.err, sizeof(r.err), 403,
-		    ERR_PERMISSION_DENIED);
+		(void)def_error(&r.err, CALL_DENIED, ERR_PERMISSION_DENIED);
 	else if (m != NULL && m->by != METHOD_BY_AGENT)
-		(void)snprintf(r.err, sizeof(r.err),
+		(void)snprintf(r.err.text, sizeof(r.err.text),
 		    "%s is not an agent method", m->name);
 	else if (m != NULL) {
 		api->agent->by = m->read ? NULL : who_asks(caller);
@@ -726,7 +720,7 @@ finish(struct agent_wait *w, uint64_t now)
 		return false;
 	if (found == RIGHTS_REFUSED) {
 		api_resume(w, now, &r);
-		(void)def_error(r.err, sizeof(r.err), 403, "%s", why);
+		(void)def_error(&r.err, CALL_DENIED, "%s", why);
 		api_error(&r);
 		return true;
 	}

@@ -12,7 +12,6 @@
 #include "common/base/duration.h"
 #include "common/types/connect.h"
 
-#define API_ERR_MAX	2048	/* a filter may be in it */
 #define API_WAIT_MAX_NS	(600 * NS_PER_S)
 
 /*
@@ -88,7 +87,7 @@ struct api_request {
 	call_fn			*fn;
 	void			*arg;
 	struct agent_wait	*wait;	/* it is answered later */
-	char			 err[API_ERR_MAX];
+	struct agent_error	 err;
 };
 
 void api_answer(struct api_request *, struct schema *, const void *obj);

@@ -30,7 +30,7 @@ struct agent_change {
 static int
 fail_to_store(struct api_request *r, const struct api_change *kind, int error)
 {
-	return def_error(r->err, sizeof(r->err), 500, "%s%s", kind->failure,
+	return def_error(&r->err, CALL_FAILED, "%s%s", kind->failure,
 	    writer_strerror(error));
 }
 

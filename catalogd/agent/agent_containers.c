@@ -95,7 +95,7 @@ static void
 unpark(struct agent *a, struct parked *p, uint64_t now)
 {
 	uint64_t	 left_ms = p->until > now ? p->until - now : 1;
-	char		 err[256];
+	struct agent_error err;
 
 	/* The API has registered it again meanwhile. */
 	if (agent_check_find(a, p->chk.check_id) != NULL)
@@ -103,9 +103,9 @@ unpark(struct agent *a, struct parked *p, uint64_t now)
 	if (agent_service_find(a, p->chk.service_id) == NULL)
 		a->ops.drop_check(p->chk.check_id, a->ops.arg);
 	else if (agent_restore_check(a, &p->chk, &p->def, p->token,
-	    p->until == 0 ? 0 : left_ms, now, err, sizeof(err)) == -1)
+	    p->until == 0 ? 0 : left_ms, now, &err) == -1)
 		agent_say(a, true, "a check of a container is not restored: %s",
-		    err);
+		    err.text);
 }
 
 /* ---- one service ---- */

@@ -7,23 +7,21 @@
 #include "catalogd/agent/agent_defs.h"
 
 int
-def_error(char *err, size_t errlen, int code, const char *fmt, ...)
+def_error(struct agent_error *err, enum call_status status, const char *fmt,
+    ...)
 {
 	va_list	 ap;
-	int	 n;
 
-	n = snprintf(err, errlen, "%d ", code);
-	if (n < 0 || (size_t)n >= errlen)
-		return -1;
+	err->status = status;
 	va_start(ap, fmt);
 	/* A text that is too long is cut: it is for a person to read. */
-	(void)vsnprintf(err + n, errlen - (size_t)n, fmt, ap);
+	(void)vsnprintf(err->text, sizeof(err->text), fmt, ap);
 	va_end(ap);
 	return -1;
 }
 
 int
-def_fault_error(char *err, size_t errlen, const struct def_fault *f)
+def_fault_error(struct agent_error *err, const struct def_fault *f)
 {
 	static const char *const	 what[DEF_RULES] = {
 		[DEF_WEIGHTS] = "Invalid Weights: ",
@@ -32,6 +30,7 @@ def_fault_error(char *err, size_t errlen, const struct def_fault *f)
 		[DEF_CHECK] = "Invalid check: ",
 	};
 
-	return def_error(err, errlen, f->rule == DEF_SCRIPTS ? 500 : 400,
-	    "%s%s", what[f->rule] != NULL ? what[f->rule] : "", f->why);
+	return def_error(err, f->rule == DEF_SCRIPTS ? CALL_FAILED :
+	    CALL_INVALID, "%s%s", what[f->rule] != NULL ? what[f->rule] : "",
+	    f->why);
 }

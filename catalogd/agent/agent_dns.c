@@ -10,7 +10,7 @@
 static int
 no_verdict(struct api_request *r)
 {
-	return def_error(r->err, sizeof(r->err), 503,
+	return def_error(&r->err, CALL_UNAVAILABLE,
 	    "dnsd does not respond; run \"discoctl status\"");
 }
 
@@ -52,7 +52,7 @@ on_agent_dns_name(struct api_request *r)
 	struct agent_api	*api = r->api;
 
 	if (!is_valid(r->body))
-		return def_error(r->err, sizeof(r->err), 400, "Specify exactly "
+		return def_error(&r->err, CALL_INVALID, "Specify exactly "
 		    "one of ?name=, ?service= and ?node=, with at most %d "
 		    "bytes", DNS_REQUEST_NAME_MAX);
 	if (api->ops.ask_dns == NULL ||

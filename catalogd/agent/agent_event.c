@@ -80,11 +80,10 @@ on_agent_event_fire(struct api_request *r)
 	struct agent_event_fire	*q = r->body;
 
 	str_set(&q->event.id, NULL);	/* it gets one of ours */
-	if (user_event_check(&q->event, r->err, sizeof(r->err)) == -1)
+	if (user_event_check(&q->event, &r->err) == -1)
 		return -1;
 	if (!acl_allows(r->acl, ACL_EVENT, MAY_WRITE, q->event.name))
-		return def_error(r->err, sizeof(r->err), 403,
-		    ERR_PERMISSION_DENIED);
+		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
 	fire(r, q);
 	return 0;
 }

@@ -577,17 +577,16 @@ static void
 load_service(struct agent *a, const struct text *t, const struct clocks *k)
 {
 	struct persisted_service	 p;
-	char				 err[256];
+	struct agent_error		 err;
 
 	(void)k;
-	if (persist_decode_service(t->text, t->len, &p, err,
-	    sizeof(err)) == -1) {
-		log_warnx("service %s: not restored: %s", t->name, err);
+	if (persist_decode_service(t->text, t->len, &p, err.text,
+	    sizeof(err.text)) == -1) {
+		log_warnx("service %s: not restored: %s", t->name, err.text);
 		return;
 	}
-	if (agent_restore_service(a, &p.service, p.token, err,
-	    sizeof(err)) == -1)
-		log_warnx("service %s: not restored: %s", t->name, err);
+	if (agent_restore_service(a, &p.service, p.token, &err) == -1)
+		log_warnx("service %s: not restored: %s", t->name, err.text);
 	memset(&p.service, 0, sizeof(p.service));
 	schema_clear(&persisted_service_schema, &p);
 }
@@ -598,12 +597,12 @@ load_check(struct agent *a, const struct text *t, const struct clocks *k)
 	struct persisted_check	 p;
 	struct check_def	 none;
 	uint64_t		 left_ms = 0;
-	char			 err[256];
+	struct agent_error	 err;
 
 	memset(&none, 0, sizeof(none));
-	if (persist_decode_check(t->text, t->len, &p, err,
-	    sizeof(err)) == -1) {
-		log_warnx("check %s: not restored: %s", t->name, err);
+	if (persist_decode_check(t->text, t->len, &p, err.text,
+	    sizeof(err.text)) == -1) {
+		log_warnx("check %s: not restored: %s", t->name, err.text);
 		return;
 	}
 	/* One that ended meanwhile ends right away, and so leaves no file. */
@@ -612,8 +611,8 @@ load_check(struct agent *a, const struct text *t, const struct clocks *k)
 	if (p.until > k->wall_s && p.until - k->wall_s < LEFT_MAX_S)
 		left_ms = (uint64_t)(p.until - k->wall_s) * 1000;
 	if (agent_restore_check(a, &p.check, p.chk_type != NULL ? p.chk_type :
-	    &none, p.token, left_ms, k->now_ms, err, sizeof(err)) == -1)
-		log_warnx("check %s: not restored: %s", t->name, err);
+	    &none, p.token, left_ms, k->now_ms, &err) == -1)
+		log_warnx("check %s: not restored: %s", t->name, err.text);
 	schema_clear(&persisted_check_schema, &p);
 }
 

@@ -17,15 +17,15 @@
 /* service empty: it is the node's. */
 static int
 may_write(const struct agent *a, const struct acl *acl, const char *service,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
 	const char	*node = str_or(a->conf.node_name, "");
 
 	if (str_empty(service))
 		return acl_allows(acl, ACL_NODE, MAY_WRITE, node) ? 0 :
-		    def_error(err, errlen, 403, NO_RIGHT, "node", node);
+		    def_error(err, CALL_DENIED, NO_RIGHT, "node", node);
 	return acl_allows(acl, ACL_SERVICE, MAY_WRITE, service) ? 0 :
-	    def_error(err, errlen, 403, NO_RIGHT, "service", service);
+	    def_error(err, CALL_DENIED, NO_RIGHT, "service", service);
 }
 
 /*
@@ -47,31 +47,31 @@ may_replace_service(struct agent *a, const struct acl *acl, const char *id)
 
 int
 judge_service(struct agent *a, const struct acl *acl,
-    const struct node_service *svc, char *err, size_t errlen)
+    const struct node_service *svc, struct agent_error *err)
 {
 	const char	*of = svc->proxy.destination_service_name;
 	size_t		 max = quota_scaled(QUOTA_NODE_SERVICES,
 			    a->cat.quota_multiplier);
 
-	if (may_write(a, acl, svc->service, err, errlen) == -1)
+	if (may_write(a, acl, svc->service, err) == -1)
 		return -1;
 	if (!may_replace_service(a, acl, str_or(svc->id, "")))
-		return def_error(err, errlen, 403, NO_RIGHT, "service",
+		return def_error(err, CALL_DENIED, NO_RIGHT, "service",
 		    svc->service);
 	if (a->nservices >= max && !acl_is_manager(acl) &&
 	    agent_service_find(a, svc->id) == NULL)
-		return def_error(err, errlen, 400, NO_ROOM, "services", max);
+		return def_error(err, CALL_INVALID, NO_ROOM, "services", max);
 	/* Who asks for that service may be given its proxy. */
 	if (strcmp(str_or(svc->kind, ""), "connect-proxy") == 0 &&
 	    !acl_allows(acl, ACL_SERVICE, MAY_WRITE, str_or(of, "")))
-		return def_error(err, errlen, 403, NO_RIGHT, "service",
+		return def_error(err, CALL_DENIED, NO_RIGHT, "service",
 		    str_or(of, ""));
 	return 0;
 }
 
 int
 judge_check_id(struct agent *a, const struct acl *acl, const char *id,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
 	struct local_check	*c = NULL;
 	struct local_service	*s;
@@ -82,61 +82,59 @@ judge_check_id(struct agent *a, const struct acl *acl, const char *id,
 	if (acl_is_manager(acl) || id == NULL)
 		return 0;
 	if (a->nchecks >= max && agent_check_find(a, id) == NULL)
-		return def_error(err, errlen, 400, NO_ROOM, "checks", max);
+		return def_error(err, CALL_INVALID, NO_ROOM, "checks", max);
 	/* As for services, case is ignored, and the leader has an entry. */
 	while ((c = agent_check_spelled(a, id, c)) != NULL)
 		if (!c->deleted &&
-		    may_write(a, acl, c->chk.service_name, err, errlen) == -1)
+		    may_write(a, acl, c->chk.service_name, err) == -1)
 			return -1;
 	if ((owner = check_id_reserved_for(id)) == NULL)
 		return 0;
 	s = agent_service_find(a, owner);
-	return may_write(a, acl, s == NULL ? NULL : s->svc.service, err,
-	    errlen);
+	return may_write(a, acl, s == NULL ? NULL : s->svc.service, err);
 }
 
 int
 judge_check(struct agent *a, const struct acl *acl, const char *id,
-    const char *service_id, char *err, size_t errlen)
+    const char *service_id, struct agent_error *err)
 {
 	struct local_service	*s = agent_service_find(a, service_id);
 
-	if (may_write(a, acl, s == NULL ? NULL : s->svc.service, err,
-	    errlen) == -1)
+	if (may_write(a, acl, s == NULL ? NULL : s->svc.service, err) == -1)
 		return -1;
-	return judge_check_id(a, acl, id, err, errlen);
+	return judge_check_id(a, acl, id, err);
 }
 
 /* Older versions of Consul reject an unknown ID here only if ACLs are on. */
 int
 judge_service_change(struct agent *a, const struct acl *acl, const char *id,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
 	struct local_service	*s = agent_service_find(a, id);
 
 	if (s != NULL)
-		return may_write(a, acl, s->svc.service, err, errlen);
+		return may_write(a, acl, s->svc.service, err);
 	if (consul_version_has(a->conf.version, CONSUL_UNKNOWN_ID_404))
-		return def_error(err, errlen, 404, ERR_UNKNOWN_SERVICE
+		return def_error(err, CALL_NOT_FOUND, ERR_UNKNOWN_SERVICE
 		    " ID \"%s\"; use the service's ID, not its name",
 		    str_or(id, ""));
-	return !a->cat.acl.enabled ? 0 : def_error(err, errlen, 500,
+	return !a->cat.acl.enabled ? 0 : def_error(err, CALL_FAILED,
 	    ERR_UNKNOWN_SERVICE " {\"%s\" {}}", str_or(id, ""));
 }
 
 int
 judge_check_change(struct agent *a, const struct acl *acl, const char *id,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
 	struct local_check	*c = agent_check_find(a, id);
 
 	if (c != NULL)
-		return may_write(a, acl, c->chk.service_name, err, errlen);
+		return may_write(a, acl, c->chk.service_name, err);
 	if (consul_version_has(a->conf.version, CONSUL_UNKNOWN_ID_404))
-		return def_error(err, errlen, 404, ERR_UNKNOWN_CHECK
+		return def_error(err, CALL_NOT_FOUND, ERR_UNKNOWN_CHECK
 		    " ID \"%s\"; use the check's ID, not its name",
 		    str_or(id, ""));
-	return !a->cat.acl.enabled ? 0 : def_error(err, errlen, 500,
+	return !a->cat.acl.enabled ? 0 : def_error(err, CALL_FAILED,
 	    ERR_UNKNOWN_CHECK " \"%s\"", str_or(id, ""));
 }
 

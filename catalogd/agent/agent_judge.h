@@ -9,21 +9,21 @@
 #include "catalogd/agent/agent.h"
 #include "common/acl/acl.h"
 
-/* 0, or -1 with "CODE text" in err. */
+/* 0, or -1 with err set. */
 
 /* To register: what has that id already is replaced, so its name counts too. */
 int judge_service(struct agent *, const struct acl *,
-    const struct node_service *, char *err, size_t errlen);
+    const struct node_service *, struct agent_error *err);
 int judge_check(struct agent *, const struct acl *, const char *id,
-    const char *service_id, char *err, size_t errlen);
+    const char *service_id, struct agent_error *err);
 /* That id alone: for a check that comes with its service. */
 int judge_check_id(struct agent *, const struct acl *, const char *id,
-    char *err, size_t errlen);
+    struct agent_error *err);
 /* To change or deregister what is there. */
 int judge_service_change(struct agent *, const struct acl *, const char *id,
-    char *err, size_t errlen);
+    struct agent_error *err);
 int judge_check_change(struct agent *, const struct acl *, const char *id,
-    char *err, size_t errlen);
+    struct agent_error *err);
 
 bool may_read_service(const struct acl *, const struct local_service *);
 bool may_read_check(const struct agent *, const struct acl *,

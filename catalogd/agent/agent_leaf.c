@@ -310,7 +310,7 @@ leaf_answer(struct agent_wait *w, uint64_t now)
 		api_answer(&r, &issued_cert_schema, &l->issued);
 		return;
 	}
-	(void)def_error(r.err, sizeof(r.err), 403, ERR_PERMISSION_DENIED);
+	(void)def_error(&r.err, CALL_DENIED, ERR_PERMISSION_DENIED);
 	api_error(&r);
 }
 
@@ -324,11 +324,10 @@ on_agent_leaf(struct api_request *r)
 	int64_t				 ns = API_WAIT_MAX_NS;
 
 	if (str_empty(q->service))
-		return def_error(r->err, sizeof(r->err), 500,
+		return def_error(&r->err, CALL_FAILED,
 		    "URI must be either service or agent");
 	if (!acl_allows(r->acl, ACL_SERVICE, MAY_WRITE, q->service))
-		return def_error(r->err, sizeof(r->err), 403,
-		    ERR_PERMISSION_DENIED);
+		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
 	l = leaf_find(r->api, q->service, secret);
 	leaf_check_clock(r->api, l, r->now);
 	if (l != NULL && r->now < l->renew_ms &&

@@ -219,8 +219,7 @@ struct verdict {
 	struct agent		*agent;
 	enum def_place		 place;
 	const char		*kind, *name;	/* "service", its name */
-	char			*err;
-	size_t			 errlen;
+	struct agent_error	*err;
 	bool			 refused;
 };
 
@@ -236,7 +235,7 @@ on_fault(const struct def_fault *f, void *arg)
 	if (!f->refused || v->refused)
 		return;
 	v->refused = true;
-	(void)def_fault_error(v->err, v->errlen, f);
+	(void)def_fault_error(v->err, f);
 }
 
 static bool
@@ -248,10 +247,10 @@ scripts_allowed(const struct agent *a, enum def_place place)
 
 static int
 service_judge(struct agent *a, const struct service_def *d,
-    enum def_place place, char *err, size_t errlen)
+    enum def_place place, struct agent_error *err)
 {
 	struct verdict	 v = { a, place, "service", str_or(d->name, ""), err,
-			    errlen, false };
+			    false };
 
 	service_def_judge(d, place, scripts_allowed(a, place), on_fault, &v);
 	return v.refused ? -1 : 0;
@@ -259,10 +258,10 @@ service_judge(struct agent *a, const struct service_def *d,
 
 static int
 check_judge(struct agent *a, const struct check_def *d, enum def_place place,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
 	struct verdict	 v = { a, place, "check", str_or(d->name, ""), err,
-			    errlen, false };
+			    false };
 
 	check_def_judge(d, place, scripts_allowed(a, place), on_fault, &v);
 	return v.refused ? -1 : 0;
@@ -270,15 +269,15 @@ check_judge(struct agent *a, const struct check_def *d, enum def_place place,
 
 /* On another service, such a check would block that one's maintenance mode. */
 static int
-validate_maintenance_id(const char *id, const char *service_id, char *err,
-    size_t errlen)
+validate_maintenance_id(const char *id, const char *service_id,
+    struct agent_error *err)
 {
 	size_t	 n = strlen(SERVICE_MAINTENANCE);
 
 	if (strncasecmp(id, SERVICE_MAINTENANCE, n) != 0 ||
 	    strcmp(id + n, str_or(service_id, "")) == 0)
 		return 0;
-	return def_error(err, errlen, 400, "the check ID \"%s\" is reserved "
+	return def_error(err, CALL_INVALID, "the check ID \"%s\" is reserved "
 	    "for the maintenance mode of the service \"%s\"", id, id + n);
 }
 
@@ -373,20 +372,20 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 static int
 judge_all(struct agent *a, const struct acl *acl,
     const struct node_service *svc, const struct check_def **defs, size_t n,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
 	struct health_check	 chk;
 	size_t			 i;
 	int			 rc;
 
-	rc = judge_service(a, acl, svc, err, errlen);
+	rc = judge_service(a, acl, svc, err);
 	for (i = 0; i < n && rc == 0; i++) {
 		memset(&chk, 0, sizeof(chk));
 		service_check_resolve(svc, defs[i], i, n, &chk);
-		rc = judge_check_id(a, acl, chk.check_id, err, errlen);
+		rc = judge_check_id(a, acl, chk.check_id, err);
 		if (rc == 0)
-			rc = validate_maintenance_id(chk.check_id, svc->id, err,
-			    errlen);
+			rc = validate_maintenance_id(chk.check_id, svc->id,
+			    err);
 		schema_clear(&health_check_schema, &chk);
 	}
 	return rc;
@@ -462,19 +461,19 @@ agent_replace_files_token(struct agent *a, const char *secret)
 /* acl: the caller's; NULL: a file's definition, which nobody judges. */
 static int
 service_def_admit(struct agent *a, const struct service_def *d,
-    const struct acl *acl, char *err, size_t errlen)
+    const struct acl *acl, struct agent_error *err)
 {
 	const struct check_def	**defs;
 	struct node_service	  svc;
 	size_t			  ndefs;
 	int			  rc;
 
-	rc = service_judge(a, d, acl == NULL ? DEF_FILE : DEF_API, err, errlen);
+	rc = service_judge(a, d, acl == NULL ? DEF_FILE : DEF_API, err);
 	if (rc == -1 || acl == NULL)
 		return rc;
 	ndefs = service_def_checks(d, &defs);
 	service_def_resolve(d, &svc);
-	rc = judge_all(a, acl, &svc, defs, ndefs, err, errlen);
+	rc = judge_all(a, acl, &svc, defs, ndefs, err);
 	schema_clear(&node_service_schema, &svc);
 	free(defs);
 	return rc;
@@ -586,9 +585,9 @@ agent_files_begin(struct agent *a)
 
 int
 agent_file_service(struct agent *a, const struct service_def *d, uint64_t now,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
-	if (service_def_admit(a, d, NULL, err, errlen) == -1)
+	if (service_def_admit(a, d, NULL, err) == -1)
 		return -1;
 	service_def_add(a, d, AGENT_FILE, 0, now);
 	return 0;
@@ -596,19 +595,19 @@ agent_file_service(struct agent *a, const struct service_def *d, uint64_t now,
 
 int
 agent_file_sidecar(struct agent *a, const struct service_def *d, uint64_t now,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
 	struct service_def	 sidecar;
 	struct local_service	*s;
 	int			 rc;
 
-	if ((rc = agent_sidecar_def(a, d, &sidecar, err, errlen)) != 1)
+	if ((rc = agent_sidecar_def(a, d, &sidecar, err)) != 1)
 		return rc;
 	s = agent_service_find(a, sidecar.id);
 	if (s != NULL && s->source == AGENT_FILE && s->seen && !s->svc.sidecar)
-		rc = def_error(err, errlen, 400, "a file defines another "
+		rc = def_error(err, CALL_INVALID, "a file defines another "
 		    "service with the ID %s; remove one of them", sidecar.id);
-	else if ((rc = service_def_admit(a, &sidecar, NULL, err, errlen)) == 0)
+	else if ((rc = service_def_admit(a, &sidecar, NULL, err)) == 0)
 		service_def_add(a, &sidecar, AGENT_FILE, ADD_SIDECAR, now);
 	schema_clear(&service_def_schema, &sidecar);
 	return rc;
@@ -617,7 +616,7 @@ agent_file_sidecar(struct agent *a, const struct service_def *d, uint64_t now,
 /* A check by itself, from a file or the API.  acl as above. */
 static int
 check_def_add(struct agent *a, const struct check_def *d,
-    const struct acl *acl, uint64_t now, char *err, size_t errlen)
+    const struct acl *acl, uint64_t now, struct agent_error *err)
 {
 	enum agent_source	 source = acl == NULL ? AGENT_FILE :
 				    AGENT_REMOTE;
@@ -628,16 +627,16 @@ check_def_add(struct agent *a, const struct check_def *d,
 	struct add		 n;
 
 	if (check_judge(a, d, source == AGENT_FILE ? DEF_FILE : DEF_API,
-	    err, errlen) == -1 || (acl != NULL &&
-	    judge_check(a, acl, id, d->service_id, err, errlen) == -1))
+	    err) == -1 || (acl != NULL &&
+	    judge_check(a, acl, id, d->service_id, err) == -1))
 		return -1;
 	if (acl != NULL &&
-	    validate_maintenance_id(id, d->service_id, err, errlen) == -1)
+	    validate_maintenance_id(id, d->service_id, err) == -1)
 		return -1;
 	if (!str_empty(d->service_id) &&
 	    (s = agent_service_find(a, d->service_id)) == NULL)
-		return def_error(err, errlen, consul_version_has(
-		    a->conf.version, CONSUL_UNKNOWN_ID_404) ? 404 : 500,
+		return def_error(err, consul_version_has(a->conf.version,
+		    CONSUL_UNKNOWN_ID_404) ? CALL_NOT_FOUND : CALL_FAILED,
 		    "ServiceID \"%s\" does not exist", d->service_id);
 	memset(&n, 0, sizeof(n));
 	schema_copy(&check_def_schema, &n.def, d);
@@ -664,9 +663,9 @@ check_def_add(struct agent *a, const struct check_def *d,
 
 int
 agent_file_check(struct agent *a, const struct check_def *d, uint64_t now,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
-	return check_def_add(a, d, NULL, now, err, errlen);
+	return check_def_add(a, d, NULL, now, err);
 }
 
 void
@@ -701,9 +700,9 @@ maintenance_until(struct agent *a, struct local_check *c, uint64_t until)
 
 int
 agent_restore_service(struct agent *a, struct node_service *svc,
-    const char *token, char *err, size_t errlen)
+    const char *token, struct agent_error *err)
 {
-	struct verdict	 v = { a, DEF_DISK, "service", "", err, errlen, false };
+	struct verdict	 v = { a, DEF_DISK, "service", "", err, false };
 
 	node_service_judge(svc, DEF_DISK, on_fault, &v);
 	if (v.refused) {
@@ -724,7 +723,7 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 int
 agent_restore_check(struct agent *a, struct health_check *chk,
     struct check_def *def, const char *token, uint64_t left_ms, uint64_t now,
-    char *err, size_t errlen)
+    struct agent_error *err)
 {
 	struct local_service	*s;
 	struct local_check	*c;
@@ -756,12 +755,12 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	named.name = n.chk.name;
 	maint = check_def_empty(&n.def);
 	if (str_empty(n.chk.check_id))
-		rc = def_error(err, errlen, 400, "missing check ID");
+		rc = def_error(err, CALL_INVALID, "missing check ID");
 	else if (!maint)
-		rc = check_judge(a, &named, DEF_DISK, err, errlen);
+		rc = check_judge(a, &named, DEF_DISK, err);
 	if (rc == 0 && !str_empty(n.chk.service_id) &&
 	    agent_service_find(a, n.chk.service_id) == NULL)
-		rc = def_error(err, errlen, 500, "its service does not exist");
+		rc = def_error(err, CALL_FAILED, "its service does not exist");
 	if (rc == -1) {
 		add_clear(&n);
 		return -1;
@@ -793,19 +792,18 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 
 int
 agent_register_service(struct agent *a, const struct agent_register *r,
-    const struct acl *acl, uint64_t now, char *err, size_t errlen)
+    const struct acl *acl, uint64_t now, struct agent_error *err)
 {
 	unsigned		 flags = r->replace_existing_checks ?
 				    ADD_REPLACE : 0;
 	struct service_def	 sidecar;
 	int			 rc = 0, found;
 
-	if (service_def_admit(a, &r->service, acl, err, errlen) == -1 ||
-	    (found = agent_sidecar_def(a, &r->service, &sidecar, err,
-	    errlen)) == -1)
+	if (service_def_admit(a, &r->service, acl, err) == -1 ||
+	    (found = agent_sidecar_def(a, &r->service, &sidecar, err)) == -1)
 		return -1;
 	if (found == 1)
-		rc = service_def_admit(a, &sidecar, acl, err, errlen);
+		rc = service_def_admit(a, &sidecar, acl, err);
 	if (rc == 0)
 		service_def_add(a, &r->service, AGENT_REMOTE, flags, now);
 	if (rc == 0 && found == 1)
@@ -817,9 +815,9 @@ agent_register_service(struct agent *a, const struct agent_register *r,
 
 int
 agent_register_check(struct agent *a, const struct check_def *d,
-    const struct acl *acl, uint64_t now, char *err, size_t errlen)
+    const struct acl *acl, uint64_t now, struct agent_error *err)
 {
-	return check_def_add(a, d, acl, now, err, errlen);
+	return check_def_add(a, d, acl, now, err);
 }
 
 /* In the order of agent_service_drop().  Accepts NULL. */
@@ -872,7 +870,7 @@ agent_deregister_check(struct agent *a, const char *id, uint64_t now)
 
 int
 agent_update_check(struct agent *a, const struct agent_update *u,
-    uint64_t now, char *err, size_t errlen)
+    uint64_t now, struct agent_error *err)
 {
 	struct local_check	*c = agent_check_find(a, u->id);
 	const char		*output = str_or(u->output, "");
@@ -880,10 +878,10 @@ agent_update_check(struct agent *a, const struct agent_update *u,
 	char			*cut = NULL;
 
 	if (!check_status_valid(u->status))
-		return def_error(err, errlen, 400,
+		return def_error(err, CALL_INVALID,
 		    "Invalid check status: '%s'", str_or(u->status, ""));
 	if (c == NULL || c->kind != CHECK_TTL)
-		return def_error(err, errlen, 500, "CheckID \"%s\" does not "
+		return def_error(err, CALL_FAILED, "CheckID \"%s\" does not "
 		    "have associated TTL", str_or(u->id, ""));
 	max = a->cat.check_output_max_size > 0 ?
 	    a->cat.check_output_max_size : CHECK_OUTPUT_MAX;
@@ -966,7 +964,7 @@ agent_maintenance_off(struct agent *a, struct local_check *c)
 
 int
 agent_maintenance(struct agent *a, const struct agent_maintenance *m,
-    const char *token, uint64_t now, char *err, size_t errlen)
+    const char *token, uint64_t now, struct agent_error *err)
 {
 	struct local_service	*s = NULL;
 	struct local_check	*c;
@@ -974,10 +972,10 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 
 	if (!str_empty(m->service_id) &&
 	    (s = agent_service_find(a, m->service_id)) == NULL)
-		return def_error(err, errlen, 404,
+		return def_error(err, CALL_NOT_FOUND,
 		    "No service registered with ID \"%s\"", m->service_id);
 	if (m->lasts < 0 || m->lasts > MAINT_MAX_NS)
-		return def_error(err, errlen, 400,
+		return def_error(err, CALL_INVALID,
 		    "Invalid maintenance duration");
 	if (s != NULL)
 		xasprintf(&id, SERVICE_MAINTENANCE "%s", s->svc.id);

@@ -103,7 +103,7 @@ runs_answer(struct api_request *r, const char *id)
 	    may_read_check(a, r->acl, c))
 		add_check(r, c, VEC_ADD(&out.checks));
 	if (out.checks.n == 0 && !str_empty(id))
-		return def_error(r->err, sizeof(r->err), 404,
+		return def_error(&r->err, CALL_NOT_FOUND,
 		    "unknown check ID: %s", id);
 	api_answer(r, &agent_check_runs_schema, &out);
 	schema_clear(&agent_check_runs_schema, &out);

@@ -138,20 +138,20 @@ add_default_checks(const struct agent *a, struct service_def *sidecar,
 
 int
 agent_sidecar_def(struct agent *a, const struct service_def *service,
-    struct service_def *sidecar, char *err, size_t errlen)
+    struct service_def *sidecar, struct agent_error *err)
 {
 	char	 why[SIDECAR_FAULT_MAX];
 	int	 rc = sidecar_def_expand(service, sidecar, why);
 
 	if (rc == -1)
-		return def_error(err, errlen, 400,
+		return def_error(err, CALL_INVALID,
 		    "1 error occurred:\n\t* %s\n\n", why);
 	if (rc == 0)
 		return 0;
 	if (sidecar->port == 0 && str_empty(sidecar->socket_path) &&
 	    (sidecar->port = choose_port(a, sidecar->id, service->port)) == 0) {
 		schema_clear(&service_def_schema, sidecar);
-		return def_error(err, errlen, 400, "Bad request: Invalid "
+		return def_error(err, CALL_INVALID, "Bad request: Invalid "
 		    "SidecarService: no port is free from "
 		    "ports.sidecar_min_port (%lld) to ports.sidecar_max_port "
 		    "(%lld); widen that range, or give the sidecar a port",

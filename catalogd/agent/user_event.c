@@ -86,7 +86,7 @@ user_event_decode(const uint8_t *p, size_t n, struct user_event *out,
 /* ---- filters ---- */
 
 static int
-filter_check(const char *what, const char *pattern, char *err, size_t errlen)
+filter_check(const char *what, const char *pattern, struct agent_error *err)
 {
 	struct regex	*re;
 	char		*why;
@@ -94,7 +94,7 @@ filter_check(const char *what, const char *pattern, char *err, size_t errlen)
 	if (str_empty(pattern))
 		return 0;
 	if ((re = regex_new(pattern, &why)) == NULL) {
-		def_error(err, errlen, 500, "Invalid %s filter: %s", what, why);
+		def_error(err, CALL_FAILED, "Invalid %s filter: %s", what, why);
 		free(why);
 		return -1;
 	}
@@ -103,17 +103,17 @@ filter_check(const char *what, const char *pattern, char *err, size_t errlen)
 }
 
 int
-user_event_check(const struct user_event *e, char *err, size_t errlen)
+user_event_check(const struct user_event *e, struct agent_error *err)
 {
 	if (str_empty(e->name))
-		return def_error(err, errlen, 500, "User event missing name");
+		return def_error(err, CALL_FAILED, "User event missing name");
 	if (!str_empty(e->tag_filter) && str_empty(e->service_filter))
-		return def_error(err, errlen, 500,
+		return def_error(err, CALL_FAILED,
 		    "Cannot provide tag filter without service filter");
-	if (filter_check("node", e->node_filter, err, errlen) == -1 ||
-	    filter_check("service", e->service_filter, err, errlen) == -1)
+	if (filter_check("node", e->node_filter, err) == -1 ||
+	    filter_check("service", e->service_filter, err) == -1)
 		return -1;
-	return filter_check("tag", e->tag_filter, err, errlen);
+	return filter_check("tag", e->tag_filter, err);
 }
 
 /* NULL when there is none, or (*bad set) it is no expression. */

@@ -16,6 +16,7 @@
 #include "common/net/deadline.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/types/errors.h"
 
 #define USUAL		512	/* bytes of a call or an answer, at most */
 #define LEND_MIN	8192	/* a smaller body is sooner copied */
@@ -61,7 +62,25 @@ static const char *const status_text[] = {
 	[CALL_LOST] = "the daemon that handles this request is not running",
 	[CALL_TIMEOUT] = "timed out waiting for a response",
 	[CALL_BUSY] = "too many concurrent calls",
+	[CALL_INVALID] = "invalid request",
+	[CALL_NO_ACLS] = ERR_ACL_DISABLED,
+	[CALL_DENIED] = ERR_PERMISSION_DENIED,
+	[CALL_NOT_FOUND] = "not found",
+	[CALL_UNAVAILABLE] = "temporarily unavailable",
+	[CALL_FAILED] = "error",
 };
+
+unsigned
+call_status_http(enum call_status status)
+{
+	static const unsigned	http[] = {
+		[CALL_INVALID] = 400, [CALL_NO_ACLS] = 401, [CALL_DENIED] = 403,
+		[CALL_NOT_FOUND] = 404, [CALL_UNAVAILABLE] = 503,
+		[CALL_FAILED] = 500
+	};
+
+	return http[status];
+}
 
 static void
 set_end(struct call *c, uint64_t end_ms, enum call_status status)
@@ -241,7 +260,7 @@ calls_answer(struct calls *cs, const struct imsg *m)
 		imsg_fault(m, r.err);
 		return 0;
 	}
-	if (head.status > CALL_BUSY) {
+	if (head.status > CALL_FAILED) {
 		imsg_fault(m, "unknown status");
 		schema_clear(&msg_answer_schema, &head);
 		return 0;
@@ -467,4 +486,10 @@ call_error(struct ipc *l, uint32_t id, const char *fmt, ...)
 	va_end(ap);
 	call_answer_status(l, id, CALL_ERROR, text, NULL, 0);
 	free(text);
+}
+
+void
+call_deny(struct ipc *l, uint32_t id, const char *error)
+{
+	call_answer_status(l, id, CALL_DENIED, error, NULL, 0);
 }

@@ -26,8 +26,18 @@ enum call_status {
 	CALL_ERROR,	/* error text as the network has it */
 	CALL_LOST,	/* the other side died; a write's outcome is unknown */
 	CALL_TIMEOUT,	/* nothing within the deadline */
-	CALL_BUSY	/* it ran, but the link has no room for the response */
+	CALL_BUSY,	/* it ran, but the link has no room for the response */
+	/* Errors of this node's own methods.  Their text decides nothing. */
+	CALL_INVALID,		/* the request is wrong */
+	CALL_NO_ACLS,		/* it needs ACLs, which are disabled */
+	CALL_DENIED,		/* unknown token, or missing permission */
+	CALL_NOT_FOUND,
+	CALL_UNAVAILABLE,	/* it may work later */
+	CALL_FAILED		/* for any other reason; must be the last */
 };
+
+/* Returns the HTTP status for an error of an own method, or 0 for any other. */
+unsigned call_status_http(enum call_status);
 
 enum call_target {
 	CALL_HERE, CALL_LEADER, CALL_ANY_SERVER, CALL_SERVER, CALL_DC
@@ -122,6 +132,7 @@ void call_answer_schema(struct ipc *, uint32_t id, struct schema *,
     const void *obj);
 void call_error(struct ipc *, uint32_t id, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
+void call_deny(struct ipc *, uint32_t id, const char *error);
 /* From one status and text to an ANSWER: for those that relay. */
 void call_answer_status(struct ipc *, uint32_t id, enum call_status,
     const char *error, const void *body, size_t len);

@@ -18,9 +18,7 @@ static const char *const wrappers[] = {
 	/* Consul's servers: resolving a token failed; old versions' prefix. */
 	"Error communicating with the ACL Datacenter: ", "rpc error: ",
 	/* Consul's servers from 1.15, before ERR_ACL_NOT_FOUND. */
-	"token does not exist: ", "token has expired: ",
-	/* The agent's own methods begin with the HTTP status. */
-	"401 ", "403 "
+	"token does not exist: ", "token has expired: "
 };
 
 static bool
@@ -161,7 +159,7 @@ err_brief_length(const char *error)
 const char *
 err_agent_denial(const char *error)
 {
-	const char	*rest = after(error, "403 " ERR_PERMISSION_DENIED);
+	const char	*rest = after(error, ERR_PERMISSION_DENIED);
 
 	if (rest == NULL)
 		return NULL;

@@ -46,7 +46,7 @@ char *err_denial_new(const char *accessor, const char *resource,
 /* Returns the length of an error without the detail that the above adds. */
 size_t err_brief_length(const char *error);
 /*
- * For an agent method's own "403 Permission denied": returns the part that names
+ * For an agent method's own "Permission denied": returns the part that names
  * the missing permission, or ERR_PERMISSION_DENIED if there is no such part.
  * Returns NULL for any other error.  The result is borrowed.
  */

@@ -14,12 +14,12 @@ node_with_a_service(void)
 	const struct acl	*acl = acl_new_manager("");
 	struct agent		*a = agent_make();
 	struct agent_register	 r;
-	char			 err[256];
+	struct agent_error	 err;
 
 	memset(&r, 0, sizeof(r));
 	r.service.name = xstrdup("web-service-with-a-longer-name-aaaaaaaaaaa");
 	strs_add(&r.service.tags, "primary");
-	if (agent_register_service(a, &r, acl, 0, err, sizeof(err)) == -1)
+	if (agent_register_service(a, &r, acl, 0, &err) == -1)
 		abort();
 	acl_drop(acl);
 	schema_clear(&agent_register_schema, &r);
@@ -58,7 +58,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	static struct agent		*agent;
 	static struct user_events	 events;
 	struct user_event		 e;
-	char				 err[2048];
+	struct agent_error		 err;
 	const char			*why;
 
 	if (agent == NULL)
@@ -66,7 +66,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	if (user_event_decode(p, n, &e, &why) == -1)
 		return 0;
 	round_trip(&e);
-	(void)user_event_check(&e, err, sizeof(err));
+	(void)user_event_check(&e, &err);
 	(void)user_event_index(e.id);
 	if (user_event_for(&e, agent))
 		(void)user_events_add(&events, &e);

@@ -55,14 +55,13 @@ try_service(const char *p, size_t n)
 {
 	struct persisted_service	 s;
 	struct agent			*a;
-	char				 err[256];
+	struct agent_error		 err;
 
-	if (service(p, n, &s, err, sizeof(err)) == -1)
+	if (service(p, n, &s, err.text, sizeof(err.text)) == -1)
 		return;
 	round_trip(&persisted_service_schema, service, &s);
 	a = agent_make();
-	(void)agent_restore_service(a, &s.service, s.token, err,
-	    sizeof(err));
+	(void)agent_restore_service(a, &s.service, s.token, &err);
 	agent_free(a);
 	memset(&s.service, 0, sizeof(s.service));
 	schema_clear(&persisted_service_schema, &s);
@@ -74,15 +73,15 @@ try_check(const char *p, size_t n)
 	struct persisted_check	 c;
 	struct check_def	 none;
 	struct agent		*a;
-	char			 err[256];
+	struct agent_error	 err;
 
-	if (check(p, n, &c, err, sizeof(err)) == -1)
+	if (check(p, n, &c, err.text, sizeof(err.text)) == -1)
 		return;
 	round_trip(&persisted_check_schema, check, &c);
 	memset(&none, 0, sizeof(none));
 	a = agent_make();
 	(void)agent_restore_check(a, &c.check, c.chk_type != NULL ?
-	    c.chk_type : &none, c.token, c.until > 0, 0, err, sizeof(err));
+	    c.chk_type : &none, c.token, c.until > 0, 0, &err);
 	(void)agent_run(a, 1u << 30);
 	agent_free(a);
 	schema_clear(&persisted_check_schema, &c);

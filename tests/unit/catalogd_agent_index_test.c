@@ -4,6 +4,8 @@
  */
 #include "tests/unit/catalogd_agent_unit.h"
 
+static struct agent_error failure;
+
 #define SERVICES	12
 #define CHECKS		24
 #define NAMES		3
@@ -91,7 +93,7 @@ random_step(struct agent *a, struct rng *rng, uint64_t now)
 	else if (what == 17)
 		agent_deregister_check(a, check, now);
 	else if (what == 18)
-		(void)agent_maintenance(a, &m, "", now, err, sizeof(err));
+		(void)agent_maintenance(a, &m, "", now, &failure);
 	else
 		sync_all(a);
 }

@@ -9,6 +9,8 @@
 #include "common/types/connect.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
+static struct agent_error failure;
+
 static const struct { const char *name, *rules; } people[] = {
 	{ "nobody", "" },
 	{ "x", "service \"x\" { policy = \"write\" }" },
@@ -449,10 +451,9 @@ static void
 define_in_file(const char *json)
 {
 	struct service_def	 d;
-	char			 err[256];
 
 	from_json(&service_def_schema, json, &d);
-	ck_assert_int_eq(agent_file_service(a, &d, 0, err, sizeof(err)), 0);
+	ck_assert_int_eq(agent_file_service(a, &d, 0, &failure), 0);
 	schema_clear(&service_def_schema, &d);
 }
 
@@ -476,7 +477,6 @@ START_TEST(checks_do_not_pass_to_a_service_in_a_file)
 {
 	struct health_check	 chk;
 	struct check_def	 def;
-	char			 err[256];
 
 	web_takes_the_id_db();
 	define_in_file("{\"Name\":\"db\"}");
@@ -488,8 +488,8 @@ START_TEST(checks_do_not_pass_to_a_service_in_a_file)
 	    "\"ServiceID\":\"db\",\"ServiceName\":\"web\"}", &chk);
 	from_json(&check_def_schema, "{\"TTL\":\"1h\"}", &def);
 	effects_clear(&e);
-	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "secret", 0, 0, err,
-	    sizeof(err)), 0);
+	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "secret", 0, 0,
+	    &failure), 0);
 	ck_assert_ptr_null(agent_check_find(a, "stored"));
 	expect(&e, "drop check stored\nforget stored\n");
 }

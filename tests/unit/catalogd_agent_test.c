@@ -5,6 +5,8 @@
 #include "common/base/duration.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
+static struct agent_error failure;
+
 static char err[1024];
 
 /* ---- definitions ---- */
@@ -291,12 +293,12 @@ START_TEST(only_ttl_checks_take_updates)
 	struct agent_update u = { .id = (char[]){ "x" },
 	    .status = (char[]){ "passing" } };
 
-	ck_assert_int_eq(agent_update_check(a, &u, 0, err, sizeof(err)), -1);
-	ck_assert_str_eq(err, "500 CheckID \"x\" does not have associated "
+	ck_assert_int_eq(agent_update_check(a, &u, 0, &failure), -1);
+	error_is(failure, "500 CheckID \"x\" does not have associated "
 	    "TTL");
 	u.status[0] = 'g';
-	ck_assert_int_eq(agent_update_check(a, &u, 0, err, sizeof(err)), -1);
-	ck_assert_str_eq(err, "400 Invalid check status: 'gassing'");
+	ck_assert_int_eq(agent_update_check(a, &u, 0, &failure), -1);
+	error_is(failure, "400 Invalid check status: 'gassing'");
 	agent_free(a);
 }
 END_TEST
@@ -450,7 +452,7 @@ START_TEST(status_of_a_probe_is_remembered_and_given_to_checkd)
 	agent_remember(a, "c", "passing", "ok", 0);
 	from_json(&check_def_schema, "{\"name\":\"c\",\"tcp\":\"a:1\","
 	    "\"interval\":\"1s\"}", &d);
-	ck_assert_int_eq(agent_file_check(a, &d, 0, err, sizeof(err)), 0);
+	ck_assert_int_eq(agent_file_check(a, &d, 0, &failure), 0);
 	expect(&e, "set c passing\n");
 	output_is(a, "c", "ok");
 	schema_clear(&check_def_schema, &d);
@@ -466,8 +468,7 @@ START_TEST(maintenance_comes_and_goes)
 	struct local_check		*c;
 	int				 rc;
 
-	STAGE_AND_APPLY(a, rc, agent_maintenance(a, &m, NULL, 0, err,
-	    sizeof(err)));
+	STAGE_AND_APPLY(a, rc, agent_maintenance(a, &m, NULL, 0, &failure));
 	ck_assert_int_eq(rc, 0);
 	c = agent_check_find(a, "_node_maintenance");
 	ck_assert_str_eq(c->chk.name, "Node Maintenance Mode");
@@ -477,18 +478,18 @@ START_TEST(maintenance_comes_and_goes)
 	status_is(a, "_node_maintenance", "critical");
 	expect(&e, "save check _node_maintenance\n");
 	m.enable = false;
-	ck_assert_int_eq(agent_maintenance(a, &m, NULL, 0, err, sizeof(err)), 0);
+	ck_assert_int_eq(agent_maintenance(a, &m, NULL, 0, &failure), 0);
 	ck_assert_ptr_null(agent_check_find(a, "_node_maintenance"));
 	m.enable = true;
 	m.service_id = (char[]){ "nosuch" };
-	ck_assert_int_eq(agent_maintenance(a, &m, NULL, 0, err, sizeof(err)), -1);
-	ck_assert_str_eq(err,
+	ck_assert_int_eq(agent_maintenance(a, &m, NULL, 0, &failure), -1);
+	error_is(failure,
 	    "404 No service registered with ID \"nosuch\"");
 	register_service(a, "{\"Name\":\"web\"}", false, 0, err,
 	    sizeof(err));
 	m.service_id = (char[]){ "web" };
 	m.reason = (char[]){ "upgrade" };
-	ck_assert_int_eq(agent_maintenance(a, &m, NULL, 0, err, sizeof(err)), 0);
+	ck_assert_int_eq(agent_maintenance(a, &m, NULL, 0, &failure), 0);
 	c = agent_check_find(a, "_service_maintenance:web");
 	ck_assert_str_eq(c->chk.notes, "upgrade");
 	ck_assert_str_eq(c->chk.service_name, "web");
@@ -553,7 +554,7 @@ file_service(struct agent *a, const char *json)
 	struct service_def	 d;
 
 	from_json(&service_def_schema, json, &d);
-	ck_assert_int_eq(agent_file_service(a, &d, 0, err, sizeof(err)), 0);
+	ck_assert_int_eq(agent_file_service(a, &d, 0, &failure), 0);
 	schema_clear(&service_def_schema, &d);
 }
 
@@ -618,8 +619,7 @@ START_TEST(file_wins_over_what_the_api_left)
 	svc.id = xstrdup("web");
 	svc.service = xstrdup("web");
 	svc.port = 2;
-	ck_assert_int_eq(agent_restore_service(a, &svc, NULL, err,
-	    sizeof(err)), 0);
+	ck_assert_int_eq(agent_restore_service(a, &svc, NULL, &failure), 0);
 	ck_assert_int_eq(agent_service_find(a, "web")->svc.port, 1);
 	expect(&e, "drop service web\n");
 	agent_free(a);

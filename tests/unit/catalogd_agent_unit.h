@@ -182,6 +182,22 @@ from_json(struct schema *s, const char *text, void *obj)
 	json_free(j);
 }
 
+/* Returns an error with its HTTP status in front, in a static buffer. */
+static inline const char *
+with_status(enum call_status status, const char *error)
+{
+	static char	 text[4096];
+
+	if (call_status_http(status) == 0)
+		return error;
+	(void)snprintf(text, sizeof(text), "%u %s", call_status_http(status),
+	    error);
+	return text;
+}
+
+#define error_is(e, want) \
+	ck_assert_str_eq(with_status((e).status, (e).text), want)
+
 /* Sets rc to the result of a request, which runs as in agent_change.c. */
 #define STAGE_AND_APPLY(a, rc, request) do {				\
 	(a)->staging = true;						\
@@ -197,13 +213,16 @@ register_service(struct agent *a, const char *json, bool replace,
 {
 	const struct acl	*acl = acl_new_manager("");
 	struct agent_register	 r;
+	struct agent_error	 e;
 	int			 rc;
 
 	memset(&r, 0, sizeof(r));
 	from_json(&service_def_schema, json, &r.service);
 	r.replace_existing_checks = replace;
-	STAGE_AND_APPLY(a, rc, agent_register_service(a, &r, acl, now, err,
-	    errlen));
+	STAGE_AND_APPLY(a, rc, agent_register_service(a, &r, acl, now, &e));
+	if (rc == -1)
+		(void)snprintf(err, errlen, "%s",
+		    with_status(e.status, e.text));
 	acl_drop(acl);
 	schema_clear(&agent_register_schema, &r);
 	return rc;
@@ -215,11 +234,14 @@ register_check(struct agent *a, const char *json, uint64_t now, char *err,
 {
 	const struct acl	*acl = acl_new_manager("");
 	struct check_def	 d;
+	struct agent_error	 e;
 	int			 rc;
 
 	from_json(&check_def_schema, json, &d);
-	STAGE_AND_APPLY(a, rc, agent_register_check(a, &d, acl, now, err,
-	    errlen));
+	STAGE_AND_APPLY(a, rc, agent_register_check(a, &d, acl, now, &e));
+	if (rc == -1)
+		(void)snprintf(err, errlen, "%s",
+		    with_status(e.status, e.text));
 	acl_drop(acl);
 	schema_clear(&check_def_schema, &d);
 	return rc;
@@ -230,13 +252,13 @@ update_check(struct agent *a, const char *id, const char *status,
     const char *output, uint64_t now)
 {
 	struct agent_update	 u;
-	char			 err[256];
+	struct agent_error	 e;
 
 	memset(&u, 0, sizeof(u));
 	u.id = (char *)(uintptr_t)id;
 	u.status = (char *)(uintptr_t)status;
 	u.output = (char *)(uintptr_t)output;
-	return agent_update_check(a, &u, now, err, sizeof(err));
+	return agent_update_check(a, &u, now, &e);
 }
 
 static inline void
@@ -264,7 +286,7 @@ got_answer(enum call_status status, const char *error, const uint8_t *p,
 	g->n++;
 	g->status = status;
 	free(g->error);
-	g->error = xstrdup(error);
+	g->error = xstrdup(with_status(status, error));
 	wb_reset(&g->body);
 	wb_bytes(&g->body, p, len);
 }

@@ -4,6 +4,8 @@
 #include "catalogd/agent/alias.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
+static struct agent_error failure;
+
 static char err[1024];
 
 START_TEST(alias_shows_the_worst_of_service_and_node)
@@ -130,8 +132,8 @@ START_TEST(alias_waits_for_its_token_unless_it_was_restored)
 	str_set(&chk.check_id, "old");
 	str_set(&chk.name, "old");
 	str_set(&def.alias_service, "db");
-	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "t", 0, 0, err,
-	    sizeof(err)), 0);
+	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "t", 0, 0,
+	    &failure), 0);
 	register_service(a, "{\"Name\":\"web\",\"Check\":{\"CheckID\":\"new\","
 	    "\"AliasService\":\"db\"}}", false, 0, err, sizeof(err));
 	update_check(a, "service:db", "warning", "secret", 1);

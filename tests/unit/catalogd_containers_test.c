@@ -5,6 +5,8 @@
 #include "catalogd/agent/refusal.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
+static struct agent_error failure;
+
 #define ID	"container:c"
 #define HEALTH	"service:" ID ":health"
 #define WEB	"{\"ID\":\"" ID "\",\"Name\":\"web\"}"
@@ -141,8 +143,8 @@ restore_maintenance(struct agent *a, const char *service_id)
 	struct check_def	 def = { 0 };
 
 	xasprintf(&chk.check_id, "_service_maintenance:%s", service_id);
-	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "", 0, 0, err,
-	    sizeof(err)), 0);
+	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "", 0, 0,
+	    &failure), 0);
 }
 
 START_TEST(a_restart_waits_for_the_first_list)

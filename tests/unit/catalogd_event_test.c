@@ -7,6 +7,8 @@
 #include "common/base/duration.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
+static struct agent_error failure;
+
 /* Of an event that Consul 1.8.7 sent (tests/vectors/gossip). */
 static const char consul_payload[] =
     "85a24944d92430643233313338322d303934322d336563652d623361312d6164306666"
@@ -144,19 +146,18 @@ START_TEST(checks_an_event_in_the_words_of_consul)
 		    "regexp: missing argument to repetition operator: `*`" },
 	};
 	struct user_event	 e;
-	char			 err[2048];
 	size_t			 i;
 
 	for (i = 0; i < NELEM(bad); i++) {
 		e = filters(bad[i].node, bad[i].service, bad[i].tag);
-		ck_assert_int_eq(user_event_check(&e, err, sizeof(err)), -1);
-		ck_assert_str_eq(err, bad[i].err);
+		ck_assert_int_eq(user_event_check(&e, &failure), -1);
+		error_is(failure, bad[i].err);
 	}
 	e = filters("n", "s", "t");
-	ck_assert_int_eq(user_event_check(&e, err, sizeof(err)), 0);
+	ck_assert_int_eq(user_event_check(&e, &failure), 0);
 	e.name = NULL;
-	ck_assert_int_eq(user_event_check(&e, err, sizeof(err)), -1);
-	ck_assert_str_eq(err, "500 User event missing name");
+	ck_assert_int_eq(user_event_check(&e, &failure), -1);
+	error_is(failure, "500 User event missing name");
 }
 END_TEST
 
@@ -391,7 +392,8 @@ START_TEST(fires_by_a_server_and_answers_the_event)
 	/* One that is not good does not reach a server. */
 	ck_assert_ptr_null(fire(&b, "deploy", "tag"));
 	ck_assert_int_eq(b.calls, 2);
-	ck_assert_str_eq(b.error, "500 Cannot provide tag filter without "
+	ck_assert_int_eq(b.status, CALL_FAILED);
+	ck_assert_str_eq(b.error, "Cannot provide tag filter without "
 	    "service filter");
 	bench_free(&b);
 }

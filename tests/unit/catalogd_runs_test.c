@@ -8,6 +8,8 @@
 #include "tests/unit/catalogd_agent_unit.h"
 #include "tests/unit/common_definition_cases.h"
 
+static struct agent_error failure;
+
 static char	 err[256];
 
 /* ---- maintenance ---- */
@@ -19,8 +21,7 @@ maintain(struct agent *a, bool enable, int64_t seconds, uint64_t now)
 					    .lasts = seconds * NS_PER_S };
 	int				 rc;
 
-	STAGE_AND_APPLY(a, rc, agent_maintenance(a, &m, NULL, now, err,
-	    sizeof(err)));
+	STAGE_AND_APPLY(a, rc, agent_maintenance(a, &m, NULL, now, &failure));
 	return rc;
 }
 
@@ -67,7 +68,7 @@ START_TEST(deadline_of_a_ttl_outlives_a_restart)
 	agent_remember(a, "t", "passing", "ok", 12 * SEC);
 	from_json(&check_def_schema, "{\"ID\":\"t\",\"Name\":\"t\","
 	    "\"TTL\":\"30s\"}", &d);
-	ck_assert_int_eq(agent_file_check(a, &d, SEC, err, sizeof(err)), 0);
+	ck_assert_int_eq(agent_file_check(a, &d, SEC, &failure), 0);
 	schema_clear(&check_def_schema, &d);
 	agent_remember_end(a);
 	agent_run(a, 12 * SEC);
@@ -258,12 +259,12 @@ from_file(struct agent *a, const struct def_case *c)
 
 	if (c->check) {
 		from_json(&check_def_schema, c->json, &d);
-		rc = agent_file_check(a, &d, 0, err, sizeof(err));
+		rc = agent_file_check(a, &d, 0, &failure);
 		schema_clear(&check_def_schema, &d);
 		return rc;
 	}
 	from_json(&service_def_schema, c->json, &s);
-	rc = agent_file_service(a, &s, 0, err, sizeof(err));
+	rc = agent_file_service(a, &s, 0, &failure);
 	schema_clear(&service_def_schema, &s);
 	return rc;
 }
@@ -277,7 +278,7 @@ START_TEST(what_discod_lets_pass_is_registered)
 
 	a->cat.script_checks_files = false;
 	ck_assert_msg(from_file(a, c) == (c->file == REFUSED ? -1 : 0),
-	    "%s: %s", c->json, err);
+	    "%s: %s", c->json, failure.text);
 	if (c->file != REFUSED && strstr(c->json, "failing") != NULL) {
 		chk = agent_check_find(a, c->check ? "c" : "service:s");
 		ck_assert_str_eq(chk->chk.status, "failing");

@@ -46,11 +46,11 @@ END_TEST
 
 START_TEST(denial_of_the_agent_names_the_missing_permission)
 {
-	ck_assert_str_eq(err_agent_denial("403 Permission denied: Missing "
+	ck_assert_str_eq(err_agent_denial("Permission denied: Missing "
 	    "node:write on n1"), "Missing node:write on n1");
-	ck_assert_str_eq(err_agent_denial("403 Permission denied"),
+	ck_assert_str_eq(err_agent_denial("Permission denied"),
 	    "Permission denied");
-	ck_assert_ptr_null(err_agent_denial("400 Missing service name"));
+	ck_assert_ptr_null(err_agent_denial("Missing service name"));
 }
 END_TEST
 
@@ -88,10 +88,8 @@ static const struct {
 } real[] = {
 	{ err_is_permission_denied, "Permission denied" },
 	{ err_is_permission_denied, "Permission denied: Failed JWT claim" },
-	{ err_is_permission_denied, "403 Permission denied" },
 	{ err_is_acl_not_found, "ACL not found" },
-	{ err_is_acl_not_found, "403 ACL not found" },
-	{ err_is_acl_disabled, "401 ACL support disabled" },
+	{ err_is_acl_disabled, "ACL support disabled" },
 	{ err_is_acl_bootstrapped,
 	    "ACL bootstrap no longer allowed (reset index: 7)" },
 	{ err_is_not_executed, "No cluster leader" },
