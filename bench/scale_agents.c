@@ -25,6 +25,7 @@
 #define MARKER_FORMAT	"~%06u%09u"
 #define MARKER_DIGITS	15
 #define STAMP_RANGE	1000000000
+#define GRPC_PREFIX	5
 #define NODE_ITEM	INSTANCES_MAX	/* the node's bit among the instances */
 
 /* The structs of requests have no const members. */
@@ -46,7 +47,13 @@ struct watch {
 	unsigned	 service;
 	unsigned	 digits;	/* that the marker still lacks */
 	uint64_t	 marker, index;
+	uint64_t	 slot;		/* in the last whole marker */
 	uint32_t	*seen;		/* the stamp of each instance */
+	/* The rest is for subscriptions. */
+	struct wbuf	 input;		/* an incomplete message */
+	uint64_t	 history, digest;
+	uint64_t	*digests;	/* of each instance */
+	bool		 live;		/* EndOfSnapshot has come */
 };
 
 struct agent {
@@ -356,7 +363,7 @@ agents_change(struct agents *all, unsigned instance, bool passing)
 /* ---- watches ---- */
 
 static void
-send_watch(void *arg)
+send_query(void *arg)
 {
 	struct watch		*w = arg;
 	char			 name[16];
@@ -366,11 +373,8 @@ send_watch(void *arg)
 
 	(void)snprintf(name, sizeof(name), "svc%u", w->service);
 	w->digits = 0;
-	if (w->task.agent->all->load->streams)
-		rpc_subscribe(&w->task.rpc, name);
-	else
-		rpc_call(&w->task.rpc, "Health.ServiceNodes",
-		    &service_request_schema, &request);
+	rpc_call(&w->task.rpc, "Health.ServiceNodes", &service_request_schema,
+	    &request);
 }
 
 static void
@@ -379,6 +383,7 @@ see_marker(struct watch *w)
 	uint64_t	 slot = w->marker / STAMP_RANGE;
 	uint32_t	 stamp = w->marker % STAMP_RANGE;
 
+	w->slot = slot;
 	if (slot >= w->task.agent->all->load->service_size ||
 	    stamp <= w->seen[slot])
 		return;
@@ -388,15 +393,10 @@ see_marker(struct watch *w)
 }
 
 static void
-on_watch_data(struct rpc *r, const uint8_t *p, size_t n)
+find_markers(struct watch *w, const uint8_t *p, size_t n)
 {
-	struct watch	*w = (struct watch *)r;
-	struct agents	*all = w->task.agent->all;
 	const uint8_t	*end = p + n;
 
-	all->counts->watch_bytes += n;
-	if (all->load->streams)
-		task_set_starting(&w->task, false);
 	while (p < end) {
 		if (w->digits == 0) {
 			if ((p = memchr(p, '~', end - p)) == NULL)
@@ -415,7 +415,16 @@ on_watch_data(struct rpc *r, const uint8_t *p, size_t n)
 }
 
 static void
-on_watch_done(struct rpc *r, struct rbuf *body)
+on_query_data(struct rpc *r, const uint8_t *p, size_t n)
+{
+	struct watch	*w = (struct watch *)r;
+
+	w->task.agent->all->counts->watch_bytes += n;
+	find_markers(w, p, n);
+}
+
+static void
+on_query_done(struct rpc *r, struct rbuf *body)
 {
 	struct watch	*w = (struct watch *)r;
 
@@ -424,16 +433,120 @@ on_watch_done(struct rpc *r, struct rbuf *body)
 		fatalx("%s: a response has no index", w->task.agent->name);
 	task_succeed(&w->task);
 	task_set_starting(&w->task, false);
-	send_watch(w);
+	send_query(w);
+}
+
+static void
+forget_rows(struct watch *w)
+{
+	w->index = w->digest = 0;
+	memset(w->digests, 0,
+	    w->task.agent->all->load->service_size * sizeof(*w->digests));
+}
+
+/* Resumes as a real client does, if the watch has a complete list. */
+static void
+subscribe(void *arg)
+{
+	struct watch			*w = arg;
+	char				 name[16];
+	struct subscribe_request	 request = { .topic = TOPIC_ROWS,
+	    .key = name, .index = w->index, .history = w->history,
+	    .resume = true };
+
+	(void)snprintf(name, sizeof(name), "svc%u", w->service);
+	if (w->index == 0)
+		forget_rows(w);
+	request.digest = w->digest;
+	w->live = false;
+	wb_free(&w->input);
+	rpc_subscribe(&w->task.rpc, &request);
+}
+
+/* The workload removes no instance, so a deregistration is an error. */
+static bool
+on_update(const struct row_update *update, void *arg)
+{
+	struct watch	*w = arg;
+
+	if (update->row == NULL) {
+		w->history = update->summary.history;
+		return !update->summary.has_digest ||
+		    update->summary.digest == w->digest;
+	}
+	w->digits = 0;
+	w->slot = UINT64_MAX;
+	find_markers(w, update->row, update->row_len);
+	if (update->op != UPDATE_REGISTER ||
+	    w->slot >= w->task.agent->all->load->service_size)
+		return false;
+	w->digest += update->digest - w->digests[w->slot];
+	w->digests[w->slot] = update->digest;
+	return true;
+}
+
+static bool
+apply_event(struct watch *w, const uint8_t *p, size_t n)
+{
+	struct counts		*counts = w->task.agent->all->counts;
+	struct subscribe_event	 event;
+
+	if (!w->live)
+		counts->catch_up_bytes += GRPC_PREFIX + n;
+	if (subscribe_event_decode(p, n, &event, on_update, w) == -1)
+		return false;
+	if (event.new_snapshot)
+		forget_rows(w);
+	if (event.end_of_snapshot) {
+		*(w->index == 0 ? &counts->snapshots : &counts->resumed) += 1;
+		task_set_starting(&w->task, false);
+		w->live = true;
+	}
+	if (w->live)
+		w->index = event.index;
+	return true;
+}
+
+static void
+on_stream_data(struct rpc *r, const uint8_t *p, size_t n)
+{
+	struct watch	*w = (struct watch *)r;
+	struct wbuf	 input = w->input;
+	struct rbuf	 in, rest;
+	const uint8_t	*event;
+	uint32_t	 len;
+
+	w->task.agent->all->counts->watch_bytes += n;
+	wb_bytes(&input, p, n);
+	wb_init(&w->input, 0);
+	for (rb_init(&in, input.p, input.len);;) {
+		rest = in;
+		(void)rb_u8(&in);
+		len = rb_u32(&in);
+		event = rb_bytes(&in, len);
+		if (!rb_ok(&in))
+			break;
+		if (!apply_event(w, event, len)) {
+			w->index = 0;
+			rpc_unsubscribe(r, "a stream does not match the copy");
+			break;
+		}
+	}
+	if (rest.n > 0)
+		wb_bytes(&w->input, rest.p, rest.n);
+	wb_free(&input);
 }
 
 static void
 start_watches(struct agent *a)
 {
-	static const struct rpc_ops	 ops = {
-		on_watch_data, on_watch_done, on_failed
+	static const struct rpc_ops	 query_ops = {
+		on_query_data, on_query_done, on_failed
+	}, stream_ops = {
+		on_stream_data, NULL, on_failed
 	};
 	const struct workload	*load = a->all->load;
+	ev_timer_fn		*send = load->streams ? subscribe : send_query;
 	struct watch		*w;
 	unsigned		 i, n;
 
@@ -444,10 +557,13 @@ start_watches(struct agent *a)
 		w = &a->watches[i];
 		w->service = (a->number + i * n / a->nwatches) % n;
 		w->seen = xcalloc(load->service_size, sizeof(*w->seen));
-		task_init(&w->task, a, TASK_WATCH, a->watch_conn, &ops,
-		    send_watch);
+		if (load->streams)
+			w->digests = xcalloc(load->service_size,
+			    sizeof(*w->digests));
+		task_init(&w->task, a, TASK_WATCH, a->watch_conn,
+		    load->streams ? &stream_ops : &query_ops, send);
 		task_set_starting(&w->task, true);
-		send_watch(w);
+		send(w);
 	}
 }
 
@@ -486,7 +602,8 @@ agents_count(const struct agents *all, uint32_t since_ms, struct census *census)
 		for (i = 0; i < a->nwatches; i++) {
 			w = &a->watches[i];
 			watching = watching && !w->task.starting &&
-			    rpc_is_waiting(&w->task.rpc);
+			    rpc_is_waiting(&w->task.rpc) &&
+			    (w->live || !all->load->streams);
 			current = current && watching && watch_is_current(w);
 		}
 		census->registered += a->write.began_ms == 0 &&

@@ -43,6 +43,8 @@ struct outcomes {
 struct counts {
 	struct outcomes	 tasks[TASK_KINDS];
 	atomic_ulong	 changes, watch_bytes, expired_sessions;
+	/* How subscriptions have begun, and their bytes up to EndOfSnapshot. */
+	atomic_ulong	 resumed, snapshots, catch_up_bytes;
 };
 
 /* The numbers of agents in each state. */

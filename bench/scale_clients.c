@@ -171,6 +171,9 @@ print_report(const struct shared *s)
 	print_outcomes("writes", &s->counts.tasks[TASK_WRITE]);
 	print_outcomes("renewals", &s->counts.tasks[TASK_RENEWAL]);
 	print_outcomes("watches", &s->counts.tasks[TASK_WATCH]);
+	printf("\"resumed\":%lu,\"snapshots\":%lu,\"catch_up_bytes\":%lu,",
+	    atomic_load(&s->counts.resumed), atomic_load(&s->counts.snapshots),
+	    atomic_load(&s->counts.catch_up_bytes));
 	printf("\"changes\":%lu,\"bytes\":%lu,\"expired\":%lu,"
 	    "\"registered\":%lu,\"watching\":%lu,\"current\":%lu,"
 	    "\"recovered\":%lu}\n", atomic_load(&s->counts.changes),

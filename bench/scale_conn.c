@@ -8,8 +8,6 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/net/stream.h"
-#include "common/schema/schema_protobuf.h"
-#include "common/subscribe/subscribe.h"
 #include "rpcd/yamux.h"
 
 #define CONNECT_MS	10000
@@ -22,6 +20,7 @@ enum { H2_DATA, H2_HEADERS, H2_RST = 3, H2_SETTINGS, H2_PING = 6,
     H2_UPDATE = 8 };
 enum { H2_END_STREAM = 1, H2_ACK = 1, H2_END_HEADERS = 4 };
 enum { H2_INITIAL_WINDOW_SIZE = 4 };
+enum { H2_CANCEL = 8 };
 
 struct conn {
 	struct ev			*ev;
@@ -366,15 +365,12 @@ rpc_call(struct rpc *r, const char *method, struct schema *schema,
 }
 
 void
-rpc_subscribe(struct rpc *r, char *service)
+rpc_subscribe(struct rpc *r, const struct subscribe_request *request)
 {
 	static const char *const	 headers[] = {
 		":method", "POST", ":scheme", "http", ":path", SUBSCRIBE_PATH,
 		":authority", "dc1", "content-type", "application/grpc",
 		"te", "trailers"
-	};
-	struct subscribe_request	 request = {
-		.topic = TOPIC_HEALTH, .key = service
 	};
 	struct conn	*c = r->conn;
 	struct wbuf	 w = { 0 }, message = { 0 };
@@ -393,12 +389,22 @@ rpc_subscribe(struct rpc *r, char *service)
 		wb_str(&w, headers[i]);
 	}
 	h2_send(c, H2_HEADERS, H2_END_HEADERS, r->h2_id, &w);
-	pb_encode(&subscribe_request_schema, &request, &message);
+	subscribe_request_encode(request, &message);
 	wb_u8(&w, 0);
 	wb_u32(&w, message.len);
 	wb_bytes(&w, message.p, message.len);
 	wb_free(&message);
 	h2_send(c, H2_DATA, H2_END_STREAM, r->h2_id, &w);
+}
+
+void
+rpc_unsubscribe(struct rpc *r, const char *error)
+{
+	struct wbuf	 w = { 0 };
+
+	wb_u32(&w, H2_CANCEL);
+	h2_send(r->conn, H2_RST, 0, r->h2_id, &w);
+	rpc_fail(r, error);
 }
 
 bool

@@ -1,6 +1,6 @@
 /*
  * The connections of simulated clients: RPC over yamux, or Subscribe over
- * HTTP/2.  Responses are neither decoded nor stored, so that a client costs
+ * HTTP/2.  RPC responses are neither decoded nor stored, so that a client costs
  * less than the server that it measures.
  */
 #ifndef BENCH_SCALE_CONN_H
@@ -9,6 +9,7 @@
 #include "common/base/addr.h"
 #include "common/net/ev.h"
 #include "common/schema/schema.h"
+#include "common/subscribe/subscribe.h"
 
 #define SERVERS_MAX 16
 
@@ -59,7 +60,9 @@ struct conn *conn_new(struct ev *, const struct server_list *, unsigned server,
 void rpc_init(struct rpc *, struct conn *, const struct rpc_ops *);
 /* failed() may run before this returns. */
 void rpc_call(struct rpc *, const char *method, struct schema *, const void *);
-void rpc_subscribe(struct rpc *, char *service);
+void rpc_subscribe(struct rpc *, const struct subscribe_request *);
+/* Ends a subscription, and calls failed(). */
+void rpc_unsubscribe(struct rpc *, const char *error);
 /* Is a call in progress, on a connection that the server has accepted? */
 bool rpc_is_waiting(const struct rpc *);
 
