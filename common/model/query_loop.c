@@ -6,6 +6,9 @@
 #include "common/base/rng.h"
 #include "common/types/rpc.h"
 
+#define WAIT_MS		300000
+#define WAIT_NO_ID_MS	60000
+
 void
 query_loop_init(struct query_loop *loop, const struct query_pace *pace)
 {
@@ -59,6 +62,14 @@ query_loop_accept(struct query_loop *loop, uint64_t index, uint64_t history_id,
 }
 
 void
+query_loop_adopt(struct query_loop *loop, uint64_t index)
+{
+	loop->index = index > 0 ? index : 1;
+	loop->failures = loop->doubts = 0;
+	loop->consistent = false;
+}
+
+void
 query_loop_failed(struct query_loop *loop)
 {
 	loop->failures++;
@@ -72,6 +83,12 @@ query_loop_invalidate(struct query_loop *loop)
 	loop->outdated = true;
 	loop->index = 0;
 	loop->failures = loop->doubts = 0;
+}
+
+uint64_t
+query_loop_wait_ms(const struct query_loop *loop)
+{
+	return loop->history_id == HISTORY_ID_UNKNOWN ? WAIT_NO_ID_MS : WAIT_MS;
 }
 
 uint64_t

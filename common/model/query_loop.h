@@ -75,6 +75,11 @@ enum query_verdict query_loop_accept(struct query_loop *, uint64_t index,
 	query_loop_accept((loop), (response)->index,			\
 	    (response)->history_id, (response)->known_leader)
 /*
+ * Ends a request with a result that the agent has made in degraded mode.  Use
+ * it: its index cannot be compared with that of a server.
+ */
+void query_loop_adopt(struct query_loop *, uint64_t index);
+/*
  * Ends a request that failed.  The next one does not block, because a server
  * without a history ID may have been restored meanwhile.
  */
@@ -86,6 +91,11 @@ void query_loop_failed(struct query_loop *);
  */
 void query_loop_invalidate(struct query_loop *);
 
+/*
+ * Returns a wait time for a small copy that must not outlive a restore for long.
+ * It is short if the servers send no history ID.
+ */
+uint64_t query_loop_wait_ms(const struct query_loop *);
 /* Returns the delay before the next request. */
 uint64_t query_loop_delay_ms(const struct query_loop *, struct rng *);
 /* Returns the delay after that many failures in a row, for other retries. */

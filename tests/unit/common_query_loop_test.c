@@ -163,6 +163,17 @@ START_TEST(stale_reads_continue_without_a_leader)
 }
 END_TEST
 
+START_TEST(an_adopted_index_does_not_admit_older_results)
+{
+	struct query_loop	loop;
+
+	start(&loop, &stale, OLD_ID);
+	query_loop_adopt(&loop, 3);
+	ck_assert_uint_eq(next_request(&loop).min_query_index, 3);
+	ck_assert_int_eq(respond(&loop, 90, OLD_ID), QUERY_DROP);
+}
+END_TEST
+
 START_TEST(every_result_of_the_leader_is_used)
 {
 	struct query_loop	loop;
@@ -194,5 +205,6 @@ UNIT_MAIN("common_query_loop",
     a_server_that_lags_cannot_undo_a_restore,
     a_response_without_an_id_keeps_the_known_one,
     stale_reads_continue_without_a_leader,
+    an_adopted_index_does_not_admit_older_results,
     every_result_of_the_leader_is_used,
     the_result_for_an_earlier_state_is_dropped)
