@@ -14,8 +14,9 @@
  *
  * Failures.  There is no replication token: looked for again each second.  The
  * primary cannot be reached, refuses, or hides secrets, or entries of ours are
- * not applied: the next list is a whole one, after 2 s, 4 s ... 64 s.
+ * not applied: the next query does not block, and comes after a backoff.
  * Leadership is lost: all of it is dropped, and another server begins anew.
+ * A restore in this datacenter starts it over, too.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -31,26 +32,22 @@
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/model/query_loop.h"
 
 /* Consul's pace: one list a second, five at once after a pause ... */
 #define ROUND_MS	1000
 #define ROUNDS_AT_ONCE	5
-#define PAUSE_MAX_S	64
 /* ... and a hundred entries a second, of that size. */
 #define ENTRY_MS	10
 #define DELETES_MAX	4096
 #define ENTRY_BYTES	(256u << 10)
 #define FETCH_MAX	4096		/* ids in one question */
 
-/*
- * A restore in the primary between two queries can lower a list's index.  The
- * next query then blocks although the list has changed, so it must end soon.
- */
-#define LIST_WAIT_NS	((int64_t)60 * NS_PER_S)
-#define LIST_TIMEOUT_MS	(90 * 1000)
-#define FETCH_TIMEOUT_MS (60 * 1000)
+#define TIMEOUT_MS	(60 * 1000)	/* beyond the wait time */
 #define LOOK_MS		100		/* whether entries are applied */
 #define APPLY_MAX_MS	10000
+
+static const struct query_pace list_pace = { 0, 2000, 16000, false };
 
 /* The followers beyond those of enum followed. */
 enum { FOLLOW_ENTRIES = FOLLOWED, FOLLOW_INTENTIONS, FOLLOWERS };
@@ -61,8 +58,9 @@ struct follower {
 	struct ev_timer		*timer;
 	void			(*step)(struct follower *);	/* at the timer */
 	void			*call;
-	uint64_t		 index;		/* of the list that we have all of */
-	uint64_t		 next_index;	/* of the one at hand */
+	struct query_loop	 loop;		/* at the last replicated list */
+	uint64_t		 next_index;	/* of the list at hand */
+	uint64_t		 next_history_id;
 	struct follow_row_vec	 rows;		/* that list */
 	struct strs		 want, gone, asked;
 	size_t			 nasked, ngone;	/* done of want, gone */
@@ -75,7 +73,6 @@ struct follower {
 	size_t			 nchanges;	/* how many are written */
 	uint64_t		 written_ms;	/* 0: nothing was */
 	uint64_t		 due_ms;	/* when a list would be in pace */
-	unsigned		 failures;
 };
 
 struct replicate {
@@ -150,20 +147,18 @@ this_second(void)
 static void
 fail(struct follower *f, const char *why)
 {
-	unsigned pause_s;
+	uint64_t delay_ms;
 
-	if (1u << f->failures < PAUSE_MAX_S)
-		f->failures++;
-	pause_s = 1u << f->failures;
+	query_loop_failed(&f->loop);
+	delay_ms = query_loop_delay_ms(&f->loop, &f->rep->srv->rng);
 	log_warnx("%s: cannot replicate %s from datacenter %s: %s; retrying "
 	    "in %u s", f->what < FOLLOWED ? "acl" : "connect",
-	    names[f->what].many,
-	    f->rep->srv->agent.primary_datacenter, why, pause_s);
+	    names[f->what].many, f->rep->srv->agent.primary_datacenter, why,
+	    (unsigned)((delay_ms + 500) / 1000));
 	if (f->what < FOLLOWED)
 		f->rep->status.last_error = this_second();
-	f->index = 0;
 	drop_round(f);
-	later(f, pause_s * 1000, list);
+	later(f, delay_ms, list);
 }
 
 static void
@@ -173,12 +168,12 @@ succeed(struct follower *f)
 	uint64_t *index = f->what == FOLLOW_POLICIES ? &s->index :
 	    f->what == FOLLOW_ROLES ? &s->role_index : &s->token_index;
 
-	f->index = f->next_index;
+	(void)query_loop_accept(&f->loop, f->next_index, f->next_history_id,
+	    true);
 	if (f->what < FOLLOWED) {
-		*index = f->index;
+		*index = f->next_index;
 		s->last_success = this_second();
 	}
-	f->failures = 0;
 	drop_round(f);
 	later(f, 0, list);
 }
@@ -186,8 +181,7 @@ succeed(struct follower *f)
 /* ---- asking ---- */
 
 static void
-ask(struct follower *f, const char *method, struct follow_ask *q,
-    uint64_t timeout_ms, call_fn *fn)
+ask(struct follower *f, const char *method, struct follow_ask *q, call_fn *fn)
 {
 	struct server *srv = f->rep->srv;
 	struct msg_call mc = {
@@ -195,14 +189,17 @@ ask(struct follower *f, const char *method, struct follow_ask *q,
 		.datacenter = srv->agent.primary_datacenter,
 		.flags = CALL_VIA_DC
 	};
+	uint64_t wait_ms = q->min_query_index > 0 ?
+	    query_loop_wait_ms(&f->loop) : 0;
 	struct wbuf w;
 
+	q->max_query_time = (int64_t)wait_ms * NS_PER_MS;
 	q->datacenter = srv->agent.primary_datacenter;
 	if (srv->env.replication_token != NULL)
 		q->token = (char *)srv->env.replication_token(srv->env.arg);
 	wb_init(&w, 0);
 	schema_encode(&follow_ask_schema, q, &w);
-	f->call = srv->env.call(&mc, w.p, w.len, timeout_ms, fn, f,
+	f->call = srv->env.call(&mc, w.p, w.len, wait_ms + TIMEOUT_MS, fn, f,
 	    srv->env.arg);
 	wb_free(&w);
 }
@@ -234,6 +231,7 @@ on_list(enum call_status status, const char *error, const uint8_t *body,
 	if (!answered(f, status, error, &follow_list_schema, body, len, &l))
 		return;
 	f->next_index = l.index;
+	f->next_history_id = l.history_id;
 	follow_take(f->what, &l, &f->rows);
 	schema_clear(&follow_list_schema, &l);
 	compare(f);
@@ -262,7 +260,7 @@ compare_entries(struct follower *f)
 	follow_changes_clear(&f->changes);
 	f->nchanges = 0;
 	/* disco 0.4 reports an empty list at index 1, whatever it has. */
-	if (f->next_index > 1)
+	if (f->next_index > 1 || f->next_history_id != 0)
 		follow_config_changes(srv->store, &f->entries,
 		    f->what == FOLLOW_INTENTIONS, &f->changes);
 	if (f->changes.n == 0)
@@ -297,6 +295,7 @@ on_entries(enum call_status status, const char *error, const uint8_t *body,
 		return;
 	}
 	f->next_index = meta.index;
+	f->next_history_id = meta.history_id;
 	follow_sort_entries(&f->entries);
 	if (meta.filtered)
 		fail(f, "the replication token needs acl:write, or "
@@ -307,17 +306,18 @@ on_entries(enum call_status status, const char *error, const uint8_t *body,
 }
 
 static void
-ask_entries(struct follower *f, uint64_t index)
+ask_entries(struct follower *f, bool block)
 {
-	struct follow_ask q = {
-		.min_query_index = index, .max_query_time = LIST_WAIT_NS
-	};
+	struct follow_ask q = { 0 };
 
+	QUERY_LOOP_FILL(&f->loop, &q);
+	if (!block)
+		q.min_query_index = 0;
 	for (const struct config_kind *k = config_kinds; k->name != NULL; k++)
 		if ((strcmp(k->name, KIND_INTENTIONS) == 0) ==
 		    (f->what == FOLLOW_INTENTIONS))
 			strs_add(&q.kinds, k->name);
-	ask(f, names[FOLLOW_ENTRIES].list, &q, LIST_TIMEOUT_MS, on_entries);
+	ask(f, names[FOLLOW_ENTRIES].list, &q, on_entries);
 	strs_clear(&q.kinds);
 }
 
@@ -333,9 +333,10 @@ on_intentions(enum call_status status, const char *error, const uint8_t *body,
 	    &l))
 		return;
 	if (strcmp(str_or(l.origin, ""), INTENTIONS_ARE_ENTRIES) == 0)
-		ask_entries(f, 0);
+		ask_entries(f, false);
 	else {
 		f->next_index = l.index;
+		f->next_history_id = l.history_id;
 		follow_group_intentions(&l.intentions, &f->entries);
 		compare_entries(f);
 	}
@@ -369,20 +370,18 @@ pace(struct follower *f)
 static void
 list(struct follower *f)
 {
-	struct follow_ask q = {
-		.min_query_index = f->index, .max_query_time = LIST_WAIT_NS,
-		.global = f->what == FOLLOW_TOKENS
-	};
+	struct follow_ask q = { .global = f->what == FOLLOW_TOKENS };
 	uint64_t wait = pace(f);
 
+	QUERY_LOOP_FILL(&f->loop, &q);
 	if (wait > 0)
 		later(f, wait, list);
 	else if (f->rep->srv->conf.acl.enabled && !has_token(f->rep->srv))
 		later(f, ROUND_MS, list);
 	else if (f->what == FOLLOW_ENTRIES)
-		ask_entries(f, f->index);
+		ask_entries(f, true);
 	else
-		ask(f, names[f->what].list, &q, LIST_TIMEOUT_MS,
+		ask(f, names[f->what].list, &q,
 		    f->what == FOLLOW_INTENTIONS ? on_intentions : on_list);
 }
 
@@ -456,7 +455,7 @@ fetch(struct follower *f)
 		strs_add(&f->asked, f->want.item[f->nasked++]);
 	*(f->what == FOLLOW_POLICIES ? &q.policies : f->what == FOLLOW_ROLES ?
 	    &q.roles : &q.tokens) = f->asked;
-	ask(f, names[f->what].fetch, &q, FETCH_TIMEOUT_MS, on_fetch);
+	ask(f, names[f->what].fetch, &q, on_fetch);
 }
 
 /* Writes what differs; or, after that, waits until nothing does. */
@@ -503,6 +502,7 @@ start(struct replicate *rep)
 		struct follower *f = &rep->f[i];
 
 		*f = (struct follower){ .rep = rep, .what = i };
+		query_loop_init(&f->loop, &list_pace);
 		f->timer = ev_timer_new(srv->ev, on_timer, f);
 		if (i >= FOLLOWED ||
 		    (srv->conf.acl.enabled && (i != FOLLOW_TOKENS || tokens)))

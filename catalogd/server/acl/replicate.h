@@ -11,7 +11,10 @@
 struct acl_replication_status;
 struct server;
 
-/* Starts or stops replication when the server gains or loses leadership. */
+/*
+ * Starts or stops replication when the server gains or loses leadership.  Call
+ * it after a restore as well, so that everything is compared again.
+ */
 void replicate_set_established(struct server *, bool);
 void replicate_free(struct server *);
 /* Fills in the status.  Its strings are borrowed, so do not clear it. */

@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/acl/replicate.h"
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/blocking.h"
@@ -160,6 +161,7 @@ install(struct server *srv, struct store *store)
 		return;
 	session_set_established(srv, server_established(srv));
 	expiry_set_established(srv, server_established(srv));
+	replicate_set_established(srv, server_established(srv));
 	key_history_review(srv);
 	watch_wake_all(srv, call_stop_waiting);
 	srv->env.names(srv->env.arg);
