@@ -26,7 +26,9 @@
 #include "apid/rpc/query_options.h"
 #include "apid/rpc/response_cache.h"
 #include "common/base/duration.h"
+#include "common/base/rng.h"
 #include "common/base/util.h"
+#include "common/model/query_loop.h"
 #include "common/types/errors.h"
 #include "common/types/rpc.h"
 
@@ -36,8 +38,6 @@
 #define IDLE_MS (10u * 60 * 1000)
 #define LASTING_IDLE_MS (72u * 3600 * 1000)
 #define SWEEP_MS 5000
-#define RETRY_FIRST_MS 250	/* after a failure, then later and later */
-#define RETRY_MAX_MS 5000
 #define HASTE_MS 1000	/* an answer without news before this: wait as long */
 #define ONCE_MS 60000	/* how long an entry that cannot be followed is used */
 #define ONCE_ACL_MS 25000	/* the same with ACLs, which can be revoked */
@@ -45,6 +45,13 @@
 #define FOLLOW_ACL_NS (25 * NS_PER_S)	/* then the token is checked again */
 #define FETCH_MS 30000
 #define WAIT_DEFAULT_MS (300u * 1000)
+
+/* The member of QUERY_OPTIONS with that wire name, in the request q. */
+#define OPTION(type, schema, q, name)					\
+	(*(type *)(void *)((char *)(q) + schema_offset((schema), (name))))
+
+static const struct query_pace stale_pace = { 0, 250, 5000, true };
+static const struct query_pace leader_pace = { 0, 250, 5000, false };
 
 struct waiter {
 	TAILQ_ENTRY(waiter)	 entry;
@@ -62,17 +69,15 @@ struct cached {
 	const char		*method;
 	struct schema		*schema;
 	void			*q;		/* the struct to ask with */
-	size_t			 index_off, wait_off;
+	struct query_loop	 loop;
 	struct wbuf		 key, body;
 	bool			 have;		/* a body */
 	bool			 once;		/* cannot be followed */
-	uint64_t		 index;
+	uint64_t		 index;		/* of the body */
 	uint64_t		 true_ms;	/* last known as true; 0: now,
 						   for it is followed */
 	uint64_t		 used_ms, asked_ms, retry_ms;
 	uint64_t		 idle_max_ms;
-	uint64_t		 pause_ms;	/* before the next try; 0: none
-						   has failed */
 	struct rpc_call		*call;
 	TAILQ_HEAD(, waiter)	 waiters;
 };
@@ -82,6 +87,7 @@ struct cache {
 	TAILQ_HEAD(cached_list, cached) entries;
 	size_t			 n, bytes;
 	struct ev_timer		*sweep;
+	struct rng		 rng;
 };
 
 static void fetch(struct cached *);
@@ -164,6 +170,7 @@ cache_of(struct apid *a)
 		a->cache = xcalloc(1, sizeof(*a->cache));
 		a->cache->apid = a;
 		TAILQ_INIT(&a->cache->entries);
+		rng_seed_os(&a->cache->rng);
 		a->cache->sweep = ev_timer_new(a->ev, on_sweep, a->cache);
 	}
 	return a->cache;
@@ -277,21 +284,28 @@ make_fit(struct cache *cache)
 	}
 }
 
+/* The entry is not confirmed, so its age grows until the next fetch is. */
+static void
+fetch_later(struct cached *c)
+{
+	uint64_t	now = ev_now(c->cache->apid->ev);
+
+	if (c->have && c->true_ms == 0)
+		c->true_ms = now;
+	c->retry_ms = now + query_loop_delay_ms(&c->loop, &c->cache->rng);
+	ev_timer_set(c->cache->sweep, 0);	/* which sees when that is */
+}
+
 static void
 on_failure(struct cached *c, enum call_status status, const char *error)
 {
 	struct waiter	*w, *next;
 	struct request	*r;
-	uint64_t	 now = ev_now(c->cache->apid->ev);
 
 	if (err_is_denial(error))
 		c->have = false;
-	if (c->have && c->true_ms == 0)
-		c->true_ms = now;
-	c->pause_ms = c->pause_ms == 0 ? RETRY_FIRST_MS :
-	    c->pause_ms < RETRY_MAX_MS / 2 ? c->pause_ms * 2 : RETRY_MAX_MS;
-	c->retry_ms = now + c->pause_ms;
-	ev_timer_set(c->cache->sweep, 0);	/* which sees when that is */
+	query_loop_failed(&c->loop);
+	fetch_later(c);
 	for (w = TAILQ_FIRST(&c->waiters); w != NULL; w = next) {
 		next = TAILQ_NEXT(w, entry);
 		/* A request that waits for news goes on waiting. */
@@ -317,6 +331,35 @@ min_ms(int64_t ns, uint64_t now)
 	return ms < now ? ms : now;
 }
 
+/* Replaces the body, unless the verdict is against the response. */
+static enum query_verdict
+take(struct cached *c, const uint8_t *body, size_t len)
+{
+	struct query_meta	meta;
+	struct rbuf		rb;
+	enum query_verdict	verdict = QUERY_USE;
+	uint64_t		now = ev_now(c->cache->apid->ev);
+
+	rb_init(&rb, body, len);
+	(void)schema_decode(&query_meta_schema, &rb, &meta);	/* or zero */
+	/* Without an index the servers could not be asked for news. */
+	c->once = c->once || meta.index == 0;
+	if (strcmp(str_or(meta.consistency_level, ""), CONSISTENCY_AGENTS) == 0)
+		query_loop_adopt(&c->loop, meta.index);
+	else if (!c->once)
+		verdict = QUERY_LOOP_ACCEPT(&c->loop, &meta);
+	if (verdict >= QUERY_USE) {
+		keep(c, body, len);
+		c->index = meta.index;
+		c->true_ms = c->once ? now : 0;
+		/* Without a server catalogd has the last answer. */
+		if (!c->once && !meta.known_leader && meta.last_contact > 0)
+			c->true_ms = now - min_ms(meta.last_contact, now);
+	}
+	schema_clear(&query_meta_schema, &meta);
+	return verdict;
+}
+
 static void
 on_answer(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -324,42 +367,32 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	struct cached		*c = arg;
 	struct cache		*cache = c->cache;
 	struct waiter		*w, *next;
-	struct query_meta	 meta;
-	struct rbuf		 rb;
+	enum query_verdict	 verdict;
 	uint64_t		 now = ev_now(cache->apid->ev);
-	uint64_t		 before = c->index;
+	uint64_t		 before = c->loop.index;
 
 	c->call = NULL;
 	if (status != CALL_OK) {
 		on_failure(c, status, error);
 		return;
 	}
-	keep(c, body, len);
-	c->pause_ms = 0;
-	c->true_ms = 0;
-	c->index = 0;
-	rb_init(&rb, body, len);
-	if (schema_decode(&query_meta_schema, &rb, &meta) == 0) {
-		c->index = meta.index;
-		/* Without a server catalogd has the last answer. */
-		if (!meta.known_leader && meta.last_contact > 0)
-			c->true_ms = now - min_ms(meta.last_contact, now);
-		schema_clear(&query_meta_schema, &meta);
+	if ((verdict = take(c, body, len)) < QUERY_USE) {
+		fetch_later(c);
+		return;
 	}
-	/* Without an index the servers could not be asked for news. */
-	c->once = c->once || c->index == 0;
-	if (c->once)
-		c->true_ms = now;
 	for (w = TAILQ_FIRST(&c->waiters); w != NULL; w = next) {
 		next = TAILQ_NEXT(w, entry);
-		if (w->index == 0 || c->index != w->index || c->once)
+		if (w->index == 0 || c->index != w->index || c->once ||
+		    verdict == QUERY_RESTART)
 			waiter_serve(w);
 	}
 	if (len > BODY_KEPT_MAX && TAILQ_EMPTY(&c->waiters))
 		cached_free(c);
-	else if (!c->once && c->index == before && now - c->asked_ms < HASTE_MS)
+	else if (!c->once && c->index == before &&
+	    now - c->asked_ms < HASTE_MS) {
 		c->retry_ms = now + HASTE_MS;
-	else if (!c->once)
+		ev_timer_set(cache->sweep, 0);
+	} else if (!c->once)
 		fetch(c);
 	make_fit(cache);
 }
@@ -369,12 +402,21 @@ static void
 fetch(struct cached *c)
 {
 	struct apid	*a = c->cache->apid;
-	bool		 follow = c->have && !c->once;
+	bool		 follow = c->loop.index > 0 && !c->once;
 	int64_t		 wait = !follow ? 0 : a->http.acl ? FOLLOW_ACL_NS :
 			    FOLLOW_NS;
+	struct query_head next = { 0 };
 
-	*(uint64_t *)((char *)c->q + c->index_off) = follow ? c->index : 0;
-	*(int64_t *)((char *)c->q + c->wait_off) = wait;
+	if (!c->once) {
+		QUERY_LOOP_FILL(&c->loop, &next);
+		OPTION(bool, c->schema, c->q, "AllowStale") = next.allow_stale;
+		OPTION(bool, c->schema, c->q, "RequireConsistent") =
+		    next.require_consistent;
+	}
+	OPTION(uint64_t, c->schema, c->q, "MinQueryIndex") =
+	    next.min_query_index;
+	OPTION(uint64_t, c->schema, c->q, HISTORY_ID_KEY) = next.history_id;
+	OPTION(int64_t, c->schema, c->q, "MaxQueryTime") = wait;
 	c->asked_ms = ev_now(a->ev);
 	c->call = rpc_call_start(a, &c->asker, PROC_CATALOGD, c->method,
 	    c->schema, c->q, FETCH_MS + (uint64_t)(wait / NS_PER_MS) * 17 / 16,
@@ -397,17 +439,16 @@ usable(const struct cached *c, uint64_t index, uint64_t now)
 
 void
 cache_ask(struct request *r, const char *method, struct schema *schema,
-    void *q, size_t index_off, size_t wait_off, enum cache_mode mode,
-    answered_fn *fn)
+    void *q, enum cache_mode mode, answered_fn *fn)
 {
 	struct cache	*cache = cache_of(r->apid);
-	uint64_t	*index_at = (uint64_t *)((char *)q + index_off), index;
-	int64_t		*wait_at = (int64_t *)((char *)q + wait_off), wait;
+	uint64_t	*index_at = &OPTION(uint64_t, schema, q, "MinQueryIndex");
+	int64_t		*wait_at = &OPTION(int64_t, schema, q, "MaxQueryTime");
+	uint64_t	 index = *index_at;
+	int64_t		 wait = *wait_at;
 	struct cached	*c;
 	struct wbuf	 key;
 
-	index = *index_at;
-	wait = *wait_at;
 	*index_at = 0;
 	*wait_at = 0;
 	wb_init(&key, 0);
@@ -429,8 +470,8 @@ cache_ask(struct request *r, const char *method, struct schema *schema,
 		c->idle_max_ms = mode == CACHE_LASTING ? LASTING_IDLE_MS :
 		    IDLE_MS;
 		asker_copy(&c->asker, &r->asker);
-		c->index_off = index_off;
-		c->wait_off = wait_off;
+		query_loop_init(&c->loop, OPTION(bool, schema, q, "AllowStale") ?
+		    &stale_pace : &leader_pace);
 		c->q = xcalloc(1, schema->size);
 		schema_copy(schema, c->q, q);
 		c->key = key;

@@ -9,7 +9,6 @@
 #define APID_RPC_AGENT_CACHE_H
 
 #include <stdbool.h>
-#include <stddef.h>
 
 #include "apid/rpc/call.h"
 
@@ -21,11 +20,11 @@ enum cache_mode {
 
 /*
  * Like ask_catalogd(), but uses the cache, and may call the callback before it
- * returns.  The offsets are those of min_query_index and max_query_time in *q;
- * both fields may be reset to 0.  This uses r->state.
+ * returns.  *q has QUERY_OPTIONS, and its index and wait time may be reset to 0.
+ * This uses r->state.
  */
 void cache_ask(struct request *, const char *method, struct schema *, void *q,
-    size_t index_off, size_t wait_off, enum cache_mode, answered_fn *);
+    enum cache_mode, answered_fn *);
 
 /* Uses the cache if options o have ?cached.  q points to a `struct type`. */
 #define ASK_MAYBE_CACHED(r, method, type, q, o, once, fn) do {		\
@@ -34,8 +33,6 @@ void cache_ask(struct request *, const char *method, struct schema *, void *q,
 		(q)->allow_stale = true;				\
 		(q)->max_stale_duration = 0;				\
 		cache_ask((r), (method), &type##_schema, (q),		\
-		    offsetof(struct type, min_query_index),		\
-		    offsetof(struct type, max_query_time),		\
 		    (once) ? CACHE_ONCE : CACHE_FOLLOW, (fn));		\
 	} else								\
 		ask_catalogd((r), (method), &type##_schema, (q), (fn)); \

@@ -158,9 +158,7 @@ on_permitted(struct request *r, const struct acl_authorized *unused, void *arg)
 
 	(void)unused;
 	cache_ask(r, "Intention.Match", &intention_request_schema, &query,
-	    offsetof(struct intention_request, min_query_index),
-	    offsetof(struct intention_request, max_query_time), CACHE_LASTING,
-	    on_intentions);
+	    CACHE_LASTING, on_intentions);
 }
 
 void

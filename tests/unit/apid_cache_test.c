@@ -202,10 +202,65 @@ START_TEST(server_that_does_not_wait_is_asked_by_and_by)
 }
 END_TEST
 
+/* Ends the open call as a server that has a leader would. */
+static void
+answer_in_history(uint64_t index, uint64_t history_id, const char *text)
+{
+	struct wbuf	w;
+
+	wb_init(&w, 0);
+	mp_map(&w, 4);
+	mp_str(&w, "Index");
+	mp_uint(&w, index);
+	mp_str(&w, "Text");
+	mp_str(&w, text);
+	mp_str(&w, HISTORY_ID_KEY);
+	mp_uint(&w, history_id);
+	mp_str(&w, "KnownLeader");
+	mp_bool(&w, true);
+	end_call(CALL_OK, w.p, w.len);
+	wb_free(&w);
+}
+
+static void
+ask_stale(struct request *r, uint64_t index)
+{
+	struct service_request	q = {
+		.allow_stale = true, .min_query_index = index
+	};
+
+	ask_with(r, &q, false);
+}
+
+START_TEST(only_the_leader_replaces_the_history)
+{
+	struct request	r;
+
+	setup();
+	ask_stale(&r, 0);
+	answer_in_history(7, 100, "old");
+	ck_said(&r, "old", "MISS", "none");
+	ck_assert_uint_eq(TAILQ_FIRST(&open_calls)->q.history_id, 100);
+	ask_stale(&r, 7);
+	answer_in_history(7, 200, "unconfirmed");
+	pass(1);
+	ck_assert(!r.answered);
+	ck_assert(TAILQ_FIRST(&open_calls)->q.require_consistent);
+	answer_in_history(7, 200, "new");
+	ck_said(&r, "new", "MISS", "none");
+	ck_assert(TAILQ_FIRST(&open_calls)->q.allow_stale);
+	answer_in_history(9, 100, "old");
+	ask_stale(&r, 0);
+	ck_said(&r, "new", "HIT", "0");
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("apid_cache", first_waits_and_the_next_is_served_at_once,
     age_grows_while_no_server_answers, blocking_reads_wait_for_another_index,
     blocking_reads_outlive_a_failure, client_that_leaves_is_not_answered,
     failure_of_the_first_is_told_and_not_kept,
     what_cannot_be_followed_is_true_for_a_minute,
     answer_without_an_index_is_not_followed,
-    server_that_does_not_wait_is_asked_by_and_by)
+    server_that_does_not_wait_is_asked_by_and_by,
+    only_the_leader_replaces_the_history)

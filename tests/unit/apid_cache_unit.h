@@ -420,8 +420,6 @@ ask_with(struct request *r, struct service_request *q, bool once)
 	r->apid = &apid;
 	wb_init(&r->answer, 0);
 	cache_ask(r, "Health.ServiceNodes", &service_request_schema, q,
-	    offsetof(struct service_request, min_query_index),
-	    offsetof(struct service_request, max_query_time),
 	    once ? CACHE_ONCE : CACHE_FOLLOW, handler);
 	schema_clear(&service_request_schema, q);
 }

@@ -25,9 +25,7 @@ ask_as(struct request *r, const struct asker *who, const char *name,
 	r->asker = *who;
 	wb_init(&r->answer, 0);
 	cache_ask(r, "Health.ServiceNodes", &service_request_schema, &q,
-	    offsetof(struct service_request, min_query_index),
-	    offsetof(struct service_request, max_query_time), CACHE_FOLLOW,
-	    handler);
+	    CACHE_FOLLOW, handler);
 	schema_clear(&service_request_schema, &q);
 }
 
