@@ -9,14 +9,11 @@
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/alias.h"
 #include "common/base/duration.h"
+#include "common/model/query_loop.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"
 
-#define BLOCK_NS	(60 * NS_PER_S)
-#define ANSWER_MS	90000
-#define GAP_MS		1000	/* the node's checks may be many and lively */
-#define RETRY_MIN_MS	1000
-#define RETRY_MAX_MS	60000
+#define ANSWER_MS	60000	/* beyond the wait time */
 
 #define FAILURE		"Failure checking aliased node or service: "
 #define WITHHELD	"The output is withheld until a server confirms the " \
@@ -393,15 +390,20 @@ agent_aliases(struct agent *a, uint64_t now)
 
 /* ---- another node's ---- */
 
+/* The gap is long, because the node's checks may be many and change often. */
+static const struct query_pace pace = { 1000, 2000, 15000, true };
+
 struct alias {
 	RB_ENTRY(alias)		 entry, by_time;
 	struct aliases		*as;
 	char			*check_id, *node, *service, *token;
 	void			*call;
-	uint64_t		 index, at;
-	unsigned		 failures;
+	struct query_loop	 loop;
+	struct query_meta	 meta;		/* of `checks`; no strings */
+	uint64_t		 at;
 	bool			 idle;		/* it waits until `at` */
 	bool			 told;		/* its check has a verdict */
+	bool			 failing;	/* its check shows an error */
 	struct health_check_vec	 checks;	/* while services are asked */
 };
 
@@ -503,23 +505,27 @@ alias_now(struct alias *al)
 	return al->as->ops.now(al->as->ops.arg);
 }
 
+/* Ends a round, and schedules the next one. */
+static void
+alias_rest(struct alias *al)
+{
+	checks_clear(&al->checks);
+	idle_until(al, alias_now(al) +
+	    query_loop_delay_ms(&al->loop, &al->as->agent->rng));
+	al->as->ops.changed(al->as->ops.arg);
+}
+
 static void
 alias_failed(struct alias *al, const char *error)
 {
-	uint64_t	 ms = RETRY_MIN_MS;
-	unsigned	 i;
-	char		*text;
+	char	*text;
 
-	for (i = 0; i < al->failures && ms < RETRY_MAX_MS; i++)
-		ms *= 2;
-	al->failures++;
-	al->index = 0;
-	checks_clear(&al->checks);
-	idle_until(al, alias_now(al) + (ms < RETRY_MAX_MS ? ms : RETRY_MAX_MS));
-	al->as->ops.changed(al->as->ops.arg);
+	query_loop_failed(&al->loop);
+	alias_rest(al);
 	/* Once is a server, or a daemon of ours, that was started again. */
-	if (al->failures < 2)
+	if (al->loop.failures < 2)
 		return;
+	al->failing = true;
 	xasprintf(&text, FAILURE "%s", error);
 	agent_alias_set(al->as->agent, al->check_id, HEALTH_CRITICAL, text,
 	    alias_now(al));
@@ -530,8 +536,15 @@ static void
 alias_verdict(struct alias *al, bool exists)
 {
 	struct alias_sum	 s;
+	enum query_verdict	 verdict;
 	size_t			 i;
 
+	verdict = QUERY_LOOP_ACCEPT(&al->loop, &al->meta);
+	/* An error has replaced the newer result, so this one is the best. */
+	if (verdict == QUERY_DROP || (verdict == QUERY_KEEP && !al->failing)) {
+		alias_rest(al);
+		return;
+	}
 	alias_begin(&s, al->service);
 	for (i = 0; i < al->checks.n; i++)
 		alias_add(&s, &al->checks.item[i]);
@@ -539,11 +552,9 @@ alias_verdict(struct alias *al, bool exists)
 	agent_alias_set(al->as->agent, al->check_id, s.status, s.text,
 	    alias_now(al));
 	al->told = true;
+	al->failing = false;
 	free(s.text);
-	checks_clear(&al->checks);
-	al->failures = 0;
-	idle_until(al, alias_now(al) + GAP_MS);
-	al->as->ops.changed(al->as->ops.arg);
+	alias_rest(al);
 }
 
 static bool
@@ -558,7 +569,7 @@ has_service_check(const struct alias *al)
 	return false;
 }
 
-static void ask(struct alias *, const char *, uint64_t, call_fn *);
+static void ask(struct alias *, const char *, bool, call_fn *);
 
 /* A service may be there without a check of its own. */
 static void
@@ -600,10 +611,9 @@ on_checks(enum call_status status, const char *error, const uint8_t *p,
 		alias_failed(al, str_or(why, "no response"));
 		return;
 	}
-	/* An index that went back is another history; zero does not block. */
-	if (a.index == 0)
-		a.index = 1;
-	al->index = a.index < al->index ? 0 : a.index;
+	al->meta.index = a.index;
+	al->meta.history_id = a.history_id;
+	al->meta.known_leader = a.known_leader;
 	checks_clear(&al->checks);
 	al->checks = a.checks;
 	memset(&a.checks, 0, sizeof(a.checks));
@@ -611,24 +621,26 @@ on_checks(enum call_status status, const char *error, const uint8_t *p,
 	if (str_empty(al->service) || has_service_check(al))
 		alias_verdict(al, true);
 	else
-		ask(al, "Catalog.NodeServices", 0, on_services);
+		ask(al, "Catalog.NodeServices", false, on_services);
 }
 
 static void
-ask(struct alias *al, const char *method, uint64_t index, call_fn *fn)
+ask(struct alias *al, const char *method, bool block, call_fn *fn)
 {
 	struct node_request	 r;
 	struct agent		*a = al->as->agent;
+	uint64_t		 wait_ms = query_loop_wait_ms(&al->loop);
 
 	memset(&r, 0, sizeof(r));
 	r.datacenter = a->conf.datacenter;
 	r.node = al->node;
 	r.token = agent_token_of(a, al->token);
-	r.allow_stale = true;
-	r.min_query_index = index;
-	r.max_query_time = BLOCK_NS;
+	QUERY_LOOP_FILL(&al->loop, &r);
+	if (!block)
+		r.min_query_index = 0;
+	r.max_query_time = (int64_t)wait_ms * NS_PER_MS;
 	al->call = al->as->ops.call(method, &node_request_schema, &r,
-	    ANSWER_MS, fn, al, al->as->ops.route);
+	    wait_ms + ANSWER_MS, fn, al, al->as->ops.route);
 }
 
 /* ---- which there are ---- */
@@ -664,6 +676,7 @@ refresh(struct aliases *as, char *id)
 	al->node = xstrdup(c->def.alias_node);
 	al->token = xstrdup(str_or(c->token, ""));
 	al->service = xstrdup(target_of(c));
+	query_loop_init(&al->loop, &pace);
 	RB_INSERT(alias_ids, &as->all, al);
 	idle_until(al, 0);
 }
@@ -679,7 +692,7 @@ aliases_run(struct aliases *as, uint64_t now)
 	strs_clear(changes);
 	while ((al = RB_MIN(alias_times, &as->idle)) != NULL && al->at <= now) {
 		idle_end(al);
-		ask(al, "Health.NodeChecks", al->index, on_checks);
+		ask(al, "Health.NodeChecks", true, on_checks);
 	}
 	return al == NULL ? AGENT_NEVER : al->at;
 }
