@@ -552,7 +552,7 @@ agent_api_new(struct agent *a, const struct agent_api_ops *ops)
 	api->agent = a;
 	api->ops = *ops;
 	TAILQ_INIT(&api->waits);
-	TAILQ_INIT(&api->leaves);
+	agent_leaves_init(api);
 	TAILQ_INIT(&api->defaults);
 	TAILQ_INIT(&api->changes);
 	return api;

@@ -10,6 +10,7 @@
 #include "catalogd/agent/agent_api.h"
 #include "catalogd/agent/user_event.h"
 #include "common/base/duration.h"
+#include "common/model/query_loop.h"
 #include "common/types/connect.h"
 
 #define API_WAIT_MAX_NS	(600 * NS_PER_S)
@@ -54,9 +55,9 @@ struct agent_wait {
 
 /* The blocking query for the CA's roots, while any leaf is cached. */
 struct root_watch {
-	void		*call;
-	uint64_t	 index;		/* of the last response; 0: none */
-	uint64_t	 next_ms;	/* the earliest start of a query */
+	void			*call;
+	struct query_loop	 loop;
+	uint64_t		 next_ms;	/* AGENT_NEVER: not yet set */
 };
 
 struct agent_api {
@@ -120,6 +121,7 @@ void api_change_detach(struct agent_change *);
 void api_changes_free(struct agent_api *);
 
 /* agent_leaf.c */
+void agent_leaves_init(struct agent_api *);
 void agent_leaves_free(struct agent_api *);
 /* Keeps the query for the roots open.  Returns when to call again. */
 uint64_t agent_leaves_run(struct agent_api *, uint64_t now);

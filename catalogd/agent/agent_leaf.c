@@ -22,7 +22,8 @@
 #define EARLY_MS	60000	/* to keep a certificate that is not valid yet */
 #define KEPT_MAX	256	/* besides one for each service */
 #define WATCH_MS	300000	/* how long a query for the roots blocks */
-#define WATCH_GAP_MS	2000	/* between the starts of two such queries */
+
+static const struct query_pace watch_pace = { 1000, 2000, 10000, false };
 
 struct leaf {
 	TAILQ_ENTRY(leaf)	 entry;		/* the newest first */
@@ -66,7 +67,7 @@ watch_reset(struct agent_api *api)
 	if (api->roots.call != NULL)
 		api->ops.cancel(api->roots.call, api->ops.route);
 	api->roots.call = NULL;
-	api->roots.index = 0;
+	query_loop_invalidate(&api->roots.loop);
 }
 
 static void
@@ -80,12 +81,13 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 
 	(void)error;
 	api->roots.call = NULL;
-	api->roots.index = 0;
 	api->agent->ops.changed(api->agent->ops.arg);
 	if (status != CALL_OK ||
-	    schema_decode_all(&ca_roots_schema, body, len, &a, NULL) == -1)
+	    schema_decode_all(&ca_roots_schema, body, len, &a, NULL) == -1) {
+		query_loop_failed(&api->roots.loop);
 		return;
-	api->roots.index = a.index;
+	}
+	(void)QUERY_LOOP_ACCEPT(&api->roots.loop, &a);
 	root = root_name(&a);
 	TAILQ_FOREACH(l, &api->leaves, entry)
 		if (!str_empty(a.active) && strcmp(l->root, root) != 0)
@@ -99,21 +101,31 @@ agent_leaves_run(struct agent_api *api, uint64_t now)
 {
 	struct dc_request	 q = {
 		.datacenter = api->agent->conf.datacenter,
-		.min_query_index = api->roots.index,
 		.max_query_time = WATCH_MS * NS_PER_MS
 	};
 
 	if (api->nleaves == 0 || api->roots.call != NULL)
 		return AGENT_NEVER;
+	if (api->roots.next_ms == AGENT_NEVER)
+		api->roots.next_ms = now +
+		    query_loop_delay_ms(&api->roots.loop, &api->agent->rng);
 	if (now < api->roots.next_ms)
 		return api->roots.next_ms;
-	api->roots.next_ms = now + WATCH_GAP_MS;
+	api->roots.next_ms = AGENT_NEVER;
+	QUERY_LOOP_FILL(&api->roots.loop, &q);
 	api->roots.call = api->ops.call("ConnectCA.Roots", &dc_request_schema,
 	    &q, WATCH_MS + CALL_MS, on_roots, api, api->ops.route);
 	return AGENT_NEVER;
 }
 
 /* ---- the cache ---- */
+
+void
+agent_leaves_init(struct agent_api *api)
+{
+	TAILQ_INIT(&api->leaves);
+	query_loop_init(&api->roots.loop, &watch_pace);
+}
 
 void
 agent_leaves_free(struct agent_api *api)

@@ -231,9 +231,10 @@ START_TEST(another_root_ends_the_wait)
 	/* Neither the same root nor an outage renews it. */
 	(void)agent_api_run(api, 1000);
 	answer_roots();
-	ck_assert_uint_eq(agent_api_run(api, 1000), 3000);
+	ck_assert_uint_eq(agent_api_run(api, 1000), 2000);
 	(void)agent_api_run(api, 3000);
 	servers.fn(CALL_ERROR, "No cluster leader", NULL, 0, servers.arg);
+	ck_assert_uint_le(agent_api_run(api, 3000), 5000);
 	(void)agent_api_run(api, 5000);
 	servers.root[0] = 'b';
 	answer_roots();
