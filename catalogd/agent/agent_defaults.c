@@ -13,11 +13,12 @@
 #include "catalogd/agent/agent_int.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
+#include "common/model/query_loop.h"
 
 #define WAIT_MS		300000	/* how long a query blocks */
 #define TIMEOUT_MS	(WAIT_MS + 60000)
-#define GAP_MS		200	/* between the starts of two queries */
-#define RETRY_MS	5000	/* the same after a failure, plus jitter */
+
+static const struct query_pace pace = { 200, 5000, 10000, false };
 
 struct defaults_query {
 	TAILQ_ENTRY(defaults_query) entry;
@@ -25,10 +26,10 @@ struct defaults_query {
 	char			*id;		/* of the service */
 	struct resolve_query	 request;	/* with its own token */
 	uint64_t		 gen;		/* of the service, for that */
-	uint64_t		 index, next_ms;
+	struct query_loop	 loop;
+	uint64_t		 next_ms;	/* AGENT_NEVER: not yet set */
 	void			*call;
 	bool			 first;		/* it has not ended once */
-	bool			 failing;
 };
 
 /* As in Consul, only the proxy of one particular instance gets defaults. */
@@ -144,36 +145,36 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 
 	q->call = NULL;
 	q->first = false;
-	q->index = 0;
 	a->ops.changed(a->ops.arg);
-	if (s == NULL || s->gen != q->gen)
-		return;		/* it is asked again for the new registration */
+	if (s == NULL || s->gen != q->gen) {
+		/* It is asked again for the new registration. */
+		query_loop_invalidate(&q->loop);
+		return;
+	}
 	if (status != CALL_OK || decode(body, len, &response, &error) == -1) {
-		if (!q->failing)
+		if (q->loop.failures == 0)
 			agent_say(a, true, "service %s: cannot obtain its "
 			    "central defaults: %s; will retry", q->id,
 			    str_or(error, "no response"));
-		q->failing = true;
-		q->next_ms += RETRY_MS + rng_below(&a->rng, RETRY_MS);
+		query_loop_failed(&q->loop);
 		return;
 	}
-	q->failing = false;
-	q->index = response.index > 0 ? response.index : 1;
+	(void)QUERY_LOOP_ACCEPT(&q->loop, &response);
 	set_defaults(a, s, &response);
 	q->api->ops.push(q->api->ops.arg);
 }
 
 static void
-query_start(struct defaults_query *q, uint64_t now)
+query_start(struct defaults_query *q)
 {
 	struct agent_api	*api = q->api;
 	struct resolve_query	 request = q->request;	/* borrowed */
 
 	request.datacenter = api->agent->conf.datacenter;
 	request.token = agent_token_of(api->agent, request.token);
-	request.min_query_index = q->index;
+	QUERY_LOOP_FILL(&q->loop, &request);
 	request.max_query_time = WAIT_MS * NS_PER_MS;
-	q->next_ms = now + GAP_MS;
+	q->next_ms = AGENT_NEVER;
 	q->call = api->ops.call("ConfigEntry.ResolveServiceConfig",
 	    &resolve_query_schema, &request, TIMEOUT_MS, on_response, q,
 	    api->ops.route);
@@ -206,7 +207,8 @@ query_update(struct defaults_query *q, struct local_service *s)
 	}
 	query_stop(q);
 	q->request = request;
-	q->index = q->next_ms = 0;
+	query_loop_init(&q->loop, &pace);
+	q->next_ms = 0;
 	q->first = true;
 }
 
@@ -265,8 +267,11 @@ agent_defaults_run(struct agent_api *api, uint64_t now)
 		/* The analyzer misses that TAILQ_REMOVE changes the head. */
 		if (q->call != NULL)	/* NOLINT(clang-analyzer-unix.Malloc) */
 			continue;
+		if (q->next_ms == AGENT_NEVER)
+			q->next_ms = now +
+			    query_loop_delay_ms(&q->loop, &api->agent->rng);
 		if (now >= q->next_ms)
-			query_start(q, now);
+			query_start(q);
 		else if (q->next_ms < next)
 			next = q->next_ms;
 	}
