@@ -10,6 +10,8 @@
 
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/base/rng.h"
+#include "common/model/query_loop.h"
 #include "common/types/connect.h"
 #include "common/base/util.h"
 #include "rpcd/cert.h"
@@ -17,7 +19,8 @@
 #include "rpcd/tls.h"
 
 #define BLOCK_NS	(300 * NS_PER_S)
-#define AGAIN_MS	2000
+
+static const struct query_pace pace = { 0, 2000, 2000, true };
 
 struct roots {
 	struct calls	*calls;
@@ -26,7 +29,8 @@ struct roots {
 	void		*arg;
 	struct ev_timer	*timer;
 	struct call	*call;		/* under way */
-	uint64_t	 index;		/* of the last answer */
+	struct query_loop loop;
+	struct rng	 rng;
 	char		*certs;		/* NULL: none yet */
 };
 
@@ -58,15 +62,17 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	    &a, NULL) == -1) {
 		log_debug("cannot fetch the roots of the Connect CA: %s",
 		    str_or(error, "no response"));
-		r->index = 0;
-		ev_timer_set(r->timer, AGAIN_MS);
-		return;
+		query_loop_failed(&r->loop);
+	} else {
+		if (QUERY_LOOP_ACCEPT(&r->loop, &a) >= QUERY_USE) {
+			take(r, &a);
+			/* Without any there is nothing to wait for yet. */
+			if (a.roots.n == 0)
+				query_loop_failed(&r->loop);
+		}
+		schema_clear(&ca_roots_schema, &a);
 	}
-	take(r, &a);
-	/* Without any there is nothing to wait for yet. */
-	r->index = a.roots.n > 0 ? a.index : 0;
-	ev_timer_set(r->timer, r->index > 0 ? 0 : AGAIN_MS);
-	schema_clear(&ca_roots_schema, &a);
+	ev_timer_set(r->timer, query_loop_delay_ms(&r->loop, &r->rng));
 }
 
 static void
@@ -78,14 +84,13 @@ ask(void *arg)
 		.target = CALL_HERE, .flags = CALL_LEAN | CALL_RESYNC
 	};
 	struct dc_request	 q = {
-		.datacenter = r->datacenter,
-		.allow_stale = true, .min_query_index = r->index,
-		.max_query_time = BLOCK_NS
+		.datacenter = r->datacenter, .max_query_time = BLOCK_NS
 	};
 	struct wbuf		 w;
 
 	if (r->call != NULL)
 		return;
+	QUERY_LOOP_FILL(&r->loop, &q);
 	wb_init(&w, 0);
 	schema_encode(&dc_request_schema, &q, &w);
 	r->call = call_start(r->calls, &m, w.p, w.len, 0, on_roots, r);
@@ -116,6 +121,8 @@ roots_new(struct ev *ev, struct calls *calls, const char *datacenter,
 	r->datacenter = xstrdup(datacenter);
 	r->fn = fn;
 	r->arg = arg;
+	query_loop_init(&r->loop, &pace);
+	rng_seed_os(&r->rng);
 	r->timer = ev_timer_new(ev, ask, r);
 	ev_timer_set(r->timer, 0);
 	return r;
