@@ -342,7 +342,7 @@ put_query(struct wbuf *b, const char *name, const char *value)
 }
 
 char *
-watch_path(const struct watch *w, unsigned long long index)
+watch_path(const struct watch *w, unsigned long long index, bool consistent)
 {
 	struct wbuf	 b;
 	char		 number[24];
@@ -369,7 +369,9 @@ watch_path(const struct watch *w, unsigned long long index)
 		put_query(&b, "filter", w->filter);
 	if (w->datacenter != NULL)
 		put_query(&b, "dc", w->datacenter);
-	if (w->stale)
+	if (consistent)
+		put_query(&b, "consistent", NULL);
+	else if (w->stale)
 		put_query(&b, "stale", NULL);
 	else if (w->type == WATCH_SERVICE)
 		put_query(&b, "or-stale", NULL);

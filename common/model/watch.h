@@ -52,8 +52,12 @@ int watch_read(const struct json *, bool handler, struct watch *, char *err,
 void watch_clear(struct watch *);
 /* "service web", for the log.  The caller frees. */
 char *watch_title(const struct watch *);
-/* Path and query of what is asked; index 0: now.  The caller frees. */
-char *watch_path(const struct watch *, unsigned long long index);
+/*
+ * Returns the path and query of a request, which the caller frees.  Index 0 does
+ * not block.  A consistent request goes to the leader even for a stale watch.
+ */
+char *watch_path(const struct watch *, unsigned long long index,
+    bool consistent);
 /* The same of an agent's service; hash NULL: now. */
 char *watch_path_hash(const struct watch *, const char *hash);
 

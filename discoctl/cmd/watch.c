@@ -4,7 +4,7 @@
  * execd with -plan.
  *
  * Follows by blocking calls: the first answer counts as a change; after that
- * a new index whose answer is another one.  In the command a handler that
+ * each response that differs from the last.  In the command a handler that
  * fails, and an agent that cannot be asked at first, are its end; with -plan
  * nothing is, and an agent that does not answer is asked again later and later.
  */
@@ -21,8 +21,10 @@
 
 #include "common/base/duration.h"
 #include "common/base/file.h"
+#include "common/base/rng.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
+#include "common/model/query_loop.h"
 #include "common/model/watch.h"
 #include "common/base/buf.h"
 #include "discoctl/cmd/cmd.h"
@@ -31,8 +33,9 @@
 #include "discoctl/lib/permission.h"
 
 #define PLAN_MAX	(1u << 20)
-#define RETRY_FIRST_MS	250
-#define RETRY_MAX_MS	180000
+
+static const struct query_pace stale_pace = { 0, 250, 15000, true };
+static const struct query_pace leader_pace = { 0, 250, 15000, false };
 
 struct watcher {
 	struct ctl		*c;
@@ -40,7 +43,8 @@ struct watcher {
 	char			*title;
 	bool			 plan;		/* goes on whatever happens */
 	bool			 told;		/* the handler, once */
-	unsigned long long	 index;
+	struct query_loop	 loop;
+	unsigned long long	 index;		/* for the handler */
 	char			*last;		/* what it was told */
 	char			*last_event;	/* id */
 	char			*hash;		/* of an agent's service */
@@ -241,14 +245,14 @@ note_last_event(struct watcher *w, const struct json *j)
 static int
 on_answer(struct watcher *w, const struct answer *ans)
 {
-	bool	 same = w->told && ans->index == w->index && w->index > 0;
 	char	*text;
-	int	 rc = 0;
 
-	/* Backwards: the servers began anew. */
-	w->index = ans->index < w->index ? 0 : ans->index;
-	if (same)
+	if (ans->from_agents)
+		query_loop_adopt(&w->loop, ans->index);
+	else if (query_loop_accept(&w->loop, ans->index, 0,
+	    ans->known_leader) < QUERY_USE)
 		return 0;
+	w->index = ans->index;
 	text = shape_text(w->watch.type, ans->json, w->last_event, false);
 	note_last_event(w, ans->json);
 	if (!w->told || (strcmp(text, w->last) != 0 &&
@@ -259,7 +263,7 @@ on_answer(struct watcher *w, const struct answer *ans)
 		return tell(w, text);
 	}
 	free(text);
-	return rc;
+	return 0;
 }
 
 static int
@@ -268,9 +272,10 @@ ask(struct watcher *w, struct answer *ans)
 	char	*path, *what;
 	int	 rc;
 
+	query_loop_begin(&w->loop);
 	path = w->watch.type == WATCH_AGENT_SERVICE ?
 	    watch_path_hash(&w->watch, w->hash) :
-	    watch_path(&w->watch, w->index);
+	    watch_path(&w->watch, w->loop.index, w->loop.consistent);
 	if (w->plan)
 		xasprintf(&what, "Error watching %s", w->title);
 	else
@@ -307,31 +312,30 @@ static int
 follow(struct watcher *w)
 {
 	struct answer	 ans;
-	unsigned	 retry_ms = 0;
+	struct rng	 rng;
 
+	rng_seed_os(&rng);
 	for (;;) {
 		fflush(stdout);
+		sleep_ms((unsigned)query_loop_delay_ms(&w->loop, &rng));
 		if (ask(w, &ans) == -1) {
 			if (!w->plan && !w->told)
 				return 1;
-			retry_ms = retry_ms == 0 ? RETRY_FIRST_MS :
-			    retry_ms < RETRY_MAX_MS / 2 ? retry_ms * 2 :
-			    RETRY_MAX_MS;
-			sleep_ms(retry_ms);
-			w->index = 0;	/* nothing that happened is missed */
+			query_loop_failed(&w->loop);
 			free(w->hash);
 			w->hash = NULL;
 			continue;
 		}
-		retry_ms = 0;
 		if (!is_missing(w, &ans) && on_answer(w, &ans) == -1 &&
 		    !w->plan) {
 			answer_free(&ans);
 			return 1;
 		}
 		/* What answers at once, always, is not to be asked so. */
-		if (!can_wait(w, &ans))
+		if (!can_wait(w, &ans)) {
+			query_loop_invalidate(&w->loop);
 			sleep_ms(1000);
+		}
 		answer_free(&ans);
 	}
 }
@@ -523,6 +527,14 @@ warn_of_hidden_rows(struct ctl *c, const struct watch *p)
 		permission_warn(c, SCOPE_AGENT, "event", str_or(p->name, ""));
 }
 
+/* The agent serves the other types itself, with indexes of its own. */
+static bool
+may_lag(const struct watch *p)
+{
+	return p->stale && p->type != WATCH_EVENT &&
+	    p->type != WATCH_CONNECT_LEAF && p->type != WATCH_AGENT_SERVICE;
+}
+
 static int
 run_watch(struct watcher *w)
 {
@@ -534,6 +546,7 @@ run_watch(struct watcher *w)
 	if (!w->plan)
 		warn_of_hidden_rows(w->c, p);
 	w->title = watch_title(p);
+	query_loop_init(&w->loop, may_lag(p) ? &stale_pace : &leader_pace);
 	catch_signals();
 	rc = p->args.n == 0 && p->script == NULL && p->http.path == NULL ?
 	    show(w) : follow(w);

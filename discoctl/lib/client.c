@@ -26,6 +26,7 @@ struct transfer {
 	size_t		 len;		/* of the body */
 	bool		 may_miss;	/* 404 is an answer */
 	bool		 any;		/* so is every status */
+	bool		 known_leader, from_agents;
 	unsigned long long index;
 	char		*socket;	/* the agent's, if it names one */
 	char		*warning;
@@ -103,8 +104,23 @@ on_header(char *p, size_t size, size_t n, void *arg)
 	} else if ((value = header_value(p, n, "X-Disco-Warning:")) != NULL) {
 		free(t->warning);
 		t->warning = value;
+	} else if ((value = header_value(p, n, "X-Consul-KnownLeader:")) !=
+	    NULL) {
+		t->known_leader = strcmp(value, "true") == 0;
+		free(value);
+	} else if ((value = header_value(p, n, "X-Disco-Source:")) != NULL) {
+		t->from_agents = strcmp(value, "agents") == 0;
+		free(value);
 	}
 	return n;
+}
+
+static void
+give_query_headers(const struct transfer *t, struct answer *ans)
+{
+	ans->index = t->index;
+	ans->known_leader = t->known_leader;
+	ans->from_agents = t->from_agents;
 }
 
 /* URL and, for a Unix socket, its path. */
@@ -424,14 +440,14 @@ transfer(struct ctl *c, struct transfer *t, const char *method,
 		return -1;
 	}
 	ans->warning = t->warning;
-	ans->index = t->index;
+	give_query_headers(t, ans);
 	ans->len = t->out.len;
 	ans->body = wb_detach_str(&t->out);
 	if (ans->status != 200 && t->any)
 		return 0;
 	if (ans->status == 404 && t->may_miss) {
 		answer_free(ans);
-		ans->index = t->index;
+		give_query_headers(t, ans);
 		return 1;
 	}
 	if (ans->status != 200 && what == NULL) {

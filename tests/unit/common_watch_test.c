@@ -54,10 +54,10 @@ START_TEST(each_type_asks_its_question)
 	for (i = 0; i < NELEM(t); i++) {
 		snprintf(json, sizeof(json), "{%s}", t[i].json);
 		ck_assert_msg(read_text(json, false, &w, err) == 0, "%s", err);
-		path = watch_path(&w, 0);
+		path = watch_path(&w, 0, false);
 		ck_assert_str_eq(path, t[i].path);
 		free(path);
-		path = watch_path(&w, 7);
+		path = watch_path(&w, 7, false);
 		xasprintf(&want, "%s%cindex=7", t[i].path,
 		    strchr(t[i].path, '?') == NULL ? '?' : '&');
 		ck_assert_str_eq(path, want);
