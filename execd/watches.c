@@ -26,18 +26,20 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/log_output.h"
+#include "common/base/rng.h"
 #include "common/base/util.h"
+#include "common/model/query_loop.h"
 #include "common/model/watch.h"
 #include "common/types/errors.h"
 #include "execd/spawn.h"
 #include "execd/watches.h"
 
-#define RETRY_FIRST_MS	500
-#define RETRY_MAX_MS	60000
 #define OLD_MS		60000	/* after this, the delay is short again */
 #define KILL_MS		2000
 #define LINE_MAX_LEN	1024
 #define READS_PER_TURN	4
+
+static const struct query_pace pace = { 0, 500, 60000, false };
 
 enum watch_state { WS_WAITING, WS_RUNNING, WS_ENDING };
 
@@ -56,7 +58,7 @@ struct watch_run {
 	size_t			 sent;		/* so many bytes have gone */
 	struct ev_timer		*timer;
 	uint64_t		 started_ms;
-	unsigned		 retry_ms;
+	unsigned		 failures;	/* in a row */
 	char			 line[LINE_MAX_LEN];
 	size_t			 len;
 };
@@ -66,6 +68,7 @@ struct watches {
 	struct ev	*ev;
 	struct watch_runs	 list;
 	char		*program;
+	struct rng	 rng;
 	bool		 own_user;
 };
 
@@ -227,13 +230,15 @@ watch_run_free(struct watch_run *w)
 	free(w);
 }
 
-static void
+/* Schedules the next start, and returns its delay in milliseconds. */
+static unsigned
 later(struct watch_run *w)
 {
+	uint64_t	ms = query_backoff_ms(&pace, ++w->failures, &w->all->rng);
+
 	w->state = WS_WAITING;
-	w->retry_ms = w->retry_ms == 0 ? RETRY_FIRST_MS :
-	    w->retry_ms < RETRY_MAX_MS / 2 ? w->retry_ms * 2 : RETRY_MAX_MS;
-	ev_timer_set(w->timer, w->retry_ms);
+	ev_timer_set(w->timer, ms);
+	return (unsigned)ms;
 }
 
 static void
@@ -291,6 +296,7 @@ on_reaped(pid_t pid, int status, void *arg)
 {
 	struct watches	*ws = arg;
 	struct watch_run	*w;
+	unsigned	 delay_ms;
 
 	TAILQ_FOREACH(w, &ws->list, entry)
 		if (w->state != WS_WAITING && w->pid == pid)
@@ -306,10 +312,10 @@ on_reaped(pid_t pid, int status, void *arg)
 		return;
 	}
 	if (ev_now(ws->ev) - w->started_ms > OLD_MS)
-		w->retry_ms = 0;
-	later(w);
+		w->failures = 0;
+	delay_ms = later(w);
 	log_warnx("watch %s: pid %d exited with status %#x; restarting in %u "
-	    "ms", w->title, (int)pid, (unsigned)status, w->retry_ms);
+	    "ms", w->title, (int)pid, (unsigned)status, delay_ms);
 }
 
 static void
@@ -396,6 +402,7 @@ watches_new(struct ev *ev, struct runs *runs, bool own_user)
 
 	ws->ev = ev;
 	ws->own_user = own_user;
+	rng_seed_os(&ws->rng);
 	ws->program = find_program();
 	TAILQ_INIT(&ws->list);
 	runs_on_reaped(runs, on_reaped, ws);
