@@ -1,10 +1,12 @@
 /*
  * A restore into a running cluster neither reopens the ACL bootstrap nor
- * revives a ticket, and it accepts every state that a server can write.
+ * revives a ticket, and it accepts every state that a server can write.  It
+ * changes the history ID.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/snapshot/snapshot.h"
@@ -212,7 +214,94 @@ START_TEST(the_shortest_records_of_a_server_pass_in_any_number)
 }
 END_TEST
 
+START_TEST(each_restore_has_its_own_history_id)
+{
+	struct world	backup, w;
+	struct wbuf	state;
+	const char	*why;
+	uint64_t	id[3];
+
+	world_setup(&backup);
+	put_node(&backup, "old", "10.0.0.9");
+	world_setup(&w);
+	put_node(&w, "new", "10.0.0.8");
+	for (size_t i = 0; i < NELEM(id); i++) {
+		if (i > 0)
+			restore(&w, &backup);
+		id[i] = server_history_id(w.srv);
+		ck_assert_uint_ne(id[i], server_history_id(backup.srv));
+	}
+	ck_assert(id[0] != id[1] && id[1] != id[2] && id[0] != id[2]);
+
+	/* A backup does not contain the mark, but a Raft snapshot does. */
+	wb_init(&state, 0);
+	store_dump(w.srv->store, &state);
+	ck_assert_ptr_null(memmem(state.p, state.len, RESTORE_MARK,
+	    strlen(RESTORE_MARK)));
+	wb_reset(&state);
+	snapshot_dump(&state, w.srv);
+	ck_assert_int_eq(snapshot_restore(1000, state.p, state.len, &why,
+	    w.srv), 0);
+	ck_assert_uint_eq(server_history_id(w.srv), id[2]);
+	wb_free(&state);
+	world_clear(&w);
+	world_clear(&backup);
+}
+END_TEST
+
+/* Returns false if the read blocks, and otherwise its QUERY_META. */
+static bool
+responds(struct world *w, const char *method, uint64_t index,
+    uint64_t history_id, struct query_meta *meta)
+{
+	struct query_head	 q = {
+		.datacenter = DC, .min_query_index = index,
+		.history_id = history_id
+	};
+	struct answer		 a;
+	struct server_call	*call;
+
+	call = begin(w, method, &query_head_schema, &q, &a);
+	for (int turns = 0; turns < 5 && !a.there; turns++)
+		world_run(w, 10);
+	if (!a.there) {
+		server_call_cancel(call);
+		answer_clear(&a);
+		return false;
+	}
+	answer_decode(&a, &query_meta_schema, meta);
+	str_set(&meta->consistency_level, NULL);
+	return true;
+}
+
+START_TEST(a_query_from_another_history_does_not_block)
+{
+	static const char *const methods[] = {
+		"Catalog.ListNodes", "Catalog.ListServices", "KVS.ListKeys"
+	};
+	struct query_meta	 meta = { 0 };
+	struct world		 w;
+	uint64_t		 id;
+
+	world_setup(&w);
+	put_node(&w, "db", "10.0.0.9");
+	id = server_history_id(w.srv);
+	for (size_t i = 0; i < NELEM(methods); i++) {
+		ck_assert(responds(&w, methods[i], 0, 0, &meta));
+		ck_assert_uint_eq(meta.history_id, 0);
+		ck_assert(!responds(&w, methods[i], 1000, id, &meta));
+		ck_assert(!responds(&w, methods[i], 1000, HISTORY_ID_UNKNOWN,
+		    &meta));
+		ck_assert(responds(&w, methods[i], 1000, id + 1, &meta));
+		ck_assert_uint_eq(meta.history_id, id);
+	}
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_restore", the_bootstrap_stays_closed,
+    each_restore_has_its_own_history_id,
+    a_query_from_another_history_does_not_block,
     only_the_running_tickets_remain,
     a_backup_with_many_short_values_is_restored,
     the_shortest_records_of_a_server_pass_in_any_number)

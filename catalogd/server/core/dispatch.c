@@ -45,6 +45,7 @@
 #define WAIT_BYTES 32768	/* of a request that waits, for ten minutes */
 #define ENTRY_USUAL 1024	/* bytes of what is written, at most */
 #define TURN_NS (10 * NS_PER_MS)	/* for each class, in one turn */
+#define LOST_INDEX_MS 1000	/* see block_ms() */
 #define CLIENT_API UINT64_MAX	/* all callers of this node's HTTP API */
 
 /* ---- running one ---- */
@@ -324,6 +325,23 @@ names_other_history(const struct server_call *c)
 	    c->head.history_id != server_history_id(c->srv);
 }
 
+/*
+ * After a start from a backup, an index beyond the leader's is from the lost
+ * cluster.  The wait is short, but keeps a caller that repeats it from spinning.
+ */
+static uint64_t
+block_ms(const struct server_call *c)
+{
+	struct server *srv = c->srv;
+	uint64_t ms = query_wait_ms(c->head.max_query_time, &srv->conf,
+	    &srv->rng);
+
+	if (ms > LOST_INDEX_MS && srv->imported && server_established(srv) &&
+	    c->head.min_query_index > store_applied(srv->store))
+		return LOST_INDEX_MS;
+	return ms;
+}
+
 /* Parks a blocking query without news.  Returns false if it must respond. */
 static bool
 call_block(struct server_call *c, struct depends *d)
@@ -351,8 +369,7 @@ call_block(struct server_call *c, struct depends *d)
 	if (!watch_unchanged(c->srv, d, c->head.min_query_index))
 		return false;
 	if (!c->watching)
-		call_set_timer(c, query_wait_ms(c->head.max_query_time,
-		    &c->srv->conf, &c->srv->rng));
+		call_set_timer(c, block_ms(c));
 	/* The change that woke it may have changed what it waits for. */
 	watch_drop(c);
 	watch_add(c, d);
