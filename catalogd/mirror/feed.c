@@ -309,7 +309,7 @@ apply_input(struct feed *f)
 	uint64_t	 old_index = m->index;
 	enum feed_news	 news = FEED_CHANGED;
 
-	if (!m->live && f->mode.shared && m->input.summary.filtered) {
+	if (!m->live && f->mode.shared && !m->input.summary.granted) {
 		fail(f, "its token has lost permissions");
 		return;
 	}
@@ -447,12 +447,14 @@ void
 feed_set_mode(struct feed *f, struct feed_mode mode)
 {
 	bool	was_idle = !f->mode.query && !f->subscribed;
+	bool	stream_ends = f->mode.stream && !mode.stream;
 
 	f->mode = mode;
-	if (!mode.query)
-		cancel_query(f);
-	else if (was_idle)
+	/* A blocking query would not report a missed change of permissions. */
+	if (was_idle || stream_ends)
 		query_loop_invalidate(&f->loop);
+	if (!mode.query || stream_ends)
+		cancel_query(f);
 	if (!mode.stream && f->subscribed)
 		unsubscribe(f);
 	charge(f);

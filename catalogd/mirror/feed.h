@@ -58,7 +58,7 @@ struct feed_ops {
 struct feed_mode {
 	bool	 query;		/* without a stream, use blocking queries */
 	bool	 stream;	/* it may subscribe */
-	bool	 shared;	/* the rows must not be filtered by ACLs */
+	bool	 shared;	/* its token must be able to read all rows */
 };
 
 /*

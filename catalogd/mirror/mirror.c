@@ -547,7 +547,7 @@ put_head(struct wbuf *w, const struct mirror *m, const struct query_meta *meta,
 		mp_uint(w, meta->history_id);
 	}
 	mp_str(w, "Index");
-	mp_uint(w, m->index > meta->index ? m->index : meta->index);
+	mp_uint(w, m->index);
 	mp_str(w, "KnownLeader");
 	mp_bool(w, meta->known_leader);
 	mp_str(w, "LastContact");

@@ -91,9 +91,8 @@ struct mirror_match {
 bool mirror_has_news(const struct mirror *, const struct mirror_match *,
     uint64_t index);
 /*
- * Appends the response of the list's RPC method, with the index of the mirror
- * or that of the metadata, whichever is higher.  Returns 0, or -1 if the filter
- * is too expensive or the response does not fit.
+ * Appends the response of the list's RPC method, with the mirror's index.
+ * Returns 0, or -1 if the filter is too expensive or the response does not fit.
  */
 int mirror_respond(const struct mirror *, const struct mirror_match *,
     const struct query_meta *, struct wbuf *);

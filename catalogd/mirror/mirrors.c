@@ -266,6 +266,37 @@ respond_if_current(struct mirror_call *c)
 		set_state(c, READY);
 }
 
+/* Returns false if the list's index can rise without an event. */
+static bool
+has_exact_index(const struct list_query *q, const struct mirror *m)
+{
+	if (q->kind == LIST_SERVICE)
+		return true;
+	if (q->kind == LIST_MESH || m->summary.filtered)
+		return false;
+	return q->kind != LIST_CHECKS || strcmp(q->name, SUBSCRIBE_ANY) == 0;
+}
+
+/* Responds once the mirror has the checked index, if it is sure to get it. */
+static void
+await_index(struct mirror_call *c)
+{
+	const struct mirror	*m = waiter_mirror(&c->waiter);
+
+	if (m != NULL && m->index < c->meta.index &&
+	    !has_exact_index(&c->query, m)) {
+		if (!c->options.allow_stale ||
+		    m->index <= c->options.min_query_index) {
+			send_to_read(c);
+			return;
+		}
+		c->meta.index = 0;
+	}
+	set_state(c, BEHIND);
+	ev_timer_set(c->timer, BEHIND_MS);
+	respond_if_current(c);
+}
+
 static void
 on_checked(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -300,37 +331,36 @@ on_checked(enum call_status status, const char *error, const uint8_t *body,
 		send_to_read(c);
 		return;
 	}
-	set_state(c, BEHIND);
-	ev_timer_set(c->timer, BEHIND_MS);
-	respond_if_current(c);
+	await_index(c);
 }
 
-static bool
-can_check(const struct mirror_call *c)
-{
-	return c->query.kind == LIST_SERVICE;
-}
-
+/* Servers of disco 0.5 can check only a service. */
 static void
 check(struct mirror_call *c)
 {
-	const struct list_query	*q = &c->query;
-	struct service_request	 req = {
+	const struct list_query		*q = &c->query;
+	struct list_index_request	 list = {
 		.datacenter = (char *)(uintptr_t)q->datacenter,
 		.token = (char *)(uintptr_t)q->token,
-		.service_name = (char *)(uintptr_t)q->name,
+		.topic = kind_get(q->kind)->topic,
+		.key = (char *)(uintptr_t)kind_topic_key(q),
 		.history_id = HISTORY_ID_UNKNOWN,
 		.allow_stale = c->options.allow_stale
 	};
+	struct service_request		 service = {
+		.datacenter = list.datacenter, .token = list.token,
+		.service_name = list.key, .history_id = list.history_id,
+		.allow_stale = list.allow_stale
+	};
 
-	if (!can_check(c)) {
-		send_to_read(c);
-		return;
-	}
 	set_state(c, CHECKING);
 	c->seen = waiter_mirror(&c->waiter)->index;
-	call_server(c, "Disco.ServiceIndex", &service_request_schema, &req,
-	    on_checked);
+	if (q->kind == LIST_SERVICE)
+		call_server(c, "Disco.ServiceIndex", &service_request_schema,
+		    &service, on_checked);
+	else
+		call_server(c, "Disco.ListIndex", &list_index_request_schema,
+		    &list, on_checked);
 }
 
 /* ---- waiting ---- */
@@ -356,8 +386,7 @@ review(struct mirror_call *c, bool by_event)
 		send_to_wait(c);
 	else if (!mirror_has_news(m, &match, c->options.min_query_index))
 		return;
-	else if (c->options.allow_stale && m->marked &&
-	    (by_event || !can_check(c))) {
+	else if (c->options.allow_stale && m->marked && by_event) {
 		/* A server streams only while it follows a leader. */
 		c->meta.known_leader = true;
 		set_state(c, READY);
@@ -432,8 +461,7 @@ mirrors_call(struct mirrors *all, const struct msg_call *m, const uint8_t *body,
 	}
 	c->waiter.notify = on_news;
 	c->all = all;
-	if (!lists_can_stream(all->env.lists, &c->query) ||
-	    (!c->options.allow_stale && !can_check(c))) {
+	if (!lists_can_stream(all->env.lists, &c->query)) {
 		mirrors_cancel(c);
 		return NULL;
 	}

@@ -499,7 +499,18 @@ SCHEMA_DECLARE(indexed_health_checks, INDEXED_HEALTH_CHECKS)
 	QUERY_META(F, T)
 SCHEMA_DECLARE(indexed_check_service_nodes, INDEXED_CHECK_SERVICE_NODES)
 
-/* Disco.ServiceIndex.  Permissions changes with the token and its policies. */
+/* Disco.ListIndex.  The topic and the key are those of a subscription. */
+#define LIST_INDEX_REQUEST(F, T)					\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, INT, , topic, "Topic", 0, NULL)				\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	QUERY_OPTIONS(F, T)
+SCHEMA_DECLARE(list_index_request, LIST_INDEX_REQUEST)
+
+/*
+ * The response to that and to Disco.ServiceIndex.  Permissions changes with the
+ * token and its policies.
+ */
 #define SERVICE_INDEX(F, T)						\
 	F(T, UINT, , permissions, "Permissions", 0, NULL)		\
 	QUERY_META(F, T)

@@ -432,6 +432,7 @@ KINDS = {
     "Coordinate.Update": rows(Draw.coordinate, weight=3),
     "GET /v1/disco/history": rows(lambda d: ("?service=" + d.one(SERVICES + [""]), None)),
     "Disco.History": rows(lambda d: {"Service": d.one(SERVICES), "Since": 10 ** 9}),
+    "Disco.ListIndex": rows(lambda d: {"Topic": 1001, "Key": d.one(SERVICES)}),
     "Disco.ServiceIndex": rows(lambda d: {"ServiceName": d.one(SERVICES)}),
     "Disco.Report": needs("node:write:n1", lambda d: {"Node": "n1"}),
 

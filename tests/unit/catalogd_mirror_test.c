@@ -1,193 +1,10 @@
 /*
- * A client's mirrors against a real server in the same loop.  The connection
- * between them can be stalled and cut.  SEED selects another random sequence.
+ * Blocking calls that a client serves from its mirrors.  SEED selects another
+ * random sequence.
  */
-#include <sys/socket.h>
-
-#include "catalogd/mirror/mirrors.h"
-#include "catalogd/server/core/dispatch.h"
-#include "catalogd/server/stream/listener.h"
-#include "catalogd/server/stream/subscription.h"
-#include "common/base/duration.h"
-#include "common/net/stream.h"
-#include "common/privsep/loop_report.h"
-#include "common/types/errors.h"
-#include "tests/unit/catalogd_random_catalog.h"
+#include "tests/unit/catalogd_mirror_rig.h"
 
 #define STEPS 150
-
-struct rig {
-	struct stage	 t;
-	struct lists	*lists;
-	struct mirrors	*mirrors;
-	struct ev_timer	*dial;
-	uint32_t	 dial_id;
-	struct stream	*to_client, *to_server;
-	bool		 refuse;	/* dials fail */
-	size_t		 dials, bytes;	/* bytes that the server streamed */
-	size_t		 queries;	/* Health.ServiceNodes at the server */
-	int64_t		 wait_ns;	/* of the last call */
-};
-
-/* ---- the client's surroundings ---- */
-
-static void *
-on_call(const struct msg_call *m, const uint8_t *body, size_t len,
-    uint64_t timeout_ms, call_fn *fn, void *fn_arg, void *arg)
-{
-	struct rig		*g = arg;
-	struct service_request	 req;
-
-	(void)timeout_ms;
-	ck_assert_int_eq(schema_decode_all(&service_request_schema, body, len,
-	    &req, NULL), 0);
-	g->wait_ns = req.max_query_time;
-	schema_clear(&service_request_schema, &req);
-	g->queries += strcmp(m->method, "Health.ServiceNodes") == 0;
-	return server_call(g->t.w.srv, m, body, len, fn, fn_arg);
-}
-
-static void *
-on_query(const char *method, const uint8_t *body, size_t len,
-    uint64_t timeout_ms, call_fn *fn, void *fn_arg, void *arg)
-{
-	struct msg_call	m = { .method = S(method) };
-
-	return on_call(&m, body, len, timeout_ms, fn, fn_arg, arg);
-}
-
-static void
-on_cancel(void *call, void *arg)
-{
-	(void)arg;
-	server_call_cancel(call);
-}
-
-static void
-cut(struct rig *g)
-{
-	stream_free(g->to_client);
-	stream_free(g->to_server);
-	g->to_client = g->to_server = NULL;
-}
-
-static size_t
-on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
-{
-	struct rig	*g = arg;
-
-	if (s == g->to_server)
-		g->bytes += n;
-	stream_write(s == g->to_server ? g->to_client : g->to_server, p, n);
-	return n;
-}
-
-static void
-on_closed(struct stream *s, const char *why, void *arg)
-{
-	(void)s;
-	(void)why;
-	cut(arg);
-}
-
-/* Returns the other end of a new stream. */
-static int
-open_pair(struct rig *g, struct stream **s)
-{
-	static const struct stream_ops ops = {
-		.data = on_data, .closed = on_closed
-	};
-	int	fd[2];
-
-	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
-	    fd), 0);
-	*s = stream_new(g->t.w.ev, fd[0], &ops, g);
-	return fd[1];
-}
-
-static void
-on_dial_due(void *arg)
-{
-	struct rig	*g = arg;
-	int		 fd = -1;
-
-	cut(g);
-	if (!g->refuse) {
-		listener_accept(g->t.w.srv, open_pair(g, &g->to_server),
-		    "127.0.0.1:1");
-		fd = open_pair(g, &g->to_client);
-	}
-	channel_dialed(lists_channel(g->lists), g->dial_id, fd, "refused");
-}
-
-static bool
-on_dial(uint32_t id, void *arg)
-{
-	struct rig	*g = arg;
-
-	g->dials++;
-	g->dial_id = id;
-	ev_timer_set(g->dial, 0);
-	return true;
-}
-
-static void
-rig_init(struct rig *g, size_t large, size_t memory_max)
-{
-	struct lists_env	env = {
-		.call = on_query, .cancel = on_cancel, .dial = on_dial, .arg = g,
-		.datacenter = "dc1", .large = large, .memory_max = memory_max
-	};
-	struct mirrors_env	calls = {
-		.call = on_call, .cancel = on_cancel, .arg = g,
-		.conf = &g->t.w.conf
-	};
-
-	memset(g, 0, sizeof(*g));
-	stage_setup(&g->t, "");
-	g->dial = ev_timer_new(g->t.w.ev, on_dial_due, g);
-	calls.lists = g->lists = lists_new(g->t.w.ev, &env, 1);
-	g->mirrors = mirrors_new(g->t.w.ev, &calls, 1);
-	lists_set_streams(g->lists, STREAMS_ALL);
-}
-
-static uint64_t
-metric(const struct rig *g, const char *name)
-{
-	struct strmap	m = { 0 };
-	uint64_t	value;
-
-	mirrors_metrics(g->mirrors, &m);
-	value = strtoull(strmap_get(&m, name), NULL, 10);
-	strmap_clear(&m);
-	return value;
-}
-
-static struct limit_use
-memory_limit(const struct rig *g)
-{
-	struct loop_report	report = { 0 };
-	struct limit_use	use;
-
-	mirrors_report(g->mirrors, &report);
-	use = report.limits.item[1];
-	ck_assert_str_eq(use.name, "mirror_memory");
-	use.name = NULL;
-	schema_clear(&loop_report_schema, &report);
-	return use;
-}
-
-static void
-rig_clear(struct rig *g)
-{
-	lists_set_streams(g->lists, STREAMS_NONE);
-	ck_assert_uint_eq(memory_limit(g).used, 0);
-	mirrors_free(g->mirrors);
-	lists_free(g->lists);
-	cut(g);
-	ev_timer_free(g->dial);
-	stage_clear(&g->t);
-}
 
 /* ---- queries ---- */
 
@@ -293,14 +110,6 @@ follow(struct rig *g, const struct service_request *req)
 		index = read_through(g, req);
 	} while (g->queries != before);
 	return index;
-}
-
-static void
-put_instance(struct rig *g, int host, const char *tag, int port)
-{
-	ck_assert(write_json(&g->t, &REGISTER, json_of("'Node':'h%d',"
-	    "'Address':'a','Service':{'Service':'web','Tags':['%s'],'Port':%d}",
-	    host, tag, port)));
 }
 
 /* Registers a service that is large enough, and returns a request for it. */
@@ -624,6 +433,128 @@ START_TEST(service_beyond_the_memory_limit_is_not_mirrored)
 }
 END_TEST
 
+/* ---- the other kinds of lists ---- */
+
+/* Starts a call at the client, or at the server if that is asked directly. */
+static void
+list_call(struct rig *g, const struct list_query *q,
+    const struct kind_options *options, bool directly, struct answer *a)
+{
+	const struct kind	*kind = kind_get(q->kind);
+	struct msg_call		 m = { .method = S(kind->method) };
+	union kind_request	 req;
+	struct wbuf		 w;
+
+	*a = (struct answer){ .w = &g->t.w };
+	kind_request(q, options, &req);
+	wb_init(&w, 0);
+	schema_encode(kind->request, &req, &w);
+	if (directly)
+		(void)server_call(g->t.w.srv, &m, w.p, w.len, on_response, a);
+	else
+		ck_assert_ptr_nonnull(mirrors_call(g->mirrors, &m, w.p, w.len,
+		    0, on_response, a));
+	wb_free(&w);
+}
+
+/* Waits for a response, and returns its index if it equals the server's. */
+static uint64_t
+expect_list(struct rig *g, const struct list_query *q, struct schema *schema,
+    const struct kind_options *options, struct answer *a)
+{
+	struct kind_options	 read = *options;
+	void			*got = xmalloc(schema->size);
+	void			*want = xmalloc(schema->size);
+	uint64_t		 index;
+
+	await(a);
+	answer_decode(a, schema, got);
+	read.min_query_index = 0;
+	list_call(g, q, &read, true, a);
+	await(a);
+	answer_decode(a, schema, want);
+	ck_assert(schema_equal(schema, got, want));
+	memcpy(&index, (char *)got + schema_offset(schema, "Index"),
+	    sizeof(index));
+	schema_clear(schema, got);
+	schema_clear(schema, want);
+	free(got);
+	free(want);
+	return index;
+}
+
+static void
+put_row(struct rig *g, enum list_kind kind, unsigned row, unsigned version)
+{
+	char	key[16];
+
+	(void)snprintf(key, sizeof(key), "k/%u", row);
+	if (kind == LIST_KEYS)
+		put_key(g, "set", key, version);
+	else
+		ck_assert(write_json(&g->t, &REGISTER, json_of("'Node':'h%u',"
+		    "'Address':'a%u','Service':{'Service':'web','Connect':"
+		    "{'Native':true}},'Check':{'CheckID':'c','Name':'c',"
+		    "'Status':'passing','Output':'%u'}", row, version,
+		    version)));
+}
+
+static void
+check_kind(struct list_query q, struct schema *response)
+{
+	struct kind_options	o = { .min_query_index = 1 };
+	struct rig		g;
+	struct answer		a;
+
+	rig_init(&g, 0, LISTS_MEMORY_MAX);
+	q.datacenter = "dc1";
+	o.token = g.t.secret;
+	for (unsigned row = 0; row < 20; row++)
+		put_row(&g, q.kind, row, 0);
+	for (unsigned version = 1; version < 8; version++) {
+		o.allow_stale = version % 2 == 0;
+		o.history_id = version < 6 ? 0 : server_history_id(g.t.w.srv);
+		g.queries = g.bytes = 0;
+		list_call(&g, &q, &o, false, &a);
+		if (version > 1)
+			put_row(&g, q.kind, 3, version);
+		o.min_query_index = expect_list(&g, &q, response, &o, &a);
+		if (version < 3)
+			continue;
+		ck_assert_uint_eq(g.queries, 0);
+		ck_assert_uint_lt(g.bytes, 600);
+	}
+
+	/* A default read must have every write that has been acknowledged. */
+	stream_pause(g.to_server);
+	put_row(&g, q.kind, 3, 100);
+	o.allow_stale = false;
+	o.min_query_index = 1;
+	list_call(&g, &q, &o, false, &a);
+	(void)expect_list(&g, &q, response, &o, &a);
+
+	o.history_id++;
+	o.min_query_index = UINT32_MAX;
+	list_call(&g, &q, &o, false, &a);
+	(void)expect_list(&g, &q, response, &o, &a);
+	rig_clear(&g);
+}
+
+START_TEST(every_kind_of_list_is_served_in_both_modes)
+{
+	check_kind((struct list_query){ .kind = LIST_MESH, .name = "web" },
+	    &indexed_check_service_nodes_schema);
+	check_kind((struct list_query){ .kind = LIST_KEYS, .name = "k/" },
+	    &indexed_dir_entries_schema);
+	check_kind((struct list_query){ .kind = LIST_CHECKS, .name = "any" },
+	    &indexed_health_checks_schema);
+	check_kind((struct list_query){ .kind = LIST_CHECKS,
+	    .name = "passing" }, &indexed_health_checks_schema);
+	check_kind((struct list_query){ .kind = LIST_NODES },
+	    &indexed_nodes_schema);
+}
+END_TEST
+
 /* ---- the random test ---- */
 
 struct watcher {
@@ -740,4 +671,5 @@ UNIT_MAIN("catalogd_mirror",
     waiting_query_moves_to_a_server,
     moved_query_gets_its_jitter_only_once,
     service_beyond_the_memory_limit_is_not_mirrored,
+    every_kind_of_list_is_served_in_both_modes,
     mirror_equals_a_read_after_random_operations)

@@ -599,7 +599,7 @@ subscription_free(struct subscriber *s)
 	free(sub);
 }
 
-/* ---- Disco.ServiceIndex ---- */
+/* ---- Disco.ServiceIndex and Disco.ListIndex ---- */
 
 /* Returns what a client needs to decide whether its stream is up to date. */
 static void
@@ -616,7 +616,27 @@ service_index_read(struct server *srv, const void *arg,
 	schema_encode(&service_index_schema, &a, &r->body);
 }
 
+static void
+list_index_read(struct server *srv, const void *arg,
+    const struct query_meta *meta, struct reply *r)
+{
+	const struct list_index_request	*req = arg;
+	const char			*name = str_or(req->key, "");
+	struct service_index		 a = { 0 };
+	enum stream_kind		 kind;
+
+	if (!kind_of_topic(req->topic, &kind)) {
+		reply_error(r, "unknown topic %lld", (long long)req->topic);
+		return;
+	}
+	META_PUT(&a, meta);
+	a.index = kind_index(kind, srv->store, name);
+	a.permissions = permissions_version(srv, req->token);
+	schema_encode(&service_index_schema, &a, &r->body);
+}
+
 ANSWER_METHOD(service_index)
+ANSWER_METHOD(list_index)
 
 /* ---- the server's hooks ---- */
 
