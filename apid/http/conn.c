@@ -24,6 +24,7 @@
 #include "apid/http/peer.h"
 #include "apid/http/request.h"
 #include "apid/http/server.h"
+#include "apid/http/tls.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -238,6 +239,7 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 		c->apid = l->apid;
 		c->apid->server->nconns++;
 		c->fd = info->connect_fd;
+		https_connection_init(conn);
 		conn_await_request(c);
 		info = MHD_get_connection_info(conn,
 		    MHD_CONNECTION_INFO_CLIENT_ADDRESS);

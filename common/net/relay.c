@@ -11,6 +11,7 @@
 #include "common/net/relay.h"
 
 #define HIGH	(256u << 10)	/* queued on a side: its source is paused */
+#define TRANSIT_POLL_MAX_MS	1000
 
 struct side {
 	struct relay	*relay;
@@ -28,7 +29,8 @@ struct relay {
 	bool			 moved;		/* since the timer was set */
 	size_t			 queued;	/* when it was set */
 	size_t			 high;		/* HIGH, or relay_limit() */
-	bool			 survives;	/* relay_survive_errors() */
+	uint64_t		 transit_ms;	/* waited in relay_close() */
+	bool			 passes_errors;
 	relay_fn		*ended;		/* or NULL */
 	void			*arg;
 };
@@ -87,12 +89,53 @@ relay_watch(struct relay *r)
 	ev_timer_set(r->timer, r->all->still_ms);
 }
 
+static bool
+side_done(const struct side *side)
+{
+	return side->eof && (side->failed || stream_flushed(side->stream));
+}
+
+/* Both directions have ended, and all of it is out? */
+static bool
+relay_done(const struct relay *r)
+{
+	return side_done(&r->net) && side_done(&r->local);
+}
+
+/*
+ * Ends a relay that is done.  A reset would discard what is still in transit,
+ * and no event reports its arrival, so the timer polls for that.
+ */
+static void
+relay_close(struct relay *r)
+{
+	const struct side	*alive = r->net.failed ? &r->local : &r->net;
+	uint64_t		 wait_ms = r->transit_ms / 2 + 1;
+
+	if (!r->net.failed && !r->local.failed) {
+		stream_reset_on_close(r->net.stream, false);
+		stream_reset_on_close(r->local.stream, false);
+	} else if (r->transit_ms < r->all->still_ms &&
+	    stream_in_transit(alive->stream)) {
+		if (wait_ms > TRANSIT_POLL_MAX_MS)
+			wait_ms = TRANSIT_POLL_MAX_MS;
+		r->transit_ms += wait_ms;
+		ev_timer_set(r->timer, wait_ms);
+		return;
+	}
+	relay_drop(r);
+}
+
 /* A slow reader moves something, too: less is queued for it. */
 static void
 on_still(void *arg)
 {
 	struct relay	*r = arg;
 
+	if (relay_done(r)) {
+		relay_close(r);
+		return;
+	}
 	if (r->moved || relay_queued(r) < r->queued) {
 		relay_watch(r);
 		return;
@@ -101,19 +144,12 @@ on_still(void *arg)
 	relay_drop(r);
 }
 
-/* Both directions have ended, and all of it is out? */
-static bool
-relay_done(const struct relay *r)
-{
-	return r->net.eof && r->local.eof && relay_queued(r) == 0;
-}
-
 /* Call this when a direction has ended. */
 static void
 relay_review(struct relay *r)
 {
 	if (relay_done(r))
-		relay_drop(r);
+		relay_close(r);
 	else
 		relay_watch(r);
 }
@@ -137,7 +173,7 @@ on_drained(struct stream *s, void *arg)
 
 	(void)s;
 	if (relay_done(to->relay))
-		relay_drop(to->relay);
+		relay_close(to->relay);
 	else
 		stream_resume(to->other->stream);
 }
@@ -173,7 +209,7 @@ on_closed(struct stream *s, const char *why, void *arg)
 	log_debug("relay: %s side closed: %s",
 	    side == &side->relay->net ? "network" : "own", str_or(why, "EOF"));
 	side->eof = true;
-	if (side->relay->survives)
+	if (side->relay->passes_errors)
 		on_write_error(s, side);
 	else
 		relay_drop(side->relay);
@@ -221,9 +257,11 @@ relay_on_end(struct relay *r, relay_fn *fn, void *arg)
 }
 
 void
-relay_survive_errors(struct relay *r)
+relay_pass_errors(struct relay *r)
 {
-	r->survives = true;
+	r->passes_errors = true;
+	stream_reset_on_close(r->net.stream, true);
+	stream_reset_on_close(r->local.stream, true);
 	stream_on_write_error(r->net.stream, on_write_error);
 	stream_on_write_error(r->local.stream, on_write_error);
 }

@@ -32,10 +32,12 @@ struct relay *relay_join(struct relays *, struct stream *net,
 typedef void relay_fn(void *arg);
 void relay_on_end(struct relay *, relay_fn *, void *arg);
 /*
- * Delivers what a side sent before it failed, such as the response of a server
- * that closes without reading the whole request.
+ * Passes failures on as TCP would.  The other side receives what was sent
+ * before, such as the response of a server that has not read the whole
+ * request, and then a reset.  Both sides are also reset if the relay is freed
+ * early or the process dies, so only an orderly end looks like one.
  */
-void relay_survive_errors(struct relay *);
+void relay_pass_errors(struct relay *);
 /* Lowers the number of bytes that wait for a side before its source pauses. */
 void relay_limit(struct relay *, size_t);
 void relay_free(struct relay *);	/* closes both, no callback */

@@ -40,6 +40,12 @@ stream_queued(const struct stream *s)
 }
 
 bool
+stream_flushed(const struct stream *s)
+{
+	return stream_queued(s) == 0 && !s->half_closing;
+}
+
+bool
 stream_alive(const struct stream *s)
 {
 	return !s->over && !s->freed;
@@ -89,7 +95,8 @@ close_fd(struct stream *s)
 	ev_io_free(s->io);
 	s->io = NULL;
 	/* So that the other end can tell it from a cut line. */
-	if (s->fd != -1 && s->layer != NULL && !s->shaking && !s->shut)
+	if (s->fd != -1 && s->layer != NULL && !s->shaking && !s->shut &&
+	    !s->resets)
 		(void)s->layer->finish(s->layer_arg);
 	if (s->fd != -1)
 		close(s->fd);
@@ -244,6 +251,11 @@ write_failed(struct stream *s)
 		stream_end(s, stream_failed(s));
 		return;
 	}
+	/*
+	 * The kernel reports an error only once, so a later read finds EOF.
+	 * EPIPE means that the peer's FIN did arrive before its reset.
+	 */
+	s->truncated = s->layer == NULL && errno != EPIPE;
 	give_back(&s->out);
 	s->out_off = 0;
 	s->shut = true;
@@ -257,8 +269,11 @@ stream_flush(struct stream *s)
 
 	if (s->connecting || s->shaking)
 		return;
-	if (stream_alive(s) && s->half_closing)
+	if (stream_alive(s) && s->half_closing) {
 		stream_half_close(s);
+		if (!s->half_closing && s->ops->drained != NULL)
+			s->ops->drained(s, s->arg);
+	}
 	while (stream_alive(s) && stream_queued(s) > 0) {
 		n = io_write(s, s->out.p + s->out_off, stream_queued(s));
 		if (n == LAYER_READ || n == LAYER_WRITE) {
@@ -398,6 +413,8 @@ read_ended(struct stream *s, ssize_t res)
 		s->rd_wants = stream_wanted(res);
 	else if (res < 0)
 		stream_end(s, stream_failed(s));
+	else if (s->truncated)
+		stream_end(s, strerror(ECONNRESET));
 	else if (s->on_eof == NULL)
 		stream_end(s, NULL);
 	else {

@@ -77,6 +77,10 @@ void stream_write(struct stream *, const void *, size_t);
 /* closed() when the peer has acknowledged nothing for that long (TCP). */
 void stream_user_timeout(struct stream *, unsigned ms);
 size_t stream_queued(const struct stream *);
+/* Returns true if the kernel has all output, including a half-close. */
+bool stream_flushed(const struct stream *);
+/* Returns true while a TCP peer has yet to acknowledge that output. */
+bool stream_in_transit(const struct stream *);
 void stream_pause(struct stream *);	/* reads no more */
 void stream_resume(struct stream *);
 /* What was read of it elsewhere, before it was given to us. */
@@ -95,7 +99,8 @@ typedef void stream_fn(struct stream *, void *arg);
 void stream_on_eof(struct stream *, stream_fn *);
 /*
  * Called instead of closed() when a write fails.  All output is discarded from
- * then on, and what the peer sent before can still be read.
+ * then on, and what the peer sent before can still be read.  That ends with EOF
+ * only if the peer had finished, and otherwise with closed().
  */
 void stream_on_write_error(struct stream *, stream_fn *);
 /*
@@ -103,6 +108,13 @@ void stream_on_write_error(struct stream *, stream_fn *);
  * noticed otherwise.  It may have closed its half alone, and read on.
  */
 void stream_on_hangup(struct stream *, stream_fn *);
+/*
+ * While this is on, the peer sees a reset instead of EOF if the stream is freed
+ * or the process dies, and output that is still in transit is lost.
+ */
+void stream_reset_on_close(struct stream *, bool on);
+/* The same for a socket that has no stream. */
+void socket_reset_on_close(int fd, bool on);
 /* Has the kernel find out whether a silent peer is still there (TCP). */
 void stream_keep_alive(struct stream *);
 /*

@@ -3,8 +3,8 @@
  * deadlines, and who owns it.
  */
 #include <errno.h>
+#include <linux/tcp.h>
 #include <netinet/in.h>
-#include <netinet/tcp.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -19,6 +19,7 @@
 #define ALIVE_IDLE_S	30
 #define ALIVE_EVERY_S	10
 #define ALIVE_TIMES	3
+#define STATE_CLOSE	7		/* TCP_CLOSE, which linux/tcp.h lacks */
 
 static void
 finish_connect(struct stream *s)
@@ -317,6 +318,35 @@ stream_keep_alive(struct stream *s)
 	    sizeof(times)) == -1)
 		log_debug("stream: cannot enable TCP keepalive: %s",
 		    strerror(errno));
+}
+
+void
+socket_reset_on_close(int fd, bool on)
+{
+	const struct linger linger = { .l_onoff = on };
+
+	if (fd != -1 && setsockopt(fd, SOL_SOCKET, SO_LINGER, &linger,
+	    sizeof(linger)) == -1)
+		log_debug("stream: cannot set SO_LINGER: %s", strerror(errno));
+}
+
+void
+stream_reset_on_close(struct stream *s, bool on)
+{
+	if (s->resets != on)
+		socket_reset_on_close(s->fd, on);
+	s->resets = on;
+}
+
+bool
+stream_in_transit(const struct stream *s)
+{
+	struct tcp_info	info = { 0 };
+	socklen_t	len = sizeof(info);
+
+	return getsockopt(s->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
+	    info.tcpi_state != STATE_CLOSE &&
+	    (info.tcpi_unacked > 0 || info.tcpi_notsent_bytes > 0);
 }
 
 bool

@@ -39,6 +39,8 @@ struct stream {
 	bool				 shut;	/* half-close when sent */
 	bool				 half_closing;	/* wants wr_wants yet */
 	bool				 eof;	/* was told */
+	bool				 resets;	/* when it is closed */
+	bool				 truncated;	/* EOF would be false */
 	bool				 finishing, over, freed;
 	unsigned			 depth;
 };

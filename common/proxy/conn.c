@@ -39,6 +39,7 @@ engine_conn_new(struct engine_sidecar *sidecar, int fd)
 	struct engine_conn	*conn;
 
 	if (!make_room(engine)) {
+		socket_reset_on_close(fd, true);
 		close(fd);
 		engine_report(sidecar, "closed a new connection: the proxy is "
 		    "at its limit of %zu connections", engine->load.max_conns);
@@ -138,7 +139,7 @@ engine_conn_relay(struct engine_conn *conn)
 	conn->relay = relay_join(conn->sidecar->engine->relays, conn->net,
 	    conn->local);
 	conn->net = conn->local = NULL;
-	relay_survive_errors(conn->relay);
+	relay_pass_errors(conn->relay);
 	if (relays_count(conn->sidecar->engine->relays) > LARGE_CONNS)
 		relay_limit(conn->relay, SMALL_BYTES);
 	relay_on_end(conn->relay, on_relay_end, conn);

@@ -89,7 +89,7 @@ void engine_report(struct engine_sidecar *, const char *, ...) LOG_FMT(2, 3);
 
 /* Returns a connection without streams, or closes fd and returns NULL. */
 struct engine_conn *engine_conn_new(struct engine_sidecar *, int fd);
-/* Closes both streams. */
+/* Closes both streams.  The application and a proven peer see a reset. */
 void engine_conn_free(struct engine_conn *);
 /* Removes a connection from the list of handshakes, if it is there. */
 void engine_conn_end_handshake(struct engine_conn *);

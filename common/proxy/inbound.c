@@ -89,6 +89,7 @@ on_secured(struct stream *stream, void *arg)
 	struct sockaddr_storage		 to;
 
 	engine_conn_end_handshake(conn);
+	stream_reset_on_close(stream, true);
 	if (conn->caller == NULL) {
 		engine_conn_free(conn);
 		return;
@@ -106,6 +107,7 @@ on_secured(struct stream *stream, void *arg)
 	conn->local = stream_connect(conn->sidecar->engine->ev,
 	    (struct sockaddr *)&to, addr_len(&to), NULL, 0,
 	    (unsigned)state->target_ms, &ops, conn);
+	stream_reset_on_close(conn->local, true);
 }
 
 static void

@@ -2,12 +2,14 @@
  * Mutual TLS between services; see mtls.h.
  */
 #include <bsd/string.h>
+#include <errno.h>
 #include <gnutls/gnutls.h>
 #include <gnutls/x509.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/proxy/mtls.h"
@@ -34,6 +36,11 @@ struct session {
 	mtls_check_fn		*check;
 	void			*arg;
 	const char		*peer_purpose;	/* the OID that it must have */
+	struct wbuf		 out;		/* records; see push() */
+	size_t			 out_sent;	/* bytes of them */
+	size_t			 taken;		/* bytes of data in them */
+	int			 fd;
+	bool			 finished;	/* close_notify is made */
 	bool			 was_probe;
 	char			 error[ERROR_MAX];	/* empty: none */
 };
@@ -202,11 +209,48 @@ layer_status(struct session *s, int status)
 	return LAYER_FAIL;
 }
 
+/*
+ * After the handshake, GnuTLS writes into a buffer, so that it never blocks.
+ * If the peer asked for new keys during a blocked gnutls_record_send(),
+ * repeating that call would send its record twice.
+ */
+static ssize_t
+push(gnutls_transport_ptr_t arg, const void *p, size_t len)
+{
+	struct session *s = arg;
+
+	wb_bytes(&s->out, p, len);
+	return (ssize_t)len;
+}
+
+/* Sends what push() has collected.  Returns 0 once the kernel has it all. */
+static int
+flush(struct session *s)
+{
+	ssize_t n;
+
+	while (s->out_sent < s->out.len) {
+		n = send(s->fd, s->out.p + s->out_sent,
+		    s->out.len - s->out_sent, MSG_NOSIGNAL | MSG_DONTWAIT);
+		if (n >= 0)
+			s->out_sent += (size_t)n;
+		else if (errno == EAGAIN || errno == ENOBUFS)
+			return LAYER_WRITE;
+		else if (errno != EINTR)
+			return layer_status(s, GNUTLS_E_PUSH_ERROR);
+	}
+	wb_free(&s->out);
+	wb_init(&s->out, 0);
+	s->out_sent = 0;
+	return 0;
+}
+
 static void
 layer_attach(void *arg, int fd)
 {
 	struct session *s = arg;
 
+	s->fd = fd;
 	gnutls_transport_set_int(s->tls, fd);
 }
 
@@ -216,8 +260,12 @@ layer_handshake(void *arg)
 	struct session	*s = arg;
 	int		 status, result;
 
-	if ((status = gnutls_handshake(s->tls)) == 0)
+	if ((status = gnutls_handshake(s->tls)) == 0) {
+		gnutls_transport_set_ptr2(s->tls,
+		    gnutls_transport_get_ptr(s->tls), s);
+		gnutls_transport_set_push_function(s->tls, push);
 		return 0;
+	}
 	if ((result = layer_status(s, status)) != LAYER_FAIL)
 		return result;
 	s->was_probe = (int)gnutls_handshake_get_last_in(s->tls) == -1 &&
@@ -227,28 +275,33 @@ layer_handshake(void *arg)
 	return LAYER_FAIL;
 }
 
+/* Only close_notify is an orderly end: anyone on the path can send a FIN. */
 static ssize_t
 layer_read(void *arg, void *p, size_t len)
 {
 	struct session	*s = arg;
 	ssize_t		 n = gnutls_record_recv(s->tls, p, len);
 
-	/*
-	 * Many programs close without an alert.  What they sent before must
-	 * still reach the application, which only knows the end of a stream.
-	 */
-	if (n == GNUTLS_E_PREMATURE_TERMINATION)
-		return 0;
 	return n >= 0 ? n : layer_status(s, (int)n);
 }
 
+/* Data counts as written only when its record has reached the kernel. */
 static ssize_t
 layer_write(void *arg, const void *p, size_t len)
 {
 	struct session	*s = arg;
-	ssize_t		 n = gnutls_record_send(s->tls, p, len);
+	ssize_t		 n;
 
-	return n >= 0 ? n : layer_status(s, (int)n);
+	if (s->taken == 0) {
+		if ((n = gnutls_record_send(s->tls, p, len)) < 0)
+			return layer_status(s, (int)n);
+		s->taken = (size_t)n;
+	}
+	if ((n = flush(s)) != 0)
+		return n;
+	n = (ssize_t)s->taken;
+	s->taken = 0;
+	return n;
 }
 
 static int
@@ -259,8 +312,10 @@ layer_finish(void *arg)
 
 	if (s->error[0] != '\0')
 		return LAYER_FAIL;
-	status = gnutls_bye(s->tls, GNUTLS_SHUT_WR);
-	return status == 0 ? 0 : layer_status(s, status);
+	if (!s->finished && (status = gnutls_bye(s->tls, GNUTLS_SHUT_WR)) < 0)
+		return layer_status(s, status);
+	s->finished = true;
+	return flush(s);
 }
 
 static const char *
@@ -277,6 +332,7 @@ layer_free(void *arg)
 	struct session *s = arg;
 
 	gnutls_deinit(s->tls);
+	wb_free(&s->out);
 	mtls_keys_unref(s->keys);
 	free(s);
 }
@@ -301,6 +357,7 @@ session_new(struct mtls_keys *keys, unsigned flags, mtls_check_fn *check,
 	    gnutls_credentials_set(s->tls, GNUTLS_CRD_CERTIFICATE,
 	    keys->credentials) < 0)
 		fatalx("cannot create a TLS session");
+	wb_init(&s->out, 0);
 	s->keys = keys;
 	keys->refs++;
 	s->check = check;

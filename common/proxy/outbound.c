@@ -152,6 +152,7 @@ engine_outbound(struct engine_listener *listener, int fd)
 		return;
 	conn->listen = xstrdup(listener->address);
 	conn->local = stream_new(sidecar->engine->ev, fd, &ops, conn);
+	stream_reset_on_close(conn->local, true);
 	stream_pause(conn->local);
 	if (!engine_conn_admit(conn))
 		return;

@@ -74,7 +74,8 @@ check_intentions(struct diagnosis *d, const struct mesh_result *result)
 	    match->precedence >= intention_precedence(d->source, d->destination))
 		note(d, REMARK, "A deny of %s also covers %s. To lift it, run: "
 		    "discoctl intention delete %s %s", match->source_name,
-		    d->source, match->source_name, d->destination);
+		    d->source, match->source_name,
+		    str_or(match->destination_name, ""));
 	else
 		note(d, REMARK, "To allow it, run: discoctl intention create "
 		    "-replace -allow %s %s", d->source, d->destination);

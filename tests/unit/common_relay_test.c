@@ -1,6 +1,8 @@
 /*
  * common/relay: which relays end by themselves, and when.
  */
+#include <limits.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -102,7 +104,7 @@ START_TEST(response_outlives_a_failed_write)
 	ssize_t		 n;
 
 	setup(&w, UNIT_HANG_MS, true);
-	relay_survive_errors(w.relay);
+	relay_pass_errors(w.relay);
 	ck_assert_int_eq(write(w.local, response, sizeof(response)),
 	    sizeof(response));
 	close(w.local);
@@ -134,7 +136,71 @@ START_TEST(limit_bounds_what_waits_for_a_slow_reader)
 }
 END_TEST
 
+/* A layer whose last message, like that of TLS, must wait for the socket. */
+static int
+slow_finish(void *arg)
+{
+	int *waits = arg;
+
+	return --*waits > 0 ? LAYER_WRITE : 0;
+}
+
+static ssize_t
+read_eof(void *arg, void *p, size_t len)
+{
+	(void)arg;
+	(void)p;
+	(void)len;
+	return 0;
+}
+
+static int
+no_handshake(void *arg)
+{
+	(void)arg;
+	return 0;
+}
+
+static void
+ignore_fd(void *arg, int fd)
+{
+	(void)arg;
+	(void)fd;
+}
+
+static void
+ignore_stream(struct stream *s, void *arg)
+{
+	(void)s;
+	(void)arg;
+}
+
+START_TEST(relay_waits_until_a_half_close_is_sent)
+{
+	static const struct stream_layer	 layer = {
+		.attach = ignore_fd, .handshake = no_handshake,
+		.read = read_eof, .finish = slow_finish, .free = free
+	};
+	struct world				 w;
+	int					*waits;
+
+	setup(&w, UNIT_HANG_MS, true);
+	waits = xcalloc(1, sizeof(*waits));
+	*waits = INT_MAX;
+	stream_secure(w.to_local, &layer, waits, ignore_stream);
+	ck_assert_int_eq(shutdown(w.net, SHUT_WR), 0);
+	while (!w.ended && *waits > INT_MAX - 10)
+		unit_loop(w.ev, 1);
+	ck_assert(!w.ended);
+	*waits = 1;
+	unit_await(w.ev);
+	ck_assert(w.ended);
+	teardown(&w);
+}
+END_TEST
+
 UNIT_MAIN("common_relay",
+    relay_waits_until_a_half_close_is_sent,
     limit_bounds_what_waits_for_a_slow_reader,
     response_outlives_a_failed_write,
     relay_on_which_nothing_moves_ends,
