@@ -807,8 +807,8 @@ on_report(struct loop_report *report, void *arg)
 		route_report(c->route, report);
 	if (c->server != NULL)
 		server_report(c->server, report);
-	if (c->mirrors != NULL)
-		mirrors_report(c->mirrors, report);
+	if (c->lists != NULL)
+		lists_report(c->lists, report);
 	catalogd_check_conditions(c);
 }
 

@@ -71,9 +71,10 @@ report_state(struct list_reader *r)
 static void
 report_to_all(struct copy *c)
 {
-	bool			 quiet = c->quiet_due || c->state == COPY_FAILED;
 	struct list_reader	*r;
+	bool			 quiet;
 
+	quiet = c->quiet_due || c->state == COPY_FAILED;
 	c->quiet_due = false;
 	TAILQ_FOREACH(r, &c->readers, entry)
 		report_state(r);
@@ -152,13 +153,16 @@ on_current(const struct query_meta *meta, void *arg)
 	struct list	*l = c->list;
 
 	if (copy_mirror(c)->live && c->nreaders > 0)
-		l->all->usage.updates++;
+		l->all->updates++;
 	if (copy_is_shared(c))
 		l->nprobes = 0;
 	c->state = COPY_CURRENT;
 	c->meta = *meta;
 	report_to_all(c);
-	share_admit(l);
+	if (copy_is_shared(c))
+		share_admit_all(l);
+	else
+		share_admit(c->owner);
 }
 
 static void
@@ -208,7 +212,8 @@ copy_review(struct copy *c)
 	};
 
 	if (mode.shared)
-		mode.stream = c->nusers > 0 || !LIST_EMPTY(&c->list->candidates);
+		mode.stream = c->nusers > 0 ||
+		    !LIST_EMPTY(&c->list->candidates);
 	else
 		mode.stream = c->owner != NULL && c->owner->streamed;
 	feed_set_mode(c->feed, mode);

@@ -82,7 +82,9 @@ struct lists {
 	RB_HEAD(list_tree, list) tree;
 	char			*datacenter;
 	size_t			 large;
-	struct list_usage	 usage;		/* without feeds */
+	size_t			 nstreamed;	/* of LISTS_STREAMED_MAX */
+	uint64_t		 refused;	/* because of that limit */
+	uint64_t		 updates;	/* from streams to readers */
 	uint64_t		 last_id;	/* of a copy */
 	/* What must not happen within a caller's call waits for the job. */
 	struct list_readers	 due_readers;
@@ -125,8 +127,9 @@ void share_review(struct list_user *);
 void share_forget(struct list_user *);
 /* Ends a user's grant, and asks for it again. */
 void share_doubt(struct list_user *);
-/* Moves those candidates to the shared copy that would lose nothing by it. */
-void share_admit(struct list *);
+/* Moves a candidate to the shared copy, unless its own is more recent. */
+void share_admit(struct list_user *);
+void share_admit_all(struct list *);
 /* Lets the candidates fill their own copies, as the shared one has failed. */
 void share_failed(struct list *);
 /* Removes the user whose token a server has rejected from the shared copy. */

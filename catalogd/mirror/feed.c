@@ -53,7 +53,6 @@ struct feed {
 	bool			 pulled;	/* see feed_pull() */
 	bool			 urged;		/* see feed_subscribe_in() */
 	bool			 afresh;	/* it must not resume */
-	bool			 counted;	/* in all->usage.nlive */
 };
 
 static uint64_t
@@ -62,7 +61,7 @@ now_ms(const struct feed *f)
 	return ev_now(f->all->ev);
 }
 
-/* Brings the totals up to date.  A list that is queried has no limit. */
+/* Brings the total up to date.  A list that is queried has no limit. */
 static void
 charge(struct feed *f)
 {
@@ -78,8 +77,6 @@ charge(struct feed *f)
 		bytes = 0;
 	usage->memory += bytes - f->charged;
 	f->charged = bytes;
-	usage->nlive += (size_t)f->mirror.live - (size_t)f->counted;
-	f->counted = f->mirror.live;
 }
 
 /* ---- what comes next ---- */

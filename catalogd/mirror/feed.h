@@ -16,8 +16,7 @@ typedef void *feed_call_fn(const char *method, const uint8_t *body, size_t len,
     uint64_t timeout_ms, call_fn *, void *fn_arg, void *arg);
 
 struct feed_usage {
-	size_t		nlive;		/* mirrors */
-	size_t		memory, memory_max;	/* bytes in those of streams */
+	size_t		memory, memory_max;	/* bytes in streamed mirrors */
 	uint64_t	overflows;	/* streams that memory_max has ended */
 	uint64_t	failures;	/* streams that could not start */
 };
@@ -76,7 +75,7 @@ void feed_empty(struct feed *);
 
 /* Starts no request for that long.  0 ends an earlier pause. */
 void feed_delay(struct feed *, uint64_t ms);
-/* Ends the stream or the query, and continues with a query that cannot block. */
+/* Ends the stream or the query, and continues with a query without an index. */
 void feed_refresh(struct feed *);
 /* Ends the backoffs. */
 void feed_retry(struct feed *);

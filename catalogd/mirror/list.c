@@ -2,12 +2,14 @@
  * The table of lists: their users, the readers and waiters of each user, and
  * which of the lists are streamed.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "catalogd/mirror/copy.h"
 #include "common/base/util.h"
+#include "common/privsep/loop_report.h"
 
 #define UNUSED_MS	60000	/* a list stays for the next waiter */
 
@@ -106,16 +108,15 @@ void
 list_review_user(struct list_user *u)
 {
 	struct lists	*all = u->list->all;
-	bool		 wanted = u->large || u->streamed ||
-			    (u->list->nusers > 1 && all->streams == STREAMS_ALL);
+	bool		 wanted = u->large || u->streamed;
 
-	wanted = wanted && lists_can_stream(all, &u->list->query);
-	if (wanted && !u->streamed &&
-	    all->usage.nstreamed == LISTS_STREAMED_MAX) {
-		all->usage.refused++;
+	wanted |= u->list->nusers > 1 && all->streams == STREAMS_ALL;
+	wanted &= lists_can_stream(all, &u->list->query);
+	if (wanted && !u->streamed && all->nstreamed == LISTS_STREAMED_MAX) {
+		all->refused++;
 		return;
 	}
-	all->usage.nstreamed += (size_t)wanted - (size_t)u->streamed;
+	all->nstreamed += (size_t)wanted - (size_t)u->streamed;
 	u->streamed = wanted;
 	if (!wanted)
 		copy_notify(u->copy, u, FEED_FAILED);
@@ -164,7 +165,7 @@ release_user(void *arg)
 		return;
 	RB_REMOVE(list_users, &l->users, u);
 	l->nusers--;
-	l->all->usage.nstreamed -= u->streamed;
+	l->all->nstreamed -= u->streamed;
 	share_forget(u);
 	u->copy->owner = NULL;
 	u->copy->nusers--;
@@ -314,8 +315,8 @@ lists_saw_response(struct lists *all, const struct list_query *q, size_t len)
 	u = user_find(list_find(all, q), q->token);
 	if (u != NULL && u->streamed)
 		return;
-	if (all->usage.nstreamed == LISTS_STREAMED_MAX) {
-		all->usage.refused++;
+	if (all->nstreamed == LISTS_STREAMED_MAX) {
+		all->refused++;
 		return;
 	}
 	u = user_get(all, q);
@@ -438,13 +439,47 @@ lists_channel(const struct lists *all)
 	return all->feeds.channel;
 }
 
-struct list_usage
-lists_usage(const struct lists *all)
+static uint64_t
+count_live(struct lists *all)
 {
-	struct list_usage	usage = all->usage;
+	struct list_user	*u;
+	struct list		*l;
+	uint64_t		 n = 0;
 
-	usage.feeds = all->feeds.usage;
-	return usage;
+	RB_FOREACH(l, list_tree, &all->tree)
+		RB_FOREACH(u, list_users, &l->users)
+			n += copy_mirror(u->copy)->live;
+	return n;
+}
+
+void
+lists_metrics(struct lists *all, uint64_t responses, struct strmap *m)
+{
+	char	text[24];
+	const struct {
+		const char	*name;
+		unsigned long long value;
+	} metrics[] = {
+		{ "stream.mirrors", count_live(all) },
+		{ "stream.mirror_responses", responses + all->updates },
+		{ "stream.mirror_failures", all->feeds.usage.failures }
+	};
+
+	for (size_t i = 0; i < NELEM(metrics); i++) {
+		(void)snprintf(text, sizeof(text), "%llu", metrics[i].value);
+		strmap_put(m, metrics[i].name, text);
+	}
+}
+
+void
+lists_report(const struct lists *all, struct loop_report *report)
+{
+	const struct feed_usage	*usage = &all->feeds.usage;
+
+	loop_report_limit(report, "mirrors", all->nstreamed, LISTS_STREAMED_MAX,
+	    all->refused);
+	loop_report_limit(report, "mirror_memory", usage->memory,
+	    usage->memory_max, usage->overflows);
 }
 
 struct lists *

@@ -9,6 +9,8 @@
 
 #include "catalogd/mirror/feed.h"
 
+struct loop_report;
+
 /* A list is streamed once a response for it has had this many bytes. */
 #define LISTS_LARGE		8192
 /* An eighth of limits.stream_memory replaces this if it is more. */
@@ -33,13 +35,6 @@ struct lists_env {
 	size_t		 memory_max;
 };
 
-struct list_usage {
-	struct feed_usage feeds;
-	size_t		 nstreamed;	/* of LISTS_STREAMED_MAX */
-	uint64_t	 refused;	/* because of that limit */
-	uint64_t	 updates;	/* that streams have brought readers */
-};
-
 /* They start with STREAMS_NONE. */
 struct lists *lists_new(struct ev *, const struct lists_env *, uint64_t seed);
 /* All readers and waiters must have ended.  NULL is fine. */
@@ -47,7 +42,10 @@ void lists_free(struct lists *);
 void lists_set_streams(struct lists *, enum list_streams);
 /* Returns the connection (borrowed), to which the results of dials go. */
 struct channel *lists_channel(const struct lists *);
-struct list_usage lists_usage(const struct lists *);
+/* Adds the metrics, with the number of calls that waiters have served. */
+void lists_metrics(struct lists *, uint64_t responses, struct strmap *);
+/* Adds the use of the limits. */
+void lists_report(const struct lists *, struct loop_report *);
 
 /* ---- waiters ---- */
 

@@ -242,7 +242,7 @@ mirror_compare(const struct mirror *from, const struct mirror *to,
 	bool			 differ = false;
 	int			 c;
 
-	while (a != NULL || b != NULL) {
+	while ((a != NULL || b != NULL) && (fn != NULL || !differ)) {
 		c = a == NULL ? 1 : b == NULL ? -1 : row_cmp(a, b);
 		if (c != 0 || !row_equal(a, b)) {
 			differ = true;

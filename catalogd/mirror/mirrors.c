@@ -12,7 +12,6 @@
  * From every state, a call can still be sent to a server.
  */
 #include <stddef.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,7 +20,6 @@
 #include "common/base/util.h"
 #include "common/filter/filter.h"
 #include "common/model/query_wait.h"
-#include "common/privsep/loop_report.h"
 #include "common/types/conf.h"
 #include "common/types/errors.h"
 
@@ -229,7 +227,8 @@ respond(struct mirror_call *c)
 	}
 	match.filter = filter;
 	c->meta.filtered = m->summary.filtered;
-	c->meta.history_id = c->options.history_id != 0 ? m->summary.history : 0;
+	c->meta.history_id = c->options.history_id != 0 ?
+	    m->summary.history : 0;
 	wb_init(&w, CALL_BODY_MAX);
 	if (mirror_respond(m, &match, &c->meta, &w) == 0) {
 		c->all->responses++;
@@ -501,30 +500,5 @@ mirrors_free(struct mirrors *all)
 void
 mirrors_metrics(const struct mirrors *all, struct strmap *m)
 {
-	struct list_usage	usage = lists_usage(all->env.lists);
-	char			text[24];
-	const struct {
-		const char	*name;
-		unsigned long long value;
-	} metrics[] = {
-		{ "stream.mirrors", usage.feeds.nlive },
-		{ "stream.mirror_responses", all->responses + usage.updates },
-		{ "stream.mirror_failures", usage.feeds.failures }
-	};
-
-	for (size_t i = 0; i < NELEM(metrics); i++) {
-		(void)snprintf(text, sizeof(text), "%llu", metrics[i].value);
-		strmap_put(m, metrics[i].name, text);
-	}
-}
-
-void
-mirrors_report(const struct mirrors *all, struct loop_report *report)
-{
-	struct list_usage	usage = lists_usage(all->env.lists);
-
-	loop_report_limit(report, "mirrors", usage.nstreamed,
-	    LISTS_STREAMED_MAX, usage.refused);
-	loop_report_limit(report, "mirror_memory", usage.feeds.memory,
-	    usage.feeds.memory_max, usage.feeds.overflows);
+	lists_metrics(all->env.lists, all->responses, m);
 }

@@ -9,7 +9,6 @@
 #include "catalogd/mirror/lists.h"
 
 struct conf_catalog;
-struct loop_report;
 struct mirror_call;
 struct mirrors;
 
@@ -29,7 +28,6 @@ struct mirrors *mirrors_new(struct ev *, const struct mirrors_env *,
 /* All calls must have been cancelled.  NULL is fine. */
 void mirrors_free(struct mirrors *);
 void mirrors_metrics(const struct mirrors *, struct strmap *);
-void mirrors_report(const struct mirrors *, struct loop_report *);
 
 /*
  * Takes a call whose body has its token, or returns NULL if the caller is to

@@ -10,8 +10,8 @@
  *	                    +------------ grant -------------------+
  *
  * The shared copy takes no events while one of its users has lapsed.  It takes
- * the rows of a query only while the servers have no leader, because they then
- * neither give grants nor change a permission.
+ * the rows of a query only while the servers have no leader.  They give no
+ * grants then, so the last ones stay in force.
  */
 #include <stdlib.h>
 
@@ -176,7 +176,7 @@ on_message(const uint8_t *p, size_t n, void *arg)
 		feed_pull(l->shared->feed);
 		if (!feed_is_usable(l->shared->feed))
 			feed_delay(u->copy->feed, 0);
-		share_admit(l);
+		share_admit(u);
 	}
 }
 
@@ -196,7 +196,8 @@ ask(void *arg)
 	if (u->grant != NULL || !may_share(u))
 		return;
 	u->summary = (struct stream_summary){ 0 };
-	u->grant = channel_subscribe(u->list->all->feeds.channel, &req, &ops, u);
+	u->grant = channel_subscribe(u->list->all->feeds.channel, &req, &ops,
+	    u);
 }
 
 void
@@ -255,30 +256,35 @@ is_as_recent(const struct mirror *shared, const struct mirror *own)
 	    !mirror_compare(own, shared, NULL, NULL));
 }
 
-static struct list_user *
-next_to_admit(struct list *l)
+static bool
+may_join(const struct list_user *u)
 {
-	struct list_user	*u;
+	const struct copy	*shared = u->list->shared;
 
-	if (l->shared == NULL || l->shared->state != COPY_CURRENT ||
-	    !copy_mirror(l->shared)->live)
-		return NULL;
-	LIST_FOREACH(u, &l->candidates, candidate_entry)
-		if (is_as_recent(copy_mirror(l->shared), copy_mirror(u->copy)))
-			return u;
-	return NULL;
+	return u->granted && !is_sharing(u) && shared->state == COPY_CURRENT &&
+	    copy_mirror(shared)->live &&
+	    is_as_recent(copy_mirror(shared), copy_mirror(u->copy));
 }
 
-/* A reader's callback can change the candidates, so each search starts over. */
 void
-share_admit(struct list *l)
+share_admit(struct list_user *u)
+{
+	if (!may_join(u))
+		return;
+	LIST_REMOVE(u, candidate_entry);
+	copy_move_user(u, u->list->shared);
+}
+
+/* A reader's callback can end the grant of any candidate. */
+void
+share_admit_all(struct list *l)
 {
 	struct list_user	*u;
 
-	while ((u = next_to_admit(l)) != NULL) {
-		LIST_REMOVE(u, candidate_entry);
-		copy_move_user(u, l->shared);
-	}
+	if (LIST_EMPTY(&l->candidates))
+		return;
+	RB_FOREACH(u, list_users, &l->users)
+		share_admit(u);
 }
 
 void

@@ -15,7 +15,9 @@ static void
 respond(const struct mirror *m, bool with_tag)
 {
 	char			tag[] = "v1";
-	struct service_request	req = { .tag_filter = true, .service_tag = tag };
+	struct service_request	req = {
+		.tag_filter = true, .service_tag = tag
+	};
 	struct mirror_match	match = { with_tag ? &req : NULL, NULL };
 	struct mirror		back = { .kind = m->kind };
 	struct query_meta	meta = { 0 };

@@ -202,6 +202,39 @@ def step_http():
              "a read with '%s' has the write before it" % options.split("=")[0])
 
 
+def step_lists():
+    """The other kinds of lists, each with a change that concerns it."""
+    def put_key():
+        write("kv/conf/1", b"%d" % time.monotonic_ns())
+
+    def put_node():
+        write("catalog/register", {
+            "Node": "mesh", "Address": "10.1.0.3", "NodeMeta": {"n": str(time.monotonic_ns())},
+            "Service": {"Service": "db", "Connect": {"Native": True}, "Meta": padding},
+            "Check": {"CheckID": "c", "Name": "c", "Output": str(time.monotonic_ns()),
+                      "Notes": "x" * 9000}})
+
+    padding = {"k%d" % i: "x" * 500 for i in range(20)}
+    write("catalog/register", {"Node": "wide", "Address": "10.1.0.4", "NodeMeta": padding})
+    for key, value in (("empty", b""), ("Large?flags=7", bytes(range(256)) * 40)):
+        write("kv/conf/" + key, value)
+    for path, touch in (("kv/conf/?recurse", put_key), ("catalog/nodes?", put_node),
+                        ("health/state/any?", put_node), ("health/connect/db?", put_node)):
+        for mode in (path, path + "&stale"):
+            touch()
+            follow(mode, TOKEN)
+            index = http(SERVER, mode)[1]["X-Consul-Index"]
+            waiting = POOL.submit(http, CLIENT, "%s&index=%s" % (mode, index))
+            touch()
+            told(result(waiting.result()) == result(http(SERVER, mode)),
+                 "%s wakes with the server's response" % mode)
+    waiting = POOL.submit(http, CLIENT, "kv/conf/?recurse&index=" +
+                          http(SERVER, "kv/conf/?recurse")[1]["X-Consul-Index"])
+    write("kv/conf/?recurse", method="DELETE")
+    told(result(waiting.result()) == result(http(SERVER, "kv/conf/?recurse")),
+         "so does the removal of a whole prefix")
+
+
 def current_index():
     return http(SERVER, PATHS[0])[1]["X-Consul-Index"]
 

@@ -53,7 +53,7 @@ on_row(const struct list_row *row, void *arg)
 }
 
 struct walk {
-	uint64_t	sum, chain;	/* only the chain depends on the order */
+	uint64_t	sum, chain;	/* the chain depends on the order */
 };
 
 static void

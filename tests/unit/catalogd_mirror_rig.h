@@ -26,7 +26,7 @@ struct rig {
 	struct stream	*to_client, *to_server;
 	struct calls	*unsent;
 	bool		 refuse;	/* dials fail */
-	bool		 down;		/* calls fail; change it with none open */
+	bool		 down;		/* calls fail; set it with none open */
 	size_t		 dials, bytes;	/* bytes that the server streamed */
 	size_t		 queries;	/* for whole lists, at the server */
 	int64_t		 wait_ns;	/* of the last call */
@@ -145,8 +145,9 @@ static inline void
 rig_init(struct rig *g, size_t large, size_t memory_max)
 {
 	struct lists_env	env = {
-		.call = on_query, .cancel = on_cancel, .dial = on_dial, .arg = g,
-		.datacenter = "dc1", .large = large, .memory_max = memory_max
+		.call = on_query, .cancel = on_cancel, .dial = on_dial,
+		.arg = g, .datacenter = "dc1", .large = large,
+		.memory_max = memory_max
 	};
 	struct mirrors_env	calls = {
 		.call = on_call, .cancel = on_cancel, .arg = g,
@@ -180,7 +181,7 @@ memory_limit(const struct rig *g)
 	struct loop_report	report = { 0 };
 	struct limit_use	use;
 
-	mirrors_report(g->mirrors, &report);
+	lists_report(g->lists, &report);
 	use = report.limits.item[1];
 	ck_assert_str_eq(use.name, "mirror_memory");
 	use.name = NULL;
@@ -214,7 +215,9 @@ put_instance(struct rig *g, int host, const char *tag, int port)
 static inline void
 put_key(struct rig *g, const char *op, const char *key, unsigned flags)
 {
-	static const struct how	how = { "KVS.Apply", &kvs_request_schema, NULL };
+	static const struct how how = {
+		"KVS.Apply", &kvs_request_schema, NULL
+	};
 
 	ck_assert(write_json(&g->t, &how, json_of("'Op':'%s','DirEnt':"
 	    "{'Key':'%s','Flags':%u}", op, key, flags)));
