@@ -19,7 +19,7 @@
 #include "catalogd/server/rpc/auto_config.h"
 #include "catalogd/server/rpc/usage.h"
 #include "catalogd/server/stream/listener.h"
-#include "catalogd/sidecars.h"
+#include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sign.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
@@ -679,6 +679,37 @@ start_agent(struct catalogd *c)
 }
 
 static void
+send_to_proxyd(enum imsg_type type, struct schema *schema, const void *body,
+    void *arg)
+{
+	struct catalogd	*c = arg;
+
+	ipc_send_schema(child_link(c->child, PROC_PROXYD), type, 0, schema,
+	    body);
+}
+
+static enum rights_found
+sidecar_token(const char *secret, const struct acl **acl, void *arg)
+{
+	return catalogd_alias_token(str_or(secret, ACL_SECRET_ANONYMOUS), acl,
+	    arg);
+}
+
+static void
+start_sidecars(struct catalogd *c)
+{
+	const struct sidecar_env env = {
+		.ev = c->ev, .agent = c->agent, .api = c->api,
+		.lists = c->lists, .conf = &c->conf, .acl = &c->cat.acl,
+		.call = route_call, .cancel = route_cancel, .route = c->route,
+		.send = send_to_proxyd, .wake = view_changed,
+		.token = sidecar_token, .arg = c
+	};
+
+	c->sidecars = sidecars_new(&env);
+}
+
+static void
 load_agent(struct catalogd *c)
 {
 	uint64_t	 now = ev_now(c->ev);
@@ -727,7 +758,7 @@ on_start(struct child *child, void *arg)
 	steps_start(c);
 	roots_start(c);
 	if (c->cat.serve_sidecars)
-		c->sidecars = sidecars_new(c);
+		start_sidecars(c);
 	externals_configure(c);
 	catalogd_links_start(c);
 	on_alive(c);

@@ -8,7 +8,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/external/demand.h"
-#include "catalogd/sidecars.h"
+#include "catalogd/sidecar/sidecars.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"

@@ -5,7 +5,7 @@
 #include "catalogd/containers.h"
 #include "catalogd/externals.h"
 #include "catalogd/server/acl/jwks.h"
-#include "catalogd/sidecars.h"
+#include "catalogd/sidecar/sidecars.h"
 
 static void
 link_up(struct catalogd *c, enum proc peer, struct ipc *l)

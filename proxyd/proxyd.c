@@ -86,6 +86,17 @@ on_sidecar(struct proxyd *p, const struct imsg *m)
 }
 
 static void
+on_rows(struct proxyd *p, const struct imsg *m)
+{
+	struct sidecar_rows change;
+
+	if (!imsg_read(m, &sidecar_rows_schema, &change))
+		return;
+	engine_change_table(p->engine, &change);
+	schema_clear(&sidecar_rows_schema, &change);
+}
+
+static void
 on_ids(struct proxyd *p, const struct imsg *m)
 {
 	struct sidecar_ids list;
@@ -113,12 +124,27 @@ on_message(struct child *child, enum proc peer, struct ipc *link,
 	case IMSG_SIDECAR:
 		on_sidecar(arg, m);
 		break;
+	case IMSG_SIDECAR_ROWS:
+		on_rows(arg, m);
+		break;
 	case IMSG_SIDECARS:
 		on_ids(arg, m);
 		break;
 	default:
 		imsg_fault(m, NULL);
 	}
+}
+
+/* Each catalogd numbers its tables from the start. */
+static void
+on_link(struct child *child, enum proc peer, struct ipc *link, void *arg)
+{
+	struct proxyd *p = arg;
+
+	(void)child;
+	(void)link;
+	if (peer == PROC_CATALOGD && p->engine != NULL)
+		engine_end_tables(p->engine);
 }
 
 static void
@@ -165,7 +191,8 @@ main(int argc, char **argv)
 	};
 	static const struct child_ops	 ops = {
 		.self = PROC_PROXYD, .start = on_start, .msg = on_message,
-		.report = on_report, .stop = on_stop, .role = &role
+		.link = on_link, .report = on_report, .stop = on_stop,
+		.role = &role
 	};
 	struct proxyd			 p = { 0 };
 

@@ -71,6 +71,7 @@ intention_match_decode(const uint8_t *body, size_t len,
 	if (schema_decode(&intention_matches_schema, &r, &matches) == -1)
 		return -1;
 	list->index = matches.index;
+	list->history_id = matches.history_id;
 	rb_init(&r, matches.matches.p, matches.matches.n);
 	ok = mp_get_array(&r) == 1;
 	for (size_t n = mp_get_array(&r); ok && n > 0; n--)

@@ -4,6 +4,7 @@
 #ifndef COMMON_PROXY_BALANCE_H
 #define COMMON_PROXY_BALANCE_H
 
+#include <bsd/sys/tree.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -14,15 +15,29 @@
 #define BALANCE_AVOID_MS	10000
 
 /*
- * Returns the index of an instance of the upstream, which must have one.
- * avoid_until_ms has one time for each instance.
+ * The addresses that one upstream of one sidecar avoids.  They are independent
+ * of the list of instances, which can change and be shared.  Zeroed is empty.
+ */
+struct balance {
+	RB_HEAD(balance_failures, balance_failure) failures;
+};
+
+void balance_clear(struct balance *);
+/* Records that a connection to the address has failed. */
+void balance_avoid(struct balance *, const char *address, uint64_t now_ms);
+/* Returns true if one of the instances is not avoided. */
+bool balance_has_choice(struct balance *, const struct sidecar_instance_vec *,
+    uint64_t now_ms);
+
+/*
+ * Returns the index of one of the instances; there must be at least one.
  *
  * The choice is random and follows the weights.  It is made among the local
- * instances if the upstream prefers them, and else among all.  Instances that
- * are avoided take no part, unless all are; then it is the one that failed
- * longest ago.
+ * instances if they are preferred, and else among all.  Instances that are
+ * avoided take no part, unless all are; then it is the one that failed longest
+ * ago.
  */
-size_t balance_pick(const struct sidecar_upstream *,
-    const uint64_t *avoid_until_ms, uint64_t now_ms, struct rng *);
+size_t balance_pick(struct balance *, const struct sidecar_instance_vec *,
+    bool prefer_local, uint64_t now_ms, struct rng *);
 
 #endif

@@ -15,7 +15,7 @@
 #define LOOPBACK	"127.0.0.1"
 #define NOMAD_PREFIX	"_nomad-"	/* of the IDs that Nomad registers */
 #define TIMEOUT_MAX_MS	(3600 * 1000)
-#define UPSTREAMS_MAX	256	/* each takes a descriptor and a blocking query */
+#define UPSTREAMS_MAX	256	/* each takes a descriptor and a list */
 
 /* Returns "ADDRESS:PORT", which the caller frees, or NULL if it is not valid. */
 static char *
@@ -253,31 +253,34 @@ sidecar_instance_fault(const struct check_service_node *entry)
 }
 
 void
-sidecar_set_instances(struct sidecar_upstream *upstream,
-    const struct check_service_node_vec *list, const char *node,
-    const char *datacenter)
+sidecar_describe_instance(const struct check_service_node *entry,
+    const char *datacenter, const struct sidecar_home *home,
+    struct sidecar_instance *instance)
 {
-	struct sidecar_upstream		 old = { 0 };
-	const struct check_service_node	*entry;
-	struct sidecar_instance		*instance;
-	size_t				 i;
+	if (sidecar_instance_fault(entry) != NULL)
+		return;
+	instance->address = address_of(entry);
+	instance->weight = (uint64_t)weight_of(entry);
+	str_set(&instance->node, str_or(entry->node.node, ""));
+	str_set(&instance->datacenter, str_or(entry->node.datacenter,
+	    str_or(datacenter, home->datacenter)));
+	instance->local = strcasecmp(instance->node, home->node) == 0 &&
+	    strcasecmp(instance->datacenter, home->datacenter) == 0;
+}
 
-	old.instances = upstream->instances;
-	schema_clear(&sidecar_upstream_schema, &old);
-	upstream->instances = (struct sidecar_instance_vec){ .set = true };
-	for (i = 0; i < list->n; i++) {
-		entry = &list->item[i];
-		if (sidecar_instance_fault(entry) != NULL)
-			continue;
-		instance = VEC_ADD(&upstream->instances);
-		instance->address = address_of(entry);
-		instance->weight = (uint64_t)weight_of(entry);
-		str_set(&instance->node, str_or(entry->node.node, ""));
-		str_set(&instance->datacenter, str_or(entry->node.datacenter,
-		    str_or(upstream->datacenter, datacenter)));
-		instance->local = strcasecmp(instance->node, node) == 0 &&
-		    strcasecmp(instance->datacenter, datacenter) == 0;
-	}
+void
+sidecar_set_instances(struct sidecar_upstream *upstream,
+    const struct check_service_node_vec *list, const struct sidecar_home *home)
+{
+	size_t i;
+
+	sidecar_instances_clear(&upstream->instances);
+	upstream->instances.set = true;
+	for (i = 0; i < list->n; i++)
+		if (sidecar_instance_fault(&list->item[i]) == NULL)
+			sidecar_describe_instance(&list->item[i],
+			    upstream->datacenter, home,
+			    VEC_ADD(&upstream->instances));
 }
 
 void

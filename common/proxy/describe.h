@@ -32,13 +32,22 @@ void sidecar_describe(const struct node_service *, const char *any_address,
  */
 const char *sidecar_instance_fault(const struct check_service_node *);
 
+/* The agent that a sidecar runs on. */
+struct sidecar_home {
+	const char	*node, *datacenter;
+};
+
 /*
- * Replaces the instances of an upstream with those of the list that can take
- * connections.  node and datacenter are this agent's.
+ * Fills in an instance, apart from its key, if the entry can take connections.
+ * Otherwise it does nothing.  datacenter is the upstream's, and may be empty.
  */
+void sidecar_describe_instance(const struct check_service_node *,
+    const char *datacenter, const struct sidecar_home *,
+    struct sidecar_instance *);
+
+/* Replaces an upstream's instances with those that can take connections. */
 void sidecar_set_instances(struct sidecar_upstream *,
-    const struct check_service_node_vec *, const char *node,
-    const char *datacenter);
+    const struct check_service_node_vec *, const struct sidecar_home *);
 
 /*
  * Replaces the list with the CA's trust domain and those that its roots were

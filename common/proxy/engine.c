@@ -83,50 +83,18 @@ close_listeners(struct engine_listener_list *list)
 		acceptor_free(listener->acceptor);
 		if (listener->fd != -1)
 			close(listener->fd);
-		free(listener->avoid_until_ms);
+		balance_clear(&listener->balance);
 		free(listener->problem);
 		free(listener->address);
 		free(listener);
 	}
 }
 
-void
-engine_avoid(struct engine_listener *listener, const char *address,
-    uint64_t until_ms)
-{
-	const struct sidecar_upstream	*upstream = listener->upstream;
-	size_t				 i;
-
-	for (i = 0; upstream != NULL && i < upstream->instances.n; i++)
-		if (same_text(upstream->instances.item[i].address, address))
-			listener->avoid_until_ms[i] = until_ms;
-}
-
-/* Instances that were avoided in the old state are avoided in the new one. */
-static void
-set_upstream(struct engine_listener *listener,
-    const struct sidecar_upstream *upstream)
-{
-	const struct sidecar_upstream	*old = listener->upstream;
-	uint64_t			*until_ms = listener->avoid_until_ms;
-	uint64_t			 now;
-	size_t				 i;
-
-	now = ev_now(listener->sidecar->engine->ev);
-	listener->upstream = upstream;
-	listener->avoid_until_ms = upstream == NULL ? NULL :
-	    xcalloc(upstream->instances.n + 1, sizeof(uint64_t));
-	for (i = 0; old != NULL && i < old->instances.n; i++)
-		if (until_ms[i] > now)
-			engine_avoid(listener, old->instances.item[i].address,
-			    until_ms[i]);
-	free(until_ms);
-}
-
 /* Gives the sidecar a listener, from the old ones if the address is there. */
 static void
 add_listener(struct engine_sidecar *sidecar, struct engine_listener_list *old,
-    const char *address, const struct sidecar_upstream *upstream)
+    const char *address, const struct sidecar_upstream *upstream,
+    const struct instance_table *table)
 {
 	struct engine_listener *listener;
 
@@ -145,7 +113,8 @@ add_listener(struct engine_sidecar *sidecar, struct engine_listener_list *old,
 		listener->fd = -1;
 		ev_timer_set(sidecar->engine->bind_timer, 0);
 	}
-	set_upstream(listener, upstream);
+	listener->upstream = upstream;
+	listener->instances = table != NULL ? instance_table_list(table) : NULL;
 	TAILQ_INSERT_TAIL(&sidecar->listeners, listener, entry);
 }
 
@@ -163,11 +132,12 @@ update_listeners(struct engine_sidecar *sidecar)
 
 	TAILQ_CONCAT(&old, &sidecar->listeners, entry);
 	if (sidecar->keys != NULL && state->intentions.set)
-		add_listener(sidecar, &old, state->listen, NULL);
+		add_listener(sidecar, &old, state->listen, NULL, NULL);
 	for (i = 0; sidecar->keys != NULL && i < state->upstreams.n; i++) {
 		upstream = &state->upstreams.item[i];
-		if (upstream->instances.set)
-			add_listener(sidecar, &old, upstream->listen, upstream);
+		if (sidecar->tables[i] != NULL)
+			add_listener(sidecar, &old, upstream->listen, upstream,
+			    sidecar->tables[i]);
 	}
 	close_listeners(&old);
 }
@@ -214,40 +184,30 @@ sidecar_new(struct engine *engine)
 	return sidecar;
 }
 
+/* Closes all sockets of the sidecar, and drops its certificate. */
 static void
-sidecar_free(struct engine_sidecar *sidecar)
+sidecar_stop(struct engine_sidecar *sidecar)
 {
 	struct engine_conn *conn, *next;
 
-	TAILQ_REMOVE(&sidecar->engine->sidecars, sidecar, entry);
 	TAILQ_FOREACH_SAFE(conn, &sidecar->conns, entry, next)
 		engine_conn_free(conn);
 	close_listeners(&sidecar->listeners);
+	mtls_keys_unref(sidecar->keys);
+	sidecar->keys = NULL;
+}
+
+static void
+sidecar_free(struct engine_sidecar *sidecar)
+{
+	TAILQ_REMOVE(&sidecar->engine->sidecars, sidecar, entry);
+	sidecar_stop(sidecar);
+	engine_release_tables(sidecar);
 	sidecar->engine->past_denied += sidecar->status.denied;
 	sidecar->engine->past_failures += sidecar->status.failures;
-	mtls_keys_unref(sidecar->keys);
 	schema_clear(&sidecar_status_schema, &sidecar->status);
 	schema_clear(&sidecar_schema, &sidecar->state);
 	free(sidecar);
-}
-
-/* Moves the instances of the same upstream out of the old state, if it has it. */
-static void
-inherit_instances(struct sidecar_upstream *upstream, struct sidecar *old)
-{
-	struct sidecar_upstream	*was;
-	size_t			 i;
-
-	for (i = 0; i < old->upstreams.n && !upstream->instances.set; i++) {
-		was = &old->upstreams.item[i];
-		if (!same_text(was->name, upstream->name) ||
-		    !same_text(was->datacenter, upstream->datacenter) ||
-		    was->is_query != upstream->is_query)
-			continue;
-		str_set(&upstream->service, was->service);
-		upstream->instances = was->instances;
-		memset(&was->instances, 0, sizeof(was->instances));
-	}
 }
 
 static void
@@ -276,7 +236,6 @@ engine_update(struct engine *engine, const struct sidecar *state)
 {
 	struct engine_sidecar	*sidecar;
 	struct sidecar		 old;
-	size_t			 i;
 
 	if (str_empty(state->id) || str_empty(state->service))
 		return;
@@ -290,9 +249,11 @@ engine_update(struct engine *engine, const struct sidecar *state)
 		sidecar = sidecar_new(engine);
 	old = sidecar->state;
 	schema_copy(&sidecar_schema, &sidecar->state, state);
-	for (i = 0; i < state->upstreams.n; i++)
-		inherit_instances(&sidecar->state.upstreams.item[i], &old);
-	update_keys(sidecar, &old);
+	engine_assign_tables(sidecar, &old);
+	if (state->revoked)
+		sidecar_stop(sidecar);
+	else
+		update_keys(sidecar, &old);
 	update_listeners(sidecar);
 	engine_reauthorize(sidecar);
 	schema_clear(&sidecar_schema, &old);
@@ -412,6 +373,7 @@ engine_free(struct engine *engine)
 	if (engine == NULL)
 		return;
 	engine_retain(engine, &none);
+	engine_end_tables(engine);
 	relays_free(engine->relays);
 	ev_timer_free(engine->bind_timer);
 	free(engine);

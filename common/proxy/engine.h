@@ -28,13 +28,22 @@ void engine_free(struct engine *);
 
 /*
  * Adds a sidecar or replaces the one with the same ID; the state is copied.
- * Open connections stay, unless the new state denies their caller or is for
- * another service.  An upstream whose instances are nil keeps its present ones,
- * and a state without roots keeps the present certificate and roots.
+ * Open connections stay, unless the new state denies their caller, is revoked
+ * or is for another service.  An upstream with neither instances nor a table
+ * keeps its present instances, and receives no further changes of them.  A
+ * state without roots keeps the present certificate and roots.
  */
 void engine_update(struct engine *, const struct sidecar *);
 /* Removes the sidecars whose IDs are not listed, with their connections. */
 void engine_retain(struct engine *, const struct strs *ids);
+
+/* Creates or changes a table, which must exist before an upstream names it. */
+void engine_change_table(struct engine *, const struct sidecar_rows *);
+/*
+ * Ends all tables, so that their numbers can be used again.  An upstream keeps
+ * the last instances of a table that has ended.
+ */
+void engine_end_tables(struct engine *);
 
 /* Takes a listening socket, and closes it if it is no longer needed. */
 void engine_listen(struct engine *, const char *id, const char *address,

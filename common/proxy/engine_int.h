@@ -2,6 +2,7 @@
  * The structs that the files of the proxy engine share.
  *
  *	engine.c	sidecars and their listeners
+ *	engine_tables.c	the instances of their upstreams
  *	conn.c		the limit on connections, and their common steps
  *	inbound.c	from a caller's proxy to the local application
  *	outbound.c	from the local application to an upstream
@@ -15,7 +16,9 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/net/stream.h"
+#include "common/proxy/balance.h"
 #include "common/proxy/engine.h"
+#include "common/proxy/table.h"
 
 struct engine_conn {
 	TAILQ_ENTRY(engine_conn) entry, handshake_entry;
@@ -47,7 +50,9 @@ struct engine_listener {
 	struct acceptor		*acceptor;
 	/* In the sidecar's state; NULL for the listener of its callers. */
 	const struct sidecar_upstream *upstream;
-	uint64_t		*avoid_until_ms;	/* see balance.h */
+	/* Those of the upstream's table, which the sidecar holds. */
+	const struct sidecar_instance_vec *instances;
+	struct balance		 balance;
 };
 TAILQ_HEAD(engine_listener_list, engine_listener);
 
@@ -55,6 +60,7 @@ struct engine_sidecar {
 	TAILQ_ENTRY(engine_sidecar) entry;
 	struct engine		*engine;
 	struct sidecar		 state;
+	struct instance_table	**tables;	/* by upstream; NULL: unknown */
 	struct mtls_keys	*keys;		/* NULL: it has no listeners */
 	struct engine_listener_list listeners;
 	struct engine_conn_list	 conns;
@@ -66,6 +72,7 @@ struct engine_sidecar {
 struct engine {
 	struct ev		*ev;
 	TAILQ_HEAD(, engine_sidecar) sidecars;
+	RB_HEAD(engine_tables, engine_table) tables;	/* by number */
 	/* Inbound connections in their handshake, the oldest first. */
 	struct engine_conn_list	 handshakes;
 	size_t			 nhandshakes;
@@ -81,11 +88,12 @@ struct engine {
 /* Returns the sidecar's listener for an address, or NULL. */
 struct engine_listener *engine_find_listener(const struct engine_sidecar *,
     const char *address);
-/* Has the listener of an upstream avoid its instances at that address. */
-void engine_avoid(struct engine_listener *, const char *address,
-    uint64_t until_ms);
 /* Records an error as the sidecar's last, and logs it at a limited rate. */
 void engine_report(struct engine_sidecar *, const char *, ...) LOG_FMT(2, 3);
+
+/* Gives each upstream its table after the sidecar's state has replaced old. */
+void engine_assign_tables(struct engine_sidecar *, const struct sidecar *old);
+void engine_release_tables(struct engine_sidecar *);
 
 /* Returns a connection without streams, or closes fd and returns NULL. */
 struct engine_conn *engine_conn_new(struct engine_sidecar *, int fd);

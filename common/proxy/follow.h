@@ -1,11 +1,13 @@
 /*
- * A follower keeps the state of one sidecar current.  It repeats one blocking
- * query, called a feed, for each of the CA's roots, the service's certificate,
- * its intentions and every upstream.  The owner makes the requests: catalogd by
- * calls, and "discoctl connect proxy" by HTTP.
+ * A follower keeps the state of one sidecar current.  It has one feed for each
+ * of the service's certificate, its intentions and every upstream.  A group of
+ * followers shares the feed of the CA's roots.  A feed repeats a blocking query
+ * by the rules of common/model/query_loop.h.  The owner makes the requests:
+ * catalogd by calls, and "discoctl connect proxy" by HTTP.
  *
  * While a feed fails, its last result stays in force.  If it is denied, that
- * result is dropped, so a sidecar whose token was revoked stops serving.
+ * result is dropped.  A sidecar whose token was deleted, or cannot obtain the
+ * certificate, is revoked.
  */
 #ifndef COMMON_PROXY_FOLLOW_H
 #define COMMON_PROXY_FOLLOW_H
@@ -17,9 +19,6 @@
 #include "common/types/connect.h"
 #include "common/types/sidecar.h"
 
-/* How long a request may block.  Its timeout must be longer. */
-#define FEED_WAIT_MS	300000
-
 enum feed_kind {
 	FEED_ROOTS,
 	FEED_LEAF,		/* the certificate of the named service */
@@ -30,12 +29,16 @@ enum feed_kind {
 
 struct feed;
 struct follower;
+struct followers;
 
 struct feed_request {
 	enum feed_kind	 kind;
 	const char	*name;
 	const char	*datacenter;	/* empty: this one */
+	const char	*token;		/* the follower's; NULL for the roots */
 	uint64_t	 index;		/* 0: do not block */
+	uint64_t	 history_id;	/* as in QUERY_OPTIONS */
+	uint64_t	 wait_ms;	/* to block at the servers */
 	bool		 allow_stale;
 	bool		 consistent;
 };
@@ -46,38 +49,58 @@ struct follower_ops {
 	 * of the feed_*() functions below, which may be called from within.
 	 */
 	void	*(*fetch)(struct feed *, const struct feed_request *, void *arg);
-	void	(*cancel)(void *request, void *arg);
+	void	(*cancel)(void *request);
 	/*
-	 * Called only once the intentions are known.  The state has no roots
-	 * until both they and the certificate are known.
+	 * Optional; replaces fetch() for FEED_SERVICE.  The owner keeps a table
+	 * of the instances current until unsubscribe().  It calls feed_table(),
+	 * feed_confirmed() and feed_failed() any number of times, but not from
+	 * within.  The request is valid for as long as the subscription.
+	 */
+	void	*(*subscribe)(struct feed *, const struct feed_request *,
+		    void *arg);
+	void	(*unsubscribe)(void *subscription);
+	/*
+	 * Called only once the intentions are known, or the sidecar is revoked.
+	 * The state has no roots until both they and the certificate are known.
 	 */
 	void	(*changed)(const struct sidecar *, void *arg);
 };
 
-/*
- * Copies the settings of the sidecar and this agent's node and datacenter.  No
- * callback is called from within.
- */
-struct follower *follower_new(struct ev *, const struct sidecar *,
-    const char *node, const char *datacenter, const struct follower_ops *,
-    void *arg);
+/* Copies this agent's node and datacenter. */
+struct followers *followers_new(struct ev *, const char *node,
+    const char *datacenter, const struct follower_ops *, void *arg);
+/* The group must have no followers. */
+void followers_free(struct followers *);
+/* Repeats every request, because a token or a default may have changed. */
+void followers_refresh(struct followers *);
+
+/* Copies the settings and the token.  Only subscribe() runs from within. */
+struct follower *follower_new(struct followers *, const struct sidecar *,
+    const char *token);
 /* Cancels all requests.  Accepts NULL. */
 void follower_free(struct follower *);
-/* Repeats every request, because a token or a default may have changed. */
-void follower_refresh(struct follower *);
+/* Revokes the sidecar while the owner knows that its token is too weak. */
+void follower_set_allowed(struct follower *, bool allowed);
 /* Returns the state if changed() has been called, and else NULL. */
 const struct sidecar *follower_state(const struct follower *);
 /* Adds a sentence for each feed that is failing. */
 void follower_problems(const struct follower *, struct strs *);
 
-/* The results of a request.  All arguments are borrowed. */
-void feed_roots(struct feed *, uint64_t index, const struct ca_roots *);
+/*
+ * The results of a request.  All arguments are borrowed.  The roots and the
+ * intentions have their index, and their history ID if there is one.
+ */
+void feed_roots(struct feed *, const struct ca_roots *);
 void feed_leaf(struct feed *, uint64_t index, const struct issued_cert *);
-void feed_intentions(struct feed *, uint64_t index,
-    const struct intention_vec *, bool default_allow);
+void feed_intentions(struct feed *, const struct indexed_intentions *,
+    bool default_allow);
 /* service is the name that a prepared query resolved to, or NULL. */
 void feed_instances(struct feed *, uint64_t index, const char *service,
     const struct check_service_node_vec *);
 void feed_failed(struct feed *, const char *error);
+/* Names the table of a subscription.  With 0, it keeps the rows that it had. */
+void feed_table(struct feed *, uint64_t table);
+/* Reports that a subscription is not failing. */
+void feed_confirmed(struct feed *);
 
 #endif

@@ -7,7 +7,6 @@
 #include <strings.h>
 
 #include "common/base/util.h"
-#include "common/proxy/balance.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
 
@@ -68,15 +67,11 @@ on_connected(struct stream *stream, void *arg)
 
 /* The list can change between attempts, so counting them is not enough. */
 static bool
-has_untried(const struct engine_conn *conn, const struct engine_listener *l)
+has_untried(const struct engine_conn *conn, struct engine_listener *listener)
 {
-	uint64_t	 now = ev_now(conn->sidecar->engine->ev);
-	size_t		 i;
-
-	for (i = 0; i < l->upstream->instances.n; i++)
-		if (l->avoid_until_ms[i] <= now)
-			return true;
-	return conn->attempts < l->upstream->instances.n;
+	return conn->attempts < listener->instances->n ||
+	    balance_has_choice(&listener->balance, listener->instances,
+	    ev_now(conn->sidecar->engine->ev));
 }
 
 static void
@@ -92,8 +87,8 @@ on_failed(struct stream *stream, const char *why, void *arg)
 	stream_free(stream);
 	conn->net = NULL;
 	if (listener != NULL)
-		engine_avoid(listener, conn->instance.address,
-		    ev_now(conn->sidecar->engine->ev) + BALANCE_AVOID_MS);
+		balance_avoid(&listener->balance, conn->instance.address,
+		    ev_now(conn->sidecar->engine->ev));
 	if (listener == NULL || conn->attempts >= ATTEMPTS_MAX ||
 	    !has_untried(conn, listener))
 		engine_conn_free(conn);
@@ -115,13 +110,13 @@ dial(struct engine_conn *conn)
 	struct sockaddr_storage		 to;
 	size_t				 i;
 
-	i = balance_pick(upstream, listener->avoid_until_ms,
-	    ev_now(engine->ev), &engine->rng);
+	i = balance_pick(&listener->balance, listener->instances,
+	    upstream->prefer_local, ev_now(engine->ev), &engine->rng);
 	conn->attempts++;
 	str_set(&conn->service, str_or(upstream->service, ""));
 	schema_clear(&sidecar_instance_schema, &conn->instance);
 	schema_copy(&sidecar_instance_schema, &conn->instance,
-	    &upstream->instances.item[i]);
+	    &listener->instances->item[i]);
 	if (addr_parse(str_or(conn->instance.address, ""), 0, &to) == -1) {
 		engine_conn_free(conn);
 		return;
@@ -156,7 +151,7 @@ engine_outbound(struct engine_listener *listener, int fd)
 	stream_pause(conn->local);
 	if (!engine_conn_admit(conn))
 		return;
-	if (listener->upstream->instances.n > 0) {
+	if (listener->instances->n > 0) {
 		dial(conn);
 		return;
 	}

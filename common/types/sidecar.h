@@ -9,8 +9,12 @@
 #include "common/schema/schema.h"
 #include "common/types/intention.h"
 
-/* A proxy or a native instance.  Local means that it is on this node. */
+/*
+ * A proxy or a native instance.  Key identifies it within a table, and Local
+ * means that it is on this node.
+ */
 #define SIDECAR_INSTANCE(F, T)						\
+	F(T, BYTES, , key, "Key", 0, NULL)				\
 	F(T, STR, , node, "Node", 0, NULL)				\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , address, "Address", 0, NULL)			\
@@ -18,9 +22,24 @@
 	F(T, BOOL, , local, "Local", 0, NULL)
 SCHEMA_DECLARE(sidecar_instance, SIDECAR_INSTANCE)
 
+/* Frees the instances, and leaves the list nil. */
+void sidecar_instances_clear(struct sidecar_instance_vec *);
+
+/*
+ * A change of a table of instances, which the first change creates.  Table is
+ * its number, which is not 0.  A row without an address removes the instance
+ * with its key.  Last means that no change will follow.
+ */
+#define SIDECAR_ROWS(F, T)						\
+	F(T, UINT, , table, "Table", 0, NULL)				\
+	F(T, LIST, sidecar_instance, rows, "Rows", 0, NULL)		\
+	F(T, BOOL, , last, "Last", 0, NULL)
+SCHEMA_DECLARE(sidecar_rows, SIDECAR_ROWS)
+
 /*
  * Name is that of a service or a prepared query.  Service is the name that the
- * instances must prove.  Instances is nil until it has been read.
+ * instances must prove.  They are in the table with the number Table, or else
+ * in Instances.  Neither is set until they have been read.
  */
 #define SIDECAR_UPSTREAM(F, T)						\
 	F(T, STR, , name, "Name", 0, NULL)				\
@@ -30,6 +49,7 @@ SCHEMA_DECLARE(sidecar_instance, SIDECAR_INSTANCE)
 	F(T, UINT, , connect_ms, "ConnectTimeoutMs", 0, NULL)		\
 	F(T, BOOL, , prefer_local, "PreferLocal", 0, NULL)		\
 	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, UINT, , table, "Table", 0, NULL)				\
 	F(T, LIST, sidecar_instance, instances, "Instances", 0, NULL)
 SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 
@@ -37,7 +57,8 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
  * ID is that of the proxy's registration, and Service is the name of the
  * service behind it.  Callers connect to Listen, which is empty if the sidecar
  * only has upstreams, and are relayed to Target.  Intentions are in order of
- * precedence.  They and the certificate are nil if access to them was denied.
+ * precedence, and are nil if access to them was denied.  Revoked means that the
+ * sidecar's token cannot act for the service; there is no certificate then.
  * A peer's certificate must be of one of the PeerDomains.
  */
 #define SIDECAR(F, T)							\
@@ -56,7 +77,8 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 	F(T, STR, , trust_domain, "TrustDomain", 0, NULL)		\
 	F(T, STRS, , peer_domains, "PeerDomains", 0, NULL)		\
 	F(T, LIST, intention, intentions, "Intentions", 0, NULL)	\
-	F(T, BOOL, , default_allow, "DefaultAllow", 0, NULL)
+	F(T, BOOL, , default_allow, "DefaultAllow", 0, NULL)		\
+	F(T, BOOL, , revoked, "Revoked", 0, NULL)
 SCHEMA_DECLARE(sidecar, SIDECAR)
 
 #define SIDECAR_IDS(F, T)						\

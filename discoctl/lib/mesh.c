@@ -9,6 +9,8 @@
 #include "discoctl/lib/mesh.h"
 
 #define MALFORMED	"the agent's response is malformed"
+/* The agent checks the token again only when a wait for a certificate ends. */
+#define LEAF_WAIT	"10s"
 
 char *
 mesh_request(struct ctl *c, const char *method, const char *path,
@@ -77,6 +79,8 @@ path_of(const struct feed_request *request)
 	if (request->index > 0) {
 		snprintf(index, sizeof(index), "%" PRIu64, request->index);
 		add_param(&path, "index", index);
+		if (request->kind == FEED_LEAF)
+			add_param(&path, "wait", LEAF_WAIT);
 	}
 	return path;
 }

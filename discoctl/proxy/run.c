@@ -26,8 +26,8 @@ struct proxy {
 	struct tasks		*tasks;
 	struct engine		*engine;
 	struct sidecar		 settings;
+	struct followers	*followers;
 	struct follower		*follower;
-	struct answer		 self;	/* of the agent; empty if denied */
 };
 
 /* ---- the follower's requests ---- */
@@ -48,17 +48,17 @@ fetch_work(struct ctl *c, void *arg)
 }
 
 static void
-deliver(struct feed *feed, enum feed_kind kind, const struct mesh_result *r)
+deliver(struct feed *feed, enum feed_kind kind, struct mesh_result *r)
 {
+	r->roots.index = r->intentions.index = r->index;
 	if (r->error != NULL)
 		feed_failed(feed, r->error);
 	else if (kind == FEED_ROOTS)
-		feed_roots(feed, r->index, &r->roots);
+		feed_roots(feed, &r->roots);
 	else if (kind == FEED_LEAF)
 		feed_leaf(feed, r->index, &r->leaf);
 	else if (kind == FEED_INTENTIONS)
-		feed_intentions(feed, r->index, &r->intentions.intentions,
-		    r->default_allow);
+		feed_intentions(feed, &r->intentions, r->default_allow);
 	else
 		feed_instances(feed, r->index, r->instances.service,
 		    &r->instances.nodes);
@@ -85,6 +85,7 @@ on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 
 	f->feed = feed;
 	f->request = *request;
+	f->request.token = NULL;	/* struct ctl has it */
 	f->request.name = f->name = xstrdup(request->name);
 	f->request.datacenter = f->datacenter = xstrdup(request->datacenter);
 	task_start(p->tasks, fetch_work, fetch_done, f);
@@ -92,11 +93,10 @@ on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 }
 
 static void
-on_cancel(void *request, void *arg)
+on_cancel(void *request)
 {
 	struct fetch *f = request;
 
-	(void)arg;
 	f->feed = NULL;
 }
 
@@ -130,14 +130,11 @@ on_bind(const char *id, const char *text, void *arg)
 static void
 on_registration(const struct node_service *service, void *arg)
 {
-	static const struct follower_ops ops = {
-		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
-	};
-	struct proxy			*p = arg;
-	struct sidecar			 old = p->settings;
-	struct strs			 problems = { 0 }, none = { 0 };
-	const struct json		*agent;
-	size_t				 i;
+	struct proxy	*p = arg;
+	struct follower	*former = p->follower;
+	struct sidecar	 old = p->settings;
+	struct strs	 problems = { 0 }, none = { 0 };
+	size_t		 i;
 
 	memset(&p->settings, 0, sizeof(p->settings));
 	if (service != NULL)
@@ -147,11 +144,9 @@ on_registration(const struct node_service *service, void *arg)
 	for (i = 0; i < problems.n; i++)
 		log_warnx("%s: %s", service->id, problems.item[i]);
 	if (!schema_equal(&sidecar_schema, &old, &p->settings)) {
-		agent = json_get(p->self.json, "Config");
-		follower_free(p->follower);
-		p->follower = service == NULL ? NULL : follower_new(p->ev,
-		    &p->settings, json_text(agent, "NodeName"),
-		    json_text(agent, "Datacenter"), &ops, p);
+		p->follower = service == NULL ? NULL :
+		    follower_new(p->followers, &p->settings, "");
+		follower_free(former);
 	}
 	strs_clear(&problems);
 	schema_clear(&sidecar_schema, &old);
@@ -177,6 +172,23 @@ raise_descriptor_limit(void)
 	}
 }
 
+static void
+start_followers(struct proxy *p, struct ctl *c)
+{
+	static const struct follower_ops ops = {
+		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
+	};
+	struct answer			 self;
+	const struct json		*agent;
+
+	/* This may be denied.  Only prefer_local needs the node's name. */
+	free(mesh_request(c, "GET", "/v1/agent/self", NULL, &self));
+	agent = json_get(self.json, "Config");
+	p->followers = followers_new(p->ev, json_text(agent, "NodeName"),
+	    json_text(agent, "Datacenter"), &ops, p);
+	answer_free(&self);
+}
+
 void
 proxy_run(struct ctl *c, const struct node_service *service,
     enum proxy_origin origin)
@@ -187,9 +199,8 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	curl_global_init(CURL_GLOBAL_DEFAULT);
 	signal(SIGPIPE, SIG_IGN);
 	raise_descriptor_limit();
-	/* Only prefer_local needs the node's name. */
-	free(mesh_request(c, "GET", "/v1/agent/self", NULL, &p.self));
 	p.ev = ev_new();
+	start_followers(&p, c);
 	p.tasks = tasks_new(p.ev, c);
 	p.engine = engine_new(p.ev, capacity_connections() / 2, on_bind, &p);
 	(void)ev_signal_new(p.ev, SIGINT, on_signal, p.ev);

@@ -14,6 +14,7 @@
 #include "common/base/util.h"
 #include "common/net/acceptor.h"
 #include "common/pki/x509.h"
+#include "common/proxy/balance.h"
 #include "common/proxy/engine.h"
 #include "tests/unit/common_unit.h"
 
@@ -346,6 +347,124 @@ START_TEST(a_deny_applies_before_a_new_certificate_is_there)
 }
 END_TEST
 
+/* Gives a caller's upstream a table.  With 0, its instances are unknown. */
+static void
+use_table(struct world *w, const char *name, const char *address,
+    uint64_t table)
+{
+	struct sidecar		 s = { 0 };
+	struct sidecar_upstream	*upstream = VEC_ADD(&s.upstreams);
+
+	str_set(&s.id, name);
+	str_set(&s.service, name);
+	str_set(&upstream->name, "db");
+	str_set(&upstream->service, "db");
+	str_set(&upstream->listen, address);
+	upstream->table = table;
+	engine_update(w->near, &s);
+	schema_clear(&sidecar_schema, &s);
+}
+
+/* A NULL address removes the row. */
+static void
+put_row(struct world *w, uint64_t table, const char *key, const char *address,
+    uint64_t weight)
+{
+	struct sidecar_rows	 change = { .table = table };
+	struct sidecar_instance	*row = VEC_ADD(&change.rows);
+
+	bytes_set(&row->key, key, strlen(key));
+	str_set(&row->address, address);
+	row->weight = weight;
+	engine_change_table(w->near, &change);
+	schema_clear(&sidecar_rows_schema, &change);
+}
+
+START_TEST(a_row_reaches_only_the_sidecars_that_have_its_table)
+{
+	struct world w;
+
+	setup(&w);
+	put_row(&w, 1, "a", w.db.listen, 1);
+	use_table(&w, "web", w.web, 1);
+	use_table(&w, "api", w.api, 1);
+	ck_assert(carries(&w, call(&w, w.web)));
+	put_row(&w, 1, "a", NULL, 0);
+	ck_assert_int_eq(call(&w, w.web).server, -1);
+	ck_assert_int_eq(call(&w, w.api).server, -1);
+
+	use_table(&w, "api", w.api, 0);
+	put_row(&w, 1, "a", w.db.listen, 1);
+	ck_assert(carries(&w, call(&w, w.web)));
+	ck_assert_int_eq(call(&w, w.api).server, -1);
+
+	/* A new owner has another table with the same number. */
+	engine_end_tables(w.near);
+	put_row(&w, 1, "a", NULL, 0);
+	use_table(&w, "web", w.web, 0);
+	ck_assert(carries(&w, call(&w, w.web)));
+	use_table(&w, "web", w.web, 1);
+	ck_assert_int_eq(call(&w, w.web).server, -1);
+	teardown(&w);
+}
+END_TEST
+
+static uint64_t
+failures_of(const struct engine *engine)
+{
+	struct proxy_status	 status;
+	uint64_t		 failures;
+
+	engine_status(engine, &status);
+	failures = status.failures;
+	schema_clear(&proxy_status_schema, &status);
+	return failures;
+}
+
+START_TEST(a_failed_instance_is_avoided_across_changes)
+{
+	struct world	 w;
+	char		*closed;
+	uint64_t	 began_ms, table;
+
+	setup(&w);
+	close(listen_anywhere(&closed));
+	began_ms = ev_now(w.near_ev);
+	for (table = 1; table <= 2; table++) {
+		put_row(&w, table, "bad", closed, 1ull << 50);
+		put_row(&w, table, "good", w.db.listen, 1);
+		use_table(&w, "web", w.web, table);
+		ck_assert(carries(&w, call(&w, w.web)));
+		put_row(&w, table, "bad", closed, 1ull << 51);
+		ck_assert(carries(&w, call(&w, w.web)));
+	}
+	ck_assert_uint_ge(failures_of(w.near), 1);
+	ck_assert_uint_le(failures_of(w.near),
+	    1 + (ev_now(w.near_ev) - began_ms) / BALANCE_AVOID_MS);
+	free(closed);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(a_revoked_sidecar_closes_its_outbound_connections)
+{
+	struct world	 w;
+	struct pair	 web, api;
+	char		 name[] = "web";
+
+	setup(&w);
+	web = call(&w, w.web);
+	api = call(&w, w.api);
+	engine_update(w.near, &(struct sidecar){
+		.id = name, .service = name, .revoked = true
+	});
+	ck_assert_int_eq(next_byte(&w, web.client), -1);
+	ck_assert_int_eq(next_byte(&w, web.server), -1);
+	ck_assert(carries(&w, api));
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(a_response_arrives_although_the_request_was_cut_off)
 {
 	static const char	 block[65536];
@@ -408,5 +527,8 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     a_caller_must_be_of_a_known_trust_domain,
     an_upstream_of_another_trust_domain_is_refused,
     a_deny_applies_before_a_new_certificate_is_there,
+    a_row_reaches_only_the_sidecars_that_have_its_table,
+    a_failed_instance_is_avoided_across_changes,
+    a_revoked_sidecar_closes_its_outbound_connections,
     a_response_arrives_although_the_request_was_cut_off,
     a_fast_sender_does_not_stop_the_event_loop)

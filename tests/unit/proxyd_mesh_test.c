@@ -59,28 +59,38 @@ END_TEST
 
 START_TEST(picks_follow_weights_locality_and_failures)
 {
-	struct sidecar_upstream	 upstream;
-	struct rng		 rng;
-	uint64_t		 avoid[3] = { 0 };
-	unsigned		 i, count[3] = { 0 };
+	struct sidecar_upstream			 upstream;
+	const struct sidecar_instance_vec	*list = &upstream.instances;
+	struct balance				 b = { 0 };
+	struct rng				 rng;
+	unsigned				 i, count[3] = { 0 };
 
-	decode(&sidecar_upstream_schema, "{'Instances': [{'Weight': 6},"
-	    "{'Weight': 1, 'Local': true}, {'Weight': 3}]}", &upstream);
+	decode(&sidecar_upstream_schema, "{'Instances': ["
+	    "{'Address': 'a', 'Weight': 6},"
+	    "{'Address': 'b', 'Weight': 1, 'Local': true},"
+	    "{'Address': 'c', 'Weight': 3}]}", &upstream);
 	rng_seed(&rng, 1);
 	for (i = 0; i < PICKS; i++)
-		count[balance_pick(&upstream, avoid, 100, &rng)]++;
+		count[balance_pick(&b, list, false, 100, &rng)]++;
 	ck_assert_double_eq_tol(count[0] / (double)PICKS, 0.6, 0.02);
 	ck_assert_double_eq_tol(count[1] / (double)PICKS, 0.1, 0.02);
 
-	upstream.prefer_local = true;
 	for (i = 0; i < PICKS; i++)
-		ck_assert_uint_eq(balance_pick(&upstream, avoid, 100, &rng), 1);
-	avoid[0] = 300;
-	avoid[1] = 200;
+		ck_assert_uint_eq(balance_pick(&b, list, true, 100, &rng), 1);
+	balance_avoid(&b, "b", 100);
+	balance_avoid(&b, "a", 200);
 	for (i = 0; i < PICKS; i++)
-		ck_assert_uint_eq(balance_pick(&upstream, avoid, 100, &rng), 2);
-	avoid[2] = 400;
-	ck_assert_uint_eq(balance_pick(&upstream, avoid, 100, &rng), 1);
+		ck_assert_uint_eq(balance_pick(&b, list, true, 200, &rng), 2);
+	ck_assert(balance_has_choice(&b, list, 200));
+	balance_avoid(&b, "c", 300);
+	ck_assert(!balance_has_choice(&b, list, 300));
+	ck_assert_uint_eq(balance_pick(&b, list, true, 300, &rng), 1);
+	balance_avoid(&b, "b", 400);
+	ck_assert_uint_eq(balance_pick(&b, list, true, 400, &rng), 0);
+	for (i = 0; i < PICKS; i++)
+		ck_assert_uint_eq(balance_pick(&b, list, true,
+		    400 + BALANCE_AVOID_MS, &rng), 1);
+	balance_clear(&b);
 	schema_clear(&sidecar_upstream_schema, &upstream);
 }
 END_TEST
@@ -160,7 +170,8 @@ START_TEST(only_instances_that_can_serve_are_used)
 	    "{'Service': {'Address': '10.0.0.3', 'Port': 3},"
 	    "'Checks': [{'Status': 'critical'}]},"
 	    "{'Service': {'Address': 'host.example', 'Port': 4}}]}", &list);
-	sidecar_set_instances(&upstream, &list.nodes, "n1", "dc1");
+	sidecar_set_instances(&upstream, &list.nodes,
+	    &(struct sidecar_home){ .node = "n1", .datacenter = "dc1" });
 	used = upstream.instances.item;
 	ck_assert_uint_eq(upstream.instances.n, 2);
 	ck_assert_str_eq(used[0].address, "10.0.0.1:1");
@@ -176,7 +187,7 @@ struct owner {
 	struct ev		*ev;
 	struct feed		*feeds[FEED_QUERY + 1];
 	struct feed_request	 requests[FEED_QUERY + 1];
-	unsigned		 changes;
+	unsigned		 changes, fetches[FEED_QUERY + 1];
 };
 
 static void *
@@ -186,15 +197,15 @@ on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 
 	o->feeds[request->kind] = feed;
 	o->requests[request->kind] = *request;
+	o->fetches[request->kind]++;
 	ev_stop(o->ev);
 	return feed;
 }
 
 static void
-on_cancel(void *request, void *arg)
+on_cancel(void *request)
 {
 	(void)request;
-	(void)arg;
 }
 
 static void
@@ -217,16 +228,17 @@ next_request(struct owner *o, enum feed_kind kind)
 	return feed;
 }
 
+static const struct follower_ops owner_ops = {
+	.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
+};
+
 START_TEST(a_follower_survives_outages_but_not_denials)
 {
-	static const struct follower_ops ops = {
-		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
-	};
 	struct owner			 o = { .ev = ev_new() };
 	struct sidecar			 settings;
 	struct ca_roots			 roots;
-	struct indexed_intentions	 deny;
-	struct intention_vec		 none = { 0 };
+	struct indexed_intentions	 deny, none = { .index = 8 };
+	struct followers		*group;
 	struct follower			*f;
 	struct feed			*feed;
 
@@ -235,15 +247,16 @@ START_TEST(a_follower_survives_outages_but_not_denials)
 	decode(&ca_roots_schema, "{'TrustDomain': 'new.consul', 'Roots': "
 	    "[{'RootCert': 'R', 'ExternalTrustDomain': 'old'}]}", &roots);
 	decode(&indexed_intentions_schema, "{'Intentions': [{}]}", &deny);
-	f = follower_new(o.ev, &settings, "n1", "dc1", &ops, &o);
-	feed_roots(next_request(&o, FEED_ROOTS), 1, &roots);
+	deny.index = 9;
+	group = followers_new(o.ev, "n1", "dc1", &owner_ops, &o);
+	f = follower_new(group, &settings, "secret");
+	feed_roots(next_request(&o, FEED_ROOTS), &roots);
 	(void)next_request(&o, FEED_ROOTS);
 	ck_assert_uint_eq(o.changes, 0);
 
 	/* The first intentions are current, and do not wait for the CA. */
 	ck_assert(o.requests[FEED_INTENTIONS].consistent);
-	feed_intentions(next_request(&o, FEED_INTENTIONS), 9, &deny.intentions,
-	    true);
+	feed_intentions(next_request(&o, FEED_INTENTIONS), &deny, true);
 	feed_failed(next_request(&o, FEED_LEAF), ERR_NO_LEADER);
 	feed = next_request(&o, FEED_LEAF);
 	ck_assert_uint_eq(o.changes, 1);
@@ -259,14 +272,14 @@ START_TEST(a_follower_survives_outages_but_not_denials)
 	ck_assert_uint_eq(o.requests[FEED_INTENTIONS].index, 9);
 	ck_assert(!o.requests[FEED_INTENTIONS].allow_stale);
 	feed_failed(feed, ERR_NO_LEADER);
-	feed_intentions(next_request(&o, FEED_INTENTIONS), 8, &none, true);
+	feed_intentions(next_request(&o, FEED_INTENTIONS), &none, true);
 	feed = next_request(&o, FEED_INTENTIONS);
 	ck_assert_uint_eq(follower_state(f)->intentions.n, 1);
 	ck_assert_uint_eq(o.changes, 2);
 
 	/* A consistent read can, as after a restore. */
 	ck_assert(o.requests[FEED_INTENTIONS].consistent);
-	feed_intentions(feed, 8, &none, true);
+	feed_intentions(feed, &none, true);
 	feed = next_request(&o, FEED_INTENTIONS);
 	ck_assert_uint_eq(follower_state(f)->intentions.n, 0);
 	ck_assert(follower_state(f)->intentions.set);
@@ -274,9 +287,84 @@ START_TEST(a_follower_survives_outages_but_not_denials)
 	feed_failed(feed, ERR_PERMISSION_DENIED);
 	(void)next_request(&o, FEED_INTENTIONS);
 	ck_assert(!follower_state(f)->intentions.set);
+	ck_assert(!follower_state(f)->revoked);
 
 	follower_free(f);
+	followers_free(group);
 	schema_clear(&indexed_intentions_schema, &deny);
+	schema_clear(&ca_roots_schema, &roots);
+	schema_clear(&sidecar_schema, &settings);
+	ev_free(o.ev);
+}
+END_TEST
+
+START_TEST(only_a_denial_revokes_a_sidecar)
+{
+	struct owner		 o = { .ev = ev_new() };
+	struct sidecar		 settings;
+	struct issued_cert	 leaf;
+	struct followers	*group;
+	struct follower		*f;
+	struct feed		*feed;
+
+	decode(&sidecar_schema, "{'ID': 'p', 'Service': 'db'}", &settings);
+	decode(&issued_cert_schema, "{'CertPEM': 'C'}", &leaf);
+	group = followers_new(o.ev, "n1", "dc1", &owner_ops, &o);
+	f = follower_new(group, &settings, "secret");
+	feed_leaf(next_request(&o, FEED_LEAF), 1, &leaf);
+	feed_failed(next_request(&o, FEED_LEAF), ERR_NO_LEADER);
+	feed = next_request(&o, FEED_LEAF);
+	ck_assert(!follower_state(f)->revoked);
+	ck_assert_str_eq(follower_state(f)->cert, "C");
+
+	/* An outage after the denial does not end it. */
+	feed_failed(feed, ERR_PERMISSION_DENIED);
+	feed_failed(next_request(&o, FEED_LEAF), ERR_NO_LEADER);
+	feed = next_request(&o, FEED_LEAF);
+	ck_assert(follower_state(f)->revoked);
+	feed_leaf(feed, 1, &leaf);
+	feed = next_request(&o, FEED_LEAF);
+	ck_assert(!follower_state(f)->revoked);
+
+	/* Nor does a certificate from the agent's cache. */
+	follower_set_allowed(f, false);
+	feed_leaf(feed, 1, &leaf);
+	(void)next_request(&o, FEED_LEAF);
+	ck_assert(follower_state(f)->revoked);
+	ck_assert_ptr_null(follower_state(f)->cert);
+
+	follower_free(f);
+	followers_free(group);
+	schema_clear(&issued_cert_schema, &leaf);
+	schema_clear(&sidecar_schema, &settings);
+	ev_free(o.ev);
+}
+END_TEST
+
+START_TEST(followers_share_the_roots)
+{
+	struct owner		 o = { .ev = ev_new() };
+	struct sidecar		 settings;
+	struct ca_roots		 roots;
+	struct followers	*group;
+	struct follower		*first, *second;
+
+	decode(&sidecar_schema, "{'ID': 'p', 'Service': 'db'}", &settings);
+	decode(&ca_roots_schema, "{'Roots': [{'RootCert': 'R'}]}", &roots);
+	group = followers_new(o.ev, "n1", "dc1", &owner_ops, &o);
+	first = follower_new(group, &settings, "one");
+	feed_roots(next_request(&o, FEED_ROOTS), &roots);
+	(void)next_request(&o, FEED_ROOTS);
+	(void)next_request(&o, FEED_LEAF);
+	second = follower_new(group, &settings, "two");
+	follower_free(first);
+	feed_leaf(next_request(&o, FEED_LEAF), 1, &(struct issued_cert){ 0 });
+	(void)next_request(&o, FEED_LEAF);
+	ck_assert_str_eq(follower_state(second)->roots, "R\n");
+	ck_assert_uint_eq(o.fetches[FEED_ROOTS], 2);
+
+	follower_free(second);
+	followers_free(group);
 	schema_clear(&ca_roots_schema, &roots);
 	schema_clear(&sidecar_schema, &settings);
 	ev_free(o.ev);
@@ -286,4 +374,5 @@ END_TEST
 UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
     picks_follow_weights_locality_and_failures, a_registration_becomes_settings,
     upstreams_are_limited, only_instances_that_can_serve_are_used,
-    a_follower_survives_outages_but_not_denials)
+    a_follower_survives_outages_but_not_denials,
+    only_a_denial_revokes_a_sidecar, followers_share_the_roots)

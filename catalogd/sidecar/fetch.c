@@ -1,34 +1,37 @@
 /*
- * The requests of a sidecar's follower; see sidecar_fetch.h.
+ * The requests of the sidecars' followers; see fetch.h.
  */
 #include <stdlib.h>
 
-#include "catalogd/catalogd.h"
-#include "catalogd/sidecar_fetch.h"
+#include "catalogd/agent/agent_api.h"
+#include "catalogd/sidecar/fetch.h"
 #include "common/base/duration.h"
+#include "common/base/util.h"
 #include "common/model/intention.h"
 #include "common/types/kv_session.h"
 
-#define TIMEOUT_MS	(FEED_WAIT_MS + 60000)
-#define WAIT_NS		(FEED_WAIT_MS * NS_PER_MS)
+/* A call times out this long after its wait should have ended. */
+#define SLACK_MS	60000
+#define LEAF_WAIT_NS	(300 * NS_PER_S)
 
 /* Sets the options that all queries to the servers have. */
 #define SET_OPTIONS(query, f, request) do {				\
 	(query).datacenter = (char *)str_or((request)->datacenter,	\
-	    (f)->catalogd->conf.datacenter);				\
-	(query).token = (f)->token;					\
+	    (f)->env->conf->datacenter);				\
+	(query).token = (char *)(request)->token;			\
 	(query).min_query_index = (request)->index;			\
-	(query).max_query_time = WAIT_NS;				\
+	(query).history_id = (request)->history_id;			\
+	(query).max_query_time = (int64_t)(request)->wait_ms * NS_PER_MS; \
 	(query).allow_stale = (request)->allow_stale;			\
 	(query).require_consistent = (request)->consistent;		\
 } while (0)
 
 struct fetch {
-	struct catalogd		*catalogd;
+	const struct sidecar_env *env;
 	struct feed		*feed;
 	enum feed_kind		 kind;
-	char			*token;	/* borrowed while the call starts */
-	struct route_call	*call;
+	uint64_t		 timeout_ms;
+	void			*call;
 	struct agent_wait	*wait;	/* of a FEED_LEAF */
 };
 
@@ -41,7 +44,7 @@ take_roots(struct fetch *f, struct rbuf *body)
 
 	if (schema_decode(&ca_roots_schema, body, &roots) == -1)
 		return false;
-	feed_roots(f->feed, roots.index, &roots);
+	feed_roots(f->feed, &roots);
 	schema_clear(&ca_roots_schema, &roots);
 	return true;
 }
@@ -65,22 +68,9 @@ take_intentions(struct fetch *f, struct rbuf *body)
 
 	if (intention_match_decode(body->p, body->n, &list) == -1)
 		return false;
-	feed_intentions(f->feed, list.index, &list.intentions,
-	    intention_default_allows(&f->catalogd->cat.acl));
+	feed_intentions(f->feed, &list,
+	    intention_default_allows(f->env->acl));
 	schema_clear(&indexed_intentions_schema, &list);
-	return true;
-}
-
-static bool
-take_service(struct fetch *f, struct rbuf *body)
-{
-	struct indexed_check_service_nodes list;
-
-	if (schema_decode(&indexed_check_service_nodes_schema, body,
-	    &list) == -1)
-		return false;
-	feed_instances(f->feed, list.index, NULL, &list.nodes);
-	schema_clear(&indexed_check_service_nodes_schema, &list);
 	return true;
 }
 
@@ -102,8 +92,7 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 {
 	static bool (*const	 take[])(struct fetch *, struct rbuf *) = {
 		[FEED_ROOTS] = take_roots, [FEED_LEAF] = take_leaf,
-		[FEED_INTENTIONS] = take_intentions,
-		[FEED_SERVICE] = take_service, [FEED_QUERY] = take_query
+		[FEED_INTENTIONS] = take_intentions, [FEED_QUERY] = take_query
 	};
 	struct fetch		*f = arg;
 	struct rbuf		 r;
@@ -122,8 +111,8 @@ static struct fetch *
 call(struct fetch *f, const char *method, struct schema *schema,
     const void *body)
 {
-	f->call = route_call(method, schema, body, TIMEOUT_MS, on_response, f,
-	    f->catalogd->route);
+	f->call = f->env->call(method, schema, body, f->timeout_ms, on_response,
+	    f, f->env->route);
 	return f;
 }
 
@@ -133,7 +122,6 @@ fetch_roots(struct fetch *f, const struct feed_request *request)
 	struct dc_request query = { 0 };
 
 	SET_OPTIONS(query, f, request);
-	query.token = NULL;
 	return call(f, "ConnectCA.Roots", &dc_request_schema, &query);
 }
 
@@ -144,25 +132,25 @@ fetch_roots(struct fetch *f, const struct feed_request *request)
 static struct fetch *
 fetch_leaf(struct fetch *f, const struct feed_request *request)
 {
-	struct catalogd		*c = f->catalogd;
+	const struct sidecar_env *env = f->env;
 	struct leaf_request	 query = {
 		.service = (char *)request->name, .index = request->index,
-		.wait = WAIT_NS
+		.wait = LEAF_WAIT_NS
 	};
 	struct agent_caller	 caller = {
 		.acl = acl_new_manager(""), .admin = true, .secret = "",
-		.shown = f->token
+		.shown = request->token
 	};
 	struct agent_wait	*wait;
 	struct wbuf		 w;
 
 	wb_init(&w, 0);
 	schema_encode(&leaf_request_schema, &query, &w);
-	wait = agent_api_call(c->api, "Agent.Leaf", w.p, w.len, &caller,
-	    ev_now(c->ev), on_response, f);
+	wait = agent_api_call(env->api, "Agent.Leaf", w.p, w.len, &caller,
+	    ev_now(env->ev), on_response, f);
 	wb_free(&w);
 	acl_drop(caller.acl);
-	catalogd_wake(c);
+	env->wake(env->arg);
 	if (wait == NULL)
 		return NULL;	/* on_response() has freed it */
 	f->wait = wait;
@@ -186,23 +174,12 @@ fetch_intentions(struct fetch *f, const struct feed_request *request)
 }
 
 static struct fetch *
-fetch_service(struct fetch *f, const struct feed_request *request)
-{
-	struct service_request query = {
-		.service_name = (char *)request->name, .connect = true
-	};
-
-	SET_OPTIONS(query, f, request);
-	return call(f, "Health.ServiceNodes", &service_request_schema, &query);
-}
-
-static struct fetch *
 fetch_query(struct fetch *f, const struct feed_request *request)
 {
 	struct query_execute_request query = {
 		.query = (char *)request->name, .connect = true,
-		.agent.datacenter = f->catalogd->conf.datacenter,
-		.agent.node = f->catalogd->conf.node_name
+		.agent.datacenter = f->env->conf->datacenter,
+		.agent.node = f->env->conf->node_name
 	};
 
 	SET_OPTIONS(query, f, request);
@@ -211,21 +188,20 @@ fetch_query(struct fetch *f, const struct feed_request *request)
 }
 
 void *
-sidecar_fetch(struct catalogd *c, const char *token, struct feed *feed,
+sidecar_fetch(const struct sidecar_env *env, struct feed *feed,
     const struct feed_request *request)
 {
 	static struct fetch *(*const start[])(struct fetch *,
 	    const struct feed_request *) = {
 		[FEED_ROOTS] = fetch_roots, [FEED_LEAF] = fetch_leaf,
-		[FEED_INTENTIONS] = fetch_intentions,
-		[FEED_SERVICE] = fetch_service, [FEED_QUERY] = fetch_query
+		[FEED_INTENTIONS] = fetch_intentions, [FEED_QUERY] = fetch_query
 	};
 	struct fetch *f = xcalloc(1, sizeof(*f));
 
-	f->catalogd = c;
+	f->env = env;
 	f->feed = feed;
 	f->kind = request->kind;
-	f->token = agent_token_of(c->agent, token);
+	f->timeout_ms = request->wait_ms + SLACK_MS;
 	return start[request->kind](f, request);
 }
 
@@ -237,6 +213,6 @@ sidecar_fetch_cancel(void *request)
 	if (f->wait != NULL)
 		agent_api_cancel(f->wait);
 	else
-		route_cancel(f->call, f->catalogd->route);
+		f->env->cancel(f->call, f->env->route);
 	free(f);
 }

@@ -4,16 +4,16 @@
  * Every function but sidecars_new() accepts NULL, which means that the node has
  * no proxyd.
  */
-#ifndef CATALOGD_SIDECARS_H
-#define CATALOGD_SIDECARS_H
+#ifndef CATALOGD_SIDECAR_SIDECARS_H
+#define CATALOGD_SIDECAR_SIDECARS_H
 
-#include "common/privsep/ipc.h"
+#include "catalogd/sidecar/env.h"
 #include "common/types/sidecar.h"
 
-struct catalogd;
 struct sidecars;
 
-struct sidecars *sidecars_new(struct catalogd *);
+/* The environment is copied. */
+struct sidecars *sidecars_new(const struct sidecar_env *);
 void sidecars_free(struct sidecars *);
 /* Call this whenever the agent's services may have changed; it is cheap. */
 void sidecars_review(struct sidecars *);

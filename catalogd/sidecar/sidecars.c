@@ -7,64 +7,100 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/catalogd.h"
-#include "catalogd/sidecar_fetch.h"
-#include "catalogd/sidecars.h"
+#include "catalogd/agent/agent.h"
+#include "catalogd/sidecar/fetch.h"
+#include "catalogd/sidecar/sidecars.h"
+#include "catalogd/sidecar/upstreams.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/base/util.h"
 #include "common/pki/x509.h"
 #include "common/proxy/describe.h"
 
 /* A burst of registrations causes one pass over the services in this time. */
 #define REVIEW_MS	50
+/* How often the tokens are looked up in the agent's cache. */
+#define TOKENS_MS	2000
 
 struct entry {
 	TAILQ_ENTRY(entry)	 entry;
 	struct sidecars		*all;
 	struct sidecar		 settings;
 	struct strs		 problems;	/* of the registration */
-	char			*token;
+	char			*token;		/* its own or the default */
 	uint64_t		 gen;		/* of its registration */
 	struct follower		*follower;
 };
 TAILQ_HEAD(entries, entry);
 
 struct sidecars {
-	struct catalogd		*catalogd;
+	struct sidecar_env	 env;
+	struct followers	*followers;
+	struct upstreams	*upstreams;
 	struct entries		 entries;	/* in the order of their IDs */
 	uint64_t		 gen;		/* the agent's, last reviewed */
-	struct ev_timer		*timer;
+	struct ev_timer		*timer, *tokens_timer;
 	struct proxy_status	 observed;	/* by proxyd; sorted by ID */
 };
-
-static struct ipc *
-proxyd_link(const struct sidecars *all)
-{
-	return child_link(all->catalogd->child, PROC_PROXYD);
-}
 
 static void *
 on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 {
-	struct entry *e = arg;
+	struct sidecars *all = arg;
 
-	return sidecar_fetch(e->all->catalogd, e->token, feed, request);
+	return sidecar_fetch(&all->env, feed, request);
+}
+
+static void *
+on_subscribe(struct feed *feed, const struct feed_request *request, void *arg)
+{
+	struct sidecars *all = arg;
+
+	return upstreams_subscribe(all->upstreams, feed, request);
 }
 
 static void
-on_cancel(void *request, void *arg)
+send_state(const struct sidecar *state, void *arg)
 {
-	(void)arg;
-	sidecar_fetch_cancel(request);
+	struct sidecars *all = arg;
+
+	all->env.send(IMSG_SIDECAR, &sidecar_schema, state, all->env.arg);
+}
+
+/*
+ * A certificate is valid for days, so no request would notice in time that its
+ * token can no longer obtain one.
+ */
+static void
+check_token(struct entry *e)
+{
+	const struct sidecar_env	*env = &e->all->env;
+	const struct acl		*acl;
+	enum rights_found		 found;
+
+	found = env->token(e->token, &acl, env->arg);
+	if (found != RIGHTS_ASKING)
+		follower_set_allowed(e->follower, found == RIGHTS_KNOWN &&
+		    acl_allows(acl, ACL_SERVICE, MAY_WRITE,
+		    e->settings.service));
 }
 
 static void
-on_changed(const struct sidecar *state, void *arg)
+on_tokens_timer(void *arg)
 {
-	struct entry *e = arg;
+	struct sidecars	*all = arg;
+	struct entry	*e;
 
-	ipc_send_schema(proxyd_link(e->all), IMSG_SIDECAR, 0, &sidecar_schema,
-	    state);
+	if (all->env.acl->enabled)
+		TAILQ_FOREACH(e, &all->entries, entry)
+			check_token(e);
+	ev_timer_set(all->tokens_timer, TOKENS_MS);
+}
+
+static const char *
+token_of(const struct sidecars *all, const struct local_service *s)
+{
+	return str_or(agent_token_of(all->env.agent, s->token), "");
 }
 
 static void
@@ -79,17 +115,15 @@ entry_clear(struct entry *e)
 static void
 entry_update(struct entry *e, const struct local_service *s)
 {
-	static const struct follower_ops ops = {
-		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
-	};
-	struct catalogd			*c = e->all->catalogd;
-	struct sidecar			 settings;
-	const char			*token = str_or(s->token, "");
-	bool				 ipv6;
-	size_t				 i;
+	struct sidecars	*all = e->all;
+	struct follower	*follower;
+	struct sidecar	 settings;
+	const char	*token = token_of(all, s);
+	bool		 ipv6;
+	size_t		 i;
 
 	e->gen = s->gen;
-	ipv6 = strchr(str_or(c->conf.advertise_addr, ""), ':') != NULL;
+	ipv6 = strchr(str_or(all->env.conf->advertise_addr, ""), ':') != NULL;
 	strs_clear(&e->problems);
 	sidecar_describe(&s->svc, ipv6 ? "::" : "0.0.0.0", &settings,
 	    &e->problems);
@@ -103,12 +137,14 @@ entry_update(struct entry *e, const struct local_service *s)
 	/* The former service must stop even if the servers are down. */
 	if (e->follower != NULL &&
 	    strcmp(e->settings.service, settings.service) != 0)
-		on_changed(&settings, e);
+		send_state(&settings, all);
+	follower = follower_new(all->followers, &settings, token);
 	entry_clear(e);
 	e->settings = settings;
 	e->token = xstrdup(token);
-	e->follower = follower_new(c->ev, &settings, c->conf.node_name,
-	    c->conf.datacenter, &ops, e);
+	e->follower = follower;
+	if (all->env.acl->enabled)
+		check_token(e);
 }
 
 static void
@@ -119,8 +155,7 @@ send_ids(struct sidecars *all)
 
 	TAILQ_FOREACH(e, &all->entries, entry)
 		strs_add(&list.ids, e->settings.id);
-	ipc_send_schema(proxyd_link(all), IMSG_SIDECARS, 0, &sidecar_ids_schema,
-	    &list);
+	all->env.send(IMSG_SIDECARS, &sidecar_ids_schema, &list, all->env.arg);
 	schema_clear(&sidecar_ids_schema, &list);
 }
 
@@ -159,7 +194,7 @@ static void
 on_review(void *arg)
 {
 	struct sidecars		*all = arg;
-	struct agent		*agent = all->catalogd->agent;
+	struct agent		*agent = all->env.agent;
 	struct entries		 old = TAILQ_HEAD_INITIALIZER(old);
 	struct local_service	*s;
 	struct entry		*e;
@@ -170,7 +205,8 @@ on_review(void *arg)
 		if (s->deleted || !sidecar_is_for_proxyd(&s->svc))
 			continue;
 		e = entry_claim(all, &old, s->svc.id);
-		if (e->follower == NULL || e->gen != s->gen)
+		if (e->follower == NULL || e->gen != s->gen ||
+		    strcmp(e->token, token_of(all, s)) != 0)
 			entry_update(e, s);
 	}
 	if (TAILQ_EMPTY(&old))
@@ -180,13 +216,23 @@ on_review(void *arg)
 }
 
 struct sidecars *
-sidecars_new(struct catalogd *c)
+sidecars_new(const struct sidecar_env *env)
 {
-	struct sidecars *all = xcalloc(1, sizeof(*all));
+	static const struct follower_ops ops = {
+		.fetch = on_fetch, .cancel = sidecar_fetch_cancel,
+		.subscribe = on_subscribe, .unsubscribe = upstreams_unsubscribe,
+		.changed = send_state
+	};
+	struct sidecars			*all = xcalloc(1, sizeof(*all));
 
-	all->catalogd = c;
+	all->env = *env;
+	all->upstreams = upstreams_new(&all->env);
+	all->followers = followers_new(env->ev, env->conf->node_name,
+	    env->conf->datacenter, &ops, all);
 	TAILQ_INIT(&all->entries);
-	all->timer = ev_timer_new(c->ev, on_review, all);
+	all->timer = ev_timer_new(env->ev, on_review, all);
+	all->tokens_timer = ev_timer_new(env->ev, on_tokens_timer, all);
+	on_tokens_timer(all);
 	on_review(all);
 	return all;
 }
@@ -197,7 +243,10 @@ sidecars_free(struct sidecars *all)
 	if (all == NULL)
 		return;
 	entries_free(&all->entries);
+	followers_free(all->followers);
+	upstreams_free(all->upstreams);
 	ev_timer_free(all->timer);
+	ev_timer_free(all->tokens_timer);
 	schema_clear(&proxy_status_schema, &all->observed);
 	free(all);
 }
@@ -205,7 +254,7 @@ sidecars_free(struct sidecars *all)
 void
 sidecars_review(struct sidecars *all)
 {
-	if (all != NULL && all->gen != all->catalogd->agent->gen &&
+	if (all != NULL && all->gen != all->env.agent->gen &&
 	    !ev_timer_pending(all->timer))
 		ev_timer_set(all->timer, REVIEW_MS);
 }
@@ -213,11 +262,10 @@ sidecars_review(struct sidecars *all)
 void
 sidecars_refresh(struct sidecars *all)
 {
-	struct entry *e;
-
-	if (all != NULL)
-		TAILQ_FOREACH(e, &all->entries, entry)
-			follower_refresh(e->follower);
+	if (all == NULL)
+		return;
+	followers_refresh(all->followers);
+	ev_timer_set(all->timer, 0);	/* for a new default token */
 }
 
 void
@@ -228,9 +276,10 @@ sidecars_send_all(struct sidecars *all)
 	if (all == NULL)
 		return;
 	send_ids(all);
+	upstreams_send_all(all->upstreams);
 	TAILQ_FOREACH(e, &all->entries, entry)
 		if (follower_state(e->follower) != NULL)
-			on_changed(follower_state(e->follower), e);
+			send_state(follower_state(e->follower), all);
 }
 
 /* ---- status ---- */

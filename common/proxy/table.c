@@ -1,0 +1,134 @@
+/*
+ * A table of instances; see table.h.  The instances are in an array without
+ * gaps, because every connection scans them, and a tree finds them by key.
+ */
+#include <bsd/sys/tree.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/util.h"
+#include "common/proxy/table.h"
+
+struct slot {
+	RB_ENTRY(slot)	 entry;
+	struct bytes	 key;	/* borrowed from the instance */
+	size_t		 at;	/* its position in the array */
+};
+
+struct instance_table {
+	struct sidecar_instance_vec	 instances;
+	RB_HEAD(instance_slots, slot)	 slots;
+	size_t				 refs;
+};
+
+static int
+compare_slots(const struct slot *a, const struct slot *b)
+{
+	if (a->key.n != b->key.n)
+		return a->key.n < b->key.n ? -1 : 1;
+	return a->key.n > 0 ? memcmp(a->key.p, b->key.p, a->key.n) : 0;
+}
+
+RB_PROTOTYPE(instance_slots, slot, entry, compare_slots)
+RB_GENERATE(instance_slots, slot, entry, compare_slots)
+
+static struct slot *
+find_slot(struct instance_table *table, const struct bytes *key)
+{
+	struct slot wanted = { .key = *key };
+
+	return RB_FIND(instance_slots, &table->slots, &wanted);
+}
+
+static struct sidecar_instance *
+append(struct instance_table *table, const struct sidecar_instance *row)
+{
+	struct sidecar_instance *instance = VEC_ADD(&table->instances);
+
+	schema_copy(&sidecar_instance_schema, instance, row);
+	return instance;
+}
+
+static void
+add_row(struct instance_table *table, const struct sidecar_instance *row)
+{
+	struct slot *slot = xcalloc(1, sizeof(*slot));
+
+	slot->at = table->instances.n;
+	slot->key = append(table, row)->key;
+	RB_INSERT(instance_slots, &table->slots, slot);
+}
+
+/* The last instance fills the gap. */
+static void
+remove_row(struct instance_table *table, struct slot *slot)
+{
+	struct sidecar_instance	*gap = &table->instances.item[slot->at], *last;
+
+	last = &table->instances.item[--table->instances.n];
+	find_slot(table, &last->key)->at = slot->at;
+	RB_REMOVE(instance_slots, &table->slots, slot);
+	free(slot);
+	schema_clear(&sidecar_instance_schema, gap);
+	*gap = *last;
+}
+
+void
+instance_table_apply(struct instance_table *table,
+    const struct sidecar_instance_vec *rows)
+{
+	struct slot	*slot;
+	size_t		 i;
+
+	for (i = 0; i < rows->n; i++) {
+		if ((slot = find_slot(table, &rows->item[i].key)) != NULL)
+			remove_row(table, slot);
+		if (!str_empty(rows->item[i].address))
+			add_row(table, &rows->item[i]);
+	}
+}
+
+const struct sidecar_instance_vec *
+instance_table_list(const struct instance_table *table)
+{
+	return &table->instances;
+}
+
+struct instance_table *
+instance_table_new(void)
+{
+	return instance_table_ref(xcalloc(1, sizeof(struct instance_table)));
+}
+
+struct instance_table *
+instance_table_of(const struct sidecar_instance_vec *instances)
+{
+	struct instance_table	*table = instance_table_new();
+	size_t			 i;
+
+	for (i = 0; i < instances->n; i++)
+		(void)append(table, &instances->item[i]);
+	return table;
+}
+
+struct instance_table *
+instance_table_ref(struct instance_table *table)
+{
+	table->refs++;
+	return table;
+}
+
+void
+instance_table_unref(struct instance_table *table)
+{
+	struct slot *slot, *next;
+
+	if (table == NULL || --table->refs > 0)
+		return;
+	RB_FOREACH_SAFE(slot, instance_slots, &table->slots, next) {
+		RB_REMOVE(instance_slots, &table->slots, slot);
+		free(slot);
+	}
+	sidecar_instances_clear(&table->instances);
+	free(table);
+}

@@ -1,0 +1,30 @@
+/*
+ * A table of instances: those of one upstream, which sidecars can share.  A
+ * change costs time only for its own rows.  Pure.
+ */
+#ifndef COMMON_PROXY_TABLE_H
+#define COMMON_PROXY_TABLE_H
+
+#include "common/types/sidecar.h"
+
+struct instance_table;
+
+/* Returns an empty table with one reference. */
+struct instance_table *instance_table_new(void);
+/* The same with a copy of the instances, which no row can replace or remove. */
+struct instance_table *instance_table_of(const struct sidecar_instance_vec *);
+struct instance_table *instance_table_ref(struct instance_table *);
+/* Accepts NULL. */
+void instance_table_unref(struct instance_table *);
+
+/*
+ * Copies the rows into the table, in their order.  A row replaces the one with
+ * the same key, and a row without an address removes it.
+ */
+void instance_table_apply(struct instance_table *,
+    const struct sidecar_instance_vec *rows);
+/* The instances are in no order, and are borrowed until the next change. */
+const struct sidecar_instance_vec *instance_table_list(
+    const struct instance_table *);
+
+#endif

@@ -1,0 +1,388 @@
+/*
+ * The upstreams of sidecars, from a server's responses through the lists and
+ * the followers to the tables that proxyd builds from rows.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/mirror/lists.h"
+#include "catalogd/sidecar/upstreams.h"
+#include "common/base/rng.h"
+#include "common/base/util.h"
+#include "common/proxy/describe.h"
+#include "common/proxy/table.h"
+#include "common/types/errors.h"
+#include "tests/unit/common_unit.h"
+
+#define INSTANCES	40
+#define SIDECARS	8
+#define TABLES		256
+#define ROUNDS		24
+
+/* Odd sidecars have the narrow token, which reads every other instance. */
+static const char *const tokens[] = { "wide", "narrow" };
+
+struct instance {
+	const char	*status;	/* NULL: not registered */
+	int64_t		 port;
+};
+
+struct query {
+	call_fn			*fn;		/* NULL: the slot is free */
+	void			*arg;
+	uint64_t		 index;
+	bool			 narrow;
+};
+
+struct world {
+	struct conf_agent	 conf;
+	struct sidecar_env	 env;
+	struct upstreams	*upstreams;
+	struct followers	*group;
+	struct follower		*followers[SIDECARS];
+
+	/* The server */
+	struct instance		 instances[INSTANCES];
+	uint64_t		 index;
+	struct query		 queries[SIDECARS];
+
+	/* proxyd */
+	struct instance_table	*tables[TABLES];	/* by number */
+	size_t			 rows, states;		/* received */
+
+	bool			 narrow_deleted;
+};
+
+static char *
+text_of(const char *prefix, size_t n)
+{
+	char *text;
+
+	xasprintf(&text, "%s%zu", prefix, n);
+	return text;
+}
+
+/* ---- the server ---- */
+
+static void
+whole_list(const struct world *w, bool narrow,
+    struct indexed_check_service_nodes *list)
+{
+	struct check_service_node	*entry;
+	struct health_check		*check;
+	size_t				 i;
+
+	*list = (struct indexed_check_service_nodes){
+		.index = w->index, .known_leader = true, .nodes.set = true
+	};
+	for (i = 0; i < INSTANCES; i += narrow ? 2 : 1) {
+		if (w->instances[i].status == NULL ||
+		    (narrow && w->narrow_deleted))
+			continue;
+		entry = VEC_ADD(&list->nodes);
+		entry->node.node = text_of("n", i / 3);
+		entry->node.address = text_of("10.0.0.", i / 3);
+		entry->service.id = text_of("db", i);
+		entry->service.port = w->instances[i].port;
+		check = VEC_ADD(&entry->checks);
+		str_set(&check->status, w->instances[i].status);
+	}
+}
+
+static void *
+on_call(const char *method, const uint8_t *body, size_t len,
+    uint64_t timeout_ms, call_fn *fn, void *fn_arg, void *arg)
+{
+	struct world		*w = arg;
+	struct query		*q = w->queries;
+	struct service_request	 request;
+
+	(void)timeout_ms;
+	ck_assert_str_eq(method, "Health.ServiceNodes");
+	ck_assert_int_eq(schema_decode_all(&service_request_schema, body, len,
+	    &request, NULL), 0);
+	ck_assert(request.connect);
+	while (q->fn != NULL)
+		ck_assert(++q < w->queries + SIDECARS);
+	q->fn = fn;
+	q->arg = fn_arg;
+	q->index = request.min_query_index;
+	q->narrow = strcmp(request.token, "narrow") == 0;
+	schema_clear(&service_request_schema, &request);
+	return q;
+}
+
+static void
+on_call_cancel(void *call, void *arg)
+{
+	struct query *q = call;
+
+	(void)arg;
+	q->fn = NULL;
+}
+
+static void
+respond(struct world *w, struct query *q)
+{
+	struct indexed_check_service_nodes	 list;
+	struct wbuf				 body;
+	call_fn					*fn = q->fn;
+
+	q->fn = NULL;
+	whole_list(w, q->narrow, &list);
+	wb_init(&body, 0);
+	schema_encode(&indexed_check_service_nodes_schema, &list, &body);
+	if (q->narrow && w->narrow_deleted)
+		fn(CALL_ERROR, ERR_ACL_NOT_FOUND, NULL, 0, q->arg);
+	else
+		fn(CALL_OK, NULL, body.p, body.len, q->arg);
+	wb_free(&body);
+	schema_clear(&indexed_check_service_nodes_schema, &list);
+}
+
+/* ---- the owner of the followers, and proxyd ---- */
+
+static void
+on_send(enum imsg_type type, struct schema *schema, const void *body, void *arg)
+{
+	struct world			*w = arg;
+	const struct sidecar_rows	*change = body;
+	struct instance_table		**table;
+
+	ck_assert(type == IMSG_SIDECAR_ROWS && schema == &sidecar_rows_schema);
+	ck_assert(change->table > 0 && change->table < TABLES);
+	table = &w->tables[change->table];
+	if (*table == NULL)
+		*table = instance_table_new();
+	instance_table_apply(*table, &change->rows);
+	w->rows += change->rows.n;
+	if (change->last) {
+		instance_table_unref(*table);
+		*table = NULL;
+	}
+}
+
+static void
+on_changed(const struct sidecar *state, void *arg)
+{
+	struct world	*w = arg;
+	uint64_t	 table = state->upstreams.item[0].table;
+
+	ck_assert(table == 0 || w->tables[table] != NULL);
+	w->states++;
+}
+
+/* The roots and the certificates never arrive. */
+static void *
+on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
+{
+	(void)arg;
+	ck_assert_int_ne(request->kind, FEED_SERVICE);
+	return feed;
+}
+
+static void
+on_fetch_cancel(void *request)
+{
+	(void)request;
+}
+
+static void *
+on_subscribe(struct feed *feed, const struct feed_request *request, void *arg)
+{
+	struct world *w = arg;
+
+	return upstreams_subscribe(w->upstreams, feed, request);
+}
+
+static void
+register_sidecar(struct world *w, size_t i)
+{
+	struct sidecar		 settings = { .id = text_of("p", i) };
+	struct sidecar_upstream	*upstream = VEC_ADD(&settings.upstreams);
+
+	settings.service = text_of("app", i);
+	str_set(&upstream->name, "db");
+	follower_free(w->followers[i]);
+	w->followers[i] = follower_new(w->group, &settings, tokens[i % 2]);
+	schema_clear(&sidecar_schema, &settings);
+}
+
+static void
+restart_proxyd(struct world *w)
+{
+	size_t i;
+
+	for (i = 0; i < TABLES; i++) {
+		instance_table_unref(w->tables[i]);
+		w->tables[i] = NULL;
+	}
+	upstreams_send_all(w->upstreams);
+}
+
+static void
+setup(struct world *w)
+{
+	static const struct follower_ops ops = {
+		.fetch = on_fetch, .cancel = on_fetch_cancel,
+		.subscribe = on_subscribe, .unsubscribe = upstreams_unsubscribe,
+		.changed = on_changed
+	};
+	const struct lists_env		 lists = {
+		.call = on_call, .cancel = on_call_cancel, .arg = w,
+		.datacenter = "dc1", .large = LISTS_LARGE,
+		.memory_max = LISTS_MEMORY_MAX
+	};
+	size_t				 i;
+
+	*w = (struct world){
+		.conf = { .node_name = xstrdup("n1"),
+		    .datacenter = xstrdup("dc1") },
+		.env = { .ev = ev_new(), .conf = &w->conf, .send = on_send,
+		    .arg = w },
+		.index = 1
+	};
+	w->env.lists = lists_new(w->env.ev, &lists, 1);
+	w->upstreams = upstreams_new(&w->env);
+	w->group = followers_new(w->env.ev, "n1", "dc1", &ops, w);
+	for (i = 0; i < INSTANCES; i++)
+		w->instances[i] = (struct instance){
+			.status = "passing", .port = 1000 + (int64_t)i
+		};
+	for (i = 0; i < SIDECARS; i++)
+		register_sidecar(w, i);
+}
+
+static void
+teardown(struct world *w)
+{
+	size_t i;
+
+	for (i = 0; i < SIDECARS; i++)
+		follower_free(w->followers[i]);
+	for (i = 0; i < TABLES; i++)
+		ck_assert_ptr_null(w->tables[i]);
+	followers_free(w->group);
+	upstreams_free(w->upstreams);
+	lists_free(w->env.lists);
+	ev_free(w->env.ev);
+	schema_clear(&conf_agent_schema, &w->conf);
+}
+
+/* ---- the comparison ---- */
+
+static size_t
+count_of(const struct sidecar_instance_vec *list,
+    const struct sidecar_instance *wanted)
+{
+	struct sidecar_instance	 keyless;
+	size_t			 i, n = 0;
+
+	for (i = 0; i < list->n; i++) {
+		keyless = list->item[i];
+		keyless.key = wanted->key;
+		n += schema_equal(&sidecar_instance_schema, &keyless, wanted);
+	}
+	return n;
+}
+
+/* Returns true if the sidecar has what its token gets from a whole list. */
+static bool
+is_current(const struct world *w, size_t sidecar)
+{
+	const struct sidecar *state = follower_state(w->followers[sidecar]);
+	const struct sidecar_instance_vec	*has;
+	struct indexed_check_service_nodes	 list;
+	struct sidecar_upstream			 whole = { 0 };
+	size_t					 i;
+	bool					 same;
+
+	if (state == NULL)
+		return false;
+	has = &state->upstreams.item[0].instances;
+	if (state->upstreams.item[0].table != 0)
+		has = instance_table_list(
+		    w->tables[state->upstreams.item[0].table]);
+	else if (!has->set)
+		return false;
+	whole_list(w, sidecar % 2 == 1, &list);
+	sidecar_set_instances(&whole, &list.nodes,
+	    &(struct sidecar_home){ .node = "n1", .datacenter = "dc1" });
+	same = has->n == whole.instances.n;
+	for (i = 0; same && i < has->n; i++)
+		same = count_of(has, &whole.instances.item[i]) ==
+		    count_of(&whole.instances, &whole.instances.item[i]);
+	schema_clear(&sidecar_upstream_schema, &whole);
+	schema_clear(&indexed_check_service_nodes_schema, &list);
+	return same;
+}
+
+/* Publishes the server's state, and waits until every sidecar has it. */
+static void
+converge(struct world *w)
+{
+	uint64_t	 end_ms = ev_now(w->env.ev) + UNIT_HANG_MS;
+	struct query	*q;
+	size_t		 i = 0;
+
+	w->index++;
+	lists_retry(w->env.lists);
+	while (i < SIDECARS) {
+		ck_assert_msg(ev_now(w->env.ev) < end_ms, "p%zu is stuck", i);
+		for (q = w->queries; q < w->queries + SIDECARS; q++)
+			if (q->fn != NULL && q->index < w->index)
+				respond(w, q);
+		unit_loop(w->env.ev, 5);
+		for (i = 0; i < SIDECARS && is_current(w, i); i++)
+			continue;
+	}
+}
+
+START_TEST(tables_built_from_rows_equal_the_whole_list)
+{
+	static const char *const statuses[] = {
+		NULL, "passing", "warning", "critical"
+	};
+	struct world		 w;
+	struct rng		 rng;
+	unsigned		 round, n;
+
+	setup(&w);
+	rng_seed(&rng, 48);
+	for (round = 0; round < ROUNDS; round++) {
+		for (n = 1 + rng_below(&rng, INSTANCES); n > 0; n--)
+			w.instances[rng_below(&rng, INSTANCES)] =
+			    (struct instance){
+				.status = statuses[rng_below(&rng, 4)],
+				.port = rng_below(&rng, 8)
+			};
+		for (n = rng_below(&rng, SIDECARS); n > 0; n--)
+			register_sidecar(&w, rng_below(&rng, SIDECARS));
+		if (rng_below(&rng, 4) == 0)
+			restart_proxyd(&w);
+		w.narrow_deleted = round % 8 == 5;
+		converge(&w);
+	}
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(a_change_is_one_row_for_each_copy)
+{
+	struct world w;
+
+	setup(&w);
+	converge(&w);
+	ck_assert_uint_eq(w.rows, INSTANCES + INSTANCES / 2);
+	w.rows = w.states = 0;
+	w.instances[0].status = "critical";
+	converge(&w);
+	ck_assert_uint_eq(w.rows, 2);
+	ck_assert_uint_eq(w.states, 0);
+	teardown(&w);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
+    a_change_is_one_row_for_each_copy)
