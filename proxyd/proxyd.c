@@ -18,6 +18,7 @@ struct proxyd {
 	struct engine		*engine;
 	struct ev_timer		*timer;		/* sends the status */
 	struct proxy_status	 sent;
+	uint64_t		 version;	/* of that status */
 };
 
 static void
@@ -33,11 +34,14 @@ on_timer(void *arg)
 	struct proxyd		*p = arg;
 	struct proxy_status	 old = p->sent;
 
+	ev_timer_set(p->timer, STATUS_MS);
+	if (p->version == engine_status_version(p->engine))
+		return;
+	p->version = engine_status_version(p->engine);
 	engine_status(p->engine, &p->sent);
 	if (!schema_equal(&proxy_status_schema, &old, &p->sent))
 		send_status(p);
 	schema_clear(&proxy_status_schema, &old);
-	ev_timer_set(p->timer, STATUS_MS);
 }
 
 static void

@@ -50,6 +50,7 @@ engine_conn_new(struct engine_sidecar *sidecar, int fd)
 	TAILQ_INSERT_TAIL(&sidecar->conns, conn, entry);
 	sidecar->status.open++;
 	engine->load.conns++;
+	engine->status_version++;
 	return conn;
 }
 
@@ -112,6 +113,7 @@ engine_conn_free(struct engine_conn *conn)
 	TAILQ_REMOVE(&sidecar->conns, conn, entry);
 	sidecar->status.open--;
 	sidecar->engine->load.conns--;
+	sidecar->engine->status_version++;
 	if (conn->relay != NULL)
 		relay_free(conn->relay);
 	stream_free(conn->net);
@@ -135,6 +137,7 @@ on_relay_end(void *arg)
 void
 engine_conn_relay(struct engine_conn *conn)
 {
+	conn->sidecar->engine->status_version++;
 	stream_keep_alive(conn->net);
 	conn->relay = relay_join(conn->sidecar->engine->relays, conn->net,
 	    conn->local);

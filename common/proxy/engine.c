@@ -33,6 +33,7 @@ engine_report(struct engine_sidecar *sidecar, const char *fmt, ...)
 	uint64_t		 now = ev_now(sidecar->engine->ev);
 	va_list			 ap;
 
+	sidecar->engine->status_version++;
 	free(status->last_error);
 	va_start(ap, fmt);
 	xvasprintf(&status->last_error, fmt, ap);
@@ -201,6 +202,7 @@ static void
 sidecar_free(struct engine_sidecar *sidecar)
 {
 	TAILQ_REMOVE(&sidecar->engine->sidecars, sidecar, entry);
+	sidecar->engine->status_version++;
 	sidecar_stop(sidecar);
 	engine_release_tables(sidecar);
 	sidecar->engine->past_denied += sidecar->status.denied;
@@ -247,6 +249,7 @@ engine_update(struct engine *engine, const struct sidecar *state)
 	}
 	if (sidecar == NULL)
 		sidecar = sidecar_new(engine);
+	engine->status_version++;
 	old = sidecar->state;
 	schema_copy(&sidecar_schema, &sidecar->state, state);
 	engine_assign_tables(sidecar, &old);
@@ -292,6 +295,7 @@ engine_listen(struct engine *engine, const char *id, const char *address,
 		close(fd);
 		return;
 	}
+	engine->status_version++;
 	listener->fd = fd;
 	listener->acceptor = acceptor_new(engine->ev, fd, on_accept, listener);
 	if (listener->upstream != NULL)
@@ -339,6 +343,12 @@ engine_status(const struct engine *engine, struct proxy_status *all)
 			else if (listener->problem != NULL)
 				strs_add(&status->problems, listener->problem);
 	}
+}
+
+uint64_t
+engine_status_version(const struct engine *engine)
+{
+	return engine->status_version;
 }
 
 struct engine_load

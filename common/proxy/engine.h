@@ -54,6 +54,8 @@ void engine_bind_failed(struct engine *, const char *id, const char *address,
 
 /* Fills in the counters and the problems of listeners; the caller clears it. */
 void engine_status(const struct engine *, struct proxy_status *);
+/* Returns a number that stays the same only while the status does. */
+uint64_t engine_status_version(const struct engine *);
 
 struct engine_load {
 	size_t		 conns, max_conns;

@@ -79,6 +79,7 @@ struct engine {
 	struct relays		*relays;
 	struct engine_load	 load;
 	uint64_t		 past_denied, past_failures;	/* removed */
+	uint64_t		 status_version;
 	struct rng		 rng;
 	struct ev_timer		*bind_timer;
 	engine_bind_fn		*bind;
