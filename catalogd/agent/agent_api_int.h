@@ -70,6 +70,7 @@ struct agent_api {
 	TAILQ_HEAD(, agent_wait) waits;
 	TAILQ_HEAD(leaves, leaf) leaves;	/* agent_leaf.c */
 	size_t			 nleaves;
+	uint64_t		 leaves_gen;	/* counts their changes */
 	struct root_watch	 roots;
 	TAILQ_HEAD(, defaults_query) defaults;	/* agent_defaults.c */
 	uint64_t		 defaults_gen;	/* service_gen, when reviewed */

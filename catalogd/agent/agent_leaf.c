@@ -38,6 +38,7 @@ leaf_free(struct agent_api *api, struct leaf *l)
 {
 	TAILQ_REMOVE(&api->leaves, l, entry);
 	api->nleaves--;
+	api->leaves_gen++;
 	schema_clear(&issued_cert_schema, &l->issued);
 	free(l->service);
 	free(l->root);
@@ -92,6 +93,7 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	TAILQ_FOREACH(l, &api->leaves, entry)
 		if (!str_empty(a.active) && strcmp(l->root, root) != 0)
 			l->renew_ms = 0;
+	api->leaves_gen++;
 	free(root);
 	schema_clear(&ca_roots_schema, &a);
 }
@@ -168,6 +170,7 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 	    2 / NS_PER_MS);
 	TAILQ_INSERT_HEAD(&api->leaves, l, entry);
 	api->nleaves++;
+	api->leaves_gen++;
 	/* The root may have changed while the servers were signing. */
 	watch_reset(api);
 	api->agent->ops.changed(api->agent->ops.arg);
@@ -175,12 +178,14 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 
 /* Replaces a certificate soon if the leader's clock was ahead when it signed. */
 static void
-leaf_check_clock(const struct agent_api *api, struct leaf *l, uint64_t now)
+leaf_check_clock(struct agent_api *api, struct leaf *l, uint64_t now)
 {
 	if (l != NULL && api->ops.wall_ns != NULL &&
 	    gotime_ns(&l->issued.from) > api->ops.wall_ns(api->ops.arg) &&
-	    l->renew_ms > now + EARLY_MS)
+	    l->renew_ms > now + EARLY_MS) {
 		l->renew_ms = now + EARLY_MS;
+		api->leaves_gen++;
+	}
 }
 
 /* ---- a new one ---- */
@@ -297,7 +302,8 @@ leaf_over(struct agent_wait *w, uint64_t now)
 {
 	const struct leaf	*l;
 
-	if (w->call != NULL)
+	/* This runs for every sidecar after every message to catalogd. */
+	if (w->call != NULL || (w->gen == w->api->leaves_gen && now < w->until))
 		return false;
 	l = leaf_find(w->api, w->leaf.service, w->secret);
 	if (l != NULL && (l->issued.modify_index > w->leaf.index ||
@@ -305,6 +311,9 @@ leaf_over(struct agent_wait *w, uint64_t now)
 		return true;
 	if (l == NULL || now >= l->renew_ms)
 		renew(w, now);
+	else
+		w->until = w->end_ms < l->renew_ms ? w->end_ms : l->renew_ms;
+	w->gen = w->api->leaves_gen;
 	return false;
 }
 
