@@ -216,7 +216,7 @@ answer_reverse(struct answering *a, enum answer_end *end)
 		refuse(a);	/* not NXDOMAIN: the zone is not ours */
 		return;
 	}
-	(void)slots_for(a, v->n);
+	(void)slots_for(a, v->nids);
 	for (k = 0; k < v->n; k++)
 		if (v->inst[k].target_len > 0 && !mark_seen(a, v->inst[k].srv_id) &&
 		    !put_named(a, ANSWERS, &a->self, DNS_T_PTR, 0,

@@ -182,7 +182,7 @@ size_t
 candidates(struct answering *a, const struct view *v,
     const struct question *q, uint16_t qtype, bool *any)
 {
-	struct answer_slot	*s = slots_for(a, v->n);
+	struct answer_slot	*s = slots_for(a, v->nids);
 	size_t			 i, n = healthy(a, v), m = 0;
 	struct tag_list		 tags;
 	bool			 names = false;

@@ -32,7 +32,7 @@ target_of(const struct inst *i, const struct answer_slot *s)
 static bool
 put_target_addresses(struct answering *a, const struct view *v, size_t n)
 {
-	struct answer_slot	*s = slots_for(a, v->n);
+	struct answer_slot	*s = slots_for(a, v->nids);
 	const struct inst	*i;
 	struct owner		 target;
 	size_t			 k;
@@ -63,7 +63,7 @@ put_target_addresses(struct answering *a, const struct view *v, size_t n)
 static void
 put_texts(struct answering *a, const struct view *v, size_t n)
 {
-	struct answer_slot	*s = slots_for(a, v->n);
+	struct answer_slot	*s = slots_for(a, v->nids);
 	const struct inst	*i;
 	struct owner		 node;
 	size_t			 k, cap = a->w.cap;

@@ -29,6 +29,7 @@
 #include "common/types/errors.h"
 #include "dnsd/dnsd.h"
 #include "dnsd/outside.h"
+#include "dnsd/view_message.h"
 
 #define FULL_WARN_MS	600000	/* between two warnings about evictions */
 
@@ -210,12 +211,21 @@ no_path(const struct msg_view *mv)
 }
 
 /* SRV records point to nodes, which resolvers then ask for label by label. */
+static void
+note_nodes(struct dnsd *d, const struct msg_view *mv)
+{
+	size_t	i;
+
+	for (i = 0; i < mv->entries.n; i++)
+		names_node(serve_names(d->serve),
+		    str_or(mv->entries.item[i].node, ""));
+}
+
 struct view *
 dnsd_view(const struct msg_view *mv, void *arg)
 {
 	struct dnsd	*d = arg;
 	struct view	*v = view_new(mv, &d->conf.zone);
-	size_t		 i;
 
 	if (mv->kind == VIEW_COORDS)
 		return v;
@@ -223,9 +233,7 @@ dnsd_view(const struct msg_view *mv, void *arg)
 	limit_peak_note(&d->instances, mv->entries.n, ev_now(d->ev));
 	d->instances.exceeded += mv->entries.n > VIEW_MAX;
 	v->ttl = answer_ttl(&d->conf, v, str_or(mv->name, ""));
-	for (i = 0; i < mv->entries.n; i++)
-		names_node(serve_names(d->serve),
-		    str_or(mv->entries.item[i].node, ""));
+	note_nodes(d, mv);
 	return v;
 }
 
@@ -233,14 +241,17 @@ dnsd_view(const struct msg_view *mv, void *arg)
 static bool
 send_last(struct dnsd *d, enum view_kind kind, const char *name)
 {
+	struct msg_view	 last;
 	size_t		 len;
 	const uint8_t	*raw = names_last(serve_names(d->serve), kind, name,
 			    &len);
 
-	if (raw != NULL)
-		ipc_send(child_link(d->child, PROC_CATALOGD), IMSG_LAST_VIEW, 0,
-		    raw, len, -1);
-	return raw != NULL;
+	if (raw == NULL || view_message_decode(raw, len, &last) == -1)
+		return false;
+	ipc_send_schema(child_link(d->child, PROC_CATALOGD), IMSG_LAST_VIEW, 0,
+	    &msg_view_schema, &last);
+	schema_clear(&msg_view_schema, &last);
+	return true;
 }
 
 /*
@@ -276,6 +287,27 @@ on_denial(struct dnsd *d, enum view_kind kind, const char *name)
 	names_denied(ns, kind, name, ev_now(d->ev));
 }
 
+/* Asks for the whole view if the changes do not apply, or cannot be kept. */
+static void
+take_rows(struct dnsd *d, const struct msg_view *mv, const char *name,
+    const struct imsg *m)
+{
+	struct names	*ns = serve_names(d->serve);
+	enum view_kind	 kind = (enum view_kind)mv->kind;
+	struct view	*v = names_current(ns, kind, name);
+
+	if (v == NULL || (v->raw == NULL && d->dns.serve_stale > 0) ||
+	    xfr_apply_rows(d->xfr, name, v, mv) == -1) {
+		if (v != NULL)
+			v->incomplete = true;
+		send_name(d, IMSG_WATCH, kind, name);
+		return;
+	}
+	names_append(ns, v, m->body, m->len);
+	limit_peak_note(&d->instances, v->n, ev_now(d->ev));
+	note_nodes(d, mv);
+}
+
 static void
 take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
     const struct imsg *m)
@@ -286,6 +318,10 @@ take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
 
 	if (!names_watched(ns, kind, name)) {
 		log_debug("dns: view of %s: not watched", name);
+		return;
+	}
+	if (mv->partial) {
+		take_rows(d, mv, name, m);
 		return;
 	}
 	if (mv->recall) {
@@ -348,8 +384,8 @@ may_read_view(const struct view *v, void *arg)
 	size_t			 i;
 	bool			 ok;
 
-	if (acl == NULL || v->raw == NULL || schema_decode_all(&msg_view_schema,
-	    v->raw, v->raw_len, &mv, NULL) == -1)
+	if (acl == NULL || v->raw == NULL ||
+	    view_message_decode(v->raw, v->raw_len, &mv) == -1)
 		return false;
 	ok = may_read_service(acl, mv.kind == VIEW_SERVICE ||
 	    mv.kind == VIEW_CONNECT ? mv.name : mv.service);

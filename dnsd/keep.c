@@ -2,7 +2,8 @@
  * Views on disk: see keep.h.
  *
  *	"disco views 1\n", u64 ms since 1970, u32 number of views
- *	each: u64 ms that nobody had confirmed it, u32 length, a VIEW's body
+ *	each: u64 ms that nobody had confirmed it, u32 length, the view's
+ *	    messages (view_message.h)
  *	u64 hash of all that
  *
  * The file is synced only when dnsd stops.  The hash reveals a file that a power
@@ -17,6 +18,7 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "dnsd/keep.h"
+#include "dnsd/view_message.h"
 
 #define MAGIC "disco views 1\n"
 #define MAGIC_LEN (sizeof(MAGIC) - 1)
@@ -226,10 +228,9 @@ load_one(const uint8_t *raw, size_t len, uint64_t age_ms, void *arg)
 	struct loading	*l = arg;
 	struct msg_view	 mv;
 	struct view	*v;
-	const char	*why;
 	char		*name;
 
-	if (schema_decode_all(&msg_view_schema, raw, len, &mv, &why) == -1)
+	if (view_message_decode(raw, len, &mv) == -1)
 		return;
 	if (!str_empty(mv.name) && str_empty(mv.error) &&
 	    (mv.exists || mv.kind == VIEW_SERVICE) &&

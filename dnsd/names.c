@@ -10,6 +10,7 @@
 
 #include "common/privsep/loop_report.h"
 #include "dnsd/names_i.h"
+#include "dnsd/view_message.h"
 
 #define BUCKETS_MIN 256
 
@@ -121,6 +122,18 @@ name_set_state(struct names *ns, struct name *e, enum name_state s)
 	}
 }
 
+static void
+count_raw(struct names *ns, struct view *v)
+{
+	if (!names_make_room(ns, v->raw_len)) {
+		free(v->raw);		/* too much to keep on disk */
+		v->raw = NULL;
+		return;
+	}
+	ns->raw_bytes += v->raw_len;
+	ns->changed = true;
+}
+
 void
 name_set_view(struct names *ns, struct name *e, struct view *v)
 {
@@ -134,15 +147,8 @@ name_set_view(struct names *ns, struct name *e, struct view *v)
 	e->old = false;
 	if (v != NULL && v->absent)
 		e->absence_wanted = true;
-	if (v == NULL || v->raw == NULL)
-		return;
-	if (!names_make_room(ns, v->raw_len)) {
-		free(v->raw);		/* too much to keep on disk */
-		v->raw = NULL;
-		return;
-	}
-	ns->raw_bytes += v->raw_len;
-	ns->changed = true;
+	if (v != NULL && v->raw != NULL)
+		count_raw(ns, v);
 }
 
 void
@@ -487,6 +493,28 @@ names_view(struct names *ns, enum view_kind kind, const char *name,
 	}
 	give_up(ns, e, false, now);
 	return 0;
+}
+
+struct view *
+names_current(struct names *ns, enum view_kind kind, const char *name)
+{
+	struct name	*e = name_by_text(ns, kind, name);
+
+	if (e == NULL || e->state != NAME_LIVE || e->view == NULL ||
+	    e->unsure != 0 || e->old || e->view->alone)
+		return NULL;
+	return e->view;
+}
+
+void
+names_append(struct names *ns, struct view *v, const uint8_t *p, size_t len)
+{
+	if (v->raw == NULL)
+		return;
+	ns->raw_bytes -= v->raw_len;
+	ns->changed = true;
+	view_message_append(v, p, len);
+	count_raw(ns, v);
 }
 
 void

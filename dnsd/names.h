@@ -163,14 +163,18 @@ bool names_each_kept(struct names *, uint64_t now, void (*)(const uint8_t *raw,
  */
 int names_view(struct names *, enum view_kind, const char *name,
     struct view *view, uint64_t now);
+/* Returns the view that a partial VIEW changes.  NULL: it may be behind. */
+struct view *names_current(struct names *, enum view_kind, const char *name);
+/* Keeps the partial message that was applied to that view. */
+void names_append(struct names *, struct view *, const uint8_t *, size_t);
 /*
- * The same without a server: the view is the last one, corrected by what agents
- * know.  It serves no longer than the last one, which is what is kept; frozen:
- * servers without a leader have that, so it does not grow old.
+ * As names_view(), without a server: the view is the last one, corrected by
+ * what agents know.  It serves no longer than the last one, which is what is
+ * kept; frozen: servers without a leader have that, so it does not grow old.
  */
 void names_corrected(struct names *, enum view_kind, const char *name,
     struct view *view, bool frozen, uint64_t now);
-/* The message of the last view, if it was kept; NULL: none. */
+/* The messages of the last view (view_message.h), if kept; NULL: none. */
 const uint8_t *names_last(struct names *, enum view_kind, const char *name,
     size_t *len);
 /*

@@ -127,6 +127,7 @@ outside_view(const uint8_t *p, size_t n, uint32_t now, uint64_t now_ms)
 	}
 	if (v->n == 0 || ttl < OUTSIDE_TTL_MIN)
 		ttl = OUTSIDE_TTL_MIN;
+	v->nids = v->n;
 	v->born = now;
 	v->expires_ms = now_ms + (uint64_t)ttl * 1000;
 	return v;

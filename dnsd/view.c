@@ -14,7 +14,8 @@
 
 #include "common/base/duration.h"
 #include "common/base/util.h"
-#include "dnsd/view.h"
+#include "dnsd/view_ids.h"
+#include "dnsd/view_rows.h"
 
 #define TXT_RAW "rfc1035-"	/* key of metadata that is shown without it */
 
@@ -22,7 +23,7 @@
 struct build {
 	struct wbuf		 bytes;
 	const struct dns_zone	*zone;
-	struct view		*view;
+	enum view_kind		 kind;
 	bool			 with_meta;
 };
 
@@ -255,13 +256,15 @@ clamp16(int64_t v)
 }
 
 static void
-set_node_name(struct build *b, struct inst *i, const char *node)
+set_node_name(struct build *b, struct inst *i, const struct view_entry *e)
 {
-	uint8_t	name[DNS_NAME_MAX];
-	size_t	len;
+	const char	*node = str_or(e->node, "");
+	const char	*id = str_or(e->service_id, "");
+	uint8_t		 name[DNS_NAME_MAX];
+	size_t		 len;
 
-	node = str_or(node, "");
 	i->node_name = as_pointer(put_bytes(b, node, strlen(node) + 1));
+	(void)put_bytes(b, id, strlen(id) + 1);
 	if ((len = make_name(b->zone, node, "node", name)) == 0)
 		return;
 	i->node = as_pointer(put_bytes(b, name, len));
@@ -298,13 +301,13 @@ add_entry(struct build *b, struct inst *i, const struct view_entry *e)
 
 	memset(i, 0, sizeof(*i));
 	i->health = e->health > 2 ? 2 : (uint8_t)e->health;
-	service = b->view->kind == VIEW_SERVICE ||
-	    b->view->kind == VIEW_QUERY || b->view->kind == VIEW_CONNECT;
+	service = b->kind == VIEW_SERVICE || b->kind == VIEW_QUERY ||
+	    b->kind == VIEW_CONNECT;
 	if (service)
 		i->port = clamp16(e->port);
 	i->weight = clamp16(e->weight);
-	set_node_name(b, i, e->node);
-	if (b->view->kind == VIEW_REVERSE) {
+	set_node_name(b, i, e);
+	if (b->kind == VIEW_REVERSE) {
 		set_reverse(b, i, e);
 		return;
 	}
@@ -326,84 +329,19 @@ add_entry(struct build *b, struct inst *i, const struct view_entry *e)
 		set_about(b, i, e);
 }
 
-/* ---- equal ones share an id ---- */
-
-static int
-cmp_bytes(const uint8_t *a, size_t alen, const uint8_t *b, size_t blen)
-{
-	if (alen != blen)
-		return alen < blen ? -1 : 1;
-	return alen == 0 ? 0 : memcmp(a, b, alen);
-}
-
-static int
-cmp_addr(const struct inst *a, const struct inst *b)
-{
-	int	c;
-
-	if (a->has != b->has)
-		return a->has < b->has ? -1 : 1;
-	if ((c = memcmp(a->v4, b->v4, 4)) != 0 ||
-	    (c = memcmp(a->v6, b->v6, 16)) != 0)
-		return c;
-	return cmp_bytes(a->host, a->host_len, b->host, b->host_len);
-}
-
-static int
-cmp_node(const struct inst *a, const struct inst *b)
-{
-	return cmp_bytes(a->node, a->node_len, b->node, b->node_len);
-}
-
-static int
-cmp_target(const struct inst *a, const struct inst *b)
-{
-	return cmp_bytes(a->target, a->target_len, b->target, b->target_len);
-}
-
-static int
-cmp_srv(const struct inst *a, const struct inst *b)
-{
-	if (a->port != b->port)
-		return a->port < b->port ? -1 : 1;
-	return cmp_target(a, b);
-}
-
-typedef int inst_cmp(const struct inst *, const struct inst *);
-
-static int
-by(const void *a, const void *b, void *cmp)
-{
-	return (*(inst_cmp **)cmp)(*(struct inst *const *)a,
-	    *(struct inst *const *)b);
-}
-
-static void
-number(struct view *v, struct inst **order, inst_cmp *cmp, size_t id_off)
-{
-	size_t	i;
-
-	for (i = 0; i < v->n; i++)
-		order[i] = &v->inst[i];
-	qsort_r(order, v->n, sizeof(*order), by, &cmp);
-	for (i = 0; i < v->n; i++)
-		*(uint32_t *)(void *)((char *)order[i] + id_off) = i > 0 &&
-		    cmp(order[i - 1], order[i]) == 0 ?
-		    *(uint32_t *)(void *)((char *)order[i - 1] + id_off) :
-		    (uint32_t)(order[i] - v->inst);
-}
-
+/* The table is not kept, because most views never change. */
 static void
 number_all(struct view *v)
 {
-	struct inst	**order;
+	struct view_ids	*ids = view_ids_new();
+	size_t		 i;
 
-	order = xreallocarray(NULL, v->n + 1, sizeof(*order));
-	number(v, order, cmp_addr, offsetof(struct inst, addr_id));
-	number(v, order, cmp_target, offsetof(struct inst, target_id));
-	number(v, order, cmp_srv, offsetof(struct inst, srv_id));
-	number(v, order, cmp_node, offsetof(struct inst, node_id));
-	free(order);
+	for (i = 0; i < v->n; i++) {
+		view_ids_add(ids, &v->inst[i]);
+		v->nhosts += (v->inst[i].has & INST_HOST) != 0;
+	}
+	v->nids = v->n;
+	view_ids_free(ids);
 }
 
 /* Offsets to pointers, once the bytes stand still. */
@@ -422,9 +360,8 @@ settle(struct inst *i, const uint8_t *base)
 /* Passing first, then warning, then critical; a prepared query's as they
  * came, for it says which are good enough. */
 static void
-add_entries(struct build *b, const struct msg_view *m)
+add_entries(struct build *b, struct view *v, const struct msg_view *m)
 {
-	struct view	*v = b->view;
 	size_t		 i, k = 0;
 	unsigned	 health;
 	bool		 judged = v->kind == VIEW_QUERY;
@@ -466,10 +403,10 @@ view_new(const struct msg_view *m, const struct dns_zone *zone)
 {
 	struct view	*v, head = { .own_ttl_ns = -1 };
 	struct dns_zone	 there;
-	struct build	 b = { .zone = &there, .view = &head };
+	struct build	 b = { .zone = &there };
 	size_t		 i, n = m->entries.n;
 
-	if (n > VIEW_MAX)
+	if ((head.incomplete = n > VIEW_MAX))
 		n = VIEW_MAX;
 	if (m->kind == VIEW_COORDS) {
 		head.map = topology_new(m);
@@ -480,7 +417,7 @@ view_new(const struct msg_view *m, const struct dns_zone *zone)
 	head.remote = !dns_name_equal(there.dc, there.dc[0] + 1u, zone->dc,
 	    zone->dc[0] + 1u);
 	head.near_client = m->near_client;
-	head.kind = (enum view_kind)m->kind;
+	head.kind = b.kind = (enum view_kind)m->kind;
 	head.index = m->index;
 	head.ordered = m->ordered;
 	head.alone = m->alone;
@@ -491,7 +428,7 @@ view_new(const struct msg_view *m, const struct dns_zone *zone)
 	if (str_empty(m->ttl) || dur_parse(m->ttl, &head.own_ttl_ns) == -1)
 		head.own_ttl_ns = -1;
 	wb_init(&b.bytes, 0);
-	add_entries(&b, m);
+	add_entries(&b, &head, m);
 	v = xmalloc(sizeof(*v) + b.bytes.len);
 	*v = head;
 	if (b.bytes.len > 0)
@@ -501,6 +438,32 @@ view_new(const struct msg_view *m, const struct dns_zone *zone)
 	number_all(v);
 	wb_free(&b.bytes);
 	return v;
+}
+
+uint8_t *
+inst_init(struct inst *i, const struct msg_view *m, const struct view_entry *e,
+    const struct dns_zone *zone)
+{
+	struct dns_zone	 there;
+	struct build	 b = {
+		.zone = &there, .kind = (enum view_kind)m->kind,
+		.with_meta = m->with_meta
+	};
+	uint8_t		*bytes;
+
+	zone_of(zone, m, &there);
+	wb_init(&b.bytes, 0);
+	add_entry(&b, i, e);
+	bytes = memcpy(xmalloc(b.bytes.len), b.bytes.p, b.bytes.len);
+	settle(i, bytes);
+	wb_free(&b.bytes);
+	return bytes;
+}
+
+const char *
+inst_service_id(const struct inst *i)
+{
+	return strchr((const char *)i->node_name, '\0') + 1;
 }
 
 char *
@@ -519,7 +482,7 @@ view_keep(struct view *v, const uint8_t *raw, size_t len)
 {
 	v->raw = xmalloc(len + 1);
 	memcpy(v->raw, raw, len);
-	v->raw_len = len;
+	v->raw_len = v->raw_whole = len;
 }
 
 void
@@ -528,6 +491,7 @@ view_free(struct view *v)
 	if (v == NULL)
 		return;
 	topology_free(v->map);
+	view_rows_free(v->rows);
 	free(v->inst);
 	free(v->service);
 	free(v->raw);

@@ -1,6 +1,6 @@
 /*
  * A view: one name of the catalog in the form that answers are copied from.
- * Built when catalogd sends it, never changed, replaced as a whole.  Pure.
+ * Built when catalogd sends it; view_rows.h changes single instances.  Pure.
  */
 #ifndef DNSD_VIEW_H
 #define DNSD_VIEW_H
@@ -38,9 +38,13 @@ struct inst {
 	const uint8_t	*txt;		/* ntxt times: u16 length, data */
 	const uint8_t	*tags;		/* u16 length, folded tag, ... */
 	const uint8_t	*about;		/* the data of its own TXT record */
-	const uint8_t	*node_name;	/* as registered, with a NUL */
+	const uint8_t	*node_name;	/* as registered, with a NUL; then the
+					   service's ID in the same way */
 	uint32_t	 ttl;		/* VIEW_OUTSIDE: of this record */
+	uint32_t	 row_id;	/* of its node and ID; it is unique */
 };
+
+struct view_rows;
 
 struct view {
 	enum view_kind	 kind;
@@ -54,14 +58,19 @@ struct view {
 	bool		 absent;	/* names_follow_absence() */
 	bool		 weighted;	/* weights differ */
 	bool		 alone;		/* agents know it, not a server */
+	bool		 incomplete;	/* it takes no partial messages */
 	uint32_t	 born;		/* VIEW_OUTSIDE: when TTLs began */
-	uint8_t		*raw;		/* the message, if it may be kept */
+	uint8_t		*raw;		/* view_message.h, if it may be kept */
 	size_t		 raw_len;
+	size_t		 raw_whole;	/* bytes of the first message */
 	uint64_t	 expires_ms;	/* it is to be asked for anew; 0: no */
 	size_t		 n;
 	size_t		 npassing, nhealthy; /* the first ones of inst[]; all of
 					a prepared query's, judged by it */
+	size_t		 nids;		/* the IDs of inst[] are below this */
+	size_t		 nhosts;	/* instances with INST_HOST */
 	struct inst	*inst;
+	struct view_rows *rows;		/* NULL until the first change */
 	struct topology	*map;		/* VIEW_COORDS, which has no inst[] */
 	uint8_t		 bytes[];	/* what inst[] points into */
 };
@@ -78,6 +87,13 @@ char *view_name(const struct msg_view *);
 /* Copies the message that it was made of. */
 void view_keep(struct view *, const uint8_t *raw, size_t len);
 
+/*
+ * Builds one instance of a message, without its IDs.  Returns the memory that
+ * it points into, which the caller frees.
+ */
+uint8_t *inst_init(struct inst *, const struct msg_view *,
+    const struct view_entry *, const struct dns_zone *);
+const char *inst_service_id(const struct inst *);
 /* True if the instance has that tag (folded, len > 0). */
 bool inst_has_tag(const struct inst *, const char *tag, size_t len);
 /* Returns the length of its longest tag that is the first labels, or 0. */

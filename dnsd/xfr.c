@@ -23,6 +23,7 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
+#include "dnsd/view_rows.h"
 #include "dnsd/xfr_i.h"
 
 #define OPCODE_NOTIFY 0x2000
@@ -92,13 +93,23 @@ name_add(struct xfr *x, enum view_kind kind, const char *name)
 }
 
 static void
+drop_records(struct xfr *x, struct xname *e)
+{
+	zone_drop(x->zone, &e->part);
+	while (e->nrows > 0)
+		zone_drop(x->zone, &e->rows[--e->nrows]);
+	free(e->rows);
+	e->rows = NULL;
+}
+
+static void
 name_remove(struct xfr *x, struct xname **p)
 {
 	struct xname	*e = *p;
 
 	*p = e->next;
 	x->services_changed |= e->kind == VIEW_SERVICE;
-	zone_drop(x->zone, &e->part);
+	drop_records(x, e);
 	x->nnames--;
 	if (!e->known)
 		x->nunknown--;
@@ -125,7 +136,7 @@ name_known(struct xfr *x, struct xname *e, const struct view *v)
 	if (e->kind == VIEW_SERVICE && (!e->known || e->empty != empty))
 		x->services_changed = true;
 	e->empty = empty;
-	zone_drop(x->zone, &e->part);
+	drop_records(x, e);
 	if (v != NULL)
 		zone_add_view(x->zone, &e->part, x->conf, v, e->text, presence,
 		    x);
@@ -331,23 +342,83 @@ xfr_name(struct xfr *x, enum view_kind kind, const char *name, bool exists)
 	changed(x);
 }
 
+/* Returns the name if it is in the zone, or NULL. */
+static struct xname *
+get_spelled(struct xfr *x, enum view_kind kind, const char *name)
+{
+	char	folded[DNS_NAME_MAX + 1];
+	size_t	i;
+
+	if (x->zone == NULL)
+		return NULL;
+	for (i = 0; name[i] != '\0' && i < DNS_NAME_MAX; i++)
+		folded[i] = (char)dns_fold((uint8_t)name[i]);
+	folded[i] = '\0';
+	return get(x, kind, folded);
+}
+
 void
 xfr_view(struct xfr *x, enum view_kind kind, const char *name,
     const struct view *v)
 {
-	char		 folded[DNS_NAME_MAX + 1];
-	struct xname	*e;
-	size_t		 i;
+	struct xname	*e = get_spelled(x, kind, name);
 
-	if (x->zone == NULL)
-		return;
-	for (i = 0; name[i] != '\0' && i < DNS_NAME_MAX; i++)
-		folded[i] = (char)dns_fold((uint8_t)name[i]);
-	folded[i] = '\0';
-	if ((e = get(x, kind, folded)) == NULL)
+	if (e == NULL)
 		return;
 	name_known(x, e, v);
 	changed(x);
+}
+
+struct changing {
+	struct xfr		*x;
+	struct xname		*name;
+	const struct view	*view;
+};
+
+static void
+on_row(uint32_t row_id, const struct inst *i, void *arg)
+{
+	const struct changing	*c = arg;
+	struct xname		*e = c->name;
+	size_t			 n = (size_t)row_id + row_id / 4 + 1;
+
+	if (row_id >= e->nrows) {
+		e->rows = xreallocarray(e->rows, n, sizeof(*e->rows));
+		while (e->nrows < n)
+			e->rows[e->nrows++] = (struct zone_part){ 0 };
+	}
+	zone_drop(c->x->zone, &e->rows[row_id]);
+	if (i != NULL)
+		zone_add_instance(c->x->zone, &e->rows[row_id], c->x->conf,
+		    c->view, i, e->text, presence, c->x);
+}
+
+/*
+ * From its first change on, each instance has its own part of the zone.  That
+ * does not work with host names, whose CNAME depends on the other instances.
+ */
+int
+xfr_apply_rows(struct xfr *x, const char *name, struct view *v,
+    const struct msg_view *m)
+{
+	struct xname	*e = get_spelled(x, v->kind, name);
+	struct changing	 c = { x, e, v };
+	size_t		 i;
+
+	if (view_rows_apply(v, m, &x->conf->zone,
+	    e != NULL && e->rows != NULL ? on_row : NULL, &c) == -1)
+		return -1;
+	if (e == NULL)
+		return 0;
+	if (v->nhosts > 0 || !e->known || e->empty)
+		name_known(x, e, v);
+	else if (e->rows == NULL) {
+		drop_records(x, e);
+		for (i = 0; i < v->n; i++)
+			on_row(v->inst[i].row_id, &v->inst[i], &c);
+	}
+	changed(x);
+	return 0;
 }
 
 bool

@@ -42,6 +42,9 @@ void xfr_names(struct xfr *);
 void xfr_name(struct xfr *, enum view_kind, const char *name, bool exists);
 void xfr_view(struct xfr *, enum view_kind, const char *name,
     const struct view *);
+/* Calls view_rows_apply(), and makes the same changes to the zone. */
+int xfr_apply_rows(struct xfr *, const char *name, struct view *,
+    const struct msg_view *);
 
 /* The serial for the SOA; false: no secondaries, so any serial will do. */
 bool xfr_serial(const struct xfr *, uint32_t *serial);

@@ -20,6 +20,8 @@ struct xname {
 	bool		 listed;
 	bool		 empty;		/* that view had no instance */
 	struct zone_part part;
+	struct zone_part *rows;		/* by row_id, in place of `part` */
+	size_t		 nrows;
 	uint16_t	 len;
 	char		 text[];	/* folded */
 };

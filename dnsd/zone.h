@@ -73,6 +73,13 @@ void zone_unpin(struct zone *, struct zone_diff *);
 void zone_add_view(struct zone *, struct zone_part *,
     const struct answer_conf *, const struct view *, const char *name,
     presence_fn *, void *arg);
+/*
+ * The same for one instance of a service.  If no instance has a host name, the
+ * records of the service are those of its instances.
+ */
+void zone_add_instance(struct zone *, struct zone_part *,
+    const struct answer_conf *, const struct view *, const struct inst *,
+    const char *name, presence_fn *, void *arg);
 /* The records that do not come from a view. */
 void zone_add_apex(struct zone *, struct zone_part *,
     const struct answer_conf *);

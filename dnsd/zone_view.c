@@ -78,6 +78,19 @@ has(const struct inst *i, const char *tag)
 	return tag == NULL || inst_has_tag(i, tag, strlen(tag));
 }
 
+/* The CNAME must not depend on the order of inst[], which changes alter. */
+static bool
+precedes(const struct inst *a, const struct inst *b)
+{
+	int	c;
+
+	if (a->health != b->health)
+		return a->health < b->health;
+	c = strcmp((const char *)a->node_name, (const char *)b->node_name);
+	return c != 0 ? c < 0 :
+	    strcmp(inst_service_id(a), inst_service_id(b)) < 0;
+}
+
 static void
 add_instances(struct adding *a, const uint8_t *owner, size_t len,
     const char *tag, bool addresses)
@@ -91,7 +104,7 @@ add_instances(struct adding *a, const uint8_t *owner, size_t len,
 		if (!has(i, tag))
 			continue;
 		any = any || (i->has & (INST_V4 | INST_V6));
-		if (host == NULL && (i->has & INST_HOST))
+		if ((i->has & INST_HOST) && (host == NULL || precedes(i, host)))
 			host = i;
 	}
 	if (host != NULL && !any) {
@@ -233,6 +246,22 @@ zone_add_view(struct zone *z, struct zone_part *part,
 		add_service(&a, name);
 	else if (v->kind == VIEW_NODE)
 		add_node(&a);
+}
+
+void
+zone_add_instance(struct zone *z, struct zone_part *part,
+    const struct answer_conf *c, const struct view *v, const struct inst *i,
+    const char *name, presence_fn *presence, void *arg)
+{
+	struct inst	copy = *i;
+	struct view	one = {
+		.kind = VIEW_SERVICE, .ttl = v->ttl, .inst = &copy, .n = 1,
+		.npassing = i->health == VIEW_PASSING,
+		.nhealthy = i->health != VIEW_CRITICAL
+	};
+
+	if (one.nhealthy > 0)
+		zone_add_view(z, part, c, &one, name, presence, arg);
 }
 
 void

@@ -377,8 +377,8 @@ enum view_health { VIEW_PASSING, VIEW_WARNING, VIEW_CRITICAL };
 	F(T, INT, , own_weight, "own_weight", S_OPT, NULL)		\
 	F(T, BOOL, , member, "member", S_OPT, NULL) /* gossip has had its
 					node */				\
-	F(T, STR, , ended, "ended", S_OPT, NULL) /* in a note: it is no
-					instance of this service any more */
+	F(T, STR, , ended, "ended", S_OPT, NULL) /* in a note or a partial
+			view: it is no instance of this service any more */
 SCHEMA_DECLARE(view_entry, VIEW_ENTRY)
 #define MSG_VIEW(F, T)							\
 	F(T, UINT, , kind, "kind", 0, NULL)	/* enum view_kind */	\
@@ -400,6 +400,9 @@ SCHEMA_DECLARE(view_entry, VIEW_ENTRY)
 				it: the last view, and what agents know */ \
 	F(T, BOOL, , recall, "recall", S_OPT, NULL) /* says nothing, and asks \
 				for LAST_VIEW */			\
+	/* the entries replace those of the last view that have their node \
+	 * and ID; one with `ended` removes its instance */		\
+	F(T, BOOL, , partial, "partial", S_OPT, NULL)			\
 	F(T, STR, , error, "error", S_OPT, NULL) /* no server: SERVFAIL, or
 					what dnsd has */		\
 	F(T, LIST, node_coordinate, coords, "coords", S_OPT, NULL)	\
