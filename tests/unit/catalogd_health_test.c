@@ -170,6 +170,7 @@ START_TEST(last_answer_follows_gossip_and_says_how_old_it_is)
 	setup(&s);
 	server_says(&s, "passing");
 	s.q.min_query_index = 7;
+	s.q.history_id = 99;
 	s.k.now = 3000;
 	for (i = 0; i < NELEM(t); i++) {
 		n1 = t[i].s;
