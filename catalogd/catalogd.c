@@ -644,7 +644,9 @@ start_agent(struct catalogd *c)
 		.changed = view_changed, .arg = c, .node = c->conf.node_name,
 		.member = catalogd_member, .may = catalogd_may_alone,
 		.learn = catalogd_learn_rights, .token = catalogd_token_state,
-		.not_found = catalogd_token_not_found, .trim = catalogd_trim
+		.not_found = catalogd_token_not_found, .trim = catalogd_trim,
+		.follow = catalogd_dns_follow, .unfollow = list_unfollow,
+		.refresh = list_refresh, .each_row = list_each
 	};
 	struct alias_ops	 lops = {
 		.call = route_call, .cancel = route_cancel, .now = view_now,

@@ -180,6 +180,8 @@ void catalogd_send_names(struct catalogd *, struct ipc *);
 /* Sends the list of names to every dnsd. */
 void catalogd_names(void *);
 void catalogd_name(enum view_kind, const char *, bool, void *);
+struct list_reader *catalogd_dns_follow(const struct list_query *,
+    const struct list_ops *, void *reader_arg, void *);
 void catalogd_view(const struct msg_view *, uint64_t workers, void *);
 void catalogd_trim(unsigned worker, size_t n, void *);
 void catalogd_on_evicted(struct catalogd *, const struct imsg *);

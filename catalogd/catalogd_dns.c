@@ -82,6 +82,17 @@ catalogd_name(enum view_kind kind, const char *name, bool exists, void *arg)
 			send_name(c->dns[i], kind, name, exists);
 }
 
+struct list_reader *
+catalogd_dns_follow(const struct list_query *query, const struct list_ops *ops,
+    void *reader_arg, void *arg)
+{
+	struct catalogd		*c = arg;
+	struct list_query	 with_token = *query;
+
+	with_token.token = tokens_get(c->tokens, TOKEN_DNS);
+	return list_follow(c->lists, &with_token, ops, reader_arg);
+}
+
 void
 catalogd_view(const struct msg_view *v, uint64_t workers, void *arg)
 {

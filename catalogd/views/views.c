@@ -1,6 +1,6 @@
 /*
  * The table of views, and which workers watch each.  See views.h;
- * views_follow.c asks the catalog for them.
+ * views_list.c and views_follow.c get them from the catalog.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -35,6 +35,7 @@ views_new(const struct views_ops *ops, const char *dc, size_t max,
 	rng_seed(&vs->rng, seed);
 	RB_INIT(&vs->tree);
 	TAILQ_INIT(&vs->waiting);
+	TAILQ_INIT(&vs->due_lists);
 	vs->due = UINT64_MAX;
 	vs->said = said_new();
 	vs->health = health_new(dc);
@@ -80,6 +81,7 @@ view_free(struct views *vs, struct view *v)
 	RB_REMOVE(view_tree, &vs->tree, v);
 	vs->n--;
 	alone_forget(vs, v);
+	instances_free(v->instances);
 	follow_free(v->follow);
 	follow_free(v->services);
 	view_drop(v);
@@ -132,6 +134,8 @@ view_again(struct view *v, uint64_t who)
 	v->watchers |= who;
 	v->sent &= ~who;
 	v->failed &= ~who;
+	if (v->instances != NULL)
+		instances_resend(v->instances);
 	if (v->services != NULL)
 		follow_again(v->services);
 	if (v->follow != NULL)
@@ -180,7 +184,7 @@ views_watch(struct views *vs, unsigned worker, enum view_kind kind,
 	switch (kind) {
 	case VIEW_SERVICE:
 	case VIEW_CONNECT:
-		v->follow = follow_new(vs, FOLLOW_SERVICE, v);
+		v->instances = instances_new(vs, v);
 		break;
 	case VIEW_NODE:
 		v->follow = follow_new(vs, FOLLOW_NODE, v);
@@ -219,7 +223,7 @@ views_retry(struct views *vs)
 	struct follow	*f;
 
 	TAILQ_FOREACH(f, &vs->waiting, entry)
-		if (f->failures > 0)
+		if (f->loop.failures > 0)
 			f->at = 0;
 	vs->ops.changed(vs->ops.arg);
 }
@@ -230,6 +234,8 @@ views_lost(struct views *vs)
 	struct view	*v;
 
 	RB_FOREACH(v, view_tree, &vs->tree) {
+		if (v->instances != NULL)
+			instances_restart(v->instances);
 		if (v->follow != NULL)
 			follow_lost(v->follow);
 		if (v->services != NULL)
@@ -287,8 +293,11 @@ uint64_t
 views_run(struct views *vs, uint64_t now)
 {
 	struct follow	*f, *next;
+	uint64_t	 lists_at = instances_run(vs, now);
 	uint64_t	 at = alone_run(vs, now);
 
+	if (lists_at < at)
+		at = lists_at;
 	if (vs->resized && vs->n > vs->max)
 		trim(vs);
 	vs->resized = false;

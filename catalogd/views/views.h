@@ -1,7 +1,7 @@
 /*
- * Keeps the views that dnsd answers from current: follows each watched name
- * with a blocking query, and tells dnsd when it has changed.  Where dnsd is
- * several processes a name is followed once for all that watch it.
+ * Keeps the views that dnsd answers from current: follows a service with a list
+ * and any other name with a query, and tells dnsd when it has changed.  Where
+ * dnsd is several processes a name is followed once for all that watch it.
  *
  * Pure but for struct views_ops; times are monotonic milliseconds.
  */
@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "catalogd/mirror/list.h"
 #include "catalogd/views/health.h"
 #include "catalogd/views/views_build.h"
 #include "common/privsep/call.h"
@@ -50,6 +51,12 @@ struct views_ops {
 	void	(*not_found)(const char *token, void *arg);
 	/* Asks a worker to evict views until it watches at most n names. */
 	void	(*trim)(unsigned worker, size_t n, void *arg);
+	/* The functions of list.h.  follow() adds the token of DNS. */
+	struct list_reader *(*follow)(const struct list_query *,
+		    const struct list_ops *, void *reader_arg, void *arg);
+	void	(*unfollow)(struct list_reader *);
+	void	(*refresh)(struct list_reader *);
+	void	(*each_row)(const struct list_reader *, list_row_fn *, void *);
 };
 
 /* max is as for views_limit(). */

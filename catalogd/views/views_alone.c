@@ -106,6 +106,13 @@ is_behind(const struct views *vs, const struct view *v)
 	    (takes_notes(vs, v) && overlay_concerns(&o, v->name));
 }
 
+bool
+alone_is_idle(const struct views *vs, const struct view *v)
+{
+	return v->sent == v->watchers && v->failed == 0 && v->base == NULL &&
+	    !vs->frozen && !is_behind(vs, v);
+}
+
 static void
 tell_corrected(struct views *vs, struct view *v)
 {

@@ -5,6 +5,7 @@
 
 #include "catalogd/views/views_build.h"
 #include "common/base/addr.h"
+#include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
 
@@ -208,38 +209,31 @@ view_instance(const struct node_service *s,
 	e->own_weight = weight_of(s, own);
 }
 
+void
+view_row(const struct check_service_node *n, enum view_kind kind,
+    bool with_meta, struct view_entry *e)
+{
+	put_node(e, &n->node);
+	view_instance(&n->service, &n->checks, e);
+	if (with_meta)
+		map_put(&e->service_meta, &n->service.meta);
+	/* Reading a proxy takes permission for its own name as well. */
+	if (kind == VIEW_CONNECT)
+		str_set(&e->service, n->service.service);
+}
+
 static void
 put_instances(struct msg_view *v, const struct check_service_node_vec *a)
 {
-	const struct check_service_node	*n;
-	struct view_entry		*e;
-	size_t				 i;
-
-	for (i = 0; i < a->n; i++) {
-		n = &a->item[i];
-		e = VEC_ADD(&v->entries);
-		put_node(e, &n->node);
-		view_instance(&n->service, &n->checks, e);
-		if (v->with_meta)
-			map_put(&e->service_meta, &n->service.meta);
-	}
+	for (size_t i = 0; i < a->n; i++)
+		view_row(&a->item[i], VIEW_SERVICE, v->with_meta,
+		    VEC_ADD(&v->entries));
 }
 
 void
 view_service(const struct indexed_check_service_nodes *a, struct msg_view *v)
 {
 	put_instances(v, &a->nodes);
-	finish(v);
-}
-
-void
-view_connect(const struct indexed_check_service_nodes *a, struct msg_view *v)
-{
-	put_instances(v, &a->nodes);
-	/* Reading a proxy takes permission for its own name as well. */
-	for (size_t i = 0; i < a->nodes.n; i++)
-		str_set(&v->entries.item[i].service,
-		    a->nodes.item[i].service.service);
 	finish(v);
 }
 
@@ -338,17 +332,37 @@ view_coords(const struct indexed_nodes *nodes,
 	v->exists = true;
 }
 
+/* Plain FNV hashes of similar entries would cancel each other in a sum. */
+static uint64_t
+hash_of(struct schema *schema, const void *obj)
+{
+	struct wbuf	 w;
+	struct rng	 mixer;
+
+	wb_init(&w, 0);
+	schema_encode(schema, obj, &w);
+	rng_seed(&mixer, hash_bytes(w.p, w.len, 0));
+	wb_free(&w);
+	return rng_next(&mixer);
+}
+
+uint64_t
+view_entry_hash(const struct view_entry *e)
+{
+	return hash_of(&view_entry_schema, e);
+}
+
 uint64_t
 view_hash(const struct msg_view *v)
 {
 	struct msg_view	 flat = *v;
-	struct wbuf	 w;
-	uint64_t	 h;
+	uint64_t	 sum = 0;
 
 	flat.index = 0;
-	wb_init(&w, 0);
-	schema_encode(&msg_view_schema, &flat, &w);
-	h = hash_bytes(w.p, w.len, 0);
-	wb_free(&w);
-	return h;
+	if (!v->ordered) {
+		memset(&flat.entries, 0, sizeof(flat.entries));
+		for (size_t i = 0; i < v->entries.n; i++)
+			sum += view_entry_hash(&v->entries.item[i]);
+	}
+	return sum + hash_of(&msg_view_schema, &flat);
 }

@@ -11,6 +11,9 @@ unsigned view_health(const struct health_check_vec *);
 /* An instance, as its service and its checks are. */
 void view_instance(const struct node_service *, const struct health_check_vec *,
     struct view_entry *);
+/* An instance with its node, as a view of that kind has it. */
+void view_row(const struct check_service_node *, enum view_kind, bool with_meta,
+    struct view_entry *);
 /* Sorts the entries by node and service. */
 void view_sort(struct msg_view *);
 /* That order, of two struct view_entry: by node, then by ID. */
@@ -28,8 +31,6 @@ bool view_same_instance(const struct view_entry *, const struct view_entry *);
  */
 void view_service(const struct indexed_check_service_nodes *,
     struct msg_view *);
-void view_connect(const struct indexed_check_service_nodes *,
-    struct msg_view *);
 void view_node(const struct indexed_node_services *, struct msg_view *);
 void view_reverse(const struct indexed_nodes *, const char *ip,
     struct msg_view *);
@@ -40,7 +41,11 @@ void view_coords(const struct indexed_nodes *,
     const struct indexed_coordinates *, struct msg_view *);
 /* With m->ordered the order of the answer is kept. */
 void view_query(const struct query_execute_response *, struct msg_view *);
-/* A hash of the content, which ignores the index and the order of maps. */
+/*
+ * A hash of the content, which ignores the index and the order of maps.  Unless
+ * the view is `ordered`, each entry adds its own hash to it.
+ */
 uint64_t view_hash(const struct msg_view *);
+uint64_t view_entry_hash(const struct view_entry *);
 
 #endif

@@ -1,5 +1,5 @@
 /*
- * Follows views in the catalog, and tells dnsd of the answers.
+ * Follows the views that no list has, and tells dnsd of the answers.
  *
  *	WATCH ---> query, index 0 ---> VIEW ---> query, blocking ---> ...
  *	                |                             |
@@ -8,9 +8,9 @@
  *
  * After a denial, dnsd drops its view instead of serving it as in an outage.
  *
- * A service or a node is one query.  A reverse name is a query for the nodes
- * that have the address, and while there is none, one for the services.  The
- * coordinates change all the time, so they and the list of nodes are polled.
+ * A node is one query.  A reverse name is a query for the nodes that have the
+ * address, and while there is none, one for the services.  The coordinates
+ * change all the time, so they and the list of nodes are polled.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,17 +18,14 @@
 
 #include "catalogd/views/views_i.h"
 #include "common/base/duration.h"
-#include "common/base/rng.h"
 #include "common/model/translate_addr.h"
 #include "common/types/errors.h"
 
 #define BLOCK_NS	(600 * NS_PER_S)
 #define ANSWER_MS	(660 * 1000)	/* blocking time, 1/16, some more */
-#define RETRY_MIN_MS	500
-#define RETRY_MAX_MS	10000
 /*
- * Pause before a view is asked for again, longer for a larger one: 100,000
- * instances are asked for once a second.
+ * Pause between two updates of a view, longer for a larger one: 100,000
+ * instances are updated once a second.
  */
 #define GAP_MS		20
 #define GAP_ENTRIES	100
@@ -38,6 +35,10 @@
 #define COORDS_MS	10000
 #define COORDS_NODE_MS	100
 #define COORDS_ANSWER_MS 30000
+
+static const struct query_pace	pace = {
+	.retry_min_ms = 500, .retry_max_ms = 10000, .stale = true
+};
 
 /* ---- following ---- */
 
@@ -59,6 +60,7 @@ follow_new(struct views *vs, enum follow_kind kind, struct view *view)
 	f->vs = vs;
 	f->kind = kind;
 	f->view = view;
+	query_loop_init(&f->loop, &pace);
 	wait_until(f, 0);
 	return f;
 }
@@ -66,12 +68,17 @@ follow_new(struct views *vs, enum follow_kind kind, struct view *view)
 void
 follow_lost(struct follow *f)
 {
-	f->index = 0;
-	if (f->call == NULL)
-		return;
-	f->vs->ops.cancel(f->call, f->vs->ops.route);
+	query_loop_invalidate(&f->loop);
+	if (f->call != NULL)
+		f->vs->ops.cancel(f->call, f->vs->ops.route);
 	f->call = NULL;
 	wait_until(f, 0);
+}
+
+static bool
+is_blocking(const struct follow *f)
+{
+	return f->kind <= FOLLOW_ADDR;
 }
 
 /*
@@ -81,11 +88,8 @@ follow_lost(struct follow *f)
 void
 follow_again(struct follow *f)
 {
-	if (f->call != NULL && f->index == 0)
-		return;
-	follow_lost(f);
-	f->failures = 0;
-	wait_until(f, 0);
+	if (f->call == NULL || (is_blocking(f) && f->loop.index != 0))
+		follow_lost(f);
 }
 
 static void
@@ -148,10 +152,10 @@ follow_nodes(struct follow *f)
 	char			 filter[128];
 	struct dc_request	 q = {
 		.datacenter = vs->dc, .node_address = f->view->name,
-		.filter = filter, .allow_stale = true,
-		.min_query_index = f->index, .max_query_time = BLOCK_NS
+		.filter = filter, .max_query_time = BLOCK_NS
 	};
 
+	QUERY_LOOP_FILL(&f->loop, &q);
 	(void)snprintf(filter, sizeof(filter),
 	    "Address == \"%.64s\" or Address contains \":\"", f->view->name);
 	f->call = vs->ops.call("Catalog.ListNodes", &dc_request_schema, &q,
@@ -182,21 +186,15 @@ follow_start(struct follow *f, uint64_t now)
 		TAILQ_REMOVE(&vs->waiting, f, entry);
 	f->waiting = false;
 	f->started = now;
+	query_loop_begin(&f->loop);
 	switch (f->kind) {
-	case FOLLOW_SERVICE:
 	case FOLLOW_ADDR:
 		memset(&s, 0, sizeof(s));
 		s.datacenter = follow_dc(f);
-		if (f->kind == FOLLOW_SERVICE)
-			s.service_name = f->view->name;
-		else
-			s.service_address = f->view->name;
-		s.connect = f->view->kind == VIEW_CONNECT;
-		s.allow_stale = true;
-		s.min_query_index = f->index;
+		s.service_address = f->view->name;
 		s.max_query_time = BLOCK_NS;
-		f->call = vs->ops.call(f->kind == FOLLOW_SERVICE ?
-		    "Health.ServiceNodes" : "Catalog.ServiceNodes",
+		QUERY_LOOP_FILL(&f->loop, &s);
+		f->call = vs->ops.call("Catalog.ServiceNodes",
 		    &service_request_schema, &s, ANSWER_MS, on_answer, f,
 		    vs->ops.route);
 		break;
@@ -204,9 +202,8 @@ follow_start(struct follow *f, uint64_t now)
 		memset(&n, 0, sizeof(n));
 		n.datacenter = follow_dc(f);
 		n.node = f->view->name;
-		n.allow_stale = true;
-		n.min_query_index = f->index;
 		n.max_query_time = BLOCK_NS;
+		QUERY_LOOP_FILL(&f->loop, &n);
 		f->call = vs->ops.call("Catalog.NodeServices",
 		    &node_request_schema, &n, ANSWER_MS, on_answer, f,
 		    vs->ops.route);
@@ -259,8 +256,7 @@ view_tell(struct views *vs, struct view *v, const struct msg_view *m)
 	v->hash = hash;
 }
 
-/* A server has said what the view is.  Takes what m holds. */
-static void
+void
 view_send(struct views *vs, struct view *v, uint64_t index,
     struct msg_view *m)
 {
@@ -273,7 +269,7 @@ view_send(struct views *vs, struct view *v, uint64_t index,
 	schema_clear(&msg_view_schema, m);
 }
 
-static void
+void
 view_failed(struct views *vs, struct view *v, const char *error)
 {
 	if (err_is_denial(error))
@@ -282,20 +278,21 @@ view_failed(struct views *vs, struct view *v, const char *error)
 		alone_failed(vs, v, error);
 }
 
-/* ---- answers ---- */
-
-/*
- * Sets the index for the next query.  If it went back the server has another
- * history, and the next query starts from the beginning.  An answer's 0 counts
- * as 1, for a query with 0 does not block.
- */
-static void
-take_index(struct follow *f, uint64_t index)
+void
+view_check_token(struct views *vs, const struct view *v, const char *error)
 {
-	if (index == 0)
-		index = 1;
-	f->index = index < f->index ? 0 : index;
+	if (err_is_acl_not_found(error) &&
+	    (v->dc == NULL || strcmp(v->dc, vs->dc) == 0))
+		vs->ops.not_found(NULL, vs->ops.arg);
 }
+
+uint64_t
+view_gap_ms(size_t n)
+{
+	return GAP_MS + n / GAP_ENTRIES;
+}
+
+/* ---- answers ---- */
 
 static void
 translate_node(const struct views *vs, struct node *n)
@@ -305,45 +302,17 @@ translate_node(const struct views *vs, struct node *n)
 		reach_swap_node(n);
 }
 
-static void
-translate(const struct views *vs, struct check_service_node_vec *v)
+void
+view_translate(const struct views *vs, struct check_service_node *n)
 {
-	size_t	i;
-
-	for (i = 0; vs->translate && i < v->n; i++) {
-		if (str_empty(v->item[i].node.datacenter) ||
-		    strcmp(v->item[i].node.datacenter, vs->dc) == 0)
-			continue;
-		reach_swap_node(&v->item[i].node);
-		reach_swap_service(&v->item[i].service);
-	}
+	if (!vs->translate || str_empty(n->node.datacenter) ||
+	    strcmp(n->node.datacenter, vs->dc) == 0)
+		return;
+	reach_swap_node(&n->node);
+	reach_swap_service(&n->service);
 }
 
 /* These take an answer.  0 and the number of entries, or -1 and why. */
-static int
-take_service(struct follow *f, const uint8_t *p, size_t len, size_t *n,
-    const char **why)
-{
-	struct indexed_check_service_nodes	 a;
-	struct msg_view				 m;
-
-	if (schema_decode_all(&indexed_check_service_nodes_schema, p, len, &a,
-	    why) == -1)
-		return -1;
-	memset(&m, 0, sizeof(m));
-	m.with_meta = f->vs->with_meta;
-	translate(f->vs, &a.nodes);
-	if (f->view->kind == VIEW_CONNECT)
-		view_connect(&a, &m);
-	else
-		view_service(&a, &m);
-	*n = m.entries.n;
-	take_index(f, a.index);
-	schema_clear(&indexed_check_service_nodes_schema, &a);
-	view_send(f->vs, f->view, f->index, &m);
-	return 0;
-}
-
 static int
 take_node(struct follow *f, const uint8_t *p, size_t len, size_t *n,
     const char **why)
@@ -359,9 +328,8 @@ take_node(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 		translate_node(f->vs, a.node_services->node);
 	view_node(&a, &m);
 	*n = a.node_services != NULL ? a.node_services->services.n : 0;
-	take_index(f, a.index);
 	schema_clear(&indexed_node_services_schema, &a);
-	view_send(f->vs, f->view, f->index, &m);
+	view_send(f->vs, f->view, f->loop.newest, &m);
 	return 0;
 }
 
@@ -378,9 +346,8 @@ take_addr(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	memset(&m, 0, sizeof(m));
 	view_reverse_service(&a, &m);
 	*n = m.entries.n;
-	take_index(f, a.index);
 	schema_clear(&indexed_service_nodes_schema, &a);
-	view_send(f->vs, f->view, f->index, &m);
+	view_send(f->vs, f->view, f->loop.newest, &m);
 	return 0;
 }
 
@@ -397,12 +364,11 @@ take_nodes(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	memset(&m, 0, sizeof(m));
 	view_reverse(&a, v->name, &m);
 	*n = a.nodes.n;
-	take_index(f, a.index);
 	schema_clear(&indexed_nodes_schema, &a);
 	if (m.exists) {
 		follow_free(v->services);
 		v->services = NULL;
-		view_send(f->vs, v, f->index, &m);
+		view_send(f->vs, v, f->loop.newest, &m);
 		return 0;
 	}
 	schema_clear(&msg_view_schema, &m);
@@ -481,7 +447,8 @@ take_query(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 	m.ordered = f->order == QUERY_ORDER_GIVEN;
 	m.near_client = f->order == QUERY_ORDER_CLIENT;
 	m.with_meta = f->vs->with_meta;
-	translate(f->vs, &a.nodes);
+	for (size_t i = 0; i < a.nodes.n; i++)
+		view_translate(f->vs, &a.nodes.item[i]);
 	view_query(&a, &m);
 	*n = m.entries.n;
 	schema_clear(&query_execute_response_schema, &a);
@@ -491,7 +458,6 @@ take_query(struct follow *f, const uint8_t *p, size_t len, size_t *n,
 
 static int (*const take[])(struct follow *, const uint8_t *, size_t, size_t *,
     const char **) = {
-	[FOLLOW_SERVICE] = take_service,
 	[FOLLOW_NODE] = take_node,
 	[FOLLOW_NODES] = take_nodes,
 	[FOLLOW_ADDR] = take_addr,
@@ -501,27 +467,44 @@ static int (*const take[])(struct follow *, const uint8_t *, size_t, size_t *,
 	[FOLLOW_ADDRESSES] = take_addresses,
 };
 
+/* Starts the next query when the loop allows it, but not before that time. */
+static void
+follow_next(struct follow *f, uint64_t not_before)
+{
+	struct views	*vs = f->vs;
+	uint64_t	 at = vs->ops.now(vs->ops.arg) +
+			    query_loop_delay_ms(&f->loop, &vs->rng);
+
+	wait_until(f, at > not_before ? at : not_before);
+}
+
 static void
 follow_failed(struct follow *f, const char *error)
 {
-	struct views	*vs = f->vs;
-	uint64_t	 ms = RETRY_MIN_MS;
-	unsigned	 i;
-
-	for (i = 0; i < f->failures && ms < RETRY_MAX_MS; i++)
-		ms *= 2;
-	if (ms > RETRY_MAX_MS)
-		ms = RETRY_MAX_MS;
-	f->failures++;
-	/* Another server may have another index: asks from the beginning. */
-	f->index = 0;
-	wait_until(f, vs->ops.now(vs->ops.arg) + ms / 2 +
-	    rng_below(&vs->rng, (uint32_t)ms / 2 + 1));
+	query_loop_failed(&f->loop);
+	follow_next(f, 0);
 	/* The token that a prepared query lacks can be the query's own. */
-	if (err_is_acl_not_found(error) && f->kind != FOLLOW_QUERY &&
-	    strcmp(follow_dc(f), vs->dc) == 0)
-		vs->ops.not_found(NULL, vs->ops.arg);
-	view_failed(vs, f->view, error);
+	if (f->kind != FOLLOW_QUERY)
+		view_check_token(f->vs, f->view, error);
+	view_failed(f->vs, f->view, error);
+}
+
+/*
+ * Returns false if the response is older than the view.  Without a leader, dnsd
+ * then serves what it has, unless a worker has nothing.
+ */
+static bool
+is_usable(struct follow *f, const struct query_meta *meta)
+{
+	struct view		*v = f->view;
+	enum query_verdict	 verdict = QUERY_LOOP_ACCEPT(&f->loop, meta);
+
+	if (verdict != QUERY_KEEP)
+		return verdict != QUERY_DROP;
+	if (v->sent != v->watchers)
+		return true;
+	view_failed(f->vs, v, ERR_NO_LEADER);
+	return false;
 }
 
 /*
@@ -567,7 +550,8 @@ gap(enum follow_kind was, size_t n)
 		return 0;
 	if (was == FOLLOW_ADDRESSES)
 		return COORDS_MS + n * COORDS_NODE_MS;
-	return (was == FOLLOW_QUERY ? QUERY_MS : GAP_MS) + n / GAP_ENTRIES;
+	return was == FOLLOW_QUERY ? QUERY_MS + n / GAP_ENTRIES :
+	    view_gap_ms(n);
 }
 
 static void
@@ -576,6 +560,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 {
 	struct follow	*f = arg;
 	enum follow_kind kind = f->kind;
+	struct query_meta meta = { 0 };	/* a poll has no index */
 	const char	*why = error;
 	size_t		 n = 0;
 
@@ -592,10 +577,11 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		follow_failed(f, str_or(error, "no response"));
 		return;
 	}
-	if (take[kind](f, body, len, &n, &why) == -1) {
+	if ((is_blocking(f) && schema_decode_all(&query_meta_schema, body, len,
+	    &meta, &why) == -1) ||
+	    (is_usable(f, &meta) && take[kind](f, body, len, &n, &why) == -1))
 		follow_failed(f, why);
-		return;
-	}
-	f->failures = 0;
-	wait_until(f, f->started + gap(kind, n));
+	else
+		follow_next(f, f->started + gap(kind, n));
+	schema_clear(&query_meta_schema, &meta);
 }

@@ -1,6 +1,6 @@
 /*
- * What views.c, which knows the names that dnsd watches, and views_follow.c,
- * which follows them in the catalog, share.
+ * What views.c, which knows the names that dnsd watches, shares with the files
+ * that follow them in the catalog.
  */
 #ifndef CATALOGD_VIEWS_I_H
 #define CATALOGD_VIEWS_I_H
@@ -11,13 +11,15 @@
 #include "catalogd/views/health.h"
 #include "catalogd/views/said.h"
 #include "catalogd/views/views.h"
+#include "catalogd/views/views_list.h"
 #include "common/base/rng.h"
+#include "common/model/query_loop.h"
 #include "common/privsep/proc.h"
 #include "common/types/conf.h"
 #include "common/types/kv_session.h"
 
 enum follow_kind {
-	FOLLOW_SERVICE, FOLLOW_NODE, FOLLOW_NODES, FOLLOW_ADDR,
+	FOLLOW_NODE, FOLLOW_NODES, FOLLOW_ADDR,		/* blocking queries */
 	FOLLOW_EXPLAIN, FOLLOW_QUERY, FOLLOW_COORDS, FOLLOW_ADDRESSES
 };
 
@@ -31,8 +33,7 @@ struct follow {
 	void			*call;
 	bool			 waiting;
 	uint64_t		 at, started;
-	uint64_t		 index;
-	unsigned		 failures;
+	struct query_loop	 loop;
 	enum query_order	 order;		/* FOLLOW_QUERY */
 	struct indexed_coordinates *coords;	/* FOLLOW_ADDRESSES */
 };
@@ -43,13 +44,14 @@ struct view {
 	enum view_kind		 kind;
 	char			*name;
 	char			*dc;		/* NULL: our own */
+	struct instances	*instances;	/* of a service; otherwise: */
 	struct follow		*follow;	/* reverse: FOLLOW_NODES */
 	struct follow		*services;	/* reverse: FOLLOW_ADDR, while
 						   no node has the address */
 	uint64_t		 watchers;	/* bits of workers */
 	uint64_t		 sent, failed;	/* who has it; who was told of
 						   an error */
-	uint64_t		 hash;
+	uint64_t		 hash;		/* of the view that they have */
 	/* views_alone.c: */
 	struct msg_view		*base;		/* as a server said it last;
 						   NULL: not corrected */
@@ -72,6 +74,7 @@ struct views {
 	size_t			 watched[DNS_WORKERS_MAX];	/* by each */
 	bool			 resized;	/* since the last trim */
 	struct follows		 waiting;
+	TAILQ_HEAD(, instances)	 due_lists;	/* with news to send */
 	bool			 translate;	/* views_translate() */
 	bool			 with_meta;	/* views_with_meta() */
 	size_t			 nbase;		/* views with one */
@@ -91,7 +94,7 @@ RB_PROTOTYPE(view_tree, view, entry, view_cmp)
 struct follow *follow_new(struct views *, enum follow_kind, struct view *);
 void follow_free(struct follow *);
 void follow_start(struct follow *, uint64_t now);
-/* No news will come: asks from the beginning, now or after the pause. */
+/* No news will come: asks from the beginning. */
 void follow_lost(struct follow *);
 /* Asks again without an index, so that the answer comes at once. */
 void follow_again(struct follow *);
@@ -102,8 +105,21 @@ void follow_again(struct follow *);
 void view_error(struct views *, struct view *, const char *error, bool said);
 /* Sends a view to the workers that do not have it yet. */
 void view_tell(struct views *, struct view *, const struct msg_view *);
+/* A server has said what the view is.  Takes what the message holds. */
+void view_send(struct views *, struct view *, uint64_t index,
+    struct msg_view *);
+/* The view cannot be confirmed, or the servers deny it. */
+void view_failed(struct views *, struct view *, const char *error);
+/* Reports an error that says that the token of DNS does not exist. */
+void view_check_token(struct views *, const struct view *, const char *error);
+/* Gives an instance of another datacenter its WAN addresses, if configured. */
+void view_translate(const struct views *, struct check_service_node *);
+/* Returns the least time between two updates of a view with n entries. */
+uint64_t view_gap_ms(size_t n);
 
 /* views_alone.c */
+/* Returns true if every worker has the view, and gossip does not affect it. */
+bool alone_is_idle(const struct views *, const struct view *);
 /* There is no answer: tells what agents know, or the error. */
 void alone_failed(struct views *, struct view *, const char *error);
 /* A server has denied the query: there is nothing left to correct. */

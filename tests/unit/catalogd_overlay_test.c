@@ -107,8 +107,7 @@ follow_web(struct bench *b, struct indexed_check_service_nodes *a)
 	a->index = 7;
 	views_watch(b->vs, 0, VIEW_SERVICE, "web", NULL);
 	bench_run(b);
-	bench_answer(b, "Health.ServiceNodes", &indexed_check_service_nodes_schema,
-	    a);
+	bench_list(b, a);
 	ck_assert_int_eq(b->sent, 1);
 }
 
@@ -120,7 +119,7 @@ lose_servers(struct bench *b)
 
 	schema_copy(&msg_view_schema, &last, &b->last);
 	bench_run(b);
-	bench_answer_error(b, "No known Consul servers");
+	bench_list_error(b, "No known Consul servers");
 	ck_assert_str_eq(b->last.error, "No known Consul servers");
 	views_last(b->vs, 0, &last);
 	schema_clear(&msg_view_schema, &last);
@@ -181,7 +180,7 @@ START_TEST(without_servers_a_view_follows_gossip)
 	ck_assert_int_eq(b.sent, 4);
 	ck_assert_uint_eq(health_of_n1(&b), 2);
 	/* Another failure is no news. */
-	bench_answer_error(&b, "No known Consul servers");
+	bench_list_error(&b, "No known Consul servers");
 	ck_assert_int_eq(b.sent, 4);
 	b.n1 = MEMBER_ALIVE;
 	views_members(b.vs);
@@ -201,11 +200,12 @@ START_TEST(without_servers_nobody_waits_for_their_answers)
 	bench_setup(&b);
 	follow_web(&b, &a);
 	bench_run(&b);
-	ck_assert_uint_eq(bench_asked_index(&b), 7);
 	views_lost(b.vs);
-	ck_assert_int_eq(b.cancelled, 1);
+	ck_assert_int_eq(b.refreshed, 1);
+	/* A new worker does not get the copy, which may be revoked. */
+	views_watch(b.vs, 1, VIEW_SERVICE, "web", NULL);
 	bench_run(&b);
-	ck_assert_uint_eq(bench_asked_index(&b), 0);
+	ck_assert_int_eq(b.sent, 1);
 	schema_clear(&indexed_check_service_nodes_schema, &a);
 	bench_teardown(&b);
 }
@@ -222,8 +222,7 @@ START_TEST(server_that_is_back_does_not_bring_back_the_dead)
 	lose_servers(&b);
 	ck_assert_uint_eq(health_of_n1(&b), 2);
 	bench_run(&b);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert(!b.last.alone);
 	ck_assert_uint_eq(health_of_n1(&b), 2);
 	/* But it has the last word. */
@@ -250,10 +249,9 @@ START_TEST(servers_without_a_leader_have_not_the_last_word)
 	bench_run(&b);
 	/* The query that waits for their news is asked anew. */
 	views_frozen(b.vs, true);
-	ck_assert_int_eq(b.cancelled, 1);
+	ck_assert_int_eq(b.refreshed, 1);
 	bench_run(&b);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert(b.last.alone);
 	ck_assert_uint_gt(b.last.index, 0);
 	ck_assert_uint_eq(health_of_n1(&b), 2);
@@ -264,8 +262,7 @@ START_TEST(servers_without_a_leader_have_not_the_last_word)
 	b.n1 = MEMBER_FAILED;
 	views_frozen(b.vs, false);
 	bench_run(&b);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert(!b.last.alone);
 	ck_assert_uint_eq(health_of_n1(&b), 2);
 	bench_run(&b);
@@ -286,7 +283,7 @@ START_TEST(leader_that_comes_between_two_queries_is_noticed)
 	follow_web(&b, &a);
 	views_frozen(b.vs, false);
 	bench_run(&b);
-	ck_assert_uint_eq(bench_asked_index(&b), 0);
+	ck_assert_int_eq(b.refreshed, 1);
 	schema_clear(&indexed_check_service_nodes_schema, &a);
 	bench_teardown(&b);
 }
@@ -311,7 +308,7 @@ START_TEST(other_datacenters_are_not_corrected)
 	views_last(b.vs, 0, &m);
 	ck_assert_int_eq(b.sent, 0);
 	bench_run(&b);
-	bench_answer_error(&b, "No path to datacenter");
+	bench_list_error(&b, "No path to datacenter");
 	views_last(b.vs, 0, &m);
 	ck_assert_int_eq(b.sent, 2);
 	ck_assert(b.last.alone);
@@ -434,7 +431,7 @@ START_TEST(service_that_no_server_knows_is_answered_if_dns_may)
 	for (i = 0; i < NELEM(t); i++) {
 		views_watch(b.vs, 0, VIEW_SERVICE, t[i].name, NULL);
 		bench_run(&b);
-		bench_answer_error(&b, "No known Consul servers");
+		bench_list_error(&b, "No known Consul servers");
 		ck_assert_str_eq(b.last.name, t[i].name);
 		ck_assert_int_eq(b.last.alone, t[i].alone);
 		if (t[i].alone) {
@@ -508,8 +505,7 @@ servers_say(struct bench *b, const char *n1, const char *n2)
 	bench_instance(&a, "n1", n1);
 	bench_instance(&a, "n2", n2);
 	views_run(b->vs, b->now += 1000);
-	bench_answer(b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(b, &a);
 	schema_clear(&indexed_check_service_nodes_schema, &a);
 }
 

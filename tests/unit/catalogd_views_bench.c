@@ -1,6 +1,8 @@
 /* See catalogd_views_bench.h. */
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "tests/unit/catalogd_views_bench.h"
 
@@ -49,6 +51,140 @@ on_cancel(void *handle, void *arg)
 	bench_call_done(b, handle);
 }
 
+/* ---- lists ---- */
+
+struct list_reader {
+	struct bench			*b;
+	const struct list_ops		*ops;
+	void				*arg;
+	struct indexed_check_service_nodes copy;
+};
+
+static struct list_reader *
+on_follow(const struct list_query *q, const struct list_ops *ops,
+    void *reader_arg, void *arg)
+{
+	struct bench		*b = arg;
+	struct list_reader	*r = xcalloc(1, sizeof(*r));
+
+	ck_assert(q->kind == LIST_SERVICE && b->nlists < NELEM(b->list));
+	*r = (struct list_reader){ .b = b, .ops = ops, .arg = reader_arg };
+	return b->list[b->nlists++] = r;
+}
+
+static void
+on_unfollow(struct list_reader *r)
+{
+	struct bench	*b = r->b;
+	size_t		 i, n = 0;
+
+	for (i = 0; i < b->nlists; i++)
+		if (b->list[i] != r)
+			b->list[n++] = b->list[i];
+	b->nlists = n;
+	schema_clear(&indexed_check_service_nodes_schema, &r->copy);
+	free(r);
+}
+
+static void
+on_refresh(struct list_reader *r)
+{
+	r->b->refreshed++;
+}
+
+/* As in the catalog, a key ignores the case of the node's name. */
+static void
+give_row(const struct check_service_node *n, bool removed, list_row_fn *fn,
+    void *arg)
+{
+	struct wbuf	 key, data;
+
+	wb_init(&key, 0);
+	wb_init(&data, 0);
+	for (const char *p = n->node.node; *p != '\0'; p++)
+		wb_u8(&key, (uint8_t)tolower((unsigned char)*p));
+	wb_printf(&key, "/%s", n->service.id);
+	if (!removed)
+		schema_encode(&check_service_node_schema, n, &data);
+	fn(&(struct list_row){ key.p, key.len, data.p, data.len }, arg);
+	wb_free(&key);
+	wb_free(&data);
+}
+
+static void
+on_each_row(const struct list_reader *r, list_row_fn *fn, void *arg)
+{
+	for (size_t i = 0; i < r->copy.nodes.n; i++)
+		give_row(&r->copy.nodes.item[i], false, fn, arg);
+}
+
+static const struct check_service_node *
+find_row(const struct check_service_node_vec *v,
+    const struct check_service_node *n)
+{
+	for (size_t i = 0; i < v->n; i++)
+		if (strcasecmp(v->item[i].node.node, n->node.node) == 0 &&
+		    strcmp(v->item[i].service.id, n->service.id) == 0)
+			return &v->item[i];
+	return NULL;
+}
+
+void
+bench_list(struct bench *b, const struct indexed_check_service_nodes *a)
+{
+	const struct check_service_node	*n, *old;
+	struct query_meta		 meta = { .index = a->index };
+	struct list_reader		*r = b->list[0];
+	size_t				 i;
+
+	ck_assert_uint_ge(b->nlists, 1);
+	for (i = 0; i < a->nodes.n; i++) {
+		n = &a->nodes.item[i];
+		if ((old = find_row(&r->copy.nodes, n)) == NULL ||
+		    !schema_equal(&check_service_node_schema, old, n))
+			give_row(n, false, r->ops->row, r->arg);
+	}
+	for (i = 0; i < r->copy.nodes.n; i++)
+		if (find_row(&a->nodes, &r->copy.nodes.item[i]) == NULL)
+			give_row(&r->copy.nodes.item[i], true, r->ops->row,
+			    r->arg);
+	schema_clear(&indexed_check_service_nodes_schema, &r->copy);
+	schema_copy(&indexed_check_service_nodes_schema, &r->copy, a);
+	r->ops->current(&meta, r->arg);
+}
+
+void
+bench_list_error(struct bench *b, const char *error)
+{
+	ck_assert_uint_ge(b->nlists, 1);
+	b->list[0]->ops->failed(CALL_ERROR, error, b->list[0]->arg);
+}
+
+/* ---- dnsd's end ---- */
+
+static void
+apply_partial(struct msg_view *v, const struct msg_view *changes)
+{
+	const struct view_entry	*e, *old;
+	struct view_entry	*all;
+	size_t			 at;
+
+	for (size_t i = 0; i < changes->entries.n; i++) {
+		e = &changes->entries.item[i];
+		all = v->entries.item;
+		if ((old = view_find(v, e)) != NULL) {
+			at = (size_t)(old - all);
+			schema_clear(&view_entry_schema, &all[at]);
+			all[at] = all[--v->entries.n];
+		}
+		if (str_empty(e->ended))
+			schema_copy(&view_entry_schema, VEC_ADD(&v->entries),
+			    e);
+		view_sort(v);
+	}
+	v->index = changes->index;
+}
+
 static void
 on_send(const struct msg_view *v, uint64_t workers, void *arg)
 {
@@ -56,6 +192,11 @@ on_send(const struct msg_view *v, uint64_t workers, void *arg)
 
 	b->sent++;
 	b->to = workers;
+	b->rows = v->partial ? v->entries.n : 0;
+	if (v->partial) {
+		apply_partial(&b->last, v);
+		return;
+	}
 	schema_clear(&msg_view_schema, &b->last);
 	schema_copy(&msg_view_schema, &b->last, v);
 }
@@ -123,7 +264,8 @@ bench_setup(struct bench *b)
 	struct views_ops	 ops = { on_call, on_cancel, b, on_send,
 				    on_now, on_changed, b, "here",
 				    bench_member, on_may, on_learn, on_token,
-				    on_learn, on_trim };
+				    on_learn, on_trim, on_follow, on_unfollow,
+				    on_refresh, on_each_row };
 
 	memset(b, 0, sizeof(*b));
 	b->now = 1000;
@@ -136,6 +278,7 @@ bench_teardown(struct bench *b)
 {
 	views_free(b->vs);
 	ck_assert_uint_eq(b->nopen, 0);
+	ck_assert_uint_eq(b->nlists, 0);
 	schema_clear(&msg_view_schema, &b->last);
 }
 
@@ -202,22 +345,4 @@ bench_instance(struct indexed_check_service_nodes *a, const char *node,
 	c->check_id = xstrdup("c");
 	c->status = xstrdup(status);
 	return n;
-}
-
-uint64_t
-bench_asked_index(struct bench *b)
-{
-	struct service_request	 r;
-	const char		*why;
-	uint64_t		 index;
-
-	ck_assert_uint_ge(b->nopen, 1);
-	ck_assert_int_eq(schema_decode_all(&service_request_schema,
-	    b->open[0]->body.p, b->open[0]->body.len, &r, &why), 0);
-	ck_assert(r.allow_stale);
-	ck_assert(!r.tag_filter);
-	ck_assert_str_eq(r.datacenter, "dc1");
-	index = r.min_query_index;
-	schema_clear(&service_request_schema, &r);
-	return index;
 }

@@ -16,7 +16,11 @@ struct bench {
 	struct views	*vs;
 	struct call	*open[2048];	/* calls under way, oldest first */
 	size_t		 nopen;
-	struct msg_view	 last;
+	struct list_reader *list[2048];	/* lists that are followed */
+	size_t		 nlists;
+	struct msg_view	 last;		/* with partial ones applied to it */
+	size_t		 rows;		/* of the last message, if partial */
+	int		 refreshed;	/* calls of list_refresh() */
 	int		 sent;
 	uint64_t	 to;		/* whom, the last time */
 	int		 cancelled;
@@ -36,7 +40,9 @@ void bench_call_done(struct bench *, struct call *);
 void bench_answer(struct bench *, const char *method, struct schema *,
     const void *);
 void bench_answer_error(struct bench *, const char *error);
-uint64_t bench_asked_index(struct bench *);
+/* These concern the oldest list.  It reports the rows that differ. */
+void bench_list(struct bench *, const struct indexed_check_service_nodes *);
+void bench_list_error(struct bench *, const char *error);
 /* Adds "web1" on that node to an answer. */
 struct check_service_node *bench_instance(struct indexed_check_service_nodes *,
     const char *node, const char *status);

@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/rng.h"
 #include "common/types/conf.h"
+#include "common/types/errors.h"
 #include "tests/unit/catalogd_views_bench.h"
 
 START_TEST(health_is_the_worst_and_weight_by_it)
@@ -101,62 +103,167 @@ START_TEST(service_is_followed_and_told_only_when_it_changed)
 	a.index = 7;
 	views_watch(b.vs, 0, VIEW_SERVICE, "web", NULL);
 	bench_run(&b);
-	ck_assert_uint_eq(bench_asked_index(&b), 0);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert_int_eq(b.sent, 1);
 	ck_assert_str_eq(b.last.name, "web");
 	ck_assert_uint_eq(b.last.kind, VIEW_SERVICE);
 	ck_assert_uint_eq(b.last.index, 7);
 	ck_assert_uint_eq(b.last.entries.n, 1);
 	bench_run(&b);
-	ck_assert_uint_eq(bench_asked_index(&b), 7);
 	a.index = 8;
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert_int_eq(b.sent, 1);
 	bench_run(&b);
-	ck_assert_uint_eq(bench_asked_index(&b), 8);
 	str_set(&a.nodes.item[0].checks.item[1].status, "critical");
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert_int_eq(b.sent, 2);
+	ck_assert_uint_eq(b.rows, 1);
 	ck_assert_uint_eq(b.last.entries.item[0].health, 2);
+	/* DNS does not show the output of a check. */
+	bench_run(&b);
+	str_set(&a.nodes.item[0].checks.item[1].output, "timeout");
+	bench_list(&b, &a);
+	ck_assert_int_eq(b.sent, 2);
 	schema_clear(&indexed_check_service_nodes_schema, &a);
 	/* The last instance went. */
 	memset(&a, 0, sizeof(a));
 	a.index = 9;
 	bench_run(&b);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert_int_eq(b.sent, 3);
 	ck_assert(!b.last.exists);
 	bench_teardown(&b);
 }
 END_TEST
 
-START_TEST(index_that_went_back_starts_over_and_zero_is_one)
+/* Answers for node n1, which must have been asked for in that way. */
+static void
+answer_node(struct bench *b, uint64_t asked_index, bool stale, uint64_t index,
+    bool known_leader)
 {
-	struct bench				 b;
-	struct indexed_check_service_nodes	 a;
+	struct indexed_node_services	 a = {
+		.index = index, .known_leader = known_leader
+	};
+	struct node_request		 r;
+
+	bench_run(b);
+	ck_assert_uint_eq(b->nopen, 1);
+	ck_assert_int_eq(schema_decode_all(&node_request_schema,
+	    b->open[0]->body.p, b->open[0]->body.len, &r, NULL), 0);
+	ck_assert_uint_eq(r.min_query_index, asked_index);
+	ck_assert_int_eq(r.allow_stale, stale);
+	a.node_services = xcalloc(1, sizeof(*a.node_services));
+	a.node_services->node = xcalloc(1, sizeof(struct node));
+	a.node_services->node->node = xstrdup("n1");
+	xasprintf(&a.node_services->node->address, "10.0.0.%u",
+	    (unsigned)index);
+	bench_answer(b, "Catalog.NodeServices", &indexed_node_services_schema,
+	    &a);
+	schema_clear(&indexed_node_services_schema, &a);
+	schema_clear(&node_request_schema, &r);
+}
+
+START_TEST(only_the_leader_takes_a_view_back_to_a_lower_index)
+{
+	struct bench	 b;
 
 	bench_setup(&b);
-	memset(&a, 0, sizeof(a));
+	views_watch(b.vs, 0, VIEW_NODE, "n1", NULL);
+	answer_node(&b, 0, true, 0, true);
+	answer_node(&b, 1, true, 50, true);
+	answer_node(&b, 50, true, 3, true);
+	ck_assert_str_eq(b.last.entries.item[0].address, "10.0.0.50");
+	answer_node(&b, 0, false, 4, true);
+	ck_assert_str_eq(b.last.entries.item[0].address, "10.0.0.4");
+	/* Without a leader, dnsd keeps what it has. */
+	answer_node(&b, 4, true, 2, false);
+	ck_assert_str_eq(b.last.error, ERR_NO_LEADER);
+	/* That is no use to a worker that has nothing. */
+	views_watch(b.vs, 1, VIEW_NODE, "n1", NULL);
+	answer_node(&b, 0, true, 2, false);
+	ck_assert_str_eq(b.last.entries.item[0].address, "10.0.0.2");
+	bench_teardown(&b);
+}
+END_TEST
+
+START_TEST(failed_query_is_retried_at_once_when_a_server_is_back)
+{
+	struct bench	 b;
+	uint64_t	 at;
+
+	bench_setup(&b);
+	views_watch(b.vs, 0, VIEW_NODE, "n1", NULL);
+	for (int i = 0; i < 2; i++) {
+		bench_run(&b);
+		bench_answer_error(&b, "No known Consul servers");
+	}
+	at = views_run(b.vs, b.now);
+	ck_assert_uint_gt(at, b.now);
+	ck_assert_uint_le(at, b.now + 1000);
+	views_retry(b.vs);
+	views_run(b.vs, b.now);
+	ck_assert_uint_eq(b.nopen, 1);
+	bench_teardown(&b);
+}
+END_TEST
+
+/* Changes, adds or removes one of eight instances. */
+static void
+change_instance(struct rng *rng, struct indexed_check_service_nodes *a)
+{
+	static const char *const state[] = { "passing", "warning", "critical" };
+	struct check_service_node *all = a->nodes.item;
+	char			 node[] = "n1";
+
+	node[0] = rng_below(rng, 8) == 0 ? 'N' : 'n';
+	node[1] = (char)('1' + rng_below(rng, 8));
+	for (size_t i = 0; i < a->nodes.n; i++)
+		if (all[i].node.node[1] == node[1]) {
+			schema_clear(&check_service_node_schema, &all[i]);
+			all[i] = all[--a->nodes.n];
+			break;
+		}
+	if (rng_below(rng, 2) == 0)
+		bench_instance(a, node, state[rng_below(rng, 3)]);
+	a->index++;
+}
+
+START_TEST(changed_rows_add_up_to_the_whole_view)
+{
+	struct indexed_check_service_nodes	 a = { 0 };
+	struct msg_view				 whole;
+	struct bench				 b;
+	struct rng				 rng;
+	unsigned				 partial = 0;
+
+	bench_setup(&b);
+	rng_seed(&rng, 1);
 	views_watch(b.vs, 0, VIEW_SERVICE, "web", NULL);
-	bench_run(&b);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
-	bench_run(&b);
-	ck_assert_uint_eq(bench_asked_index(&b), 1);
-	a.index = 50;
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
-	bench_run(&b);
-	a.index = 3;
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
-	bench_run(&b);
-	ck_assert_uint_eq(bench_asked_index(&b), 0);
+	for (unsigned round = 0; round < 500; round++) {
+		b.rows = 0;
+		/* The changes after the first wait, and are sent together. */
+		for (unsigned n = 1 + rng_below(&rng, 4); n > 0; n--) {
+			change_instance(&rng, &a);
+			bench_list(&b, &a);
+		}
+		bench_run(&b);
+		partial += b.rows > 0;
+		whole = (struct msg_view){ .kind = VIEW_SERVICE };
+		whole.name = xstrdup("web");
+		view_service(&a, &whole);
+		ck_assert_uint_eq(view_hash(&b.last), view_hash(&whole));
+		schema_clear(&msg_view_schema, &whole);
+		b.now += 100;
+		if (round % 20 > 0)
+			continue;
+		/* The first worker is known to have the view already. */
+		views_watch(b.vs, 1, VIEW_SERVICE, "web", NULL);
+		bench_run(&b);
+		ck_assert_uint_eq(b.to, 2);
+		views_forget(b.vs, 1);
+	}
+	ck_assert_uint_gt(partial, 250);
+	schema_clear(&indexed_check_service_nodes_schema, &a);
 	bench_teardown(&b);
 }
 END_TEST
@@ -165,34 +272,28 @@ START_TEST(outage_is_told_once_and_ends_with_a_view)
 {
 	struct bench				 b;
 	struct indexed_check_service_nodes	 a;
-	uint64_t				 at;
 
 	bench_setup(&b);
 	memset(&a, 0, sizeof(a));
 	a.index = 7;
 	views_watch(b.vs, 0, VIEW_SERVICE, "web", NULL);
 	bench_run(&b);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert_int_eq(b.sent, 1);
 	bench_run(&b);
-	bench_answer_error(&b, "No known Consul servers");
+	bench_list_error(&b, "No known Consul servers");
 	ck_assert_int_eq(b.sent, 2);
 	ck_assert_str_eq(b.last.error, "No known Consul servers");
 	ck_assert_uint_eq(views_stale(b.vs), 1);
 	bench_run(&b);
-	bench_answer_error(&b, "No known Consul servers");
+	bench_list_error(&b, "No known Consul servers");
 	ck_assert_int_eq(b.sent, 2);
-	at = views_run(b.vs, b.now);
-	ck_assert_uint_gt(at, b.now);
-	ck_assert_uint_le(at, b.now + 1000);
-	/* A server is back: now. */
-	views_retry(b.vs);
-	views_run(b.vs, b.now);
-	ck_assert_uint_eq(bench_asked_index(&b), 0);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
-	ck_assert_int_eq(b.sent, 3);
+	/* A worker that comes meanwhile is told too. */
+	views_watch(b.vs, 1, VIEW_SERVICE, "web", NULL);
+	bench_run(&b);
+	ck_assert(b.sent == 3 && b.to == 2 && !str_empty(b.last.error));
+	bench_list(&b, &a);
+	ck_assert(b.sent == 4 && b.to == 3);
 	ck_assert_str_eq(str_or(b.last.error, ""), "");
 	ck_assert_uint_eq(views_stale(b.vs), 0);
 	bench_teardown(&b);
@@ -327,9 +428,9 @@ START_TEST(names_compare_without_case_and_unwatch_stops)
 	bench_setup(&b);
 	views_watch(b.vs, 0, VIEW_SERVICE, "Web", NULL);
 	bench_run(&b);
-	ck_assert_uint_eq(b.nopen, 1);
+	ck_assert_uint_eq(b.nlists, 1);
 	views_unwatch(b.vs, 0, VIEW_SERVICE, "wEB", NULL);
-	ck_assert_int_eq(b.cancelled, 1);
+	ck_assert_uint_eq(b.nlists, 0);
 	ck_assert_uint_eq(views_count(b.vs), 0);
 	views_unwatch(b.vs, 0, VIEW_SERVICE, "web", NULL);
 	bench_teardown(&b);
@@ -505,13 +606,13 @@ START_TEST(workers_that_exceed_the_limit_together_evict)
 	bench_run(&b);
 	ck_assert(b.trim[0] == 0 && b.trim[1] == 0);
 	ck_assert_uint_eq(views_count(b.vs), limit);
-	ck_assert_uint_eq(b.nopen, limit);
+	ck_assert_uint_eq(b.nlists, limit);
 	ck_assert_int_eq(b.sent, 0);
 	bench_teardown(&b);
 }
 END_TEST
 
-START_TEST(busy_view_is_asked_for_at_intervals)
+START_TEST(busy_view_is_sent_at_intervals)
 {
 	struct bench				 b;
 	struct indexed_check_service_nodes	 a;
@@ -527,9 +628,15 @@ START_TEST(busy_view_is_asked_for_at_intervals)
 	a.index = 7;
 	views_watch(b.vs, 0, VIEW_SERVICE, "web", NULL);
 	views_run(b.vs, b.now);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
+	for (i = 0; i < 2; i++) {
+		a.nodes.item[i].service.port++;
+		bench_list(&b, &a);
+	}
 	ck_assert_uint_eq(views_run(b.vs, b.now), b.now + 30);
+	ck_assert_int_eq(b.sent, 1);
+	views_run(b.vs, b.now + 30);
+	ck_assert(b.sent == 2 && b.rows == 2);
 	schema_clear(&indexed_check_service_nodes_schema, &a);
 	bench_teardown(&b);
 }
@@ -547,19 +654,15 @@ START_TEST(workers_share_a_query_and_each_is_told_once)
 	views_watch(b.vs, 0, VIEW_SERVICE, "web", NULL);
 	bench_run(&b);
 	views_watch(b.vs, 63, VIEW_SERVICE, "web", NULL);
-	ck_assert_uint_eq(b.nopen, 1);		/* it is not blocking yet */
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	ck_assert_uint_eq(b.nlists, 1);
+	bench_list(&b, &a);
 	ck_assert_uint_eq(b.to, 1 | UINT64_C(1) << 63);
 
-	/* a third comes while the query blocks */
+	/* a third comes later */
 	bench_run(&b);
 	views_watch(b.vs, 1, VIEW_SERVICE, "WEB", "");
-	ck_assert_int_eq(b.cancelled, 1);
 	bench_run(&b);
 	ck_assert_uint_eq(views_count(b.vs), 1);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
 	ck_assert_uint_eq(b.to, 2);
 	ck_assert_int_eq(b.sent, 2);
 
@@ -567,11 +670,10 @@ START_TEST(workers_share_a_query_and_each_is_told_once)
 	bench_run(&b);
 	a.index = 8;
 	bench_instance(&a, "n2", "passing");
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert_uint_eq(b.to, 3 | UINT64_C(1) << 63);
 	bench_run(&b);
-	bench_answer_error(&b, "gone");
+	bench_list_error(&b, "gone");
 	ck_assert_uint_eq(b.to, 3 | UINT64_C(1) << 63);
 	ck_assert_str_eq(b.last.error, "gone");
 
@@ -579,8 +681,7 @@ START_TEST(workers_share_a_query_and_each_is_told_once)
 	views_forget(b.vs, 63);
 	views_watch(b.vs, 63, VIEW_SERVICE, "web", NULL);
 	bench_run(&b);
-	bench_answer(&b, "Health.ServiceNodes",
-	    &indexed_check_service_nodes_schema, &a);
+	bench_list(&b, &a);
 	ck_assert_uint_eq(b.to, 3 | UINT64_C(1) << 63);
 	bench_run(&b);
 	views_forget(b.vs, 63);
@@ -588,7 +689,7 @@ START_TEST(workers_share_a_query_and_each_is_told_once)
 	ck_assert_uint_eq(views_count(b.vs), 1);
 	views_unwatch(b.vs, 1, VIEW_SERVICE, "web", NULL);
 	ck_assert_uint_eq(views_count(b.vs), 0);
-	ck_assert_uint_eq(b.nopen, 0);
+	ck_assert_uint_eq(b.nlists, 0);
 	schema_clear(&indexed_check_service_nodes_schema, &a);
 	bench_teardown(&b);
 }
@@ -655,7 +756,9 @@ UNIT_MAIN("catalogd_views",
     order_of_maps_and_instances_does_not_matter,
     tagged_addresses_of_the_lan_go_along,
     service_is_followed_and_told_only_when_it_changed,
-    index_that_went_back_starts_over_and_zero_is_one,
+    only_the_leader_takes_a_view_back_to_a_lower_index,
+    failed_query_is_retried_at_once_when_a_server_is_back,
+    changed_rows_add_up_to_the_whole_view,
     outage_is_told_once_and_ends_with_a_view,
     garbage_is_an_outage,
     node_is_there_or_not,
@@ -665,7 +768,7 @@ UNIT_MAIN("catalogd_views",
     prepared_query_is_explained_once_and_carried_out_each_second,
     views_are_bounded,
     workers_that_exceed_the_limit_together_evict,
-    busy_view_is_asked_for_at_intervals,
+    busy_view_is_sent_at_intervals,
     workers_share_a_query_and_each_is_told_once,
     reverse_name_finds_an_address_however_it_is_written,
     reverse_name_is_told_to_a_worker_that_comes_later)
