@@ -187,7 +187,8 @@ on_news(enum feed_news news, void *arg)
 {
 	struct copy	*c = arg;
 
-	if (news == FEED_FAILED && copy_is_shared(c))
+	if ((news == FEED_FAILED || news == FEED_LEADERLESS) &&
+	    copy_is_shared(c))
 		share_failed(c->list);
 	copy_notify(c, NULL, news);
 }

@@ -24,6 +24,10 @@
 #define SILENCE_MS	10000	/* allowed between the events of a snapshot */
 #define ROWS_PER_MS	100	/* a longer list is queried less often */
 #define EXTERNAL_GAP_MS	1000	/* every agent may query the external lists */
+/* A lost stream is worth these attempts, because a query brings every row. */
+#define REDIALS		2	/* at once, if a server refuses the connection */
+#define REDIAL_MS	1000	/* within this time */
+#define ELECTION_TRIES	24	/* about 9 seconds, if it has no leader */
 #define LONG_FAILURES	8	/* enough for the longest backoff */
 
 static const struct query_pace query_pace = {
@@ -44,10 +48,11 @@ struct feed {
 	struct channel_call	*stream;	/* NULL: none is requested */
 	struct ev_timer		*timer;
 	size_t			 charged;	/* bytes in all->usage */
-	uint64_t		 called_ms;	/* when the query started */
+	uint64_t		 called_ms;	/* start of the last request */
 	/* The earliest times for a query, a subscription, and either. */
 	uint64_t		 query_ms, stream_ms, start_ms;
 	unsigned		 failures;	/* of streams, in a row */
+	unsigned		 redials, tries; /* that a lost stream has left */
 	struct feed_mode	 mode;
 	bool			 subscribed;	/* or waiting for prepare() */
 	bool			 pulled;	/* see feed_pull() */
@@ -235,6 +240,7 @@ fail(struct feed *f, const char *why)
 	f->all->usage.failures++;
 	back_off(f, why);
 	f->pulled = false;
+	f->redials = f->tries = 0;
 	f->query_ms = 0;
 	schedule(f);
 	f->ops->news(FEED_FAILED, f->arg);
@@ -252,6 +258,27 @@ fail_for_long(struct feed *f, const char *why)
 	fail(f, why);
 }
 
+/* Returns false if a subscription that has failed is not worth another. */
+static bool
+try_again(struct feed *f, const char *why)
+{
+	bool	election = err_is_no_leader(why);
+
+	if (election ? f->tries == 0 :
+	    f->redials == 0 || now_ms(f) > f->called_ms + REDIAL_MS)
+		return false;
+	unsubscribe(f);
+	if (!election) {
+		f->redials--;
+		feed_subscribe_in(f, 0);
+		return true;
+	}
+	f->tries--;
+	feed_subscribe_in(f, query_backoff_ms(&stream_pace, 1, &f->all->rng));
+	f->ops->news(FEED_LEADERLESS, f->arg);
+	return true;
+}
+
 /*
  * A reset follows a restore or a change of permissions.  A query finds out
  * which, but the rows of a shared feed depend on no token.
@@ -262,7 +289,8 @@ feed_interrupt(struct feed *f, enum grpc_status status, const char *why)
 	if (!f->subscribed)
 		return;
 	if (!f->mirror.live) {
-		fail(f, why);
+		if (status != GRPC_UNAVAILABLE || !try_again(f, why))
+			fail(f, why);
 		return;
 	}
 	back_off(f, why);
@@ -324,6 +352,8 @@ apply_input(struct feed *f)
 		news = FEED_RESET;
 	charge(f);
 	f->failures = 0;
+	f->redials = REDIALS;
+	f->tries = ELECTION_TRIES;
 	f->afresh = false;
 	ev_timer_set(f->timer, WAIT_MS);
 	f->ops->news(news, f->arg);
@@ -380,6 +410,7 @@ subscribe(struct feed *f)
 	cancel_query(f);
 	f->subscribed = true;
 	f->urged = false;
+	f->called_ms = now_ms(f);
 	ev_timer_set(f->timer, SILENCE_MS);
 	if (f->ops->prepare(f->arg))
 		feed_proceed(f);
@@ -485,6 +516,7 @@ feed_refresh(struct feed *f)
 	unsubscribe(f);
 	query_loop_invalidate(&f->loop);
 	f->urged = false;
+	f->redials = f->tries = 0;
 	f->query_ms = f->start_ms = 0;
 	schedule(f);
 }

@@ -35,6 +35,7 @@ struct feeds {
 enum feed_news {
 	FEED_CHANGED,	/* the mirror is live, and may have a new index */
 	FEED_RESET,	/* the result may differ, though the index does not */
+	FEED_LEADERLESS, /* the stream waits for an election */
 	FEED_FAILED	/* the mirror will not be live soon */
 };
 

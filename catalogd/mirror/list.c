@@ -372,6 +372,12 @@ waiter_mirror(const struct list_waiter *w)
 }
 
 uint64_t
+waiter_index(const struct list_waiter *w)
+{
+	return copy_mirror(w->user->copy)->index;
+}
+
+uint64_t
 waiter_permissions(const struct list_waiter *w)
 {
 	const struct list_user	*u = w->user;

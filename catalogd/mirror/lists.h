@@ -71,6 +71,8 @@ bool waiter_attach(struct lists *, struct list_waiter *,
 void waiter_detach(struct list_waiter *);
 /* Returns the waiter's mirror, or NULL if it is not live. */
 const struct mirror *waiter_mirror(const struct list_waiter *);
+/* Returns the index of that mirror, even if it is not live. */
+uint64_t waiter_index(const struct list_waiter *);
 /* Returns the version of the permissions under which it reads that mirror. */
 uint64_t waiter_permissions(const struct list_waiter *);
 /* Records a query's filtered mark, which a stream of disco 0.5 lacks. */

@@ -398,7 +398,13 @@ on_news(struct list_waiter *waiter, enum feed_news news)
 {
 	struct mirror_call	*c = (struct mirror_call *)waiter;
 
-	if (news == FEED_FAILED && c->state == PARKED)
+	/* Nothing changes without a leader, but other modes need its error. */
+	if (news == FEED_LEADERLESS && c->state == PARKED &&
+	    c->options.allow_stale &&
+	    c->options.min_query_index == waiter_index(waiter))
+		return;
+	if ((news == FEED_FAILED || news == FEED_LEADERLESS) &&
+	    c->state == PARKED)
 		send_to_wait(c);
 	else if (news != FEED_CHANGED)
 		send_to_read(c);

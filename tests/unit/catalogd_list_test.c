@@ -266,6 +266,7 @@ START_TEST(lost_stream_costs_only_what_it_missed)
 	await_stream(&g);
 	converge(&r, &g);
 	g.bytes = g.queries = r.nchanges = 0;
+	g.dead = 1;
 	cut(&g);
 	ck_assert(write_json(&g.t, &DEREGISTER, json_of("'Node':'h3'")));
 	converge(&r, &g);

@@ -25,6 +25,7 @@ struct rig {
 	uint32_t	 dial_id;
 	struct stream	*to_client, *to_server;
 	struct calls	*unsent;
+	unsigned	 dead;		/* servers that the next dials hit */
 	bool		 refuse;	/* dials fail */
 	bool		 down;		/* calls fail; set it with none open */
 	size_t		 dials, bytes;	/* bytes that the server streamed */
@@ -122,7 +123,9 @@ on_dial_due(void *arg)
 	int		 fd = -1;
 
 	cut(g);
-	if (!g->refuse) {
+	if (g->dead > 0)
+		g->dead--;
+	else if (!g->refuse) {
 		listener_accept(g->t.w.srv, open_pair(g, &g->to_server),
 		    "127.0.0.1:1");
 		fd = open_pair(g, &g->to_client);
