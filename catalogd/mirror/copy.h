@@ -60,6 +60,7 @@ struct list_user {
 	struct stream_summary	 summary;	/* of the grant */
 	unsigned		 failures;	/* of grants, in a row */
 	bool			 granted;	/* the grant is live */
+	bool			 active;	/* had a reader or a waiter */
 	bool			 large;
 	bool			 streamed;	/* counted in nstreamed */
 };
@@ -69,7 +70,8 @@ struct list {
 	struct lists		*all;
 	struct list_query	 query;		/* owned, without a token */
 	RB_HEAD(list_users, list_user) users;
-	size_t			 nusers, ncopies;
+	size_t			 nactive;	/* of them */
+	size_t			 ncopies;
 	struct copy		*shared;	/* NULL: none */
 	/* The users that have a grant, but still read their own copy. */
 	LIST_HEAD(, list_user)	 candidates;

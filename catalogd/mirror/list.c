@@ -110,7 +110,7 @@ list_review_user(struct list_user *u)
 	struct lists	*all = u->list->all;
 	bool		 wanted = u->large || u->streamed;
 
-	wanted |= u->list->nusers > 1 && all->streams == STREAMS_ALL;
+	wanted |= u->list->nactive > 1 && all->streams == STREAMS_ALL;
 	wanted &= lists_can_stream(all, &u->list->query);
 	if (wanted && !u->streamed && all->nstreamed == LISTS_STREAMED_MAX) {
 		all->refused++;
@@ -138,7 +138,6 @@ user_get(struct lists *all, const struct list_query *q)
 {
 	struct list		*l = list_get(all, q);
 	struct list_user	*u = user_find(l, q->token);
-	struct list_user	*first = RB_ROOT(&l->users);
 
 	if (u != NULL)
 		return u;
@@ -148,10 +147,26 @@ user_get(struct lists *all, const struct list_query *q)
 	u->copy = copy_new(l, u, NULL);
 	u->copy->nusers = 1;
 	RB_INSERT(list_users, &l->users, u);
-	if (++l->nusers == 2)
-		list_review_user(first);
-	list_review_user(u);
 	return u;
+}
+
+/* A token that has only read a list once causes no subscription. */
+static void
+activate(struct list_user *u)
+{
+	struct list		*l = u->list;
+	struct list_user	*other;
+
+	if (u->active)
+		return;
+	u->active = true;
+	if (++l->nactive != 2) {
+		list_review_user(u);
+		return;
+	}
+	RB_FOREACH(other, list_users, &l->users)
+		if (other->active)
+			list_review_user(other);
 }
 
 static void
@@ -164,7 +179,7 @@ release_user(void *arg)
 	    (u->unused != NULL && ev_timer_pending(u->unused)))
 		return;
 	RB_REMOVE(list_users, &l->users, u);
-	l->nusers--;
+	l->nactive -= u->active;
 	l->all->nstreamed -= u->streamed;
 	share_forget(u);
 	u->copy->owner = NULL;
@@ -222,6 +237,7 @@ list_follow(struct lists *all, const struct list_query *q,
 	struct list_user	*u = user_get(all, q);
 	struct list_reader	*r = reader_new(u->copy, ops, arg);
 
+	activate(u);
 	r->user = u;
 	LIST_INSERT_HEAD(&u->readers, r, user_entry);
 	return r;
@@ -343,6 +359,7 @@ waiter_attach(struct lists *all, struct list_waiter *w,
 		u->copy->min_index = 0;
 	else if (m->rows.n == 0 || m->index < u->copy->min_index)
 		return false;
+	activate(u);
 	feed_pull(u->copy->feed);
 	w->user = u;
 	u->nwaiters++;

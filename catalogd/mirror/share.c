@@ -37,8 +37,9 @@ is_sharing(const struct list_user *u)
 static bool
 may_share(const struct list_user *u)
 {
-	return u->streamed && u->list->all->streams == STREAMS_ALL &&
-	    (u->list->nusers > 1 || is_sharing(u));
+	return u->active && u->streamed &&
+	    u->list->all->streams == STREAMS_ALL &&
+	    (u->list->nactive > 1 || is_sharing(u));
 }
 
 static void

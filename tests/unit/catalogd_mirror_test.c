@@ -162,6 +162,24 @@ START_TEST(small_service_opens_no_connection)
 }
 END_TEST
 
+START_TEST(reads_that_do_not_block_open_no_connection)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
+	struct answer		a;
+
+	g.t.w.conf.acl.default_allow = true;
+	stage_reload(&g.t);
+	for (int i = 0; i < 4; i++) {
+		req.token = i % 2 == 0 ? g.t.secret : NULL;
+		(void)query(&g, &req, 0, &a);
+		(void)expect_current(&g, &req, &a);
+	}
+	ck_assert_uint_eq(g.dials, 0);
+	rig_clear(&g);
+}
+END_TEST
+
 START_TEST(other_reads_go_to_a_server)
 {
 	struct rig		g;
@@ -660,6 +678,7 @@ END_TEST
 UNIT_MAIN("catalogd_mirror",
     change_costs_one_instance_for_all_queries,
     small_service_opens_no_connection,
+    reads_that_do_not_block_open_no_connection,
     other_reads_go_to_a_server,
     wait_ends_with_the_same_index,
     query_with_a_tag_sleeps_through_other_changes,
