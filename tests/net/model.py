@@ -484,6 +484,7 @@ class Model:
             reads = [(name, self.make(name, token)) for name, kind in requests.KINDS.items()
                      if kind.table == group for _ in range(2 * kind.weight)]
             own_rows = self.own_rows()
+            stored = [row["Name"] for row in self.state["entry"].values() if group == "entry"]
             first = [self.send(name, token, request) for name, request in reads]
             self.prune(token, group)
             second = [self.send(name, token, request) for name, request in reads]
@@ -492,6 +493,11 @@ class Model:
                 continue                # the agent has changed its rows meanwhile
             for (name, request), a, b in zip(reads, first, second):
                 self.sent["pairs"] += 1
+                # A hidden entry denies a read of its name in another letter case.
+                if re.search(DENIED, repr(a)) and any(
+                        word != other and word.lower() == other.lower()
+                        for word in re.findall(r"\w+", repr(request)) for other in stored):
+                    continue
                 if (a.error, without_indexes(a.body)) != (b.error, without_indexes(b.body)):
                     self.fault(HIDDEN, name, f"request {request!r:.500}; with them {a!r:.700}; "
                                f"without them {b!r:.700}; rules {token.rules}")
