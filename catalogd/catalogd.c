@@ -10,7 +10,7 @@
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
-#include "catalogd/externals.h"
+#include "catalogd/external/externals.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/save.h"
 #include "catalogd/server/cluster/bootstrap.h"
@@ -357,7 +357,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	roots_review(c);
 	known_servers_review(c);
 	sidecars_refresh(c->sidecars);
-	externals_configure(c);
+	catalogd_configure_externals(c);
 	agent_files_begin(c->agent);
 	file_services(c, now);
 	file_sidecars(c, now);
@@ -761,7 +761,7 @@ on_start(struct child *child, void *arg)
 	roots_start(c);
 	if (c->cat.serve_sidecars)
 		start_sidecars(c);
-	externals_configure(c);
+	catalogd_configure_externals(c);
 	catalogd_links_start(c);
 	on_alive(c);
 	catalogd_wake(c);

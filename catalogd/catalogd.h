@@ -268,6 +268,9 @@ void notes_changed(struct catalogd *);
 /* Says what is due.  When to call again, UINT64_MAX: after a change. */
 uint64_t notes_run(struct catalogd *, uint64_t now);
 
+/* catalogd_externals.c: starts or ends the external checks, as configured. */
+void catalogd_configure_externals(struct catalogd *);
+
 /* catalogd_leader.c: do the servers have a leader? */
 void leader_start(struct catalogd *);
 void leader_stop(struct catalogd *);

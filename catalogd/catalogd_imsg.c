@@ -3,7 +3,7 @@
  */
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
-#include "catalogd/externals.h"
+#include "catalogd/external/externals.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/sidecar/sidecars.h"
 

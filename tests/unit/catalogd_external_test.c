@@ -6,7 +6,7 @@
 #include "catalogd/external/demand.h"
 #include "catalogd/external/rendezvous.h"
 #include "catalogd/external/row.h"
-#include "catalogd/external/tasks.h"
+#include "catalogd/external/share.h"
 #include "common/model/check_kind.h"
 #include "tests/unit/catalogd_store_unit.h"
 
@@ -17,8 +17,9 @@
 static struct fixture		 f;
 static struct conf_catalog	 conf;
 static struct tasks		*tasks;
-static struct tasks_report	 report;
-static struct strs		 agents;
+static struct check_share	*share;
+static struct check_share_report report;
+static struct strs		 agents, node_keys, check_keys;
 static struct acl		*acl;
 static struct msg_check		 started;	/* the last one */
 static size_t			 starts, stops;
@@ -49,6 +50,7 @@ begin(void)
 	setup(&f);
 	conf.check_update_interval = 300 * NS_PER_S;
 	tasks = tasks_new(&env);
+	share = check_share_new(tasks, "a");
 	strs_add(&agents, "a");
 	acl = acl_new_manager("");
 	starts = stops = 0;
@@ -58,7 +60,11 @@ begin(void)
 static void
 end(void)
 {
+	check_share_free(share);
+	ck_assert_uint_eq(tasks_count(tasks), 0);
 	tasks_free(tasks);
+	strs_clear(&node_keys);
+	strs_clear(&check_keys);
 	teardown(&f);
 	strs_clear(&agents);
 	acl_drop(acl);
@@ -120,32 +126,44 @@ deregister(const char *service)
 }
 
 static bool
-list_node(const struct node *n, void *list)
+list_node(const struct node *n, void *keys)
 {
-	*(struct node *)VEC_ADD((struct node_vec *)list) = *n;
+	strs_add(keys, n->node);
+	check_share_node(share, (uint8_t *)n->node, strlen(n->node), n);
 	return true;
 }
 
 static bool
-list_check(const struct node *n, const struct health_check *c, void *list)
+list_check(const struct node *n, const struct health_check *c, void *keys)
 {
 	(void)n;
-	*(struct health_check *)VEC_ADD((struct health_check_vec *)list) = *c;
+	strs_add(keys, c->check_id);
+	check_share_check(share, (uint8_t *)c->check_id, strlen(c->check_id),
+	    c);
 	return true;
 }
 
-/* Shows the agent the current catalog. */
+/* Shows the agent the current catalog, which has only the node "ext". */
 static void
 assign(void)
 {
-	struct node_vec		nodes = { 0 };
-	struct health_check_vec	checks = { 0 };
+	const char	*key;
+	size_t		 i;
 
-	store_each_node(f.s, list_node, &nodes);
-	store_each_check(f.s, NULL, list_check, &checks);
-	tasks_assign(tasks, &nodes, &checks, &agents, acl, &report);
-	free(nodes.item);
-	free(checks.item);
+	check_share_configure(share, &agents, acl);
+	for (i = 0; i < check_keys.n; i++)
+		if (store_check(f.s, "ext", key = check_keys.item[i]) == NULL)
+			check_share_check(share, (const uint8_t *)key,
+			    strlen(key), NULL);
+	for (i = 0; i < node_keys.n; i++)
+		if (store_node(f.s, key = node_keys.item[i]) == NULL)
+			check_share_node(share, (const uint8_t *)key,
+			    strlen(key), NULL);
+	strs_clear(&check_keys);
+	strs_clear(&node_keys);
+	store_each_check(f.s, NULL, list_check, &check_keys);
+	store_each_node(f.s, list_node, &node_keys);
+	check_share_report(share, &report);
 }
 
 static void
@@ -192,7 +210,7 @@ row(const char *id)
 START_TEST(only_the_checks_of_a_failed_agent_move)
 {
 	struct strs	 two = { 0 };
-	size_t		 share[3] = { 0 };
+	size_t		 owned[3] = { 0 };
 	const char	*owner;
 	char		 key[32];
 	int		 i;
@@ -204,13 +222,13 @@ START_TEST(only_the_checks_of_a_failed_agent_move)
 	for (i = 0; i < 1000; i++) {
 		(void)snprintf(key, sizeof(key), "ext/c%d", i);
 		owner = rendezvous_owner(&agents, key);
-		share[*owner - 'a']++;
+		owned[*owner - 'a']++;
 		if (*owner != 'c')
 			ck_assert_str_eq(rendezvous_owner(&two, key), owner);
 	}
 	/* Other versions must arrive at exactly these shares. */
-	ck_assert_uint_eq(share[0], 347);
-	ck_assert_uint_eq(share[1], 349);
+	ck_assert_uint_eq(owned[0], 347);
+	ck_assert_uint_eq(owned[1], 349);
 	strs_clear(&two);
 }
 END_TEST
@@ -329,10 +347,61 @@ START_TEST(only_a_new_status_is_written_at_once)
 	/* Another agent is corrected after one interval. */
 	define_with_output("db", TCP, "down (checked by b)");
 	assign();
+	result("ext/db", "warning", "2");
 	ck_assert_uint_eq(flush(), 0);
 	now += 5000;
 	ck_assert_uint_eq(flush(), 1);
 	ck_assert_str_eq(row("db")->status, "warning");
+}
+END_TEST
+
+START_TEST(a_result_is_dropped_when_another_agent_writes_first)
+{
+	define("db", TCP);
+	assign();
+	result("ext/db", "critical", "old");
+	define_with_output("db", TCP, "new (checked by aa)");
+	ck_assert_uint_eq(flush(), 1);
+	assign();
+	now += MINUTE_MS;
+	ck_assert_uint_eq(flush(), 0);
+	ck_assert_str_eq(row("db")->output, "new (checked by aa)");
+	ck_assert(stops == 1 && starts == 2);
+
+	/* A restore can bring back an older result of this agent. */
+	result("ext/db", "passing", "newest");
+	define_with_output("db", TCP, "restored (checked by a)");
+	assign();
+	ck_assert_uint_eq(flush(), 1);
+	ck_assert_str_eq(row("db")->output, "newest (checked by a)");
+}
+END_TEST
+
+START_TEST(failures_from_an_outage_are_dropped)
+{
+	char			 id[] = "ext/slow", critical[] = "critical";
+	const struct msg_result	 late = { id, critical, NULL, 2 * NS_PER_S };
+
+	define("down", TCP ",\"DeregisterCriticalServiceAfter\":\"1m\"");
+	define("slow", TCP);
+	define("up", TCP);
+	assign();
+	result("ext/down", "critical", "old");
+	result("ext/up", "passing", "");
+	now += 2 * MINUTE_MS;
+	tasks_outage_ended(tasks, now);
+	now += 1000;
+	tasks_result(tasks, &late, now);
+	ck_assert_uint_eq(flush(), 1);
+	ck_assert_str_eq(row("up")->status, "passing");
+	ck_assert(!external_row_is_from_agent(row("down")));
+	ck_assert(!external_row_is_from_agent(row("slow")));
+	ck_assert(stops == 2 && starts == 5);
+
+	/* The time until the deregistration starts again. */
+	result("ext/down", "critical", "new");
+	ck_assert_uint_eq(flush(), 1);
+	ck_assert_str_eq(row("down")->output, "new (checked by a)");
 }
 END_TEST
 
@@ -495,6 +564,9 @@ START_TEST(a_check_that_the_token_may_not_write_is_not_run)
 	ck_assert_uint_eq(report.permitted, 1);
 	ck_assert_str_eq(report.denied.example,
 	    "ext/web: it needs service:write");
+	deregister("web");
+	assign();
+	ck_assert(report.permitted == 1 && report.denied.count == 0);
 }
 END_TEST
 
@@ -524,6 +596,8 @@ main(void)
 	tcase_add_test(tc, a_result_does_not_touch_a_newer_definition);
 	tcase_add_test(tc, a_failed_write_is_retried_and_reported);
 	tcase_add_test(tc, only_a_new_status_is_written_at_once);
+	tcase_add_test(tc, a_result_is_dropped_when_another_agent_writes_first);
+	tcase_add_test(tc, failures_from_an_outage_are_dropped);
 	tcase_add_test(tc, a_repeated_registration_is_corrected_at_once);
 	tcase_add_test(tc,
 	    checks_need_an_agent_unless_another_program_runs_them);
