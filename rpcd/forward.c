@@ -316,7 +316,7 @@ try_call(struct link_call *c)
 	if (!c->write && c->server != NULL) {
 		query_wait_shorten(c->body, &c->len,
 		    ev_now(c->f->ev) - c->sent_ms);
-		if (c->resync)
+		if (c->resync || query_has_history(c->body, c->len))
 			query_wait_limit(c->body, &c->len, QUERY_RESYNC_NS);
 	}
 	c->sent_ms = ev_now(c->f->ev);

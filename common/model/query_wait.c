@@ -9,6 +9,7 @@
 #include "common/codec/msgpack.h"
 #include "common/model/query_wait.h"
 #include "common/types/conf.h"
+#include "common/types/rpc.h"
 
 #define BLOCK_DEFAULT_NS (300 * NS_PER_S)
 #define BLOCK_MAX_NS (600 * NS_PER_S)
@@ -90,6 +91,15 @@ query_is_blocking(const uint8_t *request, size_t len)
 			return true;
 	}
 	return false;
+}
+
+bool
+query_has_history(const uint8_t *request, size_t len)
+{
+	struct rbuf	r;
+
+	rb_init(&r, request, len);
+	return find_field(&r, HISTORY_ID_KEY) && mp_get_uint(&r) > 0;
 }
 
 static void

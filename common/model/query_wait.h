@@ -18,8 +18,9 @@ struct rng;
  * The next server may have been restored from a backup.  The index of a
  * blocking query then comes from a history that was lost, and the query would
  * sleep through every change until the new indexes pass it.  A query with
- * CALL_RESYNC that is sent again therefore waits no longer than this.  It does
- * wait, so that a server that is merely behind can catch up before it responds.
+ * CALL_RESYNC or a history ID that is sent again therefore waits no longer than
+ * this, because that server may not know history IDs.  It does wait, so that a
+ * server that is merely behind can catch up before it responds.
  */
 #define QUERY_RESYNC_NS	(10 * NS_PER_S)
 
@@ -28,6 +29,8 @@ struct rng;
  * key is repeated, any of its values counts.
  */
 bool query_is_blocking(const uint8_t *request, size_t len);
+/* Returns true if the request has a history ID, as those of a query_loop do. */
+bool query_has_history(const uint8_t *request, size_t len);
 
 /*
  * Returns how long a query with that MaxQueryTime waits: with the configured

@@ -605,11 +605,12 @@ END_TEST
 
 /* Returns the wait time with which a moved query reaches the second server. */
 static int64_t
-wait_after_move(int64_t wait_ns, unsigned flags)
+wait_after_move(int64_t wait_ns, unsigned flags, uint64_t history_id)
 {
 	struct world	*w = world_new();
 	struct query_head head = { .min_query_index = 7,
-			    .max_query_time = wait_ns };
+			    .max_query_time = wait_ns,
+			    .history_id = history_id };
 	struct wbuf	 body;
 	uint16_t	 port;
 	int		 listener = frozen_server(w, NULL, "frozen", &port);
@@ -634,7 +635,7 @@ wait_after_move(int64_t wait_ns, unsigned flags)
 
 START_TEST(moved_query_waits_only_for_the_rest_of_its_time)
 {
-	int64_t	left_ns = wait_after_move(600 * NS_PER_S, 0);
+	int64_t	left_ns = wait_after_move(600 * NS_PER_S, 0, 0);
 
 	ck_assert_int_gt(left_ns, 300 * NS_PER_S);
 	ck_assert_int_le(left_ns, 600 * NS_PER_S - 50 * NS_PER_MS);
@@ -644,7 +645,9 @@ END_TEST
 /* Its index may come from before a restore. */
 START_TEST(moved_query_of_the_agent_itself_waits_briefly)
 {
-	ck_assert_int_eq(wait_after_move(600 * NS_PER_S, CALL_RESYNC),
+	ck_assert_int_eq(wait_after_move(600 * NS_PER_S, CALL_RESYNC, 0),
+	    10 * NS_PER_S);
+	ck_assert_int_eq(wait_after_move(600 * NS_PER_S, 0, HISTORY_ID_UNKNOWN),
 	    10 * NS_PER_S);
 }
 END_TEST
