@@ -4,6 +4,7 @@
 #ifndef TESTS_UNIT_CATALOGD_AGENT_UNIT_H
 #define TESTS_UNIT_CATALOGD_AGENT_UNIT_H
 
+#include <bsd/string.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -221,8 +222,7 @@ register_service(struct agent *a, const char *json, bool replace,
 	r.replace_existing_checks = replace;
 	STAGE_AND_APPLY(a, rc, agent_register_service(a, &r, acl, now, &e));
 	if (rc == -1)
-		(void)snprintf(err, errlen, "%s",
-		    with_status(e.status, e.text));
+		(void)strlcpy(err, with_status(e.status, e.text), errlen);
 	acl_drop(acl);
 	schema_clear(&agent_register_schema, &r);
 	return rc;
@@ -240,8 +240,7 @@ register_check(struct agent *a, const char *json, uint64_t now, char *err,
 	from_json(&check_def_schema, json, &d);
 	STAGE_AND_APPLY(a, rc, agent_register_check(a, &d, acl, now, &e));
 	if (rc == -1)
-		(void)snprintf(err, errlen, "%s",
-		    with_status(e.status, e.text));
+		(void)strlcpy(err, with_status(e.status, e.text), errlen);
 	acl_drop(acl);
 	schema_clear(&check_def_schema, &d);
 	return rc;
