@@ -19,6 +19,7 @@ struct response {
 	struct grpc_call	*call;
 	size_t			 left;
 	bool			 ends;
+	bool			 revoked;	/* is ended at the next input */
 };
 
 static struct response	*responses[STREAMS_MAX];
@@ -62,6 +63,7 @@ on_open(struct grpc_call *call, const uint8_t *p, size_t n, void *arg)
 	r->call = call;
 	r->left = n * 1000;
 	r->ends = n > 0 && p[n - 1] % 2 == 0;
+	r->revoked = n > 0 && p[n - 1] % 4 == 3;
 	*slot_of(NULL) = r;
 	return r;
 }
@@ -102,7 +104,10 @@ feed(struct grpc *g, const uint8_t *p, size_t n)
 	if (grpc_input(g, p, n) != NULL)
 		return false;
 	for (size_t i = 0; i < STREAMS_MAX; i++)
-		if (responses[i] != NULL) {
+		if (responses[i] != NULL && responses[i]->revoked) {
+			responses[i]->revoked = false;
+			grpc_end_now(responses[i]->call, GRPC_ABORTED, "over");
+		} else if (responses[i] != NULL) {
 			responses[i]->left++;
 			grpc_resume(responses[i]->call);
 		}

@@ -25,6 +25,27 @@ encode(const struct check_service_node *row)
 	wb_free(&w);
 }
 
+/* Aborts unless disco's own fields survive another encoding. */
+static void
+round_trip(const struct subscribe_request *req)
+{
+	struct subscribe_request	again;
+	struct wbuf			w;
+
+	wb_init(&w, 0);
+	subscribe_request_encode(req, &w);
+	if (w.len > 0) {
+		if (subscribe_request_decode(w.p, w.len, &again) == -1 ||
+		    again.topic != req->topic || again.grant != req->grant ||
+		    again.digest != req->digest ||
+		    again.history != req->history ||
+		    again.resume != req->resume)
+			abort();
+		schema_clear(&subscribe_request_schema, &again);
+	}
+	wb_free(&w);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
@@ -33,6 +54,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	struct bytes any = { (uint8_t *)(uintptr_t)p, n, true };
 
 	if (subscribe_request_decode(p, n, &req) == 0) {
+		round_trip(&req);
 		row.service.service = req.key;
 		encode(&row);
 		row.service.service = NULL;

@@ -17,12 +17,12 @@ HANGS_S = 180
 # NUMBER:NAME[:TYPE], where the default type is a string and * means repeated.
 MESSAGES = {
     "Request": "1:Topic:int 2:Key 3:Token 4:Index:int 5:Datacenter 8:PeerName "
-    "10:NamedSubject:Subject",
+    "10:NamedSubject:Subject 1000:Digest:int 1001:History:int 1002:Resume:bool",
     "Subject": "1:Key",
     "Event": "1:Index:int 2:EndOfSnapshot:bool 3:NewSnapshotToFollow:bool 4:Batch:Batch "
     "10:Update:Update",
     "Batch": "1:Events:*Event",
-    "Update": "1:Op:int 2:Instance:Instance",
+    "Update": "1:Op:int 2:Instance:Instance 1002:History:int 1003:Digest:int",
     "Instance": "1:Node:Node 2:Service:Service 3:Checks:*Check",
     "Node": "1:ID 2:Node 3:Address 4:Datacenter 5:TaggedAddresses:*Pair 6:Meta:*Pair "
     "7:Raft:Raft",
@@ -100,6 +100,8 @@ class Stream:
         self.ready |= event.EndOfSnapshot
         self.index = event.Index
         for update in [e.Update for e in [event, *event.Batch.Events] if e.HasField("Update")]:
+            if not update.HasField("Instance"):     # a row topic
+                continue
             key = update.Instance.Node.Node, update.Instance.Service.ID
             if update.Op == 0:
                 self.instances[key] = update.Instance

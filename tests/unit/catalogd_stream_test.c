@@ -11,6 +11,7 @@
 #include "catalogd/server/acl/leader.h"
 #include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/propose.h"
+#include "catalogd/server/core/state.h"
 #include "catalogd/server/stream/listener.h"
 #include "catalogd/server/stream/subscription.h"
 #include "common/base/duration.h"
@@ -885,11 +886,12 @@ struct view {
 	}			 row[ROWS_MAX];
 	size_t			 n;
 	uint64_t		 index;		/* 0 during the snapshot */
-	bool			 fresh;		/* it has just subscribed */
+	bool			 fresh;		/* it has a new snapshot */
+	bool			 resuming;	/* with its first event */
 };
 
 struct seen {
-	size_t	rows, batches, deregistrations, resets;
+	size_t	rows, batches, deregistrations, resets, resumed;
 };
 
 /* Returns the content of a message's field.  It is empty if there is none. */
@@ -936,7 +938,8 @@ view_update(struct view *v, struct rbuf update, struct seen *seen)
 		if ((known = strcmp(v->row[i].key, key) == 0))
 			view_remove(v, i);
 	if (update.p[0] == (1 << 3 | PB_VARINT)) {
-		ck_assert_msg(known, "%s was never registered", key);
+		ck_assert_msg(known || v->resuming, "%s was never registered",
+		    key);
 		seen->deregistrations++;
 		free(key);
 		return;
@@ -952,10 +955,24 @@ view_event(struct view *v, struct rbuf event, struct seen *seen)
 	struct rbuf	batch = field_of(event, 4), inner, head = event;
 	uint64_t	index, n;
 
+	if (event.p[0] == (3 << 3 | PB_VARINT)) {
+		ck_assert(v->resuming);
+		while (v->n > 0)
+			view_remove(v, 0);
+		v->index = 0;
+		v->fresh = true;
+		v->resuming = false;
+		return;
+	}
+	seen->resumed += v->resuming;
 	ck_assert_uint_eq(pb_get(&head), 1 << 3 | PB_VARINT);
 	index = pb_get(&head);
 	ck_assert_uint_gt(index, v->index);
-	if (v->index != 0 || pb_get(&head) == (2 << 3 | PB_VARINT))
+	/* Consul's clients accept EndOfSnapshot only after a snapshot. */
+	if (pb_get(&head) == (2 << 3 | PB_VARINT)) {
+		ck_assert_uint_eq(v->index, 0);
+		v->index = index;
+	} else if (v->index != 0)
 		v->index = index;
 	if (field_of(event, 10).n > 0)
 		view_update(v, field_of(event, 10), seen);
@@ -966,6 +983,15 @@ view_event(struct view *v, struct rbuf event, struct seen *seen)
 		rb_init(&inner, rb_bytes(&batch, n), n);
 		view_update(v, field_of(inner, 10), seen);
 	}
+	v->resuming = false;
+}
+
+static void
+view_disconnect(struct view *v)
+{
+	if (v->sub != NULL)
+		subscription_free(v->sub);
+	v->sub = NULL;
 }
 
 static void
@@ -976,9 +1002,7 @@ view_clear(struct view *v)
 	v->index = 0;
 	wb_free(&v->input);
 	wb_init(&v->input, 0);
-	if (v->sub != NULL)
-		subscription_free(v->sub);
-	v->sub = NULL;
+	view_disconnect(v);
 }
 
 /* Applies all events, and subscribes again after a reset, as a client does. */
@@ -993,7 +1017,10 @@ view_sync(struct view *v, struct world *w, struct seen *seen)
 		seen->resets++;
 		view_clear(v);
 	}
-	if ((v->fresh = v->sub == NULL))
+	v->fresh = v->index == 0;
+	v->resuming = v->sub == NULL && v->index != 0;
+	v->req.index = v->index;
+	if (v->sub == NULL)
 		await_start(w, v->sub = subscribe(w, &v->req));
 	read_some(v->sub, &v->input, SIZE_MAX);
 	rb_init(&r, v->input.p, v->input.len);
@@ -1063,12 +1090,16 @@ START_TEST(snapshot_and_events_equal_a_read_for_every_token)
 		if (rng_below(&rng, 10) == 0)
 			view_clear(&view[rng_below(&rng, NELEM(view))]);
 		for (i = 0; i < NELEM(view); i++) {
+			if (view[i].sub == NULL && rng_below(&rng, 6) != 0)
+				continue;
 			view_sync(&view[i], &t.w, &seen);
 			view_compare(&view[i], &t.w, &seen);
+			if (rng_below(&rng, 10) == 0)
+				view_disconnect(&view[i]);
 		}
 	}
 	ck_assert(seen.rows > STEPS && seen.batches > 0 &&
-	    seen.deregistrations > 0 && seen.resets > 0);
+	    seen.deregistrations > 0 && seen.resets > 0 && seen.resumed > 0);
 	for (i = 0; i < NELEM(view); i++)
 		view_clear(&view[i]);
 	ck_assert_uint_eq(subscriptions_topics(t.w.srv)->memory, 0);
@@ -1077,6 +1108,89 @@ START_TEST(snapshot_and_events_equal_a_read_for_every_token)
 	for (i = 0; i < POLICIES; i++)
 		free(policy[i]);
 	stage_clear(&t);
+}
+END_TEST
+
+/* ---- resuming ---- */
+
+/* Returns true if the view resumes without a snapshot.  It must be right. */
+static bool
+resumes(struct view *v, struct world *w)
+{
+	struct seen	seen = { 0 };
+
+	view_sync(v, w, &seen);
+	view_compare(v, w, &seen);
+	view_disconnect(v);
+	return !v->fresh;
+}
+
+static void
+put_native(struct stage *t, const char *node, int port)
+{
+	ck_assert(write_json(t, &REGISTER, json_of("'Node':'%s','Address':'a',"
+	    "'Service':{'Service':'web','Port':%d,'Connect':{'Native':true}}",
+	    node, port)));
+}
+
+START_TEST(consul_client_resumes_only_if_its_rows_stay_right)
+{
+	static const enum subscribe_topic topic[] = {
+		TOPIC_HEALTH, TOPIC_CONNECT
+	};
+	struct topics	*topics;
+	struct stage	 t;
+	char		*accessor;
+
+	for (size_t i = 0; i < NELEM(topic); i++) {
+		struct view	v = { .req.topic = topic[i] };
+
+		v.req.key = S("web");
+		stage_setup(&t, "");
+		topics = subscriptions_topics(t.w.srv);
+		say(&t, &TOKEN_SET, json_of("{'ACLToken':{'ServiceIdentities':"
+		    "[{'ServiceName':'app'}]}}"));
+		v.req.token = member_of(&t, "SecretID");
+		accessor = member_of(&t, "AccessorID");
+		put_native(&t, "h1", 1);
+		put_native(&t, "h2", 1);
+		ck_assert(!resumes(&v, &t.w));
+		ck_assert(resumes(&v, &t.w));
+		put_native(&t, "h1", 2);
+		write_json(&t, &DEREGISTER, json_of("'Node':'h2'"));
+		ck_assert(resumes(&v, &t.w));
+
+		/* The list never had this index, so it is another cluster's. */
+		write_json(&t, &REGISTER, json_of("'Node':'x','Address':'a'"));
+		v.index = store_applied(t.w.srv->store);
+		put_native(&t, "h2", 1);
+		ck_assert(!resumes(&v, &t.w));
+
+		say(&t, &TOKEN_SET, json_of("{'ACLToken':{'AccessorID':'%s',"
+		    "'ServiceIdentities':[{'ServiceName':'db'}]}}", accessor));
+		put_native(&t, "h2", 2);
+		ck_assert(!resumes(&v, &t.w));
+
+		subscriptions_reset(t.w.srv);
+		put_native(&t, "h2", 3);
+		ck_assert(!resumes(&v, &t.w));
+
+		t.w.conf.acl.default_allow = !t.w.conf.acl.default_allow;
+		stage_reload(&t);
+		put_native(&t, "h2", 4);
+		ck_assert(!resumes(&v, &t.w));
+		put_native(&t, "h2", 5);
+		ck_assert(resumes(&v, &t.w));
+
+		/* This leaves the journal no room for the removal. */
+		topics->memory_max = 8192;
+		write_json(&t, &DEREGISTER, json_of("'Node':'h2'"));
+		ck_assert(!resumes(&v, &t.w));
+		view_clear(&v);
+		free(v.req.token);
+		free(accessor);
+		stage_clear(&t);
+	}
 }
 END_TEST
 
@@ -1098,4 +1212,5 @@ UNIT_MAIN("catalogd_stream",
     remote_token_resets_only_when_it_changes,
     enabling_acls_resets_a_stream_before_the_primary_responds,
     abandoned_subscriptions_cause_a_limited_number_of_lookups,
-    snapshot_and_events_equal_a_read_for_every_token)
+    snapshot_and_events_equal_a_read_for_every_token,
+    consul_client_resumes_only_if_its_rows_stay_right)

@@ -29,11 +29,17 @@ struct start {
 	bool		 resuming;	/* missed is being collected */
 };
 
+static void
+updates_add(struct updates *updates, struct shared *update)
+{
+	*(struct shared **)vec_add(updates, sizeof(struct shared *)) = update;
+}
+
 /* Takes over a reference to the update. */
 static void
 add_missed(struct start *st, struct shared *update, uint64_t index)
 {
-	*(struct shared **)VEC_ADD(&st->missed) = update;
+	updates_add(&st->missed, update);
 	st->missed_bytes += EVENT_HEAD_MAX + update->len;
 	if (index > st->missed_index)
 		st->missed_index = index;
@@ -68,9 +74,10 @@ add_row(const struct row_ref *ref, void *arg)
 		topic_row_set(t, row, topic_encode(t, ref));
 	if (t->too_large)
 		return false;
-	*(struct shared **)VEC_ADD(&st->rows) = row->update;
+	updates_add(&st->rows, row->update);
 	st->digest += row->digest;
-	if (st->resuming && (index = row_changed(ref, t->name)) > st->req->index)
+	index = st->resuming ? row_changed(ref, t->name) : 0;
+	if (index > st->req->index)
 		add_missed(st, shared_hold(row->update), index);
 	return true;
 }
@@ -163,18 +170,18 @@ queue_for_disco(struct start *st, uint64_t index)
 		.granted = s->acl == NULL ||
 		    kind_may_read_all(t->kind, s->acl, t->name)
 	};
-	bool			 known = index_is_plausible(st);
+	bool			 known = index_is_plausible(st), current;
 
 	/* The index of a prefix falls when its tombstones are removed. */
 	if (known && st->req->resume && st->req->index > index)
 		index = st->req->index;
-	if (!known || st->digest != st->req->digest ||
-	    (!st->req->resume && st->req->index != index)) {
-		if (st->resuming && st->missed.n > 0)
-			queue_each(s, &st->missed, index);
-		else
-			queue_snapshot(st, index);
-	}
+	current = known && st->digest == st->req->digest &&
+	    (st->req->resume || st->req->index == index);
+	/* Other rows without a missed change mean other permissions. */
+	if (!current && st->missed.n > 0)
+		queue_each(s, &st->missed, index);
+	else if (!current)
+		queue_snapshot(st, index);
 	queue_end(s, summary, st->context, index);
 }
 
@@ -198,7 +205,9 @@ static size_t
 queue_rows(struct subscriber *s, const struct subscribe_request *req,
     const struct start_context *context)
 {
-	struct start	 st = { .subscriber = s, .req = req, .context = context };
+	struct start	 st = {
+		.subscriber = s, .req = req, .context = context
+	};
 	struct topic	*t = s->topic;
 	uint64_t	 index = kind_index(t->kind, context->store, t->name);
 
@@ -230,7 +239,8 @@ subscriber_start(struct subscriber *s, const struct subscribe_request *req,
 	if (acl != NULL && acl_is_manager(acl))
 		acl = NULL;
 	if (req->grant && acl != NULL && !kind_may_read_all(kind, acl, name)) {
-		subscriber_end(s, GRPC_PERMISSION_DENIED, ERR_PERMISSION_DENIED);
+		subscriber_end(s, GRPC_PERMISSION_DENIED,
+		    ERR_PERMISSION_DENIED);
 		return 0;
 	}
 	s->topic = t = req->grant ? topic_get(s->topics, TOPIC_GRANTS, "") :
@@ -240,8 +250,8 @@ subscriber_start(struct subscriber *s, const struct subscribe_request *req,
 	    !acl_allows(acl, ACL_SERVICE, MAY_READ, name);
 	LIST_INSERT_HEAD(&t->subscribers, s, topic_entry);
 	if (req->grant)
-		queue_end(s, (struct stream_summary){ .granted = true }, context,
-		    1);
+		queue_end(s, (struct stream_summary){ .granted = true },
+		    context, 1);
 	else
 		visited = queue_rows(s, req, context);
 	if (!t->too_large) {

@@ -77,7 +77,8 @@ topic_row_seek(struct topic *t, const struct row_names *names)
 struct topic_row *
 topic_row_get(struct topic *t, const struct row_names *names)
 {
-	struct topic_row	*row, key = { .names = *names, .kind = t->kind };
+	struct topic_row	 key = { .names = *names, .kind = t->kind };
+	struct topic_row	*row;
 
 	if ((row = RB_FIND(topic_rows, &t->rows, &key)) == NULL) {
 		row = xcalloc(1, sizeof(*row));
@@ -192,10 +193,12 @@ topic_get(struct topics *all, enum subscribe_topic number, const char *name)
 void
 topic_free_if_unused(struct topic *t)
 {
+	struct topic_row	*row, *next;
+
 	if (t->busy || !LIST_EMPTY(&t->subscribers))
 		return;
-	while (!RB_EMPTY(&t->rows))
-		topic_row_free(t, RB_ROOT(&t->rows));
+	RB_FOREACH_SAFE(row, topic_rows, &t->rows, next)
+		topic_row_free(t, row);
 	RB_REMOVE(topic_tree, &t->topics->tree, t);
 	t->topics->memory -= sizeof(*t) + strlen(t->name);
 	free(t->name);
