@@ -234,8 +234,9 @@ watch_run_free(struct watch_run *w)
 static unsigned
 later(struct watch_run *w)
 {
-	uint64_t	ms = query_backoff_ms(&pace, ++w->failures, &w->all->rng);
+	uint64_t	ms;
 
+	ms = query_backoff_ms(&pace, ++w->failures, &w->all->rng);
 	w->state = WS_WAITING;
 	ev_timer_set(w->timer, ms);
 	return (unsigned)ms;

@@ -442,7 +442,8 @@ cache_ask(struct request *r, const char *method, struct schema *schema,
     void *q, enum cache_mode mode, answered_fn *fn)
 {
 	struct cache	*cache = cache_of(r->apid);
-	uint64_t	*index_at = &OPTION(uint64_t, schema, q, "MinQueryIndex");
+	uint64_t	*index_at = &OPTION(uint64_t, schema, q,
+			    "MinQueryIndex");
 	int64_t		*wait_at = &OPTION(int64_t, schema, q, "MaxQueryTime");
 	uint64_t	 index = *index_at;
 	int64_t		 wait = *wait_at;
@@ -470,7 +471,8 @@ cache_ask(struct request *r, const char *method, struct schema *schema,
 		c->idle_max_ms = mode == CACHE_LASTING ? LASTING_IDLE_MS :
 		    IDLE_MS;
 		asker_copy(&c->asker, &r->asker);
-		query_loop_init(&c->loop, OPTION(bool, schema, q, "AllowStale") ?
+		query_loop_init(&c->loop,
+		    OPTION(bool, schema, q, "AllowStale") ?
 		    &stale_pace : &leader_pace);
 		c->q = xcalloc(1, schema->size);
 		schema_copy(schema, c->q, q);

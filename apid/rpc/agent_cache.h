@@ -20,7 +20,7 @@ enum cache_mode {
 
 /*
  * Like ask_catalogd(), but uses the cache, and may call the callback before it
- * returns.  *q has QUERY_OPTIONS, and its index and wait time may be reset to 0.
+ * returns.  *q has QUERY_OPTIONS, and its index and wait time may be reset.
  * This uses r->state.
  */
 void cache_ask(struct request *, const char *method, struct schema *, void *q,

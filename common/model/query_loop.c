@@ -50,7 +50,7 @@ query_loop_accept(struct query_loop *loop, uint64_t index, uint64_t history_id,
 		loop->consistent = known_leader;
 		return known_leader ? QUERY_DROP : QUERY_KEEP;
 	}
-	/* The leader's response does not show that the other server caught up. */
+	/* The leader's response does not show that a follower caught up. */
 	if (!loop->consistent || other || lower)
 		loop->doubts = 0;
 	loop->consistent = false;

@@ -9,7 +9,7 @@
  *	after either:	ev_timer_set(timer, query_loop_delay_ms(&loop, rng));
  *
  * A stale read with a lower index or another history ID can come from a server
- * that lags, or from a restored cluster.  Only the leader can tell which, so
+ * that lags, or from a restored cluster.  Only the leader knows which, so
  * the next request is a consistent read.  While there is no leader, the loop
  * continues with stale reads and the copy stays.
  */
@@ -22,7 +22,7 @@
 struct rng;
 
 struct query_pace {
-	uint32_t	 gap_ms;	/* from a response to the next request */
+	uint32_t	 gap_ms;	/* after each response */
 	/* The backoff doubles between these.  Jitter takes off up to half. */
 	uint32_t	 retry_min_ms, retry_max_ms;
 	/*
@@ -58,7 +58,7 @@ void query_loop_init(struct query_loop *, const struct query_pace *);
 void query_loop_begin(struct query_loop *);
 /* Returns true if the next request is a stale read. */
 bool query_loop_stale(const struct query_loop *);
-/* Begins a request, and sets those of its QUERY_OPTIONS that the loop decides. */
+/* Begins a request, and sets the QUERY_OPTIONS that the loop decides. */
 #define QUERY_LOOP_FILL(loop, request) do {				\
 	query_loop_begin(loop);						\
 	(request)->min_query_index = (loop)->index;			\
@@ -92,7 +92,7 @@ void query_loop_failed(struct query_loop *);
 void query_loop_invalidate(struct query_loop *);
 
 /*
- * Returns a wait time for a small copy that must not outlive a restore for long.
+ * Returns a wait time for a small copy that must notice a restore soon.
  * It is short if the servers send no history ID.
  */
 uint64_t query_loop_wait_ms(const struct query_loop *);

@@ -53,8 +53,8 @@ void watch_clear(struct watch *);
 /* "service web", for the log.  The caller frees. */
 char *watch_title(const struct watch *);
 /*
- * Returns the path and query of a request, which the caller frees.  Index 0 does
- * not block.  A consistent request goes to the leader even for a stale watch.
+ * Returns the path and query of a request, which the caller frees.  Index 0
+ * does not block.  A consistent request overrides a stale watch.
  */
 char *watch_path(const struct watch *, unsigned long long index,
     bool consistent);

@@ -157,7 +157,7 @@ struct answer {
 	unsigned long long index;	/* X-Consul-Index, or 0 */
 	char		*warning;	/* X-Disco-Warning, or NULL */
 	bool		 known_leader;	/* X-Consul-KnownLeader */
-	bool		 from_agents;	/* X-Disco-Source: made in degraded mode */
+	bool		 from_agents;	/* X-Disco-Source: degraded mode */
 };
 
 /*

@@ -58,7 +58,7 @@ struct follower {
 	struct ev_timer		*timer;
 	void			(*step)(struct follower *);	/* at the timer */
 	void			*call;
-	struct query_loop	 loop;		/* at the last replicated list */
+	struct query_loop	 loop;		/* after the last round */
 	uint64_t		 next_index;	/* of the list at hand */
 	uint64_t		 next_history_id;
 	struct follow_row_vec	 rows;		/* that list */
