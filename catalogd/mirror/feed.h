@@ -64,7 +64,7 @@ struct feed_mode {
 /*
  * The query, whose token is not used, and the ops are borrowed.  The feed
  * starts with the rows of the mirror, unless that is NULL.  It stays idle until
- * it has a mode.  No function below runs a callback, unless it says so.
+ * it has a mode.  Only feed_empty() and feed_interrupt() report from within.
  */
 struct feed *feed_new(struct feeds *, const struct list_query *,
     const struct mirror *, const struct feed_ops *, void *arg);

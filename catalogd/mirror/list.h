@@ -66,7 +66,7 @@ struct list_ops {
 	/*
 	 * Reports that the copy is not confirmed until the next current().
 	 * After a denial, its rows have been removed first.  The list retries
-	 * by itself.
+	 * automatically.
 	 */
 	void		(*failed)(enum call_status, const char *error,
 			    void *arg);

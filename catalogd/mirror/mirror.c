@@ -162,8 +162,8 @@ rows_put(struct mirror_rows *rows, struct mirror_row *row)
 
 	if (old != NULL) {
 		rows_remove(rows, old);
-		free(old);
 		RB_INSERT(mirror_tree, &rows->tree, row);
+		free(old);
 	}
 	rows->n++;
 	rows->bytes += row_size(row);

@@ -1,5 +1,5 @@
 /*
- * The readers of a client's lists.  Each keeps the rows that it is told of, and
+ * The readers of a client's lists.  Each keeps the rows that it receives, and
  * is compared with reads at the server.  SEED selects another random sequence.
  */
 #include "catalogd/server/snapshot/snapshot.h"
