@@ -43,6 +43,9 @@ def connect(port):
         conn = socket.create_connection(("127.0.0.1", int(port)), HANGS_S)
     except ConnectionRefusedError:
         sys.exit("the connection was refused")
+    except ConnectionResetError:
+        # The proxy can accept and reset a connection before connect() has returned.
+        sys.exit("the connection was closed")
     reader = conn.makefile("rb")
     try:
         name = reader.readline()
