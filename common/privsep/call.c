@@ -70,18 +70,6 @@ static const char *const status_text[] = {
 	[CALL_FAILED] = "error",
 };
 
-unsigned
-call_status_http(enum call_status status)
-{
-	static const unsigned	http[] = {
-		[CALL_INVALID] = 400, [CALL_NO_ACLS] = 401, [CALL_DENIED] = 403,
-		[CALL_NOT_FOUND] = 404, [CALL_UNAVAILABLE] = 503,
-		[CALL_FAILED] = 500
-	};
-
-	return http[status];
-}
-
 static void
 set_end(struct call *c, uint64_t end_ms, enum call_status status)
 {
