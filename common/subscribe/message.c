@@ -115,13 +115,6 @@ subscribe_put_element(struct wbuf *w, enum update_op op, struct schema *schema,
 }
 
 void
-subscribe_put_row(struct wbuf *w, enum update_op op,
-    const struct check_service_node *row)
-{
-	subscribe_put_element(w, op, &check_service_node_schema, row);
-}
-
-void
 subscribe_put_summary(struct wbuf *w, const struct stream_summary *summary)
 {
 	pb_put(w, KEY_PERMISSIONS);

@@ -87,8 +87,6 @@ enum update_op { UPDATE_REGISTER, UPDATE_DEREGISTER };
  */
 void subscribe_put_instance(struct wbuf *, enum update_op,
     const struct check_service_node *);
-void subscribe_put_row(struct wbuf *, enum update_op,
-    const struct check_service_node *);
 void subscribe_put_element(struct wbuf *, enum update_op, struct schema *,
     const void *row);
 
