@@ -474,7 +474,7 @@ feed_free(struct feed *f)
 void
 feed_set_mode(struct feed *f, struct feed_mode mode)
 {
-	bool	was_idle = !f->mode.query && !f->subscribed;
+	bool	was_idle = !f->mode.query && !f->mirror.live;
 	bool	stream_ends = f->mode.stream && !mode.stream;
 
 	f->mode = mode;

@@ -296,6 +296,20 @@ await_index(struct mirror_call *c)
 	respond_if_current(c);
 }
 
+/*
+ * Without history IDs, a lower index at the leader is the sign of a restore.
+ * With them it is not, because a prefix's index falls with its tombstones.
+ */
+static bool
+may_be_restored(const struct mirror_call *c)
+{
+	const struct mirror	*m = waiter_mirror(&c->waiter);
+
+	return !c->options.allow_stale && c->meta.index < c->seen &&
+	    (m == NULL || c->meta.history_id == 0 ||
+	    c->meta.history_id != m->summary.history);
+}
+
 static void
 on_checked(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
@@ -325,12 +339,10 @@ on_checked(enum call_status status, const char *error, const uint8_t *body,
 		c->meta.filtered = meta.filtered;
 		schema_clear(&query_meta_schema, &meta);
 	}
-	/* Only a restore lowers the leader's index. */
-	if (!c->options.allow_stale && c->meta.index < c->seen) {
+	if (may_be_restored(c))
 		send_to_read(c);
-		return;
-	}
-	await_index(c);
+	else
+		await_index(c);
 }
 
 /* Servers of disco 0.5 can check only a service. */

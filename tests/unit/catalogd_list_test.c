@@ -482,6 +482,53 @@ START_TEST(tokens_query_separately_while_streams_fail)
 }
 END_TEST
 
+static void
+ignore_news(struct list_waiter *waiter, enum feed_news news)
+{
+	(void)waiter;
+	(void)news;
+}
+
+static void
+ignore_dial(void *arg)
+{
+	(void)arg;
+}
+
+START_TEST(reader_that_arrives_during_a_failing_subscription_gets_rows)
+{
+	struct list_query	 q = { .kind = LIST_SERVICE, .name = "web" };
+	struct list_waiter	 waiter = { .notify = ignore_news };
+	struct ev_timer		*dial;
+	struct reader		 r;
+	struct rig		 g;
+
+	rig_init(&g, 0, LISTS_MEMORY_MAX);
+	put_instance(&g, 1, "a", 1);
+	q.token = g.t.secret;
+	lists_saw_response(g.lists, &q, 1);
+	ck_assert(waiter_attach(g.lists, &waiter, &q));
+	AWAIT(&g, waiter_mirror(&waiter) != NULL);
+
+	/* The next dial stays open until the reader has arrived. */
+	dial = g.dial;
+	g.dial = ev_timer_new(g.t.w.ev, ignore_dial, NULL);
+	g.dials = 0;
+	cut(&g);
+	AWAIT(&g, g.dials > 0);
+	start(&r, &g, q);
+	ev_timer_free(g.dial);
+	g.dial = dial;
+	g.refuse = true;
+	on_dial_due(&g);
+	AWAIT(&g, r.ncurrent > 0);
+	ck_assert_uint_eq(r.nrows, 1);
+	waiter_detach(&waiter);
+	list_unfollow(r.handle);
+	rig_clear(&g);
+}
+END_TEST
+
 START_TEST(quiet_reader_hears_only_of_its_copy)
 {
 	static const struct list_ops quiet_ops = {
@@ -647,5 +694,6 @@ UNIT_MAIN("catalogd_list",
     revoked_token_gets_no_further_row,
     grants_outlast_an_outage_but_not_a_revocation,
     tokens_query_separately_while_streams_fail,
+    reader_that_arrives_during_a_failing_subscription_gets_rows,
     quiet_reader_hears_only_of_its_copy,
     readers_equal_a_read_after_random_operations)

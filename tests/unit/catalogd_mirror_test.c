@@ -2,6 +2,7 @@
  * Blocking calls that a client serves from its mirrors.  SEED selects another
  * random sequence.
  */
+#include "catalogd/server/core/propose.h"
 #include "tests/unit/catalogd_mirror_rig.h"
 
 #define STEPS 150
@@ -573,6 +574,60 @@ START_TEST(every_kind_of_list_is_served_in_both_modes)
 }
 END_TEST
 
+/* Returns the index in the response to a call for the prefix "k/". */
+static uint64_t
+prefix_index(struct rig *g, uint64_t min_query_index, bool directly)
+{
+	struct list_query	q = {
+		.kind = LIST_KEYS, .name = "k/", .datacenter = "dc1"
+	};
+	struct kind_options	o = {
+		.token = g->t.secret, .min_query_index = min_query_index,
+		.max_query_time = 50 * NS_PER_MS
+	};
+	struct indexed_dir_entries got;
+	struct answer		a;
+	uint64_t		index;
+
+	list_call(g, &q, &o, directly, &a);
+	await(&a);
+	answer_decode(&a, &indexed_dir_entries_schema, &got);
+	ck_assert_uint_eq(got.entries.n, 1);
+	index = got.index;
+	schema_clear(&indexed_dir_entries_schema, &got);
+	return index;
+}
+
+START_TEST(watcher_keeps_its_index_when_tombstones_are_reaped)
+{
+	struct tombstone_request reap = { .op = S("reap") };
+	struct rig		 g;
+	struct wbuf		 w;
+	uint64_t		 deleted;
+
+	rig_init(&g, 0, LISTS_MEMORY_MAX);
+	put_key(&g, "set", "k/1", 0);
+	put_key(&g, "set", "k/2", 0);
+	put_key(&g, "delete", "k/2", 0);
+	reap.reap_index = deleted = prefix_index(&g, 0, false);
+	while (metric(&g, "stream.mirrors") == 0)
+		ck_assert_uint_eq(prefix_index(&g, deleted, false), deleted);
+	wb_init(&w, 0);
+	store_entry_tombstone(&w, &reap);
+	server_propose(g.t.w.srv, &w);
+	wb_free(&w);
+	while (prefix_index(&g, 0, true) == deleted)
+		world_run(&g.t.w, 1);
+
+	/* With the leader's lower index, each further call ends at once. */
+	g.queries = 0;
+	ck_assert_uint_eq(prefix_index(&g, deleted - 1, false), deleted);
+	ck_assert_uint_eq(prefix_index(&g, deleted, false), deleted);
+	ck_assert_uint_eq(g.queries, 0);
+	rig_clear(&g);
+}
+END_TEST
+
 /* ---- the random test ---- */
 
 struct watcher {
@@ -691,4 +746,5 @@ UNIT_MAIN("catalogd_mirror",
     moved_query_gets_its_jitter_only_once,
     service_beyond_the_memory_limit_is_not_mirrored,
     every_kind_of_list_is_served_in_both_modes,
+    watcher_keeps_its_index_when_tombstones_are_reaped,
     mirror_equals_a_read_after_random_operations)
