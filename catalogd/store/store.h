@@ -222,6 +222,7 @@ uint64_t store_restored_index(const struct store *);
  * the last one began, or 0.  store_dump() omits it, so append it to a state with
  * store_dump_restore_mark().  Older versions keep the record without using it.
  */
+#define RESTORE_MARK_IMPORT 1	/* none since the log began from a backup */
 uint64_t store_restore_mark(const struct store *);
 void store_dump_restore_mark(uint64_t mark, struct wbuf *);
 /* What a restore could not use. */

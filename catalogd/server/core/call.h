@@ -72,6 +72,7 @@ struct server_call {
 	struct ev_timer		*timer;		/* hold, retry or wait time */
 	uint64_t		 start_ms;	/* the hold time starts here */
 	uint64_t		 wait_ms;	/* the wait time starts here */
+	uint64_t		 block_ms;	/* its length, once it blocks */
 	bool			 retry;		/* the timer is a retry delay */
 	bool			 expired;	/* it must not wait again */
 	bool			 confirmed;	/* leadership was confirmed */

@@ -163,6 +163,25 @@ call_refused(struct server_call *c, struct reply *r)
 	return false;
 }
 
+/* After a start from a backup, a bare index can be from the lost cluster. */
+static bool
+may_have_lost_index(const struct server_call *c)
+{
+	return c->head.history_id <= HISTORY_ID_UNKNOWN &&
+	    store_restore_mark(c->srv->store) == RESTORE_MARK_IMPORT;
+}
+
+/* Only the leader can tell such an index from one that a follower lacks. */
+static bool
+needs_leader_for_index(const struct server_call *c)
+{
+	struct replica_server leader;
+
+	return may_have_lost_index(c) &&
+	    c->head.min_query_index > store_applied(c->srv->store) &&
+	    replica_leader(c->srv->replica, &leader) && !leader.self;
+}
+
 /*
  * May this server answer the read though it does not lead?  If the caller
  * allows it, a leader was heard of, and the state is no older than before a
@@ -176,7 +195,8 @@ may_be_stale(const struct server_call *c)
 	return c->how->write == NULL && !c->how->leader &&
 	    c->head.allow_stale && replica_current(c->srv->replica) &&
 	    !replica_lagging(c->srv->replica) &&
-	    replica_last_contact(c->srv->replica, &ms);
+	    replica_last_contact(c->srv->replica, &ms) &&
+	    !needs_leader_for_index(c);
 }
 
 /*
@@ -326,20 +346,35 @@ names_other_history(const struct server_call *c)
 }
 
 /*
- * After a start from a backup, an index beyond the leader's is from the lost
- * cluster.  The wait is short, but keeps a caller that repeats it from spinning.
+ * An index above the result's is from the lost cluster, unless this server lags
+ * or has handed it out itself.  The wait is then short, but keeps a caller that
+ * repeats the index from spinning.
  */
 static uint64_t
-block_ms(const struct server_call *c)
+block_ms(const struct server_call *c, const struct depends *d)
 {
 	struct server *srv = c->srv;
+	uint64_t index = c->head.min_query_index;
 	uint64_t ms = query_wait_ms(c->head.max_query_time, &srv->conf,
 	    &srv->rng);
 
-	if (ms > LOST_INDEX_MS && srv->imported && server_established(srv) &&
-	    c->head.min_query_index > store_applied(srv->store))
+	if (ms > LOST_INDEX_MS && may_have_lost_index(c) && index > d->index &&
+	    index != watch_last_fall(srv, d) &&
+	    (index <= store_applied(srv->store) || server_established(srv)))
 		return LOST_INDEX_MS;
 	return ms;
+}
+
+/* A caller that is ahead has missed a restore, unless this server lags. */
+static void
+log_timeout(const struct server_call *c, const struct depends *d)
+{
+	if (c->block_ms == 0 || c->timer == NULL || ev_timer_pending(c->timer))
+		return;
+	log_debug("%s: a blocking query timed out after %llu s%s",
+	    c->method->name, (unsigned long long)(c->block_ms / 1000),
+	    d->index < c->head.min_query_index ?
+	    "; its index is above that of the result" : "");
 }
 
 /* Parks a blocking query without news.  Returns false if it must respond. */
@@ -348,6 +383,7 @@ call_block(struct server_call *c, struct depends *d)
 {
 	uint64_t changed;
 
+	log_timeout(c, d);
 	if (d->n == 0 || c->head.min_query_index == 0 || c->expired ||
 	    c->len > WAIT_BYTES || names_other_history(c))
 		return false;
@@ -368,8 +404,10 @@ call_block(struct server_call *c, struct depends *d)
 	depends_on_caller(c, d);
 	if (!watch_unchanged(c->srv, d, c->head.min_query_index))
 		return false;
-	if (!c->watching)
-		call_set_timer(c, block_ms(c));
+	if (!c->watching) {
+		c->block_ms = block_ms(c, d);
+		call_set_timer(c, c->block_ms);
+	}
 	/* The change that woke it may have changed what it waits for. */
 	watch_drop(c);
 	watch_add(c, d);

@@ -332,8 +332,9 @@ understand(struct origin *o, int status)
 		fail(o, "%.*s", (int)r.n, (const char *)r.p);
 	else {
 		memcpy(o->voters.id, id, sizeof(o->voters.id) - 1);
-		o->state.p = r.p;
-		o->state.len = r.n;
+		store_dump_restore_mark(RESTORE_MARK_IMPORT, &o->bytes);
+		o->state.p = o->bytes.p + HEAD;
+		o->state.len = o->bytes.len - HEAD;
 	}
 }
 
