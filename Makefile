@@ -294,6 +294,8 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/servers 600
 	BUILD=$(BUILD) SEED=$$(date +%s) FAULTS="all kill" tests/fault/servers 180
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=20 tests/fault/lock-contenders
+	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=40 tests/fault/convergence
+	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=30 tests/fault/convergence-datacenters
 	BUILD=$(BUILD) tests/fault/restore 30
 	BUILD=$(BUILD) tests/fault/bigsnap
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4
