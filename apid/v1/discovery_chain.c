@@ -13,29 +13,50 @@
 #include "common/model/consul_version.h"
 #include "common/types/chain.h"
 
-/* Gives the chain of a plain service the form of CONSUL_CHAIN_FORM. */
+static void
+replace_id(char **id, const char *old, const char *new)
+{
+	if (strcmp(str_or(*id, ""), old) == 0)
+		str_set(id, new);
+}
+
+/* A later version of Consul has done this already. */
+static void
+modernize_target(struct chain_target_pair *pair, struct chain_resolver *r)
+{
+	char	*old = chain_target_id(&pair->val, false);
+	char	*new = chain_target_id(&pair->val, true);
+
+	replace_id(&pair->key, old, new);
+	replace_id(&pair->val.id, old, new);
+	replace_id(&r->target, old, new);
+	for (size_t i = 0; r->failover != NULL && i < r->failover->targets.n;
+	    i++)
+		replace_id(&r->failover->targets.item[i], old, new);
+	if (pair->val.timeout == 0)
+		pair->val.timeout = r->timeout;
+	free(old);
+	free(new);
+}
+
+/* Gives a chain that is one resolver the form of CONSUL_CHAIN_FORM. */
 static void
 modernize(struct chain *c)
 {
-	struct chain_node_pair		*node = c->nodes.item;
-	struct chain_target_pair	*target = c->targets.item;
-	const char			*service = str_or(c->service, "");
+	struct chain_node_pair	*node = c->nodes.item;
+	struct chain_resolver	*resolver;
 
-	if (c->nodes.n != 1 || c->targets.n != 1 ||
-	    node->val.resolver == NULL || !node->val.resolver->is_default ||
-	    strcmp(str_or(target->val.service, ""), service) != 0)
+	if (c->nodes.n != 1 || (resolver = node->val.resolver) == NULL)
 		return;
-	c->is_default = true;
-	target->val.timeout = node->val.resolver->timeout;
-	free(target->key);
-	xasprintf(&target->key, "%s.default.default.%s", service,
-	    str_or(target->val.datacenter, ""));
+	for (size_t i = 0; i < c->targets.n; i++)
+		modernize_target(&c->targets.item[i], resolver);
+	c->is_default = resolver->is_default && c->targets.n == 1 &&
+	    strcmp(str_or(c->targets.item[0].val.service, ""),
+	    str_or(c->service, "")) == 0;
 	free(node->key);
-	xasprintf(&node->key, "resolver:%s", target->key);
+	xasprintf(&node->key, "resolver:%s", str_or(resolver->target, ""));
 	str_set(&c->start, node->key);
-	str_set(&node->val.name, target->key);
-	str_set(&node->val.resolver->target, target->key);
-	str_set(&target->val.id, target->key);
+	str_set(&node->val.name, resolver->target);
 }
 
 static void

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_config_i.h"
+#include "catalogd/store/store_resolver.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/model/config_validate.h"
@@ -25,10 +26,6 @@ struct chain {
 	const char		*splitters[DEPTH_MAX];	/* those entered */
 	size_t			 depth, steps;
 	char			*error;
-};
-
-struct target {
-	const char	*service, *subset, *datacenter;
 };
 
 char *
@@ -58,8 +55,8 @@ store_service_protocol(const struct store *s, const char *service)
 	return NULL;
 }
 
-static bool
-is_http(const char *protocol)
+bool
+config_is_http(const char *protocol)
 {
 	return strcasecmp(protocol, "http") == 0 ||
 	    strcasecmp(protocol, "http2") == 0 ||
@@ -91,18 +88,18 @@ record_protocol(struct chain *c, const char *service)
 	free(protocol);
 }
 
-static bool
-same_target(const struct target *a, const struct target *b)
+bool
+resolver_same_target(const struct resolver_target *a,
+    const struct resolver_target *b)
 {
 	return strcmp(a->service, b->service) == 0 &&
 	    strcmp(a->subset, b->subset) == 0 &&
 	    strcmp(a->datacenter, b->datacenter) == 0;
 }
 
-/* A subset belongs to its service, and so is dropped with it. */
-static struct target
-retarget(struct target t, const char *service, const char *subset,
-    const char *datacenter)
+struct resolver_target
+resolver_retarget(struct resolver_target t, const char *service,
+    const char *subset, const char *datacenter)
 {
 	if (!str_empty(service) && strcmp(service, t.service) != 0) {
 		t.service = service;
@@ -114,7 +111,7 @@ retarget(struct target t, const char *service, const char *subset,
 }
 
 static char *
-redirect_error(const struct target *seen, size_t n)
+redirect_error(const struct resolver_target *seen, size_t n)
 {
 	struct wbuf w;
 
@@ -129,16 +126,17 @@ redirect_error(const struct target *seen, size_t n)
 
 /* Follows redirects, and returns the last resolver, or NULL. */
 static const struct config_entry *
-follow_redirects(struct chain *c, struct target *t)
+follow_redirects(struct chain *c, struct resolver_target *t)
 {
 	const struct config_entry	*e;
 	const struct entry_redirect	*to;
-	struct target			 seen[DEPTH_MAX + 1];
+	struct resolver_target		 seen[DEPTH_MAX + 1];
 
 	for (size_t n = 0; step(c); n++) {
 		seen[n] = *t;
 		for (size_t i = 0; i < n && c->error == NULL; i++)
-			if (same_target(&seen[i], t) || n == DEPTH_MAX)
+			if (resolver_same_target(&seen[i], t) ||
+			    n == DEPTH_MAX)
 				c->error = redirect_error(seen, n + 1);
 		if (c->error != NULL)
 			break;
@@ -151,47 +149,80 @@ follow_redirects(struct chain *c, struct target *t)
 			t->subset = "";
 			break;
 		}
-		*t = retarget(*t, to->service, to->subset, to->datacenter);
-		if (same_target(&seen[n], t))
+		*t = resolver_retarget(*t, to->service, to->subset,
+		    to->datacenter);
+		if (resolver_same_target(&seen[n], t))
 			return e;
 	}
 	return NULL;
 }
 
-static void
-walk_resolver(struct chain *c, struct target t, bool with_failover)
+/* Follows redirects, applies the default subset, and returns as above. */
+static const struct config_entry *
+resolve(struct chain *c, struct resolver_target *t)
 {
-	const struct config_entry	*e = follow_redirects(c, &t);
-	const struct entry_failover	*f = NULL;
+	const struct config_entry *e = follow_redirects(c, t);
 
 	if (c->error != NULL)
-		return;
-	if (!str_empty(t.subset) &&
-	    (e == NULL || !config_has_subset(e, t.subset))) {
+		return NULL;
+	if (!str_empty(t->subset) &&
+	    (e == NULL || !config_has_subset(e, t->subset))) {
 		c->error = error_format("service \"%s\" does not have a subset "
-		    "named \"%s\"", t.service, t.subset);
-		return;
+		    "named \"%s\"", t->service, t->subset);
+		return NULL;
 	}
-	if (e == NULL || !with_failover)
-		return;
-	t.subset = str_or(t.subset, str_or(e->default_subset, ""));
+	if (e != NULL)
+		t->subset = str_or(t->subset, str_or(e->default_subset, ""));
+	return e;
+}
+
+char *
+store_resolve(const struct store *s, struct resolver_target *t,
+    const struct config_entry **resolver)
+{
+	struct chain c = { .s = s, .name = t->service };
+
+	*resolver = resolve(&c, t);
+	if (c.error == NULL && *resolver == NULL &&
+	    store_config(s, KIND_RESOLVER, t->service) != NULL)
+		c.error = error_format("service \"%s\" is redirected to a "
+		    "peer, and disco has no peers", t->service);
+	free(c.protocol);
+	return c.error;
+}
+
+const struct entry_failover *
+resolver_failover(const struct config_entry *e, const char *subset)
+{
+	const struct entry_failover *f = NULL;
+
 	for (size_t i = 0; i < e->failover.n; i++) {
 		const struct entry_failover_pair *p = &e->failover.item[i];
 
-		if (strcmp(p->key, t.subset) == 0 ||
+		if (strcmp(p->key, subset) == 0 ||
 		    (f == NULL && strcmp(p->key, "*") == 0))
 			f = &p->val;
 	}
-	if (f != NULL)
-		walk_resolver(c, retarget(t, f->service, f->subset, NULL),
-		    false);
+	return f;
 }
 
-static struct target
+static void
+walk_resolver(struct chain *c, struct resolver_target t)
+{
+	const struct config_entry	*e = resolve(c, &t);
+	const struct entry_failover	*f;
+
+	if (e == NULL || (f = resolver_failover(e, t.subset)) == NULL)
+		return;
+	t = resolver_retarget(t, f->service, f->subset, NULL);
+	(void)resolve(c, &t);
+}
+
+static struct resolver_target
 target_of(const char *service, const char *subset)
 {
 	/* Consul validates with this datacenter, whatever its own is called. */
-	return (struct target){
+	return (struct resolver_target){
 		str_or(service, ""), str_or(subset, ""), "dc1"
 	};
 }
@@ -219,13 +250,13 @@ enter_splitter(struct chain *c, const char *name)
 }
 
 static void
-walk_service(struct chain *c, struct target t)
+walk_service(struct chain *c, struct resolver_target t)
 {
 	const struct config_entry *e = !str_empty(t.subset) ? NULL :
 	    store_config(c->s, KIND_SPLITTER, t.service);
 
 	if (e == NULL) {
-		walk_resolver(c, t, true);
+		walk_resolver(c, t);
 		return;
 	}
 	if (!step(c) || !enter_splitter(c, t.service))
@@ -233,11 +264,11 @@ walk_service(struct chain *c, struct target t)
 	c->needs_http = true;
 	for (size_t i = 0; i < e->splits.n && c->error == NULL; i++) {
 		const struct entry_split *split = &e->splits.item[i];
-		struct target next = target_of(str_or(split->service,
+		struct resolver_target next = target_of(str_or(split->service,
 		    t.service), split->subset);
 
 		if (strcmp(next.service, t.service) == 0)
-			walk_resolver(c, next, true);
+			walk_resolver(c, next);
 		else
 			walk_service(c, next);
 	}
@@ -265,7 +296,7 @@ walk_chain(const struct store *s, const char *name, char **protocol)
 	walk_service(&c, target_of(name, NULL));
 	if (c.protocol == NULL)
 		c.protocol = xstrdup("tcp");
-	if (c.error == NULL && c.needs_http && !is_http(c.protocol))
+	if (c.error == NULL && c.needs_http && !config_is_http(c.protocol))
 		c.error = error_format("discovery chain \"%s\" uses a protocol "
 		    "\"%s\" that does not permit advanced routing or splitting "
 		    "behavior", c.name, c.protocol);
@@ -323,7 +354,7 @@ intentions_error(const struct store *s, const struct config_entry *e)
 	if (i == e->sources.n)
 		return NULL;
 	error = walk_chain(s, e->name, &protocol);
-	if (error == NULL && !is_http(protocol))
+	if (error == NULL && !config_is_http(protocol))
 		error = error_format("service \"%s\" has protocol \"%s\", "
 		    "which is incompatible with L7 intentions permissions",
 		    str_or(e->name, ""), protocol);

@@ -1,6 +1,6 @@
 /*
  * Discovery chains: the request and the response of DiscoveryChain.Get.
- * disco's servers return only a default resolver; Consul's fill in the rest.
+ * disco's servers return one resolver; Consul's add routers and splitters.
  */
 #ifndef COMMON_TYPES_CHAIN_H
 #define COMMON_TYPES_CHAIN_H
@@ -24,11 +24,18 @@ SCHEMA_DECLARE(chain_overrides, CHAIN_OVERRIDES)
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(chain_request, CHAIN_REQUEST)
 
+/* The IDs of the targets, in the order in which they are tried. */
+#define CHAIN_FAILOVER(F, T)						\
+	F(T, STRS, , targets, "Targets", S_OMIT, NULL)			\
+	LATER_FIELD(F, T, ANY, policy, "Policy")			\
+	LATER_FIELD(F, T, STRS, regions, "Regions")
+SCHEMA_DECLARE(chain_failover, CHAIN_FAILOVER)
+
 #define CHAIN_RESOLVER(F, T)						\
 	F(T, DUR, , timeout, "ConnectTimeout", S_OMIT|S_DURTEXT, NULL)	\
 	F(T, BOOL, , is_default, "Default", S_OMIT, NULL)		\
 	F(T, STR, , target, "Target", S_OMIT, NULL)			\
-	F(T, ANY, , failover, "Failover", S_OMIT, NULL)
+	F(T, PTR, chain_failover, failover, "Failover", S_OMIT, NULL)
 SCHEMA_DECLARE(chain_resolver, CHAIN_RESOLVER)
 
 #define CHAIN_ROUTE(F, T)						\
@@ -56,6 +63,12 @@ SCHEMA_DECLARE(chain_node, CHAIN_NODE)
 	F(T, STR, , sni, "SNI", S_OMIT, NULL)				\
 	F(T, STR, , name, "Name", S_OMIT, NULL)
 SCHEMA_DECLARE(chain_target, CHAIN_TARGET)
+
+/*
+ * Returns the ID that a target has in Consul 1.8, or the later one with a
+ * partition.  The caller frees it.
+ */
+char *chain_target_id(const struct chain_target *, bool with_partition);
 
 #define CHAIN(F, T)							\
 	F(T, STR, , service, "ServiceName", 0, NULL)			\

@@ -264,6 +264,12 @@ err_is_query_not_found(const char *error)
 }
 
 bool
+err_is_no_chain(const char *error)
+{
+	return caused_by(error, ERR_NO_CHAIN);
+}
+
+bool
 err_is_intention_not_found(const char *error)
 {
 	return equals(error, ERR_INTENTION_NOT_FOUND);

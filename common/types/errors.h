@@ -109,6 +109,8 @@ bool err_is_bad_request(const char *);
 #define ERR_QUERY_NOT_FOUND	"Query not found"
 #define ERR_INTENTION_NOT_FOUND	"Intention not found"
 #define ERR_CA_STATE_READ_ONLY	"CA Provider State is read-only"
+/* Followed by the service and the reason. */
+#define ERR_NO_CHAIN		"cannot compile the discovery chain of "
 /* Followed by the ID. */
 #define ERR_UNKNOWN_SERVICE	"Unknown service"
 #define ERR_UNKNOWN_CHECK	"Unknown check"
@@ -119,6 +121,7 @@ bool err_is_bad_request(const char *);
 #define ERR_NODE_STILL_ALIVE	"is still alive"
 
 bool err_is_query_not_found(const char *);
+bool err_is_no_chain(const char *);
 /* These two match only the bare text, as Consul's HTTP API does. */
 bool err_is_intention_not_found(const char *);
 bool err_is_ca_state_read_only(const char *);

@@ -1,7 +1,7 @@
 /*
- * DiscoveryChain.Get for a service that has no router, splitter or resolver.
- * Its chain is one default resolver with one target.  disco does not compile
- * other chains, because its proxy would not follow them.
+ * DiscoveryChain.Get.  A chain is one resolver with its target and those of its
+ * failover.  disco does not compile routers and splitters, because its proxy
+ * would not follow them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -12,23 +12,37 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/config_entry.h"
-#include "catalogd/store/store_config.h"
+#include "catalogd/store/store_resolver.h"
 #include "common/base/duration.h"
+#include "common/codec/go_hash.h"
+#include "common/schema/walk.h"
 #include "common/types/chain.h"
+#include "common/types/errors.h"
 
 #define CONNECT_TIMEOUT_NS	(5 * NS_PER_S)
+#define FAILOVER_MAX		256	/* targets */
 
-/* Returns the kind of an entry that shapes the service's chain, or NULL. */
+struct compiler {
+	const struct server		*srv;
+	const struct chain_request	*q;
+	const char			*trust_domain;
+	struct chain			*chain;
+	struct chain_overrides		 used;	/* borrows from the request */
+};
+
+/*
+ * Returns the kind of an entry that routes the service's HTTP requests, or
+ * NULL.  Those do not apply to a caller that asks for another protocol.
+ */
 static const char *
-routing_kind(const struct store *store, const char *service)
+routing_kind(const struct store *store, const struct chain_request *q)
 {
-	static const char *const kinds[] = {
-		KIND_ROUTER, KIND_SPLITTER, KIND_RESOLVER
-	};
-
-	for (size_t i = 0; i < NELEM(kinds); i++)
-		if (store_config(store, kinds[i], service) != NULL)
-			return kinds[i];
+	if (!str_empty(q->protocol) && !config_is_http(q->protocol))
+		return NULL;
+	if (store_config(store, KIND_ROUTER, q->name) != NULL)
+		return KIND_ROUTER;
+	if (store_config(store, KIND_SPLITTER, q->name) != NULL)
+		return KIND_SPLITTER;
 	return NULL;
 }
 
@@ -43,87 +57,202 @@ override(char **value, char *wanted, char **used)
 }
 
 static void
-add_target(const struct server *srv, const struct chain_request *q,
-    const char *trust_domain, struct chain *chain, struct chain_overrides *used)
+describe_target(struct compiler *c, struct chain_target *target,
+    const struct config_entry *resolver)
 {
-	struct chain_target_pair	*pair = VEC_ADD(&chain->targets);
-	struct chain_target		*target = &pair->val;
+	const struct store		*store = c->srv->store;
 	const struct config_entry	*own, *global;
 
-	own = store_config(srv->store, KIND_SERVICE_DEFAULTS, q->name);
-	global = store_config(srv->store, KIND_PROXY_DEFAULTS,
-	    PROXY_DEFAULTS_NAME);
-	xasprintf(&pair->key, "%s.%s.%s", q->name, chain->ns,
-	    chain->datacenter);
-	target->id = xstrdup(pair->key);
-	target->service = xstrdup(q->name);
-	target->ns = xstrdup(chain->ns);
-	target->datacenter = xstrdup(chain->datacenter);
-	xasprintf(&target->name, "%s.internal.%s", target->id, trust_domain);
+	own = store_config(store, KIND_SERVICE_DEFAULTS, target->service);
+	global = store_config(store, KIND_PROXY_DEFAULTS, PROXY_DEFAULTS_NAME);
+	for (size_t i = 0; resolver != NULL && i < resolver->subsets.n; i++) {
+		const struct entry_subset_pair *p = &resolver->subsets.item[i];
+
+		if (strcmp(p->key, str_or(target->subset, "")) != 0)
+			continue;
+		str_set(&target->selection.filter, p->val.filter);
+		target->selection.only_passing = p->val.only_passing;
+	}
+	xasprintf(&target->name, "%s.internal.%s", target->id, c->trust_domain);
 	target->external = own != NULL && !str_empty(own->external_sni);
 	target->sni = xstrdup(target->external ? own->external_sni :
 	    target->name);
 	if (target->external ||
-	    strcmp(chain->datacenter, srv->agent.datacenter) == 0)
+	    strcmp(target->datacenter, c->srv->agent.datacenter) == 0)
 		return;
 	if (own != NULL && !str_empty(own->gateway.mode))
 		str_set(&target->gateway.mode, own->gateway.mode);
 	else if (global != NULL)
 		str_set(&target->gateway.mode, global->gateway.mode);
-	override(&target->gateway.mode, q->gateway.mode, &used->gateway.mode);
+	override(&target->gateway.mode, c->q->gateway.mode,
+	    &c->used.gateway.mode);
+}
+
+/* Adds a resolved target unless the chain has it.  Returns its ID, borrowed. */
+static const char *
+add_target(struct compiler *c, const struct resolver_target *t,
+    const struct config_entry *resolver)
+{
+	struct chain_target_map		*all = &c->chain->targets;
+	struct chain_target_pair	*pair;
+	struct chain_target		 target = {
+		.service = xstrdup(t->service), .subset = xstrdup(t->subset),
+		.ns = xstrdup("default"), .datacenter = xstrdup(t->datacenter)
+	};
+
+	target.id = chain_target_id(&target, false);
+	for (size_t i = 0; i < all->n; i++)
+		if (strcmp(all->item[i].key, target.id) == 0) {
+			schema_clear(&chain_target_schema, &target);
+			return all->item[i].key;
+		}
+	describe_target(c, &target, resolver);
+	pair = VEC_ADD(all);
+	pair->key = xstrdup(target.id);
+	pair->val = target;
+	return pair->key;
+}
+
+/*
+ * A target that cannot be resolved is left out, so that the others still work.
+ * A secondary datacenter can have one while it replicates entries.
+ */
+static void
+add_failover(struct compiler *c, struct chain_resolver *node,
+    const struct resolver_target *from, struct resolver_target to)
+{
+	const struct config_entry	*resolver;
+	char				*error;
+
+	if (resolver_same_target(from, &to))
+		return;
+	if ((error = store_resolve(c->srv->store, &to, &resolver)) != NULL) {
+		free(error);
+		return;
+	}
+	if (node->failover == NULL)
+		node->failover = xcalloc(1, sizeof(*node->failover));
+	strs_add(&node->failover->targets, add_target(c, &to, resolver));
+}
+
+/* The failover of a failover target does not apply. */
+static void
+add_failovers(struct compiler *c, struct chain_resolver *node,
+    const struct resolver_target *from, const struct entry_failover *f)
+{
+	struct json		*list = any_to_tree(&f->targets);
+	const struct json	*item = list != NULL ? list->child : NULL;
+	size_t			 n;
+
+	if (item == NULL && f->datacenters.n == 0)
+		add_failover(c, node, from, resolver_retarget(*from, f->service,
+		    f->subset, NULL));
+	for (n = 0; n < f->datacenters.n && n < FAILOVER_MAX; n++)
+		add_failover(c, node, from, resolver_retarget(*from, f->service,
+		    f->subset, f->datacenters.item[n]));
+	for (; item != NULL && n < FAILOVER_MAX; item = item->next, n++)
+		if (*json_text(item, "Peer") == '\0')
+			add_failover(c, node, from, resolver_retarget(*from,
+			    json_text(item, "Service"),
+			    json_text(item, "ServiceSubset"),
+			    json_text(item, "Datacenter")));
+	json_free(list);
+}
+
+static bool
+is_default(const struct config_entry *e)
+{
+	return e == NULL || (e->subsets.n == 0 && e->redirect == NULL &&
+	    e->failover.n == 0 && e->connect_timeout == 0);
 }
 
 static void
-add_resolver(const struct chain_request *q, struct chain *chain,
-    struct chain_overrides *used)
+add_resolver(struct compiler *c, const struct resolver_target *t,
+    const struct config_entry *e)
 {
-	struct chain_node_pair	*pair = VEC_ADD(&chain->nodes);
-	struct chain_resolver	*resolver = xcalloc(1, sizeof(*resolver));
+	struct chain_node_pair		*pair = VEC_ADD(&c->chain->nodes);
+	struct chain_resolver		*node = xcalloc(1, sizeof(*node));
+	const struct entry_failover	*failover;
 
-	resolver->is_default = true;
-	resolver->target = xstrdup(chain->targets.item[0].key);
-	resolver->timeout = CONNECT_TIMEOUT_NS;
-	if (q->timeout > 0 && q->timeout != resolver->timeout)
-		resolver->timeout = used->timeout = q->timeout;
-	xasprintf(&pair->key, "resolver:%s", resolver->target);
+	node->is_default = is_default(e);
+	node->target = xstrdup(add_target(c, t, e));
+	node->timeout = e != NULL && e->connect_timeout > 0 ?
+	    e->connect_timeout : CONNECT_TIMEOUT_NS;
+	if (c->q->timeout > 0 && c->q->timeout != node->timeout)
+		node->timeout = c->used.timeout = c->q->timeout;
+	if (e != NULL && (failover = resolver_failover(e, t->subset)) != NULL)
+		add_failovers(c, node, t, failover);
+	xasprintf(&pair->key, "resolver:%s", node->target);
 	pair->val.type = xstrdup("resolver");
-	pair->val.name = xstrdup(resolver->target);
-	pair->val.resolver = resolver;
-	chain->start = xstrdup(pair->key);
+	pair->val.name = xstrdup(node->target);
+	pair->val.resolver = node;
+	c->chain->start = xstrdup(pair->key);
 }
 
-/* Proxies keep chains apart by this hash, whose value has no meaning. */
+/* Proxies keep chains apart by this hash, which is the same as Consul's. */
 static void
 set_hash(struct chain *chain, const struct chain_overrides *used)
 {
-	struct wbuf w;
+	uint64_t gateway, h;
 
 	if (used->gateway.mode == NULL && used->protocol == NULL &&
 	    used->timeout == 0)
 		return;
-	wb_init(&w, 0);
-	schema_encode(&chain_overrides_schema, used, &w);
-	xasprintf(&chain->hash, "%08x", (uint32_t)hash_bytes(w.p, w.len, 0));
-	wb_free(&w);
+	gateway = gh_str("MeshGatewayConfig") ^
+	    gh_field("Mode", gh_str(used->gateway.mode));
+	h = gh_str("") ^ gh_field("OverrideMeshGateway", gateway) ^
+	    gh_field("OverrideProtocol", gh_str(used->protocol)) ^
+	    gh_field("OverrideConnectTimeout", gh_int(used->timeout));
+	while (h > UINT32_MAX)
+		h >>= 4;
+	xasprintf(&chain->hash, "%08x", (uint32_t)h);
 }
 
-static void
+/* Returns NULL, or an error that the caller frees. */
+static char *
 compile(const struct server *srv, const struct chain_request *q,
     const char *trust_domain, struct chain *chain)
 {
-	struct chain_overrides used = { 0 };	/* borrows from the request */
+	struct compiler			 c = {
+		.srv = srv, .q = q, .trust_domain = trust_domain, .chain = chain
+	};
+	struct resolver_target		 target = {
+		q->name, "", str_or(q->compile_dc, srv->agent.datacenter)
+	};
+	const struct config_entry	*resolver;
+	char				*error;
 
 	chain->service = xstrdup(q->name);
 	chain->ns = xstrdup("default");
-	chain->datacenter = xstrdup(str_or(q->compile_dc,
-	    srv->agent.datacenter));
+	chain->datacenter = xstrdup(target.datacenter);
+	if ((error = store_resolve(srv->store, &target, &resolver)) != NULL)
+		return error;
 	chain->protocol = store_service_protocol(srv->store, q->name);
 	if (chain->protocol == NULL)
 		chain->protocol = xstrdup("tcp");
-	override(&chain->protocol, q->protocol, &used.protocol);
-	add_target(srv, q, trust_domain, chain, &used);
-	add_resolver(q, chain, &used);
-	set_hash(chain, &used);
+	override(&chain->protocol, q->protocol, &c.used.protocol);
+	add_resolver(&c, &target, resolver);
+	set_hash(chain, &c.used);
+	return NULL;
+}
+
+static void
+reply_chain(const struct server *srv, const struct chain_request *q,
+    const char *cluster, const struct query_meta *meta, struct reply *r)
+{
+	struct chain_response	 response = { 0 };
+	char			*trust_domain, *error;
+
+	xasprintf(&trust_domain, "%s" CA_DOMAIN_END, cluster);
+	error = compile(srv, q, trust_domain, &response.chain);
+	META_PUT(&response, meta);
+	if (error != NULL)
+		reply_error(r, ERR_NO_CHAIN "%s: %s", q->name, error);
+	else
+		reply_schema(r, &chain_response_schema, &response);
+	schema_clear(&chain_schema, &response.chain);
+	free(trust_domain);
+	free(error);
 }
 
 static void
@@ -131,30 +260,20 @@ discovery_chain_get_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
 {
 	const struct chain_request	*q = req;
-	struct chain_response		 response = { 0 };
 	struct ca_tables		 ca;
 	const char			*kind;
-	char				*trust_domain;
 
 	store_ca(srv->store, &ca);
 	if (str_empty(q->name))
 		reply_error(r, "Must provide service name");
-	else if ((kind = routing_kind(srv->store, q->name)) != NULL)
-		reply_error(r, "cannot compile the discovery chain of %s: it "
-		    "has a %s entry, and disco does not route by those",
-		    q->name, kind);
+	else if ((kind = routing_kind(srv->store, q)) != NULL)
+		reply_error(r, ERR_NO_CHAIN "%s: it has a %s entry, and disco "
+		    "does not route by those", q->name, kind);
 	else if (ca.config == NULL || str_empty(ca.config->cluster))
-		reply_error(r, "cannot compile the discovery chain of %s: the "
-		    "leader has not created the CA yet", q->name);
-	else {
-		xasprintf(&trust_domain, "%s" CA_DOMAIN_END,
-		    ca.config->cluster);
-		compile(srv, q, trust_domain, &response.chain);
-		META_PUT(&response, meta);
-		reply_schema(r, &chain_response_schema, &response);
-		schema_clear(&chain_schema, &response.chain);
-		free(trust_domain);
-	}
+		reply_error(r, ERR_NO_CHAIN "%s: the leader has not created "
+		    "the CA yet", q->name);
+	else
+		reply_chain(srv, q, ca.config->cluster, meta, r);
 	schema_clear(&ca_tables_schema, &ca);
 }
 
@@ -162,7 +281,8 @@ static void
 discovery_chain_get_depends(struct server *srv, const void *req,
     struct depends *d)
 {
-	const struct chain_request *q = req;
+	const struct chain_request	*q = req;
+	const struct config_entry	*e;
 
 	d->index = store_config_index(srv->store);
 	if (d->index < store_ca_index(srv->store))
@@ -170,6 +290,12 @@ discovery_chain_get_depends(struct server *srv, const void *req,
 	depends_on(d, WATCH_CONFIG_NAME, str_or(q->name, ""));
 	depends_on(d, WATCH_CONFIG_KIND, KIND_PROXY_DEFAULTS);
 	depends_on(d, WATCH_CA_ROOTS, "");
+	/* The entries of other services can be part of this chain. */
+	e = store_config(srv->store, KIND_RESOLVER, str_or(q->name, ""));
+	if (e != NULL && (e->redirect != NULL || e->failover.n > 0)) {
+		depends_on(d, WATCH_CONFIG_KIND, KIND_RESOLVER);
+		depends_on(d, WATCH_CONFIG_KIND, KIND_SERVICE_DEFAULTS);
+	}
 }
 
 static bool
