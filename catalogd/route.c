@@ -385,7 +385,7 @@ own_head(const struct route *r, const char *method)
 	return (struct msg_call){
 		.method = (char *)(uintptr_t)method,
 		.target = r->server != NULL ? CALL_HERE : CALL_ANY_SERVER,
-		.flags = CALL_LEAN | CALL_RESYNC
+		.flags = CALL_LEAN
 	};
 }
 

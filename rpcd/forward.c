@@ -50,7 +50,6 @@ struct link_call {
 	struct wbuf	 older;		/* a response that went backwards */
 	unsigned	 via;		/* CALL_VIA_ */
 	bool		 write;
-	bool		 resync;	/* CALL_RESYNC */
 	size_t		 nservers;	/* that may answer */
 	size_t		 ndials;	/* servers that could not be dialled */
 	unsigned	 nrefusals;	/* by overloaded servers */
@@ -316,7 +315,7 @@ try_call(struct link_call *c)
 	if (!c->write && c->server != NULL) {
 		query_wait_shorten(c->body, &c->len,
 		    ev_now(c->f->ev) - c->sent_ms);
-		if (c->resync || query_has_history(c->body, c->len))
+		if (query_has_history(c->body, c->len))
 			query_wait_limit(c->body, &c->len, QUERY_RESYNC_NS);
 	}
 	c->sent_ms = ev_now(c->f->ev);
@@ -397,7 +396,6 @@ forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
 	if (m->target == CALL_DC)
 		c->dc = xstrdup(str_or(m->datacenter, ""));
 	c->write = what == NULL || !what->read;
-	c->resync = (m->flags & CALL_RESYNC) != 0;
 	c->via = m->flags & (CALL_VIA_SERVER | CALL_VIA_DC);
 	c->body = xmalloc(len > 0 ? len : 1);
 	memcpy(c->body, body, len);

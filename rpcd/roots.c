@@ -81,7 +81,7 @@ ask(void *arg)
 	struct roots		*r = arg;
 	struct msg_call		 m = {
 		.method = (char *)(uintptr_t)"ConnectCA.Roots",
-		.target = CALL_HERE, .flags = CALL_LEAN | CALL_RESYNC
+		.target = CALL_HERE, .flags = CALL_LEAN
 	};
 	struct dc_request	 q = {
 		.datacenter = r->datacenter, .max_query_time = BLOCK_NS

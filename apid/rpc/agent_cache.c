@@ -42,7 +42,7 @@
 #define ONCE_MS 60000	/* how long an entry that cannot be followed is used */
 #define ONCE_ACL_MS 25000	/* the same with ACLs, which can be revoked */
 #define FOLLOW_NS (600 * NS_PER_S)
-#define FOLLOW_ACL_NS (25 * NS_PER_S)	/* then the token is checked again */
+#define FOLLOW_ACL_NS (25 * NS_PER_S)	/* see follow_ns() */
 #define FETCH_MS 30000
 #define WAIT_DEFAULT_MS (300u * 1000)
 
@@ -370,6 +370,8 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	enum query_verdict	 verdict;
 	uint64_t		 now = ev_now(cache->apid->ev);
 	uint64_t		 before = c->loop.index;
+	uint64_t		 old_acl = c->loop.acl_version;
+	bool			 other_rows;
 
 	c->call = NULL;
 	if (status != CALL_OK) {
@@ -380,10 +382,13 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 		fetch_later(c);
 		return;
 	}
+	other_rows = verdict == QUERY_RESTART ||
+	    (old_acl != 0 && c->loop.acl_version != 0 &&
+	    c->loop.acl_version != old_acl);
 	for (w = TAILQ_FIRST(&c->waiters); w != NULL; w = next) {
 		next = TAILQ_NEXT(w, entry);
 		if (w->index == 0 || c->index != w->index || c->once ||
-		    verdict == QUERY_RESTART)
+		    other_rows)
 			waiter_serve(w);
 	}
 	if (len > BODY_KEPT_MAX && TAILQ_EMPTY(&c->waiters))
@@ -397,14 +402,26 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	make_fit(cache);
 }
 
+/*
+ * Returns the wait time of a blocking query.  It is short unless a server ends
+ * it when the permissions change.  No server knows of a new default token.
+ */
+static int64_t
+follow_ns(const struct cached *c)
+{
+	if (c->cache->apid->http.acl && (str_empty(c->asker.token) ||
+	    c->loop.acl_version <= ACL_VERSION_UNTRACKED))
+		return FOLLOW_ACL_NS;
+	return FOLLOW_NS;
+}
+
 /* Asks catalogd: for the answer, or, when there is one, for the next. */
 static void
 fetch(struct cached *c)
 {
 	struct apid	*a = c->cache->apid;
 	bool		 follow = c->loop.index > 0 && !c->once;
-	int64_t		 wait = !follow ? 0 : a->http.acl ? FOLLOW_ACL_NS :
-			    FOLLOW_NS;
+	int64_t		 wait = follow ? follow_ns(c) : 0;
 	struct query_head next = { 0 };
 
 	if (!c->once) {
@@ -416,6 +433,7 @@ fetch(struct cached *c)
 	OPTION(uint64_t, c->schema, c->q, "MinQueryIndex") =
 	    next.min_query_index;
 	OPTION(uint64_t, c->schema, c->q, HISTORY_ID_KEY) = next.history_id;
+	OPTION(uint64_t, c->schema, c->q, ACL_VERSION_KEY) = next.acl_version;
 	OPTION(int64_t, c->schema, c->q, "MaxQueryTime") = wait;
 	c->asked_ms = ev_now(a->ev);
 	c->call = rpc_call_start(a, &c->asker, PROC_CATALOGD, c->method,

@@ -613,6 +613,7 @@ on_checks(enum call_status status, const char *error, const uint8_t *p,
 	}
 	al->meta.index = a.index;
 	al->meta.history_id = a.history_id;
+	al->meta.acl_version = a.acl_version;
 	al->meta.known_leader = a.known_leader;
 	checks_clear(&al->checks);
 	al->checks = a.checks;

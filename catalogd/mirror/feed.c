@@ -322,6 +322,7 @@ continues_history(struct feed *f)
 	const struct mirror	*m = &f->mirror;
 
 	f->loop.consistent = false;
+	f->loop.acl_version = m->input.summary.permissions;
 	query_loop_begin(&f->loop);
 	return query_loop_accept(&f->loop, m->input.index,
 	    m->input.summary.history, true) >= QUERY_USE;
@@ -478,7 +479,7 @@ feed_set_mode(struct feed *f, struct feed_mode mode)
 	bool	stream_ends = f->mode.stream && !mode.stream;
 
 	f->mode = mode;
-	/* A blocking query would not report a missed change of permissions. */
+	/* The readers may need a confirmation, so the query must not wait. */
 	if (was_idle || stream_ends)
 		query_loop_invalidate(&f->loop);
 	if (!mode.query || stream_ends)

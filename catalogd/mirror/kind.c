@@ -68,7 +68,7 @@ kind_put_key(enum list_kind kind, const union kind_row *row, struct wbuf *w)
 	.datacenter = BORROW((query)->datacenter),			\
 	.token = BORROW((o)->token), .filter = BORROW((o)->filter),	\
 	.min_query_index = (o)->min_query_index,			\
-	.history_id = (o)->history_id,					\
+	.history_id = (o)->history_id, .acl_version = (o)->acl_version,	\
 	.max_query_time = (o)->max_query_time,				\
 	.stale_if_error = (o)->stale_if_error,				\
 	.allow_stale = (o)->allow_stale, .use_cache = (o)->use_cache,	\
@@ -120,6 +120,7 @@ kind_request(const struct list_query *q, const struct kind_options *o,
 		.token = (req)->token, .filter = (req)->filter,		\
 		.min_query_index = (req)->min_query_index,		\
 		.history_id = (req)->history_id,			\
+		.acl_version = (req)->acl_version,			\
 		.max_query_time = (req)->max_query_time,		\
 		.stale_if_error = (req)->stale_if_error,		\
 		.allow_stale = (req)->allow_stale,			\

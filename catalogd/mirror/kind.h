@@ -36,7 +36,7 @@ struct kind_options {
 	const char	*filter;
 	/* Has the conditions on tags and node metadata, or is NULL. */
 	const struct service_request *instances;
-	uint64_t	 min_query_index, history_id;
+	uint64_t	 min_query_index, history_id, acl_version;
 	int64_t		 max_query_time, stale_if_error;
 	bool		 allow_stale, require_consistent, use_cache;
 };

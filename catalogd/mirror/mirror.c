@@ -537,10 +537,15 @@ static void
 put_head(struct wbuf *w, const struct mirror *m, const struct query_meta *meta,
     size_t n)
 {
-	mp_map(w, 4 + (size_t)meta->filtered + (meta->history_id != 0));
+	mp_map(w, 4 + (size_t)meta->filtered + (meta->history_id != 0) +
+	    (meta->acl_version != 0));
 	if (meta->filtered) {
 		mp_str(w, FILTERED_KEY);
 		mp_bool(w, true);
+	}
+	if (meta->acl_version != 0) {
+		mp_str(w, ACL_VERSION_KEY);
+		mp_uint(w, meta->acl_version);
 	}
 	if (meta->history_id != 0) {
 		mp_str(w, HISTORY_ID_KEY);

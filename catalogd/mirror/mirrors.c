@@ -160,7 +160,7 @@ send_to_wait(struct mirror_call *c)
 {
 	c->options.max_query_time = query_wait_within_ns(ms_until(c,
 	    c->wait_end_ms));
-	if ((c->flags & CALL_RESYNC) != 0 &&
+	if (c->options.history_id == HISTORY_ID_UNKNOWN &&
 	    c->options.max_query_time > QUERY_RESYNC_NS)
 		c->options.max_query_time = QUERY_RESYNC_NS;
 	send_call(c);
@@ -227,8 +227,11 @@ respond(struct mirror_call *c)
 	}
 	match.filter = filter;
 	c->meta.filtered = m->summary.filtered;
-	c->meta.history_id = c->options.history_id != 0 ?
-	    m->summary.history : 0;
+	c->meta.history_id = 0;
+	if (c->options.history_id != 0) {
+		c->meta.history_id = m->summary.history;
+		c->meta.acl_version = waiter_permissions(&c->waiter);
+	}
 	wb_init(&w, CALL_BODY_MAX);
 	if (mirror_respond(m, &match, &c->meta, &w) == 0) {
 		c->all->responses++;
@@ -386,6 +389,13 @@ has_same_history(const struct mirror_call *c, const struct mirror *m)
 	return c->options.min_query_index <= m->index;
 }
 
+static bool
+has_same_permissions(const struct mirror_call *c)
+{
+	return c->options.acl_version == 0 ||
+	    c->options.acl_version == waiter_permissions(&c->waiter);
+}
+
 /* Decides about a parked call, after an event or when it arrives. */
 static void
 review(struct mirror_call *c, bool by_event)
@@ -393,7 +403,7 @@ review(struct mirror_call *c, bool by_event)
 	const struct mirror	*m = waiter_mirror(&c->waiter);
 	struct mirror_match	 match = { c->options.instances, NULL };
 
-	if (!has_same_history(c, m))
+	if (!has_same_history(c, m) || !has_same_permissions(c))
 		send_to_wait(c);
 	else if (!mirror_has_news(m, &match, c->options.min_query_index))
 		return;

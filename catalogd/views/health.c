@@ -106,7 +106,7 @@ write_key(const struct service_request *q, struct wbuf *key)
 	struct service_request	bare = *q;
 
 	bare.min_query_index = 0;
-	bare.history_id = 0;
+	bare.history_id = bare.acl_version = 0;
 	bare.max_query_time = 0;
 	bare.max_stale_duration = 0;
 	wb_init(key, 0);

@@ -1,6 +1,7 @@
 /*
- * The rules for repeating a blocking query: the backoff, the index and the
- * history ID.  This module does no I/O.  Its user owns the request and a timer:
+ * The rules for repeating a blocking query: the backoff, the index, the history
+ * ID and the version of the token's permissions.  This module does no I/O.  Its
+ * user owns the request and a timer:
  *
  *	to send:	QUERY_LOOP_FILL(&loop, &request);
  *	on a response:	if (QUERY_LOOP_ACCEPT(&loop, &response) >= QUERY_USE)
@@ -38,6 +39,7 @@ struct query_loop {
 	uint64_t	 index;		/* for the next request; 0: no wait */
 	uint64_t	 newest;	/* the index of the copy; 0: no copy */
 	uint64_t	 history_id;	/* of the copy, or HISTORY_ID_UNKNOWN */
+	uint64_t	 acl_version;	/* of the last response; 0: none */
 	unsigned	 failures;	/* errors in a row */
 	unsigned	 doubts;	/* stale results in a row not used */
 	bool		 consistent;	/* the next request is for the leader */
@@ -63,6 +65,7 @@ bool query_loop_stale(const struct query_loop *);
 	query_loop_begin(loop);						\
 	(request)->min_query_index = (loop)->index;			\
 	(request)->history_id = (loop)->history_id;			\
+	(request)->acl_version = (loop)->acl_version;			\
 	(request)->allow_stale = query_loop_stale(loop);		\
 	(request)->require_consistent = (loop)->consistent;		\
 } while (0)
@@ -70,10 +73,14 @@ bool query_loop_stale(const struct query_loop *);
 /* Ends a request that succeeded.  history_id is 0 if the response has none. */
 enum query_verdict query_loop_accept(struct query_loop *, uint64_t index,
     uint64_t history_id, bool known_leader);
-/* The same for a struct with QUERY_META. */
+/*
+ * The same for a struct with QUERY_META.  The next request then also returns at
+ * once if the token's permissions have changed since this response.
+ */
 #define QUERY_LOOP_ACCEPT(loop, response)				\
-	query_loop_accept((loop), (response)->index,			\
-	    (response)->history_id, (response)->known_leader)
+	((loop)->acl_version = (response)->acl_version,			\
+	    query_loop_accept((loop), (response)->index,		\
+	    (response)->history_id, (response)->known_leader))
 /*
  * Ends a request with a result that the agent has made in degraded mode.  Use
  * it: its index cannot be compared with that of a server.

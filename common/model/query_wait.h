@@ -17,10 +17,10 @@ struct rng;
 /*
  * The next server may have been restored from a backup.  The index of a
  * blocking query then comes from a history that was lost, and the query would
- * sleep through every change until the new indexes pass it.  A query with
- * CALL_RESYNC or a history ID that is sent again therefore waits no longer than
- * this, because that server may not know history IDs.  It does wait, so that a
- * server that is merely behind can catch up before it responds.
+ * sleep through every change until the new indexes pass it.  A query with a
+ * history ID that is sent again therefore waits no longer than this, because
+ * that server may not know history IDs.  It does wait, so that a server that is
+ * merely behind can catch up before it responds.
  */
 #define QUERY_RESYNC_NS	(10 * NS_PER_S)
 

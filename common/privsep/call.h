@@ -50,12 +50,9 @@ enum call_target {
  * unset; a server that is asked over the network does not know of that.
  * ADMIN: apid's client has no token, and is root on this node (by the Unix
  * socket): catalogd gives it the rights of one.
- * RESYNC: the agent itself keeps a copy current with this blocking query, so
- * it waits only briefly if rpcd has to send it again (rpcd/forward.c).
  */
 enum {
-	CALL_VIA_SERVER = 2, CALL_VIA_DC = 4, CALL_LEAN = 8, CALL_ADMIN = 16,
-	CALL_RESYNC = 32
+	CALL_VIA_SERVER = 2, CALL_VIA_DC = 4, CALL_LEAN = 8, CALL_ADMIN = 16
 };
 
 /*

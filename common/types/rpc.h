@@ -14,11 +14,18 @@
  * The history ID changes whenever the servers' data is restored.  A response
  * has it only if the request has one, and a blocking query with another ID
  * returns at once.  Consul and disco before 0.6 ignore it, and send none.
+ *
+ * The version of the token's permissions travels with it, and also ends the
+ * wait if it differs.  A request with version 0 is not compared.
  */
 #define HISTORY_ID_KEY "DiscoHistoryID"
 #define HISTORY_ID_UNKNOWN 1	/* in a request: only asks for the ID */
+#define ACL_VERSION_KEY "DiscoACLVersion"
+#define ACL_VERSION_UNTRACKED 1	/* up to this, the server lacks the token */
 #define HISTORY_ID(F, T)						\
 	F(T, UINT, , history_id, HISTORY_ID_KEY,			\
+	    S_NOJSON|S_OPT|S_NOFILTER, NULL)				\
+	F(T, UINT, , acl_version, ACL_VERSION_KEY,			\
 	    S_NOJSON|S_OPT|S_NOFILTER, NULL)
 
 #define QUERY_OPTIONS(F, T)						\

@@ -204,16 +204,19 @@ END_TEST
 
 /* Ends the open call as a server that has a leader would. */
 static void
-answer_in_history(uint64_t index, uint64_t history_id, const char *text)
+answer_with(uint64_t index, uint64_t history_id, uint64_t acl_version,
+    const char *text)
 {
 	struct wbuf	w;
 
 	wb_init(&w, 0);
-	mp_map(&w, 4);
+	mp_map(&w, 5);
 	mp_str(&w, "Index");
 	mp_uint(&w, index);
 	mp_str(&w, "Text");
 	mp_str(&w, text);
+	mp_str(&w, ACL_VERSION_KEY);
+	mp_uint(&w, acl_version);
 	mp_str(&w, HISTORY_ID_KEY);
 	mp_uint(&w, history_id);
 	mp_str(&w, "KnownLeader");
@@ -238,25 +241,42 @@ START_TEST(only_the_leader_replaces_the_history)
 
 	setup();
 	ask_stale(&r, 0);
-	answer_in_history(7, 100, "old");
+	answer_with(7, 100, 0, "old");
 	ck_said(&r, "old", "MISS", "none");
 	ck_assert_uint_eq(TAILQ_FIRST(&open_calls)->q.history_id, 100);
 	ask_stale(&r, 7);
-	answer_in_history(7, 200, "unconfirmed");
+	answer_with(7, 200, 0, "unconfirmed");
 	pass(1);
 	ck_assert(!r.answered);
 	ck_assert(TAILQ_FIRST(&open_calls)->q.require_consistent);
-	answer_in_history(7, 200, "new");
+	answer_with(7, 200, 0, "new");
 	ck_said(&r, "new", "MISS", "none");
 	ck_assert(TAILQ_FIRST(&open_calls)->q.allow_stale);
-	answer_in_history(9, 100, "old");
+	answer_with(9, 100, 0, "old");
 	ask_stale(&r, 0);
 	ck_said(&r, "new", "HIT", "0");
 	teardown();
 }
 END_TEST
 
+START_TEST(other_permissions_are_news_at_the_same_index)
+{
+	struct request	r;
+
+	setup();
+	ask_stale(&r, 0);
+	answer_with(7, 100, 50, "wide");
+	ck_said(&r, "wide", "MISS", "none");
+	ck_assert_uint_eq(TAILQ_FIRST(&open_calls)->q.acl_version, 50);
+	ask_stale(&r, 7);
+	answer_with(7, 100, 60, "narrow");
+	ck_said(&r, "narrow", "MISS", "none");
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("apid_cache", first_waits_and_the_next_is_served_at_once,
+    other_permissions_are_news_at_the_same_index,
     age_grows_while_no_server_answers, blocking_reads_wait_for_another_index,
     blocking_reads_outlive_a_failure, client_that_leaves_is_not_answered,
     failure_of_the_first_is_told_and_not_kept,

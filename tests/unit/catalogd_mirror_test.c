@@ -559,6 +559,50 @@ check_kind(struct list_query q, struct schema *response)
 	rig_clear(&g);
 }
 
+/* Returns the version in a response that comes although nothing changes. */
+static uint64_t
+version_after(struct rig *g, struct kind_options o)
+{
+	struct list_query	q = {
+		.kind = LIST_NODES, .datacenter = "dc1"
+	};
+	struct query_meta	meta;
+	struct answer		a;
+
+	list_call(g, &q, &o, false, &a);
+	await(&a);
+	answer_decode(&a, &query_meta_schema, &meta);
+	str_set(&meta.consistency_level, NULL);
+	return meta.acl_version;
+}
+
+START_TEST(call_with_other_permissions_does_not_wait)
+{
+	struct kind_options	o = { .allow_stale = true };
+	struct rig		g;
+	uint64_t		version;
+
+	rig_init(&g, 0, LISTS_MEMORY_MAX);
+	put_row(&g, LIST_NODES, 0, 0);
+	o.token = g.t.secret;
+	ck_assert_uint_eq(version_after(&g, o), 0);
+	o.history_id = server_history_id(g.t.w.srv);
+	version = version_after(&g, o);
+	ck_assert_uint_gt(version, ACL_VERSION_UNTRACKED);
+
+	/* The mirror gives the server's version. */
+	o.min_query_index = 1;
+	g.queries = 0;
+	ck_assert_uint_eq(version_after(&g, o), version);
+	ck_assert_uint_eq(g.queries, 0);
+
+	o.min_query_index = UINT32_MAX;
+	o.acl_version = version + 2;
+	ck_assert_uint_eq(version_after(&g, o), version);
+	rig_clear(&g);
+}
+END_TEST
+
 START_TEST(every_kind_of_list_is_served_in_both_modes)
 {
 	check_kind((struct list_query){ .kind = LIST_MESH, .name = "web" },
@@ -745,6 +789,7 @@ UNIT_MAIN("catalogd_mirror",
     waiting_query_moves_to_a_server,
     moved_query_gets_its_jitter_only_once,
     service_beyond_the_memory_limit_is_not_mirrored,
+    call_with_other_permissions_does_not_wait,
     every_kind_of_list_is_served_in_both_modes,
     watcher_keeps_its_index_when_tombstones_are_reaped,
     mirror_equals_a_read_after_random_operations)

@@ -605,7 +605,7 @@ END_TEST
 
 /* Returns the wait time with which a moved query reaches the second server. */
 static int64_t
-wait_after_move(int64_t wait_ns, unsigned flags, uint64_t history_id)
+wait_after_move(int64_t wait_ns, uint64_t history_id)
 {
 	struct world	*w = world_new();
 	struct query_head head = { .min_query_index = 7,
@@ -618,7 +618,7 @@ wait_after_move(int64_t wait_ns, unsigned flags, uint64_t history_id)
 	world_server(w, NULL, "good", w->port);
 	wb_init(&body, 0);
 	schema_encode(&query_head_schema, &head, &body);
-	world_call(w, 1, ECHO, CALL_ANY_SERVER, flags, body.p, body.len);
+	world_call(w, 1, ECHO, CALL_ANY_SERVER, 0, body.p, body.len);
 	unit_loop(w->ev, 100);
 	suspect_server(w, NULL, "frozen", port);
 	world_run(w, 1);
@@ -635,7 +635,7 @@ wait_after_move(int64_t wait_ns, unsigned flags, uint64_t history_id)
 
 START_TEST(moved_query_waits_only_for_the_rest_of_its_time)
 {
-	int64_t	left_ns = wait_after_move(600 * NS_PER_S, 0, 0);
+	int64_t	left_ns = wait_after_move(600 * NS_PER_S, 0);
 
 	ck_assert_int_gt(left_ns, 300 * NS_PER_S);
 	ck_assert_int_le(left_ns, 600 * NS_PER_S - 50 * NS_PER_MS);
@@ -645,9 +645,7 @@ END_TEST
 /* Its index may come from before a restore. */
 START_TEST(moved_query_of_the_agent_itself_waits_briefly)
 {
-	ck_assert_int_eq(wait_after_move(600 * NS_PER_S, CALL_RESYNC, 0),
-	    10 * NS_PER_S);
-	ck_assert_int_eq(wait_after_move(600 * NS_PER_S, 0, HISTORY_ID_UNKNOWN),
+	ck_assert_int_eq(wait_after_move(600 * NS_PER_S, HISTORY_ID_UNKNOWN),
 	    10 * NS_PER_S);
 }
 END_TEST

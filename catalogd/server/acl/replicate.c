@@ -232,6 +232,7 @@ on_list(enum call_status status, const char *error, const uint8_t *body,
 		return;
 	f->next_index = l.index;
 	f->next_history_id = l.history_id;
+	f->loop.acl_version = l.acl_version;
 	follow_take(f->what, &l, &f->rows);
 	schema_clear(&follow_list_schema, &l);
 	compare(f);
@@ -296,6 +297,7 @@ on_entries(enum call_status status, const char *error, const uint8_t *body,
 	}
 	f->next_index = meta.index;
 	f->next_history_id = meta.history_id;
+	f->loop.acl_version = meta.acl_version;
 	follow_sort_entries(&f->entries);
 	if (meta.filtered)
 		fail(f, "the replication token needs acl:write, or "
@@ -337,6 +339,7 @@ on_intentions(enum call_status status, const char *error, const uint8_t *body,
 	else {
 		f->next_index = l.index;
 		f->next_history_id = l.history_id;
+		f->loop.acl_version = l.acl_version;
 		follow_group_intentions(&l.intentions, &f->entries);
 		compare_entries(f);
 	}

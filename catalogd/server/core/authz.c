@@ -13,6 +13,7 @@
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "common/base/duration.h"
 #include "common/types/errors.h"
 
 static const char denied[] = ERR_PERMISSION_DENIED;
@@ -249,6 +250,48 @@ judge_applied(struct server *srv)
 	calls_requeue(srv, CALL_HELD);
 	if (srv->started && srv->env.rights != NULL)
 		srv->env.rights(srv->env.arg);
+}
+
+/* ---- versions of permissions ---- */
+
+bool
+is_own_token(const struct server *srv, const struct acl_token *t)
+{
+	const char	*primary = srv->agent.primary_datacenter;
+
+	return t != NULL && (t->local || srv->conf.acl.replicate_tokens ||
+	    str_empty(primary) ||
+	    strcmp(primary, str_or(srv->agent.datacenter, "")) == 0);
+}
+
+uint64_t
+token_version(const struct server *srv, const char *secret)
+{
+	const struct acl_token	*t = store_acl_token(srv->store, secret);
+
+	return is_own_token(srv, t) ? rights_version(srv->rights, t) : 0;
+}
+
+uint64_t
+permissions_version(const struct server *srv, const char *token)
+{
+	if (srv->rights == NULL || !rights_enabled(srv->rights))
+		return 0;
+	return token_version(srv, str_or(token, ACL_SECRET_ANONYMOUS)) << 1 |
+	    !srv->conf.acl.default_allow;
+}
+
+uint64_t
+token_lifetime_ms(const struct server *srv, const char *secret)
+{
+	const struct acl_token	*t = store_acl_token(srv->store,
+				    str_or(secret, ACL_SECRET_ANONYMOUS));
+	int64_t			 left_ns;
+
+	if (!is_own_token(srv, t) || gotime_ns(&t->expires) == 0)
+		return UINT64_MAX;
+	left_ns = gotime_ns(&t->expires) - ev_wall_ns();
+	return left_ns > 0 ? (uint64_t)(left_ns / NS_PER_MS) + 1 : 1;
 }
 
 /* ---- our tables, for those who judge ---- */

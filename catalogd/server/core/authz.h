@@ -9,10 +9,12 @@
 #define CATALOGD_SERVER_CORE_AUTHZ_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "common/acl/acl.h"
 
 struct acl;
+struct acl_token;
 struct depends;
 struct reply;
 struct rights_ops;
@@ -45,6 +47,18 @@ bool lacks(enum acl_resource, enum acl_access, const char *name,
 /* Logs the permission that lacks() recorded in the reply, if any. */
 void log_refusal(const struct server *, const struct acl *,
     const char *method, const struct reply *);
+
+/* Returns true if the tables of this server decide about the token. */
+bool is_own_token(const struct server *, const struct acl_token *);
+/* Returns the version of the token's rows, or 0 if other servers have them. */
+uint64_t token_version(const struct server *, const char *secret);
+/*
+ * Returns a number that changes with the rows of a request's token and with the
+ * default policy, or 0 without ACLs.  All servers compute the same.
+ */
+uint64_t permissions_version(const struct server *, const char *token);
+/* Returns the time until the token expires, or UINT64_MAX if it does not. */
+uint64_t token_lifetime_ms(const struct server *, const char *secret);
 
 /* Fills in the callbacks with which the token resolver reads this store. */
 void server_rights_ops(struct server *, struct rights_ops *);

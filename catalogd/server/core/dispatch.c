@@ -345,6 +345,14 @@ names_other_history(const struct server_call *c)
 	    c->head.history_id != server_history_id(c->srv);
 }
 
+/* The caller's copy was read with permissions that its token no longer has. */
+static bool
+names_other_permissions(const struct server_call *c)
+{
+	return c->head.acl_version != 0 &&
+	    c->head.acl_version != permissions_version(c->srv, c->head.token);
+}
+
 /*
  * An index above the result's is from the lost cluster, unless this server lags
  * or has handed it out itself.  The wait is then short, but keeps a caller that
@@ -357,12 +365,16 @@ block_ms(const struct server_call *c, const struct depends *d)
 	uint64_t index = c->head.min_query_index;
 	uint64_t ms = query_wait_ms(c->head.max_query_time, &srv->conf,
 	    &srv->rng);
+	uint64_t lifetime_ms;
 
 	if (ms > LOST_INDEX_MS && may_have_lost_index(c) && index > d->index &&
 	    index != watch_last_fall(srv, d) &&
 	    (index <= store_applied(srv->store) || server_established(srv)))
 		return LOST_INDEX_MS;
-	return ms;
+	/* Only a leader deletes an expired token, which wakes its queries. */
+	lifetime_ms = c->head.acl_version == 0 ? UINT64_MAX :
+	    token_lifetime_ms(srv, c->head.token);
+	return ms < lifetime_ms ? ms : lifetime_ms;
 }
 
 /* A caller that is ahead has missed a restore, unless this server lags. */
@@ -385,7 +397,8 @@ call_block(struct server_call *c, struct depends *d)
 
 	log_timeout(c, d);
 	if (d->n == 0 || c->head.min_query_index == 0 || c->expired ||
-	    c->len > WAIT_BYTES || names_other_history(c))
+	    c->len > WAIT_BYTES || names_other_history(c) ||
+	    names_other_permissions(c))
 		return false;
 	/* The index of a node's services falls when the node is removed. */
 	if (c->watching && d->index < c->watch_index)
@@ -442,8 +455,10 @@ run_read(struct server_call *c, struct reply *r)
 		return;
 	}
 	meta.index = d.index;
-	if (c->head.history_id != 0)
+	if (c->head.history_id != 0) {
 		meta.history_id = server_history_id(srv);
+		meta.acl_version = permissions_version(srv, c->head.token);
+	}
 	meta.filtered = r->rows && rows_may_be_hidden(c);
 	server_freshness(srv, &meta);
 	run_answer(c, &meta, &d, r);

@@ -48,9 +48,14 @@ reply_empty(struct reply *r)
 void
 reply_begin_map(struct reply *r, const struct query_meta *meta, size_t n)
 {
-	mp_map(&r->body, n + 4 + (meta->history_id != 0));
+	mp_map(&r->body, n + 4 + (meta->history_id != 0) +
+	    (meta->acl_version != 0));
 	mp_str(&r->body, "ConsistencyLevel");
 	mp_str(&r->body, meta->consistency_level);
+	if (meta->acl_version != 0) {
+		mp_str(&r->body, ACL_VERSION_KEY);
+		mp_uint(&r->body, meta->acl_version);
+	}
 	if (meta->history_id != 0) {
 		mp_str(&r->body, HISTORY_ID_KEY);
 		mp_uint(&r->body, meta->history_id);

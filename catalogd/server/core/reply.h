@@ -75,6 +75,7 @@ struct reply {
 #define META_PUT(a, m) do {						\
 	(a)->index = (m)->index;					\
 	(a)->history_id = (m)->history_id;				\
+	(a)->acl_version = (m)->acl_version;				\
 	(a)->last_contact = (m)->last_contact;				\
 	(a)->known_leader = (m)->known_leader;				\
 	(a)->consistency_level = (m)->consistency_level;		\

@@ -225,6 +225,7 @@ basis_same(const struct basis *a, const struct basis *b)
 {
 	return a->rows == b->rows && a->coordinates == b->coordinates &&
 	    a->meta.index == b->meta.index &&
+	    a->meta.acl_version == b->meta.acl_version &&
 	    a->meta.last_contact == b->meta.last_contact &&
 	    a->meta.known_leader == b->meta.known_leader;
 }

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
@@ -115,39 +116,6 @@ queue_start(struct subscription *sub)
 }
 
 /* ---- tokens ---- */
-
-/* Returns true if the tables of this server decide about the token. */
-static bool
-is_own_token(const struct server *srv, const struct acl_token *t)
-{
-	const char	*primary = srv->agent.primary_datacenter;
-
-	return t != NULL && (t->local || srv->conf.acl.replicate_tokens ||
-	    str_empty(primary) ||
-	    strcmp(primary, str_or(srv->agent.datacenter, "")) == 0);
-}
-
-/* Returns the version of the token's rows, or 0 if other servers have them. */
-static uint64_t
-token_version(const struct server *srv, const char *secret)
-{
-	const struct acl_token	*t = store_acl_token(srv->store, secret);
-
-	return is_own_token(srv, t) ? rights_version(srv->rights, t) : 0;
-}
-
-/*
- * Returns a number that changes with the rows of a request's token and with the
- * default policy, or 0 without ACLs.
- */
-static uint64_t
-permissions_version(const struct server *srv, const char *token)
-{
-	if (srv->rights == NULL || !rights_enabled(srv->rights))
-		return 0;
-	return token_version(srv, str_or(token, ACL_SECRET_ANONYMOUS)) << 1 |
-	    !srv->conf.acl.default_allow;
-}
 
 static uint64_t
 acl_settings(const struct server *srv)
