@@ -271,8 +271,13 @@ copy_move_user(struct list_user *u, struct copy *to)
 		copy_notify(to, u, news_of_move(copy_mirror(from),
 		    copy_mirror(to)));
 	}
-	LIST_FOREACH(r, &u->readers, user_entry)
+	LIST_FOREACH(r, &u->readers, user_entry) {
 		report_state(r);
+		/* A quiet reader has to learn that it has left the old copy. */
+		if (to->state == COPY_UNKNOWN && r->quiet && is_listening(r))
+			r->ops->failed(CALL_ERROR, "the list is being read "
+			    "again with this token", r->arg);
+	}
 }
 
 struct copy *

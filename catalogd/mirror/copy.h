@@ -58,6 +58,8 @@ struct list_user {
 	struct ev_timer		*ask;		/* for a grant; may be NULL */
 	struct channel_call	*grant;		/* NULL: none is requested */
 	struct stream_summary	 summary;	/* of the grant */
+	uint64_t		 acl_version;	/* of its last live grant */
+	void			*check;		/* of that; NULL: no call */
 	unsigned		 failures;	/* of grants, in a row */
 	bool			 granted;	/* the grant is live */
 	bool			 active;	/* had a reader or a waiter */
@@ -76,6 +78,8 @@ struct list {
 	/* The users that have a grant, but still read their own copy. */
 	LIST_HEAD(, list_user)	 candidates;
 	size_t			 nlapsed;	/* share it without a grant */
+	size_t			 nchecks;	/* users with a check */
+	uint64_t		 checked_index;	/* what those are for, or 0 */
 	unsigned		 nprobes;	/* see share_accept() */
 };
 

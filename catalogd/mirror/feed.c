@@ -281,11 +281,14 @@ try_again(struct feed *f, const char *why)
 
 /*
  * A reset follows a restore or a change of permissions.  A query finds out
- * which, but the rows of a shared feed depend on no token.
+ * which.  The rows of a shared feed depend on no token, so it just subscribes
+ * again, and a reset concerns only the users whose grants have ended with it.
  */
 void
 feed_interrupt(struct feed *f, enum grpc_status status, const char *why)
 {
+	bool	reset = status == GRPC_ABORTED && !f->mode.shared;
+
 	if (!f->subscribed)
 		return;
 	if (!f->mirror.live) {
@@ -294,13 +297,13 @@ feed_interrupt(struct feed *f, enum grpc_status status, const char *why)
 		return;
 	}
 	back_off(f, why);
-	if (status == GRPC_ABORTED && !f->mode.shared) {
+	if (reset) {
 		query_loop_invalidate(&f->loop);
 		f->query_ms = 0;
 	} else
 		f->query_ms = f->stream_ms;
 	schedule(f);
-	if (status == GRPC_ABORTED)
+	if (reset)
 		f->ops->news(FEED_RESET, f->arg);
 }
 

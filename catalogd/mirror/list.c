@@ -23,7 +23,8 @@ list_cmp(const struct list *left, const struct list *right)
 		return a->kind < b->kind ? -1 : 1;
 	if (a->external != b->external)
 		return a->external ? 1 : -1;
-	c = kind_has_instances(a->kind) ? strcasecmp(a->name, b->name) :
+	/* The permission to read a mesh list depends on its spelling. */
+	c = a->kind == LIST_SERVICE ? strcasecmp(a->name, b->name) :
 	    strcmp(a->name, b->name);
 	return c != 0 ? c : strcmp(a->datacenter, b->datacenter);
 }

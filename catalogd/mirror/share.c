@@ -11,7 +11,7 @@
  *
  * The shared copy takes no events while one of its users has lapsed.  It takes
  * the rows of a query only while the servers have no leader.  They give no
- * grants then, so the last ones stay in force.
+ * grants then, so a stale read with each token must confirm the last one.
  */
 #include <stdlib.h>
 
@@ -22,6 +22,7 @@
 #define JOIN_MS		2000	/* a new user waits this long for a grant */
 #define PROBES_MAX	4	/* see share_accept() */
 #define PROBE_MS	500	/* between them */
+#define CHECK_MS	10000	/* timeout for confirming a grant */
 #define LONG_FAILURES	8	/* enough for the longest backoff */
 
 static const struct query_pace grant_pace = {
@@ -106,6 +107,28 @@ ask_later(struct list_user *u)
 	feed_delay(u->copy->feed, 0);
 }
 
+/* After the last check, the shared copy repeats its query. */
+static void
+end_check(struct list_user *u)
+{
+	struct list	*l = u->list;
+
+	u->check = NULL;
+	if (--l->nchecks == 0)
+		feed_delay(l->shared->feed, 0);
+}
+
+static void
+cancel_check(struct list_user *u)
+{
+	struct feeds	*feeds = &u->list->all->feeds;
+
+	if (u->check == NULL)
+		return;
+	feeds->cancel(u->check, feeds->arg);
+	end_check(u);
+}
+
 /* Gives a user its own copy, with the rows that it has already received. */
 static void
 separate(struct list_user *u)
@@ -113,6 +136,7 @@ separate(struct list_user *u)
 	struct list	*l = u->list;
 	struct copy	*own = copy_new(l, u, copy_mirror(l->shared));
 
+	cancel_check(u);
 	drop_grant(u);
 	l->nlapsed--;
 	own->state = l->shared->state;
@@ -139,9 +163,11 @@ on_end(enum grpc_status status, const char *why, void *arg)
 		u->failures = LONG_FAILURES;
 	if (!is_sharing(u))
 		ask_later(u);
-	else if (lapses)
+	else if (lapses) {
 		feed_interrupt(u->copy->feed, status, why);
-	else
+		if (status == GRPC_ABORTED)
+			copy_notify(u->copy, u, FEED_RESET);
+	} else
 		separate(u);
 }
 
@@ -170,6 +196,7 @@ on_message(const uint8_t *p, size_t n, void *arg)
 	if (!e.end_of_snapshot)
 		return;
 	u->failures = 0;
+	u->acl_version = u->summary.permissions;
 	set_granted(u, true);
 	if (is_sharing(u))
 		proceed_if_granted(l);
@@ -226,6 +253,7 @@ share_forget(struct list_user *u)
 {
 	struct list	*l = u->list;
 
+	cancel_check(u);
 	drop_grant(u);
 	ev_timer_free(u->ask);
 	if (!is_sharing(u))
@@ -242,6 +270,75 @@ share_doubt(struct list_user *u)
 	drop_grant(u);
 	if (!is_sharing(u))
 		ask_later(u);
+}
+
+/* ---- grants without a leader ---- */
+
+static void
+on_checked(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct list_user	*u = arg;
+	struct query_meta	 meta;
+	bool			 holds = false;
+
+	(void)error;
+	end_check(u);
+	if (status == CALL_OK && schema_decode_all(&query_meta_schema, body,
+	    len, &meta, NULL) == 0) {
+		holds = meta.acl_version > ACL_VERSION_UNTRACKED &&
+		    meta.acl_version == u->acl_version &&
+		    (meta.index > 0 ? meta.index : 1) >= u->list->checked_index;
+		schema_clear(&query_meta_schema, &meta);
+	}
+	if (!holds)
+		separate(u);
+}
+
+/* Asks whether the token has the permissions of its last grant. */
+static void
+check(struct list_user *u)
+{
+	const struct list_query		*q = &u->list->query;
+	struct feeds			*feeds = &u->list->all->feeds;
+	struct wbuf			 w;
+	struct list_index_request	 req = {
+		.datacenter = (char *)(uintptr_t)q->datacenter,
+		.token = u->token, .topic = kind_get(q->kind)->topic,
+		.key = (char *)(uintptr_t)kind_topic_key(q),
+		.history_id = HISTORY_ID_UNKNOWN, .allow_stale = true
+	};
+
+	wb_init(&w, 0);
+	schema_encode(&list_index_request_schema, &req, &w);
+	u->list->nchecks++;
+	u->check = feeds->call("Disco.ListIndex", w.p, w.len, CHECK_MS,
+	    on_checked, u, feeds->arg);
+	wb_free(&w);
+}
+
+/*
+ * Returns true if a server with the rows of this index has just confirmed every
+ * user.  Otherwise it starts those checks, and the query waits for them.
+ */
+static bool
+all_checked(struct list *l, uint64_t index)
+{
+	struct list_user	*u;
+
+	if (l->nchecks == 0 && l->checked_index == index) {
+		l->checked_index = 0;
+		return true;
+	}
+	if (l->nchecks == 0) {
+		l->checked_index = index;
+		RB_FOREACH(u, list_users, &l->users)
+			if (is_sharing(u))
+				check(u);
+	}
+	if (l->nchecks > 0)
+		feed_delay(l->shared->feed, CHECK_MS);
+	return false;
 }
 
 /* ---- the shared copy ---- */
@@ -272,6 +369,7 @@ share_admit(struct list_user *u)
 {
 	if (!may_join(u))
 		return;
+	u->list->checked_index = 0;
 	LIST_REMOVE(u, candidate_entry);
 	copy_move_user(u, u->list->shared);
 }
@@ -338,7 +436,8 @@ share_accept(struct list *l, const struct query_meta *meta)
 	struct list_user	*u;
 
 	if (!meta->known_leader && !meta->filtered)
-		return true;
+		return all_checked(l, meta->index);
+	l->checked_index = 0;
 	if (l->nprobes < PROBES_MAX) {
 		feed_subscribe_in(l->shared->feed,
 		    l->nprobes++ == 0 ? 0 : PROBE_MS);

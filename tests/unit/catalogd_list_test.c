@@ -442,6 +442,61 @@ START_TEST(revoked_token_gets_no_further_row)
 }
 END_TEST
 
+static void
+on_waited(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *ended)
+{
+	(void)status;
+	(void)error;
+	(void)body;
+	(void)len;
+	*(bool *)ended = true;
+}
+
+/* Starts a blocking call that waits for the next change of the service. */
+static struct mirror_call *
+wait_for_change(struct rig *g, char *token, bool *ended)
+{
+	struct msg_call		 m = { .method = S("Health.ServiceNodes") };
+	struct service_request	 req = {
+		.datacenter = S("dc1"), .service_name = S("web"),
+		.token = token, .allow_stale = true
+	};
+	struct query_meta	 meta;
+	struct mirror_call	*c;
+	struct wbuf		 w;
+
+	ask(&g->t.w, m.method, &service_request_schema, &req,
+	    &query_meta_schema, &meta);
+	req.min_query_index = meta.index;
+	schema_clear(&query_meta_schema, &meta);
+	wb_init(&w, 0);
+	schema_encode(&service_request_schema, &req, &w);
+	c = mirrors_call(g->mirrors, &m, w.p, w.len, 0, on_waited, ended);
+	wb_free(&w);
+	return c;
+}
+
+START_TEST(revocation_wakes_only_the_calls_of_that_token)
+{
+	struct tokens_of_test	 t;
+	struct rig		 g;
+	struct reader		 r[TOKENS];
+	struct mirror_call	*other;
+	bool			 ended[2] = { false, false };
+
+	setup_shared(&g, r, &t);
+	(void)wait_for_change(&g, t.secret[0], &ended[0]);
+	other = wait_for_change(&g, t.secret[1], &ended[1]);
+	say(&g.t, &TOKEN_DELETE, json_of("{'TokenID':'%s'}", t.accessor[0]));
+	AWAIT(&g, ended[0] && metric(&g, "stream.mirrors") == TOKENS - 1);
+	ck_assert(!ended[1]);
+	mirrors_cancel(other);
+	converge_all(r, TOKENS, &g);
+	stop_shared(&g, r, &t);
+}
+END_TEST
+
 START_TEST(grants_outlast_an_outage_but_not_a_revocation)
 {
 	struct tokens_of_test	t;
@@ -459,6 +514,30 @@ START_TEST(grants_outlast_an_outage_but_not_a_revocation)
 	g.refuse = g.down = false;
 	lists_retry(g.lists);
 	expect_revoked(&g, r);
+	stop_shared(&g, r, &t);
+}
+END_TEST
+
+START_TEST(server_without_a_leader_enforces_a_revocation)
+{
+	struct tokens_of_test	t;
+	struct rig		g;
+	struct reader		r[TOKENS];
+
+	/* The revoked tokens are not the ones that the shared copy uses. */
+	setup_shared(&g, r, &t);
+	AWAIT(&g, subscribers(&g) == TOKENS + 1);
+	world_run(&g.t.w, 1);
+	g.refuse = g.leaderless = true;
+	cut(&g);
+	set_policy(&g, t.policy[2], 2, "h1");
+	say(&g.t, &TOKEN_DELETE, json_of("{'TokenID':'%s'}", t.accessor[3]));
+	read_all(r, TOKENS, &g);
+	put_instance(&g, 7, "secret", 2);
+	converge_all(r, TOKENS, &g);
+	ck_assert_uint_eq(r[2].nrows, 11);
+	ck_assert_uint_eq(r[3].state, DENIED);
+	ck_assert(all_share(r, 2));
 	stop_shared(&g, r, &t);
 }
 END_TEST
@@ -585,13 +664,10 @@ random_change(struct rig *g, struct rng *rng, char **policy)
 	static const char *const keys[] = { "k/a", "k/A", "k/a/b", "k/", "l" };
 	static const char *const verbs[] = { "set", "set", "set", "delete",
 	    "delete-tree" };
-	static const struct list_query any = { .kind = LIST_NODES };
 	const char	*verb = PICK(rng, verbs);
 	size_t		 i = rng_below(rng, POLICIES);
 
-	/* Queries alone miss a change of policy that falls between two. */
-	if (rng_below(rng, 20) == 0 &&
-	    lists_can_stream(g->lists, &any))
+	if (rng_below(rng, 20) == 0)
 		random_policy(&g->t, rng, policy[i], i);
 	else if (rng_below(rng, 6) == 0)
 		put_key(g, verb, PICK(rng, keys), rng_below(rng, 3));
@@ -692,7 +768,9 @@ UNIT_MAIN("catalogd_list",
     small_list_ends_with_its_reader,
     granted_tokens_share_one_stream,
     revoked_token_gets_no_further_row,
+    revocation_wakes_only_the_calls_of_that_token,
     grants_outlast_an_outage_but_not_a_revocation,
+    server_without_a_leader_enforces_a_revocation,
     tokens_query_separately_while_streams_fail,
     reader_that_arrives_during_a_failing_subscription_gets_rows,
     quiet_reader_hears_only_of_its_copy,

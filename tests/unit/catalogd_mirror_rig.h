@@ -28,6 +28,7 @@ struct rig {
 	unsigned	 dead;		/* servers that the next dials hit */
 	bool		 refuse;	/* dials fail */
 	bool		 down;		/* calls fail; set it with none open */
+	bool		 leaderless;	/* responses say so; set like down */
 	size_t		 dials, bytes;	/* bytes that the server streamed */
 	size_t		 queries;	/* for whole lists, at the server */
 	int64_t		 wait_ns;	/* of the last call */
@@ -35,12 +36,38 @@ struct rig {
 
 /* ---- the client's surroundings ---- */
 
+/* A call whose response reports no leader. */
+struct altered_call {
+	void	*call;
+	call_fn	*fn;
+	void	*arg;
+};
+
+static inline void
+on_altered(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	static const char	 known[] = "KnownLeader\xc3";
+	struct altered_call	 c = *(struct altered_call *)arg;
+	struct wbuf		 w;
+
+	free(arg);
+	wb_init(&w, 0);
+	wb_bytes(&w, body, len);
+	for (size_t i = 0; i + strlen(known) <= len; i++)
+		if (memcmp(w.p + i, known, strlen(known)) == 0)
+			w.p[i + strlen(known) - 1] = 0xc2;
+	c.fn(status, error, w.p, w.len, c.arg);
+	wb_free(&w);
+}
+
 static inline void *
 on_call(const struct msg_call *m, const uint8_t *body, size_t len,
     uint64_t timeout_ms, call_fn *fn, void *fn_arg, void *arg)
 {
 	struct rig		*g = arg;
 	struct key_request	 req;	/* only for its query options */
+	struct altered_call	*c;
 
 	(void)timeout_ms;
 	ck_assert_int_eq(schema_decode_all(&key_request_schema, body, len, &req,
@@ -51,7 +78,12 @@ on_call(const struct msg_call *m, const uint8_t *body, size_t len,
 	if (g->down)
 		return call_unsent(g->unsent, CALL_ERROR, ERR_NO_SERVERS, fn,
 		    fn_arg);
-	return server_call(g->t.w.srv, m, body, len, fn, fn_arg);
+	if (!g->leaderless)
+		return server_call(g->t.w.srv, m, body, len, fn, fn_arg);
+	c = xcalloc(1, sizeof(*c));
+	*c = (struct altered_call){ .fn = fn, .arg = fn_arg };
+	c->call = server_call(g->t.w.srv, m, body, len, on_altered, c);
+	return c;
 }
 
 static inline void *
@@ -70,7 +102,10 @@ on_cancel(void *call, void *arg)
 
 	if (g->down)
 		call_cancel(call);
-	else
+	else if (g->leaderless) {
+		server_call_cancel(((struct altered_call *)call)->call);
+		free(call);
+	} else
 		server_call_cancel(call);
 }
 
