@@ -284,6 +284,7 @@ check-net: $(BENCH)
 check-interop: $(JUDGE)
 # "Long checks" in docs/internals/testing.md lists these.
 check-long: all $(SIM) deps-all users
+	$(DEPS) docker
 	SINCE= mk/lint
 	$(MAKE) -j$(JOBS) VARIANT=asan BUILD=build/asan check-sim
 	SEED=$$(date +%s) tests/run $(BUILD) long

@@ -33,7 +33,8 @@ enum {
 static const struct route routes[] = {
 	{ "/v1/status/leader", M_GET, JUDGED, ep_status_leader, NULL },
 	{ "/v1/status/peers", M_GET, JUDGED, ep_status_peers, NULL },
-	{ "/v1/agent/self", M_GET, AGENT_READ, ep_agent_self, NULL },
+	{ "/v1/agent/self", M_GET | R_SIDECAR, AGENT_READ, ep_agent_self,
+	    NULL },
 	{ "/v1/agent/members", M_GET, JUDGED, ep_agent_members, NULL },
 	{ "/v1/agent/services", M_GET, JUDGED, ep_agent_services, NULL },
 	{ "/v1/agent/service/register", M_PUT, JUDGED,
@@ -42,7 +43,8 @@ static const struct route routes[] = {
 	    ep_agent_deregister_service, NULL },
 	{ "/v1/agent/service/maintenance/", M_PUT, JUDGED,
 	    ep_agent_service_maintenance, NULL },
-	{ "/v1/agent/service/", M_GET, JUDGED, ep_agent_service, NULL },
+	{ "/v1/agent/service/", M_GET | R_SIDECAR, JUDGED, ep_agent_service,
+	    NULL },
 	{ "/v1/agent/checks", M_GET, JUDGED, ep_agent_checks, NULL },
 	{ "/v1/agent/check/register", M_PUT, JUDGED, ep_agent_register_check,
 	    NULL },
@@ -111,8 +113,8 @@ static const struct route routes[] = {
 	{ "/v1/catalog/node/", M_GET | R_READ, JUDGED, ep_catalog_node, NULL },
 	{ "/v1/health/service/", M_GET | R_READ, JUDGED, ep_health_service,
 	    NULL },
-	{ "/v1/health/connect/", M_GET | R_READ, JUDGED, ep_health_service,
-	    NULL },
+	{ "/v1/health/connect/", M_GET | R_READ | R_SIDECAR, JUDGED,
+	    ep_health_service, NULL },
 	{ "/v1/health/ingress/", M_GET | R_READ, JUDGED, ep_health_service,
 	    NULL },
 	{ "/v1/health/checks/", M_GET | R_READ, JUDGED, ep_health_checks,
@@ -149,7 +151,8 @@ static const struct route routes[] = {
 	{ "/v1/session/list", M_GET | R_READ, JUDGED, ep_session_list, NULL },
 	{ "/v1/txn", M_PUT, JUDGED, ep_txn, NULL },
 	{ "/v1/query", M_GET | M_POST | R_READ, JUDGED, ep_query, NULL },
-	{ "/v1/query/", R_READ | R_ANY_METHOD, JUDGED, ep_query_one, NULL },
+	{ "/v1/query/", R_READ | R_ANY_METHOD | R_SIDECAR, JUDGED,
+	    ep_query_one, NULL },
 	{ "/v1/event/fire/", M_PUT, JUDGED, ep_event_fire, NULL },
 	{ "/v1/event/list", M_GET, JUDGED, ep_event_list, NULL },
 	{ "/v1/internal/ui/nodes", M_GET | R_READ, JUDGED, ep_ui_nodes, NULL },
@@ -257,19 +260,21 @@ static const struct route routes[] = {
 	    NULL },
 	{ "/v1/connect/intentions", M_GET | M_POST | R_READ | R_LOGGED, JUDGED,
 	    ep_intentions, NULL },
-	{ "/v1/connect/intentions/match", M_GET, JUDGED, ep_intention_match,
-	    NULL },
-	{ "/v1/connect/intentions/check", M_GET, JUDGED, ep_intention_check,
-	    NULL },
+	{ "/v1/connect/intentions/match", M_GET | R_SIDECAR, JUDGED,
+	    ep_intention_match, NULL },
+	{ "/v1/connect/intentions/check", M_GET | R_SIDECAR, JUDGED,
+	    ep_intention_check, NULL },
 	{ "/v1/connect/intentions/exact", M_GET | M_PUT | M_DELETE | R_LOGGED,
 	    JUDGED, ep_intention_exact, NULL },
 	{ "/v1/connect/intentions/", M_GET | M_PUT | M_DELETE | R_LOGGED,
 	    JUDGED, ep_intention, NULL },
 	{ "/v1/agent/connect/authorize", M_POST, JUDGED, ep_connect_authorize,
 	    NULL },
-	{ "/v1/agent/connect/ca/roots", M_GET, JUDGED, ep_connect_roots, NULL },
-	{ "/v1/agent/connect/ca/leaf/", M_GET, JUDGED, ep_connect_leaf, NULL },
-	{ "/v1/discovery-chain/", M_GET | M_POST | R_READ, JUDGED,
+	{ "/v1/agent/connect/ca/roots", M_GET | R_SIDECAR, JUDGED,
+	    ep_connect_roots, NULL },
+	{ "/v1/agent/connect/ca/leaf/", M_GET | R_SIDECAR, JUDGED,
+	    ep_connect_leaf, NULL },
+	{ "/v1/discovery-chain/", M_GET | M_POST | R_READ | R_SIDECAR, JUDGED,
 	    ep_discovery_chain, NULL },
 	{ "/v1/config", M_PUT | R_LOGGED, JUDGED, ep_config_write, NULL },
 	{ "/v1/config/", M_GET | M_DELETE | R_LOGGED, JUDGED, ep_config_entry,
@@ -387,6 +392,30 @@ reply_early(struct request *r)
 	return true;
 }
 
+/* Is this one of the reads that a sidecar makes? */
+static bool
+is_for_sidecar(const struct request *r)
+{
+	const struct route *t = route_find(r->apid, r->path);
+
+	if (r->method != M_GET || t == NULL || (t->flags & R_SIDECAR) == 0)
+		return false;
+	return t->fn != ep_query_one ||
+	    strcmp(str_or(strrchr(r->path + strlen(t->path), '/'), ""),
+	    "/execute") == 0;
+}
+
+/* Returns true after it has replied to what the sidecars' port lacks. */
+static bool
+refuse_on_sidecar_port(struct request *r)
+{
+	if (r->listener->kind != SOCK_SIDECAR_TCP || is_for_sidecar(r))
+		return false;
+	reply_text(r, 403, "This port serves only disco's sidecar proxy, and "
+	    "has neither xDS nor the rest of the HTTP API");
+	return true;
+}
+
 static void
 run_handler(struct request *r, const struct acl_authorized *a, void *arg)
 {
@@ -413,7 +442,8 @@ dispatch(struct request *r)
 	const struct route	*t;
 	bool			 checked;
 
-	if (refuse_foreign_page(r) || reply_early(r) || page_reply(r))
+	if (refuse_on_sidecar_port(r) || refuse_foreign_page(r) ||
+	    reply_early(r) || page_reply(r))
 		return;
 	if ((t = route_find(r->apid, r->path)) == NULL) {
 		if (!tenancy_reply_no_route(r))

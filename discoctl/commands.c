@@ -198,12 +198,15 @@ const struct command commands[] = {
 	  "discoctl connect ca set-config -config-file=ca.json\n",
 	  cmd_ca_set },
 	{ "connect envoy", TASK_MESH, CMD_HTTP | CMD_NS,
-	  "-bootstrap [options]",
-	  "Let Nomad start a sidecar other than Envoy",
-	  "Prints an empty configuration for Envoy, without contacting the "
-	  "agent. Nomad runs this command before it starts any sidecar. disco "
-	  "cannot configure Envoy, so the command fails without -bootstrap.",
-	  "discoctl connect envoy -bootstrap\n",
+	  "[options] [-- ENVOY-OPTIONS]",
+	  "Run disco's proxy in place of Envoy",
+	  "Runs the proxy of \"connect proxy\" for a registered sidecar, "
+	  "because disco cannot configure Envoy. With -bootstrap, it prints "
+	  "the file that \"connect sidecar\" reads instead, as Nomad expects. "
+	  "That file contains the token. Gateways and settings that need Envoy "
+	  "itself are refused.",
+	  "discoctl connect envoy -sidecar-for=web\n"
+	  "discoctl connect envoy -proxy-id=web-sidecar-proxy -bootstrap\n",
 	  cmd_connect_envoy },
 	{ "connect proxy", TASK_MESH, CMD_HTTP | CMD_DC,
 	  "[options]",
@@ -216,6 +219,15 @@ const struct command commands[] = {
 	  "discoctl connect proxy -sidecar-for=web\n"
 	  "discoctl connect proxy -service=web -upstream=db:9191\n",
 	  cmd_connect_proxy },
+	{ "connect sidecar", TASK_MESH, 0,
+	  "-c FILE [options]",
+	  "Run the mesh proxy from a bootstrap file",
+	  "Runs the proxy that a file from \"connect envoy -bootstrap\" "
+	  "describes. It takes Envoy's options, and you can omit the command's "
+	  "name before them. That lets Nomad start disco's image as it would "
+	  "start Envoy's.",
+	  "discoctl connect sidecar -c bootstrap.json -l debug\n",
+	  cmd_connect_sidecar },
 	{ "intention create", TASK_MESH, CMD_HTTP | CMD_DC,
 	  "[options] SOURCE DESTINATION",
 	  "Allow or deny connections between two services",

@@ -27,6 +27,21 @@ is_option(const char *arg, const char *name)
 	return strcmp(arg, name) == 0;
 }
 
+/* Nomad starts the image with Envoy's options, and without a command. */
+static const struct command *
+command_for_envoy(int argc, char **argv)
+{
+	char	 group[] = "connect", name[] = "sidecar";
+	char	*words[] = { group, name };
+	int	 n;
+
+	for (int i = 0; i < argc && argv[0][0] == '-'; i++)
+		if (is_option(argv[i], "c") ||
+		    is_option(argv[i], "config-path"))
+			return command_find(NELEM(words), words, &n);
+	return NULL;
+}
+
 /* A backup that the disk had no place for is not to pass for one. */
 static int
 printed(const char *prog, int status)
@@ -42,7 +57,7 @@ main(int argc, char **argv)
 {
 	struct ctl	 ctl;
 	const char	*slash, *last;
-	int		 words, status;
+	int		 words = 0, status;
 
 	memset(&ctl, 0, sizeof(ctl));
 	slash = strrchr(argv[0], '/');
@@ -70,7 +85,8 @@ main(int argc, char **argv)
 	if (is_option(argv[1], "autocomplete-uninstall"))
 		return autocomplete(ctl.prog, false);
 
-	if ((ctl.cmd = command_find(argc - 1, argv + 1, &words)) == NULL) {
+	if ((ctl.cmd = command_for_envoy(argc - 1, argv + 1)) == NULL &&
+	    (ctl.cmd = command_find(argc - 1, argv + 1, &words)) == NULL) {
 		last = argv[argc - 1];
 		return help_partial(&ctl, argc - 1, argv + 1,
 		    is_option(last, "h") || is_option(last, "help"));

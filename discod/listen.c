@@ -41,6 +41,7 @@ static const struct {
 	[SOCK_HTTP_TCP] = { PROC_APID, SOCK_STREAM },
 	[SOCK_HTTPS_TCP] = { PROC_APID, SOCK_STREAM },
 	[SOCK_HTTP_UNIX] = { PROC_APID, SOCK_STREAM },
+	[SOCK_SIDECAR_TCP] = { PROC_APID, SOCK_STREAM },
 };
 
 static const char *

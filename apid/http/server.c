@@ -397,7 +397,7 @@ refuse_excess(struct request *r)
 	if (c == NULL || c->excess == NULL)
 		return false;
 	add_header(r, "Connection", "close");
-	if (client_is_near(r))
+	if (client_is_near(r) && r->listener->kind != SOCK_SIDECAR_TCP)
 		socket_header(r);
 	reply_text(r, 429, "Your address has too many connections to this "
 	    "agent: close some, or raise limits.http_max_conns_per_client");

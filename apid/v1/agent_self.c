@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "apid/http/reply.h"
+#include "apid/http/server.h"
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
 #include "apid/v1/handlers.h"
@@ -254,13 +255,32 @@ self_members(struct request *r, const uint8_t *body, size_t len)
 		ask_coord(r);
 }
 
+/* A sidecar needs to know only where it runs. */
+static void
+reply_location(struct request *r)
+{
+	struct jw	*jw = json_of(r);
+
+	jw_obj(jw);
+	jw_key(jw, "Config");
+	jw_obj(jw);
+	pair(jw, "Datacenter", r->apid->agent.datacenter);
+	pair(jw, "NodeName", r->apid->agent.node_name);
+	jw_end_obj(jw);
+	jw_end_obj(jw);
+	reply_json(r, jw);
+}
+
 void
 ep_agent_self(struct request *r)
 {
 	struct gossip_members_request	q = { 0 };
 
-	ask_gossipd(r, "Gossip.Members", &gossip_members_request_schema, &q,
-	    self_members);
+	if (r->listener->kind == SOCK_SIDECAR_TCP)
+		reply_location(r);
+	else
+		ask_gossipd(r, "Gossip.Members", &gossip_members_request_schema,
+		    &q, self_members);
 }
 
 void

@@ -144,8 +144,7 @@ url_of(const char *addr, const char *path, const char **unix_path)
 	return url;
 }
 
-/* The first word of a file.  NULL: said why not. */
-static char *
+char *
 token_of_file(const char *path)
 {
 	char	*text = file_read(path, 4096, NULL), *start, *token;

@@ -179,6 +179,8 @@ int request_any(struct ctl *, const char *method, const char *path,
 void answer_free(struct answer *);
 /* Did the user give a token or a token file? */
 bool token_given(const struct target *);
+/* Returns a file's first word, which the caller frees; NULL after an error. */
+char *token_of_file(const char *path);
 /* A script that runs the program as "consul" gets no hints or warnings. */
 bool advice_wanted(const struct ctl *);
 /* Prints "Hint: ..." if advice is wanted, but only the first hint of a run. */

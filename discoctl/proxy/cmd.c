@@ -141,9 +141,8 @@ describe(const struct proxy_options *o, const char *datacenter,
 	return ok;
 }
 
-/* Sets the ID of the one proxy of a service.  Returns false after an error. */
-static bool
-find_sidecar(struct ctl *c, const char *service_id, struct node_service *s)
+bool
+proxy_find_sidecar(struct ctl *c, const char *service_id, char **proxy_id)
 {
 	const struct json	*item;
 	struct answer		 answer;
@@ -158,7 +157,7 @@ find_sidecar(struct ctl *c, const char *service_id, struct node_service *s)
 		    strcasecmp(json_text(json_get(item, "Proxy"),
 		    "DestinationServiceID"), service_id) != 0)
 			continue;
-		str_set(&s->id, json_text(item, "ID"));
+		str_set(proxy_id, json_text(item, "ID"));
 		n++;
 	}
 	answer_free(&answer);
@@ -197,7 +196,8 @@ start(struct ctl *c, const struct proxy_options *o, struct node_service *s)
 		    "need -service\n");
 	else {
 		str_set(&s->id, o->proxy_id);
-		if (!str_empty(s->id) || find_sidecar(c, o->sidecar_for, s))
+		if (!str_empty(s->id) ||
+		    proxy_find_sidecar(c, o->sidecar_for, &s->id))
 			proxy_run(c, s, PROXY_FROM_AGENT);
 	}
 }

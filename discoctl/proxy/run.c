@@ -17,6 +17,7 @@
 #include "common/proxy/describe.h"
 #include "common/proxy/engine.h"
 #include "discoctl/lib/mesh.h"
+#include "discoctl/proxy/envoy_needs.h"
 #include "discoctl/proxy/registration.h"
 #include "discoctl/proxy/run.h"
 #include "discoctl/proxy/task.h"
@@ -28,6 +29,7 @@ struct proxy {
 	struct sidecar		 settings;
 	struct followers	*followers;
 	struct follower		*follower;
+	bool			 for_envoy;	/* until it is registered */
 };
 
 /* ---- the follower's requests ---- */
@@ -126,6 +128,20 @@ on_bind(const char *id, const char *text, void *arg)
 		engine_bind_failed(p->engine, id, text, strerror(errno));
 }
 
+/* A later change, such as one of proxy-defaults, must not stop the proxy. */
+static void
+refuse_envoy_needs(struct proxy *p, const struct node_service *service)
+{
+	const char *need = envoy_needed_for(&service->proxy);
+
+	p->for_envoy = false;
+	if (need == NULL)
+		return;
+	log_warnx("cannot serve %s: %s needs Envoy, but this is disco's TCP "
+	    "proxy; remove that setting", service->id, need);
+	_exit(1);
+}
+
 /* Applies a registration.  NULL means that it was removed. */
 static void
 on_registration(const struct node_service *service, void *arg)
@@ -136,6 +152,8 @@ on_registration(const struct node_service *service, void *arg)
 	struct strs	 problems = { 0 }, none = { 0 };
 	size_t		 i;
 
+	if (service != NULL && p->for_envoy)
+		refuse_envoy_needs(p, service);
 	memset(&p->settings, 0, sizeof(p->settings));
 	if (service != NULL)
 		sidecar_describe(service, "0.0.0.0", &p->settings, &problems);
@@ -193,7 +211,7 @@ void
 proxy_run(struct ctl *c, const struct node_service *service,
     enum proxy_origin origin)
 {
-	struct proxy p = { 0 };
+	struct proxy p = { .for_envoy = origin == PROXY_FOR_ENVOY };
 
 	/* Threads must not be the first to use libcurl. */
 	curl_global_init(CURL_GLOBAL_DEFAULT);
@@ -205,7 +223,7 @@ proxy_run(struct ctl *c, const struct node_service *service,
 	p.engine = engine_new(p.ev, capacity_connections() / 2, on_bind, &p);
 	(void)ev_signal_new(p.ev, SIGINT, on_signal, p.ev);
 	(void)ev_signal_new(p.ev, SIGTERM, on_signal, p.ev);
-	if (origin == PROXY_FROM_AGENT)
+	if (origin == PROXY_FROM_AGENT || origin == PROXY_FOR_ENVOY)
 		registration_follow(p.ev, p.tasks, service->id, on_registration,
 		    &p);
 	else

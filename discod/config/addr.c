@@ -319,6 +319,8 @@ kind_name(enum socket_kind kind)
 		return "HTTP";
 	case SOCK_HTTPS_TCP:
 		return "HTTPS";
+	case SOCK_SIDECAR_TCP:
+		return "sidecar API";
 	case SOCK_STATSD:
 	case SOCK_DOGSTATSD:
 		break;			/* nothing listens there */
@@ -480,6 +482,30 @@ http_listeners(const struct values *v, const struct config_env *env,
 	}
 }
 
+/*
+ * The port hands out private keys without TLS, so it does not follow
+ * client_addr to other interfaces.
+ */
+static void
+sidecar_listeners(const struct values *v, const struct config_env *env,
+    struct config *c, struct problems *p)
+{
+	int64_t port = v_num(v, KEY_PORT_GRPC);
+	struct strs list = { 0 };
+	size_t i;
+
+	if (port <= 0) {
+		problem(p, v_where(v, KEY_SIDECAR_API), "connect.sidecar_api: "
+		    "there is no port for it; set ports.grpc, usually to 8502");
+		return;
+	}
+	addr_list(v, KEY_ADDR_GRPC, KEY_ADDR_GRPC, false, env, &list, p);
+	for (i = 0; i < list.n; i++)
+		add_listener(c, SOCK_SIDECAR_TCP, list.item[i], (uint16_t)port,
+		    "ports.grpc");
+	strs_clear(&list);
+}
+
 static void
 dns_listeners(const struct values *v, const struct config_env *env,
     struct config *c, struct problems *p)
@@ -574,6 +600,8 @@ addr_listeners(const struct values *v, const struct config_env *env,
 		    (uint16_t)v_num(v, KEY_PORT_SERVER), "ports.server");
 	dns_listeners(v, env, c, p);
 	http_listeners(v, env, c, p);
+	if (v_bool(v, KEY_SIDECAR_API))
+		sidecar_listeners(v, env, c, p);
 	if (p->line.n == 0)
 		find_clashes(v, c, p);
 }

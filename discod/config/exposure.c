@@ -29,7 +29,8 @@ gossip_is_encrypted(const struct config *c)
 static bool
 is_api(const struct listen_addr *l)
 {
-	return l->kind == SOCK_HTTP_TCP || l->kind == SOCK_HTTPS_TCP;
+	return l->kind == SOCK_HTTP_TCP || l->kind == SOCK_HTTPS_TCP ||
+	    l->kind == SOCK_SIDECAR_TCP;
 }
 
 /* Returns what a listener lacks, or NULL if it is protected. */
@@ -45,7 +46,8 @@ weakness(const struct config *c, const struct listen_addr *l)
 	if (l->kind == SOCK_RPC_TCP)
 		return c->rpc.tls.verify_incoming ? NULL :
 		    "accepts RPC connections without a certificate";
-	if (!is_api(l) || denies || c->http.allow_write_from.n > 0 ||
+	if (!is_api(l) || denies ||
+	    (l->kind != SOCK_SIDECAR_TCP && c->http.allow_write_from.n > 0) ||
 	    (l->kind == SOCK_HTTPS_TCP && c->http.tls.verify_incoming))
 		return NULL;
 	return "accepts API requests without ACLs that deny by default";

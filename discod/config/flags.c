@@ -51,9 +51,9 @@
 	F("f", "", FOREGROUND,						\
 	    "stay in the foreground and log to the terminal")		\
 	F("grpc-port", " port", PORT_GRPC,				\
-	    "accepted for compatibility; has no effect")		\
+	    "port for connect.sidecar_api")				\
 	F("grpc-tls-port", " port", PORT_GRPC,				\
-	    "accepted for compatibility; has no effect")		\
+	    "the same as -grpc-port")					\
 	F("http-port", " port", PORT_HTTP, "port for the HTTP API")	\
 	F("https-port", " port", PORT_HTTPS,				\
 	    "port for the HTTPS API; -1 disables it")			\

@@ -4,7 +4,7 @@
 . tests/interop/peers.sh
 peer nomad
 
-# nomad_config NODE DATA-DIR: prints the settings of a lone server and client.
+# nomad_config NODE DATA-DIR [DRIVER]: prints the settings of a lone server and client.
 nomad_config() {
 	cat <<C
 data_dir = "$2"
@@ -19,7 +19,7 @@ client {
   cni_path = "/usr/lib/cni"
   # It shall not look for a cloud around it.
   options = {
-    "driver.allowlist" = "raw_exec"
+    "driver.allowlist" = "${3:-raw_exec}"
     "fingerprint.denylist" = "env_aws,env_azure,env_digitalocean,env_gce"
   }
 }
