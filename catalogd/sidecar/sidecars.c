@@ -14,13 +14,17 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "common/pki/x509.h"
 #include "common/proxy/describe.h"
+#include "common/types/acl.h"
 
 /* A burst of registrations causes one pass over the services in this time. */
 #define REVIEW_MS	50
 /* How often the tokens are looked up in the agent's cache. */
 #define TOKENS_MS	2000
+/* How often the servers are asked about a token that looks too weak. */
+#define ASK_MS		10000
 
 struct entry {
 	TAILQ_ENTRY(entry)	 entry;
@@ -30,6 +34,9 @@ struct entry {
 	char			*token;		/* its own or the default */
 	uint64_t		 gen;		/* of its registration */
 	struct follower		*follower;
+	void			*call;		/* see ask_servers() */
+	uint64_t		 ask_ms;	/* the earliest next one */
+	bool			 approved;	/* by the last of them */
 };
 TAILQ_HEAD(entries, entry);
 
@@ -67,6 +74,70 @@ send_state(const struct sidecar *state, void *arg)
 	all->env.send(IMSG_SIDECAR, &sidecar_schema, state, all->env.arg);
 }
 
+/* Returns true if a response to ACL.Authorize allows its only request. */
+static bool
+is_approval(const uint8_t *body, size_t len)
+{
+	struct acl_decided	 decided;
+	struct rbuf		 r;
+	bool			 allow;
+
+	rb_init(&r, body, len);
+	if (mp_get_array(&r) != 1 ||
+	    schema_decode(&acl_decided_schema, &r, &decided) == -1)
+		return false;
+	allow = decided.allow;
+	schema_clear(&acl_decided_schema, &decided);
+	return allow;
+}
+
+/* After an error, the last response stays in force. */
+static void
+on_authorized(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct entry *e = arg;
+
+	(void)error;
+	e->call = NULL;
+	if (status == CALL_OK)
+		e->approved = is_approval(body, len);
+	follower_set_allowed(e->follower, e->approved);
+}
+
+/* The servers decide, because their default policy may not be this agent's. */
+static void
+ask_servers(struct entry *e)
+{
+	const struct sidecar_env	*env = &e->all->env;
+	char				 resource[] = "service";
+	char				 access[] = "write";
+	struct acl_asked		 asked = {
+		.resource = resource, .segment = e->settings.service,
+		.access = access
+	};
+	struct acl_authorize		 request = {
+		.datacenter = env->conf->datacenter, .token = e->token,
+		.asked = { &asked, 1, true }
+	};
+
+	if (e->call != NULL || ev_now(env->ev) < e->ask_ms)
+		return;
+	e->ask_ms = ev_now(env->ev) + ASK_MS;
+	e->call = env->call("ACL.Authorize", &acl_authorize_schema, &request,
+	    ASK_MS, on_authorized, e, env->route);
+}
+
+static void
+stop_asking(struct entry *e)
+{
+	if (e->call != NULL)
+		e->all->env.cancel(e->call, e->all->env.route);
+	e->call = NULL;
+	e->ask_ms = 0;
+	e->approved = false;
+}
+
 /*
  * A certificate is valid for days, so no request would notice in time that its
  * token can no longer obtain one.
@@ -79,10 +150,15 @@ check_token(struct entry *e)
 	enum rights_found		 found;
 
 	found = env->token(e->token, &acl, env->arg);
-	if (found != RIGHTS_ASKING)
-		follower_set_allowed(e->follower, found == RIGHTS_KNOWN &&
-		    acl_allows(acl, ACL_SERVICE, MAY_WRITE,
-		    e->settings.service));
+	if (found == RIGHTS_ASKING)
+		return;
+	if (found == RIGHTS_KNOWN &&
+	    !acl_allows(acl, ACL_SERVICE, MAY_WRITE, e->settings.service)) {
+		ask_servers(e);
+		return;
+	}
+	stop_asking(e);
+	follower_set_allowed(e->follower, found == RIGHTS_KNOWN);
 }
 
 static void
@@ -106,6 +182,7 @@ token_of(const struct sidecars *all, const struct local_service *s)
 static void
 entry_clear(struct entry *e)
 {
+	stop_asking(e);
 	follower_free(e->follower);
 	schema_clear(&sidecar_schema, &e->settings);
 	crt_key_free(e->token);
