@@ -122,6 +122,9 @@ ep_discovery_chain(struct request *r)
 	FILL_OPTIONS(&q, &o);
 	str_set(&q.name, r->tail);
 	str_set(&q.compile_dc, params_get(&r->params, "compile-dc"));
+	if (r->method == M_GET)
+		str_set(&q.protocol,
+		    params_get(&r->params, "override-protocol"));
 	if (r->method == M_GET || read_overrides(r, &q) == 0)
 		ASK_MAYBE_CACHED(r, "DiscoveryChain.Get", chain_request, &q, &o,
 		    false, on_chain);

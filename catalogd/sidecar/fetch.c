@@ -75,6 +75,18 @@ take_intentions(struct fetch *f, struct rbuf *body)
 }
 
 static bool
+take_chain(struct fetch *f, struct rbuf *body)
+{
+	struct chain_response response;
+
+	if (schema_decode(&chain_response_schema, body, &response) == -1)
+		return false;
+	feed_chain(f->feed, &response);
+	schema_clear(&chain_response_schema, &response);
+	return true;
+}
+
+static bool
 take_query(struct fetch *f, struct rbuf *body)
 {
 	struct query_execute_response result;
@@ -92,7 +104,8 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 {
 	static bool (*const	 take[])(struct fetch *, struct rbuf *) = {
 		[FEED_ROOTS] = take_roots, [FEED_LEAF] = take_leaf,
-		[FEED_INTENTIONS] = take_intentions, [FEED_QUERY] = take_query
+		[FEED_INTENTIONS] = take_intentions, [FEED_CHAIN] = take_chain,
+		[FEED_QUERY] = take_query
 	};
 	struct fetch		*f = arg;
 	struct rbuf		 r;
@@ -173,6 +186,21 @@ fetch_intentions(struct fetch *f, const struct feed_request *request)
 	return call(f, "Intention.Match", &intention_request_schema, &query);
 }
 
+/* This datacenter compiles it, so that failover works while another is down. */
+static struct fetch *
+fetch_chain(struct fetch *f, const struct feed_request *request)
+{
+	char			 tcp[] = "tcp";
+	struct chain_request	 query = {
+		.name = (char *)request->name, .protocol = tcp,
+		.compile_dc = (char *)request->datacenter
+	};
+
+	SET_OPTIONS(query, f, request);
+	query.datacenter = f->env->conf->datacenter;
+	return call(f, "DiscoveryChain.Get", &chain_request_schema, &query);
+}
+
 static struct fetch *
 fetch_query(struct fetch *f, const struct feed_request *request)
 {
@@ -194,7 +222,8 @@ sidecar_fetch(const struct sidecar_env *env, struct feed *feed,
 	static struct fetch *(*const start[])(struct fetch *,
 	    const struct feed_request *) = {
 		[FEED_ROOTS] = fetch_roots, [FEED_LEAF] = fetch_leaf,
-		[FEED_INTENTIONS] = fetch_intentions, [FEED_QUERY] = fetch_query
+		[FEED_INTENTIONS] = fetch_intentions,
+		[FEED_CHAIN] = fetch_chain, [FEED_QUERY] = fetch_query
 	};
 	struct fetch *f = xcalloc(1, sizeof(*f));
 

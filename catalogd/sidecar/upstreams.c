@@ -4,10 +4,12 @@
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalogd/mirror/list.h"
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/util.h"
+#include "common/filter/filter.h"
 #include "common/proxy/describe.h"
 #include "common/types/errors.h"
 
@@ -16,17 +18,18 @@ struct upstream {
 	LIST_ENTRY(upstream)	 entry;		/* in its table */
 	struct upstreams	*all;
 	struct feed		*feed;
-	const char		*datacenter;	/* borrowed from the feed */
+	const struct upstream_target *target;	/* borrowed from the feed */
 	struct list_reader	*reader;
 	struct table		*table;		/* NULL: it has no copy */
 };
 
-/* One of proxyd's tables.  It exists while an upstream has its copy. */
+/* One of proxyd's tables.  It exists while an upstream has its subset. */
 struct table {
 	RB_ENTRY(table)		 entry;
 	uint64_t		 copy;
 	struct upstreams	*all;
-	char			*datacenter;
+	struct upstream_target	 target;	/* only selects the rows */
+	struct filter		*filter;	/* NULL: all rows */
 	struct list_reader	*reader;
 	LIST_HEAD(, upstream)	 users;
 	struct sidecar_rows	 unsent;	/* has the table's number */
@@ -35,14 +38,19 @@ struct table {
 
 struct upstreams {
 	const struct sidecar_env	*env;
-	RB_HEAD(upstream_tables, table)	 tables;	/* by copy */
+	RB_HEAD(upstream_tables, table)	 tables;	/* by copy and subset */
 	uint64_t			 last_number;
 };
 
 static int
 compare_tables(const struct table *a, const struct table *b)
 {
-	return (a->copy > b->copy) - (a->copy < b->copy);
+	if (a->copy != b->copy)
+		return a->copy < b->copy ? -1 : 1;
+	if (a->target.only_passing != b->target.only_passing)
+		return a->target.only_passing ? 1 : -1;
+	return strcmp(str_or(a->target.filter, ""),
+	    str_or(b->target.filter, ""));
 }
 
 RB_PROTOTYPE(upstream_tables, table, entry, compare_tables)
@@ -50,7 +58,15 @@ RB_GENERATE(upstream_tables, table, entry, compare_tables)
 
 /* ---- tables ---- */
 
-/* An instance that is malformed or cannot take connections is removed. */
+static bool
+is_selected(const struct table *t, const struct check_service_node *entry)
+{
+	bool matches = t->filter == NULL || filter_match(t->filter, entry);
+
+	return t->filter == NULL || (!filter_ran_out(t->filter) && matches);
+}
+
+/* A row that is malformed, not selected or not usable is removed. */
 static void
 on_row(const struct list_row *row, void *arg)
 {
@@ -66,7 +82,8 @@ on_row(const struct list_row *row, void *arg)
 	if (row->data == NULL || schema_decode_all(&check_service_node_schema,
 	    row->data, row->len, &entry, NULL) == -1)
 		return;
-	sidecar_describe_instance(&entry, t->datacenter, &home, instance);
+	if (is_selected(t, &entry))
+		sidecar_describe_instance(&entry, &t->target, &home, instance);
 	schema_clear(&check_service_node_schema, &entry);
 }
 
@@ -105,6 +122,7 @@ on_rows_failed(enum call_status status, const char *error, void *arg)
 	(void)arg;
 }
 
+/* Returns NULL after reporting that the filter is not valid. */
 static struct table *
 table_new(struct upstream *u, uint64_t copy)
 {
@@ -112,11 +130,24 @@ table_new(struct upstream *u, uint64_t copy)
 		.row = on_row, .current = on_rows_current,
 		.failed = on_rows_failed
 	};
-	struct table			*t = xcalloc(1, sizeof(*t));
+	struct table			*t;
+	struct filter			*filter = NULL;
+	char				*why, *error;
 
+	if (!str_empty(u->target->filter) && (filter = filter_new(
+	    &check_service_node_schema, u->target->filter, &why)) == NULL) {
+		xasprintf(&error, "the filter of the subset %s is not valid: "
+		    "%s", str_or(u->target->subset, ""), why);
+		feed_failed(u->feed, error);
+		free(error);
+		free(why);
+		return NULL;
+	}
+	t = xcalloc(1, sizeof(*t));
+	t->filter = filter;
 	t->copy = copy;
 	t->all = u->all;
-	t->datacenter = xstrdup(u->datacenter);
+	schema_copy(&upstream_target_schema, &t->target, u->target);
 	t->unsent.table = ++u->all->last_number;
 	t->reader = list_follow_copy(u->reader, &ops, t);
 	RB_INSERT(upstream_tables, &u->all->tables, t);
@@ -132,7 +163,8 @@ table_free(struct table *t)
 	t->unsent.last = true;
 	if (t->filled)
 		send_rows(t);
-	free(t->datacenter);
+	schema_clear(&upstream_target_schema, &t->target);
+	filter_free(t->filter);
 	free(t);
 }
 
@@ -153,15 +185,18 @@ static void
 on_current(const struct query_meta *meta, void *arg)
 {
 	struct upstream	*u = arg;
-	struct table	 wanted = { .copy = list_copy_id(u->reader) }, *t;
+	struct table	*t, wanted = {
+		.copy = list_copy_id(u->reader), .target = *u->target
+	};
 
 	(void)meta;
 	feed_confirmed(u->feed);
 	if (u->table != NULL && u->table->copy == wanted.copy)
 		return;
 	leave_table(u);
-	if ((t = RB_FIND(upstream_tables, &u->all->tables, &wanted)) == NULL)
-		t = table_new(u, wanted.copy);
+	if ((t = RB_FIND(upstream_tables, &u->all->tables, &wanted)) == NULL &&
+	    (t = table_new(u, wanted.copy)) == NULL)
+		return;
 	u->table = t;
 	LIST_INSERT_HEAD(&t->users, u, entry);
 	feed_table(u->feed, t->filled ? t->unsent.table : 0);
@@ -197,7 +232,7 @@ upstreams_subscribe(struct upstreams *all, struct feed *feed,
 
 	u->all = all;
 	u->feed = feed;
-	u->datacenter = request->datacenter;
+	u->target = request->target;
 	u->reader = list_follow(all->env->lists, &query, &ops, u);
 	return u;
 }

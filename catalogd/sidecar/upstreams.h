@@ -1,9 +1,10 @@
 /*
  * The upstreams of all sidecars, read from the lists (catalogd/mirror/list.h).
  *
- * Each upstream follows its service with its sidecar's token.  proxyd has one
- * table for each copy that the lists give to those tokens, and receives the
- * changed rows once, however many upstreams use the table.
+ * Each target of an upstream follows its service with its sidecar's token.
+ * proxyd has one table for each subset of each copy that the lists give to
+ * those tokens, and receives the changed rows once, however many targets use
+ * the table.
  */
 #ifndef CATALOGD_SIDECAR_UPSTREAMS_H
 #define CATALOGD_SIDECAR_UPSTREAMS_H

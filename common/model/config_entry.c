@@ -46,7 +46,7 @@ const struct config_kind config_kinds[] = {
 	{ KIND_PROXY_DEFAULTS, &global_schema, GUARD_GLOBAL, true, true },
 	{ KIND_ROUTER, &router_schema, GUARD_SERVICE, true, false },
 	{ KIND_SPLITTER, &splitter_schema, GUARD_SERVICE, true, false },
-	{ KIND_RESOLVER, &resolver_schema, GUARD_SERVICE, true, false },
+	{ KIND_RESOLVER, &resolver_schema, GUARD_SERVICE, true, true },
 	{ KIND_INGRESS, &ingress_schema, GUARD_GATEWAY, true, false },
 	{ KIND_TERMINATING, &terminating_schema, GUARD_GATEWAY, true, false },
 	{ KIND_INTENTIONS, &intentions_schema, GUARD_INTENTIONS, false, true },
@@ -126,6 +126,7 @@ envoy_warning(const struct config_entry *e)
 	static const struct schema_field envoy[] = {
 		FIELDS(OF_ENVOY) FIELDS(OF_ENVOY_SERVICE)
 		FIELDS(OF_ENVOY_GLOBAL) FIELDS(OF_LOCALITY)
+		FIELDS(OF_BALANCER) FIELDS(OF_REQUEST)
 	};
 	struct wbuf w;
 

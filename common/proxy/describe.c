@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "common/base/addr.h"
+#include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/pki/identity.h"
 #include "common/proxy/describe.h"
@@ -120,6 +121,7 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 	    "prepared_query") == 0;
 	upstream->connect_ms = timeout_of(config, "connect_timeout_ms",
 	    SIDECAR_UPSTREAM_MS);
+	upstream->own_timeout = number_of(config, "connect_timeout_ms", 0) > 0;
 	upstream->prefer_local = flag_of(config, "prefer_local");
 }
 
@@ -208,6 +210,71 @@ sidecar_describe(const struct node_service *service, const char *any_address,
 	json_free(list);
 }
 
+/* ---- targets ---- */
+
+static const struct chain_resolver *
+start_of(const struct chain *chain)
+{
+	for (size_t i = 0; chain != NULL && i < chain->nodes.n; i++)
+		if (strcmp(chain->nodes.item[i].key,
+		    str_or(chain->start, "")) == 0)
+			return chain->nodes.item[i].val.resolver;
+	return NULL;
+}
+
+/* Consul's target in a peer has no datacenter, and is left out. */
+static void
+add_target(const struct sidecar_upstream *upstream, const struct chain *chain,
+    const char *id, struct upstream_target_vec *targets)
+{
+	const struct chain_target	*given = NULL;
+	struct upstream_target		*target;
+
+	for (size_t i = 0; i < chain->targets.n && given == NULL; i++)
+		if (strcmp(chain->targets.item[i].key, str_or(id, "")) == 0)
+			given = &chain->targets.item[i].val;
+	if (given == NULL || str_empty(given->service) ||
+	    str_empty(given->datacenter))
+		return;
+	target = VEC_ADD(targets);
+	target->service = xstrdup(given->service);
+	target->datacenter = xstrdup(strcmp(given->datacenter,
+	    str_or(chain->datacenter, "")) != 0 ? given->datacenter :
+	    str_or(upstream->datacenter, ""));
+	str_set(&target->subset, given->subset);
+	str_set(&target->filter, given->selection.filter);
+	target->only_passing = given->selection.only_passing;
+}
+
+uint64_t
+sidecar_resolve(const struct sidecar_upstream *upstream,
+    const struct chain *chain, struct upstream_target_vec *targets)
+{
+	const struct chain_resolver	*start = start_of(chain);
+	struct upstream_target		*own;
+
+	memset(targets, 0, sizeof(*targets));
+	if (start != NULL)
+		add_target(upstream, chain, start->target, targets);
+	for (size_t i = 0; start != NULL && start->failover != NULL &&
+	    i < start->failover->targets.n &&
+	    targets->n < UPSTREAM_TARGETS_MAX; i++)
+		add_target(upstream, chain, start->failover->targets.item[i],
+		    targets);
+	if (targets->n == 0) {
+		own = VEC_ADD(targets);
+		own->service = xstrdup(str_or(upstream->name, ""));
+		own->datacenter = xstrdup(str_or(upstream->datacenter, ""));
+	}
+	if (upstream->own_timeout)
+		return upstream->connect_ms;
+	if (start == NULL || start->is_default || start->timeout <= 0)
+		return SIDECAR_UPSTREAM_MS;
+	if (start->timeout / NS_PER_MS >= TIMEOUT_MAX_MS)
+		return TIMEOUT_MAX_MS;
+	return (uint64_t)((start->timeout + NS_PER_MS - 1) / NS_PER_MS);
+}
+
 /* ---- instances ---- */
 
 /* Returns -1 for an instance that is critical. */
@@ -238,14 +305,27 @@ address_of(const struct check_service_node *entry)
 	    str_or(entry->node.address, "")), entry->service.port);
 }
 
+static bool
+is_passing(const struct check_service_node *entry)
+{
+	for (size_t i = 0; i < entry->checks.n; i++)
+		if (strcmp(str_or(entry->checks.item[i].status, ""),
+		    HEALTH_PASSING) != 0)
+			return false;
+	return true;
+}
+
 const char *
-sidecar_instance_fault(const struct check_service_node *entry)
+sidecar_instance_fault(const struct check_service_node *entry,
+    const struct upstream_target *target)
 {
 	int64_t	 weight = weight_of(entry);
 	char	*address;
 
 	if (weight <= 0)
 		return weight < 0 ? "a check is critical" : "its weight is 0";
+	if (target->only_passing && !is_passing(entry))
+		return "a check has a warning, and the subset has OnlyPassing";
 	if ((address = address_of(entry)) == NULL)
 		return "it needs an IP address and a port";
 	free(address);
@@ -254,33 +334,32 @@ sidecar_instance_fault(const struct check_service_node *entry)
 
 void
 sidecar_describe_instance(const struct check_service_node *entry,
-    const char *datacenter, const struct sidecar_home *home,
+    const struct upstream_target *target, const struct sidecar_home *home,
     struct sidecar_instance *instance)
 {
-	if (sidecar_instance_fault(entry) != NULL)
+	if (sidecar_instance_fault(entry, target) != NULL)
 		return;
 	instance->address = address_of(entry);
 	instance->weight = (uint64_t)weight_of(entry);
 	str_set(&instance->node, str_or(entry->node.node, ""));
 	str_set(&instance->datacenter, str_or(entry->node.datacenter,
-	    str_or(datacenter, home->datacenter)));
+	    str_or(target->datacenter, home->datacenter)));
 	instance->local = strcasecmp(instance->node, home->node) == 0 &&
 	    strcasecmp(instance->datacenter, home->datacenter) == 0;
 }
 
 void
-sidecar_set_instances(struct sidecar_upstream *upstream,
+sidecar_set_instances(struct upstream_target *target,
     const struct check_service_node_vec *list, const struct sidecar_home *home)
 {
 	size_t i;
 
-	sidecar_instances_clear(&upstream->instances);
-	upstream->instances.set = true;
+	sidecar_instances_clear(&target->instances);
+	target->instances.set = true;
 	for (i = 0; i < list->n; i++)
-		if (sidecar_instance_fault(&list->item[i]) == NULL)
-			sidecar_describe_instance(&list->item[i],
-			    upstream->datacenter, home,
-			    VEC_ADD(&upstream->instances));
+		if (sidecar_instance_fault(&list->item[i], target) == NULL)
+			sidecar_describe_instance(&list->item[i], target, home,
+			    VEC_ADD(&target->instances));
 }
 
 void

@@ -5,6 +5,7 @@
 #define COMMON_PROXY_DESCRIBE_H
 
 #include "common/types/rpc.h"
+#include "common/types/chain.h"
 #include "common/types/connect.h"
 #include "common/types/sidecar.h"
 
@@ -28,9 +29,20 @@ void sidecar_describe(const struct node_service *, const char *any_address,
     struct sidecar *, struct strs *problems);
 
 /*
- * Returns NULL if an instance can take connections, or else a static reason.
+ * Fills in the targets that a discovery chain gives an upstream, in the order
+ * of failover, and returns its connect timeout.  If the chain is NULL or not a
+ * resolver, the only target is the upstream's own service.  The caller clears
+ * the targets.
  */
-const char *sidecar_instance_fault(const struct check_service_node *);
+uint64_t sidecar_resolve(const struct sidecar_upstream *, const struct chain *,
+    struct upstream_target_vec *);
+
+/*
+ * Returns NULL if an instance of the target can take connections, or else a
+ * static reason.  The caller has applied the target's filter.
+ */
+const char *sidecar_instance_fault(const struct check_service_node *,
+    const struct upstream_target *);
 
 /* The agent that a sidecar runs on. */
 struct sidecar_home {
@@ -39,14 +51,14 @@ struct sidecar_home {
 
 /*
  * Fills in an instance, apart from its key, if the entry can take connections.
- * Otherwise it does nothing.  datacenter is the upstream's, and may be empty.
+ * Otherwise it does nothing.
  */
 void sidecar_describe_instance(const struct check_service_node *,
-    const char *datacenter, const struct sidecar_home *,
+    const struct upstream_target *, const struct sidecar_home *,
     struct sidecar_instance *);
 
-/* Replaces an upstream's instances with those that can take connections. */
-void sidecar_set_instances(struct sidecar_upstream *,
+/* Replaces a target's instances with those that can take connections. */
+void sidecar_set_instances(struct upstream_target *,
     const struct check_service_node_vec *, const struct sidecar_home *);
 
 /*

@@ -95,7 +95,7 @@ close_listeners(struct engine_listener_list *list)
 static void
 add_listener(struct engine_sidecar *sidecar, struct engine_listener_list *old,
     const char *address, const struct sidecar_upstream *upstream,
-    const struct instance_table *table)
+    const struct target_tables *tables)
 {
 	struct engine_listener *listener;
 
@@ -115,7 +115,7 @@ add_listener(struct engine_sidecar *sidecar, struct engine_listener_list *old,
 		ev_timer_set(sidecar->engine->bind_timer, 0);
 	}
 	listener->upstream = upstream;
-	listener->instances = table != NULL ? instance_table_list(table) : NULL;
+	listener->tables = tables;
 	TAILQ_INSERT_TAIL(&sidecar->listeners, listener, entry);
 }
 
@@ -136,9 +136,9 @@ update_listeners(struct engine_sidecar *sidecar)
 		add_listener(sidecar, &old, state->listen, NULL, NULL);
 	for (i = 0; sidecar->keys != NULL && i < state->upstreams.n; i++) {
 		upstream = &state->upstreams.item[i];
-		if (sidecar->tables[i] != NULL)
+		if (sidecar->tables[i].n > 0)
 			add_listener(sidecar, &old, upstream->listen, upstream,
-			    sidecar->tables[i]);
+			    &sidecar->tables[i]);
 	}
 	close_listeners(&old);
 }

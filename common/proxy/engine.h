@@ -29,8 +29,9 @@ void engine_free(struct engine *);
 /*
  * Adds a sidecar or replaces the one with the same ID; the state is copied.
  * Open connections stay, unless the new state denies their caller, is revoked
- * or is for another service.  An upstream with neither instances nor a table
- * keeps its present instances, and receives no further changes of them.  A
+ * or is for another service.  A target with neither instances nor a table keeps
+ * its present instances, and receives no further changes of them.  An upstream
+ * keeps its present targets in the same way until the new ones can be used.  A
  * state without roots keeps the present certificate and roots.
  */
 void engine_update(struct engine *, const struct sidecar *);

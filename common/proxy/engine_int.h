@@ -41,6 +41,12 @@ struct engine_conn {
 };
 TAILQ_HEAD(engine_conn_list, engine_conn);
 
+/* The instances of each target of an upstream.  NULL means unknown. */
+struct target_tables {
+	struct instance_table	*of[UPSTREAM_TARGETS_MAX];
+	size_t			 n;		/* 0: it cannot be served yet */
+};
+
 struct engine_listener {
 	TAILQ_ENTRY(engine_listener) entry;
 	struct engine_sidecar	*sidecar;
@@ -50,8 +56,7 @@ struct engine_listener {
 	struct acceptor		*acceptor;
 	/* In the sidecar's state; NULL for the listener of its callers. */
 	const struct sidecar_upstream *upstream;
-	/* Those of the upstream's table, which the sidecar holds. */
-	const struct sidecar_instance_vec *instances;
+	const struct target_tables *tables;	/* the sidecar holds them */
 	struct balance		 balance;
 };
 TAILQ_HEAD(engine_listener_list, engine_listener);
@@ -60,7 +65,7 @@ struct engine_sidecar {
 	TAILQ_ENTRY(engine_sidecar) entry;
 	struct engine		*engine;
 	struct sidecar		 state;
-	struct instance_table	**tables;	/* by upstream; NULL: unknown */
+	struct target_tables	*tables;	/* by upstream */
 	struct mtls_keys	*keys;		/* NULL: it has no listeners */
 	struct engine_listener_list listeners;
 	struct engine_conn_list	 conns;
@@ -92,7 +97,7 @@ struct engine_listener *engine_find_listener(const struct engine_sidecar *,
 /* Records an error as the sidecar's last, and logs it at a limited rate. */
 void engine_report(struct engine_sidecar *, const char *, ...) LOG_FMT(2, 3);
 
-/* Gives each upstream its table after the sidecar's state has replaced old. */
+/* Gives each upstream its tables after the sidecar's state has replaced old. */
 void engine_assign_tables(struct engine_sidecar *, const struct sidecar *old);
 void engine_release_tables(struct engine_sidecar *);
 

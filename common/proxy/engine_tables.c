@@ -1,6 +1,6 @@
 /*
  * The tables of instances in the proxy engine: those that the owner changes by
- * number, and the one that each upstream uses.
+ * number, and the one that each target of an upstream uses.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -75,37 +75,107 @@ is_same_upstream(const struct sidecar_upstream *a,
 	    strcmp(str_or(a->datacenter, ""), str_or(b->datacenter, "")) == 0;
 }
 
+/* An upstream of the old state. */
+struct former {
+	const struct sidecar_upstream	*upstream;	/* NULL: none */
+	const struct target_tables	*tables;
+};
+
+static struct former
+find_former(const struct sidecar_upstream *upstream, const struct sidecar *old,
+    const struct target_tables *tables)
+{
+	for (size_t i = 0; i < old->upstreams.n; i++)
+		if (tables[i].n > 0 &&
+		    is_same_upstream(&old->upstreams.item[i], upstream))
+			return (struct former){
+				&old->upstreams.item[i], &tables[i]
+			};
+	return (struct former){ NULL, NULL };
+}
+
 /*
- * Returns the instances that the upstream had in the old state, or NULL.  The
+ * Returns the instances that the target had in the old state, or NULL.  The
  * sidecar's token may have lost access to a table that still changes, so the
- * upstream gets a copy of such a table.
+ * target gets a copy of such a table.
  */
 static struct instance_table *
-inherit(struct engine *engine, struct sidecar_upstream *upstream,
-    const struct sidecar *old, struct instance_table *const *tables)
+inherit(struct engine *engine, const struct upstream_target *target,
+    const struct former *former)
 {
-	const struct sidecar_upstream	*was;
-	size_t				 i;
+	const struct upstream_target	*was;
+	struct instance_table		*table;
 
-	for (i = 0; i < old->upstreams.n; i++) {
-		was = &old->upstreams.item[i];
-		if (tables[i] == NULL || !is_same_upstream(was, upstream))
+	for (size_t i = 0; former->upstream != NULL && i < former->tables->n;
+	    i++) {
+		was = &former->upstream->targets.item[i];
+		table = former->tables->of[i];
+		if (table == NULL || !upstream_target_same(was, target))
 			continue;
-		str_set(&upstream->service, was->service);
 		if (find_table(engine, was->table) == NULL)
-			return instance_table_ref(tables[i]);
-		return instance_table_of(instance_table_list(tables[i]));
+			return instance_table_ref(table);
+		return instance_table_of(instance_table_list(table));
 	}
 	return NULL;
 }
 
-static void
-tables_free(struct instance_table **tables, size_t n)
+static struct instance_table *
+table_for(struct engine *engine, const struct upstream_target *target,
+    const struct former *former)
 {
-	size_t i;
+	struct engine_table *open = find_table(engine, target->table);
 
-	for (i = 0; i < n; i++)
-		instance_table_unref(tables[i]);
+	if (open != NULL)
+		return instance_table_ref(open->table);
+	if (target->instances.set)
+		return instance_table_of(&target->instances);
+	return inherit(engine, target, former);
+}
+
+static void
+tables_clear(struct target_tables *tables)
+{
+	while (tables->n > 0)
+		instance_table_unref(tables->of[--tables->n]);
+}
+
+/* Failover must not begin only because the first target is still being read. */
+static void
+assign(struct engine *engine, struct upstream_target_vec *targets,
+    const struct former *former, struct target_tables *tables)
+{
+	bool	any = false;
+	size_t	i;
+
+	for (i = 0; i < targets->n && i < UPSTREAM_TARGETS_MAX; i++) {
+		tables->of[i] = table_for(engine, &targets->item[i], former);
+		any |= tables->of[i] != NULL;
+		sidecar_instances_clear(&targets->item[i].instances);
+	}
+	tables->n = i;
+	if (!any || (tables->of[0] == NULL && !targets->item[0].failed))
+		tables_clear(tables);
+}
+
+static void
+restore_targets(struct sidecar_upstream *upstream, const struct former *former)
+{
+	struct upstream_target *target;
+
+	upstream_targets_clear(&upstream->targets);
+	for (size_t i = 0; i < former->tables->n; i++) {
+		target = VEC_ADD(&upstream->targets);
+		schema_copy(&upstream_target_schema, target,
+		    &former->upstream->targets.item[i]);
+		target->table = 0;
+	}
+}
+
+static void
+tables_free(struct target_tables *tables, size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		tables_clear(&tables[i]);
 	free(tables);
 }
 
@@ -114,22 +184,20 @@ engine_assign_tables(struct engine_sidecar *sidecar, const struct sidecar *old)
 {
 	struct sidecar_upstream_vec	*upstreams = &sidecar->state.upstreams;
 	struct sidecar_upstream		*upstream;
-	struct instance_table		**tables;
-	struct engine_table		*open;
-	size_t				 i;
+	struct target_tables		*tables;
+	struct former			 former;
 
-	tables = xcalloc(upstreams->n + 1, sizeof(struct instance_table *));
-	for (i = 0; i < upstreams->n; i++) {
+	tables = xcalloc(upstreams->n + 1, sizeof(*tables));
+	for (size_t i = 0; i < upstreams->n; i++) {
 		upstream = &upstreams->item[i];
-		open = find_table(sidecar->engine, upstream->table);
-		if (open != NULL)
-			tables[i] = instance_table_ref(open->table);
-		else if (upstream->instances.set)
-			tables[i] = instance_table_of(&upstream->instances);
-		else
-			tables[i] = inherit(sidecar->engine, upstream, old,
-			    sidecar->tables);
-		sidecar_instances_clear(&upstream->instances);
+		former = find_former(upstream, old, sidecar->tables);
+		assign(sidecar->engine, &upstream->targets, &former,
+		    &tables[i]);
+		if (tables[i].n > 0 || former.upstream == NULL)
+			continue;
+		restore_targets(upstream, &former);
+		assign(sidecar->engine, &upstream->targets, &former,
+		    &tables[i]);
 	}
 	tables_free(sidecar->tables, old->upstreams.n);
 	sidecar->tables = tables;

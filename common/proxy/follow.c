@@ -18,10 +18,12 @@
 			"not exist or lacks service:write on %s"
 
 struct feed {
+	TAILQ_ENTRY(feed)	 entry;
 	struct followers	*group;
 	struct follower		*follower;	/* NULL for the roots */
 	struct feed_request	 request;
 	struct sidecar_upstream	*upstream;	/* in the state, or NULL */
+	struct upstream_target	*target;	/* of that upstream, or NULL */
 	struct ev_timer		*timer;		/* NULL for a subscription */
 	void			*handle;	/* if it is running */
 	char			*problem;	/* NULL: it succeeded last */
@@ -29,6 +31,7 @@ struct feed {
 	bool			 running;
 	bool			 known;		/* by a result or a denial */
 	bool			 revokes;	/* by a denial */
+	bool			 chainless;	/* the servers give no chain */
 };
 
 struct follower {
@@ -38,8 +41,7 @@ struct follower {
 	struct sidecar		 reported;	/* the last one for changed() */
 	char			*token;
 	struct ev_job		*job;		/* calls changed() */
-	struct feed		*feeds;		/* all but the roots */
-	size_t			 nfeeds;
+	TAILQ_HEAD(, feed)	 feeds;		/* all but the roots */
 	bool			 allowed;
 };
 
@@ -63,6 +65,7 @@ static const struct query_pace paces[] = {
 	[FEED_ROOTS] = PACE(100, true),
 	[FEED_LEAF] = PACE(100, false),
 	[FEED_INTENTIONS] = PACE(100, true),	/* a former leader can lag */
+	[FEED_CHAIN] = PACE(100, true),
 	[FEED_SERVICE] = PACE(100, true),
 	[FEED_QUERY] = PACE(5000, true)
 };
@@ -71,28 +74,32 @@ static const char *const subjects[] = {
 	[FEED_ROOTS] = "the CA roots of",
 	[FEED_LEAF] = "a certificate for",
 	[FEED_INTENTIONS] = "the intentions of",
+	[FEED_CHAIN] = "the discovery chain of",
 	[FEED_SERVICE] = "the instances of",
 	[FEED_QUERY] = "the result of the prepared query"
 };
 
+static void set_targets(struct feed *, const struct chain *);
+static void deny_targets(struct feed *);
+
 static bool
 is_known(const struct follower *f, enum feed_kind kind)
 {
-	size_t i;
+	const struct feed *feed;
 
-	for (i = 0; i < f->nfeeds; i++)
-		if (f->feeds[i].request.kind == kind)
-			return f->feeds[i].known;
+	TAILQ_FOREACH(feed, &f->feeds, entry)
+		if (feed->request.kind == kind)
+			return feed->known;
 	return true;
 }
 
 static bool
 is_revoked(const struct follower *f)
 {
-	size_t i;
+	const struct feed *feed;
 
-	for (i = 0; i < f->nfeeds; i++)
-		if (f->feeds[i].revokes)
+	TAILQ_FOREACH(feed, &f->feeds, entry)
+		if (feed->revokes)
 			return true;
 	return !f->allowed;
 }
@@ -270,6 +277,15 @@ feed_intentions(struct feed *feed, const struct indexed_intentions *list,
 }
 
 void
+feed_chain(struct feed *feed, const struct chain_response *response)
+{
+	if (!feed_accept(feed, response->index, response->history_id))
+		return;
+	feed->chainless = false;
+	set_targets(feed, &response->chain);
+}
+
+void
 feed_instances(struct feed *feed, uint64_t index, const char *service,
     const struct check_service_node_vec *list)
 {
@@ -279,22 +295,22 @@ feed_instances(struct feed *feed, uint64_t index, const char *service,
 
 	if (!feed_accept(feed, index, 0))
 		return;
-	str_set(&feed->upstream->service, str_or(service, feed->request.name));
-	sidecar_set_instances(feed->upstream, list, &home);
+	if (feed->request.kind == FEED_QUERY)
+		str_set(&feed->target->service,
+		    str_or(service, feed->request.name));
+	sidecar_set_instances(feed->target, list, &home);
 }
 
 /* The engine must learn of the loss of a table before its next change. */
 void
 feed_table(struct feed *feed, uint64_t table)
 {
-	struct sidecar_upstream	*upstream = feed->upstream;
-	bool			 had_table = upstream->table != 0;
+	struct upstream_target	*target = feed->target;
+	bool			 had_table = target->table != 0;
 
-	upstream->table = table;
-	if (table != 0) {
-		str_set(&upstream->service, feed->request.name);
-		sidecar_instances_clear(&upstream->instances);
-	}
+	target->table = table;
+	if (table != 0)
+		sidecar_instances_clear(&target->instances);
 	if (had_table)
 		on_change(feed->follower);
 	else
@@ -309,9 +325,9 @@ drop_result(struct feed *feed, const char *error)
 
 	feed->known = true;
 	ev_job_set(f->job);
-	if (feed->upstream != NULL) {
-		sidecar_instances_clear(&feed->upstream->instances);
-		feed->upstream->instances.set = true;
+	if (feed->target != NULL) {
+		sidecar_instances_clear(&feed->target->instances);
+		feed->target->instances.set = true;
 		feed_table(feed, 0);
 	} else if (feed->request.kind == FEED_INTENTIONS) {
 		set_intentions(&f->state, &(struct intention_vec){ 0 });
@@ -320,6 +336,37 @@ drop_result(struct feed *feed, const char *error)
 		set_leaf(&f->state, &(struct issued_cert){ 0 });
 		feed->revokes = true;
 	}
+}
+
+/*
+ * If the servers compile no chain, an upstream is the service of its own name.
+ * No other error has that effect, because a resolver may exclude some of its
+ * instances.  A known chain also stays while a server of version 0.5 responds.
+ */
+static void
+chain_failed(struct feed *feed, const char *error)
+{
+	if (err_is_denial(error))
+		deny_targets(feed);
+	else if (!feed->known &&
+	    (err_is_no_chain(error) || err_is_unimplemented(error)))
+		set_targets(feed, NULL);
+	else
+		return;
+	feed->known = false;
+	feed->chainless = true;
+}
+
+/* Lets the engine fail over from a target whose instances it does not know. */
+static void
+mark_failed(struct feed *feed)
+{
+	struct upstream_target *target = feed->target;
+
+	if (target == NULL || target->table != 0 || target->instances.set)
+		return;
+	target->failed = true;
+	ev_job_set(feed->follower->job);
 }
 
 void
@@ -331,10 +378,12 @@ feed_failed(struct feed *feed, const char *error)
 		query_loop_failed(&feed->loop);
 		feed_repeat(feed);
 	}
-	/* The roots are public. */
-	if (feed->request.kind != FEED_ROOTS &&
+	if (feed->request.kind == FEED_CHAIN)
+		chain_failed(feed, error);
+	else if (feed->request.kind != FEED_ROOTS &&	/* they are public */
 	    (err_is_denial(error) || err_is_query_not_found(error)))
 		drop_result(feed, error);
+	mark_failed(feed);
 	xasprintf(&problem, "cannot obtain %s %s: %s",
 	    subjects[feed->request.kind], feed->request.name, error);
 	if (strcmp(problem, str_or(feed->problem, "")) != 0)
@@ -381,6 +430,115 @@ feed_refresh(struct feed *feed)
 	ev_timer_set(feed->timer, 0);
 }
 
+/* The arguments must outlive the feed. */
+static void
+add_feed(struct follower *f, enum feed_kind kind,
+    struct sidecar_upstream *upstream, struct upstream_target *target)
+{
+	struct feed *feed = xcalloc(1, sizeof(*feed));
+
+	TAILQ_INSERT_TAIL(&f->feeds, feed, entry);
+	feed->follower = f;
+	feed->upstream = upstream;
+	feed->target = target;
+	feed->request = (struct feed_request){
+		.kind = kind, .name = f->state.service, .datacenter = "",
+		.token = f->token
+	};
+	if (kind == FEED_SERVICE) {
+		feed->request.name = target->service;
+		feed->request.datacenter = target->datacenter;
+		feed->request.target = target;
+	} else if (upstream != NULL) {
+		feed->request.name = str_or(upstream->name, "");
+		feed->request.datacenter = str_or(upstream->datacenter, "");
+	}
+	feed_start(feed, f->group);
+}
+
+static void
+remove_feed(struct follower *f, struct feed *feed)
+{
+	TAILQ_REMOVE(&f->feeds, feed, entry);
+	feed_stop(feed);
+	free(feed);
+}
+
+/* ---- targets ---- */
+
+static bool
+same_targets(const struct upstream_target_vec *a,
+    const struct upstream_target_vec *b)
+{
+	for (size_t i = 0; i < a->n && i < b->n; i++)
+		if (!upstream_target_same(&a->item[i], &b->item[i]))
+			return false;
+	return a->n == b->n;
+}
+
+/*
+ * Takes the targets.  Their feeds start before the old ones stop, so that a
+ * list that both need is not read again.
+ */
+static void
+replace_targets(struct feed *chain_feed, struct upstream_target_vec *new)
+{
+	struct follower			*f = chain_feed->follower;
+	struct sidecar_upstream		*upstream = chain_feed->upstream;
+	struct upstream_target_vec	 old = upstream->targets;
+	struct feed			*feed, *next;
+
+	ev_job_set(f->job);
+	if (same_targets(&old, new)) {
+		upstream_targets_clear(new);
+		return;
+	}
+	upstream->targets = *new;
+	for (size_t i = 0; i < new->n; i++)
+		if (!new->item[i].instances.set)
+			add_feed(f, FEED_SERVICE, upstream, &new->item[i]);
+	for (size_t i = 0; i < old.n; i++)
+		TAILQ_FOREACH_SAFE(feed, &f->feeds, entry, next)
+			if (feed->target == &old.item[i])
+				remove_feed(f, feed);
+	upstream_targets_clear(&old);
+}
+
+static void
+set_targets(struct feed *feed, const struct chain *chain)
+{
+	struct upstream_target_vec targets;
+
+	feed->upstream->connect_ms = sidecar_resolve(feed->upstream, chain,
+	    &targets);
+	replace_targets(feed, &targets);
+}
+
+/* Leaves one target, which has no service and no instances. */
+static void
+deny_targets(struct feed *feed)
+{
+	struct upstream_target_vec	 targets = { 0 };
+	struct upstream_target		*none = VEC_ADD(&targets);
+
+	none->instances.set = true;
+	replace_targets(feed, &targets);
+}
+
+static void
+add_upstream(struct follower *f, struct sidecar_upstream *upstream)
+{
+	struct upstream_target *target;
+
+	if (!upstream->is_query) {
+		add_feed(f, FEED_CHAIN, upstream, NULL);
+		return;
+	}
+	target = VEC_ADD(&upstream->targets);
+	str_set(&target->datacenter, upstream->datacenter);
+	add_feed(f, FEED_QUERY, upstream, target);
+}
+
 /* ---- followers ---- */
 
 struct followers *
@@ -410,13 +568,13 @@ void
 followers_refresh(struct followers *group)
 {
 	struct follower	*f;
-	size_t		 i;
+	struct feed	*feed;
 
 	if (!LIST_EMPTY(&group->members))
 		feed_refresh(&group->roots_feed);
 	LIST_FOREACH(f, &group->members, entry)
-		for (i = 0; i < f->nfeeds; i++)
-			feed_refresh(&f->feeds[i]);
+		TAILQ_FOREACH(feed, &f->feeds, entry)
+			feed_refresh(feed);
 }
 
 static void
@@ -447,32 +605,12 @@ leave_group(struct follower *f)
 	strs_clear(&group->peer_domains);
 }
 
-static void
-add_feed(struct follower *f, enum feed_kind kind,
-    struct sidecar_upstream *upstream)
-{
-	struct feed *feed = &f->feeds[f->nfeeds++];
-
-	feed->follower = f;
-	feed->upstream = upstream;
-	feed->request = (struct feed_request){
-		.kind = kind, .name = f->state.service, .datacenter = "",
-		.token = f->token
-	};
-	if (upstream != NULL) {
-		feed->request.name = str_or(upstream->name, "");
-		feed->request.datacenter = str_or(upstream->datacenter, "");
-	}
-	feed_start(feed, f->group);
-}
-
 struct follower *
 follower_new(struct followers *group, const struct sidecar *settings,
     const char *token)
 {
-	struct follower		*f = xcalloc(1, sizeof(*f));
-	struct sidecar_upstream	*upstream;
-	size_t			 i;
+	struct follower	*f = xcalloc(1, sizeof(*f));
+	size_t		 i;
 
 	join_group(f, group);
 	schema_copy(&sidecar_schema, &f->state, settings);
@@ -480,29 +618,25 @@ follower_new(struct followers *group, const struct sidecar *settings,
 	f->allowed = true;
 	f->job = ev_job_new(group->ev, on_change, f);
 	ev_job_set(f->job);
-	f->feeds = xcalloc(2 + settings->upstreams.n, sizeof(*f->feeds));
-	add_feed(f, FEED_LEAF, NULL);
+	TAILQ_INIT(&f->feeds);
+	add_feed(f, FEED_LEAF, NULL, NULL);
 	if (!str_empty(settings->listen))
-		add_feed(f, FEED_INTENTIONS, NULL);
-	for (i = 0; i < f->state.upstreams.n; i++) {
-		upstream = &f->state.upstreams.item[i];
-		add_feed(f, upstream->is_query ? FEED_QUERY : FEED_SERVICE,
-		    upstream);
-	}
+		add_feed(f, FEED_INTENTIONS, NULL, NULL);
+	for (i = 0; i < f->state.upstreams.n; i++)
+		add_upstream(f, &f->state.upstreams.item[i]);
 	return f;
 }
 
 void
 follower_free(struct follower *f)
 {
-	size_t i;
+	struct feed *feed, *next;
 
 	if (f == NULL)
 		return;
-	for (i = 0; i < f->nfeeds; i++)
-		feed_stop(&f->feeds[i]);
+	TAILQ_FOREACH_SAFE(feed, &f->feeds, entry, next)
+		remove_feed(f, feed);
 	leave_group(f);
-	free(f->feeds);
 	ev_job_free(f->job);
 	schema_clear(&sidecar_schema, &f->state);
 	schema_clear(&sidecar_schema, &f->reported);
@@ -533,14 +667,14 @@ follower_state(const struct follower *f)
 void
 follower_problems(const struct follower *f, struct strs *problems)
 {
-	char	*text;
-	size_t	 i;
+	const struct feed	*feed;
+	char			*text;
 
 	if (f->group->roots_feed.problem != NULL)
 		strs_add(problems, f->group->roots_feed.problem);
-	for (i = 0; i < f->nfeeds; i++)
-		if (f->feeds[i].problem != NULL)
-			strs_add(problems, f->feeds[i].problem);
+	TAILQ_FOREACH(feed, &f->feeds, entry)
+		if (feed->problem != NULL && !feed->chainless)
+			strs_add(problems, feed->problem);
 	if (f->allowed)
 		return;
 	xasprintf(&text, NOT_ALLOWED, f->state.service);

@@ -1,9 +1,10 @@
 /*
  * A follower keeps the state of one sidecar current.  It has one feed for each
- * of the service's certificate, its intentions and every upstream.  A group of
- * followers shares the feed of the CA's roots.  A feed repeats a blocking query
- * by the rules of common/model/query_loop.h.  The owner makes the requests:
- * catalogd by calls, and "discoctl connect proxy" by HTTP.
+ * of the service's certificate, its intentions, the discovery chain of every
+ * upstream, and every target of those chains.  A group of followers shares the
+ * feed of the CA's roots.  A feed repeats a blocking query by the rules of
+ * common/model/query_loop.h.  The owner makes the requests: catalogd by calls,
+ * and "discoctl connect proxy" by HTTP.
  *
  * While a feed fails, its last result stays in force.  If it is denied, that
  * result is dropped.  A sidecar whose token was deleted, or cannot obtain the
@@ -16,6 +17,7 @@
 #include <stdint.h>
 
 #include "common/net/ev.h"
+#include "common/types/chain.h"
 #include "common/types/connect.h"
 #include "common/types/sidecar.h"
 
@@ -23,6 +25,7 @@ enum feed_kind {
 	FEED_ROOTS,
 	FEED_LEAF,		/* the certificate of the named service */
 	FEED_INTENTIONS,	/* those that match it as their destination */
+	FEED_CHAIN,		/* the discovery chain of one, for TCP */
 	FEED_SERVICE,		/* the proxies and native instances of one */
 	FEED_QUERY		/* the same of a prepared query; never blocks */
 };
@@ -35,6 +38,7 @@ struct feed_request {
 	enum feed_kind	 kind;
 	const char	*name;
 	const char	*datacenter;	/* empty: this one */
+	const struct upstream_target *target;	/* of a FEED_SERVICE */
 	const char	*token;		/* the follower's; NULL for the roots */
 	uint64_t	 index;		/* 0: do not block */
 	uint64_t	 history_id;	/* as in QUERY_OPTIONS */
@@ -47,6 +51,7 @@ struct follower_ops {
 	/*
 	 * Starts a request and returns a handle for cancel().  It ends with one
 	 * of the feed_*() functions below, which may be called from within.
+	 * The owner applies the filter of a target.
 	 */
 	void	*(*fetch)(struct feed *, const struct feed_request *, void *arg);
 	void	(*cancel)(void *request);
@@ -74,7 +79,7 @@ void followers_free(struct followers *);
 /* Repeats every request, because a token or a default may have changed. */
 void followers_refresh(struct followers *);
 
-/* Copies the settings and the token.  Only subscribe() runs from within. */
+/* Copies the settings and the token.  No callback runs from within. */
 struct follower *follower_new(struct followers *, const struct sidecar *,
     const char *token);
 /* Cancels all requests.  Accepts NULL. */
@@ -87,13 +92,14 @@ const struct sidecar *follower_state(const struct follower *);
 void follower_problems(const struct follower *, struct strs *);
 
 /*
- * The results of a request.  All arguments are borrowed.  The roots and the
- * intentions have their index, and their history ID if there is one.
+ * The results of a request.  All arguments are borrowed.  The roots, the
+ * intentions and a chain have their index, and any history ID.
  */
 void feed_roots(struct feed *, const struct ca_roots *);
 void feed_leaf(struct feed *, uint64_t index, const struct issued_cert *);
 void feed_intentions(struct feed *, const struct indexed_intentions *,
     bool default_allow);
+void feed_chain(struct feed *, const struct chain_response *);
 /* service is the name that a prepared query resolved to, or NULL. */
 void feed_instances(struct feed *, uint64_t index, const char *service,
     const struct check_service_node_vec *);

@@ -65,13 +65,62 @@ on_connected(struct stream *stream, void *arg)
 	free(sni);
 }
 
-/* The list can change between attempts, so counting them is not enough. */
+static const struct sidecar_instance_vec *
+instances_of(const struct engine_listener *listener, size_t target)
+{
+	static const struct sidecar_instance_vec none;
+	const struct instance_table *table = listener->tables->of[target];
+
+	return table != NULL ? instance_table_list(table) : &none;
+}
+
+static size_t
+count_instances(const struct engine_listener *listener)
+{
+	size_t i, n = 0;
+
+	for (i = 0; i < listener->tables->n; i++)
+		n += instances_of(listener, i)->n;
+	return n;
+}
+
+/* Finds the first target with an instance that is not avoided. */
+static bool
+find_choice(struct engine_listener *listener, size_t *target)
+{
+	for (*target = 0; *target < listener->tables->n; (*target)++)
+		if (balance_has_choice(&listener->balance,
+		    instances_of(listener, *target),
+		    ev_now(listener->sidecar->engine->ev)))
+			return true;
+	return false;
+}
+
+/*
+ * If all instances are avoided, the attempts of a connection go through the
+ * targets in order.  The upstream must have an instance.
+ */
+static size_t
+pick_target(struct engine_listener *listener, unsigned attempts)
+{
+	size_t target, skip = attempts;
+
+	if (find_choice(listener, &target))
+		return target;
+	for (target = 0; skip >= instances_of(listener, target)->n;
+	    target = (target + 1) % listener->tables->n)
+		skip -= instances_of(listener, target)->n;
+	return target;
+}
+
+/* The lists can change between attempts, so counting them is not enough. */
 static bool
 has_untried(const struct engine_conn *conn, struct engine_listener *listener)
 {
-	return conn->attempts < listener->instances->n ||
-	    balance_has_choice(&listener->balance, listener->instances,
-	    ev_now(conn->sidecar->engine->ev));
+	size_t target;
+
+	return conn->attempts < count_instances(listener) ||
+	    find_choice(listener, &target);
 }
 
 static void
@@ -107,16 +156,19 @@ dial(struct engine_conn *conn)
 	struct engine			*engine = conn->sidecar->engine;
 	struct engine_listener		*listener = listener_of(conn);
 	const struct sidecar_upstream	*upstream = listener->upstream;
+	const struct sidecar_instance_vec *instances;
 	struct sockaddr_storage		 to;
-	size_t				 i;
+	size_t				 target, i;
 
-	i = balance_pick(&listener->balance, listener->instances,
-	    upstream->prefer_local, ev_now(engine->ev), &engine->rng);
-	conn->attempts++;
-	str_set(&conn->service, str_or(upstream->service, ""));
+	target = pick_target(listener, conn->attempts++);
+	instances = instances_of(listener, target);
+	i = balance_pick(&listener->balance, instances, upstream->prefer_local,
+	    ev_now(engine->ev), &engine->rng);
+	str_set(&conn->service,
+	    str_or(upstream->targets.item[target].service, ""));
 	schema_clear(&sidecar_instance_schema, &conn->instance);
 	schema_copy(&sidecar_instance_schema, &conn->instance,
-	    &listener->instances->item[i]);
+	    &instances->item[i]);
 	if (addr_parse(str_or(conn->instance.address, ""), 0, &to) == -1) {
 		engine_conn_free(conn);
 		return;
@@ -151,7 +203,7 @@ engine_outbound(struct engine_listener *listener, int fd)
 	stream_pause(conn->local);
 	if (!engine_conn_admit(conn))
 		return;
-	if (listener->instances->n > 0) {
+	if (count_instances(listener) > 0) {
 		dial(conn);
 		return;
 	}

@@ -297,11 +297,17 @@ SCHEMA_DECLARE(source_mutation, SOURCE_MUTATION)
 	F(T, MAP, entry_subset, subsets, "Subsets", S_OMIT, NULL)	\
 	F(T, PTR, entry_redirect, redirect, "Redirect", S_OMIT, NULL)	\
 	F(T, MAP, entry_failover, failover, "Failover", S_OMIT, NULL)	\
+	OF_BALANCER(F, T)
+
+#define OF_BALANCER(F, T)						\
 	F(T, PTR, entry_balancer, balancer, "LoadBalancer", S_OMIT, NULL)
 
 #define OF_TIMEOUT(F, T)						\
 	F(T, DUR, , connect_timeout, "ConnectTimeout",			\
 	    S_OMIT|S_DURTEXT, NULL)					\
+	OF_REQUEST(F, T)
+
+#define OF_REQUEST(F, T)						\
 	F(T, DUR, , request_timeout, "RequestTimeout",			\
 	    S_OMIT|S_OPT|S_DURTEXT, NULL)
 

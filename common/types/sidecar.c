@@ -2,11 +2,14 @@
  * The schemas of sidecars.
  */
 #include <stddef.h>
+#include <string.h>
 
+#include "common/base/util.h"
 #include "common/types/sidecar.h"
 
 SCHEMA_DEFINE(sidecar_instance, SIDECAR_INSTANCE)
 SCHEMA_DEFINE(sidecar_rows, SIDECAR_ROWS)
+SCHEMA_DEFINE(upstream_target, UPSTREAM_TARGET)
 SCHEMA_DEFINE(sidecar_upstream, SIDECAR_UPSTREAM)
 SCHEMA_DEFINE(sidecar, SIDECAR)
 SCHEMA_DEFINE(sidecar_ids, SIDECAR_IDS)
@@ -21,4 +24,23 @@ sidecar_instances_clear(struct sidecar_instance_vec *instances)
 
 	schema_clear(&sidecar_rows_schema, &owner);
 	*instances = owner.rows;
+}
+
+bool
+upstream_target_same(const struct upstream_target *a,
+    const struct upstream_target *b)
+{
+	return strcmp(str_or(a->service, ""), str_or(b->service, "")) == 0 &&
+	    strcmp(str_or(a->datacenter, ""), str_or(b->datacenter, "")) == 0 &&
+	    strcmp(str_or(a->filter, ""), str_or(b->filter, "")) == 0 &&
+	    a->only_passing == b->only_passing;
+}
+
+void
+upstream_targets_clear(struct upstream_target_vec *targets)
+{
+	struct sidecar_upstream owner = { .targets = *targets };
+
+	schema_clear(&sidecar_upstream_schema, &owner);
+	*targets = owner.targets;
 }

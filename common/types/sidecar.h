@@ -37,20 +37,45 @@ void sidecar_instances_clear(struct sidecar_instance_vec *);
 SCHEMA_DECLARE(sidecar_rows, SIDECAR_ROWS)
 
 /*
- * Name is that of a service or a prepared query.  Service is the name that the
- * instances must prove.  They are in the table with the number Table, or else
- * in Instances.  Neither is set until they have been read.
+ * The instances of one service that an upstream can use.  They must prove the
+ * name Service.  Filter and OnlyPassing select those of a subset.  They are in
+ * the table with the number Table, or else in Instances.  Neither is set until
+ * they have been read, and Failed means that an attempt to do so has failed.
+ */
+#define UPSTREAM_TARGET(F, T)						\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , subset, "Subset", 0, NULL)				\
+	F(T, STR, , filter, "Filter", 0, NULL)				\
+	F(T, BOOL, , only_passing, "OnlyPassing", 0, NULL)		\
+	F(T, BOOL, , failed, "Failed", 0, NULL)				\
+	F(T, UINT, , table, "Table", 0, NULL)				\
+	F(T, LIST, sidecar_instance, instances, "Instances", 0, NULL)
+SCHEMA_DECLARE(upstream_target, UPSTREAM_TARGET)
+
+/* Each target takes a list.  Those after this many are ignored. */
+#define UPSTREAM_TARGETS_MAX	16
+
+/* Returns true if both select the same instances. */
+bool upstream_target_same(const struct upstream_target *,
+    const struct upstream_target *);
+/* Frees the targets, and leaves the list nil. */
+void upstream_targets_clear(struct upstream_target_vec *);
+
+/*
+ * Name is that of a service or a prepared query.  Targets are in the order of
+ * failover, and there are none until they are known.  OwnTimeout means that the
+ * registration sets the timeout, so that a resolver does not.
  */
 #define SIDECAR_UPSTREAM(F, T)						\
 	F(T, STR, , name, "Name", 0, NULL)				\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
-	F(T, BOOL, , is_query, "IsQuery", 0, NULL)			\
 	F(T, STR, , listen, "Listen", 0, NULL)				\
 	F(T, UINT, , connect_ms, "ConnectTimeoutMs", 0, NULL)		\
+	F(T, BOOL, , own_timeout, "OwnTimeout", 0, NULL)		\
+	F(T, BOOL, , is_query, "IsQuery", 0, NULL)			\
 	F(T, BOOL, , prefer_local, "PreferLocal", 0, NULL)		\
-	F(T, STR, , service, "Service", 0, NULL)			\
-	F(T, UINT, , table, "Table", 0, NULL)				\
-	F(T, LIST, sidecar_instance, instances, "Instances", 0, NULL)
+	F(T, LIST, upstream_target, targets, "Targets", 0, NULL)
 SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 
 /*

@@ -61,6 +61,8 @@ path_of(const struct feed_request *request)
 		[FEED_LEAF] = { "/v1/agent/connect/ca/leaf/", "" },
 		[FEED_INTENTIONS] = {
 		    "/v1/connect/intentions/match?by=destination&name=", "" },
+		[FEED_CHAIN] = {
+		    "/v1/discovery-chain/", "?override-protocol=tcp" },
 		[FEED_SERVICE] = { "/v1/health/connect/", "" },
 		[FEED_QUERY] = { "/v1/query/", "/execute?connect=true" }
 	};
@@ -71,7 +73,10 @@ path_of(const struct feed_request *request)
 	    paths[request->kind].after);
 	free(name);
 	if (!str_empty(request->datacenter))
-		add_param(&path, "dc", request->datacenter);
+		add_param(&path, request->kind == FEED_CHAIN ? "compile-dc" :
+		    "dc", request->datacenter);
+	if (request->target != NULL && !str_empty(request->target->filter))
+		add_param(&path, "filter", request->target->filter);
 	if (request->allow_stale && request->kind != FEED_LEAF)
 		add_param(&path, "stale", "");
 	if (request->consistent)
@@ -98,6 +103,9 @@ decode(const struct feed_request *request, const struct json *json,
 		return decode_list(&intention_schema,
 		    json_get(json, request->name),
 		    &result->intentions.intentions);
+	case FEED_CHAIN:
+		return mesh_decode(&chain_response_schema, json,
+		    &result->chain);
 	case FEED_SERVICE:
 		return decode_list(&check_service_node_schema, json,
 		    &result->instances.nodes);
@@ -182,6 +190,7 @@ mesh_result_clear(struct mesh_result *result)
 	schema_clear(&ca_roots_schema, &result->roots);
 	schema_clear(&issued_cert_schema, &result->leaf);
 	schema_clear(&indexed_intentions_schema, &result->intentions);
+	schema_clear(&chain_response_schema, &result->chain);
 	schema_clear(&query_execute_response_schema, &result->instances);
 	memset(result, 0, sizeof(*result));
 }

@@ -17,6 +17,7 @@ struct mesh_result {
 	struct issued_cert		 leaf;
 	struct indexed_intentions	 intentions;
 	bool				 default_allow;
+	struct chain_response		 chain;
 	struct query_execute_response	 instances;
 };
 

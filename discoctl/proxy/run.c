@@ -38,6 +38,7 @@ struct fetch {
 	struct feed		*feed;		/* NULL: it was cancelled */
 	struct feed_request	 request;
 	char			*name, *datacenter;	/* of the request */
+	struct upstream_target	 target;	/* has only its filter */
 	struct mesh_result	 result;
 };
 
@@ -52,7 +53,7 @@ fetch_work(struct ctl *c, void *arg)
 static void
 deliver(struct feed *feed, enum feed_kind kind, struct mesh_result *r)
 {
-	r->roots.index = r->intentions.index = r->index;
+	r->roots.index = r->intentions.index = r->chain.index = r->index;
 	if (r->error != NULL)
 		feed_failed(feed, r->error);
 	else if (kind == FEED_ROOTS)
@@ -61,6 +62,8 @@ deliver(struct feed *feed, enum feed_kind kind, struct mesh_result *r)
 		feed_leaf(feed, r->index, &r->leaf);
 	else if (kind == FEED_INTENTIONS)
 		feed_intentions(feed, &r->intentions, r->default_allow);
+	else if (kind == FEED_CHAIN)
+		feed_chain(feed, &r->chain);
 	else
 		feed_instances(feed, r->index, r->instances.service,
 		    &r->instances.nodes);
@@ -76,6 +79,7 @@ fetch_done(void *arg)
 	mesh_result_clear(&f->result);
 	free(f->name);
 	free(f->datacenter);
+	free(f->target.filter);
 	free(f);
 }
 
@@ -90,6 +94,9 @@ on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 	f->request.token = NULL;	/* struct ctl has it */
 	f->request.name = f->name = xstrdup(request->name);
 	f->request.datacenter = f->datacenter = xstrdup(request->datacenter);
+	f->request.target = &f->target;
+	if (request->target != NULL)
+		str_set(&f->target.filter, request->target->filter);
 	task_start(p->tasks, fetch_work, fetch_done, f);
 	return f;
 }

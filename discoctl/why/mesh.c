@@ -1,7 +1,8 @@
 /*
  * The diagnosis of a connection in the service mesh; see mesh.h.  It applies
- * the proxy's own rules to the intentions and instances, and adds what this
- * node's proxyd has observed.  The first obstacle becomes the verdict.
+ * the proxy's own rules to the resolver, the intentions and the instances, and
+ * adds what this node's proxyd has observed.  The first obstacle becomes the
+ * verdict.
  */
 #include <stdarg.h>
 #include <stdlib.h>
@@ -22,6 +23,7 @@
 struct diagnosis {
 	const char	*source, *destination;
 	struct why	*why;
+	const struct upstream_target *target;	/* the chosen one */
 	bool		 has_source;	/* proxyd serves a sidecar of it */
 	bool		 has_upstream;	/* to the destination */
 };
@@ -71,18 +73,20 @@ check_intentions(struct diagnosis *d, const struct mesh_result *result)
 		return;
 	/* Under another name, such a deny outranks the new allow as well. */
 	if (match != NULL && strcmp(match->source_name, d->source) != 0 &&
-	    match->precedence >= intention_precedence(d->source, d->destination))
+	    match->precedence >= intention_precedence(d->source,
+	    d->target->service))
 		note(d, REMARK, "A deny of %s also covers %s. To lift it, run: "
 		    "discoctl intention delete %s %s", match->source_name,
 		    d->source, match->source_name,
 		    str_or(match->destination_name, ""));
 	else
 		note(d, REMARK, "To allow it, run: discoctl intention create "
-		    "-replace -allow %s %s", d->source, d->destination);
+		    "-replace -allow %s %s", d->source, d->target->service);
 }
 
 static char *
-describe_fault(const struct check_service_node *entry)
+describe_fault(const struct check_service_node *entry,
+    const struct upstream_target *target)
 {
 	const struct health_check	*check;
 	char				*text;
@@ -97,7 +101,7 @@ describe_fault(const struct check_service_node *entry)
 		    ": ", str_or(check->output, ""));
 		return text;
 	}
-	return xstrdup(str_or(sidecar_instance_fault(entry), ""));
+	return xstrdup(str_or(sidecar_instance_fault(entry, target), ""));
 }
 
 static void
@@ -116,17 +120,22 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 		xasprintf(&item->address, "%s:%lld", str_or(
 		    entry->service.address, str_or(entry->node.address, "")),
 		    (long long)entry->service.port);
-		item->answered = sidecar_instance_fault(entry) == NULL;
-		item->why = describe_fault(entry);
+		item->answered =
+		    sidecar_instance_fault(entry, d->target) == NULL;
+		item->why = describe_fault(entry, d->target);
 		usable += item->answered;
 	}
-	if (list->n == 0)
+	if (list->n == 0 && !str_empty(d->target->filter))
+		note(d, OBSTACLE, "No sidecar of %s that your token can read "
+		    "matches the filter of the subset: %s", d->target->service,
+		    d->target->filter);
+	else if (list->n == 0)
 		note(d, OBSTACLE, "No instance of %s that your token can read "
-		    "has a sidecar.", d->destination);
+		    "has a sidecar.", d->target->service);
 	if (list->n == 0 || usable > 0)
 		return;
 	note(d, OBSTACLE, "No instance of %s can take connections.",
-	    d->destination);
+	    d->target->service);
 	note(d, REMARK, "A sidecar listens only if its agent was started with "
 	    "connect.proxyd and its token is valid. Run this command on its "
 	    "node to see its problems.");
@@ -165,7 +174,7 @@ check_sidecar(struct diagnosis *d, const struct sidecar_status *s)
 	char		 when[32];
 	size_t		 i;
 
-	if (!is_source && strcasecmp(service, d->destination) != 0)
+	if (!is_source && strcasecmp(service, d->target->service) != 0)
 		return;
 	if (expiry_ns <= ev_wall_ns())
 		note(d, is_source ? OBSTACLE : REMARK, "The sidecar %s has %s.",
@@ -240,23 +249,125 @@ conclude(struct diagnosis *d)
 	    "on this node and on that of the instance.");
 }
 
+/* ---- the choice of a target ---- */
+
+/* The caller frees the text. */
+static char *
+name_of(const struct upstream_target *t)
+{
+	char *text;
+
+	xasprintf(&text, "%s%s%s%s%s", t->service,
+	    str_empty(t->subset) ? "" : ", subset ", str_or(t->subset, ""),
+	    str_empty(t->datacenter) ? "" : ", in ", t->datacenter);
+	return text;
+}
+
+/* Returns NULL, or an error that the caller frees.  A target is always set. */
+static char *
+read_targets(struct ctl *c, struct diagnosis *d,
+    struct upstream_target_vec *targets)
+{
+	const struct sidecar_upstream	 upstream = {
+		.name = (char *)d->destination,
+		.datacenter = (char *)c->target.datacenter
+	};
+	const struct feed_request	 request = {
+		.kind = FEED_CHAIN, .name = d->destination,
+		.datacenter = c->target.datacenter
+	};
+	struct mesh_result		 result;
+	char				*error = NULL;
+
+	mesh_read(c, &request, &result);
+	(void)sidecar_resolve(&upstream, result.error == NULL ?
+	    &result.chain.chain : NULL, targets);
+	if (err_is_no_chain(result.error))
+		note(d, REMARK, "No resolver applies: %s", result.error);
+	else if (!err_is_denial(result.error) &&
+	    !err_is_unimplemented(result.error))
+		str_set(&error, result.error);
+	mesh_result_clear(&result);
+	return error;
+}
+
+/* Returns true if an instance of the target can take connections. */
+static bool
+read_instances(struct ctl *c, const struct upstream_target *target,
+    struct mesh_result *result)
+{
+	const struct feed_request request = {
+		.kind = FEED_SERVICE, .name = target->service,
+		.datacenter = target->datacenter, .target = target
+	};
+
+	mesh_read(c, &request, result);
+	for (size_t i = 0; i < result->instances.nodes.n; i++)
+		if (sidecar_instance_fault(&result->instances.nodes.item[i],
+		    target) == NULL)
+			return result->error == NULL;
+	return false;
+}
+
+/* Chooses the first target that is usable, or else the first, and reads it. */
+static void
+choose_target(struct ctl *c, struct diagnosis *d,
+    const struct upstream_target_vec *targets, struct mesh_result *instances)
+{
+	char *name;
+
+	for (size_t i = 0; i < targets->n; i++) {
+		d->target = &targets->item[i];
+		if (read_instances(c, d->target, instances) || targets->n == 1)
+			return;
+		name = name_of(d->target);
+		note(d, REMARK, "The target %s is skipped: %s.", name,
+		    str_or(instances->error, "it has no usable instance"));
+		free(name);
+		mesh_result_clear(instances);
+	}
+	d->target = &targets->item[0];
+	(void)read_instances(c, d->target, instances);
+}
+
+static void
+report_target(struct ctl *c, struct diagnosis *d,
+    const struct upstream_target_vec *targets)
+{
+	char *name = name_of(d->target);
+
+	if (targets->n > 1 || !str_empty(d->target->subset) ||
+	    strcmp(d->target->service, d->destination) != 0 ||
+	    strcmp(d->target->datacenter,
+	    str_or(c->target.datacenter, "")) != 0)
+		note(d, REMARK, "The resolver of %s %s the target %s.",
+		    d->destination, d->target == targets->item ? "chooses" :
+		    "fails over to", name);
+	free(name);
+}
+
 void
 why_mesh(struct ctl *c, const char *source, const char *destination,
     struct why *why)
 {
-	struct diagnosis	 d = { source, destination, why, false, false };
-	struct feed_request	 request = {
-		.kind = FEED_INTENTIONS, .name = destination,
-		.datacenter = c->target.datacenter
+	struct diagnosis		 d = {
+		.source = source, .destination = destination, .why = why
 	};
-	struct mesh_result	 intentions, instances;
-	const char		*error;
+	struct feed_request		 request = { .kind = FEED_INTENTIONS };
+	struct upstream_target_vec	 targets;
+	struct mesh_result		 intentions, instances;
+	char				*chain_error;
+	const char			*error;
 
 	memset(why, 0, sizeof(*why));
+	chain_error = read_targets(c, &d, &targets);
+	choose_target(c, &d, &targets, &instances);
+	report_target(c, &d, &targets);
+	request.name = d.target->service;
+	request.datacenter = d.target->datacenter;
 	mesh_read(c, &request, &intentions);
-	request.kind = FEED_SERVICE;
-	mesh_read(c, &request, &instances);
-	error = intentions.error != NULL ? intentions.error : instances.error;
+	error = intentions.error != NULL ? intentions.error :
+	    instances.error != NULL ? instances.error : chain_error;
 	if (error != NULL)
 		give_up(&d, error);
 	else if (instances.instances.nodes.n == 0)
@@ -270,4 +381,6 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 		conclude(&d);
 	mesh_result_clear(&intentions);
 	mesh_result_clear(&instances);
+	upstream_targets_clear(&targets);
+	free(chain_error);
 }

@@ -166,19 +166,21 @@ on_send(enum imsg_type type, struct schema *schema, const void *body, void *arg)
 static void
 on_changed(const struct sidecar *state, void *arg)
 {
-	struct world	*w = arg;
-	uint64_t	 table = state->upstreams.item[0].table;
+	struct world			*w = arg;
+	const struct upstream_target	*t = state->upstreams.item->targets.item;
 
-	ck_assert(table == 0 || w->tables[table] != NULL);
+	ck_assert(t == NULL || t->table == 0 || w->tables[t->table] != NULL);
 	w->states++;
 }
 
-/* The roots and the certificates never arrive. */
+/* The roots and the certificates never arrive, and there is no chain. */
 static void *
 on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 {
 	(void)arg;
 	ck_assert_int_ne(request->kind, FEED_SERVICE);
+	if (request->kind == FEED_CHAIN)
+		feed_failed(feed, ERR_NO_CHAIN "db");
 	return feed;
 }
 
@@ -294,16 +296,17 @@ is_current(const struct world *w, size_t sidecar)
 	const struct sidecar *state = follower_state(w->followers[sidecar]);
 	const struct sidecar_instance_vec	*has;
 	struct indexed_check_service_nodes	 list;
-	struct sidecar_upstream			 whole = { 0 };
+	const struct upstream_target		*target;
+	struct upstream_target			 whole = { 0 };
 	size_t					 i;
 	bool					 same;
 
-	if (state == NULL)
+	if (state == NULL || state->upstreams.item->targets.n == 0)
 		return false;
-	has = &state->upstreams.item[0].instances;
-	if (state->upstreams.item[0].table != 0)
-		has = instance_table_list(
-		    w->tables[state->upstreams.item[0].table]);
+	target = state->upstreams.item->targets.item;
+	has = &target->instances;
+	if (target->table != 0)
+		has = instance_table_list(w->tables[target->table]);
 	else if (!has->set)
 		return false;
 	whole_list(w, sidecar % 2 == 1, &list);
@@ -313,7 +316,7 @@ is_current(const struct world *w, size_t sidecar)
 	for (i = 0; same && i < has->n; i++)
 		same = count_of(has, &whole.instances.item[i]) ==
 		    count_of(&whole.instances, &whole.instances.item[i]);
-	schema_clear(&sidecar_upstream_schema, &whole);
+	schema_clear(&upstream_target_schema, &whole);
 	schema_clear(&indexed_check_service_nodes_schema, &list);
 	return same;
 }

@@ -116,9 +116,10 @@ add_caller(struct world *w, const char *name, const char *uri)
 	sidecar_init(w, &s, name, uri);
 	upstream = VEC_ADD(&s.upstreams);
 	str_set(&upstream->name, "db");
-	str_set(&upstream->service, "db");
+	(void)VEC_ADD(&upstream->targets);
+	str_set(&upstream->targets.item->service, "db");
 	str_set(&upstream->listen, address);
-	instance = VEC_ADD(&upstream->instances);
+	instance = VEC_ADD(&upstream->targets.item->instances);
 	str_set(&instance->address, w->db.listen);
 	instance->weight = 1;
 	engine_update(w->near, &s);
@@ -358,9 +359,10 @@ use_table(struct world *w, const char *name, const char *address,
 	str_set(&s.id, name);
 	str_set(&s.service, name);
 	str_set(&upstream->name, "db");
-	str_set(&upstream->service, "db");
+	(void)VEC_ADD(&upstream->targets);
+	str_set(&upstream->targets.item->service, "db");
 	str_set(&upstream->listen, address);
-	upstream->table = table;
+	upstream->targets.item->table = table;
 	engine_update(w->near, &s);
 	schema_clear(&sidecar_schema, &s);
 }
@@ -442,6 +444,44 @@ START_TEST(a_failed_instance_is_avoided_across_changes)
 	ck_assert_uint_le(failures_of(w.near),
 	    1 + (ev_now(w.near_ev) - began_ms) / BALANCE_AVOID_MS);
 	free(closed);
+	teardown(&w);
+}
+END_TEST
+
+/* Gives web's upstream a first target of unknown instances, and a second. */
+static void
+use_failover(struct world *w, bool failed, const char *second)
+{
+	struct sidecar		 s = { 0 };
+	struct sidecar_upstream	*upstream = VEC_ADD(&s.upstreams);
+	struct upstream_target	*target = VEC_ADD(&upstream->targets);
+
+	str_set(&s.id, "web");
+	str_set(&s.service, "web");
+	str_set(&upstream->name, "db");
+	str_set(&upstream->listen, w->web);
+	str_set(&target->service, "new");
+	target->failed = failed;
+	target = VEC_ADD(&upstream->targets);
+	str_set(&target->service, second);
+	target->table = 1;
+	engine_update(w->near, &s);
+	schema_clear(&sidecar_schema, &s);
+}
+
+START_TEST(a_peer_must_prove_the_name_of_the_chosen_target)
+{
+	struct world w;
+
+	setup(&w);
+	put_row(&w, 1, "a", w.db.listen, 1);
+	/* The former target stays while the first one is being read. */
+	use_failover(&w, false, "spare");
+	ck_assert(carries(&w, call(&w, w.web)));
+	use_failover(&w, true, "spare");
+	ck_assert_int_eq(call(&w, w.web).server, -1);
+	use_failover(&w, true, "db");
+	ck_assert(carries(&w, call(&w, w.web)));
 	teardown(&w);
 }
 END_TEST
@@ -528,6 +568,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     an_upstream_of_another_trust_domain_is_refused,
     a_deny_applies_before_a_new_certificate_is_there,
     a_row_reaches_only_the_sidecars_that_have_its_table,
+    a_peer_must_prove_the_name_of_the_chosen_target,
     a_failed_instance_is_avoided_across_changes,
     a_revoked_sidecar_closes_its_outbound_connections,
     a_response_arrives_although_the_request_was_cut_off,

@@ -59,16 +59,16 @@ END_TEST
 
 START_TEST(picks_follow_weights_locality_and_failures)
 {
-	struct sidecar_upstream			 upstream;
-	const struct sidecar_instance_vec	*list = &upstream.instances;
+	struct upstream_target			 target;
+	const struct sidecar_instance_vec	*list = &target.instances;
 	struct balance				 b = { 0 };
 	struct rng				 rng;
 	unsigned				 i, count[3] = { 0 };
 
-	decode(&sidecar_upstream_schema, "{'Instances': ["
+	decode(&upstream_target_schema, "{'Instances': ["
 	    "{'Address': 'a', 'Weight': 6},"
 	    "{'Address': 'b', 'Weight': 1, 'Local': true},"
-	    "{'Address': 'c', 'Weight': 3}]}", &upstream);
+	    "{'Address': 'c', 'Weight': 3}]}", &target);
 	rng_seed(&rng, 1);
 	for (i = 0; i < PICKS; i++)
 		count[balance_pick(&b, list, false, 100, &rng)]++;
@@ -91,7 +91,7 @@ START_TEST(picks_follow_weights_locality_and_failures)
 		ck_assert_uint_eq(balance_pick(&b, list, true,
 		    400 + BALANCE_AVOID_MS, &rng), 1);
 	balance_clear(&b);
-	schema_clear(&sidecar_upstream_schema, &upstream);
+	schema_clear(&upstream_target_schema, &target);
 }
 END_TEST
 
@@ -158,7 +158,7 @@ END_TEST
 START_TEST(only_instances_that_can_serve_are_used)
 {
 	struct query_execute_response	 list;
-	struct sidecar_upstream		 upstream = { 0 };
+	struct upstream_target		 target = { 0 };
 	const struct sidecar_instance	*used;
 
 	decode(&query_execute_response_schema, "{'Nodes': ["
@@ -170,14 +170,14 @@ START_TEST(only_instances_that_can_serve_are_used)
 	    "{'Service': {'Address': '10.0.0.3', 'Port': 3},"
 	    "'Checks': [{'Status': 'critical'}]},"
 	    "{'Service': {'Address': 'host.example', 'Port': 4}}]}", &list);
-	sidecar_set_instances(&upstream, &list.nodes,
+	sidecar_set_instances(&target, &list.nodes,
 	    &(struct sidecar_home){ .node = "n1", .datacenter = "dc1" });
-	used = upstream.instances.item;
-	ck_assert_uint_eq(upstream.instances.n, 2);
+	used = target.instances.item;
+	ck_assert_uint_eq(target.instances.n, 2);
 	ck_assert_str_eq(used[0].address, "10.0.0.1:1");
 	ck_assert_uint_eq(used[0].weight, 2);
 	ck_assert(used[0].local && !used[1].local);
-	schema_clear(&sidecar_upstream_schema, &upstream);
+	schema_clear(&upstream_target_schema, &target);
 	schema_clear(&query_execute_response_schema, &list);
 }
 END_TEST
@@ -341,6 +341,84 @@ START_TEST(only_a_denial_revokes_a_sidecar)
 }
 END_TEST
 
+static const char chain_json[] = "{'Index': 5, 'Chain': {'Datacenter': 'dc1',"
+    "'StartNode': 's', 'Nodes': {'s': {'Resolver': {'Target': 'a',"
+    "'ConnectTimeout': '2s', 'Failover': {'Targets': ['none', 'b']}}}},"
+    "'Targets': {'b': {'Service': 'spare', 'Datacenter': 'dc2'},"
+    "'a': {'Service': 'db', 'Datacenter': 'dc1',"
+    "'Subset': {'Filter': 'F', 'OnlyPassing': true}}}}}";
+
+START_TEST(a_chain_gives_the_targets_and_the_timeout)
+{
+	struct chain_response		response;
+	struct sidecar_upstream		upstream = { .connect_ms = 7 };
+	struct upstream_target_vec	t;
+
+	decode(&chain_response_schema, chain_json, &response);
+	ck_assert_uint_eq(sidecar_resolve(&upstream, &response.chain, &t),
+	    2000);
+	ck_assert_uint_eq(t.n, 2);
+	ck_assert_str_eq(t.item[0].filter, "F");
+	ck_assert(t.item[0].only_passing && str_empty(t.item[0].datacenter));
+	ck_assert_str_eq(t.item[1].service, "spare");
+	ck_assert_str_eq(t.item[1].datacenter, "dc2");
+	upstream_targets_clear(&t);
+
+	response.chain.nodes.item->val.resolver->is_default = true;
+	ck_assert_uint_eq(sidecar_resolve(&upstream, &response.chain, &t),
+	    SIDECAR_UPSTREAM_MS);
+	upstream_targets_clear(&t);
+	upstream.own_timeout = true;
+	ck_assert_uint_eq(sidecar_resolve(&upstream, &response.chain, &t), 7);
+	upstream_targets_clear(&t);
+	schema_clear(&chain_response_schema, &response);
+}
+END_TEST
+
+/* Fails the request for the chain, and returns the number of targets. */
+static size_t
+fail_chain(struct owner *o, const struct follower *f, const char *error)
+{
+	feed_failed(next_request(o, FEED_CHAIN), error);
+	o->feeds[FEED_CHAIN] = next_request(o, FEED_CHAIN);
+	return follower_state(f)->upstreams.item->targets.n;
+}
+
+START_TEST(a_chain_survives_errors_but_not_denials)
+{
+	struct owner		 o = { .ev = ev_new() };
+	struct chain_response	 response;
+	struct sidecar		 settings;
+	struct strs		 problems = { 0 };
+	struct upstream_target	*left;
+	struct followers	*group;
+	struct follower		*f;
+
+	decode(&chain_response_schema, chain_json, &response);
+	decode(&sidecar_schema, "{'ID': 'p', 'Service': 'web',"
+	    "'Upstreams': [{'Name': 'db'}]}", &settings);
+	group = followers_new(o.ev, "n1", "dc1", &owner_ops, &o);
+	f = follower_new(group, &settings, "secret");
+	ck_assert_uint_eq(fail_chain(&o, f, ERR_NO_SERVERS), 0);
+	ck_assert_uint_eq(fail_chain(&o, f, ERR_NO_CHAIN "db"), 1);
+	follower_problems(f, &problems);
+	ck_assert_uint_eq(problems.n, 0);
+
+	feed_chain(next_request(&o, FEED_CHAIN), &response);
+	ck_assert_uint_eq(fail_chain(&o, f, ERR_NO_CHAIN "db"), 2);
+	ck_assert_str_eq(o.requests[FEED_SERVICE].token, "secret");
+	ck_assert_uint_eq(fail_chain(&o, f, ERR_PERMISSION_DENIED), 1);
+	left = follower_state(f)->upstreams.item->targets.item;
+	ck_assert(left->service == NULL && left->instances.set);
+
+	follower_free(f);
+	followers_free(group);
+	ev_free(o.ev);
+	schema_clear(&sidecar_schema, &settings);
+	schema_clear(&chain_response_schema, &response);
+}
+END_TEST
+
 START_TEST(followers_share_the_roots)
 {
 	struct owner		 o = { .ev = ev_new() };
@@ -375,4 +453,6 @@ UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
     picks_follow_weights_locality_and_failures, a_registration_becomes_settings,
     upstreams_are_limited, only_instances_that_can_serve_are_used,
     a_follower_survives_outages_but_not_denials,
+    a_chain_gives_the_targets_and_the_timeout,
+    a_chain_survives_errors_but_not_denials,
     only_a_denial_revokes_a_sidecar, followers_share_the_roots)
