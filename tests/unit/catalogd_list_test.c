@@ -167,9 +167,13 @@ read_state(struct reader *r, struct rig *g)
 }
 
 #define AWAIT(g, condition) do {					\
-	for (int ms = 0; !(condition); ms += 2) {			\
-		ck_assert_msg(ms < PATIENCE_MS, "never: %s", #condition); \
+	int waited_ms = 0;						\
+									\
+	while (!(condition)) {						\
+		ck_assert_msg(waited_ms < PATIENCE_MS, "never: %s",	\
+		    #condition);					\
 		world_run(&(g)->t.w, 2);				\
+		waited_ms += 2;						\
 	}								\
 } while (0)
 
