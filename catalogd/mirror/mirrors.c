@@ -160,7 +160,8 @@ send_to_wait(struct mirror_call *c)
 {
 	c->options.max_query_time = query_wait_within_ns(ms_until(c,
 	    c->wait_end_ms));
-	if (c->options.history_id == HISTORY_ID_UNKNOWN &&
+	/* As in rpcd, because the server may not know history IDs. */
+	if (c->options.history_id != 0 &&
 	    c->options.max_query_time > QUERY_RESYNC_NS)
 		c->options.max_query_time = QUERY_RESYNC_NS;
 	send_call(c);
@@ -228,7 +229,7 @@ respond(struct mirror_call *c)
 	match.filter = filter;
 	c->meta.filtered = m->summary.filtered;
 	c->meta.history_id = 0;
-	if (c->options.history_id != 0) {
+	if (c->options.history_id != 0 && m->summary.history != 0) {
 		c->meta.history_id = m->summary.history;
 		c->meta.acl_version = waiter_permissions(&c->waiter);
 	}
