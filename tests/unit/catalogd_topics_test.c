@@ -328,8 +328,8 @@ set_policy(struct run *run, size_t i)
 	static const char *const of_nodes[] = { "", "", "a" };
 	static const char *const rules[] = {
 		"service_prefix \\'\\' { policy = \\'read\\' }",
-		"service_prefix \\'\\' { policy = \\'read\\' } "
-		"service \\'WEB\\' { policy = \\'deny\\' }",
+		("service_prefix \\'\\' { policy = \\'read\\' } "
+		"service \\'WEB\\' { policy = \\'deny\\' }"),
 		"service \\'web\\' { policy = \\'read\\' }"
 	};
 	const char	*node = PICK(&run->rng, of_nodes);
