@@ -39,6 +39,8 @@
 #include "common/types/errors.h"
 
 #define OLD_WAIT_MS	1000
+#define SILENCE_MS	2000	/* allowed to the servers in degraded mode */
+#define MARGIN_MS	2000	/* the last answer precedes a timeout by this */
 #define RATE_WARN_MS	60000	/* between two lines about request_limits */
 
 enum way { WAY_ERROR, WAY_SERVER, WAY_GOSSIP, WAY_MIRROR, WAY_RPCD };
@@ -595,6 +597,37 @@ answer_old(void *arg)
 	wb_free(&w);
 }
 
+/* Sends the last answer if there is one.  Otherwise the call continues. */
+static void
+on_silence(void *arg)
+{
+	struct link_call	*c = arg;
+	struct wbuf		 w;
+	enum health_found	 found;
+
+	c->led = false;
+	found = make_old(c, &w);
+	if (found == HEALTH_SAME || found == HEALTH_CORRECTED) {
+		route_cancel(c->call, c->route);
+		send_old(c, found, &w);
+		link_call_free(c);
+	}
+	wb_free(&w);
+}
+
+/* If packets are dropped, a client's call may not fail before apid gives up. */
+static void
+limit_silence(struct link_call *c, uint64_t timeout_ms)
+{
+	struct route	*r = c->route;
+
+	if (c->old == NULL || r->server != NULL || timeout_ms <= MARGIN_MS)
+		return;
+	ev_timer_free(c->timer);
+	c->timer = ev_timer_new(r->ev, on_silence, c);
+	ev_timer_set(c->timer, r->frozen ? SILENCE_MS : timeout_ms - MARGIN_MS);
+}
+
 /*
  * True: the call gets the last answer.  One that waits for news gets it a
  * little later, or it would be repeated at once.
@@ -609,6 +642,8 @@ take_old(struct link_call *c, enum call_status status, const char *error,
 	bool			 usual, have;
 
 	c->call = NULL;
+	ev_timer_free(c->timer);
+	c->timer = NULL;
 	c->led = status == CALL_OK && !r->frozen;
 	usual = c->led && !views_recovering(r->views);
 	/* A server has all of them, until it is without a leader. */
@@ -859,6 +894,7 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 	}
 	choose_server(c, m, head, body, len);
 	note_old(c, m, head, body, len);
+	limit_silence(c, head->timeout_ms);
 	wb_init(&w, 0);
 	if (c->old != NULL && r->frozen) {
 		health_at_once(c->old, &w);

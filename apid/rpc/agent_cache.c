@@ -43,6 +43,7 @@
 #define ONCE_ACL_MS 25000	/* the same with ACLs, which can be revoked */
 #define FOLLOW_NS (600 * NS_PER_S)
 #define FOLLOW_ACL_NS (25 * NS_PER_S)	/* see follow_ns() */
+#define FOLLOW_AGED_NS (2 * NS_PER_S)
 #define FETCH_MS 30000
 #define WAIT_DEFAULT_MS (300u * 1000)
 
@@ -409,6 +410,9 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 static int64_t
 follow_ns(const struct cached *c)
 {
+	/* The return of a leader does not wake a query. */
+	if (c->true_ms != 0)
+		return FOLLOW_AGED_NS;
 	if (c->cache->apid->http.acl && (str_empty(c->asker.token) ||
 	    c->loop.acl_version <= ACL_VERSION_UNTRACKED))
 		return FOLLOW_ACL_NS;
