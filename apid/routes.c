@@ -171,6 +171,8 @@ static const struct route routes[] = {
 	    JUDGED, ep_operator_transfer, NULL },
 	{ "/v1/disco/keyring/rotate", M_PUT | R_LOGGED, JUDGED,
 	    ep_disco_keyring_rotate, NULL },
+	{ "/v1/disco/ca/join-primary", M_PUT | R_LOGGED, JUDGED,
+	    ep_disco_ca_join, NULL },
 	{ "/v1/disco/ca/rotate", M_PUT | R_LOGGED, JUDGED, ep_disco_ca_rotate,
 	    NULL },
 	{ "/v1/disco/secure", M_GET | M_PUT | R_LOGGED, JUDGED, ep_disco_secure,

@@ -147,6 +147,14 @@ const struct command commands[] = {
 	  "Requires operator:write.",
 	  "discoctl tls rotate\n",
 	  cmd_tls_rotate },
+	{ "tls join-primary", TASK_SECURE, CMD_HTTP,
+	  "[options]",
+	  "Use the CA of the primary datacenter",
+	  "Replaces the root of a secondary datacenter with an intermediate "
+	  "certificate from the primary, so that sidecars can connect between "
+	  "them. Existing certificates stay valid. Requires operator:write.",
+	  "discoctl tls join-primary\n",
+	  cmd_tls_join },
 	{ "tls ca create", TASK_SECURE, 0,
 	  "[options]",
 	  "Create a CA for manually managed certificates",

@@ -10,6 +10,7 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "common/types/connect.h"
 
 /* ---- roots ---- */
@@ -99,6 +100,28 @@ ep_disco_ca_rotate(struct request *r)
 	FILL_WRITE(&q, r);
 	str_set(&q.cause.by, r->asker.user);
 	ask_catalogd(r, "ConnectCA.Rotate", &ca_change_schema, &q, done_empty);
+	schema_clear(&ca_change_schema, &q);
+}
+
+static void
+joined(struct request *r, const uint8_t *body, size_t len)
+{
+	struct rbuf	 result;
+	struct jw	*jw = json_of(r);
+
+	rb_init(&result, body, len);
+	jw_bool(jw, mp_get_bool(&result));
+	reply_json(r, jw);
+}
+
+void
+ep_disco_ca_join(struct request *r)
+{
+	struct ca_change	 q = { 0 };
+
+	FILL_WRITE(&q, r);
+	ask_catalogd(r, "ConnectCA.JoinPrimary", &ca_change_schema, &q,
+	    joined);
 	schema_clear(&ca_change_schema, &q);
 }
 

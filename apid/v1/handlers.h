@@ -41,7 +41,7 @@ struct json *acl_body_tree(struct request *);
 	H(disco_keyring_rotate) H(disco_ticket) H(disco_secure)		\
 	H(disco_sidecars) H(disco_dns_explain)				\
 	H(disco_untold) H(disco_alone) H(disco_history) H(disco_ca_rotate) \
-	H(disco_caller)							\
+	H(disco_ca_join) H(disco_caller)				\
 	H(catalog_register) H(catalog_deregister)			\
 	H(catalog_datacenters) H(catalog_nodes) H(catalog_services)	\
 	H(catalog_service) H(catalog_node) H(catalog_node_services)	\

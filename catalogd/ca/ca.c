@@ -163,31 +163,43 @@ name_root(X509 *x, const char *cluster)
 	return ok;
 }
 
-static bool
-add_cluster(X509 *x, const char *cluster)
+/* Returns a list with the cluster's SPIFFE ID, or NULL. */
+static GENERAL_NAMES *
+cluster_names(const char *cluster)
 {
 	GENERAL_NAMES	*names = GENERAL_NAMES_new();
 	char		*uri;
-	bool		 ok;
 
-	xasprintf(&uri, "spiffe://%s" CA_DOMAIN_END, cluster);
-	ok = names != NULL && crt_push_name(names, GEN_URI, uri, strlen(uri));
+	xasprintf(&uri, IDENTITY_SCHEME "%s" CA_DOMAIN_END, cluster);
+	if (names != NULL && !crt_push_name(names, GEN_URI, uri, strlen(uri))) {
+		GENERAL_NAMES_free(names);
+		names = NULL;
+	}
 	free(uri);
-	return add_names(x, names) && ok;
+	return names;
+}
+
+/* Adds the extensions of a CA.  The issuer of a root is NULL. */
+static bool
+add_authority(X509 *x, const X509 *issuer, const char *cluster)
+{
+	static const enum crt_use	 use[] = {
+		CRT_USE_SIGN, CRT_USE_CERT_SIGN, CRT_USE_CRL_SIGN
+	};
+	GENERAL_NAMES			*names;
+
+	return crt_add_use(x, use, NELEM(use)) && crt_add_basic(x, true) &&
+	    crt_add_key_ids(x, issuer) &&
+	    (names = cluster_names(cluster)) != NULL && add_names(x, names);
 }
 
 static bool
 make_root(X509 *x, EVP_PKEY *key, const char *cluster, uint64_t serial,
     int64_t now_s, int64_t end_s)
 {
-	static const enum crt_use	 use[] = {
-		CRT_USE_SIGN, CRT_USE_CERT_SIGN, CRT_USE_CRL_SIGN
-	};
-
 	return begin(x, serial, backdate(now_s - ROOT_EARLY_S), end_s) &&
 	    X509_set_pubkey(x, key) == 1 && name_root(x, cluster) &&
-	    crt_add_use(x, use, NELEM(use)) && crt_add_basic(x, true) &&
-	    crt_add_key_ids(x, NULL) && add_cluster(x, cluster) &&
+	    add_authority(x, NULL, cluster) &&
 	    X509_sign(x, key, EVP_sha256()) > 0;
 }
 
@@ -318,8 +330,11 @@ make_leaf(X509 *x, const struct signer *s, const struct ca_request *req,
 	    add_names(x, names) && X509_sign(x, s->key, EVP_sha256()) > 0;
 }
 
-int
-ca_sign(const struct ca *ca, const struct ca_request *req,
+typedef bool make_fn(X509 *, const struct signer *, const struct ca_request *,
+    const struct ca_terms *);
+
+static int
+issue(make_fn *make, const struct ca *ca, const struct ca_request *req,
     const struct ca_terms *t, char **cert, char *err, size_t errlen)
 {
 	struct signer	 s;
@@ -330,13 +345,20 @@ ca_sign(const struct ca *ca, const struct ca_request *req,
 	if (signer_open(ca, &s, err, errlen) == -1)
 		return -1;
 	x = X509_new();
-	if (x != NULL && make_leaf(x, &s, req, t))
+	if (x != NULL && make(x, &s, req, t))
 		*cert = cert_text(x);
 	else
 		rc = ca_fail(err, errlen, "error generating certificate");
 	X509_free(x);
 	signer_clear(&s);
 	return rc;
+}
+
+int
+ca_sign(const struct ca *ca, const struct ca_request *req,
+    const struct ca_terms *t, char **cert, char *err, size_t errlen)
+{
+	return issue(make_leaf, ca, req, t, cert, err, errlen);
 }
 
 /* What the root says of itself stays, but who signed it, and when. */
@@ -369,6 +391,65 @@ ca_cross_sign(const struct ca *ca, const char *root, const struct ca_terms *t,
 	X509_free(x);
 	signer_clear(&s);
 	return rc;
+}
+
+/* ---- intermediate certificates ---- */
+
+int
+ca_intermediate_request(const char *cluster, const char *datacenter,
+    char **key, char **csr, char *err, size_t errlen)
+{
+	GENERAL_NAMES	*names = cluster_names(cluster);
+	char		 end[64];
+	bool		 ok;
+
+	(void)snprintf(end, sizeof(end), ".sec.consul.ca.%.*s" CA_DOMAIN_END,
+	    DOMAIN_SHORT, cluster);
+	ok = names != NULL && (*key == NULL ?
+	    crt_request(datacenter, end, names, key, csr) :
+	    crt_request_for(datacenter, end, names, *key, csr));
+	GENERAL_NAMES_free(names);
+	return ok ? 0 : ca_fail(err, errlen,
+	    "cannot create a certificate signing request");
+}
+
+/*
+ * It is not backdated, because secondaries renew it in the middle of its
+ * validity.  It has no path length, so that it can cross-sign its successor.
+ */
+static bool
+make_intermediate(X509 *x, const struct signer *s, const struct ca_request *req,
+    const struct ca_terms *t)
+{
+	return begin(x, t->serial, begins(t), begins(t) + t->life_s) &&
+	    X509_set_pubkey(x, X509_REQ_get0_pubkey(req->csr)) == 1 &&
+	    X509_set_subject_name(x, X509_REQ_get_subject_name(req->csr)) ==
+	    1 && X509_set_issuer_name(x, X509_get_subject_name(s->cert)) == 1 &&
+	    add_authority(x, s->cert, t->cluster) &&
+	    X509_sign(x, s->key, EVP_sha256()) > 0;
+}
+
+int
+ca_intermediate_sign(const struct ca *ca, const struct ca_request *req,
+    const struct ca_terms *t, char **cert, char *err, size_t errlen)
+{
+	return issue(make_intermediate, ca, req, t, cert, err, errlen);
+}
+
+bool
+ca_has_signed(const char *issuer, const char *cert)
+{
+	X509	*by = crt_read(str_or(issuer, ""));
+	X509	*x = crt_read(str_or(cert, ""));
+	bool	 yes;
+
+	yes = by != NULL && x != NULL &&
+	    X509_check_issued(by, x) == X509_V_OK &&
+	    X509_verify(x, X509_get0_pubkey(by)) == 1;
+	X509_free(by);
+	X509_free(x);
+	ERR_clear_error();
+	return yes;
 }
 
 /* ---- what a certificate says ---- */
@@ -425,6 +506,7 @@ ca_look(const char *pem, struct ca_facts *f, char *err, size_t errlen)
 	    "rsa" : "ec";
 	f->key_bits = EVP_PKEY_bits(X509_get0_pubkey(x));
 	f->is_ca = X509_check_ca(x) != 0;
+	f->leaves_only = X509_get_pathlen(x) == 0;
 	X509_free(x);
 	return 0;
 }

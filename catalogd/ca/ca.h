@@ -105,6 +105,26 @@ int ca_sign(const struct ca *, const struct ca_request *,
 int ca_cross_sign(const struct ca *, const char *root,
     const struct ca_terms *, char **cert, char *err, size_t errlen);
 
+/* ---- the intermediate certificate of a secondary datacenter ---- */
+
+/*
+ * Creates a request for one.  If *key is NULL, it gets a new key.  The caller
+ * frees the request, and the key with crt_key_free().
+ */
+int ca_intermediate_request(const char *cluster, const char *datacenter,
+    char **key, char **csr, char *err, size_t errlen);
+/*
+ * Reads such a request from a peer.  It may have no other name than the
+ * cluster's SPIFFE ID.  The result has no identity.
+ */
+int ca_intermediate_read(const char *pem, const char *cluster,
+    struct ca_request *, char *err, size_t errlen);
+/* Signs it.  The terms that count are cluster, serial, now_s and life_s. */
+int ca_intermediate_sign(const struct ca *, const struct ca_request *,
+    const struct ca_terms *, char **cert, char *err, size_t errlen);
+/* Returns true if the issuer has signed the certificate. */
+bool ca_has_signed(const char *issuer, const char *cert);
+
 /* ---- what a certificate says ---- */
 
 #define CA_ID_MAX	(3 * 20)	/* SHA-1, "f2:8b:...", with its NUL */
@@ -119,6 +139,7 @@ struct ca_facts {
 	const char	*key_type;		/* "ec", "rsa" */
 	int		 key_bits;
 	bool		 is_ca;
+	bool		 leaves_only;		/* its path length is 0 */
 };
 
 /* Of the first certificate in a text. */

@@ -219,17 +219,29 @@ ca_options_clear(struct ca_options *c)
 	memset(c, 0, sizeof(*c));
 }
 
-void
-ca_options_id(const struct ca_options *c, char id[CA_KEY_ID_MAX])
+static void
+state_id(const struct ca_options *c, bool primary, char id[CA_KEY_ID_MAX])
 {
 	uint8_t	 hash[SHA256_DIGEST_LENGTH];
 	char	*text;
 
-	xasprintf(&text, "%s,%s,true", str_or(c->key, ""),
-	    str_or(c->cert, ""));
+	xasprintf(&text, "%s,%s,%s", str_or(c->key, ""), str_or(c->cert, ""),
+	    primary ? "true" : "false");
 	SHA256((const uint8_t *)text, strlen(text), hash);
 	crt_key_free(text);
 	ca_put_hex(id, CA_KEY_ID_MAX, hash, sizeof(hash));
+}
+
+void
+ca_options_id(const struct ca_options *c, char id[CA_KEY_ID_MAX])
+{
+	state_id(c, true, id);
+}
+
+void
+ca_options_secondary_id(const struct ca_options *c, char id[CA_KEY_ID_MAX])
+{
+	state_id(c, false, id);
 }
 
 /* ---- the map itself ---- */

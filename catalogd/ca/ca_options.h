@@ -32,6 +32,8 @@ int ca_options_read(const struct bytes *, struct ca_options *, char *err,
 void ca_options_clear(struct ca_options *);
 /* By which Consul finds the key of this configuration again. */
 void ca_options_id(const struct ca_options *, char id[CA_KEY_ID_MAX]);
+/* The same for the key of a secondary datacenter's intermediate certificate. */
+void ca_options_secondary_id(const struct ca_options *, char id[CA_KEY_ID_MAX]);
 /* Do both maps say the same, in whatever order? */
 bool ca_options_same(const struct bytes *, const struct bytes *);
 /*

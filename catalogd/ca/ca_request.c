@@ -241,9 +241,9 @@ read_pem(const char *pem)
 	return req;
 }
 
-int
-ca_request_read(const char *pem, struct ca_request *r, char *err,
-    size_t errlen)
+/* Parses a request and verifies its signature.  Returns NULL or the reason. */
+static const char *
+read_signed(const char *pem, struct ca_request *r)
 {
 	EVP_PKEY	*key;
 	const char	*why = NULL;
@@ -260,12 +260,59 @@ ca_request_read(const char *pem, struct ca_request *r, char *err,
 		    "key of 2048 to 8192 bits";
 	else if (X509_REQ_verify(r->csr, key) != 1)
 		why = "the CSR is not signed with its own key";
+	ERR_clear_error();
+	return why;
+}
+
+int
+ca_request_read(const char *pem, struct ca_request *r, char *err,
+    size_t errlen)
+{
+	const char	*why = read_signed(pem, r);
+
 	if (why != NULL)
 		(void)strlcpy(err, why, errlen);
-	ERR_clear_error();
 	if (why == NULL && read_names(r, err, errlen) == 0)
 		return 0;
 	ERR_clear_error();
+	ca_request_clear(r);
+	return -1;
+}
+
+/* Some of Consul's providers cannot put a name into their request. */
+static bool
+names_only_cluster(const struct ca_request *r, const char *cluster)
+{
+	GENERAL_NAMES		*names = names_of(r);
+	const GENERAL_NAME	*g;
+	char			*uri, *text;
+	bool			 ok = true;
+
+	xasprintf(&uri, IDENTITY_SCHEME "%s" CA_DOMAIN_END, cluster);
+	for (int i = 0; ok && i < sk_GENERAL_NAME_num(names); i++) {
+		g = sk_GENERAL_NAME_value(names, i);
+		text = g->type == GEN_URI ? name_text(g->d.ia5) : NULL;
+		ok = text != NULL && strcmp(text, uri) == 0;
+		free(text);
+	}
+	free(uri);
+	GENERAL_NAMES_free(names);
+	ERR_clear_error();
+	return ok;
+}
+
+int
+ca_intermediate_read(const char *pem, const char *cluster,
+    struct ca_request *r, char *err, size_t errlen)
+{
+	const char	*why = read_signed(pem, r);
+
+	if (why == NULL && !names_only_cluster(r, cluster))
+		why = "the CSR of an intermediate certificate may name only "
+		    "this cluster's trust domain";
+	if (why == NULL)
+		return 0;
+	(void)strlcpy(err, why, errlen);
 	ca_request_clear(r);
 	return -1;
 }

@@ -13,6 +13,7 @@
 #include "catalogd/store/store_snapshot.h"
 #include "common/base/util.h"
 #include "common/schema/walk.h"
+#include "common/types/connect.h"
 #include "common/types/ticket.h"
 
 SCHEMA_DEFINE(level_state, LEVEL_STATE)
@@ -226,6 +227,20 @@ find_newer_fields(const struct store *s, struct search *x)
 	store_each_check(s, NULL, visit_check, x);
 }
 
+/* A root has a SigningCert if hosts get certificates from an intermediate. */
+static void
+find_host_intermediates(const struct store *s, struct search *x)
+{
+	struct ca_tables	t;
+
+	store_ca(s, &t);
+	for (size_t i = 0; i < t.roots.n; i++)
+		report_if(t.roots.item[i].active &&
+		    !str_empty(t.roots.item[i].signing_cert),
+		    t.roots.item[i].id, NULL, x);
+	schema_clear(&ca_tables_schema, &t);
+}
+
 static const struct {
 	struct store_feature	  is;
 	void			(*find)(const struct store *, struct search *);
@@ -245,6 +260,9 @@ static const struct {
 	{ { 5, "nodes, services and checks with fields of Consul 1.9 or later",
 	    "register them without fields such as Locality, SocketPath or UDP" },
 	    find_newer_fields },
+	{ { 6, "roots that a secure cluster has from its primary datacenter",
+	    "make this datacenter its own primary, and rotate the CA" },
+	    find_host_intermediates },
 };
 
 void

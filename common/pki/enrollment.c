@@ -53,6 +53,12 @@ has_signed(X509 *issuer, X509 *cert)
 }
 
 static bool
+has_signed_ca(X509 *root, X509 *cert)
+{
+	return X509_check_ca(cert) == 1 && has_signed(root, cert);
+}
+
+static bool
 is_other_cert(X509 *candidate, X509 *other)
 {
 	return X509_cmp(candidate, other) != 0;
@@ -181,6 +187,7 @@ enrollment_verify(const struct enrollment_proof *proof, const char *csr,
 	    X509_get0_pubkey(issuer) == NULL)
 		why = "the request lacks the current certificate or its issuer";
 	else if ((!has_cert(roots, has_same_key, issuer) &&
+	    !has_cert(roots, has_signed_ca, issuer) &&
 	    !has_cert(cross_certs, names_issuer, issuer)) ||
 	    !has_signed(issuer, cert))
 		why = "the current certificate is not from this cluster's CA";

@@ -287,29 +287,53 @@ add_names(X509_REQ *req, GENERAL_NAMES *names)
 	return ok;
 }
 
-bool
-crt_request(const char *name, const char *end, GENERAL_NAMES *names,
-    char **key, char **csr)
+static bool
+write_request(const char *name, const char *end, GENERAL_NAMES *names,
+    EVP_PKEY *pkey, char **csr)
 {
-	EVP_PKEY	*pkey = crt_key_new();
 	X509_REQ	*req = X509_REQ_new();
-	BIO		*kb = crt_bio(), *rb = crt_bio();
+	BIO		*b = crt_bio();
 	bool		 ok;
 
 	ok = pkey != NULL && req != NULL &&
 	    crt_add_short_cn(X509_REQ_get_subject_name(req), name, end) &&
 	    add_names(req, names) && X509_REQ_set_pubkey(req, pkey) == 1 &&
 	    X509_REQ_sign(req, pkey, EVP_sha256()) > 0 &&
-	    PEM_write_bio_PrivateKey_traditional(kb, pkey, NULL, NULL, 0, NULL,
-	    NULL) == 1 && PEM_write_bio_X509_REQ(rb, req) == 1;
-	if (ok) {
-		*key = crt_text(kb);
-		*csr = crt_text(rb);
-	} else {
-		BIO_free(kb);
-		BIO_free(rb);
-	}
+	    PEM_write_bio_X509_REQ(b, req) == 1;
+	if (ok)
+		*csr = crt_text(b);
+	else
+		BIO_free(b);
 	X509_REQ_free(req);
+	return ok;
+}
+
+bool
+crt_request(const char *name, const char *end, GENERAL_NAMES *names,
+    char **key, char **csr)
+{
+	EVP_PKEY	*pkey = crt_key_new();
+	BIO		*b = crt_bio();
+	bool		 ok;
+
+	ok = pkey != NULL && PEM_write_bio_PrivateKey_traditional(b, pkey, NULL,
+	    NULL, 0, NULL, NULL) == 1 &&
+	    write_request(name, end, names, pkey, csr);
+	if (ok)
+		*key = crt_text(b);
+	else
+		BIO_free(b);
+	EVP_PKEY_free(pkey);
+	return ok;
+}
+
+bool
+crt_request_for(const char *name, const char *end, GENERAL_NAMES *names,
+    const char *key, char **csr)
+{
+	EVP_PKEY	*pkey = crt_read_key(key);
+	bool		 ok = write_request(name, end, names, pkey, csr);
+
 	EVP_PKEY_free(pkey);
 	return ok;
 }

@@ -73,6 +73,9 @@ bool crt_push_address(GENERAL_NAMES *, const char *);
  */
 bool crt_request(const char *name, const char *end, GENERAL_NAMES *,
     char **key, char **csr);
+/* The same for an existing key. */
+bool crt_request_for(const char *name, const char *end, GENERAL_NAMES *,
+    const char *key, char **csr);
 
 /* ---- times, in seconds since 1970 ---- */
 

@@ -276,6 +276,12 @@ err_is_intention_not_found(const char *error)
 }
 
 bool
+err_is_connect_disabled(const char *error)
+{
+	return caused_by(error, ERR_CONNECT_DISABLED);
+}
+
+bool
 err_is_ca_state_read_only(const char *error)
 {
 	return equals(error, ERR_CA_STATE_READ_ONLY);

@@ -108,6 +108,8 @@ bool err_is_bad_request(const char *);
 
 #define ERR_QUERY_NOT_FOUND	"Query not found"
 #define ERR_INTENTION_NOT_FOUND	"Intention not found"
+#define ERR_CONNECT_DISABLED	\
+	"Connect must be enabled in order to use this endpoint"
 #define ERR_CA_STATE_READ_ONLY	"CA Provider State is read-only"
 /* Followed by the service and the reason. */
 #define ERR_NO_CHAIN		"cannot compile the discovery chain of "
@@ -125,6 +127,7 @@ bool err_is_no_chain(const char *);
 /* These two match only the bare text, as Consul's HTTP API does. */
 bool err_is_intention_not_found(const char *);
 bool err_is_ca_state_read_only(const char *);
+bool err_is_connect_disabled(const char *);
 /* The catalog has no service or check with that ID. */
 bool err_is_not_registered(const char *);
 /* Another live node has this node's name or ID. */

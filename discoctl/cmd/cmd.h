@@ -74,6 +74,7 @@ int cmd_ticket(struct ctl *, int, char **);
 int cmd_tls_ca_create(struct ctl *, int, char **);
 int cmd_tls_cert_create(struct ctl *, int, char **);
 int cmd_tls_list(struct ctl *, int, char **);
+int cmd_tls_join(struct ctl *, int, char **);
 int cmd_tls_rotate(struct ctl *, int, char **);
 int cmd_top(struct ctl *, int, char **);
 int cmd_transfer_leader(struct ctl *, int, char **);

@@ -1,9 +1,11 @@
 /*
  * tls list, tls rotate: the roots of the servers' CA, and who has a certificate of
  * which.  Hosts of a secure cluster say it in a tag (common/pki/secure_phase.h).
+ * tls join-primary replaces the active root with the primary datacenter's.
  */
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "common/pki/x509.h"
 #include "common/pki/secure_phase.h"
@@ -135,5 +137,37 @@ cmd_tls_rotate(struct ctl *c, int argc, char **argv)
 	printf("A new root is active. Nodes renew their certificates "
 	    "automatically;\nrun \"discoctl tls list\" to follow their "
 	    "progress.\n");
+	return 0;
+}
+
+/* The leader responds with false until the move has succeeded or failed. */
+int
+cmd_tls_join(struct ctl *c, int argc, char **argv)
+{
+	struct timespec	 pause = { 1, 0 };
+	struct answer	 ans;
+	bool		 valid, done;
+	int		 rc;
+
+	if (!options_only(c, NULL, argc, argv, &rc))
+		return rc;
+	for (;;) {
+		if (request(c, "PUT", "/v1/disco/ca/join-primary", NULL,
+		    "joining the primary datacenter's CA", &ans) == -1)
+			return 1;
+		valid = ans.json != NULL && ans.json->type == JSON_BOOL;
+		done = valid && ans.json->truth;
+		answer_free(&ans);
+		if (!valid) {
+			fprintf(stderr, "Error joining the primary "
+			    "datacenter's CA: the response is not a boolean\n");
+			return 1;
+		}
+		if (done)
+			break;
+		nanosleep(&pause, NULL);
+	}
+	printf("This datacenter uses the root of the primary datacenter. "
+	    "Certificates are\nrenewed automatically.\n");
 	return 0;
 }

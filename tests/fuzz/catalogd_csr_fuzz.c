@@ -46,6 +46,10 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 	} else if (*err == '\0' || r.csr != NULL || r.id.name != NULL)
 		abort();
 	ca_request_clear(&r);
+	if (ca_intermediate_read(pem, "a", &r, err, sizeof(err)) == -1 &&
+	    r.csr != NULL)
+		abort();
+	ca_request_clear(&r);
 	free(pem);
 	return 0;
 }

@@ -578,6 +578,7 @@ KINDS = {
            PUT /v1/operator/raft/transfer-leader, Operator.TransferLeader,
            Operator.RaftRemovePeerByID, Operator.RaftRemovePeerByAddress,
            GET /v1/disco/raft/recover, PUT /v1/disco/raft/recover, PUT /v1/disco/ca/rotate,
+           PUT /v1/disco/ca/join-primary, ConnectCA.JoinPrimary, ConnectCA.SignIntermediate,
            ConnectCA.Rotate, ConnectCA.ConfigurationSet"""),
     "PUT /v1/connect/ca/configuration": dangerous(
         "operator:write", tail("", {"Provider": "consul", "Config": {}})),
@@ -659,7 +660,7 @@ KINDS = {
            GET /v1/exported-services,
            GET /v1/imported-services, GET /v1/internal/federation-states/mesh-gateways,
            FederationState.ListMeshGateways"""),
-    **each(fails(), """FederationState.Apply, ConnectCA.SignIntermediate"""),
+    "FederationState.Apply": fails(),
 
     # Methods inside a node, which the routes above use.  The RPC port must refuse them.
     **each(fails(), """Parent.Conditions,

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd/ca/ca.h"
+#include "common/pki/enrollment.h"
 #include "common/pki/identity.h"
 #include "common/pki/x509.h"
 #include "common/base/util.h"
@@ -375,10 +376,135 @@ START_TEST(new_root_is_trusted_through_the_old_one)
 }
 END_TEST
 
+static struct ca
+intermediate(const struct ca *primary)
+{
+	struct ca_terms		 t = { .cluster = CLUSTER, .serial = 12,
+				    .now_s = NOW, .life_s = 365 * DAY };
+	struct ca_request	 r;
+	struct ca		 ca = { 0 };
+	char			*csr;
+
+	ck_assert_int_eq(ca_intermediate_request(CLUSTER, "dc2", &ca.key, &csr,
+	    err, sizeof(err)), 0);
+	ck_assert_int_eq(ca_intermediate_read(csr, CLUSTER, &r, err,
+	    sizeof(err)), 0);
+	ck_assert_int_eq(ca_intermediate_sign(primary, &r, &t, &ca.cert, err,
+	    sizeof(err)), 0);
+	ca_request_clear(&r);
+	free(csr);
+	return ca;
+}
+
+START_TEST(intermediate_leads_to_its_root)
+{
+	struct ca	 primary = root(8), other = root(9);
+	struct ca	 secondary = intermediate(&primary);
+	char		*cert;
+
+	cert = leaf(&secondary, "URI:spiffe://x/ns/default/dc/dc2/svc/a", NULL);
+	ck_assert(certs_trusted(cert, primary.cert, secondary.cert, NOW));
+	ck_assert(!certs_trusted(cert, primary.cert, NULL, NOW));
+	ck_assert(ca_has_signed(primary.cert, secondary.cert));
+	ck_assert(!ca_has_signed(other.cert, secondary.cert));
+	free(cert);
+	ca_clear(&secondary);
+	ca_clear(&other);
+	ca_clear(&primary);
+}
+END_TEST
+
+START_TEST(intermediate_may_name_only_the_trust_domain)
+{
+	static const char *const names[] = {
+		"URI:spiffe://other.consul",
+		"URI:spiffe://" CLUSTER ".consul/ns/default/dc/dc1/svc/a",
+		"URI:spiffe://" CLUSTER ".consul,DNS:server.dc1.consul"
+	};
+	struct ca_request	 r;
+	char			*csr;
+
+	for (size_t i = 0; i < NELEM(names); i++) {
+		csr = certs_request(names[i]);
+		ck_assert_int_eq(ca_intermediate_read(csr, CLUSTER, &r, err,
+		    sizeof(err)), -1);
+		says(err, "only this cluster's trust domain");
+		free(csr);
+	}
+}
+END_TEST
+
+/* Returns why a node certificate from that issuer cannot be renewed, or "". */
+static const char *
+renewal_error(const struct ca *issuer, const char *roots)
+{
+	struct enrollment_proof	 proof;
+	struct identity		 id;
+	struct ca		 node;
+	X509			*x;
+	EVP_PKEY		*key = crt_read_key(issuer->key);
+	BIO			*b = crt_bio();
+	const char		*why;
+	char			*pem;
+
+	/* ca_sign() would refuse an issuer that is not a CA. */
+	node = root(13);
+	x = crt_read(node.cert);
+	ck_assert_int_gt(X509_sign(x, key, EVP_sha256()), 0);
+	PEM_write_bio_X509(b, x);
+	BIO_puts(b, issuer->cert);
+	BIO_puts(b, node.key);
+	pem = crt_text(b);
+	ck_assert(enrollment_prove(pem, "request", &proof));
+	why = enrollment_verify(&proof, "request", roots, "", &id);
+	identity_clear(&id);
+	free(proof.certs);
+	free(proof.signature.p);
+	free(pem);
+	X509_free(x);
+	EVP_PKEY_free(key);
+	ca_clear(&node);
+	return str_or(why, "");
+}
+
+START_TEST(only_an_intermediate_of_a_root_vouches_for_a_node)
+{
+	struct ca		 primary = root(8), other = root(9);
+	struct ca		 secondary = intermediate(&primary);
+	struct ca		 service = { 0 };
+	struct ca_terms		 t = { .cluster = CLUSTER, .serial = 14,
+				    .now_s = NOW, .life_s = DAY };
+	struct ca_request	 r;
+	char			*csr;
+
+	ck_assert_str_eq(renewal_error(&secondary, primary.cert), "");
+	says(renewal_error(&secondary, other.cert), "not from this cluster");
+
+	/* An ordinary leaf of the root, with a key that the test knows. */
+	ck_assert_int_eq(ca_intermediate_request(CLUSTER, "dc2", &service.key,
+	    &csr, err, sizeof(err)), 0);
+	ck_assert_int_eq(ca_intermediate_read(csr, CLUSTER, &r, err,
+	    sizeof(err)), 0);
+	ck_assert_int_eq(identity_from_uri(
+	    "spiffe://x/ns/default/dc/dc1/svc/a", &r.id), 0);
+	ck_assert_int_eq(ca_sign(&primary, &r, &t, &service.cert, err,
+	    sizeof(err)), 0);
+	says(renewal_error(&service, primary.cert), "not from this cluster");
+	ca_request_clear(&r);
+	free(csr);
+	ca_clear(&service);
+	ca_clear(&secondary);
+	ca_clear(&other);
+	ca_clear(&primary);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_ca", root_is_that_of_consul, root_has_the_key_that_is_given,
     a_datacenter_with_a_dot_has_no_servers,
     agent_gets_only_the_names_of_its_identity, server_gets_one_name_more,
     requests_that_are_refused, request_says_whose_it_is,
     marks_name_the_certificates_of_a_text, reserved_names_are_refused,
     only_the_exact_name_and_role_make_a_server,
-    new_root_is_trusted_through_the_old_one)
+    new_root_is_trusted_through_the_old_one, intermediate_leads_to_its_root,
+    intermediate_may_name_only_the_trust_domain,
+    only_an_intermediate_of_a_root_vouches_for_a_node)

@@ -10,6 +10,9 @@
 #include "catalogd/server/core/state.h"
 #include "common/types/connect.h"
 
+#define CA_CROSS_S	(7 * 86400)	/* least life of a cross-signed root */
+#define CA_ROOTS_MAX	8	/* that hosts have in files, and say in a tag */
+
 /* The tables, and what they mean; to be cleared, for there are keys. */
 struct ca_now {
 	struct ca_tables	 t;
@@ -22,6 +25,15 @@ struct ca_now {
 bool ca_open(const struct server *, struct ca_now *, struct reply *);
 bool ca_open_store(const struct store *, struct ca_now *, struct reply *);
 void ca_close(struct ca_now *);
+/* Returns true if an intermediate certificate signs, and not the root. */
+bool ca_is_intermediate(const struct ca_now *);
+/*
+ * Returns true if it also signs for the hosts of a secure cluster.  The active
+ * root then has it as its SigningCert, a field that Consul stores but ignores.
+ */
+bool ca_hosts_use_intermediate(const struct ca_now *);
+/* Returns true if the certificate has cross-signed the root. */
+bool ca_leads_to(const char *cert, const struct ca_root *);
 /* Takes the place of a certificate in the second's rate; false: it is full. */
 bool ca_admits(struct server *, const struct ca_options *, struct reply *);
 /* For .enter of ConnectCA.*: refuses calls while Connect is off. */
@@ -29,12 +41,17 @@ bool ca_enter(struct server *, void *req, bool here, struct reply *);
 
 /* Adds a certificate or key, ending in a new line. */
 void ca_put_pem(struct wbuf *, const char *);
+/* Adds the certificates that lead from a new leaf to the roots, in order. */
+void ca_put_chain(struct wbuf *, const struct ca_now *);
 
 /* leader.c: what the tables say of a certificate, whose strings are the
  * caller's to clear; and an entry for the log. */
 int ca_describe(const char *cert, const char *cluster, struct ca_root *,
     char *err, size_t errlen);
 void ca_propose(struct server *, const struct ca_change *);
+/* Returns the stored configuration, or the first one; the caller frees it. */
+struct ca_config *ca_copy_config(const struct server *,
+    const struct ca_tables *);
 /* Adds the root that the options ask for, and its key, to the entry.  They are the
  * caller's to clear. */
 int ca_add_root(const struct ca_options *, const char *cluster,
@@ -46,6 +63,11 @@ uint64_t ca_draw_serials(struct server *, uint64_t last, unsigned n);
 
 /* The root of this server's files, and its key; false: it is in none. */
 bool ca_own(const struct server *, struct ca *);
+/*
+ * Returns true in a secondary datacenter whose files have the key of an
+ * intermediate.  Its hosts stay under the primary's root, even after a restore.
+ */
+bool ca_own_is_delegated(const struct server *);
 /* Do hosts that know the root of the files not know the active one? */
 bool ca_is_strange(const struct server *, const struct ca_now *);
 /* Has them know it: the leader's. */

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/acl/validate.h"
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/ca/cluster_ca.h"
 #include "catalogd/server/ca/node_cert.h"
@@ -60,21 +61,32 @@ ca_own(const struct server *srv, struct ca *own)
 	return true;
 }
 
-/* Has it signed one of those that lead to the active root? */
+/* Like ca_own(), but with the intermediate if the key belongs to one. */
 static bool
-has_signed(const char *cert, const struct ca_root *root)
+own_signer(const struct server *srv, struct ca *own, bool *intermediate)
 {
-	X509	*own = crt_read(cert), *x;
-	bool	 yes = false;
-	size_t	 i;
+	const char	*at = srv->conf.certs.ca_key;
+	char		 err[64];
 
-	for (i = 0; own != NULL && !yes && i < root->intermediates.n; i++) {
-		x = crt_read(root->intermediates.item[i]);
-		yes = x != NULL && X509_check_issued(own, x) == X509_V_OK;
-		X509_free(x);
+	if (!ca_own(srv, own))
+		return false;
+	*intermediate = ca_check(own, err, sizeof(err)) == -1;
+	if (*intermediate) {
+		free(own->cert);
+		own->cert = next_cert(&at);
 	}
-	X509_free(own);
-	return yes;
+	return true;
+}
+
+bool
+ca_own_is_delegated(const struct server *srv)
+{
+	struct ca	 own;
+	bool		 intermediate = false;
+
+	(void)own_signer(srv, &own, &intermediate);
+	ca_clear(&own);
+	return intermediate && !acl_primary(srv);
 }
 
 bool
@@ -91,7 +103,7 @@ ca_is_strange(const struct server *srv, const struct ca_now *ca)
 	for (i = 0; strange && i < ca->t.roots.n; i++)
 		strange = strcmp(str_or(ca->t.roots.item[i].id, ""), f.id) !=
 		    0;
-	strange = strange && !has_signed(own.cert, ca->root);
+	strange = strange && !ca_leads_to(own.cert, ca->root);
 	ca_clear(&own);
 	return strange;
 }
@@ -157,9 +169,10 @@ ca_adopt(struct server *srv, const struct ca_now *ca)
 	struct ca_change	 e = { .index = ca->t.index };
 	struct ca		 own;
 	char			 err[512] = "this server's files contain no CA";
+	bool			 intermediate;
 
 	e.op = xstrdup("set-roots");
-	if (!ca_own(srv, &own) ||
+	if (!own_signer(srv, &own, &intermediate) ||
 	    add_own(srv, ca, &own, &e, err, sizeof(err)) == -1)
 		log_warnx("connect: cannot cross-sign root %s, so nodes will "
 		    "not trust it: %s", ca->root->id, err);
@@ -233,14 +246,24 @@ put_all(const struct ca_now *ca, struct secure_certs *c)
 	for (i = 0; i < ca->t.roots.n; i++)
 		if (&ca->t.roots.item[i] != ca->root)
 			ca_put_pem(&w, ca->t.roots.item[i].cert);
+	/* This changes the hosts' tag when the intermediate is renewed. */
+	if (ca_is_intermediate(ca))
+		ca_put_pem(&w, ca->signer.cert);
 	c->ca = wb_detach_str(&w);
 	wb_init(&w, 0);
 	ca_put_pem(&w, ca->signer.key);
-	put_chain(ca->root, &w);
+	ca_put_chain(&w, ca);
 	for (i = 0; i < ca->t.roots.n; i++)
 		if (&ca->t.roots.item[i] != ca->root)
 			put_chain(&ca->t.roots.item[i], &w);
 	c->ca_key = wb_detach_str(&w);
+}
+
+/* Hosts do not use an intermediate that was only imported from Consul. */
+static bool
+is_for_hosts(const struct ca_now *ca)
+{
+	return !ca_is_intermediate(ca) || ca_hosts_use_intermediate(ca);
 }
 
 bool
@@ -253,10 +276,10 @@ server_ca_certs(const struct server *srv, struct secure_certs *c)
 	if (str_empty(srv->conf.certs.ca_key) || srv->replica == NULL ||
 	    !replica_current(srv->replica))
 		return false;
-	/* The leader first has hosts know it.  A certificate between the root
-	 * and the key is that of a Consul datacenter which was not the first. */
-	there = ca_open(srv, &ca, &none) &&
-	    ca.signer.cert == ca.state->cert && !ca_is_strange(srv, &ca);
+	/* The leader first has hosts know it. */
+	there = ca_open(srv, &ca, &none) && is_for_hosts(&ca) &&
+	    !ca_is_strange(srv, &ca) &&
+	    (ca_is_intermediate(&ca) || !ca_own_is_delegated(srv));
 	if (there)
 		put_all(&ca, c);
 	free(none.error);
@@ -271,8 +294,7 @@ ca_from_backup(const struct store *store, struct secure_state *s,
 	struct reply	 none = { 0 };
 	struct ca_now	 ca;
 
-	if (ca_open_store(store, &ca, &none) &&
-	    ca.signer.cert == ca.state->cert) {
+	if (ca_open_store(store, &ca, &none) && is_for_hosts(&ca)) {
 		put_all(&ca, c);
 		if (str_empty(s->cluster))
 			str_set(&s->cluster, ca.t.config->cluster);

@@ -4,7 +4,8 @@
  *	no serial number yet -> one is drawn -> root, key and configuration are
  *	made and written in one entry -> certificates are signed
  *
- * In a secure cluster it is that of the hosts: cluster_ca.c.
+ * In a secure cluster it is that of the hosts: cluster_ca.c.  A secondary
+ * datacenter gets its root from the primary: secondary.c.
  */
 #include <bsd/string.h>
 #include <stdlib.h>
@@ -12,6 +13,7 @@
 
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/ca/leader.h"
+#include "catalogd/server/ca/secondary.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/clock.h"
 #include "catalogd/server/core/history.h"
@@ -100,6 +102,7 @@ ca_draw_serials(struct server *srv, uint64_t last, unsigned n)
 
 	TAILQ_FOREACH(c, &srv->list[CALL_PROPOSED], entry)
 		if (c->method->id == METHOD_connect_sign ||
+		    c->method->id == METHOD_connect_sign_intermediate ||
 		    c->method->id == METHOD_auto_encrypt_sign)
 			last++;
 		else if (c->method->id == METHOD_connect_set ||
@@ -186,8 +189,8 @@ ca_add_root(const struct ca_options *o, const char *cluster, uint64_t serial,
 /* ---- the leader ---- */
 
 /* The first configuration: the file's, unless one came from Consul. */
-static struct ca_config *
-first_config(const struct server *srv, const struct ca_tables *t)
+struct ca_config *
+ca_copy_config(const struct server *srv, const struct ca_tables *t)
 {
 	struct ca_config	*c = xcalloc(1, sizeof(*c));
 	char			 cluster[37];
@@ -239,7 +242,7 @@ make_ca(struct server *srv, const struct ca_tables *t)
 	char			 err[512];
 
 	e.op = xstrdup("set-roots-config");
-	e.config = first_config(srv, t);
+	e.config = ca_copy_config(srv, t);
 	if (ca_options_read(&e.config->config, &o, err, sizeof(err)) == -1 ||
 	    add_first(srv, &o, t->serial, &e, err, sizeof(err)) == -1)
 		log_warnx("connect: cannot create the CA: %s", err);
@@ -336,7 +339,8 @@ look(void *arg)
 	if (!level_allows_duty(srv, CA_MINOR, "connect", &l->told))
 		return;
 	if (ca_open(srv, &ca, &r) && ca_is_strange(srv, &ca)) {
-		if (now >= l->wait_ms) {
+		/* Otherwise secondary.c brings the files' root back. */
+		if (now >= l->wait_ms && !ca_own_is_delegated(srv)) {
 			ca_adopt(srv, &ca);
 			l->wait_ms = now + APPLY_MS;
 		}
@@ -347,7 +351,7 @@ look(void *arg)
 		draw_serial(srv);
 		ev_timer_set(l->timer, SOON_MS);
 	} else if (is_new(&ca.t)) {
-		if (now >= l->wait_ms) {
+		if (now >= l->wait_ms && !secondary_awaits_root(srv)) {
 			make_ca(srv, &ca.t);
 			l->wait_ms = now + APPLY_MS;
 		}
@@ -378,6 +382,7 @@ ca_set_established(struct server *srv, bool established)
 		return;
 	l = lead_begin(srv);
 	l->wait_ms = 0;
+	secondary_set_established(srv, established);
 	if (established)
 		look(l);
 	else
@@ -395,6 +400,7 @@ ca_changed(struct server *srv)
 		l = lead_begin(srv);
 		l->wait_ms = 0;
 		ev_timer_set(l->timer, 0);
+		secondary_changed(srv);
 	}
 	if (srv->env.roots != NULL)
 		srv->env.roots(srv->env.arg);
@@ -403,6 +409,7 @@ ca_changed(struct server *srv)
 void
 ca_lead_free(struct server *srv)
 {
+	secondary_set_established(srv, false);
 	if (srv->ca_lead != NULL)
 		ev_timer_free(srv->ca_lead->timer);
 	free(srv->ca_lead);

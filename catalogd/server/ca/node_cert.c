@@ -101,6 +101,9 @@ grant_sign(const struct secure_state *s, struct secure_certs *c,
 		return -1;
 	name = identity_server_name(s->datacenter, s->domain);
 	t.server = server ? name : NULL;
+	/* A secondary datacenter has its intermediate behind the key. */
+	if (ca_check(&ca, err, errlen) == -1)
+		ca.cert = c->ca_key;
 	rc = ca_sign(&ca, &q, &t, &cert, err, errlen);
 	if (rc == 0) {
 		free(c->cert);

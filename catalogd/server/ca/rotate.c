@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/acl/validate.h"
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/ca/node_cert.h"
 #include "catalogd/server/core/authz.h"
@@ -20,9 +21,6 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/types/errors.h"
-
-#define CROSS_S		(7 * 86400)	/* least life of a root so signed */
-#define ROOTS_MAX	8	/* that hosts have in files, and say in a tag */
 
 /* Another root.  The old ones are copied, and the last is signed by them. */
 static void
@@ -36,13 +34,19 @@ rotate(struct server *srv, struct ca_now *ca, const struct ca_options *o,
 	char		 err[512], *cross = NULL;
 	size_t		 i;
 
-	if (t.life_s < CROSS_S)
-		t.life_s = CROSS_S;
+	if (ca_is_intermediate(ca) && !acl_primary(srv)) {
+		reply_error(r, "this datacenter uses the root of the primary "
+		    "datacenter %s; rotate it there",
+		    srv->agent.primary_datacenter);
+		return;
+	}
+	if (t.life_s < CA_CROSS_S)
+		t.life_s = CA_CROSS_S;
 	/* A host may have been away as long as its certificate lasts. */
 	if (!str_empty(srv->conf.certs.ca_key))
 		t.life_s = GRANT_LIFE_S;
 	if (!str_empty(srv->conf.certs.ca_key) &&
-	    ca->t.roots.n >= ROOTS_MAX) {
+	    ca->t.roots.n >= CA_ROOTS_MAX) {
 		reply_error(r, "the CA already has %zu roots; wait until the "
 		    "old ones are removed (see \"discoctl tls list\")",
 		    ca->t.roots.n);
@@ -62,6 +66,8 @@ rotate(struct server *srv, struct ca_now *ca, const struct ca_options *o,
 	}
 	if (cross != NULL)
 		strs_add(&new->intermediates, cross);
+	if (ca_is_intermediate(ca))
+		strs_add(&new->intermediates, ca->signer.cert);
 	free(cross);
 	for (i = 0; i < ca->t.roots.n; i++) {
 		old = &ca->t.roots.item[i];

@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/acl/validate.h"
 #include "catalogd/server/ca/agent_names.h"
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/core/authz.h"
@@ -26,7 +27,10 @@
 
 /* ---- what there is ---- */
 
-/* The key of the active root, by whatever name it is stored. */
+/*
+ * The key of the active root, by whatever name it is stored.  An intermediate's
+ * key is preferred, because it replaces the root's.
+ */
 static void
 find_signer(struct ca_now *ca)
 {
@@ -40,11 +44,11 @@ find_signer(struct ca_now *ca)
 	for (i = 0; ca->root != NULL && i < ca->t.states.n; i++)
 		if (!str_empty(ca->t.states.item[i].key) &&
 		    ca_look(ca->t.states.item[i].cert, &f, err, sizeof(err)) ==
-		    0 && strcmp(f.id, str_or(ca->root->id, "")) == 0)
+		    0 && strcmp(f.id, str_or(ca->root->id, "")) == 0 &&
+		    (ca->state == NULL || str_empty(ca->state->intermediate)))
 			ca->state = &ca->t.states.item[i];
 	if (ca->state == NULL)
 		return;
-	/* In a datacenter that was not Consul's primary one. */
 	ca->signer.cert = str_empty(ca->state->intermediate) ?
 	    ca->state->cert : ca->state->intermediate;
 	ca->signer.key = ca->state->key;
@@ -93,6 +97,28 @@ ca_close(struct ca_now *ca)
 	ca_options_clear(&ca->options);
 	schema_clear(&ca_tables_schema, &ca->t);
 	memset(ca, 0, sizeof(*ca));
+}
+
+bool
+ca_is_intermediate(const struct ca_now *ca)
+{
+	return ca->state != NULL && !str_empty(ca->state->intermediate);
+}
+
+bool
+ca_hosts_use_intermediate(const struct ca_now *ca)
+{
+	return ca_is_intermediate(ca) &&
+	    strcmp(str_or(ca->root->signing_cert, ""), ca->signer.cert) == 0;
+}
+
+bool
+ca_leads_to(const char *cert, const struct ca_root *root)
+{
+	for (size_t i = 0; i < root->intermediates.n; i++)
+		if (ca_has_signed(cert, root->intermediates.item[i]))
+			return true;
+	return false;
 }
 
 /* Requests of ConnectCA.* begin with their datacenter. */
@@ -276,19 +302,27 @@ ca_put_pem(struct wbuf *w, const char *text)
 		wb_u8(w, '\n');
 }
 
+void
+ca_put_chain(struct wbuf *w, const struct ca_now *ca)
+{
+	const struct strs	*others = &ca->root->intermediates;
+
+	if (ca_is_intermediate(ca))
+		ca_put_pem(w, ca->signer.cert);
+	for (size_t i = 0; i < others->n; i++)
+		if (strcmp(others->item[i], ca->signer.cert) != 0)
+			ca_put_pem(w, others->item[i]);
+}
+
 /* With those that lead to whatever root its readers trust. */
 static char *
 with_chain(char *cert, const struct ca_now *ca)
 {
 	struct wbuf	 w;
-	size_t		 i;
 
 	wb_init(&w, 0);
 	ca_put_pem(&w, cert);
-	for (i = 0; i < ca->root->intermediates.n; i++)
-		ca_put_pem(&w, ca->root->intermediates.item[i]);
-	if (ca->signer.cert != ca->state->cert)
-		ca_put_pem(&w, ca->signer.cert);
+	ca_put_chain(&w, ca);
 	free(cert);
 	return wb_detach_str(&w);
 }
@@ -315,6 +349,24 @@ fill_issued(const struct ca_request *q, const char *cert, uint64_t index,
 	}
 }
 
+/* A leaf that outlived the intermediate would be renewed too late. */
+static bool
+limit_life(const struct ca_now *ca, struct ca_terms *t, struct reply *r)
+{
+	struct ca_facts	 f;
+	char		 err[64];
+
+	if (!ca_is_intermediate(ca) ||
+	    ca_look(ca->signer.cert, &f, err, sizeof(err)) == -1)
+		return true;
+	if (t->life_s > f.to_s - t->now_s)
+		t->life_s = f.to_s - t->now_s;
+	if (t->life_s <= 0)
+		reply_error(r, "the intermediate certificate of this "
+		    "datacenter has expired; run \"discoctl doctor\"");
+	return t->life_s > 0;
+}
+
 /* Signs with the number that the log gave.  False: the reply has an error. */
 static bool
 sign(const struct server *srv, const struct sign_request *req, uint64_t index,
@@ -334,6 +386,8 @@ sign(const struct server *srv, const struct sign_request *req, uint64_t index,
 	t.now_s = ev_wall_ns() / NS_PER_S;
 	t.life_s = ca->options.leaf_ns / NS_PER_S;
 	wb_reset(&r->body);
+	if (!limit_life(ca, &t, r))
+		return false;
 	if (ca_request_read(req->csr, &q, err, sizeof(err)) == -1) {
 		reply_error(r, "%s", err);
 		return false;
@@ -389,6 +443,85 @@ auto_encrypt_sign_done(struct server *srv, const void *req, uint64_t index,
 	ca_close(&ca);
 }
 
+/* ---- intermediate certificates, for secondary datacenters ---- */
+
+/*
+ * Where the CA authenticates agents, the holder of an intermediate can pose as
+ * a server.  That requires acl:write in addition to operator:write.
+ */
+static bool
+may_delegate(const struct server *srv, const struct ca_now *ca, struct reply *r)
+{
+	bool	 for_agents = !str_empty(srv->conf.certs.ca_key) ||
+		    srv->conf.ca.for_agents || srv->conf.auto_config.n > 0;
+
+	if (!acl_primary(srv))
+		reply_error(r, "not the primary datacenter");
+	else if (ca_is_intermediate(ca))
+		reply_error(r, "the primary datacenter has no root of its own; "
+		    "run \"discoctl tls rotate\" there");
+	return r->error == NULL && (!for_agents || r->acl == NULL ||
+	    may(r->acl, ACL_ACL, MAY_WRITE, "", r));
+}
+
+static void
+connect_sign_intermediate_write(struct server *srv, void *arg,
+    struct wbuf *entry, struct reply *r)
+{
+	const struct sign_request	*req = arg;
+	struct ca_change		 e = {
+		.op = (char *)(uintptr_t)"increment-provider-serial"
+	};
+	struct ca_request		 q;
+	struct ca_now			 ca;
+	char				 err[512];
+
+	if (ca_open(srv, &ca, r) && may_delegate(srv, &ca, r)) {
+		if (ca_intermediate_read(req->csr,
+		    str_or(ca.t.config->cluster, ""), &q, err, sizeof(err)) ==
+		    -1)
+			reply_error(r, "%s", err);
+		else
+			store_entry_ca(entry, &e);
+		ca_request_clear(&q);
+	}
+	ca_close(&ca);
+}
+
+static void
+connect_sign_intermediate_done(struct server *srv, const void *arg,
+    uint64_t index, struct reply *r)
+{
+	const struct sign_request	*req = arg;
+	struct ca_terms			 t = { 0 };
+	struct ca_request		 q = { 0 };
+	struct ca_now			 ca;
+	struct rbuf			 b;
+	char				 err[512], *cert = NULL;
+
+	(void)index;
+	rb_init(&b, r->body.p, r->body.len);
+	t.serial = mp_get_uint(&b);
+	wb_reset(&r->body);
+	if (ca_open(srv, &ca, r)) {
+		t.cluster = str_or(ca.t.config->cluster, "");
+		t.now_s = ev_wall_ns() / NS_PER_S;
+		t.life_s = ca.options.intermediate_ns / NS_PER_S;
+		if (ca_intermediate_read(req->csr, t.cluster, &q, err,
+		    sizeof(err)) == -1 || ca_intermediate_sign(&ca.signer, &q,
+		    &t, &cert, err, sizeof(err)) == -1)
+			reply_error(r, "%s", err);
+	}
+	if (cert != NULL) {
+		mp_str(&r->body, cert);
+		log_info("connect: signed an intermediate certificate with "
+		    "serial number %llu", (unsigned long long)t.serial);
+	}
+	free(cert);
+	ca_request_clear(&q);
+	ca_close(&ca);
+}
+
 #define connect_sign_write	sign_write
 #define auto_encrypt_sign_write	sign_write
 
@@ -396,5 +529,7 @@ READ_METHOD(connect_roots, .enter = ca_enter)
 ANSWER_METHOD(connect_get, .enter = ca_enter)
 WRITE_METHOD(connect_sign, .enter = ca_enter, .judge = judge_sign,
     .done = connect_sign_done)
+WRITE_METHOD(connect_sign_intermediate, .enter = ca_enter,
+    .done = connect_sign_intermediate_done)
 WRITE_METHOD(auto_encrypt_sign, .enter = auto_encrypt_enter,
     .judge = judge_sign, .done = auto_encrypt_sign_done)

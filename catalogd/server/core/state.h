@@ -118,6 +118,7 @@ struct server {
 	struct sessions		*sessions;	/* rpc/session.c */
 	struct expiry		*expiry;	/* rpc/expiry.c */
 	struct ca_lead		*ca_lead;	/* ca/leader.c */
+	struct ca_follower	*ca_follower;	/* ca/secondary.c */
 	struct subscriptions	*subscriptions;	/* stream/subscription.c */
 	struct listener		*listener;	/* stream/listener.c */
 	struct server_snapshot	*snapshot;	/* snapshot/snapshot.c */

@@ -27,6 +27,7 @@ struct wbuf;
 #define CONFIG_MINOR	5	/* configuration entries and intentions */
 #define EXPIRY_MINOR	5	/* leases, and keys with a TTL */
 #define HISTORY_MINOR	4
+#define JOIN_CA_MINOR	6	/* ConnectCA.JoinPrimary */
 #define LEVEL_MINOR	6	/* the feature level itself */
 #define LISTS_MINOR	6	/* the other row topics, and grants */
 #define REDATE_MINOR	6	/* KEY_HISTORY_REDATE */

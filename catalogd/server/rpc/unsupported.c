@@ -58,11 +58,9 @@ nothing_depends(struct server *srv, const void *req, struct depends *d)
 const char *
 quiet_refusal(const char *method)
 {
-	static const char connect_off[] =
-	    "Connect must be enabled in order to use this endpoint";
 	static const struct { const char *service, *why; } t[] = {
 		{ "ACL.", ERR_ACL_DISABLED },
-		{ "ConnectCA.", connect_off },
+		{ "ConnectCA.", ERR_CONNECT_DISABLED },
 		{ "FederationState.",
 		    "disco's servers do not support federation states" },
 	};
