@@ -435,6 +435,34 @@ get_list(enum config_form form, struct rbuf kind_at, uint64_t count,
 	}
 }
 
+/*
+ * Consul sends ListAll as pairs of a kind and an entry, followed by the meta
+ * data.  disco sends the kinds and then one map, which makes fewer values.
+ */
+static bool
+has_pairs(struct rbuf r, uint64_t count)
+{
+	for (uint64_t i = 0; i <= count && rb_ok(&r); i++)
+		mp_skip(&r);
+	return count > 0 && rb_ok(&r) && r.n > 0;
+}
+
+static int
+get_pairs(struct rbuf *r, uint64_t count, struct config_entry_vec *list)
+{
+	struct rbuf kind_at;
+
+	while (list->n < count && rb_ok(r)) {
+		kind_at = *r;
+		mp_skip(r);
+		get_entry(kind_at, r, list);
+	}
+	if (rb_ok(r))
+		return 0;
+	config_entries_clear(list);
+	return -1;
+}
+
 int
 config_response_decode(enum config_form form, const uint8_t *p, size_t len,
     struct config_entry_vec *list, struct rbuf *meta)
@@ -449,6 +477,10 @@ config_response_decode(enum config_form form, const uint8_t *p, size_t len,
 		return -1;
 	if (form != CONFIG_GET)
 		count = mp_get_uint(&r);
+	if (form == CONFIG_LIST_ALL && has_pairs(r, count)) {
+		*meta = r;
+		return get_pairs(meta, count, list);
+	}
 	if (form == CONFIG_LIST_ALL)
 		nkinds = count;
 	for (kind_at = r; nkinds > 0 && rb_ok(&r); nkinds--)
