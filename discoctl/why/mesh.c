@@ -22,6 +22,7 @@
 
 struct diagnosis {
 	const char	*source, *destination;
+	char		*datacenter;	/* of the upstream; NULL: this one */
 	struct why	*why;
 	const struct upstream_target *target;	/* the chosen one */
 	bool		 has_source;	/* proxyd serves a sidecar of it */
@@ -251,6 +252,57 @@ conclude(struct diagnosis *d)
 
 /* ---- the choice of a target ---- */
 
+/* Adds the datacenters in which a proxy of the source seeks the destination. */
+static void
+add_datacenters(const struct diagnosis *d, const struct json *proxy,
+    struct strs *datacenters)
+{
+	const struct json *list = json_get(proxy, "Upstreams");
+
+	if (list == NULL ||
+	    strcmp(json_text(proxy, "DestinationServiceName"), d->source) != 0)
+		return;
+	for (const struct json *u = list->child; u != NULL; u = u->next) {
+		const char *dc = json_text(u, "Datacenter");
+
+		if (strcasecmp(json_text(u, "DestinationName"),
+		    d->destination) == 0 && !strs_has(datacenters, dc))
+			strs_add(datacenters, dc);
+	}
+}
+
+/* Without -datacenter, the source's upstream on this node names it. */
+static void
+choose_datacenter(struct ctl *c, struct diagnosis *d)
+{
+	struct strs		 found = { 0 };
+	struct answer		 answer;
+	const struct json	*item = NULL;
+	char			*error;
+
+	if (!str_empty(c->target.datacenter)) {
+		d->datacenter = xstrdup(c->target.datacenter);
+		return;
+	}
+	error = mesh_request(c, "GET", "/v1/agent/services", NULL, &answer);
+	if (error == NULL && answer.json != NULL)
+		item = answer.json->child;
+	for (; item != NULL; item = item->next)
+		add_datacenters(d, json_get(item, "Proxy"), &found);
+	if (found.n > 0 && !strs_has(&found, "")) {
+		d->datacenter = xstrdup(found.item[0]);
+		note(d, REMARK, "The upstream %s of %s is in datacenter %s.",
+		    d->destination, d->source, d->datacenter);
+	}
+	if (found.n > 1)
+		note(d, REMARK, "%s has upstreams named %s in several "
+		    "datacenters. Use -datacenter to check another one.",
+		    d->source, d->destination);
+	strs_clear(&found);
+	answer_free(&answer);
+	free(error);
+}
+
 /* The caller frees the text. */
 static char *
 name_of(const struct upstream_target *t)
@@ -269,12 +321,11 @@ read_targets(struct ctl *c, struct diagnosis *d,
     struct upstream_target_vec *targets)
 {
 	const struct sidecar_upstream	 upstream = {
-		.name = (char *)d->destination,
-		.datacenter = (char *)c->target.datacenter
+		.name = (char *)d->destination, .datacenter = d->datacenter
 	};
 	const struct feed_request	 request = {
 		.kind = FEED_CHAIN, .name = d->destination,
-		.datacenter = c->target.datacenter
+		.datacenter = d->datacenter
 	};
 	struct mesh_result		 result;
 	char				*error = NULL;
@@ -331,15 +382,13 @@ choose_target(struct ctl *c, struct diagnosis *d,
 }
 
 static void
-report_target(struct ctl *c, struct diagnosis *d,
-    const struct upstream_target_vec *targets)
+report_target(struct diagnosis *d, const struct upstream_target_vec *targets)
 {
 	char *name = name_of(d->target);
 
 	if (targets->n > 1 || !str_empty(d->target->subset) ||
 	    strcmp(d->target->service, d->destination) != 0 ||
-	    strcmp(d->target->datacenter,
-	    str_or(c->target.datacenter, "")) != 0)
+	    strcmp(d->target->datacenter, str_or(d->datacenter, "")) != 0)
 		note(d, REMARK, "The resolver of %s %s the target %s.",
 		    d->destination, d->target == targets->item ? "chooses" :
 		    "fails over to", name);
@@ -360,9 +409,10 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	const char			*error;
 
 	memset(why, 0, sizeof(*why));
+	choose_datacenter(c, &d);
 	chain_error = read_targets(c, &d, &targets);
 	choose_target(c, &d, &targets, &instances);
-	report_target(c, &d, &targets);
+	report_target(&d, &targets);
 	request.name = d.target->service;
 	request.datacenter = d.target->datacenter;
 	mesh_read(c, &request, &intentions);
@@ -383,4 +433,5 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	mesh_result_clear(&instances);
 	upstream_targets_clear(&targets);
 	free(chain_error);
+	free(d.datacenter);
 }
