@@ -416,7 +416,7 @@ START_TEST(later_settings_are_stored_with_a_warning)
 		    "[{\"Name\":\"x\"}]",
 		    ": EnvoyExtensions, MaxInboundConnections", true },
 		{ KIND_RESOLVER, "RequestTimeout = \"10s\"",
-		    "\"RequestTimeout\":\"10s\"", KIND_RESOLVER, false },
+		    "\"RequestTimeout\":\"10s\"", ": RequestTimeout", false },
 		{ KIND_INTENTIONS, "Sources { Name = \"web\" Permissions { "
 		    "Action = \"allow\" JWT { Providers = [] } } }",
 		    "\"JWT\":{\"Providers\":[]}", "denies", false }
