@@ -1,7 +1,7 @@
 /*
  * Which servers there are, and which one to call first (rpc.md 7.1): this
  * datacenter's by the LAN pool, those of others by the WAN pool.  Pure: fed
- * with members as gossipd tells them, and with the results of probes.
+ * with the members that gossipd reports, and with the results of probes.
  */
 #ifndef RPCD_SERVERS_H
 #define RPCD_SERVERS_H

@@ -20,7 +20,7 @@ void user_event_encode(const struct user_event *, struct wbuf *);
 /* 0, or -1 with the reason; the LTime is Serf's and not in it. */
 int user_event_decode(const uint8_t *, size_t, struct user_event *,
     const char **why);
-/* 0, or -1 with err set: filters that nobody could follow. */
+/* Returns 0, or -1 with err set if a filter is invalid. */
 int user_event_check(const struct user_event *, struct agent_error *err);
 /* Is it for this node, by its name, its services and their tags? */
 bool user_event_for(const struct user_event *, struct agent *);

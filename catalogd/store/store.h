@@ -218,7 +218,7 @@ uint64_t store_load_cost(const struct store_load *, uint64_t *bytes);
 /* The highest index of a row or table that was restored. */
 uint64_t store_restored_index(const struct store *);
 /*
- * The mark tells the restores of one log apart.  It is the leader's index when
+ * The mark distinguishes the restores of a log.  It is the leader's index when
  * the last one began, or 0.  store_dump() omits it, so append it to a state with
  * store_dump_restore_mark().  Older versions keep the record without using it.
  */

@@ -1,7 +1,7 @@
 /*
  * Keeps the views that dnsd answers from current: follows a service with a list
- * and any other name with a query, and tells dnsd when it has changed.  Where
- * dnsd is several processes a name is followed once for all that watch it.
+ * and any other name with a query, and sends each change to dnsd.  If dnsd has
+ * several processes, a name is followed once for all of them.
  *
  * Pure but for struct views_ops; times are monotonic milliseconds.
  */

@@ -1,5 +1,5 @@
 /*
- * Follows the views that no list has, and tells dnsd of the answers.
+ * Repeats the queries of views without a list, and sends the results to dnsd.
  *
  *	WATCH ---> query, index 0 ---> VIEW ---> query, blocking ---> ...
  *	                |                             |
