@@ -251,7 +251,7 @@ deps-unit: deps-build
 deps-test: deps-unit
 	@$(DEPS) test || [ "$$(id -u)" -ne 0 ]
 deps-all: deps-test
-	@$(DEPS) interop peers package || [ "$$(id -u)" -ne 0 ]
+	@$(DEPS) interop peers docker package || [ "$$(id -u)" -ne 0 ]
 users: deps-test
 	@mk/users
 $(UNIT:=.o) $(BUILD)/tests/unit/common_unit.o: | deps-unit
@@ -284,7 +284,6 @@ check-net: $(BENCH)
 check-interop: $(JUDGE)
 # "Long checks" in docs/internals/testing.md lists these.
 check-long: all $(SIM) deps-all users
-	$(DEPS) docker
 	SINCE= mk/lint
 	$(MAKE) -j$(JOBS) VARIANT=asan BUILD=build/asan check-sim
 	SEED=$$(date +%s) tests/run $(BUILD) long
