@@ -26,8 +26,10 @@
 struct incoming {
 	struct stream		*stream;
 	const struct rpc_tls	*tls;
+	struct handshakes	*handshakes;
 	incoming_fn		*fn;
 	void			*arg;
+	bool			 urgent;
 	uint8_t			 outer;		/* the byte that chose TLS */
 };
 
@@ -113,6 +115,7 @@ begin_tls(struct incoming *e, uint8_t type)
 	if (layer == NULL)
 		return err;
 	stream_secure(e->stream, &tls_layer, layer, on_secured);
+	stream_queue_handshake(e->stream, e->handshakes, e->urgent);
 	return NULL;
 }
 
@@ -138,6 +141,8 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 		    "the client does not use TLS, but verify_incoming is set");
 	else if (!chooses_tls)
 		incoming_done(e, type);
+	else if (!e->urgent && !handshakes_admit(e->handshakes))
+		incoming_fail(e, NULL);
 	else if ((why = begin_tls(e, type)) != NULL)
 		incoming_fail(e, why);
 	return 1;
@@ -164,11 +169,14 @@ static const struct stream_ops stream_ops = {
 
 struct incoming *
 incoming_new(struct ev *ev, int fd, const struct rpc_tls *tls,
-    uint64_t handshake_ms, incoming_fn *fn, void *arg)
+    struct handshakes *handshakes, bool urgent, uint64_t handshake_ms,
+    incoming_fn *fn, void *arg)
 {
 	struct incoming	*e = xcalloc(1, sizeof(*e));
 
 	e->tls = tls;
+	e->handshakes = handshakes;
+	e->urgent = urgent;
 	e->fn = fn;
 	e->arg = arg;
 	e->stream = stream_new(ev, fd, &stream_ops, e);

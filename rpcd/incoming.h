@@ -8,6 +8,7 @@
 #include <stdint.h>
 
 #include "common/net/ev.h"
+#include "common/net/handshakes.h"
 #include "common/net/stream.h"
 #include "rpcd/tls.h"
 
@@ -27,14 +28,16 @@ struct incoming;
  * The connection has told its type: give the stream other callbacks and a
  * deadline.  The type is any byte that did not concern TLS, or
  * RPC_TYPE_ANYBODY, after which the connection is like a plain one.  stream
- * NULL: it is closed, why says the reason.  The struct incoming is freed.
+ * NULL: it is closed, and why is the reason, or NULL if the queue of handshakes
+ * has refused it.  The struct incoming is freed.
  */
 typedef void incoming_fn(struct stream *, uint8_t type, const char *why,
     void *arg);
 
-/* Takes fd. */
+/* Takes fd.  An urgent handshake goes first and is never refused. */
 struct incoming *incoming_new(struct ev *, int fd, const struct rpc_tls *,
-    uint64_t handshake_ms, incoming_fn *, void *arg);
+    struct handshakes *, bool urgent, uint64_t handshake_ms, incoming_fn *,
+    void *arg);
 void incoming_free(struct incoming *);	/* closes, no callback; NULL is fine */
 
 #endif

@@ -431,7 +431,8 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 
 	c->incoming = NULL;
 	if (s == NULL) {
-		client_log(c, "closed: %s", why);
+		if (why != NULL)
+			client_log(c, "closed: %s", why);
 		client_drop(c);
 		return;
 	}
@@ -484,6 +485,13 @@ on_entered(struct stream *s, uint8_t type, const char *why, void *arg)
 	}
 }
 
+static bool
+is_server_address(const struct serve *s, const struct sockaddr_storage *addr)
+{
+	return s->known != NULL &&
+	    known_at(s->known, addr, false, ev_now(s->ev));
+}
+
 /* Others cannot keep the servers of the cluster out. */
 static bool
 is_full(const struct serve *s, const struct sockaddr_storage *addr)
@@ -493,7 +501,7 @@ is_full(const struct serve *s, const struct sockaddr_storage *addr)
 	if (descriptors(s) < max)
 		return false;
 	return descriptors(s) >= max + max / SERVERS_FRACTION ||
-	    s->known == NULL || !known_at(s->known, addr, false, ev_now(s->ev));
+	    !is_server_address(s, addr);
 }
 
 /* Only the last address is kept, because any host can reach its own limit. */
@@ -541,8 +549,8 @@ on_accept(int fd, const struct sockaddr_storage *addr, void *arg)
 	TAILQ_INIT(&c->calls);
 	TAILQ_INSERT_TAIL(&s->clients, c, link);
 	s->nclients++;
-	c->incoming = incoming_new(s->ev, fd, s->tls, s->limits.handshake_ms,
-	    on_entered, c);
+	c->incoming = incoming_new(s->ev, fd, s->tls, s->handshakes,
+	    is_server_address(s, addr), s->limits.handshake_ms, on_entered, c);
 }
 
 /* ---- the whole ---- */
@@ -555,6 +563,7 @@ serve_new(struct ev *ev, struct calls *calls, const struct rpc_tls *tls)
 	s->ev = ev;
 	s->calls = calls;
 	s->tls = tls;
+	s->handshakes = handshakes_new(ev);
 	s->peers = peers_new(sizeof(struct admission_account));
 	s->clients_max = capacity_connections();
 	TAILQ_INIT(&s->listeners);
@@ -645,6 +654,7 @@ serve_free(struct serve *s)
 	while (!TAILQ_EMPTY(&s->clients))
 		client_drop(TAILQ_FIRST(&s->clients));
 	ev_timer_free(s->hold_timer);
+	handshakes_free(s->handshakes);
 	peers_free(s->peers);
 	free(s);
 }
@@ -668,6 +678,9 @@ serve_report(const struct serve *s, struct loop_report *r)
 
 	loop_report_limit(r, "rpc_connections", descriptors(s), s->clients_max,
 	    s->clients_refused);
+	loop_report_limit(r, "rpc_handshakes",
+	    handshakes_waiting(s->handshakes), HANDSHAKES_MAX,
+	    handshakes_refused(s->handshakes));
 	for (i = 0; i < METHOD_CLASSES; i++) {
 		b = &s->admission.budget[i];
 		loop_report_limit(r, names[i], b->used, b->max, b->refused);

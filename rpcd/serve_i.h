@@ -90,6 +90,7 @@ struct serve {
 	struct calls		*calls;
 	const struct rpc_tls	*tls;
 	const struct known	*known;		/* NULL: no server */
+	struct handshakes	*handshakes;
 	struct serve_limits	 limits;
 	struct listeners	 listeners;
 	struct clients		 clients;

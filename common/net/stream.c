@@ -67,7 +67,7 @@ stream_watch(struct stream *s)
 	if (s->connecting)
 		events = EV_WRITE;
 	else if (s->shaking)
-		events = s->rd_wants;
+		events = s->handshake.queue != NULL ? 0 : s->rd_wants;
 	else {
 		if (stream_reading(s))
 			events |= s->rd_wants;
@@ -92,6 +92,7 @@ destroy(struct stream *s)
 static void
 close_fd(struct stream *s)
 {
+	handshake_cancel(&s->handshake);
 	ev_io_free(s->io);
 	s->io = NULL;
 	/* So that the other end can tell it from a cut line. */

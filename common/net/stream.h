@@ -13,6 +13,7 @@
 
 #include "common/net/ev.h"
 
+struct handshakes;
 struct stream;
 
 /*
@@ -125,6 +126,11 @@ void stream_keep_alive(struct stream *);
  */
 void stream_secure(struct stream *, const struct stream_layer *, void *layer,
     stream_fn *secured);
+/*
+ * Call this after stream_secure() to run the handshake from a queue; see
+ * handshakes.h.  The queue must outlive the handshake.
+ */
+void stream_queue_handshake(struct stream *, struct handshakes *, bool urgent);
 bool stream_is_secure(const struct stream *);
 void *stream_layer(struct stream *);	/* what was given; NULL: none */
 /* Other callbacks for what follows. */

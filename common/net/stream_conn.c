@@ -73,15 +73,10 @@ handshake_failed(struct stream *s)
 }
 
 static void
-handshake(struct stream *s)
+handshake_step(struct stream *s)
 {
-	int	n;
+	int	n = s->layer->handshake(s->layer_arg);
 
-	if (s->lost != NULL) {
-		drain(s);
-		return;
-	}
-	n = s->layer->handshake(s->layer_arg);
 	if (n == LAYER_READ || n == LAYER_WRITE) {
 		s->rd_wants = stream_wanted(n);
 		return;
@@ -101,6 +96,27 @@ handshake(struct stream *s)
 	/* Bytes may have come with the end of the handshake. */
 	s->more = true;
 	ev_job_set(s->job);
+}
+
+static void
+on_handshake_due(void *arg)
+{
+	struct stream	*s = arg;
+
+	stream_enter(s);
+	handshake_step(s);
+	stream_leave(s);
+}
+
+static void
+handshake(struct stream *s)
+{
+	if (s->lost != NULL)
+		drain(s);
+	else if (s->handshakes != NULL)
+		handshake_wait(s->handshakes, &s->handshake);
+	else
+		handshake_step(s);
 }
 
 static void
@@ -281,6 +297,17 @@ stream_secure(struct stream *s, const struct stream_layer *layer, void *arg,
 	s->shaking = true;
 	layer->attach(arg, s->fd);
 	ev_job_set(s->job);
+}
+
+void
+stream_queue_handshake(struct stream *s, struct handshakes *queue, bool urgent)
+{
+	s->handshakes = queue;
+	s->handshake.step = on_handshake_due;
+	s->handshake.arg = s;
+	s->handshake.rank = urgent ? HANDSHAKE_URGENT : HANDSHAKE_NEW;
+	if (!s->connecting)
+		handshake_wait(queue, &s->handshake);
 }
 
 void

@@ -7,6 +7,7 @@
 #ifndef COMMON_NET_STREAM_INT_H
 #define COMMON_NET_STREAM_INT_H
 
+#include "common/net/handshakes.h"
 #include "common/net/stream.h"
 #include "common/base/buf.h"
 
@@ -29,6 +30,8 @@ struct stream {
 	enum stream_cause		 cause;
 	const struct stream_layer	*layer;	/* NULL: the socket itself */
 	void				*layer_arg;
+	struct handshakes		*handshakes;	/* NULL: no queue */
+	struct handshake		 handshake;
 	stream_fn			*secured, *on_eof, *on_hangup;
 	stream_fn			*on_write_error;
 	int				 rd_wants, wr_wants;	/* events */

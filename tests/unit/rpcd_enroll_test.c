@@ -264,6 +264,7 @@ struct world {
 	struct ev		*ev;
 	int			 listen;
 	struct acceptor		*acceptor;
+	struct handshakes *handshakes;
 	struct incoming		*incoming;
 	struct stream		*in;
 	struct rpc_reader	 reader;
@@ -350,8 +351,8 @@ on_accept(int fd, const struct sockaddr_storage *sa, void *arg)
 	struct world	*w = arg;
 
 	(void)sa;
-	w->incoming = incoming_new(w->ev, fd, &w->server, 60000, on_incoming,
-	    w);
+	w->incoming = incoming_new(w->ev, fd, &w->server, w->handshakes, false,
+	    60000, on_incoming, w);
 }
 
 static void
@@ -414,6 +415,7 @@ world_run(struct world *w, const char *ca, int want)
 	log_set_level(LOG_L_ERR);
 	w->want = want;
 	w->ev = ev_new();
+	w->handshakes = handshakes_new(w->ev);
 	sin.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
 	w->listen = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
 	ck_assert_int_eq(bind(w->listen, (struct sockaddr *)&sin, len), 0);
@@ -451,6 +453,7 @@ world_clear(struct world *w)
 	servers_free(w->servers);
 	schema_clear(&conf_agent_schema, &w->agent);
 	schema_clear(&conf_enroll_schema, &w->conf);
+	handshakes_free(w->handshakes);
 	ev_free(w->ev);
 }
 

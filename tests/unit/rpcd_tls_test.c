@@ -39,6 +39,7 @@ struct world {
 	struct ev	*ev;
 	int		 listen;
 	struct acceptor	*acceptor;
+	struct handshakes *handshakes;
 	struct rpc_tls	 server, client;
 	struct dialler	 dialler;
 	struct incoming	*incoming;
@@ -134,8 +135,8 @@ on_accept(int fd, const struct sockaddr_storage *sa, void *arg)
 	struct world	*w = arg;
 
 	(void)sa;
-	w->incoming = incoming_new(w->ev, fd, &w->server, 60000, on_incoming,
-	    w);
+	w->incoming = incoming_new(w->ev, fd, &w->server, w->handshakes, false,
+	    60000, on_incoming, w);
 }
 
 /* ---- the world ---- */
@@ -183,6 +184,7 @@ world_init(struct world *w)
 	log_set_level(LOG_L_ERR);
 	memset(w, 0, sizeof(*w));
 	w->ev = ev_new();
+	w->handshakes = handshakes_new(w->ev);
 	sin->sin_family = AF_INET;
 	sin->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
 	w->listen = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
@@ -211,6 +213,7 @@ world_clear(struct world *w)
 	rpc_tls_clear(&w->server);
 	rpc_tls_clear(&w->client);
 	free(w->id.name);
+	handshakes_free(w->handshakes);
 	ev_free(w->ev);
 }
 
