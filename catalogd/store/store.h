@@ -255,8 +255,6 @@ size_t store_count_queries(const struct store *);
 /* Returns how many rows all walks have visited, as a measure of their work. */
 uint64_t store_count_visits(const struct store *);
 /* These count the rows of one node or session, or return 0 if it is unknown. */
-size_t store_node_services(const struct store *, const char *node);
-size_t store_node_checks(const struct store *, const char *node);
 size_t store_node_sessions(const struct store *, const char *node);
 size_t store_session_queries(const struct store *, const char *session);
 

@@ -15,6 +15,7 @@ struct node_row;
 struct service_row;
 struct service_set;
 struct session_row;
+struct store_use;
 
 /* The secondary indexes, and a row's entries in them: store_term.c. */
 RB_HEAD(bucket_tree, bucket);
@@ -84,7 +85,7 @@ struct node_row {
 						   entry */
 	struct coord_list	 coords;
 	struct postings		 terms;
-	size_t			 nservices, nchecks;
+	struct store_use	*service_use, *check_use; /* or NULL */
 	struct node		 n;
 };
 RB_HEAD(node_tree, node_row);
@@ -276,6 +277,7 @@ struct store {
 	struct kept_list	 leading, trailing;
 	struct named_tree	 named;
 	struct history		 history;
+	struct store_use	*external_use;	/* or NULL */
 	struct level_state	 level;
 	struct store_index	 index;
 	uint64_t		 applied;
@@ -365,6 +367,18 @@ void terms_set_check(struct store *, struct check_row *);
 void terms_drop(struct store *, struct postings *, struct changes *);
 /* Reports one of the changes WATCH_TERM_* under each term of a row. */
 void terms_touch(const struct postings *, enum watch_kind, struct changes *);
+
+/*
+ * The accounts of owners (store_use.c).  Release a row before it changes, and
+ * charge it afterwards.  Detach an account, which may be NULL, before its node
+ * or store is freed.
+ */
+enum use_change { USE_CHARGE, USE_RELEASE };
+void use_node(struct store *, struct node_row *, bool with_checks,
+    enum use_change);
+void use_service(const struct service_row *, enum use_change);
+void use_check(struct store *, const struct check_row *, enum use_change);
+void use_detach(struct store_use *);
 
 /* History.  Rows are made between _begin() and _end(), which lend the cause. */
 void history_init(struct history *);

@@ -130,7 +130,7 @@ remove_lease(struct store *s, uint64_t index, struct check_row *row,
 	struct node_row	*n = row->node;
 
 	service_remove(s, index, row->service, ch);
-	if (n->nservices == 0)
+	if (RB_EMPTY(&n->services))
 		node_remove(s, index, n, ch);
 }
 

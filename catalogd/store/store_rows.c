@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "catalogd/store/store_i.h"
+#include "catalogd/store/store_use.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
 
@@ -71,6 +72,7 @@ node_put(struct store *s, uint64_t index, struct node *src,
 {
 	struct service_row *svc;
 	struct node_row *n;
+	bool flips = false;	/* it becomes external, or ceases to be */
 
 	n = node_find(s, src->node);
 	if (n == NULL) {
@@ -92,6 +94,9 @@ node_put(struct store *s, uint64_t index, struct node *src,
 			RB_FOREACH(svc, service_tree, &n->services)
 				changes_instance(ch, svc);
 		node_unlink_id(s, n, ch);
+		flips = store_use_is_external(src) !=
+		    store_use_is_external(&n->n);
+		use_node(s, n, flips, USE_RELEASE);
 		/*
 		 * The names differ at most in case, so the tree keeps its
 		 * order.
@@ -100,6 +105,7 @@ node_put(struct store *s, uint64_t index, struct node *src,
 		n->n = *src;
 	}
 	memset(src, 0, sizeof(*src));
+	use_node(s, n, flips, USE_CHARGE);
 	node_link_id(s, n, ch);
 	terms_set_node(s, n, ch);
 	changes_row(ch, (struct row_ref){ .node = &n->n });
@@ -142,6 +148,8 @@ node_remove(struct store *s, uint64_t index, struct node_row *n,
 
 	changes_row(ch, (struct row_ref){ .node = &n->n });
 	history_node_gone(s, index, n, ch);
+	use_detach(n->service_use);
+	use_detach(n->check_use);
 	s->history.within++;
 	while ((svc = RB_MIN(service_tree, &n->services)) != NULL)
 		service_remove(s, index, svc, ch);
@@ -152,6 +160,7 @@ node_remove(struct store *s, uint64_t index, struct node_row *n,
 	sessions_end(s, index, n->n.node, NULL, ch);
 	node_unlink_id(s, n, ch);
 	terms_drop(s, &n->terms, ch);
+	use_node(s, n, false, USE_RELEASE);
 	RB_REMOVE(node_tree, &s->nodes, n);
 	s->nnodes--;
 	s->index.nodes = index;
@@ -160,22 +169,6 @@ node_remove(struct store *s, uint64_t index, struct node_row *n,
 	changes_name(ch, VIEW_NODE, n->n.node, false);
 	schema_clear(&node_schema, &n->n);
 	free(n);
-}
-
-size_t
-store_node_services(const struct store *s, const char *node)
-{
-	const struct node_row *n = node_find(s, node);
-
-	return n != NULL ? n->nservices : 0;
-}
-
-size_t
-store_node_checks(const struct store *s, const char *node)
-{
-	const struct node_row *n = node_find(s, node);
-
-	return n != NULL ? n->nchecks : 0;
 }
 
 /* ---- services ---- */
@@ -286,7 +279,6 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 			svc->s.create_index = index;
 		RB_INSERT(service_tree, &n->services, svc);
 		s->nservices++;
-		n->nservices++;
 		set_join(s, svc, ch);
 	} else {
 		if (src->create_index == 0)
@@ -297,6 +289,7 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 		}
 		/* A proxy may be about to leave its destination. */
 		changes_instance(ch, svc);
+		use_service(svc, USE_RELEASE);
 		if (strcasecmp(str_or(src->service, ""), svc->set->name) != 0) {
 			history_service(s, index, svc, false, ch);
 			came = true;
@@ -313,6 +306,7 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 	}
 	memset(src, 0, sizeof(*src));
 	svc->s.modify_index = index;
+	use_service(svc, USE_CHARGE);
 	svc->kind = kind_index(s, svc->s.kind);
 	s->index.services = index;
 	terms_set_service(s, svc, ch);
@@ -341,9 +335,9 @@ service_remove(struct store *s, uint64_t index, struct service_row *svc,
 	set_part(s, index, svc, ch);
 	terms_drop(s, &svc->terms, ch);
 	terms_touch(&n->terms, WATCH_TERM_SERVICES, ch);
+	use_service(svc, USE_RELEASE);
 	RB_REMOVE(service_tree, &n->services, svc);
 	s->nservices--;
-	n->nservices--;
 	/* Consul's checks have a new index, too, even if it had none. */
 	s->index.services = s->index.checks = index;
 	changes_add(ch, WATCH_SERVICES, "");
@@ -420,7 +414,6 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 			c->c.create_index = index;
 		RB_INSERT(check_tree, &n->checks, c);
 		s->nchecks++;
-		n->nchecks++;
 	} else {
 		if (src->create_index == 0)
 			src->create_index = c->c.create_index;
@@ -437,6 +430,7 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 		changes_check(ch, c);
 		changes_add(ch, WATCH_STATE, str_or(c->c.status, ""));
 		RB_REMOVE(check_group, group_of(c), c);
+		use_check(s, c, USE_RELEASE);
 		was = c->c.status;
 		c->c.status = NULL;
 		schema_clear(&health_check_schema, &c->c);
@@ -445,6 +439,7 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 	memset(src, 0, sizeof(*src));
 	c->c.modify_index = index;
 	c->service = svc;
+	use_check(s, c, USE_CHARGE);
 	RB_INSERT(check_group, group_of(c), c);
 	check_touch(s, index, c, ch);
 	if (was == NULL || strcmp(was, str_or(c->c.status, "")) != 0) {
@@ -464,8 +459,8 @@ check_remove(struct store *s, uint64_t index, struct check_row *c,
 	RB_REMOVE(check_group, group_of(c), c);
 	RB_REMOVE(check_tree, &c->node->checks, c);
 	terms_drop(s, &c->terms, ch);
+	use_check(s, c, USE_RELEASE);
 	s->nchecks--;
-	c->node->nchecks--;
 	schema_clear(&health_check_schema, &c->c);
 	free(c);
 }

@@ -11,6 +11,7 @@ catalog_clear(struct store *s)
 {
 	struct changes	ch = { 0 };
 
+	use_detach(s->external_use);
 	while (!RB_EMPTY(&s->nodes)) {
 		node_remove(s, s->applied, RB_MIN(node_tree, &s->nodes), &ch);
 		changes_clear(&ch);

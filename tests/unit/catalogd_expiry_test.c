@@ -341,7 +341,7 @@ START_TEST(agents_and_the_catalog_cannot_touch_a_lease)
 	server_member(w.srv, &m);
 	schema_clear(&member_schema, &m);
 	settle(&w);
-	ck_assert_uint_eq(store_node_checks(w.srv->store, NODE_WEB), 1);
+	ck_assert_uint_eq(store_count_checks(w.srv->store), 1);
 	ck_assert_str_eq(status_of(&w, "1"), "passing");
 
 	drop_node(&w, NODE_WEB);
@@ -369,7 +369,7 @@ START_TEST(ordinary_node_keeps_a_reserved_name)
 	ck_assert_ptr_nonnull(error_of(&w, "Lease.Apply",
 	    &lease_request_schema, &r));
 	ck_assert(!lease_call(&w, LEASE_DEREGISTER, "web", "1").found);
-	ck_assert_uint_eq(store_node_services(w.srv->store, NODE_WEB), 1);
+	ck_assert_uint_eq(store_count_services(w.srv->store), 1);
 	world_clear(&w);
 }
 END_TEST

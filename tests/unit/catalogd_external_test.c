@@ -328,6 +328,55 @@ START_TEST(a_failed_write_is_retried_and_reported)
 }
 END_TEST
 
+/* Gives the service "ads" checks that have a result to write. */
+static void
+flood(unsigned n, unsigned round)
+{
+	char *text;
+
+	for (unsigned i = 0; i < n; i++) {
+		xasprintf(&text, EXTERNAL ","
+		    "\"Service\":{\"ID\":\"ads\",\"Service\":\"ads\"},"
+		    "\"Checks\":[{\"Node\":\"ext\",\"CheckID\":\"ads%u\","
+		    "\"ServiceID\":\"ads\",\"Notes\":\"%u\",\"Definition\":"
+		    "{" TCP "}}]", i, round);
+		register_json(text);
+		free(text);
+	}
+	assign();
+	for (unsigned i = 0; i < n; i++) {
+		xasprintf(&text, "ext/ads%u", i);
+		result(text, "passing", "");
+		free(text);
+	}
+}
+
+START_TEST(a_service_with_many_failing_writes_delays_no_other)
+{
+	struct txn_request	 txn = { 0 };
+	struct txn_response	 response;
+	struct wbuf		 w;
+
+	define("db", TCP);
+	flood(200, 0);
+	result("ext/db", "passing", "");
+	for (unsigned round = 1; round <= 2; round++) {
+		ck_assert(tasks_next_txn(tasks, &txn, now));
+		/* The rows change while the transaction is under way. */
+		flood(200, round);
+		wb_init(&w, 0);
+		store_entry_txn(&w, &txn);
+		apply(&f, &w);
+		ck_assert_int_eq(schema_decode_all(&txn_response_schema,
+		    f.a.body.p, f.a.body.len, &response, NULL), 0);
+		tasks_written(tasks, &response, now);
+		schema_clear(&txn_response_schema, &response);
+		schema_clear(&txn_request_schema, &txn);
+	}
+	ck_assert_str_eq(row("db")->status, "passing");
+}
+END_TEST
+
 START_TEST(only_a_new_status_is_written_at_once)
 {
 	define("db", TCP);
@@ -595,6 +644,7 @@ main(void)
 	tcase_add_test(tc, a_result_brings_back_nothing_and_delays_no_other);
 	tcase_add_test(tc, a_result_does_not_touch_a_newer_definition);
 	tcase_add_test(tc, a_failed_write_is_retried_and_reported);
+	tcase_add_test(tc, a_service_with_many_failing_writes_delays_no_other);
 	tcase_add_test(tc, only_a_new_status_is_written_at_once);
 	tcase_add_test(tc, a_result_is_dropped_when_another_agent_writes_first);
 	tcase_add_test(tc, failures_from_an_outage_are_dropped);

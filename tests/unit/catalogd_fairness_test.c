@@ -4,7 +4,7 @@
 #include <stdlib.h>
 
 #include "catalogd/server/core/dispatch.h"
-#include "catalogd/server/core/fair_queue.h"
+#include "common/base/fair_queue.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "tests/unit/catalogd_world.h"

@@ -153,6 +153,7 @@ static struct {
 	struct acl_policy	policy;
 } holders[] = {
 	HOLDER("web", WRITES("service", "web")),
+	HOLDER("ads", WRITES("service", "ads")),
 	HOLDER("events", WRITES("event", "e")),
 	HOLDER("n2", WRITES("node", "n2")),
 	HOLDER("N3", WRITES("node", "N3")),
@@ -690,6 +691,92 @@ START_TEST(the_multiplier_raises_a_quota_and_refusals_are_counted)
 }
 END_TEST
 
+/*
+ * Sends up to 128 registrations of a service at once, each with new checks, and
+ * returns how many are accepted.  All others must fail with the error.
+ */
+static size_t
+register_at_once(struct closed *c, const char *service, size_t ncalls,
+    size_t nchecks, size_t notes_len, const char *error)
+{
+	static unsigned		 serial;
+	struct node_service	 svc = { .service = S(service) };
+	struct register_request	 req = { .datacenter = DC, .node = S("ext"),
+				    .skip_node_update = true, .service = &svc,
+				    .token = S(service) };
+	struct answer		 a[128];
+	struct health_check	*check;
+	size_t			 accepted = 0;
+
+	for (size_t i = 0; i < ncalls; i++) {
+		for (size_t k = 0; k < nchecks; k++) {
+			check = VEC_ADD(&req.checks);
+			xasprintf(&check->check_id, "c%u", serial++);
+			xasprintf(&check->notes, "%*s", (int)notes_len, "");
+			check->service_id = xstrdup(service);
+			check->service_name = xstrdup(check->check_id);
+		}
+		begin(&c->w, "Catalog.Register", &register_request_schema, &req,
+		    &a[i]);
+		while (req.checks.n > 0)
+			schema_clear(&health_check_schema,
+			    &req.checks.item[--req.checks.n]);
+		free(req.checks.item);
+		memset(&req.checks, 0, sizeof(req.checks));
+	}
+	for (size_t i = 0; i < ncalls; i++) {
+		await(&a[i]);
+		accepted += a[i].error == NULL;
+		ck_assert_msg(a[i].error == NULL ||
+		    strstr(a[i].error, error) != NULL, "%s", a[i].error);
+		answer_clear(&a[i]);
+	}
+	return accepted;
+}
+
+START_TEST(a_service_that_fills_a_node_leaves_room_for_others)
+{
+	const char	*full = "too many checks (limit: 100000)";
+	struct closed	 c;
+
+	closed_init(&c);
+	ck_write(&c, &(struct write){ ADMIN, REG,
+	    "{'Node':'ext','Address':'10.0.0.9'}", NULL });
+	ck_assert_uint_eq(register_at_once(&c, "ads", 120, 1000, 0, full), 100);
+	ck_assert_uint_eq(register_at_once(&c, "web", 3, 10, 0, full), 3);
+	ck_assert_uint_eq(register_at_once(&c, "ads", 1, 1, 0, full), 0);
+	closed_clear(&c);
+}
+END_TEST
+
+START_TEST(a_service_with_large_external_checks_leaves_room_for_others)
+{
+	const char	*full = "too large in total";
+	struct write	 node = { ADMIN, REG, "{'Node':'ext','Address':"
+			    "'10.0.0.9','NodeMeta':{'external-node':'true'}}",
+			    NULL };
+	struct closed	 c;
+
+	closed_init(&c);
+	ck_write(&c, &node);
+	ck_assert_uint_eq(register_at_once(&c, "ads", 45, 1, 1000000, full),
+	    33);
+	ck_assert_uint_eq(register_at_once(&c, "web", 2, 1, 1000000, full), 2);
+	ck_assert_uint_eq(register_at_once(&c, "ads", 1, 1, 0, full), 0);
+	/* The checks count only while their node is external. */
+	ck_write(&c, &(struct write){ ADMIN, REG,
+	    "{'Node':'ext','Address':'10.0.0.9'}", NULL });
+	ck_assert_uint_eq(register_at_once(&c, "ads", 1, 1, 0, full), 1);
+	ck_write(&c, &node);
+	ck_assert_uint_eq(register_at_once(&c, "ads", 1, 1, 0, full), 0);
+	ck_write(&c, &(struct write){ "ads", DEREG,
+	    "{'Node':'ext','ServiceID':'ads'}", NULL });
+	ck_assert_uint_eq(register_at_once(&c, "ads", 45, 1, 1000000, full),
+	    31);
+	closed_clear(&c);
+}
+END_TEST
+
 START_TEST(a_transaction_is_authorized_after_the_callers_earlier_writes)
 {
 	struct register_request	 req = node_request("n4", "10.0.0.4");
@@ -932,6 +1019,8 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     a_write_is_authorized_against_earlier_uncommitted_ones,
     nameless_queries_need_a_permission_and_have_a_quota,
     the_multiplier_raises_a_quota_and_refusals_are_counted,
+    a_service_that_fills_a_node_leaves_room_for_others,
+    a_service_with_large_external_checks_leaves_room_for_others,
     a_transaction_is_authorized_after_the_callers_earlier_writes,
     a_certificate_needs_permission_for_the_stored_name,
     a_rotation_needs_keyring_write_whatever_its_operation,

@@ -36,6 +36,7 @@ call_free(struct server_call *c)
 	if (c->judging != NULL)
 		rights_wait_cancel(c->judging);
 	acl_drop(c->acl);
+	quota_release(&c->reserved);
 	free(c->token);
 	schema_clear(&query_head_schema, &c->head);
 	if (c->failover != NULL)

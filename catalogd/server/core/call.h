@@ -15,12 +15,13 @@
 #include <stdint.h>
 
 #include "catalogd/server/core/blocking.h"
-#include "catalogd/server/core/fair_queue.h"
+#include "common/base/fair_queue.h"
 #include "common/privsep/call.h"
 #include "common/types/rpc.h"
 
 struct failover;
 struct reply;
+struct reservation;
 struct server;
 
 enum call_state {
@@ -63,6 +64,7 @@ struct server_call {
 	bool			 admin;		/* the caller needs no token */
 	const struct acl	*acl;		/* a reference, or NULL */
 	struct rights_wait	*judging;	/* in CALL_JUDGING */
+	struct reservation	*reserved;	/* see quota_reserve() */
 
 	/* Waiting. */
 	bool			 watching;	/* links is in use */

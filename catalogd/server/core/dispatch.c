@@ -492,7 +492,9 @@ run_write(struct server_call *c, struct reply *r)
 	if (claims_wait(c))
 		return;
 	wb_init_in(&entry, room, sizeof(room));
+	quota_release(&c->reserved);
 	c->how->write(srv, c->req, &entry, r);
+	c->reserved = quota_take_reservations(srv);
 	if (entry.len > 0)
 		audit_stamp(&entry, audit_author(r));
 	if (r->error == NULL && entry.len > REPLICA_ENTRY_MAX)

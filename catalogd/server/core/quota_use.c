@@ -1,8 +1,18 @@
 /*
- * Scaling and metrics of quotas.  See quota_use.h.
+ * Scaling, reservations and metrics of quotas.  See quota_use.h.
  */
+#include <stdlib.h>
+
 #include "catalogd/server/core/quota_use.h"
 #include "catalogd/server/core/state.h"
+#include "common/privsep/condition.h"
+
+struct reservation {
+	struct reservation	*next;
+	struct store_use	*use;		/* a reference */
+	char			*owner;
+	size_t			 amount;
+};
 
 static const struct {
 	const char	*label;
@@ -27,6 +37,55 @@ quota_has_room(struct server *srv, enum quota_id id, size_t used)
 	limit_peak_note(&srv->quota_use[id], used, ev_now(srv->ev));
 	srv->quota_use[id].exceeded += !room;
 	return room;
+}
+
+bool
+quota_reserve(struct server *srv, enum quota_id id, enum store_use_kind kind,
+    const char *node, const char *owner, size_t amount)
+{
+	struct store_use	*use = store_use_get(srv->store, kind, node);
+	struct reservation	*r;
+	struct budget		*b;
+
+	if (use == NULL)
+		return true;
+	b = store_use_budget(use);
+	budget_set_limit(b, budget_limit_for(quota_max(srv, id)));
+	limit_peak_note(&srv->quota_use[id], budget_used(b), ev_now(srv->ev));
+	if (!budget_admits(b, owner, amount)) {
+		srv->quota_use[id].exceeded++;
+		condition_set_budget(quotas[id].label, b);
+		store_use_drop(use);
+		return false;
+	}
+	budget_charge(b, owner, amount);
+	r = xmalloc(sizeof(*r));
+	*r = (struct reservation){ srv->reserved, use, xstrdup(owner), amount };
+	srv->reserved = r;
+	return true;
+}
+
+struct reservation *
+quota_take_reservations(struct server *srv)
+{
+	struct reservation	*list = srv->reserved;
+
+	srv->reserved = NULL;
+	return list;
+}
+
+void
+quota_release(struct reservation **list)
+{
+	struct reservation	*r;
+
+	while ((r = *list) != NULL) {
+		*list = r->next;
+		budget_release(store_use_budget(r->use), r->owner, r->amount);
+		store_use_drop(r->use);
+		free(r->owner);
+		free(r);
+	}
 }
 
 void

@@ -100,6 +100,7 @@ struct server {
 	struct ev_timer		*key_history_timer;
 	/* quota_use.c */
 	struct limit_peak	 quota_use[QUOTA_IDS];
+	struct reservation	*reserved;	/* by the write that runs */
 
 	struct server_life	*life;		/* server.c */
 	struct watches		*watches;	/* core/blocking.c */

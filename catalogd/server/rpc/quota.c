@@ -1,6 +1,6 @@
 /*
  * The checks of the quotas in quota.h.  A row that exists can always be
- * updated, however many there are.
+ * updated, however many there are, unless it is external and grows.
  */
 #include <string.h>
 #include <strings.h>
@@ -11,6 +11,7 @@
 #include "catalogd/store/store.h"
 #include "catalogd/store/template.h"
 #include "common/base/util.h"
+#include "common/model/owner.h"
 #include "common/types/limits.h"
 
 static bool
@@ -37,72 +38,139 @@ size_fits(const char *what, struct schema *s, const void *row, size_t most,
 	return len <= most;
 }
 
-/* Returns true if a node that has n rows of this kind can have another. */
+/* Returns false. */
 static bool
-node_has_room(const char *node, const char *what, size_t n, size_t most,
-    struct reply *r)
+node_is_full(const char *node, const char *what, size_t most, struct reply *r)
 {
-	if (n >= most)
-		reply_error(r, "node \"%s\" has too many %s (limit: %zu); "
-		    "remove those that are no longer used", str_or(node, ""),
-		    what, most);
-	return n < most;
-}
-
-/* The same for a quota that is scaled and reported. */
-static bool
-node_in_quota(struct server *srv, enum quota_id id, const char *node,
-    const char *what, size_t n, struct reply *r)
-{
-	return quota_has_room(srv, id, n) ||
-	    node_has_room(node, what, n, quota_max(srv, id), r);
+	reply_error(r, "node \"%s\" has too many %s (limit: %zu); remove those "
+	    "that are no longer used", str_or(node, ""), what, most);
+	return false;
 }
 
 /* ---- the catalog ---- */
 
-static bool
-node_fits(const struct node *n, struct reply *r)
-{
-	return size_fits("node", &node_schema, n, QUOTA_CATALOG_BYTES, r);
-}
+/* A write to the rows of one node. */
+struct catalog_write {
+	struct server		*srv;
+	const struct store	*store;		/* has the rows it replaces */
+	struct reply		*reply;
+	const char		*node;
+	bool			 external;	/* the node, after the write */
+};
 
-static bool
-service_fits(struct server *srv, const char *node,
-    const struct node_service *s, struct reply *r)
-{
-	return size_fits("service", &node_service_schema, s,
-	    QUOTA_CATALOG_BYTES, r) &&
-	    (store_service(srv->store, node, s->id) != NULL ||
-	    node_in_quota(srv, USE_NODE_SERVICES, node, "services",
-	    store_node_services(srv->store, node), r));
-}
-
-static bool
-check_fits(struct server *srv, const struct health_check *c,
+static struct catalog_write
+write_to(struct server *srv, const struct store *store, const char *node,
     struct reply *r)
 {
-	return size_fits("check", &health_check_schema, c,
-	    QUOTA_CATALOG_BYTES, r) &&
-	    (store_check(srv->store, c->node, c->check_id) != NULL ||
-	    node_in_quota(srv, USE_NODE_CHECKS, c->node, "checks",
-	    store_node_checks(srv->store, c->node), r));
+	return (struct catalog_write){ srv, store, r, node,
+	    store_use_is_external(store_node(store, node)) };
+}
+
+static bool
+external_fits(const struct catalog_write *w, const char *owner, size_t before,
+    size_t after)
+{
+	if (after <= before || quota_reserve(w->srv, USE_EXTERNAL_BYTES,
+	    STORE_USE_EXTERNAL, NULL, owner, after - before))
+		return true;
+	reply_error(w->reply, "the external nodes and their checks are too "
+	    "large in total (limit: %zu bytes); remove or shorten some",
+	    quota_max(w->srv, USE_EXTERNAL_BYTES));
+	return false;
+}
+
+static bool
+check_turns_external(const struct node *n, const struct health_check *c,
+    void *write)
+{
+	struct owner_name o;
+
+	(void)n;
+	return external_fits(write, owner_of_check(&o, c), 0,
+	    store_use_check_bytes(c));
+}
+
+static bool
+node_fits(struct catalog_write *w, const struct node *n)
+{
+	struct owner_name o;
+	size_t before = 0;
+
+	if (!size_fits("node", &node_schema, n, QUOTA_CATALOG_BYTES, w->reply))
+		return false;
+	if (w->external)
+		before = store_use_node_bytes(store_node(w->store, w->node));
+	if (!(w->external = store_use_is_external(n)))
+		return true;
+	if (before == 0)
+		store_each_check(w->srv->store, str_or(w->node, ""),
+		    check_turns_external, w);
+	return w->reply->error == NULL && external_fits(w,
+	    owner_of_node(&o, w->node), before, store_use_node_bytes(n));
+}
+
+static bool
+service_fits(const struct catalog_write *w, const struct node_service *s)
+{
+	struct owner_name o;
+
+	return size_fits("service", &node_service_schema, s,
+	    QUOTA_CATALOG_BYTES, w->reply) &&
+	    (store_service(w->store, w->node, s->id) != NULL ||
+	    quota_reserve(w->srv, USE_NODE_SERVICES, STORE_USE_SERVICES,
+	    w->node, owner_of_service(&o, s->service), 1) ||
+	    node_is_full(w->node, "services",
+	    quota_max(w->srv, USE_NODE_SERVICES), w->reply));
+}
+
+/* s is a service that the same request registers, or NULL. */
+static bool
+check_fits(const struct catalog_write *w, const struct health_check *c,
+    const struct node_service *s)
+{
+	const struct health_check *old;
+	struct health_check stored = *c;
+	struct owner_name o;
+
+	if (!size_fits("check", &health_check_schema, c, QUOTA_CATALOG_BYTES,
+	    w->reply))
+		return false;
+	if (s == NULL ||
+	    strcasecmp(str_or(s->id, ""), str_or(c->service_id, "")) != 0)
+		s = store_service(w->store, w->node, c->service_id);
+	/* The store copies these into the check. */
+	if (s != NULL) {
+		stored.service_name = s->service;
+		stored.service_tags = s->tags;
+	}
+	(void)owner_of_check(&o, &stored);
+	if ((old = store_check(w->store, w->node, c->check_id)) == NULL &&
+	    !quota_reserve(w->srv, USE_NODE_CHECKS, STORE_USE_CHECKS, w->node,
+	    o.text, 1))
+		return node_is_full(w->node, "checks",
+		    quota_max(w->srv, USE_NODE_CHECKS), w->reply);
+	return !w->external || external_fits(w, o.text, old == NULL ? 0 :
+	    store_use_check_bytes(old), store_use_check_bytes(&stored));
 }
 
 bool
 quota_register(struct server *srv, const struct register_request *q,
     struct reply *r)
 {
-	const struct node n = { .node = q->node, .address = q->address,
+	const struct node n = { .id = q->id, .node = q->node,
+	    .address = q->address, .datacenter = q->datacenter,
 	    .tagged_addresses = q->tagged_addresses, .meta = q->node_meta,
 	    .locality = q->locality };
+	struct catalog_write w;
 
 	if (is_exempt(r))
 		return true;
-	if (!node_fits(&n, r) ||
-	    (q->service != NULL && !service_fits(srv, q->node, q->service, r)))
+	w = write_to(srv, srv->store, q->node, r);
+	if ((store_register_writes_node(srv->store, q) && !node_fits(&w, &n)) ||
+	    (q->service != NULL && !service_fits(&w, q->service)))
 		return false;
 	for (size_t i = 0; i < q->checks.n; i++)
-		if (!check_fits(srv, &q->checks.item[i], r))
+		if (!check_fits(&w, &q->checks.item[i], q->service))
 			return false;
 	return true;
 }
@@ -115,17 +183,27 @@ is_put(const char *verb)
 }
 
 bool
-quota_txn_op(struct server *srv, const struct txn_op *op, struct reply *r)
+quota_txn_op(struct server *srv, const struct store *store,
+    const struct txn_op *op, struct reply *r)
 {
+	struct catalog_write w;
+
 	if (is_exempt(r) || op->kv != NULL)
 		return true;
-	if (op->node != NULL)
-		return !is_put(op->node->verb) || node_fits(&op->node->node, r);
-	if (op->service != NULL)
-		return !is_put(op->service->verb) || service_fits(srv,
-		    op->service->node, &op->service->service, r);
-	return op->check == NULL || !is_put(op->check->verb) ||
-	    check_fits(srv, &op->check->check, r);
+	if (op->node != NULL) {
+		w = write_to(srv, store, op->node->node.node, r);
+		return !is_put(op->node->verb) ||
+		    node_fits(&w, &op->node->node);
+	}
+	if (op->service != NULL) {
+		w = write_to(srv, store, op->service->node, r);
+		return !is_put(op->service->verb) ||
+		    service_fits(&w, &op->service->service);
+	}
+	if (op->check == NULL || !is_put(op->check->verb))
+		return true;
+	w = write_to(srv, store, op->check->check.node, r);
+	return check_fits(&w, &op->check->check, NULL);
 }
 
 static bool
@@ -150,7 +228,8 @@ quota_coordinate(struct server *srv, const struct coordinate_update *q,
 		return true;
 	store_each_coordinate(srv->store, str_or(q->node, ""), count_coordinate,
 	    &n);
-	return node_has_room(q->node, "coordinates", n, QUOTA_NODE_SEGMENTS, r);
+	return n < QUOTA_NODE_SEGMENTS ||
+	    node_is_full(q->node, "coordinates", QUOTA_NODE_SEGMENTS, r);
 }
 
 /* ---- sessions and prepared queries ---- */
@@ -160,8 +239,10 @@ quota_session(struct server *srv, const struct session *x, struct reply *r)
 {
 	return is_exempt(r) ||
 	    (size_fits("session", &session_schema, x, QUOTA_SESSION_BYTES, r) &&
-	    node_in_quota(srv, USE_NODE_SESSIONS, x->node, "sessions",
-	    store_node_sessions(srv->store, x->node), r));
+	    (quota_has_room(srv, USE_NODE_SESSIONS,
+	    store_node_sessions(srv->store, x->node)) ||
+	    node_is_full(x->node, "sessions",
+	    quota_max(srv, USE_NODE_SESSIONS), r)));
 }
 
 /* Returns true if the query counts toward the quota of its session. */

@@ -3,7 +3,8 @@
  * large they can be.  They do not apply to management tokens, or without ACLs.
  *
  * Each function returns false and sets the reply's error if a quota is
- * exceeded.  Writes that have not been applied yet are not counted.
+ * exceeded.  Writes that have not been applied yet count only for the quotas
+ * that owners share: a node's services and checks, and the external checks.
  * docs/reference/limits.md lists the values.
  */
 #ifndef CATALOGD_SERVER_RPC_QUOTA_H
@@ -17,6 +18,7 @@ struct register_request;
 struct reply;
 struct server;
 struct session;
+struct store;
 struct txn_op;
 
 /* Those that limits.quota_multiplier scales are in core/quota_use.h. */
@@ -31,7 +33,9 @@ struct txn_op;
 /* These two expect a request whose defaults are filled in. */
 bool quota_register(struct server *, const struct register_request *,
     struct reply *);
-bool quota_txn_op(struct server *, const struct txn_op *, struct reply *);
+/* The store has the operation's rows as the earlier operations leave them. */
+bool quota_txn_op(struct server *, const struct store *, const struct txn_op *,
+    struct reply *);
 /* For a session that is about to be created. */
 bool quota_session(struct server *, const struct session *,
     struct reply *);

@@ -150,7 +150,7 @@ check_op(const struct store *st, size_t i, void *arg)
 		check_txn_service(op->service, &r);
 	if (r.error == NULL &&
 	    !lease_refuses_write(v->srv, written_node(op), &r) &&
-	    quota_txn_op(v->srv, op, &r))
+	    quota_txn_op(v->srv, st, op, &r))
 		return true;
 	e = VEC_ADD(v->errors);
 	e->op_index = (int64_t)i;

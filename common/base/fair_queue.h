@@ -3,8 +3,8 @@
  * take turns, so an item at the front of its client waits for at most one item
  * of every other client.
  */
-#ifndef CATALOGD_SERVER_CORE_FAIR_QUEUE_H
-#define CATALOGD_SERVER_CORE_FAIR_QUEUE_H
+#ifndef COMMON_BASE_FAIR_QUEUE_H
+#define COMMON_BASE_FAIR_QUEUE_H
 
 #include <bsd/sys/queue.h>
 

@@ -5,7 +5,7 @@
 
 #include <stdlib.h>
 
-#include "catalogd/server/core/fair_queue.h"
+#include "common/base/fair_queue.h"
 #include "common/base/util.h"
 
 struct fair_client {

@@ -1,0 +1,219 @@
+/*
+ * The accounts of the catalog's owners.  See store_use.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/store/store_i.h"
+#include "catalogd/store/store_term.h"
+#include "catalogd/store/store_use.h"
+#include "common/base/util.h"
+#include "common/model/external.h"
+#include "common/model/owner.h"
+
+/* A smaller account is cheaper to build again than to keep for every node. */
+#define KEEP_MIN	64
+/* The names of unset fields and an agent's index add this much to a row. */
+#define ROW_OVERHEAD	256
+/* A shorter output counts as this long, so a usual result needs no room. */
+#define OUTPUT_USUAL	256
+
+struct store_use {
+	struct budget		 *budget;
+	struct store_use	**slot;		/* NULL: its rows are gone */
+	unsigned		  refs;
+};
+
+bool
+store_use_is_external(const struct node *n)
+{
+	return n != NULL && strcmp(str_or(strmap_get(&n->meta,
+	    EXTERNAL_NODE_META), ""), "true") == 0;
+}
+
+static size_t
+row_bytes(struct schema *s, const void *row)
+{
+	uint8_t		usual[1024];
+	struct wbuf	w;
+	size_t		len;
+
+	wb_init_in(&w, usual, sizeof(usual));
+	schema_encode_lean(s, row, &w);
+	len = w.len;
+	wb_free(&w);
+	return ROW_OVERHEAD + len;
+}
+
+size_t
+store_use_node_bytes(const struct node *n)
+{
+	struct node	bare = *n;
+
+	bare.create_index = bare.modify_index = 0;
+	return row_bytes(&node_schema, &bare);
+}
+
+size_t
+store_use_check_bytes(const struct health_check *c)
+{
+	struct health_check	bare = *c;
+	size_t			rest = strlen(str_or(c->output, "")) +
+				    strlen(str_or(c->status, ""));
+
+	bare.output = bare.status = NULL;
+	bare.create_index = bare.modify_index = 0;
+	return row_bytes(&health_check_schema, &bare) +
+	    (rest > OUTPUT_USUAL ? rest : OUTPUT_USUAL);
+}
+
+/* ---- following the rows ---- */
+
+static void
+count(struct store_use *u, enum use_change change, const char *owner,
+    size_t amount)
+{
+	if (change == USE_CHARGE)
+		budget_charge(u->budget, owner, amount);
+	else
+		budget_release(u->budget, owner, amount);
+}
+
+void
+use_service(const struct service_row *svc, enum use_change change)
+{
+	struct owner_name	o;
+
+	if (svc->node->service_use != NULL)
+		count(svc->node->service_use, change,
+		    owner_of_service(&o, svc->s.service), 1);
+}
+
+static void
+use_external_check(struct store *s, const struct check_row *c,
+    enum use_change change)
+{
+	struct owner_name	o;
+
+	count(s->external_use, change, owner_of_check(&o, &c->c),
+	    store_use_check_bytes(&c->c));
+}
+
+void
+use_check(struct store *s, const struct check_row *c, enum use_change change)
+{
+	struct owner_name	o;
+
+	if (c->node->check_use != NULL)
+		count(c->node->check_use, change, owner_of_check(&o, &c->c), 1);
+	if (s->external_use != NULL && store_use_is_external(&c->node->n))
+		use_external_check(s, c, change);
+}
+
+void
+use_node(struct store *s, struct node_row *n, bool with_checks,
+    enum use_change change)
+{
+	struct owner_name	 o;
+	struct check_row	*c;
+
+	if (s->external_use == NULL || !store_use_is_external(&n->n))
+		return;
+	count(s->external_use, change, owner_of_node(&o, n->n.node),
+	    store_use_node_bytes(&n->n));
+	if (with_checks)
+		RB_FOREACH(c, check_tree, &n->checks)
+			use_external_check(s, c, change);
+}
+
+/* ---- the life of an account ---- */
+
+static void
+free_if_unused(struct store_use *u)
+{
+	if (u->refs > 0 ||
+	    (u->slot != NULL && budget_used(u->budget) >= KEEP_MIN))
+		return;
+	if (u->slot != NULL)
+		*u->slot = NULL;
+	budget_free(u->budget);
+	free(u);
+}
+
+void
+use_detach(struct store_use *u)
+{
+	if (u == NULL)
+		return;
+	*u->slot = NULL;
+	u->slot = NULL;
+	free_if_unused(u);
+}
+
+static bool
+charge_external(const struct node *n, void *store)
+{
+	use_node(store, node_find(store, n->node), true, USE_CHARGE);
+	return true;
+}
+
+static void
+charge_rows(struct store *s, enum store_use_kind kind, struct node_row *n)
+{
+	const struct term	 external = {
+		TERM_NODE_META, EXTERNAL_NODE_META, "true"
+	};
+	struct owner_name	 o;
+	struct service_row	*svc;
+	struct check_row	*c;
+
+	switch (kind) {
+	case STORE_USE_SERVICES:
+		RB_FOREACH(svc, service_tree, &n->services)
+			use_service(svc, USE_CHARGE);
+		break;
+	case STORE_USE_CHECKS:
+		RB_FOREACH(c, check_tree, &n->checks)
+			count(n->check_use, USE_CHARGE,
+			    owner_of_check(&o, &c->c), 1);
+		break;
+	case STORE_USE_EXTERNAL:
+		store_each_node_with(s, &external, charge_external, s);
+		break;
+	}
+}
+
+struct store_use *
+store_use_get(struct store *s, enum store_use_kind kind, const char *node)
+{
+	struct node_row		 *n = node_find(s, node);
+	struct store_use	**slot = &s->external_use;
+
+	if (kind != STORE_USE_EXTERNAL) {
+		if (n == NULL)
+			return NULL;
+		slot = kind == STORE_USE_SERVICES ? &n->service_use :
+		    &n->check_use;
+	}
+	if (*slot == NULL) {
+		*slot = xcalloc(1, sizeof(struct store_use));
+		(*slot)->budget = budget_new(0);
+		(*slot)->slot = slot;
+		charge_rows(s, kind, n);
+	}
+	(*slot)->refs++;
+	return *slot;
+}
+
+void
+store_use_drop(struct store_use *u)
+{
+	u->refs--;
+	free_if_unused(u);
+}
+
+struct budget *
+store_use_budget(const struct store_use *u)
+{
+	return u->budget;
+}

@@ -1,0 +1,42 @@
+/*
+ * How much each owner uses of the parts of the catalog that owners share.
+ *
+ * An account is built from the rows when the leader first asks for it, and then
+ * follows them.  It is not in snapshots, and no log entry depends on it, so the
+ * leader may set its limit and add the writes that it has proposed.
+ */
+#ifndef CATALOGD_STORE_STORE_USE_H
+#define CATALOGD_STORE_STORE_USE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+
+#include "common/base/budget.h"
+
+struct health_check;
+struct node;
+struct store;
+struct store_use;
+
+enum store_use_kind {
+	STORE_USE_SERVICES,	/* the number of one node's services */
+	STORE_USE_CHECKS,	/* the number of its checks */
+	STORE_USE_EXTERNAL	/* bytes of all external nodes and their checks */
+};
+
+/*
+ * Returns a reference to an account, or NULL if it is that of an unknown node.
+ * A reference stays valid when the node or the store is freed.
+ */
+struct store_use *store_use_get(struct store *, enum store_use_kind,
+    const char *node);
+void store_use_drop(struct store_use *);
+struct budget *store_use_budget(const struct store_use *);
+
+/* The node may be NULL. */
+bool store_use_is_external(const struct node *);
+/* These return what a row counts in STORE_USE_EXTERNAL. */
+size_t store_use_node_bytes(const struct node *);
+size_t store_use_check_bytes(const struct health_check *);
+
+#endif
