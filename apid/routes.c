@@ -481,7 +481,6 @@ dispatch(struct request *r)
 	if (!settle_params(r) || tenancy_reply(r))
 		return;
 	if (r->method != M_GET && (r->route->flags & R_LOGGED) != 0)
-		client_log(r, "%s %s", r->method_text,
-		    (t->flags & R_SECRET_TAIL) != 0 ? t->path : r->path);
+		client_log_request(r);
 	run_route(r);
 }

@@ -133,6 +133,7 @@ void catalogd_msg(struct child *, enum proc, struct ipc *, const struct imsg *,
 void catalogd_links_start(struct catalogd *);
 
 /* catalogd_agent.c: the side effects of the local agent. */
+void catalogd_log(bool warning, const char *owner, const char *text, void *arg);
 extern const struct agent_ops catalogd_agent_ops;
 
 /* catalogd_members.c: members and events. */

@@ -3,7 +3,7 @@
  */
 #include "catalogd/catalogd.h"
 #include "common/base/duration.h"
-#include "common/base/log.h"
+#include "common/privsep/log_budget.h"
 
 static void
 stage_service(const char *id, const struct local_service *s, void *arg)
@@ -76,11 +76,15 @@ agent_changed(void *arg)
 	catalogd_wake(c);
 }
 
-static void
-say(bool warning, const char *text, void *arg)
+void
+catalogd_log(bool warning, const char *owner, const char *text, void *arg)
 {
-	(void)arg;
-	if (warning)
+	struct catalogd	*c = arg;
+
+	if (owner != NULL)
+		log_owned(LOG_ACCEPTED, owner, ev_now(c->ev),
+		    warning ? LOG_L_WARN : LOG_L_INFO, "%s", text);
+	else if (warning)
 		log_warnx("%s", text);
 	else
 		log_info("%s", text);
@@ -97,5 +101,5 @@ const struct agent_ops catalogd_agent_ops = {
 	.save_state = save_state,
 	.drop_state = drop_state,
 	.changed = agent_changed,
-	.log = say,
+	.log = catalogd_log,
 };

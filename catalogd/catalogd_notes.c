@@ -15,6 +15,7 @@
 
 #include "catalogd/catalogd.h"
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 
 #define ALONE_MS	1000	/* so that a start or an election is no news */
 #define SLOW_MS		200	/* gossip reaches all in about that time */
@@ -22,7 +23,7 @@
 #define SAID_MAX	500	/* services; those beyond it are not said */
 
 struct said_one {
-	char		*id;
+	char		*id, *owner;
 	struct wbuf	 value;
 	uint64_t	 until;		/* 0: no server has taken it */
 	bool		 seen;
@@ -31,6 +32,7 @@ struct said_one {
 struct notes_own {
 	struct said_one	*item;		/* sorted by ID */
 	size_t		 n;
+	struct budget	*budget;	/* counts the items */
 	uint64_t	 alone_at;	/* no server has answered for so long
 					   then; 0: one does */
 	bool		 changed;	/* perhaps, since the last look */
@@ -41,8 +43,10 @@ struct notes_own {
 };
 
 static void
-item_clear(struct said_one *i)
+item_clear(struct notes_own *o, struct said_one *i)
 {
+	budget_release(o->budget, i->owner, 1);
+	free(i->owner);
 	free(i->id);
 	wb_free(&i->value);
 }
@@ -94,9 +98,33 @@ position(const struct notes_own *o, const char *id)
 	return from;
 }
 
+/* Evicts an item of the largest owner, unless this one would overtake it. */
+static bool
+make_room(struct notes_own *o, const char *owner)
+{
+	uint64_t	 most;
+	const char	*largest = budget_largest(o->budget, &most);
+	size_t		 at = o->n - 1;
+
+	if (!o->full)
+		log_warnx("only %d services of this node fit in the "
+		    "gossiped health state; other nodes will not see "
+		    "changes to the rest in degraded mode", SAID_MAX);
+	o->full = true;
+	if (budget_used_by(o->budget, owner) + 1 >= most)
+		return false;
+	condition_set_budget("gossiped_health", o->budget);
+	while (strcmp(o->item[at].owner, largest) != 0)
+		at--;
+	item_clear(o, &o->item[at]);
+	memmove(&o->item[at], &o->item[at + 1],
+	    (--o->n - at) * sizeof(*o->item));
+	return true;
+}
+
 /* Finds or adds an item.  Returns NULL if there is no room. */
 static struct said_one *
-get(struct notes_own *o, const char *id)
+get(struct notes_own *o, const char *id, const char *owner)
 {
 	size_t		 at = position(o, id);
 	struct said_one	*i;
@@ -104,18 +132,17 @@ get(struct notes_own *o, const char *id)
 	if (at < o->n && strcmp(o->item[at].id, id) == 0)
 		return &o->item[at];
 	if (o->n == SAID_MAX) {
-		if (!o->full)
-			log_warnx("only %d services of this node fit in the "
-			    "gossiped health state; other nodes will not see "
-			    "changes to the rest in degraded mode", SAID_MAX);
-		o->full = true;
-		return NULL;
+		if (!make_room(o, owner))
+			return NULL;
+		at = position(o, id);
 	}
 	o->item = xreallocarray(o->item, o->n + 1, sizeof(*o->item));
 	i = &o->item[at];
 	memmove(i + 1, i, (o->n++ - at) * sizeof(*i));
 	memset(i, 0, sizeof(*i));
 	i->id = xstrdup(id);
+	i->owner = xstrdup(owner);
+	budget_charge(o->budget, owner, 1);
 	wb_init(&i->value, 0);
 	return i;
 }
@@ -154,7 +181,7 @@ say(struct catalogd *c, struct local_service *s)
 	/* Gossip is no way around a denial, so it can only end the instance. */
 	if (denied && !s->deleted && !has_failed(c->agent, s))
 		return true;
-	if ((i = get(c->notes, s->svc.id)) == NULL)
+	if ((i = get(c->notes, s->svc.id, s->owner)) == NULL)
 		return false;
 	if (i->seen)
 		return true;
@@ -188,21 +215,24 @@ say_more(struct catalogd *c, bool all)
 {
 	struct agent		*a = c->agent;
 	struct local_service	*s;
-	struct local_check	*chk;
+	struct fair_item	*i = fair_queue_first(a->unsynced);
+	struct unsynced		*u;
 
-	if (all) {
+	while (i != NULL) {
+		u = i->arg;
+		s = u->service != NULL ? u->service :
+		    agent_service_find(a, u->check->chk.service_id);
+		if (s == NULL || say(c, s))
+			i = fair_queue_next(i);
+		else if (budget_used_by(c->notes->budget, s->owner) > 0)
+			i = fair_queue_next_client(i);
+		else
+			return;		/* every owner has one item */
+	}
+	if (all)
 		RB_FOREACH(s, local_services, &a->services)
 			if (!say(c, s))
 				break;
-		return;
-	}
-	TAILQ_FOREACH(s, &a->services_out, out)
-		if (!say(c, s))
-			return;
-	TAILQ_FOREACH(chk, &a->checks_out, out)
-		if ((s = agent_service_find(a, chk->chk.service_id)) != NULL &&
-		    !say(c, s))
-			return;
 }
 
 /*
@@ -240,7 +270,7 @@ take_back(struct notes_own *o, uint64_t now)
 		if (!o->item[i].seen && o->item[i].until == 0)
 			o->item[i].until = now + HOLD_MS;
 		if (o->item[i].until != 0 && now >= o->item[i].until) {
-			item_clear(&o->item[i]);
+			item_clear(o, &o->item[i]);
 			continue;
 		}
 		if (o->item[i].until != 0 && o->item[i].until < at)
@@ -386,6 +416,7 @@ notes_start(struct catalogd *c)
 {
 	c->notes = xcalloc(1, sizeof(*c->notes));
 	c->notes->at = UINT64_MAX;
+	c->notes->budget = budget_new(SAID_MAX);
 }
 
 void
@@ -396,7 +427,8 @@ notes_stop(struct catalogd *c)
 	if (c->notes == NULL)
 		return;
 	for (i = 0; i < c->notes->n; i++)
-		item_clear(&c->notes->item[i]);
+		item_clear(c->notes, &c->notes->item[i]);
+	budget_free(c->notes->budget);
 	free(c->notes->item);
 	free(c->notes);
 	c->notes = NULL;

@@ -3,7 +3,6 @@
  * coordinate.
  */
 #include "catalogd/catalogd.h"
-#include "common/base/log.h"
 #include "common/types/errors.h"
 
 #define SYNC_MS		60000	/* a server that does not answer is no server */
@@ -48,16 +47,6 @@ sync_call(const char *method, struct schema *s, const void *body, void *arg)
 	notes_changed(c);
 	c->sync_call = route_call(method, s, body, SYNC_MS, on_sync_answer, c,
 	    c->route);
-}
-
-static void
-sync_log(bool warning, const char *text, void *arg)
-{
-	(void)arg;
-	if (warning)
-		log_warnx("%s", text);
-	else
-		log_info("%s", text);
 }
 
 /* ---- this node's coordinate ---- */
@@ -119,9 +108,15 @@ coord_send(const struct coordinate_update *u, void *arg)
 	    c->route);
 }
 
+static void
+coord_log(bool warning, const char *text, void *arg)
+{
+	catalogd_log(warning, NULL, text, arg);
+}
+
 const struct sync_ops catalogd_sync_ops = {
-	.call = sync_call, .log = sync_log
+	.call = sync_call, .log = catalogd_log
 };
 const struct coord_send_ops catalogd_coord_ops = {
-	.ask = coord_ask, .send = coord_send, .log = sync_log
+	.ask = coord_ask, .send = coord_send, .log = coord_log
 };

@@ -9,6 +9,7 @@
 
 #include "common/model/check_kind.h"
 #include "common/base/duration.h"
+#include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/log_output.h"
 #include "common/base/util.h"
@@ -17,6 +18,7 @@
 #include "checkd/schedule.h"
 #include "common/net/capacity.h"
 #include "common/privsep/condition.h"
+#include "common/privsep/log_budget.h"
 #include "common/privsep/loop_report.h"
 
 /*
@@ -28,6 +30,7 @@
 struct check {
 	struct sched_entry	 sched;		/* first: see check_of() */
 	RB_ENTRY(check)		 entry;
+	struct fair_item	 turn;		/* while it waits for a slot */
 	struct checks		*checks;
 	struct msg_check	 def;
 	struct threshold	 threshold;
@@ -45,7 +48,10 @@ struct checks {
 	struct ev		*ev;
 	struct prober		*prober;
 	struct check_tree	 tree;
-	size_t			 n, nrunning, max;
+	size_t			 n, max;
+	struct budget		*slots;		/* counts running checks */
+	struct fair_queue	*due;
+	bool			 freed;		/* a slot, since run_due() */
 	struct sched		 sched;
 	struct ev_timer		*timer;
 	checks_result_fn	*fn;
@@ -69,13 +75,25 @@ check_of(struct sched_entry *e)
 	return (struct check *)(void *)e;
 }
 
+static const char *
+owner_of(const struct check *c)
+{
+	return str_or(c->def.owner, "external checks");
+}
+
+static const char *
+limit_name(const struct checks *cs)
+{
+	return cs->prober->net.external ? "external_checks" : "network_checks";
+}
+
 static void
 arm(struct checks *cs)
 {
-	uint64_t	 due, now = ev_now(cs->ev);
+	uint64_t	 due = 0, now = ev_now(cs->ev);
+	bool		 retry = cs->freed && fair_queue_first(cs->due) != NULL;
 
-	if (cs->stopped || cs->nrunning >= cs->max ||
-	    !sched_next(&cs->sched, &due))
+	if (cs->stopped || (!retry && !sched_next(&cs->sched, &due)))
 		ev_timer_stop(cs->timer);
 	else
 		ev_timer_set(cs->timer, due > now ? due - now : 0);
@@ -102,6 +120,8 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	cs->ev = ev;
 	/* External checks leave descriptors for those of this node. */
 	cs->max = prober->net.external ? probes_max() / 2 : probes_max();
+	cs->slots = budget_new(budget_limit_for(cs->max));
+	cs->due = fair_queue_new();
 	cs->prober = prober;
 	cs->fn = fn;
 	cs->arg = arg;
@@ -112,13 +132,20 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 }
 
 static void
+release_slot(struct check *c)
+{
+	c->probe = NULL;
+	budget_release(c->checks->slots, owner_of(c), 1);
+	c->checks->freed = true;
+}
+
+static void
 probe_end(struct check *c)
 {
 	if (c->probe == NULL)
 		return;
 	probe_cancel(c->probe);
-	c->probe = NULL;
-	c->checks->nrunning--;
+	release_slot(c);
 }
 
 static void
@@ -129,6 +156,7 @@ check_free(struct check *c)
 	probe_end(c);
 	condition_clear(CONDITION_SCRIPT_NOT_RUN, c->def.id);
 	sched_remove(&cs->sched, &c->sched);
+	fair_queue_remove(&c->turn);
 	RB_REMOVE(check_tree, &cs->tree, c);
 	cs->n--;
 	schema_clear(&msg_check_schema, &c->def);
@@ -146,6 +174,8 @@ checks_free(struct checks *cs)
 	RB_FOREACH_SAFE(c, check_tree, &cs->tree, next)
 		check_free(c);
 	sched_clear(&cs->sched);
+	fair_queue_free(cs->due);
+	budget_free(cs->slots);
 	ev_timer_free(cs->timer);
 	free(cs);
 }
@@ -161,7 +191,8 @@ report(struct check *c, const char *status, const char *output)
 	    strcmp(str_or(c->last.output, ""), output) == 0)
 		return;
 	if (str_empty(c->last.id) || strcmp(c->last.status, status) != 0)
-		log_info("check %s: %s%s%.*s", c->def.id, status,
+		log_owned(LOG_ACCEPTED, owner_of(c), ev_now(cs->ev), LOG_L_INFO,
+		    "check %s: %s%s%.*s", c->def.id, status,
 		    *output == '\0' ? "" : LOG_OUTPUT,
 		    check_reason_len(output), output);
 	str_set(&c->last.id, c->def.id);
@@ -191,8 +222,7 @@ on_result(const char *status, const char *output, void *arg)
 	struct checks	*cs = c->checks;
 	const char	*reached = NULL;
 
-	c->probe = NULL;
-	cs->nrunning--;
+	release_slot(c);
 	sched_done(&cs->sched, &c->sched, ev_now(cs->ev));
 	if (status != NULL) {
 		count(c, status);
@@ -208,6 +238,23 @@ on_result(const char *status, const char *output, void *arg)
 
 /* ---- runs ---- */
 
+/* Returns the first check of an owner that may start one, or NULL. */
+static struct check *
+next_admitted(struct checks *cs)
+{
+	struct fair_item	*i;
+
+	for (i = fair_queue_first(cs->due); i != NULL;
+	    i = fair_queue_next_client(i)) {
+		if (budget_admits(cs->slots, owner_of(i->arg), 1))
+			return i->arg;
+		/* If an owner without a slot is refused, so is every other. */
+		if (budget_used_by(cs->slots, owner_of(i->arg)) == 0)
+			break;
+	}
+	return NULL;
+}
+
 static void
 run_due(void *arg)
 {
@@ -215,13 +262,20 @@ run_due(void *arg)
 	struct sched_entry	*e;
 	struct check		*c;
 
-	while (cs->nrunning < cs->max &&
-	    (e = sched_take(&cs->sched, ev_now(cs->ev))) != NULL) {
+	while ((e = sched_take(&cs->sched, ev_now(cs->ev))) != NULL) {
 		c = check_of(e);
-		cs->nrunning++;
+		fair_queue_add(cs->due, &c->turn, owner_of(c), c);
+	}
+	cs->freed = false;
+	while ((c = next_admitted(cs)) != NULL) {
+		fair_queue_end_turn(&c->turn);
+		fair_queue_remove(&c->turn);
+		budget_charge(cs->slots, owner_of(c), 1);
 		c->began_ns = ev_hrtime();
 		c->probe = probe_start(cs->prober, &c->def, on_result, c);
 	}
+	if (fair_queue_first(cs->due) != NULL)
+		condition_set_budget(limit_name(cs), cs->slots);
 	arm(cs);
 }
 
@@ -370,6 +424,6 @@ checks_count(const struct checks *cs)
 void
 checks_report(const struct checks *cs, struct loop_report *report)
 {
-	loop_report_limit(report, cs->prober->net.external ? "external_checks" :
-	    "network_checks", cs->nrunning, cs->max, 0);
+	loop_report_limit(report, limit_name(cs), budget_used(cs->slots),
+	    cs->max, 0);
 }

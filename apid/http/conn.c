@@ -1,7 +1,9 @@
 /*
  * Connections that wait for a request, and requests that wait for an answer.
  *
- * An address has so many connections as limits.http_max_conns_per_client says.
+ * An address may have limits.http_max_conns_per_client connections.  All local
+ * clients share one address, so those connections are a budget that tokens own.
+ * Its reserve is lent for one request at a time, as a token can be made up.
  *
  * A client has REQUEST_MAX_MS to send a whole request.  A request that is not
  * answered at once is pending: the library looks for its answer each time it
@@ -26,8 +28,10 @@
 #include "apid/http/server.h"
 #include "apid/http/tls.h"
 #include "common/base/addr.h"
+#include "common/base/budget.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 
 #define WATCH_AFTER_MS	1000
 #define PENDING_ROUNDS	16
@@ -35,6 +39,7 @@
 #define REQUEST_MAX_MS	180000	/* from the end of one to that of the next */
 #define EXCESS_MAX	32	/* of an address, to be answered with 429 */
 #define EXCESS_MS	5000	/* for each of them to send a request */
+#define NO_TOKEN	"clients without a token"
 
 /* ---- who left ---- */
 
@@ -166,6 +171,72 @@ conn_await_request(struct conn *c)
 
 /* ---- who has too many ---- */
 
+/* Returns the budget of the connection's address. */
+static struct budget **
+budget_of(const struct conn *c)
+{
+	return (struct budget **)peer_data(c->peer);
+}
+
+/* NULL takes the charge back. */
+static void
+charge_to(struct conn *c, const char *owner)
+{
+	if (c->owner != NULL)
+		budget_release(*budget_of(c), c->owner, 1);
+	str_set(&c->owner, owner);
+	if (owner != NULL)
+		budget_charge(*budget_of(c), owner, 1);
+}
+
+void
+conn_own(struct conn *c)
+{
+	const char	*token = c->r->asker.token;
+	char		 owner[CLIENT_OWNER_MAX];
+	uint64_t	 hash;
+
+	if (c->peer == NULL || c->excess != NULL || !c->apid->http.acl)
+		return;
+	hash = token == NULL ? 0 : hash_bytes(token, strlen(token), 1);
+	if (hash != c->token_hash)
+		charge_to(c, token == NULL ? NO_TOKEN :
+		    client_owner(c->r, token, owner));
+	c->token_hash = hash;
+}
+
+bool
+conn_admit(struct conn *c)
+{
+	struct budget	*b = *budget_of(c);
+	char		 buf[CLIENT_OWNER_MAX];
+	const char	*owner = NO_TOKEN;
+
+	client_read_token(c->r);
+	if (c->r->asker.token != NULL)
+		owner = client_owner(c->r, c->r->asker.token, buf);
+	budget_set_limit(b,
+	    budget_limit_for(c->apid->http.max_conns_per_client));
+	if (!budget_admits(b, owner, 1)) {
+		condition_set_budget("http_connections_per_address", b);
+		return false;
+	}
+	charge_to(c, owner);
+	ev_timer_stop(c->excess);
+	return true;
+}
+
+void
+conn_request_ended(struct conn *c)
+{
+	c->r = NULL;
+	conn_await_request(c);
+	if (c->excess != NULL && c->owner != NULL) {
+		charge_to(c, NULL);
+		ev_timer_set(c->excess, EXCESS_MS);
+	}
+}
+
 static void
 on_excess_over(void *arg)
 {
@@ -191,7 +262,8 @@ excess_begin(struct conn *c, const struct sockaddr_storage *addr, size_t excess)
 		    addr_ip(addr, ip, sizeof(ip)),
 		    (unsigned long long)a->http.max_conns_per_client);
 	TAILQ_FOREACH(old, &a->server->excess, excess_entry)
-		if (excess > EXCESS_MAX && old->peer == c->peer && !old->gone) {
+		if (excess > EXCESS_MAX && old->peer == c->peer && !old->gone &&
+		    old->owner == NULL) {
 			conn_cut(old);
 			break;
 		}
@@ -218,8 +290,23 @@ count(struct conn *c, const struct sockaddr *sa)
 	    sizeof(struct sockaddr_in6));
 	c->peer = peer_came(a->server->peers, &ss);
 	n = peers_conns(a->server->peers, &ss);
+	if (*budget_of(c) == NULL)
+		*budget_of(c) = budget_new(0);
 	if (max > 0 && n > max)
 		excess_begin(c, &ss, n - max);
+	else
+		charge_to(c, NO_TOKEN);
+}
+
+static void
+uncount(struct conn *c)
+{
+	charge_to(c, NULL);
+	if (peer_conns(c->peer) == 1) {
+		budget_free(*budget_of(c));
+		*budget_of(c) = NULL;
+	}
+	peer_left(c->apid->server->peers, c->peer);
 }
 
 void
@@ -250,7 +337,7 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 			TAILQ_REMOVE(&c->apid->server->excess, c, excess_entry);
 		ev_timer_free(c->excess);
 		if (c->peer != NULL)
-			peer_left(c->apid->server->peers, c->peer);
+			uncount(c);
 		c->apid->server->nconns--;
 		free(c);
 		*ctx = NULL;

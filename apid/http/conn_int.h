@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "apid/http/peer.h"
 #include "apid/http/request.h"
 #include "apid/http/server.h"
 #include "common/net/conn_limit.h"
@@ -22,6 +23,8 @@ struct conn {
 	struct request		*r;		/* current request, or NULL */
 	const char		*uri_end;	/* of the arriving request */
 	struct peer		*peer;		/* NULL on the Unix socket */
+	char			*owner;		/* charged for it, or NULL */
+	uint64_t		 token_hash;	/* of the owner's token, or 0 */
 	bool			 gone;		/* conn_cut() was called */
 
 	bool			 waiting;	/* for a complete request */
@@ -47,6 +50,7 @@ struct http_server {
 	TAILQ_HEAD(, conn)	 waiting, excess, quiet;
 	struct ev_timer		*waiting_timer, *quiet_timer;
 	size_t			 nconns, conns_max;
+	uint64_t		 salt;		/* for digests of tokens */
 	size_t			 bodies;	/* bytes of request bodies */
 };
 
@@ -58,6 +62,15 @@ struct conn *conn_of(struct MHD_Connection *);
 /* Starts and stops the time limit for receiving a complete request. */
 void conn_await_request(struct conn *);
 void conn_request_came(struct conn *);
+/* Charges a connection within the limit to the token of its request. */
+void conn_own(struct conn *);
+/*
+ * Returns true if a connection beyond the limit may serve its request, because
+ * another owner has more of the address's connections.
+ */
+bool conn_admit(struct conn *);
+/* Call this when the request has ended. */
+void conn_request_ended(struct conn *);
 /* Shuts the socket down.  The library frees the request later. */
 void conn_cut(struct conn *);
 

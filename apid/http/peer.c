@@ -21,6 +21,9 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/model/consul_version.h"
+#include "common/privsep/log_budget.h"
+
+#define LOGGED_PATH_MAX	256
 
 bool
 client_addr(const struct request *r, struct sockaddr_storage *ss)
@@ -82,29 +85,91 @@ client_is_near(const struct request *r)
 	    ip_is_loopback(ip, addr_to_bytes(&ss, ip));
 }
 
-/* This host's own users may cause as many lines as they like. */
+/* The salt is random, so the result does not help to guess the token. */
+static unsigned
+token_digest(uint64_t salt, const char *token)
+{
+	return (unsigned)(hash_bytes(token, strlen(token), salt) >> 32);
+}
+
+const char *
+client_owner(const struct request *r, const char *token,
+    char buf[CLIENT_OWNER_MAX])
+{
+	struct sockaddr_storage	 ss;
+	struct ucred		 peer;
+	size_t			 n;
+
+	if (!client_addr(r, &ss))
+		(void)snprintf(buf, CLIENT_OWNER_MAX, "user %u",
+		    client_process(r, &peer) ? (unsigned)peer.uid : UINT32_MAX);
+	else if (client_is_near(r))	/* it can choose its address */
+		strlcpy(buf, "local clients", CLIENT_OWNER_MAX);
+	else
+		(void)addr_ip(&ss, buf, CLIENT_OWNER_MAX);
+	n = strlen(buf);
+	if (token != NULL)
+		(void)snprintf(buf + n, CLIENT_OWNER_MAX - n,
+		    " with the token digest %08x",
+		    token_digest(r->apid->server->salt, token));
+	return buf;
+}
+
+static void
+log_request(const struct request *r, enum log_account account,
+    const char *token)
+{
+	char		 who[CLIENT_TEXT_MAX], owner[CLIENT_OWNER_MAX];
+	char		 text[LOG_OWNED_MAX];
+	const char	*path = (r->route->flags & R_SECRET_TAIL) != 0 ?
+			    r->route->path : r->path;
+
+	(void)snprintf(text, sizeof(text), "%.16s %.*s, requested by %s",
+	    r->method_text, LOGGED_PATH_MAX, path,
+	    client_text(r, who, sizeof(who)));
+	if (r->asker.admin)
+		log_audit("%s", text);
+	else
+		log_owned(account, client_owner(r, token, owner),
+		    ev_now(r->apid->ev), LOG_L_INFO, "%s", text);
+}
+
+void
+client_log_request(struct request *r)
+{
+	char	 owner[CLIENT_OWNER_MAX];
+
+	r->log_later = !r->asker.admin && !log_has_room(LOG_UNVERIFIED,
+	    client_owner(r, NULL, owner), ev_now(r->apid->ev));
+	if (!r->log_later)
+		log_request(r, LOG_UNVERIFIED, NULL);
+}
+
+/* Only success shows that the token is not made up. */
+void
+client_log_end(const struct request *r)
+{
+	if (!r->log_later)
+		return;
+	if (r->answered && r->status < 300)
+		log_request(r, LOG_ACCEPTED, r->asker.token);
+	else
+		log_request(r, LOG_UNVERIFIED, NULL);
+}
+
 void
 client_log(const struct request *r, const char *fmt, ...)
 {
-	const struct conn	*c = conn_of(r->conn);
-	char			 who[CLIENT_TEXT_MAX], *text;
-	uint64_t		 hidden = 0;
-	va_list			 ap;
+	char	 who[CLIENT_TEXT_MAX], owner[CLIENT_OWNER_MAX];
+	char	 text[LOG_OWNED_MAX / 2];
+	va_list	 ap;
 
-	if (c != NULL && c->peer != NULL && !client_is_near(r) &&
-	    !peer_take_line(c->peer, ev_now(r->apid->ev), &hidden))
-		return;
 	va_start(ap, fmt);
-	xvasprintf(&text, fmt, ap);
+	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	(void)client_text(r, who, sizeof(who));
-	if (hidden > 0)
-		log_info("%s, requested by %s (%llu earlier messages about "
-		    "this client were suppressed)",
-		    text, who, (unsigned long long)hidden);
-	else
-		log_info("%s, requested by %s", text, who);
-	free(text);
+	log_owned(LOG_UNVERIFIED, client_owner(r, NULL, owner),
+	    ev_now(r->apid->ev), LOG_L_INFO, "%s, requested by %s", text,
+	    client_text(r, who, sizeof(who)));
 }
 
 static const char *
@@ -181,12 +246,18 @@ client_is_admin(const struct request *r)
 }
 
 void
+client_read_token(struct request *r)
+{
+	asker_read(&r->asker, params_get(&r->params, "token"),
+	    field(r, "X-Consul-Token"), field(r, "Authorization"));
+}
+
+void
 client_identify(struct request *r)
 {
 	struct ucred	 peer;
 
-	asker_read(&r->asker, params_get(&r->params, "token"),
-	    field(r, "X-Consul-Token"), field(r, "Authorization"));
+	client_read_token(r);
 	r->asker.admin = r->apid->http.acl && r->asker.token == NULL &&
 	    client_is_admin(r);
 	r->explain = (r->route->flags & R_EXPLAIN) != 0 ||

@@ -12,6 +12,7 @@
 #include "apid/http/request.h"
 
 #define CLIENT_TEXT_MAX 64	/* buffer size for client_text() */
+#define CLIENT_OWNER_MAX 96	/* buffer size for client_owner() */
 
 /* Gets the client's IP address.  Returns false on the Unix socket. */
 bool client_addr(const struct request *, struct sockaddr_storage *);
@@ -21,10 +22,24 @@ bool client_is_near(const struct request *);
 bool client_is_admin(const struct request *);
 /* Describes the client for a log message.  Returns buf. */
 const char *client_text(const struct request *, char *buf, size_t);
-/* Logs a message and names the client.  Remote clients are rate-limited. */
+/*
+ * Names the client for a budget: its address or user, and a digest of the token
+ * unless that is NULL.  Returns buf.
+ */
+const char *client_owner(const struct request *, const char *token,
+    char buf[CLIENT_OWNER_MAX]);
+/*
+ * Logs a request that changes the agent or the cluster.  If the log has no room
+ * for unverified callers, the line waits for client_log_end().
+ */
+void client_log_request(struct request *);
+void client_log_end(const struct request *);
+/* Logs a message and names the client. */
 void client_log(const struct request *, const char *fmt, ...)
     __attribute__((format(printf, 2, 3)));
 
+/* Sets only the token of r->asker.  The headers must have arrived. */
+void client_read_token(struct request *);
 /* Fills r->asker from the token, or from the user on the Unix socket. */
 void client_identify(struct request *);
 /* Replies 403 and returns true if this is a cross-site request (csrf.h). */

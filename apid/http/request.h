@@ -96,6 +96,7 @@ struct request {
 	unsigned		 rounds;	/* polls while it was pending */
 	bool			 suspended, held, queued;
 	size_t			 kept;		/* body bytes accounted for */
+	bool			 log_later;	/* see client_log_request() */
 	bool			 is_giving;	/* counted as unread */
 	TAILQ_ENTRY(request)	 giving_entry;
 };

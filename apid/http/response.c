@@ -14,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
 #define GIVE_BYTES	32768	/* of a streamed answer at once */
@@ -296,27 +297,62 @@ leave(const struct request *r)
 	return own_of(r) + (s != NULL && ++s->leaving == s->refs ? s->len : 0);
 }
 
-/* Cuts off the oldest, of r's own address or of any; *freed has what will be. */
-static void
-cut_answers(struct apid *a, const struct request *r, bool own, size_t *freed)
+/* Returns the request's part of the unread bytes, which is never 0. */
+static size_t
+share_of(const struct request *r)
 {
-	const struct conn	*mine = conn_of(r->conn);
-	struct conn		*c;
-	struct request		*o;
-	size_t			 max = unread_max(a);
+	const struct response	*s = shared_of(r);
 
-	TAILQ_FOREACH(o, &a->responses->giving, giving_entry) {
-		if (a->responses->texts - *freed <= max)
-			break;
-		if (o == r || (c = conn_of(o->conn)) == NULL || c->gone ||
-		    (own && (mine == NULL || c->peer != mine->peer)))
-			continue;
-		*freed += leave(o);
-		a->responses->cuts++;
-		client_log(o, "%s: closed the connection because unread "
-		    "responses use too much memory", o->path);
-		conn_cut(c);
-	}
+	return 1 + own_of(r) + (s == NULL ? 0 : s->len / s->refs);
+}
+
+/* Returns the owner of a response that could be cut for r, or else NULL. */
+static const char *
+owner_of(const struct request *o, const struct request *r,
+    char buf[CLIENT_OWNER_MAX])
+{
+	const struct conn	*c = conn_of(o->conn);
+
+	return o == r || c == NULL || c->gone ? NULL :
+	    client_owner(o, o->asker.token, buf);
+}
+
+/*
+ * Cuts off the oldest responses of the owner that has the most unread bytes.
+ * `freed` counts the bytes of those that are ending already.
+ */
+static void
+cut_answers(struct apid *a, const struct request *r, size_t freed)
+{
+	struct responses	*s = a->responses;
+	size_t			 max = unread_max(a);
+	struct request		*o;
+	struct budget		*b;
+	char			 buf[CLIENT_OWNER_MAX];
+	const char		*owner;
+
+	if (s->texts - freed <= max)
+		return;
+	b = budget_new(max);
+	TAILQ_FOREACH(o, &s->giving, giving_entry)
+		if ((owner = owner_of(o, r, buf)) != NULL)
+			budget_charge(b, owner, share_of(o));
+	condition_set_budget("http_response_memory", b);
+	while (s->texts - freed > max && budget_used(b) > 0)
+		TAILQ_FOREACH(o, &s->giving, giving_entry) {
+			if ((owner = owner_of(o, r, buf)) == NULL ||
+			    strcmp(owner, budget_largest(b, NULL)) != 0)
+				continue;
+			budget_release(b, owner, share_of(o));
+			freed += leave(o);
+			s->cuts++;
+			client_log(o, "%.256s: closed the connection because "
+			    "unread responses use too much memory", o->path);
+			conn_cut(conn_of(o->conn));
+			if (s->texts - freed <= max)
+				break;
+		}
+	budget_free(b);
 }
 
 /*
@@ -336,8 +372,7 @@ make_room(struct apid *a, const struct request *r)
 	TAILQ_FOREACH(o, &a->responses->giving, giving_entry)
 		if ((c = conn_of(o->conn)) != NULL && c->gone)
 			freed += leave(o);
-	cut_answers(a, r, true, &freed);
-	cut_answers(a, r, false, &freed);
+	cut_answers(a, r, freed);
 }
 
 /* Counts the text of r's answer until response_given(). */

@@ -31,9 +31,12 @@
 #include "apid/http/server.h"
 #include "apid/http/tls.h"
 #include "common/base/addr.h"
+#include "common/base/budget.h"
 #include "common/base/log.h"
+#include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
+#include "common/privsep/condition.h"
 
 #define IDLE_TIMEOUT_S	120	/* of a connection between requests */
 #define PENDING_MS	1	/* between two looks for a pending answer */
@@ -179,6 +182,7 @@ forget_body(struct request *r)
 static void
 request_free(struct request *r)
 {
+	client_log_end(r);
 	request_wait_end(r);
 	request_cancel(r);
 	if (r->state_free != NULL)
@@ -234,37 +238,47 @@ may_cut(const struct request *r, unsigned long long length)
 	    (text != NULL && strcasecmp(text, "100-continue") == 0);
 }
 
-/* Cuts off requests that began first, of r's own address or of any. */
-static void
-cut_bodies(struct apid *a, const struct request *r, bool own)
+/* Returns the owner of a body that could be dropped for r, or else NULL. */
+static const char *
+body_owner(const struct conn *c, const struct request *r,
+    char buf[CLIENT_OWNER_MAX])
 {
-	const struct conn	*mine = conn_of(r->conn);
-	struct conn		*c, *next;
-
-	TAILQ_FOREACH_SAFE(c, &a->server->waiting, entry, next) {
-		if (a->server->bodies <= BODIES_MAX)
-			break;
-		if (c->r == NULL || c->r == r || c->r->kept == 0 ||
-		    (own && (mine == NULL || c->peer != mine->peer)))
-			continue;
-		client_log(c->r, "closed the connection because incomplete "
-		    "request bodies use too much memory (%zu bytes received)",
-		    c->r->kept);
-		a->server->bodies -= c->r->kept;
-		c->r->kept = 0;
-		conn_cut(c);
-	}
+	if (c->r == NULL || c->r == r || c->r->kept == 0)
+		return NULL;
+	client_read_token(c->r);
+	return client_owner(c->r, c->r->asker.token, buf);
 }
 
-/*
- * Many unfinished bodies can fill the memory, each within its own limit.  The
- * address that sends more loses its own first.
- */
+/* Drops the oldest unfinished bodies of the owner that has sent the most. */
 static void
 make_room(struct apid *a, const struct request *r)
 {
-	cut_bodies(a, r, true);
-	cut_bodies(a, r, false);
+	struct http_server	*s = a->server;
+	struct budget		*b = budget_new(BODIES_MAX);
+	struct conn		*c, *next;
+	char			 buf[CLIENT_OWNER_MAX];
+	const char		*owner;
+
+	TAILQ_FOREACH(c, &s->waiting, entry)
+		if ((owner = body_owner(c, r, buf)) != NULL)
+			budget_charge(b, owner, c->r->kept);
+	condition_set_budget("http_request_memory", b);
+	while (s->bodies > BODIES_MAX && budget_used(b) > 0)
+		TAILQ_FOREACH_SAFE(c, &s->waiting, entry, next) {
+			if ((owner = body_owner(c, r, buf)) == NULL ||
+			    strcmp(owner, budget_largest(b, NULL)) != 0)
+				continue;
+			client_log(c->r, "closed the connection because "
+			    "incomplete request bodies use too much memory "
+			    "(%zu bytes received)", c->r->kept);
+			budget_release(b, owner, c->r->kept);
+			s->bodies -= c->r->kept;
+			c->r->kept = 0;
+			conn_cut(c);
+			if (s->bodies <= BODIES_MAX)
+				break;
+		}
+	budget_free(b);
 }
 
 /*
@@ -450,7 +464,12 @@ begin(struct request *r)
 
 	if (c != NULL)
 		conn_request_came(c);
-	r->apid->hooks->dispatch(r);
+	if (c == NULL || c->excess == NULL || conn_admit(c))
+		r->apid->hooks->dispatch(r);
+	else
+		(void)refuse_excess(r);
+	if (c != NULL)
+		conn_own(c);
 	if (!r->keep_body)
 		forget_body(r);
 }
@@ -473,7 +492,9 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 		*con_cls = r = request_new(l, conn, url, method);
 		if ((c = conn_of(conn)) != NULL)
 			c->r = r;
-		if (refuse_excess(r) || refuse_head(r, mark, version))
+		/* With ACLs, begin() decides by the token. */
+		if (((!l->apid->http.acl || is_streamed(r)) &&
+		    refuse_excess(r)) || refuse_head(r, mark, version))
 			return response_queue(r);
 		r->begun = is_streamed(r);
 		length = length_said(r);
@@ -518,10 +539,8 @@ on_completed(void *arg, struct MHD_Connection *conn, void **con_cls,
 	if (!is_mark(*con_cls))
 		request_free(*con_cls);
 	*con_cls = NULL;
-	if (c != NULL) {
-		c->r = NULL;
-		conn_await_request(c);
-	}
+	if (c != NULL)
+		conn_request_ended(c);
 }
 
 static void __attribute__((format(printf, 2, 0)))
@@ -540,9 +559,12 @@ struct http_server *
 http_server_new(void)
 {
 	struct http_server	*s = xcalloc(1, sizeof(*s));
+	struct rng		 rng;
 
 	SLIST_INIT(&s->listeners);
-	s->peers = peers_new(0);
+	s->peers = peers_new(sizeof(struct budget *));
+	rng_seed_os(&rng);
+	s->salt = rng_next(&rng);
 	TAILQ_INIT(&s->waiting);
 	TAILQ_INIT(&s->excess);
 	TAILQ_INIT(&s->quiet);

@@ -14,6 +14,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/log_budget.h"
 #include "common/types/errors.h"
 
 #define PEEK_MS		600000
@@ -680,7 +681,8 @@ rights_log_error(struct rights *r, const struct acl *acl, const char *method,
 
 	if (!take_line(r, accessor, &hidden))
 		return;
-	log_info("acl: denied %s for token %s: %s", method, who, error);
+	log_owned(LOG_UNVERIFIED, who, ev_now(r->ev), LOG_L_INFO,
+	    "acl: denied %s for token %s: %s", method, who, error);
 	if (hidden > 0)
 		log_info("acl: token %s: %u more denials in the last minute "
 		    "were not logged", who, hidden);

@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "catalogd/agent/agent_int.h"
+#include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
 #include "common/base/duration.h"
 #include "common/base/log_output.h"
@@ -94,7 +95,20 @@ agent_say(struct agent *a, bool warning, const char *fmt, ...)
 	/* A long name may cut the line; that is all it does. */
 	(void)vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
-	a->ops.log(warning, line, a->ops.arg);
+	a->ops.log(warning, NULL, line, a->ops.arg);
+}
+
+void
+agent_log(struct agent *a, const char *owner, bool warning, const char *fmt,
+    ...)
+{
+	char	 line[LOG_LINE_MAX];
+	va_list	 ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(line, sizeof(line), fmt, ap);
+	va_end(ap);
+	a->ops.log(warning, owner, line, a->ops.arg);
 }
 
 struct agent *
@@ -113,8 +127,9 @@ agent_new(const struct agent_ops *ops, struct tokens *tokens, uint64_t seed)
 	RB_INIT(&a->own_aliases);
 	RB_INIT(&a->remembered);
 	TAILQ_INIT(&a->stale_aliases);
-	TAILQ_INIT(&a->services_out);
-	TAILQ_INIT(&a->checks_out);
+	a->unsynced = fair_queue_new();
+	a->service_budget = budget_new(0);
+	a->check_budget = budget_new(0);
 	a->wake_at = AGENT_NEVER;
 	a->reap_at = AGENT_NEVER;
 	return a;
@@ -128,6 +143,7 @@ service_free(struct local_service *s)
 	free(s->untold.why);
 	free(s->token);
 	free(s->by);
+	free(s->owner);
 	free(s);
 }
 
@@ -140,6 +156,7 @@ check_free(struct local_check *c)
 	free(c->untold.why);
 	free(c->token);
 	free(c->by);
+	free(c->owner);
 	free(c);
 }
 
@@ -157,6 +174,9 @@ agent_free(struct agent *a)
 		agent_check_forget(a, c);
 	agent_remember_end(a);
 	agent_containers_free(a);
+	fair_queue_free(a->unsynced);
+	budget_free(a->service_budget);
+	budget_free(a->check_budget);
 	strs_clear(&a->remote_changes);
 	value_clear(K_INTMAP, NULL, &a->file_ports);
 	free(a->node_untold.why);
@@ -285,6 +305,8 @@ agent_service_put(struct agent *a, struct local_service *s)
 {
 	RB_INSERT(local_services, &a->services, s);
 	a->nservices++;
+	s->out.service = s;
+	agent_own_service(a, s);
 	RB_INSERT(service_names, &a->service_names, s);
 }
 
@@ -295,6 +317,7 @@ agent_service_replace(struct agent *a, struct local_service *s,
 	RB_REMOVE(service_names, &a->service_names, s);
 	schema_clear(&node_service_schema, &s->svc);
 	s->svc = *svc;
+	agent_own_service(a, s);
 	RB_INSERT(service_names, &a->service_names, s);
 }
 
@@ -317,6 +340,8 @@ agent_check_put(struct agent *a, struct local_check *c)
 {
 	RB_INSERT(local_checks, &a->checks, c);
 	a->nchecks++;
+	c->out.check = c;
+	agent_own_check(a, c);
 	RB_INSERT(service_checks, &a->service_checks, c);
 }
 
@@ -351,27 +376,21 @@ agent_check_of(struct agent *a, const char *service_id, struct local_check *c)
 void
 agent_service_synced(struct agent *a, struct local_service *s, bool synced)
 {
-	bool	listed = s->out.tqe_prev != NULL;
-
 	s->in_sync = synced;
-	if (synced && listed) {
-		TAILQ_REMOVE(&a->services_out, s, out);
-		s->out.tqe_prev = NULL;
-	} else if (!synced && !listed)
-		TAILQ_INSERT_TAIL(&a->services_out, s, out);
+	if (synced)
+		fair_queue_remove(&s->out.item);
+	else
+		fair_queue_add(a->unsynced, &s->out.item, s->owner, &s->out);
 }
 
 void
 agent_check_synced(struct agent *a, struct local_check *c, bool synced)
 {
-	bool	listed = c->out.tqe_prev != NULL;
-
 	c->in_sync = synced;
-	if (synced && listed) {
-		TAILQ_REMOVE(&a->checks_out, c, out);
-		c->out.tqe_prev = NULL;
-	} else if (!synced && !listed)
-		TAILQ_INSERT_TAIL(&a->checks_out, c, out);
+	if (synced)
+		fair_queue_remove(&c->out.item);
+	else
+		fair_queue_add(a->unsynced, &c->out.item, c->owner, &c->out);
 }
 
 bool
@@ -396,6 +415,7 @@ agent_service_touch(struct agent *a, struct local_service *s)
 void
 agent_check_touch(struct agent *a, struct local_check *c)
 {
+	agent_own_check(a, c);
 	agent_check_synced(a, c, false);
 	c->failures = 0;
 	if (a->by != NULL)
@@ -582,8 +602,8 @@ agent_set_state(struct agent *a, struct local_check *c, const char *status,
     const char *output, uint64_t now)
 {
 	if (set_state(a, c, status, output, now) && !check_kind_probed(c->kind))
-		agent_say(a, false, "check %s: %s%s%.*s", c->chk.check_id,
-		    status, *output == '\0' ? "" : LOG_OUTPUT,
+		agent_log(a, c->owner, false, "check %s: %s%s%.*s",
+		    c->chk.check_id, status, *output == '\0' ? "" : LOG_OUTPUT,
 		    check_reason_len(output), output);
 }
 
@@ -594,6 +614,7 @@ probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
 {
 	check_def_msg(&c->def, c->chk.check_id, c->chk.status,
 	    a->cat.check_output_max_size, m);
+	str_set(&m->owner, c->owner);
 	m->failing = c->found && strcmp(str_or(c->chk.status, ""),
 	    HEALTH_PASSING) != 0;
 }
@@ -714,7 +735,7 @@ ttl_expired(struct agent *a, struct local_check *c, uint64_t now)
 	char	*text = NULL;
 
 	c->ttl_at = AGENT_NEVER;
-	agent_say(a, true, "check %s: critical: TTL expired",
+	agent_log(a, c->owner, true, "check %s: critical: TTL expired",
 	    c->chk.check_id);
 	/* One that was registered again may say so already. */
 	if (strncmp(str_or(c->chk.output, ""), EXPIRED, strlen(EXPIRED)) == 0)
@@ -744,8 +765,9 @@ reap(struct agent *a, uint64_t now)
 		if (!c->critical || now - c->critical_ms <= c->reap_ms ||
 		    (s = agent_service_find(a, c->chk.service_id)) == NULL)
 			continue;
-		agent_say(a, false, "service %s: deregistered: check %s was "
-		    "critical for too long", s->svc.id, c->chk.check_id);
+		agent_log(a, s->owner, false, "service %s: deregistered: check "
+		    "%s was critical for too long", s->svc.id,
+		    c->chk.check_id);
 		agent_service_drop(a, s);
 	}
 	a->reap_at = more ? now + AGENT_REAP_EVERY_MS : AGENT_NEVER;
@@ -825,6 +847,7 @@ agent_service_forget(struct agent *a, struct local_service *s)
 	agent_service_synced(a, s, true);
 	RB_REMOVE(local_services, &a->services, s);
 	a->nservices--;
+	budget_release(a->service_budget, s->owner, 1);
 	RB_REMOVE(service_names, &a->service_names, s);
 	service_free(s);
 }
@@ -838,6 +861,7 @@ agent_check_forget(struct agent *a, struct local_check *c)
 		alias_stop(a, c);
 	RB_REMOVE(local_checks, &a->checks, c);
 	a->nchecks--;
+	budget_release(a->check_budget, c->owner, 1);
 	RB_REMOVE(service_checks, &a->service_checks, c);
 	check_free(c);
 }

@@ -24,6 +24,8 @@
 #include "common/types/conf.h"
 #include "common/types/msg.h"
 #include "common/types/proxy.h"
+#include "common/base/budget.h"
+#include "common/base/fair_queue.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 
@@ -56,13 +58,21 @@ struct local_defaults {
 	struct defaults_response central;
 };
 
+/* An entry in the queue of anti-entropy.  One of the two pointers is set. */
+struct unsynced {
+	struct fair_item	 item;
+	struct local_service	*service;
+	struct local_check	*check;
+};
+
 /*
  * gen counts changes: what was sent is in sync only if it has not moved since.
  * A deleted item stays until the servers have forgotten it.
  */
 struct local_service {
 	RB_ENTRY(local_service)	 entry, by_name;
-	TAILQ_ENTRY(local_service) out;		/* unless in_sync */
+	struct unsynced		 out;		/* queued unless in_sync */
+	char			*owner;		/* see agent_owner.h */
 	struct node_service	 svc;
 	struct local_defaults	*defaults;	/* NULL: none are merged */
 	bool			 defaults_wanted;	/* it has a query */
@@ -82,7 +92,8 @@ struct local_service {
 
 struct local_check {
 	RB_ENTRY(local_check)	 entry, of_service, by_due, by_target;
-	TAILQ_ENTRY(local_check) out;		/* unless in_sync */
+	struct unsynced		 out;		/* queued unless in_sync */
+	char			*owner;		/* see agent_owner.h */
 	TAILQ_ENTRY(local_check) stale_entry;	/* while alias_stale */
 	struct health_check	 chk;
 	struct check_def	 def;
@@ -155,8 +166,9 @@ struct agent_ops {
 	 */
 	enum rights_found (*token)(const char *secret, const struct acl **,
 		    void *arg);
-	/* warning: something a person should look at. */
-	void	(*log)(bool warning, const char *text, void *arg);
+	/* The owner has caused the line.  It is NULL for the agent's own. */
+	void	(*log)(bool warning, const char *owner, const char *text,
+		    void *arg);
 	void	*arg;
 };
 
@@ -178,9 +190,8 @@ struct agent {
 	bool			 all_aliases_stale;
 	/* IDs of remote aliases that were added or removed: aliases_run(). */
 	struct strs		 remote_changes;
-	/* What is not in sync, in the order in which it came to be so. */
-	TAILQ_HEAD(, local_service) services_out;
-	TAILQ_HEAD(, local_check) checks_out;
+	struct fair_queue	*unsynced;	/* of struct unsynced */
+	struct budget		*service_budget, *check_budget;
 	bool			 node_in_sync;
 	uint64_t		 node_refused;	/* as a service's */
 	struct untold		 node_untold;

@@ -7,6 +7,7 @@
 
 #include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/agent_owner.h"
 #include "catalogd/acl/authorize.h"
 #include "common/base/duration.h"
 #include "common/base/rng.h"
@@ -334,16 +335,22 @@ on_agent_stats(struct api_request *r)
 
 /* ---- writing ---- */
 
+/* A write does not wait for the items of other owners. */
 static bool
-settled(const struct agent_api *api)
+settled(const struct agent_api *api, const char *owner)
 {
-	return !api->ops.pushing(api->ops.arg) && !agent_defaults_pending(api);
+	const struct agent	*a = api->agent;
+
+	if (agent_defaults_pending(api))
+		return false;
+	return !api->ops.pushing(api->ops.arg) || (owner != NULL &&
+	    a->node_in_sync && !fair_queue_has(a->unsynced, owner));
 }
 
 static bool
 told(struct agent_wait *w, uint64_t now)
 {
-	return now >= w->until || settled(w->api);
+	return now >= w->until || settled(w->api, w->owner);
 }
 
 static void
@@ -367,16 +374,18 @@ api_answer_when_synced(struct api_request *r, int rc)
 	if (rc == -1)
 		return -1;
 	api->ops.push(api->ops.arg);
-	if (settled(api))
+	if (settled(api, r->owner))
 		answer_empty(r);
 	else
-		api_wait(r, r->now + TOLD_MS, told, answer_told);
+		api_wait(r, r->now + TOLD_MS, told, answer_told)->owner =
+		    xstrdup(r->owner);
 	return 0;
 }
 
 void
-api_wait_until_synced(struct agent_wait *w, uint64_t now)
+api_wait_until_synced(struct agent_wait *w, const char *owner, uint64_t now)
 {
+	w->owner = xstrdup(owner);
 	w->until = now + TOLD_MS;
 	w->over = told;
 	w->answer = answer_told;
@@ -394,14 +403,30 @@ keep_token(const struct api_request *r, char **token)
 		str_set(token, r->caller->secret);
 }
 
+static void
+own_by_service(struct api_request *r, const char *id)
+{
+	str_set(&r->owner, agent_owner_of_id(r->api->agent, id));
+}
+
+static void
+own_by_check(struct api_request *r, const char *id)
+{
+	struct local_check	*c = agent_check_find(r->api->agent, id);
+
+	str_set(&r->owner, c == NULL ? NULL : c->owner);
+}
+
 static int
 register_service(struct api_request *r)
 {
 	struct agent_register	*q = r->body;
+	int			 rc;
 
 	keep_token(r, &q->service.token);
-	return agent_register_service(r->api->agent, q, r->acl, r->now,
-	    &r->err);
+	rc = agent_register_service(r->api->agent, q, r->acl, r->now, &r->err);
+	own_by_service(r, str_or(q->service.id, q->service.name));
+	return rc;
 }
 
 static int
@@ -410,6 +435,7 @@ register_check(struct api_request *r)
 	struct check_def	*q = r->body;
 
 	keep_token(r, &q->token);
+	own_by_service(r, q->service_id);
 	return agent_register_check(r->api->agent, q, r->acl, r->now, &r->err);
 }
 
@@ -420,6 +446,7 @@ deregister_service(struct api_request *r)
 
 	if (judge_service_change(r->api->agent, r->acl, q->id, &r->err) == -1)
 		return -1;
+	own_by_service(r, q->id);
 	agent_deregister_service(r->api->agent, str_or(q->id, ""), r->now);
 	return 0;
 }
@@ -431,6 +458,7 @@ deregister_check(struct api_request *r)
 
 	if (judge_check_change(r->api->agent, r->acl, q->id, &r->err) == -1)
 		return -1;
+	own_by_check(r, q->id);
 	agent_deregister_check(r->api->agent, str_or(q->id, ""), r->now);
 	return 0;
 }
@@ -444,6 +472,7 @@ on_agent_update_check(struct api_request *r)
 	if (check_status_valid(q->status) && judge_check_change(r->api->agent,
 	    r->acl, q->id, &r->err) == -1)
 		return -1;
+	own_by_check(r, q->id);
 	return api_answer_when_synced(r, agent_update_check(r->api->agent, q,
 	    r->now, &r->err));
 }
@@ -462,6 +491,7 @@ set_maintenance(struct api_request *r)
 	if (!str_empty(q->service_id) && judge_service_change(a, r->acl,
 	    q->service_id, &r->err) == -1)
 		return -1;
+	own_by_service(r, q->service_id);
 	return agent_maintenance(a, q, token, r->now, &r->err);
 }
 
@@ -554,7 +584,7 @@ agent_api_new(struct agent *a, const struct agent_api_ops *ops)
 	TAILQ_INIT(&api->waits);
 	agent_leaves_init(api);
 	TAILQ_INIT(&api->defaults);
-	TAILQ_INIT(&api->changes);
+	api_changes_init(api);
 	return api;
 }
 
@@ -609,6 +639,7 @@ agent_api_cancel(struct agent_wait *w)
 	TAILQ_REMOVE(&w->api->waits, w, entry);
 	acl_drop(w->acl);
 	free(w->secret);
+	free(w->owner);
 	free(w->id);
 	free(w->hash);
 	schema_clear(&agent_event_list_schema, &w->list);
@@ -657,6 +688,7 @@ handle(struct api_request *r, const struct handler *h, const uint8_t *p,
 		rc = def_error(&r->err, CALL_INVALID,
 		    "Request decode failed: %s", why);
 	free(r->body);
+	free(r->owner);
 	return rc;
 }
 

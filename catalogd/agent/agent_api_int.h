@@ -36,6 +36,8 @@ struct agent_wait {
 	char			*secret;
 	bool			 reads;		/* to be judged again */
 	bool			 asking;	/* what he may do */
+	/* A write: whose items it waits for, or NULL for all */
+	char			*owner;
 	/* A durable change: its write */
 	struct agent_change	*change;
 	/* Agent.Service: another hash; gen is the version that had this one */
@@ -74,8 +76,9 @@ struct agent_api {
 	struct root_watch	 roots;
 	TAILQ_HEAD(, defaults_query) defaults;	/* agent_defaults.c */
 	uint64_t		 defaults_gen;	/* service_gen, when reviewed */
-	TAILQ_HEAD(, agent_change) changes;	/* the first is being written */
-	size_t			 nchanges, change_bytes;
+	struct agent_change	*writing;	/* or NULL */
+	struct fair_queue	*changes;	/* those that wait behind it */
+	struct budget		*change_budget;
 };
 
 struct api_request {
@@ -89,6 +92,7 @@ struct api_request {
 	call_fn			*fn;
 	void			*arg;
 	struct agent_wait	*wait;	/* it is answered later */
+	char			*owner;	/* of the items that it writes */
 	struct agent_error	 err;
 };
 
@@ -107,7 +111,8 @@ void api_resume(struct agent_wait *, uint64_t now, struct api_request *);
  * after three seconds.  The first passes on an rc of -1 and does nothing else.
  */
 int api_answer_when_synced(struct api_request *, int rc);
-void api_wait_until_synced(struct agent_wait *, uint64_t now);
+void api_wait_until_synced(struct agent_wait *, const char *owner,
+    uint64_t now);
 
 /* agent_change.c */
 struct api_change {
@@ -119,6 +124,7 @@ struct api_change {
 int api_change(struct api_request *, const struct api_change *);
 /* The caller has gone.  Its change is still made. */
 void api_change_detach(struct agent_change *);
+void api_changes_init(struct agent_api *);
 void api_changes_free(struct agent_api *);
 
 /* agent_leaf.c */

@@ -5,7 +5,8 @@
  * Such a request runs twice.  The first run validates it and stages its files
  * without changing the agent.  The second run follows when the files are on
  * disk, and changes the agent.  A request whose write fails therefore has no
- * effect.  Requests take their turns in order, so each sees the one before it.
+ * effect.  One request runs at a time.  Each caller's requests run in order,
+ * and the callers take turns.
  */
 #include <errno.h>
 #include <stdlib.h>
@@ -13,13 +14,14 @@
 
 #include "catalogd/agent/agent_api_int.h"
 #include "common/net/writer.h"
+#include "common/privsep/condition.h"
 
 /* Bounds on the requests that wait for the disk. */
 #define CHANGES_MAX		8192
 #define CHANGE_BYTES_MAX	(64u << 20)
 
 struct agent_change {
-	TAILQ_ENTRY(agent_change) entry;
+	struct fair_item	 item;
 	const struct api_change	*kind;
 	struct api_request	 request;	/* owns its body and ACL */
 	struct agent_caller	 caller;
@@ -53,18 +55,34 @@ stage(struct api_request *r, const struct api_change *kind)
 	return rc == 0 ? 0 : fail_to_store(r, kind, rc);
 }
 
+/* A small request counts as much as CHANGES_MAX allows. */
+static size_t
+cost_of(const struct api_request *r)
+{
+	size_t	 least = CHANGE_BYTES_MAX / CHANGES_MAX;
+
+	return r->len > least ? r->len : least;
+}
+
+static const char *
+caller_name(const char *by)
+{
+	return str_or(by, "callers without a token");
+}
+
 static void
 change_free(struct agent_change *c)
 {
 	struct agent_api	*api = c->request.api;
 
-	TAILQ_REMOVE(&api->changes, c, entry);
-	api->nchanges--;
-	api->change_bytes -= c->request.len;
+	fair_queue_remove(&c->item);
+	budget_release(api->change_budget, caller_name(c->by),
+	    cost_of(&c->request));
 	if (c->wait != NULL)
 		c->wait->change = NULL;
 	schema_clear(c->request.schema, c->request.body);
 	free(c->request.body);
+	free(c->request.owner);
 	acl_drop(c->request.acl);
 	free(c->secret);
 	free(c->by);
@@ -93,11 +111,14 @@ enqueue(struct api_request *r, const struct api_change *kind)
 	c->request = *r;
 	c->request.caller = &c->caller;
 	r->body = NULL;
+	r->owner = NULL;
 	c->wait = api_wait(r, AGENT_NEVER, never_over, NULL);
 	c->wait->change = c;
-	TAILQ_INSERT_TAIL(&api->changes, c, entry);
-	api->nchanges++;
-	api->change_bytes += r->len;
+	budget_charge(api->change_budget, caller_name(c->by), cost_of(r));
+	if (api->writing == NULL)
+		api->writing = c;
+	else
+		fair_queue_add(api->changes, &c->item, caller_name(c->by), c);
 }
 
 int
@@ -106,10 +127,12 @@ api_change(struct api_request *r, const struct api_change *kind)
 	struct agent_api	*api = r->api;
 	int			 rc = 1;
 
-	if (api->nchanges >= CHANGES_MAX ||
-	    api->change_bytes >= CHANGE_BYTES_MAX)
+	if (!budget_admits(api->change_budget, caller_name(api->agent->by),
+	    cost_of(r))) {
+		condition_set_budget("agent_writes", api->change_budget);
 		return fail_to_store(r, kind, WRITER_EFULL);
-	if (TAILQ_EMPTY(&api->changes) && (rc = stage(r, kind)) == -1)
+	}
+	if (api->writing == NULL && (rc = stage(r, kind)) == -1)
 		return -1;
 	if (rc == 0)
 		return api_answer_when_synced(r, kind->run(r));
@@ -132,20 +155,31 @@ conclude(struct agent_change *c, int rc, uint64_t now)
 		a->by = NULL;
 	}
 	r = c->request;
+	c->request.owner = NULL;
 	change_free(c);
 	if (w != NULL && rc == 0)
-		api_wait_until_synced(w, now);
+		api_wait_until_synced(w, r.owner, now);
 	else if (w != NULL) {
 		agent_api_cancel(w);
 		api_error(&r);
 	}
+	free(r.owner);
 	return rc;
+}
+
+/* Takes the next request out of the queue.  Returns NULL if none waits. */
+static struct agent_change *
+next_change(struct agent_api *api)
+{
+	struct fair_item	*item = fair_queue_take(api->changes);
+
+	return item == NULL ? NULL : item->arg;
 }
 
 void
 agent_api_stored(struct agent_api *api, int error, uint64_t now)
 {
-	struct agent_change	*c = TAILQ_FIRST(&api->changes);
+	struct agent_change	*c = api->writing;
 	int			 rc;
 
 	/* After EAGAIN, the loop below stages the same request again. */
@@ -153,14 +187,15 @@ agent_api_stored(struct agent_api *api, int error, uint64_t now)
 		rc = error == 0 ? 0 :
 		    fail_to_store(&c->request, c->kind, error);
 		error = conclude(c, rc, now);
+		api->writing = next_change(api);
 	}
 	api->ops.end_commit(error == 0, api->ops.arg);
-	while ((c = TAILQ_FIRST(&api->changes)) != NULL) {
-		/* The analyzer misses that TAILQ_REMOVE changes the head. */
-		c->request.now = now;	/* NOLINT(clang-analyzer-unix.Malloc) */
+	while ((c = api->writing) != NULL) {
+		c->request.now = now;
 		if ((rc = stage(&c->request, c->kind)) == 1)
 			break;
 		(void)conclude(c, rc, now);
+		api->writing = next_change(api);
 	}
 }
 
@@ -171,10 +206,17 @@ api_change_detach(struct agent_change *c)
 }
 
 void
+api_changes_init(struct agent_api *api)
+{
+	api->changes = fair_queue_new();
+	api->change_budget = budget_new(budget_limit_for(CHANGE_BYTES_MAX));
+}
+
+void
 api_changes_free(struct agent_api *api)
 {
-	struct agent_change	*c, *next;
-
-	TAILQ_FOREACH_SAFE(c, &api->changes, entry, next)
-		change_free(c);
+	for (; api->writing != NULL; api->writing = next_change(api))
+		change_free(api->writing);
+	fair_queue_free(api->changes);
+	budget_free(api->change_budget);
 }

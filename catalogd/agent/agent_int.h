@@ -18,6 +18,9 @@ const struct remembered *agent_remembered(struct agent *, const char *id);
 /* Returns the one after that, or the first one after NULL. */
 struct remembered *agent_remembered_next(struct agent *, struct remembered *);
 
+/* Logs a line that is charged to an owner (agent_owner.h). */
+void agent_log(struct agent *, const char *owner, bool warning,
+    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
 void agent_say(struct agent *, bool warning, const char *fmt, ...)
     __attribute__((format(printf, 3, 4)));
 /* agent_run() is to be called by then. */

@@ -8,11 +8,8 @@
 #include "catalogd/agent/agent_judge.h"
 #include "common/model/consul_version.h"
 #include "common/types/errors.h"
-#include "common/types/limits.h"
 
 #define NO_RIGHT	ERR_PERMISSION_DENIED ": Missing %s:write on %s"
-#define NO_ROOM		"this agent has too many %s (limit: %zu); deregister " \
-			"those that are no longer used"
 
 /* service empty: it is the node's. */
 static int
@@ -50,17 +47,12 @@ judge_service(struct agent *a, const struct acl *acl,
     const struct node_service *svc, struct agent_error *err)
 {
 	const char	*of = svc->proxy.destination_service_name;
-	size_t		 max = quota_scaled(QUOTA_NODE_SERVICES,
-			    a->cat.quota_multiplier);
 
 	if (may_write(a, acl, svc->service, err) == -1)
 		return -1;
 	if (!may_replace_service(a, acl, str_or(svc->id, "")))
 		return def_error(err, CALL_DENIED, NO_RIGHT, "service",
 		    svc->service);
-	if (a->nservices >= max && !acl_is_manager(acl) &&
-	    agent_service_find(a, svc->id) == NULL)
-		return def_error(err, CALL_INVALID, NO_ROOM, "services", max);
 	/* Who asks for that service may be given its proxy. */
 	if (strcmp(str_or(svc->kind, ""), "connect-proxy") == 0 &&
 	    !acl_allows(acl, ACL_SERVICE, MAY_WRITE, str_or(of, "")))
@@ -76,13 +68,9 @@ judge_check_id(struct agent *a, const struct acl *acl, const char *id,
 	struct local_check	*c = NULL;
 	struct local_service	*s;
 	const char		*owner;
-	size_t			 max = quota_scaled(QUOTA_NODE_CHECKS,
-				    a->cat.quota_multiplier);
 
 	if (acl_is_manager(acl) || id == NULL)
 		return 0;
-	if (a->nchecks >= max && agent_check_find(a, id) == NULL)
-		return def_error(err, CALL_INVALID, NO_ROOM, "checks", max);
 	/* As for services, case is ignored, and the leader has an entry. */
 	while ((c = agent_check_spelled(a, id, c)) != NULL)
 		if (!c->deleted &&

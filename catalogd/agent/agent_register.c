@@ -9,6 +9,7 @@
 
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
 #include "common/base/duration.h"
 #include "common/model/consul_version.h"
@@ -230,8 +231,8 @@ on_fault(const struct def_fault *f, void *arg)
 	struct verdict	*v = arg;
 
 	if (!f->refused && v->place == DEF_API && !v->agent->staging)
-		agent_say(v->agent, true, "%s %s: %s", v->kind, v->name,
-		    f->why);
+		agent_log(v->agent, str_or(v->agent->by, AGENT_OWNER_NODE),
+		    true, "%s %s: %s", v->kind, v->name, f->why);
 	if (!f->refused || v->refused)
 		return;
 	v->refused = true;
@@ -309,9 +310,9 @@ static void
 log_left_behind(struct agent *a, const struct health_check *chk,
     const char *name)
 {
-	agent_say(a, true, "check %s: deregistered: it belongs to the service "
-	    "%s, and the ID %s now belongs to %s, which has another token",
-	    chk->check_id, chk->service_name, chk->service_id, name);
+	agent_log(a, name, true, "check %s: deregistered: it belongs to the "
+	    "service %s, and the ID %s now belongs to %s, which has another "
+	    "token", chk->check_id, chk->service_name, chk->service_id, name);
 }
 
 /*
@@ -375,7 +376,7 @@ judge_all(struct agent *a, const struct acl *acl,
     struct agent_error *err)
 {
 	struct health_check	 chk;
-	size_t			 i;
+	size_t			 i, added = 0;
 	int			 rc;
 
 	rc = judge_service(a, acl, svc, err);
@@ -386,8 +387,14 @@ judge_all(struct agent *a, const struct acl *acl,
 		if (rc == 0)
 			rc = validate_maintenance_id(chk.check_id, svc->id,
 			    err);
+		added += agent_check_find(a, chk.check_id) == NULL;
 		schema_clear(&health_check_schema, &chk);
 	}
+	if (rc == 0 && agent_service_find(a, svc->id) == NULL)
+		rc = agent_admit_services(a, acl, agent_owner_of(svc), 1, err);
+	if (rc == 0)
+		rc = agent_admit_checks(a, acl, agent_owner_of(svc), added,
+		    err);
 	return rc;
 }
 
@@ -638,6 +645,10 @@ check_def_add(struct agent *a, const struct check_def *d,
 		return def_error(err, consul_version_has(a->conf.version,
 		    CONSUL_UNKNOWN_ID_404) ? CALL_NOT_FOUND : CALL_FAILED,
 		    "ServiceID \"%s\" does not exist", d->service_id);
+	if (acl != NULL && agent_check_find(a, id) == NULL &&
+	    agent_admit_checks(a, acl, agent_owner_of_id(a, d->service_id), 1,
+	    err) == -1)
+		return -1;
 	memset(&n, 0, sizeof(n));
 	schema_copy(&check_def_schema, &n.def, d);
 	str_set(&n.chk.check_id, id);
@@ -845,7 +856,7 @@ agent_deregister_service(struct agent *a, const char *id, uint64_t now)
 		return;
 	}
 	if (s == NULL) {
-		agent_say(a, true,
+		agent_log(a, str_or(a->by, AGENT_OWNER_NODE), true,
 		    "cannot deregister service %s: it is not registered", id);
 		return;
 	}
@@ -946,7 +957,7 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 	c->source = AGENT_REMOTE;
 	if (lasts > 0)
 		maintenance_until(a, c, until);
-	agent_say(a, false, "%s %s: entered maintenance mode",
+	agent_log(a, c->owner, false, "%s %s: entered maintenance mode",
 	    s != NULL ? "service" : "node",
 	    s != NULL ? s->svc.id : a->conf.node_name);
 }
@@ -956,7 +967,7 @@ agent_maintenance_off(struct agent *a, struct local_check *c)
 {
 	bool	 node = strcmp(c->chk.check_id, NODE_MAINTENANCE) == 0;
 
-	agent_say(a, false, "%s %s: left maintenance mode",
+	agent_log(a, c->owner, false, "%s %s: left maintenance mode",
 	    node ? "node" : "service",
 	    node ? a->conf.node_name : str_or(c->chk.service_id, ""));
 	agent_check_drop(a, c);

@@ -52,6 +52,7 @@ sync_free(struct sync *s)
 		return;
 	sync_sent_clear(s);
 	schema_clear(&indexed_node_service_list_schema, &s->remote);
+	free(s->owner);
 	free(s);
 }
 
@@ -65,7 +66,8 @@ sync_say(struct sync *s, bool warning, const char *fmt, ...)
 	/* A long name may cut the line; that is all it does. */
 	(void)vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
-	s->ops.log(warning, line, s->ops.arg);
+	s->ops.log(warning, s->phase == PUSH ? s->owner : NULL, line,
+	    s->ops.arg);
 }
 
 /* ---- when ---- */
@@ -272,6 +274,7 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 		schema_clear(&indexed_health_checks_schema, &checks);
 		s->changed = s->wanted = s->failed = false;
 		s->unread = 0;
+		s->began_ms = now;
 		sync_next(s, now);
 		break;
 	}
@@ -298,6 +301,7 @@ sync_run(struct sync *s, uint64_t now)
 	}
 	if (s->changed && !s->failed) {
 		s->changed = s->wanted = false;
+		s->began_ms = now;
 		sync_next(s, now);
 		if (s->phase != IDLE)
 			return AGENT_NEVER;

@@ -18,7 +18,9 @@ struct sync;
 struct sync_ops {
 	void	(*call)(const char *method, struct schema *, const void *body,
 		    void *arg);
-	void	(*log)(bool warning, const char *text, void *arg);
+	/* As in struct agent_ops. */
+	void	(*log)(bool warning, const char *owner, const char *text,
+		    void *arg);
 	void	*arg;
 };
 

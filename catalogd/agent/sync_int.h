@@ -8,6 +8,7 @@
 #include "catalogd/agent/sync.h"
 #include "common/base/rng.h"
 
+#define RUN_MAX_MS	60000	/* then it ends, so a full run can start */
 #define SERVER_UP_MS	3000
 #define LOG_LINE_MAX	512
 
@@ -35,6 +36,7 @@ struct sync {
 	unsigned	 held;		/* how often that was the answer */
 	uint64_t	 unread;	/* a refusal to tell, as was said; 0 */
 	uint64_t	 full_at;
+	uint64_t	 began_ms;	/* when this run began to push */
 	uint64_t	 up_at;		/* a server came during a run: try it
 					   then, should the run fail */
 	struct indexed_node_service_list remote;
@@ -43,6 +45,7 @@ struct sync {
 	enum push	 push;
 	bool		 deregister;
 	bool		 as_agent;	/* with the agent's token, not its own */
+	char		*owner;		/* NULL for the node itself */
 	char		*id;
 	uint64_t	 gen;
 	struct sent { char *id; uint64_t gen; } *sent;	/* checks in it */

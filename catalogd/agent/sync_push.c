@@ -149,46 +149,44 @@ push_check(struct sync *s, struct local_check *c)
 	send_register(s, &r);
 }
 
-/*
- * What is pushed next.  A failure ends the run, so what has failed comes behind
- * all that has not: one service that the servers never take would keep them
- * from hearing of the others.
- */
-static struct local_service *
-next_service(struct sync *s, unsigned *least)
+/* A check is sent with its service, which may be what the servers reject. */
+static unsigned
+failures_of(struct agent *a, const struct unsynced *u)
 {
-	struct local_service	*l, *next = NULL;
+	const struct local_service	*l;
 
-	TAILQ_FOREACH(l, &s->agent->services_out, out) {
-		if (l->failures >= *least)
-			continue;
-		next = l;
-		if ((*least = l->failures) == 0)
-			break;
-	}
-	return next;
+	if (u->service != NULL)
+		return u->service->failures;
+	l = agent_service_find(a, u->check->chk.service_id);
+	return l != NULL && l->failures > u->check->failures ? l->failures :
+	    u->check->failures;
 }
 
-/* A check is sent with its service, which may be what they do not take. */
-static struct local_check *
-next_check(struct sync *s, unsigned *least)
+/*
+ * Returns the item to push next, or NULL.  Owners take turns, and an item that
+ * has failed comes behind all that have not.
+ */
+static struct unsynced *
+next_item(struct agent *a, unsigned *least)
 {
+	struct unsynced		*next = NULL;
 	struct local_service	*l;
-	struct local_check	*c, *next = NULL;
+	struct fair_item	*i;
 	unsigned		 n;
 
-	TAILQ_FOREACH(c, &s->agent->checks_out, out) {
-		n = c->failures;
-		l = agent_service_find(s->agent, c->chk.service_id);
-		if (l != NULL && l->failures > n)
-			n = l->failures;
-		if (n >= *least)
-			continue;
-		next = c;
-		if ((*least = n) == 0)
-			break;
-	}
-	return next;
+	*least = UINT_MAX;
+	for (i = fair_queue_first(a->unsynced); i != NULL && *least > 0;
+	    i = fair_queue_next(i))
+		if ((n = failures_of(a, i->arg)) < *least) {
+			next = i->arg;
+			*least = n;
+		}
+	if (next == NULL || next->check == NULL)
+		return next;
+	/* A service goes before its checks, and can take them along. */
+	l = agent_service_any(a, next->check->chk.service_id);
+	return l != NULL && !l->in_sync && l->failures <= *least ? &l->out :
+	    next;
 }
 
 /* Ends the run when there is nothing. */
@@ -196,32 +194,38 @@ void
 sync_next(struct sync *s, uint64_t now)
 {
 	struct local_service	*l;
-	struct local_check	*c = NULL;
-	unsigned		 least = UINT_MAX;
+	struct local_check	*c;
+	struct unsynced		*u;
+	unsigned		 failures;
 
-	if (s->stopped) {
-		sync_done(s, now);
-		return;
-	}
-	if (!s->agent->node_in_sync) {
+	str_set(&s->owner, NULL);
+	if (!s->stopped && !s->agent->node_in_sync) {
 		push_node(s);
 		return;
 	}
-	l = next_service(s, &least);
-	if (least > 0)
-		c = next_check(s, &least);
+	if (s->stopped || (u = next_item(s->agent, &failures)) == NULL) {
+		sync_done(s, now);
+		return;
+	}
+	if (now > s->began_ms + RUN_MAX_MS) {
+		sync_done(s, now);
+		s->changed = true;
+		return;
+	}
+	l = u->service;
+	c = u->check;
+	str_set(&s->owner, c != NULL ? c->owner : l->owner);
+	fair_queue_end_turn(&u->item);
 	if (c != NULL && c->deleted)
 		push_deregister(s, PUSH_CHECK, c->chk.check_id,
 		    check_token(s, c), c->gen, c->by);
 	else if (c != NULL)
 		push_check(s, c);
-	else if (l != NULL && l->deleted)
+	else if (l->deleted)
 		push_deregister(s, PUSH_SERVICE, l->svc.id,
 		    agent_token_of(s->agent, l->token), l->gen, l->by);
-	else if (l != NULL)
-		push_service(s, l);
 	else
-		sync_done(s, now);
+		push_service(s, l);
 }
 
 /* ---- what became of it ---- */
@@ -432,16 +436,30 @@ refused(struct sync *s, const char *error, uint64_t now)
 		agent_check_synced(a, c, true);
 }
 
+/* Would the servers fail every other item in the same way? */
+static bool
+is_outage(const char *error)
+{
+	return err_is_no_servers(error) || err_is_no_leader(error) ||
+	    err_is_rate_limited(error) || err_is_path_lost(error) ||
+	    err_is_node_conflict(error);
+}
+
+/* The failure ends the run.  Items that were not tried yet start another. */
 static void
-push_failed(struct sync *s)
+push_failed(struct sync *s, const char *error)
 {
 	struct local_service	*l = pushed_service(s);
 	struct local_check	*c = pushed_check(s);
+	unsigned		 failures;
 
 	if (l != NULL)
 		l->failures++;
 	if (c != NULL)
 		c->failures++;
+	if (s->push != PUSH_NODE && !is_outage(error) &&
+	    next_item(s->agent, &failures) != NULL && failures == 0)
+		s->changed = true;
 }
 
 /* ---- failures of services whose token has ended ---- */
@@ -510,7 +528,7 @@ failure_told(struct sync *s, const char *error, uint64_t now)
 	} else if (!err_is_not_registered(error)) {
 		if (c != NULL)
 			agent_check_synced(s->agent, c, false);
-		push_failed(s);
+		push_failed(s, error);
 		sync_failed(s, error, now);
 		return;
 	}
@@ -539,7 +557,7 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 	} else if (s->deregister && err_is_not_registered(error))
 		deregistered(s);
 	else {
-		push_failed(s);
+		push_failed(s, error);
 		keep_why(s, error, now);
 		/* For a recreated or renamed host, this ends in seconds. */
 		if (err_is_node_conflict(error) && s->held++ < HELD_TRIES)
@@ -578,5 +596,6 @@ sync_unread(struct sync *s, const char *error, uint64_t now)
 			agent_check_synced(s->agent, c, false);
 	s->agent->node_in_sync &= s->agent->node_refused == 0;
 	s->changed = s->wanted = s->failed = false;
+	s->began_ms = now;
 	sync_next(s, now);
 }

@@ -196,26 +196,45 @@ user_event_index(const char *id)
 const struct user_event *
 user_events_at(const struct user_events *l, size_t i)
 {
-	return &l->item[(l->first + i) % USER_EVENT_RING];
+	return &l->item[i];
+}
+
+/*
+ * If no name has more than an eighth of the list, the oldest event goes.  A
+ * name's few recent events would otherwise yield to old ones of unique names.
+ */
+static void
+evict(struct user_events *l)
+{
+	struct budget	*b = budget_new(USER_EVENT_RING);
+	const char	*name;
+	uint64_t	 most;
+	size_t		 i;
+
+	for (i = 0; i < l->n; i++)
+		budget_charge(b, str_or(l->item[i].name, ""), 1);
+	name = budget_largest(b, &most);
+	i = 0;
+	while (most > USER_EVENT_RING / 8 &&
+	    strcmp(str_or(l->item[i].name, ""), name) != 0)
+		i++;
+	budget_free(b);
+	schema_clear(&user_event_schema, &l->item[i]);
+	memmove(&l->item[i], &l->item[i + 1], (--l->n - i) * sizeof(*l->item));
 }
 
 bool
 user_events_add(struct user_events *l, struct user_event *e)
 {
-	struct user_event	*at;
-	size_t			 i;
+	size_t	 i;
 
 	/* A gossipd that was restarted hears them again. */
 	for (i = 0; i < l->n; i++)
 		if (strcmp(user_events_at(l, i)->id, e->id) == 0)
 			return false;
-	at = &l->item[(l->first + l->n) % USER_EVENT_RING];
-	if (l->n == USER_EVENT_RING) {
-		schema_clear(&user_event_schema, at);
-		l->first = (l->first + 1) % USER_EVENT_RING;
-	} else
-		l->n++;
-	*at = *e;
+	if (l->n == USER_EVENT_RING)
+		evict(l);
+	l->item[l->n++] = *e;
 	memset(e, 0, sizeof(*e));
 	l->gen++;
 	return true;
@@ -227,7 +246,6 @@ user_events_clear(struct user_events *l)
 	size_t	 i;
 
 	for (i = 0; i < l->n; i++)
-		schema_clear(&user_event_schema, &l->item[(l->first + i) %
-		    USER_EVENT_RING]);
+		schema_clear(&user_event_schema, &l->item[i]);
 	memset(l, 0, sizeof(*l));
 }

@@ -27,13 +27,16 @@ bool user_event_for(const struct user_event *, struct agent *);
 /* X-Consul-Index of a list that ends with this event. */
 uint64_t user_event_index(const char *id);
 
-/* The last events, oldest first from `first`. */
+/* The last events, oldest first. */
 struct user_events {
 	struct user_event	 item[USER_EVENT_RING];
-	size_t			 first, n;
+	size_t			 n;
 	uint64_t		 gen;	/* counts arrivals */
 };
-/* Takes what the event holds.  False: it is there already. */
+/*
+ * Takes what the event holds, and returns false if it is there already.  A full
+ * list drops the oldest event of the name that has the most.
+ */
 bool user_events_add(struct user_events *, struct user_event *);
 void user_events_clear(struct user_events *);
 const struct user_event *user_events_at(const struct user_events *, size_t);

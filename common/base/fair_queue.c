@@ -4,6 +4,7 @@
 #include <bsd/sys/tree.h>
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/fair_queue.h"
 #include "common/base/util.h"
@@ -95,14 +96,11 @@ fair_queue_prepend(struct fair_queue *q, uint64_t client,
 struct fair_item *
 fair_queue_take(struct fair_queue *q)
 {
-	struct fair_client	*c = TAILQ_FIRST(&q->turns);
-	struct fair_item	*item;
+	struct fair_item	*item = fair_queue_first(q);
 
-	if (c == NULL)
+	if (item == NULL)
 		return NULL;
-	item = TAILQ_FIRST(&c->items);
-	TAILQ_REMOVE(&q->turns, c, turn);
-	TAILQ_INSERT_TAIL(&q->turns, c, turn);
+	fair_queue_end_turn(item);
 	fair_queue_remove(item);
 	return item;
 }
@@ -122,4 +120,69 @@ fair_queue_remove(struct fair_item *item)
 	TAILQ_REMOVE(&c->queue->turns, c, turn);
 	RB_REMOVE(fair_clients, &c->queue->clients, c);
 	free(c);
+}
+
+static uint64_t
+id_of(const char *name)
+{
+	return hash_bytes(name, strlen(name), 0);
+}
+
+void
+fair_queue_add(struct fair_queue *q, struct fair_item *item, const char *client,
+    void *arg)
+{
+	uint64_t	 id = id_of(client);
+
+	item->arg = arg;
+	if (item->client != NULL && item->client->id == id)
+		return;
+	fair_queue_remove(item);
+	fair_queue_append(q, id, item);
+}
+
+bool
+fair_queue_has(const struct fair_queue *q, const char *client)
+{
+	struct fair_clients	 clients = q->clients;
+	struct fair_client	 key = { .id = id_of(client) };
+
+	return RB_FIND(fair_clients, &clients, &key) != NULL;
+}
+
+void
+fair_queue_end_turn(struct fair_item *item)
+{
+	struct fair_client	*c = item->client;
+
+	TAILQ_REMOVE(&c->items, item, entry);
+	TAILQ_INSERT_TAIL(&c->items, item, entry);
+	TAILQ_REMOVE(&c->queue->turns, c, turn);
+	TAILQ_INSERT_TAIL(&c->queue->turns, c, turn);
+}
+
+static struct fair_item *
+first_of(const struct fair_client *c)
+{
+	return c == NULL ? NULL : TAILQ_FIRST(&c->items);
+}
+
+struct fair_item *
+fair_queue_first(const struct fair_queue *q)
+{
+	return first_of(TAILQ_FIRST(&q->turns));
+}
+
+struct fair_item *
+fair_queue_next(const struct fair_item *item)
+{
+	struct fair_item	*next = TAILQ_NEXT(item, entry);
+
+	return next != NULL ? next : fair_queue_next_client(item);
+}
+
+struct fair_item *
+fair_queue_next_client(const struct fair_item *item)
+{
+	return first_of(TAILQ_NEXT(item->client, turn));
 }

@@ -8,6 +8,7 @@
 
 #include <bsd/sys/queue.h>
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -17,6 +18,7 @@ struct fair_queue;
 struct fair_item {
 	TAILQ_ENTRY(fair_item)	 entry;
 	struct fair_client	*client;	/* NULL if it is not queued */
+	void			*arg;		/* set by fair_queue_add() */
 };
 
 struct fair_queue *fair_queue_new(void);
@@ -34,5 +36,19 @@ void fair_queue_prepend(struct fair_queue *, uint64_t client,
 struct fair_item *fair_queue_take(struct fair_queue *);
 /* Removes an item from its queue.  It does nothing if it is in none. */
 void fair_queue_remove(struct fair_item *);
+
+/* Appends an item for a named client, unless that client has it already. */
+void fair_queue_add(struct fair_queue *, struct fair_item *, const char *client,
+    void *arg);
+bool fair_queue_has(const struct fair_queue *, const char *client);
+/* Moves a queued item behind its client's others, and that client last. */
+void fair_queue_end_turn(struct fair_item *);
+
+/* These three change nothing, and return NULL if there is no such item. */
+struct fair_item *fair_queue_first(const struct fair_queue *);
+/* Returns the same client's next item, or else the next client's first. */
+struct fair_item *fair_queue_next(const struct fair_item *);
+/* Returns the next client's first item. */
+struct fair_item *fair_queue_next_client(const struct fair_item *);
 
 #endif

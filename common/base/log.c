@@ -212,8 +212,8 @@ log_dropped(void)
 	return log_lost;
 }
 
-static void
-write_line(enum log_level level, const char *text)
+void
+log_unlimited(enum log_level level, const char *text)
 {
 	log_report_dropped();
 	if (!try_line(level, text))
@@ -237,7 +237,7 @@ passes(enum log_level level)
 		(void)snprintf(text, sizeof(text), "log: dropped %u lines "
 		    "because of the limit of %d per second", left_out,
 		    LOG_LINES_PER_S);
-		write_line(LOG_L_WARN, text);
+		log_unlimited(LOG_L_WARN, text);
 	}
 	return pass;
 }
@@ -259,7 +259,7 @@ vlog(enum log_level level, int err, const char *fmt, va_list ap)
 		    strerror(err));
 	else if (rc > 0 && n < (size_t)rc)
 		memcpy(text + n - 3, "...", 3);
-	write_line(level, text);
+	log_unlimited(level, text);
 	errno = saved;
 }
 
@@ -296,7 +296,7 @@ log_audit(const char *fmt, ...)
 	va_start(ap, fmt);
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
-	write_line(LOG_L_INFO, text);
+	log_unlimited(LOG_L_INFO, text);
 }
 
 void

@@ -56,6 +56,8 @@ void log_debug(const char *, ...) LOG_FMT(1, 2);
 void log_info(const char *, ...) LOG_FMT(1, 2);
 /* Like log_info(), but exempt from LOG_LINES_PER_S. */
 void log_audit(const char *, ...) LOG_FMT(1, 2);
+/* Writes a line that the caller has limited itself, at any level. */
+void log_unlimited(enum log_level, const char *text);
 /* After a failed system call: appends strerror(errno). */
 void log_warn(const char *, ...) LOG_FMT(1, 2);
 /* Our own judgement. */

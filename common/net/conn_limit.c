@@ -137,6 +137,12 @@ peers_conns(const struct peers *ps, const struct sockaddr_storage *addr)
 	return p == NULL ? 0 : p->nconns;
 }
 
+size_t
+peer_conns(const struct peer *p)
+{
+	return p->nconns;
+}
+
 uint64_t
 peer_id(const struct peer *p)
 {

@@ -23,6 +23,7 @@ struct peer *peer_came(struct peers *, const struct sockaddr_storage *);
 void peer_left(struct peers *, struct peer *);
 /* The number of connections from the address. */
 size_t peers_conns(const struct peers *, const struct sockaddr_storage *);
+size_t peer_conns(const struct peer *);
 
 /* Returns a number above 0 that no other peer has or had. */
 uint64_t peer_id(const struct peer *);

@@ -290,6 +290,7 @@ SCHEMA_DECLARE(parent_host, PARENT_HOST)
 	F(T, UINT, , failures_before_warning, "warnings", S_OPT, NULL)	\
 	F(T, UINT, , failures_before_critical, "failures", S_OPT, NULL)	\
 	F(T, STR, , status, "status", 0, NULL)	/* as it stands now */	\
+	F(T, STR, , owner, "owner", S_OPT, NULL) /* for budgets */	\
 	F(T, BOOL, , failing, "failing", S_OPT, NULL) /* found so by a run:
 					look at it first */
 SCHEMA_DECLARE(msg_check, MSG_CHECK)

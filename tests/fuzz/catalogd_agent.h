@@ -26,9 +26,10 @@ no_state(const char *id, const char *status, const char *output, int64_t ttl,
 }
 
 static void
-no_log(bool warning, const char *text, void *a)
+no_log(bool warning, const char *owner, const char *text, void *a)
 {
 	(void)warning;
+	(void)owner;
 	(void)text;
 	(void)a;
 }

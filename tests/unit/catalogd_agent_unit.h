@@ -99,11 +99,12 @@ fx_changed(void *arg)
 }
 
 static void
-fx_log(bool warning, const char *text, void *arg)
+fx_log(bool warning, const char *owner, const char *text, void *arg)
 {
 	struct effects	*e = arg;
 
 	(void)warning;
+	(void)owner;
 	(void)snprintf(e->said, sizeof(e->said), "%s", text);
 }
 

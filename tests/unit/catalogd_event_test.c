@@ -194,6 +194,23 @@ START_TEST(ring_keeps_the_last_256_once_each)
 }
 END_TEST
 
+START_TEST(a_flood_of_one_name_evicts_no_other_event)
+{
+	struct user_events	*l = xcalloc(1, sizeof(*l));
+
+	ck_assert(add(l, 0));
+	str_set(&l->item[0].name, "bystander");
+	for (unsigned i = 1; i < 1000; i++)
+		ck_assert(add(l, i));
+	ck_assert_uint_eq(l->n, USER_EVENT_RING);
+	ck_assert_str_eq(user_events_at(l, 0)->name, "bystander");
+	ck_assert_str_eq(user_events_at(l, 1)->id,
+	    "00000000-0000-0000-0000-000000000745");
+	user_events_clear(l);
+	free(l);
+}
+END_TEST
+
 /* ---- the methods ---- */
 
 struct bench {
@@ -481,5 +498,6 @@ UNIT_MAIN("catalogd_event", reads_and_writes_what_consul_sends,
     refuses_what_is_no_event, index_is_that_of_consul,
     filters_by_node_service_and_tag, checks_an_event_in_the_words_of_consul,
     ring_keeps_the_last_256_once_each,
+    a_flood_of_one_name_evicts_no_other_event,
     fires_by_a_server_and_answers_the_event, a_caller_that_left_ends_the_call,
     lists_what_arrived_once_by_name, waits_for_another_event_of_that_name)

@@ -40,8 +40,9 @@ static char	 warned[512];
 static int	 nwarned;
 
 static void
-on_log(bool warning, const char *text, void *arg)
+on_log(bool warning, const char *owner, const char *text, void *arg)
 {
+	(void)owner;
 	(void)arg;
 	if (!warning)
 		return;
@@ -717,6 +718,71 @@ START_TEST(what_servers_never_take_keeps_nothing_else_from_them)
 }
 END_TEST
 
+static void
+add_instance(struct bench *b, const char *name, const char *id, int port)
+{
+	char	 json[128];
+
+	(void)snprintf(json, sizeof(json), "{\"Name\":\"%s\",\"ID\":\"%s\","
+	    "\"Port\":%d}", name, id, port);
+	ck_assert_int_eq(register_service(b->a, json, false, 0, err,
+	    sizeof(err)), 0);
+}
+
+START_TEST(a_backlog_or_constant_changes_delay_no_other_service)
+{
+	struct bench	 b;
+	struct held	 h;
+
+	setup(&b);
+	held_node(&h, &b);
+	add_instance(&b, "ads", "ads1", 1);
+	add_instance(&b, "ads", "ads2", 1);
+	add_instance(&b, "ads", "ads3", 1);
+	add_instance(&b, "web", "web", 1);
+	full(&b, &h);
+	registered_is(&b, "ads1");
+	add_instance(&b, "ads", "ads1", 2);
+	answer_ok(&b);
+	registered_is(&b, "web");
+	answer_ok(&b);
+	registered_is(&b, "ads2");
+
+	/* Nor do they keep the next full run from starting. */
+	sync_full(b.s, b.now);
+	b.now += 61 * SEC;
+	answer_ok(&b);
+	(void)sync_run(b.s, b.now);
+	called(&b, "Catalog.NodeServiceList");
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(a_rejected_service_delays_no_other_service)
+{
+	struct bench	 b;
+	struct held	 h;
+
+	setup(&b);
+	held_node(&h, &b);
+	add_instance(&b, "ads", "ads", 1);
+	add_instance(&b, "web", "web", 1);
+	full(&b, &h);
+	registered_is(&b, "ads");
+	sync_answer(b.s, "Invalid service", NULL, 0, b.now);
+	(void)sync_run(b.s, b.now);
+	registered_is(&b, "web");
+	answer_ok(&b);
+	registered_is(&b, "ads");
+	sync_answer(b.s, "Invalid service", NULL, 0, b.now);
+	ck_assert_uint_ge(sync_run(b.s, b.now), b.now + 15 * SEC);
+	idle(&b);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(servers_without_the_list_method_are_asked_the_old_way)
 {
 	struct bench			 b;
@@ -1155,6 +1221,8 @@ UNIT_MAIN("catalogd_sync",
     what_has_lost_its_token_is_ended_with_the_agents,
     registered_again_while_its_end_is_refused_is_pushed,
     what_servers_never_take_keeps_nothing_else_from_them,
+    a_backlog_or_constant_changes_delay_no_other_service,
+    a_rejected_service_delays_no_other_service,
     servers_without_the_list_method_are_asked_the_old_way,
     tokens_are_the_items_own_else_the_default,
     what_concerns_the_node_has_the_agents_token,

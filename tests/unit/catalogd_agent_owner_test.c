@@ -1,0 +1,221 @@
+/*
+ * One service fills a quota or a queue of its agent, and another keeps working.
+ */
+#include <errno.h>
+
+#include "catalogd/agent/agent_owner.h"
+#include "common/privsep/condition.h"
+#include "common/types/limits.h"
+#include "tests/unit/catalogd_agent_unit.h"
+
+#define WAITING_MAX	8192	/* requests that wait for the disk */
+
+static struct effects	 effects;
+static struct agent	*agent;
+static int		 stored, refused;
+
+static void
+no_stage(const char *id, const struct local_service *s, void *arg)
+{
+	(void)id;
+	(void)s;
+	(void)arg;
+}
+
+static const struct acl *
+token_new(const char *accessor)
+{
+	struct acl_part		 part = { .name = "services" };
+	const struct acl	*acl;
+	char			*why = NULL;
+
+	part.rules = acl_rules_parse("service_prefix \"\" { policy = "
+	    "\"write\" }", ACL_SYNTAX_CURRENT, &why);
+	ck_assert_ptr_nonnull(part.rules);
+	acl = acl_new(accessor, &part, 1, ACL_DEFAULT_DENY);
+	acl_rules_drop(part.rules);
+	return acl;
+}
+
+/* Registers an instance with a TTL check, or without one. */
+static int
+add(const struct acl *acl, const char *name, size_t n, bool with_check)
+{
+	struct agent_register	 r = { 0 };
+	struct agent_error	 err;
+	char			 json[128];
+	int			 rc;
+
+	(void)snprintf(json, sizeof(json), "{\"Name\":\"%s\",\"ID\":"
+	    "\"%s%zu\"%s}", name, name, n,
+	    with_check ? ",\"Check\":{\"TTL\":\"1h\"}" : "");
+	from_json(&service_def_schema, json, &r.service);
+	rc = agent_register_service(agent, &r, acl, 0, &err);
+	schema_clear(&agent_register_schema, &r);
+	if (rc == -1)
+		ck_assert_ptr_nonnull(strstr(err.text, "has too many"));
+	return rc;
+}
+
+static void
+assert_blamed(const char *budget, const char *owner)
+{
+	struct condition_report	 r = { 0 };
+	size_t			 i, n = 0;
+
+	conditions_list(&r, UINT64_MAX / 2);
+	for (i = 0; i < r.conditions.n; i++)
+		n += strcmp(r.conditions.item[i].subject, budget) == 0 &&
+		    strstr(r.conditions.item[i].evidence, owner) != NULL;
+	ck_assert_uint_eq(n, 1);
+	schema_clear(&condition_report_schema, &r);
+}
+
+START_TEST(the_quota_of_services_refuses_only_the_largest_owner)
+{
+	const struct acl	*acl = token_new("nomad");
+
+	agent = agent_make(&effects);
+	budget_charge(agent->service_budget, "ads", QUOTA_NODE_SERVICES - 1);
+	ck_assert_int_eq(add(acl, "ads", 1, false), 0);
+	ck_assert_int_eq(add(acl, "ads", 2, false), -1);
+	ck_assert_int_eq(add(acl, "ads", 1, false), 0);
+	ck_assert_int_eq(add(acl, "web", 1, false), 0);
+	assert_blamed("agent_services", "ads");
+	agent_free(agent);
+	effects_clear(&effects);
+	acl_drop(acl);
+}
+END_TEST
+
+START_TEST(the_quota_of_checks_refuses_only_the_largest_owner)
+{
+	const struct acl	*acl = token_new("nomad");
+
+	agent = agent_make(&effects);
+	budget_charge(agent->check_budget, "ads", QUOTA_NODE_CHECKS - 1);
+	ck_assert_int_eq(add(acl, "ads", 1, true), 0);
+	ck_assert_int_eq(add(acl, "ads", 2, true), -1);
+	ck_assert_ptr_null(agent_service_find(agent, "ads2"));
+	ck_assert_int_eq(add(acl, "ads", 1, true), 0);
+	ck_assert_int_eq(add(acl, "web", 1, true), 0);
+	assert_blamed("agent_checks", "ads");
+	agent_free(agent);
+	effects_clear(&effects);
+	acl_drop(acl);
+}
+END_TEST
+
+START_TEST(a_sidecar_and_its_checks_belong_to_the_destination)
+{
+	char	 err[256];
+
+	agent = agent_make(&effects);
+	ck_assert_int_eq(register_service(agent, "{\"Name\":\"p\",\"Kind\":"
+	    "\"connect-proxy\",\"Port\":1,\"Check\":{\"TTL\":\"1h\"},"
+	    "\"Proxy\":{\"DestinationServiceName\":\"web\"}}", false, 0, err,
+	    sizeof(err)), 0);
+	ck_assert_uint_eq(budget_used_by(agent->service_budget, "web"), 1);
+	ck_assert_uint_eq(budget_used_by(agent->check_budget, "web"), 1);
+	ck_assert_int_eq(register_service(agent, "{\"Name\":\"p\"}", false, 0,
+	    err, sizeof(err)), 0);
+	ck_assert_uint_eq(budget_used_by(agent->service_budget, "p"), 1);
+	ck_assert_uint_eq(budget_used_by(agent->check_budget, "p"), 1);
+	ck_assert_uint_eq(budget_used(agent->check_budget), 1);
+	agent_free(agent);
+	effects_clear(&effects);
+}
+END_TEST
+
+static int
+slow_commit(void *arg)
+{
+	(void)arg;
+	return EINPROGRESS;
+}
+
+static void
+end_commit(bool applied, void *arg)
+{
+	(void)arg;
+	stored += applied;
+}
+
+static bool
+always_pushing(void *arg)
+{
+	(void)arg;
+	return true;
+}
+
+static void
+on_answer(enum call_status status, const char *error, const uint8_t *p,
+    size_t len, void *arg)
+{
+	(void)error;
+	(void)p;
+	(void)len;
+	if (status == CALL_OK)
+		++*(int *)arg;
+	else
+		refused++;
+}
+
+static void
+send_service(struct agent_api *api, const char *name, int *answers)
+{
+	struct agent_caller	 caller = { .acl = token_new(name),
+				    .secret = "secret" };
+	struct agent_register	 r = {
+		.service.name = (char *)(uintptr_t)name
+	};
+	struct wbuf		 w;
+
+	wb_init(&w, 0);
+	schema_encode(&agent_register_schema, &r, &w);
+	(void)agent_api_call(api, "Agent.RegisterService", w.p, w.len, &caller,
+	    0, on_answer, answers);
+	wb_free(&w);
+	acl_drop(caller.acl);
+}
+
+START_TEST(a_write_waits_neither_for_the_disk_nor_the_sync_of_another_token)
+{
+	struct agent_api_ops	 ops = { .push = no_sync,
+				    .pushing = always_pushing,
+				    .commit = slow_commit,
+				    .end_commit = end_commit };
+	struct agent_api	*api;
+	int			 ads = 0, web = 0;
+
+	agent = agent_make(&effects);
+	agent->ops.stage_service = no_stage;
+	agent->node_in_sync = true;
+	api = agent_api_new(agent, &ops);
+	for (int i = 0; i < WAITING_MAX + 1; i++)
+		send_service(api, "ads", &ads);
+	ck_assert_int_eq(refused, 1);
+	send_service(api, "web", &web);
+	ck_assert_int_eq(refused, 1);
+	assert_blamed("agent_writes", "token ads");
+
+	while (agent_service_find(agent, "web") == NULL)
+		agent_api_stored(api, 0, 0);
+	ck_assert_int_eq(stored, 3);
+	(void)agent_api_run(api, 0);
+	ck_assert_int_eq(web, 0);
+	agent_service_synced(agent, agent_service_find(agent, "web"), true);
+	(void)agent_api_run(api, 0);
+	ck_assert_int_eq(web, 1);
+	ck_assert_int_eq(ads, 0);
+	agent_api_free(api);
+	agent_free(agent);
+	effects_clear(&effects);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_agent_owner",
+    the_quota_of_services_refuses_only_the_largest_owner,
+    the_quota_of_checks_refuses_only_the_largest_owner,
+    a_sidecar_and_its_checks_belong_to_the_destination,
+    a_write_waits_neither_for_the_disk_nor_the_sync_of_another_token)
