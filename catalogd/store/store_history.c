@@ -3,23 +3,26 @@
  * about afterwards, made while its entry is carried out.  An entry without a time
  * leaves none: those of older leaders, and all while history is off.
  *
- * Rows go in the order in which they came.  One thing has few of them, so a
- * check that flaps pushes out its own; those of all checks together push out
- * nothing else.  What is left out follows from the rows alone, and so is the same
- * on every server.
+ * One thing has few rows, so a check that flaps pushes out its own; those of all
+ * checks together push out nothing else.  A full class drops the oldest row of
+ * its largest owner.  What is dropped follows from the rows and the feature
+ * level alone, and so is the same on every server.
  */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "catalogd/store/store_snapshot.h"
+#include "common/base/budget.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
+#include "common/model/owner.h"
 #include "common/types/names.h"
 
 #define THING_ROWS	16	/* eight times down and up again */
 #define CLASS_ROWS	8192	/* some 2 MB, for names are mostly short: */
 #define CLASS_BYTES	(4u << 20)
+#define ROW_BYTES	72	/* counted besides its texts, by all versions */
 #define TEXT_MAX_LEN	200	/* bytes of an output's first line, a reason */
 
 /* The texts of a row, which stand behind it one after the other. */
@@ -36,7 +39,9 @@ static const size_t texts[] = {
 struct past_row {
 	TAILQ_ENTRY(past_row)	 entry;		/* in its class */
 	TAILQ_ENTRY(past_row)	 thing_entry;
+	RB_ENTRY(past_row)	 owner_entry;
 	struct past_thing	*thing;
+	const char		*owner;		/* behind the texts */
 	int64_t			 at;
 	uint64_t		 index, order;
 	size_t			 size;
@@ -63,6 +68,17 @@ thing_cmp(struct past_thing *a, struct past_thing *b)
 }
 
 RB_GENERATE_INTERNAL(past_things, past_thing, entry, thing_cmp,
+    static __attribute__((unused)))
+
+static int
+owned_cmp(struct past_row *a, struct past_row *b)
+{
+	int	c = strcmp(a->owner, b->owner);
+
+	return c != 0 ? c : (a->order > b->order) - (a->order < b->order);
+}
+
+RB_GENERATE_INTERNAL(past_owned, past_row, owner_entry, owned_cmp,
     static __attribute__((unused)))
 
 void
@@ -96,17 +112,39 @@ row_show(const struct past_row *p, struct history_row *r)
 		*text_at(r, i) = (char *)(uintptr_t)s;
 }
 
+/* What only an operator or the cluster can cause belongs to its kind. */
+static const char *
+row_owner(const struct history_row *r, struct owner_name *o)
+{
+	if (!str_empty(r->service_id))
+		return owner_of_service(o, r->service);
+	if (str_empty(r->node) || strcmp(r->kind, HISTORY_LEADER) == 0)
+		return r->kind;
+	return owner_of_node(o, r->node);
+}
+
+/* A class has two bounds, so a row counts by the one that it uses more of. */
+static size_t
+row_weight(const struct past_row *p)
+{
+	return p->size > CLASS_BYTES / CLASS_ROWS ? p->size :
+	    CLASS_BYTES / CLASS_ROWS;
+}
+
 static struct past_row *
 row_new(struct history_row *r)
 {
+	struct owner_name o;
+	const char	*owner = row_owner(r, &o);
 	struct past_row	*p;
 	size_t		 i, len[NELEM(texts)], n = 0;
 	char		*to;
 
 	for (i = 0; i < NELEM(texts); i++)
 		n += len[i] = strlen(str_or(*text_at(r, i), "")) + 1;
-	p = xmalloc(sizeof(*p) + n);
-	p->size = sizeof(*p) + n;
+	p = xmalloc(sizeof(*p) + n + strlen(owner) + 1);
+	p->size = ROW_BYTES + n;
+	p->owner = memcpy(p->text + n, owner, strlen(owner) + 1);
 	/* What is before 1970 could not be read again. */
 	p->at = gotime_ns(&r->time) > 0 ? gotime_ns(&r->time) : 0;
 	p->index = r->index;
@@ -150,7 +188,12 @@ row_drop(struct history *h, struct past_row *p)
 	struct past_class	*c = class_of(h, t);
 
 	TAILQ_REMOVE(&c->rows, p, entry);
-	c->n--;
+	RB_REMOVE(past_owned, &c->owned, p);
+	budget_release(c->use, p->owner, row_weight(p));
+	if (--c->n == 0) {
+		budget_free(c->use);
+		c->use = NULL;
+	}
 	c->bytes -= p->size;
 	TAILQ_REMOVE(&t->rows, p, thing_entry);
 	free(p);
@@ -194,22 +237,37 @@ drop_old(struct history *h, int64_t now)
 			row_drop(h, p);
 }
 
-static void
-row_add(struct history *h, struct history_row *r)
+/* Returns the row that a full class drops. */
+static struct past_row *
+row_to_evict(const struct store *s, struct past_class *c)
 {
+	struct past_row	oldest = { .owner = budget_to_evict(c->use) };
+
+	if (oldest.owner == NULL || s->level.level < LEVEL_OWNERS)
+		return TAILQ_FIRST(&c->rows);
+	return RB_NFIND(past_owned, &c->owned, &oldest);
+}
+
+static void
+row_add(struct store *s, struct history_row *r)
+{
+	struct history		*h = &s->history;
 	struct past_row		*p = row_new(r);
 	struct past_thing	*t = p->thing = thing_get(h, r);
 	struct past_class	*c = class_of(h, t);
 
 	p->order = ++h->order;
 	TAILQ_INSERT_TAIL(&c->rows, p, entry);
-	c->n++;
+	RB_INSERT(past_owned, &c->owned, p);
+	if (c->n++ == 0)
+		c->use = budget_new(CLASS_BYTES);
+	budget_charge(c->use, p->owner, row_weight(p));
 	c->bytes += p->size;
 	TAILQ_INSERT_TAIL(&t->rows, p, thing_entry);
 	if (++t->n > THING_ROWS)
 		row_drop(h, TAILQ_FIRST(&t->rows));
 	while (c->n > CLASS_ROWS || c->bytes > CLASS_BYTES)
-		row_drop(h, TAILQ_FIRST(&c->rows));
+		row_drop(h, row_to_evict(s, c));
 	h->index = r->index;
 }
 
@@ -259,7 +317,7 @@ note(struct store *s, uint64_t index, struct history_row *r, bool found,
 		xasprintf(&by, "token %s", o->accessor);
 	r->by = by;
 	drop_old(&s->history, o->at);
-	row_add(&s->history, r);
+	row_add(s, r);
 	changes_add(ch, WATCH_HISTORY, "");
 	free(why);
 	free(by);
@@ -437,7 +495,7 @@ add_noted(struct store *s, uint64_t index, struct history_row *r)
 		}
 	}
 	drop_old(h, gotime_ns(&r->time));
-	row_add(h, r);
+	row_add(s, r);
 }
 
 void
@@ -545,7 +603,7 @@ history_restore(struct store *s, const struct history_note *n)
 	s->history.keep = n->keep > 0 ? n->keep : 0;
 	for (i = 0; i < n->rows.n; i++)
 		if (!str_empty(n->rows.item[i].kind))
-			row_add(&s->history, &n->rows.item[i]);
+			row_add(s, &n->rows.item[i]);
 }
 
 void

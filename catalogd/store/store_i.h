@@ -224,10 +224,13 @@ struct past_row;
 struct past_thing;
 TAILQ_HEAD(past_rows, past_row);
 RB_HEAD(past_things, past_thing);
+RB_HEAD(past_owned, past_row);			/* by owner, then age */
 struct history {
 	struct past_things	 things;
 	struct past_class {
 		struct past_rows	 rows;	/* the oldest first */
+		struct past_owned	 owned;
+		struct budget		*use;	/* NULL without rows */
 		size_t			 n, bytes;
 	} class[2];
 #define PAST_CHECKS	0

@@ -10,6 +10,7 @@
 
 #include "catalogd/store/store_key_history.h"
 #include "catalogd/store/store_snapshot.h"
+#include "common/base/budget.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 
@@ -17,6 +18,7 @@
 #define TABLE_INDEX	"disco-key-history"
 #define RULE_PART	"rule."
 #define CHANGE_PART	"change."
+#define OWNER_MAX	64		/* enough for "token ACCESSOR" */
 #define RULE_RECORD	KEY_HISTORY_RECORD RULE_PART
 #define CHANGE_RECORD	KEY_HISTORY_RECORD CHANGE_PART
 
@@ -40,17 +42,20 @@ SCHEMA_DEFINE(key_change, KEY_CHANGE)
 SCHEMA_DEFINE(key_history_entry, KEY_HISTORY_ENTRY)
 
 struct change_row {
-	RB_ENTRY(change_row)	 key_entry, age_entry;
+	RB_ENTRY(change_row)	 key_entry, age_entry, owner_entry;
 	struct rule		*rule;		/* NULL: not assigned yet */
 	struct key_change	 c;
 };
 RB_HEAD(by_key, change_row);			/* then the newest first */
 RB_HEAD(by_age, change_row);			/* the oldest first */
+RB_HEAD(by_owner, change_row);			/* then the oldest first */
 
 struct rule {
 	TAILQ_ENTRY(rule)	 entry;
 	struct key_retention	 r;		/* its prefix is never NULL */
 	struct by_age		 rows;
+	struct by_owner		 owned;		/* the same rows */
+	struct budget		*use;		/* their bytes */
 	uint64_t		 burst_index;	/* the last entry with a row */
 	uint64_t		 burst_bytes;	/* what that entry has added */
 	uint64_t		 skip_index;	/* the last that left one out */
@@ -61,6 +66,7 @@ TAILQ_HEAD(rule_list, rule);			/* by prefix */
 struct key_history {
 	struct rule_list	 rules;
 	struct by_key		 rows;
+	const struct level_state *level;	/* the store's */
 	size_t			 undated;	/* rows without a time */
 	int64_t			 latest;	/* no row has a later time */
 };
@@ -87,6 +93,36 @@ age_cmp(struct change_row *a, struct change_row *b)
 	return c != 0 ? c : strcmp(a->c.key, b->c.key);
 }
 
+/*
+ * A row belongs to the author of the version that it holds, or else to the
+ * author of the change.  What a token has reported about itself is left out.
+ */
+static const char *
+change_owner(const struct key_change *c, char owner[OWNER_MAX])
+{
+	const char	*author = str_or(c->old.author, str_or(c->by, ""));
+	size_t		 len = strnlen(author, OWNER_MAX - 1);
+	char		*claim;
+
+	memcpy(owner, author, len);
+	owner[len] = '\0';
+	if ((claim = strstr(owner, " (")) != NULL)
+		*claim = '\0';
+	return owner;
+}
+
+static int
+owner_cmp(struct change_row *a, struct change_row *b)
+{
+	char	of_a[OWNER_MAX], of_b[OWNER_MAX];
+	int	c = strcmp(change_owner(&a->c, of_a), change_owner(&b->c, of_b));
+
+	return c != 0 ? c : age_cmp(a, b);
+}
+
+/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): a freed row is unlinked */
+RB_GENERATE_INTERNAL(by_owner, change_row, owner_entry, owner_cmp,
+    static __attribute__((unused)))
 RB_GENERATE_INTERNAL(by_key, change_row, key_entry, key_cmp,
     static __attribute__((unused)))
 RB_GENERATE_INTERNAL(by_age, change_row, age_entry, age_cmp,
@@ -139,13 +175,20 @@ row_older(struct change_row *row)
 static void
 row_assign(struct change_row *row, struct rule *rule)
 {
+	char	owner[OWNER_MAX];
+
+	(void)change_owner(&row->c, owner);
 	if (row->rule != NULL) {
 		RB_REMOVE(by_age, &row->rule->rows, row);
+		RB_REMOVE(by_owner, &row->rule->owned, row);
+		budget_release(row->rule->use, owner, change_bytes(&row->c));
 		row->rule->r.used_bytes -= change_bytes(&row->c);
 	}
 	row->rule = rule;
 	if (rule != NULL) {
 		RB_INSERT(by_age, &rule->rows, row);
+		RB_INSERT(by_owner, &rule->owned, row);
+		budget_charge(rule->use, owner, change_bytes(&row->c));
 		rule->r.used_bytes += change_bytes(&row->c);
 	}
 }
@@ -234,15 +277,35 @@ rule_find(const struct key_history *h, const char *prefix)
 	return NULL;
 }
 
+/* Returns the row that a full rule drops. */
+static struct change_row *
+row_to_evict(const struct key_history *h, struct rule *rule)
+{
+	static char		first[] = "";
+	struct change_row	oldest = { .c = {
+		.key = first, .by = (char *)(uintptr_t)budget_to_evict(rule->use)
+	} };
+
+	if (oldest.c.by == NULL || h->level->level < LEVEL_OWNERS)
+		return RB_MIN(by_age, &rule->rows);
+	return RB_NFIND(by_owner, &rule->owned, &oldest);
+}
+
+/* The older versions of a key go too, so that its history has no gap. */
 static void
 rule_trim(struct key_history *h, struct rule *rule)
 {
-	struct change_row	*row, *next;
+	struct change_row	*row, *older;
 
-	RB_FOREACH_SAFE(row, by_age, &rule->rows, next) {
-		if (rule->r.used_bytes <= rule->r.max_bytes)
-			break;
-		row_remove(h, row);
+	while (rule->r.used_bytes > rule->r.max_bytes) {
+		row = row_to_evict(h, rule);
+		/* The current entry may change this key again. */
+		if (row->c.index == rule->burst_index)
+			rule->skip_index = rule->burst_index;
+		for (; row != NULL; row = older) {
+			older = row_older(row);
+			row_remove(h, row);
+		}
 	}
 }
 
@@ -277,6 +340,7 @@ history_of(struct store *s)
 	if (s->key_history == NULL) {
 		s->key_history = xcalloc(1, sizeof(*s->key_history));
 		TAILQ_INIT(&s->key_history->rules);
+		s->key_history->level = &s->level;
 	}
 	return s->key_history;
 }
@@ -320,6 +384,7 @@ rule_put(struct key_history *h, const struct key_retention *r)
 	if (rule == NULL) {
 		rule = xcalloc(1, sizeof(*rule));
 		rule->r.prefix = xstrdup(prefix);
+		rule->use = budget_new(0);
 		TAILQ_FOREACH(next, &h->rules, entry)
 			if (strcmp(next->r.prefix, prefix) > 0)
 				break;
@@ -338,6 +403,7 @@ rule_remove(struct key_history *h, struct rule *rule)
 {
 	TAILQ_REMOVE(&h->rules, rule, entry);
 	rules_enforce(h, rule->r.prefix);
+	budget_free(rule->use);
 	free(rule->r.prefix);
 	free(rule);
 }
@@ -486,21 +552,26 @@ record_tree(struct store *s, struct rule *rule, uint64_t index,
 }
 
 /*
- * After record_tree() has left out keys, drops the rows that those would have
- * evicted.  The remaining rows are from this entry, which may have written a
- * key before it deleted the tree.
+ * After record_tree() has left out keys, drops the tree's older rows, which
+ * would have gaps.  Older versions drop all older rows of the rule.  The
+ * remaining rows of the tree are from this entry, which may have written a key
+ * before it deleted the tree.
  */
 static void
 rule_overflow(struct key_history *h, struct rule *rule, uint64_t index,
     const char *prefix)
 {
 	struct change_row	*row, *next;
+	bool			 in_tree;
 
-	RB_FOREACH_SAFE(row, by_age, &rule->rows, next)
-		if (row->c.index < index)
+	RB_FOREACH_SAFE(row, by_age, &rule->rows, next) {
+		in_tree = begins(row->c.key, prefix);
+		if (row->c.index < index &&
+		    (in_tree || h->level->level < LEVEL_OWNERS))
 			row_remove(h, row);
-		else if (begins(row->c.key, prefix))
+		else if (in_tree)
 			row->c.live = 0;
+	}
 }
 
 void

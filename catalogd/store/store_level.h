@@ -25,6 +25,8 @@ struct wbuf;
 #define LEVEL_BASE	4
 /* The newest level whose fields are in an older kind of entry. */
 #define LEVEL_FIELDS	5
+/* From this level on, a full history drops the rows of its largest owner. */
+#define LEVEL_OWNERS	6
 
 /*
  * Held: a downgrade is in progress, so the leader must not raise the level.

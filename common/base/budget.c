@@ -181,6 +181,14 @@ budget_largest(const struct budget *b, uint64_t *amount)
 	return o == NULL ? NULL : o->name;
 }
 
+const char *
+budget_to_evict(const struct budget *b)
+{
+	const struct owner	*o = largest_owner(b);
+
+	return o != NULL && o->used > b->used / 16 ? o->name : NULL;
+}
+
 uint64_t
 budget_limit(const struct budget *b)
 {

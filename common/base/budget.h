@@ -39,6 +39,12 @@ void budget_release(struct budget *, const char *owner, uint64_t amount);
  * the budget changes.  The pointer to the amount may be NULL.
  */
 const char *budget_largest(const struct budget *, uint64_t *amount);
+/*
+ * Returns the owner whose oldest entry a full history drops: the largest, if it
+ * has more than a sixteenth of what is in use.  Otherwise it returns NULL, and
+ * the oldest entry of all goes, so that many small owners lose nothing new.
+ */
+const char *budget_to_evict(const struct budget *);
 uint64_t budget_limit(const struct budget *);
 uint64_t budget_used(const struct budget *);
 uint64_t budget_used_by(const struct budget *, const char *owner);

@@ -4,6 +4,7 @@
  */
 #include <stdio.h>
 
+#include "catalogd/store/store_level.h"
 #include "common/base/duration.h"
 #include "tests/unit/catalogd_store_unit.h"
 
@@ -347,6 +348,91 @@ START_TEST(thousands_of_checks_push_out_nothing_but_checks)
 }
 END_TEST
 
+static void
+reach_level(struct past *p, unsigned level)
+{
+	struct wbuf w;
+
+	wb_init(&w, 0);
+	store_entry_level(&w, &(struct level_state){ .level = level });
+	apply(&p->f, &w);
+}
+
+/* Registers instances of "ads", each with a check that fails. */
+static void
+flood(struct past *p, unsigned from, unsigned to)
+{
+	struct register_request r;
+	char id[16];
+
+	for (unsigned i = from; i < to; i++) {
+		(void)snprintf(id, sizeof(id), "a%u", i);
+		r = node_request("", "n", "10.0.0.1");
+		with_service(&r, id, i % 2 ? "ads" : "ads-sidecar-proxy");
+		with_check(&r, id, id, "critical");
+		r.cause = cause(p);
+		put(&p->f, &r);
+	}
+}
+
+/* Returns how many of three rows of other owners survive a flood. */
+static int
+rows_after_a_flood(unsigned level)
+{
+	const char *why = "";
+	struct past p, restored;
+	struct wbuf w;
+	char *all;
+	int n;
+
+	past_setup(&p);
+	reach_level(&p, level);
+	keep(&p, INT64_MAX / 2);
+	leads(&p, "n");
+	service_comes(&p, "n", "w1");
+	check_is(&p, "n", "quiet", "w1", "critical", "once");
+	flood(&p, 0, 8500);
+
+	past_setup(&restored);
+	store_free(restored.f.s);
+	restored.f.s = store_new();
+	restored.f.index = p.f.index;
+	restored.now = p.now;
+	wb_init(&w, 0);
+	store_dump(p.f.s, &w);
+	store_dump_level(p.f.s, &w);
+	store_dump_history(p.f.s, &w);
+	ck_assert_int_eq(store_restore(restored.f.s, p.f.index, w.p, w.len,
+	    &why), 0);
+	wb_free(&w);
+	flood(&p, 8500, 8600);
+	flood(&restored, 8500, 8600);
+	ck_same(p.f.s, restored.f.s);
+
+	ck_assert_uint_eq(rows(p.f.s), 8192 + 8192);
+	all = lines(p.f.s);
+	ck_assert_ptr_nonnull(strstr(all, " a8599 "));
+	n = (strstr(all, "leader n") != NULL) +
+	    (strstr(all, "service n w1") != NULL) +
+	    (strstr(all, " quiet ") != NULL);
+	free(all);
+	teardown(&restored.f);
+	teardown(&p.f);
+	return n;
+}
+
+START_TEST(a_service_pushes_out_only_its_own_rows)
+{
+	ck_assert_int_eq(rows_after_a_flood(LEVEL_OWNERS), 3);
+}
+END_TEST
+
+START_TEST(the_oldest_rows_go_while_a_server_is_older)
+{
+	ck_assert_int_eq(rows_after_a_flood(LEVEL_OWNERS - 1), 0);
+}
+END_TEST
+
 START_TEST(rows_go_when_they_are_too_old)
 {
 	struct past p;
@@ -370,4 +456,6 @@ UNIT_MAIN("catalogd_history", changes_are_told_with_their_causes,
     an_archive_has_none_and_leaves_what_is_there,
     a_check_that_flaps_pushes_out_its_own_rows_alone,
     thousands_of_checks_push_out_nothing_but_checks,
+    a_service_pushes_out_only_its_own_rows,
+    the_oldest_rows_go_while_a_server_is_older,
     rows_go_when_they_are_too_old)

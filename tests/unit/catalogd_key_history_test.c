@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "catalogd/store/store_key_history.h"
+#include "catalogd/store/store_level.h"
 #include "common/base/rng.h"
 #include "tests/unit/catalogd_store_unit.h"
 
@@ -47,6 +48,16 @@ count_versions(const struct fixture *f, const char *key)
 	store_key_versions(f->s, key, &v);
 	free(v.item);
 	return v.n;
+}
+
+static void
+reach_level(struct fixture *f, unsigned level)
+{
+	struct wbuf	w;
+
+	wb_init(&w, 0);
+	store_entry_level(&w, &(struct level_state){ .level = level });
+	apply(f, &w);
 }
 
 /* ---- random operations ---- */
@@ -360,8 +371,10 @@ step(struct model *m)
 		purge(m);
 	else if (choice < 98)
 		expire_by_age(m);
-	else
+	else {
 		ck_restored(&m->f);
+		reach_level(&m->f, LEVEL_OWNERS - draw(m, 2));
+	}
 	check_history(m);
 }
 
@@ -432,6 +445,61 @@ START_TEST(tree_deletion_visits_only_the_keys_that_fit)
 	ck_assert_uint_eq(count_versions(&f, "a/small"), 2);
 	ck_restored(&f);
 	teardown(&f);
+}
+END_TEST
+
+/* Each write reports another name, which must not make it another owner. */
+static void
+write_as(struct fixture *f, const char *token, const char *op, const char *key,
+    int len)
+{
+	struct kvs_request	q = { .op = xstrdup(op), .cause.at = NS_PER_S };
+	struct wbuf		w;
+	char			*value;
+
+	xasprintf(&value, "%*llu", len, (unsigned long long)f->index);
+	xasprintf(&q.cause.by, "token %s (reported as %llu)", token,
+	    (unsigned long long)f->index);
+	q.entry.key = xstrdup(key);
+	bytes_set(&q.entry.value, value, strlen(value));
+	wb_init(&w, 0);
+	store_entry_kv(&w, &q);
+	apply(f, &w);
+	schema_clear(&kvs_request_schema, &q);
+	free(value);
+}
+
+/* Returns the versions that a key has after another token has filled a rule. */
+static size_t
+versions_after_a_flood(unsigned level, bool delete)
+{
+	struct fixture	f;
+	char		key[32];
+	size_t		n;
+
+	setup(&f);
+	reach_level(&f, level);
+	set_rule(&f, "", 65536);
+	for (int i = 0; i < 3; i++)
+		write_as(&f, "web", "set", "web/config", 1000);
+	for (int i = 0; i < 200; i++) {
+		snprintf(key, sizeof(key), "ads/%d", i / 2);
+		write_as(&f, "ads", "set", key, 1000);
+	}
+	ck_assert_uint_eq(count_versions(&f, "ads/0"), 0);
+	ck_assert_uint_eq(count_versions(&f, "ads/99"), 2);
+	if (delete)
+		write_as(&f, "ads", "delete-tree", "ads/", 1);
+	n = count_versions(&f, "web/config");
+	teardown(&f);
+	return n;
+}
+
+START_TEST(token_pushes_out_only_its_own_versions)
+{
+	ck_assert_uint_eq(versions_after_a_flood(LEVEL_OWNERS, false), 3);
+	ck_assert_uint_eq(versions_after_a_flood(LEVEL_OWNERS, true), 3);
+	ck_assert_uint_eq(versions_after_a_flood(LEVEL_OWNERS - 1, false), 0);
 }
 END_TEST
 
@@ -529,6 +597,7 @@ UNIT_MAIN("catalogd_key_history",
     history_is_complete_within_versions_and_age,
     history_has_no_gaps_within_bytes,
     tree_deletion_visits_only_the_keys_that_fit,
+    token_pushes_out_only_its_own_versions,
     rules_are_bounded_in_number_and_total_bytes,
     change_without_a_time_ages_from_the_next_expiry,
     change_from_the_future_ages_from_its_redating,

@@ -72,6 +72,22 @@ START_TEST(stored_data_is_charged_beyond_the_limit)
 }
 END_TEST
 
+START_TEST(history_evicts_from_an_owner_only_if_it_stands_out)
+{
+	struct budget	*b = budget_new(0);
+	char		 name[16];
+
+	for (int i = 0; i < 32; i++) {
+		(void)snprintf(name, sizeof(name), "owner-%d", i);
+		budget_charge(b, name, 1);
+	}
+	ck_assert_ptr_null(budget_to_evict(b));
+	budget_charge(b, "owner-1", 2);
+	ck_assert_str_eq(budget_to_evict(b), "owner-1");
+	budget_free(b);
+}
+END_TEST
+
 START_TEST(accounts_stay_right_under_random_operations)
 {
 	struct budget	*b = budget_new(1000);
@@ -111,4 +127,5 @@ UNIT_MAIN("common_budget",
     largest_owner_is_refused_and_a_bystander_is_not,
     two_large_owners_leave_room_for_a_small_one,
     stored_data_is_charged_beyond_the_limit,
+    history_evicts_from_an_owner_only_if_it_stands_out,
     accounts_stay_right_under_random_operations)
