@@ -3,6 +3,7 @@ Chromium without a window, by WebDriver: chromedriver's HTTP API on port 9515.
 """
 import http.client
 import json
+import subprocess
 import time
 
 import told
@@ -25,11 +26,28 @@ def call(method, path, body=None, port=9515):
     return value["value"]
 
 
+def network_settled():
+    """Chromium aborts its requests when an address of the host changes.
+
+    That happens to a new host when it gets its IPv6 link-local address.
+    """
+    def ip(*words):
+        return subprocess.check_output(["ip", "-oneline", *words], text=True)
+
+    if "state UP" not in ip("link", "show", "eth0"):
+        return False
+    return not ip("-6", "address", "show", "lo") or bool(ip("-6", "address", "show", "eth0", "-tentative"))
+
+
 class Browser:
     def __init__(self, *options, trace=None):
         """trace: categories of events that go into the log "performance"."""
         logs = {"browser": "ALL", **({"performance": "ALL"} if trace else {})}
         deadline = time.monotonic() + told.DEADLINE_S
+        while not network_settled():
+            if time.monotonic() > deadline:
+                raise TimeoutError("eth0 is not ready")
+            time.sleep(0.1)
         while True:
             try:
                 s = call("POST", "/session", {"capabilities": {"alwaysMatch": {
