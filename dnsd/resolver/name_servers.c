@@ -2,8 +2,8 @@
  * Queries to an ordered list of name servers.
  *
  * A query makes one attempt at each server in turn, and takes the first answer
- * from any server that it has tried.  libunbound repeats lost packets.  It
- * cannot cancel an attempt, so an attempt may outlive its query.
+ * from any server that it has tried.  An attempt repeats lost packets, and may
+ * outlive its query.
  */
 #include <bsd/stdlib.h>
 #include <bsd/sys/queue.h>
@@ -17,6 +17,7 @@
 #include "common/base/util.h"
 #include "common/model/cidr.h"
 #include "dnsd/resolver/name_servers.h"
+#include "dnsd/resolver/stub.h"
 #include "dnsd/resolver/ub_loop.h"
 
 /*
@@ -42,6 +43,7 @@ struct server {
 	struct sockaddr_storage	 addr;		/* AF_UNSPEC: the roots */
 	struct ub_event_base	*base;
 	struct ub_ctx		*ctx;
+	struct stub		*stub;		/* or NULL to use ctx */
 	LIST_HEAD(, attempt)	 attempts;
 	size_t			 open;		/* how many of them */
 	unsigned		 timeouts;	/* since its last answer */
@@ -57,7 +59,7 @@ struct ns_query {
 	struct server		*awaited;	/* whose turn it is, or NULL */
 	LIST_HEAD(, attempt)	 attempts;
 	struct ev_timer		*timer;
-	bool			 asking;	/* inside libunbound */
+	bool			 asking;	/* an attempt is starting */
 	struct ns_answer	 answer;
 	uint8_t			*packet;
 	ns_answer_fn		*fn;
@@ -149,31 +151,37 @@ is_answer(int rcode, const uint8_t *packet, int len)
 	    (packet[3] & RCODE_MASK) != RCODE_SERVFAIL;
 }
 
+/* Ends an attempt with the server's answer, or with NULL for its error. */
 static void
-on_result(void *arg, int rcode, void *packet, int len, int sec, char *why,
-    int ratelimited)
+attempt_end(struct attempt *a, const void *packet, size_t len, int sec)
 {
-	struct attempt	*a = arg;
 	struct server	*s = a->server;
 	struct ns_query	*q = a->query;
-	bool		 answered = is_answer(rcode, packet, len);
 
-	(void)why;
-	(void)ratelimited;
 	attempt_free(a);
-	if (answered && (q == NULL || !q->asking)) {
+	if (packet != NULL && (q == NULL || !q->asking)) {
 		s->timeouts = 0;
 		s->unreachable = false;
 	}
 	if (q == NULL)
 		return;
-	if (answered) {
-		query_set_answer(q, packet, (size_t)len, sec);
+	if (packet != NULL) {
+		query_set_answer(q, packet, len, sec);
 		return;
 	}
 	if (q->awaited == s)
 		q->answer.silent = false;
 	query_skip(q, s);
+}
+
+static void
+on_ub_result(void *arg, int rcode, void *packet, int len, int sec, char *why,
+    int ratelimited)
+{
+	(void)why;
+	(void)ratelimited;
+	attempt_end(arg, is_answer(rcode, packet, len) ? packet : NULL,
+	    (size_t)len, sec);
 }
 
 /* An ICMP error says that the server's host or port is unreachable. */
@@ -192,6 +200,20 @@ on_unreachable(void *arg)
 		a->query = NULL;
 		query_skip(q, s);
 	}
+}
+
+static void
+on_stub_result(enum stub_result result, const uint8_t *packet, size_t len,
+    void *arg)
+{
+	struct attempt	*a = arg;
+
+	if (result == STUB_UNREACHABLE)
+		on_unreachable(a->server);
+	if (result == STUB_TIMED_OUT)
+		attempt_free(a);	/* the query has a timer of its own */
+	else
+		attempt_end(a, packet, len, 0);
 }
 
 static struct ub_ctx *
@@ -240,7 +262,7 @@ query_try_next(struct ns_query *q)
 	down = q->tried < l->n && is_down(s, false);
 	ev_timer_set(q->timer, turn_ms(q));
 	if (s->open >= (down ? DOWN_OPEN_MAX : ANY_OPEN_MAX) ||
-	    server_context(s) == NULL) {
+	    (s->stub == NULL && server_context(s) == NULL)) {
 		query_skip(q, s);
 		return;
 	}
@@ -251,8 +273,11 @@ query_try_next(struct ns_query *q)
 	LIST_INSERT_HEAD(&q->attempts, a, query_entry);
 	s->open++;
 	q->asking = true;
-	if (ub_resolve_event(s->ctx, q->name, q->question.type,
-	    q->question.class, a, on_result, &id) != 0) {
+	if (s->stub != NULL)
+		stub_query(s->stub, q->name, (uint16_t)q->question.type,
+		    on_stub_result, a);
+	else if (ub_resolve_event(s->ctx, q->name, q->question.type,
+	    q->question.class, a, on_ub_result, &id) != 0) {
 		attempt_free(a);
 		query_skip(q, s);
 	}
@@ -319,6 +344,12 @@ name_servers_new(struct ev *ev, const struct strs *addrs,
     const struct ns_conf *conf)
 {
 	struct name_servers	*l = xcalloc(1, sizeof(*l));
+	struct stub_conf	 stub = {
+		.resend_ms = conf->timeout_ms,
+		.timeout_ms = conf->timeout_ms * conf->attempts * addrs->n,
+		.sends = conf->attempts,
+		.tcp = conf->tcp
+	};
 	size_t			 i;
 
 	l->ev = ev;
@@ -327,9 +358,13 @@ name_servers_new(struct ev *ev, const struct strs *addrs,
 	l->server = xcalloc(l->n, sizeof(*l->server));
 	for (i = 0; i < l->n; i++)
 		l->server[i].list = l;
-	for (i = 0; i < addrs->n; i++)
+	for (i = 0; i < addrs->n; i++) {
 		if (addr_parse(addrs->item[i], 53, &l->server[i].addr) == -1)
 			fatalx("name server %s is no address", addrs->item[i]);
+		if (conf->like_libc)
+			l->server[i].stub = stub_new(ev, &l->server[i].addr,
+			    &stub);
+	}
 	return l;
 }
 
@@ -348,6 +383,7 @@ name_servers_free(struct name_servers *l)
 		if (s->ctx != NULL)
 			ub_ctx_delete(s->ctx);
 		ub_loop_free(s->base);
+		stub_free(s->stub);
 		LIST_FOREACH_SAFE(a, &s->attempts, server_entry, next)
 			attempt_free(a);
 	}

@@ -2,8 +2,9 @@
  * An ordered list of name servers.  A query goes to the next server only if the
  * previous one fails or does not respond in time.  NXDOMAIN is an answer.
  *
- * libunbound chooses at random among the forwarders of a context, so each
- * server has its own context, which is created at its first query.
+ * Lookups of host names use the stub resolver, and other queries libunbound.
+ * That chooses at random among the forwarders of a context, so each server has
+ * its own context, which is created at its first query.
  */
 #ifndef DNSD_RESOLVER_NAME_SERVERS_H
 #define DNSD_RESOLVER_NAME_SERVERS_H
@@ -13,6 +14,8 @@
 
 struct ns_conf {
 	bool				random;		/* which is first */
+	bool				like_libc;	/* use the stub */
+	bool				tcp;		/* for the stub */
 	uint64_t			timeout_ms;	/* for one server */
 	unsigned			attempts;	/* for the whole list */
 	struct ub_context_conf		context;

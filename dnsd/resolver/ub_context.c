@@ -94,7 +94,6 @@ set_forwarder(struct ub_ctx *ctx, const struct sockaddr_storage *server,
 	/* Forget timeouts soon, so that the server is never given up. */
 	set_option(ctx, "infra-host-ttl:", "5");
 	set_number(ctx, "outbound-msg-retry:", c->sends);
-	set_option(ctx, "tcp-upstream:", c->tcp ? "yes" : "no");
 	for (i = 0; c->dnssec && i < NELEM(private_zones); i++)
 		set_option(ctx, "domain-insecure:", private_zones[i]);
 	for (i = 0; i < NELEM(private_zones); i++)

@@ -21,7 +21,6 @@ struct ub_context_conf {
 	uint64_t		 resend_ms;
 	unsigned		 sends;		/* at most, of one query */
 	unsigned		 max_ttl_s;	/* in the cache; 0: no limit */
-	bool			 tcp;		/* do not use UDP */
 	bool			 dnssec;
 	const struct strs	*anchors;	/* empty: the root's keys */
 };

@@ -10,6 +10,7 @@
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "dnsd/resolver/stub.h"
 #include "dnsd/resolver/upstream.h"
 
 #define RESOLV_CONF_MAX		65536
@@ -18,9 +19,6 @@
 #define RESEND_MAX_MS		30000
 #define ITERATIVE_RESEND_MS	50	/* libunbound's defaults */
 #define ITERATIVE_SENDS		5
-
-/* A daemon often repeats a lookup because the last address has failed. */
-#define DAEMONS_TTL_S		10
 
 struct upstream {
 	struct ev		*ev;
@@ -70,7 +68,7 @@ context_conf(const struct upstream *u, enum upstream_use use)
 		    (uint64_t)u->resolv.timeout_s * 1000,
 		/* libunbound may query again before it accepts an answer. */
 		.sends = u->resolv.attempts < 2 ? 2 : u->resolv.attempts,
-		.max_ttl_s = use == UPSTREAM_CLIENTS ? 0 : DAEMONS_TTL_S,
+		.max_ttl_s = use == UPSTREAM_CLIENTS ? 0 : STUB_TTL_MAX_S,
 		.dnssec = u->dnssec && use == UPSTREAM_CLIENTS,
 		.anchors = &u->anchors
 	};
@@ -94,7 +92,7 @@ use_resolv_conf(const struct upstream *u, struct strs *addrs, struct ns_conf *c)
 	c->random = u->resolv.rotate;
 	c->timeout_ms = (uint64_t)u->resolv.timeout_s * 1000;
 	c->attempts = u->resolv.attempts;
-	c->context.tcp = u->resolv.use_vc;
+	c->tcp = u->resolv.use_vc;
 }
 
 struct name_servers *
@@ -103,6 +101,7 @@ upstream_servers(struct upstream *u, enum upstream_use use)
 	struct strs	addrs = { 0 };
 	struct ns_conf	c = {
 		.random = u->random,
+		.like_libc = use != UPSTREAM_CLIENTS,
 		.timeout_ms = u->timeout_ms,
 		.attempts = use == UPSTREAM_CLIENTS ? 1 : RECURSOR_ATTEMPTS
 	};

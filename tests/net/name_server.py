@@ -26,13 +26,14 @@ INTERNAL = {
     "six.corp.example": ["fd01::9"],
     "empty.corp.example": [],
     "empty.lab.example": ["10.1.0.10"],
+    "many.corp.example": [f"10.1.1.{i}" for i in range(1, 9)],
 }
 PUBLIC = {"www.example": ["10.2.0.1"], "db.corp.example": ["10.2.0.2"]}
 # Nothing listens on 127.0.0.19.
 SERVERS = {
     "127.0.0.11": "internal", "127.0.0.12": "public", "127.0.0.13": "silent",
     "127.0.0.14": "failing", "127.0.0.15": "refusing", "127.0.0.16": "slow",
-    "127.0.0.17": "lossy", "127.0.0.18": "looping",
+    "127.0.0.17": "lossy", "127.0.0.18": "looping", "127.0.0.20": "old",
 }
 SLOW_S = 1.3
 
@@ -77,6 +78,8 @@ def response(habit, query):
     name, kind, end = question(query)
     found = records(habit, name, kind)
     rcode = {"failing": SERVFAIL, "refusing": REFUSED}.get(habit, 0)
+    if habit == "old" and name == "db.corp.example":
+        found = None                    # it is known only as the target of a CNAME
     if name.endswith(".broken.example"):
         rcode = SERVFAIL
     if rcode or found is None:
@@ -100,10 +103,14 @@ def serve(sock, habit):
         name, kind, _ = question(query)
         with open(DIR / "queries", "a") as log:
             print(habit, name, kind, file=log)
-        lost = name, kind, query[11]     # EDNS tells disco from the C library
+        lost = name, kind, query[11] or query[:2]   # a stub resolver keeps its ID
         if habit == "lossy":
             seen ^= {lost}
-        if habit == "looping":
+        if habit == "old" and query[11]:
+            continue                    # it drops queries with EDNS
+        if habit == "old" and name.startswith("many."):
+            sock.sendto(query[:2] + b"\x83\x80" + query[4:], peer)     # truncated
+        elif habit == "looping":
             sock.sendto(query, ("127.0.0.1", 8600))
         elif habit == "slow":
             threading.Timer(SLOW_S, sock.sendto, (response(habit, query), peer)).start()
@@ -111,6 +118,15 @@ def serve(sock, habit):
             sock.sendto(response(habit, query), peer)
 
 
+def serve_tcp(listener, habit):
+    while True:
+        with listener.accept()[0] as conn, conn.makefile("rb") as stream:
+            while length := stream.read(2):
+                packet = response(habit, stream.read(int.from_bytes(length, "big")))
+                conn.sendall(len(packet).to_bytes(2, "big") + packet)
+
+
+threading.Thread(target=serve_tcp, args=(socket.create_server(("127.0.0.20", 53)), "old")).start()
 for ip, its_habit in SERVERS.items():
     its_socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
     its_socket.bind((ip, 53))
