@@ -93,7 +93,10 @@ answer_above(struct answering *a)
 	    q->name_len) == NULL ? DNS_NXDOMAIN : DNS_NOERROR);
 }
 
-/* Does the question's "_tcp" or "2", for a tag "1.2", stand above names? */
+/*
+ * Does the question stand above names?  "_tcp" and "shop._tcp" are above SRV
+ * names such as "_api.shop._tcp", and "2" is above a tag "1.2".
+ */
 static bool
 is_above(const struct answering *a, const struct view *v)
 {
@@ -104,7 +107,7 @@ is_above(const struct answering *a, const struct view *v)
 
 	if (v == NULL)
 		return a->above || (q->kind == Q_SERVICE &&
-		    q->name[0] == '_' && q->tag_len == 0);
+		    q->name[0] == '_' && q->form == FORM_PLAIN);
 	tag_list_split(&tags, q, v);
 	for (k = 0; k < healthy(a, v) && tags.n > 0; k++) {
 		i = &v->inst[k];

@@ -193,10 +193,16 @@ set_dc(struct question *q, const struct labels *l, size_t at)
 	q->other_dc = true;
 }
 
+static bool
+underlined(const struct labels *l, size_t i)
+{
+	return i < l->n && l->at[i][1] == '_';
+}
+
 /*
  * From that label on there is nothing more, or a datacenter.  Another one than
- * ours is there if it has the service of its servers.  With two labels before
- * it, "_web._tcp", the name has SRV records alone.
+ * ours is there if it has the service of its servers.  With more labels before
+ * it, as in "_web._tcp", the name has SRV records alone, or is above one.
  */
 static void
 read_above(struct question *q, const struct dns_zone *z,
@@ -207,20 +213,14 @@ read_above(struct question *q, const struct dns_zone *z,
 	if (l->n > from + 1)
 		return;
 	q->kind = Q_ABOVE;
-	if (from == 2)
-		(void)join(l, 0, 1, 1, q->name, &q->name_len);
+	if (from >= 2 && underlined(l, 0))
+		(void)join(l, 0, from - 1, 1, q->name, &q->name_len);
 	else if (other) {
 		memcpy(q->name, "consul", 7);
 		q->name_len = 6;
 	}
 	if (other)
 		set_dc(q, l, from);
-}
-
-static bool
-underlined(const struct labels *l, size_t i)
-{
-	return i < l->n && l->at[i][1] == '_';
 }
 
 static const struct keyword *
@@ -265,8 +265,10 @@ read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
 			break;
 	}
 	if (i == (size_t)-1) {
-		read_above(q, z, l, !underlined(l, 0) ? 0 :
-		    !underlined(l, 1) ? 1 : 2);
+		i = l->n;
+		while (i > 0 && !underlined(l, i - 1))
+			i--;
+		read_above(q, z, l, i);
 		return;
 	}
 	if (k != NULL)

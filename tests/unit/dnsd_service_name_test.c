@@ -353,6 +353,41 @@ START_TEST(a_dotted_service_has_all_forms_of_name)
 }
 END_TEST
 
+/* A resolver that minimizes its queries asks for each parent (RFC 9156). */
+START_TEST(no_parent_of_an_answered_name_is_denied)
+{
+	static const char *const	names[] = {
+		"_com.example.sales._tcp.service.consul",
+		"_com.example.sales._eu.service.dc1.consul",
+		"_com.example.sales._tcp.consul",
+		"_com.example.sales._eu.dc1.consul",
+		"_web._tcp.service.consul", "_web._v1.dc1.consul",
+		"eu.v1.com.example.sales.service.consul",
+		"v1.2.web.service.dc1.consul"
+	};
+
+	add("com.example.sales", "eu", "v1");
+	add("web", "v1", "v1.2");
+	for (size_t i = 0; i < 2 * NELEM(names); i++) {
+		const char	*name = names[i / 2];
+
+		start(i & 1);
+		ck_assert_int_eq(query(name, DNS_T_SRV), DNS_NOERROR);
+		ck_assert_msg(*addresses() != '\0', "%s has no answer", name);
+		for (; name != NULL; name = strchr(name, '.')) {
+			name += *name == '.';
+			if (query(name, DNS_T_A) != DNS_NOERROR ||
+			    query(name, DNS_T_SRV) != DNS_NOERROR)
+				ck_abort_msg("%s is denied", name);
+		}
+		ck_assert_int_eq(query("_other._tcp.service.consul", DNS_T_A),
+		    DNS_NXDOMAIN);
+		ck_assert_int_eq(query("_a.other._tcp.consul", DNS_T_A),
+		    DNS_NXDOMAIN);
+	}
+}
+END_TEST
+
 START_TEST(a_dotted_service_cannot_take_the_name_of_another)
 {
 	add("mysql", "replica", "")->critical = true;
@@ -758,6 +793,7 @@ main(void)
 	tcase_add_test(c, an_instance_needs_all_tags_in_any_order);
 	tcase_add_test(c, a_dotted_tag_keeps_its_name_while_it_is_critical);
 	tcase_add_test(c, a_dotted_service_has_all_forms_of_name);
+	tcase_add_test(c, no_parent_of_an_answered_name_is_denied);
 	tcase_add_test(c, a_dotted_service_cannot_take_the_name_of_another);
 	tcase_add_test(c, a_name_of_two_dotted_services_has_no_answer);
 	tcase_add_test(c, the_lookups_for_a_query_are_bounded);
