@@ -63,7 +63,11 @@ put_authority(struct wbuf *w, const char *s)
 		s = at + 1;
 	}
 	n = strcspn(s, ":/?#");
-	put_host(w, s, n);
+	/* Brackets are meant for IPv6, but Go drops them from any host. */
+	if (n > 2 && s[0] == '[' && s[n - 1] == ']')
+		put_host(w, s + 1, n - 2);
+	else
+		put_host(w, s, n);
 	wb_bytes(w, s + n, (size_t)(end - s) - n);
 	return end;
 }

@@ -20,6 +20,8 @@ static const struct {
 	{ "https://web.example/x?y=z", "web.example", 443, true },
 	{ "HTTP://10.0.0.1:9/", "10.0.0.1", 9, false },
 	{ "http://[::1]:8500/v1/", "::1", 8500, false },
+	{ "http://[127.0.0.1]:9998/health", "127.0.0.1", 9998, false },
+	{ "https://u:p@[web.example]/", "web.example", 443, true },
 	{ "http://u:p@host:81/", "host", 81, false },
 	{ "http://host/p a", "host", 80, false },
 	{ "http://:8080/health", "localhost", 8080, false },
