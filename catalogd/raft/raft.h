@@ -39,6 +39,7 @@
 #include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/types/limits.h"
 
 struct replica;
 
@@ -137,7 +138,7 @@ void replica_free(struct replica *);
  * goes out at the end of this turn of the loop, or by replica_flush().  Either
  * apply() or lost() follows once, never from within.  -1: not the leader.
  */
-#define REPLICA_ENTRY_MAX (8u << 20)
+#define REPLICA_ENTRY_MAX LIMITS_WRITE_MAX
 int replica_propose(struct replica *, const uint8_t *, size_t, void *tag);
 void replica_flush(struct replica *);
 /*

@@ -16,6 +16,7 @@
 #include "catalogd/raft/raft_core.h"
 #include "catalogd/raft/raft_core_i.h"
 #include "common/codec/json.h"
+#include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -223,7 +224,7 @@ recover_at_start(struct disk *d, struct disk_found *f, struct log_meta *m,
 
 	xasprintf(&path, "%s/peers.json", dir);
 	xasprintf(&done, "%s.used", path);
-	if ((text = file_read(path, FILE_MAX, &len)) == NULL) {
+	if ((text = text_read(path, FILE_MAX, &len, NULL)) == NULL) {
 		rc = errno == ENOENT ? 0 : -1;
 		if (rc == -1)
 			snprintf(err, errlen, "%s/peers.json: %s", shown,

@@ -11,8 +11,6 @@
 #include "common/types/lease.h"
 
 #define LEASE_CHECK_PREFIX	"lease:"	/* and the instance's ID */
-/* The metadata key that marks such a node.  Its value is the format version. */
-#define LEASE_META		"disco-lease"
 #define LEASE_FORMAT		"1"
 
 /*

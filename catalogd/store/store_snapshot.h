@@ -7,6 +7,7 @@
 #define CATALOGD_STORE_SNAPSHOT_H
 
 #include "catalogd/store/store_i.h"
+#include "common/snapshot/records.h"
 
 enum record {
 	REC_REGISTER = 0,
@@ -97,12 +98,9 @@ void kv_dump(const struct store *, struct wbuf *);
 void queries_dump(const struct store *, struct wbuf *);
 void sessions_dump(const struct store *, struct wbuf *);
 
-#define SECURITY_RECORD "disco-security."
 void security_dump(const struct store *, struct wbuf *);
 bool security_restore(struct store *, const char *hex, uint64_t index);
 
-/* The number is KEY_HISTORY_FORMAT. */
-#define KEY_HISTORY_RECORD "disco-key-history.1."
 void key_history_dump(const struct store *, struct wbuf *);
 bool key_history_restore(struct store *, const char *rest, uint64_t index);
 void key_history_restored(struct store *);

@@ -53,3 +53,9 @@ consul_version_has(const char *version, enum consul_change change)
 {
 	return minor_of(version) >= since_minor[change];
 }
+
+bool
+consul_version_at_least(const char *version, const char *least)
+{
+	return minor_of(version) >= minor_of(least);
+}

@@ -36,5 +36,7 @@ enum consul_change {
 bool consul_version_valid(const char *version);
 /* Returns true if that version has the change.  An invalid one has none. */
 bool consul_version_has(const char *version, enum consul_change);
+/* Compares without the patch level.  An invalid version is the oldest. */
+bool consul_version_at_least(const char *version, const char *least);
 
 #endif

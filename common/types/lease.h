@@ -7,6 +7,9 @@
 
 #include "common/types/rpc.h"
 
+/* The metadata key that marks a node of leases.  Its value is their format. */
+#define LEASE_META		"disco-lease"
+
 #define LEASE_NODE_PREFIX	"_lease."	/* and the service's name */
 
 /* The service's name and the ID together identify a lease. */

@@ -17,6 +17,9 @@
 /* The most servers that can start a new cluster together. */
 #define BOOTSTRAP_EXPECT_MAX 16
 
+/* The bytes of one write, which becomes one entry of the Raft log. */
+#define LIMITS_WRITE_MAX (8u << 20)
+
 /*
  * The most services and checks that tokens with limited permissions can register
  * on one node, with its agent or in the catalog.

@@ -26,6 +26,7 @@
 #define WAIT_NS		(120 * NS_PER_S)
 #define POLL_MS		200
 #define SNAPSHOT_TRIES	40	/* a second apart */
+#define CONSUL_DEFAULT	"1.8.7"		/* without the key "version" */
 #define SCRIPT		"disco-move"
 #define EXIT_FEATURES	2	/* disco-move check tests for it */
 
@@ -151,7 +152,7 @@ fetch_snapshot(struct adopt *a, int tries, struct answer *ans)
 
 /* Returns 0, or -1 after printing an error.  The snapshot stays in memory. */
 static int
-count_features(struct adopt *a, const struct adopt_view *v,
+count_features(struct adopt *a, const struct adopt_view *v, const char *consul,
     size_t count[ADOPT_FEATURES])
 {
 	struct archive_in	*in;
@@ -168,7 +169,7 @@ count_features(struct adopt *a, const struct adopt_view *v,
 	    archive_in_end(in, &meta, &state, &len) == -1)
 		why = archive_in_error(in);
 	else {
-		if (adopt_count_features(state, len, count) == -1)
+		if (adopt_count_features(state, len, consul, count) == -1)
 			why = "a record is malformed";
 		archive_meta_clear(&meta);
 	}
@@ -179,11 +180,30 @@ count_features(struct adopt *a, const struct adopt_view *v,
 	return why == NULL ? 0 : -1;
 }
 
-/* Lists the features in use that disco cannot carry.  True if there are any. */
+/* Writes the agent's key "version" into buf, and returns buf. */
+static const char *
+consul_target(struct adopt *a, char *buf, size_t size)
+{
+	const char	*version = NULL;
+	struct answer	 self = { 0 };
+
+	if (ask(a, "/v1/agent/self", NULL, &self) == 0)
+		version = json_text(json_get(self.json, "Config"), "Version");
+	(void)snprintf(buf, size, "%s",
+	    str_empty(version) ? CONSUL_DEFAULT : version);
+	answer_free(&self);
+	return buf;
+}
+
+/* Lists the features in use that the target lacks.  True if there are any. */
 static bool
 show_features(struct adopt *a, const struct adopt_view *v)
 {
 	struct table	*t;
+	char		 buf[32];
+	const char	*consul = a->back ?
+			    consul_target(a, buf, sizeof(buf)) : NULL;
+	const char	*target = a->back ? "Consul " : "disco";
 	size_t		 count[ADOPT_FEATURES];
 	bool		 any = false;
 	int		 rc;
@@ -191,7 +211,7 @@ show_features(struct adopt *a, const struct adopt_view *v)
 	putchar('\n');
 	fflush(stdout);
 	progress_begin("Checking the features in use");
-	rc = count_features(a, v, count);
+	rc = count_features(a, v, consul, count);
 	progress_end();
 	if (rc == -1) {
 		fprintf(stderr, "The features in use were not checked. With "
@@ -200,7 +220,8 @@ show_features(struct adopt *a, const struct adopt_view *v)
 		return false;
 	}
 	t = table_new(TABLE_GAP);
-	table_row(t, "Unsupported feature\tRecords\tUnder disco");
+	table_row(t, "Unsupported feature\tRecords\tUnder %s%s", target,
+	    str_or(consul, ""));
 	for (size_t i = 0; i < ADOPT_FEATURES; i++) {
 		if (count[i] == 0)
 			continue;
@@ -211,11 +232,15 @@ show_features(struct adopt *a, const struct adopt_view *v)
 	if (any)
 		table_print(t, stdout);
 	else
-		printf("The datacenter uses no feature that disco lacks.\n");
+		printf("The datacenter uses no feature that %s%s lacks.\n",
+		    target, str_or(consul, ""));
 	table_free(t);
 	for (size_t i = 0; i < ADOPT_FEATURES; i++)
 		if (count[i] > 0 && adopt_features[i].advice != NULL)
 			printf("\n%s", adopt_features[i].advice);
+	if (any && a->back)
+		printf("\nIf your Consul is newer than %s, set the key "
+		    "\"version\" on this agent.\n", consul);
 	fflush(stdout);
 	return any;
 }
@@ -601,8 +626,8 @@ cmd_adopt(struct ctl *c, int argc, char **argv)
 		{ "back", OPT_FLAG, &a.back, NULL,
 		  "Migrate from disco back to Consul.", NULL },
 		{ "force", OPT_FLAG, &a.force, NULL,
-		  "Migrate even if the datacenter uses features that disco "
-		  "lacks.", NULL },
+		  "Migrate even if the datacenter uses features that the "
+		  "target lacks.", NULL },
 		{ "run", OPT_STR, &a.command, "<command>",
 		  "Carry out the plan by running this shell command for each "
 		  "step.", NULL },
@@ -621,7 +646,7 @@ cmd_adopt(struct ctl *c, int argc, char **argv)
 		return 1;
 	a.servers = count_servers(&v, a.back);
 	show_all(&a);
-	if (!a.back && a.servers > 0 && show_features(&a, &v) && !a.force) {
+	if (a.servers > 0 && show_features(&a, &v) && !a.force) {
 		fprintf(stderr, "\nNothing was changed. Stop using these "
 		    "features, or use -force to migrate without them.\n");
 		adopt_view_clear(&v);

@@ -1,5 +1,5 @@
 /*
- * The table of features that disco cannot carry.  See adopt_features.h.
+ * The table of features that a move cannot carry.  See adopt_features.h.
  *
  * Each record of a snapshot shows some signs, such as "entry:service-router"
  * for a configuration entry, "service:mesh-gateway" for the kind of a service
@@ -12,13 +12,26 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/model/config_entry.h"
+#include "common/model/consul_version.h"
+#include "common/model/external.h"
 #include "common/model/scope.h"
+#include "common/snapshot/records.h"
+#include "common/types/acl.h"
+#include "common/types/lease.h"
 #include "common/types/rpc.h"
 #include "discoctl/cmd/adopt_features.h"
 
 enum {
-	RECORD_REGISTER = 0, RECORD_QUERY = 7, RECORD_CA_CONFIG = 15,
-	RECORD_ENTRY = 22, RECORD_AUTH_METHOD = 27, RECORD_PEERING = 35
+	RECORD_REGISTER = 0, RECORD_KEY = 2, RECORD_QUERY = 7,
+	RECORD_CA_CONFIG = 15, RECORD_INDEX = 16, RECORD_TOKEN = 17,
+	RECORD_ENTRY = 22, RECORD_ROLE = 23, RECORD_BINDING_RULE = 25,
+	RECORD_AUTH_METHOD = 27, RECORD_PEERING = 35
+};
+
+/* The counts for one target, as adopt_count_features() takes them. */
+struct tally {
+	const char	*consul;
+	size_t		*count;
 };
 
 static const char sidecar_advice[] =
@@ -30,51 +43,102 @@ static const char sidecar_advice[] =
 "- For Nomad's sidecars, see docs/guides/service-mesh-nomad.md.\n"
 "Set connect.enabled on disco's servers. When no Envoy is left, use -force.\n";
 
+#define CANNOT_RESTORE "Consul refuses the whole snapshot."
+
 const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Cluster peering", "Imported services disappear, and exports stop.",
 	    { "peering", "entry:exported-services", "entry:sameness-group" },
-	    NULL },
+	    NULL, NULL },
 	{ "Admin partitions", "Their data is stored but not served.",
-	    { "partition" }, NULL },
+	    { "partition" }, NULL, NULL },
 	{ "Namespaces", "Their data is stored but not served.",
-	    { "namespace" }, NULL },
+	    { "namespace" }, NULL, NULL },
 	{ "Gateways", "They get no configuration.",
 	    { "service:mesh-gateway", "service:ingress-gateway",
 	    "service:terminating-gateway", "service:api-gateway",
 	    "entry:ingress-gateway", "entry:terminating-gateway",
-	    "entry:api-gateway", "entry:bound-api-gateway" }, NULL },
+	    "entry:api-gateway", "entry:bound-api-gateway" }, NULL, NULL },
 	{ "HTTP routing", "Routes and splits have no effect.",
 	    { "entry:service-router", "entry:service-splitter",
-	    "entry:http-route", "entry:tcp-route" }, NULL },
+	    "entry:http-route", "entry:tcp-route" }, NULL, NULL },
 	{ "Transparent proxies", "They get no upstreams.",
-	    { "mode:transparent" }, NULL },
+	    { "mode:transparent" }, NULL, NULL },
 	{ "Sidecars, if Envoy runs them", "Envoy gets no configuration.",
-	    { "service:connect-proxy" }, sidecar_advice },
+	    { "service:connect-proxy" }, sidecar_advice, NULL },
 	{ "HTTP permissions and JWT rules", "Such intentions deny everything.",
-	    { "HTTP intention", "entry:jwt-provider" }, NULL },
+	    { "HTTP intention", "entry:jwt-provider" }, NULL, NULL },
 	{ "Envoy's extensions, limits and permissive TLS",
-	    "They have no effect.", { "Envoy setting" }, NULL },
+	    "They have no effect.", { "Envoy setting" }, NULL, NULL },
 	{ "Other configuration entries", "They have no effect.",
-	    { "other entry" }, NULL },
+	    { "other entry" }, NULL, NULL },
 	{ "Queries to peers or targets", "They fail, or do not fail over.",
-	    { "query" }, NULL },
+	    { "query" }, NULL, NULL },
 	{ "External CAs and check types",
 	    "Vault and AWS do not sign; OS service checks do not run.",
-	    { "provider", "check:os_service" }, NULL },
+	    { "provider", "check:os_service" }, NULL, NULL },
 	{ "Auth methods other than jwt", "Logins fail.", { "auth method" },
-	    NULL },
+	    NULL, NULL },
+
+	{ "Leases", "They never expire, and their checks pass for ever.",
+	    { "lease" }, NULL, "" },
+	{ "Keys with a TTL", "They never expire.", { "key with TTL" }, NULL,
+	    "" },
+	{ "Retention rules of key history",
+	    "The history is kept, but not shown or expired.",
+	    { "retention rule" }, NULL, "" },
+	{ "External checks that disco runs",
+	    "They keep their last status, unless consul-esm runs.",
+	    { "external check" }, NULL, "" },
+	{ "Tickets and security phases",
+	    "Tickets fail, and Consul needs its own TLS and ACL settings.",
+	    { "security row" }, NULL, "" },
+	{ "Templated policies",
+	    "Tokens, roles and logins lose those permissions.",
+	    { "templated policy", "bind:templated-policy" }, NULL, "1.17" },
+	{ "Binding rules for policies", "Logins do not get the policy.",
+	    { "bind:policy" }, NULL, "1.18" },
+	{ "Services on Unix sockets", "They lose their socket path.",
+	    { "socket path" }, NULL, "1.10" },
+	{ "Localities", "They are dropped.", { "locality" }, NULL, "1.17" },
+	{ "Records of Consul 1.9", CANNOT_RESTORE,
+	    { "record:31", "entry:service-intentions" }, NULL, "1.9" },
+	{ "Records of Consul 1.10", CANNOT_RESTORE, { "entry:mesh" }, NULL,
+	    "1.10" },
+	{ "Records of Consul 1.11", CANNOT_RESTORE,
+	    { "record:32", "record:33", "entry:exported-services" }, NULL,
+	    "1.11" },
+	{ "Records of Consul 1.15", CANNOT_RESTORE,
+	    { "entry:api-gateway", "entry:bound-api-gateway",
+	    "entry:http-route", "entry:tcp-route", "entry:inline-certificate" },
+	    NULL, "1.15" },
+	{ "Records of Consul 1.16", CANNOT_RESTORE,
+	    { "entry:jwt-provider", "entry:sameness-group",
+	    "entry:control-plane-request-limit" }, NULL, "1.16" },
 };
 
-/* What is needed of the CA's configuration and of an auth method. */
+/* What is needed of the records that have no schema here. */
 #define RECORD_FACTS(F, T)						\
 	F(T, STR, , provider, "Provider", 0, NULL)			\
-	F(T, STR, , type, "Type", 0, NULL)
+	F(T, STR, , type, "Type", 0, NULL)				\
+	F(T, STR, , bind_type, "BindType", 0, NULL)			\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	F(T, DUR, , ttl, "TTL", 0, NULL)				\
+	F(T, LIST, acl_templated, templated, "TemplatedPolicies", 0, NULL)
 SCHEMA_DECLARE(record_facts, RECORD_FACTS)
 SCHEMA_DEFINE(record_facts, RECORD_FACTS)
 
-/* Counts the sign that consists of both parts.  False: no feature has it. */
 static bool
-count_sign(size_t *count, const char *prefix, const char *name)
+target_lacks(const struct tally *t, const struct adopt_feature *f)
+{
+	if (t->consul == NULL || f->consul_since == NULL)
+		return t->consul == NULL && f->consul_since == NULL;
+	return *f->consul_since == '\0' ||
+	    !consul_version_at_least(t->consul, f->consul_since);
+}
+
+/* Counts the sign that consists of both parts.  False: the target has it. */
+static bool
+count_sign(struct tally *t, const char *prefix, const char *name)
 {
 	char	sign[64];
 
@@ -82,32 +146,43 @@ count_sign(size_t *count, const char *prefix, const char *name)
 	for (size_t i = 0; i < ADOPT_FEATURES; i++)
 		for (const char *const *s = adopt_features[i].signs; *s != NULL;
 		    s++)
-			if (strcmp(*s, sign) == 0) {
-				count[i]++;
+			if (strcmp(*s, sign) == 0 &&
+			    target_lacks(t, &adopt_features[i])) {
+				t->count[i]++;
 				return true;
 			}
 	return false;
 }
 
 static bool
-count_registration(size_t *count, struct rbuf *r)
+count_registration(struct tally *t, struct rbuf *r)
 {
 	struct register_request	q;
 
 	if (schema_decode(&register_request_schema, r, &q) == -1)
 		return false;
 	if (q.service != NULL) {
-		(void)count_sign(count, "service:", q.service->kind);
-		(void)count_sign(count, "mode:", q.service->proxy.mode);
+		(void)count_sign(t, "service:", q.service->kind);
+		(void)count_sign(t, "mode:", q.service->proxy.mode);
+		if (strmap_get(&q.node_meta, LEASE_META) != NULL)
+			(void)count_sign(t, "lease", NULL);
+		if (!str_empty(q.service->socket_path))
+			(void)count_sign(t, "socket path", NULL);
+		if (q.service->locality != NULL)
+			(void)count_sign(t, "locality", NULL);
 	}
-	if (q.check != NULL)
-		(void)count_sign(count, "check:", q.check->type);
+	if (q.check != NULL) {
+		(void)count_sign(t, "check:", q.check->type);
+		if (strstr(str_or(q.check->output, ""),
+		    EXTERNAL_CHECKED_BY) != NULL)
+			(void)count_sign(t, "external check", NULL);
+	}
 	schema_clear(&register_request_schema, &q);
 	return true;
 }
 
 static void
-count_entry(size_t *count, const struct config_entry *e)
+count_entry(struct tally *t, const struct config_entry *e)
 {
 	const struct config_kind	*kind = config_kind(e->kind);
 	bool				 http = e->jwt.n > 0;
@@ -115,60 +190,72 @@ count_entry(size_t *count, const struct config_entry *e)
 	for (size_t i = 0; i < e->sources.n; i++)
 		http = http || e->sources.item[i].permissions.n > 0;
 	if (http)
-		(void)count_sign(count, "HTTP intention", NULL);
+		(void)count_sign(t, "HTTP intention", NULL);
 	if (config_limits_ignored(e))
-		(void)count_sign(count, "Envoy setting", NULL);
-	if (!kind->applied && !count_sign(count, "entry:", e->kind))
-		(void)count_sign(count, "other entry", NULL);
-	(void)count_sign(count, "mode:", e->mode);
+		(void)count_sign(t, "Envoy setting", NULL);
+	if (!count_sign(t, "entry:", e->kind) && !kind->applied)
+		(void)count_sign(t, "other entry", NULL);
+	(void)count_sign(t, "mode:", e->mode);
 }
 
 static void
-count_entry_record(size_t *count, struct rbuf r)
+count_entry_record(struct tally *t, struct rbuf r)
 {
 	struct config_entry	 e;
 	char			*op = config_write_decode(r.p, r.n, &e);
 
 	if (op == NULL) {
-		(void)count_sign(count, "other entry", NULL);
+		(void)count_sign(t, "other entry", NULL);
 		return;
 	}
-	count_entry(count, &e);
+	count_entry(t, &e);
 	schema_clear(&config_entry_schema, &e);
 	free(op);
 }
 
 static bool
-count_provider(size_t *count, struct rbuf *r)
+has_prefix(const char *text, const char *prefix)
 {
-	struct record_facts	facts;
-
-	if (schema_decode(&record_facts_schema, r, &facts) == -1)
-		return false;
-	if (!str_empty(facts.provider) && strcmp(facts.provider, "consul") != 0)
-		(void)count_sign(count, "provider", NULL);
-	schema_clear(&record_facts_schema, &facts);
-	return true;
+	return strncmp(str_or(text, ""), prefix, strlen(prefix)) == 0;
 }
 
 static bool
-count_auth_method(size_t *count, struct rbuf *r)
+count_facts(struct tally *t, uint8_t type, struct rbuf *r)
 {
-	struct record_facts	facts;
+	struct record_facts	 f;
+	const char		*sign = NULL;
 
-	if (schema_decode(&record_facts_schema, r, &facts) == -1)
+	if (schema_decode(&record_facts_schema, r, &f) == -1)
 		return false;
-	if (strcmp(str_or(facts.type, ""), "jwt") != 0)
-		(void)count_sign(count, "auth method", NULL);
-	schema_clear(&record_facts_schema, &facts);
+	if (type == RECORD_CA_CONFIG && !str_empty(f.provider) &&
+	    strcmp(f.provider, "consul") != 0)
+		sign = "provider";
+	else if (type == RECORD_AUTH_METHOD &&
+	    strcmp(str_or(f.type, ""), "jwt") != 0)
+		sign = "auth method";
+	else if (type == RECORD_KEY && f.ttl != 0)
+		sign = "key with TTL";
+	else if (type == RECORD_INDEX &&
+	    has_prefix(f.key, KEY_HISTORY_RECORD "rule."))
+		sign = "retention rule";
+	else if (type == RECORD_INDEX && has_prefix(f.key, SECURITY_RECORD))
+		sign = "security row";
+	else if (f.templated.n > 0)
+		sign = "templated policy";
+	if (sign != NULL)
+		(void)count_sign(t, sign, NULL);
+	if (type == RECORD_BINDING_RULE)
+		(void)count_sign(t, "bind:", f.bind_type);
+	schema_clear(&record_facts_schema, &f);
 	return true;
 }
 
 /* Returns false if the record is malformed. */
 static bool
-count_record(size_t *count, uint8_t type, struct rbuf r)
+count_record(struct tally *t, uint8_t type, struct rbuf r)
 {
 	const char	*sign = NULL;
+	char		 number[16];
 
 	if (type == RECORD_PEERING || scope_find(r.p, r.n, SCOPE_PEER) != NULL)
 		sign = "peering";
@@ -180,22 +267,28 @@ count_record(size_t *count, uint8_t type, struct rbuf r)
 	    scope_find(r.p, r.n, SCOPE_LOOKUP | SCOPE_FAILOVER) != NULL)
 		sign = "query";
 	else if (type == RECORD_ENTRY)
-		count_entry_record(count, r);
+		count_entry_record(t, r);
 	else if (type == RECORD_REGISTER)
-		return count_registration(count, &r);
-	else if (type == RECORD_CA_CONFIG)
-		return count_provider(count, &r);
-	else if (type == RECORD_AUTH_METHOD)
-		return count_auth_method(count, &r);
+		return count_registration(t, &r);
+	else if (type == RECORD_CA_CONFIG || type == RECORD_AUTH_METHOD ||
+	    type == RECORD_KEY || type == RECORD_INDEX ||
+	    type == RECORD_TOKEN || type == RECORD_ROLE ||
+	    type == RECORD_BINDING_RULE)
+		return count_facts(t, type, &r);
+	else if (type > RECORD_AUTH_METHOD) {
+		(void)snprintf(number, sizeof(number), "record:%u", type);
+		sign = number;
+	}
 	if (sign != NULL)
-		(void)count_sign(count, sign, NULL);
+		(void)count_sign(t, sign, NULL);
 	return true;
 }
 
 int
-adopt_count_features(const uint8_t *state, size_t len,
+adopt_count_features(const uint8_t *state, size_t len, const char *consul,
     size_t count[ADOPT_FEATURES])
 {
+	struct tally	t = { consul, count };
 	struct rbuf	r;
 
 	memset(count, 0, ADOPT_FEATURES * sizeof(*count));
@@ -204,7 +297,7 @@ adopt_count_features(const uint8_t *state, size_t len,
 	for (mp_skip(&r); rb_ok(&r) && r.n > 0; mp_skip(&r)) {
 		uint8_t	type = rb_u8(&r);
 
-		if (!count_record(count, type, r))
+		if (!count_record(&t, type, r))
 			return -1;
 	}
 	return rb_ok(&r) ? 0 : -1;

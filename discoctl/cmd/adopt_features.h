@@ -1,7 +1,7 @@
 /*
- * The features of Consul that disco cannot carry, and how to find them in a
- * snapshot.  A snapshot is complete whatever the agent and the version of
- * Consul, while lists of the API are filtered or missing.
+ * The features that a move between Consul and disco cannot carry, and how to
+ * find them in a snapshot.  A snapshot is complete whatever the agent and the
+ * version of Consul, while lists of the API are filtered or missing.
  */
 #ifndef DISCOCTL_CMD_ADOPT_FEATURES_H
 #define DISCOCTL_CMD_ADOPT_FEATURES_H
@@ -9,21 +9,27 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ADOPT_FEATURES 13
+#define ADOPT_FEATURES 27
 
 struct adopt_feature {
 	const char	*name;
-	const char	*effect;	/* of a move to disco */
+	const char	*effect;	/* of the move */
 	const char	*signs[9];	/* see adopt_features.c */
 	const char	*advice;	/* whole lines, or NULL */
+	/*
+	 * NULL if disco lacks the feature.  Otherwise it is the first version
+	 * of Consul that has it, or "" if none does.
+	 */
+	const char	*consul_since;
 };
 extern const struct adopt_feature adopt_features[ADOPT_FEATURES];
 
 /*
- * Counts for each feature the records of a snapshot's state that use it.
+ * Counts the records of a snapshot's state that use each feature which the
+ * target lacks.  The target is that version of Consul, or disco if it is NULL.
  * Returns 0, or -1 if the state is malformed.
  */
-int adopt_count_features(const uint8_t *state, size_t len,
+int adopt_count_features(const uint8_t *state, size_t len, const char *consul,
     size_t count[ADOPT_FEATURES]);
 
 #endif

@@ -34,6 +34,7 @@
 #include "common/codec/msgpack.h"
 #include "common/types/rpc.h"
 #include "common/base/duration.h"
+#include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/snapshot_consul.h"
@@ -68,7 +69,7 @@ find_id(struct work *w)
 	char	*path, *text;
 
 	xasprintf(&path, "%s/node-id", w->dir);
-	text = file_read(path, 256, NULL);
+	text = text_read(path, 256, NULL, NULL);
 	if (text == NULL) {
 		(void)failed(path);
 		fprintf(stderr, "Copy the node-id file from the server's "

@@ -14,7 +14,8 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
 	size_t	count[ADOPT_FEATURES];
 
-	(void)adopt_count_features(p, n, count);
+	(void)adopt_count_features(p, n, NULL, count);
+	(void)adopt_count_features(p, n, "1.8.7", count);
 	if (scope_find(p, n, SCOPE_PEER) != NULL &&
 	    scope_find(p, n, SCOPE_ANY) == NULL)
 		abort();

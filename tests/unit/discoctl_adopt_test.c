@@ -175,7 +175,7 @@ END_TEST
 
 /* Checks the features of an archive, written as "NAME COUNT;" each. */
 static void
-ck_features(const char *path, const char *want)
+ck_features(const char *path, const char *consul, const char *want)
 {
 	struct archive_in	*in = archive_in_new(ARCHIVE_STATE_MAX);
 	struct archive_meta	 meta;
@@ -188,8 +188,9 @@ ck_features(const char *path, const char *want)
 	ck_assert_int_ne(archive_in_feed(in, (uint8_t *)text, len), -1);
 	ck_assert_int_eq(archive_in_end(in, &meta, &state, &len), 0);
 	free(text);
-	ck_assert_int_eq(adopt_count_features(state, len - 1, count), -1);
-	ck_assert_int_eq(adopt_count_features(state, len, count), 0);
+	ck_assert_int_eq(adopt_count_features(state, len - 1, consul, count),
+	    -1);
+	ck_assert_int_eq(adopt_count_features(state, len, consul, count), 0);
 	wb_init(&w, 0);
 	for (size_t i = 0; i < ADOPT_FEATURES; i++)
 		if (count[i] > 0)
@@ -204,11 +205,22 @@ ck_features(const char *path, const char *want)
 
 START_TEST(finds_the_features_that_disco_lacks)
 {
-	ck_features("tests/vectors/snapshot/empty.snap", "");
-	ck_features("tests/vectors/newer/made-like-1.17.snap",
+	ck_features("tests/vectors/snapshot/empty.snap", NULL, "");
+	ck_features("tests/vectors/newer/made-like-1.17.snap", NULL,
 	    "Cluster peering 4;Gateways 2;HTTP routing 2;Transparent proxies 1;"
 	    "Sidecars, if Envoy runs them 1;HTTP permissions and JWT rules 1;"
 	    "Other configuration entries 1;");
+}
+END_TEST
+
+START_TEST(finds_the_features_that_a_consul_lacks)
+{
+	const char	*newer = "tests/vectors/newer/consul-1.10-mesh.snap";
+
+	ck_features("tests/vectors/snapshot/acl.snap", "1.8.7", "");
+	ck_features(newer, "1.10.4", "");
+	ck_features(newer, "1.8.7", "Services on Unix sockets 1;"
+	    "Records of Consul 1.9 5;Records of Consul 1.10 1;");
 }
 END_TEST
 
@@ -219,7 +231,7 @@ START_TEST(finds_auth_methods_that_stop_working)
 	size_t			 count[ADOPT_FEATURES];
 
 	ck_assert_int_eq(adopt_count_features((const uint8_t *)state,
-	    sizeof(state) - 1, count), 0);
+	    sizeof(state) - 1, NULL, count), 0);
 	for (size_t i = 0; i < ADOPT_FEATURES; i++)
 		ck_assert_uint_eq(count[i],
 		    strstr(adopt_features[i].name, "Auth methods") != NULL);
@@ -228,6 +240,7 @@ END_TEST
 
 UNIT_MAIN("discoctl_adopt", finds_auth_methods_that_stop_working,
     a_newer_version_is_passed_on, finds_the_features_that_disco_lacks,
+    finds_the_features_that_a_consul_lacks,
     who_leads_is_the_last_to_change,
     on_the_way_back_those_that_were_servers_follow,
     nothing_is_done_to_servers_that_are_not_well,

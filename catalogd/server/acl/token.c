@@ -21,7 +21,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/store/store_acl_hash.h"
-#include "common/base/file.h"
+#include "common/base/charset.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/types/errors.h"
@@ -54,7 +54,7 @@ reset_index(const struct server *srv, const char *path)
 		return 0;
 	if (path == NULL)
 		text = xstrdup(srv->conf.acl.reset);	/* -dev */
-	else if ((text = file_read(path, RESET_MAX, &len)) == NULL) {
+	else if ((text = text_read(path, RESET_MAX, &len, NULL)) == NULL) {
 		if (errno != ENOENT)
 			log_warn("acl: cannot read %s", RESET_FILE);
 		return 0;
