@@ -9,11 +9,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/model/check_kind.h"
 #include "common/types/msg.h"
 #include "common/base/tailbuf.h"
 
 #define OUTPUT_DEFAULT	4096
-#define OUTPUT_MAX	(512u << 10)	/* a message between daemons is 1 MB */
+#define OUTPUT_MAX	CHECK_OUTPUT_LIMIT
 
 extern const char	passing[], warning[], critical[];
 

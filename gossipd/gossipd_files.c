@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "common/codec/json.h"
+#include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -238,7 +239,7 @@ files_keyring(struct pool *p)
 	p->ring = keyring_new();
 	errno = ENOENT;
 	if (path != NULL)
-		text = file_read(path, KEYRING_SIZE_MAX, &n);
+		text = text_read(path, KEYRING_SIZE_MAX, &n, NULL);
 	if (text != NULL) {
 		rc = load_keyring(p, text, n);
 		explicit_bzero(text, n);

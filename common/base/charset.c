@@ -106,7 +106,14 @@ text_take(char *raw, size_t *len, unsigned *odd)
 char *
 text_read(const char *path, size_t max, size_t *len, unsigned *odd)
 {
-	char	*raw = file_read(path, max, len);
+	size_t		 n;
+	unsigned	 line;
+	char		*text = file_read(path, max, &n);
 
-	return raw != NULL ? text_take(raw, len, odd) : NULL;
+	if (text == NULL)
+		return NULL;
+	text = text_take(text, &n, odd != NULL ? odd : &line);
+	if (len != NULL)
+		*len = n;
+	return text;
 }

@@ -13,7 +13,10 @@
  * U+FFFD, or 0.
  */
 char *text_take(char *raw, size_t *len, unsigned *odd);
-/* A file's.  NULL and errno as file_read(). */
+/*
+ * Does the same for a file.  Use it for every text file that a person may have
+ * saved.  len and odd may be NULL.  Failures are those of file_read().
+ */
 char *text_read(const char *path, size_t max, size_t *len, unsigned *odd);
 /* What to do about it. */
 #define TEXT_ODD "the file is not valid UTF-8; save it as UTF-8"

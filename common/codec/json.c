@@ -374,6 +374,25 @@ json_text(const struct json *j, const char *key)
 	return m != NULL && m->type == JSON_STRING ? m->str : "";
 }
 
+void
+json_retype(struct json *j, enum json_type wanted)
+{
+	struct json	*parsed;
+	char		 err[64];
+
+	if (!j->untyped || j->type != JSON_STRING ||
+	    (wanted != JSON_NUMBER && wanted != JSON_BOOL))
+		return;
+	parsed = json_parse(j->str, j->len, err, sizeof(err));
+	if (parsed != NULL && parsed->type == wanted) {
+		j->type = wanted;
+		j->truth = parsed->truth;
+		if (wanted == JSON_NUMBER)
+			json_set_str(j, parsed->str);
+	}
+	json_free(parsed);
+}
+
 const char *
 json_type_name(enum json_type type)
 {

@@ -23,6 +23,7 @@ struct json {
 	size_t		 len;		/* of str */
 	size_t		 room;		/* see json_new() */
 	bool		 truth;
+	bool		 untyped;	/* see json_retype() */
 	struct json	*child, *next;	/* members or elements, in order */
 	struct json	*last;		/* of child */
 	unsigned	 line, col;	/* from 1 */
@@ -49,6 +50,11 @@ const struct json *json_get(const struct json *, const char *key);
 const char *json_text(const struct json *, const char *key);
 /* A list of one element becomes that element. */
 void json_only(struct json *);
+/*
+ * Turns a string that is marked as untyped into a number or a boolean, if that
+ * type is wanted and the text has its form.  Any other value stays as it is.
+ */
+void json_retype(struct json *, enum json_type wanted);
 const char *json_type_name(enum json_type);	/* "string", "bool" ... */
 
 /* Writing. */

@@ -47,6 +47,8 @@ enum check_kind {
 };
 
 #define CHECK_OUTPUT_MAX	4096
+/* No setting raises it above half of a message between daemons. */
+#define CHECK_OUTPUT_LIMIT	(512u << 10)
 #define CHECK_REASON_MAX	200
 
 enum check_kind check_def_kind(const struct check_def *);

@@ -219,6 +219,7 @@ put_field_right(const struct schema_field *f, struct json *c)
 		wrap_in_list(c);
 	if (kind_json(f->kind, &wants) != JSON_ARRAY && wants != NULL)
 		json_only(c);
+	json_retype(c, kind_json(f->kind, &wants));
 	if ((f->kind == K_INT || f->kind == K_UINT) && c->type == JSON_NUMBER)
 		write_whole(c);
 	if (f->kind == K_STRUCT || f->kind == K_PTR)

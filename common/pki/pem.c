@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/pki/pem.h"
-#include "common/base/file.h"
+#include "common/base/charset.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
 
@@ -21,7 +21,7 @@ char *
 pem_read(const char *path, char *why, size_t whylen)
 {
 	size_t	 len;
-	char	*text = file_read(path, PEM_MAX, &len);
+	char	*text = text_read(path, PEM_MAX, &len, NULL);
 
 	if (text == NULL)
 		(void)snprintf(why, whylen, "%s: %s", path, errno == EFBIG ?

@@ -80,7 +80,8 @@ put_given_config(struct acl_body *b, const struct method *m, bool update)
 		    "'-config' flag%s\n", update ? "" : "s");
 		return false;
 	}
-	text = data_of(m->config, &len, "Error loading configuration file:");
+	text = text_of_argument(m->config, &len,
+	    "Error loading configuration file:");
 	if (text == NULL)
 		return false;
 	j = json_parse(text, len, err, sizeof(err));
@@ -107,7 +108,7 @@ put_kubernetes(struct acl_body *b, const struct method *m)
 	size_t			 len;
 
 	if (!str_empty(m->ca_cert)) {
-		cert = data_of(m->ca_cert, &len,
+		cert = text_of_argument(m->ca_cert, &len,
 		    "Invalid '-kubernetes-ca-cert' value:");
 		if (cert == NULL)
 			return false;

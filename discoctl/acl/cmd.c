@@ -36,7 +36,7 @@ read_secret(const char *file)
 	size_t	 len, skip;
 
 	xasprintf(&arg, "%s%s", strcmp(file, "-") == 0 ? "" : "@", file);
-	text = data_of(arg, &len, "Error reading the secret:");
+	text = text_of_argument(arg, &len, "Error reading the secret:");
 	free(arg);
 	if (text == NULL)
 		return NULL;
@@ -293,7 +293,7 @@ agent_token(struct ctl *c, int n, char **args)
 	size_t	 len;
 
 	if (n == 2) {
-		token = data_of(hide(c, args[1]), &len, "Error!");
+		token = text_of_argument(hide(c, args[1]), &len, "Error!");
 		if (token != NULL)		/* a file ends with a newline */
 			token[strcspn(token, "\r\n")] = '\0';
 		return token;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "discoctl/acl/acl.h"
@@ -38,7 +39,7 @@ login_whole(const struct login *l)
 static char *
 read_bearer(const char *path)
 {
-	char	*text = file_read(path, BEARER_MAX, NULL), *start, *token;
+	char	*text = text_read(path, BEARER_MAX, NULL, NULL), *start, *token;
 	size_t	 n;
 
 	if (text == NULL) {

@@ -67,8 +67,8 @@ rules_of(struct ctl *c, const char *rules, const char *token, bool secret)
 		    "-rules and -from-token\n");
 		return NULL;
 	}
-	data = data_of(token, &len, "Error loading rules: Invalid -from-token "
-	    "value:");
+	data = text_of_argument(token, &len,
+	    "Error loading rules: Invalid -from-token value:");
 	if (data == NULL)
 		return NULL;
 	data[strcspn(data, "\r\n")] = '\0';

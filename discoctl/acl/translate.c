@@ -14,7 +14,7 @@ char *
 acl_rules_load(const char *arg, const char *what)
 {
 	size_t	 len;
-	char	*text = data_of(arg, &len, what);
+	char	*text = text_of_argument(arg, &len, what);
 
 	if (text == NULL || strlen(text) == len)
 		return text;
@@ -100,8 +100,8 @@ cmd_translate_rules(struct ctl *c, int argc, char **argv)
 		return 1;
 	}
 	if (accessor || secret)
-		data = data_of(secret ? hide(c, argv[a]) : argv[a], &len,
-		    "Error!");
+		data = text_of_argument(secret ? hide(c, argv[a]) : argv[a],
+		    &len, "Error!");
 	else
 		data = acl_rules_load(argv[a], "Error!");
 	if (data == NULL)

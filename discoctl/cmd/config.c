@@ -86,7 +86,7 @@ load_entry(const char *file, struct config_entry *e)
 	size_t	 len;
 
 	xasprintf(&source, "%s%s", strcmp(file, "-") == 0 ? "" : "@", file);
-	text = data_of(source, &len, "Failed to load data:");
+	text = text_of_argument(source, &len, "Failed to load data:");
 	free(source);
 	if (text == NULL)
 		return false;

@@ -189,7 +189,7 @@ create_from_file(struct ctl *ctl, const char *file, bool replace)
 	int			 status = 1;
 
 	xasprintf(&source, "@%s", file);
-	text = data_of(source, &len, "Error:");
+	text = text_of_argument(source, &len, "Error:");
 	free(source);
 	if (text == NULL)
 		return 1;

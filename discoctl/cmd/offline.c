@@ -109,9 +109,12 @@ run_check(char **args, char **err)
 int
 cmd_validate(struct ctl *c, int argc, char **argv)
 {
-	bool			 quiet = false;
+	bool			 quiet = false, environment = false;
 	const char		*format = NULL, *text;
 	const struct opt	 opts[] = {
+		{ "config-env", OPT_FLAG, &environment, NULL,
+		  "Replace ${NAME} in the files with that environment variable.",
+		  NULL },
 		{ "config-format", OPT_STR, &format, "<string>",
 		  "Parse all files as json or as hcl, whatever their names.",
 		  NULL },
@@ -133,6 +136,8 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 	args = xreallocarray(NULL, (size_t)argc * 2 + 5, sizeof(*args));
 	args[n++] = discod_path();
 	args[n++] = xstrdup("-n");
+	if (environment)
+		args[n++] = xstrdup("-config-env");
 	if (format != NULL)
 		xasprintf(&args[n++], "-config-format=%s", format);
 	for (; i < argc; i++)
@@ -150,8 +155,10 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 		if (strncmp(text, "discod: ", 8) == 0)
 			text += 8;
 		fprintf(stderr, "Config validation failed: %s", text);
-	} else if (!quiet)
+	} else if (!quiet) {
+		fputs(str_or(err, ""), stderr);		/* the warnings */
 		printf("Configuration is valid!\n");
+	}
 	for (i = 0; i < n; i++)
 		free(args[i]);
 	free(args);

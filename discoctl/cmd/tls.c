@@ -11,6 +11,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
@@ -287,11 +288,11 @@ cert_create(const struct request *r, const char *ca_path, const char *key_path,
 
 	if (!free_files(r, &cert, &key))
 		return 1;
-	if ((ca = file_read(ca_path, PEM_MAX, &ca_len)) == NULL) {
+	if ((ca = text_read(ca_path, PEM_MAX, &ca_len, NULL)) == NULL) {
 		say_error("Error reading CA: ", ca_path);
 		goto done;
 	}
-	if ((ca_key = file_read(key_path, PEM_MAX, &key_len)) == NULL) {
+	if ((ca_key = text_read(key_path, PEM_MAX, &key_len, NULL)) == NULL) {
 		say_error("Error reading CA key: ", key_path);
 		goto done;
 	}

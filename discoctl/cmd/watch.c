@@ -20,7 +20,7 @@
 #include <unistd.h>
 
 #include "common/base/duration.h"
-#include "common/base/file.h"
+#include "common/base/charset.h"
 #include "common/base/rng.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
@@ -480,7 +480,7 @@ plan_of_file(const char *path)
 	size_t		 len;
 
 	text = strcmp(path, "-") == 0 ? read_stdin(&len) :
-	    file_read(path, PLAN_MAX, &len);
+	    text_read(path, PLAN_MAX, &len, NULL);
 	if (text == NULL) {
 		fprintf(stderr, "Error reading %s: %s\n", path,
 		    strerror(errno));

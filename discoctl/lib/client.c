@@ -12,7 +12,7 @@
 #include <strings.h>
 #include <unistd.h>
 
-#include "common/base/file.h"
+#include "common/base/charset.h"
 #include "common/base/util.h"
 #include "discoctl/lib/hint.h"
 #include "discoctl/lib/https.h"
@@ -147,7 +147,7 @@ url_of(const char *addr, const char *path, const char **unix_path)
 char *
 token_of_file(const char *path)
 {
-	char	*text = file_read(path, 4096, NULL), *start, *token;
+	char	*text = text_read(path, 4096, NULL, NULL), *start, *token;
 
 	if (text == NULL) {
 		fprintf(stderr, "Error connecting to Consul agent: Error "

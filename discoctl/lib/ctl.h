@@ -225,6 +225,8 @@ long long number_of(const struct json *, const char *key);
 /* What follows @, all of standard input for -, else the text itself; the
  * caller frees it.  NULL: said why not, behind WHAT ("Error!"). */
 char *data_of(const char *arg, size_t *len, const char *what);
+/* The same for text, which may have a byte order mark or be in UTF-16. */
+char *text_of_argument(const char *arg, size_t *len, const char *what);
 /*
  * Returns the limit in bytes for such data and for a response: a quarter of the
  * physical memory, but at least 256 MiB.

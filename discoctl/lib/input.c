@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
@@ -55,4 +56,19 @@ data_of(const char *arg, size_t *len, const char *what)
 	*len = b.len;
 	wb_u8(&b, '\0');
 	return (char *)b.p;
+}
+
+char *
+text_of_argument(const char *arg, size_t *len, const char *what)
+{
+	char		*text = data_of(arg, len, what);
+	unsigned	 odd;
+
+	if (text == NULL || (arg[0] != '@' && strcmp(arg, "-") != 0))
+		return text;
+	text = text_take(text, len, &odd);
+	if (odd > 0)
+		fprintf(stderr, "Warning: %s: line %u: " TEXT_ODD "\n",
+		    arg[0] == '@' ? arg + 1 : "standard input", odd);
+	return text;
 }

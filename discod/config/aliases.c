@@ -54,7 +54,6 @@ const struct key_name config_names[] = {
 	NOTHING("connect.ca_config.*"),	/* other providers' */
 	NOTHING("connect.test_ca_leaf_root_change_spread"),
 	NOTHING("experiments"),
-	NOTHING("http_config.max_header_bytes"),
 	NOTHING("license_path"),
 	NOTHING("license_poll_base_time"),
 	NOTHING("license_poll_max_time"),
@@ -104,6 +103,8 @@ const struct key_name config_names[] = {
 	WARN("connect.proxy", NO_PROXIES),
 	WARN("connect.proxy_defaults", NO_PROXIES),
 	WARN("dns_config.prefer_namespace", ENTERPRISE),
+	WARN("http_config.max_header_bytes",
+	    "the headers of a request can have 16 KiB"),
 	WARN("partition", ENTERPRISE),
 	WARN("peering.enabled", "disco has no cluster peering; join "
 	    "datacenters with retry_join_wan"),

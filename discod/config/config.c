@@ -21,11 +21,13 @@
 #include "common/model/consul_version.h"
 #include "common/pki/secure_phase.h"
 #include "common/base/addr.h"
+#include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "discod/config/config.h"
 #include "discod/config/config_int.h"
+#include "discod/config/environment.h"
 
 #define NODE_ID_FILE	"node-id"
 #define TEMP_NAME_MAX	128
@@ -187,7 +189,6 @@ static void
 node_id(struct config *c, const char *given, bool write, struct problems *p)
 {
 	char *path, *old, fresh[37];
-	size_t len;
 
 	if (given != NULL) {
 		c->agent.node_id = xstrdup(given);
@@ -200,7 +201,7 @@ node_id(struct config *c, const char *given, bool write, struct problems *p)
 		return;
 	}
 	xasprintf(&path, "%s/" NODE_ID_FILE, c->data_dir);
-	if ((old = file_read(path, NODE_ID_MAX, &len)) != NULL) {
+	if ((old = text_read(path, NODE_ID_MAX, NULL, NULL)) != NULL) {
 		node_id_trim(old);
 		if (uuid_valid(old))
 			c->agent.node_id = xstrdup(old);
@@ -290,6 +291,23 @@ problems_text(const struct problems *p, char *err, size_t len)
 	}
 }
 
+/* Merges the sources into the values, and clears them. */
+static void
+apply_sources(const struct flags *f, struct sources *s, struct values *v,
+    struct defs *d, struct strs *warnings, struct problems *p)
+{
+	for (size_t i = 0; i < s->n; i++) {
+		const struct source *src = &s->item[i];
+		size_t before = p->line.n;
+
+		if (f->environment)
+			environment_expand(src->tree, getenv, src->file, p);
+		if (p->line.n == before)
+			values_tree(v, d, src->tree, src->file, warnings, p);
+	}
+	sources_clear(s);
+}
+
 static void
 read_all(const struct flags *f, struct values *v, struct defs *d,
     struct config *c, struct problems *p)
@@ -301,9 +319,7 @@ read_all(const struct flags *f, struct values *v, struct defs *d,
 
 	sources_read(&s, &f->sources, f->syntax, warnings, p);
 	sources_unread(&s, &f->sources, &c->unread);
-	for (i = 0; i < s.n; i++)
-		values_tree(v, d, s.item[i].tree, s.item[i].file, warnings, p);
-	sources_clear(&s);
+	apply_sources(f, &s, v, d, warnings, p);
 	for (i = 0; i < f->nval; i++) {
 		snprintf(where, sizeof(where), "-%s", f->val[i].name);
 		values_text(v, f->val[i].key, f->val[i].text, where, p);
@@ -311,9 +327,7 @@ read_all(const struct flags *f, struct values *v, struct defs *d,
 	memset(&s, 0, sizeof(s));
 	for (i = 0; i < f->hcl.n; i++)
 		sources_fragment(&s, f->hcl.item[i], "-hcl", p);
-	for (i = 0; i < s.n; i++)
-		values_tree(v, d, s.item[i].tree, s.item[i].file, warnings, p);
-	sources_clear(&s);
+	apply_sources(f, &s, v, d, warnings, p);
 }
 
 static void

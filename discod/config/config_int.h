@@ -198,6 +198,7 @@ struct flags {
 	enum flags_do	 what;
 	bool		 dev;
 	bool		 as_consul;
+	bool		 environment;	/* -config-env */
 	bool		 service;	/* started by the host */
 	enum syntax	 syntax;	/* -config-format */
 	struct strs	 sources;	/* files and directories, in order */

@@ -146,7 +146,7 @@
 
 enum special {
 	SP_CONFIG, SP_FORMAT, SP_HCL, SP_DEV, SP_SERVICE, SP_CHECK, SP_SAVE,
-	SP_TICKET, SP_HELP, SP_VERSION
+	SP_TICKET, SP_ENVIRONMENT, SP_HELP, SP_VERSION
 };
 
 /*	name, argument with a space before it, what, help */
@@ -154,6 +154,9 @@ enum special {
 	F("config-dir", " directory", CONFIG,				\
 	    "read its *.json and *.hcl files in alphabetical order "	\
 	    "(repeatable)")						\
+	F("config-env", "", ENVIRONMENT,				\
+	    "replace ${NAME} in configuration files with that environment " \
+	    "variable")							\
 	F("config-file", " file", CONFIG,				\
 	    "read this configuration file (repeatable)")		\
 	F("config-format", " json|hcl", FORMAT,				\
@@ -282,6 +285,9 @@ do_special(struct flags *f, const struct arg *a, const char *cwd,
 		break;
 	case SP_HCL:
 		strs_add(&f->hcl, a->text);
+		break;
+	case SP_ENVIRONMENT:
+		f->environment = on;
 		break;
 	case SP_DEV:
 		f->dev = on;

@@ -496,6 +496,7 @@ walk_key(struct walk *w, struct json *n, enum key key, const char *where)
 
 	if (type_json(k->type) != JSON_ARRAY)
 		json_only(n);
+	json_retype(n, type_json(k->type));
 	set_value(w->vs, key, n, where, w->problems);
 	if (n->type == JSON_NULL || w->problems->line.n != before)
 		return;

@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/file.h"
+#include "common/base/charset.h"
 #include "common/base/util.h"
 #include "common/codec/hcl.h"
 #include "discod/config/config_int.h"
@@ -47,7 +47,7 @@ defines_service_or_check(const char *path)
 	size_t		 len, i;
 	bool		 found = false;
 
-	if ((text = file_read(path, PEEK_MAX, &len)) != NULL)
+	if ((text = text_read(path, PEEK_MAX, &len, NULL)) != NULL)
 		tree = hcl_parse(text, len, err, sizeof(err));
 	for (i = 0; tree != NULL && i < NELEM(keys); i++)
 		found |= json_get(tree, keys[i]) != NULL;

@@ -18,6 +18,7 @@
 #include "common/base/util.h"
 #include "common/model/consul_version.h"
 #include "common/types/limits.h"
+#include "common/model/check_kind.h"
 #include "common/model/config_entry.h"
 #include "common/model/config_validate.h"
 #include "discod/config/config_int.h"
@@ -64,6 +65,13 @@ static const struct { enum key key; int64_t min, max; } bounds[] = {
 	{ KEY_SNAP_RETAIN, 1, INT64_MAX },
 	{ KEY_HISTORY_RETAIN, 0, INT64_MAX },
 	{ KEY_RETRY_INTERVAL_WAN, NS_PER_MS, INT64_MAX },
+};
+
+/* Limits that can be raised beyond what disco supports, as Consul allows. */
+static const struct { enum key key; int64_t bytes; const char *what; } caps[] = {
+	{ KEY_LIM_KV, LIMITS_WRITE_MAX, "a write" },
+	{ KEY_LIM_TXN, LIMITS_WRITE_MAX, "a write" },
+	{ KEY_OUTPUT_MAX, CHECK_OUTPUT_LIMIT, "the output of a check" },
 };
 
 /* Text that is one of a few words. */
@@ -508,6 +516,17 @@ check_networks(const struct build *b)
 	}
 }
 
+static void
+warn_of_caps(const struct build *b)
+{
+	for (size_t i = 0; i < NELEM(caps); i++)
+		if (v_num(b->v, caps[i].key) > caps[i].bytes)
+			warning(&b->c->warnings, v_where(b->v, caps[i].key),
+			    "%s has no effect above %lld, because %s cannot "
+			    "have more bytes", config_keys[caps[i].key].path,
+			    (long long)caps[i].bytes, caps[i].what);
+}
+
 void
 config_rules(const struct build *b)
 {
@@ -516,6 +535,7 @@ config_rules(const struct build *b)
 	char why[META_FAULT_MAX];
 
 	check_bounds(b);
+	warn_of_caps(b);
 	check_choices(b);
 	check_bootstrap(b);
 	check_read_replica(b);

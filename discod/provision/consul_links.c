@@ -25,7 +25,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/base/file.h"
+#include "common/base/charset.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "discod/config/data_dir.h"
@@ -188,7 +188,7 @@ char *
 shared_take_reset(void)
 {
 	size_t	 len;
-	char	*text = file_read(RESET, RESET_MAX, &len);
+	char	*text = text_read(RESET, RESET_MAX, &len, NULL);
 
 	if (text != NULL && unlink(RESET) == -1)
 		log_warn("cannot remove " RESET);
