@@ -4,6 +4,9 @@
  * What was found is remembered by the digest of the secret, so that comparing
  * takes the same time whatever somebody guesses.  On a server it holds until the
  * tables change or the token expires; on an agent for the configured times.
+ *
+ * Anyone can invent secrets, so those that never were tokens are evicted from a
+ * queue of their own.  They displace neither a token nor its revocation.
  */
 #include <openssl/crypto.h>
 #include <stdlib.h>
@@ -18,7 +21,11 @@
 #include "common/types/errors.h"
 
 #define PEEK_MS		600000
-#define FOUND_MAX	4096
+#define UNKNOWN_MAX	4096
+#define VALID_MIN	4096	/* tokens that are kept whatever their size or age */
+#define MEMORY_MAX	(256u << 20)
+#define IDLE_MS		3600000	/* after which a token has probably been deleted */
+#define ENTRY_SIZE	(sizeof(struct found) + 80)	/* with its struct acl */
 #define ASKS_MAX	1024	/* under way, for rights_too_busy() */
 #define SECRET_MAX	65536	/* bytes; a longer one is not sent to a server */
 #define DOWN_RETRY_MS	1000	/* after no server could say */
@@ -50,8 +57,25 @@ rights_new(struct ev *ev, const struct rights_ops *ops, struct tokens *tokens)
 	r->tokens = tokens;
 	r->manager = acl_new_manager("");
 	RB_INIT(&r->found);
-	TAILQ_INIT(&r->by_use);
+	TAILQ_INIT(&r->valid.by_use);
+	TAILQ_INIT(&r->unknown.by_use);
+	r->shared = acl_cache_new();
 	return r;
+}
+
+/* Makes an entry the latest of a queue.  NULL takes it out of its queue. */
+static void
+set_queue(struct found *f, struct found_queue *q)
+{
+	if (f->queue != NULL) {
+		TAILQ_REMOVE(&f->queue->by_use, f, by_use);
+		f->queue->n--;
+	}
+	if ((f->queue = q) != NULL) {
+		TAILQ_INSERT_HEAD(&q->by_use, f, by_use);
+		q->n++;
+		f->used_ms = ev_now(f->rights->ev);
+	}
 }
 
 static void
@@ -66,8 +90,7 @@ found_free(struct found *f)
 		ask_cancel(f->ask);
 	acl_drop(f->acl);
 	RB_REMOVE(found_tree, &r->found, f);
-	TAILQ_REMOVE(&r->by_use, f, by_use);
-	r->nfound--;
+	set_queue(f, NULL);
 	free(f);
 }
 
@@ -80,7 +103,7 @@ invalidate_all(struct rights *r)
 {
 	struct found	*f, *next;
 
-	TAILQ_FOREACH_SAFE(f, &r->by_use, by_use, next)
+	RB_FOREACH_SAFE(f, found_tree, &r->found, next)
 		if (f->changed != 0 && f->ask == NULL)
 			found_free(f);
 		else
@@ -92,7 +115,7 @@ rights_stop_asking(struct rights *r)
 {
 	struct found	*f;
 
-	TAILQ_FOREACH(f, &r->by_use, by_use)
+	RB_FOREACH(f, found_tree, &r->found)
 		if (f->ask != NULL) {
 			ask_cancel(f->ask);
 			f->ask = NULL;
@@ -106,8 +129,9 @@ rights_free(struct rights *r)
 
 	if (r == NULL)
 		return;
-	while ((f = TAILQ_FIRST(&r->by_use)) != NULL)
+	while ((f = RB_ROOT(&r->found)) != NULL)
 		found_free(f);
+	acl_cache_free(r->shared);
 	acl_drop(r->manager);
 	acl_drop(r->down);
 	acl_drop(r->master);
@@ -165,17 +189,31 @@ digest_of(struct rights *r, const char *secret, uint8_t digest[DIGEST_LEN])
 	memcpy(l->digest, digest, DIGEST_LEN);
 }
 
-/* Forgets the one that was used longest ago, if nobody waits for it. */
-static void
-make_room(struct rights *r)
+static bool
+should_evict(const struct found *f)
 {
-	struct found	*f;
+	const struct rights	*r = f->rights;
+	size_t			 n = f->queue->n;
 
-	TAILQ_FOREACH_REVERSE(f, &r->by_use, found_list, by_use)
-		if (f->ask == NULL && LIST_EMPTY(&f->waits)) {
+	if (f->queue == &r->unknown)
+		return n > UNKNOWN_MAX;
+	return n > VALID_MIN && (ev_now(r->ev) - f->used_ms > IDLE_MS ||
+	    n * ENTRY_SIZE + acl_cache_size(r->shared) > MEMORY_MAX);
+}
+
+/* Puts an entry first in a queue, and evicts the least recently used others. */
+static void
+admit(struct found *latest, struct found_queue *q)
+{
+	struct found	*f, *next;
+
+	set_queue(latest, q);
+	for (f = TAILQ_LAST(&q->by_use, found_list);
+	    f != latest && should_evict(f); f = next) {
+		next = TAILQ_PREV(f, found_list, by_use);
+		if (f->ask == NULL && LIST_EMPTY(&f->waits) && !f->notifying)
 			found_free(f);
-			return;
-		}
+	}
 }
 
 static struct found *
@@ -185,19 +223,15 @@ remember(struct rights *r, const char *secret)
 
 	digest_of(r, secret, key.digest);
 	if ((f = RB_FIND(found_tree, &r->found, &key)) != NULL) {
-		TAILQ_REMOVE(&r->by_use, f, by_use);
-		TAILQ_INSERT_HEAD(&r->by_use, f, by_use);
+		set_queue(f, f->queue);
 		return f;
 	}
-	if (r->nfound >= FOUND_MAX)
-		make_room(r);
 	f = xcalloc(1, sizeof(*f));
 	f->rights = r;
 	memcpy(f->digest, key.digest, DIGEST_LEN);
 	LIST_INIT(&f->waits);
 	RB_INSERT(found_tree, &r->found, f);
-	TAILQ_INSERT_HEAD(&r->by_use, f, by_use);
-	r->nfound++;
+	admit(f, &r->unknown);
 	return f;
 }
 
@@ -208,6 +242,8 @@ set(struct found *f, const struct acl *acl, const char *why)
 	f->acl = acl;
 	f->why = why;
 	f->down = false;
+	if (acl != NULL)
+		admit(f, &f->rights->valid);
 }
 
 /* Records that the token no longer exists.  The next caller checks again. */
@@ -475,6 +511,7 @@ rights_asked(struct found *f, const struct acl *acl, const char *why,
 	struct rights_wait	*w;
 
 	f->ask = NULL;
+	f->notifying = true;
 	if (acl == NULL && why == NULL)
 		go_on_without(f);
 	else
@@ -488,6 +525,7 @@ rights_asked(struct found *f, const struct acl *acl, const char *why,
 		rights_wait_cancel(w);
 		fn(arg);
 	}
+	f->notifying = false;
 }
 
 struct rights_wait *

@@ -12,6 +12,7 @@
 #include <bsd/sys/tree.h>
 
 #include "catalogd/acl/rights.h"
+#include "common/acl/cache.h"
 
 #define DIGEST_LEN 32
 
@@ -25,6 +26,7 @@ struct rights_wait {
 struct found {
 	RB_ENTRY(found)		 entry;		/* by digest */
 	TAILQ_ENTRY(found)	 by_use;
+	struct found_queue	*queue;
 	struct rights		*rights;
 	uint8_t			 digest[DIGEST_LEN];
 	const struct acl	*acl;		/* NULL: why, or nothing yet */
@@ -35,6 +37,8 @@ struct found {
 	uint64_t		 until_ms;	/* servers: ask again then */
 	uint64_t		 fresh_ms;	/* acl or why is current until */
 	uint64_t		 refresh_ms;	/* rights_follow() asks then */
+	uint64_t		 used_ms;
+	bool			 notifying;	/* its waiters are being called */
 	bool			 down;		/* the down policy overrides acl */
 	bool			 background;	/* no caller waits for the ask */
 	struct ask		*ask;		/* under way, or NULL */
@@ -42,6 +46,11 @@ struct found {
 };
 RB_HEAD(found_tree, found);
 TAILQ_HEAD(found_list, found);
+
+struct found_queue {
+	struct found_list	 by_use;	/* the latest first */
+	size_t			 n;
+};
 
 /* The secret that was looked up last: most calls have the one before's. */
 struct last_digest {
@@ -65,8 +74,9 @@ struct rights {
 	char			*node, *dc, *primary;
 	bool			 server;
 	struct found_tree	 found;
-	struct found_list	 by_use;	/* the latest first */
-	size_t			 nfound;
+	struct found_queue	 valid;		/* are tokens, or once were */
+	struct found_queue	 unknown;	/* all other secrets */
+	struct acl_cache	*shared;
 	size_t			 nasks;		/* under way */
 	const struct acl	*manager;	/* also while ACLs are off */
 	const struct acl	*down;		/* nobody could be asked */

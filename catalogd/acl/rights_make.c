@@ -6,6 +6,10 @@
  * A policy that cannot be parsed may contain deny rules, so a token with such a
  * policy has no permissions.  Management tokens are exempt, because one is
  * needed to repair the policy.
+ *
+ * Tokens share parsed policies, and also the merged rules if all their parts
+ * are the same.  Both are found by a digest of their content, and not by IDs
+ * and indexes, which a restored backup can give to other rules.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +17,7 @@
 #include "catalogd/acl/rights_i.h"
 #include "common/acl/template.h"
 #include "common/codec/json.h"
+#include "common/base/digest.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 
@@ -27,30 +32,53 @@ struct make {
 	const struct sources	*src;
 	struct part_vec		 parts;
 	struct strs		 seen;		/* ids of policies */
+	struct wbuf		 content;	/* identifies the parts */
 	bool			 management;
 	bool			 invalid;	/* a policy did not parse */
 };
 
-/* Takes the rules. */
+/* Takes the rules, which kind and the bytes of source must determine. */
 static void
-add_rules(struct make *m, const char *name, struct acl_rules *rules)
+add_rules(struct make *m, const char *name, struct acl_rules *rules,
+    const char *kind, const void *source, size_t len)
 {
 	struct acl_part	*p = VEC_ADD(&m->parts);
 
 	p->name = name;
 	p->rules = rules;
+	wb_bytes(&m->content, name, strlen(name) + 1);
+	wb_bytes(&m->content, kind, strlen(kind) + 1);
+	wb_u32(&m->content, (uint32_t)len);
+	wb_bytes(&m->content, source, len);
+}
+
+static void
+add_template(struct make *m, const char *name, const struct acl_template *t,
+    const char *variable)
+{
+	add_rules(m, name, acl_template_rules(t, variable), t->name,
+	    str_or(variable, ""), strlen(str_or(variable, "")));
 }
 
 static void
 add_text(struct make *m, const char *name, const char *text,
     enum acl_syntax syntax)
 {
+	struct acl_cache	*cache = m->rights->shared;
 	struct acl_rules	*rules;
 	char			*why = NULL;
+	uint8_t			 key[ACL_KEY_LEN];
 
+	text = str_or(text, "");
+	digest_sha256(text, strlen(text), key);
+	/* A text has other rules in the old syntax. */
+	key[0] = (uint8_t)syntax;
+	if ((rules = acl_cache_find_rules(cache, key)) == NULL &&
+	    (rules = acl_rules_parse(text, syntax, &why)) != NULL)
+		acl_cache_add_rules(cache, key, rules);
 	/* It was checked when it was written, maybe by another version. */
-	if ((rules = acl_rules_parse(str_or(text, ""), syntax, &why)) != NULL)
-		add_rules(m, name, rules);
+	if (rules != NULL)
+		add_rules(m, name, rules, "", key, sizeof(key));
 	else {
 		log_warnx("acl: policy %s has invalid rules, so its tokens are "
 		    "denied everything: %s", name, str_or(why, "?"));
@@ -92,13 +120,15 @@ add_identities(struct make *m, const struct acl_service_identity_vec *services,
 
 	for (i = 0; i < services->n; i++)
 		if (is_here(m, &services->item[i].datacenters))
-			add_rules(m, "(service identity)",
-			    acl_rules_of_service(services->item[i].service));
+			add_template(m, "(service identity)",
+			    acl_template_find(ACL_TEMPLATE_SERVICE),
+			    services->item[i].service);
 	for (i = 0; i < nodes->n; i++)
 		if (strcmp(str_or(nodes->item[i].datacenter, ""),
 		    m->rights->dc) == 0)
-			add_rules(m, "(node identity)",
-			    acl_rules_of_node(nodes->item[i].node));
+			add_template(m, "(node identity)",
+			    acl_template_find(ACL_TEMPLATE_NODE),
+			    nodes->item[i].node);
 }
 
 /* A template of a later version of Consul grants nothing. */
@@ -112,8 +142,8 @@ add_templated(struct make *m, const struct acl_templated_vec *v)
 			log_warnx("acl: the templated policy %s is unknown, "
 			    "and grants nothing", str_or(v->item[i].name, ""));
 		else if (is_here(m, &v->item[i].datacenters))
-			add_rules(m, t->name, acl_template_rules(t,
-			    acl_templated_variable(&v->item[i])));
+			add_template(m, t->name, t,
+			    acl_templated_variable(&v->item[i]));
 	}
 }
 
@@ -133,6 +163,14 @@ add_roles(struct make *m, const struct acl_link_vec *links)
 	}
 }
 
+/* The index alone can repeat in a backup from another history. */
+static uint64_t
+stamp_row(uint64_t h, uint64_t modify_index, const struct bytes *hash)
+{
+	h = hash_bytes(&modify_index, sizeof(modify_index), h);
+	return hash->n > 0 ? hash_bytes(hash->p, hash->n, h) : h;
+}
+
 static uint64_t
 stamp_policies(uint64_t h, const struct acl_link_vec *links,
     const struct sources *src)
@@ -143,8 +181,7 @@ stamp_policies(uint64_t h, const struct acl_link_vec *links,
 	for (i = 0; i < links->n; i++) {
 		p = src->policy(str_or(links->item[i].id, ""), src->arg);
 		if (p != NULL)
-			h = hash_bytes(&p->modify_index,
-			    sizeof(p->modify_index), h);
+			h = stamp_row(h, p->modify_index, &p->hash);
 	}
 	return h;
 }
@@ -156,13 +193,13 @@ rights_stamp(const struct acl_token *t, const struct sources *src)
 	uint64_t		 h;
 	size_t			 i;
 
-	h = hash_bytes(&t->modify_index, sizeof(t->modify_index), 1);
+	h = stamp_row(1, t->modify_index, &t->hash);
 	h = stamp_policies(h, &t->policies, src);
 	for (i = 0; i < t->roles.n; i++) {
 		r = src->role(str_or(t->roles.item[i].id, ""), src->arg);
 		if (r == NULL)
 			continue;
-		h = hash_bytes(&r->modify_index, sizeof(r->modify_index), h);
+		h = stamp_row(h, r->modify_index, &r->hash);
 		h = stamp_policies(h, &r->policies, src);
 	}
 	return h;
@@ -174,13 +211,39 @@ rights_default(const struct rights *r)
 	return r->conf.default_allow ? ACL_DEFAULT_ALLOW : ACL_DEFAULT_DENY;
 }
 
+static const struct acl *
+merge_parts(struct make *m, const char *accessor)
+{
+	struct acl_cache	*cache = m->rights->shared;
+	enum acl_default	 otherwise = rights_default(m->rights);
+	struct acl		*acl;
+	uint8_t			 key[ACL_KEY_LEN];
+
+	wb_u8(&m->content, (uint8_t)otherwise);
+	digest_sha256(m->content.p, m->content.len, key);
+	if ((acl = acl_cache_find_acl(cache, key, accessor)) == NULL) {
+		acl = acl_new(accessor, m->parts.item, m->parts.n, otherwise);
+		acl_cache_add_acl(cache, key, acl);
+	}
+	return acl;
+}
+
+static void
+make_clear(struct make *m)
+{
+	for (size_t i = 0; i < m->parts.n; i++)
+		acl_rules_drop(m->parts.item[i].rules);
+	free(m->parts.item);
+	strs_clear(&m->seen);
+	wb_free(&m->content);
+}
+
 const struct acl *
 rights_make(const struct rights *r, const struct acl_token *t,
     const struct sources *src)
 {
 	struct make		 m = { .rights = r, .src = src };
 	const struct acl	*acl;
-	size_t			 i;
 
 	add_policies(&m, &t->policies);
 	add_roles(&m, &t->roles);
@@ -195,12 +258,8 @@ rights_make(const struct rights *r, const struct acl_token *t,
 	else if (m.invalid && !m.management)
 		acl = acl_new(t->accessor, NULL, 0, ACL_DEFAULT_DENY);
 	else
-		acl = acl_new(t->accessor, m.parts.item, m.parts.n,
-		    rights_default(r));
-	for (i = 0; i < m.parts.n; i++)
-		acl_rules_drop(m.parts.item[i].rules);
-	free(m.parts.item);
-	strs_clear(&m.seen);
+		acl = merge_parts(&m, t->accessor);
+	make_clear(&m);
 	return acl;
 }
 
@@ -232,10 +291,7 @@ rights_make_master(const struct rights *r)
 	jw_end_obj(jw);
 	add_text(&m, "(agent master)", jw_text(jw, NULL), ACL_SYNTAX_CURRENT);
 	jw_free(jw);
-	acl = acl_new("agent-master", m.parts.item, m.parts.n,
-	    rights_default(r));
-	if (m.parts.n > 0)
-		acl_rules_drop(m.parts.item[0].rules);
-	free(m.parts.item);
+	acl = merge_parts(&m, "agent-master");
+	make_clear(&m);
 	return acl;
 }

@@ -33,34 +33,17 @@ struct verdict {
 	unsigned		 part;
 };
 
-struct entry {
+struct acl_entry {
 	const char	*name;		/* a rule's, which its part holds */
-	size_t		 len;
+	uint32_t	 len;
 	/* The longest other entry that this name begins with, or NOBODY. */
-	size_t		 up;
+	uint32_t	 up;
 	struct verdict	 exact;		/* for this very name */
 	struct verdict	 prefix;	/* for names that begin so */
 	/* That of the nearest entry upwards, this one included. */
 	struct verdict	 below;
 };
-#define NOBODY SIZE_MAX
-
-struct table {
-	struct entry	*entry;
-	size_t		 n;
-};
-
-struct acl {
-	unsigned		 refs;
-	char			*accessor;
-	bool			 manager;
-	enum acl_default	 otherwise;
-	struct table		 table[ACL_RESOURCES];
-	struct acl_part		*part;
-	size_t			 nparts;
-	/* The same rules in lower case, or NULL if they already are. */
-	struct acl		*folded;
-};
+#define NOBODY UINT32_MAX
 
 int
 acl_resource_find(const char *word)
@@ -137,7 +120,7 @@ fold_rules(const struct acl_rules *from)
 }
 
 static bool
-has_capitals(const struct acl *a)
+has_capitals(const struct acl_ruleset *a)
 {
 	const struct acl_rules	*rules;
 	size_t			 i, k;
@@ -206,11 +189,11 @@ intentions_of(const struct verdict *service, const struct verdict *intentions)
 
 /* Puts an entry behind those of lesser names. */
 static void
-append(struct table *t, const char *name, const struct verdict *exact,
+append(struct acl_table *t, const char *name, const struct verdict *exact,
     const struct verdict *prefix)
 {
-	struct entry	*e = &t->entry[t->n], *up;
-	size_t		 at = t->n == 0 ? NOBODY : t->n - 1;
+	struct acl_entry	*e = &t->entry[t->n], *up;
+	size_t			 at = t->n == 0 ? NOBODY : t->n - 1;
 
 	e->name = name;
 	e->len = strlen(name);
@@ -229,7 +212,7 @@ append(struct table *t, const char *name, const struct verdict *exact,
 
 /* All rules for one name; the count. */
 static size_t
-merge_name(struct acl *a, const struct pick *p, size_t n)
+merge_name(struct acl_ruleset *a, const struct pick *p, size_t n)
 {
 	const struct acl_rule	*first = p->rule, *r;
 	struct verdict		 v[2] = { 0 }, to[2] = { 0 };
@@ -262,7 +245,7 @@ merge_name(struct acl *a, const struct pick *p, size_t n)
 }
 
 static void
-merge_all(struct acl *a)
+merge_all(struct acl_ruleset *a)
 {
 	struct pick	*pick;
 	size_t		 n = 0, i, k, count[ACL_RESOURCES] = { 0 };
@@ -278,9 +261,10 @@ merge_all(struct acl *a)
 			count[pick[n].rule->resource]++;
 		}
 	count[ACL_INTENTION] = count[ACL_SERVICE];
-	for (i = 0; i < ACL_RESOURCES; i++)
-		a->table[i].entry = xcalloc(count[i] + 1,
-		    sizeof(struct entry));
+	a->tables_size = (n + count[ACL_SERVICE]) * sizeof(struct acl_entry);
+	a->table[0].entry = xcalloc(1, a->tables_size + 1);
+	for (i = 1; i < ACL_RESOURCES; i++)
+		a->table[i].entry = a->table[i - 1].entry + count[i - 1];
 	qsort(pick, n, sizeof(*pick), pick_cmp);
 	for (i = 0; i < n; i += merge_name(a, pick + i, n - i))
 		continue;
@@ -307,14 +291,14 @@ grants(struct acl_grant g, enum acl_access access)
 }
 
 static bool
-otherwise(const struct acl *a, enum acl_resource resource)
+otherwise(const struct acl_ruleset *a, enum acl_resource resource)
 {
 	return a->otherwise == ACL_DEFAULT_ALLOW && resource != ACL_ACL;
 }
 
 /* How many entries have names before this one, or the same. */
 static size_t
-count_up_to(const struct table *t, const char *name)
+count_up_to(const struct acl_table *t, const char *name)
 {
 	size_t	 low = 0, high = t->n, mid;
 
@@ -329,10 +313,10 @@ count_up_to(const struct table *t, const char *name)
 }
 
 /* The entry with the longest name that this one begins with, or NULL. */
-static const struct entry *
-find(const struct table *t, const char *name)
+static const struct acl_entry *
+find(const struct acl_table *t, const char *name)
 {
-	const struct entry	*e;
+	const struct acl_entry	*e;
 	size_t			 n = count_up_to(t, name), same = 0;
 
 	if (n == 0)
@@ -356,8 +340,8 @@ find(const struct table *t, const char *name)
  * The rule for all names, if it says anything.  The table's first entry has the
  * least name.
  */
-static const struct entry *
-catch_all(const struct table *t)
+static const struct acl_entry *
+catch_all(const struct acl_table *t)
 {
 	return t->n > 0 && t->entry[0].len == 0 &&
 	    t->entry[0].prefix.grant.level != LEVEL_NONE ? t->entry : NULL;
@@ -371,15 +355,15 @@ refuses(const struct verdict *v, enum acl_access access)
 
 /* An entry with its verdict that counts here; both NULL: no rule decides. */
 struct found {
-	const struct entry	*at;
+	const struct acl_entry	*at;
 	const struct verdict	*verdict;
 };
 
 /* Of all rules one that grants it, or else the one for all names. */
 static struct found
-find_some(const struct table *t, enum acl_access access)
+find_some(const struct acl_table *t, enum acl_access access)
 {
-	const struct entry	*e;
+	const struct acl_entry	*e;
 
 	for (e = t->entry; e < t->entry + t->n; e++) {
 		if (grants(e->prefix.grant, access))
@@ -393,9 +377,9 @@ find_some(const struct table *t, enum acl_access access)
 
 /* Of all rules one that refuses it, or else the one for all names. */
 static struct found
-find_all(const struct table *t, enum acl_access access)
+find_all(const struct acl_table *t, enum acl_access access)
 {
-	const struct entry	*e;
+	const struct acl_entry	*e;
 
 	for (e = t->entry; e < t->entry + t->n; e++) {
 		if (refuses(&e->prefix, access))
@@ -409,11 +393,11 @@ find_all(const struct table *t, enum acl_access access)
 
 /* The rule that decides. */
 static struct found
-judge(const struct acl *a, enum acl_resource resource, enum acl_access access,
-    const char *name)
+judge(const struct acl_ruleset *a, enum acl_resource resource,
+    enum acl_access access, const char *name)
 {
-	const struct table	*t = &a->table[resource];
-	const struct entry	*e;
+	const struct acl_table	*t = &a->table[resource];
+	const struct acl_entry	*e;
 
 	/* An intention may lead to all services. */
 	if (resource == ACL_INTENTION && strcmp(name, "*") == 0)
@@ -429,7 +413,7 @@ judge(const struct acl *a, enum acl_resource resource, enum acl_access access,
 }
 
 static bool
-decide(const struct acl *a, enum acl_resource resource,
+decide(const struct acl_ruleset *a, enum acl_resource resource,
     enum acl_access access, struct found f)
 {
 	return f.at != NULL ? grants(f.verdict->grant, access) :
@@ -441,11 +425,11 @@ decide(const struct acl *a, enum acl_resource resource,
  * folded name denies the access.  Sets *a to the owner of the returned rule.
  */
 static struct found
-judge_any_case(const struct acl **a, enum acl_resource resource,
+judge_any_case(const struct acl_ruleset **a, enum acl_resource resource,
     enum acl_access access, const char *name)
 {
+	const struct acl_ruleset *folded = (*a)->folded;
 	struct found		 f = judge(*a, resource, access, name), other;
-	const struct acl	*folded = (*a)->folded;
 	char			*lower = NULL;
 
 	if (!decide(*a, resource, access, f))
@@ -465,10 +449,11 @@ judge_any_case(const struct acl **a, enum acl_resource resource,
 }
 
 bool
-acl_allows(const struct acl *a, enum acl_resource resource,
+acl_allows(const struct acl *acl, enum acl_resource resource,
     enum acl_access access, const char *name)
 {
-	struct found	 f;
+	const struct acl_ruleset	*a = acl->set;
+	struct found			 f;
 
 	if (a->manager)
 		return true;
@@ -477,11 +462,11 @@ acl_allows(const struct acl *a, enum acl_resource resource,
 }
 
 static bool
-allows_prefix(const struct acl *a, enum acl_resource resource,
+allows_prefix(const struct acl_ruleset *a, enum acl_resource resource,
     enum acl_access access, const char *prefix)
 {
-	const struct table	*t = &a->table[resource];
-	const struct entry	*above, *e;
+	const struct acl_table	*t = &a->table[resource];
+	const struct acl_entry	*above, *e;
 	size_t			 len = strlen(prefix);
 
 	if (a->manager)
@@ -503,15 +488,16 @@ allows_prefix(const struct acl *a, enum acl_resource resource,
 bool
 acl_allows_key_prefix(const struct acl *a, const char *prefix)
 {
-	return allows_prefix(a, ACL_KEY, MAY_WRITE, prefix);
+	return allows_prefix(a->set, ACL_KEY, MAY_WRITE, prefix);
 }
 
 bool
-acl_reads_prefix(const struct acl *a, enum acl_resource resource,
+acl_reads_prefix(const struct acl *acl, enum acl_resource resource,
     const char *prefix)
 {
-	char	*lower = fold_name(resource, prefix);
-	bool	 allowed;
+	const struct acl_ruleset	*a = acl->set;
+	char				*lower = fold_name(resource, prefix);
+	bool				 allowed;
 
 	allowed = allows_prefix(a, resource, MAY_READ, prefix) &&
 	    allows_prefix(a->folded != NULL ? a->folded : a, resource, MAY_READ,
@@ -537,12 +523,12 @@ level_name(struct acl_grant g)
 void
 acl_each_rule(const struct acl *a, acl_rule_fn *fn, void *arg)
 {
-	const struct table	*t;
+	const struct acl_table	*t;
 	const struct verdict	*v;
 	size_t			 i, k;
 
 	for (i = 0; i < 2 * ACL_RESOURCES; i++) {
-		t = &a->table[i / 2];
+		t = &a->set->table[i / 2];
 		for (k = 0; k < t->n; k++) {
 			v = i % 2 == 0 ? &t->entry[k].exact :
 			    &t->entry[k].prefix;
@@ -581,9 +567,10 @@ rules_equal(const struct acl_rules *a, const struct acl_rules *b)
 }
 
 bool
-acl_equal(const struct acl *a, const struct acl *b)
+acl_equal(const struct acl *x, const struct acl *y)
 {
-	size_t	 i;
+	const struct acl_ruleset	*a = x->set, *b = y->set;
+	size_t				 i;
 
 	if (a == b)
 		return true;
@@ -597,9 +584,10 @@ acl_equal(const struct acl *a, const struct acl *b)
 }
 
 char *
-acl_explain(const struct acl *a, enum acl_resource resource,
+acl_explain(const struct acl *acl, enum acl_resource resource,
     enum acl_access access, const char *name)
 {
+	const struct acl_ruleset *a = acl->set;
 	struct found	 f = judge_any_case(&a, resource, access,
 			    str_or(name, ""));
 	const char	*word = acl_resource_names[resource];
@@ -636,7 +624,7 @@ acl_explain(const struct acl *a, enum acl_resource resource,
 
 /* Do the rules grant everything, as those of the management policy do? */
 static bool
-grants_everything(const struct acl *a)
+grants_everything(const struct acl_ruleset *a)
 {
 	size_t	 r;
 
@@ -648,25 +636,54 @@ grants_everything(const struct acl *a)
 	return true;
 }
 
-static struct acl *
-compile(const char *accessor, const struct acl_part *parts, size_t n,
-    enum acl_default otherwise_, bool fold)
+static struct acl_ruleset *
+compile(const struct acl_part *parts, size_t n, enum acl_default otherwise_,
+    bool fold)
 {
-	struct acl	*a = xcalloc(1, sizeof(*a));
-	size_t		 i;
+	struct acl_ruleset	*s = xcalloc(1, sizeof(*s));
+	size_t			 i;
 
-	a->refs = 1;
-	a->accessor = xstrdup(str_or(accessor, ""));
-	a->otherwise = otherwise_;
-	a->part = xcalloc(n + 1, sizeof(*a->part));
-	a->nparts = n;
+	s->otherwise = otherwise_;
+	s->part = xcalloc(n + 1, sizeof(*s->part));
+	s->nparts = n;
 	for (i = 0; i < n; i++) {
-		a->part[i].name = xstrdup(str_or(parts[i].name, ""));
-		a->part[i].rules = fold ? fold_rules(parts[i].rules) :
+		s->part[i].name = xstrdup(str_or(parts[i].name, ""));
+		s->part[i].rules = fold ? fold_rules(parts[i].rules) :
 		    acl_rules_hold(parts[i].rules);
 	}
-	merge_all(a);
-	a->manager = grants_everything(a);
+	merge_all(s);
+	s->manager = grants_everything(s);
+	return s;
+}
+
+static void
+ruleset_free(struct acl_ruleset *s)
+{
+	size_t	 i;
+
+	if (s == NULL)
+		return;
+	acl_member_free(s->member);
+	free(s->table[0].entry);
+	for (i = 0; i < s->nparts; i++) {
+		free((char *)(uintptr_t)s->part[i].name);
+		acl_rules_drop(s->part[i].rules);
+	}
+	ruleset_free(s->folded);
+	free(s->part);
+	free(s);
+}
+
+struct acl *
+acl_of_ruleset(const char *accessor, struct acl_ruleset *s)
+{
+	size_t		 size = strlen(str_or(accessor, "")) + 1;
+	struct acl	*a = xmalloc(sizeof(*a) + size);
+
+	a->set = s;
+	a->refs = 1;
+	memcpy(a->accessor, str_or(accessor, ""), size);
+	s->refs++;
 	return a;
 }
 
@@ -674,11 +691,11 @@ struct acl *
 acl_new(const char *accessor, const struct acl_part *parts, size_t n,
     enum acl_default otherwise_)
 {
-	struct acl	*a = compile(accessor, parts, n, otherwise_, false);
+	struct acl_ruleset	*s = compile(parts, n, otherwise_, false);
 
-	if (has_capitals(a))
-		a->folded = compile(accessor, parts, n, otherwise_, true);
-	return a;
+	if (has_capitals(s))
+		s->folded = compile(parts, n, otherwise_, true);
+	return acl_of_ruleset(accessor, s);
 }
 
 struct acl *
@@ -686,7 +703,7 @@ acl_new_manager(const char *accessor)
 {
 	struct acl	*a = acl_new(accessor, NULL, 0, ACL_DEFAULT_ALLOW);
 
-	a->manager = true;
+	a->set->manager = true;
 	return a;
 }
 
@@ -703,19 +720,11 @@ void
 acl_drop(const struct acl *a)
 {
 	struct acl	*mine = (struct acl *)(uintptr_t)a;
-	size_t		 i;
 
 	if (mine == NULL || --mine->refs > 0)
 		return;
-	for (i = 0; i < ACL_RESOURCES; i++)
-		free(mine->table[i].entry);
-	for (i = 0; i < mine->nparts; i++) {
-		free((char *)(uintptr_t)mine->part[i].name);
-		acl_rules_drop(mine->part[i].rules);
-	}
-	acl_drop(mine->folded);
-	free(mine->part);
-	free(mine->accessor);
+	if (--mine->set->refs == 0)
+		ruleset_free(mine->set);
 	free(mine);
 }
 
@@ -728,11 +737,11 @@ acl_accessor(const struct acl *a)
 bool
 acl_is_manager(const struct acl *a)
 {
-	return a->manager;
+	return a->set->manager;
 }
 
 enum acl_default
 acl_default_of(const struct acl *a)
 {
-	return a->otherwise;
+	return a->set->otherwise;
 }

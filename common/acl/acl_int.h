@@ -29,10 +29,41 @@ struct acl_rule {
 };
 
 struct acl_rules {
-	unsigned	 refs;
-	size_t		 n;
-	struct acl_rule	*rule;
+	unsigned		 refs;
+	size_t			 n;
+	struct acl_rule		*rule;
+	struct acl_member	*member;	/* of a cache, or NULL */
 };
+
+struct acl_table {
+	struct acl_entry	*entry;
+	size_t			 n;
+};
+
+/* The merged rules of a list of policies.  Tokens can share them. */
+struct acl_ruleset {
+	unsigned		 refs;
+	enum acl_default	 otherwise;
+	struct acl_table	 table[ACL_RESOURCES];	/* one allocation */
+	size_t			 tables_size;		/* in bytes */
+	struct acl_part		*part;
+	size_t			 nparts;
+	/* The same rules in lower case, or NULL if they already are. */
+	struct acl_ruleset	*folded;
+	struct acl_member	*member;	/* of a cache, or NULL */
+	bool			 manager;
+};
+
+struct acl {
+	struct acl_ruleset	*set;
+	unsigned		 refs;
+	char			 accessor[];
+};
+
+/* Returns a new object, which holds the ruleset. */
+struct acl *acl_of_ruleset(const char *accessor, struct acl_ruleset *);
+/* Takes an object that is being freed out of its cache.  Accepts NULL. */
+void acl_member_free(struct acl_member *);
 
 struct acl_rules *acl_rules_new(void);
 /* Appends a rule, and returns it.  The name is copied. */

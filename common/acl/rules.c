@@ -65,6 +65,7 @@ acl_rules_drop(struct acl_rules *r)
 
 	if (r == NULL || --r->refs > 0)
 		return;
+	acl_member_free(r->member);
 	for (i = 0; i < r->n; i++)
 		free(r->rule[i].name);
 	free(r->rule);

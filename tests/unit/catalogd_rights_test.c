@@ -3,9 +3,11 @@
  * servers, who answer, refuse or are away.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/acl/rights.h"
+#include "common/acl/acl_int.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "tests/unit/common_unit.h"
@@ -121,8 +123,9 @@ own_token(const char *secret, void *arg)
 {
 	struct bench	*b = arg;
 
-	return b->known && strcmp(secret, b->token.secret) == 0 ? &b->token :
-	    NULL;
+	/* The same token also has all secrets that start with "many". */
+	return b->known && (strcmp(secret, b->token.secret) == 0 ||
+	    strncmp(secret, "many", 4) == 0) ? &b->token : NULL;
 }
 
 static const struct acl_role *
@@ -623,7 +626,148 @@ START_TEST(copied_tokens_do_not_count_once_replication_is_off)
 }
 END_TEST
 
+/* ---- the cache ---- */
+
+static const struct acl *
+find_numbered(struct bench *b, const char *prefix, unsigned number)
+{
+	const struct acl	*acl = NULL;
+	char			 secret[32];
+
+	snprintf(secret, sizeof(secret), "%s%u", prefix, number);
+	find(b, secret, &acl);
+	return acl;
+}
+
+START_TEST(tokens_share_their_rules)
+{
+	struct acl_node_identity node = { .node = S("node7"),
+				    .datacenter = S("dc1") };
+	const struct acl	*one, *two, *three;
+	struct bench		 b;
+
+	for (int server = 0; server < 2; server++) {
+		setup(&b, server, "extend-cache");
+		one = find_numbered(&b, "many", 1);
+		b.token.accessor = S("another");
+		two = find_numbered(&b, "many", 2);
+		b.token.node_identities.item = &node;
+		b.token.node_identities.n = 1;
+		three = find_numbered(&b, "many", 3);
+		ck_assert_str_eq(acl_accessor(one), "the-accessor");
+		ck_assert_str_eq(acl_accessor(two), "another");
+		ck_assert_ptr_eq(one->set, two->set);
+		ck_assert_ptr_eq(one->set->part[0].rules,
+		    three->set->part[0].rules);
+		ck_assert(!acl_allows(two, ACL_NODE, MAY_WRITE, "node7"));
+		ck_assert(acl_allows(three, ACL_NODE, MAY_WRITE, "node7"));
+		acl_drop(three);
+		node.node = S("node8");
+		three = find_numbered(&b, "many", 4);
+		ck_assert(!acl_allows(three, ACL_NODE, MAY_WRITE, "node7"));
+		node.node = S("node7");
+		/* Calls can hold permissions for longer than the cache. */
+		teardown(&b);
+		acl_drop(one);
+		acl_drop(two);
+		acl_drop(three);
+	}
+}
+END_TEST
+
+/* Each step changes one thing while the previous rules are still in use. */
+START_TEST(only_equal_rules_are_shared)
+{
+	const struct acl	*held[4];
+	struct bench		 b;
+	char			*why;
+
+	setup(&b, true, "extend-cache");
+	b.policy.rules = S("key \"a\" { policy = \"read\" }");
+	held[0] = find_numbered(&b, "many", 0);
+	ck_assert(!acl_allows(held[0], ACL_KEY, MAY_READ, "ab"));
+	b.policy.syntax = 1;
+	held[1] = find_numbered(&b, "many", 1);
+	ck_assert(acl_allows(held[1], ACL_KEY, MAY_READ, "ab"));
+	b.policy.name = S("renamed");
+	held[2] = find_numbered(&b, "many", 2);
+	why = acl_explain(held[2], ACL_KEY, MAY_READ, "a");
+	ck_assert_ptr_nonnull(strstr(why, "policy renamed "));
+	free(why);
+	ck_assert(!acl_allows(held[2], ACL_KEY, MAY_READ, "z"));
+	b.conf.default_allow = true;
+	rights_configure(b.rights, &b.agent, &b.conf);
+	held[3] = find_numbered(&b, "many", 2);
+	ck_assert(acl_allows(held[3], ACL_KEY, MAY_READ, "z"));
+	for (size_t i = 0; i < NELEM(held); i++)
+		acl_drop(held[i]);
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(a_restored_policy_can_have_the_same_index)
+{
+	uint8_t		 hash[] = { 1 };
+	struct bench	 b;
+
+	setup(&b, true, "extend-cache");
+	b.policy.hash = (struct bytes){ .p = hash, .n = sizeof(hash) };
+	ck_assert(reads(&b, "the-secret", "a"));
+	b.policy.rules = S("key_prefix \"b\" { policy = \"read\" }");
+	hash[0]++;
+	b.changed++;
+	ck_assert(!reads(&b, "the-secret", "a"));
+	ck_assert(reads(&b, "the-secret", "b"));
+	teardown(&b);
+}
+END_TEST
+
+/* An entry that was evicted comes back as another object. */
+START_TEST(neither_tokens_nor_guesses_evict_a_token)
+{
+	const struct acl	*before, *after;
+	struct bench		 b;
+
+	setup(&b, true, "extend-cache");
+	before = find_numbered(&b, "many", 0);
+	for (unsigned i = 1; i < 10000; i++) {
+		acl_drop(find_numbered(&b, "many", i));
+		acl_drop(find_numbered(&b, "guess", i));
+	}
+	after = find_numbered(&b, "many", 0);
+	ck_assert_ptr_eq(before, after);
+	acl_drop(before);
+	acl_drop(after);
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(guesses_do_not_evict_a_revocation)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+	char			 secret[32];
+
+	setup(&b, false, "allow");
+	ck_assert(reads(&b, "the-secret", "a"));
+	rights_not_found(b.rights, "the-secret");
+	rights_not_found(b.rights, "guess");
+	for (unsigned i = 0; i < 5000; i++) {
+		snprintf(secret, sizeof(secret), "guess%u", i);
+		rights_not_found(b.rights, secret);
+	}
+	b.error = "No known Consul servers";
+	ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+	/* The oldest guess is forgotten, so their number is bounded. */
+	ck_assert(reads(&b, "guess", "a"));
+	teardown(&b);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_rights",
+    tokens_share_their_rules, only_equal_rules_are_shared,
+    a_restored_policy_can_have_the_same_index,
+    neither_tokens_nor_guesses_evict_a_token, guesses_do_not_evict_a_revocation,
     copied_tokens_do_not_count_once_replication_is_off,
     only_a_client_believes_that_acls_are_disabled,
     a_local_token_is_valid_only_in_its_datacenter,
