@@ -219,7 +219,7 @@ $(BENCH): %: %.o $(call libs,gossipd)
 SCALE	 = $(BUILD)/bench/scale_clients
 $(SCALE): $(patsubst %.c,$(BUILD)/%.o,$(wildcard bench/scale_*.c)) $(call libs,rpcd)
 	$(call say,LD,$@)
-	$(CC) $(LDFLAGS_ALL) -o $@ $^ $(LIBS_rpcd) $(LIBS_common)
+	$(CC) $(LDFLAGS_ALL) -o $@ $^ -lnghttp2 $(LIBS_rpcd) $(LIBS_common)
 tests-built: $(UNIT) $(FUZZ) $(SIM) $(JUDGE) $(BENCH)
 # All that these are made of, for the warnings.
 program-objects: $(foreach f,$(FOLDERS),$(call objs,$(f))) \

@@ -14,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/model/query_loop.h"
 #include "common/types/errors.h"
 #include "common/types/kv_session.h"
 #include "common/types/rpc.h"
@@ -27,6 +28,9 @@
 #define STAMP_RANGE	1000000000
 #define GRPC_PREFIX	5
 #define NODE_ITEM	INSTANCES_MAX	/* the node's bit among the instances */
+#define REDIAL_MS	1000	/* a stream that fails sooner redials at once */
+/* scale_tokens.py creates these. */
+#define TOKEN_FORMAT	"%08x-0000-4000-8000-000000000001"
 
 /* The structs of requests have no const members. */
 #define TEXT(s)		((char[]){ s })
@@ -37,7 +41,7 @@ struct task {
 	struct agent	*agent;
 	struct ev_timer	*timer;
 	enum task_kind	 kind;
-	unsigned	 refusals;
+	unsigned	 refusals, dials;	/* that failed in a row */
 	uint32_t	 began_ms;	/* of the first attempt; 0: none */
 	bool		 starting;
 };
@@ -53,11 +57,14 @@ struct watch {
 	struct wbuf	 input;		/* an incomplete message */
 	uint64_t	 history, digest;
 	uint64_t	*digests;	/* of each instance */
+	uint32_t	 subscribed_ms;
+	unsigned	 failures;	/* since it was last live */
 	bool		 live;		/* EndOfSnapshot has come */
 };
 
 struct agent {
 	struct agents	*all;
+	struct route	*route;
 	struct conn	*watch_conn;
 	struct task	 write, session;
 	struct watch	*watches;
@@ -66,7 +73,9 @@ struct agent {
 	uint32_t	 unsent, critical;	/* a bit for each item */
 	uint32_t	 renewed_ms;
 	char		*session_id;
+	char		*token;		/* NULL without ACLs */
 	char		 name[16];
+	bool		 pinging;
 };
 
 struct agents {
@@ -76,7 +85,7 @@ struct agents {
 	atomic_uint		*stamps;
 	struct agent		*agent;
 	struct rng		 rng;
-	unsigned		 first, n, nregistered, nwatching;
+	unsigned		 first, n, nconnecting, nregistered, nwatching;
 	unsigned		 nstarting, nerrors;
 };
 
@@ -146,28 +155,50 @@ task_succeed(struct task *t)
 	if (t->kind != TASK_WATCH)
 		count_delay(t, t->began_ms);
 	t->began_ms = 0;
-	t->refusals = 0;
+	t->refusals = t->dials = 0;
 }
 
-/* Retries with an agent's backoff, but never gives up. */
 static void
-on_failed(struct rpc *r, const char *error)
+count_failure(struct task *t, const char *error)
 {
-	struct task	*t = (struct task *)r;
 	struct agents	*all = t->agent->all;
 	struct outcomes	*o = &all->counts->tasks[t->kind];
 
 	if (error == NULL)
-		o->lost++;
+		o->lost += !t->rpc.unsent;
 	else if (err_is_rate_limited(error))
 		o->refused++;
 	else
 		o->failed++;
 	if (error != NULL && all->nerrors++ < ERRORS_LOGGED)
 		log_warnx("%s: %s", t->agent->name, error);
-	t->refusals = err_is_rate_limited(error) ? t->refusals + 1 : 0;
+}
+
+/* Returns true if a dial has failed, and another server is still untried. */
+static bool
+task_redials(struct task *t)
+{
+	if (t->rpc.unsent && ++t->dials < t->agent->all->load->servers.n)
+		return true;
+	t->dials = 0;
+	return false;
+}
+
+/* Retries a call as rpcd/forward.c does, but never gives up. */
+static void
+on_failed(struct rpc *r, const char *error)
+{
+	struct task	*t = (struct task *)r;
+
+	count_failure(t, error);
+	if (task_redials(t)) {
+		ev_timer_set(t->timer, 0);
+		return;
+	}
+	t->refusals = r->unsent || err_is_rate_limited(error) ?
+	    t->refusals + 1 : 0;
 	ev_timer_set(t->timer,
-	    forward_delay_ms(HOLD_MS, t->refusals, &all->rng));
+	    forward_delay_ms(HOLD_MS, t->refusals, &t->agent->all->rng));
 }
 
 static void
@@ -197,9 +228,11 @@ send_session(void *arg)
 	struct agent			*a = t->agent;
 	char				 ttl[16];
 	struct session_id_request	 renew = { .datacenter = TEXT("dc1"),
-	    .session_id = a->session_id, .session = a->session_id };
+	    .session_id = a->session_id, .session = a->session_id,
+	    .token = a->token };
 	struct session_request		 create = { .datacenter = TEXT("dc1"),
-	    .op = TEXT("create"), .session = { .node = a->name, .ttl = ttl } };
+	    .op = TEXT("create"), .session = { .node = a->name, .ttl = ttl },
+	    .token = a->token };
 
 	task_begin(t);
 	if (a->session_id != NULL) {
@@ -289,10 +322,15 @@ send_write(void *arg)
 		TEXT("consul-network-segment"), NULL
 	};
 	struct register_request	 request = { .datacenter = TEXT("dc1"),
-	    .id = id, .node = a->name, .address = address,
+	    .id = id, .node = a->name, .address = address, .token = a->token,
 	    .tagged_addresses = { tagged, NELEM(tagged), true },
 	    .node_meta = { &meta, 1, true } };
 
+	if (a->pinging) {
+		rpc_call(&t->rpc, "Status.Ping", &dc_request_schema,
+		    &(struct dc_request){ 0 });
+		return;
+	}
 	/* A retry sends the same item again. */
 	if (t->began_ms == 0)
 		a->item = a->unsent >> NODE_ITEM & 1 ? NODE_ITEM :
@@ -316,6 +354,11 @@ on_written(struct rpc *r, struct rbuf *body)
 	struct agent	*a = t->agent;
 
 	(void)body;
+	if (a->pinging) {
+		a->pinging = false;
+		task_set_starting(t, false);
+		return;
+	}
 	task_succeed(t);
 	if (a->unsent != 0) {
 		send_write(t);
@@ -326,6 +369,19 @@ on_written(struct rpc *r, struct rbuf *body)
 		send_session(&a->session);
 	}
 	task_set_starting(t, false);
+}
+
+void
+agents_connect_more(struct agents *all)
+{
+	struct agent	*a;
+
+	while (all->nconnecting < all->n && all->nstarting < STARTING_MAX) {
+		a = &all->agent[all->nconnecting++];
+		a->pinging = true;
+		task_set_starting(&a->write, true);
+		send_write(&a->write);
+	}
 }
 
 void
@@ -369,6 +425,7 @@ send_query(void *arg)
 	char			 name[16];
 	struct service_request	 request = { .datacenter = TEXT("dc1"),
 	    .service_name = name, .allow_stale = true,
+	    .token = w->task.agent->token,
 	    .min_query_index = w->index, .max_query_time = WAIT_NS };
 
 	(void)snprintf(name, sizeof(name), "svc%u", w->service);
@@ -452,7 +509,7 @@ subscribe(void *arg)
 	char				 name[16];
 	struct subscribe_request	 request = { .topic = TOPIC_ROWS,
 	    .key = name, .index = w->index, .history = w->history,
-	    .resume = true };
+	    .token = w->task.agent->token, .resume = true };
 
 	(void)snprintf(name, sizeof(name), "svc%u", w->service);
 	if (w->index == 0)
@@ -460,7 +517,28 @@ subscribe(void *arg)
 	request.digest = w->digest;
 	w->live = false;
 	wb_free(&w->input);
+	w->subscribed_ms = workload_now_ms(w->task.agent->all->load);
 	rpc_subscribe(&w->task.rpc, &request);
+}
+
+/* Subscribes again as catalogd/mirror/feed.c does. */
+static void
+on_stream_failed(struct rpc *r, const char *error)
+{
+	static const struct query_pace	 pace = {
+		.retry_min_ms = 500, .retry_max_ms = 60000
+	};
+	struct watch			*w = (struct watch *)r;
+	struct agents			*all = w->task.agent->all;
+	uint64_t			 ms = 0;
+
+	count_failure(&w->task, error);
+	if (err_is_no_leader(error))
+		ms = query_backoff_ms(&pace, 1, &all->rng);
+	else if (!task_redials(&w->task) ||
+	    workload_now_ms(all->load) > w->subscribed_ms + REDIAL_MS)
+		ms = query_backoff_ms(&pace, ++w->failures, &all->rng);
+	ev_timer_set(w->task.timer, ms);
 }
 
 /* The workload removes no instance, so a deregistration is an error. */
@@ -501,6 +579,7 @@ apply_event(struct watch *w, const uint8_t *p, size_t n)
 		*(w->index == 0 ? &counts->snapshots : &counts->resumed) += 1;
 		task_set_starting(&w->task, false);
 		w->live = true;
+		w->failures = w->task.dials = 0;
 	}
 	if (w->live)
 		w->index = event.index;
@@ -543,7 +622,7 @@ start_watches(struct agent *a)
 	static const struct rpc_ops	 query_ops = {
 		on_query_data, on_query_done, on_failed
 	}, stream_ops = {
-		on_stream_data, NULL, on_failed
+		on_stream_data, NULL, on_stream_failed
 	};
 	const struct workload	*load = a->all->load;
 	ev_timer_fn		*send = load->streams ? subscribe : send_query;
@@ -589,6 +668,13 @@ watch_is_current(const struct watch *w)
 
 /* ---- all agents ---- */
 
+static unsigned
+count_connections(const struct agent *a)
+{
+	return conn_is_accepted(a->write.rpc.conn) +
+	    (a->all->load->streams && conn_is_accepted(a->watch_conn));
+}
+
 void
 agents_count(const struct agents *all, uint32_t since_ms, struct census *census)
 {
@@ -597,7 +683,12 @@ agents_count(const struct agents *all, uint32_t since_ms, struct census *census)
 	bool			 watching, current;
 	unsigned		 i;
 
+	for (a = all->agent; a < all->agent + all->nconnecting; a++)
+		census->connected += !a->pinging;
 	for (a = all->agent; a < all->agent + all->nregistered; a++) {
+		if ((a - all->agent) % all->load->share == 0)
+			census->connections += count_connections(a);
+		census->moved += a->route->order[0] != a->route->home;
 		watching = current = a->nwatches > 0;
 		for (i = 0; i < a->nwatches; i++) {
 			w = &a->watches[i];
@@ -625,9 +716,10 @@ agents_new(struct ev *ev, const struct workload *load, unsigned first,
 	};
 	struct agents		*all = xmalloc(sizeof(*all));
 	struct conn		*conn = NULL, *watch_conn = NULL;
+	struct route		*route = NULL;
 	struct sockaddr_storage	 local;
 	char			 address[ADDR_TEXT_MAX];
-	unsigned		 i, server;
+	unsigned		 i;
 
 	*all = (struct agents){ .ev = ev, .load = load, .counts = counts,
 	    .stamps = stamps, .first = first, .n = n,
@@ -643,12 +735,15 @@ agents_new(struct ev *ev, const struct workload *load, unsigned first,
 		if (i % load->share == 0) {
 			format_address(a->number, address);
 			(void)addr_parse(address, 0, &local);
-			server = rng_below(&all->rng, load->servers.n);
-			conn = conn_new(ev, &load->servers, server, &local,
-			    false);
-			watch_conn = !load->streams ? conn :
-			    conn_new(ev, &load->servers, server, &local, true);
+			route = route_new(ev, &load->servers, &local,
+			    &counts->dials, &all->rng);
+			conn = conn_new(route, false);
+			watch_conn = load->streams ? conn_new(route, true) :
+			    conn;
 		}
+		if (load->tokens)
+			xasprintf(&a->token, TOKEN_FORMAT, a->number);
+		a->route = route;
 		a->watch_conn = watch_conn;
 		task_init(&a->write, a, TASK_WRITE, conn, &write_ops,
 		    send_write);

@@ -25,6 +25,7 @@ struct workload {
 	unsigned		 share;		/* agents per connection */
 	unsigned		 ttl_s;		/* 0: no sessions */
 	bool			 streams;
+	bool			 tokens;	/* each agent has its own */
 	uint64_t		 start_ns;
 };
 
@@ -42,6 +43,7 @@ struct outcomes {
 
 struct counts {
 	struct outcomes	 tasks[TASK_KINDS];
+	struct dial_counts dials;
 	atomic_ulong	 changes, watch_bytes, expired_sessions;
 	/* How subscriptions have begun, and their bytes up to EndOfSnapshot. */
 	atomic_ulong	 resumed, snapshots, catch_up_bytes;
@@ -49,6 +51,9 @@ struct counts {
 
 /* The numbers of agents in each state. */
 struct census {
+	atomic_ulong	 connections;	/* that servers have accepted */
+	atomic_ulong	 connected;	/* a server has responded to its ping */
+	atomic_ulong	 moved;		/* has left its first server */
 	atomic_ulong	 registered;	/* has no unsent change */
 	atomic_ulong	 watching;	/* all its watches are at a server */
 	atomic_ulong	 current;	/* and have seen every change */
@@ -66,7 +71,8 @@ uint32_t workload_now_ms(const struct workload *);
  */
 struct agents *agents_new(struct ev *, const struct workload *, unsigned first,
     unsigned n, struct counts *, atomic_uint *stamps);
-/* These two start a few more agents with each call, as the servers keep up. */
+/* These start a few more agents with each call, as the servers keep up. */
+void agents_connect_more(struct agents *);
 void agents_register_more(struct agents *);
 void agents_watch_more(struct agents *);
 /* Does nothing if the instance belongs to another process. */

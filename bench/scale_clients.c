@@ -6,6 +6,8 @@
  *
  * It reads commands from standard input, and responds to each with the counts
  * as one line of JSON:
+ *	connect		open the connections for calls; optional, but wait for
+ *			its end before the next command
  *	register	register the nodes and instances, and create sessions
  *	watch		start the watches
  *	deploy RATE	make RATE changes a second: each instance in turn
@@ -33,7 +35,7 @@
 
 /* The parent changes the orders only while no worker is reading them. */
 struct orders {
-	bool		 registering, watching;
+	bool		 connecting, registering, watching;
 	unsigned	 rate;
 	uint32_t	 rate_ms, mark_ms;	/* the times of the commands */
 	uint64_t	 rate_step;		/* the step at rate_ms */
@@ -75,6 +77,8 @@ on_tick(void *arg)
 
 	if (ordered)
 		w->orders = s->orders;
+	if (w->orders.connecting)
+		agents_connect_more(w->agents);
 	if (w->orders.registering)
 		agents_register_more(w->agents);
 	if (w->orders.watching)
@@ -174,6 +178,12 @@ print_report(const struct shared *s)
 	printf("\"resumed\":%lu,\"snapshots\":%lu,\"catch_up_bytes\":%lu,",
 	    atomic_load(&s->counts.resumed), atomic_load(&s->counts.snapshots),
 	    atomic_load(&s->counts.catch_up_bytes));
+	printf("\"handshakes\":%lu,\"failed_dials\":%lu,\"connections\":%lu,"
+	    "\"connected\":%lu,\"moved\":%lu,",
+	    atomic_load(&s->counts.dials.handshakes),
+	    atomic_load(&s->counts.dials.failures),
+	    atomic_load(&s->census.connections),
+	    atomic_load(&s->census.connected), atomic_load(&s->census.moved));
 	printf("\"changes\":%lu,\"bytes\":%lu,\"expired\":%lu,"
 	    "\"registered\":%lu,\"watching\":%lu,\"current\":%lu,"
 	    "\"recovered\":%lu}\n", atomic_load(&s->counts.changes),
@@ -202,7 +212,9 @@ run_command(struct shared *s, const char *line, uint32_t now_ms,
 {
 	struct orders	*o = &s->orders;
 
-	if (strcmp(line, "register") == 0)
+	if (strcmp(line, "connect") == 0)
+		o->connecting = true;
+	else if (strcmp(line, "register") == 0)
 		o->registering = true;
 	else if (strcmp(line, "watch") == 0)
 		o->watching = true;
@@ -232,14 +244,20 @@ parse_options(struct workload *load, int argc, char **argv)
 {
 	int	 ch;
 
-	while ((ch = getopt(argc, argv, "c:i:n:st:W:w:z:")) != -1)
+	while ((ch = getopt(argc, argv, "ac:i:k:n:st:W:w:z:")) != -1)
 		switch (ch) {
+		case 'a':
+			load->tokens = true;
+			break;
 		case 'c':
 			load->share = parse_number(optarg, 1, 1000);
 			break;
 		case 'i':
 			load->instances = parse_number(optarg, 1,
 			    INSTANCES_MAX);
+			break;
+		case 'k':
+			load->servers.tls = scale_tls_new(optarg);
 			break;
 		case 'n':
 			load->agents = parse_number(optarg, 1, AGENTS_MAX);
@@ -263,9 +281,10 @@ parse_options(struct workload *load, int argc, char **argv)
 			exit(1);
 		}
 	if (optind == argc || argc - optind > SERVERS_MAX)
-		fatalx("usage: scale_clients [-s] [-c agents-per-connection] "
-		    "[-i instances] [-n agents] [-t session-ttl] [-W watchers] "
-		    "[-w watches] [-z service-size] server ...");
+		fatalx("usage: scale_clients [-as] [-c agents-per-connection] "
+		    "[-i instances] [-k certificate-and-key] [-n agents] "
+		    "[-t session-ttl] [-W watchers] [-w watches] "
+		    "[-z service-size] server ...");
 	for (; optind < argc; optind++)
 		if (addr_parse(argv[optind], 8300,
 		    &load->servers.addr[load->servers.n++]) == -1)

@@ -2,15 +2,19 @@
  * The connections of simulated clients; see scale_conn.h.  HTTP/2 is written by
  * hand, because an nghttp2 session for each client would take too much memory.
  */
+#include <nghttp2/nghttp2.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "bench/scale_conn.h"
+#include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/net/stream.h"
 #include "rpcd/yamux.h"
 
 #define CONNECT_MS	10000
+#define HANDSHAKE_MS	10000
 #define HEAD_MAX	512
 #define H2_HEADER	9
 #define H2_WINDOW	(1u << 20)
@@ -23,16 +27,25 @@ enum { H2_INITIAL_WINDOW_SIZE = 4 };
 enum { H2_CANCEL = 8 };
 
 struct conn {
-	struct ev			*ev;
-	const struct server_list	*servers;
-	struct sockaddr_storage		 local;
-	struct stream			*tcp;
-	struct yamux			*yamux;
-	struct rpc			*rpcs;
-	unsigned			 server;
-	uint32_t			 h2_next_id, h2_consumed;
-	bool				 grpc, accepted;
+	struct route	*route;
+	struct stream	*tcp;
+	struct yamux	*yamux;
+	nghttp2_hd_inflater *hpack;
+	struct rpc	*rpcs;
+	struct wbuf	 early;		/* output that waits until it is ready */
+	unsigned	 server;
+	uint32_t	 h2_next_id, h2_consumed;
+	bool		 grpc, ready, accepted;
 };
+
+static void
+conn_write(struct conn *c, const void *p, size_t n)
+{
+	if (c->ready)
+		stream_write(c->tcp, p, n);
+	else
+		wb_bytes(&c->early, p, n);
+}
 
 static void
 rpc_fail(struct rpc *r, const char *error)
@@ -45,6 +58,7 @@ rpc_fail(struct rpc *r, const char *error)
 	wb_free(&r->head);
 	if (was_active)
 		r->ops->failed(r, error);
+	r->unsent = false;
 }
 
 /* ---- RPC ---- */
@@ -154,7 +168,7 @@ flush_yamux(struct conn *c)
 	size_t		 n;
 	const uint8_t	*p = yamux_output(c->yamux, &n);
 
-	stream_write(c->tcp, p, n);
+	conn_write(c, p, n);
 	yamux_written(c->yamux);
 }
 
@@ -170,7 +184,7 @@ h2_send(struct conn *c, int type, int flags, uint32_t id, struct wbuf *payload)
 	wb_u8(&w, flags);
 	wb_u32(&w, id);
 	wb_bytes(&w, payload->p, payload->len);
-	stream_write(c->tcp, w.p, w.len);
+	conn_write(c, w.p, w.len);
 	wb_free(&w);
 	wb_free(payload);
 }
@@ -194,13 +208,37 @@ h2_start(struct conn *c)
 	static const char	 preface[] = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 	struct wbuf		 w = { 0 };
 
-	stream_write(c->tcp, preface, sizeof(preface) - 1);
+	conn_write(c, preface, sizeof(preface) - 1);
 	wb_u16(&w, H2_INITIAL_WINDOW_SIZE);
 	wb_u32(&w, H2_WINDOW);
 	h2_send(c, H2_SETTINGS, 0, 0, &w);
+	if (nghttp2_hd_inflate_new(&c->hpack) != 0)
+		fatalx("cannot allocate an HPACK decoder");
 	c->h2_next_id = 1;
 	c->h2_consumed = 0;
 	h2_consume(c, 0, &c->h2_consumed, H2_WINDOW - H2_FIRST_WINDOW);
+}
+
+/* Decodes a header block, and copies its grpc-message, if any, to error. */
+static void
+h2_headers(struct conn *c, const uint8_t *p, size_t n, char error[HEAD_MAX])
+{
+	nghttp2_nv	 nv;
+	ssize_t		 used;
+	int		 flags = 0;
+
+	while ((flags & NGHTTP2_HD_INFLATE_FINAL) == 0) {
+		used = nghttp2_hd_inflate_hd2(c->hpack, &nv, &flags, p, n, 1);
+		if (used < 0)
+			fatalx("cannot decode the headers from a server");
+		p += used;
+		n -= used;
+		if ((flags & NGHTTP2_HD_INFLATE_EMIT) != 0 &&
+		    strcmp((const char *)nv.name, "grpc-message") == 0)
+			(void)snprintf(error, HEAD_MAX, "%s",
+			    (const char *)nv.value);
+	}
+	nghttp2_hd_inflate_end_headers(c->hpack);
 }
 
 static void
@@ -209,7 +247,10 @@ h2_frame(struct conn *c, int type, int flags, uint32_t id, const uint8_t *p,
 {
 	struct wbuf	 w = { 0 };
 	struct rpc	*r = c->rpcs;
+	char		 error[HEAD_MAX] = "the server ended a subscription";
 
+	if (type == H2_HEADERS)
+		h2_headers(c, p, n, error);
 	if (type == H2_DATA)
 		h2_consume(c, 0, &c->h2_consumed, n);
 	if ((type == H2_SETTINGS || type == H2_PING) && (flags & H2_ACK) == 0) {
@@ -225,7 +266,7 @@ h2_frame(struct conn *c, int type, int flags, uint32_t id, const uint8_t *p,
 		r->ops->data(r, p, n);
 	} else if (type == H2_RST ||
 	    (type == H2_HEADERS && (flags & H2_END_STREAM) != 0))
-		rpc_fail(r, "the server ended a subscription");
+		rpc_fail(r, error);
 }
 
 /* Handles the complete frames, and returns their size. */
@@ -253,11 +294,57 @@ h2_input(struct conn *c, const uint8_t *p, size_t n)
 
 /* ---- connections ---- */
 
+struct route *
+route_new(struct ev *ev, const struct server_list *servers,
+    const struct sockaddr_storage *local, struct dial_counts *counts,
+    struct rng *rng)
+{
+	struct route	*r = xmalloc(sizeof(*r));
+	unsigned	 i, k;
+
+	*r = (struct route){ .ev = ev, .servers = servers, .counts = counts,
+	    .local = *local };
+	for (i = 0; i < servers->n; i++) {
+		k = rng_below(rng, i + 1);
+		r->order[i] = r->order[k];
+		r->order[k] = i;
+	}
+	r->home = r->order[0];
+	return r;
+}
+
+static void
+route_demote(struct route *r, unsigned server)
+{
+	if (r->order[0] != server)
+		return;
+	memmove(r->order, r->order + 1, r->servers->n - 1);
+	r->order[r->servers->n - 1] = server;
+}
+
+static void
+on_ready(struct stream *s, void *arg)
+{
+	struct conn	*c = arg;
+
+	c->route->counts->handshakes += stream_is_secure(s);
+	c->ready = true;
+	stream_deadline(s, 0);
+	stream_write(s, c->early.p, c->early.len);
+	wb_free(&c->early);
+}
+
 static void
 on_connected(struct stream *s, void *arg)
 {
-	(void)s;
-	(void)arg;
+	struct conn	*c = arg;
+
+	if (c->route->servers->tls == NULL) {
+		on_ready(s, c);
+		return;
+	}
+	stream_deadline(s, HANDSHAKE_MS);
+	scale_tls_start(c->route->servers->tls, s, on_ready);
 }
 
 static void
@@ -265,18 +352,24 @@ on_closed(struct stream *s, const char *why, void *arg)
 {
 	struct conn	*c = arg;
 	struct rpc	*r;
-	unsigned	 n = c->servers->n;
+	bool		 unsent = !c->ready;
 
 	(void)why;
 	stream_free(s);
 	yamux_free(c->yamux);
+	if (c->hpack != NULL)
+		nghttp2_hd_inflate_del(c->hpack);
+	c->hpack = NULL;
 	c->tcp = NULL;
 	c->yamux = NULL;
-	c->accepted = false;
-	if (n > 1)
-		c->server = (c->server + 1 + random() % (n - 1)) % n;
-	for (r = c->rpcs; r != NULL; r = r->next)
+	c->route->counts->failures += !c->accepted;
+	c->ready = c->accepted = false;
+	wb_free(&c->early);
+	route_demote(c->route, c->server);
+	for (r = c->rpcs; r != NULL; r = r->next) {
+		r->unsent = unsent;
 		rpc_fail(r, NULL);
+	}
 }
 
 static size_t
@@ -304,14 +397,16 @@ conn_open(struct conn *c)
 		.data = on_yamux_data, .fin = on_yamux_fin,
 		.reset = on_yamux_reset, .acked = on_yamux_acked
 	};
-	const struct sockaddr_storage	*to = &c->servers->addr[c->server];
+	const struct route		*r = c->route;
+	const struct sockaddr_storage	*to = &r->servers->addr[r->order[0]];
 
 	if (c->tcp != NULL)
 		return;
-	c->tcp = stream_connect(c->ev, (const struct sockaddr *)to,
-	    addr_len(to), (const struct sockaddr *)&c->local,
-	    addr_len(&c->local), CONNECT_MS, &tcp_ops, c);
-	stream_write(c->tcp, c->grpc ? "\x08" : "\x04", 1);
+	c->server = r->order[0];
+	c->tcp = stream_connect(r->ev, (const struct sockaddr *)to,
+	    addr_len(to), (const struct sockaddr *)&r->local,
+	    addr_len(&r->local), CONNECT_MS, &tcp_ops, c);
+	conn_write(c, c->grpc ? "\x08" : "\x04", 1);
 	if (c->grpc)
 		h2_start(c);
 	else
@@ -319,17 +414,19 @@ conn_open(struct conn *c)
 }
 
 struct conn *
-conn_new(struct ev *ev, const struct server_list *servers, unsigned server,
-    const struct sockaddr_storage *local, bool grpc)
+conn_new(struct route *route, bool grpc)
 {
 	struct conn	*c = xcalloc(1, sizeof(*c));
 
-	c->ev = ev;
-	c->servers = servers;
-	c->server = server;
-	c->local = *local;
+	c->route = route;
 	c->grpc = grpc;
 	return c;
+}
+
+bool
+conn_is_accepted(const struct conn *c)
+{
+	return c->accepted;
 }
 
 void

@@ -6,7 +6,11 @@
 #ifndef BENCH_SCALE_CONN_H
 #define BENCH_SCALE_CONN_H
 
+#include <stdatomic.h>
+
+#include "bench/scale_tls.h"
 #include "common/base/addr.h"
+#include "common/base/rng.h"
 #include "common/net/ev.h"
 #include "common/schema/schema.h"
 #include "common/subscribe/subscribe.h"
@@ -15,7 +19,27 @@
 
 struct server_list {
 	struct sockaddr_storage	 addr[SERVERS_MAX];
+	SSL_CTX			*tls;		/* NULL: plain TCP */
 	unsigned		 n;
+};
+
+struct dial_counts {
+	atomic_ulong	 handshakes;	/* that were completed */
+	atomic_ulong	 failures;	/* dials that no server responded to */
+};
+
+/*
+ * One client's view of the servers.  As in a real agent, all its connections go
+ * to the first server of a shuffled list, and a server that fails becomes the
+ * last.
+ */
+struct route {
+	struct ev			*ev;
+	const struct server_list	*servers;
+	struct dial_counts		*counts;
+	struct sockaddr_storage		 local;
+	uint8_t				 order[SERVERS_MAX];
+	uint8_t				 home;	/* the first at the start */
 };
 
 /* Finds the end of a response in msgpack that arrives in pieces. */
@@ -49,14 +73,15 @@ struct rpc {
 	struct wbuf		 head;
 	uint32_t		 h2_id, h2_consumed;
 	bool			 active;
+	/* In failed(): the dial or the handshake failed. */
+	bool			 unsent;
 };
 
-/*
- * A connection is opened by the first call that needs it, to the server with
- * the given number, and moves to a random other server when it is lost.
- */
-struct conn *conn_new(struct ev *, const struct server_list *, unsigned server,
-    const struct sockaddr_storage *local, bool grpc);
+struct route *route_new(struct ev *, const struct server_list *,
+    const struct sockaddr_storage *local, struct dial_counts *, struct rng *);
+/* A connection is opened by the first call that needs it. */
+struct conn *conn_new(struct route *, bool grpc);
+bool conn_is_accepted(const struct conn *);
 void rpc_init(struct rpc *, struct conn *, const struct rpc_ops *);
 /* failed() may run before this returns. */
 void rpc_call(struct rpc *, const char *method, struct schema *, const void *);
