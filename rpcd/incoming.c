@@ -78,7 +78,6 @@ static void
 on_secured(struct stream *s, void *arg)
 {
 	struct incoming	*e = arg;
-	const char	*alpn = tls_layer_alpn(stream_layer(s));
 	size_t		 i;
 
 	if (tls_layer_is_service(stream_layer(s))) {
@@ -93,7 +92,7 @@ on_secured(struct stream *s, void *arg)
 		return;
 	}
 	for (i = 0; i < NELEM(protocols); i++)
-		if (alpn != NULL && strcmp(alpn, protocols[i].alpn) == 0) {
+		if (tls_layer_agreed(stream_layer(s), protocols[i].alpn)) {
 			incoming_done(e, protocols[i].type);
 			return;
 		}

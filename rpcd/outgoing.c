@@ -21,16 +21,21 @@
 
 #define DIAL_MS		10000
 #define HANDSHAKE_MS	10000
+#define BACKOFF_MS	500
 
 struct outgoing {
-	struct stream		*stream;
+	struct stream		*stream;	/* NULL during a backoff */
+	struct ev_timer		*backoff;	/* NULL before the first */
 	const struct dialler	*from;
 	struct server_id	 to;
+	unsigned		 redials;
 	bool			 connected;
 	uint8_t			 type;
 	outgoing_fn		*fn;
 	void			*arg;
 };
+
+static void	dial(void *);
 
 void
 outgoing_free(struct outgoing *o)
@@ -38,6 +43,7 @@ outgoing_free(struct outgoing *o)
 	if (o == NULL)
 		return;
 	stream_free(o->stream);
+	ev_timer_free(o->backoff);
 	free(o->to.name);
 	free(o->to.dc);
 	free(o);
@@ -170,12 +176,41 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 	return n;
 }
 
+uint32_t
+outgoing_backoff_ms(unsigned redials, struct rng *rng)
+{
+	uint32_t	least = BACKOFF_MS << redials;
+
+	return least + rng_below(rng, least);
+}
+
+/* Returns true if the server was too busy, and will be dialled again. */
+static bool
+back_off(struct outgoing *o)
+{
+	struct rng	rng;
+
+	if (!o->to.disco || !o->to.use_tls || o->redials == REDIALS_MAX ||
+	    !stream_is_secure(o->stream) ||
+	    !tls_layer_turned_away(stream_layer(o->stream)))
+		return false;
+	stream_free(o->stream);
+	o->stream = NULL;
+	if (o->backoff == NULL)
+		o->backoff = ev_timer_new(o->from->ev, dial, o);
+	rng_seed_os(&rng);
+	ev_timer_set(o->backoff, outgoing_backoff_ms(o->redials++, &rng));
+	return true;
+}
+
 static void
 on_closed(struct stream *s, const char *why, void *arg)
 {
 	struct outgoing	*o = arg;
 	char		 text[320];
 
+	if (back_off(o))
+		return;
 	(void)dialler_refused(o->from, s, o->to.name);
 	if (o->connected)
 		dialler_unanswered(o->from, s, &o->to, why);
@@ -225,12 +260,24 @@ source(const struct dialler *d, const struct server_id *id)
 	return NULL;
 }
 
+static void
+dial(void *arg)
+{
+	struct outgoing			*o = arg;
+	const struct sockaddr_storage	*local = source(o->from, &o->to);
+
+	o->connected = false;
+	o->stream = stream_connect(o->from->ev,
+	    (const struct sockaddr *)&o->to.addr, addr_len(&o->to.addr),
+	    (const struct sockaddr *)local, local != NULL ? addr_len(local) : 0,
+	    DIAL_MS, &stream_ops, o);
+}
+
 struct outgoing *
 outgoing_new(const struct dialler *d, const struct server_id *id, uint8_t type,
     outgoing_fn *fn, void *arg)
 {
-	const struct sockaddr_storage	*local = source(d, id);
-	struct outgoing			*o = xcalloc(1, sizeof(*o));
+	struct outgoing	*o = xcalloc(1, sizeof(*o));
 
 	o->from = d;
 	o->to = *id;
@@ -239,8 +286,6 @@ outgoing_new(const struct dialler *d, const struct server_id *id, uint8_t type,
 	o->type = type;
 	o->fn = fn;
 	o->arg = arg;
-	o->stream = stream_connect(d->ev, (const struct sockaddr *)&id->addr,
-	    addr_len(&id->addr), (const struct sockaddr *)local,
-	    local != NULL ? addr_len(local) : 0, DIAL_MS, &stream_ops, o);
+	dial(o);
 	return o;
 }

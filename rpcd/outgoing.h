@@ -8,6 +8,7 @@
 #include <stdint.h>
 #include <sys/socket.h>
 
+#include "common/base/rng.h"
 #include "common/net/ev.h"
 #include "common/net/stream.h"
 #include "common/privsep/condition.h"
@@ -46,6 +47,14 @@ bool dialler_refused(const struct dialler *, struct stream *,
  */
 void dialler_unanswered(const struct dialler *, struct stream *,
     const struct server_id *, const char *why);
+
+/*
+ * A disco server with too many connections or handshakes closes a new one
+ * before its first byte of TLS.  The dial is then repeated this many times.
+ */
+#define REDIALS_MAX	3
+/* Returns the random delay before a redial: 0.5 to 1 s, doubled each time. */
+uint32_t outgoing_backoff_ms(unsigned redials, struct rng *);
 
 struct outgoing;
 

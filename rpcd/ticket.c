@@ -31,7 +31,6 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
-#include <tls.h>
 #include <unistd.h>
 
 #include "common/pki/enrollment.h"
@@ -40,13 +39,16 @@
 #include "common/privsep/helper.h"
 #include "common/pki/ticket.h"
 #include "common/base/addr.h"
+#include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
 #include "rpcd/auto_config.h"
 #include "rpcd/cert.h"
 #include "rpcd/incoming.h"
+#include "rpcd/outgoing.h"
 #include "rpcd/rpc_stream.h"
 #include "rpcd/ticket.h"
+#include "rpcd/tls_stream.h"
 
 #define WAIT_MS		10000		/* for each thing that a server does */
 #define ANSWER_MAX	65536
@@ -57,7 +59,7 @@
 
 struct door {
 	int		 fd;
-	struct tls	*tls;
+	void		*tls;		/* the layer, or NULL */
 	const char	*server;	/* its address */
 	const char	*from;		/* ours that others know, or NULL */
 	const char	*roots;		/* that this node has; or NULL */
@@ -97,7 +99,6 @@ bind_own(const struct door *d)
 static int
 dial(struct door *d)
 {
-	static const uint8_t	 type = RPC_TYPE_ANYBODY;
 	struct sockaddr_storage	 a;
 	socklen_t		 len = sizeof(int);
 	int			 e = 0;
@@ -115,39 +116,38 @@ dial(struct door *d)
 		return -1;
 	if (getsockopt(d->fd, SOL_SOCKET, SO_ERROR, &e, &len) == -1 || e != 0)
 		return fail(d, strerror(e != 0 ? e : errno));
-	return send(d->fd, &type, 1, MSG_NOSIGNAL) == 1 ? 0 :
-	    fail(d, strerror(errno));
+	return 0;
 }
 
-/* Has libtls go on until it is done: 1 and more, 0 at the end, or -1. */
+/* Waits if the layer asks for it.  Returns 1 and more, 0 at the end, or -1. */
 static ssize_t
 pump(struct door *d, ssize_t rc, bool *again)
 {
-	*again = rc == TLS_WANT_POLLIN || rc == TLS_WANT_POLLOUT;
+	*again = rc == LAYER_READ || rc == LAYER_WRITE;
 	if (*again)
-		return await(d, rc == TLS_WANT_POLLIN ? POLLIN : POLLOUT);
-	return rc == -1 ? fail(d, str_or(tls_error(d->tls), "TLS")) : rc;
+		return await(d, rc == LAYER_READ ? POLLIN : POLLOUT);
+	return rc == LAYER_FAIL ? fail(d, tls_layer.why(d->tls)) : rc;
 }
 
 /* Nobody is verified by the library: it does not know whom to believe. */
 static int
 secure(struct door *d)
 {
-	struct tls_config	*cfg = tls_config_new();
-	bool			 again;
-	int			 rc;
+	static const struct conf_tls	 unverified;
+	struct tls_set			*set;
+	char				 why[256];
+	bool				 again;
+	int				 rc;
 
-	if (cfg == NULL || (d->tls = tls_client()) == NULL)
-		return fail(d, "out of memory");
-	tls_config_insecure_noverifycert(cfg);
-	tls_config_insecure_noverifyname(cfg);
-	tls_config_insecure_noverifytime(cfg);
-	rc = tls_configure(d->tls, cfg);
-	tls_config_free(cfg);
-	if (rc == -1 || tls_connect_socket(d->tls, d->fd, "server") == -1)
-		return fail(d, str_or(tls_error(d->tls), "TLS"));
+	if ((set = tls_set_new(&unverified, "", why, sizeof(why))) != NULL)
+		d->tls = tls_layer_dial(set, "server", RPC_TYPE_ANYBODY, why,
+		    sizeof(why));
+	tls_set_free(set);
+	if (d->tls == NULL)
+		return fail(d, why);
+	tls_layer.attach(d->tls, d->fd);
 	do
-		rc = (int)pump(d, tls_handshake(d->tls), &again);
+		rc = (int)pump(d, tls_layer.handshake(d->tls), &again);
 	while (again && rc == 0);
 	return rc;
 }
@@ -260,19 +260,18 @@ verify_by_ticket(const struct ticket *t, STACK_OF(X509) *chain)
 static int
 know(struct door *d, const struct ticket *t, const struct secure_state *own)
 {
-	STACK_OF(X509)	*chain;
-	const char	*why, *pem;
-	size_t		 len;
+	STACK_OF(X509)	*chain = tls_layer_chain(d->tls);
+	const char	*why;
 
-	pem = (const char *)tls_peer_cert_chain_pem(d->tls, &len);
-	if (pem == NULL)
+	if (sk_X509_num(chain) < 1)
 		return fail(d, "it has no certificate");
-	chain = read_certs(pem, len);
+	/* Any further ones are ignored. */
+	while (sk_X509_num(chain) > CERTS_MAX + 1)
+		X509_free(sk_X509_pop(chain));
 	why = d->roots != NULL ? verify_by_roots(d, chain) :
 	    verify_by_ticket(t, chain);
 	if (why == NULL && !is_server(d, sk_X509_value(chain, 0), own))
 		why = "its certificate is not a server certificate";
-	sk_X509_pop_free(chain, X509_free);
 	return why == NULL ? 0 : fail(d, why);
 }
 
@@ -286,7 +285,8 @@ say(struct door *d, const struct wbuf *w)
 	bool	 again;
 
 	while (at < w->len && n >= 0) {
-		n = pump(d, tls_write(d->tls, w->p + at, w->len - at), &again);
+		n = pump(d, tls_layer.write(d->tls, w->p + at, w->len - at),
+		    &again);
 		at += n > 0 && !again ? (size_t)n : 0;
 	}
 	return n < 0 ? -1 : 0;
@@ -302,7 +302,7 @@ hear(struct door *d, struct rpc_reader *r)
 	bool		 again;
 
 	while (res == RPC_MORE && r->buf.len < ANSWER_MAX) {
-		n = pump(d, tls_read(d->tls, buf, sizeof(buf)), &again);
+		n = pump(d, tls_layer.read(d->tls, buf, sizeof(buf)), &again);
 		if (n < 0)
 			return -1;
 		if (n == 0 && !again)
@@ -424,7 +424,7 @@ ask(struct door *d, const struct ticket *t, struct errand *e)
 /* True: it is decided. */
 static bool
 try_server(const char *server, const struct ticket *t, struct errand *e,
-    char *err, size_t errlen)
+    bool *busy, char *err, size_t errlen)
 {
 	struct door	 d = {
 		.fd = -1, .server = server, .from = e->from, .err = err,
@@ -438,7 +438,12 @@ try_server(const char *server, const struct ticket *t, struct errand *e,
 	    know(&d, t, &e->state) == 0 && ask(&d, t, e) == 0;
 	if (done)
 		*err = '\0';
-	tls_free(d.tls);
+	if (d.tls != NULL) {
+		*busy |= tls_layer_turned_away(d.tls);
+		tls_layer.free(d.tls);
+	}
+	if (done || d.refused)
+		*busy = false;
 	if (d.fd != -1)
 		close(d.fd);
 	free(d.dc);
@@ -462,17 +467,33 @@ find_servers(const struct errand *e, struct ticket *t, char *err,
 	return 0;
 }
 
-/* An agent that was restarted with a ticket still counts as alive for a while. */
+/*
+ * An agent that was restarted with a ticket still counts as alive for a while.
+ * A server turns connections away while too many hosts join at once.
+ */
 static void
 try_servers(const struct ticket *t, struct errand *e, char *err, size_t errlen)
 {
-	for (int waited_s = 0;; waited_s++) {
+	struct rng	 rng;
+	unsigned	 redials = 0;
+	int		 waited_s = 0;
+	bool		 busy;
+
+	rng_seed_os(&rng);
+	for (;;) {
+		busy = false;
 		for (size_t i = 0; i < t->servers.n; i++)
-			if (try_server(t->servers.item[i], t, e, err, errlen))
+			if (try_server(t->servers.item[i], t, e, &busy, err,
+			    errlen))
 				break;
-		if (!err_is_node_still_alive(err) || waited_s == ALIVE_WAIT_S)
+		if (busy && redials < REDIALS_MAX)
+			(void)poll(NULL, 0,
+			    (int)outgoing_backoff_ms(redials++, &rng));
+		else if (err_is_node_still_alive(err) &&
+		    waited_s++ < ALIVE_WAIT_S)
+			(void)poll(NULL, 0, 1000);
+		else
 			return;
-		(void)poll(NULL, 0, 1000);
 	}
 }
 

@@ -1,207 +1,51 @@
 /*
- * Contexts and layers over libtls.
+ * The TLS layer of RPC connections, over OpenSSL.
  *
- * libtls reads and writes through callbacks, so that the byte that chose TLS
- * can go before the handshake (3) or belong to it (a TLS record begins with
- * 22) without a second way of reading.
+ * It has its own BIO, so that the byte that chose TLS can go before the
+ * handshake (3) or belong to it (a TLS record begins with 22).
  */
 #include <bsd/string.h>
 
 #include <errno.h>
-#include <openssl/ssl.h>
-#include <stdio.h>
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
-#include <tls.h>
 
-#include "rpcd/tls_stream.h"
+#include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/pki/identity.h"
-#include "common/pki/trust.h"
-#include "common/pki/x509.h"
+#include "rpcd/tls_context.h"
+#include "rpcd/tls_stream.h"
 
+#define HANDSHAKE_FAILED	"TLS: handshake failed: "
+#define ALERT(number)		(SSL_AD_REASON_OFFSET + (number))
+
+/* A connection holds a reference to its context, so it can outlive the set. */
 struct tls_set {
-	unsigned		 refs;		/* its owner's, and of layers */
-	struct tls		*server;	/* NULL: no certificate */
-	struct tls		*anybody;	/* asks for none of a client */
-	struct tls_config	*client;
-	bool			 has_ca, verify_incoming, verify_outgoing;
-	bool			 verify_name;
+	SSL_CTX	*server;	/* NULL: no certificate */
+	SSL_CTX	*anybody;	/* asks for none of a client */
+	SSL_CTX	*client;
+	bool	 has_ca, verify_incoming, verify_outgoing, verify_name;
 };
 
 struct layer {
-	struct tls	*ctx;
-	struct tls_set	*set;		/* that it serves with: a handshake
-					   looks things up there; or NULL */
+	SSL		*ssl;
+	char		*expected;	/* the server name to verify, or NULL */
+	char		*why;		/* NULL: it has not failed */
 	int		 fd;
 	int		 first_in;	/* read before, or -1 */
 	int		 first_out;	/* to be written before, or -1 */
-	char		*expected;	/* the server name to verify, or NULL */
-	X509		*peer;		/* its certificate, parsed on demand */
+	int		 lost;		/* errno of the socket; EPIPE at EOF */
 	enum tls_refusal refusal;
 	enum condition_kind fault;
-	char		 why[256];
+	enum identity_role role;	/* of the peer, after the handshake */
+	bool		 heard;		/* a byte was received */
 };
-
-_Static_assert(TLS_WANT_POLLIN == LAYER_READ &&
-    TLS_WANT_POLLOUT == LAYER_WRITE, "results of layers are libtls's");
 
 /* ---- contexts ---- */
-
-static const struct { const char *name; uint32_t protocols; } versions[] = {
-	{ "tls10", TLS_PROTOCOLS_ALL },
-	{ "tls11", TLS_PROTOCOLS_ALL & ~TLS_PROTOCOL_TLSv1_0 },
-	{ "tls12", TLS_PROTOCOL_TLSv1_2 | TLS_PROTOCOL_TLSv1_3 },
-	{ "tls13", TLS_PROTOCOL_TLSv1_3 },
-};
-
-static uint32_t
-protocols_of(const char *min)
-{
-	size_t	i;
-
-	for (i = 0; i < NELEM(versions); i++)
-		if (strcmp(versions[i].name, str_or(min, "tls12")) == 0)
-			return versions[i].protocols;
-	return TLS_PROTOCOLS_DEFAULT;
-}
-
-/* Names of the RFCs to those of OpenSSL. */
-static int
-set_ciphers(struct tls_config *cfg, const char *suites, uint32_t protocols,
-    char *err, size_t errlen)
-{
-	struct wbuf	 w;
-	const char	*p, *name;
-	char		 one[128], *text;
-	size_t		 n;
-	int		 rc;
-
-	if (str_empty(suites))
-		return tls_config_set_ciphers(cfg, protocols ==
-		    TLS_PROTOCOLS_ALL ? "compat" : "default");
-	wb_init(&w, 0);
-	for (p = suites; *p != '\0'; p += n + (p[n] == ',')) {
-		n = strcspn(p, ",");
-		(void)snprintf(one, sizeof(one), "%.*s", (int)n, p);
-		name = OPENSSL_cipher_name(one);
-		if (name == NULL || strcmp(name, "(NONE)") == 0) {
-			(void)snprintf(err, errlen, "unknown cipher suite %s",
-			    one);
-			wb_free(&w);
-			return -1;
-		}
-		wb_printf(&w, "%s%s", w.len > 0 ? ":" : "", name);
-	}
-	text = wb_detach_str(&w);
-	rc = tls_config_set_ciphers(cfg, text);
-	free(text);
-	return rc;
-}
-
-static struct tls_config *
-base_config(const struct conf_tls *c, char *err, size_t errlen)
-{
-	struct tls_config	*cfg = tls_config_new();
-	uint32_t		 protocols = protocols_of(c->min_version);
-
-	if (cfg == NULL) {
-		(void)strlcpy(err, "out of memory", errlen);
-		return NULL;
-	}
-	*err = '\0';
-	if (tls_config_set_protocols(cfg, protocols) == 0 &&
-	    set_ciphers(cfg, c->ciphers, protocols, err, errlen) == 0 &&
-	    (str_empty(c->ca) || tls_config_set_ca_mem(cfg,
-	    (const uint8_t *)c->ca, strlen(c->ca)) == 0) &&
-	    (str_empty(c->cert) || tls_config_set_keypair_mem(cfg,
-	    (const uint8_t *)c->cert, strlen(c->cert),
-	    (const uint8_t *)str_or(c->key, ""),
-	    strlen(str_or(c->key, ""))) == 0))
-		return cfg;
-	if (*err == '\0')
-		(void)strlcpy(err, str_or(tls_config_error(cfg),
-		    "bad configuration"), errlen);
-	tls_config_free(cfg);
-	return NULL;
-}
-
-static struct tls *
-server_context(const struct conf_tls *c, bool verify, const char *alpn,
-    char *err, size_t errlen)
-{
-	struct tls_config	*cfg = base_config(c, err, errlen);
-	struct tls		*ctx = tls_server();
-
-	if (cfg == NULL || ctx == NULL) {
-		tls_config_free(cfg);
-		tls_free(ctx);
-		return NULL;
-	}
-	if (verify)
-		tls_config_verify_client(cfg);
-	if (c->prefer_server)
-		tls_config_prefer_ciphers_server(cfg);
-	else
-		tls_config_prefer_ciphers_client(cfg);
-	if (tls_config_set_alpn(cfg, alpn) == -1) {
-		(void)strlcpy(err, str_or(tls_config_error(cfg), "ALPN"),
-		    errlen);
-		tls_free(ctx);
-		ctx = NULL;
-	} else if (tls_configure(ctx, cfg) == -1) {
-		(void)strlcpy(err, str_or(tls_error(ctx), "bad certificate"),
-		    errlen);
-		tls_free(ctx);
-		ctx = NULL;
-	}
-	/* The key is in the context now. */
-	tls_config_clear_keys(cfg);
-	tls_config_free(cfg);
-	return ctx;
-}
-
-/* Whom we call is verified only where somebody asked for it, as ever. */
-static struct tls_config *
-client_config(const struct conf_tls *c, char *err, size_t errlen)
-{
-	struct tls_config	*cfg = base_config(c, err, errlen);
-
-	if (cfg == NULL)
-		return NULL;
-	if (!c->verify_outgoing && !c->verify_name)
-		tls_config_insecure_noverifycert(cfg);
-	if (!c->verify_name)
-		tls_config_insecure_noverifyname(cfg);
-	return cfg;
-}
-
-static void
-on_new_store(void *store, void *data, CRYPTO_EX_DATA *all, int index, long argl,
-    void *argp)
-{
-	(void)data;
-	(void)all;
-	(void)index;
-	(void)argl;
-	(void)argp;
-	trust_set_rules(store);
-}
-
-/*
- * libtls does not expose its certificate stores, so OpenSSL is asked to report
- * every store that this process creates.
- */
-static void
-use_trust_rules(void)
-{
-	static bool	done;
-
-	if (!done)
-		done = X509_STORE_get_ex_new_index(0, NULL, on_new_store, NULL,
-		    NULL) != -1;
-}
 
 struct tls_set *
 tls_set_new(const struct conf_tls *c, const char *alpn, char *err,
@@ -209,24 +53,22 @@ tls_set_new(const struct conf_tls *c, const char *alpn, char *err,
 {
 	struct tls_set	*s = xcalloc(1, sizeof(*s));
 
-	use_trust_rules();
-	s->refs = 1;
 	s->has_ca = !str_empty(c->ca);
 	s->verify_incoming = c->verify_incoming;
 	s->verify_outgoing = c->verify_outgoing || c->verify_name;
 	s->verify_name = c->verify_name;
 	if (!str_empty(c->cert)) {
-		s->server = server_context(c, c->verify_incoming, alpn, err,
+		s->server = tls_context_server(c, c->verify_incoming, alpn, err,
 		    errlen);
 		if (s->server != NULL)
-			s->anybody = server_context(c, false, alpn, err,
+			s->anybody = tls_context_server(c, false, alpn, err,
 			    errlen);
 		if (s->anybody == NULL)
 			goto fail;
 	}
-	if ((s->client = client_config(c, err, errlen)) == NULL)
-		goto fail;
-	return s;
+	s->client = tls_context_client(c, s->verify_outgoing, err, errlen);
+	if (s->client != NULL)
+		return s;
 fail:
 	tls_set_free(s);
 	return NULL;
@@ -235,13 +77,11 @@ fail:
 void
 tls_set_free(struct tls_set *s)
 {
-	if (s == NULL || --s->refs > 0)
+	if (s == NULL)
 		return;
-	tls_free(s->server);
-	tls_free(s->anybody);
-	if (s->client != NULL)
-		tls_config_clear_keys(s->client);
-	tls_config_free(s->client);
+	SSL_CTX_free(s->server);
+	SSL_CTX_free(s->anybody);
+	SSL_CTX_free(s->client);
 	free(s);
 }
 
@@ -269,26 +109,30 @@ tls_set_dials(const struct tls_set *s, bool offers)
 	return s != NULL && (s->verify_outgoing || (offers && s->has_ca));
 }
 
-/* ---- what libtls reads and writes ---- */
+/* ---- the socket ---- */
 
-static ssize_t
-on_read(struct tls *ctx, void *buf, size_t n, void *arg)
+static int
+on_read(BIO *bio, char *buf, int n)
 {
-	struct layer	*l = arg;
+	struct layer	*l = BIO_get_data(bio);
 	ssize_t		 got;
 
-	(void)ctx;
-	if (l->first_in != -1 && n > 0) {
-		*(uint8_t *)buf = (uint8_t)l->first_in;
+	BIO_clear_retry_flags(bio);
+	if (l->first_in != -1) {
+		*buf = (char)l->first_in;
 		l->first_in = -1;
 		return 1;
 	}
 	do
-		got = recv(l->fd, buf, n, MSG_DONTWAIT);
+		got = recv(l->fd, buf, (size_t)n, MSG_DONTWAIT);
 	while (got == -1 && errno == EINTR);
-	if (got == -1 && errno == EAGAIN)
-		return TLS_WANT_POLLIN;
-	return got;
+	if (got > 0)
+		l->heard = true;
+	else if (got == -1 && errno == EAGAIN)
+		BIO_set_retry_read(bio);
+	else
+		l->lost = got == 0 ? EPIPE : errno;
+	return (int)got;
 }
 
 /* The byte in clear goes with the first record, in one segment. */
@@ -311,81 +155,281 @@ write_first(struct layer *l, const void *buf, size_t n)
 	return -1;
 }
 
-static ssize_t
-on_write(struct tls *ctx, const void *buf, size_t n, void *arg)
+static int
+on_write(BIO *bio, const char *buf, int n)
 {
-	struct layer	*l = arg;
+	struct layer	*l = BIO_get_data(bio);
 	ssize_t		 sent;
 
-	(void)ctx;
+	BIO_clear_retry_flags(bio);
 	do
-		sent = l->first_out != -1 ? write_first(l, buf, n) :
-		    send(l->fd, buf, n, MSG_NOSIGNAL | MSG_DONTWAIT);
+		sent = l->first_out != -1 ? write_first(l, buf, (size_t)n) :
+		    send(l->fd, buf, (size_t)n, MSG_NOSIGNAL | MSG_DONTWAIT);
 	while (sent == -1 && errno == EINTR);
 	if (sent == -1 && (errno == EAGAIN || errno == ENOBUFS))
-		return TLS_WANT_POLLOUT;
-	return sent;
+		BIO_set_retry_write(bio);
+	else if (sent == -1)
+		l->lost = errno;
+	return (int)sent;
+}
+
+static long
+on_control(BIO *bio, int command, long number, void *pointer)
+{
+	(void)bio;
+	(void)number;
+	(void)pointer;
+	return command == BIO_CTRL_FLUSH;
+}
+
+static const BIO_METHOD *
+socket_method(void)
+{
+	static BIO_METHOD	*m;
+
+	if (m == NULL &&
+	    ((m = BIO_meth_new(BIO_TYPE_SOURCE_SINK, "rpc")) == NULL ||
+	    BIO_meth_set_read(m, on_read) != 1 ||
+	    BIO_meth_set_write(m, on_write) != 1 ||
+	    BIO_meth_set_ctrl(m, on_control) != 1))
+		fatalx("TLS: out of memory");
+	return m;
+}
+
+/* ---- failures ---- */
+
+/* OpenSSL's reason codes that have a better explanation than its own. */
+static const struct {
+	int			 code;
+	enum tls_refusal	 refusal;
+	enum condition_kind	 fault;
+	const char		*text;
+} reasons[] = {
+	{ SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE, TLS_NOT_REFUSED,
+	    CONDITION_TLS_FAILED, "the client has sent no certificate" },
+	{ SSL_R_WRONG_VERSION_NUMBER, TLS_NOT_REFUSED, CONDITION_TLS_FAILED,
+	    "the peer does not use TLS" },
+	{ ALERT(SSL_AD_CERTIFICATE_REQUIRED), TLS_NOT_REFUSED,
+	    CONDITION_TLS_NO_CERTIFICATE,
+	    "the server requires a client certificate" },
+	{ ALERT(SSL_AD_UNKNOWN_CA), TLS_UNKNOWN_CA, CONDITION_TLS_UNKNOWN_CA,
+	    "the peer does not trust the CA of this node's certificate" },
+	{ ALERT(SSL_AD_CERTIFICATE_EXPIRED), TLS_BAD_CERT,
+	    CONDITION_TLS_EXPIRED,
+	    "the peer reports that this node's certificate has expired" },
+	{ ALERT(SSL_AD_BAD_CERTIFICATE), TLS_BAD_CERT, CONDITION_TLS_FAILED,
+	    "the peer rejects this node's certificate" },
+	{ ALERT(SSL_AD_DECRYPT_ERROR), TLS_BAD_CERT, CONDITION_TLS_FAILED,
+	    "the peer rejects this node's certificate" },
+};
+
+static enum condition_kind
+chain_fault(long code)
+{
+	switch (code) {
+	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+		return CONDITION_TLS_UNKNOWN_CA;
+	case X509_V_ERR_CERT_HAS_EXPIRED:
+	case X509_V_ERR_CERT_NOT_YET_VALID:
+		return CONDITION_TLS_EXPIRED;
+	default:
+		return CONDITION_TLS_FAILED;
+	}
+}
+
+static void
+explain_chain(struct layer *l)
+{
+	long		 code = SSL_get_verify_result(l->ssl);
+	const char	*text = X509_verify_cert_error_string(code);
+
+	l->fault = chain_fault(code);
+	if (!SSL_is_server(l->ssl))
+		xasprintf(&l->why, "TLS: certificate verification failed: %s%s",
+		    text, l->fault == CONDITION_TLS_EXPIRED ?
+		    " according to this host's clock" : "");
+	else if (l->fault == CONDITION_TLS_FAILED)
+		xasprintf(&l->why, HANDSHAKE_FAILED "the client's certificate "
+		    "verification failed: %s", text);
+	else
+		l->why = xstrdup(HANDSHAKE_FAILED "the client's certificate is "
+		    "expired, not valid yet or not signed by the CA");
+}
+
+static bool
+peer_has_closed(const struct layer *l)
+{
+	return l->lost == EPIPE || l->lost == ECONNRESET;
+}
+
+static void
+explain(struct layer *l, bool in_handshake)
+{
+	unsigned long	 error = ERR_peek_last_error();
+	const char	*text = ERR_reason_error_string(error);
+	int		 code = 0;
+
+	if (ERR_GET_LIB(error) == ERR_LIB_SSL)
+		code = ERR_GET_REASON(error);
+	if (code == SSL_R_CERTIFICATE_VERIFY_FAILED) {
+		explain_chain(l);
+		return;
+	}
+	if (text == NULL)
+		text = l->lost == 0 || peer_has_closed(l) ? "EOF" :
+		    strerror(l->lost);
+	/* In TLS 1.3, a client learns of its refusal at the first read. */
+	for (size_t i = 0; i < NELEM(reasons); i++)
+		if (reasons[i].code == code) {
+			in_handshake = true;
+			text = reasons[i].text;
+			l->refusal = reasons[i].refusal;
+			l->fault = reasons[i].fault;
+		}
+	xasprintf(&l->why, "%s%s", in_handshake ? HANDSHAKE_FAILED :
+	    "TLS: connection lost: ", text);
+}
+
+/* Returns the LAYER_ code for a call that has not succeeded. */
+static int
+setback(struct layer *l, int rc, bool in_handshake)
+{
+	switch (SSL_get_error(l->ssl, rc)) {
+	case SSL_ERROR_WANT_READ:
+		return LAYER_READ;
+	case SSL_ERROR_WANT_WRITE:
+		return LAYER_WRITE;
+	default:
+		if (l->why == NULL)
+			explain(l, in_handshake);
+		ERR_clear_error();
+		return LAYER_FAIL;
+	}
+}
+
+/* ---- names ---- */
+
+/* A wildcard stands for the whole first label. */
+static bool
+name_matches(const char *pattern, const char *name)
+{
+	const char	*domain = strchr(name, '.');
+
+	return strcasecmp(pattern, name) == 0 || (*pattern == '*' &&
+	    domain != NULL && strcasecmp(pattern + 1, domain) == 0);
+}
+
+static bool
+common_name_matches(X509 *cert, const char *name)
+{
+	char	text[512];
+	int	len;
+
+	len = X509_NAME_get_text_by_NID(X509_get_subject_name(cert),
+	    NID_commonName, text, sizeof(text));
+	return len > 0 && (size_t)len == strlen(text) &&
+	    name_matches(text, name);
+}
+
+/*
+ * This is stricter than X509_check_host().  The common name does not count
+ * beside an IP address, and a malformed name ends the search.
+ */
+static bool
+peer_has_name(const struct layer *l, const char *name)
+{
+	X509			*cert = SSL_get0_peer_certificate(l->ssl);
+	GENERAL_NAMES		*all;
+	const GENERAL_NAME	*alt;
+	char			*text;
+	size_t			 len;
+	bool			 any = false, found = false, valid = true;
+
+	if (cert == NULL)
+		return false;
+	all = X509_get_ext_d2i(cert, NID_subject_alt_name, NULL, NULL);
+	for (int i = 0; valid && !found && i < sk_GENERAL_NAME_num(all); i++) {
+		alt = sk_GENERAL_NAME_value(all, i);
+		any |= alt->type == GEN_DNS || alt->type == GEN_IPADD;
+		if (alt->type != GEN_DNS ||
+		    (len = (size_t)ASN1_STRING_length(alt->d.dNSName)) == 0)
+			continue;
+		text = xmemdup_str(ASN1_STRING_get0_data(alt->d.dNSName), len);
+		valid = strlen(text) == len && strcmp(text, " ") != 0;
+		found = valid && name_matches(text, name);
+		free(text);
+	}
+	GENERAL_NAMES_free(all);
+	return any ? found : common_name_matches(cert, name);
 }
 
 /* ---- layers ---- */
-
-static struct layer *
-layer_new(int first_in, int first_out)
-{
-	struct layer	*l = xcalloc(1, sizeof(*l));
-
-	l->fd = -1;
-	l->fault = CONDITION_TLS_FAILED;
-	l->first_in = first_in;
-	l->first_out = first_out;
-	return l;
-}
 
 static void
 layer_free(void *arg)
 {
 	struct layer	*l = arg;
 
-	tls_free(l->ctx);
-	tls_set_free(l->set);
+	SSL_free(l->ssl);
 	free(l->expected);
-	X509_free(l->peer);
+	free(l->why);
 	free(l);
+}
+
+/* name is the server name to indicate, or NULL. */
+static struct layer *
+layer_new(SSL_CTX *ctx, const char *name, char *err, size_t errlen)
+{
+	struct layer	*l = xcalloc(1, sizeof(*l));
+	BIO		*bio;
+
+	l->fd = l->first_in = l->first_out = -1;
+	l->fault = CONDITION_TLS_FAILED;
+	if ((l->ssl = SSL_new(ctx)) == NULL ||
+	    (name != NULL && SSL_set_tlsext_host_name(l->ssl, name) != 1) ||
+	    (bio = BIO_new(socket_method())) == NULL) {
+		(void)strlcpy(err, "cannot create a TLS context", errlen);
+		ERR_clear_error();
+		layer_free(l);
+		return NULL;
+	}
+	BIO_set_data(bio, l);
+	BIO_set_init(bio, 1);
+	SSL_set_bio(l->ssl, bio, bio);
+	return l;
 }
 
 void *
 tls_layer_serve(struct tls_set *s, bool anybody, int first, char *err,
     size_t errlen)
 {
-	struct layer	*l = layer_new(first, -1);
-	struct tls	*ctx = anybody ? s->anybody : s->server;
+	struct layer	*l;
 
-	l->set = s;
-	s->refs++;
-	if (tls_accept_cbs(ctx, &l->ctx, on_read, on_write, l) == 0)
-		return l;
-	(void)strlcpy(err, str_or(tls_error(ctx),
-	    "cannot create a TLS context"), errlen);
-	layer_free(l);
-	return NULL;
+	l = layer_new(anybody ? s->anybody : s->server, NULL, err, errlen);
+	if (l == NULL)
+		return NULL;
+	l->first_in = first;
+	SSL_set_accept_state(l->ssl);
+	return l;
 }
 
 void *
 tls_layer_dial(struct tls_set *s, const char *name, uint8_t first, char *err,
     size_t errlen)
 {
-	struct layer	*l = layer_new(-1, first);
+	struct layer	*l = layer_new(s->client, name, err, errlen);
 
+	if (l == NULL)
+		return NULL;
+	l->first_out = first;
 	if (s->verify_name)
 		l->expected = xstrdup(name);
-	if ((l->ctx = tls_client()) != NULL &&
-	    tls_configure(l->ctx, s->client) == 0 &&
-	    tls_connect_cbs(l->ctx, on_read, on_write, l, name) == 0)
-		return l;
-	(void)strlcpy(err, l->ctx == NULL ? "out of memory" :
-	    str_or(tls_error(l->ctx), "cannot create a TLS context"), errlen);
-	layer_free(l);
-	return NULL;
+	SSL_set_connect_state(l->ssl);
+	return l;
 }
 
 static void
@@ -396,101 +440,44 @@ layer_attach(void *arg, int fd)
 	l->fd = fd;
 }
 
-/* What OpenSSL says, and what it means. */
-static const struct {
-	const char	*says, *means;
-	enum tls_refusal refusal;
-} reasons[] = {
-	{ "peer did not return a certificate",
-	    "the client has sent no certificate", 0 },
-	{ "certificate verify failed", "the client's certificate is expired, "
-	    "not valid yet or not signed by the CA", 0 },
-	{ "unexpected eof while reading", "EOF", 0 },
-	{ "wrong version number", "the peer does not use TLS", 0 },
-	{ "alert certificate required",
-	    "the server requires a client certificate", 0 },
-	{ "alert unknown ca",
-	    "the peer does not trust the CA of this node's certificate",
-	    TLS_UNKNOWN_CA },
-	{ "alert certificate expired",
-	    "the peer reports that this node's certificate has expired",
-	    TLS_BAD_CERT },
-	{ "alert bad certificate", "the peer rejects this node's certificate",
-	    TLS_BAD_CERT },
-	{ "alert decrypt error", "the peer rejects this node's certificate",
-	    TLS_BAD_CERT },
-};
-
-/* libtls has no error codes for these, only OpenSSL's texts and its own. */
-static const struct {
-	const char		*says;
-	enum condition_kind	 fault;
-} faults[] = {
-	{ "unable to get local issuer", CONDITION_TLS_UNKNOWN_CA },
-	{ "unable to get issuer", CONDITION_TLS_UNKNOWN_CA },
-	{ "signed certificate", CONDITION_TLS_UNKNOWN_CA },
-	{ "certificate signature failure", CONDITION_TLS_UNKNOWN_CA },
-	{ "alert unknown ca", CONDITION_TLS_UNKNOWN_CA },
-	{ "certificate has expired", CONDITION_TLS_EXPIRED },
-	{ "certificate is not yet valid", CONDITION_TLS_EXPIRED },
-	{ "alert certificate expired", CONDITION_TLS_EXPIRED },
-	{ "not present in server certificate", CONDITION_TLS_WRONG_NAME },
-	{ "alert certificate required", CONDITION_TLS_NO_CERTIFICATE },
-};
-
-/* libtls leaves the reason for a client's rejection in the server's context. */
+/*
+ * Notes the peer's role, because each call asks for it.  A server also frees
+ * the CAs that a client has sent, which take 6 kB each.
+ */
 static void
-explain_weak_client(struct layer *l)
+settle(struct layer *l)
 {
-	const char	*text;
+	X509		*cert = SSL_get0_peer_certificate(l->ssl);
+	STACK_OF(X509)	*sent = SSL_get_peer_cert_chain(l->ssl);
+	struct identity	 id;
 
-	if (l->set == NULL)
+	if (cert == NULL)
 		return;
-	text = str_or(tls_error(l->set->server), "");
-	if (strstr(text, "too weak") != NULL)
-		(void)snprintf(l->why, sizeof(l->why),
-		    "TLS: handshake failed: the client's %s", text);
-}
-
-static ssize_t
-result(struct layer *l, ssize_t n)
-{
-	const char	*text;
-	size_t		 i;
-
-	if (n != -1)
-		return n;
-	text = str_or(tls_error(l->ctx), "connection lost");
-	(void)snprintf(l->why, sizeof(l->why), "TLS: %s%s", text,
-	    strstr(text, "certificate has expired") != NULL ||
-	    strstr(text, "certificate is not yet valid") != NULL ?
-	    " according to this host's clock" : "");
-	for (i = 0; i < NELEM(reasons); i++)
-		if (strstr(text, "SSL routines::") != NULL &&
-		    strstr(text, reasons[i].says) != NULL) {
-			(void)snprintf(l->why, sizeof(l->why),
-			    "TLS: handshake failed: %s", reasons[i].means);
-			l->refusal = reasons[i].refusal;
-		}
-	for (i = 0; i < NELEM(faults); i++)
-		if (strstr(text, faults[i].says) != NULL)
-			l->fault = faults[i].fault;
-	if (strstr(text, "certificate verify failed") != NULL)
-		explain_weak_client(l);
-	return n;
+	identity_from_cert(cert, NULL, &id);
+	l->role = id.role;
+	identity_clear(&id);
+	while (SSL_is_server(l->ssl) && sk_X509_num(sent) > 0)
+		X509_free(sk_X509_pop(sent));
 }
 
 static int
 layer_handshake(void *arg)
 {
 	struct layer	*l = arg;
-	int		 rc = (int)result(l, tls_handshake(l->ctx));
+	int		 rc;
 
-	if (rc != 0 || l->expected == NULL ||
-	    tls_layer_is_server(l, l->expected))
-		return rc;
-	(void)snprintf(l->why, sizeof(l->why), "TLS: handshake failed: the "
-	    "peer's certificate is not that of a server named %s", l->expected);
+	ERR_clear_error();
+	if ((rc = SSL_do_handshake(l->ssl)) != 1)
+		return setback(l, rc, true);
+	settle(l);
+	if (l->expected == NULL || tls_layer_is_server(l, l->expected))
+		return 0;
+	if (peer_has_name(l, l->expected))
+		xasprintf(&l->why, HANDSHAKE_FAILED "the peer's certificate is "
+		    "not that of a server named %s", l->expected);
+	else
+		xasprintf(&l->why, "TLS: name `%s' not present in server "
+		    "certificate", l->expected);
 	l->fault = CONDITION_TLS_WRONG_NAME;
 	return LAYER_FAIL;
 }
@@ -500,32 +487,34 @@ layer_read(void *arg, void *p, size_t n)
 {
 	struct layer	*l = arg;
 
-	return result(l, tls_read(l->ctx, p, n));
+	ERR_clear_error();
+	if (SSL_read_ex(l->ssl, p, n, &n) == 1)
+		return (ssize_t)n;
+	return SSL_get_error(l->ssl, 0) == SSL_ERROR_ZERO_RETURN ? 0 :
+	    setback(l, 0, false);
 }
 
 static ssize_t
 layer_write(void *arg, const void *p, size_t n)
 {
 	struct layer	*l = arg;
-	ssize_t		 written = result(l, tls_write(l->ctx, p, n));
 
-	/* Once the peer's close_notify is read, libtls returns 0 for errors. */
-	if (written == 0 && n > 0) {
-		(void)strlcpy(l->why, "TLS: the peer has closed the connection",
-		    sizeof(l->why));
-		return LAYER_FAIL;
-	}
-	return written;
+	ERR_clear_error();
+	return SSL_write_ex(l->ssl, p, n, &n) == 1 ? (ssize_t)n :
+	    setback(l, 0, false);
 }
 
 static int
 layer_finish(void *arg)
 {
 	struct layer	*l = arg;
+	int		 rc;
 
 	/* What failed is over, and its reason stays. */
-	return l->why[0] != '\0' ? LAYER_FAIL :
-	    (int)result(l, tls_close(l->ctx));
+	if (l->why != NULL)
+		return LAYER_FAIL;
+	ERR_clear_error();
+	return (rc = SSL_shutdown(l->ssl)) >= 0 ? 0 : setback(l, rc, false);
 }
 
 static const char *
@@ -533,7 +522,7 @@ layer_why(void *arg)
 {
 	struct layer	*l = arg;
 
-	return l->why;
+	return str_or(l->why, "");
 }
 
 const struct stream_layer tls_layer = {
@@ -547,7 +536,15 @@ tls_layer_certified(void *arg)
 {
 	struct layer	*l = arg;
 
-	return tls_peer_cert_provided(l->ctx) == 1;
+	return SSL_get0_peer_certificate(l->ssl) != NULL;
+}
+
+bool
+tls_layer_turned_away(void *arg)
+{
+	struct layer	*l = arg;
+
+	return !l->heard && peer_has_closed(l);
 }
 
 enum tls_refusal
@@ -566,21 +563,12 @@ tls_layer_fault(void *arg)
 	return l->fault;
 }
 
-/* Returns the peer's certificate, which the layer owns, or NULL. */
-static X509 *
-layer_peer(struct layer *l)
+STACK_OF(X509) *
+tls_layer_chain(void *arg)
 {
-	const uint8_t	*chain;
-	char		*pem;
-	size_t		 len;
+	struct layer	*l = arg;
 
-	if (l->peer == NULL &&
-	    (chain = tls_peer_cert_chain_pem(l->ctx, &len)) != NULL) {
-		pem = xmemdup_str(chain, len);
-		l->peer = crt_read(pem);
-		free(pem);
-	}
-	return l->peer;
+	return SSL_get_peer_cert_chain(l->ssl);
 }
 
 bool
@@ -588,34 +576,27 @@ tls_layer_is_server(void *arg, const char *name)
 {
 	struct layer	*l = arg;
 
-	return tls_peer_cert_contains_name(l->ctx, name) == 1 &&
-	    layer_peer(l) != NULL && identity_is_server(l->peer, name);
+	return l->role != IDENTITY_CLIENT && peer_has_name(l, name) &&
+	    identity_is_server(SSL_get0_peer_certificate(l->ssl), name);
 }
 
 bool
 tls_layer_is_service(void *arg)
 {
 	struct layer	*l = arg;
-	struct identity	 id;
-	bool		 service;
 
-	if (layer_peer(l) == NULL)
-		return false;
-	identity_from_cert(l->peer, NULL, &id);
-	service = id.role == IDENTITY_SERVICE;
-	identity_clear(&id);
-	/* A server has thousands of clients, so it does not keep these. */
-	X509_free(l->peer);
-	l->peer = NULL;
-	return service;
+	return l->role == IDENTITY_SERVICE;
 }
 
-const char *
-tls_layer_alpn(void *arg)
+bool
+tls_layer_agreed(void *arg, const char *protocol)
 {
-	struct layer	*l = arg;
+	struct layer		*l = arg;
+	const unsigned char	*chosen;
+	unsigned		 len;
 
-	return tls_conn_alpn_selected(l->ctx);
+	SSL_get0_alpn_selected(l->ssl, &chosen, &len);
+	return len == strlen(protocol) && memcmp(chosen, protocol, len) == 0;
 }
 
 const char *
@@ -623,5 +604,5 @@ tls_layer_version(void *arg)
 {
 	struct layer	*l = arg;
 
-	return str_or(tls_conn_version(l->ctx), "TLS");
+	return SSL_get_version(l->ssl);
 }

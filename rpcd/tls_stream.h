@@ -1,11 +1,12 @@
 /*
- * TLS by libtls: contexts made of the configuration's bytes, and a layer for
+ * TLS for RPC: contexts made of the configuration's bytes, and a layer for
  * streams.  Reads no files, for its users have none; whether certificates are
  * good is looked at before by discod, who reads them.
  */
 #ifndef RPCD_TLS_STREAM_H
 #define RPCD_TLS_STREAM_H
 
+#include <openssl/x509.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -21,7 +22,7 @@ struct tls_set;
  * The library is set up by the first, for it takes half a megabyte that nodes
  * without TLS do without; so the system's openssl.cnf, which is out of reach
  * then, does not count.  NULL with a line in err.  alpn: the protocols
- * served, comma-separated.
+ * served, comma-separated; it must be a constant.
  */
 struct tls_set *tls_set_new(const struct conf_tls *, const char *alpn,
     char *err, size_t errlen);
@@ -61,8 +62,12 @@ enum tls_refusal { TLS_NOT_REFUSED, TLS_UNKNOWN_CA, TLS_BAD_CERT };
 enum tls_refusal tls_layer_refused(void *layer);
 /* Returns the condition for the failure of a connection to a server. */
 enum condition_kind tls_layer_fault(void *layer);
-/* After the handshake: the protocol agreed upon, or NULL. */
-const char *tls_layer_alpn(void *layer);
+/* Returns true if the server closed the connection before its first byte. */
+bool tls_layer_turned_away(void *layer);
+/* Returns the certificates that a server has sent, which the layer owns. */
+STACK_OF(X509) *tls_layer_chain(void *layer);
+/* Returns true if the handshake has selected this protocol by ALPN. */
+bool tls_layer_agreed(void *layer, const char *protocol);
 /* "TLSv1.3", for logs. */
 const char *tls_layer_version(void *layer);
 

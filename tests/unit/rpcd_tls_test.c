@@ -4,11 +4,11 @@
  */
 #include <bsd/string.h>
 #include <netinet/in.h>
+#include <openssl/ssl.h>
 #include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <tls.h>
 #include <unistd.h>
 
 #include "common/net/acceptor.h"
@@ -111,7 +111,7 @@ on_incoming(struct stream *s, uint8_t type, const char *why, void *arg)
 		end_take(&w->in, s);
 	else {
 		w->in.over = true;
-		strlcpy(w->in.why, why, sizeof(w->in.why));
+		strlcpy(w->in.why, str_or(why, "busy"), sizeof(w->in.why));
 	}
 }
 
@@ -394,6 +394,16 @@ static const struct {
 	{ "ca", "client", false, "ca", "client", true, true,
 	    NULL, "TLS: name `server.dc1.consul' not present in server "
 	    "certificate" },
+	{ "ca", "partial", false, "ca", "client", true, true,
+	    NULL, "not present in server certificate" },
+	{ "ca", "cn-ip", false, "ca", "client", true, true,
+	    NULL, "not present in server certificate" },
+	{ "ca", "server", true, "ca", "below", true, false, BAD_CERT,
+	    "the peer does not trust the CA of this node's certificate" },
+	{ "twin-cas", "server", true, "ca", "forged", true, false, BAD_CERT,
+	    NULL },
+	{ "ca", "server", true, "ca", "serveronly", true, false,
+	    "TLS: handshake failed: the client's certificate", NULL },
 	{ NULL, NULL, false, "ca", "client", true, false,
 	    "TLS, but cert_file is not set", "TLS" },
 };
@@ -418,6 +428,87 @@ START_TEST(refuses_with_the_reason)
 	if (refusals[_i].out != NULL)
 		ck_assert_msg(strstr(w.out.why, refusals[_i].out) != NULL,
 		    "%s", w.out.why);
+	world_clear(&w);
+}
+END_TEST
+
+/* One side has own_ca and cert, and the other peer_ca. */
+static const struct { const char *own_ca, *cert, *peer_ca; } accepted[] = {
+	{ "ca", "wildcard", "ca" },
+	{ "ca", "cn", "ca" },
+	{ "ca", "any", "ca" },
+	{ "ca", "twin", "twin-cas" },
+	{ "middle-ca", "below", "middle-ca" },
+	{ "middle-cas", "below", "ca" },
+};
+
+START_TEST(accepts_in_both_directions)
+{
+	struct world	w;
+
+	for (int serves = 0; serves < 2; serves++) {
+		world_init(&w);
+		load(serves ? &w.server : &w.client, accepted[_i].own_ca,
+		    accepted[_i].cert, true, true, true);
+		load(serves ? &w.client : &w.server, accepted[_i].peer_ca,
+		    strcmp(accepted[_i].peer_ca, "middle-ca") == 0 ? "below" :
+		    "server", true, true, true);
+		dial(&w, RPC_TYPE_MULTIPLEX);
+		run(&w, both_up);
+		ck_assert(tls_layer_is_server(stream_layer(w.in.stream),
+		    "server.dc1.consul"));
+		world_clear(&w);
+	}
+}
+END_TEST
+
+START_TEST(a_client_that_verifies_nothing_sends_its_intermediate)
+{
+	struct world	w;
+
+	world_init(&w);
+	load(&w.server, "ca", "server", true, true, true);
+	load(&w.client, "middle-cas", "below", false, false, false);
+	dial(&w, RPC_TYPE_MULTIPLEX);
+	run(&w, both_up);
+	world_clear(&w);
+}
+END_TEST
+
+static struct handshakes	*crowded;
+
+static void
+never_ends(void *arg)
+{
+	struct handshake	*h = arg;
+
+	handshake_wait(crowded, h);
+}
+
+START_TEST(a_client_backs_off_from_a_full_queue)
+{
+	static struct handshake	 others[HANDSHAKES_MAX];
+	struct world		 w;
+	uint64_t		 began_ms;
+
+	world_init(&w);
+	w.id.disco = true;
+	load(&w.server, "ca", "server", true, true, true);
+	load(&w.client, "ca", "client", true, true, true);
+	crowded = w.handshakes;
+	for (size_t i = 0; i < NELEM(others); i++) {
+		others[i] = (struct handshake){ .step = never_ends,
+		    .arg = &others[i], .rank = HANDSHAKE_NEW };
+		handshake_wait(crowded, &others[i]);
+	}
+	began_ms = ev_now(w.ev);
+	dial(&w, RPC_TYPE_MULTIPLEX);
+	run(&w, in_over);
+	ck_assert_uint_eq(handshakes_refused(crowded), 1);
+	for (size_t i = 0; i < NELEM(others); i++)
+		handshake_cancel(&others[i]);
+	run(&w, both_up);
+	ck_assert_uint_ge(ev_now(w.ev) - began_ms, 500);
 	world_clear(&w);
 }
 END_TEST
@@ -498,7 +589,6 @@ START_TEST(one_half_ends_while_the_other_goes_on)
 }
 END_TEST
 
-/* libtls reports this failure as a write of no bytes. */
 START_TEST(a_write_to_a_peer_that_has_closed_ends_the_stream)
 {
 	struct world	 w;
@@ -604,12 +694,13 @@ END_TEST
 /* The client is slow, and asks for a protocol, which the old ones know. */
 START_TEST(new_certificates_leave_a_handshake_alone)
 {
+	static const uint8_t	 offers[] = "\2h2\20consul/rpc-multi";
 	struct rpc_tls		 t = { 0 };
-	struct tls_config	*conf = tls_config_new();
-	struct tls		*client = tls_client();
+	SSL_CTX			*ctx = SSL_CTX_new(TLS_client_method());
+	SSL			*client = SSL_new(ctx);
 	char			 err[256] = "";
 	void			*in;
-	int			 sv[2], i, a = LAYER_READ, b = LAYER_READ;
+	int			 sv[2], i, a = 0, b = LAYER_READ;
 
 	load(&t, "ca", "server", false, false, false);
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
@@ -618,21 +709,19 @@ START_TEST(new_certificates_leave_a_handshake_alone)
 	ck_assert_msg(in != NULL, "%s", err);
 	tls_layer.attach(in, sv[0]);
 	rpc_tls_clear(&t);
-	tls_config_insecure_noverifycert(conf);
-	tls_config_insecure_noverifyname(conf);
-	ck_assert_int_eq(tls_config_set_alpn(conf, "consul/rpc-multi"), 0);
-	ck_assert_int_eq(tls_configure(client, conf), 0);
-	ck_assert_int_eq(tls_connect_socket(client, sv[1], "s1"), 0);
-	for (i = 0; i < 10 && (a != 0 || b != 0); i++) {
-		a = a == 0 ? 0 : tls_handshake(client);
+	ck_assert_int_eq(SSL_set_alpn_protos(client, offers,
+	    sizeof(offers) - 1), 0);
+	ck_assert_int_eq(SSL_set_fd(client, sv[1]), 1);
+	for (i = 0; i < 10 && (a != 1 || b != 0); i++) {
+		a = SSL_connect(client);
 		b = b == 0 ? 0 : tls_layer.handshake(in);
 	}
-	ck_assert_msg(a == 0 && b == 0, "%d: %s, %d: %s", a, tls_error(client),
-	    b, tls_layer.why(in));
-	ck_assert_str_eq(tls_layer_alpn(in), "consul/rpc-multi");
+	ck_assert_msg(a == 1 && b == 0, "%d, %d: %s", a, b, tls_layer.why(in));
+	ck_assert(tls_layer_agreed(in, "consul/rpc-multi"));
+	ck_assert(!tls_layer_agreed(in, "consul/raft"));
 	tls_layer.free(in);
-	tls_free(client);
-	tls_config_free(conf);
+	SSL_free(client);
+	SSL_CTX_free(ctx);
 	close(sv[0]);
 	close(sv[1]);
 }
@@ -705,6 +794,10 @@ main(void)
 	tcase_add_test(t, without_certificates_it_is_as_it_was);
 	tcase_add_test(t, a_ca_alone_encrypts_to_those_who_offer_it);
 	tcase_add_loop_test(t, refuses_with_the_reason, 0, NELEM(refusals));
+	tcase_add_loop_test(t, accepts_in_both_directions, 0, NELEM(accepted));
+	tcase_add_test(t,
+	    a_client_that_verifies_nothing_sends_its_intermediate);
+	tcase_add_test(t, a_client_backs_off_from_a_full_queue);
 	tcase_add_test(t, verify_outgoing_does_not_mind_the_name);
 	tcase_add_test(t, bytes_by_the_megabyte_both_ways);
 	tcase_add_test(t, an_end_is_told_from_a_cut);
