@@ -298,6 +298,7 @@ same_check(const struct msg_check *a, const struct msg_check *b)
 	struct msg_check	 x = *a, y = *b;
 
 	x.status = y.status = NULL;
+	x.counted_from = y.counted_from = NULL;
 	x.failing = y.failing = false;
 	return schema_equal(&msg_check_schema, &x, &y);
 }
@@ -314,6 +315,8 @@ check_new(struct checks *cs, struct msg_check *def)
 	c->threshold.need_good = c->def.success_before_passing;
 	c->threshold.need_warn = c->def.failures_before_warning;
 	c->threshold.need_bad = c->def.failures_before_critical;
+	if (!str_empty(c->def.counted_from))
+		threshold_resume(&c->threshold, c->def.counted_from);
 	RB_INSERT(check_tree, &cs->tree, c);
 	cs->n++;
 	sched_add(&cs->sched, &c->sched,

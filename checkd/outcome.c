@@ -15,6 +15,16 @@ const char	passing[] = HEALTH_PASSING;
 const char	warning[] = HEALTH_WARNING;
 const char	critical[] = HEALTH_CRITICAL;
 
+void
+threshold_resume(struct threshold *t, const char *status)
+{
+	t->begun = true;
+	if (strcmp(status, critical) == 0)
+		t->bad = t->need_bad;
+	else if (strcmp(status, passing) == 0)
+		t->good = t->need_good;
+}
+
 const char *
 threshold_count(struct threshold *t, const char *status)
 {

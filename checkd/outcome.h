@@ -29,6 +29,8 @@ struct threshold {
 	uint64_t	 good, bad;
 	bool		 begun;
 };
+/* Starts from a status that is known, as when a check has moved here. */
+void threshold_resume(struct threshold *, const char *status);
 /* Counts a result: the status to be reported, or NULL. */
 const char *threshold_count(struct threshold *, const char *status);
 

@@ -87,14 +87,21 @@ mend_duration(struct json *k)
 	}
 }
 
-/* Is this a threshold below 0?  Consul takes it, and it is reached at once. */
 static bool
-is_threshold(const struct json *k)
+is_threshold(const struct json *k, const char *in)
 {
-	return k->type == JSON_NUMBER && k->str[0] == '-' && k->str[1] != '\0' &&
-	    (strcasecmp(k->key, "SuccessBeforePassing") == 0 ||
+	(void)in;
+	return strcasecmp(k->key, "SuccessBeforePassing") == 0 ||
 	    strcasecmp(k->key, "FailuresBeforeWarning") == 0 ||
-	    strcasecmp(k->key, "FailuresBeforeCritical") == 0);
+	    strcasecmp(k->key, "FailuresBeforeCritical") == 0;
+}
+
+/* Consul accepts a threshold below 0, which is reached at once. */
+static void
+mend_threshold(struct json *k)
+{
+	if (is_threshold(k, NULL) && k->type == JSON_NUMBER && k->str[0] == '-')
+		json_set_str(k, "0");
 }
 
 /* Is this a token?  A check in a service has none: the service has. */
@@ -118,8 +125,7 @@ check_keys(struct json *check, const char *not_its_id)
 			return k->key;
 		if (is_duration(k->key))
 			mend_duration(k);
-		if (is_threshold(k))
-			k->str[0] = '0', k->str[1] = '\0', k->len = 1;
+		mend_threshold(k);
 		if (strcasecmp(k->key, "script_args") == 0)
 			json_set_key(k, "ScriptArgs");
 	}
@@ -320,7 +326,10 @@ is_unknown(const struct json *k, const char *in)
 	const struct schema	*s = &check_definition_schema;
 	size_t			 i;
 
-	(void)in;
+	/* That includes thresholds, so a malformed one was never an error. */
+	if (is_threshold(k, in) && (k->type != JSON_NUMBER || k->len > 9 ||
+	    strspn(k->str, "0123456789") != k->len))
+		return true;
 	for (i = 0; i < s->nfields; i++)
 		if (s->fields[i].len > 0 && is_key(k->key, s->fields[i].name))
 			return false;
@@ -343,6 +352,27 @@ goes_on(const char *key)
 	return false;
 }
 
+/* A catalog check may have its thresholds where an agent's check has them. */
+static void
+move_thresholds(struct json *check)
+{
+	struct json	*definition = member(check, "Definition"), *k, *copy;
+
+	if (definition == NULL || definition->type != JSON_OBJECT)
+		return;
+	for (k = check->child; k != NULL; k = k->next) {
+		if (!is_threshold(k, NULL) || k->type != JSON_NUMBER)
+			continue;
+		copy = json_new(JSON_NUMBER, k->key, strlen(k->key), k->str,
+		    k->len);
+		copy->next = definition->child;
+		definition->child = copy;
+		if (definition->last == NULL)
+			definition->last = copy;
+	}
+	drop(check, NULL, is_threshold);
+}
+
 static void
 newer_below(struct json *tree, const char *in)
 {
@@ -353,6 +383,7 @@ newer_below(struct json *tree, const char *in)
 	    k = k->next)
 		if (is_key(k->key, "Ports"))
 			port_of_ports(tree, k);
+	move_thresholds(tree);
 	drop(tree, in, in != NULL && strcasecmp(in, "Definition") == 0 ?
 	    is_unknown : is_newer);
 	if (tree->type != JSON_OBJECT && tree->type != JSON_ARRAY)

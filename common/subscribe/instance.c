@@ -232,6 +232,10 @@ static const struct field definition_fields[] = {
 	FIELD(23, F_STR, check_definition, udp),
 	FIELD(24, F_STR, check_definition, os_service),
 	FIELD(25, F_BOOL, check_definition, tcp_use_tls),
+	/* These are disco's own, so their numbers are far from Consul's. */
+	FIELD(1001, F_INT, check_definition, success_before_passing),
+	FIELD(1002, F_INT, check_definition, failures_before_warning),
+	FIELD(1003, F_INT, check_definition, failures_before_critical),
 	END
 };
 

@@ -290,6 +290,8 @@ SCHEMA_DECLARE(parent_host, PARENT_HOST)
 	F(T, UINT, , failures_before_warning, "warnings", S_OPT, NULL)	\
 	F(T, UINT, , failures_before_critical, "failures", S_OPT, NULL)	\
 	F(T, STR, , status, "status", 0, NULL)	/* as it stands now */	\
+	F(T, STR, , counted_from, "counted_from", S_OPT, NULL) /* a status
+					for threshold_resume() */	\
 	F(T, STR, , owner, "owner", S_OPT, NULL) /* for budgets */	\
 	F(T, BOOL, , failing, "failing", S_OPT, NULL) /* found so by a run:
 					look at it first */

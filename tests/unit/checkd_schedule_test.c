@@ -154,6 +154,26 @@ START_TEST(random_use_takes_the_earliest)
 }
 END_TEST
 
+START_TEST(a_resumed_check_keeps_its_status)
+{
+	const struct threshold	 limits = { .need_good = 2, .need_warn = 1,
+				    .need_bad = 3 };
+	struct threshold	 t = limits;
+
+	threshold_resume(&t, passing);
+	ck_assert_ptr_eq(threshold_count(&t, critical), warning);
+	ck_assert_ptr_eq(threshold_count(&t, critical), warning);
+	ck_assert_ptr_eq(threshold_count(&t, critical), critical);
+	t = limits;
+	threshold_resume(&t, critical);
+	ck_assert_ptr_eq(threshold_count(&t, critical), critical);
+	t = limits;
+	threshold_resume(&t, critical);
+	ck_assert_ptr_null(threshold_count(&t, passing));
+	ck_assert_ptr_eq(threshold_count(&t, passing), passing);
+}
+END_TEST
+
 START_TEST(without_thresholds_every_result_counts)
 {
 	struct threshold	 t = { 0 };
@@ -209,6 +229,7 @@ START_TEST(failures_warn_before_they_are_critical)
 END_TEST
 
 UNIT_MAIN("checkd_schedule",
+    a_resumed_check_keeps_its_status,
     first_runs_spread_over_the_interval,
     cadence_is_kept,
     what_was_failing_runs_first_and_then_takes_its_place,
