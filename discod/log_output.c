@@ -19,7 +19,9 @@
 
 #include "common/base/file.h"
 #include "common/base/util.h"
+#include "common/codec/log_json.h"
 #include "discod/log_output.h"
+#include "discod/log_rotate.h"
 
 /* Some two thousand ordinary lines, or four seconds at the rate limit. */
 #define QUEUE_BYTES	(256u << 10)
@@ -28,8 +30,12 @@
 struct log_output {
 	struct writer	*writer;
 	char		*syslog_path;	/* NULL: not syslog */
+	char		*rotated_path;	/* NULL: no rotation */
+	struct log_rotation rotation;
 	size_t		 queued;	/* bytes */
 	uint64_t	 unreported;	/* dropped lines */
+	bool		 json;
+	bool		 rotation_failed; /* and the log says so */
 
 	/* Only the writer's thread uses these. */
 	int		 fd;		/* -1: syslog is not connected */
@@ -41,6 +47,7 @@ struct line {
 	uint64_t	*dropped;	/* NULL in a report of dropped lines */
 	uint64_t	 count;		/* lines that are lost with this one */
 	size_t		 len;
+	int		 rotation_error;
 	char		 text[];	/* followed by a NUL */
 };
 
@@ -58,6 +65,18 @@ log_open_file(const char *path, int flags)
 {
 	return open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | flags,
 	    0640);
+}
+
+int
+log_reopen_file(const char *path, int *fd)
+{
+	int	opened = log_open_file(path, 0);
+
+	if (opened == -1)
+		return errno;
+	close(*fd);
+	*fd = opened;
+	return 0;
 }
 
 int
@@ -103,9 +122,12 @@ send_syslog(struct log_output *o, const struct line *l)
 static int
 write_line(void *arg)
 {
-	const struct line	*l = arg;
+	struct line		*l = arg;
 	struct log_output	*o = l->output;
 
+	if (o->rotated_path != NULL)
+		l->rotation_error = log_rotate(&o->rotation, o->rotated_path,
+		    &o->fd, l->len);
 	if (o->syslog_path == NULL)
 		return fd_write_all(o->fd, l->text, l->len) == 0 ? 0 : errno;
 	/* The first attempt fails if the syslog daemon has been restarted. */
@@ -118,13 +140,8 @@ static int
 reopen_file(void *arg)
 {
 	const struct reopening	*r = arg;
-	int			 fd = log_open_file(r->path, 0);
 
-	if (fd == -1)
-		return errno;
-	close(r->output->fd);
-	r->output->fd = fd;
-	return 0;
+	return log_reopen_file(r->path, &r->output->fd);
 }
 
 /* ---- the loop ---- */
@@ -144,7 +161,7 @@ format_syslog(struct line *l, enum log_level level, const char *text,
 	time_t		 now = time(NULL);
 	struct tm	 tm;
 
-	if ((bracket = memchr(text, ']', len - 1)) != NULL)
+	if (!l->output->json && (bracket = memchr(text, ']', len - 1)) != NULL)
 		text = bracket + 1;
 	while (text < end && *text == ' ')
 		text++;
@@ -159,14 +176,24 @@ static struct line *
 line_new(struct log_output *o, enum log_level level, const char *text,
     size_t len)
 {
-	struct line	*l = xcalloc(1, sizeof(*l) + SYSLOG_HEAD_MAX + len);
+	struct line	*l;
+	struct wbuf	 json;
 
+	wb_init(&json, 0);
+	if (o->json) {
+		log_json_encode(&json, text, len - 1, level);
+		wb_u8(&json, '\n');
+		text = (const char *)json.p;
+		len = json.len;
+	}
+	l = xcalloc(1, sizeof(*l) + SYSLOG_HEAD_MAX + len);
 	l->output = o;
 	l->len = len;
 	if (o->syslog_path != NULL)
 		format_syslog(l, level, text, len);
 	else
 		memcpy(l->text, text, len);
+	wb_free(&json);
 	return l;
 }
 
@@ -186,6 +213,10 @@ on_written(void *arg, int error)
 	struct log_output	*o = l->output;
 
 	o->queued -= l->len;
+	if (l->rotation_error != 0 && !o->rotation_failed)
+		log_warnx("log: cannot rotate %s: %s", o->rotated_path,
+		    strerror(l->rotation_error));
+	o->rotation_failed = l->rotation_error != 0;
 	if (error != 0) {
 		drop_line(l);
 		return;
@@ -284,6 +315,20 @@ log_output_syslog(struct writer *w, const char *path)
 }
 
 void
+log_output_use_json(struct log_output *o)
+{
+	o->json = true;
+}
+
+void
+log_output_rotate(struct log_output *o, const char *path,
+    const struct log_rotation *rotation)
+{
+	o->rotated_path = xstrdup(path);
+	o->rotation = *rotation;
+}
+
+void
 log_output_free(struct log_output *o)
 {
 	if (o == NULL)
@@ -291,5 +336,6 @@ log_output_free(struct log_output *o)
 	if (o->fd != -1 && o->fd != STDERR_FILENO)
 		close(o->fd);
 	free(o->syslog_path);
+	free(o->rotated_path);
 	free(o);
 }

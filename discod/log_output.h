@@ -13,6 +13,7 @@
 
 #include "common/base/log.h"
 #include "common/net/writer.h"
+#include "discod/config/config.h"
 
 struct log_output;
 
@@ -20,6 +21,11 @@ struct log_output;
 struct log_output *log_output_file(struct writer *, int fd);
 /* Connects to the syslog socket at the first line, and again after an error. */
 struct log_output *log_output_syslog(struct writer *, const char *path);
+/* Makes the output write each line as a JSON object. */
+void log_output_use_json(struct log_output *);
+/* Makes a file output rotate its file.  Call it before the first line. */
+void log_output_rotate(struct log_output *, const char *path,
+    const struct log_rotation *);
 /* The writer must have finished the output's lines.  NULL is allowed. */
 void log_output_free(struct log_output *);
 
@@ -39,10 +45,12 @@ int log_output_reopen(struct log_output *, const char *path, writer_done_fn *,
     void *arg);
 
 /*
- * These two can block, so they are for start-up and for a writer's thread.
- * They return a descriptor, or -1 with errno set.  type is for socket(2).
+ * These can block, so they are for start-up and for a writer's thread.  The
+ * first two return a descriptor, or -1 with errno set.  type is for socket(2).
  */
 int log_open_file(const char *path, int flags);
 int log_open_syslog(const char *path, int type);
+/* Replaces *fd.  Returns 0, or an errno value and leaves *fd as it is. */
+int log_reopen_file(const char *path, int *fd);
 
 #endif

@@ -251,6 +251,10 @@ sink_new(struct parent *p, enum proc proc)
 		start_fail(p, "cannot open the log file %s: %s", s->path,
 		    strerror(errno));
 	s->file = log_output_file(p->logs->file_writer, fd);
+	if (p->cfg.log_json)
+		log_output_use_json(s->file);
+	if (s->path != NULL && p->cfg.log_rotation.seconds > 0)
+		log_output_rotate(s->file, s->path, &p->cfg.log_rotation);
 	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) == -1)
 		start_fail(p, "cannot create a pipe for logging: %s",
 		    strerror(errno));
@@ -341,6 +345,8 @@ sinks_open(struct parent *p)
 		l->syslog_writer = writer_new(p->ev, WRITER_BYTES);
 		writer_not_disk(l->syslog_writer);
 		l->syslog = log_output_syslog(l->syslog_writer, _PATH_LOG);
+		if (p->cfg.log_json)
+			log_output_use_json(l->syslog);
 	}
 	for (i = 0; i < p->nkids; i++)
 		p->kids[i].sink = sink_new(p, p->kids[i].proc);

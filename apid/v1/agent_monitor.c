@@ -22,6 +22,7 @@
 #include "common/base/log.h"
 #include "common/base/log_output.h"
 #include "common/base/util.h"
+#include "common/codec/log_json.h"
 
 #define MONITORS_MAX 16
 #define WAITING_MAX (64u << 10)	/* bytes that a client has to take */
@@ -94,43 +95,11 @@ level_of(const char *line, size_t len)
 	return log_level_parse(word, &level) == 0 ? level : LOG_L_WARN;
 }
 
-/* Writes "time [LEVEL] daemon: text" as a JSON object. */
-static void
-put_json(struct monitor *m, const char *line, size_t len, enum log_level level)
-{
-	struct jw	*jw = jw_new(false);
-	const char	*rest = line, *colon, *text;
-	size_t		 n;
-
-	jw_obj(jw);
-	jw_key(jw, "@level");
-	jw_str(jw, level == LOG_L_ERR ? "error" : log_level_name(level));
-	if (len >= HEAD_LEN && line[25] == '[' &&
-	    (colon = memchr(line + HEAD_LEN, ':', len - HEAD_LEN)) != NULL) {
-		rest = colon + 1 + (colon[1] == ' ');
-		jw_key(jw, "@message");
-		jw_strn(jw, rest, len - (size_t)(rest - line));
-		jw_key(jw, "@module");
-		for (text = colon; text[-1] != ' '; text--)
-			;
-		jw_strn(jw, text, (size_t)(colon - text));
-		jw_key(jw, "@timestamp");
-		jw_strn(jw, line, 24);
-	} else {
-		jw_key(jw, "@message");
-		jw_strn(jw, line, len);
-	}
-	jw_end_obj(jw);
-	text = jw_text(jw, &n);
-	wb_bytes(&m->feed.out, text, n);
-	jw_free(jw);
-}
-
 static void
 put_line(struct monitor *m, const char *line, size_t len, enum log_level level)
 {
 	if (m->json)
-		put_json(m, line, len, level);
+		log_json_encode(&m->feed.out, line, len, level);
 	else
 		wb_bytes(&m->feed.out, line, len);
 	wb_u8(&m->feed.out, '\n');

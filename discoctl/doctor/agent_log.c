@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
+#include "common/codec/log_json.h"
 #include "common/privsep/agent_log.h"
 #include "discoctl/doctor/agent_log.h"
 
@@ -22,6 +23,23 @@ is_message(const char *line, const char *beginning)
 	    strlen(beginning)) == 0;
 }
 
+/* Returns a copy of the log in which the lines of log_json are plain text. */
+static char *
+plain_copy(const char *text)
+{
+	struct wbuf	 out;
+	char		*copy = xstrdup(text), *rest = copy, *line;
+
+	wb_init(&out, 0);
+	while ((line = strsep(&rest, "\n")) != NULL) {
+		line = log_json_decode(line);
+		wb_printf(&out, "%s\n", line);
+		free(line);
+	}
+	free(copy);
+	return wb_detach_str(&out);
+}
+
 /*
  * An early failure is one line.  After a later one, discod logs the error, and
  * then stops the daemons as usual.
@@ -30,7 +48,7 @@ struct agent_log
 agent_log_parse(const char *text)
 {
 	struct agent_log	 log = { FATE_UNKNOWN, NULL };
-	char			*copy = xstrdup(text), *rest = copy, *line;
+	char			*copy = plain_copy(text), *rest = copy, *line;
 	const char		*last = "", *cause = NULL, *shown = "";
 
 	while ((line = strsep(&rest, "\n")) != NULL) {

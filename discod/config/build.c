@@ -218,6 +218,22 @@ build_log_dir(const struct build *b)
 	}
 }
 
+/* Without these keys, rotation is left to logrotate(8). */
+static void
+build_log_rotation(const struct build *b)
+{
+	struct log_rotation *r = &b->c->log_rotation;
+	int64_t ns = v_num(b->v, KEY_LOG_ROTATE_TIME);
+
+	if (!v_set(b->v, KEY_LOG_ROTATE_BYTES) &&
+	    !v_set(b->v, KEY_LOG_ROTATE_TIME) &&
+	    !v_set(b->v, KEY_LOG_ROTATE_FILES))
+		return;
+	r->bytes = v_num(b->v, KEY_LOG_ROTATE_BYTES);
+	r->max_files = v_num(b->v, KEY_LOG_ROTATE_FILES);
+	r->seconds = ns > 0 ? (ns - 1) / NS_PER_S + 1 : 24 * 60 * 60;
+}
+
 static void
 build_log(const struct build *b)
 {
@@ -233,7 +249,9 @@ build_log(const struct build *b)
 	for (char *s = c->agent.log_level; *s != '\0'; s++)
 		*s = (char)tolower((unsigned char)*s);
 	c->syslog = v_bool(v, KEY_SYSLOG);
+	c->log_json = v_bool(v, KEY_LOG_JSON);
 	build_log_dir(b);
+	build_log_rotation(b);
 }
 
 static void

@@ -31,6 +31,12 @@ struct listen_addr {
 };
 struct listen_vec { struct listen_addr *item; size_t n; bool set; };
 
+struct log_rotation {
+	int64_t	bytes;		/* 0: any size */
+	int64_t	seconds;	/* 0: the files are not rotated at all */
+	int64_t	max_files;	/* old ones; 0: all, negative: none */
+};
+
 struct config {
 	/* for the children */
 	struct conf_agent	 agent;
@@ -63,8 +69,10 @@ struct config {
 	char			*engine;	/* its address; NULL: default */
 	char			*pid_file;	/* NULL: run_dir/discod.pid */
 	char			*log_dir;	/* a file each; NULL: terminal */
+	struct log_rotation	 log_rotation;
 	enum log_level		 log_level;
 	bool			 syslog;
+	bool			 log_json;
 	bool			 foreground;	/* -f, -dev, called as consul */
 	bool			 as_consul;
 	bool			 run_temporary;	/* run_dir is ours alone, and

@@ -65,15 +65,15 @@
 	F("log-file", " directory", LOG_FILE,				\
 	    "directory for the log files, one for each daemon")		\
 	F("log-json", "", LOG_JSON,					\
-	    "accepted for compatibility; has no effect")		\
+	    "write each log line as a JSON object")			\
 	F("log-level", " level", LOG_LEVEL,				\
 	    "lowest level to log: trace, debug, info, warn or err")	\
 	F("log-rotate-bytes", " n", LOG_ROTATE_BYTES,			\
-	    "accepted for compatibility; has no effect")		\
+	    "rotate a log file before it exceeds this size")		\
 	F("log-rotate-duration", " duration", LOG_ROTATE_TIME,		\
-	    "accepted for compatibility; has no effect")		\
+	    "rotate the log files at this interval")			\
 	F("log-rotate-max-files", " n", LOG_ROTATE_FILES,		\
-	    "accepted for compatibility; has no effect")		\
+	    "number of rotated files to keep for each daemon")		\
 	F("max-query-time", " duration", MAX_QUERY_TIME,		\
 	    "upper limit on the timeout of a blocking query")		\
 	F("node", " name", NODE_NAME,					\

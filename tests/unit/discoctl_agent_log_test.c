@@ -50,5 +50,15 @@ START_TEST(a_later_run_replaces_a_failure)
 }
 END_TEST
 
+START_TEST(json_lines_are_understood)
+{
+	expect(START "{\"@level\":\"error\",\"@module\":\"discod\","
+	    "\"@message\":\"catalogd: \\\"a\\\" is damaged\"}\n" STOP,
+	    FATE_START_FAILED, "catalogd: \"a\" is damaged");
+	expect(START "{\"@level\":", FATE_UNKNOWN, "@level");
+}
+END_TEST
+
 UNIT_MAIN("discoctl_agent_log", an_orderly_stop_is_no_failure,
+    json_lines_are_understood,
     early_and_late_failures_give_the_error, a_later_run_replaces_a_failure)
