@@ -25,7 +25,6 @@
 #define VALID_MIN	4096	/* tokens that are kept whatever their size or age */
 #define MEMORY_MAX	(256u << 20)
 #define IDLE_MS		3600000	/* after which a token has probably been deleted */
-#define ENTRY_SIZE	(sizeof(struct found) + 80)	/* with its struct acl */
 #define ASKS_MAX	1024	/* under way, for rights_too_busy() */
 #define SECRET_MAX	65536	/* bytes; a longer one is not sent to a server */
 #define DOWN_RETRY_MS	1000	/* after no server could say */
@@ -88,6 +87,7 @@ found_free(struct found *f)
 		rights_wait_cancel(w);
 	if (f->ask != NULL)
 		ask_cancel(f->ask);
+	r->private_size -= acl_private_size(f->acl);
 	acl_drop(f->acl);
 	RB_REMOVE(found_tree, &r->found, f);
 	set_queue(f, NULL);
@@ -198,7 +198,8 @@ should_evict(const struct found *f)
 	if (f->queue == &r->unknown)
 		return n > UNKNOWN_MAX;
 	return n > VALID_MIN && (ev_now(r->ev) - f->used_ms > IDLE_MS ||
-	    n * ENTRY_SIZE + acl_cache_size(r->shared) > MEMORY_MAX);
+	    n * sizeof(*f) + r->private_size + acl_cache_size(r->shared) >
+	    MEMORY_MAX);
 }
 
 /* Puts an entry first in a queue, and evicts the least recently used others. */
@@ -238,6 +239,8 @@ remember(struct rights *r, const char *secret)
 static void
 set(struct found *f, const struct acl *acl, const char *why)
 {
+	f->rights->private_size += acl_private_size(acl);
+	f->rights->private_size -= acl_private_size(f->acl);
 	acl_drop(f->acl);
 	f->acl = acl;
 	f->why = why;

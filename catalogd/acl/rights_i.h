@@ -77,6 +77,7 @@ struct rights {
 	struct found_queue	 valid;		/* are tokens, or once were */
 	struct found_queue	 unknown;	/* all other secrets */
 	struct acl_cache	*shared;
+	size_t			 private_size;	/* of all entries' permissions */
 	size_t			 nasks;		/* under way */
 	const struct acl	*manager;	/* also while ACLs are off */
 	const struct acl	*down;		/* nobody could be asked */

@@ -7,9 +7,8 @@
  * policy has no permissions.  Management tokens are exempt, because one is
  * needed to repair the policy.
  *
- * Tokens share parsed policies, and also the merged rules if all their parts
- * are the same.  Both are found by a digest of their content, and not by IDs
- * and indexes, which a restored backup can give to other rules.
+ * Tokens share parsed policies.  Those are found by a digest of their text, and
+ * not by IDs and indexes, which a restored backup can give to other rules.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -32,32 +31,33 @@ struct make {
 	const struct sources	*src;
 	struct part_vec		 parts;
 	struct strs		 seen;		/* ids of policies */
-	struct wbuf		 content;	/* identifies the parts */
+	const struct acl_template *template;	/* of the last part, or NULL */
 	bool			 management;
 	bool			 invalid;	/* a policy did not parse */
 };
 
-/* Takes the rules, which kind and the bytes of source must determine. */
+/* Takes the rules. */
 static void
-add_rules(struct make *m, const char *name, struct acl_rules *rules,
-    const char *kind, const void *source, size_t len)
+add_rules(struct make *m, const char *name, struct acl_rules *rules)
 {
 	struct acl_part	*p = VEC_ADD(&m->parts);
 
 	p->name = name;
 	p->rules = rules;
-	wb_bytes(&m->content, name, strlen(name) + 1);
-	wb_bytes(&m->content, kind, strlen(kind) + 1);
-	wb_u32(&m->content, (uint32_t)len);
-	wb_bytes(&m->content, source, len);
+	m->template = NULL;
 }
 
+/* A run of identities is one part, because each part costs a search. */
 static void
 add_template(struct make *m, const char *name, const struct acl_template *t,
     const char *variable)
 {
-	add_rules(m, name, acl_template_rules(t, variable), t->name,
-	    str_or(variable, ""), strlen(str_or(variable, "")));
+	if (m->template == t)
+		acl_template_append(m->parts.item[m->parts.n - 1].rules, t,
+		    variable);
+	else
+		add_rules(m, name, acl_template_rules(t, variable));
+	m->template = t;
 }
 
 static void
@@ -73,12 +73,12 @@ add_text(struct make *m, const char *name, const char *text,
 	digest_sha256(text, strlen(text), key);
 	/* A text has other rules in the old syntax. */
 	key[0] = (uint8_t)syntax;
-	if ((rules = acl_cache_find_rules(cache, key)) == NULL &&
+	if ((rules = acl_cache_find(cache, key)) == NULL &&
 	    (rules = acl_rules_parse(text, syntax, &why)) != NULL)
-		acl_cache_add_rules(cache, key, rules);
+		acl_cache_add(cache, key, rules);
 	/* It was checked when it was written, maybe by another version. */
 	if (rules != NULL)
-		add_rules(m, name, rules, "", key, sizeof(key));
+		add_rules(m, name, rules);
 	else {
 		log_warnx("acl: policy %s has invalid rules, so its tokens are "
 		    "denied everything: %s", name, str_or(why, "?"));
@@ -211,23 +211,6 @@ rights_default(const struct rights *r)
 	return r->conf.default_allow ? ACL_DEFAULT_ALLOW : ACL_DEFAULT_DENY;
 }
 
-static const struct acl *
-merge_parts(struct make *m, const char *accessor)
-{
-	struct acl_cache	*cache = m->rights->shared;
-	enum acl_default	 otherwise = rights_default(m->rights);
-	struct acl		*acl;
-	uint8_t			 key[ACL_KEY_LEN];
-
-	wb_u8(&m->content, (uint8_t)otherwise);
-	digest_sha256(m->content.p, m->content.len, key);
-	if ((acl = acl_cache_find_acl(cache, key, accessor)) == NULL) {
-		acl = acl_new(accessor, m->parts.item, m->parts.n, otherwise);
-		acl_cache_add_acl(cache, key, acl);
-	}
-	return acl;
-}
-
 static void
 make_clear(struct make *m)
 {
@@ -235,7 +218,6 @@ make_clear(struct make *m)
 		acl_rules_drop(m->parts.item[i].rules);
 	free(m->parts.item);
 	strs_clear(&m->seen);
-	wb_free(&m->content);
 }
 
 const struct acl *
@@ -258,7 +240,8 @@ rights_make(const struct rights *r, const struct acl_token *t,
 	else if (m.invalid && !m.management)
 		acl = acl_new(t->accessor, NULL, 0, ACL_DEFAULT_DENY);
 	else
-		acl = merge_parts(&m, t->accessor);
+		acl = acl_new(t->accessor, m.parts.item, m.parts.n,
+		    rights_default(r));
 	make_clear(&m);
 	return acl;
 }
@@ -291,7 +274,8 @@ rights_make_master(const struct rights *r)
 	jw_end_obj(jw);
 	add_text(&m, "(agent master)", jw_text(jw, NULL), ACL_SYNTAX_CURRENT);
 	jw_free(jw);
-	acl = merge_parts(&m, "agent-master");
+	acl = acl_new("agent-master", m.parts.item, m.parts.n,
+	    rights_default(r));
 	make_clear(&m);
 	return acl;
 }

@@ -7,7 +7,7 @@
  *	struct acl		those of all policies of a token, and what holds
  *				where they say nothing
  *
- * Both are shared by counting and never change once they are made.
+ * Both are shared by counting and never change once a token has them.
  */
 #ifndef COMMON_ACL_ACL_H
 #define COMMON_ACL_ACL_H
@@ -87,7 +87,7 @@ enum acl_default {
 struct acl;
 /*
  * name: of the policy, for explanations.  accessor: the token's, for the log.
- * All are copied or held.
+ * All are copied or held.  The time of a lookup grows with the number of parts.
  */
 struct acl_part {
 	const char		*name;

@@ -20,6 +20,11 @@ struct acl_grant {
 	bool		odd;		/* not in lower case */
 };
 
+/* What all rules for one name grant.  LEVEL_NONE as the policy means no rule. */
+struct acl_grants {
+	struct acl_grant	 policy, intentions;
+};
+
 struct acl_rule {
 	enum acl_resource	 resource;
 	bool			 prefix;	/* or has no name */
@@ -32,37 +37,21 @@ struct acl_rules {
 	unsigned		 refs;
 	size_t			 n;
 	struct acl_rule		*rule;
+	struct acl_index	*index;		/* NULL until a token has them */
 	struct acl_member	*member;	/* of a cache, or NULL */
-};
-
-struct acl_table {
-	struct acl_entry	*entry;
-	size_t			 n;
-};
-
-/* The merged rules of a list of policies.  Tokens can share them. */
-struct acl_ruleset {
-	unsigned		 refs;
-	enum acl_default	 otherwise;
-	struct acl_table	 table[ACL_RESOURCES];	/* one allocation */
-	size_t			 tables_size;		/* in bytes */
-	struct acl_part		*part;
-	size_t			 nparts;
-	/* The same rules in lower case, or NULL if they already are. */
-	struct acl_ruleset	*folded;
-	struct acl_member	*member;	/* of a cache, or NULL */
-	bool			 manager;
 };
 
 struct acl {
-	struct acl_ruleset	*set;
 	unsigned		 refs;
-	char			 accessor[];
+	enum acl_default	 otherwise;
+	bool			 manager;
+	bool			 capitals;	/* a part has folded rules */
+	char			*accessor;
+	size_t			 nparts;
+	struct acl_part		 part[];
 };
 
-/* Returns a new object, which holds the ruleset. */
-struct acl *acl_of_ruleset(const char *accessor, struct acl_ruleset *);
-/* Takes an object that is being freed out of its cache.  Accepts NULL. */
+/* Takes rules that are being freed out of their cache.  Accepts NULL. */
 void acl_member_free(struct acl_member *);
 
 struct acl_rules *acl_rules_new(void);

@@ -1,16 +1,16 @@
 /*
- * The index of shared rules; see cache.h.
+ * The cache of parsed policies; see cache.h.
  */
 #include <bsd/sys/tree.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/acl/acl_int.h"
 #include "common/acl/cache.h"
+#include "common/acl/index.h"
 #include "common/base/util.h"
 
 /* About what malloc adds to each allocation. */
-#define OVERHEAD 16
+#define OVERHEAD ((size_t)16)
 
 RB_HEAD(member_tree, acl_member);
 
@@ -18,13 +18,12 @@ struct acl_member {
 	RB_ENTRY(acl_member)	 entry;
 	uint8_t			 key[ACL_KEY_LEN];
 	struct acl_cache	*cache;		/* NULL once that is freed */
-	struct member_tree	*tree;
-	void			*object;
+	struct acl_rules	*rules;
 	size_t			 size;
 };
 
 struct acl_cache {
-	struct member_tree	 rules, rulesets;
+	struct member_tree	 members;
 	size_t			 size;
 };
 
@@ -48,9 +47,7 @@ acl_cache_free(struct acl_cache *c)
 {
 	struct acl_member	*m;
 
-	RB_FOREACH(m, member_tree, &c->rules)
-		m->cache = NULL;
-	RB_FOREACH(m, member_tree, &c->rulesets)
+	RB_FOREACH(m, member_tree, &c->members)
 		m->cache = NULL;
 	free(c);
 }
@@ -61,96 +58,67 @@ acl_cache_size(const struct acl_cache *c)
 	return c->size;
 }
 
-static void *
-find(struct member_tree *tree, const uint8_t key[ACL_KEY_LEN])
+static size_t
+rules_size(const struct acl_rules *r)
+{
+	size_t	 size = 0;
+
+	for (; r != NULL; r = r->index->folded) {
+		size += sizeof(*r) + sizeof(*r->index) + 3 * OVERHEAD;
+		for (size_t i = 0; i < r->n; i++)
+			size += sizeof(r->rule[i]) + sizeof(struct acl_entry) +
+			    strlen(r->rule[i].name) + OVERHEAD;
+	}
+	return size;
+}
+
+size_t
+acl_private_size(const struct acl *a)
+{
+	size_t	 size;
+
+	if (a == NULL)
+		return 0;
+	size = sizeof(*a) + strlen(a->accessor) + 2 * OVERHEAD;
+	for (size_t i = 0; i < a->nparts; i++) {
+		size += sizeof(a->part[i]) + strlen(a->part[i].name) + OVERHEAD;
+		if (a->part[i].rules->member == NULL)
+			size += rules_size(a->part[i].rules);
+	}
+	return size;
+}
+
+struct acl_rules *
+acl_cache_find(struct acl_cache *c, const uint8_t key[ACL_KEY_LEN])
 {
 	struct acl_member	 wanted, *m;
 
 	memcpy(wanted.key, key, ACL_KEY_LEN);
-	m = RB_FIND(member_tree, tree, &wanted);
-	return m != NULL ? m->object : NULL;
+	m = RB_FIND(member_tree, &c->members, &wanted);
+	return m != NULL ? acl_rules_hold(m->rules) : NULL;
 }
 
-static struct acl_member *
-add(struct acl_cache *c, struct member_tree *tree,
-    const uint8_t key[ACL_KEY_LEN], void *object, size_t size)
+void
+acl_cache_add(struct acl_cache *c, const uint8_t key[ACL_KEY_LEN],
+    struct acl_rules *r)
 {
 	struct acl_member	*m = xmalloc(sizeof(*m));
 
-	*m = (struct acl_member){ .cache = c, .tree = tree, .object = object,
-	    .size = sizeof(*m) + size };
+	acl_index_build(r);
+	*m = (struct acl_member){ .cache = c, .rules = r,
+	    .size = sizeof(*m) + rules_size(r) };
 	memcpy(m->key, key, ACL_KEY_LEN);
-	RB_INSERT(member_tree, tree, m);
+	RB_INSERT(member_tree, &c->members, m);
 	c->size += m->size;
-	return m;
+	r->member = m;
 }
 
 void
 acl_member_free(struct acl_member *m)
 {
 	if (m != NULL && m->cache != NULL) {
-		RB_REMOVE(member_tree, m->tree, m);
+		RB_REMOVE(member_tree, &m->cache->members, m);
 		m->cache->size -= m->size;
 	}
 	free(m);
-}
-
-static size_t
-rules_size(const struct acl_rules *r)
-{
-	size_t	 size = sizeof(*r) + OVERHEAD;
-
-	for (size_t i = 0; i < r->n; i++)
-		size += sizeof(r->rule[i]) + strlen(r->rule[i].name) + OVERHEAD;
-	return size;
-}
-
-/* Parsed rules that are members themselves are counted only once. */
-static size_t
-ruleset_size(const struct acl_ruleset *s)
-{
-	size_t	 size = 0;
-
-	for (; s != NULL; s = s->folded) {
-		size += sizeof(*s) + s->tables_size + OVERHEAD;
-		for (size_t i = 0; i < s->nparts; i++) {
-			size += sizeof(s->part[i]) + strlen(s->part[i].name) +
-			    OVERHEAD;
-			if (s->part[i].rules->member == NULL)
-				size += rules_size(s->part[i].rules);
-		}
-	}
-	return size;
-}
-
-struct acl_rules *
-acl_cache_find_rules(struct acl_cache *c, const uint8_t key[ACL_KEY_LEN])
-{
-	struct acl_rules	*r = find(&c->rules, key);
-
-	return r != NULL ? acl_rules_hold(r) : NULL;
-}
-
-struct acl *
-acl_cache_find_acl(struct acl_cache *c, const uint8_t key[ACL_KEY_LEN],
-    const char *accessor)
-{
-	struct acl_ruleset	*s = find(&c->rulesets, key);
-
-	return s != NULL ? acl_of_ruleset(accessor, s) : NULL;
-}
-
-void
-acl_cache_add_rules(struct acl_cache *c, const uint8_t key[ACL_KEY_LEN],
-    struct acl_rules *r)
-{
-	r->member = add(c, &c->rules, key, r, rules_size(r));
-}
-
-void
-acl_cache_add_acl(struct acl_cache *c, const uint8_t key[ACL_KEY_LEN],
-    struct acl *a)
-{
-	a->set->member = add(c, &c->rulesets, key, a->set,
-	    ruleset_size(a->set));
 }

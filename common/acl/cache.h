@@ -1,6 +1,5 @@
 /*
- * An index of the parsed and the merged rules that are in use, so that tokens
- * with the same policies share them.
+ * A cache of the parsed policies that are in use, so that tokens share them.
  *
  * The caller derives each key from the whole content, so a member never becomes
  * outdated.  The cache holds no references: a member leaves it when its last
@@ -22,17 +21,14 @@ struct acl_cache *acl_cache_new(void);
 void acl_cache_free(struct acl_cache *);
 /* Returns the approximate memory of all members, in bytes. */
 size_t acl_cache_size(const struct acl_cache *);
+/* The same for what a token holds besides members.  NULL has no size. */
+size_t acl_private_size(const struct acl *);
 
-/* These return a reference for the caller to drop, or NULL. */
-struct acl_rules *acl_cache_find_rules(struct acl_cache *,
+/* Returns a reference for the caller to drop, or NULL. */
+struct acl_rules *acl_cache_find(struct acl_cache *,
     const uint8_t key[ACL_KEY_LEN]);
-struct acl *acl_cache_find_acl(struct acl_cache *,
-    const uint8_t key[ACL_KEY_LEN], const char *accessor);
-
-/* The key must be new, and the object must be in no cache. */
-void acl_cache_add_rules(struct acl_cache *, const uint8_t key[ACL_KEY_LEN],
+/* The key must be new, and the rules must be in no cache. */
+void acl_cache_add(struct acl_cache *, const uint8_t key[ACL_KEY_LEN],
     struct acl_rules *);
-void acl_cache_add_acl(struct acl_cache *, const uint8_t key[ACL_KEY_LEN],
-    struct acl *);
 
 #endif

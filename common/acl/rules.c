@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "common/acl/acl_int.h"
+#include "common/acl/index.h"
 #include "common/codec/hcl_parse.h"
 #include "common/base/util.h"
 #include "common/codec/go_string.h"
@@ -66,6 +66,7 @@ acl_rules_drop(struct acl_rules *r)
 	if (r == NULL || --r->refs > 0)
 		return;
 	acl_member_free(r->member);
+	acl_index_free(r->index);
 	for (i = 0; i < r->n; i++)
 		free(r->rule[i].name);
 	free(r->rule);

@@ -133,11 +133,11 @@ acl_template_check(const struct acl_template *t, const char *variable)
 
 /* ---- rules ---- */
 
-struct acl_rules *
-acl_template_rules(const struct acl_template *t, const char *variable)
+void
+acl_template_append(struct acl_rules *rules, const struct acl_template *t,
+    const char *variable)
 {
 	const struct acl_template_rule	*r = t->rules;
-	struct acl_rules		*rules = acl_rules_new();
 	char				*name;
 
 	if (t->variable == ACL_VARIABLE_OPTIONAL_NODE && str_empty(variable))
@@ -152,6 +152,14 @@ acl_template_rules(const struct acl_template *t, const char *variable)
 			free(name);
 		}
 	}
+}
+
+struct acl_rules *
+acl_template_rules(const struct acl_template *t, const char *variable)
+{
+	struct acl_rules	*rules = acl_rules_new();
+
+	acl_template_append(rules, t, variable);
 	return rules;
 }
 

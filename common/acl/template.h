@@ -55,6 +55,9 @@ const char *acl_template_check(const struct acl_template *,
 struct acl_rules *acl_template_rules(const struct acl_template *,
     const char *variable);
 char *acl_template_text(const struct acl_template *, const char *variable);
+/* Adds the template's rules to others, which no token may hold yet. */
+void acl_template_append(struct acl_rules *, const struct acl_template *,
+    const char *variable);
 
 /* Returns true if a service identity may have this name. */
 bool acl_identity_fits(const char *);

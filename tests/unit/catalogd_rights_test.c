@@ -656,9 +656,8 @@ START_TEST(tokens_share_their_rules)
 		three = find_numbered(&b, "many", 3);
 		ck_assert_str_eq(acl_accessor(one), "the-accessor");
 		ck_assert_str_eq(acl_accessor(two), "another");
-		ck_assert_ptr_eq(one->set, two->set);
-		ck_assert_ptr_eq(one->set->part[0].rules,
-		    three->set->part[0].rules);
+		ck_assert_ptr_eq(one->part[0].rules, two->part[0].rules);
+		ck_assert_ptr_eq(one->part[0].rules, three->part[0].rules);
 		ck_assert(!acl_allows(two, ACL_NODE, MAY_WRITE, "node7"));
 		ck_assert(acl_allows(three, ACL_NODE, MAY_WRITE, "node7"));
 		acl_drop(three);
@@ -672,6 +671,33 @@ START_TEST(tokens_share_their_rules)
 		acl_drop(two);
 		acl_drop(three);
 	}
+}
+END_TEST
+
+START_TEST(identities_stay_out_of_the_shared_policy)
+{
+	struct acl_node_identity nodes[] = {
+		{ .node = S("node8"), .datacenter = S("dc1") },
+		{ .node = S("node7"), .datacenter = S("dc1") }
+	};
+	const struct acl	*with, *without;
+	struct bench		 b;
+
+	setup(&b, true, "extend-cache");
+	b.token.node_identities.item = nodes;
+	b.token.node_identities.n = NELEM(nodes);
+	with = find_numbered(&b, "many", 1);
+	b.token.node_identities.n = 0;
+	without = find_numbered(&b, "many", 2);
+	ck_assert_uint_eq(with->nparts, without->nparts + 1);
+	for (size_t i = 0; i < NELEM(nodes); i++) {
+		ck_assert(acl_allows(with, ACL_NODE, MAY_WRITE, nodes[i].node));
+		ck_assert(!acl_allows(without, ACL_NODE, MAY_WRITE,
+		    nodes[i].node));
+	}
+	acl_drop(with);
+	acl_drop(without);
+	teardown(&b);
 }
 END_TEST
 
@@ -765,6 +791,7 @@ START_TEST(guesses_do_not_evict_a_revocation)
 END_TEST
 
 UNIT_MAIN("catalogd_rights",
+    identities_stay_out_of_the_shared_policy,
     tokens_share_their_rules, only_equal_rules_are_shared,
     a_restored_policy_can_have_the_same_index,
     neither_tokens_nor_guesses_evict_a_token, guesses_do_not_evict_a_revocation,

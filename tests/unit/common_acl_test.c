@@ -635,7 +635,76 @@ START_TEST(a_level_in_capitals_gets_a_warning)
 }
 END_TEST
 
+static void
+put_random_rule(struct wbuf *w, struct rng *rng)
+{
+	static const char *const	 names[] = { "", "a", "ab", "Ab", "b" };
+	static const char *const	 levels[] = {
+		"read", "write", "write", "deny", "WRITE", "Deny"
+	};
+
+	wb_printf(w, "service%s ", rng_below(rng, 2) == 0 ? "_prefix" : "");
+	wb_printf(w, "\"%s\" {", names[rng_below(rng, NELEM(names))]);
+	wb_printf(w, " policy = \"%s\"", levels[rng_below(rng, NELEM(levels))]);
+	if (rng_below(rng, 2) == 0)
+		wb_printf(w, " intentions = \"%s\"",
+		    levels[rng_below(rng, NELEM(levels))]);
+	wb_str(w, " }\n");
+}
+
+/* Returns all that a token may do with services, for the caller to free. */
+static char *
+describe(const struct acl *a)
+{
+	static const char *const	 names[] = {
+		"", "*", "a", "aa", "ab", "abc", "Ab", "b", "c"
+	};
+	struct wbuf			 w = { 0 };
+	enum acl_resource		 r;
+
+	acl_each_rule(a, write_rule, &w);
+	for (size_t i = 0; i < 2 * NELEM(names); i++) {
+		r = i % 2 == 0 ? ACL_SERVICE : ACL_INTENTION;
+		wb_printf(&w, " %s%d", may(a, r, names[i / 2]),
+		    acl_reads_prefix(a, r, names[i / 2]));
+	}
+	return wb_detach_str(&w);
+}
+
+START_TEST(several_policies_decide_as_one_with_all_their_rules)
+{
+	struct rng	 rng;
+	struct acl	*split, *whole;
+	char		*text[5] = { 0 }, *all, *got, *want;
+
+	rng_seed(&rng, 1);
+	for (int round = 0; round < 1000; round++) {
+		for (int i = 0; i < 4; i++) {
+			struct wbuf	 w = { 0 };
+
+			for (int n = rng_below(&rng, 3); n >= 0; n--)
+				put_random_rule(&w, &rng);
+			text[i] = wb_detach_str(&w);
+		}
+		xasprintf(&all, "%s%s%s%s", text[0], text[1], text[2], text[3]);
+		split = token(round % 2, (const char *const *)text);
+		whole = token(round % 2, (const char *const []){ all, NULL });
+		got = describe(split);
+		want = describe(whole);
+		ck_assert_msg(strcmp(got, want) == 0, "%s", all);
+		acl_drop(split);
+		acl_drop(whole);
+		free(got);
+		free(want);
+		free(all);
+		for (int i = 0; i < 4; i++)
+			free(text[i]);
+	}
+}
+END_TEST
+
 UNIT_MAIN("common_acl",
+    several_policies_decide_as_one_with_all_their_rules,
     exact_rule_decides_before_the_longest_prefix,
     of_several_policies_deny_wins_then_write_then_list,
     rule_in_capitals_gives_way_to_any_other,
