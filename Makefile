@@ -49,7 +49,7 @@ BASHCOMPDIR ?= $(PREFIX)/share/bash-completion/completions
 ZSHCOMPDIR ?= $(PREFIX)/share/zsh/site-functions
 
 DAEMONS	 = gossipd rpcd catalogd checkd dnsd apid execd proxyd dockd
-PROGRAMS = discod $(DAEMONS) discoctl
+PROGRAMS = discod $(DAEMONS) discoctl discocloud
 FOLDERS	 = common $(PROGRAMS)
 
 VARIANT	?=
@@ -116,6 +116,9 @@ LIBS_execd    =
 LIBS_proxyd   = -lgnutls
 LIBS_dockd    =
 LIBS_discoctl = -lcurl -lgnutls -lpthread -lcrypto -lz
+LIBS_discocloud = -lexpat -lyaml -lcrypto
+# Only the program gets this, so a unit test or fuzzer that could connect does not link.
+MAIN_LIBS_discocloud = -lcurl
 LIBS_check    = -lcheck -lsubunit -lrt -lm -lpthread
 
 # A folder's sources; NAME/NAME.c is main and stays out of the archive.
@@ -172,7 +175,7 @@ define program_rules
 $(BUILD)/bin/$(1): $(BUILD)/$(1)/$(1).o $(call libs,$(1)) $(if $(filter catalogd,$(1)),$(RAFT_A))
 	@mkdir -p $$(@D)
 	$$(call say,LD,$$@)
-	$$(CC) $$(LDFLAGS_ALL) -o $$@ $(BUILD)/$(1)/$(1).o $(call libs,$(1)) $(LIBS_$(1)) $(LIBS_common)
+	$$(CC) $$(LDFLAGS_ALL) -o $$@ $(BUILD)/$(1)/$(1).o $(call libs,$(1)) $(MAIN_LIBS_$(1)) $(LIBS_$(1)) $(LIBS_common)
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program_rules,$(p))))
 
@@ -286,6 +289,7 @@ check-interop: $(JUDGE)
 check-long: all $(SIM) deps-all users
 	SINCE= mk/lint
 	$(MAKE) -j$(JOBS) VARIANT=asan BUILD=build/asan check-sim
+	$(DEPS) clouds
 	SEED=$$(date +%s) tests/run $(BUILD) long
 	BUILD=$(BUILD) TESTS=core RAFT_SOURCE=yes tests/package/debian bookworm trixie
 	for i in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do \
@@ -321,8 +325,8 @@ quickstart: deps-build
 
 # Where each goes; uninstall takes the same lists.
 MAN	 = $(foreach m,$(wildcard man/*.[578]),$(MANDIR)/man$(subst .,,$(suffix $(m)))/$(notdir $(m)))
-INSTALLED = $(SBINDIR)/discod $(SBINDIR)/disco-move $(BINDIR)/discoctl $(DAEMONS:%=$(LIBEXECDIR)/%) \
-	   $(MAN) \
+INSTALLED = $(SBINDIR)/discod $(SBINDIR)/disco-move $(BINDIR)/discoctl $(BINDIR)/discocloud \
+	   $(DAEMONS:%=$(LIBEXECDIR)/%) $(MAN) \
 	   $(SYSCONFDIR)/init.d/disco $(SYSCONFDIR)/init.d/discod $(SYSCONFDIR)/logrotate.d/disco \
 	   $(UNITDIR)/disco.service $(UNITDIR)/discod.service \
 	   $(SYSUSERSDIR)/disco.conf $(TMPFILESDIR)/disco.conf $(SYSCTLDIR)/50-disco.conf \
@@ -337,7 +341,7 @@ install: all
 	install -d $(sort $(dir $(INSTALLED:%=$(DESTDIR)%))) $(DESTDIR)$(SYSCONFDIR)/disco
 	install $(STRIP) -m 755 $(BUILD)/bin/discod $(DESTDIR)$(SBINDIR)/discod
 	install -m 755 rc.d/disco-move $(DESTDIR)$(SBINDIR)/disco-move
-	install $(STRIP) -m 755 $(BUILD)/bin/discoctl $(DESTDIR)$(BINDIR)/discoctl
+	install $(STRIP) -m 755 $(BUILD)/bin/discoctl $(BUILD)/bin/discocloud $(DESTDIR)$(BINDIR)
 	install $(STRIP) -m 755 $(DAEMONS:%=$(BUILD)/bin/%) $(DESTDIR)$(LIBEXECDIR)
 	rm -rf $(OBSOLETE:%=$(DESTDIR)%)
 	for m in $(MAN); do install -m 644 man/$${m##*/} $(DESTDIR)$$m || exit 1; done

@@ -7,8 +7,10 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/model/cloud_query.h"
 #include "execd/allow.h"
 #include "execd/execd.h"
+#include "execd/spawn.h"
 
 struct order {
 	TAILQ_ENTRY(order)	 entry;
@@ -47,15 +49,56 @@ send_failure(struct ipc *ipc, uint32_t id, enum run_end end, const char *why)
 	schema_clear(&msg_exited_schema, &m);
 }
 
+/*
+ * Returns the configured cloud query that the arguments name, or NULL.  Its
+ * first string is the name, and the others are the input of discocloud.
+ */
+static const struct strs *
+find_query(const struct conf_exec *conf, const struct strs *args)
+{
+	const struct strs	*query;
+	size_t			 i;
+
+	if (args->n != 1 || !cloud_is_query(args->item[0]))
+		return NULL;
+	for (i = 0; i < conf->commands.n; i++) {
+		query = &conf->commands.item[i].args;
+		if (query->n > 1 && strcmp(query->item[0], args->item[0]) == 0)
+			return query;
+	}
+	return NULL;
+}
+
+static struct run *
+start_query(struct order *o, struct msg_run *m, const struct strs *query)
+{
+	struct wbuf	 input;
+	struct run	*r;
+	size_t		 i;
+
+	free(m->args.item[0]);
+	m->args.item[0] = spawn_find_ours("discocloud");
+	if ((r = run_start(o->x->runs, m, on_exited, o)) == NULL)
+		return NULL;
+	wb_init(&input, 0);
+	for (i = 1; i < query->n; i++)
+		wb_bytes(&input, query->item[i], strlen(query->item[i]) + 1);
+	run_set_input(r, input.p, input.len);
+	wb_free(&input);
+	return r;
+}
+
 static void
 on_run(struct execd *x, enum proc peer, struct ipc *ipc, const struct imsg *m)
 {
-	struct msg_run	 run;
-	struct order	*o;
+	const struct strs	*query;
+	struct msg_run		 run;
+	struct order		*o;
 
 	if (!imsg_read(m, &msg_run_schema, &run))
 		return;
-	if (!exec_allowed(&x->conf, &run.args)) {
+	query = peer == PROC_GOSSIPD ? find_query(&x->conf, &run.args) : NULL;
+	if (query == NULL && !exec_allowed(&x->conf, &run.args)) {
 		log_warnx("command %s: refused: not in the configuration",
 		    run.args.n > 0 ? run.args.item[0] : "without a name");
 		send_failure(ipc, m->id, RUN_REFUSED,
@@ -68,7 +111,8 @@ on_run(struct execd *x, enum proc peer, struct ipc *ipc, const struct imsg *m)
 	o->peer = peer;
 	o->id = m->id;
 	TAILQ_INSERT_TAIL(&x->orders, o, entry);
-	o->run = run_start(x->runs, &run, on_exited, o);
+	o->run = query != NULL ? start_query(o, &run, query) :
+	    run_start(x->runs, &run, on_exited, o);
 	if (o->run == NULL) {
 		order_free(o);
 		send_failure(ipc, m->id, RUN_FAILED,

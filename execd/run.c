@@ -22,6 +22,7 @@
 #include <bsd/sys/queue.h>
 #include <errno.h>
 #include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -33,6 +34,7 @@
 #include "common/base/util.h"
 #include "common/privsep/loop_report.h"
 #include "execd/crowd.h"
+#include "execd/input.h"
 #include "execd/run.h"
 #include "execd/spawn.h"
 
@@ -58,6 +60,8 @@ struct run {
 	struct ev_io		*io;
 	struct ev_timer		*timer;
 	struct tail		 output;
+	struct bytes		 data;		/* for its standard input */
+	struct input		*input;
 	run_fn			*fn;		/* NULL: cancelled, or called */
 	void			*arg;
 };
@@ -156,6 +160,10 @@ run_free(struct run *r)
 	output_close(r);
 	ev_timer_free(r->timer);
 	tail_clear(&r->output);
+	input_free(r->input);
+	if (r->data.n > 0)
+		explicit_bzero(r->data.p, r->data.n);
+	free(r->data.p);
 	strs_clear(&r->args);
 	free(r);
 }
@@ -338,7 +346,14 @@ run_begin(struct run *r)
 	s.cpu_s = (unsigned)(r->timeout_ms / 1000) + 5;
 	s.own_user = rs->own_user;
 	s.in = -1;
-	r->pid = spawn(&s, &r->fd, err, sizeof(err));
+	if (r->data.n > 0 && (r->input = input_new(rs->ev, r->data.p, r->data.n,
+	    &s.in)) == NULL)
+		(void)snprintf(err, sizeof(err), "socketpair: %s",
+		    strerror(errno));
+	else
+		r->pid = spawn(&s, &r->fd, err, sizeof(err));
+	if (s.in != -1)
+		close(s.in);
 	if (r->pid == -1) {
 		run_report(r, RUN_FAILED, 0, err);
 		run_free(r);
@@ -389,6 +404,12 @@ run_start(struct runs *rs, const struct msg_run *m, run_fn *fn, void *arg)
 	rs->nwaiting++;
 	ev_job_set(rs->job);
 	return r;
+}
+
+void
+run_set_input(struct run *r, const void *data, size_t len)
+{
+	bytes_set(&r->data, data, len);
 }
 
 void

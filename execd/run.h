@@ -33,6 +33,8 @@ void runs_set_max(struct runs *, size_t);
 void runs_report(const struct runs *, struct loop_report *);
 struct run *run_start(struct runs *, const struct msg_run *, run_fn *,
     void *arg);
+/* Gives a command that was just queued a copy of the data as input (input.h). */
+void run_set_input(struct run *, const void *, size_t);
 /* Called for reaped processes that are not commands. */
 typedef void reaped_fn(pid_t, int status, void *arg);
 void runs_on_reaped(struct runs *, reaped_fn *, void *arg);

@@ -5,6 +5,8 @@
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
 #include <signal.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -56,6 +58,28 @@ find_command(const char *name, char *err, size_t errlen)
 	(void)snprintf(err, errlen,
 	    "exec: \"%s\": executable file not found in $PATH", name);
 	return NULL;
+}
+
+/* It is beside execd in a build tree; installed, execd is in libexec/disco. */
+char *
+spawn_find_ours(const char *name)
+{
+	static const char *const places[] = { "", "../../bin/" };
+	char			 self[PATH_MAX], *path;
+	ssize_t			 n;
+	size_t			 i;
+
+	if ((n = readlink("/proc/self/exe", self, sizeof(self) - 1)) == -1)
+		return xstrdup(name);
+	self[n] = '\0';
+	(void)dirname(self);
+	for (i = 0; i < NELEM(places); i++) {
+		xasprintf(&path, "%s/%s%s", self, places[i], name);
+		if (access(path, X_OK) == 0)
+			return path;
+		free(path);
+	}
+	return xstrdup(name);
 }
 
 static int

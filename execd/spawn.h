@@ -19,6 +19,8 @@ struct spawn {
 
 /* Before the process is closed to others, which closes its /proc to itself. */
 void spawn_prepare(void);
+/* Returns the path of a command of disco's own.  The caller frees it. */
+char *spawn_find_ours(const char *name);
 /*
  * Starts a process; *fd reads its standard output and error.  -1: it could not
  * be started, and err says why in Consul's words.

@@ -8,14 +8,11 @@
  *	   +-> gone
  *
  * The process is `discoctl watch -plan=-`.  There may be a token in the watch,
- * which scripts of checks, that run as the same user, must not see: so the
- * process gets it through a socket, which nobody else can open by /proc, and
- * only when it asks, for then it is closed to others itself.  What it and its
+ * so the process gets it on its standard input (input.h).  What it and its
  * handlers print goes to our log.
  */
 #include <bsd/sys/queue.h>
 #include <errno.h>
-#include <libgen.h>
 #include <limits.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -31,6 +28,7 @@
 #include "common/model/query_loop.h"
 #include "common/model/watch.h"
 #include "common/types/errors.h"
+#include "execd/input.h"
 #include "execd/spawn.h"
 #include "execd/watches.h"
 
@@ -52,10 +50,7 @@ struct watch_run {
 	pid_t			 pid;
 	int			 fd;
 	struct ev_io		*io;
-	int			 plan_fd;
-	struct ev_io		*plan_io;
-	bool			 asked;		/* for the plan, of which */
-	size_t			 sent;		/* so many bytes have gone */
+	struct input		*input;
 	struct ev_timer		*timer;
 	uint64_t		 started_ms;
 	unsigned		 failures;	/* in a row */
@@ -73,32 +68,6 @@ struct watches {
 };
 
 static void	start(struct watch_run *);
-
-/*
- * discoctl is beside execd in a build tree; installed, execd is in
- * libexec/disco.
- */
-static char *
-find_program(void)
-{
-	static const char *const places[] = { "discoctl",
-					      "../../bin/discoctl" };
-	char			 self[PATH_MAX], *path;
-	ssize_t			 n;
-	size_t			 i;
-
-	if ((n = readlink("/proc/self/exe", self, sizeof(self) - 1)) == -1)
-		return xstrdup("discoctl");
-	self[n] = '\0';
-	(void)dirname(self);
-	for (i = 0; i < NELEM(places); i++) {
-		xasprintf(&path, "%s/%s", self, places[i]);
-		if (access(path, X_OK) == 0)
-			return path;
-		free(path);
-	}
-	return xstrdup("discoctl");
-}
 
 /* ---- its output ---- */
 
@@ -161,59 +130,6 @@ on_output(struct ev_io *io, int fd, int events, void *arg)
 	output_read(arg);
 }
 
-/* ---- the plan ---- */
-
-static void
-plan_close(struct watch_run *w)
-{
-	ev_io_free(w->plan_io);
-	w->plan_io = NULL;
-	if (w->plan_fd != -1)
-		close(w->plan_fd);
-	w->plan_fd = -1;
-}
-
-/* The process has asked for its plan (a byte), or can take more of it. */
-static void
-on_plan(struct ev_io *io, int fd, int events, void *arg)
-{
-	struct watch_run	*w = arg;
-	size_t			 len = strlen(w->plan);
-	ssize_t			 n;
-	char			 c;
-
-	(void)events;
-	if (!w->asked) {
-		n = recv(fd, &c, 1, 0);
-		w->asked = n == 1;
-		ev_io_set(io, EV_WRITE);
-	} else if ((n = send(fd, w->plan + w->sent, len - w->sent,
-	    MSG_NOSIGNAL)) > 0)
-		w->sent += (size_t)n;
-	if (n == 0 || w->sent == len || (n == -1 && errno != EAGAIN &&
-	    errno != EINTR))
-		plan_close(w);
-}
-
-/* Its standard input, a socket; -1 after a log line. */
-static int
-plan_open(struct watch_run *w)
-{
-	int	 fds[2];
-
-	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) == -1) {
-		log_warn("watch %s", w->title);
-		return -1;
-	}
-	w->plan_fd = fds[0];
-	w->asked = false;
-	w->sent = 0;
-	(void)fd_nonblock(w->plan_fd);
-	w->plan_io = ev_io_new(w->all->ev, w->plan_fd, on_plan, w);
-	ev_io_set(w->plan_io, EV_READ);
-	return fds[1];
-}
-
 /* ---- beginning and end ---- */
 
 static void
@@ -221,7 +137,7 @@ watch_run_free(struct watch_run *w)
 {
 	TAILQ_REMOVE(&w->all->list, w, entry);
 	output_close(w);
-	plan_close(w);
+	input_free(w->input);
 	ev_timer_free(w->timer);
 	explicit_bzero(w->plan, strlen(w->plan));
 	free(w->plan);
@@ -266,7 +182,10 @@ start(struct watch_run *w)
 	struct spawn	 s = { .args = &args, .own_user = w->all->own_user };
 	char		*addr, err[512] = "";
 
-	if ((s.in = plan_open(w)) == -1) {
+	input_free(w->input);
+	w->input = input_new(w->all->ev, w->plan, strlen(w->plan), &s.in);
+	if (w->input == NULL) {
+		log_warn("watch %s", w->title);
 		later(w);
 		return;
 	}
@@ -280,7 +199,6 @@ start(struct watch_run *w)
 	strs_clear(&args);
 	free(addr);
 	if (w->pid == -1) {
-		plan_close(w);
 		log_warnx("watch %s: %s", w->title, err);
 		later(w);
 		return;
@@ -307,7 +225,6 @@ on_reaped(pid_t pid, int status, void *arg)
 	(void)kill(-pid, SIGKILL);	/* its handler may still run */
 	output_read(w);
 	output_close(w);
-	plan_close(w);
 	if (w->state == WS_ENDING) {
 		watch_run_free(w);
 		return;
@@ -360,7 +277,6 @@ add(struct watches *ws, const char *plan, const char *api)
 	w->api = xstrdup(api);
 	w->title = title_of(plan);
 	w->fd = -1;
-	w->plan_fd = -1;
 	w->wanted = true;
 	w->timer = ev_timer_new(ws->ev, on_timer, w);
 	TAILQ_INSERT_TAIL(&ws->list, w, entry);
@@ -404,7 +320,7 @@ watches_new(struct ev *ev, struct runs *runs, bool own_user)
 	ws->ev = ev;
 	ws->own_user = own_user;
 	rng_seed_os(&ws->rng);
-	ws->program = find_program();
+	ws->program = spawn_find_ours("discoctl");
 	TAILQ_INIT(&ws->list);
 	runs_on_reaped(runs, on_reaped, ws);
 	return ws;

@@ -6,6 +6,7 @@
  *	another name			RESOLVE to dnsd, answered or timed out
  *	exec=program ...		RUN to execd: each address that it prints
  *					is one of those above
+ *	provider=...			the same; execd has the query by that name
  *	on a server			first looks at who is there; without a
  *					log of its own, also at those servers
  *					who it hears are Consul's; then joins
@@ -15,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/model/cloud_query.h"
 #include "common/model/join_exec.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
@@ -417,8 +419,13 @@ run_start(struct join *j, const char *text)
 			     .output_max = RUN_OUTPUT_MAX };
 	struct lookup	*l;
 
-	if (!may_run(&g->conf, text) || join_exec_args(text, &m.args) == -1)
-		add_lookup_error(j, true, text, "not in the configuration");
+	if (cloud_is_query(text))
+		strs_add(&m.args, text);
+	/* The text of a query that a caller has sent can hold secrets. */
+	if (!may_run(&g->conf, text) ||
+	    (join_is_exec(text) && join_exec_args(text, &m.args) == -1))
+		add_lookup_error(j, true, join_is_exec(text) ? text :
+		    "a cloud query", "not in the configuration");
 	else {
 		l = lookup_new(j, m.args.item[0], RUN_END_MS);
 		l->runs = true;
@@ -508,7 +515,7 @@ add_name(struct join *j, const char *text)
 	size_t			 i, n;
 	uint16_t		 port = default_port(j->p);
 
-	if (join_is_exec(text)) {
+	if (join_is_exec(text) || cloud_is_query(text)) {
 		run_start(j, text);
 		return;
 	}

@@ -8,8 +8,9 @@
  *			that limit if the suite was up already.  Lists often
  *			name this node, too, which does not count.  On a client
  *			again, when all servers are gone: others may have taken
- *			their place, under the names in the list.  If it reaches
- *			no member, the servers that a secure node remembers are
+ *			their place, under the names in the list.  The same on a
+ *			server whose list has a cloud query.  If it reaches no
+ *			member, the servers that a secure node remembers are
  *			added to it
  *	earlier life	until somebody is reached, or REJOIN_TRIES times
  *	met		a node that lost its disk is still known to those that
@@ -29,6 +30,7 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/model/cloud_query.h"
 #include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/tags.h"
@@ -195,11 +197,31 @@ wait_for_others(struct retry *r)
 		ev_timer_set(r->timer, r->interval_ms);
 }
 
-/* Is a client without any server? */
+static bool
+has_query(const struct strs *list)
+{
+	size_t	i;
+
+	for (i = 0; i < list->n; i++)
+		if (cloud_is_query(list->item[i]))
+			return true;
+	return false;
+}
+
+/*
+ * Returns true if retry_join must go on although it has reached a member.  A
+ * server reconnects to its lost peers anyway, but a cloud can name new ones.  A
+ * server that bootstraps alone expects no other in its datacenter.
+ */
 static bool
 needs_server(struct pool *p)
 {
-	return !p->wan && !p->g->agent.server && !pool_has_server(p);
+	const struct conf_agent	*a = &p->g->agent;
+
+	if (a->server && (!has_query(&p->retry_join.addrs) ||
+	    (a->bootstrap && !p->wan)))
+		return false;
+	return !pool_has_server(p);
 }
 
 void
@@ -207,7 +229,7 @@ retry_server_gone(struct pool *p)
 {
 	struct retry	*r = &p->retry_join;
 
-	if (r->found && !ev_timer_pending(r->timer))
+	if ((r->found || r->itself) && !ev_timer_pending(r->timer))
 		ev_timer_set(r->timer, r->interval_ms);
 }
 
@@ -279,15 +301,18 @@ retry_again(void *arg)
 {
 	struct retry	*r = arg;
 	struct pool	*p = r->p;
+	bool		 alone = swim_count_alive(serf_swim(p->serf)) == 0;
 
 	if (p->g->leaving)
 		return;
-	/*
-	 * Members of an earlier life are tried only while this node is alone.
-	 * So are those of a list that names this node, once it was reached.
-	 */
-	if ((r->one || r->itself) && swim_count_alive(serf_swim(p->serf)) > 0)
+	/* Members of an earlier life are tried only while this node is alone. */
+	if (r->one && !alone)
 		return;
+	/* The list names this node, and the others have joined it first. */
+	if (r->itself && !alone) {
+		r->found = true;
+		r->max = 0;
+	}
 	if (r->found && !needs_server(p))
 		return;
 	join_start(p, &r->addrs, r->one ? JOIN_EARLIER : JOIN_CONFIGURED,

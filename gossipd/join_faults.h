@@ -29,7 +29,7 @@ enum join_origin {
 struct join_faults {
 	struct join_fault {
 		char			 target[CONDITION_SUBJECT_MAX];
-		char			 why[320];
+		char			 why[768];
 		enum condition_kind	 kind;
 	}		 item[JOIN_FAULTS_MAX];
 	uint64_t	 until_ns;

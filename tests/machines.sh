@@ -42,7 +42,7 @@ copy_objects() {
 	local folder
 	mkdir -p "$1/build" && cp -p --parents Makefile debian/rules "$1/" || return 1
 	for folder in common discod gossipd rpcd catalogd checkd dnsd apid execd \
-	    proxyd dockd discoctl bin; do
+	    proxyd dockd discoctl discocloud bin; do
 		cp -a "$BUILD/$folder" "$1/build/" || return 1
 	done
 	cp -a "$BUILD"/lib*.a build/libraft "$1/build/"

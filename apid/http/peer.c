@@ -20,6 +20,7 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/model/cloud_query.h"
 #include "common/model/consul_version.h"
 #include "common/privsep/log_budget.h"
 
@@ -121,8 +122,8 @@ log_request(const struct request *r, enum log_account account,
 {
 	char		 who[CLIENT_TEXT_MAX], owner[CLIENT_OWNER_MAX];
 	char		 text[LOG_OWNED_MAX];
-	const char	*path = (r->route->flags & R_SECRET_TAIL) != 0 ?
-			    r->route->path : r->path;
+	const char	*path = (r->route->flags & R_SECRET_TAIL) != 0 ||
+			    cloud_is_query(r->path) ? r->route->path : r->path;
 
 	(void)snprintf(text, sizeof(text), "%.16s %.*s, requested by %s",
 	    r->method_text, LOGGED_PATH_MAX, path,

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/model/cloud_query.h"
 #include "common/model/join_exec.h"
 #include "common/base/addr.h"
 #include "common/base/util.h"
@@ -164,8 +165,10 @@ addr_joins(const struct build *b, enum key key, struct strs *out)
 
 	out->set = list->set;
 	for (i = 0; i < list->n; i++) {
-		if (join_is_cloud(list->item[i]))
+		if (cloud_is_query(list->item[i])) {
+			join_add_query(b, key, i, out);
 			continue;
+		}
 		if (join_is_exec(list->item[i]) ||
 		    strstr(list->item[i], "{{") == NULL) {
 			strs_add(out, list->item[i]);

@@ -13,6 +13,7 @@
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
+#include "common/model/cloud_query.h"
 #include "discod/config/config_int.h"
 
 #define KEPT_MAX	(1u << 20)
@@ -168,7 +169,10 @@ check_servers(const struct build *b)
 		    "auto_config.enabled requires a list of addresses; set "
 		    "auto_config.server_addresses");
 	for (i = 0; i < s->n; i++)
-		if (strchr(s->item[i], '=') != NULL ||
+		if (cloud_is_query(s->item[i]))
+			problem(b->p, where, "auto_config.server_addresses: a "
+			    "cloud query is not supported here; use a DNS name");
+		else if (strchr(s->item[i], '=') != NULL ||
 		    hostport_split(s->item[i], host, sizeof(host), &port) == -1)
 			problem(b->p, where, "auto_config.server_addresses: "
 			    "'%s' is neither a name nor an address",

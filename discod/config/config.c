@@ -460,6 +460,7 @@ load(int argc, char **argv, const struct config *running, struct config *c,
 		strlcpy(cwd, "/", sizeof(cwd));
 	env.xdg_runtime_dir = getenv("XDG_RUNTIME_DIR");
 	env.docker_host = getenv("DOCKER_HOST");
+	env.variables = environ;
 	env.uid = geteuid();
 	env.temp_dir = temp_name(temp);
 	env.running = running;

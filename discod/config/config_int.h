@@ -251,6 +251,7 @@ struct config_env {
 	const char		*cwd;
 	const char		*xdg_runtime_dir;	/* or NULL */
 	const char		*docker_host;		/* or NULL */
+	char *const		*variables;	/* the environment, or NULL */
 	const char		*temp_dir;	/* a name nobody has, or NULL */
 	unsigned		 uid;
 	bool			 dev;
@@ -286,8 +287,10 @@ void addr_services(const struct build *, struct service_def_vec *);
 bool config_is_read_replica(const struct values *);
 /* Problems and warnings of values that break a rule. */
 void config_rules(const struct build *);
-/* Does an entry of a list to join name a cloud provider? */
-bool join_is_cloud(const char *);
+/* Returns true for start_join, retry_join and their WAN counterparts. */
+bool join_is_list(enum key);
+/* Adds the name of the list's entry at that index, if it is a valid query. */
+void join_add_query(const struct build *, enum key, size_t index, struct strs *);
 /* Refuses what joins nobody; adds the programs to those that execd may run. */
 void joins_check(const struct build *);
 

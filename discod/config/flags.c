@@ -7,6 +7,7 @@
 
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
+#include "common/model/cloud_query.h"
 #include "discod/config/config_int.h"
 
 /*	name, argument with a space before it, key, help */
@@ -436,6 +437,9 @@ config_hide_secrets(int argc, char **argv)
 		else if ((secret = secret_of(&a)) != NULL) {
 			word = argv[i + a.used - 1];
 			memset(word + (secret - word), 'x', strlen(secret));
+		} else if (!a.flag->special && join_is_list(a.flag->key)) {
+			word = argv[i + a.used - 1];
+			cloud_query_mask(word + (a.text - word));
 		}
 	}
 	strs_clear(&ignored.line);

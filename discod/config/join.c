@@ -1,146 +1,130 @@
 /*
- * Lists of members to join: programs that print addresses, and the clouds that
- * Consul would ask.  disco asks none: whoever has an account there has a command
- * that prints the addresses, which the message says.
+ * The entries of join lists that need a program: "exec=" and cloud queries.
+ *
+ * A query can hold secrets, so only execd gets it.  gossipd gets a name such as
+ * "provider=aws (retry_join entry 1)", and asks execd to run that.  In execd's
+ * list of commands, the name is followed by the input of discocloud(8): the
+ * query, and the variables of our environment that the provider uses.
  */
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/model/cloud_query.h"
 #include "common/model/join_exec.h"
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
-
-#define CLOUD "provider="
 
 static const enum key keys[] = {
 	KEY_START_JOIN, KEY_RETRY_JOIN, KEY_START_JOIN_WAN, KEY_RETRY_JOIN_WAN
 };
 
-/*
- * What prints the same addresses.  @key@ is that key's value in the entry, or if
- * it has none the key in capitals.
- */
-static const struct { const char *provider, *command; } clouds[] = {
-	{ "aws", "/usr/bin/aws ec2 describe-instances --region @region@ "
-	    "--filters Name=tag:@tag_key@,Values=@tag_value@ "
-	    "Name=instance-state-name,Values=running "
-	    "--query Reservations[].Instances[].PrivateIpAddress "
-	    "--output text" },
-	{ "gce", "/usr/bin/gcloud compute instances list "
-	    "--project=@project_name@ --filter=tags.items=@tag_value@ "
-	    "--format=value(networkInterfaces[0].networkIP)" },
-	{ "azure", "/usr/bin/az vm list-ip-addresses "
-	    "--resource-group @resource_group@ --query "
-	    "[].virtualMachine.network.privateIpAddresses[] --output tsv" },
-	{ "k8s", "/usr/bin/kubectl get pods --namespace @namespace@ "
-	    "-l '@label_selector@' -o jsonpath={.items[*].status.podIP}" }
-};
-
 bool
-join_is_cloud(const char *text)
+join_is_list(enum key key)
 {
-	return !join_is_exec(text) && strstr(text, CLOUD) != NULL;
+	size_t	i;
+
+	for (i = 0; i < NELEM(keys); i++)
+		if (keys[i] == key)
+			return true;
+	return false;
 }
 
-/* The value of key=value in an entry; its length in *n, NULL: none. */
-static const char *
-value_of(const char *entry, const char *key, size_t keylen, size_t *n)
+static char *
+query_name(const struct cloud_query *q, enum key key, size_t index)
 {
-	const char	*p = entry, *end;
+	char	*name;
 
-	for (; *p != '\0'; p += strcspn(p, " "), p += strspn(p, " "))
-		if (strncmp(p, key, keylen) == 0 && p[keylen] == '=') {
-			p += keylen + 1;
-			end = *p == '"' ? strchr(++p, '"') : NULL;
-			*n = end != NULL ? (size_t)(end - p) : strcspn(p, " ");
-			return p;
-		}
-	return NULL;
+	xasprintf(&name, "provider=%s (%s entry %zu)",
+	    strmap_get(&q->values, "provider"), config_keys[key].path,
+	    index + 1);
+	return name;
+}
+
+void
+join_add_query(const struct build *b, enum key key, size_t index,
+    struct strs *out)
+{
+	struct cloud_query	 q;
+	char			*error, *name;
+
+	error = cloud_query_parse(b->v->v[key].list.item[index], &q);
+	if (error == NULL) {
+		name = query_name(&q, key, index);
+		strs_add(out, name);
+		free(name);
+	}
+	free(error);
+	cloud_query_clear(&q);
+}
+
+/* Gives execd a query.  Returns NULL, or an error that the caller frees. */
+static char *
+allow_query(const struct build *b, enum key key, size_t index)
+{
+	const char		*entry = b->v->v[key].list.item[index];
+	struct exec_command	*cmd;
+	struct cloud_query	 q;
+	char *const		*var;
+	char			*error, *name;
+	size_t			 i;
+
+	error = cloud_query_parse(entry, &q);
+	for (i = 0; i < q.warnings.n; i++)
+		warning(&b->c->warnings, v_where(b->v, key), "%s: %s",
+		    config_keys[key].path, q.warnings.item[i]);
+	if (error == NULL) {
+		cmd = VEC_ADD(&b->c->exec.commands);
+		name = query_name(&q, key, index);
+		strs_add(&cmd->args, name);
+		free(name);
+		strs_add(&cmd->args, entry);
+		for (var = b->env->variables; var != NULL && *var != NULL; var++)
+			if (cloud_uses_variable(q.provider, *var))
+				strs_add(&cmd->args, *var);
+	}
+	cloud_query_clear(&q);
+	return error;
 }
 
 static void
-put_command(struct wbuf *w, const char *command, const char *entry)
+check_list(const struct build *b, enum key key)
 {
-	const char	*p = command, *end, *value;
-	size_t		 n;
+	const struct strs	*list = &b->v->v[key].list;
+	const char		*where = v_where(b->v, key);
+	const char		*path = config_keys[key].path;
+	struct exec_command	*cmd;
+	struct strs		 errors = { 0 };
+	char			*error;
+	size_t			 i;
 
-	while (*p != '\0') {
-		if (*p != '@') {
-			wb_u8(w, (uint8_t)*p++);
-			continue;
+	for (i = 0; i < list->n; i++) {
+		if (cloud_is_query(list->item[i]) &&
+		    (error = allow_query(b, key, i)) != NULL) {
+			strs_add(&errors, error);
+			free(error);
 		}
-		end = strchr(++p, '@');
-		value = value_of(entry, p, (size_t)(end - p), &n);
-		if (value != NULL)
-			wb_bytes(w, value, n);
-		for (; value == NULL && p < end; p++)
-			wb_u8(w, (uint8_t)(*p == '_' ? '_' : *p - 'a' + 'A'));
-		p = end + 1;
+		if (!join_is_exec(list->item[i]))
+			continue;
+		cmd = VEC_ADD(&b->c->exec.commands);
+		if (join_exec_args(list->item[i], &cmd->args) == -1)
+			problem(b->p, where, "%s: \"%s\" has no program name, "
+			    "or an unclosed quote", path, list->item[i]);
 	}
-}
-
-/* What to write instead of the entry, which may have secrets in it. */
-static char *
-advice(const char *entry)
-{
-	struct wbuf	 w;
-	const char	*name;
-	size_t		 i, n = 0;
-
-	name = value_of(entry, "provider", strlen("provider"), &n);
-	wb_init(&w, 0);
-	wb_printf(&w, "provider=%.*s: disco has no cloud auto-join; use a "
-	    "program that prints the addresses, \"" JOIN_EXEC, (int)n,
-	    name == NULL ? "" : name);
-	for (i = 0; i < NELEM(clouds); i++)
-		if (n == strlen(clouds[i].provider) &&
-		    strncmp(name, clouds[i].provider, n) == 0)
-			break;
-	if (i < NELEM(clouds))
-		put_command(&w, clouds[i].command, entry);
-	else
-		wb_str(&w, "/path arguments");
-	wb_str(&w, "\", or a DNS name");
-	return wb_detach_str(&w);
+	for (i = 0; i < errors.n; i++)
+		if (errors.n == list->n)
+			problem(b->p, where, "%s: %s", path, errors.item[i]);
+		else
+			warning(&b->c->warnings, where, "%s: %s; this entry is "
+			    "ignored, and the other addresses are used", path,
+			    errors.item[i]);
+	strs_clear(&errors);
 }
 
 void
 joins_check(const struct build *b)
 {
-	const struct strs	*list;
-	const char		*cloud, *where, *path;
-	struct exec_command	*cmd;
-	char			*text;
-	size_t			 i, j, n;
+	size_t	i;
 
-	for (i = 0; i < NELEM(keys); i++) {
-		list = &b->v->v[keys[i]].list;
-		where = v_where(b->v, keys[i]);
-		path = config_keys[keys[i]].path;
-		cloud = NULL;
-		for (j = n = 0; j < list->n; j++) {
-			if (join_is_cloud(list->item[j])) {
-				cloud = list->item[j];
-				n++;
-			}
-			if (!join_is_exec(list->item[j]))
-				continue;
-			cmd = VEC_ADD(&b->c->exec.commands);
-			if (join_exec_args(list->item[j], &cmd->args) == -1)
-				problem(b->p, where, "%s: \"%s\" has no "
-				    "program name, or an unclosed quote", path,
-				    list->item[j]);
-		}
-		if (cloud == NULL)
-			continue;
-		text = advice(cloud);
-		/* Where others are left to be joined, they are enough. */
-		if (n == list->n)
-			problem(b->p, where, "%s: %s", path, text);
-		else
-			warning(&b->c->warnings, where, "%s: %s; this entry is "
-			    "ignored, and the other addresses are used", path,
-			    text);
-		free(text);
-	}
+	for (i = 0; i < NELEM(keys); i++)
+		check_list(b, keys[i]);
 }

@@ -10,6 +10,7 @@
 #include "common/base/duration.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
+#include "common/model/cloud_query.h"
 #include "discod/config/config_int.h"
 
 /* ---- nested objects from dotted names in order ---- */
@@ -73,6 +74,19 @@ put_strs(struct jw *jw, const struct strs *s)
 	for (i = 0; i < s->n; i++)
 		jw_str(jw, s->item[i]);
 	jw_end_arr(jw);
+}
+
+static void
+put_joins(struct jw *jw, const struct strs *s)
+{
+	struct strs masked = { 0 };
+	size_t i;
+
+	strs_copy(&masked, s);
+	for (i = 0; i < masked.n; i++)
+		cloud_query_mask(masked.item[i]);
+	put_strs(jw, &masked);
+	strs_clear(&masked);
 }
 
 static int
@@ -450,7 +464,10 @@ config_show(const struct values *vs, const struct config *c)
 		if (!shown(i, vs, c))
 			continue;
 		nest_key(&n, config_keys[i].path);
-		show_value(n.jw, i, vs, c, false);
+		if (join_is_list(i) || i == KEY_AUTO_CONFIG_SERVERS)
+			put_joins(n.jw, &vs->v[i].list);
+		else
+			show_value(n.jw, i, vs, c, false);
 	}
 	nest_end(&n);
 	jw_end_obj(n.jw);

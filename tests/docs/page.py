@@ -164,6 +164,8 @@ def parse(page: Path) -> list[Step]:
                 body.append(inner[indent:])
             block = block_steps(text[3:], body, number + 1, section,
                                 directive, words)
+            if block and re.search(r"\bprovider=", "\n".join(body)):
+                raise PageError(f"{number}: a test must not run a cloud query")
             for repeat in repeats:
                 mark_repeated(block, repeat, prose, number)
             steps += block

@@ -290,23 +290,39 @@ START_TEST(telemetry_is_taken_or_said_to_be_ignored)
 }
 END_TEST
 
-START_TEST(a_cloud_beside_addresses_is_let_be)
+START_TEST(only_execd_gets_a_cloud_query)
 {
 	struct got	g;
 
-	build_ok(&g, "{" BASE ", \"retry_join\": [\"provider=aws tag_key=role "
-	    "tag_value=consul\", \"10.0.0.3\"]}");
-	ck_assert_uint_eq(g.c.gossip.retry_join.n, 1);
-	ck_assert_str_eq(g.c.gossip.retry_join.item[0], "10.0.0.3");
-	ck_assert(any_line(&g.c.warnings, "Name=tag:role,Values=consul "));
-	ck_assert(any_line(&g.c.warnings,
-	    "this entry is ignored, and the other addresses are used"));
+	build_ok(&g, "{" BASE ", \"retry_join\": [\"10.0.0.3\", \"provider=aws "
+	    "tag_key=role tag_value=consul tag_vlaue=hidden\"]}");
+	ck_assert_uint_eq(g.c.gossip.retry_join.n, 2);
+	ck_assert_str_eq(g.c.gossip.retry_join.item[1],
+	    "provider=aws (retry_join entry 2)");
+	ck_assert(g.c.need_exec);
+	ck_assert_uint_eq(g.c.exec.commands.n, 1);
+	ck_assert_str_eq(g.c.exec.commands.item[0].args.item[0],
+	    g.c.gossip.retry_join.item[1]);
+	ck_assert_str_eq(g.c.exec.commands.item[0].args.item[1],
+	    "provider=aws tag_key=role tag_value=consul tag_vlaue=hidden");
+	ck_assert(any_line(&g.c.warnings, "unknown key \"tag_vlaue\""));
+	ck_assert(!any_line(&g.c.warnings, "hidden"));
 	got_clear(&g);
+}
+END_TEST
+
+START_TEST(an_unsupported_cloud_beside_addresses_is_ignored)
+{
+	struct got	g;
 
 	/* What it names may be secret. */
 	build_ok(&g, "{" BASE ", \"retry_join\": [\"provider=os "
 	    "password=hidden\", \"10.0.0.3\"]}");
+	ck_assert_uint_eq(g.c.gossip.retry_join.n, 1);
+	ck_assert_str_eq(g.c.gossip.retry_join.item[0], "10.0.0.3");
 	ck_assert(any_line(&g.c.warnings, "\"exec=/path arguments\""));
+	ck_assert(any_line(&g.c.warnings,
+	    "this entry is ignored, and the other addresses are used"));
 	ck_assert(!any_line(&g.c.warnings, "hidden"));
 	got_clear(&g);
 }
@@ -337,7 +353,8 @@ main(void)
 	tcase_add_test(tc, names_without_a_key_do_what_the_table_says);
 	tcase_add_test(tc, later_names_set_the_key);
 	tcase_add_test(tc, telemetry_is_taken_or_said_to_be_ignored);
-	tcase_add_test(tc, a_cloud_beside_addresses_is_let_be);
+	tcase_add_test(tc, only_execd_gets_a_cloud_query);
+	tcase_add_test(tc, an_unsupported_cloud_beside_addresses_is_ignored);
 	tcase_add_test(tc, a_program_to_join_by_may_run);
 	return unit_case_run("discod_names", tc);
 }

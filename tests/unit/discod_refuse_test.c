@@ -214,10 +214,10 @@ static const struct { const char *text, *want; } bad[] = {
 	{ "{" BASE ", \"start_join_wan\": [\"a\"]}",
 	    "start_join_wan: only a server with ports.serf_wan enabled" },
 	{ "{" BASE ", \"retry_join\": [\"provider=aws tag_key=x\"]}",
-	    "retry_join: provider=aws: disco has no cloud auto-join; use a "
-	    "program that prints the addresses, \"exec=/usr/bin/aws ec2 "
-	    "describe-instances --region REGION --filters "
-	    "Name=tag:x,Values=TAG_VALUE " },
+	    "retry_join: provider=aws needs these keys: tag_key tag_value" },
+	{ "{" BASE ", \"retry_join\": [\"provider=os\"]}",
+	    "retry_join: provider=os is not supported; use a program that "
+	    "prints the addresses, \"exec=/path arguments\"" },
 	{ "{" BASE ", \"retry_join\": [\"exec=\"]}",
 	    "retry_join: \"exec=\" has no program name" },
 	{ "{" BASE ", \"watches\": [{\"key\": \"x\"}]}",
