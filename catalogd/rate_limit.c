@@ -4,59 +4,82 @@
 #include <string.h>
 
 #include "catalogd/rate_limit.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
 #define BURST_S		10	/* of request_limits, as in Consul */
 #define BURST_MAX	1e15	/* so that it converts to an integer */
 
 static void
-bucket_fill(struct rate_bucket *b, uint64_t now_ms)
+bucket_clear(struct rate_bucket *b)
 {
-	b->tokens += (double)(now_ms - b->filled_ms) * b->rate / 1000;
-	if (b->tokens > b->burst)
-		b->tokens = b->burst;
-	b->filled_ms = now_ms;
+	rate_budget_free(b->calls);
+	b->calls = NULL;
 }
 
+/* A negative rate disables the bucket. */
 static void
-bucket_configure(struct rate_bucket *b, bool enabled, double rate, double burst,
-    uint64_t now_ms)
+bucket_configure(struct rate_bucket *b, const char *name, double rate,
+    double burst, uint64_t now_ms)
 {
-	bucket_fill(b, now_ms);
-	b->rate = rate < BURST_MAX ? rate : BURST_MAX;
-	b->burst = burst < BURST_MAX ? burst : BURST_MAX;
-	if (!b->enabled || b->tokens > b->burst)
-		b->tokens = b->burst;
-	b->enabled = enabled && rate >= 0;
+	if (!(rate >= 0)) {
+		bucket_clear(b);
+		return;
+	}
+	if (b->calls == NULL)
+		b->calls = rate_budget_new();
+	b->name = name;
+	b->burst = burst < 0 ? 0 :
+	    (uint64_t)(burst < BURST_MAX ? burst : BURST_MAX);
+	rate_budget_set(b->calls, rate < BURST_MAX ? rate : BURST_MAX, b->burst,
+	    now_ms);
 }
 
 static bool
-bucket_take(struct rate_bucket *b, uint64_t now_ms)
+bucket_take(struct rate_bucket *b, bool enforcing, const char *owner,
+    uint64_t now_ms)
 {
-	if (!b->enabled)
+	if (b->calls == NULL || rate_budget_take(b->calls, owner, now_ms))
 		return true;
-	bucket_fill(b, now_ms);
-	if (b->tokens < 1) {
-		b->exceeded++;
-		return false;
-	}
-	b->tokens--;
-	return true;
+	b->exceeded++;
+	if (enforcing)
+		condition_set_budget(b->name,
+		    rate_budget_recent(b->calls, now_ms));
+	return false;
 }
 
 void
 rate_limits_configure(struct rate_limits *l, const struct conf_rates *conf,
     uint64_t now_ms)
 {
-	bucket_configure(&l->agent, true, conf->rpc_rate,
+	double	 reads = conf->counting ? conf->read_rate : -1;
+	double	 writes = conf->counting ? conf->write_rate : -1;
+
+	bucket_configure(&l->agent, "rpc_rate", conf->rpc_rate,
 	    (double)conf->rpc_burst, now_ms);
-	bucket_configure(&l->reads, conf->counting, conf->read_rate,
-	    conf->read_rate * BURST_S, now_ms);
-	bucket_configure(&l->writes, conf->counting, conf->write_rate,
-	    conf->write_rate * BURST_S, now_ms);
-	bucket_configure(&l->joins, conf->counting, conf->write_rate,
-	    conf->write_rate * BURST_S, now_ms);
+	bucket_configure(&l->reads, "read_rate", reads, reads * BURST_S,
+	    now_ms);
+	bucket_configure(&l->writes, "write_rate", writes, writes * BURST_S,
+	    now_ms);
+	bucket_configure(&l->joins, "join_rate", writes, writes * BURST_S,
+	    now_ms);
 	l->enforcing = conf->enforcing;
+}
+
+void
+rate_limits_clear(struct rate_limits *l)
+{
+	bucket_clear(&l->agent);
+	bucket_clear(&l->reads);
+	bucket_clear(&l->writes);
+	bucket_clear(&l->joins);
+}
+
+bool
+rate_limits_enabled(const struct rate_limits *l)
+{
+	return l->agent.calls != NULL || l->reads.calls != NULL ||
+	    l->writes.calls != NULL;
 }
 
 static bool
@@ -75,9 +98,9 @@ rate_limits_exempt(const struct method *m)
 }
 
 bool
-rate_limits_send(struct rate_limits *l, uint64_t now_ms)
+rate_limits_send(struct rate_limits *l, const char *owner, uint64_t now_ms)
 {
-	return bucket_take(&l->agent, now_ms);
+	return bucket_take(&l->agent, true, owner, now_ms);
 }
 
 /*
@@ -93,7 +116,7 @@ is_join(const struct method *m)
 
 bool
 rate_limits_receive(struct rate_limits *l, const struct method *m,
-    uint64_t now_ms)
+    const char *owner, uint64_t now_ms)
 {
 	struct rate_bucket	*b = &l->reads;
 
@@ -101,26 +124,25 @@ rate_limits_receive(struct rate_limits *l, const struct method *m,
 		b = &l->joins;
 	else if (method_class(m, false) == METHOD_CLASS_WRITE)
 		b = &l->writes;
-	return !b->enabled || rate_limits_exempt(m) || bucket_take(b, now_ms);
+	return b->calls == NULL || rate_limits_exempt(m) ||
+	    bucket_take(b, l->enforcing, owner, now_ms);
 }
 
 static void
-bucket_report(struct rate_bucket *b, const char *name, uint64_t now_ms,
-    struct loop_report *r)
+bucket_report(struct rate_bucket *b, uint64_t now_ms, struct loop_report *r)
 {
-	if (!b->enabled)
-		return;
-	bucket_fill(b, now_ms);
-	loop_report_limit(r, name, (uint64_t)(b->burst - b->tokens),
-	    (uint64_t)b->burst, b->exceeded);
+	if (b->calls != NULL)
+		loop_report_limit(r, b->name,
+		    budget_used(rate_budget_recent(b->calls, now_ms)), b->burst,
+		    b->exceeded);
 }
 
 void
 rate_limits_report(struct rate_limits *l, uint64_t now_ms,
     struct loop_report *r)
 {
-	bucket_report(&l->agent, "rpc_rate", now_ms, r);
-	bucket_report(&l->reads, "read_rate", now_ms, r);
-	bucket_report(&l->writes, "write_rate", now_ms, r);
-	bucket_report(&l->joins, "join_rate", now_ms, r);
+	bucket_report(&l->agent, now_ms, r);
+	bucket_report(&l->reads, now_ms, r);
+	bucket_report(&l->writes, now_ms, r);
+	bucket_report(&l->joins, now_ms, r);
 }

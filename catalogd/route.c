@@ -33,9 +33,9 @@
 #include "catalogd/views/health.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/codec/msgpack.h"
 #include "common/net/deadline.h"
 #include "common/model/config_entry.h"
+#include "common/model/owner.h"
 #include "common/types/errors.h"
 
 #define OLD_WAIT_MS	1000
@@ -192,6 +192,7 @@ route_free(struct route *r)
 		route_cancel(c, r);
 	calls_free(r->rpcd);
 	deadlines_free(r->ends);
+	rate_limits_clear(&r->rates);
 	free(r);
 }
 
@@ -200,26 +201,6 @@ route_rpcd(struct route *r, struct ipc *ipc)
 {
 	r->rpcd_link = ipc;
 	calls_link(r->rpcd, ipc);
-}
-
-/* ---- tokens ---- */
-
-/* Does a request, a map, say with which token it comes? */
-static bool
-has_token(const uint8_t *body, size_t len)
-{
-	struct rbuf	 r;
-	const uint8_t	*key;
-	size_t		 n, keylen, vallen;
-
-	rb_init(&r, body, len);
-	for (n = mp_get_map(&r); n > 0 && rb_ok(&r); n--) {
-		key = mp_get_raw(&r, &keylen);
-		if (key != NULL && keylen == 5 && memcmp(key, "Token", 5) == 0)
-			return mp_get_raw(&r, &vallen) != NULL && vallen > 0;
-		mp_skip(&r);
-	}
-	return false;
 }
 
 /* ---- to the servers ---- */
@@ -356,8 +337,9 @@ call_with_token(struct route *r, const struct msg_call *m, const char *token,
 {
 	struct route_call	*c;
 	struct wbuf		 w;
+	size_t			 n;
 
-	if (str_empty(token) || has_token(body, len) ||
+	if (str_empty(token) || owner_find_token(body, len, &n) != NULL ||
 	    method_find(m->method)->right == METHOD_ANYBODY)
 		return call_out(r, m, body, len, timeout_ms, fn, arg);
 	wb_init(&w, 0);
@@ -374,7 +356,7 @@ limit_own_call(struct route *r, const char *method, call_fn *fn, void *arg)
 	struct route_call	*c;
 
 	if (rate_limits_exempt(method_find(method)) ||
-	    rate_limits_send(&r->rates, ev_now(r->ev)))
+	    rate_limits_send(&r->rates, "the agent", ev_now(r->ev)))
 		return NULL;
 	c = call_new(r, fn, arg);
 	call_fail_soon(c, ERR_RATE_LIMITED);
@@ -716,16 +698,15 @@ admit(const struct route *r, enum proc peer, const char *name,
 
 /* Counts a call from a link.  Returns the error if a rate limit refuses it. */
 static const char *
-rate_refusal(struct route *r, enum proc peer, const struct method *m)
+count_call(struct route *r, enum proc peer, const struct method *m,
+    const char *owner)
 {
 	uint64_t	 now = ev_now(r->ev);
 	bool		 write = method_class(m, false) == METHOD_CLASS_WRITE;
 
-	if (method_private(m))
-		return NULL;
-	if (peer == PROC_APID && !rate_limits_send(&r->rates, now))
+	if (peer == PROC_APID && !rate_limits_send(&r->rates, owner, now))
 		return ERR_RATE_LIMITED;
-	if (r->server == NULL || rate_limits_receive(&r->rates, m, now))
+	if (r->server == NULL || rate_limits_receive(&r->rates, m, owner, now))
 		return NULL;
 	if (now >= r->rate_warn_ms) {
 		r->rate_warn_ms = now + RATE_WARN_MS;
@@ -737,6 +718,41 @@ rate_refusal(struct route *r, enum proc peer, const struct method *m)
 		return NULL;
 	return write && server_is_leader(r->server) ? ERR_RETRY_LATER :
 	    ERR_RETRY_ELSEWHERE;
+}
+
+/*
+ * Like count_call(), for the owner of the call's token.  Tokens that are not
+ * resolved yet are one owner, so made-up ones gain nothing.  Only a call within
+ * the limits starts a lookup, because lookups are exempt from them.
+ */
+static const char *
+rate_refusal(struct route *r, enum proc peer, const struct method *m,
+    const struct msg_call *head, const uint8_t *body, size_t len)
+{
+	const struct acl	*acl;
+	const uint8_t		*token;
+	const char		*refusal;
+	struct owner_name	 o;
+	char			*secret;
+	size_t			 n;
+
+	if (method_private(m) || !rate_limits_enabled(&r->rates))
+		return NULL;
+	if (r->rights == NULL)
+		return count_call(r, peer, m, owner_of_token(&o, NULL));
+	if ((token = owner_find_token(body, len, &n)) != NULL)
+		secret = xmemdup_str(token, n);
+	else
+		secret = xstrdup(peer != PROC_APID ? "" :
+		    route_user_token(r, (head->flags & CALL_ADMIN) != 0));
+	acl = rights_last(r->rights, secret);
+	refusal = count_call(r, peer, m,
+	    owner_of_token(&o, acl == NULL ? NULL : acl_accessor(acl)));
+	if (refusal == NULL && r->server == NULL &&
+	    strlen(secret) <= LIMITS_NAME_MAX)
+		(void)rights_follow(r->rights, secret, &acl, NULL);
+	free(secret);
+	return refusal;
 }
 
 /* The servers have said what the call's token may. */
@@ -945,7 +961,8 @@ route_link_call(struct route *r, enum proc peer, struct ipc *ipc,
 		return;
 	m = admit(r, peer, str_or(head.method, ""), body, len, err,
 	    sizeof(err));
-	refusal = m == NULL ? err : rate_refusal(r, peer, m);
+	refusal = m == NULL ? err :
+	    rate_refusal(r, peer, m, &head, body, len);
 	if (refusal != NULL) {
 		call_error(ipc, im->id, "%s", refusal);
 		schema_clear(&msg_call_schema, &head);

@@ -1,11 +1,12 @@
 /*
- * The owners of services, nodes and checks.  See owner.h.
+ * The owners of services, nodes, checks and requests.  See owner.h.
  */
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/codec/msgpack.h"
 #include "common/model/owner.h"
 #include "common/model/sidecar_def.h"
 #include "common/types/rpc.h"
@@ -41,4 +42,34 @@ owner_of_check(struct owner_name *o, const struct health_check *c)
 {
 	return str_empty(c->service_id) ? owner_of_node(o, c->node) :
 	    owner_of_service(o, c->service_name);
+}
+
+const char *
+owner_of_token(struct owner_name *o, const char *accessor)
+{
+	if (str_empty(accessor))
+		(void)snprintf(o->text, sizeof(o->text),
+		    "callers without a known token");
+	else
+		(void)snprintf(o->text, sizeof(o->text), "token %.*s",
+		    OWNER_SUBJECT_LEN, accessor);
+	return o->text;
+}
+
+const uint8_t *
+owner_find_token(const uint8_t *request, size_t len, size_t *n)
+{
+	struct rbuf	 r;
+	const uint8_t	*p;
+
+	rb_init(&r, request, len);
+	for (size_t i = mp_get_map(&r); i > 0 && rb_ok(&r); i--) {
+		p = mp_get_raw(&r, n);
+		if (p != NULL && *n == 5 && memcmp(p, "Token", 5) == 0) {
+			p = mp_get_raw(&r, n);
+			return p != NULL && *n > 0 ? p : NULL;
+		}
+		mp_skip(&r);
+	}
+	return NULL;
 }

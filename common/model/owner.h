@@ -1,12 +1,19 @@
 /*
- * The owner of a registration, as the name by which budgets know it.
+ * The owner of a registration or a request, as the name by which budgets know
+ * it.
  */
 #ifndef COMMON_MODEL_OWNER_H
 #define COMMON_MODEL_OWNER_H
 
+#include <stddef.h>
+#include <stdint.h>
+
 #include "common/types/limits.h"
 
 struct health_check;
+
+/* The tokens of one login subject share this many bytes of their accessors. */
+#define OWNER_SUBJECT_LEN	13
 
 struct owner_name {
 	char	text[LIMITS_NAME_MAX + 16];
@@ -21,5 +28,16 @@ const char *owner_of_service(struct owner_name *, const char *service);
 const char *owner_of_node(struct owner_name *, const char *node);
 /* A check belongs to its service if it has one, and otherwise to its node. */
 const char *owner_of_check(struct owner_name *, const struct health_check *);
+/*
+ * Returns "token PREFIX", so that a subject is one owner however often it logs
+ * in.  All callers without an accessor are one owner too.
+ */
+const char *owner_of_token(struct owner_name *, const char *accessor);
+
+/*
+ * Returns the bytes of the secret in an encoded request and sets their number,
+ * or returns NULL if it has none.
+ */
+const uint8_t *owner_find_token(const uint8_t *request, size_t len, size_t *n);
 
 #endif

@@ -13,8 +13,8 @@ drain(struct rate_limits *l, const char *method, uint64_t now_ms)
 {
 	unsigned	n = 0;
 
-	while (n < MANY && (method == NULL ? rate_limits_send(l, now_ms) :
-	    rate_limits_receive(l, method_find(method), now_ms)))
+	while (n < MANY && (method == NULL ? rate_limits_send(l, "a", now_ms) :
+	    rate_limits_receive(l, method_find(method), "a", now_ms)))
 		n++;
 	return n;
 }
@@ -32,6 +32,7 @@ START_TEST(negative_rate_and_disabled_mode_limit_nothing)
 	rate_limits_configure(&l, &conf, 0);
 	ck_assert_uint_eq(drain(&l, "KVS.Get", 0), 0);
 	ck_assert_uint_eq(drain(&l, "KVS.Apply", 0), MANY);
+	rate_limits_clear(&l);
 }
 END_TEST
 
@@ -49,6 +50,7 @@ START_TEST(reads_and_writes_have_a_burst_of_ten_seconds_each)
 	ck_assert_uint_eq(drain(&l, "Operator.ServerHealth", 1000), MANY);
 	ck_assert_uint_eq(drain(&l, "ACL.TokenRead", 1000), MANY);
 	ck_assert_uint_eq(drain(&l, "KVS.Get", 3600000), 50);
+	rate_limits_clear(&l);
 }
 END_TEST
 
@@ -65,6 +67,7 @@ START_TEST(peers_without_a_certificate_do_not_use_up_the_writes)
 	ck_assert_uint_eq(drain(&l, "AutoConfig.Authorize", 3000), 2);
 	ck_assert_uint_eq(drain(&l, "Ticket.Use", 4000), 2);
 	ck_assert_uint_eq(drain(&l, "Session.Renew", 4000), 20);
+	rate_limits_clear(&l);
 }
 END_TEST
 
@@ -81,6 +84,7 @@ START_TEST(reload_does_not_refill_a_bucket)
 	conf.rpc_burst = 3;
 	rate_limits_configure(&l, &conf, 60000);
 	ck_assert_uint_eq(drain(&l, NULL, 60000), 3);
+	rate_limits_clear(&l);
 }
 END_TEST
 
@@ -97,7 +101,7 @@ START_TEST(no_interval_has_more_calls_than_rate_and_burst_allow)
 	rate_limits_configure(&l, &conf, now);
 	while (n < 1000) {
 		now += rng_below(&rng, rng_below(&rng, 100) == 0 ? 5000 : 20);
-		if (!rate_limits_send(&l, now))
+		if (!rate_limits_send(&l, "a", now))
 			continue;
 		passed_ms[n++] = now;
 		for (i = 0; i < n; i++)
@@ -105,6 +109,26 @@ START_TEST(no_interval_has_more_calls_than_rate_and_burst_allow)
 	}
 	ck_assert(within);
 	ck_assert_uint_gt(l.agent.exceeded, 0);
+	rate_limits_clear(&l);
+}
+END_TEST
+
+START_TEST(caller_that_floods_gets_what_a_modest_one_leaves)
+{
+	struct conf_rates	conf = { .rpc_rate = 100, .rpc_burst = 100 };
+	struct rate_limits	l = { 0 };
+	unsigned		flooded = 0;
+
+	rate_limits_configure(&l, &conf, 0);
+	for (uint64_t now = 0; now < 60000; now++) {
+		flooded += drain(&l, NULL, now);
+		if (now % 25 == 0)
+			ck_assert(rate_limits_send(&l, "modest", now));
+	}
+	/* The modest one has had 40 of each second's 100 calls. */
+	ck_assert_uint_ge(flooded, 60 * 60);
+	ck_assert_uint_le(flooded, 60 * 60 + 100);
+	rate_limits_clear(&l);
 }
 END_TEST
 
@@ -113,4 +137,5 @@ UNIT_MAIN("catalogd_rate_limit",
     reads_and_writes_have_a_burst_of_ten_seconds_each,
     peers_without_a_certificate_do_not_use_up_the_writes,
     reload_does_not_refill_a_bucket,
+    caller_that_floods_gets_what_a_modest_one_leaves,
     no_interval_has_more_calls_than_rate_and_burst_allow)

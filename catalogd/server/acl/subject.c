@@ -7,9 +7,10 @@
 #include "catalogd/server/acl/acl_int.h"
 #include "catalogd/server/acl/subject.h"
 #include "common/base/digest.h"
+#include "common/model/owner.h"
 
 /* The first two groups of a UUID.  The rest has 74 random bits. */
-#define PREFIX_LEN	13
+#define PREFIX_LEN	OWNER_SUBJECT_LEN
 
 struct usage {
 	size_t	tokens, bytes, tokens_max;

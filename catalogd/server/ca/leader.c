@@ -23,6 +23,9 @@
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/base/rate_budget.h"
+#include "common/model/owner.h"
+#include "common/privsep/condition.h"
 
 #define LOOK_MS		1000	/* until it is there */
 #define SOON_MS		100	/* when there will be a serial number */
@@ -30,14 +33,13 @@
 #define SKEW_MAX_NS	(24 * 3600 * NS_PER_S)	/* between leaders' clocks */
 #define HOSTS_MS	5000	/* while hosts have to move */
 #define APPLY_MS	10000	/* an entry that has not come by then is lost */
-#define RATE_MS		1000
+#define RATE_MAX	1e9	/* per second; a higher rate is no limit */
 
 struct ca_lead {
 	struct server	*srv;
 	struct ev_timer	*timer;
 	uint64_t	 wait_ms;	/* an entry is on its way, until then */
-	uint64_t	 second_ms;	/* when certificates were last counted */
-	double		 signed_now;	/* since then */
+	struct rate_budget *signing;
 	bool		 told, told_provider;
 };
 
@@ -47,6 +49,7 @@ lead_of(struct server *srv)
 	if (srv->ca_lead == NULL) {
 		srv->ca_lead = xcalloc(1, sizeof(*srv->ca_lead));
 		srv->ca_lead->srv = srv;
+		srv->ca_lead->signing = rate_budget_new();
 	}
 	return srv->ca_lead;
 }
@@ -54,19 +57,22 @@ lead_of(struct server *srv)
 bool
 ca_admits(struct server *srv, const struct ca_options *o, struct reply *r)
 {
-	struct ca_lead	*l = lead_of(srv);
-	uint64_t	 now = ev_now(srv->ev);
+	struct ca_lead		*l = lead_of(srv);
+	uint64_t		 now = ev_now(srv->ev);
+	double			 rate = o->per_second < 1 ? 1 : o->per_second;
+	struct owner_name	 owner;
 
-	if (now - l->second_ms >= RATE_MS) {
-		l->second_ms = now;
-		l->signed_now = 0;
-	}
-	if (o->per_second > 0 && l->signed_now >= o->per_second) {
-		reply_error(r, "Rate limit reached, try again later");
-		return false;
-	}
-	l->signed_now++;
-	return true;
+	if (o->per_second == 0 || rate > RATE_MAX)
+		return true;
+	rate_budget_set(l->signing, rate, (uint64_t)rate, now);
+	if (rate_budget_take(l->signing, owner_of_token(&owner,
+	    r->acl == NULL ? NULL : acl_accessor(r->acl)), now))
+		return true;
+	if (r->acl != NULL)
+		condition_set_budget("csr_max_per_second",
+		    rate_budget_recent(l->signing, now));
+	reply_error(r, "Rate limit reached, try again later");
+	return false;
 }
 
 /* ---- entries ---- */
@@ -410,8 +416,10 @@ void
 ca_lead_free(struct server *srv)
 {
 	secondary_set_established(srv, false);
-	if (srv->ca_lead != NULL)
+	if (srv->ca_lead != NULL) {
 		ev_timer_free(srv->ca_lead->timer);
+		rate_budget_free(srv->ca_lead->signing);
+	}
 	free(srv->ca_lead);
 	srv->ca_lead = NULL;
 }
