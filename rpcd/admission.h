@@ -3,9 +3,10 @@
  * progress.  Each class of calls has a budget of its own, so blocking queries
  * cannot use up the room of reads, and neither can use up that of writes.
  *
- * A caller is admitted while it uses less of a budget than is still free.  One
- * caller alone therefore gets half, a second one a quarter, and so on.  Servers
- * forward calls for many clients, and see a budget that is half as large again.
+ * A call belongs to the caller's address.  If the budget refuses that address,
+ * its smaller tokens are still admitted.  They cannot have the last part of the
+ * budget, because rpcd does not know whether a token is made up.  Servers
+ * forward calls for many clients, and have a second budget of half the size.
  */
 #ifndef RPCD_ADMISSION_H
 #define RPCD_ADMISSION_H
@@ -14,38 +15,57 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/budget.h"
 #include "common/privsep/method.h"
 
-/* What one address uses.  It starts zeroed, and must outlive its calls. */
-struct admission_account {
-	size_t		 used[METHOD_CLASSES];	/* bytes */
+/* Both budgets count the same bytes. */
+struct admission_pool {
+	struct budget	*by_address;
+	struct budget	*by_token;	/* of an address */
 };
 
 struct admission_budget {
-	size_t		 max, used;		/* bytes */
-	uint64_t	 refused;		/* calls, since the start */
+	struct admission_pool	 common, for_servers;
+	uint64_t		 refused;	/* calls, since the start */
 };
 
-/* It starts zeroed, and admits nothing before admission_set_memory(). */
 struct admission {
 	struct admission_budget	 budget[METHOD_CLASSES];
+	uint64_t		 salt;
 };
 
+/* The caller sets all but the last field, and keeps it while the call runs. */
+struct admission_call {
+	const char		*address;	/* borrowed */
+	uint64_t		 token;		/* from admission_token() */
+	size_t			 cost;		/* from admission_cost() */
+	enum method_class	 class;
+	bool			 from_server;
+	struct admission_pool	*pool;		/* NULL: it is not admitted */
+};
+
+/* It admits nothing before admission_set_memory().  The salt is random. */
+void admission_init(struct admission *, uint64_t salt);
+void admission_clear(struct admission *);
 /*
  * Sets the budget for blocking queries.  Writes get a quarter of that amount in
  * addition, and other reads an eighth.  Admitted calls are not affected.
  */
 void admission_set_memory(struct admission *, size_t bytes);
+/* Returns the bytes that the calls of a class use. */
+uint64_t admission_used(const struct admission *, enum method_class);
+
 /* Returns the estimated memory of a call with a request of that length. */
 size_t admission_cost(size_t len);
+/* Returns a hash of the token in an encoded request. */
+uint64_t admission_token(const struct admission *, const uint8_t *request,
+    size_t len);
 /*
  * Returns true if the call is admitted.  Its cost is then charged until
- * admission_end().  The last call to be admitted can exceed the budget, so a
- * request of any size is admitted eventually.
+ * admission_end().  A call that is larger than the budget is admitted while the
+ * budget is mostly free.
  */
-bool admission_begin(struct admission *, struct admission_account *,
-    enum method_class, size_t cost, bool from_server);
-void admission_end(struct admission *, struct admission_account *,
-    enum method_class, size_t cost);
+bool admission_begin(struct admission *, struct admission_call *);
+void admission_end(struct admission_call *);
 
 #endif

@@ -16,6 +16,7 @@
 
 #include "common/base/addr.h"
 #include "common/base/log.h"
+#include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
 #include "common/privsep/loop_report.h"
@@ -545,6 +546,7 @@ on_accept(int fd, const struct sockaddr_storage *addr, void *arg)
 	c->serve = s;
 	c->peer = peer_came(s->peers, addr);
 	c->addr = *addr;
+	(void)addr_ip(addr, c->ip, sizeof(c->ip));
 	memcpy(c->text, text, sizeof(c->text));
 	TAILQ_INIT(&c->calls);
 	TAILQ_INSERT_TAIL(&s->clients, c, link);
@@ -559,12 +561,15 @@ struct serve *
 serve_new(struct ev *ev, struct calls *calls, const struct rpc_tls *tls)
 {
 	struct serve	*s = xcalloc(1, sizeof(*s));
+	struct rng	 rng;
 
 	s->ev = ev;
 	s->calls = calls;
 	s->tls = tls;
 	s->handshakes = handshakes_new(ev);
-	s->peers = peers_new(sizeof(struct admission_account));
+	s->peers = peers_new(0);
+	rng_seed_os(&rng);
+	admission_init(&s->admission, rng_next(&rng));
 	s->clients_max = capacity_connections();
 	TAILQ_INIT(&s->listeners);
 	TAILQ_INIT(&s->clients);
@@ -656,6 +661,7 @@ serve_free(struct serve *s)
 	ev_timer_free(s->hold_timer);
 	handshakes_free(s->handshakes);
 	peers_free(s->peers);
+	admission_clear(&s->admission);
 	free(s);
 }
 
@@ -668,11 +674,6 @@ serve_nconns(const struct serve *s)
 void
 serve_report(const struct serve *s, struct loop_report *r)
 {
-	static const char *const	 names[METHOD_CLASSES] = {
-		[METHOD_CLASS_WRITE] = "rpc_write_memory",
-		[METHOD_CLASS_READ] = "rpc_read_memory",
-		[METHOD_CLASS_WATCH] = "rpc_watch_memory"
-	};
 	const struct admission_budget	*b;
 	size_t				 i;
 
@@ -683,7 +684,9 @@ serve_report(const struct serve *s, struct loop_report *r)
 	    handshakes_refused(s->handshakes));
 	for (i = 0; i < METHOD_CLASSES; i++) {
 		b = &s->admission.budget[i];
-		loop_report_limit(r, names[i], b->used, b->max, b->refused);
+		loop_report_limit(r, serve_budget_names[i],
+		    admission_used(&s->admission, i),
+		    budget_limit(b->common.by_address), b->refused);
 	}
 	loop_report_limit(r, "rpc_buffer_memory", s->memory, s->memory_max,
 	    s->memory_exceeded);

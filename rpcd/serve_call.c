@@ -20,11 +20,18 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/model/query_wait.h"
+#include "common/privsep/condition.h"
 #include "common/types/errors.h"
 #include "rpcd/serve_i.h"
 
 #define HOLD_MS		2000
 #define FINISH_MS	5000
+
+const char *const serve_budget_names[METHOD_CLASSES] = {
+	[METHOD_CLASS_WRITE] = "rpc_write_memory",
+	[METHOD_CLASS_READ] = "rpc_read_memory",
+	[METHOD_CLASS_WATCH] = "rpc_watch_memory"
+};
 
 /* ---- calls ---- */
 
@@ -41,14 +48,19 @@ serve_call_unhold(struct serve_call *sc)
 static bool
 admit(struct serve_call *sc, const uint8_t *body, size_t len)
 {
-	struct client	*c = sc->client;
-	size_t		 cost = admission_cost(len);
+	struct client		*c = sc->client;
+	struct admission	*a = &c->serve->admission;
+	struct admission_call	*call = &sc->admission;
 
-	sc->class = method_class(sc->method, query_is_blocking(body, len));
-	if (!admission_begin(&c->serve->admission, peer_data(c->peer),
-	    sc->class, cost, sc->from_server))
+	call->address = c->ip;
+	call->token = admission_token(a, body, len);
+	call->cost = admission_cost(len);
+	call->class = method_class(sc->method, query_is_blocking(body, len));
+	if (!admission_begin(a, call)) {
+		condition_set_budget(serve_budget_names[call->class],
+		    a->budget[call->class].common.by_address);
 		return false;
-	sc->cost = cost;
+	}
 	c->nadmitted++;
 	return true;
 }
@@ -56,14 +68,10 @@ admit(struct serve_call *sc, const uint8_t *body, size_t len)
 static void
 release(struct serve_call *sc)
 {
-	struct client	*c = sc->client;
-
-	if (sc->cost == 0)
+	if (sc->admission.pool == NULL)
 		return;
-	admission_end(&c->serve->admission, peer_data(c->peer), sc->class,
-	    sc->cost);
-	sc->cost = 0;
-	c->nadmitted--;
+	admission_end(&sc->admission);
+	sc->client->nadmitted--;
 }
 
 struct serve_call *
@@ -276,7 +284,7 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	release(sc);
 	switch (status) {
 	case CALL_OK:
-		if (sc->class != METHOD_CLASS_WRITE &&
+		if (sc->admission.class != METHOD_CLASS_WRITE &&
 		    client_refuse_response(sc->client, len))
 			serve_call_answer(sc, ERR_OVERLOADED, NULL, 0);
 		else
@@ -410,7 +418,7 @@ serve_call_request(struct serve_call *sc)
 	str_set(&sc->header.error, NULL);
 	sc->busy = true;
 	body = rpc_reader_body(&sc->reader, &len);
-	sc->from_server = (from & METHOD_FROM_SERVER) != 0;
+	sc->admission.from_server = (from & METHOD_FROM_SERVER) != 0;
 	sc->method = method_admit(sc->header.method, body, len, from, refusal,
 	    sizeof(refusal));
 	if (sc->method == NULL) {

@@ -38,12 +38,10 @@ struct serve_call {
 	struct rpc_header	 header;	/* of the call */
 	struct call		*call;		/* catalogd has it */
 	const struct method	*method;	/* of the call */
-	enum method_class	 class;
-	size_t			 cost;		/* 0: it is not admitted */
+	struct admission_call	 admission;
 	uint64_t		 held_ms;
 	bool			 busy;		/* a request is being served */
 	bool			 is_held;
-	bool			 from_server;
 	bool			 fin;		/* nothing more will come */
 };
 TAILQ_HEAD(serve_calls, serve_call);
@@ -60,6 +58,7 @@ struct client {
 	bool			 certified;	/* presented a certificate */
 	struct sockaddr_storage	 addr;
 	char			 text[ADDR_TEXT_MAX];
+	char			 ip[ADDR_TEXT_MAX];	/* without the port */
 	struct serve_calls	 calls;		/* of each stream */
 	size_t			 ncalls;
 	size_t			 nadmitted;	/* of those */
@@ -97,7 +96,7 @@ struct serve {
 	struct clients		 grpc_clients;	/* of those, by age */
 	size_t			 nclients, nrelayed, clients_max;
 	uint64_t		 clients_refused;
-	struct peers		*peers;		/* each with its account */
+	struct peers		*peers;
 	struct admission	 admission;
 	size_t			 memory;
 	size_t			 memory_max;	/* the limit, or widened */
@@ -138,6 +137,8 @@ bool client_is_server(const struct client *);
 bool client_is_own_server(const struct client *);
 
 /* serve_call.c */
+/* The names of the memory budgets, in metrics and conditions. */
+extern const char *const serve_budget_names[METHOD_CLASSES];
 struct serve_call *serve_call_new(struct client *, struct yamux_stream *);
 /* Frees it and forgets its call; the stream is not touched. */
 void serve_call_free(struct serve_call *);

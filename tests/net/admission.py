@@ -61,9 +61,9 @@ class Agent:
     def call(self, method, **body):
         return self.wait(self.send(method, **body))
 
-    def watch(self, count):
+    def watch(self, count, token=""):
         for _ in range(count):
-            self.send("KVS.Get", Key="watched", MinQueryIndex=1 << 40, MaxQueryTime=600 * 10**9)
+            self.send("KVS.Get", Key="watched", MinQueryIndex=1 << 40, MaxQueryTime=600 * 10**9, Token=token)
         self.flush()
 
     def write(self, key):
@@ -133,12 +133,16 @@ def turns():
 
 def full():
     crowd = agents(12)
-    for agent in crowd:
-        agent.watch(120)
-    held = [120 - len(agent.responses) for agent in crowd]
+    crowd[0].watch(200, "ads")
+    refused = len(crowd[0].responses)
+    crowd[0].watch(3, "web")
+    told(0 < refused == len(crowd[0].responses), "a token leaves room for another on its agent", refused)
+    for agent in crowd[1:]:
+        agent.watch(203)
+    held = [203 - len(agent.responses) for agent in crowd]
     errors = {error for agent in crowd for error, _ in agent.responses.values()}
     told(errors == {OVERLOADED}, "excess blocking queries get a retryable error", errors)
-    told(held[0] > held[1] > held[2] > held[-1] == 0, "each client leaves half to the next", held)
+    told(held[0] > held[1] > held[2] > held[-1] == 0, "each client leaves a part to the next", held)
     last = crowd[-1]
     told(last.call("KVS.Get", Key="watched")[0] == "", "a read is still served")
     told(last.wait(last.renew())[0] == "", "so is a renewal")

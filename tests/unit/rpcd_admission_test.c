@@ -9,66 +9,93 @@
 #include "rpcd/admission.h"
 #include "tests/unit/common_unit.h"
 
-#define CALLERS		12
-#define SERVERS		2	/* the first callers */
+#define WATCH		METHOD_CLASS_WATCH
+#define ALL		SIZE_MAX
+#define ADS		1
+#define WEB		2
 #define CALLS		2000
 #define MEMORY		800000
 #define COST_MAX	3000
 
+/* Begins calls of one byte until one is refused, and returns their number. */
 static size_t
-fill(struct admission *a, struct admission_account *account,
-    enum method_class class, bool server)
+fill(struct admission *a, enum method_class class, const char *address,
+    uint64_t token, size_t most)
 {
-	size_t	n = 0;
+	struct admission_call	c = { .address = address, .token = token,
+				    .cost = 1, .class = class,
+				    .from_server = *address == 's' };
+	size_t			n = 0;
 
-	while (admission_begin(a, account, class, 1, server))
+	while (n < most && admission_begin(a, &c))
 		n++;
 	return n;
 }
 
-START_TEST(no_caller_has_more_than_it_leaves_free)
+static void
+setup(struct admission *a, size_t bytes)
 {
-	struct admission_account	c[3] = { 0 };
-	struct admission		a = { 0 };
+	admission_init(a, 1);
+	admission_set_memory(a, bytes);
+}
 
-	admission_set_memory(&a, 16384);
-	ck_assert_uint_eq(fill(&a, &c[0], METHOD_CLASS_WATCH, false), 8192);
-	ck_assert_uint_eq(fill(&a, &c[1], METHOD_CLASS_WATCH, false), 4096);
-	ck_assert_uint_eq(fill(&a, &c[2], METHOD_CLASS_WATCH, false), 2048);
-	ck_assert_uint_eq(fill(&a, &c[0], METHOD_CLASS_WATCH, false), 0);
-	ck_assert_uint_eq(a.budget[METHOD_CLASS_WATCH].refused, 4);
-	admission_end(&a, &c[0], METHOD_CLASS_WATCH, 8192);
-	ck_assert_uint_eq(fill(&a, &c[2], METHOD_CLASS_WATCH, false), 4096);
+START_TEST(token_leaves_room_for_others_behind_the_same_agents)
+{
+	struct admission	a;
+
+	setup(&a, 16384);
+	ck_assert_uint_eq(fill(&a, WATCH, "a", ADS, ALL), 14336);
+	ck_assert_uint_eq(fill(&a, WATCH, "a", WEB, 100), 100);
+	ck_assert_uint_eq(fill(&a, WATCH, "a", ADS, ALL), 0);
+	ck_assert_uint_lt(fill(&a, WATCH, "b", ADS, ALL), 1024);
+	ck_assert_uint_eq(fill(&a, WATCH, "a", WEB, 100), 100);
+	ck_assert_uint_eq(fill(&a, WATCH, "b", WEB, 100), 100);
+	ck_assert_uint_eq(a.budget[WATCH].refused, 3);
+	admission_clear(&a);
 }
 END_TEST
 
-START_TEST(full_budget_leaves_room_for_other_classes_and_servers)
+START_TEST(made_up_tokens_leave_room_for_other_addresses)
 {
-	struct admission_account	c[32] = { 0 }, server = { 0 };
-	struct admission		a = { 0 };
-	size_t				i, n = 0;
+	struct admission	a;
 
-	admission_set_memory(&a, 1024);
-	for (i = 0; i < NELEM(c); i++)
-		n += fill(&a, &c[i], METHOD_CLASS_WATCH, false);
-	ck_assert_uint_eq(n, 1024);
-	ck_assert_uint_eq(fill(&a, &c[0], METHOD_CLASS_READ, false), 64);
-	ck_assert_uint_eq(fill(&a, &c[0], METHOD_CLASS_WRITE, false), 128);
-	ck_assert_uint_eq(fill(&a, &server, METHOD_CLASS_WATCH, true), 256);
+	setup(&a, 16384);
+	for (uint64_t token = 0; token < 1000; token++)
+		(void)fill(&a, WATCH, "a", token, 20 - token / 100);
+	for (uint64_t token = 1000; token < 2000; token++)
+		(void)fill(&a, WATCH, "a", token, 1);
+	ck_assert_uint_eq(admission_used(&a, WATCH), 16384 - 512);
+	ck_assert_uint_eq(fill(&a, WATCH, "b", WEB, 100), 100);
+	admission_clear(&a);
+}
+END_TEST
+
+START_TEST(classes_and_servers_have_room_of_their_own)
+{
+	struct admission	a;
+
+	setup(&a, 1024);
+	ck_assert_uint_eq(fill(&a, WATCH, "server", ADS, ALL), 896 + 448);
+	ck_assert_uint_eq(fill(&a, WATCH, "server", WEB, 10), 10);
+	ck_assert_uint_eq(fill(&a, WATCH, "a", WEB, 10), 10);
+	ck_assert_uint_eq(fill(&a, METHOD_CLASS_READ, "a", ADS, ALL), 112);
+	ck_assert_uint_eq(fill(&a, METHOD_CLASS_WRITE, "a", ADS, ALL), 224);
+	admission_clear(&a);
 }
 END_TEST
 
 START_TEST(lowered_budget_refuses_until_calls_have_ended)
 {
-	struct admission_account	c[2] = { 0 };
-	struct admission		a = { 0 };
+	struct admission_call	c = { "a", ADS, 400, WATCH, false, NULL };
+	struct admission	a;
 
-	admission_set_memory(&a, 1000);
-	ck_assert(admission_begin(&a, &c[0], METHOD_CLASS_WATCH, 400, false));
+	setup(&a, 1000);
+	ck_assert(admission_begin(&a, &c));
 	admission_set_memory(&a, 100);
-	ck_assert(!admission_begin(&a, &c[1], METHOD_CLASS_WATCH, 1, true));
-	admission_end(&a, &c[0], METHOD_CLASS_WATCH, 400);
-	ck_assert(admission_begin(&a, &c[1], METHOD_CLASS_WATCH, 400, false));
+	ck_assert_uint_eq(fill(&a, WATCH, "b", WEB, ALL), 0);
+	admission_end(&c);
+	ck_assert(admission_begin(&a, &c));
+	admission_clear(&a);
 }
 END_TEST
 
@@ -123,72 +150,52 @@ START_TEST(connections_are_bounded_by_descriptors_and_memory)
 }
 END_TEST
 
-struct open_call {
-	size_t			 caller, cost;	/* cost 0: unused */
-	enum method_class	 class;
-};
-
-/* Adds up the open calls of a class, and those of one caller in *own. */
-static size_t
-total(const struct open_call *calls, const struct open_call *of, size_t *own)
-{
-	size_t	i, sum = 0;
-
-	*own = 0;
-	for (i = 0; i < CALLS; i++) {
-		if (calls[i].class != of->class)
-			continue;
-		sum += calls[i].cost;
-		if (calls[i].caller == of->caller)
-			*own += calls[i].cost;
-	}
-	return sum;
-}
-
 START_TEST(random_calls_stay_within_their_budgets)
 {
-	static const size_t		 budget[] = {
+	static const size_t	 budget[] = {
 		[METHOD_CLASS_WATCH] = MEMORY,
 		[METHOD_CLASS_WRITE] = MEMORY / 4,
 		[METHOD_CLASS_READ] = MEMORY / 8
 	};
-	struct admission_account	 accounts[CALLERS] = { 0 };
-	struct open_call		 calls[CALLS] = { 0 }, *c;
-	struct admission		 a = { 0 };
-	struct rng			 rng;
-	size_t				 i, sum, own, max, cost, refused = 0;
-	bool				 admitted;
+	static const char *const addresses[] = { "s1", "s2", "a", "b", "c" };
+	struct admission_call	 calls[CALLS] = { 0 }, *c;
+	struct admission	 a;
+	struct rng		 rng;
+	size_t			 used[METHOD_CLASSES] = { 0 }, refused = 0;
 
 	rng_seed(&rng, 1);
-	admission_set_memory(&a, MEMORY);
-	for (i = 0; i < 20000; i++) {
+	setup(&a, MEMORY);
+	for (size_t i = 0; i < 20000; i++) {
 		c = &calls[rng_below(&rng, CALLS)];
-		if (c->cost > 0) {
-			admission_end(&a, &accounts[c->caller], c->class,
-			    c->cost);
-			c->cost = 0;
+		if (c->pool != NULL) {
+			used[c->class] -= c->cost;
+			admission_end(c);
 			continue;
 		}
-		c->caller = rng_below(&rng, CALLERS);
+		c->address = addresses[rng_below(&rng, NELEM(addresses))];
+		c->from_server = *c->address == 's';
+		c->token = rng_below(&rng, 3);
 		c->class = rng_below(&rng, METHOD_CLASSES);
-		cost = 1 + rng_below(&rng, COST_MAX);
-		sum = total(calls, c, &own);
-		ck_assert_uint_eq(a.budget[c->class].used, sum);
-		ck_assert_uint_lt(sum, budget[c->class] * 3 / 2 + COST_MAX);
-		max = budget[c->class] * (c->caller < SERVERS ? 3 : 2) / 2;
-		admitted = admission_begin(&a, &accounts[c->caller], c->class,
-		    cost, c->caller < SERVERS);
-		ck_assert(admitted == (sum + own < max));
-		c->cost = admitted ? cost : 0;
-		refused += !admitted;
+		c->cost = 1 + rng_below(&rng, COST_MAX);
+		if (admission_begin(&a, c))
+			used[c->class] += c->cost;
+		else {
+			ck_assert_uint_gt(used[c->class] + c->cost,
+			    budget[c->class] / 8 * 7);
+			refused++;
+		}
+		ck_assert_uint_eq(admission_used(&a, c->class), used[c->class]);
+		ck_assert_uint_le(used[c->class], budget[c->class] * 3 / 2);
 	}
 	ck_assert_uint_gt(refused, 1000);
+	admission_clear(&a);
 }
 END_TEST
 
 UNIT_MAIN("rpcd_admission",
-    no_caller_has_more_than_it_leaves_free,
-    full_budget_leaves_room_for_other_classes_and_servers,
+    token_leaves_room_for_others_behind_the_same_agents,
+    made_up_tokens_leave_room_for_other_addresses,
+    classes_and_servers_have_room_of_their_own,
     lowered_budget_refuses_until_calls_have_ended,
     renewal_is_a_write_and_a_write_never_a_watch,
     any_index_above_zero_makes_a_query_blocking,

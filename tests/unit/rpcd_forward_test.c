@@ -280,10 +280,10 @@ START_TEST(whence_a_call_comes_is_said_to_disco_alone)
 }
 END_TEST
 
-START_TEST(client_has_no_more_calls_than_it_leaves_to_others)
+START_TEST(client_leaves_a_part_of_the_budget_to_others)
 {
 	struct world		*w = world_new();
-	struct serve_limits	 l = { .watch_memory = READS(8) };
+	struct serve_limits	 l = { .watch_memory = READS(5) };
 	uint32_t		 i;
 
 	serve_set_limits(w->serve, &l);
@@ -751,7 +751,7 @@ UNIT_MAIN("rpcd_forward",
     another_server_is_asked_when_one_cannot_be_dialled,
     call_for_a_datacenter_goes_to_a_server_of_it,
     whence_a_call_comes_is_said_to_disco_alone,
-    client_has_no_more_calls_than_it_leaves_to_others,
+    client_leaves_a_part_of_the_budget_to_others,
     refused_write_is_retried_and_runs_once,
     delay_after_refusals_doubles_and_has_jitter,
     cancel_does_not_reset_a_stream_of_consuls,
