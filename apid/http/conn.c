@@ -40,6 +40,8 @@
 #define EXCESS_MAX	32	/* of an address, to be answered with 429 */
 #define EXCESS_MS	5000	/* for each of them to send a request */
 #define NO_TOKEN	"clients without a token"
+#define ALIASES		"the group of loopback addresses other than 127.0.0.1"
+#define NO_ALIASES	"the group of ordinary addresses"
 
 /* ---- who left ---- */
 
@@ -274,6 +276,45 @@ excess_begin(struct conn *c, const struct sockaddr_storage *addr, size_t excess)
 
 /* ---- the library's connections ---- */
 
+/* Returns false if it is not an IP address. */
+static bool
+copy_address(const struct sockaddr *sa, struct sockaddr_storage *ss)
+{
+	if (sa == NULL || (sa->sa_family != AF_INET &&
+	    sa->sa_family != AF_INET6))
+		return false;
+	memset(ss, 0, sizeof(*ss));
+	memcpy(ss, sa, sa->sa_family == AF_INET ? sizeof(struct sockaddr_in) :
+	    sizeof(struct sockaddr_in6));
+	return true;
+}
+
+static bool
+is_loopback_alias(const struct sockaddr_storage *ss)
+{
+	static const uint8_t	 usual[] = { 127, 0, 0, 1 };
+	uint8_t			 ip[16];
+
+	return addr_to_bytes(ss, ip) == sizeof(usual) && ip[0] == usual[0] &&
+	    memcmp(ip, usual, sizeof(usual)) != 0;
+}
+
+bool
+conn_has_room(struct apid *a, const struct sockaddr *sa)
+{
+	struct http_server	*s = a->server;
+	struct sockaddr_storage	 ss;
+
+	if (s->nconns >= s->conns_max)
+		return false;
+	budget_set_limit(s->origins, s->conns_max);
+	if (a->http.max_conns_per_client == 0 || !copy_address(sa, &ss) ||
+	    !is_loopback_alias(&ss) || budget_admits(s->origins, ALIASES, 1))
+		return true;
+	condition_set_budget("http_connections", s->origins);
+	return false;
+}
+
 /* Counts the connection for its address. */
 static void
 count(struct conn *c, const struct sockaddr *sa)
@@ -282,12 +323,10 @@ count(struct conn *c, const struct sockaddr *sa)
 	struct sockaddr_storage	 ss;
 	size_t			 n, max = a->http.max_conns_per_client;
 
-	if (sa == NULL || (sa->sa_family != AF_INET &&
-	    sa->sa_family != AF_INET6))
+	if (!copy_address(sa, &ss))
 		return;
-	memset(&ss, 0, sizeof(ss));
-	memcpy(&ss, sa, sa->sa_family == AF_INET ? sizeof(struct sockaddr_in) :
-	    sizeof(struct sockaddr_in6));
+	c->origin = is_loopback_alias(&ss) ? ALIASES : NO_ALIASES;
+	budget_charge(a->server->origins, c->origin, 1);
 	c->peer = peer_came(a->server->peers, &ss);
 	n = peers_conns(a->server->peers, &ss);
 	if (*budget_of(c) == NULL)
@@ -301,6 +340,7 @@ count(struct conn *c, const struct sockaddr *sa)
 static void
 uncount(struct conn *c)
 {
+	budget_release(c->apid->server->origins, c->origin, 1);
 	charge_to(c, NULL);
 	if (peer_conns(c->peer) == 1) {
 		budget_free(*budget_of(c));

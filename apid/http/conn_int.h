@@ -23,6 +23,7 @@ struct conn {
 	struct request		*r;		/* current request, or NULL */
 	const char		*uri_end;	/* of the arriving request */
 	struct peer		*peer;		/* NULL on the Unix socket */
+	const char		*origin;	/* in origins, or NULL */
 	char			*owner;		/* charged for it, or NULL */
 	uint64_t		 token_hash;	/* of the owner's token, or 0 */
 	bool			 gone;		/* conn_cut() was called */
@@ -47,6 +48,7 @@ struct http_server {
 						   wait for a certificate */
 	size_t			 nparked;
 	struct peers		*peers;		/* connections per address */
+	struct budget		*origins;	/* see conn_has_room() */
 	TAILQ_HEAD(, conn)	 waiting, excess, quiet;
 	struct ev_timer		*waiting_timer, *quiet_timer;
 	size_t			 nconns, conns_max;
@@ -57,6 +59,12 @@ struct http_server {
 /* libmicrohttpd's callback for new and closed connections; arg: a listener. */
 void conn_notify(void *arg, struct MHD_Connection *, void **ctx,
     enum MHD_ConnectionNotificationCode);
+/*
+ * Returns true if the agent accepts another TCP connection from this address.
+ * A local user can connect from any loopback address, so all but the usual one
+ * share a budget with the rest of the clients.
+ */
+bool conn_has_room(struct apid *, const struct sockaddr *);
 /* Returns our state for the library's connection, or NULL. */
 struct conn *conn_of(struct MHD_Connection *);
 /* Starts and stops the time limit for receiving a complete request. */

@@ -563,6 +563,7 @@ http_server_new(void)
 
 	SLIST_INIT(&s->listeners);
 	s->peers = peers_new(sizeof(struct budget *));
+	s->origins = budget_new(0);
 	rng_seed_os(&rng);
 	s->salt = rng_next(&rng);
 	TAILQ_INIT(&s->waiting);
@@ -585,13 +586,11 @@ http_server_conns(const struct http_server *s, size_t *max)
 static enum MHD_Result
 on_accept(void *arg, const struct sockaddr *addr, socklen_t len)
 {
-	const struct listener		*l = arg;
-	const struct http_server	*s = l->apid->server;
+	const struct listener	*l = arg;
 
-	(void)addr;
 	(void)len;
-	return l->kind == SOCK_HTTP_UNIX || s->nconns < s->conns_max ? MHD_YES :
-	    MHD_NO;
+	return l->kind == SOCK_HTTP_UNIX || conn_has_room(l->apid, addr) ?
+	    MHD_YES : MHD_NO;
 }
 
 static int
