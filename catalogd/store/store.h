@@ -251,7 +251,6 @@ uint64_t store_service_index(const struct store *, const char *service);
 size_t store_count_nodes(const struct store *);
 size_t store_count_services(const struct store *);	/* instances */
 size_t store_count_checks(const struct store *);
-size_t store_count_queries(const struct store *);
 /* Returns how many rows all walks have visited, as a measure of their work. */
 uint64_t store_count_visits(const struct store *);
 /* These count the rows of one node or session, or return 0 if it is unknown. */

@@ -268,6 +268,7 @@ struct store {
 	struct node_session_tree node_sessions;
 	struct query_tree	 queries;
 	struct query_name_tree	 query_names;
+	struct store_use	*query_use;	/* or NULL; see store_use.h */
 	struct query_row	*any_query;	/* the template without a name */
 	size_t			 ntemplates;
 	struct autopilot_config	 autopilot;
@@ -285,7 +286,7 @@ struct store {
 	struct store_index	 index;
 	uint64_t		 applied;
 	uint64_t		 visits;	/* store_count_visits() */
-	size_t			 nnodes, nservices, nchecks, nqueries;
+	size_t			 nnodes, nservices, nchecks;
 	struct store_unused	 unused;
 	uint64_t		 restored;	/* the highest index that came */
 	uint64_t		 restore_mark;	/* store_restore_mark() */
@@ -381,6 +382,7 @@ void use_node(struct store *, struct node_row *, bool with_checks,
     enum use_change);
 void use_service(const struct service_row *, enum use_change);
 void use_check(struct store *, const struct check_row *, enum use_change);
+void use_query(struct store *, const struct query_row *, enum use_change);
 void use_detach(struct store_use *);
 
 /* History.  Rows are made between _begin() and _end(), which lend the cause. */

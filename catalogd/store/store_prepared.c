@@ -61,23 +61,23 @@ query_link(struct store *s, struct query_row *row)
 		RB_INSERT(query_name_tree, &s->query_names, row);
 	else if (template_is(&row->q))
 		s->any_query = row;
-	s->nqueries++;
 	s->ntemplates += template_is(&row->q);
 	row->bound = str_empty(row->q.session) ? NULL :
 	    session_find(s, row->q.session);
 	if (row->bound != NULL)
 		LIST_INSERT_HEAD(&row->bound->bound, row, bound_entry);
+	use_query(s, row, USE_CHARGE);
 }
 
 static void
 query_free(struct store *s, struct query_row *row)
 {
+	use_query(s, row, USE_RELEASE);
 	RB_REMOVE(query_tree, &s->queries, row);
 	if (!str_empty(row->q.name))
 		RB_REMOVE(query_name_tree, &s->query_names, row);
 	if (s->any_query == row)
 		s->any_query = NULL;
-	s->nqueries--;
 	s->ntemplates -= template_is(&row->q);
 	if (row->bound != NULL)
 		LIST_REMOVE(row, bound_entry);
@@ -258,12 +258,6 @@ query_restore(struct store *s, struct prepared_query *src)
 }
 
 /* ---- reading ---- */
-
-size_t
-store_count_queries(const struct store *s)
-{
-	return s->nqueries;
-}
 
 /* Named queries do not count, as they need no permission on the session. */
 size_t

@@ -33,6 +33,7 @@ queries_clear(struct store *s)
 {
 	struct changes	ch = { 0 };
 
+	use_detach(s->query_use);
 	while (!RB_EMPTY(&s->queries))
 		query_remove(s, s->applied, RB_ROOT(&s->queries), &ch);
 	changes_clear(&ch);

@@ -7,6 +7,7 @@
 #include "catalogd/store/store_i.h"
 #include "catalogd/store/store_term.h"
 #include "catalogd/store/store_use.h"
+#include "catalogd/store/template.h"
 #include "common/base/util.h"
 #include "common/model/external.h"
 #include "common/model/owner.h"
@@ -65,6 +66,23 @@ store_use_check_bytes(const struct health_check *c)
 	bare.create_index = bare.modify_index = 0;
 	return row_bytes(&health_check_schema, &bare) +
 	    (rest > OUTPUT_USUAL ? rest : OUTPUT_USUAL);
+}
+
+static const char *
+query_owner(const struct prepared_query *q, const struct session_row *session,
+    struct owner_name *o)
+{
+	if (session == NULL || !str_empty(q->name) || template_is(q))
+		return "the queries with a name";
+	return owner_of_node(o, session->s.node);
+}
+
+const char *
+store_use_query_owner(const struct store *s, const struct prepared_query *q,
+    struct owner_name *o)
+{
+	return query_owner(q, str_empty(q->session) ? NULL :
+	    session_find(s, q->session), o);
 }
 
 /* ---- following the rows ---- */
@@ -126,6 +144,16 @@ use_node(struct store *s, struct node_row *n, bool with_checks,
 			use_external_check(s, c, change);
 }
 
+void
+use_query(struct store *s, const struct query_row *row, enum use_change change)
+{
+	struct owner_name	o;
+
+	if (s->query_use != NULL)
+		count(s->query_use, change,
+		    query_owner(&row->q, row->bound, &o), 1);
+}
+
 /* ---- the life of an account ---- */
 
 static void
@@ -166,6 +194,7 @@ charge_rows(struct store *s, enum store_use_kind kind, struct node_row *n)
 	struct owner_name	 o;
 	struct service_row	*svc;
 	struct check_row	*c;
+	struct query_row	*q;
 
 	switch (kind) {
 	case STORE_USE_SERVICES:
@@ -180,6 +209,10 @@ charge_rows(struct store *s, enum store_use_kind kind, struct node_row *n)
 	case STORE_USE_EXTERNAL:
 		store_each_node_with(s, &external, charge_external, s);
 		break;
+	case STORE_USE_QUERIES:
+		RB_FOREACH(q, query_tree, &s->queries)
+			use_query(s, q, USE_CHARGE);
+		break;
 	}
 }
 
@@ -189,7 +222,9 @@ store_use_get(struct store *s, enum store_use_kind kind, const char *node)
 	struct node_row		 *n = node_find(s, node);
 	struct store_use	**slot = &s->external_use;
 
-	if (kind != STORE_USE_EXTERNAL) {
+	if (kind == STORE_USE_QUERIES)
+		slot = &s->query_use;
+	else if (kind != STORE_USE_EXTERNAL) {
 		if (n == NULL)
 			return NULL;
 		slot = kind == STORE_USE_SERVICES ? &n->service_use :

@@ -15,13 +15,16 @@
 
 struct health_check;
 struct node;
+struct owner_name;
+struct prepared_query;
 struct store;
 struct store_use;
 
 enum store_use_kind {
 	STORE_USE_SERVICES,	/* the number of one node's services */
 	STORE_USE_CHECKS,	/* the number of its checks */
-	STORE_USE_EXTERNAL	/* bytes of all external nodes and their checks */
+	STORE_USE_EXTERNAL,	/* bytes of all external nodes and checks */
+	STORE_USE_QUERIES	/* the number of all prepared queries */
 };
 
 /*
@@ -38,5 +41,11 @@ bool store_use_is_external(const struct node *);
 /* These return what a row counts in STORE_USE_EXTERNAL. */
 size_t store_use_node_bytes(const struct node *);
 size_t store_use_check_bytes(const struct health_check *);
+/*
+ * Returns the owner of a prepared query.  One without a name belongs to the
+ * node of its session, and all others have one owner.
+ */
+const char *store_use_query_owner(const struct store *,
+    const struct prepared_query *, struct owner_name *);
 
 #endif

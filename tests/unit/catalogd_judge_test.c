@@ -5,6 +5,7 @@
  */
 #include <sys/socket.h>
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -314,7 +315,7 @@ request_text(const struct closed *c, const char *json, const char *token)
 }
 
 static void
-ask_json(struct closed *c, const struct known *m, const char *token,
+begin_json(struct closed *c, const struct known *m, const char *token,
     const char *json, struct answer *a)
 {
 	char		*text, err[256] = "";
@@ -323,7 +324,6 @@ ask_json(struct closed *c, const struct known *m, const char *token,
 
 	if (m->request == NULL) {
 		begin_bytes(&c->w, m->name, "\x80", 1, a);
-		await(a);
 		return;
 	}
 	text = request_text(c, json, token);
@@ -333,11 +333,18 @@ ask_json(struct closed *c, const struct known *m, const char *token,
 	ck_assert_msg(schema_json_decode(m->request, j, 0, req, err,
 	    sizeof(err), NULL) == 0, "%s: %s", m->name, err);
 	begin(&c->w, m->name, m->request, req, a);
-	await(a);
 	schema_clear(m->request, req);
 	free(req);
 	json_free(j);
 	free(text);
+}
+
+static void
+ask_json(struct closed *c, const struct known *m, const char *token,
+    const char *json, struct answer *a)
+{
+	begin_json(c, m, token, json, a);
+	await(a);
 }
 
 static void
@@ -672,6 +679,48 @@ START_TEST(nameless_queries_need_a_permission_and_have_a_quota)
 }
 END_TEST
 
+/* Returns the error of a request, or NULL.  The caller frees it. */
+static char *
+refusal(struct closed *c, size_t method, const char *token, const char *json)
+{
+	struct answer	 a;
+	char		*error;
+
+	ask_json(c, &methods[method], token, json, &a);
+	error = xstrdup(a.error);
+	answer_clear(&a);
+	return error;
+}
+
+START_TEST(named_queries_leave_room_for_those_of_sessions)
+{
+	struct closed	 c;
+	char		 json[128], *error = NULL;
+	unsigned	 n;
+
+	closed_init(&c);
+	/* One query exists already. */
+	for (n = 1; error == NULL && n < 30000; n += error == NULL) {
+		(void)snprintf(json, sizeof(json), "{\"Op\":\"create\","
+		    "\"Query\":{\"Name\":\"q%u\","
+		    "\"Service\":{\"Service\":\"a\"}}}", n);
+		error = refusal(&c, METHOD_query_apply, "queries", json);
+	}
+	ck_assert_uint_eq(n, 20000);
+	ck_assert_ptr_nonnull(strstr(error, "too many prepared queries"));
+	ck_write(&c, &(struct write){ "sessions", METHOD_query_apply,
+	    "{'Op':'create','Query':{'Session':'SESSION',"
+	    "'Service':{'Service':'a'}}}", NULL });
+	ck_write(&c, &(struct write){ "sessions", METHOD_session_apply,
+	    "{'Op':'destroy','Session':{'ID':'SESSION'}}", NULL });
+	ck_write(&c, &(struct write){ ADMIN, METHOD_query_apply,
+	    "{'Op':'delete','Query':{'ID':'QUERY'}}", NULL });
+	ck_assert_ptr_null(refusal(&c, METHOD_query_apply, "queries", json));
+	free(error);
+	closed_clear(&c);
+}
+END_TEST
+
 START_TEST(the_multiplier_raises_a_quota_and_refusals_are_counted)
 {
 	struct closed		 c;
@@ -808,6 +857,34 @@ START_TEST(a_certificate_needs_permission_for_the_stored_name)
 	    "{'Node':'NODE1','Address':'10.0.0.7'}", NULL });
 	ck_write(&c, &(struct write){ "node1", METHOD_connect_sign,
 	    CSR_OF_NODE1, DENIED });
+	closed_clear(&c);
+}
+END_TEST
+
+START_TEST(a_token_that_floods_the_ca_leaves_room_for_another)
+{
+	const struct known	*sign = &methods[METHOD_connect_sign];
+	struct closed		 c;
+	struct answer		 flood[100], single;
+	size_t			 refused = 0;
+
+	closed_init(&c);
+	ck_write(&c, &(struct write){ ADMIN, METHOD_connect_set,
+	    "{'Config':{'Provider':'consul','Config':{'CSRMaxPerSecond':8}}}",
+	    NULL });
+	for (size_t i = 0; i < NELEM(flood); i++)
+		begin_json(&c, sign, "deploy", CSR_OF_NODE1, &flood[i]);
+	ask_json(&c, sign, "node1", CSR_OF_NODE1, &single);
+	ck_assert_pstr_eq(single.error, NULL);
+	answer_clear(&single);
+	for (size_t i = 0; i < NELEM(flood); i++) {
+		await(&flood[i]);
+		refused += strstr(str_or(flood[i].error, ""), "Rate limit") !=
+		    NULL;
+		answer_clear(&flood[i]);
+	}
+	ck_assert_uint_gt(refused, 0);
+	ck_assert_uint_le(refused, NELEM(flood) - 8);
 	closed_clear(&c);
 }
 END_TEST
@@ -1018,11 +1095,13 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     hidden_rows_take_no_part_in_a_selection,
     a_write_is_authorized_against_earlier_uncommitted_ones,
     nameless_queries_need_a_permission_and_have_a_quota,
+    named_queries_leave_room_for_those_of_sessions,
     the_multiplier_raises_a_quota_and_refusals_are_counted,
     a_service_that_fills_a_node_leaves_room_for_others,
     a_service_with_large_external_checks_leaves_room_for_others,
     a_transaction_is_authorized_after_the_callers_earlier_writes,
     a_certificate_needs_permission_for_the_stored_name,
+    a_token_that_floods_the_ca_leaves_room_for_another,
     a_rotation_needs_keyring_write_whatever_its_operation,
     an_agent_permission_is_for_the_server_that_answers,
     only_permitted_writes_reach_the_log,

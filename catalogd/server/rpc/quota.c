@@ -257,6 +257,7 @@ quota_query(struct server *srv, const struct prepared_query *q,
     struct reply *r)
 {
 	const struct prepared_query *old = store_query(srv->store, q->id);
+	struct owner_name o;
 
 	if (is_exempt(r))
 		return true;
@@ -266,8 +267,8 @@ quota_query(struct server *srv, const struct prepared_query *q,
 	if (old != NULL && is_nameless(old) &&
 	    strcasecmp(str_or(old->session, ""), str_or(q->session, "")) == 0)
 		return true;
-	if (old == NULL &&
-	    !quota_has_room(srv, USE_QUERIES, store_count_queries(srv->store)))
+	if (old == NULL && !quota_reserve(srv, USE_QUERIES, STORE_USE_QUERIES,
+	    NULL, store_use_query_owner(srv->store, q, &o), 1))
 		reply_error(r, "there are too many prepared queries (limit: "
 		    "%zu); delete those that are no longer used",
 		    quota_max(srv, USE_QUERIES));
