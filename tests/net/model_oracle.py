@@ -14,6 +14,8 @@ ACL_TABLES = {"token", "legacy", "policy", "role", "method", "rule"}
 READ_RESOURCE = {"service-defaults": "service", "service-intentions": "intention",
                  "terminating-gateway": "service", "exported-services": "operator",
                  "proxy-defaults": None}
+# What a node's report of a failure can change in a check.  The servers fill in the last four.
+FAILURE_FIELDS = {"Status", "Output", "Node", "ServiceName", "ServiceTags", "ModifyIndex"}
 # Every row that the test writes contains a marker of its own.
 MARKER = re.compile(r"mark\d+x")
 
@@ -173,7 +175,7 @@ class Change:
                 old["Value"] == new["Value"] and not new.get("Session"):
             return True
         if table == "check" and old and new["Status"] == "critical" and self.owns(key[0]) and \
-                old["ServiceID"].lower() == new["ServiceID"].lower():
+                all(old.get(k) == new.get(k) for k in {**old, **new} if k not in FAILURE_FIELDS):
             return True
         if table.startswith("local") and old is None:
             # In the catalog, the row replaces those with its ID in another case.

@@ -536,6 +536,12 @@ static const struct write unlogged[] = {
 	{ "n2", TXN(OP_CHECK("set", FAILING_UP ",'Output':'new'") ","
 	    OP_CHECK("delete-cas", FAILING_UP ",'ModifyIndex':999") ","
 	    OP_CHECK("set", FAILING_UP)), DENIED },
+	/* A node's report of a failure changes nothing else in the check. */
+	{ "n2", TXN(OP_CHECK("set", FAILING_UP ",'Definition':"
+	    "{'TCP':'10.0.0.2:1','Interval':'1s'}")), DENIED },
+	{ "n2", REG, "{'Node':'n2','SkipNodeUpdate':true,'Check':{" FAILING_UP
+	    ",'Definition':{'HTTP':'http://10.0.0.2/'}}}", DENIED },
+	{ "n2", TXN(OP_CHECK("set", FAILING_UP ",'Notes':'new'")), DENIED },
 	{ "most", DEREG, "{'Node':'EXT'}", DENIED },
 	{ "most", REG, "{'Node':'n2','SkipNodeUpdate':true,'Service':"
 	    "{'ID':'new','Service':'PAY'}}", DENIED },

@@ -126,15 +126,26 @@ may_remove_check(const struct store *st, const struct acl *acl,
 }
 
 /*
- * Returns true if c only sets an existing check of an instance to critical.
- * The owner of the node may do that, as it may remove the whole instance.
+ * Returns true if c only sets an existing check of an instance to critical,
+ * with any output.  The owner of the node may do that, as it may remove the
+ * whole instance.  Another definition would let it have the check pass again.
  */
 static bool
 reports_failure(const struct health_check *old, const struct health_check *c)
 {
-	return old != NULL && strcasecmp(str_or(old->service_id, ""),
-	    c->service_id) == 0 &&
-	    strcmp(str_or(c->status, ""), HEALTH_CRITICAL) == 0;
+	struct health_check kept = *c;	/* borrowed */
+
+	if (old == NULL || strcmp(str_or(c->status, ""), HEALTH_CRITICAL) != 0)
+		return false;
+	kept.status = old->status;
+	kept.output = old->output;
+	/* The servers fill these in. */
+	kept.node = old->node;
+	kept.service_name = old->service_name;
+	kept.service_tags = old->service_tags;
+	kept.create_index = old->create_index;
+	kept.modify_index = old->modify_index;
+	return schema_equal(&health_check_schema, &kept, old);
 }
 
 /* Returns true if a service's check has an ID that the node needs itself. */
