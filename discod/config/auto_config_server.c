@@ -72,11 +72,13 @@ check(const struct build *b)
 	const char		*where = v_where(v, KEY_AUTO_CONFIG);
 	const char		*key = config_keys[KEY_AUTO_CONFIG].path;
 	const struct conf_agent	*a = &b->c->agent;
+	/* The configuration is loaded again once the host has credentials. */
+	bool			 unenrolled = b->env->enrolls && !b->c->secured;
 
 	if (!a->server)
 		problem(b->p, where, "%s cannot be set to true for client "
 		    "agents", key);
-	else if (b->c->rpc.tls.cert == NULL)
+	else if (b->c->rpc.tls.cert == NULL && !unenrolled)
 		problem(b->p, where, "%s requires a TLS certificate for the "
 		    "server; set cert_file and key_file", key);
 	else if (b->c->catalog.acl.enabled && !v_bool(v, KEY_ACL_REPLICATE) &&
@@ -84,7 +86,7 @@ check(const struct build *b)
 		problem(b->p, where, "%s: outside the primary datacenter, set "
 		    "acl.enable_token_replication so that the server can "
 		    "create tokens for clients", key);
-	else if (!tls_enrolls_others(v, KEY_AUTO_CONFIG))
+	else if (!tls_enrolls_others(v, KEY_AUTO_CONFIG) && !unenrolled)
 		warning(&b->c->warnings, where, "%s: clients will get no "
 		    "certificates; set connect.enabled and ca_file", key);
 }

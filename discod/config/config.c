@@ -383,6 +383,9 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	dir = f->dev ? NULL : path_absolute(env->cwd,
 	    v_str(c->values, KEY_DATA_DIR));
 	c->secured = secure_defaults(c->values, dir, &secure, p);
+	env->enrolls = f->ticket != NULL || v_bool(c->values, KEY_SECURE);
+	if (!c->secured)
+		secure_auto_config_defaults(c->values, p);
 	intro_token(c, p);
 	c->has_kept = !c->secured && kept_defaults(c->values, dir, &c->kept, p);
 	version_defaults(c->values, p);
@@ -489,7 +492,8 @@ load(int argc, char **argv, const struct config *running, struct config *c,
 			res = CONFIG_RUN;
 	}
 	if (res == CONFIG_RUN && running == NULL && f.what == FLAGS_RUN &&
-	    !c->secured && f.ticket == NULL && v_bool(c->values, KEY_SECURE))
+	    !c->secured && f.ticket == NULL && v_bool(c->values, KEY_SECURE) &&
+	    !v_bool(c->values, KEY_AUTO_CONFIG_CLIENT))
 		res = CONFIG_SECURE;
 	if (res == CONFIG_RUN && running == NULL && f.what == FLAGS_RUN &&
 	    !c->has_kept && v_bool(c->values, KEY_AUTO_CONFIG_CLIENT))

@@ -165,6 +165,8 @@ void defs_clear(struct defs *);
  */
 bool secure_defaults(struct values *, const char *data_dir,
     struct secure_state *, struct problems *);
+/* Gives -secure with auto_config the defaults of the phase "closed". */
+void secure_auto_config_defaults(struct values *, struct problems *);
 /* TAG_SECURE's value; the caller frees it. */
 char *secure_tag(const struct values *, const char *data_dir,
     const struct secure_state *);
@@ -256,6 +258,7 @@ struct config_env {
 	unsigned		 uid;
 	bool			 dev;
 	bool			 as_consul;
+	bool			 enrolls;	/* -secure or -ticket */
 	struct iface_vec	 ifaces;
 	const struct config	*running;		/* reload, or NULL */
 };

@@ -224,6 +224,17 @@ read_state(const char *path, struct secure_state *s, struct problems *p)
 	return rc;
 }
 
+void
+secure_auto_config_defaults(struct values *v, struct problems *p)
+{
+	if (!v_bool(v, KEY_SECURE) || !v_bool(v, KEY_AUTO_CONFIG_CLIENT))
+		return;
+	for (size_t i = 0; i < NELEM(same); i++)
+		if (same[i].to == STEP_CLOSED)
+			put(v, same[i].key, same[i].text,
+			    v_where(v, KEY_SECURE), p);
+}
+
 bool
 secure_defaults(struct values *v, const char *dir, struct secure_state *s,
     struct problems *p)
@@ -346,7 +357,7 @@ secure_check(const struct values *v, const char *ticket, bool dev,
 	bool	 first = v_bool(v, KEY_SERVER) &&
 		    (v_bool(v, KEY_BOOTSTRAP) || expect > 0);
 
-	if (ticket == NULL && !wanted)
+	if (ticket == NULL && (!wanted || v_bool(v, KEY_AUTO_CONFIG_CLIENT)))
 		return;
 	if (dev || v_str(v, KEY_DATA_DIR) == NULL)
 		problem(p, NULL, "%s requires a persistent -data-dir for keys "
