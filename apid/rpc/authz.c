@@ -175,6 +175,19 @@ rights_write_service(struct request *r, const char *name, judged_fn *then,
 }
 
 void
+rights_read_catalog(struct request *r, judged_fn *then, void *arg,
+    void (*free_arg)(void *))
+{
+	struct acl_authorize	q = { 0 };
+
+	add(&q, ACL_NODE, MAY_READ, "");
+	add(&q, ACL_SERVICE, MAY_READ, "");
+	for (size_t i = 0; i < q.asked.n; i++)
+		str_set(&q.asked.item[i].access, "read-prefix");
+	ask(r, &q, false, then, arg, free_arg);
+}
+
+void
 rights_read_nodes(struct request *r, const struct gossip_members *g,
     judged_fn *then, void *arg, void (*free_arg)(void *))
 {

@@ -29,6 +29,9 @@ void rights_need(struct request *, unsigned right, judged_fn *then, void *arg,
 /* The same for service:write on a service that the path does not name. */
 void rights_write_service(struct request *, const char *name, judged_fn *then,
     void *arg, void (*free_arg)(void *));
+/* Calls then() with two decisions: may it read all nodes, and all services? */
+void rights_read_catalog(struct request *, judged_fn *then, void *arg,
+    void (*free_arg)(void *));
 /* Calls then() with one node:read decision for each member, in order. */
 void rights_read_nodes(struct request *, const struct gossip_members *,
     judged_fn *then, void *arg, void (*free_arg)(void *));

@@ -17,6 +17,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/method.h"
 #include "common/types/agent.h"
 #include "common/types/phase.h"
@@ -81,17 +82,43 @@ reply_conditions(struct request *r, const struct condition_report *report)
 }
 
 static void
+report_free(void *report)
+{
+	schema_clear(&condition_report_schema, report);
+	free(report);
+}
+
+static bool
+is_allowed(const struct acl_authorized *a, size_t i)
+{
+	return i < a->decided.n && a->decided.item[i].allow;
+}
+
+/* a is NULL without ACLs.  Each server hides the details of its own report. */
+static void
+show_conditions(struct request *r, const struct acl_authorized *a, void *own)
+{
+	if (a != NULL)
+		condition_report_hide(own, is_allowed(a, 0), is_allowed(a, 1));
+	if (params_get(&r->params, "cluster") != NULL)
+		survey_servers(r, own, reply_conditions);
+	else
+		reply_conditions(r, own);
+}
+
+static void
 on_conditions(struct request *r, const uint8_t *body, size_t len)
 {
-	struct condition_report	own;
+	struct condition_report	*own = xcalloc(1, sizeof(*own));
 
-	if (decoded(r, &condition_report_schema, body, len, &own) == -1)
-		return;
-	if (params_get(&r->params, "cluster") != NULL)
-		survey_servers(r, &own, reply_conditions);
-	else
-		reply_conditions(r, &own);
-	schema_clear(&condition_report_schema, &own);
+	if (decoded(r, &condition_report_schema, body, len, own) == -1)
+		free(own);
+	else if (r->apid->agent.use_acl && !r->asker.admin)
+		rights_read_catalog(r, show_conditions, own, report_free);
+	else {
+		show_conditions(r, NULL, own);
+		report_free(own);
+	}
 }
 
 void

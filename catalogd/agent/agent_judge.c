@@ -25,6 +25,18 @@ may_write(const struct agent *a, const struct acl *acl, const char *service,
 	    def_error(err, CALL_DENIED, NO_RIGHT, "service", service);
 }
 
+/* The same for a name that is not in the request, and may be hidden. */
+static int
+may_write_owner(const struct agent *a, const struct acl *acl,
+    const char *service, struct agent_error *err)
+{
+	if (str_empty(service) ||
+	    acl_allows(acl, ACL_SERVICE, MAY_READ, service))
+		return may_write(a, acl, service, err);
+	return def_error(err, CALL_DENIED, NO_RIGHT, "service",
+	    "the service that has this ID");
+}
+
 /*
  * The catalog ignores the case of IDs, so an ID stands for every local service
  * that has it in any case.  "consul" is the leader's entry for a server.
@@ -74,12 +86,12 @@ judge_check_id(struct agent *a, const struct acl *acl, const char *id,
 	/* As for services, case is ignored, and the leader has an entry. */
 	while ((c = agent_check_spelled(a, id, c)) != NULL)
 		if (!c->deleted &&
-		    may_write(a, acl, c->chk.service_name, err) == -1)
+		    may_write_owner(a, acl, c->chk.service_name, err) == -1)
 			return -1;
 	if ((owner = check_id_reserved_for(id)) == NULL)
 		return 0;
 	s = agent_service_find(a, owner);
-	return may_write(a, acl, s == NULL ? NULL : s->svc.service, err);
+	return may_write_owner(a, acl, s == NULL ? NULL : s->svc.service, err);
 }
 
 int
@@ -88,7 +100,8 @@ judge_check(struct agent *a, const struct acl *acl, const char *id,
 {
 	struct local_service	*s = agent_service_find(a, service_id);
 
-	if (may_write(a, acl, s == NULL ? NULL : s->svc.service, err) == -1)
+	if (may_write_owner(a, acl, s == NULL ? NULL : s->svc.service,
+	    err) == -1)
 		return -1;
 	return judge_check_id(a, acl, id, err);
 }
@@ -100,8 +113,10 @@ judge_service_change(struct agent *a, const struct acl *acl, const char *id,
 {
 	struct local_service	*s = agent_service_find(a, id);
 
+	if (s != NULL && strcmp(s->svc.service, id) == 0)
+		return may_write(a, acl, id, err);
 	if (s != NULL)
-		return may_write(a, acl, s->svc.service, err);
+		return may_write_owner(a, acl, s->svc.service, err);
 	if (consul_version_has(a->conf.version, CONSUL_UNKNOWN_ID_404))
 		return def_error(err, CALL_NOT_FOUND, ERR_UNKNOWN_SERVICE
 		    " ID \"%s\"; use the service's ID, not its name",
@@ -117,7 +132,7 @@ judge_check_change(struct agent *a, const struct acl *acl, const char *id,
 	struct local_check	*c = agent_check_find(a, id);
 
 	if (c != NULL)
-		return may_write(a, acl, c->chk.service_name, err);
+		return may_write_owner(a, acl, c->chk.service_name, err);
 	if (consul_version_has(a->conf.version, CONSUL_UNKNOWN_ID_404))
 		return def_error(err, CALL_NOT_FOUND, ERR_UNKNOWN_CHECK
 		    " ID \"%s\"; use the check's ID, not its name",

@@ -130,6 +130,8 @@ server_apply(uint64_t index, const uint8_t *entry, size_t len, void *tag,
 	if (r.body.p == NULL)
 		wb_init_in(&r.body, brief, sizeof(brief));
 	c = tag;
+	if (r.error != NULL && c->how->refused != NULL && c->acl != NULL)
+		c->how->refused(srv, c->acl, &r);
 	if (r.error == NULL && c->how->done != NULL && c->fn != NULL)
 		c->how->done(srv, c->req, index, &r);
 	else if (r.error == NULL && c->how->yes) {

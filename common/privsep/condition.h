@@ -78,6 +78,12 @@ void condition_report_skip(struct condition_report *, const char *check,
  */
 void condition_report_merge(struct condition_report *,
     const struct condition_report *);
+/*
+ * Removes the subject and the evidence of each condition that can name what a
+ * caller may not read.  The flags say whether it may read all of those.
+ */
+void condition_report_hide(struct condition_report *, bool nodes,
+    bool services);
 /* Sorts the conditions, worst first. */
 void condition_report_sort(struct condition_report *);
 /* Returns the name of a kind, such as "disk-full". */

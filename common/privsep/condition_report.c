@@ -10,6 +10,8 @@
 #include "common/privsep/condition_table.h"
 
 #define PLACEHOLDER	"{}"
+#define HIDDEN		"HIDDEN"
+#define NEEDS		"To see the details, use a token that may read all "
 #define SHELL_SAFE	"abcdefghijklmnopqrstuvwxyz" \
 			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-.:/@"
 
@@ -102,6 +104,75 @@ condition_report_add(struct condition_report *r, const struct condition *from,
 	c->guess = expand(row->guess, c->subject);
 	c->fix = expand(row->fix, c->subject);
 	c->since = from->since;
+}
+
+enum names { NAMES_NOTHING, NAMES_NODES, NAMES_ANYTHING };
+
+/* Returns what the texts of a kind can name, besides this host. */
+static enum names
+names_of(size_t kind)
+{
+	switch (kind) {
+	case CONDITION_DATA_DIR_LOST:
+	case CONDITION_DISK_FULL:
+	case CONDITION_DISK_NEARLY_FULL:
+	case CONDITION_DISK_SLOW:
+	case CONDITION_DISK_STALLED:
+	case CONDITION_RAFT_UNWRITABLE:
+	case CONDITION_DAEMON_DOWN:
+	case CONDITION_DAEMON_RESTARTED:
+	case CONDITION_DAEMON_UNRESPONSIVE:
+	case CONDITION_ADDRESS_LOST:
+	case CONDITION_CERTIFICATE_EXPIRED:
+	case CONDITION_CERTIFICATE_EXPIRING:
+	case CONDITION_TOKEN_INVALID:
+	case CONDITION_TOKEN_EXPIRING:
+	case CONDITION_PUBLIC_WITHOUT_SECURITY:
+	case CONDITION_RESTART_NEEDED:
+	case CONDITION_DNS_NOT_ALLOWED:
+	case CONDITION_LOG_DROPPED:
+	case CONDITION_LIMIT_NEAR:
+	case CONDITION_BACKUP_FAILED:
+	case CONDITION_BACKUP_OLD:
+		return NAMES_NOTHING;
+	case CONDITION_NODE_IN_MAINTENANCE:
+	case CONDITION_NODE_NOT_IN_DNS:
+	case CONDITION_SERVER_NOT_CHECKED:
+		return NAMES_NODES;
+	default:
+		/* These are the network and the servers in condition.def. */
+		return kind >= CONDITION_NAME_CONFLICT &&
+		    kind <= CONDITION_TWO_VOTERS ? NAMES_NODES : NAMES_ANYTHING;
+	}
+}
+
+void
+condition_report_hide(struct condition_report *r, bool nodes, bool services)
+{
+	struct condition_report	 shown = { .conditions.set = true };
+	struct condition	*c, bare;
+	char			 subject[] = HIDDEN;
+	char			 needs_nodes[] = NEEDS "nodes.";
+	char			 needs_all[] = NEEDS "nodes and services.";
+	enum names		 names;
+
+	for (size_t i = 0; i < r->conditions.n; i++) {
+		c = &r->conditions.item[i];
+		names = names_of(kind_of(c));
+		if (names == NAMES_NOTHING ||
+		    (nodes && (services || names == NAMES_NODES))) {
+			*(struct condition *)VEC_ADD(&shown.conditions) = *c;
+			continue;
+		}
+		bare = (struct condition){ .kind = c->kind, .since = c->since,
+		    .subject = str_empty(c->subject) ? NULL : subject,
+		    .evidence = names == NAMES_NODES ? needs_nodes :
+		    needs_all };
+		condition_report_add(&shown, &bare, str_or(c->node, ""));
+		schema_clear(&condition_schema, c);
+	}
+	free(r->conditions.item);
+	r->conditions = shown.conditions;
 }
 
 void

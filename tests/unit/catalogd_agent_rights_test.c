@@ -172,6 +172,7 @@ ask(const char *who, const char *method, const char *json, uint64_t now)
 #define CHECK		"Agent.RegisterCheck"
 #define UPDATE		"Agent.UpdateCheck"
 #define MAINT		"Agent.Maintenance"
+#define HIDDEN_OWNER	NO("service:write on the service that has this ID")
 #define RESERVED	"400 the check ID \"_service_maintenance:db\" is " \
 			"reserved for the maintenance mode of the service " \
 			"\"db\""
@@ -193,15 +194,15 @@ static const struct { const char *who, *method, *json, *error; } asked[] = {
 	    "\"connect-proxy\",\"Port\":1,\"Proxy\":"
 	    "{\"DestinationServiceName\":\"y\"}}}", NO("service:write on y") },
 	{ "web", "Agent.DeregisterService", "{\"ID\":\"i1\"}",
-	    NO("service:write on x") },
+	    HIDDEN_OWNER },
 	{ "web", "Agent.DeregisterService", "{\"ID\":\"nosuch\"}",
 	    "500 Unknown service {\"nosuch\" {}}" },
 	{ "web", CHECK, "{\"Name\":\"c\",\"ServiceID\":\"i1\",\"TTL\":\"1h\"}",
-	    NO("service:write on x") },
+	    HIDDEN_OWNER },
 	{ "x", CHECK, "{\"Name\":\"c\",\"ServiceID\":\"i1\",\"TTL\":\"1h\"}",
 	    "" },
 	{ "node", CHECK, "{\"Name\":\"c\",\"TTL\":\"1h\"}",
-	    NO("service:write on x") },
+	    HIDDEN_OWNER },
 	{ "x", CHECK, "{\"Name\":\"n\",\"TTL\":\"1h\"}",
 	    NO("node:write on node1") },
 	{ "node", CHECK, "{\"Name\":\"n\",\"TTL\":\"1h\"}", "" },
@@ -210,7 +211,7 @@ static const struct { const char *who, *method, *json, *error; } asked[] = {
 	{ "node", CHECK, "{\"Name\":\"u\",\"ServiceID\":\"nosuch\",\"TTL\":"
 	    "\"1h\"}", "500 ServiceID \"nosuch\" does not exist" },
 	{ "web", UPDATE, "{\"ID\":\"c\",\"Status\":\"passing\"}",
-	    NO("service:write on x") },
+	    HIDDEN_OWNER },
 	{ "x", UPDATE, "{\"ID\":\"c\",\"Status\":\"passing\"}", "" },
 	{ "x", UPDATE, "{\"ID\":\"n\",\"Status\":\"passing\"}",
 	    NO("node:write on node1") },
@@ -225,7 +226,7 @@ static const struct { const char *who, *method, *json, *error; } asked[] = {
 	{ "x", MAINT, "{\"ServiceID\":\"nosuch\",\"Enable\":true}",
 	    "500 Unknown service {\"nosuch\" {}}" },
 	{ "web", MAINT, "{\"ServiceID\":\"i1\",\"Enable\":true}",
-	    NO("service:write on x") },
+	    HIDDEN_OWNER },
 	{ "x", MAINT, "{\"ServiceID\":\"i1\",\"Enable\":true}", "" },
 	{ "x", MAINT, "{\"ServiceID\":\"i1\",\"Enable\":false}", "" },
 	{ "x", MAINT, "{\"Enable\":true}", "403 Permission denied" },

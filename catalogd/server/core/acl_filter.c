@@ -147,6 +147,10 @@ see_history(const struct acl *acl, const void *row)
 {
 	const struct history_row *r = row;
 
+	/* A change of the leader also names the previous one. */
+	if (strcmp(str_or(r->kind, ""), HISTORY_LEADER) == 0 &&
+	    !str_empty(r->from) && !see_name(acl, ACL_NODE, r->from))
+		return false;
 	return see_name(acl, ACL_NODE, r->node) &&
 	    see_service_name(acl, r->service);
 }

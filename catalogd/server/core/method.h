@@ -74,6 +74,12 @@ struct server_method {
 	 */
 	void	(*done)(struct server *, const void *req, uint64_t index,
 		    struct reply *);
+	/*
+	 * Optional.  Runs after the store has refused the entry of a caller
+	 * with a token, and replaces an error that reveals too much.
+	 */
+	void	(*refused)(struct server *, const struct acl *,
+		    struct reply *);
 	struct schema	*rows;		/* what Filter applies to, or NULL */
 	bool		 here;		/* any server responds, leader or not */
 	bool		 leader;	/* a read that ignores AllowStale */

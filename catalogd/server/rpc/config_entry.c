@@ -274,10 +274,41 @@ delete_done(struct server *srv, const void *req, uint64_t index,
 	mp_bool(&r->body, deleted);
 }
 
+static bool
+is_quoted_in(const char *text, const char *name)
+{
+	char	*quoted;
+	bool	 found;
+
+	xasprintf(&quoted, "\"%s\"", str_or(name, ""));
+	found = strcasestr(text, quoted) != NULL;
+	free(quoted);
+	return found;
+}
+
+/* A change can break the chain of another service, which the error names. */
+static void
+hide_other_chains(struct server *srv, const struct acl *acl, struct reply *r)
+{
+	static const char *const	 kinds[] = {
+		KIND_ROUTER, KIND_SPLITTER, KIND_RESOLVER
+	};
+	const struct config_entry	*e = NULL;
+
+	for (size_t i = 0; i < NELEM(kinds); i++)
+		while ((e = store_config_next(srv->store, kinds[i], e)) != NULL)
+			if (!may_read(acl, e) &&
+			    is_quoted_in(r->error, e->name)) {
+				str_set(&r->error, "the change conflicts with "
+				    "an entry that the token may not read");
+				return;
+			}
+}
+
 READ_METHOD(config_entry_get, .judge = judge_get)
 ANSWER_METHOD(config_entry_list, .depends = list_depends)
 ANSWER_METHOD(config_entry_list_all, .depends = list_depends)
 WRITE_METHOD(config_entry_apply, .enter = config_enter_primary,
-    .judge = judge_write)
+    .judge = judge_write, .refused = hide_other_chains)
 WRITE_METHOD(config_entry_delete, .enter = config_enter_primary,
-    .judge = judge_write, .done = delete_done)
+    .judge = judge_write, .done = delete_done, .refused = hide_other_chains)
