@@ -13,6 +13,7 @@
 #include "catalogd/agent/alias.h"
 #include "common/base/duration.h"
 #include "common/model/consul_version.h"
+#include "common/types/limits.h"
 #include "common/types/names.h"
 
 #define NODE_MAINT_DEFAULT						\
@@ -224,7 +225,10 @@ struct verdict {
 	bool			 refused;
 };
 
-/* discod has warned of what is in files. */
+/*
+ * discod has warned of what is in files.  It starts with a definition that
+ * exceeds the servers' limits, but that one is not registered.
+ */
 static void
 on_fault(const struct def_fault *f, void *arg)
 {
@@ -233,7 +237,7 @@ on_fault(const struct def_fault *f, void *arg)
 	if (!f->refused && v->place == DEF_API && !v->agent->staging)
 		agent_log(v->agent, str_or(v->agent->by, AGENT_OWNER_NODE),
 		    true, "%s %s: %s", v->kind, v->name, f->why);
-	if (!f->refused || v->refused)
+	if ((!f->refused && f->rule != DEF_LIMITS) || v->refused)
 		return;
 	v->refused = true;
 	(void)def_fault_error(v->err, f);
@@ -988,6 +992,11 @@ agent_maintenance(struct agent *a, const struct agent_maintenance *m,
 	if (m->lasts < 0 || m->lasts > MAINT_MAX_NS)
 		return def_error(err, CALL_INVALID,
 		    "Invalid maintenance duration");
+	if (s != NULL && m->enable && strlen(SERVICE_MAINTENANCE) +
+	    strlen(s->svc.id) > LIMITS_NAME_MAX)
+		return def_error(err, CALL_INVALID, "the service's ID is too "
+		    "long for maintenance mode (limit: %zu bytes)",
+		    LIMITS_NAME_MAX - strlen(SERVICE_MAINTENANCE));
 	if (s != NULL)
 		xasprintf(&id, SERVICE_MAINTENANCE "%s", s->svc.id);
 	else

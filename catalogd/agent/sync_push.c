@@ -14,6 +14,14 @@
 #define HELD_TRIES	5	/* soon after each other, while another has our
 				   name or id */
 
+/*
+ * What the checks in one registration can take of the servers' limits for a
+ * request.  CHECK_VALUES also keeps their number within the limit of 1,024.
+ */
+#define BATCH_BYTES	(16u << 20)
+#define BATCH_VALUES	(1u << 17)
+#define CHECK_VALUES	128
+
 /* A maintenance mode of the node without a token is the agent's own doing. */
 static char *
 check_token(const struct sync *s, const struct local_check *c)
@@ -99,7 +107,21 @@ push_deregister(struct sync *s, enum push what, const char *id, char *token,
 	    s->ops.arg);
 }
 
-/* One check goes in Check, several in Checks, as Consul sends them. */
+static size_t
+check_bytes(const struct health_check *chk)
+{
+	size_t	n = strlen(str_or(chk->notes, "")) +
+		    strlen(str_or(chk->output, ""));
+
+	for (size_t i = 0; i < chk->service_tags.n; i++)
+		n += strlen(str_or(chk->service_tags.item[i], ""));
+	return n;
+}
+
+/*
+ * One check goes in Check, several in Checks, as Consul sends them.  Those that
+ * do not fit follow one by one.
+ */
 static void
 push_service(struct sync *s, struct local_service *l)
 {
@@ -108,6 +130,7 @@ push_service(struct sync *s, struct local_service *l)
 	struct health_check_vec	 v;
 	struct health_check	*slot;
 	struct local_check	*c;
+	size_t			 bytes = 0, values = 0;
 
 	push_begin(s, PUSH_SERVICE, l->svc.id, l->gen, false);
 	request_node(s, &r);
@@ -119,6 +142,10 @@ push_service(struct sync *s, struct local_service *l)
 		if (c->deleted || c->in_sync ||
 		    strcmp(agent_token_of(a, c->token), r.token) != 0)
 			continue;
+		bytes += check_bytes(&c->chk);
+		values += CHECK_VALUES + c->chk.service_tags.n;
+		if (bytes > BATCH_BYTES || values > BATCH_VALUES)
+			break;
 		slot = VEC_ADD(&v);
 		*slot = c->chk;		/* borrowed */
 		remember_check(s, c);

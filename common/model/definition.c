@@ -12,6 +12,7 @@
 #include "common/model/proxy.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/types/limits.h"
 #include "common/types/names.h"
 
 #define INTERVAL_MIN_NS	NS_PER_S
@@ -34,6 +35,7 @@ static const enum verdict verdicts[DEF_RULES][DEF_PLACES] = {
 	/*		    FILE    API     DISK    CATALOG */
 	[DEF_NAME]	= { REFUSE, REFUSE, REFUSE, REFUSE },
 	[DEF_SIZE]	= { REFUSE, REFUSE, REFUSE, TAKE },
+	[DEF_LIMITS]	= { WARN,   REFUSE, TAKE,   TAKE },
 	[DEF_ADDRESS]	= { WARN,   REFUSE, TAKE,   REFUSE },
 	[DEF_WEIGHTS]	= { REFUSE, REFUSE, TAKE,   TAKE },
 	[DEF_META]	= { REFUSE, REFUSE, TAKE,   REFUSE },
@@ -380,6 +382,31 @@ judge_check_size(const struct judge *j, const struct check_def *d)
 	judge_size(j, &check_def_schema, d, d->id, d->name);
 }
 
+/* Applies the servers' limits to the rows that the agent would send them. */
+static void
+judge_limits(const struct judge *j, const struct service_def *d)
+{
+	const struct check_def	**checks;
+	struct node_service	  svc;
+	struct health_check	  chk;
+	char			  why[LIMITS_WHY_MAX];
+	size_t			  n = service_def_checks(d, &checks);
+	bool			  fits;
+
+	service_def_resolve(d, &svc);
+	fits = limits_fit(&node_service_schema, &svc, true, why, sizeof(why));
+	for (size_t i = 0; i < n && fits; i++) {
+		service_check_resolve(&svc, checks[i], i, n, &chk);
+		fits = limits_fit(&health_check_schema, &chk, true, why,
+		    sizeof(why));
+		schema_clear(&health_check_schema, &chk);
+	}
+	if (!fits)
+		tell(j, DEF_LIMITS, why, "the service is not registered");
+	schema_clear(&node_service_schema, &svc);
+	free(checks);
+}
+
 void
 service_def_judge(const struct service_def *d, enum def_place place,
     bool scripts, def_fault_fn *fn, void *arg)
@@ -401,6 +428,8 @@ service_def_judge(const struct service_def *d, enum def_place place,
 	judge_checks(&j, d, judge_status);
 	judge_checks(&j, d, judge_scripts);
 	judge_checks(&j, d, judge_rest);
+	if (!str_empty(d->name))
+		judge_limits(&j, d);
 }
 
 void

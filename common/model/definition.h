@@ -30,6 +30,7 @@ enum def_place {
 enum def_rule {
 	DEF_NAME,	/* there is one */
 	DEF_SIZE,	/* it fits our messages */
+	DEF_LIMITS,	/* the servers take it; see common/types/limits.h */
 	DEF_ADDRESS,	/* somebody has it: it is not 0.0.0.0 */
 	DEF_WEIGHTS,	/* DNS can say them */
 	DEF_META,
