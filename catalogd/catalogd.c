@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
@@ -55,6 +56,7 @@ settle(void *arg)
 	at = min_time(at, views_run(c->views, now));
 	at = min_time(at, catalogd_dns_run(c, now));
 	sidecars_review(c->sidecars);
+	agent_files_save_admissions(c->files, c->agent);
 	if (at == AGENT_NEVER)
 		ev_timer_stop(c->timer);
 	else
@@ -719,6 +721,7 @@ load_agent(struct catalogd *c)
 	agent_configure(c->agent, &c->conf, &c->cat);
 	if (c->cat.containers)
 		c->containers = containers_new(c);
+	agent_files_admissions(c->files, c->agent);
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
 	file_services(c, now);
 	agent_files_services(c->files, c->agent);
@@ -726,8 +729,10 @@ load_agent(struct catalogd *c)
 	agent_files_save_ports(c->files, c->agent);
 	file_checks(c, now);
 	agent_files_checks(c->files, c->agent, now, ev_wall_ns() / NS_PER_S);
-	if (c->containers == NULL)
+	if (c->containers == NULL) {
 		agent_remember_end(c->agent);
+		admission_restore_end(c->agent);
+	}
 	agent_aliases(c->agent, now);
 	defs_clear(c);
 }

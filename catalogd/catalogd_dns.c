@@ -209,7 +209,7 @@ catalogd_dns_run(struct catalogd *c, uint64_t now)
 	c->dns_own_gen = c->agent->service_gen;
 	c->dns_own_due_ms = now + OWN_NAMES_MS;
 	RB_FOREACH(s, local_services, &c->agent->services) {
-		if (s->deleted)
+		if (s->deleted || agent_service_withheld(s))
 			continue;
 		name = xmemdup_str(s->svc.service, strnlen(s->svc.service,
 		    DNS_REQUEST_NAME_MAX));

@@ -228,7 +228,7 @@ leader_alone(struct agent_alone *out, void *arg)
 	if (c->leader->known_ns != 0)
 		out->since = gotime_of(c->leader->known_ns);
 	RB_FOREACH(s, local_services, &c->agent->services) {
-		if (s->deleted)
+		if (s->deleted || agent_service_withheld(s))
 			continue;
 		notes_instance(c, s, &e);
 		str_set(&e.node, k.node);

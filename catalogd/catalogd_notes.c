@@ -59,7 +59,7 @@ add_checks(struct agent *a, const char *service_id, struct health_check_vec *v)
 	struct local_check	*chk = NULL;
 
 	while ((chk = agent_check_of(a, service_id, chk)) != NULL)
-		if (!chk->deleted)
+		if (!chk->deleted && !agent_check_withheld(chk))
 			*(struct health_check *)VEC_ADD(v) = chk->chk;
 }
 
@@ -178,6 +178,8 @@ say(struct catalogd *c, struct local_service *s)
 	struct view_entry	 e;
 	bool			 denied = is_denied(c->agent, s);
 
+	if (agent_service_withheld(s))
+		return true;
 	/* Gossip is no way around a denial, so it can only end the instance. */
 	if (denied && !s->deleted && !has_failed(c->agent, s))
 		return true;

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/server/core/authz.h"
 #include "common/acl/catalog_rules.h"
@@ -224,6 +225,8 @@ catalogd_rights_changed(void *arg)
 	if (c->rights == NULL)
 		return;
 	review_dns(c, &v.next_ms);
+	if (c->started)
+		admission_review(c->agent);
 	if (c->started && rights_enabled(c->rights)) {
 		views_prune_answers(c->views,
 		    (uint64_t)(c->cat.serve_stale / NS_PER_MS), keeps_answers,
@@ -249,11 +252,13 @@ catalogd_token_state(const char *token, const struct acl **acl, void *arg)
 enum rights_found
 catalogd_alias_token(const char *secret, const struct acl **acl, void *arg)
 {
-	uint64_t		next_ms = UINT64_MAX;
-	enum token_state	state;
+	struct catalogd		*c = arg;
+	uint64_t		 next_ms = UINT64_MAX;
+	enum token_state	 state;
 
-	state = follow(arg, str_empty(secret) ? NULL : secret, acl, &next_ms);
-	review_by(arg, next_ms);
+	state = follow(c, str_empty(secret) ?
+	    tokens_get(c->tokens, TOKEN_DEFAULT) : secret, acl, &next_ms);
+	review_by(c, next_ms);
 	if (state == TOKEN_UNCONFIRMED)
 		return RIGHTS_ASKING;
 	return state == TOKEN_VALID ? RIGHTS_KNOWN : RIGHTS_REFUSED;

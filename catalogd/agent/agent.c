@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
@@ -173,6 +174,7 @@ agent_free(struct agent *a)
 	while ((c = RB_MIN(local_checks, &a->checks)) != NULL)
 		agent_check_forget(a, c);
 	agent_remember_end(a);
+	admission_restore_end(a);
 	agent_containers_free(a);
 	fair_queue_free(a->unsynced);
 	budget_free(a->service_budget);
@@ -394,9 +396,21 @@ agent_check_synced(struct agent *a, struct local_check *c, bool synced)
 }
 
 bool
+agent_service_withheld(const struct local_service *s)
+{
+	return s->admission.state == WITHHELD;
+}
+
+bool
+agent_check_withheld(const struct local_check *c)
+{
+	return c->admission.state == WITHHELD;
+}
+
+bool
 agent_check_failing(const struct local_check *c)
 {
-	return !c->deleted && c->found &&
+	return !c->deleted && !agent_check_withheld(c) && c->found &&
 	    strcmp(str_or(c->chk.status, ""), HEALTH_CRITICAL) == 0;
 }
 
@@ -624,6 +638,8 @@ agent_probe_start(struct agent *a, struct local_check *c)
 {
 	struct msg_check	 m;
 
+	if (agent_check_withheld(c))
+		return;
 	alias_start(a, c);
 	if (!check_kind_probed(c->kind))
 		return;
@@ -633,15 +649,21 @@ agent_probe_start(struct agent *a, struct local_check *c)
 }
 
 void
-agent_probe_stop(struct agent *a, struct local_check *c)
+agent_probe_pause(struct agent *a, struct local_check *c)
 {
 	if (check_kind_probed(c->kind))
 		a->ops.check_remove(c->chk.check_id, a->ops.arg);
+	alias_stop(a, c);
+}
+
+void
+agent_probe_stop(struct agent *a, struct local_check *c)
+{
+	agent_probe_pause(a, c);
 	c->ttl_at = AGENT_NEVER;
 	c->defer_at = AGENT_NEVER;
 	c->until = AGENT_NEVER;
 	unschedule(a, c);
-	alias_stop(a, c);
 }
 
 void
@@ -651,6 +673,7 @@ agent_check_drop(struct agent *a, struct local_check *c)
 	if (c->source == AGENT_REMOTE)
 		a->ops.drop_check(c->chk.check_id, a->ops.arg);
 	a->ops.drop_state(c->chk.check_id, a->ops.arg);
+	admission_end(a, &c->admission);
 	c->deleted = true;
 	agent_check_touch(a, c);
 }
@@ -669,6 +692,7 @@ agent_service_drop(struct agent *a, struct local_service *s)
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 		if (!c->deleted)
 			agent_check_drop(a, c);
+	admission_end(a, &s->admission);
 	s->deleted = true;
 	agent_service_touch(a, s);
 }
@@ -709,7 +733,8 @@ agent_each_probe(struct agent *a, void (*fn)(const struct msg_check *,
 	struct msg_check	 m;
 
 	RB_FOREACH(c, local_checks, &a->checks) {
-		if (c->deleted || !check_kind_probed(c->kind))
+		if (c->deleted || agent_check_withheld(c) ||
+		    !check_kind_probed(c->kind))
 			continue;
 		probe_msg(a, c, &m);
 		fn(&m, arg);
@@ -762,7 +787,8 @@ reap(struct agent *a, uint64_t now)
 		if (c->deleted || c->reap_ms == 0)
 			continue;
 		more = true;
-		if (!c->critical || now - c->critical_ms <= c->reap_ms ||
+		if (!c->critical || agent_check_withheld(c) ||
+		    now - c->critical_ms <= c->reap_ms ||
 		    (s = agent_service_find(a, c->chk.service_id)) == NULL)
 			continue;
 		agent_log(a, s->owner, false, "service %s: deregistered: check "

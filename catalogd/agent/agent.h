@@ -52,6 +52,26 @@ struct untold {
 	uint64_t	 since_ms;
 };
 
+/* Whether a service or check may have an effect; see admission.h. */
+#define ADMISSION_KEY_LEN	16
+enum admission_state {
+	ADMITTED,
+	PRESUMED,	/* it has effect until its token has been resolved */
+	WITHHELD
+};
+struct admission {
+	uint8_t			 key[ADMISSION_KEY_LEN];  /* of ID and name */
+	enum admission_state	 state;
+	bool			 has_key;	/* not if it is from the API */
+};
+struct admissions {
+	uint8_t	*restored;	/* the previous run's keys, sorted */
+	size_t	 nrestored;
+	bool	 unknown;	/* the previous run saved none */
+	bool	 pending;	/* something may not be admitted */
+	bool	 unsaved;
+};
+
 /* What the settings of a proxy were merged from; see agent_defaults.c. */
 struct local_defaults {
 	struct proxy_config	 own;		/* as registered */
@@ -88,6 +108,7 @@ struct local_service {
 	struct untold		 untold;
 	char			*by;		/* whose change they are not told
 						   of yet; or NULL */
+	struct admission	 admission;
 };
 
 struct local_check {
@@ -122,6 +143,7 @@ struct local_check {
 	bool			 restored;	/* from disk, and its token has
 						   not been resolved since */
 	struct check_past	*past;		/* the last changes; or NULL */
+	struct admission	 admission;
 };
 
 RB_HEAD(local_services, local_service);
@@ -132,6 +154,9 @@ RB_HEAD(check_deadlines, local_check);
 RB_HEAD(alias_targets, local_check);
 RB_HEAD(remembered_states, remembered);
 
+/* A withheld item is listed, and must have no other effect. */
+bool agent_service_withheld(const struct local_service *);
+bool agent_check_withheld(const struct local_check *);
 /* Is the check critical because of a result, and not only initially? */
 bool agent_check_failing(const struct local_check *);
 /* Does the check stand for a maintenance mode that has no end time? */
@@ -160,9 +185,10 @@ struct agent_ops {
 	/* Something is out of sync, or a deadline moved. */
 	void	(*changed)(void *arg);
 	/*
-	 * Resolves the token of an alias check as rights_follow() does; ""
-	 * is the default token.  The owner calls agent_aliases() when the
-	 * result may have changed.  NULL: aliases may read every check.
+	 * Resolves the token of a registration as rights_follow() does; "" is
+	 * the default token.  The owner calls admission_review() and
+	 * agent_aliases() when the result may have changed.  NULL: every token
+	 * may do everything.
 	 */
 	enum rights_found (*token)(const char *secret, const struct acl **,
 		    void *arg);
@@ -205,6 +231,7 @@ struct agent {
 	uint64_t		 service_gen;	/* the latest of any service */
 	struct remembered_states remembered;	/* states found on disk */
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
+	struct admissions	 admissions;
 	struct agent_containers	*containers;	/* NULL: not followed */
 };
 

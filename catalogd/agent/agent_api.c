@@ -15,6 +15,8 @@
 #include "common/base/log.h"
 #include "common/types/errors.h"
 
+#define NOT_ADMITTED	"This check has no effect until its token is known " \
+			"to have write permission."
 #define TOLD_MS		3000	/* a write is answered then, told or not */
 #define ASKING_MS	100	/* servers say what a caller may do */
 
@@ -131,6 +133,8 @@ list_check(const struct api_request *r, const struct local_check *c,
 	p = VEC_ADD(out);
 	p->key = xstrdup(c->chk.check_id);
 	schema_copy(&health_check_schema, &p->val, &c->chk);
+	if (agent_check_withheld(c))
+		str_set(&p->val.output, NOT_ADMITTED);
 }
 
 int
@@ -166,14 +170,15 @@ list_checks_of(const struct api_request *r, const char *service_id,
 	struct local_check	*c = NULL;
 
 	while ((c = agent_check_of(r->api->agent, service_id, c)) != NULL)
-		list_check(r, c, &out->checks);
+		if (!agent_check_withheld(c))
+			list_check(r, c, &out->checks);
 }
 
 static void
 list_health(const struct api_request *r, const struct local_service *s,
     struct agent_health *out)
 {
-	if (list_service(r, s, &out->services))
+	if (!agent_service_withheld(s) && list_service(r, s, &out->services))
 		list_checks_of(r, s->svc.id, out);
 }
 

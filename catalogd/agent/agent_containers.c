@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/agent_int.h"
 #include "common/types/limits.h"
@@ -264,6 +265,7 @@ agent_containers_set(struct agent *a, struct container_service_vec *services,
 	for (size_t i = 0; i < all->parked.n; i++)
 		unpark(a, &all->parked.item[i], now);
 	parked_clear(all);
+	admission_restore_end(a);
 	/* Containers that stopped while the agent was down leave no files. */
 	for (r = NULL; (r = agent_remembered_next(a, r)) != NULL;)
 		if (is_container_id(r->id) &&

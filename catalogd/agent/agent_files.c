@@ -8,7 +8,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/agent_persist.h"
 #include "common/base/duration.h"
@@ -18,6 +20,8 @@
 
 #define FILE_BYTES_MAX	(1u << 20)	/* a definition is a few hundred */
 #define PORTS_FILE	"sidecar-ports"
+#define ADMITTED_FILE	"admitted"
+#define ADMITTED_MAX	(64u << 20)
 #define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
 #define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
@@ -411,15 +415,21 @@ on_change(void *arg, int error)
 
 /* Frees path. */
 static void
-change(struct agent_files *f, enum writer_op op, char *path, const char *text)
+change_bytes(struct agent_files *f, enum writer_op op, char *path,
+    const void *data, size_t len)
 {
-	struct writer_file	 file = { op, path, text,
-				    text == NULL ? 0 : strlen(text), 0600 };
+	struct writer_file	 file = { op, path, data, len, 0600 };
 	int			 error;
 
 	if ((error = writer_change(f->writer, &file, on_change, f)) != 0)
 		on_change(f, error);
 	free(path);
+}
+
+static void
+change(struct agent_files *f, enum writer_op op, char *path, const char *text)
+{
+	change_bytes(f, op, path, text, text == NULL ? 0 : strlen(text));
 }
 
 static void
@@ -500,7 +510,45 @@ agent_files_save_ports(struct agent_files *f, struct agent *a)
 	free(text);
 }
 
+void
+agent_files_save_admissions(struct agent_files *f, struct agent *a)
+{
+	struct wbuf	 w;
+	char		*path;
+
+	wb_init(&w, 0);
+	if (f->dir != NULL && admission_save(a, &w)) {
+		xasprintf(&path, "%s/" ADMITTED_FILE, f->dir);
+		change_bytes(f, WRITER_REPLACE, path,
+		    w.len > 0 ? (const void *)w.p : "", w.len);
+	}
+	wb_free(&w);
+}
+
 /* ---- loading ---- */
+
+void
+agent_files_admissions(struct agent_files *f, struct agent *a)
+{
+	char	*path, *alive, *keys;
+	size_t	 len;
+
+	if (f->dir == NULL)
+		return;
+	xasprintf(&path, "%s/" ADMITTED_FILE, f->dir);
+	xasprintf(&alive, "%s/alive", f->dir);
+	if ((keys = file_read(path, ADMITTED_MAX, &len)) != NULL)
+		admission_restore(a, keys, len);
+	else if (errno != ENOENT)
+		log_warn("cannot read %s", path);
+	else if (access(alive, F_OK) == 0)
+		admission_restore_unknown(a);
+	else
+		a->admissions.unsaved = true;
+	free(keys);
+	free(alive);
+	free(path);
+}
 
 static size_t
 load_dir(struct agent_files *f, int which, struct text **v)

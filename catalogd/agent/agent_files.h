@@ -4,6 +4,7 @@
  *	services/MD5		what the API registered
  *	checks/MD5
  *	checks/state/MD5	the last state of a check
+ *	admitted		the keys of admission.h
  *	alive			when this node was last alive
  *
  * States of probed checks are believed only if the node was alive a moment
@@ -27,7 +28,11 @@ struct agent_files *agent_files_open(const char *dir, struct writer *);
 /* Waits for the writer first. */
 void agent_files_free(struct agent_files *);
 
-/* What was stored: states first, services after those in files, then checks. */
+/*
+ * What was stored: admissions and states first, services after those in files,
+ * then checks.
+ */
+void agent_files_admissions(struct agent_files *, struct agent *);
 void agent_files_states(struct agent_files *, struct agent *, int64_t wall_s);
 void agent_files_services(struct agent_files *, struct agent *);
 void agent_files_checks(struct agent_files *, struct agent *, uint64_t now,
@@ -58,6 +63,8 @@ void agent_files_save_state(struct agent_files *, const char *id,
     const char *status, const char *output, int64_t expires_s);
 /* Call this after the definitions in files have been applied. */
 void agent_files_save_ports(struct agent_files *, struct agent *);
+/* Does nothing unless they have changed. */
+void agent_files_save_admissions(struct agent_files *, struct agent *);
 void agent_files_drop_service(struct agent_files *, const char *id);
 void agent_files_drop_check(struct agent_files *, const char *id);
 void agent_files_drop_state(struct agent_files *, const char *id);

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/agent_owner.h"
@@ -140,6 +141,7 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 			alias_check_changed(a, c);
 		c->source = n->source;
 		c->seen = true;
+		admission_check(a, c);
 		/* Who registers it again has another go at it. */
 		if (n->source == AGENT_REMOTE)
 			c->critical_ms = now;
@@ -167,6 +169,8 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 		schema_clear(&check_def_schema, &c->def);
 	}
 	c->def = n->def;
+	str_set(&c->token, n->token);
+	c->source = source;
 	found = n->found;
 	left_ms = n->left_ms;
 	memset(n, 0, sizeof(*n));
@@ -177,6 +181,7 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 	c->restored = false;
 	c->found = found;
 	c->ttl_at = c->defer_at = c->until = AGENT_NEVER;
+	admission_new_check(a, c);
 	agent_check_touch(a, c);
 	check_begin(a, c, left_ms, now);
 	if (c->kind == CHECK_TTL && source == AGENT_REMOTE && left_ms == 0)
@@ -334,6 +339,7 @@ rebind_checks(struct agent *a, struct local_service *s)
 			agent_check_drop(a, c);
 		} else if (!c->deleted) {
 			agent_check_bind(a, &c->chk);
+			admission_check(a, c);
 			agent_check_touch(a, c);
 		}
 	}
@@ -370,6 +376,7 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 	str_set(&s->token, token);
 	s->source = source;
 	s->seen = true;
+	admission_service(a, s);
 	return s;
 }
 
@@ -469,7 +476,7 @@ agent_replace_files_token(struct agent *a, const char *secret)
 		}
 }
 
-/* acl: the caller's; NULL: a file's definition, which nobody judges. */
+/* acl: the caller's; NULL: a file's definition; see admission.h. */
 static int
 service_def_admit(struct agent *a, const struct service_def *d,
     const struct acl *acl, struct agent_error *err)
@@ -543,9 +550,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 		service_check_resolve(&s->svc, defs[i], i, ndefs, &n.chk);
 		n.token = token;
 		n.source = source;
-		c = check_add(a, &n, now);
-		str_set(&c->token, token);
-		c->source = source;
+		(void)check_add(a, &n, now);
 	}
 	if (replace)
 		for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
@@ -571,13 +576,10 @@ struct local_check *
 agent_add_container_check(struct agent *a, struct health_check *chk,
     uint64_t now)
 {
-	struct add		 n = { .chk = *chk, .source = AGENT_CONTAINER,
-				    .token = a->cat.container_token };
-	struct local_check	*c = check_add(a, &n, now);
+	struct add	 n = { .chk = *chk, .source = AGENT_CONTAINER,
+			    .token = a->cat.container_token };
 
-	str_set(&c->token, a->cat.container_token);
-	c->source = AGENT_CONTAINER;
-	return c;
+	return check_add(a, &n, now);
 }
 
 /* ---- files ---- */
@@ -634,7 +636,6 @@ check_def_add(struct agent *a, const struct check_def *d,
 	const char		*token = token_for(a, d->token, source);
 	const char		*id = str_empty(d->id) ? d->name : d->id;
 	struct local_service	*s = NULL;
-	struct local_check	*c;
 	struct add		 n;
 
 	if (check_judge(a, d, source == AGENT_FILE ? DEF_FILE : DEF_API,
@@ -668,9 +669,7 @@ check_def_add(struct agent *a, const struct check_def *d,
 		stage_check(a, &n, s == NULL ? NULL : &s->svc, AGENT_NEVER);
 		return 0;
 	}
-	c = check_add(a, &n, now);
-	str_set(&c->token, token);
-	c->source = source;
+	(void)check_add(a, &n, now);
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);
 	return 0;
@@ -795,8 +794,6 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	/* Critical until known better: nothing unhealthy joins a pool. */
 	str_set(&n.chk.status, HEALTH_CRITICAL);
 	c = check_add(a, &n, now);
-	str_set(&c->token, token);
-	c->source = AGENT_REMOTE;
 	c->restored = true;
 	if (maint && left_ms > 0)
 		maintenance_until(a, c, now + left_ms);
@@ -957,8 +954,6 @@ maintenance_on(struct agent *a, struct local_service *s, const char *id,
 		return;
 	}
 	c = check_add(a, &n, now);
-	str_set(&c->token, token);
-	c->source = AGENT_REMOTE;
 	if (lasts > 0)
 		maintenance_until(a, c, until);
 	agent_log(a, c->owner, false, "%s %s: entered maintenance mode",

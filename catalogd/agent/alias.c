@@ -16,7 +16,7 @@
 #define ANSWER_MS	60000	/* beyond the wait time */
 
 #define FAILURE		"Failure checking aliased node or service: "
-#define WITHHELD	"The output is withheld until a server confirms the " \
+#define UNCONFIRMED	"The output is withheld until a server confirms the " \
 			"token of this check."
 
 /* ---- the verdict ---- */
@@ -235,11 +235,11 @@ own_alias_end(struct agent *a, const struct own_alias *al, struct alias_sum *s)
 	if (*s->service == '\0')
 		visible = own_alias_sees(a, al, "");
 	else
-		visible = target != NULL &&
+		visible = target != NULL && !agent_service_withheld(target) &&
 		    own_alias_sees(a, al, target->svc.service);
 	alias_end(s, visible, a->conf.node_name);
 	if (al->token == RIGHTS_ASKING)
-		str_set(&s->text, WITHHELD);
+		str_set(&s->text, UNCONFIRMED);
 	else if (!visible && al->token == RIGHTS_REFUSED)
 		str_set(&s->text, FAILURE ERR_ACL_NOT_FOUND);
 	else if (!visible && *s->service == '\0')
@@ -262,7 +262,7 @@ own_alias_add(struct agent *a, const struct own_alias *al, struct alias_sum *s,
 {
 	struct health_check	shown = c->chk;
 
-	if (c->deleted || c == al->check ||
+	if (c->deleted || c == al->check || agent_check_withheld(c) ||
 	    !own_alias_sees(a, al, c->chk.service_name))
 		return;
 	if (c->evaluation != NULL) {
@@ -661,7 +661,8 @@ refresh(struct aliases *as, char *id)
 	struct local_check	*c = agent_check_find(as->agent, id);
 	struct alias		*al, key = { .check_id = id };
 
-	if (c != NULL && !alias_is_remote(as->agent, c))
+	if (c != NULL &&
+	    (!alias_is_remote(as->agent, c) || agent_check_withheld(c)))
 		c = NULL;
 	if ((al = RB_FIND(alias_ids, &as->all, &key)) != NULL) {
 		/* A blocking query would be late for a check that is new. */

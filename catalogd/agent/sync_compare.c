@@ -3,6 +3,7 @@
  */
 #include <string.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/agent/sync_int.h"
 #include "common/model/proxy.h"
 #include "common/types/names.h"
@@ -43,6 +44,12 @@ compare_node(struct agent *a, const struct node *n)
 	    strmap_equal(&n->meta, &a->conf.node_meta);
 }
 
+static bool
+same_name(const char *x, const char *y)
+{
+	return strcmp(str_or(x, ""), str_or(y, "")) == 0;
+}
+
 static void
 compare_services(struct agent *a, struct node_service_vec *remote)
 {
@@ -67,6 +74,10 @@ compare_services(struct agent *a, struct node_service_vec *remote)
 		}
 		if (l->deleted)
 			continue;
+		if (same_name(l->svc.service, r->service) &&
+		    same_name(l->svc.proxy.destination_service_name,
+		    r->proxy.destination_service_name))
+			admission_service_accepted(a, l);
 		if (l->svc.enable_tag_override)
 			agent_service_tags(a, l, &r->tags);
 		agent_service_synced(a, l, sync_service_same(&l->svc, r));
@@ -95,8 +106,11 @@ compare_checks(struct agent *a, struct health_check_vec *remote)
 				agent_check_stray(a, r->check_id);
 			continue;
 		}
-		if (!l->deleted)
-			agent_check_synced(a, l, sync_check_same(l, r));
+		if (l->deleted)
+			continue;
+		if (same_name(l->chk.service_name, r->service_name))
+			admission_check_accepted(a, l);
+		agent_check_synced(a, l, sync_check_same(l, r));
 	}
 }
 

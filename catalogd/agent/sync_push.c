@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/agent/refusal.h"
 #include "catalogd/agent/sync_int.h"
 #include "common/types/errors.h"
@@ -352,8 +353,10 @@ registered(struct sync *s, bool refused)
 			agent_service_synced(a, l, true);
 			str_set(&l->by, NULL);
 			l->refused = refused ? l->refused : 0;
-			if (!refused)
+			if (!refused) {
 				agent_untold_set(&l->untold, NULL, 0);
+				admission_service_accepted(a, l);
+			}
 		}
 		if (!refused)
 			sync_say(s, false, "service %s: synced", s->id);
@@ -369,8 +372,10 @@ registered(struct sync *s, bool refused)
 		agent_check_synced(a, c, true);
 		str_set(&c->by, NULL);
 		c->refused = refused ? c->refused : 0;
-		if (!refused)
+		if (!refused) {
 			agent_untold_set(&c->untold, NULL, 0);
+			admission_check_accepted(a, c);
+		}
 		c->defer_at = AGENT_NEVER;
 		agent_check_schedule(a, c);
 	}

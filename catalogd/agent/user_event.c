@@ -146,7 +146,8 @@ service_matches(struct agent *a, struct regex *service, struct regex *tag)
 
 	RB_FOREACH(s, local_services, &a->services) {
 		/* By the ID, as Consul does it. */
-		if (s->deleted || !matches(service, s->svc.id))
+		if (s->deleted || agent_service_withheld(s) ||
+		    !matches(service, s->svc.id))
 			continue;
 		if (tag == NULL)
 			return true;

@@ -279,7 +279,8 @@ on_review(void *arg)
 	all->gen = agent->gen;
 	TAILQ_CONCAT(&old, &all->entries, entry);
 	RB_FOREACH(s, local_services, &agent->services) {
-		if (s->deleted || !sidecar_is_for_proxyd(&s->svc))
+		if (s->deleted || agent_service_withheld(s) ||
+		    !sidecar_is_for_proxyd(&s->svc))
 			continue;
 		e = entry_claim(all, &old, s->svc.id);
 		if (e->follower == NULL || e->gen != s->gen ||
