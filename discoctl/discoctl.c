@@ -14,6 +14,7 @@
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/commands.h"
 #include "discoctl/complete.h"
+#include "discoctl/entry_point.h"
 #include "discoctl/help.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/progress.h"
@@ -87,6 +88,7 @@ main(int argc, char **argv)
 
 	if ((ctl.cmd = command_for_envoy(argc - 1, argv + 1)) == NULL &&
 	    (ctl.cmd = command_find(argc - 1, argv + 1, &words)) == NULL) {
+		entry_point_exec(argv + 1);
 		last = argv[argc - 1];
 		return help_partial(&ctl, argc - 1, argv + 1,
 		    is_option(last, "h") || is_option(last, "help"));

@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/image.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "discoctl/cmd/cmd.h"
@@ -89,6 +90,7 @@ run_check(char **args, char **err)
 		    dup2(fd, STDOUT_FILENO) == -1 ||
 		    dup2(fds[1], STDERR_FILENO) == -1)
 			_exit(127);
+		unsetenv(IMAGE_VARIABLE);	/* only the named files count */
 		execvp(args[0], args);
 		fprintf(stderr, "cannot run %s: %s\n", args[0],
 		    strerror(errno));

@@ -28,6 +28,7 @@
 #include "discod/config/config.h"
 #include "discod/config/config_int.h"
 #include "discod/config/environment.h"
+#include "discod/config/image_mode.h"
 
 #define NODE_ID_FILE	"node-id"
 #define TEMP_NAME_MAX	128
@@ -319,15 +320,19 @@ read_all(const struct flags *f, struct values *v, struct defs *d,
 
 	sources_read(&s, &f->sources, f->syntax, warnings, p);
 	sources_unread(&s, &f->sources, &c->unread);
+	image_local_config(&s, &f->sources, p);
 	apply_sources(f, &s, v, d, warnings, p);
+	image_options(v, p);
 	for (i = 0; i < f->nval; i++) {
 		snprintf(where, sizeof(where), "-%s", f->val[i].name);
 		values_text(v, f->val[i].key, f->val[i].text, where, p);
 	}
 	memset(&s, 0, sizeof(s));
 	for (i = 0; i < f->hcl.n; i++)
-		sources_fragment(&s, f->hcl.item[i], "-hcl", p);
+		sources_insert(&s, s.n, f->hcl.item[i], SYNTAX_HCL, "-hcl", p);
 	apply_sources(f, &s, v, d, warnings, p);
+	if (!f->dev)
+		image_data_dir(v, warnings, p);
 }
 
 static void
@@ -470,6 +475,7 @@ load(int argc, char **argv, const struct config *running, struct config *c,
 	flags_parse(&f, argc, argv, cwd, &p);
 	if (f.service)
 		service_sources(&f.sources);
+	image_paths(&f.sources, cwd);
 	if (f.ticket == NULL)
 		f.ticket = secret_credential("ticket");
 	env.dev = f.dev;
@@ -559,6 +565,7 @@ config_load_ticket(int argc, char **argv, struct config *c)
 	flags_parse(&f, argc, argv, cwd, &p);
 	if (f.service)
 		service_sources(&f.sources);
+	image_paths(&f.sources, cwd);
 	if (f.ticket == NULL)
 		f.ticket = secret_credential("ticket");
 	wanted = p.line.n == 0 && f.what == FLAGS_RUN && f.ticket != NULL &&

@@ -8,6 +8,7 @@
  *	flags.c	command line -> files to read, values
  *	files.c	files and directories -> trees
  *	service_mode.c	what -service changes
+ *	image_mode.c	what the container image changes
  *	keys.c	trees and flags -> values
  *	aliases.c	names that Consul had for keys, and has since
  *	secrets.c	secrets in files and systemd credentials
@@ -231,9 +232,10 @@ void sources_read(struct sources *, const struct strs *paths, enum syntax,
 void sources_unread(const struct sources *, const struct strs *paths,
     struct strs *unread);
 void sources_clear(struct sources *);
-/* A text of -hcl, which comes after all else. */
-void sources_fragment(struct sources *, const char *text, const char *where,
-    struct problems *);
+/* Parses a text that is not in a file, and inserts it at that index. */
+void sources_insert(struct sources *, size_t at, const char *text, enum syntax,
+    const char *where, struct problems *);
+void sources_drop(struct sources *, size_t at);
 
 /* ---- service_mode.c ---- */
 

@@ -10,6 +10,7 @@
 
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
+#include "discod/config/image_mode.h"
 
 #define FNV_BASIS 0xcbf29ce484222325
 
@@ -95,6 +96,7 @@ sources_stamp(const struct config *c, filter_fn *filter)
 	flags_parse(&f, c->argc, c->argv, "/", &none);
 	if (f.service)
 		service_sources(&f.sources);
+	image_paths(&f.sources, "/");
 	for (i = 0; i < f.sources.n; i++)
 		add_path(&stamp, f.sources.item[i], filter);
 	flags_clear(&f);

@@ -57,8 +57,8 @@ add(struct sources *s, const char *file, struct json *tree)
 	return src;
 }
 
-static void
-drop(struct sources *s, size_t i)
+void
+sources_drop(struct sources *s, size_t i)
 {
 	free(s->item[i].file);
 	json_free(s->item[i].tree);
@@ -79,7 +79,7 @@ add_file(struct sources *s, const char *path, struct json *tree)
 	}
 	for (i = 0; i < s->n; i++)
 		if (s->item[i].ino == st.st_ino && s->item[i].dev == st.st_dev) {
-			drop(s, i);
+			sources_drop(s, i);
 			break;
 		}
 	src = add(s, path, tree);
@@ -116,17 +116,22 @@ read_file(struct sources *s, const char *path, enum syntax syntax,
 }
 
 void
-sources_fragment(struct sources *s, const char *text, const char *where,
-    struct problems *p)
+sources_insert(struct sources *s, size_t at, const char *text,
+    enum syntax syntax, const char *where, struct problems *p)
 {
 	char err[256];
-	struct json *tree = parse(text, strlen(text), SYNTAX_HCL, err,
-	    sizeof(err));
+	struct json *tree = parse(text, strlen(text), syntax, err, sizeof(err));
+	struct source added;
 
-	if (tree == NULL)
-		problem(p, where, "invalid HCL: %s", err);
-	else
-		add(s, where, tree);
+	if (tree == NULL) {
+		problem(p, where, "invalid %s: %s", syntax == SYNTAX_HCL ?
+		    "HCL" : "JSON", err);
+		return;
+	}
+	added = *add(s, where, tree);
+	memmove(&s->item[at + 1], &s->item[at],
+	    (s->n - 1 - at) * sizeof(*s->item));
+	s->item[at] = added;
 }
 
 /* named: by who started us, who may have AGENT.JSON; in a directory that is
@@ -180,6 +185,11 @@ read_dir(struct sources *s, const char *dir, enum syntax syntax,
 			    strerror(errno));
 		else if (!S_ISDIR(st.st_mode))
 			consider(s, path, false, syntax, warnings, p);
+		else if (has_suffix(path, ".json", false) ||
+		    has_suffix(path, ".hcl", false))
+			warning(warnings, NULL, "skipping %s, which is a "
+			    "directory; Docker creates one if a file to be "
+			    "mounted does not exist", path);
 		free(path);
 		free(list[i]);
 	}
