@@ -145,10 +145,8 @@ static void
 on_report(struct loop_report *report, void *arg)
 {
 	struct apid	*a = arg;
-	size_t		 max, n = http_server_conns(a->server, &max);
 
-	if (max > 0)
-		loop_report_limit(report, "http_connections", n, max, 0);
+	http_server_report(a->server, report);
 	response_report(a, report);
 }
 

@@ -23,10 +23,10 @@
 #include <sys/socket.h>
 
 #include "apid/http/conn_int.h"
+#include "apid/http/handshake.h"
 #include "apid/http/peer.h"
 #include "apid/http/request.h"
 #include "apid/http/server.h"
-#include "apid/http/tls.h"
 #include "common/base/addr.h"
 #include "common/base/budget.h"
 #include "common/base/log.h"
@@ -168,7 +168,9 @@ conn_await_request(struct conn *c)
 		    on_waiting_timer, a);
 	if (!ev_timer_pending(a->server->waiting_timer))
 		ev_timer_set(a->server->waiting_timer, REQUEST_MAX_MS);
-	conn_watch_start(c);
+	/* A handshake watches the socket itself. */
+	if (!https_handshake_running(c->handshake))
+		conn_watch_start(c);
 }
 
 /* ---- who has too many ---- */
@@ -349,6 +351,29 @@ uncount(struct conn *c)
 	peer_left(c->apid->server->peers, c->peer);
 }
 
+static void
+on_handshake_turn(void *arg)
+{
+	struct conn	*c = arg;
+
+	/* The listeners are freed when the process is about to exit. */
+	if (!SLIST_EMPTY(&c->apid->server->listeners))
+		listener_run(c->listener);
+}
+
+static void
+on_handshake_done(void *arg)
+{
+	struct conn	*c = arg;
+
+	if (c->waiting)
+		conn_watch_start(c);
+}
+
+static const struct https_handshake_ops handshake_ops = {
+	.run = on_handshake_turn, .done = on_handshake_done
+};
+
 void
 conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
     enum MHD_ConnectionNotificationCode code)
@@ -366,12 +391,17 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 		c->apid = l->apid;
 		c->apid->server->nconns++;
 		c->fd = info->connect_fd;
-		https_connection_init(conn);
+		c->listener = l;
+		if (l->kind == SOCK_HTTPS_TCP)
+			c->handshake = https_handshake_new(c->apid->ev,
+			    c->apid->server->handshakes, conn, &handshake_ops,
+			    c);
 		conn_await_request(c);
 		info = MHD_get_connection_info(conn,
 		    MHD_CONNECTION_INFO_CLIENT_ADDRESS);
 		count(c, info == NULL ? NULL : info->client_addr);
 	} else if (c != NULL) {
+		https_handshake_free(c->handshake);
 		conn_request_came(c);
 		if (c->excess != NULL)
 			TAILQ_REMOVE(&c->apid->server->excess, c, excess_entry);

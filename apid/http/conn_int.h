@@ -20,6 +20,8 @@
 struct conn {
 	struct apid		*apid;
 	int			 fd;
+	struct listener		*listener;
+	struct https_handshake	*handshake;	/* NULL without TLS */
 	struct request		*r;		/* current request, or NULL */
 	const char		*uri_end;	/* of the arriving request */
 	struct peer		*peer;		/* NULL on the Unix socket */
@@ -49,6 +51,7 @@ struct http_server {
 	size_t			 nparked;
 	struct peers		*peers;		/* connections per address */
 	struct budget		*origins;	/* see conn_has_room() */
+	struct handshakes	*handshakes;	/* NULL before HTTPS listens */
 	TAILQ_HEAD(, conn)	 waiting, excess, quiet;
 	struct ev_timer		*waiting_timer, *quiet_timer;
 	size_t			 nconns, conns_max;
@@ -56,6 +59,8 @@ struct http_server {
 	size_t			 bodies;	/* bytes of request bodies */
 };
 
+/* Runs the library.  Do not call this from one of its callbacks. */
+void listener_run(struct listener *);
 /* libmicrohttpd's callback for new and closed connections; arg: a listener. */
 void conn_notify(void *arg, struct MHD_Connection *, void **ctx,
     enum MHD_ConnectionNotificationCode);

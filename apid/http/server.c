@@ -36,7 +36,9 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
+#include "common/net/handshakes.h"
 #include "common/privsep/condition.h"
+#include "common/privsep/loop_report.h"
 
 #define IDLE_TIMEOUT_S	120	/* of a connection between requests */
 #define PENDING_MS	1	/* between two looks for a pending answer */
@@ -66,7 +68,7 @@ is_done(const struct listener *l)
  * To the library a pending request is something to do at once, so it would be
  * run again and again here: instead it runs when an answer is there, or soon.
  */
-static void
+void
 listener_run(struct listener *l)
 {
 	MHD_UNSIGNED_LONG_LONG	ms;
@@ -572,11 +574,16 @@ http_server_new(void)
 	return s;
 }
 
-size_t
-http_server_conns(const struct http_server *s, size_t *max)
+void
+http_server_report(const struct http_server *s, struct loop_report *report)
 {
-	*max = s->conns_max;
-	return s->nconns;
+	if (s->conns_max > 0)
+		loop_report_limit(report, "http_connections", s->nconns,
+		    s->conns_max, 0);
+	if (s->handshakes != NULL)
+		loop_report_limit(report, "https_handshakes",
+		    handshakes_waiting(s->handshakes), HANDSHAKES_MAX,
+		    handshakes_refused(s->handshakes));
 }
 
 /*
@@ -589,6 +596,9 @@ on_accept(void *arg, const struct sockaddr *addr, socklen_t len)
 	const struct listener	*l = arg;
 
 	(void)len;
+	if (l->kind == SOCK_HTTPS_TCP &&
+	    !handshakes_admit(l->apid->server->handshakes))
+		return MHD_NO;
 	return l->kind == SOCK_HTTP_UNIX || conn_has_room(l->apid, addr) ?
 	    MHD_YES : MHD_NO;
 }
@@ -611,6 +621,8 @@ listener_start(struct apid *a, int fd, enum socket_kind kind)
 	l->apid = a;
 	l->kind = kind;
 	if (kind == SOCK_HTTPS_TCP) {
+		if (a->server->handshakes == NULL)
+			a->server->handshakes = handshakes_new(a->ev);
 		flags |= MHD_USE_TLS;
 		priorities = https_priorities(&a->http.tls);
 		https_options(&a->http.tls, priorities, tls);

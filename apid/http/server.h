@@ -17,6 +17,8 @@
 
 #define LISTENERS_MAX 16	/* sockets that the server can be given */
 
+struct loop_report;
+
 /* A listening socket.  Code outside apid/http reads only `kind`. */
 struct listener {
 	SLIST_ENTRY(listener)	 entry;
@@ -32,8 +34,8 @@ struct listener {
 
 /* Returns the state for apid->server. */
 struct http_server *http_server_new(void);
-/* Returns the open connections.  *max is the limit, or 0 without a listener. */
-size_t http_server_conns(const struct http_server *, size_t *max);
+/* Adds the limits on connections and handshakes. */
+void http_server_report(const struct http_server *, struct loop_report *);
 
 /*
  * Serves a listening socket and takes fd.  Logs and returns -1 on failure.

@@ -5,7 +5,6 @@
 #include <gnutls/x509.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/socket.h>
 
 #include "apid/http/tls.h"
 #include "common/base/log.h"
@@ -144,37 +143,6 @@ session_of(struct MHD_Connection *conn)
 	    MHD_CONNECTION_INFO_GNUTLS_SESSION);
 
 	return info == NULL ? NULL : info->tls_session;
-}
-
-/*
- * GnuTLS returns GNUTLS_E_AGAIN after a key update, so libmicrohttpd waits for
- * a new event although the next request may be there.  Setting SO_RCVLOWAT,
- * even to its default, makes the kernel report unread data again.
- */
-static int
-on_key_update(gnutls_session_t session, unsigned type, unsigned when,
-    unsigned incoming, const gnutls_datum_t *message)
-{
-	int	one = 1;
-
-	(void)type;
-	(void)when;
-	(void)message;
-	if (incoming)
-		(void)setsockopt(gnutls_transport_get_int(session), SOL_SOCKET,
-		    SO_RCVLOWAT, &one, sizeof(one));
-	return 0;
-}
-
-void
-https_connection_init(struct MHD_Connection *conn)
-{
-	gnutls_session_t	session = session_of(conn);
-
-	if (session != NULL)
-		gnutls_handshake_set_hook_function(session,
-		    GNUTLS_HANDSHAKE_KEY_UPDATE, GNUTLS_HOOK_POST,
-		    on_key_update);
 }
 
 /* Verifies a chain against one CA, which it frees. */

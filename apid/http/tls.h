@@ -26,8 +26,6 @@ void https_options(const struct conf_tls *, const char *priorities,
  * and otherwise the reason as a constant.
  */
 const char *https_client_fault(struct MHD_Connection *);
-/* Call this for each new connection.  It ignores one without TLS. */
-void https_connection_init(struct MHD_Connection *);
 /* Sends the TLS alert "bad certificate".  The caller closes the connection. */
 void https_send_alert(struct MHD_Connection *);
 

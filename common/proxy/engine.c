@@ -9,6 +9,7 @@
 #include "common/base/malloc_tune.h"
 #include "common/base/util.h"
 #include "common/net/acceptor.h"
+#include "common/net/handshakes.h"
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
@@ -366,6 +367,7 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	engine->ev = ev;
 	TAILQ_INIT(&engine->sidecars);
 	TAILQ_INIT(&engine->handshakes);
+	engine->queue = handshakes_new(ev);
 	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
 	engine->load.max_conns = max_conns;
 	rng_seed_os(&engine->rng);
@@ -385,6 +387,7 @@ engine_free(struct engine *engine)
 	engine_retain(engine, &none);
 	engine_end_tables(engine);
 	relays_free(engine->relays);
+	handshakes_free(engine->queue);
 	ev_timer_free(engine->bind_timer);
 	free(engine);
 }

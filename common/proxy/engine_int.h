@@ -81,6 +81,7 @@ struct engine {
 	/* Inbound connections in their handshake, the oldest first. */
 	struct engine_conn_list	 handshakes;
 	size_t			 nhandshakes;
+	struct handshakes	*queue;		/* of both directions */
 	struct relays		*relays;
 	struct engine_load	 load;
 	uint64_t		 past_denied, past_failures;	/* removed */

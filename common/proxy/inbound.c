@@ -142,4 +142,5 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 	conn->net = stream_new(engine->ev, fd, &ops, conn);
 	stream_deadline(conn->net, sidecar->state.handshake_ms);
 	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);
+	stream_queue_handshake(conn->net, engine->queue, false);
 }

@@ -62,6 +62,7 @@ on_connected(struct stream *stream, void *arg)
 	    str_or(sidecar->state.trust_domain, ""));
 	stream_deadline(stream, listener->upstream->connect_ms);
 	mtls_connect(stream, sidecar->keys, sni, on_identity, conn, on_secured);
+	stream_queue_handshake(stream, sidecar->engine->queue, false);
 	free(sni);
 }
 
