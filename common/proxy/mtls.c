@@ -9,23 +9,29 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/addr.h"
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/proxy/mtls.h"
+#include "common/proxy/session_cache.h"
 
+/* ECDHE-PSK makes a client offer resumption only with a key exchange. */
 #define PRIORITIES							\
 	"NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2:"			\
-	"-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:"				\
+	"-KX-ALL:+ECDHE-ECDSA:+ECDHE-RSA:+ECDHE-PSK:"			\
 	"-CIPHER-ALL:+AES-128-GCM:+AES-256-GCM:+CHACHA20-POLY1305:"	\
-	"-GROUP-ALL:+GROUP-SECP256R1:+GROUP-X25519:+GROUP-SECP384R1"
+	"-GROUP-ALL:+GROUP-X25519:+GROUP-SECP256R1:+GROUP-SECP384R1"
 #define HANDSHAKE_MAX	65536	/* bytes, of all the peer's messages */
+#define SESSION_S	600	/* for which a full handshake can be resumed */
 #define URI_MAX		1024
 #define ERROR_MAX	200
 
 struct mtls_keys {
 	gnutls_certificate_credentials_t	 credentials;
 	gnutls_priority_t			 priorities;
+	gnutls_datum_t				 ticket_key;
+	struct session_cache			 sessions;
 	struct strs				 domains;
 	unsigned				 refs;
 };
@@ -39,7 +45,9 @@ struct session {
 	struct wbuf		 out;		/* records; see push() */
 	size_t			 out_sent;	/* bytes of them */
 	size_t			 taken;		/* bytes of data in them */
+	uint64_t		 peer;		/* in the cache; 0 if inbound */
 	int			 fd;
+	bool			 owes_ticket;
 	bool			 finished;	/* close_notify is made */
 	bool			 was_probe;
 	char			 error[ERROR_MAX];	/* empty: none */
@@ -62,6 +70,9 @@ load_keys(struct mtls_keys *keys, gnutls_datum_t cert, gnutls_datum_t key,
 	int status;
 
 	status = gnutls_priority_init(&keys->priorities, PRIORITIES, NULL);
+	if (status < 0)
+		return status;
+	status = gnutls_session_ticket_key_generate(&keys->ticket_key);
 	if (status < 0)
 		return status;
 	status = gnutls_certificate_allocate_credentials(&keys->credentials);
@@ -103,6 +114,10 @@ mtls_keys_unref(struct mtls_keys *keys)
 		gnutls_certificate_free_credentials(keys->credentials);
 	if (keys->priorities != NULL)
 		gnutls_priority_deinit(keys->priorities);
+	if (keys->ticket_key.data != NULL)
+		explicit_bzero(keys->ticket_key.data, keys->ticket_key.size);
+	gnutls_free(keys->ticket_key.data);
+	session_cache_clear(&keys->sessions);
 	strs_clear(&keys->domains);
 	free(keys);
 }
@@ -189,6 +204,71 @@ on_certificate(gnutls_session_t tls)
 	return GNUTLS_E_CERTIFICATE_ERROR;
 }
 
+/* ---- resumption ---- */
+
+/* TLS 1.2 would resume without a new key exchange. */
+static bool
+is_tls13(gnutls_session_t tls)
+{
+	return gnutls_protocol_get_version(tls) == GNUTLS_TLS1_3;
+}
+
+/* The version is known here, and the caller's ticket is not yet read. */
+static int
+on_client_hello(gnutls_session_t tls)
+{
+	struct session *s = gnutls_session_get_ptr(tls);
+
+	/* The call fails harmlessly for a second ClientHello. */
+	if (is_tls13(tls))
+		(void)gnutls_session_ticket_enable_server(tls,
+		    &s->keys->ticket_key);
+	return 0;
+}
+
+static int
+on_ticket(gnutls_session_t tls, unsigned type, unsigned when, unsigned incoming,
+    const gnutls_datum_t *message)
+{
+	struct session	*s = gnutls_session_get_ptr(tls);
+	gnutls_datum_t	 data;
+
+	(void)type;
+	(void)when;
+	(void)incoming;
+	(void)message;
+	if (!is_tls13(tls) || gnutls_session_get_data2(tls, &data) < 0)
+		return 0;
+	session_cache_put(&s->keys->sessions, s->peer, data.data, data.size);
+	explicit_bzero(data.data, data.size);
+	gnutls_free(data.data);
+	return 0;
+}
+
+/*
+ * The ticket goes with the first other output.  A caller that only writes would
+ * leave it unread, and its close() would then discard what is not yet sent.
+ */
+static void
+send_ticket(struct session *s)
+{
+	if (s->owes_ticket)
+		(void)gnutls_session_ticket_send(s->tls, 1, 0);
+	s->owes_ticket = false;
+}
+
+/* GnuTLS restores the chain of a resumed session, but does not check it. */
+static int
+end_handshake(struct session *s)
+{
+	if (!gnutls_session_is_resumed(s->tls)) {
+		s->owes_ticket = s->peer == 0 && is_tls13(s->tls);
+		return 0;
+	}
+	return is_tls13(s->tls) ? on_certificate(s->tls) :
+	    GNUTLS_E_INVALID_SESSION;
+}
+
 /* ---- the layer ---- */
 
 /* Converts a negative result of GnuTLS, and records the first error. */
@@ -260,7 +340,8 @@ layer_handshake(void *arg)
 	struct session	*s = arg;
 	int		 status, result;
 
-	if ((status = gnutls_handshake(s->tls)) == 0) {
+	if ((status = gnutls_handshake(s->tls)) == 0 &&
+	    (status = end_handshake(s)) == 0) {
 		gnutls_transport_set_ptr2(s->tls,
 		    gnutls_transport_get_ptr(s->tls), s);
 		gnutls_transport_set_push_function(s->tls, push);
@@ -268,6 +349,7 @@ layer_handshake(void *arg)
 	}
 	if ((result = layer_status(s, status)) != LAYER_FAIL)
 		return result;
+	session_cache_drop(&s->keys->sessions, s->peer);
 	s->was_probe = (int)gnutls_handshake_get_last_in(s->tls) == -1 &&
 	    (status == GNUTLS_E_PREMATURE_TERMINATION ||
 	    status == GNUTLS_E_PULL_ERROR);
@@ -293,6 +375,7 @@ layer_write(void *arg, const void *p, size_t len)
 	ssize_t		 n;
 
 	if (s->taken == 0) {
+		send_ticket(s);
 		if ((n = gnutls_record_send(s->tls, p, len)) < 0)
 			return layer_status(s, (int)n);
 		s->taken = (size_t)n;
@@ -312,6 +395,7 @@ layer_finish(void *arg)
 
 	if (s->error[0] != '\0')
 		return LAYER_FAIL;
+	send_ticket(s);
 	if (!s->finished && (status = gnutls_bye(s->tls, GNUTLS_SHUT_WR)) < 0)
 		return layer_status(s, status);
 	s->finished = true;
@@ -351,7 +435,7 @@ session_new(struct mtls_keys *keys, unsigned flags, mtls_check_fn *check,
 {
 	struct session *s = xcalloc(1, sizeof(*s));
 
-	flags |= GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL | GNUTLS_NO_TICKETS;
+	flags |= GNUTLS_NONBLOCK | GNUTLS_NO_SIGNAL;
 	if (gnutls_init(&s->tls, flags) < 0 ||
 	    gnutls_priority_set(s->tls, keys->priorities) < 0 ||
 	    gnutls_credentials_set(s->tls, GNUTLS_CRD_CERTIFICATE,
@@ -377,13 +461,36 @@ void
 mtls_accept(struct stream *stream, struct mtls_keys *keys,
     mtls_check_fn *check, void *arg, stream_fn *secured)
 {
-	struct session *s = session_new(keys, GNUTLS_SERVER, check, arg);
+	struct session *s = session_new(keys, GNUTLS_SERVER |
+	    GNUTLS_NO_TICKETS | GNUTLS_NO_AUTO_SEND_TICKET, check, arg);
 
 	s->peer_purpose = GNUTLS_KP_TLS_WWW_CLIENT;
 	gnutls_certificate_server_set_request(s->tls, GNUTLS_CERT_REQUIRE);
 	/* Send no list of CAs, so that a caller offers a cross-signed chain. */
 	gnutls_certificate_send_x509_rdn_sequence(s->tls, 1);
+	gnutls_db_set_cache_expiration(s->tls, SESSION_S);
+	gnutls_handshake_set_post_client_hello_function(s->tls,
+	    on_client_hello);
 	stream_secure(stream, &layer, s, secured);
+}
+
+/* Two peers with the same hash cost only a full or a failed handshake. */
+static void
+offer_session(struct session *s, const struct sockaddr_storage *to,
+    const char *sni)
+{
+	const struct cached_session	*cached;
+	char				 address[ADDR_TEXT_MAX];
+
+	addr_text(to, address, sizeof(address));
+	s->peer = hash_bytes(address, strlen(address),
+	    hash_bytes(sni, strlen(sni), 1));
+	s->peer += s->peer == 0;
+	if ((cached = session_cache_get(&s->keys->sessions, s->peer)) != NULL)
+		(void)gnutls_session_set_data(s->tls, cached->data,
+		    cached->len);
+	gnutls_handshake_set_hook_function(s->tls,
+	    GNUTLS_HANDSHAKE_NEW_SESSION_TICKET, GNUTLS_HOOK_POST, on_ticket);
 }
 
 void
@@ -396,6 +503,7 @@ mtls_connect(struct stream *stream, struct mtls_keys *keys, const char *sni,
 	s->peer_purpose = GNUTLS_KP_TLS_WWW_SERVER;
 	/* Only gateways read the name, so one that is not valid is left out. */
 	(void)gnutls_server_name_set(s->tls, GNUTLS_NAME_DNS, sni, strlen(sni));
+	offer_session(s, stream_peer(stream), sni);
 	stream_secure(stream, &layer, s, secured);
 }
 

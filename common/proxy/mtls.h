@@ -1,9 +1,11 @@
 /*
- * Mutual TLS between services, as a layer of a stream.  It uses GnuTLS, whose
- * handshake costs a quarter of OpenSSL 3.0's.  Both ends verify the other's
- * chain against the CA's roots and identify it by its SPIFFE ID, which must be
- * in the cluster's trust domain.  No session is resumed, so every connection
- * proves a certificate that is valid now.
+ * Mutual TLS between services, as a layer of a stream, with GnuTLS.  Both ends
+ * verify the other's chain against the CA's roots and identify it by its SPIFFE
+ * ID, which must be in the cluster's trust domain.
+ *
+ * TLS 1.3 sessions are resumed, with a new key exchange and without early data.
+ * The peer's chain is then checked again like a new one.  The ticket key and the
+ * cached sessions belong to an mtls_keys, and end with it.
  */
 #ifndef COMMON_PROXY_MTLS_H
 #define COMMON_PROXY_MTLS_H
