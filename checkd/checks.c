@@ -76,8 +76,10 @@ check_of(struct sched_entry *e)
 }
 
 static const char *
-owner_of(const struct check *c)
+owner_of(const void *check)
 {
+	const struct check	*c = check;
+
 	return str_or(c->def.owner, "external checks");
 }
 
@@ -238,23 +240,6 @@ on_result(const char *status, const char *output, void *arg)
 
 /* ---- runs ---- */
 
-/* Returns the first check of an owner that may start one, or NULL. */
-static struct check *
-next_admitted(struct checks *cs)
-{
-	struct fair_item	*i;
-
-	for (i = fair_queue_first(cs->due); i != NULL;
-	    i = fair_queue_next_client(i)) {
-		if (budget_admits(cs->slots, owner_of(i->arg), 1))
-			return i->arg;
-		/* If an owner without a slot is refused, so is every other. */
-		if (budget_used_by(cs->slots, owner_of(i->arg)) == 0)
-			break;
-	}
-	return NULL;
-}
-
 static void
 run_due(void *arg)
 {
@@ -267,10 +252,7 @@ run_due(void *arg)
 		fair_queue_add(cs->due, &c->turn, owner_of(c), c);
 	}
 	cs->freed = false;
-	while ((c = next_admitted(cs)) != NULL) {
-		fair_queue_end_turn(&c->turn);
-		fair_queue_remove(&c->turn);
-		budget_charge(cs->slots, owner_of(c), 1);
+	while ((c = fair_queue_admit(cs->due, cs->slots, owner_of)) != NULL) {
 		c->began_ns = ev_hrtime();
 		c->probe = probe_start(cs->prober, &c->def, on_result, c);
 	}

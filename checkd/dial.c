@@ -341,7 +341,7 @@ dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
 	d->job = ev_job_new(ev, on_job, d);
 	n = resolver_now(r, host, addrs, NELEM(addrs));
 	if (n == 0) {
-		d->lookup = resolver_ask(r, host, on_lookup, d);
+		d->lookup = resolver_ask(r, host, t->owner, on_lookup, d);
 		if (d->lookup != NULL)
 			return d;
 	}

@@ -70,6 +70,7 @@ hostport_start(struct hostport *p, struct prober *pr,
 		ev_timer_set(p->deadline, 0);
 		return;
 	}
+	p->target.owner = c->owner;
 	ev_timer_set(p->deadline, probe_timeout_ms(c));
 	p->target.tls = c->tls;
 	p->conn = conn_start(&pr->net, &p->target, &tls, &ops->conn, p);

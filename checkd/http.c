@@ -486,6 +486,7 @@ open_connection(struct http_probe *p, enum alpn alpn)
 {
 	struct secure_options	 tls = probe_tls(p->prober, p->check, alpn);
 
+	p->target.owner = p->check->owner;
 	/* Another host is asked for by its own name. */
 	if (strcasecmp(p->first_host, p->target.host) != 0)
 		tls.server_name = NULL;

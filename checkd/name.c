@@ -98,7 +98,8 @@ name_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 		return p;
 	}
 	/* The hosts file would say nothing about the servers. */
-	p->lookup = resolver_ask(pr->net.resolver, c->target, on_lookup, p);
+	p->lookup = resolver_ask(pr->net.resolver, c->target, c->owner,
+	    on_lookup, p);
 	if (p->lookup == NULL) {
 		name_cancel(p);
 		return NULL;

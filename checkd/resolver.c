@@ -1,29 +1,44 @@
 /*
  * RESOLVE and RESOLVED.  There is no time limit here: who asks has one.
+ *
+ * dnsd refuses lookups when it has too many, so they are a budget here, and
+ * those of the largest owner wait.  A lookup counts until dnsd has answered it,
+ * even if it was cancelled.
  */
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/addr.h"
+#include "common/base/budget.h"
+#include "common/base/fair_queue.h"
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 #include "common/types/msg.h"
 #include "common/base/util.h"
 #include "checkd/resolver.h"
 
+/* The rest of dnsd's limit is for joins and the names of recursors. */
+#define SENT_MAX	(HOST_LOOKUPS_MAX - 16)
+
 struct lookup {
-	TAILQ_ENTRY(lookup)	 entry;
+	TAILQ_ENTRY(lookup)	 entry;		/* once it is sent */
+	struct fair_item	 turn;		/* until then */
 	struct resolver		*r;
-	uint32_t		 id;
-	lookup_fn		*fn;
+	char			*host, *owner;
+	lookup_fn		*fn;		/* NULL: cancelled */
 	void			*arg;
+	uint32_t		 id;
+	bool			 sent;
 };
 TAILQ_HEAD(lookups, lookup);
 
 struct resolver {
 	const struct hosts	*hosts;
 	struct ipc		*link;
-	struct lookups		 lookups;
+	struct fair_queue	*waiting;
+	struct lookups		 sent;
+	struct budget		*budget;	/* counts those */
 	uint32_t		 next_id;
 };
 
@@ -33,24 +48,54 @@ resolver_new(const struct hosts *hosts)
 	struct resolver	*r = xcalloc(1, sizeof(*r));
 
 	r->hosts = hosts;
-	TAILQ_INIT(&r->lookups);
+	r->waiting = fair_queue_new();
+	TAILQ_INIT(&r->sent);
+	r->budget = budget_new(SENT_MAX);
 	return r;
+}
+
+static void
+lookup_free(struct lookup *l)
+{
+	if (l->sent) {
+		TAILQ_REMOVE(&l->r->sent, l, entry);
+		budget_release(l->r->budget, l->owner, 1);
+	}
+	fair_queue_remove(&l->turn);
+	free(l->host);
+	free(l->owner);
+	free(l);
 }
 
 void
 resolver_cancel(struct lookup *l)
 {
-	TAILQ_REMOVE(&l->r->lookups, l, entry);
-	free(l);
+	if (l->sent)
+		l->fn = NULL;
+	else
+		lookup_free(l);
+}
+
+/* Returns any lookup, or NULL if there is none. */
+static struct lookup *
+any_lookup(const struct resolver *r)
+{
+	struct fair_item	*first = fair_queue_first(r->waiting);
+
+	return first != NULL ? first->arg : TAILQ_FIRST(&r->sent);
 }
 
 void
 resolver_free(struct resolver *r)
 {
+	struct lookup	*l;
+
 	if (r == NULL)
 		return;
-	while (!TAILQ_EMPTY(&r->lookups))
-		resolver_cancel(TAILQ_FIRST(&r->lookups));
+	while ((l = any_lookup(r)) != NULL)
+		lookup_free(l);
+	fair_queue_free(r->waiting);
+	budget_free(r->budget);
 	free(r);
 }
 
@@ -61,17 +106,42 @@ lookup_end(struct lookup *l, const struct sockaddr_storage *addrs, size_t n,
 	lookup_fn	*fn = l->fn;
 	void		*arg = l->arg;
 
-	resolver_cancel(l);
-	fn(addrs, n, error, arg);
+	lookup_free(l);
+	if (fn != NULL)
+		fn(addrs, n, error, arg);
 }
 
 void
 resolver_link(struct resolver *r, struct ipc *link)
 {
+	struct lookup	*l;
+
+	r->link = NULL;
+	while ((l = any_lookup(r)) != NULL)
+		lookup_end(l, NULL, 0, "dnsd is being restarted");
 	r->link = link;
-	while (link == NULL && !TAILQ_EMPTY(&r->lookups))
-		lookup_end(TAILQ_FIRST(&r->lookups), NULL, 0,
-		    "dnsd is being restarted");
+}
+
+static const char *
+owner_of(const void *lookup)
+{
+	return ((const struct lookup *)lookup)->owner;
+}
+
+static void
+send_waiting(struct resolver *r)
+{
+	struct lookup	*l;
+
+	while ((l = fair_queue_admit(r->waiting, r->budget, owner_of)) !=
+	    NULL) {
+		l->sent = true;
+		TAILQ_INSERT_TAIL(&r->sent, l, entry);
+		ipc_send(r->link, IMSG_RESOLVE, l->id, l->host, strlen(l->host),
+		    -1);
+	}
+	if (fair_queue_first(r->waiting) != NULL)
+		condition_set_budget("host_lookups", r->budget);
 }
 
 /* The loopback pair goes as RFC 6724 sorts it. */
@@ -102,7 +172,8 @@ resolver_now(const struct resolver *r, const char *host,
 }
 
 struct lookup *
-resolver_ask(struct resolver *r, const char *host, lookup_fn *fn, void *arg)
+resolver_ask(struct resolver *r, const char *host, const char *owner,
+    lookup_fn *fn, void *arg)
 {
 	struct lookup	*l;
 
@@ -113,8 +184,10 @@ resolver_ask(struct resolver *r, const char *host, lookup_fn *fn, void *arg)
 	l->id = ++r->next_id;
 	l->fn = fn;
 	l->arg = arg;
-	TAILQ_INSERT_TAIL(&r->lookups, l, entry);
-	ipc_send(r->link, IMSG_RESOLVE, l->id, host, strlen(host), -1);
+	l->host = xstrdup(host);
+	l->owner = xstrdup(str_or(owner, "the agent"));
+	fair_queue_add(r->waiting, &l->turn, l->owner, l);
+	send_waiting(r);
 	return l;
 }
 
@@ -128,7 +201,7 @@ resolver_answer(struct resolver *r, const struct imsg *m)
 
 	if (!imsg_read(m, &msg_resolved_schema, &res))
 		return;
-	TAILQ_FOREACH(l, &r->lookups, entry)
+	TAILQ_FOREACH(l, &r->sent, entry)
 		if (l->id == m->id)
 			break;
 	for (i = 0; i < res.addrs.n && n < NELEM(addrs); i++)
@@ -137,4 +210,5 @@ resolver_answer(struct resolver *r, const struct imsg *m)
 	if (l != NULL)
 		lookup_end(l, addrs, n, str_or(res.error, "no such host"));
 	schema_clear(&msg_resolved_schema, &res);
+	send_waiting(r);
 }

@@ -26,9 +26,9 @@ void resolver_answer(struct resolver *, const struct imsg *);
 /* What is known without asking: the number of addresses. */
 size_t resolver_now(const struct resolver *, const char *host,
     struct sockaddr_storage *out, size_t max);
-/* NULL: dnsd is not there. */
-struct lookup *resolver_ask(struct resolver *, const char *host, lookup_fn *,
-    void *arg);
+/* Returns NULL if dnsd is not there.  A NULL owner is the agent itself. */
+struct lookup *resolver_ask(struct resolver *, const char *host,
+    const char *owner, lookup_fn *, void *arg);
 void resolver_cancel(struct lookup *);
 
 #endif

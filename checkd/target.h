@@ -10,6 +10,7 @@
 struct target {
 	char		 host[256];	/* a name or an address, no brackets */
 	char		 zone[16];	/* of an IPv6 address, or empty */
+	const char	*owner;		/* borrowed, for resolver_ask() */
 	uint16_t	 port;
 	bool		 tls;
 	/* HTTP only: */

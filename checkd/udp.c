@@ -271,7 +271,8 @@ udp_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 	ev_timer_set(p->deadline, probe_timeout_ms(c));
 	n = resolver_now(r, p->target.host, addrs, NELEM(addrs));
 	if (n == 0)
-		p->lookup = resolver_ask(r, p->target.host, on_lookup, p);
+		p->lookup = resolver_ask(r, p->target.host, c->owner, on_lookup,
+		    p);
 	if (p->lookup == NULL)
 		on_lookup(addrs, n, "dnsd is being restarted", p);
 	return p;

@@ -277,7 +277,7 @@ lookup(struct resolver *r, enum upstream_use use, const char *name,
 		answer_now(&addrs, NULL, fn, arg);
 	else if (dns_name_from_text(name, wire) < 2)
 		answer_now(NULL, "not a host name", fn, arg);
-	else if (r->nlookups >= RESOLVE_MAX || r->closing) {
+	else if (r->nlookups >= HOST_LOOKUPS_MAX || r->closing) {
 		r->refused_lookups++;
 		answer_now(NULL, "too many concurrent lookups", fn, arg);
 	} else {
@@ -585,7 +585,7 @@ resolver_new(struct ev *ev, void *arg)
 void
 resolver_report(const struct resolver *r, struct loop_report *report)
 {
-	loop_report_limit(report, "host_lookups", r->nlookups, RESOLVE_MAX,
+	loop_report_limit(report, "host_lookups", r->nlookups, HOST_LOOKUPS_MAX,
 	    r->refused_lookups);
 	loop_report_limit(report, "dns_forwards", r->nforwards, FORWARD_MAX,
 	    r->refused_forwards);

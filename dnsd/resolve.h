@@ -11,7 +11,6 @@
 #include "dnsd/answer.h"
 #include "dnsd/names.h"
 
-#define RESOLVE_MAX 256		/* open at once */
 #define RESOLVE_ADDRS_MAX 32	/* of one name */
 #define FORWARD_MAX 256		/* clients' questions open at once */
 
@@ -48,7 +47,7 @@ int resolve_forward(struct resolver *, const struct origin *, const uint8_t *q,
 uint8_t resolver_unanswered(const struct resolver *);
 typedef void unanswered_fn(void *arg);
 void resolver_on_unanswered(struct resolver *, unanswered_fn *);
-/* Adds the use of RESOLVE_MAX and FORWARD_MAX to the report. */
+/* Adds the use of HOST_LOOKUPS_MAX and FORWARD_MAX to the report. */
 void resolver_report(const struct resolver *, struct loop_report *);
 
 /*

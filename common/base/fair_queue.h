@@ -12,6 +12,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct budget;
 struct fair_queue;
 
 /* Embedded in whatever is queued, and zeroed before its first use. */
@@ -43,6 +44,13 @@ void fair_queue_add(struct fair_queue *, struct fair_item *, const char *client,
 bool fair_queue_has(const struct fair_queue *, const char *client);
 /* Moves a queued item behind its client's others, and that client last. */
 void fair_queue_end_turn(struct fair_item *);
+/*
+ * For items that wait for one unit of a budget, and whose clients are its
+ * owners.  Removes the first item that the budget admits, charges its owner and
+ * returns its arg.  Returns NULL if there is none.
+ */
+void *fair_queue_admit(struct fair_queue *, struct budget *,
+    const char *(*owner_of)(const void *arg));
 
 /* These three change nothing, and return NULL if there is no such item. */
 struct fair_item *fair_queue_first(const struct fair_queue *);

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #define HOSTS_FILE_MAX (16u << 20)	/* block lists are a few MB */
+#define HOST_LOOKUPS_MAX 256		/* that dnsd has open at once */
 #define HOST_LOOKUP_MS 30000		/* dnsd answers a RESOLVE by then */
 
 /* The sources of names.  discod passes each to the daemons when it changes. */
