@@ -1,4 +1,5 @@
 /* See health.h. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -6,6 +7,7 @@
 
 #include "catalogd/views/health.h"
 #include "catalogd/views/views_build.h"
+#include "common/base/budget.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/types/names.h"
@@ -20,6 +22,8 @@ struct old {
 	struct wbuf		 key, body;	/* no body: no server has
 						   answered it */
 	char			*token, *dc;	/* of the question */
+	char			 owner[17];	/* a hash of the token */
+	uint64_t		 weight;	/* charged to it */
 	uint64_t		 at;
 	bool			 led;		/* and servers had a leader since */
 	uint64_t		 until;		/* is corrected though they have */
@@ -29,6 +33,7 @@ struct old {
 
 struct health {
 	TAILQ_HEAD(olds, old)	 olds;
+	struct budget		*use;		/* their weights */
 	size_t			 n, bytes;
 	char			*dc;
 	uint64_t		 until;		/* the latest of theirs */
@@ -40,6 +45,7 @@ health_new(const char *dc)
 	struct health	*h = xcalloc(1, sizeof(*h));
 
 	h->dc = xstrdup(dc);
+	h->use = budget_new(BYTES_MAX);
 	TAILQ_INIT(&h->olds);
 	return h;
 }
@@ -48,6 +54,7 @@ static void
 old_free(struct health *h, struct old *o)
 {
 	TAILQ_REMOVE(&h->olds, o, entry);
+	budget_release(h->use, o->owner, o->weight);
 	h->n--;
 	h->bytes -= o->key.len + o->body.len;
 	wb_free(&o->key);
@@ -64,6 +71,7 @@ health_free(struct health *h)
 
 	while ((o = TAILQ_FIRST(&h->olds)) != NULL)
 		old_free(h, o);
+	budget_free(h->use);
 	free(h->dc);
 	free(h);
 }
@@ -129,6 +137,17 @@ find(struct health *h, const struct wbuf *key)
 	return o;
 }
 
+/* The cache has two bounds, so an entry counts by the one it uses more of. */
+static void
+weigh(struct health *h, struct old *o)
+{
+	budget_release(h->use, o->owner, o->weight);
+	o->weight = o->key.len + o->body.len;
+	if (o->weight < BYTES_MAX / ANSWERS_MAX)
+		o->weight = BYTES_MAX / ANSWERS_MAX;
+	budget_charge(h->use, o->owner, o->weight);
+}
+
 /* The one with that key, which is taken. */
 static struct old *
 get(struct health *h, const struct service_request *q, struct wbuf *key)
@@ -143,18 +162,30 @@ get(struct health *h, const struct service_request *q, struct wbuf *key)
 	o->key = *key;
 	o->token = xstrdup(str_or(q->token, ""));
 	o->dc = xstrdup(str_or(q->datacenter, ""));
+	(void)snprintf(o->owner, sizeof(o->owner), "%llx",
+	    (unsigned long long)hash_bytes(o->token, strlen(o->token), 0));
 	wb_init(&o->body, 0);
+	weigh(h, o);
 	TAILQ_INSERT_HEAD(&h->olds, o, entry);
 	h->n++;
 	h->bytes += key->len;
 	return o;
 }
 
+/* Evicts the least recently used entries of the token that has the most. */
 static void
 make_room(struct health *h)
 {
-	while (h->n > ANSWERS_MAX || h->bytes > BYTES_MAX)
-		old_free(h, TAILQ_LAST(&h->olds, olds));
+	const char	*owner;
+	struct old	*o;
+
+	while (h->n > ANSWERS_MAX || h->bytes > BYTES_MAX) {
+		owner = budget_to_evict(h->use);
+		o = TAILQ_LAST(&h->olds, olds);
+		while (owner != NULL && strcmp(o->owner, owner) != 0)
+			o = TAILQ_PREV(o, olds, entry);
+		old_free(h, o);
+	}
 }
 
 /* An answer that does not decode has no instances. */
@@ -202,6 +233,7 @@ health_keep(struct health *h, const struct service_request *q,
 	wb_reset(&o->body);
 	wb_bytes(&o->body, body, len);
 	h->bytes += len;
+	weigh(h, o);
 	o->at = k->now;
 	o->led = led;
 	make_room(h);

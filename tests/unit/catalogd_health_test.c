@@ -341,7 +341,30 @@ START_TEST(only_who_takes_stale_answers_gets_an_old_one)
 }
 END_TEST
 
+START_TEST(token_evicts_only_its_own_answers)
+{
+	struct asking	s;
+
+	setup(&s);
+	server_says(&s, "passing");
+	str_set(&s.q.token, "ads");
+	for (int i = 0; i < 300; i++) {
+		free(s.q.filter);
+		xasprintf(&s.q.filter, "Service.Port != %d", i);
+		server_says(&s, "passing");
+	}
+	ck_assert_int_eq(count(&s), 2);
+	str_set(&s.q.filter, "Service.Port != 0");
+	ck_assert_int_eq(count(&s), -1);
+	str_set(&s.q.filter, NULL);
+	str_set(&s.q.token, NULL);
+	ck_assert_int_eq(count(&s), 2);
+	teardown(&s);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_health",
+    token_evicts_only_its_own_answers,
     last_answer_follows_gossip_and_says_how_old_it_is,
     agents_tell_of_theirs_and_other_datacenters_stay,
     new_instance_is_shown_to_tokens_that_may_read_it,
