@@ -221,6 +221,7 @@ store_use_get(struct store *s, enum store_use_kind kind, const char *node)
 {
 	struct node_row		 *n = node_find(s, node);
 	struct store_use	**slot = &s->external_use;
+	struct store_use	 *u;
 
 	if (kind == STORE_USE_QUERIES)
 		slot = &s->query_use;
@@ -230,14 +231,14 @@ store_use_get(struct store *s, enum store_use_kind kind, const char *node)
 		slot = kind == STORE_USE_SERVICES ? &n->service_use :
 		    &n->check_use;
 	}
-	if (*slot == NULL) {
-		*slot = xcalloc(1, sizeof(struct store_use));
-		(*slot)->budget = budget_new(0);
-		(*slot)->slot = slot;
+	if ((u = *slot) == NULL) {
+		*slot = u = xcalloc(1, sizeof(*u));
+		u->budget = budget_new(0);
+		u->slot = slot;
 		charge_rows(s, kind, n);
 	}
-	(*slot)->refs++;
-	return *slot;
+	u->refs++;
+	return u;
 }
 
 void

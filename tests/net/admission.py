@@ -63,7 +63,8 @@ class Agent:
 
     def watch(self, count, token=""):
         for _ in range(count):
-            self.send("KVS.Get", Key="watched", MinQueryIndex=1 << 40, MaxQueryTime=600 * 10**9, Token=token)
+            self.send("KVS.Get", Key="watched", MinQueryIndex=1 << 40, MaxQueryTime=600 * 10**9,
+                      Token=token)
         self.flush()
 
     def write(self, key):
@@ -136,7 +137,8 @@ def full():
     crowd[0].watch(200, "ads")
     refused = len(crowd[0].responses)
     crowd[0].watch(3, "web")
-    told(0 < refused == len(crowd[0].responses), "a token leaves room for another on its agent", refused)
+    told(0 < refused == len(crowd[0].responses), "a token leaves room for another on its agent",
+         refused)
     for agent in crowd[1:]:
         agent.watch(203)
     held = [203 - len(agent.responses) for agent in crowd]
