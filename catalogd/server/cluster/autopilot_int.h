@@ -54,6 +54,8 @@ struct membership {
 	char			*set[BOOTSTRAP_EXPECT_MAX];
 	size_t			 nset;
 	uint64_t		 set_hash;
+	/* Since when no other server would begin a log, or 0. */
+	uint64_t		 only_founder_ms;
 	/* The last logged reason not to bootstrap alone, and its time. */
 	const char		*objection;
 	uint64_t		 objection_ms;

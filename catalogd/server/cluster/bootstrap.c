@@ -6,6 +6,7 @@
  * A server with bootstrap_expect 1 comes here only if it has found other servers
  * (discod/founding.h).  It begins a log once all of them have reported none.
  * A server with a backup waits in the same way, but ignores failed servers.
+ * If only one of N servers has bootstrap_expect, it too begins the log alone.
  */
 #include <bsd/string.h>
 
@@ -21,6 +22,7 @@
 
 #define FRESH_MS 3000		/* an answer counts so long for a bootstrap */
 #define AGAIN_MS 500
+#define SETTLE_MS 5000		/* for gossip to reveal another founder */
 #define REMIND_MS 60000		/* between log lines about the wait */
 
 static int
@@ -169,6 +171,31 @@ boot_alone(struct server *srv)
 	}
 }
 
+/*
+ * Returns true if enough servers are alive, and no other one would begin a log.
+ * In a secure cluster, such servers have tickets, so the cluster has existed.
+ */
+static bool
+is_only_founder(struct server *srv)
+{
+	struct member_row *row;
+	size_t alive = 0;
+
+	if (!str_empty(srv->agent.secure))
+		return false;
+	SERVER_MEMBERS_FOREACH(row, srv) {
+		if (!row->peer || row->m.status != MEMBER_ALIVE ||
+		    member_is_read_replica(&row->m))
+			continue;
+		if (!membership_is_self(srv, &row->m) &&
+		    (strmap_get(&row->m.tags, "expect") != NULL ||
+		    strmap_get(&row->m.tags, "bootstrap") != NULL))
+			return false;
+		alive++;
+	}
+	return alive >= srv->agent.bootstrap_expect;
+}
+
 void
 bootstrap_defer_restore(struct server *srv, void (*restore)(void *), void *arg)
 {
@@ -188,7 +215,12 @@ boot_round(struct server *srv)
 	uint64_t begun = 0;
 	size_t i;
 
-	if (srv->agent.bootstrap_expect == 1) {
+	if (!is_only_founder(srv))
+		r->only_founder_ms = 0;
+	else if (r->only_founder_ms == 0)
+		r->only_founder_ms = now;
+	if (srv->agent.bootstrap_expect == 1 || (r->only_founder_ms != 0 &&
+	    now - r->only_founder_ms >= SETTLE_MS)) {
 		boot_alone(srv);
 		return;
 	}
