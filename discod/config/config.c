@@ -382,6 +382,7 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	if (f->service)
 		service_defaults(c->values);
 	read_all(f, c->values, &d, c, p);
+	image_check_default(f, c->values, &c->warnings);
 	secrets_load(c->values, p);
 	if (f->service)
 		service_joins(c->values);

@@ -227,3 +227,16 @@ image_data_dir(struct values *v, struct strs *warnings, struct problems *p)
 		    CONSUL_VOLUME " is not used, because the data directory "
 		    "is %s", dir);
 }
+
+void
+image_check_default(const struct flags *f, const struct values *v,
+    struct strs *warnings)
+{
+	if (!image_active() || f->nval != 1 || f->val[0].key != KEY_DATA_DIR ||
+	    f->ticket != NULL || v_bool(v, KEY_SERVER) ||
+	    v->v[KEY_START_JOIN].list.n + v->v[KEY_RETRY_JOIN].list.n > 0)
+		return;
+	warning(warnings, NULL, "this agent is a client with no address to "
+	    "join; for the open development server that Consul's image starts "
+	    "by default, use the command \"agent -dev -client=0.0.0.0\"");
+}

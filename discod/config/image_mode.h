@@ -23,4 +23,8 @@ void image_options(struct values *, struct problems *);
  */
 void image_data_dir(struct values *, struct strs *warnings, struct problems *);
 
+/* Warns if the image's default command gives a client that joins nothing. */
+void image_check_default(const struct flags *, const struct values *,
+    struct strs *warnings);
+
 #endif
