@@ -9,6 +9,7 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_containers.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
 #include "catalogd/external/externals.h"
@@ -26,6 +27,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
+#include "common/net/capacity.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/helper.h"
 #include "common/snapshot/raft_dir.h"
@@ -704,7 +706,8 @@ start_sidecars(struct catalogd *c)
 {
 	const struct sidecar_env env = {
 		.ev = c->ev, .agent = c->agent, .api = c->api,
-		.lists = c->lists, .conf = &c->conf, .acl = &c->cat.acl,
+		.files = c->files, .lists = c->lists, .conf = &c->conf,
+		.acl = &c->cat.acl,
 		.call = route_call, .cancel = route_cancel, .route = c->route,
 		.send = send_to_proxyd, .wake = view_changed,
 		.token = sidecar_token, .arg = c
@@ -719,6 +722,8 @@ load_agent(struct catalogd *c)
 	uint64_t	 now = ev_now(c->ev);
 
 	agent_configure(c->agent, &c->conf, &c->cat);
+	if (c->cat.serve_sidecars)
+		mesh_claims_enable(c->agent, capacity_listeners());
 	if (c->cat.containers)
 		c->containers = containers_new(c);
 	agent_files_admissions(c->files, c->agent);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/mesh_claims.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/external/demand.h"
 #include "catalogd/sidecar/sidecars.h"
@@ -163,12 +164,22 @@ check_maintenance(const struct catalogd *c)
 }
 
 static void
+on_conflict(const char *id, const char *address, const char *owner, void *arg)
+{
+	(void)arg;
+	condition_set(CONDITION_LISTENER_CONFLICT, id, "%s belongs to %s%s.",
+	    address, owner != NULL ? "the service " : "the agent itself",
+	    str_or(owner, ""));
+}
+
+static void
 check_sidecars(const struct catalogd *c)
 {
 	struct proxy_status		 status;
 	const struct sidecar_status	*s;
 	size_t				 i;
 
+	mesh_claims_each_conflict(c->agent, on_conflict, NULL);
 	sidecars_status(c->sidecars, &status);
 	for (i = 0; i < status.sidecars.n; i++) {
 		s = &status.sidecars.item[i];

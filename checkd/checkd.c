@@ -80,6 +80,7 @@ start_external(struct checkd *k, uint64_t seed)
 	net->ev = k->prober.net.ev;
 	net->poller = k->prober.net.poller;
 	net->resolver = k->prober.net.resolver;
+	net->guard = k->prober.net.guard;
 	net->external = true;
 	k->external.scripts = k->external.docker = scripts_new();
 	k->external_checks = checks_new(net->ev, &k->external, seed,
@@ -107,6 +108,9 @@ on_start(struct child *c, void *arg)
 	k->prober.net.ev = ev;
 	k->prober.net.poller = poller_new(ev);
 	k->prober.net.resolver = resolver_new(k->hosts);
+	k->prober.net.guard = mesh_guard_new();
+	mesh_guard_reset(k->prober.net.guard,
+	    child_link(c, PROC_PROXYD) != NULL);
 	k->prober.scripts = scripts_new();
 	k->prober.docker = scripts_new();
 	k->checks = checks_new(ev, &k->prober, rng_next(&rng), checkd_result,
@@ -150,6 +154,7 @@ on_stop(struct child *c, void *arg)
 	k->checks = NULL;
 	stop_external(k);
 	fetches_free(k->fetches);
+	mesh_guard_free(k->prober.net.guard);
 	free(k->prober.agent_name);
 	scripts_free(k->prober.scripts);
 	scripts_free(k->prober.docker);

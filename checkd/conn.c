@@ -287,8 +287,9 @@ conn_dialling(const struct conn *c, char *text, size_t len)
 }
 
 struct conn *
-conn_start(struct net *net, const struct target *t,
-    const struct secure_options *tls, const struct conn_ops *ops, void *arg)
+conn_start(struct net *net, const struct msg_check *check,
+    const struct target *t, const struct secure_options *tls,
+    const struct conn_ops *ops, void *arg)
 {
 	struct conn	*c = xcalloc(1, sizeof(*c));
 
@@ -300,6 +301,7 @@ conn_start(struct net *net, const struct target *t,
 	c->arg = arg;
 	wb_init(&c->out, OUT_MAX);
 	c->dial = dial_start(net->ev, net->resolver, &net->allow,
-	    net->external, t, on_dial, c);
+	    net->external, net->guard, net->external ? NULL : check, t,
+	    on_dial, c);
 	return c;
 }

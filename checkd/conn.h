@@ -16,6 +16,7 @@ struct net {
 	struct resolver		*resolver;
 	struct trust		*trust;
 	struct poller		*poller;
+	struct mesh_guard	*guard;
 	struct nets		 allow;
 	/*
 	 * The checks come from the catalog.  They must not reach this host, and
@@ -35,9 +36,13 @@ struct conn_ops {
 
 struct conn;
 
-/* The options apply if the target has TLS.  Both are copied. */
-struct conn *conn_start(struct net *, const struct target *,
-    const struct secure_options *, const struct conn_ops *, void *arg);
+/*
+ * The options apply if the target has TLS.  Both are copied.  The check is as
+ * for dial_start().
+ */
+struct conn *conn_start(struct net *, const struct msg_check *,
+    const struct target *, const struct secure_options *,
+    const struct conn_ops *, void *arg);
 void conn_free(struct conn *);		/* NULL is fine; closes */
 /* The send buffer.  up() and data() append to it, and it is sent afterwards. */
 struct wbuf *conn_output(struct conn *);

@@ -1,6 +1,6 @@
 /*
  * Dialling.  The error that is told is the first address's, unless this host
- * cannot reach its family at all.
+ * cannot reach its family at all, or the mesh guard has refused another.
  */
 #include <errno.h>
 #include <netinet/in.h>
@@ -16,11 +16,13 @@
 #include "checkd/outcome.h"
 
 #define NEXT_MS		300	/* RFC 8305's connection attempt delay, as Go */
+#define GUARD_WAIT_MS	20	/* between looks for proxyd's first report */
 #define ERROR_MAX	512
 
 struct attempt {
 	struct dial	*d;
 	struct ev_io	*io;
+	const char	*refusal;	/* by the guard, or NULL */
 	int		 fd;		/* -1: failed, or not begun */
 	int		 error;
 };
@@ -29,6 +31,8 @@ struct dial {
 	struct ev		*ev;
 	struct lookup		*lookup;
 	const struct nets	*allow;
+	const struct mesh_guard	*guard;
+	const struct msg_check	*check;
 	char			 host[256], zone[16];
 	uint16_t		 port;
 	bool			 external;
@@ -107,8 +111,12 @@ dial_failed(struct dial *d)
 			told = i;
 			break;
 		}
+	for (i = 0; i < d->nbegun; i++)
+		if (d->tries[i].refusal != NULL)
+			told = i;
 	(void)snprintf(d->error, sizeof(d->error), "dial tcp %s: connect: %s",
 	    addr_text(&d->addrs[told], addr, sizeof(addr)),
+	    d->tries[told].refusal != NULL ? d->tries[told].refusal :
 	    error_text(d->tries[told].error, text, sizeof(text)));
 	ev_job_set(d->job);
 }
@@ -189,6 +197,11 @@ attempt_begin(struct attempt *a, const struct sockaddr_storage *addr)
 {
 	struct pollfd	 p = { .events = POLLOUT };
 
+	a->refusal = mesh_guard_refusal(a->d->guard, a->d->check, addr);
+	if (a->refusal != NULL) {
+		attempt_failed(a, EACCES);
+		return;
+	}
 	a->fd = socket(addr->ss_family, SOCK_STREAM | SOCK_NONBLOCK |
 	    SOCK_CLOEXEC, 0);
 	if (a->fd == -1) {
@@ -220,6 +233,10 @@ next_attempt(struct dial *d)
 
 	if (d->nbegun == d->n || d->fd != -1)
 		return;
+	if (mesh_guard_waits(d->guard, &d->addrs[d->nbegun])) {
+		ev_timer_set(d->timer, GUARD_WAIT_MS);
+		return;
+	}
 	a = &d->tries[d->nbegun++];
 	a->d = d;
 	a->fd = -1;
@@ -321,7 +338,9 @@ dial_set_zone(struct sockaddr_storage *ss, const char *zone)
 
 struct dial *
 dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
-    bool external, const struct target *t, dial_fn *fn, void *arg)
+    bool external, const struct mesh_guard *guard,
+    const struct msg_check *check, const struct target *t, dial_fn *fn,
+    void *arg)
 {
 	const char		*host = t->host;
 	struct dial		*d = xcalloc(1, sizeof(*d));
@@ -335,6 +354,8 @@ dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
 	d->port = t->port;
 	(void)snprintf(d->zone, sizeof(d->zone), "%s", t->zone);
 	d->allow = allow;
+	d->guard = guard;
+	d->check = check;
 	d->external = external;
 	(void)snprintf(d->host, sizeof(d->host), "%s", host);
 	d->timer = ev_timer_new(ev, on_timer, d);

@@ -7,6 +7,7 @@
 
 #include "common/net/ev.h"
 #include "common/model/cidr.h"
+#include "checkd/mesh_guard.h"
 #include "checkd/resolver.h"
 #include "checkd/target.h"
 
@@ -17,9 +18,10 @@ struct dial;
 typedef void dial_fn(int fd, const char *error, void *arg);
 
 /* Addresses that are not allowed are not dialled; none left is an error.  The
- * list must outlive the dial. */
+ * list, the guard and the check, which may be NULL, must outlive the dial. */
 struct dial *dial_start(struct ev *, struct resolver *, const struct nets *,
-    bool external, const struct target *, dial_fn *, void *arg);
+    bool external, const struct mesh_guard *, const struct msg_check *,
+    const struct target *, dial_fn *, void *arg);
 /* Is it in the list?  Of none: all are. */
 bool may_dial(const struct nets *, const struct sockaddr_storage *);
 /*

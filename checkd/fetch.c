@@ -201,7 +201,7 @@ ask(struct fetch *f, const char *url)
 	h1_clear(&f->answer);
 	h1_init(&f->answer, false);
 	wb_reset(&f->body);
-	f->conn = conn_start(&f->net, &f->target, &tls, &fetch_ops, f);
+	f->conn = conn_start(&f->net, NULL, &f->target, &tls, &fetch_ops, f);
 }
 
 void

@@ -73,5 +73,5 @@ hostport_start(struct hostport *p, struct prober *pr,
 	p->target.owner = c->owner;
 	ev_timer_set(p->deadline, probe_timeout_ms(c));
 	p->target.tls = c->tls;
-	p->conn = conn_start(&pr->net, &p->target, &tls, &ops->conn, p);
+	p->conn = conn_start(&pr->net, c, &p->target, &tls, &ops->conn, p);
 }

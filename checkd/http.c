@@ -491,8 +491,8 @@ open_connection(struct http_probe *p, enum alpn alpn)
 	if (strcasecmp(p->first_host, p->target.host) != 0)
 		tls.server_name = NULL;
 	h1_init(&p->h1, strcmp(p->method, "HEAD") == 0);
-	p->conn = conn_start(&p->prober->net, &p->target, &tls, &http_conn_ops,
-	    p);
+	p->conn = conn_start(&p->prober->net, p->check, &p->target, &tls,
+	    &http_conn_ops, p);
 }
 
 static void

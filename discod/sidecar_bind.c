@@ -25,7 +25,7 @@ bind_unprivileged(const char *text, const char **error)
 		*error = "it is not an IP address";
 	else if (addr_port(&address) < IPPORT_RESERVED)
 		*error = "a sidecar cannot use a port below 1024";
-	else if ((fd = acceptor_socket(&address)) == -1)
+	else if ((fd = acceptor_bind(&address)) == -1)
 		*error = strerror(errno);
 	return fd;
 }

@@ -12,6 +12,7 @@
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "common/base/duration.h"
 #include "common/base/log_output.h"
 #include "common/base/rng.h"
@@ -179,6 +180,7 @@ agent_free(struct agent *a)
 	fair_queue_free(a->unsynced);
 	budget_free(a->service_budget);
 	budget_free(a->check_budget);
+	mesh_claims_free(a);
 	strs_clear(&a->remote_changes);
 	value_clear(K_INTMAP, NULL, &a->file_ports);
 	free(a->node_untold.why);
@@ -422,6 +424,7 @@ agent_service_touch(struct agent *a, struct local_service *s)
 	if (a->by != NULL)
 		str_set(&s->by, a->by);
 	a->service_gen = s->gen = s->version = ++a->gen;
+	mesh_claims_update(a, s);
 	alias_service_changed(a, s->svc.id);
 	a->ops.changed(a->ops.arg);
 }
@@ -629,6 +632,7 @@ probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
 	check_def_msg(&c->def, c->chk.check_id, c->chk.status,
 	    a->cat.check_output_max_size, m);
 	str_set(&m->owner, c->owner);
+	str_set(&m->service_id, c->chk.service_id);
 	m->failing = c->found && strcmp(str_or(c->chk.status, ""),
 	    HEALTH_PASSING) != 0;
 }
@@ -870,6 +874,7 @@ agent_count(struct agent *a, struct agent_counts *n)
 void
 agent_service_forget(struct agent *a, struct local_service *s)
 {
+	mesh_claims_release(a, s);
 	agent_service_synced(a, s, true);
 	RB_REMOVE(local_services, &a->services, s);
 	a->nservices--;

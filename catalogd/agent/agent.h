@@ -95,6 +95,7 @@ struct local_service {
 	char			*owner;		/* see agent_owner.h */
 	struct node_service	 svc;
 	struct local_defaults	*defaults;	/* NULL: none are merged */
+	struct claimant		*claimant;	/* see mesh_claims.h */
 	bool			 defaults_wanted;	/* it has a query */
 	char			*token;
 	enum agent_source	 source;
@@ -232,6 +233,7 @@ struct agent {
 	struct remembered_states remembered;	/* states found on disk */
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 	struct admissions	 admissions;
+	struct mesh_claims	*claims;	/* NULL: there is no proxyd */
 	struct agent_containers	*containers;	/* NULL: not followed */
 };
 

@@ -71,7 +71,7 @@ struct agent_api {
 	uint32_t		 dns_id;	/* the last ID for dnsd */
 	TAILQ_HEAD(, agent_wait) waits;
 	TAILQ_HEAD(leaves, leaf) leaves;	/* agent_leaf.c */
-	size_t			 nleaves;
+	struct budget		*leaf_users;	/* counts them by token */
 	uint64_t		 leaves_gen;	/* counts their changes */
 	struct root_watch	 roots;
 	TAILQ_HEAD(, defaults_query) defaults;	/* agent_defaults.c */

@@ -3,6 +3,7 @@
  * understood is named in the log and left where it is: one bad file must not
  * take the others with it.
  */
+#include <sys/stat.h>
 #include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/agent_persist.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/file_batch.h"
@@ -22,6 +24,8 @@
 #define PORTS_FILE	"sidecar-ports"
 #define ADMITTED_FILE	"admitted"
 #define ADMITTED_MAX	(64u << 20)
+#define CLAIMS_FILE	"sidecar-claims"
+#define CLAIMS_BYTES_MAX (64u << 20)
 #define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
 #define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
@@ -31,7 +35,7 @@ static const char *const subdir[NDIRS] = {
 	"services", "checks", "checks/state"
 };
 
-struct text { char *name, *text; size_t len; };
+struct text { char *name, *text; size_t len; int64_t written_ns; };
 struct clocks { uint64_t now_ms; int64_t wall_s; };
 
 /* The files of one request. */
@@ -61,7 +65,29 @@ is_name(const char *s, size_t digits)
 	return strlen(s) == digits && strspn(s, "0123456789abcdef") == digits;
 }
 
-/* Every regular file in it whose name has so many hexadecimal digits. */
+static int64_t
+written_ns(const char *path)
+{
+	struct stat	st;
+
+	return stat(path, &st) == -1 ? 0 :
+	    st.st_mtim.tv_sec * NS_PER_S + st.st_mtim.tv_nsec;
+}
+
+static int
+compare_ages(const void *a, const void *b)
+{
+	const struct text	*x = a, *y = b;
+
+	if (x->written_ns != y->written_ns)
+		return x->written_ns < y->written_ns ? -1 : 1;
+	return strcmp(x->name, y->name);
+}
+
+/*
+ * Reads every file whose name has so many hexadecimal digits.  The oldest comes
+ * first, so that it wins a conflict that no record of claims decides.
+ */
 static size_t
 read_dir(const char *dir, size_t digits, struct text **out)
 {
@@ -87,11 +113,14 @@ read_dir(const char *dir, size_t digits, struct text **out)
 			log_warn("cannot read %s", path);
 		else {
 			v[n].text = text;
+			v[n].written_ns = written_ns(path);
 			v[n++].name = xstrdup(e->d_name);
 		}
 		free(path);
 	}
 	closedir(d);
+	if (n > 0)
+		qsort(v, n, sizeof(*v), compare_ages);
 	*out = v;
 	return n;
 }
@@ -525,6 +554,22 @@ agent_files_save_admissions(struct agent_files *f, struct agent *a)
 	wb_free(&w);
 }
 
+void
+agent_files_save_claims(struct agent_files *f, struct agent *a)
+{
+	struct persisted_claims	 p = { 0 };
+	size_t			 len;
+	char			*path, *text;
+
+	if (f->dir == NULL || !mesh_claims_record(a, &p.claims))
+		return;
+	text = persist_encode(&persisted_claims_schema, &p, &len);
+	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
+	change(f, WRITER_REPLACE, path, text);
+	free(text);
+	strs_clear(&p.claims);
+}
+
 /* ---- loading ---- */
 
 void
@@ -698,12 +743,33 @@ load_ports(struct agent_files *f, struct agent *a)
 	free(path);
 }
 
+static void
+load_claims(struct agent_files *f, struct agent *a)
+{
+	struct persisted_claims	 p;
+	size_t			 len;
+	char			*path, *text, err[256];
+
+	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
+	if ((text = file_read(path, CLAIMS_BYTES_MAX, &len)) == NULL) {
+		if (errno != ENOENT)
+			log_warn("cannot read %s", path);
+	} else if (persist_decode_claims(text, len, &p, err, sizeof(err)) == -1)
+		log_warnx("%s: not restored: %s", path, err);
+	else
+		mesh_claims_recall(a, &p.claims);
+	free(text);
+	free(path);
+}
+
 void
 agent_files_services(struct agent_files *f, struct agent *a)
 {
 	load_all(f, DIR_SERVICES, load_service, a, NULL);
-	if (f->dir != NULL)
-		load_ports(f, a);
+	if (f->dir == NULL)
+		return;
+	load_ports(f, a);
+	load_claims(f, a);
 }
 
 void

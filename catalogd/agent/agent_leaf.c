@@ -13,6 +13,8 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_api_int.h"
+#include "common/base/budget.h"
+#include "common/base/digest.h"
 #include "common/base/duration.h"
 #include "common/pki/identity.h"
 #include "common/pki/x509.h"
@@ -31,13 +33,14 @@ struct leaf {
 	char			*root;		/* from root_name() */
 	struct issued_cert	 issued;
 	uint64_t		 renew_ms;
+	char			 owner[2 * DIGEST_MD5_LEN + 1];	/* of secret */
 };
 
 static void
 leaf_free(struct agent_api *api, struct leaf *l)
 {
 	TAILQ_REMOVE(&api->leaves, l, entry);
-	api->nleaves--;
+	budget_release(api->leaf_users, l->owner, 1);
 	api->leaves_gen++;
 	schema_clear(&issued_cert_schema, &l->issued);
 	free(l->service);
@@ -106,7 +109,7 @@ agent_leaves_run(struct agent_api *api, uint64_t now)
 		.max_query_time = WATCH_MS * NS_PER_MS
 	};
 
-	if (api->nleaves == 0 || api->roots.call != NULL)
+	if (TAILQ_EMPTY(&api->leaves) || api->roots.call != NULL)
 		return AGENT_NEVER;
 	if (api->roots.next_ms == AGENT_NEVER)
 		api->roots.next_ms = now +
@@ -126,6 +129,7 @@ void
 agent_leaves_init(struct agent_api *api)
 {
 	TAILQ_INIT(&api->leaves);
+	api->leaf_users = budget_new(KEPT_MAX);
 	query_loop_init(&api->roots.loop, &watch_pace);
 }
 
@@ -135,6 +139,7 @@ agent_leaves_free(struct agent_api *api)
 	watch_reset(api);
 	while (!TAILQ_EMPTY(&api->leaves))
 		leaf_free(api, TAILQ_FIRST(&api->leaves));
+	budget_free(api->leaf_users);
 }
 
 static struct leaf *
@@ -149,6 +154,25 @@ leaf_find(struct agent_api *api, const char *service, const char *secret)
 	return NULL;
 }
 
+/* Evicts the oldest certificate of the token that has the most. */
+static void
+leaf_make_room(struct agent_api *api)
+{
+	struct budget	*users = api->leaf_users;
+	const char	*largest;
+	struct leaf	*l;
+
+	budget_set_limit(users, KEPT_MAX + api->agent->nservices);
+	if (budget_used(users) < budget_limit(users))
+		return;
+	largest = budget_largest(users, NULL);
+	TAILQ_FOREACH_REVERSE(l, &api->leaves, leaves, entry)
+		if (strcmp(l->owner, largest) == 0) {
+			leaf_free(api, l);
+			return;
+		}
+}
+
 /* Takes what was issued. */
 static void
 leaf_keep(struct agent_wait *w, struct issued_cert *issued)
@@ -156,12 +180,15 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 	struct agent_api	*api = w->api;
 	struct leaf		*l = leaf_find(api, w->leaf.service, w->secret);
 	int64_t			 from = gotime_ns(&issued->from);
+	uint8_t			 sum[DIGEST_MD5_LEN];
 
 	if (l != NULL)
 		leaf_free(api, l);
-	else if (api->nleaves >= KEPT_MAX + api->agent->nservices)
-		leaf_free(api, TAILQ_LAST(&api->leaves, leaves));
+	else
+		leaf_make_room(api);
 	l = xcalloc(1, sizeof(*l));
+	digest_md5(w->secret, strlen(w->secret), sum);
+	hex_encode(sum, sizeof(sum), l->owner);
 	l->service = xstrdup(w->leaf.service);
 	l->secret = xstrdup(w->secret);
 	l->root = xstrdup(w->root);
@@ -169,7 +196,7 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 	l->renew_ms = w->asked_ms + (uint64_t)((gotime_ns(&issued->to) - from) /
 	    2 / NS_PER_MS);
 	TAILQ_INSERT_HEAD(&api->leaves, l, entry);
-	api->nleaves++;
+	budget_charge(api->leaf_users, l->owner, 1);
 	api->leaves_gen++;
 	/* The root may have changed while the servers were signing. */
 	watch_reset(api);

@@ -64,6 +64,7 @@ struct schema persisted_check_schema =
 
 SCHEMA_DEFINE(persisted_state, PERSISTED_STATE)
 SCHEMA_DEFINE(persisted_ports, PERSISTED_PORTS)
+SCHEMA_DEFINE(persisted_claims, PERSISTED_CLAIMS)
 
 /*
  * A flipped bit in a number is valid JSON: the last key is a checksum of what
@@ -180,6 +181,13 @@ persist_decode_ports(const char *text, size_t len, struct persisted_ports *p,
     char *err, size_t errlen)
 {
 	return decode(&persisted_ports_schema, text, len, p, err, errlen);
+}
+
+int
+persist_decode_claims(const char *text, size_t len, struct persisted_claims *p,
+    char *err, size_t errlen)
+{
+	return decode(&persisted_claims_schema, text, len, p, err, errlen);
 }
 
 void

@@ -21,6 +21,11 @@ SCHEMA_DECLARE(persisted_service, PERSISTED_SERVICE)
 	F(T, INTMAP, , ports, "Ports", S_EMPTY, NULL)
 SCHEMA_DECLARE(persisted_ports, PERSISTED_PORTS)
 
+/* disco's own: the result of mesh_claims_record(). */
+#define PERSISTED_CLAIMS(F, T)						\
+	F(T, STRS, , claims, "Claims", S_EMPTY, NULL)
+SCHEMA_DECLARE(persisted_claims, PERSISTED_CLAIMS)
+
 #define PERSISTED_CHECK(F, T)						\
 	F(T, STRUCT, health_check, check, "Check", 0, NULL)		\
 	F(T, PTR, check_def, chk_type, "ChkType", 0, NULL)		\
@@ -49,6 +54,8 @@ int persist_decode_state(const char *text, size_t len,
     struct persisted_state *, char *err, size_t errlen);
 int persist_decode_ports(const char *text, size_t len,
     struct persisted_ports *, char *err, size_t errlen);
+int persist_decode_claims(const char *text, size_t len,
+    struct persisted_claims *, char *err, size_t errlen);
 /* Hex MD5 of the id: the name of its file. */
 #define PERSIST_NAME_LEN 33
 void persist_name(const char *id, char out[PERSIST_NAME_LEN]);

@@ -12,6 +12,7 @@
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "common/base/duration.h"
 #include "common/model/consul_version.h"
 #include "common/types/limits.h"
@@ -332,15 +333,20 @@ static void
 rebind_checks(struct agent *a, struct local_service *s)
 {
 	struct local_check	*c;
+	bool			 new_owner;
 
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;) {
 		if (is_left_behind(a, c, &s->svc, s->token)) {
 			log_left_behind(a, &c->chk, s->svc.service);
 			agent_check_drop(a, c);
 		} else if (!c->deleted) {
+			new_owner = strcmp(c->owner, s->owner) != 0;
 			agent_check_bind(a, &c->chk);
 			admission_check(a, c);
 			agent_check_touch(a, c);
+			/* checkd decides by the owner what it may reach. */
+			if (new_owner && check_kind_probed(c->kind))
+				agent_probe_start(a, c);
 		}
 	}
 }
@@ -492,6 +498,8 @@ service_def_admit(struct agent *a, const struct service_def *d,
 	ndefs = service_def_checks(d, &defs);
 	service_def_resolve(d, &svc);
 	rc = judge_all(a, acl, &svc, defs, ndefs, err);
+	if (rc == 0)
+		rc = mesh_claims_admit(a, &svc, acl, err);
 	schema_clear(&node_service_schema, &svc);
 	free(defs);
 	return rc;

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_int.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "common/base/duration.h"
 #include "common/model/sidecar_def.h"
 #include "common/proxy/describe.h"
@@ -50,12 +51,12 @@ choose_port(struct agent *a, const char *id, int64_t avoid)
 			port = recorded->val;
 		used[recorded->val] = true;
 	}
-	if (port == 0)
+	if (port == 0) {
 		port = a->cat.sidecar_min_port;
-	else
-		used[port] = false;
-	while (in_range(a, port) && used[port])
-		port++;
+		while (in_range(a, port) &&
+		    (used[port] || mesh_claims_use_port(a, (uint16_t)port)))
+			port++;
+	}
 	free(used);
 	return in_range(a, port) ? port : 0;
 }

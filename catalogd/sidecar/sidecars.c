@@ -7,7 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent.h"
+#include "catalogd/agent/agent_files.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "catalogd/sidecar/fetch.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sidecar/upstreams.h"
@@ -33,6 +34,7 @@ struct entry {
 	struct strs		 problems;	/* of the registration */
 	char			*token;		/* its own or the default */
 	uint64_t		 gen;		/* of its registration */
+	uint64_t		 claims;	/* their version */
 	struct follower		*follower;
 	void			*call;		/* see ask_servers() */
 	uint64_t		 ask_ms;	/* the earliest next one */
@@ -196,14 +198,15 @@ entry_update(struct entry *e, const struct local_service *s)
 	struct follower	*follower;
 	struct sidecar	 settings;
 	const char	*token = token_of(all, s);
-	bool		 ipv6;
 	size_t		 i;
 
 	e->gen = s->gen;
-	ipv6 = strchr(str_or(all->env.conf->advertise_addr, ""), ':') != NULL;
+	e->claims = mesh_claims_version(s);
 	strs_clear(&e->problems);
-	sidecar_describe(&s->svc, ipv6 ? "::" : "0.0.0.0", &settings,
+	sidecar_describe(&s->svc,
+	    sidecar_any_address(all->env.conf->advertise_addr), &settings,
 	    &e->problems);
+	mesh_claims_restrict(all->env.agent, s, &settings, &e->problems);
 	for (i = 0; i < e->problems.n; i++)
 		log_warnx("%s: %s", settings.id, e->problems.item[i]);
 	if (e->follower != NULL && strcmp(e->token, token) == 0 &&
@@ -277,6 +280,8 @@ on_review(void *arg)
 	struct entry		*e;
 
 	all->gen = agent->gen;
+	mesh_claims_settle(agent);
+	agent_files_save_claims(all->env.files, agent);
 	TAILQ_CONCAT(&old, &all->entries, entry);
 	RB_FOREACH(s, local_services, &agent->services) {
 		if (s->deleted || agent_service_withheld(s) ||
@@ -284,6 +289,7 @@ on_review(void *arg)
 			continue;
 		e = entry_claim(all, &old, s->svc.id);
 		if (e->follower == NULL || e->gen != s->gen ||
+		    e->claims != mesh_claims_version(s) ||
 		    strcmp(e->token, token_of(all, s)) != 0)
 			entry_update(e, s);
 	}

@@ -97,7 +97,7 @@ on_accept(struct ev_io *io, int fd, int events, void *arg)
 }
 
 int
-acceptor_socket(const struct sockaddr_storage *ss)
+acceptor_bind(const struct sockaddr_storage *ss)
 {
 	int	fd, error, one = 1;
 
@@ -106,8 +106,20 @@ acceptor_socket(const struct sockaddr_storage *ss)
 	if (fd == -1)
 		return -1;
 	if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &one, sizeof(one)) == 0 &&
-	    bind(fd, (const struct sockaddr *)ss, addr_len(ss)) == 0 &&
-	    listen(fd, SOMAXCONN) == 0)
+	    bind(fd, (const struct sockaddr *)ss, addr_len(ss)) == 0)
+		return fd;
+	error = errno;
+	close(fd);
+	errno = error;
+	return -1;
+}
+
+int
+acceptor_socket(const struct sockaddr_storage *ss)
+{
+	int	fd = acceptor_bind(ss), error;
+
+	if (fd == -1 || listen(fd, SOMAXCONN) == 0)
 		return fd;
 	error = errno;
 	close(fd);

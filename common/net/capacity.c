@@ -11,6 +11,8 @@
 #define MEMORY_PER_CONNECTION	(128U << 10)
 #define CONNECTIONS_MIN		16384
 #define RESPONSES_BUFFERED	3
+#define LISTENERS_MAX		8160	/* with 65,536 descriptors */
+#define OTHER_FILES		32	/* links, the loop and the log */
 
 uint64_t
 capacity_memory(void)
@@ -33,14 +35,31 @@ capacity_for(uint64_t files, uint64_t memory_bytes)
 	return (size_t)(by_memory < by_files ? by_memory : by_files);
 }
 
-size_t
-capacity_connections(void)
+static uint64_t
+file_limit(void)
 {
 	struct rlimit	 rl;
 
 	if (getrlimit(RLIMIT_NOFILE, &rl) == -1)
 		fatal("cannot get the limit on open files");
-	return capacity_for(rl.rlim_cur, capacity_memory());
+	return rl.rlim_cur;
+}
+
+size_t
+capacity_connections(void)
+{
+	return capacity_for(file_limit(), capacity_memory());
+}
+
+size_t
+capacity_listeners(void)
+{
+	uint64_t	 spare = file_limit() / 8;
+
+	if (spare >= LISTENERS_MAX + OTHER_FILES)
+		return LISTENERS_MAX;
+	return (size_t)(spare / 2 > OTHER_FILES ? spare - OTHER_FILES :
+	    spare / 2);
 }
 
 size_t

@@ -12,7 +12,7 @@
 
 /*
  * Returns the size of the physical memory in bytes.  A daemon must call this,
- * and capacity_connections(), before its system call filter is set.
+ * and those that use the limit, before its system call filter is set.
  */
 uint64_t capacity_memory(void);
 /*
@@ -23,6 +23,8 @@ uint64_t capacity_memory(void);
 size_t capacity_for(uint64_t files, uint64_t memory_bytes);
 /* Returns capacity_for() this process and host. */
 size_t capacity_connections(void);
+/* Returns how many listeners fit beside those connections, up to 8,160. */
+size_t capacity_listeners(void);
 /*
  * Returns the budget in bytes for responses that wait to be sent, while one of
  * len bytes is among them.  It is at least `usual`, and holds a few such

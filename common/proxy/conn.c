@@ -10,26 +10,30 @@
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
 
-/* A service may hold this many times the connections that it leaves free. */
-#define SHARE		7
 /* Only so many get large buffers, so that the limit fits into the memory. */
 #define LARGE_CONNS	256
 #define SMALL_BYTES	(24u << 10)
 
 /*
- * At the limit, the oldest unfinished handshake gives way.  Peers without a
- * certificate therefore cannot keep others out by holding connections open.
+ * At the limit, the address with the most unfinished handshakes loses its
+ * oldest.  Peers without a certificate therefore cannot keep others out.
  */
 static bool
 make_room(struct engine *engine)
 {
+	const char		*largest;
+	struct engine_conn	*conn;
+
 	if (engine->load.conns < engine->load.max_conns)
 		return true;
 	engine->load.refused++;
-	if (TAILQ_EMPTY(&engine->handshakes))
-		return false;
-	engine_conn_free(TAILQ_FIRST(&engine->handshakes));
-	return true;
+	largest = budget_largest(engine->peers, NULL);
+	TAILQ_FOREACH(conn, &engine->handshakes, handshake_entry)
+		if (strcmp(conn->owner, largest) == 0) {
+			engine_conn_free(conn);
+			return true;
+		}
+	return false;
 }
 
 struct engine_conn *
@@ -55,6 +59,19 @@ engine_conn_new(struct engine_sidecar *sidecar, int fd)
 }
 
 void
+engine_conn_begin_handshake(struct engine_conn *conn,
+    const struct sockaddr_storage *peer)
+{
+	struct engine	*engine = conn->sidecar->engine;
+	char		 ip[ADDR_TEXT_MAX];
+
+	conn->owner = xstrdup(addr_ip(peer, ip, sizeof(ip)));
+	budget_charge(engine->peers, conn->owner, 1);
+	TAILQ_INSERT_TAIL(&engine->handshakes, conn, handshake_entry);
+	conn->in_handshake = true;
+}
+
+void
 engine_conn_end_handshake(struct engine_conn *conn)
 {
 	struct engine *engine = conn->sidecar->engine;
@@ -62,7 +79,8 @@ engine_conn_end_handshake(struct engine_conn *conn)
 	if (!conn->in_handshake)
 		return;
 	TAILQ_REMOVE(&engine->handshakes, conn, handshake_entry);
-	engine->nhandshakes--;
+	budget_release(engine->peers, conn->owner, 1);
+	str_set(&conn->owner, NULL);
 	conn->in_handshake = false;
 }
 
@@ -73,29 +91,16 @@ caller_of(const struct engine_conn *conn)
 	return str_or(conn->caller, conn->sidecar->state.service);
 }
 
-static size_t
-count_held(const struct engine *engine, const char *caller)
-{
-	const struct engine_sidecar	*sidecar;
-	const struct engine_conn	*conn;
-	size_t				 n = 0;
-
-	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
-		TAILQ_FOREACH(conn, &sidecar->conns, entry)
-			n += !conn->in_handshake &&
-			    strcmp(caller_of(conn), caller) == 0;
-	return n;
-}
-
 bool
 engine_conn_admit(struct engine_conn *conn)
 {
-	struct engine	*engine = conn->sidecar->engine;
-	size_t		 used = engine->load.conns - engine->nhandshakes;
-	size_t		 share = SHARE * (engine->load.max_conns - used);
+	struct engine *engine = conn->sidecar->engine;
 
-	if (used <= share || count_held(engine, caller_of(conn)) <= share)
+	if (budget_admits(engine->callers, caller_of(conn), 1)) {
+		conn->owner = xstrdup(caller_of(conn));
+		budget_charge(engine->callers, conn->owner, 1);
 		return true;
+	}
 	engine->load.refused++;
 	engine_report(conn->sidecar, "closed a new connection: %s has used up "
 	    "its share of the proxy's %zu connections", caller_of(conn),
@@ -110,6 +115,8 @@ engine_conn_free(struct engine_conn *conn)
 	struct engine_sidecar *sidecar = conn->sidecar;
 
 	engine_conn_end_handshake(conn);
+	if (conn->owner != NULL)
+		budget_release(sidecar->engine->callers, conn->owner, 1);
 	TAILQ_REMOVE(&sidecar->conns, conn, entry);
 	sidecar->status.open--;
 	sidecar->engine->load.conns--;
@@ -119,6 +126,7 @@ engine_conn_free(struct engine_conn *conn)
 	stream_free(conn->net);
 	stream_free(conn->local);
 	schema_clear(&sidecar_instance_schema, &conn->instance);
+	free(conn->owner);
 	free(conn->caller);
 	free(conn->listen);
 	free(conn->service);

@@ -186,6 +186,12 @@ sidecar_is_for_proxyd(const struct node_service *service)
 	return !external;
 }
 
+const char *
+sidecar_any_address(const char *advertised)
+{
+	return strchr(str_or(advertised, ""), ':') != NULL ? "::" : "0.0.0.0";
+}
+
 void
 sidecar_describe(const struct node_service *service, const char *any_address,
     struct sidecar *sidecar, struct strs *problems)

@@ -19,6 +19,9 @@
  */
 bool sidecar_is_for_proxyd(const struct node_service *);
 
+/* Returns the wildcard address of the same family as the node's address. */
+const char *sidecar_any_address(const char *advertised);
+
 /*
  * Fills in the settings of a sidecar from the registration of a proxy; the
  * caller clears it.  The sidecar listens on any_address unless the registration

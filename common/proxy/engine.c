@@ -1,6 +1,7 @@
 /*
  * The sidecars of the proxy engine and their listeners; see engine.h.
  */
+#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -64,6 +65,22 @@ engine_find_listener(const struct engine_sidecar *sidecar, const char *address)
 	return listener;
 }
 
+bool
+engine_is_foreign(const struct engine_sidecar *sidecar,
+    const struct sockaddr_storage *to)
+{
+	const struct engine_listener *listener = NULL;
+
+	while ((listener = listen_table_next(&sidecar->engine->open,
+	    addr_port(to), listener)) != NULL)
+		if (listener->upstream != NULL &&
+		    !same_text(listener->sidecar->state.service,
+		    sidecar->state.service) &&
+		    listen_receives(&listener->at, to))
+			return true;
+	return false;
+}
+
 static void
 on_accept(int fd, const struct sockaddr_storage *from, void *arg)
 {
@@ -82,6 +99,9 @@ close_listeners(struct engine_listener_list *list)
 
 	while ((listener = TAILQ_FIRST(list)) != NULL) {
 		TAILQ_REMOVE(list, listener, entry);
+		listener->sidecar->engine->must_announce = true;
+		if (listener->acceptor != NULL)
+			listen_table_remove(&listener->at);
 		acceptor_free(listener->acceptor);
 		if (listener->fd != -1)
 			close(listener->fd);
@@ -204,6 +224,7 @@ sidecar_free(struct engine_sidecar *sidecar)
 {
 	TAILQ_REMOVE(&sidecar->engine->sidecars, sidecar, entry);
 	sidecar->engine->status_version++;
+	sidecar->engine->must_announce = true;
 	sidecar_stop(sidecar);
 	engine_release_tables(sidecar);
 	sidecar->engine->past_denied += sidecar->status.denied;
@@ -253,6 +274,9 @@ engine_update(struct engine *engine, const struct sidecar *state)
 	engine->status_version++;
 	old = sidecar->state;
 	schema_copy(&sidecar_schema, &sidecar->state, state);
+	if (!same_text(old.listen, state->listen) ||
+	    !same_text(old.withheld, state->withheld))
+		engine->must_announce = true;
 	engine_assign_tables(sidecar, &old);
 	if (state->revoked)
 		sidecar_stop(sidecar);
@@ -273,6 +297,8 @@ engine_retain(struct engine *engine, const struct strs *ids)
 			sidecar_free(sidecar);
 }
 
+/* ---- sockets ---- */
+
 /* Returns the listener that waits for this socket, or NULL. */
 static struct engine_listener *
 find_unbound(const struct engine *engine, const char *id, const char *address)
@@ -286,25 +312,75 @@ find_unbound(const struct engine *engine, const char *id, const char *address)
 	return listener != NULL && listener->fd == -1 ? listener : NULL;
 }
 
-void
-engine_listen(struct engine *engine, const char *id, const char *address,
-    int fd)
+static void
+set_problem(struct engine_listener *listener, const char *error)
+{
+	if (listener->problem != NULL)
+		return;
+	xasprintf(&listener->problem, "cannot listen on %s: %s",
+	    listener->address, error);
+	engine_report(listener->sidecar, "%s; will retry", listener->problem);
+}
+
+/* Another program can have begun to listen since the socket was bound. */
+static void
+open_listener(struct engine_listener *listener)
+{
+	struct engine		*engine = listener->sidecar->engine;
+	const struct sidecar	*state = &listener->sidecar->state;
+
+	if (listen(listener->fd, SOMAXCONN) == -1) {
+		set_problem(listener, strerror(errno));
+		close(listener->fd);
+		listener->fd = -1;
+		engine->must_announce = true;
+		ev_timer_set(engine->bind_timer, BIND_RETRY_MS);
+		return;
+	}
+	engine->status_version++;
+	(void)listen_entry_parse(&listener->at, listener->address);
+	listen_table_add(&engine->open, &listener->at);
+	listener->acceptor = acceptor_new(engine->ev, listener->fd, on_accept,
+	    listener);
+	if (listener->upstream != NULL)
+		log_info("%s: listening on %s for the upstream %s", state->id,
+		    listener->address, listener->upstream->name);
+	else
+		log_info("%s: listening on %s for callers of %s", state->id,
+		    listener->address, state->service);
+}
+
+/* Returns the listener that has taken the socket, or closes it. */
+static struct engine_listener *
+give_socket(struct engine *engine, const char *id, const char *address, int fd)
 {
 	struct engine_listener *listener = find_unbound(engine, id, address);
 
 	if (listener == NULL) {
 		close(fd);
-		return;
+		return NULL;
 	}
-	engine->status_version++;
 	listener->fd = fd;
-	listener->acceptor = acceptor_new(engine->ev, fd, on_accept, listener);
-	if (listener->upstream != NULL)
-		log_info("%s: listening on %s for the upstream %s", id, address,
-		    listener->upstream->name);
-	else
-		log_info("%s: listening on %s for callers of %s", id, address,
-		    listener->sidecar->state.service);
+	listener->announced = false;
+	engine->must_announce = true;
+	return listener;
+}
+
+void
+engine_listen(struct engine *engine, const char *id, const char *address,
+    int fd)
+{
+	struct engine_listener *listener = give_socket(engine, id, address, fd);
+
+	if (listener != NULL)
+		open_listener(listener);
+}
+
+void
+engine_reserve(struct engine *engine, const char *id, const char *address,
+    int fd)
+{
+	(void)give_socket(engine, id, address, fd);
 }
 
 void
@@ -313,11 +389,70 @@ engine_bind_failed(struct engine *engine, const char *id, const char *address,
 {
 	struct engine_listener *listener = find_unbound(engine, id, address);
 
-	if (listener == NULL || listener->problem != NULL)
-		return;
-	xasprintf(&listener->problem, "cannot listen on %s: %s", address,
-	    error);
-	engine_report(listener->sidecar, "%s; will retry", listener->problem);
+	if (listener != NULL)
+		set_problem(listener, error);
+}
+
+static void
+announce_address(struct proxy_listeners *list, const struct sidecar *state,
+    const char *address, bool open)
+{
+	struct proxy_listener *item = VEC_ADD(&list->listeners);
+
+	item->id = xstrdup(state->id);
+	item->service = xstrdup(state->service);
+	item->address = xstrdup(address);
+	item->open = open;
+}
+
+static void
+announce_sidecar(struct engine_sidecar *sidecar, struct proxy_listeners *list)
+{
+	const struct sidecar	*state = &sidecar->state;
+	const char		*closed;
+	struct engine_listener	*listener;
+
+	closed = str_or(state->listen, state->withheld);
+	TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
+		if (listener->fd == -1)
+			continue;
+		listener->announced = true;
+		announce_address(list, state, listener->address, true);
+		if (listener->upstream == NULL)
+			closed = NULL;
+	}
+	if (!str_empty(closed))
+		announce_address(list, state, closed, false);
+}
+
+void
+engine_announce(struct engine *engine, struct proxy_listeners *list)
+{
+	struct engine_sidecar *sidecar;
+
+	memset(list, 0, sizeof(*list));
+	engine->must_announce = false;
+	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
+		announce_sidecar(sidecar, list);
+}
+
+void
+engine_open_announced(struct engine *engine)
+{
+	struct engine_sidecar	*sidecar;
+	struct engine_listener	*listener;
+
+	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
+		TAILQ_FOREACH(listener, &sidecar->listeners, entry)
+			if (listener->fd != -1 && listener->announced &&
+			    listener->acceptor == NULL)
+				open_listener(listener);
+}
+
+bool
+engine_must_announce(const struct engine *engine)
+{
+	return engine->must_announce;
 }
 
 /* ---- the engine ---- */
@@ -339,7 +474,7 @@ engine_status(const struct engine *engine, struct proxy_status *all)
 		all->denied += status->denied;
 		all->failures += status->failures;
 		TAILQ_FOREACH(listener, &sidecar->listeners, entry)
-			if (listener->fd != -1)
+			if (listener->acceptor != NULL)
 				strs_add(&status->listening, listener->address);
 			else if (listener->problem != NULL)
 				strs_add(&status->problems, listener->problem);
@@ -358,6 +493,12 @@ engine_load(const struct engine *engine)
 	return engine->load;
 }
 
+const struct budget *
+engine_budget(const struct engine *engine)
+{
+	return engine->callers;
+}
+
 struct engine *
 engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 {
@@ -370,6 +511,8 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	engine->queue = handshakes_new(ev);
 	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
 	engine->load.max_conns = max_conns;
+	engine->callers = budget_new(max_conns);
+	engine->peers = budget_new(max_conns);
 	rng_seed_os(&engine->rng);
 	engine->bind_timer = ev_timer_new(ev, on_bind_timer, engine);
 	engine->bind = bind;
@@ -388,6 +531,8 @@ engine_free(struct engine *engine)
 	engine_end_tables(engine);
 	relays_free(engine->relays);
 	handshakes_free(engine->queue);
+	budget_free(engine->callers);
+	budget_free(engine->peers);
 	ev_timer_free(engine->bind_timer);
 	free(engine);
 }

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/base/budget.h"
 #include "common/net/ev.h"
 #include "common/types/sidecar.h"
 
@@ -49,6 +50,18 @@ void engine_end_tables(struct engine *);
 /* Takes a listening socket, and closes it if it is no longer needed. */
 void engine_listen(struct engine *, const char *id, const char *address,
     int fd);
+/*
+ * The same in three steps, for an owner that must warn others before a listener
+ * opens.  engine_reserve() takes a socket that is only bound.
+ * engine_announce() fills in all listeners, which the caller clears.
+ * engine_open_announced() opens the reserved ones that were in that list.
+ */
+void engine_reserve(struct engine *, const char *id, const char *address,
+    int fd);
+void engine_announce(struct engine *, struct proxy_listeners *);
+void engine_open_announced(struct engine *);
+/* Returns true if the last announcement is out of date. */
+bool engine_must_announce(const struct engine *);
 /* Records why the owner could not create a listening socket. */
 void engine_bind_failed(struct engine *, const char *id, const char *address,
     const char *error);
@@ -63,5 +76,7 @@ struct engine_load {
 	uint64_t	 refused;	/* connections closed at the limit */
 };
 struct engine_load engine_load(const struct engine *);
+/* Returns the connections after their handshakes, by calling service. */
+const struct budget *engine_budget(const struct engine *);
 
 #endif

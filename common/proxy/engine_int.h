@@ -18,7 +18,10 @@
 #include "common/net/stream.h"
 #include "common/proxy/balance.h"
 #include "common/proxy/engine.h"
+#include "common/proxy/listen_table.h"
 #include "common/proxy/table.h"
+
+#define ENGINE_FOREIGN	"the address is a mesh listener of another service"
 
 struct engine_conn {
 	TAILQ_ENTRY(engine_conn) entry, handshake_entry;
@@ -27,6 +30,7 @@ struct engine_conn {
 	struct stream		*local;		/* to the application */
 	struct relay		*relay;		/* has taken both streams */
 	char			 peer[ADDR_TEXT_MAX];	/* of net */
+	char			*owner;		/* in a budget, or NULL */
 
 	/* Inbound */
 	bool			 in_handshake;	/* it is in that list */
@@ -48,12 +52,14 @@ struct target_tables {
 };
 
 struct engine_listener {
+	struct listen_entry	 at;		/* in the table while open */
 	TAILQ_ENTRY(engine_listener) entry;
 	struct engine_sidecar	*sidecar;
 	char			*address;
 	int			 fd;		/* -1: not bound yet */
+	bool			 announced;	/* since it was bound */
 	char			*problem;	/* why it could not be bound */
-	struct acceptor		*acceptor;
+	struct acceptor		*acceptor;	/* NULL: it is not open */
 	/* In the sidecar's state; NULL for the listener of its callers. */
 	const struct sidecar_upstream *upstream;
 	const struct target_tables *tables;	/* the sidecar holds them */
@@ -80,8 +86,11 @@ struct engine {
 	RB_HEAD(engine_tables, engine_table) tables;	/* by number */
 	/* Inbound connections in their handshake, the oldest first. */
 	struct engine_conn_list	 handshakes;
-	size_t			 nhandshakes;
 	struct handshakes	*queue;		/* of both directions */
+	struct budget		*peers;		/* inbound ones, by address */
+	struct budget		*callers;	/* the admitted connections */
+	struct listen_table	 open;		/* the open listeners */
+	bool			 must_announce;
 	struct relays		*relays;
 	struct engine_load	 load;
 	uint64_t		 past_denied, past_failures;	/* removed */
@@ -95,6 +104,12 @@ struct engine {
 /* Returns the sidecar's listener for an address, or NULL. */
 struct engine_listener *engine_find_listener(const struct engine_sidecar *,
     const char *address);
+/*
+ * Returns true if the address is an upstream listener of another service, as
+ * which a connection to it would act.
+ */
+bool engine_is_foreign(const struct engine_sidecar *,
+    const struct sockaddr_storage *);
 /* Records an error as the sidecar's last, and logs it at a limited rate. */
 void engine_report(struct engine_sidecar *, const char *, ...) LOG_FMT(2, 3);
 
@@ -106,11 +121,14 @@ void engine_release_tables(struct engine_sidecar *);
 struct engine_conn *engine_conn_new(struct engine_sidecar *, int fd);
 /* Closes both streams.  The application and a proven peer see a reset. */
 void engine_conn_free(struct engine_conn *);
+/* Adds a connection to the list of handshakes. */
+void engine_conn_begin_handshake(struct engine_conn *,
+    const struct sockaddr_storage *peer);
 /* Removes a connection from the list of handshakes, if it is there. */
 void engine_conn_end_handshake(struct engine_conn *);
 /*
- * Returns true if the calling service, which must be proven, is within its
- * share of the limit.  Otherwise it frees the connection.
+ * Charges the connection to the calling service, which must be proven.  If the
+ * budget refuses, it frees the connection and returns false.
  */
 bool engine_conn_admit(struct engine_conn *);
 /* Starts to copy between the streams, until the connection frees itself. */

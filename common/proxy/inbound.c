@@ -102,6 +102,10 @@ on_secured(struct stream *stream, void *arg)
 		engine_conn_free(conn);
 		return;
 	}
+	if (engine_is_foreign(conn->sidecar, &to)) {
+		on_target_closed(NULL, ENGINE_FOREIGN, conn);
+		return;
+	}
 	stream_pause(stream);
 	stream_deadline(stream, 0);
 	conn->local = stream_connect(conn->sidecar->engine->ev,
@@ -136,9 +140,7 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 	if ((conn = engine_conn_new(sidecar, fd)) == NULL)
 		return;
 	addr_text(from, conn->peer, sizeof(conn->peer));
-	conn->in_handshake = true;
-	TAILQ_INSERT_TAIL(&engine->handshakes, conn, handshake_entry);
-	engine->nhandshakes++;
+	engine_conn_begin_handshake(conn, from);
 	conn->net = stream_new(engine->ev, fd, &ops, conn);
 	stream_deadline(conn->net, sidecar->state.handshake_ms);
 	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);

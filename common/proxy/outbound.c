@@ -175,6 +175,10 @@ dial(struct engine_conn *conn)
 		return;
 	}
 	addr_text(&to, conn->peer, sizeof(conn->peer));
+	if (engine_is_foreign(conn->sidecar, &to)) {
+		on_failed(NULL, ENGINE_FOREIGN, conn);
+		return;
+	}
 	conn->net = stream_connect(engine->ev, (struct sockaddr *)&to,
 	    addr_len(&to), NULL, 0, (unsigned)upstream->connect_ms, &ops, conn);
 }

@@ -205,6 +205,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, BOOL, , dns_service_txt, "dns_service_txt", 0, NULL)	\
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
 	F(T, BOOL, , serve_sidecars, "serve_sidecars", 0, NULL)		\
+	F(T, STRS, , listeners, "listeners", 0, NULL) /* TCP */		\
 	F(T, BOOL, , has_dockd, "has_dockd", 0, NULL)			\
 	F(T, BOOL, , containers, "containers", 0, NULL)			\
 	F(T, STR, , container_token, "container_token", S_SECRET, NULL)	\

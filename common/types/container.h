@@ -31,7 +31,8 @@ SCHEMA_DECLARE(container_list, CONTAINER_LIST)
 #define CONTAINER_RUN(F, T)						\
 	F(T, STRUCT, container_command, command, "Command", 0, NULL)	\
 	F(T, DUR, , timeout, "Timeout", 0, NULL)			\
-	F(T, UINT, , output_max, "OutputMax", 0, NULL)
+	F(T, UINT, , output_max, "OutputMax", 0, NULL)			\
+	F(T, STR, , owner, "Owner", S_OPT, NULL) /* of the check */
 SCHEMA_DECLARE(container_run, CONTAINER_RUN)
 
 #endif

@@ -272,6 +272,7 @@ SCHEMA_DECLARE(parent_host, PARENT_HOST)
  */
 #define MSG_CHECK(F, T)							\
 	F(T, STR, , id, "id", 0, NULL)					\
+	F(T, STR, , service_id, "service_id", S_OPT, NULL)		\
 	F(T, UINT, , kind, "kind", 0, NULL)	/* enum check_kind */	\
 	F(T, STR, , target, "target", S_OPT, NULL) /* URL, name, "host:port",
 					"host:port/service" */		\
@@ -327,7 +328,8 @@ SCHEMA_DECLARE(msg_check_runs, MSG_CHECK_RUNS)
 #define MSG_RUN(F, T)							\
 	F(T, STRS, , args, "args", 0, NULL)				\
 	F(T, DUR, , timeout, "timeout", 0, NULL)			\
-	F(T, UINT, , output_max, "output_max", 0, NULL)
+	F(T, UINT, , output_max, "output_max", 0, NULL)			\
+	F(T, STR, , owner, "owner", S_OPT, NULL) /* of the check */
 SCHEMA_DECLARE(msg_run, MSG_RUN)
 enum run_end { RUN_EXIT, RUN_SIGNAL, RUN_TIMEOUT, RUN_REFUSED, RUN_FAILED };
 #define MSG_EXITED(F, T)						\

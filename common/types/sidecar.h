@@ -84,12 +84,14 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
  * only has upstreams, and are relayed to Target.  Intentions are in order of
  * precedence, and are nil if access to them was denied.  Revoked means that the
  * sidecar's token cannot act for the service; there is no certificate then.
- * A peer's certificate must be of one of the PeerDomains.
+ * A peer's certificate must be of one of the PeerDomains.  Withheld replaces
+ * Listen if the sidecar may not have that address.
  */
 #define SIDECAR(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, STR, , listen, "Listen", 0, NULL)				\
+	F(T, STR, , withheld, "Withheld", 0, NULL)			\
 	F(T, STR, , target, "Target", 0, NULL)				\
 	F(T, UINT, , handshake_ms, "HandshakeTimeoutMs", 0, NULL)	\
 	F(T, UINT, , target_ms, "TargetTimeoutMs", 0, NULL)		\
@@ -116,6 +118,21 @@ SCHEMA_DECLARE(sidecar_ids, SIDECAR_IDS)
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, STR, , error, "Error", 0, NULL)
 SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
+
+/*
+ * An address that proxyd has bound for the sidecar with that ID, or without
+ * Open, one at which the sidecar should accept callers but does not.
+ */
+#define PROXY_LISTENER(F, T)						\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, BOOL, , open, "Open", 0, NULL)
+SCHEMA_DECLARE(proxy_listener, PROXY_LISTENER)
+
+#define PROXY_LISTENERS(F, T)						\
+	F(T, LIST, proxy_listener, listeners, "Listeners", 0, NULL)
+SCHEMA_DECLARE(proxy_listeners, PROXY_LISTENERS)
 
 /*
  * What has been observed of a sidecar.  Inbound and Outbound count the

@@ -818,6 +818,23 @@ build_containers(const struct build *b)
 	    (running != NULL && running->catalog.has_dockd);
 }
 
+/* No sidecar may claim these addresses. */
+static void
+list_tcp_listeners(struct config *c)
+{
+	const struct listen_addr *l;
+
+	for (size_t i = 0; i < c->listen.n; i++) {
+		l = &c->listen.item[i];
+		if (l->ip != NULL && l->kind != SOCK_LAN_UDP &&
+		    l->kind != SOCK_WAN_UDP && l->kind != SOCK_DNS_UDP &&
+		    l->kind != SOCK_STATSD && l->kind != SOCK_DOGSTATSD)
+			xasprintf(VEC_ADD(&c->catalog.listeners),
+			    strchr(l->ip, ':') != NULL ? "[%s]:%u" : "%s:%u",
+			    l->ip, l->port);
+	}
+}
+
 void
 config_build(const struct values *v, struct defs *d,
     const struct config_env *env, struct config *c, struct problems *p)
@@ -843,6 +860,7 @@ config_build(const struct values *v, struct defs *d,
 	addr_advertise(v, env, c, p);
 	if (p->line.n == 0)
 		addr_listeners(v, env, c, p);
+	list_tcp_listeners(c);
 	if (p->line.n == 0)
 		watches_address(v, env, c, p);
 }

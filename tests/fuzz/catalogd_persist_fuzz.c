@@ -92,10 +92,13 @@ try_state(const char *p, size_t n)
 {
 	struct persisted_state	 s;
 	struct persisted_ports	 ports;
+	struct persisted_claims	 claims;
 	char			 err[256];
 
 	if (persist_decode_ports(p, n, &ports, err, sizeof(err)) == 0)
 		schema_clear(&persisted_ports_schema, &ports);
+	if (persist_decode_claims(p, n, &claims, err, sizeof(err)) == 0)
+		schema_clear(&persisted_claims_schema, &claims);
 	if (state(p, n, &s, err, sizeof(err)) == -1)
 		return;
 	round_trip(&persisted_state_schema, state, &s);

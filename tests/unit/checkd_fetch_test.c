@@ -116,6 +116,7 @@ enter(struct world *w)
 	w->hosts = hosts_load(NULL);
 	w->net.ev = w->ev;
 	w->net.resolver = resolver_new(w->hosts);
+	w->net.guard = mesh_guard_new();
 	w->net.poller = poller_new(w->ev);
 	w->fetches = fetches_new(&w->net, trust_new(-1), on_fetched, w);
 }
@@ -127,6 +128,7 @@ leave(struct world *w)
 	waitpid(w->server, NULL, 0);
 	fetches_free(w->fetches);
 	resolver_free(w->net.resolver);
+	mesh_guard_free(w->net.guard);
 	poller_free(w->net.poller);
 	hosts_free(w->hosts);
 	ev_free(w->ev);

@@ -191,6 +191,7 @@ world_init(struct world *w)
 	w->prober.net.ev = w->ev;
 	w->prober.net.resolver = resolver_new(w->hosts);
 	w->prober.net.trust = trust_new(-1);
+	w->prober.net.guard = mesh_guard_new();
 	w->prober.net.poller = poller_new(w->ev);
 	w->prober.scripts = scripts_new();
 	w->checks = checks_new(w->ev, &w->prober, 1, on_checks_result, w);
@@ -212,6 +213,7 @@ world_clear(struct world *w)
 	scripts_free(w->prober.scripts);
 	resolver_free(w->prober.net.resolver);
 	trust_free(w->prober.net.trust);
+	mesh_guard_free(w->prober.net.guard);
 	poller_free(w->prober.net.poller);
 	nets_clear(&w->prober.net.allow);
 	hosts_free(w->hosts);

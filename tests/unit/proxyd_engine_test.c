@@ -266,6 +266,33 @@ START_TEST(at_the_limit_the_oldest_handshake_gives_way)
 }
 END_TEST
 
+START_TEST(the_address_with_the_most_handshakes_gives_way)
+{
+	struct world		 w;
+	struct sockaddr_storage	 from, to;
+	int			 silent[LIMIT];
+
+	setup(&w);
+	ck_assert_int_eq(addr_parse("127.0.0.2", 0, &from), 0);
+	ck_assert_int_eq(addr_parse(w.db.listen, 0, &to), 0);
+	silent[0] = socket(AF_INET, SOCK_STREAM, 0);
+	ck_assert_int_eq(bind(silent[0], (struct sockaddr *)&from,
+	    addr_len(&from)), 0);
+	ck_assert_int_eq(connect(silent[0], (struct sockaddr *)&to,
+	    addr_len(&to)), 0);
+	for (size_t i = 0; i < LIMIT; i++) {
+		if (i > 0)
+			silent[i] = dial(w.db.listen);
+		while (engine_load(w.far).conns == i)
+			run_both(&w);
+	}
+	ck_assert(carries(&w, call(&w, w.web)));
+	ck_assert(is_quiet(silent[0]));
+	ck_assert_int_eq(next_byte(&w, silent[1]), -1);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(one_service_leaves_room_for_another)
 {
 	struct world	 w;
@@ -568,6 +595,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     an_upstream_of_another_trust_domain_is_refused,
     a_deny_applies_before_a_new_certificate_is_there,
     a_row_reaches_only_the_sidecars_that_have_its_table,
+    the_address_with_the_most_handshakes_gives_way,
     a_peer_must_prove_the_name_of_the_chosen_target,
     a_failed_instance_is_avoided_across_changes,
     a_revoked_sidecar_closes_its_outbound_connections,
