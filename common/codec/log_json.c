@@ -54,6 +54,9 @@ log_json_decode(const char *line)
 		*p = (char)toupper((unsigned char)*p);
 	xasprintf(&text, "%s [%s] %s: %s", json_text(j, "@timestamp"), level,
 	    json_text(j, "@module"), json_text(j, "@message"));
+	for (char *p = text; *p != '\0'; p++)
+		if (iscntrl((unsigned char)*p))
+			*p = '?';
 	free(level);
 	json_free(j);
 	return text;
