@@ -5,10 +5,10 @@
 #ifndef DNSD_ANSWER_H
 #define DNSD_ANSWER_H
 
-#include "common/types/conf.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
-#include "dnsd/dns_packet.h"
+#include "common/codec/dns_packet.h"
+#include "common/types/conf.h"
 #include "dnsd/question.h"
 #include "dnsd/view.h"
 

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "dnsd/dns_packet.h"
+#include "common/codec/dns_packet.h"
 
 #define QUERY_LOG_RATE 100	/* lines a second, whatever is asked for */
 #define QUERY_LOG_LINE (4 * DNS_NAME_MAX + 160)

@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "dnsd/dns_packet.h"
+#include "common/codec/dns_packet.h"
 
 /* The names we answer for. */
 struct dns_zone {

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "dnsd/dns_packet.h"
+#include "common/codec/dns_packet.h"
 #include "dnsd/rrl.h"
 
 struct bucket {

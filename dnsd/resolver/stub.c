@@ -12,7 +12,7 @@
 
 #include "common/base/addr.h"
 #include "common/base/util.h"
-#include "dnsd/dns_packet.h"
+#include "common/codec/dns_packet.h"
 #include "dnsd/resolver/stub.h"
 
 #define LENGTH_BYTES	2	/* before a message on TCP */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "dnsd/dns_packet.h"
+#include "common/codec/dns_packet.h"
 #include "dnsd/question.h"
 #include "dnsd/resolve.h"
 #include "tests/unit/common_unit.h"

@@ -2,8 +2,8 @@
  * DNS messages on the wire (RFC 1035, EDNS of RFC 6891): reading a query,
  * walking a response, writing names with compression.  Pure.
  */
-#ifndef DNSD_DNS_PACKET_H
-#define DNSD_DNS_PACKET_H
+#ifndef COMMON_CODEC_DNS_PACKET_H
+#define COMMON_CODEC_DNS_PACKET_H
 
 #include <stdbool.h>
 #include <stddef.h>

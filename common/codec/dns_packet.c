@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/buf.h"
-#include "dnsd/dns_packet.h"
+#include "common/codec/dns_packet.h"
 
 /* Jumps while one name is read: each must go backwards, so this is ample. */
 #define POINTERS_MAX 64
