@@ -3,13 +3,17 @@
 serve PORT NAME   sends NAME, echoes, and after EOF sends the number of bytes
 call PORT         prints the name of the application behind a port
 calls PORT COUNT  connects so many times
+reset PORT        reads a byte from each connection, and resets it
+knocks PORT COUNT sends a byte to such a server so many times
 pump PORT BYTES   has so many bytes echoed
 echo PORT BYTES   sends random bytes, half-closes, and verifies the echo
 hold PORT FILE    keeps a connection, and appends a line for each echo to FILE
 flood PORT        sends without reading until that blocks, and prints the count
 """
+import contextlib
 import os
 import socket
+import struct
 import sys
 import threading
 import time
@@ -65,6 +69,25 @@ def calls(port, count):
         connect(port)
 
 
+def reset(port):
+    listener = socket.create_server(("127.0.0.1", int(port)))
+    while True:
+        conn, _ = listener.accept()
+        with conn, contextlib.suppress(ConnectionError):
+            conn.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
+                            struct.pack("ii", 1, 0))
+            if conn.recv(1):
+                print("received", flush=True)
+
+
+def knocks(port, count):
+    for _ in range(int(count)):
+        with socket.create_connection(("127.0.0.1", int(port)), HANGS_S) as c:
+            c.send(b"x")
+            with contextlib.suppress(ConnectionResetError):
+                c.recv(1)
+
+
 def pump(port, size):
     conn, reader, _ = connect(port)
     block = bytes(1000000)
@@ -118,5 +141,5 @@ def flood(port):
 
 
 if __name__ == "__main__":
-    COMMANDS = serve, call, calls, pump, echo, hold, flood
+    COMMANDS = serve, call, calls, reset, knocks, pump, echo, hold, flood
     {f.__name__: f for f in COMMANDS}[sys.argv[1]](*sys.argv[2:])
