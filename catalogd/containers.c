@@ -49,6 +49,7 @@ void
 containers_listed(struct containers *all, const struct imsg *m)
 {
 	struct container_list	 list;
+	uint64_t		 now;
 
 	if (all == NULL) {
 		imsg_fault(m, "containers are not enabled");
@@ -56,9 +57,10 @@ containers_listed(struct containers *all, const struct imsg *m)
 	}
 	if (!imsg_read(m, &container_list_schema, &list))
 		return;
-	if (list.known)
-		agent_containers_set(all->catalogd->agent, &list.services,
-		    ev_now(all->catalogd->ev));
+	now = ev_now(all->catalogd->ev);
+	if (list.known &&
+	    agent_containers_set(all->catalogd->agent, &list, now))
+		sync_full(all->catalogd->sync, now);
 	schema_clear(&container_list_schema, &list);
 	end_wait(all->catalogd);
 }

@@ -1,7 +1,7 @@
 /*
  * From a container's settings and ports to service definitions; see declare.h.
  */
-#include <arpa/inet.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -9,27 +9,30 @@
 #include "common/base/duration.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
-#include "common/model/cidr.h"
 #include "common/model/definition.h"
 #include "dockd/declare.h"
 #include "dockd/inspect.h"
 #include "dockd/labels.h"
 
-#define SERVICES_MAX	32		/* of one container */
+#define SERVICES_MAX	1024		/* of one container */
 #define DECLARED_MAX	(128u << 10)	/* bytes of those services */
 #define OUTPUT_MAX	1024
+#define NOTES_MAX	16
+#define ONE_OFF_LABEL	"com.docker.compose.oneoff"
 #define INTERVAL_NS	(10 * NS_PER_S)
 
 struct declaration {
-	const struct json	*container;
-	const char		*node_ip;
-	struct container_list	*out;
-	struct labels		 labels;
-	struct inspect_ports	 ports;
-	char			*fault;		/* the first one */
-	char			*warning;	/* the first one */
-	uint16_t		 port;		/* whose settings are read */
-	bool			 not_tcp;	/* how that is published */
+	const struct inspection		*in;
+	const struct address_node	*node;
+	struct container_list		*out;
+	struct labels			 labels;
+	struct inspect_ports		 ports;
+	struct strs			 notes;
+	char				*fault;		/* the first one */
+	char				*warning;	/* the first one */
+	uint16_t			 port;	/* whose settings are read */
+	bool				 publishes;	/* any port */
+	bool				 one_off;	/* of "compose run" */
 };
 
 static void __attribute__((format(printf, 2, 3)))
@@ -56,6 +59,20 @@ add_warning(struct declaration *d, const char *fmt, ...)
 	va_end(ap);
 }
 
+static void __attribute__((format(printf, 2, 3)))
+add_note(struct declaration *d, const char *fmt, ...)
+{
+	va_list	 ap;
+	char	*note;
+
+	va_start(ap, fmt);
+	xvasprintf(&note, fmt, ap);
+	va_end(ap);
+	if (d->notes.n < NOTES_MAX && !strs_has(&d->notes, note))
+		strs_add(&d->notes, note);
+	free(note);
+}
+
 static void
 reject(struct declaration *d, const struct label *l, const char *why)
 {
@@ -70,14 +87,20 @@ setting(const struct declaration *d, enum label_key key)
 	return labels_find(&d->labels, d->port, key);
 }
 
-/* registrator takes any value for true. */
+/* registrator takes any value for true, even "false". */
 static bool
 flag(struct declaration *d, enum label_key key)
 {
 	const struct label	*l = setting(d, key);
 
-	if (l == NULL || strcasecmp(l->value, "false") == 0)
+	if (l == NULL)
 		return false;
+	if (strcasecmp(l->value, "false") == 0) {
+		if (l->registrator)
+			add_note(d, "unlike with registrator, %.200s=false "
+			    "means false", l->name);
+		return false;
+	}
 	if (!l->registrator && strcasecmp(l->value, "true") != 0)
 		reject(d, l, "use true or false");
 	return true;
@@ -94,19 +117,24 @@ duration(struct declaration *d, enum label_key key, int64_t fallback_ns)
 	return ns;
 }
 
+/* A backslash before a comma makes the comma part of the tag. */
 static void
 read_tags(const struct declaration *d, struct strs *tags)
 {
 	const struct label	*l = setting(d, LABEL_TAGS);
-	char			*copy, *rest, *tag;
+	const char		*p = l != NULL ? l->value : "";
+	char			*tag = xstrdup(p);
+	size_t			 n;
 
-	copy = rest = l != NULL ? xstrdup(l->value) : NULL;
-	while ((tag = strsep(&rest, ",")) != NULL) {
-		tag += strspn(tag, " ");
-		if (*tag != '\0')
-			strs_add(tags, tag);
+	while (*(p += strspn(p, ", ")) != '\0') {
+		for (n = 0; *p != '\0' && *p != ','; p++) {
+			p += p[0] == '\\' && p[1] == ',';
+			tag[n++] = *p;
+		}
+		tag[n] = '\0';
+		strs_add(tags, tag);
 	}
-	free(copy);
+	free(tag);
 }
 
 static void
@@ -121,7 +149,74 @@ read_meta(const struct declaration *d, uint16_t port, struct strmap *meta)
 	}
 }
 
+/* Adds one of registrator's settings as metadata, unless the key is taken. */
+static void
+add_attribute(struct declaration *d, const struct label *l, struct strmap *meta)
+{
+	char	*key = xstrdup(l->meta_key), why[8];
+
+	for (char *p = key; *p != '\0'; p++)
+		*p = (char)tolower((unsigned char)*p);
+	if (strmap_get(meta, key) == NULL) {
+		strmap_put(meta, key, l->value);
+		if (meta_fault(meta, false, why, sizeof(why))) {
+			meta->n--;
+			free(meta->item[meta->n].key);
+			free(meta->item[meta->n].val);
+			add_note(d, "%.200s is not valid as metadata", l->name);
+		}
+	}
+	free(key);
+}
+
+/*
+ * registrator makes metadata of all but the ID, name and tags.  Unknown
+ * variables and commands can hold secrets, so they are left out.
+ */
+static void
+read_attributes(struct declaration *d, uint16_t port, struct strmap *meta)
+{
+	const struct label	*l;
+
+	for (size_t i = 0; i < d->labels.n; i++) {
+		l = &d->labels.item[i];
+		if (!l->registrator || l->port != port ||
+		    l->key == LABEL_SERVICE || l->key == LABEL_TAGS ||
+		    l->key == LABEL_COMMAND)
+			continue;
+		if (l->key == LABEL_UNSUPPORTED)
+			add_note(d, "unlike with registrator, %.200s has no "
+			    "effect", l->name);
+		else if (l->key == LABEL_OTHER && l->variable)
+			add_note(d, "unlike with registrator, the variable "
+			    "%.200s is not metadata; use a label", l->name);
+		else
+			add_attribute(d, l, meta);
+	}
+}
+
 /* ---- checks ---- */
+
+/* Returns the setting that asks for a check.  registrator makes only one. */
+static const struct label *
+wanted_check(struct declaration *d, enum label_key key)
+{
+	static const enum label_key	 order[] = {
+		LABEL_HTTP, LABEL_HTTPS, LABEL_COMMAND, LABEL_TTL, LABEL_TCP,
+		LABEL_GRPC
+	};
+	const struct label		*l = setting(d, key), *before;
+
+	if (l == NULL ||
+	    ((key == LABEL_TCP || key == LABEL_GRPC) && !flag(d, key)))
+		return NULL;
+	for (size_t i = 0; l->registrator && order[i] != key; i++)
+		if ((before = setting(d, order[i])) != NULL &&
+		    before->registrator &&
+		    (order[i] != LABEL_TCP || flag(d, LABEL_TCP)))
+			return NULL;
+	return l;
+}
 
 static struct check_def *
 add_check(struct declaration *d, struct service_def *s, const char *kind)
@@ -163,7 +258,7 @@ static void
 add_http(struct declaration *d, struct service_def *s, enum label_key key,
     const char *target)
 {
-	const struct label	*path = setting(d, key);
+	const struct label	*path = wanted_check(d, key);
 	const struct label	*method = setting(d, LABEL_METHOD);
 	const char		*scheme = key == LABEL_HTTPS ? "https" : "http";
 	struct check_def	*c;
@@ -179,129 +274,199 @@ add_http(struct declaration *d, struct service_def *s, enum label_key key,
 	xasprintf(&c->http, "%s://%s%s", scheme, target, path->value);
 	str_set(&c->method, method != NULL ? method->value : NULL);
 	c->disable_redirects = true;
+	if (path->registrator)
+		add_note(d, "unlike with registrator, %.200s follows no "
+		    "redirect", path->name);
+}
+
+static const char *
+target_text(const struct address *a, char text[ADDR_TEXT_MAX])
+{
+	struct sockaddr_storage	 address = { 0 };
+
+	(void)addr_parse(a->ip, a->port, &address);
+	return addr_text(&address, text, ADDR_TEXT_MAX);
 }
 
 static void
-add_probes(struct declaration *d, struct service_def *s)
+add_probes(struct declaration *d, struct service_def *s,
+    const struct address *a)
 {
-	struct sockaddr_storage	 address = { 0 };
+	struct address		 direct;
 	struct check_def	*c;
-	char			 target[ADDR_TEXT_MAX];
+	char			 text[ADDR_TEXT_MAX];
 
-	(void)addr_parse(str_or(s->address, d->node_ip), (uint16_t)s->port,
-	    &address);
-	(void)addr_text(&address, target, sizeof(target));
-	add_http(d, s, LABEL_HTTP, target);
-	add_http(d, s, LABEL_HTTPS, target);
-	if (flag(d, LABEL_TCP))
-		add_probe(d, s, "tcp")->tcp = xstrdup(target);
-	if (flag(d, LABEL_GRPC)) {
+	add_http(d, s, LABEL_HTTP, target_text(a, text));
+	add_http(d, s, LABEL_HTTPS, text);
+	if (wanted_check(d, LABEL_TCP) != NULL) {
+		direct = address_behind_proxy(d->in, a, d->port);
+		add_probe(d, s, "tcp")->tcp = xstrdup(target_text(&direct,
+		    text));
+	}
+	if (wanted_check(d, LABEL_GRPC) != NULL) {
 		c = add_probe(d, s, "grpc");
-		c->grpc = xstrdup(target);
+		c->grpc = xstrdup(target_text(a, text));
 		c->grpc_use_tls = flag(d, LABEL_GRPC_TLS);
 	}
 }
 
+/* tcp is the address of the port for TCP, or NULL. */
 static void
-add_checks(struct declaration *d, struct service_def *s)
+add_checks(struct declaration *d, struct service_def *s,
+    const struct address *tcp)
 {
-	const struct label	*command = setting(d, LABEL_COMMAND);
+	const struct label	*command = wanted_check(d, LABEL_COMMAND);
 
 	if (command != NULL)
 		fail(d, "%s: a container cannot ask for a command to be run; "
 		    "give it a HEALTHCHECK instead", command->name);
-	/* The host's TCP port of that number belongs to another program. */
-	if (!d->not_tcp)
-		add_probes(d, s);
-	else if (setting(d, LABEL_HTTP) != NULL ||
-	    setting(d, LABEL_HTTPS) != NULL || flag(d, LABEL_TCP) ||
-	    flag(d, LABEL_GRPC))
+	if (tcp != NULL)
+		add_probes(d, s, tcp);
+	else if (wanted_check(d, LABEL_HTTP) != NULL ||
+	    wanted_check(d, LABEL_HTTPS) != NULL ||
+	    wanted_check(d, LABEL_TCP) != NULL ||
+	    wanted_check(d, LABEL_GRPC) != NULL)
 		add_warning(d, "%s has no network check, because port %u is "
 		    "not published for TCP; use a HEALTHCHECK", s->name,
 		    d->port);
-	if (setting(d, LABEL_TTL) != NULL)
+	if (wanted_check(d, LABEL_TTL) != NULL)
 		add_check(d, s, "ttl")->ttl = duration(d, LABEL_TTL, 0);
 }
 
-/* ---- one service ---- */
+/* ---- the address ---- */
 
-static bool
-publishes_any(const struct declaration *d)
+/* Of several protocols with one port number, TCP counts. */
+static enum inspect_protocol
+first_protocol(unsigned set)
 {
-	for (size_t i = 0; i < d->ports.n; i++)
-		if (d->ports.item[i].host_port != 0)
-			return true;
-	return false;
+	if (set == 0 || (set & INSPECT_TCP) != 0)
+		return INSPECT_TCP;
+	return (set & INSPECT_UDP) != 0 ? INSPECT_UDP : INSPECT_SCTP;
 }
 
-static bool
-is_loopback(const char *ip)
+/* Returns the set of protocols for which a port is published. */
+static unsigned
+published_for(const struct declaration *d, uint16_t port)
 {
-	uint8_t	 bytes[16];
+	unsigned	 set = 0;
 
-	if (ip != NULL && inet_pton(AF_INET, ip, bytes) == 1)
-		return ip_is_loopback(bytes, 4);
-	return ip != NULL && inet_pton(AF_INET6, ip, bytes) == 1 &&
-	    ip_is_loopback(bytes, sizeof(bytes));
+	for (unsigned p = INSPECT_TCP; p <= INSPECT_SCTP; p *= 2)
+		if (inspect_host_port(inspect_bindings(d->in->owner, port,
+		    (enum inspect_protocol)p)) != 0)
+			set |= p;
+	return set;
+}
+
+static struct address
+find_address(const struct declaration *d, enum inspect_protocol protocol)
+{
+	const struct label	*network = setting(d, LABEL_NETWORK);
+
+	return network != NULL ?
+	    address_own(d->in, d->node, d->port, network->value) :
+	    address_best(d->in, d->node, d->port, protocol);
+}
+
+static void
+reject_address(struct declaration *d, const struct address *a)
+{
+	const struct label	*network = setting(d, LABEL_NETWORK);
+
+	if (a->rank == ADDRESS_INGRESS)
+		fail(d, "no caller can reach its address in Swarm's ingress "
+		    "network; publish the port with mode=host");
+	else if (network != NULL)
+		reject(d, network, "it has no address in this network");
+	else if (d->in->owner == NULL)
+		fail(d, "the container whose network it shares has stopped "
+		    "since it started; restart it");
+	else
+		fail(d, "it has no IP address that callers can reach; connect "
+		    "it to a network, or publish the service's port");
 }
 
 /* Warns if the service has no port, or if a label has the host's port. */
 static void
 review_port(struct declaration *d, const struct service_def *s)
 {
-	const struct inspect_port	*p, *meant = NULL;
+	const struct inspect_port	*p;
+	const struct json		*binding;
 
-	if (d->port == 0) {
+	if (d->port == 0)
 		add_warning(d, "%s has the port 0; publish a port or set "
 		    "disco.port", s->name);
+	if (d->port == 0 || published_for(d, d->port) != 0)
 		return;
-	}
 	for (size_t i = 0; i < d->ports.n; i++) {
 		p = &d->ports.item[i];
-		if (p->number == d->port && p->host_port != 0)
-			return;
-		if (p->host_port == d->port)
-			meant = p;
+		binding = inspect_bindings(d->in->owner, p->number,
+		    first_protocol(p->published));
+		if (inspect_host_port(binding) == d->port)
+			add_warning(d, "%s has the container's address with "
+			    "the host's port %u; use the container's port %u "
+			    "in the label", s->name, d->port, p->number);
 	}
-	if (meant != NULL)
-		add_warning(d, "%s has the container's address with the host's "
-		    "port %u; use the container's port %u in the label",
-		    s->name, d->port, meant->number);
 }
 
-/* An empty address stands for that of the node. */
 static void
-set_address(struct declaration *d, struct service_def *s)
+review_address(struct declaration *d, const struct service_def *s,
+    const struct address *a)
 {
-	const struct label		*network = setting(d, LABEL_NETWORK);
-	const struct inspect_port	*p;
-
-	s->port = d->port;
-	d->not_tcp = false;
-	if (network == NULL && strcmp(inspect_text(d->container,
-	    "HostConfig.NetworkMode"), "host") == 0)
+	if (setting(d, LABEL_NETWORK) != NULL)
 		return;
-	for (size_t i = 0; network == NULL && i < d->ports.n; i++) {
-		p = &d->ports.item[i];
-		if (p->number == d->port && p->host_port != 0) {
-			str_set(&s->address, p->host_ip);
-			s->port = p->host_port;
-			d->not_tcp = p->not_tcp;
-			if (is_loopback(p->host_ip) && !is_loopback(d->node_ip))
-				add_warning(d, "%s has the address %s, which "
-				    "other hosts cannot reach; publish port %u "
-				    "on another address", s->name, p->host_ip,
-				    d->port);
-			return;
-		}
-	}
-	str_set(&s->address, inspect_address(d->container,
-	    network != NULL ? network->value : NULL));
-	if (s->address == NULL && network != NULL)
-		reject(d, network, "it has no address in this network");
-	else if (s->address == NULL)
-		fail(d, "it has no IP address; publish the service's port");
+	if (a->rank == ADDRESS_LOOPBACK)
+		add_warning(d, "%s has the address %s, which other hosts "
+		    "cannot reach; publish port %u on another address", s->name,
+		    a->ip, d->port);
+	else if (a->rank == ADDRESS_INTERNAL)
+		add_warning(d, "%s has the address %s in an internal network, "
+		    "which other hosts cannot reach; set disco.network if that "
+		    "is intended", s->name, a->ip);
+	else if (a->rank >= ADDRESS_BRIDGE && published_for(d, d->port) != 0)
+		add_warning(d, "%s has the container's address, because port "
+		    "%u is not published for the IP version of the node",
+		    s->name, d->port);
 }
+
+static void
+tag_address(struct service_def *s, const char *scope, const char *ip)
+{
+	struct service_address_pair	*p = VEC_ADD(&s->tagged_addresses);
+
+	xasprintf(&p->key, "%s_ipv%c", scope,
+	    strchr(ip, ':') != NULL ? '6' : '4');
+	p->val.address = xstrdup(ip);
+	p->val.port = s->port;
+}
+
+/* Sets the address and the checks.  An empty address is that of the node. */
+static void
+set_endpoint(struct declaration *d, struct service_def *s,
+    enum inspect_protocol protocol)
+{
+	struct address	 a = find_address(d, protocol);
+	struct address	 tcp = find_address(d, INSPECT_TCP);
+
+	if (a.rank >= ADDRESS_INGRESS) {
+		reject_address(d, &a);
+		return;
+	}
+	s->port = a.port;
+	str_set(&s->address, a.is_node ? NULL : a.ip);
+	if (!a.is_node && a.other_ip != NULL) {
+		tag_address(s, "lan", a.other_ip);
+		tag_address(s, "wan", a.other_ip);
+	}
+	review_address(d, s, &a);
+	review_port(d, s);
+	/* The host's TCP port of that number can belong to another program. */
+	if (!a.published)
+		add_checks(d, s, &a);
+	else
+		add_checks(d, s, tcp.published ? &tcp : NULL);
+}
+
+/* ---- one service ---- */
 
 static void
 on_fault(const struct def_fault *f, void *arg)
@@ -315,7 +480,7 @@ set_health(const struct declaration *d, struct container_service *s)
 {
 	const char	*output;
 
-	str_set(&s->health, inspect_health(d->container, &output));
+	str_set(&s->health, inspect_health(d->in->container, &output));
 	if (s->health != NULL)
 		s->output = xstrndup(output, utf8_good(output,
 		    strnlen(output, OUTPUT_MAX)));
@@ -327,46 +492,104 @@ enum naming {
 	NAMED_SUFFIX	/* the port is part of the name, too */
 };
 
+/* A further protocol of a port is part of the ID. */
 static void
-add_service(struct declaration *d, uint16_t port, const struct label *name,
-    enum naming naming)
+set_names(struct container_service *s, const char *name, uint16_t port,
+    enum naming naming, const char *protocol)
 {
-	const char			*container = inspect_name(d->container);
-	struct container_service	*s;
-	char				*suffix;
+	if (protocol != NULL)
+		xasprintf(&s->def.id, CONTAINER_ID_PREFIX "%s:%u:%s",
+		    s->container, port, protocol);
+	else if (naming != NAMED_ONLY)
+		xasprintf(&s->def.id, CONTAINER_ID_PREFIX "%s:%u", s->container,
+		    port);
+	else
+		xasprintf(&s->def.id, CONTAINER_ID_PREFIX "%s", s->container);
+	if (naming == NAMED_SUFFIX)
+		xasprintf(&s->def.name, "%s-%u", name, port);
+	else
+		s->def.name = xstrdup(name);
+}
 
-	d->port = port;
-	if (d->fault != NULL || flag(d, LABEL_IGNORE))
-		return;
-	if (d->out->services.n == SERVICES_MAX)
+static void
+add_service(struct declaration *d, const struct label *name, enum naming naming,
+    enum inspect_protocol protocol, bool further)
+{
+	struct container_service	*s = VEC_ADD(&d->out->services);
+
+	if (d->out->services.n > SERVICES_MAX)
 		fail(d, "it declares more than %d services", SERVICES_MAX);
-	if (!inspect_id_valid(container))
+	s->container = xstrdup(inspect_name(d->in->container));
+	if (!inspect_id_valid(s->container))
 		fail(d, "its name is invalid");
 	/* Agents look up that name to find their servers. */
 	if (strcasecmp(name->value, "consul") == 0)
 		reject(d, name, "this name is reserved for the servers");
 	if (!inspect_id_valid(name->value))
 		reject(d, name, "use letters, digits and hyphens");
-	s = VEC_ADD(&d->out->services);
-	s->container = xstrdup(container);
-	xasprintf(&suffix, ":%u", port);
-	xasprintf(&s->def.id, CONTAINER_ID_PREFIX "%s%s", container,
-	    naming != NAMED_ONLY ? suffix : "");
-	*suffix = '-';
-	xasprintf(&s->def.name, "%s%s", name->value,
-	    naming == NAMED_SUFFIX ? suffix : "");
-	free(suffix);
+	set_names(s, name->value, d->port, naming,
+	    further ? inspect_protocol_name(protocol) : NULL);
 	read_tags(d, &s->def.tags);
+	if (name->registrator && protocol == INSPECT_UDP &&
+	    !strs_has(&s->def.tags, "udp"))
+		strs_add(&s->def.tags, "udp");
 	read_meta(d, 0, &s->def.meta);
-	read_meta(d, port, &s->def.meta);
-	set_address(d, &s->def);
-	review_port(d, &s->def);
-	add_checks(d, &s->def);
+	read_meta(d, d->port, &s->def.meta);
+	if (name->registrator) {
+		read_attributes(d, d->port, &s->def.meta);
+		read_attributes(d, 0, &s->def.meta);
+	}
+	set_endpoint(d, &s->def, protocol);
 	set_health(d, s);
 	service_def_judge(&s->def, DEF_API, false, on_fault, d);
 }
 
+/* Returns the protocols that a port is published for, or else exposed for. */
+static unsigned
+protocols_of(const struct declaration *d, uint16_t port)
+{
+	unsigned	 set = published_for(d, port);
+
+	for (size_t i = 0; i < d->ports.n && set == 0; i++)
+		if (d->ports.item[i].number == port)
+			set = d->ports.item[i].exposed;
+	return set;
+}
+
+/* With `each`, registrator's names get a service for each protocol. */
+static void
+add_port(struct declaration *d, uint16_t port, const struct label *name,
+    enum naming naming, bool each)
+{
+	unsigned		 set = protocols_of(d, port);
+	enum inspect_protocol	 first = first_protocol(set);
+
+	d->port = port;
+	if (d->fault != NULL || flag(d, LABEL_IGNORE))
+		return;
+	/* Such a container serves only if it was run with --service-ports. */
+	if (d->one_off && published_for(d, port) == 0) {
+		add_note(d, "it is a one-off container of Compose, so only its "
+		    "published ports are registered");
+		return;
+	}
+	add_service(d, name, naming, first, false);
+	for (unsigned p = first * 2; p <= INSPECT_SCTP; p *= 2)
+		if (each && name->registrator && (set & p) != 0)
+			add_service(d, name, naming, (enum inspect_protocol)p,
+			    true);
+}
+
 /* ---- the container ---- */
+
+static bool
+publishes_any(const struct declaration *d)
+{
+	for (size_t i = 0; i < d->ports.n; i++)
+		if (d->ports.item[i].published != 0)
+			return true;
+	return false;
+}
 
 /* Podman reports no ports for a container on the host's network. */
 static void
@@ -387,33 +610,71 @@ add_labelled_ports(struct declaration *d)
 
 /* Can the general name stand for this port? */
 static bool
-is_candidate(struct declaration *d, const struct inspect_port *p,
-    bool published)
+is_candidate(struct declaration *d, const struct inspect_port *p)
 {
 	d->port = p->number;
-	return (p->host_port != 0) == published && !flag(d, LABEL_IGNORE) &&
+	return (p->published != 0) == d->publishes && !flag(d, LABEL_IGNORE) &&
 	    labels_exact(&d->labels, p->number, LABEL_SERVICE) == NULL;
 }
 
-/* With several ports, registrator makes a service NAME-PORT of each. */
+/* Counts as registrator does: each protocol, and ignored and named ports. */
+static bool
+has_several_ports(const struct declaration *d)
+{
+	const struct inspect_port	*p;
+	int				 n = 0;
+
+	for (size_t i = 0; i < d->ports.n; i++) {
+		p = &d->ports.item[i];
+		n += __builtin_popcount(d->publishes ? p->published :
+		    p->exposed);
+	}
+	return n > 1;
+}
+
+/*
+ * With several ports, registrator makes a service NAME-PORT of each.  If only
+ * one of them is left for the general name, it also has the plain name.
+ */
 static void
 add_by_ports(struct declaration *d, const struct label *name)
 {
-	bool	 published = publishes_any(d);
-	size_t	 n = 0;
+	bool		 several = name->registrator && has_several_ports(d);
+	uint16_t	 port;
+	size_t		 n = 0;
 
 	if (d->ports.n == 0)
 		add_labelled_ports(d);
+	if (d->ports.n == 0) {
+		inspect_ports(d->in->owner, d->in->owner, &d->ports);
+		d->publishes = publishes_any(d);
+	}
 	for (size_t i = 0; i < d->ports.n; i++)
-		n += is_candidate(d, &d->ports.item[i], published);
+		n += is_candidate(d, &d->ports.item[i]);
 	if (n > 1 && !name->registrator)
 		fail(d, "it has %zu ports; choose one with disco.port", n);
 	if (d->ports.n == 0)
-		add_service(d, 0, name, NAMED_ONLY);
-	for (size_t i = 0; i < d->ports.n; i++)
-		if (is_candidate(d, &d->ports.item[i], published))
-			add_service(d, d->ports.item[i].number, name,
-			    n > 1 ? NAMED_SUFFIX : NAMED_ONLY);
+		add_port(d, 0, name, NAMED_ONLY, false);
+	for (size_t i = 0; i < d->ports.n; i++) {
+		if (!is_candidate(d, &d->ports.item[i]))
+			continue;
+		port = d->ports.item[i].number;
+		if (n == 1)
+			add_port(d, port, name, NAMED_ONLY, false);
+		if (n > 1 || several)
+			add_port(d, port, name, NAMED_SUFFIX, true);
+	}
+}
+
+static void
+note_unnamed_ports(struct declaration *d)
+{
+	for (size_t i = 0; i < d->ports.n && d->publishes; i++)
+		if (is_candidate(d, &d->ports.item[i])) {
+			add_note(d, "port %u is not registered, because no "
+			    "label names its service", d->port);
+			return;
+		}
 }
 
 static void
@@ -426,16 +687,16 @@ add_services(struct declaration *d)
 		l = &d->labels.item[i];
 		if (l->port != 0 &&
 		    l == labels_exact(&d->labels, l->port, LABEL_SERVICE))
-			add_service(d, l->port, l, NAMED_PORT);
+			add_port(d, l->port, l, NAMED_PORT, true);
 	}
 	if ((name = labels_exact(&d->labels, 0, LABEL_SERVICE)) == NULL)
-		return;
-	if ((port = labels_exact(&d->labels, 0, LABEL_PORT)) == NULL)
+		note_unnamed_ports(d);
+	else if ((port = labels_exact(&d->labels, 0, LABEL_PORT)) == NULL)
 		add_by_ports(d, name);
 	else if ((number = inspect_port_number(port->value, NULL)) == 0)
 		reject(d, port, "use a number from 1 to 65535");
 	else
-		add_service(d, number, name, NAMED_ONLY);
+		add_port(d, number, name, NAMED_ONLY, false);
 }
 
 /*
@@ -455,25 +716,48 @@ limit_size(struct declaration *d)
 	wb_free(&w);
 }
 
-char *
-declare_services(const struct json *container, const char *node_ip,
-    struct container_list *out, char **warning)
+static bool
+is_one_off(const struct json *container)
+{
+	const struct json	*j = inspect_first(container, "Config.Labels");
+
+	while (j != NULL && strcmp(str_or(j->key, ""), ONE_OFF_LABEL) != 0)
+		j = j->next;
+	return strcasecmp(inspect_text(j, ""), "true") == 0;
+}
+
+void
+declare_services(const struct inspection *in, const struct address_node *node,
+    struct declared *out)
 {
 	struct declaration	 d = {
-		.container = container, .node_ip = node_ip, .out = out
+		.in = in, .node = node, .out = &out->list,
+		.one_off = is_one_off(in->container)
 	};
 
 	memset(out, 0, sizeof(*out));
-	inspect_ports(container, &d.ports);
-	if ((d.fault = labels_read(container, &d.labels)) == NULL)
+	inspect_ports(in->container, in->owner, &d.ports);
+	d.publishes = publishes_any(&d);
+	if ((d.fault = labels_read(in->container, &d.labels)) == NULL)
 		add_services(&d);
 	limit_size(&d);
 	if (d.fault != NULL) {
-		schema_clear(&container_list_schema, out);
+		schema_clear(&container_list_schema, &out->list);
 		str_set(&d.warning, NULL);
+		strs_clear(&d.notes);
 	}
-	*warning = d.warning;
+	out->fault = d.fault;
+	out->warning = d.warning;
+	out->notes = d.notes;
 	labels_clear(&d.labels);
 	free(d.ports.item);
-	return d.fault;
+}
+
+void
+declare_clear(struct declared *d)
+{
+	schema_clear(&container_list_schema, &d->list);
+	strs_clear(&d->notes);
+	free(d->fault);
+	free(d->warning);
 }

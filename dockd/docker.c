@@ -14,20 +14,31 @@
 
 #define DEADLINE_MS	60000
 #define RESPONSE_MAX	(32u << 20)	/* a listed container takes a few kB */
+#define PREFIX_MAX	16		/* "/v1.41" */
+/* {"type":["container","network"]} */
+#define EVENTS		"/events?filters=%7B%22type%22%3A%5B%22container%22" \
+			    "%2C%22network%22%5D%7D"
 
-/* The paths have no version, so that the engine uses its own. */
 static const struct {
 	const char	*method, *before_id, *after_id;	/* NULL: no ID */
 	bool		 streamed;
 } ops[] = {
-	[DOCKER_EVENTS] = { "GET",
-	    "/events?filters=%7B%22type%22%3A%5B%22container%22%5D%7D", NULL,
-	    true },
+	[DOCKER_PING] = { "HEAD", "/_ping", NULL, false },
+	[DOCKER_INFO] = { "GET", "/info", NULL, false },
+	[DOCKER_EVENTS] = { "GET", EVENTS, NULL, true },
+	[DOCKER_EVENTS_PAST] = { "GET", EVENTS "&since=1", NULL, true },
+	[DOCKER_NETWORKS] = { "GET", "/networks", NULL, false },
 	[DOCKER_LIST] = { "GET", "/containers/json", NULL, false },
 	[DOCKER_INSPECT] = { "GET", "/containers/", "/json", false },
 	[DOCKER_EXEC_CREATE] = { "POST", "/containers/", "/exec", false },
 	[DOCKER_EXEC_START] = { "POST", "/exec/", "/start", true },
 	[DOCKER_EXEC_INSPECT] = { "GET", "/exec/", "/json", false }
+};
+
+/* What the response to a ping shows. */
+struct api {
+	char	 prefix[PREFIX_MAX];	/* of all paths; empty: no version */
+	bool	 podman;
 };
 
 struct docker_request {
@@ -41,13 +52,15 @@ struct docker_request {
 	struct wbuf			 out, body;
 	struct h1			 h1;
 	uint32_t			 id;
-	bool				 streamed, opened;
+	struct api			 api;
+	bool				 ping, streamed, opened;
 };
 
 struct docker {
 	struct child			*child;
 	TAILQ_HEAD(, docker_request)	 requests;
 	uint32_t			 last_id;
+	struct api			 api;
 };
 
 struct docker *
@@ -64,6 +77,23 @@ void
 docker_free(struct docker *e)
 {
 	free(e);
+}
+
+enum docker_kind
+docker_kind(const struct docker *e)
+{
+	if (e->api.podman)
+		return DOCKER_KIND_PODMAN;
+	return *e->api.prefix != '\0' ? DOCKER_KIND_DOCKER : DOCKER_KIND_OTHER;
+}
+
+struct json *
+docker_take_json(const struct docker_reply *reply)
+{
+	struct json	*json = *reply->owned;
+
+	*reply->owned = NULL;
+	return json;
 }
 
 void
@@ -87,6 +117,20 @@ is_success(const struct docker_request *r)
 	return r->h1.response.complete && r->h1.response.code / 100 == 2;
 }
 
+/* The engine's own version is the one that it is sure to accept. */
+static void
+on_field(const char *line, void *arg)
+{
+	struct api	*api = arg;
+	const char	*version = h1_field_value(line, "Api-Version");
+
+	if (h1_field_value(line, "Libpod-Api-Version") != NULL)
+		api->podman = true;
+	if (version != NULL && inspect_version_valid(version))
+		(void)snprintf(api->prefix, sizeof(api->prefix), "/v%s",
+		    version);
+}
+
 /* failure is NULL if the whole response has arrived. */
 static void
 finish(struct docker_request *r, const char *failure)
@@ -102,6 +146,8 @@ finish(struct docker_request *r, const char *failure)
 		    sizeof(why));
 	if (failure != NULL)
 		(void)snprintf(error, sizeof(error), "%s", failure);
+	else if (r->ping)	/* an old engine responds with an error */
+		r->engine->api = r->api;
 	else if (!is_success(r))
 		(void)snprintf(error, sizeof(error), "status %ld: %s",
 		    r->h1.response.code, json != NULL ?
@@ -111,6 +157,7 @@ finish(struct docker_request *r, const char *failure)
 		    why);
 	else
 		reply.json = json;
+	reply.owned = &json;
 	reply.error = str_or(error, NULL);
 	reply.code = r->h1.response.complete ? r->h1.response.code : 0;
 	docker_cancel(r);
@@ -199,7 +246,7 @@ docker_dialed(struct docker *e, const struct imsg *m)
 }
 
 static void
-write_request(struct wbuf *out, enum docker_op op, const char *id,
+write_request(struct docker_request *r, enum docker_op op, const char *id,
     const char *body)
 {
 	char			 length[24], *path;
@@ -214,10 +261,10 @@ write_request(struct wbuf *out, enum docker_op op, const char *id,
 	};
 
 	(void)snprintf(length, sizeof(length), "%zu", q.body_len);
-	xasprintf(&path, "%s%s%s", ops[op].before_id, id,
-	    str_or(ops[op].after_id, ""));
+	xasprintf(&path, "%s%s%s%s", r->ping ? "" : r->engine->api.prefix,
+	    ops[op].before_id, id, str_or(ops[op].after_id, ""));
 	q.path = path;
-	h1_request(&q, out);
+	h1_request(&q, &r->out);
 	free(path);
 }
 
@@ -235,14 +282,17 @@ docker_start(struct docker *e, enum docker_op op, const char *id,
 	r->timer = ev_timer_new(child_ev(e->child), on_timer, r);
 	wb_init(&r->out, 0);
 	wb_init(&r->body, RESPONSE_MAX);
-	h1_init(&r->h1, false);
+	r->ping = op == DOCKER_PING;
+	h1_init(&r->h1, r->ping);
+	r->h1.on_field = on_field;
+	r->h1.field_arg = &r->api;
 	TAILQ_INSERT_TAIL(&e->requests, r, entry);
 	if (ops[op].after_id != NULL && !inspect_id_valid(id)) {
 		r->timer_error = "invalid container name or ID";
 		ev_timer_set(r->timer, 0);
 		return r;
 	}
-	write_request(&r->out, op, ops[op].after_id != NULL ? id : "", body);
+	write_request(r, op, ops[op].after_id != NULL ? id : "", body);
 	r->timer_error = "the engine did not respond in time";
 	ev_timer_set(r->timer, DEADLINE_MS);
 	ipc_send(child_parent(e->child), IMSG_ENGINE_DIAL, r->id, NULL, 0, -1);

@@ -11,12 +11,22 @@
 #include "common/privsep/child.h"
 
 enum docker_op {
+	DOCKER_PING,		/* negotiates the version of later requests */
+	DOCKER_INFO,
 	DOCKER_EVENTS,		/* streamed */
+	DOCKER_EVENTS_PAST,	/* the same, beginning with the recent ones */
+	DOCKER_NETWORKS,
 	DOCKER_LIST,		/* the running containers */
 	DOCKER_INSPECT,		/* of a container */
 	DOCKER_EXEC_CREATE,	/* in a container */
 	DOCKER_EXEC_START,	/* of an exec instance; streamed */
 	DOCKER_EXEC_INSPECT	/* of an exec instance */
+};
+
+enum docker_kind {
+	DOCKER_KIND_OTHER,	/* it names no version of the API */
+	DOCKER_KIND_DOCKER,
+	DOCKER_KIND_PODMAN
 };
 
 struct docker;
@@ -26,6 +36,7 @@ struct docker_reply {
 	const char		*error;	/* NULL: the request succeeded */
 	long			 code;	/* the HTTP status; 0: none came */
 	const struct json	*json;	/* NULL if streamed or failed */
+	struct json		**owned; /* for docker_take_json() */
 };
 
 struct docker_handler {
@@ -43,6 +54,8 @@ struct docker_handler {
 struct docker *docker_new(struct child *);
 /* All requests must have ended or been cancelled. */
 void docker_free(struct docker *);
+/* Returns what the last response to DOCKER_PING has shown. */
+enum docker_kind docker_kind(const struct docker *);
 /* Handles discod's ENGINE_DIALED and ENGINE_FAILED. */
 void docker_dialed(struct docker *, const struct imsg *);
 
@@ -54,5 +67,7 @@ void docker_dialed(struct docker *, const struct imsg *);
 struct docker_request *docker_start(struct docker *, enum docker_op,
     const char *id, const char *body, const struct docker_handler *, void *arg);
 void docker_cancel(struct docker_request *);	/* NULL is fine */
+/* Returns the JSON of a reply, which the caller must then free. */
+struct json *docker_take_json(const struct docker_reply *);
 
 #endif

@@ -3,12 +3,14 @@
  */
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
+#include <signal.h>
 #include <stdlib.h>
 
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
 #include "dockd/declare.h"
+#include "dockd/describe.h"
 #include "dockd/follow.h"
 #include "dockd/frames.h"
 #include "dockd/inspect.h"
@@ -19,8 +21,12 @@
 #define RECHECK_MS	5000
 /* It also announces the result of a HEALTHCHECK before it stores it. */
 #define SETTLE_MS	1000
+/* And it sends no event when it begins to stop a container. */
+#define POLL_MS		3000
 #define REPORT_MS	50	/* collects a burst of changes */
-#define INSPECTS_MAX	4	/* at once */
+#define INSPECTS_MAX	4	/* at once, besides the slow ones */
+#define SLOW_MS		2000
+#define SLOW_MAX	256
 /* An inspection can fail once while the container is being removed. */
 #define FAILURES_MAX	3
 /* The inspection of a stuck container can hang.  catalogd waits a minute. */
@@ -32,15 +38,23 @@ struct container {
 	TAILQ_ENTRY(container)	 queue;		/* while queued */
 	struct follower		*follower;
 	char			*id;
-	char			*name;		/* NULL: not inspected yet */
-	char			*fault;		/* of its labels, as logged */
+	char			*name;		/* NULL: not known to run */
+	char			*pending;	/* its name, until inspected */
+	char			*owner;		/* of the network it shares */
+	char			*started_at;	/* when it was last inspected */
+	char			*fault;		/* as logged */
 	char			*warning;	/* about its services */
+	struct strs		 notes;		/* as logged */
 	struct container_list	 list;
-	struct docker_request	*request;
+	struct description	*request;
 	struct ev_timer		*settle;	/* repeats an inspection */
+	struct ev_timer		*patience;	/* marks the request as slow */
+	uint64_t		 signals;	/* received since it started */
+	uint64_t		 stop_signals;	/* a set, like signals */
 	unsigned		 failures;	/* of inspections, in a row */
 	bool			 awaited;	/* by the first report */
 	bool			 queued;
+	bool			 slow;
 	bool			 outdated;	/* changed during the request */
 	bool			 died;		/* since the request began */
 	bool			 listed;
@@ -51,17 +65,19 @@ struct follower {
 	struct child		*child;
 	struct docker		*engine;
 	const struct conf_agent	*conf;
+	struct describer	 describer;
 	struct containers	 containers;
 	TAILQ_HEAD(, container)	 queue;		/* to be inspected */
-	size_t			 count, inspects, awaited;
-	struct docker_request	*events, *listing;
+	size_t			 count, inspects, slow, awaited;
+	struct docker_request	*connecting, *events, *listing;
 	struct wbuf		 line;
 	struct ev_timer		*timer;		/* connects or refreshes */
-	struct ev_timer		*report;
+	struct ev_timer		*report, *poll;
 	struct ev_timer		*stall;		/* of the awaited inspections */
 	char			*error;		/* NULL: the engine responds */
 	bool			 listed;	/* at least once */
 	bool			 recheck;	/* list again soon */
+	bool			 polling;	/* the listing is only a poll */
 };
 
 static int
@@ -83,17 +99,20 @@ on_report(void *arg)
 	struct container_list	 all = { 0 };
 	struct container	*c;
 
-	/* A partial list would deregister the other containers. */
 	all.known = f->listed && f->awaited == 0;
 	if (!all.known && f->error == NULL)
 		return;
-	RB_FOREACH(c, containers, &f->containers)
+	RB_FOREACH(c, containers, &f->containers) {
 		for (size_t i = 0; i < c->list.services.n; i++)
 			*(struct container_service *)VEC_ADD(&all.services) =
 			    c->list.services.item[i];	/* borrowed */
+		if (c->pending != NULL)
+			strs_add(&all.pending, c->pending);
+	}
 	ipc_send_schema(child_link(f->child, PROC_CATALOGD), IMSG_CONTAINERS, 0,
 	    &container_list_schema, &all);
 	free(all.services.item);
+	strs_clear(&all.pending);
 }
 
 void
@@ -112,10 +131,6 @@ on_stall(void *arg)
 
 	if (f->awaited == 0)
 		return;
-	if (f->error != NULL) {
-		ev_timer_set(f->stall, STALL_MS);
-		return;
-	}
 	log_warnx("container engine: %zu of its containers could not be "
 	    "inspected in time; registering the others", f->awaited);
 	RB_FOREACH(c, containers, &f->containers)
@@ -150,7 +165,7 @@ set_fault(struct container *c, const char *fault)
 		log_warnx("container %s: not registered: %s", c->name, fault);
 	if (fault != NULL)
 		condition_set(CONDITION_CONTAINER_IGNORED, c->name,
-		    "Its labels are rejected: %s.", fault);
+		    "The reason is: %s.", fault);
 	else if (c->fault != NULL)
 		condition_clear(CONDITION_CONTAINER_IGNORED, c->name);
 	str_set(&c->fault, fault);
@@ -167,6 +182,25 @@ set_warning(struct container *c, const char *warning)
 	else if (c->warning != NULL)
 		condition_clear(CONDITION_CONTAINER_MISCONFIGURED, c->name);
 	str_set(&c->warning, warning);
+}
+
+static void
+set_notes(struct container *c, const struct strs *notes)
+{
+	for (size_t i = 0; i < notes->n; i++)
+		if (!strs_has(&c->notes, notes->item[i]))
+			log_info("container %s: %s", c->name, notes->item[i]);
+	strs_clear(&c->notes);
+	strs_copy(&c->notes, notes);
+}
+
+/* catalogd keeps what a pending container has registered earlier. */
+static void
+end_pending(struct container *c)
+{
+	if (c->pending != NULL)
+		follow_report(c->follower);
+	str_set(&c->pending, NULL);
 }
 
 /* The output of a HEALTHCHECK can differ each time, so it is not a change. */
@@ -192,6 +226,8 @@ set_services(struct container *c, struct container_list *list)
 		    list->services.item[i].def.name);
 	schema_clear(&container_list_schema, &c->list);
 	c->list = *list;
+	memset(list, 0, sizeof(*list));
+	end_pending(c);
 }
 
 static void
@@ -199,11 +235,16 @@ container_free(struct container *c)
 {
 	RB_REMOVE(containers, &c->follower->containers, c);
 	c->follower->count--;
-	docker_cancel(c->request);
+	describe_cancel(c->request);
 	ev_timer_free(c->settle);
+	ev_timer_free(c->patience);
+	strs_clear(&c->notes);
 	schema_clear(&container_list_schema, &c->list);
 	free(c->id);
 	free(c->name);
+	free(c->pending);
+	free(c->owner);
+	free(c->started_at);
 	free(c->fault);
 	free(c->warning);
 	free(c);
@@ -221,65 +262,103 @@ enqueue(struct container *c)
 }
 
 static void
-set_running(struct container *c, const struct json *description)
+withdraw(struct container *c, const char *why)
 {
-	const char		*name;
-	struct container_list	 list;
-	char			*fault, *warning;
+	struct container_list	 none = { 0 };
 
-	name = str_or(inspect_name(description), c->id);
-	if (strcmp(name, str_or(c->name, "")) != 0) {
-		set_fault(c, NULL);
-		set_warning(c, NULL);
-	}
-	str_set(&c->name, name);
-	fault = declare_services(description,
-	    str_or(c->follower->conf->advertise_addr, ""), &list, &warning);
-	set_fault(c, fault);
-	set_warning(c, warning);
-	set_services(c, &list);
-	free(fault);
-	free(warning);
+	if (c->list.services.n > 0)
+		log_info("container %s: %s", c->name, why);
+	set_fault(c, NULL);
+	set_warning(c, NULL);
+	set_services(c, &none);
 }
 
 static void
 set_stopped(struct container *c)
 {
-	struct container_list	 none = { 0 };
-
-	if (c->list.services.n > 0)
-		log_info("container %s: no longer running", c->name);
-	set_fault(c, NULL);
-	set_warning(c, NULL);
-	set_services(c, &none);
+	withdraw(c, "no longer running");
 	str_set(&c->name, NULL);
 }
 
+/* Docker describes such a container as running.  Only its events show more. */
+static bool
+withdraw_if_stopping(struct container *c)
+{
+	if ((c->signals & c->stop_signals) == 0)
+		return false;
+	withdraw(c, "told to stop");
+	return true;
+}
+
 static void
-on_inspected(const struct docker_reply *r, void *arg)
+declare(struct container *c, const struct inspection *in)
+{
+	const struct conf_agent	*conf = c->follower->conf;
+	struct address_node	 node;
+	struct declared		 declared;
+
+	node.ip = str_or(conf->advertise_addr, "");
+	node.other_ip = strmap_get(&conf->tagged_addresses,
+	    strchr(node.ip, ':') != NULL ? "lan_ipv4" : "lan_ipv6");
+	declare_services(in, &node, &declared);
+	set_fault(c, declared.fault);
+	set_warning(c, declared.warning);
+	set_notes(c, &declared.notes);
+	set_services(c, &declared.list);
+	declare_clear(&declared);
+}
+
+static void
+set_running(struct container *c, const struct inspection *in)
+{
+	const char	*name = str_or(inspect_name(in->container), c->id);
+	const char	*started_at;
+
+	if (strcmp(name, str_or(c->name, "")) != 0) {
+		set_fault(c, NULL);
+		set_warning(c, NULL);
+	}
+	str_set(&c->name, name);
+	str_set(&c->owner, inspect_network_owner(in->container));
+	/* The events of a restart may have been lost. */
+	started_at = inspect_text(in->container, "State.StartedAt");
+	if (c->started_at != NULL && strcmp(c->started_at, started_at) != 0)
+		c->signals = 0;
+	str_set(&c->started_at, started_at);
+	c->stop_signals = UINT64_C(1) << SIGKILL |
+	    UINT64_C(1) << inspect_stop_signal(in->container);
+	if (!withdraw_if_stopping(c))
+		declare(c, in);
+}
+
+static void
+on_inspected(const struct inspection *in, const char *error, void *arg)
 {
 	struct container	*c = arg;
 	struct follower		*f = c->follower;
 
 	c->request = NULL;
+	ev_timer_stop(c->patience);
 	f->inspects--;
-	c->failures = r->error != NULL && r->code != 404 ? c->failures + 1 : 0;
-	if (c->awaited && (c->failures == 0 || c->failures >= FAILURES_MAX)) {
+	f->slow -= c->slow;
+	c->slow = false;
+	c->failures = error != NULL ? c->failures + 1 : 0;
+	if (c->awaited && !c->died &&
+	    (c->failures == 0 || c->failures >= FAILURES_MAX)) {
 		c->awaited = false;
-		ev_timer_set(f->stall, STALL_MS);
 		if (--f->awaited == 0)
 			follow_report(f);
 	}
 	if (c->failures > 0) {
 		if (c->failures == FAILURES_MAX)
 			log_warnx("container %s: cannot inspect it: %s",
-			    str_or(c->name, c->id), r->error);
+			    str_or(c->name, c->id), error);
 		if (f->events != NULL && !f->recheck)
 			ev_timer_set(f->timer, RECHECK_MS);
 		f->recheck = true;
-	} else if (!c->died && inspect_running(r->json))
-		set_running(c, r->json);
-	else
+	} else if (!c->died && inspect_running(in->container))
+		set_running(c, in);
+	else if (!c->died)
 		set_stopped(c);
 	if (c->outdated)
 		enqueue(c);
@@ -291,19 +370,28 @@ on_inspected(const struct docker_reply *r, void *arg)
 static void
 start_inspects(struct follower *f)
 {
-	static const struct docker_handler	 handler = {
-		.done = on_inspected
-	};
-	struct container			*c;
+	struct container	*c;
 
-	while (f->inspects < INSPECTS_MAX &&
+	while (f->inspects - f->slow < INSPECTS_MAX && f->slow < SLOW_MAX &&
 	    (c = TAILQ_FIRST(&f->queue)) != NULL) {
 		TAILQ_REMOVE(&f->queue, c, queue);
 		c->queued = c->outdated = c->died = false;
-		c->request = docker_start(f->engine, DOCKER_INSPECT, c->id,
-		    NULL, &handler, c);
+		c->request = describe_start(&f->describer, c->id, on_inspected,
+		    c);
+		ev_timer_set(c->patience, SLOW_MS);
 		f->inspects++;
 	}
+}
+
+/* Stuck containers must not keep the others from being inspected. */
+static void
+on_slow(void *arg)
+{
+	struct container	*c = arg;
+
+	c->slow = true;
+	c->follower->slow++;
+	start_inspects(c->follower);
 }
 
 static void
@@ -332,6 +420,7 @@ container_get(struct follower *f, const char *id)
 	c->follower = f;
 	c->id = xstrdup(id);
 	c->settle = ev_timer_new(child_ev(f->child), on_settled, c);
+	c->patience = ev_timer_new(child_ev(f->child), on_slow, c);
 	RB_INSERT(containers, &f->containers, c);
 	f->count++;
 	return c;
@@ -340,24 +429,47 @@ container_get(struct follower *f, const char *id)
 /* ---- the list ---- */
 
 static void
-reconcile(struct follower *f, const struct json *list)
+mark_listed(struct follower *f, const struct json *list)
 {
 	struct container	*c;
 	const char		*id;
 
 	for (const struct json *j = list->child; j != NULL; j = j->next) {
 		id = inspect_text(j, "Id");
-		if (inspect_id_valid(id) && (c = container_get(f, id)) != NULL)
-			c->listed = true;
+		if (!inspect_id_valid(id) || (c = container_get(f, id)) == NULL)
+			continue;
+		c->listed = true;
+		if (!f->listed && c->name == NULL)
+			str_set(&c->pending, inspect_listed_name(j));
 	}
-	/* Labels never change, so a container that has none is skipped. */
+}
+
+/* Labels never change, so a container that has none is skipped. */
+static bool
+needs_inspection(const struct container *c)
+{
+	if (c->follower->polling)
+		return !c->listed && c->name != NULL && c->request == NULL;
+	return c->awaited || !c->listed || c->name == NULL ||
+	    c->fault != NULL || c->list.services.n > 0 || c->signals != 0;
+}
+
+static void
+reconcile(struct follower *f, const struct json *list)
+{
+	struct container	*c;
+
+	mark_listed(f, list);
 	RB_FOREACH(c, containers, &f->containers) {
 		if (!f->listed) {
 			c->awaited = true;
 			f->awaited++;
 		}
-		if (c->awaited || !c->listed || c->name == NULL ||
-		    c->fault != NULL || c->list.services.n > 0)
+		if (!c->listed)
+			end_pending(c);
+		if (!c->listed && c->failures >= FAILURES_MAX)
+			set_stopped(c);
+		if (needs_inspection(c))
 			enqueue(c);
 		c->listed = false;
 	}
@@ -365,7 +477,6 @@ reconcile(struct follower *f, const struct json *list)
 		ev_timer_set(f->stall, STALL_MS);
 	f->listed = true;
 	start_inspects(f);
-	follow_report(f);
 }
 
 static void
@@ -380,40 +491,82 @@ on_listed(const struct docker_reply *r, void *arg)
 		return;
 	}
 	set_error(f, NULL);
+	if (docker_kind(f->engine) == DOCKER_KIND_PODMAN)
+		ev_timer_set(f->poll, POLL_MS);
+	reconcile(f, r->json);
+	if (f->polling)
+		return;
 	ev_timer_set(f->timer, f->recheck ? RECHECK_MS : REFRESH_MS);
 	f->recheck = false;
-	reconcile(f, r->json);
+	follow_report(f);
+}
+
+static void
+start_listing(struct follower *f, bool polling)
+{
+	static const struct docker_handler handler = { .done = on_listed };
+
+	docker_cancel(f->listing);
+	f->polling = polling;
+	f->listing = docker_start(f->engine, DOCKER_LIST, NULL, NULL, &handler,
+	    f);
 }
 
 void
 follow_refresh(struct follower *f)
 {
-	static const struct docker_handler handler = { .done = on_listed };
-
-	if (f->listing != NULL)
+	f->describer.networks_old = true;
+	if (f->listing != NULL && !f->polling)
 		f->recheck = true;
 	else if (f->events != NULL)
-		f->listing = docker_start(f->engine, DOCKER_LIST, NULL, NULL,
-		    &handler, f);
+		start_listing(f, false);
+}
+
+static void
+on_poll(void *arg)
+{
+	struct follower	*f = arg;
+
+	if (f->listing == NULL && f->events != NULL && f->error == NULL)
+		start_listing(f, true);
 }
 
 /* ---- events ---- */
 
 static void
-on_event(const char *id, bool died, void *arg)
+inspect_soon(struct container *c)
 {
+	enqueue(c);
+	ev_timer_set(c->settle, SETTLE_MS);
+}
+
+static void
+on_event(const struct inspect_event *event, void *arg)
+{
+	struct follower		*f = arg;
 	struct container	*c;
 
-	if (id == NULL)
-		follow_refresh(arg);
-	else if ((c = container_get(arg, id)) != NULL) {
-		if (died) {
-			c->died = true;
-			set_stopped(c);
-		}
-		enqueue(c);
-		ev_timer_set(c->settle, SETTLE_MS);
+	if (event == NULL) {
+		follow_refresh(f);
+		return;
 	}
+	RB_FOREACH(c, containers, &f->containers)
+		if (c->owner != NULL && strcmp(c->owner, event->id) == 0)
+			inspect_soon(c);
+	if ((c = container_get(f, event->id)) == NULL)
+		return;
+	if (event->died || event->started) {
+		c->signals = 0;
+		str_set(&c->started_at, NULL);
+	}
+	if (event->died) {
+		c->died = true;
+		set_stopped(c);
+	} else if (event->signal != 0) {
+		c->signals |= UINT64_C(1) << event->signal;
+		(void)withdraw_if_stopping(c);
+	}
+	inspect_soon(c);
 }
 
 static void
@@ -440,26 +593,68 @@ on_events_done(const struct docker_reply *r, void *arg)
 	struct follower	*f = arg;
 
 	docker_cancel(f->listing);
-	f->events = f->listing = NULL;
+	f->connecting = f->events = f->listing = NULL;
 	set_error(f, str_or(r->error, "the engine ended its events"));
 	ev_timer_set(f->timer, RETRY_MS);
+}
+
+/* Past events show which containers were told to stop before dockd started. */
+static void
+start_events(struct follower *f)
+{
+	static const struct docker_handler	 handler = {
+		on_events_opened, on_events_data, on_events_done
+	};
+	bool					 past;
+
+	past = !f->listed && docker_kind(f->engine) == DOCKER_KIND_DOCKER;
+	wb_reset(&f->line);
+	f->connecting = NULL;
+	f->events = docker_start(f->engine,
+	    past ? DOCKER_EVENTS_PAST : DOCKER_EVENTS, NULL, NULL, &handler, f);
+}
+
+/* A proxy in front of the engine may deny this request, which is no failure. */
+static void
+on_info(const struct docker_reply *r, void *arg)
+{
+	struct follower	*f = arg;
+
+	f->describer.local_bridges = inspect_local_bridges(r->json);
+	if (r->code == 0)
+		on_events_done(r, f);
+	else
+		start_events(f);
+}
+
+static void
+on_ping(const struct docker_reply *r, void *arg)
+{
+	static const struct docker_handler	 handler = { .done = on_info };
+	struct follower				*f = arg;
+
+	if (r->error != NULL)
+		on_events_done(r, f);
+	else if (docker_kind(f->engine) == DOCKER_KIND_DOCKER)
+		f->connecting = docker_start(f->engine, DOCKER_INFO, NULL, NULL,
+		    &handler, f);
+	else {
+		f->describer.local_bridges = false;
+		start_events(f);
+	}
 }
 
 static void
 on_timer(void *arg)
 {
-	static const struct docker_handler	 handler = {
-		on_events_opened, on_events_data, on_events_done
-	};
+	static const struct docker_handler	 handler = { .done = on_ping };
 	struct follower				*f = arg;
 
-	if (f->events != NULL) {
+	if (f->events != NULL)
 		follow_refresh(f);
-		return;
-	}
-	wb_reset(&f->line);
-	f->events = docker_start(f->engine, DOCKER_EVENTS, NULL, NULL, &handler,
-	    f);
+	else if (f->connecting == NULL)
+		f->connecting = docker_start(f->engine, DOCKER_PING, NULL, NULL,
+		    &handler, f);
 }
 
 struct follower *
@@ -469,13 +664,14 @@ follow_new(struct child *child, struct docker *engine,
 	struct follower	*f = xcalloc(1, sizeof(*f));
 
 	f->child = child;
-	f->engine = engine;
+	f->engine = f->describer.engine = engine;
 	f->conf = conf;
 	RB_INIT(&f->containers);
 	TAILQ_INIT(&f->queue);
 	wb_init(&f->line, EVENT_LINE_MAX);
 	f->timer = ev_timer_new(child_ev(child), on_timer, f);
 	f->report = ev_timer_new(child_ev(child), on_report, f);
+	f->poll = ev_timer_new(child_ev(child), on_poll, f);
 	f->stall = ev_timer_new(child_ev(child), on_stall, f);
 	ev_timer_set(f->timer, 0);
 	return f;
@@ -490,11 +686,14 @@ follow_free(struct follower *f)
 		return;
 	RB_FOREACH_SAFE(c, containers, &f->containers, next)
 		container_free(c);
+	docker_cancel(f->connecting);
 	docker_cancel(f->events);
 	docker_cancel(f->listing);
 	ev_timer_free(f->timer);
 	ev_timer_free(f->report);
+	ev_timer_free(f->poll);
 	ev_timer_free(f->stall);
+	json_free(f->describer.networks);
 	wb_free(&f->line);
 	free(f->error);
 	free(f);

@@ -6,8 +6,9 @@
  * minute, which makes up for lost events.  While the engine is unreachable, the
  * last state stands, because containers can outlive it.
  *
- * A container that dies is deregistered before its inspection.  When Docker
- * shuts down, it stops accepting requests first and stops its containers next.
+ * A container that dies or is told to stop is deregistered before its
+ * inspection.  When Docker shuts down, it stops accepting requests first and
+ * stops its containers next.
  */
 #ifndef DOCKD_FOLLOW_H
 #define DOCKD_FOLLOW_H

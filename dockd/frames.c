@@ -2,24 +2,25 @@
  * Decoders for the engine's streams; see frames.h.
  */
 #include "dockd/frames.h"
-#include "dockd/inspect.h"
 
 #define STREAM_MAX	3	/* a frame begins with its stream's number */
 
 static void
 end_line(struct wbuf *line, event_fn *fn, void *arg)
 {
-	struct json	*event = NULL;
-	const char	*id;
-	char		 why[128];
+	struct inspect_event	 change;
+	struct json		*event = NULL;
+	char			 why[128];
 
 	if (!line->err && line->len == 0)
 		return;
 	if (!line->err)
 		event = json_parse((const char *)line->p, line->len, why,
 		    sizeof(why));
-	if ((id = inspect_event(event)) != NULL || event == NULL)
-		fn(id, inspect_event_died(event), arg);
+	if (event == NULL)
+		fn(NULL, arg);
+	else if (inspect_event(event, &change))
+		fn(&change, arg);
 	json_free(event);
 	wb_reset(line);
 }

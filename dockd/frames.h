@@ -7,15 +7,13 @@
 
 #include "common/base/buf.h"
 #include "common/base/tailbuf.h"
+#include "dockd/inspect.h"
 
 #define EVENT_LINE_MAX	(1u << 20)	/* an event repeats all labels */
 #define FRAME_HEAD	8
 
-/*
- * id is that of a changed container, or NULL if an event was unreadable.  died
- * is true if the container's process has ended.
- */
-typedef void event_fn(const char *id, bool died, void *arg);
+/* The event is NULL if it was unreadable. */
+typedef void event_fn(const struct inspect_event *, void *arg);
 
 /* line holds the unfinished line.  Initialize it with EVENT_LINE_MAX. */
 void frames_events(struct wbuf *line, const uint8_t *, size_t, event_fn *,

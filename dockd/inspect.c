@@ -1,9 +1,11 @@
 /*
  * The engine's descriptions of containers and events; see inspect.h.
  */
-#include <arpa/inet.h>
 #include <ctype.h>
+#include <signal.h>
+#include <stdio.h>
 #include <stdlib.h>
+#include <strings.h>
 
 #include "common/base/util.h"
 #include "common/schema/schema.h"
@@ -12,6 +14,18 @@
 
 #define ID_MAX		255
 #define PORTS_MAX	1024	/* a range can publish thousands */
+#define SIGNAL_MAX	64
+#define SHARED_PREFIX	"container:"
+
+bool
+inspect_version_valid(const char *text)
+{
+	const char	*end;
+
+	return strlen(text) <= 8 && inspect_port_number(text, &end) != 0 &&
+	    *end == '.' && end[1] != '\0' &&
+	    end[1 + strspn(end + 1, "0123456789")] == '\0';
+}
 
 bool
 inspect_id_valid(const char *id)
@@ -73,28 +87,85 @@ inspect_first(const struct json *j, const char *path)
 	return j != NULL ? j->child : NULL;
 }
 
-const char *
-inspect_event(const struct json *event)
+/* Accepts "15", "TERM" and "SIGTERM".  Returns 0 for an unknown signal. */
+static unsigned
+signal_number(const char *text)
+{
+	static const struct { const char *name; unsigned number; } names[] = {
+		{ "HUP", SIGHUP }, { "INT", SIGINT }, { "QUIT", SIGQUIT },
+		{ "ABRT", SIGABRT }, { "KILL", SIGKILL }, { "USR1", SIGUSR1 },
+		{ "USR2", SIGUSR2 }, { "TERM", SIGTERM }, { "WINCH", SIGWINCH },
+		{ "RTMIN+3", 37 }	/* systemd's, as Docker counts */
+	};
+	unsigned	 number = inspect_port_number(text, NULL);
+
+	if (strncasecmp(text, "SIG", 3) == 0)
+		text += 3;
+	for (size_t i = 0; i < NELEM(names); i++)
+		if (strcasecmp(text, names[i].name) == 0)
+			return names[i].number;
+	return number < SIGNAL_MAX ? number : 0;
+}
+
+bool
+inspect_event(const struct json *event, struct inspect_event *out)
 {
 	/* Docker's and Podman's.  Some have details after the word. */
 	static const char *const actions[] = {
 		"checkpoint", "cleanup", "destroy", "die", "health_status",
-		"pause", "remove", "rename", "restart", "restore", "start",
-		"stop", "unpause"
+		"kill", "pause", "remove", "rename", "restart", "restore",
+		"start", "stop", "unpause"
 	};
 	const char	*action = inspect_text(event, "Action");
-	const char	*id = inspect_text(event, "Actor.ID");
+	bool		 known = false;
 
-	for (size_t i = 0; i < NELEM(actions); i++)
-		if (strncmp(action, actions[i], strlen(actions[i])) == 0)
-			return inspect_id_valid(id) ? id : NULL;
-	return NULL;
+	*out = (struct inspect_event){
+		.id = inspect_text(event, "Actor.ID"),
+		.died = strcmp(action, "die") == 0,
+		.started = strcmp(action, "start") == 0
+	};
+	if (strcmp(inspect_text(event, "Type"), "network") == 0) {
+		/* Podman's actor is the container, and Docker's the network. */
+		out->id = str_or(inspect_text(event,
+		    "Actor.Attributes.container"), out->id);
+		known = strcmp(action, "connect") == 0 ||
+		    strcmp(action, "disconnect") == 0;
+	} else
+		for (size_t i = 0; i < NELEM(actions) && !known; i++)
+			known = strncmp(action, actions[i],
+			    strlen(actions[i])) == 0;
+	if (strcmp(action, "kill") == 0)
+		out->signal = signal_number(inspect_text(event,
+		    "Actor.Attributes.signal"));
+	return known && inspect_id_valid(out->id);
 }
 
 bool
-inspect_event_died(const struct json *event)
+inspect_local_bridges(const struct json *info)
 {
-	return strcmp(inspect_text(event, "Action"), "die") == 0;
+	const struct json	*j = inspect_first(info, "SecurityOptions");
+
+	for (; j != NULL; j = j->next)
+		if (strcmp(inspect_text(j, ""), "name=rootless") == 0)
+			return false;
+	return info != NULL && strcmp(inspect_text(info, "OperatingSystem"),
+	    "Docker Desktop") != 0;
+}
+
+/* Links add names of the form "/other/alias". */
+const char *
+inspect_listed_name(const struct json *entry)
+{
+	const char	*name;
+
+	for (const struct json *j = inspect_first(entry, "Names"); j != NULL;
+	    j = j->next) {
+		name = inspect_text(j, "");
+		name += *name == '/';
+		if (inspect_id_valid(name))
+			return name;
+	}
+	return inspect_text(entry, "Id");
 }
 
 const char *
@@ -113,67 +184,105 @@ inspect_running(const struct json *container)
 	    !inspect_flag(container, "State.Restarting");
 }
 
-static bool
-is_specific_ip(const char *text)
+unsigned
+inspect_stop_signal(const struct json *container)
 {
-	static const uint8_t	 any[16];
-	uint8_t			 ip[16] = { 0 };
-
-	return (inet_pton(AF_INET, text, ip) == 1 ||
-	    inet_pton(AF_INET6, text, ip) == 1) &&
-	    memcmp(ip, any, sizeof(ip)) != 0;
-}
-
-static const char *
-address_in(const struct json *settings)
-{
-	const char	*ip = str_or(inspect_text(settings, "IPAddress"),
-			    inspect_text(settings, "GlobalIPv6Address"));
-
-	return is_specific_ip(ip) ? ip : NULL;
+	return signal_number(str_or(inspect_text(container,
+	    "Config.StopSignal"), "TERM"));
 }
 
 const char *
-inspect_address(const struct json *container, const char *network)
+inspect_network_mode(const struct json *container)
 {
-	const struct json	*j;
-
-	for (j = inspect_first(container, "NetworkSettings.Networks");
-	    j != NULL; j = j->next)
-		if (address_in(j) != NULL && (network == NULL ||
-		    strcmp(str_or(j->key, ""), network) == 0))
-			return address_in(j);
-	return network != NULL ? NULL :
-	    address_in(inspect_get(container, "NetworkSettings"));
+	return inspect_text(container, "HostConfig.NetworkMode");
 }
 
-/* The key is "80/tcp".  Of two protocols with one number, TCP counts. */
-static void
-add_port(struct inspect_ports *ports, const struct json *j)
+const char *
+inspect_network_owner(const struct json *container)
 {
-	const char		*rest, *ip = inspect_text(j->child, "HostIp");
-	struct inspect_port	 port = {
-		.host_ip = is_specific_ip(ip) ? ip : NULL,
-		.number = inspect_port_number(str_or(j->key, ""), &rest),
-		.host_port = inspect_port_number(inspect_text(j->child,
-		    "HostPort"), NULL)
-	};
+	const char	*mode = inspect_network_mode(container);
+
+	return strncmp(mode, SHARED_PREFIX, strlen(SHARED_PREFIX)) == 0 ?
+	    mode + strlen(SHARED_PREFIX) : NULL;
+}
+
+/* The host's network outlives every container. */
+bool
+inspect_network_alive(const struct json *container, const struct json *owner)
+{
+	return strcmp(inspect_network_mode(owner), "host") == 0 ||
+	    (inspect_flag(owner, "State.Running") &&
+	    strcmp(inspect_text(owner, "State.StartedAt"),
+	    inspect_text(container, "State.StartedAt")) <= 0);
+}
+
+/* Podman 4 has the network's name in place of its ID. */
+const struct json *
+inspect_network(const struct json *networks, const struct json *attachment)
+{
+	const struct json	*j = inspect_first(networks, "");
+	const char		*id = inspect_text(attachment, "NetworkID");
+
+	if (*id == '\0')
+		return NULL;
+	while (j != NULL && strcmp(inspect_text(j, "Id"), id) != 0 &&
+	    strcmp(inspect_text(j, "Name"), id) != 0)
+		j = j->next;
+	return j;
+}
+
+const char *
+inspect_protocol_name(enum inspect_protocol protocol)
+{
+	if (protocol == INSPECT_TCP)
+		return "tcp";
+	return protocol == INSPECT_UDP ? "udp" : "sctp";
+}
+
+const struct json *
+inspect_bindings(const struct json *container, uint16_t port,
+    enum inspect_protocol protocol)
+{
+	char	 path[64];
+
+	(void)snprintf(path, sizeof(path), "NetworkSettings.Ports.%u/%s", port,
+	    inspect_protocol_name(protocol));
+	return inspect_first(container, path);
+}
+
+uint16_t
+inspect_host_port(const struct json *binding)
+{
+	return inspect_port_number(inspect_text(binding, "HostPort"), NULL);
+}
+
+/* The key is "80/tcp". */
+static void
+add_port(struct inspect_ports *ports, const char *key, const struct json *owner)
+{
+	const char		*rest;
+	uint16_t		 number = inspect_port_number(key, &rest);
+	enum inspect_protocol	 protocol = INSPECT_TCP;
 	size_t			 i = 0;
 
-	if (port.number == 0)
-		return;
-	port.not_tcp = *rest != '\0' && strcmp(rest, "/tcp") != 0;
-	while (i < ports->n && ports->item[i].number != port.number)
+	if (*rest != '\0' && strcmp(rest, "/tcp") != 0)
+		protocol = strcmp(rest, "/udp") == 0 ? INSPECT_UDP :
+		    INSPECT_SCTP;
+	while (i < ports->n && ports->item[i].number != number)
 		i++;
-	if (i == ports->n && ports->n < PORTS_MAX)
-		*(struct inspect_port *)VEC_ADD(ports) = port;
-	else if (i < ports->n && port.host_port != 0 &&
-	    (ports->item[i].host_port == 0 || !port.not_tcp))
-		ports->item[i] = port;
+	if (number == 0 || i == PORTS_MAX)
+		return;
+	if (i == ports->n)
+		*(struct inspect_port *)VEC_ADD(ports) =
+		    (struct inspect_port){ .number = number };
+	ports->item[i].exposed |= protocol;
+	if (inspect_host_port(inspect_bindings(owner, number, protocol)) != 0)
+		ports->item[i].published |= protocol;
 }
 
 void
-inspect_ports(const struct json *container, struct inspect_ports *out)
+inspect_ports(const struct json *container, const struct json *owner,
+    struct inspect_ports *out)
 {
 	static const char *const paths[] = {
 		"NetworkSettings.Ports", "Config.ExposedPorts"
@@ -184,7 +293,7 @@ inspect_ports(const struct json *container, struct inspect_ports *out)
 	for (size_t i = 0; i < NELEM(paths); i++)
 		for (j = inspect_first(container, paths[i]); j != NULL;
 		    j = j->next)
-			add_port(out, j);
+			add_port(out, str_or(j->key, ""), owner);
 }
 
 const char *

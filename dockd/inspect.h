@@ -7,15 +7,38 @@
 
 #include "common/codec/json.h"
 
-/* A port of a container, and where it is published. */
+/* Everything that is known about a container.  Any member can be NULL. */
+struct inspection {
+	const struct json	*container;
+	/* The container whose network it uses, which is usually itself. */
+	const struct json	*owner;
+	const struct json	*networks;	/* all that the engine has */
+	bool			 podman;
+	/* This host can connect to the containers on the engine's bridges. */
+	bool			 local_bridges;
+};
+
+enum inspect_protocol {
+	INSPECT_TCP = 1, INSPECT_UDP = 2, INSPECT_SCTP = 4
+};
+
+/* A port of a container, with sets of enum inspect_protocol. */
 struct inspect_port {
-	const char	*host_ip;	/* NULL: on every address */
 	uint16_t	 number;
-	uint16_t	 host_port;	/* 0: it is not published */
-	bool		 not_tcp;	/* it is for UDP or SCTP only */
+	uint8_t		 exposed;	/* includes those published */
+	uint8_t		 published;
 };
 struct inspect_ports { struct inspect_port *item; size_t n; bool set; };
 
+/* The strings of an event are borrowed. */
+struct inspect_event {
+	const char	*id;		/* of the container */
+	unsigned	 signal;	/* that it was sent; or 0 */
+	bool		 died, started;
+};
+
+/* Is it a version of the API, such as "1.41"? */
+bool inspect_version_valid(const char *);
 /* Is it an ID or name that is safe as one segment of a URL's path? */
 bool inspect_id_valid(const char *);
 /* Parses a decimal port.  Returns 0 if it is invalid.  end may be NULL. */
@@ -28,17 +51,39 @@ bool inspect_flag(const struct json *, const char *path);
 /* The first element or member of the value at a path, or NULL. */
 const struct json *inspect_first(const struct json *, const char *path);
 
-/* Returns the ID of the container that an event may have changed, or NULL. */
-const char *inspect_event(const struct json *);
-bool inspect_event_died(const struct json *);
+/* Returns false if the event cannot have changed a container. */
+bool inspect_event(const struct json *, struct inspect_event *out);
+/* Does the response to /info show an engine that uses this host's network? */
+bool inspect_local_bridges(const struct json *info);
+/* Returns the name of a container in the list of containers, or its ID. */
+const char *inspect_listed_name(const struct json *entry);
 
 const char *inspect_name(const struct json *container);
 /* A paused container is not running. */
 bool inspect_running(const struct json *container);
-/* Returns its IP address in a network, or in any if that is NULL; or NULL. */
-const char *inspect_address(const struct json *container, const char *network);
-/* The published and the exposed ports.  The caller frees out->item. */
-void inspect_ports(const struct json *container, struct inspect_ports *out);
+/* Returns the number of the signal that tells it to stop, or 0. */
+unsigned inspect_stop_signal(const struct json *container);
+const char *inspect_network_mode(const struct json *container);
+/* Returns the ID of the container whose network it shares, or NULL. */
+const char *inspect_network_owner(const struct json *container);
+/* A container loses a shared network for good when the owner stops. */
+bool inspect_network_alive(const struct json *container,
+    const struct json *owner);
+/* Finds a member of NetworkSettings.Networks in the list of networks. */
+const struct json *inspect_network(const struct json *networks,
+    const struct json *attachment);
+/*
+ * Lists the ports of a container, which owner publishes for it.  The caller
+ * frees out->item.
+ */
+void inspect_ports(const struct json *container, const struct json *owner,
+    struct inspect_ports *out);
+/* Returns the first binding of a published port, or NULL. */
+const struct json *inspect_bindings(const struct json *container, uint16_t port,
+    enum inspect_protocol);
+/* Returns the host's port in a binding, or 0. */
+uint16_t inspect_host_port(const struct json *binding);
+const char *inspect_protocol_name(enum inspect_protocol);
 /* Returns the status of its HEALTHCHECK as that of a check, or NULL. */
 const char *inspect_health(const struct json *container, const char **output);
 

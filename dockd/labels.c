@@ -2,6 +2,7 @@
  * The table of a container's settings; see labels.h.
  */
 #include <stdlib.h>
+#include <strings.h>
 
 #include "common/base/util.h"
 #include "common/schema/schema.h"
@@ -37,7 +38,9 @@ static const struct {
 	{ "check.timeout", "CHECK_TIMEOUT", LABEL_TIMEOUT },
 	{ "check.status", "CHECK_INITIAL_STATUS", LABEL_STATUS },
 	{ NULL, "CHECK_SCRIPT", LABEL_COMMAND },
-	{ NULL, "CHECK_CMD", LABEL_COMMAND }
+	{ NULL, "CHECK_CMD", LABEL_COMMAND },
+	{ NULL, "CHECK_DEREGISTER_AFTER", LABEL_UNSUPPORTED },
+	{ NULL, "ID", LABEL_UNSUPPORTED }
 };
 
 static const char *
@@ -64,32 +67,55 @@ classify(struct label *l)
 	l->key = LABEL_META;
 	if (!l->registrator && (l->meta_key = skip(rest, META_PREFIX)) != NULL)
 		return true;
+	l->meta_key = rest;
 	for (size_t i = 0; i < NELEM(names); i++) {
 		name = l->registrator ? names[i].registrator : names[i].own;
 		l->key = names[i].key;
-		if (name != NULL && strcmp(rest, name) == 0)
+		if (name != NULL &&
+		    (l->registrator ? strcasecmp : strcmp)(rest, name) == 0)
 			return l->key != LABEL_PORT || l->port == 0;
 	}
-	return false;
+	l->key = LABEL_OTHER;
+	return l->registrator;
+}
+
+static bool
+is_optional(const struct label *l)
+{
+	return l->key == LABEL_OTHER || l->key == LABEL_UNSUPPORTED;
+}
+
+/* Counts the settings that are optional, or those that are not. */
+static size_t
+count(const struct labels *all, bool optional)
+{
+	size_t	 n = 0;
+
+	for (size_t i = 0; i < all->n; i++)
+		n += is_optional(&all->item[i]) == optional;
+	return n;
 }
 
 /*
- * Takes the name.  Applications have SERVICE_* variables of their own, which
- * can be secrets, so an unknown one is neither an error nor metadata.
+ * Takes the name.  Applications have SERVICE_* variables of their own, so an
+ * unknown one is never an error.
  */
 static char *
 add(struct labels *all, struct label l)
 {
 	char	*why = NULL;
 
-	if (!classify(&l)) {
-		if (!l.registrator)
-			xasprintf(&why, "unknown label %.200s; see dockd(8)",
-			    l.name);
+	if (!classify(&l))
+		xasprintf(&why, "unknown label %.200s; see dockd(8)", l.name);
+	else if (is_optional(&l)) {
+		if (count(all, true) < LABELS_MAX) {
+			*(struct label *)VEC_ADD(all) = l;
+			return NULL;
+		}
 	} else if (strlen(l.value) > VALUE_MAX)
 		xasprintf(&why, "%.200s is longer than %d bytes", l.name,
 		    VALUE_MAX);
-	else if (all->n == LABELS_MAX)
+	else if (count(all, false) == LABELS_MAX)
 		xasprintf(&why, "it has more than %d settings", LABELS_MAX);
 	else {
 		*(struct label *)VEC_ADD(all) = l;
@@ -127,7 +153,8 @@ add_environment(struct labels *all, const struct json *container)
 		    (equals = strchr(text, '=')) != NULL)
 			why = add(all, (struct label){
 			    .name = xstrndup(text, (size_t)(equals - text)),
-			    .value = equals + 1, .registrator = true });
+			    .value = equals + 1, .registrator = true,
+			    .variable = true });
 	}
 	return why;
 }
@@ -153,21 +180,43 @@ labels_clear(struct labels *all)
 	memset(all, 0, sizeof(*all));
 }
 
+bool
+labels_have_name(const struct json *container)
+{
+	struct labels	 all;
+	bool		 found = false;
+
+	free(labels_read(container, &all));
+	for (size_t i = 0; i < all.n; i++)
+		found = found || all.item[i].key == LABEL_SERVICE;
+	labels_clear(&all);
+	return found;
+}
+
+static const struct label *
+first(const struct labels *all, uint16_t port, enum label_key key)
+{
+	for (size_t i = 0; i < all->n; i++)
+		if (all->item[i].port == port && all->item[i].key == key)
+			return &all->item[i];
+	return NULL;
+}
+
 /* An empty value unsets, so that a label can undo what an image has set. */
 const struct label *
 labels_exact(const struct labels *all, uint16_t port, enum label_key key)
 {
-	for (size_t i = 0; i < all->n; i++)
-		if (all->item[i].port == port && all->item[i].key == key)
-			return *all->item[i].value != '\0' ? &all->item[i] :
-			    NULL;
-	return NULL;
+	const struct label	*l = first(all, port, key);
+
+	return l != NULL && *l->value != '\0' ? l : NULL;
 }
 
+/* With registrator, an empty value for a port also unsets the general one. */
 const struct label *
 labels_find(const struct labels *all, uint16_t port, enum label_key key)
 {
-	const struct label	*l = labels_exact(all, port, key);
+	const struct label	*l = first(all, port, key);
 
-	return l != NULL ? l : labels_exact(all, 0, key);
+	return labels_exact(all,
+	    l != NULL && (*l->value != '\0' || l->registrator) ? port : 0, key);
 }

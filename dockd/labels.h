@@ -13,16 +13,19 @@ enum label_key {
 	LABEL_GRPC, LABEL_GRPC_TLS, LABEL_SKIP_VERIFY, LABEL_TTL,
 	LABEL_INTERVAL, LABEL_TIMEOUT, LABEL_STATUS,
 	LABEL_COMMAND,		/* registrator's checks that are refused */
+	LABEL_UNSUPPORTED,	/* its settings that have no effect */
+	LABEL_OTHER,		/* any other SERVICE_* */
 	LABEL_KEYS
 };
 
 struct label {
 	char		*name;		/* as written */
 	const char	*value;		/* borrowed from the container */
-	const char	*meta_key;	/* of LABEL_META; points into name */
+	const char	*meta_key;	/* name without prefixes and port */
 	enum label_key	 key;
 	uint16_t	 port;		/* 0: it applies to every port */
 	bool		 registrator;
+	bool		 variable;	/* it is from the environment */
 };
 
 /* In order of precedence. */
@@ -34,6 +37,8 @@ struct labels { struct label *item; size_t n; bool set; };
  */
 char *labels_read(const struct json *container, struct labels *);
 void labels_clear(struct labels *);
+/* Does the container name a service? */
+bool labels_have_name(const struct json *container);
 /* Returns the setting for exactly that port, or NULL. */
 const struct label *labels_exact(const struct labels *, uint16_t port,
     enum label_key);

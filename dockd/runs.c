@@ -1,6 +1,6 @@
 /*
- * Docker checks; see runs.h.  A run creates an exec instance, starts it, and
- * reads its exit status.
+ * Docker checks; see runs.h.  A run negotiates the API's version, creates an
+ * exec instance, starts it, and reads its exit status.
  *
  * The engine cannot kill such a command.  One that times out is therefore
  * watched until it ends, and is not started again before that.
@@ -198,6 +198,18 @@ create(struct run *r)
 	jw_free(w);
 }
 
+static void
+on_ping(const struct docker_reply *reply, void *arg)
+{
+	struct run	*r = arg;
+
+	r->request = NULL;
+	if (reply->error != NULL)
+		fail(r, reply->error);
+	else
+		create(r);
+}
+
 static bool
 is_allowed(const struct conf_dock *conf, const struct container_command *c)
 {
@@ -223,7 +235,8 @@ is_hanging(const struct runs *all, const struct container_command *c)
 void
 runs_start(struct runs *all, const struct imsg *m)
 {
-	struct run	*r = xcalloc(1, sizeof(*r));
+	static const struct docker_handler	 handler = { .done = on_ping };
+	struct run				*r = xcalloc(1, sizeof(*r));
 
 	if (!imsg_read(m, &container_run_schema, &r->order)) {
 		free(r);
@@ -247,7 +260,8 @@ runs_start(struct runs *all, const struct imsg *m)
 	else if (all->count > RUNS_MAX)
 		fail(r, "too many commands are running");
 	else
-		create(r);
+		r->request = docker_start(all->engine, DOCKER_PING, NULL, NULL,
+		    &handler, r);
 }
 
 void

@@ -56,7 +56,7 @@ engine_crash() { kill_wait -KILL "$(pgrep -f "^podman system service .*unix://$1
 engines_down() {
 	local n
 	for n in $ENGINES; do
-		podman_on "$n" rm -fa -t 0
+		podman_on "$n" rm -fa --depend -t 0
 		podman_on "$n" umount -a
 		umount "$T/$n.s/overlay"
 	done >/dev/null 2>&1

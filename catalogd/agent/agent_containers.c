@@ -34,12 +34,33 @@ has_prefix(const char *s, const char *prefix)
 	return strncmp(str_or(s, ""), prefix, strlen(prefix)) == 0;
 }
 
-static bool
-is_container_id(const char *id)
+/* Returns the rest of an ID from the container's name on, or NULL. */
+static const char *
+container_of(const char *id)
 {
-	return has_prefix(id, CONTAINER_ID_PREFIX) ||
-	    has_prefix(id, "service:" CONTAINER_ID_PREFIX) ||
-	    has_prefix(id, SERVICE_MAINTENANCE CONTAINER_ID_PREFIX);
+	static const char *const prefixes[] = {
+		CONTAINER_ID_PREFIX, "service:" CONTAINER_ID_PREFIX,
+		SERVICE_MAINTENANCE CONTAINER_ID_PREFIX
+	};
+
+	for (size_t i = 0; i < NELEM(prefixes); i++)
+		if (has_prefix(id, prefixes[i]))
+			return id + strlen(prefixes[i]);
+	return NULL;
+}
+
+/* Does the ID belong to a container that dockd could not inspect yet? */
+static bool
+is_pending(const struct container_list *list, const char *id)
+{
+	const char	*name = container_of(id);
+	size_t		 len = name != NULL ? strcspn(name, ":") : 0;
+
+	for (size_t i = 0; name != NULL && i < list->pending.n; i++)
+		if (strncmp(list->pending.item[i], name, len) == 0 &&
+		    list->pending.item[i][len] == '\0')
+			return true;
+	return false;
 }
 
 /* ---- until the first list ---- */
@@ -54,8 +75,8 @@ agent_containers_expect(struct agent *a)
 bool
 agent_containers_awaits(const struct agent *a, const char *id)
 {
-	return a->containers != NULL && a->containers->waiting &&
-	    is_container_id(id);
+	return a->containers != NULL && container_of(id) != NULL &&
+	    (a->containers->waiting || is_pending(&a->containers->list, id));
 }
 
 bool
@@ -107,6 +128,26 @@ unpark(struct agent *a, struct parked *p, uint64_t now)
 	    p->until == 0 ? 0 : left_ms, now, &err) == -1)
 		agent_say(a, true, "a check of a container is not restored: %s",
 		    err.text);
+}
+
+/* Restores or drops the stored checks, except those of pending containers. */
+static void
+unpark_all(struct agent *a, uint64_t now)
+{
+	struct agent_containers	*all = a->containers, old = { 0 };
+	struct parked		*p;
+
+	old.parked = all->parked;
+	memset(&all->parked, 0, sizeof(all->parked));
+	for (size_t i = 0; i < old.parked.n; i++) {
+		p = &old.parked.item[i];
+		if (is_pending(&all->list, p->chk.service_id))
+			agent_containers_park(a, &p->chk, &p->def, p->token,
+			    p->until);
+		else
+			unpark(a, p, now);
+	}
+	parked_clear(&old);
 }
 
 /* ---- one service ---- */
@@ -251,27 +292,35 @@ agent_containers_review(struct agent *a, uint64_t now)
 	agent_drop_unseen(a, now);
 }
 
-void
-agent_containers_set(struct agent *a, struct container_service_vec *services,
-    uint64_t now)
+bool
+agent_containers_set(struct agent *a, struct container_list *list, uint64_t now)
 {
-	struct agent_containers	*all = a->containers;
-	struct remembered	*r;
+	struct agent_containers		*all = a->containers;
+	const struct container_service	*s;
+	struct remembered		*r;
+	bool				 settled;
 
+	settled = list->pending.n < all->list.pending.n;
+	for (size_t i = 0; i < all->list.services.n; i++) {
+		s = &all->list.services.item[i];
+		if (is_pending(list, s->def.id))
+			schema_copy(&container_service_schema,
+			    VEC_ADD(&list->services), s);
+	}
 	schema_clear(&container_list_schema, &all->list);
-	all->list.services = *services;
-	memset(services, 0, sizeof(*services));
+	all->list = *list;
+	memset(list, 0, sizeof(*list));
 	agent_containers_review(a, now);
-	for (size_t i = 0; i < all->parked.n; i++)
-		unpark(a, &all->parked.item[i], now);
-	parked_clear(all);
+	unpark_all(a, now);
 	admission_restore_end(a);
 	/* Containers that stopped while the agent was down leave no files. */
 	for (r = NULL; (r = agent_remembered_next(a, r)) != NULL;)
-		if (is_container_id(r->id) &&
+		if (container_of(r->id) != NULL &&
+		    !is_pending(&all->list, r->id) &&
 		    agent_check_find(a, r->id) == NULL)
 			a->ops.drop_state(r->id, a->ops.arg);
 	alias_update_stale(a, now);
+	return settled;
 }
 
 void

@@ -17,8 +17,12 @@
 void agent_containers_expect(struct agent *);
 /* Ends that wait, except for the stored checks.  False: it had ended. */
 bool agent_containers_end_wait(struct agent *);
-/* Takes the list, and makes the registrations match it. */
-void agent_containers_set(struct agent *, struct container_service_vec *,
+/*
+ * Takes the list, and makes the registrations match it.  What belongs to a
+ * pending container is left alone.  Returns true if a container is no longer
+ * pending, so that a full sync may have entries to remove from the catalog.
+ */
+bool agent_containers_set(struct agent *, struct container_list *,
     uint64_t now);
 /* Applies the last list again, after a reload. */
 void agent_containers_review(struct agent *, uint64_t now);

@@ -87,8 +87,8 @@ status_line(struct h1 *h, const char *line)
 	h->state = H1_HEAD;
 }
 
-static const char *
-value_of(const char *line, const char *name)
+const char *
+h1_field_value(const char *line, const char *name)
 {
 	size_t	 n = strlen(name);
 
@@ -121,16 +121,18 @@ header_line(struct h1 *h, const char *line)
 {
 	const char	*v;
 
+	if (h->on_field != NULL)
+		h->on_field(line, h->field_arg);
 	if (strchr(line, ':') == NULL)
 		bad(h, "malformed MIME header line");
-	else if ((v = value_of(line, "Content-Length")) != NULL)
+	else if ((v = h1_field_value(line, "Content-Length")) != NULL)
 		set_length(h, v);
-	else if ((v = value_of(line, "Transfer-Encoding")) != NULL) {
+	else if ((v = h1_field_value(line, "Transfer-Encoding")) != NULL) {
 		if (strcasecmp(v, "chunked") == 0)
 			h->chunked = true;
 		else if (!h->old && strcasecmp(v, "identity") != 0)
 			bad(h, "unsupported transfer encoding");
-	} else if ((v = value_of(line, "Location")) != NULL &&
+	} else if ((v = h1_field_value(line, "Location")) != NULL &&
 	    h->response.location == NULL)
 		h->response.location = xstrdup(v);
 }

@@ -25,6 +25,9 @@ struct h1 {
 	size_t		 head_len;
 	char		*line;		/* the part of one that has come */
 	size_t		 line_len, line_cap;
+	/* Optional; set after h1_init().  Receives each line of the header. */
+	void		(*on_field)(const char *line, void *arg);
+	void		*field_arg;
 };
 
 /* Appends a request that asks the server to close the connection afterwards. */
@@ -36,5 +39,7 @@ void h1_clear(struct h1 *);
 void h1_feed(struct h1 *, const uint8_t *, size_t, body_fn *, void *arg);
 /* The connection ended: DONE if that is how the body ends. */
 void h1_eof(struct h1 *);
+/* Returns the value in a line of the header if it has that name, or NULL. */
+const char *h1_field_value(const char *line, const char *name);
 
 #endif

@@ -21,9 +21,13 @@
 	F(T, STR, , output, "Output", 0, NULL)
 SCHEMA_DECLARE(container_service, CONTAINER_SERVICE)
 
-/* All such services.  Unless Known is set, the engine has not answered yet. */
+/*
+ * All such services.  Unless Known is set, the engine has not answered yet.
+ * Pending has the names of running containers that could not be inspected yet.
+ */
 #define CONTAINER_LIST(F, T)						\
 	F(T, LIST, container_service, services, "Services", 0, NULL)	\
+	F(T, STRS, , pending, "Pending", 0, NULL)			\
 	F(T, BOOL, , known, "Known", 0, NULL)
 SCHEMA_DECLARE(container_list, CONTAINER_LIST)
 

@@ -1,6 +1,8 @@
 /*
  * dockd/declare: descriptions of containers.  Whatever the labels say, a
- * service has a container's ID, runs no command, and probes only itself.
+ * service has a container's ID, runs no command, and probes only itself.  The
+ * input's members Owner, Networks, Podman and Info give the rest of the
+ * inspection.
  */
 #include <stdlib.h>
 
@@ -8,57 +10,93 @@
 #include "common/base/util.h"
 #include "dockd/declare.h"
 
-#define NODE_IP	"10.0.0.2"
+#define NODE_IP		"10.0.0.2"
+#define NODE_IPV6	"fd00::2"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
-static void
-verify_check(const struct check_def *c, const char *target)
+/* Is the target an address of the node, or one that the engine has reported? */
+static bool
+is_reported(const struct json *j, const struct sockaddr_storage *target)
 {
-	const char	*host = c->http == NULL ? NULL :
-			    strchr(c->http, '/') + 2;
-	size_t		 n = strlen(target);
+	struct sockaddr_storage	 address;
 
-	if (c->args.n > 0 || c->docker_container_id != NULL ||
-	    c->token != NULL || strcmp(str_or(c->tcp, target), target) != 0 ||
-	    strcmp(str_or(c->grpc, target), target) != 0)
-		abort();
-	if (host != NULL && (strncmp(host, target, n) != 0 || host[n] != '/' ||
-	    !c->disable_redirects))
-		abort();
+	if (j != NULL && j->type == JSON_STRING)
+		return addr_parse(j->str, 0, &address) == 0 &&
+		    addr_equal_ip(&address, target);
+	for (j = inspect_first(j, ""); j != NULL; j = j->next)
+		if (is_reported(j, target))
+			return true;
+	return false;
 }
 
 static void
-verify_service(const struct service_def *s)
+verify_target(const struct inspection *in, const char *text, size_t len)
 {
-	struct sockaddr_storage	 address;
-	char			 target[ADDR_TEXT_MAX];
+	struct sockaddr_storage	 target;
+	char			*copy = xstrndup(text, len), ip[ADDR_TEXT_MAX];
 
-	if (strstr(s->id, CONTAINER_ID_PREFIX) != s->id || s->token != NULL ||
-	    addr_parse(str_or(s->address, NODE_IP), (uint16_t)s->port,
-	    &address) == -1)
+	if (addr_parse(copy, 0, &target) == -1)
 		abort();
-	(void)addr_text(&address, target, sizeof(target));
+	(void)addr_ip(&target, ip, sizeof(ip));
+	if (strcmp(ip, NODE_IP) != 0 && strcmp(ip, NODE_IPV6) != 0 &&
+	    !is_reported(inspect_get(in->owner, "NetworkSettings"), &target))
+		abort();
+	free(copy);
+}
+
+static void
+verify_check(const struct inspection *in, const struct check_def *c)
+{
+	const char	*target = c->http != NULL ? strchr(c->http, '/') + 2 :
+			    str_or(c->tcp, c->grpc);
+
+	if (c->args.n > 0 || c->docker_container_id != NULL ||
+	    c->token != NULL || (c->http != NULL && !c->disable_redirects))
+		abort();
+	if (target != NULL)
+		verify_target(in, target, strcspn(target, "/"));
+}
+
+static void
+verify_service(const struct inspection *in, const struct service_def *s)
+{
+	const char	*address = str_or(s->address, NODE_IP);
+
+	if (strstr(s->id, CONTAINER_ID_PREFIX) != s->id || s->token != NULL)
+		abort();
+	verify_target(in, address, strlen(address));
 	for (size_t i = 0; i < s->checks.n; i++)
-		verify_check(&s->checks.item[i], target);
+		verify_check(in, &s->checks.item[i]);
 }
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 {
-	struct container_list	 list;
-	char			 why[128], *fault, *warning;
+	static const struct address_node node = { NODE_IP, NODE_IPV6 };
+	struct declared		 out;
+	char			 why[128];
 	struct json		*j = json_parse((const char *)p, n, why,
 				    sizeof(why));
+	const struct json	*owner = inspect_get(j, "Owner");
+	struct inspection	 in = {
+		.container = j, .owner = owner != NULL ? owner : j,
+		.networks = inspect_get(j, "Networks"),
+		.podman = inspect_flag(j, "Podman"),
+		.local_bridges = inspect_local_bridges(inspect_get(j, "Info"))
+	};
 
-	fault = declare_services(j, NODE_IP, &list, &warning);
-	if (fault != NULL && list.services.n > 0)
+	if (inspect_stop_signal(j) >= 64)
 		abort();
-	for (size_t i = 0; i < list.services.n; i++)
-		verify_service(&list.services.item[i].def);
-	schema_clear(&container_list_schema, &list);
-	free(fault);
-	free(warning);
+	(void)inspect_listed_name(j);
+	(void)inspect_version_valid(inspect_text(j, "Version"));
+	(void)inspect_network_alive(j, owner);
+	declare_services(&in, &node, &out);
+	if (out.fault != NULL && out.list.services.n > 0)
+		abort();
+	for (size_t i = 0; i < out.list.services.n; i++)
+		verify_service(&in, &out.list.services.item[i].def);
+	declare_clear(&out);
 	json_free(j);
 	return 0;
 }

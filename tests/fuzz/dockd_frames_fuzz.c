@@ -11,13 +11,14 @@
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
 static void
-on_event(const char *id, bool died, void *arg)
+on_event(const struct inspect_event *event, void *arg)
 {
 	uint64_t	*sum = arg;
+	const char	*id = event != NULL ? event->id : NULL;
 
-	if (id != NULL && !inspect_id_valid(id))
+	if (event != NULL && (!inspect_id_valid(id) || event->signal >= 64))
 		abort();
-	*sum += died;
+	*sum += event != NULL ? event->signal * 2 + event->died : 0;
 	*sum = hash_bytes(str_or(id, "?"), strlen(str_or(id, "?")), *sum);
 }
 

@@ -34,17 +34,17 @@ end(struct agent *a)
 static void
 report(struct agent *a, const char *json)
 {
-	struct container_service_vec	 list = { 0 };
+	struct container_list		 list = { 0 };
 	struct container_service	*s;
 
 	if (json != NULL) {
-		s = VEC_ADD(&list);
+		s = VEC_ADD(&list.services);
 		s->container = xstrdup("c");
 		s->health = xstrdup("passing");
 		from_json(&service_def_schema, json, &s->def);
 	}
 	e.said[0] = '\0';
-	agent_containers_set(a, &list, 0);
+	(void)agent_containers_set(a, &list, 0);
 }
 
 START_TEST(a_service_lasts_as_long_as_its_container)
@@ -166,6 +166,39 @@ START_TEST(a_restart_waits_for_the_first_list)
 }
 END_TEST
 
+static bool
+report_pending(struct agent *a, const char *name)
+{
+	struct container_list	 list = { 0 };
+
+	if (name != NULL)
+		strs_add(&list.pending, name);
+	return agent_containers_set(a, &list, 0);
+}
+
+START_TEST(a_pending_container_loses_nothing)
+{
+	struct agent	*a = begin();
+
+	restore_maintenance(a, ID);
+	ck_assert(!report_pending(a, "c"));
+	ck_assert(agent_containers_end_wait(a));
+	agent_service_stray(a, ID);
+	agent_service_stray(a, ID ":80");
+	agent_check_stray(a, HEALTH);
+	ck_assert_uint_eq(a->nservices + a->nchecks, 0);
+	agent_service_stray(a, ID "2");
+	ck_assert_uint_eq(a->nservices, 1);
+	report(a, WEB);
+	status_is(a, "_service_maintenance:" ID, "critical");
+	ck_assert(!report_pending(a, "c"));
+	status_is(a, HEALTH, "passing");
+	ck_assert(report_pending(a, NULL));
+	ck_assert_ptr_null(agent_service_find(a, ID));
+	end(a);
+}
+END_TEST
+
 START_TEST(a_denial_names_the_token_for_containers)
 {
 	struct refusal	 r = { .error = "Permission denied", .container = true,
@@ -182,7 +215,7 @@ START_TEST(a_denial_names_the_token_for_containers)
 END_TEST
 
 UNIT_MAIN("catalogd_containers", a_service_lasts_as_long_as_its_container,
-    a_denial_names_the_token_for_containers,
+    a_denial_names_the_token_for_containers, a_pending_container_loses_nothing,
     the_api_takes_an_id_and_keeps_it, a_check_of_the_api_is_not_replaced,
     a_list_can_name_no_command_and_no_other_id,
     only_the_token_for_containers_is_used, a_restart_waits_for_the_first_list)
