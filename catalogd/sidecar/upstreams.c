@@ -8,10 +8,15 @@
 
 #include "catalogd/mirror/list.h"
 #include "catalogd/sidecar/upstreams.h"
+#include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
 #include "common/proxy/describe.h"
 #include "common/types/errors.h"
+
+/* A subset's comparisons for one instance, and for each of its bytes. */
+#define ROW_WORK	2048
+#define BYTE_WORK	4
 
 /* Its reader only learns which copy the token gets, and receives no rows. */
 struct upstream {
@@ -34,6 +39,7 @@ struct table {
 	LIST_HEAD(, upstream)	 users;
 	struct sidecar_rows	 unsent;	/* has the table's number */
 	bool			 filled;	/* the first rows were sent */
+	bool			 warned;	/* about the filter's cost */
 };
 
 struct upstreams {
@@ -58,12 +64,24 @@ RB_GENERATE(upstream_tables, table, entry, compare_tables)
 
 /* ---- tables ---- */
 
+/* The filter may do work in proportion to the size of the row. */
 static bool
-is_selected(const struct table *t, const struct check_service_node *entry)
+is_selected(struct table *t, const struct check_service_node *entry, size_t len)
 {
-	bool matches = t->filter == NULL || filter_match(t->filter, entry);
+	bool matches;
 
-	return t->filter == NULL || (!filter_ran_out(t->filter) && matches);
+	if (t->filter == NULL)
+		return true;
+	(void)filter_begin(t->filter, 1, ROW_WORK + len * BYTE_WORK);
+	matches = filter_match(t->filter, entry);
+	if (!filter_ran_out(t->filter))
+		return matches;
+	if (!t->warned)
+		log_warnx("mesh: the subset %s of %s leaves out instances, "
+		    "because its filter is too expensive",
+		    str_or(t->target.subset, ""), t->target.service);
+	t->warned = true;
+	return false;
 }
 
 /* A row that is malformed, not selected or not usable is removed. */
@@ -82,7 +100,7 @@ on_row(const struct list_row *row, void *arg)
 	if (row->data == NULL || schema_decode_all(&check_service_node_schema,
 	    row->data, row->len, &entry, NULL) == -1)
 		return;
-	if (is_selected(t, &entry))
+	if (is_selected(t, &entry, row->len))
 		sidecar_describe_instance(&entry, &t->target, &home, instance);
 	schema_clear(&check_service_node_schema, &entry);
 }

@@ -156,6 +156,12 @@ regex_renew(struct regex *re)
 	return ran_out;
 }
 
+size_t
+regex_steps(const struct regex *re)
+{
+	return re->spent;
+}
+
 static int
 match_good(struct regex *re, const char *subject, size_t len)
 {

@@ -31,6 +31,8 @@ bool regex_match(struct regex *, const char *subject, size_t len);
  * this is called.  True: one of the two had happened.
  */
 bool regex_renew(struct regex *);
+/* Returns an estimate of the steps taken since regex_renew(). */
+size_t regex_steps(const struct regex *);
 
 /*
  * One whose groups can be asked for: how many it has, the whole match counted

@@ -19,10 +19,21 @@
 #define OPS_IN (OP(IN) | OP(NOT_IN))
 #define OPS_TEXT (OPS_EQUAL | OPS_IN | OP(MATCHES) | OP(NOT_MATCHES))
 
+/* This much other work counts as one comparison. */
+#define BYTES_PER_COMPARISON	64
+#define STEPS_PER_COMPARISON	5	/* of a regular expression */
+
+/* The comparisons since filter_begin(). */
+struct work {
+	size_t	done;
+	size_t	most;	/* 0: any number */
+};
+
 struct filter {
 	struct schema		*schema;
 	struct filter_nodes	 all;
 	struct filter_node	*root;
+	struct work		*work;		/* changes in a const filter */
 	size_t			 nodes;
 };
 
@@ -275,6 +286,7 @@ filter_new(struct schema *s, const char *text, char **why)
 	struct wbuf		 w;
 
 	f->schema = s;
+	f->work = xcalloc(1, sizeof(*f->work));
 	SLIST_INIT(&f->all);
 	if ((f->root = filter_parse(text, &f->all, why)) == NULL) {
 		filter_free(f);
@@ -298,10 +310,24 @@ filter_free(struct filter *f)
 	if (f == NULL)
 		return;
 	filter_nodes_free(&f->all);
+	free(f->work);
 	free(f);
 }
 
 /* ---- matching ---- */
+
+static bool
+is_exhausted(const struct work *w)
+{
+	return w->most > 0 && w->done > w->most;
+}
+
+/* Counts comparisons with that text, for each element of a list or map. */
+static void
+count_search(struct work *w, const struct any_vec *v, const char *text)
+{
+	w->done += v->n * (1 + strlen(text) / BYTES_PER_COMPARISON);
+}
 
 /* The operator without its "not"; *negate: it had one. */
 static enum filter_op
@@ -346,11 +372,17 @@ map_value(enum schema_kind kind, struct schema *sub, const void *p,
 }
 
 static bool
-holds(const struct filter_node *m, enum schema_kind kind, struct schema *sub,
-    const void *p)
+holds(struct work *w, const struct filter_node *m, enum schema_kind kind,
+    struct schema *sub, const void *p)
 {
-	if (kind == K_STR)
-		return strstr(str_or(*(char *const *)p, ""), m->value) != NULL;
+	const char	*text;
+
+	if (kind == K_STR) {
+		text = str_or(*(char *const *)p, "");
+		w->done += strlen(text) / BYTES_PER_COMPARISON;
+		return strstr(text, m->value) != NULL;
+	}
+	count_search(w, p, m->value);
 	if (kind == K_STRS)
 		return strs_has(p, m->value);
 	return map_value(kind, sub, p, m->value) != NULL;
@@ -377,25 +409,33 @@ equals(const struct filter_node *m, enum schema_kind kind, const void *p)
 }
 
 static bool
-test(const struct filter_node *m, enum schema_kind kind, struct schema *sub,
-    const void *p)
+matches(struct work *w, struct regex *re, const char *text)
 {
-	const char	*text;
-	bool		 negate, yes = false;
+	size_t	before = regex_steps(re);
+	bool	yes = regex_match(re, text, strlen(text));
+
+	w->done += (regex_steps(re) - before) / STEPS_PER_COMPARISON;
+	return yes;
+}
+
+static bool
+test(struct work *w, const struct filter_node *m, enum schema_kind kind,
+    struct schema *sub, const void *p)
+{
+	bool	negate, yes = false;
 
 	switch (plain_op(m->op, &negate)) {
 	case FILTER_EQ:
 		yes = equals(m, kind, p);
 		break;
 	case FILTER_IN:
-		yes = holds(m, kind, sub, p);
+		yes = holds(w, m, kind, sub, p);
 		break;
 	case FILTER_EMPTY:
 		yes = is_empty(kind, p);
 		break;
 	case FILTER_MATCHES:
-		text = str_or(*(char *const *)p, "");
-		yes = regex_match(m->regex, text, strlen(text));
+		yes = matches(w, m->regex, str_or(*(char *const *)p, ""));
 		break;
 	case FILTER_NE:
 	case FILTER_NOT_IN:
@@ -418,18 +458,18 @@ absent(enum filter_op op)
  * list of structs any one is enough, also for "not equal".
  */
 static bool
-follow(const struct filter_node *m, size_t at, enum schema_kind kind,
-    struct schema *sub, const void *p)
+follow(struct work *w, const struct filter_node *m, size_t at,
+    enum schema_kind kind, struct schema *sub, const void *p)
 {
 	const struct schema_field	*f;
 	const struct any_vec		*v = p;
 	size_t				 i;
 
 	if (at == m->path.n)
-		return test(m, kind, sub, p);
+		return test(w, m, kind, sub, p);
 	if (kind == K_LIST) {
-		for (i = 0; i < v->n; i++)
-			if (follow(m, at, K_STRUCT, sub,
+		for (i = 0; i < v->n && !is_exhausted(w); i++, w->done++)
+			if (follow(w, m, at, K_STRUCT, sub,
 			    item_at(v, i, sub->size)))
 				return true;
 		return false;
@@ -438,14 +478,15 @@ follow(const struct filter_node *m, size_t at, enum schema_kind kind,
 		p = *(void *const *)p;
 		kind = K_STRUCT;
 	} else if (kinds[kind].shape == SHAPE_MAP) {
+		count_search(w, v, m->path.item[at]);
 		p = map_value(kind, sub, p, m->path.item[at]);
 		if (p != NULL)
-			return follow(m, at + 1, kinds[kind].elem, sub, p);
+			return follow(w, m, at + 1, kinds[kind].elem, sub, p);
 	}
 	if (p == NULL)
 		return absent(m->op);
 	f = m->field[at];
-	return follow(m, at + 1, f->kind, f->sub, (const char *)p + f->off);
+	return follow(w, m, at + 1, f->kind, f->sub, (const char *)p + f->off);
 }
 
 static bool
@@ -454,9 +495,12 @@ node_matches(const struct filter *f, const struct filter_node *n,
 {
 	const struct filter_node	*c;
 
+	if (is_exhausted(f->work))
+		return false;
+	f->work->done++;
 	switch (n->kind) {
 	case FILTER_MATCH:
-		return follow(n, 0, K_STRUCT, f->schema, row);
+		return follow(f->work, n, 0, K_STRUCT, f->schema, row);
 	case FILTER_NOT:
 		return !node_matches(f, n->child, row);
 	case FILTER_AND:
@@ -483,6 +527,7 @@ bool
 filter_begin(const struct filter *f, size_t rows, size_t most)
 {
 	(void)filter_ran_out(f);
+	*f->work = (struct work){ .most = most };
 	return most == 0 || rows <= most / f->nodes;
 }
 
@@ -490,7 +535,7 @@ bool
 filter_ran_out(const struct filter *f)
 {
 	const struct filter_node	*n;
-	bool				 any = false;
+	bool				 any = is_exhausted(f->work);
 
 	SLIST_FOREACH(n, &f->all, entry)
 		if (n->regex != NULL && regex_renew(n->regex))

@@ -30,9 +30,10 @@ struct filter *filter_new(struct schema *, const char *text, char **why);
 void filter_free(struct filter *);		/* NULL is fine */
 bool filter_match(const struct filter *, const void *row);
 /*
- * Whoever matches rows one by one asks before whether so many are within that
- * many comparisons (0: any number), and afterwards whether an expression ran out
- * of work, so that rows are missing.
+ * Call filter_begin() before matching rows one by one.  It allows that many
+ * comparisons (0: any number), and returns false if the rows will need more.
+ * Each element of a list counts.  Afterwards, filter_ran_out() returns true if
+ * the work exceeded a limit, which makes the results meaningless.
  */
 bool filter_begin(const struct filter *, size_t rows, size_t most);
 bool filter_ran_out(const struct filter *);

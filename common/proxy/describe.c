@@ -228,6 +228,9 @@ start_of(const struct chain *chain)
 	return NULL;
 }
 
+/* Every upstream has a copy of its failover targets' filters. */
+#define UPSTREAM_FILTER_BYTES	16384
+
 /* Consul's target in a peer has no datacenter, and is left out. */
 static void
 add_target(const struct sidecar_upstream *upstream, const struct chain *chain,
@@ -235,12 +238,18 @@ add_target(const struct sidecar_upstream *upstream, const struct chain *chain,
 {
 	const struct chain_target	*given = NULL;
 	struct upstream_target		*target;
+	size_t				 bytes;
 
 	for (size_t i = 0; i < chain->targets.n && given == NULL; i++)
 		if (strcmp(chain->targets.item[i].key, str_or(id, "")) == 0)
 			given = &chain->targets.item[i].val;
 	if (given == NULL || str_empty(given->service) ||
 	    str_empty(given->datacenter))
+		return;
+	bytes = strlen(str_or(given->selection.filter, ""));
+	for (size_t i = 0; i < targets->n; i++)
+		bytes += strlen(str_or(targets->item[i].filter, ""));
+	if (targets->n > 0 && bytes > UPSTREAM_FILTER_BYTES)
 		return;
 	target = VEC_ADD(targets);
 	target->service = xstrdup(given->service);

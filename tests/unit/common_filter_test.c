@@ -289,6 +289,43 @@ START_TEST(cuts_the_rows_of_an_answer_and_gives_them_back)
 }
 END_TEST
 
+/* Returns true if ten rows, each with that many tags, exceed the limit. */
+static bool
+exceeds(const char *text, size_t tags, size_t output_bytes, size_t most)
+{
+	struct indexed_health_checks	 a = { 0 };
+	struct filter_cuts		 cuts = { .most = most };
+	struct health_check		*c;
+	struct filter			*f;
+	char				*why;
+
+	for (int i = 0; i < 10; i++) {
+		c = VEC_ADD(&a.checks);
+		for (size_t k = 0; k < tags; k++)
+			strs_add(&c->service_tags, "tag");
+		c->output = memset(xcalloc(1, output_bytes + 1), 'a',
+		    output_bytes);
+	}
+	f = filter_new(&health_check_schema, text, &why);
+	filter_rows(f, &indexed_health_checks_schema, &a, &cuts);
+	filter_restore(&cuts);
+	filter_free(f);
+	schema_clear(&indexed_health_checks_schema, &a);
+	return cuts.too_many;
+}
+
+START_TEST(elements_and_long_texts_count_as_work)
+{
+	ck_assert(!exceeds("n in ServiceTags", 50, 0, 1000));
+	ck_assert(exceeds("n in ServiceTags", 200, 0, 1000));
+	ck_assert(!exceeds("n in Output", 0, 1000, 1000));
+	ck_assert(exceeds("n in Output", 0, 10000, 1000));
+	ck_assert(!exceeds("Output matches n", 0, 300, 1000));
+	ck_assert(exceeds("Output matches n or Output matches m", 0, 300,
+	    1000));
+}
+END_TEST
+
 START_TEST(takes_so_much_work_and_no_more)
 {
 	struct indexed_health_checks	 a = { 0 };
@@ -315,5 +352,7 @@ START_TEST(takes_so_much_work_and_no_more)
 }
 END_TEST
 
-UNIT_MAIN("filter", takes_so_much_work_and_no_more, matches_as_consul_did, says_what_is_wrong_in_consuls_words,
+UNIT_MAIN("filter", takes_so_much_work_and_no_more,
+    elements_and_long_texts_count_as_work,
+    matches_as_consul_did, says_what_is_wrong_in_consuls_words,
     bounds_length_and_depth, cuts_the_rows_of_an_answer_and_gives_them_back)
