@@ -11,6 +11,7 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/net/stream.h"
+#include "rpcd/outgoing.h"
 #include "rpcd/yamux.h"
 
 #define CONNECT_MS	10000
@@ -33,7 +34,9 @@ struct conn {
 	nghttp2_hd_inflater *hpack;
 	struct rpc	*rpcs;
 	struct wbuf	 early;		/* output that waits until it is ready */
+	struct ev_timer	*backoff;
 	unsigned	 server;
+	unsigned	 redials;	/* of the dial under way */
 	uint32_t	 h2_next_id, h2_consumed;
 	bool		 grpc, ready, accepted;
 };
@@ -303,7 +306,7 @@ route_new(struct ev *ev, const struct server_list *servers,
 	unsigned	 i, k;
 
 	*r = (struct route){ .ev = ev, .servers = servers, .counts = counts,
-	    .local = *local };
+	    .rng = rng, .local = *local };
 	for (i = 0; i < servers->n; i++) {
 		k = rng_below(rng, i + 1);
 		r->order[i] = r->order[k];
@@ -347,6 +350,19 @@ on_connected(struct stream *s, void *arg)
 	scale_tls_start(c->route->servers->tls, s, on_ready);
 }
 
+/* Redials a busy server later, as rpcd/outgoing.c does.  The calls wait. */
+static bool
+back_off(struct conn *c)
+{
+	if (c->redials == REDIALS_MAX || !scale_tls_turned_away(c->tcp))
+		return false;
+	stream_free(c->tcp);
+	c->tcp = NULL;
+	ev_timer_set(c->backoff,
+	    outgoing_backoff_ms(c->redials++, c->route->rng));
+	return true;
+}
+
 static void
 on_closed(struct stream *s, const char *why, void *arg)
 {
@@ -355,6 +371,9 @@ on_closed(struct stream *s, const char *why, void *arg)
 	bool		 unsent = !c->ready;
 
 	(void)why;
+	c->route->counts->failures += !c->accepted;
+	if (back_off(c))
+		return;
 	stream_free(s);
 	yamux_free(c->yamux);
 	if (c->hpack != NULL)
@@ -362,7 +381,7 @@ on_closed(struct stream *s, const char *why, void *arg)
 	c->hpack = NULL;
 	c->tcp = NULL;
 	c->yamux = NULL;
-	c->route->counts->failures += !c->accepted;
+	c->redials = 0;
 	c->ready = c->accepted = false;
 	wb_free(&c->early);
 	route_demote(c->route, c->server);
@@ -388,24 +407,32 @@ on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 }
 
 static void
-conn_open(struct conn *c)
+dial(void *arg)
 {
-	static const struct stream_ops	 tcp_ops = {
+	static const struct stream_ops	 ops = {
 		.connected = on_connected, .data = on_data, .closed = on_closed
 	};
+	struct conn			*c = arg;
+	const struct route		*r = c->route;
+	const struct sockaddr_storage	*to = &r->servers->addr[c->server];
+
+	c->tcp = stream_connect(r->ev, (const struct sockaddr *)to,
+	    addr_len(to), (const struct sockaddr *)&r->local,
+	    addr_len(&r->local), CONNECT_MS, &ops, c);
+}
+
+static void
+conn_open(struct conn *c)
+{
 	static const struct yamux_ops	 mux_ops = {
 		.data = on_yamux_data, .fin = on_yamux_fin,
 		.reset = on_yamux_reset, .acked = on_yamux_acked
 	};
-	const struct route		*r = c->route;
-	const struct sockaddr_storage	*to = &r->servers->addr[r->order[0]];
 
-	if (c->tcp != NULL)
+	if (c->tcp != NULL || c->redials > 0)
 		return;
-	c->server = r->order[0];
-	c->tcp = stream_connect(r->ev, (const struct sockaddr *)to,
-	    addr_len(to), (const struct sockaddr *)&r->local,
-	    addr_len(&r->local), CONNECT_MS, &tcp_ops, c);
+	c->server = c->route->order[0];
+	dial(c);
 	conn_write(c, c->grpc ? "\x08" : "\x04", 1);
 	if (c->grpc)
 		h2_start(c);
@@ -420,6 +447,7 @@ conn_new(struct route *route, bool grpc)
 
 	c->route = route;
 	c->grpc = grpc;
+	c->backoff = ev_timer_new(route->ev, dial, c);
 	return c;
 }
 

@@ -37,6 +37,7 @@ struct route {
 	struct ev			*ev;
 	const struct server_list	*servers;
 	struct dial_counts		*counts;
+	struct rng			*rng;
 	struct sockaddr_storage		 local;
 	uint8_t				 order[SERVERS_MAX];
 	uint8_t				 home;	/* the first at the start */

@@ -34,6 +34,7 @@ layer_result(SSL *ssl, int rc)
 		return LAYER_WRITE;
 	default:
 		ERR_clear_error();
+		SSL_set_shutdown(ssl, SSL_RECEIVED_SHUTDOWN);
 		return LAYER_FAIL;
 	}
 }
@@ -104,6 +105,15 @@ scale_tls_new(const char *path)
 	    SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER | SSL_MODE_RELEASE_BUFFERS |
 	    SSL_MODE_NO_AUTO_CHAIN);
 	return ctx;
+}
+
+bool
+scale_tls_turned_away(struct stream *s)
+{
+	SSL	*ssl = stream_is_secure(s) ? stream_layer(s) : NULL;
+
+	return ssl != NULL && SSL_get_shutdown(ssl) != 0 &&
+	    BIO_number_read(SSL_get_rbio(ssl)) == 0;
 }
 
 void

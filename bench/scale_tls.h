@@ -13,5 +13,7 @@
 SSL_CTX *scale_tls_new(const char *path);
 /* Starts a full handshake on a stream that has just connected. */
 void scale_tls_start(SSL_CTX *, struct stream *, stream_fn *secured);
+/* Returns true if the server closed the stream before its first byte of TLS. */
+bool scale_tls_turned_away(struct stream *);
 
 #endif
