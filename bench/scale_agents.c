@@ -717,6 +717,7 @@ agents_new(struct ev *ev, const struct workload *load, unsigned first,
 	struct agents		*all = xmalloc(sizeof(*all));
 	struct conn		*conn = NULL, *watch_conn = NULL;
 	struct route		*route = NULL;
+	struct handshakes	*handshakes = handshakes_new(ev);
 	struct sockaddr_storage	 local;
 	char			 address[ADDR_TEXT_MAX];
 	unsigned		 i;
@@ -736,7 +737,7 @@ agents_new(struct ev *ev, const struct workload *load, unsigned first,
 			format_address(a->number, address);
 			(void)addr_parse(address, 0, &local);
 			route = route_new(ev, &load->servers, &local,
-			    &counts->dials, &all->rng);
+			    &counts->dials, &all->rng, handshakes);
 			conn = conn_new(route, false);
 			watch_conn = load->streams ? conn_new(route, true) :
 			    conn;

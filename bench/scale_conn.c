@@ -35,6 +35,7 @@ struct conn {
 	struct rpc	*rpcs;
 	struct wbuf	 early;		/* output that waits until it is ready */
 	struct ev_timer	*backoff;
+	struct handshake dial;		/* waits for the thread's time */
 	unsigned	 server;
 	unsigned	 redials;	/* of the dial under way */
 	uint32_t	 h2_next_id, h2_consumed;
@@ -300,13 +301,13 @@ h2_input(struct conn *c, const uint8_t *p, size_t n)
 struct route *
 route_new(struct ev *ev, const struct server_list *servers,
     const struct sockaddr_storage *local, struct dial_counts *counts,
-    struct rng *rng)
+    struct rng *rng, struct handshakes *handshakes)
 {
 	struct route	*r = xmalloc(sizeof(*r));
 	unsigned	 i, k;
 
 	*r = (struct route){ .ev = ev, .servers = servers, .counts = counts,
-	    .rng = rng, .local = *local };
+	    .rng = rng, .handshakes = handshakes, .local = *local };
 	for (i = 0; i < servers->n; i++) {
 		k = rng_below(rng, i + 1);
 		r->order[i] = r->order[k];
@@ -348,6 +349,7 @@ on_connected(struct stream *s, void *arg)
 	}
 	stream_deadline(s, HANDSHAKE_MS);
 	scale_tls_start(c->route->servers->tls, s, on_ready);
+	stream_queue_handshake(s, c->route->handshakes, true);
 }
 
 /* Redials a busy server later, as rpcd/outgoing.c does.  The calls wait. */
@@ -421,6 +423,20 @@ dial(void *arg)
 	    addr_len(&r->local), CONNECT_MS, &ops, c);
 }
 
+/*
+ * Real clients have a processor each.  A thread that dialled for thousands at
+ * once would miss the servers' handshake timeout, so it dials only when it has
+ * no handshake to continue.
+ */
+static void
+dial_soon(void *arg)
+{
+	struct conn	*c = arg;
+
+	c->dial.rank = HANDSHAKE_NEW;
+	handshake_wait(c->route->handshakes, &c->dial);
+}
+
 static void
 conn_open(struct conn *c)
 {
@@ -429,10 +445,10 @@ conn_open(struct conn *c)
 		.reset = on_yamux_reset, .acked = on_yamux_acked
 	};
 
-	if (c->tcp != NULL || c->redials > 0)
+	if (c->tcp != NULL || c->redials > 0 || c->dial.queue != NULL)
 		return;
 	c->server = c->route->order[0];
-	dial(c);
+	dial_soon(c);
 	conn_write(c, c->grpc ? "\x08" : "\x04", 1);
 	if (c->grpc)
 		h2_start(c);
@@ -447,7 +463,8 @@ conn_new(struct route *route, bool grpc)
 
 	c->route = route;
 	c->grpc = grpc;
-	c->backoff = ev_timer_new(route->ev, dial, c);
+	c->backoff = ev_timer_new(route->ev, dial_soon, c);
+	c->dial = (struct handshake){ .step = dial, .arg = c };
 	return c;
 }
 

@@ -12,6 +12,7 @@
 #include "common/base/addr.h"
 #include "common/base/rng.h"
 #include "common/net/ev.h"
+#include "common/net/handshakes.h"
 #include "common/schema/schema.h"
 #include "common/subscribe/subscribe.h"
 
@@ -38,6 +39,7 @@ struct route {
 	const struct server_list	*servers;
 	struct dial_counts		*counts;
 	struct rng			*rng;
+	struct handshakes		*handshakes;	/* of its thread */
 	struct sockaddr_storage		 local;
 	uint8_t				 order[SERVERS_MAX];
 	uint8_t				 home;	/* the first at the start */
@@ -79,7 +81,8 @@ struct rpc {
 };
 
 struct route *route_new(struct ev *, const struct server_list *,
-    const struct sockaddr_storage *local, struct dial_counts *, struct rng *);
+    const struct sockaddr_storage *local, struct dial_counts *, struct rng *,
+    struct handshakes *);
 /* A connection is opened by the first call that needs it. */
 struct conn *conn_new(struct route *, bool grpc);
 bool conn_is_accepted(const struct conn *);
