@@ -135,7 +135,8 @@ script_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 {
 	struct script_probe	*p = script_new(pr->scripts, c, fn, arg);
 	const struct msg_run	 run = {
-		.args = c->args, .timeout = c->timeout, .output_max = output_max
+		.args = c->args, .timeout = c->timeout,
+		.output_max = output_max, .owner = c->owner
 	};
 
 	if (p == NULL)
@@ -153,7 +154,8 @@ docker_start(struct prober *pr, const struct msg_check *c, size_t output_max,
 	struct script_probe		*p = script_new(pr->docker, c, fn, arg);
 	const struct container_run	 run = {
 		.command = { .container = c->target, .args = c->args },
-		.timeout = c->timeout, .output_max = output_max
+		.timeout = c->timeout, .output_max = output_max,
+		.owner = c->owner
 	};
 
 	if (p != NULL)

@@ -8,8 +8,10 @@
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
 
+#include "common/base/budget.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "common/types/container.h"
 #include "dockd/frames.h"
 #include "dockd/inspect.h"
@@ -39,14 +41,20 @@ struct runs {
 	struct docker		*engine;
 	const struct conf_dock	*conf;
 	TAILQ_HEAD(, run)	 list;
-	size_t			 count;
+	struct budget		*budget;	/* counts them */
 };
+
+static const char *
+owner_of(const struct run *r)
+{
+	return str_or(r->order.owner, "");
+}
 
 static void
 run_free(struct run *r)
 {
 	TAILQ_REMOVE(&r->runs->list, r, entry);
-	r->runs->count--;
+	budget_release(r->runs->budget, owner_of(r), 1);
 	docker_cancel(r->request);
 	ev_timer_free(r->deadline);
 	ev_timer_free(r->poll);
@@ -237,6 +245,7 @@ runs_start(struct runs *all, const struct imsg *m)
 {
 	static const struct docker_handler	 handler = { .done = on_ping };
 	struct run				*r = xcalloc(1, sizeof(*r));
+	bool					 admitted;
 
 	if (!imsg_read(m, &container_run_schema, &r->order)) {
 		free(r);
@@ -251,13 +260,15 @@ runs_start(struct runs *all, const struct imsg *m)
 	tail_init(&r->output, r->order.output_max < OUTPUT_MAX ?
 	    (size_t)r->order.output_max : OUTPUT_MAX);
 	TAILQ_INSERT_TAIL(&all->list, r, entry);
-	all->count++;
+	if (!(admitted = budget_admits(all->budget, owner_of(r), 1)))
+		condition_set_budget("docker_checks", all->budget);
+	budget_charge(all->budget, owner_of(r), 1);
 	if (!is_allowed(all->conf, &r->order.command))
 		fail(r, "the command is not in the configuration; checks from "
 		    "the API need containers.engine or DOCKER_HOST");
 	else if (is_hanging(all, &r->order.command))
 		fail(r, "an earlier run has timed out and is still running");
-	else if (all->count > RUNS_MAX)
+	else if (!admitted)
 		fail(r, "too many commands are running");
 	else
 		r->request = docker_start(all->engine, DOCKER_PING, NULL, NULL,
@@ -282,6 +293,7 @@ runs_new(struct child *child, struct docker *engine,
 	all->child = child;
 	all->engine = engine;
 	all->conf = conf;
+	all->budget = budget_new(budget_limit_for(RUNS_MAX));
 	TAILQ_INIT(&all->list);
 	return all;
 }
@@ -293,5 +305,6 @@ runs_free(struct runs *all)
 
 	TAILQ_FOREACH_SAFE(r, &all->list, entry, next)
 		run_free(r);
+	budget_free(all->budget);
 	free(all);
 }

@@ -28,10 +28,13 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/budget.h"
 #include "common/base/duration.h"
+#include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/tailbuf.h"
 #include "common/base/util.h"
+#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 #include "execd/crowd.h"
 #include "execd/input.h"
@@ -51,10 +54,12 @@ enum run_state { RS_WAITING, RS_RUNNING, RS_TERMINATING, RS_KILLING, RS_LOST };
 struct run {
 	TAILQ_ENTRY(run)	 entry;
 	struct runs		*runs;
+	struct fair_item	 turn;		/* while it waits */
+	char			*owner;
 	enum run_state		 state;
 	struct strs		 args;
 	uint64_t		 timeout_ms;
-	bool			 timed_out, crowded;
+	bool			 timed_out, crowded, has_slot;
 	pid_t			 pid;
 	int			 fd;
 	struct ev_io		*io;
@@ -73,8 +78,11 @@ struct runs {
 	struct ev_job	*job;		/* starts those that wait */
 	struct ev_timer	*watch;		/* for crowds, while any runs */
 	unsigned	 nseen;		/* processes of this host */
-	struct run_list	 waiting, running;
-	size_t		 nwaiting, nrunning, max;
+	struct run_list	 running;
+	struct fair_queue *waiting;
+	struct budget	*slots;		/* counts those that run */
+	struct budget	*queued;	/* counts those that wait */
+	size_t		 max;
 	bool		 own_user;
 	reaped_fn	*reaped;	/* others' processes; or NULL */
 	void		*reaped_arg;
@@ -136,27 +144,38 @@ on_output(struct ev_io *io, int fd, int events, void *arg)
 
 /* ---- the end ---- */
 
-static void
-place_free(struct runs *rs)
+static size_t
+count_running(const struct runs *rs)
 {
-	rs->nrunning--;
-	if (rs->nwaiting > 0)
-		ev_job_set(rs->job);
+	return (size_t)budget_used(rs->slots);
+}
+
+static void
+release_slot(struct run *r)
+{
+	if (!r->has_slot)
+		return;
+	r->has_slot = false;
+	budget_release(r->runs->slots, r->owner, 1);
+	if (fair_queue_length(r->runs->waiting) > 0)
+		ev_job_set(r->runs->job);
+}
+
+static void
+stop_waiting(struct run *r)
+{
+	fair_queue_remove(&r->turn);
+	budget_release(r->runs->queued, r->owner, 1);
 }
 
 static void
 run_free(struct run *r)
 {
-	struct runs	*rs = r->runs;
-
-	if (r->state == RS_WAITING) {
-		TAILQ_REMOVE(&rs->waiting, r, entry);
-		rs->nwaiting--;
-	} else {
-		TAILQ_REMOVE(&rs->running, r, entry);
-		if (r->state != RS_LOST)
-			place_free(rs);
-	}
+	if (r->state == RS_WAITING)
+		stop_waiting(r);
+	else
+		TAILQ_REMOVE(&r->runs->running, r, entry);
+	release_slot(r);
 	output_close(r);
 	ev_timer_free(r->timer);
 	tail_clear(&r->output);
@@ -165,6 +184,7 @@ run_free(struct run *r)
 		explicit_bzero(r->data.p, r->data.n);
 	free(r->data.p);
 	strs_clear(&r->args);
+	free(r->owner);
 	free(r);
 }
 
@@ -261,7 +281,7 @@ on_timer(void *arg)
 		break;
 	case RS_KILLING:
 		run_set_state(r, RS_LOST, "cannot be killed");
-		place_free(r->runs);
+		release_slot(r);
 		log_warnx("command %s: pid %d cannot be killed",
 		    r->args.item[0], (int)r->pid);
 		run_report(r, RUN_TIMEOUT, 0, NULL);
@@ -298,7 +318,7 @@ on_watch(void *arg)
 	pid_t		*session;
 	size_t		*count, n = 0;
 
-	if (rs->nrunning == 0)
+	if (count_running(rs) == 0)
 		return;
 	ev_timer_set(rs->watch, WATCH_MS);
 	if (!crowd_grew(&rs->nseen, CROWD_MAX / 2))
@@ -359,10 +379,8 @@ run_begin(struct run *r)
 		run_free(r);
 		return;
 	}
-	TAILQ_REMOVE(&rs->waiting, r, entry);
-	rs->nwaiting--;
+	stop_waiting(r);
 	TAILQ_INSERT_TAIL(&rs->running, r, entry);
-	rs->nrunning++;
 	run_set_state(r, RS_RUNNING, "started");
 	if (!ev_timer_pending(rs->watch))
 		ev_timer_set(rs->watch, WATCH_MS);
@@ -372,23 +390,36 @@ run_begin(struct run *r)
 	ev_timer_set(r->timer, r->timeout_ms);
 }
 
+static const char *
+owner_of(const void *run)
+{
+	return ((const struct run *)run)->owner;
+}
+
 static void
 on_job(void *arg)
 {
 	struct runs	*rs = arg;
+	struct run	*r;
 
-	while (rs->nrunning < rs->max && !TAILQ_EMPTY(&rs->waiting))
-		run_begin(TAILQ_FIRST(&rs->waiting));
+	while ((r = fair_queue_admit(rs->waiting, rs->slots,
+	    owner_of)) != NULL) {
+		r->has_slot = true;
+		run_begin(r);
+	}
+	if (fair_queue_length(rs->waiting) > 0)
+		condition_set_budget("scripts", rs->slots);
 }
 
 struct run *
 run_start(struct runs *rs, const struct msg_run *m, run_fn *fn, void *arg)
 {
+	const char	*owner = str_or(m->owner, "the agent");
 	struct run	*r;
 	size_t		 keep = m->output_max == 0 ? RUN_OUTPUT :
 			    (size_t)m->output_max;
 
-	if (rs->nwaiting >= RUNS_WAITING)
+	if (!budget_admits(rs->queued, owner, 1))
 		return NULL;
 	r = xcalloc(1, sizeof(*r));
 	r->runs = rs;
@@ -400,8 +431,9 @@ run_start(struct runs *rs, const struct msg_run *m, run_fn *fn, void *arg)
 	tail_init(&r->output, keep < RUN_OUTPUT_MAX ? keep : RUN_OUTPUT_MAX);
 	r->fn = fn;
 	r->arg = arg;
-	TAILQ_INSERT_TAIL(&rs->waiting, r, entry);
-	rs->nwaiting++;
+	r->owner = xstrdup(owner);
+	budget_charge(rs->queued, owner, 1);
+	fair_queue_add(rs->waiting, &r->turn, owner, r);
 	ev_job_set(rs->job);
 	return r;
 }
@@ -438,7 +470,9 @@ runs_new(struct ev *ev, bool own_user)
 	rs->ev = ev;
 	rs->own_user = own_user;
 	rs->max = RUNS_MAX;
-	TAILQ_INIT(&rs->waiting);
+	rs->slots = budget_new(budget_limit_for(RUNS_MAX));
+	rs->queued = budget_new(budget_limit_for(RUNS_WAITING));
+	rs->waiting = fair_queue_new();
 	TAILQ_INIT(&rs->running);
 	rs->job = ev_job_new(ev, on_job, rs);
 	rs->watch = ev_timer_new(ev, on_watch, rs);
@@ -449,12 +483,13 @@ runs_new(struct ev *ev, bool own_user)
 void
 runs_free(struct runs *rs)
 {
-	struct run	*r;
+	struct fair_item	*waiting;
+	struct run		*r;
 
 	if (rs == NULL)
 		return;
-	while ((r = TAILQ_FIRST(&rs->waiting)) != NULL)
-		run_free(r);
+	while ((waiting = fair_queue_first(rs->waiting)) != NULL)
+		run_free(waiting->arg);
 	while ((r = TAILQ_FIRST(&rs->running)) != NULL) {
 		kill_group(r, SIGKILL);
 		run_free(r);
@@ -462,24 +497,28 @@ runs_free(struct runs *rs)
 	ev_signal_free(rs->sigchld);
 	ev_job_free(rs->job);
 	ev_timer_free(rs->watch);
+	fair_queue_free(rs->waiting);
+	budget_free(rs->slots);
+	budget_free(rs->queued);
 	free(rs);
 }
 
 size_t
 runs_count(const struct runs *rs)
 {
-	return rs->nrunning + rs->nwaiting;
+	return count_running(rs) + fair_queue_length(rs->waiting);
 }
 
 void
 runs_set_max(struct runs *rs, size_t max)
 {
 	rs->max = max > 0 ? max : RUNS_MAX;
+	budget_set_limit(rs->slots, budget_limit_for(rs->max));
 	ev_job_set(rs->job);
 }
 
 void
 runs_report(const struct runs *rs, struct loop_report *report)
 {
-	loop_report_limit(report, "scripts", rs->nrunning, rs->max, 0);
+	loop_report_limit(report, "scripts", count_running(rs), rs->max, 0);
 }

@@ -17,7 +17,7 @@ struct loop_report;
 
 #define RUN_OUTPUT_MAX	(512u << 10)
 #define RUNS_MAX	64	/* at once, until runs_set_max() */
-#define RUNS_WAITING	4096	/* then run_start() fails */
+#define RUNS_WAITING	4096	/* then run_start() refuses the largest owner */
 
 struct runs;
 struct run;
@@ -28,7 +28,10 @@ typedef void run_fn(const struct msg_exited *, void *arg);
 /* own_user: we run as a user of our own, whose processes can be counted. */
 struct runs *runs_new(struct ev *, bool own_user);
 void runs_free(struct runs *);		/* kills what runs */
-/* Sets how many commands run at once.  Further ones wait.  0 is RUNS_MAX. */
+/*
+ * Sets how many commands run at once; 0 is RUNS_MAX.  Further ones wait, but up
+ * to a seventh more run for owners that use less than the largest.
+ */
 void runs_set_max(struct runs *, size_t);
 void runs_report(const struct runs *, struct loop_report *);
 struct run *run_start(struct runs *, const struct msg_run *, run_fn *,

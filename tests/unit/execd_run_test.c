@@ -393,6 +393,32 @@ START_TEST(the_number_that_runs_at_once_can_be_raised)
 }
 END_TEST
 
+START_TEST(one_owner_leaves_a_slot_and_a_place_for_another)
+{
+	const char	*args[] = { "/bin/sleep", "600", NULL };
+	struct msg_run	 other = { .owner = xstrdup("web") };
+	struct world	 w;
+
+	world_init(&w);
+	runs_set_max(w.runs, 15);
+	while (start(&w, args, 600000, 0) != NULL)
+		ck_assert_uint_le(runs_count(w.runs), RUNS_WAITING);
+	while (running(&w) == 0)
+		unit_loop(w.ev, 1);
+	while (start(&w, args, 600000, 0) != NULL)
+		continue;
+	ck_assert_uint_eq(runs_count(w.runs), RUNS_WAITING + 15);
+	strs_add(&other.args, args[0]);
+	strs_add(&other.args, args[1]);
+	ck_assert_ptr_nonnull(run_start(w.runs, &other, on_exited, &w));
+	while (running(&w) == 15)
+		unit_loop(w.ev, 1);
+	ck_assert_uint_eq(running(&w), 16);
+	schema_clear(&msg_run_schema, &other);
+	world_clear(&w);
+}
+END_TEST
+
 /* Whose end nobody hears of is as good as one that cannot be killed. */
 static void
 hear_of_ends(bool yes)
@@ -489,6 +515,7 @@ UNIT_MAIN("execd_run",
     one_that_forks_without_end_is_killed,
     sessions_are_read_whatever_the_name,
     the_number_that_runs_at_once_can_be_raised,
+    one_owner_leaves_a_slot_and_a_place_for_another,
     more_than_may_run_at_once_wait,
     those_that_cannot_be_killed_are_in_nobodys_way,
     cancelled_command_ends_in_silence)
