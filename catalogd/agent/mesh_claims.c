@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/mesh_claims.h"
@@ -17,8 +18,8 @@
 enum claim_state {
 	CLAIM_WAITING,		/* a listener that proxyd may not bind yet */
 	CLAIM_HELD,
-	CLAIM_APPLICATION,	/* a service's own port on this host */
-	CLAIM_ELSEWHERE		/* one that may be on another host */
+	CLAIM_APPLICATION,	/* a service's own port */
+	CLAIM_NAMED		/* the same at a host name, so not loopback */
 };
 
 struct claim {
@@ -81,31 +82,52 @@ add_sidecar_claims(const struct agent *a, struct claimant *c,
 	schema_clear(&sidecar_schema, &settings);
 }
 
-/* Another program's proxy can have a network of its own. */
 static bool
-is_on_this_host(const struct agent *a, const struct node_service *svc)
+has_port(const struct claimant *c, int64_t port)
 {
-	return str_empty(svc->kind) && (str_empty(svc->address) ||
-	    strcmp(svc->address, "127.0.0.1") == 0 ||
-	    strcmp(svc->address, "::1") == 0 ||
-	    strcmp(svc->address, str_or(a->conf.advertise_addr, "")) == 0);
+	for (size_t i = 0; i < c->claims.n; i++)
+		if (c->claims.item[i].at.port == port)
+			return true;
+	return false;
+}
+
+/*
+ * An application with the node's address may listen on any other as well.  The
+ * port of another program's proxy counts too, because it can be forwarded.
+ */
+static void
+add_registered_port(const struct agent *a, struct claimant *c,
+    const struct node_service *svc)
+{
+	const char	*host = str_or(svc->address, "");
+	size_t		 before = c->claims.n;
+	char		*address;
+
+	if (*host == '\0' || strcasecmp(host, "localhost") == 0 ||
+	    strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0 ||
+	    strcmp(host, str_or(a->conf.advertise_addr, "")) == 0)
+		host = "::";
+	xasprintf(&address, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u",
+	    host, (unsigned)svc->port);
+	add_claim(c, address, CLAIM_APPLICATION);
+	free(address);
+	if (c->claims.n > before)
+		return;
+	xasprintf(&address, "[::]:%u", (unsigned)svc->port);
+	add_claim(c, address, CLAIM_NAMED);
+	free(address);
 }
 
 static struct claimant *
 claimant_new(const struct agent *a, const struct node_service *svc)
 {
-	struct claimant	*c = xcalloc(1, sizeof(*c));
-	char		*address;
+	struct claimant *c = xcalloc(1, sizeof(*c));
 
 	c->owner = xstrdup(agent_owner_of(svc));
 	if (sidecar_is_for_proxyd(svc))
 		add_sidecar_claims(a, c, svc);
-	else if (svc->port > 0 && svc->port <= UINT16_MAX) {
-		xasprintf(&address, "[::]:%u", (unsigned)svc->port);
-		add_claim(c, address, is_on_this_host(a, svc) ?
-		    CLAIM_APPLICATION : CLAIM_ELSEWHERE);
-		free(address);
-	}
+	if (svc->port > 0 && svc->port <= UINT16_MAX && !has_port(c, svc->port))
+		add_registered_port(a, c, svc);
 	return c;
 }
 
@@ -143,7 +165,7 @@ mesh_claims_release(struct agent *a, struct local_service *s)
 	struct mesh_claims	*all = a->claims;
 	struct claimant		*c = s->claimant;
 
-	if (c == NULL)
+	if (all == NULL || c == NULL)
 		return;
 	for (size_t i = 0; i < c->claims.n; i++)
 		listen_table_remove(&c->claims.item[i].at);
@@ -278,9 +300,11 @@ admit_address(const struct agent *a, const struct claim *claim,
 		return def_error(err, CALL_INVALID, "the sidecar cannot listen "
 		    "on %s: " AGENTS_OWN "; choose another port",
 		    claim->address);
-	if ((rival = find_rival(a->claims, claim, CLAIM_HELD, old)) == NULL &&
-	    (rival = find_rival(a->claims, claim, CLAIM_APPLICATION, old)) ==
-	    NULL)
+	if ((rival = find_rival(a->claims, claim, CLAIM_HELD, old)) == NULL)
+		rival = find_rival(a->claims, claim, CLAIM_APPLICATION, old);
+	if (rival == NULL && !listen_is_loopback(&claim->at))
+		rival = find_rival(a->claims, claim, CLAIM_NAMED, old);
+	if (rival == NULL)
 		return 0;
 	shown = acl_allows(acl, ACL_SERVICE, MAY_READ, rival);
 	return def_error(err, CALL_INVALID, "the sidecar cannot listen on %s: "

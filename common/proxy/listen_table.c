@@ -97,6 +97,19 @@ listen_table_next(const struct listen_table *table, uint16_t port,
 	return entry;
 }
 
+static bool
+is_loopback(const uint8_t *ip)
+{
+	return same(ip, loopback6) ||
+	    memcmp(ip, loopback4, MAPPED_LEN + 1) == 0;
+}
+
+bool
+listen_is_loopback(const struct listen_entry *entry)
+{
+	return is_loopback(entry->ip);
+}
+
 bool
 listen_overlaps(const struct listen_entry *a, const struct listen_entry *b)
 {
@@ -142,7 +155,7 @@ listen_is_local(const struct sockaddr_storage *address)
 	int	 fd;
 
 	get_destination(address, ip);
-	if (same(ip, loopback6) || memcmp(ip, loopback4, MAPPED_LEN + 1) == 0)
+	if (is_loopback(ip))
 		return true;
 	if ((fd = socket(is_ipv4(ip) ? AF_INET : AF_INET6,
 	    SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)

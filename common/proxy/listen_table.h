@@ -31,6 +31,7 @@ void listen_table_remove(struct listen_entry *);
 void *listen_table_next(const struct listen_table *, uint16_t port,
     const void *previous);
 
+bool listen_is_loopback(const struct listen_entry *);
 /*
  * Returns true if the two cannot have different owners.  That includes
  * 127.0.0.1 and ::1, because a client of "localhost" may connect to either.
