@@ -18,6 +18,7 @@
 #define SERVICE		"spiffe://test.consul/ns/default/dc/dc1/svc/"
 #define LONG_S		7200
 #define SHORT_S		100	/* less than a session lasts */
+#define TICKET_S	600	/* the lifetime of both ends' tickets */
 #define USUAL		"NORMAL"
 #define ONLY_TLS12	"NORMAL:-VERS-TLS1.3"
 #define NO_EXCHANGE	"NORMAL:-ECDHE-PSK:-DHE-PSK:+PSK"
@@ -204,6 +205,7 @@ peer_new(struct world *w, int fd)
 	if (!w->we_accept) {
 		ck_assert(!gnutls_session_ticket_enable_server(tls,
 		    &w->ticket_key));
+		gnutls_db_set_cache_expiration(tls, TICKET_S);
 		gnutls_anti_replay_enable(tls, w->anti_replay);
 	} else if (w->session.data != NULL) {
 		ck_assert(!gnutls_session_set_data(tls, w->session.data,
@@ -213,6 +215,24 @@ peer_new(struct world *w, int fd)
 	return tls;
 }
 
+/*
+ * A calling peer keeps the true time, so that it offers an expired ticket and
+ * our end has to refuse it.  GnuTLS 3.8 would otherwise discard the ticket, and
+ * then fail because it has no key for its early data.
+ */
+static int
+peer_handshake(const struct world *w, gnutls_session_t tls)
+{
+	time_t	saved_s = ahead_s;
+	int	status;
+
+	if (w->we_accept)
+		ahead_s = 0;
+	status = gnutls_handshake(tls);
+	ahead_s = saved_s;
+	return status;
+}
+
 /* Runs until the peer has our first byte, or one end has given up. */
 static void
 converse(struct world *w, gnutls_session_t tls, struct result *r)
@@ -220,7 +240,8 @@ converse(struct world *w, gnutls_session_t tls, struct result *r)
 	ssize_t	status;
 	char	byte;
 
-	while ((status = gnutls_handshake(tls)) == GNUTLS_E_AGAIN && !r->closed)
+	while ((status = peer_handshake(w, tls)) == GNUTLS_E_AGAIN &&
+	    !r->closed)
 		unit_loop(w->ev, 1);
 	if (status != 0)
 		return;
@@ -368,9 +389,9 @@ START_TEST(a_ticket_expires)
 {
 	struct world w;
 
-	setup(&w, true, LONG_S, LONG_S);
+	setup(&w, _i, LONG_S, LONG_S);
 	assert_full(&w);
-	ahead_s = 601;
+	ahead_s = TICKET_S + 1;
 	assert_full(&w);
 	teardown(&w);
 }
@@ -434,12 +455,12 @@ main(void)
 		a_resumed_peer_is_authorized_again,
 		a_session_ends_when_its_certificate_or_root_expires,
 		a_session_ends_when_its_root_is_removed,
-		the_same_certificate_elsewhere_cannot_resume
+		the_same_certificate_elsewhere_cannot_resume,
+		a_ticket_expires
 	};
 
 	for (size_t i = 0; i < NELEM(both); i++)
 		tcase_add_loop_test(t, both[i], 0, 2);
-	tcase_add_test(t, a_ticket_expires);
 	tcase_add_test(t,
 	    a_session_is_offered_only_to_its_peer_and_until_it_fails);
 	tcase_add_test(t, a_caller_that_gets_no_data_gets_no_ticket);
