@@ -34,6 +34,7 @@ layer_result(SSL *ssl, int rc)
 		return LAYER_WRITE;
 	default:
 		ERR_clear_error();
+		/* scale_tls_turned_away() reads this flag. */
 		SSL_set_shutdown(ssl, SSL_RECEIVED_SHUTDOWN);
 		return LAYER_FAIL;
 	}

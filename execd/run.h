@@ -29,8 +29,8 @@ typedef void run_fn(const struct msg_exited *, void *arg);
 struct runs *runs_new(struct ev *, bool own_user);
 void runs_free(struct runs *);		/* kills what runs */
 /*
- * Sets how many commands run at once; 0 is RUNS_MAX.  Further ones wait, but up
- * to a seventh more run for owners that use less than the largest.
+ * Sets how many commands run at once; 0 is RUNS_MAX.  Further ones wait.  All
+ * owners except the largest may exceed the limit by a seventh.
  */
 void runs_set_max(struct runs *, size_t);
 void runs_report(const struct runs *, struct loop_report *);

@@ -18,8 +18,8 @@
 enum claim_state {
 	CLAIM_WAITING,		/* a listener that proxyd may not bind yet */
 	CLAIM_HELD,
-	CLAIM_APPLICATION,	/* a service's own port */
-	CLAIM_NAMED		/* the same at a host name, so not loopback */
+	CLAIM_APPLICATION,	/* the registered address and port */
+	CLAIM_NAMED		/* a host name: any address except loopback */
 };
 
 struct claim {

@@ -14,9 +14,9 @@
 #include "common/proxy/describe.h"
 #include "common/types/errors.h"
 
-/* A subset's comparisons for one instance, and for each of its bytes. */
+/* The comparisons that a subset's filter may make for one instance. */
 #define ROW_WORK	2048
-#define BYTE_WORK	4
+#define BYTE_WORK	4	/* more, for each byte of the instance */
 
 /* Its reader only learns which copy the token gets, and receives no rows. */
 struct upstream {

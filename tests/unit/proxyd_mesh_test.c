@@ -375,6 +375,27 @@ START_TEST(a_chain_gives_the_targets_and_the_timeout)
 }
 END_TEST
 
+START_TEST(the_filters_of_an_upstream_are_limited)
+{
+	struct chain_response		 response;
+	struct sidecar_upstream		 upstream = { 0 };
+	struct upstream_target_vec	 t;
+	char				*filter = xcalloc(1, 16385);
+
+	/* The first target's filter has one byte, and this is the second's. */
+	decode(&chain_response_schema, chain_json, &response);
+	ck_assert_str_eq(response.chain.targets.item->key, "b");
+	response.chain.targets.item->val.selection.filter = filter;
+	for (size_t len = 16383; len <= 16384; len++) {
+		memset(filter, 'x', len);
+		(void)sidecar_resolve(&upstream, &response.chain, &t);
+		ck_assert_uint_eq(t.n, len == 16383 ? 2 : 1);
+		upstream_targets_clear(&t);
+	}
+	schema_clear(&chain_response_schema, &response);
+}
+END_TEST
+
 /* Fails the request for the chain, and returns the number of targets. */
 static size_t
 fail_chain(struct owner *o, const struct follower *f, const char *error)
@@ -454,5 +475,6 @@ UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
     upstreams_are_limited, only_instances_that_can_serve_are_used,
     a_follower_survives_outages_but_not_denials,
     a_chain_gives_the_targets_and_the_timeout,
+    the_filters_of_an_upstream_are_limited,
     a_chain_survives_errors_but_not_denials,
     only_a_denial_revokes_a_sidecar, followers_share_the_roots)
