@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/mesh_claims.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/external/demand.h"
@@ -13,6 +14,8 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
+#include "common/proxy/describe.h"
+#include "common/types/names.h"
 
 #define TOKEN_WARN_NS	((int64_t)7 * 24 * 3600 * NS_PER_S)
 #define UNSYNCED_MS	15000	/* an election or a restart is over by then */
@@ -172,6 +175,66 @@ on_conflict(const char *id, const char *address, const char *owner, void *arg)
 	    str_or(owner, ""));
 }
 
+/*
+ * The subject is the service, so that its owner has one condition of each kind
+ * however many sidecars and upstreams it registers.
+ */
+static void
+check_paths(const struct sidecar_status *s)
+{
+	const struct sidecar_path	*path;
+	struct wbuf			 failing, empty;
+
+	wb_init(&failing, 0);
+	wb_init(&empty, 0);
+	for (size_t i = 0; i < s->paths.n; i++) {
+		path = &s->paths.item[i];
+		if (path->failing && str_empty(path->upstream))
+			condition_set(CONDITION_APPLICATION_UNREACHABLE,
+			    s->service, "The last attempt of %s failed: %s.",
+			    s->id, str_or(path->last_error, ""));
+		else if (path->failing)
+			wb_printf(&failing, " For the upstream %s, %llu of "
+			    "%llu attempts have failed, the last with: %s.",
+			    path->upstream, (unsigned long long)path->failures,
+			    (unsigned long long)path->attempts,
+			    str_or(path->last_error, ""));
+		else if (path->empty)
+			wb_printf(&empty, " The sidecar finds none for %s%s%s.",
+			    str_or(path->upstream, ""),
+			    str_empty(path->datacenter) ? "" : " in ",
+			    str_or(path->datacenter, ""));
+	}
+	if (failing.len > 0)
+		condition_set(CONDITION_UPSTREAM_FAILING, s->service, "%.*s",
+		    (int)failing.len - 1, (const char *)failing.p + 1);
+	if (empty.len > 0)
+		condition_set(CONDITION_UPSTREAM_EMPTY, s->service, "%.*s",
+		    (int)empty.len - 1, (const char *)empty.p + 1);
+	wb_free(&failing);
+	wb_free(&empty);
+}
+
+/* Without proxyd, only a sidecar's check shows whether another proxy runs it. */
+static void
+check_other_proxies(const struct catalogd *c)
+{
+	const struct local_service	*s;
+	struct local_check		*k;
+
+	RB_FOREACH(k, local_checks, &c->agent->checks) {
+		if (k->deleted || k->kind != CHECK_TCP || !k->found ||
+		    strcmp(str_or(k->chk.status, ""), HEALTH_CRITICAL) != 0)
+			continue;
+		s = agent_service_find(c->agent, str_or(k->chk.service_id, ""));
+		if (s != NULL && sidecar_is_for_proxyd(&s->svc))
+			condition_set(CONDITION_SIDECAR_NOT_RUNNING,
+			    agent_owner_of(&s->svc), "This agent was started "
+			    "without connect.proxyd, and the check of %s "
+			    "fails: %s", s->svc.id, str_or(k->chk.output, ""));
+	}
+}
+
 static void
 check_sidecars(const struct catalogd *c)
 {
@@ -180,9 +243,12 @@ check_sidecars(const struct catalogd *c)
 	size_t				 i;
 
 	mesh_claims_each_conflict(c->agent, on_conflict, NULL);
+	if (c->sidecars == NULL)
+		check_other_proxies(c);
 	sidecars_status(c->sidecars, &status);
 	for (i = 0; i < status.sidecars.n; i++) {
 		s = &status.sidecars.item[i];
+		check_paths(s);
 		if (s->problems.n > 0)
 			condition_set(CONDITION_SIDECAR_IMPAIRED, s->id,
 			    "It reports: %s", s->problems.item[0]);

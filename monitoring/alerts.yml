@@ -104,6 +104,16 @@ groups:
             Read the problems in /v1/disco/sidecars on that node, or run
             "discoctl why SOURCE DESTINATION" there.
 
+      - alert: DiscoMeshFailing
+        expr: >-
+          max by (job, instance) (consul_condition{kind=~"upstream-failing|application-unreachable|sidecar-not-running"}) == 1
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: connections through the service mesh fail"
+          description: >-
+            Run "discoctl doctor" on that node to see the service and the error.
+
       - alert: DiscoDiskFull
         expr: consul_disk_free_bytes < 2e9 and consul_disk_free_bytes / consul_disk_size_bytes < 0.05
         for: 1m

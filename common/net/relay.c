@@ -32,6 +32,7 @@ struct relay {
 	uint64_t		 transit_ms;	/* waited in relay_close() */
 	bool			 passes_errors;
 	relay_fn		*ended;		/* or NULL */
+	relay_response_fn	*responded;	/* NULL once it is called */
 	void			*arg;
 };
 TAILQ_HEAD(relay_list, relay);
@@ -154,11 +155,24 @@ relay_review(struct relay *r)
 		relay_watch(r);
 }
 
+static void
+note_response(struct side *from, const char *error)
+{
+	struct relay		*r = from->relay;
+	relay_response_fn	*responded = r->responded;
+
+	if (responded == NULL || from != &r->net)
+		return;
+	r->responded = NULL;
+	responded(error, r->arg);
+}
+
 static size_t
 on_data(struct stream *s, const uint8_t *p, size_t n, void *arg)
 {
 	struct side	*from = arg;
 
+	note_response(from, NULL);
 	from->relay->moved = true;
 	stream_write(from->other->stream, p, n);
 	if (side_queued(from->other) > from->relay->high)
@@ -184,6 +198,7 @@ on_eof(struct stream *s, void *arg)
 	struct side	*from = arg;
 
 	(void)s;
+	note_response(from, NULL);
 	from->eof = true;
 	stream_shutdown(from->other->stream);
 	relay_review(from->relay);
@@ -208,6 +223,7 @@ on_closed(struct stream *s, const char *why, void *arg)
 
 	log_debug("relay: %s side closed: %s",
 	    side == &side->relay->net ? "network" : "own", str_or(why, "EOF"));
+	note_response(side, why);
 	side->eof = true;
 	if (side->relay->passes_errors)
 		on_write_error(s, side);
@@ -254,6 +270,12 @@ relay_on_end(struct relay *r, relay_fn *fn, void *arg)
 {
 	r->ended = fn;
 	r->arg = arg;
+}
+
+void
+relay_on_response(struct relay *r, relay_response_fn *fn)
+{
+	r->responded = fn;
 }
 
 void

@@ -32,6 +32,13 @@ struct relay *relay_join(struct relays *, struct stream *net,
 typedef void relay_fn(void *arg);
 void relay_on_end(struct relay *, relay_fn *, void *arg);
 /*
+ * Called once, with the argument of relay_on_end(), when the network side first
+ * sends data or EOF.  If it fails before that, error is the reason and otherwise
+ * NULL.  The function must not free the relay.
+ */
+typedef void relay_response_fn(const char *error, void *arg);
+void relay_on_response(struct relay *, relay_response_fn *);
+/*
  * Passes failures on as TCP would.  The other side receives what was sent
  * before, such as the response of a server that has not read the whole
  * request, and then a reset.  Both sides are also reset if the relay is freed

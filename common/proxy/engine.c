@@ -106,6 +106,7 @@ close_listeners(struct engine_listener_list *list)
 		if (listener->fd != -1)
 			close(listener->fd);
 		balance_clear(&listener->balance);
+		engine_path_clear(&listener->path);
 		free(listener->problem);
 		free(listener->address);
 		free(listener);
@@ -137,6 +138,7 @@ add_listener(struct engine_sidecar *sidecar, struct engine_listener_list *old,
 	}
 	listener->upstream = upstream;
 	listener->tables = tables;
+	engine_path_assign(listener);
 	TAILQ_INSERT_TAIL(&sidecar->listeners, listener, entry);
 }
 
@@ -473,11 +475,13 @@ engine_status(const struct engine *engine, struct proxy_status *all)
 		str_set(&status->id, sidecar->state.id);
 		all->denied += status->denied;
 		all->failures += status->failures;
-		TAILQ_FOREACH(listener, &sidecar->listeners, entry)
+		TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
+			engine_path_status(listener, VEC_ADD(&status->paths));
 			if (listener->acceptor != NULL)
 				strs_add(&status->listening, listener->address);
 			else if (listener->problem != NULL)
 				strs_add(&status->problems, listener->problem);
+		}
 	}
 }
 
@@ -515,6 +519,7 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	engine->peers = budget_new(max_conns);
 	rng_seed_os(&engine->rng);
 	engine->bind_timer = ev_timer_new(ev, on_bind_timer, engine);
+	engine->path_timer = ev_timer_new(ev, engine_review_paths, engine);
 	engine->bind = bind;
 	engine->arg = arg;
 	return engine;
@@ -534,5 +539,6 @@ engine_free(struct engine *engine)
 	budget_free(engine->callers);
 	budget_free(engine->peers);
 	ev_timer_free(engine->bind_timer);
+	ev_timer_free(engine->path_timer);
 	free(engine);
 }

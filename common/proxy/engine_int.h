@@ -6,6 +6,7 @@
  *	conn.c		the limit on connections, and their common steps
  *	inbound.c	from a caller's proxy to the local application
  *	outbound.c	from the local application to an upstream
+ *	path.c		whether those connections arrive
  */
 #ifndef COMMON_PROXY_ENGINE_INT_H
 #define COMMON_PROXY_ENGINE_INT_H
@@ -41,7 +42,9 @@ struct engine_conn {
 	char			*listen;	/* identifies the upstream */
 	struct sidecar_instance	 instance;	/* of the current attempt */
 	char			*service;	/* that the instance must be */
+	uint64_t		 secured_ms;	/* when the handshake ended */
 	unsigned		 attempts;
+	bool			 connected;	/* the current attempt is */
 };
 TAILQ_HEAD(engine_conn_list, engine_conn);
 
@@ -49,6 +52,17 @@ TAILQ_HEAD(engine_conn_list, engine_conn);
 struct target_tables {
 	struct instance_table	*of[UPSTREAM_TARGETS_MAX];
 	size_t			 n;		/* 0: it cannot be served yet */
+};
+
+/* The steps of a connection, in their order. */
+enum path_stage { PATH_CHOICE, PATH_CONNECT, PATH_HANDSHAKE, PATH_RESPONSE };
+
+struct engine_path {
+	struct sidecar_path	 status;
+	char			*address;	/* of the last failure */
+	struct stream		*retry;		/* to that address, or NULL */
+	uint64_t		 failed_ms, retried_ms;
+	enum path_stage		 stage;		/* of the last failure */
 };
 
 struct engine_listener {
@@ -64,6 +78,7 @@ struct engine_listener {
 	const struct sidecar_upstream *upstream;
 	const struct target_tables *tables;	/* the sidecar holds them */
 	struct balance		 balance;
+	struct engine_path	 path;
 };
 TAILQ_HEAD(engine_listener_list, engine_listener);
 
@@ -96,7 +111,7 @@ struct engine {
 	uint64_t		 past_denied, past_failures;	/* removed */
 	uint64_t		 status_version;
 	struct rng		 rng;
-	struct ev_timer		*bind_timer;
+	struct ev_timer		*bind_timer, *path_timer;
 	engine_bind_fn		*bind;
 	void			*arg;
 };
@@ -116,6 +131,22 @@ void engine_report(struct engine_sidecar *, const char *, ...) LOG_FMT(2, 3);
 /* Gives each upstream its tables after the sidecar's state has replaced old. */
 void engine_assign_tables(struct engine_sidecar *, const struct sidecar *old);
 void engine_release_tables(struct engine_sidecar *);
+
+/* Begins a new path if the listener's upstream has changed. */
+void engine_path_assign(struct engine_listener *);
+void engine_path_clear(struct engine_path *);
+/*
+ * These record that a connection to an address has failed at a stage, or has
+ * passed it.  They accept NULL for a listener that was removed.
+ */
+void engine_path_failed(struct engine_listener *, enum path_stage,
+    const char *address, const char *, ...) LOG_FMT(4, 5);
+void engine_path_passed(struct engine_listener *, enum path_stage,
+    const char *address);
+/* Fills in a status that the caller clears. */
+void engine_path_status(const struct engine_listener *, struct sidecar_path *);
+/* The callback of path_timer. */
+void engine_review_paths(void *engine);
 
 /* Returns a connection without streams, or closes fd and returns NULL. */
 struct engine_conn *engine_conn_new(struct engine_sidecar *, int fd);

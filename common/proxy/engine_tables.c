@@ -53,6 +53,7 @@ engine_change_table(struct engine *engine, const struct sidecar_rows *change)
 		RB_INSERT(engine_tables, &engine->tables, open);
 	}
 	instance_table_apply(open->table, &change->rows);
+	engine->status_version++;
 	if (change->last)
 		end_table(engine, open);
 }

@@ -53,6 +53,15 @@ on_caller(const struct identity *id, void *arg)
 	return authorize(conn);
 }
 
+/* Returns the listener for callers, or NULL if it has been closed. */
+static struct engine_listener *
+listener_of(const struct engine_conn *conn)
+{
+	struct engine_listener *first = TAILQ_FIRST(&conn->sidecar->listeners);
+
+	return first != NULL && first->upstream == NULL ? first : NULL;
+}
+
 static void
 on_target_connected(struct stream *stream, void *arg)
 {
@@ -60,6 +69,8 @@ on_target_connected(struct stream *stream, void *arg)
 
 	(void)stream;
 	conn->sidecar->status.inbound++;
+	engine_path_passed(listener_of(conn), PATH_CONNECT,
+	    str_or(conn->sidecar->state.target, ""));
 	engine_conn_relay(conn);
 }
 
@@ -74,6 +85,9 @@ on_target_closed(struct stream *stream, const char *why, void *arg)
 	engine_report(sidecar, "cannot connect to %s at %s: %s",
 	    sidecar->state.service, sidecar->state.target,
 	    str_or(why, "closed"));
+	engine_path_failed(listener_of(conn), PATH_CONNECT,
+	    str_or(sidecar->state.target, ""), "%s",
+	    sidecar->status.last_error);
 	engine_conn_free(conn);
 }
 
@@ -96,9 +110,13 @@ on_secured(struct stream *stream, void *arg)
 	}
 	if (!engine_conn_admit(conn))
 		return;
+	if (listener_of(conn) != NULL)
+		listener_of(conn)->path.status.attempts++;
 	if (addr_parse(str_or(state->target, ""), 0, &to) == -1) {
 		engine_report(conn->sidecar, "closed a connection from %s: the "
 		    "service %s has no port", conn->caller, state->service);
+		engine_path_failed(listener_of(conn), PATH_CONNECT, "",
+		    "the service %s has no port", state->service);
 		engine_conn_free(conn);
 		return;
 	}

@@ -7,10 +7,13 @@
 #include <strings.h>
 
 #include "common/base/util.h"
+#include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
 
 #define ATTEMPTS_MAX	5
+/* A later reset ends a connection that was idle, and is no refusal. */
+#define REFUSAL_MS	10000
 
 static void dial(struct engine_conn *);
 
@@ -34,6 +37,23 @@ on_identity(const struct identity *id, void *arg)
 	    str_or(conn->instance.datacenter, id->datacenter)) == 0;
 }
 
+/* A denial and a failure to reach the application come after the handshake. */
+static void
+on_response(const char *error, void *arg)
+{
+	struct engine_conn	*conn = arg;
+	uint64_t		 now = ev_now(conn->sidecar->engine->ev);
+
+	if (error == NULL)
+		engine_path_passed(listener_of(conn), PATH_RESPONSE,
+		    conn->instance.address);
+	else if (now - conn->secured_ms < REFUSAL_MS)
+		engine_path_failed(listener_of(conn), PATH_RESPONSE,
+		    conn->instance.address, "%s at %s on %s ended the "
+		    "connection without a response: %s", conn->service,
+		    conn->peer, str_or(conn->instance.node, "?"), error);
+}
+
 static void
 on_secured(struct stream *stream, void *arg)
 {
@@ -41,7 +61,11 @@ on_secured(struct stream *stream, void *arg)
 
 	(void)stream;
 	conn->sidecar->status.outbound++;
+	conn->secured_ms = ev_now(conn->sidecar->engine->ev);
+	engine_path_passed(listener_of(conn), PATH_HANDSHAKE,
+	    conn->instance.address);
 	engine_conn_relay(conn);
+	relay_on_response(conn->relay, on_response);
 }
 
 static void
@@ -56,6 +80,7 @@ on_connected(struct stream *stream, void *arg)
 		engine_conn_free(conn);
 		return;
 	}
+	conn->connected = true;
 	/* This is the name that Envoy sends. */
 	xasprintf(&sni, "%s.default.%s.internal.%s", conn->service,
 	    str_or(conn->instance.datacenter, ""),
@@ -134,8 +159,13 @@ on_failed(struct stream *stream, const char *why, void *arg)
 	engine_report(conn->sidecar, "cannot connect to %s at %s on %s: %s",
 	    conn->service, conn->peer, str_or(conn->instance.node, "?"),
 	    str_or(why, "closed"));
+	engine_path_failed(listener, conn->connected ? PATH_HANDSHAKE :
+	    PATH_CONNECT, conn->instance.address, "%s%s",
+	    conn->sidecar->status.last_error,
+	    conn->connected ? " (during the TLS handshake)" : "");
 	stream_free(stream);
 	conn->net = NULL;
+	conn->connected = false;
 	if (listener != NULL)
 		balance_avoid(&listener->balance, conn->instance.address,
 		    ev_now(conn->sidecar->engine->ev));
@@ -161,6 +191,7 @@ dial(struct engine_conn *conn)
 	struct sockaddr_storage		 to;
 	size_t				 target, i;
 
+	listener->path.status.attempts++;
 	target = pick_target(listener, conn->attempts++);
 	instances = instances_of(listener, target);
 	i = balance_pick(&listener->balance, instances, upstream->prefer_local,
@@ -215,5 +246,8 @@ engine_outbound(struct engine_listener *listener, int fd)
 	sidecar->status.failures++;
 	engine_report(sidecar, "the upstream %s has no healthy instance",
 	    listener->upstream->name);
+	listener->path.status.attempts++;
+	engine_path_failed(listener, PATH_CHOICE, "", "%s",
+	    sidecar->status.last_error);
 	engine_conn_free(conn);
 }

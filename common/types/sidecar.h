@@ -135,6 +135,24 @@ SCHEMA_DECLARE(proxy_listener, PROXY_LISTENER)
 SCHEMA_DECLARE(proxy_listeners, PROXY_LISTENERS)
 
 /*
+ * The connections of a sidecar to one upstream, which it accepts at Address.
+ * Without Upstream, they are those to its application at Address.  Failing means
+ * that the cause of LastError persists, and Empty that there is no healthy
+ * instance.
+ */
+#define SIDECAR_PATH(F, T)						\
+	F(T, STR, , upstream, "Upstream", 0, NULL)			\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, UINT, , attempts, "Attempts", 0, NULL)			\
+	F(T, UINT, , failures, "Failures", 0, NULL)			\
+	F(T, BOOL, , failing, "Failing", 0, NULL)			\
+	F(T, BOOL, , empty, "Empty", 0, NULL)				\
+	F(T, STR, , last_error, "LastError", 0, NULL)			\
+	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)
+SCHEMA_DECLARE(sidecar_path, SIDECAR_PATH)
+
+/*
  * What has been observed of a sidecar.  Inbound and Outbound count the
  * connections that were relayed, and Denied those that an intention refused or
  * closed.  LastError is the most recent denial or failure.  Problems lists what
@@ -153,6 +171,7 @@ SCHEMA_DECLARE(proxy_listeners, PROXY_LISTENERS)
 	F(T, STR, , last_error, "LastError", 0, NULL)			\
 	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)		\
 	F(T, STRS, , problems, "Problems", S_EMPTY, NULL)		\
+	F(T, LIST, sidecar_path, paths, "Paths", S_EMPTY, NULL)		\
 	F(T, TIME, , cert_from, "ValidAfter", 0, NULL)			\
 	F(T, TIME, , cert_to, "ValidBefore", 0, NULL)
 SCHEMA_DECLARE(sidecar_status, SIDECAR_STATUS)

@@ -17,6 +17,7 @@ static const char *const agent_paths[] = {
 	"/v1/disco/conditions",
 	"/v1/disco/dns/",
 	"/v1/disco/raft/recover",
+	"/v1/disco/sidecars",
 	"/v1/disco/status",
 	"/v1/disco/untold",
 	"/v1/internal/acl/authorize?scope=agent",
@@ -90,4 +91,14 @@ socket_address(struct ctl *c, const char *path)
 	    (c->socket_use == SOCKET_FOR_AGENT && is_for_agent(path)))
 		return "unix://" DEFAULT_SOCKET;
 	return NULL;
+}
+
+bool
+target_is_local(const struct target *t)
+{
+	const char	*addr = t->addr;
+
+	return str_empty(addr) || strncmp(addr, "unix://", 7) == 0 ||
+	    strstr(addr, "127.0.0.1") != NULL || strstr(addr, "[::1]") != NULL ||
+	    strstr(addr, "localhost") != NULL;
 }

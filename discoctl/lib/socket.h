@@ -26,5 +26,7 @@
  * call may query the agent.  It prints nothing.
  */
 const char *socket_address(struct ctl *, const char *path);
+/* Returns true if the agent is on this host, so that it has our loopback. */
+bool target_is_local(const struct target *);
 
 #endif

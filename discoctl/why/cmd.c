@@ -15,6 +15,7 @@
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/history_format.h"
+#include "discoctl/lib/socket.h"
 #include "discoctl/why/cmd.h"
 #include "discoctl/why/diagnose.h"
 #include "discoctl/why/mesh.h"
@@ -280,17 +281,6 @@ ask_rights(struct asking *a)
 	    "node", "read", node);
 }
 
-/* Is the agent on this host, so that its loopback is ours? */
-static bool
-is_here(const struct target *t)
-{
-	const char	*addr = t->addr;
-
-	return str_empty(addr) || strncmp(addr, "unix://", 7) == 0 ||
-	    strstr(addr, "127.0.0.1") != NULL || strstr(addr, "[::1]") != NULL ||
-	    strstr(addr, "localhost") != NULL;
-}
-
 /* Queries the agent's DNS port, and returns as why_dns_ask(). */
 static int
 ask_dns_port(struct asking *a, const char *name)
@@ -299,7 +289,7 @@ ask_dns_port(struct asking *a, const char *name)
 				    "DebugConfig"), "DNSAddrs");
 	const char		*addr;
 
-	if (!is_here(&a->ctl->target))
+	if (!target_is_local(&a->ctl->target))
 		return WHY_DNS_UNASKED;
 	for (j = j == NULL ? NULL : j->child; j != NULL; j = j->next) {
 		addr = str_or(j->str, "");
@@ -437,6 +427,28 @@ diagnose(struct asking *a, const char *name, struct why *w)
 	}
 }
 
+/* Reads a service's DNS name as its plain name.  The caller clears a. */
+static void
+name_service(struct asking *a, const char *text)
+{
+	why_name_init(&a->name, text, strchr(text, '.') != NULL ?
+	    ask_verdict(a, "name", text) : NULL);
+}
+
+static void
+diagnose_mesh(struct ctl *c, const char *source, const char *destination,
+    struct why *w)
+{
+	struct asking	from = { .ctl = c }, to = { .ctl = c };
+
+	name_service(&from, source);
+	name_service(&to, destination);
+	why_mesh(c, from.name.name, to.name.name,
+	    str_or(to.name.datacenter, c->target.datacenter), w);
+	asking_clear(&from);
+	asking_clear(&to);
+}
+
 /* ---- telling ---- */
 
 /* Appends exactly one line, whatever characters the names in it have. */
@@ -570,7 +582,7 @@ answer_once(struct ctl *c, const char *name, const char *destination,
 
 	*text = NULL;
 	if (destination != NULL)
-		why_mesh(c, name, destination, &w);
+		diagnose_mesh(c, name, destination, &w);
 	else if (diagnose(&a, name, &w) == -1) {
 		asking_clear(&a);
 		return WHY_NOT_KNOWN;

@@ -1,14 +1,16 @@
 /*
  * The diagnosis of a connection in the service mesh; see mesh.h.  It applies
  * the proxy's own rules to the resolver, the intentions and the instances, and
- * adds what this node's proxyd has observed.  The first obstacle becomes the
- * verdict.
+ * adds what this node's proxyd has observed.  If those show no obstacle, it tries
+ * a connection.  The first obstacle becomes the verdict.
  */
+#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 #include <time.h>
+#include <unistd.h>
 
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -18,15 +20,25 @@
 #include "common/types/errors.h"
 #include "common/types/names.h"
 #include "discoctl/lib/mesh.h"
+#include "discoctl/lib/socket.h"
+#include "discoctl/why/attempt.h"
 #include "discoctl/why/mesh.h"
+
+#define SIDECARS_PATH	"/v1/disco/sidecars"
+#define ATTEMPT_S	12	/* longer than the default connect timeout */
+#define STATUS_S	3	/* for proxyd's status to follow a reset */
 
 struct diagnosis {
 	const char	*source, *destination;
 	char		*datacenter;	/* of the upstream; NULL: this one */
 	struct why	*why;
 	const struct upstream_target *target;	/* the chosen one */
+	char		*listen;	/* its local address; NULL: none */
+	char		*sidecar;	/* the ID of the one that has it */
+	struct strs	 others;	/* the source's other upstreams */
 	bool		 has_source;	/* proxyd serves a sidecar of it */
 	bool		 has_upstream;	/* to the destination */
+	bool		 tried, arrived;	/* the test connection */
 };
 
 enum weight { REMARK, OBSTACLE };
@@ -132,7 +144,8 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 		    d->target->filter);
 	else if (list->n == 0)
 		note(d, OBSTACLE, "No instance of %s that your token can read "
-		    "has a sidecar.", d->target->service);
+		    "has a sidecar. Check the spelling, and run: discoctl why "
+		    "%s", d->target->service, d->target->service);
 	if (list->n == 0 || usable > 0)
 		return;
 	note(d, OBSTACLE, "No instance of %s can take connections.",
@@ -151,8 +164,11 @@ check_upstreams(struct diagnosis *d, const struct sidecar_status *s)
 	d->has_source = true;
 	for (i = 0; i < s->upstreams.n; i++) {
 		upstream = &s->upstreams.item[i];
-		if (strcasecmp(str_or(upstream->val, ""), d->destination) != 0)
+		if (strcasecmp(str_or(upstream->val, ""),
+		    d->destination) != 0) {
+			strs_add(&d->others, str_or(upstream->val, ""));
 			continue;
+		}
 		d->has_upstream = true;
 		if (strs_has(&s->listening, upstream->key))
 			note(d, REMARK, "On this node, %s reaches %s at %s.",
@@ -169,7 +185,7 @@ check_sidecar(struct diagnosis *d, const struct sidecar_status *s)
 {
 	const char	*service = str_or(s->service, "");
 	const char	*id = str_or(s->id, "");
-	bool		 is_source = strcmp(service, d->source) == 0;
+	bool		 is_source = strcasecmp(service, d->source) == 0;
 	int64_t		 expiry_ns = gotime_ns(&s->cert_to);
 	time_t		 at;
 	char		 when[32];
@@ -185,12 +201,28 @@ check_sidecar(struct diagnosis *d, const struct sidecar_status *s)
 		note(d, REMARK, "%s: %s", id, s->problems.item[i]);
 	if (is_source)
 		check_upstreams(d, s);
-	if (str_empty(s->last_error))
+	if (str_empty(s->last_error) || (is_source && d->tried))
 		return;
 	at = (time_t)(gotime_ns(&s->last_error_at) / NS_PER_S);
 	strftime(when, sizeof(when), "%FT%TZ", gmtime(&at));
 	note(d, REMARK, "The last error of %s was at %s: %s", id, when,
 	    s->last_error);
+}
+
+static void
+note_no_upstream(struct diagnosis *d)
+{
+	struct wbuf names;
+
+	note(d, OBSTACLE, "The sidecar of %s on this node has no upstream "
+	    "named %s.", d->source, d->destination);
+	wb_init(&names, 0);
+	for (size_t i = 0; i < d->others.n; i++)
+		wb_printf(&names, "%s%s", i > 0 ? ", " : "", d->others.item[i]);
+	if (names.len > 0)
+		note(d, REMARK, "Its upstreams are: %.*s", (int)names.len,
+		    (const char *)names.p);
+	wb_free(&names);
 }
 
 static void
@@ -201,7 +233,7 @@ check_this_node(struct ctl *c, struct diagnosis *d)
 	const struct json	*item = NULL;
 	char			*error;
 
-	error = mesh_request(c, "GET", "/v1/disco/sidecars", NULL, &answer);
+	error = mesh_request(c, "GET", SIDECARS_PATH, NULL, &answer);
 	if (error == NULL && answer.json != NULL)
 		item = answer.json->child;
 	for (; item != NULL && error == NULL; item = item->next) {
@@ -210,24 +242,135 @@ check_this_node(struct ctl *c, struct diagnosis *d)
 			check_sidecar(d, &status);
 		schema_clear(&sidecar_status_schema, &status);
 	}
-	if (!d->has_source)
+	if (!d->has_source && !d->tried)
 		note(d, REMARK, "proxyd serves no sidecar of %s on this node "
 		    "that your token can read, so its certificate and upstreams "
 		    "were not checked.", d->source);
-	else if (!d->has_upstream)
-		note(d, OBSTACLE, "The sidecar of %s on this node has no "
-		    "upstream named %s.", d->source, d->destination);
+	else if (d->has_source && !d->has_upstream)
+		note_no_upstream(d);
 	answer_free(&answer);
 	free(error);
 }
+
+/* ---- the test connection ---- */
+
+/* What proxyd reports about the upstream. */
+struct observation {
+	char	*error;		/* of a path that is failing, or NULL */
+	int64_t	 error_ns;
+	bool	 served;	/* proxyd has the sidecar */
+};
+
+/* The caller frees the error. */
+static void
+observe(struct ctl *c, const struct diagnosis *d, struct observation *o)
+{
+	struct sidecar_status	 s = { 0 };
+	struct answer		 answer;
+	const struct json	*row;
+
+	free(mesh_request(c, "GET", SIDECARS_PATH, NULL, &answer));
+	row = why_row(answer.json, "ID", d->sidecar);
+	o->served = row != NULL;
+	str_set(&o->error, NULL);
+	if (row != NULL)
+		free(mesh_decode(&sidecar_status_schema, row, &s));
+	for (size_t i = 0; i < s.paths.n; i++) {
+		const struct sidecar_path *path = &s.paths.item[i];
+
+		if (!path->failing ||
+		    strcmp(str_or(path->address, ""), d->listen) != 0)
+			continue;
+		str_set(&o->error, path->last_error);
+		o->error_ns = gotime_ns(&path->last_error_at);
+	}
+	schema_clear(&sidecar_status_schema, &s);
+	answer_free(&answer);
+}
+
+static bool
+has_failed_since(const struct observation *o, int64_t start_ns)
+{
+	return o->error != NULL && o->error_ns >= start_ns;
+}
+
+static enum attempt_result
+attempt(struct ctl *c, const struct diagnosis *d, int64_t start_ns,
+    struct observation *o)
+{
+	enum attempt_result	 result = ATTEMPT_PENDING;
+	int			 fd = attempt_begin(d->listen);
+
+	if (fd == -1 && errno == ECONNREFUSED)
+		result = ATTEMPT_REFUSED;
+	for (int i = 0; fd != -1 && i < ATTEMPT_S &&
+	    result == ATTEMPT_PENDING; i++)
+		result = attempt_wait(fd, 1000);
+	if (fd != -1)
+		close(fd);
+	observe(c, d, o);
+	for (int i = 0; i < STATUS_S && result == ATTEMPT_RESET && o->served &&
+	    !has_failed_since(o, start_ns); i++) {
+		sleep(1);
+		observe(c, d, o);
+	}
+	return result;
+}
+
+static void
+note_failure(struct diagnosis *d, const char *error)
+{
+	note(d, OBSTACLE, "A test connection to %s failed: %s.", d->listen,
+	    str_or(error, "it was reset without a response"));
+	note(d, REMARK, "If the instance's sidecar cannot be reached, open its "
+	    "port in the firewall. If it ends the connection, it denies %s or "
+	    "cannot reach its application; run \"discoctl doctor\" on its "
+	    "node.", d->source);
+}
+
+static void
+try_path(struct ctl *c, struct diagnosis *d)
+{
+	struct observation	 o = { 0 };
+	int64_t			 start_ns = ev_wall_ns();
+	enum attempt_result	 result = attempt(c, d, start_ns, &o);
+
+	/* proxyd's status explains a port on which it does not listen. */
+	d->tried = result != ATTEMPT_REFUSED || !o.served;
+	d->arrived = result == ATTEMPT_ARRIVED;
+	if (d->arrived && o.error != NULL)
+		note(d, REMARK, "Not all connections succeed: %s.", o.error);
+	else if (result == ATTEMPT_REFUSED && !o.served)
+		note(d, OBSTACLE, "Nothing listens on %s for the sidecar %s. "
+		    "Start your own proxy for it, or set connect.proxyd and "
+		    "restart this agent.", d->listen, d->sidecar);
+	else if (result == ATTEMPT_RESET || (result == ATTEMPT_PENDING &&
+	    has_failed_since(&o, start_ns)))
+		note_failure(d, o.error);
+	else if (result == ATTEMPT_PENDING)
+		note(d, REMARK, "A test connection to %s got no response "
+		    "within %d seconds.", d->listen, ATTEMPT_S);
+	free(o.error);
+}
+
+/* ---- the verdict ---- */
 
 /* What this node's proxyd has observed is still worth showing. */
 static void
 give_up(struct diagnosis *d, const char *error)
 {
-	d->why->status = WHY_NOT_KNOWN;
-	xasprintf(&d->why->verdict, "Cannot read the intentions and instances "
-	    "of %s: %s", d->destination, error);
+	char *text;
+
+	xasprintf(&text, "Cannot read the intentions and instances of %s: %s",
+	    d->destination, error);
+	d->why->status = WHY_NOT_ANSWERED;
+	if (d->why->verdict != NULL)
+		note(d, REMARK, "%s", text);
+	else {
+		d->why->status = WHY_NOT_KNOWN;
+		str_set(&d->why->verdict, text);
+	}
+	free(text);
 	if (err_is_denial(error))
 		note(d, REMARK, "Use -token with a token that can read both "
 		    "services, such as that of %s.", d->source);
@@ -246,23 +389,31 @@ conclude(struct diagnosis *d)
 	d->why->status = WHY_ANSWERED;
 	xasprintf(&d->why->verdict, "%s is allowed to connect to %s, which has "
 	    "an instance that passes its checks.", d->source, d->destination);
-	note(d, REMARK, "No connection was tried. If one fails, see proxyd.log "
-	    "on this node and on that of the instance.");
+	if (!d->tried)
+		note(d, REMARK, "No connection was tried. For that, run this "
+		    "command on a node with a sidecar of %s.", d->source);
 }
 
 /* ---- the choice of a target ---- */
 
-/* Adds the datacenters in which a proxy of the source seeks the destination. */
-static void
-add_datacenters(const struct diagnosis *d, const struct json *proxy,
-    struct strs *datacenters)
+/* Returns the upstreams of a service if it is a proxy of the source. */
+static const struct json *
+upstreams_of(const struct diagnosis *d, const struct json *service)
 {
+	const struct json *proxy = json_get(service, "Proxy");
 	const struct json *list = json_get(proxy, "Upstreams");
 
-	if (list == NULL ||
-	    strcmp(json_text(proxy, "DestinationServiceName"), d->source) != 0)
-		return;
-	for (const struct json *u = list->child; u != NULL; u = u->next) {
+	return list != NULL && strcasecmp(json_text(proxy,
+	    "DestinationServiceName"), d->source) == 0 ? list->child : NULL;
+}
+
+/* Adds the datacenters in which a proxy of the source seeks the destination. */
+static void
+add_datacenters(const struct diagnosis *d, const struct json *service,
+    struct strs *datacenters)
+{
+	for (const struct json *u = upstreams_of(d, service); u != NULL;
+	    u = u->next) {
 		const char *dc = json_text(u, "Datacenter");
 
 		if (strcasecmp(json_text(u, "DestinationName"),
@@ -271,24 +422,14 @@ add_datacenters(const struct diagnosis *d, const struct json *proxy,
 	}
 }
 
-/* Without -datacenter, the source's upstream on this node names it. */
+/* Unless the question names it, the source's upstream on this node does. */
 static void
-choose_datacenter(struct ctl *c, struct diagnosis *d)
+choose_datacenter(struct diagnosis *d, const struct json *services)
 {
-	struct strs		 found = { 0 };
-	struct answer		 answer;
-	const struct json	*item = NULL;
-	char			*error;
+	struct strs found = { 0 };
 
-	if (!str_empty(c->target.datacenter)) {
-		d->datacenter = xstrdup(c->target.datacenter);
-		return;
-	}
-	error = mesh_request(c, "GET", "/v1/agent/services", NULL, &answer);
-	if (error == NULL && answer.json != NULL)
-		item = answer.json->child;
-	for (; item != NULL; item = item->next)
-		add_datacenters(d, json_get(item, "Proxy"), &found);
+	for (const struct json *s = services; s != NULL; s = s->next)
+		add_datacenters(d, s, &found);
 	if (found.n > 0 && !strs_has(&found, "")) {
 		d->datacenter = xstrdup(found.item[0]);
 		note(d, REMARK, "The upstream %s of %s is in datacenter %s.",
@@ -299,6 +440,56 @@ choose_datacenter(struct ctl *c, struct diagnosis *d)
 		    "datacenters. Use -datacenter to check another one.",
 		    d->source, d->destination);
 	strs_clear(&found);
+}
+
+/*
+ * Takes the local address of the service's upstream, if it has one.  A port in
+ * another network namespace, such as that of a Nomad task, cannot be tried.
+ */
+static void
+find_listener(struct diagnosis *d, const struct json *service)
+{
+	struct node_service	 decoded;
+	struct sidecar		 settings = { 0 };
+	struct strs		 problems = { 0 };
+	char			*error;
+
+	if (d->listen != NULL || upstreams_of(d, service) == NULL)
+		return;
+	error = mesh_decode(&node_service_schema, service, &decoded);
+	if (error == NULL && !str_empty(decoded.id) &&
+	    sidecar_is_for_proxyd(&decoded))
+		sidecar_describe(&decoded, "0.0.0.0", &settings, &problems);
+	for (size_t i = 0; i < settings.upstreams.n; i++) {
+		const struct sidecar_upstream *u = &settings.upstreams.item[i];
+
+		if (strcasecmp(str_or(u->name, ""), d->destination) != 0 ||
+		    strcasecmp(str_or(u->datacenter, ""),
+		    str_or(d->datacenter, "")) != 0)
+			continue;
+		str_set(&d->listen, u->listen);
+		str_set(&d->sidecar, settings.id);
+	}
+	schema_clear(&sidecar_schema, &settings);
+	schema_clear(&node_service_schema, &decoded);
+	strs_clear(&problems);
+	free(error);
+}
+
+static void
+find_upstream(struct ctl *c, struct diagnosis *d)
+{
+	struct answer		 answer;
+	const struct json	*services = NULL;
+	char			*error;
+
+	error = mesh_request(c, "GET", "/v1/agent/services", NULL, &answer);
+	if (error == NULL && answer.json != NULL)
+		services = answer.json->child;
+	if (d->datacenter == NULL)
+		choose_datacenter(d, services);
+	for (const struct json *s = services; s != NULL; s = s->next)
+		find_listener(d, s);
 	answer_free(&answer);
 	free(error);
 }
@@ -397,7 +588,7 @@ report_target(struct diagnosis *d, const struct upstream_target_vec *targets)
 
 void
 why_mesh(struct ctl *c, const char *source, const char *destination,
-    struct why *why)
+    const char *datacenter, struct why *why)
 {
 	struct diagnosis		 d = {
 		.source = source, .destination = destination, .why = why
@@ -409,7 +600,9 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	const char			*error;
 
 	memset(why, 0, sizeof(*why));
-	choose_datacenter(c, &d);
+	if (!str_empty(datacenter))
+		d.datacenter = xstrdup(datacenter);
+	find_upstream(c, &d);
 	chain_error = read_targets(c, &d, &targets);
 	choose_target(c, &d, &targets, &instances);
 	report_target(&d, &targets);
@@ -418,15 +611,18 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	mesh_read(c, &request, &intentions);
 	error = intentions.error != NULL ? intentions.error :
 	    instances.error != NULL ? instances.error : chain_error;
+	if (error == NULL && instances.instances.nodes.n > 0)
+		check_intentions(&d, &intentions);
+	if (error == NULL)
+		check_instances(&d, &instances.instances.nodes);
+	if (why->verdict == NULL && d.listen != NULL &&
+	    target_is_local(&c->target))
+		try_path(c, &d);
 	if (error != NULL)
 		give_up(&d, error);
-	else if (instances.instances.nodes.n == 0)
-		check_instances(&d, &instances.instances.nodes);
-	else {
-		check_intentions(&d, &intentions);
-		check_instances(&d, &instances.instances.nodes);
-	}
 	check_this_node(c, &d);
+	if (d.arrived)
+		note(&d, REMARK, "A test connection reached the application.");
 	if (error == NULL)
 		conclude(&d);
 	mesh_result_clear(&intentions);
@@ -434,4 +630,7 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	upstream_targets_clear(&targets);
 	free(chain_error);
 	free(d.datacenter);
+	free(d.listen);
+	free(d.sidecar);
+	strs_clear(&d.others);
 }

@@ -8,8 +8,11 @@
 #include "discoctl/lib/ctl.h"
 #include "discoctl/why/diagnose.h"
 
-/* Fills in a result that the caller clears.  It prints nothing. */
+/*
+ * Fills in a result that the caller clears.  It prints nothing.  The datacenter
+ * of the destination may be NULL.
+ */
 void why_mesh(struct ctl *, const char *source, const char *destination,
-    struct why *);
+    const char *datacenter, struct why *);
 
 #endif

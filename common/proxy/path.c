@@ -1,0 +1,225 @@
+/*
+ * The paths of the proxy engine: whether the connections that a listener accepts
+ * reach the other end, which is an upstream or the local application.
+ *
+ * A path is failing from a failed attempt until its cause is gone.  That must
+ * not depend on further traffic, so the engine keeps trying an address that it
+ * could not connect to.  It sends nothing there, like a TCP check.  Other faults
+ * would need a real connection, and lapse unless they occur again.
+ */
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/util.h"
+#include "common/proxy/engine_int.h"
+
+#define REVIEW_MS	2000
+#define RETRY_MS	3000	/* the timeout of the engine's own attempt */
+#define LAPSE_MS	60000
+
+static struct engine *
+engine_of(const struct engine_listener *listener)
+{
+	return listener->sidecar->engine;
+}
+
+static void
+stop_retry(struct engine_path *path)
+{
+	stream_free(path->retry);
+	path->retry = NULL;
+}
+
+static void
+recover(struct engine_listener *listener)
+{
+	stop_retry(&listener->path);
+	listener->path.status.failing = false;
+	engine_of(listener)->status_version++;
+}
+
+void
+engine_path_clear(struct engine_path *path)
+{
+	stop_retry(path);
+	schema_clear(&sidecar_path_schema, &path->status);
+	free(path->address);
+	memset(path, 0, sizeof(*path));
+}
+
+void
+engine_path_assign(struct engine_listener *listener)
+{
+	static const struct sidecar_upstream	 application;
+	const struct sidecar_upstream		*to = listener->upstream;
+	struct sidecar_path			*status = &listener->path.status;
+
+	if (to == NULL)
+		to = &application;
+	if (strcmp(str_or(status->upstream, ""), str_or(to->name, "")) == 0 &&
+	    strcmp(str_or(status->datacenter, ""),
+	    str_or(to->datacenter, "")) == 0)
+		return;
+	engine_path_clear(&listener->path);
+	str_set(&status->upstream, to->name);
+	str_set(&status->datacenter, to->datacenter);
+}
+
+void
+engine_path_failed(struct engine_listener *listener, enum path_stage stage,
+    const char *address, const char *fmt, ...)
+{
+	struct engine_path	*path;
+	struct engine		*engine;
+	va_list			 ap;
+
+	if (listener == NULL)
+		return;
+	path = &listener->path;
+	engine = engine_of(listener);
+	if (stage != path->stage ||
+	    strcmp(str_or(path->address, ""), address) != 0)
+		stop_retry(path);
+	path->stage = stage;
+	str_set(&path->address, address);
+	path->failed_ms = ev_now(engine->ev);
+	path->status.failures++;
+	path->status.failing = true;
+	path->status.last_error_at = gotime_of(ev_wall_ns());
+	free(path->status.last_error);
+	va_start(ap, fmt);
+	xvasprintf(&path->status.last_error, fmt, ap);
+	va_end(ap);
+	engine->status_version++;
+	if (!ev_timer_pending(engine->path_timer))
+		ev_timer_set(engine->path_timer, REVIEW_MS);
+}
+
+void
+engine_path_passed(struct engine_listener *listener, enum path_stage stage,
+    const char *address)
+{
+	const struct engine_path *path;
+
+	if (listener == NULL || !listener->path.status.failing)
+		return;
+	path = &listener->path;
+	if (path->stage == PATH_CHOICE ||
+	    (stage >= path->stage && strcmp(path->address, address) == 0))
+		recover(listener);
+}
+
+/* Returns true if the listener can use the address, or for NULL any address. */
+static bool
+leads_to(const struct engine_listener *listener, const char *address)
+{
+	const struct sidecar_instance_vec *list;
+
+	if (listener->upstream == NULL)
+		return address == NULL || strcmp(address,
+		    str_or(listener->sidecar->state.target, "")) == 0;
+	for (size_t t = 0; t < listener->tables->n; t++) {
+		if (listener->tables->of[t] == NULL)
+			continue;
+		list = instance_table_list(listener->tables->of[t]);
+		for (size_t i = 0; i < list->n; i++)
+			if (address == NULL || strcmp(address,
+			    str_or(list->item[i].address, "")) == 0)
+				return true;
+	}
+	return false;
+}
+
+void
+engine_path_status(const struct engine_listener *listener,
+    struct sidecar_path *status)
+{
+	schema_copy(&sidecar_path_schema, status, &listener->path.status);
+	str_set(&status->address, listener->upstream != NULL ?
+	    listener->address : listener->sidecar->state.target);
+	status->empty = !leads_to(listener, NULL);
+}
+
+static void
+on_retry_connected(struct stream *stream, void *arg)
+{
+	(void)stream;
+	recover(arg);
+}
+
+static void
+on_retry_failed(struct stream *stream, const char *why, void *arg)
+{
+	struct engine_listener *listener = arg;
+
+	(void)stream;
+	(void)why;
+	stop_retry(&listener->path);
+	listener->path.failed_ms = ev_now(engine_of(listener)->ev);
+}
+
+static void
+retry(struct engine_listener *listener)
+{
+	static const struct stream_ops	 ops = {
+		.connected = on_retry_connected, .data = engine_conn_hold,
+		.closed = on_retry_failed
+	};
+	struct engine_path		*path = &listener->path;
+	struct ev			*ev = engine_of(listener)->ev;
+	struct sockaddr_storage		 to;
+
+	path->retried_ms = ev_now(ev);
+	if (addr_parse(path->address, 0, &to) == 0 &&
+	    !engine_is_foreign(listener->sidecar, &to))
+		path->retry = stream_connect(ev, (struct sockaddr *)&to,
+		    addr_len(&to), NULL, 0, RETRY_MS, &ops, listener);
+}
+
+static bool
+has_ended(const struct engine_listener *listener)
+{
+	const struct engine_path *path = &listener->path;
+
+	if (path->stage == PATH_CHOICE)
+		return leads_to(listener, NULL);
+	return !leads_to(listener, path->address) ||
+	    ev_now(engine_of(listener)->ev) - path->failed_ms >= LAPSE_MS;
+}
+
+/* Returns true if a path is failing.  A sidecar retries one at a time. */
+static bool
+review_sidecar(struct engine_sidecar *sidecar)
+{
+	struct engine_listener	*listener, *next = NULL;
+	bool			 failing = false, retrying = false;
+
+	TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
+		const struct engine_path *path = &listener->path;
+
+		if (path->status.failing && has_ended(listener))
+			recover(listener);
+		if (!path->status.failing)
+			continue;
+		failing = true;
+		retrying |= path->retry != NULL;
+		if (path->stage == PATH_CONNECT && (next == NULL ||
+		    path->retried_ms < next->path.retried_ms))
+			next = listener;
+	}
+	if (next != NULL && !retrying)
+		retry(next);
+	return failing;
+}
+
+void
+engine_review_paths(void *arg)
+{
+	struct engine		*engine = arg;
+	struct engine_sidecar	*sidecar;
+
+	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
+		if (review_sidecar(sidecar))
+			ev_timer_set(engine->path_timer, REVIEW_MS);
+}

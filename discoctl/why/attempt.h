@@ -1,0 +1,21 @@
+/*
+ * A test connection to the local port of an upstream.  It sends only EOF.  The
+ * proxies pass on the application's response or its own EOF, and turn any
+ * failure on the way into a reset.
+ */
+#ifndef DISCOCTL_WHY_ATTEMPT_H
+#define DISCOCTL_WHY_ATTEMPT_H
+
+enum attempt_result {
+	ATTEMPT_PENDING,
+	ATTEMPT_ARRIVED,
+	ATTEMPT_REFUSED,	/* nothing listens on the local port */
+	ATTEMPT_RESET
+};
+
+/* Returns a socket that the caller closes, or -1 with errno set. */
+int attempt_begin(const char *address);
+/* May be called again after ATTEMPT_PENDING. */
+enum attempt_result attempt_wait(int fd, int timeout_ms);
+
+#endif
