@@ -11,10 +11,12 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/external/demand.h"
 #include "catalogd/sidecar/sidecars.h"
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
 #include "common/proxy/describe.h"
+#include "common/types/container.h"
 #include "common/types/names.h"
 
 #define TOKEN_WARN_NS	((int64_t)7 * 24 * 3600 * NS_PER_S)
@@ -166,6 +168,35 @@ check_maintenance(const struct catalogd *c)
 			    str_or(k->chk.notes, ""));
 }
 
+static bool
+has_sidecar(struct agent *a, const struct node_service *svc)
+{
+	char	*id;
+	bool	 found;
+
+	xasprintf(&id, "%s-sidecar-proxy", svc->id);
+	found = agent_service_find(a, id) != NULL;
+	free(id);
+	return found;
+}
+
+/* dockd reports the addresses of containers. */
+static void
+check_addresses(const struct catalogd *c)
+{
+	struct local_service	*s;
+
+	if (c->npeers < 2 || addr_names_loopback(c->conf.advertise_addr))
+		return;
+	RB_FOREACH(s, local_services, &c->agent->services)
+		if (!s->deleted && addr_names_loopback(s->svc.address) &&
+		    strstr(s->svc.id, CONTAINER_ID_PREFIX) != s->svc.id &&
+		    !has_sidecar(c->agent, &s->svc))
+			condition_set(CONDITION_LOOPBACK_ADDRESS,
+			    agent_owner_of(&s->svc), "%s is registered with "
+			    "the address %s.", s->svc.id, s->svc.address);
+}
+
 static void
 on_conflict(const char *id, const char *address, const char *owner, void *arg)
 {
@@ -296,6 +327,7 @@ catalogd_check_conditions(struct catalogd *c)
 	check_registrations(c);
 	check_dns_permission(c);
 	check_maintenance(c);
+	check_addresses(c);
 	check_sidecars(c);
 	check_external_agents(c);
 	if (catalogd_unanswered(c) >= UNANSWERED_MIN)

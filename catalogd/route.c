@@ -882,18 +882,19 @@ static void
 choose_server(const struct link_call *c, const struct method *m,
     struct msg_call *head, const uint8_t *body, size_t len)
 {
-	struct node_request	q;
+	struct conditions_request	q;
 
 	if (c->route->server == NULL || head->target == CALL_SERVER)
 		head->target = CALL_ANY_SERVER;
 	if (c->peer != PROC_APID || m->id != METHOD_server_conditions ||
-	    schema_decode_all(&node_request_schema, body, len, &q, NULL) == -1)
+	    schema_decode_all(&conditions_request_schema, body, len, &q,
+	    NULL) == -1)
 		return;
 	if (!str_empty(q.node)) {
 		head->target = CALL_SERVER;
 		str_set(&head->server, q.node);
 	}
-	schema_clear(&node_request_schema, &q);
+	schema_clear(&conditions_request_schema, &q);
 }
 
 static void

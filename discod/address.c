@@ -57,7 +57,7 @@ poll_address(struct parent *p, const struct iface_vec *ifaces,
 
 	from = xstrdup(config_own_address(&p->cfg, which));
 	if (address_move_is_lost(m, ifaces, from)) {
-		to = config_addresses_now(&p->cfg, ifaces, &fresh) ?
+		to = config_addresses_now(&p->cfg, ifaces, &fresh, NULL) ?
 		    config_own_address(&fresh, which) : NULL;
 		if (address_move_is_due(m, ifaces, from, to) &&
 		    p->phase == SUITE_RUNNING)

@@ -48,8 +48,8 @@ node_conditions(struct parent *p, struct condition_report *r)
 			    "The daemon is not running on %s.", node);
 	}
 	if (p->cfg.agent.server && p->cfg.catalog.snapshot_interval == 0)
-		condition_report_skip(r, "backups", "Automatic backups are "
-		    "off, so the age of the last backup is unknown.");
+		condition_report_skip(r, SKIPPED_BACKUPS, "Automatic backups "
+		    "are off, so the age of the last backup is unknown.");
 	condition_report_sort(r);
 }
 

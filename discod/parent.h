@@ -138,6 +138,8 @@ struct parent {
 
 	/* self_check.c */
 	uint64_t		 files_stamp;	/* when they were read */
+	uint64_t		 tried_stamp;	/* see check_files() */
+	char			*files_error;	/* with that stamp, or NULL */
 	int64_t			 cert_ends_s;	/* the earliest expiry */
 	struct address_move	 advertised;	/* where the host had it */
 	struct stat		 catalog_dir;	/* that catalogd was given */

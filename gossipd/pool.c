@@ -14,6 +14,7 @@
 #include "common/base/buf.h"
 #include "common/types/names.h"
 #include "gossipd/gossipd.h"
+#include "gossipd/route_mtu.h"
 #include "gossipd/swim/tags.h"
 
 #define SNAPSHOT_MS	500		/* between writes */
@@ -173,6 +174,7 @@ pool_conf(const struct pool *p)
 	s.swim.members_max = pool_members_max(p);
 	s.members_max = SERF_MEMBERS_FACTOR * s.swim.members_max;
 	s.swim.wall_ms = wall_ms;
+	s.swim.route_max = route_payload_max;
 	s.swim.overhead = layers_overhead(&p->layers);
 	s.reconnect_timeout_ns = ns_or(p->wan ? g->reconnect_timeout_wan :
 	    g->reconnect_timeout, s.reconnect_timeout_ns);

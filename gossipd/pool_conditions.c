@@ -38,6 +38,11 @@ report_path(const struct pool *p, const struct path_result *r)
 		    "has replied to a small UDP packet, but not to one of %zu "
 		    "bytes, %d times in a row.", name,
 		    pool_conf(p).swim.packet_max, PATH_ROUNDS);
+	if (r->fault == PATH_NO_FULL)
+		condition_set(CONDITION_MTU_MISMATCH, at, "The member %s has "
+		    "replied to a UDP packet of %zu bytes, but not to a large "
+		    "one that fills the MTU, %d times in a row.", name,
+		    pool_conf(p).swim.packet_max, PATH_ROUNDS);
 	/* The servers of one datacenter see each other in both pools. */
 	if (r->skew_ms != 0 && (!p->wan ||
 	    !tag_is(ident_meta(r->id), "dc", p->rules.dc)))

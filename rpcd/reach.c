@@ -128,6 +128,27 @@ on_failed(const struct server_id *id, enum condition_kind kind, const char *why,
 	str_set(&o->why, why);
 }
 
+static bool
+has_outage(const struct server_id *id, void *arg)
+{
+	const struct reach	*r = arg;
+	const struct outage	*o;
+
+	LIST_FOREACH(o, &r->outages, entry)
+		if (strcmp(o->name, id->name) == 0)
+			return true;
+	return false;
+}
+
+static void
+report_datacenter(const char *dc, size_t servers, void *arg)
+{
+	(void)arg;
+	condition_set(CONDITION_DATACENTER_UNREACHABLE, dc, "The WAN pool "
+	    "lists %zu server%s there, and none responds to both gossip and "
+	    "RPC.", servers, servers == 1 ? "" : "s");
+}
+
 /* In a large cluster, other calls find the server long before a ping does. */
 void
 reach_report(struct reach *r)
@@ -145,6 +166,7 @@ reach_report(struct reach *r)
 			    "server as alive, but RPC connections to it keep "
 			    "failing: %s.", o->why);
 	}
+	servers_each_cut_off(r->servers, has_outage, report_datacenter, r);
 }
 
 struct reach *

@@ -1,6 +1,6 @@
 /*
  * The conditions for servers that gossip lists as alive, but to which this node
- * cannot open an RPC connection.
+ * cannot open an RPC connection, and for datacenters without a usable server.
  *
  * After a connection has failed, the server is pinged until it responds or
  * gossip no longer lists it.  It is reported once the attempts have failed for

@@ -393,6 +393,29 @@ servers_remote(struct servers *s, const char *dc, uint64_t now_ms,
 	return &entry_preferred(&r->alive)->id;
 }
 
+void
+servers_each_cut_off(const struct servers *s,
+    bool (*is_down)(const struct server_id *, void *),
+    void (*fn)(const char *, size_t, void *), void *arg)
+{
+	const struct remote	*r;
+	const struct entry	*e;
+	size_t			 n, down;
+
+	TAILQ_FOREACH(r, &s->remotes, entry) {
+		n = 0;
+		TAILQ_FOREACH(e, &r->failed, entry)
+			n++;
+		down = n;
+		TAILQ_FOREACH(e, &r->alive, entry) {
+			n++;
+			down += e->id.suspect || is_down(&e->id, arg);
+		}
+		if (down == n)
+			fn(r->dc, n, arg);
+	}
+}
+
 /* ---- the list ---- */
 
 void

@@ -104,6 +104,14 @@ uint64_t servers_probe_ms(const struct servers *, struct rng *);
 const struct server_id *servers_remote(struct servers *, const char *dc,
     uint64_t now_ms, struct rng *, size_t *n, const char **why);
 
+/*
+ * Calls fn with the name of each other datacenter in which every server has
+ * failed, is suspected, or is down according to is_down.
+ */
+void servers_each_cut_off(const struct servers *,
+    bool (*is_down)(const struct server_id *, void *arg),
+    void (*fn)(const char *dc, size_t servers, void *arg), void *arg);
+
 /* The names in a random order; strs_clear() it. */
 void servers_shuffled(const struct servers *, struct rng *, struct strs *);
 /* Takes an order over, if its first is still known. */

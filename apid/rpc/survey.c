@@ -142,19 +142,22 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 static void
 ask_server(struct survey *s, const char *server)
 {
-	struct request		*r = s->request;
-	struct question		*q = &s->questions[s->asked++];
-	struct node_request	 body = { .allow_stale = true };
+	struct request			*r = s->request;
+	struct question			*q = &s->questions[s->asked++];
+	struct conditions_request	 body = { .allow_stale = true };
 
 	q->survey = s;
 	q->server = xstrdup(server);
 	body.datacenter = xstrdup(r->apid->agent.datacenter);
 	body.node = xstrdup(server);
 	body.token = xstrdup(token_of(r));
+	/* catalogd then adds the agent's token. */
+	if (r->asker.admin)
+		body.caller = xstrdup(r->apid->agent.node_name);
 	q->call = rpc_call_start(r->apid, &r->asker, PROC_CATALOGD,
-	    "Disco.Conditions", &node_request_schema, &body, CALL_MS, on_answer,
-	    q, NULL);
-	schema_clear(&node_request_schema, &body);
+	    "Disco.Conditions", &conditions_request_schema, &body, CALL_MS,
+	    on_answer, q, NULL);
+	schema_clear(&conditions_request_schema, &body);
 }
 
 void

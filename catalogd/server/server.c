@@ -36,6 +36,7 @@
 #include "catalogd/server/rpc/config_bootstrap.h"
 #include "catalogd/server/rpc/coordinate.h"
 #include "catalogd/server/rpc/expiry.h"
+#include "catalogd/server/rpc/lease_check.h"
 #include "catalogd/server/rpc/key_history.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "catalogd/server/rpc/session.h"
@@ -282,6 +283,7 @@ server_new(struct ev *ev, const struct conf_agent *agent,
 	coordinate_init(srv);
 	session_init(srv);
 	expiry_init(srv);
+	lease_check_init(srv);
 	srv->store = store_new();
 	srv->life->tidy = ev_timer_new(ev, on_tidy, srv);
 	share_init(srv);
@@ -396,6 +398,7 @@ server_report(const struct server *srv, struct loop_report *report)
 		loop_report_limit(report, "servers", st.servers,
 		    REPLICA_SERVERS_MAX, 0);
 		quorum_check(srv);
+		lease_check_report(srv);
 	}
 	room_report(srv, report);
 	quota_report(srv, report);
@@ -456,6 +459,7 @@ server_free(struct server *srv)
 	ca_lead_free(srv);
 	session_free(srv);
 	expiry_free(srv);
+	lease_check_free(srv);
 	key_sets_free(srv);
 	snapshot_free(srv);
 	coordinate_free(srv);

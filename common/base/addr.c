@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "common/base/addr.h"
 
@@ -238,4 +239,20 @@ addr_is_host_name(const char *s)
 	}
 	return isalpha((unsigned char)*label) &&
 	    (label[n] == '\0' || label[n] == '.');
+}
+
+bool
+addr_names_loopback(const char *host)
+{
+	struct in_addr	v4;
+	struct in6_addr	v6;
+
+	if (host == NULL)
+		return false;
+	if (inet_pton(AF_INET, host, &v4) == 1)
+		return v4.s_addr == INADDR_ANY ||
+		    ntohl(v4.s_addr) >> IN_CLASSA_NSHIFT == IN_LOOPBACKNET;
+	if (inet_pton(AF_INET6, host, &v6) == 1)
+		return IN6_IS_ADDR_LOOPBACK(&v6) || IN6_IS_ADDR_UNSPECIFIED(&v6);
+	return strcasecmp(host, "localhost") == 0;
 }

@@ -24,6 +24,8 @@ int addr_parse(const char *, uint16_t defport, struct sockaddr_storage *);
 
 /* Returns true for an IPv4 or IPv6 address without a port or brackets. */
 bool addr_is_ip(const char *);
+/* Returns true for "localhost", and for a loopback or unspecified address. */
+bool addr_names_loopback(const char *);
 
 /*
  * Returns true for a host name, which may end in a dot.  Its last label must

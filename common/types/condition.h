@@ -6,6 +6,7 @@
 #define COMMON_TYPES_CONDITION_H
 
 #include "common/schema/schema.h"
+#include "common/types/rpc.h"
 
 #define CONDITION_FIELDS(F, T)						\
 	F(T, STR, , kind, "Kind", 0, NULL)				\
@@ -20,6 +21,7 @@
 SCHEMA_DECLARE(condition, CONDITION_FIELDS)
 
 /* A check that could not run. */
+#define SKIPPED_BACKUPS	"backups"
 #define SKIPPED_CHECK(F, T)						\
 	F(T, STR, , check, "Check", 0, NULL)				\
 	F(T, STR, , reason, "Reason", 0, NULL)
@@ -32,5 +34,13 @@ SCHEMA_DECLARE(skipped_check, SKIPPED_CHECK)
 	/* The servers that the sender knows to be alive, by name. */	\
 	F(T, STRS, , servers, "Servers", S_NOJSON, NULL)
 SCHEMA_DECLARE(condition_report, CONDITION_REPORT)
+
+/* Node is the server.  Caller is a member whose own token the request has. */
+#define CONDITIONS_REQUEST(F, T)					\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , node, "Node", 0, NULL)				\
+	F(T, STR, , caller, "Caller", 0, NULL)				\
+	QUERY_OPTIONS(F, T)
+SCHEMA_DECLARE(conditions_request, CONDITIONS_REQUEST)
 
 #endif

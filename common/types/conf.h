@@ -45,6 +45,7 @@ enum conf_kind {
 				server once it can join one's log */	\
 	F(T, BOOL, , read_replica, "ReadReplica", 0, NULL)		\
 	F(T, BOOL, , dev, "DevMode", 0, NULL)				\
+	F(T, STR, , founding_option, "FoundingOption", 0, NULL) /* as given */ \
 	F(T, BOOL, , bootstrap, "Bootstrap", 0, NULL)			\
 	F(T, UINT, , bootstrap_expect, "BootstrapExpect", 0, NULL) /* 1: bootstrap
 								      too */ \

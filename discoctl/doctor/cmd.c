@@ -1,6 +1,7 @@
 /*
  * doctor: prints the conditions of this node and of the servers.  The daemons
- * find them.  This command adds only those of an agent that does not respond.
+ * find them.  This command adds only those of an agent that does not respond,
+ * and that of the host's resolver.
  */
 #include <errno.h>
 #include <stdarg.h>
@@ -15,6 +16,7 @@
 #include "discoctl/doctor/agent_log.h"
 #include "discoctl/doctor/cmd.h"
 #include "discoctl/lib/conditions.h"
+#include "discoctl/lib/host_resolver.h"
 #include "discoctl/lib/socket.h"
 
 /* The exit statuses that monitoring plugins use. */
@@ -72,6 +74,25 @@ explain_silence(const struct ctl *c, const char *log_dir,
 	    "The agent does not respond.");
 }
 
+static void
+check_resolver(struct ctl *c, struct condition_report *r)
+{
+	struct answer	 self;
+	char		*fault = NULL;
+
+	if (!target_is_local(&c->target) ||
+	    request(c, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
+		return;
+	if (host_resolver_is_intended(self.json))
+		fault = host_resolver_fault(self.json);
+	if (fault != NULL) {
+		add_finding(r, CONDITION_RESOLVER_NOT_FORWARDING, "%s", fault);
+		condition_report_sort(r);
+	}
+	free(fault);
+	answer_free(&self);
+}
+
 /* Returns false if there is no report.  The reason has then been printed. */
 static bool
 examine(struct ctl *c, const char *log_dir, struct condition_report *r)
@@ -84,6 +105,8 @@ examine(struct ctl *c, const char *log_dir, struct condition_report *r)
 		return true;
 	}
 	ok = conditions_decode(&ans, r) == 0;
+	if (ok)
+		check_resolver(c, r);
 	/* Another program, such as Consul, may have taken the agent's port. */
 	if (!ok && ans.status == 404 && log_dir != NULL)
 		ok = explain_from_log(r, log_dir);
@@ -125,6 +148,17 @@ print_condition(const struct condition *x)
 		    sizeof(age)));
 }
 
+/* Backups that are turned off are no part that the check has missed. */
+static bool
+is_complete(const struct condition_report *r)
+{
+	for (size_t i = 0; i < r->skipped.n; i++)
+		if (strcmp(str_or(r->skipped.item[i].check, ""),
+		    SKIPPED_BACKUPS) != 0)
+			return false;
+	return true;
+}
+
 static void
 print_text(const struct condition_report *r)
 {
@@ -136,7 +170,9 @@ print_text(const struct condition_report *r)
 		print_condition(&r->conditions.item[i]);
 	}
 	if (r->conditions.n == 0)
-		printf("No problems were found.\n");
+		puts(is_complete(r) ? "No problems were found." :
+		    "The check is incomplete. The parts that were checked have "
+		    "no problems.");
 	if (r->skipped.n > 0)
 		printf("\nNot checked:\n");
 	for (i = 0; i < r->skipped.n; i++)

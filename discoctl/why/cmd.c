@@ -15,6 +15,7 @@
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/history_format.h"
+#include "discoctl/lib/host_resolver.h"
 #include "discoctl/lib/socket.h"
 #include "discoctl/why/cmd.h"
 #include "discoctl/why/diagnose.h"
@@ -130,6 +131,10 @@ ask_agent(struct asking *a, const char *text)
 		/* The verdict was for the agent's own datacenter. */
 		a->f.result = a->f.problem = NULL;
 	}
+	/* A name may spell out the agent's own datacenter. */
+	if (a->name.datacenter != NULL && strcasecmp(a->name.datacenter,
+	    text_of(config, "Datacenter")) == 0)
+		str_set(&a->name.datacenter, NULL);
 	a->f.members = ask(a, MEMBERS, "/v1/agent/members", NULL, false);
 	a->f.services = ask(a, SERVICES, "/v1/agent/services", NULL, false);
 	a->f.runs = ask(a, RUNS, "/v1/disco/checks", NULL, false);
@@ -351,6 +356,35 @@ ask_dns_name(struct asking *a)
 	    NULL, false);
 }
 
+/* Finds out whether a failure in another datacenter begins in this one. */
+static void
+ask_home(struct asking *a)
+{
+	struct answer	ans;
+
+	if (a->name.datacenter == NULL ||
+	    request_any(a->ctl, "GET", "/v1/status/leader", NULL, NULL,
+	    &ans) == -1)
+		return;
+	a->f.home_works = ans.status == 200;
+	answer_free(&ans);
+}
+
+static void
+check_resolver(const struct asking *a, struct why *w)
+{
+	char	*fault;
+
+	if (!target_is_local(&a->ctl->target))
+		return;
+	fault = host_resolver_fault(a->ans[SELF].json);
+	if (fault != NULL)
+		strs_add(&w->hints, "Programs on this host must query the "
+		    "agent directly, because the host's resolver does not use "
+		    "disco; see docs/guides/dns.md.");
+	free(fault);
+}
+
 static int
 find_out(struct asking *a, const char *text)
 {
@@ -382,8 +416,10 @@ find_out(struct asking *a, const char *text)
 		ask_key(a);
 		break;
 	}
-	if (why_no_servers(&a->f.main))
+	if (why_no_servers(&a->f.main)) {
+		ask_home(a);
 		return 0;
+	}
 	if (a->f.acls)
 		ask_rights(a);
 	if (a->name.bare && a->name.datacenter == NULL &&
@@ -418,6 +454,9 @@ diagnose(struct asking *a, const char *name, struct why *w)
 		if (find_out(a, name) == -1)
 			return -1;
 		why_judge(&a->f, w);
+		if (w->status == WHY_ANSWERED && a->name.kind != WHY_KEY &&
+		    a->name.kind != WHY_OUTSIDE)
+			check_resolver(a, w);
 		if (!w->unsettled || waited == SETTLE_S)
 			return 0;
 		why_clear(w);

@@ -10,6 +10,7 @@
 #include <strings.h>
 #include <time.h>
 
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
@@ -383,6 +384,21 @@ why_no_servers(const struct why_answer *a)
 	    !err_is_no_dc_path(a->text);
 }
 
+static void
+judge_datacenter(const struct why_facts *f, struct why *w)
+{
+	const char	*dc = f->name->datacenter;
+
+	verdict(w, WHY_NOT_KNOWN, "%s: the current state is unknown because "
+	    "the datacenter %s %s", f->asked, dc,
+	    err_is_no_leader(f->main.text) ? "has no leader" :
+	    "is unreachable");
+	hint(w, "The servers of this datacenter respond. Their request to %s "
+	    "failed with: %s", dc, f->main.text);
+	hint(w, "Run \"discoctl members -wan\" on a server here, and "
+	    "\"discoctl doctor\" on one in %s.", dc);
+}
+
 /* The answer stands for the whole cluster, not for the name. */
 static void
 judge_servers(const struct why_facts *f, struct why *w)
@@ -458,6 +474,8 @@ judge_answer(const struct why_facts *f, struct why *w, const char *right)
 		verdict(w, WHY_NOT_KNOWN,
 		    "%s: Permission denied: your token needs %s:read on \"%s\"",
 		    f->asked, right, f->name->name);
+	else if (why_no_servers(a) && f->home_works)
+		judge_datacenter(f, w);
 	else if (why_no_servers(a))
 		judge_servers(f, w);
 	else if (err_is_no_dc_path(a->text)) {
@@ -651,6 +669,22 @@ judge_unknown(const struct why_facts *f, struct why *w, const char *what)
 		    "provides it.");
 }
 
+/* Points out the first instance that only its own host can reach. */
+static void
+hint_loopback(struct why *w, const struct json *rows)
+{
+	const struct json	*j, *svc;
+
+	for (j = first(rows); j != NULL; j = j->next) {
+		svc = json_get(j, "Service");
+		if (!addr_names_loopback(text_of(svc, "Address")))
+			continue;
+		hint(w, "%s has the address %s, which other hosts cannot "
+		    "reach.", text_of(svc, "ID"), text_of(svc, "Address"));
+		return;
+	}
+}
+
 /* Some instances there are; which of them are answered? */
 static void
 judge_instances(const struct why_facts *f, struct why *w,
@@ -671,6 +705,11 @@ judge_instances(const struct why_facts *f, struct why *w,
 		if (why_hint_not_run(f, w, json_get(j, "Node"),
 		    json_get(j, "Checks")))
 			break;
+	hint_loopback(w, rows);
+	if (f->acls && !w->item[0].answered &&
+	    strstr(w->item[0].node, LEASE_NODE_PREFIX) == w->item[0].node)
+		hint(w, "If the process is running, \"discoctl doctor\" on a "
+		    "server shows whether its renewals are denied.");
 	if (good == 0 && why_may_be_hidden(f) &&
 	    !result_is(f, DNS_RESULT_EMPTY))
 		report_hidden(f, w, "service");

@@ -34,7 +34,7 @@ config_addresses_can_change(const struct config *c)
 
 bool
 config_addresses_now(const struct config *running,
-    const struct iface_vec *ifaces, struct config *fresh)
+    const struct iface_vec *ifaces, struct config *fresh, struct strs *errors)
 {
 	struct config_env	env = { .cwd = "/", .ifaces = *ifaces };
 	struct problems		p = { 0 };
@@ -45,6 +45,8 @@ config_addresses_now(const struct config *running,
 	if (p.line.n == 0)
 		addr_listeners(running->values, &env, fresh, &p);
 	ok = p.line.n == 0;
+	for (size_t i = 0; errors != NULL && i < p.line.n; i++)
+		strs_add(errors, p.line.item[i]);
 	strs_clear(&p.line);
 	return ok;
 }

@@ -168,6 +168,9 @@ build_agent(const struct build *b)
 	a->bootstrap = (v_bool(v, KEY_BOOTSTRAP) && !a->read_replica) ||
 	    a->bootstrap_expect == 1 ||
 	    (a->dev && a->server && a->bootstrap_expect == 0);
+	if (a->bootstrap && !a->dev)
+		a->founding_option = xstrdup(a->bootstrap_expect == 1 ?
+		    "bootstrap_expect=1" : "bootstrap");
 	a->join_port_lan = port_or_off(v, KEY_PORT_LAN);
 	a->join_port_wan = port_or_off(v, KEY_PORT_WAN);
 	a->port_rpc = advertised(v, KEY_PORT_SERVER, KEY_ADVERTISE_PORT_SERVER);

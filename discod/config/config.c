@@ -320,6 +320,7 @@ read_all(const struct flags *f, struct values *v, struct defs *d,
 
 	sources_read(&s, &f->sources, f->syntax, warnings, p);
 	sources_unread(&s, &f->sources, &c->unread);
+	sources_with_secrets(&s, &c->with_secrets);
 	image_local_config(&s, &f->sources, p);
 	apply_sources(f, &s, v, d, warnings, p);
 	image_options(v, p);
@@ -625,6 +626,7 @@ config_clear(struct config *c)
 	strs_clear(&c->warnings);
 	strs_clear(&c->need_restart);
 	strs_clear(&c->unread);
+	strs_clear(&c->with_secrets);
 	for (i = 0; i < (size_t)c->argc; i++)
 		free(c->argv[i]);
 	free(c->argv);

@@ -87,6 +87,7 @@ struct config {
 	struct strs		 warnings;	/* to be logged at start */
 	struct strs		 need_restart;	/* keys that a reload skipped */
 	struct strs		 unread;	/* see sources_unread() */
+	struct strs		 with_secrets;	/* see sources_with_secrets() */
 
 	struct values		*values;	/* as read; config_int.h */
 	int			 argc;		/* kept for reload */
@@ -143,10 +144,11 @@ const char *config_own_address(const struct config *, enum own_address);
 bool config_addresses_can_change(const struct config *);
 /*
  * Fills in only the addresses and listeners that a start with these interfaces
- * would have.  Returns false if it would fail.  Clear fresh in either case.
+ * would have.  Returns false if it would fail, and then adds the reasons to
+ * errors unless that is NULL.  Clear fresh in either case.
  */
 bool config_addresses_now(const struct config *running,
-    const struct iface_vec *, struct config *fresh);
+    const struct iface_vec *, struct config *fresh, struct strs *errors);
 /* Replaces the address from wherever fresh has the address to in its place. */
 void config_move_address(struct config *, const struct config *fresh,
     const char *from, const char *to);
@@ -173,6 +175,9 @@ int64_t config_expiring(const struct config *, bool past, struct strs *lines);
  */
 void config_exposure(const struct config *, const struct iface_vec *,
     struct strs *public, struct strs *api);
+
+/* Adds the files with a token or key that every user can read. */
+void config_public_secrets(const struct config *, struct strs *files);
 
 /* Calls fn for each item that this child is to get, in order, encoded: one
  * byte of enum conf_kind, then the msgpack. */

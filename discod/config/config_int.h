@@ -12,6 +12,7 @@
  *	keys.c	trees and flags -> values
  *	aliases.c	names that Consul had for keys, and has since
  *	secrets.c	secrets in files and systemd credentials
+ *	secret_files.c	whether other users can read secrets
  *	services.c	services and checks
  *	addr.c	addresses, listeners
  *	tls.c	certificates: files -> texts
@@ -231,6 +232,8 @@ void sources_read(struct sources *, const struct strs *paths, enum syntax,
 /* Adds the files in those paths that seem to be configuration, but are unread. */
 void sources_unread(const struct sources *, const struct strs *paths,
     struct strs *unread);
+/* Adds the files that have a token or key.  This is in secret_files.c. */
+void sources_with_secrets(const struct sources *, struct strs *files);
 void sources_clear(struct sources *);
 /* Parses a text that is not in a file, and inserts it at that index. */
 void sources_insert(struct sources *, size_t at, const char *text, enum syntax,

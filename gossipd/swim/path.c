@@ -51,26 +51,41 @@ put_ping(struct swim *s, const struct path *p, uint32_t seq, size_t pad)
 }
 
 static void
-send_large_ping(struct swim *s, const struct path *p)
+send_padded_ping(struct swim *s, const struct path *p, uint32_t seq,
+    size_t packet)
 {
-	size_t	size = s->conf.packet_max - s->conf.overhead;
+	size_t	size = packet - s->conf.overhead;
 
-	put_ping(s, p, p->seq, PAD_TRIAL);
+	put_ping(s, p, seq, PAD_TRIAL);
 	if (s->msg.len < size)
-		put_ping(s, p, p->seq, PAD_TRIAL + size - s->msg.len);
+		put_ping(s, p, seq, PAD_TRIAL + size - s->msg.len);
 	swim_send(s, &p->result.id->addr, s->msg.p, s->msg.len);
 }
 
-/* The large ping has the number seq, and the others the next one. */
+static void
+send_large_pings(struct swim *s, struct path *p)
+{
+	size_t	full = s->conf.route_max == NULL ? 0 :
+		    s->conf.route_max(&p->result.id->addr);
+
+	p->full_sent = full > s->conf.packet_max;
+	if (p->full_sent)
+		send_padded_ping(s, p, p->seq + 2, full);
+	if (!p->full_sent || p->streak > 0 || p->result.fault != PATH_FINE)
+		send_padded_ping(s, p, p->seq, s->conf.packet_max);
+}
+
+/* The large ping has the number seq, the small ones seq + 1, the full seq + 2. */
 static void
 round_begin(struct swim *s, uint64_t now, struct path *p)
 {
 	p->seq = (uint32_t)rng_next(&s->rng);
 	p->large_sent = p->udp_acked;
 	p->udp_acked = p->large_acked = p->tcp_acked = false;
+	p->full_sent = p->full_acked = false;
 	p->sent_ms = s->conf.wall_ms();
 	if (p->large_sent)
-		send_large_ping(s, p);
+		send_large_pings(s, p);
 	put_ping(s, p, p->seq + 1, 1);
 	swim_send(s, &p->result.id->addr, s->msg.p, s->msg.len);
 	if (!p->large_sent)
@@ -111,6 +126,12 @@ round_end(struct swim *s, uint64_t now, struct path *p)
 	p->silent = 0;
 	if (!p->udp_acked) {
 		count_fault(s, now, p, PATH_NO_UDP);
+		return true;
+	}
+	if (p->large_acked && p->full_sent && !p->full_acked) {
+		if (p->result.fault != PATH_NO_FULL)
+			p->result.fault = PATH_FINE;
+		count_fault(s, now, p, PATH_NO_FULL);
 		return true;
 	}
 	if (p->large_acked || p->result.fault == PATH_NO_UDP)
@@ -226,7 +247,7 @@ path_of_seq(struct swim *s, uint32_t seq)
 
 	for (i = 0; s->paths != NULL && i < PATHS_MAX; i++) {
 		p = &s->paths[i];
-		if (p->result.id != NULL && p->rest == 0 && seq - p->seq <= 1)
+		if (p->result.id != NULL && p->rest == 0 && seq - p->seq <= 2)
 			return p;
 	}
 	return NULL;
@@ -240,7 +261,8 @@ swim_path_acked(struct swim *s, uint64_t now, const struct ml_ack *ack)
 	if (p == NULL)
 		return;
 	p->udp_acked = true;
-	p->large_acked |= ack->seq == p->seq;
+	p->large_acked |= ack->seq != p->seq + 1;
+	p->full_acked |= ack->seq == p->seq + 2;
 	if (ack->wall_ms > 0)
 		compare_clocks(s, now, p, ack->wall_ms);
 }

@@ -9,6 +9,9 @@
  * the second is acknowledged PATH_ROUNDS times in a row.  A member that is slow
  * or paused cannot cause that.  A check that finds nothing ends at once.
  *
+ * TCP sends larger packets than gossip.  If the route allows that, the large ping
+ * therefore has its full size, and both sizes are sent once it has been lost.
+ *
  * The pings are ordinary ones with an additional field, which Consul ignores.
  * Only a member that has just replied over UDP gets a large one.
  */
@@ -23,7 +26,7 @@
 /* Each node is probed about once per interval, in a pool of any size. */
 #define UNPROBED_ROUNDS	20
 
-enum path_fault { PATH_FINE, PATH_NO_UDP, PATH_NO_LARGE };
+enum path_fault { PATH_FINE, PATH_NO_UDP, PATH_NO_LARGE, PATH_NO_FULL };
 
 /* What a check has found so far. */
 struct path_result {

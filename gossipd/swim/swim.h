@@ -58,6 +58,8 @@ struct swim_conf {
 	size_t		overhead;	/* of encryption and label */
 	/* Returns Unix time in milliseconds; NULL: no path checks (path.h). */
 	int64_t		(*wall_ms)(void);
+	/* Returns the largest packet that the route carries whole; or NULL. */
+	size_t		(*route_max)(const struct gaddr *);
 };
 /* memberlist's LAN values, with the reclaim time that Consul sets. */
 extern const struct swim_conf swim_conf_lan;

@@ -92,8 +92,9 @@ struct path {
 	unsigned		 silent;	/* rounds that showed nothing */
 	unsigned		 rounds;
 	unsigned		 rest;		/* intervals until the next */
-	bool			 large_sent;
+	bool			 large_sent, full_sent;
 	bool			 udp_acked, large_acked, tcp_acked;
+	bool			 full_acked;
 };
 
 struct swim {

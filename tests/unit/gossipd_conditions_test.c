@@ -11,6 +11,7 @@
 static struct mesh	m;
 static struct gossipd	g;
 static int64_t		shift_ms;
+static size_t		(*route_max)(const struct gaddr *);
 
 /* gossipd.c's, which is not linked here. */
 void
@@ -40,6 +41,7 @@ cluster(int n)
 	shift_ms = 0;
 	mesh_init(&m);
 	for (i = 0; i < n; i++) {
+		m.route_max = route_max;
 		m.wall_ms = i == 1 ? shifted_clock : right_clock;
 		(void)mesh_add(&m);
 		if (i > 0)
@@ -114,6 +116,39 @@ START_TEST(large_pings_have_the_size_of_full_packets)
 	mesh_run(&m, 20000);
 	ck_assert_ptr_nonnull(finding());
 	ck_assert_int_eq(finding()->fault, PATH_NO_LARGE);
+	m.datagram_max = 0;
+	mesh_run(&m, 5000);
+	expect_nothing_for(60);
+	mesh_free(&m);
+}
+END_TEST
+
+static size_t
+ethernet(const struct gaddr *to)
+{
+	(void)to;
+	return 1472;
+}
+
+static void
+expect_fault(size_t datagram_max, enum path_fault fault)
+{
+	m.datagram_max = datagram_max;
+	mesh_run(&m, 40000);
+	ck_assert_ptr_nonnull(finding());
+	ck_assert_int_eq(finding()->fault, fault);
+}
+
+START_TEST(a_smaller_mtu_is_told_from_the_loss_of_gossip)
+{
+	route_max = ethernet;
+	cluster(2);
+	route_max = NULL;
+	m.datagram_max = 1472;
+	expect_nothing_for(60);
+	expect_fault(1471, PATH_NO_FULL);
+	expect_fault(1399, PATH_NO_LARGE);
+	expect_fault(1400, PATH_NO_FULL);
 	m.datagram_max = 0;
 	mesh_run(&m, 5000);
 	expect_nothing_for(60);
@@ -259,6 +294,7 @@ UNIT_MAIN("gossipd_conditions",
     a_member_that_stops_is_no_fault_of_a_path,
     a_node_that_is_cut_off_does_not_blame_its_address,
     large_pings_have_the_size_of_full_packets,
+    a_smaller_mtu_is_told_from_the_loss_of_gossip,
     blocked_udp_is_found_with_its_direction,
     a_node_that_nothing_reaches_does_not_blame_udp,
     only_a_large_skew_is_reported,

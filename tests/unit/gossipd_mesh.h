@@ -64,6 +64,7 @@ struct mesh {
 	double		 loss;		/* of datagrams */
 	size_t		 datagram_max;	/* larger ones are lost; 0: none are */
 	int64_t		 (*wall_ms)(void); /* of the nodes that start next */
+	size_t		 (*route_max)(const struct gaddr *);	/* the same */
 	struct rng	 rng;
 };
 
@@ -257,6 +258,7 @@ mesh_start(struct mesh *m, struct peer *x)
 
 	conf.swim = swim_conf_lan;
 	conf.swim.wall_ms = m->wall_ms;
+	conf.swim.route_max = m->route_max;
 	conf.ring = x->ring;
 	x->serf = serf_new(&conf, m->idents, &mesh_ops, x,
 	    (uint64_t)x->n * 77 + 5);

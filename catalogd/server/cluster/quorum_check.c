@@ -61,6 +61,18 @@ check_peers(const struct server *srv)
 		    "The Raft configuration has two voters.");
 }
 
+static void
+check_bootstrap(const struct server *srv)
+{
+	struct replica_server	s[REPLICA_SERVERS_MAX];
+	size_t			n = replica_servers(srv->replica, s, NELEM(s));
+
+	if (n > 1 && !str_empty(srv->agent.founding_option))
+		condition_set(CONDITION_BOOTSTRAP_LEFT_ON, "", "It runs with "
+		    "%s, and the cluster has %zu servers.",
+		    srv->agent.founding_option, n);
+}
+
 void
 quorum_check(const struct server *srv)
 {
@@ -76,6 +88,7 @@ quorum_check(const struct server *srv)
 	else if (error != 0 && error != ESTALE)
 		condition_set(CONDITION_RAFT_UNWRITABLE, "",
 		    "The last write failed with: %s.", strerror(error));
+	check_bootstrap(srv);
 	if (server_established(srv) && srv->members_known)
 		check_peers(srv);
 }

@@ -106,6 +106,14 @@ caller_secret(const struct server_call *c)
 	return str_or(method_private(c->method) ? c->token : c->head.token, "");
 }
 
+static void
+end_denied(struct server_call *c, struct reply *r)
+{
+	if (c->how->denied != NULL)
+		c->how->denied(c->srv, c->req, r->error);
+	call_end(c, r);
+}
+
 /* What that secret's owner may do.  False: as call_judged(). */
 static bool
 find_rights(struct server_call *c, const char *secret, const struct acl **acl,
@@ -130,7 +138,7 @@ find_rights(struct server_call *c, const char *secret, const struct acl **acl,
 		return false;
 	}
 	reply_error(r, "%s", why);
-	call_end(c, r);
+	end_denied(c, r);
 	return false;
 }
 
@@ -175,7 +183,7 @@ call_judged(struct server_call *c, struct reply *r)
 		reply_error(r, denied);
 		log_refusal(srv, c->acl, c->method->name, r);
 		explain_denial(c->acl, r);
-		call_end(c, r);
+		end_denied(c, r);
 		return false;
 	}
 	if (c->how->secret != NULL &&

@@ -46,6 +46,8 @@ struct server_method {
 		    struct reply *);
 	/* Required if method.def gives NAMES as the method's permission. */
 	judge_fn *judge;
+	/* Optional.  Runs after the caller's token was refused or denied. */
+	void	(*denied)(struct server *, const void *req, const char *error);
 	/*
 	 * Optional.  Returns the secret of the token that filters the rows, or
 	 * NULL to use the caller's token.  The dispatcher frees it.

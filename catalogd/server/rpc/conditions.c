@@ -2,6 +2,7 @@
  * Disco.Conditions: a server's conditions, for "discoctl doctor" on another
  * node.  discod keeps the list, and sends it whenever it changes.
  */
+#include "catalogd/server/core/authz.h"
 #include "catalogd/server/core/members.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
@@ -21,6 +22,25 @@ may_know_server(const struct acl *acl, const char *name)
 	    acl_allows(acl, ACL_NODE, MAY_READ, name);
 }
 
+/* Returns true for the token of a member, which knows the others by gossip. */
+static bool
+is_member(const struct server *srv, const struct acl *acl,
+    const struct conditions_request *req)
+{
+	return acl != NULL && !str_empty(req->caller) &&
+	    acl_allows(acl, ACL_NODE, MAY_WRITE, req->caller) &&
+	    member_find(srv, req->caller) != NULL;
+}
+
+/* The denial must not name this server. */
+static bool
+authorize(struct server *srv, const struct acl *acl, const void *req,
+    struct reply *r)
+{
+	return acl_allows(acl, ACL_AGENT, MAY_READ, srv->agent.node_name) ||
+	    is_member(srv, acl, req) || lacks(ACL_AGENT, MAY_READ, "", r);
+}
+
 static void
 server_conditions_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
@@ -28,18 +48,19 @@ server_conditions_read(struct server *srv, const void *req,
 	struct condition_report	 report;
 	struct member_row	*row;
 	bool			 hidden = false;
+	bool			 member = is_member(srv, r->acl, req);
+	bool			 nodes = reads_all(r->acl, ACL_NODE);
 
-	(void)req;
 	(void)meta;
 	schema_copy(&condition_report_schema, &report, &srv->conditions);
-	condition_report_hide(&report, reads_all(r->acl, ACL_NODE),
-	    reads_all(r->acl, ACL_SERVICE));
+	condition_report_hide(&report, nodes || member,
+	    nodes && reads_all(r->acl, ACL_SERVICE));
 	strs_clear(&report.servers);
 	SERVER_MEMBERS_FOREACH(row, srv) {
 		if (row->m.status != MEMBER_ALIVE ||
 		    membership_is_self(srv, &row->m))
 			continue;
-		if (may_know_server(r->acl, row->m.name))
+		if (member || may_know_server(r->acl, row->m.name))
 			strs_add(&report.servers, row->m.name);
 		else
 			hidden = true;
@@ -50,4 +71,4 @@ server_conditions_read(struct server *srv, const void *req,
 	reply_schema(r, &condition_report_schema, &report);
 	schema_clear(&condition_report_schema, &report);
 }
-ANSWER_METHOD(server_conditions, .here = true)
+ANSWER_METHOD(server_conditions, .judge = authorize, .here = true)

@@ -19,6 +19,7 @@
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/expiry.h"
 #include "catalogd/server/rpc/lease.h"
+#include "catalogd/server/rpc/lease_check.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/store/store_lease.h"
 #include "common/base/duration.h"
@@ -111,6 +112,7 @@ static void
 start_leases(struct server *srv)
 {
 	store_each_lease(srv->store, start_lease, srv);
+	lease_check_all(srv);
 }
 
 const struct expiry_kind lease_expiry = {
@@ -165,8 +167,10 @@ add_registration(struct server *srv, const struct lease *l,
 	fill_check(VEC_ADD(&reg->checks), change->node, l);
 	check_service(reg->node, reg->service, "", r);
 	/* The lease that this replaces must not expire behind the entry. */
-	if (r->error == NULL && quota_register(srv, reg, r))
-		(void)restart_timer(srv, change->node, l->id);
+	if (r->error != NULL || !quota_register(srv, reg, r))
+		return;
+	(void)restart_timer(srv, change->node, l->id);
+	lease_check_registered(srv, l);
 }
 
 /* ---- the methods ---- */
@@ -191,6 +195,17 @@ judge_lease(struct server *srv, const struct acl *acl, const void *arg,
 }
 
 static void
+on_denied(struct server *srv, const void *arg, const char *error)
+{
+	const struct lease_request	*req = arg;
+	char				*node = node_of(&req->lease);
+
+	lease_check_denied(srv, &req->lease,
+	    store_lease(srv->store, node, req->lease.id) != NULL, error);
+	free(node);
+}
+
+static void
 lease_apply_write(struct server *srv, void *arg, struct wbuf *entry,
     struct reply *r)
 {
@@ -206,6 +221,7 @@ lease_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		reply_error(r, "invalid lease: %s", fault);
 		return;
 	}
+	lease_check_allowed(srv, l);
 	change.node = node_of(l);
 	str_set(&change.id, l->id);
 	if (registers)
@@ -233,6 +249,7 @@ lease_renew_read(struct server *srv, const void *arg,
 	char				*node = node_of(&req->lease);
 
 	(void)meta;
+	lease_check_allowed(srv, &req->lease);
 	if ((c = store_lease(srv->store, node, req->lease.id)) != NULL) {
 		status.found = true;
 		status.lapsed = restart_timer(srv, node, req->lease.id) ||
@@ -242,5 +259,6 @@ lease_renew_read(struct server *srv, const void *arg,
 	reply_schema(r, &lease_status_schema, &status);
 }
 
-WRITE_METHOD(lease_apply, .judge = judge_lease)
-ANSWER_METHOD(lease_renew, .judge = judge_lease, .leader = true)
+WRITE_METHOD(lease_apply, .judge = judge_lease, .denied = on_denied)
+ANSWER_METHOD(lease_renew, .judge = judge_lease, .denied = on_denied,
+    .leader = true)

@@ -1,0 +1,27 @@
+/*
+ * The conditions of leases, which the leader reports: requests that were denied,
+ * and addresses that other hosts cannot reach.
+ */
+#ifndef CATALOGD_SERVER_RPC_LEASE_CHECK_H
+#define CATALOGD_SERVER_RPC_LEASE_CHECK_H
+
+#include <stdbool.h>
+
+struct lease;
+struct server;
+
+void lease_check_init(struct server *);
+void lease_check_free(struct server *);
+
+/* Records a denied request.  exists says whether the store has that lease. */
+void lease_check_denied(struct server *, const struct lease *, bool exists,
+    const char *error);
+/* These record a request that was allowed. */
+void lease_check_allowed(struct server *, const struct lease *);
+void lease_check_registered(struct server *, const struct lease *);
+/* Has all leases examined, because they were not registered here. */
+void lease_check_all(struct server *);
+/* Sets the polled conditions. */
+void lease_check_report(const struct server *);
+
+#endif
