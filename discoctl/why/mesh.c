@@ -259,6 +259,7 @@ struct observation {
 	char	*error;		/* of a path that is failing, or NULL */
 	int64_t	 error_ns;
 	bool	 served;	/* proxyd has the sidecar */
+	bool	 has_instance;
 };
 
 /* The caller frees the error. */
@@ -278,14 +279,26 @@ observe(struct ctl *c, const struct diagnosis *d, struct observation *o)
 	for (size_t i = 0; i < s.paths.n; i++) {
 		const struct sidecar_path *path = &s.paths.item[i];
 
-		if (!path->failing ||
-		    strcmp(str_or(path->address, ""), d->listen) != 0)
+		if (strcmp(str_or(path->address, ""), d->listen) != 0)
 			continue;
-		str_set(&o->error, path->last_error);
+		o->has_instance = !path->empty;
+		str_set(&o->error, path->failing ? path->last_error : NULL);
 		o->error_ns = gotime_ns(&path->last_error_at);
 	}
 	schema_clear(&sidecar_status_schema, &s);
 	answer_free(&answer);
+}
+
+/* The sidecar's token may see instances that the user's does not. */
+static bool
+sidecar_has_instance(struct ctl *c, const struct diagnosis *d)
+{
+	struct observation o = { 0 };
+
+	if (d->listen != NULL)
+		observe(c, d, &o);
+	free(o.error);
+	return o.has_instance;
 }
 
 static bool
@@ -586,6 +599,22 @@ report_target(struct diagnosis *d, const struct upstream_target_vec *targets)
 	free(name);
 }
 
+static void
+check_destination(struct ctl *c, struct diagnosis *d,
+    const struct mesh_result *intentions,
+    const struct check_service_node_vec *instances)
+{
+	bool hidden = instances->n == 0 && sidecar_has_instance(c, d);
+
+	if (instances->n > 0 || hidden)
+		check_intentions(d, intentions);
+	if (hidden)
+		note(d, REMARK, "The sidecar has instances of %s that your "
+		    "token does not see.", d->destination);
+	else
+		check_instances(d, instances);
+}
+
 void
 why_mesh(struct ctl *c, const char *source, const char *destination,
     const char *datacenter, struct why *why)
@@ -611,10 +640,9 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	mesh_read(c, &request, &intentions);
 	error = intentions.error != NULL ? intentions.error :
 	    instances.error != NULL ? instances.error : chain_error;
-	if (error == NULL && instances.instances.nodes.n > 0)
-		check_intentions(&d, &intentions);
 	if (error == NULL)
-		check_instances(&d, &instances.instances.nodes);
+		check_destination(c, &d, &intentions,
+		    &instances.instances.nodes);
 	if (why->verdict == NULL && d.listen != NULL &&
 	    target_is_local(&c->target))
 		try_path(c, &d);
