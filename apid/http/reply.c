@@ -11,6 +11,7 @@
 #include "apid/http/response.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
+#include "common/model/consul_version.h"
 #include "common/types/errors.h"
 #include "common/types/rpc.h"
 
@@ -187,6 +188,7 @@ json_of(const struct request *r)
 	struct jw	*jw = jw_new(is_pretty(r));
 
 	jw_limit(jw, json_max(r));
+	jw_follow(jw, consul_version_minor(r->apid->agent.version));
 	return jw;
 }
 

@@ -11,6 +11,7 @@
 #include "apid/rpc/query_options.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 #include "common/types/rpc.h"
 
 /* ---- options ---- */
@@ -224,6 +225,8 @@ meta_headers(struct request *r, const uint8_t *body, size_t len, bool effective)
 	if (effective)
 		add_header(r, "X-Consul-Effective-Consistency", "%s",
 		    consistency_of(r));
+	if (consul_version_has(r->apid->agent.version, CONSUL_QUERY_BACKEND))
+		add_header(r, "X-Consul-Query-Backend", "blocking-query");
 	if (m.filtered)
 		add_header(r, "X-Consul-Results-Filtered-By-ACLs", "true");
 	if (strcmp(str_or(m.consistency_level, ""), CONSISTENCY_AGENTS) == 0)

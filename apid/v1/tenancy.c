@@ -52,7 +52,9 @@ static const struct { const char *path, *text; } missing[] = {
 	{ "/v1/peering/*", NO_PEERING },
 	{ "/v1/partition*", "Partitions" ENTERPRISE },
 	{ "/v1/namespace*", "Namespaces" ENTERPRISE },
-	{ "/v1/operator/utilization", "Utilization reports" ENTERPRISE }
+	{ "/v1/operator/utilization", "Utilization reports" ENTERPRISE },
+	{ "/v1/operator/feature*", "disco has no feature gates" },
+	{ "/v1/internal/service-virtual-ip", "disco has no virtual addresses" }
 };
 
 static bool

@@ -360,6 +360,21 @@ agent_check_replace(struct agent *a, struct local_check *c,
 	RB_INSERT(service_checks, &a->service_checks, c);
 }
 
+static void
+set_duration(char **text, int64_t ns)
+{
+	char	buf[40];
+
+	str_set(text, ns != 0 ? dur_format(ns, buf, sizeof(buf)) : NULL);
+}
+
+void
+agent_check_timing(const struct local_check *c, struct health_check *row)
+{
+	set_duration(&row->interval, c->def.interval);
+	set_duration(&row->timeout, c->def.timeout);
+}
+
 struct local_check *
 agent_check_of(struct agent *a, const char *service_id, struct local_check *c)
 {

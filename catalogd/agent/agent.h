@@ -264,6 +264,8 @@ void agent_replace_files_token(struct agent *, const char *secret);
 /* NULL for unknown and for deleted ones. */
 struct local_service *agent_service_find(struct agent *, const char *id);
 struct local_check *agent_check_find(struct agent *, const char *id);
+/* Sets a row's Interval and Timeout to those that the check is defined with. */
+void agent_check_timing(const struct local_check *, struct health_check *);
 /* These also find what is deleted and not yet forgotten. */
 struct local_service *agent_service_any(struct agent *, const char *id);
 struct local_check *agent_check_any(struct agent *, const char *id);

@@ -133,6 +133,7 @@ list_check(const struct api_request *r, const struct local_check *c,
 	p = VEC_ADD(out);
 	p->key = xstrdup(c->chk.check_id);
 	schema_copy(&health_check_schema, &p->val, &c->chk);
+	agent_check_timing(c, &p->val);
 	if (agent_check_withheld(c))
 		str_set(&p->val.output, NOT_ADMITTED);
 }

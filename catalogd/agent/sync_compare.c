@@ -22,9 +22,29 @@ sync_service_same(const struct node_service *l, struct node_service *r)
 	return schema_equal(&node_service_schema, l, r);
 }
 
+/* A row without Interval and Timeout may be from a server that drops them. */
+static bool
+timing_same(const struct local_check *c, const struct health_check *r)
+{
+	struct health_check	own = { 0 };
+	bool			same;
+
+	if (str_empty(r->interval) && str_empty(r->timeout))
+		return true;
+	agent_check_timing(c, &own);
+	same = strcmp(str_or(own.interval, ""), str_or(r->interval, "")) == 0 &&
+	    strcmp(str_or(own.timeout, ""), str_or(r->timeout, "")) == 0;
+	schema_clear(&health_check_schema, &own);
+	return same;
+}
+
 bool
 sync_check_same(const struct local_check *c, struct health_check *r)
 {
+	if (!timing_same(c, r))
+		return false;
+	str_set(&r->interval, c->chk.interval);
+	str_set(&r->timeout, c->chk.timeout);
 	r->create_index = c->chk.create_index;
 	r->modify_index = c->chk.modify_index;
 	str_set(&r->type, c->chk.type);

@@ -9,6 +9,7 @@
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/refusal.h"
 #include "catalogd/agent/sync_int.h"
+#include "common/model/consul_version.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"
 
@@ -46,6 +47,25 @@ request_node(const struct sync *s, struct register_request *r)
 	r->tagged_addresses = c->tagged_addresses;
 	r->node_meta = c->node_meta;
 	r->skip_node_update = s->agent->node_in_sync;
+}
+
+/* Returns the check as it is sent.  It borrows all but what row_done() frees. */
+static struct health_check
+row_of(const struct sync *s, const struct local_check *c)
+{
+	struct health_check	row = c->chk;
+
+	row.interval = row.timeout = NULL;
+	if (consul_version_has(s->agent->conf.version, CONSUL_CHECK_TIMING))
+		agent_check_timing(c, &row);
+	return row;
+}
+
+static void
+row_done(struct health_check *row)
+{
+	free(row->interval);
+	free(row->timeout);
 }
 
 static void
@@ -148,7 +168,7 @@ push_service(struct sync *s, struct local_service *l)
 		if (bytes > BATCH_BYTES || values > BATCH_VALUES)
 			break;
 		slot = VEC_ADD(&v);
-		*slot = c->chk;		/* borrowed */
+		*slot = row_of(s, c);
 		remember_check(s, c);
 	}
 	if (v.n == 1)
@@ -156,6 +176,8 @@ push_service(struct sync *s, struct local_service *l)
 	else
 		r.checks = v;
 	send_register(s, &r);
+	for (size_t i = 0; i < v.n; i++)
+		row_done(&v.item[i]);
 	free(v.item);
 }
 
@@ -164,10 +186,11 @@ push_check(struct sync *s, struct local_check *c)
 {
 	struct register_request	 r;
 	struct local_service	*l = NULL;
+	struct health_check	 row = row_of(s, c);
 
 	push_begin(s, PUSH_CHECK, c->chk.check_id, c->gen, false);
 	request_node(s, &r);
-	r.check = &c->chk;
+	r.check = &row;
 	r.token = check_token(s, c);
 	r.cause.by = c->by;
 	if (!str_empty(c->chk.service_id) &&
@@ -175,6 +198,7 @@ push_check(struct sync *s, struct local_check *c)
 		r.service = &l->svc;
 	remember_check(s, c);
 	send_register(s, &r);
+	row_done(&row);
 }
 
 /* A check is sent with its service, which may be what the servers reject. */
@@ -505,15 +529,18 @@ report_failure(struct sync *s)
 {
 	struct local_check	*c = pushed_check(s);
 	struct register_request	 r;
+	struct health_check	 row;
 
 	if (s->deregister || c == NULL ||
 	    str_empty(c->chk.service_id) || !agent_check_failing(c))
 		return false;
 	push_begin(s, PUSH_FAILURE, c->chk.check_id, c->gen, false);
 	request_node(s, &r);
-	r.check = &c->chk;
+	row = row_of(s, c);
+	r.check = &row;
 	r.token = agent_token(s->agent, TOKEN_AGENT);
 	send_register(s, &r);
+	row_done(&row);
 	return true;
 }
 

@@ -21,7 +21,7 @@ SCHEMA_DEFINE(log_note, LOG_NOTE)
 
 /* ---- objects that version 0.4 would misread ---- */
 
-/* Fields that disco does not know are not counted, since it never uses them. */
+/* Fields that disco only passes on are not counted, since it never uses them. */
 static bool
 has_newer_field(const struct schema *s, const void *obj)
 {
@@ -29,7 +29,7 @@ has_newer_field(const struct schema *s, const void *obj)
 		const struct schema_field	*f = &s->fields[i];
 		const void			*p = (const char *)obj + f->off;
 
-		if ((f->flags & (S_NEWER | S_UNKNOWN)) == S_NEWER ?
+		if ((f->flags & (S_NEWER | S_UNKNOWN | S_NOJSON)) == S_NEWER ?
 		    !value_empty(f->kind, f->sub, p) :
 		    (f->kind == K_STRUCT && has_newer_field(f->sub, p)) ||
 		    (f->kind == K_PTR &&

@@ -65,6 +65,9 @@ void jw_free(struct jw *);
  * prepared queries answer so. */
 void jw_keep_nil(struct jw *);
 bool jw_keeps_nil(const struct jw *);
+/* Structs get the fields of Consul 1.MINOR; see S_SINCE() in schema.h. */
+void jw_follow(struct jw *, unsigned minor);
+unsigned jw_follows(const struct jw *);
 void jw_obj(struct jw *);
 void jw_end_obj(struct jw *);
 void jw_arr(struct jw *);

@@ -26,6 +26,7 @@ struct jw {
 	struct wbuf	 out;
 	bool		 pretty;
 	bool		 keep_nil;
+	unsigned	 minor;		/* of the Consul that it follows */
 	unsigned	 depth;
 	unsigned	 skipped;	/* levels below the deepest */
 	uint8_t		 next[DEPTH_MAX + 1];	/* enum next, by level */
@@ -60,6 +61,18 @@ bool
 jw_keeps_nil(const struct jw *w)
 {
 	return w->keep_nil;
+}
+
+void
+jw_follow(struct jw *w, unsigned minor)
+{
+	w->minor = minor;
+}
+
+unsigned
+jw_follows(const struct jw *w)
+{
+	return w->minor;
 }
 
 /* ---- layout ---- */

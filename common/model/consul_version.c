@@ -10,28 +10,35 @@
 #define SUFFIX		"abcdefghijklmnopqrstuvwxyz" DIGITS ".+-"
 #define VERSION_MAX	64
 
-/* The first minor version with each change.  disco.conf(5) has this table. */
-static const long since_minor[] = {
-	[CONSUL_UNKNOWN_ID_404] = 11,
-	[CONSUL_AUTHORIZE_REASON] = 11,
-	[CONSUL_CHAIN_FORM] = 12,
-	[CONSUL_DENIAL_DETAIL] = 12,
-	[CONSUL_HASH_FIELDS] = 13,
-	[CONSUL_MERGE_PARAMETER] = 13,
-	[CONSUL_CONNECT_DEFAULT] = 14,
-	[CONSUL_ACL_READ_404] = 15,
-	[CONSUL_ACL_DELETE_404] = 15,
-	[CONSUL_VERSION_META] = 16
+/* Orders the versions.  A higher minor version counts as MINOR_MAX. */
+#define MINOR_MAX	999
+#define RELEASE(major, minor)	((major) * (MINOR_MAX + 1L) + (minor))
+
+/* The first version with each change.  disco.conf(5) has this table. */
+static const long since[] = {
+	[CONSUL_CHECK_TIMING] = RELEASE(1, 10),
+	[CONSUL_QUERY_BACKEND] = RELEASE(1, 10),
+	[CONSUL_UNKNOWN_ID_404] = RELEASE(1, 11),
+	[CONSUL_AUTHORIZE_REASON] = RELEASE(1, 11),
+	[CONSUL_CHAIN_FORM] = RELEASE(1, 12),
+	[CONSUL_DENIAL_DETAIL] = RELEASE(1, 12),
+	[CONSUL_HASH_FIELDS] = RELEASE(1, 13),
+	[CONSUL_MERGE_PARAMETER] = RELEASE(1, 13),
+	[CONSUL_CONNECT_DEFAULT] = RELEASE(1, 14),
+	[CONSUL_ACL_READ_404] = RELEASE(1, 15),
+	[CONSUL_ACL_DELETE_404] = RELEASE(1, 15),
+	[CONSUL_VERSION_META] = RELEASE(1, 16)
 };
 
-/* Returns the minor version, or -1 if the version is invalid. */
+/* Returns the version's RELEASE(), or -1 if it is invalid. */
 static long
-minor_of(const char *version)
+release_of(const char *version)
 {
 	const char	*minor, *rest;
+	long		 n;
 
 	if (version == NULL || strlen(version) > VERSION_MAX ||
-	    strncmp(version, "1.", 2) != 0)
+	    (strncmp(version, "1.", 2) != 0 && strncmp(version, "2.", 2) != 0))
 		return -1;
 	minor = version + 2;
 	rest = minor + strspn(minor, DIGITS);
@@ -39,23 +46,34 @@ minor_of(const char *version)
 		return -1;
 	if (*rest == '.' && strspn(rest + 1, DIGITS) > 0)
 		rest += strspn(rest, SUFFIX);
-	return *rest == '\0' ? strtol(minor, NULL, 10) : -1;
+	if (*rest != '\0')
+		return -1;
+	n = strtol(minor, NULL, 10);
+	return RELEASE(*version - '0', n < MINOR_MAX ? n : MINOR_MAX);
 }
 
 bool
 consul_version_valid(const char *version)
 {
-	return minor_of(version) != -1;
+	return release_of(version) != -1;
 }
 
 bool
 consul_version_has(const char *version, enum consul_change change)
 {
-	return minor_of(version) >= since_minor[change];
+	return release_of(version) >= since[change];
+}
+
+unsigned
+consul_version_minor(const char *version)
+{
+	long	release = release_of(version);
+
+	return release == -1 ? 0 : (unsigned)(release - RELEASE(1, 0));
 }
 
 bool
 consul_version_at_least(const char *version, const char *least)
 {
-	return minor_of(version) >= minor_of(least);
+	return release_of(version) >= release_of(least);
 }

@@ -2,7 +2,8 @@
  * The differences between Consul versions that the "version" key selects.
  *
  * disco responds as Consul 1.8.7 does unless the key names a later version.
- * Only a change that would break an existing client needs a row here.
+ * Some clients compare whole responses, so additions depend on the key too: a
+ * header needs a row here, and a field needs S_SINCE() in its schema.
  */
 #ifndef COMMON_MODEL_CONSUL_VERSION_H
 #define COMMON_MODEL_CONSUL_VERSION_H
@@ -10,6 +11,10 @@
 #include <stdbool.h>
 
 enum consul_change {
+	/* The agent sends the servers the Interval and Timeout of checks. */
+	CONSUL_CHECK_TIMING,
+	/* Reads have the header X-Consul-Query-Backend. */
+	CONSUL_QUERY_BACKEND,
 	/* Changing an unknown service or check of the agent gives 404. */
 	CONSUL_UNKNOWN_ID_404,
 	/* connect/authorize gives the same reason with and without ACLs. */
@@ -32,10 +37,12 @@ enum consul_change {
 	CONSUL_VERSION_META
 };
 
-/* Accepts "1.MINOR", "1.MINOR.PATCH", and that with a suffix like "-rc1". */
+/* Accepts versions 1 and 2, in the forms "2.1", "2.1.0" and "2.1.0-rc1". */
 bool consul_version_valid(const char *version);
 /* Returns true if that version has the change.  An invalid one has none. */
 bool consul_version_has(const char *version, enum consul_change);
+/* Returns MINOR for 1.MINOR, more than any of those for 2, and 0 if invalid. */
+unsigned consul_version_minor(const char *version);
 /* Compares without the patch level.  An invalid version is the oldest. */
 bool consul_version_at_least(const char *version, const char *least);
 

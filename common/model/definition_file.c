@@ -49,6 +49,8 @@ static const char *const not_in_files[] = { "check_id", "CheckID" };
  * a reason.  in: the object that has the key.
  */
 static const struct newer { const char *key, *in, *why; } newer[] = {
+	{ "ai", NULL, "disco has none of Consul's AI features" },
+	{ "local_service_ports", "proxy", "it is a Consul Enterprise feature" },
 	{ "mutual_tls_mode", "proxy", NULL },
 	{ "namespace", NULL, "it is a Consul Enterprise feature" },
 	{ "os_service", NULL, "this check type is not supported; use args, "

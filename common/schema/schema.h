@@ -83,6 +83,14 @@ enum {
 };
 
 /*
+ * A flag for a field that Consul shows from version 1.MINOR, up to 1.23.  If
+ * the JSON writer follows that version (jw_follow()), the field loses S_NOJSON
+ * there, or else S_OMIT.
+ */
+#define S_SINCE(minor)		(((minor) - 8) << 16)
+#define S_SINCE_MINOR(flags)	(((flags) >> 16) + 8)
+
+/*
  * A list that ends with this keeps the msgpack fields that it does not name, as
  * one map, and encodes them again after its own.  They are never in JSON.
  * Fields with Go's zero value are not kept, because a reader takes a missing
@@ -97,9 +105,9 @@ struct schema_field {
 	const char		*aliases;	/* "a|b", JSON input only */
 	struct schema		*sub;
 	uint32_t		 off;
-	unsigned		 flags : 16;
-	enum schema_kind	 kind : 8;
-	unsigned		 len : 8;	/* of name */
+	unsigned		 flags : 20;
+	enum schema_kind	 kind : 5;
+	unsigned		 len : 7;	/* of name */
 };
 
 /* A field by its place in msgpack; its name's first bytes and length. */

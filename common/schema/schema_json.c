@@ -153,15 +153,18 @@ schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 {
 	const struct schema_field	*f;
 	const void			*p;
-	unsigned			 skip = S_NOJSON;
+	unsigned			 skip = S_NOJSON, flags;
 
 	if (is_zeroed(s, obj))
 		skip |= S_OMIT;
 	jw_obj(w);
 	for (f = s->fields; f < s->fields + s->nfields; f++) {
 		p = (const char *)obj + f->off;
-		if ((f->flags & skip) ||
-		    ((f->flags & S_OMIT) && value_empty(f->kind, f->sub, p)))
+		flags = f->flags;
+		if (flags >= S_SINCE(9) && S_SINCE_MINOR(flags) <= jw_follows(w))
+			flags &= ~(unsigned)(flags & S_NOJSON ? S_NOJSON : S_OMIT);
+		if ((flags & skip) ||
+		    ((flags & S_OMIT) && value_empty(f->kind, f->sub, p)))
 			continue;
 		if (f->flags & S_UNKNOWN) {
 			unknown_json(p, w);

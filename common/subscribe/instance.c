@@ -254,6 +254,8 @@ static const struct field check_fields[] = {
 	FIELD(12, F_STR, health_check, type),
 	FLAT(13, no_fields),	/* EnterpriseMeta */
 	FIELD(14, F_INT, health_check, exposed_port),
+	FIELD(15, F_STR, health_check, interval),
+	FIELD(16, F_STR, health_check, timeout),
 	END
 };
 

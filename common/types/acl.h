@@ -151,6 +151,10 @@ SCHEMA_DECLARE(acl_auth_method, ACL_AUTH_METHOD)
 	F(T, STR, , type, "Type", 0, NULL)				\
 	F(T, STR, , display_name, "DisplayName", S_OMIT, NULL)		\
 	F(T, STR, , description, "Description", S_OMIT, NULL)		\
+	F(T, DUR, , max_token_ttl, "MaxTokenTTL",			\
+	    S_OPT|S_OMIT|S_DURTEXT|S_NOJSON|S_SINCE(10), NULL)		\
+	F(T, STR, , token_locality, "TokenLocality",			\
+	    S_OPT|S_OMIT|S_NOJSON|S_SINCE(10), NULL)			\
 	RAFT_INDEX(F, T)
 SCHEMA_DECLARE(acl_auth_method_stub, ACL_AUTH_METHOD_STUB)
 

@@ -77,6 +77,8 @@ char *chain_target_id(const struct chain_target *, bool with_partition);
 	F(T, STR, , hash, "CustomizationHash", S_OMIT, NULL)		\
 	LATER_FIELD(F, T, BOOL, is_default, "Default")			\
 	F(T, STR, , protocol, "Protocol", S_OMIT, NULL)			\
+	F(T, STRMAP, , meta, "ServiceMeta",				\
+	    S_OPT|S_OMIT|S_NOJSON|S_SINCE(12), NULL)			\
 	F(T, STR, , start, "StartNode", S_OMIT, NULL)			\
 	F(T, MAP, chain_node, nodes, "Nodes", S_OMIT, NULL)		\
 	F(T, MAP, chain_target, targets, "Targets", S_OMIT, NULL)

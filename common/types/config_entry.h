@@ -34,6 +34,10 @@ SCHEMA_DECLARE(entry_limits, ENTRY_LIMITS)
 	LATER_FIELD(F, T, ANY, enforcing, "EnforcingConsecutive5xx")	\
 	LATER_FIELD(F, T, ANY, ejected, "MaxEjectionPercent")		\
 	LATER_FIELD(F, T, DUR, ejection_time, "BaseEjectionTime")	\
+	LATER_FIELD(F, T, ANY, enforcing_gateway,			\
+	    "EnforcingConsecutiveGatewayFailure")			\
+	LATER_FIELD(F, T, ANY, errors, "Consecutive5xx")		\
+	LATER_FIELD(F, T, ANY, gateway_errors, "ConsecutiveGatewayFailure") \
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_passive, ENTRY_PASSIVE)
 
@@ -277,7 +281,8 @@ SCHEMA_DECLARE(source_mutation, SOURCE_MUTATION)
 	LATER_FIELD(F, T, INT, connect_ms, "LocalConnectTimeoutMs")	\
 	LATER_FIELD(F, T, INT, request_ms, "LocalRequestTimeoutMs")	\
 	LATER_FIELD(F, T, STR, balance, "BalanceInboundConnections")	\
-	LATER_FIELD(F, T, ANY, rate_limits, "RateLimits")
+	LATER_FIELD(F, T, ANY, rate_limits, "RateLimits")		\
+	LATER_FIELD(F, T, ANY, max_headers, "MaxRequestHeadersKB")
 
 #define OF_ENVOY_GLOBAL(F, T)						\
 	LATER_FIELD(F, T, ANY, access_logs, "AccessLogs")		\

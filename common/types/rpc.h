@@ -285,6 +285,9 @@ SCHEMA_DECLARE(service_node, SERVICE_NODE)
 	UNKNOWN_FIELDS(F, T)
 SCHEMA_DECLARE(check_definition, CHECK_DEFINITION)
 
+/* An agent reports these for display.  Older servers may drop them. */
+#define S_TIMING (S_NEWER|S_OPT|S_NOJSON|S_SINCE(10))
+
 #define HEALTH_CHECK(F, T)						\
 	F(T, STR, , node, "Node", 0, NULL)				\
 	F(T, STR, , check_id, "CheckID", 0, NULL)			\
@@ -296,7 +299,9 @@ SCHEMA_DECLARE(check_definition, CHECK_DEFINITION)
 	F(T, STR, , service_name, "ServiceName", 0, NULL)		\
 	F(T, STRS, , service_tags, "ServiceTags", S_EMPTY, NULL)	\
 	F(T, STR, , type, "Type", 0, NULL)				\
-	F(T, INT, , exposed_port, "ExposedPort", S_ADDED, NULL)		\
+	F(T, STR, , interval, "Interval", S_TIMING, NULL)		\
+	F(T, STR, , timeout, "Timeout", S_TIMING, NULL)			\
+	F(T, INT, , exposed_port, "ExposedPort", S_ADDED|S_SINCE(10), NULL) \
 	F(T, STRUCT, check_definition, definition, "Definition",	\
 	    S_NOFILTER, NULL)						\
 	RAFT_INDEX(F, T)						\
@@ -328,6 +333,12 @@ SCHEMA_DECLARE(coordinate, COORDINATE)
 	F(T, ANY, , legacy, "Legacy", S_OPT, NULL)			\
 	QUERY_OPTIONS(F, T)
 SCHEMA_DECLARE(dc_request, DC_REQUEST)
+
+#define USAGE_REQUEST(F, T)						\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, BOOL, , global, "Global", 0, NULL)				\
+	QUERY_OPTIONS(F, T)
+SCHEMA_DECLARE(usage_request, USAGE_REQUEST)
 
 /* Which instances Health.ServiceNodes returns. */
 enum { HEALTH_FILTER_NONE, HEALTH_FILTER_NOT_CRITICAL, HEALTH_FILTER_PASSING };
@@ -605,7 +616,8 @@ SCHEMA_DECLARE(keyring_responses, KEYRING_RESPONSES)
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, BOOL, , leader, "Leader", 0, NULL)				\
 	F(T, STR, , protocol_version, "ProtocolVersion", 0, NULL)	\
-	F(T, BOOL, , voter, "Voter", 0, NULL)
+	F(T, BOOL, , voter, "Voter", 0, NULL)				\
+	F(T, UINT, , last_index, "LastIndex", S_OPT|S_NOJSON|S_SINCE(15), NULL)
 SCHEMA_DECLARE(raft_server, RAFT_SERVER)
 #define RAFT_CONFIGURATION(F, T)					\
 	F(T, LIST, raft_server, servers, "Servers", S_EMPTY, NULL)	\

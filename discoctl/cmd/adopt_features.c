@@ -114,6 +114,10 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Records of Consul 1.16", CANNOT_RESTORE,
 	    { "entry:jwt-provider", "entry:sameness-group",
 	    "entry:control-plane-request-limit" }, NULL, "1.16" },
+	{ "Records of Consul 1.19", CANNOT_RESTORE,
+	    { "entry:file-system-certificate" }, NULL, "1.19" },
+	{ "Records of Consul 2.0", CANNOT_RESTORE, { "entry:rate-limit" }, NULL,
+	    "2.0" },
 };
 
 /* What is needed of the records that have no schema here. */

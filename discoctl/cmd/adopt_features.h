@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define ADOPT_FEATURES 27
+#define ADOPT_FEATURES 29
 
 struct adopt_feature {
 	const char	*name;

@@ -11,6 +11,9 @@
 
 #define ENTERPRISE	"it is a Consul Enterprise feature"
 #define NO_PROXIES	"disco has no service mesh proxies"
+#define TIMEOUTS	"disco closes a connection that is idle for 120 seconds, " \
+			"and has no other HTTP timeout"
+#define CURVES		"the TLS libraries choose the key exchange"
 
 const struct key_name config_names[] = {
 #define OLD(path, key)		{ path, NAME_OLD, KEY_##key, KEY_MAX, NULL }
@@ -46,6 +49,7 @@ const struct key_name config_names[] = {
 	SAME("ui_config.dir", UI_DIR),
 	SAME("ui_config.enabled", UI),
 
+	NOTHING("acl_disabled_ttl"),
 	NOTHING("addresses.grpc_tls"),
 	NOTHING("ae_interval"),
 	NOTHING("build_date"),
@@ -53,6 +57,8 @@ const struct key_name config_names[] = {
 	NOTHING("check_reap_interval"),
 	NOTHING("connect.ca_config.*"),	/* other providers' */
 	NOTHING("connect.test_ca_leaf_root_change_spread"),
+	NOTHING("disable_kv_key_validation"),
+	NOTHING("enable_xds_load_balancing"),
 	NOTHING("experiments"),
 	NOTHING("license_path"),
 	NOTHING("license_poll_base_time"),
@@ -63,6 +69,7 @@ const struct key_name config_names[] = {
 	NOTHING("locality"),
 	NOTHING("log_sublevels"),
 	NOTHING("peering.test_allow_peer_registrations"),
+	NOTHING("performance.enable_xds_load_balancing"),
 	NOTHING("performance.grpc_keepalive_interval"),
 	NOTHING("performance.grpc_keepalive_timeout"),
 	NOTHING("ports.grpc_tls"),
@@ -79,11 +86,16 @@ const struct key_name config_names[] = {
 	NOTHING("server_rejoin_age_max"),
 	NOTHING("sync_coordinate_interval_min"),
 	NOTHING("sync_coordinate_rate_target"),
+	NOTHING("telemetry.certificate"),
 	NOTHING("telemetry.disable_compat_1.9"),
 	NOTHING("telemetry.disable_per_tenancy_usage_metrics"),
 	NOTHING("telemetry.enable_host_metrics"),
 	NOTHING("telemetry.retry_failed_connection"),
+	NOTHING("tls.defaults.use_auto_cert"),
 	NOTHING("tls.grpc"),
+	NOTHING("tls.https.use_auto_cert"),
+	NOTHING("tls.https.verify_server_hostname"),
+	NOTHING("tls.internal_rpc.use_auto_cert"),
 	NOTHING("ui_config.dashboard_url_templates"),
 	NOTHING("ui_config.metrics_provider"),
 	NOTHING("ui_config.metrics_provider_files"),
@@ -103,13 +115,24 @@ const struct key_name config_names[] = {
 	WARN("connect.proxy", NO_PROXIES),
 	WARN("connect.proxy_defaults", NO_PROXIES),
 	WARN("dns_config.prefer_namespace", ENTERPRISE),
+	WARN("feature_gates", "disco has none of Consul's experiments"),
+	WARN("global_registry", ENTERPRISE),
+	WARN("http_config.idle_timeout", TIMEOUTS),
 	WARN("http_config.max_header_bytes",
 	    "the headers of a request can have 16 KiB"),
+	WARN("http_config.read_header_timeout", TIMEOUTS),
+	WARN("http_config.read_timeout", TIMEOUTS),
+	WARN("http_config.write_timeout", TIMEOUTS),
+	WARN("limits.http_max_request_body_size",
+	    "see limits.kv_max_value_size and limits.txn_max_req_len"),
 	WARN("partition", ENTERPRISE),
 	WARN("peering.enabled", "disco has no cluster peering; join "
 	    "datacenters with retry_join_wan"),
 	WARN("snapshot_agent",
 	    "set snapshot_interval to make servers save snapshots"),
+	WARN("tls.defaults.tls_ecdh_curves", CURVES),
+	WARN("tls.https.tls_ecdh_curves", CURVES),
+	WARN("tls.internal_rpc.tls_ecdh_curves", CURVES),
 	{ NULL, NAME_NOTHING, KEY_MAX, KEY_MAX, NULL }
 };
 

@@ -561,6 +561,7 @@ KINDS = {
     **each(dangerous("operator:read"), """GET /v1/agent/host, GET /v1/operator/raft/configuration,
            GET /v1/operator/autopilot/health, GET /v1/operator/autopilot/state,
            Operator.RaftGetConfiguration, Operator.ServerHealth,
+           Operator.AutopilotState, Operator.Usage,
            GET /debug/pprof/, PUT /debug/pprof/, POST /debug/pprof/, DELETE /debug/pprof/"""),
     **each(needs("operator:read"), """GET /v1/operator/autopilot/configuration,
            Operator.AutopilotGetConfiguration, GET /v1/connect/ca/configuration,
@@ -659,8 +660,12 @@ KINDS = {
     **each(rows(), """GET /v1/disco/caller, GET /v1/peerings, GET /v1/partitions,
            GET /v1/exported-services,
            GET /v1/imported-services, GET /v1/internal/federation-states/mesh-gateways,
-           FederationState.ListMeshGateways"""),
-    "FederationState.Apply": fails(),
+           FederationState.ListMeshGateways, Internal.GatewayIntentions, Internal.ServiceGateways,
+           Internal.IntentionUpstreams, Internal.IntentionUpstreamsDestination,
+           Internal.PeeredUpstreams, Internal.ExportedPeeredServices,
+           Internal.ExportedServicesForPeer, Internal.ServiceTopology, Internal.CatalogOverview,
+           Catalog.VirtualIPForService"""),
+    **each(fails(), "FederationState.Apply, Internal.AssignManualServiceVIPs"),
 
     # Methods inside a node, which the routes above use.  The RPC port must refuse them.
     **each(fails(), """Parent.Conditions,

@@ -95,3 +95,13 @@ put("a transaction has newer fields", "/v1/txn", [
 told(get("/v1/catalog/node/t")["Node"].get("Locality") == LOCALITY, "the node has its locality")
 told(get("/v1/health/node/t")[0]["Definition"] == {"UDP": "t:53"}, "the check has its UDP address")
 told(get("/v1/health/node/t")[0].get("ExposedPort") == 21500, "and its exposed port")
+
+state = rpc("Operator.AutopilotState").body
+leader = state["Servers"][state["Leader"]]
+told(state["Voters"] == [state["Leader"]] and leader["State"] == "leader" and
+     leader["Server"]["Name"] == "node1" and leader["Server"]["NodeStatus"] == "alive" and
+     leader["Stats"]["LastIndex"] > 0, "Operator.AutopilotState has the server", state)
+usage = rpc("Operator.Usage").body["Usage"]
+told(usage == get("/v1/operator/usage")["Usage"] and usage["dc1"]["Services"] > 1,
+     "Operator.Usage has the numbers of /v1/operator/usage", usage)
+told("one datacenter" in rpc("Operator.Usage", Global=True).error, "but not for all datacenters")

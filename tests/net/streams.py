@@ -141,12 +141,45 @@ def fields(conn):
          ("10.2.0.2", ["", "t"], 81, 9191, "/m", ["1", "2"], 1, 500000000))
 
 
+def other_datacenter(conn):
+    def put(node, status):
+        http("PUT", "catalog/register?dc=dc2", {
+            "Node": node, "Address": "10.4.0.1", "Service": {"Service": "far"},
+            "Check": {"CheckID": "c", "Name": "c", "ServiceID": "far", "Status": status}})
+
+    def subscribe(**more):
+        return conn.subscribe(**{"Key": "far", "Datacenter": "dc2", "Token": MASTER, **more})
+
+    for node in "b", "d":
+        put(node, "passing")
+    stream = subscribe()
+    same("a stream has the instances of another datacenter",
+         sorted(stream.instances), [("b", "far"), ("d", "far")])
+    events = len(stream.events)
+    put("d", "critical")
+    put("a", "passing")
+    http("PUT", "catalog/deregister?dc=dc2", {"Node": "b"})
+    conn.until(lambda: ("b", "far") not in stream.instances)
+    same("it follows their changes",
+         {node: row.Checks[0].Status for (node, _), row in stream.instances.items()},
+         {"a": "passing", "d": "critical"})
+    same("and sends only those",
+         sum(len(e.Batch.Events) or 1 for e in stream.events[events:]), 3)
+    told(subscribe(Index=stream.index).events[0].NewSnapshotToFollow,
+         "a client that resumes there gets a snapshot")
+    same("a token without permissions gets no instances", subscribe(Token="").instances, {})
+    same("an unknown token is refused there", subscribe(Token="unknown").end[0], 2)
+    http("PUT", "snapshot?dc=dc2", http("GET", "snapshot?dc=dc2"))
+    same("a restore there resets the stream", conn.ended(stream)[0], 10)
+
+
 def refusals(conn):
     same("an unknown topic", conn.subscribe(Topic=99, Key="web").end, (2, "unknown topic 99"))
     same("an unknown token", conn.subscribe(Key="web", Token="unknown").end, (2, "ACL not found"))
-    end = conn.subscribe(Key="web", Datacenter="dc2").end
-    told(end[0] == 12 and "use_streaming_backend" in end[1],
-         "another datacenter, with the remedy", end)
+    same("an unknown datacenter", conn.subscribe(Key="web", Datacenter="dc9").end,
+         (2, "No path to datacenter"))
+    same("a row topic of another datacenter",
+         conn.subscribe(Topic=1000, Key="web", Datacenter="dc2").end[0], 12)
     same("a peer's service", conn.subscribe(Key="web", PeerName="p").end[0], 9)
     same("no service", conn.subscribe().end[0], 3)
     same("a malformed request", conn.ended(conn.call(framed(b"\x12\x7f")))[0], 3)
@@ -269,7 +302,7 @@ def certificates(plain):
 def main():
     conn = connect(HOST)
     conn.ping()
-    for part in changes, fields, refusals, tokens, restore:
+    for part in changes, fields, other_datacenter, refusals, tokens, restore:
         part(conn)
     conn.sock.close()
     slow()

@@ -151,6 +151,7 @@ START_TEST(a_newer_version_is_passed_on)
 	static const struct { const char *build, *args; } v[] = {
 		{ "1.8.7:12b16df3", "disco" },
 		{ "1.10.4:", "disco 1.10.4" },
+		{ "2.1.0:abc", "disco 2.1.0" },
 		{ "1.16.4+ent:abc", "disco 1.16.4" },
 		{ "1.16.4;reboot", "disco 1.16.4" },
 		{ "1.16.4:disco0.5.0", "disco" },
@@ -219,6 +220,7 @@ START_TEST(finds_the_features_that_a_consul_lacks)
 
 	ck_features("tests/vectors/snapshot/acl.snap", "1.8.7", "");
 	ck_features(newer, "1.10.4", "");
+	ck_features(newer, "2.0.0", "");
 	ck_features(newer, "1.8.7", "Services on Unix sockets 1;"
 	    "Records of Consul 1.9 5;Records of Consul 1.10 1;");
 }

@@ -84,6 +84,8 @@ add_method(const struct acl_auth_method *m, void *arg)
 		.name = m->name, .type = m->type,
 		.display_name = m->display_name,
 		.description = m->description,
+		.max_token_ttl = m->max_token_ttl,
+		.token_locality = m->token_locality,
 		.create_index = m->create_index,
 		.modify_index = m->modify_index
 	};

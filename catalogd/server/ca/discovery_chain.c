@@ -219,7 +219,7 @@ compile(const struct server *srv, const struct chain_request *q,
 	struct resolver_target		 target = {
 		q->name, "", str_or(q->compile_dc, srv->agent.datacenter)
 	};
-	const struct config_entry	*resolver;
+	const struct config_entry	*resolver, *defaults;
 	char				*error;
 
 	chain->service = xstrdup(q->name);
@@ -231,6 +231,9 @@ compile(const struct server *srv, const struct chain_request *q,
 	if (chain->protocol == NULL)
 		chain->protocol = xstrdup("tcp");
 	override(&chain->protocol, q->protocol, &c.used.protocol);
+	defaults = store_config(srv->store, KIND_SERVICE_DEFAULTS, q->name);
+	if (defaults != NULL && defaults->meta.n > 0)
+		strmap_copy(&chain->meta, &defaults->meta);
 	add_resolver(&c, &target, resolver);
 	set_hash(chain, &c.used);
 	return NULL;

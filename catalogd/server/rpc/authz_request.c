@@ -139,6 +139,8 @@ reports_failure(const struct health_check *old, const struct health_check *c)
 		return false;
 	kept.status = old->status;
 	kept.output = old->output;
+	kept.interval = old->interval;
+	kept.timeout = old->timeout;
 	/* The servers fill these in. */
 	kept.node = old->node;
 	kept.service_name = old->service_name;

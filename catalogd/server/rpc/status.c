@@ -11,6 +11,7 @@
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
+#include "catalogd/server/rpc/autopilot_state.h"
 #include "common/base/duration.h"
 #include "common/base/version.h"
 #include "common/codec/msgpack.h"
@@ -110,6 +111,7 @@ operator_raft_configuration_read(struct server *srv, const void *req,
 	struct replica_server s[REPLICA_SERVERS_MAX];
 	char addr[REPLICA_SERVERS_MAX][80];
 	struct raft_configuration a;
+	struct replica_stats st;
 	const struct member *m;
 	struct raft_server *rs;
 	size_t i, n;
@@ -117,6 +119,7 @@ operator_raft_configuration_read(struct server *srv, const void *req,
 	(void)req;
 	(void)meta;
 	n = replica_servers(srv->replica, s, NELEM(s));
+	replica_stats(srv->replica, &st);
 	memset(&a, 0, sizeof(a));	/* Index is 0 in Consul's, too */
 	for (i = 0; i < n; i++) {
 		membership_address(srv, &s[i], addr[i], sizeof(addr[i]));
@@ -129,6 +132,7 @@ operator_raft_configuration_read(struct server *srv, const void *req,
 		rs->leader = s[i].leader;
 		rs->protocol_version = text("3");
 		rs->voter = s[i].voter;
+		rs->last_index = s[i].self ? st.last_index : s[i].match;
 	}
 	reply_schema(r, &raft_configuration_schema, &a);
 	free(a.servers.item);
@@ -193,35 +197,68 @@ healthy_server(struct server *srv, const struct replica_server *s,
 	h->stable_since.zone_min = -1;	/* UTC */
 }
 
+/* The servers' health.  Its strings are borrowed from the server, or its own. */
+struct health_report {
+	struct replica_server	servers[REPLICA_SERVERS_MAX];
+	char			addr[REPLICA_SERVERS_MAX][80];
+	struct server_health	health;
+};
+
+static void
+health_report_init(struct health_report *p, struct server *srv)
+{
+	struct replica_server *s = p->servers;
+	struct server_health *a = &p->health;
+	int64_t voters = 0, well = 0;
+	size_t i, n;
+
+	n = replica_servers(srv->replica, s, NELEM(p->servers));
+	memset(a, 0, sizeof(*a));
+	a->healthy = n > 0;
+	for (i = 0; i < n; i++) {
+		healthy_server(srv, &s[i], VEC_ADD(&a->servers), p->addr[i],
+		    sizeof(p->addr[i]));
+		voters += s[i].voter;
+		well += s[i].voter && a->servers.item[i].healthy;
+		a->healthy = a->healthy && a->servers.item[i].healthy;
+	}
+	/* How many more healthy voters may fail before there is no majority. */
+	if (well > voters / 2 + 1)
+		a->tolerance = well - (voters / 2 + 1);
+}
+
+static void
+health_report_clear(struct health_report *p)
+{
+	for (size_t i = 0; i < p->health.servers.n; i++)
+		free(p->health.servers.item[i].version);
+	free(p->health.servers.item);
+}
+
 static void
 operator_server_health_read(struct server *srv, const void *req,
     const struct query_meta *meta, struct reply *r)
 {
-	struct replica_server s[REPLICA_SERVERS_MAX];
-	char addr[REPLICA_SERVERS_MAX][80];
-	int64_t voters = 0, well = 0;
-	struct server_health a;
-	size_t i, n;
+	struct health_report p;
 
 	(void)req;
 	(void)meta;
-	n = replica_servers(srv->replica, s, NELEM(s));
-	memset(&a, 0, sizeof(a));
-	a.healthy = n > 0;
-	for (i = 0; i < n; i++) {
-		healthy_server(srv, &s[i], VEC_ADD(&a.servers), addr[i],
-		    sizeof(addr[i]));
-		voters += s[i].voter;
-		well += s[i].voter && a.servers.item[i].healthy;
-		a.healthy = a.healthy && a.servers.item[i].healthy;
-	}
-	/* How many more healthy voters may fail before there is no majority. */
-	if (well > voters / 2 + 1)
-		a.tolerance = well - (voters / 2 + 1);
-	reply_schema(r, &server_health_schema, &a);
-	for (i = 0; i < n; i++)
-		free(a.servers.item[i].version);
-	free(a.servers.item);
+	health_report_init(&p, srv);
+	reply_schema(r, &server_health_schema, &p.health);
+	health_report_clear(&p);
+}
+
+static void
+operator_autopilot_state_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct health_report p;
+
+	(void)req;
+	(void)meta;
+	health_report_init(&p, srv);
+	autopilot_state_encode(&p.health, &r->body);
+	health_report_clear(&p);
 }
 
 /* ---- events ---- */
@@ -279,3 +316,4 @@ ANSWER_METHOD(operator_raft_configuration)
 ANSWER_METHOD(operator_autopilot_configuration)
 WRITE_METHOD(operator_autopilot_set)
 ANSWER_METHOD(operator_server_health)
+ANSWER_METHOD(operator_autopilot_state)

@@ -1,5 +1,6 @@
 /*
- * Methods of features that disco does not have (gateways and federation).
+ * Methods of features that disco does not have: gateways, federation, peering,
+ * transparent proxies and the diagrams of Consul's web UI.
  * Reads get the empty result of a Consul server that does not use them, which
  * never changes.  Writes are refused.
  */
@@ -10,6 +11,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/unsupported.h"
+#include "common/codec/msgpack.h"
 #include "common/types/errors.h"
 
 #define QUIET_DUMP(F, T)						\
@@ -32,6 +34,11 @@ SCHEMA_DEFINE(quiet_state, QUIET_STATE)
 	QUERY_META(F, T)
 SCHEMA_DECLARE(quiet_gateways, QUIET_GATEWAYS)
 SCHEMA_DEFINE(quiet_gateways, QUIET_GATEWAYS)
+#define EMPTY_TOPOLOGY(F, T)						\
+	F(T, ANY, , topology, "ServiceTopology", 0, NULL)		\
+	QUERY_META(F, T)
+SCHEMA_DECLARE(empty_topology, EMPTY_TOPOLOGY)
+SCHEMA_DEFINE(empty_topology, EMPTY_TOPOLOGY)
 
 static const uint8_t nothing[] = { 0xc0 };	/* nil */
 static const uint8_t no_items[] = { 0x90 };	/* [] */
@@ -63,6 +70,8 @@ quiet_refusal(const char *method)
 		{ "ConnectCA.", ERR_CONNECT_DISABLED },
 		{ "FederationState.",
 		    "disco's servers do not support federation states" },
+		{ "Internal.AssignManualServiceVIPs",
+		    "disco's servers do not support virtual addresses" },
 	};
 	size_t i;
 
@@ -126,8 +135,61 @@ federation_gateways_read(struct server *srv, const void *req,
 	reply_schema(r, &quiet_gateways_schema, &a);
 }
 
+/* ---- methods of Consul 1.9 and later ---- */
+
+/* A client takes the fields that are missing for empty lists. */
+static void
+read_no_rows(struct server *srv, const void *req, const struct query_meta *meta,
+    struct reply *r)
+{
+	struct query_meta a = *meta;
+
+	(void)srv;
+	(void)req;
+	reply_schema(r, &query_meta_schema, &a);
+}
+
+/* A client follows this pointer without checking it. */
+static void
+internal_service_topology_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	struct empty_topology a;
+
+	(void)srv;
+	(void)req;
+	META_PUT(&a, meta);
+	a.topology = any(no_keys, sizeof(no_keys));
+	reply_schema(r, &empty_topology_schema, &a);
+}
+
+static void
+catalog_virtual_ip_read(struct server *srv, const void *req,
+    const struct query_meta *meta, struct reply *r)
+{
+	(void)srv;
+	(void)req;
+	(void)meta;
+	mp_str(&r->body, "");
+}
+
 /* ---- how each is carried out ---- */
 
+#define EMPTY_METHOD(id)						\
+	const struct server_method id##_method = {			\
+		.depends = nothing_depends, .read = read_no_rows	\
+	};
+
+EMPTY_METHOD(internal_gateway_intentions)
+EMPTY_METHOD(internal_service_gateways)
+EMPTY_METHOD(internal_intention_upstreams)
+EMPTY_METHOD(internal_intention_destinations)
+EMPTY_METHOD(internal_peered_upstreams)
+EMPTY_METHOD(internal_exported_services)
+EMPTY_METHOD(internal_exported_for_peer)
+EMPTY_METHOD(internal_catalog_overview)
+ANSWER_METHOD(internal_service_topology, .depends = nothing_depends)
+ANSWER_METHOD(catalog_virtual_ip)
 ANSWER_METHOD(internal_gateway_service_dump, .depends = nothing_depends)
 ANSWER_METHOD(federation_list, .depends = nothing_depends)
 ANSWER_METHOD(federation_get, .depends = nothing_depends)

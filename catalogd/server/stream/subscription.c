@@ -12,6 +12,7 @@
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/stream/remote.h"
 #include "catalogd/server/stream/subscription.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
@@ -55,6 +56,7 @@ struct subscription {
 	TAILQ_ENTRY(subscription) reader_entry, start_entry;
 	struct server		*srv;
 	struct reader		*reader;	/* NULL without a resolver */
+	struct remote		*remote;	/* for another datacenter */
 	struct subscribe_request req;		/* until it has started */
 	size_t			 req_len;	/* counted as memory */
 	struct subscription_list *queue;	/* starts, ahead or NULL */
@@ -461,18 +463,23 @@ on_poll(void *arg)
 		ev_timer_set(all->poll, POLL_MS);
 }
 
+static bool
+is_remote(const struct server *srv, const struct subscribe_request *req)
+{
+	return !str_empty(req->datacenter) &&
+	    strcmp(req->datacenter, str_or(srv->agent.datacenter, "")) != 0;
+}
+
 /* Returns GRPC_OK, or the status of a request that cannot be served. */
 static enum grpc_status
 validate(const struct server *srv, const struct subscribe_request *req,
     struct wbuf *why)
 {
-	const char	*dc = str_or(srv->agent.datacenter, ""), *fault;
+	const char	*fault;
 	enum stream_kind kind;
 
-	if (!str_empty(req->datacenter) && strcmp(req->datacenter, dc) != 0) {
-		wb_printf(why, "this server streams only its own datacenter, "
-		    "%s; to watch another, set use_streaming_backend to false "
-		    "on the client", dc);
+	if (is_remote(srv, req) && req->topic >= TOPIC_ROWS) {
+		wb_str(why, "this topic is only for the server's datacenter");
 		return GRPC_UNIMPLEMENTED;
 	}
 	if (!kind_of_topic(req->topic, &kind)) {
@@ -538,6 +545,10 @@ subscription_new(struct server *srv, const uint8_t *p, size_t n,
 	subscriber_init(&sub->subscriber, &all->topics, wake, arg);
 	if (!accept_request(sub, p, n))
 		return &sub->subscriber;
+	if (is_remote(srv, &sub->req)) {
+		sub->remote = remote_new(srv, &sub->subscriber, &sub->req);
+		return &sub->subscriber;
+	}
 	/* The token matters even without ACLs, as a reload can enable them. */
 	if (srv->rights != NULL) {
 		sub->reader = reader_get(srv, str_or(sub->req.token,
@@ -557,6 +568,7 @@ subscription_free(struct subscriber *s)
 	struct reader		*r = sub->reader;
 
 	set_queue(sub, NULL);
+	remote_free(sub->remote);
 	if (r != NULL) {
 		TAILQ_REMOVE(&r->members, sub, reader_entry);
 		if (TAILQ_EMPTY(&r->members))

@@ -10,6 +10,7 @@
  *	topic.c		the encoded rows that subscribers share
  *	start.c		snapshots, resuming and grants
  *	publish.c	events, from the rows that an entry has touched
+ *	remote.c	streams for other datacenters
  *	subscriber.c	the end of a stream, and the memory limit
  *	queue.c		what one subscriber has not read yet
  */
