@@ -1,0 +1,14 @@
+# The agent of tests/net/inventory and tests/net/previous-responses.
+acl {
+  enabled = true
+  default_policy = "deny"
+  tokens {
+    initial_management = "5f0c7a52-3d1e-4b6a-9c48-0e2f6b1d7a93"
+    agent = "5f0c7a52-3d1e-4b6a-9c48-0e2f6b1d7a93"
+  }
+}
+connect {
+  enabled = true
+}
+encrypt = "q6urq6urq6urq6urq6urqw=="
+translate_wan_addrs = true

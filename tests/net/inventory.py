@@ -1,0 +1,193 @@
+"""The checks of tests/net/inventory.  A function returns true if its row is right."""
+import json
+import re
+import subprocess
+import sys
+
+from inventory_data import ROOT, get, load, request
+from inventory_table import ROWS, TYPES, rows_of
+from model_wire import Client
+from told import told, within
+
+DISCOD, KEYS_FILE = sys.argv[1:]
+SAMPLES = {"string": "1s", "int": 1, "bool": True, "list": ["x"], "map": {"Mode": "x"}}
+REASON = re.compile("disco|Enterprise")
+NO_METHOD = re.compile("can't find|do not support")
+# The fields without which an entry of that kind is invalid.
+ENTRIES = {"service-intentions": {"Sources": [{"Name": "s", "Action": "allow"}]},
+           "service-splitter": {"Splits": [{"Weight": 100}]}}
+client = Client("10.0.0.2")
+
+
+def read(path):
+    with open(path) as f:
+        return f.read()
+
+
+def nested(name, value):
+    for part in reversed(re.split(r"\.(?!9$)", name)):      # one key ends in "1.9"
+        value = [value] if part == "0" else {part: value}
+    return value
+
+
+def merged(a, b):
+    if isinstance(a, dict) and isinstance(b, dict):
+        return {**a, **{key: merged(a.get(key), b[key]) for key in b}}
+    if isinstance(a, list) and isinstance(b, list) and a and b:
+        return [merged(a[0], b[0])]
+    return b
+
+
+def values_at(value, parts):
+    """Returns all values with that name.  A list stands for its elements."""
+    if not parts:
+        return [value]
+    if isinstance(value, list):
+        return [v for item in value for v in values_at(item, parts[parts[0] == "0":])]
+    if not isinstance(value, dict):
+        return []
+    return [v for key in value if parts[0] in (key, "*") for v in values_at(value[key], parts[1:])]
+
+
+def route(row):
+    path, methods = row.name + "x" * row.name.endswith("/"), row.section[1:]
+    if row.verdict in ("refused", "absent"):
+        return all((r := request(method, path)).status == 404 and
+                   bool(REASON.search(r.text)) == (row.verdict == "refused") for method in methods)
+    if row.verdict == "ignored" and get(path):
+        return False
+    return set(methods) <= set(request("OPTIONS", path).headers.get("allow", "").split(","))
+
+
+def parameter(row):
+    probe, _, then = row.name.partition(">")
+    method, path = re.match("(?:([A-Z]+):)?(.*)", probe).groups("GET")
+
+    def outcome(path):
+        r = request(method, path)
+        return (r.status, r.headers.get("x-consul-effective-consistency"), "x-cache" in r.headers,
+                request("GET", then).text if then else r.text)
+
+    without, given = outcome(re.sub("[?&][^?&]*$", "", path)), outcome(path)
+    if row.verdict == "refused":
+        return given[0] == 400 and REASON.search(given[-1])
+    return (given == without) == (row.verdict == "ignored")
+
+
+def header(row):
+    name, path = row.name.split("@")
+    return (name.lower() in request("GET", path).headers) == (row.verdict == "served")
+
+
+def field(row, responses={}):
+    path = row.section[1]
+    if path not in responses:
+        responses[path] = request("GET", path)
+    found = values_at(responses[path].value, [*row.section[2:], *row.name.split(".")])
+    if row.verdict == "absent":
+        return responses[path].status == 200 and not found
+    return found and all(isinstance(v, TYPES[row.type]) or
+                         (v is None and row.type in ("list", "map")) for v in found)
+
+
+def method(row):
+    if row.verdict == "served":     # the anonymous token may change nothing
+        return not NO_METHOD.search(client.rpc("", row.name, {}).error)
+    r = client.rpc(ROOT, row.name, {"ServiceName": "web"})
+    if row.verdict == "refused":
+        return NO_METHOD.search(r.error)
+    values = (r.body or {}).values()
+    return not r.error and not any(v for v in values if isinstance(v, (list, dict)))
+
+
+def complaints(rows):
+    """Returns what discod says about the names and types of these keys."""
+    config = {}
+    for row in rows:
+        empty = row.type in ("list", "map") and row.verdict != "refused"
+        config = merged(config, nested(row.name, TYPES[row.type]() if empty else SAMPLES[row.type]))
+    with open(KEYS_FILE, "w") as f:
+        json.dump(config, f)
+    text = subprocess.run([DISCOD, "-n", "-config-file", KEYS_FILE], stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True).stdout
+    return re.findall(".*(?:invalid config key|: expected .*, got|not support).*", text)
+
+
+def keys_without_effect():
+    keys = read("discod/config/keys.def")
+    keys = keys.replace('JWT_PATH "', '"auto_config.authorization.static.')
+    return {*re.findall(r'^K\(\w+, "([^"]+)",[^)]*KF_(?:IDLE|WARN)', keys, re.M),
+            *re.findall(r'\t(?:NOTHING|WARN)\("([^"]+)"', read("discod/config/aliases.c"))}
+
+
+def key(row, idle=keys_without_effect()):
+    if row.verdict == "refused":
+        return any(row.name.split(".")[-1] in line for line in complaints([row]))
+    return (row.name in idle) == (row.reason == "keys")
+
+
+def entry(row):
+    """A sample value is often invalid.  Status 500 then shows that its field is known."""
+    kind, name = (*row.section[1:], "e")[:2]
+    body = merged({"Kind": kind, "Name": name, **ENTRIES.get(kind, {})},
+                  nested(row.name, SAMPLES[row.type]))
+    r = request("PUT", "config", body)
+    if row.verdict == "refused":
+        return r.status >= 400
+    if r.status != 200:
+        return r.status == 500
+    stored = values_at(get(f"config/{kind}/{name}"), row.name.split("."))
+    request("DELETE", f"config/{kind}/{name}")
+    return any(stored)
+
+
+def kind(row):
+    r = request("PUT", "config", {"Kind": row.name, "Name": "e"})
+    return (r.status == 200) == (row.verdict == "ignored")
+
+
+def page_table(heading):
+    text = read("docs/reference/compatibility.md").split(f"\n## {heading}\n")[1].split("\n## ")[0]
+    return [line[2:-2].split(" | ") for line in text.splitlines() if line.startswith("| ")][2:]
+
+
+def check_page():
+    lacking = " ".join(cells[0] for cells in page_table("Features that disco lacks")).lower()
+    wrong = {row.reason or row.name for row in ROWS if row.verdict != "served" and
+             not re.search(rf"\b{row.reason.lower() or '-'}\b", lacking)}
+    told(not wrong, "the page has each reason", wrong)
+    versions = page_table("What each version added")
+    wrong = {row.since for row in ROWS} - {cells[0] for cells in versions}
+    told(not wrong, "the page has each version", wrong)
+    named = [(row, since, works) for since, served, other, _ in versions
+             for works, text in ((True, served), (False, other))
+             for name in re.findall("`(?:/v1/)?([^`]+)`", text)
+             for row in rows_of("route") + rows_of("key") + rows_of("kind") if row.name == name
+             if name not in ("version", "connect.enabled")]     # named for their effect
+    wrong = [row for row, since, works in named
+             if row.since != since or (row.verdict == "served") != works]
+    told(named and not wrong, "the page's routes and keys have the table's versions and verdicts",
+         wrong)
+
+
+def main():
+    load()
+    request("PUT", "agent/service/register",
+            {"Name": "ports", "Ports": [{"Name": "a", "Port": 1, "Default": True}]})
+    within("the catalog has a service with Ports", lambda: get("catalog/service/ports"))
+    request("PUT", "config", {"Kind": "service-resolver", "Name": "web",
+                              "Failover": {"*": {"Service": "db"}}})
+    checks = field, header, route, method, key, kind, entry, parameter
+    told({row.section[0] for row in ROWS} == {check.__name__ for check in checks} and
+         {row.verdict for row in ROWS} == {"served", "ignored", "refused", "absent"},
+         "each row has a known section and a verdict")
+    for check in checks:
+        rows = [row for row in rows_of(check.__name__) if check != parameter or "?" in row.name]
+        wrong = [" ".join((*row.section[1:], row.name)) for row in rows if not check(row)]
+        told(not wrong, f"{len(rows)} rows of the kind {check.__name__} are right", wrong)
+    wrong = complaints(row for row in rows_of("key") if row.verdict != "refused")
+    told(not wrong, "discod knows the keys and their types", wrong)
+    check_page()
+
+
+main()
