@@ -14,6 +14,7 @@
 #include "discoctl/doctor/cmd.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/proxy/cmd.h"
+#include "discoctl/setup/cmd.h"
 #include "discoctl/why/cmd.h"
 
 const struct command commands[] = {
@@ -108,6 +109,24 @@ const struct command commands[] = {
 	  cmd_rtt },
 
 	/* Secure a cluster */
+	{ "cluster create", TASK_SECURE, 0,
+	  "[options]",
+	  "Make this host the first server of a secure cluster",
+	  "Creates the cluster with its gossip key and its CA, restarts the "
+	  "agent as a server, and prints the commands that add other hosts. "
+	  "Run it as root. You can repeat it safely.",
+	  "discoctl cluster create -enable-dns\n"
+	  "discoctl cluster create -restore=backup.snap\n",
+	  cmd_cluster_create },
+	{ "cluster join", TASK_SECURE, 0,
+	  "[options] [FILE]",
+	  "Add this host to a secure cluster",
+	  "Reads a ticket from FILE or standard input, and enrolls the host "
+	  "as a server or as a client, as the ticket says. \"discoctl "
+	  "ticket\" on a server prints one. Run it as root. You can repeat it "
+	  "safely.",
+	  "discoctl cluster join /root/ticket\n",
+	  cmd_cluster_join },
 	{ "secure", TASK_SECURE, CMD_HTTP | CMD_TABLE,
 	  "[options]",
 	  "Turn on encryption and access control",
@@ -123,8 +142,8 @@ const struct command commands[] = {
 	  "[options]",
 	  "Create, list or revoke join tokens",
 	  "Prints a ticket, which is a join token for a secure cluster. A new "
-	  "host passes it to \"discod -ticket\" and receives a certificate, "
-	  "the gossip key and an ACL token.\n\n"
+	  "host passes it to \"discoctl cluster join\" and receives a "
+	  "certificate, the gossip key and an ACL token.\n\n"
 	  "On a server, root needs no token. Other users need the permissions "
 	  "acl:write and operator:write.",
 	  "discoctl ticket -uses=10 -for=24h -network=10.0.0.0/8\n"
@@ -340,6 +359,16 @@ const struct command commands[] = {
 	  "discoctl services register -name=web -port=8080 -tag=v1\n"
 	  "discoctl services register web.json\n",
 	  cmd_services_register },
+	{ "services install", TASK_SERVICES, 0,
+	  "[options] SERVICE",
+	  "Add a service to this host's configuration",
+	  "Reads the service's token from standard input, writes both to a "
+	  "file that only the agent can read, and waits until the catalog has "
+	  "the service. \"discoctl acl service-token\" on a server prints the "
+	  "token. Run it as root. Repeat it to change the service.",
+	  "discoctl services install -port=8080 -token-file=web.token web\n"
+	  "discoctl services install -port=8080 -upstream=api:9191 web\n",
+	  cmd_services_install },
 	{ "services deregister", TASK_SERVICES, CMD_HTTP | CMD_DC | CMD_NS,
 	  "[options] [FILE...]",
 	  "Remove services from this agent",
@@ -690,8 +719,9 @@ const struct command commands[] = {
 	  "Print the token that registers a service",
 	  "Prints the secret of a token that may register the service and "
 	  "look up other services. The token is created the first time, and "
-	  "the same secret is printed after that. Put it in the \"token\" "
-	  "field of the service's definition.",
+	  "the same secret is printed after that. Pass it to \"discoctl "
+	  "services install\", or put it in the \"token\" field of the "
+	  "service's definition.",
 	  "discoctl acl service-token web\n",
 	  cmd_acl_service_token },
 	{ "acl explain", TASK_ACCESS, CMD_HTTP | CMD_DC,

@@ -474,6 +474,7 @@ on_refuse(struct kid *k, const struct imsg *m)
 		sinks_print(p, line);
 		free(line);
 	}
+	str_set(&p->failure, text);
 	free(text);
 	p->hooks->failed(p);
 }
@@ -619,6 +620,7 @@ died_at_start(struct kid *k, const char *how)
 	log_errorx("%s", text);
 	if (p->cfg.log_dir != NULL)
 		fprintf(stderr, "discod: %s\n", text);
+	str_set(&p->failure, text);
 	p->hooks->failed(p);
 }
 

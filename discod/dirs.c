@@ -236,7 +236,9 @@ void
 dirs_remove(struct parent *p)
 {
 	if (p->pid_fd != -1) {
-		(void)unlink(p->pid_path);
+		/* The init script must find an agent that restarts itself. */
+		if (!p->restart)
+			(void)unlink(p->pid_path);
 		close(p->pid_fd);
 		p->pid_fd = -1;
 	}

@@ -18,6 +18,7 @@
 #include "discod/auto_reload.h"
 #include "discod/children.h"
 #include "discod/conditions.h"
+#include "discod/control.h"
 #include "discod/dirs.h"
 #include "discod/discod_imsg.h"
 #include "discod/founding.h"
@@ -46,8 +47,10 @@
 static void
 undo(struct parent *p)
 {
+	control_note_failure(p);
 	listen_close(p);
 	dirs_remove(p);
+	control_finish(p);
 }
 
 /* Runs a step that writes more configuration, or exits. */
@@ -147,17 +150,6 @@ configure(struct parent *p, int argc, char **argv)
 	log_set_level(p->cfg.log_level);
 }
 
-/* The configuration has a copy, for reloads. */
-static void
-args_free(char **args)
-{
-	char	**a;
-
-	for (a = args; *a != NULL; a++)
-		free(*a);
-	free(args);
-}
-
 static void
 import_consul(struct parent *p)
 {
@@ -220,6 +212,8 @@ clear(struct parent *p)
 	auto_reload_free(p->auto_reload);
 	ev_free(p->ev);
 	config_clear(&p->cfg);
+	control_finish(p);
+	free(p->failure);
 	free(p->bin_dir);
 	free(p->empty_dir);
 	free(p->pid_path);
@@ -231,7 +225,7 @@ main(int argc, char **argv)
 {
 	struct parent	p = { .waiter = -1, .pid_fd = -1, .data_fd = -1,
 		    .exit_status = 1, .undo = undo };
-	char		**args, *enrolled;
+	char		**args, *enrolled = NULL;
 
 	memory_start();
 	start_stdio();
@@ -241,9 +235,10 @@ main(int argc, char **argv)
 		log_warn("cannot disable core dumps and ptrace");
 	p.as_service = start_is_service(argc, argv);
 	args = config_hide_secrets(argc, argv);
-	enrolled = enroll(&p, argc, args);
+	if (!control_start(&p, argc, args))
+		enrolled = enroll(&p, argc, args);
 	configure(&p, argc, args);
-	args_free(args);
+	control_configure(&p);
 	p.notify_path = notify_init();
 	p.keepalive_ms = notify_keepalive_ms();
 	programs_check(&p);

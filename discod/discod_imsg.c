@@ -15,6 +15,7 @@
 #include "common/privsep/call.h"
 #include "discod/children.h"
 #include "discod/conditions.h"
+#include "discod/control.h"
 #include "discod/discod_imsg.h"
 #include "discod/engine_dial.h"
 #include "discod/founding.h"
@@ -386,6 +387,8 @@ on_gone(struct kid *k)
 static void
 on_failed(struct parent *p)
 {
+	if (p->phase == SUITE_STARTING)
+		control_note_failure(p);
 	suite_stop(p, 1);
 }
 

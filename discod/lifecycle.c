@@ -7,6 +7,7 @@
  *	SIGTERM		leave if leave_on_terminate, else stop
  *	SIGINT		stop if skip_leave_on_interrupt, else leave
  *	SIGQUIT		stop
+ *	SIGURG		look for a request of discoctl (control.h)
  *
  * Leaving goes in order: checks stop, the catalog hands over, the pools are
  * told; on a server requests drain.  A second signal ends the waiting.  The
@@ -23,7 +24,9 @@
 #include "common/base/version.h"
 #include "common/privsep/call.h"
 #include "common/privsep/agent_log.h"
+#include "common/privsep/control.h"
 #include "discod/children.h"
+#include "discod/control.h"
 #include "discod/founding.h"
 #include "discod/lifecycle.h"
 #include "discod/logfile.h"
@@ -58,6 +61,7 @@ suite_check_ready(struct parent *p)
 	p->phase = SUITE_RUNNING;
 	ev_timer_stop(p->timer);
 	founding_commit(p);
+	control_commit(p);
 	log_info("disco " DISCO_VERSION ": node %s is up, all daemons ready",
 	    p->cfg.agent.node_name);
 	sinks_flush(p);
@@ -103,7 +107,8 @@ suite_stop(struct parent *p, int status)
 	log_info(LOG_STOPPING);
 	p->phase = SUITE_STOPPING;
 	p->exit_status = status;
-	notify(p->notify_path, "STOPPING=1");
+	if (!p->restart)
+		notify(p->notify_path, "STOPPING=1");
 	for (i = 0; i < p->nkids; i++)
 		ipc_send(p->kids[i].ipc, IMSG_STOP, 0, NULL, 0, -1);
 	ev_timer_set(p->timer, STOP_MS);
@@ -231,6 +236,7 @@ static void
 end_by_signal(struct parent *p, int signo, bool leave)
 {
 	log_info("signal %d (%s)", signo, strsignal(signo));
+	p->restart = false;
 	if (p->phase == SUITE_STOPPING) {
 		signal_all(p, SIGKILL);
 		return;
@@ -288,6 +294,10 @@ on_signal(int signo, void *arg)
 	case SIGQUIT:
 		end_by_signal(p, signo, false);
 		break;
+	case CONTROL_SIGNAL:
+		if (control_poll(p))
+			suite_stop(p, 2);
+		break;
 	}
 }
 
@@ -295,7 +305,7 @@ void
 suite_signals(struct parent *p)
 {
 	static const int	sigs[] = { SIGCHLD, SIGHUP, SIGUSR1, SIGTERM,
-				    SIGINT, SIGQUIT };
+				    SIGINT, SIGQUIT, CONTROL_SIGNAL };
 	size_t			i;
 
 	signal(SIGPIPE, SIG_IGN);

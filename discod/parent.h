@@ -5,6 +5,7 @@
  *	discod.c	main
  *	discod_imsg.c	messages and calls from the children
  *	lifecycle.c	readiness, leaving, stopping, signals
+ *	control.c	creating and joining a cluster on request
  *	address.c	following the host to a new address
  *	reload.c	reloading the configuration
  *	renew.c		certificate renewal and security phases
@@ -35,6 +36,7 @@
 struct address_watch;
 struct auto_reload;
 struct bound;
+struct control;
 struct host_files;
 struct kid_hooks;
 struct logs;
@@ -92,6 +94,7 @@ struct parent {
 						   waits for our start, or -1 */
 	void			(*undo)(struct parent *); /* for start_fail() */
 	bool			 as_service;	/* start_is_service() */
+	char			*failure;	/* why the start failed */
 
 	/* programs.c */
 	char			*bin_dir;	/* where the daemons are */
@@ -169,6 +172,10 @@ struct parent {
 
 	/* address.c */
 	struct address_watch	*address_watch;	/* or NULL */
+
+	/* control.c */
+	struct control		*control;
+	bool			 restart;	/* after the daemons stop */
 
 	/* lifecycle.c */
 	enum suite_phase	 phase;

@@ -73,6 +73,7 @@ start_fail(struct parent *p, const char *fmt, ...)
 	va_end(ap);
 	fprintf(stderr, "discod: %s\n", text);
 	log_failure(p, text);
+	str_set(&p->failure, text);
 	start_done(p, 1);
 	p->undo(p);
 	exit(1);

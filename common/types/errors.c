@@ -307,6 +307,12 @@ err_is_node_still_alive(const char *error)
 	return caused_by_named(error, "the node named ", ERR_NODE_STILL_ALIVE);
 }
 
+bool
+err_is_server_ticket(const char *error)
+{
+	return begins(unwrap(error), ERR_TICKET_ROLE "server");
+}
+
 const char *
 err_registration_reason(const char *error, size_t *len)
 {

@@ -33,4 +33,7 @@ int cmd_token_create(struct ctl *, int, char **);
 int cmd_token_update(struct ctl *, int, char **);
 int cmd_translate_rules(struct ctl *, int, char **);
 
+/* Lets the token with this accessor ID look up.  Returns an exit status. */
+int acl_enable_dns(struct ctl *, const char *id);
+
 #endif

@@ -89,6 +89,26 @@ attach_dns_policy(struct ctl *c, const struct json *token)
 }
 
 int
+acl_enable_dns(struct ctl *c, const char *given)
+{
+	struct answer	 token = { 0 };
+	char		*id;
+	int		 status = 1;
+
+	if ((id = acl_id_given(c, &acl_token_kind, given, NULL)) == NULL)
+		return 1;
+	if (acl_read(c, &acl_token_kind, id, NULL, "reading the token",
+	    &token) == 0 && ensure_dns_policy(c) == 0)
+		status = attach_dns_policy(c, token.json);
+	if (status == 0)
+		printf("DNS is enabled: the token \"%s\" may read all nodes "
+		    "and services.\n", given);
+	answer_free(&token);
+	free(id);
+	return status;
+}
+
+int
 cmd_acl_enable_dns(struct ctl *c, int argc, char **argv)
 {
 	const char	*given = NULL;
@@ -99,25 +119,11 @@ cmd_acl_enable_dns(struct ctl *c, int argc, char **argv)
 		  "Default: the anonymous token.", NULL },
 		{ 0 }
 	};
-	struct answer	 token = { 0 };
-	char		*id;
 	int		 status;
 
 	if (!options_only(c, opts, argc, argv, &status))
 		return status;
-	given = str_or(given, "anonymous");
-	if ((id = acl_id_given(c, &acl_token_kind, given, NULL)) == NULL)
-		return 1;
-	status = 1;
-	if (acl_read(c, &acl_token_kind, id, NULL, "reading the token",
-	    &token) == 0 && ensure_dns_policy(c) == 0)
-		status = attach_dns_policy(c, token.json);
-	if (status == 0)
-		printf("DNS is enabled: the token \"%s\" may read all nodes "
-		    "and services.\n", given);
-	answer_free(&token);
-	free(id);
-	return status;
+	return acl_enable_dns(c, str_or(given, "anonymous"));
 }
 
 /* ---- service-token ---- */

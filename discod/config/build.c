@@ -13,6 +13,7 @@
 #include "common/codec/msgpack.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/privsep/control.h"
 #include "common/model/consul_version.h"
 #include "common/model/check_kind.h"
 #include "common/model/sidecar_def.h"
@@ -23,7 +24,6 @@
 #include "discod/config/config_int.h"
 #include "discod/config/engine_address.h"
 
-#define DEFAULT_RUN_DIR		"/run/disco"
 
 char *
 path_absolute(const char *cwd, const char *path)
@@ -115,6 +115,16 @@ build_domains(const struct build *b)
 			    "%s: \"%s\" is not a valid DNS domain",
 			    config_keys[keys[i]].path, text);
 	}
+}
+
+void
+config_build_identity(const struct values *v, const struct config_env *env,
+    struct config *c, struct problems *p)
+{
+	const struct build b = { .v = v, .env = env, .c = c, .p = p };
+
+	build_names(&b);
+	build_domains(&b);
 }
 
 static uint64_t
@@ -291,7 +301,7 @@ build_dirs(const struct build *b)
 		c->run_dir = xstrdup(env->temp_dir);
 		c->run_temporary = true;
 	} else if (env->uid == 0)
-		c->run_dir = xstrdup(DEFAULT_RUN_DIR);
+		c->run_dir = xstrdup(CONTROL_RUN_DIR);
 	else if (env->xdg_runtime_dir != NULL)
 		xasprintf(&c->run_dir, "%s/disco", env->xdg_runtime_dir);
 	else if (c->data_dir != NULL)

@@ -20,6 +20,7 @@
 
 #include "common/model/consul_version.h"
 #include "common/pki/secure_phase.h"
+#include "common/privsep/control.h"
 #include "common/base/addr.h"
 #include "common/base/charset.h"
 #include "common/base/file.h"
@@ -368,6 +369,39 @@ version_defaults(struct values *v, struct problems *p)
 		values_text(v, KEY_CONNECT, "true", v_where(v, KEY_VERSION), p);
 }
 
+/* Returns the path of CONFIG_ENROLLED, which the caller frees, or NULL. */
+static char *
+enrolled_path(const struct strs *sources)
+{
+	struct stat st;
+	char *path = NULL;
+
+	for (size_t i = 0; path == NULL && i < sources->n; i++)
+		if (stat(sources->item[i], &st) == 0 && S_ISDIR(st.st_mode))
+			xasprintf(&path, "%s/" CONFIG_ENROLLED,
+			    sources->item[i]);
+	return path;
+}
+
+/* Checks that a host without credentials may start. */
+static void
+check_unenrolled(const struct flags *f, const struct values *v,
+    struct problems *p)
+{
+	char *mark = enrolled_path(&f->sources);
+
+	if (mark == NULL || f->ticket != NULL || !v_bool(v, KEY_SECURE) ||
+	    access(mark, F_OK) == -1)
+		secure_check(v, f->ticket, f->dev, p);
+	else
+		problem(p, mark, "this host belongs to a secure cluster, but "
+		    "the data directory has no credentials; to enroll it "
+		    "again, run \"discoctl ticket [-server] -node=NAME\" on a "
+		    "server and \"discoctl cluster join\" here; if all servers "
+		    "are lost, run \"discoctl cluster create -restore FILE\"");
+	free(mark);
+}
+
 /* Everything after the flags are known. */
 static void
 load_rest(const struct flags *f, struct config_env *env, struct config *c,
@@ -397,7 +431,7 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	c->has_kept = !c->secured && kept_defaults(c->values, dir, &c->kept, p);
 	version_defaults(c->values, p);
 	if (!c->secured && running == NULL)
-		secure_check(c->values, f->ticket, f->dev, p);
+		check_unenrolled(f, c->values, p);
 	state = dir == NULL ? NULL : config_secure_path(dir, SECURE_STATE_FILE);
 	if (running != NULL)
 		values_keep_fixed(c->values, running->values, state,
@@ -526,31 +560,44 @@ config_load(int argc, char **argv, struct config *c, char *err, size_t errlen)
 	return load(argc, argv, NULL, c, err, errlen);
 }
 
+/* Reads the command line of a start.  Returns false if it asks for none. */
 static bool
-load_ticket(const struct flags *f, const char *cwd, struct config *c)
+read_start_flags(int argc, char **argv, char cwd[PATH_MAX], struct flags *f)
+{
+	struct problems p = { 0 };
+	bool ok;
+
+	if (getcwd(cwd, PATH_MAX) == NULL)
+		strlcpy(cwd, "/", PATH_MAX);
+	flags_parse(f, argc, argv, cwd, &p);
+	if (f->service)
+		service_sources(&f->sources);
+	image_paths(&f->sources, cwd);
+	ok = p.line.n == 0 && f->what == FLAGS_RUN;
+	strs_clear(&p.line);
+	return ok;
+}
+
+static void
+load_identity(const struct flags *f, const char *cwd, struct config *c,
+    struct problems *p)
 {
 	char host[HOST_NAME_MAX + 1] = "";
-	struct problems p = { 0 };
+	const struct config_env env = { .hostname = host };
 	struct defs d = { 0 };
 	struct values *v;
-	bool ok;
 
 	v = c->values = xcalloc(1, sizeof(*c->values));
 	values_init(v, false);
 	if (f->service)
 		service_defaults(v);
-	read_all(f, v, &d, c, &p);
-	secure_check(v, f->ticket, f->dev, &p);
+	read_all(f, v, &d, c, p);
+	defs_clear(&d);
 	if (gethostname(host, sizeof(host) - 1) == -1)
 		host[0] = '\0';
+	config_build_identity(v, &env, c, p);
 	c->data_dir = path_absolute(cwd, v_str(v, KEY_DATA_DIR));
-	c->ticket = xstrdup(f->ticket);
-	c->agent.node_name = xstrdup(str_or(v_str(v, KEY_NODE_NAME), host));
 	c->agent.server = v_bool(v, KEY_SERVER);
-	ok = p.line.n == 0;
-	strs_clear(&p.line);
-	defs_clear(&d);
-	return ok;
 }
 
 bool
@@ -559,24 +606,66 @@ config_load_ticket(int argc, char **argv, struct config *c)
 	char cwd[PATH_MAX];
 	struct problems p = { 0 };
 	struct flags f;
-	bool wanted;
+	bool wanted = read_start_flags(argc, argv, cwd, &f);
 
 	memset(c, 0, sizeof(*c));
-	if (getcwd(cwd, sizeof(cwd)) == NULL)
-		strlcpy(cwd, "/", sizeof(cwd));
-	flags_parse(&f, argc, argv, cwd, &p);
-	if (f.service)
-		service_sources(&f.sources);
-	image_paths(&f.sources, cwd);
 	if (f.ticket == NULL)
 		f.ticket = secret_credential("ticket");
-	wanted = p.line.n == 0 && f.what == FLAGS_RUN && f.ticket != NULL &&
-	    load_ticket(&f, cwd, c);
+	if ((wanted = wanted && f.ticket != NULL)) {
+		load_identity(&f, cwd, c, &p);
+		secure_check(c->values, f.ticket, f.dev, &p);
+		c->ticket = xstrdup(f.ticket);
+		wanted = p.line.n == 0;
+	}
 	flags_clear(&f);
 	strs_clear(&p.line);
 	if (!wanted)
 		config_clear(c);
 	return wanted;
+}
+
+char *
+config_load_identity(int argc, char **argv, struct config *c)
+{
+	char cwd[PATH_MAX], *error = NULL;
+	struct problems p = { 0 };
+	struct flags f;
+
+	memset(c, 0, sizeof(*c));
+	(void)read_start_flags(argc, argv, cwd, &f);
+	load_identity(&f, cwd, c, &p);
+	c->run_dir = path_absolute(cwd, v_str(c->values, KEY_RUN_DIR));
+	c->enrolled_path = enrolled_path(&f.sources);
+	c->sandbox_optional = strcmp(str_or(v_str(c->values, KEY_SANDBOX), ""),
+	    "optional") == 0;
+	if (!v_set(c->values, KEY_SECURE))
+		values_text(c->values, KEY_SECURE, "true", NULL, &p);
+	if (f.dev || c->data_dir == NULL)
+		problem(&p, NULL, "the agent has no -data-dir for its keys");
+	if (p.line.n > 0)
+		error = xstrdup(p.line.item[0]);
+	flags_clear(&f);
+	strs_clear(&p.line);
+	return error;
+}
+
+char *
+config_guess_run_dir(int argc, char **argv)
+{
+	char cwd[PATH_MAX], *dir = NULL;
+	const char *given = NULL;
+	struct flags f;
+
+	if (read_start_flags(argc, argv, cwd, &f) && !f.dev) {
+		if (geteuid() == 0 && !f.as_consul)
+			given = CONTROL_RUN_DIR;
+		for (size_t i = 0; i < f.nval; i++)
+			if (f.val[i].key == KEY_RUN_DIR)
+				given = f.val[i].text;
+		dir = path_absolute(cwd, given);
+	}
+	flags_clear(&f);
+	return dir;
 }
 
 enum config_result
@@ -619,6 +708,7 @@ config_clear(struct config *c)
 	free(c->data_dir);
 	free(c->save);
 	free(c->ticket);
+	free(c->enrolled_path);
 	free(c->restore);
 	free(c->run_dir);
 	free(c->pid_file);

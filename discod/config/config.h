@@ -56,6 +56,7 @@ struct config {
 	char			*data_dir;	/* NULL with -dev */
 	char			*save;		/* with CONFIG_SAVE */
 	char			*ticket;	/* config_load_ticket() */
+	char			*enrolled_path;	/* config_load_identity() */
 	bool			 secured;	/* they are there */
 	uint64_t		 order;		/* common/pki/secure_phase.h; 0: open */
 	struct kept_config	 kept;		/* what servers gave this client
@@ -117,6 +118,22 @@ enum config_result config_load(int argc, char **argv, struct config *,
  * it returns false, and leaves the report to config_load().
  */
 bool config_load_ticket(int argc, char **argv, struct config *);
+/*
+ * Like that, loads only what creating or joining a cluster needs: the names,
+ * the role and the directories.  run_dir and enrolled_path may be NULL.  It
+ * returns NULL, or an error that the caller frees.  Always clear the result.
+ */
+char *config_load_identity(int argc, char **argv, struct config *);
+/*
+ * Returns the run directory of an agent with this command line, unless a file
+ * sets another.  The caller frees it.  Returns NULL if it is unknown.
+ */
+char *config_guess_run_dir(int argc, char **argv);
+/*
+ * A file in the first configuration directory.  It sets "secure", and shows
+ * that the host has been a member, so that no option may create a cluster.
+ */
+#define CONFIG_ENROLLED		"enrolled.json"
 /* Where certificates and keys of a secure cluster are; the caller frees it. */
 char *config_secure_path(const char *data_dir, const char *name);
 #define SECURE_STATE_FILE	"state.json"

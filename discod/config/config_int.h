@@ -188,6 +188,8 @@ char *secure_cluster_id(const char *secure_dir);
 /* Returns the agent token that was set through the API, or NULL; free it. */
 char *secure_api_agent_token(const char *data_dir);
 #define API_TOKENS_FILE	"acl-tokens.json"
+/* Returns a key that is set and would weaken or break it, or KEY_MAX. */
+enum key secure_overridden_key(const struct values *);
 /* Can one be begun, or a ticket be used?  Else there is a problem. */
 void secure_check(const struct values *, const char *ticket, bool dev,
     struct problems *);
@@ -267,6 +269,10 @@ struct config_env {
 	struct iface_vec	 ifaces;
 	const struct config	*running;		/* reload, or NULL */
 };
+
+/* Fills in the names of the node, the datacenters and the domains. */
+void config_build_identity(const struct values *, const struct config_env *,
+    struct config *, struct problems *);
 
 void addr_advertise(const struct values *, const struct config_env *,
     struct config *, struct problems *);

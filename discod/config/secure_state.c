@@ -158,6 +158,25 @@ find_contrary(const struct values *v, const char *dir, unsigned step)
 	return find_other_file(v, dir);
 }
 
+enum key
+secure_overridden_key(const struct values *v)
+{
+	size_t	 i;
+
+	for (i = 0; i < NELEM(same); i++)
+		if (same[i].to == STEP_CLOSED && v_set(v, same[i].key) &&
+		    !is_text(v, same[i].key, same[i].text))
+			return same[i].key;
+	for (i = 0; i < NELEM(files); i++)
+		if (v_set(v, files[i].key))
+			return files[i].key;
+	if (v_bool(v, KEY_AUTO_CONFIG_CLIENT))
+		return KEY_AUTO_CONFIG_CLIENT;
+	if (v_bool(v, KEY_AUTO_ENCRYPT))
+		return KEY_AUTO_ENCRYPT;
+	return v_set(v, KEY_ENCRYPT) ? KEY_ENCRYPT : KEY_MAX;
+}
+
 char *
 secure_roots(const struct values *v, const char *dir, const char *ca)
 {
@@ -368,9 +387,10 @@ secure_check(const struct values *v, const char *ticket, bool dev,
 	if (ticket == NULL && !first)
 		problem(p, v_where(v, KEY_SECURE), "the data directory has no "
 		    "credentials; to join a cluster, run \"discoctl ticket "
-		    "[-server] -node=NAME\" on one of its servers and start "
-		    "this host with -ticket; only the first server of a new "
-		    "cluster starts with -server and -bootstrap-expect");
+		    "[-server] -node=NAME\" on one of its servers, and "
+		    "\"discoctl cluster join\" or discod -ticket here; only the "
+		    "first server of a new cluster starts with -server and "
+		    "-bootstrap-expect");
 	else if (ticket == NULL && config_is_read_replica(v))
 		problem(p, v_where(v, KEY_SECURE), "a read replica cannot "
 		    "create a secure cluster; start it with -ticket (see "

@@ -8,11 +8,9 @@
  * host use the ticket again, and the file "ticket", which is written last,
  * shows that a directory has the complete credentials of that ticket.
  */
-#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -39,7 +37,8 @@ struct enrollment {
 	char			 hash[TICKET_HASH_TEXT];
 	struct errand		 errand;
 	bool			 changed;	/* old credentials are void */
-	char			*notice;
+	bool			 any_role;	/* the ticket decides */
+	char			*moved_to;	/* the earlier files */
 };
 
 static char *
@@ -110,21 +109,6 @@ read_ticket(struct enrollment *e, const char *option)
 	return NULL;
 }
 
-/* Takes the lock that a running agent holds.  The caller closes *fd. */
-static char *
-lock_directory(const char *data_dir, int *fd)
-{
-	char *error = NULL;
-
-	if (path_make(data_dir, 0755) == -1 ||
-	    (*fd = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
-		return file_error("open the data directory", data_dir);
-	if (flock(*fd, LOCK_EX | LOCK_NB) == -1 && errno == EWOULDBLOCK)
-		xasprintf(&error, "%s is in use by another agent; stop that "
-		    "agent first", data_dir);
-	return error;
-}
-
 /* Reads the claim of an earlier attempt, or stores a new one. */
 static char *
 prepare_claim(struct enrollment *e)
@@ -143,6 +127,20 @@ prepare_claim(struct enrollment *e)
 	return error;
 }
 
+/* Only the servers know a ticket's role, and a refusal does not use it up. */
+static char *
+redeem(struct enrollment *e)
+{
+	char *error = errand_run(e->provision, PROC_RPCD, &e->errand);
+
+	if (!e->any_role || !err_is_server_ticket(error))
+		return error;
+	free(error);
+	str_set(&e->errand.error, NULL);
+	e->errand.state.server = true;
+	return errand_run(e->provision, PROC_RPCD, &e->errand);
+}
+
 /* Obtains the credentials and writes them to the staging directory. */
 static char *
 fetch(struct enrollment *e)
@@ -154,7 +152,7 @@ fetch(struct enrollment *e)
 	str_set(&e->errand.node, agent->node_name);
 	e->errand.state.server = agent->server;
 	if ((error = prepare_claim(e)) == NULL &&
-	    (error = errand_run(e->provision, PROC_RPCD, &e->errand)) == NULL) {
+	    (error = redeem(e)) == NULL) {
 		e->changed = true;
 		/* These may be left from an attempt with another ticket. */
 		(void)file_remove(marker);
@@ -184,20 +182,16 @@ is_same_cluster(const struct enrollment *e)
 static char *
 install(struct enrollment *e)
 {
-	char *claim = path_in(e->current, SECURE_CLAIM), *moved_to, *error;
+	char *claim = path_in(e->current, SECURE_CLAIM), *error;
 
 	e->changed = true;
 	error = set_aside(e->provision->cfg->data_dir, is_same_cluster(e),
-	    &moved_to);
+	    &e->moved_to);
 	if (error == NULL && (rename(e->staging, e->current) == -1 ||
 	    file_sync_dir_of(e->current) == -1))
 		error = file_error("install", e->staging);
 	if (error == NULL)
 		(void)file_remove(claim);
-	if (error == NULL && moved_to != NULL)
-		xasprintf(&e->notice, "this host has enrolled; its earlier "
-		    "files are now in %s", moved_to);
-	free(moved_to);
 	free(claim);
 	return error;
 }
@@ -208,7 +202,7 @@ replace_credentials(struct enrollment *e)
 	char *error;
 	int lock = -1;
 
-	error = lock_directory(e->provision->cfg->data_dir, &lock);
+	error = data_dir_lock(e->provision->cfg->data_dir, &lock);
 	if (error == NULL && !is_complete(e, e->staging))
 		error = fetch(e);
 	if (error == NULL)
@@ -218,31 +212,84 @@ replace_credentials(struct enrollment *e)
 	return error;
 }
 
+static char *
+enroll(struct enrollment *e)
+{
+	const struct config *cfg = e->provision->cfg;
+	char *error, *advice;
+
+	e->current = config_secure_path(cfg->data_dir, "");
+	e->staging = path_in(cfg->data_dir, STAGING);
+	error = read_ticket(e, cfg->ticket);
+	if (error == NULL && !is_complete(e, e->current))
+		error = replace_credentials(e);
+	if (!err_is_timeout(error))
+		return error;
+	xasprintf(&advice, "%s; the ticket is still valid for this host, so "
+	    "you can repeat the same command", error);
+	free(error);
+	return advice;
+}
+
+static void
+enrollment_clear(struct enrollment *e)
+{
+	schema_clear(&errand_schema, &e->errand);
+	free(e->moved_to);
+	free(e->staging);
+	free(e->current);
+}
+
 enum enroll_result
 enroll_host(const struct provision *provision, char **message)
 {
-	const struct config *cfg = provision->cfg;
-	struct enrollment e = { .provision = provision,
-	    .current = config_secure_path(cfg->data_dir, ""),
-	    .staging = path_in(cfg->data_dir, STAGING) };
+	struct enrollment e = { .provision = provision };
 	enum enroll_result result = ENROLL_DONE;
-	char *error = read_ticket(&e, cfg->ticket), *advice;
 
-	if (error == NULL && !is_complete(&e, e.current))
-		error = replace_credentials(&e);
-	if (err_is_timeout(error)) {
-		xasprintf(&advice, "%s; the ticket is still valid for this "
-		    "host, so you can repeat the same command", error);
-		free(error);
-		error = advice;
-	}
 	/* An old ticket in the options must not keep a host from booting. */
-	if (error != NULL)
+	if ((*message = enroll(&e)) != NULL)
 		result = !e.changed && has_state(e.current) ? ENROLL_SKIPPED :
 		    ENROLL_FAILED;
-	*message = error != NULL ? error : e.notice;
-	schema_clear(&errand_schema, &e.errand);
-	free(e.staging);
-	free(e.current);
+	else if (e.moved_to != NULL)
+		xasprintf(message, "this host has enrolled; its earlier files "
+		    "are now in %s", e.moved_to);
+	enrollment_clear(&e);
 	return result;
+}
+
+char *
+enroll_in_any_role(const struct provision *provision, char **moved_to)
+{
+	struct enrollment e = { .provision = provision,
+	    .any_role = !v_set(provision->cfg->values, KEY_SERVER) };
+	char *error = enroll(&e);
+
+	*moved_to = xstrdup(e.moved_to);
+	enrollment_clear(&e);
+	return error;
+}
+
+bool
+enroll_has_used(const char *data_dir, const struct ticket *ticket)
+{
+	struct enrollment e = { .current = config_secure_path(data_dir, "") };
+	bool used;
+
+	ticket_hash(ticket->secret, e.hash);
+	used = is_complete(&e, e.current);
+	enrollment_clear(&e);
+	return used;
+}
+
+char *
+enroll_suspend(const char *data_dir)
+{
+	char *current = config_secure_path(data_dir, "");
+	char *staging = path_in(data_dir, STAGING), *error = NULL;
+
+	if (rename(current, staging) == -1)
+		error = file_error("rename", current);
+	free(staging);
+	free(current);
+	return error;
 }

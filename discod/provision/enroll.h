@@ -4,6 +4,7 @@
 #ifndef DISCOD_PROVISION_ENROLL_H
 #define DISCOD_PROVISION_ENROLL_H
 
+#include "common/pki/ticket.h"
 #include "discod/provision/provision.h"
 
 enum enroll_result {
@@ -19,5 +20,20 @@ enum enroll_result {
  * NULL.  The caller frees it.
  */
 enum enroll_result enroll_host(const struct provision *, char **message);
+
+/*
+ * Does the same, but takes the role from the ticket unless the configuration
+ * sets one.  Returns NULL or an error, and sets *moved_to as set_aside() does.
+ */
+char *enroll_in_any_role(const struct provision *, char **moved_to);
+
+/* Returns true if the host has the credentials of this ticket. */
+bool enroll_has_used(const char *data_dir, const struct ticket *);
+
+/*
+ * Takes the credentials out of use.  The same ticket installs them again.
+ * Returns NULL or an error that the caller frees.
+ */
+char *enroll_suspend(const char *data_dir);
 
 #endif

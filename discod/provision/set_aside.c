@@ -8,6 +8,7 @@
  *
  * catalog/ belongs to another user, so no symbolic link is followed.
  */
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #include <dirent.h>
@@ -92,7 +93,7 @@ move_catalog(struct move *m, int data, int aside)
 		close(from);
 		return fail(m, name, "");
 	}
-	if (mkdirat(aside, name, 0700) == -1 ||
+	if ((mkdirat(aside, name, 0700) == -1 && errno != EEXIST) ||
 	    (to = openat(aside, name, DIR_FLAGS)) == -1)
 		ok = fail(m, name, "");
 	while (ok && (entry = readdir(dir)) != NULL)
@@ -167,4 +168,44 @@ set_aside(const char *data_dir, bool same_cluster, char **moved_to)
 	}
 	close(data);
 	return m.error;
+}
+
+char *
+set_aside_undo(const char *data_dir, const char *moved_to)
+{
+	struct move m = { .data_dir = moved_to };
+	char *abandoned, *error = set_aside(data_dir, false, &abandoned);
+	int data, aside;
+
+	if (abandoned != NULL)
+		remove_if_empty(abandoned);
+	free(abandoned);
+	if (error != NULL || moved_to == NULL)
+		return error;
+	data = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (data == -1 || (aside = open(moved_to, DIR_FLAGS)) == -1)
+		(void)fail(&m, "", "");
+	else {
+		move_all(&m, aside, data);
+		close(aside);
+		remove_if_empty(moved_to);
+	}
+	if (data != -1)
+		close(data);
+	return m.error;
+}
+
+char *
+data_dir_lock(const char *data_dir, int *fd)
+{
+	char *error = NULL;
+
+	if (path_make(data_dir, 0755) == -1 ||
+	    (*fd = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) == -1)
+		xasprintf(&error, "cannot open the data directory %s: %s",
+		    data_dir, strerror(errno));
+	else if (flock(*fd, LOCK_EX | LOCK_NB) == -1 && errno == EWOULDBLOCK)
+		xasprintf(&error, "%s is in use by another agent; stop that "
+		    "agent first", data_dir);
+	return error;
 }

@@ -18,4 +18,16 @@
  */
 char *set_aside(const char *data_dir, bool same_cluster, char **moved_to);
 
+/*
+ * Moves the present files aside, and those in moved_to back, unless that is
+ * NULL.  Returns NULL or an error message that the caller frees.
+ */
+char *set_aside_undo(const char *data_dir, const char *moved_to);
+
+/*
+ * Takes the lock that a running agent holds.  Returns NULL or an error message
+ * that the caller frees.  The caller also closes *fd if it was set.
+ */
+char *data_dir_lock(const char *data_dir, int *fd);
+
 #endif

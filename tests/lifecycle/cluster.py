@@ -10,7 +10,7 @@ MEMBER_STATUS = ["none", "alive", "leaving", "left", "failed"]
 
 
 class Cluster:
-    def __init__(self, kind, hosts, new_package, old_package, application, tmp):
+    def __init__(self, kind, hosts, new_package, old_package, application, tmp, kills):
         self.kind = kind        # "open", "acl" or "secure"
         self.new_package = new_package
         self.old_package = old_package      # None if the history lacks it
@@ -18,6 +18,7 @@ class Cluster:
         self.has_features = False           # whether it must have the data of features.py
         self.application = application
         self.tmp = tmp
+        self.kills = kills      # the random numbers for Host.run_interrupted()
         self.spare = list(hosts)
         self.servers = []
         self.clients = []

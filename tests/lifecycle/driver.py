@@ -115,7 +115,8 @@ def main(kind, tmp, tag, programs, old_programs, hang_s, *names):
 
     hosts = [Host(name, tmp, tag, list(filter(None, (new_package, old_package))))
              for name in names]
-    cluster = Cluster(kind, hosts, new_package, old_package, Application(), tmp)
+    cluster = Cluster(kind, hosts, new_package, old_package, Application(), tmp,
+                      random.Random("kills %s %s" % (kind, seed or FIXED_SEED)))
     if old and old_package:
         cluster.package = old_package
     if not steps.isdigit():

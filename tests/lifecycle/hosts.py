@@ -13,6 +13,7 @@ import signal
 import socket
 import struct
 import subprocess
+import time
 
 import waiting
 from waiting import Failure, eventually, note, require
@@ -34,11 +35,12 @@ mount -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/etc.work etc /e
 rm -f /etc/disco.json
 mount -t tmpfs -o mode=755 lib /var/lib
 mount -t tmpfs -o mode=755 log /var/log
-mkdir -p /etc/disco /var/lib/disco /var/log/disco
+mkdir -p /etc/default /etc/init.d /etc/disco /var/lib/disco /var/log/disco
 mount --bind /run/host/disk/etc /etc/disco
 mount --bind /run/host/disk/data /var/lib/disco
 mount --bind /run/host/disk/root /root
 mount --bind /run/host/log /var/log/disco
+cp --remove-destination "$INIT_SCRIPT" /etc/init.d/disco
 ip link set eth0 up
 cd /root
 echo booted
@@ -112,13 +114,15 @@ class Host:
         self.systemctl("restart")
 
     def power_on(self):
-        env = dict(os.environ, NAME=self.name, HOST=self.dir, PACKAGE=self.package.name, OLD="")
+        env = dict(os.environ, NAME=self.name, HOST=self.dir, PACKAGE=self.package.name, OLD="",
+                   INIT_SCRIPT=os.path.abspath("rc.d/disco"))
         env.update((package.name.upper(), package.directory) for package in self.packages)
         self.init = subprocess.Popen(
             ["ip", "netns", "exec", self.namespace, "unshare", "-u", "sh", "-ec", BOOT], env=env,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
         line = self.init.stdout.readline()
         require(line == "booted\n", "%s does not boot: %s" % (self, line))
+        self._write_defaults()
 
     def power_off(self):
         """Cuts the power: the host vanishes from the network, and its processes die."""
@@ -129,7 +133,10 @@ class Host:
         self.init.kill()
         self.init.communicate()
         self.init = None
-        while pids := [int(pid) for pid in self._ip("netns", "pids", self.namespace).split()]:
+        self._kill_all()
+
+    def _kill_all(self, but=None):
+        while pids := {int(p) for p in self._ip("netns", "pids", self.namespace).split()} - {but}:
             for pid in pids:
                 try:
                     os.kill(pid, signal.SIGKILL)
@@ -170,17 +177,41 @@ class Host:
         note("%s# %s" % (self, command))
         return self.quietly(command)
 
-    def quietly(self, command):
-        """Like run(), but leaves the command out of the transcript."""
+    def run_interrupted(self, command, rng):
+        """Kills the command, all programs or the host at a random point, and runs it again."""
+        victim = rng.choice(["the command", "all programs", "the host"])
+        lines, delay_s = rng.randrange(4), rng.choice([0.02, 0.1, 0.5]) * rng.random()
+        note("%s# %s  (%s killed %d ms after line %d)" % (
+            self, command, victim, delay_s * 1000, lines))
+        with subprocess.Popen(**self._shell("exec " + command), stdout=subprocess.PIPE,
+                              stderr=subprocess.DEVNULL) as process:
+            for _ in range(lines):
+                process.stdout.readline()
+            time.sleep(delay_s)
+            process.kill()
+            if victim == "all programs":
+                self._kill_all(but=self.init.pid)
+            elif victim == "the host":
+                self.power_off()
+                self.power_on()
+                # A host that has enrolled before may refuse to start now.
+                self.quietly("/etc/init.d/disco start || true")
+        return self.run(command)
+
+    def _shell(self, command):
         env = {"PATH": "/run/package:" + os.environ["PATH"], "HOME": "/root"}
         if self.package.version < (0, 5):
             # In version 0.4, discoctl does not choose the socket automatically.
             env["CONSUL_HTTP_ADDR"] = "unix:///run/disco/disco.sock"
+        return {"args": ["nsenter", "-t", str(self.init.pid), "-m", "-u", "-n", "-r", "-w",
+                         "bash", "-o", "pipefail", "-c", command],
+                "env": env, "text": True, "stdin": subprocess.DEVNULL}
+
+    def quietly(self, command):
+        """Like run(), but leaves the command out of the transcript."""
         try:
-            done = subprocess.run(
-                ["nsenter", "-t", str(self.init.pid), "-m", "-u", "-n", "-r", "-w",
-                 "bash", "-o", "pipefail", "-c", command], env=env, text=True,
-                stdin=subprocess.DEVNULL, capture_output=True, timeout=waiting.hang_s)
+            done = subprocess.run(**self._shell(command), capture_output=True,
+                                  timeout=waiting.hang_s)
         except subprocess.TimeoutExpired:
             raise Failure("%s# %s: it hangs" % (self, command))
         require(done.returncode == 0, "%s# %s: status %d\n%s" % (
@@ -209,6 +240,13 @@ class Host:
     def set_options(self, options):
         note("%s# echo 'DISCO_OPTS=\"%s\"' > /etc/default/disco" % (self, options))
         self.options = options
+        self._write_defaults()
+
+    def _write_defaults(self):
+        """For the init script, with which discoctl starts an agent that is not running."""
+        with open(self.path("/etc/default/disco"), "w") as f:
+            f.write('DISCOD=/run/package/discod\nDISCO_OPTS="-log-file /var/log/disco/ %s"\n'
+                    % self.options)
 
     def systemctl(self, verb):
         """Does what disco.service does for start, stop and restart."""

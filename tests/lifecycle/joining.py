@@ -52,17 +52,25 @@ def _create_by_hand(cluster, count):
 def _create_secure(cluster, count):
     first = cluster.new_host(cluster.servers)
     configure(cluster, first)
+    if cluster.old:
+        _create_with_options(cluster, first, count)
+    else:
+        first.systemctl("start")
+        first.run_interrupted("discoctl cluster create", cluster.kills)
+    cluster.admitted(first)
+    cluster.wait_for_voters()
+    for _ in range(count - 1):
+        add(cluster, cluster.servers)
+    list_servers(cluster)
+
+
+def _create_with_options(cluster, first, count):
     names = [host.name for host in [first] + cluster.spare[:count - 1]]
     first.write("/etc/disco/cluster.json", json.dumps({"retry_join": names}))
     expect = count if cluster.version >= (0, 5) else 1
     first.set_options("-secure -server -bootstrap-expect=%d" % expect)
     first.systemctl("restart")
     first.set_options("-secure")
-    cluster.admitted(first)
-    cluster.wait_for_voters()
-    for _ in range(count - 1):
-        add(cluster, cluster.servers)
-    list_servers(cluster)
 
 
 def configure(cluster, host):
@@ -110,6 +118,8 @@ def join(cluster, host):
     """Configures a new machine and starts it.  A server has its vote when this returns."""
     configure(cluster, host)
     if cluster.kind == "secure":
+        if not cluster.old:
+            host.systemctl("start")     # as the package does
         start_with_ticket(cluster, host)
     else:
         host.systemctl("restart")
@@ -124,9 +134,12 @@ def start_with_ticket(cluster, host):
     name = " -node=" + host.name if host in cluster.ever_admitted else ""
     ticket = cluster.admin(but=host).run("discoctl ticket" + role + name)
     host.write("/root/ticket", ticket.strip())
-    host.set_options("-secure%s -ticket /root/ticket" % role)
-    host.systemctl("restart")
-    host.set_options("-secure")
+    if host.package is cluster.old_package:
+        host.set_options("-secure%s -ticket /root/ticket" % role)
+        host.systemctl("restart")
+        host.set_options("-secure")
+    else:
+        host.run_interrupted("discoctl cluster join /root/ticket", cluster.kills)
     host.run("rm -f /root/ticket")
 
 

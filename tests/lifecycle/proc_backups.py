@@ -111,6 +111,19 @@ def _start_first_server(cluster, backup, with_keys):
     first = cluster.new_host(cluster.servers)
     joining.configure(cluster, first)
     shutil.copy(backup.path, first.path("/root/backup.snap"))
+    if cluster.kind == "secure" and not with_keys and not cluster.old:
+        first.systemctl("start")
+        first.run_interrupted("discoctl cluster create -restore /root/backup.snap", cluster.kills)
+    else:
+        _restore_with_options(cluster, first, backup, with_keys)
+    cluster.wait_for_voters()
+    joining.give_token(cluster, first)
+    if with_keys and first in cluster.tokens_set_by_hand:
+        joining.set_agent_token(cluster, first)
+    return first
+
+
+def _restore_with_options(cluster, first, backup, with_keys):
     if with_keys:
         shutil.copy(backup.path + ".keys", first.path("/root/keys.tar.gz"))
         first.run("tar -C /var/lib/disco -xzf /root/keys.tar.gz")
@@ -122,11 +135,6 @@ def _start_first_server(cluster, backup, with_keys):
     first.set_options(options + " -restore /root/backup.snap")
     first.systemctl("restart")
     first.set_options("-secure" if cluster.kind == "secure" else options)
-    cluster.wait_for_voters()
-    joining.give_token(cluster, first)
-    if with_keys and first in cluster.tokens_set_by_hand:
-        joining.set_agent_token(cluster, first)
-    return first
 
 
 def _readmit(cluster, backup, hosts):

@@ -1,14 +1,12 @@
 """Procedures of the service mesh."""
-import json
 import re
 
 from procedures import procedure
 from waiting import eventually, require
 
 # The agent's own HTTP port stands in for the application of "back".
-BACK = {"name": "back", "port": 8500, "connect": {"sidecar_service": {}}}
-FRONT = {"name": "front", "connect": {"sidecar_service": {"proxy": {
-    "upstreams": [{"destination_name": "back", "local_bind_port": 9191}]}}}}
+BACK = "-port=8500 -sidecar"
+FRONT = "-upstream=back:9191"
 CALL = "curl -sSf http://127.0.0.1:9191/v1/status/leader"
 
 
@@ -17,8 +15,8 @@ def use_service_mesh(cluster, rng):
     """service-mesh.md, and then the token of the destination is deleted."""
     admin = cluster.admin()
     caller, callee = cluster.clients[:2]
-    _add_sidecar(admin, caller, FRONT)
-    token = _add_sidecar(admin, callee, BACK)
+    _add_sidecar(cluster, caller, "front", FRONT)
+    token = _add_sidecar(cluster, callee, "back", BACK)
     eventually(_is_refused, caller, callee, "denied front at .* by the default policy")
 
     admin.run("discoctl intention create -allow front back")
@@ -34,16 +32,15 @@ def use_service_mesh(cluster, rng):
     # The procedure can be drawn again, and then begins without an intention.
     admin.run("discoctl intention delete front back")
     for host in caller, callee:
-        host.run("rm /etc/disco/mesh.json")
+        host.run("rm /etc/disco/service-*.json")
         host.systemctl("restart")
 
 
-def _add_sidecar(admin, host, service):
+def _add_sidecar(cluster, host, name, options):
     """Returns the service's token."""
-    token = admin.run("discoctl acl service-token " + service["name"]).strip()
-    host.write("/etc/disco/mesh.json", json.dumps(
-        {"connect": {"proxyd": True}, "service": dict(service, token=token)}))
-    host.systemctl("restart")
+    token = cluster.admin().run("discoctl acl service-token " + name).strip()
+    host.write("/root/token", token)
+    host.run("discoctl services install %s %s < /root/token" % (options, name))
     return token
 
 

@@ -292,7 +292,7 @@ is_good(const struct ticket_row *t, const struct ticket_use *q, bool repeated,
 		    str_or(t->by, "?"));
 	else if (server != q->server)
 		reply_error(r,
-		    "the ticket is for a %s; start discod %s -server", t->role,
+		    ERR_TICKET_ROLE "%s; start discod %s -server", t->role,
 		    server ? "with" : "without");
 	else if (!str_empty(t->node) && strcasecmp(t->node, q->node) != 0)
 		reply_error(r, "the ticket is valid only for the node %s",

@@ -1,0 +1,468 @@
+/*
+ * services install: writes a service and its token to a configuration file that
+ * only the agent's user can read, and waits until the catalog has the service.
+ */
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "common/base/util.h"
+#include "common/model/definition.h"
+#include "common/model/definition_file.h"
+#include "discoctl/lib/local_agent.h"
+#include "discoctl/lib/permission.h"
+#include "discoctl/setup/cmd.h"
+
+#define CONFIG_DIR	"/etc/disco"
+#define FILE_MAX	(1 << 20)
+#define CHECK_INTERVAL	"10s"
+#define PORT_MAX	65535
+#define NAME_CHARS	"abcdefghijklmnopqrstuvwxyz" \
+			"ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_."
+
+struct install {
+	struct local_agent	 agent;
+	const char		*name, *check;
+	struct strs		 tags, upstreams;
+	uint64_t		 port;
+	char			*token;
+	char			*path;
+	char			*previous;	/* the file's text, or NULL */
+	char			*node;
+	bool			 sidecar;
+	bool			 invalid;
+};
+
+static const struct json *
+member_of(const struct json *j, const char *key)
+{
+	return j == NULL ? NULL : json_get(j, key);
+}
+
+/* ---- the definition ---- */
+
+/* Returns the port of "NAME:PORT", or 0. */
+static unsigned long
+upstream_port(const char *upstream)
+{
+	const char *colon = strrchr(upstream, ':');
+	unsigned long port;
+	char *end;
+
+	if (colon == NULL || colon == upstream)
+		return 0;
+	port = strtoul(colon + 1, &end, 10);
+	return *end == '\0' && port <= PORT_MAX ? port : 0;
+}
+
+static bool
+check_options(const struct install *in)
+{
+	if (in->name[strspn(in->name, NAME_CHARS)] != '\0')
+		return local_agent_fail(&in->agent, "the name must consist of "
+		    "letters, digits, '-', '_' and '.'");
+	if (in->port > PORT_MAX)
+		return local_agent_fail(&in->agent, "-port must be at most %d",
+		    PORT_MAX);
+	for (size_t i = 0; i < in->upstreams.n; i++)
+		if (upstream_port(in->upstreams.item[i]) == 0)
+			return local_agent_fail(&in->agent, "the upstream "
+			    "\"%s\" is not of the form SERVICE:PORT",
+			    in->upstreams.item[i]);
+	return true;
+}
+
+static void
+open_object(struct jw *jw, const char *key)
+{
+	jw_key(jw, key);
+	jw_obj(jw);
+}
+
+static void
+put_text(struct jw *jw, const char *key, const char *text)
+{
+	jw_key(jw, key);
+	jw_str(jw, text);
+}
+
+static void
+put_sidecar(struct jw *jw, const struct strs *upstreams)
+{
+	open_object(jw, "connect");
+	open_object(jw, "sidecar_service");
+	open_object(jw, "proxy");
+	jw_key(jw, "upstreams");
+	jw_arr(jw);
+	for (size_t i = 0; i < upstreams->n; i++) {
+		const char *text = upstreams->item[i];
+
+		jw_obj(jw);
+		jw_key(jw, "destination_name");
+		jw_strn(jw, text, (size_t)(strrchr(text, ':') - text));
+		jw_key(jw, "local_bind_port");
+		jw_uint(jw, upstream_port(text));
+		jw_end_obj(jw);
+	}
+	jw_end_arr(jw);
+	jw_end_obj(jw);
+	jw_end_obj(jw);
+	jw_end_obj(jw);
+}
+
+static void
+put_service(struct jw *jw, const struct install *in)
+{
+	open_object(jw, "service");
+	put_text(jw, "name", in->name);
+	jw_key(jw, "port");
+	jw_uint(jw, in->port);
+	jw_key(jw, "tags");
+	jw_arr(jw);
+	for (size_t i = 0; i < in->tags.n; i++)
+		jw_str(jw, in->tags.item[i]);
+	jw_end_arr(jw);
+	if (!str_empty(in->check)) {
+		open_object(jw, "check");
+		put_text(jw, strstr(in->check, "://") != NULL ? "http" : "tcp",
+		    in->check);
+		put_text(jw, "interval", CHECK_INTERVAL);
+		jw_end_obj(jw);
+	}
+	if (in->sidecar)
+		put_sidecar(jw, &in->upstreams);
+	put_text(jw, "token", in->token);
+	jw_end_obj(jw);
+}
+
+/* Returns the text of the file, which the caller frees. */
+static char *
+file_text(const struct install *in)
+{
+	struct jw *jw = jw_new(true);
+	char *text;
+
+	jw_obj(jw);
+	put_service(jw, in);
+	if (in->sidecar) {
+		open_object(jw, "connect");
+		jw_key(jw, "proxyd");
+		jw_bool(jw, true);
+		jw_end_obj(jw);
+	}
+	jw_end_obj(jw);
+	text = xstrdup(jw_text(jw, NULL));
+	jw_free(jw);
+	return text;
+}
+
+static void
+on_wrong_value(const struct json *at, const char *why, void *arg)
+{
+	struct install *in = arg;
+
+	(void)at;
+	in->invalid = !local_agent_fail(&in->agent, "%s", why);
+}
+
+static void
+on_fault(const struct def_fault *fault, void *arg)
+{
+	if (fault->refused)
+		on_wrong_value(NULL, fault->why, arg);
+}
+
+/* If this command were killed, an invalid file would stop the next start. */
+static bool
+is_valid(struct install *in, const char *text)
+{
+	struct service_def def;
+	char why[256];
+	struct json *tree = json_parse(text, strlen(text), why, sizeof(why));
+	struct json *service = tree == NULL ? NULL : tree->child;
+
+	if (service == NULL)
+		return local_agent_fail(&in->agent, "%s", why);
+	if (service_def_read(service, "service", &def, on_wrong_value, in)) {
+		service_def_judge(&def, DEF_FILE, false, on_fault, in);
+		schema_clear(&service_def_schema, &def);
+	}
+	json_free(tree);
+	return !in->invalid;
+}
+
+/* ---- the token ---- */
+
+static char *
+previous_token(const struct install *in)
+{
+	struct json *tree = NULL;
+	char error[256], *token;
+
+	if (in->previous != NULL)
+		tree = json_parse(in->previous, strlen(in->previous), error,
+		    sizeof(error));
+	token = xstrdup(text_of(member_of(tree, "service"), "token"));
+	json_free(tree);
+	return token;
+}
+
+/* A service that is installed keeps its token, unless it gets another. */
+static bool
+read_token(struct install *in, const char *path)
+{
+	if (path == NULL && in->previous != NULL && isatty(STDIN_FILENO) == 1)
+		in->token = xstrdup("");
+	else if ((in->token = secret_input(path, "service's token")) == NULL)
+		return local_agent_fail(&in->agent, "cannot read %s: %s", path,
+		    strerror(errno));
+	if (*in->token == '\0') {
+		free(in->token);
+		in->token = previous_token(in);
+	}
+	return true;
+}
+
+static bool
+check_token(struct install *in)
+{
+	struct ctl *c = in->agent.ctl;
+	enum permission allowed;
+
+	c->target.token = in->token;
+	allowed = permission_test(c, str_empty(in->token) ? SCOPE_DEFAULT :
+	    SCOPE_SERVERS, "service", "write", in->name);
+	c->target.token = NULL;
+	if (allowed != PERMISSION_DENIED && allowed != PERMISSION_BAD_TOKEN)
+		return true;
+	return local_agent_fail(&in->agent, "%s; run \"discoctl acl "
+	    "service-token %s\" on a server, and pass its output on standard "
+	    "input", str_empty(in->token) ? "the service needs a token" :
+	    allowed == PERMISSION_DENIED ? "the token may not register it" :
+	    "the servers do not know the token", in->name);
+}
+
+/* ---- the file ---- */
+
+/* The agent ignores the temporary file, whose name begins with a dot. */
+static int
+write_file(const struct install *in, const char *text)
+{
+	const char *base = strrchr(in->path, '/') + 1;
+	char *hidden, *temporary;
+	int rc = -1, error;
+
+	xasprintf(&hidden, "%.*s.%s", (int)(base - in->path), in->path, base);
+	temporary = file_write_temp(hidden, text, strlen(text), 0600);
+	if (temporary != NULL &&
+	    lchown(temporary, in->agent.owner, (gid_t)-1) == 0 &&
+	    rename(temporary, in->path) == 0)
+		rc = file_sync_dir_of(in->path);
+	error = errno;
+	if (rc == -1 && temporary != NULL)
+		(void)unlink(temporary);
+	free(temporary);
+	free(hidden);
+	errno = error;
+	return rc;
+}
+
+static bool
+reload(struct ctl *c, const char *what)
+{
+	struct answer response;
+	int rc = request(c, "PUT", "/v1/agent/reload", NULL, what, &response);
+
+	answer_free(&response);
+	return rc == 0;
+}
+
+static void
+roll_back(struct install *in)
+{
+	if ((in->previous != NULL ? write_file(in, in->previous) :
+	    file_remove(in->path)) == -1)
+		fprintf(stderr, "Cannot take back %s: %s\n", in->path,
+		    strerror(errno));
+	local_agent_release(&in->agent);
+	(void)reload(in->agent.ctl, NULL);
+}
+
+/* ---- the agent ---- */
+
+static bool
+read_node_name(struct install *in)
+{
+	struct answer self;
+
+	if (request(in->agent.ctl, "GET", "/v1/agent/self", NULL,
+	    in->agent.what, &self) == -1)
+		return false;
+	in->node = escape(text_of(member_of(self.json, "Config"), "NodeName"));
+	answer_free(&self);
+	return true;
+}
+
+static bool
+has_proxyd(struct ctl *c)
+{
+	const struct json *list;
+	struct answer status;
+	bool found = false;
+
+	(void)request(c, "GET", "/v1/disco/status", NULL, NULL, &status);
+	list = member_of(status.json, "Daemons");
+	for (const struct json *d = list == NULL ? NULL : list->child;
+	    d != NULL; d = d->next)
+		found |= strcmp(text_of(d, "Name"), "proxyd") == 0;
+	answer_free(&status);
+	return found;
+}
+
+/* A reload cannot change connect.proxyd. */
+static bool
+start_proxyd(struct local_agent *a)
+{
+	const struct control_request restart = { .action = CONTROL_RESTART };
+
+	if (has_proxyd(a->ctl))
+		return true;
+	return local_agent_request(a, &restart) && (has_proxyd(a->ctl) ||
+	    local_agent_fail(a, "proxyd is not running; check that no other "
+	    "file sets connect.proxyd to false"));
+}
+
+/* Finds a directory that the agent does not read. */
+static bool
+agent_has_service(const struct install *in)
+{
+	struct answer services;
+	bool found;
+
+	if (request(in->agent.ctl, "GET", "/v1/agent/services", NULL,
+	    in->agent.what, &services) == -1)
+		return false;
+	found = member_of(services.json, in->name) != NULL;
+	answer_free(&services);
+	return found || local_agent_fail(&in->agent, "the agent has not loaded "
+	    "%s; see its log, or name its -config-dir", in->path);
+}
+
+static bool
+is_in_catalog(struct ctl *c, void *arg)
+{
+	const struct install *in = arg;
+	const struct json *services, *own;
+	struct answer node;
+	char *path, *sidecar;
+	bool found;
+
+	xasprintf(&path, "/v1/catalog/node/%s?consistent", in->node);
+	xasprintf(&sidecar, "%s-sidecar-proxy", in->name);
+	c->target.token = in->token;
+	(void)request(c, "GET", path, NULL, NULL, &node);
+	c->target.token = NULL;
+	services = member_of(node.json, "Services");
+	own = member_of(services, in->name);
+	found = own != NULL && number_of(own, "Port") == (long long)in->port &&
+	    (!in->sidecar || member_of(services, sidecar) != NULL);
+	answer_free(&node);
+	free(sidecar);
+	free(path);
+	return found;
+}
+
+static bool
+install(struct install *in)
+{
+	char *text;
+	bool ok;
+
+	if (!read_node_name(in) || !check_token(in))
+		return false;
+	text = file_text(in);
+	if ((ok = is_valid(in, text)) && write_file(in, text) == -1)
+		ok = local_agent_fail(&in->agent, "cannot write %s: %s",
+		    in->path, strerror(errno));
+	explicit_bzero(text, strlen(text));
+	free(text);
+	if (!ok)
+		return false;
+	if (reload(in->agent.ctl, in->agent.what) && agent_has_service(in) &&
+	    (!in->sidecar || start_proxyd(&in->agent)) &&
+	    local_agent_wait(&in->agent, "the service is in the catalog",
+	    is_in_catalog, in))
+		return true;
+	roll_back(in);
+	return false;
+}
+
+static bool
+read_previous(struct install *in, const char *dir)
+{
+	xasprintf(&in->path, "%s/service-%s.json", dir, in->name);
+	in->previous = file_read(in->path, FILE_MAX, NULL);
+	return in->previous != NULL || errno == ENOENT || local_agent_fail(
+	    &in->agent, "cannot read %s: %s", in->path, strerror(errno));
+}
+
+static void
+install_clear(struct install *in)
+{
+	strs_clear(&in->tags);
+	strs_clear(&in->upstreams);
+	free(in->token);
+	free(in->path);
+	free(in->previous);
+	free(in->node);
+}
+
+int
+cmd_services_install(struct ctl *c, int argc, char **argv)
+{
+	struct install in = { 0 };
+	const char *dir = NULL, *run_dir = NULL, *token_file = NULL;
+	const struct opt opts[] = {
+		{ "check", OPT_STR, &in.check, "<target>",
+		  "Check this URL, or this HOST:PORT, every " CHECK_INTERVAL
+		  ".", NULL },
+		{ "config-dir", OPT_STR, &dir, "<directory>",
+		  "The agent's configuration directory. Default: " CONFIG_DIR
+		  ".", NULL },
+		{ "port", OPT_UINT, &in.port, "<int>",
+		  "Port that the service listens on.", NULL },
+		LOCAL_AGENT_OPTION(&run_dir),
+		{ "sidecar", OPT_FLAG, &in.sidecar, NULL,
+		  "Add the service to the mesh. The first sidecar on a host "
+		  "restarts the agent.", NULL },
+		{ "tag", OPT_LIST, &in.tags, "<value>",
+		  "Attach this tag to the instance.", NULL },
+		{ "token-file", OPT_STR, &token_file, "<file>",
+		  "Read the service's token from this file instead of standard "
+		  "input.", NULL },
+		{ "upstream", OPT_LIST, &in.upstreams, "<service:port>",
+		  "Relay this local port to that service. Implies -sidecar.",
+		  NULL },
+		{ 0 }
+	};
+	int status = 1, first = options(c, opts, argc, argv, &status);
+
+	if (first != -1 && (argc - first != 1 || *argv[first] == '\0')) {
+		fprintf(stderr, "Specify exactly one service name\n");
+		status = 1;
+	} else if (first != -1) {
+		in.name = argv[first];
+		in.sidecar |= in.upstreams.n > 0;
+		status = !(local_agent_open(&in.agent, c, run_dir,
+		    "installing the service") && check_options(&in) &&
+		    read_previous(&in, str_or(dir, CONFIG_DIR)) &&
+		    read_token(&in, token_file) && install(&in));
+		if (status == 0)
+			printf("Installed %s in %s\n", in.name, in.path);
+		local_agent_close(&in.agent);
+	}
+	install_clear(&in);
+	return status;
+}
