@@ -24,8 +24,9 @@ has_mirrors() { # NODE
 	like '.Gauges | any((.Name | endswith("stream.mirrors")) and .Value > 0)' \
 	    as_admin "$1" GET /v1/agent/metrics
 }
+# A failed server is critical only until autopilot removes it, which can be at once.
 has_failed() { # VIEWER NODE
-	like ".[0].Status == \"critical\"" as_admin "$1" GET "/v1/health/node/$2?filter=CheckID==serfHealth"
+	like 'all(.Status == "critical")' as_admin "$1" GET "/v1/health/node/$2?filter=CheckID==serfHealth"
 }
 
 # converge CLUSTER: runs the test, and ends the script.  The driver writes one
