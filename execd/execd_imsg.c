@@ -59,7 +59,7 @@ find_query(const struct conf_exec *conf, const struct strs *args)
 	const struct strs	*query;
 	size_t			 i;
 
-	if (args->n != 1 || !cloud_is_query(args->item[0]))
+	if (args->n != 1 || strstr(args->item[0], CLOUD_QUERY_KEY) == NULL)
 		return NULL;
 	for (i = 0; i < conf->commands.n; i++) {
 		query = &conf->commands.item[i].args;

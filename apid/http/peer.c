@@ -116,14 +116,22 @@ client_owner(const struct request *r, const char *token,
 	return buf;
 }
 
+/* A cloud query is refused as an address to join, but it can hold secrets. */
+static bool
+has_secret_path(const struct request *r)
+{
+	return (r->route->flags & R_SECRET_TAIL) != 0 ||
+	    (strcmp(r->route->path, "/v1/agent/join/") == 0 &&
+	    cloud_is_query(r->path));
+}
+
 static void
 log_request(const struct request *r, enum log_account account,
     const char *token)
 {
 	char		 who[CLIENT_TEXT_MAX], owner[CLIENT_OWNER_MAX];
 	char		 text[LOG_OWNED_MAX];
-	const char	*path = (r->route->flags & R_SECRET_TAIL) != 0 ||
-			    cloud_is_query(r->path) ? r->route->path : r->path;
+	const char	*path = has_secret_path(r) ? r->route->path : r->path;
 
 	(void)snprintf(text, sizeof(text), "%.16s %.*s, requested by %s",
 	    r->method_text, LOGGED_PATH_MAX, path,

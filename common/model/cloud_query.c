@@ -77,12 +77,12 @@ list_matches(const char *list, const char *text, bool prefix)
 }
 
 /* A message quotes only what looks like a name, and so is no stray secret. */
-static const char *
-quotable(const char *text)
+static bool
+is_quotable(const char *text)
 {
 	size_t	n = strspn(text, NAME_CHARS);
 
-	return n > 0 && n <= NAME_LEN_MAX && text[n] == '\0' ? text : "...";
+	return n > 0 && n <= NAME_LEN_MAX && text[n] == '\0';
 }
 
 /* Returns the length of a key or value, or 0 if there is no valid one. */
@@ -178,8 +178,8 @@ take_value(struct cloud_query *q, const char *key, const char *value)
 
 	if (strcmp(key, "provider") != 0 && !list_matches(p->keys, key, false))
 		xasprintf(&warning, "provider=%s: the unknown key \"%s\" is "
-		    "ignored; the keys are: %s", p->name, quotable(key),
-		    p->keys);
+		    "ignored; the keys are: %s", p->name,
+		    is_quotable(key) ? key : "...", p->keys);
 	for (i = 0; warning == NULL && i < NELEM(choices); i++)
 		if (strcmp(key, choices[i].key) == 0 && *value != '\0' &&
 		    !list_matches(choices[i].values, value, false))
@@ -209,28 +209,50 @@ has_keys(const struct cloud_query *q, const char *list)
 	return missing == 0;
 }
 
+/* Returns an error that the caller frees.  The name is NULL if there is none. */
+static char *
+unknown_provider(const char *name)
+{
+	struct wbuf	w;
+	size_t		i;
+
+	wb_init(&w, 0);
+	if (name == NULL)
+		wb_str(&w, "the query has no key \"provider\"");
+	else if (is_quotable(name))
+		wb_printf(&w, "provider=%s is not supported", name);
+	else
+		wb_str(&w, "the provider is not supported");
+	wb_str(&w, "; " EXEC_ADVICE "; the providers are:");
+	for (i = 0; i < NELEM(providers); i++)
+		wb_printf(&w, " %s", providers[i].name);
+	return wb_detach_str(&w);
+}
+
 static char *
 take_pairs(struct cloud_query *q, const struct strmap *pairs)
 {
 	const struct provider	*p = providers;
-	const char		*name = str_or(strmap_get(pairs, "provider"), "");
+	const char		*name = strmap_get(pairs, "provider");
 	const char		*service = strmap_get(pairs, "service");
 	char			*error = NULL;
 	size_t			 i;
 
-	while (p < providers + NELEM(providers) && strcmp(p->name, name) != 0)
+	while (p < providers + NELEM(providers) &&
+	    strcmp(p->name, str_or(name, "")) != 0)
 		p++;
-	if (p == providers + NELEM(providers)) {
-		xasprintf(&error, "provider=%s is not supported; " EXEC_ADVICE,
-		    quotable(name));
-		return error;
-	}
+	if (p == providers + NELEM(providers))
+		return unknown_provider(name);
 	q->provider = (enum cloud_provider)(p - providers);
 	if (q->provider == CLOUD_AWS && strcmp(str_or(service, ""), "ecs") == 0)
 		return xstrdup("provider=aws service=ecs is not supported; "
 		    EXEC_ADVICE);
 	for (i = 0; i < pairs->n; i++)
 		take_value(q, pairs->item[i].key, pairs->item[i].val);
+	if (q->provider == CLOUD_AWS && has_keys(q, "access_key_id") !=
+	    has_keys(q, "secret_access_key"))
+		strs_add(&q->warnings, "provider=aws: access_key_id and "
+		    "secret_access_key are ignored unless both are set");
 	if (!has_keys(q, p->needs[0]) && !has_keys(q, p->needs[1]))
 		xasprintf(&error, "provider=%s needs these keys: %s%s%s",
 		    p->name, p->needs[0], p->needs[1] == NULL ? "" :
@@ -261,7 +283,11 @@ cloud_query_clear(struct cloud_query *q)
 bool
 cloud_is_query(const char *entry)
 {
-	return !join_is_exec(entry) && strstr(entry, "provider=") != NULL;
+	if (join_is_exec(entry))
+		return false;
+	/* No address has a "=", so a misspelt query is hidden like a valid one. */
+	return strstr(entry, CLOUD_QUERY_KEY) != NULL ||
+	    entry[strcspn(entry, "={")] == '=';
 }
 
 bool

@@ -10,6 +10,7 @@
 
 #include "common/schema/schema.h"
 
+#define CLOUD_QUERY_KEY	"provider="
 #define CLOUD_QUERY_MAX	16384	/* bytes; a session token can have thousands */
 
 enum cloud_provider {

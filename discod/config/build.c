@@ -310,8 +310,9 @@ check_dirs(const struct build *b)
 	if (c->agent.dev)
 		return;
 	if (c->data_dir == NULL)
-		problem(b->p, NULL, "data_dir cannot be empty; use -data-dir, "
-		    "or set \"data_dir\" in a configuration file");
+		problem(b->p, NULL, "data_dir cannot be empty; set it in a "
+		    "configuration file, or give discod -data-dir, or -service "
+		    "for the installed folders");
 	else if (stat(c->data_dir, &st) == 0 && !S_ISDIR(st.st_mode))
 		problem(b->p, v_where(b->v, KEY_DATA_DIR), "data_dir \"%s\" is "
 		    "not a directory", c->data_dir);

@@ -95,11 +95,13 @@ check_list(const struct build *b, enum key key)
 	struct exec_command	*cmd;
 	struct strs		 errors = { 0 };
 	char			*error;
-	size_t			 i;
+	size_t			 i, fatal = 0;
 
 	for (i = 0; i < list->n; i++) {
 		if (cloud_is_query(list->item[i]) &&
 		    (error = allow_query(b, key, i)) != NULL) {
+			/* An agent starts with any other bad address, too. */
+			fatal += strstr(list->item[i], CLOUD_QUERY_KEY) != NULL;
 			strs_add(&errors, error);
 			free(error);
 		}
@@ -111,12 +113,11 @@ check_list(const struct build *b, enum key key)
 			    "or an unclosed quote", path, list->item[i]);
 	}
 	for (i = 0; i < errors.n; i++)
-		if (errors.n == list->n)
+		if (fatal == list->n)
 			problem(b->p, where, "%s: %s", path, errors.item[i]);
 		else
 			warning(&b->c->warnings, where, "%s: %s; this entry is "
-			    "ignored, and the other addresses are used", path,
-			    errors.item[i]);
+			    "ignored", path, errors.item[i]);
 	strs_clear(&errors);
 }
 

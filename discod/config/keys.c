@@ -150,8 +150,15 @@ static void
 wrong_type(struct problems *p, const char *where, const char *path,
     enum key_type type, const struct json *got)
 {
-	problem(p, where, "%s: expected %s, got a value of type %s", path,
-	    type_wants(type), json_type_name(got->type));
+	const char *hint = "";
+
+	if (got->type == JSON_STRING && got->untyped)
+		hint = "; correct the environment variable, and keep the quotes";
+	else if (got->type == JSON_STRING && got->str != NULL &&
+	    strstr(got->str, "${") != NULL)
+		hint = "; only -config-env replaces ${NAME}";
+	problem(p, where, "%s: expected %s, got a value of type %s%s", path,
+	    type_wants(type), json_type_name(got->type), hint);
 }
 
 static bool

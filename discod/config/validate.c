@@ -197,10 +197,6 @@ value_given(const struct value *v, const struct key_info *k)
 static const struct { enum key key; const char *text; } instead[] = {
 	{ KEY_TEL_CIR_TOKEN, NOT_SENT },
 	{ KEY_TEL_CIR_SUBMIT, NOT_SENT },
-	{ KEY_LOG_ROTATE_BYTES,
-	    "use logrotate(8), and send SIGUSR1 to discod afterwards" },
-	{ KEY_LOG_ROTATE_TIME,
-	    "use logrotate(8), and send SIGUSR1 to discod afterwards" },
 };
 
 /* Whoever sets these must not believe that they have an effect. */

@@ -34,7 +34,9 @@ START_TEST(errors_name_the_fault_but_no_secret)
 		{ "provider=k8s a=SECRET=b", "needs double quotes" },
 		{ "provider=k8s a=\"SECRET\\q\"", "has an invalid escape" },
 		{ "provider=k8s a=SECRET a=SECRET", "repeats a key" },
-		{ "provider=SECRET", "provider=... is not supported" },
+		{ "provider=SECRET", "the provider is not supported" },
+		{ "provider=os", "the providers are: aws azure" },
+		{ "provder=aws a=SECRET", "has no key \"provider\"" },
 		{ "provider=os password=SECRET", "\"exec=/path arguments\"" },
 		{ "provider=aws service=ecs", "service=ecs is not supported" },
 		{ "provider=gce label_key=SECRET", "needs these keys: "
@@ -79,6 +81,8 @@ START_TEST(mask_hides_whatever_may_be_a_secret)
 		{ "provider=aws region=a=b c=d", "provider=aws xxxxxxxxxxxxxx" },
 		{ "ab provider=aws", "xxxxxxxxxxxxxxx" },
 		{ "exec=/bin/a provider=b c=d", "exec=/bin/a provider=b c=d" },
+		{ "Provider=aws password=ab", "Provider=xxx password=xx" },
+		{ "{{ a == b }}", "{{ a == b }}" },
 		{ "10.0.0.2", "10.0.0.2" }
 	};
 	char	*entry;

@@ -322,7 +322,7 @@ START_TEST(an_unsupported_cloud_beside_addresses_is_ignored)
 	ck_assert_str_eq(g.c.gossip.retry_join.item[0], "10.0.0.3");
 	ck_assert(any_line(&g.c.warnings, "\"exec=/path arguments\""));
 	ck_assert(any_line(&g.c.warnings,
-	    "this entry is ignored, and the other addresses are used"));
+	    "this entry is ignored"));
 	ck_assert(!any_line(&g.c.warnings, "hidden"));
 	got_clear(&g);
 }
