@@ -426,14 +426,15 @@ dial(void *arg)
 /*
  * Real clients have a processor each.  A thread that dialled for thousands at
  * once would miss the servers' handshake timeout, so it dials only when it has
- * no handshake to continue.
+ * no handshake to continue.  Nor would a real client's renewal wait until all
+ * other clients have opened their streams, so calls go ahead of streams.
  */
 static void
 dial_soon(void *arg)
 {
 	struct conn	*c = arg;
 
-	c->dial.rank = HANDSHAKE_NEW;
+	c->dial.rank = c->grpc ? HANDSHAKE_NEW : HANDSHAKE_BEGUN;
 	handshake_wait(c->route->handshakes, &c->dial);
 }
 
