@@ -727,6 +727,7 @@ load_agent(struct catalogd *c)
 	if (c->cat.containers)
 		c->containers = containers_new(c);
 	agent_files_admissions(c->files, c->agent);
+	agent_files_claims(c->files, c->agent);
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
 	file_services(c, now);
 	agent_files_services(c->files, c->agent);

@@ -8,6 +8,7 @@
 #include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/proxy/listen_table.h"
+#include "common/model/check_kind.h"
 
 struct guarded {
 	struct listen_entry		 at;
@@ -78,11 +79,42 @@ same_name(const char *a, const char *b)
 static const char *
 refusal_for(const struct proxy_listener *listener, const struct msg_check *c)
 {
+	if (listener->application)
+		return NULL;
 	if (!listener->open)
 		return c != NULL && same_name(c->service_id, listener->id) ?
 		    "connection refused: the sidecar is not listening" : NULL;
 	return c != NULL && same_name(c->owner, listener->service) ? NULL :
 	    "the address is a mesh listener of another service";
+}
+
+/*
+ * catalogd has authorized the loopback address that a service's HTTP check
+ * names.  A redirect or a host name must not lead to another's application.
+ */
+static bool
+is_detour(const struct mesh_guard *guard, const struct msg_check *c,
+    const struct sockaddr_storage *to)
+{
+	const struct guarded	*entry = NULL;
+	struct listen_target	 named;
+	bool			 foreign = false;
+
+	if (c == NULL || c->kind != CHECK_HTTP || str_empty(c->service_id))
+		return false;
+	while ((entry = listen_table_next(&guard->table, addr_port(to),
+	    entry)) != NULL) {
+		if (!entry->listener->application ||
+		    !listen_is_loopback(&entry->at) ||
+		    !listen_receives(&entry->at, to))
+			continue;
+		if (same_name(c->owner, entry->listener->service) ||
+		    (listen_target_parse(&named, c->target) && named.loopback &&
+		    listen_overlaps(&named.at, &entry->at)))
+			return false;
+		foreign = true;
+	}
+	return foreign;
 }
 
 const char *
@@ -97,5 +129,6 @@ mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
 		if ((why = refusal_for(entry->listener, c)) != NULL &&
 		    listen_receives(&entry->at, to))
 			return why;
-	return NULL;
+	return is_detour(guard, c, to) ?
+	    "the address is the application of another service" : NULL;
 }

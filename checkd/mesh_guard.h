@@ -1,6 +1,7 @@
 /*
  * The guard that keeps checks away from the listeners of other services.  A
  * connection to an upstream's port would act as that listener's service.
+ * A request to the application behind a sidecar would bypass its intentions.
  * proxyd announces each listener, and opens it only after checkd has confirmed.
  */
 #ifndef CHECKD_MESH_GUARD_H

@@ -647,6 +647,7 @@ agent_probe_start(struct agent *a, struct local_check *c)
 	alias_start(a, c);
 	if (!check_kind_probed(c->kind))
 		return;
+	mesh_claims_update_check(a, c);
 	probe_msg(a, c, &m);
 	a->ops.check_set(&m, a->ops.arg);
 	schema_clear(&msg_check_schema, &m);
@@ -657,6 +658,7 @@ agent_probe_pause(struct agent *a, struct local_check *c)
 {
 	if (check_kind_probed(c->kind))
 		a->ops.check_remove(c->chk.check_id, a->ops.arg);
+	mesh_claims_release(a, &c->claimant);
 	alias_stop(a, c);
 }
 
@@ -874,7 +876,7 @@ agent_count(struct agent *a, struct agent_counts *n)
 void
 agent_service_forget(struct agent *a, struct local_service *s)
 {
-	mesh_claims_release(a, s);
+	mesh_claims_release(a, &s->claimant);
 	agent_service_synced(a, s, true);
 	RB_REMOVE(local_services, &a->services, s);
 	a->nservices--;
@@ -886,6 +888,7 @@ agent_service_forget(struct agent *a, struct local_service *s)
 void
 agent_check_forget(struct agent *a, struct local_check *c)
 {
+	mesh_claims_release(a, &c->claimant);
 	agent_check_synced(a, c, true);
 	unschedule(a, c);
 	if (!c->deleted)

@@ -143,6 +143,7 @@ struct local_check {
 						   run, by alias.c, or told */
 	bool			 restored;	/* from disk, and its token has
 						   not been resolved since */
+	struct claimant		*claimant;	/* see mesh_claims.h */
 	struct check_past	*past;		/* the last changes; or NULL */
 	struct admission	 admission;
 };

@@ -743,13 +743,15 @@ load_ports(struct agent_files *f, struct agent *a)
 	free(path);
 }
 
-static void
-load_claims(struct agent_files *f, struct agent *a)
+void
+agent_files_claims(struct agent_files *f, struct agent *a)
 {
 	struct persisted_claims	 p;
 	size_t			 len;
 	char			*path, *text, err[256];
 
+	if (f->dir == NULL)
+		return;
 	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
 	if ((text = file_read(path, CLAIMS_BYTES_MAX, &len)) == NULL) {
 		if (errno != ENOENT)
@@ -766,10 +768,8 @@ void
 agent_files_services(struct agent_files *f, struct agent *a)
 {
 	load_all(f, DIR_SERVICES, load_service, a, NULL);
-	if (f->dir == NULL)
-		return;
-	load_ports(f, a);
-	load_claims(f, a);
+	if (f->dir != NULL)
+		load_ports(f, a);
 }
 
 void

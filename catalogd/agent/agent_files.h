@@ -29,10 +29,11 @@ struct agent_files *agent_files_open(const char *dir, struct writer *);
 void agent_files_free(struct agent_files *);
 
 /*
- * What was stored: admissions and states first, services after those in files,
- * then checks.
+ * What was stored: admissions, claims and states first, services after those in
+ * files, then checks.
  */
 void agent_files_admissions(struct agent_files *, struct agent *);
+void agent_files_claims(struct agent_files *, struct agent *);
 void agent_files_states(struct agent_files *, struct agent *, int64_t wall_s);
 void agent_files_services(struct agent_files *, struct agent *);
 void agent_files_checks(struct agent_files *, struct agent *, uint64_t now,

@@ -361,11 +361,13 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 	if (s == NULL) {
 		s = xcalloc(1, sizeof(*s));
 		s->svc = *svc;
+		s->source = source;
 		agent_service_put(a, s);
 		agent_service_touch(a, s);
 	} else {
 		if (s->source == AGENT_REMOTE && source == AGENT_FILE)
 			a->ops.drop_service(s->svc.id, a->ops.arg);
+		s->source = source;
 		agent_defaults_keep(a, s, svc);
 		if (s->deleted || strcmp(str_or(s->token, ""),
 		    str_or(token, "")) != 0 ||
@@ -380,7 +382,6 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 	}
 	memset(svc, 0, sizeof(*svc));
 	str_set(&s->token, token);
-	s->source = source;
 	s->seen = true;
 	admission_service(a, s);
 	return s;
@@ -499,7 +500,7 @@ service_def_admit(struct agent *a, const struct service_def *d,
 	service_def_resolve(d, &svc);
 	rc = judge_all(a, acl, &svc, defs, ndefs, err);
 	if (rc == 0)
-		rc = mesh_claims_admit(a, &svc, acl, err);
+		rc = mesh_claims_admit(a, &svc, defs, ndefs, acl, err);
 	schema_clear(&node_service_schema, &svc);
 	free(defs);
 	return rc;
@@ -661,6 +662,9 @@ check_def_add(struct agent *a, const struct check_def *d,
 	if (acl != NULL && agent_check_find(a, id) == NULL &&
 	    agent_admit_checks(a, acl, agent_owner_of_id(a, d->service_id), 1,
 	    err) == -1)
+		return -1;
+	if (acl != NULL && mesh_claims_admit_check(a,
+	    s == NULL ? NULL : &s->svc, d, acl, err) == -1)
 		return -1;
 	memset(&n, 0, sizeof(n));
 	schema_copy(&check_def_schema, &n.def, d);

@@ -1,5 +1,5 @@
 /*
- * The owners of proxyd's listeners; see mesh_claims.h.
+ * The owners of the ports on a node with proxyd; see mesh_claims.h.
  */
 #include <inttypes.h>
 #include <stdlib.h>
@@ -14,37 +14,46 @@
 #include "common/proxy/listen_table.h"
 
 #define AGENTS_OWN	"the agent itself listens there"
+#define FORMER_MAX	1024	/* claims that are remembered after their end */
 
+/* Each is one bit, so that a search can ask for several. */
 enum claim_state {
-	CLAIM_WAITING,		/* a listener that proxyd may not bind yet */
-	CLAIM_HELD,
-	CLAIM_APPLICATION,	/* the registered address and port */
-	CLAIM_NAMED		/* a host name: any address except loopback */
+	CLAIM_WAITING = 1,	/* a listener that proxyd may not bind yet */
+	CLAIM_HELD = 2,
+	CLAIM_REGISTERED = 4,	/* the port in a service's registration */
+	CLAIM_TARGET = 8,	/* a sidecar connects to it */
+	CLAIM_PROBED = 16,	/* a check connects to it */
+	CLAIM_REQUESTED = 32	/* a service's check sends HTTP requests to it */
 };
+
+#define CLAIM_APPLICATION	(CLAIM_REGISTERED | CLAIM_TARGET)
+#define CLAIM_CHECKED		(CLAIM_PROBED | CLAIM_REQUESTED)
 
 struct claim {
 	struct listen_entry	 at;
 	struct claimant		*of;
 	char			*address;
 	enum claim_state	 state;
+	bool			 named;		/* a host name: not loopback */
 	bool			 recalled;	/* held before the restart */
 };
 
-/* The addresses of one registration. */
+/* The addresses of one service or check, or one former claim. */
 struct claimant {
-	TAILQ_ENTRY(claimant)	 entry;		/* if it is a sidecar */
+	TAILQ_ENTRY(claimant)	 entry;		/* in sidecars or former */
 	const struct local_service *service;
 	char			*owner;
 	struct { struct claim *item; size_t n; bool set; } claims;
 	uint64_t		 cost;		/* 0: it is no sidecar */
 	uint64_t		 order, version;
 	bool			 charged;	/* it fits into the budget */
+	bool			 former;
 };
 
 struct mesh_claims {
 	struct listen_table	 table;
-	TAILQ_HEAD(, claimant)	 sidecars;
-	struct budget		*budget;
+	TAILQ_HEAD(, claimant)	 sidecars, former;
+	struct budget		*budget, *former_budget;
 	struct strs		 recalled;	/* sorted */
 	uint64_t		 demand;	/* the cost of all sidecars */
 	uint64_t		 counter;	/* for orders and versions */
@@ -53,15 +62,35 @@ struct mesh_claims {
 
 /* ---- the claims of a registration ---- */
 
-static void
+/* Returns false if the address is not valid. */
+static bool
 add_claim(struct claimant *c, const char *address, enum claim_state state)
 {
 	struct claim claim = { .of = c, .state = state };
 
 	if (!listen_entry_parse(&claim.at, address))
-		return;
+		return false;
 	claim.address = xstrdup(address);
 	memcpy(VEC_ADD(&c->claims), &claim, sizeof(claim));
+	return true;
+}
+
+/* A host name may stand for any address except loopback. */
+static void
+add_host_claim(struct claimant *c, const char *host, unsigned port,
+    enum claim_state state)
+{
+	char *address;
+
+	xasprintf(&address, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u",
+	    host, port);
+	if (!add_claim(c, address, state)) {
+		free(address);
+		xasprintf(&address, "[::]:%u", port);
+		if (add_claim(c, address, state))
+			c->claims.item[c->claims.n - 1].named = true;
+	}
+	free(address);
 }
 
 static void
@@ -74,7 +103,7 @@ add_sidecar_claims(const struct agent *a, struct claimant *c,
 	sidecar_describe(svc, sidecar_any_address(a->conf.advertise_addr),
 	    &settings, &problems);
 	add_claim(c, settings.listen, CLAIM_WAITING);
-	add_claim(c, settings.target, CLAIM_APPLICATION);
+	add_claim(c, settings.target, CLAIM_TARGET);
 	for (size_t i = 0; i < settings.upstreams.n; i++)
 		add_claim(c, settings.upstreams.item[i].listen, CLAIM_WAITING);
 	c->cost = 1 + settings.upstreams.n;
@@ -83,9 +112,9 @@ add_sidecar_claims(const struct agent *a, struct claimant *c,
 }
 
 static bool
-has_port(const struct claimant *c, int64_t port)
+has_port(const struct claimant *c, size_t first_n, int64_t port)
 {
-	for (size_t i = 0; i < c->claims.n; i++)
+	for (size_t i = 0; i < first_n; i++)
 		if (c->claims.item[i].at.port == port)
 			return true;
 	return false;
@@ -99,36 +128,70 @@ static void
 add_registered_port(const struct agent *a, struct claimant *c,
     const struct node_service *svc)
 {
-	const char	*host = str_or(svc->address, "");
-	size_t		 before = c->claims.n;
-	char		*address;
+	const char *host = str_or(svc->address, "");
 
 	if (*host == '\0' || strcasecmp(host, "localhost") == 0 ||
 	    strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0 ||
 	    strcmp(host, str_or(a->conf.advertise_addr, "")) == 0)
 		host = "::";
-	xasprintf(&address, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u",
-	    host, (unsigned)svc->port);
-	add_claim(c, address, CLAIM_APPLICATION);
-	free(address);
-	if (c->claims.n > before)
+	add_host_claim(c, host, (unsigned)svc->port, CLAIM_REGISTERED);
+}
+
+/* Returns what the check connects to with TCP, or NULL. */
+static const char *
+check_target(const struct check_def *def)
+{
+	switch (check_def_kind(def)) {
+	case CHECK_HTTP:
+		return def->http;
+	case CHECK_TCP:
+		return def->tcp;
+	case CHECK_GRPC:
+		return def->grpc;
+	case CHECK_H2PING:
+		return def->h2ping;
+	default:
+		return NULL;
+	}
+}
+
+/* A check of any other address probably goes to another host. */
+static void
+add_check_claim(const struct agent *a, struct claimant *c,
+    const struct check_def *def, const struct node_service *svc)
+{
+	struct listen_target	 t;
+	bool			 requests;
+
+	if (!listen_target_parse(&t, check_target(def)))
 		return;
-	xasprintf(&address, "[::]:%u", (unsigned)svc->port);
-	add_claim(c, address, CLAIM_NAMED);
-	free(address);
+	requests = svc != NULL && check_def_kind(def) == CHECK_HTTP;
+	if (t.loopback ||
+	    strcmp(t.host, str_or(a->conf.advertise_addr, "")) == 0 ||
+	    strcasecmp(t.host, str_or(a->conf.node_name, "")) == 0 ||
+	    (svc != NULL && strcasecmp(t.host, str_or(svc->address, "")) == 0))
+		add_host_claim(c, t.host, t.at.port,
+		    requests ? CLAIM_REQUESTED : CLAIM_PROBED);
 }
 
 static struct claimant *
-claimant_new(const struct agent *a, const struct node_service *svc)
+claimant_new(const char *owner)
 {
 	struct claimant *c = xcalloc(1, sizeof(*c));
 
-	c->owner = xstrdup(agent_owner_of(svc));
+	c->owner = xstrdup(owner);
+	return c;
+}
+
+static void
+add_service_claims(const struct agent *a, struct claimant *c,
+    const struct node_service *svc)
+{
 	if (sidecar_is_for_proxyd(svc))
 		add_sidecar_claims(a, c, svc);
-	if (svc->port > 0 && svc->port <= UINT16_MAX && !has_port(c, svc->port))
+	if (svc->port > 0 && svc->port <= UINT16_MAX &&
+	    !has_port(c, c->claims.n, svc->port))
 		add_registered_port(a, c, svc);
-	return c;
 }
 
 static void
@@ -159,16 +222,167 @@ predecessor(const struct claimant *old, const struct claimant *c)
 	return old != NULL && strcmp(old->owner, c->owner) == 0 ? old : NULL;
 }
 
-void
-mesh_claims_release(struct agent *a, struct local_service *s)
+/* ---- searches ---- */
+
+/* Returns the next current claim of the port, or NULL.  Begin with NULL. */
+static struct claim *
+next_current(const struct mesh_claims *all, uint16_t port, struct claim *claim)
+{
+	while ((claim = listen_table_next(&all->table, port, claim)) != NULL &&
+	    claim->of->former)
+		continue;
+	return claim;
+}
+
+static bool
+are_rivals(const struct claim *a, const struct claim *b)
+{
+	return listen_overlaps(&a->at, &b->at) &&
+	    !(a->named && listen_is_loopback(&b->at)) &&
+	    !(b->named && listen_is_loopback(&a->at)) &&
+	    strcmp(a->of->owner, b->of->owner) != 0;
+}
+
+/* Returns the next current claim of a rival in one of the states, or NULL. */
+static struct claim *
+next_rival(const struct mesh_claims *all, const struct claim *claim,
+    unsigned states, struct claim *other)
+{
+	while ((other = next_current(all, claim->at.port, other)) != NULL)
+		if ((other->state & states) != 0 && are_rivals(claim, other))
+			break;
+	return other;
+}
+
+/* Returns the owner's current or former claim of the same kind, or NULL. */
+static struct claim *
+find_same(const struct mesh_claims *all, const struct claim *claim)
+{
+	enum claim_state	 state = claim->state == CLAIM_WAITING ?
+				    CLAIM_HELD : claim->state;
+	struct claim		*other = NULL;
+
+	while ((other = listen_table_next(&all->table, claim->at.port,
+	    other)) != NULL)
+		if (other->state == state &&
+		    strcmp(other->address, claim->address) == 0 &&
+		    strcmp(other->of->owner, claim->of->owner) == 0)
+			break;
+	return other;
+}
+
+/* ---- former claims ---- */
+
+static void
+former_free(struct mesh_claims *all, struct claimant *c)
+{
+	listen_table_remove(&c->claims.item[0].at);
+	TAILQ_REMOVE(&all->former, c, entry);
+	budget_release(all->former_budget, c->owner, 1);
+	claimant_free(c);
+	all->unrecorded = true;
+}
+
+static void
+former_add(struct mesh_claims *all, const char *owner, const char *address,
+    enum claim_state state)
+{
+	struct claimant	*c = claimant_new(owner);
+	const char	*largest;
+
+	if (!add_claim(c, address, state) ||
+	    find_same(all, &c->claims.item[0]) != NULL) {
+		claimant_free(c);
+		return;
+	}
+	c->former = all->unrecorded = true;
+	listen_table_add(&all->table, &c->claims.item[0].at);
+	TAILQ_INSERT_TAIL(&all->former, c, entry);
+	budget_charge(all->former_budget, owner, 1);
+	if (budget_used(all->former_budget) <= FORMER_MAX)
+		return;
+	largest = budget_to_evict(all->former_budget);
+	TAILQ_FOREACH(c, &all->former, entry)
+		if (largest == NULL || strcmp(c->owner, largest) == 0) {
+			former_free(all, c);
+			break;
+		}
+}
+
+/* A caller has the permissions of acl, and a file or container has NULL. */
+static bool
+may_write(const struct agent *a, const struct acl *acl, const char *owner)
+{
+	if (acl == NULL)
+		return false;
+	return strcmp(owner, AGENT_OWNER_NODE) == 0 ?
+	    acl_allows(acl, ACL_NODE, MAY_WRITE, a->conf.node_name) :
+	    acl_allows(acl, ACL_SERVICE, MAY_WRITE, owner);
+}
+
+/*
+ * A new claim ends the former claims of its rivals.  A caller that may write a
+ * rival shares the port with it instead, except for a listener.
+ */
+static void
+displace_former(const struct agent *a, const struct claim *claim,
+    const struct acl *acl)
 {
 	struct mesh_claims	*all = a->claims;
-	struct claimant		*c = s->claimant;
+	struct claim		*other, *next;
+
+	if (find_same(all, claim) != NULL)
+		return;
+	for (other = listen_table_next(&all->table, claim->at.port, NULL);
+	    other != NULL; other = next) {
+		next = listen_table_next(&all->table, claim->at.port, other);
+		if (other->of->former && are_rivals(claim, other) &&
+		    (other->state == CLAIM_HELD ||
+		    claim->state == CLAIM_WAITING ||
+		    !may_write(a, acl, other->of->owner)))
+			former_free(all, other->of);
+	}
+}
+
+/* ---- changes ---- */
+
+/* A listener that the old registration held stays held. */
+static void
+enter_claims(struct agent *a, struct claimant *c, const struct claimant *old,
+    enum agent_source source)
+{
+	struct mesh_claims	*all = a->claims;
+	struct claim		*claim, *same;
+
+	for (size_t i = 0; i < c->claims.n; i++) {
+		claim = &c->claims.item[i];
+		if (source != AGENT_REMOTE)
+			displace_former(a, claim, NULL);
+		if ((same = find_same(all, claim)) != NULL && same->of->former)
+			former_free(all, same->of);
+		if (claim->state == CLAIM_WAITING &&
+		    find_claim(old, claim->address, CLAIM_HELD) != NULL)
+			claim->state = CLAIM_HELD;
+		listen_table_add(&all->table, &claim->at);
+		all->unrecorded |= source == AGENT_FILE;
+	}
+}
+
+void
+mesh_claims_release(struct agent *a, struct claimant **claimant)
+{
+	struct mesh_claims	*all = a->claims;
+	struct claimant		*c = *claimant;
+	struct claim		*claim;
 
 	if (all == NULL || c == NULL)
 		return;
-	for (size_t i = 0; i < c->claims.n; i++)
-		listen_table_remove(&c->claims.item[i].at);
+	for (size_t i = 0; i < c->claims.n; i++) {
+		claim = &c->claims.item[i];
+		listen_table_remove(&claim->at);
+		if (claim->state != CLAIM_WAITING)
+			former_add(all, c->owner, claim->address, claim->state);
+	}
 	if (c->charged)
 		budget_release(all->budget, c->owner, c->cost);
 	if (c->cost > 0) {
@@ -177,7 +391,7 @@ mesh_claims_release(struct agent *a, struct local_service *s)
 		all->unsettled = all->unrecorded = true;
 	}
 	claimant_free(c);
-	s->claimant = NULL;
+	*claimant = NULL;
 }
 
 static void
@@ -194,23 +408,17 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 	struct mesh_claims	*all = a->claims;
 	const struct claimant	*old;
 	struct claimant		*c;
-	struct claim		*claim;
 
 	if (all == NULL || s->deleted || agent_service_withheld(s)) {
-		mesh_claims_release(a, s);
+		mesh_claims_release(a, &s->claimant);
 		return;
 	}
-	c = claimant_new(a, &s->svc);
+	c = claimant_new(agent_owner_of(&s->svc));
+	add_service_claims(a, c, &s->svc);
 	c->service = s;
 	old = predecessor(s->claimant, c);
 	c->order = old != NULL ? old->order : ++all->counter;
-	for (size_t i = 0; i < c->claims.n; i++) {
-		claim = &c->claims.item[i];
-		if (claim->state == CLAIM_WAITING &&
-		    find_claim(old, claim->address, CLAIM_HELD) != NULL)
-			claim->state = CLAIM_HELD;
-		listen_table_add(&all->table, &claim->at);
-	}
+	enter_claims(a, c, old, s->source);
 	if (c->cost > 0) {
 		if (old != NULL && old->charged && c->cost <= old->cost)
 			charge(all, c);
@@ -218,8 +426,26 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 		all->demand += c->cost;
 		all->unsettled = all->unrecorded = true;
 	}
-	mesh_claims_release(a, s);
+	mesh_claims_release(a, &s->claimant);
 	s->claimant = c;
+}
+
+void
+mesh_claims_update_check(struct agent *a, struct local_check *check)
+{
+	const struct local_service	*s;
+	const struct node_service	*svc;
+	struct claimant			*c;
+
+	if (a->claims == NULL)
+		return;
+	s = agent_service_find(a, check->chk.service_id);
+	svc = s != NULL ? &s->svc : NULL;
+	c = claimant_new(agent_owner_of(svc));
+	add_check_claim(a, c, &check->def, svc);
+	enter_claims(a, c, NULL, check->source);
+	mesh_claims_release(a, &check->claimant);
+	check->claimant = c;
 }
 
 /* ---- conflicts ---- */
@@ -236,27 +462,19 @@ is_agents_own(const struct agent *a, const struct claim *claim)
 	return false;
 }
 
-/* Returns another service that has the address in that state, or NULL. */
+/* Returns another service that holds the address, or NULL. */
 static const char *
-find_rival(const struct mesh_claims *all, const struct claim *claim,
-    enum claim_state state, const struct claimant *ignored)
+find_holder(const struct mesh_claims *all, const struct claim *claim)
 {
-	const struct claim *other = NULL;
+	const struct claim *other = next_rival(all, claim, CLAIM_HELD, NULL);
 
-	while ((other = listen_table_next(&all->table, claim->at.port,
-	    other)) != NULL)
-		if (other->state == state && other->of != ignored &&
-		    listen_overlaps(&other->at, &claim->at) &&
-		    strcmp(other->of->owner, claim->of->owner) != 0)
-			return other->of->owner;
-	return NULL;
+	return other != NULL ? other->of->owner : NULL;
 }
 
 bool
 mesh_claims_use_port(const struct agent *a, uint16_t port)
 {
-	return a->claims != NULL &&
-	    listen_table_next(&a->claims->table, port, NULL) != NULL;
+	return a->claims != NULL && next_current(a->claims, port, NULL) != NULL;
 }
 
 void
@@ -274,7 +492,7 @@ mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
 			claim = &c->claims.item[i];
 			if (claim->state != CLAIM_WAITING)
 				continue;
-			rival = find_rival(a->claims, claim, CLAIM_HELD, NULL);
+			rival = find_holder(a->claims, claim);
 			fn(c->service->svc.id, claim->address, rival, arg);
 			break;
 		}
@@ -282,35 +500,101 @@ mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
 
 /* ---- admission ---- */
 
+/* A registration that the API has received. */
+struct request {
+	const struct agent	*agent;
+	const struct acl	*acl;
+	const struct claimant	*old;		/* what it replaces; or NULL */
+	struct agent_error	*err;
+};
+
 /*
- * A new listener must also spare the ports of other services' applications,
- * because proxyd would take such a port while the application restarts.
+ * Refuses a claim that has a rival in one of the states.  A rival in one of the
+ * states `shared` does not count if the caller may write its owner.
  */
 static int
-admit_address(const struct agent *a, const struct claim *claim,
-    const struct claimant *old, const struct acl *acl, struct agent_error *err)
+refuse_rivals(const struct request *r, const struct claim *claim,
+    unsigned states, unsigned shared, const char *action)
 {
+	struct claim	*other = NULL;
 	const char	*rival;
-	bool		 shown;
+	bool		 shown, sharable;
 
-	if (claim->state != CLAIM_WAITING || find_claim(predecessor(old,
-	    claim->of), claim->address, CLAIM_HELD) != NULL)
+	while ((other = next_rival(r->agent->claims, claim, states | shared,
+	    other)) != NULL) {
+		rival = other->of->owner;
+		sharable = (other->state & shared) != 0;
+		if (other->of == r->old ||
+		    (sharable && may_write(r->agent, r->acl, rival)))
+			continue;
+		if (strcmp(rival, AGENT_OWNER_NODE) == 0)
+			return def_error(r->err, CALL_INVALID, "%s %s: a check "
+			    "of the node uses the address; choose another port",
+			    action, claim->address);
+		shown = acl_allows(r->acl, ACL_SERVICE, MAY_READ, rival);
+		return def_error(r->err, CALL_INVALID, "%s %s: the address "
+		    "belongs to %s%.200s; choose another port%s", action,
+		    claim->address, shown ? "the service " : "another service",
+		    shown ? rival : "", sharable ?
+		    ", or use a token that may write both services" : "");
+	}
+	return 0;
+}
+
+/*
+ * proxyd would take the port of an application while that restarts.  If the
+ * port is forwarded, the listener would make checkd refuse the checks of it.
+ */
+static int
+admit_listener(const struct request *r, const struct claim *claim)
+{
+	const char *action = "the sidecar cannot listen on";
+
+	if (is_agents_own(r->agent, claim))
+		return def_error(r->err, CALL_INVALID, "%s %s: " AGENTS_OWN
+		    "; choose another port", action, claim->address);
+	if (find_same(r->agent->claims, claim) != NULL)
+		return refuse_rivals(r, claim, CLAIM_HELD, 0, action);
+	return refuse_rivals(r, claim, CLAIM_HELD | CLAIM_APPLICATION,
+	    CLAIM_CHECKED, action);
+}
+
+/* A sidecar in front of another's application would bypass its intentions. */
+static int
+admit_target(const struct request *r, const struct claim *claim)
+{
+	if (is_agents_own(r->agent, claim) && !acl_allows(r->acl, ACL_AGENT,
+	    MAY_WRITE, r->agent->conf.node_name))
+		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
+		    "connect to %s: " AGENTS_OWN "; choose another port, or "
+		    "use a token with agent:write", claim->address);
+	return refuse_rivals(r, claim, 0, CLAIM_APPLICATION | CLAIM_REQUESTED,
+	    "the sidecar cannot connect to");
+}
+
+/* So would an HTTP check, unless its service has a sidecar there too. */
+static int
+admit_request(const struct request *r, const struct claim *claim)
+{
+	struct claim target = *claim;
+
+	target.state = CLAIM_TARGET;
+	if (find_same(r->agent->claims, &target) != NULL)
 		return 0;
-	if (is_agents_own(a, claim))
-		return def_error(err, CALL_INVALID, "the sidecar cannot listen "
-		    "on %s: " AGENTS_OWN "; choose another port",
-		    claim->address);
-	if ((rival = find_rival(a->claims, claim, CLAIM_HELD, old)) == NULL)
-		rival = find_rival(a->claims, claim, CLAIM_APPLICATION, old);
-	if (rival == NULL && !listen_is_loopback(&claim->at))
-		rival = find_rival(a->claims, claim, CLAIM_NAMED, old);
-	if (rival == NULL)
+	return refuse_rivals(r, claim, 0, CLAIM_TARGET,
+	    "the HTTP check cannot connect to");
+}
+
+static int
+admit_address(const struct request *r, const struct claim *claim)
+{
+	if (claim->state == CLAIM_WAITING)
+		return admit_listener(r, claim);
+	if (find_same(r->agent->claims, claim) != NULL)
 		return 0;
-	shown = acl_allows(acl, ACL_SERVICE, MAY_READ, rival);
-	return def_error(err, CALL_INVALID, "the sidecar cannot listen on %s: "
-	    "the address belongs to %s%.200s; choose another port",
-	    claim->address, shown ? "the service " : "another service",
-	    shown ? rival : "");
+	if (claim->state == CLAIM_TARGET)
+		return admit_target(r, claim);
+	return claim->state == CLAIM_REQUESTED ? admit_request(r, claim) : 0;
 }
 
 static int
@@ -343,14 +627,15 @@ admit_range(const struct agent *a, const struct claimant *c,
 	for (size_t i = 0; min > 0 && i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
 		more += claim->at.port >= min && claim->at.port <= max &&
+		    !has_port(c, i, claim->at.port) &&
 		    !mesh_claims_use_port(a, claim->at.port);
 	}
 	if (more == 0)
 		return 0;
 	range = budget_new((uint64_t)(max - min + 1));
 	for (int64_t port = min; port <= max && port <= UINT16_MAX; port++)
-		if ((claim = listen_table_next(&a->claims->table,
-		    (uint16_t)port, NULL)) != NULL)
+		if ((claim = next_current(a->claims, (uint16_t)port,
+		    NULL)) != NULL)
 			budget_charge(range, claim->of->owner, 1);
 	fits = budget_used_by(range, c->owner) + more == 1 ||
 	    budget_admits(range, c->owner, more);
@@ -363,29 +648,74 @@ admit_range(const struct agent *a, const struct claimant *c,
 	    c->owner);
 }
 
-int
-mesh_claims_admit(struct agent *a, const struct node_service *svc,
-    const struct acl *acl, struct agent_error *err)
+/* Frees the claimant. */
+static int
+admit(const struct request *r, struct claimant *c)
 {
-	const struct local_service	*s = agent_service_find(a, svc->id);
-	const struct claimant		*old = s != NULL ? s->claimant : NULL;
-	struct claimant			*c;
-	int				 rc;
+	int rc;
 
-	if (a->claims == NULL)
-		return 0;
-	mesh_claims_settle(a);
-	c = claimant_new(a, svc);
-	rc = admit_cost(a->claims, c, predecessor(old, c), err);
+	rc = admit_cost(r->agent->claims, c, predecessor(r->old, c), r->err);
 	for (size_t i = 0; i < c->claims.n && rc == 0; i++)
-		rc = admit_address(a, &c->claims.item[i], old, acl, err);
+		rc = admit_address(r, &c->claims.item[i]);
 	if (rc == 0)
-		rc = admit_range(a, c, err);
+		rc = admit_range(r->agent, c, r->err);
+	for (size_t i = 0; i < c->claims.n && rc == 0; i++)
+		displace_former(r->agent, &c->claims.item[i], r->acl);
 	claimant_free(c);
 	return rc;
 }
 
+int
+mesh_claims_admit(struct agent *a, const struct node_service *svc,
+    const struct check_def **checks, size_t nchecks, const struct acl *acl,
+    struct agent_error *err)
+{
+	const struct local_service	*s = agent_service_find(a, svc->id);
+	const struct claimant		*old = s != NULL ? s->claimant : NULL;
+	const struct request		 r = { a, acl, old, err };
+	struct claimant			*c;
+
+	if (a->claims == NULL)
+		return 0;
+	mesh_claims_settle(a);
+	c = claimant_new(agent_owner_of(svc));
+	add_service_claims(a, c, svc);
+	for (size_t i = 0; i < nchecks; i++)
+		add_check_claim(a, c, checks[i], svc);
+	return admit(&r, c);
+}
+
+int
+mesh_claims_admit_check(struct agent *a, const struct node_service *svc,
+    const struct check_def *check, const struct acl *acl,
+    struct agent_error *err)
+{
+	const struct request	 r = { a, acl, NULL, err };
+	struct claimant		*c;
+
+	if (a->claims == NULL)
+		return 0;
+	c = claimant_new(agent_owner_of(svc));
+	add_check_claim(a, c, check, svc);
+	return admit(&r, c);
+}
+
 /* ---- the record ---- */
+
+/*
+ * "ADDRESS OWNER" is a listener that is held.  With one of these prefixes, the
+ * line is recalled as a former claim.
+ */
+static const struct {
+	const char		*prefix;
+	enum claim_state	 state;
+} former_lines[] = {
+	{ "held ", CLAIM_HELD },
+	{ "registered ", CLAIM_REGISTERED },
+	{ "target ", CLAIM_TARGET },
+	{ "probed ", CLAIM_PROBED },
+	{ "requested ", CLAIM_REQUESTED }
+};
 
 /* The caller frees the result. */
 static char *
@@ -419,6 +749,51 @@ is_recalled(const struct mesh_claims *all, const struct claim *claim)
 	return found;
 }
 
+static void
+recall_former(struct mesh_claims *all, const char *line)
+{
+	char	*address, *owner;
+	size_t	 len;
+
+	for (size_t i = 0; i < NELEM(former_lines); i++) {
+		len = strlen(former_lines[i].prefix);
+		if (strncmp(line, former_lines[i].prefix, len) != 0)
+			continue;
+		address = xstrdup(line + len);
+		if ((owner = strchr(address, ' ')) != NULL) {
+			*owner++ = '\0';
+			former_add(all, owner, address, former_lines[i].state);
+		}
+		free(address);
+	}
+}
+
+static void
+record_former(const struct claimant *c, struct strs *lines)
+{
+	for (size_t i = 0; c != NULL && i < c->claims.n; i++)
+		for (size_t k = 0; k < NELEM(former_lines); k++)
+			if (former_lines[k].state == c->claims.item[i].state)
+				xasprintf(VEC_ADD(lines), "%s%s %s",
+				    former_lines[k].prefix,
+				    c->claims.item[i].address, c->owner);
+}
+
+/* Files are read again at the next start, and must not look new then. */
+static void
+record_files(struct agent *a, struct strs *lines)
+{
+	struct local_service	*s;
+	struct local_check	*c;
+
+	RB_FOREACH(s, local_services, &a->services)
+		if (s->source == AGENT_FILE)
+			record_former(s->claimant, lines);
+	RB_FOREACH(c, local_checks, &a->checks)
+		if (c->source == AGENT_FILE)
+			record_former(c->claimant, lines);
+}
+
 void
 mesh_claims_recall(struct agent *a, struct strs *lines)
 {
@@ -426,6 +801,8 @@ mesh_claims_recall(struct agent *a, struct strs *lines)
 		strs_clear(lines);
 		return;
 	}
+	for (size_t i = 0; i < lines->n; i++)
+		recall_former(a->claims, str_or(lines->item[i], ""));
 	qsort(lines->item, lines->n, sizeof(*lines->item), compare_lines);
 	a->claims->recalled = *lines;
 	a->claims->unsettled = a->claims->unrecorded = true;
@@ -446,6 +823,9 @@ mesh_claims_record(struct agent *a, struct strs *lines)
 			if (c->claims.item[i].state == CLAIM_HELD)
 				*(char **)VEC_ADD(lines) =
 				    record_line(&c->claims.item[i]);
+	TAILQ_FOREACH(c, &a->claims->former, entry)
+		record_former(c, lines);
+	record_files(a, lines);
 	return true;
 }
 
@@ -487,8 +867,7 @@ grant_addresses(const struct agent *a)
 	qsort(waiting, n, sizeof(struct claim *), compare_priority);
 	for (size_t i = 0; i < n; i++) {
 		claim = waiting[i];
-		if (is_agents_own(a, claim) ||
-		    find_rival(all, claim, CLAIM_HELD, NULL) != NULL)
+		if (is_agents_own(a, claim) || find_holder(all, claim) != NULL)
 			continue;
 		claim->state = CLAIM_HELD;
 		claim->of->version = ++all->counter;
@@ -569,14 +948,21 @@ mesh_claims_enable(struct agent *a, uint64_t limit)
 {
 	a->claims = xcalloc(1, sizeof(*a->claims));
 	TAILQ_INIT(&a->claims->sidecars);
+	TAILQ_INIT(&a->claims->former);
 	a->claims->budget = budget_new(limit);
+	a->claims->former_budget = budget_new(FORMER_MAX);
 }
 
 void
 mesh_claims_free(struct agent *a)
 {
+	struct claimant *c, *next;
+
 	if (a->claims == NULL)
 		return;
+	TAILQ_FOREACH_SAFE(c, &a->claims->former, entry, next)
+		former_free(a->claims, c);
+	budget_free(a->claims->former_budget);
 	budget_free(a->claims->budget);
 	strs_clear(&a->claims->recalled);
 	free(a->claims);

@@ -290,6 +290,17 @@ sidecar_resolve(const struct sidecar_upstream *upstream,
 	return (uint64_t)((start->timeout + NS_PER_MS - 1) / NS_PER_MS);
 }
 
+size_t
+sidecar_skipped_targets(const struct chain *chain,
+    const struct upstream_target_vec *targets)
+{
+	const struct chain_resolver *start = start_of(chain);
+
+	if (start == NULL || start->failover == NULL)
+		return 0;
+	return 1 + start->failover->targets.n - targets->n;
+}
+
 /* ---- instances ---- */
 
 /* Returns -1 for an instance that is critical. */

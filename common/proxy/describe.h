@@ -39,6 +39,9 @@ void sidecar_describe(const struct node_service *, const char *any_address,
  */
 uint64_t sidecar_resolve(const struct sidecar_upstream *, const struct chain *,
     struct upstream_target_vec *);
+/* Returns how many of the chain's targets sidecar_resolve() has left out. */
+size_t sidecar_skipped_targets(const struct chain *,
+    const struct upstream_target_vec *);
 
 /*
  * Returns NULL if an instance of the target can take connections, or else a

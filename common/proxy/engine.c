@@ -275,7 +275,8 @@ engine_update(struct engine *engine, const struct sidecar *state)
 	old = sidecar->state;
 	schema_copy(&sidecar_schema, &sidecar->state, state);
 	if (!same_text(old.listen, state->listen) ||
-	    !same_text(old.withheld, state->withheld))
+	    !same_text(old.withheld, state->withheld) ||
+	    !same_text(old.target, state->target))
 		engine->must_announce = true;
 	engine_assign_tables(sidecar, &old);
 	if (state->revoked)
@@ -393,7 +394,7 @@ engine_bind_failed(struct engine *engine, const char *id, const char *address,
 		set_problem(listener, error);
 }
 
-static void
+static struct proxy_listener *
 announce_address(struct proxy_listeners *list, const struct sidecar *state,
     const char *address, bool open)
 {
@@ -403,6 +404,7 @@ announce_address(struct proxy_listeners *list, const struct sidecar *state,
 	item->service = xstrdup(state->service);
 	item->address = xstrdup(address);
 	item->open = open;
+	return item;
 }
 
 static void
@@ -412,6 +414,9 @@ announce_sidecar(struct engine_sidecar *sidecar, struct proxy_listeners *list)
 	const char		*closed;
 	struct engine_listener	*listener;
 
+	if (!str_empty(state->target))
+		announce_address(list, state, state->target,
+		    false)->application = true;
 	closed = str_or(state->listen, state->withheld);
 	TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
 		if (listener->fd == -1)

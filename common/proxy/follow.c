@@ -28,6 +28,7 @@ struct feed {
 	void			*handle;	/* if it is running */
 	char			*problem;	/* NULL: it succeeded last */
 	struct query_loop	 loop;
+	size_t			 skipped;	/* targets of the chain */
 	bool			 running;
 	bool			 known;		/* by a result or a denial */
 	bool			 revokes;	/* by a denial */
@@ -507,10 +508,19 @@ replace_targets(struct feed *chain_feed, struct upstream_target_vec *new)
 static void
 set_targets(struct feed *feed, const struct chain *chain)
 {
-	struct upstream_target_vec targets;
+	struct upstream_target_vec	 targets;
+	size_t				 skipped;
 
 	feed->upstream->connect_ms = sidecar_resolve(feed->upstream, chain,
 	    &targets);
+	skipped = sidecar_skipped_targets(chain, &targets);
+	if (skipped > 0 && skipped != feed->skipped)
+		log_warnx("%s: the upstream %s skips %zu of its resolver's "
+		    "targets; it can use %d, with 16 KiB of filters in all, "
+		    "and none in a peer", owner_of(feed),
+		    str_or(feed->upstream->name, ""), skipped,
+		    UPSTREAM_TARGETS_MAX);
+	feed->skipped = skipped;
 	replace_targets(feed, &targets);
 }
 

@@ -1,9 +1,12 @@
 /*
  * A table of listening TCP addresses; see listen_table.h.
  */
+#include <bsd/string.h>
 #include <errno.h>
 #include <netinet/in.h>
+#include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "common/base/addr.h"
@@ -12,6 +15,8 @@
 
 #define IP_LEN		16
 #define MAPPED_LEN	12	/* of the prefix before an IPv4 address */
+#define HTTP_PORT	80
+#define HTTPS_PORT	443
 
 static const uint8_t any6[IP_LEN];
 static const uint8_t any4[IP_LEN] = { [10] = 0xff, 0xff };
@@ -108,6 +113,50 @@ bool
 listen_is_loopback(const struct listen_entry *entry)
 {
 	return is_loopback(entry->ip);
+}
+
+/* Returns the port, or -1. */
+static int
+split_target(const char *target, char *host, size_t len)
+{
+	char	*text = xstrdup(target), *start = text, *at, *named;
+	int	 port, usual = -1;
+
+	if ((at = strstr(text, "://")) != NULL) {
+		usual = strncasecmp(text, "https", strlen("https")) == 0 ?
+		    HTTPS_PORT : HTTP_PORT;
+		start = at + strlen("://");
+	}
+	start[strcspn(start, "/?#")] = '\0';
+	if ((at = strrchr(start, '@')) != NULL)
+		start = at + 1;
+	xasprintf(&named, "%s%s", *start == ':' ? "localhost" : "", start);
+	if (hostport_split(named, host, len, &port) == -1)
+		port = usual = -1;
+	free(named);
+	free(text);
+	return port != -1 ? port : usual;
+}
+
+bool
+listen_target_parse(struct listen_target *t, const char *text)
+{
+	struct sockaddr_storage	 address;
+	int			 port;
+
+	memset(t, 0, sizeof(*t));
+	port = split_target(str_or(text, ""), t->host, sizeof(t->host));
+	if (port <= 0)
+		return false;
+	t->at.port = (uint16_t)port;
+	if (strcasecmp(t->host, "localhost") == 0 ||
+	    strcmp(t->host, "0.0.0.0") == 0 || strcmp(t->host, "::") == 0)
+		strlcpy(t->host, "127.0.0.1", sizeof(t->host));
+	if (addr_parse(t->host, t->at.port, &address) == 0) {
+		get_ip(&address, t->at.ip);
+		t->loopback = is_loopback(t->at.ip);
+	}
+	return true;
 }
 
 bool

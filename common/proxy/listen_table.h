@@ -25,6 +25,16 @@ struct listen_table {
 /* Sets the address from "ADDRESS:PORT".  Returns false if it is not valid. */
 bool listen_entry_parse(struct listen_entry *, const char *);
 
+/* What a check's URL or "HOST:PORT" names, without a lookup. */
+struct listen_target {
+	struct listen_entry	 at;		/* has no IP for a host name */
+	char			 host[256];	/* "localhost" is 127.0.0.1 */
+	bool			 loopback;
+};
+
+/* Returns false if the text has no valid host and port. */
+bool listen_target_parse(struct listen_target *, const char *);
+
 void listen_table_add(struct listen_table *, struct listen_entry *);
 void listen_table_remove(struct listen_entry *);
 /* Returns the next entry with that port, or NULL.  Begin with NULL. */

@@ -121,13 +121,15 @@ SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
 
 /*
  * An address that proxyd has bound for the sidecar with that ID, or without
- * Open, one at which the sidecar should accept callers but does not.
+ * Open, one at which the sidecar should accept callers but does not.  With
+ * Application, it is the address that the sidecar forwards its callers to.
  */
 #define PROXY_LISTENER(F, T)						\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, STR, , address, "Address", 0, NULL)			\
-	F(T, BOOL, , open, "Open", 0, NULL)
+	F(T, BOOL, , open, "Open", 0, NULL)				\
+	F(T, BOOL, , application, "Application", 0, NULL)
 SCHEMA_DECLARE(proxy_listener, PROXY_LISTENER)
 
 #define PROXY_LISTENERS(F, T)						\

@@ -1,12 +1,15 @@
 /*
  * Any JSON as the registration of a proxy: every address in the resulting
- * settings is literal and has a port, and every timeout is set.
+ * settings is literal and has a port, and every timeout is set.  The input is
+ * also parsed as the target of a check.
  */
 #include <stdlib.h>
 
 #include "common/base/addr.h"
+#include "common/base/util.h"
 #include "common/codec/json.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/listen_table.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -43,6 +46,21 @@ check_settings(const struct node_service *service)
 	schema_clear(&sidecar_schema, &s);
 }
 
+static void
+check_target(const uint8_t *data, size_t size)
+{
+	struct listen_target	 t;
+	char			*text;
+
+	if (size == 0)
+		return;
+	text = xstrndup((const char *)data, size);
+	if (listen_target_parse(&t, text) && (t.at.port == 0 ||
+	    t.loopback != listen_is_loopback(&t.at)))
+		abort();
+	free(text);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -50,6 +68,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct json		*tree;
 	char			 err[128];
 
+	check_target(data, size);
 	tree = json_parse((const char *)data, size, err, sizeof(err));
 	if (tree != NULL && schema_json_decode(&node_service_schema, tree, 0,
 	    &service, err, sizeof(err), NULL) == 0) {

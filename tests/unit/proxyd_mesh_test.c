@@ -390,6 +390,8 @@ START_TEST(the_filters_of_an_upstream_are_limited)
 		memset(filter, 'x', len);
 		(void)sidecar_resolve(&upstream, &response.chain, &t);
 		ck_assert_uint_eq(t.n, len == 16383 ? 2 : 1);
+		ck_assert_uint_eq(sidecar_skipped_targets(&response.chain, &t),
+		    len == 16383 ? 1 : 2);
 		upstream_targets_clear(&t);
 	}
 	schema_clear(&chain_response_schema, &response);
