@@ -3,6 +3,7 @@
 Each file NAME.json in the directory is a running container, and holds its
 labels.  The directory outlives the engine, so a test can change it while the
 engine is down.  The inspection of a container with the label "stuck" hangs.
+A command succeeds at once, except in a container named "hang".
 """
 import json
 import os
@@ -53,15 +54,24 @@ class Engine(BaseHTTPRequestHandler):
             self.events()
         elif self.path == "/containers/json":
             self.reply(200, [{"Id": name} for name in running()])
+        elif self.path.startswith("/exec/"):
+            self.reply(200, {"ExitCode": 0})
         else:
             try:
                 self.reply(200, describe(self.path.split("/")[2]))
             except FileNotFoundError:
                 self.reply(404, {"message": "no such container"})
 
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        _, _, name, action = self.path.split("/")
+        self.reply(200, {"Id": name} if action == "exec" else None)
+        if action == "start" and name == "hang":
+            time.sleep(3600)
+
 
 class Server(socketserver.ThreadingUnixStreamServer):
-    request_queue_size = 128
+    request_queue_size = 2048
 
 
 if os.path.exists(where):
