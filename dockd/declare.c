@@ -677,6 +677,36 @@ note_unnamed_ports(struct declaration *d)
 		}
 }
 
+/*
+ * Reports the labels that lack disco.service.  An empty name or disco.ignore
+ * shows that this is intended.
+ */
+static void
+review_unnamed(struct declaration *d)
+{
+	const struct label	*l, *own = NULL, *port;
+	bool			 named = false;
+
+	for (size_t i = 0; i < d->labels.n; i++) {
+		l = &d->labels.item[i];
+		if (l->key == LABEL_SERVICE && l->port == 0)
+			return;
+		named = named || l->key == LABEL_SERVICE;
+		if (own == NULL && !l->registrator && l->key != LABEL_IGNORE &&
+		    *l->value != '\0')
+			own = l;
+	}
+	d->port = 0;
+	if (!named && own != NULL && !flag(d, LABEL_IGNORE))
+		fail(d, "it has the label %.200s, but no service name; set "
+		    "disco.service", own->name);
+	if (named && (port = setting(d, LABEL_PORT)) != NULL &&
+	    labels_exact(&d->labels, inspect_port_number(port->value, NULL),
+	    LABEL_SERVICE) == NULL)
+		add_warning(d, "on port %.20s has no name; set disco.service",
+		    port->value);
+}
+
 static void
 add_services(struct declaration *d)
 {
@@ -689,9 +719,10 @@ add_services(struct declaration *d)
 		    l == labels_exact(&d->labels, l->port, LABEL_SERVICE))
 			add_port(d, l->port, l, NAMED_PORT, true);
 	}
-	if ((name = labels_exact(&d->labels, 0, LABEL_SERVICE)) == NULL)
+	if ((name = labels_exact(&d->labels, 0, LABEL_SERVICE)) == NULL) {
+		review_unnamed(d);
 		note_unnamed_ports(d);
-	else if ((port = labels_exact(&d->labels, 0, LABEL_PORT)) == NULL)
+	} else if ((port = labels_exact(&d->labels, 0, LABEL_PORT)) == NULL)
 		add_by_ports(d, name);
 	else if ((number = inspect_port_number(port->value, NULL)) == 0)
 		reject(d, port, "use a number from 1 to 65535");

@@ -6,6 +6,8 @@
 #include <signal.h>
 #include <stdlib.h>
 
+#include "common/base/addr.h"
+#include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
@@ -31,6 +33,8 @@
 #define FAILURES_MAX	3
 /* The inspection of a stuck container can hang.  catalogd waits a minute. */
 #define STALL_MS	20000
+/* After the stop timeout, "docker stop" has this long to send SIGKILL. */
+#define KILL_MS		5000
 #define CONTAINERS_MAX	16384
 
 struct container {
@@ -49,8 +53,10 @@ struct container {
 	struct description	*request;
 	struct ev_timer		*settle;	/* repeats an inspection */
 	struct ev_timer		*patience;	/* marks the request as slow */
-	uint64_t		 signals;	/* received since it started */
-	uint64_t		 stop_signals;	/* a set, like signals */
+	/* When it last got each signal, or 0.  NULL: none since its start. */
+	uint64_t		*signalled_ms;
+	unsigned		 stop_signal;
+	int32_t			 stop_timeout_s;
 	unsigned		 failures;	/* of inspections, in a row */
 	bool			 awaited;	/* by the first report */
 	bool			 queued;
@@ -214,16 +220,48 @@ keep_output(const struct container_service_vec *old,
 			str_set(&new->item[i].output, old->item[i].output);
 }
 
+static const char *
+endpoint(const struct follower *f, const struct service_def *s,
+    char text[ADDR_TEXT_MAX])
+{
+	struct sockaddr_storage	 address = { 0 };
+
+	(void)addr_parse(str_or(s->address,
+	    str_or(f->conf->advertise_addr, "")), (uint16_t)s->port, &address);
+	return addr_text(&address, text, ADDR_TEXT_MAX);
+}
+
+/* Logs a service that is new, or whose address or port has changed. */
+static void
+log_service(const struct container *c, const struct service_def *s)
+{
+	const struct container_service_vec	*old = &c->list.services;
+	char					 from[ADDR_TEXT_MAX];
+	char					 to[ADDR_TEXT_MAX];
+	size_t					 i = 0;
+
+	while (i < old->n && strcmp(old->item[i].def.id, s->id) != 0)
+		i++;
+	(void)endpoint(c->follower, s, to);
+	if (i == old->n)
+		log_info("container %s: declares the service %s at %s", c->name,
+		    s->name, to);
+	else if (strcmp(endpoint(c->follower, &old->item[i].def, from),
+	    to) != 0)
+		log_info("container %s: the service %s has moved from %s to %s",
+		    c->name, s->name, from, to);
+}
+
 /* Takes the list. */
 static void
 set_services(struct container *c, struct container_list *list)
 {
 	keep_output(&c->list.services, &list->services);
-	if (!schema_equal(&container_list_schema, &c->list, list))
+	if (!schema_equal(&container_list_schema, &c->list, list)) {
 		follow_report(c->follower);
-	for (size_t i = c->list.services.n; i < list->services.n; i++)
-		log_info("container %s: declares the service %s", c->name,
-		    list->services.item[i].def.name);
+		for (size_t i = 0; i < list->services.n; i++)
+			log_service(c, &list->services.item[i].def);
+	}
 	schema_clear(&container_list_schema, &c->list);
 	c->list = *list;
 	memset(list, 0, sizeof(*list));
@@ -245,6 +283,7 @@ container_free(struct container *c)
 	free(c->pending);
 	free(c->owner);
 	free(c->started_at);
+	free(c->signalled_ms);
 	free(c->fault);
 	free(c->warning);
 	free(c);
@@ -274,18 +313,52 @@ withdraw(struct container *c, const char *why)
 }
 
 static void
-set_stopped(struct container *c)
+set_stopped(struct container *c, const struct json *container)
 {
-	withdraw(c, "no longer running");
+	withdraw(c, inspect_why_stopped(container));
 	str_set(&c->name, NULL);
 }
 
-/* Docker describes such a container as running.  Only its events show more. */
+static void
+clear_signals(struct container *c)
+{
+	free(c->signalled_ms);
+	c->signalled_ms = NULL;
+}
+
+/* The event can be from before the start of dockd. */
+static void
+add_signal(struct container *c, const struct inspect_event *event)
+{
+	uint64_t	 now = ev_now(child_ev(c->follower->child)), age_ms = 0;
+	int64_t		 wall_s = ev_wall_ns() / NS_PER_S;
+
+	if (event->time_s > 0 && event->time_s < wall_s)
+		age_ms = (uint64_t)(wall_s - event->time_s) * 1000;
+	if (c->signalled_ms == NULL)
+		c->signalled_ms = xcalloc(INSPECT_SIGNALS, sizeof(uint64_t));
+	c->signalled_ms[event->signal] = age_ms < now ? now - age_ms : 1;
+}
+
+/*
+ * Docker describes such a container as running.  Only its events show more.
+ * It is inspected again when its stop timeout has passed.
+ */
 static bool
 withdraw_if_stopping(struct container *c)
 {
-	if ((c->signals & c->stop_signals) == 0)
+	uint64_t	 now = ev_now(child_ev(c->follower->child)), at, until;
+
+	if (c->signalled_ms == NULL)
 		return false;
+	if (c->signalled_ms[SIGKILL] == 0) {
+		at = c->signalled_ms[c->stop_signal];
+		until = at + (uint64_t)c->stop_timeout_s * 1000 + KILL_MS;
+		if (at == 0 || until <= now)
+			return false;
+		if (!ev_timer_pending(c->settle))
+			ev_timer_set(c->settle, until - now);
+	}
 	withdraw(c, "told to stop");
 	return true;
 }
@@ -323,10 +396,10 @@ set_running(struct container *c, const struct inspection *in)
 	/* The events of a restart may have been lost. */
 	started_at = inspect_text(in->container, "State.StartedAt");
 	if (c->started_at != NULL && strcmp(c->started_at, started_at) != 0)
-		c->signals = 0;
+		clear_signals(c);
 	str_set(&c->started_at, started_at);
-	c->stop_signals = UINT64_C(1) << SIGKILL |
-	    UINT64_C(1) << inspect_stop_signal(in->container);
+	c->stop_signal = inspect_stop_signal(in->container);
+	c->stop_timeout_s = inspect_stop_timeout(in->container);
 	if (!withdraw_if_stopping(c))
 		declare(c, in);
 }
@@ -359,7 +432,7 @@ on_inspected(const struct inspection *in, const char *error, void *arg)
 	} else if (!c->died && inspect_running(in->container))
 		set_running(c, in);
 	else if (!c->died)
-		set_stopped(c);
+		set_stopped(c, in->container);
 	if (c->outdated)
 		enqueue(c);
 	else if (c->name == NULL && c->failures == 0)
@@ -451,7 +524,8 @@ needs_inspection(const struct container *c)
 	if (c->follower->polling)
 		return !c->listed && c->name != NULL && c->request == NULL;
 	return c->awaited || !c->listed || c->name == NULL ||
-	    c->fault != NULL || c->list.services.n > 0 || c->signals != 0;
+	    c->fault != NULL || c->list.services.n > 0 ||
+	    c->signalled_ms != NULL;
 }
 
 static void
@@ -468,7 +542,7 @@ reconcile(struct follower *f, const struct json *list)
 		if (!c->listed)
 			end_pending(c);
 		if (!c->listed && c->failures >= FAILURES_MAX)
-			set_stopped(c);
+			set_stopped(c, NULL);
 		if (needs_inspection(c))
 			enqueue(c);
 		c->listed = false;
@@ -556,14 +630,14 @@ on_event(const struct inspect_event *event, void *arg)
 	if ((c = container_get(f, event->id)) == NULL)
 		return;
 	if (event->died || event->started) {
-		c->signals = 0;
+		clear_signals(c);
 		str_set(&c->started_at, NULL);
 	}
 	if (event->died) {
 		c->died = true;
-		set_stopped(c);
+		set_stopped(c, NULL);
 	} else if (event->signal != 0) {
-		c->signals |= UINT64_C(1) << event->signal;
+		add_signal(c, event);
 		(void)withdraw_if_stopping(c);
 	}
 	inspect_soon(c);

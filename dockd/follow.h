@@ -8,7 +8,8 @@
  *
  * A container that dies or is told to stop is deregistered before its
  * inspection.  When Docker shuts down, it stops accepting requests first and
- * stops its containers next.
+ * stops its containers next.  "docker stop" and "docker kill" cause the same
+ * event, so a container that outlives its stop timeout is registered again.
  */
 #ifndef DOCKD_FOLLOW_H
 #define DOCKD_FOLLOW_H

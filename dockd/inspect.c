@@ -14,7 +14,7 @@
 
 #define ID_MAX		255
 #define PORTS_MAX	1024	/* a range can publish thousands */
-#define SIGNAL_MAX	64
+#define STOP_TIMEOUT_S	10	/* Docker's default */
 #define SHARED_PREFIX	"container:"
 
 bool
@@ -87,6 +87,14 @@ inspect_first(const struct json *j, const char *path)
 	return j != NULL ? j->child : NULL;
 }
 
+static int64_t
+number_or(const struct json *j, const char *path, int64_t fallback)
+{
+	j = inspect_get(j, path);
+	return j != NULL && j->type == JSON_NUMBER ? strtoll(j->str, NULL, 10) :
+	    fallback;
+}
+
 /* Accepts "15", "TERM" and "SIGTERM".  Returns 0 for an unknown signal. */
 static unsigned
 signal_number(const char *text)
@@ -104,7 +112,7 @@ signal_number(const char *text)
 	for (size_t i = 0; i < NELEM(names); i++)
 		if (strcasecmp(text, names[i].name) == 0)
 			return names[i].number;
-	return number < SIGNAL_MAX ? number : 0;
+	return number < INSPECT_SIGNALS ? number : 0;
 }
 
 bool
@@ -121,6 +129,7 @@ inspect_event(const struct json *event, struct inspect_event *out)
 
 	*out = (struct inspect_event){
 		.id = inspect_text(event, "Actor.ID"),
+		.time_s = number_or(event, "time", 0),
 		.died = strcmp(action, "die") == 0,
 		.started = strcmp(action, "start") == 0
 	};
@@ -184,11 +193,30 @@ inspect_running(const struct json *container)
 	    !inspect_flag(container, "State.Restarting");
 }
 
+const char *
+inspect_why_stopped(const struct json *container)
+{
+	if (inspect_flag(container, "State.Paused"))
+		return "paused";
+	/* Only Podman has this status. */
+	if (strcmp(inspect_text(container, "State.Status"), "stopping") == 0)
+		return "told to stop";
+	return "no longer running";
+}
+
 unsigned
 inspect_stop_signal(const struct json *container)
 {
 	return signal_number(str_or(inspect_text(container,
 	    "Config.StopSignal"), "TERM"));
+}
+
+int32_t
+inspect_stop_timeout(const struct json *container)
+{
+	int64_t	 s = number_or(container, "Config.StopTimeout", STOP_TIMEOUT_S);
+
+	return s < 0 || s > INT32_MAX ? INT32_MAX : (int32_t)s;
 }
 
 const char *

@@ -7,6 +7,8 @@
 
 #include "common/codec/json.h"
 
+#define INSPECT_SIGNALS	64	/* the numbers of signals are below this */
+
 /* Everything that is known about a container.  Any member can be NULL. */
 struct inspection {
 	const struct json	*container;
@@ -33,6 +35,7 @@ struct inspect_ports { struct inspect_port *item; size_t n; bool set; };
 /* The strings of an event are borrowed. */
 struct inspect_event {
 	const char	*id;		/* of the container */
+	int64_t		 time_s;	/* since 1970; or 0 */
 	unsigned	 signal;	/* that it was sent; or 0 */
 	bool		 died, started;
 };
@@ -61,8 +64,12 @@ const char *inspect_listed_name(const struct json *entry);
 const char *inspect_name(const struct json *container);
 /* A paused container is not running. */
 bool inspect_running(const struct json *container);
+/* Returns why a container is not running, for the log. */
+const char *inspect_why_stopped(const struct json *container);
 /* Returns the number of the signal that tells it to stop, or 0. */
 unsigned inspect_stop_signal(const struct json *container);
+/* Returns its stop timeout in seconds, which is INT32_MAX if it has no end. */
+int32_t inspect_stop_timeout(const struct json *container);
 const char *inspect_network_mode(const struct json *container);
 /* Returns the ID of the container whose network it shares, or NULL. */
 const char *inspect_network_owner(const struct json *container);

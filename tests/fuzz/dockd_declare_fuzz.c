@@ -86,7 +86,8 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 		.local_bridges = inspect_local_bridges(inspect_get(j, "Info"))
 	};
 
-	if (inspect_stop_signal(j) >= 64)
+	if (inspect_stop_signal(j) >= INSPECT_SIGNALS ||
+	    inspect_stop_timeout(j) < 0)
 		abort();
 	(void)inspect_listed_name(j);
 	(void)inspect_version_valid(inspect_text(j, "Version"));

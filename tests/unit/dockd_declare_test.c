@@ -386,6 +386,14 @@ START_TEST(a_bad_label_leaves_the_whole_container_out)
 		{ "'disco.80.service':'web','disco.81.service':'Consul'", "",
 		    TWO, "disco.81.service=Consul: this name is reserved for "
 		    "the servers" },
+		{ "'disco.port':'80'", "", TWO, "it has the label disco.port, "
+		    "but no service name; set disco.service" },
+		{ "'disco.port':'80','disco.service':''", "", HOST, "" },
+		{ "'disco.port':'80','disco.ignore':'true'", "", HOST, "" },
+		{ "'disco.port':'80','disco.81.service':'db'", "", HOST,
+		    "[container:c:81 db node:81]on port 80 has no name; set "
+		    "disco.service" },
+		{ "'disco.port':''", "'SERVICE_TAGS=a'", HOST, "" },
 		{ WEB, "", TWO, "it has 2 ports; choose one with disco.port" },
 		{ WEB ",'disco.port':'65536'", "", TWO,
 		    "disco.port=65536: use a number from 1 to 65535" },
@@ -488,6 +496,25 @@ START_TEST(the_stop_signal_can_be_a_name_or_a_number)
 }
 END_TEST
 
+START_TEST(the_stop_timeout_has_a_default_and_can_be_endless)
+{
+	static const struct { const char *text; int32_t want; } timeouts[] = {
+		{ "null", 10 }, { "0", 0 }, { "90", 90 }, { "-1", INT32_MAX },
+		{ "99999999999999999999", INT32_MAX }
+	};
+	struct json	*j;
+	char		*text;
+
+	for (size_t i = 0; i < NELEM(timeouts); i++) {
+		xasprintf(&text, "{'Config':{'StopTimeout':%s}}",
+		    timeouts[i].text);
+		j = parse(text);
+		ck_assert_int_eq(inspect_stop_timeout(j), timeouts[i].want);
+		json_free(j);
+	}
+}
+END_TEST
+
 START_TEST(a_version_is_two_numbers)
 {
 	static const char *const bad[] = {
@@ -552,6 +579,7 @@ UNIT_MAIN("dockd_declare", the_address_follows_from_the_network,
     a_tcp_check_avoids_the_proxy_of_a_local_engine,
     a_one_off_container_counts_only_with_published_ports,
     the_stop_signal_can_be_a_name_or_a_number, a_version_is_two_numbers,
+    the_stop_timeout_has_a_default_and_can_be_endless,
     the_settings_of_registrator_work,
     a_bad_label_leaves_the_whole_container_out, an_id_is_one_segment_of_a_path,
     the_services_of_a_container_are_limited_in_size,
