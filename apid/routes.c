@@ -133,8 +133,8 @@ static const struct route routes[] = {
 	    JUDGED, ep_kv_ttl, PATH_KV },
 	{ "/v1/disco/kv/history/", M_GET | M_DELETE | R_ALIASED | R_LOGGED |
 	    R_UPGRADE | R_EXPLAIN, JUDGED, ep_key_history, PATH_KV },
-	{ "/v1/disco/kv/rollback/", M_PUT | R_ALIASED | R_UPGRADE | R_EXPLAIN,
-	    JUDGED, ep_key_rollback, PATH_KV },
+	{ "/v1/disco/kv/rollback/", M_GET | M_PUT | R_ALIASED | R_UPGRADE |
+	    R_EXPLAIN, JUDGED, ep_key_rollback, PATH_KV },
 	{ "/v1/disco/kv/retention", M_GET | M_PUT | M_DELETE | R_LOGGED |
 	    R_UPGRADE | R_EXPLAIN, JUDGED, ep_key_retention, NULL },
 	{ "/v1/disco/lease/register", M_PUT | R_ALIASED | R_UPGRADE | R_EXPLAIN,

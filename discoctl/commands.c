@@ -460,12 +460,15 @@ const struct command commands[] = {
 	  "discoctl kv history -recurse app/\n",
 	  cmd_kv_history },
 	{ "kv rollback", TASK_KEYS, CMD_HTTP | CMD_DC,
-	  "[options] KEY",
+	  "[options] KEY_OR_PREFIX",
 	  "Restore a previous value of a key",
 	  "Writes the value and flags of a previous version to the key, also "
-	  "if the key was deleted. The rollback is a new version.",
+	  "if the key was deleted. The rollback is a new version. With "
+	  "-recurse, it restores all keys with a prefix at once, and deletes "
+	  "none.",
 	  "discoctl kv rollback app/port\n"
-	  "discoctl kv rollback -index=42 app/config\n",
+	  "discoctl kv rollback -index=42 app/config\n"
+	  "discoctl kv rollback -recurse app/\n",
 	  cmd_kv_rollback },
 	{ "kv purge-history", TASK_KEYS, CMD_HTTP | CMD_DC,
 	  "[options] KEY_OR_PREFIX",

@@ -32,7 +32,7 @@ read_number(struct request *r, const char *name, uint64_t *out)
 	return false;
 }
 
-/* Replies false if there was nothing to remove, and otherwise true. */
+/* Replies with the server's result, which is true or false. */
 static void
 on_changed(struct request *r, const uint8_t *body, size_t len)
 {
@@ -131,8 +131,8 @@ on_rolled_back(struct request *r, const uint8_t *body, size_t len)
 		    "with index %s", params_get(&r->params, "index"));
 }
 
-void
-ep_key_rollback(struct request *r)
+static void
+key_rollback(struct request *r)
 {
 	struct key_rollback_request	q = {
 		.cas = params_get(&r->params, "cas") != NULL
@@ -153,6 +153,69 @@ ep_key_rollback(struct request *r)
 	ask_catalogd(r, "Disco.RollBackKey", &key_rollback_request_schema, &q,
 	    on_rolled_back);
 	schema_clear(&key_rollback_request_schema, &q);
+}
+
+static void
+on_plan(struct request *r, const uint8_t *body, size_t len)
+{
+	meta_headers(r, body, len, false);
+	reply_struct(r, &tree_plan_schema, body, len);
+}
+
+static void
+tree_plan(struct request *r, uint64_t version)
+{
+	struct tree_plan_request	q = { .version = version };
+	struct read_options		o;
+
+	if (read_options_at_once(r, &o) == -1)
+		return;
+	FILL_OPTIONS(&q, &o);
+	str_set(&q.key, r->tail);
+	ask_catalogd(r, "Disco.KeyRollbackPlan", &tree_plan_request_schema, &q,
+	    on_plan);
+	schema_clear(&tree_plan_request_schema, &q);
+	read_options_clear(&o);
+}
+
+static void
+tree_rollback(struct request *r, uint64_t version)
+{
+	const char			*cas = params_get(&r->params, "cas");
+	struct tree_rollback_request	 q = { .version = version };
+
+	/* A repeated request must not undo the first one. */
+	if (version == 0 || (cas != NULL && *cas == '\0')) {
+		reply_text(r, 400, "Missing %s of the plan that GET returns",
+		    version == 0 ? "index; use the Version" : "cas; use the ID");
+		return;
+	}
+	FILL_WRITE(&q, r);
+	str_set(&q.key, r->tail);
+	str_set(&q.cas, cas);
+	str_set(&q.cause.by, r->asker.user);
+	ask_catalogd(r, "Disco.RollBackKeys", &tree_rollback_request_schema, &q,
+	    on_changed);
+	schema_clear(&tree_rollback_request_schema, &q);
+}
+
+void
+ep_key_rollback(struct request *r)
+{
+	bool		recurse = params_get(&r->params, "recurse") != NULL;
+	uint64_t	version = 0;
+
+	if (!recurse && r->method == M_GET)
+		reply_text(r, 400, "Missing recurse; only the rollback of a "
+		    "prefix has a plan");
+	else if (!recurse)
+		key_rollback(r);
+	else if (!read_number(r, "index", &version))
+		return;
+	else if (r->method == M_GET)
+		tree_plan(r, version);
+	else
+		tree_rollback(r, version);
 }
 
 /* ---- retention ---- */

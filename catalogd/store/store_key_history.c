@@ -41,6 +41,13 @@ SCHEMA_DECLARE(key_change, KEY_CHANGE)
 SCHEMA_DEFINE(key_change, KEY_CHANGE)
 SCHEMA_DEFINE(key_history_entry, KEY_HISTORY_ENTRY)
 
+/* A rule in a snapshot.  Version 0.5 neither writes nor reads Lost. */
+#define RULE_ROW(F, T)							\
+	KEY_RETENTION(F, T)						\
+	F(T, UINT, , lost, "Lost", 0, NULL)
+SCHEMA_DECLARE(rule_row, RULE_ROW)
+SCHEMA_DEFINE(rule_row, RULE_ROW)
+
 struct change_row {
 	RB_ENTRY(change_row)	 key_entry, age_entry, owner_entry;
 	struct rule		*rule;		/* NULL: not assigned yet */
@@ -59,6 +66,7 @@ struct rule {
 	uint64_t		 burst_index;	/* the last entry with a row */
 	uint64_t		 burst_bytes;	/* what that entry has added */
 	uint64_t		 skip_index;	/* the last that left one out */
+	uint64_t		 lost;		/* see rule_lose() */
 };
 TAILQ_HEAD(rule_list, rule);			/* by prefix */
 
@@ -193,9 +201,19 @@ row_assign(struct change_row *row, struct rule *rule)
 	}
 }
 
+/* Notes that a key which was deleted at this index may have left no trace. */
+static void
+rule_lose(struct rule *rule, uint64_t index)
+{
+	if (rule != NULL && index > rule->lost)
+		rule->lost = index;
+}
+
 static void
 row_remove(struct key_history *h, struct change_row *row)
 {
+	if (row->c.live == 0 && row == row_newest(h, row->c.key))
+		rule_lose(row->rule, row->c.index);
 	row_assign(row, NULL);
 	RB_REMOVE(by_key, &h->rows, row);
 	h->undated -= row->c.at == 0;
@@ -375,7 +393,7 @@ rule_refusal(const struct key_history *h, const struct key_retention *r)
 }
 
 /* Adds or updates a rule.  The caller must call rules_enforce() afterwards. */
-static void
+static struct rule *
 rule_put(struct key_history *h, const struct key_retention *r)
 {
 	const char	*prefix = str_or(r->prefix, "");
@@ -396,12 +414,25 @@ rule_put(struct key_history *h, const struct key_retention *r)
 	rule->r.versions = r->versions;
 	rule->r.max_age = r->max_age;
 	rule->r.max_bytes = r->max_bytes;
+	return rule;
+}
+
+/* A new rule knows only the deletions that the enclosing rule has recorded. */
+static void
+rule_set(struct key_history *h, const struct key_retention *r, uint64_t index)
+{
+	const char		*prefix = str_or(r->prefix, "");
+	const struct rule	*before = rule_of(h, prefix);
+
+	rule_lose(rule_put(h, r), before != NULL ? before->lost : index);
+	rules_enforce(h, prefix);
 }
 
 static void
 rule_remove(struct key_history *h, struct rule *rule)
 {
 	TAILQ_REMOVE(&h->rules, rule, entry);
+	rule_lose(rule_of(h, rule->r.prefix), rule->lost);
 	rules_enforce(h, rule->r.prefix);
 	budget_free(rule->use);
 	free(rule->r.prefix);
@@ -510,6 +541,8 @@ record(struct store *s, struct rule *rule, uint64_t index, const char *key,
 	bytes = change_bytes(&c);
 	if (rule->burst_bytes + bytes > rule->r.max_bytes) {
 		rule->skip_index = index;
+		if (new == NULL)
+			rule_lose(rule, index);
 		key_trim(h, c.key, 0);
 		return bytes > rule->r.max_bytes;
 	}
@@ -686,8 +719,7 @@ apply_key_history(struct store *s, uint64_t index,
 	if (e->op == KEY_HISTORY_SET_RULE) {
 		if ((a->error = rule_refusal(h, &e->rule)) != NULL)
 			return;
-		rule_put(history_of(s), &e->rule);
-		rules_enforce(s->key_history, str_or(e->rule.prefix, ""));
+		rule_set(history_of(s), &e->rule, index);
 		mp_bool(&a->body, true);
 	} else if (h == NULL) {
 		mp_bool(&a->body, false);
@@ -710,6 +742,28 @@ bool
 store_key_history_covers(const struct store *s, const char *key)
 {
 	return rule_of(s->key_history, str_or(key, "")) != NULL;
+}
+
+const struct key_retention *
+store_key_rule(const struct store *s, const char *key)
+{
+	const struct rule	*rule = rule_of(s->key_history, key);
+
+	return rule != NULL ? &rule->r : NULL;
+}
+
+bool
+store_key_history_reaches(const struct store *s, const char *prefix,
+    uint64_t index)
+{
+	const struct rule	*rule = rule_of(s->key_history, prefix);
+
+	if (rule == NULL || rule->lost > index)
+		return false;
+	TAILQ_FOREACH(rule, &s->key_history->rules, entry)
+		if (begins(rule->r.prefix, prefix) && rule->lost > index)
+			return false;
+	return true;
 }
 
 bool
@@ -759,6 +813,20 @@ store_key_versions(const struct store *s, const char *key,
 			*(struct key_version *)VEC_ADD(out) = row->c.old;
 }
 
+bool
+store_key_version_at(const struct store *s, const char *key, uint64_t index,
+    struct key_version *v)
+{
+	struct change_row	*row = NULL;
+
+	if (s->key_history != NULL)
+		row = row_newest(s->key_history, key);
+	*v = version_of(store_key(s, key), row);
+	for (; row != NULL && row->c.index > index; row = row_older(row))
+		*v = row->c.old;
+	return v->modify_index <= index && (v->modify_index != 0 || v->deleted);
+}
+
 void
 store_recorded_keys(const struct store *s, const char *prefix,
     struct recorded_key_vec *out)
@@ -781,16 +849,15 @@ void
 key_history_dump(const struct store *s, struct wbuf *w)
 {
 	struct change_row	*row;
-	struct key_retention	 r;
 	const struct rule	*rule;
 
 	if (s->key_history == NULL)
 		return;
-	TAILQ_FOREACH(rule, &s->key_history->rules, entry) {
-		r = rule->r;
-		r.used_bytes = 0;
-		snap_put_row(w, RULE_RECORD, &key_retention_schema, &r, 1);
-	}
+	TAILQ_FOREACH(rule, &s->key_history->rules, entry)
+		snap_put_row(w, RULE_RECORD, &rule_row_schema,
+		    &(struct rule_row){ .prefix = rule->r.prefix,
+		    .versions = rule->r.versions, .max_age = rule->r.max_age,
+		    .max_bytes = rule->r.max_bytes, .lost = rule->lost }, 1);
 	RB_FOREACH(row, by_key, &s->key_history->rows)
 		snap_put_row(w, CHANGE_RECORD, &key_change_schema, &row->c,
 		    row->c.index);
@@ -799,17 +866,21 @@ key_history_dump(const struct store *s, struct wbuf *w)
 static bool
 restore_rule(struct store *s, const char *hex)
 {
+	struct rule_row		 row;
 	struct key_retention	 r;
 	char			*refusal;
 	bool			 ok;
 
-	if (!snap_get_row(hex, &key_retention_schema, &r))
+	if (!snap_get_row(hex, &rule_row_schema, &row))
 		return false;
+	r = (struct key_retention){ .prefix = row.prefix,
+	    .versions = row.versions, .max_age = row.max_age,
+	    .max_bytes = row.max_bytes };
 	refusal = rule_refusal(s->key_history, &r);
 	if ((ok = refusal == NULL))
-		rule_put(history_of(s), &r);
+		rule_lose(rule_put(history_of(s), &r), row.lost);
 	free(refusal);
-	schema_clear(&key_retention_schema, &r);
+	schema_clear(&rule_row_schema, &row);
 	return ok;
 }
 

@@ -6,7 +6,7 @@
  * cause.  Versions and bytes are bounded while the entry is applied.  Age is
  * bounded by KEY_HISTORY_EXPIRE entries, which carry the leader's time.
  *
- * The history never influences the keys: a rollback is an ordinary KV entry.
+ * The history never influences the keys: a rollback is an ordinary write.
  */
 #ifndef CATALOGD_STORE_STORE_KEY_HISTORY_H
 #define CATALOGD_STORE_STORE_KEY_HISTORY_H
@@ -55,6 +55,21 @@ bool store_key_history_covers(const struct store *, const char *key);
 bool store_key_history_due(const struct store *, int64_t now);
 /* Returns false if no row is dated after this time.  True is only a hint. */
 bool store_key_history_after(const struct store *, int64_t time);
+/* Returns the key's rule, which the store owns, or NULL. */
+const struct key_retention *store_key_rule(const struct store *,
+    const char *key);
+/*
+ * Returns true if every key with the prefix that was deleted after the index
+ * still has history.  False is only a hint, because it counts whole rules.
+ */
+bool store_key_history_reaches(const struct store *, const char *prefix,
+    uint64_t index);
+/*
+ * Finds the state that the key had at the index, which borrows from the store.
+ * Returns false if the key has changed since, and its history starts later.
+ */
+bool store_key_version_at(const struct store *, const char *key, uint64_t index,
+    struct key_version *);
 
 /*
  * These append to a list whose elements borrow from the store.  The caller

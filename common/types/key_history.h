@@ -19,6 +19,10 @@
 #define RETENTION_RULES_MAX	64
 #define RETENTION_TOTAL_BYTES	(128u << 20)
 
+/* The authors of deletions that no caller has requested. */
+#define AUTHOR_KEY_TTL		"key TTL"
+#define AUTHOR_SESSION_TTL	"session TTL"
+
 /*
  * A rule that enables history for the keys with a prefix.  The rule with the
  * longest prefix applies.  Versions is per key, MaxAge counts from the time at
@@ -94,6 +98,58 @@ SCHEMA_DECLARE(key_rollback_request, KEY_ROLLBACK_REQUEST)
 	F(T, BOOL, , found, "Found", 0, NULL)				\
 	F(T, BOOL, , done, "Done", 0, NULL)
 SCHEMA_DECLARE(key_rollback_result, KEY_ROLLBACK_RESULT)
+
+/*
+ * Disco.KeyRollbackPlan and Disco.RollBackKeys.  Version is the Raft index to
+ * return to, or 0 to undo the latest change.  CAS is empty, or a plan's ID.
+ */
+#define TREE_PLAN_REQUEST(F, T)						\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	F(T, UINT, , version, "Version", 0, NULL)			\
+	QUERY_OPTIONS(F, T)
+SCHEMA_DECLARE(tree_plan_request, TREE_PLAN_REQUEST)
+
+#define TREE_ROLLBACK_REQUEST(F, T)					\
+	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	F(T, UINT, , version, "Version", 0, NULL)			\
+	F(T, STR, , cas, "CAS", 0, NULL)				\
+	WRITE_REQUEST(F, T)						\
+	CAUSE_FIELD(F, T)
+SCHEMA_DECLARE(tree_rollback_request, TREE_ROLLBACK_REQUEST)
+
+/* A key that differs from its earlier state, or may differ. */
+#define TREE_STEP(F, T)							\
+	F(T, STR, , key, "Key", 0, NULL)				\
+	F(T, STR, , action, "Action", 0, NULL)				\
+	F(T, STR, , reason, "Reason", 0, NULL)
+SCHEMA_DECLARE(tree_step, TREE_STEP)
+
+#define STEP_RESTORE	"restore"	/* recreates a deleted key */
+#define STEP_REVERT	"revert"	/* replaces the current value */
+#define STEP_SKIP	"skip"
+
+/* A log entry that deleted or replaced values. */
+#define TREE_CHANGE(F, T)						\
+	F(T, UINT, , index, "Index", 0, NULL)				\
+	F(T, TIME, , time, "Time", 0, NULL)				\
+	F(T, STR, , author, "Author", 0, NULL)				\
+	F(T, UINT, , deleted, "Deleted", 0, NULL)			\
+	F(T, UINT, , replaced, "Replaced", 0, NULL)
+SCHEMA_DECLARE(tree_change, TREE_CHANGE)
+
+/* What a rollback would do.  disco-api(7) describes the fields. */
+#define TREE_PLAN(F, T)							\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, UINT, , version, "Version", 0, NULL)			\
+	F(T, LIST, tree_step, keys, "Keys", S_EMPTY, NULL)		\
+	F(T, LIST, tree_change, changes, "Changes", S_EMPTY, NULL)	\
+	F(T, STRS, , warnings, "Warnings", S_EMPTY, NULL)		\
+	F(T, STR, , refusal, "Refusal", 0, NULL)			\
+	F(T, BOOL, , incomplete, "Incomplete", 0, NULL)			\
+	QUERY_META(F, T)
+SCHEMA_DECLARE(tree_plan, TREE_PLAN)
 
 /* Disco.PurgeKeyHistory. */
 #define KEY_PURGE_REQUEST(F, T)						\

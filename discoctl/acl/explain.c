@@ -28,7 +28,7 @@ static const struct {
 	{ "Catalog.ListNodes", ACL_NODE }, { "Catalog.NodeServ", ACL_NODE },
 	{ "Coordinate.", ACL_NODE }, { "Disco.KeyHistory", ACL_KEY },
 	{ "Disco.PurgeKeyHistory", ACL_KEY }, { "Disco.RollBackKey", ACL_KEY },
-	{ "Gossip.", ACL_NODE },
+	{ "Disco.KeyRollbackPlan", ACL_KEY }, { "Gossip.", ACL_NODE },
 	{ "Health.NodeChecks", ACL_NODE }, { "Intention.", ACL_INTENTION },
 	{ "Internal.EventFire", ACL_EVENT }, { "Internal.Node", ACL_NODE },
 	{ "KVS.", ACL_KEY }, { "PreparedQuery.Exec", ACL_SERVICE },

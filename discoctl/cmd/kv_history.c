@@ -12,6 +12,8 @@
 #include "discoctl/cmd/cmd.h"
 
 #define VALUE_SHOWN	40	/* bytes of a value in the table */
+#define TIME_TEXT	32
+#define EXIT_INCOMPLETE	2	/* a rollback may have missed keys */
 
 /*
  * Parses the options and returns the only argument, without a leading slash.
@@ -148,15 +150,29 @@ put_value(struct wbuf *b, const struct json *version)
 	free(value);
 }
 
+static const char *
+time_text(const struct json *row, char when[TIME_TEXT])
+{
+	const char	*at = text_of(row, "Time");
+
+	if (strlen(at) < 19 || strncmp(at, "0001", 4) == 0)
+		return "-";
+	snprintf(when, TIME_TEXT, "%.10s %.8s UTC", at, at + 11);
+	return when;
+}
+
+static const char *
+author_text(const struct json *row)
+{
+	return *text_of(row, "Author") != '\0' ? text_of(row, "Author") : "-";
+}
+
 static void
 add_version(struct table *t, const struct json *version)
 {
-	const char	*at = text_of(version, "Time");
-	char		 when[32] = "-", *value;
+	char		 when[TIME_TEXT], *value;
 	struct wbuf	 b;
 
-	if (strlen(at) >= 19 && strncmp(at, "0001", 4) != 0)
-		snprintf(when, sizeof(when), "%.10s %.8s UTC", at, at + 11);
 	wb_init(&b, 0);
 	if (is_set(version, "Deleted"))
 		wb_str(&b, "deleted");
@@ -165,9 +181,8 @@ add_version(struct table *t, const struct json *version)
 	if (is_set(version, "Current"))
 		wb_str(&b, " (current)");
 	value = wb_detach_str(&b);
-	table_row(t, "%s\t%s\t%s\t%s", text_of(version, "ModifyIndex"), when,
-	    *text_of(version, "Author") != '\0' ? text_of(version, "Author") :
-	    "-", value);
+	table_row(t, "%s\t%s\t%s\t%s", text_of(version, "ModifyIndex"),
+	    time_text(version, when), author_text(version), value);
 	free(value);
 }
 
@@ -282,6 +297,123 @@ cmd_kv_history(struct ctl *c, int argc, char **argv)
 
 /* ---- rollback ---- */
 
+static const struct json *
+first_of(const struct json *plan, const char *list)
+{
+	const struct json	*j = json_get(plan, list);
+
+	return j != NULL ? j->child : NULL;
+}
+
+/* Prints the keys of a plan, and returns how many of them it writes. */
+static size_t
+print_steps(const struct json *plan)
+{
+	struct table	*t = table_new(TABLE_GAP);
+	const char	*reason;
+	size_t		 writes = 0;
+
+	table_row(t, "Key\tAction");
+	for (const struct json *k = first_of(plan, "Keys"); k != NULL;
+	    k = k->next) {
+		reason = text_of(k, "Reason");
+		table_row(t, "%s\t%s%s%s", text_of(k, "Key"),
+		    text_of(k, "Action"), *reason != '\0' ? ": " : "", reason);
+		writes += strcmp(text_of(k, "Action"), STEP_SKIP) != 0;
+	}
+	if (first_of(plan, "Keys") != NULL)
+		table_print(t, stdout);
+	table_free(t);
+	return writes;
+}
+
+static void
+print_changes(const struct json *plan)
+{
+	struct table	*t = table_new(TABLE_GAP);
+	char		 when[TIME_TEXT];
+
+	table_row(t, "Time\tAuthor\tDeleted\tReplaced\tUndo with");
+	for (const struct json *x = first_of(plan, "Changes"); x != NULL;
+	    x = x->next)
+		table_row(t, "%s\t%s\t%s\t%s\t-index=%lld", time_text(x, when),
+		    author_text(x), text_of(x, "Deleted"),
+		    text_of(x, "Replaced"), number_of(x, "Index") - 1);
+	if (first_of(plan, "Changes") != NULL) {
+		printf("%sThe latest and the largest changes:\n",
+		    first_of(plan, "Keys") != NULL ? "\n" : "");
+		table_print(t, stdout);
+		printf("\n");
+	}
+	table_free(t);
+}
+
+/* Returns the exit status. */
+static int
+carry_out(struct ctl *c, const char *prefix, const struct json *plan,
+    size_t writes)
+{
+	char	*path = path_of(c, "rollback/", prefix);
+	bool	 incomplete = is_set(plan, "Incomplete");
+	int	 rc;
+
+	add_param(&path, "recurse", "");
+	add_param(&path, "index", text_of(plan, "Version"));
+	add_param(&path, "cas", text_of(plan, "ID"));
+	if ((rc = send_write(c, "PUT", path, "rolling back the keys")) == 0)
+		fprintf(stderr, "Error! Nothing was rolled back: the keys have "
+		    "just changed; check the new plan and try again\n");
+	if (rc != 1)
+		return 1;
+	printf("%sRolled back %zu key%s to index %s%s\n",
+	    incomplete ? "" : "Success! ", writes, writes == 1 ? "" : "s",
+	    text_of(plan, "Version"),
+	    incomplete ? ", but others may be missing or newer" : "");
+	return incomplete ? EXIT_INCOMPLETE : 0;
+}
+
+/* Shows the plan, carries it out if yes is set, and returns the exit status. */
+static int
+roll_back_tree(struct ctl *c, const char *prefix, uint64_t index, bool yes)
+{
+	char		*path = path_of(c, "rollback/", prefix);
+	const char	*version;
+	struct answer	 ans;
+	size_t		 writes;
+	int		 rc;
+
+	add_param(&path, "recurse", "");
+	if (index != 0)
+		add_number(&path, "index", index);
+	rc = request(c, "GET", path, NULL, "planning the rollback", &ans);
+	free(path);
+	if (rc == -1)
+		return 1;
+	version = text_of(ans.json, "Version");
+	writes = print_steps(ans.json);
+	if (!yes)
+		print_changes(ans.json);
+	fflush(stdout);
+	for (const struct json *w = first_of(ans.json, "Warnings"); w != NULL;
+	    w = w->next)
+		fprintf(stderr, "Warning: %s\n", str_or(w->str, ""));
+	if (*text_of(ans.json, "Refusal") != '\0') {
+		fprintf(stderr, "Error! Cannot roll back %s: %s\n",
+		    prefix_text(prefix), text_of(ans.json, "Refusal"));
+		rc = 1;
+	} else if (writes == 0) {
+		printf("There is nothing to write for index %s.\n", version);
+		rc = yes && is_set(ans.json, "Incomplete") ? EXIT_INCOMPLETE : 0;
+	} else if (yes)
+		rc = carry_out(c, prefix, ans.json, writes);
+	else
+		printf("Nothing was changed. To roll back %zu key%s, repeat "
+		    "the command with -index=%s -yes.\n", writes,
+		    writes == 1 ? "" : "s", version);
+	answer_free(&ans);
+	return rc;
+}
+
 /* Finds the newest previous value.  Prints an error if there is none. */
 static bool
 find_previous(struct ctl *c, const char *key, uint64_t *index,
@@ -308,10 +440,18 @@ int
 cmd_kv_rollback(struct ctl *c, int argc, char **argv)
 {
 	uint64_t		 index = 0, current = 0;
+	bool			 recurse = false, yes = false;
 	const struct opt	 own[] = {
 		{ "index", OPT_UINT, &index, "<uint>",
-		  "Restore the version with this index. Default: the previous "
-		  "value.", NULL },
+		  "Restore the version with this index, or with -recurse the "
+		  "values that the keys had at this index. Default: undo the "
+		  "latest change.", NULL },
+		{ "recurse", OPT_FLAG, &recurse, NULL,
+		  "Roll back all keys with this prefix in one transaction.",
+		  NULL },
+		{ "yes", OPT_FLAG, &yes, NULL,
+		  "Carry out a rollback with -recurse. Without this option, "
+		  "only its plan is shown.", NULL },
 		{ 0 }
 	};
 	const char		*key;
@@ -319,8 +459,10 @@ cmd_kv_rollback(struct ctl *c, int argc, char **argv)
 	bool			 cas;
 	int			 rc;
 
-	if ((key = key_argument(c, own, NULL, argc, argv, &rc)) == NULL)
+	if ((key = key_argument(c, own, &recurse, argc, argv, &rc)) == NULL)
 		return rc;
+	if (recurse)
+		return roll_back_tree(c, key, index, yes);
 	/* Another write would change which value is the previous one. */
 	cas = index == 0;
 	if (cas && !find_previous(c, key, &index, &current))

@@ -378,6 +378,10 @@ def recorded_keys(body):
     return [row["Key"] for row in body or []]
 
 
+def planned_keys(body):
+    return recorded_keys(body["Keys"])
+
+
 def bare(body):
     return [x for x in body if isinstance(x, str)] if isinstance(body, list) else []
 
@@ -465,6 +469,14 @@ KINDS = {
     "Disco.KeyHistory": rows(lambda d: {"Key": d.one(KEYS)}, table="key", weight=2),
     "PUT /v1/disco/kv/rollback/": rows(lambda d: ("%s?index=%d" % d.version(), None), weight=3),
     "Disco.RollBackKey": rows(lambda d: dict(zip(("Key", "Version"), d.version())), weight=3),
+    "GET /v1/disco/kv/rollback/": rows(lambda d: (d.one(KEY_PREFIXES) + "?recurse", None),
+                                       table="key", names=("key", planned_keys)),
+    "Disco.KeyRollbackPlan": rows(lambda d: {"Key": d.one(KEY_PREFIXES), "Version": d.version()[1]},
+                                  table="key", names=("key", planned_keys)),
+    "PUT /v1/disco/kv/rollback/ (tree)": rows(lambda d: (
+        "%s?recurse&index=%d" % (d.one(KEY_PREFIXES), d.version()[1]), None), weight=2),
+    "Disco.RollBackKeys": rows(lambda d: {"Key": d.one(KEY_PREFIXES), "Version": d.version()[1]},
+                               weight=2),
     "DELETE /v1/disco/kv/history/": rows(lambda d: (
         d.one([d.one(KEYS), d.one(KEY_PREFIXES) + "?recurse"]), None), weight=2),
     "Disco.PurgeKeyHistory": rows(lambda d: {"Key": d.one(KEYS + KEY_PREFIXES),

@@ -85,6 +85,8 @@ static const struct { const char *method, *json; } requests[] = {
 	{ "Disco.KeyHistory", "{\"Key\":\"k-unseen\"}" },
 	{ "Disco.KeyHistoryList", "{\"Key\":\"k-\"}" },
 	{ "Disco.RollBackKey", "{\"Key\":\"k-unseen\",\"Version\":1}" },
+	{ "Disco.KeyRollbackPlan", "{\"Key\":\"k-\"}" },
+	{ "Disco.RollBackKeys", "{\"Key\":\"k-\",\"Version\":1}" },
 	{ "Disco.PurgeKeyHistory", "{\"Key\":\"k-unseen\"}" },
 	{ "Disco.SetKeyRetention", "{\"Remove\":true}" },
 	{ "Session.Apply", "{\"Op\":\"create\",\"Session\":"

@@ -89,6 +89,7 @@ struct model {
 	struct cause		 cause;
 	char			 author[32];
 	size_t			 shown;		/* versions that were checked */
+	size_t			 recalled;	/* earlier states, likewise */
 	bool			 tight;		/* bytes are a limit, too */
 };
 
@@ -327,6 +328,27 @@ check_key(struct model *m, size_t k)
 	return bytes;
 }
 
+/* An earlier state is right, or the store admits that it may not know it. */
+static void
+check_past(struct model *m, size_t k)
+{
+	const struct key_log	*log = &m->log[k];
+	const struct state	*s = &log->item[log->n - 1];
+	uint64_t		 back = draw(m, 40), index;
+	struct key_version	 v;
+
+	index = m->f.index > back ? m->f.index - back : 0;
+	while (s->index > index)
+		s--;
+	if (!store_key_version_at(m->f.s, keys[k], index, &v) ||
+	    (v.deleted && !store_key_history_reaches(m->f.s, keys[k], index)))
+		return;
+	if (!has_content(s, !v.deleted, &v.value, v.flags))
+		ck_abort_msg("%s: wrong state at index %llu", keys[k],
+		    (unsigned long long)index);
+	m->recalled += s != &log->item[log->n - 1];
+}
+
 static void
 check_history(struct model *m)
 {
@@ -337,6 +359,7 @@ check_history(struct model *m)
 	for (size_t k = 0; k < NELEM(keys); k++) {
 		observe(m, k);
 		n = check_key(m, k);
+		check_past(m, k);
 		if ((r = rule_for(m, keys[k])) != NULL)
 			bytes[r - m->rule] += n;
 	}
@@ -392,6 +415,7 @@ run_model(uint64_t seed, bool tight)
 	for (int i = 0; i < STEPS; i++)
 		step(&m);
 	ck_assert_uint_gt(m.shown, STEPS);
+	ck_assert_uint_gt(m.recalled, STEPS / 10);
 	for (size_t k = 0; k < NELEM(keys); k++) {
 		for (size_t i = 0; i < m.log[k].n; i++)
 			free(m.log[k].item[i].value);

@@ -6,6 +6,7 @@
 
 #include "catalogd/server/core/state.h"
 #include "common/base/rng.h"
+#include "common/codec/msgpack.h"
 #include "common/types/key_history.h"
 #include "tests/unit/catalogd_world.h"
 
@@ -130,6 +131,53 @@ START_TEST(caller_cannot_choose_the_time_or_the_token)
 }
 END_TEST
 
+/* Both calls are planned before either entry is applied. */
+START_TEST(tree_rollback_yields_to_a_write_in_the_log)
+{
+	const struct cause		none = { 0 };
+	uint64_t			value = 7;
+	struct kvs_request		other = {
+		.datacenter = DC, .op = S("set"), .entry.key = S("app/other")
+	};
+	struct tree_rollback_request	q = { .datacenter = DC, .key = S("app/") };
+	struct answer			first, second;
+	struct world			w;
+	struct rbuf			body;
+
+	world_setup(&w);
+	enable(&w);
+	write_key(&w, 1, &none);
+	ck_error(&w, "KVS.Apply", &kvs_request_schema, &other, NULL);
+	q.version = store_key(w.srv->store, "app/other")->modify_index;
+	other.op = S("delete-tree");
+	other.entry.key = S("app/");
+	ck_error(&w, "KVS.Apply", &kvs_request_schema, &other, NULL);
+
+	other.op = S("set");
+	other.entry = (struct dir_entry){ .key = S(KEY), .flags = value,
+	    .value = { (uint8_t *)&value, sizeof(value), true } };
+	begin(&w, "KVS.Apply", &kvs_request_schema, &other, &first);
+	begin(&w, "Disco.RollBackKeys", &tree_rollback_request_schema, &q,
+	    &second);
+	await(&first);
+	await(&second);
+	ck_assert_ptr_null(second.error);
+	rb_init(&body, second.body.p, second.body.len);
+	ck_assert(!mp_get_bool(&body) && body.err == NULL);
+	ck_assert_uint_eq(read_key(&w), value);
+	ck_assert_ptr_null(store_key(w.srv->store, "app/other"));
+	answer_clear(&first);
+	answer_clear(&second);
+
+	ck_error(&w, "Disco.RollBackKeys", &tree_rollback_request_schema, &q,
+	    NULL);
+	ck_assert_uint_eq(read_key(&w), 1);
+	ck_assert_ptr_nonnull(store_key(w.srv->store, "app/other"));
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_key_rollback",
     rollback_restores_exactly_the_chosen_version,
-    caller_cannot_choose_the_time_or_the_token)
+    caller_cannot_choose_the_time_or_the_token,
+    tree_rollback_yields_to_a_write_in_the_log)

@@ -13,6 +13,7 @@
 #include "catalogd/store/template.h"
 #include "common/schema/walk.h"
 #include "common/types/intention.h"
+#include "common/types/key_history.h"
 
 /* What a cut list, or a pointer that was taken out, is to be again. */
 struct row_cut {
@@ -384,12 +385,15 @@ see_whole_result(const struct server_call *c)
 	const struct node_request *node = c->req;
 	const struct key_request *key = c->req;
 	const struct key_list_request *keys = c->req;
+	const struct tree_plan_request *plan = c->req;
 	const struct acl *acl = c->acl;
 
 	switch (c->method->id) {
 	case METHOD_kvs_list:
 	case METHOD_key_history_list:
 		return acl_reads_prefix(acl, ACL_KEY, str_or(key->key, ""));
+	case METHOD_tree_plan:
+		return acl_reads_prefix(acl, ACL_KEY, str_or(plan->key, ""));
 	case METHOD_kvs_list_keys:
 		return acl_reads_prefix(acl, ACL_KEY, str_or(keys->prefix, ""));
 	case METHOD_session_get:

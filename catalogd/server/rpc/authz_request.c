@@ -317,8 +317,7 @@ judge_key(struct server *srv, const struct acl *acl, const void *req,
 	return may(acl, ACL_KEY, MAY_READ, q->key, r);
 }
 
-/* Results are filtered key by key.  Listing may need a permission as well. */
-static bool
+bool
 may_list_keys(const struct server *srv, const struct acl *acl,
     const char *prefix, struct reply *r)
 {

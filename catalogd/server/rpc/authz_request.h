@@ -24,6 +24,9 @@ judge_fn judge_query, judge_query_get, judge_explain;
 judge_fn judge_event, judge_report;
 judge_fn judge_intention, judge_intentions;
 
+/* Results are filtered key by key.  Listing may need a permission as well. */
+bool may_list_keys(const struct server *, const struct acl *,
+    const char *prefix, struct reply *);
 /* Authorizes one operation on a key, as KVS.Apply and Txn.Apply have them. */
 bool judge_key_op(const struct acl *, const char *op, const char *key,
     struct reply *);

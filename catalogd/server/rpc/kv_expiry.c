@@ -5,6 +5,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/expiry.h"
 #include "catalogd/server/rpc/key_history.h"
+#include "common/types/key_history.h"
 
 static uint64_t
 key_ttl_ms(const struct store *store, const char *key)
@@ -24,7 +25,7 @@ key_expire(struct server *srv, const char *key, struct wbuf *entry)
 		.entry = { .key = e->key, .modify_index = e->modify_index }
 	};
 
-	req.cause.by = xstrdup("key TTL");
+	req.cause.by = xstrdup(AUTHOR_KEY_TTL);
 	key_history_stamp(srv, &req.cause, NULL);
 	store_entry_kv(entry, &req);
 	schema_clear(&cause_schema, &req.cause);

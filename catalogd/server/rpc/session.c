@@ -25,6 +25,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
+#include "common/types/key_history.h"
 
 #define TTL_MIN_NS	(10 * NS_PER_S)
 #define TTL_MAX_NS	(24 * 3600 * NS_PER_S)
@@ -78,7 +79,7 @@ session_expire(struct server *srv, const char *id, struct wbuf *entry)
 	req.datacenter = srv->agent.datacenter;
 	req.op = (char *)(uintptr_t)"destroy";
 	req.session.id = (char *)(uintptr_t)id;
-	req.cause.by = xstrdup("session TTL");
+	req.cause.by = xstrdup(AUTHOR_SESSION_TTL);
 	key_history_stamp(srv, &req.cause, NULL);
 	store_entry_session(entry, &req);
 	schema_clear(&cause_schema, &req.cause);
