@@ -62,30 +62,12 @@ is_proxy(const char *kind)
 	return false;
 }
 
-static void
-show_service(const struct node_service *s, struct agent_service *out)
+void
+agent_service_of(const struct node_service *s, struct agent_service *out)
 {
-	memset(out, 0, sizeof(*out));
-	str_set(&out->kind, s->kind);
-	str_set(&out->id, s->id);
-	str_set(&out->service, s->service);
-	strs_copy(&out->tags, &s->tags);
-	strmap_copy(&out->meta, &s->meta);
-	out->port = s->port;
-	str_set(&out->address, s->address);
-	str_set(&out->socket_path, s->socket_path);
-	out->locality = locality_dup(s->locality);
-	for (size_t i = 0; i < s->tagged_addresses.n; i++) {
-		struct service_address_pair	*p;
-
-		p = VEC_ADD(&out->tagged_addresses);
-		p->key = xstrdup(s->tagged_addresses.item[i].key);
-		schema_copy(&service_address_schema, &p->val,
-		    &s->tagged_addresses.item[i].val);
-	}
+	schema_convert(&agent_service_schema, out, &node_service_schema, s);
 	if (s->weights != NULL)
 		out->weights = *s->weights;
-	out->enable_tag_override = s->enable_tag_override;
 	if (is_proxy(str_or(s->kind, ""))) {
 		out->proxy = xcalloc(1, sizeof(*out->proxy));
 		schema_copy(&proxy_config_schema, out->proxy, &s->proxy);
@@ -117,7 +99,7 @@ list_service(const struct api_request *r, const struct local_service *s,
 		return false;
 	p = VEC_ADD(out);
 	p->key = xstrdup(s->svc.id);
-	show_service(&s->svc, &p->val);
+	agent_service_of(&s->svc, &p->val);
 	str_set(&p->val.datacenter, r->api->agent->conf.datacenter);
 	return true;
 }
@@ -238,7 +220,7 @@ service_answer(struct api_request *r, const struct agent_id *id)
 		    "unknown service ID: %s", str_or(id->id, ""));
 	if (!may_read_service(r->acl, s))
 		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
-	show_service(&s->svc, &out);
+	agent_service_of(&s->svc, &out);
 	hash = hash_text(r->api->agent, &out);
 	if (!str_empty(id->hash) && strcmp(id->hash, hash) == 0) {
 		free(hash);
@@ -266,7 +248,7 @@ hash_over(struct agent_wait *w, uint64_t now)
 		return true;
 	if (s->version == w->gen)
 		return false;
-	show_service(&s->svc, &out);
+	agent_service_of(&s->svc, &out);
 	hash = hash_text(w->api->agent, &out);
 	same = strcmp(hash, w->hash) == 0;
 	free(hash);

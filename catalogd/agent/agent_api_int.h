@@ -140,6 +140,10 @@ uint64_t agent_defaults_run(struct agent_api *, uint64_t now);
 bool agent_defaults_pending(const struct agent_api *);
 void agent_defaults_stop(struct agent_api *);
 
+/* agent_api.c */
+/* Copies a service into the form of the agent's API.  The caller clears out. */
+void agent_service_of(const struct node_service *, struct agent_service *out);
+
 /* content_hash.c */
 uint64_t content_hash(const struct agent_service *, const char *version);
 

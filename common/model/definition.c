@@ -566,42 +566,13 @@ health_check_defaults(struct health_check *c)
 		str_set(&c->status, HEALTH_CRITICAL);
 }
 
-static void
-tagged_copy(struct service_address_map *dst,
-    const struct service_address_map *src)
-{
-	struct service_address_pair	*p;
-	size_t				 i;
-
-	for (i = 0; i < src->n; i++) {
-		p = VEC_ADD(dst);
-		p->key = xstrdup(src->item[i].key);
-		p->val.address = xstrdup(src->item[i].val.address);
-		p->val.port = src->item[i].val.port;
-	}
-}
-
 void
 service_def_resolve(const struct service_def *d, struct node_service *s)
 {
-	memset(s, 0, sizeof(*s));
-	str_set(&s->kind, d->kind);
-	str_set(&s->id, d->id);
+	schema_convert(&node_service_schema, s, &service_def_schema, d);
 	str_set(&s->service, d->name);
-	strs_copy(&s->tags, &d->tags);
-	str_set(&s->address, d->address);
-	tagged_copy(&s->tagged_addresses, &d->tagged_addresses);
-	strmap_copy(&s->meta, &d->meta);
-	s->port = d->port;
-	str_set(&s->socket_path, d->socket_path);
-	s->locality = locality_dup(d->locality);
-	if (d->weights != NULL) {
-		s->weights = xcalloc(1, sizeof(*s->weights));
-		*s->weights = *d->weights;
-	}
-	s->enable_tag_override = d->enable_tag_override;
-	schema_copy(&proxy_config_schema, &s->proxy, &d->proxy);
 	/* A sidecar is a registration of its own, never part of this one. */
+	schema_clear(&service_connect_schema, &s->connect);
 	s->connect.native = d->connect.native;
 	node_service_defaults(s);
 }

@@ -372,6 +372,22 @@ schema_copy(struct schema *s, void *dst, const void *src)
 	}
 }
 
+void
+schema_convert(struct schema *to, void *dst, struct schema *from,
+    const void *src)
+{
+	const struct schema_field	*f, *t;
+
+	memset(dst, 0, to->size);
+	for (t = to->fields; t < to->fields + to->nfields; t++)
+		for (f = from->fields; f < from->fields + from->nfields; f++)
+			if (f->len == t->len && f->kind == t->kind &&
+			    f->sub == t->sub && strcmp(f->name, t->name) == 0)
+				value_copy(t->kind, t->sub,
+				    (char *)dst + t->off,
+				    (const char *)src + f->off);
+}
+
 /* ---- maps, in order ---- */
 
 static int

@@ -234,6 +234,12 @@ void schema_clear(struct schema *, void *obj);	/* frees, then zeroes */
 bool schema_clear_flagged(struct schema *, void *obj, unsigned flag);
 void schema_copy(struct schema *, void *dst, const void *src);	/* deep; dst
 						   is overwritten, not freed */
+/*
+ * Copies each field of src into the field of dst that has the same wire name and
+ * type.  The other fields of dst are zero.  The caller clears dst.
+ */
+void schema_convert(struct schema *to, void *dst, struct schema *from,
+    const void *src);
 bool schema_equal(struct schema *, const void *a, const void *b); /* nil is
 						   not empty */
 

@@ -10,10 +10,10 @@
 
 #include "common/schema/schema.h"
 
-enum shape { SHAPE_VALUE, SHAPE_LIST, SHAPE_MAP };
+enum kind_shape { SHAPE_VALUE, SHAPE_LIST, SHAPE_MAP };
 
 struct kind_info {
-	enum shape		 shape;
+	enum kind_shape		 shape;
 	enum schema_kind	 elem;	/* of lists and maps */
 	size_t			 size;	/* 0: the struct's own */
 };

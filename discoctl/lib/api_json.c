@@ -7,7 +7,10 @@
 #include "common/base/util.h"
 #include "discoctl/lib/api_json.h"
 
-enum { OMIT = 1 };	/* not shown when it is empty */
+enum {
+	OMIT = 1,	/* not shown when it is empty */
+	OPEN = 2	/* in the last row: the table only decides the order */
+};
 
 #define STR(k)	{ .key = k, .none = "\"\"" }
 #define NUM(k)	{ .key = k, .none = "0" }
@@ -15,6 +18,7 @@ enum { OMIT = 1 };	/* not shown when it is empty */
 #define ANY(k)	{ .key = k, .none = "null" }
 #define DUR(k)	{ .key = k, .none = "\"0s\"" }
 #define END	{ .key = NULL }
+#define OTHERS	{ .key = NULL, .flags = OPEN }
 
 static const struct shape key_shape[] = {
 	STR("Key"), NUM("CreateIndex"), NUM("ModifyIndex"), NUM("LockIndex"),
@@ -23,7 +27,7 @@ static const struct shape key_shape[] = {
 static const struct shape node_shape[] = {
 	STR("ID"), STR("Node"), STR("Address"), STR("Datacenter"),
 	ANY("TaggedAddresses"), ANY("Meta"), NUM("CreateIndex"),
-	NUM("ModifyIndex"), END
+	NUM("ModifyIndex"), OTHERS
 };
 static const struct shape service_shape[] = {
 	{ .key = "Kind", .flags = OMIT }, STR("ID"), STR("Service"),
@@ -31,7 +35,7 @@ static const struct shape service_shape[] = {
 	{ .key = "TaggedAddresses", .flags = OMIT }, ANY("Weights"),
 	BOOL("EnableTagOverride"), NUM("CreateIndex"), NUM("ModifyIndex"),
 	{ .key = "Proxy", .flags = OMIT }, { .key = "Connect", .flags = OMIT },
-	END
+	OTHERS
 };
 static const struct shape definition_shape[] = {
 	DUR("Interval"), DUR("Timeout"), DUR("DeregisterCriticalServiceAfter"),
@@ -159,12 +163,18 @@ put_list(struct jw *w, const struct shape *s, const struct json *j)
 	jw_end_arr(w);
 }
 
+static bool
+is_empty(const struct json *j)
+{
+	return j == NULL || j->type == JSON_NULL ||
+	    (j->type == JSON_STRING && j->len == 0) ||
+	    (j->type == JSON_ARRAY && j->child == NULL);
+}
+
 static void
 put_field(struct jw *w, const struct shape *s, const struct json *j)
 {
-	if (s->flags & OMIT && (j == NULL || j->type == JSON_NULL ||
-	    (j->type == JSON_STRING && j->len == 0) ||
-	    (j->type == JSON_ARRAY && j->child == NULL)))
+	if (s->flags & OMIT && is_empty(j))
 		return;
 	jw_key(w, s->key);
 	if (s->object != NULL)
@@ -177,12 +187,28 @@ put_field(struct jw *w, const struct shape *s, const struct json *j)
 		jw_tree(w, j);
 }
 
-static void
-put_object(struct jw *w, const struct shape *s, const struct json *j)
+static bool
+is_listed(const struct shape *s, const char *key)
 {
+	while (s->key != NULL && strcmp(s->key, key) != 0)
+		s++;
+	return s->key != NULL;
+}
+
+static void
+put_object(struct jw *w, const struct shape *shape, const struct json *j)
+{
+	const struct shape	*s;
+
 	jw_obj(w);
-	for (; s->key != NULL; s++)
+	for (s = shape; s->key != NULL; s++)
 		put_field(w, s, json_get(j, s->key));
+	if (s->flags & OPEN && j != NULL && j->type == JSON_OBJECT)
+		for (j = j->child; j != NULL; j = j->next)
+			if (!is_empty(j) && !is_listed(shape, j->key)) {
+				jw_key(w, j->key);
+				jw_tree(w, j);
+			}
 	jw_end_obj(w);
 }
 

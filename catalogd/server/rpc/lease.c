@@ -125,13 +125,9 @@ static struct node_service *
 instance_new(const struct lease *l)
 {
 	struct node_service	*s = xcalloc(1, sizeof(*s));
-	const struct node_service borrowed = {
-		.id = l->id, .service = l->name, .address = l->address,
-		.port = l->port, .tags = l->tags, .meta = l->meta,
-		.weights = l->weights
-	};
 
-	schema_copy(&node_service_schema, s, &borrowed);
+	schema_convert(&node_service_schema, s, &lease_schema, l);
+	str_set(&s->service, l->name);
 	return s;
 }
 
