@@ -178,6 +178,12 @@ follows_names(uint16_t qtype)
 	    qtype == DNS_T_ANY || qtype == DNS_T_CNAME;
 }
 
+static bool
+has_port(const struct inst *i, const struct question *q)
+{
+	return q->port == NULL || inst_named_port(i, q->port) != 0;
+}
+
 size_t
 candidates(struct answering *a, const struct view *v,
     const struct question *q, uint16_t qtype, bool *any)
@@ -190,7 +196,8 @@ candidates(struct answering *a, const struct view *v,
 	*any = a->sorted = false;
 	tag_list_split(&tags, q, v);
 	for (i = 0; i < n; i++) {
-		if (tags.n > 0 && !tag_list_matches(&tags, 0, &v->inst[i]))
+		if ((tags.n > 0 && !tag_list_matches(&tags, 0, &v->inst[i])) ||
+		    !has_port(&v->inst[i], q))
 			continue;
 		*any = true;
 		names = names || (v->inst[i].has & INST_HOST);
@@ -200,7 +207,7 @@ candidates(struct answering *a, const struct view *v,
 	if (m > 0 || !names || !follows_names(qtype))
 		return m;
 	for (i = 0; i < n; i++)
-		if ((v->inst[i].has & INST_HOST) &&
+		if ((v->inst[i].has & INST_HOST) && has_port(&v->inst[i], q) &&
 		    tag_list_matches(&tags, 0, &v->inst[i]))
 			s[m++].order = (uint32_t)i;
 	return m;

@@ -3,11 +3,39 @@
  * the metadata of their nodes.  A client that lacks an address can ask for it,
  * one that lacks a record does not know of the instance.
  */
+#include <stdlib.h>
+
+#include "common/base/util.h"
 #include "dnsd/answer_i.h"
+
+#define SRV_RECORDS_MAX	4096	/* more than fit into a message */
+
+/*
+ * A hash set of the targets and ports in an answer for a named port.  For the
+ * default port, srv_id identifies both.
+ */
+struct srv_set {
+	uint64_t	*key;		/* 0: free */
+	size_t		 size;		/* more than it ever holds */
+};
+
+/* Returns false if the set already has the pair.  The port is not 0. */
+static bool
+srv_set_add(struct srv_set *set, uint32_t target_id, uint16_t port)
+{
+	uint64_t	key = (uint64_t)target_id << 16 | port;
+	size_t		at = hash_bytes(&key, sizeof(key), 0) % set->size;
+
+	for (; set->key[at] != 0; at = (at + 1) % set->size)
+		if (set->key[at] == key)
+			return false;
+	set->key[at] = key;
+	return true;
+}
 
 /* RFC 2782: the target is not compressed. */
 static bool
-put_srv(struct answering *a, const struct inst *i, uint32_t ttl,
+put_srv(struct answering *a, const struct inst *i, uint16_t port, uint32_t ttl,
     struct answer_slot *slot)
 {
 	struct dw_mark	 m = dw_mark(&a->w);
@@ -16,7 +44,7 @@ put_srv(struct answering *a, const struct inst *i, uint32_t ttl,
 	dw_fixed(&a->w, DNS_T_SRV, ttl, (uint16_t)(6 + i->target_len));
 	dw_u16(&a->w, 1);	/* priority */
 	dw_u16(&a->w, i->weight);
-	dw_u16(&a->w, i->port);
+	dw_u16(&a->w, port);
 	slot->target_off = a->w.len <= POINTER_MAX ? (uint16_t)a->w.len : 0;
 	dw_bytes(&a->w, i->target, i->target_len);
 	return record_done(a, ANSWERS, m);
@@ -91,24 +119,34 @@ put_srvs(struct answering *a, const struct view *v, size_t m)
 {
 	struct answer_slot	*s = a->env->slots;
 	const struct inst	*i;
+	const uint8_t		*named = a->question.port;
+	struct srv_set		 seen = { 0 };
 	size_t			 k, n = 0, max;
+	uint16_t		 port;
 
+	if (named != NULL) {
+		seen.size = 2 * (m < SRV_RECORDS_MAX ? m : SRV_RECORDS_MAX) + 1;
+		seen.key = xcalloc(seen.size, sizeof(*seen.key));
+	}
 	max = record_limit(a, DNS_T_SRV);
 	for (k = 0; k < m; k++) {
 		i = draw(a, v, k, m);
-		if (mark_seen(a, i->srv_id))
+		port = named != NULL ? inst_named_port(i, named) : i->port;
+		if (named != NULL ? !srv_set_add(&seen, i->target_id, port) :
+		    mark_seen(a, i->srv_id))
 			continue;
 		s[n].order = s[k].order;	/* n <= k */
 		if (n == max) {
 			mark_trimmed(a);
 			break;
 		}
-		if (!put_srv(a, i, v->ttl, &s[n])) {
+		if (!put_srv(a, i, port, v->ttl, &s[n])) {
 			mark_cut(a);
 			break;
 		}
 		n++;
 	}
+	free(seen.key);
 	if (put_target_addresses(a, v, n) && a->conf->node_meta_txt)
 		put_texts(a, v, n);
 }

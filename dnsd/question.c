@@ -1,7 +1,7 @@
 /*
  * From a question's name to what it asks for:
  *
- *	[tag.]name.service[.dc].domain
+ *	[tag.]name.service[.PORT.port][.dc].domain
  *	_name._tag.service[.dc].domain, _name._tag[.dc].domain (RFC 2782)
  *	name.connect[.dc].domain
  *	name.node[.dc].domain
@@ -245,6 +245,41 @@ ends_in_dc_marker(const struct labels *l)
 	    !underlined(l, l->n - 2));
 }
 
+/* Counts the labels up to a "port" that only a datacenter follows, or is 0. */
+static size_t
+labels_through_port(const struct labels *l)
+{
+	size_t	n = l->n;
+
+	if (n >= 3 && label_is(l->at[n - 1], "dc") &&
+	    label_is(l->at[n - 3], "port"))
+		n--;
+	if (n >= 1 && label_is(l->at[n - 1], "port") &&
+	    (n < 3 || !label_is(l->at[n - 2], "port") ||
+	    label_is(l->at[n - 3], "service")))
+		return n;
+	return n >= 2 && label_is(l->at[n - 2], "port") &&
+	    keyword_of(l->at[n - 1]) == NULL && !underlined(l, n - 1) ?
+	    n - 1 : 0;
+}
+
+/*
+ * Removes "PORT.port" after a service's name, and from the names above it.
+ * After a keyword, "port" is otherwise the name of a datacenter.
+ */
+static void
+take_port(struct question *q, struct labels *l)
+{
+	size_t	end = labels_through_port(l), start = end > 2 ? end - 2 : 0;
+
+	if (end == 0 || (start > 0 && !label_is(l->at[start - 1], "service")))
+		return;
+	if (start > 0)
+		q->port = l->at[start];
+	memmove(l->at + start, l->at + end, (l->n - end) * sizeof(*l->at));
+	l->n -= end - start;
+}
+
 /* Labels left of the domain. */
 static void
 read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
@@ -255,6 +290,7 @@ read_ours(struct question *q, const struct dns_zone *z, struct labels *l,
 	size_t			 i, rest;
 	bool			 other;
 
+	take_port(q, l);
 	if (ends_in_dc_marker(l))
 		l->n--;
 	for (i = l->n; i-- > 0; ) {
@@ -396,6 +432,7 @@ question_read(struct question *q, const struct dns_zone *z,
 	q->name_len = q->tag_len = q->addr_len = 0;
 	q->name[0] = q->tag[0] = '\0';
 	q->other_dc = q->apex = false;
+	q->port = NULL;
 	main_zone = below(qname, len, z->domain, z->domain_len, &off);
 	alt_zone = below(qname, len, z->alt, z->alt_len, &alt);
 	if (!main_zone && !alt_zone) {

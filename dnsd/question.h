@@ -51,6 +51,8 @@ struct question {
 	enum service_form form;		/* Q_SERVICE */
 	char	 tag[DNS_NAME_MAX + 1];		/* folded; "": any */
 	size_t	 tag_len;
+	/* Q_SERVICE: the label of a port, in the query's name; NULL: none */
+	const uint8_t *port;
 	uint8_t	 addr[16];
 	size_t	 addr_len;
 	size_t	 part_off;	/* where "service.consul" and the like starts,

@@ -14,6 +14,7 @@
 
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 #include "dnsd/view_ids.h"
 #include "dnsd/view_rows.h"
 
@@ -255,6 +256,23 @@ clamp16(int64_t v)
 	return v < 0 ? 0 : v > UINT16_MAX ? UINT16_MAX : (uint16_t)v;
 }
 
+/* The ports follow the tags, so that they cost one byte if there are none. */
+static void
+put_ports(struct build *b, const struct service_port_vec *ports)
+{
+	size_t	k, n;
+
+	for (k = 0; k < ports->n && k < SERVICE_PORTS_MAX; k++) {
+		n = strlen(str_or(ports->item[k].name, ""));
+		if (n == 0 || n > DNS_LABEL_MAX)
+			continue;
+		wb_u8(&b->bytes, (uint8_t)n);
+		wb_bytes(&b->bytes, ports->item[k].name, n);
+		wb_u16(&b->bytes, clamp16(ports->item[k].port));
+	}
+	wb_u8(&b->bytes, 0);
+}
+
 static void
 set_node_name(struct build *b, struct inst *i, const struct view_entry *e)
 {
@@ -325,6 +343,7 @@ add_entry(struct build *b, struct inst *i, const struct view_entry *e)
 	set_target(b, i, own);
 	set_txt(b, i, &e->node_meta);
 	set_tags(b, i, &e->tags);
+	put_ports(b, &e->ports);
 	if (service && b->with_meta)
 		set_about(b, i, e);
 }
@@ -496,6 +515,17 @@ view_free(struct view *v)
 	free(v->service);
 	free(v->raw);
 	free(v);
+}
+
+uint16_t
+inst_named_port(const struct inst *i, const uint8_t *label)
+{
+	const uint8_t	*p;
+
+	for (p = i->tags + i->tags_len; *p != 0; p += 1 + *p + 2)
+		if (dns_name_equal(p, *p + 1u, label, *label + 1u))
+			return dns_get16(p + 1 + *p);
+	return 0;
 }
 
 bool

@@ -36,7 +36,8 @@ struct inst {
 	const uint8_t	*target;	/* SRV, PTR */
 	const uint8_t	*node;		/* NAME.node.DC.DOMAIN */
 	const uint8_t	*txt;		/* ntxt times: u16 length, data */
-	const uint8_t	*tags;		/* u16 length, folded tag, ... */
+	const uint8_t	*tags;		/* u16 length, folded tag, ...; then
+					   the ports: label, u16, ..., 0 */
 	const uint8_t	*about;		/* the data of its own TXT record */
 	const uint8_t	*node_name;	/* as registered, with a NUL; then the
 					   service's ID in the same way */
@@ -94,6 +95,8 @@ void view_keep(struct view *, const uint8_t *raw, size_t len);
 uint8_t *inst_init(struct inst *, const struct msg_view *,
     const struct view_entry *, const struct dns_zone *);
 const char *inst_service_id(const struct inst *);
+/* Returns the number of the port whose name is that DNS label, or 0. */
+uint16_t inst_named_port(const struct inst *, const uint8_t *label);
 /* True if the instance has that tag (folded, len > 0). */
 bool inst_has_tag(const struct inst *, const char *tag, size_t len);
 /* Returns the length of its longest tag that is the first labels, or 0. */

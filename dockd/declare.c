@@ -10,6 +10,7 @@
 #include "common/base/utf8.h"
 #include "common/base/util.h"
 #include "common/model/definition.h"
+#include "common/model/service_ports.h"
 #include "dockd/declare.h"
 #include "dockd/inspect.h"
 #include "dockd/labels.h"
@@ -707,6 +708,56 @@ review_unnamed(struct declaration *d)
 		    port->value);
 }
 
+/* Returns the address of one of the container's ports. */
+static struct address
+address_of_port(struct declaration *d, uint16_t port)
+{
+	d->port = port;
+	return find_address(d, first_protocol(protocols_of(d, port)));
+}
+
+/* Replaces the container's port numbers by those at the service's address. */
+static void
+map_named_ports(struct declaration *d, struct service_port_vec *ports)
+{
+	struct address	first, a;
+
+	first = address_of_port(d, (uint16_t)service_ports_default(0, ports));
+	for (size_t i = 0; i < ports->n; i++) {
+		a = address_of_port(d, (uint16_t)ports->item[i].port);
+		if (strcmp(str_or(a.ip, ""), str_or(first.ip, "")) != 0)
+			fail(d, "port %u in disco.ports has another address "
+			    "than the default port; publish all of them on the "
+			    "same address, or none", d->port);
+		ports->item[i].port = a.port;
+	}
+}
+
+/* Declares the main service with the ports in that label. */
+static void
+add_named_ports(struct declaration *d, const struct label *name,
+    const struct label *list)
+{
+	struct container_service_vec	*all = &d->out->services;
+	struct service_def		 def = { 0 };
+	const char			*fault;
+	size_t				 before = all->n;
+
+	if ((fault = labels_read_ports(list->value, &def.ports)) != NULL)
+		reject(d, list, fault);
+	else if (labels_exact(&d->labels, 0, LABEL_PORT) != NULL)
+		fail(d, "it has both disco.port and disco.ports; remove "
+		    "disco.port, and put that port first in disco.ports");
+	else
+		add_port(d, (uint16_t)def.ports.item[0].port, name, NAMED_ONLY,
+		    false);
+	if (all->n > before) {
+		map_named_ports(d, &def.ports);
+		service_ports_assign(&all->item[before].def.ports, &def.ports);
+	}
+	schema_clear(&service_def_schema, &def);
+}
+
 static void
 add_services(struct declaration *d)
 {
@@ -722,7 +773,9 @@ add_services(struct declaration *d)
 	if ((name = labels_exact(&d->labels, 0, LABEL_SERVICE)) == NULL) {
 		review_unnamed(d);
 		note_unnamed_ports(d);
-	} else if ((port = labels_exact(&d->labels, 0, LABEL_PORT)) == NULL)
+	} else if ((l = labels_exact(&d->labels, 0, LABEL_PORTS)) != NULL)
+		add_named_ports(d, name, l);
+	else if ((port = labels_exact(&d->labels, 0, LABEL_PORT)) == NULL)
 		add_by_ports(d, name);
 	else if ((number = inspect_port_number(port->value, NULL)) == 0)
 		reject(d, port, "use a number from 1 to 65535");

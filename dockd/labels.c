@@ -5,6 +5,7 @@
 #include <strings.h>
 
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 #include "common/schema/schema.h"
 #include "dockd/inspect.h"
 #include "dockd/labels.h"
@@ -23,6 +24,7 @@ static const struct {
 	{ "service", "NAME", LABEL_SERVICE },
 	{ "ignore", "IGNORE", LABEL_IGNORE },
 	{ "port", NULL, LABEL_PORT },
+	{ "ports", NULL, LABEL_PORTS },
 	{ "network", NULL, LABEL_NETWORK },
 	{ "tags", "TAGS", LABEL_TAGS },
 	{ "check.http", "CHECK_HTTP", LABEL_HTTP },
@@ -73,7 +75,8 @@ classify(struct label *l)
 		l->key = names[i].key;
 		if (name != NULL &&
 		    (l->registrator ? strcasecmp : strcmp)(rest, name) == 0)
-			return l->key != LABEL_PORT || l->port == 0;
+			return l->port == 0 ||
+			    (l->key != LABEL_PORT && l->key != LABEL_PORTS);
 	}
 	l->key = LABEL_OTHER;
 	return l->registrator;
@@ -219,4 +222,24 @@ labels_find(const struct labels *all, uint16_t port, enum label_key key)
 
 	return labels_exact(all,
 	    l != NULL && (*l->value != '\0' || l->registrator) ? port : 0, key);
+}
+
+const char *
+labels_read_ports(const char *text, struct service_port_vec *ports)
+{
+	struct service_port	*p;
+	size_t			 n;
+
+	do {
+		text += strspn(text, " ");
+		n = strcspn(text, ":");
+		p = VEC_ADD(ports);
+		p->name = xstrndup(text, n);
+		p->is_default = ports->n == 1;
+		if (text[n] == ':')
+			p->port = inspect_port_number(text + n + 1, &text);
+		if (p->port == 0 || (*text != ',' && *text != '\0'))
+			return "use a list such as http:80,metrics:9100";
+	} while (*text++ == ',');
+	return service_ports_fault(0, ports);
 }

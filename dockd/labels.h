@@ -11,7 +11,7 @@ enum label_key {
 	LABEL_SERVICE, LABEL_IGNORE, LABEL_PORT, LABEL_NETWORK, LABEL_TAGS,
 	LABEL_META, LABEL_HTTP, LABEL_HTTPS, LABEL_METHOD, LABEL_TCP,
 	LABEL_GRPC, LABEL_GRPC_TLS, LABEL_SKIP_VERIFY, LABEL_TTL,
-	LABEL_INTERVAL, LABEL_TIMEOUT, LABEL_STATUS,
+	LABEL_INTERVAL, LABEL_TIMEOUT, LABEL_STATUS, LABEL_PORTS,
 	LABEL_COMMAND,		/* registrator's checks that are refused */
 	LABEL_UNSUPPORTED,	/* its settings that have no effect */
 	LABEL_OTHER,		/* any other SERVICE_* */
@@ -45,5 +45,11 @@ const struct label *labels_exact(const struct labels *, uint16_t port,
 /* Returns the setting for that port, or else the general one, or NULL. */
 const struct label *labels_find(const struct labels *, uint16_t port,
     enum label_key);
+/*
+ * Parses "NAME:PORT,...", whose first port is the default.  Returns NULL if the
+ * list is valid and not empty, or else a static reason.  The caller clears it.
+ */
+struct service_port_vec;
+const char *labels_read_ports(const char *text, struct service_port_vec *);
 
 #endif

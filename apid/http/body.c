@@ -9,6 +9,7 @@
 #include "apid/http/json_errors.h"
 #include "apid/http/reply.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 #include "common/types/errors.h"
 
 static const char *
@@ -30,13 +31,10 @@ body_tree(struct request *r)
 	return tree;
 }
 
-/* Why: what Consul's catalog adds to such an error, and our own reasons. */
+/* Returns what Consul's catalog adds to such an error. */
 static const char *
 error_suffix(const struct request *r, const char *err)
 {
-	if (err_is_unknown_field(err, "Ports"))
-		return " - disco supports one port per service; register a "
-		    "separate service for each port";
 	return (strncmp(r->path, "/v1/catalog/", 12) == 0 ||
 	    strncmp(r->path, "/v1/acl/", 8) == 0) &&
 	    err_is_unknown_field(err, "Namespace") ?
@@ -70,4 +68,17 @@ body_json(struct request *r, struct schema *schema, unsigned flags, void *obj)
 	struct json	*tree = body_tree(r);
 
 	return tree == NULL ? -1 : tree_json(r, tree, schema, flags, obj);
+}
+
+bool
+body_ports(struct request *r, struct node_service *s)
+{
+	const char	*fault = service_ports_fault(s->port, &s->ports);
+
+	if (fault != NULL) {
+		reply_text(r, 400, "Invalid Service: %s", fault);
+		return false;
+	}
+	service_ports_normalize(&s->port, &s->ports);
+	return true;
 }

@@ -29,6 +29,13 @@ int tree_json(struct request *, struct json *, struct schema *,
     unsigned flags, void *obj);
 
 /*
+ * Validates the named ports of a catalog write and fills in its Port, because a
+ * leader of version 0.5 does neither.  Returns false after replying.
+ */
+struct node_service;
+bool body_ports(struct request *, struct node_service *);
+
+/*
  * Returns true and writes Consul's error text to err if the value is neither an
  * object nor null.  Returns false for schemas that go_types.c does not list.
  */

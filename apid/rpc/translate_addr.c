@@ -7,6 +7,7 @@
 #include "apid/rpc/translate_addr.h"
 #include "common/model/translate_addr.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 
 static bool
 is_translated(const struct request *r, const char *dc)
@@ -25,9 +26,10 @@ far_node(const struct request *r, struct node *n)
 void
 far_service(const struct request *r, const char *dc, struct node_service *s)
 {
-	if (is_translated(r, dc))
-		reach_show_service(&s->address, &s->port,
-		    &s->tagged_addresses);
+	if (!is_translated(r, dc))
+		return;
+	reach_show_service(&s->address, &s->port, &s->tagged_addresses);
+	service_ports_set_default(&s->ports, s->port);
 }
 
 void
@@ -38,6 +40,7 @@ far_row(const struct request *r, struct service_node *n)
 	reach_show_node(&n->address, &n->tagged_addresses);
 	reach_show_service(&n->service_address, &n->service_port,
 	    &n->service_tagged_addresses);
+	service_ports_set_default(&n->service_ports, n->service_port);
 }
 
 void

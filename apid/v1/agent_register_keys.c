@@ -11,6 +11,8 @@
 #include "apid/v1/agent_register_keys.h"
 #include "common/types/rpc.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
+#include "common/schema/walk.h"
 
 /* In whatever case.  Keys are compared with many names: most differ at once. */
 static bool
@@ -293,9 +295,25 @@ only_port(const struct json *ports)
 	return only;
 }
 
+static bool
+ports_are_valid(const struct json *list)
+{
+	struct service_port_vec	ports = { 0 };
+	char			err[128];
+	bool			valid = true;
+
+	for (list = list->child; list != NULL && valid; list = list->next)
+		valid = ports.n < SERVICE_PORTS_MAX && schema_json_decode(
+		    &service_port_schema, list, SJ_STRICT | SJ_FOLD,
+		    VEC_ADD(&ports), err, sizeof(err), NULL) == 0;
+	valid = valid && service_ports_fault(0, &ports) == NULL;
+	value_clear(K_LIST, &service_port_schema, &ports);
+	return valid;
+}
+
 /*
- * Newer clients may name a service's port in a list.  One is its Port; several,
- * or another than Port says, stay where they are and are refused.
+ * An invalid list with a single port number becomes the service's Port, because
+ * version 0.5 accepted it.  Any other list stays.
  */
 static void
 port_of_ports(struct json *service, struct json *ports)
@@ -305,7 +323,8 @@ port_of_ports(struct json *service, struct json *ports)
 	char		*number;
 
 	if (only == NULL || (port != NULL && port->type == JSON_NUMBER &&
-	    strcmp(port->str, "0") != 0 && strcmp(port->str, only) != 0))
+	    strcmp(port->str, "0") != 0 && strcmp(port->str, only) != 0) ||
+	    ports_are_valid(ports))
 		return;
 	number = xstrdup(only);
 	json_free(ports->child);	/* an empty list is dropped */

@@ -120,8 +120,9 @@ ep_catalog_register(struct request *r)
 		return;
 	default_dc(r, &q.datacenter, &q.token);
 	str_set(&q.cause.by, r->asker.user);
-	ask_catalogd(r, "Catalog.Register", &register_request_schema, &q,
-	    done_true);
+	if (q.service == NULL || body_ports(r, q.service))
+		ask_catalogd(r, "Catalog.Register", &register_request_schema,
+		    &q, done_true);
 	schema_clear(&register_request_schema, &q);
 }
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "apid/http/body.h"
 #include "apid/http/json_errors.h"
 #include "apid/http/reply.h"
 #include "apid/rpc/call.h"
@@ -265,12 +266,16 @@ ask_apply(struct request *r, struct txn_op_vec *ops)
 
 /* False: replied. */
 static bool
-check_values(struct request *r, const struct ops_body *b)
+check_values(struct request *r, struct ops_body *b)
 {
 	const struct kv_body	*k;
+	struct txn_service	*s;
 	size_t			 i;
 
 	for (i = 0; i < b->ops.n; i++) {
+		s = b->ops.item[i].service;
+		if (s != NULL && !body_ports(r, &s->service))
+			return false;
 		k = b->ops.item[i].kv;
 		if (k == NULL || k->value.n <= value_max(r))
 			continue;

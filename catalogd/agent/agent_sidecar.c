@@ -26,23 +26,43 @@ in_range(const struct agent *a, int64_t port)
 	    port <= a->cat.sidecar_max_port && port <= UINT16_MAX;
 }
 
-/* Returns a port of the range, or 0.  avoid is the port of its service. */
+static void
+mark_ports(const struct agent *a, bool *used, int64_t port,
+    const struct service_port_vec *named)
+{
+	if (in_range(a, port))
+		used[port] = true;
+	for (size_t i = 0; i < named->n; i++)
+		if (in_range(a, named->item[i].port))
+			used[named->item[i].port] = true;
+}
+
+static bool
+listens_on(const struct service_def *service, int64_t port)
+{
+	for (size_t i = 0; i < service->ports.n; i++)
+		if (service->ports.item[i].port == port)
+			return true;
+	return service->port == port;
+}
+
+/* Returns a port of the range for the sidecar of that service, or 0. */
 static int64_t
-choose_port(struct agent *a, const char *id, int64_t avoid)
+choose_port(struct agent *a, const char *id, const struct service_def *service)
 {
 	struct local_service	*s = agent_service_find(a, id);
 	const struct int_pair	*recorded;
 	bool			*used;
 	int64_t			 port = 0;
 
-	if (s != NULL && s->svc.port != avoid && in_range(a, s->svc.port))
+	if (s != NULL && !listens_on(service, s->svc.port) &&
+	    in_range(a, s->svc.port))
 		return s->svc.port;
 	used = xcalloc(UINT16_MAX + 1, sizeof(*used));
-	if (in_range(a, avoid))
-		used[avoid] = true;
+	mark_ports(a, used, service->port, &service->ports);
 	RB_FOREACH(s, local_services, &a->services)
-		if (!s->deleted && in_range(a, s->svc.port))
-			used[s->svc.port] = true;
+		if (!s->deleted)
+			mark_ports(a, used, s->svc.port, &s->svc.ports);
 	for (size_t i = 0; i < a->file_ports.n; i++) {
 		recorded = &a->file_ports.item[i];
 		if (!in_range(a, recorded->val))
@@ -150,7 +170,7 @@ agent_sidecar_def(struct agent *a, const struct service_def *service,
 	if (rc == 0)
 		return 0;
 	if (sidecar->port == 0 && str_empty(sidecar->socket_path) &&
-	    (sidecar->port = choose_port(a, sidecar->id, service->port)) == 0) {
+	    (sidecar->port = choose_port(a, sidecar->id, service)) == 0) {
 		schema_clear(&service_def_schema, sidecar);
 		return def_error(err, CALL_INVALID, "Bad request: Invalid "
 		    "SidecarService: no port is free from "

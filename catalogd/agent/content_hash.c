@@ -49,6 +49,19 @@ of_addresses(const struct service_address_map *m)
 }
 
 static uint64_t
+of_ports(const struct service_port_vec *l)
+{
+	uint64_t	 h = 0;
+
+	for (size_t i = 0; i < l->n; i++)
+		h = gh_pair(h, gh_str("ServicePort") ^
+		    gh_field("Name", gh_str(l->item[i].name)) ^
+		    gh_field("Port", gh_int(l->item[i].port)) ^
+		    gh_field("Default", gh_bool(l->item[i].is_default)));
+	return h;
+}
+
+static uint64_t
 of_proxy(const struct proxy_config *p)
 {
 	struct wbuf	 w;
@@ -84,6 +97,8 @@ of_newer(const struct agent_service *s, const char *version)
 		h ^= gh_field("PeerName", gh_str(""));
 	if (all || !str_empty(s->socket_path))
 		h ^= gh_field("SocketPath", gh_str(s->socket_path));
+	if (s->ports.n > 0)
+		h ^= gh_field("Ports", of_ports(&s->ports));
 	if (s->locality != NULL)
 		h ^= gh_field("Locality", gh_pair(gh_str(s->locality->region),
 		    gh_str(s->locality->zone)));

@@ -12,6 +12,7 @@
 #include "catalogd/store/store_security.h"
 #include "catalogd/store/store_snapshot.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 #include "common/schema/walk.h"
 #include "common/types/connect.h"
 #include "common/types/ticket.h"
@@ -227,6 +228,12 @@ find_newer_fields(const struct store *s, struct search *x)
 	store_each_check(s, NULL, visit_check, x);
 }
 
+static bool
+visit_ports(const struct node *n, const struct node_service *svc, void *x)
+{
+	return report_if(service_has_several_ports(svc), n->node, svc->id, x);
+}
+
 /* A root has a SigningCert if hosts get certificates from an intermediate. */
 static void
 find_host_intermediates(const struct store *s, struct search *x)
@@ -265,8 +272,15 @@ static const struct {
 	    find_host_intermediates },
 };
 
-void
-store_each_newer(const struct store *s, unsigned level, store_feature_fn *fn,
+/*
+ * Version 0.5 stores these without serving them.  They prevent a downgrade, but
+ * not a restore, and they do not show which version the servers ran.
+ */
+static const struct store_feature several_ports = { 6,
+    "services with several ports", "register them with one port" };
+
+static void
+each_required(const struct store *s, unsigned level, store_feature_fn *fn,
     void *arg)
 {
 	for (size_t i = 0; i < NELEM(features); i++) {
@@ -275,6 +289,17 @@ store_each_newer(const struct store *s, unsigned level, store_feature_fn *fn,
 		if (features[i].is.since > level)
 			features[i].find(s, &x);
 	}
+}
+
+void
+store_each_newer(const struct store *s, unsigned level, store_feature_fn *fn,
+    void *arg)
+{
+	struct search	x = { &several_ports, fn, arg };
+
+	each_required(s, level, fn, arg);
+	if (several_ports.since > level)
+		store_each_service(s, NULL, NULL, visit_ports, &x);
 }
 
 static void
@@ -294,7 +319,7 @@ store_data_minimum(const struct store *s)
 {
 	unsigned	minimum = LEVEL_BASE;
 
-	store_each_newer(s, LEVEL_BASE, raise_minimum, &minimum);
+	each_required(s, LEVEL_BASE, raise_minimum, &minimum);
 	return minimum;
 }
 

@@ -78,7 +78,7 @@ typedef void store_feature_fn(const struct store_feature *, const char *a,
 /* Visits the data that version 0.level cannot use, feature by feature. */
 void store_each_newer(const struct store *, unsigned level, store_feature_fn *,
     void *arg);
-/* Returns the oldest version that can use all rows, and at least LEVEL_BASE. */
+/* Returns the oldest version that can hold all rows, at least LEVEL_BASE. */
 unsigned store_data_minimum(const struct store *);
 /* Returns the number of tickets that can be used at that wall clock time. */
 size_t store_open_tickets(const struct store *, int64_t now_ns);

@@ -12,6 +12,7 @@
 #include "catalogd/store/store_i.h"
 #include "catalogd/store/store_use.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 #include "common/types/names.h"
 
 /* ---- nodes ---- */
@@ -268,6 +269,8 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 		src->weights = xcalloc(1, sizeof(*src->weights));
 		src->weights->passing = src->weights->warning = 1;
 	}
+	/* Consul's backups have no Port beside Ports. */
+	src->port = service_ports_default(src->port, &src->ports);
 	svc = service_find(n, src->id);
 	came = svc == NULL;
 	if (svc == NULL) {

@@ -10,6 +10,7 @@
 #include "common/base/budget.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 #include "common/types/names.h"
 
 #define ANSWERS_MAX	128
@@ -364,6 +365,7 @@ set_service(struct node_service *s, const struct view_entry *e,
 	str_set(&s->service, service);
 	str_set(&s->address, e->service_address);
 	s->port = e->port;
+	service_ports_assign(&s->ports, &e->ports);
 	strs_clear(&s->tags);
 	strs_copy(&s->tags, &e->tags);
 }

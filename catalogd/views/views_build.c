@@ -7,6 +7,7 @@
 #include "common/base/addr.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 #include "common/types/names.h"
 
 static unsigned
@@ -119,7 +120,8 @@ put_service(struct view_entry *e, const struct node_service *s)
 
 	str_set(&e->service_id, s->id);
 	str_set(&e->service_address, s->address);
-	e->port = s->port;
+	e->port = service_ports_default(s->port, &s->ports);
+	service_ports_assign(&e->ports, &s->ports);
 	strs_copy(&e->tags, &s->tags);
 	e->weight = weight_of(s, e->health);
 	put_tagged(e, &s->tagged_addresses);
@@ -172,6 +174,8 @@ own_part(const struct view_entry *e)
 		own.service_address = e->service_address;
 	if (e->tags.n > 0)
 		own.tags = e->tags;
+	if (e->ports.n > 0)
+		own.ports = e->ports;
 	return own;
 }
 

@@ -10,6 +10,7 @@
 
 #include "common/model/definition.h"
 #include "common/model/proxy.h"
+#include "common/model/service_ports.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/types/limits.h"
@@ -37,6 +38,7 @@ static const enum verdict verdicts[DEF_RULES][DEF_PLACES] = {
 	[DEF_SIZE]	= { REFUSE, REFUSE, REFUSE, TAKE },
 	[DEF_LIMITS]	= { WARN,   REFUSE, TAKE,   TAKE },
 	[DEF_ADDRESS]	= { WARN,   REFUSE, TAKE,   REFUSE },
+	[DEF_PORTS]	= { REFUSE, REFUSE, TAKE,   REFUSE },
 	[DEF_WEIGHTS]	= { REFUSE, REFUSE, TAKE,   TAKE },
 	[DEF_META]	= { REFUSE, REFUSE, TAKE,   REFUSE },
 	[DEF_PROXY]	= { REFUSE, REFUSE, TAKE,   TAKE },
@@ -224,6 +226,11 @@ judge_proxy(const struct judge *j, const char *kind, bool listens, bool native,
 		tell(j, DEF_PROXY, why, NULL);
 	else
 		proxy_faults(kind, listens, native, &copy, &faults);
+	if (proxy_selects_port(&copy))
+		tell(j, DEF_PORTS, "an upstream's destination_port is not "
+		    "supported, because the mesh reaches only the default port "
+		    "of a service", "register the other port as a service of "
+		    "its own");
 	if (faults.n > 0)
 		tell_faults(j, &faults);
 	strs_clear(&faults);
@@ -420,8 +427,9 @@ service_def_judge(const struct service_def *d, enum def_place place,
 	judge_address(&j, d->address);
 	judge_weights(&j, d->weights);
 	judge_meta(&j, &d->meta);
-	judge_proxy(&j, d->kind, d->port != 0 || !str_empty(d->socket_path),
-	    d->connect.native, &d->proxy);
+	tell(&j, DEF_PORTS, service_ports_fault(d->port, &d->ports), NULL);
+	judge_proxy(&j, d->kind, d->port != 0 || d->ports.n > 0 ||
+	    !str_empty(d->socket_path), d->connect.native, &d->proxy);
 	tell(&j, DEF_DNS, service_name_fault(str_or(d->name, "")), NULL);
 	judge_checks(&j, d, judge_check_size);
 	judge_checks(&j, d, judge_fields);
@@ -447,6 +455,7 @@ node_service_judge(const struct node_service *s, enum def_place place,
 	judge_size(&j, &node_service_schema, s, s->id, s->service);
 	judge_address(&j, s->address);
 	judge_meta(&j, &s->meta);
+	tell(&j, DEF_PORTS, service_ports_fault(s->port, &s->ports), NULL);
 	if (verdicts[DEF_CONNECT][place] != TAKE && !str_empty(s->kind))
 		judge_proxy(&j, s->kind, s->port != 0 ||
 		    !str_empty(s->socket_path), s->connect.native, &s->proxy);
@@ -527,6 +536,7 @@ node_service_defaults(struct node_service *s)
 
 	if (str_empty(s->id))
 		str_set(&s->id, s->service);
+	service_ports_normalize(&s->port, &s->ports);
 	/* One from disk may be anything, and stays it. */
 	(void)proxy_translate(&s->proxy, why, sizeof(why));
 	weights_default(s);
@@ -550,6 +560,7 @@ node_service_repair(struct node_service *s)
 
 	if (str_empty(s->id))
 		str_set(&s->id, s->service);
+	service_ports_normalize(&s->port, &s->ports);
 	weights_default(s);
 	w = s->weights;
 	if (w->passing < 1 || w->passing > WEIGHT_MAX || w->warning < 0 ||

@@ -32,6 +32,7 @@ enum def_rule {
 	DEF_SIZE,	/* it fits our messages */
 	DEF_LIMITS,	/* the servers take it; see common/types/limits.h */
 	DEF_ADDRESS,	/* somebody has it: it is not 0.0.0.0 */
+	DEF_PORTS,	/* named ports are valid, and no upstream picks one */
 	DEF_WEIGHTS,	/* DNS can say them */
 	DEF_META,
 	DEF_PROXY,	/* Consul's servers find its fields */

@@ -56,8 +56,6 @@ static const struct newer { const char *key, *in, *why; } newer[] = {
 	{ "os_service", NULL, "this check type is not supported; use args, "
 	    "such as [\"systemctl\", \"is-active\", \"web\"]" },
 	{ "partition", NULL, "it is a Consul Enterprise feature" },
-	{ "ports", NULL, "a service can have only one port; define one service "
-	    "for each port" },
 };
 
 static const struct newer *
@@ -217,7 +215,8 @@ put_field_right(const struct schema_field *f, struct json *c)
 		put_right(&service_def_schema, c, c->key);
 	}
 	/* A single HCL block arrives as an object. */
-	if (f->sub == &envoy_extension_schema && c->type == JSON_OBJECT)
+	if ((f->sub == &envoy_extension_schema ||
+	    f->sub == &service_port_schema) && c->type == JSON_OBJECT)
 		wrap_in_list(c);
 	if (kind_json(f->kind, &wants) != JSON_ARRAY && wants != NULL)
 		json_only(c);

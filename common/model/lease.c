@@ -8,6 +8,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/model/lease.h"
+#include "common/model/service_ports.h"
 #include "common/types/lease.h"
 
 /* A new leader starts every TTL again, so a much longer one might never end. */
@@ -65,6 +66,8 @@ lease_fault(const struct lease *l)
 		    "without a scheme or a port; put the port in Port";
 	if (l->port < 0 || l->port > UINT16_MAX)
 		return "the Port must be from 0 to 65535";
+	if ((fault = service_ports_fault(l->port, &l->ports)) != NULL)
+		return fault;
 	if (l->deregister_after != 0 && ttl_fault(l->deregister_after) != NULL)
 		return "DeregisterCriticalServiceAfter" TTL_RANGE;
 	return ttl_fault(l->ttl);

@@ -158,6 +158,19 @@ upstreams_read(const struct proxy_config *p, struct proxy_upstream_vec *list)
 		*(struct proxy_upstream *)VEC_ADD(list) = u;
 }
 
+bool
+proxy_selects_port(const struct proxy_config *p)
+{
+	struct proxy_upstream_vec	list;
+	bool				selects = false;
+
+	upstreams_read(p, &list);
+	for (size_t i = 0; i < list.n; i++)
+		selects |= !str_empty(list.item[i].destination_port);
+	value_clear(K_LIST, &proxy_upstream_schema, &list);
+	return selects;
+}
+
 static bool
 is_service(const struct proxy_upstream *u)
 {

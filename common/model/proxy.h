@@ -19,6 +19,8 @@
  * why says which, and it stays as it was.  It may be done twice.
  */
 int proxy_translate(struct proxy_config *, char *why, size_t size);
+/* Returns true if an upstream of a translated proxy has a DestinationPort. */
+bool proxy_selects_port(const struct proxy_config *);
 /*
  * Adds each reason why Consul's servers take no such service.  Lists count once
  * they are translated.  listens: the service has a port or a Unix socket.

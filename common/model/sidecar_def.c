@@ -7,6 +7,7 @@
 
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
+#include "common/model/service_ports.h"
 #include "common/model/sidecar_def.h"
 #include "common/schema/walk.h"
 
@@ -95,7 +96,8 @@ set_destination(const struct service_def *service, struct proxy_config *proxy)
 		return;
 	set_default(&proxy->local_service_address, "127.0.0.1");
 	if (proxy->local_service_port == 0)
-		proxy->local_service_port = service->port;
+		proxy->local_service_port = service_ports_default(service->port,
+		    &service->ports);
 }
 
 int
@@ -117,6 +119,7 @@ sidecar_def_expand(const struct service_def *service,
 	set_default(&sidecar->name, text);
 	free(text);
 	set_default(&sidecar->kind, "connect-proxy");
+	service_ports_normalize(&sidecar->port, &sidecar->ports);
 	inherit(service, sidecar);
 	set_destination(service, &sidecar->proxy);
 	return 1;

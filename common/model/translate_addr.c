@@ -6,6 +6,7 @@
 
 #include "common/model/translate_addr.h"
 #include "common/base/util.h"
+#include "common/model/service_ports.h"
 
 /* Texts are those of the row; v4, v6: NULL if none is said. */
 struct reach {
@@ -143,6 +144,7 @@ reach_swap_service(struct node_service *s)
 		str_set(&s->address, wan->address);
 		if (wan->port != 0)
 			s->port = wan->port;
+		service_ports_set_default(&s->ports, wan->port);
 	}
 	swap_family(&s->tagged_addresses, "lan_ipv4", "wan_ipv4");
 	swap_family(&s->tagged_addresses, "lan_ipv6", "wan_ipv6");

@@ -100,6 +100,11 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 		    "peers, partitions or namespaces");
 		return;
 	}
+	if (*json_text(given, "DestinationPort") != '\0') {
+		add_problem(problems, "the upstream", name, "the mesh reaches "
+		    "only the default port of a service");
+		return;
+	}
 	if (sidecar->upstreams.n >= UPSTREAMS_MAX) {
 		add_problem(problems, "the upstream", name, "the sidecar has "
 		    "too many upstreams");

@@ -79,7 +79,12 @@ enum {
 	S_NIL = 256,	/* msgpack: nil when zero */
 	S_TRUE = 512,	/* JSON input: a boolean that is true unless given */
 	S_NEWER = 1024,	/* disco 0.4 does not store it */
-	S_UNKNOWN = 2048 /* see UNKNOWN_FIELDS */
+	S_UNKNOWN = 2048, /* see UNKNOWN_FIELDS */
+	/*
+	 * msgpack: a malformed list counts as an unknown field.  An older
+	 * version has stored any value under this name.
+	 */
+	S_LENIENT = 4096
 };
 
 /*

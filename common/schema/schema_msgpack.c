@@ -605,6 +605,29 @@ unknown_store(struct decode *d, struct unknown *u, struct bytes *to)
 	wb_free(&u->map);
 }
 
+/* Returns the memory that the rest of the input may decode to. */
+static size_t
+budget_of(const struct rbuf *r)
+{
+	size_t	bytes;
+
+	if (__builtin_mul_overflow(r->n, (size_t)DECODE_MEM_EACH, &bytes))
+		bytes = SIZE_MAX / 2;
+	return bytes + DECODE_MEM_BASE;
+}
+
+/* Returns true if the next value decodes as the field, which is a list. */
+static bool
+list_is_valid(const struct schema_field *f, struct rbuf r)
+{
+	struct decode	d = { &r, budget_of(&r), NULL };
+	struct any_vec	list = { 0 };
+
+	vec_decode(&d, f->kind, f->sub, &list);
+	value_clear(f->kind, f->sub, &list);
+	return rb_ok(&r);
+}
+
 /* Into a zeroed struct; nil leaves it so. */
 static void
 struct_decode(struct decode *d, struct schema *s, void *obj)
@@ -620,7 +643,8 @@ struct_decode(struct decode *d, struct schema *s, void *obj)
 	for (i = 0; i < n && rb_ok(d->r); i++) {
 		key = mp_get_raw(d->r, &len);
 		f = field_find(s, key, len, &next);
-		if (f == NULL || (f->flags & S_NOWIRE)) {
+		if (f == NULL || (f->flags & S_NOWIRE) ||
+		    ((f->flags & S_LENIENT) && !list_is_valid(f, *d->r))) {
 			if (unknown_offset(s) != SIZE_MAX)
 				unknown_add(&u, key, len, d->r);
 			else
@@ -658,11 +682,8 @@ schema_decode_in(struct schema *s, struct rbuf *r, void *obj, uint64_t *room,
 int
 schema_decode(struct schema *s, struct rbuf *r, void *obj)
 {
-	struct decode	 d = { r, 0, NULL };
+	struct decode	 d = { r, budget_of(r), NULL };
 
-	if (__builtin_mul_overflow(r->n, (size_t)DECODE_MEM_EACH, &d.budget))
-		d.budget = SIZE_MAX / 2;
-	d.budget += DECODE_MEM_BASE;
 	memset(obj, 0, s->size);
 	struct_decode(&d, s, obj);
 	if (rb_ok(r))

@@ -13,6 +13,7 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/schema/schema_protobuf.h"
+#include "common/schema/walk.h"
 #include "common/subscribe/subscribe.h"
 #include "common/types/proxy.h"
 
@@ -27,6 +28,7 @@ enum field_type {
 	F_POINTER,	/* a pointer to a struct, or NULL */
 	F_CHECKS,	/* struct health_check_vec */
 	F_EXTENSIONS,	/* struct envoy_extension_vec */
+	F_PORTS,	/* struct service_port_vec */
 	F_ADDRESSES,	/* struct service_address_map */
 	F_HEADERS,	/* struct strsmap */
 	F_CONFIG,	/* a msgpack map, sent as a google.protobuf.Struct */
@@ -184,6 +186,13 @@ static const struct field address_fields[] = {
 	END
 };
 
+static const struct field port_fields[] = {
+	FIELD(1, F_STR, service_port, name),
+	FIELD(2, F_INT, service_port, port),
+	FIELD(3, F_BOOL, service_port, is_default),
+	END
+};
+
 static const struct field service_fields[] = {
 	FIELD(1, F_STR, node_service, kind),
 	FIELD(2, F_STR, node_service, id),
@@ -202,6 +211,8 @@ static const struct field service_fields[] = {
 	FLAT(16, no_fields),	/* EnterpriseMeta */
 	FIELD(17, F_STR, node_service, socket_path),
 	NESTED(19, F_POINTER, node_service, locality, locality_fields),
+	/* Consul's number is not known, and a wrong one would break clients. */
+	NESTED(1001, F_PORTS, node_service, ports, port_fields),
 	END
 };
 
@@ -509,19 +520,11 @@ put_addresses(struct wbuf *w, const struct field *f,
 }
 
 static void
-put_checks(struct wbuf *w, const struct field *f,
-    const struct health_check_vec *checks)
+put_list(struct wbuf *w, const struct field *f, const struct any_vec *list,
+    size_t size)
 {
-	for (size_t i = 0; i < checks->n; i++)
-		put_message(w, f->number, f->fields, &checks->item[i]);
-}
-
-static void
-put_extensions(struct wbuf *w, const struct field *f,
-    const struct envoy_extension_vec *extensions)
-{
-	for (size_t i = 0; i < extensions->n; i++)
-		put_message(w, f->number, f->fields, &extensions->item[i]);
+	for (size_t i = 0; i < list->n; i++)
+		put_message(w, f->number, f->fields, item_at(list, i, size));
 }
 
 /* Converts a msgpack array of structs, as far as it can be decoded. */
@@ -578,10 +581,13 @@ put_field(struct wbuf *w, const struct field *f, const void *p)
 			put_message(w, f->number, f->fields, *(void *const *)p);
 		break;
 	case F_CHECKS:
-		put_checks(w, f, p);
+		put_list(w, f, p, sizeof(struct health_check));
 		break;
 	case F_EXTENSIONS:
-		put_extensions(w, f, p);
+		put_list(w, f, p, sizeof(struct envoy_extension));
+		break;
+	case F_PORTS:
+		put_list(w, f, p, sizeof(struct service_port));
 		break;
 	case F_ADDRESSES:
 		put_addresses(w, f, p);

@@ -17,6 +17,7 @@
 	F(T, STRS, , tags, "Tags", S_EMPTY, NULL)			\
 	F(T, STRMAP, , meta, "Meta", S_EMPTY, NULL)			\
 	F(T, INT, , port, "Port", 0, NULL)				\
+	F(T, LIST, service_port, ports, "Ports", S_ADDED, NULL)		\
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, STR, , socket_path, "SocketPath", S_ADDED, NULL)		\
 	F(T, PTR, locality, locality, "Locality", S_ADDED, NULL)	\

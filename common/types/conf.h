@@ -421,6 +421,7 @@ SCHEMA_DECLARE(check_def, CHECK_DEF_FIELDS)
 	    S_OPT, "tagged_addresses")					\
 	F(T, STRMAP, , meta, "Meta", S_OPT, "meta")			\
 	F(T, INT, , port, "Port", S_OPT, "port")			\
+	F(T, LIST, service_port, ports, "Ports", S_OPT|S_OMIT, "ports")	\
 	F(T, STR, , socket_path, "SocketPath", S_OPT|S_OMIT,		\
 	    "socket_path")						\
 	F(T, PTR, locality, locality, "Locality", S_OPT|S_OMIT,		\

@@ -18,6 +18,7 @@
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, INT, , port, "Port", 0, NULL)				\
+	F(T, LIST, service_port, ports, "Ports", S_OPT|S_OMIT, NULL)	\
 	F(T, STRS, , tags, "Tags", 0, NULL)				\
 	F(T, STRMAP, , meta, "Meta", 0, NULL)				\
 	F(T, PTR, service_weights, weights, "Weights", 0, NULL)		\
@@ -27,6 +28,8 @@
 SCHEMA_DECLARE(lease, LEASE)
 
 #define LEASE_REGISTER		"register"
+/* Version 0.5 would drop Ports.  It refuses this, and its error quotes it. */
+#define LEASE_REGISTER_PORTS	"register with Ports, which needs disco 0.6"
 #define LEASE_REVIVE		"revive"
 #define LEASE_DEREGISTER	"deregister"
 /* Lease.Apply and Lease.Renew.  Only a registration has more than the names. */

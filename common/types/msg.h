@@ -368,6 +368,7 @@ enum view_health { VIEW_PASSING, VIEW_WARNING, VIEW_CRITICAL };
 	F(T, STR, , service_id, "service_id", S_OPT, NULL)		\
 	F(T, STR, , service_address, "service_address", S_OPT, NULL)	\
 	F(T, INT, , port, "port", S_OPT, NULL)				\
+	F(T, LIST, service_port, ports, "ports", S_OPT, NULL)		\
 	F(T, STRS, , tags, "tags", S_OPT, NULL)				\
 	F(T, INT, , weight, "weight", S_OPT, NULL) /* by state: passing or
 						      warning weight */	\

@@ -35,6 +35,8 @@ SCHEMA_DECLARE(upstream_gateway, UPSTREAM_GATEWAY)
 	    "destination_peer")						\
 	F(T, STR, , destination_name, "DestinationName", 0,		\
 	    "destination_name")						\
+	F(T, STR, , destination_port, "DestinationPort", S_OPT,		\
+	    "destination_port")						\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , local_bind_address, "LocalBindAddress", S_OPT,	\
 	    "local_bind_address")					\

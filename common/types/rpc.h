@@ -125,6 +125,16 @@ SCHEMA_DECLARE(node, NODE)
 	F(T, INT, , port, "Port", 0, NULL)
 SCHEMA_DECLARE(service_address, SERVICE_ADDRESS)
 
+/*
+ * See common/model/service_ports.h.  Version 0.5 keeps the list as an unknown
+ * field and compares its bytes, so S_OPT gives it a single encoding.
+ */
+#define SERVICE_PORT(F, T)						\
+	F(T, STR, , name, "Name", S_OPT, "name")			\
+	F(T, INT, , port, "Port", S_OPT, "port")			\
+	F(T, BOOL, , is_default, "Default", S_OPT, "default")
+SCHEMA_DECLARE(service_port, SERVICE_PORT)
+
 #define SERVICE_WEIGHTS(F, T)						\
 	F(T, INT, , passing, "Passing", 0, NULL)			\
 	F(T, INT, , warning, "Warning", 0, NULL)
@@ -207,6 +217,7 @@ SCHEMA_DECLARE(service_connect, SERVICE_CONNECT)
 	    S_OMIT, "tagged_addresses")					\
 	F(T, STRMAP, , meta, "Meta", 0, NULL)				\
 	F(T, INT, , port, "Port", 0, NULL)				\
+	F(T, LIST, service_port, ports, "Ports", S_ADDED|S_LENIENT, NULL) \
 	F(T, STR, , socket_path, "SocketPath", S_ADDED, "socket_path")	\
 	F(T, PTR, service_weights, weights, "Weights", 0, NULL)		\
 	F(T, BOOL, , enable_tag_override, "EnableTagOverride", 0,	\
@@ -237,6 +248,8 @@ SCHEMA_DECLARE(node_service, NODE_SERVICE)
 	    0, NULL)							\
 	F(T, STRMAP, , service_meta, "ServiceMeta", S_EMPTY, NULL)	\
 	F(T, INT, , service_port, "ServicePort", 0, NULL)		\
+	F(T, LIST, service_port, service_ports, "ServicePorts",		\
+	    S_ADDED, NULL)						\
 	F(T, STR, , service_socket_path, "ServiceSocketPath", S_ADDED, NULL) \
 	F(T, PTR, locality, service_locality, "ServiceLocality",	\
 	    S_ADDED, NULL)						\

@@ -100,6 +100,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Services on Unix sockets", "They lose their socket path.",
 	    { "socket path" }, NULL, "1.10" },
 	{ "Localities", "They are dropped.", { "locality" }, NULL, "1.17" },
+	{ "Named ports", "Only the default port is kept.", { "ports" }, NULL,
+	    "1.22" },
 	{ "Records of Consul 1.9", CANNOT_RESTORE,
 	    { "record:31", "entry:service-intentions" }, NULL, "1.9" },
 	{ "Records of Consul 1.10", CANNOT_RESTORE, { "entry:mesh" }, NULL,
@@ -172,6 +174,8 @@ count_registration(struct tally *t, struct rbuf *r)
 			(void)count_sign(t, "lease", NULL);
 		if (!str_empty(q.service->socket_path))
 			(void)count_sign(t, "socket path", NULL);
+		if (q.service->ports.n > 0)
+			(void)count_sign(t, "ports", NULL);
 		if (q.service->locality != NULL)
 			(void)count_sign(t, "locality", NULL);
 	}

@@ -11,6 +11,7 @@
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
 #include "common/model/cloud_query.h"
+#include "common/schema/walk.h"
 #include "discod/config/config_int.h"
 
 /* ---- nested objects from dotted names in order ---- */
@@ -233,7 +234,7 @@ put_field(struct jw *jw, const struct schema_field *f, const void *p,
     bool api)
 {
 	const struct service_address_map *addrs = p;
-	const struct check_def_vec *list = p;
+	const struct any_vec *list = p;
 	const struct strsmap *sm = p;
 	size_t i;
 
@@ -268,10 +269,11 @@ put_field(struct jw *jw, const struct schema_field *f, const void *p,
 	case K_PTR:
 		put_object(jw, f->sub, *(void *const *)p, api);
 		break;
-	case K_LIST:	/* of a service: its checks */
+	case K_LIST:	/* of a service: its checks or ports */
 		jw_arr(jw);
 		for (i = 0; i < list->n; i++)
-			put_object(jw, f->sub, &list->item[i], api);
+			put_object(jw, f->sub, item_at(list, i, f->sub->size),
+			    api);
 		jw_end_arr(jw);
 		break;
 	case K_MAP:	/* of a service: its tagged addresses */

@@ -190,7 +190,9 @@ START_TEST(one_port_in_a_list_is_the_port)
 		{ "{\"Port\":0,\"ports\":[{\"port\":80}]}", "80" },
 		{ "{\"Port\":80,\"Ports\":[{\"Port\":80}]}", "80" },
 		{ "{\"Port\":80,\"Ports\":[]}", "80" },
-		/* What has no place here is left to be refused. */
+		/* A valid list stays, and the others are refused later. */
+		{ "{\"Ports\":[{\"Name\":\"a\",\"Port\":80,"
+		    "\"Default\":true}]}", NULL },
 		{ "{\"Ports\":[{\"Port\":80},{\"Port\":81}]}", NULL },
 		{ "{\"Port\":81,\"Ports\":[{\"Port\":80}]}", NULL },
 		{ "{\"Ports\":[{\"Name\":\"a\"}]}", NULL },

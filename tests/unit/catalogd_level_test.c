@@ -79,6 +79,30 @@ START_TEST(the_minimum_rises_with_the_first_use)
 }
 END_TEST
 
+/* A leader of version 0.5 writes such an entry, and so does Consul's backup. */
+START_TEST(several_ports_get_a_default_and_leave_the_level_alone)
+{
+	struct register_request	 r = node_request("", "n", "10.0.0.1");
+	struct node_service	*s = with_service(&r, "web", "web");
+	struct fixture		 f;
+
+	setup(&f);
+	set_level(&f, (struct level_state){ .level = 5 });
+	s->port = 0;
+	*(struct service_port *)VEC_ADD(&s->ports) =
+	    (struct service_port){ xstrdup("admin"), 81, false };
+	*(struct service_port *)VEC_ADD(&s->ports) =
+	    (struct service_port){ xstrdup("http"), 80, true };
+	put(&f, &r);
+	ck_assert_uint_eq(store_level(f.s)->level, 5);
+	reload(&f, false);
+	ck_assert_uint_eq(store_level(f.s)->minimum, 5);
+	ck_assert_int_eq(store_service(f.s, "n", "web")->port, 80);
+	ck_assert_uint_eq(store_service(f.s, "n", "web")->ports.n, 2);
+	teardown(&f);
+}
+END_TEST
+
 START_TEST(a_copy_of_the_phase_is_no_use_of_a_feature)
 {
 	struct security_change	c = { 0 };
@@ -230,6 +254,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_level",
     the_minimum_rises_with_the_first_use,
+    several_ports_get_a_default_and_leave_the_level_alone,
     a_copy_of_the_phase_is_no_use_of_a_feature,
     a_downgrade_loses_the_race_against_a_newer_write,
     an_older_snapshot_gives_only_an_estimate,

@@ -509,7 +509,67 @@ START_TEST(what_no_server_has_said_is_marked_where_there_is_room)
 }
 END_TEST
 
+/* Adds an instance on one node.  Its port "node" is missing if that is 0. */
+static void
+add_named(struct msg_view *m, int64_t default_port, int64_t named)
+{
+	struct view_entry	*e = VEC_ADD(&m->entries);
+	struct service_port	*p;
+
+	str_set(&e->node, "n");
+	str_set(&e->address, "10.0.0.1");
+	strs_add(&e->tags, "v1");
+	e->port = default_port;
+	if (named == 0)
+		return;
+	p = VEC_ADD(&e->ports);
+	str_set(&p->name, "Node");
+	p->port = named;
+}
+
+START_TEST(a_port_is_selected_by_its_name)
+{
+	static const struct {
+		const char	*name;
+		unsigned	 rcode, records;
+	} queries[] = {
+		{ "web.service.consul", DNS_NOERROR, 3 },
+		{ "web.service.node.port.consul", DNS_NOERROR, 2 },
+		{ "v1.web.service.NODE.Port.dc1.consul", DNS_NOERROR, 2 },
+		{ "_web._tcp.service.node.port.dc1.dc.consul", DNS_NOERROR, 2 },
+		{ "web.service.other.port.consul", DNS_NXDOMAIN, 0 },
+		{ "web.service.port.port.consul", DNS_NXDOMAIN, 0 },
+		/* These are above it. */
+		{ "service.node.port.consul", DNS_NOERROR, 0 },
+		{ "http.port.dc1.consul", DNS_NOERROR, 0 },
+		{ "port.dc1.consul", DNS_NOERROR, 0 },
+		/* A service or a datacenter can still be called "port". */
+		{ "port.service.consul", DNS_NOERROR, 3 },
+		{ "web.service.port.consul", DNS_NOERROR, 3 }
+	};
+	struct msg_view	m = { .kind = VIEW_SERVICE };
+	struct world	w;
+
+	setup(&w, false);
+	add_named(&m, 80, 90);
+	add_named(&m, 80, 91);
+	add_named(&m, 81, 91);
+	add_named(&m, 82, 0);
+	w.view = view_new(&m, &w.conf.zone);
+	schema_clear(&msg_view_schema, &m);
+	for (size_t i = 0; i < NELEM(queries); i++) {
+		ask(&w, queries[i].name, DNS_T_SRV);
+		ck_assert_msg((dns_get16(w.out + 2) & DNS_RCODE) ==
+		    queries[i].rcode && records(&w, DNS_T_SRV) ==
+		    queries[i].records, "%s", queries[i].name);
+	}
+	ck_assert_str_eq(w.asked, "web port");
+	teardown(&w);
+}
+END_TEST
+
 UNIT_MAIN("dnsd_answer",
+    a_port_is_selected_by_its_name,
     first_address_is_drawn_by_weight,
     weights_of_nothing_are_alike,
     order_of_a_prepared_query_is_kept_if_it_means_something,

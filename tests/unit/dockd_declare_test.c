@@ -55,6 +55,9 @@ describe(struct wbuf *w, const struct container_service *s)
 		if (*d->tagged_addresses.item[i].key == 'l')
 			wb_printf(w, " %s=%s", d->tagged_addresses.item[i].key,
 			    d->tagged_addresses.item[i].val.address);
+	for (size_t i = 0; i < d->ports.n; i++)
+		wb_printf(w, " %s:%d", d->ports.item[i].name,
+		    (int)d->ports.item[i].port);
 	for (size_t i = 0; i < d->tags.n; i++)
 		wb_printf(w, " #%s", d->tags.item[i]);
 	for (size_t i = 0; i < d->meta.n; i++)
@@ -162,6 +165,30 @@ START_TEST(the_address_follows_from_the_network)
 		{ WEB, "", HOST ",'State':{'Health':{'Status':'healthy','Log':"
 		    "[{'Output':'a'},{'Output':'b'}]}}",
 		    "[container:c web node:0 passing(b)]" NO_PORT }
+	};
+
+	verify(examples, NELEM(examples));
+}
+END_TEST
+
+START_TEST(named_ports_are_those_at_the_address)
+{
+	static const struct example examples[] = {
+		{ TCP ",'disco.ports':'b:81, a:80'", "", TWO,
+		    "[container:c web node:8081 b:8081 a:8080 10.0.0.2:8081]" },
+		{ WEB ",'disco.ports':'a:80,b:9'", "", EXPOSED,
+		    "[container:c web 172.17.0.2:80 a:80 b:9]" },
+		{ WEB ",'disco.ports':'a:80,b:443'", "", PUBLISHED,
+		    "port 443 in disco.ports has another address than the "
+		    "default port; publish all of them on the same address, "
+		    "or none" },
+		{ WEB ",'disco.ports':'a:80,'", "", TWO, "disco.ports=a:80,: "
+		    "use a list such as http:80,metrics:9100" },
+		{ WEB ",'disco.ports':'a:80,A:81'", "", TWO, "disco.ports="
+		    "a:80,A:81: two of the ports have the same name" },
+		{ WEB ",'disco.ports':'a:80','disco.port':'80'", "", TWO,
+		    "it has both disco.port and disco.ports; remove "
+		    "disco.port, and put that port first in disco.ports" }
 	};
 
 	verify(examples, NELEM(examples));
@@ -575,6 +602,7 @@ END_TEST
 
 UNIT_MAIN("dockd_declare", the_address_follows_from_the_network,
     an_unusable_address_or_check_gets_a_warning,
+    named_ports_are_those_at_the_address,
     the_best_binding_is_registered, the_best_network_is_registered,
     a_tcp_check_avoids_the_proxy_of_a_local_engine,
     a_one_off_container_counts_only_with_published_ports,

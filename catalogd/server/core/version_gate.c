@@ -15,6 +15,7 @@
 #include "catalogd/store/store_security.h"
 #include "common/base/log.h"
 #include "common/base/version.h"
+#include "common/model/service_ports.h"
 #include "common/types/errors.h"
 
 /* ---- the versions of other nodes ---- */
@@ -247,6 +248,13 @@ drop_newer_fields(struct server *srv, struct schema *schema, void *request)
 		(void)level_allows_duty(srv, NEWER_FIELDS_MINOR,
 		    "catalog: fields of Consul 1.9 and later",
 		    &srv->told_newer_fields);
+}
+
+void
+level_claim_ports(struct server *srv, const struct node_service *s)
+{
+	if (service_has_several_ports(s))
+		(void)level_claim(srv, PORTS_MINOR, NULL);
 }
 
 /* ---- moving the level ---- */

@@ -15,6 +15,7 @@
 
 struct level_state;
 struct member;
+struct node_service;
 struct reply;
 struct schema;
 struct server;
@@ -30,6 +31,7 @@ struct wbuf;
 #define JOIN_CA_MINOR	6	/* ConnectCA.JoinPrimary */
 #define LEVEL_MINOR	6	/* the feature level itself */
 #define LISTS_MINOR	6	/* the other row topics, and grants */
+#define PORTS_MINOR	6	/* services with several ports */
 #define REDATE_MINOR	6	/* KEY_HISTORY_REDATE */
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
@@ -70,6 +72,12 @@ bool entry_admit(struct server *, const struct wbuf *entry, struct reply *r);
  * register them again after the upgrade.
  */
 void drop_newer_fields(struct server *, struct schema *, void *request);
+/*
+ * Call this before a service is proposed.  If it has several ports and the
+ * level allows it, this raises the minimum.  Version 0.5 stores the ports
+ * without serving them, so the write is safe at its level too.
+ */
+void level_claim_ports(struct server *, const struct node_service *);
 
 /* ---- moving the level ---- */
 

@@ -160,6 +160,8 @@ catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);
 	drop_newer_fields(srv, &register_request_schema, req);
+	if (req->service != NULL)
+		level_claim_ports(srv, req->service);
 	store_entry_register(entry, req);
 }
 
@@ -409,6 +411,7 @@ service_node_of(struct service_node *x, const struct node *n,
 	x->service_meta = s->meta;
 	x->service_meta.set = true;	/* as Consul's copy: empty, never nil */
 	x->service_port = s->port;
+	x->service_ports = s->ports;
 	x->service_socket_path = s->socket_path;
 	x->service_locality = s->locality;
 	x->service_enable_tag_override = s->enable_tag_override;

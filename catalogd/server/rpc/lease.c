@@ -16,6 +16,7 @@
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/expiry.h"
 #include "catalogd/server/rpc/lease.h"
@@ -162,9 +163,10 @@ add_registration(struct server *srv, const struct lease *l,
 	reg->service = instance_new(l);
 	fill_check(VEC_ADD(&reg->checks), change->node, l);
 	check_service(reg->node, reg->service, "", r);
-	/* The lease that this replaces must not expire behind the entry. */
 	if (r->error != NULL || !quota_register(srv, reg, r))
 		return;
+	level_claim_ports(srv, reg->service);
+	/* The lease that this replaces must not expire behind the entry. */
 	(void)restart_timer(srv, change->node, l->id);
 	lease_check_registered(srv, l);
 }
@@ -208,7 +210,9 @@ lease_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 	struct lease_request	*req = arg;
 	const struct lease	*l = &req->lease;
 	const char		*op = str_or(req->op, "");
-	bool			 registers = strcmp(op, LEASE_REGISTER) == 0;
+	bool			 registers = strcmp(op, LEASE_REGISTER) == 0 ||
+				    (l->ports.n > 0 &&
+				    strcmp(op, LEASE_REGISTER_PORTS) == 0);
 	const char		*fault;
 	struct lease_change	 change = { 0 };
 

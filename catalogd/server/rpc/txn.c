@@ -265,6 +265,12 @@ txn_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);
 	drop_newer_fields(srv, &txn_request_schema, req);
+	for (size_t i = 0; i < req->ops.n; i++) {
+		const struct txn_service *op = req->ops.item[i].service;
+
+		if (op != NULL && !is_get(op->verb))
+			level_claim_ports(srv, &op->service);
+	}
 	store_entry_txn(entry, req);
 }
 
