@@ -126,15 +126,17 @@ has_port(const struct claimant *c, size_t first_n, int64_t port)
  */
 static void
 add_registered_port(const struct agent *a, struct claimant *c,
-    const struct node_service *svc)
+    const struct node_service *svc, int64_t port)
 {
 	const char *host = str_or(svc->address, "");
 
+	if (port <= 0 || port > UINT16_MAX || has_port(c, c->claims.n, port))
+		return;
 	if (*host == '\0' || strcasecmp(host, "localhost") == 0 ||
 	    strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0 ||
 	    strcmp(host, str_or(a->conf.advertise_addr, "")) == 0)
 		host = "::";
-	add_host_claim(c, host, (unsigned)svc->port, CLAIM_REGISTERED);
+	add_host_claim(c, host, (unsigned)port, CLAIM_REGISTERED);
 }
 
 /* Returns what the check connects to with TCP, or NULL. */
@@ -189,9 +191,9 @@ add_service_claims(const struct agent *a, struct claimant *c,
 {
 	if (sidecar_is_for_proxyd(svc))
 		add_sidecar_claims(a, c, svc);
-	if (svc->port > 0 && svc->port <= UINT16_MAX &&
-	    !has_port(c, c->claims.n, svc->port))
-		add_registered_port(a, c, svc);
+	add_registered_port(a, c, svc, svc->port);
+	for (size_t i = 0; i < svc->ports.n; i++)
+		add_registered_port(a, c, svc, svc->ports.item[i].port);
 }
 
 static void
