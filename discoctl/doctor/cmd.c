@@ -1,13 +1,14 @@
 /*
  * doctor: prints the conditions of this node and of the servers.  The daemons
  * find them.  This command adds only those of an agent that does not respond,
- * and that of the host's resolver.
+ * and those that only a program on the host can see.
  */
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/net/ev.h"
@@ -15,8 +16,9 @@
 #include "common/privsep/condition.h"
 #include "discoctl/doctor/agent_log.h"
 #include "discoctl/doctor/cmd.h"
+#include "discoctl/doctor/listeners.h"
 #include "discoctl/lib/conditions.h"
-#include "discoctl/lib/host_resolver.h"
+#include "discoctl/lib/host_check.h"
 #include "discoctl/lib/socket.h"
 
 /* The exit statuses that monitoring plugins use. */
@@ -74,24 +76,78 @@ explain_silence(const struct ctl *c, const char *log_dir,
 	    "The agent does not respond.");
 }
 
+/* ---- the host ---- */
+
 static void
-check_resolver(struct ctl *c, struct condition_report *r)
+check_dns(const struct json *self, struct condition_report *r)
 {
-	struct answer	 self;
-	char		*fault = NULL;
+	char	*fault = host_dns_fault(self);
+
+	if (fault != NULL)
+		add_finding(r, CONDITION_DNS_UNREACHABLE, "%s", fault);
+	else if (host_resolver_is_intended(self) &&
+	    (fault = host_resolver_fault(self)) != NULL)
+		add_finding(r, CONDITION_RESOLVER_NOT_FORWARDING, "%s", fault);
+	free(fault);
+}
+
+static bool
+has_proxy(const struct json *services, const struct json *service)
+{
+	for (const struct json *j = services->child; j != NULL; j = j->next)
+		if (strcmp(text_of(json_get(j, "Proxy"),
+		    "DestinationServiceName"), text_of(service, "Service")) == 0)
+			return true;
+	return false;
+}
+
+/* An application behind a sidecar is meant to listen only on loopback. */
+static void
+check_listeners(const char *address, const struct json *services,
+    struct condition_report *r)
+{
+	char	*rows = listeners_read();
+	size_t	 found = 0;
+
+	for (const struct json *j = services->child;
+	    j != NULL && found < CONDITION_SHOWN_MAX; j = j->next) {
+		unsigned port = (unsigned)number_of(j, "Port");
+
+		if (strcmp(str_or(text_of(j, "Address"), address),
+		    address) != 0 || !listeners_only_loopback(rows, port) ||
+		    has_proxy(services, j))
+			continue;
+		add_finding(r, CONDITION_LISTENS_ON_LOOPBACK, "%s is registered "
+		    "at %s, but TCP port %u is open only on loopback.",
+		    text_of(j, "ID"), address, port);
+		found++;
+	}
+	free(rows);
+}
+
+static void
+check_host(struct ctl *c, struct condition_report *r)
+{
+	struct answer	 self, services = { 0 };
+	const char	*address;
 
 	if (!target_is_local(&c->target) ||
 	    request(c, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
 		return;
-	if (host_resolver_is_intended(self.json))
-		fault = host_resolver_fault(self.json);
-	if (fault != NULL) {
-		add_finding(r, CONDITION_RESOLVER_NOT_FORWARDING, "%s", fault);
-		condition_report_sort(r);
+	address = text_of(json_get(self.json, "Member"), "Addr");
+	if (host_has_agent(self.json)) {
+		check_dns(self.json, r);
+		if (!addr_names_loopback(address) && request(c, "GET",
+		    "/v1/agent/services", NULL, NULL, &services) == 0 &&
+		    services.json != NULL)
+			check_listeners(address, services.json, r);
 	}
-	free(fault);
+	condition_report_sort(r);
+	answer_free(&services);
 	answer_free(&self);
 }
+
+/* ---- the report ---- */
 
 /* Returns false if there is no report.  The reason has then been printed. */
 static bool
@@ -106,7 +162,7 @@ examine(struct ctl *c, const char *log_dir, struct condition_report *r)
 	}
 	ok = conditions_decode(&ans, r) == 0;
 	if (ok)
-		check_resolver(c, r);
+		check_host(c, r);
 	/* Another program, such as Consul, may have taken the agent's port. */
 	if (!ok && ans.status == 404 && log_dir != NULL)
 		ok = explain_from_log(r, log_dir);

@@ -1,14 +1,22 @@
 /*
- * A test connection to the local port of an upstream; see attempt.h.
+ * Test connections; see attempt.h.
  */
 #include <sys/socket.h>
 
 #include <errno.h>
 #include <poll.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "common/base/addr.h"
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/net/ev.h"
 #include "discoctl/why/attempt.h"
+
+#define INSTANCES_MAX	8
+#define CONNECT_MS	2000	/* for all of them */
 
 int
 attempt_begin(const char *address)
@@ -48,4 +56,62 @@ attempt_wait(int fd, int timeout_ms)
 	if (errno == EAGAIN || errno == EINTR)
 		return ATTEMPT_PENDING;
 	return errno == ECONNREFUSED ? ATTEMPT_REFUSED : ATTEMPT_RESET;
+}
+
+static bool
+can_try(const struct why_item *item)
+{
+	struct sockaddr_storage	to;
+	char			ip[ADDR_TEXT_MAX];
+
+	return item->answered && addr_parse(item->address, 0, &to) == 0 &&
+	    addr_port(&to) != 0 &&
+	    !addr_names_loopback(addr_ip(&to, ip, sizeof(ip)));
+}
+
+/* Returns the errno of a connection, or 0, and closes it. */
+static int
+finish_connect(int fd, uint64_t until_ms)
+{
+	struct pollfd	p = { .fd = fd, .events = POLLOUT };
+	uint64_t	now_ms = ev_hrtime() / NS_PER_MS;
+	int		error = ETIMEDOUT;
+	socklen_t	len = sizeof(error);
+
+	if (poll(&p, 1, now_ms < until_ms ? (int)(until_ms - now_ms) : 0) == 1)
+		(void)getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &len);
+	close(fd);
+	return error;
+}
+
+void
+attempt_instances(const struct why *w, struct strs *failures)
+{
+	struct {
+		const struct why_item	*item;
+		int			 fd, error;
+	}		 tries[INSTANCES_MAX];
+	size_t		 n = 0;
+	uint64_t	 until_ms;
+	char		*text;
+
+	for (size_t i = 0; i < w->n && n < INSTANCES_MAX; i++) {
+		if (!can_try(&w->item[i]))
+			continue;
+		tries[n].item = &w->item[i];
+		tries[n].fd = attempt_begin(w->item[i].address);
+		tries[n++].error = errno;
+	}
+	until_ms = ev_hrtime() / NS_PER_MS + CONNECT_MS;
+	for (size_t i = 0; i < n; i++) {
+		if (tries[i].fd != -1)
+			tries[i].error = finish_connect(tries[i].fd, until_ms);
+		if (tries[i].error == 0)
+			continue;
+		xasprintf(&text, "This host cannot connect to %s at %s over "
+		    "TCP: %s.", tries[i].item->id, tries[i].item->address,
+		    strerror(tries[i].error));
+		strs_add(failures, text);
+		free(text);
+	}
 }

@@ -15,8 +15,9 @@
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/history_format.h"
-#include "discoctl/lib/host_resolver.h"
+#include "discoctl/lib/host_check.h"
 #include "discoctl/lib/socket.h"
+#include "discoctl/why/attempt.h"
 #include "discoctl/why/cmd.h"
 #include "discoctl/why/diagnose.h"
 #include "discoctl/why/mesh.h"
@@ -34,7 +35,7 @@
 enum {
 	SELF, MAIN, OLD, NODE, SESSION, MEMBERS, SERVICES, RUNS, KNOWN_SERVICES,
 	KNOWN_NODES, DATACENTERS, UNTOLD, STATUS, PAST, VERDICT, VERSIONS,
-	NANSWERS
+	PROXIES, NANSWERS
 };
 
 struct asking {
@@ -286,22 +287,15 @@ ask_rights(struct asking *a)
 	    "node", "read", node);
 }
 
-/* Queries the agent's DNS port, and returns as why_dns_ask(). */
+/* Queries the agent's DNS port, and returns as dns_query(). */
 static int
 ask_dns_port(struct asking *a, const char *name)
 {
-	const struct json	*j = json_get(json_get(a->ans[SELF].json,
-				    "DebugConfig"), "DNSAddrs");
-	const char		*addr;
+	const char	*server = dns_query_address(a->ans[SELF].json);
 
-	if (!target_is_local(&a->ctl->target))
+	if (server == NULL || !target_is_local(&a->ctl->target))
 		return WHY_DNS_UNASKED;
-	for (j = j == NULL ? NULL : j->child; j != NULL; j = j->next) {
-		addr = str_or(j->str, "");
-		if (strncmp(addr, "udp://", 6) == 0)
-			return why_dns_ask(addr + 6, name);
-	}
-	return WHY_DNS_UNASKED;
+	return dns_query(server, name);
 }
 
 /* Finds out what DNS makes of a service or node that was given by its name. */
@@ -315,7 +309,7 @@ ask_dns_of_bare(struct asking *a)
 	if (!a->f.unexplained)
 		return;
 	xasprintf(&name, "%s.%s.%s", a->name.name, what, a->f.domain);
-	a->f.result = why_dns_result(ask_dns_port(a, name));
+	a->f.result = dns_query_result(ask_dns_port(a, name));
 	free(name);
 }
 
@@ -351,7 +345,7 @@ ask_dns_name(struct asking *a)
 	a->f.main = (struct why_answer){ ans->status, ans->json, ans->body };
 	if (!a->f.unexplained)
 		return;
-	a->f.result = why_dns_result(ask_dns_port(a, a->name.name));
+	a->f.result = dns_query_result(ask_dns_port(a, a->name.name));
 	a->f.known_services = ask(a, KNOWN_SERVICES, "/v1/catalog/services",
 	    NULL, false);
 }
@@ -368,21 +362,6 @@ ask_home(struct asking *a)
 		return;
 	a->f.home_works = ans.status == 200;
 	answer_free(&ans);
-}
-
-static void
-check_resolver(const struct asking *a, struct why *w)
-{
-	char	*fault;
-
-	if (!target_is_local(&a->ctl->target))
-		return;
-	fault = host_resolver_fault(a->ans[SELF].json);
-	if (fault != NULL)
-		strs_add(&w->hints, "Programs on this host must query the "
-		    "agent directly, because the host's resolver does not use "
-		    "disco; see docs/guides/dns.md.");
-	free(fault);
 }
 
 static int
@@ -444,6 +423,46 @@ asking_clear(struct asking *a)
 	why_name_clear(&a->name);
 }
 
+static void
+try_dns(const struct json *self, struct why *w)
+{
+	char	*fault = host_dns_fault(self);
+
+	if (fault != NULL)
+		strs_add(&w->hints, fault);
+	else if ((fault = host_resolver_fault(self)) != NULL)
+		strs_add(&w->hints, "Programs on this host must query the "
+		    "agent directly, because the host's resolver does not use "
+		    "disco; see docs/guides/dns.md.");
+	free(fault);
+}
+
+/* A service in the mesh is meant to be reached only through its sidecar. */
+static void
+try_instances(struct asking *a, struct why *w)
+{
+	struct strs	failures = { 0 };
+
+	attempt_instances(w, &failures);
+	if (failures.n > 0 && !has_rows(ask(a, PROXIES, "/v1/catalog/connect/",
+	    a->name.name, false)))
+		for (size_t i = 0; i < failures.n; i++)
+			strs_add(&w->hints, failures.item[i]);
+	strs_clear(&failures);
+}
+
+/* Adds what keeps programs on this host from using a name that resolves. */
+static void
+try_from_here(struct asking *a, struct why *w)
+{
+	if (w->status != WHY_ANSWERED || a->name.kind == WHY_KEY ||
+	    a->name.kind == WHY_OUTSIDE || !target_is_local(&a->ctl->target))
+		return;
+	try_instances(a, w);
+	if (host_has_agent(a->ans[SELF].json))
+		try_dns(a->ans[SELF].json, w);
+}
+
 /* Repeats the diagnosis for a while if DNS and the catalog disagree. */
 static int
 diagnose(struct asking *a, const char *name, struct why *w)
@@ -454,11 +473,10 @@ diagnose(struct asking *a, const char *name, struct why *w)
 		if (find_out(a, name) == -1)
 			return -1;
 		why_judge(&a->f, w);
-		if (w->status == WHY_ANSWERED && a->name.kind != WHY_KEY &&
-		    a->name.kind != WHY_OUTSIDE)
-			check_resolver(a, w);
-		if (!w->unsettled || waited == SETTLE_S)
+		if (!w->unsettled || waited == SETTLE_S) {
+			try_from_here(a, w);
 			return 0;
+		}
 		why_clear(w);
 		asking_clear(a);
 		*a = (struct asking){ .ctl = a->ctl };

@@ -709,7 +709,7 @@ judge_instances(const struct why_facts *f, struct why *w,
 	if (f->acls && !w->item[0].answered &&
 	    strstr(w->item[0].node, LEASE_NODE_PREFIX) == w->item[0].node)
 		hint(w, "If the process is running, \"discoctl doctor\" on a "
-		    "server shows whether its renewals are denied.");
+		    "server shows whether its renewals fail.");
 	if (good == 0 && why_may_be_hidden(f) &&
 	    !result_is(f, DNS_RESULT_EMPTY))
 		report_hidden(f, w, "service");

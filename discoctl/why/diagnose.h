@@ -11,6 +11,7 @@
 
 #include "common/codec/json.h"
 #include "common/schema/schema.h"
+#include "discoctl/lib/dns_query.h"
 #include "discoctl/lib/permission.h"
 
 /* ---- the name ---- */
@@ -46,9 +47,6 @@ struct why_answer {
 	const char		*text;		/* of an error */
 };
 
-/* What the agent's DNS said to a name outside the domain; else an RCODE. */
-enum { WHY_DNS_EMPTY = -3, WHY_DNS_UNASKED, WHY_DNS_SILENT };
-
 struct why_facts {
 	const char		*asked;		/* as the user wrote it */
 	const struct why_name	*name;
@@ -68,7 +66,7 @@ struct why_facts {
 	const struct json	*untold;	/* disco/untold */
 	const struct json	*certificates;	/* of disco/status */
 	const struct json	*recursors;	/* as configured */
-	int			 dns;
+	int			 dns;		/* from dns_query() */
 	bool			 unexplained;	/* it lacks dns/explain */
 	/* DNS_RESULT_*, or NULL.  For WHY_OUTSIDE, of NAME.service.DOMAIN. */
 	const char		*result;
@@ -130,15 +128,5 @@ bool why_hint_not_run(const struct why_facts *, struct why *,
 
 /* "; did you mean X or Y?", or "", for the caller to free. */
 char *why_near(const struct why_facts *);
-
-/* ---- dns.c ---- */
-
-/*
- * Asks a DNS server, "127.0.0.1:8600", for the address of a name; a few seconds
- * at most.
- */
-int why_dns_ask(const char *server, const char *name);
-/* Returns the DNS_RESULT_* for what that has returned, or NULL. */
-const char *why_dns_result(int code);
 
 #endif

@@ -33,6 +33,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/model/query_loop.h"
+#include "common/privsep/condition.h"
 
 /* Consul's pace: one list a second, five at once after a pause ... */
 #define ROUND_MS	1000
@@ -78,6 +79,7 @@ struct follower {
 struct replicate {
 	struct server			*srv;
 	bool				 running;
+	unsigned			 failing;	/* a bit per follower */
 	struct follower			 f[FOLLOWERS];
 	struct acl_replication_status	 status;	/* strings are lent */
 };
@@ -155,6 +157,10 @@ fail(struct follower *f, const char *why)
 	    "in %u s", f->what < FOLLOWED ? "acl" : "connect",
 	    names[f->what].many, f->rep->srv->agent.primary_datacenter, why,
 	    (unsigned)((delay_ms + 500) / 1000));
+	f->rep->failing |= 1u << f->what;
+	condition_set(CONDITION_REPLICATION_FAILING, "", "The last attempt to "
+	    "copy the %s from %s failed with: %s", names[f->what].many,
+	    f->rep->srv->agent.primary_datacenter, why);
 	if (f->what < FOLLOWED)
 		f->rep->status.last_error = this_second();
 	drop_round(f);
@@ -174,6 +180,9 @@ succeed(struct follower *f)
 		*index = f->next_index;
 		s->last_success = this_second();
 	}
+	f->rep->failing &= ~(1u << f->what);
+	if (f->rep->failing == 0)
+		condition_clear(CONDITION_REPLICATION_FAILING, NULL);
 	drop_round(f);
 	later(f, 0, list);
 }
@@ -527,6 +536,8 @@ stop(struct replicate *rep)
 		ev_timer_free(f->timer);
 	}
 	rep->running = false;
+	rep->failing = 0;
+	condition_clear(CONDITION_REPLICATION_FAILING, NULL);
 	memset(&rep->status, 0, sizeof(rep->status));
 }
 

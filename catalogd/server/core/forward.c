@@ -30,6 +30,7 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/codec/msgpack.h"
+#include "common/privsep/condition.h"
 #include "common/types/errors.h"
 
 #define RETRY_FRACTION 16	/* pause: this part of the hold time */
@@ -111,6 +112,14 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	call_end_as(c, body, len);
 }
 
+/* The caller chooses the name, so all datacenters share one condition. */
+static void
+report_datacenter(const struct server_call *c, const char *error)
+{
+	condition_set(CONDITION_DATACENTER_CALLS_FAIL, "", "The last one was "
+	    "for \"%.64s\", and failed with: %s", c->head.datacenter, error);
+}
+
 /*
  * rpcd has chosen the datacenter's server, and tried others if need be, so an
  * error is passed on as it is.  The exception is a primary datacenter with ACLs
@@ -124,6 +133,8 @@ on_datacenter(enum call_status status, const char *error, const uint8_t *body,
 
 	c->forward = NULL;
 	if (status != CALL_OK) {
+		if (err_is_no_leader(error))
+			report_datacenter(c, error);
 		if (err_is_acl_disabled(error) && strcmp(c->head.datacenter,
 		    str_or(c->srv->agent.primary_datacenter, "")) == 0)
 			error = "ACLs are not enabled in the primary "
@@ -141,6 +152,7 @@ forward_datacenter(struct server_call *c)
 	struct msg_call mc;
 
 	if (!srv->env.datacenter(c->head.datacenter, srv->env.arg)) {
+		report_datacenter(c, ERR_NO_DC_PATH);
 		call_fail(c, ERR_NO_DC_PATH);
 		return;
 	}

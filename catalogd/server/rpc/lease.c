@@ -198,7 +198,7 @@ on_denied(struct server *srv, const void *arg, const char *error)
 	const struct lease_request	*req = arg;
 	char				*node = node_of(&req->lease);
 
-	lease_check_denied(srv, &req->lease,
+	lease_check_failed(srv, &req->lease,
 	    store_lease(srv->store, node, req->lease.id) != NULL, error);
 	free(node);
 }
@@ -221,7 +221,8 @@ lease_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		reply_error(r, "invalid lease: %s", fault);
 		return;
 	}
-	lease_check_allowed(srv, l);
+	if (strcmp(op, LEASE_DEREGISTER) == 0)
+		lease_check_succeeded(srv, l);
 	change.node = node_of(l);
 	str_set(&change.id, l->id);
 	if (registers)
@@ -249,13 +250,18 @@ lease_renew_read(struct server *srv, const void *arg,
 	char				*node = node_of(&req->lease);
 
 	(void)meta;
-	lease_check_allowed(srv, &req->lease);
 	if ((c = store_lease(srv->store, node, req->lease.id)) != NULL) {
 		status.found = true;
 		status.lapsed = restart_timer(srv, node, req->lease.id) ||
 		    !is_passing(c);
 	}
 	free(node);
+	if (status.found && !status.lapsed)
+		lease_check_succeeded(srv, &req->lease);
+	else
+		lease_check_failed(srv, &req->lease, status.found,
+		    status.found ? "its TTL was already over" :
+		    "there is no such lease");
 	reply_schema(r, &lease_status_schema, &status);
 }
 

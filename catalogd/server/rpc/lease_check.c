@@ -1,7 +1,7 @@
 /*
  * The conditions of leases; see lease_check.h.
  *
- * Any caller can have a request denied.  All denials therefore share one
+ * Any caller can make a request fail.  All failures therefore share one
  * condition, whose presence does not reveal which leases exist.
  */
 #include <stdlib.h>
@@ -17,12 +17,12 @@
 #include "common/model/lease.h"
 #include "common/privsep/condition.h"
 
-#define DENIALS_MAX	4	/* services; the evidence has room for these */
-#define DENIAL_MS	300000
+#define FAILURES_MAX	4	/* services; the evidence has room for these */
+#define FAILURE_MS	300000
 /* A registration is in the store by the last of this many polls. */
 #define SCANS		3
 
-struct denial {
+struct failure {
 	char		*service;	/* NULL: unused */
 	char		*id, *error;
 	uint64_t	 at_ms;
@@ -30,17 +30,17 @@ struct denial {
 };
 
 struct lease_check {
-	struct denial	denials[DENIALS_MAX];
+	struct failure	failures[FAILURES_MAX];
 	unsigned	scans;		/* for loopback addresses, still due */
 };
 
 static void
-denial_clear(struct denial *d)
+failure_clear(struct failure *f)
 {
-	free(d->service);
-	free(d->id);
-	free(d->error);
-	memset(d, 0, sizeof(*d));
+	free(f->service);
+	free(f->id);
+	free(f->error);
+	memset(f, 0, sizeof(*f));
 }
 
 void
@@ -52,81 +52,82 @@ lease_check_init(struct server *srv)
 void
 lease_check_free(struct server *srv)
 {
-	for (size_t i = 0; i < DENIALS_MAX; i++)
-		denial_clear(&srv->lease_check->denials[i]);
+	for (size_t i = 0; i < FAILURES_MAX; i++)
+		failure_clear(&srv->lease_check->failures[i]);
 	free(srv->lease_check);
 }
 
-static struct denial *
-find_denial(struct lease_check *all, const struct lease *l)
+static struct failure *
+find_failure(struct lease_check *all, const struct lease *l)
 {
-	for (struct denial *d = all->denials; d < all->denials + DENIALS_MAX;
-	    d++)
-		if (d->service != NULL &&
-		    strcasecmp(d->service, str_or(l->name, "")) == 0)
-			return d;
+	for (struct failure *f = all->failures;
+	    f < all->failures + FAILURES_MAX; f++)
+		if (f->service != NULL &&
+		    strcasecmp(f->service, str_or(l->name, "")) == 0)
+			return f;
 	return NULL;
 }
 
 static bool
-is_about(const struct denial *d, const struct lease *l)
+is_about(const struct failure *f, const struct lease *l)
 {
-	return d != NULL && strcasecmp(str_or(d->id, ""),
+	return f != NULL && strcasecmp(str_or(f->id, ""),
 	    str_or(l->id, "")) == 0;
 }
 
 /* Returns the oldest entry, preferring those for leases that do not exist. */
-static struct denial *
+static struct failure *
 least_needed(struct lease_check *all)
 {
-	struct denial *least = all->denials;
+	struct failure *least = all->failures;
 
-	for (struct denial *d = least + 1; d < all->denials + DENIALS_MAX; d++)
-		if (d->exists != least->exists ? least->exists :
-		    d->at_ms < least->at_ms)
-			least = d;
+	for (struct failure *f = least + 1; f < all->failures + FAILURES_MAX;
+	    f++)
+		if (f->exists != least->exists ? least->exists :
+		    f->at_ms < least->at_ms)
+			least = f;
 	return least;
 }
 
 void
-lease_check_denied(struct server *srv, const struct lease *l, bool exists,
+lease_check_failed(struct server *srv, const struct lease *l, bool exists,
     const char *error)
 {
-	struct denial *d = find_denial(srv->lease_check, l);
+	struct failure *f = find_failure(srv->lease_check, l);
 
 	if (lease_name_fault(l) != NULL)
 		return;
 	/* A lease that has expired for this reason keeps its place. */
-	if (is_about(d, l))
-		exists |= d->exists;
-	if (d == NULL)
-		d = least_needed(srv->lease_check);
-	if (d->exists && !exists)
+	if (is_about(f, l))
+		exists |= f->exists;
+	if (f == NULL)
+		f = least_needed(srv->lease_check);
+	if (f->exists && !exists)
 		return;
-	str_set(&d->service, l->name);
-	str_set(&d->id, l->id);
-	str_set(&d->error, error);
-	d->at_ms = ev_now(srv->ev);
-	d->exists = exists;
+	str_set(&f->service, l->name);
+	str_set(&f->id, l->id);
+	str_set(&f->error, error);
+	f->at_ms = ev_now(srv->ev);
+	f->exists = exists;
 }
 
 void
-lease_check_allowed(struct server *srv, const struct lease *l)
+lease_check_succeeded(struct server *srv, const struct lease *l)
 {
-	struct denial *d = find_denial(srv->lease_check, l);
+	struct failure *f = find_failure(srv->lease_check, l);
 
-	if (is_about(d, l))
-		denial_clear(d);
+	if (is_about(f, l))
+		failure_clear(f);
 }
 
-/* A process that has restarted with a valid token may use another ID. */
+/* A process that has restarted with a correction may use another ID. */
 void
 lease_check_registered(struct server *srv, const struct lease *l)
 {
-	struct denial *d = find_denial(srv->lease_check, l);
+	struct failure *f = find_failure(srv->lease_check, l);
 
-	if (d != NULL)
-		denial_clear(d);
+	if (f != NULL)
+		failure_clear(f);
 	if (addr_names_loopback(l->address))
 		lease_check_all(srv);
 }
@@ -138,23 +139,23 @@ lease_check_all(struct server *srv)
 }
 
 static void
-report_denials(const struct server *srv)
+report_failures(const struct server *srv)
 {
-	struct denial	*all = srv->lease_check->denials;
+	struct failure	*all = srv->lease_check->failures;
 	struct wbuf	 text;
 
 	wb_init(&text, 0);
-	for (struct denial *d = all; d < all + DENIALS_MAX; d++) {
-		if (ev_now(srv->ev) - d->at_ms >= DENIAL_MS ||
+	for (struct failure *f = all; f < all + FAILURES_MAX; f++) {
+		if (ev_now(srv->ev) - f->at_ms >= FAILURE_MS ||
 		    !server_established(srv))
-			denial_clear(d);
-		if (d->service != NULL)
+			failure_clear(f);
+		if (f->service != NULL)
 			wb_printf(&text, "%sA request for %s/%s failed with: "
-			    "%s.", text.len > 0 ? " " : "", d->service, d->id,
-			    d->error);
+			    "%s.", text.len > 0 ? " " : "", f->service, f->id,
+			    f->error);
 	}
 	if (text.len > 0)
-		condition_set(CONDITION_LEASE_DENIED, "", "%.*s", (int)text.len,
+		condition_set(CONDITION_LEASE_FAILING, "", "%.*s", (int)text.len,
 		    (const char *)text.p);
 	wb_free(&text);
 }
@@ -177,7 +178,7 @@ check_address(const struct node *n, const struct health_check *c, void *arg)
 void
 lease_check_report(const struct server *srv)
 {
-	report_denials(srv);
+	report_failures(srv);
 	if (srv->lease_check->scans == 0 || !server_established(srv) ||
 	    addr_names_loopback(srv->agent.advertise_addr))
 		return;

@@ -1,5 +1,5 @@
 /*
- * The conditions of leases, which the leader reports: requests that were denied,
+ * The conditions of leases, which the leader reports: requests that have failed,
  * and addresses that other hosts cannot reach.
  */
 #ifndef CATALOGD_SERVER_RPC_LEASE_CHECK_H
@@ -13,11 +13,11 @@ struct server;
 void lease_check_init(struct server *);
 void lease_check_free(struct server *);
 
-/* Records a denied request.  exists says whether the store has that lease. */
-void lease_check_denied(struct server *, const struct lease *, bool exists,
+/* Records a failed request.  exists says whether the store has that lease. */
+void lease_check_failed(struct server *, const struct lease *, bool exists,
     const char *error);
-/* These record a request that was allowed. */
-void lease_check_allowed(struct server *, const struct lease *);
+/* These record a request that has succeeded. */
+void lease_check_succeeded(struct server *, const struct lease *);
 void lease_check_registered(struct server *, const struct lease *);
 /* Has all leases examined, because they were not registered here. */
 void lease_check_all(struct server *);

@@ -1,6 +1,5 @@
 /*
- * One query to the agent's DNS port: for a name outside the domain, or to an
- * agent that cannot explain names.  Only the response code counts.
+ * One query to the agent's DNS port; see dns_query.h.
  */
 #include <arpa/nameser.h>
 #include <netinet/in.h>
@@ -11,13 +10,26 @@
 #include <unistd.h>
 
 #include "common/base/addr.h"
+#include "common/base/util.h"
 #include "common/types/dns_name.h"
-#include "discoctl/why/diagnose.h"
+#include "discoctl/lib/dns_query.h"
 
 #define PACKET_MAX	4096
 #define WAIT_MS		6000	/* the agent gives up on recursors before */
 
-/* Who listens everywhere is asked on this host. */
+const char *
+dns_query_address(const struct json *self)
+{
+	const struct json *j;
+
+	j = json_get(json_get(self, "DebugConfig"), "DNSAddrs");
+	for (j = j == NULL ? NULL : j->child; j != NULL; j = j->next)
+		if (strncmp(str_or(j->str, ""), "udp://", 6) == 0)
+			return j->str + 6;
+	return NULL;
+}
+
+/* A server that listens on all addresses is queried on this host. */
 static void
 to_loopback(struct sockaddr_storage *ss)
 {
@@ -32,7 +44,7 @@ to_loopback(struct sockaddr_storage *ss)
 }
 
 int
-why_dns_ask(const char *server, const char *name)
+dns_query(const char *server, const char *name)
 {
 	struct sockaddr_storage	 ss;
 	struct pollfd		 p = { .events = POLLIN };
@@ -65,7 +77,7 @@ why_dns_ask(const char *server, const char *name)
 }
 
 const char *
-why_dns_result(int code)
+dns_query_result(int code)
 {
 	switch (code) {
 	case ns_r_noerror:

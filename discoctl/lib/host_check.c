@@ -1,0 +1,104 @@
+/*
+ * The tests of the host; see host_check.h.
+ */
+#include <glob.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/addr.h"
+#include "common/base/util.h"
+#include "discoctl/lib/ctl.h"
+#include "discoctl/lib/dns_query.h"
+#include "discoctl/lib/host_check.h"
+
+#define TEST_NAME	"c0000201.addr"		/* 192.0.2.1 */
+/* The files that docs/guides/dns.md creates, and their usual names. */
+#define RESOLVER_FILES	"/etc/{systemd/resolved.conf.d,dnsmasq.d," \
+			"unbound/unbound.conf.d}/*{disco,consul}*"
+
+/* Binding to port 0 tests the address, and takes nothing that is in use. */
+bool
+host_has_agent(const struct json *self)
+{
+	struct sockaddr_storage	ss;
+	int			fd;
+	bool			has;
+
+	if (addr_parse(text_of(json_get(self, "Member"), "Addr"), 0,
+	    &ss) == -1 ||
+	    (fd = socket(ss.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)) == -1)
+		return false;
+	has = bind(fd, (struct sockaddr *)&ss, addr_len(&ss)) == 0;
+	close(fd);
+	return has;
+}
+
+/* Returns NULL if the agent has no DNS.  The caller frees the name. */
+static char *
+test_name(const struct json *self)
+{
+	const char	*domain;
+	char		*name;
+
+	domain = text_of(json_get(self, "DebugConfig"), "DNSDomain");
+	if (dns_query_address(self) == NULL || *domain == '\0')
+		return NULL;
+	xasprintf(&name, TEST_NAME ".%s.%s%s",
+	    text_of(json_get(self, "Config"), "Datacenter"), domain,
+	    domain[strlen(domain) - 1] == '.' ? "" : ".");
+	return name;
+}
+
+/* A busy agent can drop a datagram, so it gets a second one. */
+char *
+host_dns_fault(const struct json *self)
+{
+	const char	*server = dns_query_address(self);
+	char		*name = test_name(self), *fault = NULL;
+	bool		 silent = name != NULL;
+
+	for (int i = 0; silent && i < 2; i++)
+		silent = dns_query(server, name) == WHY_DNS_SILENT;
+	if (silent)
+		xasprintf(&fault, "Queries from this host to the agent's DNS "
+		    "port %s get no response over UDP.", server);
+	free(name);
+	return fault;
+}
+
+char *
+host_resolver_fault(const struct json *self)
+{
+	const struct addrinfo	 hints = { .ai_family = AF_INET };
+	struct addrinfo		*found;
+	char			*name = test_name(self), *fault = NULL;
+	int			 error;
+
+	if (name == NULL)
+		return NULL;
+	/* By default, each name server that is down takes ten seconds. */
+	(void)setenv("RES_OPTIONS", "timeout:3 attempts:1", 0);
+	if ((error = getaddrinfo(name, NULL, &hints, &found)) == 0)
+		freeaddrinfo(found);
+	else
+		xasprintf(&fault, "A lookup of the test name %s failed with: "
+		    "%s.", name, gai_strerror(error));
+	free(name);
+	return fault;
+}
+
+bool
+host_resolver_is_intended(const struct json *self)
+{
+	const char	*port = strrchr(str_or(dns_query_address(self), ""), ':');
+	glob_t		 files;
+
+	if (port != NULL && strcmp(port, ":53") == 0)
+		return true;
+	if (glob(RESOLVER_FILES, GLOB_BRACE, NULL, &files) != 0)
+		return false;
+	globfree(&files);
+	return true;
+}

@@ -1,0 +1,31 @@
+/*
+ * The host as ordinary programs see it: whether they can query disco's DNS.
+ * The sandboxed daemons cannot find that out.
+ *
+ * self is the response of /v1/agent/self, and may be NULL.
+ */
+#ifndef DISCOCTL_LIB_HOST_CHECK_H
+#define DISCOCTL_LIB_HOST_CHECK_H
+
+#include <stdbool.h>
+
+#include "common/codec/json.h"
+
+/*
+ * Returns true if this host has the agent's address.  An agent in a container or
+ * behind a tunnel can be at localhost without that.
+ */
+bool host_has_agent(const struct json *self);
+
+/*
+ * These look up a name that every agent answers without servers or permissions,
+ * at the agent's DNS port and through the host's resolver.  They return NULL if
+ * that succeeds or the agent has no DNS, and otherwise a sentence about the
+ * failure, which the caller frees.
+ */
+char *host_dns_fault(const struct json *self);
+char *host_resolver_fault(const struct json *self);
+/* Returns true if the resolver shows signs of having been set up for disco. */
+bool host_resolver_is_intended(const struct json *self);
+
+#endif
