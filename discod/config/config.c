@@ -402,6 +402,18 @@ check_unenrolled(const struct flags *f, const struct values *v,
 	free(mark);
 }
 
+/* check_unenrolled() keeps such a host from creating a cluster. */
+static void
+drop_founding_option(const struct flags *f, struct config *c)
+{
+	char *mark = enrolled_path(&f->sources);
+
+	if (mark != NULL && v_bool(c->values, KEY_SECURE) &&
+	    access(mark, F_OK) == 0)
+		str_set(&c->agent.founding_option, NULL);
+	free(mark);
+}
+
 /* Everything after the flags are known. */
 static void
 load_rest(const struct flags *f, struct config_env *env, struct config *c,
@@ -439,6 +451,7 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	free(state);
 	if (p->line.n == 0)
 		config_build(c->values, &d, env, c, p);
+	drop_founding_option(f, c);
 	defs_clear(&d);
 	if (p->line.n == 0 && c->secured) {
 		c->order = order_of(secure.order);
