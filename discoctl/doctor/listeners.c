@@ -1,7 +1,7 @@
 /*
  * The host's listening sockets; see listeners.h.  A row of /proc/net/tcp is
- * "N: ADDRESS:PORT ADDRESS:PORT STATE ..." in hexadecimal, and each 32 bits of an
- * address are in the host's byte order.
+ * "N: ADDRESS:PORT ADDRESS:PORT STATE ..." in hexadecimal, and each 32 bits of
+ * an address are in the host's byte order.
  */
 #include <arpa/inet.h>
 #include <stdio.h>

@@ -92,7 +92,8 @@ host_resolver_fault(const struct json *self)
 bool
 host_resolver_is_intended(const struct json *self)
 {
-	const char	*port = strrchr(str_or(dns_query_address(self), ""), ':');
+	const char	*server = str_or(dns_query_address(self), "");
+	const char	*port = strrchr(server, ':');
 	glob_t		 files;
 
 	if (port != NULL && strcmp(port, ":53") == 0)

@@ -1,8 +1,8 @@
 /*
  * The diagnosis of a connection in the service mesh; see mesh.h.  It applies
  * the proxy's own rules to the resolver, the intentions and the instances, and
- * adds what this node's proxyd has observed.  If those show no obstacle, it tries
- * a connection.  The first obstacle becomes the verdict.
+ * adds what this node's proxyd has observed.  If those show no obstacle, it
+ * tries a connection.  The first obstacle becomes the verdict.
  */
 #include <errno.h>
 #include <stdarg.h>

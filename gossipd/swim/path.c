@@ -75,7 +75,7 @@ send_large_pings(struct swim *s, struct path *p)
 		send_padded_ping(s, p, p->seq, s->conf.packet_max);
 }
 
-/* The large ping has the number seq, the small ones seq + 1, the full seq + 2. */
+/* The large, the small and the full ping have the numbers seq to seq + 2. */
 static void
 round_begin(struct swim *s, uint64_t now, struct path *p)
 {

@@ -9,8 +9,8 @@
  * the second is acknowledged PATH_ROUNDS times in a row.  A member that is slow
  * or paused cannot cause that.  A check that finds nothing ends at once.
  *
- * TCP sends larger packets than gossip.  If the route allows that, the large ping
- * therefore has its full size, and both sizes are sent once it has been lost.
+ * TCP sends larger packets than gossip.  If the route allows that, the large
+ * ping therefore has its full size, and both sizes are sent after a loss.
  *
  * The pings are ordinary ones with an additional field, which Consul ignores.
  * Only a member that has just replied over UDP gets a large one.
