@@ -14,7 +14,8 @@
 
 #define ID_MAX		255
 #define PORTS_MAX	1024	/* a range can publish thousands */
-#define STOP_TIMEOUT_S	10	/* Docker's default */
+/* Docker's default is 10, but it does not report that of "docker stop -t". */
+#define STOP_TIMEOUT_S	600
 #define SHARED_PREFIX	"container:"
 
 bool

@@ -499,7 +499,7 @@ END_TEST
 START_TEST(the_stop_timeout_has_a_default_and_can_be_endless)
 {
 	static const struct { const char *text; int32_t want; } timeouts[] = {
-		{ "null", 10 }, { "0", 0 }, { "90", 90 }, { "-1", INT32_MAX },
+		{ "null", 600 }, { "0", 0 }, { "90", 90 }, { "-1", INT32_MAX },
 		{ "99999999999999999999", INT32_MAX }
 	};
 	struct json	*j;
