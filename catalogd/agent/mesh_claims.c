@@ -311,37 +311,21 @@ former_add(struct mesh_claims *all, const char *owner, const char *address,
 		}
 }
 
-/* A caller has the permissions of acl, and a file or container has NULL. */
-static bool
-may_write(const struct agent *a, const struct acl *acl, const char *owner)
-{
-	if (acl == NULL)
-		return false;
-	return strcmp(owner, AGENT_OWNER_NODE) == 0 ?
-	    acl_allows(acl, ACL_NODE, MAY_WRITE, a->conf.node_name) :
-	    acl_allows(acl, ACL_SERVICE, MAY_WRITE, owner);
-}
-
 /*
- * A new claim ends the former claims of its rivals.  A caller that may write a
- * rival shares the port with it instead, except for a listener.
+ * A new claim ends the former claims of its rivals.  Nobody can see those, so
+ * not even an administrator means to share the port with them.
  */
 static void
-displace_former(const struct agent *a, const struct claim *claim,
-    const struct acl *acl)
+displace_former(struct mesh_claims *all, const struct claim *claim)
 {
-	struct mesh_claims	*all = a->claims;
-	struct claim		*other, *next;
+	struct claim *other, *next;
 
 	if (find_same(all, claim) != NULL)
 		return;
 	for (other = listen_table_next(&all->table, claim->at.port, NULL);
 	    other != NULL; other = next) {
 		next = listen_table_next(&all->table, claim->at.port, other);
-		if (other->of->former && are_rivals(claim, other) &&
-		    (other->state == CLAIM_HELD ||
-		    claim->state == CLAIM_WAITING ||
-		    !may_write(a, acl, other->of->owner)))
+		if (other->of->former && are_rivals(claim, other))
 			former_free(all, other->of);
 	}
 }
@@ -359,7 +343,7 @@ enter_claims(struct agent *a, struct claimant *c, const struct claimant *old,
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
 		if (source != AGENT_REMOTE)
-			displace_former(a, claim, NULL);
+			displace_former(all, claim);
 		if ((same = find_same(all, claim)) != NULL && same->of->former)
 			former_free(all, same->of);
 		if (claim->state == CLAIM_WAITING &&
@@ -510,6 +494,14 @@ struct request {
 	struct agent_error	*err;
 };
 
+static bool
+may_write(const struct agent *a, const struct acl *acl, const char *owner)
+{
+	return strcmp(owner, AGENT_OWNER_NODE) == 0 ?
+	    acl_allows(acl, ACL_NODE, MAY_WRITE, a->conf.node_name) :
+	    acl_allows(acl, ACL_SERVICE, MAY_WRITE, owner);
+}
+
 /*
  * Refuses a claim that has a rival in one of the states.  A rival in one of the
  * states `shared` does not count if the caller may write its owner.
@@ -557,8 +549,8 @@ admit_listener(const struct request *r, const struct claim *claim)
 		    "; choose another port", action, claim->address);
 	if (find_same(r->agent->claims, claim) != NULL)
 		return refuse_rivals(r, claim, CLAIM_HELD, 0, action);
-	return refuse_rivals(r, claim, CLAIM_HELD | CLAIM_APPLICATION,
-	    CLAIM_CHECKED, action);
+	return refuse_rivals(r, claim, CLAIM_HELD,
+	    CLAIM_APPLICATION | CLAIM_CHECKED, action);
 }
 
 /* A sidecar in front of another's application would bypass its intentions. */
@@ -662,7 +654,7 @@ admit(const struct request *r, struct claimant *c)
 	if (rc == 0)
 		rc = admit_range(r->agent, c, r->err);
 	for (size_t i = 0; i < c->claims.n && rc == 0; i++)
-		displace_former(r->agent, &c->claims.item[i], r->acl);
+		displace_former(r->agent->claims, &c->claims.item[i]);
 	claimant_free(c);
 	return rc;
 }
