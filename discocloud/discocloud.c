@@ -80,8 +80,8 @@ run(const struct cloud_query *query, unsigned seconds)
 	if ((rc = search_run(&s, system_open(seconds), query)) == -1)
 		warnx("%s", s.error);
 	else if (s.addrs.n == 0)
-		warnx("nothing matches the query, or has the wanted kind of "
-		    "address");
+		warnx("nothing matches the query, or no match has an address "
+		    "of the requested type");
 	else if (s.addrs.n == SEARCH_ADDRS_MAX)
 		warnx("only the first %d addresses follow", SEARCH_ADDRS_MAX);
 	for (i = 0; rc == 0 && i < s.addrs.n; i++)

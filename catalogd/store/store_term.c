@@ -59,10 +59,7 @@ bucket_cmp(struct bucket *a, struct bucket *b)
 	return a->any_case ? -1 : strcmp(a->term.value, b->term.value);
 }
 
-/*
- * Returns the node of a posting's row, and sets the row's ID on that node, which
- * can be NULL.  Reading the ID here would cost a cache miss for each comparison.
- */
+/* Returns the node of a posting's row, and sets the row's ID on that node. */
 static const struct node_row *
 posting_key(const struct posting *p, const char **id)
 {
@@ -72,13 +69,13 @@ posting_key(const struct posting *p, const char **id)
 	switch (p->bucket->term.kind) {
 	case TERM_NODE_ADDRESS:
 	case TERM_NODE_META:
-		*id = NULL;
+		*id = "";
 		return p->row;
 	case TERM_STATUS:
-		*id = check->c.check_id;
+		*id = str_or(check->c.check_id, "");
 		return check->node;
 	default:
-		*id = svc->s.id;
+		*id = str_or(svc->s.id, "");
 		return svc->node;
 	}
 }
@@ -91,7 +88,7 @@ posting_cmp(const struct posting *a, const struct posting *b)
 	const struct node_row *b_node = posting_key(b, &b_id);
 
 	if (a_node == b_node)
-		return strcasecmp(str_or(a_id, ""), str_or(b_id, ""));
+		return strcasecmp(a_id, b_id);
 	return strcasecmp(str_or(a_node->n.node, ""),
 	    str_or(b_node->n.node, ""));
 }

@@ -450,7 +450,7 @@ cmd_kv_rollback(struct ctl *c, int argc, char **argv)
 		  "Roll back all keys with this prefix in one transaction.",
 		  NULL },
 		{ "yes", OPT_FLAG, &yes, NULL,
-		  "Carry out a rollback with -recurse. Without this option, "
+		  "Apply a rollback with -recurse. Without this option, "
 		  "only its plan is shown.", NULL },
 		{ 0 }
 	};

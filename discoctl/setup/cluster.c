@@ -14,11 +14,10 @@
 
 #include "common/base/util.h"
 #include "common/pki/ticket.h"
+#include "common/types/msg.h"
 #include "discoctl/acl/cmd.h"
 #include "discoctl/lib/local_agent.h"
 #include "discoctl/setup/cmd.h"
-
-#define MEMBER_LEFT	3	/* "Status" in /v1/agent/members */
 
 #define FORCE_OPTION(variable)						\
 	{ "force", OPT_FLAG, variable, NULL,				\
@@ -26,16 +25,10 @@
 	  "are moved aside.", NULL }
 
 /* What the agent reports about itself. */
-struct node {
+struct own_node {
 	char	*name, *id;
 	bool	 server, voter;
 };
-
-static const struct json *
-member_of(const struct json *j, const char *key)
-{
-	return j == NULL ? NULL : json_get(j, key);
-}
 
 static const struct json *
 first_of(const struct json *list)
@@ -46,7 +39,7 @@ first_of(const struct json *list)
 static bool
 is_true(const struct json *j, const char *key)
 {
-	return (j = member_of(j, key)) != NULL && j->truth;
+	return (j = json_get(j, key)) != NULL && j->truth;
 }
 
 /* Does the agent know a server?  Agents without one form no cluster. */
@@ -62,25 +55,25 @@ knows_server(const struct local_agent *a)
 	for (const struct json *m = first_of(members.json); m != NULL;
 	    m = m->next)
 		found |= number_of(m, "Status") != MEMBER_LEFT && strcmp(
-		    text_of(member_of(m, "Tags"), "role"), "consul") == 0;
+		    text_of(json_get(m, "Tags"), "role"), "consul") == 0;
 	answer_free(&members);
 	return found;
 }
 
 static bool
-read_node(struct ctl *c, struct node *n)
+read_node(struct ctl *c, struct own_node *n)
 {
 	const struct json *config, *tags;
 	struct answer self;
 
 	if (request(c, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
 		return false;
-	config = member_of(self.json, "Config");
-	tags = member_of(member_of(self.json, "Member"), "Tags");
+	config = json_get(self.json, "Config");
+	tags = json_get(json_get(self.json, "Member"), "Tags");
 	n->name = xstrdup(text_of(config, "NodeName"));
 	n->id = xstrdup(text_of(config, "NodeID"));
 	n->server = is_true(config, "Server");
-	n->voter = n->server && member_of(tags, "nonvoter") == NULL;
+	n->voter = n->server && json_get(tags, "nonvoter") == NULL;
 	answer_free(&self);
 	return true;
 }
@@ -89,7 +82,7 @@ read_node(struct ctl *c, struct node *n)
 static bool
 is_in_catalog(struct ctl *c, void *arg)
 {
-	struct node *n = arg;
+	struct own_node *n = arg;
 	struct answer node;
 	char *name, *path;
 	bool found;
@@ -99,7 +92,7 @@ is_in_catalog(struct ctl *c, void *arg)
 	name = escape(n->name);
 	xasprintf(&path, "/v1/catalog/node/%s?consistent", name);
 	found = request(c, "GET", path, NULL, NULL, &node) == 0 &&
-	    strcmp(text_of(member_of(node.json, "Node"), "ID"), n->id) == 0;
+	    strcmp(text_of(json_get(node.json, "Node"), "ID"), n->id) == 0;
 	answer_free(&node);
 	free(path);
 	free(name);
@@ -109,14 +102,14 @@ is_in_catalog(struct ctl *c, void *arg)
 static bool
 is_voter(struct ctl *c, void *arg)
 {
-	const struct node *n = arg;
+	const struct own_node *n = arg;
 	struct answer raft;
 	bool found = false;
 
 	if (request(c, "GET", "/v1/operator/raft/configuration", NULL, NULL,
 	    &raft) == -1)
 		return false;
-	for (const struct json *s = first_of(member_of(raft.json, "Servers"));
+	for (const struct json *s = first_of(json_get(raft.json, "Servers"));
 	    s != NULL; s = s->next)
 		found |= strcmp(text_of(s, "ID"), n->id) == 0 &&
 		    is_true(s, "Voter");
@@ -126,7 +119,8 @@ is_voter(struct ctl *c, void *arg)
 
 /* Makes the request, and waits until the cluster has this node. */
 static bool
-become_member(struct local_agent *a, struct control_request *q, struct node *n)
+become_member(struct local_agent *a, struct control_request *q,
+    struct own_node *n)
 {
 	q->knows_server = knows_server(a);
 	return local_agent_request(a, q) &&
@@ -136,7 +130,7 @@ become_member(struct local_agent *a, struct control_request *q, struct node *n)
 }
 
 static int
-finish(struct local_agent *a, struct control_request *q, struct node *n,
+finish(struct local_agent *a, struct control_request *q, struct own_node *n,
     bool ok)
 {
 	local_agent_close(a);
@@ -190,7 +184,7 @@ add_backup(const struct local_agent *a, const char *path,
 }
 
 static void
-print_next_steps(const struct local_agent *a, const struct node *n,
+print_next_steps(const struct local_agent *a, const struct own_node *n,
     bool restored)
 {
 	const char *named = restored ? " -node=HOST" : "";
@@ -225,7 +219,7 @@ cmd_cluster_create(struct ctl *c, int argc, char **argv)
 		{ 0 }
 	};
 	struct local_agent a;
-	struct node n = { 0 };
+	struct own_node n = { 0 };
 	int status;
 
 	if (!options_only(c, opts, argc, argv, &status))
@@ -272,7 +266,7 @@ cmd_cluster_join(struct ctl *c, int argc, char **argv)
 		{ 0 }
 	};
 	struct local_agent a;
-	struct node n = { 0 };
+	struct own_node n = { 0 };
 	int first, status;
 	bool ok;
 

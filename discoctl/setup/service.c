@@ -35,12 +35,6 @@ struct install {
 	bool			 invalid;
 };
 
-static const struct json *
-member_of(const struct json *j, const char *key)
-{
-	return j == NULL ? NULL : json_get(j, key);
-}
-
 /* ---- the definition ---- */
 
 /* Returns the port of "NAME:PORT", or 0. */
@@ -204,7 +198,7 @@ previous_token(const struct install *in)
 	if (in->previous != NULL)
 		tree = json_parse(in->previous, strlen(in->previous), error,
 		    sizeof(error));
-	token = xstrdup(text_of(member_of(tree, "service"), "token"));
+	token = xstrdup(text_of(json_get(tree, "service"), "token"));
 	json_free(tree);
 	return token;
 }
@@ -300,7 +294,7 @@ read_node_name(struct install *in)
 	if (request(in->agent.ctl, "GET", "/v1/agent/self", NULL,
 	    in->agent.what, &self) == -1)
 		return false;
-	in->node = escape(text_of(member_of(self.json, "Config"), "NodeName"));
+	in->node = escape(text_of(json_get(self.json, "Config"), "NodeName"));
 	answer_free(&self);
 	return true;
 }
@@ -313,7 +307,7 @@ has_proxyd(struct ctl *c)
 	bool found = false;
 
 	(void)request(c, "GET", "/v1/disco/status", NULL, NULL, &status);
-	list = member_of(status.json, "Daemons");
+	list = json_get(status.json, "Daemons");
 	for (const struct json *d = list == NULL ? NULL : list->child;
 	    d != NULL; d = d->next)
 		found |= strcmp(text_of(d, "Name"), "proxyd") == 0;
@@ -344,7 +338,7 @@ agent_has_service(const struct install *in)
 	if (request(in->agent.ctl, "GET", "/v1/agent/services", NULL,
 	    in->agent.what, &services) == -1)
 		return false;
-	found = member_of(services.json, in->name) != NULL;
+	found = json_get(services.json, in->name) != NULL;
 	answer_free(&services);
 	return found || local_agent_fail(&in->agent, "the agent has not loaded "
 	    "%s; see its log, or name its -config-dir", in->path);
@@ -364,10 +358,10 @@ is_in_catalog(struct ctl *c, void *arg)
 	c->target.token = in->token;
 	(void)request(c, "GET", path, NULL, NULL, &node);
 	c->target.token = NULL;
-	services = member_of(node.json, "Services");
-	own = member_of(services, in->name);
+	services = json_get(node.json, "Services");
+	own = json_get(services, in->name);
 	found = own != NULL && number_of(own, "Port") == (long long)in->port &&
-	    (!in->sidecar || member_of(services, sidecar) != NULL);
+	    (!in->sidecar || json_get(services, sidecar) != NULL);
 	answer_free(&node);
 	free(sidecar);
 	free(path);

@@ -24,7 +24,6 @@
 #include "discod/config/config_int.h"
 #include "discod/config/engine_address.h"
 
-
 char *
 path_absolute(const char *cwd, const char *path)
 {
@@ -324,8 +323,8 @@ check_dirs(const struct build *b)
 		return;
 	if (c->data_dir == NULL)
 		problem(b->p, NULL, "data_dir cannot be empty; set it in a "
-		    "configuration file, or give discod -data-dir, or -service "
-		    "for the installed folders");
+		    "configuration file, or run discod with -data-dir or "
+		    "-service");
 	else if (stat(c->data_dir, &st) == 0 && !S_ISDIR(st.st_mode))
 		problem(b->p, v_where(b->v, KEY_DATA_DIR), "data_dir \"%s\" is "
 		    "not a directory", c->data_dir);

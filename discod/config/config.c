@@ -383,6 +383,13 @@ enrolled_path(const struct strs *sources)
 	return path;
 }
 
+/* Returns true if that path keeps the host from creating a cluster. */
+static bool
+is_enrolled(const char *mark, const struct values *v)
+{
+	return mark != NULL && v_bool(v, KEY_SECURE) && access(mark, F_OK) == 0;
+}
+
 /* Checks that a host without credentials may start. */
 static void
 check_unenrolled(const struct flags *f, const struct values *v,
@@ -390,8 +397,7 @@ check_unenrolled(const struct flags *f, const struct values *v,
 {
 	char *mark = enrolled_path(&f->sources);
 
-	if (mark == NULL || f->ticket != NULL || !v_bool(v, KEY_SECURE) ||
-	    access(mark, F_OK) == -1)
+	if (f->ticket != NULL || !is_enrolled(mark, v))
 		secure_check(v, f->ticket, f->dev, p);
 	else
 		problem(p, mark, "this host belongs to a secure cluster, but "
@@ -402,14 +408,13 @@ check_unenrolled(const struct flags *f, const struct values *v,
 	free(mark);
 }
 
-/* check_unenrolled() keeps such a host from creating a cluster. */
+/* On an enrolled host the option is harmless, so doctor does not report it. */
 static void
 drop_founding_option(const struct flags *f, struct config *c)
 {
 	char *mark = enrolled_path(&f->sources);
 
-	if (mark != NULL && v_bool(c->values, KEY_SECURE) &&
-	    access(mark, F_OK) == 0)
+	if (is_enrolled(mark, c->values))
 		str_set(&c->agent.founding_option, NULL);
 	free(mark);
 }

@@ -100,7 +100,7 @@ check_list(const struct build *b, enum key key)
 	for (i = 0; i < list->n; i++) {
 		if (cloud_is_query(list->item[i]) &&
 		    (error = allow_query(b, key, i)) != NULL) {
-			/* An agent starts with any other bad address, too. */
+			/* Only an entry with provider= can stop the start. */
 			fatal += strstr(list->item[i], CLOUD_QUERY_KEY) != NULL;
 			strs_add(&errors, error);
 			free(error);

@@ -153,7 +153,7 @@ wrong_type(struct problems *p, const char *where, const char *path,
 	const char *hint = "";
 
 	if (got->type == JSON_STRING && got->untyped)
-		hint = "; correct the environment variable, and keep the quotes";
+		hint = "; correct the environment variable";
 	else if (got->type == JSON_STRING && got->str != NULL &&
 	    strstr(got->str, "${") != NULL)
 		hint = "; only -config-env replaces ${NAME}";

@@ -463,7 +463,7 @@ tree_rollback_write(struct server *srv, void *arg, struct wbuf *entry,
 
 	planner_init(&p, srv, r->acl, req->key, req->version);
 	empty = p.reverts.n + p.restores.n == 0;
-	/* A token that sees none of the keys must not be told of a success. */
+	/* A token that sees none of the keys must not get a success. */
 	if (empty && !allows(&p, MAY_WRITE, p.prefix))
 		p.denied = p.prefix;
 	if (p.denied != NULL)
