@@ -78,6 +78,22 @@ cluster() {
 	done
 }
 
+# secure_cluster "SERVER..." ["CLIENT..."]: builds the cluster of the guide to
+# production on these hosts, with DNS enabled and without any service.
+secure_cluster() {
+	local n first=${1%% *}
+	check "$first creates the cluster" \
+	    in_machine "$first" discoctl cluster create -enable-dns || finish
+	for n in ${1#"$first"}; do enroll "$n" "$first" -server; done
+	for n in ${2:-}; do enroll "$n" "$first"; done
+}
+
+# enroll NODE SERVER [OPTION...]: the host joins with a ticket of that server.
+enroll() {
+	in_machine "$2" discoctl ticket "${@:3}" >"$T/$1.ticket"
+	check "$1 joins" in_machine "$1" discoctl cluster join <"$T/$1.ticket" || finish
+}
+
 # reset_disco NODE...: leaves each host as a new installation, with the agent
 # stopped.  This is faster than discarding it.
 reset_disco() {
