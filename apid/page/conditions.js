@@ -27,12 +27,14 @@ const MANUAL = "/usr/share/doc/disco/";
 
 /** @param {Condition} c @returns {HTMLElement} */
 function card(c) {
+	const page = MANUAL + (c.Page || "docs/reference/conditions.md");
+
 	return el("li", { class: "card" },
 		el("h3", {}, state(c.Severity), " ", c.Summary),
 		el("p", { class: "dim" }, [c.Node, c.Subject].filter(Boolean).join(" · "),
 			Date.parse(c.Since) > 0 ? [" · since ", time(c.Since)] : null),
 		facts([["Evidence", c.Evidence], ["Possible cause", c.Guess], ["Fix", c.Fix],
-			["Manual", MANUAL + (c.Page || "docs/reference/conditions.md")]]));
+			["Manual", page.split(/(?=[/#])/).map(part => [el("wbr"), part])]]));
 }
 
 /** @param {Report} report @returns {import("./widgets.js").Content} */

@@ -70,7 +70,7 @@ function decidingIntention(intentions, source) {
 function decide({ intentions, byDefault }, source) {
 	const intention = decidingIntention(intentions, source);
 	const allowed = intention === undefined ? byDefault : allows(intention);
-	const almost = intentions.find(x => allows(x) && x.SourceName !== source && same(x.SourceName, source));
+	const almost = intentions.find(x => allows(x) && same(x.SourceName, source) && x.Precedence > (intention?.Precedence ?? 0));
 
 	return { intention, allowed, misspelt: allowed ? undefined : almost?.SourceName };
 }

@@ -597,6 +597,9 @@ def topology():
     told.within("an upstream shows proxyd's failures in plain words", lambda: call_orders() and
                 soon("return /failed. The sidecar of orders .* closed the/.test(active.innerText)"),
                 text)
+    errors = str(api("GET", "disco/sidecars"))
+    told.told("pull function" not in errors and "non-properly" not in errors,
+              "proxyd does not pass on the words of GnuTLS", errors)
     has_connection("a misspelt upstream", "upstreams", "misspelt", "No healthy instance")
     has_connection("a redirect", "upstreams", "alias", "redirects it to orders", "shop → orders")
     audit(b, "the upstreams")
