@@ -20,6 +20,7 @@
 #include "catalogd/server/rpc/query_resolve.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
+#include "common/privsep/condition.h"
 
 /* A datacenter's servers hold a call for 7 s while they have no leader. */
 #define REMOTE_MS 10000
@@ -54,6 +55,17 @@ add_once(struct strs *out, const char *dc)
 		strs_add(out, dc);
 }
 
+/* The ID and the name of a query are secrets, so the condition has neither. */
+static void
+skip_unknown(const struct failover *f, const char *dc)
+{
+	log_debug("prepared query %s: skipping unknown datacenter %s",
+	    str_or(f->query.id, ""), dc);
+	condition_set(CONDITION_DATACENTER_CALLS_FAIL, "", "A prepared query "
+	    "for %.128s fails over to \"%.64s\", which is not a known "
+	    "datacenter.", str_or(f->query.service.service, ""), dc);
+}
+
 /*
  * Chooses the datacenters to ask.  known: all, the nearest first, with our own.
  */
@@ -74,9 +86,7 @@ choose(struct failover *f, const struct strs *known)
 		if (strs_has(known, want->datacenters.item[i]))
 			add_once(&f->dcs, want->datacenters.item[i]);
 		else
-			log_debug("prepared query %s: skipping unknown "
-			    "datacenter %s", str_or(f->query.id, ""),
-			    want->datacenters.item[i]);
+			skip_unknown(f, want->datacenters.item[i]);
 	}
 }
 
