@@ -143,6 +143,7 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 		c->source = n->source;
 		c->seen = true;
 		admission_check(a, c);
+		mesh_claims_update_check(a, c);
 		/* Who registers it again has another go at it. */
 		if (n->source == AGENT_REMOTE)
 			c->critical_ms = now;
@@ -384,6 +385,8 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 	str_set(&s->token, token);
 	s->seen = true;
 	admission_service(a, s);
+	/* The source or the registrar can change while the rest stays. */
+	mesh_claims_update(a, s);
 	return s;
 }
 
@@ -681,7 +684,9 @@ check_def_add(struct agent *a, const struct check_def *d,
 		stage_check(a, &n, s == NULL ? NULL : &s->svc, AGENT_NEVER);
 		return 0;
 	}
+	a->registrar = acl;
 	(void)check_add(a, &n, now);
+	a->registrar = NULL;
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);
 	return 0;
@@ -828,11 +833,13 @@ agent_register_service(struct agent *a, const struct agent_register *r,
 		return -1;
 	if (found == 1)
 		rc = service_def_admit(a, &sidecar, acl, err);
+	a->registrar = acl;
 	if (rc == 0)
 		service_def_add(a, &r->service, AGENT_REMOTE, flags, now);
 	if (rc == 0 && found == 1)
 		service_def_add(a, &sidecar, AGENT_REMOTE, flags | ADD_SIDECAR,
 		    now);
+	a->registrar = NULL;
 	schema_clear(&service_def_schema, &sidecar);
 	return rc;
 }

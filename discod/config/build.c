@@ -708,6 +708,7 @@ build_calls(const struct build *b)
 	c->catalog.serve_gossip = v_bool(v, KEY_SERVE_GOSSIP);
 	c->catalog.streaming = v_bool(v, KEY_STREAMING);
 	c->catalog.serve_sidecars = v_bool(v, KEY_PROXYD);
+	strs_copy(&c->catalog.allow_targets, &v->v[KEY_CHECK_TARGETS].list);
 	c->catalog.sidecar_min_port = v_num(v, KEY_PORT_SIDECAR_MIN);
 	c->catalog.sidecar_max_port = v_num(v, KEY_PORT_SIDECAR_MAX);
 	c->catalog.central_config = v_bool(v, KEY_CENTRAL_CONFIG);
