@@ -194,8 +194,8 @@ def load_newer():
         responses["agent/metrics"] = r = request("GET", "agent/metrics")
         return r.value["Counters"] and r.value["Samples"]
 
-    within("a token gets a name", lambda: request("PUT", "acl/token", {
-        "AccessorID": NAMED, "Name": "n", "ServiceIdentities": [{"ServiceName": "web"}]}).status == 200)
+    named = {"AccessorID": NAMED, "Name": "n", "ServiceIdentities": [{"ServiceName": "web"}]}
+    within("a token gets a name", lambda: request("PUT", "acl/token", named).status == 200)
     request("PUT", "acl/auth-method", {"Name": "named", "Type": "jwt", "TokenNameFormat": "n",
                                        "Config": get("acl/auth-method/m")["Config"]})
     request("PUT", "catalog/register", {"Node": "worker", "Address": "10.1.0.3", "Check": {
