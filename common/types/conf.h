@@ -328,6 +328,7 @@ SCHEMA_DECLARE(conf_metrics, CONF_METRICS)
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL)	/* if there is HTTPS */ \
 	F(T, BOOL, , acl, "acl", 0, NULL)	/* access control is on */ \
 	F(T, BOOL, , acl_default_allow, "acl_default_allow", 0, NULL)	\
+	F(T, BOOL, , replicate_tokens, "replicate_tokens", 0, NULL)	\
 	F(T, STR, , intention_policy, "intention_policy", 0, NULL)	\
 	F(T, STRS, , admins, "admins", 0, NULL) /* users who need no token by
 					the Unix socket, beside root */	\

@@ -610,6 +610,7 @@ build_acl(const struct build *b)
 	a->intention_policy = xstrdup(v_str(v, KEY_INTENTION_POLICY));
 	b->c->http.intention_policy = xstrdup(a->intention_policy);
 	b->c->http.acl_default_allow = a->default_allow;
+	b->c->http.replicate_tokens = a->replicate_tokens;
 	b->c->agent.use_acl = b->c->http.acl = a->enabled;
 }
 
