@@ -24,7 +24,7 @@
 #define PAGE_CLOCKS	"docs/concepts.md#wrong-clocks"
 #define PAGE_CONSUL	"docs/reference/compatibility.md"
 #define PAGE_CONTAINERS	"docs/guides/services.md#register-containers"
-#define PAGE_DATACENTERS "docs/guides/service-mesh.md"
+#define PAGE_DATACENTERS "docs/guides/datacenters.md"
 #define PAGE_DNS	"docs/guides/dns.md"
 #define PAGE_EXTERNAL	"docs/guides/services.md#check-an-external-service"
 #define PAGE_IDENTITY	"docs/guides/node-identity.md"
@@ -36,7 +36,7 @@
 #define PAGE_SECURITY	"docs/reference/security-model.md"
 #define PAGE_SERVERS	"docs/guides/high-availability.md"
 #define PAGE_SERVICES	"docs/guides/services.md"
-#define PAGE_TLS	"docs/guides/encryption.md"
+#define PAGE_TLS	"docs/guides/manual-security.md"
 #define PAGE_UPGRADE	"docs/guides/upgrade.md"
 
 #endif
