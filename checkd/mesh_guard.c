@@ -150,7 +150,8 @@ mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
 		else
 			add_foreign(&foreign, port);
 	}
-	if (foreign.listener > own.listener)
+	/* A listener can name another host's address, although it has none. */
+	if (foreign.listener > own.listener && listen_is_local(to))
 		return "the address is a mesh listener of another service";
 	return requests && foreign.application > own.application ?
 	    "the address is the application of another service" : NULL;

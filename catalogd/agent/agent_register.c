@@ -833,6 +833,8 @@ agent_register_service(struct agent *a, const struct agent_register *r,
 		return -1;
 	if (found == 1)
 		rc = service_def_admit(a, &sidecar, acl, err);
+	if (rc == 0 && found == 1)
+		rc = mesh_claims_admit_pair(a, &r->service, &sidecar, err);
 	a->registrar = acl;
 	if (rc == 0)
 		service_def_add(a, &r->service, AGENT_REMOTE, flags, now);

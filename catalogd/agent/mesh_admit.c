@@ -2,6 +2,7 @@
  * The claims that the API refuses; see mesh_claims.h.
  */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
@@ -285,4 +286,37 @@ mesh_claims_admit_check(struct agent *a, const struct node_service *svc,
 	c = claimant_new(agent_owner_of(svc));
 	claimant_add_check(a, c, check, svc);
 	return admit(&r, c);
+}
+
+static void
+add_definition(const struct agent *a, struct claimant *c,
+    const struct service_def *def)
+{
+	const struct check_def	**checks;
+	struct node_service	  svc;
+	size_t			  n = service_def_checks(def, &checks);
+
+	service_def_resolve(def, &svc);
+	claimant_add_service(a, c, &svc);
+	for (size_t i = 0; i < n; i++)
+		claimant_add_check(a, c, checks[i], &svc);
+	schema_clear(&node_service_schema, &svc);
+	free(checks);
+}
+
+int
+mesh_claims_admit_pair(const struct agent *a, const struct service_def *service,
+    const struct service_def *sidecar, struct agent_error *err)
+{
+	struct claimant	*c;
+	int		 rc;
+
+	if (a->claims == NULL)
+		return 0;
+	c = claimant_new(str_or(service->name, ""));
+	add_definition(a, c, service);
+	add_definition(a, c, sidecar);
+	rc = admit_range(a, c, err);
+	claimant_free(c);
+	return rc;
 }

@@ -27,8 +27,8 @@ claim_next(const struct mesh_claims *all, uint16_t port, struct claim *claim)
 	return claim;
 }
 
-static bool
-are_rivals(const struct claim *a, const struct claim *b)
+bool
+claim_is_rival(const struct claim *a, const struct claim *b)
 {
 	return listen_overlaps(&a->at, &b->at) &&
 	    !(a->named && listen_is_loopback(&b->at)) &&
@@ -42,7 +42,7 @@ claim_next_rival(const struct mesh_claims *all, const struct claim *claim,
 {
 	while ((other = claim_next(all, claim->at.port, other)) != NULL)
 		if ((other->kind & kinds) != 0 && !other->waiting &&
-		    are_rivals(claim, other))
+		    claim_is_rival(claim, other))
 			break;
 	return other;
 }
@@ -88,6 +88,13 @@ claim_may_write(const struct agent *a, const struct acl *acl, const char *owner)
 	    acl_allows(acl, ACL_SERVICE, MAY_WRITE, owner);
 }
 
+/* Returns true if the first claim has every address of the second. */
+static bool
+includes(const struct claim *a, const struct claim *b)
+{
+	return (!a->named || b->named) && listen_includes(&a->at, &b->at);
+}
+
 /* A token that may write a privileged owner of a port could act as that. */
 static bool
 gives_privilege(const struct agent *a, const struct acl *acl,
@@ -99,7 +106,7 @@ gives_privilege(const struct agent *a, const struct acl *acl,
 		return true;
 	while ((other = claim_next_rival(a->claims, claim,
 	    CLAIM_APPLICATION | CLAIM_UPSTREAM, other)) != NULL)
-		if (other->privileged &&
+		if (other->privileged && includes(other, claim) &&
 		    claim_may_write(a, acl, other->of->owner))
 			return true;
 	return false;
@@ -113,7 +120,8 @@ is_contested(const struct mesh_claims *all, const struct claim *claim,
 	struct claim *other = NULL;
 
 	while ((other = claim_next(all, claim->at.port, other)) != NULL)
-		if ((other->kind & kinds) != 0 && are_rivals(claim, other) &&
+		if ((other->kind & kinds) != 0 &&
+		    claim_is_rival(claim, other) &&
 		    !(by_plain && other->privileged))
 			return true;
 	return false;
@@ -198,9 +206,10 @@ claims_add_ended(struct mesh_claims *all, struct claimant *c)
 static bool
 needs_reservation(const struct mesh_claims *all, const struct claim *claim)
 {
-	if ((claim->kind & CLAIM_APPLICATION) == 0 || !claim->privileged)
-		return claim->kind == CLAIM_UPSTREAM;
-	return is_contested(all, claim,
+	if (claim->kind == CLAIM_UPSTREAM || claim->kind == CLAIM_TARGET)
+		return !claim->overruled;
+	return claim->kind == CLAIM_REGISTERED && claim->privileged &&
+	    is_contested(all, claim,
 	    CLAIM_TARGET | CLAIM_REQUESTED | CLAIM_LISTENER, true);
 }
 
@@ -267,7 +276,8 @@ claims_displace(struct agent *a, const struct claim *claim)
 	for (other = listen_table_next(&all->table, claim->at.port, NULL);
 	    other != NULL; other = next) {
 		next = listen_table_next(&all->table, claim->at.port, other);
-		if (displaces(a, claim, other->of) && are_rivals(claim, other))
+		if (displaces(a, claim, other->of) &&
+		    claim_is_rival(claim, other))
 			remove_ended(all, other->of);
 	}
 }

@@ -4,9 +4,9 @@
  * A port belongs to the service whose application or proxy listens there, and
  * the API refuses a claim of another service unless the token may write both.
  * A privileged claim, which is one from a file, a container or a token that may
- * write every service, overrules a plain one that came first.  An upstream's
- * port, and an application's port that was won in this way, stay reserved for
- * ten minutes after the registration has ended.
+ * write every service, overrules a plain one that came first.  The ports of
+ * upstreams and local services, and any other that was won in this way, stay
+ * reserved for ten minutes after the registration has ended.
  *
  * Files and stored registrations always load, and do without what they cannot
  * have.  A withheld service (admission.h) claims nothing.  The API accepts a
@@ -59,6 +59,9 @@ int mesh_claims_admit(struct agent *, const struct node_service *,
     struct agent_error *);
 int mesh_claims_admit_check(struct agent *, const struct node_service *,
     const struct check_def *, const struct acl *, struct agent_error *);
+/* The same for the automatic ports that a service and its sidecar take. */
+int mesh_claims_admit_pair(const struct agent *, const struct service_def *,
+    const struct service_def *sidecar, struct agent_error *);
 
 /* ---- mesh_grant.c ---- */
 

@@ -19,16 +19,21 @@ keeps_access(const struct claim *claim)
 static const struct claim *
 find_overruler(const struct mesh_claims *all, const struct claim *claim)
 {
-	unsigned	 kinds = CLAIM_APPLICATION;
 	struct claim	*other = NULL;
+	unsigned	 rivals;
 
 	if (keeps_access(claim))
 		return NULL;
-	if (claim->kind == CLAIM_TARGET)
-		kinds |= CLAIM_UPSTREAM;
-	while ((other = claim_next_rival(all, claim, kinds, other)) != NULL)
-		if (other->privileged || other->kind == CLAIM_UPSTREAM)
+	while ((other = claim_next(all, claim->at.port, other)) != NULL) {
+		if (claim->kind != CLAIM_TARGET)
+			rivals = other->privileged ?
+			    CLAIM_APPLICATION | CLAIM_LISTENER : 0;
+		else
+			rivals = (other->privileged ? CLAIM_APPLICATION : 0) |
+			    (other->waiting ? 0 : CLAIM_UPSTREAM);
+		if ((other->kind & rivals) != 0 && claim_is_rival(claim, other))
 			break;
+	}
 	return other;
 }
 

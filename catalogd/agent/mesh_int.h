@@ -102,6 +102,7 @@ bool claim_is_agents_own(const struct agent *, const struct claim *);
 
 /* ---- mesh_claims.c ---- */
 
+bool claim_is_rival(const struct claim *, const struct claim *);
 /*
  * These return the next current or reserved claim, or NULL.  Begin with NULL.
  * A rival has another owner, an overlapping address and one of the kinds, and

@@ -169,6 +169,13 @@ listen_overlaps(const struct listen_entry *a, const struct listen_entry *b)
 	    (same(x, y) || wildcard_covers(x, y) || wildcard_covers(y, x));
 }
 
+bool
+listen_includes(const struct listen_entry *a, const struct listen_entry *b)
+{
+	return listen_overlaps(a, b) && (wildcard_covers(a->ip, b->ip) ||
+	    (!same(b->ip, any4) && !same(b->ip, any6)));
+}
+
 /*
  * Only a local address can select an interface for multicast.  Unlike bind(2),
  * this test does not depend on the sysctl ip_nonlocal_bind.

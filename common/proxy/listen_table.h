@@ -47,6 +47,8 @@ bool listen_is_loopback(const struct listen_entry *);
  * 127.0.0.1 and ::1, because a client of "localhost" may connect to either.
  */
 bool listen_overlaps(const struct listen_entry *, const struct listen_entry *);
+/* Returns true if the first overlaps the second, and is not narrower. */
+bool listen_includes(const struct listen_entry *, const struct listen_entry *);
 /*
  * Returns true if a connection from this host to the address would arrive at
  * the listener.  For a wildcard, it asks the kernel.
