@@ -161,7 +161,7 @@ def give_token(cluster, host):
 
 
 def set_agent_token(cluster, host):
-    """access-control.md, "Give each agent a token"."""
+    """manual-security.md, "Turn on ACLs"."""
     options = '-description="agent of {0}" -node-identity={0}:dc1'.format(host)
     secret = _create_token(cluster, options)
     eventually(require_leader, host)
