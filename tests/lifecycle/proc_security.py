@@ -48,7 +48,7 @@ def _only_key(output):
 
 @procedure(when=lambda c: c.kind == "secure", old_too=True)
 def rotate_ca(cluster, rng):
-    """secure-cluster.md, "Rotate the CA"."""
+    """operate.md, "Rotate the CA"."""
     _rotate_ca(cluster, cluster.hosts)
     save_backup(cluster, rng)
 
