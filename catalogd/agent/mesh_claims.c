@@ -321,7 +321,8 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 	const struct claim	*was;
 	bool			 known = true;
 
-	if ((was = claimant_find(old, claim->address, claim->kind)) != NULL) {
+	if (old != NULL &&
+	    (was = claimant_find(old, claim->address, claim->kind)) != NULL) {
 		claim->privileged = was->privileged;
 		claim->unverified = was->unverified && a->registrar == NULL;
 		claim->returning = was->returning;
