@@ -334,8 +334,11 @@ static void
 rebind_checks(struct agent *a, struct local_service *s)
 {
 	struct local_check	*c;
+	const struct acl	*registrar = a->registrar;
 	bool			 new_owner;
 
+	/* The request gives no privilege to the checks that it leaves alone. */
+	a->registrar = NULL;
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;) {
 		if (is_left_behind(a, c, &s->svc, s->token)) {
 			log_left_behind(a, &c->chk, s->svc.service);
@@ -348,8 +351,11 @@ rebind_checks(struct agent *a, struct local_service *s)
 			/* checkd decides by the owner what it may reach. */
 			if (new_owner && check_kind_probed(c->kind))
 				agent_probe_start(a, c);
+			else
+				mesh_claims_update_check(a, c);
 		}
 	}
+	a->registrar = registrar;
 }
 
 /* Takes svc. */

@@ -193,10 +193,15 @@ void
 claimant_add_check(const struct agent *a, struct claimant *c,
     const struct check_def *def, const struct node_service *svc)
 {
+	struct sockaddr_storage	 address;
 	struct listen_target	 t;
 	bool			 requests;
 
 	if (!listen_target_parse(&t, check_target(def)))
+		return;
+	/* An unusual spelling of a wildcard must not claim every address. */
+	if (addr_parse(t.host, t.at.port, &address) == 0 &&
+	    listen_is_wildcard(&t.at))
 		return;
 	requests = svc != NULL && check_def_kind(def) == CHECK_HTTP;
 	if (t.loopback || is_this_host(a, t.host) ||

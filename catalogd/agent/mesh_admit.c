@@ -251,6 +251,18 @@ admit(const struct request *r, struct claimant *c)
 	return rc;
 }
 
+/* What a service's present checks claim depends on its address. */
+static void
+add_kept_checks(struct agent *a, struct claimant *c,
+    const struct node_service *svc)
+{
+	struct local_check *check = NULL;
+
+	while ((check = agent_check_of(a, svc->id, check)) != NULL)
+		if (!check->deleted && check->claimant == NULL)
+			claimant_add_check(a, c, &check->def, svc);
+}
+
 int
 mesh_claims_admit(struct agent *a, const struct node_service *svc,
     const struct check_def **checks, size_t nchecks, const struct acl *acl,
@@ -270,6 +282,7 @@ mesh_claims_admit(struct agent *a, const struct node_service *svc,
 	claimant_add_service(a, c, svc);
 	for (size_t i = 0; i < nchecks; i++)
 		claimant_add_check(a, c, checks[i], svc);
+	add_kept_checks(a, c, svc);
 	return admit(&r, c);
 }
 

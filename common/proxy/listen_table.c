@@ -115,6 +115,12 @@ listen_is_loopback(const struct listen_entry *entry)
 	return is_loopback(entry->ip);
 }
 
+bool
+listen_is_wildcard(const struct listen_entry *entry)
+{
+	return same(entry->ip, any4) || same(entry->ip, any6);
+}
+
 /* Returns the port, or -1. */
 static int
 split_target(const char *target, char *host, size_t len)
@@ -172,8 +178,8 @@ listen_overlaps(const struct listen_entry *a, const struct listen_entry *b)
 bool
 listen_includes(const struct listen_entry *a, const struct listen_entry *b)
 {
-	return listen_overlaps(a, b) && (wildcard_covers(a->ip, b->ip) ||
-	    (!same(b->ip, any4) && !same(b->ip, any6)));
+	return listen_overlaps(a, b) &&
+	    (wildcard_covers(a->ip, b->ip) || !listen_is_wildcard(b));
 }
 
 /*
