@@ -1,5 +1,5 @@
 /*
- * The guard for the ports of the mesh; see mesh_guard.h.
+ * The guard for the listeners of the mesh; see mesh_guard.h.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,20 +11,15 @@
 #include "common/model/check_kind.h"
 
 struct guarded {
-	struct listen_entry	 at;
-	const struct mesh_port	*port;
+	struct listen_entry		 at;
+	const struct proxy_listener	*listener;
 };
 
 struct mesh_guard {
-	struct mesh_ports	 list;
-	struct guarded		*entries;	/* one for each port */
+	struct proxy_listeners	 list;
+	struct guarded		*entries;	/* one for each listener */
 	struct listen_table	 table;
-};
-
-/* A check may connect unless another service has a claim of a higher rank. */
-enum rank { RANK_NONE, RANK_PLAIN, RANK_PRIVILEGED, RANK_EXCLUSIVE };
-struct ranks {
-	enum rank	 listener, application;
+	bool			 unknown;
 };
 
 struct mesh_guard *
@@ -33,37 +28,45 @@ mesh_guard_new(void)
 	return xcalloc(1, sizeof(struct mesh_guard));
 }
 
-static void
-clear(struct mesh_guard *guard)
-{
-	schema_clear(&mesh_ports_schema, &guard->list);
-	free(guard->entries);
-	memset(guard, 0, sizeof(*guard));
-}
-
 void
 mesh_guard_free(struct mesh_guard *guard)
 {
 	if (guard != NULL)
-		clear(guard);
+		mesh_guard_reset(guard, false);
 	free(guard);
 }
 
 void
-mesh_guard_set(struct mesh_guard *guard, struct mesh_ports *list)
+mesh_guard_reset(struct mesh_guard *guard, bool proxyd_runs)
+{
+	schema_clear(&proxy_listeners_schema, &guard->list);
+	free(guard->entries);
+	memset(guard, 0, sizeof(*guard));
+	guard->unknown = proxyd_runs;
+}
+
+void
+mesh_guard_set(struct mesh_guard *guard, struct proxy_listeners *list)
 {
 	struct guarded *entry;
 
-	clear(guard);
+	mesh_guard_reset(guard, false);
 	guard->list = *list;
 	memset(list, 0, sizeof(*list));
-	guard->entries = xcalloc(guard->list.ports.n + 1, sizeof(*entry));
-	for (size_t i = 0; i < guard->list.ports.n; i++) {
+	guard->entries = xcalloc(guard->list.listeners.n + 1, sizeof(*entry));
+	for (size_t i = 0; i < guard->list.listeners.n; i++) {
 		entry = &guard->entries[i];
-		entry->port = &guard->list.ports.item[i];
-		if (listen_entry_parse(&entry->at, entry->port->address))
+		entry->listener = &guard->list.listeners.item[i];
+		if (listen_entry_parse(&entry->at, entry->listener->address))
 			listen_table_add(&guard->table, &entry->at);
 	}
+}
+
+bool
+mesh_guard_waits(const struct mesh_guard *guard,
+    const struct sockaddr_storage *to)
+{
+	return guard->unknown && listen_is_local(to);
 }
 
 static bool
@@ -72,56 +75,46 @@ same_name(const char *a, const char *b)
 	return !str_empty(a) && !str_empty(b) && strcmp(a, b) == 0;
 }
 
-static void
-raise_to(enum rank *rank, enum rank least)
+/* A sidecar's check must not pass because another program has its port. */
+static const char *
+refusal_for(const struct proxy_listener *listener, const struct msg_check *c)
 {
-	if (*rank < least)
-		*rank = least;
+	if (listener->application)
+		return NULL;
+	if (!listener->open)
+		return c != NULL && same_name(c->service_id, listener->id) ?
+		    "connection refused: the sidecar is not listening" : NULL;
+	return c != NULL && same_name(c->owner, listener->service) ? NULL :
+	    "the address is a mesh listener of another service";
 }
 
-static enum rank
-rank_of(const struct mesh_port *port)
-{
-	return port->privileged ? RANK_PRIVILEGED : RANK_PLAIN;
-}
-
-static void
-add_foreign(struct ranks *ranks, const struct mesh_port *port)
-{
-	if (port->use == MESH_PORT_LISTENER)
-		ranks->listener = RANK_EXCLUSIVE;
-	else if (port->use == MESH_PORT_OTHER_UPSTREAM)
-		raise_to(&ranks->listener, rank_of(port));
-	else if (port->use == MESH_PORT_APPLICATION)
-		raise_to(&ranks->application, rank_of(port));
-}
-
-/* Any token can aim a check at a listener, so a plain one gives no rank. */
-static void
-add_own(struct ranks *ranks, const struct mesh_port *port, bool requests)
-{
-	if (port->use == MESH_PORT_PUBLIC ||
-	    (port->use == MESH_PORT_PROBED && requests))
-		return;
-	if (port->use == MESH_PORT_APPLICATION ||
-	    port->use == MESH_PORT_REQUESTED)
-		raise_to(&ranks->application, rank_of(port));
-	if (port->privileged || port->use == MESH_PORT_LISTENER ||
-	    port->use == MESH_PORT_OTHER_UPSTREAM)
-		raise_to(&ranks->listener, rank_of(port));
-}
-
-/* "localhost" is listed as 127.0.0.1, and can resolve to ::1 as well. */
+/*
+ * catalogd has authorized the loopback address that a service's HTTP check
+ * names.  A redirect or a host name must not lead to another's application.
+ */
 static bool
-covers(const struct guarded *entry, const struct sockaddr_storage *to)
+is_detour(const struct mesh_guard *guard, const struct msg_check *c,
+    const struct sockaddr_storage *to)
 {
-	struct listen_entry	 at;
-	char			 text[ADDR_TEXT_MAX];
+	const struct guarded	*entry = NULL;
+	struct listen_target	 named;
+	bool			 foreign = false;
 
-	return listen_receives(&entry->at, to) ||
-	    (listen_is_loopback(&entry->at) &&
-	    listen_entry_parse(&at, addr_text(to, text, sizeof(text))) &&
-	    listen_overlaps(&entry->at, &at));
+	if (c == NULL || c->kind != CHECK_HTTP || str_empty(c->service_id))
+		return false;
+	while ((entry = listen_table_next(&guard->table, addr_port(to),
+	    entry)) != NULL) {
+		if (!entry->listener->application ||
+		    !listen_is_loopback(&entry->at) ||
+		    !listen_receives(&entry->at, to))
+			continue;
+		if (same_name(c->owner, entry->listener->service) ||
+		    (listen_target_parse(&named, c->target) && named.loopback &&
+		    listen_overlaps(&named.at, &entry->at)))
+			return false;
+		foreign = true;
+	}
+	return foreign;
 }
 
 const char *
@@ -129,30 +122,13 @@ mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
     const struct sockaddr_storage *to)
 {
 	const struct guarded	*entry = NULL;
-	const struct mesh_port	*port;
-	struct ranks		 own = { 0 }, foreign = { 0 };
-	bool			 requests;
+	const char		*why;
 
-	requests = c != NULL && c->kind == CHECK_HTTP &&
-	    !str_empty(c->service_id);
 	while ((entry = listen_table_next(&guard->table, addr_port(to),
-	    entry)) != NULL) {
-		port = entry->port;
-		if (!covers(entry, to))
-			continue;
-		/* It must not pass because another program has the port. */
-		if (port->use == MESH_PORT_PUBLIC && c != NULL &&
-		    same_name(c->service_id, port->id))
-			return "connection refused: the sidecar is not "
-			    "listening";
-		if (c != NULL && same_name(c->owner, port->service))
-			add_own(&own, port, requests);
-		else
-			add_foreign(&foreign, port);
-	}
-	/* A listener can name another host's address, although it has none. */
-	if (foreign.listener > own.listener && listen_is_local(to))
-		return "the address is a mesh listener of another service";
-	return requests && foreign.application > own.application ?
+	    entry)) != NULL)
+		if ((why = refusal_for(entry->listener, c)) != NULL &&
+		    listen_receives(&entry->at, to))
+			return why;
+	return is_detour(guard, c, to) ?
 	    "the address is the application of another service" : NULL;
 }

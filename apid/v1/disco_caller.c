@@ -29,7 +29,7 @@ instance_id(void)
 	return id;
 }
 
-/* A server has a management token only if it stores the global tokens. */
+/* Only the primary datacenter's servers are sure to have a management token. */
 static const char *
 admin_scope(const struct request *r)
 {
@@ -37,8 +37,7 @@ admin_scope(const struct request *r)
 
 	if (!client_is_admin(r))
 		return "none";
-	if (a->server && (r->apid->http.replicate_tokens ||
-	    str_empty(a->primary_datacenter) ||
+	if (a->server && (str_empty(a->primary_datacenter) ||
 	    strcmp(a->primary_datacenter, a->datacenter) == 0))
 		return "cluster";
 	return "agent";

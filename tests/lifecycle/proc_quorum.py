@@ -1,4 +1,4 @@
-"""The procedures of recovery.md."""
+"""The procedures of lost-quorum.md."""
 import json
 
 import invariants

@@ -18,7 +18,6 @@
  * Leadership is lost: all of it is dropped, and another server begins anew.
  * A restore in this datacenter starts it over, too.
  */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -83,7 +82,6 @@ struct replicate {
 	unsigned			 failing;	/* a bit per follower */
 	struct follower			 f[FOLLOWERS];
 	struct acl_replication_status	 status;	/* strings are lent */
-	char				 error[256];	/* for the status */
 };
 
 static const struct {
@@ -163,12 +161,8 @@ fail(struct follower *f, const char *why)
 	condition_set(CONDITION_REPLICATION_FAILING, "", "The last attempt to "
 	    "copy the %s from %s failed with: %s", names[f->what].many,
 	    f->rep->srv->agent.primary_datacenter, why);
-	if (f->what < FOLLOWED) {
-		(void)snprintf(f->rep->error, sizeof(f->rep->error),
-		    "cannot replicate %s: %s", names[f->what].many, why);
-		f->rep->status.last_error_message = f->rep->error;
+	if (f->what < FOLLOWED)
 		f->rep->status.last_error = this_second();
-	}
 	drop_round(f);
 	later(f, delay_ms, list);
 }

@@ -19,6 +19,7 @@
 #include "common/privsep/call.h"
 #include "common/types/rpc.h"
 
+struct failover;
 struct reply;
 struct reservation;
 struct server;
@@ -84,12 +85,11 @@ struct server_call {
 	/* Forwarding. */
 	void			*forward;	/* the handle from env.call() */
 	uint64_t		 forward_to;	/* the leader's Raft ID */
-	char			*payer;		/* see msg_call; or NULL */
 	/* Runs when the timer fires in CALL_FORWARDED. */
 	void			(*give_up)(struct server_call *);
 	/* The state of a method's failover() hook, and its destructor. */
-	void			*failover;
-	void			(*failover_free)(void *);
+	struct failover		*failover;
+	void			(*failover_free)(struct failover *);
 };
 TAILQ_HEAD(server_calls, server_call);
 

@@ -1,8 +1,7 @@
 /*
  * Streams for another datacenter.  Consul's clients send them to their own
  * servers.  The server repeats a blocking health query there with the client's
- * token, and turns the differences between the results into events.  The query
- * counts against the budget for blocking queries of the client's address.
+ * token, and turns the differences between the results into events.
  */
 #ifndef CATALOGD_SERVER_STREAM_REMOTE_H
 #define CATALOGD_SERVER_STREAM_REMOTE_H
