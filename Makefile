@@ -9,6 +9,7 @@
 ##   make deb             build Debian packages; ARCH=arm64 cross-compiles
 ##   make repo            build an apt repository of these packages
 ##   make image           build a container image
+##   make html            render the manual into build/html
 ##   make clean           remove build/
 ##
 ## Test (see docs/internals/testing.md)
@@ -137,7 +138,7 @@ CHECKS	 = $(addprefix check-,unit fuzz sim golden net interop fault lifecycle \
 
 .PHONY: all help quickstart check check-changed check-all $(CHECKS) check-long \
 	lint fuzz coverage tests-built objects program-objects install uninstall \
-	install-consul deb repo image clean deps-build deps-unit deps-test deps-all users
+	install-consul deb repo image html clean deps-build deps-unit deps-test deps-all users
 all: $(PROGRAMS:%=$(BUILD)/bin/%)
 
 $(BUILD)/%.o: %.c
@@ -386,6 +387,11 @@ repo: deb
 # A container image from scratch.
 image: all
 	mk/image $(BUILD)
+
+html:
+	$(DEPS) html
+	rm -rf $(BUILD)/html
+	mk/html $(BUILD)/html
 
 clean:
 	rm -rf build

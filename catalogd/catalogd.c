@@ -57,6 +57,7 @@ settle(void *arg)
 	at = min_time(at, notes_run(c, now));
 	at = min_time(at, views_run(c->views, now));
 	at = min_time(at, catalogd_dns_run(c, now));
+	at = min_time(at, catalogd_mesh_run(c, now));
 	sidecars_review(c->sidecars);
 	agent_files_save_admissions(c->files, c->agent);
 	if (at == AGENT_NEVER)
@@ -706,8 +707,7 @@ start_sidecars(struct catalogd *c)
 {
 	const struct sidecar_env env = {
 		.ev = c->ev, .agent = c->agent, .api = c->api,
-		.files = c->files, .lists = c->lists, .conf = &c->conf,
-		.acl = &c->cat.acl,
+		.lists = c->lists, .conf = &c->conf, .acl = &c->cat.acl,
 		.call = route_call, .cancel = route_cancel, .route = c->route,
 		.send = send_to_proxyd, .wake = view_changed,
 		.token = sidecar_token, .arg = c
@@ -722,7 +722,7 @@ load_agent(struct catalogd *c)
 	uint64_t	 now = ev_now(c->ev);
 
 	agent_configure(c->agent, &c->conf, &c->cat);
-	if (c->cat.serve_sidecars)
+	if (c->cat.serve_sidecars || c->cat.acl.enabled)
 		mesh_claims_enable(c->agent, capacity_listeners());
 	if (c->cat.containers)
 		c->containers = containers_new(c);
@@ -735,6 +735,7 @@ load_agent(struct catalogd *c)
 	agent_files_save_ports(c->files, c->agent);
 	file_checks(c, now);
 	agent_files_checks(c->files, c->agent, now, ev_wall_ns() / NS_PER_S);
+	mesh_claims_loaded(c->agent);
 	if (c->containers == NULL) {
 		agent_remember_end(c->agent);
 		admission_restore_end(c->agent);
@@ -864,6 +865,7 @@ on_stop(struct child *child, void *arg)
 	(void)child;
 	if (c->started)
 		agent_files_alive(c->files, ev_wall_ns() / NS_PER_S);
+	catalogd_mesh_stop(c);
 	c->started = false;
 	ev_job_free(c->job);
 	c->job = NULL;

@@ -21,6 +21,7 @@
 #include "catalogd/views/said.h"
 #include "catalogd/views/views.h"
 #include "common/privsep/child.h"
+#include "common/types/sidecar.h"
 
 /* A member of the LAN, as far as this half cares. */
 struct peer {
@@ -51,6 +52,15 @@ RB_HEAD(peers, peer);
 RB_PROTOTYPE(peers, peer, entry, peer_cmp)
 RB_HEAD(server_peers, peer);
 RB_PROTOTYPE(server_peers, peer, server_entry, peer_cmp)
+
+/* See catalogd_mesh.c.  The numbers are those of mesh_claims_changes(). */
+struct catalogd_mesh {
+	struct mesh_ports	 sent;		/* to checkd */
+	uint64_t		 announced, recorded;
+	uint64_t		 announce_at, record_at; /* earliest */
+	bool			 outdated;	/* the list may have changed */
+	bool			 unconfirmed;	/* checkd has yet to respond */
+};
 
 struct catalogd {
 	struct child		*child;
@@ -105,6 +115,7 @@ struct catalogd {
 	struct mirrors		*mirrors;	/* NULL on a server */
 	struct aliases		*aliases;
 	struct sidecars		*sidecars;	/* NULL without proxyd */
+	struct catalogd_mesh	 mesh;
 	struct containers	*containers;	/* NULL unless enabled */
 	struct externals	*externals;	/* NULL unless enabled */
 
@@ -291,5 +302,14 @@ void leader_alone(struct agent_alone *, void *catalogd);
 /* catalogd_sync.c: calls that keep the servers' catalog equal to this node. */
 extern const struct sync_ops catalogd_sync_ops;
 extern const struct coord_send_ops catalogd_coord_ops;
+
+/* ---- catalogd_mesh.c ---- */
+
+/* Does what is due.  Returns when to call it again, or AGENT_NEVER. */
+uint64_t catalogd_mesh_run(struct catalogd *, uint64_t now);
+/* Call this when checkd has come or gone, and before it receives a check. */
+void catalogd_mesh_link(struct catalogd *);
+void catalogd_mesh_confirmed(struct catalogd *);
+void catalogd_mesh_stop(struct catalogd *);
 
 #endif

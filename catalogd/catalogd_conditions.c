@@ -168,6 +168,29 @@ check_maintenance(const struct catalogd *c)
 			    str_or(k->chk.notes, ""));
 }
 
+/* Maintenance and sidecars have their own conditions. */
+static void
+check_health(const struct catalogd *c)
+{
+	const struct local_service	*s;
+	struct local_check		*k;
+	const char			*id;
+
+	RB_FOREACH(k, local_checks, &c->agent->checks) {
+		id = str_or(k->chk.check_id, "");
+		if (!agent_check_failing(k) ||
+		    strcmp(id, NODE_MAINTENANCE) == 0 ||
+		    strstr(id, SERVICE_MAINTENANCE) == id)
+			continue;
+		s = agent_service_find(c->agent, str_or(k->chk.service_id, ""));
+		if (s == NULL || !sidecar_is_for_proxyd(&s->svc))
+			condition_set(CONDITION_CHECK_FAILING, id, "It makes "
+			    "%s critical, with the output: %.200s",
+			    str_or(k->chk.service_name, "this node"),
+			    str_or(k->chk.output, "none"));
+	}
+}
+
 static bool
 has_sidecar(struct agent *a, const struct node_service *svc)
 {
@@ -327,6 +350,7 @@ catalogd_check_conditions(struct catalogd *c)
 	check_registrations(c);
 	check_dns_permission(c);
 	check_maintenance(c);
+	check_health(c);
 	check_addresses(c);
 	check_sidecars(c);
 	check_external_agents(c);

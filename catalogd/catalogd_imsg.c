@@ -10,6 +10,8 @@
 static void
 link_up(struct catalogd *c, enum proc peer, struct ipc *l)
 {
+	if (peer == PROC_CHECKD)
+		catalogd_mesh_link(c);
 	externals_link(c->externals, peer);
 	switch (peer) {
 	case PROC_RPCD:
@@ -73,6 +75,8 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 			channel_dial_lost(lists_channel(c->lists));
 		exchanges_dials_lost(c->exchanges);
 	}
+	if (peer == PROC_CHECKD)
+		catalogd_mesh_link(c);
 	if (peer == PROC_CHECKD && c->server != NULL)
 		server_fetches_lost(c->server);
 	if (peer == PROC_GOSSIPD)
@@ -126,7 +130,11 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 			route_answer(c->route, m);
 		break;
 	case IMSG_PROXY_STATUS:
-		sidecars_observed(c->sidecars, m);
+		c->mesh.outdated |= sidecars_observed(c->sidecars, m);
+		catalogd_wake(c);
+		break;
+	case IMSG_PORTS_SEEN:
+		catalogd_mesh_confirmed(c);
 		break;
 	case IMSG_CONTAINERS:
 		containers_listed(c->containers, m);

@@ -109,8 +109,6 @@ on_start(struct child *c, void *arg)
 	k->prober.net.poller = poller_new(ev);
 	k->prober.net.resolver = resolver_new(k->hosts);
 	k->prober.net.guard = mesh_guard_new();
-	mesh_guard_reset(k->prober.net.guard,
-	    child_link(c, PROC_PROXYD) != NULL);
 	k->prober.scripts = scripts_new();
 	k->prober.docker = scripts_new();
 	k->checks = checks_new(ev, &k->prober, rng_next(&rng), checkd_result,

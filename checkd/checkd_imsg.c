@@ -1,6 +1,6 @@
 /*
- * What checkd hears and says: checks of catalogd and their results, names of
- * dnsd, commands of execd and dockd, listeners of proxyd.
+ * What checkd hears and says: checks of catalogd and their results, the ports
+ * of the mesh, names of dnsd, commands of execd and dockd.
  */
 #include <stdlib.h>
 #include <unistd.h>
@@ -89,14 +89,14 @@ checkd_fetched(uint32_t id, const char *error, const void *p, size_t len,
 }
 
 static void
-on_listeners(struct checkd *k, struct ipc *ipc, const struct imsg *m)
+on_mesh_ports(struct checkd *k, struct ipc *ipc, const struct imsg *m)
 {
-	struct proxy_listeners	 list;
+	struct mesh_ports	 list;
 
-	if (!imsg_read(m, &proxy_listeners_schema, &list))
+	if (!imsg_read(m, &mesh_ports_schema, &list))
 		return;
 	mesh_guard_set(k->prober.net.guard, &list);
-	ipc_send(ipc, IMSG_LISTENERS_SEEN, 0, NULL, 0, -1);
+	ipc_send(ipc, IMSG_PORTS_SEEN, 0, NULL, 0, -1);
 }
 
 void
@@ -138,8 +138,8 @@ checkd_msg(struct child *c, enum proc peer, struct ipc *ipc,
 	case IMSG_DOCKER_EXITED:
 		scripts_exited(k->prober.docker, m);
 		break;
-	case IMSG_LISTENERS:
-		on_listeners(k, ipc, m);
+	case IMSG_MESH_PORTS:
+		on_mesh_ports(k, ipc, m);
 		break;
 	case IMSG_HOST_FILE:
 		if (m->fd == -1)
@@ -175,6 +175,4 @@ checkd_link(struct child *c, enum proc peer, struct ipc *ipc, void *arg)
 		scripts_link(k->prober.scripts, ipc);
 	else if (peer == PROC_DOCKD)
 		scripts_link(k->prober.docker, ipc);
-	else if (peer == PROC_PROXYD)
-		mesh_guard_reset(k->prober.net.guard, ipc != NULL);
 }

@@ -16,7 +16,6 @@
 #include "checkd/outcome.h"
 
 #define NEXT_MS		300	/* RFC 8305's connection attempt delay, as Go */
-#define GUARD_WAIT_MS	20	/* between looks for proxyd's first report */
 #define ERROR_MAX	512
 
 struct attempt {
@@ -233,10 +232,6 @@ next_attempt(struct dial *d)
 
 	if (d->nbegun == d->n || d->fd != -1)
 		return;
-	if (mesh_guard_waits(d->guard, &d->addrs[d->nbegun])) {
-		ev_timer_set(d->timer, GUARD_WAIT_MS);
-		return;
-	}
 	a = &d->tries[d->nbegun++];
 	a->d = d;
 	a->fd = -1;

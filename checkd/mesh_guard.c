@@ -1,5 +1,5 @@
 /*
- * The guard for the listeners of the mesh; see mesh_guard.h.
+ * The guard for the ports of the mesh; see mesh_guard.h.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -11,15 +11,20 @@
 #include "common/model/check_kind.h"
 
 struct guarded {
-	struct listen_entry		 at;
-	const struct proxy_listener	*listener;
+	struct listen_entry	 at;
+	const struct mesh_port	*port;
 };
 
 struct mesh_guard {
-	struct proxy_listeners	 list;
-	struct guarded		*entries;	/* one for each listener */
+	struct mesh_ports	 list;
+	struct guarded		*entries;	/* one for each port */
 	struct listen_table	 table;
-	bool			 unknown;
+};
+
+/* A check may connect unless another service has a claim of a higher rank. */
+enum rank { RANK_NONE, RANK_PLAIN, RANK_PRIVILEGED, RANK_EXCLUSIVE };
+struct ranks {
+	enum rank	 listener, application;
 };
 
 struct mesh_guard *
@@ -28,45 +33,37 @@ mesh_guard_new(void)
 	return xcalloc(1, sizeof(struct mesh_guard));
 }
 
+static void
+clear(struct mesh_guard *guard)
+{
+	schema_clear(&mesh_ports_schema, &guard->list);
+	free(guard->entries);
+	memset(guard, 0, sizeof(*guard));
+}
+
 void
 mesh_guard_free(struct mesh_guard *guard)
 {
 	if (guard != NULL)
-		mesh_guard_reset(guard, false);
+		clear(guard);
 	free(guard);
 }
 
 void
-mesh_guard_reset(struct mesh_guard *guard, bool proxyd_runs)
-{
-	schema_clear(&proxy_listeners_schema, &guard->list);
-	free(guard->entries);
-	memset(guard, 0, sizeof(*guard));
-	guard->unknown = proxyd_runs;
-}
-
-void
-mesh_guard_set(struct mesh_guard *guard, struct proxy_listeners *list)
+mesh_guard_set(struct mesh_guard *guard, struct mesh_ports *list)
 {
 	struct guarded *entry;
 
-	mesh_guard_reset(guard, false);
+	clear(guard);
 	guard->list = *list;
 	memset(list, 0, sizeof(*list));
-	guard->entries = xcalloc(guard->list.listeners.n + 1, sizeof(*entry));
-	for (size_t i = 0; i < guard->list.listeners.n; i++) {
+	guard->entries = xcalloc(guard->list.ports.n + 1, sizeof(*entry));
+	for (size_t i = 0; i < guard->list.ports.n; i++) {
 		entry = &guard->entries[i];
-		entry->listener = &guard->list.listeners.item[i];
-		if (listen_entry_parse(&entry->at, entry->listener->address))
+		entry->port = &guard->list.ports.item[i];
+		if (listen_entry_parse(&entry->at, entry->port->address))
 			listen_table_add(&guard->table, &entry->at);
 	}
-}
-
-bool
-mesh_guard_waits(const struct mesh_guard *guard,
-    const struct sockaddr_storage *to)
-{
-	return guard->unknown && listen_is_local(to);
 }
 
 static bool
@@ -75,46 +72,56 @@ same_name(const char *a, const char *b)
 	return !str_empty(a) && !str_empty(b) && strcmp(a, b) == 0;
 }
 
-/* A sidecar's check must not pass because another program has its port. */
-static const char *
-refusal_for(const struct proxy_listener *listener, const struct msg_check *c)
+static void
+raise_to(enum rank *rank, enum rank least)
 {
-	if (listener->application)
-		return NULL;
-	if (!listener->open)
-		return c != NULL && same_name(c->service_id, listener->id) ?
-		    "connection refused: the sidecar is not listening" : NULL;
-	return c != NULL && same_name(c->owner, listener->service) ? NULL :
-	    "the address is a mesh listener of another service";
+	if (*rank < least)
+		*rank = least;
 }
 
-/*
- * catalogd has authorized the loopback address that a service's HTTP check
- * names.  A redirect or a host name must not lead to another's application.
- */
-static bool
-is_detour(const struct mesh_guard *guard, const struct msg_check *c,
-    const struct sockaddr_storage *to)
+static enum rank
+rank_of(const struct mesh_port *port)
 {
-	const struct guarded	*entry = NULL;
-	struct listen_target	 named;
-	bool			 foreign = false;
+	return port->privileged ? RANK_PRIVILEGED : RANK_PLAIN;
+}
 
-	if (c == NULL || c->kind != CHECK_HTTP || str_empty(c->service_id))
-		return false;
-	while ((entry = listen_table_next(&guard->table, addr_port(to),
-	    entry)) != NULL) {
-		if (!entry->listener->application ||
-		    !listen_is_loopback(&entry->at) ||
-		    !listen_receives(&entry->at, to))
-			continue;
-		if (same_name(c->owner, entry->listener->service) ||
-		    (listen_target_parse(&named, c->target) && named.loopback &&
-		    listen_overlaps(&named.at, &entry->at)))
-			return false;
-		foreign = true;
-	}
-	return foreign;
+static void
+add_foreign(struct ranks *ranks, const struct mesh_port *port)
+{
+	if (port->use == MESH_PORT_LISTENER)
+		ranks->listener = RANK_EXCLUSIVE;
+	else if (port->use == MESH_PORT_OTHER_UPSTREAM)
+		raise_to(&ranks->listener, rank_of(port));
+	else if (port->use == MESH_PORT_APPLICATION)
+		raise_to(&ranks->application, rank_of(port));
+}
+
+/* Any token can aim a check at a listener, so a plain one gives no rank. */
+static void
+add_own(struct ranks *ranks, const struct mesh_port *port, bool requests)
+{
+	if (port->use == MESH_PORT_PUBLIC ||
+	    (port->use == MESH_PORT_PROBED && requests))
+		return;
+	if (port->use == MESH_PORT_APPLICATION ||
+	    port->use == MESH_PORT_REQUESTED)
+		raise_to(&ranks->application, rank_of(port));
+	if (port->privileged || port->use == MESH_PORT_LISTENER ||
+	    port->use == MESH_PORT_OTHER_UPSTREAM)
+		raise_to(&ranks->listener, rank_of(port));
+}
+
+/* "localhost" is listed as 127.0.0.1, and can resolve to ::1 as well. */
+static bool
+covers(const struct guarded *entry, const struct sockaddr_storage *to)
+{
+	struct listen_entry	 at;
+	char			 text[ADDR_TEXT_MAX];
+
+	return listen_receives(&entry->at, to) ||
+	    (listen_is_loopback(&entry->at) &&
+	    listen_entry_parse(&at, addr_text(to, text, sizeof(text))) &&
+	    listen_overlaps(&entry->at, &at));
 }
 
 const char *
@@ -122,13 +129,30 @@ mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
     const struct sockaddr_storage *to)
 {
 	const struct guarded	*entry = NULL;
-	const char		*why;
+	const struct mesh_port	*port;
+	struct ranks		 own = { 0 }, foreign = { 0 };
+	bool			 requests;
 
+	requests = c != NULL && c->kind == CHECK_HTTP &&
+	    !str_empty(c->service_id);
 	while ((entry = listen_table_next(&guard->table, addr_port(to),
-	    entry)) != NULL)
-		if ((why = refusal_for(entry->listener, c)) != NULL &&
-		    listen_receives(&entry->at, to))
-			return why;
-	return is_detour(guard, c, to) ?
+	    entry)) != NULL) {
+		port = entry->port;
+		if (!covers(entry, to))
+			continue;
+		/* It must not pass because another program has the port. */
+		if (port->use == MESH_PORT_PUBLIC && c != NULL &&
+		    same_name(c->service_id, port->id))
+			return "connection refused: the sidecar is not "
+			    "listening";
+		if (c != NULL && same_name(c->owner, port->service))
+			add_own(&own, port, requests);
+		else
+			add_foreign(&foreign, port);
+	}
+	/* A listener can name another host's address, although it has none. */
+	if (foreign.listener > own.listener && listen_is_local(to))
+		return "the address is a mesh listener of another service";
+	return requests && foreign.application > own.application ?
 	    "the address is the application of another service" : NULL;
 }

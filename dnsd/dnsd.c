@@ -310,6 +310,9 @@ conf_done(struct child *c, bool first, void *arg)
 	serve_conf(d->serve, &d->conf, d->dns.recursion_acl.n > 0 ?
 	    &d->recurse : NULL, &d->own,
 	    (uint32_t)d->dns.responses_per_second);
+	/* The first worker stands for all, as in report(). */
+	if (d->worker == 0)
+		serve_report_refusals(d->serve);
 	names_use_acl(serve_names(d->serve), d->agent.use_acl);
 	resolver_conf(d->resolver, &d->conf, &d->dns);
 	if (first || d->conf_changed)

@@ -26,6 +26,7 @@
 #include "common/acl/catalog_rules.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/privsep/condition.h"
 #include "common/types/errors.h"
 #include "dnsd/dnsd.h"
 #include "dnsd/outside.h"
@@ -407,6 +408,7 @@ on_rules(struct dnsd *d, const struct imsg *m)
 
 	n = names_prune(serve_names(d->serve), may_read_view, acl);
 	names_set_acl(serve_names(d->serve), acl);
+	condition_clear(CONDITION_DNS_DENIED, NULL);
 	explain_review(d->explainer);
 	if (n == 0) {
 		xfr_names(d->xfr);

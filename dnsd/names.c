@@ -389,6 +389,12 @@ names_set_acl(struct names *ns, struct acl *acl)
 	ns->acl_known = true;
 }
 
+const struct acl *
+names_acl(const struct names *ns)
+{
+	return ns->use_acl ? ns->acl : NULL;
+}
+
 bool
 names_may_read(struct names *ns, const char *service)
 {

@@ -121,6 +121,8 @@ bool names_absence_wanted(struct names *, enum view_kind, const char *name);
 void names_use_acl(struct names *, bool);
 /* Takes the permissions of DNS.  NULL: its token is denied. */
 void names_set_acl(struct names *, struct acl *);
+/* Returns those permissions, or NULL if ACLs are off or they are unknown. */
+const struct acl *names_acl(const struct names *);
 /* Would DNS see a service of that name, in any datacenter, if it existed? */
 bool names_may_read(struct names *, const char *service);
 

@@ -8,7 +8,9 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
+#include "common/privsep/condition.h"
 #include "dnsd/query_log.h"
+#include "dnsd/refusals.h"
 #include "dnsd/rrl.h"
 #include "dnsd/serve.h"
 
@@ -23,6 +25,8 @@ struct serve {
 	struct names		*names;
 	struct serve_ops	 ops;
 	void			*arg;
+	bool			 reports;	/* serve_report_refusals() */
+	bool			 found;	/* rows, for the current query */
 	uint64_t		 now;	/* when wall clock was read */
 	uint8_t			 out[DNS_TCP_MAX];	/* for late answers */
 };
@@ -32,8 +36,11 @@ find(enum view_kind kind, const char *name, size_t len, const struct view **v,
     void *arg)
 {
 	struct serve	*s = arg;
+	enum found	 found;
 
-	return names_find(s->names, kind, name, len, s->ops.now(s->arg), v);
+	found = names_find(s->names, kind, name, len, s->ops.now(s->arg), v);
+	s->found = s->found || (found == FOUND_VIEW && (*v)->n > 0);
+	return found;
 }
 
 static bool
@@ -166,6 +173,23 @@ serve_late(struct serve *s, const struct origin *o, uint8_t *p, size_t n)
 	return 0;
 }
 
+static void
+report_refusal(const struct serve *s, const struct origin *o, const uint8_t *q,
+    size_t len, enum dns_rcode rcode)
+{
+	const struct answerer	*a = &s->answerer;
+	const struct acl	*acl;
+
+	if (!s->reports || o->internal)
+		return;
+	if (rcode == DNS_REFUSED && a->conf == &s->closed)
+		refusals_note_recursion(s->conf, q, len, a->client,
+		    a->client_len);
+	else if (rcode == DNS_NXDOMAIN && !s->found &&
+	    (acl = names_acl(s->names)) != NULL)
+		refusals_note_empty(acl, s->conf, q, len);
+}
+
 static size_t
 handle(struct serve *s, const struct origin *o, const uint8_t *q, size_t len,
     uint64_t deadline, uint8_t *out, bool *later)
@@ -183,8 +207,12 @@ handle(struct serve *s, const struct origin *o, const uint8_t *q, size_t len,
 	s->answerer.client = origin_ip(o, &s->answerer.client_len);
 	s->answerer.udp_max = ip_is_loopback(s->answerer.client,
 	    s->answerer.client_len) ? DNS_UDP_MAX : DNS_UDP_FAR;
+	s->found = false;
 	switch (answer(&s->answerer, q, len, o->udp, out, &n)) {
 	case ANSWER_SEND:
+		if (n >= DNS_HEADER)
+			report_refusal(s, o, q, len,
+			    dns_get16(out + 2) & DNS_RCODE);
 		return n;
 	case ANSWER_DROP:
 		return 0;
@@ -269,10 +297,17 @@ serve_conf(struct serve *s, const struct answer_conf *c,
 	s->closed = *c;		/* shares c's pointers, and is not freed */
 	s->closed.recursion = false;
 	s->recurse = recurse;
+	condition_clear(CONDITION_RECURSION_REFUSED, NULL);
 	s->own = own;
 	s->rate = rate;
 	if (rate > 0 && s->rrl == NULL)
 		s->rrl = rrl_new(rng_next(&s->answerer.rng));
+}
+
+void
+serve_report_refusals(struct serve *s)
+{
+	s->reports = true;
 }
 
 void

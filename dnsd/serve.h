@@ -36,6 +36,8 @@ void serve_source(struct serve *, enum view_source);
  */
 void serve_conf(struct serve *, const struct answer_conf *,
     const struct nets *recurse, const struct nets *own, uint32_t rate);
+/* Turns on the conditions of refusals.h. */
+void serve_report_refusals(struct serve *);
 /* Logs one query of `every`; 0: none. */
 void serve_log(struct serve *, uint32_t every);
 

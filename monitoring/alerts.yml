@@ -1,7 +1,7 @@
 # Prometheus alert rules for disco.  List this file under rule_files in
 # prometheus.yml, and use one scrape job per datacenter.  See
-# docs/guides/monitoring.md for the setup and docs/reference/metrics.md for the
-# metrics.  The manual is installed in /usr/share/doc/disco.
+# docs/guides/secure-cluster.md for the setup and docs/reference/metrics.md for
+# the metrics.  The manual is installed in /usr/share/doc/disco.
 groups:
   - name: disco
     rules:
@@ -18,7 +18,7 @@ groups:
           description: >-
             Writes, registrations and locks fail. More than half of the servers
             must be running and connected. If they are permanently lost, see
-            docs/guides/lost-quorum.md.
+            docs/guides/recovery.md.
 
       # An isolated agent sees all others as failed, so this rule and the next
       # use the median of all agents.

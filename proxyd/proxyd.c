@@ -1,8 +1,7 @@
 /*
  * proxyd: the service mesh proxy of a node.  It connects the proxy engine
  * (common/proxy/engine.h) to catalogd, which sends the state of the sidecars,
- * to discod, which binds their sockets, and to checkd, which must keep checks
- * away from them.  It holds no ACL token.
+ * and to discod, which binds their sockets.  It holds no ACL token.
  */
 #include <unistd.h>
 
@@ -21,8 +20,6 @@ struct proxyd {
 	struct ev_timer		*timer;		/* sends the status */
 	struct proxy_status	 sent;
 	uint64_t		 version;	/* of that status */
-	struct ev_job		*job;		/* announces the listeners */
-	bool			 unconfirmed;	/* checkd has yet to respond */
 };
 
 static void
@@ -46,32 +43,6 @@ on_timer(void *arg)
 	if (!schema_equal(&proxy_status_schema, &old, &p->sent))
 		send_status(p);
 	schema_clear(&proxy_status_schema, &old);
-}
-
-/* A checkd that starts later waits for the list before it connects. */
-static void
-announce(struct proxyd *p)
-{
-	struct ipc		*checkd = child_link(p->child, PROC_CHECKD);
-	struct proxy_listeners	 list;
-
-	engine_announce(p->engine, &list);
-	p->unconfirmed = checkd != NULL;
-	if (checkd != NULL)
-		ipc_send_schema(checkd, IMSG_LISTENERS, 0,
-		    &proxy_listeners_schema, &list);
-	else
-		engine_open_announced(p->engine);
-	schema_clear(&proxy_listeners_schema, &list);
-}
-
-static void
-on_job(void *arg)
-{
-	struct proxyd *p = arg;
-
-	if (!p->unconfirmed && engine_must_announce(p->engine))
-		announce(p);
 }
 
 static void
@@ -101,11 +72,14 @@ on_socket(struct proxyd *p, const struct imsg *m)
 	id = str_or(reply.id, "");
 	address = str_or(reply.address, "");
 	if (m->fd != -1)
-		engine_reserve(p->engine, id, address, m->fd);
+		engine_listen(p->engine, id, address, m->fd);
 	else
 		engine_bind_failed(p->engine, id, address,
 		    str_or(reply.error, "too many open files"));
 	schema_clear(&sidecar_socket_schema, &reply);
+	/* The sidecar's check fails until catalogd knows that it listens. */
+	if (m->fd != -1)
+		ev_timer_set(p->timer, 0);
 }
 
 static void
@@ -147,17 +121,10 @@ static void
 on_message(struct child *child, enum proc peer, struct ipc *link,
     const struct imsg *m, void *arg)
 {
-	struct proxyd *p = arg;
-
 	(void)child;
 	(void)peer;
 	(void)link;
-	ev_job_set(p->job);
 	switch ((int)m->type) {
-	case IMSG_LISTENERS_SEEN:
-		p->unconfirmed = false;
-		engine_open_announced(p->engine);
-		break;
 	case IMSG_BOUND:
 	case IMSG_BIND_FAILED:
 		on_socket(arg, m);
@@ -184,12 +151,8 @@ on_link(struct child *child, enum proc peer, struct ipc *link, void *arg)
 
 	(void)child;
 	(void)link;
-	if (p->engine == NULL)
-		return;
-	if (peer == PROC_CATALOGD)
+	if (p->engine != NULL && peer == PROC_CATALOGD)
 		engine_end_tables(p->engine);
-	else if (peer == PROC_CHECKD)
-		announce(p);
 }
 
 static void
@@ -202,8 +165,6 @@ on_start(struct child *child, void *arg)
 	    request_socket, p);
 	p->timer = ev_timer_new(child_ev(child), on_timer, p);
 	ev_timer_set(p->timer, STATUS_MS);
-	p->job = ev_job_new(child_ev(child), on_job, p);
-	announce(p);
 }
 
 static void
@@ -229,7 +190,6 @@ on_stop(struct child *child, void *arg)
 
 	(void)child;
 	ev_timer_free(p->timer);
-	ev_job_free(p->job);
 	engine_free(p->engine);
 	schema_clear(&proxy_status_schema, &p->sent);
 }

@@ -26,7 +26,9 @@
 #include "common/base/util.h"
 #include "common/model/query_wait.h"
 #include "common/types/errors.h"
+#include "rpcd/admission.h"
 #include "rpcd/forward.h"
+#include "rpcd/serve.h"
 
 #define HOLD_MS		7000
 #define HOLD_FRACTION	16	/* a retry waits up to hold / 16 */
@@ -58,6 +60,8 @@ struct link_call {
 	struct pool_call *call;		/* NULL: waits for retry */
 	struct ev_timer	*retry;		/* or UNSENT_MS, during a try */
 	struct ev_timer	*deadline;	/* NULL: none */
+	char		*payer;		/* an address, or NULL */
+	struct admission_call admission;
 };
 RB_HEAD(link_calls, link_call);
 
@@ -66,6 +70,7 @@ struct forward {
 	struct pool		*pool;
 	struct servers		*servers;
 	struct probes		*probes;	/* or NULL */
+	struct serve		*serve;		/* or NULL */
 	struct link_calls	 calls;
 	struct rng		 rng;
 	uint64_t		 hold_ms;
@@ -107,6 +112,9 @@ link_call_free(struct link_call *c)
 		pool_cancel(c->call);
 	ev_timer_free(c->retry);
 	ev_timer_free(c->deadline);
+	if (c->admission.pool != NULL)
+		admission_end(&c->admission);
+	free(c->payer);
 	free(c->method);
 	free(c->fixed);
 	free(c->dc);
@@ -145,6 +153,12 @@ void
 forward_set_probes(struct forward *f, struct probes *probes)
 {
 	f->probes = probes;
+}
+
+void
+forward_set_serve(struct forward *f, struct serve *serve)
+{
+	f->serve = serve;
 }
 
 void
@@ -376,6 +390,17 @@ on_deadline(void *arg)
 	    NULL, 0);
 }
 
+/* Returns false if the call has a payer whose budget refuses it. */
+static bool
+admit(struct link_call *c, const char *payer)
+{
+	if (str_empty(payer) || c->f->serve == NULL)
+		return true;
+	c->admission.address = c->payer = xstrdup(payer);
+	c->admission.class = METHOD_CLASS_WATCH;
+	return serve_admit(c->f->serve, &c->admission, c->body, c->len);
+}
+
 bool
 forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
     const uint8_t *body, size_t len)
@@ -406,6 +431,9 @@ forward_call(struct forward *f, uint32_t id, const struct msg_call *m,
 		c->deadline = ev_timer_new(f->ev, on_deadline, c);
 		ev_timer_set(c->deadline, m->timeout_ms);
 	}
-	try_call(c);
+	if (admit(c, m->payer))
+		try_call(c);
+	else
+		answer(c, CALL_ERROR, ERR_OVERLOADED, NULL, 0);
 	return true;
 }

@@ -12,6 +12,7 @@
 #include "rpcd/servers.h"
 
 struct forward;
+struct serve;
 
 typedef void forward_answer_fn(uint32_t id, enum call_status,
     const char *error, const uint8_t *body, size_t len, void *arg);
@@ -21,6 +22,11 @@ struct forward *forward_new(struct ev *, struct pool *, struct servers *,
 void forward_free(struct forward *);
 /* The servers that are chosen for calls are reported to these probes. */
 void forward_set_probes(struct forward *, struct probes *);
+/*
+ * A call with a payer counts as a blocking query of that address in these
+ * budgets, which must outlive the calls.
+ */
+void forward_set_serve(struct forward *, struct serve *);
 void forward_set_hold(struct forward *, uint64_t hold_ms);
 /*
  * Until this is NULL, calls wait for as long as they may be tried again, and

@@ -264,6 +264,7 @@ on_start(struct child *c, void *arg)
 	r->calls = calls_new(ev);
 	r->serve = serve_new(ev, r->calls, &r->tls);
 	serve_set_known(r->serve, r->known);
+	forward_set_serve(r->forward, r->serve);
 	r->hand = hand_new(ev, pool_dialler(r->pool), r->servers, r->known,
 	    r->probes);
 	if (r->agent.server)
@@ -300,6 +301,8 @@ on_stop(struct child *c, void *arg)
 	(void)c;
 	enroll_free(r->enroll);
 	roots_free(r->roots);
+	if (r->forward != NULL)
+		forward_cancel_all(r->forward);
 	serve_free(r->serve);
 	hand_free(r->hand);
 	rebalance_free(r->rebalance);

@@ -14,6 +14,7 @@
 #include "rpcd/known.h"
 #include "rpcd/tls.h"
 
+struct admission_call;
 struct serve;
 
 /* 0: the default. */
@@ -47,6 +48,12 @@ void serve_catalog_up(struct serve *, bool up);
 typedef const char *serve_hand_fn(struct stream *, uint8_t type,
     const char *from, struct relay **relay, void *arg);
 void serve_set_hand(struct serve *, serve_hand_fn *, void *arg);
+/*
+ * Charges a request to the budget of the call's address and class, until
+ * admission_end().  Returns false if there is no room.
+ */
+bool serve_admit(struct serve *, struct admission_call *, const uint8_t *body,
+    size_t len);
 /* Takes no new connections. */
 void serve_stop_listening(struct serve *);
 size_t serve_nconns(const struct serve *);

@@ -44,23 +44,31 @@ serve_call_unhold(struct serve_call *sc)
 	sc->is_held = false;
 }
 
-/* Charges the request to its budget.  Returns false if there is no room. */
+bool
+serve_admit(struct serve *s, struct admission_call *call, const uint8_t *body,
+    size_t len)
+{
+	struct admission	*a = &s->admission;
+
+	call->token = admission_token(a, body, len);
+	call->cost = admission_cost(len);
+	if (admission_begin(a, call))
+		return true;
+	condition_set_budget(serve_budget_names[call->class],
+	    a->budget[call->class].common.by_address);
+	return false;
+}
+
 static bool
 admit(struct serve_call *sc, const uint8_t *body, size_t len)
 {
 	struct client		*c = sc->client;
-	struct admission	*a = &c->serve->admission;
 	struct admission_call	*call = &sc->admission;
 
 	call->address = c->ip;
-	call->token = admission_token(a, body, len);
-	call->cost = admission_cost(len);
 	call->class = method_class(sc->method, query_is_blocking(body, len));
-	if (!admission_begin(a, call)) {
-		condition_set_budget(serve_budget_names[call->class],
-		    a->budget[call->class].common.by_address);
+	if (!serve_admit(c->serve, call, body, len))
 		return false;
-	}
 	c->nadmitted++;
 	return true;
 }
@@ -338,7 +346,8 @@ serve_call_start(struct serve_call *sc)
 	memset(&m, 0, sizeof(m));
 	m.method = sc->header.method;
 	m.target = CALL_HERE;
-	m.flags = sc->header.via;
+	m.flags = sc->header.via |
+	    (sc->admission.from_server ? 0 : CALL_NOT_SERVER);
 	m.server = sc->client->anybody ? sc->client->text : NULL;
 	m.client = peer_id(sc->client->peer);
 	sc->call = call_start(s->calls, &m, body, len, 0, on_answer, sc);

@@ -120,12 +120,19 @@ async function errorOf(response) {
 /* A key's flags have 64 bits, which JSON.parse() would round.  They become a string. */
 const exactFlags = json => json.replace(/([{,]\s*"Flags":\s*)(\d+)/g, '$1"$2"');
 
-/* { text, index }; the text is JSON, null where there is nothing (404). */
+/* The agent marks no response to an anonymous request as filtered. */
+const isPartial = ({ headers }) => headers.has("X-Consul-Results-Filtered-By-ACLs") ||
+	(token === null && headers.has("X-Consul-Default-ACL-Policy"));
+
+/*
+ * { text, index, partial }; the text is JSON, null where there is nothing (404).
+ * partial: ACLs may have hidden entries.
+ */
 async function answer(where, { params = {}, signal, accept = [] }) {
 	const made = instead !== null && isHome() ? instead(where, params) : undefined;
 
 	if (made !== undefined)
-		return { text: JSON.stringify(made), index: 0 };
+		return { text: JSON.stringify(made), index: 0, partial: here.judged };
 	/*
 	 * A token goes in a header, because URLs are logged.  The browser's cache would put
 	 * secrets on its disk.  A redirect would lead to another name.
@@ -139,7 +146,7 @@ async function answer(where, { params = {}, signal, accept = [] }) {
 	const text = await r.text();
 
 	return { text: missing ? "null" : /^\/v1\/(disco\/)?kv/.test(where) ? exactFlags(text) : text,
-		index: Number(r.headers.get("X-Consul-Index")) };
+		index: Number(r.headers.get("X-Consul-Index")), partial: isPartial(r) };
 }
 
 export async function get(where, options = {}) {
@@ -171,7 +178,7 @@ export async function send(...args) {
 	return JSON.parse(await (await request(...args)).text() || "null");
 }
 
-function pause(ms, signal) {
+export function pause(ms, signal) {
 	return new Promise(done => {
 		const t = setTimeout(end, signal.aborted ? 0 : ms);
 
@@ -201,7 +208,7 @@ function either(a, b) {
 }
 
 /*
- * Calls fn(data) with the first answer and with each that differs.  every: ms
+ * Calls fn(data, partial) with the first answer and each that differs.  every: ms
  * between two questions, for what has no index, or where others wait already: a
  * browser has six connections for all its pages of an agent.  aside: the view
  * does without it where the token may not see it, or no server leads.
@@ -211,12 +218,12 @@ function either(a, b) {
  * @typedef {{ signal: AbortSignal, params?: object, every?: number, accept?: number[], aside?: boolean,
  *     failed?: (error: Error) => void }} FollowOptions
  * @param {string} where
- * @param {(data: any) => unknown} fn
+ * @param {(data: any, partial: boolean) => unknown} fn
  * @param {FollowOptions} options
  */
 export async function follow(where, fn, { signal, params = {}, every = 0, accept = [], aside = false, failed }) {
 	const read = reader();
-	let index = 0, wait = PAUSE_MS, last, until = either(signal, turn.signal);
+	let index = 0, wait = PAUSE_MS, last, partial, until = either(signal, turn.signal);
 
 	while (!signal.aborted) {
 		const asked = performance.now();
@@ -226,7 +233,7 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 		try {
 			a = await answer(where, { params: p, signal: until, accept });
 			came = performance.now();
-			if (a.text !== last)
+			if (a.text !== last || a.partial !== partial)
 				data = await read(a.text);
 		} catch (e) {
 			if (until.aborted) {
@@ -255,9 +262,10 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
 		onLink(null);
 		wait = PAUSE_MS;
 		index = a.index < index ? 0 : a.index;
-		if (a.text !== last)
-			fn(data);
+		if (data !== undefined)
+			fn(data, a.partial);
 		last = a.text;
+		partial = a.partial;
 		const now = performance.now();
 		/* The time that a blocking query has waited is no work. */
 		if (p === params && (every > 0 || index === 0))
@@ -271,7 +279,7 @@ export async function follow(where, fn, { signal, params = {}, every = 0, accept
  * Like follow(), but returns a function that reads again at once, for use after a
  * write.  Its promise resolves when fn has the new data, or the read has failed.
  * @param {string} where
- * @param {(data: any) => unknown} fn
+ * @param {(data: any, partial: boolean) => unknown} fn
  * @param {FollowOptions} options
  * @returns {() => Promise<void>}
  */
@@ -284,7 +292,7 @@ export function watch(where, fn, options) {
 		return new Promise(done => {
 			const failed = error => { options.failed?.(error); done(); };
 
-			follow(where, data => { fn(data); done(); }, { ...options, failed, signal: either(options.signal, current.signal) })
+			follow(where, (data, partial) => { fn(data, partial); done(); }, { ...options, failed, signal: either(options.signal, current.signal) })
 				.then(done);
 		});
 	}

@@ -7,6 +7,8 @@ import { el, put, state, time } from "./dom.js";
 import { facts, loading, notice } from "./widgets.js";
 
 const POLL_MS = 10000;
+/* A browser does not follow a link from the UI to a local file, so the UI names it. */
+const MANUAL = "/usr/share/doc/disco/";
 
 /**
  * @typedef {object} Condition
@@ -17,6 +19,7 @@ const POLL_MS = 10000;
  * @property {string} Evidence
  * @property {string} Guess
  * @property {string} Fix
+ * @property {string} [Page] An older server does not name one.
  * @property {string} Since
  */
 
@@ -24,19 +27,24 @@ const POLL_MS = 10000;
 
 /** @param {Condition} c @returns {HTMLElement} */
 function card(c) {
+	const page = MANUAL + (c.Page || "docs/reference/conditions.md");
+
 	return el("li", { class: "card" },
 		el("h3", {}, state(c.Severity), " ", c.Summary),
 		el("p", { class: "dim" }, [c.Node, c.Subject].filter(Boolean).join(" · "),
 			Date.parse(c.Since) > 0 ? [" · since ", time(c.Since)] : null),
-		facts([["Evidence", c.Evidence], ["Possible cause", c.Guess], ["Fix", c.Fix]]));
+		facts([["Evidence", c.Evidence], ["Possible cause", c.Guess], ["Fix", c.Fix],
+			["Manual", page.split(/(?=[/#])/).map(part => [el("wbr"), part])]]));
 }
 
 /** @param {Report} report @returns {import("./widgets.js").Content} */
 function show({ Conditions, NotChecked }) {
 	const skipped = (NotChecked ?? []).map(s => el("p", { class: "hint" }, "Not checked: " + s.Check + ". " + s.Reason));
+	const complete = (NotChecked ?? []).every(s => s.Check === "backups");
 
 	return Conditions.length > 0 ? [el("ul", { class: "cards" }, Conditions.map(card)), skipped] :
-		el("div", { class: "card" }, "No problems were found with this agent or the servers.", skipped);
+		el("div", { class: "card" }, complete ? "No problems were found with this agent or the servers." :
+			"The check is incomplete. The parts that were checked have no problems.", skipped);
 }
 
 /** @param {import("./widgets.js").View} v @param {HTMLElement} section */

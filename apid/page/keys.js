@@ -5,6 +5,7 @@ import { get, path, send, watch } from "./api.js";
 import { actionDialog } from "./dialog.js";
 import { count, el, hash, put } from "./dom.js";
 import { keyEditor } from "./editor.js";
+import { folderRollback, rollbackAddress } from "./rollback.js";
 import { keyHistory } from "./versions.js";
 import { button, code, field, filteredList, heading, input, textarea } from "./widgets.js";
 
@@ -24,6 +25,14 @@ function headingOf(key) {
 	const folders = parts.slice(0, -1).map((p, i) => [p.slice(0, -1) || "(empty)", hash("kv", parts.slice(0, i + 1).join(""))]);
 
 	return key === "" ? { title: "Keys" } : { title: parts[parts.length - 1], parents: [["Keys", "#/kv"], ...folders] };
+}
+
+/** @param {string} prefix @returns {import("./widgets.js").Heading} */
+function rollbackHeading(prefix) {
+	const { title, parents = [] } = headingOf(prefix);
+
+	return { title: "Roll back " + (prefix || "all keys"), parents: [...parents, [title.replace(/\/$/, ""), hash("kv", prefix)]],
+		summary: "A rollback restores deleted and replaced values from the history. It deletes no key." };
 }
 
 /** @param {string} prefix */
@@ -74,12 +83,13 @@ function folder(v, prefix) {
 	const remove = button("Delete folder", () => deleteFolder(v, prefix), "danger");
 
 	remove.hidden = true;
-	v.main.append(heading({ ...headingOf(prefix), actions: [remove, button("New key", () => createKey(prefix), "primary")] }));
+	v.main.append(heading({ ...headingOf(prefix), actions: [remove,
+		button("Roll back", () => { location.hash = rollbackAddress(prefix); }), button("New key", () => createKey(prefix), "primary")] }));
 	const rows = filteredList(v, {
 		noun: "key",
 		key: (/** @type {string} */ k) => k,
 		matches: k => k.slice(prefix.length),
-		none: "Select New key to create one.",
+		none: "Select New key to create one, or Roll back to restore deleted keys from their history.",
 		columns: [
 			{ name: "Name", wide: true, cell: k => el("a", { href: isFolder(k) ? hash("kv", k) : keyAddress(k) },
 				k.slice(prefix.length) || "(the folder's own value)") },
@@ -87,9 +97,9 @@ function folder(v, prefix) {
 		],
 	});
 
-	watch(path("kv", prefix), (/** @type {string[] | null} */ keys) => {
+	watch(path("kv", prefix), (/** @type {string[] | null} */ keys, partial) => {
 		remove.hidden = prefix === "" || keys === null;
-		rows.set([...keys?.filter(isFolder) ?? [], ...keys?.filter(k => !isFolder(k)) ?? []]);
+		rows.set([...keys?.filter(isFolder) ?? [], ...keys?.filter(k => !isFolder(k)) ?? []], partial);
 	}, { ...v, params: { keys: "", separator: "/" } });
 }
 
@@ -97,6 +107,10 @@ function folder(v, prefix) {
 export function keys(v) {
 	const key = v.rest.join("/"), tab = v.params.get("tab");
 
+	if (tab === "rollback") {
+		v.main.append(heading(rollbackHeading(key)));
+		return folderRollback(v, key);
+	}
 	if (key === "" || (key.endsWith("/") && tab === null))
 		return folder(v, key);
 	const tabs = el("nav", { class: "tabs", "aria-label": "Key" });

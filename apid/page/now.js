@@ -8,6 +8,7 @@ import { showConditions } from "./conditions.js";
 import { change, compare, count, el, hash, put, state, time } from "./dom.js";
 import { list } from "./list.js";
 import { followHistory, followRuns, saw, showSince, since } from "./past.js";
+import { sidecarOwners } from "./sidecars.js";
 import { heading, loading, notice } from "./widgets.js";
 
 const POLL_MS = 3000;
@@ -46,24 +47,31 @@ function group(checks, name) {
 	return groups;
 }
 
+const ownersOf = (bad, good) => sidecarOwners([...bad?.values() ?? [], ...good?.values() ?? []]);
+
 /* bad, good: instances by service, as internal/ui/services has them; null: not known yet. */
 function problems(critical, bad, good) {
 	const ofNodes = critical.filter(c => c.ServiceID === "");
 	const nodes = group(ofNodes, "Node"), services = group(critical, "ServiceName");
+	const failing = new Set([...services.keys(), ...(bad || new Map()).keys()]), owners = ownersOf(bad, good);
 	const rows = [];
 
-	for (const name of new Set([...services.keys(), ...(bad || new Map()).keys()])) {
+	for (const name of failing) {
+		const owner = owners.get(name);
 		const b = bad?.get(name), g = good?.get(name)?.InstanceCount || 0;
 		const causes = services.get(name) || (b?.Nodes || []).flatMap(n => nodes.get(n) || []);
 		const down = good !== null && g === 0;
 
 		if (causes.length === 0)
 			continue;		/* it passes again, and the sums are older */
-		const cause = worst(causes);
+		if (failing.has(owner))
+			continue;		/* a sidecar fails with its service */
+		const cause = worst(causes), what = owner === undefined ? "" : "sidecars ";
 
-		rows.push({ view: "services", name, order: down ? 0 : 2, status: down ? "critical" : "warning",
-			text: down ? "no healthy instances" : b === undefined ? "failing" : b.InstanceCount + " of " +
-				(b.InstanceCount + g) + " failing", why: cause.Node + ": " + reason(cause), since: latest(causes) });
+		rows.push({ view: "services", name: owner ?? name, order: down ? 0 : 2, status: down ? "critical" : "warning",
+			text: down ? "no healthy " + (what.trim() || "instances") : b === undefined ? what + "failing" :
+				b.InstanceCount + " of " + (b.InstanceCount + g) + " " + what + "failing",
+			why: cause.Node + ": " + reason(cause), since: latest(causes) });
 	}
 	for (const [name, causes] of nodes)
 		rows.push({ view: "nodes", name, order: 1, status: "critical",
@@ -106,12 +114,13 @@ function announce(was, is, say) {
 
 /* bad, good: as for problems(). */
 function totals(bad, good, leader) {
-	const instances = services => [...services.values()].reduce((n, s) => n + s.InstanceCount, 0);
+	const owners = ownersOf(bad, good);
+	const instances = services => [...services.values()].reduce((n, s) => n + (owners.has(s.Name) ? 0 : s.InstanceCount), 0);
 	const tile = (name, value, href, alarm) => el("a", { href }, name, el("strong", { class: alarm && "bad" }, value));
 
-	return [tile("Services", new Set([...bad.keys(), ...good.keys()]).size, "#/services"),
+	return [tile("Services", new Set([...bad.keys(), ...good.keys()]).size - owners.size, "#/services"),
 		tile("Healthy instances", instances(good), "#/services"),
-		tile("Failing instances", instances(bad), "#/checks?status=critical", bad.size > 0),
+		tile("Failing instances", instances(bad), "#/checks?status=critical", instances(bad) > 0),
 		tile("Leader", leader || "None", "#/servers", !leader)];
 }
 

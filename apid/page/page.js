@@ -12,7 +12,7 @@ import { map } from "./map.js";
 import { now } from "./now.js";
 import { policies } from "./policies.js";
 import { search } from "./search.js";
-import { watchToken } from "./token.js";
+import { restoreToken, watchToken } from "./token.js";
 import { tokens } from "./tokens.js";
 import { checks, members, nodes, servers, services } from "./views.js";
 import { code, emptyState, heading } from "./widgets.js";
@@ -177,6 +177,7 @@ choice.addEventListener("change", () => {
 	remember("dc", chosen);
 	show();
 });
+restoreToken();
 follow(path("catalog", "datacenters"), all => {
 	document.getElementById("dcs").hidden = all.length < 2;
 	choice.replaceChildren(...all.sort().map(dc => el("option", { value: dc }, dc)));

@@ -4,6 +4,7 @@
 import { get, path } from "./api.js";
 import { el, hash, tags } from "./dom.js";
 import { keyAddress } from "./keys.js";
+import { withoutSidecars } from "./sidecars.js";
 import { filteredList, heading, notice } from "./widgets.js";
 
 /** @typedef {{ kind: string, name: string, href: string, details: string[] }} Result */
@@ -11,8 +12,8 @@ import { filteredList, heading, notice } from "./widgets.js";
 /** @type {{ what: string, where: string, params: object, results: (data: any) => Result[] }[]} */
 const SOURCES = [
 	{ what: "services", where: path("catalog", "services"), params: {},
-		results: (/** @type {Record<string, string[] | null>} */ all) => Object.entries(all).map(([name, details]) =>
-			({ kind: "Service", name, href: hash("services", name), details: details ?? [] })) },
+		results: (/** @type {Record<string, string[] | null>} */ all) => withoutSidecars(Object.keys(all)).map(name =>
+			({ kind: "Service", name, href: hash("services", name), details: all[name] ?? [] })) },
 	{ what: "nodes", where: path("catalog", "nodes"), params: {},
 		results: (/** @type {{ Node: string, Address: string }[]} */ all) => all.map(n =>
 			({ kind: "Node", name: n.Node, href: hash("nodes", n.Node), details: [n.Address] })) },

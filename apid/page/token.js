@@ -1,21 +1,47 @@
 /*
- * Access control: whose eyes the page sees with.  The token is asked for when
- * something is refused, and kept in api.js alone: no storage, cookie or address
- * has it, so it is gone with the page.
+ * The user's ACL token.  The page prompts for it when a request is denied.  Only
+ * api.js holds it, unless the user chooses to keep it in the tab's sessionStorage.
  */
 import { get, hasToken, here, known, meet, path, useToken, watchRefusals } from "./api.js";
 import { el } from "./dom.js";
 import { notice } from "./widgets.js";
 
+const STORAGE_KEY = "disco-token";
+
+const keep = document.getElementById("keep");
 const button = document.getElementById("token");
 const login = document.getElementById("login");
 const secret = document.getElementById("secret");
 const why = document.getElementById("login-why");
 const main = document.getElementById("main");
+let kept = false;		/* sessionStorage has the token */
 let declined = false;		/* do not ask again by ourselves */
 let asking = false;		/* the dialog has no outcome yet */
 let waiting = null;		/* continues the action that needs a token */
 let turn = 0;			/* counts changes of the token: late answers are not its own */
+
+/* null removes the stored token. */
+function store(token) {
+	kept = token !== null;
+	try {
+		if (token === null)
+			sessionStorage.removeItem(STORAGE_KEY);
+		else
+			sessionStorage.setItem(STORAGE_KEY, token);
+	} catch {		/* the browser's settings forbid storage */
+		kept = false;
+	}
+}
+
+/* Call it before the first request. */
+export function restoreToken() {
+	try {
+		useToken(sessionStorage.getItem(STORAGE_KEY));
+	} catch {
+		keep.disabled = true;
+	}
+	keep.checked = kept = hasToken();
+}
 
 async function answerOf(where) {
 	try {
@@ -61,6 +87,7 @@ export function askForToken(text) {
 function closeLogin(used) {
 	login.close();
 	secret.value = "";
+	keep.checked = kept;
 	asking = false;
 	declined = !used;
 	waiting?.();
@@ -93,6 +120,7 @@ export function watchToken(onSelf, restart) {
 		const forAction = waiting !== null;
 
 		useToken(token);
+		store(keep.checked ? token : null);
 		closeLogin(true);
 		if (!forAction)
 			restart();

@@ -6,7 +6,9 @@ import { follow, get, here, isHome, path } from "./api.js";
 import { compare, count, el, hash, put, state, table, tags } from "./dom.js";
 import { CHECKS, checkKey } from "./now.js";
 import { followRuns, runOf, showRun, since } from "./past.js";
+import { foldSidecars, isSidecarOf, withoutSidecars } from "./sidecars.js";
 import { dayOfInstance, dayOfNode, dayOfService, followDays, strip, stripAndWords } from "./strip.js";
+import { showTopology } from "./topology.js";
 import { emptyState, facts, filteredList, heading, loading, notice, select } from "./widgets.js";
 
 const POLL_MS = 2000;		/* of what has no index to wait for */
@@ -35,19 +37,23 @@ const status = s => s.ChecksCritical > 0 ? "critical" : s.ChecksWarning > 0 ? "w
 function summary(s) {
 	const n = s.ChecksCritical || s.ChecksWarning;
 
-	return state(status(s), n > 0 ? n + " " + status(s) : undefined);
+	return [state(status(s), n > 0 ? n + " " + status(s) : undefined),
+		s.sidecar && status(s.sidecar) !== "passing" ? el("p", {}, state(status(s.sidecar), "sidecar " + status(s.sidecar))) : null];
 }
+
+/* The service's part in the mesh, or "". */
+const meshRole = s => s.sidecar ? "with sidecar" : s.Kind === "connect-proxy" ? "proxy" : "";
 
 export function services(v) {
 	if (v.rest.length > 0)
 		return service(v, v.rest.join("/"));
 	v.main.append(heading({ title: "Services" }));
 	const rows = filteredList(v, {
-		noun: "service", key: s => s.Name, matches: s => s.Name + " " + (s.Tags || []).join(" "),
+		noun: "service", key: s => s.Name, matches: s => [s.Name, meshRole(s), ...s.Tags || []].join(" "),
 		more: s => dayOfService(s.Name, s.Nodes, status(s), s.InstanceCount),
-		none: "No services are registered, or you do not have permission to read them.",
+		none: "No services are registered.",
 		columns: [
-			{ name: "Service", cell: s => el("a", { href: hash("services", s.Name) }, s.Name) },
+			{ name: "Service", cell: s => [el("a", { href: hash("services", s.Name) }, s.Name), el("p", { class: "dim" }, meshRole(s) || null)] },
 			{ name: "Health", cell: summary },
 			DAY,
 			{ name: "Instances", n: true, cell: s => s.InstanceCount },
@@ -57,7 +63,7 @@ export function services(v) {
 	const bad = new Map();
 
 	followDays(v, rows.redraw);
-	return follow(path("internal", "ui", "services"), all => {
+	return follow(path("internal", "ui", "services"), (all, partial) => {
 		for (const s of all) {
 			const was = bad.get(s.Name), now = s.ChecksCritical;
 
@@ -65,7 +71,7 @@ export function services(v) {
 				v.say(s.Name + ": " + (now > 0 ? count(now, "check") + " critical" : "no critical checks"));
 			bad.set(s.Name, now);
 		}
-		rows.set(all);
+		rows.set(foldSidecars(all), partial);
 	}, v);
 }
 
@@ -82,21 +88,31 @@ function checkList(checks) {
 	});
 }
 
-function service(v, name) {
-	const day = el("p", { class: "timeline" });
+/* The node's checks are already in the row of the instance. */
+function sidecarChecks({ Service, Checks }) {
+	const own = Checks.filter(c => c.ServiceID !== "");
 
-	v.main.append(heading({ title: name, parents: [["Services", "#/services"]] }), day);
+	return [el("p", { class: "dim" }, "Sidecar ", el("a", { href: hash("services", Service.Service) }, Service.ID),
+		" on port " + Service.Port), checkList(own)];
+}
+
+function service(v, name) {
+	const day = el("p", { class: "timeline" }), owner = el("div", {}), mesh = el("section", { id: "mesh" });
+	let proxies = new Map();	/* by node */
+	const sidecarsOf = i => (proxies.get(i.Node.Node) ?? []).filter(p => isSidecarOf(p.Service, i.Service));
+
+	v.main.append(heading({ title: name, parents: [["Services", "#/services"]] }), owner, day, mesh);
 	const rows = filteredList(v, {
 		noun: "instance", key: i => i.Node.Node + "/" + i.Service.ID,
 		matches: i => [i.Service.ID, i.Node.Node, address(i), ...(i.Service.Tags || [])].join(" "),
-		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, worst(i.Checks)), here.node],
+		more: i => [i.Checks.map(runOf), dayOfInstance(i.Node.Node, i.Service.ID, worst(i.Checks)), here.node, sidecarsOf(i)],
 		none: "This service is not registered, or you do not have permission to read it.",
 		columns: [
 			{ name: "Instance", cell: i => [i.Service.ID, el("p", { class: "mono dim" }, address(i)),
 				el("p", { class: "tags" }, tags(i.Service.Tags))] },
 			{ name: "Node", cell: i => el("a", { href: hash("nodes", i.Node.Node) }, i.Node.Node) },
 			{ name: "Health", cell: i => [state(worst(i.Checks)), el("p", {}, strip(i.more[1]))] },
-			{ name: "Checks", wide: true, cell: i => checkList(i.Checks) },
+			{ name: "Checks", wide: true, cell: i => [checkList(i.Checks), i.more[3].map(sidecarChecks)] },
 			{ name: "", cell: i => el("div", { class: "stack" }, instanceActions(i.Node.Node, i.Service, i.Checks)) },
 		],
 	});
@@ -109,7 +125,20 @@ function service(v, name) {
 	onIdentified(v, rows.redraw);
 	followRuns(v, rows.redraw);
 	followDays(v, () => { rows.redraw(); drawDay(); });
-	return follow(path("health", "service", name), now => { all = now; rows.set(all); drawDay(); }, v);
+	showTopology(v, name, mesh, found => {
+		proxies = new Map();
+		for (const p of found)
+			proxies.set(p.Node.Node, [...proxies.get(p.Node.Node) ?? [], p]);
+		rows.redraw();
+	});
+	return follow(path("health", "service", name), now => {
+		const served = [...new Set(now.map(i => i.Service.Proxy?.DestinationServiceName).filter(Boolean))];
+
+		all = now;
+		put(owner, served.map(s => notice("info", "This is a proxy of ", el("a", { href: hash("services", s) }, s), ".")));
+		rows.set(all);
+		drawDay();
+	}, v);
 }
 
 function address(i) {
@@ -127,13 +156,13 @@ export function nodes(v) {
 	v.main.append(heading({ title: "Nodes" }));
 	const rows = filteredList(v, {
 		noun: "node", key: n => n.Node, matches: n => n.Node + " " + n.Address, more: n => dayOfNode(n.Node, status(n)),
-		none: "You do not have permission to read any nodes.",
+		none: "No nodes are registered.",
 		columns: [
 			{ name: "Node", cell: n => el("a", { href: hash("nodes", n.Node) }, n.Node) },
 			{ name: "Health", cell: n => state(status(n)) },
 			DAY,
 			{ name: "Address", cell: n => el("span", { class: "mono" }, n.Address) },
-			{ name: "Services", wide: true, cell: n => tags([...new Set(n.Services)]) },
+			{ name: "Services", wide: true, cell: n => tags(withoutSidecars(n.Services)) },
 		],
 	});
 
@@ -161,6 +190,8 @@ function node(v, name) {
 	}
 	function draw(n) {
 		const meta = Object.entries(n?.Meta || {}).filter(m => m[1] !== "");
+		const proxies = (n?.Services ?? []).filter(s => s.Kind === "connect-proxy");
+		const own = n?.Services.filter(s => !proxies.includes(s) || !n.Services.some(o => isSidecarOf(s, o)));
 
 		last = n;
 		drawDay();
@@ -170,13 +201,14 @@ function node(v, name) {
 			facts([["Health", state(worst(n.Checks))], ["Address", el("span", { class: "mono" }, n.Address)],
 				["Metadata", tags(meta.map(m => m.join("=")))]]),
 			day, el("h2", {}, "Services"),
-			n.Services.length === 0 ? el("p", { class: "dim" }, "This node has no services.") : table(count(n.Services.length, "service"), [
+			n.Services.length === 0 ? el("p", { class: "dim" }, "This node has no services.") : table(count(own.length, "service"), [
 				{ name: "Service", cell: s => el("a", { href: hash("services", s.Service) }, s.Service) },
-				{ name: "ID", cell: s => s.ID },
+				{ name: "ID", cell: s => [s.ID, proxies.filter(p => isSidecarOf(p, s)).map(p => el("p", { class: "dim" },
+					el("a", { href: hash("services", p.Service) }, "Sidecar"), " on port " + p.Port))] },
 				{ name: "Port", n: true, cell: s => s.Port || "" },
 				{ name: "Tags", wide: true, cell: s => tags(s.Tags) },
 				{ name: "", cell: s => instanceActions(n.Node, s, n.Checks) },
-			], n.Services),
+			], own),
 			el("h2", {}, "Checks"), n.Checks.length === 0 ? el("p", { class: "dim" }, "This node has no health checks.") : checks]);
 	}
 	followRuns(v, drawChecks);
@@ -196,7 +228,7 @@ export async function checks(v) {
 	const rows = filteredList(v, {
 		noun: "check", columns: CHECKS, key: checkKey, more: since, tools: el("label", { for: "status" }, "Status ", choice),
 		matches: c => [c.Name, c.Node, c.ServiceName, c.Output].join(" "),
-		none: "No health checks that you can read have this status.",
+		none: "No health checks have this status.",
 	});
 	const order = { critical: 0, warning: 1, passing: 2 };
 	const sums = chosen ? [] :
@@ -212,7 +244,7 @@ export async function checks(v) {
 	}
 	followRuns(v, rows.redraw);
 	await follow(path("health", "state", total > CHECKS_MANY ? "critical" : chosen || "any"),
-		all => rows.set(all.sort((a, b) => order[a.Status] - order[b.Status] || compare(a.Node, b.Node))), v);
+		(all, partial) => rows.set(all.sort((a, b) => order[a.Status] - order[b.Status] || compare(a.Node, b.Node)), partial), v);
 }
 
 /* ---- members, servers ---- */
@@ -232,7 +264,7 @@ export function members(v) {
 	v.main.append(heading({ title: "Members", summary: "The agents in this agent's gossip pool." }));
 	const rows = filteredList(v, {
 		noun: "member", key: m => m.Name, matches: m => [m.Name, m.Addr, MEMBER[m.Status], m.Tags.role, software(m.Tags)].join(" "),
-		none: "You do not have permission to read any nodes.",
+		none: "This agent knows no members.",
 		columns: [
 			{ name: "Member", cell: m => el("a", { href: hash("nodes", m.Name) + (isHome() ? "" : "?dc=") }, m.Name) },
 			{ name: "Status", cell: m => state(MEMBER[m.Status] || "none") },
@@ -243,7 +275,7 @@ export function members(v) {
 		],
 	});
 
-	return follow(path("agent", "members"), all => rows.set(all.sort((a, b) => compare(a.Name, b.Name))),
+	return follow(path("agent", "members"), all => rows.set(all.sort((a, b) => compare(a.Name, b.Name)), all.length === 0),
 		{ ...v, every: POLL_MS });
 }
 

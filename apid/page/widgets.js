@@ -2,6 +2,7 @@
  * The parts that views are built from: headings, buttons, notices, form fields
  * and lists with a filter.
  */
+import { hasToken } from "./api.js";
 import { count, el, put } from "./dom.js";
 import { list } from "./list.js";
 
@@ -68,6 +69,21 @@ export function notice(kind, ...content) {
 /** @param {string} title @param {...Content} text @returns {HTMLElement} */
 export function emptyState(title, ...text) {
 	return el("div", { class: "empty" }, el("h2", {}, title), el("p", {}, text));
+}
+
+/**
+ * Explains a list from which ACLs may have hidden entries.
+ * @param {string} plural @returns {string}
+ */
+const whyPartial = plural => hasToken() ? "Your token does not have permission to read all " + plural + "." :
+	"You have not entered a token.";
+
+/** @param {string} plural @returns {HTMLElement} */
+function noneVisible(plural) {
+	const state = emptyState("No " + plural + " are visible", "There may be " + plural + " that you cannot see. ", whyPartial(plural));
+
+	state.append(button(hasToken() ? "Use another token" : "Enter a token", () => document.getElementById("token")?.click()));
+	return state;
 }
 
 /**
@@ -142,10 +158,11 @@ export function select(id, choices, selected) {
 
 /**
  * Appends a list with a filter, whose text is part of the view's address.
+ * The second argument of set() is true if ACLs may have hidden rows.
  * @template Row
  * @param {View} v
  * @param {ListOptions<Row>} o
- * @returns {{ set: (rows: Row[]) => void, redraw: () => void }}
+ * @returns {{ set: (rows: Row[], partial?: boolean) => void, redraw: () => void }}
  */
 export function filteredList(v, o) {
 	const plural = o.plural ?? o.noun + "s";
@@ -154,6 +171,7 @@ export function filteredList(v, o) {
 	const placeholder = el("div", {}, loading());
 	/** @type {Row[] | null} */
 	let all = null;
+	let partial = false;
 
 	function draw() {
 		if (all === null)
@@ -161,10 +179,12 @@ export function filteredList(v, o) {
 		const want = filter.value.trim().toLowerCase();
 		const some = want === "" ? all : all.filter(r => o.matches(r).toLowerCase().includes(want));
 
-		put(placeholder, some.length > 0 ? [] : all.length === 0 ? emptyState("No " + plural, o.none) :
-			emptyState("No matches", "No ", o.noun, " contains ", code(filter.value.trim()), "."));
+		put(placeholder, some.length > 0 ? [] : all.length > 0 ?
+			emptyState("No matches", "No ", o.noun, " contains ", code(filter.value.trim()), ". ", partial ? whyPartial(plural) : "") :
+			partial ? noneVisible(plural) : emptyState("No " + plural, o.none));
 		rows.element.hidden = some.length === 0;
-		rows.set((want ? some.length + " of " : "") + count(all.length, o.noun, plural), some);
+		rows.set((want ? some.length + " of " : "") + count(all.length, o.noun, plural) +
+			(partial && hasToken() ? ". " + whyPartial(plural) : ""), some);
 	}
 
 	filter.addEventListener("input", () => {
@@ -176,8 +196,9 @@ export function filteredList(v, o) {
 		el("label", { for: "filter", class: "unseen" }, "Search " + plural), filter, o.tools),
 	placeholder, rows.element);
 	return {
-		set(data) {
+		set(data, isPartial = false) {
 			all = data;
+			partial = isPartial;
 			draw();
 		},
 		redraw: rows.again,

@@ -13,6 +13,8 @@
 #include "common/codec/msgpack.h"
 #include "common/types/connect.h"
 
+#define DAY_S	86400
+
 /* ---- roots ---- */
 
 /* All certificates in one text, each root with those that lead to it. */
@@ -30,6 +32,14 @@ reply_pem(struct request *r, const struct ca_roots *a)
 	}
 	r->type = "application/pem-certificate-chain";
 	reply_done(r, 200);
+}
+
+static void
+count_days_remaining(struct ca_root_vec *roots)
+{
+	for (size_t i = 0; i < roots->n; i++)
+		roots->item[i].days_remaining = (roots->item[i].to.sec -
+		    gotime_of(ev_wall_ns()).sec) / DAY_S;
 }
 
 static void
@@ -51,6 +61,7 @@ roots(struct request *r, const uint8_t *body, size_t len)
 		reply_pem(r, &a);
 	else {
 		meta_headers(r, body, len, false);
+		count_days_remaining(&a.roots);
 		jw = json_of(r);
 		schema_json_encode(&ca_roots_schema, &a, jw);
 		reply_json(r, jw);

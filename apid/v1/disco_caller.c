@@ -29,7 +29,7 @@ instance_id(void)
 	return id;
 }
 
-/* Only the primary datacenter's servers are sure to have a management token. */
+/* A server has a management token only if it stores the global tokens. */
 static const char *
 admin_scope(const struct request *r)
 {
@@ -37,7 +37,8 @@ admin_scope(const struct request *r)
 
 	if (!client_is_admin(r))
 		return "none";
-	if (a->server && (str_empty(a->primary_datacenter) ||
+	if (a->server && (r->apid->http.replicate_tokens ||
+	    str_empty(a->primary_datacenter) ||
 	    strcmp(a->primary_datacenter, a->datacenter) == 0))
 		return "cluster";
 	return "agent";

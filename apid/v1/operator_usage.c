@@ -10,7 +10,6 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
-#include "common/codec/msgpack.h"
 #include "common/model/usage.h"
 
 static void
@@ -115,22 +114,13 @@ static void
 got_datacenters(struct request *r, const uint8_t *body, size_t len)
 {
 	struct report	*p = r->state;
-	struct strs	 all = { 0 };
-	struct rbuf	 rb;
-	const uint8_t	*text;
-	size_t		 n, text_len;
+	struct strs	 known, all = { 0 };
 
-	rb_init(&rb, body, len);
-	for (n = mp_get_array(&rb); n > 0; n--) {
-		char	*dc;
-
-		if ((text = mp_get_raw(&rb, &text_len)) == NULL)
-			break;
-		dc = xmemdup_str(text, text_len);
-		if (strcmp(dc, p->dcs.item[0]) != 0)
-			strs_add(&all, dc);
-		free(dc);
-	}
+	strs_decode(body, len, &known);
+	for (size_t i = 0; i < known.n; i++)
+		if (strcmp(str_or(known.item[i], ""), p->dcs.item[0]) != 0)
+			strs_add(&all, str_or(known.item[i], ""));
+	strs_clear(&known);
 	strs_add(&all, p->dcs.item[0]);
 	strs_clear(&p->dcs);
 	p->dcs = all;

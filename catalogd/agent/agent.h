@@ -234,7 +234,8 @@ struct agent {
 	struct remembered_states remembered;	/* states found on disk */
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 	struct admissions	 admissions;
-	struct mesh_claims	*claims;	/* NULL: there is no proxyd */
+	struct mesh_claims	*claims;	/* NULL: not enabled */
+	const struct acl	*registrar;	/* while the API registers */
 	struct agent_containers	*containers;	/* NULL: not followed */
 };
 

@@ -561,8 +561,9 @@ agent_files_save_claims(struct agent_files *f, struct agent *a)
 	size_t			 len;
 	char			*path, *text;
 
-	if (f->dir == NULL || !mesh_claims_record(a, &p.claims))
+	if (f->dir == NULL)
 		return;
+	mesh_claims_record(a, &p.claims);
 	text = persist_encode(&persisted_claims_schema, &p, &len);
 	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
 	change(f, WRITER_REPLACE, path, text);
@@ -758,8 +759,10 @@ agent_files_claims(struct agent_files *f, struct agent *a)
 			log_warn("cannot read %s", path);
 	} else if (persist_decode_claims(text, len, &p, err, sizeof(err)) == -1)
 		log_warnx("%s: not restored: %s", path, err);
-	else
+	else {
 		mesh_claims_recall(a, &p.claims);
+		strs_clear(&p.claims);
+	}
 	free(text);
 	free(path);
 }

@@ -143,6 +143,7 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 		c->source = n->source;
 		c->seen = true;
 		admission_check(a, c);
+		mesh_claims_update_check(a, c);
 		/* Who registers it again has another go at it. */
 		if (n->source == AGENT_REMOTE)
 			c->critical_ms = now;
@@ -333,8 +334,11 @@ static void
 rebind_checks(struct agent *a, struct local_service *s)
 {
 	struct local_check	*c;
+	const struct acl	*registrar = a->registrar;
 	bool			 new_owner;
 
+	/* The request gives no privilege to the checks that it leaves alone. */
+	a->registrar = NULL;
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;) {
 		if (is_left_behind(a, c, &s->svc, s->token)) {
 			log_left_behind(a, &c->chk, s->svc.service);
@@ -347,8 +351,11 @@ rebind_checks(struct agent *a, struct local_service *s)
 			/* checkd decides by the owner what it may reach. */
 			if (new_owner && check_kind_probed(c->kind))
 				agent_probe_start(a, c);
+			else
+				mesh_claims_update_check(a, c);
 		}
 	}
+	a->registrar = registrar;
 }
 
 /* Takes svc. */
@@ -384,6 +391,8 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 	str_set(&s->token, token);
 	s->seen = true;
 	admission_service(a, s);
+	/* The source or the registrar can change while the rest stays. */
+	mesh_claims_update(a, s);
 	return s;
 }
 
@@ -681,7 +690,9 @@ check_def_add(struct agent *a, const struct check_def *d,
 		stage_check(a, &n, s == NULL ? NULL : &s->svc, AGENT_NEVER);
 		return 0;
 	}
+	a->registrar = acl;
 	(void)check_add(a, &n, now);
+	a->registrar = NULL;
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);
 	return 0;
@@ -828,11 +839,15 @@ agent_register_service(struct agent *a, const struct agent_register *r,
 		return -1;
 	if (found == 1)
 		rc = service_def_admit(a, &sidecar, acl, err);
+	if (rc == 0 && found == 1)
+		rc = mesh_claims_admit_pair(a, &r->service, &sidecar, err);
+	a->registrar = acl;
 	if (rc == 0)
 		service_def_add(a, &r->service, AGENT_REMOTE, flags, now);
 	if (rc == 0 && found == 1)
 		service_def_add(a, &sidecar, AGENT_REMOTE, flags | ADD_SIDECAR,
 		    now);
+	a->registrar = NULL;
 	schema_clear(&service_def_schema, &sidecar);
 	return rc;
 }

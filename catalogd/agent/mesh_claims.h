@@ -1,17 +1,16 @@
 /*
- * Claims: which service owns each address that proxyd listens on, and which
- * sidecars fit into the node's budget of listeners.
+ * Claims: which service owns each local port of the mesh.
  *
- * A sidecar claims its addresses for its destination service.  The API refuses
- * a registration that conflicts or does not fit.  One from a file or from the
- * disk always loads, and waits for what it cannot have yet.  A claim that is
- * held is never taken away.  A withheld service (admission.h) claims nothing.
+ * A port belongs to the service whose application or proxy listens there, and
+ * the API refuses a claim of another service unless the token may write both.
+ * A privileged claim, which is one from a file, a container or a token that may
+ * write every service, overrules a plain one that came first.  The ports of
+ * upstreams and local services, and any other that was won in this way, stay
+ * reserved for ten minutes after the registration has ended.
  *
- * The ports of applications and of checks are claims too, which several owners
- * can share.  They only make the API refuse the new claims of other owners.
- *
- * The API accepts a claim that its owner has already.  A claim that has ended
- * is remembered as a former claim, which counts for that and for nothing else.
+ * Files and stored registrations always load, and do without what they cannot
+ * have.  A withheld service (admission.h) claims nothing.  The API accepts a
+ * claim that its owner has already, or has had if nobody has taken the port.
  *
  * The functions do nothing until mesh_claims_enable() has been called.
  */
@@ -21,16 +20,36 @@
 #include "catalogd/agent/agent.h"
 #include "common/types/sidecar.h"
 
+#define MESH_RESERVED_MS	(10 * 60 * 1000)
+
+/* ---- mesh_claims.c ---- */
+
 /* Call this before the first service is added.  limit counts listeners. */
 void mesh_claims_enable(struct agent *, uint64_t limit);
+/* Call this when the files and the stored registrations have been added. */
+void mesh_claims_loaded(struct agent *);
 /* All services and checks must have been released. */
 void mesh_claims_free(struct agent *);
 
-/* Call these when a service has changed, and when a check starts to run. */
+/*
+ * Call these when a service or a running check has been registered or changed.
+ * agent->registrar decides whether the claims of a request are privileged.
+ */
 void mesh_claims_update(struct agent *, struct local_service *);
 void mesh_claims_update_check(struct agent *, struct local_check *);
 /* Frees the claimant of a service or check, and sets it to NULL. */
 void mesh_claims_release(struct agent *, struct claimant **);
+/* Does what is due.  Returns when to call it again, or AGENT_NEVER. */
+uint64_t mesh_claims_run(struct agent *, uint64_t now);
+
+/* Returns true if the port is claimed or reserved on any address. */
+bool mesh_claims_use_port(const struct agent *, uint16_t port);
+size_t mesh_claims_count(const struct agent *);
+/* Returns a number that grows with every change of the claims. */
+uint64_t mesh_claims_changes(const struct agent *);
+
+/* ---- mesh_admit.c ---- */
+
 /*
  * These return 0 if the API may register the service with its checks, or the
  * check, and otherwise -1 with the reason.  A node's check has no service.
@@ -40,16 +59,21 @@ int mesh_claims_admit(struct agent *, const struct node_service *,
     struct agent_error *);
 int mesh_claims_admit_check(struct agent *, const struct node_service *,
     const struct check_def *, const struct acl *, struct agent_error *);
-/* Returns true if the port is claimed on any address. */
-bool mesh_claims_use_port(const struct agent *, uint16_t port);
+/* The same for the automatic ports that a service and its sidecar take. */
+int mesh_claims_admit_pair(const struct agent *, const struct service_def *,
+    const struct service_def *sidecar, struct agent_error *);
 
-/* Grants the waiting claims that have become possible. */
-void mesh_claims_settle(struct agent *);
-/* Returns a number that changes when a claim of the sidecar is granted. */
+/* ---- mesh_grant.c ---- */
+
+/* Decides what each sidecar may use, after the claims have changed. */
+void mesh_claims_decide(struct agent *);
+/* Returns mesh_claims_changes() as of the last change for this sidecar. */
 uint64_t mesh_claims_version(const struct local_service *);
-/* Removes from the settings what the sidecar waits for, and says why. */
+/* Removes from the settings what the sidecar may not use, and says why. */
 void mesh_claims_restrict(const struct agent *, const struct local_service *,
     struct sidecar *, struct strs *problems);
+/* Fills in what checkd must guard; the caller clears the list. */
+void mesh_claims_list(const struct agent *, struct mesh_ports *);
 
 /* The owner is NULL if the address is one of the agent's own. */
 typedef void mesh_claims_conflict_fn(const char *id, const char *address,
@@ -58,13 +82,14 @@ typedef void mesh_claims_conflict_fn(const char *id, const char *address,
 void mesh_claims_each_conflict(const struct agent *, mesh_claims_conflict_fn *,
     void *arg);
 
+/* ---- mesh_record.c ---- */
+
 /*
- * The record of the held and former claims lets a restart resolve conflicts as
- * before.  mesh_claims_record() fills in an empty list and returns true if they
- * may have changed.  mesh_claims_recall() takes the list, before the first
- * service is added.
+ * The record of the claims lets a restart resolve conflicts as before.
+ * mesh_claims_record() fills in an empty list.  Call mesh_claims_recall()
+ * before the first service is added.
  */
-bool mesh_claims_record(struct agent *, struct strs *);
-void mesh_claims_recall(struct agent *, struct strs *);
+void mesh_claims_record(const struct agent *, struct strs *);
+void mesh_claims_recall(struct agent *, const struct strs *);
 
 #endif

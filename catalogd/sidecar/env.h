@@ -11,7 +11,6 @@ struct sidecar_env {
 	struct ev		*ev;
 	struct agent		*agent;
 	struct agent_api	*api;
-	struct agent_files	*files;
 	struct lists		*lists;
 	const struct conf_agent	*conf;
 	const struct conf_acl	*acl;

@@ -7,7 +7,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/mesh_claims.h"
 #include "catalogd/sidecar/fetch.h"
 #include "catalogd/sidecar/sidecars.h"
@@ -48,8 +47,10 @@ struct sidecars {
 	struct upstreams	*upstreams;
 	struct entries		 entries;	/* in the order of their IDs */
 	uint64_t		 gen;		/* the agent's, last reviewed */
+	uint64_t		 confirmed;	/* see sidecars_confirm() */
 	struct ev_timer		*timer, *tokens_timer;
 	struct proxy_status	 observed;	/* by proxyd; sorted by ID */
+	bool			 has_observed;
 };
 
 static void *
@@ -190,6 +191,14 @@ entry_clear(struct entry *e)
 	crt_key_free(e->token);
 }
 
+static bool
+has_lost_address(const struct sidecar *old, const struct sidecar *settings)
+{
+	return (old->target != NULL && settings->target == NULL) ||
+	    (old->listen != NULL && settings->listen == NULL) ||
+	    old->upstreams.n > settings->upstreams.n;
+}
+
 /* Starts a new follower if the registration has other settings or a token. */
 static void
 entry_update(struct entry *e, const struct local_service *s)
@@ -214,9 +223,10 @@ entry_update(struct entry *e, const struct local_service *s)
 		schema_clear(&sidecar_schema, &settings);
 		return;
 	}
-	/* The former service must stop even if the servers are down. */
+	/* What the sidecar has lost must stop even if the servers are down. */
 	if (e->follower != NULL &&
-	    strcmp(e->settings.service, settings.service) != 0)
+	    (strcmp(e->settings.service, settings.service) != 0 ||
+	    (e->problems.n > 0 && has_lost_address(&e->settings, &settings))))
 		send_state(&settings, all);
 	follower = follower_new(all->followers, &settings, token);
 	entry_clear(e);
@@ -252,19 +262,26 @@ entries_free(struct entries *list)
 	}
 }
 
-/* Moves an entry out of the old ones, or makes it.  It is usually the first. */
+/* Moves an entry out of the old ones.  It is usually the first. */
 static struct entry *
-entry_claim(struct sidecars *all, struct entries *old, const char *id)
+entry_keep(struct sidecars *all, struct entries *old, const char *id)
 {
 	struct entry *e;
 
 	TAILQ_FOREACH(e, old, entry)
-		if (strcmp(e->settings.id, id) == 0)
+		if (strcmp(e->settings.id, id) == 0) {
+			TAILQ_REMOVE(old, e, entry);
+			TAILQ_INSERT_TAIL(&all->entries, e, entry);
 			break;
-	if (e != NULL)
-		TAILQ_REMOVE(old, e, entry);
-	else
-		e = xcalloc(1, sizeof(*e));
+		}
+	return e;
+}
+
+static struct entry *
+entry_new(struct sidecars *all)
+{
+	struct entry *e = xcalloc(1, sizeof(*e));
+
 	e->all = all;
 	TAILQ_INSERT_TAIL(&all->entries, e, entry);
 	return e;
@@ -280,15 +297,17 @@ on_review(void *arg)
 	struct entry		*e;
 
 	all->gen = agent->gen;
-	mesh_claims_settle(agent);
-	agent_files_save_claims(all->env.files, agent);
 	TAILQ_CONCAT(&old, &all->entries, entry);
 	RB_FOREACH(s, local_services, &agent->services) {
 		if (s->deleted || agent_service_withheld(s) ||
 		    !sidecar_is_for_proxyd(&s->svc))
 			continue;
-		e = entry_claim(all, &old, s->svc.id);
-		if (e->follower == NULL || e->gen != s->gen ||
+		e = entry_keep(all, &old, s->svc.id);
+		if (mesh_claims_version(s) > all->confirmed)
+			continue;
+		if (e == NULL)
+			entry_update(entry_new(all), s);
+		else if (e->gen != s->gen ||
 		    e->claims != mesh_claims_version(s) ||
 		    strcmp(e->token, token_of(all, s)) != 0)
 			entry_update(e, s);
@@ -310,6 +329,7 @@ sidecars_new(const struct sidecar_env *env)
 	struct sidecars			*all = xcalloc(1, sizeof(*all));
 
 	all->env = *env;
+	all->confirmed = mesh_claims_changes(env->agent);
 	all->upstreams = upstreams_new(&all->env);
 	all->followers = followers_new(env->ev, env->conf->node_name,
 	    env->conf->datacenter, &ops, all);
@@ -340,6 +360,16 @@ sidecars_review(struct sidecars *all)
 {
 	if (all != NULL && all->gen != all->env.agent->gen &&
 	    !ev_timer_pending(all->timer))
+		ev_timer_set(all->timer, REVIEW_MS);
+}
+
+void
+sidecars_confirm(struct sidecars *all, uint64_t changes)
+{
+	if (all == NULL || all->confirmed == changes)
+		return;
+	all->confirmed = changes;
+	if (!ev_timer_pending(all->timer))
 		ev_timer_set(all->timer, REVIEW_MS);
 }
 
@@ -376,32 +406,78 @@ compare_ids(const void *a, const void *b)
 	return strcmp(str_or(x->id, ""), str_or(y->id, ""));
 }
 
-void
+bool
 sidecars_observed(struct sidecars *all, const struct imsg *m)
 {
 	struct proxy_status status;
 
 	if (all == NULL || !imsg_read(m, &proxy_status_schema, &status))
-		return;
+		return false;
 	if (status.sidecars.n > 0)
 		qsort(status.sidecars.item, status.sidecars.n,
 		    sizeof(*status.sidecars.item), compare_ids);
 	schema_clear(&proxy_status_schema, &all->observed);
 	all->observed = status;
+	all->has_observed = true;
+	return true;
+}
+
+static const struct sidecar_status *
+find_observed(const struct sidecars *all, const char *id)
+{
+	const struct sidecar_status_vec	*list = &all->observed.sidecars;
+	const struct sidecar_status	 key = { .id = (char *)(uintptr_t)id };
+
+	return list->n == 0 ? NULL :
+	    bsearch(&key, list->item, list->n, sizeof(key), compare_ids);
+}
+
+static bool
+is_closed(const struct sidecars *all, const struct mesh_port *port)
+{
+	const struct sidecar_status *found = find_observed(all, port->id);
+
+	return all->has_observed &&
+	    (found == NULL || !strs_has(&found->listening, port->address));
+}
+
+void
+sidecars_add_listeners(const struct sidecars *all, struct mesh_ports *list)
+{
+	const struct sidecar_status	*found;
+	const struct entry		*e;
+	struct mesh_port		*port;
+	size_t				 n = 0;
+
+	if (all == NULL)
+		return;
+	for (size_t i = 0; i < list->ports.n; i++) {
+		port = &list->ports.item[i];
+		if (port->use != MESH_PORT_PUBLIC || is_closed(all, port))
+			list->ports.item[n++] = *port;
+		else
+			schema_clear(&mesh_port_schema, port);
+	}
+	list->ports.n = n;
+	TAILQ_FOREACH(e, &all->entries, entry) {
+		found = find_observed(all, e->settings.id);
+		for (n = 0; found != NULL && n < found->listening.n; n++) {
+			port = VEC_ADD(&list->ports);
+			port->use = MESH_PORT_LISTENER;
+			port->service = xstrdup(e->settings.service);
+			port->address = xstrdup(found->listening.item[n]);
+		}
+	}
 }
 
 static void
 entry_status(const struct entry *e, struct sidecar_status *status)
 {
-	const struct sidecar_status_vec	*list = &e->all->observed.sidecars;
-	const struct sidecar_status	*found = NULL;
 	const struct sidecar_status	 key = { .id = e->settings.id };
+	const struct sidecar_status	*found = find_observed(e->all, key.id);
 	const struct sidecar		*state = follower_state(e->follower);
 	size_t				 i;
 
-	if (list->n > 0)
-		found = bsearch(&key, list->item, list->n, sizeof(key),
-		    compare_ids);
 	schema_copy(&sidecar_status_schema, status, found != NULL ? found :
 	    &key);
 	str_set(&status->service, e->settings.service);

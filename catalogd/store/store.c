@@ -243,6 +243,9 @@ changes_clear(struct changes *c)
 		free(c->name[i].name);
 	for (i = 0; i < c->ndelays; i++)
 		free(c->delay[i].key);
+	for (i = 0; i < c->ended.n; i++)
+		schema_clear(&session_schema, &c->ended.item[i]);
+	free(c->ended.item);
 	free(c->item);
 	free(c->name);
 	free(c->delay);

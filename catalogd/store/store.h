@@ -117,6 +117,7 @@ struct changes {
 	struct lock_delay	*delay;
 	size_t			 ndelays, delays_cap;
 	struct strs		 acl;		/* "role a (ID): deleted" */
+	struct session_vec	 ended;		/* see session_checks_fail() */
 	bool			 tombstones;	/* new ones: reap them later */
 	/*
 	 * Optional, and set by the caller.  Runs for each row that the entry
@@ -345,6 +346,8 @@ void store_each_subkey(const struct store *, const char *prefix,
  */
 struct id_error { char text[80]; };
 const char *store_id_error(const char *id, struct id_error *);
+/* Returns true if the sessions with a certain name set the check's status. */
+bool check_is_for_session(const struct health_check *);
 const struct session *store_session(const struct store *, const char *id);
 typedef bool store_session_fn(const struct session *, void *arg);
 /* The sessions of a node (NULL: of all), by id. */

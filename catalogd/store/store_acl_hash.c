@@ -71,6 +71,7 @@ acl_token_hash(struct acl_token *t)
 	struct wbuf	 w;
 
 	wb_init(&w, 0);
+	add(&w, t->name);
 	add(&w, t->description);
 	add(&w, t->type);
 	add(&w, t->rules);

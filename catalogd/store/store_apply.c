@@ -161,6 +161,7 @@ store_apply(struct store *s, uint64_t index, const uint8_t *entry, size_t len,
 	if (len > 0)
 		why = apply_entry(s, index, entry[0], entry + 1, len - 1, a,
 		    ch);
+	session_checks_fail(s, index, ch);
 	if (why != NULL) {
 		xasprintf(&a->error, "invalid log entry: %s", why);
 		a->malformed = true;

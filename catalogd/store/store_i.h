@@ -463,6 +463,11 @@ void session_end(struct store *, uint64_t index, struct session_row *,
 /* Ends the sessions bound to that check of a node (NULL: all of the node). */
 void sessions_end(struct store *, uint64_t index, const char *node,
     const char *check_id, struct changes *);
+/*
+ * Makes the checks critical that follow the sessions which an entry has ended.
+ * That can end more sessions, so it runs after the rest of the entry.
+ */
+void session_checks_fail(struct store *, uint64_t index, struct changes *);
 bool session_has_check(const struct session *, const char *check_id);
 
 /* Prepared queries (store_prepared.c).  False: *error says why. */

@@ -234,6 +234,12 @@ visit_ports(const struct node *n, const struct node_service *svc, void *x)
 	return report_if(service_has_several_ports(svc), n->node, svc->id, x);
 }
 
+static bool
+visit_session_check(const struct node *n, const struct health_check *c, void *x)
+{
+	return report_if(check_is_for_session(c), n->node, c->check_id, x);
+}
+
 /* A root has a SigningCert if hosts get certificates from an intermediate. */
 static void
 find_host_intermediates(const struct store *s, struct search *x)
@@ -278,6 +284,8 @@ static const struct {
  */
 static const struct store_feature several_ports = { 6,
     "services with several ports", "register them with one port" };
+static const struct store_feature session_checks = { LEVEL_SESSION_CHECKS,
+    "checks that follow a session", "deregister them" };
 
 static void
 each_required(const struct store *s, unsigned level, store_feature_fn *fn,
@@ -300,6 +308,9 @@ store_each_newer(const struct store *s, unsigned level, store_feature_fn *fn,
 	each_required(s, level, fn, arg);
 	if (several_ports.since > level)
 		store_each_service(s, NULL, NULL, visit_ports, &x);
+	x.feature = &session_checks;
+	if (session_checks.since > level)
+		store_each_check(s, NULL, visit_session_check, &x);
 }
 
 static void

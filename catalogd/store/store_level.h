@@ -27,6 +27,8 @@ struct wbuf;
 #define LEVEL_FIELDS	5
 /* From this level on, a full history drops the rows of its largest owner. */
 #define LEVEL_OWNERS	6
+/* From this level on, sessions set the status of the checks that name them. */
+#define LEVEL_SESSION_CHECKS 6
 
 /*
  * Held: a downgrade is in progress, so the leader must not raise the level.

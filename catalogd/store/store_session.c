@@ -120,6 +120,59 @@ session_has_check(const struct session *x, const char *check_id)
 	return false;
 }
 
+/* ---- checks that follow a session ---- */
+
+bool
+check_is_for_session(const struct health_check *c)
+{
+	return !str_empty(c->definition.session_name) &&
+	    strcmp(str_or(c->type, ""), "session") == 0;
+}
+
+static bool
+check_follows(const struct store *s, const struct health_check *c,
+    const struct session *x)
+{
+	return s->level.level >= LEVEL_SESSION_CHECKS &&
+	    check_is_for_session(c) &&
+	    strcmp(c->definition.session_name, str_or(x->name, "")) == 0;
+}
+
+/* Sets the status of the checks that follow a session. */
+static void
+checks_report(struct store *s, uint64_t index, const struct session *x,
+    bool exists, struct changes *ch)
+{
+	struct node_row *n = node_find(s, x->node);
+	struct health_check next;
+	struct check_row *c;
+
+	if (n == NULL || str_empty(x->name))
+		return;
+	RB_FOREACH(c, check_tree, &n->checks) {
+		if (!check_follows(s, &c->c, x))
+			continue;
+		schema_copy(&health_check_schema, &next, &c->c);
+		str_set(&next.status, exists ? HEALTH_PASSING :
+		    HEALTH_CRITICAL);
+		free(next.output);
+		xasprintf(&next.output, "session %s %s", x->id,
+		    exists ? "is active" : "has ended");
+		check_put(s, index, n, c->service, &next, ch);
+	}
+}
+
+void
+session_checks_fail(struct store *s, uint64_t index, struct changes *ch)
+{
+	while (ch->ended.n > 0) {
+		struct session x = ch->ended.item[--ch->ended.n];
+
+		checks_report(s, index, &x, false, ch);
+		schema_clear(&session_schema, &x);
+	}
+}
+
 /* ---- ends ---- */
 
 static int64_t
@@ -175,7 +228,7 @@ session_end(struct store *s, uint64_t index, struct session_row *row,
 	session_changed(s, index, &row->s, ch);
 	RB_REMOVE(session_tree, &s->sessions, row);
 	RB_REMOVE(node_session_tree, &s->node_sessions, row);
-	schema_clear(&session_schema, &row->s);
+	*(struct session *)VEC_ADD(&ch->ended) = row->s;
 	free(row);
 }
 
@@ -210,33 +263,36 @@ session_insert(struct store *s, struct session *src)
 	return row;
 }
 
+/* A check that follows the new session is about to pass. */
 static bool
-check_stands(const struct node_row *n, const char *id, char **error)
+check_stands(const struct store *s, const struct session *x, const char *id,
+    char **error)
 {
-	const struct check_row *c = check_find(n, id);
+	const struct check_row *c = check_find(node_find(s, x->node), id);
 
 	if (c == NULL)
 		xasprintf(error, "Missing check '%s' registration",
 		    str_or(id, ""));
-	else if (strcmp(str_or(c->c.status, ""), HEALTH_CRITICAL) == 0)
+	else if (strcmp(str_or(c->c.status, ""), HEALTH_CRITICAL) == 0 &&
+	    !check_follows(s, &c->c, x))
 		xasprintf(error, "Check '%s' is in critical state",
 		    str_or(id, ""));
 	return *error == NULL;
 }
 
 static bool
-checks_stand(const struct node_row *n, const struct session *x, char **error)
+checks_stand(const struct store *s, const struct session *x, char **error)
 {
 	size_t i;
 
 	for (i = 0; i < x->checks.n; i++)
-		if (!check_stands(n, x->checks.item[i], error))
+		if (!check_stands(s, x, x->checks.item[i], error))
 			return false;
 	for (i = 0; i < x->node_checks.n; i++)
-		if (!check_stands(n, x->node_checks.item[i], error))
+		if (!check_stands(s, x, x->node_checks.item[i], error))
 			return false;
 	for (i = 0; i < x->service_checks.n; i++)
-		if (!check_stands(n, x->service_checks.item[i].id, error))
+		if (!check_stands(s, x, x->service_checks.item[i].id, error))
 			return false;
 	return true;
 }
@@ -247,7 +303,6 @@ session_create(struct store *s, uint64_t index, struct session *src,
 {
 	const char *behavior;
 	struct session_row *row;
-	struct node_row *n;
 	struct id_error why;
 
 	if (store_id_error(src->id, &why) != NULL) {
@@ -262,11 +317,11 @@ session_create(struct store *s, uint64_t index, struct session *src,
 		xasprintf(&a->error, "Invalid session behavior: %s", behavior);
 		return;
 	}
-	if ((n = node_find(s, src->node)) == NULL) {
+	if (node_find(s, src->node) == NULL) {
 		a->error = xstrdup("Missing node registration");
 		return;
 	}
-	if (!checks_stand(n, src, &a->error))
+	if (!checks_stand(s, src, &a->error))
 		return;
 	if (session_find(s, src->id) != NULL) {
 		xasprintf(&a->error, "session \"%s\" exists", src->id);
@@ -275,6 +330,7 @@ session_create(struct store *s, uint64_t index, struct session *src,
 	src->create_index = src->modify_index = index;
 	row = session_insert(s, src);
 	session_changed(s, index, &row->s, ch);
+	checks_report(s, index, &row->s, true, ch);
 	mp_str(&a->body, row->s.id);
 }
 

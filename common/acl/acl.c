@@ -261,6 +261,13 @@ acl_allows_key_prefix(const struct acl *a, const char *prefix)
 }
 
 bool
+acl_writes_all(const struct acl *a, enum acl_resource resource)
+{
+	return allows_prefix((struct view){ .acl = a, .resource = resource },
+	    MAY_WRITE, "");
+}
+
+bool
 acl_reads_prefix(const struct acl *a, enum acl_resource resource,
     const char *prefix)
 {

@@ -110,6 +110,8 @@ bool acl_allows(const struct acl *, enum acl_resource, enum acl_access,
     const char *name);
 /* May it write all keys that begin so, whatever they are called? */
 bool acl_allows_key_prefix(const struct acl *, const char *prefix);
+/* May it write every name? */
+bool acl_writes_all(const struct acl *, enum acl_resource);
 /* May it read every name that begins with the prefix? */
 bool acl_reads_prefix(const struct acl *, enum acl_resource,
     const char *prefix);

@@ -12,6 +12,9 @@
 #include "common/schema/walk.h"
 #include "common/base/util.h"
 #include "common/codec/go_string.h"
+#include "common/codec/msgpack.h"
+#include "common/types/proxy.h"
+#include "common/types/rpc.h"
 
 #define OP(x) (1u << FILTER_##x)
 #define OPS_EQUAL (OP(EQ) | OP(NE))
@@ -21,6 +24,7 @@
 
 /* This much other work counts as one comparison. */
 #define BYTES_PER_COMPARISON	64
+#define DECODED_PER_COMPARISON	4	/* bytes of msgpack */
 #define STEPS_PER_COMPARISON	5	/* of a regular expression */
 
 /* The comparisons since filter_begin(). */
@@ -98,6 +102,14 @@ field_of(const struct schema *s, const char *name)
 	return NULL;
 }
 
+/* A proxy keeps its upstreams encoded, but selectors reach into them. */
+static struct schema *
+schema_below(const struct schema *s, const struct schema_field *f)
+{
+	return s == &proxy_config_schema && strcmp(f->name, "Upstreams") == 0 ?
+	    &proxy_upstream_schema : f->sub;
+}
+
 /* The kind of what the path leads to; -1: nowhere, and said. */
 static int
 resolve(struct schema *s, struct filter_node *m, struct wbuf *why)
@@ -123,7 +135,7 @@ resolve(struct schema *s, struct filter_node *m, struct wbuf *why)
 		}
 		m->field[i] = f;
 		kind = f->kind;
-		s = f->sub;
+		s = schema_below(s, f);
 		map = kinds[kind].shape == SHAPE_MAP;
 	}
 	return (int)kind;
@@ -453,6 +465,31 @@ absent(enum filter_op op)
 	return op != FILTER_EQ && op != FILTER_IN && op != FILTER_NOT_EMPTY;
 }
 
+static bool follow(struct work *, const struct filter_node *, size_t,
+    enum schema_kind, struct schema *, const void *);
+
+/* Returns true if an encoded upstream matches the rest of the path. */
+static bool
+follow_upstreams(struct work *w, const struct filter_node *m, size_t at,
+    const struct bytes *list)
+{
+	struct proxy_upstream	u;
+	struct rbuf		r;
+	bool			found = false;
+
+	if (is_empty(K_ANY, list))
+		return false;
+	w->done += list->n / DECODED_PER_COMPARISON;
+	rb_init(&r, list->p, list->n);
+	for (size_t n = mp_get_array(&r); n > 0 && !found && !is_exhausted(w) &&
+	    schema_decode(&proxy_upstream_schema, &r, &u) == 0; n--) {
+		found = follow(w, m, at, K_STRUCT, &proxy_upstream_schema, &u);
+		schema_clear(&proxy_upstream_schema, &u);
+		w->done++;
+	}
+	return found;
+}
+
 /*
  * From the value at p on, whose kind it is, along the rest of the path.  Of a
  * list of structs any one is enough, also for "not equal".
@@ -467,6 +504,8 @@ follow(struct work *w, const struct filter_node *m, size_t at,
 
 	if (at == m->path.n)
 		return test(w, m, kind, sub, p);
+	if (kind == K_ANY)
+		return follow_upstreams(w, m, at, p);
 	if (kind == K_LIST) {
 		for (i = 0; i < v->n && !is_exhausted(w); i++, w->done++)
 			if (follow(w, m, at, K_STRUCT, sub,

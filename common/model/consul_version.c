@@ -16,6 +16,7 @@
 
 /* The first version with each change.  disco.conf(5) has this table. */
 static const long since[] = {
+	[CONSUL_CENTRAL_DEFAULT] = RELEASE(1, 9),
 	[CONSUL_CHECK_TIMING] = RELEASE(1, 10),
 	[CONSUL_QUERY_BACKEND] = RELEASE(1, 10),
 	[CONSUL_UNKNOWN_ID_404] = RELEASE(1, 11),

@@ -11,6 +11,8 @@
 #include <stdbool.h>
 
 enum consul_change {
+	/* enable_central_service_config is true unless it is set. */
+	CONSUL_CENTRAL_DEFAULT,
 	/* The agent sends the servers the Interval and Timeout of checks. */
 	CONSUL_CHECK_TIMING,
 	/* Reads have the header X-Consul-Query-Backend. */

@@ -45,6 +45,7 @@ static const enum verdict verdicts[DEF_RULES][DEF_PLACES] = {
 	[DEF_CONNECT]	= { WARN,   REFUSE, TAKE,   REFUSE },
 	[DEF_DNS]	= { WARN,   WARN,   TAKE,   TAKE },
 	[DEF_CHECK]	= { REFUSE, REFUSE, REFUSE, TAKE },
+	[DEF_TEXT]	= { WARN,   REFUSE, TAKE,   TAKE },
 	[DEF_STATUS]	= { WARN,   REFUSE, TAKE,   TAKE },
 	[DEF_SCRIPTS]	= { REFUSE, REFUSE, REFUSE, TAKE },
 	[DEF_MINIMUM]	= { WARN,   WARN,   TAKE,   TAKE },
@@ -323,6 +324,24 @@ judge_fields(const struct judge *j, const struct check_def *d)
 		    "output_max_size must be positive");
 }
 
+static bool
+has_control(const char *text)
+{
+	for (text = str_or(text, ""); *text != '\0'; text++)
+		if ((unsigned char)*text < ' ' || *text == '\177')
+			return true;
+	return false;
+}
+
+/* A line break would let a check send commands to a server of any protocol. */
+static void
+judge_text(const struct judge *j, const struct check_def *d)
+{
+	if (has_control(d->grpc) || has_control(d->tls_server_name))
+		tell(j, DEF_TEXT, "GRPC and TLSServerName cannot contain "
+		    "control characters", "remove them");
+}
+
 /* args beside another kind count, too, though nobody would run them. */
 static void
 judge_scripts(const struct judge *j, const struct check_def *d)
@@ -363,6 +382,7 @@ check_def_judge(const struct check_def *d, enum def_place place, bool scripts,
 	judge_size(&j, &check_def_schema, d, d->id, d->name);
 	judge_status(&j, d);
 	judge_fields(&j, d);
+	judge_text(&j, d);
 	judge_scripts(&j, d);
 	judge_rest(&j, d);
 }
@@ -433,6 +453,7 @@ service_def_judge(const struct service_def *d, enum def_place place,
 	tell(&j, DEF_DNS, service_name_fault(str_or(d->name, "")), NULL);
 	judge_checks(&j, d, judge_check_size);
 	judge_checks(&j, d, judge_fields);
+	judge_checks(&j, d, judge_text);
 	judge_checks(&j, d, judge_status);
 	judge_checks(&j, d, judge_scripts);
 	judge_checks(&j, d, judge_rest);

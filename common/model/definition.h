@@ -39,6 +39,7 @@ enum def_rule {
 	DEF_CONNECT,	/* and take it */
 	DEF_DNS,	/* DNS can be asked for its name */
 	DEF_CHECK,	/* the fields of a check go together */
+	DEF_TEXT,	/* names that it sends have no control characters */
 	DEF_STATUS,	/* passing, warning or critical */
 	DEF_SCRIPTS,	/* this agent runs them */
 	DEF_MINIMUM,	/* of an interval */

@@ -1,7 +1,7 @@
 /*
  * Who is who.  A node has a name, an id and an address, and each of them may
  * turn up again with others: hosts move, are recreated, renamed and cloned.
- * gossipd and catalogd judge that by this one table; docs/guides/node-identity.md says what
+ * gossipd and catalogd judge that by this one table; gossipd(8) says what
  * follows from each row.
  */
 #ifndef COMMON_MODEL_NODE_IDENTITY_H

@@ -50,9 +50,11 @@ enum call_target {
  * unset; a server that is asked over the network does not know of that.
  * ADMIN: apid's client has no token, and is root on this node (by the Unix
  * socket): catalogd gives it the rights of one.
+ * NOT_SERVER: rpcd has the call from a peer that is not a server.
  */
 enum {
-	CALL_VIA_SERVER = 2, CALL_VIA_DC = 4, CALL_LEAN = 8, CALL_ADMIN = 16
+	CALL_VIA_SERVER = 2, CALL_VIA_DC = 4, CALL_LEAN = 8, CALL_ADMIN = 16,
+	CALL_NOT_SERVER = 32
 };
 
 /*

@@ -9,11 +9,12 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/net/ev.h"
+#include "common/privsep/condition_page.h"
 #include "common/privsep/condition_table.h"
 
 const struct condition_row condition_rows[CONDITION_KINDS] = {
-#define CONDITION(id, name, severity, scope, delay, lasts, summary, guess, fix)\
-	[CONDITION_##id] = { name, summary, guess, fix, SEVERITY_##severity, \
+#define CONDITION(id, name, severity, scope, delay, lasts, ...) \
+	[CONDITION_##id] = { name, __VA_ARGS__, SEVERITY_##severity, \
 	    SCOPE_OF_##scope, delay, lasts },
 #include "common/privsep/condition.def"
 #undef CONDITION

@@ -103,6 +103,7 @@ condition_report_add(struct condition_report *r, const struct condition *from,
 	c->evidence = one_line(from->evidence, CONDITION_EVIDENCE_MAX);
 	c->guess = expand(row->guess, c->subject);
 	c->fix = expand(row->fix, c->subject);
+	c->page = xstrdup(row->page);
 	c->since = from->since;
 }
 

@@ -16,7 +16,7 @@ enum condition_scope { SCOPE_OF_NODE, SCOPE_OF_CLUSTER };
 #define POLLED		(-1)
 
 struct condition_row {
-	const char		*name, *summary, *guess, *fix;
+	const char		*name, *summary, *guess, *fix, *page;
 	enum condition_severity	 severity;
 	enum condition_scope	 scope;
 	int			 delay_s, lasts_s;

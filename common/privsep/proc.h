@@ -52,7 +52,6 @@ enum proc {
 	L(DNSD, DNSD)							\
 	L(CHECKD, EXECD)						\
 	L(CHECKD, DOCKD)						\
-	L(CHECKD, PROXYD)						\
 	L(CHECKD, DNSD)
 
 #define PROC_BIT(p) (1u << (p))

@@ -177,13 +177,19 @@ describe_inbound(const struct node_service *service, const struct json *config,
 }
 
 bool
+sidecar_is_outside_nomad(const struct node_service *service)
+{
+	return strcmp(str_or(service->kind, ""), "connect-proxy") == 0 &&
+	    strncmp(service->id, NOMAD_PREFIX, strlen(NOMAD_PREFIX)) != 0;
+}
+
+bool
 sidecar_is_for_proxyd(const struct node_service *service)
 {
 	struct json	*config;
 	bool		 external;
 
-	if (strcmp(str_or(service->kind, ""), "connect-proxy") != 0 ||
-	    strncmp(service->id, NOMAD_PREFIX, strlen(NOMAD_PREFIX)) == 0)
+	if (!sidecar_is_outside_nomad(service))
 		return false;
 	config = any_to_tree(&service->proxy.config);
 	external = flag_of(config, "external");

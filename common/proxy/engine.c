@@ -99,7 +99,6 @@ close_listeners(struct engine_listener_list *list)
 
 	while ((listener = TAILQ_FIRST(list)) != NULL) {
 		TAILQ_REMOVE(list, listener, entry);
-		listener->sidecar->engine->must_announce = true;
 		if (listener->acceptor != NULL)
 			listen_table_remove(&listener->at);
 		acceptor_free(listener->acceptor);
@@ -226,7 +225,6 @@ sidecar_free(struct engine_sidecar *sidecar)
 {
 	TAILQ_REMOVE(&sidecar->engine->sidecars, sidecar, entry);
 	sidecar->engine->status_version++;
-	sidecar->engine->must_announce = true;
 	sidecar_stop(sidecar);
 	engine_release_tables(sidecar);
 	sidecar->engine->past_denied += sidecar->status.denied;
@@ -276,10 +274,6 @@ engine_update(struct engine *engine, const struct sidecar *state)
 	engine->status_version++;
 	old = sidecar->state;
 	schema_copy(&sidecar_schema, &sidecar->state, state);
-	if (!same_text(old.listen, state->listen) ||
-	    !same_text(old.withheld, state->withheld) ||
-	    !same_text(old.target, state->target))
-		engine->must_announce = true;
 	engine_assign_tables(sidecar, &old);
 	if (state->revoked)
 		sidecar_stop(sidecar);
@@ -336,7 +330,6 @@ open_listener(struct engine_listener *listener)
 		set_problem(listener, strerror(errno));
 		close(listener->fd);
 		listener->fd = -1;
-		engine->must_announce = true;
 		ev_timer_set(engine->bind_timer, BIND_RETRY_MS);
 		return;
 	}
@@ -353,37 +346,18 @@ open_listener(struct engine_listener *listener)
 		    listener->address, state->service);
 }
 
-/* Returns the listener that has taken the socket, or closes it. */
-static struct engine_listener *
-give_socket(struct engine *engine, const char *id, const char *address, int fd)
+void
+engine_listen(struct engine *engine, const char *id, const char *address,
+    int fd)
 {
 	struct engine_listener *listener = find_unbound(engine, id, address);
 
 	if (listener == NULL) {
 		close(fd);
-		return NULL;
+		return;
 	}
 	listener->fd = fd;
-	listener->announced = false;
-	engine->must_announce = true;
-	return listener;
-}
-
-void
-engine_listen(struct engine *engine, const char *id, const char *address,
-    int fd)
-{
-	struct engine_listener *listener = give_socket(engine, id, address, fd);
-
-	if (listener != NULL)
-		open_listener(listener);
-}
-
-void
-engine_reserve(struct engine *engine, const char *id, const char *address,
-    int fd)
-{
-	(void)give_socket(engine, id, address, fd);
+	open_listener(listener);
 }
 
 void
@@ -394,72 +368,6 @@ engine_bind_failed(struct engine *engine, const char *id, const char *address,
 
 	if (listener != NULL)
 		set_problem(listener, error);
-}
-
-static struct proxy_listener *
-announce_address(struct proxy_listeners *list, const struct sidecar *state,
-    const char *address, bool open)
-{
-	struct proxy_listener *item = VEC_ADD(&list->listeners);
-
-	item->id = xstrdup(state->id);
-	item->service = xstrdup(state->service);
-	item->address = xstrdup(address);
-	item->open = open;
-	return item;
-}
-
-static void
-announce_sidecar(struct engine_sidecar *sidecar, struct proxy_listeners *list)
-{
-	const struct sidecar	*state = &sidecar->state;
-	const char		*closed;
-	struct engine_listener	*listener;
-
-	if (!str_empty(state->target))
-		announce_address(list, state, state->target,
-		    false)->application = true;
-	closed = str_or(state->listen, state->withheld);
-	TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
-		if (listener->fd == -1)
-			continue;
-		listener->announced = true;
-		announce_address(list, state, listener->address, true);
-		if (listener->upstream == NULL)
-			closed = NULL;
-	}
-	if (!str_empty(closed))
-		announce_address(list, state, closed, false);
-}
-
-void
-engine_announce(struct engine *engine, struct proxy_listeners *list)
-{
-	struct engine_sidecar *sidecar;
-
-	memset(list, 0, sizeof(*list));
-	engine->must_announce = false;
-	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
-		announce_sidecar(sidecar, list);
-}
-
-void
-engine_open_announced(struct engine *engine)
-{
-	struct engine_sidecar	*sidecar;
-	struct engine_listener	*listener;
-
-	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
-		TAILQ_FOREACH(listener, &sidecar->listeners, entry)
-			if (listener->fd != -1 && listener->announced &&
-			    listener->acceptor == NULL)
-				open_listener(listener);
-}
-
-bool
-engine_must_announce(const struct engine *engine)
-{
-	return engine->must_announce;
 }
 
 /* ---- the engine ---- */

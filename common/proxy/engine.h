@@ -29,11 +29,12 @@ void engine_free(struct engine *);
 
 /*
  * Adds a sidecar or replaces the one with the same ID; the state is copied.
- * Open connections stay, unless the new state denies their caller, is revoked
- * or is for another service.  A target with neither instances nor a table keeps
- * its present instances, and receives no further changes of them.  An upstream
- * keeps its present targets in the same way until the new ones can be used.  A
- * state without roots keeps the present certificate and roots.
+ * Open connections stay, unless the new state denies their caller, has no local
+ * service for it, is revoked or is for another service.  A target with neither
+ * instances nor a table keeps its present instances, and receives no further
+ * changes of them.  An upstream keeps its present targets in the same way until
+ * the new ones can be used.  A state without roots keeps the present
+ * certificate and roots.
  */
 void engine_update(struct engine *, const struct sidecar *);
 /* Removes the sidecars whose IDs are not listed, with their connections. */
@@ -47,21 +48,9 @@ void engine_change_table(struct engine *, const struct sidecar_rows *);
  */
 void engine_end_tables(struct engine *);
 
-/* Takes a listening socket, and closes it if it is no longer needed. */
+/* Listens on a bound socket, or closes it if it is no longer needed. */
 void engine_listen(struct engine *, const char *id, const char *address,
     int fd);
-/*
- * The same in three steps, for an owner that must warn others before a listener
- * opens.  engine_reserve() takes a socket that is only bound.
- * engine_announce() fills in all listeners, which the caller clears.
- * engine_open_announced() opens the reserved ones that were in that list.
- */
-void engine_reserve(struct engine *, const char *id, const char *address,
-    int fd);
-void engine_announce(struct engine *, struct proxy_listeners *);
-void engine_open_announced(struct engine *);
-/* Returns true if the last announcement is out of date. */
-bool engine_must_announce(const struct engine *);
 /* Records why the owner could not create a listening socket. */
 void engine_bind_failed(struct engine *, const char *id, const char *address,
     const char *error);

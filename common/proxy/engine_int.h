@@ -71,7 +71,6 @@ struct engine_listener {
 	struct engine_sidecar	*sidecar;
 	char			*address;
 	int			 fd;		/* -1: not bound yet */
-	bool			 announced;	/* since it was bound */
 	char			*problem;	/* why it could not be bound */
 	struct acceptor		*acceptor;	/* NULL: it is not open */
 	/* In the sidecar's state; NULL for the listener of its callers. */
@@ -105,7 +104,6 @@ struct engine {
 	struct budget		*peers;		/* inbound ones, by address */
 	struct budget		*callers;	/* the admitted connections */
 	struct listen_table	 open;		/* the open listeners */
-	bool			 must_announce;
 	struct relays		*relays;
 	struct engine_load	 load;
 	uint64_t		 past_denied, past_failures;	/* removed */

@@ -40,7 +40,8 @@ engine_reauthorize(struct engine_sidecar *sidecar)
 	struct engine_conn *conn, *next;
 
 	TAILQ_FOREACH_SAFE(conn, &sidecar->conns, entry, next)
-		if (conn->caller != NULL && !conn->denied && !authorize(conn))
+		if (conn->caller != NULL && !conn->denied &&
+		    (str_empty(sidecar->state.target) || !authorize(conn)))
 			engine_conn_free(conn);
 }
 

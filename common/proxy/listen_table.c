@@ -115,6 +115,12 @@ listen_is_loopback(const struct listen_entry *entry)
 	return is_loopback(entry->ip);
 }
 
+bool
+listen_is_wildcard(const struct listen_entry *entry)
+{
+	return same(entry->ip, any4) || same(entry->ip, any6);
+}
+
 /* Returns the port, or -1. */
 static int
 split_target(const char *target, char *host, size_t len)
@@ -167,6 +173,13 @@ listen_overlaps(const struct listen_entry *a, const struct listen_entry *b)
 
 	return a->port == b->port &&
 	    (same(x, y) || wildcard_covers(x, y) || wildcard_covers(y, x));
+}
+
+bool
+listen_includes(const struct listen_entry *a, const struct listen_entry *b)
+{
+	return listen_overlaps(a, b) &&
+	    (wildcard_covers(a->ip, b->ip) || !listen_is_wildcard(b));
 }
 
 /*

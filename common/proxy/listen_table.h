@@ -42,11 +42,14 @@ void *listen_table_next(const struct listen_table *, uint16_t port,
     const void *previous);
 
 bool listen_is_loopback(const struct listen_entry *);
+bool listen_is_wildcard(const struct listen_entry *);
 /*
  * Returns true if the two cannot have different owners.  That includes
  * 127.0.0.1 and ::1, because a client of "localhost" may connect to either.
  */
 bool listen_overlaps(const struct listen_entry *, const struct listen_entry *);
+/* Returns true if the first overlaps the second, and is not narrower. */
+bool listen_includes(const struct listen_entry *, const struct listen_entry *);
 /*
  * Returns true if a connection from this host to the address would arrive at
  * the listener.  For a wildcard, it asks the kernel.

@@ -271,6 +271,17 @@ end_handshake(struct session *s)
 
 /* ---- the layer ---- */
 
+/* GnuTLS describes an ended connection in terms of its own functions. */
+static const char *
+error_text(int status)
+{
+	if (status == GNUTLS_E_PULL_ERROR || status == GNUTLS_E_PUSH_ERROR)
+		return "the connection was reset or lost";
+	if (status == GNUTLS_E_PREMATURE_TERMINATION)
+		return "the peer closed the connection";
+	return gnutls_strerror(status);
+}
+
 /* Converts a negative result of GnuTLS, and records the first error. */
 static int
 layer_status(struct session *s, int status)
@@ -285,7 +296,7 @@ layer_status(struct session *s, int status)
 		    "alert \"%s\"", str_or(gnutls_alert_get_name(
 		    gnutls_alert_get(s->tls)), "unknown"));
 	else
-		strlcpy(s->error, gnutls_strerror(status), sizeof(s->error));
+		strlcpy(s->error, error_text(status), sizeof(s->error));
 	return LAYER_FAIL;
 }
 

@@ -81,18 +81,19 @@ enum {
 	S_NEWER = 1024,	/* disco 0.4 does not store it */
 	S_UNKNOWN = 2048, /* see UNKNOWN_FIELDS */
 	/*
-	 * msgpack: a malformed list counts as an unknown field.  An older
-	 * version has stored any value under this name.
+	 * msgpack: a malformed list or string counts as an unknown field.  An
+	 * older version has stored any value under this name.
 	 */
 	S_LENIENT = 4096
 };
 
 /*
- * A flag for a field that Consul shows from version 1.MINOR, up to 1.23.  If
+ * A flag for a field that Consul shows from version 1.MINOR, up to 1.22.  If
  * the JSON writer follows that version (jw_follow()), the field loses S_NOJSON
  * there, or else S_OMIT.
  */
 #define S_SINCE(minor)		(((minor) - 8) << 16)
+#define S_SINCE_2		S_SINCE(23)	/* version 2.0 */
 #define S_SINCE_MINOR(flags)	(((flags) >> 16) + 8)
 
 /*
@@ -251,6 +252,8 @@ bool schema_equal(struct schema *, const void *a, const void *b); /* nil is
 /* Small hands for the containers.  They copy what they are given. */
 void strs_add(struct strs *, const char *);
 void strs_clear(struct strs *);
+/* Decodes a msgpack list of strings.  A malformed one gives an empty list. */
+void strs_decode(const void *p, size_t n, struct strs *);
 bool strs_has(const struct strs *, const char *);
 bool strs_has_nocase(const struct strs *, const char *);
 bool strs_equal(const struct strs *, const struct strs *);	/* in order */

@@ -618,13 +618,13 @@ budget_of(const struct rbuf *r)
 
 /* Returns true if the next value decodes as the field, which is a list. */
 static bool
-list_is_valid(const struct schema_field *f, struct rbuf r)
+value_is_valid(const struct schema_field *f, struct rbuf r)
 {
 	struct decode	d = { &r, budget_of(&r), NULL };
-	struct any_vec	list = { 0 };
+	union { struct any_vec list; char *text; } value = { 0 };
 
-	vec_decode(&d, f->kind, f->sub, &list);
-	value_clear(f->kind, f->sub, &list);
+	value_decode(&d, f->kind, f->sub, &value);
+	value_clear(f->kind, f->sub, &value);
 	return rb_ok(&r);
 }
 
@@ -644,7 +644,7 @@ struct_decode(struct decode *d, struct schema *s, void *obj)
 		key = mp_get_raw(d->r, &len);
 		f = field_find(s, key, len, &next);
 		if (f == NULL || (f->flags & S_NOWIRE) ||
-		    ((f->flags & S_LENIENT) && !list_is_valid(f, *d->r))) {
+		    ((f->flags & S_LENIENT) && !value_is_valid(f, *d->r))) {
 			if (unknown_offset(s) != SIZE_MAX)
 				unknown_add(&u, key, len, d->r);
 			else
@@ -666,6 +666,20 @@ struct_decode(struct decode *d, struct schema *s, void *obj)
 	}
 	if (u.n > 0)
 		unknown_store(d, &u, (void *)((char *)obj + unknown_offset(s)));
+}
+
+void
+strs_decode(const void *p, size_t n, struct strs *out)
+{
+	struct rbuf	r;
+	struct decode	d = { .r = &r };
+
+	rb_init(&r, p, n);
+	d.budget = budget_of(&r);
+	memset(out, 0, sizeof(*out));
+	value_decode(&d, K_STRS, NULL, out);
+	if (!rb_ok(&r))
+		strs_clear(out);
 }
 
 int

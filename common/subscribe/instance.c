@@ -247,6 +247,7 @@ static const struct field definition_fields[] = {
 	FIELD(1001, F_INT, check_definition, success_before_passing),
 	FIELD(1002, F_INT, check_definition, failures_before_warning),
 	FIELD(1003, F_INT, check_definition, failures_before_critical),
+	FIELD(1004, F_STR, check_definition, session_name),
 	END
 };
 

@@ -39,11 +39,15 @@ SCHEMA_DECLARE(acl_templated, ACL_TEMPLATED)
 /* Returns the value of its variable, or NULL. */
 const char *acl_templated_variable(const struct acl_templated *);
 
+/* Version 0.5 stores a token's name, and its format, as unknown fields. */
+#define S_TOKEN_NAME (S_OPT|S_OMIT|S_LENIENT)
+
 /*
  * Type and Rules are those of a legacy token, which has no accessor.  The
  * bootstrap token's Type is "management", too.
  */
 #define ACL_TOKEN_SHOWN(F, T)						\
+	F(T, STR, , name, "Name", S_TOKEN_NAME, NULL)			\
 	F(T, STR, , description, "Description", 0, NULL)		\
 	F(T, LIST, acl_link, policies, "Policies", S_OMIT, NULL)	\
 	F(T, LIST, acl_link, roles, "Roles", S_OMIT, NULL)		\
@@ -142,6 +146,7 @@ SCHEMA_DECLARE(acl_binding_rule, ACL_BINDING_RULE)
 	F(T, STR, , display_name, "DisplayName", S_OMIT, NULL)		\
 	F(T, STR, , description, "Description", S_OMIT, NULL)		\
 	F(T, STR, , token_locality, "TokenLocality", S_OMIT, NULL)	\
+	F(T, STR, , name_format, "TokenNameFormat", S_TOKEN_NAME, NULL)	\
 	F(T, ANY, , config, "Config", 0, NULL)				\
 	RAFT_INDEX(F, T)						\
 	UNKNOWN_FIELDS(F, T)
@@ -424,7 +429,9 @@ SCHEMA_DECLARE(acl_logout, ACL_LOGOUT)
 	F(T, UINT, , role_index, "ReplicatedRoleIndex", 0, NULL)	\
 	F(T, UINT, , token_index, "ReplicatedTokenIndex", 0, NULL)	\
 	F(T, TIME, , last_success, "LastSuccess", 0, NULL)		\
-	F(T, TIME, , last_error, "LastError", 0, NULL)
+	F(T, TIME, , last_error, "LastError", 0, NULL)			\
+	F(T, STR, , last_error_message, "LastErrorMessage",		\
+	    S_OPT|S_NOJSON|S_SINCE(11), NULL)
 SCHEMA_DECLARE(acl_replication_status, ACL_REPLICATION_STATUS)
 
 /*

@@ -17,6 +17,7 @@
 	F(T, STR, , evidence, "Evidence", 0, NULL)			\
 	F(T, STR, , guess, "Guess", 0, NULL)				\
 	F(T, STR, , fix, "Fix", 0, NULL)				\
+	F(T, STR, , page, "Page", 0, NULL)	/* of the manual */	\
 	F(T, TIME, , since, "Since", 0, NULL)
 SCHEMA_DECLARE(condition, CONDITION_FIELDS)
 

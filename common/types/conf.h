@@ -207,6 +207,7 @@ SCHEMA_DECLARE(conf_rates, CONF_RATES)
 	F(T, DUR, , serve_stale, "serve_stale", 0, NULL)		\
 	F(T, BOOL, , serve_sidecars, "serve_sidecars", 0, NULL)		\
 	F(T, STRS, , listeners, "listeners", 0, NULL) /* TCP */		\
+	F(T, STRS, , allow_targets, "allow_targets", 0, NULL)		\
 	F(T, BOOL, , has_dockd, "has_dockd", 0, NULL)			\
 	F(T, BOOL, , containers, "containers", 0, NULL)			\
 	F(T, STR, , container_token, "container_token", S_SECRET, NULL)	\
@@ -327,6 +328,7 @@ SCHEMA_DECLARE(conf_metrics, CONF_METRICS)
 	F(T, STRUCT, conf_tls, tls, "tls", 0, NULL)	/* if there is HTTPS */ \
 	F(T, BOOL, , acl, "acl", 0, NULL)	/* access control is on */ \
 	F(T, BOOL, , acl_default_allow, "acl_default_allow", 0, NULL)	\
+	F(T, BOOL, , replicate_tokens, "replicate_tokens", 0, NULL)	\
 	F(T, STR, , intention_policy, "intention_policy", 0, NULL)	\
 	F(T, STRS, , admins, "admins", 0, NULL) /* users who need no token by
 					the Unix socket, beside root */	\

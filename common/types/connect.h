@@ -27,6 +27,8 @@
 	F(T, TIME, , rotated, "RotatedOutAt", S_NOJSON, NULL)		\
 	F(T, STR, , key_type, "PrivateKeyType", 0, NULL)		\
 	F(T, INT, , key_bits, "PrivateKeyBits", 0, NULL)		\
+	F(T, INT, , days_remaining, "DaysRemaining",			\
+	    S_NOWIRE|S_NOJSON|S_SINCE_2, NULL)				\
 	RAFT_INDEX(F, T)
 SCHEMA_DECLARE(ca_root, CA_ROOT)
 

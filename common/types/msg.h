@@ -55,6 +55,8 @@ SCHEMA_DECLARE(msg_socket, MSG_SOCKET)
 	F(T, STR, , by, "by", S_OPT, NULL) /* who he is, for the history */ \
 	/* From rpcd: identifies the caller's address, for scheduling. */ \
 	F(T, UINT, , client, "client", S_OPT, NULL)			\
+	/* To rpcd: the address whose memory budget pays for the call. */ \
+	F(T, STR, , payer, "payer", S_OPT, NULL)			\
 	F(T, UINT, , known, "known", S_OPT, NULL) /* number of the answer	\
 						     that the caller has */
 SCHEMA_DECLARE(msg_call, MSG_CALL)

@@ -289,6 +289,7 @@ SCHEMA_DECLARE(service_node, SERVICE_NODE)
 	F(T, STR, , alias_node, "AliasNode", S_OMIT, NULL)		\
 	F(T, STR, , alias_service, "AliasService", S_OMIT, NULL)	\
 	F(T, DUR, , ttl, "TTL", S_OMIT|S_DURTEXT, NULL)			\
+	F(T, STR, , session_name, "SessionName", S_ADDED|S_LENIENT, NULL) \
 	F(T, UINT, , success_before_passing, "SuccessBeforePassing",	\
 	    S_ADDED, NULL)						\
 	F(T, UINT, , failures_before_warning, "FailuresBeforeWarning",	\

@@ -84,14 +84,12 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
  * only has upstreams, and are relayed to Target.  Intentions are in order of
  * precedence, and are nil if access to them was denied.  Revoked means that the
  * sidecar's token cannot act for the service; there is no certificate then.
- * A peer's certificate must be of one of the PeerDomains.  Withheld replaces
- * Listen if the sidecar may not have that address.
+ * A peer's certificate must be of one of the PeerDomains.
  */
 #define SIDECAR(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, STR, , listen, "Listen", 0, NULL)				\
-	F(T, STR, , withheld, "Withheld", 0, NULL)			\
 	F(T, STR, , target, "Target", 0, NULL)				\
 	F(T, UINT, , handshake_ms, "HandshakeTimeoutMs", 0, NULL)	\
 	F(T, UINT, , target_ms, "TargetTimeoutMs", 0, NULL)		\
@@ -119,22 +117,30 @@ SCHEMA_DECLARE(sidecar_ids, SIDECAR_IDS)
 	F(T, STR, , error, "Error", 0, NULL)
 SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
 
+enum mesh_port_use {
+	MESH_PORT_PUBLIC = 1,		/* for callers, but not open */
+	MESH_PORT_LISTENER,		/* proxyd has it, or may open it */
+	MESH_PORT_OTHER_UPSTREAM,	/* of another proxy, or reserved */
+	MESH_PORT_APPLICATION,		/* a sidecar's local service */
+	MESH_PORT_PROBED,		/* a check names it */
+	MESH_PORT_REQUESTED		/* a service's HTTP check names it */
+};
+
 /*
- * An address that proxyd has bound for the sidecar with that ID, or without
- * Open, one at which the sidecar should accept callers but does not.  With
- * Application, it is the address that the sidecar forwards its callers to.
+ * A claim of a service (catalogd/agent/mesh_claims.h), as checkd needs it.  ID
+ * is that of the sidecar, for a public port.
  */
-#define PROXY_LISTENER(F, T)						\
+#define MESH_PORT(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, STR, , address, "Address", 0, NULL)			\
-	F(T, BOOL, , open, "Open", 0, NULL)				\
-	F(T, BOOL, , application, "Application", 0, NULL)
-SCHEMA_DECLARE(proxy_listener, PROXY_LISTENER)
+	F(T, UINT, , use, "Use", 0, NULL)				\
+	F(T, BOOL, , privileged, "Privileged", 0, NULL)
+SCHEMA_DECLARE(mesh_port, MESH_PORT)
 
-#define PROXY_LISTENERS(F, T)						\
-	F(T, LIST, proxy_listener, listeners, "Listeners", 0, NULL)
-SCHEMA_DECLARE(proxy_listeners, PROXY_LISTENERS)
+#define MESH_PORTS(F, T)						\
+	F(T, LIST, mesh_port, ports, "Ports", 0, NULL)
+SCHEMA_DECLARE(mesh_ports, MESH_PORTS)
 
 /*
  * The connections of a sidecar to one upstream, which it accepts at Address.

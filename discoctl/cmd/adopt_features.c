@@ -100,6 +100,8 @@ const struct adopt_feature adopt_features[ADOPT_FEATURES] = {
 	{ "Services on Unix sockets", "They lose their socket path.",
 	    { "socket path" }, NULL, "1.10" },
 	{ "Localities", "They are dropped.", { "locality" }, NULL, "1.17" },
+	{ "Checks that follow a session", "They keep their last status.",
+	    { "check:session" }, NULL, "1.21" },
 	{ "Named ports", "Only the default port is kept.", { "ports" }, NULL,
 	    "1.22" },
 	{ "Records of Consul 1.9", CANNOT_RESTORE,

@@ -303,7 +303,7 @@ is_alone(struct secure *s)
 	if (!alone)
 		fprintf(stderr, "This cluster spans several datacenters, which "
 		    "must be encrypted together; see "
-		    "docs/guides/encryption.md\n");
+		    "docs/guides/manual-security.md\n");
 	return alone;
 }
 

@@ -1,10 +1,9 @@
 /*
  * doctor: prints the conditions of this node and of the servers.  The daemons
  * find them.  This command adds only those of an agent that does not respond,
- * and those that only a program on the host can see.
+ * those that only a program on the host can see, and those of inquiry.h.
  */
 #include <errno.h>
-#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,6 +15,7 @@
 #include "common/privsep/condition.h"
 #include "discoctl/doctor/agent_log.h"
 #include "discoctl/doctor/cmd.h"
+#include "discoctl/doctor/inquiry.h"
 #include "discoctl/doctor/listeners.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/host_check.h"
@@ -25,21 +25,6 @@
 enum { EXIT_HEALTHY, EXIT_WARNING, EXIT_CRITICAL, EXIT_UNKNOWN };
 
 /* ---- an agent that does not respond ---- */
-
-static void __attribute__((format(printf, 3, 4)))
-add_finding(struct condition_report *r, enum condition_kind kind,
-    const char *fmt, ...)
-{
-	struct condition	c = { .since = gotime_of(ev_wall_ns()) };
-	va_list			ap;
-
-	c.kind = xstrdup(condition_name(kind));
-	va_start(ap, fmt);
-	xvasprintf(&c.evidence, fmt, ap);
-	va_end(ap);
-	condition_report_add(r, &c, "");
-	schema_clear(&condition_schema, &c);
-}
 
 /* Returns true if the log explains why the agent is not running. */
 static bool
@@ -53,11 +38,11 @@ explain_from_log(struct condition_report *r, const char *log_dir)
 		condition_report_skip(r, "the agent's log",
 		    "Cannot read %s: %s.", path, strerror(errno));
 	else if (log.fate == FATE_START_FAILED)
-		add_finding(r, CONDITION_START_FAILED, "%s has: %s", path,
-		    log.line);
-	else if (log.fate == FATE_STOPPED)
-		add_finding(r, CONDITION_AGENT_STOPPED, "%s ends with: %s",
+		conditions_add(r, CONDITION_START_FAILED, "", "%s has: %s",
 		    path, log.line);
+	else if (log.fate == FATE_STOPPED)
+		conditions_add(r, CONDITION_AGENT_STOPPED, "",
+		    "%s ends with: %s", path, log.line);
 	free(log.line);
 	free(path);
 	return log.fate != FATE_UNKNOWN;
@@ -69,7 +54,7 @@ explain_silence(const struct ctl *c, const char *log_dir,
     struct condition_report *r)
 {
 	if (log_dir == NULL || !explain_from_log(r, log_dir))
-		add_finding(r, CONDITION_AGENT_UNREACHABLE,
+		conditions_add(r, CONDITION_AGENT_UNREACHABLE, "",
 		    "A request to %s got no response.",
 		    str_or(c->target.addr, DEFAULT_ADDR));
 	condition_report_skip(r, "this node and the servers",
@@ -84,10 +69,11 @@ check_dns(const struct json *self, struct condition_report *r)
 	char	*fault = host_dns_fault(self);
 
 	if (fault != NULL)
-		add_finding(r, CONDITION_DNS_UNREACHABLE, "%s", fault);
+		conditions_add(r, CONDITION_DNS_UNREACHABLE, "", "%s", fault);
 	else if (host_resolver_is_intended(self) &&
 	    (fault = host_resolver_fault(self)) != NULL)
-		add_finding(r, CONDITION_RESOLVER_NOT_FORWARDING, "%s", fault);
+		conditions_add(r, CONDITION_RESOLVER_NOT_FORWARDING, "", "%s",
+		    fault);
 	free(fault);
 }
 
@@ -117,37 +103,45 @@ check_listeners(const char *address, const struct json *services,
 		    address) != 0 || !listeners_only_loopback(rows, port) ||
 		    has_proxy(services, j))
 			continue;
-		add_finding(r, CONDITION_LISTENS_ON_LOOPBACK, "%s is registered "
-		    "at %s, but TCP port %u is open only on loopback.",
-		    text_of(j, "ID"), address, port);
+		conditions_add(r, CONDITION_LISTENS_ON_LOOPBACK, "", "%s is "
+		    "registered at %s, but TCP port %u is open only on "
+		    "loopback.", text_of(j, "ID"), address, port);
 		found++;
 	}
 	free(rows);
 }
 
 static void
-check_host(struct ctl *c, struct condition_report *r)
+check_host(struct ctl *c, const struct json *self, struct condition_report *r)
 {
-	struct answer	 self, services = { 0 };
-	const char	*address;
+	struct answer	 services = { 0 };
+	const char	*address = text_of(json_get(self, "Member"), "Addr");
 
-	if (!target_is_local(&c->target) ||
-	    request(c, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
+	if (!target_is_local(&c->target) || !host_has_agent(self))
 		return;
-	address = text_of(json_get(self.json, "Member"), "Addr");
-	if (host_has_agent(self.json)) {
-		check_dns(self.json, r);
-		if (!addr_names_loopback(address) && request(c, "GET",
-		    "/v1/agent/services", NULL, NULL, &services) == 0 &&
-		    services.json != NULL)
-			check_listeners(address, services.json, r);
-	}
-	condition_report_sort(r);
+	check_dns(self, r);
+	if (!addr_names_loopback(address) && request(c, "GET",
+	    "/v1/agent/services", NULL, NULL, &services) == 0 &&
+	    services.json != NULL)
+		check_listeners(address, services.json, r);
 	answer_free(&services);
-	answer_free(&self);
 }
 
 /* ---- the report ---- */
+
+static void
+add_own_findings(struct ctl *c, struct condition_report *r)
+{
+	struct answer	self;
+
+	if (request(c, "GET", "/v1/agent/self", NULL, NULL, &self) == -1)
+		return;
+	check_host(c, self.json, r);
+	inquire_intentions(c, r);
+	inquire_primaries(c, self.json, r);
+	condition_report_sort(r);
+	answer_free(&self);
+}
 
 /* Returns false if there is no report.  The reason has then been printed. */
 static bool
@@ -162,7 +156,7 @@ examine(struct ctl *c, const char *log_dir, struct condition_report *r)
 	}
 	ok = conditions_decode(&ans, r) == 0;
 	if (ok)
-		check_host(c, r);
+		add_own_findings(c, r);
 	/* Another program, such as Consul, may have taken the agent's port. */
 	if (!ok && ans.status == 404 && log_dir != NULL)
 		ok = explain_from_log(r, log_dir);
@@ -199,6 +193,7 @@ print_condition(const struct condition *x)
 	print_field("Observed:", x->evidence);
 	print_field("Guess:", x->guess);
 	print_field("Fix:", x->fix);
+	print_field("Manual:", x->page);
 	if (age_s >= 60)
 		print_field("For:", dur_format(age_s * NS_PER_S, age,
 		    sizeof(age)));

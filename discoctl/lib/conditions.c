@@ -1,12 +1,13 @@
 /*
  * Fetching the agent's conditions.  See conditions.h.
  */
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/util.h"
-#include "common/privsep/condition.h"
+#include "common/net/ev.h"
 #include "discoctl/lib/conditions.h"
 
 int
@@ -52,6 +53,31 @@ is_kind(const struct condition *x, enum condition_kind kind)
 	return strcmp(str_or(x->kind, ""), condition_name(kind)) == 0;
 }
 
+bool
+conditions_have(const struct condition_report *r, enum condition_kind kind)
+{
+	for (size_t i = 0; i < r->conditions.n; i++)
+		if (is_kind(&r->conditions.item[i], kind))
+			return true;
+	return false;
+}
+
+void
+conditions_add(struct condition_report *r, enum condition_kind kind,
+    const char *subject, const char *fmt, ...)
+{
+	struct condition	c = { .since = gotime_of(ev_wall_ns()) };
+	va_list			ap;
+
+	c.kind = xstrdup(condition_name(kind));
+	c.subject = xstrdup(subject);
+	va_start(ap, fmt);
+	xvasprintf(&c.evidence, fmt, ap);
+	va_end(ap);
+	condition_report_add(r, &c, "");
+	schema_clear(&condition_schema, &c);
+}
+
 void
 conditions_warn_of_split(struct ctl *c)
 {
@@ -69,8 +95,9 @@ conditions_warn_of_split(struct ctl *c)
 		if (is_kind(x, CONDITION_SECOND_CLUSTER) ||
 		    is_kind(x, CONDITION_ISOLATED_SERVER))
 			fprintf(stderr, "\nWarning: %s.\nPossible cause: %s\n"
-			    "%s\n", str_or(x->summary, ""),
-			    str_or(x->guess, ""), str_or(x->fix, ""));
+			    "%s\nManual: %s\n", str_or(x->summary, ""),
+			    str_or(x->guess, ""), str_or(x->fix, ""),
+			    str_or(x->page, ""));
 	}
 	schema_clear(&condition_report_schema, &r);
 	answer_free(&ans);

@@ -4,7 +4,7 @@
 #ifndef DISCOCTL_LIB_CONDITIONS_H
 #define DISCOCTL_LIB_CONDITIONS_H
 
-#include "common/types/condition.h"
+#include "common/privsep/condition.h"
 #include "discoctl/lib/ctl.h"
 
 #define CONDITIONS_NODE_PATH "/v1/disco/conditions"
@@ -18,6 +18,11 @@ int conditions_decode(const struct answer *, struct condition_report *);
  * servers.  It adds nothing if the agent does not provide them to this caller.
  */
 void conditions_brief(struct ctl *, struct strs *lines);
+bool conditions_have(const struct condition_report *, enum condition_kind);
+/* Appends a finding of this command, with its evidence.  It has no node. */
+void conditions_add(struct condition_report *, enum condition_kind,
+    const char *subject, const char *fmt, ...)
+    __attribute__((format(printf, 4, 5)));
 /* Warns on standard error if this node has signs of a second cluster. */
 void conditions_warn_of_split(struct ctl *);
 

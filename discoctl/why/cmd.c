@@ -12,6 +12,7 @@
 
 #include "common/base/util.h"
 #include "common/types/dns_name.h"
+#include "common/types/lease.h"
 #include "discoctl/lib/conditions.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/history_format.h"
@@ -257,6 +258,20 @@ ask_around(struct asking *a)
 	}
 }
 
+/* The caller sees no instance, so this tests the nodes that it can name. */
+static void
+ask_dns_nodes(struct asking *a)
+{
+	char	*leases;
+
+	xasprintf(&leases, LEASE_NODE_PREFIX "%s", a->name.name);
+	a->f.dns_may_read_here = permission_test(a->ctl, SCOPE_DNS, "node",
+	    "read", a->f.node);
+	a->f.dns_may_read_leases = permission_test(a->ctl, SCOPE_DNS, "node",
+	    "read", leases);
+	free(leases);
+}
+
 static void
 ask_rights(struct asking *a)
 {
@@ -280,8 +295,12 @@ ask_rights(struct asking *a)
 		    "key", "read", name);
 	f->may_register = permission_test(a->ctl, SCOPE_DEFAULT,
 	    resource, "write", name);
-	if (f->dns_may_read != PERMISSION_ALLOWED || !has_rows(f->main.json))
+	if (f->dns_may_read != PERMISSION_ALLOWED)
 		return;
+	if (!has_rows(f->main.json)) {
+		ask_dns_nodes(a);
+		return;
+	}
 	node = text_of(json_get(f->main.json->child, "Node"), "Node");
 	f->dns_may_read = permission_test(a->ctl, SCOPE_DNS,
 	    "node", "read", node);

@@ -8,10 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <time.h>
 
 #include "common/base/addr.h"
-#include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
 #include "common/types/container.h"
@@ -22,7 +20,6 @@
 #include "discoctl/lib/ctl.h"
 #include "discoctl/why/diagnose.h"
 
-#define OUTPUT_MAX	200	/* bytes of a check's first line */
 #define LISTED_MAX	8	/* tags, datacenters, servers in a sentence */
 
 #define CERT_OVER	": expired at "	/* of discod's lines */
@@ -60,12 +57,6 @@ hint(struct why *w, const char *fmt, ...)
 	free(text);
 }
 
-static const struct json *
-first(const struct json *list)
-{
-	return list == NULL ? NULL : list->child;
-}
-
 static size_t
 count(const struct json *list)
 {
@@ -100,8 +91,6 @@ result_is(const struct why_facts *f, const char *result)
 	return strcmp(str_or(f->result, ""), result) == 0;
 }
 
-/* ---- checks ---- */
-
 const struct json *
 why_row(const struct json *list, const char *key, const char *value)
 {
@@ -111,167 +100,6 @@ why_row(const struct json *list, const char *key, const char *value)
 		if (strcasecmp(text_of(j, key), value) == 0)
 			return j;
 	return NULL;
-}
-
-/* What this agent knows of its own check; another's is NULL. */
-static const struct json *
-run_of(const struct why_facts *f, const struct json *check)
-{
-	if (f->name->datacenter != NULL ||
-	    strcasecmp(text_of(check, "Node"), f->node) != 0)
-		return NULL;
-	return why_row(f->runs, "CheckID", text_of(check, "CheckID"));
-}
-
-static void
-put_time(struct wbuf *b, const char *at)
-{
-	if (strlen(at) >= 19)
-		wb_printf(b, " since %.10s %.8s%s", at, at + 11,
-		    at[strlen(at) - 1] == 'Z' ? " UTC" : "");
-}
-
-static void
-put_since(struct wbuf *b, const struct json *run)
-{
-	const struct json	*j, *last = NULL;
-
-	for (j = first(json_get(run, "Changes")); j != NULL; j = j->next)
-		if (last == NULL || strcmp(text_of(j, "At"),
-		    text_of(last, "At")) > 0)
-			last = j;
-	put_time(b, text_of(last, "At"));
-}
-
-/* Does the catalog have another status than the agent that runs the check? */
-static bool
-is_outdated(const struct json *check, const struct json *run)
-{
-	const char	*status = text_of(run, "Status");
-
-	return *status != '\0' && strcmp(status, text_of(check, "Status")) != 0;
-}
-
-/* To the minute: the same maintenance has the same end each time. */
-static bool
-put_end(struct wbuf *b, const struct why_facts *f, const struct json *run)
-{
-	struct tm	tm;
-	time_t		end;
-	int64_t		ns;
-	char		text[32];
-
-	if (dur_parse(text_of(run, "NextRunIn"), &ns) == -1 || ns <= 0)
-		return false;
-	end = f->now + (time_t)(ns / NS_PER_S) + 30;
-	if (gmtime_r(&end, &tm) == NULL ||
-	    strftime(text, sizeof(text), "%Y-%m-%d %H:%M", &tm) == 0)
-		return false;
-	wb_printf(b, ", until %s UTC", text);
-	return true;
-}
-
-/* service: its ID, or NULL for the whole node. */
-static void
-put_maintenance(struct wbuf *b, const struct why_facts *f,
-    const struct json *check, const char *service)
-{
-	const char		*node = text_of(check, "Node");
-	const struct json	*run = run_of(f, check);
-
-	wb_printf(b, "%s is in maintenance: %s", service == NULL ? node : "it",
-	    str_or(text_of(check, "Notes"), "no reason given"));
-	if (run != NULL && put_end(b, f, run))
-		return;
-	wb_printf(b, "; %sto end it, run \"discoctl maint -disable%s%s\" on %s",
-	    run != NULL ? "no end time is set; " : "", service == NULL ? "" :
-	    " -service=", service == NULL ? "" : service, node);
-}
-
-static void
-put_check(struct wbuf *b, const struct why_facts *f, const struct json *check)
-{
-	const char		*id = text_of(check, "CheckID");
-	const char		*output = text_of(check, "Output");
-	const struct json	*run = run_of(f, check);
-	size_t			 n;
-
-	if (strcmp(id, SERF_HEALTH) == 0) {
-		wb_printf(b,
-		    "%s has failed: the other nodes cannot reach its agent",
-		    text_of(check, "Node"));
-		return;
-	}
-	if (strcmp(id, NODE_MAINTENANCE) == 0) {
-		put_maintenance(b, f, check, NULL);
-		return;
-	}
-	if (strncmp(id, SERVICE_MAINTENANCE,
-	    strlen(SERVICE_MAINTENANCE)) == 0) {
-		put_maintenance(b, f, check, id + strlen(SERVICE_MAINTENANCE));
-		return;
-	}
-	wb_printf(b, "check \"%s\" on %s is %s", id, text_of(check, "Node"),
-	    text_of(check, "Status"));
-	if (run != NULL && is_outdated(check, run)) {
-		wb_printf(b, " in the catalog, which has not accepted the "
-		    "agent's current status (%s)", text_of(run, "Status"));
-		return;
-	}
-	if (run != NULL)
-		put_since(b, run);
-	output += strspn(output, " \t\r\n");
-	n = strcspn(output, "\r\n");
-	if (n > 0)
-		wb_printf(b, ": %.*s", n > OUTPUT_MAX ? OUTPUT_MAX : (int)n,
-		    output);
-	else if (why_check_not_run(check))
-		wb_str(b, ": it has a definition, but has not been run since "
-		    "it was registered");
-	else
-		wb_str(b, " (no output)");
-}
-
-/* What explains the others comes first: a dead node's checks say nothing. */
-static int
-weight(const struct json *check)
-{
-	const char	*id = text_of(check, "CheckID");
-
-	return strcmp(id, SERF_HEALTH) == 0 ? 4 :
-	    strcmp(id, NODE_MAINTENANCE) == 0 ? 3 :
-	    strncmp(id, SERVICE_MAINTENANCE, strlen(SERVICE_MAINTENANCE)) == 0 ?
-	    2 : 1;
-}
-
-/* The checks that keep it from being answered: their number, and in words, for
- * the caller to free.  of_node: only those that are no service's. */
-static size_t
-failing(const struct why_facts *f, const struct json *checks, bool of_node,
-    char **why)
-{
-	const struct json	*c, *worst = NULL;
-	struct wbuf		 b;
-	size_t			 n = 0;
-
-	for (c = first(checks); c != NULL; c = c->next) {
-		if (of_node && *text_of(c, "ServiceID") != '\0')
-			continue;
-		if (strcmp(text_of(c, "Status"), HEALTH_CRITICAL) != 0 &&
-		    (!f->only_passing ||
-		    strcmp(text_of(c, "Status"), HEALTH_PASSING) == 0))
-			continue;
-		n++;
-		if (worst == NULL || weight(c) > weight(worst))
-			worst = c;
-	}
-	wb_init(&b, 0);
-	if (worst != NULL)
-		put_check(&b, f, worst);
-	if (n > 1 && weight(worst) < 4)
-		wb_printf(&b, " (and %zu more)", n - 1);
-	*why = wb_detach_str(&b);
-	return n;
 }
 
 /* ---- access control ---- */
@@ -330,6 +158,33 @@ why_may_be_hidden(const struct why_facts *f)
 	    f->may_read_nodes != PERMISSION_ALLOWED;
 }
 
+static void
+report_bad_default_token(const struct why_facts *f, struct why *w, int status)
+{
+	const char	*node = str_or(f->node, "this agent");
+
+	verdict(w, status, "%s does not resolve in DNS: the servers do not "
+	    "recognize acl.tokens.default on %s%s (ACL not found)", f->asked,
+	    node, f->main.status == 200 ? ", or acl.tokens.dns if that is set" :
+	    "");
+	hint(w, "That token has expired or been deleted. Replace it on %s with "
+	    "\"discoctl acl set-agent-token default TOKEN\", and in the "
+	    "configuration if it is set there. If acl.tokens.dns is set, DNS "
+	    "uses that token instead.", node);
+}
+
+static void
+hint_dns_nodes(const struct why_facts *f, struct why *w)
+{
+	if (f->dns_may_read_here == PERMISSION_DENIED)
+		hint(w, "The token of DNS lacks node:read on %s, and perhaps on "
+		    "other nodes. DNS omits the instances on those.", f->node);
+	else if (f->dns_may_read_leases == PERMISSION_DENIED)
+		hint(w, "The token of DNS lacks node:read on " LEASE_NODE_PREFIX
+		    "%s, so DNS omits any leases of the service.",
+		    f->name->name);
+}
+
 /* The token sees nothing that resolves, but that proves nothing. */
 static void
 report_hidden(const struct why_facts *f, struct why *w, const char *what)
@@ -337,6 +192,10 @@ report_hidden(const struct why_facts *f, struct why *w, const char *what)
 	const char	*name = f->name->name;
 	char		*near;
 
+	if (f->dns_may_read == PERMISSION_BAD_TOKEN) {
+		report_bad_default_token(f, w, WHY_NOT_ANSWERED);
+		return;
+	}
 	if (result_is(f, DNS_RESULT_ANSWERED))
 		verdict(w, WHY_ANSWERED, "%s resolves in DNS on %s, but your "
 		    "token is not allowed to see the details", f->asked,
@@ -355,24 +214,12 @@ report_hidden(const struct why_facts *f, struct why *w, const char *what)
 		    f->asked, name, near);
 		free(near);
 	}
+	if (w->status != WHY_ANSWERED)
+		hint_dns_nodes(f, w);
 	if (w->status != WHY_ANSWERED && f->dns_may_read == PERMISSION_DENIED)
 		hint_enable_dns(w);
 	hint(w, "For a full diagnosis, run this command as root on a server, "
 	    "or give a token with more permissions.");
-}
-
-static void
-report_bad_default_token(const struct why_facts *f, struct why *w, int status)
-{
-	const char	*node = str_or(f->node, "this agent");
-
-	verdict(w, status, "%s does not resolve in DNS: the servers do not "
-	    "recognize acl.tokens.default on %s (ACL not found)", f->asked,
-	    node);
-	hint(w, "That token has expired or been deleted. Replace it on %s with "
-	    "\"discoctl acl set-agent-token default TOKEN\", and in the "
-	    "configuration if it is set there. If acl.tokens.dns is set, DNS "
-	    "uses that token instead.", node);
 }
 
 /* ---- servers ---- */
@@ -397,6 +244,18 @@ judge_datacenter(const struct why_facts *f, struct why *w)
 	    "failed with: %s", dc, f->main.text);
 	hint(w, "Run \"discoctl members -wan\" on a server here, and "
 	    "\"discoctl doctor\" on one in %s.", dc);
+}
+
+static void
+report_token_abroad(const struct why_facts *f, struct why *w)
+{
+	const char	*dc = f->name->datacenter;
+
+	verdict(w, WHY_NOT_KNOWN, "%s: the datacenter %s does not recognize "
+	    "the token (ACL not found)", f->asked, dc);
+	hint(w, "If the token works here, it is local, or %s does not get the "
+	    "primary datacenter's tokens. Run \"discoctl doctor\" on a server "
+	    "there.", dc);
 }
 
 /* The answer stands for the whole cluster, not for the name. */
@@ -465,6 +324,9 @@ judge_answer(const struct why_facts *f, struct why *w, const char *right)
 	if (a->status == 200 || a->status == 404)
 		return false;
 	if (a->status == 403 && err_is_acl_not_found(a->text) &&
+	    f->name->datacenter != NULL)
+		report_token_abroad(f, w);
+	else if (a->status == 403 && err_is_acl_not_found(a->text) &&
 	    !f->token_given && f->name->kind != WHY_KEY)
 		report_bad_default_token(f, w, WHY_NOT_KNOWN);
 	else if (a->status == 403 && err_is_acl_not_found(a->text))
@@ -556,7 +418,7 @@ add_instance(const struct why_facts *f, struct why *w, const struct json *row)
 		free(tags);
 		i->answered = false;
 	} else
-		i->answered = failing(f, json_get(row, "Checks"), false,
+		i->answered = why_failing(f, json_get(row, "Checks"), false,
 		    &i->why) == 0;
 }
 
@@ -590,7 +452,7 @@ judge_untold(const struct why_facts *f, struct why *w)
 		    "registered on %s, but the servers rejected the "
 		    "registration", f->asked, f->node);
 		wb_init(&since, 0);
-		put_time(&since, text_of(u, "Since"));
+		why_put_since(&since, text_of(u, "Since"));
 		hint(w, "%s (%s \"%s\" on %s, unsynced%.*s)", text_of(u, "Why"),
 		    text_of(u, "Kind"), text_of(u, "ID"), f->node,
 		    (int)since.len, (const char *)since.p);
@@ -685,6 +547,28 @@ hint_loopback(struct why *w, const struct json *rows)
 	}
 }
 
+/* Points out the first instance for which DNS has only a CNAME record. */
+static void
+hint_host_name(const struct why_facts *f, struct why *w,
+    const struct json *rows)
+{
+	struct sockaddr_storage	 ip;
+	const char		*address;
+
+	if (f->recursors == NULL || count(f->recursors) > 0)
+		return;
+	for (const struct json *j = first(rows); j != NULL; j = j->next) {
+		address = str_or(text_of(json_get(j, "Service"), "Address"),
+		    text_of(json_get(j, "Node"), "Address"));
+		if (addr_parse(address, 0, &ip) == 0 ||
+		    !why_name_outside(address, f->domain))
+			continue;
+		hint(w, "DNS returns only a CNAME record for %s, because %s "
+		    "has no recursors.", address, f->node);
+		return;
+	}
+}
+
 /* Some instances there are; which of them are answered? */
 static void
 judge_instances(const struct why_facts *f, struct why *w,
@@ -706,6 +590,7 @@ judge_instances(const struct why_facts *f, struct why *w,
 		    json_get(j, "Checks")))
 			break;
 	hint_loopback(w, rows);
+	hint_host_name(f, w, rows);
 	if (f->acls && !w->item[0].answered &&
 	    strstr(w->item[0].node, LEASE_NODE_PREFIX) == w->item[0].node)
 		hint(w, "If the process is running, \"discoctl doctor\" on a "
@@ -802,7 +687,7 @@ judge_node(const struct why_facts *f, struct why *w)
 		return;
 	}
 	(void)why_hint_not_run(f, w, f->node_row, f->main.json);
-	if (failing(f, f->main.json, true, &why) > 0) {
+	if (why_failing(f, f->main.json, true, &why) > 0) {
 		verdict(w, WHY_NOT_ANSWERED,
 		    "%s: all services on this node are excluded: %s", f->asked,
 		    why);

@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <time.h>
 
+#include "common/base/buf.h"
 #include "common/codec/json.h"
 #include "common/schema/schema.h"
 #include "discoctl/lib/dns_query.h"
@@ -78,6 +79,8 @@ struct why_facts {
 	enum permission		 may_read_nodes;	/* all of them */
 	enum permission		 may_read_key;	/* of that name */
 	enum permission		 dns_may_read;	/* acl.tokens.default */
+	enum permission		 dns_may_read_here;	/* this node */
+	enum permission		 dns_may_read_leases;	/* their node */
 	enum permission		 may_register;	/* the same token */
 };
 
@@ -112,6 +115,23 @@ bool why_may_be_hidden(const struct why_facts *);
 /* The row of a list whose member has this text, whatever the case; or NULL. */
 const struct json *why_row(const struct json *list, const char *key,
     const char *text);
+
+static inline const struct json *
+first(const struct json *list)
+{
+	return list == NULL ? NULL : list->child;
+}
+
+/* ---- checks.c ---- */
+
+/*
+ * Returns the number of checks that keep a name out of DNS, and describes the
+ * worst in *why, which the caller frees.  of_node skips the checks of services.
+ */
+size_t why_failing(const struct why_facts *, const struct json *checks,
+    bool of_node, char **why);
+/* Appends " since DATE TIME" for a time in the format of RFC 3339. */
+void why_put_since(struct wbuf *, const char *at);
 
 /* ---- external.c ---- */
 

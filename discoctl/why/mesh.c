@@ -24,7 +24,6 @@
 #include "discoctl/why/attempt.h"
 #include "discoctl/why/mesh.h"
 
-#define SIDECARS_PATH	"/v1/disco/sidecars"
 #define ATTEMPT_S	12	/* longer than the default connect timeout */
 #define STATUS_S	3	/* for proxyd's status to follow a reset */
 
@@ -38,6 +37,8 @@ struct diagnosis {
 	struct strs	 others;	/* the source's other upstreams */
 	bool		 has_source;	/* proxyd serves a sidecar of it */
 	bool		 has_upstream;	/* to the destination */
+	bool		 sees_none;	/* the token sees no instance */
+	bool		 not_listening;	/* on the upstream's address */
 	bool		 tried, arrived;	/* the test connection */
 };
 
@@ -138,6 +139,7 @@ check_instances(struct diagnosis *d, const struct check_service_node_vec *list)
 		item->why = describe_fault(entry, d->target);
 		usable += item->answered;
 	}
+	d->sees_none = list->n == 0;
 	if (list->n == 0 && !str_empty(d->target->filter))
 		note(d, OBSTACLE, "No sidecar of %s that your token can read "
 		    "matches the filter of the subset: %s", d->target->service,
@@ -170,12 +172,15 @@ check_upstreams(struct diagnosis *d, const struct sidecar_status *s)
 			continue;
 		}
 		d->has_upstream = true;
-		if (strs_has(&s->listening, upstream->key))
+		if (strs_has(&s->listening, upstream->key)) {
 			note(d, REMARK, "On this node, %s reaches %s at %s.",
 			    d->source, d->destination, upstream->key);
-		else
-			note(d, OBSTACLE, "The sidecar %s does not listen on "
-			    "%s.", str_or(s->id, ""), upstream->key);
+			continue;
+		}
+		note(d, OBSTACLE, "The sidecar %s does not listen on %s.",
+		    str_or(s->id, ""), upstream->key);
+		if (strcmp(upstream->key, str_or(d->listen, "")) == 0)
+			d->not_listening = true;
 	}
 }
 
@@ -214,6 +219,9 @@ note_no_upstream(struct diagnosis *d)
 {
 	struct wbuf names;
 
+	/* This is certain, whereas an instance may only be hidden. */
+	if (d->sees_none)
+		str_set(&d->why->verdict, NULL);
 	note(d, OBSTACLE, "The sidecar of %s on this node has no upstream "
 	    "named %s.", d->source, d->destination);
 	wb_init(&names, 0);
@@ -615,6 +623,47 @@ check_destination(struct ctl *c, struct diagnosis *d,
 		check_instances(d, instances);
 }
 
+static void
+read_intentions(struct ctl *c, const struct diagnosis *d,
+    struct mesh_result *intentions)
+{
+	const struct feed_request request = {
+		.kind = FEED_INTENTIONS, .name = d->target->service,
+		.datacenter = d->target->datacenter
+	};
+
+	mesh_read(c, &request, intentions);
+}
+
+char *
+why_mesh_denial(struct ctl *c, const char *source, const char *destination,
+    const char *datacenter)
+{
+	struct why			 why = { 0 };
+	struct diagnosis		 d = {
+		.source = source, .destination = destination, .why = &why
+	};
+	struct upstream_target_vec	 targets;
+	struct mesh_result		 intentions, instances;
+	char				*error, *denial = NULL;
+
+	if (!str_empty(datacenter))
+		d.datacenter = xstrdup(datacenter);
+	error = read_targets(c, &d, &targets);
+	choose_target(c, &d, &targets, &instances);
+	read_intentions(c, &d, &intentions);
+	if (error == NULL && intentions.error == NULL)
+		check_intentions(&d, &intentions);
+	str_set(&denial, why.verdict);
+	why_clear(&why);
+	mesh_result_clear(&intentions);
+	mesh_result_clear(&instances);
+	upstream_targets_clear(&targets);
+	free(error);
+	free(d.datacenter);
+	return denial;
+}
+
 void
 why_mesh(struct ctl *c, const char *source, const char *destination,
     const char *datacenter, struct why *why)
@@ -622,7 +671,6 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	struct diagnosis		 d = {
 		.source = source, .destination = destination, .why = why
 	};
-	struct feed_request		 request = { .kind = FEED_INTENTIONS };
 	struct upstream_target_vec	 targets;
 	struct mesh_result		 intentions, instances;
 	char				*chain_error;
@@ -635,9 +683,7 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 	chain_error = read_targets(c, &d, &targets);
 	choose_target(c, &d, &targets, &instances);
 	report_target(&d, &targets);
-	request.name = d.target->service;
-	request.datacenter = d.target->datacenter;
-	mesh_read(c, &request, &intentions);
+	read_intentions(c, &d, &intentions);
 	error = intentions.error != NULL ? intentions.error :
 	    instances.error != NULL ? instances.error : chain_error;
 	if (error == NULL)
@@ -650,7 +696,9 @@ why_mesh(struct ctl *c, const char *source, const char *destination,
 		give_up(&d, error);
 	check_this_node(c, &d);
 	if (d.arrived)
-		note(&d, REMARK, "A test connection reached the application.");
+		note(&d, REMARK, "A test connection reached %s.",
+		    d.not_listening ? "another program on that port" :
+		    "the application");
 	if (error == NULL)
 		conclude(&d);
 	mesh_result_clear(&intentions);

@@ -8,11 +8,19 @@
 #include "discoctl/lib/ctl.h"
 #include "discoctl/why/diagnose.h"
 
+#define SIDECARS_PATH	"/v1/disco/sidecars"
+
 /*
  * Fills in a result that the caller clears.  It prints nothing.  The datacenter
  * of the destination may be NULL.
  */
 void why_mesh(struct ctl *, const char *source, const char *destination,
     const char *datacenter, struct why *);
+/*
+ * Returns two sentences, which the caller frees, if the intentions deny the
+ * connection, and otherwise NULL.  It tries no connection.
+ */
+char *why_mesh_denial(struct ctl *, const char *source, const char *destination,
+    const char *datacenter);
 
 #endif

@@ -610,6 +610,7 @@ build_acl(const struct build *b)
 	a->intention_policy = xstrdup(v_str(v, KEY_INTENTION_POLICY));
 	b->c->http.intention_policy = xstrdup(a->intention_policy);
 	b->c->http.acl_default_allow = a->default_allow;
+	b->c->http.replicate_tokens = a->replicate_tokens;
 	b->c->agent.use_acl = b->c->http.acl = a->enabled;
 }
 
@@ -708,6 +709,7 @@ build_calls(const struct build *b)
 	c->catalog.serve_gossip = v_bool(v, KEY_SERVE_GOSSIP);
 	c->catalog.streaming = v_bool(v, KEY_STREAMING);
 	c->catalog.serve_sidecars = v_bool(v, KEY_PROXYD);
+	strs_copy(&c->catalog.allow_targets, &v->v[KEY_CHECK_TARGETS].list);
 	c->catalog.sidecar_min_port = v_num(v, KEY_PORT_SIDECAR_MIN);
 	c->catalog.sidecar_max_port = v_num(v, KEY_PORT_SIDECAR_MAX);
 	c->catalog.central_config = v_bool(v, KEY_CENTRAL_CONFIG);

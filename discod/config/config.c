@@ -367,6 +367,10 @@ version_defaults(struct values *v, struct problems *p)
 	if (v_bool(v, KEY_SERVER) && !v_set(v, KEY_CONNECT) &&
 	    consul_version_has(v_str(v, KEY_VERSION), CONSUL_CONNECT_DEFAULT))
 		values_text(v, KEY_CONNECT, "true", v_where(v, KEY_VERSION), p);
+	if (!v_set(v, KEY_CENTRAL_CONFIG) &&
+	    consul_version_has(v_str(v, KEY_VERSION), CONSUL_CENTRAL_DEFAULT))
+		values_text(v, KEY_CENTRAL_CONFIG, "true",
+		    v_where(v, KEY_VERSION), p);
 }
 
 /* Returns the path of CONFIG_ENROLLED, which the caller frees, or NULL. */

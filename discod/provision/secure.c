@@ -431,10 +431,10 @@ secure_obstacle(const struct provision *p)
 		return NULL;
 	if (has_own_keys(p))
 		return "this node has a manually configured gossip key or "
-		    "certificates; see docs/guides/encryption.md";
+		    "certificates; see docs/guides/manual-security.md";
 	if (p->cfg->agent.use_acl)
 		return "this node has manually configured ACLs; see "
-		    "docs/guides/encryption.md";
+		    "docs/guides/manual-security.md";
 	return NULL;
 }
 

@@ -2,7 +2,7 @@
  * Claims: a member that is alive is said to be at another address.  It keeps
  * its name there, for the claim may be old, or another's.  But if it is gone
  * soon, it has moved, or somebody has taken its place: so the claim is kept,
- * and the address is asked as soon as it may have the name (docs/guides/node-identity.md).
+ * and the address is asked as soon as it may have the name; see gossipd(8).
  *
  *	same node id	the member is suspected at once, which it refutes if it
  *			lives

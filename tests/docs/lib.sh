@@ -29,11 +29,17 @@ varies() { printf '%s\n' "$@" >>"$WORK/varies"; }
 # bare_hosts COUNT [SPARE]: boots node1 to nodeCOUNT, without disco.  SPARE more
 # hosts get a network namespace but no machine.
 bare_hosts() {
+	# shellcheck disable=SC2046 # names are words
+	boot_hosts $(($1 + ${2:-0})) $(seq -f node%g "$1")
+}
+
+# boot_hosts COUNT NODE...: creates the network of COUNT hosts, and boots these.
+boot_hosts() {
 	local n
 	need_package
 	need_system
-	net_up $(($1 + ${2:-0}))
-	for n in $(seq -f node%g "$1"); do boot "$n"; done
+	net_up "$1"
+	for n in "${@:2}"; do boot "$n"; done
 	for n in $MACHINES; do booted "$n" || finish; done
 }
 
@@ -51,6 +57,12 @@ hosts() {
 	bare_hosts "$@"
 	# shellcheck disable=SC2086 # names are words
 	install_disco $MACHINES
+}
+
+# some_hosts COUNT NODE...: the same as boot_hosts, with the package installed.
+some_hosts() {
+	boot_hosts "$@"
+	install_disco "${@:2}"
 }
 
 # write_file NODE PATH: from standard input.
@@ -78,6 +90,22 @@ cluster() {
 	done
 }
 
+# secure_cluster "SERVER..." ["CLIENT..."]: builds the cluster of the guide to
+# production on these hosts, with DNS enabled and without any service.
+secure_cluster() {
+	local n first=${1%% *}
+	check "$first creates the cluster" \
+	    in_machine "$first" discoctl cluster create -enable-dns || finish
+	for n in ${1#"$first"}; do enroll "$n" "$first" -server; done
+	for n in ${2:-}; do enroll "$n" "$first"; done
+}
+
+# enroll NODE SERVER [OPTION...]: the host joins with a ticket of that server.
+enroll() {
+	in_machine "$2" discoctl ticket "${@:3}" >"$T/$1.ticket"
+	check "$1 joins" in_machine "$1" discoctl cluster join <"$T/$1.ticket" || finish
+}
+
 # reset_disco NODE...: leaves each host as a new installation, with the agent
 # stopped.  This is faster than discarding it.
 reset_disco() {
@@ -87,6 +115,31 @@ reset_disco() {
 		    systemctl stop disco && cp /usr/share/disco/default /etc/default/disco &&
 		    rm -rf /etc/disco/* /var/lib/disco/*'
 	done
+}
+
+# cluster_is_sound: asserts that doctor finds nothing on any host, and that an
+# ordinary user can read no token's secret there.  node1 must be a server.
+cluster_is_sound() {
+	local n
+	eventually "the secrets are known" list_secrets
+	for n in $MACHINES; do
+		eventually "doctor finds nothing on $n" doctor_finds_nothing "$n"
+		check "no secret is readable on $n" is "" readable_secrets "$n"
+	done
+}
+# Other tests can really fill or overload the disk.
+doctor_finds_nothing() {
+	like '.Conditions | all(.Kind | startswith("disk-"))' doctor_report "$1"
+}
+doctor_report() { in_machine "$1" discoctl doctor -format=json || [ $? -lt 3 ]; }
+list_secrets() {
+	in_machine node1 curl -fsS --unix-socket /run/disco/disco.sock \
+	    localhost/v1/acl/tokens | jq -r '.[].SecretID' |
+	    grep -x '.\{36\}' >"$T/secrets"
+}
+readable_secrets() {
+	in_machine "$1" runuser -u nobody -- grep -rlsF -D skip -e "$(<"$T/secrets")" \
+	    /etc /home /root /var/lib/disco /var/log/disco || [ $? -le 2 ]
 }
 
 # ---- running the page ----

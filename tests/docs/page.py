@@ -27,7 +27,8 @@ READ_ONLY = (
     r"dig|getent|journalctl|grep|head|tail|awk|jq|promtool query"
     r"|curl(?!.* (-[a-zA-Z]*[XdTF]|--data|--json|--request|--upload|--form))"
     r"|(discoctl|consul) (members|status|why|doctor|checks|catalog|kv get"
-    r"|operator raft list-peers|keyring -list|tls list|secure$))( .*)?")
+    r"|operator raft list-peers|operator autopilot state|keyring -list"
+    r"|tls list|secure$))( .*)?")
 # The paragraph above a repeated command tells the reader to wait, or how long.
 WAITING = r"(?i)\b(wait|seconds|minute|moment)"
 

@@ -3,6 +3,7 @@
  * and read again and has to be the same, and the agent has to survive it.
  */
 #include "catalogd/agent/agent_persist.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "tests/fuzz/catalogd_agent.h"
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -88,6 +89,20 @@ try_check(const char *p, size_t n)
 }
 
 static void
+recall(const struct strs *lines)
+{
+	struct agent		*a = agent_make();
+	struct mesh_ports	 ports;
+
+	mesh_claims_enable(a, 100);
+	mesh_claims_recall(a, lines);
+	mesh_claims_loaded(a);
+	mesh_claims_list(a, &ports);
+	schema_clear(&mesh_ports_schema, &ports);
+	agent_free(a);
+}
+
+static void
 try_state(const char *p, size_t n)
 {
 	struct persisted_state	 s;
@@ -97,8 +112,10 @@ try_state(const char *p, size_t n)
 
 	if (persist_decode_ports(p, n, &ports, err, sizeof(err)) == 0)
 		schema_clear(&persisted_ports_schema, &ports);
-	if (persist_decode_claims(p, n, &claims, err, sizeof(err)) == 0)
+	if (persist_decode_claims(p, n, &claims, err, sizeof(err)) == 0) {
+		recall(&claims.claims);
 		schema_clear(&persisted_claims_schema, &claims);
+	}
 	if (state(p, n, &s, err, sizeof(err)) == -1)
 		return;
 	round_trip(&persisted_state_schema, state, &s);

@@ -37,6 +37,10 @@ try(struct schema *s, const char *text)
 		strs_add(&full.service.tags, "v1");
 		str_set(&full.service.service, "api");
 		VEC_ADD(&full.checks);
+		/* One upstream without any field. */
+		full.service.proxy.upstreams = (struct bytes){
+			(uint8_t *)xstrdup("\x91\x80"), 2, true
+		};
 		(void)filter_match(f, &full);
 		schema_clear(s, &full);
 	}

@@ -9,6 +9,7 @@ import http.client
 import json
 import os
 import signal
+import socket
 import sys
 import time
 from urllib.parse import quote
@@ -354,6 +355,42 @@ def history():
     told.told(all(v["Current"] for v in versions), "a purge removes the old versions", versions)
 
 
+def folder_rollback():
+    go("kv/trees%2F?tab=rollback")
+    shows("a folder without history has nothing to roll back", "kv retention set")
+    for key in "a", "b/" + MARKUP:
+        api("PUT", "kv/conf/tree/" + quote(key), "first")
+    api("PUT", "kv/conf/tree/a", "second")
+    replaced = entry("conf/tree/a")["ModifyIndex"]
+    api("DELETE", "kv/conf/tree/?recurse")
+    go("kv/conf%2Ftree%2F")
+    press("Roll back")
+    shows("a deleted folder has a plan", "conf/tree/b/" + MARKUP, "Restore the deleted key")
+    audit(b, "the plan of a rollback")
+    press("Roll back 2 keys")
+    api("PUT", "kv/conf/tree/a", "third")
+    press("Roll back")
+    shows("a plan that has changed is not applied", "Not rolled back")
+    told.told(api("GET", "kv/conf/tree/?keys") == ["conf/tree/a"], "not even in part")
+    press("Cancel")
+    shows("the view has the new plan", "Replace the current value")
+    press("Roll back 2 keys")
+    finish("Roll back")
+    got = value("conf/tree/a"), value("conf/tree/b/" + MARKUP)
+    told.told(got == (b"second", b"first"), "a rollback restores the folder", got)
+    appears("Delete folder")
+    press("Roll back")
+    until("the earlier change", """
+        const link = active.querySelector(`a[href$="index=${arguments[0]}"]`);
+        link?.click();
+        return link !== null;
+    """, replaced - 1)
+    appears("after index %d" % (replaced - 1))
+    press("Roll back 1 key")
+    finish("Roll back")
+    told.told(value("conf/tree/a") == b"first", "the user can select an earlier change")
+
+
 def policies():
     go("policies")
     press("New policy")
@@ -463,6 +500,118 @@ def intentions():
     told.told(stored() == {"batch": "allow"}, "and deleted", stored())
 
 
+def register_mesh():
+    """shop and orders run on node1, and nothing listens on the port of orders.
+
+    The other services exist only in the catalog.
+    """
+    def proxy(name, service, **upstream):
+        api("PUT", "catalog/register", {"Node": "far", "Address": "192.0.2.7", "Service": {
+            "Service": name, "Kind": "connect-proxy", "Port": 1, "Proxy": {
+                "DestinationServiceName": service,
+                "Upstreams": [{"DestinationName": "orders", "LocalBindPort": 2, **upstream}]}}})
+
+    upstreams = [{"DestinationName": name, "LocalBindPort": 9191 + i}
+                 for i, name in enumerate(("orders", "misspelt", "alias"))]
+    for name, port, settings in ("shop", 1, {"Upstreams": upstreams}), ("orders", 2, {}):
+        api("PUT", "agent/service/register", {"Name": name, "Port": port, "Connect": {
+            "SidecarService": {"Proxy": settings, "Check": {"TTL": "1h", "Status": "passing"}}}})
+    for name in "Till", "audit", "cart", MARKUP:
+        proxy(name + "-sidecar-proxy", name, DestinationName="Orders")
+    proxy("odd-name", "report")
+    proxy("abroad-sidecar-proxy", "abroad", Datacenter="dc2")
+    api("PUT", "config", {"Kind": "service-resolver", "Name": "alias",
+                          "Redirect": {"Service": "orders"}})
+    for source, destination, action in (
+            ("shop", "orders", "allow"), ("till", "orders", "deny"), ("Till", "*", "allow"),
+            ("AUDIT", "orders", "allow"), ("report", "*", "allow")):
+        api("PUT", f"connect/intentions/exact?source={source}&destination={destination}",
+            {"Action": action})
+
+
+def connections(side):
+    """Returns the text of each box on one side of the drawing, by its name."""
+    return dict(b.js("""return [...document.querySelectorAll(`.${arguments[0]} li`)].map(e =>
+        [e.querySelector("strong")?.innerText, e.innerText])""", side))
+
+
+def has_connection(what, side, name, *parts):
+    told.within(what, lambda: all(p in connections(side).get(name, "") for p in parts),
+                lambda: connections(side))
+
+
+def call_orders():
+    try:
+        with socket.create_connection(("127.0.0.1", 9191), timeout=told.DEADLINE_S) as s:
+            s.recv(1)
+    except ConnectionError:
+        pass
+    return True
+
+
+def folded_sidecars():
+    wait("the sidecars", lambda: all(
+        api("GET", f"health/{route}/{name}?passing")
+        for route in ("service", "connect") for name in ("shop", "orders")))
+    for view, mark in (("services", "with sidecar"), ("nodes/node1", "Sidecar on port"),
+                       ("nodes", "orders"), ("search", "orders")):
+        go(view)
+        appears(mark)
+        table = b.js("return document.querySelector('main table').innerText")
+        told.told("shop" in table and "shop-sidecar" not in table, view + " folds sidecars", table)
+    api("PUT", "agent/check/fail/service:shop-sidecar-proxy")
+    go("now")
+    shows("a failing sidecar is reported under its service", "no healthy sidecars")
+    go("services")
+    shows("and in its row", "sidecar critical", "odd-name")
+    audit(b, "the services with sidecars")
+    api("PUT", "agent/check/pass/service:shop-sidecar-proxy")
+    go("services/odd-name")
+    shows("a proxy with another name links to its service", "This is a proxy of report")
+
+
+def topology():
+    go("services/orders")
+    shows("an instance has its sidecar", "Sidecar orders-sidecar-proxy")
+    appears("Show all 8 callers")
+    told.told(len(connections("callers")) == 6, "a long list of callers is cut", text())
+    press("Show all 8 callers")
+    for what, caller, *parts in (
+            ("an exact intention", "shop", "shop → orders"),
+            ("a wildcard, for a proxy of any name", "report", "allowed", "report → *"),
+            ("a deny covers another letter case", "Till", "denied", "till → orders"),
+            ("an allow does not", "audit", "denied", "default policy", "for AUDIT does not"),
+            ("a caller that only an intention names", "AUDIT", "allowed", "No upstream"),
+            ("a name that is markup", MARKUP, "denied"),
+            ("all others", "Any other service", "denied", "default policy")):
+        has_connection("callers: " + what, "callers", caller, *parts)
+    told.told("abroad" not in connections("callers"), "an upstream in dc2 is no caller here")
+    drawn = {name: "denied" not in box for name, box in connections("callers").items()}
+    checked = {name: api("GET", "connect/intentions/check?destination=orders&source=" +
+                         quote(name))["Allowed"] for name in drawn}
+    told.told(drawn == checked, "the servers decide as the drawing does", (drawn, checked))
+    told.within("the service shows that its application is unreachable", lambda: call_orders() and
+                "Cannot connect to orders at 127.0.0.1:2" in text(), text)
+    audit(b, "the callers")
+    go("services/shop")
+    told.within("an upstream shows proxyd's failures in plain words", lambda: call_orders() and
+                soon("return /failed. The sidecar of orders .* closed the/.test(active.innerText)"),
+                text)
+    errors = str(api("GET", "disco/sidecars"))
+    told.told("pull function" not in errors and "non-properly" not in errors,
+              "proxyd does not pass on the words of GnuTLS", errors)
+    has_connection("a misspelt upstream", "upstreams", "misspelt", "No healthy instance")
+    has_connection("a redirect", "upstreams", "alias", "redirects it to orders", "shop → orders")
+    audit(b, "the upstreams")
+    rules = 'service "shop" { policy = "read" } node_prefix "" { policy = "read" }'
+    api("PUT", "acl/policy", {"Name": "shop", "Rules": rules + """
+        service "shop-sidecar-proxy" { policy = "read" }"""})
+    use_token(api("PUT", "acl/token", {"Description": "shop", "Policies": [{"Name": "shop"}]})[
+        "SecretID"], "shop")
+    has_connection("hidden intentions are not guessed", "upstreams", "alias", "may not read")
+    use_token(MANAGER, "Master Token")
+
+
 def other_agent():
     go("services/web")
     press("Manage", "node2")
@@ -529,6 +678,8 @@ def diagnostics():
     wait("the condition", finding)
     go("now")
     shows("the first page has doctor's findings", finding()["Summary"], "consul.json")
+    shows("and where the manual describes them",
+          "/usr/share/doc/disco/" + finding().get("Page", "docs/"))
     audit(b, "the findings")
 
 
@@ -544,9 +695,13 @@ try:
     conflict()
     special_values()
     history()
+    folder_rollback()
     tokens(policies())
     intentions()
     catalog()
+    register_mesh()
+    folded_sidecars()
+    topology()
     diagnostics()
     told.told(b.js("return document.images.length === 0"), "users' text has stayed text")
     errors = [e["message"] for e in b.log() if e["level"] == "SEVERE" and e["source"] != "network"]

@@ -46,10 +46,17 @@ def limited():
 def nothing():
     b.go("/ui/")
     within("who sees nothing is not told that all is well", lambda: "No services or nodes that you can see are failing" in b.text())
+    for view, plural in ("kv", "keys"), ("services", "services"), ("nodes", "nodes"):
+        b.go("/ui/#/" + view)
+        within("hidden %s are not reported as missing" % plural, lambda:
+               "No %s are visible" % plural in b.text() and "not entered a token" in b.text())
+    b.js("document.querySelector('.empty button').click()")
+    within("an empty list offers to enter a token", asks)
 
 
 def refused():
     b.go("/ui/#/kv/secret/a")
+    b.reload()
     within("who is refused is asked for a token", asks)
     told.told("hidden value" not in b.js("return document.documentElement.outerHTML"), "and sees nothing")
     told.told(b.js(FOCUS) == "secret", "the field for it has the focus", b.js(FOCUS))
@@ -88,6 +95,14 @@ def another(secret):
     b.go("/ui/#/kv/app/")
     within("what it may see is shown", lambda: "one" in b.text())
     within("and its name", lambda: button() == "Token: reader of app")
+    told.told("permission" not in b.text(), "a complete list has no warning", b.text())
+    b.go("/ui/#/kv")
+    within("a partial list has one", lambda: "1 key. Your token does not have" in b.text())
+    b.go("/ui/#/kv/secret/")
+    within("a hidden folder is not called empty", lambda:
+           "No keys are visible" in b.text() and "permission to read all keys" in b.text())
+    b.go("/ui/#/kv/app/none/")
+    within("an empty one is", lambda: "No keys\n" in b.text())
 
 
 def wrong():
@@ -103,6 +118,28 @@ def forgotten():
     within("or used again", lambda: button().startswith("Token"))
     b.reload()
     within("who loads the page anew has none", lambda: button() == "No token")
+
+
+def kept():
+    def stored():
+        return b.js("return [Object.values(sessionStorage), localStorage.length, document.cookie]")
+
+    def keep():
+        b.js("document.getElementById('keep').click()")
+
+    b.go("/ui/#/kv/secret/")
+    keep()
+    by_keyboard(MANAGER)
+    told.told(stored() == [[MANAGER], 0, ""], "on request, only the tab stores the token", stored())
+    b.reload()
+    within("and uses it after a reload", lambda: "1 key" in b.text() and "Master" in button())
+    keep()
+    by_keyboard(reader)
+    told.told(stored()[0] == [], "a token that is not kept removes the stored one", stored())
+    keep()
+    by_keyboard(MANAGER)
+    b.js("document.getElementById('forget').click()")
+    told.told(stored()[0] == [], "so does clearing the token", stored())
 
 
 def phone():
@@ -126,6 +163,7 @@ try:
     another(reader)
     wrong()
     forgotten()
+    kept()
     phone()
 finally:
     b.quit()

@@ -1,6 +1,6 @@
 """
 How a cluster of each kind is created, and how a host joins it.  The commands are those of
-high-availability.md, access-control.md and secure-cluster.md in docs/guides.
+operate.md, manual-security.md and secure-cluster.md in docs/guides.
 """
 import json
 import re
@@ -144,7 +144,7 @@ def start_with_ticket(cluster, host):
 
 
 def enroll_again(cluster, host):
-    """secure-cluster.md, "Enroll a host again"."""
+    """operate.md, "Enroll a host again"."""
     before = node_id(host)
     start_with_ticket(cluster, host)
     # If the ticket fails, the agent starts with its old credentials.
@@ -161,7 +161,7 @@ def give_token(cluster, host):
 
 
 def set_agent_token(cluster, host):
-    """access-control.md, "Give each agent a token"."""
+    """manual-security.md, "Turn on ACLs"."""
     options = '-description="agent of {0}" -node-identity={0}:dc1'.format(host)
     secret = _create_token(cluster, options)
     eventually(require_leader, host)

@@ -1,4 +1,4 @@
-"""The procedures of backup-restore.md."""
+"""The procedures of recovery.md."""
 import re
 import shutil
 
@@ -74,7 +74,7 @@ def restore_from_disks(cluster, rng):
 
 
 def _restore_on_new_hosts(cluster, rng, backup, same_addresses, with_keys=False):
-    """The sections "Restore into a new cluster" and "Recover from the loss of all servers"."""
+    """As in "Recover from the loss of all servers", and its variant for other clusters."""
     lost = rng.sample(cluster.servers, len(cluster.servers))
     if with_keys:
         lost.sort(key=lambda server: server is not backup.server)

@@ -41,19 +41,19 @@ def _recreate(cluster, host):
 
 @procedure()
 def recreate_client(cluster, rng):
-    """node-identity.md: a new machine gets the name and the address of a client."""
+    """operate.md: a new machine gets the name and the address of a client."""
     _recreate(cluster, rng.choice(cluster.clients))
 
 
 @procedure(when=lambda c: len(c.servers) >= 3)
 def recreate_server(cluster, rng):
-    """lost-quorum.md, "Replace one server"."""
+    """recovery.md, "Repair one server"."""
     _recreate(cluster, rng.choice(cluster.servers))
 
 
 @procedure(when=lambda c: len(c.servers) >= 3)
 def discard_raft_log(cluster, rng):
-    """lost-quorum.md, "Replace one server", if the disk is still readable."""
+    """recovery.md, "Repair one server", if the disk is still readable."""
     server = rng.choice(cluster.servers)
     server.systemctl("stop")
     start_without_log(server)
@@ -78,7 +78,7 @@ def add_server(cluster, rng):
 
 @procedure(when=lambda c: c.kind != "secure" and len(c.servers) < 5 and len(c.clients) > 1)
 def promote_client(cluster, rng):
-    """high-availability.md: a client is restarted as a server."""
+    """A client is restarted as a server."""
     host = rng.choice(cluster.clients)
     cluster.clients.remove(host)
     cluster.servers.append(host)
@@ -103,7 +103,7 @@ def remove_server(cluster, rng):
 
 @procedure()
 def replace_server(cluster, rng):
-    """high-availability.md, "Replace a server"."""
+    """operate.md, "Replace a server"."""
     old = rng.choice(cluster.servers)
     joining.add(cluster, cluster.servers)
     _leave(cluster, old)

@@ -1,4 +1,4 @@
-"""The procedures of lost-quorum.md."""
+"""The procedures of recovery.md."""
 import json
 
 import invariants

@@ -9,7 +9,7 @@ from waiting import eventually, require
 
 @procedure(when=lambda c: c.kind == "open")
 def secure_cluster(cluster, rng):
-    """secure-cluster.md, "Secure a running cluster"."""
+    """upgrade.md, "Secure a running cluster"."""
     admin = cluster.admin()
     admin.run("discoctl secure -to=tokens")
     joining.grant_permissions(cluster)
@@ -27,7 +27,7 @@ def secure_cluster(cluster, rng):
 
 @procedure(when=lambda c: c.kind != "open", old_too=True)
 def rotate_gossip_key(cluster, rng):
-    """encryption.md, "Rotate the gossip key"."""
+    """operate.md, "Rotate the gossip key"."""
     admin = cluster.admin()
     before = _only_key(admin.run("discoctl keyring -list"))
     key = _only_key(admin.run("discoctl keyring -rotate"))
@@ -48,7 +48,7 @@ def _only_key(output):
 
 @procedure(when=lambda c: c.kind == "secure", old_too=True)
 def rotate_ca(cluster, rng):
-    """secure-cluster.md, "Rotate the CA"."""
+    """operate.md, "Rotate the CA"."""
     _rotate_ca(cluster, cluster.hosts)
     save_backup(cluster, rng)
 

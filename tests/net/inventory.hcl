@@ -7,8 +7,5 @@ acl {
     agent = "5f0c7a52-3d1e-4b6a-9c48-0e2f6b1d7a93"
   }
 }
-connect {
-  enabled = true
-}
 encrypt = "q6urq6urq6urq6urq6urqw=="
 translate_wan_addrs = true

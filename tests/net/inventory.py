@@ -4,7 +4,7 @@ import re
 import subprocess
 import sys
 
-from inventory_data import ROOT, get, load, request
+from inventory_data import NAMED, ROOT, get, load, request
 from inventory_table import ROWS, TYPES, rows_of
 from model_wire import Client
 from told import told, within
@@ -13,10 +13,13 @@ DISCOD, KEYS_FILE = sys.argv[1:]
 SAMPLES = {"string": "1s", "int": 1, "bool": True, "list": ["x"], "map": {"Mode": "x"}}
 REASON = re.compile("disco|Enterprise")
 NO_METHOD = re.compile("can't find|do not support")
+BY_VERSION = {"connect.enabled": "ConnectEnabled",
+              "enable_central_service_config": "EnableCentralServiceConfig"}
 # The fields without which an entry of that kind is invalid.
 ENTRIES = {"service-intentions": {"Sources": [{"Name": "s", "Action": "allow"}]},
            "service-splitter": {"Splits": [{"Weight": 100}]}}
 client = Client("10.0.0.2")
+responses = {}      # of the sections of the kind "field", by path
 
 
 def read(path):
@@ -79,7 +82,7 @@ def header(row):
     return (name.lower() in request("GET", path).headers) == (row.verdict == "served")
 
 
-def field(row, responses={}):
+def field(row):
     path = row.section[1]
     if path not in responses:
         responses[path] = request("GET", path)
@@ -88,6 +91,21 @@ def field(row, responses={}):
         return responses[path].status == 200 and not found
     return found and all(isinstance(v, TYPES[row.type]) or
                          (v is None and row.type in ("list", "map")) for v in found)
+
+
+def status(row):
+    method, path, code = re.match(r"(?:([A-Z]+):)?(.*)=(\d+)", row.name).groups("GET")
+    return (request(method, path).status == int(code)) == (row.verdict == "served")
+
+
+def default(row):
+    """The agent shows the defaults that depend on its version.  keys.def has the others."""
+    name, value = row.name.split("=")
+    if name in BY_VERSION:
+        found = [json.dumps(get("agent/self")["DebugConfig"][BY_VERSION[name]])]
+    else:
+        found = re.findall(rf'^K\(\w+, "{name}", \w+, "(.*)"', read("discod/config/keys.def"), re.M)
+    return (found == [value]) == (row.verdict == "served")
 
 
 def method(row):
@@ -170,15 +188,38 @@ def check_page():
          wrong)
 
 
-def main():
-    load()
+def load_newer():
+    """Writes what version 0.5 cannot hold, and gets the responses that need more than a GET."""
+    def metrics():
+        responses["agent/metrics"] = r = request("GET", "agent/metrics")
+        return r.value["Counters"] and r.value["Samples"]
+
+    named = {"AccessorID": NAMED, "Name": "n", "ServiceIdentities": [{"ServiceName": "web"}]}
+    within("a token gets a name", lambda: request("PUT", "acl/token", named).status == 200)
+    request("PUT", "acl/auth-method", {"Name": "named", "Type": "jwt", "TokenNameFormat": "n",
+                                       "Config": get("acl/auth-method/m")["Config"]})
+    request("PUT", "catalog/register", {"Node": "worker", "Address": "10.1.0.3", "Check": {
+        "Name": "c", "Type": "session", "Definition": {"SessionName": "s"}}})
+    responses["txn"] = request("PUT", "txn", [
+        {"KV": {"Verb": "get", "Key": "k"}}, {"Node": {"Verb": "get", "Node": {"Node": "far"}}},
+        {"Service": {"Verb": "get", "Node": "far", "Service": {"ID": "db"}}},
+        {"Check": {"Verb": "get", "Check": {"Node": "far", "CheckID": "c"}}}])
+    responses["txn?failing"] = request("PUT", "txn", [{"KV": {"Verb": "get", "Key": "none"}}])
+    within("an interval of the metrics has ended", metrics)
     request("PUT", "agent/service/register",
             {"Name": "ports", "Ports": [{"Name": "a", "Port": 1, "Default": True}]})
     within("the catalog has a service with Ports", lambda: get("catalog/service/ports"))
     request("PUT", "config", {"Kind": "service-resolver", "Name": "web",
                               "Failover": {"*": {"Service": "db"}}})
-    checks = field, header, route, method, key, kind, entry, parameter
-    told({row.section[0] for row in ROWS} == {check.__name__ for check in checks} and
+
+
+def main():
+    load()
+    load_newer()
+    days = get("connect/ca/roots")["Roots"][0]["DaysRemaining"]
+    told(3645 <= days <= 3653, "a new root has ten years left", days)
+    checks = field, header, status, route, method, key, default, kind, entry, parameter
+    told({row.section[0] for row in ROWS} == {"grpc", *(check.__name__ for check in checks)} and
          {row.verdict for row in ROWS} == {"served", "ignored", "refused", "absent"},
          "each row has a known section and a verdict")
     for check in checks:

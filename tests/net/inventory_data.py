@@ -13,14 +13,16 @@ ROOT = "5f0c7a52-3d1e-4b6a-9c48-0e2f6b1d7a93"
 # In the table's requests, these words stand for a token's accessor and secret.
 TOKEN = "7a000000-0000-4000-8000-000000000001"
 SECRET = "7a000000-0000-4000-8000-000000000002"
+NAMED = "7a000000-0000-4000-8000-000000000003"      # a token with a name, if there is one
 
 Response = collections.namedtuple("Response", "status headers text value")
 
 
 def request(method, path, body=None):
-    path = path.replace("TOKEN", TOKEN).replace("SECRET", SECRET)
+    path = path.replace("TOKEN", TOKEN).replace("SECRET", SECRET).replace("NAMED", NAMED)
     conn = http.client.HTTPConnection("127.0.0.1", 8500, timeout=DEADLINE_S)
-    conn.request(method, "/v1/" + path, body if body is None else json.dumps(body),
+    conn.request(method, path if path.startswith("/") else "/v1/" + path,
+                 body if body is None else json.dumps(body),
                  {} if "token=" in path else {"X-Consul-Token": ROOT})
     r = conn.getresponse()
     text = r.read().decode("latin-1")

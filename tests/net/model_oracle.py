@@ -1,7 +1,7 @@
 """
 The oracle of the model test: what a token may change, and what it may see.
 
-It is written from docs/guides/access-control.md.  It looks at rows, never at the
+It is written from disco-acl(7).  It looks at rows, never at the
 request that changed or returned them.  A state maps each table's name to its rows.
 """
 import json

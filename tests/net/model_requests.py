@@ -600,9 +600,10 @@ KINDS = {
     **each(dangerous("keyring:write", tail("", GOSSIP_KEY)), """POST /v1/operator/keyring,
            PUT /v1/operator/keyring, DELETE /v1/operator/keyring, PUT /v1/disco/keyring/rotate"""),
     **each(rows(), "GET /v1/disco/secure, Disco.Phase"),
+    "Internal.KeyringOperation": needs("keyring:read", lambda d: {"Operation": "list"}),
     # Only other servers may call these.
     "Disco.SetPhase": fails(),
-    **each(fails(), "Internal.KeyringOperation, Internal.KeyringRotate, Ticket.Use"),
+    **each(fails(), "Internal.KeyringRotate, Ticket.Use"),
     "GET /v1/snapshot": dangerous("acl:write"),
     "PUT /v1/snapshot": dangerous("acl:write", tail("", b"x")),
     **each(needs("acl:write"), "GET /v1/disco/ticket, Ticket.List, Ticket.Set"),

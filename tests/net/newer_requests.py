@@ -104,4 +104,30 @@ told(state["Voters"] == [state["Leader"]] and leader["State"] == "leader" and
 usage = rpc("Operator.Usage").body["Usage"]
 told(usage == get("/v1/operator/usage")["Usage"] and usage["dc1"]["Services"] > 1,
      "Operator.Usage has the numbers of /v1/operator/usage", usage)
-told("one datacenter" in rpc("Operator.Usage", Global=True).error, "but not for all datacenters")
+
+
+def session(name, *checks):
+    return client.http("", "PUT", "/v1/session/create",
+                       {"Node": "worker", "Name": name, "NodeChecks": list(checks)})
+
+
+def statuses():
+    return [check["Status"] for check in get("/v1/health/node/worker")]
+
+
+worker = {"Node": "worker", "Address": "10.1.0.3", "Checks": [
+    {"Name": name, "Type": "session", "Definition": {"SessionName": name}} for name in "ab"]}
+within("checks name their sessions",
+       lambda: not client.http("", "PUT", "/v1/catalog/register", worker).error)
+r = session("other", "a")
+told(r.error and "critical state" in repr(r), "another session cannot depend on such a check", r)
+first = session("a", "a").body["ID"]
+told(statuses() == ["passing", "critical"], "a session makes its own check pass", statuses())
+session("b", "a")
+told(statuses() == ["passing", "passing"], "so does a second, which depends on the first check")
+put("the first session ends", "/v1/session/destroy/" + first, None)
+told(statuses() == ["critical", "critical"] and not get("/v1/session/node/worker"),
+     "its check fails, which ends the second and fails that one's check", statuses())
+session("a", "a")
+put("a node is removed with a session and its check", "/v1/catalog/deregister", {"Node": "worker"})
+told(not statuses() and not get("/v1/session/node/worker"), "both are gone")

@@ -12,6 +12,8 @@ import struct
 import sys
 import urllib.request
 
+from inventory_table import rows_of
+from model_wire import Client
 from subscriber import HANGS_S, PATH, Request, connect, framed
 
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), ".."))
@@ -173,6 +175,22 @@ def other_datacenter(conn):
     same("a restore there resets the stream", conn.ended(stream)[0], 10)
 
 
+def budget():
+    """A query for another datacenter costs more than 2,304 of the 200,000 bytes."""
+    conn = connect(HOST)
+    streams = [conn.subscribe(Key="far", Datacenter="dc2", Token=MASTER) for _ in range(90)]
+    conn.until(lambda: any(stream.end for stream in streams))
+    same("streams to another datacenter count as blocking queries",
+         {stream.end[0] for stream in streams if stream.end}, {8})
+    conn.sock.close()
+
+
+def usage():
+    within("Operator.Usage has the numbers of both datacenters", lambda: (
+        got := Client(HOST).rpc(MASTER, "Operator.Usage", {"Global": True}).body.get("Usage")) and
+        sorted(got) == ["dc1", "dc2"] and got == api("GET", "operator/usage?global")["Usage"])
+
+
 def refusals(conn):
     same("an unknown topic", conn.subscribe(Topic=99, Key="web").end, (2, "unknown topic 99"))
     same("an unknown token", conn.subscribe(Key="web", Token="unknown").end, (2, "ACL not found"))
@@ -185,7 +203,9 @@ def refusals(conn):
     same("a malformed request", conn.ended(conn.call(framed(b"\x12\x7f")))[0], 3)
     same("a large request", conn.ended(conn.call(struct.pack(">BI", 0, 1 << 30))),
          (8, "request too large"))
-    same("an unknown method", conn.ended(conn.call(framed(b""), "/a.B/C"))[0], 12)
+    same("the inventory has the verdict of each gRPC service",
+         [row.name for row in rows_of("grpc") if (row.verdict == "refused") !=
+          (conn.ended(conn.call(framed(b""), f"/{row.name}/Subscribe"))[0] == 12)], [])
     path = "/hashicorp.consul.internal.peering.PeeringService/TrustBundleListByService"
     same("the trust bundles of peers", conn.ended(conn.call(framed(b""), path))[0], 9)
 
@@ -305,6 +325,8 @@ def main():
     for part in changes, fields, other_datacenter, refusals, tokens, restore:
         part(conn)
     conn.sock.close()
+    usage()
+    budget()
     slow()
     many()
     conn = connect(HOST)

@@ -1,6 +1,7 @@
 /*
  * Conditions: their life in a process, reports, and the page that lists them.
  */
+#include <regex.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -152,15 +153,22 @@ START_TEST(the_manual_lists_every_kind_with_its_severity)
 	const struct condition	*c;
 	char			*page, row[128];
 	size_t			 kind, len;
+	regex_t			 regex;
 
 	page = file_read("docs/reference/conditions.md", 1 << 20, &len);
 	ck_assert_ptr_nonnull(page);
 	for (kind = 0; kind < CONDITION_KINDS; kind++) {
 		add(&report, (enum condition_kind)kind, "n", "");
 		c = &report.conditions.item[kind];
-		(void)snprintf(row, sizeof(row), "| `%s` | %s |", c->kind,
-		    c->severity);
-		ck_assert_msg(strstr(page, row) != NULL, "no row %s", row);
+		/* The first cell of a row can have several kinds. */
+		(void)snprintf(row, sizeof(row),
+		    "^[|][^|]*`%s`[^|]*[|] %s [|]", c->kind, c->severity);
+		ck_assert_int_eq(regcomp(&regex, row,
+		    REG_EXTENDED | REG_NEWLINE | REG_NOSUB), 0);
+		ck_assert_msg(regexec(&regex, page, 0, NULL, 0) == 0,
+		    "no row %s", row);
+		regfree(&regex);
+		ck_assert_ptr_eq(strstr(c->page, "docs/"), c->page);
 	}
 	free(page);
 }

@@ -352,7 +352,43 @@ START_TEST(takes_so_much_work_and_no_more)
 }
 END_TEST
 
+START_TEST(selects_by_the_upstreams_of_a_proxy)
+{
+	/* [{"DestinationName": "db"}, {"LocalBindPort": 7}] */
+	static const char list[] = "\x92\x81\xaf" "DestinationName\xa2" "db"
+	    "\x81\xad" "LocalBindPort\x07";
+	static const struct {
+		const char	*text;
+		size_t		 len;
+		bool		 yes;
+	} cases[] = {
+		{ "Upstreams.DestinationName == db", sizeof(list) - 1, true },
+		{ "Upstreams.DestinationName == web", sizeof(list) - 1, false },
+		{ "Upstreams.LocalBindPort == 7", sizeof(list) - 1, true },
+		{ "Upstreams.LocalBindPort == 7", sizeof(list) - 2, false },
+		{ "Upstreams.DestinationName != db", 0, false },
+	};
+	struct proxy_config	 proxy = { 0 };
+	struct filter		*f;
+	char			*why;
+
+	proxy.upstreams.p = (uint8_t *)(uintptr_t)list;
+	for (size_t i = 0; i < NELEM(cases); i++) {
+		proxy.upstreams.n = cases[i].len;
+		f = filter_new(&proxy_config_schema, cases[i].text, &why);
+		ck_assert_msg(f != NULL, "%s: %s", cases[i].text, why);
+		ck_assert_msg(filter_match(f, &proxy) == cases[i].yes, "%zu",
+		    i);
+		filter_free(f);
+	}
+	ck_assert_ptr_null(filter_new(&proxy_config_schema,
+	    "Upstreams.Config.x == y", &why));
+	free(why);
+}
+END_TEST
+
 UNIT_MAIN("filter", takes_so_much_work_and_no_more,
+    selects_by_the_upstreams_of_a_proxy,
     elements_and_long_texts_count_as_work,
     matches_as_consul_did, says_what_is_wrong_in_consuls_words,
     bounds_length_and_depth, cuts_the_rows_of_an_answer_and_gives_them_back)

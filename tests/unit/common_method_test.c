@@ -91,9 +91,9 @@ START_TEST(what_changes_something_is_not_repeated)
 }
 END_TEST
 
-START_TEST(gossip_keys_are_for_servers_alone)
+START_TEST(only_servers_rotate_the_gossip_key)
 {
-	const struct method	*keys = method_find("Internal.KeyringOperation");
+	const struct method	*keys = method_find("Internal.KeyringRotate");
 
 	ck_assert_uint_eq(keys->door & METHOD_FROM_WIRE, 0);
 	ck_assert_uint_ne(keys->door & METHOD_FROM_SERVER, 0);
@@ -170,9 +170,9 @@ START_TEST(what_may_not_be_called_is_refused_in_the_words_of_peers)
 		    "rpc: can't find service Parent.Status" },
 		{ "Gossip.Nope", METHOD_FROM_WIRE,
 		    "rpc: can't find service Gossip.Nope" },
-		{ "Internal.KeyringOperation", METHOD_FROM_WIRE,
-		    "rpc: can't find method Internal.KeyringOperation" },
-		{ "Internal.KeyringOperation",
+		{ "Internal.KeyringRotate", METHOD_FROM_WIRE,
+		    "rpc: can't find method Internal.KeyringRotate" },
+		{ "Internal.KeyringRotate",
 		    METHOD_FROM_WIRE | METHOD_FROM_SERVER, "" },
 		{ "Agent.Services", METHOD_FROM_HTTP, "" },
 		{ "Agent.Nope", METHOD_FROM_HTTP,
@@ -243,7 +243,7 @@ UNIT_MAIN("common_method", every_method_is_found_by_its_name,
     every_method_may_be_called_by_somebody,
     what_concerns_one_node_is_closed_to_the_network,
     what_changes_something_is_not_repeated,
-    gossip_keys_are_for_servers_alone, who_has_no_certificate_may_get_one,
+    only_servers_rotate_the_gossip_key, who_has_no_certificate_may_get_one,
     a_process_has_the_doors_that_its_work_needs,
     what_may_not_be_called_is_refused_in_the_words_of_peers,
     a_request_has_the_length_that_its_method_takes,

@@ -1,6 +1,6 @@
 /*
  * Who is who in gossip: what a name or a node id is worth that turns up at
- * another address (docs/guides/node-identity.md).
+ * another address; see gossipd(8).
  */
 #include "common/model/node_identity.h"
 #include "gossipd/gossipd.h"

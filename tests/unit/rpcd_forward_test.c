@@ -267,15 +267,15 @@ START_TEST(whence_a_call_comes_is_said_to_disco_alone)
 
 	world_call(w, 1, ECHO, CALL_SERVER, CALL_VIA_SERVER, "\x80", 1);
 	world_run(w, 1);
-	ck_assert_uint_eq(w->flags, CALL_VIA_SERVER);
+	ck_assert_uint_eq(w->flags, CALL_VIA_SERVER | CALL_NOT_SERVER);
 	world_call(w, 2, ECHO, CALL_SERVER, 0, "\x80", 1);
 	world_run(w, 2);
-	ck_assert_uint_eq(w->flags, 0);
+	ck_assert_uint_eq(w->flags, CALL_NOT_SERVER);
 	w->consul = true;
 	world_server(w, NULL, "s1", w->port);
 	world_call(w, 3, ECHO, CALL_SERVER, CALL_VIA_DC, "\x80", 1);
 	world_run(w, 3);
-	ck_assert_uint_eq(w->flags, 0);
+	ck_assert_uint_eq(w->flags, CALL_NOT_SERVER);
 	world_free(w);
 }
 END_TEST

@@ -20,7 +20,7 @@
 #define SILENT		"Status.Leader"
 #define SILENT_WRITE	"Session.Apply"
 #define FAIL		"Status.Peers"
-#define SERVERS_ALONE	"Internal.KeyringOperation"
+#define SERVERS_ALONE	"Internal.KeyringRotate"
 
 /* The watch_memory that leaves room for n reads with a request of one byte. */
 #define READS(n)	(admission_cost(1) * 8 * (n))

@@ -146,7 +146,10 @@ check_config(struct server *srv, const struct acl_auth_method *m,
 		free(why);
 		return;
 	}
-	(void)jwt_url_check(srv, &conf, r);
+	if (token_name_fits(srv, m->name_format, r))
+		free(login_token_name(m, &conf, NULL, r));
+	if (r->error == NULL)
+		(void)jwt_url_check(srv, &conf, r);
 	schema_clear(&jwt_config_schema, &conf);
 }
 

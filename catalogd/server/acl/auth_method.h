@@ -69,6 +69,13 @@ bool binding_selects(const char *selector, const struct jwt_says *);
 /* The text with ${name} as names has it, in lower case; NULL: why not.  The
  * caller frees both. */
 char *binding_fill(const char *text, const struct strmap *names, char **why);
+/*
+ * Returns the method's TokenNameFormat with its variables filled in, which the
+ * caller frees, or NULL with the error in the reply.  To validate the format,
+ * pass NULL for the claims.
+ */
+char *login_token_name(const struct acl_auth_method *,
+    const struct jwt_config *, const struct jwt_says *, struct reply *);
 
 /* ---- auth_method.c ---- */
 

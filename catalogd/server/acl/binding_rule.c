@@ -19,7 +19,7 @@
 struct vars {
 	const struct jwt_config	*conf;
 	const struct jwt_says	*says;
-	const struct strmap	*names;		/* instead of both, or NULL */
+	const struct strmap	*names;		/* further ones, or NULL */
 };
 
 /* "value.user" or the like.  NULL: no claim is mapped to it. */
@@ -29,8 +29,10 @@ var_value(const struct vars *v, const char *name)
 	static const char prefix[] = "value.";
 	const struct strmap *known;
 
-	if (v->names != NULL)
+	if (v->names != NULL && strmap_get(v->names, name) != NULL)
 		return strmap_get(v->names, name);
+	if (v->conf == NULL)
+		return NULL;
 	known = &v->conf->values;
 	if (strncmp(name, prefix, sizeof(prefix) - 1) != 0)
 		return NULL;
@@ -100,6 +102,24 @@ binding_fill(const char *text, const struct strmap *names, char **why)
 	const struct vars v = { .names = names };
 
 	return name_make(text, true, &v, why);
+}
+
+char *
+login_token_name(const struct acl_auth_method *m, const struct jwt_config *conf,
+    const struct jwt_says *says, struct reply *r)
+{
+	struct strmap names = { 0 };
+	const struct vars v = { .conf = conf, .says = says, .names = &names };
+	char *name, *why = NULL;
+
+	strmap_put(&names, "auth_method_name", m->name);
+	strmap_put(&names, "auth_method_type", m->type);
+	name = name_make(str_or(m->name_format, ""), false, &v, &why);
+	if (name == NULL)
+		reply_error(r, "Invalid Auth Method: TokenNameFormat: %s", why);
+	strmap_clear(&names);
+	free(why);
+	return name;
 }
 
 /* ---- kinds of rules ---- */

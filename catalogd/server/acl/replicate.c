@@ -18,6 +18,7 @@
  * Leadership is lost: all of it is dropped, and another server begins anew.
  * A restore in this datacenter starts it over, too.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -82,6 +83,7 @@ struct replicate {
 	unsigned			 failing;	/* a bit per follower */
 	struct follower			 f[FOLLOWERS];
 	struct acl_replication_status	 status;	/* strings are lent */
+	char				 error[256];	/* for the status */
 };
 
 static const struct {
@@ -161,8 +163,12 @@ fail(struct follower *f, const char *why)
 	condition_set(CONDITION_REPLICATION_FAILING, "", "The last attempt to "
 	    "copy the %s from %s failed with: %s", names[f->what].many,
 	    f->rep->srv->agent.primary_datacenter, why);
-	if (f->what < FOLLOWED)
+	if (f->what < FOLLOWED) {
+		(void)snprintf(f->rep->error, sizeof(f->rep->error),
+		    "cannot replicate %s: %s", names[f->what].many, why);
+		f->rep->status.last_error_message = f->rep->error;
 		f->rep->status.last_error = this_second();
+	}
 	drop_round(f);
 	later(f, delay_ms, list);
 }

@@ -398,7 +398,7 @@ list_token(const struct acl_token *t, void *arg)
 	    (struct acl_token_stub){
 		.accessor = t->accessor, .description = t->description,
 		.secret = l->secrets ? t->secret : NULL,
-		.templated = t->templated,
+		.name = t->name, .templated = t->templated,
 		.policies = t->policies, .roles = t->roles,
 		.service_identities = t->service_identities,
 		.node_identities = t->node_identities, .local = t->local,

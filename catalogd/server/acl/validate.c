@@ -12,11 +12,13 @@
 #include "catalogd/server/acl/validate.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
+#include "catalogd/server/core/version_gate.h"
 #include "catalogd/store/store_acl_hash.h"
 #include "common/base/duration.h"
 #include "common/types/errors.h"
 
 #define POLICY_NAME_MAX	128
+#define TOKEN_NAME_MAX	1024	/* bytes; every token list has the name */
 #define LASTS_LEAST	(60 * NS_PER_S)
 #define LASTS_MOST	(24 * 3600 * NS_PER_S)
 
@@ -543,6 +545,17 @@ accessor_fits(const struct acl_token *t, struct reply *r)
 	return false;
 }
 
+bool
+token_name_fits(const struct server *srv, const char *name, struct reply *r)
+{
+	if (str_empty(name))
+		return true;
+	if (strlen(name) > TOKEN_NAME_MAX)
+		reply_error(r, "the token name has %zu bytes (limit: %d)",
+		    strlen(name), TOKEN_NAME_MAX);
+	return r->error == NULL && level_reached(srv, TOKEN_NAME_MINOR, r);
+}
+
 void
 token_write(struct server *srv, struct acl_token *t, unsigned how,
     struct wbuf *entry, struct reply *r)
@@ -557,7 +570,8 @@ token_write(struct server *srv, struct acl_token *t, unsigned how,
 		.missing_links = login, .no_empty = login
 	};
 
-	if (!may_write(srv, t, r) || !accessor_fits(t, r))
+	if (!may_write(srv, t, r) || !accessor_fits(t, r) ||
+	    !token_name_fits(srv, t->name, r))
 		return;
 	if ((how & TOKEN_CREATE) != 0 || str_empty(t->accessor))
 		create_token(srv, t, login, r);

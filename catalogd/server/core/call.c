@@ -39,6 +39,7 @@ call_free(struct server_call *c)
 	quota_release(&c->reserved);
 	free(c->token);
 	schema_clear(&query_head_schema, &c->head);
+	free(c->payer);
 	if (c->failover != NULL)
 		c->failover_free(c->failover);
 	free(c->last_error);

@@ -19,7 +19,6 @@
 #include "common/privsep/call.h"
 #include "common/types/rpc.h"
 
-struct failover;
 struct reply;
 struct reservation;
 struct server;
@@ -85,11 +84,12 @@ struct server_call {
 	/* Forwarding. */
 	void			*forward;	/* the handle from env.call() */
 	uint64_t		 forward_to;	/* the leader's Raft ID */
+	char			*payer;		/* see msg_call; or NULL */
 	/* Runs when the timer fires in CALL_FORWARDED. */
 	void			(*give_up)(struct server_call *);
 	/* The state of a method's failover() hook, and its destructor. */
-	struct failover		*failover;
-	void			(*failover_free)(struct failover *);
+	void			*failover;
+	void			(*failover_free)(void *);
 };
 TAILQ_HEAD(server_calls, server_call);
 

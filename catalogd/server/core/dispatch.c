@@ -733,6 +733,7 @@ server_call(struct server *srv, const struct msg_call *mc,
 	c->lean = (mc->flags & CALL_LEAN) != 0;
 	c->admin = (mc->flags & CALL_ADMIN) != 0;
 	str_set(&c->token, mc->token);
+	str_set(&c->payer, mc->payer);
 	c->start_ms = c->wait_ms = ev_now(srv->ev);
 	c->fn = fn;
 	c->arg = arg;

@@ -37,6 +37,9 @@
 #define GRACE_MS 1000		/* for answers of the leader before */
 #define SILENCE_MS 2500		/* the same, while no leader is heard */
 #define ORDERLY_BEATS 4		/* heartbeats; an election timeout is longer */
+/* A datacenter's servers hold a call for 7 s while they have no leader. */
+#define REMOTE_MS 10000
+#define NAMES_MS 6000
 
 /* The leader's id; 0: none is known. */
 static uint64_t
@@ -161,9 +164,43 @@ forward_datacenter(struct server_call *c)
 	mc.target = CALL_DC;
 	mc.datacenter = c->head.datacenter;
 	mc.flags = CALL_VIA_DC;
+	mc.payer = c->payer;
 	call_move(c, CALL_REMOTE);
 	c->forward = srv->env.call(&mc, c->body, c->len, 0, on_datacenter, c,
 	    srv->env.arg);
+}
+
+void *
+forward_list_datacenters(struct server_call *c, call_fn *fn, void *arg)
+{
+	const uint8_t none[] = { 0x80 };
+	struct msg_call m = {
+		.method = (char *)(uintptr_t)"Catalog.ListDatacenters",
+		.target = CALL_HERE
+	};
+
+	call_move(c, CALL_REMOTE);
+	return c->srv->env.call(&m, none, sizeof(none), NAMES_MS, fn, arg,
+	    c->srv->env.arg);
+}
+
+void *
+forward_ask(struct server_call *c, char *datacenter, const char *method,
+    struct schema *schema, const void *request, call_fn *fn, void *arg)
+{
+	struct msg_call m = {
+		.method = (char *)(uintptr_t)method, .target = CALL_DC,
+		.datacenter = datacenter, .flags = CALL_VIA_DC
+	};
+	struct wbuf w;
+	void *handle;
+
+	wb_init(&w, 0);
+	schema_encode(schema, request, &w);
+	handle = c->srv->env.call(&m, w.p, w.len, REMOTE_MS, fn, arg,
+	    c->srv->env.arg);
+	wb_free(&w);
+	return handle;
 }
 
 void

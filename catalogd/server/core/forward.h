@@ -9,6 +9,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "common/privsep/call.h"
+
+struct schema;
 struct server;
 struct server_call;
 struct wbuf;
@@ -28,6 +31,15 @@ bool forward_call(struct server_call *);
  * Sends the call to its Datacenter, or fails and frees it if that is unknown.
  */
 void forward_datacenter(struct server_call *);
+/*
+ * For a method's failover() hook.  The first function moves the call to
+ * CALL_REMOTE and requests the names of all datacenters, the nearest first.
+ * The second sends a request to one of them.  Both return a handle for
+ * env.call_cancel().
+ */
+void *forward_list_datacenters(struct server_call *, call_fn *, void *arg);
+void *forward_ask(struct server_call *, char *datacenter, const char *method,
+    struct schema *, const void *request, call_fn *, void *arg);
 /* Cancels the outgoing request, if any.  The call is not freed. */
 void forward_cancel(struct server_call *);
 /*

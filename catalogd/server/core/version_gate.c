@@ -257,6 +257,23 @@ level_claim_ports(struct server *srv, const struct node_service *s)
 		(void)level_claim(srv, PORTS_MINOR, NULL);
 }
 
+bool
+level_claim_check(struct server *srv, const struct health_check *c,
+    struct reply *r)
+{
+	struct level_state	l;
+
+	if (!check_is_for_session(c))
+		return true;
+	if (!level_claim(srv, LEVEL_SESSION_CHECKS, r))
+		return false;
+	/* The store needs the level, which -dev does not otherwise record. */
+	l = level_current(srv);
+	if (store_level(srv->store)->level == 0 && srv->level_proposals == 0)
+		propose_level(srv, &l);
+	return true;
+}
+
 /* ---- moving the level ---- */
 
 /*

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+struct health_check;
 struct level_state;
 struct member;
 struct node_service;
@@ -35,6 +36,7 @@ struct wbuf;
 #define REDATE_MINOR	6	/* KEY_HISTORY_REDATE */
 #define SECURITY_MINOR	5
 #define STREAM_MINOR	5	/* TOPIC_ROWS and Disco.ServiceIndex */
+#define TOKEN_NAME_MINOR 6	/* Name and TokenNameFormat */
 #define NEWER_FIELDS_MINOR 5	/* S_NEWER */
 
 /* Returns the x of a version "0.x", or UINT_MAX for any other string. */
@@ -78,6 +80,9 @@ void drop_newer_fields(struct server *, struct schema *, void *request);
  * without serving them, so the write is safe at its level too.
  */
 void level_claim_ports(struct server *, const struct node_service *);
+/* Does level_claim() for a check that is about to be proposed. */
+bool level_claim_check(struct server *, const struct health_check *,
+    struct reply *r);
 
 /* ---- moving the level ---- */
 

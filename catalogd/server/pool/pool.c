@@ -231,13 +231,28 @@ judged(struct gossip_call *c)
 	return true;
 }
 
+/* If the default policy allows, anybody at the RPC port could read the keys. */
+static bool
+refuses_client(const struct gossip_call *c)
+{
+	const struct gossip	*g = c->g;
+
+	return c->method->keyring && c->from_client && (g->rights == NULL ||
+	    !rights_enabled(g->rights) || g->conf->acl.default_allow);
+}
+
 static void
 on_soon(void *arg)
 {
 	struct gossip_call	*c = arg;
 
-	if (c->error != NULL || judged(c))
-		gossip_run(c);
+	if (c->error == NULL && !judged(c))
+		return;
+	if (c->error == NULL && refuses_client(c))
+		c->error = xstrdup("disco's servers accept keyring requests "
+		    "from a client only if the default ACL policy is deny; "
+		    "run the command on a server");
+	gossip_run(c);
 }
 
 static void
@@ -283,6 +298,7 @@ gossip_call(struct gossip *g, const struct msg_call *m, const uint8_t *body,
 	c->fn = fn;
 	c->arg = arg;
 	c->admin = (m->flags & CALL_ADMIN) != 0;
+	c->from_client = (m->flags & CALL_NOT_SERVER) != 0;
 	c->via = (unsigned)m->flags & (CALL_VIA_SERVER | CALL_VIA_DC);
 	c->method = handlers[method_find(m->method)->id];
 	wb_init(&c->reply, 0);

@@ -52,6 +52,7 @@ struct gossip_call {
 	struct wbuf			 reply;
 	struct keyring_request		 keyring;
 	bool				 admin;	/* root's, who needs no token */
+	bool				 from_client; /* CALL_NOT_SERVER */
 	struct rights_wait		*judging;
 	struct keyring_responses	 keys;
 	struct key_part			*part;	/* other datacenters */

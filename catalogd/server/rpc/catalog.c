@@ -156,6 +156,9 @@ catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
 		}
 		req->skip_node_update = true;
 	}
+	for (size_t i = 0; i < req->checks.n; i++)
+		if (!level_claim_check(srv, &req->checks.item[i], r))
+			return;
 	/* Tokens are checked before, and do not go into the log. */
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);

@@ -85,6 +85,7 @@ lease_expire(struct server *srv, const char *name, struct wbuf *entry)
 	if (is_passing(c)) {
 		str_set(&change.status, HEALTH_CRITICAL);
 		str_set(&change.output, OUTPUT_CRITICAL);
+		lease_check_expired(srv, c);
 	}
 	history_stamp(srv, &change.cause, NULL);
 	store_entry_lease(entry, &change);

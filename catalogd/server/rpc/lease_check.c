@@ -24,7 +24,8 @@
 
 struct failure {
 	char		*service;	/* NULL: unused */
-	char		*id, *error;
+	char		*id;
+	char		*error;		/* NULL: it has expired */
 	uint64_t	 at_ms;
 	bool		 exists;
 };
@@ -111,6 +112,16 @@ lease_check_failed(struct server *srv, const struct lease *l, bool exists,
 	f->exists = exists;
 }
 
+/* A request that has failed explains the expiry, so it is kept. */
+void
+lease_check_expired(struct server *srv, const struct health_check *c)
+{
+	const struct lease l = { .name = c->service_name, .id = c->service_id };
+
+	if (!is_about(find_failure(srv->lease_check, &l), &l))
+		lease_check_failed(srv, &l, true, NULL);
+}
+
 void
 lease_check_succeeded(struct server *srv, const struct lease *l)
 {
@@ -149,14 +160,16 @@ report_failures(const struct server *srv)
 		if (ev_now(srv->ev) - f->at_ms >= FAILURE_MS ||
 		    !server_established(srv))
 			failure_clear(f);
-		if (f->service != NULL)
-			wb_printf(&text, "%sA request for %s/%s failed with: "
-			    "%s.", text.len > 0 ? " " : "", f->service, f->id,
-			    f->error);
+		if (f->error != NULL)
+			wb_printf(&text, " A request for %s/%s failed with: "
+			    "%s.", f->service, f->id, f->error);
+		else if (f->service != NULL)
+			wb_printf(&text, " %s/%s was not renewed within its "
+			    "TTL.", f->service, f->id);
 	}
 	if (text.len > 0)
-		condition_set(CONDITION_LEASE_FAILING, "", "%.*s", (int)text.len,
-		    (const char *)text.p);
+		condition_set(CONDITION_LEASE_FAILING, "", "%.*s",
+		    (int)text.len - 1, (const char *)text.p + 1);
 	wb_free(&text);
 }
 

@@ -1,12 +1,13 @@
 /*
- * The conditions of leases, which the leader reports: requests that have failed,
- * and addresses that other hosts cannot reach.
+ * The conditions of leases, which the leader reports: expiries, requests that
+ * have failed, and addresses that other hosts cannot reach.
  */
 #ifndef CATALOGD_SERVER_RPC_LEASE_CHECK_H
 #define CATALOGD_SERVER_RPC_LEASE_CHECK_H
 
 #include <stdbool.h>
 
+struct health_check;
 struct lease;
 struct server;
 
@@ -16,6 +17,8 @@ void lease_check_free(struct server *);
 /* Records a failed request.  exists says whether the store has that lease. */
 void lease_check_failed(struct server *, const struct lease *, bool exists,
     const char *error);
+/* Records that the lease with this check was not renewed in time. */
+void lease_check_expired(struct server *, const struct health_check *);
 /* These record a request that has succeeded. */
 void lease_check_succeeded(struct server *, const struct lease *);
 void lease_check_registered(struct server *, const struct lease *);

@@ -14,16 +14,13 @@
 #include <string.h>
 
 #include "catalogd/server/core/call.h"
+#include "catalogd/server/core/forward.h"
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/query_failover.h"
 #include "catalogd/server/rpc/query_resolve.h"
 #include "common/base/log.h"
-#include "common/codec/msgpack.h"
-
-/* A datacenter's servers hold a call for 7 s while they have no leader. */
-#define REMOTE_MS 10000
-#define NAMES_MS 6000
+#include "common/privsep/condition.h"
 
 struct failover {
 	struct server_call	*c;
@@ -35,8 +32,10 @@ struct failover {
 };
 
 static void
-failover_free(struct failover *f)
+failover_free(void *arg)
 {
+	struct failover *f = arg;
+
 	if (f->call != NULL)
 		f->c->srv->env.call_cancel(f->call, f->c->srv->env.arg);
 	schema_clear(&prepared_query_schema, &f->query);
@@ -52,6 +51,17 @@ add_once(struct strs *out, const char *dc)
 {
 	if (!strs_has(out, dc))
 		strs_add(out, dc);
+}
+
+/* The ID and the name of a query are secrets, so the condition has neither. */
+static void
+skip_unknown(const struct failover *f, const char *dc)
+{
+	log_debug("prepared query %s: skipping unknown datacenter %s",
+	    str_or(f->query.id, ""), dc);
+	condition_set(CONDITION_DATACENTER_CALLS_FAIL, "", "A prepared query "
+	    "for %.128s fails over to \"%.64s\", which is not a known "
+	    "datacenter.", str_or(f->query.service.service, ""), dc);
 }
 
 /*
@@ -74,9 +84,7 @@ choose(struct failover *f, const struct strs *known)
 		if (strs_has(known, want->datacenters.item[i]))
 			add_once(&f->dcs, want->datacenters.item[i]);
 		else
-			log_debug("prepared query %s: skipping unknown "
-			    "datacenter %s", str_or(f->query.id, ""),
-			    want->datacenters.item[i]);
+			skip_unknown(f, want->datacenters.item[i]);
 	}
 }
 
@@ -124,10 +132,7 @@ static void
 ask_next(struct failover *f)
 {
 	const struct query_execute_request *req = f->c->req;
-	struct server *srv = f->c->srv;
 	struct query_remote_request q;
-	struct msg_call m;
-	struct wbuf w;
 
 	if (f->asked == f->dcs.n) {
 		end(f);
@@ -141,16 +146,8 @@ ask_next(struct failover *f)
 	q.token = req->token;
 	q.allow_stale = req->allow_stale;
 	q.require_consistent = req->require_consistent;
-	memset(&m, 0, sizeof(m));
-	m.method = (char *)(uintptr_t)"PreparedQuery.ExecuteRemote";
-	m.target = CALL_DC;
-	m.datacenter = q.datacenter;
-	m.flags = CALL_VIA_DC;
-	wb_init(&w, 0);
-	schema_encode(&query_remote_request_schema, &q, &w);
-	f->call = srv->env.call(&m, w.p, w.len, REMOTE_MS, on_found, f,
-	    srv->env.arg);
-	wb_free(&w);
+	f->call = forward_ask(f->c, q.datacenter, "PreparedQuery.ExecuteRemote",
+	    &query_remote_request_schema, &q, on_found, f);
 }
 
 static void
@@ -158,25 +155,13 @@ on_names(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
 	struct failover *f = arg;
-	const uint8_t *p;
 	struct strs known;
-	struct rbuf r;
-	size_t n, left;
-	char *name;
 
 	f->call = NULL;
-	memset(&known, 0, sizeof(known));
 	if (status != CALL_OK)
 		log_warnx("prepared query %s: cannot list the datacenters: %s",
 		    str_or(f->query.id, ""), str_or(error, "no response"));
-	rb_init(&r, body, len);
-	for (left = len > 0 ? mp_get_array(&r) : 0; left > 0; left--) {
-		if ((p = mp_get_raw(&r, &n)) == NULL)
-			break;
-		name = xmemdup_str(p, n);
-		strs_add(&known, name);
-		free(name);
-	}
+	strs_decode(body, len, &known);
 	choose(f, &known);
 	strs_clear(&known);
 	ask_next(f);
@@ -188,9 +173,7 @@ failover_start(struct server_call *c, struct reply *r)
 	const char *why;
 	struct failover *f = xcalloc(1, sizeof(*f));
 	struct server *srv = c->srv;
-	struct msg_call m;
 	struct reply again;
-	const uint8_t none[] = { 0x80 };
 
 	f->c = c;
 	memset(&again, 0, sizeof(again));
@@ -208,10 +191,5 @@ failover_start(struct server_call *c, struct reply *r)
 	wb_free(&r->body);
 	c->failover = f;
 	c->failover_free = failover_free;
-	call_move(c, CALL_REMOTE);
-	memset(&m, 0, sizeof(m));
-	m.method = (char *)(uintptr_t)"Catalog.ListDatacenters";
-	m.target = CALL_HERE;
-	f->call = srv->env.call(&m, none, sizeof(none), NAMES_MS, on_names, f,
-	    srv->env.arg);
+	f->call = forward_list_datacenters(c, on_names, f);
 }

@@ -274,6 +274,12 @@ plan_key(struct planner *p, const char *key)
 
 /* ---- the plan ---- */
 
+static bool
+reads_all(const struct planner *p)
+{
+	return p->acl == NULL || acl_reads_prefix(p->acl, ACL_KEY, p->prefix);
+}
+
 /* Whether a rule has lost keys depends on all of its keys. */
 static bool
 reads_rule(const struct planner *p)
@@ -290,7 +296,7 @@ add_warnings(struct planner *p)
 {
 	struct strs	*warnings = &p->plan.warnings;
 
-	if (p->acl != NULL && !acl_reads_prefix(p->acl, ACL_KEY, p->prefix))
+	if (!reads_all(p))
 		strs_add(warnings, "The token may not read all keys with this "
 		    "prefix. Any others are left out.");
 	if (p->plan.version == 0)
@@ -322,7 +328,11 @@ find_refusal(struct planner *p)
 	for (size_t i = 0; i < NELEM(p->use) && p->use[i].rule != NULL; i++)
 		if (p->use[i].bytes > p->use[i].rule->max_bytes)
 			full = &p->use[i];
-	if (p->plan.version == 0)
+	if (p->plan.version == 0 && !reads_all(p))
+		*text = xstrdup("the token sees no deleted or replaced value "
+		    "with this prefix; use a token that may read and write "
+		    "these keys");
+	else if (p->plan.version == 0)
 		*text = xstrdup("the history has no deleted or replaced value "
 		    "with this prefix; it records only keys that have a "
 		    "retention rule");

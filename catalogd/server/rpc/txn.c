@@ -262,6 +262,12 @@ txn_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 	}
 	if (reply_without_entry(srv, &req->ops, r))
 		return;
+	for (size_t i = 0; i < req->ops.n; i++) {
+		const struct txn_check *op = req->ops.item[i].check;
+
+		if (op != NULL && !level_claim_check(srv, &op->check, r))
+			return;
+	}
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);
 	drop_newer_fields(srv, &txn_request_schema, req);

@@ -11,6 +11,7 @@
 #include "catalogd/server/stream/topic_i.h"
 #include "common/base/util.h"
 #include "common/model/query_loop.h"
+#include "common/types/errors.h"
 #include "common/types/msg.h"
 
 /* An instance as the client has it. */
@@ -214,7 +215,8 @@ on_result(enum call_status status, const char *error, const uint8_t *body,
 	if (status != CALL_OK ||
 	    schema_decode_all(&indexed_check_service_nodes_schema, body, len,
 	    &result, &error) == -1) {
-		subscriber_end(r->subscriber, GRPC_UNKNOWN,
+		subscriber_end(r->subscriber, err_is_overloaded(error) ?
+		    GRPC_RESOURCE_EXHAUSTED : GRPC_UNKNOWN,
 		    str_or(error, "the other datacenter did not respond"));
 		return;
 	}
@@ -237,7 +239,8 @@ send_query(void *arg)
 		.connect = r->req->topic == TOPIC_CONNECT
 	};
 	struct msg_call		 mc = {
-		.method = (char *)(uintptr_t)"Health.ServiceNodes"
+		.method = (char *)(uintptr_t)"Health.ServiceNodes",
+		.payer = r->subscriber->address
 	};
 	struct wbuf		 w;
 

@@ -1,7 +1,8 @@
 /*
  * Streams for another datacenter.  Consul's clients send them to their own
  * servers.  The server repeats a blocking health query there with the client's
- * token, and turns the differences between the results into events.
+ * token, and turns the differences between the results into events.  The query
+ * counts against the budget for blocking queries of the client's address.
  */
 #ifndef CATALOGD_SERVER_STREAM_REMOTE_H
 #define CATALOGD_SERVER_STREAM_REMOTE_H

@@ -23,6 +23,7 @@ struct subscriber {
 	struct topics		*topics;
 	struct topic		*topic;		/* NULL unless it is active */
 	const struct acl	*acl;		/* held; NULL: no ACLs */
+	char			*address;	/* borrowed, or NULL */
 	struct event_queue	 queue;
 	size_t			 snapshot_left;	/* bytes of it in the queue */
 	enum grpc_status	 status;	/* GRPC_OK until it has ended */

@@ -1,0 +1,211 @@
+/*
+ * The addresses that a service or check claims; see mesh_claims.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "catalogd/agent/mesh_int.h"
+#include "common/base/addr.h"
+#include "common/proxy/describe.h"
+
+struct claimant *
+claimant_new(const char *owner)
+{
+	struct claimant *c = xcalloc(1, sizeof(*c));
+
+	c->owner = xstrdup(owner);
+	return c;
+}
+
+void
+claimant_free(struct claimant *c)
+{
+	for (size_t i = 0; i < c->claims.n; i++)
+		free(c->claims.item[i].address);
+	free(c->claims.item);
+	free(c->owner);
+	free(c);
+}
+
+struct claim *
+claimant_add(struct claimant *c, const char *address, enum claim_kind kind)
+{
+	struct claim claim = { .of = c, .kind = kind };
+
+	if (!listen_entry_parse(&claim.at, address))
+		return NULL;
+	claim.address = xstrdup(address);
+	claim.waiting = c->served && (kind & CLAIM_LISTENER) != 0;
+	return memcpy(VEC_ADD(&c->claims), &claim, sizeof(claim));
+}
+
+struct claim *
+claimant_find(const struct claimant *c, const char *address,
+    enum claim_kind kind)
+{
+	for (size_t i = 0; c != NULL && i < c->claims.n; i++)
+		if (c->claims.item[i].kind == kind &&
+		    strcmp(c->claims.item[i].address, str_or(address, "")) == 0)
+			return &c->claims.item[i];
+	return NULL;
+}
+
+bool
+claimant_has_port(const struct claimant *c, size_t first_n, int64_t port)
+{
+	for (size_t i = 0; i < first_n; i++)
+		if (c->claims.item[i].at.port == port)
+			return true;
+	return false;
+}
+
+const struct claimant *
+claimant_predecessor(const struct claimant *old, const struct claimant *c)
+{
+	return old != NULL && strcmp(old->owner, c->owner) == 0 ? old : NULL;
+}
+
+bool
+claim_is_agents_own(const struct agent *a, const struct claim *claim)
+{
+	struct listen_entry own;
+
+	for (size_t i = 0; i < a->cat.listeners.n; i++)
+		if (listen_entry_parse(&own, a->cat.listeners.item[i]) &&
+		    listen_overlaps(&own, &claim->at))
+			return true;
+	return false;
+}
+
+/* A host name may stand for any address except loopback. */
+static void
+add_host_claim(struct claimant *c, const char *host, unsigned port,
+    enum claim_kind kind)
+{
+	struct claim	*claim;
+	char		*address;
+
+	xasprintf(&address, strchr(host, ':') != NULL ? "[%s]:%u" : "%s:%u",
+	    host, port);
+	if (claimant_add(c, address, kind) == NULL) {
+		free(address);
+		xasprintf(&address, "[::]:%u", port);
+		if ((claim = claimant_add(c, address, kind)) != NULL)
+			claim->named = true;
+	}
+	free(address);
+}
+
+/* ---- services ---- */
+
+static bool
+is_this_host(const struct agent *a, const char *host)
+{
+	return *host == '\0' || strcasecmp(host, "localhost") == 0 ||
+	    strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0 ||
+	    strcasecmp(host, str_or(a->conf.node_name, "")) == 0 ||
+	    strcmp(host, str_or(a->conf.advertise_addr, "")) == 0;
+}
+
+/* A proxy that listens on another IP address has a network of its own. */
+static bool
+shares_network(const struct agent *a, const struct sidecar *settings)
+{
+	struct listen_target t;
+
+	return !listen_target_parse(&t, settings->listen) || t.loopback ||
+	    is_this_host(a, t.host);
+}
+
+static void
+add_sidecar_claims(const struct agent *a, struct claimant *c,
+    const struct node_service *svc)
+{
+	struct sidecar	 settings;
+	struct strs	 problems = { 0 };
+
+	c->served = a->cat.serve_sidecars && sidecar_is_for_proxyd(svc);
+	sidecar_describe(svc, sidecar_any_address(a->conf.advertise_addr),
+	    &settings, &problems);
+	if (c->served)
+		claimant_add(c, settings.listen, CLAIM_PUBLIC);
+	if (c->served || (a->cat.acl.enabled && shares_network(a, &settings))) {
+		claimant_add(c, settings.target, CLAIM_TARGET);
+		for (size_t i = 0; i < settings.upstreams.n; i++)
+			claimant_add(c, settings.upstreams.item[i].listen,
+			    CLAIM_UPSTREAM);
+		c->cost = 1 + settings.upstreams.n;
+	}
+	strs_clear(&problems);
+	schema_clear(&sidecar_schema, &settings);
+}
+
+/*
+ * An application with the node's address may listen on any other as well.  The
+ * port of another program's proxy counts too, because it can be forwarded.
+ */
+static void
+add_registered_port(const struct agent *a, struct claimant *c,
+    const struct node_service *svc, int64_t port)
+{
+	const char *host = str_or(svc->address, "");
+
+	if (port > 0 && port <= UINT16_MAX &&
+	    !claimant_has_port(c, c->claims.n, port))
+		add_host_claim(c, is_this_host(a, host) ? "::" : host,
+		    (unsigned)port, CLAIM_REGISTERED);
+}
+
+void
+claimant_add_service(const struct agent *a, struct claimant *c,
+    const struct node_service *svc)
+{
+	if (sidecar_is_outside_nomad(svc))
+		add_sidecar_claims(a, c, svc);
+	add_registered_port(a, c, svc, svc->port);
+	for (size_t i = 0; i < svc->ports.n; i++)
+		add_registered_port(a, c, svc, svc->ports.item[i].port);
+}
+
+/* ---- checks ---- */
+
+/* Returns what the check connects to with TCP, or NULL. */
+static const char *
+check_target(const struct check_def *def)
+{
+	switch (check_def_kind(def)) {
+	case CHECK_HTTP:
+		return def->http;
+	case CHECK_TCP:
+		return def->tcp;
+	case CHECK_GRPC:
+		return def->grpc;
+	case CHECK_H2PING:
+		return def->h2ping;
+	default:
+		return NULL;
+	}
+}
+
+/* A check of any other address probably goes to another host. */
+void
+claimant_add_check(const struct agent *a, struct claimant *c,
+    const struct check_def *def, const struct node_service *svc)
+{
+	struct sockaddr_storage	 address;
+	struct listen_target	 t;
+	bool			 requests;
+
+	if (!listen_target_parse(&t, check_target(def)))
+		return;
+	/* An unusual spelling of a wildcard must not claim every address. */
+	if (addr_parse(t.host, t.at.port, &address) == 0 &&
+	    listen_is_wildcard(&t.at))
+		return;
+	requests = svc != NULL && check_def_kind(def) == CHECK_HTTP;
+	if (t.loopback || is_this_host(a, t.host) ||
+	    (svc != NULL && strcasecmp(t.host, str_or(svc->address, "")) == 0))
+		add_host_claim(c, t.host, t.at.port,
+		    requests ? CLAIM_REQUESTED : CLAIM_PROBED);
+}

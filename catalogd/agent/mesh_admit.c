@@ -1,0 +1,335 @@
+/*
+ * The claims that the API refuses; see mesh_claims.h.
+ */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/mesh_int.h"
+#include "common/base/addr.h"
+#include "common/model/cidr.h"
+#include "common/privsep/condition.h"
+#include "common/proxy/describe.h"
+
+/* A registration that the API has received. */
+struct request {
+	const struct agent	*agent;
+	const struct acl	*acl;
+	const struct claimant	*old;		/* what it replaces; or NULL */
+	struct agent_error	*err;
+};
+
+/* ---- addresses ---- */
+
+static int
+refuse(const struct request *r, const struct claim *claim,
+    const struct claimant *rival, bool sharable)
+{
+	const char	*action = claim->kind == CLAIM_REQUESTED ?
+			    "the HTTP check cannot connect to" :
+			    claim->kind == CLAIM_TARGET ?
+			    "the sidecar cannot connect to" :
+			    "the sidecar cannot listen on";
+	bool		 shown;
+
+	if (strcmp(rival->owner, AGENT_OWNER_NODE) == 0)
+		return def_error(r->err, CALL_INVALID, "%s %s: a check of the "
+		    "node uses the address; choose another port", action,
+		    claim->address);
+	shown = acl_allows(r->acl, ACL_SERVICE, MAY_READ, rival->owner);
+	return def_error(r->err, CALL_INVALID, "%s %s: the address belongs to "
+	    "%s%.200s%s; choose another port%s", action, claim->address,
+	    shown ? "the service " : "another service",
+	    shown ? rival->owner : "", rival->life == CLAIMANT_RESERVED ?
+	    " for ten minutes after its deregistration" : "",
+	    sharable ? ", or use a token that may write both services" : "");
+}
+
+/* Only the listeners of other programs may be in separate networks. */
+static bool
+is_sharable(const struct claim *claim, const struct claim *other)
+{
+	return (other->kind & CLAIM_LISTENER) == 0 ||
+	    other->of->life == CLAIMANT_RESERVED ||
+	    (!other->of->served && (claim->kind == CLAIM_TARGET ||
+	    !claim->of->served));
+}
+
+/* Refuses a claim that has a rival of one of the kinds. */
+static int
+refuse_rivals(const struct request *r, const struct claim *claim,
+    unsigned kinds)
+{
+	struct claim	*other = NULL;
+	bool		 sharable;
+
+	while ((other = claim_next_rival(r->agent->claims, claim, kinds,
+	    other)) != NULL) {
+		sharable = is_sharable(claim, other);
+		if (other->of != r->old && !(sharable &&
+		    claim_may_write(r->agent, r->acl, other->of->owner)))
+			return refuse(r, claim, other->of, sharable);
+	}
+	return 0;
+}
+
+/*
+ * A proxy would take the port of an application while that restarts.  If the
+ * port is forwarded, the listener would make checkd refuse the checks of it.
+ */
+static int
+admit_listener(const struct request *r, const struct claim *claim)
+{
+	if (claim_is_agents_own(r->agent, claim))
+		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
+		    "listen on %s: " CLAIM_AGENTS_OWN "; choose another port",
+		    claim->address);
+	return refuse_rivals(r, claim, CLAIM_ANY);
+}
+
+static bool
+is_allowed_host(const struct agent *a, const struct claim *claim)
+{
+	struct sockaddr_storage	 address;
+	struct listen_target	 t;
+	struct nets		 nets = { 0 };
+	bool			 allowed;
+
+	if (a->cat.allow_targets.n == 0 ||
+	    (listen_target_parse(&t, claim->address) && (t.loopback ||
+	    strcmp(t.host, str_or(a->conf.advertise_addr, "")) == 0)))
+		return true;
+	allowed = nets_set(&nets, &a->cat.allow_targets) == 0 &&
+	    addr_parse(claim->address, 0, &address) == 0 &&
+	    nets_have_addr(&nets, &address);
+	nets_clear(&nets);
+	return allowed;
+}
+
+/*
+ * A sidecar in front of another's application would bypass its intentions, and
+ * one in front of another's upstream would act as that service.
+ */
+static int
+admit_target(const struct request *r, const struct claim *claim)
+{
+	const char *why = NULL;
+
+	if (claim_is_agents_own(r->agent, claim))
+		why = CLAIM_AGENTS_OWN "; choose another port";
+	else if (!is_allowed_host(r->agent, claim))
+		why = "it is not in check_allow_targets; choose another host";
+	if (why != NULL && !acl_allows(r->acl, ACL_AGENT, MAY_WRITE,
+	    r->agent->conf.node_name))
+		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
+		    "connect to %s: %s, or use a token with agent:write",
+		    claim->address, why);
+	return refuse_rivals(r, claim,
+	    CLAIM_APPLICATION | CLAIM_REQUESTED | CLAIM_UPSTREAM);
+}
+
+/* An HTTP check may go where a sidecar of its service goes. */
+static int
+admit_request(const struct request *r, const struct claim *claim)
+{
+	struct claim target = *claim;
+
+	target.kind = CLAIM_TARGET;
+	if (claim_find_same(r->agent->claims, &target) != NULL)
+		return 0;
+	return refuse_rivals(r, claim, CLAIM_TARGET);
+}
+
+static int
+admit_address(const struct request *r, const struct claim *claim)
+{
+	if (claim_find_same(r->agent->claims, claim) != NULL)
+		return 0;
+	if ((claim->kind & CLAIM_LISTENER) != 0)
+		return admit_listener(r, claim);
+	if (claim->kind == CLAIM_TARGET)
+		return admit_target(r, claim);
+	return claim->kind == CLAIM_REQUESTED ? admit_request(r, claim) : 0;
+}
+
+/* One connection to such a sidecar would cause others without end. */
+static int
+refuse_loop(const struct node_service *svc, struct agent_error *err)
+{
+	const struct sidecar_upstream	*upstream;
+	struct listen_entry		 at;
+	struct listen_target		 to;
+	struct sidecar			 settings;
+	struct strs			 problems = { 0 };
+	int				 rc = 0;
+
+	sidecar_describe(svc, "::", &settings, &problems);
+	for (size_t i = 0; i < settings.upstreams.n && rc == 0; i++) {
+		upstream = &settings.upstreams.item[i];
+		if (strcmp(upstream->name, settings.service) == 0 &&
+		    listen_entry_parse(&at, upstream->listen) &&
+		    listen_target_parse(&to, settings.target) && to.loopback &&
+		    listen_overlaps(&at, &to.at))
+			rc = def_error(err, CALL_INVALID, "the sidecar cannot "
+			    "connect to %s: that is its upstream for its own "
+			    "service; choose another port", settings.target);
+	}
+	strs_clear(&problems);
+	schema_clear(&sidecar_schema, &settings);
+	return rc;
+}
+
+/* ---- budgets ---- */
+
+static int
+admit_cost(const struct mesh_claims *all, const struct claimant *c,
+    const struct claimant *old, struct agent_error *err)
+{
+	uint64_t has = old != NULL && old->charged ? old->cost : 0;
+
+	if (c->cost <= has ||
+	    budget_admits(all->budget, c->owner, c->cost - has))
+		return 0;
+	condition_set_budget("proxy_listeners", all->budget);
+	return def_error(err, CALL_INVALID, "the sidecars of %.200s would have "
+	    "too many of this node's %" PRIu64 " listeners; remove sidecars or "
+	    "upstreams", c->owner, budget_limit(all->budget));
+}
+
+/* A service's first automatic port is never refused while one is free. */
+static int
+admit_range(const struct agent *a, const struct claimant *c,
+    struct agent_error *err)
+{
+	int64_t			 min = a->cat.sidecar_min_port;
+	int64_t			 max = a->cat.sidecar_max_port;
+	const struct claim	*claim;
+	struct budget		*range;
+	uint64_t		 more = 0;
+	bool			 fits;
+
+	for (size_t i = 0; min > 0 && i < c->claims.n; i++) {
+		claim = &c->claims.item[i];
+		more += claim->at.port >= min && claim->at.port <= max &&
+		    !claimant_has_port(c, i, claim->at.port) &&
+		    !mesh_claims_use_port(a, claim->at.port);
+	}
+	if (more == 0)
+		return 0;
+	range = budget_new((uint64_t)(max - min + 1));
+	for (int64_t port = min; port <= max && port <= UINT16_MAX; port++)
+		if ((claim = claim_next(a->claims, (uint16_t)port,
+		    NULL)) != NULL)
+			budget_charge(range, claim->of->owner, 1);
+	fits = budget_used_by(range, c->owner) + more == 1 ||
+	    budget_admits(range, c->owner, more);
+	if (!fits)
+		condition_set_budget("sidecar_ports", range);
+	budget_free(range);
+	return fits ? 0 : def_error(err, CALL_INVALID, "%.200s would have too "
+	    "many of the ports from ports.sidecar_min_port to "
+	    "ports.sidecar_max_port; widen that range, or choose other ports",
+	    c->owner);
+}
+
+/* ---- requests ---- */
+
+/* Frees the claimant. */
+static int
+admit(const struct request *r, struct claimant *c)
+{
+	int rc;
+
+	rc = admit_cost(r->agent->claims, c, claimant_predecessor(r->old, c),
+	    r->err);
+	for (size_t i = 0; i < c->claims.n && rc == 0; i++)
+		rc = admit_address(r, &c->claims.item[i]);
+	if (rc == 0)
+		rc = admit_range(r->agent, c, r->err);
+	claimant_free(c);
+	return rc;
+}
+
+/* What a service's present checks claim depends on its address. */
+static void
+add_kept_checks(struct agent *a, struct claimant *c,
+    const struct node_service *svc)
+{
+	struct local_check *check = NULL;
+
+	while ((check = agent_check_of(a, svc->id, check)) != NULL)
+		if (!check->deleted && check->claimant == NULL)
+			claimant_add_check(a, c, &check->def, svc);
+}
+
+int
+mesh_claims_admit(struct agent *a, const struct node_service *svc,
+    const struct check_def **checks, size_t nchecks, const struct acl *acl,
+    struct agent_error *err)
+{
+	const struct local_service	*s = agent_service_find(a, svc->id);
+	const struct claimant		*old = s != NULL ? s->claimant : NULL;
+	const struct request		 r = { a, acl, old, err };
+	struct claimant			*c;
+
+	if (a->claims == NULL)
+		return 0;
+	if (sidecar_is_outside_nomad(svc) && refuse_loop(svc, err) == -1)
+		return -1;
+	claims_settle(a);
+	c = claimant_new(agent_owner_of(svc));
+	claimant_add_service(a, c, svc);
+	for (size_t i = 0; i < nchecks; i++)
+		claimant_add_check(a, c, checks[i], svc);
+	add_kept_checks(a, c, svc);
+	return admit(&r, c);
+}
+
+int
+mesh_claims_admit_check(struct agent *a, const struct node_service *svc,
+    const struct check_def *check, const struct acl *acl,
+    struct agent_error *err)
+{
+	const struct request	 r = { a, acl, NULL, err };
+	struct claimant		*c;
+
+	if (a->claims == NULL)
+		return 0;
+	c = claimant_new(agent_owner_of(svc));
+	claimant_add_check(a, c, check, svc);
+	return admit(&r, c);
+}
+
+static void
+add_definition(const struct agent *a, struct claimant *c,
+    const struct service_def *def)
+{
+	const struct check_def	**checks;
+	struct node_service	  svc;
+	size_t			  n = service_def_checks(def, &checks);
+
+	service_def_resolve(def, &svc);
+	claimant_add_service(a, c, &svc);
+	for (size_t i = 0; i < n; i++)
+		claimant_add_check(a, c, checks[i], &svc);
+	schema_clear(&node_service_schema, &svc);
+	free(checks);
+}
+
+int
+mesh_claims_admit_pair(const struct agent *a, const struct service_def *service,
+    const struct service_def *sidecar, struct agent_error *err)
+{
+	struct claimant	*c;
+	int		 rc;
+
+	if (a->claims == NULL)
+		return 0;
+	c = claimant_new(str_or(service->name, ""));
+	add_definition(a, c, service);
+	add_definition(a, c, sidecar);
+	rc = admit_range(a, c, err);
+	claimant_free(c);
+	return rc;
+}

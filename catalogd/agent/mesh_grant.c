@@ -1,0 +1,312 @@
+/*
+ * What the claims allow each sidecar and check to use; see mesh_claims.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/mesh_int.h"
+
+#define ANOTHERS	"the address belongs to another service"
+
+/* An unverified claim keeps its access, but overrules nobody. */
+static bool
+keeps_access(const struct claim *claim)
+{
+	return claim->privileged || claim->unverified;
+}
+
+/* Returns the claim that overrules a target or a listener, or NULL. */
+static const struct claim *
+find_overruler(const struct mesh_claims *all, const struct claim *claim)
+{
+	struct claim	*other = NULL;
+	unsigned	 rivals;
+
+	if (keeps_access(claim))
+		return NULL;
+	while ((other = claim_next(all, claim->at.port, other)) != NULL) {
+		if (claim->kind != CLAIM_TARGET)
+			rivals = other->privileged ?
+			    CLAIM_APPLICATION | CLAIM_LISTENER : 0;
+		else
+			rivals = (other->privileged ? CLAIM_APPLICATION : 0) |
+			    (other->waiting ? 0 : CLAIM_UPSTREAM);
+		if ((other->kind & rivals) != 0 && claim_is_rival(claim, other))
+			break;
+	}
+	return other;
+}
+
+/* ---- listeners ---- */
+
+/*
+ * Returns the claim that keeps proxyd from binding the address, or NULL.  The
+ * upstream of another program cannot take a port from its last holder.
+ */
+static const struct claim *
+find_holder(const struct mesh_claims *all, const struct claim *claim)
+{
+	struct claim *other = NULL;
+
+	while ((other = claim_next_rival(all, claim, CLAIM_LISTENER,
+	    other)) != NULL)
+		if (other->of->served || (!claim->returning &&
+		    (other->of->life == CLAIMANT_CURRENT ||
+		    !claim->privileged)))
+			return other;
+	return find_overruler(all, claim);
+}
+
+/* Last holders come first, then privilege, and then the older registration. */
+static int
+compare_priority(const void *a, const void *b)
+{
+	const struct claim	*x = *(struct claim *const *)a;
+	const struct claim	*y = *(struct claim *const *)b;
+
+	if (x->returning != y->returning)
+		return x->returning ? -1 : 1;
+	if (x->privileged != y->privileged)
+		return x->privileged ? -1 : 1;
+	return (x->of->order > y->of->order) - (x->of->order < y->of->order);
+}
+
+static void
+grant_listeners(struct agent *a)
+{
+	struct mesh_claims	*all = a->claims;
+	struct claimant		*c;
+	struct claim		*claim, **waiting;
+	size_t			 n = 0;
+
+	waiting = xcalloc(all->demand + 1, sizeof(struct claim *));
+	TAILQ_FOREACH(c, &all->sidecars, sidecar_entry)
+		for (size_t i = 0; i < c->claims.n; i++)
+			if (c->claims.item[i].waiting)
+				waiting[n++] = &c->claims.item[i];
+	qsort(waiting, n, sizeof(struct claim *), compare_priority);
+	for (size_t i = 0; i < n; i++) {
+		claim = waiting[i];
+		if (!claim_is_agents_own(a, claim) &&
+		    find_holder(all, claim) == NULL) {
+			if (!claim->returning)
+				claims_displace(a, claim);
+			claim->waiting = claim->overruled = false;
+			claim->of->version = ++all->changes;
+		}
+		claim->returning = false;
+	}
+	free(waiting);
+}
+
+/* If all fit, a restart must serve them all, in whichever order they load. */
+void
+claims_settle(struct agent *a)
+{
+	struct mesh_claims	*all = a->claims;
+	struct claimant		*c;
+
+	if (!all->unsettled)
+		return;
+	grant_listeners(a);
+	all->unsettled = false;
+	TAILQ_FOREACH(c, &all->sidecars, sidecar_entry)
+		if (!c->charged && (all->demand <= budget_limit(all->budget) ||
+		    budget_admits(all->budget, c->owner, c->cost)))
+			claims_charge(all, c);
+}
+
+/* ---- overruling ---- */
+
+/* A listener that is overruled waits, until grant_listeners() restores it. */
+static void
+overrule(struct mesh_claims *all, unsigned kinds)
+{
+	struct claimant	*c;
+	struct claim	*claim;
+
+	TAILQ_FOREACH(c, &all->sidecars, sidecar_entry)
+		for (size_t i = 0; i < c->claims.n; i++) {
+			claim = &c->claims.item[i];
+			if ((claim->kind & kinds) == 0 || claim->waiting ||
+			    (claim->kind != CLAIM_TARGET && !c->served) ||
+			    claim->overruled ==
+			    (find_overruler(all, claim) != NULL))
+				continue;
+			claim->overruled = !claim->overruled;
+			claim->waiting = claim->kind != CLAIM_TARGET;
+			c->version = ++all->changes;
+		}
+}
+
+void
+mesh_claims_decide(struct agent *a)
+{
+	struct mesh_claims *all = a->claims;
+
+	if (all == NULL || all->decided == all->changes)
+		return;
+	overrule(all, CLAIM_LISTENER);
+	all->unsettled = true;
+	claims_settle(a);
+	overrule(all, CLAIM_TARGET);
+	all->decided = all->changes;
+}
+
+/* ---- for proxyd ---- */
+
+uint64_t
+mesh_claims_version(const struct local_service *s)
+{
+	return s->claimant != NULL ? s->claimant->version : 0;
+}
+
+/* The problem names no service, because the sidecar's readers will see it. */
+static bool
+may_use(const struct agent *a, const struct claimant *c, const char *address,
+    enum claim_kind kind, struct strs *problems)
+{
+	const struct claim *claim = claimant_find(c, address, kind);
+
+	if (!c->charged)
+		return false;
+	if (claim == NULL || !(claim->waiting || claim->overruled))
+		return true;
+	xasprintf(VEC_ADD(problems), "cannot %s %s: %s",
+	    claim->waiting ? "listen on" : "connect to", address,
+	    claim_is_agents_own(a, claim) ? CLAIM_AGENTS_OWN : ANOTHERS);
+	return false;
+}
+
+void
+mesh_claims_restrict(const struct agent *a, const struct local_service *s,
+    struct sidecar *settings, struct strs *problems)
+{
+	const struct claimant		*c = s->claimant;
+	struct sidecar_upstream_vec	*list = &settings->upstreams;
+	size_t				 n = 0;
+
+	if (c == NULL)
+		return;
+	if (!c->charged)
+		strs_add(problems, "it is not served, because its service has "
+		    "too many of this node's listeners");
+	if (!may_use(a, c, settings->target, CLAIM_TARGET, problems)) {
+		str_set(&settings->target, NULL);
+		str_set(&settings->listen, NULL);
+	} else if (!may_use(a, c, settings->listen, CLAIM_PUBLIC, problems))
+		str_set(&settings->listen, NULL);
+	for (size_t i = 0; i < list->n; i++)
+		if (may_use(a, c, list->item[i].listen, CLAIM_UPSTREAM,
+		    problems))
+			list->item[n++] = list->item[i];
+		else
+			schema_clear(&sidecar_upstream_schema, &list->item[i]);
+	list->n = n;
+}
+
+/* ---- for checkd ---- */
+
+/* Returns 0 if checkd need not know the claim. */
+static enum mesh_port_use
+use_of(const struct claim *claim)
+{
+	switch (claim->kind) {
+	case CLAIM_PUBLIC:
+		return MESH_PORT_PUBLIC;
+	case CLAIM_UPSTREAM:
+		return claim->waiting ? 0 : claim->of->served ?
+		    MESH_PORT_LISTENER : MESH_PORT_OTHER_UPSTREAM;
+	case CLAIM_TARGET:
+		return claim->overruled || !listen_is_loopback(&claim->at) ? 0 :
+		    MESH_PORT_APPLICATION;
+	case CLAIM_PROBED:
+	case CLAIM_REQUESTED:
+		if (claim->named || claim->of->life != CLAIMANT_CURRENT)
+			return 0;
+		return claim->kind == CLAIM_PROBED ? MESH_PORT_PROBED :
+		    MESH_PORT_REQUESTED;
+	case CLAIM_REGISTERED:
+		break;
+	}
+	return 0;
+}
+
+static void
+list_port(const struct mesh_claims *all, uint16_t port, struct mesh_ports *list)
+{
+	struct claim		*claim = NULL;
+	struct mesh_port	*item;
+
+	while ((claim = claim_next(all, port, claim)) != NULL) {
+		if (use_of(claim) == 0)
+			continue;
+		item = VEC_ADD(&list->ports);
+		item->use = use_of(claim);
+		item->service = xstrdup(claim->of->owner);
+		item->address = xstrdup(claim->address);
+		item->privileged = (claim->kind & CLAIM_CHECKED) != 0 ?
+		    keeps_access(claim) : claim->privileged;
+		if (claim->kind == CLAIM_PUBLIC)
+			item->id = xstrdup(claim->of->service->svc.id);
+	}
+}
+
+/* Adds the claimant's ports that are not listed yet. */
+static void
+list_claimant(const struct mesh_claims *all, const struct claimant *c,
+    bool *listed, struct mesh_ports *list)
+{
+	uint16_t port;
+
+	for (size_t i = 0; i < c->claims.n; i++) {
+		port = c->claims.item[i].at.port;
+		if (!listed[port])
+			list_port(all, port, list);
+		listed[port] = true;
+	}
+}
+
+void
+mesh_claims_list(const struct agent *a, struct mesh_ports *list)
+{
+	const struct claimant	*c;
+	bool			*listed;
+
+	memset(list, 0, sizeof(*list));
+	if (a->claims == NULL)
+		return;
+	listed = xcalloc(UINT16_MAX + 1, sizeof(*listed));
+	TAILQ_FOREACH(c, &a->claims->sidecars, sidecar_entry)
+		list_claimant(a->claims, c, listed, list);
+	TAILQ_FOREACH(c, &a->claims->ended, entry)
+		if (c->life == CLAIMANT_RESERVED)
+			list_claimant(a->claims, c, listed, list);
+	free(listed);
+}
+
+/* ---- for conditions ---- */
+
+void
+mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
+    void *arg)
+{
+	const struct claimant	*c;
+	const struct claim	*claim, *rival;
+
+	if (a->claims == NULL)
+		return;
+	TAILQ_FOREACH(c, &a->claims->sidecars, sidecar_entry)
+		for (size_t i = 0; i < c->claims.n; i++) {
+			claim = &c->claims.item[i];
+			if (!claim->waiting && !claim->overruled)
+				continue;
+			rival = claim->waiting ? find_holder(a->claims, claim) :
+			    find_overruler(a->claims, claim);
+			if (rival == NULL && !claim_is_agents_own(a, claim))
+				continue;
+			fn(c->service->svc.id, claim->address,
+			    rival != NULL ? rival->of->owner : NULL, arg);
+			break;
+		}
+}

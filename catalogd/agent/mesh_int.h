@@ -1,0 +1,130 @@
+/*
+ * The structs that the files of the claims share; see mesh_claims.h.
+ *
+ *	mesh_addresses.c	what a registration claims
+ *	mesh_claims.c		the table, and how claims begin and end
+ *	mesh_admit.c		what the API refuses
+ *	mesh_grant.c		what sidecars and checks may use
+ *	mesh_record.c		the record for a restart
+ */
+#ifndef CATALOGD_AGENT_MESH_INT_H
+#define CATALOGD_AGENT_MESH_INT_H
+
+#include "catalogd/agent/mesh_claims.h"
+#include "common/proxy/listen_table.h"
+
+#define CLAIM_AGENTS_OWN	"the agent itself listens there"
+
+/* Each is one bit, so that a search can ask for several. */
+enum claim_kind {
+	CLAIM_PUBLIC = 1,	/* proxyd accepts the sidecar's callers there */
+	CLAIM_UPSTREAM = 2,
+	CLAIM_REGISTERED = 4,	/* the port in a service's registration */
+	CLAIM_TARGET = 8,	/* a sidecar connects to it */
+	CLAIM_PROBED = 16,	/* a check connects to it */
+	CLAIM_REQUESTED = 32	/* a service's HTTP check does */
+};
+
+#define CLAIM_LISTENER		(CLAIM_PUBLIC | CLAIM_UPSTREAM)
+#define CLAIM_APPLICATION	(CLAIM_REGISTERED | CLAIM_TARGET)
+#define CLAIM_CHECKED		(CLAIM_PROBED | CLAIM_REQUESTED)
+#define CLAIM_ANY		(~0u)
+
+struct claim {
+	struct listen_entry	 at;
+	struct claimant		*of;
+	char			*address;
+	enum claim_kind		 kind;
+	bool			 named;		/* a host name: not loopback */
+	bool			 privileged;
+	/* It is stored but not recorded, and its token has to be resolved. */
+	bool			 unverified;
+	bool			 waiting;	/* proxyd may not bind it yet */
+	bool			 returning;	/* it was held before */
+	bool			 overruled;	/* it has lost what it had */
+};
+
+enum claimant_life {
+	CLAIMANT_CURRENT,
+	CLAIMANT_RESERVED,	/* it has ended, but still has rivals */
+	CLAIMANT_FORMER,	/* it only lets its owner return */
+	CLAIMANT_RECALLED	/* it was current before the restart */
+};
+
+/* The claims of one service or check, or one claim that has ended. */
+struct claimant {
+	TAILQ_ENTRY(claimant)	 entry;		/* in current or ended */
+	TAILQ_ENTRY(claimant)	 sidecar_entry;
+	const struct local_service *service;	/* or else: */
+	const struct local_check *check;
+	char			*owner;
+	struct { struct claim *item; size_t n; bool set; } claims;
+	enum claimant_life	 life;
+	uint64_t		 until;		/* 0: not counted from yet */
+	uint64_t		 cost;		/* 0: it is no sidecar */
+	uint64_t		 order, version;
+	bool			 served;	/* by proxyd */
+	bool			 charged;	/* it fits into the budget */
+};
+
+struct mesh_claims {
+	struct listen_table	 table;
+	TAILQ_HEAD(, claimant)	 current, sidecars, ended;
+	struct budget		*budget, *ended_budget;
+	size_t			 nclaims;	/* of the current claimants */
+	uint64_t		 demand;	/* the cost of all sidecars */
+	uint64_t		 changes;
+	uint64_t		 decided;	/* a value of changes */
+	uint64_t		 expire_at, verify_at;
+	bool			 loading, unsettled;
+};
+
+/* ---- mesh_addresses.c ---- */
+
+struct claimant *claimant_new(const char *owner);
+void claimant_free(struct claimant *);
+/* Returns NULL if the address is not valid. */
+struct claim *claimant_add(struct claimant *, const char *address,
+    enum claim_kind);
+void claimant_add_service(const struct agent *, struct claimant *,
+    const struct node_service *);
+void claimant_add_check(const struct agent *, struct claimant *,
+    const struct check_def *, const struct node_service *);
+/* Returns NULL if there is no such claim, or if the claimant is NULL. */
+struct claim *claimant_find(const struct claimant *, const char *address,
+    enum claim_kind);
+bool claimant_has_port(const struct claimant *, size_t first_n, int64_t port);
+/* Returns old if the new registration is for the same service, or NULL. */
+const struct claimant *claimant_predecessor(const struct claimant *old,
+    const struct claimant *);
+/* Returns true if the agent listens on the address. */
+bool claim_is_agents_own(const struct agent *, const struct claim *);
+
+/* ---- mesh_claims.c ---- */
+
+bool claim_is_rival(const struct claim *, const struct claim *);
+/*
+ * These return the next current or reserved claim, or NULL.  Begin with NULL.
+ * A rival has another owner, an overlapping address and one of the kinds, and
+ * does not wait.
+ */
+struct claim *claim_next(const struct mesh_claims *, uint16_t port,
+    struct claim *);
+struct claim *claim_next_rival(const struct mesh_claims *, const struct claim *,
+    unsigned kinds, struct claim *);
+/* Returns an equal claim of the owner that does not wait, or NULL. */
+struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
+bool claim_may_write(const struct agent *, const struct acl *,
+    const char *owner);
+/* Takes a claimant that has one claim and is not current. */
+void claims_add_ended(struct mesh_claims *, struct claimant *);
+/* Removes the ended claims of rivals that this claim takes the port from. */
+void claims_displace(struct agent *, const struct claim *);
+void claims_charge(struct mesh_claims *, struct claimant *);
+
+/* ---- mesh_grant.c ---- */
+
+/* Grants the waiting claims that have become possible. */
+void claims_settle(struct agent *);
+
+#endif

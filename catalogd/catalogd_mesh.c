@@ -1,0 +1,97 @@
+/*
+ * Passes the claims of the mesh (agent/mesh_claims.h) on to checkd, to the
+ * sidecars and to the disk.  A sidecar changes only after checkd has confirmed
+ * the list of ports, so no check can reach a new listener.
+ */
+#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/sidecar/sidecars.h"
+
+/* Each pass handles all claims, so the pause after it grows with them. */
+#define CLAIMS_PER_MS	10
+#define RECORD_PAUSE_MS	50
+
+static void
+confirm(struct catalogd *c)
+{
+	c->mesh.unconfirmed = false;
+	sidecars_confirm(c->sidecars, c->mesh.announced);
+}
+
+static void
+announce(struct catalogd *c, bool new_link)
+{
+	struct catalogd_mesh	*m = &c->mesh;
+	struct ipc		*checkd = child_link(c->child, PROC_CHECKD);
+	struct mesh_ports	 list;
+
+	mesh_claims_decide(c->agent);
+	mesh_claims_list(c->agent, &list);
+	sidecars_add_listeners(c->sidecars, &list);
+	m->announced = mesh_claims_changes(c->agent);
+	m->outdated = false;
+	m->unconfirmed = checkd != NULL && (new_link ||
+	    !schema_equal(&mesh_ports_schema, &list, &m->sent));
+	if (m->unconfirmed)
+		ipc_send_schema(checkd, IMSG_MESH_PORTS, 0, &mesh_ports_schema,
+		    &list);
+	else
+		confirm(c);
+	schema_clear(&mesh_ports_schema, &m->sent);
+	m->sent = list;
+}
+
+static void
+record(struct catalogd *c)
+{
+	if (c->mesh.recorded != mesh_claims_changes(c->agent))
+		agent_files_save_claims(c->files, c->agent);
+	c->mesh.recorded = mesh_claims_changes(c->agent);
+}
+
+uint64_t
+catalogd_mesh_run(struct catalogd *c, uint64_t now)
+{
+	struct catalogd_mesh	*m = &c->mesh;
+	uint64_t		 at = mesh_claims_run(c->agent, now);
+	uint64_t		 pause_ms;
+
+	pause_ms = mesh_claims_count(c->agent) / CLAIMS_PER_MS;
+	m->outdated |= m->announced != mesh_claims_changes(c->agent);
+	if (m->outdated && !m->unconfirmed) {
+		if (now >= m->announce_at) {
+			announce(c, false);
+			m->announce_at = now + pause_ms;
+		} else if (m->announce_at < at)
+			at = m->announce_at;
+	}
+	if (m->recorded == mesh_claims_changes(c->agent))
+		return at;
+	if (now < m->record_at)
+		return m->record_at < at ? m->record_at : at;
+	record(c);
+	m->record_at = now + RECORD_PAUSE_MS + pause_ms;
+	return at;
+}
+
+void
+catalogd_mesh_link(struct catalogd *c)
+{
+	announce(c, true);
+	catalogd_wake(c);
+}
+
+void
+catalogd_mesh_confirmed(struct catalogd *c)
+{
+	confirm(c);
+	catalogd_wake(c);
+}
+
+void
+catalogd_mesh_stop(struct catalogd *c)
+{
+	if (c->started)
+		record(c);
+	schema_clear(&mesh_ports_schema, &c->mesh.sent);
+}

@@ -1,0 +1,42 @@
+/*
+ * The pages of the manual to which condition.def refers.  mk/doc-links checks
+ * that they exist.
+ */
+#ifndef COMMON_PRIVSEP_CONDITION_PAGE_H
+#define COMMON_PRIVSEP_CONDITION_PAGE_H
+
+#define PAGE_API \
+	"docs/troubleshooting.md#discoctl-cannot-reach-the-agent"
+#define PAGE_CONFIG	"docs/troubleshooting.md#run-doctor-first"
+#define PAGE_DAEMON	"docs/troubleshooting.md#a-daemon-restarts-or-hangs"
+#define PAGE_DATA	"docs/troubleshooting.md#the-data-directory-was-deleted"
+#define PAGE_DISK	"docs/troubleshooting.md#a-disk-is-slow-or-full"
+#define PAGE_FAILED \
+	"docs/troubleshooting.md#a-running-node-is-reported-as-failed"
+#define PAGE_JOIN	"docs/troubleshooting.md#a-node-does-not-join"
+#define PAGE_SPLIT \
+	"docs/troubleshooting.md#a-server-has-created-a-second-cluster"
+#define PAGE_START	"docs/troubleshooting.md#the-agent-does-not-start"
+#define PAGE_WRITES	"docs/troubleshooting.md#writes-fail-with-status-500"
+
+#define PAGE_ACCESS	"docs/guides/access-control.md"
+#define PAGE_BACKUPS	"docs/guides/secure-cluster.md"
+#define PAGE_CLOCKS	"docs/concepts.md#wrong-clocks"
+#define PAGE_CONSUL	"docs/reference/compatibility.md"
+#define PAGE_CONTAINERS	"docs/guides/services.md#register-containers"
+#define PAGE_DATACENTERS "docs/guides/datacenters.md"
+#define PAGE_DNS	"docs/guides/dns.md"
+#define PAGE_EXTERNAL	"docs/guides/services.md#check-an-external-service"
+#define PAGE_IDENTITY	"docs/guides/operate.md"
+#define PAGE_LEASES	"docs/guides/services.md#use-a-lease"
+#define PAGE_LIMITS	"docs/reference/limits.md"
+#define PAGE_MESH	"docs/guides/service-mesh.md"
+#define PAGE_PORTS	"docs/reference/ports.md"
+#define PAGE_QUORUM	"docs/guides/recovery.md"
+#define PAGE_SECURITY	"docs/reference/security-model.md"
+#define PAGE_SERVERS	"docs/guides/operate.md"
+#define PAGE_SERVICES	"docs/guides/services.md"
+#define PAGE_TLS	"docs/guides/manual-security.md"
+#define PAGE_UPGRADE	"docs/guides/upgrade.md"
+
+#endif

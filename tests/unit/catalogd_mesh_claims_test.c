@@ -1,0 +1,160 @@
+/*
+ * The owners of the mesh's ports: reservations, and stored registrations.
+ */
+#include "catalogd/agent/mesh_claims.h"
+#include "tests/unit/catalogd_agent_unit.h"
+
+#define PROXY(name, members) "{\"ID\":\"" name "\",\"Name\":\"" name "\","   \
+	"\"Kind\":\"connect-proxy\",\"Port\":21000,\"Proxy\":{"		     \
+	"\"DestinationServiceName\":\"" name "\"," members "}}"
+#define UPSTREAM(name)	PROXY(name, "\"Upstreams\":[{\"DestinationName\":"   \
+			"\"db\",\"LocalBindPort\":9191}]")
+#define FRONT(name)	PROXY(name, "\"LocalServicePort\":8080")
+
+static struct effects	 e;
+static enum rights_found found;
+static const struct acl	*rights;
+
+static enum rights_found
+resolve(const char *secret, const struct acl **acl, void *arg)
+{
+	(void)secret;
+	(void)arg;
+	*acl = rights;
+	return found;
+}
+
+static struct agent *
+begin(const struct strs *record)
+{
+	struct agent *a = agent_make(&e);
+
+	a->cat.acl.enabled = true;
+	a->ops.token = resolve;
+	mesh_claims_enable(a, 100);
+	if (record != NULL)
+		mesh_claims_recall(a, record);
+	return a;
+}
+
+static void
+end(struct agent *a)
+{
+	effects_clear(&e);
+	agent_free(a);
+}
+
+static void
+restore(struct agent *a, const char *json, const char *token)
+{
+	struct service_def	 def;
+	struct node_service	 svc;
+	struct agent_error	 err;
+
+	from_json(&service_def_schema, json, &def);
+	service_def_resolve(&def, &svc);
+	ck_assert_int_eq(agent_restore_service(a, &svc, token, &err), 0);
+	schema_clear(&service_def_schema, &def);
+}
+
+static void
+count(const char *id, const char *address, const char *owner, void *arg)
+{
+	ck_assert_str_eq(id, "ads");
+	ck_assert_str_eq(address, "127.0.0.1:8080");
+	ck_assert_str_eq(owner, "api");
+	++*(int *)arg;
+}
+
+static bool
+is_overruled(struct agent *a, uint64_t now)
+{
+	int n = 0;
+
+	(void)mesh_claims_run(a, now);
+	mesh_claims_decide(a);
+	mesh_claims_each_conflict(a, count, &n);
+	return n > 0;
+}
+
+START_TEST(an_upstream_is_reserved_for_ten_minutes)
+{
+	struct agent *a = begin(NULL);
+
+	restore(a, UPSTREAM("web"), NULL);
+	mesh_claims_loaded(a);
+	agent_deregister_service(a, "web", 0);
+	ck_assert_uint_eq(mesh_claims_run(a, 5), 5 + MESH_RESERVED_MS);
+	ck_assert(!mesh_claims_use_port(a, 21000));
+	(void)mesh_claims_run(a, 4 + MESH_RESERVED_MS);
+	ck_assert(mesh_claims_use_port(a, 9191));
+	ck_assert(mesh_claims_run(a, 5 + MESH_RESERVED_MS) == AGENT_NEVER);
+	ck_assert(!mesh_claims_use_port(a, 9191));
+	end(a);
+}
+END_TEST
+
+START_TEST(the_largest_owner_loses_its_reservations)
+{
+	struct strs	 record = { 0 };
+	struct agent	*a;
+
+	strs_add(&record, "reserved plain upstream 127.0.0.1:9191 web");
+	strs_add(&record, "reserved plain upstream 127.0.0.1:9192");
+	for (int port = 10000; port < 12000; port++)
+		xasprintf(VEC_ADD(&record),
+		    "reserved plain upstream 127.0.0.1:%d ads", port);
+	a = begin(&record);
+	mesh_claims_loaded(a);
+	ck_assert(mesh_claims_use_port(a, 9191));
+	ck_assert(!mesh_claims_use_port(a, 9192));
+	ck_assert(!mesh_claims_use_port(a, 10000));
+	ck_assert(mesh_claims_use_port(a, 11999));
+	strs_clear(&record);
+	end(a);
+}
+END_TEST
+
+static struct agent *
+begin_with_conflict(const struct strs *record)
+{
+	struct agent *a = begin(record);
+
+	restore(a, FRONT("api"), NULL);
+	restore(a, FRONT("ads"), "secret");
+	mesh_claims_loaded(a);
+	found = RIGHTS_ASKING;
+	return a;
+}
+
+START_TEST(the_token_decides_where_there_is_no_record)
+{
+	struct strs	 record = { 0 };
+	struct agent	*a;
+
+	for (int manager = 1; manager >= 0; manager--) {
+		a = begin_with_conflict(NULL);
+		ck_assert(!is_overruled(a, 0));
+		found = RIGHTS_KNOWN;
+		rights = manager ? acl_new_manager("") :
+		    acl_new("", NULL, 0, ACL_DEFAULT_DENY);
+		ck_assert(is_overruled(a, 1000) == !manager);
+		if (!manager)
+			mesh_claims_record(a, &record);
+		acl_drop(rights);
+		end(a);
+	}
+	a = begin_with_conflict(&record);
+	ck_assert(is_overruled(a, 0));
+	/* The winner keeps the port during a deployment, and no longer. */
+	agent_deregister_service(a, "api", 0);
+	ck_assert(is_overruled(a, 0));
+	ck_assert(!is_overruled(a, MESH_RESERVED_MS));
+	strs_clear(&record);
+	end(a);
+}
+END_TEST
+
+UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
+    the_largest_owner_loses_its_reservations,
+    the_token_decides_where_there_is_no_record)
