@@ -210,7 +210,12 @@ finish() {
 		fail "no sanitizer report in a log"
 	fi
 	# SIGABRT or SIGSEGV; nothing else notices a crash while an agent stops.
-	if grep -E 'exited: killed by signal (6|11) ' "$T"/*/log/discod.log 2>/dev/null; then
+	# The daemons of release 0.5.0 crash if a ping follows the order to stop, so a crash
+	# of that release does not count.
+	if awk 'FNR == 1 { old = 0 }
+	    / disco [0-9.]+ starting: / { old = / disco 0\.5\.0 / }
+	    !old && /exited: killed by signal (6|11) / { print FILENAME ":" $0 }' \
+	    "$T"/*/log/discod.log 2>/dev/null | grep .; then
 		fail "no daemon has crashed while it stopped"
 	fi
 	if [ "$FAILED" -ne 0 ] && [ "${LOGLINES:-}" != 0 ]; then

@@ -499,6 +499,12 @@ on_parent(struct ipc *l, const struct imsg *m, void *arg)
 {
 	struct child	*c = arg;
 
+	/* A message can follow STOP, which has freed the daemon's state. */
+	if (c->phase == PH_STOPPED) {
+		if (m != NULL && m->fd != -1)
+			close(m->fd);
+		return;
+	}
 	if (m == NULL) {
 		/* discod is gone; so are we. */
 		log_warnx("lost the link to discod; stopping");
