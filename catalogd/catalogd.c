@@ -10,6 +10,7 @@
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/reserved_ids.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
 #include "catalogd/external/externals.h"
@@ -57,6 +58,7 @@ settle(void *arg)
 	at = min_time(at, notes_run(c, now));
 	at = min_time(at, views_run(c->views, now));
 	at = min_time(at, catalogd_dns_run(c, now));
+	at = min_time(at, reserved_ids_run(c->agent->reserved_ids, now));
 	at = min_time(at, catalogd_mesh_run(c, now));
 	sidecars_review(c->sidecars);
 	agent_files_save_admissions(c->files, c->agent);

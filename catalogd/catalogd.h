@@ -53,7 +53,7 @@ RB_PROTOTYPE(peers, peer, entry, peer_cmp)
 RB_HEAD(server_peers, peer);
 RB_PROTOTYPE(server_peers, peer, server_entry, peer_cmp)
 
-/* See catalogd_mesh.c.  The numbers are those of mesh_claims_changes(). */
+/* See catalogd_mesh.c.  announced and recorded count changes. */
 struct catalogd_mesh {
 	struct mesh_ports	 sent;		/* to checkd */
 	uint64_t		 announced, recorded;

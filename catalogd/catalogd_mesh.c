@@ -1,9 +1,11 @@
 /*
  * Passes the claims of the mesh (agent/mesh_claims.h) on to checkd, to the
  * sidecars and to the disk.  A sidecar changes only after checkd has confirmed
- * the list of ports, so no check can reach a new listener.
+ * the list of ports, so no check can reach a new listener.  The file of the
+ * claims also holds the reserved IDs (agent/reserved_ids.h).
  */
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/reserved_ids.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/sidecar/sidecars.h"
 
@@ -41,12 +43,19 @@ announce(struct catalogd *c, bool new_link)
 	m->sent = list;
 }
 
+static uint64_t
+record_version(const struct catalogd *c)
+{
+	return mesh_claims_changes(c->agent) +
+	    reserved_ids_changes(c->agent->reserved_ids);
+}
+
 static void
 record(struct catalogd *c)
 {
-	if (c->mesh.recorded != mesh_claims_changes(c->agent))
+	if (c->mesh.recorded != record_version(c))
 		agent_files_save_claims(c->files, c->agent);
-	c->mesh.recorded = mesh_claims_changes(c->agent);
+	c->mesh.recorded = record_version(c);
 }
 
 uint64_t
@@ -65,7 +74,7 @@ catalogd_mesh_run(struct catalogd *c, uint64_t now)
 		} else if (m->announce_at < at)
 			at = m->announce_at;
 	}
-	if (m->recorded == mesh_claims_changes(c->agent))
+	if (m->recorded == record_version(c))
 		return at;
 	if (now < m->record_at)
 		return m->record_at < at ? m->record_at : at;

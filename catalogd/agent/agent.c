@@ -13,6 +13,7 @@
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/reserved_ids.h"
 #include "common/base/duration.h"
 #include "common/base/log_output.h"
 #include "common/base/rng.h"
@@ -132,6 +133,7 @@ agent_new(const struct agent_ops *ops, struct tokens *tokens, uint64_t seed)
 	a->unsynced = fair_queue_new();
 	a->service_budget = budget_new(0);
 	a->check_budget = budget_new(0);
+	a->reserved_ids = reserved_ids_new();
 	a->wake_at = AGENT_NEVER;
 	a->reap_at = AGENT_NEVER;
 	return a;
@@ -181,6 +183,7 @@ agent_free(struct agent *a)
 	budget_free(a->service_budget);
 	budget_free(a->check_budget);
 	mesh_claims_free(a);
+	reserved_ids_free(a->reserved_ids);
 	strs_clear(&a->remote_changes);
 	value_clear(K_INTMAP, NULL, &a->file_ports);
 	free(a->node_untold.why);
@@ -694,6 +697,9 @@ agent_check_drop(struct agent *a, struct local_check *c)
 	if (c->source == AGENT_REMOTE)
 		a->ops.drop_check(c->chk.check_id, a->ops.arg);
 	a->ops.drop_state(c->chk.check_id, a->ops.arg);
+	if (a->cat.acl.enabled && !agent_check_withheld(c))
+		reserved_ids_add(a->reserved_ids, ID_OF_CHECK, c->chk.check_id,
+		    c->chk.service_name);
 	admission_end(a, &c->admission);
 	c->deleted = true;
 	agent_check_touch(a, c);
@@ -713,6 +719,9 @@ agent_service_drop(struct agent *a, struct local_service *s)
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
 		if (!c->deleted)
 			agent_check_drop(a, c);
+	if (a->cat.acl.enabled && !agent_service_withheld(s))
+		reserved_ids_add(a->reserved_ids, ID_OF_SERVICE, s->svc.id,
+		    s->svc.service);
 	admission_end(a, &s->admission);
 	s->deleted = true;
 	agent_service_touch(a, s);

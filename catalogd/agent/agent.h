@@ -235,6 +235,7 @@ struct agent {
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 	struct admissions	 admissions;
 	struct mesh_claims	*claims;	/* NULL: not enabled */
+	struct reserved_ids	*reserved_ids;
 	const struct acl	*registrar;	/* while the API registers */
 	struct agent_containers	*containers;	/* NULL: not followed */
 };

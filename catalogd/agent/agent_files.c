@@ -15,6 +15,7 @@
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/agent_persist.h"
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/reserved_ids.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/file_batch.h"
@@ -564,11 +565,12 @@ agent_files_save_claims(struct agent_files *f, struct agent *a)
 	if (f->dir == NULL)
 		return;
 	mesh_claims_record(a, &p.claims);
+	reserved_ids_record(a->reserved_ids, &p);
 	text = persist_encode(&persisted_claims_schema, &p, &len);
 	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
 	change(f, WRITER_REPLACE, path, text);
 	free(text);
-	strs_clear(&p.claims);
+	schema_clear(&persisted_claims_schema, &p);
 }
 
 /* ---- loading ---- */
@@ -761,7 +763,8 @@ agent_files_claims(struct agent_files *f, struct agent *a)
 		log_warnx("%s: not restored: %s", path, err);
 	else {
 		mesh_claims_recall(a, &p.claims);
-		strs_clear(&p.claims);
+		reserved_ids_recall(a->reserved_ids, &p);
+		schema_clear(&persisted_claims_schema, &p);
 	}
 	free(text);
 	free(path);

@@ -6,10 +6,14 @@
 #include <strings.h>
 
 #include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/reserved_ids.h"
 #include "common/model/consul_version.h"
+#include "common/types/container.h"
 #include "common/types/errors.h"
 
 #define NO_RIGHT	ERR_PERMISSION_DENIED ": Missing %s:write on %s"
+#define RESERVED	ERR_PERMISSION_DENIED ": the ID \"%.200s\" is reserved for "
+#define CHECK_PREFIX	"service:"	/* of the default ID of a check */
 
 /* service empty: it is the node's. */
 static int
@@ -54,15 +58,53 @@ may_replace_service(struct agent *a, const struct acl *acl, const char *id)
 	    acl_allows(acl, ACL_SERVICE, MAY_WRITE, "consul");
 }
 
+static bool
+starts_with(const char *id, const char *prefix)
+{
+	return strncasecmp(id, prefix, strlen(prefix)) == 0;
+}
+
+/* Could dockd give this ID to a check of a service other than that one? */
+static bool
+is_container_check_id(const char *id, const char *service_id)
+{
+	size_t	n = strlen(service_id);
+
+	if (!starts_with(id, CHECK_PREFIX CONTAINER_ID_PREFIX))
+		return false;
+	id += strlen(CHECK_PREFIX);
+	return !starts_with(service_id, CONTAINER_ID_PREFIX) ||
+	    !starts_with(id, service_id) || (id[n] != '\0' && id[n] != ':');
+}
+
+/* The error does not name the ID's last owner, which may be hidden. */
+static int
+judge_unused_id(struct agent *a, const struct acl *acl, enum id_kind kind,
+    const char *id, bool of_container, struct agent_error *err)
+{
+	const char	*owner = reserved_ids_find(a->reserved_ids, kind, id);
+
+	if (owner != NULL && may_write(a, acl, owner, err) == -1)
+		return def_error(err, CALL_DENIED, RESERVED "its last owner "
+		    "for ten minutes after the deregistration; choose another "
+		    "ID, or use a token that may write both", id);
+	if (owner == NULL && of_container && a->containers != NULL &&
+	    !acl_writes_all(acl, ACL_SERVICE))
+		return def_error(err, CALL_DENIED, RESERVED "containers; "
+		    "choose another ID", id);
+	return 0;
+}
+
 int
 judge_service(struct agent *a, const struct acl *acl,
     const struct node_service *svc, struct agent_error *err)
 {
 	const char	*of = svc->proxy.destination_service_name;
+	const char	*id = str_or(svc->id, "");
 
 	if (may_write(a, acl, svc->service, err) == -1)
 		return -1;
-	if (!may_replace_service(a, acl, str_or(svc->id, "")))
+	if (!may_replace_service(a, acl, id))
 		return def_error(err, CALL_DENIED, NO_RIGHT, "service",
 		    svc->service);
 	/* Who asks for that service may be given its proxy. */
@@ -70,12 +112,15 @@ judge_service(struct agent *a, const struct acl *acl,
 	    !acl_allows(acl, ACL_SERVICE, MAY_WRITE, str_or(of, "")))
 		return def_error(err, CALL_DENIED, NO_RIGHT, "service",
 		    str_or(of, ""));
-	return 0;
+	if (agent_service_find(a, id) != NULL)
+		return 0;
+	return judge_unused_id(a, acl, ID_OF_SERVICE, id,
+	    starts_with(id, CONTAINER_ID_PREFIX), err);
 }
 
 int
 judge_check_id(struct agent *a, const struct acl *acl, const char *id,
-    struct agent_error *err)
+    const char *service_id, struct agent_error *err)
 {
 	struct local_check	*c = NULL;
 	struct local_service	*s;
@@ -88,10 +133,15 @@ judge_check_id(struct agent *a, const struct acl *acl, const char *id,
 		if (!c->deleted &&
 		    may_write_owner(a, acl, c->chk.service_name, err) == -1)
 			return -1;
-	if ((owner = check_id_reserved_for(id)) == NULL)
+	if ((owner = check_id_reserved_for(id)) != NULL) {
+		s = agent_service_find(a, owner);
+		return may_write_owner(a, acl,
+		    s == NULL ? NULL : s->svc.service, err);
+	}
+	if (agent_check_find(a, id) != NULL)
 		return 0;
-	s = agent_service_find(a, owner);
-	return may_write_owner(a, acl, s == NULL ? NULL : s->svc.service, err);
+	return judge_unused_id(a, acl, ID_OF_CHECK, id,
+	    is_container_check_id(id, str_or(service_id, "")), err);
 }
 
 int
@@ -103,7 +153,7 @@ judge_check(struct agent *a, const struct acl *acl, const char *id,
 	if (may_write_owner(a, acl, s == NULL ? NULL : s->svc.service,
 	    err) == -1)
 		return -1;
-	return judge_check_id(a, acl, id, err);
+	return judge_check_id(a, acl, id, service_id, err);
 }
 
 /* Older versions of Consul reject an unknown ID here only if ACLs are on. */

@@ -1,7 +1,7 @@
 /*
  * Who may change this node's services and checks, and read them: the rights are
- * those of a service's name, and the node's for checks that belong to none.  Ids
- * are whatever their owners chose, and no rule speaks of them.
+ * those of a service's name, and the node's for checks that belong to none.
+ * An ID belongs to the service that has it or has reserved it (reserved_ids.h).
  */
 #ifndef CATALOGD_AGENT_JUDGE_H
 #define CATALOGD_AGENT_JUDGE_H
@@ -18,7 +18,7 @@ int judge_check(struct agent *, const struct acl *, const char *id,
     const char *service_id, struct agent_error *err);
 /* That id alone: for a check that comes with its service. */
 int judge_check_id(struct agent *, const struct acl *, const char *id,
-    struct agent_error *err);
+    const char *service_id, struct agent_error *err);
 /* To change or deregister what is there. */
 int judge_service_change(struct agent *, const struct acl *, const char *id,
     struct agent_error *err);

@@ -64,6 +64,7 @@ struct schema persisted_check_schema =
 
 SCHEMA_DEFINE(persisted_state, PERSISTED_STATE)
 SCHEMA_DEFINE(persisted_ports, PERSISTED_PORTS)
+SCHEMA_DEFINE(persisted_id, PERSISTED_ID)
 SCHEMA_DEFINE(persisted_claims, PERSISTED_CLAIMS)
 
 /*

@@ -21,9 +21,16 @@ SCHEMA_DECLARE(persisted_service, PERSISTED_SERVICE)
 	F(T, INTMAP, , ports, "Ports", S_EMPTY, NULL)
 SCHEMA_DECLARE(persisted_ports, PERSISTED_PORTS)
 
-/* disco's own: the result of mesh_claims_record(). */
+#define PERSISTED_ID(F, T)						\
+	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, BOOL, , of_check, "OfCheck", S_OMIT, NULL)			\
+	F(T, STR, , service, "Service", 0, NULL)
+SCHEMA_DECLARE(persisted_id, PERSISTED_ID)
+
+/* disco's own: see mesh_claims_record() and reserved_ids_record(). */
 #define PERSISTED_CLAIMS(F, T)						\
-	F(T, STRS, , claims, "Claims", S_EMPTY, NULL)
+	F(T, STRS, , claims, "Claims", S_EMPTY, NULL)			\
+	F(T, LIST, persisted_id, ids, "IDs", S_OMIT, NULL)
 SCHEMA_DECLARE(persisted_claims, PERSISTED_CLAIMS)
 
 #define PERSISTED_CHECK(F, T)						\

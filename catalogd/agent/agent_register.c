@@ -410,7 +410,7 @@ judge_all(struct agent *a, const struct acl *acl,
 	for (i = 0; i < n && rc == 0; i++) {
 		memset(&chk, 0, sizeof(chk));
 		service_check_resolve(svc, defs[i], i, n, &chk);
-		rc = judge_check_id(a, acl, chk.check_id, err);
+		rc = judge_check_id(a, acl, chk.check_id, svc->id, err);
 		if (rc == 0)
 			rc = validate_maintenance_id(chk.check_id, svc->id,
 			    err);

@@ -4,6 +4,7 @@
  */
 #include "catalogd/agent/agent_persist.h"
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/reserved_ids.h"
 #include "tests/fuzz/catalogd_agent.h"
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -89,13 +90,14 @@ try_check(const char *p, size_t n)
 }
 
 static void
-recall(const struct strs *lines)
+recall(const struct persisted_claims *record)
 {
 	struct agent		*a = agent_make();
 	struct mesh_ports	 ports;
 
 	mesh_claims_enable(a, 100);
-	mesh_claims_recall(a, lines);
+	mesh_claims_recall(a, &record->claims);
+	reserved_ids_recall(a->reserved_ids, record);
 	mesh_claims_loaded(a);
 	mesh_claims_list(a, &ports);
 	schema_clear(&mesh_ports_schema, &ports);
@@ -113,7 +115,7 @@ try_state(const char *p, size_t n)
 	if (persist_decode_ports(p, n, &ports, err, sizeof(err)) == 0)
 		schema_clear(&persisted_ports_schema, &ports);
 	if (persist_decode_claims(p, n, &claims, err, sizeof(err)) == 0) {
-		recall(&claims.claims);
+		recall(&claims);
 		schema_clear(&persisted_claims_schema, &claims);
 	}
 	if (state(p, n, &s, err, sizeof(err)) == -1)
