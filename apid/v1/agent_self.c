@@ -17,7 +17,11 @@
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
+#include "common/model/consul_version.h"
 #include "common/types/agent.h"
+
+/* The programs contain no date, so that a build can be reproduced. */
+#define BUILD_DATE	"1970-01-01T00:00:00Z"
 
 static void
 pair(struct jw *jw, const char *key, const char *val)
@@ -144,6 +148,8 @@ write_config(struct jw *jw, struct apid *apid)
 		jw_bool(jw, true);
 	}
 	pair(jw, "Version", a->version);
+	if (consul_version_has(a->version, CONSUL_BUILD_DATE))
+		pair(jw, "BuildDate", BUILD_DATE);
 	jw_end_obj(jw);
 	debug = str_empty(text) ? NULL : json_parse(text, strlen(text), why,
 	    sizeof(why));
@@ -290,7 +296,7 @@ ep_agent_version(struct request *r)
 
 	jw_obj(jw);
 	pair(jw, "SHA", "");
-	pair(jw, "BuildDate", "1970-01-01T00:00:00Z");
+	pair(jw, "BuildDate", BUILD_DATE);
 	pair(jw, "HumanVersion", DISCO_BUILD);
 	pair(jw, "FIPS", "");
 	jw_end_obj(jw);

@@ -27,6 +27,8 @@ enum consul_change {
 	CONSUL_DENIAL_DETAIL,
 	/* A service's ContentHash covers SocketPath and PeerName. */
 	CONSUL_HASH_FIELDS,
+	/* /v1/agent/self has Config.BuildDate. */
+	CONSUL_BUILD_DATE,
 	/* connect.enabled is true unless it is set. */
 	CONSUL_CONNECT_DEFAULT,
 	/* ?merge-central-config is refused instead of being unknown. */

@@ -57,6 +57,8 @@ const struct key_name config_names[] = {
 	NOTHING("check_reap_interval"),
 	NOTHING("connect.ca_config.*"),	/* other providers' */
 	NOTHING("connect.test_ca_leaf_root_change_spread"),
+	NOTHING("connect.virtual_ip_cidr_v4"),
+	NOTHING("connect.virtual_ip_cidr_v6"),
 	NOTHING("disable_kv_key_validation"),
 	NOTHING("enable_xds_load_balancing"),
 	NOTHING("experiments"),
@@ -65,6 +67,7 @@ const struct key_name config_names[] = {
 	NOTHING("license_poll_max_time"),
 	NOTHING("license_update_base_time"),
 	NOTHING("license_update_max_time"),
+	NOTHING("limits.grpc_max_conns_per_client"),
 	NOTHING("limits.rpc_client_timeout"),
 	NOTHING("locality"),
 	NOTHING("log_sublevels"),

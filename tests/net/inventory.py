@@ -134,8 +134,11 @@ def complaints(rows):
 def keys_without_effect():
     keys = read("discod/config/keys.def")
     keys = keys.replace('JWT_PATH "', '"auto_config.authorization.static.')
-    return {*re.findall(r'^K\(\w+, "([^"]+)",[^)]*KF_(?:IDLE|WARN)', keys, re.M),
-            *re.findall(r'\t(?:NOTHING|WARN)\("([^"]+)"', read("discod/config/aliases.c"))}
+    idle = dict(re.findall(r'^K\((\w+), "([^"]+)",[^)]*KF_(?:IDLE|WARN)', keys, re.M))
+    aliases = read("discod/config/aliases.c")
+    return {*idle.values(),
+            *(name for name, to in re.findall(r'\("([^"]+)", (\w+)', aliases) if to in idle),
+            *re.findall(r'\t(?:NOTHING|WARN)\("([^"]+)"', aliases)}
 
 
 def key(row, idle=keys_without_effect()):
