@@ -206,6 +206,9 @@ def refusals(conn):
     same("the inventory has the verdict of each gRPC service",
          [row.name for row in rows_of("grpc") if (row.verdict == "refused") !=
           (conn.ended(conn.call(framed(b""), f"/{row.name}/Subscribe"))[0] == 12)], [])
+    path = "/hashicorp.consul.internal.operator.OperatorService/TransferLeader"
+    end = conn.ended(conn.call(framed(b""), path))
+    told("of a disco agent" in end[1], "a transfer of leadership is refused with a remedy", end)
     path = "/hashicorp.consul.internal.peering.PeeringService/TrustBundleListByService"
     same("the trust bundles of peers", conn.ended(conn.call(framed(b""), path))[0], 9)
 

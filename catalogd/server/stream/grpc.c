@@ -292,7 +292,8 @@ on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 		return refuse(c, GRPC_FAILED_PRECONDITION,
 		    "cluster peering is not supported");
 	if (c->method != CALL_SUBSCRIBE)
-		return refuse(c, GRPC_UNIMPLEMENTED, "unknown method");
+		return refuse(c, GRPC_UNIMPLEMENTED, "disco serves only change "
+		    "streams over gRPC; use the HTTP API of a disco agent");
 	if (frame->hd.flags & NGHTTP2_FLAG_END_STREAM)
 		return refuse(c, GRPC_INTERNAL, "the request is incomplete");
 	return 0;
