@@ -29,7 +29,8 @@ struct request {
 	uint32_t		 id;
 	enum question_kind	 own;		/* Q_NOTHING for a DNS name */
 	char			*text;
-	struct question		 question;
+	uint8_t			 name[DNS_NAME_MAX];
+	struct question		 question;	/* it points into name */
 };
 
 struct explainer {
@@ -121,6 +122,9 @@ put_service(struct search *s, struct question *q, struct dns_verdict *v)
 	char		*tag;
 	size_t		i;
 
+	if (q->port != NULL)
+		v->port = as_spelled(s->text, (const char *)q->port + 1,
+		    q->port[0]);
 	(void)service_choose(q, presence, s, &v->problem);
 	tag_list_split(&tags, q, s->view);
 	for (i = 0; i < tags.n; i++) {
@@ -201,7 +205,7 @@ explain_name(struct explainer *x, uint32_t id, const struct dns_name_request *m)
 {
 	const struct dns_zone	*zone = &x->conf->zone;
 	struct request		*r = xcalloc(1, sizeof(*r));
-	uint8_t			 name[DNS_NAME_MAX];
+	uint8_t			*name = r->name;
 	uint16_t		 type;
 	size_t			 len;
 

@@ -40,6 +40,7 @@ SCHEMA_DECLARE(dns_reading, DNS_READING)
 	F(T, STR, , kind, "Kind", 0, NULL)				\
 	F(T, STR, , name, "Name", 0, NULL)				\
 	F(T, STRS, , tags, "Tags", S_EMPTY, NULL)			\
+	F(T, STR, , port, "Port", S_OMIT, NULL)				\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL) /* "": ours */	\
 	F(T, STR, , result, "Result", 0, NULL)				\
 	F(T, STR, , problem, "Problem", 0, NULL)			\

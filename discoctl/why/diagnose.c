@@ -395,11 +395,20 @@ report_no_tags(const struct why_facts *f, struct why *w)
 	wb_free(&b);
 }
 
+/* Returns the object whose "Port" the name selects, or NULL. */
+static const struct json *
+selected_port(const struct why_facts *f, const struct json *service)
+{
+	return f->name->port == NULL ? service :
+	    why_row(json_get(service, "Ports"), "Name", f->name->port);
+}
+
 static void
 add_instance(const struct why_facts *f, struct why *w, const struct json *row)
 {
 	const struct json	*node = json_get(row, "Node");
 	const struct json	*svc = json_get(row, "Service");
+	const struct json	*port = selected_port(f, svc);
 	const char		*missing = missing_tag(f, svc);
 	struct why_item		*i;
 	char			*tags;
@@ -409,13 +418,18 @@ add_instance(const struct why_facts *f, struct why *w, const struct json *row)
 	i->id = xstrdup(text_of(svc, "ID"));
 	i->node = xstrdup(text_of(node, "Node"));
 	xasprintf(&i->address, "%s:%lld", str_or(text_of(svc, "Address"),
-	    text_of(node, "Address")), number_of(svc, "Port"));
+	    text_of(node, "Address")),
+	    number_of(port != NULL ? port : svc, "Port"));
 	if (missing != NULL) {
 		tags = listed(json_get(svc, "Tags"));
 		xasprintf(&i->why,
 		    "it does not have the tag \"%s\" (its tags: %s)",
 		    missing, str_or(tags, "none"));
 		free(tags);
+		i->answered = false;
+	} else if (port == NULL && f->name->port != NULL) {
+		xasprintf(&i->why, "it has no port named \"%s\"",
+		    f->name->port);
 		i->answered = false;
 	} else
 		i->answered = why_failing(f, json_get(row, "Checks"), false,

@@ -27,6 +27,7 @@ struct why_name {
 	char		*name;
 	char		*datacenter;	/* NULL: the agent's */
 	struct strs	 tags;		/* an instance needs all of them */
+	char		*port;		/* its name; NULL: the default one */
 	bool		 bare;		/* it was not given as a DNS name */
 };
 

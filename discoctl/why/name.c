@@ -31,6 +31,8 @@ why_name_init(struct why_name *w, const char *text, const struct json *verdict)
 	w->name = xstrdup(text_of(verdict, "Name"));
 	for (j = tags == NULL ? NULL : tags->child; j != NULL; j = j->next)
 		strs_add(&w->tags, str_or(j->str, ""));
+	if (*text_of(verdict, "Port") != '\0')
+		w->port = xstrdup(text_of(verdict, "Port"));
 	if (*text_of(verdict, "Datacenter") != '\0')
 		w->datacenter = xstrdup(text_of(verdict, "Datacenter"));
 }
@@ -61,6 +63,7 @@ why_name_clear(struct why_name *w)
 {
 	free(w->name);
 	strs_clear(&w->tags);
+	free(w->port);
 	free(w->datacenter);
 	memset(w, 0, sizeof(*w));
 }
