@@ -46,6 +46,17 @@ listens_on(const struct service_def *service, int64_t port)
 	return service->port == port;
 }
 
+/* Returns 0 if no port is free.  See mesh_claims_use_port() for the owner. */
+static int64_t
+first_free_port(const struct agent *a, const bool *used, const char *owner)
+{
+	for (int64_t port = a->cat.sidecar_min_port; in_range(a, port); port++)
+		if (!used[port] &&
+		    !mesh_claims_use_port(a, (uint16_t)port, owner))
+			return port;
+	return 0;
+}
+
 /* Returns a port of the range for the sidecar of that service, or 0. */
 static int64_t
 choose_port(struct agent *a, const char *id, const struct service_def *service)
@@ -71,14 +82,13 @@ choose_port(struct agent *a, const char *id, const struct service_def *service)
 			port = recorded->val;
 		used[recorded->val] = true;
 	}
-	if (port == 0) {
-		port = a->cat.sidecar_min_port;
-		while (in_range(a, port) &&
-		    (used[port] || mesh_claims_use_port(a, (uint16_t)port)))
-			port++;
-	}
+	if (port == 0 && a->cat.acl.enabled)
+		port = first_free_port(a, used, service->name);
+	/* A privileged registration can take a reserved port. */
+	if (port == 0)
+		port = first_free_port(a, used, NULL);
 	free(used);
-	return in_range(a, port) ? port : 0;
+	return port;
 }
 
 bool

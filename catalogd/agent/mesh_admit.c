@@ -30,19 +30,22 @@ refuse(const struct request *r, const struct claim *claim,
 			    "the HTTP check cannot connect to" :
 			    claim->kind == CLAIM_TARGET ?
 			    "the sidecar cannot connect to" :
+			    claim->kind == CLAIM_REGISTERED ?
+			    "the service cannot listen on" :
 			    "the sidecar cannot listen on";
+	const char	*until = rival->life != CLAIMANT_RESERVED ? "" :
+			    " for ten minutes after its deregistration";
 	bool		 shown;
 
 	if (strcmp(rival->owner, AGENT_OWNER_NODE) == 0)
 		return def_error(r->err, CALL_INVALID, "%s %s: a check of the "
-		    "node uses the address; choose another port", action,
-		    claim->address);
+		    "node holds the address%s; choose another port", action,
+		    claim->address, until);
 	shown = acl_allows(r->acl, ACL_SERVICE, MAY_READ, rival->owner);
 	return def_error(r->err, CALL_INVALID, "%s %s: the address belongs to "
 	    "%s%.200s%s; choose another port%s", action, claim->address,
 	    shown ? "the service " : "another service",
-	    shown ? rival->owner : "", rival->life == CLAIMANT_RESERVED ?
-	    " for ten minutes after its deregistration" : "",
+	    shown ? rival->owner : "", until,
 	    sharable ? ", or use a token that may write both services" : "");
 }
 
@@ -141,6 +144,22 @@ admit_request(const struct request *r, const struct claim *claim)
 	return refuse_rivals(r, claim, CLAIM_TARGET);
 }
 
+/* The callers of a service on this host would reach another's listener. */
+static int
+admit_registered(const struct request *r, const struct claim *claim)
+{
+	struct claim *other = NULL;
+
+	if (claim->named || !listen_is_wildcard(&claim->at))
+		return 0;
+	while ((other = claim_next_rival(r->agent->claims, claim,
+	    CLAIM_LISTENER, other)) != NULL)
+		if (other->of->served && !listen_is_loopback(&other->at) &&
+		    !claim_may_write(r->agent, r->acl, other->of->owner))
+			return refuse(r, claim, other->of, true);
+	return 0;
+}
+
 static int
 admit_address(const struct request *r, const struct claim *claim)
 {
@@ -150,6 +169,8 @@ admit_address(const struct request *r, const struct claim *claim)
 		return admit_listener(r, claim);
 	if (claim->kind == CLAIM_TARGET)
 		return admit_target(r, claim);
+	if (claim->kind == CLAIM_REGISTERED)
+		return admit_registered(r, claim);
 	return claim->kind == CLAIM_REQUESTED ? admit_request(r, claim) : 0;
 }
 
@@ -213,7 +234,7 @@ admit_range(const struct agent *a, const struct claimant *c,
 		claim = &c->claims.item[i];
 		more += claim->at.port >= min && claim->at.port <= max &&
 		    !claimant_has_port(c, i, claim->at.port) &&
-		    !mesh_claims_use_port(a, claim->at.port);
+		    claim_next(a->claims, claim->at.port, NULL) == NULL;
 	}
 	if (more == 0)
 		return 0;

@@ -73,9 +73,16 @@ claim_find_same(const struct mesh_claims *all, const struct claim *claim)
 }
 
 bool
-mesh_claims_use_port(const struct agent *a, uint16_t port)
+mesh_claims_use_port(const struct agent *a, uint16_t port, const char *owner)
 {
-	return a->claims != NULL && claim_next(a->claims, port, NULL) != NULL;
+	struct claim *claim = NULL;
+
+	while (a->claims != NULL &&
+	    (claim = claim_next(a->claims, port, claim)) != NULL)
+		if (claim->of->life == CLAIMANT_CURRENT ||
+		    (owner != NULL && strcmp(claim->of->owner, owner) != 0))
+			return true;
+	return false;
 }
 
 /* ---- privilege ---- */
@@ -112,17 +119,15 @@ gives_privilege(const struct agent *a, const struct acl *acl,
 	return false;
 }
 
-/* Returns true if a rival of one of the kinds exists, even one that waits. */
+/* Returns true if a rival exists, even one that waits or may return. */
 static bool
-is_contested(const struct mesh_claims *all, const struct claim *claim,
-    unsigned kinds, bool by_plain)
+is_contested(const struct mesh_claims *all, const struct claim *claim)
 {
 	struct claim *other = NULL;
 
-	while ((other = claim_next(all, claim->at.port, other)) != NULL)
-		if ((other->kind & kinds) != 0 &&
-		    claim_is_rival(claim, other) &&
-		    !(by_plain && other->privileged))
+	while ((other = listen_table_next(&all->table, claim->at.port,
+	    other)) != NULL)
+		if (claim_is_rival(claim, other))
 			return true;
 	return false;
 }
@@ -202,15 +207,17 @@ claims_add_ended(struct mesh_claims *all, struct claimant *c)
 	evict_ended(all);
 }
 
-/* Would another service gain access or traffic during a deployment? */
+/* Returns true if the port has gone to a privileged claim. */
 static bool
-needs_reservation(const struct mesh_claims *all, const struct claim *claim)
+has_lost(const struct mesh_claims *all, const struct claim *claim)
 {
-	if (claim->kind == CLAIM_UPSTREAM || claim->kind == CLAIM_TARGET)
-		return !claim->overruled;
-	return claim->kind == CLAIM_REGISTERED && claim->privileged &&
-	    is_contested(all, claim,
-	    CLAIM_TARGET | CLAIM_REQUESTED | CLAIM_LISTENER, true);
+	struct claim *other = NULL;
+
+	while (!claim->privileged && (other = claim_next_rival(all, claim,
+	    CLAIM_APPLICATION | CLAIM_LISTENER, other)) != NULL)
+		if (other->privileged)
+			return true;
+	return false;
 }
 
 /* Remembers a claim that is no longer in the table. */
@@ -220,15 +227,14 @@ retire(struct mesh_claims *all, const struct claim *claim)
 	struct claimant	*c;
 	struct claim	*copy, *same = NULL;
 
-	if (claim->waiting)
+	if (claim->waiting || claim->overruled)
 		return;
 	while ((same = next_same(all, claim, same)) != NULL)
 		if (same->of->life != CLAIMANT_RECALLED &&
 		    (!same->waiting || same->returning))
 			return;
 	c = claimant_new(claim->of->owner);
-	c->life = needs_reservation(all, claim) ? CLAIMANT_RESERVED :
-	    CLAIMANT_FORMER;
+	c->life = has_lost(all, claim) ? CLAIMANT_FORMER : CLAIMANT_RESERVED;
 	copy = claimant_add(c, claim->address, claim->kind);
 	copy->named = claim->named;
 	copy->privileged = claim->privileged;
@@ -309,7 +315,7 @@ inherit(struct mesh_claims *all, struct claim *claim)
 			remove_ended(all, same->of);
 	}
 	if (privileged && !claim->privileged)
-		claim->privileged = is_contested(all, claim, CLAIM_ANY, false);
+		claim->privileged = is_contested(all, claim);
 	return found;
 }
 
@@ -322,7 +328,8 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 	bool			 known = true;
 
 	if (old != NULL &&
-	    (was = claimant_find(old, claim->address, claim->kind)) != NULL) {
+	    (was = claimant_find(old, claim->address, claim->kind)) != NULL &&
+	    was->named == claim->named) {
 		claim->privileged = was->privileged;
 		claim->unverified = was->unverified && a->registrar == NULL;
 		claim->returning = was->returning;

@@ -4,9 +4,8 @@
  * A port belongs to the service whose application or proxy listens there, and
  * the API refuses a claim of another service unless the token may write both.
  * A privileged claim, which is one from a file, a container or a token that may
- * write every service, overrules a plain one that came first.  The ports of
- * upstreams and local services, and any other that was won in this way, stay
- * reserved for ten minutes after the registration has ended.
+ * write every service, overrules a plain one that came first.  A claim that was
+ * not overruled stays reserved for ten minutes after its registration has ended.
  *
  * Files and stored registrations always load, and do without what they cannot
  * have.  A withheld service (admission.h) claims nothing.  The API accepts a
@@ -42,8 +41,12 @@ void mesh_claims_release(struct agent *, struct claimant **);
 /* Does what is due.  Returns when to call it again, or AGENT_NEVER. */
 uint64_t mesh_claims_run(struct agent *, uint64_t now);
 
-/* Returns true if the port is claimed or reserved on any address. */
-bool mesh_claims_use_port(const struct agent *, uint16_t port);
+/*
+ * Returns true if the port is claimed on any address, or reserved for another
+ * service than owner.  If owner is NULL, reservations do not count.
+ */
+bool mesh_claims_use_port(const struct agent *, uint16_t port,
+    const char *owner);
 size_t mesh_claims_count(const struct agent *);
 /* Returns a number that grows with every change of the claims. */
 uint64_t mesh_claims_changes(const struct agent *);

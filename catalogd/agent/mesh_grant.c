@@ -213,7 +213,8 @@ use_of(const struct claim *claim)
 {
 	switch (claim->kind) {
 	case CLAIM_PUBLIC:
-		return MESH_PORT_PUBLIC;
+		return claim->of->life == CLAIMANT_CURRENT ?
+		    MESH_PORT_PUBLIC : 0;
 	case CLAIM_UPSTREAM:
 		return claim->waiting ? 0 : claim->of->served ?
 		    MESH_PORT_LISTENER : MESH_PORT_OTHER_UPSTREAM;

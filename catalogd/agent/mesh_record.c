@@ -84,8 +84,6 @@ recall_line(struct mesh_claims *all, char *line)
 		return;
 	}
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
-	if (c->life == CLAIMANT_RESERVED && claim->kind == CLAIM_PUBLIC)
-		c->life = CLAIMANT_FORMER;
 	claim->named = named;
 	claim->waiting = life == CLAIMANT_RECALLED;
 	claim->privileged = strcmp(word[AUTHORITY], PRIVILEGED) == 0;

@@ -45,6 +45,7 @@ struct sync {
 	enum push	 push;
 	bool		 deregister;
 	bool		 as_agent;	/* with the agent's token, not its own */
+	bool		 replacing;	/* with both tokens: see replace_row() */
 	char		*owner;		/* NULL for the node itself */
 	char		*id;
 	uint64_t	 gen;

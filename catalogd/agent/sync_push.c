@@ -92,6 +92,8 @@ push_begin(struct sync *s, enum push what, const char *id, uint64_t gen,
 static void
 send_register(struct sync *s, struct register_request *r)
 {
+	if (s->replacing)
+		r->cause.node_token = agent_token(s->agent, TOKEN_AGENT);
 	s->ops.call("Catalog.Register", &register_request_schema, r,
 	    s->ops.arg);
 }
@@ -251,6 +253,7 @@ sync_next(struct sync *s, uint64_t now)
 	unsigned		 failures;
 
 	str_set(&s->owner, NULL);
+	s->replacing = false;
 	if (!s->stopped && !s->agent->node_in_sync) {
 		push_node(s);
 		return;
@@ -432,6 +435,28 @@ end_as_agent(struct sync *s)
 	return true;
 }
 
+/*
+ * Another service's token can have taken the ID through the catalog's API.  The
+ * agent's token may remove that row, so the registration is repeated with both
+ * tokens.  A separate removal would let the other token take the ID again.
+ */
+static bool
+replace_row(struct sync *s)
+{
+	struct local_service	*l = pushed_service(s);
+	struct local_check	*c = pushed_check(s);
+
+	if (s->deregister || s->replacing || (l == NULL && c == NULL) ||
+	    str_empty(agent_token(s->agent, TOKEN_AGENT)))
+		return false;
+	s->replacing = true;
+	if (l != NULL)
+		push_service(s, l);
+	else
+		push_check(s, c);
+	return true;
+}
+
 /* Says it if it is new, with the token that lacks the right. */
 static void
 say_refused(struct sync *s, const struct refusal *r, const char *why,
@@ -603,12 +628,15 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 	}
 	if (error == NULL) {
 		s->held = 0;
+		/* A full run removes the checks of the row that was replaced. */
+		s->again |= s->replacing;
 		if (s->deregister)
 			deregistered(s);
 		else
 			registered(s, false);
 	} else if (err_is_denial(error)) {
-		if (end_as_agent(s))
+		if (end_as_agent(s) ||
+		    (err_is_permission_denied(error) && replace_row(s)))
 			return;
 		refused(s, error, now);
 		if (report_failure(s))

@@ -11,12 +11,17 @@
  * When, by whom and why an entry was made.  Part of requests that change the
  * catalog: the agent that passes on what its user wanted fills in `by`, and the
  * leader the rest.  Without a time nothing is remembered.
+ *
+ * node_token lets an agent's registration replace other services' rows on its
+ * node.  It is here because older servers would store an unknown field of the
+ * request itself.  The leader removes it.
  */
 #define CAUSE(F, T)							\
 	F(T, INT, , at, "At", S_OPT, NULL)	/* ns since 1970 */	\
 	F(T, STR, , by, "By", S_OPT, NULL)	/* who asked an agent */ \
 	F(T, STR, , accessor, "Accessor", S_OPT, NULL)	/* of the token */ \
-	F(T, STR, , why, "Why", S_OPT, NULL)
+	F(T, STR, , why, "Why", S_OPT, NULL)			\
+	F(T, STR, , node_token, "NodeToken", S_OPT, NULL)
 SCHEMA_DECLARE(cause, CAUSE)
 
 /* Of a request: other versions, and Consul, skip it. */

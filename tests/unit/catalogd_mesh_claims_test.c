@@ -85,11 +85,12 @@ START_TEST(an_upstream_is_reserved_for_ten_minutes)
 	mesh_claims_loaded(a);
 	agent_deregister_service(a, "web", 0);
 	ck_assert_uint_eq(mesh_claims_run(a, 5), 5 + MESH_RESERVED_MS);
-	ck_assert(!mesh_claims_use_port(a, 21000));
+	ck_assert(mesh_claims_use_port(a, 21000, "db"));
+	ck_assert(!mesh_claims_use_port(a, 21000, "web"));
 	(void)mesh_claims_run(a, 4 + MESH_RESERVED_MS);
-	ck_assert(mesh_claims_use_port(a, 9191));
+	ck_assert(mesh_claims_use_port(a, 9191, "db"));
 	ck_assert(mesh_claims_run(a, 5 + MESH_RESERVED_MS) == AGENT_NEVER);
-	ck_assert(!mesh_claims_use_port(a, 9191));
+	ck_assert(!mesh_claims_use_port(a, 9191, "db"));
 	end(a);
 }
 END_TEST
@@ -106,10 +107,10 @@ START_TEST(the_largest_owner_loses_its_reservations)
 		    "reserved plain upstream 127.0.0.1:%d ads", port);
 	a = begin(&record);
 	mesh_claims_loaded(a);
-	ck_assert(mesh_claims_use_port(a, 9191));
-	ck_assert(!mesh_claims_use_port(a, 9192));
-	ck_assert(!mesh_claims_use_port(a, 10000));
-	ck_assert(mesh_claims_use_port(a, 11999));
+	ck_assert(mesh_claims_use_port(a, 9191, "db"));
+	ck_assert(!mesh_claims_use_port(a, 9192, "db"));
+	ck_assert(!mesh_claims_use_port(a, 10000, "db"));
+	ck_assert(mesh_claims_use_port(a, 11999, "db"));
 	strs_clear(&record);
 	end(a);
 }

@@ -140,6 +140,7 @@ history_stamp(struct server *srv, struct cause *o, const struct acl *acl)
 	o->by = by;
 	str_set(&o->accessor, NULL);
 	str_set(&o->why, NULL);
+	str_set(&o->node_token, NULL);
 }
 
 /* An entry of its own, for what changes no row of the catalog. */

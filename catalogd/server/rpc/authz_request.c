@@ -87,9 +87,10 @@ service_id(const struct node_service *s)
 	return str_empty(s->id) ? str_or(s->service, "") : s->id;
 }
 
+/* With by_node, the node's owner agrees to the removal of the former row. */
 static bool
 may_put_service(const struct store *st, const struct acl *acl, const char *node,
-    const struct node_service *s, struct reply *r)
+    const struct node_service *s, bool by_node, struct reply *r)
 {
 	const struct node_service *old;
 
@@ -100,7 +101,8 @@ may_put_service(const struct store *st, const struct acl *acl, const char *node,
 		return false;
 	/* Another service that has this id goes. */
 	old = store_service(st, node, service_id(s));
-	return old == NULL || may(acl, ACL_SERVICE, MAY_WRITE, old->service, r);
+	return old == NULL || by_node ||
+	    may(acl, ACL_SERVICE, MAY_WRITE, old->service, r);
 }
 
 /* Permission for a node includes removing anything from it. */
@@ -163,14 +165,14 @@ is_reserved_check(const char *id, const char *service_id)
 static bool
 may_put_check(const struct store *st, const struct acl *acl, const char *node,
     const struct node_service *with, const struct health_check *c,
-    struct reply *r)
+    bool by_node, struct reply *r)
 {
 	const struct health_check *old;
 	const struct node_service *s = with;
 	const char *id = str_empty(c->check_id) ? c->name : c->check_id;
 
 	old = store_check(st, node, id);
-	if (old != NULL && !may_remove_check(st, acl, node, old, r))
+	if (old != NULL && !by_node && !may_remove_check(st, acl, node, old, r))
 		return false;
 	if (str_empty(c->service_id))
 		return may_write_node(st, acl, node, r);
@@ -193,7 +195,7 @@ may_put_check(const struct store *st, const struct acl *acl, const char *node,
 static bool
 judge_check(const struct store *st, const struct acl *acl,
     const struct register_request *q, const struct health_check *c,
-    struct reply *r)
+    bool by_node, struct reply *r)
 {
 	if (!str_empty(c->node) && strcasecmp(c->node, str_or(q->node, "")) !=
 	    0) {
@@ -202,7 +204,23 @@ judge_check(const struct store *st, const struct acl *acl,
 		    str_or(c->check_id, ""), str_or(q->node, ""));
 		return false;
 	}
-	return may_put_check(st, acl, q->node, q->service, c, r);
+	return may_put_check(st, acl, q->node, q->service, c, by_node, r);
+}
+
+/* A token that is not resolved yet counts at the agent's next attempt. */
+static bool
+has_node_token(struct server *srv, const struct register_request *q)
+{
+	const char *secret = q->cause.node_token, *why;
+	const struct acl *acl;
+	bool owns;
+
+	if (str_empty(secret) || rights_too_busy(srv->rights, secret) ||
+	    rights_find(srv->rights, secret, &acl, &why) != RIGHTS_KNOWN)
+		return false;
+	owns = authz_owns_node(srv->store, acl, q->node);
+	acl_drop(acl);
+	return owns;
 }
 
 bool
@@ -211,18 +229,19 @@ judge_register(struct server *srv, const struct acl *acl, const void *req,
 {
 	const struct register_request *q = req;
 	const struct store *st = srv->store;
+	bool by_node = has_node_token(srv, q);
 	size_t i;
 
 	if (q->service != NULL &&
-	    !may_put_service(st, acl, q->node, q->service, r))
+	    !may_put_service(st, acl, q->node, q->service, by_node, r))
 		return false;
 	if (store_register_writes_node(st, q) &&
 	    !may_put_node(st, acl, q->node, q->id, r))
 		return false;
-	if (q->check != NULL && !judge_check(st, acl, q, q->check, r))
+	if (q->check != NULL && !judge_check(st, acl, q, q->check, by_node, r))
 		return false;
 	for (i = 0; i < q->checks.n; i++)
-		if (!judge_check(st, acl, q, &q->checks.item[i], r))
+		if (!judge_check(st, acl, q, &q->checks.item[i], by_node, r))
 			return false;
 	return true;
 }
@@ -469,7 +488,8 @@ judge_txn_service(const struct store *st, const struct acl *acl,
 	if (is_get(op->verb))
 		return judge_get_service(st, acl, op, r);
 	if (!is_delete(op->verb))
-		return may_put_service(st, acl, op->node, &op->service, r);
+		return may_put_service(st, acl, op->node, &op->service, false,
+		    r);
 	if ((row = store_service(st, op->node, op->service.id)) != NULL)
 		return may_remove_service(st, acl, op->node, row, r);
 	return may(acl, ACL_SERVICE, MAY_WRITE, op->service.service, r);
@@ -484,7 +504,7 @@ judge_txn_check(const struct store *st, const struct acl *acl,
 	if (is_get(op->verb))
 		return judge_get_check(st, acl, c, r);
 	if (!is_delete(op->verb))
-		return may_put_check(st, acl, c->node, NULL, c, r);
+		return may_put_check(st, acl, c->node, NULL, c, false, r);
 	if ((row = store_check(st, c->node, c->check_id)) != NULL)
 		return may_remove_check(st, acl, c->node, row, r);
 	return str_empty(c->service_id) ? may_write_node(st, acl, c->node, r) :
