@@ -291,6 +291,28 @@ agent_check_spelled(struct agent *a, const char *id, struct local_check *c)
 	return c != NULL && strcasecmp(c->chk.check_id, id) == 0 ? c : NULL;
 }
 
+bool
+agent_service_has_namesake(struct agent *a, const char *id)
+{
+	struct local_service	*s = NULL;
+
+	while ((s = agent_service_spelled(a, id, s)) != NULL)
+		if (!s->deleted && strcmp(s->svc.id, id) != 0)
+			return true;
+	return false;
+}
+
+bool
+agent_check_has_namesake(struct agent *a, const char *id)
+{
+	struct local_check	*c = NULL;
+
+	while ((c = agent_check_spelled(a, id, c)) != NULL)
+		if (!c->deleted && strcmp(c->chk.check_id, id) != 0)
+			return true;
+	return false;
+}
+
 struct local_service *
 agent_service_find(struct agent *a, const char *id)
 {

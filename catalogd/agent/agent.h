@@ -280,6 +280,9 @@ struct local_service *agent_service_spelled(struct agent *, const char *id,
     struct local_service *);
 struct local_check *agent_check_spelled(struct agent *, const char *id,
     struct local_check *);
+/* Return true if a registered item has another spelling of the ID. */
+bool agent_service_has_namesake(struct agent *, const char *id);
+bool agent_check_has_namesake(struct agent *, const char *id);
 /*
  * Returns the next service with that name in the order of IDs, including
  * deleted ones.  Begin with NULL.

@@ -100,10 +100,16 @@ add_host_claim(struct claimant *c, const char *host, unsigned port,
 /* ---- services ---- */
 
 static bool
+is_localhost(const char *host)
+{
+	return strcasecmp(host, "localhost") == 0 ||
+	    strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0;
+}
+
+static bool
 is_this_host(const struct agent *a, const char *host)
 {
-	return *host == '\0' || strcasecmp(host, "localhost") == 0 ||
-	    strcmp(host, "127.0.0.1") == 0 || strcmp(host, "::1") == 0 ||
+	return *host == '\0' || is_localhost(host) ||
 	    strcasecmp(host, str_or(a->conf.node_name, "")) == 0 ||
 	    strcmp(host, str_or(a->conf.advertise_addr, "")) == 0;
 }
@@ -151,10 +157,14 @@ add_registered_port(const struct agent *a, struct claimant *c,
 {
 	const char *host = str_or(svc->address, "");
 
-	if (port > 0 && port <= UINT16_MAX &&
-	    !claimant_has_port(c, c->claims.n, port))
-		add_host_claim(c, is_this_host(a, host) ? "::" : host,
-		    (unsigned)port, CLAIM_REGISTERED);
+	if (port <= 0 || port > UINT16_MAX ||
+	    claimant_has_port(c, c->claims.n, port))
+		return;
+	add_host_claim(c, is_this_host(a, host) ? "::" : host, (unsigned)port,
+	    CLAIM_REGISTERED);
+	/* This claim says that its callers use loopback. */
+	if (is_localhost(host))
+		add_host_claim(c, "127.0.0.1", (unsigned)port, CLAIM_REGISTERED);
 }
 
 void

@@ -144,17 +144,30 @@ admit_request(const struct request *r, const struct claim *claim)
 	return refuse_rivals(r, claim, CLAIM_TARGET);
 }
 
-/* The callers of a service on this host would reach another's listener. */
+/*
+ * Returns true if the callers of a registered address could reach the other
+ * claim's listener.  Sidecars at other addresses often have the same public
+ * port, and their callers verify the certificate.
+ */
+static bool
+could_intercept(const struct claim *other, const struct claim *claim)
+{
+	if (!claim_is_rival(claim, other) ||
+	    (listen_is_loopback(&other->at) && !listen_is_loopback(&claim->at)))
+		return false;
+	return other->kind == CLAIM_UPSTREAM || (other->kind == CLAIM_PUBLIC &&
+	    !claim->named && listen_is_wildcard(&claim->at));
+}
+
+/* A listener that is not bound now counts too, because its owner can return. */
 static int
 admit_registered(const struct request *r, const struct claim *claim)
 {
 	struct claim *other = NULL;
 
-	if (claim->named || !listen_is_wildcard(&claim->at))
-		return 0;
-	while ((other = claim_next_rival(r->agent->claims, claim,
-	    CLAIM_LISTENER, other)) != NULL)
-		if (other->of->served && !listen_is_loopback(&other->at) &&
+	while ((other = claim_next(r->agent->claims, claim->at.port,
+	    other)) != NULL)
+		if (could_intercept(other, claim) &&
 		    !claim_may_write(r->agent, r->acl, other->of->owner))
 			return refuse(r, claim, other->of, true);
 	return 0;

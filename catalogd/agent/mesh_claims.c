@@ -207,13 +207,25 @@ claims_add_ended(struct mesh_claims *all, struct claimant *c)
 	evict_ended(all);
 }
 
-/* Returns true if the port has gone to a privileged claim. */
+static bool
+is_from_api(const struct claimant *c)
+{
+	return (c->service != NULL && c->service->source == AGENT_REMOTE) ||
+	    (c->check != NULL && c->check->source == AGENT_REMOTE);
+}
+
+/*
+ * Returns true if the port has gone to a privileged claim.  A file or container
+ * that shares a port needs no reservation, because it returns with privilege.
+ */
 static bool
 has_lost(const struct mesh_claims *all, const struct claim *claim)
 {
 	struct claim *other = NULL;
 
-	while (!claim->privileged && (other = claim_next_rival(all, claim,
+	if (claim->privileged && is_from_api(claim->of))
+		return false;
+	while ((other = claim_next_rival(all, claim,
 	    CLAIM_APPLICATION | CLAIM_LISTENER, other)) != NULL)
 		if (other->privileged)
 			return true;
@@ -237,7 +249,7 @@ retire(struct mesh_claims *all, const struct claim *claim)
 	c->life = has_lost(all, claim) ? CLAIMANT_FORMER : CLAIMANT_RESERVED;
 	copy = claimant_add(c, claim->address, claim->kind);
 	copy->named = claim->named;
-	copy->privileged = claim->privileged;
+	copy->privileged = claim->privileged && c->life == CLAIMANT_RESERVED;
 	claims_add_ended(all, c);
 }
 

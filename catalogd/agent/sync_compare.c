@@ -88,7 +88,8 @@ compare_services(struct agent *a, struct node_service_vec *remote)
 		l = RB_FIND(local_services, &a->services, &key);
 		if (l == NULL) {
 			/* The servers' own; the leader looks after it. */
-			if (strcmp(r->id, "consul") != 0)
+			if (strcmp(r->id, "consul") != 0 &&
+			    !agent_service_has_namesake(a, r->id))
 				agent_service_stray(a, r->id);
 			continue;
 		}
@@ -98,7 +99,8 @@ compare_services(struct agent *a, struct node_service_vec *remote)
 		    same_name(l->svc.proxy.destination_service_name,
 		    r->proxy.destination_service_name))
 			admission_service_accepted(a, l);
-		if (l->svc.enable_tag_override)
+		if (l->svc.enable_tag_override &&
+		    same_name(l->svc.service, r->service))
 			agent_service_tags(a, l, &r->tags);
 		agent_service_synced(a, l, sync_service_same(&l->svc, r));
 	}
@@ -122,7 +124,8 @@ compare_checks(struct agent *a, struct health_check_vec *remote)
 		l = RB_FIND(local_checks, &a->checks, &key);
 		if (l == NULL) {
 			/* The leader's verdict on this node. */
-			if (strcmp(r->check_id, SERF_HEALTH) != 0)
+			if (strcmp(r->check_id, SERF_HEALTH) != 0 &&
+			    !agent_check_has_namesake(a, r->check_id))
 				agent_check_stray(a, r->check_id);
 			continue;
 		}

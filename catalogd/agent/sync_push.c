@@ -409,6 +409,27 @@ registered(struct sync *s, bool refused)
 }
 
 /*
+ * The catalog ignores the case of IDs.  Returns true if the push can therefore
+ * affect another local item.  The agent's token must not be used for that.
+ */
+static bool
+affects_namesake(struct sync *s)
+{
+	struct agent		*a = s->agent;
+	struct local_check	*c = pushed_check(s);
+
+	if (c != NULL)
+		return agent_check_has_namesake(a, s->id) || (!s->deregister &&
+		    agent_service_has_namesake(a, str_or(c->chk.service_id, "")));
+	if (s->push != PUSH_SERVICE)
+		return false;
+	while ((c = agent_check_of(a, s->id, c)) != NULL)
+		if (!c->deleted && agent_check_has_namesake(a, c->chk.check_id))
+			return true;
+	return agent_service_has_namesake(a, s->id);
+}
+
+/*
  * The token that a service was registered with may be gone, as one of a login is
  * after a while.  Who may write the node may end whatever is on it.
  */
@@ -634,6 +655,11 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 			deregistered(s);
 		else
 			registered(s, false);
+	} else if (err_is_denial(error) && affects_namesake(s)) {
+		if (s->deregister)
+			deregistered(s);
+		else
+			refused(s, error, now);
 	} else if (err_is_denial(error)) {
 		if (end_as_agent(s) ||
 		    (err_is_permission_denied(error) && replace_row(s)))

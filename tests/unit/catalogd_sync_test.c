@@ -390,6 +390,32 @@ START_TEST(output_in_deferral_is_not_compared)
 }
 END_TEST
 
+START_TEST(rows_of_another_service_are_only_replaced)
+{
+	struct bench		 b;
+	struct held		 h;
+	struct node_service	*s;
+
+	setup(&b);
+	held_node(&h, &b);
+	register_service(b.a, "{\"Name\":\"web\",\"EnableTagOverride\":true}",
+	    false, 0, err, sizeof(err));
+	s = held_service(&h, &b, "web");
+	str_set(&s->service, "ads");
+	strs_add(&s->tags, "primary");
+	for (int i = 0; i < 2; i++) {
+		str_set(&s->id, i == 0 ? "web" : "WEB");
+		full(&b, &h);
+		called(&b, "Catalog.Register");
+		answer_ok(&b);
+		idle(&b);
+		ck_assert_uint_eq(agent_service_find(b.a, "web")->svc.tags.n, 0);
+	}
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(tags_come_from_the_server_if_the_service_allows)
 {
 	struct bench		 b;
@@ -1213,6 +1239,7 @@ UNIT_MAIN("catalogd_sync",
     strays_are_deregistered_but_what_the_leader_owns,
     output_in_deferral_is_not_compared,
     tags_come_from_the_server_if_the_service_allows,
+    rows_of_another_service_are_only_replaced,
     change_during_a_push_is_pushed_again,
     refused_by_acls_waits_for_the_next_full_run,
     a_refusal_is_said_once_with_the_token_that_lacks_the_right,
