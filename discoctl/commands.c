@@ -359,7 +359,7 @@ const struct command commands[] = {
 	  "discoctl services register -name=web -port=8080 -tag=v1\n"
 	  "discoctl services register web.json\n",
 	  cmd_services_register },
-	{ "services install", TASK_SERVICES, 0,
+	{ "services install", TASK_SERVICES, CMD_ONCE,
 	  "[options] SERVICE",
 	  "Add a service to this host's configuration",
 	  "Reads the service's token from standard input, writes both to a "

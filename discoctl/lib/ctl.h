@@ -76,7 +76,8 @@ enum {
 	CMD_DC = 2,		/* takes -datacenter and -stale */
 	CMD_TABLE = 4,		/* takes -format */
 	CMD_NS = 8,		/* takes -namespace */
-	CMD_EXEC = 16		/* passes its options to another program */
+	CMD_EXEC = 16,		/* passes its options to another program */
+	CMD_ONCE = 32		/* only options that are lists can be repeated */
 };
 
 /* The heading under which the help lists a command. */

@@ -19,6 +19,7 @@ struct parser {
 	struct ctl		*ctl;
 	const struct opt	*own;
 	struct opt		 opts[OPTIONS_MAX];
+	bool			 seen[OPTIONS_MAX];
 	size_t			 nopts;
 	char			**argv;
 	int			 argc;
@@ -271,6 +272,20 @@ reject_value(const struct parser *p, const struct opt *o)
 	return false;
 }
 
+/* Records an option.  Returns false after an error if it must not recur. */
+static bool
+mark_seen(struct parser *p, const struct opt *o)
+{
+	if (p->seen[o - p->opts] && (p->ctl->cmd->flags & CMD_ONCE) &&
+	    o->kind != OPT_LIST && o->kind != OPT_PAIRS) {
+		fprintf(stderr, "Specify -%s only once\n", o->name);
+		*p->status = 1;
+		return false;
+	}
+	p->seen[o - p->opts] = true;
+	return true;
+}
+
 /* Consumes one option and its value.  Returns false with the status set. */
 static bool
 take_option(struct parser *p)
@@ -293,6 +308,8 @@ take_option(struct parser *p)
 		    (int)strcspn(name, "="), name);
 		return reject(p, nearest_option(p, name));
 	}
+	if (!mark_seen(p, o))
+		return false;
 	if (eq != NULL)
 		value = eq + 1;
 	else if (o->kind == OPT_FLAG || o->kind == OPT_TRUTH)

@@ -2,13 +2,18 @@
  * services install: writes a service and its token to a configuration file that
  * only the agent's user can read, and waits until the catalog has the service.
  */
+#include <dirent.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
+#include "common/base/charset.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
+#include "common/codec/hcl.h"
 #include "common/model/definition.h"
 #include "common/model/definition_file.h"
 #include "discoctl/lib/local_agent.h"
@@ -16,7 +21,7 @@
 #include "discoctl/setup/cmd.h"
 
 #define CONFIG_DIR	"/etc/disco"
-#define FILE_MAX	(1 << 20)
+#define FILE_MAX	(16 << 20)	/* the agent's limit */
 #define CHECK_INTERVAL	"10s"
 #define PORT_MAX	65535
 #define NAME_CHARS	"abcdefghijklmnopqrstuvwxyz" \
@@ -52,6 +57,24 @@ upstream_port(const char *upstream)
 }
 
 static bool
+check_upstream(const struct install *in, size_t i)
+{
+	const char *text = in->upstreams.item[i];
+	unsigned long port = upstream_port(text);
+	const char *user = port == in->port ? "the service itself" : NULL;
+
+	if (port == 0)
+		return local_agent_fail(&in->agent, "the upstream \"%s\" is "
+		    "not of the form SERVICE:PORT", text);
+	for (size_t j = 0; j < i; j++)
+		if (upstream_port(in->upstreams.item[j]) == port)
+			user = "another upstream";
+	return user == NULL || local_agent_fail(&in->agent, "the upstream "
+	    "\"%s\" has the same port as %s; choose a free local port for the "
+	    "sidecar to listen on", text, user);
+}
+
+static bool
 check_options(const struct install *in)
 {
 	if (in->name[strspn(in->name, NAME_CHARS)] != '\0')
@@ -61,10 +84,8 @@ check_options(const struct install *in)
 		return local_agent_fail(&in->agent, "-port must be at most %d",
 		    PORT_MAX);
 	for (size_t i = 0; i < in->upstreams.n; i++)
-		if (upstream_port(in->upstreams.item[i]) == 0)
-			return local_agent_fail(&in->agent, "the upstream "
-			    "\"%s\" is not of the form SERVICE:PORT",
-			    in->upstreams.item[i]);
+		if (!check_upstream(in, i))
+			return false;
 	return true;
 }
 
@@ -185,6 +206,75 @@ is_valid(struct install *in, const char *text)
 	}
 	json_free(tree);
 	return !in->invalid;
+}
+
+/* ---- other files ---- */
+
+/* Does this service, or one in this list, have the ID?  Keys have any case. */
+static bool
+has_id(const struct json *service, const char *wanted)
+{
+	const char *id = NULL, *name = "";
+
+	for (const struct json *j = service->child; j != NULL; j = j->next) {
+		if (service->type == JSON_ARRAY && has_id(j, wanted))
+			return true;
+		if (service->type != JSON_OBJECT || j->type != JSON_STRING)
+			continue;
+		if (strcasecmp(j->key, "id") == 0)
+			id = j->str;
+		else if (strcasecmp(j->key, "name") == 0)
+			name = j->str;
+	}
+	return strcmp(str_or(id, name), wanted) == 0;
+}
+
+/* A file that cannot be parsed defines nothing; the reload reports it. */
+static bool
+file_defines(const char *path, const char *id)
+{
+	bool hcl = fnmatch("*.hcl", path, 0) == 0, found = false;
+	struct json *tree;
+	char *text, why[256];
+	size_t len;
+
+	if ((!hcl && fnmatch("*.json", path, 0) != 0) ||
+	    (text = text_read(path, FILE_MAX, &len, NULL)) == NULL)
+		return false;
+	tree = (hcl ? hcl_parse : json_parse)(text, len, why, sizeof(why));
+	if (tree != NULL && tree->type == JSON_OBJECT)
+		for (const struct json *j = tree->child; j != NULL; j = j->next)
+			if (strcasecmp(j->key, "service") == 0 ||
+			    strcasecmp(j->key, "services") == 0)
+				found |= has_id(j, id);
+	json_free(tree);
+	free(text);
+	return found;
+}
+
+/* Of two definitions with one ID, the agent would use only the later. */
+static bool
+check_other_files(const struct install *in, const char *dir)
+{
+	DIR *d = opendir(dir);
+	const struct dirent *entry;
+	char *path;
+	bool ok = true;
+
+	if (d == NULL)
+		return local_agent_fail(&in->agent, "cannot read %s: %s", dir,
+		    strerror(errno));
+	while (ok && (entry = readdir(d)) != NULL) {
+		xasprintf(&path, "%s/%s", dir, entry->d_name);
+		if (entry->d_name[0] != '.' && strcmp(path, in->path) != 0 &&
+		    file_defines(path, in->name))
+			ok = local_agent_fail(&in->agent, "%s already defines "
+			    "the service \"%s\"; edit that definition, or "
+			    "remove it first", path, in->name);
+		free(path);
+	}
+	closedir(d);
+	return ok;
 }
 
 /* ---- the token ---- */
@@ -452,6 +542,7 @@ cmd_services_install(struct ctl *c, int argc, char **argv)
 		status = !(local_agent_open(&in.agent, c, run_dir,
 		    "installing the service") && check_options(&in) &&
 		    read_previous(&in, str_or(dir, CONFIG_DIR)) &&
+		    check_other_files(&in, str_or(dir, CONFIG_DIR)) &&
 		    read_token(&in, token_file) && install(&in));
 		if (status == 0)
 			printf("Installed %s in %s\n", in.name, in.path);
