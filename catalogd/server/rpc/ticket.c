@@ -272,6 +272,14 @@ is_within(const char *network, const char *from)
 	return in;
 }
 
+/* Returns the command that creates a ticket with the same role. */
+static const char *
+command_for(const struct ticket_row *t)
+{
+	return strcmp(t->role, "server") == 0 ? "discoctl ticket -server" :
+	    "discoctl ticket";
+}
+
 /* May this host come in with it?  Else the reply says why not. */
 static bool
 is_good(const struct ticket_row *t, const struct ticket_use *q, bool repeated,
@@ -281,15 +289,15 @@ is_good(const struct ticket_row *t, const struct ticket_use *q, bool repeated,
 
 	if (gotime_ns(&t->expires) <= ev_wall_ns())
 		reply_error(r, "the ticket has expired; create a new one with "
-		    "\"discoctl ticket\"");
+		    "\"%s\"", command_for(t));
 	else if (is_from_future(t, ev_wall_ns()))
 		reply_error(r, "the ticket was created while the leader's "
-		    "clock was ahead; create a new one with \"discoctl "
-		    "ticket\"");
+		    "clock was ahead; create a new one with \"%s\"",
+		    command_for(t));
 	else if (t->used >= t->uses && !repeated)
 		reply_error(r, "the ticket has been used, most recently by %s; "
-		    "create a new one with \"discoctl ticket\"",
-		    str_or(t->by, "?"));
+		    "create a new one with \"%s\"", str_or(t->by, "?"),
+		    command_for(t));
 	else if (server != q->server)
 		reply_error(r,
 		    ERR_TICKET_ROLE "%s; start discod %s -server", t->role,
@@ -352,7 +360,8 @@ name_is_free(const struct server *srv, const struct ticket_row *t,
 		    "stop its agent first", node);
 	else if (is_taken(srv, node))
 		reply_error(r, "a node named %s already exists; choose another "
-		    "name with -node", node);
+		    "name with -node, or replace that node with a ticket from "
+		    "\"%s -node=%s\"", node, command_for(t), node);
 	else if (strcmp(t->role, "server") != 0 && is_raft_server(srv, node))
 		reply_error(r, "a server named %s is in the Raft "
 		    "configuration; a client ticket cannot take its name",
@@ -363,8 +372,8 @@ name_is_free(const struct server *srv, const struct ticket_row *t,
 		    "-node=%s", node, node);
 	else if (!named && is_registered(srv, node))
 		reply_error(r, "a node named %s is in the catalog; create a "
-		    "ticket with \"discoctl ticket -node=%s\", or remove the "
-		    "node with \"discoctl force-leave\"", node, node);
+		    "ticket with \"%s -node=%s\", or remove the node with "
+		    "\"discoctl force-leave\"", node, command_for(t), node);
 	return r->error == NULL;
 }
 
