@@ -635,7 +635,8 @@ start_agent(struct catalogd *c)
 	struct exchange_env	 xenv = { catalogd_dial_snapshot, NULL };
 	struct gossip_remote	 remote = { server_calls, server_cancels,
 				    leader_name, addresses, member_named,
-				    catalogd_report, c };
+				    catalogd_report, catalogd_replication_token,
+				    c };
 	struct agent_api_ops	 aops = {
 		.push = api_push, .pushing = api_pushing,
 		.commit = api_commit, .end_commit = api_end_commit,

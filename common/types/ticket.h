@@ -56,6 +56,9 @@ SCHEMA_DECLARE(ticket_use, TICKET_USE)
 	F(T, STR, , encrypt, "encrypt", S_SECRET, NULL)			\
 	F(T, STR, , master, "master", S_OMIT|S_SECRET, NULL)		\
 	F(T, STR, , agent, "agent", S_OMIT|S_SECRET, NULL)		\
+	/* These two are for the servers of a secondary datacenter. */	\
+	F(T, STR, , replication, "replication", S_OMIT|S_SECRET, NULL)	\
+	F(T, BOOL, , replicate_tokens, "replicate_tokens", S_OMIT, NULL) \
 	F(T, STR, , cluster, "cluster", S_OMIT, NULL) /* the CA's UUID */ \
 	F(T, STRS, , join, "retry_join", S_OMIT, NULL)			\
 	F(T, STRS, , servers, "servers", S_OMIT, NULL) /* for the next	\

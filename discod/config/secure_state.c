@@ -75,6 +75,7 @@ static const struct {
 	TEXT(ENCRYPT, KEYS, encrypt),
 	TEXT(TOKEN_MASTER, TOKENS, master),
 	TEXT(TOKEN_AGENT, TOKENS, agent),
+	TEXT(TOKEN_REPLICATION, TOKENS, replication),
 #undef TEXT
 };
 
@@ -110,6 +111,8 @@ put_all(struct values *v, const char *dir, const struct secure_state *s,
 			    texts[i].off), where, p);
 	if (s->server)
 		put(v, KEY_SERVER, "true", where, p);
+	if (s->replicate_tokens)
+		put(v, KEY_ACL_REPLICATE, "true", where, p);
 	/* The hosts' CA is Connect's, which the leader puts into the catalog. */
 	if (v_bool(v, KEY_SERVER))
 		put(v, KEY_CONNECT, "true", where, p);

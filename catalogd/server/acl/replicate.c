@@ -370,6 +370,17 @@ has_token(const struct server *srv)
 	    !str_empty(srv->env.replication_token(srv->env.arg));
 }
 
+/* The API can set the token at any time, so this does not back off. */
+static void
+await_token(struct follower *f)
+{
+	f->rep->failing |= 1u << f->what;
+	condition_set(CONDITION_REPLICATION_FAILING, "", "This server is the "
+	    "leader and has no replication token, so it copies no ACLs or "
+	    "intentions from %s.", f->rep->srv->agent.primary_datacenter);
+	later(f, ROUND_MS, list);
+}
+
 /* How long the next list has to wait; 0: it is asked for now. */
 static uint64_t
 pace(struct follower *f)
@@ -395,7 +406,7 @@ list(struct follower *f)
 	if (wait > 0)
 		later(f, wait, list);
 	else if (f->rep->srv->conf.acl.enabled && !has_token(f->rep->srv))
-		later(f, ROUND_MS, list);
+		await_token(f);
 	else if (f->what == FOLLOW_ENTRIES)
 		ask_entries(f, true);
 	else

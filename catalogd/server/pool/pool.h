@@ -38,6 +38,8 @@ struct gossip_remote {
 	const struct member *(*member)(const char *node, void *arg);
 	/* Has the leader put it into the history; or NULL. */
 	void	(*report)(const struct history_report *, void *arg);
+	/* Returns this server's replication token (borrowed), or "". */
+	const char *(*replication_token)(void *arg);
 	void	*arg;
 };
 

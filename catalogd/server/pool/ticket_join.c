@@ -46,6 +46,23 @@ step_now(const struct gossip_call *c)
 
 /* ---- steps, the last first ---- */
 
+/*
+ * A new server can become the leader, so it must replicate as this one does.
+ * These are the values in use, which a file or the API may have set.
+ */
+static void
+add_replication(const struct gossip *g, struct secure_state *state)
+{
+	const char	*own = datacenters_own(g->dcs);
+
+	str_set(&state->primary, str_or(g->primary, own));
+	if (strcmp(state->primary, own) == 0)
+		return;
+	str_set(&state->replication,
+	    g->remote.replication_token(g->remote.arg));
+	state->replicate_tokens = g->conf->acl.replicate_tokens;
+}
+
 static void
 give(struct gossip_call *c)
 {
@@ -74,6 +91,8 @@ give(struct gossip_call *c)
 	str_set(&x->a.state.primary, conf->secure.primary);
 	str_set(&x->a.state.domain, conf->secure.domain);
 	str_set(&x->a.state.cluster, conf->secure.cluster);
+	if (x->q.server)
+		add_replication(c->g, &x->a.state);
 	c->g->remote.servers(&x->a.state.join, &x->a.state.servers,
 	    c->g->remote.arg);
 	schema_encode(&ticket_joined_schema, &x->a, &c->reply);
@@ -144,8 +163,7 @@ on_used(enum call_status status, const char *error, const uint8_t *body,
 	if (gossip_answered(c, status, error) && len == 1 && *body == 0xc2)
 		c->error = xstrdup(c->guest->grant.check == JOIN_CHECK_ROSTER ?
 		    "another member enrolled at the same moment; try again" :
-		    "another host has just used this ticket; "
-		    "create a new one with \"discoctl ticket\"");
+		    "another host has just used this ticket; try again");
 	if (c->error != NULL) {
 		gossip_run(c);
 		return;
