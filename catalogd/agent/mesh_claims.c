@@ -227,7 +227,8 @@ has_lost(const struct mesh_claims *all, const struct claim *claim)
 		return false;
 	while ((other = claim_next_rival(all, claim,
 	    CLAIM_APPLICATION | CLAIM_LISTENER, other)) != NULL)
-		if (other->privileged)
+		if (other->privileged && (!claim->privileged ||
+		    includes(other, claim)))
 			return true;
 	return false;
 }

@@ -52,6 +52,7 @@ sync_free(struct sync *s)
 		return;
 	sync_sent_clear(s);
 	schema_clear(&indexed_node_service_list_schema, &s->remote);
+	strs_clear(&s->misplaced);
 	free(s->owner);
 	free(s);
 }
@@ -160,6 +161,7 @@ sync_failed(struct sync *s, const char *error, uint64_t now)
 	sync_say(s, true, "anti-entropy: failed to sync %s: %s",
 	    s->full ? "remote state" : "changes", error);
 	s->failed |= s->phase != PUSH;
+	strs_clear(&s->misplaced);
 	s->phase = IDLE;
 	sync_sent_clear(s);
 	schema_clear(&indexed_node_service_list_schema, &s->remote);
@@ -269,6 +271,7 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 			error = why;
 		if (error != NULL)
 			break;
+		sync_find_misplaced(s->agent, &checks.checks, &s->misplaced);
 		sync_compare(s->agent, &s->remote.node_services,
 		    &checks.checks);
 		schema_clear(&indexed_health_checks_schema, &checks);

@@ -145,3 +145,28 @@ sync_compare(struct agent *a, struct node_service_list *remote,
 	compare_services(a, &remote->services);
 	compare_checks(a, checks);
 }
+
+static bool
+is_misplaced(struct agent *a, const struct health_check *row)
+{
+	struct local_check	*c = NULL;
+	bool			 known = false;
+
+	if (str_empty(row->check_id) || str_empty(row->service_id))
+		return false;
+	while ((c = agent_check_spelled(a, row->check_id, c)) != NULL) {
+		if (same_name(c->chk.service_id, row->service_id))
+			return false;
+		known = true;
+	}
+	return known;
+}
+
+void
+sync_find_misplaced(struct agent *a, const struct health_check_vec *rows,
+    struct strs *ids)
+{
+	for (size_t i = 0; a->cat.acl.enabled && i < rows->n; i++)
+		if (is_misplaced(a, &rows->item[i]))
+			strs_add(ids, rows->item[i].check_id);
+}

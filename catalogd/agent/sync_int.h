@@ -15,6 +15,7 @@
 enum phase { IDLE, READ_SERVICES, READ_CHECKS, PUSH };
 enum push {
 	PUSH_NODE, PUSH_SERVICE, PUSH_CHECK,
+	PUSH_MISPLACED,	/* see sync_find_misplaced() */
 	PUSH_FAILURE,	/* a critical check, with the agent's token */
 	PUSH_WITHDRAWAL	/* the deregistration of that check's instance */
 };
@@ -46,6 +47,7 @@ struct sync {
 	bool		 deregister;
 	bool		 as_agent;	/* with the agent's token, not its own */
 	bool		 replacing;	/* with both tokens: see replace_row() */
+	struct strs	 misplaced;	/* checks to remove before all else */
 	char		*owner;		/* NULL for the node itself */
 	char		*id;
 	uint64_t	 gen;
@@ -70,6 +72,12 @@ void sync_sent_clear(struct sync *);
  * altered. */
 void sync_compare(struct agent *, struct node_service_list *,
     struct health_check_vec *);
+/*
+ * Adds the IDs of the catalog's checks that the agent has only on other
+ * services.  Their owners' tokens cannot be relied on to correct those rows.
+ */
+void sync_find_misplaced(struct agent *, const struct health_check_vec *,
+    struct strs *ids);
 
 /* ---- sync_push.c ---- */
 

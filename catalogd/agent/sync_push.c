@@ -130,6 +130,16 @@ push_deregister(struct sync *s, enum push what, const char *id, char *token,
 	    s->ops.arg);
 }
 
+static void
+push_misplaced(struct sync *s)
+{
+	char	*id = s->misplaced.item[--s->misplaced.n];
+
+	push_deregister(s, PUSH_MISPLACED, id,
+	    agent_token(s->agent, TOKEN_AGENT), 0, NULL);
+	free(id);
+}
+
 static size_t
 check_bytes(const struct health_check *chk)
 {
@@ -256,6 +266,10 @@ sync_next(struct sync *s, uint64_t now)
 	s->replacing = false;
 	if (!s->stopped && !s->agent->node_in_sync) {
 		push_node(s);
+		return;
+	}
+	if (!s->stopped && s->misplaced.n > 0) {
+		push_misplaced(s);
 		return;
 	}
 	if (s->stopped || (u = next_item(s->agent, &failures)) == NULL) {
@@ -645,6 +659,13 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 {
 	if (s->push == PUSH_FAILURE || s->push == PUSH_WITHDRAWAL) {
 		failure_told(s, error, now);
+		return;
+	}
+	if (s->push == PUSH_MISPLACED) {
+		if (error != NULL && is_outage(error))
+			sync_failed(s, error, now);
+		else
+			sync_next(s, now);
 		return;
 	}
 	if (error == NULL) {
