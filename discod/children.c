@@ -701,7 +701,9 @@ on_exit_of(struct kid *k, int status)
 		died_at_start(k, how);
 		return;
 	case SUITE_RUNNING:
-		if (k->renewed)
+		if (k->renewed || (k->proc == PROC_CATALOGD &&
+		    WIFEXITED(status) &&
+		    WEXITSTATUS(status) == PROC_EXIT_RESTART))
 			ended_to_start(k);
 		else
 			died(k, how);

@@ -35,6 +35,9 @@ enum proc {
 #define DNS_WORKERS_MAX 64	/* the bits of a set of them */
 #define PROC_NAME_MAX 16
 
+/* The exit status with which catalogd requests a planned restart. */
+#define PROC_EXIT_RESTART 75
+
 /* The mesh.  Every child has its link to discod besides, as descriptor 3. */
 #define LINK_LIST(L)							\
 	L(GOSSIPD, RPCD)						\

@@ -14,6 +14,7 @@
 #include "catalogd/server/core/state.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"
+#include "common/privsep/proc.h"
 
 #define RECOVER_MS 200	/* until the answer is sent */
 #define TOLD_MS 10000	/* what a server said of itself counts so long */
@@ -100,7 +101,8 @@ static void
 on_recover(void *arg)
 {
 	(void)arg;
-	fatalx("raft: restarting to continue without the other servers");
+	log_warnx("raft: restarting to continue without the other servers");
+	exit(PROC_EXIT_RESTART);
 }
 
 static void
