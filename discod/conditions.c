@@ -49,7 +49,8 @@ node_conditions(struct parent *p, struct condition_report *r)
 	}
 	if (p->cfg.agent.server && p->cfg.catalog.snapshot_interval == 0)
 		condition_report_skip(r, SKIPPED_BACKUPS, "Automatic backups "
-		    "are off, so the age of the last backup is unknown.");
+		    "are off on %s, so the age of its last backup is unknown.",
+		    node);
 	condition_report_sort(r);
 }
 
