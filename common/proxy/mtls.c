@@ -282,6 +282,22 @@ error_text(int status)
 	return gnutls_strerror(status);
 }
 
+/* A sidecar denies a caller with the same alert as an invalid certificate. */
+static void
+record_alert(struct session *s)
+{
+	gnutls_alert_description_t alert = gnutls_alert_get(s->tls);
+
+	if (s->peer != 0 && alert == GNUTLS_A_BAD_CERTIFICATE)
+		snprintf(s->error, sizeof(s->error), "the peer refused this "
+		    "caller, usually because of an intention (TLS alert %d)",
+		    (int)alert);
+	else
+		snprintf(s->error, sizeof(s->error), "the peer sent the TLS "
+		    "alert \"%s\"", str_or(gnutls_alert_get_name(alert),
+		    "unknown"));
+}
+
 /* Converts a negative result of GnuTLS, and records the first error. */
 static int
 layer_status(struct session *s, int status)
@@ -292,9 +308,7 @@ layer_status(struct session *s, int status)
 	if (s->error[0] != '\0')
 		return LAYER_FAIL;
 	if (status == GNUTLS_E_FATAL_ALERT_RECEIVED)
-		snprintf(s->error, sizeof(s->error), "the peer sent the TLS "
-		    "alert \"%s\"", str_or(gnutls_alert_get_name(
-		    gnutls_alert_get(s->tls)), "unknown"));
+		record_alert(s);
 	else
 		strlcpy(s->error, error_text(status), sizeof(s->error));
 	return LAYER_FAIL;

@@ -122,6 +122,8 @@ ask_agent(struct asking *a, const char *text)
 	a->f.acls = self->status == 403 || (j != NULL && j->truth);
 	j = json_get(debug, "DNSOnlyPassing");
 	a->f.only_passing = j != NULL && j->truth;
+	j = json_get(config, "Server");
+	a->f.server = j != NULL && j->truth;
 	a->f.domain = str_or(text_of(debug, "DNSDomain"), "consul.");
 	why_name_init(&a->name, text, strchr(text, '/') == NULL &&
 	    strchr(text, '.') != NULL ? ask_verdict(a, "name", text) : NULL);

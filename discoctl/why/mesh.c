@@ -25,7 +25,7 @@
 #include "discoctl/why/mesh.h"
 
 #define ATTEMPT_S	12	/* longer than the default connect timeout */
-#define STATUS_S	3	/* for proxyd's status to follow a reset */
+#define STATUS_S	3	/* for proxyd's status to follow a test */
 
 struct diagnosis {
 	const char	*source, *destination;
@@ -315,6 +315,17 @@ has_failed_since(const struct observation *o, int64_t start_ns)
 	return o->error != NULL && o->error_ns >= start_ns;
 }
 
+/* Returns true if proxyd's status may not include the test connection yet. */
+static bool
+is_outdated(const struct observation *o, enum attempt_result result,
+    int64_t start_ns)
+{
+	if (!o->served || has_failed_since(o, start_ns))
+		return false;
+	return result == ATTEMPT_RESET ||
+	    (result == ATTEMPT_ARRIVED && o->error != NULL);
+}
+
 static enum attempt_result
 attempt(struct ctl *c, const struct diagnosis *d, int64_t start_ns,
     struct observation *o)
@@ -330,8 +341,7 @@ attempt(struct ctl *c, const struct diagnosis *d, int64_t start_ns,
 	if (fd != -1)
 		close(fd);
 	observe(c, d, o);
-	for (int i = 0; i < STATUS_S && result == ATTEMPT_RESET && o->served &&
-	    !has_failed_since(o, start_ns); i++) {
+	for (int i = 0; i < STATUS_S && is_outdated(o, result, start_ns); i++) {
 		sleep(1);
 		observe(c, d, o);
 	}
@@ -360,7 +370,9 @@ try_path(struct ctl *c, struct diagnosis *d)
 	d->tried = result != ATTEMPT_REFUSED || !o.served;
 	d->arrived = result == ATTEMPT_ARRIVED;
 	if (d->arrived && o.error != NULL)
-		note(d, REMARK, "Not all connections succeed: %s.", o.error);
+		note(d, REMARK, "%s: %s.", has_failed_since(&o, start_ns) ?
+		    "Not all connections succeed" :
+		    "An earlier connection failed", o.error);
 	else if (result == ATTEMPT_REFUSED && !o.served)
 		note(d, OBSTACLE, "Nothing listens on %s for the sidecar %s. "
 		    "Start your own proxy for it, or set connect.proxyd and "
