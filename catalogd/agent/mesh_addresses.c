@@ -162,7 +162,7 @@ add_registered_port(const struct agent *a, struct claimant *c,
 		return;
 	add_host_claim(c, is_this_host(a, host) ? "::" : host, (unsigned)port,
 	    CLAIM_REGISTERED);
-	/* This claim says that its callers use loopback. */
+	/* Its callers use loopback, so it conflicts with upstreams there. */
 	if (is_localhost(host))
 		add_host_claim(c, "127.0.0.1", (unsigned)port, CLAIM_REGISTERED);
 }

@@ -146,8 +146,8 @@ admit_request(const struct request *r, const struct claim *claim)
 
 /*
  * Returns true if the callers of a registered address could reach the other
- * claim's listener.  Sidecars at other addresses often have the same public
- * port, and their callers verify the certificate.
+ * claim's listener.  A public port conflicts only on this host, because
+ * sidecars on other hosts often use the same number.
  */
 static bool
 could_intercept(const struct claim *other, const struct claim *claim)

@@ -150,12 +150,14 @@ static bool
 is_misplaced(struct agent *a, const struct health_check *row)
 {
 	struct local_check	*c = NULL;
+	struct local_service	*l = agent_service_find(a, row->service_id);
 	bool			 known = false;
 
 	if (str_empty(row->check_id) || str_empty(row->service_id))
 		return false;
 	while ((c = agent_check_spelled(a, row->check_id, c)) != NULL) {
-		if (same_name(c->chk.service_id, row->service_id))
+		if (same_name(c->chk.service_id, row->service_id) ||
+		    (l != NULL && same_name(c->owner, l->owner)))
 			return false;
 		known = true;
 	}

@@ -73,8 +73,8 @@ void sync_sent_clear(struct sync *);
 void sync_compare(struct agent *, struct node_service_list *,
     struct health_check_vec *);
 /*
- * Adds the IDs of the catalog's checks that the agent has only on other
- * services.  Their owners' tokens cannot be relied on to correct those rows.
+ * Adds the IDs of the catalog's checks that are attached to the wrong service.
+ * The agent removes them with its own token, because theirs may be denied.
  */
 void sync_find_misplaced(struct agent *, const struct health_check_vec *,
     struct strs *ids);

@@ -654,6 +654,19 @@ failure_told(struct sync *s, const char *error, uint64_t now)
 	sync_next(s, now);
 }
 
+static void
+misplaced_told(struct sync *s, const char *error, uint64_t now)
+{
+	if (error != NULL && is_outage(error)) {
+		sync_failed(s, error, now);
+		return;
+	}
+	if (error != NULL && !err_is_not_registered(error))
+		sync_say(s, true, "check %s: cannot remove it from another "
+		    "service in the catalog: %s", s->id, error);
+	sync_next(s, now);
+}
+
 void
 sync_told(struct sync *s, const char *error, uint64_t now)
 {
@@ -662,10 +675,7 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 		return;
 	}
 	if (s->push == PUSH_MISPLACED) {
-		if (error != NULL && is_outage(error))
-			sync_failed(s, error, now);
-		else
-			sync_next(s, now);
+		misplaced_told(s, error, now);
 		return;
 	}
 	if (error == NULL) {

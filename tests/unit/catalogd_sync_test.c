@@ -416,6 +416,31 @@ START_TEST(rows_of_another_service_are_only_replaced)
 }
 END_TEST
 
+/* A removal would end the sessions that depend on the check. */
+START_TEST(a_check_that_moves_within_its_service_is_not_removed)
+{
+	struct bench	 b;
+	struct held	 h;
+
+	setup(&b);
+	held_node(&h, &b);
+	register_service(b.a, "{\"Name\":\"web\",\"ID\":\"old\"}", false, 0,
+	    err, sizeof(err));
+	register_service(b.a, "{\"Name\":\"web\",\"Check\":{\"TTL\":\"1h\"}}",
+	    false, 0, err, sizeof(err));
+	b.a->cat.acl.enabled = true;
+	held_service(&h, &b, "old");
+	held_service(&h, &b, "web");
+	str_set(&held_check(&h, &b, "service:web")->service_id, "old");
+	full(&b, &h);
+	called(&b, "Catalog.Register");
+	answer_ok(&b);
+	idle(&b);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(tags_come_from_the_server_if_the_service_allows)
 {
 	struct bench		 b;
@@ -1240,6 +1265,7 @@ UNIT_MAIN("catalogd_sync",
     output_in_deferral_is_not_compared,
     tags_come_from_the_server_if_the_service_allows,
     rows_of_another_service_are_only_replaced,
+    a_check_that_moves_within_its_service_is_not_removed,
     change_during_a_push_is_pushed_again,
     refused_by_acls_waits_for_the_next_full_run,
     a_refusal_is_said_once_with_the_token_that_lacks_the_right,
