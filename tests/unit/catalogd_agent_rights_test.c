@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/reserved_ids.h"
 #include "common/privsep/method.h"
 #include "common/types/connect.h"
 #include "tests/unit/catalogd_agent_unit.h"
@@ -519,6 +520,8 @@ START_TEST(a_reused_check_id_does_not_show_earlier_output)
 	ask("web", "Agent.CheckRuns", "{\"ID\":\"extra\"}", 0);
 	ck_assert_ptr_nonnull(memmem(got.body.p, got.body.len, "private", 7));
 	ask("web", "Agent.DeregisterCheck", "{\"ID\":\"extra\"}", 0);
+	(void)reserved_ids_run(a->reserved_ids, 0);
+	(void)reserved_ids_run(a->reserved_ids, RESERVED_ID_MS);
 	ask("node", CHECK, "{\"Name\":\"extra\",\"TTL\":\"1h\"}", 0);
 	ask("node", "Agent.CheckRuns", "{\"ID\":\"extra\"}", 0);
 	ck_assert_int_eq(got.status, CALL_OK);
