@@ -17,6 +17,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/privsep/call.h"
+#include "common/types/errors.h"
 #include "rpcd/conn.h"
 #include "rpcd/incoming.h"
 
@@ -155,8 +156,8 @@ refuse_response(struct pool_stream *ps)
 {
 	char	*text;
 
-	xasprintf(&text, "response too large (limit: %zu bytes); request less "
-	    "data, or raise limits.response_max_size on this agent",
+	xasprintf(&text, ERR_RESPONSE_TOO_LARGE " (limit: %zu bytes); request "
+	    "less data, or raise limits.response_max_size on this agent",
 	    ps->reader.body_max);
 	ps->conn->owner->responses->exceeded++;
 	yamux_reset(ps->stream);

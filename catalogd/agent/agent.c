@@ -1,7 +1,6 @@
 /*
  * This node's own services and checks.  See agent.h.
  */
-#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +22,7 @@
 #define LOG_LINE_MAX	512
 #define EXPIRED		"TTL expired"
 
-/* IDs that differ only in case are neighbours; see first_spelling(). */
+/* IDs that differ only in case are neighbours; see namesake.c. */
 static int
 id_cmp(const char *a, const char *b)
 {
@@ -250,69 +249,6 @@ agent_check_any(struct agent *a, const char *id)
 	return RB_FIND(local_checks, &a->checks, &key);
 }
 
-/* Returns the spelling of an ID that sorts first.  The caller frees it. */
-static char *
-first_spelling(const char *id)
-{
-	char	*copy = xstrdup(id);
-
-	for (char *p = copy; *p != '\0'; p++)
-		*p = (char)toupper((unsigned char)*p);
-	return copy;
-}
-
-struct local_service *
-agent_service_spelled(struct agent *a, const char *id, struct local_service *s)
-{
-	struct local_service	 key = { 0 };
-
-	if (s != NULL)
-		s = RB_NEXT(local_services, &a->services, s);
-	else {
-		key.svc.id = first_spelling(id);
-		s = RB_NFIND(local_services, &a->services, &key);
-		free(key.svc.id);
-	}
-	return s != NULL && strcasecmp(s->svc.id, id) == 0 ? s : NULL;
-}
-
-struct local_check *
-agent_check_spelled(struct agent *a, const char *id, struct local_check *c)
-{
-	struct local_check	 key = { 0 };
-
-	if (c != NULL)
-		c = RB_NEXT(local_checks, &a->checks, c);
-	else {
-		key.chk.check_id = first_spelling(id);
-		c = RB_NFIND(local_checks, &a->checks, &key);
-		free(key.chk.check_id);
-	}
-	return c != NULL && strcasecmp(c->chk.check_id, id) == 0 ? c : NULL;
-}
-
-bool
-agent_service_has_namesake(struct agent *a, const char *id)
-{
-	struct local_service	*s = NULL;
-
-	while ((s = agent_service_spelled(a, id, s)) != NULL)
-		if (!s->deleted && strcmp(s->svc.id, id) != 0)
-			return true;
-	return false;
-}
-
-bool
-agent_check_has_namesake(struct agent *a, const char *id)
-{
-	struct local_check	*c = NULL;
-
-	while ((c = agent_check_spelled(a, id, c)) != NULL)
-		if (!c->deleted && strcmp(c->chk.check_id, id) != 0)
-			return true;
-	return false;
-}
-
 struct local_service *
 agent_service_find(struct agent *a, const char *id)
 {
@@ -335,7 +271,8 @@ agent_service_put(struct agent *a, struct local_service *s)
 	RB_INSERT(local_services, &a->services, s);
 	a->nservices++;
 	s->out.service = s;
-	agent_own_service(a, s);
+	if (!s->deleted)
+		agent_own_service(a, s);
 	RB_INSERT(service_names, &a->service_names, s);
 }
 
@@ -926,7 +863,7 @@ agent_service_forget(struct agent *a, struct local_service *s)
 	agent_service_synced(a, s, true);
 	RB_REMOVE(local_services, &a->services, s);
 	a->nservices--;
-	budget_release(a->service_budget, s->owner, 1);
+	budget_release(a->service_budget, s->owner, s->weight);
 	RB_REMOVE(service_names, &a->service_names, s);
 	service_free(s);
 }
@@ -941,13 +878,13 @@ agent_check_forget(struct agent *a, struct local_check *c)
 		alias_stop(a, c);
 	RB_REMOVE(local_checks, &a->checks, c);
 	a->nchecks--;
-	budget_release(a->check_budget, c->owner, 1);
+	budget_release(a->check_budget, c->owner, c->weight);
 	RB_REMOVE(service_checks, &a->service_checks, c);
 	check_free(c);
 }
 
 void
-agent_service_stray(struct agent *a, const char *id)
+agent_service_stray(struct agent *a, const char *id, const char *owner)
 {
 	struct local_service	*s;
 
@@ -955,13 +892,14 @@ agent_service_stray(struct agent *a, const char *id)
 		return;
 	s = xcalloc(1, sizeof(*s));
 	s->svc.id = xstrdup(id);
+	s->owner = xstrdup(owner);
 	s->deleted = true;
 	agent_service_put(a, s);
 	agent_service_touch(a, s);
 }
 
 void
-agent_check_stray(struct agent *a, const char *id)
+agent_check_stray(struct agent *a, const char *id, const char *owner)
 {
 	struct local_check	*c;
 
@@ -969,6 +907,7 @@ agent_check_stray(struct agent *a, const char *id)
 		return;
 	c = xcalloc(1, sizeof(*c));
 	c->chk.check_id = xstrdup(id);
+	c->owner = xstrdup(owner);
 	c->deleted = true;
 	c->kind = CHECK_NONE;
 	c->ttl_at = c->defer_at = c->until = AGENT_NEVER;
@@ -985,7 +924,10 @@ agent_service_tags(struct agent *a, struct local_service *s,
 	strs_clear(&s->svc.tags);
 	strs_copy(&s->svc.tags, tags);
 	s->version = ++a->gen;
+	agent_own_service(a, s);
 	for (c = NULL; (c = agent_check_of(a, s->svc.id, c)) != NULL;)
-		if (!c->deleted)
+		if (!c->deleted) {
 			agent_check_bind(a, &c->chk);
+			agent_own_check(a, c);
+		}
 }

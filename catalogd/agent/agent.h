@@ -93,6 +93,7 @@ struct local_service {
 	RB_ENTRY(local_service)	 entry, by_name;
 	struct unsynced		 out;		/* queued unless in_sync */
 	char			*owner;		/* see agent_owner.h */
+	size_t			 weight;	/* as charged to the owner */
 	struct node_service	 svc;
 	struct local_defaults	*defaults;	/* NULL: none are merged */
 	struct claimant		*claimant;	/* see mesh_claims.h */
@@ -116,6 +117,7 @@ struct local_check {
 	RB_ENTRY(local_check)	 entry, of_service, by_due, by_target;
 	struct unsynced		 out;		/* queued unless in_sync */
 	char			*owner;		/* see agent_owner.h */
+	size_t			 weight;	/* as charged to the owner */
 	TAILQ_ENTRY(local_check) stale_entry;	/* while alias_stale */
 	struct health_check	 chk;
 	struct check_def	 def;
@@ -273,17 +275,6 @@ void agent_check_timing(const struct local_check *, struct health_check *);
 struct local_service *agent_service_any(struct agent *, const char *id);
 struct local_check *agent_check_any(struct agent *, const char *id);
 /*
- * Return the next item whose ID differs from id at most in case, including
- * deleted ones.  Begin with NULL.
- */
-struct local_service *agent_service_spelled(struct agent *, const char *id,
-    struct local_service *);
-struct local_check *agent_check_spelled(struct agent *, const char *id,
-    struct local_check *);
-/* Return true if a registered item has another spelling of the ID. */
-bool agent_service_has_namesake(struct agent *, const char *id);
-bool agent_check_has_namesake(struct agent *, const char *id);
-/*
  * Returns the next service with that name in the order of IDs, including
  * deleted ones.  Begin with NULL.
  */
@@ -381,8 +372,8 @@ void agent_check_touch(struct agent *, struct local_check *);
 void agent_service_forget(struct agent *, struct local_service *);
 void agent_check_forget(struct agent *, struct local_check *);
 /* An item the servers hold and this node does not know: to be deregistered. */
-void agent_service_stray(struct agent *, const char *id);
-void agent_check_stray(struct agent *, const char *id);
+void agent_service_stray(struct agent *, const char *id, const char *owner);
+void agent_check_stray(struct agent *, const char *id, const char *owner);
 /* why NULL: they have taken it. */
 void agent_untold_set(struct untold *, const char *why, uint64_t now);
 /* Tags as a server changed them (EnableTagOverride). */

@@ -479,6 +479,8 @@ set_maintenance(struct api_request *r)
 	if (!str_empty(q->service_id) && judge_service_change(a, r->acl,
 	    q->service_id, &r->err) == -1)
 		return -1;
+	if (agent_admit_maintenance(a, r->acl, q, &r->err) == -1)
+		return -1;
 	own_by_service(r, q->service_id);
 	return agent_maintenance(a, q, token, r->now, &r->err);
 }

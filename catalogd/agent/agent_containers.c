@@ -7,6 +7,7 @@
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/agent_int.h"
+#include "catalogd/agent/namesake.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
 

@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/namesake.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "common/model/consul_version.h"
 #include "common/types/container.h"

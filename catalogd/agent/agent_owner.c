@@ -1,15 +1,20 @@
 /*
  * The owners of services and checks.  An item that is deleted stays charged
- * until the servers have removed it too.
+ * until the servers have removed it too.  A row that only the catalog has costs
+ * nothing here, because the servers' quota bounds it.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
+#include "common/model/weight.h"
 #include "common/privsep/condition.h"
 #include "common/types/limits.h"
+#include "common/types/names.h"
 
-#define NO_ROOM		"this agent has too many %s (limit: %zu); deregister " \
-			"those that are no longer used"
+#define NO_ROOM		"this agent has too many %s (limit: %zu); a large " \
+			"one counts as several; deregister those that are no " \
+			"longer used"
 
 const char *
 agent_owner_of(const struct node_service *svc)
@@ -31,30 +36,50 @@ agent_owner_of_id(struct agent *a, const char *service_id)
 	return agent_owner_of(s == NULL ? NULL : &s->svc);
 }
 
-static void
-transfer(struct budget *b, char **owner, const char *next)
-{
-	if (*owner != NULL && strcmp(*owner, next) == 0)
-		return;
-	if (*owner != NULL)
-		budget_release(b, *owner, 1);
-	str_set(owner, next);
-	budget_charge(b, next, 1);
-}
-
 void
 agent_own_service(struct agent *a, struct local_service *s)
 {
-	transfer(a->service_budget, &s->owner, agent_owner_of(&s->svc));
+	if (s->owner != NULL)
+		budget_release(a->service_budget, s->owner, s->weight);
+	str_set(&s->owner, agent_owner_of(&s->svc));
+	s->weight = weight_of_service(&s->svc);
+	budget_charge(a->service_budget, s->owner, s->weight);
+}
+
+/* The output does not count, because no result can be refused here. */
+static size_t
+local_weight(const struct health_check *chk, const struct node_service *svc,
+    const struct check_def *def)
+{
+	struct health_check	bare = *chk;	/* borrowed */
+
+	bare.output = NULL;
+	return weight_of_check(&bare, svc, def);
 }
 
 void
 agent_own_check(struct agent *a, struct local_check *c)
 {
 	/* The ID of a deleted check's service may have a new owner. */
-	if (!c->deleted || c->owner == NULL)
-		transfer(a->check_budget, &c->owner,
-		    agent_owner_of_id(a, c->chk.service_id));
+	if (c->deleted && c->owner != NULL)
+		return;
+	if (c->owner != NULL)
+		budget_release(a->check_budget, c->owner, c->weight);
+	str_set(&c->owner, agent_owner_of_id(a, c->chk.service_id));
+	c->weight = local_weight(&c->chk, NULL, &c->def);
+	budget_charge(a->check_budget, c->owner, c->weight);
+}
+
+size_t
+agent_check_gain(struct agent *a, const struct health_check *chk,
+    const struct node_service *svc, const struct check_def *def)
+{
+	const struct local_check	*old = agent_check_any(a, chk->check_id);
+	struct health_check		 row = *chk;	/* borrowed */
+
+	row.node = a->conf.node_name;
+	return weight_gain(old == NULL ? 0 : old->weight,
+	    local_weight(&row, svc, def));
 }
 
 static bool
@@ -69,26 +94,82 @@ admits(struct budget *b, const char *name, size_t quota, const char *owner,
 }
 
 int
-agent_admit_services(struct agent *a, const struct acl *acl, const char *owner,
-    size_t n, struct agent_error *err)
-{
-	size_t	 max = quota_scaled(QUOTA_NODE_SERVICES,
-		    a->cat.quota_multiplier);
-
-	if (acl_is_manager(acl) ||
-	    admits(a->service_budget, "agent_services", max, owner, n))
-		return 0;
-	return def_error(err, CALL_INVALID, NO_ROOM, "services", max);
-}
-
-int
 agent_admit_checks(struct agent *a, const struct acl *acl, const char *owner,
     size_t n, struct agent_error *err)
 {
 	size_t	 max = quota_scaled(QUOTA_NODE_CHECKS, a->cat.quota_multiplier);
 
-	if (acl_is_manager(acl) ||
+	if ((acl != NULL && acl_is_manager(acl)) ||
 	    admits(a->check_budget, "agent_checks", max, owner, n))
 		return 0;
 	return def_error(err, CALL_INVALID, NO_ROOM, "checks", max);
+}
+
+/* Returns what the checks that are registered gain if the service changes. */
+static size_t
+gain_of_checks(struct agent *a, const struct local_service *old,
+    const struct node_service *svc)
+{
+	struct local_check	*c = NULL;
+	size_t			 each = weight_check_gain(&old->svc, svc), n = 0;
+
+	while (each > 0 && (c = agent_check_of(a, svc->id, c)) != NULL)
+		n += c->deleted ? 0 : each;
+	return n;
+}
+
+int
+agent_admit_service(struct agent *a, const struct acl *acl,
+    const struct node_service *svc, const struct check_def **defs, size_t n,
+    struct agent_error *err)
+{
+	const struct local_service	*old = agent_service_any(a, svc->id);
+	const char			*owner = agent_owner_of(svc);
+	struct health_check		 chk;
+	size_t				 max, gain;
+
+	if (acl != NULL && acl_is_manager(acl))
+		return 0;
+	max = quota_scaled(QUOTA_NODE_SERVICES, a->cat.quota_multiplier);
+	gain = weight_gain(old == NULL ? 0 : old->weight,
+	    weight_of_service(svc));
+	if (!admits(a->service_budget, "agent_services", max, owner, gain))
+		return def_error(err, CALL_INVALID, NO_ROOM, "services", max);
+	gain = old == NULL ? 0 : gain_of_checks(a, old, svc);
+	for (size_t i = 0; i < n; i++) {
+		service_check_resolve(svc, defs[i], i, n, &chk);
+		gain += agent_check_gain(a, &chk, svc, defs[i]);
+		schema_clear(&health_check_schema, &chk);
+	}
+	return agent_admit_checks(a, acl, owner, gain, err);
+}
+
+bool
+agent_admits_tags(struct agent *a, const struct local_service *s,
+    const struct strs *tags)
+{
+	struct node_service	 next = s->svc;	/* borrowed */
+	struct agent_error	 err;
+
+	next.tags = *tags;
+	return !a->cat.acl.enabled ||
+	    agent_admit_service(a, NULL, &next, NULL, 0, &err) == 0;
+}
+
+int
+agent_admit_maintenance(struct agent *a, const struct acl *acl,
+    const struct agent_maintenance *m, struct agent_error *err)
+{
+	const struct local_service	*s = agent_service_find(a, m->service_id);
+	struct health_check		 chk = { .notes = m->reason };
+	size_t				 gain = 0;
+
+	if (s == NULL || !m->enable)
+		return 0;
+	chk.service_id = s->svc.id;
+	xasprintf(&chk.check_id, SERVICE_MAINTENANCE "%s", s->svc.id);
+	if (agent_check_find(a, chk.check_id) == NULL)
+		gain = agent_check_gain(a, &chk, &s->svc, NULL);
+	free(chk.check_id);
+	return agent_admit_checks(a, acl, s->owner, gain, err);
 }

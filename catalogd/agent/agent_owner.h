@@ -7,7 +7,7 @@
 
 #include "catalogd/agent/agent.h"
 
-/* The owner of the node's checks, and of unknown rows in the catalog. */
+/* The owner of the node's checks. */
 #define AGENT_OWNER_NODE	"(node)"
 
 /* A proxy belongs to its destination, and NULL stands for the node. */
@@ -15,17 +15,31 @@ const char *agent_owner_of(const struct node_service *);
 /* Returns the owner of a registered service, or else AGENT_OWNER_NODE. */
 const char *agent_owner_of_id(struct agent *, const char *service_id);
 
-/* These update the item's `owner`, and charge the item to it. */
+/* These update the item's owner and weight, and charge the item to it. */
 void agent_own_service(struct agent *, struct local_service *);
 void agent_own_check(struct agent *, struct local_check *);
 
 /*
- * These return 0 if the owner may register that many new services or checks,
- * or -1 with the error set.  Quotas do not apply to management tokens.
+ * Returns the weight that the registration of a check would add.  The service
+ * and the definition may be NULL.
  */
-int agent_admit_services(struct agent *, const struct acl *, const char *owner,
-    size_t n, struct agent_error *);
+size_t agent_check_gain(struct agent *, const struct health_check *,
+    const struct node_service *, const struct check_def *);
+
+/*
+ * These return 0 if the quotas have room for the change, or -1 with the error
+ * set.  Quotas do not apply to management tokens.  The ACL is NULL for a change
+ * that has no caller.
+ */
+int agent_admit_service(struct agent *, const struct acl *,
+    const struct node_service *, const struct check_def **, size_t n,
+    struct agent_error *);
 int agent_admit_checks(struct agent *, const struct acl *, const char *owner,
-    size_t n, struct agent_error *);
+    size_t gain, struct agent_error *);
+int agent_admit_maintenance(struct agent *, const struct acl *,
+    const struct agent_maintenance *, struct agent_error *);
+/* Returns true if there is room for the tags that the catalog has. */
+bool agent_admits_tags(struct agent *, const struct local_service *,
+    const struct strs *tags);
 
 #endif

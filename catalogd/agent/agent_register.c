@@ -13,6 +13,7 @@
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/namesake.h"
 #include "common/base/duration.h"
 #include "common/model/consul_version.h"
 #include "common/types/limits.h"
@@ -403,7 +404,7 @@ judge_all(struct agent *a, const struct acl *acl,
     struct agent_error *err)
 {
 	struct health_check	 chk;
-	size_t			 i, added = 0;
+	size_t			 i;
 	int			 rc;
 
 	rc = judge_service(a, acl, svc, err);
@@ -414,15 +415,9 @@ judge_all(struct agent *a, const struct acl *acl,
 		if (rc == 0)
 			rc = validate_maintenance_id(chk.check_id, svc->id,
 			    err);
-		added += agent_check_find(a, chk.check_id) == NULL;
 		schema_clear(&health_check_schema, &chk);
 	}
-	if (rc == 0 && agent_service_find(a, svc->id) == NULL)
-		rc = agent_admit_services(a, acl, agent_owner_of(svc), 1, err);
-	if (rc == 0)
-		rc = agent_admit_checks(a, acl, agent_owner_of(svc), added,
-		    err);
-	return rc;
+	return rc == 0 ? agent_admit_service(a, acl, svc, defs, n, err) : rc;
 }
 
 /*
@@ -553,6 +548,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 		free(defs);
 		return;
 	}
+	namesakes_displace_services(a, &svc);
 	s = agent_service_any(a, svc.id);
 	/* A container's checks must not pass to another owner of the ID. */
 	if (s != NULL && s->source == AGENT_CONTAINER && source != s->source)
@@ -568,6 +564,7 @@ service_def_add(struct agent *a, const struct service_def *d,
 		service_check_resolve(&s->svc, defs[i], i, ndefs, &n.chk);
 		n.token = token;
 		n.source = source;
+		namesakes_displace_checks(a, &n.chk);
 		(void)check_add(a, &n, now);
 	}
 	if (replace)
@@ -668,10 +665,6 @@ check_def_add(struct agent *a, const struct check_def *d,
 		return def_error(err, consul_version_has(a->conf.version,
 		    CONSUL_UNKNOWN_ID_404) ? CALL_NOT_FOUND : CALL_FAILED,
 		    "ServiceID \"%s\" does not exist", d->service_id);
-	if (acl != NULL && agent_check_find(a, id) == NULL &&
-	    agent_admit_checks(a, acl, agent_owner_of_id(a, d->service_id), 1,
-	    err) == -1)
-		return -1;
 	if (acl != NULL && mesh_claims_admit_check(a,
 	    s == NULL ? NULL : &s->svc, d, acl, err) == -1)
 		return -1;
@@ -686,10 +679,17 @@ check_def_add(struct agent *a, const struct check_def *d,
 	str_set(&n.chk.type, source == AGENT_FILE ? "" : check_def_type(d));
 	n.token = token;
 	n.source = source;
+	if (acl != NULL && agent_admit_checks(a, acl,
+	    agent_owner_of_id(a, d->service_id), agent_check_gain(a, &n.chk,
+	    s == NULL ? NULL : &s->svc, d), err) == -1) {
+		add_clear(&n);
+		return -1;
+	}
 	if (a->staging) {
 		stage_check(a, &n, s == NULL ? NULL : &s->svc, AGENT_NEVER);
 		return 0;
 	}
+	namesakes_displace_checks(a, &n.chk);
 	a->registrar = acl;
 	(void)check_add(a, &n, now);
 	a->registrar = NULL;
@@ -747,7 +747,8 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 		return -1;
 	}
 	node_service_defaults(svc);
-	if (agent_service_find(a, svc->id) != NULL) {
+	if (agent_service_find(a, svc->id) != NULL ||
+	    namesake_overrules_service(a, svc)) {
 		/* Files win over what the API left behind. */
 		a->ops.drop_service(svc->id, a->ops.arg);
 		schema_clear(&node_service_schema, svc);
@@ -774,7 +775,8 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	n.def = *def;
 	memset(chk, 0, sizeof(*chk));
 	memset(def, 0, sizeof(*def));
-	if (agent_check_find(a, n.chk.check_id) != NULL) {
+	if (agent_check_find(a, n.chk.check_id) != NULL ||
+	    (!str_empty(n.chk.check_id) && namesake_overrules_check(a, &n.chk))) {
 		a->ops.drop_check(n.chk.check_id, a->ops.arg);
 		add_clear(&n);
 		return 0;

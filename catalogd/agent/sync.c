@@ -52,7 +52,6 @@ sync_free(struct sync *s)
 		return;
 	sync_sent_clear(s);
 	schema_clear(&indexed_node_service_list_schema, &s->remote);
-	strs_clear(&s->misplaced);
 	free(s->owner);
 	free(s);
 }
@@ -161,7 +160,6 @@ sync_failed(struct sync *s, const char *error, uint64_t now)
 	sync_say(s, true, "anti-entropy: failed to sync %s: %s",
 	    s->full ? "remote state" : "changes", error);
 	s->failed |= s->phase != PUSH;
-	strs_clear(&s->misplaced);
 	s->phase = IDLE;
 	sync_sent_clear(s);
 	schema_clear(&indexed_node_service_list_schema, &s->remote);
@@ -236,6 +234,7 @@ static enum sync_heard
 heard(const char *error)
 {
 	return error == NULL || err_is_denial(error) ||
+	    err_is_response_too_large(error) ||
 	    err_is_unimplemented(error) ? SYNC_ANSWERED : SYNC_ALONE;
 }
 
@@ -271,7 +270,6 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 			error = why;
 		if (error != NULL)
 			break;
-		sync_find_misplaced(s->agent, &checks.checks, &s->misplaced);
 		sync_compare(s->agent, &s->remote.node_services,
 		    &checks.checks);
 		schema_clear(&indexed_health_checks_schema, &checks);
@@ -281,7 +279,8 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 		sync_next(s, now);
 		break;
 	}
-	if (error != NULL && err_is_denial(error))
+	if (error != NULL && (err_is_denial(error) ||
+	    err_is_response_too_large(error)))
 		sync_unread(s, error, now);
 	else if (error != NULL)
 		sync_failed(s, error, now);

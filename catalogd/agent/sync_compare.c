@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "catalogd/agent/admission.h"
+#include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/namesake.h"
 #include "catalogd/agent/sync_int.h"
 #include "common/model/proxy.h"
 #include "common/types/names.h"
@@ -90,7 +92,7 @@ compare_services(struct agent *a, struct node_service_vec *remote)
 			/* The servers' own; the leader looks after it. */
 			if (strcmp(r->id, "consul") != 0 &&
 			    !agent_service_has_namesake(a, r->id))
-				agent_service_stray(a, r->id);
+				agent_service_stray(a, r->id, agent_owner_of(r));
 			continue;
 		}
 		if (l->deleted)
@@ -100,7 +102,8 @@ compare_services(struct agent *a, struct node_service_vec *remote)
 		    r->proxy.destination_service_name))
 			admission_service_accepted(a, l);
 		if (l->svc.enable_tag_override &&
-		    same_name(l->svc.service, r->service))
+		    same_name(l->svc.service, r->service) &&
+		    agent_admits_tags(a, l, &r->tags))
 			agent_service_tags(a, l, &r->tags);
 		agent_service_synced(a, l, sync_service_same(&l->svc, r));
 	}
@@ -126,7 +129,9 @@ compare_checks(struct agent *a, struct health_check_vec *remote)
 			/* The leader's verdict on this node. */
 			if (strcmp(r->check_id, SERF_HEALTH) != 0 &&
 			    !agent_check_has_namesake(a, r->check_id))
-				agent_check_stray(a, r->check_id);
+				agent_check_stray(a, r->check_id,
+				    str_empty(r->service_id) ? AGENT_OWNER_NODE :
+				    str_or(r->service_name, ""));
 			continue;
 		}
 		if (l->deleted)
@@ -144,31 +149,4 @@ sync_compare(struct agent *a, struct node_service_list *remote,
 	compare_node(a, remote->node);
 	compare_services(a, &remote->services);
 	compare_checks(a, checks);
-}
-
-static bool
-is_misplaced(struct agent *a, const struct health_check *row)
-{
-	struct local_check	*c = NULL;
-	struct local_service	*l = agent_service_find(a, row->service_id);
-	bool			 known = false;
-
-	if (str_empty(row->check_id) || str_empty(row->service_id))
-		return false;
-	while ((c = agent_check_spelled(a, row->check_id, c)) != NULL) {
-		if (same_name(c->chk.service_id, row->service_id) ||
-		    (l != NULL && same_name(c->owner, l->owner)))
-			return false;
-		known = true;
-	}
-	return known;
-}
-
-void
-sync_find_misplaced(struct agent *a, const struct health_check_vec *rows,
-    struct strs *ids)
-{
-	for (size_t i = 0; a->cat.acl.enabled && i < rows->n; i++)
-		if (is_misplaced(a, &rows->item[i]))
-			strs_add(ids, rows->item[i].check_id);
 }

@@ -15,7 +15,6 @@
 enum phase { IDLE, READ_SERVICES, READ_CHECKS, PUSH };
 enum push {
 	PUSH_NODE, PUSH_SERVICE, PUSH_CHECK,
-	PUSH_MISPLACED,	/* see sync_find_misplaced() */
 	PUSH_FAILURE,	/* a critical check, with the agent's token */
 	PUSH_WITHDRAWAL	/* the deregistration of that check's instance */
 };
@@ -46,8 +45,6 @@ struct sync {
 	enum push	 push;
 	bool		 deregister;
 	bool		 as_agent;	/* with the agent's token, not its own */
-	bool		 replacing;	/* with both tokens: see replace_row() */
-	struct strs	 misplaced;	/* checks to remove before all else */
 	char		*owner;		/* NULL for the node itself */
 	char		*id;
 	uint64_t	 gen;
@@ -72,12 +69,6 @@ void sync_sent_clear(struct sync *);
  * altered. */
 void sync_compare(struct agent *, struct node_service_list *,
     struct health_check_vec *);
-/*
- * Adds the IDs of the catalog's checks that are attached to the wrong service.
- * The agent removes them with its own token, because theirs may be denied.
- */
-void sync_find_misplaced(struct agent *, const struct health_check_vec *,
-    struct strs *ids);
 
 /* ---- sync_push.c ---- */
 
@@ -85,7 +76,7 @@ void sync_find_misplaced(struct agent *, const struct health_check_vec *,
 void sync_next(struct sync *, uint64_t now);
 /* What the servers said to the last one. */
 void sync_told(struct sync *, const char *error, uint64_t now);
-/* They do not say what they have, for want of a right. */
+/* The read of this node's rows was denied, or its response is too large. */
 void sync_unread(struct sync *, const char *error, uint64_t now);
 
 #endif

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "catalogd/agent/admission.h"
+#include "catalogd/agent/namesake.h"
 #include "catalogd/agent/refusal.h"
 #include "catalogd/agent/sync_int.h"
 #include "common/model/consul_version.h"
@@ -89,11 +90,40 @@ push_begin(struct sync *s, enum push what, const char *id, uint64_t gen,
 	s->as_agent = false;
 }
 
+/*
+ * The catalog ignores the case of IDs.  Returns true if the push can therefore
+ * affect another local item.  The agent's token must not be used for that.
+ */
+static bool
+affects_namesake(const struct sync *s)
+{
+	struct agent		*a = s->agent;
+	struct local_check	*c = NULL;
+
+	if (s->push == PUSH_NODE)
+		return false;
+	if (s->push != PUSH_SERVICE)
+		return agent_check_has_namesake(a, s->id) || (!s->deregister &&
+		    (c = agent_check_any(a, s->id)) != NULL &&
+		    agent_service_has_namesake(a, str_or(c->chk.service_id, "")));
+	while ((c = agent_check_of(a, s->id, c)) != NULL)
+		if (!c->deleted && agent_check_has_namesake(a, c->chk.check_id))
+			return true;
+	return agent_service_has_namesake(a, s->id);
+}
+
+/*
+ * Another service's token can have taken an ID through the catalog's API.  With
+ * the agent's token beside the item's own, the leader replaces that row.
+ */
 static void
 send_register(struct sync *s, struct register_request *r)
 {
-	if (s->replacing)
-		r->cause.node_token = agent_token(s->agent, TOKEN_AGENT);
+	char	*token = agent_token(s->agent, TOKEN_AGENT);
+
+	if (r->service != NULL || r->check != NULL)
+		r->cause.node_token = str_empty(token) || affects_namesake(s) ?
+		    NULL : token;
 	s->ops.call("Catalog.Register", &register_request_schema, r,
 	    s->ops.arg);
 }
@@ -128,16 +158,6 @@ push_deregister(struct sync *s, enum push what, const char *id, char *token,
 	r.cause.by = by;
 	s->ops.call("Catalog.Deregister", &deregister_request_schema, &r,
 	    s->ops.arg);
-}
-
-static void
-push_misplaced(struct sync *s)
-{
-	char	*id = s->misplaced.item[--s->misplaced.n];
-
-	push_deregister(s, PUSH_MISPLACED, id,
-	    agent_token(s->agent, TOKEN_AGENT), 0, NULL);
-	free(id);
 }
 
 static size_t
@@ -263,13 +283,8 @@ sync_next(struct sync *s, uint64_t now)
 	unsigned		 failures;
 
 	str_set(&s->owner, NULL);
-	s->replacing = false;
 	if (!s->stopped && !s->agent->node_in_sync) {
 		push_node(s);
-		return;
-	}
-	if (!s->stopped && s->misplaced.n > 0) {
-		push_misplaced(s);
 		return;
 	}
 	if (s->stopped || (u = next_item(s->agent, &failures)) == NULL) {
@@ -423,27 +438,6 @@ registered(struct sync *s, bool refused)
 }
 
 /*
- * The catalog ignores the case of IDs.  Returns true if the push can therefore
- * affect another local item.  The agent's token must not be used for that.
- */
-static bool
-affects_namesake(struct sync *s)
-{
-	struct agent		*a = s->agent;
-	struct local_check	*c = pushed_check(s);
-
-	if (c != NULL)
-		return agent_check_has_namesake(a, s->id) || (!s->deregister &&
-		    agent_service_has_namesake(a, str_or(c->chk.service_id, "")));
-	if (s->push != PUSH_SERVICE)
-		return false;
-	while ((c = agent_check_of(a, s->id, c)) != NULL)
-		if (!c->deleted && agent_check_has_namesake(a, c->chk.check_id))
-			return true;
-	return agent_service_has_namesake(a, s->id);
-}
-
-/*
  * The token that a service was registered with may be gone, as one of a login is
  * after a while.  Who may write the node may end whatever is on it.
  */
@@ -467,28 +461,6 @@ end_as_agent(struct sync *s)
 	    c->by);
 	s->as_agent = true;
 	free(id);
-	return true;
-}
-
-/*
- * Another service's token can have taken the ID through the catalog's API.  The
- * agent's token may remove that row, so the registration is repeated with both
- * tokens.  A separate removal would let the other token take the ID again.
- */
-static bool
-replace_row(struct sync *s)
-{
-	struct local_service	*l = pushed_service(s);
-	struct local_check	*c = pushed_check(s);
-
-	if (s->deregister || s->replacing || (l == NULL && c == NULL) ||
-	    str_empty(agent_token(s->agent, TOKEN_AGENT)))
-		return false;
-	s->replacing = true;
-	if (l != NULL)
-		push_service(s, l);
-	else
-		push_check(s, c);
 	return true;
 }
 
@@ -654,19 +626,6 @@ failure_told(struct sync *s, const char *error, uint64_t now)
 	sync_next(s, now);
 }
 
-static void
-misplaced_told(struct sync *s, const char *error, uint64_t now)
-{
-	if (error != NULL && is_outage(error)) {
-		sync_failed(s, error, now);
-		return;
-	}
-	if (error != NULL && !err_is_not_registered(error))
-		sync_say(s, true, "check %s: cannot remove it from another "
-		    "service in the catalog: %s", s->id, error);
-	sync_next(s, now);
-}
-
 void
 sync_told(struct sync *s, const char *error, uint64_t now)
 {
@@ -674,14 +633,8 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 		failure_told(s, error, now);
 		return;
 	}
-	if (s->push == PUSH_MISPLACED) {
-		misplaced_told(s, error, now);
-		return;
-	}
 	if (error == NULL) {
 		s->held = 0;
-		/* A full run removes the checks of the row that was replaced. */
-		s->again |= s->replacing;
 		if (s->deregister)
 			deregistered(s);
 		else
@@ -692,8 +645,7 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 		else
 			refused(s, error, now);
 	} else if (err_is_denial(error)) {
-		if (end_as_agent(s) ||
-		    (err_is_permission_denied(error) && replace_row(s)))
+		if (end_as_agent(s))
 			return;
 		refused(s, error, now);
 		if (report_failure(s))
@@ -713,8 +665,8 @@ sync_told(struct sync *s, const char *error, uint64_t now)
 }
 
 /*
- * The agent's own token is not good for reading what the servers have.  Services
- * may have better ones: what changed is pushed, and what was refused.
+ * The servers respond, but do not show this node's rows.  The agent still pushes
+ * what has changed and what was refused, because services have their own tokens.
  */
 void
 sync_unread(struct sync *s, const char *error, uint64_t now)
@@ -730,7 +682,7 @@ sync_unread(struct sync *s, const char *error, uint64_t now)
 		refusal_text(&r, why, sizeof(why));
 		sync_say(s, true,
 		    "anti-entropy: cannot read this node's catalog entries: %s",
-		    why);
+		    err_is_denial(error) ? why : error);
 	}
 	RB_FOREACH(l, local_services, &s->agent->services)
 		if (l->refused != 0)

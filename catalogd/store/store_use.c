@@ -11,6 +11,7 @@
 #include "common/base/util.h"
 #include "common/model/external.h"
 #include "common/model/owner.h"
+#include "common/model/weight.h"
 
 /* A smaller account is cheaper to build again than to keep for every node. */
 #define KEEP_MIN	64
@@ -104,7 +105,17 @@ use_service(const struct service_row *svc, enum use_change change)
 
 	if (svc->node->service_use != NULL)
 		count(svc->node->service_use, change,
-		    owner_of_service(&o, svc->s.service), 1);
+		    owner_of_service(&o, svc->s.service),
+		    weight_of_service(&svc->s));
+}
+
+static void
+use_node_check(const struct check_row *c, enum use_change change)
+{
+	struct owner_name	o;
+
+	count(c->node->check_use, change, owner_of_check(&o, &c->c),
+	    weight_of_check(&c->c, NULL, NULL));
 }
 
 static void
@@ -120,10 +131,8 @@ use_external_check(struct store *s, const struct check_row *c,
 void
 use_check(struct store *s, const struct check_row *c, enum use_change change)
 {
-	struct owner_name	o;
-
 	if (c->node->check_use != NULL)
-		count(c->node->check_use, change, owner_of_check(&o, &c->c), 1);
+		use_node_check(c, change);
 	if (s->external_use != NULL && store_use_is_external(&c->node->n))
 		use_external_check(s, c, change);
 }
@@ -191,7 +200,6 @@ charge_rows(struct store *s, enum store_use_kind kind, struct node_row *n)
 	const struct term	 external = {
 		TERM_NODE_META, EXTERNAL_NODE_META, "true"
 	};
-	struct owner_name	 o;
 	struct service_row	*svc;
 	struct check_row	*c;
 	struct query_row	*q;
@@ -203,8 +211,7 @@ charge_rows(struct store *s, enum store_use_kind kind, struct node_row *n)
 		break;
 	case STORE_USE_CHECKS:
 		RB_FOREACH(c, check_tree, &n->checks)
-			count(n->check_use, USE_CHARGE,
-			    owner_of_check(&o, &c->c), 1);
+			use_node_check(c, USE_CHARGE);
 		break;
 	case STORE_USE_EXTERNAL:
 		store_each_node_with(s, &external, charge_external, s);

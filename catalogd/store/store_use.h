@@ -21,8 +21,8 @@ struct store;
 struct store_use;
 
 enum store_use_kind {
-	STORE_USE_SERVICES,	/* the number of one node's services */
-	STORE_USE_CHECKS,	/* the number of its checks */
+	STORE_USE_SERVICES,	/* the weight of one node's services */
+	STORE_USE_CHECKS,	/* the weight of its checks */
 	STORE_USE_EXTERNAL,	/* bytes of all external nodes and checks */
 	STORE_USE_QUERIES	/* the number of all prepared queries */
 };

@@ -188,6 +188,12 @@ err_is_no_dc_path(const char *error)
 }
 
 bool
+err_is_response_too_large(const char *error)
+{
+	return caused_by(error, ERR_RESPONSE_TOO_LARGE);
+}
+
+bool
 err_is_rate_limited(const char *error)
 {
 	return caused_by(error, ERR_RATE_LIMITED) || err_is_overloaded(error);

@@ -69,6 +69,7 @@ const char *err_agent_denial(const char *);
  * finds both ERR_RETRY_ELSEWHERE and the older ERR_RATE_LIMITED in this one.
  */
 #define ERR_OVERLOADED		"RPC " ERR_RETRY_ELSEWHERE
+#define ERR_RESPONSE_TOO_LARGE	"response too large"
 #define ERR_EOF			"EOF"
 /* Prefixes: the connection could not be opened; the call was sent and failed. */
 #define ERR_DIAL_PREFIX		"rpc error getting client: "
@@ -82,6 +83,8 @@ bool err_is_no_servers(const char *);
 bool err_is_no_dc_path(const char *);
 /* The agent's own rate limit refused the call, or err_is_overloaded(). */
 bool err_is_rate_limited(const char *);
+/* The response exceeds limits.response_max_size here or on the server. */
+bool err_is_response_too_large(const char *);
 /* A server refused the call, and it is safe to retry it after a backoff. */
 bool err_is_overloaded(const char *);
 /* The leader refused a write because of its rate limit. */

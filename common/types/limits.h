@@ -22,7 +22,7 @@
 
 /*
  * The most services and checks that tokens with limited permissions can register
- * on one node, with its agent or in the catalog.
+ * on one node, with its agent or in the catalog.  See common/model/weight.h.
  */
 #define QUOTA_NODE_SERVICES	50000
 #define QUOTA_NODE_CHECKS	100000

@@ -142,6 +142,25 @@ def tags(t):
     refused(with_tags(t.rng.randint(2049, 2100)), "too many elements")
 
 
+def large_checks(t):
+    """Each check has a copy of its service's tags, on the agent and in the catalog."""
+    long_tags = [f"{i}-".ljust(1000, "t") for i in range(t.rng.randint(100, 200))]
+    refused(t.register("ads-heavy", Tags=long_tags, Checks=[{"TTL": "1h"}] * 600),
+            "too many checks")
+    accepted(t.register("ads-heavy", Checks=[{"TTL": "1h"}] * 600))
+    refused(t.register("ads-heavy", Tags=long_tags), "too many checks")
+    t.must("PUT", "agent/service/deregister/ads-heavy")
+
+    # Anti-entropy removes these rows again, so one request has to exceed the quota.
+    def in_catalog(n):
+        return t.send("PUT", "catalog/register", {
+            "Node": "node4", "SkipNodeUpdate": True,
+            "Service": {"ID": "ads-stray", "Service": "ads", "Tags": long_tags},
+            "Checks": [{"Name": f"ads-stray-{i}", "ServiceID": "ads-stray"} for i in range(n)]})
+    refused(in_catalog(600), "too many checks")
+    accepted(in_catalog(200))
+
+
 def taken_ids(t):
     key, check = (t.rng.choice([s, s.upper()]) for s in (TAKEN_ID, TAKEN_CHECK))
     for response in [
@@ -291,9 +310,9 @@ def logged_requests(t):
         t.must("DELETE", "config/service-defaults/ads" + "x" * 1000)
 
 
-ACTIONS = [registrations, tags, taken_ids, port_claims, sidecars, aimed_checks, slow_checks,
-           external_checks, keys, sessions, events, leases, blocking_queries, certificates,
-           logged_requests]
+ACTIONS = [registrations, tags, large_checks, taken_ids, port_claims, sidecars, aimed_checks,
+           slow_checks, external_checks, keys, sessions, events, leases, blocking_queries,
+           certificates, logged_requests]
 
 READS = f"""agent/self agent/members agent/services agent/checks agent/metrics
     agent/metrics?format=prometheus agent/service/{TAKEN_ID} agent/health/service/id/{TAKEN_ID}

@@ -153,11 +153,11 @@ START_TEST(a_restart_waits_for_the_first_list)
 
 	restore_maintenance(a, ID);
 	restore_maintenance(a, "container:gone");
-	agent_service_stray(a, ID);
-	agent_check_stray(a, HEALTH);
+	agent_service_stray(a, ID, "web");
+	agent_check_stray(a, HEALTH, "web");
 	ck_assert_uint_eq(a->nservices + a->nchecks, 0);
 	ck_assert(agent_containers_end_wait(a));
-	agent_service_stray(a, ID);
+	agent_service_stray(a, ID, "web");
 	ck_assert_uint_eq(a->nservices, 1);
 	report(a, WEB);
 	status_is(a, "_service_maintenance:" ID, "critical");
@@ -183,11 +183,11 @@ START_TEST(a_pending_container_loses_nothing)
 	restore_maintenance(a, ID);
 	ck_assert(!report_pending(a, "c"));
 	ck_assert(agent_containers_end_wait(a));
-	agent_service_stray(a, ID);
-	agent_service_stray(a, ID ":80");
-	agent_check_stray(a, HEALTH);
+	agent_service_stray(a, ID, "web");
+	agent_service_stray(a, ID ":80", "web");
+	agent_check_stray(a, HEALTH, "web");
 	ck_assert_uint_eq(a->nservices + a->nchecks, 0);
-	agent_service_stray(a, ID "2");
+	agent_service_stray(a, ID "2", "web");
 	ck_assert_uint_eq(a->nservices, 1);
 	report(a, WEB);
 	status_is(a, "_service_maintenance:" ID, "critical");

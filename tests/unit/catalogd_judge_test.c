@@ -806,6 +806,35 @@ START_TEST(a_service_that_fills_a_node_leaves_room_for_others)
 }
 END_TEST
 
+START_TEST(a_full_node_fits_into_a_response_and_takes_new_results)
+{
+	const char		*full = "too many checks";
+	struct write		 result = { "ads", REG, NULL, NULL };
+	const struct health_check *row;
+	struct closed		 c;
+	char			*json;
+
+	closed_init(&c);
+	ck_write(&c, &(struct write){ ADMIN, REG, "{'Node':'ext','Address':"
+	    "'10.0.0.9','Service':{'Service':'ads'},'Check':{'CheckID':'up',"
+	    "'ServiceID':'ads','Status':'passing'}}", NULL });
+	ck_assert_uint_eq(register_at_once(&c, "ads", 60, 1, 1000000, full), 51);
+	ck_assert_uint_lt(register_at_once(&c, "ads", 100, 5, 0, full), 100);
+	ck_assert_uint_eq(register_at_once(&c, "web", 1, 1, 1000000, full), 1);
+	xasprintf(&json, ON_EXT("'Check':{'CheckID':'up','ServiceID':'ads',"
+	    "'Status':'critical','Output':'%4000s'}"), "");
+	result.json = json;
+	ck_write(&c, &result);
+	row = store_check(c.w.srv->store, "ext", "up");
+	ck_assert_str_eq(row->status, "critical");
+	ck_assert(str_empty(row->output));
+	result.says = full;
+	ck_write(&c, &result);
+	free(json);
+	closed_clear(&c);
+}
+END_TEST
+
 START_TEST(a_service_with_large_external_checks_leaves_room_for_others)
 {
 	const char	*full = "too large in total";
@@ -1106,6 +1135,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     named_queries_leave_room_for_those_of_sessions,
     the_multiplier_raises_a_quota_and_refusals_are_counted,
     a_service_that_fills_a_node_leaves_room_for_others,
+    a_full_node_fits_into_a_response_and_takes_new_results,
     a_service_with_large_external_checks_leaves_room_for_others,
     a_transaction_is_authorized_after_the_callers_earlier_writes,
     a_certificate_needs_permission_for_the_stored_name,

@@ -4,6 +4,7 @@
 #include "catalogd/agent/agent_api.h"
 #include "catalogd/agent/sync.h"
 #include "common/base/duration.h"
+#include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static char err[1024];
@@ -436,6 +437,74 @@ START_TEST(a_check_that_moves_within_its_service_is_not_removed)
 	called(&b, "Catalog.Register");
 	answer_ok(&b);
 	idle(&b);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(changes_are_pushed_although_the_catalog_is_too_large_to_read)
+{
+	struct bench	 b;
+
+	setup(&b);
+	sync_run(b.s, b.now);
+	called(&b, "Catalog.NodeServiceList");
+	sync_answer(b.s, "response too large (limit: 1 bytes)", NULL, 0, b.now);
+	ck_assert_ptr_nonnull(strstr(warned, "response too large"));
+	ck_assert_int_eq(sync_heard(b.s), SYNC_ANSWERED);
+	called(&b, "Catalog.Register");
+	answer_ok(&b);
+	register_service(b.a, "{\"Name\":\"web\"}", false, 0, err, sizeof(err));
+	sync_changed(b.s);
+	sync_run(b.s, b.now);
+	called(&b, "Catalog.Register");
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(unknown_rows_are_removed_in_the_turns_of_their_service)
+{
+	struct deregister_request	 r;
+	struct health_check		*c;
+	struct bench			 b;
+	struct held			 h;
+
+	setup(&b);
+	held_node(&h, &b);
+	for (int i = 0; i < 10; i++) {
+		c = VEC_ADD(&h.checks.checks);
+		xasprintf(&c->check_id, "c%d", i);
+		c->service_id = xstrdup(i < 9 ? "ads" : "web");
+		c->service_name = xstrdup(c->service_id);
+	}
+	full(&b, &h);
+	ck_assert_uint_eq(budget_used(b.a->check_budget), 0);
+	answer_ok(&b);
+	body(&b, &deregister_request_schema, &r);
+	ck_assert_str_eq(r.check_id, "c9");
+	schema_clear(&deregister_request_schema, &r);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(tags_from_the_server_need_room_for_their_copies_in_checks)
+{
+	struct node_service	*s;
+	struct bench		 b;
+	struct held		 h;
+	char			 tag[1000] = "";
+
+	setup(&b);
+	b.a->cat.acl.enabled = true;
+	held_node(&h, &b);
+	register_service(b.a, "{\"Name\":\"ads\",\"EnableTagOverride\":true,"
+	    "\"Check\":{\"TTL\":\"1h\"}}", false, 0, err, sizeof(err));
+	budget_charge(b.a->check_budget, "ads", QUOTA_NODE_CHECKS - 2);
+	s = held_service(&h, &b, "ads");
+	strs_add(&s->tags, memset(tag, 't', sizeof(tag) - 1));
+	full(&b, &h);
+	ck_assert_uint_eq(agent_service_find(b.a, "ads")->svc.tags.n, 0);
 	held_clear(&h);
 	teardown(&b);
 }
@@ -1266,6 +1335,9 @@ UNIT_MAIN("catalogd_sync",
     tags_come_from_the_server_if_the_service_allows,
     rows_of_another_service_are_only_replaced,
     a_check_that_moves_within_its_service_is_not_removed,
+    changes_are_pushed_although_the_catalog_is_too_large_to_read,
+    unknown_rows_are_removed_in_the_turns_of_their_service,
+    tags_from_the_server_need_room_for_their_copies_in_checks,
     change_during_a_push_is_pushed_again,
     refused_by_acls_waits_for_the_next_full_run,
     a_refusal_is_said_once_with_the_token_that_lacks_the_right,

@@ -57,9 +57,9 @@ call_end(struct server_call *c, struct reply *r)
 	void *arg = c->arg;
 
 	if (r->body.err)
-		reply_error(r, "response too large (limit: %zu bytes); request "
-		    "less data, or raise limits.response_max_size on the "
-		    "servers", room_result_max(srv));
+		reply_error(r, ERR_RESPONSE_TOO_LARGE " (limit: %zu bytes); "
+		    "request less data, or raise limits.response_max_size on "
+		    "the servers", room_result_max(srv));
 	call_free(c);
 	if (fn != NULL && r->error != NULL)
 		fn(CALL_ERROR, r->error, NULL, 0, arg);

@@ -11,6 +11,7 @@
 #include "catalogd/server/core/blocking.h"
 #include "catalogd/server/core/history.h"
 #include "catalogd/server/core/method.h"
+#include "catalogd/server/core/propose.h"
 #include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/core/version_gate.h"
@@ -119,6 +120,58 @@ fold_checks(struct register_request *req)
 	}
 }
 
+/* A search for a check of an instance that a registration does not include. */
+struct omitted_check {
+	const struct health_check_vec	*included;
+	bool				 found;
+};
+
+static bool
+find_omitted(const struct node *n, const struct health_check *c, void *arg)
+{
+	struct omitted_check *o = arg;
+
+	(void)n;
+	if (str_empty(c->service_id))
+		return true;
+	for (size_t i = 0; i < o->included->n; i++)
+		if (strcasecmp(str_or(o->included->item[i].check_id, ""),
+		    c->check_id) == 0)
+			return true;
+	o->found = true;
+	return false;
+}
+
+/*
+ * The store keeps the checks of an ID that passes to another service.  If the
+ * node's agent makes that change, the former service must not leave checks
+ * behind, so its removal goes into the log directly before the registration.
+ */
+static void
+remove_former_service(struct server *srv, const struct register_request *req,
+    const struct acl *acl)
+{
+	struct deregister_request removal = { .node = req->node };
+	struct omitted_check omitted = { &req->checks, false };
+	const struct node_service *old;
+	struct wbuf entry;
+
+	old = store_service(srv->store, req->node, req->service->id);
+	if (old == NULL || strcmp(old->service, req->service->service) == 0 ||
+	    !authz_has_node_token(srv, req))
+		return;
+	store_each_instance_check(old, find_omitted, &omitted);
+	if (!omitted.found)
+		return;
+	removal.service_id = req->service->id;
+	history_stamp(srv, &removal.cause, acl);
+	wb_init(&entry, 0);
+	store_entry_deregister(&entry, &removal);
+	server_propose(srv, &entry);
+	wb_free(&entry);
+	schema_clear(&cause_schema, &removal.cause);
+}
+
 static void
 catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
     struct reply *r)
@@ -159,6 +212,8 @@ catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
 	for (size_t i = 0; i < req->checks.n; i++)
 		if (!level_claim_check(srv, &req->checks.item[i], r))
 			return;
+	if (r->acl != NULL && req->service != NULL)
+		remove_former_service(srv, req, r->acl);
 	/* Tokens are checked before, and do not go into the log. */
 	str_set(&req->token, NULL);
 	history_stamp(srv, &req->cause, r->acl);

@@ -1,6 +1,6 @@
 /*
  * The checks of the quotas in quota.h.  A row that exists can always be
- * updated, however many there are, unless it is external and grows.
+ * updated, however many there are, unless it grows.
  */
 #include <string.h>
 #include <strings.h>
@@ -12,6 +12,7 @@
 #include "catalogd/store/template.h"
 #include "common/base/util.h"
 #include "common/model/owner.h"
+#include "common/model/weight.h"
 #include "common/types/limits.h"
 
 static bool
@@ -109,32 +110,45 @@ node_fits(struct catalog_write *w, const struct node *n)
 	    owner_of_node(&o, w->node), before, store_use_node_bytes(n));
 }
 
+/* Reserves room for a row's gain in weight in a quota of its node. */
+static bool
+gain_fits(const struct catalog_write *w, enum store_use_kind kind,
+    const char *owner, size_t gain)
+{
+	bool services = kind == STORE_USE_SERVICES;
+	enum quota_id id = services ? USE_NODE_SERVICES : USE_NODE_CHECKS;
+
+	if (gain == 0 || quota_reserve(w->srv, id, kind, w->node, owner, gain))
+		return true;
+	reply_error(w->reply, "node \"%s\" has too many %s (limit: %zu); a large "
+	    "one counts as several; remove those that are no longer used",
+	    str_or(w->node, ""), services ? "services" : "checks",
+	    quota_max(w->srv, id));
+	return false;
+}
+
 static bool
 service_fits(const struct catalog_write *w, const struct node_service *s)
 {
+	const struct node_service *old = store_service(w->store, w->node, s->id);
 	struct owner_name o;
 
 	return size_fits("service", &node_service_schema, s,
 	    QUOTA_CATALOG_BYTES, w->reply) &&
-	    (store_service(w->store, w->node, s->id) != NULL ||
-	    quota_reserve(w->srv, USE_NODE_SERVICES, STORE_USE_SERVICES,
-	    w->node, owner_of_service(&o, s->service), 1) ||
-	    node_is_full(w->node, "services",
-	    quota_max(w->srv, USE_NODE_SERVICES), w->reply));
+	    gain_fits(w, STORE_USE_SERVICES, owner_of_service(&o, s->service),
+	    weight_gain(old == NULL ? 0 : weight_of_service(old),
+	    weight_of_service(s)));
 }
 
 /* s is a service that the same request registers, or NULL. */
 static bool
-check_fits(const struct catalog_write *w, const struct health_check *c,
+check_has_room(const struct catalog_write *w, const struct health_check *c,
     const struct node_service *s)
 {
 	const struct health_check *old;
 	struct health_check stored = *c;
 	struct owner_name o;
 
-	if (!size_fits("check", &health_check_schema, c, QUOTA_CATALOG_BYTES,
-	    w->reply))
-		return false;
 	if (s == NULL ||
 	    strcasecmp(str_or(s->id, ""), str_or(c->service_id, "")) != 0)
 		s = store_service(w->store, w->node, c->service_id);
@@ -144,18 +158,42 @@ check_fits(const struct catalog_write *w, const struct health_check *c,
 		stored.service_tags = s->tags;
 	}
 	(void)owner_of_check(&o, &stored);
-	if ((old = store_check(w->store, w->node, c->check_id)) == NULL &&
-	    !quota_reserve(w->srv, USE_NODE_CHECKS, STORE_USE_CHECKS, w->node,
-	    o.text, 1))
-		return node_is_full(w->node, "checks",
-		    quota_max(w->srv, USE_NODE_CHECKS), w->reply);
+	old = store_check(w->store, w->node, c->check_id);
+	if (!gain_fits(w, STORE_USE_CHECKS, o.text,
+	    weight_gain(old == NULL ? 0 : weight_of_check(old, NULL, NULL),
+	    weight_of_check(&stored, NULL, NULL))))
+		return false;
 	return !w->external || external_fits(w, o.text, old == NULL ? 0 :
 	    store_use_check_bytes(old), store_use_check_bytes(&stored));
 }
 
+static bool
+check_size_fits(const struct health_check *c, struct reply *r)
+{
+	return size_fits("check", &health_check_schema, c, QUOTA_CATALOG_BYTES,
+	    r);
+}
+
+/* An agent's new status must arrive, even if there is no room for its output. */
+static bool
+result_has_room(const struct catalog_write *w, struct health_check *c,
+    const struct node_service *s)
+{
+	const struct health_check *old;
+
+	if (check_has_room(w, c, s))
+		return true;
+	old = store_check(w->store, w->node, c->check_id);
+	if (old == NULL || w->external ||
+	    strcmp(str_or(old->status, ""), str_or(c->status, "")) == 0)
+		return false;
+	str_set(&w->reply->error, NULL);
+	str_set(&c->output, NULL);
+	return check_has_room(w, c, s);
+}
+
 bool
-quota_register(struct server *srv, const struct register_request *q,
-    struct reply *r)
+quota_register(struct server *srv, struct register_request *q, struct reply *r)
 {
 	const struct node n = { .id = q->id, .node = q->node,
 	    .address = q->address, .datacenter = q->datacenter,
@@ -170,7 +208,8 @@ quota_register(struct server *srv, const struct register_request *q,
 	    (q->service != NULL && !service_fits(&w, q->service)))
 		return false;
 	for (size_t i = 0; i < q->checks.n; i++)
-		if (!check_fits(&w, &q->checks.item[i], q->service))
+		if (!check_size_fits(&q->checks.item[i], r) ||
+		    !result_has_room(&w, &q->checks.item[i], q->service))
 			return false;
 	return true;
 }
@@ -203,7 +242,8 @@ quota_txn_op(struct server *srv, const struct store *store,
 	if (op->check == NULL || !is_put(op->check->verb))
 		return true;
 	w = write_to(srv, store, op->check->check.node, r);
-	return check_fits(&w, &op->check->check, NULL);
+	return check_size_fits(&op->check->check, r) &&
+	    check_has_room(&w, &op->check->check, NULL);
 }
 
 static bool

@@ -30,9 +30,11 @@ struct txn_op;
 #define QUOTA_SESSION_BYTES	(16u << 10)
 #define QUOTA_QUERY_BYTES	(16u << 10)
 
-/* These two expect a request whose defaults are filled in. */
-bool quota_register(struct server *, const struct register_request *,
-    struct reply *);
+/*
+ * These two expect a request whose defaults are filled in.  The first removes
+ * the output of a check whose new status would otherwise be refused.
+ */
+bool quota_register(struct server *, struct register_request *, struct reply *);
 /* The store has the operation's rows as the earlier operations leave them. */
 bool quota_txn_op(struct server *, const struct store *, const struct txn_op *,
     struct reply *);

@@ -1,0 +1,32 @@
+/*
+ * Namesakes are services, or checks, whose IDs differ only in letter case.  The
+ * agent can hold several, but the catalog has one row for all of them.
+ *
+ * With ACLs, namesakes must therefore belong to one service.  A registration
+ * displaces those of other services as it would replace the same ID.
+ */
+#ifndef CATALOGD_AGENT_NAMESAKE_H
+#define CATALOGD_AGENT_NAMESAKE_H
+
+#include "catalogd/agent/agent.h"
+
+/*
+ * Return the next item whose ID differs from id at most in case, including
+ * deleted ones.  Begin with NULL.
+ */
+struct local_service *agent_service_spelled(struct agent *, const char *id,
+    struct local_service *);
+struct local_check *agent_check_spelled(struct agent *, const char *id,
+    struct local_check *);
+/* Return true if a registered item has another spelling of the ID. */
+bool agent_service_has_namesake(struct agent *, const char *id);
+bool agent_check_has_namesake(struct agent *, const char *id);
+
+/* These deregister the namesakes that other services have through the API. */
+void namesakes_displace_services(struct agent *, const struct node_service *);
+void namesakes_displace_checks(struct agent *, const struct health_check *);
+/* These return true if a stored item must give way to a namesake in a file. */
+bool namesake_overrules_service(struct agent *, const struct node_service *);
+bool namesake_overrules_check(struct agent *, const struct health_check *);
+
+#endif
