@@ -781,12 +781,25 @@ stand_in(const struct method *m, const uint8_t *body, size_t len)
 	struct acl_authorize	q;
 	bool			as_dns;
 
-	if (m->id != METHOD_agent_authorize ||
+	if ((m->id != METHOD_agent_authorize &&
+	    m->id != METHOD_acl_authorize) ||
 	    schema_decode_all(&acl_authorize_schema, body, len, &q, NULL) == -1)
 		return TOKEN_DEFAULT;
 	as_dns = q.as_dns;
 	schema_clear(&acl_authorize_schema, &q);
 	return as_dns ? TOKEN_DNS : TOKEN_DEFAULT;
+}
+
+/* Returns the token that the servers get for a user who has none. */
+static const char *
+token_for_servers(const struct route *r, const struct method *m,
+    const struct msg_call *head, const uint8_t *body, size_t len)
+{
+	bool	admin = (head->flags & CALL_ADMIN) != 0;
+
+	if (admin || r->tokens == NULL)
+		return route_user_token(r, admin);
+	return tokens_get(r->tokens, stand_in(m, body, len));
 }
 
 /* Replies to a call whose token lacks the method's fixed permission. */
@@ -920,8 +933,8 @@ start(struct link_call *c, const struct method *m, struct msg_call *head,
 	}
 	/* Others speak for themselves: the network's calls have their token. */
 	if (c->peer == PROC_APID)
-		c->call = call_with_token(r, head, route_user_token(r,
-		    (head->flags & CALL_ADMIN) != 0), body, len,
+		c->call = call_with_token(r, head,
+		    token_for_servers(r, m, head, body, len), body, len,
 		    head->timeout_ms, on_link_answer, c);
 	else
 		c->call = call_out(r, head, body, len, head->timeout_ms,

@@ -186,7 +186,8 @@ servers_decide(const struct request *r, const struct acl_authorize *q)
 {
 	const char	*scope = params_get(&r->params, "scope");
 
-	return strcmp(q->datacenter, r->apid->agent.datacenter) != 0 ||
+	return !q->allow_stale ||
+	    strcmp(q->datacenter, r->apid->agent.datacenter) != 0 ||
 	    (r->asker.admin && strcmp(str_or(scope, ""), "servers") == 0);
 }
 
@@ -196,7 +197,7 @@ ask_rights(struct request *r, struct acl_authorize *q)
 	struct jw	*jw;
 
 	FILL_WRITE(q, r);
-	q->allow_stale = true;
+	q->allow_stale = params_get(&r->params, "consistent") == NULL;
 	if (q->asked.n == 0) {
 		jw = json_of(r);
 		jw_arr(jw);

@@ -37,8 +37,8 @@ permission_of(const struct answer *response)
 	return allow->truth ? PERMISSION_ALLOWED : PERMISSION_DENIED;
 }
 
-enum permission
-permission_test(struct ctl *c, enum permission_scope scope,
+static enum permission
+query(struct ctl *c, enum permission_scope scope, bool consistent,
     const char *resource, const char *access, const char *name)
 {
 	struct target	 caller = c->target;
@@ -47,6 +47,8 @@ permission_test(struct ctl *c, enum permission_scope scope,
 	char		*path = authorize_path(c, scope);
 	enum permission	 result;
 
+	if (consistent)
+		add_param(&path, "consistent", "1");
 	jw_arr(jw);
 	jw_obj(jw);
 	jw_key(jw, "Resource");
@@ -66,6 +68,25 @@ permission_test(struct ctl *c, enum permission_scope scope,
 	jw_free(jw);
 	free(path);
 	return result;
+}
+
+enum permission
+permission_test(struct ctl *c, enum permission_scope scope,
+    const char *resource, const char *access, const char *name)
+{
+	return query(c, scope, false, resource, access, name);
+}
+
+enum permission
+permission_test_current(struct ctl *c, enum permission_scope scope,
+    const char *resource, const char *access, const char *name)
+{
+	enum permission	result = PERMISSION_UNKNOWN;
+
+	if (!c->target.stale)
+		result = query(c, scope, true, resource, access, name);
+	return result != PERMISSION_UNKNOWN ? result :
+	    permission_test(c, scope, resource, access, name);
 }
 
 static void

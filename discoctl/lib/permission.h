@@ -28,6 +28,13 @@ enum permission_scope {
 /* Tests one permission, such as "service", "read", "web".  Prints nothing. */
 enum permission permission_test(struct ctl *, enum permission_scope,
     const char *resource, const char *access, const char *name);
+/*
+ * The same, but the leader decides, because a client caches permissions.  The
+ * agent still decides with -stale, or if the leader cannot: Consul's servers do
+ * not know "read-prefix".
+ */
+enum permission permission_test_current(struct ctl *, enum permission_scope,
+    const char *resource, const char *access, const char *name);
 
 /*
  * Warns on standard error, at most once for each command, if the caller may not

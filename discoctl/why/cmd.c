@@ -122,8 +122,6 @@ ask_agent(struct asking *a, const char *text)
 	a->f.acls = self->status == 403 || (j != NULL && j->truth);
 	j = json_get(debug, "DNSOnlyPassing");
 	a->f.only_passing = j != NULL && j->truth;
-	j = json_get(config, "Server");
-	a->f.server = j != NULL && j->truth;
 	a->f.domain = str_or(text_of(debug, "DNSDomain"), "consul.");
 	why_name_init(&a->name, text, strchr(text, '/') == NULL &&
 	    strchr(text, '.') != NULL ? ask_verdict(a, "name", text) : NULL);
@@ -267,10 +265,10 @@ ask_dns_nodes(struct asking *a)
 	char	*leases;
 
 	xasprintf(&leases, LEASE_NODE_PREFIX "%s", a->name.name);
-	a->f.dns_may_read_here = permission_test(a->ctl, SCOPE_DNS, "node",
-	    "read", a->f.node);
-	a->f.dns_may_read_leases = permission_test(a->ctl, SCOPE_DNS, "node",
-	    "read", leases);
+	a->f.dns_may_read_here = permission_test_current(a->ctl, SCOPE_DNS,
+	    "node", "read", a->f.node);
+	a->f.dns_may_read_leases = permission_test_current(a->ctl, SCOPE_DNS,
+	    "node", "read", leases);
 	free(leases);
 }
 
@@ -282,20 +280,20 @@ ask_rights(struct asking *a)
 	const char		*resource = a->name.kind == WHY_NODE ? "node" :
 				    a->name.kind == WHY_KEY ? "key" : "service";
 
-	f->may_read = permission_test(a->ctl, SCOPE_SERVERS,
+	f->may_read = permission_test_current(a->ctl, SCOPE_SERVERS,
 	    resource, "read", name);
 	if (a->name.kind == WHY_KEY)
 		return;
-	f->dns_may_read = permission_test(a->ctl, SCOPE_DNS,
+	f->dns_may_read = permission_test_current(a->ctl, SCOPE_DNS,
 	    resource, "read", name);
 	if (a->name.kind == WHY_NODE)
 		return;
-	f->may_read_nodes = permission_test(a->ctl, SCOPE_SERVERS,
+	f->may_read_nodes = permission_test_current(a->ctl, SCOPE_SERVERS,
 	    "node", "read-prefix", "");
 	if (a->name.kind == WHY_ANY)
-		f->may_read_key = permission_test(a->ctl, SCOPE_SERVERS,
+		f->may_read_key = permission_test_current(a->ctl, SCOPE_SERVERS,
 		    "key", "read", name);
-	f->may_register = permission_test(a->ctl, SCOPE_DEFAULT,
+	f->may_register = permission_test_current(a->ctl, SCOPE_DEFAULT,
 	    resource, "write", name);
 	if (f->dns_may_read != PERMISSION_ALLOWED)
 		return;
@@ -304,7 +302,7 @@ ask_rights(struct asking *a)
 		return;
 	}
 	node = text_of(json_get(f->main.json->child, "Node"), "Node");
-	f->dns_may_read = permission_test(a->ctl, SCOPE_DNS,
+	f->dns_may_read = permission_test_current(a->ctl, SCOPE_DNS,
 	    "node", "read", node);
 }
 

@@ -112,17 +112,6 @@ hint_enable_dns(struct why *w)
 	    "accessor ID.");
 }
 
-/* The servers hide a name at once, while a client still reports permission. */
-static void
-hint_cached_permissions(const struct why_facts *f, struct why *w)
-{
-	if (f->acls && !f->server && f->dns_may_read == PERMISSION_ALLOWED)
-		hint(w, "If a policy has just changed, repeat this command in "
-		    "30 seconds, because clients cache permissions. If "
-		    "dns-lookup was deleted, run \"discoctl acl enable-dns\" "
-		    "on a server.");
-}
-
 /* Takes the ID of a service or check. */
 static bool
 is_of_container(const char *id)
@@ -498,7 +487,6 @@ judge_untold(const struct why_facts *f, struct why *w)
 		    is_of_container(id) ? "containers.token" :
 		    "by default acl.tokens.default", f->node, name);
 		hint_service_token(f, w, id);
-		hint_cached_permissions(f, w);
 		return;
 	}
 	verdict(w, WHY_NOT_ANSWERED, "%s does not resolve: it is registered on "
@@ -555,7 +543,6 @@ judge_unknown(const struct why_facts *f, struct why *w, const char *what)
 		hint(w, "If the servers rejected its registration, only its "
 		    "own agent knows. Run this command on the host that "
 		    "provides it.");
-	hint_cached_permissions(f, w);
 }
 
 /* Points out the first instance that only its own host can reach. */
@@ -837,7 +824,6 @@ overrule_answered(const struct why_facts *f, struct why *w)
 	else if (f->acls)
 		hint(w, "Check that the token of DNS may read the service and "
 		    "its nodes.");
-	hint_cached_permissions(f, w);
 	w->unsettled = true;
 }
 

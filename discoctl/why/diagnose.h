@@ -56,7 +56,6 @@ struct why_facts {
 	const char		*domain;	/* "consul." */
 	time_t			 now;
 	bool			 acls, only_passing, token_given;
-	bool			 server;	/* the agent is known to be one */
 	bool			 home_works;	/* this datacenter responds */
 	bool			 restorable;	/* a deleted key with history */
 	struct why_answer	 main;		/* health/service, health/node, kv */
