@@ -35,11 +35,13 @@ const warnings = plan => plan.Warnings.map(w => notice("warn", w));
 
 /** @param {string} prefix @param {Plan} plan @param {() => Promise<void>} reload */
 function confirmPlan(prefix, plan, reload) {
+	const restored = steps(plan, "restore"), replaced = steps(plan, "revert");
+	const effects = [restored > 0 && "restores " + count(restored, "deleted key"), replaced > 0 && "replaces " + count(replaced, "current value")];
+
 	actionDialog({
 		title: "Roll back " + count(writes(plan), "key") + "?",
-		body: [el("p", {}, "This restores " + count(steps(plan, "restore"), "deleted key") + " and replaces " +
-			count(steps(plan, "revert"), "current value"), prefix === "" ? "" : [" in ", code(prefix)],
-		". The values that it replaces stay in the history."), warnings(plan)],
+		body: [el("p", {}, "This " + effects.filter(Boolean).join(" and "), prefix === "" ? "" : [" in ", code(prefix)],
+			replaced > 0 ? ". The values that it replaces stay in the history." : "."), warnings(plan)],
 		label: "Roll back",
 		danger: true,
 		async run() {

@@ -25,14 +25,16 @@ const remark = (...content) => el("p", { class: "dim" }, content);
 /** @param {string} text @returns {string} */
 const sentence = text => text.charAt(0).toUpperCase() + text.slice(1).replace(/\.?$/, ".");
 
-/** @param {import("./mesh.js").Path} p @returns {HTMLElement | null} */
-function observation(p) {
+/** @param {import("./mesh.js").Path} p @param {boolean} [allowed] by the intentions @returns {HTMLElement | null} */
+function observation(p, allowed) {
 	const reset = / ended the connection without a response: .*/;
+	const cause = allowed === undefined ? " It denies the caller, or cannot reach its application." :
+		allowed ? " It probably cannot reach its application." : "";
 
 	if (!p.Failing)
 		return null;
 	return fault(p.Failures + " of " + count(p.Attempts, "attempt") + " failed. " + (reset.test(p.LastError) ?
-		"The sidecar of " + p.LastError.replace(reset, " closed the connection. It denies the caller, or cannot reach its application.") :
+		"The sidecar of " + p.LastError.replace(reset, " closed the connection." + cause) :
 		sentence(p.LastError)));
 }
 
@@ -68,7 +70,7 @@ function box(c) {
 		remark(decision(c)),
 		c.misspelt ? remark("The intention for " + c.misspelt + " does not apply, because an allow needs the same letter case.") : null,
 		c.undeclared ? remark("No upstream to this service was found.") : null,
-		c.empty ? fault("No healthy instance with a sidecar was found.") : c.paths.map(observation)));
+		c.empty ? fault("No healthy instance with a sidecar was found.") : c.paths.map(p => observation(p, c.allowed))));
 }
 
 /** @param {string} name @param {Instance[]} proxies @param {import("./mesh.js").Sidecar[]} sidecars @returns {HTMLElement} */
@@ -78,7 +80,7 @@ function ownBox(name, proxies, sidecars) {
 	return el("div", { class: "self" }, el("div", { class: "card" }, el("strong", {}, name),
 		(healthy < proxies.length ? fault : remark)(healthy + " of " + count(proxies.length, "instance") + " healthy in the mesh"),
 		denied > 0 ? remark(count(denied, "connection") + " denied") : null,
-		sidecars.map(s => [s.Problems.map(p => fault(sentence(p))), s.Paths.filter(p => p.Upstream === "").map(observation)])));
+		sidecars.map(s => [s.Problems.map(p => fault(sentence(p))), s.Paths.filter(p => p.Upstream === "").map(p => observation(p))])));
 }
 
 /** @param {string} name @returns {HTMLElement} */
