@@ -103,6 +103,8 @@ take(struct catalogd *c, bool known)
 	set_away(c, !known && now - l->none >= NONE_MS);
 	frozen = l->away && c->cat.serve_gossip && c->cat.serve_stale > 0;
 	views_frozen(c->views, frozen);
+	if (leader_call_failed(c))
+		views_unreachable(c->views);
 	route_frozen(c->route, frozen);
 	ev_timer_set(l->timer, next_look(c));
 }

@@ -95,6 +95,11 @@ void views_refetch(struct views *);
  * until there is one again.
  */
 void views_frozen(struct views *, bool);
+/*
+ * No server responds.  If the views are frozen, they do not wait for their own
+ * queries to fail, which can take a minute while packets are dropped.
+ */
+void views_unreachable(struct views *);
 /* What a worker had before it was told of an error, or when it was asked. */
 void views_last(struct views *, unsigned worker, const struct msg_view *);
 /* ops.member() says something else now. */

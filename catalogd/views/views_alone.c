@@ -142,6 +142,17 @@ alone_failed(struct views *vs, struct view *v, const char *error)
 }
 
 void
+views_unreachable(struct views *vs)
+{
+	struct view	*v;
+
+	RB_FOREACH(v, view_tree, &vs->tree)
+		if (vs->frozen && !v->alone && v->sent != 0 &&
+		    is_ours(vs, v->dc))
+			alone_failed(vs, v, ERR_NO_SERVERS);
+}
+
+void
 alone_denied(struct views *vs, struct view *v, const char *error)
 {
 	alone_forget(vs, v);

@@ -273,6 +273,39 @@ START_TEST(servers_without_a_leader_have_not_the_last_word)
 }
 END_TEST
 
+START_TEST(silent_servers_are_not_waited_for)
+{
+	struct bench				 b;
+	struct indexed_check_service_nodes	 a;
+	struct msg_view				 last;
+
+	bench_setup(&b);
+	b.n1 = MEMBER_FAILED;
+	follow_web(&b, &a);
+	schema_copy(&msg_view_schema, &last, &b.last);
+	/* These have no data to correct, so they wait for their queries. */
+	views_watch(b.vs, 0, VIEW_SERVICE, "new", NULL);
+	views_watch(b.vs, 0, VIEW_SERVICE, "web", "dc2");
+	views_unreachable(b.vs);
+	ck_assert_int_eq(b.sent, 1);
+	views_frozen(b.vs, true);
+	views_unreachable(b.vs);
+	ck_assert_int_eq(b.sent, 2);
+	views_last(b.vs, 0, &last);
+	ck_assert(b.last.alone);
+	ck_assert_uint_eq(health_of_n1(&b), 2);
+	views_unreachable(b.vs);
+	ck_assert_int_eq(b.sent, 3);
+	views_frozen(b.vs, false);
+	bench_run(&b);
+	bench_list(&b, &a);
+	ck_assert(!b.last.alone);
+	schema_clear(&msg_view_schema, &last);
+	schema_clear(&indexed_check_service_nodes_schema, &a);
+	bench_teardown(&b);
+}
+END_TEST
+
 START_TEST(leader_that_comes_between_two_queries_is_noticed)
 {
 	struct bench				 b;
@@ -686,6 +719,7 @@ UNIT_MAIN("catalogd_overlay",
     without_servers_nobody_waits_for_their_answers,
     server_that_is_back_does_not_bring_back_the_dead,
     servers_without_a_leader_have_not_the_last_word,
+    silent_servers_are_not_waited_for,
     leader_that_comes_between_two_queries_is_noticed,
     other_datacenters_are_not_corrected,
     agents_have_the_last_word_about_their_services,
