@@ -394,7 +394,7 @@ CHECK node4/api passing critical passing
 CHECK node4/beat passing
 CHECK node5/web passing critical passing gone $(if_late '(passing gone )?')passing
 CHECK node5/db passing critical passing gone $(if_late '(passing gone )?')passing
-CHECK node5/batch passing( critical passing)? gone $(if_late '(passing (gone )?)?')(critical )?passing
+CHECK node5/batch passing( critical passing)? gone $(if_late '(passing gone )?')(critical )?passing
 CHECK node4/_service_maintenance:web critical gone
 CHECK node5/_node_maintenance critical gone
 CHECK ext/ext passing

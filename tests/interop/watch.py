@@ -7,7 +7,8 @@ watch.py record OUT    asks 127.0.0.1:8500 for ever; each change is a line
     MEMBER NODE            status in the agent's own view, each half second
     NODE NODE              ModifyIndex in the catalog, each half second
     SERVICE NODE/ID        the same
-    gone                   for a value: it was there before
+    gone                   for a value: the row was deleted.  A new CreateIndex
+                           reveals that, even if no response lacked the row.
 watch.py judge OUT     standard input holds "KIND KEY SEQUENCE" lines, the
                        first whose key (a glob) fits counts; a SEQUENCE is a
                        regular expression for the values one after the other;
@@ -54,17 +55,20 @@ class Recorder:
         self.out = open(path, "a", buffering=1)
         self.seen = {}
 
+    def write(self, kind, key, value):
+        self.out.write("%.3f %s %s %s\n" % (time.time(), kind, key, value))
+
     def put(self, kind, now):
-        """NOW is all of its kind."""
+        """NOW maps every key of its kind to (CreateIndex, value)."""
         with lock:
             old = self.seen.get(kind, {})
             for key in sorted(set(old) | set(now)):
-                was, value = old.get(key), now.get(key, "gone")
-                if was != value and not (was is None and value == "gone"):
-                    self.out.write("%.3f %s %s %s\n" %
-                                   (time.time(), kind, key, value))
-            self.seen[kind] = {k: now.get(k, "gone")
-                               for k in set(old) | set(now)}
+                was, row = old.get(key), now.get(key)
+                if was is not None and (row is None or row[0] != was[0]):
+                    self.write(kind, key, "gone")
+                if row is not None and row != was:
+                    self.write(kind, key, row[1])
+            self.seen[kind] = now
 
 
 def checks(rec):
@@ -73,8 +77,8 @@ def checks(rec):
         try:
             rows, new = get("/v1/health/state/any?index=%d&wait=20s" % index, 40)
             index = new if new >= index else 0
-            rec.put("CHECK", {"%s/%s" % (r["Node"], r["CheckID"]): r["Status"]
-                              for r in rows})
+            rec.put("CHECK", {"%s/%s" % (r["Node"], r["CheckID"]):
+                              (r["CreateIndex"], r["Status"]) for r in rows})
         except (OSError, ValueError, http.client.HTTPException):
             time.sleep(0.2)     # no leader, or the agent is away
 
@@ -87,8 +91,9 @@ def tables(rec):
             for name in get("/v1/catalog/services")[0]:
                 for r in get("/v1/catalog/service/" + name)[0]:
                     services["%s/%s" % (r["Node"], r["ServiceID"])] = \
-                        r["ModifyIndex"]
-            rec.put("NODE", {r["Node"]: r["ModifyIndex"] for r in nodes})
+                        (r["CreateIndex"], r["ModifyIndex"])
+            rec.put("NODE", {r["Node"]: (r["CreateIndex"], r["ModifyIndex"])
+                             for r in nodes})
             rec.put("SERVICE", services)
         except (OSError, ValueError, http.client.HTTPException):
             pass
@@ -98,7 +103,7 @@ def tables(rec):
 def members(rec):
     while True:
         try:
-            rec.put("MEMBER", {m["Name"]: MEMBER[m["Status"]]
+            rec.put("MEMBER", {m["Name"]: (None, MEMBER[m["Status"]])
                                for m in get("/v1/agent/members")[0]})
         except (OSError, ValueError, http.client.HTTPException):
             pass
