@@ -74,10 +74,13 @@ fired_is() { # VIEWER NAME PAYLOAD
 holder_is() { # KEY SESSION
 	is "$2" sh -c "ip netns exec $(ns node4) curl -s 127.0.0.1:8500/v1/kv/$1 | jq -r '.[0].Session // \"nobody\"'"
 }
-# Both watchers saw it: so short a state is not missed between two looks.
+# Is this the value that both watchers saw last?  The schedule waits for that before it
+# changes the value again, so a slow watcher misses nothing.
 saw() { # "KIND KEY VALUE"
 	local n
-	for n in node4 $VIEW; do grep -q " $1\$" "$T/seen.$n" || { echo "$n: never $1"; return 1; }; done
+	for n in node4 $VIEW; do
+		grep -F " ${1% *} " "$T/seen.$n" | tail -n 1 | grep -q " $1\$" || { echo "$n: not $1"; return 1; }
+	done
 }
 # Who hears that a node is gone before it hears that it was leaving has it as
 # failed in between.  So does Consul, where gossip came in that order, which it
@@ -186,7 +189,9 @@ for n in node4 $VIEW; do
 	(cd tests/interop && exec ip netns exec "$(ns $n)" python3 watch.py record "$T/seen.$n") 2>"$T/watch.$n" &
 	disown
 done
-for s in "CHECK node4/web passing" "MEMBER node5 alive"; do eventually "the watchers have begun: $s" saw "$s"; done
+for s in "CHECK node4/web passing" "MEMBER node5 alive" "SERVICE node5/web [0-9]*"; do
+	eventually "the watchers have begun: $s" saw "$s"
+done
 
 say "names, members, peers"
 eventually "A of a service" dns_are web.service.consul 10.0.0.5 10.0.0.6
@@ -259,6 +264,7 @@ eventually "HTTP, too" check_is node5 web critical
 for s in node5/db node5/web; do eventually "which was seen: $s" saw "CHECK $s critical"; done
 python3_web node5
 eventually "and back" check_is node5 db passing
+for s in node5/db node5/web; do eventually "which was seen: $s" saw "CHECK $s passing"; done
 touch "$T/no-cron"
 check "maintenance of a service" cmd node4 maint -enable -service=web -reason=paint
 eventually "in the catalog" check_is node4 _service_maintenance:web critical
@@ -319,6 +325,9 @@ start node5
 eventually "restarted, it passes" check_is node5 serfHealth passing
 eventually "in DNS" dns_are web.service.consul 10.0.0.5 10.0.0.6
 eventually "with what the API registered" passing_are batch node5
+for s in "MEMBER node5 alive" "CHECK node5/serfHealth passing" "CHECK node5/batch passing"; do
+	eventually "which was seen: $s" saw "$s"
+done
 
 ONE2=$(session node5 '{"Name":"one"}')
 rm "$T/renewed"
