@@ -35,6 +35,9 @@ TABLES = [("key", "kv/?recurse", "Key"), ("session", "session/list", "ID"),
           ("method", "acl/auth-methods", "Name"), ("rule", "acl/binding-rules", "ID")]
 ACL_PATHS = {"token": "token", "policy": "policy", "role": "role", "rule": "binding-rule",
              "method": "auth-method"}
+# The requests that match intentions, with the end and the service that they name.
+MATCHES = {"GET /v1/connect/intentions/match": ("source", "db"),
+           "Intention.Match": ("destination", "web")}
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
 DENIED = "status 403|Permission denied|ACL not found|keyring denied"
 TOKENS_PER_ROUND = 10
@@ -381,23 +384,15 @@ class Model:
 
     def check_response(self, name, token, request, response, story):
         kind, text = requests.KINDS[name], repr(request)
-        found = list(oracle.hidden_markers(token, self.host, self.state, text, response.body))
+        allowed = (oracle.applying_intentions(token, self.state, *MATCHES[name])
+                   if name in MATCHES else ())
+        found = list(oracle.hidden_markers(token, self.host, self.state, text, response.body,
+                                           allowed))
         if "oordinate" not in name or "atacenters" not in name:
             local = "/v1/agent/" in name or "/v1/disco/" in name and "history" not in name
             found += oracle.hidden_objects(token, response.body, local)
         if name == "ConfigEntry.ListAll" and token.may("write", "acl"):
             found = []                  # a replication token reads all entries
-        if "atch" in name and "ntention" in name:
-            # Whoever may read a service's intentions also gets those with a wildcard.
-            found = [x for x in found if not x.endswith("'*')") and "('*'" not in x]
-        if name == "Intention.Match" and token.may("read", "intention", "web"):
-            # The intentions that apply to web can be stored under WEB.
-            found = [x for x in found if not x.endswith(", 'web')")]
-        if name == "GET /v1/connect/intentions/match" and token.may("read", "intention", "db"):
-            # A deny of DB applies to db, too.
-            denies = [f"intention {key}" for key, row in self.state["intention"].items()
-                      if key[0] == "DB" and row.get("Action") != "allow"]
-            found = [x for x in found if x not in denies]
         if kind.names and not response.error:
             resource, names = kind.names
             found += [f"{resource} {n}" for n in names(response.body) if not (

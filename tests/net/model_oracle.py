@@ -273,8 +273,24 @@ def hidden_objects(token, value, local):
             yield from hidden_objects(token, item, local)
 
 
-def hidden_markers(token, host, state, request, body):
-    """Yields the rows whose markers are in a response of any form, and should not be."""
+def applying_intentions(token, state, by, name):
+    """Returns the intentions that apply to a service.  A token that may match it gets them all."""
+    def applies(row):
+        if by == "destination":
+            return row["DestinationName"].lower() in ("*", name)
+        # A deny covers its source in any letter case.
+        return row["SourceName"] in ("*", name) or (
+            row["SourceName"].lower() == name and row.get("Action") != "allow")
+
+    return {("intention", key) for key, row in state["intention"].items()
+            if token.may("read", "intention", name) and applies(row)}
+
+
+def hidden_markers(token, host, state, request, body, allowed=()):
+    """
+    Yields the rows whose markers are in a response of any form, and should not be.
+    This response may also show the rows in allowed, each a (table, key).
+    """
     text = json.dumps(body)
     found = set(MARKER.findall(text)) - set(MARKER.findall(request))
     holders = {}
@@ -284,7 +300,7 @@ def hidden_markers(token, host, state, request, body):
                 holders.setdefault(marker, []).append((table, key))
     for rows in holders.values():
         # The ID of a query without a name is the permission to read it.
-        if not any(may_read(token, host, state, table, key) or
+        if not any(may_read(token, host, state, table, key) or (table, key) in allowed or
                    table == "query" and not has_name(state[table][key]) and key in request
                    for table, key in rows):
-            yield f"{rows[0][0]} {rows[0][1]}"
+            yield " and ".join(f"{table} {key}: {state[table][key]!r:.400}" for table, key in rows)
