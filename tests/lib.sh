@@ -141,9 +141,10 @@ always() {
 
 # said FILE: the verdicts of a program that used tests/told.py.
 said() {
-	local verdict what n=$COUNT
-	while read -r verdict what; do
-		case $verdict in ok) pass "$what" ;; no) fail "$what" ;; skip) skip "$what" ;; *) say "$verdict $what" ;; esac
+	local line verdict what n=$COUNT
+	while IFS= read -r line; do
+		read -r verdict what <<<"$line"
+		case $verdict in ok) pass "$what" ;; no) fail "$what" ;; skip) skip "$what" ;; *) say "$line" ;; esac
 	done <"$1"
 	[ "$COUNT" -gt "$n" ] || fail "${1##*/}: it said something"
 }

@@ -15,6 +15,7 @@ import random
 import re
 import subprocess
 import sys
+import textwrap
 import time
 
 import model_oracle as oracle
@@ -516,7 +517,9 @@ class Model:
         for what, kinds in self.faults.items():
             told.told(not kinds, what, {name: len(found) for name, found in kinds.items()})
             for name, found in kinds.items():
-                print(f"  {name}: {found[0]}")
+                # The summary of CI keeps only indented comments, and cuts long lines.
+                for line in textwrap.wrap(f"{name}: {found[0]}", 280):
+                    print("  " + line)
         told.within(AUDIT, lambda: not self.unlogged(), lambda: self.unlogged()[:5])
         unused = [(k, v) for k in VERBS for v in VERBS[k] if (k, v) not in self.draw.used_verbs]
         told.told(not unused, "every transaction verb was sent", unused)
