@@ -162,7 +162,8 @@ class Draw:
     def session(self):
         node = self.one(NODES)
         checks = sorted(k[1] for k in self.state["check"] if k[0] == node.lower())
-        return {"Node": node, "Name": self.marker(), "LockDelay": 1,
+        # A lock delay would make later locks, and so the random sequence, depend on time.
+        return {"Node": node, "Name": self.marker(), "LockDelay": 0,
                 "Behavior": self.one(["release", "delete"]),
                 "NodeChecks": [self.one(checks)] if checks and self.chance(.5) else []}
 
