@@ -129,7 +129,9 @@ class Draw:
         verb = self.one(reads) if only_reads else self.verb(kind, verbs)
         if kind == "KV":
             e = self.entry(verb)
-            op = {"DirEnt": e} if rpc else {**e, "Index": e["ModifyIndex"]}
+            if not rpc:
+                e["Index"] = e.pop("ModifyIndex")
+            op = {"DirEnt": e} if rpc else e
         elif kind == "Node":
             op = {"Node": {**self.node(), "Node": node, "Meta": {"m": self.marker()},
                            "ModifyIndex": self.index_of("node", node.lower())}}
