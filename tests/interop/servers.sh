@@ -7,7 +7,7 @@
 # below explains, and nothing else.
 
 case $SERVERS in
-disco)	AGENTS=consul SCMD=$BIN/discoctl ACMD=$CONSUL AGAIN='[23]' ;;
+disco)	AGENTS=consul SCMD=$BIN/discoctl ACMD=$CONSUL AGAIN='2|3' ;;
 consul)	AGENTS=disco SCMD=$CONSUL ACMD=$BIN/discoctl AGAIN=2 ;;
 esac
 JOINS="-retry-join 10.0.0.2 -retry-join 10.0.0.3 -retry-join 10.0.0.4"
@@ -38,6 +38,21 @@ kill9() { # NODE
 has_ended() { # NODE
 	if [ "$(kind_of "$1")" = disco ]; then ended "$1"; else stopped "$(cat "$T/$1/consul.pid")"; fi
 }
+# Consul compares its services with the catalog about once a minute, also while it leaves.
+# It then registers again, and stays in the catalog until the leader next reconciles.
+declare -A REGISTERED_LATE
+leaves() { # NODE DESCRIPTION
+	local before
+	before=$(syncs "$1")
+	explained 30
+	check "$2" cmd "$1" leave
+	eventually "it has ended" has_ended "$1"
+	if [ "$(kind_of "$1")" = consul ] && [ "$(syncs "$1")" != "$before" ]; then
+		say "$1 registered again while it left"
+		REGISTERED_LATE[$1]=yes
+	fi
+}
+if_late() { [ -z "${REGISTERED_LATE[$1]:-}" ] || echo "$2"; } # NODE TEXT
 # Errors are explained from what is done to somebody until so long after it, and
 # until somebody was started again.
 SINCE=
@@ -339,18 +354,14 @@ check "its lock has a delay" is false api node5 PUT "/v1/kv/lk/two?acquire=$ONE2
 eventually "and is free after it" is true api node5 PUT "/v1/kv/lk/two?acquire=$ONE2" d
 
 say "an agent and a server leave, and come back"
-explained 30
-check "leave of an agent" cmd node5 leave
-eventually "it has ended" has_ended node5
+leaves node5 "leave of an agent"
 eventually "out of the catalog" like 'all(.Node != "node5")' http node4 /v1/catalog/nodes
 eventually "out of DNS" dns_are db.service.consul
 for n in node4 $VIEW; do eventually "left, as $n has it" members_are $n "node5 left" 1; done
 for s in "MEMBER node5 left" "CHECK node5/serfHealth gone" "SERVICE node5/web gone" "NODE node5 gone"; do eventually "which was seen: $s" saw "$s"; done
 start node5
 for s in "web node4 node5" "db node5" "batch node5"; do eventually "back: passing: $s" passing_are $s; done
-explained 30
-check "leave of a server" cmd "$F" leave
-eventually "it has ended" has_ended "$F"
+leaves "$F" "leave of a server"
 eventually "the others have a leader" one_leader "$VIEW" "$L"
 eventually "out of the catalog" like "all(.Node != \"$F\")" http node4 /v1/catalog/nodes
 for s in "MEMBER $F left" "CHECK $F/serfHealth gone" "SERVICE $F/consul gone" "NODE $F gone"; do eventually "which was seen: $s" saw "$s"; done
@@ -381,10 +392,6 @@ say "what was seen all the while"
 F_FAILED=$(took_for_failure "$F" 0)
 NODE5_FAILED=$(took_for_failure node5 1)
 say "leaves that one of Consul's took for a failure first: $F: $F_FAILED, node5: $NODE5_FAILED"
-# Consul's agent compares what it has with the catalog about once a minute, also while
-# it leaves: then it is back until the leader looks through the members again.
-case $(synced node5) in *"web 3"*) LATE=1 ;; *) LATE= ;; esac
-if_late() { [ -z "$LATE" ] || echo "$1"; }
 # 1 2: changed once.  A check known to an agent before its restart may show the
 # agent's first state, until it has been run.
 expected() { # VIEWER
@@ -401,17 +408,17 @@ CHECK node4/web passing critical passing
 CHECK node4/cron passing critical passing
 CHECK node4/api passing critical passing
 CHECK node4/beat passing
-CHECK node5/web passing critical passing gone $(if_late '(passing gone )?')passing
-CHECK node5/db passing critical passing gone $(if_late '(passing gone )?')passing
-CHECK node5/batch passing( critical passing)? gone $(if_late '(passing gone )?')(critical )?passing
+CHECK node5/web passing critical passing gone $(if_late node5 '(passing gone )?')passing
+CHECK node5/db passing critical passing gone $(if_late node5 '(passing gone )?')passing
+CHECK node5/batch passing( critical passing)? gone $(if_late node5 '(passing gone )?')(critical )?passing
 CHECK node4/_service_maintenance:web critical gone
 CHECK node5/_node_maintenance critical gone
 CHECK ext/ext passing
-NODE $F 1 gone 2( 3)?
-NODE node5 1 gone (2( 3)?$(if_late '|2 gone 3( 4)?'))
+NODE $F 1 gone (2( 3)?$(if_late "$F" '|2 gone 3( 4)?'))
+NODE node5 1 gone (2( 3)?$(if_late node5 '|2 gone 3( 4)?'))
 NODE * 1
 SERVICE $F/consul 1 gone 2
-SERVICE node5/* 1 gone (2$(if_late '|2 gone 3'))
+SERVICE node5/* 1 gone (2$(if_late node5 '|2 gone 3'))
 SERVICE * 1
 E
 }
@@ -424,6 +431,7 @@ touch "$T/judged"
 check "node4 registered each service once" is "api 1, cron 1, web 1" synced node4
 # After a kill Consul's agent may run its checks before it has heard of a server,
 # and then registers all it has without looking first.
+AGAIN="($AGAIN$(if_late node5 '|4'))"
 check "node5 did, and when it came back" sh -c "echo '$(synced node5)' | grep -Eqx 'batch $AGAIN, db $AGAIN, web $AGAIN' || { echo '$(synced node5)'; false; }"
 
 say "logs"
