@@ -70,6 +70,13 @@ agent_own_check(struct agent *a, struct local_check *c)
 	budget_charge(a->check_budget, c->owner, c->weight);
 }
 
+/* An item that changes its owner is new to that owner. */
+static size_t
+weight_for(const char *owner, const char *charged_to, size_t weight)
+{
+	return strcmp(owner, charged_to) == 0 ? weight : 0;
+}
+
 size_t
 agent_check_gain(struct agent *a, const struct health_check *chk,
     const struct node_service *svc, const struct check_def *def)
@@ -78,7 +85,8 @@ agent_check_gain(struct agent *a, const struct health_check *chk,
 	struct health_check		 row = *chk;	/* borrowed */
 
 	row.node = a->conf.node_name;
-	return weight_gain(old == NULL ? 0 : old->weight,
+	return weight_gain(old == NULL ? 0 :
+	    weight_for(agent_owner_of(svc), old->owner, old->weight),
 	    local_weight(&row, svc, def));
 }
 
@@ -86,7 +94,7 @@ static bool
 admits(struct budget *b, const char *name, size_t quota, const char *owner,
     size_t n)
 {
-	budget_set_limit(b, budget_limit_for(quota));
+	budget_set_quota(b, quota);
 	if (budget_admits(b, owner, n))
 		return true;
 	condition_set_budget(name, b);
@@ -113,8 +121,10 @@ gain_of_checks(struct agent *a, const struct local_service *old,
 	struct local_check	*c = NULL;
 	size_t			 each = weight_check_gain(&old->svc, svc), n = 0;
 
-	while (each > 0 && (c = agent_check_of(a, svc->id, c)) != NULL)
-		n += c->deleted ? 0 : each;
+	while ((c = agent_check_of(a, svc->id, c)) != NULL)
+		if (!c->deleted)
+			n += each + c->weight -
+			    weight_for(agent_owner_of(svc), c->owner, c->weight);
 	return n;
 }
 
@@ -131,8 +141,8 @@ agent_admit_service(struct agent *a, const struct acl *acl,
 	if (acl != NULL && acl_is_manager(acl))
 		return 0;
 	max = quota_scaled(QUOTA_NODE_SERVICES, a->cat.quota_multiplier);
-	gain = weight_gain(old == NULL ? 0 : old->weight,
-	    weight_of_service(svc));
+	gain = weight_gain(old == NULL ? 0 :
+	    weight_for(owner, old->owner, old->weight), weight_of_service(svc));
 	if (!admits(a->service_budget, "agent_services", max, owner, gain))
 		return def_error(err, CALL_INVALID, NO_ROOM, "services", max);
 	gain = old == NULL ? 0 : gain_of_checks(a, old, svc);

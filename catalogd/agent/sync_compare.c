@@ -142,6 +142,23 @@ compare_checks(struct agent *a, struct health_check_vec *remote)
 	}
 }
 
+/* The leader can remove the checks of a row that it gives back to its service. */
+static void
+resend_checks_of_renamed(struct agent *a, const struct node_service_vec *remote)
+{
+	struct local_service	*l;
+	struct local_check	*c = NULL;
+
+	for (size_t i = 0; i < remote->n; i++) {
+		l = agent_service_find(a, remote->item[i].id);
+		if (l == NULL ||
+		    same_name(l->svc.service, remote->item[i].service))
+			continue;
+		while ((c = agent_check_of(a, l->svc.id, c)) != NULL)
+			agent_check_synced(a, c, false);
+	}
+}
+
 void
 sync_compare(struct agent *a, struct node_service_list *remote,
     struct health_check_vec *checks)
@@ -149,4 +166,5 @@ sync_compare(struct agent *a, struct node_service_list *remote,
 	compare_node(a, remote->node);
 	compare_services(a, &remote->services);
 	compare_checks(a, checks);
+	resend_checks_of_renamed(a, &remote->services);
 }

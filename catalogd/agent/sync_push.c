@@ -246,12 +246,19 @@ failures_of(struct agent *a, const struct unsynced *u)
 	    u->check->failures;
 }
 
+static const char *
+owner_of(const struct unsynced *u)
+{
+	return u->service != NULL ? u->service->owner : u->check->owner;
+}
+
 /*
- * Returns the item to push next, or NULL.  Owners take turns, and an item that
- * has failed comes behind all that have not.
+ * Returns the item to push next, or NULL.  Owners take turns, each with the item
+ * that has failed least often.  With fresh_first, an item that has not failed
+ * goes before all that have.
  */
 static struct unsynced *
-next_item(struct agent *a, unsigned *least)
+next_item(struct agent *a, bool fresh_first, unsigned *least)
 {
 	struct unsynced		*next = NULL;
 	struct local_service	*l;
@@ -261,7 +268,9 @@ next_item(struct agent *a, unsigned *least)
 	*least = UINT_MAX;
 	for (i = fair_queue_first(a->unsynced); i != NULL && *least > 0;
 	    i = fair_queue_next(i))
-		if ((n = failures_of(a, i->arg)) < *least) {
+		if ((n = failures_of(a, i->arg)) < *least &&
+		    (next == NULL || (fresh_first && n == 0) ||
+		    strcmp(owner_of(i->arg), owner_of(next)) == 0)) {
 			next = i->arg;
 			*least = n;
 		}
@@ -287,7 +296,9 @@ sync_next(struct sync *s, uint64_t now)
 		push_node(s);
 		return;
 	}
-	if (s->stopped || (u = next_item(s->agent, &failures)) == NULL) {
+	/* Full runs keep to the turns, so new items cannot starve a retry. */
+	if (s->stopped ||
+	    (u = next_item(s->agent, !s->full, &failures)) == NULL) {
 		sync_done(s, now);
 		return;
 	}
@@ -298,7 +309,7 @@ sync_next(struct sync *s, uint64_t now)
 	}
 	l = u->service;
 	c = u->check;
-	str_set(&s->owner, c != NULL ? c->owner : l->owner);
+	str_set(&s->owner, owner_of(u));
 	fair_queue_end_turn(&u->item);
 	if (c != NULL && c->deleted)
 		push_deregister(s, PUSH_CHECK, c->chk.check_id,
@@ -407,6 +418,7 @@ registered(struct sync *s, bool refused)
 	if (s->push == PUSH_SERVICE) {
 		if ((l = pushed_service(s)) != NULL) {
 			agent_service_synced(a, l, true);
+			l->failures = 0;
 			str_set(&l->by, NULL);
 			l->refused = refused ? l->refused : 0;
 			if (!refused) {
@@ -426,6 +438,7 @@ registered(struct sync *s, bool refused)
 		if (refused && s->push == PUSH_SERVICE && agent_check_failing(c))
 			continue;
 		agent_check_synced(a, c, true);
+		c->failures = 0;
 		str_set(&c->by, NULL);
 		c->refused = refused ? c->refused : 0;
 		if (!refused) {
@@ -541,12 +554,13 @@ push_failed(struct sync *s, const char *error)
 	struct local_check	*c = pushed_check(s);
 	unsigned		 failures;
 
+	if (s->push == PUSH_NODE || is_outage(error))
+		return;
 	if (l != NULL)
 		l->failures++;
 	if (c != NULL)
 		c->failures++;
-	if (s->push != PUSH_NODE && !is_outage(error) &&
-	    next_item(s->agent, &failures) != NULL && failures == 0)
+	if (next_item(s->agent, true, &failures) != NULL && failures == 0)
 		s->changed = true;
 }
 

@@ -109,6 +109,16 @@ budget_limit_for(uint64_t alone)
 	return reserve > UINT64_MAX - alone ? UINT64_MAX : alone + reserve;
 }
 
+void
+budget_set_quota(struct budget *b, uint64_t alone)
+{
+	const struct owner	*largest = largest_owner(b);
+
+	if (largest != NULL && largest->used > alone)
+		alone = largest->used;
+	budget_set_limit(b, budget_limit_for(alone));
+}
+
 bool
 budget_admits(const struct budget *b, const char *owner, uint64_t amount)
 {

@@ -20,6 +20,11 @@ void budget_free(struct budget *);
 void budget_set_limit(struct budget *, uint64_t limit);
 /* Returns the smallest limit under which a single owner can use this much. */
 uint64_t budget_limit_for(uint64_t alone);
+/*
+ * Sets the limit for stored rows, of which a single owner may have this much.
+ * If one already has more, the limit is raised to keep a reserve for the others.
+ */
+void budget_set_quota(struct budget *, uint64_t alone);
 
 /*
  * May the owner use this much more?  Up to 7/8 of the limit, every owner may.

@@ -106,6 +106,21 @@ START_TEST(the_quota_of_checks_refuses_only_the_largest_owner)
 }
 END_TEST
 
+START_TEST(a_rename_gives_no_room_to_the_largest_owner)
+{
+	const struct acl	*acl = token_new("nomad");
+
+	agent = agent_make(&effects);
+	budget_charge(agent->check_budget, "ads1", QUOTA_NODE_CHECKS);
+	ck_assert_int_eq(add(acl, "ads", 11, true), 0);
+	/* This has the same ID, and would take the check along. */
+	ck_assert_int_eq(add(acl, "ads1", 1, false), -1);
+	agent_free(agent);
+	effects_clear(&effects);
+	acl_drop(acl);
+}
+END_TEST
+
 START_TEST(a_sidecar_and_its_checks_belong_to_the_destination)
 {
 	char	 err[256];
@@ -217,5 +232,6 @@ END_TEST
 UNIT_MAIN("catalogd_agent_owner",
     the_quota_of_services_refuses_only_the_largest_owner,
     the_quota_of_checks_refuses_only_the_largest_owner,
+    a_rename_gives_no_room_to_the_largest_owner,
     a_sidecar_and_its_checks_belong_to_the_destination,
     a_write_waits_neither_for_the_disk_nor_the_sync_of_another_token)

@@ -14,6 +14,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/pool/pool.h"
 #include "common/codec/json.h"
+#include "common/schema/walk.h"
 #include "common/types/agent.h"
 #include "common/types/auto_config.h"
 #include "common/types/chain.h"
@@ -835,6 +836,42 @@ START_TEST(a_full_node_fits_into_a_response_and_takes_new_results)
 }
 END_TEST
 
+START_TEST(checks_are_weighed_with_tags_that_are_still_in_the_log)
+{
+	struct node_service	 svc = { .service = S("ads") };
+	struct register_request	 req = { .datacenter = DC, .node = S("ext"),
+				    .skip_node_update = true, .service = &svc,
+				    .token = S("ads") };
+	struct health_check	*check;
+	struct answer		 a[2];
+	struct closed		 c;
+	char			 tag[1000] = "";
+
+	closed_init(&c);
+	ck_write(&c, &(struct write){ ADMIN, REG, "{'Node':'ext','Address':"
+	    "'10.0.0.9','Service':{'Service':'ads'}}", NULL });
+	for (int i = 0; i < 140; i++)
+		strs_add(&svc.tags, memset(tag, 't', sizeof(tag) - 1));
+	begin(&c.w, "Catalog.Register", &register_request_schema, &req, &a[0]);
+	strs_clear(&svc.tags);
+	req.service = NULL;
+	for (int i = 0; i < 512; i++) {
+		check = VEC_ADD(&req.checks);
+		xasprintf(&check->check_id, "c%d", i);
+		check->service_id = xstrdup("ads");
+	}
+	begin(&c.w, "Catalog.Register", &register_request_schema, &req, &a[1]);
+	value_clear(K_LIST, &health_check_schema, &req.checks);
+	await(&a[0]);
+	await(&a[1]);
+	ck_assert_ptr_null(a[0].error);
+	ck_assert_ptr_nonnull(strstr(str_or(a[1].error, ""), "too many checks"));
+	answer_clear(&a[0]);
+	answer_clear(&a[1]);
+	closed_clear(&c);
+}
+END_TEST
+
 START_TEST(a_service_with_large_external_checks_leaves_room_for_others)
 {
 	const char	*full = "too large in total";
@@ -1135,6 +1172,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     named_queries_leave_room_for_those_of_sessions,
     the_multiplier_raises_a_quota_and_refusals_are_counted,
     a_service_that_fills_a_node_leaves_room_for_others,
+    checks_are_weighed_with_tags_that_are_still_in_the_log,
     a_full_node_fits_into_a_response_and_takes_new_results,
     a_service_with_large_external_checks_leaves_room_for_others,
     a_transaction_is_authorized_after_the_callers_earlier_writes,

@@ -903,6 +903,49 @@ START_TEST(a_rejected_service_delays_no_other_service)
 }
 END_TEST
 
+START_TEST(a_retry_does_not_wait_for_all_rejected_items_of_another_service)
+{
+	struct bench	 b;
+	struct held	 h;
+
+	setup(&b);
+	held_node(&h, &b);
+	add_instance(&b, "web", "web", 1);
+	for (int i = 0; i < 3; i++) {
+		full(&b, &h);
+		registered_is(&b, "web");
+		sync_answer(b.s, "no response", NULL, 0, b.now);
+	}
+	add_instance(&b, "ads", "ads1", 1);
+	add_instance(&b, "ads", "ads2", 1);
+	full(&b, &h);
+	registered_is(&b, "web");
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
+START_TEST(a_renamed_row_is_sent_with_all_its_checks)
+{
+	struct register_request	 r;
+	struct bench		 b;
+	struct held		 h;
+
+	setup(&b);
+	held_node(&h, &b);
+	register_service(b.a, "{\"Name\":\"web\",\"Check\":{\"TTL\":\"1h\"}}",
+	    false, 0, err, sizeof(err));
+	str_set(&held_service(&h, &b, "web")->service, "ads");
+	held_check(&h, &b, "service:web");
+	full(&b, &h);
+	body(&b, &register_request_schema, &r);
+	ck_assert_ptr_nonnull(r.check);
+	schema_clear(&register_request_schema, &r);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(servers_without_the_list_method_are_asked_the_old_way)
 {
 	struct bench			 b;
@@ -1348,6 +1391,8 @@ UNIT_MAIN("catalogd_sync",
     what_servers_never_take_keeps_nothing_else_from_them,
     a_backlog_or_constant_changes_delay_no_other_service,
     a_rejected_service_delays_no_other_service,
+    a_retry_does_not_wait_for_all_rejected_items_of_another_service,
+    a_renamed_row_is_sent_with_all_its_checks,
     servers_without_the_list_method_are_asked_the_old_way,
     tokens_are_the_items_own_else_the_default,
     what_concerns_the_node_has_the_agents_token,

@@ -72,6 +72,18 @@ START_TEST(stored_data_is_charged_beyond_the_limit)
 }
 END_TEST
 
+START_TEST(an_owner_beyond_its_quota_leaves_a_reserve_for_others)
+{
+	struct budget	*b = budget_new(0);
+
+	budget_charge(b, "old", 500);
+	budget_set_quota(b, 100);
+	ck_assert(!budget_admits(b, "old", 1));
+	ck_assert(budget_admits(b, "new", 1));
+	budget_free(b);
+}
+END_TEST
+
 START_TEST(history_evicts_from_an_owner_only_if_it_stands_out)
 {
 	struct budget	*b = budget_new(0);
@@ -127,5 +139,6 @@ UNIT_MAIN("common_budget",
     largest_owner_is_refused_and_a_bystander_is_not,
     two_large_owners_leave_room_for_a_small_one,
     stored_data_is_charged_beyond_the_limit,
+    an_owner_beyond_its_quota_leaves_a_reserve_for_others,
     history_evicts_from_an_owner_only_if_it_stands_out,
     accounts_stay_right_under_random_operations)

@@ -171,15 +171,21 @@ visit_request(struct pass *p, const struct schema *s, const void *req)
 /*
  * The operations of a transaction are authorized against the results of earlier
  * ones.  One that fails in that preview must also fail when it is applied, so
- * even the caller's own entries must not be outstanding.
+ * even the caller's own entries must not be outstanding.  The same holds for a
+ * check, whose weight in the quota depends on its service's tags.
  */
 static bool
 needs_exact_state(const struct server_call *c)
 {
+	const struct register_request *reg = c->req;
 	const struct txn_request *txn = c->req;
 
-	return c->schema == &txn_request_schema && txn->ops.n > 1 &&
-	    !acl_is_manager(c->acl);
+	if (acl_is_manager(c->acl))
+		return false;
+	if (c->schema == &register_request_schema)
+		return reg->check != NULL || reg->checks.n > 0;
+	return c->schema == &txn_request_schema && txn->ops.n > 0 &&
+	    (txn->ops.n > 1 || txn->ops.item[0].check != NULL);
 }
 
 void

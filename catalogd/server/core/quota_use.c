@@ -50,7 +50,7 @@ quota_reserve(struct server *srv, enum quota_id id, enum store_use_kind kind,
 	if (use == NULL)
 		return true;
 	b = store_use_budget(use);
-	budget_set_limit(b, budget_limit_for(quota_max(srv, id)));
+	budget_set_quota(b, quota_max(srv, id));
 	limit_peak_note(&srv->quota_use[id], budget_used(b), ev_now(srv->ev));
 	if (!budget_admits(b, owner, amount)) {
 		srv->quota_use[id].exceeded++;

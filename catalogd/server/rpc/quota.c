@@ -131,8 +131,12 @@ static bool
 service_fits(const struct catalog_write *w, const struct node_service *s)
 {
 	const struct node_service *old = store_service(w->store, w->node, s->id);
-	struct owner_name o;
+	struct owner_name o, former;
 
+	/* A row that changes its owner is new to that owner. */
+	if (old != NULL && strcmp(owner_of_service(&former, old->service),
+	    owner_of_service(&o, s->service)) != 0)
+		old = NULL;
 	return size_fits("service", &node_service_schema, s,
 	    QUOTA_CATALOG_BYTES, w->reply) &&
 	    gain_fits(w, STORE_USE_SERVICES, owner_of_service(&o, s->service),
@@ -147,7 +151,7 @@ check_has_room(const struct catalog_write *w, const struct health_check *c,
 {
 	const struct health_check *old;
 	struct health_check stored = *c;
-	struct owner_name o;
+	struct owner_name o, former;
 
 	if (s == NULL ||
 	    strcasecmp(str_or(s->id, ""), str_or(c->service_id, "")) != 0)
@@ -159,6 +163,8 @@ check_has_room(const struct catalog_write *w, const struct health_check *c,
 	}
 	(void)owner_of_check(&o, &stored);
 	old = store_check(w->store, w->node, c->check_id);
+	if (old != NULL && strcmp(owner_of_check(&former, old), o.text) != 0)
+		old = NULL;
 	if (!gain_fits(w, STORE_USE_CHECKS, o.text,
 	    weight_gain(old == NULL ? 0 : weight_of_check(old, NULL, NULL),
 	    weight_of_check(&stored, NULL, NULL))))
