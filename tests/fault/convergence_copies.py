@@ -91,6 +91,10 @@ class Watcher(ListCopy):
         connection, index = Connection(self.node, None), 0
         while True:
             try:
+                # A current copy gets no response, so a plain read shows that the error is over.
+                if self.error:
+                    connection.send_request("GET", self.request, self.secret)
+                    self.error = None
                 body, index = connection.send_request(
                     "GET", "%s&index=%d" % (self.request, index), self.secret)
             except ERRORS as error:
@@ -102,7 +106,7 @@ class Watcher(ListCopy):
                     index = 0
                 continue
             self.receive(body)
-            self.error, self.detail = None, " at index %d" % index
+            self.detail = " at index %d" % index
 
 
 class WatchCommand(ListCopy):
