@@ -111,10 +111,10 @@ START_TEST(a_rename_gives_no_room_to_the_largest_owner)
 	const struct acl	*acl = token_new("nomad");
 
 	agent = agent_make(&effects);
-	budget_charge(agent->check_budget, "ads1", QUOTA_NODE_CHECKS);
-	ck_assert_int_eq(add(acl, "ads", 11, true), 0);
+	budget_charge(agent->check_budget, "ads", QUOTA_NODE_CHECKS);
+	ck_assert_int_eq(add(acl, "ads1", 1, true), 0);
 	/* This has the same ID, and would take the check along. */
-	ck_assert_int_eq(add(acl, "ads1", 1, false), -1);
+	ck_assert_int_eq(add(acl, "ads", 11, false), -1);
 	agent_free(agent);
 	effects_clear(&effects);
 	acl_drop(acl);
