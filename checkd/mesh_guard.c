@@ -118,10 +118,17 @@ covers(const struct guarded *entry, const struct sockaddr_storage *to)
 	struct listen_entry	 at;
 	char			 text[ADDR_TEXT_MAX];
 
-	return listen_receives(&entry->at, to) ||
-	    (listen_is_loopback(&entry->at) &&
-	    listen_entry_parse(&at, addr_text(to, text, sizeof(text))) &&
-	    listen_overlaps(&entry->at, &at));
+	if (listen_receives(&entry->at, to))
+		return true;
+	if (!listen_is_loopback(&entry->at) ||
+	    !listen_entry_parse(&at, addr_text(to, text, sizeof(text))))
+		return false;
+	/* Of the loopback addresses, a wildcard reaches 127.0.0.1 or ::1. */
+	if (listen_is_wildcard(&at)) {
+		(void)listen_entry_parse(&at, "127.0.0.1");
+		at.port = addr_port(to);
+	}
+	return listen_overlaps(&entry->at, &at);
 }
 
 const char *

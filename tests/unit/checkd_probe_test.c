@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -368,6 +369,61 @@ START_TEST(no_form_of_url_escapes_the_allowed_targets)
 }
 END_TEST
 
+static void
+add_port(struct mesh_ports *list, const char *service, const char *address,
+    enum mesh_port_use use)
+{
+	struct mesh_port	*port = VEC_ADD(&list->ports);
+
+	port->service = xstrdup(service);
+	port->address = xstrdup(address);
+	port->use = use;
+}
+
+static bool
+is_refused(const struct mesh_guard *guard, const char *service,
+    const char *host, uint16_t port)
+{
+	struct msg_check	 c = { .kind = CHECK_HTTP };
+	struct sockaddr_storage	 to;
+	bool			 refused;
+
+	c.owner = xstrdup(service);
+	c.service_id = xstrdup(service);
+	ck_assert_int_eq(addr_parse(host, port, &to), 0);
+	refused = mesh_guard_refusal(guard, &c, &to) != NULL;
+	schema_clear(&msg_check_schema, &c);
+	return refused;
+}
+
+START_TEST(claim_on_another_loopback_address_opens_no_port)
+{
+	static const char *const	 hosts[] = {
+		"127.0.0.1", "::1", "::ffff:127.0.0.1", "0.0.0.0", "::",
+		"::ffff:0.0.0.0"
+	};
+	struct mesh_guard		*guard = mesh_guard_new();
+	struct mesh_ports		 list = { 0 };
+
+	add_port(&list, "web", "127.0.0.1:8080", MESH_PORT_APPLICATION);
+	add_port(&list, "ads", "127.0.0.2:8080", MESH_PORT_REQUESTED);
+	add_port(&list, "web", "[::1]:8081", MESH_PORT_OTHER_UPSTREAM);
+	add_port(&list, "ads", "127.0.0.2:8081", MESH_PORT_OTHER_UPSTREAM);
+	add_port(&list, "web", "127.0.0.1:8082", MESH_PORT_LISTENER);
+	add_port(&list, "ads", "127.0.0.2:8082", MESH_PORT_LISTENER);
+	mesh_guard_set(guard, &list);
+	for (uint16_t port = 8080; port <= 8082; port++) {
+		for (size_t i = 0; i < NELEM(hosts); i++) {
+			ck_assert_msg(is_refused(guard, "ads", hosts[i], port),
+			    "ads reaches port %u of %s", port, hosts[i]);
+			ck_assert(!is_refused(guard, "web", hosts[i], port));
+		}
+		ck_assert(!is_refused(guard, "ads", "127.0.0.2", port));
+	}
+	mesh_guard_free(guard);
+}
+END_TEST
+
 START_TEST(http_request_is_as_configured)
 {
 	struct world	 w;
@@ -703,6 +759,7 @@ UNIT_MAIN("checkd_probe",
     http_status_decides,
     redirect_leads_only_to_allowed_targets,
     no_form_of_url_escapes_the_allowed_targets,
+    claim_on_another_loopback_address_opens_no_port,
     http_request_is_as_configured,
     http_keeps_the_end_of_a_long_body,
     http_runs_out_of_time,
