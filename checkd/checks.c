@@ -22,8 +22,8 @@
 #include "common/privsep/loop_report.h"
 
 /*
- * Probes at once; those due wait for their turn.  A probe holds a descriptor,
- * or as many as its name has addresses.
+ * Probes at once; those due wait for their turn.  A slot stands for one
+ * descriptor, so a probe that dials several addresses at once takes several.
  */
 #define PROBES_MIN	256
 
@@ -49,7 +49,7 @@ struct checks {
 	struct prober		*prober;
 	struct check_tree	 tree;
 	size_t			 n, max;
-	struct budget		*slots;		/* counts running checks */
+	struct budget		*slots;		/* of running checks */
 	struct fair_queue	*due;
 	bool			 freed;		/* a slot, since run_due() */
 	struct sched		 sched;
@@ -80,7 +80,7 @@ owner_of(const void *check)
 {
 	const struct check	*c = check;
 
-	return str_or(c->def.owner, "external checks");
+	return str_or(c->def.owner, DIAL_NO_OWNER);
 }
 
 static const char *
@@ -123,6 +123,7 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	/* External checks leave descriptors for those of this node. */
 	cs->max = prober->net.external ? probes_max() / 2 : probes_max();
 	cs->slots = budget_new(budget_limit_for(cs->max));
+	prober->net.slots = cs->slots;
 	cs->due = fair_queue_new();
 	cs->prober = prober;
 	cs->fn = fn;
@@ -177,6 +178,7 @@ checks_free(struct checks *cs)
 		check_free(c);
 	sched_clear(&cs->sched);
 	fair_queue_free(cs->due);
+	cs->prober->net.slots = NULL;
 	budget_free(cs->slots);
 	ev_timer_free(cs->timer);
 	free(cs);

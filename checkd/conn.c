@@ -301,7 +301,7 @@ conn_start(struct net *net, const struct msg_check *check,
 	c->arg = arg;
 	wb_init(&c->out, OUT_MAX);
 	c->dial = dial_start(net->ev, net->resolver, &net->allow,
-	    net->external, net->guard, net->external ? NULL : check, t,
-	    on_dial, c);
+	    net->external, net->guard, net->slots, net->external ? NULL : check,
+	    t, on_dial, c);
 	return c;
 }

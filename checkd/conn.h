@@ -17,6 +17,7 @@ struct net {
 	struct trust		*trust;
 	struct poller		*poller;
 	struct mesh_guard	*guard;
+	struct budget		*slots;		/* set by checks_new() */
 	struct nets		 allow;
 	/*
 	 * The checks come from the catalog.  They must not reach this host, and

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/addr.h"
+#include "common/base/budget.h"
 #include "common/base/util.h"
 #include "checkd/dial.h"
 #include "checkd/outcome.h"
@@ -32,6 +33,9 @@ struct dial {
 	const struct nets	*allow;
 	const struct mesh_guard	*guard;
 	const struct msg_check	*check;
+	struct budget		*slots;		/* or NULL */
+	const char		*owner;
+	size_t			 nslots;	/* charged by this dial */
 	char			 host[256], zone[16];
 	uint16_t		 port;
 	bool			 external;
@@ -71,6 +75,8 @@ dial_cancel(struct dial *d)
 		attempt_close(&d->tries[i]);
 	if (d->fd != -1)
 		close(d->fd);
+	if (d->slots != NULL)
+		budget_release(d->slots, d->owner, d->nslots);
 	ev_timer_free(d->timer);
 	ev_job_free(d->job);
 	free(d);
@@ -242,10 +248,36 @@ next_attempt(struct dial *d)
 	attempt_begin(a, &d->addrs[d->nbegun - 1]);
 }
 
+/* Returns true if the dial may have one more socket open. */
+static bool
+take_slot(struct dial *d)
+{
+	if (d->slots == NULL)
+		return true;
+	if (!budget_admits(d->slots, d->owner, 1))
+		return false;
+	budget_charge(d->slots, d->owner, 1);
+	d->nslots++;
+	return true;
+}
+
+/* Without another slot, the next attempt replaces the oldest. */
 static void
 on_timer(void *arg)
 {
-	next_attempt(arg);
+	struct dial	*d = arg;
+
+	if (d->fd != -1)
+		return;
+	if (take_slot(d)) {
+		next_attempt(d);
+		return;
+	}
+	for (size_t i = 0; i < d->nbegun; i++)
+		if (d->tries[i].fd != -1) {
+			attempt_failed(&d->tries[i], ETIMEDOUT);
+			return;
+		}
 }
 
 static void
@@ -333,7 +365,7 @@ dial_set_zone(struct sockaddr_storage *ss, const char *zone)
 
 struct dial *
 dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
-    bool external, const struct mesh_guard *guard,
+    bool external, const struct mesh_guard *guard, struct budget *slots,
     const struct msg_check *check, const struct target *t, dial_fn *fn,
     void *arg)
 {
@@ -351,6 +383,8 @@ dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
 	d->allow = allow;
 	d->guard = guard;
 	d->check = check;
+	d->slots = slots;
+	d->owner = str_or(t->owner, DIAL_NO_OWNER);
 	d->external = external;
 	(void)snprintf(d->host, sizeof(d->host), "%s", host);
 	d->timer = ev_timer_new(ev, on_timer, d);

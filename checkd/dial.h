@@ -11,17 +11,25 @@
 #include "checkd/resolver.h"
 #include "checkd/target.h"
 
+/* The owner of the slots of a check that names none. */
+#define DIAL_NO_OWNER	"external checks"
+
+struct budget;
 struct dial;
 
 /* fd is yours; -1: error is what the check's output says.  Never from within
  * dial_start(); the dial is gone when it comes. */
 typedef void dial_fn(int fd, const char *error, void *arg);
 
-/* Addresses that are not allowed are not dialled; none left is an error.  The
- * list, the guard and the check, which may be NULL, must outlive the dial. */
+/*
+ * Addresses that are not allowed are not dialled; none left is an error.  Each
+ * concurrent attempt after the first costs the target's owner one of the slots.
+ * The slots and the check may be NULL.  They, the list, the guard and the
+ * target's owner must outlive the dial.
+ */
 struct dial *dial_start(struct ev *, struct resolver *, const struct nets *,
-    bool external, const struct mesh_guard *, const struct msg_check *,
-    const struct target *, dial_fn *, void *arg);
+    bool external, const struct mesh_guard *, struct budget *slots,
+    const struct msg_check *, const struct target *, dial_fn *, void *arg);
 /* Is it in the list?  Of none: all are. */
 bool may_dial(const struct nets *, const struct sockaddr_storage *);
 /*

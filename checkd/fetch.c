@@ -234,6 +234,7 @@ fetches_new(const struct net *net, struct trust *sys, fetch_fn *fn, void *arg)
 
 	all->net = *net;
 	all->net.trust = sys;
+	all->net.slots = NULL;
 	/* Checks may be held to some networks; who sets an auth method may do
 	 * anything. */
 	memset(&all->net.allow, 0, sizeof(all->net.allow));

@@ -12,11 +12,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/addr.h"
+#include "common/base/budget.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -755,6 +757,84 @@ START_TEST(stopped_checks_run_no_more)
 }
 END_TEST
 
+/* Makes a listener whose queue is full, so that the kernel drops each SYN. */
+static void
+listen_silently(const char *host, uint16_t port, int fds[2])
+{
+	struct sockaddr_storage	 ss;
+	struct sockaddr		*sa = (struct sockaddr *)&ss;
+
+	ck_assert_int_eq(addr_parse(host, port, &ss), 0);
+	fds[0] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	fds[1] = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	ck_assert_int_eq(bind(fds[0], sa, addr_len(&ss)), 0);
+	ck_assert_int_eq(listen(fds[0], 0), 0);
+	ck_assert_int_eq(connect(fds[1], sa, addr_len(&ss)), 0);
+}
+
+static void
+aim_at_name(struct world *w, struct msg_check *c, const char *owner,
+    const char *name)
+{
+	memset(c, 0, sizeof(*c));
+	c->kind = CHECK_TCP;
+	c->owner = xstrdup(owner);
+	xasprintf(&c->target, "%s:%u", name, w->port);
+	c->interval = 20 * NS_PER_MS;
+	c->timeout = 3600 * NS_PER_S;
+}
+
+START_TEST(silent_addresses_leave_descriptors_for_other_services)
+{
+	char		 names[] = "127.9.0.1 silent late\n"
+			    "127.9.0.2 silent late\n127.0.0.1 late\n";
+	struct rlimit	 old, files;
+	struct world	 w;
+	struct msg_check c;
+	int		 fds[4];
+
+	ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &old), 0);
+	files = old;
+	files.rlim_cur = 512;	/* 256 slots */
+	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &files), 0);
+	world_init(&w);
+	resolver_free(w.prober.net.resolver);
+	hosts_free(w.hosts);
+	w.hosts = hosts_parse(names);
+	w.prober.net.resolver = resolver_new(w.hosts);
+	listen_silently("127.9.0.1", w.port, fds);
+	listen_silently("127.9.0.2", w.port, fds + 2);
+	for (int i = 0; i < 300; i++) {
+		aim_at_name(&w, &c, "ads", "silent");
+		xasprintf(&c.id, "ads%d", i);
+		checks_set(w.checks, &c);
+		schema_clear(&msg_check_schema, &c);
+	}
+
+	/* The largest owner still reaches its last address. */
+	spin(&w, 0, 100);
+	aim_at_name(&w, &c, "ads", "late");
+	probe(&w, &c);
+	ck_assert_pstr_eq(w.status, "passing");
+	schema_clear(&msg_check_schema, &c);
+
+	aim_at_name(&w, &c, "web", "late");
+	c.id = xstrdup("web");
+	checks_set(w.checks, &c);
+	schema_clear(&msg_check_schema, &c);
+	spin(&w, 1, UNIT_HANG_MS);
+	ck_assert_uint_eq(w.nresults, 1);
+	ck_assert_str_eq(w.status, "passing");
+
+	checks_stop(w.checks);
+	ck_assert_uint_eq(budget_used(w.prober.net.slots), 0);
+	world_clear(&w);
+	for (size_t i = 0; i < NELEM(fds); i++)
+		close(fds[i]);
+	ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &old), 0);
+}
+END_TEST
+
 UNIT_MAIN("checkd_probe",
     http_status_decides,
     redirect_leads_only_to_allowed_targets,
@@ -772,4 +852,5 @@ UNIT_MAIN("checkd_probe",
     result_is_told_once_while_it_stays,
     check_told_again_keeps_its_place_and_repeats_its_result,
     whole_set_replaces_what_was_there,
-    stopped_checks_run_no_more)
+    stopped_checks_run_no_more,
+    silent_addresses_leave_descriptors_for_other_services)
