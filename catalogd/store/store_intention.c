@@ -15,6 +15,10 @@
 #include "common/model/scope.h"
 #include "common/schema/walk.h"
 
+/* The copies of one entry's Meta and JWT in a list of intentions. */
+#define SHARED_BYTES_MAX	(1u << 20)
+#define META_PAIR_BYTES		32	/* besides the key and the value */
+
 /* Consul 1.8 logs the intention, and later versions log a mutation. */
 #define INTENTION_ENTRY(F, T)						\
 	F(T, STR, , op, "Op", 0, NULL)					\
@@ -147,14 +151,49 @@ is_selected(const struct config_entry *e, const struct entry_source *s,
 	    (same(s->name, INTENTION_WILDCARD) || denies(e, s, sel->source))));
 }
 
+/* Returns the bytes that each intention copies from its entry. */
+static size_t
+shared_bytes(const struct config_entry *e)
+{
+	size_t bytes = e->jwt.n;
+
+	for (size_t i = 0; i < e->meta.n; i++)
+		bytes += META_PAIR_BYTES + strlen(e->meta.item[i].key) +
+		    strlen(str_or(e->meta.item[i].val, ""));
+	return bytes;
+}
+
+/* Leaves out the entry's Meta.  Its JWT rules become {}, which still denies. */
+static void
+abridge_source(const struct config_entry *e, const struct entry_source *s,
+    struct intention *out)
+{
+	uint8_t			empty_map = 0x80;
+	struct config_entry	brief = *e;	/* borrowed */
+
+	brief.meta = (struct strmap){ 0 };
+	if (brief.jwt.n > 1)
+		brief.jwt = (struct bytes){ &empty_map, 1, true };
+	intention_of_source(&brief, s, out);
+}
+
 static void
 select_from(const struct config_entry *e, const struct intention_select *sel,
     struct intention_vec *list)
 {
-	for (size_t i = 0; e != NULL && i < e->sources.n; i++)
-		if (is_selected(e, &e->sources.item[i], sel))
-			intention_of_source(e, &e->sources.item[i],
-			    VEC_ADD(list));
+	size_t copied = 0;
+
+	for (size_t i = 0; e != NULL && i < e->sources.n; i++) {
+		const struct entry_source *s = &e->sources.item[i];
+
+		if (!is_selected(e, s, sel))
+			continue;
+		if (copied < SHARED_BYTES_MAX) {
+			intention_of_source(e, s, VEC_ADD(list));
+			copied += shared_bytes(e);
+		} else
+			abridge_source(e, s, VEC_ADD(list));
+	}
 }
 
 void

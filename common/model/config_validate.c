@@ -19,6 +19,8 @@
 #define META_KEY_MAX	128
 #define META_VALUE_MAX	512
 #define LABEL_MAX	63
+#define HOST_MAX	255	/* bytes of a DNS name or a datacenter */
+#define FILTER_MAX	16384	/* a longer filter cannot be parsed */
 #define LIST_MAX	1024	/* items that are compared with each other */
 
 #define PARTIAL_WILDCARD \
@@ -113,6 +115,15 @@ static bool
 is_partial_wildcard(const char *name)
 {
 	return strchr(str_or(name, ""), '*') != NULL && !same(name, "*");
+}
+
+/* For the strings that responses about other services repeat. */
+static char *
+check_length(const char *field, const char *text, size_t max)
+{
+	if (strlen(str_or(text, "")) <= max)
+		return NULL;
+	return error_format("%s is longer than %zu bytes", field, max);
 }
 
 static void
@@ -377,10 +388,18 @@ check_service(struct config_entry *e)
 {
 	struct entry_upstreams	*u = e->upstreams;
 	struct strs		 errors = { 0 };
+	char			*error;
 
 	if (same(e->name, "*"))
 		return xstrdup("service-defaults name must be the name of a "
 		    "service, and not a wildcard");
+	if ((error = check_length("Protocol", e->protocol,
+	    CONFIG_WORD_MAX)) != NULL ||
+	    (error = check_length("MeshGateway.Mode", e->gateway.mode,
+	    CONFIG_WORD_MAX)) != NULL ||
+	    (error = check_length("ExternalSNI", e->external_sni,
+	    HOST_MAX)) != NULL)
+		return error;
 	convert_case(e->protocol, tolower);
 	if (u == NULL)
 		return NULL;
@@ -508,10 +527,28 @@ check_failover(const struct config_entry *e, const char *subset,
 }
 
 static char *
+check_resolver_lengths(const struct config_entry *e)
+{
+	char *error = NULL;
+
+	for (size_t i = 0; i < e->subsets.n && error == NULL; i++)
+		error = check_length("Filter", e->subsets.item[i].val.filter,
+		    FILTER_MAX);
+	if (error != NULL || e->redirect == NULL)
+		return error;
+	error = check_length("Redirect.Service", e->redirect->service,
+	    LIMITS_NAME_MAX);
+	return error != NULL ? error : check_length("Redirect.Datacenter",
+	    e->redirect->datacenter, HOST_MAX);
+}
+
+static char *
 check_resolver(struct config_entry *e)
 {
 	char	*error, text[64];
 
+	if ((error = check_resolver_lengths(e)) != NULL)
+		return error;
 	for (size_t i = 0; i < e->subsets.n; i++)
 		if (!is_label(e->subsets.item[i].key))
 			return error_format("Subset \"%s\" is invalid: must be "

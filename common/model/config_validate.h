@@ -14,6 +14,8 @@
 
 /* Bounds the time that a change of one destination's intentions takes. */
 #define INTENTION_SOURCES_MAX	4096
+/* The bytes of a service's protocol or gateway mode. */
+#define CONFIG_WORD_MAX		64
 
 /* Fills in defaults and derived fields, and then validates the entry. */
 char *config_entry_check(struct config_entry *);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "common/codec/msgpack.h"
+#include "common/model/definition.h"
 #include "common/model/proxy.h"
 #include "common/types/proxy.h"
 #include "common/schema/walk.h"
@@ -269,6 +270,7 @@ merge_upstream(struct proxy_upstream *u, const struct bytes *config)
 	merge_config(&u->config, defaults);
 }
 
+/* Stops merging once the result is too large for the caller to use. */
 static void
 merge_upstreams(struct proxy_config *p, const struct defaults_upstream_vec *all)
 {
@@ -282,7 +284,8 @@ merge_upstreams(struct proxy_config *p, const struct defaults_upstream_vec *all)
 	wb_init(&w, 0);
 	mp_array(&w, list.n);
 	for (u = list.item; u < list.item + list.n; u++) {
-		for (size_t i = 0; i < all->n && is_service(u); i++)
+		for (size_t i = 0; i < all->n && is_service(u) &&
+		    w.len <= DEF_BYTES_MAX; i++)
 			if (strcmp(str_or(all->item[i].upstream.id, ""),
 			    str_or(u->destination_name, "")) == 0)
 				merge_upstream(u, &all->item[i].config);

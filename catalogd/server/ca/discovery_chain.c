@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/core/authz.h"
@@ -15,6 +16,7 @@
 #include "catalogd/store/store_resolver.h"
 #include "common/base/duration.h"
 #include "common/codec/go_hash.h"
+#include "common/model/config_validate.h"
 #include "common/schema/walk.h"
 #include "common/types/chain.h"
 #include "common/types/errors.h"
@@ -22,13 +24,82 @@
 #define CONNECT_TIMEOUT_NS	(5 * NS_PER_S)
 #define FAILOVER_MAX		256	/* targets */
 
+/*
+ * Each target has a copy of its filter and names, and each upstream of a
+ * sidecar reads a chain.  The targets in other services have a separate budget,
+ * so that their entries cannot make the chain fail.  A failover target gets an
+ * equal share of that budget, so that it cannot displace the others.
+ */
+#define OWN_BYTES_MAX		(48u << 10)
+#define FOREIGN_BYTES_MAX	(32u << 10)
+#define SHARES_MAX		16	/* the targets that a sidecar uses */
+#define TARGET_FIXED_BYTES	256	/* field names and the trust domain */
+#define TARGET_ID_COPIES	6
+
 struct compiler {
 	const struct server		*srv;
 	const struct chain_request	*q;
 	const char			*trust_domain;
 	struct chain			*chain;
 	struct chain_overrides		 used;	/* borrows from the request */
+	size_t				 own_bytes, foreign_bytes;
+	size_t				 share_bytes;
 };
+
+/* Stops counting where no budget would suffice. */
+static size_t
+text_bytes(const char *text)
+{
+	return strnlen(str_or(text, ""), OWN_BYTES_MAX + 1);
+}
+
+static bool
+is_too_large(const struct compiler *c)
+{
+	return c->own_bytes > OWN_BYTES_MAX ||
+	    c->foreign_bytes > FOREIGN_BYTES_MAX;
+}
+
+static bool
+is_own(const struct compiler *c, const struct resolver_target *t)
+{
+	return strcasecmp(t->service, c->q->name) == 0;
+}
+
+/* Returns the subset of a target, or NULL.  The resolver can be NULL. */
+static const struct entry_subset *
+subset_of(const struct config_entry *resolver, const char *name)
+{
+	for (size_t i = 0; resolver != NULL && i < resolver->subsets.n; i++)
+		if (strcmp(resolver->subsets.item[i].key, name) == 0)
+			return &resolver->subsets.item[i].val;
+	return NULL;
+}
+
+static size_t
+name_bytes(const struct resolver_target *t)
+{
+	return TARGET_FIXED_BYTES + TARGET_ID_COPIES * (text_bytes(t->service) +
+	    text_bytes(t->subset) + text_bytes(t->datacenter));
+}
+
+/* Estimates what a resolved target adds to the response, without a copy. */
+static size_t
+target_bytes(const struct compiler *c, const struct resolver_target *t,
+    const struct config_entry *resolver)
+{
+	const struct entry_subset	*subset;
+	const struct config_entry	*e;
+	size_t				 bytes = name_bytes(t);
+
+	if ((subset = subset_of(resolver, t->subset)) != NULL)
+		bytes += text_bytes(subset->filter);
+	e = store_config(c->srv->store, KIND_SERVICE_DEFAULTS, t->service);
+	if (e != NULL)
+		bytes += text_bytes(e->external_sni) +
+		    text_bytes(e->gateway.mode);
+	return bytes + text_bytes(c->q->gateway.mode);
+}
 
 /*
  * Returns the kind of an entry that routes the service's HTTP requests, or
@@ -62,16 +133,13 @@ describe_target(struct compiler *c, struct chain_target *target,
 {
 	const struct store		*store = c->srv->store;
 	const struct config_entry	*own, *global;
+	const struct entry_subset	*subset;
 
 	own = store_config(store, KIND_SERVICE_DEFAULTS, target->service);
 	global = store_config(store, KIND_PROXY_DEFAULTS, PROXY_DEFAULTS_NAME);
-	for (size_t i = 0; resolver != NULL && i < resolver->subsets.n; i++) {
-		const struct entry_subset_pair *p = &resolver->subsets.item[i];
-
-		if (strcmp(p->key, str_or(target->subset, "")) != 0)
-			continue;
-		str_set(&target->selection.filter, p->val.filter);
-		target->selection.only_passing = p->val.only_passing;
+	if ((subset = subset_of(resolver, target->subset)) != NULL) {
+		str_set(&target->selection.filter, subset->filter);
+		target->selection.only_passing = subset->only_passing;
 	}
 	xasprintf(&target->name, "%s.internal.%s", target->id, c->trust_domain);
 	target->external = own != NULL && !str_empty(own->external_sni);
@@ -113,9 +181,17 @@ add_target(struct compiler *c, const struct resolver_target *t,
 	return pair->key;
 }
 
+static bool
+fits_share(const struct compiler *c, size_t bytes)
+{
+	return bytes <= c->share_bytes &&
+	    c->foreign_bytes + bytes <= FOREIGN_BYTES_MAX;
+}
+
 /*
  * A target that cannot be resolved is left out, so that the others still work.
- * A secondary datacenter can have one while it replicates entries.
+ * A secondary datacenter can have one while it replicates entries.  A target in
+ * another service is also left out if it exceeds its share.
  */
 static void
 add_failover(struct compiler *c, struct chain_resolver *node,
@@ -123,16 +199,38 @@ add_failover(struct compiler *c, struct chain_resolver *node,
 {
 	const struct config_entry	*resolver;
 	char				*error;
+	bool				 own;
+	size_t				 bytes;
 
-	if (resolver_same_target(from, &to))
+	own = is_own(c, from) && is_own(c, &to);
+	if (is_too_large(c) || (!own && !fits_share(c, name_bytes(&to))) ||
+	    resolver_same_target(from, &to))
 		return;
 	if ((error = store_resolve(c->srv->store, &to, &resolver)) != NULL) {
 		free(error);
 		return;
 	}
+	bytes = target_bytes(c, &to, resolver);
+	if (!own && !fits_share(c, bytes))
+		return;
+	*(own ? &c->own_bytes : &c->foreign_bytes) += bytes;
+	if (is_too_large(c))
+		return;
 	if (node->failover == NULL)
 		node->failover = xcalloc(1, sizeof(*node->failover));
 	strs_add(&node->failover->targets, add_target(c, &to, resolver));
+}
+
+/* Returns the failover's Targets, which the caller frees, or NULL. */
+static struct json *
+parse_targets(struct compiler *c, const struct resolver_target *from,
+    const struct entry_failover *f)
+{
+	if (f->targets.n <= OWN_BYTES_MAX)
+		return any_to_tree(&f->targets);
+	if (is_own(c, from))
+		c->own_bytes += f->targets.n;
+	return NULL;
 }
 
 /* The failover of a failover target does not apply. */
@@ -140,10 +238,14 @@ static void
 add_failovers(struct compiler *c, struct chain_resolver *node,
     const struct resolver_target *from, const struct entry_failover *f)
 {
-	struct json		*list = any_to_tree(&f->targets);
+	struct json		*list = parse_targets(c, from, f);
 	const struct json	*item = list != NULL ? list->child : NULL;
-	size_t			 n;
+	size_t			 n = f->datacenters.n;
 
+	for (const struct json *j = item; j != NULL; j = j->next)
+		n++;
+	c->share_bytes = FOREIGN_BYTES_MAX /
+	    (n > SHARES_MAX ? SHARES_MAX : n > 0 ? n : 1);
 	if (item == NULL && f->datacenters.n == 0)
 		add_failover(c, node, from, resolver_retarget(*from, f->service,
 		    f->subset, NULL));
@@ -208,6 +310,33 @@ set_hash(struct chain *chain, const struct chain_overrides *used)
 	xasprintf(&chain->hash, "%08x", (uint32_t)h);
 }
 
+/* Counts the bytes of everything but the failover. */
+static void
+count_start(struct compiler *c, const struct resolver_target *t,
+    const struct config_entry *resolver, const struct config_entry *defaults)
+{
+	*(is_own(c, t) ? &c->own_bytes : &c->foreign_bytes) +=
+	    target_bytes(c, t, resolver);
+	if (defaults == NULL)
+		return;
+	c->own_bytes += text_bytes(defaults->protocol);
+	for (size_t i = 0; i < defaults->meta.n; i++)
+		c->own_bytes += text_bytes(defaults->meta.item[i].key) +
+		    text_bytes(defaults->meta.item[i].val);
+}
+
+static char *
+size_error(const struct compiler *c)
+{
+	if (c->own_bytes > OWN_BYTES_MAX)
+		return error_format("it is larger than %u bytes; use fewer "
+		    "failover targets, or a shorter Filter, ExternalSNI or "
+		    "Meta", OWN_BYTES_MAX);
+	return error_format("the target of its redirect is larger than %u "
+	    "bytes; shorten that service's Filter or ExternalSNI",
+	    FOREIGN_BYTES_MAX);
+}
+
 /* Returns NULL, or an error that the caller frees. */
 static char *
 compile(const struct server *srv, const struct chain_request *q,
@@ -227,16 +356,19 @@ compile(const struct server *srv, const struct chain_request *q,
 	chain->datacenter = xstrdup(target.datacenter);
 	if ((error = store_resolve(srv->store, &target, &resolver)) != NULL)
 		return error;
+	defaults = store_config(srv->store, KIND_SERVICE_DEFAULTS, q->name);
+	count_start(&c, &target, resolver, defaults);
+	if (is_too_large(&c))
+		return size_error(&c);
 	chain->protocol = store_service_protocol(srv->store, q->name);
 	if (chain->protocol == NULL)
 		chain->protocol = xstrdup("tcp");
 	override(&chain->protocol, q->protocol, &c.used.protocol);
-	defaults = store_config(srv->store, KIND_SERVICE_DEFAULTS, q->name);
 	if (defaults != NULL && defaults->meta.n > 0)
 		strmap_copy(&chain->meta, &defaults->meta);
 	add_resolver(&c, &target, resolver);
 	set_hash(chain, &c.used);
-	return NULL;
+	return is_too_large(&c) ? size_error(&c) : NULL;
 }
 
 static void

@@ -11,8 +11,11 @@
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/store/store_config.h"
 #include "common/codec/msgpack.h"
+#include "common/model/config_validate.h"
 
 #define UPSTREAMS_MAX	4096
+/* The copies of a service's UpstreamConfig, for all upstreams together. */
+#define SETTINGS_BYTES_MAX (1u << 20)
 
 /* The settings of one upstream, under the keys of a proxy's Config. */
 #define UPSTREAM_SETTINGS(F, T)						\
@@ -43,6 +46,7 @@ struct upstream_list {
 	enum upstream_form	 form;
 	struct wbuf		 items;
 	size_t			 n;
+	size_t			 settings_bytes;
 };
 
 static const struct config_entry no_entry;
@@ -137,13 +141,52 @@ list_add(struct upstream_list *list, const struct resolve_name *upstream,
 	schema_encode(&upstream_settings_schema, settings, &list->items);
 }
 
+/*
+ * Returns an upstream's protocol, which the caller frees, or NULL.  An earlier
+ * version can have stored one of any length.
+ */
+static char *
+upstream_protocol(const struct store *s, const char *name)
+{
+	const char *own = entry_or_none(s, KIND_SERVICE_DEFAULTS,
+	    name)->protocol;
+
+	if (strnlen(str_or(own, ""), CONFIG_WORD_MAX + 1) > CONFIG_WORD_MAX)
+		return NULL;
+	return store_service_protocol(s, name);
+}
+
+static size_t
+settings_bytes(const struct upstream_settings *settings)
+{
+	struct wbuf	w;
+	size_t		bytes;
+
+	wb_init(&w, 0);
+	schema_encode(&upstream_settings_schema, settings, &w);
+	bytes = w.len;
+	wb_free(&w);
+	return bytes;
+}
+
+static bool
+list_fits(const struct upstream_list *list)
+{
+	return list->settings_bytes <= SETTINGS_BYTES_MAX;
+}
+
+/*
+ * A repeated upstream is listed once but counted each time, because the agent
+ * makes a copy for each.  The upstream's own protocol is not counted, so that
+ * its entry cannot make the request fail.
+ */
 static void
 add_upstream(const struct store *s, const struct resolve_query *q,
     const struct entry_upstreams *own, const struct resolve_name *upstream,
-    struct upstream_list *list)
+    bool repeated, struct upstream_list *list)
 {
-	char *protocol = store_service_protocol(s, upstream->service.name);
-	struct upstream_settings settings = { .protocol = protocol };
+	struct upstream_settings	 settings = { 0 };
+	char				*protocol = NULL;
 
 	merge(&settings, own->defaults);
 	if (!str_empty(q->gateway.mode))
@@ -154,11 +197,18 @@ add_upstream(const struct store *s, const struct resolve_query *q,
 		if (same_upstream(upstream, u->name, u->peer))
 			merge(&settings, u);
 	}
+	list->settings_bytes += settings_bytes(&settings);
+	if (repeated || !list_fits(list))
+		return;
+	if (str_empty(settings.protocol))
+		settings.protocol = protocol = upstream_protocol(s,
+		    upstream->service.name);
 	list_add(list, upstream, &settings);
 	free(protocol);
 }
 
-static void
+/* Returns false if the settings are too large. */
+static bool
 put_upstreams(const struct store *s, const struct resolve_query *q,
     const struct config_entry *service, struct wbuf *w)
 {
@@ -176,21 +226,24 @@ put_upstreams(const struct store *s, const struct resolve_query *q,
 	wb_init(&list.items, 0);
 	merge(&defaults, own->defaults);
 	list_add(&list, &u, &defaults);
-	for (size_t i = 0; i < n + own->overrides.n; i++) {
-		if (i < n)
-			u = upstream_at(q, i);
-		else {
-			u.service.name = own->overrides.item[i - n].name;
-			u.peer = own->overrides.item[i - n].peer;
-		}
-		if (!is_requested(q, i < n ? i : n, &u))
-			add_upstream(s, q, own, &u, &list);
+	for (size_t i = 0; i < n && list_fits(&list); i++) {
+		u = upstream_at(q, i);
+		add_upstream(s, q, own, &u, is_requested(q, i, &u), &list);
+	}
+	for (size_t i = 0; i < own->overrides.n && list_fits(&list); i++) {
+		u.service.name = own->overrides.item[i].name;
+		u.peer = own->overrides.item[i].peer;
+		/* Without its peer, the name would be another upstream's. */
+		if ((str_empty(u.peer) || list.form == BY_PEERED_NAME) &&
+		    !is_requested(q, n, &u))
+			add_upstream(s, q, own, &u, false, &list);
 	}
 	if (list.n > 0) {
 		(list.form == BY_NAME ? mp_map : mp_array)(w, list.n);
 		wb_bytes(w, list.items.p, list.items.len);
 	}
 	wb_free(&list.items);
+	return list_fits(&list);
 }
 
 /* Copies the global Config, with the service's protocol if it has one. */
@@ -266,16 +319,23 @@ config_entry_resolve_read(struct server *srv, const void *req,
 	META_PUT(&a, meta);
 	merge_proxy(global, service, &a);
 	put_config(&global->config, service->protocol, &config);
-	if (count_upstreams(q) > 0 ||
+	if ((count_upstreams(q) > 0 ||
 	    strcmp(str_or(q->mode, ""), "transparent") == 0 ||
-	    strcmp(str_or(a.mode, ""), "transparent") == 0)
-		put_upstreams(srv->store, q, service, &upstreams);
+	    strcmp(str_or(a.mode, ""), "transparent") == 0) &&
+	    !put_upstreams(srv->store, q, service, &upstreams)) {
+		reply_error(r, "the UpstreamConfig of service \"%s\" is larger "
+		    "than %u bytes when it is copied for each upstream; move "
+		    "large settings from Defaults to Overrides",
+		    str_or(q->name, ""), SETTINGS_BYTES_MAX);
+		goto done;
+	}
 	a.config = (struct bytes){ config.p, config.len, true };
 	*(q->names.n > 0 || (q->upstreams.n > 0 && q->ids.n == 0) ?
 	    &a.by_name : &a.by_id) =
 	    (struct bytes){ upstreams.p, upstreams.len, true };
 	schema_encode(&resolved_schema, &a, &inner);
 	mp_raw(&r->body, inner.p, inner.len);
+done:
 	wb_free(&inner);
 	wb_free(&upstreams);
 	wb_free(&config);

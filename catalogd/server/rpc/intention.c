@@ -15,6 +15,7 @@
 #include "common/model/config_validate.h"
 #include "common/model/intention.h"
 #include "common/types/errors.h"
+#include "common/types/limits.h"
 
 #define MATCHES_MAX	4096	/* names in one request */
 #define ID_LEN		36
@@ -298,6 +299,9 @@ check_apply(const struct server *srv, const struct intention_apply *q)
 	if (same(q->op, "delete"))
 		return NULL;
 	e = store_config(srv->store, KIND_INTENTIONS, x->destination_name);
+	if (strlen(str_or(x->destination_name, "")) > LIMITS_NAME_MAX)
+		return error_format("DestinationName is longer than %d bytes",
+		    LIMITS_NAME_MAX);
 	if (e != NULL && e->sources.n >= INTENTION_SOURCES_MAX)
 		return error_format("service \"%s\" has %d intentions, which "
 		    "is the limit", e->name, INTENTION_SOURCES_MAX);
