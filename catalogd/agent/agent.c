@@ -863,7 +863,7 @@ agent_service_forget(struct agent *a, struct local_service *s)
 	agent_service_synced(a, s, true);
 	RB_REMOVE(local_services, &a->services, s);
 	a->nservices--;
-	budget_release(a->service_budget, s->owner, s->weight);
+	agent_disown_service(a, s);
 	RB_REMOVE(service_names, &a->service_names, s);
 	service_free(s);
 }
@@ -878,7 +878,7 @@ agent_check_forget(struct agent *a, struct local_check *c)
 		alias_stop(a, c);
 	RB_REMOVE(local_checks, &a->checks, c);
 	a->nchecks--;
-	budget_release(a->check_budget, c->owner, c->weight);
+	agent_disown_check(a, c);
 	RB_REMOVE(service_checks, &a->service_checks, c);
 	check_free(c);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
+#include "common/model/owner.h"
 #include "common/model/weight.h"
 #include "common/privsep/condition.h"
 #include "common/types/limits.h"
@@ -36,14 +37,43 @@ agent_owner_of_id(struct agent *a, const char *service_id)
 	return agent_owner_of(s == NULL ? NULL : &s->svc);
 }
 
+/* As on the servers, one account covers both names of a service's token. */
+static const char *
+account_of(struct owner_name *o, const char *owner)
+{
+	return strcmp(owner, AGENT_OWNER_NODE) == 0 ? owner :
+	    owner_of_service(o, owner);
+}
+
+void
+agent_disown_service(struct agent *a, const struct local_service *s)
+{
+	struct owner_name	o;
+
+	if (s->owner != NULL)
+		budget_release(a->service_budget, account_of(&o, s->owner),
+		    s->weight);
+}
+
+void
+agent_disown_check(struct agent *a, const struct local_check *c)
+{
+	struct owner_name	o;
+
+	if (c->owner != NULL)
+		budget_release(a->check_budget, account_of(&o, c->owner),
+		    c->weight);
+}
+
 void
 agent_own_service(struct agent *a, struct local_service *s)
 {
-	if (s->owner != NULL)
-		budget_release(a->service_budget, s->owner, s->weight);
+	struct owner_name	o;
+
+	agent_disown_service(a, s);
 	str_set(&s->owner, agent_owner_of(&s->svc));
 	s->weight = weight_of_service(&s->svc);
-	budget_charge(a->service_budget, s->owner, s->weight);
+	budget_charge(a->service_budget, account_of(&o, s->owner), s->weight);
 }
 
 /* The output does not count, because no result can be refused here. */
@@ -60,14 +90,15 @@ local_weight(const struct health_check *chk, const struct node_service *svc,
 void
 agent_own_check(struct agent *a, struct local_check *c)
 {
+	struct owner_name	o;
+
 	/* The ID of a deleted check's service may have a new owner. */
 	if (c->deleted && c->owner != NULL)
 		return;
-	if (c->owner != NULL)
-		budget_release(a->check_budget, c->owner, c->weight);
+	agent_disown_check(a, c);
 	str_set(&c->owner, agent_owner_of_id(a, c->chk.service_id));
 	c->weight = local_weight(&c->chk, NULL, &c->def);
-	budget_charge(a->check_budget, c->owner, c->weight);
+	budget_charge(a->check_budget, account_of(&o, c->owner), c->weight);
 }
 
 /* An item that changes its owner is new to that owner. */
@@ -94,8 +125,10 @@ static bool
 admits(struct budget *b, const char *name, size_t quota, const char *owner,
     size_t n)
 {
+	struct owner_name	o;
+
 	budget_set_quota(b, quota);
-	if (budget_admits(b, owner, n))
+	if (budget_admits(b, account_of(&o, owner), n))
 		return true;
 	condition_set_budget(name, b);
 	return false;

@@ -18,6 +18,9 @@ const char *agent_owner_of_id(struct agent *, const char *service_id);
 /* These update the item's owner and weight, and charge the item to it. */
 void agent_own_service(struct agent *, struct local_service *);
 void agent_own_check(struct agent *, struct local_check *);
+/* These take the charge back. */
+void agent_disown_service(struct agent *, const struct local_service *);
+void agent_disown_check(struct agent *, const struct local_check *);
 
 /*
  * Returns the weight that the registration of a check would add.  The service

@@ -279,7 +279,7 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 		sync_next(s, now);
 		break;
 	}
-	if (error != NULL && (err_is_denial(error) ||
+	if (error != NULL && (why != NULL || err_is_denial(error) ||
 	    err_is_response_too_large(error)))
 		sync_unread(s, error, now);
 	else if (error != NULL)

@@ -76,7 +76,7 @@ void sync_compare(struct agent *, struct node_service_list *,
 void sync_next(struct sync *, uint64_t now);
 /* What the servers said to the last one. */
 void sync_told(struct sync *, const char *error, uint64_t now);
-/* The read of this node's rows was denied, or its response is too large. */
+/* The read of this node's rows was denied, or its response is unusable. */
 void sync_unread(struct sync *, const char *error, uint64_t now);
 
 #endif

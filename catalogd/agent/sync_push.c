@@ -12,6 +12,7 @@
 #include "catalogd/agent/sync_int.h"
 #include "common/model/consul_version.h"
 #include "common/types/errors.h"
+#include "common/types/limits.h"
 #include "common/types/names.h"
 
 #define HELD_TRIES	5	/* soon after each other, while another has our
@@ -21,7 +22,7 @@
  * What the checks in one registration can take of the servers' limits for a
  * request.  CHECK_VALUES also keeps their number within the limit of 1,024.
  */
-#define BATCH_BYTES	(16u << 20)
+#define BATCH_BYTES	(LIMITS_WRITE_MAX / 2)
 #define BATCH_VALUES	(1u << 17)
 #define CHECK_VALUES	128
 

@@ -49,6 +49,8 @@ static const struct limit {
 	{ "ServiceMeta",	NONE,	256,	256 },
 	{ "NodeMetaFilters",	NONE,	64,	64 },
 	{ "IgnoreCheckIDs",	NAME,	256,	256 },
+	/* A list of rows with more empty ones would not decode. */
+	{ "EnvoyExtensions",	NONE,	32,	NONE },
 	{ "Datacenters",	255,	256,	256 },
 	{ "Ops",		NONE,	128,	128 },	/* as in Consul's API */
 };

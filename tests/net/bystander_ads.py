@@ -151,14 +151,14 @@ def large_checks(t):
     refused(t.register("ads-heavy", Tags=long_tags), "too many checks")
     t.must("PUT", "agent/service/deregister/ads-heavy")
 
-    # Anti-entropy removes these rows again, so one request has to exceed the quota.
-    def in_catalog(n):
+    def in_catalog(n, **service):
         return t.send("PUT", "catalog/register", {
             "Node": "node4", "SkipNodeUpdate": True,
-            "Service": {"ID": "ads-stray", "Service": "ads", "Tags": long_tags},
-            "Checks": [{"Name": f"ads-stray-{i}", "ServiceID": "ads-stray"} for i in range(n)]})
-    refused(in_catalog(600), "too many checks")
-    accepted(in_catalog(200))
+            "Service": {"ID": "ads-stray", "Service": "ads", "Tags": long_tags, **service},
+            "Checks": [{"Name": "ads-stray", "ServiceID": "ads-stray"}] * n})
+    refused(in_catalog(100), "copies of the service's tags")
+    refused(in_catalog(0, Proxy={"EnvoyExtensions": [{}] * 33}), "too many elements")
+    accepted(in_catalog(30))
 
 
 def taken_ids(t):

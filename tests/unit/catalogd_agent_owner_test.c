@@ -76,7 +76,8 @@ START_TEST(the_quota_of_services_refuses_only_the_largest_owner)
 	const struct acl	*acl = token_new("nomad");
 
 	agent = agent_make(&effects);
-	budget_charge(agent->service_budget, "ads", QUOTA_NODE_SERVICES - 1);
+	budget_charge(agent->service_budget, "service ads",
+	    QUOTA_NODE_SERVICES - 1);
 	ck_assert_int_eq(add(acl, "ads", 1, false), 0);
 	ck_assert_int_eq(add(acl, "ads", 2, false), -1);
 	ck_assert_int_eq(add(acl, "ads", 1, false), 0);
@@ -93,9 +94,11 @@ START_TEST(the_quota_of_checks_refuses_only_the_largest_owner)
 	const struct acl	*acl = token_new("nomad");
 
 	agent = agent_make(&effects);
-	budget_charge(agent->check_budget, "ads", QUOTA_NODE_CHECKS - 1);
+	budget_charge(agent->check_budget, "service ads",
+	    QUOTA_NODE_CHECKS - 1);
 	ck_assert_int_eq(add(acl, "ads", 1, true), 0);
 	ck_assert_int_eq(add(acl, "ads", 2, true), -1);
+	ck_assert_int_eq(add(acl, "ads-sidecar-proxy", 1, true), -1);
 	ck_assert_ptr_null(agent_service_find(agent, "ads2"));
 	ck_assert_int_eq(add(acl, "ads", 1, true), 0);
 	ck_assert_int_eq(add(acl, "web", 1, true), 0);
@@ -111,7 +114,7 @@ START_TEST(a_rename_gives_no_room_to_the_largest_owner)
 	const struct acl	*acl = token_new("nomad");
 
 	agent = agent_make(&effects);
-	budget_charge(agent->check_budget, "ads", QUOTA_NODE_CHECKS);
+	budget_charge(agent->check_budget, "service ads", QUOTA_NODE_CHECKS);
 	ck_assert_int_eq(add(acl, "ads1", 1, true), 0);
 	/* This has the same ID, and would take the check along. */
 	ck_assert_int_eq(add(acl, "ads", 11, false), -1);
@@ -130,12 +133,16 @@ START_TEST(a_sidecar_and_its_checks_belong_to_the_destination)
 	    "\"connect-proxy\",\"Port\":1,\"Check\":{\"TTL\":\"1h\"},"
 	    "\"Proxy\":{\"DestinationServiceName\":\"web\"}}", false, 0, err,
 	    sizeof(err)), 0);
-	ck_assert_uint_eq(budget_used_by(agent->service_budget, "web"), 1);
-	ck_assert_uint_eq(budget_used_by(agent->check_budget, "web"), 1);
+	ck_assert_uint_eq(
+	    budget_used_by(agent->service_budget, "service web"), 1);
+	ck_assert_uint_eq(
+	    budget_used_by(agent->check_budget, "service web"), 1);
 	ck_assert_int_eq(register_service(agent, "{\"Name\":\"p\"}", false, 0,
 	    err, sizeof(err)), 0);
-	ck_assert_uint_eq(budget_used_by(agent->service_budget, "p"), 1);
-	ck_assert_uint_eq(budget_used_by(agent->check_budget, "p"), 1);
+	ck_assert_uint_eq(
+	    budget_used_by(agent->service_budget, "service p"), 1);
+	ck_assert_uint_eq(
+	    budget_used_by(agent->check_budget, "service p"), 1);
 	ck_assert_uint_eq(budget_used(agent->check_budget), 1);
 	agent_free(agent);
 	effects_clear(&effects);

@@ -865,7 +865,7 @@ START_TEST(checks_are_weighed_with_tags_that_are_still_in_the_log)
 	await(&a[0]);
 	await(&a[1]);
 	ck_assert_ptr_null(a[0].error);
-	ck_assert_ptr_nonnull(strstr(str_or(a[1].error, ""), "too many checks"));
+	ck_assert_ptr_nonnull(strstr(str_or(a[1].error, ""), "too large"));
 	answer_clear(&a[0]);
 	answer_clear(&a[1]);
 	closed_clear(&c);

@@ -500,7 +500,7 @@ START_TEST(tags_from_the_server_need_room_for_their_copies_in_checks)
 	held_node(&h, &b);
 	register_service(b.a, "{\"Name\":\"ads\",\"EnableTagOverride\":true,"
 	    "\"Check\":{\"TTL\":\"1h\"}}", false, 0, err, sizeof(err));
-	budget_charge(b.a->check_budget, "ads", QUOTA_NODE_CHECKS - 2);
+	budget_charge(b.a->check_budget, "service ads", QUOTA_NODE_CHECKS - 2);
 	s = held_service(&h, &b, "ads");
 	strs_add(&s->tags, memset(tag, 't', sizeof(tag) - 1));
 	full(&b, &h);
@@ -1308,13 +1308,16 @@ START_TEST(nothing_is_asked_before_gossip_knows_this_node)
 }
 END_TEST
 
-START_TEST(answer_that_is_garbage_fails_the_run)
+START_TEST(changes_are_pushed_although_the_response_is_garbage)
 {
 	struct bench	 b;
 
 	setup(&b);
 	sync_run(b.s, b.now);
 	sync_answer(b.s, NULL, (const uint8_t *)"\xc1", 1, b.now);
+	ck_assert_ptr_nonnull(strstr(warned, "cannot read"));
+	called(&b, "Catalog.Register");
+	answer_ok(&b);
 	ck_assert_uint_ge(sync_run(b.s, b.now), b.now + 15 * SEC);
 	teardown(&b);
 }
@@ -1405,4 +1408,4 @@ UNIT_MAIN("catalogd_sync",
     leaving_pushes_nothing_more,
     write_is_answered_when_it_is_told_or_cannot_be,
     nothing_is_asked_before_gossip_knows_this_node,
-    answer_that_is_garbage_fails_the_run)
+    changes_are_pushed_although_the_response_is_garbage)

@@ -55,15 +55,16 @@ struct catalog_write {
 	struct server		*srv;
 	const struct store	*store;		/* has the rows it replaces */
 	struct reply		*reply;
+	struct quota_copies	*copies;
 	const char		*node;
 	bool			 external;	/* the node, after the write */
 };
 
 static struct catalog_write
 write_to(struct server *srv, const struct store *store, const char *node,
-    struct reply *r)
+    struct quota_copies *copies, struct reply *r)
 {
-	return (struct catalog_write){ srv, store, r, node,
+	return (struct catalog_write){ srv, store, r, copies, node,
 	    store_use_is_external(store_node(store, node)) };
 }
 
@@ -144,7 +145,18 @@ service_fits(const struct catalog_write *w, const struct node_service *s)
 	    weight_of_service(s)));
 }
 
-/* s is a service that the same request registers, or NULL. */
+/* with is a service that the same request registers, or NULL. */
+static const struct node_service *
+service_of(const struct catalog_write *w, const struct health_check *c,
+    const struct node_service *with)
+{
+	if (with != NULL &&
+	    strcasecmp(str_or(with->id, ""), str_or(c->service_id, "")) == 0)
+		return with;
+	return store_service(w->store, w->node, c->service_id);
+}
+
+/* s is the check's service, or NULL. */
 static bool
 check_has_room(const struct catalog_write *w, const struct health_check *c,
     const struct node_service *s)
@@ -153,9 +165,6 @@ check_has_room(const struct catalog_write *w, const struct health_check *c,
 	struct health_check stored = *c;
 	struct owner_name o, former;
 
-	if (s == NULL ||
-	    strcasecmp(str_or(s->id, ""), str_or(c->service_id, "")) != 0)
-		s = store_service(w->store, w->node, c->service_id);
 	/* The store copies these into the check. */
 	if (s != NULL) {
 		stored.service_name = s->service;
@@ -174,10 +183,21 @@ check_has_room(const struct catalog_write *w, const struct health_check *c,
 }
 
 static bool
-check_size_fits(const struct health_check *c, struct reply *r)
+check_size_fits(const struct catalog_write *w, const struct health_check *c,
+    const struct node_service *s)
 {
-	return size_fits("check", &health_check_schema, c, QUOTA_CATALOG_BYTES,
-	    r);
+	for (size_t i = 0; s != NULL && i < s->tags.n; i++) {
+		w->copies->tags++;
+		w->copies->bytes += strlen(str_or(s->tags.item[i], ""));
+	}
+	if (w->copies->tags <= QUOTA_COPIED_TAGS &&
+	    w->copies->bytes <= QUOTA_COPIED_BYTES)
+		return size_fits("check", &health_check_schema, c,
+		    QUOTA_CATALOG_BYTES, w->reply);
+	reply_error(w->reply, "the request is too large with the copies of the "
+	    "service's tags in each check (limit: %u tags and %u bytes); send "
+	    "fewer checks at once", QUOTA_COPIED_TAGS, QUOTA_COPIED_BYTES);
+	return false;
 }
 
 /* An agent's new status must arrive, even if there is no room for its output. */
@@ -205,18 +225,22 @@ quota_register(struct server *srv, struct register_request *q, struct reply *r)
 	    .address = q->address, .datacenter = q->datacenter,
 	    .tagged_addresses = q->tagged_addresses, .meta = q->node_meta,
 	    .locality = q->locality };
+	const struct node_service *s;
+	struct quota_copies copies = { 0 };
 	struct catalog_write w;
 
 	if (is_exempt(r))
 		return true;
-	w = write_to(srv, srv->store, q->node, r);
+	w = write_to(srv, srv->store, q->node, &copies, r);
 	if ((store_register_writes_node(srv->store, q) && !node_fits(&w, &n)) ||
 	    (q->service != NULL && !service_fits(&w, q->service)))
 		return false;
-	for (size_t i = 0; i < q->checks.n; i++)
-		if (!check_size_fits(&q->checks.item[i], r) ||
-		    !result_has_room(&w, &q->checks.item[i], q->service))
+	for (size_t i = 0; i < q->checks.n; i++) {
+		s = service_of(&w, &q->checks.item[i], q->service);
+		if (!check_size_fits(&w, &q->checks.item[i], s) ||
+		    !result_has_room(&w, &q->checks.item[i], s))
 			return false;
+	}
 	return true;
 }
 
@@ -229,27 +253,29 @@ is_put(const char *verb)
 
 bool
 quota_txn_op(struct server *srv, const struct store *store,
-    const struct txn_op *op, struct reply *r)
+    const struct txn_op *op, struct quota_copies *copies, struct reply *r)
 {
+	const struct node_service *s;
 	struct catalog_write w;
 
 	if (is_exempt(r) || op->kv != NULL)
 		return true;
 	if (op->node != NULL) {
-		w = write_to(srv, store, op->node->node.node, r);
+		w = write_to(srv, store, op->node->node.node, copies, r);
 		return !is_put(op->node->verb) ||
 		    node_fits(&w, &op->node->node);
 	}
 	if (op->service != NULL) {
-		w = write_to(srv, store, op->service->node, r);
+		w = write_to(srv, store, op->service->node, copies, r);
 		return !is_put(op->service->verb) ||
 		    service_fits(&w, &op->service->service);
 	}
 	if (op->check == NULL || !is_put(op->check->verb))
 		return true;
-	w = write_to(srv, store, op->check->check.node, r);
-	return check_size_fits(&op->check->check, r) &&
-	    check_has_room(&w, &op->check->check, NULL);
+	w = write_to(srv, store, op->check->check.node, copies, r);
+	s = service_of(&w, &op->check->check, NULL);
+	return check_size_fits(&w, &op->check->check, s) &&
+	    check_has_room(&w, &op->check->check, s);
 }
 
 static bool

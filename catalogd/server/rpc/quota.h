@@ -11,6 +11,7 @@
 #define CATALOGD_SERVER_RPC_QUOTA_H
 
 #include <stdbool.h>
+#include <stddef.h>
 
 struct coordinate_update;
 struct prepared_query;
@@ -31,13 +32,23 @@ struct txn_op;
 #define QUOTA_QUERY_BYTES	(16u << 10)
 
 /*
+ * Every server copies a service's tags into each check that a request writes.
+ * These are the copies of one request so far.  Begin with zeroes.
+ */
+struct quota_copies {
+	size_t	tags, bytes;
+};
+#define QUOTA_COPIED_TAGS	(1u << 17)
+#define QUOTA_COPIED_BYTES	(8u << 20)
+
+/*
  * These two expect a request whose defaults are filled in.  The first removes
  * the output of a check whose new status would otherwise be refused.
  */
 bool quota_register(struct server *, struct register_request *, struct reply *);
 /* The store has the operation's rows as the earlier operations leave them. */
 bool quota_txn_op(struct server *, const struct store *, const struct txn_op *,
-    struct reply *);
+    struct quota_copies *, struct reply *);
 /* For a session that is about to be created. */
 bool quota_session(struct server *, const struct session *,
     struct reply *);

@@ -129,6 +129,7 @@ struct review {
 	const struct acl	*acl;		/* NULL allows everything */
 	struct txn_op_vec	*ops;
 	struct txn_error_vec	*errors;
+	struct quota_copies	 copies;
 };
 
 /* Authorizes and validates operation i, which will find the rows in st. */
@@ -150,7 +151,7 @@ check_op(const struct store *st, size_t i, void *arg)
 		check_txn_service(op->service, &r);
 	if (r.error == NULL &&
 	    !lease_refuses_write(v->srv, written_node(op), &r) &&
-	    quota_txn_op(v->srv, st, op, &r))
+	    quota_txn_op(v->srv, st, op, &v->copies, &r))
 		return true;
 	e = VEC_ADD(v->errors);
 	e->op_index = (int64_t)i;
@@ -183,7 +184,7 @@ static bool
 check_ops(struct server *srv, const struct acl *acl,
     struct txn_op_vec *ops, struct txn_error_vec *errors)
 {
-	struct review v = { srv, acl, ops, errors };
+	struct review v = { srv, acl, ops, errors, { 0, 0 } };
 	size_t i;
 
 	if (acl != NULL && acl_is_manager(acl))
