@@ -64,11 +64,14 @@ static int
 refuse_rivals(const struct request *r, const struct claim *claim,
     unsigned kinds)
 {
-	struct claim	*other = NULL;
+	struct claim	*other = NULL, *next;
 	bool		 sharable;
 
 	while ((other = claim_next_rival(r->agent->claims, claim, kinds,
 	    other)) != NULL) {
+		while (other->of == r->old &&
+		    (next = claim_next_in_group(claim, other)) != NULL)
+			other = next;
 		sharable = is_sharable(claim, other);
 		if (other->of != r->old && !(sharable &&
 		    claim_may_write(r->agent, r->acl, other->of->owner)))
@@ -145,15 +148,14 @@ admit_request(const struct request *r, const struct claim *claim)
 }
 
 /*
- * Returns true if the callers of a registered address could reach the other
- * claim's listener.  A public port conflicts only on this host, because
- * sidecars on other hosts often use the same number.
+ * Returns true if the callers of a registered address could reach the listener
+ * of a rival.  A public port conflicts only on this host, because sidecars on
+ * other hosts often use the same number.
  */
 static bool
 could_intercept(const struct claim *other, const struct claim *claim)
 {
-	if (!claim_is_rival(claim, other) ||
-	    (listen_is_loopback(&other->at) && !listen_is_loopback(&claim->at)))
+	if (listen_is_loopback(&other->at) && !listen_is_loopback(&claim->at))
 		return false;
 	return other->kind == CLAIM_UPSTREAM || (other->kind == CLAIM_PUBLIC &&
 	    !claim->named && listen_is_wildcard(&claim->at));
@@ -165,7 +167,8 @@ admit_registered(const struct request *r, const struct claim *claim)
 {
 	struct claim *other = NULL;
 
-	while ((other = claim_next(r->agent->claims, claim->at.port,
+	while ((other = claim_search(r->agent->claims, claim,
+	    TRAIT_OTHER_KINDS(CLAIM_LISTENER) | TRAIT_NOT_IN_FORCE,
 	    other)) != NULL)
 		if (could_intercept(other, claim) &&
 		    !claim_may_write(r->agent, r->acl, other->of->owner))

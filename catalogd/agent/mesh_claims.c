@@ -1,5 +1,5 @@
 /*
- * The table of claims, and how claims begin and end; see mesh_claims.h.
+ * How claims begin and end; see mesh_claims.h.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,68 +9,6 @@
 
 #define ENDED_MAX	1024	/* claims that are remembered after their end */
 #define VERIFY_MS	1000	/* between attempts to resolve the tokens */
-
-/* ---- searches ---- */
-
-static bool
-is_in_force(const struct claimant *c)
-{
-	return c->life == CLAIMANT_CURRENT || c->life == CLAIMANT_RESERVED;
-}
-
-struct claim *
-claim_next(const struct mesh_claims *all, uint16_t port, struct claim *claim)
-{
-	while ((claim = listen_table_next(&all->table, port, claim)) != NULL &&
-	    !is_in_force(claim->of))
-		continue;
-	return claim;
-}
-
-bool
-claim_is_rival(const struct claim *a, const struct claim *b)
-{
-	return listen_overlaps(&a->at, &b->at) &&
-	    !(a->named && listen_is_loopback(&b->at)) &&
-	    !(b->named && listen_is_loopback(&a->at)) &&
-	    strcmp(a->of->owner, b->of->owner) != 0;
-}
-
-struct claim *
-claim_next_rival(const struct mesh_claims *all, const struct claim *claim,
-    unsigned kinds, struct claim *other)
-{
-	while ((other = claim_next(all, claim->at.port, other)) != NULL)
-		if ((other->kind & kinds) != 0 && !other->waiting &&
-		    claim_is_rival(claim, other))
-			break;
-	return other;
-}
-
-/* Returns the owner's next equal claim, ended or not.  Begin with NULL. */
-static struct claim *
-next_same(const struct mesh_claims *all, const struct claim *claim,
-    struct claim *other)
-{
-	while ((other = listen_table_next(&all->table, claim->at.port,
-	    other)) != NULL)
-		if (other != claim && other->kind == claim->kind &&
-		    other->named == claim->named &&
-		    strcmp(other->address, claim->address) == 0 &&
-		    strcmp(other->of->owner, claim->of->owner) == 0)
-			break;
-	return other;
-}
-
-struct claim *
-claim_find_same(const struct mesh_claims *all, const struct claim *claim)
-{
-	struct claim *same = NULL;
-
-	while ((same = next_same(all, claim, same)) != NULL && same->waiting)
-		continue;
-	return same;
-}
 
 bool
 mesh_claims_use_port(const struct agent *a, uint16_t port, const char *owner)
@@ -102,6 +40,15 @@ includes(const struct claim *a, const struct claim *b)
 	return (!a->named || b->named) && listen_includes(&a->at, &b->at);
 }
 
+/* Like claim_next_rival(), but the rival is privileged. */
+static struct claim *
+next_privileged(const struct mesh_claims *all, const struct claim *claim,
+    unsigned kinds, struct claim *previous)
+{
+	return claim_search(all, claim, TRAIT_OTHER_KINDS(kinds) |
+	    TRAIT_NOT_IN_FORCE | TRAIT_WAITING | TRAIT_PLAIN, previous);
+}
+
 /* A token that may write a privileged owner of a port could act as that. */
 static bool
 gives_privilege(const struct agent *a, const struct acl *acl,
@@ -111,9 +58,9 @@ gives_privilege(const struct agent *a, const struct acl *acl,
 
 	if (acl_writes_all(acl, ACL_SERVICE))
 		return true;
-	while ((other = claim_next_rival(a->claims, claim,
+	while ((other = next_privileged(a->claims, claim,
 	    CLAIM_APPLICATION | CLAIM_UPSTREAM, other)) != NULL)
-		if (other->privileged && includes(other, claim) &&
+		if (includes(other, claim) &&
 		    claim_may_write(a, acl, other->of->owner))
 			return true;
 	return false;
@@ -123,13 +70,7 @@ gives_privilege(const struct agent *a, const struct acl *acl,
 static bool
 is_contested(const struct mesh_claims *all, const struct claim *claim)
 {
-	struct claim *other = NULL;
-
-	while ((other = listen_table_next(&all->table, claim->at.port,
-	    other)) != NULL)
-		if (claim_is_rival(claim, other))
-			return true;
-	return false;
+	return claim_search(all, claim, 0, NULL) != NULL;
 }
 
 /* Returns false if the token is not resolved yet.  Root registers without. */
@@ -150,6 +91,7 @@ verify(struct agent *a, struct claim *claim)
 	else if (found == RIGHTS_KNOWN)
 		claim->privileged = gives_privilege(a, acl, claim);
 	claim->unverified = false;
+	claim_changed(a->claims, claim);
 	a->claims->changes++;
 	return true;
 }
@@ -172,7 +114,7 @@ verify_all(struct agent *a, uint64_t now)
 static void
 remove_ended(struct mesh_claims *all, struct claimant *c)
 {
-	listen_table_remove(&c->claims.item[0].at);
+	claim_remove(all, &c->claims.item[0]);
 	TAILQ_REMOVE(&all->ended, c, entry);
 	budget_release(all->ended_budget, c->owner, 1);
 	all->unsettled |= c->life == CLAIMANT_RESERVED;
@@ -198,7 +140,7 @@ evict_ended(struct mesh_claims *all)
 void
 claims_add_ended(struct mesh_claims *all, struct claimant *c)
 {
-	listen_table_add(&all->table, &c->claims.item[0].at);
+	claim_insert(all, &c->claims.item[0]);
 	TAILQ_INSERT_TAIL(&all->ended, c, entry);
 	budget_charge(all->ended_budget, c->owner, 1);
 	if (c->life == CLAIMANT_RESERVED)
@@ -225,10 +167,9 @@ has_lost(const struct mesh_claims *all, const struct claim *claim)
 
 	if (claim->privileged && is_from_api(claim->of))
 		return false;
-	while ((other = claim_next_rival(all, claim,
+	while ((other = next_privileged(all, claim,
 	    CLAIM_APPLICATION | CLAIM_LISTENER, other)) != NULL)
-		if (other->privileged && (!claim->privileged ||
-		    includes(other, claim)))
+		if (!claim->privileged || includes(other, claim))
 			return true;
 	return false;
 }
@@ -242,7 +183,7 @@ retire(struct mesh_claims *all, const struct claim *claim)
 
 	if (claim->waiting || claim->overruled)
 		return;
-	while ((same = next_same(all, claim, same)) != NULL)
+	while ((same = claim_next_same(all, claim, same)) != NULL)
 		if (same->of->life != CLAIMANT_RECALLED &&
 		    (!same->waiting || same->returning))
 			return;
@@ -267,6 +208,7 @@ expire_reservations(struct mesh_claims *all, uint64_t now)
 			c->until = now + MESH_RESERVED_MS;
 		if (c->until <= now) {
 			c->life = CLAIMANT_FORMER;
+			claim_changed(all, &c->claims.item[0]);
 			all->unsettled = true;
 			all->changes++;
 		} else if (c->until < all->expire_at)
@@ -290,13 +232,14 @@ void
 claims_displace(struct agent *a, const struct claim *claim)
 {
 	struct mesh_claims	*all = a->claims;
+	const unsigned		 without = TRAIT_CURRENT | TRAIT_RECALLED;
 	struct claim		*other, *next;
 
-	for (other = listen_table_next(&all->table, claim->at.port, NULL);
-	    other != NULL; other = next) {
-		next = listen_table_next(&all->table, claim->at.port, other);
-		if (displaces(a, claim, other->of) &&
-		    claim_is_rival(claim, other))
+	for (other = claim_search(all, claim, without, NULL); other != NULL;
+	    other = next) {
+		if ((next = claim_next_in_group(claim, other)) == NULL)
+			next = claim_search(all, claim, without, other);
+		if (displaces(a, claim, other->of))
 			remove_ended(all, other->of);
 	}
 }
@@ -314,8 +257,9 @@ inherit(struct mesh_claims *all, struct claim *claim)
 	struct claim	*same, *next;
 	bool		 found = false, privileged = false;
 
-	for (same = next_same(all, claim, NULL); same != NULL; same = next) {
-		next = next_same(all, claim, same);
+	for (same = claim_next_same(all, claim, NULL); same != NULL;
+	    same = next) {
+		next = claim_next_same(all, claim, same);
 		found = true;
 		privileged |= same->privileged;
 		if (same->of->life == CLAIMANT_RECALLED)
@@ -360,7 +304,7 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 	claim->unverified &= !claim->privileged;
 	if (!known && !claim->unverified)
 		claims_displace(a, claim);
-	listen_table_add(&all->table, &claim->at);
+	claim_insert(all, claim);
 }
 
 /* Replaces the claimant of a service or check. */
@@ -402,7 +346,7 @@ mesh_claims_release(struct agent *a, struct claimant **claimant)
 	if (all == NULL || c == NULL)
 		return;
 	for (size_t i = 0; i < c->claims.n; i++) {
-		listen_table_remove(&c->claims.item[i].at);
+		claim_remove(all, &c->claims.item[i]);
 		retire(all, &c->claims.item[i]);
 	}
 	TAILQ_REMOVE(&all->current, c, entry);

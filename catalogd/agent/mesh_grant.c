@@ -19,22 +19,19 @@ keeps_access(const struct claim *claim)
 static const struct claim *
 find_overruler(const struct mesh_claims *all, const struct claim *claim)
 {
-	struct claim	*other = NULL;
-	unsigned	 rivals;
+	const unsigned	 without = TRAIT_NOT_IN_FORCE | TRAIT_PLAIN;
+	struct claim	*other;
 
 	if (keeps_access(claim))
 		return NULL;
-	while ((other = claim_next(all, claim->at.port, other)) != NULL) {
-		if (claim->kind != CLAIM_TARGET)
-			rivals = other->privileged ?
-			    CLAIM_APPLICATION | CLAIM_LISTENER : 0;
-		else
-			rivals = (other->privileged ? CLAIM_APPLICATION : 0) |
-			    (other->waiting ? 0 : CLAIM_UPSTREAM);
-		if ((other->kind & rivals) != 0 && claim_is_rival(claim, other))
-			break;
-	}
-	return other;
+	if (claim->kind != CLAIM_TARGET)
+		return claim_search(all, claim, without |
+		    TRAIT_OTHER_KINDS(CLAIM_APPLICATION | CLAIM_LISTENER),
+		    NULL);
+	other = claim_search(all, claim,
+	    without | TRAIT_OTHER_KINDS(CLAIM_APPLICATION), NULL);
+	return other != NULL ? other :
+	    claim_next_rival(all, claim, CLAIM_UPSTREAM, NULL);
 }
 
 /* ---- listeners ---- */
@@ -95,6 +92,7 @@ grant_listeners(struct agent *a)
 			claim->of->version = ++all->changes;
 		}
 		claim->returning = false;
+		claim_changed(all, claim);
 	}
 	free(waiting);
 }
@@ -135,6 +133,7 @@ overrule(struct mesh_claims *all, unsigned kinds)
 				continue;
 			claim->overruled = !claim->overruled;
 			claim->waiting = claim->kind != CLAIM_TARGET;
+			claim_changed(all, claim);
 			c->version = ++all->changes;
 		}
 }
@@ -233,15 +232,35 @@ use_of(const struct claim *claim)
 	return 0;
 }
 
+/*
+ * Returns true if the claim of a check cannot change what checkd allows.  Such
+ * claims are left out, because checkd reads all entries of a port for each
+ * connection.  A plain one matters only for an HTTP check of a rival's target.
+ */
+static bool
+is_needless(const struct mesh_claims *all, const struct claim *claim,
+    const struct claim *listed)
+{
+	if (listed != NULL && listed->traits == claim->traits &&
+	    keeps_access(listed) == keeps_access(claim) &&
+	    listen_compare_ip(&listed->at, &claim->at) == 0 &&
+	    strcmp(listed->of->owner, claim->of->owner) == 0)
+		return true;
+	return !keeps_access(claim) && (claim->kind == CLAIM_PROBED ||
+	    claim_next_rival(all, claim, CLAIM_TARGET, NULL) == NULL);
+}
+
 static void
 list_port(const struct mesh_claims *all, uint16_t port, struct mesh_ports *list)
 {
-	struct claim		*claim = NULL;
+	struct claim		*claim = NULL, *last = NULL;
 	struct mesh_port	*item;
 
 	while ((claim = claim_next(all, port, claim)) != NULL) {
-		if (use_of(claim) == 0)
+		if (use_of(claim) == 0 || ((claim->kind & CLAIM_CHECKED) != 0 &&
+		    is_needless(all, claim, last)))
 			continue;
+		last = claim;
 		item = VEC_ADD(&list->ports);
 		item->use = use_of(claim);
 		item->service = xstrdup(claim->of->owner);

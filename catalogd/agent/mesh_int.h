@@ -2,13 +2,16 @@
  * The structs that the files of the claims share; see mesh_claims.h.
  *
  *	mesh_addresses.c	what a registration claims
- *	mesh_claims.c		the table, and how claims begin and end
+ *	mesh_table.c		the table and its searches
+ *	mesh_claims.c		how claims begin and end
  *	mesh_admit.c		what the API refuses
  *	mesh_grant.c		what sidecars and checks may use
  *	mesh_record.c		the record for a restart
  */
 #ifndef CATALOGD_AGENT_MESH_INT_H
 #define CATALOGD_AGENT_MESH_INT_H
+
+#include <bsd/sys/tree.h>
 
 #include "catalogd/agent/mesh_claims.h"
 #include "common/proxy/listen_table.h"
@@ -30,7 +33,30 @@ enum claim_kind {
 #define CLAIM_CHECKED		(CLAIM_PROBED | CLAIM_REQUESTED)
 #define CLAIM_ANY		(~0u)
 
+/*
+ * A claim's traits are its kind and these bits.  A search returns only one of
+ * an owner's claims with equal traits, so everything that a caller tests in the
+ * result has to be a trait.
+ */
+enum claim_trait {
+	TRAIT_CURRENT = 1 << 6,
+	TRAIT_RESERVED = 1 << 7,
+	TRAIT_FORMER = 1 << 8,
+	TRAIT_RECALLED = 1 << 9,
+	TRAIT_PLAIN = 1 << 10,		/* not privileged */
+	TRAIT_WAITING = 1 << 11,
+	TRAIT_RETURNING = 1 << 12,
+	TRAIT_NAMED = 1 << 13,
+	TRAIT_SERVED = 1 << 14,
+	TRAIT_SCOPE = 1 << 15		/* times enum listen_scope */
+};
+
+#define TRAIT_NOT_IN_FORCE	(TRAIT_FORMER | TRAIT_RECALLED)
+#define TRAIT_OTHER_KINDS(kinds) ((TRAIT_CURRENT - 1) & ~(unsigned)(kinds))
+
 struct claim {
+	RB_ENTRY(claim)		 node;
+	unsigned		 traits;	/* while it is in the table */
 	struct listen_entry	 at;
 	struct claimant		*of;
 	char			*address;
@@ -68,7 +94,7 @@ struct claimant {
 };
 
 struct mesh_claims {
-	struct listen_table	 table;
+	RB_HEAD(claim_tree, claim) table;
 	TAILQ_HEAD(, claimant)	 current, sidecars, ended;
 	struct budget		*budget, *ended_budget;
 	size_t			 nclaims;	/* of the current claimants */
@@ -100,20 +126,41 @@ const struct claimant *claimant_predecessor(const struct claimant *old,
 /* Returns true if the agent listens on the address. */
 bool claim_is_agents_own(const struct agent *, const struct claim *);
 
-/* ---- mesh_claims.c ---- */
+/* ---- mesh_table.c ---- */
 
+void claim_insert(struct mesh_claims *, struct claim *);
+void claim_remove(struct mesh_claims *, struct claim *);
+/* Call this when a trait of a claim in the table may have changed. */
+void claim_changed(struct mesh_claims *, struct claim *);
+
+/* A rival has another owner and an overlapping address. */
 bool claim_is_rival(const struct claim *, const struct claim *);
+
 /*
- * These return the next current or reserved claim, or NULL.  Begin with NULL.
- * A rival has another owner, an overlapping address and one of the kinds, and
- * does not wait.
+ * The searches take their previous result, or NULL to begin, and return NULL at
+ * the end.  This one returns every current or reserved claim of the port.
  */
 struct claim *claim_next(const struct mesh_claims *, uint16_t port,
     struct claim *);
+/*
+ * Returns the rivals that have none of the traits in without, but only the
+ * first of each group.  A group has one owner and equal traits.
+ */
+struct claim *claim_search(const struct mesh_claims *, const struct claim *,
+    unsigned without, struct claim *);
+/* The same for current or reserved rivals of the kinds that do not wait. */
 struct claim *claim_next_rival(const struct mesh_claims *, const struct claim *,
     unsigned kinds, struct claim *);
+/* Returns the rival that follows this one in its group, or NULL. */
+struct claim *claim_next_in_group(const struct claim *, struct claim *rival);
+/* Returns the owner's equal claims, ended or not, but one of each group. */
+struct claim *claim_next_same(const struct mesh_claims *, const struct claim *,
+    struct claim *);
 /* Returns an equal claim of the owner that does not wait, or NULL. */
 struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
+
+/* ---- mesh_claims.c ---- */
+
 bool claim_may_write(const struct agent *, const struct acl *,
     const char *owner);
 /* Takes a claimant that has one claim and is not current. */

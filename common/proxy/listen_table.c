@@ -121,6 +121,28 @@ listen_is_wildcard(const struct listen_entry *entry)
 	return same(entry->ip, any4) || same(entry->ip, any6);
 }
 
+enum listen_scope
+listen_scope(const struct listen_entry *entry)
+{
+	if (listen_is_wildcard(entry))
+		return is_ipv4(entry->ip) ? LISTEN_ANY4 : LISTEN_ANY6;
+	if (is_loopback(entry->ip))
+		return LISTEN_LOOPBACK;
+	return is_ipv4(entry->ip) ? LISTEN_IPV4 : LISTEN_IPV6;
+}
+
+static const uint8_t *
+canonical_ip(const struct listen_entry *entry)
+{
+	return same(entry->ip, loopback6) ? loopback4 : entry->ip;
+}
+
+int
+listen_compare_ip(const struct listen_entry *a, const struct listen_entry *b)
+{
+	return memcmp(canonical_ip(a), canonical_ip(b), IP_LEN);
+}
+
 /* Returns the port, or -1. */
 static int
 split_target(const char *target, char *host, size_t len)
@@ -168,8 +190,7 @@ listen_target_parse(struct listen_target *t, const char *text)
 bool
 listen_overlaps(const struct listen_entry *a, const struct listen_entry *b)
 {
-	const uint8_t *x = same(a->ip, loopback6) ? loopback4 : a->ip;
-	const uint8_t *y = same(b->ip, loopback6) ? loopback4 : b->ip;
+	const uint8_t *x = canonical_ip(a), *y = canonical_ip(b);
 
 	return a->port == b->port &&
 	    (same(x, y) || wildcard_covers(x, y) || wildcard_covers(y, x));

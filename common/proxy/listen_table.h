@@ -41,6 +41,14 @@ void listen_table_remove(struct listen_entry *);
 void *listen_table_next(const struct listen_table *, uint16_t port,
     const void *previous);
 
+/* Whether a wildcard overlaps an address depends only on their scopes. */
+enum listen_scope {
+	LISTEN_ANY6, LISTEN_ANY4, LISTEN_LOOPBACK, LISTEN_IPV4, LISTEN_IPV6
+};
+
+enum listen_scope listen_scope(const struct listen_entry *);
+/* Orders the IP addresses like memcmp(3), but ::1 equals 127.0.0.1. */
+int listen_compare_ip(const struct listen_entry *, const struct listen_entry *);
 bool listen_is_loopback(const struct listen_entry *);
 bool listen_is_wildcard(const struct listen_entry *);
 /*

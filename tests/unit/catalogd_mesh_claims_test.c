@@ -1,6 +1,8 @@
 /*
  * The owners of the mesh's ports: reservations, and stored registrations.
  */
+#include <time.h>
+
 #include "catalogd/agent/mesh_claims.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
@@ -156,6 +158,63 @@ START_TEST(the_token_decides_where_there_is_no_record)
 }
 END_TEST
 
+/* Two owners take turns, and every third service claims a wildcard. */
+static struct agent *
+begin_with_many(const struct strs *record, int n, int ports)
+{
+	struct agent	*a = begin(record);
+	char		 json[200], address[20];
+
+	for (int i = 0; i < n; i++) {
+		snprintf(address, sizeof(address), "127.1.%d.%d", i / 250,
+		    i % 250);
+		snprintf(json, sizeof(json), "{\"ID\":\"s%d\",\"Name\":\"%s\","
+		    "\"Address\":\"%s\",\"Port\":%d}", i,
+		    i % 2 == 0 ? "ads" : "ads-sidecar-proxy",
+		    i % 3 == 0 ? "" : address, 1000 + i % ports);
+		restore(a, json, "secret");
+	}
+	mesh_claims_loaded(a);
+	(void)mesh_claims_run(a, 0);
+	return a;
+}
+
+/* Returns the CPU time to add, reload and remove the claims of n services. */
+static clock_t
+cost_of_claims(int n, int ports)
+{
+	const clock_t	 start = clock();
+	struct strs	 record = { 0 };
+	struct agent	*a = begin_with_many(NULL, n, ports);
+	char		 id[20];
+
+	mesh_claims_record(a, &record);
+	ck_assert_uint_eq(record.n, n);
+	end(a);
+	a = begin_with_many(&record, n, ports);
+	for (int i = 0; i < n; i++) {
+		snprintf(id, sizeof(id), "s%d", i);
+		agent_deregister_service(a, id, 0);
+	}
+	strs_clear(&record);
+	end(a);
+	return clock() - start;
+}
+
+START_TEST(claims_on_one_port_cost_no_more_than_others)
+{
+	const int	 n = 4000;
+	clock_t		 spread;
+
+	found = RIGHTS_KNOWN;
+	rights = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
+	spread = cost_of_claims(n, n);
+	ck_assert_int_lt(cost_of_claims(n, 1), 4 * spread);
+	acl_drop(rights);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     the_largest_owner_loses_its_reservations,
-    the_token_decides_where_there_is_no_record)
+    the_token_decides_where_there_is_no_record,
+    claims_on_one_port_cost_no_more_than_others)
