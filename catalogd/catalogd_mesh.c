@@ -9,8 +9,12 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/sidecar/sidecars.h"
 
-/* Each pass handles all claims, so the pause after it grows with them. */
+/*
+ * The pause after a pass grows with the claims that it handles.  Every changed
+ * sidecar waits for the next announcement, so that pause has a limit.
+ */
 #define CLAIMS_PER_MS	10
+#define ANNOUNCE_MAX_MS	500
 #define RECORD_PAUSE_MS	50
 
 static void
@@ -70,7 +74,8 @@ catalogd_mesh_run(struct catalogd *c, uint64_t now)
 	if (m->outdated && !m->unconfirmed) {
 		if (now >= m->announce_at) {
 			announce(c, false);
-			m->announce_at = now + pause_ms;
+			m->announce_at = now + (pause_ms < ANNOUNCE_MAX_MS ?
+			    pause_ms : ANNOUNCE_MAX_MS);
 		} else if (m->announce_at < at)
 			at = m->announce_at;
 	}
