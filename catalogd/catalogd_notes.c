@@ -170,23 +170,31 @@ has_failed(struct agent *a, const struct local_service *s)
 	return false;
 }
 
+/* Returns true if this pass has handled the service already. */
+static bool
+is_seen(const struct notes_own *o, const char *id)
+{
+	size_t	at = position(o, id);
+
+	return at < o->n && o->item[at].seen && strcmp(o->item[at].id, id) == 0;
+}
+
 /* Returns false if there is no room for the service. */
 static bool
 say(struct catalogd *c, struct local_service *s)
 {
 	struct said_one		*i;
 	struct view_entry	 e;
-	bool			 denied = is_denied(c->agent, s);
+	bool			 denied;
 
-	if (agent_service_withheld(s))
+	if (agent_service_withheld(s) || is_seen(c->notes, s->svc.id))
 		return true;
+	denied = is_denied(c->agent, s);
 	/* Gossip is no way around a denial, so it can only end the instance. */
 	if (denied && !s->deleted && !has_failed(c->agent, s))
 		return true;
 	if ((i = get(c->notes, s->svc.id, s->owner)) == NULL)
 		return false;
-	if (i->seen)
-		return true;
 	i->seen = true;
 	i->until = 0;
 	if (s->deleted || denied) {
