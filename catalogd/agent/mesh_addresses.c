@@ -171,11 +171,15 @@ void
 claimant_add_service(const struct agent *a, struct claimant *c,
     const struct node_service *svc)
 {
+	size_t before;
+
 	if (sidecar_is_outside_nomad(svc))
 		add_sidecar_claims(a, c, svc);
 	add_registered_port(a, c, svc, svc->port);
+	before = c->claims.n;
 	for (size_t i = 0; i < svc->ports.n; i++)
 		add_registered_port(a, c, svc, svc->ports.item[i].port);
+	c->nports += c->claims.n - before;
 }
 
 /* ---- checks ---- */

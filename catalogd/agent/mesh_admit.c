@@ -11,6 +11,7 @@
 #include "common/model/cidr.h"
 #include "common/privsep/condition.h"
 #include "common/proxy/describe.h"
+#include "common/types/limits.h"
 
 /* A registration that the API has received. */
 struct request {
@@ -234,6 +235,27 @@ admit_cost(const struct mesh_claims *all, const struct claimant *c,
 	    "upstreams", c->owner, budget_limit(all->budget));
 }
 
+static int
+admit_ports(const struct request *r, const struct claimant *c)
+{
+	const struct claimant	*old = claimant_predecessor(r->old, c);
+	struct budget		*budget = r->agent->claims->ports_budget;
+	uint64_t		 has = old != NULL ? old->nports : 0;
+	size_t			 max;
+
+	if (c->nports <= has || acl_is_manager(r->acl))
+		return 0;
+	max = quota_scaled(MESH_NAMED_PORTS_MAX,
+	    r->agent->cat.quota_multiplier);
+	budget_set_limit(budget, budget_limit_for(max));
+	if (budget_admits(budget, c->owner, c->nports - has))
+		return 0;
+	condition_set_budget("named_ports", budget);
+	return def_error(r->err, CALL_INVALID, "%.200s would have too many of "
+	    "this node's named ports (limit: %zu); remove entries from Ports, "
+	    "or raise limits.quota_multiplier", c->owner, max);
+}
+
 /* A service's first automatic port is never refused while one is free. */
 static int
 admit_range(const struct agent *a, const struct claimant *c,
@@ -280,6 +302,8 @@ admit(const struct request *r, struct claimant *c)
 
 	rc = admit_cost(r->agent->claims, c, claimant_predecessor(r->old, c),
 	    r->err);
+	if (rc == 0)
+		rc = admit_ports(r, c);
 	for (size_t i = 0; i < c->claims.n && rc == 0; i++)
 		rc = admit_address(r, &c->claims.item[i]);
 	if (rc == 0)

@@ -326,6 +326,7 @@ enter(struct agent *a, struct claimant *c, struct claimant **slot,
 		enter_claim(a, &c->claims.item[i], old, source);
 	TAILQ_INSERT_TAIL(&all->current, c, entry);
 	all->nclaims += c->claims.n;
+	budget_charge(all->ports_budget, c->owner, c->nports);
 	if (c->cost > 0) {
 		if (old != NULL && old->charged && c->cost <= old->cost)
 			claims_charge(all, c);
@@ -351,6 +352,7 @@ mesh_claims_release(struct agent *a, struct claimant **claimant)
 	}
 	TAILQ_REMOVE(&all->current, c, entry);
 	all->nclaims -= c->claims.n;
+	budget_release(all->ports_budget, c->owner, c->nports);
 	all->changes++;
 	if (c->charged)
 		budget_release(all->budget, c->owner, c->cost);
@@ -441,6 +443,7 @@ mesh_claims_enable(struct agent *a, uint64_t limit)
 	TAILQ_INIT(&a->claims->ended);
 	a->claims->budget = budget_new(limit);
 	a->claims->ended_budget = budget_new(ENDED_MAX);
+	a->claims->ports_budget = budget_new(0);	/* see admit_ports() */
 	a->claims->loading = true;
 }
 
@@ -472,6 +475,7 @@ mesh_claims_free(struct agent *a)
 		return;
 	TAILQ_FOREACH_SAFE(c, &a->claims->ended, entry, next)
 		remove_ended(a->claims, c);
+	budget_free(a->claims->ports_budget);
 	budget_free(a->claims->ended_budget);
 	budget_free(a->claims->budget);
 	free(a->claims);

@@ -20,6 +20,8 @@
 #include "common/types/sidecar.h"
 
 #define MESH_RESERVED_MS	(10 * 60 * 1000)
+/* Claims for Ports, of which the quota of services would allow a million. */
+#define MESH_NAMED_PORTS_MAX	16384
 
 /* ---- mesh_claims.c ---- */
 

@@ -88,6 +88,7 @@ struct claimant {
 	enum claimant_life	 life;
 	uint64_t		 until;		/* 0: not counted from yet */
 	uint64_t		 cost;		/* 0: it is no sidecar */
+	uint64_t		 nports;	/* its claims for Ports */
 	uint64_t		 order, version;
 	bool			 served;	/* by proxyd */
 	bool			 charged;	/* it fits into the budget */
@@ -96,7 +97,7 @@ struct claimant {
 struct mesh_claims {
 	RB_HEAD(claim_tree, claim) table;
 	TAILQ_HEAD(, claimant)	 current, sidecars, ended;
-	struct budget		*budget, *ended_budget;
+	struct budget		*budget, *ended_budget, *ports_budget;
 	size_t			 nclaims;	/* of the current claimants */
 	uint64_t		 demand;	/* the cost of all sidecars */
 	uint64_t		 changes;

@@ -214,7 +214,50 @@ START_TEST(claims_on_one_port_cost_no_more_than_others)
 }
 END_TEST
 
+/* Restores a service with 64 named ports, or asks if the API would take it. */
+static int
+offer_ports(struct agent *a, const char *name, int id, const struct acl *acl)
+{
+	struct node_service	 svc = { .service = xstrdup(name) };
+	struct agent_error	 err;
+	int			 rc;
+
+	xasprintf(&svc.id, "%s%d", name, id);
+	for (int i = 0; i < 64; i++) {
+		(void)VEC_ADD(&svc.ports);
+		svc.ports.item[i].port = 1000 + i;
+	}
+	if (acl == NULL)
+		return agent_restore_service(a, &svc, NULL, &err);
+	rc = mesh_claims_admit(a, &svc, NULL, 0, acl, &err);
+	schema_clear(&node_service_schema, &svc);
+	return rc;
+}
+
+START_TEST(the_largest_owner_gets_no_more_named_ports)
+{
+	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
+	const struct acl	*manager = acl_new_manager("");
+	const int		 n = MESH_NAMED_PORTS_MAX / 64;
+	struct agent		*a = begin(NULL);
+
+	mesh_claims_loaded(a);
+	for (int i = 0; i < n; i++)
+		ck_assert_int_eq(offer_ports(a, "ads", i, NULL), 0);
+	ck_assert_int_eq(offer_ports(a, "ads", n, plain), -1);
+	ck_assert_int_eq(offer_ports(a, "ads", 0, plain), 0);
+	ck_assert_int_eq(offer_ports(a, "ads", n, manager), 0);
+	ck_assert_int_eq(offer_ports(a, "web", 0, plain), 0);
+	agent_deregister_service(a, "ads0", 0);
+	ck_assert_int_eq(offer_ports(a, "ads", n, plain), 0);
+	acl_drop(manager);
+	acl_drop(plain);
+	end(a);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     the_largest_owner_loses_its_reservations,
     the_token_decides_where_there_is_no_record,
-    claims_on_one_port_cost_no_more_than_others)
+    claims_on_one_port_cost_no_more_than_others,
+    the_largest_owner_gets_no_more_named_ports)
