@@ -10,6 +10,7 @@
 #include "common/base/util.h"
 #include "common/pki/identity.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/listen_table.h"
 #include "common/schema/walk.h"
 #include "common/types/names.h"
 
@@ -130,6 +131,20 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 	upstream->prefer_local = flag_of(config, "prefer_local");
 }
 
+/* The kernel sends a connection for a wildcard to the loopback address. */
+static char *
+destination(const char *host, int64_t port)
+{
+	struct listen_entry	 at;
+	char			*text = literal_address(host, port);
+
+	if (!listen_entry_parse(&at, text) || !listen_is_wildcard(&at))
+		return text;
+	free(text);
+	return literal_address(listen_scope(&at) == LISTEN_ANY4 ? LOOPBACK :
+	    "::1", port);
+}
+
 static char *
 target_of(const struct proxy_config *proxy, const struct json *config)
 {
@@ -138,11 +153,11 @@ target_of(const struct proxy_config *proxy, const struct json *config)
 	int		 port;
 
 	if (*given == '\0')
-		return literal_address(str_or(proxy->local_service_address,
+		return destination(str_or(proxy->local_service_address,
 		    LOOPBACK), proxy->local_service_port);
 	if (hostport_split(given, host, sizeof(host), &port) == -1)
 		return NULL;
-	return literal_address(host, port);
+	return destination(host, port);
 }
 
 static void

@@ -97,6 +97,25 @@ START_TEST(an_upstream_is_reserved_for_ten_minutes)
 }
 END_TEST
 
+START_TEST(an_application_behind_a_wildcard_is_protected_from_checks)
+{
+	struct agent		*a = begin(NULL);
+	struct mesh_ports	 list = { 0 };
+	size_t			 n = 0;
+
+	restore(a, PROXY("web", "\"LocalServiceAddress\":\"0.0.0.0\","
+	    "\"LocalServicePort\":8080"), NULL);
+	mesh_claims_loaded(a);
+	mesh_claims_decide(a);
+	mesh_claims_list(a, &list);
+	for (size_t i = 0; i < list.ports.n; i++)
+		n += list.ports.item[i].use == MESH_PORT_APPLICATION;
+	ck_assert_uint_eq(n, 1);
+	schema_clear(&mesh_ports_schema, &list);
+	end(a);
+}
+END_TEST
+
 START_TEST(the_largest_owner_loses_its_reservations)
 {
 	struct strs	 record = { 0 };
@@ -257,6 +276,7 @@ START_TEST(the_largest_owner_gets_no_more_named_ports)
 END_TEST
 
 UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
+    an_application_behind_a_wildcard_is_protected_from_checks,
     the_largest_owner_loses_its_reservations,
     the_token_decides_where_there_is_no_record,
     claims_on_one_port_cost_no_more_than_others,
