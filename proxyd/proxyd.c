@@ -13,6 +13,8 @@
 #include "common/proxy/engine.h"
 
 #define STATUS_MS	1000
+/* A status describes all listeners, so the pause after it grows with them. */
+#define LISTENERS_PER_MS 20
 
 struct proxyd {
 	struct child		*child;
@@ -20,6 +22,7 @@ struct proxyd {
 	struct ev_timer		*timer;		/* sends the status */
 	struct proxy_status	 sent;
 	uint64_t		 version;	/* of that status */
+	uint64_t		 pause_until;	/* of the next status */
 };
 
 static void
@@ -27,6 +30,25 @@ send_status(struct proxyd *p)
 {
 	ipc_send_schema(child_link(p->child, PROC_CATALOGD), IMSG_PROXY_STATUS,
 	    0, &proxy_status_schema, &p->sent);
+}
+
+static uint64_t
+pause_after(const struct proxy_status *status)
+{
+	uint64_t ms = 0;
+
+	for (size_t i = 0; i < status->sidecars.n; i++)
+		ms += status->sidecars.item[i].listening.n;
+	ms /= LISTENERS_PER_MS;
+	return ms < STATUS_MS ? ms : STATUS_MS;
+}
+
+static void
+report_soon(struct proxyd *p)
+{
+	uint64_t now = ev_now(child_ev(p->child));
+
+	ev_timer_set(p->timer, p->pause_until > now ? p->pause_until - now : 0);
 }
 
 static void
@@ -40,6 +62,7 @@ on_timer(void *arg)
 		return;
 	p->version = engine_status_version(p->engine);
 	engine_status(p->engine, &p->sent);
+	p->pause_until = ev_now(child_ev(p->child)) + pause_after(&p->sent);
 	if (!schema_equal(&proxy_status_schema, &old, &p->sent))
 		send_status(p);
 	schema_clear(&proxy_status_schema, &old);
@@ -79,7 +102,7 @@ on_socket(struct proxyd *p, const struct imsg *m)
 	schema_clear(&sidecar_socket_schema, &reply);
 	/* The sidecar's check fails until catalogd knows that it listens. */
 	if (m->fd != -1)
-		ev_timer_set(p->timer, 0);
+		report_soon(p);
 }
 
 static void
