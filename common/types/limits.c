@@ -12,6 +12,7 @@
 #define NAME	LIMITS_NAME_MAX	/* as an agent's definitions have it */
 #define KEY	65536	/* more than fits into a URL */
 #define LEAST	64	/* whatever is no longer needs no look at the table */
+#define FEW	32	/* the same for the elements of a list */
 
 /*
  * Elements that are written cost their memory; those that are asked for are
@@ -94,7 +95,7 @@ count_fits(const struct look *l, const struct schema_field *f, size_t n)
 	const struct limit	*m;
 	size_t			 most;
 
-	if (n <= LEAST || (m = limit_of(f)) == NULL)
+	if (n <= FEW || (m = limit_of(f)) == NULL)
 		return true;
 	most = l->write ? m->written : m->asked;
 	if (n <= most)
