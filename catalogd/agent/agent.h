@@ -140,6 +140,7 @@ struct local_check {
 	bool			 scheduled;	/* it is in `deadlines` */
 	bool			 alias_indexed;	/* it is in `own_aliases` */
 	bool			 alias_stale;	/* it is in `stale_aliases` */
+	int			 alias_visits;	/* see first_to_visit() */
 	struct own_alias	*evaluation;	/* only during an update */
 	bool			 found;		/* its status was found: by a
 						   run, by alias.c, or told */

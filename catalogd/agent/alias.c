@@ -14,6 +14,9 @@
 #include "common/types/names.h"
 
 #define ANSWER_MS	60000	/* beyond the wait time */
+#define QUOTED_MAX	8192	/* bytes of output, which grows along a chain */
+/* Each alias reads all checks of its service, so a token's work is bounded. */
+#define ALIASED_MAX	128
 
 #define FAILURE		"Failure checking aliased node or service: "
 #define UNCONFIRMED	"The output is withheld until a server confirms the " \
@@ -24,10 +27,8 @@
 void
 alias_begin(struct alias_sum *s, const char *service)
 {
-	s->service = str_or(service, "");
-	s->status = HEALTH_PASSING;
-	s->text = NULL;
-	s->found = false;
+	*s = (struct alias_sum){ .service = str_or(service, ""),
+	    .status = HEALTH_PASSING };
 }
 
 static bool
@@ -46,34 +47,33 @@ alias_add(struct alias_sum *s, const struct health_check *c)
 	if (!alias_covers(s, c))
 		return;
 	s->found |= *id != '\0';
+	s->any = true;
 	if (strcmp(s->status, HEALTH_CRITICAL) == 0)
 		return;
 	if (strcmp(status, HEALTH_CRITICAL) == 0)
 		s->status = HEALTH_CRITICAL;
 	else if (strcmp(status, HEALTH_WARNING) == 0)
 		s->status = HEALTH_WARNING;
-	else {
-		if (s->text == NULL)
-			s->text = xstrdup("All checks passing.");
+	else
 		return;
-	}
-	free(s->text);
-	xasprintf(&s->text, "Aliased check \"%s\" failing: %s",
-	    str_or(c->name, ""), str_or(c->output, ""));
+	s->name = str_or(c->name, "");
+	s->output = str_or(c->output, "");
 }
 
 void
 alias_end(struct alias_sum *s, bool exists, const char *node)
 {
 	if (*s->service != '\0' && !s->found && !exists) {
-		free(s->text);
 		xasprintf(&s->text,
 		    "Service %s could not be found on node %s", s->service,
 		    node);
 		s->status = HEALTH_CRITICAL;
-	}
-	if (s->text == NULL)
-		s->text = xstrdup("No checks found.");
+	} else if (s->name != NULL)
+		xasprintf(&s->text, "Aliased check \"%s\" failing: %.*s",
+		    s->name, QUOTED_MAX, s->output);
+	else
+		s->text = xstrdup(s->any ? "All checks passing." :
+		    "No checks found.");
 }
 
 bool
@@ -109,6 +109,8 @@ set_stale(struct agent *a, struct local_check *c, bool stale)
 	else if (!stale && c->alias_stale)
 		TAILQ_REMOVE(&a->stale_aliases, c, stale_entry);
 	c->alias_stale = stale;
+	if (!stale)
+		c->alias_visits = 0;
 }
 
 void
@@ -134,8 +136,23 @@ alias_stop(struct agent *a, struct local_check *c)
 		strs_add(&a->remote_changes, c->chk.check_id);
 }
 
-void
-alias_service_changed(struct agent *a, const char *service_id)
+/* Returns the alias of the same service that follows c, or NULL. */
+static struct local_check *
+next_alias(struct local_check *c)
+{
+	struct local_check	*next = RB_NEXT(alias_targets, NULL, c);
+
+	return next != NULL && strcmp(target_of(next), target_of(c)) == 0 ?
+	    next : NULL;
+}
+
+/*
+ * Returns the first alias of a service, or NULL.  Between two updates, the
+ * aliases of a service are visited only once at each level: at 1 to mark them,
+ * and at 1 + badness() to pass a failure on.
+ */
+static struct local_check *
+first_to_visit(struct agent *a, const char *service_id, int level)
 {
 	char			 first[] = "";
 	struct local_check	*c, key = {
@@ -143,13 +160,24 @@ alias_service_changed(struct agent *a, const char *service_id)
 		.def.alias_service = (char *)(uintptr_t)service_id
 	};
 
+	c = RB_NFIND(alias_targets, &a->own_aliases, &key);
+	if (c == NULL || strcmp(target_of(c), service_id) != 0 ||
+	    c->alias_visits >= level)
+		return NULL;
+	c->alias_visits = level;
+	return c;
+}
+
+void
+alias_service_changed(struct agent *a, const char *service_id)
+{
+	struct local_check	*c;
+
 	/* Every alias shows the checks of the node. */
 	a->all_aliases_stale |= str_empty(service_id);
 	if (a->all_aliases_stale)
 		return;
-	for (c = RB_NFIND(alias_targets, &a->own_aliases, &key);
-	    c != NULL && strcmp(target_of(c), service_id) == 0;
-	    c = RB_NEXT(alias_targets, &a->own_aliases, c))
+	for (c = first_to_visit(a, service_id, 1); c != NULL; c = next_alias(c))
 		set_stale(a, c, true);
 }
 
@@ -168,7 +196,10 @@ struct own_alias {
 	char			*text;		/* NULL: not yet looked at */
 	enum rights_found	 token;
 	const struct acl	*acl;		/* held; NULL: no restriction */
+	STAILQ_ENTRY(own_alias)	 entry;
+	bool			 queued;
 };
+STAILQ_HEAD(own_alias_queue, own_alias);
 
 /*
  * Returns false if the alias must keep its state until its token is resolved.
@@ -180,7 +211,8 @@ own_alias_init(struct agent *a, struct local_check *c, struct own_alias *al)
 {
 	const struct acl	*acl = NULL;
 
-	*al = (struct own_alias){ c, HEALTH_PASSING, NULL, RIGHTS_KNOWN, NULL };
+	*al = (struct own_alias){ .check = c, .status = HEALTH_PASSING,
+	    .token = RIGHTS_KNOWN };
 	if (c->source == AGENT_FILE || a->ops.token == NULL)
 		return true;
 	al->token = a->ops.token(str_or(c->token, ""), &acl, a->ops.arg);
@@ -227,7 +259,8 @@ own_alias_sees(struct agent *a, const struct own_alias *al, const char *service)
 
 /* Finishes a sum.  A hidden service gives the same result as a missing one. */
 static void
-own_alias_end(struct agent *a, const struct own_alias *al, struct alias_sum *s)
+own_alias_end(struct agent *a, const struct own_alias *al, struct alias_sum *s,
+    bool too_many)
 {
 	const struct local_service *target = agent_service_find(a, s->service);
 	bool visible;
@@ -244,7 +277,10 @@ own_alias_end(struct agent *a, const struct own_alias *al, struct alias_sum *s)
 		str_set(&s->text, FAILURE ERR_ACL_NOT_FOUND);
 	else if (!visible && *s->service == '\0')
 		str_set(&s->text, FAILURE ERR_PERMISSION_DENIED);
-	if (!visible)
+	else if (visible && too_many)
+		str_set(&s->text, FAILURE "the service has too many checks for "
+		    "an alias from the API; define the alias in a file");
+	if (!visible || too_many)
 		s->status = HEALTH_CRITICAL;
 }
 
@@ -282,21 +318,25 @@ own_alias_look(struct agent *a, struct own_alias *al)
 	struct local_check	*node = agent_check_of(a, "", NULL);
 	struct local_check	*svc = NULL;
 	struct alias_sum	 s;
+	size_t			 n = 0, max = SIZE_MAX;
 
+	if (a->cat.acl.enabled && al->acl != NULL && !acl_is_manager(al->acl))
+		max = ALIASED_MAX;
 	alias_begin(&s, target_of(al->check));
 	if (*s.service != '\0')
 		svc = agent_check_of(a, s.service, NULL);
-	while (node != NULL || svc != NULL) {
+	while ((node != NULL || svc != NULL) && n <= max) {
 		if (svc == NULL ||
 		    (node != NULL && local_check_cmp(node, svc) < 0)) {
 			own_alias_add(a, al, &s, node);
 			node = agent_check_of(a, "", node);
 		} else {
+			n += !svc->deleted;
 			own_alias_add(a, al, &s, svc);
 			svc = agent_check_of(a, s.service, svc);
 		}
 	}
-	own_alias_end(a, al, &s);
+	own_alias_end(a, al, &s, n > max);
 	if (al->text != NULL && badness(s.status) <= badness(al->status)) {
 		free(s.text);
 		return false;
@@ -333,6 +373,34 @@ own_alias_cmp(const void *x, const void *y)
 	return local_check_cmp(a->check, b->check);
 }
 
+/* Queues an alias that has not become this bad yet.  Accepts NULL. */
+static void
+enqueue(struct own_alias_queue *queue, struct own_alias *al, int bad)
+{
+	if (al == NULL || al->queued || badness(al->status) >= bad)
+		return;
+	al->queued = true;
+	STAILQ_INSERT_TAIL(queue, al, entry);
+}
+
+/* Queues the aliases that show one which has become worse. */
+static void
+pass_on(struct agent *a, struct own_alias_queue *queue,
+    const struct own_alias *al)
+{
+	const char		*id = al->check->chk.service_id;
+	int			 bad = badness(al->status);
+	struct local_check	*c;
+
+	if (str_empty(id)) {
+		RB_FOREACH(c, alias_targets, &a->own_aliases)
+			enqueue(queue, c->evaluation, bad);
+		return;
+	}
+	for (c = first_to_visit(a, id, 1 + bad); c != NULL; c = next_alias(c))
+		enqueue(queue, c->evaluation, bad);
+}
+
 /*
  * An alias may be of another, or of one that is of it.  So all begin as passing
  * and are looked at until none gets worse: two that show each other are no
@@ -341,17 +409,21 @@ own_alias_cmp(const void *x, const void *y)
 static void
 evaluate(struct agent *a, struct own_alias *all, size_t n, uint64_t now)
 {
-	size_t	i;
-	bool	worse;
+	struct own_alias_queue	 queue = STAILQ_HEAD_INITIALIZER(queue);
+	struct own_alias	*al;
+	size_t			 i;
 
 	qsort(all, n, sizeof(*all), own_alias_cmp);
-	for (i = 0; i < n; i++)
+	for (i = 0; i < n; i++) {
 		all[i].check->evaluation = &all[i];
-	do {
-		worse = false;
-		for (i = 0; i < n; i++)
-			worse |= own_alias_look(a, &all[i]);
-	} while (worse);
+		enqueue(&queue, &all[i], 1);
+	}
+	while ((al = STAILQ_FIRST(&queue)) != NULL) {
+		STAILQ_REMOVE_HEAD(&queue, entry);
+		al->queued = false;
+		if (own_alias_look(a, al))
+			pass_on(a, &queue, al);
+	}
 	for (i = 0; i < n; i++) {
 		all[i].check->evaluation = NULL;
 		agent_set_state(a, all[i].check, all[i].status, all[i].text,

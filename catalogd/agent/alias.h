@@ -17,7 +17,9 @@
 struct alias_sum {
 	const char	*service;	/* "": the node's own alone */
 	const char	*status;
-	char		*text;		/* free() it */
+	char		*text;		/* set by alias_end(); free() it */
+	const char	*name, *output;	/* borrowed from the worst check */
+	bool		 any;		/* a check was added */
 	bool		 found;		/* a check of that service */
 };
 void alias_begin(struct alias_sum *, const char *service);

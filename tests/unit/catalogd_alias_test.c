@@ -1,6 +1,8 @@
 /*
  * Checks that are others' aliases: of a service, of this node, of another.
  */
+#include <time.h>
+
 #include "catalogd/agent/alias.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
@@ -105,9 +107,45 @@ START_TEST(aliases_of_each_other_recover)
 }
 END_TEST
 
+/* Returns the CPU time in which a failure passes along a chain of aliases. */
+static clock_t
+cost_of_chain(int links, bool against_ids)
+{
+	struct effects	 e;
+	struct agent	*a = agent_make(&e);
+	int		 step = against_ids ? -1 : 1, id = 5000;
+	char		 json[128];
+	clock_t		 began;
+
+	register_service(a, "{\"Name\":\"c5000\",\"Check\":{\"TTL\":\"1h\","
+	    "\"Status\":\"passing\"}}", false, 0, err, sizeof(err));
+	for (int i = 0; i < links; i++, id += step) {
+		(void)snprintf(json, sizeof(json), "{\"Name\":\"c%d\",\"Check\":"
+		    "{\"AliasService\":\"c%d\"}}", id + step, id);
+		register_service(a, json, false, 0, err, sizeof(err));
+	}
+	began = clock();
+	update_check(a, "service:c5000", "critical", "", 1);
+	began = clock() - began;
+	(void)snprintf(json, sizeof(json), "service:c%d", id);
+	status_is(a, json, "critical");
+	ck_assert_uint_lt(strlen(agent_check_find(a, json)->chk.output), 10000);
+	effects_clear(&e);
+	agent_free(a);
+	return began;
+}
+
+START_TEST(the_order_of_a_chain_does_not_decide_its_cost)
+{
+	ck_assert_int_lt(cost_of_chain(600, true),
+	    20 * cost_of_chain(600, false));
+}
+END_TEST
+
 /* ---- tokens ---- */
 
 static enum rights_found token_state;
+static const struct acl *reader;
 
 static enum rights_found
 resolve(const char *secret, const struct acl **acl, void *arg)
@@ -151,6 +189,40 @@ START_TEST(alias_waits_for_its_token_unless_it_was_restored)
 	status_is(a, "old", "critical");
 	effects_clear(&e);
 	agent_free(a);
+}
+END_TEST
+
+static enum rights_found
+resolve_as_reader(const char *secret, const struct acl **acl, void *arg)
+{
+	(void)secret;
+	(void)arg;
+	*acl = reader;
+	return RIGHTS_KNOWN;
+}
+
+START_TEST(an_alias_with_a_token_shows_a_limited_number_of_checks)
+{
+	struct effects	 e;
+	struct agent	*a = agent_make(&e);
+	char		 json[128];
+
+	reader = acl_new("", NULL, 0, ACL_DEFAULT_ALLOW);
+	a->ops.token = resolve_as_reader;
+	register_service(a, "{\"Name\":\"db\"}", false, 0, err, sizeof(err));
+	register_service(a, "{\"Name\":\"web\",\"Check\":{\"AliasService\":"
+	    "\"db\"}}", false, 0, err, sizeof(err));
+	a->cat.acl.enabled = true;
+	for (int i = 0; i <= 128; i++) {
+		status_is(a, "service:web", "passing");
+		(void)snprintf(json, sizeof(json), "{\"Name\":\"c%d\",\"TTL\":"
+		    "\"1h\",\"ServiceID\":\"db\",\"Status\":\"passing\"}", i);
+		register_check(a, json, 0, err, sizeof(err));
+	}
+	status_is(a, "service:web", "critical");
+	effects_clear(&e);
+	agent_free(a);
+	acl_drop(reader);
 }
 END_TEST
 
@@ -356,6 +428,8 @@ UNIT_MAIN("catalogd_alias",
     alias_of_nothing_passes,
     alias_of_an_alias_shows_what_that_shows,
     aliases_of_each_other_recover,
+    the_order_of_a_chain_does_not_decide_its_cost,
+    an_alias_with_a_token_shows_a_limited_number_of_checks,
     alias_waits_for_its_token_unless_it_was_restored,
     check_does_not_inherit_the_history_of_a_deleted_one,
     alias_of_another_node_is_followed,
