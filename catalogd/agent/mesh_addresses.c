@@ -202,6 +202,19 @@ check_target(const struct check_def *def)
 	}
 }
 
+/* Returns true for the node's name, also with another domain. */
+static bool
+is_node_name(const struct agent *a, const char *host)
+{
+	const char	*name = str_or(a->conf.node_name, "");
+	size_t		 n = strcspn(name, ".");
+	struct sockaddr_storage address;
+
+	return n > 0 && strncasecmp(host, name, n) == 0 &&
+	    (host[n] == '\0' || host[n] == '.') &&
+	    addr_parse(host, 1, &address) == -1;
+}
+
 /* A check of any other address probably goes to another host. */
 void
 claimant_add_check(const struct agent *a, struct claimant *c,
@@ -209,7 +222,7 @@ claimant_add_check(const struct agent *a, struct claimant *c,
 {
 	struct sockaddr_storage	 address;
 	struct listen_target	 t;
-	bool			 requests;
+	enum claim_kind		 kind;
 
 	if (!listen_target_parse(&t, check_target(def)))
 		return;
@@ -217,9 +230,14 @@ claimant_add_check(const struct agent *a, struct claimant *c,
 	if (addr_parse(t.host, t.at.port, &address) == 0 &&
 	    listen_is_wildcard(&t.at))
 		return;
-	requests = svc != NULL && check_def_kind(def) == CHECK_HTTP;
+	kind = svc != NULL && check_def_kind(def) == CHECK_HTTP ?
+	    CLAIM_REQUESTED : CLAIM_PROBED;
 	if (t.loopback || is_this_host(a, t.host) ||
 	    (svc != NULL && strcasecmp(t.host, str_or(svc->address, "")) == 0))
-		add_host_claim(c, t.host, t.at.port,
-		    requests ? CLAIM_REQUESTED : CLAIM_PROBED);
+		add_host_claim(c, t.host, t.at.port, kind);
+	/* /etc/hosts often has the host's own name on one of these. */
+	if (is_node_name(a, t.host)) {
+		add_host_claim(c, "127.0.1.1", t.at.port, kind);
+		add_host_claim(c, "127.0.0.1", t.at.port, CLAIM_PROBED);
+	}
 }
