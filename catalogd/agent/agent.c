@@ -57,6 +57,8 @@ of_service_cmp(const struct local_check *a, const struct local_check *b)
 /* RB_GENERATE_STATIC needs an __unused that glibc has not. */
 RB_GENERATE_INTERNAL(service_checks, local_check, of_service, of_service_cmp,
     static __attribute__((unused)))
+RB_GENERATE_INTERNAL(live_checks, local_check, live, of_service_cmp,
+    static __attribute__((unused)))
 
 static int
 name_cmp(const struct local_service *a, const struct local_service *b)
@@ -124,6 +126,7 @@ agent_new(const struct agent_ops *ops, struct tokens *tokens, uint64_t seed)
 	RB_INIT(&a->services);
 	RB_INIT(&a->checks);
 	RB_INIT(&a->service_checks);
+	RB_INIT(&a->live_checks);
 	RB_INIT(&a->service_names);
 	RB_INIT(&a->deadlines);
 	RB_INIT(&a->own_aliases);
@@ -301,6 +304,16 @@ agent_service_named(struct agent *a, const char *name, struct local_service *s)
 	    NULL;
 }
 
+static void
+set_live(struct agent *a, struct local_check *c, bool live)
+{
+	if (live && !c->is_live)
+		RB_INSERT(live_checks, &a->live_checks, c);
+	else if (!live && c->is_live)
+		RB_REMOVE(live_checks, &a->live_checks, c);
+	c->is_live = live;
+}
+
 void
 agent_check_put(struct agent *a, struct local_check *c)
 {
@@ -316,6 +329,7 @@ agent_check_replace(struct agent *a, struct local_check *c,
     const struct health_check *chk)
 {
 	alias_service_changed(a, c->chk.service_id);
+	set_live(a, c, false);	/* until agent_check_touch() */
 	RB_REMOVE(service_checks, &a->service_checks, c);
 	schema_clear(&health_check_schema, &c->chk);
 	c->chk = *chk;
@@ -337,6 +351,21 @@ agent_check_timing(const struct local_check *c, struct health_check *row)
 	set_duration(&row->timeout, c->def.timeout);
 }
 
+/* Returns a key that sorts before all checks of the service. */
+static struct local_check
+first_check_key(const char *service_id)
+{
+	return (struct local_check){ .chk.check_id = (char *)(uintptr_t)"",
+	    .chk.service_id = (char *)(uintptr_t)service_id };
+}
+
+static struct local_check *
+if_check_of(struct local_check *c, const char *service_id)
+{
+	return c != NULL && strcmp(str_or(c->chk.service_id, ""),
+	    service_id) == 0 ? c : NULL;
+}
+
 struct local_check *
 agent_check_of(struct agent *a, const char *service_id, struct local_check *c)
 {
@@ -345,13 +374,25 @@ agent_check_of(struct agent *a, const char *service_id, struct local_check *c)
 	if (c != NULL)
 		c = RB_NEXT(service_checks, &a->service_checks, c);
 	else {
-		memset(&key, 0, sizeof(key));
-		key.chk.check_id = (char *)(uintptr_t)"";
-		key.chk.service_id = (char *)(uintptr_t)service_id;
+		key = first_check_key(service_id);
 		c = RB_NFIND(service_checks, &a->service_checks, &key);
 	}
-	return c != NULL && strcmp(str_or(c->chk.service_id, ""),
-	    service_id) == 0 ? c : NULL;
+	return if_check_of(c, service_id);
+}
+
+struct local_check *
+agent_live_check_of(struct agent *a, const char *service_id,
+    struct local_check *c)
+{
+	struct local_check	 key;
+
+	if (c != NULL)
+		c = RB_NEXT(live_checks, &a->live_checks, c);
+	else {
+		key = first_check_key(service_id);
+		c = RB_NFIND(live_checks, &a->live_checks, &key);
+	}
+	return if_check_of(c, service_id);
 }
 
 void
@@ -409,6 +450,7 @@ agent_service_touch(struct agent *a, struct local_service *s)
 void
 agent_check_touch(struct agent *a, struct local_check *c)
 {
+	set_live(a, c, !c->deleted);
 	agent_own_check(a, c);
 	agent_check_synced(a, c, false);
 	c->failures = 0;
@@ -879,6 +921,7 @@ agent_check_forget(struct agent *a, struct local_check *c)
 	RB_REMOVE(local_checks, &a->checks, c);
 	a->nchecks--;
 	agent_disown_check(a, c);
+	set_live(a, c, false);
 	RB_REMOVE(service_checks, &a->service_checks, c);
 	check_free(c);
 }

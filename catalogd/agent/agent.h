@@ -114,7 +114,7 @@ struct local_service {
 };
 
 struct local_check {
-	RB_ENTRY(local_check)	 entry, of_service, by_due, by_target;
+	RB_ENTRY(local_check)	 entry, of_service, live, by_due, by_target;
 	struct unsynced		 out;		/* queued unless in_sync */
 	char			*owner;		/* see agent_owner.h */
 	size_t			 weight;	/* as charged to the owner */
@@ -137,6 +137,7 @@ struct local_check {
 	uint64_t		 defer_at;	/* output waits to be sent */
 	uint64_t		 until;		/* maintenance: ends by itself */
 	uint64_t		 due_at;	/* the first of these three */
+	bool			 is_live;	/* it is in `live_checks` */
 	bool			 scheduled;	/* it is in `deadlines` */
 	bool			 alias_indexed;	/* it is in `own_aliases` */
 	bool			 alias_stale;	/* it is in `stale_aliases` */
@@ -154,6 +155,7 @@ struct local_check {
 RB_HEAD(local_services, local_service);
 RB_HEAD(local_checks, local_check);
 RB_HEAD(service_checks, local_check);
+RB_HEAD(live_checks, local_check);
 RB_HEAD(service_names, local_service);
 RB_HEAD(check_deadlines, local_check);
 RB_HEAD(alias_targets, local_check);
@@ -213,6 +215,7 @@ struct agent {
 	struct local_checks	 checks;
 	size_t			 nservices, nchecks;	/* with deleted ones */
 	struct service_checks	 service_checks; /* the same, by service */
+	struct live_checks	 live_checks;	/* those not deleted */
 	struct service_names	 service_names;	/* services by name */
 	struct check_deadlines	 deadlines;	/* checks by due_at */
 	/* Aliases of this node's checks, by the ID of the aliased service. */
@@ -286,6 +289,9 @@ struct local_service *agent_service_named(struct agent *, const char *name,
  * "" has the node's.
  */
 struct local_check *agent_check_of(struct agent *, const char *service_id,
+    struct local_check *);
+/* The same without the deleted ones, of which there can be very many. */
+struct local_check *agent_live_check_of(struct agent *, const char *service_id,
     struct local_check *);
 
 /*

@@ -298,7 +298,7 @@ own_alias_add(struct agent *a, const struct own_alias *al, struct alias_sum *s,
 {
 	struct health_check	shown = c->chk;
 
-	if (c->deleted || c == al->check || agent_check_withheld(c) ||
+	if (c == al->check || agent_check_withheld(c) ||
 	    !own_alias_sees(a, al, c->chk.service_name))
 		return;
 	if (c->evaluation != NULL) {
@@ -315,25 +315,26 @@ own_alias_add(struct agent *a, const struct own_alias *al, struct alias_sum *s,
 static bool
 own_alias_look(struct agent *a, struct own_alias *al)
 {
-	struct local_check	*node = agent_check_of(a, "", NULL);
+	struct local_check	*node = agent_live_check_of(a, "", NULL);
 	struct local_check	*svc = NULL;
 	struct alias_sum	 s;
 	size_t			 n = 0, max = SIZE_MAX;
 
-	if (a->cat.acl.enabled && al->acl != NULL && !acl_is_manager(al->acl))
+	if (a->cat.acl.enabled && (al->token != RIGHTS_KNOWN ||
+	    (al->acl != NULL && !acl_is_manager(al->acl))))
 		max = ALIASED_MAX;
 	alias_begin(&s, target_of(al->check));
 	if (*s.service != '\0')
-		svc = agent_check_of(a, s.service, NULL);
+		svc = agent_live_check_of(a, s.service, NULL);
 	while ((node != NULL || svc != NULL) && n <= max) {
 		if (svc == NULL ||
 		    (node != NULL && local_check_cmp(node, svc) < 0)) {
 			own_alias_add(a, al, &s, node);
-			node = agent_check_of(a, "", node);
+			node = agent_live_check_of(a, "", node);
 		} else {
-			n += !svc->deleted;
+			n++;
 			own_alias_add(a, al, &s, svc);
-			svc = agent_check_of(a, s.service, svc);
+			svc = agent_live_check_of(a, s.service, svc);
 		}
 	}
 	own_alias_end(a, al, &s, n > max);
@@ -675,6 +676,8 @@ on_checks(enum call_status status, const char *error, const uint8_t *p,
 {
 	struct indexed_health_checks	 a;
 	struct alias			*al = arg;
+	struct health_check		*kept;
+	struct alias_sum		 sum;
 	const char			*why = error;
 
 	al->call = NULL;
@@ -688,8 +691,14 @@ on_checks(enum call_status status, const char *error, const uint8_t *p,
 	al->meta.acl_version = a.acl_version;
 	al->meta.known_leader = a.known_leader;
 	checks_clear(&al->checks);
-	al->checks = a.checks;
-	memset(&a.checks, 0, sizeof(a.checks));
+	/* Other services' checks are not kept, because each alias has a copy. */
+	alias_begin(&sum, al->service);
+	for (size_t i = 0; i < a.checks.n; i++)
+		if (alias_covers(&sum, &a.checks.item[i])) {
+			kept = VEC_ADD(&al->checks);
+			*kept = a.checks.item[i];
+			memset(&a.checks.item[i], 0, sizeof(*kept));
+		}
 	schema_clear(&indexed_health_checks_schema, &a);
 	if (str_empty(al->service) || has_service_check(al))
 		alias_verdict(al, true);

@@ -220,6 +220,14 @@ START_TEST(an_alias_with_a_token_shows_a_limited_number_of_checks)
 		register_check(a, json, 0, err, sizeof(err));
 	}
 	status_is(a, "service:web", "critical");
+	/* The limit holds after a restart, before the token is resolved. */
+	agent_check_find(a, "service:web")->restored = true;
+	token_state = RIGHTS_ASKING;
+	a->ops.token = resolve;
+	agent_aliases(a, 0);
+	status_is(a, "service:web", "critical");
+	agent_deregister_check(a, "c0", 0);
+	status_is(a, "service:web", "passing");
 	effects_clear(&e);
 	agent_free(a);
 	acl_drop(reader);
