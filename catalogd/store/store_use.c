@@ -36,15 +36,7 @@ store_use_is_external(const struct node *n)
 static size_t
 row_bytes(struct schema *s, const void *row)
 {
-	uint8_t		usual[1024];
-	struct wbuf	w;
-	size_t		len;
-
-	wb_init_in(&w, usual, sizeof(usual));
-	schema_encode_lean(s, row, &w);
-	len = w.len;
-	wb_free(&w);
-	return ROW_OVERHEAD + len;
+	return ROW_OVERHEAD + schema_size_lean(s, row);
 }
 
 size_t

@@ -12,22 +12,6 @@
 #define STRING_HEADER	3	/* bytes that msgpack puts before a name or tag */
 #define INDEXES		16	/* bytes by which the two Raft indexes can grow */
 
-typedef void encode_fn(struct schema *, const void *, struct wbuf *);
-
-static size_t
-encoded_bytes(encode_fn *encode, struct schema *s, const void *row)
-{
-	uint8_t		usual[1024];
-	struct wbuf	w;
-	size_t		len;
-
-	wb_init_in(&w, usual, sizeof(usual));
-	encode(s, row, &w);
-	len = w.len;
-	wb_free(&w);
-	return len;
-}
-
 static size_t
 units(size_t bytes, size_t unit)
 {
@@ -50,8 +34,8 @@ weight_of_service(const struct node_service *svc)
 	struct node_service	bare = *svc;	/* borrowed */
 
 	bare.create_index = bare.modify_index = 0;
-	return units(INDEXES + encoded_bytes(schema_encode,
-	    &node_service_schema, &bare), WEIGHT_SERVICE_BYTES);
+	return units(INDEXES + schema_size(&node_service_schema, &bare),
+	    WEIGHT_SERVICE_BYTES);
 }
 
 size_t
@@ -69,9 +53,9 @@ weight_of_check(const struct health_check *c, const struct node_service *svc,
 	/* All valid states weigh the same, so that a failure needs no room. */
 	if (strlen(str_or(c->status, "")) < strlen(HEALTH_CRITICAL))
 		bare.status = (char *)(uintptr_t)HEALTH_CRITICAL;
-	n += encoded_bytes(schema_encode, &health_check_schema, &bare);
+	n += schema_size(&health_check_schema, &bare);
 	if (def != NULL)
-		n += encoded_bytes(schema_encode_lean, &check_def_schema, def);
+		n += schema_size_lean(&check_def_schema, def);
 	return units(n, WEIGHT_CHECK_BYTES);
 }
 

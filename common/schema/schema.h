@@ -202,6 +202,9 @@ void schema_encode(struct schema *, const void *obj, struct wbuf *);
  * schema_decode() does: half the bytes of most structs.
  */
 void schema_encode_lean(struct schema *, const void *obj, struct wbuf *);
+/* These return the number of bytes that the two encodings take. */
+size_t schema_size(struct schema *, const void *obj);
+size_t schema_size_lean(struct schema *, const void *obj);
 /*
  * Reads one map into obj, which need not be initialised.  Unknown keys are
  * skipped or kept (UNKNOWN_FIELDS), and missing ones are zero.  0, or -1 with

@@ -384,6 +384,33 @@ schema_encode_lean(struct schema *s, const void *obj, struct wbuf *w)
 	(void)lean_encode(s, obj, w);
 }
 
+static size_t
+encoded_size(void (*encode)(struct schema *, const void *, struct wbuf *),
+    struct schema *s, const void *obj)
+{
+	uint8_t		usual[1024];
+	struct wbuf	w;
+	size_t		len;
+
+	wb_init_in(&w, usual, sizeof(usual));
+	encode(s, obj, &w);
+	len = w.len;
+	wb_free(&w);
+	return len;
+}
+
+size_t
+schema_size(struct schema *s, const void *obj)
+{
+	return encoded_size(schema_encode, s, obj);
+}
+
+size_t
+schema_size_lean(struct schema *s, const void *obj)
+{
+	return encoded_size(schema_encode_lean, s, obj);
+}
+
 /* ---- decoding ---- */
 
 struct decode {

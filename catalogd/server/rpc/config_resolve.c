@@ -156,19 +156,6 @@ upstream_protocol(const struct store *s, const char *name)
 	return store_service_protocol(s, name);
 }
 
-static size_t
-settings_bytes(const struct upstream_settings *settings)
-{
-	struct wbuf	w;
-	size_t		bytes;
-
-	wb_init(&w, 0);
-	schema_encode(&upstream_settings_schema, settings, &w);
-	bytes = w.len;
-	wb_free(&w);
-	return bytes;
-}
-
 static bool
 list_fits(const struct upstream_list *list)
 {
@@ -197,7 +184,8 @@ add_upstream(const struct store *s, const struct resolve_query *q,
 		if (same_upstream(upstream, u->name, u->peer))
 			merge(&settings, u);
 	}
-	list->settings_bytes += settings_bytes(&settings);
+	list->settings_bytes += schema_size(&upstream_settings_schema,
+	    &settings);
 	if (repeated || !list_fits(list))
 		return;
 	if (str_empty(settings.protocol))

@@ -25,14 +25,8 @@ static bool
 size_fits(const char *what, struct schema *s, const void *row, size_t most,
     struct reply *r)
 {
-	uint8_t usual[1024];
-	struct wbuf w;
-	size_t len;
+	size_t len = schema_size_lean(s, row);
 
-	wb_init_in(&w, usual, sizeof(usual));
-	schema_encode_lean(s, row, &w);
-	len = w.len;
-	wb_free(&w);
 	if (len > most)
 		reply_error(r, "the %s is too large: %zu bytes (limit: %zu)",
 		    what, len, most);
