@@ -22,9 +22,8 @@
 #define LOG_LINE_MAX	512
 #define EXPIRED		"TTL expired"
 
-/* IDs that differ only in case are neighbours; see namesake.c. */
-static int
-id_cmp(const char *a, const char *b)
+int
+agent_id_cmp(const char *a, const char *b)
 {
 	int	c = strcasecmp(a, b);
 
@@ -34,13 +33,13 @@ id_cmp(const char *a, const char *b)
 int
 local_service_cmp(const struct local_service *a, const struct local_service *b)
 {
-	return id_cmp(a->svc.id, b->svc.id);
+	return agent_id_cmp(a->svc.id, b->svc.id);
 }
 
 int
 local_check_cmp(const struct local_check *a, const struct local_check *b)
 {
-	return id_cmp(a->chk.check_id, b->chk.check_id);
+	return agent_id_cmp(a->chk.check_id, b->chk.check_id);
 }
 
 RB_GENERATE(local_services, local_service, entry, local_service_cmp)
@@ -129,9 +128,8 @@ agent_new(const struct agent_ops *ops, struct tokens *tokens, uint64_t seed)
 	RB_INIT(&a->live_checks);
 	RB_INIT(&a->service_names);
 	RB_INIT(&a->deadlines);
-	RB_INIT(&a->own_aliases);
 	RB_INIT(&a->remembered);
-	TAILQ_INIT(&a->stale_aliases);
+	alias_init(a);
 	a->unsynced = fair_queue_new();
 	a->service_budget = budget_new(0);
 	a->check_budget = budget_new(0);
@@ -186,7 +184,7 @@ agent_free(struct agent *a)
 	budget_free(a->check_budget);
 	mesh_claims_free(a);
 	reserved_ids_free(a->reserved_ids);
-	strs_clear(&a->remote_changes);
+	alias_clear(a);
 	value_clear(K_INTMAP, NULL, &a->file_ports);
 	free(a->node_untold.why);
 	schema_clear(&conf_agent_schema, &a->conf);

@@ -142,6 +142,9 @@ struct local_check {
 	bool			 alias_indexed;	/* it is in `own_aliases` */
 	bool			 alias_stale;	/* it is in `stale_aliases` */
 	int			 alias_visits;	/* see first_to_visit() */
+	struct fair_item	 alias_turn;	/* in `deferred_aliases` */
+	enum rights_found	 alias_token;	/* as last resolved */
+	const struct acl	*alias_acl;	/* held; NULL: no restriction */
 	struct own_alias	*evaluation;	/* only during an update */
 	bool			 found;		/* its status was found: by a
 						   run, by alias.c, or told */
@@ -222,6 +225,9 @@ struct agent {
 	struct alias_targets	 own_aliases;
 	TAILQ_HEAD(, local_check) stale_aliases;	/* to be evaluated */
 	bool			 all_aliases_stale;
+	struct rate_budget	*alias_work;
+	struct fair_queue	*deferred_aliases;	/* wait for alias_work */
+	uint64_t		 alias_resume_at;
 	/* IDs of remote aliases that were added or removed: aliases_run(). */
 	struct strs		 remote_changes;
 	struct fair_queue	*unsynced;	/* of struct unsynced */
@@ -348,9 +354,9 @@ int agent_maintenance(struct agent *, const struct agent_maintenance *,
 
 /* What checkd found; an unknown id is ignored (it was just removed). */
 void agent_result(struct agent *, const struct msg_result *, uint64_t now);
-/* Evaluates all aliases of this node's checks again, with their tokens. */
+/* Evaluates the local aliases that are new, or whose permissions changed. */
 void agent_aliases(struct agent *, uint64_t now);
-/* What an alias of another node's checks shows (alias.c). */
+/* What an alias of another node's checks shows (alias_remote.c). */
 void agent_alias_set(struct agent *, const char *id, const char *status,
     const char *output, uint64_t now);
 /* Everything that checkd is to run. */

@@ -18,6 +18,9 @@ const struct remembered *agent_remembered(struct agent *, const char *id);
 /* Returns the one after that, or the first one after NULL. */
 struct remembered *agent_remembered_next(struct agent *, struct remembered *);
 
+/* Orders IDs so that those which differ only in case are neighbours. */
+int agent_id_cmp(const char *, const char *);
+
 /* Logs a line that is charged to an owner (agent_owner.h). */
 void agent_log(struct agent *, const char *owner, bool warning,
     const char *fmt, ...) __attribute__((format(printf, 4, 5)));
@@ -84,6 +87,9 @@ void agent_defaults_free(struct local_service *);
 
 /* ---- alias.c ---- */
 
+void alias_init(struct agent *);
+/* Call it after all aliases have stopped. */
+void alias_clear(struct agent *);
 /* These do nothing unless the check is an alias. */
 void alias_start(struct agent *, struct local_check *);
 void alias_stop(struct agent *, struct local_check *);
@@ -91,7 +97,10 @@ void alias_stop(struct agent *, struct local_check *);
 void alias_service_changed(struct agent *, const char *service_id);
 /* Marks the aliases that show the check, and the check itself if it is one. */
 void alias_check_changed(struct agent *, struct local_check *);
-/* Evaluates the stale aliases, and those that show them. */
+/*
+ * Evaluates the stale aliases, and those that show them.  It defers those whose
+ * owner has caused too much work, and agent_run() resumes them.
+ */
 void alias_update_stale(struct agent *, uint64_t now);
 
 #endif

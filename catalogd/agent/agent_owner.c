@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
-#include "common/model/owner.h"
 #include "common/model/weight.h"
 #include "common/privsep/condition.h"
 #include "common/types/limits.h"
@@ -37,9 +36,8 @@ agent_owner_of_id(struct agent *a, const char *service_id)
 	return agent_owner_of(s == NULL ? NULL : &s->svc);
 }
 
-/* As on the servers, one account covers both names of a service's token. */
-static const char *
-account_of(struct owner_name *o, const char *owner)
+const char *
+agent_account(struct owner_name *o, const char *owner)
 {
 	return strcmp(owner, AGENT_OWNER_NODE) == 0 ? owner :
 	    owner_of_service(o, owner);
@@ -51,7 +49,7 @@ agent_disown_service(struct agent *a, const struct local_service *s)
 	struct owner_name	o;
 
 	if (s->owner != NULL)
-		budget_release(a->service_budget, account_of(&o, s->owner),
+		budget_release(a->service_budget, agent_account(&o, s->owner),
 		    s->weight);
 }
 
@@ -61,7 +59,7 @@ agent_disown_check(struct agent *a, const struct local_check *c)
 	struct owner_name	o;
 
 	if (c->owner != NULL)
-		budget_release(a->check_budget, account_of(&o, c->owner),
+		budget_release(a->check_budget, agent_account(&o, c->owner),
 		    c->weight);
 }
 
@@ -73,7 +71,8 @@ agent_own_service(struct agent *a, struct local_service *s)
 	agent_disown_service(a, s);
 	str_set(&s->owner, agent_owner_of(&s->svc));
 	s->weight = weight_of_service(&s->svc);
-	budget_charge(a->service_budget, account_of(&o, s->owner), s->weight);
+	budget_charge(a->service_budget, agent_account(&o, s->owner),
+	    s->weight);
 }
 
 /* The output does not count, because no result can be refused here. */
@@ -98,7 +97,7 @@ agent_own_check(struct agent *a, struct local_check *c)
 	agent_disown_check(a, c);
 	str_set(&c->owner, agent_owner_of_id(a, c->chk.service_id));
 	c->weight = local_weight(&c->chk, NULL, &c->def);
-	budget_charge(a->check_budget, account_of(&o, c->owner), c->weight);
+	budget_charge(a->check_budget, agent_account(&o, c->owner), c->weight);
 }
 
 /* An item that changes its owner is new to that owner. */
@@ -128,7 +127,7 @@ admits(struct budget *b, const char *name, size_t quota, const char *owner,
 	struct owner_name	o;
 
 	budget_set_quota(b, quota);
-	if (budget_admits(b, account_of(&o, owner), n))
+	if (budget_admits(b, agent_account(&o, owner), n))
 		return true;
 	condition_set_budget(name, b);
 	return false;

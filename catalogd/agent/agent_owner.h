@@ -6,6 +6,7 @@
 #define CATALOGD_AGENT_AGENT_OWNER_H
 
 #include "catalogd/agent/agent.h"
+#include "common/model/owner.h"
 
 /* The owner of the node's checks. */
 #define AGENT_OWNER_NODE	"(node)"
@@ -14,6 +15,11 @@
 const char *agent_owner_of(const struct node_service *);
 /* Returns the owner of a registered service, or else AGENT_OWNER_NODE. */
 const char *agent_owner_of_id(struct agent *, const char *service_id);
+/*
+ * Returns the name by which budgets know an owner.  As on the servers, it
+ * covers both names that a service's token may write.
+ */
+const char *agent_account(struct owner_name *, const char *owner);
 
 /* These update the item's owner and weight, and charge the item to it. */
 void agent_own_service(struct agent *, struct local_service *);

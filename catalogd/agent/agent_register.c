@@ -404,10 +404,12 @@ judge_all(struct agent *a, const struct acl *acl,
     struct agent_error *err)
 {
 	struct health_check	 chk;
+	struct strs		 ids = { 0 };
 	size_t			 i;
 	int			 rc;
 
-	rc = judge_service(a, acl, svc, err);
+	if ((rc = judge_service(a, acl, svc, err)) == 0)
+		rc = namesakes_admit_service(a, acl, svc->id, err);
 	for (i = 0; i < n && rc == 0; i++) {
 		memset(&chk, 0, sizeof(chk));
 		service_check_resolve(svc, defs[i], i, n, &chk);
@@ -415,8 +417,12 @@ judge_all(struct agent *a, const struct acl *acl,
 		if (rc == 0)
 			rc = validate_maintenance_id(chk.check_id, svc->id,
 			    err);
+		strs_add(&ids, chk.check_id);
 		schema_clear(&health_check_schema, &chk);
 	}
+	if (rc == 0)
+		rc = namesakes_admit_checks(a, acl, ids.item, ids.n, err);
+	strs_clear(&ids);
 	return rc == 0 ? agent_admit_service(a, acl, svc, defs, n, err) : rc;
 }
 
@@ -649,7 +655,7 @@ check_def_add(struct agent *a, const struct check_def *d,
 	enum agent_source	 source = acl == NULL ? AGENT_FILE :
 				    AGENT_REMOTE;
 	const char		*token = token_for(a, d->token, source);
-	const char		*id = str_empty(d->id) ? d->name : d->id;
+	char			*id = str_empty(d->id) ? d->name : d->id;
 	struct local_service	*s = NULL;
 	struct add		 n;
 
@@ -658,7 +664,8 @@ check_def_add(struct agent *a, const struct check_def *d,
 	    judge_check(a, acl, id, d->service_id, err) == -1))
 		return -1;
 	if (acl != NULL &&
-	    validate_maintenance_id(id, d->service_id, err) == -1)
+	    (validate_maintenance_id(id, d->service_id, err) == -1 ||
+	    namesakes_admit_checks(a, acl, &id, 1, err) == -1))
 		return -1;
 	if (!str_empty(d->service_id) &&
 	    (s = agent_service_find(a, d->service_id)) == NULL)

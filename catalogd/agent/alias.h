@@ -1,7 +1,7 @@
 /*
  * Alias checks: what they show is the worst of the node's own checks and those
- * of one service, other aliases among them.  For this node agent.c has the
- * checks; for another they are followed with a blocking query.
+ * of one service, other aliases among them.  alias.c evaluates the aliases of
+ * this node's checks, and alias_remote.c those of other nodes.
  *
  * An alias that was registered through the API sees only what its token may
  * read.  This is decided at each update and not at registration, because both
@@ -13,6 +13,8 @@
 #include "catalogd/agent/agent.h"
 #include "common/privsep/call.h"
 
+#define ALIAS_FAILURE	"Failure checking aliased node or service: "
+
 /* Fed with checks one by one, then read. */
 struct alias_sum {
 	const char	*service;	/* "": the node's own alone */
@@ -23,9 +25,13 @@ struct alias_sum {
 	bool		 found;		/* a check of that service */
 };
 void alias_begin(struct alias_sum *, const char *service);
+/* The check must be one of the node or of that service. */
 void alias_add(struct alias_sum *, const struct health_check *);
 /* Once all are in; exists: the service is known to be there. */
 void alias_end(struct alias_sum *, bool exists, const char *node);
+
+/* Does a check with that status replace the one that a sum shows so far? */
+bool alias_prefers(const char *status, const char *so_far);
 
 /* Is it another node's checks that this one shows? */
 bool alias_is_remote(const struct agent *, const struct local_check *);

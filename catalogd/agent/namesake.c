@@ -10,6 +10,11 @@
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/namesake.h"
 
+/* Each registration compares its ID with all namesakes. */
+#define SPELLINGS_MAX	16
+
+#define TOO_MANY	"too many IDs differ from \"%.200s\" only in letter " \
+			"case (limit: %d); choose another ID"
 #define DISPLACED	"%s %s: deregistered: another service now has the ID %s"
 
 /* Returns the spelling of an ID that sorts first.  The caller frees it. */
@@ -73,6 +78,58 @@ agent_check_has_namesake(struct agent *a, const char *id)
 		if (!c->deleted && strcmp(c->chk.check_id, id) != 0)
 			return true;
 	return false;
+}
+
+/* ---- the limit ---- */
+
+int
+namesakes_admit_service(struct agent *a, const struct acl *acl, const char *id,
+    struct agent_error *err)
+{
+	struct local_service	*s = NULL;
+	int			 n = 1;
+
+	if (acl_is_manager(acl) || agent_service_any(a, id) != NULL)
+		return 0;
+	while ((s = agent_service_spelled(a, id, s)) != NULL)
+		if (++n > SPELLINGS_MAX)
+			return def_error(err, CALL_INVALID, TOO_MANY, id,
+			    SPELLINGS_MAX);
+	return 0;
+}
+
+static int
+folded_cmp(const void *a, const void *b)
+{
+	return agent_id_cmp(*(const char *const *)a, *(const char *const *)b);
+}
+
+int
+namesakes_admit_checks(struct agent *a, const struct acl *acl, char **ids,
+    size_t nids, struct agent_error *err)
+{
+	const char		*last = "";	/* the last new ID */
+	struct local_check	*c = NULL;
+	int			 n = 0;
+
+	if (acl_is_manager(acl) || nids == 0)
+		return 0;
+	qsort(ids, nids, sizeof(*ids), folded_cmp);
+	for (size_t i = 0; i < nids; i++) {
+		if (strcmp(ids[i], last) == 0 ||
+		    agent_check_any(a, ids[i]) != NULL)
+			continue;
+		if (strcasecmp(ids[i], last) != 0) {
+			n = 0;
+			while ((c = agent_check_spelled(a, ids[i], c)) != NULL)
+				n++;
+		}
+		last = ids[i];
+		if (++n > SPELLINGS_MAX)
+			return def_error(err, CALL_INVALID, TOO_MANY, last,
+			    SPELLINGS_MAX);
+	}
+	return 0;
 }
 
 /* ---- namesakes of other services ---- */

@@ -22,6 +22,15 @@ struct local_check *agent_check_spelled(struct agent *, const char *id,
 bool agent_service_has_namesake(struct agent *, const char *id);
 bool agent_check_has_namesake(struct agent *, const char *id);
 
+/*
+ * These return -1 with the error set if a registration would give an ID too many
+ * spellings.  Management tokens are exempt.  The second sorts the IDs.
+ */
+int namesakes_admit_service(struct agent *, const struct acl *, const char *id,
+    struct agent_error *);
+int namesakes_admit_checks(struct agent *, const struct acl *, char **ids,
+    size_t nids, struct agent_error *);
+
 /* These deregister the namesakes that other services have through the API. */
 void namesakes_displace_services(struct agent *, const struct node_service *);
 void namesakes_displace_checks(struct agent *, const struct health_check *);

@@ -116,17 +116,22 @@ last_run(struct rate_budget *r, const char *owner)
 	return run;
 }
 
+void
+rate_budget_charge(struct rate_budget *r, const char *owner, uint64_t calls)
+{
+	struct run	*run = last_run(r, owner);
+
+	run->calls += calls;
+	budget_charge(r->recent, run->owner, calls);
+}
+
 bool
 rate_budget_take(struct rate_budget *r, const char *owner, uint64_t now_ms)
 {
-	struct run	*run;
-
 	refill(r, now_ms);
 	if (!budget_admits(r->recent, owner, 1))
 		return false;
-	run = last_run(r, owner);
-	run->calls++;
-	budget_charge(r->recent, run->owner, 1);
+	rate_budget_charge(r, owner, 1);
 	return true;
 }
 

@@ -24,6 +24,9 @@ void rate_budget_set(struct rate_budget *, double rate, uint64_t burst,
     uint64_t now_ms);
 /* Counts a call and returns true, or returns false if it is over the limit. */
 bool rate_budget_take(struct rate_budget *, const char *owner, uint64_t now_ms);
+/* Counts more calls, even beyond the limit, for one that was expensive. */
+void rate_budget_charge(struct rate_budget *, const char *owner,
+    uint64_t calls);
 /* Returns the borrowed budget of the calls that still count. */
 const struct budget *rate_budget_recent(struct rate_budget *, uint64_t now_ms);
 

@@ -146,6 +146,7 @@ END_TEST
 
 static enum rights_found token_state;
 static const struct acl *reader;
+static unsigned		 resolved;
 
 static enum rights_found
 resolve(const char *secret, const struct acl **acl, void *arg)
@@ -198,36 +199,70 @@ resolve_as_reader(const char *secret, const struct acl **acl, void *arg)
 	(void)secret;
 	(void)arg;
 	*acl = reader;
+	resolved++;
 	return RIGHTS_KNOWN;
 }
 
-START_TEST(an_alias_with_a_token_shows_a_limited_number_of_checks)
+/* Registers a service with that many checks, whose IDs are NAME0 and so on. */
+static void
+register_many(struct agent *a, const char *name, int n, const char *fields)
 {
-	struct effects	 e;
-	struct agent	*a = agent_make(&e);
-	char		 json[128];
+	char	json[256];
+
+	(void)snprintf(json, sizeof(json), "{\"Name\":\"%s\"}", name);
+	register_service(a, json, false, 0, err, sizeof(err));
+	for (int i = 0; i < n; i++) {
+		(void)snprintf(json, sizeof(json), "{\"Name\":\"%s%d\","
+		    "\"ServiceID\":\"%s\",%s}", name, i, name, fields);
+		ck_assert_int_eq(register_check(a, json, 0, err, sizeof(err)),
+		    0);
+		effects_clear(a->ops.arg);
+	}
+}
+
+/* Runs the agent's timer until no alias waits.  Returns the time by then. */
+static uint64_t
+catch_up(struct agent *a, uint64_t now)
+{
+	uint64_t	next;
+
+	while ((next = agent_run(a, now)) < now + SEC) {
+		ck_assert_uint_lt(next, (uint64_t)600 * SEC);
+		now = next;
+	}
+	return now;
+}
+
+START_TEST(aliases_of_a_busy_owner_wait_and_those_of_others_do_not)
+{
+	static const char	*ttl = "\"TTL\":\"1h\",\"Status\":\"passing\"";
+	struct effects		 e;
+	struct agent		*a = agent_make(&e);
+	struct local_check	*c = NULL;
+	uint64_t		 now;
 
 	reader = acl_new("", NULL, 0, ACL_DEFAULT_ALLOW);
 	a->ops.token = resolve_as_reader;
-	register_service(a, "{\"Name\":\"db\"}", false, 0, err, sizeof(err));
-	register_service(a, "{\"Name\":\"web\",\"Check\":{\"AliasService\":"
-	    "\"db\"}}", false, 0, err, sizeof(err));
-	a->cat.acl.enabled = true;
-	for (int i = 0; i <= 128; i++) {
-		status_is(a, "service:web", "passing");
-		(void)snprintf(json, sizeof(json), "{\"Name\":\"c%d\",\"TTL\":"
-		    "\"1h\",\"ServiceID\":\"db\",\"Status\":\"passing\"}", i);
-		register_check(a, json, 0, err, sizeof(err));
+	register_many(a, "big", 200, ttl);
+	register_many(a, "ads", 500, "\"AliasService\":\"big\"");
+	register_many(a, "db", 1, ttl);
+	register_many(a, "web", 1, "\"AliasService\":\"db\"");
+	/* This closes a cycle, which must recover although its aliases wait. */
+	register_check(a, "{\"Name\":\"back\",\"ServiceID\":\"big\","
+	    "\"AliasService\":\"ads\"}", 0, err, sizeof(err));
+	resolved = 0;
+	for (now = 0; now < 200; now++) {
+		const char	*status = now % 2 == 0 ? "warning" : "critical";
+
+		update_check(a, "big0", status, "", now);
+		update_check(a, "db0", status, "", now);
+		status_is(a, "web0", status);
 	}
-	status_is(a, "service:web", "critical");
-	/* The limit holds after a restart, before the token is resolved. */
-	agent_check_find(a, "service:web")->restored = true;
-	token_state = RIGHTS_ASKING;
-	a->ops.token = resolve;
-	agent_aliases(a, 0);
-	status_is(a, "service:web", "critical");
-	agent_deregister_check(a, "c0", 0);
-	status_is(a, "service:web", "passing");
+	ck_assert_uint_lt(resolved, 200 * 500 / 10);
+	update_check(a, "big0", "passing", "", now);
+	(void)catch_up(a, now);
+	while ((c = agent_check_of(a, "ads", c)) != NULL)
+		ck_assert_str_eq(c->chk.status, "passing");
 	effects_clear(&e);
 	agent_free(a);
 	acl_drop(reader);
@@ -431,15 +466,72 @@ START_TEST(alias_that_was_gone_is_asked_for_at_once)
 }
 END_TEST
 
+static void
+add_row(struct indexed_health_checks *r, const char *name,
+    const char *service_id, const char *status)
+{
+	struct health_check	*c = VEC_ADD(&r->checks);
+
+	str_set(&c->name, name);
+	str_set(&c->service_id, service_id);
+	str_set(&c->status, status);
+}
+
+START_TEST(aliases_of_one_node_and_token_share_a_query)
+{
+	struct far			 f = { 0 };
+	struct alias_ops		 ops = { far_call, far_cancel, &f,
+					    far_now, far_changed, &f };
+	struct indexed_health_checks	 checks = { .index = 9 };
+	struct effects			 e;
+	struct agent			*a = agent_make(&e);
+	struct aliases			*as = aliases_new(a, &ops);
+
+	add_row(&checks, "1", "x", "warning");
+	add_row(&checks, "2", "", "warning");
+	add_row(&checks, "3", "y", "critical");
+	add_row(&checks, "4", "y", "critical");
+	register_many(a, "x", 3,
+	    "\"AliasNode\":\"node2\",\"AliasService\":\"x\"");
+	aliases_run(as, 0);
+	ck_assert_int_eq(f.n, 1);
+	far_answer(&f, &indexed_health_checks_schema, &checks);
+	output_is(a, "x0", "Aliased check \"2\" failing: ");
+	output_is(a, "x2", "Aliased check \"2\" failing: ");
+	aliases_run(as, 100 * SEC);
+	agent_deregister_check(a, "x0", 0);
+	aliases_run(as, 150 * SEC);
+	ck_assert(!f.cancelled);
+
+	/* A new alias does not wait until the blocking query returns. */
+	register_many(a, "y", 1,
+	    "\"AliasNode\":\"NODE2\",\"AliasService\":\"y\"");
+	aliases_run(as, 200 * SEC);
+	ck_assert(f.cancelled);
+	ck_assert_int_eq(f.n, 3);
+	ck_assert_uint_eq(f.index, 0);
+	far_answer(&f, &indexed_health_checks_schema, &checks);
+	output_is(a, "y0", "Aliased check \"3\" failing: ");
+	status_is(a, "x1", "warning");
+	schema_clear(&indexed_health_checks_schema, &checks);
+	free(f.method);
+	free(f.token);
+	effects_clear(&e);
+	aliases_free(as);
+	agent_free(a);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_alias",
     alias_shows_the_worst_of_service_and_node,
     alias_of_nothing_passes,
     alias_of_an_alias_shows_what_that_shows,
     aliases_of_each_other_recover,
     the_order_of_a_chain_does_not_decide_its_cost,
-    an_alias_with_a_token_shows_a_limited_number_of_checks,
+    aliases_of_a_busy_owner_wait_and_those_of_others_do_not,
     alias_waits_for_its_token_unless_it_was_restored,
     check_does_not_inherit_the_history_of_a_deleted_one,
     alias_of_another_node_is_followed,
     another_node_is_asked_with_the_checks_token,
-    alias_that_was_gone_is_asked_for_at_once)
+    alias_that_was_gone_is_asked_for_at_once,
+    aliases_of_one_node_and_token_share_a_query)
