@@ -4,6 +4,7 @@ The first tenant of the bystander test, which owns the service ads, and the HTTP
 To cover another resource, add a function to ACTIONS.  It must assert that it has reached the
 limit or the guard that it aims at.  What it creates stays until the test ends.
 """
+import contextlib
 import http.client
 import json
 import os
@@ -103,9 +104,16 @@ class Ads(Tenant):
                           for a, p in upstreams]})
 
     def release(self):
-        """Closes the connections that the last action has left open."""
-        while self.held:
-            self.held.pop().close()
+        """Closes the connections of the last action, and waits until the agent has noticed."""
+        sockets = [conn.sock for conn in self.held if conn.sock]
+        for s in sockets:
+            with contextlib.suppress(OSError):
+                s.shutdown(socket.SHUT_WR)
+        for s in sockets:
+            with s, contextlib.suppress(ConnectionError):
+                while s.recv(65536):
+                    pass
+        self.held = []
 
 
 def accepted(response):
@@ -178,6 +186,17 @@ def taken_ids(t):
                                                "Service": {"ID": key, "Service": "ads"}})]:
         refused(response, "Permission denied")
     accepted(t.register("ads-alias", Check={"AliasService": TAKEN_ID}))
+
+
+def spellings(t):
+    def spelled(i):
+        return "ads-" + "".join(c.upper() if i >> k & 1 else c for k, c in enumerate("spelled"))
+    fill(lambda i: t.register(spelled(i)), 20, "only in letter case")
+    checks = [{"CheckID": spelled(i), "TTL": "1h"} for i in range(17)]
+    refused(t.register("ads-case", Checks=checks), "only in letter case")
+    fill(lambda i: t.send("PUT", "agent/check/register", {
+        "Name": spelled(i), "ServiceID": spelled(0), "TTL": "1h"}), 20, "only in letter case")
+    accepted(t.register(spelled(0), Check={"CheckID": spelled(0), "TTL": "2h"}))
 
 
 def port_claims(t):
@@ -310,9 +329,9 @@ def logged_requests(t):
         t.must("DELETE", "config/service-defaults/ads" + "x" * 1000)
 
 
-ACTIONS = [registrations, tags, large_checks, taken_ids, port_claims, sidecars, aimed_checks,
-           slow_checks, external_checks, keys, sessions, events, leases, blocking_queries,
-           certificates, logged_requests]
+ACTIONS = [registrations, tags, large_checks, taken_ids, spellings, port_claims, sidecars,
+           aimed_checks, slow_checks, external_checks, keys, sessions, events, leases,
+           blocking_queries, certificates, logged_requests]
 
 READS = f"""agent/self agent/members agent/services agent/checks agent/metrics
     agent/metrics?format=prometheus agent/service/{TAKEN_ID} agent/health/service/id/{TAKEN_ID}
