@@ -3,11 +3,13 @@
  * threshold, report.
  */
 #include <bsd/sys/tree.h>
+#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
 #include "common/model/check_kind.h"
+#include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/fair_queue.h"
 #include "common/base/log.h"
@@ -20,6 +22,7 @@
 #include "common/privsep/condition.h"
 #include "common/privsep/log_budget.h"
 #include "common/privsep/loop_report.h"
+#include "common/proxy/listen_table.h"
 
 /*
  * Probes at once; those due wait for their turn.  A slot stands for one
@@ -41,6 +44,7 @@ struct check {
 	const char		*found;		/* by the last run */
 	int64_t			 latency_ns;
 	bool			 seen;
+	bool			 reached_more;	/* than it has reported */
 };
 RB_HEAD(check_tree, check);
 
@@ -113,6 +117,25 @@ probes_max(void)
 	return (r.rlim_cur < by_memory ? (size_t)r.rlim_cur : by_memory) / 2;
 }
 
+/* catalogd keeps other services away from the local ports that a check uses. */
+static void
+on_connected(const struct msg_check *def, int fd)
+{
+	struct check		*c;
+	struct sockaddr_storage	 to;
+	socklen_t		 len = sizeof(to);
+	char			 text[ADDR_TEXT_MAX];
+
+	c = (struct check *)((uintptr_t)def - offsetof(struct check, def));
+	if (c->last.reached.n == MSG_REACHED_MAX ||
+	    getpeername(fd, (struct sockaddr *)&to, &len) == -1 ||
+	    strs_has(&c->last.reached, addr_text(&to, text, sizeof(text))) ||
+	    !listen_is_local(&to))
+		return;
+	strs_add(&c->last.reached, text);
+	c->reached_more = true;
+}
+
 struct checks *
 checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
     checks_result_fn *fn, void *arg)
@@ -124,6 +147,7 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	cs->max = prober->net.external ? probes_max() / 2 : probes_max();
 	cs->slots = budget_new(budget_limit_for(cs->max));
 	prober->net.slots = cs->slots;
+	prober->net.connected = on_connected;
 	cs->due = fair_queue_new();
 	cs->prober = prober;
 	cs->fn = fn;
@@ -179,6 +203,7 @@ checks_free(struct checks *cs)
 	sched_clear(&cs->sched);
 	fair_queue_free(cs->due);
 	cs->prober->net.slots = NULL;
+	cs->prober->net.connected = NULL;
 	budget_free(cs->slots);
 	ev_timer_free(cs->timer);
 	free(cs);
@@ -192,8 +217,9 @@ report(struct check *c, const char *status, const char *output)
 	struct checks	*cs = c->checks;
 
 	if (!str_empty(c->last.id) && strcmp(c->last.status, status) == 0 &&
-	    strcmp(str_or(c->last.output, ""), output) == 0)
+	    strcmp(str_or(c->last.output, ""), output) == 0 && !c->reached_more)
 		return;
+	c->reached_more = false;
 	if (str_empty(c->last.id) || strcmp(c->last.status, status) != 0)
 		log_owned(LOG_ACCEPTED, owner_of(c), ev_now(cs->ev), LOG_L_INFO,
 		    "check %s: %s%s%.*s", c->def.id, status,

@@ -23,6 +23,7 @@
 
 struct conn {
 	struct net		*net;
+	const struct msg_check	*check;		/* of this node, or NULL */
 	struct dial		*dial;
 	bool			 up;
 	int			 fd;
@@ -236,6 +237,8 @@ on_dial(int fd, const char *error, void *arg)
 	if (fd == -1)
 		down(c, error);
 	else {
+		if (c->check != NULL && c->net->connected != NULL)
+			c->net->connected(c->check, fd);
 		c->fd = fd;
 		c->item.fn = on_io;
 		c->item.arg = c;
@@ -294,6 +297,7 @@ conn_start(struct net *net, const struct msg_check *check,
 	struct conn	*c = xcalloc(1, sizeof(*c));
 
 	c->net = net;
+	c->check = net->external ? NULL : check;
 	c->fd = -1;
 	if (t->tls)
 		c->secure = secure_new(t->host, tls);
@@ -301,7 +305,6 @@ conn_start(struct net *net, const struct msg_check *check,
 	c->arg = arg;
 	wb_init(&c->out, OUT_MAX);
 	c->dial = dial_start(net->ev, net->resolver, &net->allow,
-	    net->external, net->guard, net->slots, net->external ? NULL : check,
-	    t, on_dial, c);
+	    net->external, net->guard, net->slots, c->check, t, on_dial, c);
 	return c;
 }

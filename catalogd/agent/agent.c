@@ -676,6 +676,7 @@ agent_probe_pause(struct agent *a, struct local_check *c)
 	if (check_kind_probed(c->kind))
 		a->ops.check_remove(c->chk.check_id, a->ops.arg);
 	mesh_claims_release(a, &c->claimant);
+	mesh_claims_release(a, &c->reached);
 	alias_stop(a, c);
 }
 
@@ -750,6 +751,7 @@ agent_result(struct agent *a, const struct msg_result *r, uint64_t now)
 	if (c == NULL || !check_kind_probed(c->kind) ||
 	    !check_status_valid(r->status))
 		return;
+	mesh_claims_update_reached(a, c, &r->reached);
 	agent_set_state(a, c, r->status, str_or(r->output, ""), now);
 	alias_update_stale(a, now);
 }
@@ -912,6 +914,7 @@ void
 agent_check_forget(struct agent *a, struct local_check *c)
 {
 	mesh_claims_release(a, &c->claimant);
+	mesh_claims_release(a, &c->reached);
 	agent_check_synced(a, c, true);
 	unschedule(a, c);
 	if (!c->deleted)

@@ -151,6 +151,7 @@ struct local_check {
 	bool			 restored;	/* from disk, and its token has
 						   not been resolved since */
 	struct claimant		*claimant;	/* see mesh_claims.h */
+	struct claimant		*reached;	/* the same, from its runs */
 	struct check_past	*past;		/* the last changes; or NULL */
 	struct admission	 admission;
 };

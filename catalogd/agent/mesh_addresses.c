@@ -215,7 +215,14 @@ is_node_name(const struct agent *a, const char *host)
 	    addr_parse(host, 1, &address) == -1;
 }
 
-/* A check of any other address probably goes to another host. */
+enum claim_kind
+claim_kind_of_check(const struct check_def *def, bool of_service)
+{
+	return of_service && check_def_kind(def) == CHECK_HTTP ?
+	    CLAIM_REQUESTED : CLAIM_PROBED;
+}
+
+/* Any other address is claimed once a run has shown that it is local. */
 void
 claimant_add_check(const struct agent *a, struct claimant *c,
     const struct check_def *def, const struct node_service *svc)
@@ -230,8 +237,7 @@ claimant_add_check(const struct agent *a, struct claimant *c,
 	if (addr_parse(t.host, t.at.port, &address) == 0 &&
 	    listen_is_wildcard(&t.at))
 		return;
-	kind = svc != NULL && check_def_kind(def) == CHECK_HTTP ?
-	    CLAIM_REQUESTED : CLAIM_PROBED;
+	kind = claim_kind_of_check(def, svc != NULL);
 	if (t.loopback || is_this_host(a, t.host) ||
 	    (svc != NULL && strcasecmp(t.host, str_or(svc->address, "")) == 0))
 		add_host_claim(c, t.host, t.at.port, kind);

@@ -73,7 +73,10 @@ is_contested(const struct mesh_claims *all, const struct claim *claim)
 	return claim_search(all, claim, 0, NULL) != NULL;
 }
 
-/* Returns false if the token is not resolved yet.  Root registers without. */
+/*
+ * Returns false if the token is not resolved yet.  Root registers without one,
+ * but so do users of the default token, so only an upgrade presumes root.
+ */
 static bool
 verify(struct agent *a, struct claim *claim)
 {
@@ -83,9 +86,10 @@ verify(struct agent *a, struct claim *claim)
 	const struct acl	*acl;
 	enum rights_found	 found;
 
-	if (!a->cat.acl.enabled || a->ops.token == NULL || str_empty(secret))
+	if (!a->cat.acl.enabled || a->ops.token == NULL ||
+	    (str_empty(secret) && !a->claims->recalled))
 		claim->privileged = true;
-	else if ((found = a->ops.token(secret, &acl, a->ops.arg)) ==
+	else if ((found = a->ops.token(str_or(secret, ""), &acl, a->ops.arg)) ==
 	    RIGHTS_ASKING)
 		return false;
 	else if (found == RIGHTS_KNOWN)
@@ -297,7 +301,7 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 		claim->privileged = true;
 	else if (a->registrar != NULL)
 		claim->privileged |= gives_privilege(a, a->registrar, claim);
-	else if (!known) {
+	else if (!known && all->loading) {
 		claim->unverified = true;
 		all->verify_at = 0;
 	}
@@ -401,8 +405,56 @@ mesh_claims_update_check(struct agent *a, struct local_check *check)
 	svc = s != NULL ? &s->svc : NULL;
 	c = claimant_new(agent_owner_of(svc));
 	c->check = check;
+	if (claimant_predecessor(check->reached, c) == NULL)
+		mesh_claims_release(a, &check->reached);
 	claimant_add_check(a, c, &check->def, svc);
 	enter(a, c, &check->claimant, check->source);
+}
+
+/* A sidecar can have taken the port while the check's result was on its way. */
+static bool
+may_claim_reached(const struct mesh_claims *all, const struct claim *claim)
+{
+	return claim_find_same(all, claim) != NULL ||
+	    claim_next_rival(all, claim, CLAIM_LISTENER |
+	    (claim->kind == CLAIM_REQUESTED ? CLAIM_TARGET : 0), NULL) == NULL;
+}
+
+void
+mesh_claims_update_reached(struct agent *a, struct local_check *check,
+    const struct strs *addresses)
+{
+	const struct claimant	*old;
+	struct claimant		*c;
+	struct claim		*claim;
+	enum claim_kind		 kind;
+	bool			 more = false;
+
+	if (a->claims == NULL || agent_check_withheld(check) ||
+	    addresses->n > MSG_REACHED_MAX)
+		return;
+	kind = claim_kind_of_check(&check->def,
+	    !str_empty(check->chk.service_id));
+	c = claimant_new(check->owner);
+	c->check = check;
+	old = claimant_predecessor(check->reached, c);
+	for (size_t i = 0; i < addresses->n; i++) {
+		const char	*address = addresses->item[i];
+
+		if (claimant_find(check->claimant, address, kind) != NULL ||
+		    (claim = claimant_add(c, address, kind)) == NULL)
+			continue;
+		if (may_claim_reached(a->claims, claim))
+			more |= claimant_find(old, address, kind) == NULL;
+		else
+			free(c->claims.item[--c->claims.n].address);
+	}
+	if (!more) {
+		claimant_free(c);
+		return;
+	}
+	enter(a, c, &check->reached, AGENT_REMOTE);
+	a->ops.changed(a->ops.arg);
 }
 
 /* ---- the table ---- */

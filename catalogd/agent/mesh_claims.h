@@ -38,6 +38,12 @@ void mesh_claims_free(struct agent *);
  */
 void mesh_claims_update(struct agent *, struct local_service *);
 void mesh_claims_update_check(struct agent *, struct local_check *);
+/*
+ * Claims the local addresses that a check has connected to, for example through
+ * a host name or a redirect.  These claims give no privilege.
+ */
+void mesh_claims_update_reached(struct agent *, struct local_check *,
+    const struct strs *addresses);
 /* Frees the claimant of a service or check, and sets it to NULL. */
 void mesh_claims_release(struct agent *, struct claimant **);
 /* Does what is due.  Returns when to call it again, or AGENT_NEVER. */

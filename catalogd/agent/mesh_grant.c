@@ -8,11 +8,14 @@
 
 #define ANOTHERS	"the address belongs to another service"
 
-/* An unverified claim keeps its access, but overrules nobody. */
+/*
+ * At the first start after an upgrade, an unverified claim keeps its access, but
+ * overrules nobody.
+ */
 static bool
-keeps_access(const struct claim *claim)
+keeps_access(const struct mesh_claims *all, const struct claim *claim)
 {
-	return claim->privileged || claim->unverified;
+	return claim->privileged || (claim->unverified && !all->recalled);
 }
 
 /* Returns the claim that overrules a target or a listener, or NULL. */
@@ -22,7 +25,7 @@ find_overruler(const struct mesh_claims *all, const struct claim *claim)
 	const unsigned	 without = TRAIT_NOT_IN_FORCE | TRAIT_PLAIN;
 	struct claim	*other;
 
-	if (keeps_access(claim))
+	if (keeps_access(all, claim))
 		return NULL;
 	if (claim->kind != CLAIM_TARGET)
 		return claim_search(all, claim, without |
@@ -38,7 +41,8 @@ find_overruler(const struct mesh_claims *all, const struct claim *claim)
 
 /*
  * Returns the claim that keeps proxyd from binding the address, or NULL.  The
- * upstream of another program cannot take a port from its last holder.
+ * upstream of another program cannot take a port from its last holder, and a
+ * plain one cannot keep it from a privileged claim.
  */
 static const struct claim *
 find_holder(const struct mesh_claims *all, const struct claim *claim)
@@ -48,8 +52,8 @@ find_holder(const struct mesh_claims *all, const struct claim *claim)
 	while ((other = claim_next_rival(all, claim, CLAIM_LISTENER,
 	    other)) != NULL)
 		if (other->of->served || (!claim->returning &&
-		    (other->of->life == CLAIMANT_CURRENT ||
-		    !claim->privileged)))
+		    (!claim->privileged || (other->privileged &&
+		    other->of->life == CLAIMANT_CURRENT))))
 			return other;
 	return find_overruler(all, claim);
 }
@@ -242,11 +246,11 @@ is_needless(const struct mesh_claims *all, const struct claim *claim,
     const struct claim *listed)
 {
 	if (listed != NULL && listed->traits == claim->traits &&
-	    keeps_access(listed) == keeps_access(claim) &&
+	    keeps_access(all, listed) == keeps_access(all, claim) &&
 	    listen_compare_ip(&listed->at, &claim->at) == 0 &&
 	    strcmp(listed->of->owner, claim->of->owner) == 0)
 		return true;
-	return !keeps_access(claim) && (claim->kind == CLAIM_PROBED ||
+	return !keeps_access(all, claim) && (claim->kind == CLAIM_PROBED ||
 	    claim_next_rival(all, claim, CLAIM_TARGET, NULL) == NULL);
 }
 
@@ -266,7 +270,7 @@ list_port(const struct mesh_claims *all, uint16_t port, struct mesh_ports *list)
 		item->service = xstrdup(claim->of->owner);
 		item->address = xstrdup(claim->address);
 		item->privileged = (claim->kind & CLAIM_CHECKED) != 0 ?
-		    keeps_access(claim) : claim->privileged;
+		    keeps_access(all, claim) : claim->privileged;
 		if (claim->kind == CLAIM_PUBLIC)
 			item->id = xstrdup(claim->of->service->svc.id);
 	}

@@ -104,6 +104,7 @@ struct mesh_claims {
 	uint64_t		 decided;	/* a value of changes */
 	uint64_t		 expire_at, verify_at;
 	bool			 loading, unsettled;
+	bool			 recalled;	/* the start found a record */
 };
 
 /* ---- mesh_addresses.c ---- */
@@ -115,6 +116,7 @@ struct claim *claimant_add(struct claimant *, const char *address,
     enum claim_kind);
 void claimant_add_service(const struct agent *, struct claimant *,
     const struct node_service *);
+enum claim_kind claim_kind_of_check(const struct check_def *, bool of_service);
 void claimant_add_check(const struct agent *, struct claimant *,
     const struct check_def *, const struct node_service *);
 /* Returns NULL if there is no such claim, or if the claimant is NULL. */

@@ -95,7 +95,10 @@ mesh_claims_recall(struct agent *a, const struct strs *lines)
 {
 	char *line;
 
-	for (size_t i = 0; a->claims != NULL && i < lines->n; i++) {
+	if (a->claims == NULL)
+		return;
+	a->claims->recalled = true;
+	for (size_t i = 0; i < lines->n; i++) {
 		line = xstrdup(str_or(lines->item[i], ""));
 		recall_line(a->claims, line);
 		free(line);

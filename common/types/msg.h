@@ -300,10 +300,13 @@ SCHEMA_DECLARE(parent_host, PARENT_HOST)
 					look at it first */
 SCHEMA_DECLARE(msg_check, MSG_CHECK)
 
+#define MSG_REACHED_MAX	4
 #define MSG_RESULT(F, T)						\
 	F(T, STR, , id, "id", 0, NULL)					\
 	F(T, STR, , status, "status", 0, NULL)	/* after thresholds */	\
 	F(T, STR, , output, "output", 0, NULL)				\
+	/* The addresses of this host that it has connected to. */	\
+	F(T, STRS, , reached, "reached", S_OPT, NULL)			\
 	F(T, DUR, , latency, "latency", 0, NULL)
 SCHEMA_DECLARE(msg_result, MSG_RESULT)
 

@@ -177,6 +177,32 @@ START_TEST(the_token_decides_where_there_is_no_record)
 }
 END_TEST
 
+START_TEST(only_an_upgrade_gives_access_before_the_token_is_resolved)
+{
+	struct strs	 record = { 0 };
+	struct agent	*a = begin(NULL);
+
+	found = RIGHTS_ASKING;
+	restore(a, FRONT("api"), NULL);
+	mesh_claims_loaded(a);
+	ck_assert(!is_overruled(a, 0));
+	mesh_claims_record(a, &record);
+	/* This claim arises without a request while the agent runs. */
+	restore(a, FRONT("ads"), "made-up");
+	ck_assert(is_overruled(a, 0));
+	end(a);
+
+	/* A crash has kept it out of the record. */
+	a = begin(&record);
+	restore(a, FRONT("api"), NULL);
+	restore(a, FRONT("ads"), NULL);
+	mesh_claims_loaded(a);
+	ck_assert(is_overruled(a, 0));
+	strs_clear(&record);
+	end(a);
+}
+END_TEST
+
 /* Two owners take turns, and every third service claims a wildcard. */
 static struct agent *
 begin_with_many(const struct strs *record, int n, int ports)
@@ -279,5 +305,6 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_application_behind_a_wildcard_is_protected_from_checks,
     the_largest_owner_loses_its_reservations,
     the_token_decides_where_there_is_no_record,
+    only_an_upgrade_gives_access_before_the_token_is_resolved,
     claims_on_one_port_cost_no_more_than_others,
     the_largest_owner_gets_no_more_named_ports)
