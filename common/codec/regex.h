@@ -8,6 +8,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 #define REGEX_PATTERN_MAX 8192	/* bytes; an event as a whole has 512 */
 
@@ -27,12 +28,14 @@ void regex_free(struct regex *);		/* NULL is fine */
  */
 bool regex_match(struct regex *, const char *subject, size_t len);
 /*
- * Work on many subjects adds up, too: after some seconds nothing matches until
+ * Work on many subjects adds up, too: after half a second nothing matches until
  * this is called.  True: one of the two had happened.
  */
 bool regex_renew(struct regex *);
 /* Returns an estimate of the steps taken since regex_renew(). */
 size_t regex_steps(const struct regex *);
+/* Lowers the limit on work to that many more steps, until regex_renew(). */
+void regex_allow(struct regex *, uint64_t steps);
 
 /*
  * One whose groups can be asked for: how many it has, the whole match counted

@@ -5,6 +5,7 @@
  * that both understand alike: letters by their code, short classes by their
  * members, places such as \b in parentheses, so that they can be repeated.
  */
+#include <sys/param.h>
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,9 @@
 #define REPEAT_MAX 1000		/* Go's own, also of repetitions of repetitions */
 #define NEST_MAX 100		/* of parentheses */
 #define RUNE_MAX 0x10ffff
+/* To compile a range under (?i), the library looks up each of its characters. */
+#define FOLDED_PER_BYTE 2048
+#define PARTNERS_MAX 32		/* an estimate of the members that this adds */
 
 struct scan {
 	const char	*all, *p;
@@ -27,6 +31,8 @@ struct scan {
 	/* How often the innermost thing is repeated: in the atom, in a group. */
 	unsigned	 times, most[NEST_MAX + 1];
 	bool		 fold[NEST_MAX + 1];	/* (?i) holds in this group */
+	uint64_t	 foldable;	/* characters that ranges may still have */
+	struct regex_shape shape;
 };
 
 static int
@@ -295,6 +301,7 @@ scan_class(struct scan *s)
 {
 	const char	*start = s->p, *range;
 	unsigned long	 low, high;
+	size_t		 members = 0;
 	bool		 first;
 	int		 rc;
 
@@ -303,6 +310,7 @@ scan_class(struct scan *s)
 	if (*++s->p == '^')
 		wb_u8(&s->out, (uint8_t)*s->p++);
 	for (first = true; *s->p != ']' || first; first = false) {
+		members += s->p[0] == '\\' && (s->p[1] | 0x20) == 'p';
 		if ((rc = scan_members(s, &s->out)) == -1)
 			return -1;
 		if (rc == 1)
@@ -319,7 +327,17 @@ scan_class(struct scan *s)
 				return bad_class(s, range, s->p);
 		}
 		wb_printf(&s->out, "\\x{%lx}-\\x{%lx}", low, high);
+		/* Under (?i), even k and s have partners outside ASCII. */
+		members += high >= 0x80 || s->fold[s->depth];
+		if (!s->fold[s->depth] || high < 0x80)
+			continue;
+		if (high - low > s->foldable)
+			return fail(s, "range is too large to ignore case; put "
+			    "its class in (?-i:)", range, s->p);
+		s->foldable -= high - low;
+		members += MIN(high - low, PARTNERS_MAX);
 	}
+	s->shape.class_members = MAX(s->shape.class_members, members);
 	wb_u8(&s->out, ']');
 	s->p++;
 	return 0;
@@ -466,6 +484,7 @@ scan_count(struct scan *s, const char *end, long low, long high, bool open)
 {
 	if (low < 0 || high < 0 || low > high)
 		return fail(s, "invalid repeat count", s->p, end);
+	s->shape.repeat = MAX(s->shape.repeat, (size_t)low);
 	return scan_repeat(s, end, open && low == 0 ? -1 : high);
 }
 
@@ -555,6 +574,7 @@ scan_one(struct scan *s)
 		return close_group(s);
 	case '|':
 		put_place(s, "|", 1);
+		s->shape.alternatives++;
 		s->atom = false;
 		return 0;
 	case '^':
@@ -573,13 +593,14 @@ scan_one(struct scan *s)
 }
 
 char *
-regex_translate(const char *pattern, char **why)
+regex_translate(const char *pattern, struct regex_shape *shape, char **why)
 {
 	struct scan	 s;
 	size_t		 good = utf8_good(pattern, strlen(pattern));
 
 	memset(&s, 0, sizeof(s));
 	s.all = s.p = pattern;
+	s.foldable = FOLDED_PER_BYTE * (uint64_t)strlen(pattern);
 	wb_init(&s.out, 0);
 	wb_init(&s.flags, 0);
 	if (pattern[good] != '\0')
@@ -591,6 +612,7 @@ regex_translate(const char *pattern, char **why)
 	if (s.why == NULL && s.depth > 0)
 		fail(&s, "missing closing )", s.all, s.p);
 	wb_free(&s.flags);
+	*shape = s.shape;
 	if ((*why = s.why) == NULL)
 		return wb_detach_str(&s.out);
 	wb_free(&s.out);

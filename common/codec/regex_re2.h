@@ -5,10 +5,19 @@
 #ifndef COMMON_CODEC_REGEX_RE2_H
 #define COMMON_CODEC_REGEX_RE2_H
 
+#include <stddef.h>
+
+/* The properties of a pattern that the cost of a search depends on. */
+struct regex_shape {
+	size_t	class_members;	/* the most non-ASCII members in one class */
+	size_t	repeat;		/* the largest minimum count of a repetition */
+	size_t	alternatives;	/* the number of | */
+};
+
 /*
  * The other spelling, which the caller frees; groups keep their numbers and lose
  * their names.  NULL: not an expression of Go's, and *why in Go's words.
  */
-char *regex_translate(const char *pattern, char **why);
+char *regex_translate(const char *pattern, struct regex_shape *, char **why);
 
 #endif

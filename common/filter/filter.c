@@ -424,8 +424,12 @@ static bool
 matches(struct work *w, struct regex *re, const char *text)
 {
 	size_t	before = regex_steps(re);
-	bool	yes = regex_match(re, text, strlen(text));
+	bool	yes;
 
+	if (w->most > 0)
+		regex_allow(re, is_exhausted(w) ? 0 :
+		    (uint64_t)(w->most - w->done) * STEPS_PER_COMPARISON);
+	yes = regex_match(re, text, strlen(text));
 	w->done += (regex_steps(re) - before) / STEPS_PER_COMPARISON;
 	return yes;
 }

@@ -211,6 +211,62 @@ START_TEST(says_when_it_ran_out_of_work)
 }
 END_TEST
 
+/* Returns the CPU time of a search in that many letters, which has no match. */
+static clock_t
+cost_of_search(const char *pattern, size_t len)
+{
+	char		*why, *subject = memset(xmalloc(len), 'a', len);
+	struct regex	*re = regex_new(pattern, &why);
+	clock_t		 cost = clock();
+
+	ck_assert(!regex_match(re, subject, len));
+	cost = clock() - cost;
+	ck_assert(!regex_renew(re));
+	regex_free(re);
+	free(subject);
+	return cost;
+}
+
+/* Backtracking alone would take 100,000 times as long without the anchor. */
+START_TEST(a_search_takes_linear_time)
+{
+	ck_assert_int_lt(cost_of_search("[a-z]*[0-9]", 200000),
+	    1000 * (cost_of_search("^[a-z]*[0-9]", 200000) + 1000));
+}
+END_TEST
+
+START_TEST(a_search_stops_at_its_allowance)
+{
+	static const char *const patterns[] = {
+		"[a-z]*[0-9]", "a{400}[bc]", "(a|a)*(a*)*[bc]"
+	};
+	char		 subject[10000], *why;
+	struct regex	*re;
+
+	memset(subject, 'a', sizeof(subject));
+	for (size_t i = 0; i < NELEM(patterns); i++) {
+		re = regex_new(patterns[i], &why);
+		regex_allow(re, 30000);
+		ck_assert(!regex_match(re, subject, sizeof(subject)));
+		ck_assert_uint_le(regex_steps(re), 30000 + sizeof(subject));
+		ck_assert(regex_renew(re));
+		regex_free(re);
+	}
+}
+END_TEST
+
+START_TEST(refuses_to_ignore_case_in_a_huge_range)
+{
+	char	*why;
+
+	ck_assert_ptr_null(regex_new("(?i)a[ -\\x{10ffff}]", &why));
+	ck_assert_ptr_nonnull(strstr(why, "too large to ignore case"));
+	free(why);
+	ck_assert(matches("(?i)a(?-i:[ -\\x{10ffff}])", "Ab"));
+	ck_assert(matches("(?i)[\\x{4e00}-\\x{9fff}]", "\xe4\xb8\x80"));
+}
+END_TEST
+
 START_TEST(says_where_its_groups_are)
 {
 	struct regex_group	 g[REGEX_GROUPS_MAX];
@@ -236,4 +292,6 @@ END_TEST
 
 UNIT_MAIN("regex", takes_what_go_takes, says_when_it_ran_out_of_work,
     says_where_its_groups_are, matches_anywhere_unless_anchored,
-    refuses_in_the_words_of_go, bounds_length_nesting_and_work)
+    refuses_in_the_words_of_go, bounds_length_nesting_and_work,
+    a_search_takes_linear_time, a_search_stops_at_its_allowance,
+    refuses_to_ignore_case_in_a_huge_range)
