@@ -281,6 +281,12 @@ list_each(const struct list_reader *r, list_row_fn *fn, void *arg)
 	mirror_each(copy_mirror(r->copy), fn, arg);
 }
 
+void
+list_read_row(const struct list_reader *r, struct list_row *row)
+{
+	mirror_read_row(copy_mirror(r->copy), row);
+}
+
 uint64_t
 list_copy_id(const struct list_reader *r)
 {

@@ -92,6 +92,11 @@ void list_unfollow(struct list_reader *);
 /* Calls the function for each row, in the order of the servers' responses. */
 void list_each(const struct list_reader *, list_row_fn *, void *arg);
 /*
+ * Sets the data of the row with that key, or NULL if there is none.  The data
+ * is borrowed until the list changes.
+ */
+void list_read_row(const struct list_reader *, struct list_row *);
+/*
  * Returns the number of the copy that the reader has, which is never 0 and
  * never reused.  Readers with the same number see the same rows.  If it
  * changes, current() or failed() is called.

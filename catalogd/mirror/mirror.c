@@ -233,6 +233,21 @@ mirror_each(const struct mirror *m, list_row_fn *fn, void *arg)
 		row_report(row, false, fn, arg);
 }
 
+void
+mirror_read_row(struct mirror *m, struct list_row *out)
+{
+	struct mirror_row	*row, *wanted;
+
+	wanted = xcalloc(1, sizeof(*wanted) + out->key_len);
+	wanted->key_len = out->key_len;
+	if (out->key_len > 0)
+		memcpy(wanted->bytes, out->key, out->key_len);
+	row = RB_FIND(mirror_tree, &m->rows.tree, wanted);
+	out->data = row == NULL ? NULL : row_data(row);
+	out->len = row == NULL ? 0 : row->len;
+	free(wanted);
+}
+
 bool
 mirror_compare(const struct mirror *from, const struct mirror *to,
     list_row_fn *fn, void *arg)

@@ -74,6 +74,8 @@ bool mirror_apply(struct mirror *, bool streamed, list_row_fn *, void *arg);
 void mirror_mark(struct mirror *, bool filtered);
 
 void mirror_each(const struct mirror *, list_row_fn *, void *arg);
+/* As list_read_row(). */
+void mirror_read_row(struct mirror *, struct list_row *);
 /*
  * Reports the changes that lead from one mirror to the other, unless the
  * function is NULL.  Returns true if there are any.

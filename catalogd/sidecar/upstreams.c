@@ -1,5 +1,9 @@
 /*
  * The upstreams of all sidecars; see upstreams.h.
+ *
+ * A table only records the keys of changed rows.  It decodes and filters them
+ * later, and the destination services take turns at that.  The rows that are
+ * due together form a batch, which proxyd receives in one message.
  */
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
@@ -8,6 +12,7 @@
 
 #include "catalogd/mirror/list.h"
 #include "catalogd/sidecar/upstreams.h"
+#include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
@@ -17,6 +22,16 @@
 /* The comparisons that a subset's filter may make for one instance. */
 #define ROW_WORK	2048
 #define BYTE_WORK	4	/* more, for each byte of the instance */
+/* Decoded bytes and allowed comparisons that end a turn: up to 10 ms. */
+#define TURN_WORK	400000
+
+/* A row of a table.  It exists while it is due or has an address. */
+struct row {
+	RB_ENTRY(row)		 entry;
+	TAILQ_ENTRY(row)	 due_entry;
+	struct sidecar_instance	 instance;	/* as last evaluated */
+	bool			 due;		/* it has changed since then */
+};
 
 /* Its reader only learns which copy the token gets, and receives no rows. */
 struct upstream {
@@ -37,7 +52,13 @@ struct table {
 	struct filter		*filter;	/* NULL: all rows */
 	struct list_reader	*reader;
 	LIST_HEAD(, upstream)	 users;
+	RB_HEAD(upstream_rows, row) rows;	/* by key */
+	TAILQ_HEAD(, row)	 due;		/* the oldest first */
+	size_t			 ndue;
+	size_t			 batch;		/* rows left; 0: none begun */
+	struct fair_item	 turn;
 	struct sidecar_rows	 unsent;	/* has the table's number */
+	bool			 current;	/* the list is complete */
 	bool			 filled;	/* the first rows were sent */
 	bool			 warned;	/* about the filter's cost */
 };
@@ -46,6 +67,8 @@ struct upstreams {
 	const struct sidecar_env	*env;
 	RB_HEAD(upstream_tables, table)	 tables;	/* by copy and subset */
 	uint64_t			 last_number;
+	struct fair_queue		*turns;	/* tables, by service */
+	struct ev_timer			*timer;
 };
 
 static int
@@ -62,9 +85,69 @@ compare_tables(const struct table *a, const struct table *b)
 RB_PROTOTYPE(upstream_tables, table, entry, compare_tables)
 RB_GENERATE(upstream_tables, table, entry, compare_tables)
 
-/* ---- tables ---- */
+/* ---- rows ---- */
+
+static int
+compare_rows(const struct row *left, const struct row *right)
+{
+	const struct bytes *a = &left->instance.key, *b = &right->instance.key;
+
+	if (a->n != b->n)
+		return a->n < b->n ? -1 : 1;
+	return a->n == 0 ? 0 : memcmp(a->p, b->p, a->n);
+}
+
+RB_PROTOTYPE(upstream_rows, row, entry, compare_rows)
+RB_GENERATE(upstream_rows, row, entry, compare_rows)
+
+static void
+set_due(struct table *t, struct row *row, bool due)
+{
+	if (due && !row->due) {
+		TAILQ_INSERT_TAIL(&t->due, row, due_entry);
+		t->ndue++;
+	} else if (!due && row->due) {
+		TAILQ_REMOVE(&t->due, row, due_entry);
+		t->ndue--;
+	}
+	row->due = due;
+}
+
+static void
+row_free(struct table *t, struct row *row)
+{
+	set_due(t, row, false);
+	RB_REMOVE(upstream_rows, &t->rows, row);
+	schema_clear(&sidecar_instance_schema, &row->instance);
+	free(row);
+}
+
+static void
+on_row(const struct list_row *change, void *arg)
+{
+	struct table	*t = arg;
+	struct row	*old, *row = xcalloc(1, sizeof(*row));
+
+	t->current = false;
+	bytes_set(&row->instance.key, change->key, change->key_len);
+	if ((old = RB_INSERT(upstream_rows, &t->rows, row)) != NULL) {
+		schema_clear(&sidecar_instance_schema, &row->instance);
+		free(row);
+		row = old;
+	}
+	if (change->data == NULL && row->instance.address == NULL)
+		row_free(t, row);
+	else
+		set_due(t, row, true);
+}
 
 /* The filter may do work in proportion to the size of the row. */
+static size_t
+filter_work(const struct table *t, size_t len)
+{
+	return t->filter == NULL ? 0 : ROW_WORK + len * BYTE_WORK;
+}
+
 static bool
 is_selected(struct table *t, const struct check_service_node *entry, size_t len)
 {
@@ -72,7 +155,7 @@ is_selected(struct table *t, const struct check_service_node *entry, size_t len)
 
 	if (t->filter == NULL)
 		return true;
-	(void)filter_begin(t->filter, 1, ROW_WORK + len * BYTE_WORK);
+	(void)filter_begin(t->filter, 1, filter_work(t, len));
 	matches = filter_match(t->filter, entry);
 	if (!filter_ran_out(t->filter))
 		return matches;
@@ -84,16 +167,15 @@ is_selected(struct table *t, const struct check_service_node *entry, size_t len)
 	return false;
 }
 
-/* A row that is malformed, not selected or not usable is removed. */
+/* A row that is malformed, not selected or not usable gets no address. */
 static void
-on_row(const struct list_row *row, void *arg)
+describe(struct table *t, const struct list_row *row,
+    struct sidecar_instance *instance)
 {
-	struct table			*t = arg;
 	const struct conf_agent		*conf = t->all->env->conf;
 	const struct sidecar_home	 home = {
 		.node = conf->node_name, .datacenter = conf->datacenter
 	};
-	struct sidecar_instance		*instance = VEC_ADD(&t->unsent.rows);
 	struct check_service_node	 entry;
 
 	bytes_set(&instance->key, row->key, row->key_len);
@@ -105,30 +187,102 @@ on_row(const struct list_row *row, void *arg)
 	schema_clear(&check_service_node_schema, &entry);
 }
 
+/* Adds a due row to the next message, and returns the work that it took. */
+static size_t
+evaluate(struct table *t, struct row *row)
+{
+	struct sidecar_instance	instance = { 0 };
+	struct list_row		now = {
+		.key = row->instance.key.p, .key_len = row->instance.key.n
+	};
+
+	list_read_row(t->reader, &now);
+	describe(t, &now, &instance);
+	if (instance.address != NULL || row->instance.address != NULL)
+		schema_copy(&sidecar_instance_schema, VEC_ADD(&t->unsent.rows),
+		    &instance);
+	schema_clear(&sidecar_instance_schema, &row->instance);
+	row->instance = instance;
+	set_due(t, row, false);
+	if (instance.address == NULL)
+		row_free(t, row);
+	return now.key_len + now.len + filter_work(t, now.len);
+}
+
+/* ---- tables ---- */
+
 static void
-send_rows(struct table *t)
+send_rows(const struct table *t, struct sidecar_rows *change)
 {
 	const struct sidecar_env *env = t->all->env;
 
-	env->send(IMSG_SIDECAR_ROWS, &sidecar_rows_schema, &t->unsent,
-	    env->arg);
-	sidecar_instances_clear(&t->unsent.rows);
+	env->send(IMSG_SIDECAR_ROWS, &sidecar_rows_schema, change, env->arg);
+	sidecar_instances_clear(&change->rows);
 }
 
 static void
-on_rows_current(const struct query_meta *meta, void *arg)
+end_batch(struct table *t)
 {
-	struct table	*t = arg;
-	struct upstream	*u;
+	struct upstream *u;
 
-	(void)meta;
 	if (!t->filled || t->unsent.rows.n > 0)
-		send_rows(t);
+		send_rows(t, &t->unsent);
 	if (t->filled)
 		return;
 	t->filled = true;
 	LIST_FOREACH(u, &t->users, entry)
 		feed_table(u->feed, t->unsent.table);
+}
+
+/* Returns the work done.  Later changes do not prolong a batch. */
+static size_t
+run_batch(struct table *t)
+{
+	size_t work = 0;
+
+	if (t->batch == 0 || t->batch > t->ndue)
+		t->batch = t->ndue;
+	for (; t->batch > 0 && work < TURN_WORK; t->batch--)
+		work += evaluate(t, TAILQ_FIRST(&t->due));
+	if (t->batch == 0)
+		end_batch(t);
+	return work;
+}
+
+static void
+on_turn(void *arg)
+{
+	struct upstreams	*all = arg;
+	struct fair_item	*item;
+	struct table		*t;
+	size_t			 work = 0;
+
+	while ((item = fair_queue_first(all->turns)) != NULL) {
+		if (work >= TURN_WORK) {
+			/* With 0, the timer would run again in this turn. */
+			ev_timer_set(all->timer, 1);
+			return;
+		}
+		t = item->arg;
+		fair_queue_end_turn(item);
+		if (t->current)
+			work += run_batch(t);
+		if (!t->current || t->ndue == 0)
+			fair_queue_remove(item);
+	}
+}
+
+static void
+on_rows_current(const struct query_meta *meta, void *arg)
+{
+	struct table		*t = arg;
+	struct upstreams	*all = t->all;
+
+	(void)meta;
+	t->current = true;
+	fair_queue_add(all->turns, &t->turn, str_or(t->target.service, ""), t);
+	if (!ev_timer_pending(all->timer))
+		ev_timer_set(all->timer, 0);
 }
 
 /* Each upstream is notified for its own token. */
@@ -162,6 +316,7 @@ table_new(struct upstream *u, uint64_t copy)
 		return NULL;
 	}
 	t = xcalloc(1, sizeof(*t));
+	TAILQ_INIT(&t->due);
 	t->filter = filter;
 	t->copy = copy;
 	t->all = u->all;
@@ -175,12 +330,17 @@ table_new(struct upstream *u, uint64_t copy)
 static void
 table_free(struct table *t)
 {
+	struct row *row, *next;
+
+	RB_FOREACH_SAFE(row, upstream_rows, &t->rows, next)
+		row_free(t, row);
+	fair_queue_remove(&t->turn);
 	RB_REMOVE(upstream_tables, &t->all->tables, t);
 	list_unfollow(t->reader);
 	sidecar_instances_clear(&t->unsent.rows);
 	t->unsent.last = true;
 	if (t->filled)
-		send_rows(t);
+		send_rows(t, &t->unsent);
 	schema_clear(&upstream_target_schema, &t->target);
 	filter_free(t->filter);
 	free(t);
@@ -268,13 +428,18 @@ upstreams_unsubscribe(void *subscription)
 void
 upstreams_send_all(struct upstreams *all)
 {
-	struct table *t;
+	struct sidecar_rows	 whole = { 0 };
+	struct table		*t;
+	struct row		*row;
 
 	RB_FOREACH(t, upstream_tables, &all->tables) {
 		if (!t->filled)
 			continue;
-		list_each(t->reader, on_row, t);
-		send_rows(t);
+		whole.table = t->unsent.table;
+		RB_FOREACH(row, upstream_rows, &t->rows)
+			schema_copy(&sidecar_instance_schema,
+			    VEC_ADD(&whole.rows), &row->instance);
+		send_rows(t, &whole);
 	}
 }
 
@@ -284,11 +449,15 @@ upstreams_new(const struct sidecar_env *env)
 	struct upstreams *all = xcalloc(1, sizeof(*all));
 
 	all->env = env;
+	all->turns = fair_queue_new();
+	all->timer = ev_timer_new(env->ev, on_turn, all);
 	return all;
 }
 
 void
 upstreams_free(struct upstreams *all)
 {
+	ev_timer_free(all->timer);
+	fair_queue_free(all->turns);
 	free(all);
 }

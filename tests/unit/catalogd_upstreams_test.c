@@ -19,6 +19,7 @@
 #define SIDECARS	8
 #define TABLES		256
 #define ROUNDS		24
+#define LARGE		100000	/* bytes of a large instance */
 
 /* Odd sidecars have the narrow token, which reads every other instance. */
 static const char *const tokens[] = { "wide", "narrow" };
@@ -33,6 +34,7 @@ struct query {
 	void			*arg;
 	uint64_t		 index;
 	bool			 narrow;
+	bool			 is_db;
 };
 
 struct world {
@@ -51,6 +53,11 @@ struct world {
 	struct instance_table	*tables[TABLES];	/* by number */
 	size_t			 rows, states;		/* received */
 
+	size_t			 sizes[2];	/* of the first messages */
+	size_t			 messages;
+
+	const char		*destination;	/* of new sidecars; NULL: db */
+	char			*notes;		/* of each instance of db */
 	bool			 narrow_deleted;
 };
 
@@ -109,6 +116,7 @@ on_call(const char *method, const uint8_t *body, size_t len,
 	q->arg = fn_arg;
 	q->index = request.min_query_index;
 	q->narrow = strcmp(request.token, "narrow") == 0;
+	q->is_db = strcmp(request.service_name, "db") == 0;
 	schema_clear(&service_request_schema, &request);
 	return q;
 }
@@ -131,6 +139,8 @@ respond(struct world *w, struct query *q)
 
 	q->fn = NULL;
 	whole_list(w, q->narrow, &list);
+	for (size_t i = 0; q->is_db && i < list.nodes.n; i++)
+		str_set(&list.nodes.item[i].checks.item->notes, w->notes);
 	wb_init(&body, 0);
 	schema_encode(&indexed_check_service_nodes_schema, &list, &body);
 	if (q->narrow && w->narrow_deleted)
@@ -157,6 +167,9 @@ on_send(enum imsg_type type, struct schema *schema, const void *body, void *arg)
 		*table = instance_table_new();
 	instance_table_apply(*table, &change->rows);
 	w->rows += change->rows.n;
+	if (w->messages < NELEM(w->sizes))
+		w->sizes[w->messages] = change->rows.n;
+	w->messages++;
 	if (change->last) {
 		instance_table_unref(*table);
 		*table = NULL;
@@ -205,7 +218,7 @@ register_sidecar(struct world *w, size_t i)
 	struct sidecar_upstream	*upstream = VEC_ADD(&settings.upstreams);
 
 	settings.service = text_of("app", i);
-	str_set(&upstream->name, "db");
+	str_set(&upstream->name, str_or(w->destination, "db"));
 	follower_free(w->followers[i]);
 	w->followers[i] = follower_new(w->group, &settings, tokens[i % 2]);
 	schema_clear(&sidecar_schema, &settings);
@@ -269,6 +282,7 @@ teardown(struct world *w)
 	upstreams_free(w->upstreams);
 	lists_free(w->env.lists);
 	ev_free(w->env.ev);
+	free(w->notes);
 	schema_clear(&conf_agent_schema, &w->conf);
 }
 
@@ -387,5 +401,52 @@ START_TEST(a_change_is_one_row_for_each_copy)
 }
 END_TEST
 
+/* Waits for the query of a token, which may not have started yet. */
+static struct query *
+query_of(struct world *w, bool narrow)
+{
+	uint64_t	 end_ms = ev_now(w->env.ev) + UNIT_HANG_MS;
+	struct query	*q;
+
+	for (;;) {
+		for (q = w->queries; q < w->queries + SIDECARS; q++)
+			if (q->fn != NULL && q->narrow == narrow)
+				return q;
+		ck_assert(ev_now(w->env.ev) < end_ms);
+		unit_loop(w->env.ev, 5);
+	}
+}
+
+START_TEST(small_service_overtakes_a_large_one_and_both_arrive_whole)
+{
+	struct world	 w;
+	struct query	*large, *small;
+	size_t		 i;
+
+	setup(&w);
+	w.notes = memset(xcalloc(1, LARGE + 1), 'x', LARGE);
+	w.destination = "cache";
+	for (i = 1; i < SIDECARS; i += 2)
+		register_sidecar(&w, i);
+	/* The first round fills the tables, and the second changes them. */
+	for (int round = 0; round < 2; round++) {
+		large = query_of(&w, false);
+		small = query_of(&w, true);
+		for (i = 0; i < INSTANCES; i++)
+			w.instances[i].port++;
+		w.index++;
+		w.messages = 0;
+		respond(&w, large);
+		respond(&w, small);
+		converge(&w);
+		ck_assert_uint_eq(w.messages, 2);
+		ck_assert_uint_eq(w.sizes[0], INSTANCES / 2);
+		ck_assert_uint_eq(w.sizes[1], INSTANCES);
+	}
+	teardown(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
-    a_change_is_one_row_for_each_copy)
+    a_change_is_one_row_for_each_copy,
+    small_service_overtakes_a_large_one_and_both_arrive_whole)
