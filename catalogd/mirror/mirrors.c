@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "catalogd/mirror/mirrors.h"
+#include "common/base/fair_queue.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
@@ -31,7 +32,7 @@ enum state { SENT, PARKED, CHECKING, BEHIND, READY };
 
 struct mirror_call {
 	struct list_waiter	 waiter;	/* must be first */
-	TAILQ_ENTRY(mirror_call) entry;		/* while READY */
+	struct fair_item	 queued;	/* while READY */
 	struct mirrors		*all;
 	enum state		 state;
 	union kind_request	 req;
@@ -54,7 +55,7 @@ struct mirrors {
 	struct ev		*ev;
 	struct mirrors_env	 env;
 	struct rng		 rng;
-	TAILQ_HEAD(, mirror_call) ready;
+	struct fair_queue	*ready;		/* the tokens take turns */
 	struct ev_timer		*turn;
 	uint64_t		 responses;	/* made from mirrors */
 };
@@ -70,13 +71,14 @@ set_state(struct mirror_call *c, enum state state)
 	c->remote = NULL;
 	if (c->timer != NULL)
 		ev_timer_stop(c->timer);
-	if (c->state == READY)
-		TAILQ_REMOVE(&all->ready, c, entry);
+	fair_queue_remove(&c->queued);
 	if ((c->state = state) == SENT)
 		waiter_detach(&c->waiter);
 	if (state != READY)
 		return;
-	TAILQ_INSERT_TAIL(&all->ready, c, entry);
+	c->queued.arg = c;
+	fair_queue_append_member(all->ready, 0, str_or(c->query.token, ""),
+	    &c->queued);
 	if (!ev_timer_pending(all->turn))
 		ev_timer_set(all->turn, 0);
 }
@@ -249,14 +251,13 @@ on_turn(void *arg)
 	struct mirrors	*all = arg;
 	uint64_t	 end = ev_hrtime() + TURN_NS;
 
-	while (!TAILQ_EMPTY(&all->ready)) {
-		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): it is unlinked */
-		respond(TAILQ_FIRST(&all->ready));
+	while (fair_queue_length(all->ready) > 0) {
+		respond(fair_queue_take(all->ready)->arg);
 		if (ev_hrtime() >= end)
 			break;
 	}
 	/* With a delay of 0, the timer would run again in this turn. */
-	if (!TAILQ_EMPTY(&all->ready))
+	if (fair_queue_length(all->ready) > 0)
 		ev_timer_set(all->turn, 1);
 }
 
@@ -512,7 +513,7 @@ mirrors_new(struct ev *ev, const struct mirrors_env *env, uint64_t seed)
 	all->ev = ev;
 	all->env = *env;
 	rng_seed(&all->rng, seed);
-	TAILQ_INIT(&all->ready);
+	all->ready = fair_queue_new();
 	all->turn = ev_timer_new(ev, on_turn, all);
 	return all;
 }
@@ -523,6 +524,7 @@ mirrors_free(struct mirrors *all)
 	if (all == NULL)
 		return;
 	ev_timer_free(all->turn);
+	fair_queue_free(all->ready);
 	free(all);
 }
 

@@ -1,8 +1,10 @@
 /*
- * A round-robin queue.  A client exists only while it has items.
+ * A round-robin queue.  A client exists only while it has items.  Its members
+ * are the clients of a nested queue.
  */
 #include <bsd/sys/tree.h>
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -16,13 +18,15 @@ struct fair_client {
 	struct fair_queue	*queue;
 	uint64_t		 id;
 	TAILQ_HEAD(, fair_item)	 items;
+	struct fair_queue	*members;	/* may be NULL */
 };
 RB_HEAD(fair_clients, fair_client);
 
 struct fair_queue {
 	struct fair_clients	 clients;
 	TAILQ_HEAD(, fair_client) turns;	/* the next client first */
-	size_t			 length;
+	size_t			 length;	/* with nested queues */
+	struct fair_client	*parent;	/* NULL unless it is nested */
 };
 
 static int
@@ -106,27 +110,58 @@ fair_queue_take(struct fair_queue *q)
 	return item;
 }
 
+static struct fair_item *
+first_of(const struct fair_client *c)
+{
+	if (c != NULL && TAILQ_EMPTY(&c->items) && c->members != NULL)
+		c = TAILQ_FIRST(&c->members->turns);
+	return c == NULL ? NULL : TAILQ_FIRST(&c->items);
+}
+
 void
 fair_queue_remove(struct fair_item *item)
 {
-	struct fair_client	*c = item->client;
+	struct fair_client	*c = item->client, *parent;
 
 	if (c == NULL)
 		return;
 	item->client = NULL;
 	TAILQ_REMOVE(&c->items, item, entry);
-	c->queue->length--;
-	if (!TAILQ_EMPTY(&c->items))
-		return;
-	TAILQ_REMOVE(&c->queue->turns, c, turn);
-	RB_REMOVE(fair_clients, &c->queue->clients, c);
-	free(c);
+	for (; c != NULL; c = parent) {
+		parent = c->queue->parent;
+		c->queue->length--;
+		if (first_of(c) != NULL)
+			continue;
+		TAILQ_REMOVE(&c->queue->turns, c, turn);
+		RB_REMOVE(fair_clients, &c->queue->clients, c);
+		fair_queue_free(c->members);
+		free(c);
+	}
 }
 
 static uint64_t
 id_of(const char *name)
 {
 	return hash_bytes(name, strlen(name), 0);
+}
+
+void
+fair_queue_append_member(struct fair_queue *q, uint64_t client,
+    const char *member, struct fair_item *item)
+{
+	struct fair_client	*c = client_get(q, client);
+	char			*name = xstrdup(member);
+
+	if (c->members == NULL) {
+		c->members = fair_queue_new();
+		c->members->parent = c;
+	}
+	for (char *p = name; *p != '\0'; p++)
+		*p = (char)tolower((unsigned char)*p);
+	fair_queue_append(c->members, id_of(name), item);
+	q->length++;
+	explicit_bzero(name, strlen(name));	/* it may be a secret */
+	free(name);
 }
 
 void
@@ -158,14 +193,10 @@ fair_queue_end_turn(struct fair_item *item)
 
 	TAILQ_REMOVE(&c->items, item, entry);
 	TAILQ_INSERT_TAIL(&c->items, item, entry);
-	TAILQ_REMOVE(&c->queue->turns, c, turn);
-	TAILQ_INSERT_TAIL(&c->queue->turns, c, turn);
-}
-
-static struct fair_item *
-first_of(const struct fair_client *c)
-{
-	return c == NULL ? NULL : TAILQ_FIRST(&c->items);
+	for (; c != NULL; c = c->queue->parent) {
+		TAILQ_REMOVE(&c->queue->turns, c, turn);
+		TAILQ_INSERT_TAIL(&c->queue->turns, c, turn);
+	}
 }
 
 struct fair_item *

@@ -30,6 +30,13 @@ size_t fair_queue_length(const struct fair_queue *);
 /* Adds an item after the other items of that client. */
 void fair_queue_append(struct fair_queue *, uint64_t client,
     struct fair_item *);
+/*
+ * Adds an item for one of the members that share a client's turns.  The case
+ * of the name is ignored.  The client's own items come first.  Do not use
+ * fair_queue_admit() or fair_queue_next*() on a queue with members.
+ */
+void fair_queue_append_member(struct fair_queue *, uint64_t client,
+    const char *member, struct fair_item *);
 /* Adds an item so that it is the next of the whole queue. */
 void fair_queue_prepend(struct fair_queue *, uint64_t client,
     struct fair_item *);

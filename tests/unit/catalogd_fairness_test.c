@@ -1,6 +1,7 @@
 /*
  * The order in which a server runs calls: by class, and in turns per client.
  */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "catalogd/server/core/dispatch.h"
@@ -160,7 +161,40 @@ START_TEST(heavy_reader_delays_neither_renewals_nor_other_readers)
 }
 END_TEST
 
+/* Client 1 has a heavy token and a light one.  Client 2 has many tokens. */
+START_TEST(tokens_share_the_turns_of_their_client)
+{
+	struct dc_request	 list = { .datacenter = DC };
+	struct result		 heavy[HEAVY], many[HEAVY], light;
+	struct world		 w;
+	char			 token[32];
+	size_t			 i, done = 0;
+
+	world_setup(&w);
+	put_node(&w, "n1", "10.0.0.1");
+	w.own = &done;
+	for (i = 0; i < HEAVY; i++) {
+		list.token = i % 2 == 0 ? S("heavy") : S("HEAVY");
+		call_as(&w, 1, "Catalog.ListNodes", &dc_request_schema, &list,
+		    &heavy[i]);
+		(void)snprintf(token, sizeof(token), "t%zu", i);
+		list.token = token;
+		call_as(&w, 2, "Catalog.ListNodes", &dc_request_schema, &list,
+		    &many[i]);
+	}
+	list.token = S("light");
+	call_as(&w, 1, "Catalog.ListNodes", &dc_request_schema, &list, &light);
+	while (done < 2 * HEAVY + 1)
+		unit_loop(w.ev, 10);
+	ck_assert_uint_eq(light.place, 3);
+	for (i = 0; i < HEAVY; i++)
+		ck_assert_uint_eq(many[i].place, 2 * i + 2);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_fairness",
     item_waits_for_at_most_one_of_each_other_client,
     prepended_item_is_next,
+    tokens_share_the_turns_of_their_client,
     heavy_reader_delays_neither_renewals_nor_other_readers)

@@ -774,7 +774,62 @@ START_TEST(mirror_equals_a_read_after_random_operations)
 }
 END_TEST
 
+struct ranking {
+	size_t	*done;
+	size_t	 place;		/* in order of completion, from 1 */
+};
+
+static void
+on_ranked(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct ranking	*r = arg;
+
+	(void)body;
+	(void)len;
+	ck_assert_msg(status == CALL_OK, "%s", error);
+	r->place = ++*r->done;
+}
+
+START_TEST(tokens_take_turns_for_responses)
+{
+	struct rig		g;
+	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
+	struct msg_call		m = { .method = S("Health.ServiceNodes") };
+	struct ranking		r[20];
+	struct wbuf		w;
+	size_t			done = 0, half = NELEM(r) / 2;
+
+	g.t.w.conf.acl.default_allow = true;
+	stage_reload(&g.t);
+	(void)follow(&g, &req);
+	req.token = NULL;
+	req.min_query_index = follow(&g, &req);
+	req.allow_stale = true;
+	for (size_t i = 0; i < NELEM(r); i++) {
+		req.token = i < half ? g.t.secret : NULL;
+		r[i].done = &done;
+		wb_init(&w, 0);
+		schema_encode(&service_request_schema, &req, &w);
+		(void)mirrors_call(g.mirrors, &m, w.p, w.len, 0, on_ranked,
+		    &r[i]);
+		wb_free(&w);
+	}
+	/* Both tokens must learn of the change at once. */
+	stream_pause(g.to_server);
+	put_instance(&g, 7, "v1", 2);
+	world_run(&g.t.w, 1);
+	stream_resume(g.to_server);
+	while (done < NELEM(r))
+		world_run(&g.t.w, 1);
+	ck_assert_uint_le(r[0].place, 2);
+	ck_assert_uint_le(r[half].place, 2);
+	rig_clear(&g);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_mirror",
+    tokens_take_turns_for_responses,
     change_costs_one_instance_for_all_queries,
     small_service_opens_no_connection,
     reads_that_do_not_block_open_no_connection,

@@ -7,6 +7,7 @@
 
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/state.h"
+#include "common/base/util.h"
 
 /* Who is the first to want a turn of the loop sets the timer for all. */
 static void
@@ -25,12 +26,32 @@ queue_of(const struct server_call *c)
 	    c->head.min_query_index > 0)];
 }
 
+/* The token is not verified yet, so it only shares its client's turns. */
+static void
+append_read(struct server_call *c)
+{
+	struct query_head	 head = { 0 };
+	struct rbuf		 rb;
+	const char		*token = c->head.token;
+
+	rb_init(&rb, c->body, c->len);
+	if (c->req == NULL && c->head.min_query_index == 0 &&
+	    schema_decode(&query_head_schema, &rb, &head) != -1)
+		token = head.token;
+	fair_queue_append_member(queue_of(c), c->client,
+	    str_empty(token) ? str_or(c->token, "") : token, &c->queued);
+	schema_clear(&query_head_schema, &head);
+}
+
 void
 call_enqueue(struct server_call *c)
 {
 	c->state = CALL_QUEUED;
 	TAILQ_INSERT_TAIL(&c->srv->list[CALL_QUEUED], c, entry);
-	fair_queue_append(queue_of(c), c->client, &c->queued);
+	if (method_class(c->method, false) == METHOD_CLASS_WRITE)
+		fair_queue_append(queue_of(c), c->client, &c->queued);
+	else
+		append_read(c);
 	turn_soon(c->srv);
 }
 
