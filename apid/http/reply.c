@@ -322,6 +322,7 @@ filtered_rows(struct request *r, struct schema *row, struct schema *s, void *obj
 		schema_clear(s, obj);
 		return -1;
 	}
+	cuts->most = FILTER_WORK_MAX;
 	filter_rows(f, s, obj, cuts);
 	filter_free(f);
 	if (!cuts->too_many)
