@@ -91,14 +91,29 @@ caller_of(const struct engine_conn *conn)
 	return str_or(conn->caller, conn->sidecar->state.service);
 }
 
+/*
+ * A destination that stalls can make its caller the largest user.  That caller's
+ * other destinations may therefore use the first quarter of the reserve.
+ */
+static bool
+has_room(const struct engine *engine, const char *caller, const char *route)
+{
+	return budget_admits(engine->callers, caller, 1) ||
+	    (budget_used(engine->routes) < engine->load.max_conns * 29 / 32 &&
+	    budget_admits(engine->routes, route, 1));
+}
+
 bool
-engine_conn_admit(struct engine_conn *conn)
+engine_conn_admit(struct engine_conn *conn, const char *destination)
 {
 	struct engine *engine = conn->sidecar->engine;
 
-	if (budget_admits(engine->callers, caller_of(conn), 1)) {
+	xasprintf(&conn->route, "%s to %s", caller_of(conn),
+	    str_or(destination, ""));
+	if (has_room(engine, caller_of(conn), conn->route)) {
 		conn->owner = xstrdup(caller_of(conn));
 		budget_charge(engine->callers, conn->owner, 1);
+		budget_charge(engine->routes, conn->route, 1);
 		return true;
 	}
 	engine->load.refused++;
@@ -115,8 +130,10 @@ engine_conn_free(struct engine_conn *conn)
 	struct engine_sidecar *sidecar = conn->sidecar;
 
 	engine_conn_end_handshake(conn);
-	if (conn->owner != NULL)
+	if (conn->owner != NULL) {
 		budget_release(sidecar->engine->callers, conn->owner, 1);
+		budget_release(sidecar->engine->routes, conn->route, 1);
+	}
 	TAILQ_REMOVE(&sidecar->conns, conn, entry);
 	sidecar->status.open--;
 	sidecar->engine->load.conns--;
@@ -127,6 +144,7 @@ engine_conn_free(struct engine_conn *conn)
 	stream_free(conn->local);
 	schema_clear(&sidecar_instance_schema, &conn->instance);
 	free(conn->owner);
+	free(conn->route);
 	free(conn->caller);
 	free(conn->listen);
 	free(conn->service);

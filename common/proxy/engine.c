@@ -66,16 +66,15 @@ engine_find_listener(const struct engine_sidecar *sidecar, const char *address)
 }
 
 bool
-engine_is_foreign(const struct engine_sidecar *sidecar,
-    const struct sockaddr_storage *to)
+engine_is_upstream(const struct engine *engine,
+    const struct sockaddr_storage *to, const char *except)
 {
 	const struct engine_listener *listener = NULL;
 
-	while ((listener = listen_table_next(&sidecar->engine->open,
-	    addr_port(to), listener)) != NULL)
+	while ((listener = listen_table_next(&engine->open, addr_port(to),
+	    listener)) != NULL)
 		if (listener->upstream != NULL &&
-		    !same_text(listener->sidecar->state.service,
-		    sidecar->state.service) &&
+		    !same_text(listener->sidecar->state.service, except) &&
 		    listen_receives(&listener->at, to))
 			return true;
 	return false;
@@ -429,6 +428,7 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
 	engine->load.max_conns = max_conns;
 	engine->callers = budget_new(max_conns);
+	engine->routes = budget_new(max_conns);
 	engine->peers = budget_new(max_conns);
 	rng_seed_os(&engine->rng);
 	engine->bind_timer = ev_timer_new(ev, on_bind_timer, engine);
@@ -450,6 +450,7 @@ engine_free(struct engine *engine)
 	relays_free(engine->relays);
 	handshakes_free(engine->queue);
 	budget_free(engine->callers);
+	budget_free(engine->routes);
 	budget_free(engine->peers);
 	ev_timer_free(engine->bind_timer);
 	ev_timer_free(engine->path_timer);

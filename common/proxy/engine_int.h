@@ -22,7 +22,6 @@
 #include "common/proxy/listen_table.h"
 #include "common/proxy/table.h"
 
-#define ENGINE_FOREIGN	"the address is a mesh listener of another service"
 
 struct engine_conn {
 	TAILQ_ENTRY(engine_conn) entry, handshake_entry;
@@ -32,6 +31,7 @@ struct engine_conn {
 	struct relay		*relay;		/* has taken both streams */
 	char			 peer[ADDR_TEXT_MAX];	/* of net */
 	char			*owner;		/* in a budget, or NULL */
+	char			*route;		/* its owner in routes */
 
 	/* Inbound */
 	bool			 in_handshake;	/* it is in that list */
@@ -103,6 +103,7 @@ struct engine {
 	struct handshakes	*queue;		/* of both directions */
 	struct budget		*peers;		/* inbound ones, by address */
 	struct budget		*callers;	/* the admitted connections */
+	struct budget		*routes;	/* by caller and destination */
 	struct listen_table	 open;		/* the open listeners */
 	struct relays		*relays;
 	struct engine_load	 load;
@@ -118,11 +119,11 @@ struct engine {
 struct engine_listener *engine_find_listener(const struct engine_sidecar *,
     const char *address);
 /*
- * Returns true if the address is an upstream listener of another service, as
- * which a connection to it would act.
+ * Returns true if an upstream listens on the address, so that a connection to it
+ * would act as that upstream's service.  The service to except may be NULL.
  */
-bool engine_is_foreign(const struct engine_sidecar *,
-    const struct sockaddr_storage *);
+bool engine_is_upstream(const struct engine *, const struct sockaddr_storage *,
+    const char *except);
 /* Records an error as the sidecar's last, and logs it at a limited rate. */
 void engine_report(struct engine_sidecar *, const char *, ...) LOG_FMT(2, 3);
 
@@ -159,7 +160,7 @@ void engine_conn_end_handshake(struct engine_conn *);
  * Charges the connection to the calling service, which must be proven.  If the
  * budget refuses, it frees the connection and returns false.
  */
-bool engine_conn_admit(struct engine_conn *);
+bool engine_conn_admit(struct engine_conn *, const char *destination);
 /* Starts to copy between the streams, until the connection frees itself. */
 void engine_conn_relay(struct engine_conn *);
 /* The data callback of a stream that is not relayed yet; it consumes nothing. */

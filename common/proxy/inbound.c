@@ -109,7 +109,7 @@ on_secured(struct stream *stream, void *arg)
 		engine_conn_free(conn);
 		return;
 	}
-	if (!engine_conn_admit(conn))
+	if (!engine_conn_admit(conn, state->service))
 		return;
 	if (listener_of(conn) != NULL)
 		listener_of(conn)->path.status.attempts++;
@@ -121,8 +121,9 @@ on_secured(struct stream *stream, void *arg)
 		engine_conn_free(conn);
 		return;
 	}
-	if (engine_is_foreign(conn->sidecar, &to)) {
-		on_target_closed(NULL, ENGINE_FOREIGN, conn);
+	if (engine_is_upstream(conn->sidecar->engine, &to, state->service)) {
+		on_target_closed(NULL,
+		    "the address is a mesh listener of another service", conn);
 		return;
 	}
 	stream_pause(stream);

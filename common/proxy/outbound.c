@@ -206,8 +206,9 @@ dial(struct engine_conn *conn)
 		return;
 	}
 	addr_text(&to, conn->peer, sizeof(conn->peer));
-	if (engine_is_foreign(conn->sidecar, &to)) {
-		on_failed(NULL, ENGINE_FOREIGN, conn);
+	/* The destination has chosen the address, and could close a loop. */
+	if (engine_is_upstream(engine, &to, NULL)) {
+		on_failed(NULL, "a local upstream listens there", conn);
 		return;
 	}
 	conn->net = stream_connect(engine->ev, (struct sockaddr *)&to,
@@ -237,7 +238,7 @@ engine_outbound(struct engine_listener *listener, int fd)
 	conn->local = stream_new(sidecar->engine->ev, fd, &ops, conn);
 	stream_reset_on_close(conn->local, true);
 	stream_pause(conn->local);
-	if (!engine_conn_admit(conn))
+	if (!engine_conn_admit(conn, listener->upstream->name))
 		return;
 	if (count_instances(listener) > 0) {
 		dial(conn);

@@ -172,7 +172,7 @@ retry(struct engine_listener *listener)
 
 	path->retried_ms = ev_now(ev);
 	if (addr_parse(path->address, 0, &to) == 0 &&
-	    !engine_is_foreign(listener->sidecar, &to))
+	    !engine_is_upstream(engine_of(listener), &to, NULL))
 		path->retry = stream_connect(ev, (struct sockaddr *)&to,
 		    addr_len(&to), NULL, 0, RETRY_MS, &ops, listener);
 }

@@ -19,6 +19,7 @@
 #include "tests/unit/common_unit.h"
 
 #define LIMIT	16	/* of db's engine */
+#define NEAR_LIMIT 64
 #define RECORDS	200
 #define SERVICE	"spiffe://test.consul/ns/default/dc/dc1/svc/"
 #define FOREIGN	"spiffe://other.consul/ns/default/dc/dc1/svc/"
@@ -103,9 +104,13 @@ listen_anywhere(char **address)
 	return fd;
 }
 
-/* Returns the address of the caller's upstream, which the caller frees. */
+/*
+ * Adds a sidecar whose upstream has one instance, at its own address if that is
+ * NULL.  Returns the address of the upstream, which the caller frees.
+ */
 static char *
-add_caller(struct world *w, const char *name, const char *uri)
+add_route(struct world *w, const char *id, const char *name, const char *uri,
+    const char *destination, const char *at)
 {
 	struct sidecar		 s;
 	struct sidecar_upstream	*upstream;
@@ -115,17 +120,24 @@ add_caller(struct world *w, const char *name, const char *uri)
 
 	sidecar_init(w, &s, name, uri);
 	upstream = VEC_ADD(&s.upstreams);
-	str_set(&upstream->name, "db");
+	str_set(&s.id, id);
+	str_set(&upstream->name, destination);
 	(void)VEC_ADD(&upstream->targets);
-	str_set(&upstream->targets.item->service, "db");
+	str_set(&upstream->targets.item->service, destination);
 	str_set(&upstream->listen, address);
 	instance = VEC_ADD(&upstream->targets.item->instances);
-	str_set(&instance->address, w->db.listen);
+	str_set(&instance->address, str_or(at, address));
 	instance->weight = 1;
 	engine_update(w->near, &s);
-	engine_listen(w->near, name, address, fd);
+	engine_listen(w->near, id, address, fd);
 	schema_clear(&sidecar_schema, &s);
 	return address;
+}
+
+static char *
+add_caller(struct world *w, const char *name, const char *uri)
+{
+	return add_route(w, name, name, uri, "db", w->db.listen);
 }
 
 static void
@@ -145,7 +157,7 @@ setup(struct world *w)
 		.near_ev = ev_new(), .far_ev = ev_new(), .key = crt_key_new()
 	};
 	w->root = issue(w, NULL);
-	w->near = engine_new(w->near_ev, 1000, on_bind, NULL);
+	w->near = engine_new(w->near_ev, NEAR_LIMIT, on_bind, NULL);
 	w->far = engine_new(w->far_ev, LIMIT, on_bind, NULL);
 	sidecar_init(w, &w->db, "db", SERVICE "db");
 	w->application = listen_anywhere(&w->db.target);
@@ -303,6 +315,39 @@ START_TEST(one_service_leaves_room_for_another)
 		held++;
 	ck_assert_uint_eq(held, LIMIT * 7 / 8);
 	ck_assert(carries(&w, call(&w, w.api)));
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(an_instance_cannot_be_the_callers_own_upstream)
+{
+	struct world	 w;
+	char		*upstream;
+
+	setup(&w);
+	upstream = add_route(&w, "web2", "web", SERVICE "web", "ads", NULL);
+	ck_assert_int_eq(next_byte(&w, dial(upstream)), -1);
+	ck_assert_uint_eq(engine_load(w.near).refused, 0);
+	free(upstream);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(a_stalled_destination_leaves_its_caller_room_for_another)
+{
+	struct world	 w;
+	char		*silent, *upstream;
+
+	setup(&w);
+	(void)listen_anywhere(&silent);
+	upstream = add_route(&w, "web2", "web", SERVICE "web", "ads", silent);
+	for (int i = 0; i < NEAR_LIMIT; i++)
+		(void)dial(upstream);
+	while (engine_load(w.near).refused < NEAR_LIMIT / 8)
+		run_both(&w);
+	ck_assert(carries(&w, call(&w, w.web)));
+	free(upstream);
+	free(silent);
 	teardown(&w);
 }
 END_TEST
@@ -591,6 +636,8 @@ END_TEST
 UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     at_the_limit_the_oldest_handshake_gives_way,
     one_service_leaves_room_for_another, an_agent_certificate_is_refused,
+    an_instance_cannot_be_the_callers_own_upstream,
+    a_stalled_destination_leaves_its_caller_room_for_another,
     a_caller_must_be_of_a_known_trust_domain,
     an_upstream_of_another_trust_domain_is_refused,
     a_deny_applies_before_a_new_certificate_is_there,
