@@ -1,10 +1,12 @@
 /*
  * What Consul's servers refuse of a proxy or a gateway, in their order and words.
  */
+#include <search.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/log.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
 #include "common/types/proxy.h"
@@ -26,23 +28,31 @@ fault(struct strs *out, const char *fmt, ...)
 	free(text);
 }
 
-/* Adds a text that names one of a list.  False: another had it. */
-static bool __attribute__((format(printf, 2, 3)))
-first_of(struct strs *seen, const char *fmt, ...)
+static int
+compare_texts(const void *a, const void *b)
 {
-	char	 text[512];
+	return strcmp(a, b);
+}
+
+/* Adds a string to a tsearch(3) tree.  Returns false if it was there. */
+static bool __attribute__((format(printf, 2, 3)))
+first_of(void **seen, const char *fmt, ...)
+{
+	char	*text, **found;
 	va_list	 ap;
 
 	va_start(ap, fmt);
-	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	xvasprintf(&text, fmt, ap);
 	va_end(ap);
-	if (strs_has(seen, text))
-		return false;
-	strs_add(seen, text);
-	return true;
+	if ((found = tsearch(text, seen, compare_texts)) == NULL)
+		fatalx("out of memory");
+	if (*found == text)
+		return true;
+	free(text);
+	return false;
 }
 
-struct seen { struct strs a, b; };
+struct seen { void *a, *b; };
 
 static void
 judge_upstream(const struct proxy_upstream *u, struct seen *seen,
@@ -132,10 +142,10 @@ judge_lists(const struct proxy_config *p, struct strs *out)
 		judge_path(&path, &ps, out);
 		schema_clear(&expose_path_schema, &path);
 	}
-	strs_clear(&us.a);
-	strs_clear(&us.b);
-	strs_clear(&ps.a);
-	strs_clear(&ps.b);
+	tdestroy(us.a, free);
+	tdestroy(us.b, free);
+	tdestroy(ps.a, free);
+	tdestroy(ps.b, free);
 }
 
 static void

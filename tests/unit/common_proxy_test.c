@@ -2,6 +2,7 @@
  * Proxies of Connect services: what Consul's servers are told of them, and what
  * counts as the same.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/model/proxy.h"
@@ -214,10 +215,31 @@ START_TEST(same_is_what_says_the_same)
 }
 END_TEST
 
+START_TEST(long_paths_are_compared_in_full)
+{
+	struct proxy_config	 p;
+	struct strs		 got = { 0 };
+	char			*text, why[256];
+
+	xasprintf(&text, "{\"DestinationServiceName\":\"a\",\"Expose\":"
+	    "{\"Paths\":[{\"Path\":\"/%0900d\",\"ListenerPort\":1},"
+	    "{\"Path\":\"/%0900d\",\"ListenerPort\":2},"
+	    "{\"Path\":\"/%0900d\",\"ListenerPort\":3}]}}", 1, 2, 1);
+	from_json(text, &p);
+	ck_assert_int_eq(proxy_translate(&p, why, sizeof(why)), 0);
+	proxy_faults("connect-proxy", true, false, &p, &got);
+	ck_assert_uint_eq(got.n, 1);
+	strs_clear(&got);
+	schema_clear(&proxy_config_schema, &p);
+	free(text);
+}
+END_TEST
+
 UNIT_MAIN("common_proxy",
     words_of_files_become_consuls_fields,
     blocks_of_hcl_are_what_they_stand_for,
     what_newer_agents_say_more_is_left_out,
     what_is_no_proxy_is_named,
     what_consuls_servers_refuse_is_known,
-    same_is_what_says_the_same)
+    same_is_what_says_the_same,
+    long_paths_are_compared_in_full)
