@@ -637,6 +637,7 @@ agent_api_cancel(struct agent_wait *w)
 	schema_clear(&leaf_request_schema, &w->leaf);
 	crt_key_free(w->key);
 	free(w->root);
+	free(w->error);
 	free(w);
 }
 

@@ -53,6 +53,9 @@ struct agent_wait {
 	char			*key;
 	char			*root;		/* names the active root */
 	uint64_t		 asked_ms, end_ms;
+	bool			 coalesced;	/* another call renews it */
+	char			*error;		/* of that call, or NULL */
+	enum call_status	 status;	/* of that error */
 };
 
 /* The blocking query for the CA's roots, while any leaf is cached. */

@@ -21,6 +21,7 @@
 #include "common/types/errors.h"
 
 #define CALL_MS		30000
+#define TAKEOVER_MS	500	/* until a cancelled renewal is noticed */
 #define EARLY_MS	60000	/* to keep a certificate that is not valid yet */
 #define KEPT_MAX	256	/* besides one for each service */
 #define WATCH_MS	300000	/* how long a query for the roots blocks */
@@ -217,14 +218,38 @@ leaf_check_clock(struct agent_api *api, struct leaf *l, uint64_t now)
 
 /* ---- a new one ---- */
 
+static bool
+same_leaf(const struct agent_wait *other, const struct agent_wait *w)
+{
+	return other != w && other->leaf.service != NULL &&
+	    strcmp(other->leaf.service, w->leaf.service) == 0 &&
+	    strcmp(other->secret, w->secret) == 0;
+}
+
 static void
-fail(struct agent_wait *w, enum call_status status, const char *error)
+fail_one(struct agent_wait *w, enum call_status status, const char *error)
 {
 	struct api_request	 r;
 
-	w->call = NULL;
 	api_resume(w, 0, &r);
 	r.fn(status, error, NULL, 0, r.arg);
+}
+
+/* The coalesced calls get the error from leaf_answer(). */
+static void
+fail(struct agent_wait *w, enum call_status status, const char *error)
+{
+	struct agent		*a = w->api->agent;
+	struct agent_wait	*other;
+
+	TAILQ_FOREACH(other, &w->api->waits, entry)
+		if (other->coalesced && same_leaf(other, w)) {
+			other->status = status;
+			str_set(&other->error, str_or(error, "no response"));
+		}
+	a->ops.changed(a->ops.arg);
+	w->call = NULL;
+	fail_one(w, status, error);
 }
 
 static void
@@ -307,6 +332,18 @@ on_domain(enum call_status status, const char *error, const uint8_t *body,
 	schema_clear(&ca_roots_schema, &a);
 }
 
+static bool
+is_being_renewed(const struct agent_wait *w)
+{
+	const struct agent_wait	*other;
+
+	TAILQ_FOREACH(other, &w->api->waits, entry)
+		if (other->call != NULL && same_leaf(other, w))
+			return true;
+	return false;
+}
+
+/* All callers with the same service and token share one signing request. */
 static void
 renew(struct agent_wait *w, uint64_t now)
 {
@@ -315,6 +352,11 @@ renew(struct agent_wait *w, uint64_t now)
 		.datacenter = api->agent->conf.datacenter
 	};
 
+	w->coalesced = is_being_renewed(w);
+	if (w->coalesced) {
+		w->until = now + TAKEOVER_MS;
+		return;
+	}
 	w->until = AGENT_NEVER;
 	w->asked_ms = now;
 	w->call = api->ops.call("ConnectCA.Roots", &dc_request_schema, &q,
@@ -329,12 +371,16 @@ leaf_over(struct agent_wait *w, uint64_t now)
 {
 	const struct leaf	*l;
 
+	if (w->error != NULL)
+		return true;
 	/* This runs for every sidecar after every message to catalogd. */
 	if (w->call != NULL || (w->gen == w->api->leaves_gen && now < w->until))
 		return false;
 	l = leaf_find(w->api, w->leaf.service, w->secret);
-	if (l != NULL && (l->issued.modify_index > w->leaf.index ||
-	    now >= w->end_ms))
+	if (l != NULL && now < l->renew_ms && w->coalesced)
+		return true;
+	if (l != NULL && !w->coalesced &&
+	    (l->issued.modify_index > w->leaf.index || now >= w->end_ms))
 		return true;
 	if (l == NULL || now >= l->renew_ms)
 		renew(w, now);
@@ -350,7 +396,14 @@ leaf_answer(struct agent_wait *w, uint64_t now)
 	const struct leaf	*l;
 	struct api_request	 r;
 	bool			 allowed;
+	char			*error = w->error;
 
+	if (error != NULL) {
+		w->error = NULL;
+		fail_one(w, w->status, error);
+		free(error);
+		return;
+	}
 	l = leaf_find(w->api, w->leaf.service, w->secret);
 	allowed = acl_allows(w->acl, ACL_SERVICE, MAY_WRITE, w->leaf.service);
 	api_resume(w, now, &r);

@@ -15,7 +15,7 @@
 static struct servers {
 	struct ca	 ca;
 	uint64_t	 index;
-	unsigned	 nsigned;
+	unsigned	 nsigned, ncalls;
 	char		 root[2];		/* the active one's ID */
 	char		*method, *csr;		/* of the call under way */
 	call_fn		*fn;
@@ -36,6 +36,7 @@ call(const char *method, struct schema *s, const void *body, uint64_t timeout,
 	str_set(&servers.method, method);
 	if (s == &sign_request_schema)
 		str_set(&servers.csr, ((const struct sign_request *)body)->csr);
+	servers.ncalls++;
 	servers.fn = fn;
 	servers.arg = fn_arg;
 	return &servers;
@@ -298,8 +299,57 @@ START_TEST(a_certificate_from_the_future_is_kept_for_a_minute)
 }
 END_TEST
 
+START_TEST(concurrent_callers_share_a_certificate)
+{
+	setup();
+	for (int i = 0; i < 3; i++)
+		(void)ask("one", 0, 1000);
+	ck_assert_uint_eq(servers.ncalls, 1);
+	answer_roots();
+	answer_signed();
+	(void)agent_api_run(api, 1000);
+	ck_assert_int_eq(got.n, 3);
+	is_leaf(1);
+	teardown();
+}
+END_TEST
+
+START_TEST(concurrent_callers_with_one_token_share_an_error)
+{
+	setup();
+	(void)ask("two", 0, 1000);
+	(void)ask("two", 0, 1000);
+	(void)ask("one", 0, 1000);
+	(void)ask("one", 0, 1000);
+	servers.fn(CALL_ERROR, "No cluster leader", NULL, 0, servers.arg);
+	(void)agent_api_run(api, 1000);
+	ck_assert_int_eq(got.n, 2);
+	ck_assert_str_eq(got.error, "No cluster leader");
+	teardown();
+}
+END_TEST
+
+START_TEST(another_caller_takes_over_a_cancelled_renewal)
+{
+	struct agent_wait	*first;
+
+	setup();
+	first = ask("one", 0, 1000);
+	(void)ask("one", 0, 1000);
+	agent_api_cancel(first);
+	(void)agent_api_run(api, agent_api_run(api, 1000));
+	answer_roots();
+	answer_signed();
+	is_leaf(1);
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("catalogd_leaf", a_certificate_is_kept_for_half_of_its_life,
     a_certificate_from_the_future_is_kept_for_a_minute,
     who_has_it_waits_for_the_next, another_root_ends_the_wait,
     another_trust_domain_ends_the_wait,
-    what_the_servers_refuse_is_said)
+    what_the_servers_refuse_is_said,
+    concurrent_callers_share_a_certificate,
+    concurrent_callers_with_one_token_share_an_error,
+    another_caller_takes_over_a_cancelled_renewal)
