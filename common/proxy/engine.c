@@ -176,6 +176,9 @@ on_bind_timer(void *arg)
 			if (listener->fd != -1)
 				continue;
 			ev_timer_set(engine->bind_timer, BIND_RETRY_MS);
+			if (listener->requested)
+				continue;
+			listener->requested = true;
 			engine->bind(sidecar->state.id, listener->address,
 			    engine->arg);
 		}
@@ -183,23 +186,31 @@ on_bind_timer(void *arg)
 
 /* ---- sidecars ---- */
 
-static struct engine_sidecar *
-find_sidecar(const struct engine *engine, const char *id)
+static int
+compare_ids(const struct engine_sidecar *a, const struct engine_sidecar *b)
 {
-	struct engine_sidecar *sidecar;
+	return strcmp(a->state.id, b->state.id);
+}
 
-	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
-		if (same_text(sidecar->state.id, id))
-			break;
-	return sidecar;
+RB_GENERATE_INTERNAL(engine_ids, engine_sidecar, by_id, compare_ids,
+    static __attribute__((unused)))
+
+static struct engine_sidecar *
+find_sidecar(struct engine *engine, const char *id)
+{
+	struct engine_sidecar key = { .state.id = (char *)str_or(id, "") };
+
+	return RB_FIND(engine_ids, &engine->ids, &key);
 }
 
 static struct engine_sidecar *
-sidecar_new(struct engine *engine)
+sidecar_new(struct engine *engine, const char *id)
 {
 	struct engine_sidecar *sidecar = xcalloc(1, sizeof(*sidecar));
 
 	sidecar->engine = engine;
+	sidecar->state.id = xstrdup(id);
+	RB_INSERT(engine_ids, &engine->ids, sidecar);
 	TAILQ_INIT(&sidecar->listeners);
 	TAILQ_INIT(&sidecar->conns);
 	TAILQ_INSERT_TAIL(&engine->sidecars, sidecar, entry);
@@ -222,6 +233,7 @@ sidecar_stop(struct engine_sidecar *sidecar)
 static void
 sidecar_free(struct engine_sidecar *sidecar)
 {
+	RB_REMOVE(engine_ids, &sidecar->engine->ids, sidecar);
 	TAILQ_REMOVE(&sidecar->engine->sidecars, sidecar, entry);
 	sidecar->engine->status_version++;
 	sidecar_stop(sidecar);
@@ -233,22 +245,41 @@ sidecar_free(struct engine_sidecar *sidecar)
 	free(sidecar);
 }
 
+static bool
+same_keys(const struct sidecar *a, const struct sidecar *b)
+{
+	return same_text(a->cert, b->cert) && same_text(a->key, b->key) &&
+	    same_text(a->roots, b->roots) &&
+	    strs_equal(&a->peer_domains, &b->peer_domains);
+}
+
+/* Loading takes about a millisecond, so sidecars share equal keys. */
+static struct mtls_keys *
+obtain_keys(const struct engine *engine, const struct sidecar *state,
+    const char **error)
+{
+	const struct engine_sidecar *other;
+
+	TAILQ_FOREACH(other, &engine->sidecars, entry)
+		if (other->keys != NULL && same_keys(&other->state, state))
+			return mtls_keys_ref(other->keys);
+	return mtls_keys_new(state->cert, state->key, state->roots,
+	    &state->peer_domains, error);
+}
+
 static void
 update_keys(struct engine_sidecar *sidecar, const struct sidecar *old)
 {
 	const struct sidecar	*state = &sidecar->state;
-	const char		*error;
+	const char		*error = "";
 
-	if (str_empty(state->roots) || (same_text(state->cert, old->cert) &&
-	    same_text(state->roots, old->roots) &&
-	    strs_equal(&state->peer_domains, &old->peer_domains)))
+	if (str_empty(state->roots) || same_keys(state, old))
 		return;
 	mtls_keys_unref(sidecar->keys);
 	sidecar->keys = NULL;
 	if (str_empty(state->cert))
 		return;
-	sidecar->keys = mtls_keys_new(state->cert, state->key, state->roots,
-	    &state->peer_domains, &error);
+	sidecar->keys = obtain_keys(sidecar->engine, state, &error);
 	if (sidecar->keys == NULL)
 		engine_report(sidecar, "cannot load the certificate of %s: %s",
 		    state->service, error);
@@ -269,7 +300,7 @@ engine_update(struct engine *engine, const struct sidecar *state)
 		sidecar = NULL;
 	}
 	if (sidecar == NULL)
-		sidecar = sidecar_new(engine);
+		sidecar = sidecar_new(engine, state->id);
 	engine->status_version++;
 	old = sidecar->state;
 	schema_copy(&sidecar_schema, &sidecar->state, state);
@@ -288,8 +319,13 @@ engine_retain(struct engine *engine, const struct strs *ids)
 {
 	struct engine_sidecar *sidecar, *next;
 
+	for (size_t i = 0; i < ids->n; i++)
+		if ((sidecar = find_sidecar(engine, ids->item[i])) != NULL)
+			sidecar->listed = true;
 	TAILQ_FOREACH_SAFE(sidecar, &engine->sidecars, entry, next)
-		if (!strs_has(ids, sidecar->state.id))
+		if (sidecar->listed)
+			sidecar->listed = false;
+		else
 			sidecar_free(sidecar);
 }
 
@@ -297,7 +333,7 @@ engine_retain(struct engine *engine, const struct strs *ids)
 
 /* Returns the listener that waits for this socket, or NULL. */
 static struct engine_listener *
-find_unbound(const struct engine *engine, const char *id, const char *address)
+find_unbound(struct engine *engine, const char *id, const char *address)
 {
 	struct engine_sidecar	*sidecar = find_sidecar(engine, id);
 	struct engine_listener	*listener;
@@ -311,6 +347,7 @@ find_unbound(const struct engine *engine, const char *id, const char *address)
 static void
 set_problem(struct engine_listener *listener, const char *error)
 {
+	listener->requested = false;
 	if (listener->problem != NULL)
 		return;
 	xasprintf(&listener->problem, "cannot listen on %s: %s",

@@ -71,6 +71,7 @@ struct engine_listener {
 	struct engine_sidecar	*sidecar;
 	char			*address;
 	int			 fd;		/* -1: not bound yet */
+	bool			 requested;	/* bind() has yet to reply */
 	char			*problem;	/* why it could not be bound */
 	struct acceptor		*acceptor;	/* NULL: it is not open */
 	/* In the sidecar's state; NULL for the listener of its callers. */
@@ -83,6 +84,7 @@ TAILQ_HEAD(engine_listener_list, engine_listener);
 
 struct engine_sidecar {
 	TAILQ_ENTRY(engine_sidecar) entry;
+	RB_ENTRY(engine_sidecar) by_id;
 	struct engine		*engine;
 	struct sidecar		 state;
 	struct target_tables	*tables;	/* by upstream */
@@ -92,11 +94,13 @@ struct engine_sidecar {
 	struct sidecar_status	 status;	/* the counters and the error */
 	uint64_t		 log_ms;	/* when the interval began */
 	unsigned		 log_lines;	/* in this interval */
+	bool			 listed;	/* during engine_retain() */
 };
 
 struct engine {
 	struct ev		*ev;
 	TAILQ_HEAD(, engine_sidecar) sidecars;
+	RB_HEAD(engine_ids, engine_sidecar) ids;
 	RB_HEAD(engine_tables, engine_table) tables;	/* by number */
 	/* Inbound connections in their handshake, the oldest first. */
 	struct engine_conn_list	 handshakes;

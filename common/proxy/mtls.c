@@ -105,6 +105,13 @@ mtls_keys_new(const char *cert, const char *key, const char *roots,
 	return NULL;
 }
 
+struct mtls_keys *
+mtls_keys_ref(struct mtls_keys *keys)
+{
+	keys->refs++;
+	return keys;
+}
+
 void
 mtls_keys_unref(struct mtls_keys *keys)
 {

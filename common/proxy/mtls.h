@@ -25,6 +25,8 @@ struct mtls_keys;
  */
 struct mtls_keys *mtls_keys_new(const char *cert, const char *key,
     const char *roots, const struct strs *domains, const char **error);
+/* Adds a reference, and returns the keys. */
+struct mtls_keys *mtls_keys_ref(struct mtls_keys *);
 /* Connections that use the keys hold their own reference.  Accepts NULL. */
 void mtls_keys_unref(struct mtls_keys *);
 

@@ -15,7 +15,7 @@
 #include "common/net/acceptor.h"
 #include "common/pki/x509.h"
 #include "common/proxy/balance.h"
-#include "common/proxy/engine.h"
+#include "common/proxy/engine_int.h"
 #include "tests/unit/common_unit.h"
 
 #define LIMIT	16	/* of db's engine */
@@ -633,6 +633,56 @@ START_TEST(a_fast_sender_does_not_stop_the_event_loop)
 }
 END_TEST
 
+START_TEST(only_sidecars_with_the_same_certificate_share_keys)
+{
+	struct world		 w;
+	struct engine_sidecar	*first;
+
+	setup(&w);
+	str_set(&w.db.id, "db2");
+	engine_update(w.far, &w.db);
+	first = TAILQ_FIRST(&w.far->sidecars);
+	ck_assert_ptr_eq(first->keys, TAILQ_NEXT(first, entry)->keys);
+	first = TAILQ_FIRST(&w.near->sidecars);
+	ck_assert_ptr_ne(first->keys, TAILQ_NEXT(first, entry)->keys);
+	teardown(&w);
+}
+END_TEST
+
+static void
+count_bind(const char *id, const char *address, void *arg)
+{
+	(void)id;
+	(void)address;
+	++*(int *)arg;
+}
+
+START_TEST(a_socket_is_requested_again_only_after_a_failure)
+{
+	static const char *const ids[] = { "a", "b", "c" };
+	struct world		 w;
+	struct engine		*engine;
+	int			 requests = 0;
+
+	setup(&w);
+	engine = engine_new(w.far_ev, LIMIT, count_bind, &requests);
+	for (int i = 0; i < 3; i++) {
+		str_set(&w.db.id, ids[i]);
+		engine_update(engine, &w.db);
+		while (requests <= i)
+			run_both(&w);
+		ck_assert_int_eq(requests, i + 1);
+	}
+	engine_bind_failed(engine, "a", w.db.listen, "in use");
+	ev_timer_set(engine->bind_timer, 0);
+	while (requests == 3)
+		run_both(&w);
+	ck_assert_int_eq(requests, 4);
+	engine_free(engine);
+	teardown(&w);
+}
+END_TEST
+
 UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     at_the_limit_the_oldest_handshake_gives_way,
     one_service_leaves_room_for_another, an_agent_certificate_is_refused,
@@ -647,4 +697,6 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     a_failed_instance_is_avoided_across_changes,
     a_revoked_sidecar_closes_its_outbound_connections,
     a_response_arrives_although_the_request_was_cut_off,
-    a_fast_sender_does_not_stop_the_event_loop)
+    a_fast_sender_does_not_stop_the_event_loop,
+    only_sidecars_with_the_same_certificate_share_keys,
+    a_socket_is_requested_again_only_after_a_failure)
