@@ -13,7 +13,7 @@
 #include "common/proxy/engine.h"
 
 #define STATUS_MS	1000
-/* A status describes all listeners, so the pause after it grows with them. */
+/* The pause after a status grows with all its sidecars and listeners. */
 #define LISTENERS_PER_MS 20
 
 struct proxyd {
@@ -23,6 +23,7 @@ struct proxyd {
 	struct proxy_status	 sent;
 	uint64_t		 version;	/* of that status */
 	uint64_t		 pause_until;	/* of the next status */
+	bool			 has_ids;	/* from this catalogd */
 };
 
 static void
@@ -35,10 +36,10 @@ send_status(struct proxyd *p)
 static uint64_t
 pause_after(const struct proxy_status *status)
 {
-	uint64_t ms = 0;
+	uint64_t ms = status->sidecars.n;
 
 	for (size_t i = 0; i < status->sidecars.n; i++)
-		ms += status->sidecars.item[i].listening.n;
+		ms += status->sidecars.item[i].paths.n;
 	ms /= LISTENERS_PER_MS;
 	return ms < STATUS_MS ? ms : STATUS_MS;
 }
@@ -137,7 +138,9 @@ on_ids(struct proxyd *p, const struct imsg *m)
 	engine_retain(p->engine, &list.ids);
 	schema_clear(&sidecar_ids_schema, &list);
 	/* A catalogd that has just started sends this list first. */
-	send_status(p);
+	if (!p->has_ids)
+		send_status(p);
+	p->has_ids = true;
 }
 
 static void
@@ -174,7 +177,10 @@ on_link(struct child *child, enum proc peer, struct ipc *link, void *arg)
 
 	(void)child;
 	(void)link;
-	if (p->engine != NULL && peer == PROC_CATALOGD)
+	if (peer != PROC_CATALOGD)
+		return;
+	p->has_ids = false;
+	if (p->engine != NULL)
 		engine_end_tables(p->engine);
 }
 
