@@ -140,10 +140,10 @@ agent_new(const struct agent_ops *ops, struct tokens *tokens, uint64_t seed)
 }
 
 static void
-service_free(struct local_service *s)
+service_free(struct agent *a, struct local_service *s)
 {
 	schema_clear(&node_service_schema, &s->svc);
-	agent_defaults_free(s);
+	agent_defaults_free(a, s);
 	free(s->untold.why);
 	free(s->token);
 	free(s->by);
@@ -907,7 +907,7 @@ agent_service_forget(struct agent *a, struct local_service *s)
 	a->nservices--;
 	agent_disown_service(a, s);
 	RB_REMOVE(service_names, &a->service_names, s);
-	service_free(s);
+	service_free(a, s);
 }
 
 void

@@ -329,7 +329,7 @@ settled(const struct agent_api *api, const char *owner)
 {
 	const struct agent	*a = api->agent;
 
-	if (agent_defaults_pending(api))
+	if (agent_defaults_pending(api, owner))
 		return false;
 	return !api->ops.pushing(api->ops.arg) || (owner != NULL &&
 	    a->node_in_sync && !fair_queue_has(a->unsynced, owner));

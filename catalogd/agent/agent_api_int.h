@@ -77,7 +77,7 @@ struct agent_api {
 	struct budget		*leaf_users;	/* counts them by token */
 	uint64_t		 leaves_gen;	/* counts their changes */
 	struct root_watch	 roots;
-	TAILQ_HEAD(, defaults_query) defaults;	/* agent_defaults.c */
+	TAILQ_HEAD(, defaults_owner) defaults;	/* agent_defaults.c */
 	uint64_t		 defaults_gen;	/* service_gen, when reviewed */
 	struct agent_change	*writing;	/* or NULL */
 	struct fair_queue	*changes;	/* those that wait behind it */
@@ -137,10 +137,10 @@ void agent_leaves_free(struct agent_api *);
 uint64_t agent_leaves_run(struct agent_api *, uint64_t now);
 
 /* agent_defaults.c */
-/* Keeps a query open for each proxy.  Returns when to call again. */
+/* Starts the queries that are due.  Returns when to call again. */
 uint64_t agent_defaults_run(struct agent_api *, uint64_t now);
-/* Returns true while a new proxy's first query has not ended. */
-bool agent_defaults_pending(const struct agent_api *);
+/* Does a new proxy of this owner, or of any if NULL, await its first result? */
+bool agent_defaults_pending(const struct agent_api *, const char *owner);
 void agent_defaults_stop(struct agent_api *);
 
 /* agent_api.c */

@@ -5,24 +5,45 @@
  * ConfigEntry.ResolveServiceConfig.  The result is merged into the service, so
  * the API, the catalog and proxyd all see it.  The settings that were
  * registered are kept beside it, and only those are stored.
+ *
+ * An owner chooses both the number of its sidecars and the size of each
+ * response.  Its quota therefore bounds what is kept, and its queries take turns
+ * to bound what is in flight.  When an entry changes, the open queries return,
+ * and so do the following ones, because their index is old.
  */
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_int.h"
+#include "catalogd/agent/agent_owner.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
 #include "common/model/query_loop.h"
+#include "common/model/weight.h"
 
 #define WAIT_MS		300000	/* how long a query blocks */
 #define TIMEOUT_MS	(WAIT_MS + 60000)
+#define OPEN_MAX	32	/* an owner's calls that block, and its others */
+#define TURN_MS		5000	/* replaces WAIT_MS if it has more queries */
+#define BYTES_PER_MS	2048	/* the rate of an owner's responses */
 
 static const struct query_pace pace = { 200, 5000, 10000, false };
+
+struct defaults_owner {
+	TAILQ_ENTRY(defaults_owner) entry;
+	char			*name;
+	TAILQ_HEAD(, defaults_query) queries;	/* in the order of their turns */
+	size_t			 nqueries;
+	size_t			 open[2];	/* calls, by whether they block */
+	size_t			 received;	/* bytes not yet in resume_ms */
+	uint64_t		 resume_ms;	/* no call starts earlier */
+};
 
 struct defaults_query {
 	TAILQ_ENTRY(defaults_query) entry;
 	struct agent_api	*api;
+	struct defaults_owner	*owner;
 	char			*id;		/* of the service */
 	struct resolve_query	 request;	/* with its own token */
 	uint64_t		 gen;		/* of the service, for that */
@@ -30,6 +51,8 @@ struct defaults_query {
 	uint64_t		 next_ms;	/* AGENT_NEVER: not yet set */
 	void			*call;
 	bool			 first;		/* it has not ended once */
+	bool			 blocks;	/* the call does */
+	bool			 refused;	/* the last result was */
 };
 
 /* As in Consul, only the proxy of one particular instance gets defaults. */
@@ -42,36 +65,57 @@ is_sidecar(const struct node_service *service)
 
 /* ---- merging ---- */
 
-void
-agent_defaults_free(struct local_service *s)
+/* A small response is covered by the weight of its service. */
+static size_t
+weight_of_response(const struct defaults_response *response)
 {
+	return schema_size(&defaults_response_schema, response) /
+	    WEIGHT_SERVICE_BYTES;
+}
+
+void
+agent_defaults_free(struct agent *a, struct local_service *s)
+{
+	struct owner_name o;
+
 	if (s->defaults == NULL)
 		return;
+	budget_release(a->service_budget, agent_account(&o, s->owner),
+	    weight_of_response(&s->defaults->central));
 	schema_clear(&proxy_config_schema, &s->defaults->own);
 	schema_clear(&defaults_response_schema, &s->defaults->central);
 	free(s->defaults);
 	s->defaults = NULL;
 }
 
-/* Replaces the service's proxy settings with the merged ones. */
-static void
-merge(struct agent *a, const struct local_defaults *d, struct node_service *svc)
+/*
+ * Replaces the proxy settings of svc, which is to replace s, with the merged
+ * ones.  Returns false and leaves it its own if the quota has no room.
+ */
+static bool
+merge(struct agent *a, const struct local_service *s,
+    const struct local_defaults *d, struct node_service *svc)
 {
-	struct wbuf w;
+	size_t	 before = s->weight, after = weight_of_response(&d->central);
+	bool	 fits, admitted;
 
+	if (s->defaults != NULL)
+		before += weight_of_response(&s->defaults->central);
 	schema_clear(&proxy_config_schema, &svc->proxy);
 	schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
 	proxy_merge(&svc->proxy, &d->central);
-	wb_init(&w, DEF_BYTES_MAX);
-	schema_encode(&node_service_schema, svc, &w);
-	if (w.err) {
-		agent_say(a, true, "service %s: central defaults are ignored, "
-		    "because it would be larger than %d bytes with them",
-		    svc->id, DEF_BYTES_MAX);
+	fits = schema_size(&node_service_schema, svc) <= DEF_BYTES_MAX;
+	if (!fits)
+		agent_log(a, s->owner, true, "service %s: central defaults are "
+		    "ignored, because it would be larger than %d bytes with "
+		    "them", svc->id, DEF_BYTES_MAX);
+	after += fits ? weight_of_service(svc) : s->weight;
+	admitted = agent_admits_weight(a, s->owner, weight_gain(before, after));
+	if (!fits || !admitted) {
 		schema_clear(&proxy_config_schema, &svc->proxy);
 		schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
 	}
-	wb_free(&w);
+	return admitted;
 }
 
 void
@@ -85,36 +129,45 @@ agent_defaults_keep(struct agent *a, struct local_service *s,
 	if (s->deleted || !is_sidecar(svc) ||
 	    strcmp(str_or(d->own.destination_service_name, ""),
 	    str_or(svc->proxy.destination_service_name, "")) != 0) {
-		agent_defaults_free(s);
+		agent_defaults_free(a, s);
 		return;
 	}
 	schema_clear(&proxy_config_schema, &d->own);
 	schema_copy(&proxy_config_schema, &d->own, &svc->proxy);
-	merge(a, d, svc);
+	if (!merge(a, s, d, svc))
+		agent_defaults_free(a, s);
 }
 
-/* Takes the response. */
-static void
+/* Takes the response.  Returns false if the quota has no room for it. */
+static bool
 set_defaults(struct agent *a, struct local_service *s,
     const struct defaults_response *response)
 {
-	struct node_service merged;
+	struct local_defaults	 d = { .central = *response };
+	struct node_service	 merged;
+	struct owner_name	 o;
 
-	if (s->defaults == NULL) {
-		s->defaults = xcalloc(1, sizeof(*s->defaults));
-		schema_copy(&proxy_config_schema, &s->defaults->own,
-		    &s->svc.proxy);
-	}
-	schema_clear(&defaults_response_schema, &s->defaults->central);
-	s->defaults->central = *response;
+	schema_copy(&proxy_config_schema, &d.own,
+	    s->defaults != NULL ? &s->defaults->own : &s->svc.proxy);
 	schema_copy(&node_service_schema, &merged, &s->svc);
-	merge(a, s->defaults, &merged);
+	if (!merge(a, s, &d, &merged)) {
+		schema_clear(&node_service_schema, &merged);
+		schema_clear(&proxy_config_schema, &d.own);
+		schema_clear(&defaults_response_schema, &d.central);
+		return false;
+	}
+	agent_defaults_free(a, s);
+	s->defaults = xcalloc(1, sizeof(*s->defaults));
+	*s->defaults = d;
+	budget_charge(a->service_budget, agent_account(&o, s->owner),
+	    weight_of_response(response));
 	if (schema_equal(&node_service_schema, &merged, &s->svc))
 		schema_clear(&node_service_schema, &merged);
 	else {
 		agent_service_replace(a, s, &merged);
 		agent_service_touch(a, s);
 	}
+	return true;
 }
 
 /* ---- queries ---- */
@@ -135,6 +188,15 @@ decode(const uint8_t *body, size_t len, struct defaults_response *response,
 }
 
 static void
+end_turn(struct defaults_query *q)
+{
+	q->call = NULL;
+	q->owner->open[q->blocks]--;
+	TAILQ_REMOVE(&q->owner->queries, q, entry);
+	TAILQ_INSERT_TAIL(&q->owner->queries, q, entry);
+}
+
+static void
 on_response(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
@@ -142,8 +204,10 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 	struct agent		*a = q->api->agent;
 	struct local_service	*s = agent_service_find(a, q->id);
 	struct defaults_response response;
+	bool			 was_refused = q->refused;
 
-	q->call = NULL;
+	end_turn(q);
+	q->owner->received += len;
 	q->first = false;
 	a->ops.changed(a->ops.arg);
 	if (s == NULL || s->gen != q->gen) {
@@ -153,14 +217,18 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 	}
 	if (status != CALL_OK || decode(body, len, &response, &error) == -1) {
 		if (q->loop.failures == 0)
-			agent_say(a, true, "service %s: cannot obtain its "
-			    "central defaults: %s; will retry", q->id,
-			    str_or(error, "no response"));
+			agent_log(a, s->owner, true, "service %s: cannot "
+			    "obtain its central defaults: %s; will retry",
+			    q->id, str_or(error, "no response"));
 		query_loop_failed(&q->loop);
 		return;
 	}
 	(void)QUERY_LOOP_ACCEPT(&q->loop, &response);
-	set_defaults(a, s, &response);
+	q->refused = !set_defaults(a, s, &response);
+	if (q->refused && !was_refused)
+		agent_log(a, s->owner, true, "service %s: new central defaults "
+		    "are ignored, because they exceed this agent's quota of "
+		    "services; make them smaller or remove sidecars", q->id);
 	q->api->ops.push(q->api->ops.arg);
 }
 
@@ -173,7 +241,10 @@ query_start(struct defaults_query *q)
 	request.datacenter = api->agent->conf.datacenter;
 	request.token = agent_token_of(api->agent, request.token);
 	QUERY_LOOP_FILL(&q->loop, &request);
-	request.max_query_time = WAIT_MS * NS_PER_MS;
+	request.max_query_time = NS_PER_MS *
+	    (q->owner->nqueries > OPEN_MAX ? TURN_MS : WAIT_MS);
+	q->blocks = q->loop.index != 0;
+	q->owner->open[q->blocks]++;
 	q->next_ms = AGENT_NEVER;
 	q->call = api->ops.call("ConfigEntry.ResolveServiceConfig",
 	    &resolve_query_schema, &request, TIMEOUT_MS, on_response, q,
@@ -181,11 +252,19 @@ query_start(struct defaults_query *q)
 }
 
 static void
+query_cancel(struct defaults_query *q)
+{
+	if (q->call == NULL)
+		return;
+	q->api->ops.cancel(q->call, q->api->ops.route);
+	q->call = NULL;
+	q->owner->open[q->blocks]--;
+}
+
+static void
 query_stop(struct defaults_query *q)
 {
-	if (q->call != NULL)
-		q->api->ops.cancel(q->call, q->api->ops.route);
-	q->call = NULL;
+	query_cancel(q);
 	schema_clear(&resolve_query_schema, &q->request);
 }
 
@@ -213,39 +292,124 @@ query_update(struct defaults_query *q, struct local_service *s)
 }
 
 static void
-query_free(struct agent_api *api, struct defaults_query *q)
+query_free(struct defaults_query *q)
 {
-	TAILQ_REMOVE(&api->defaults, q, entry);
+	TAILQ_REMOVE(&q->owner->queries, q, entry);
+	q->owner->nqueries--;
 	query_stop(q);
 	free(q->id);
 	free(q);
 }
 
+/* ---- owners ---- */
+
+static struct defaults_owner *
+owner_get(struct agent_api *api, const char *name)
+{
+	struct defaults_owner *o;
+
+	TAILQ_FOREACH(o, &api->defaults, entry)
+		if (strcmp(o->name, name) == 0)
+			return o;
+	o = xcalloc(1, sizeof(*o));
+	o->name = xstrdup(name);
+	TAILQ_INIT(&o->queries);
+	TAILQ_INSERT_TAIL(&api->defaults, o, entry);
+	return o;
+}
+
 static void
-review(struct agent_api *api)
+owner_free(struct agent_api *api, struct defaults_owner *o)
+{
+	struct defaults_query *q, *next;
+
+	TAILQ_FOREACH_SAFE(q, &o->queries, entry, next)
+		query_free(q);
+	TAILQ_REMOVE(&api->defaults, o, entry);
+	free(o->name);
+	free(o);
+}
+
+static void
+add_query(struct agent_api *api, struct local_service *s)
+{
+	struct defaults_owner	*o = owner_get(api, s->owner);
+	struct defaults_query	*q;
+
+	/* From now on they take turns, so none may block for WAIT_MS. */
+	if (o->nqueries++ == OPEN_MAX)
+		TAILQ_FOREACH(q, &o->queries, entry)
+			if (q->blocks)
+				query_cancel(q);
+	q = xcalloc(1, sizeof(*q));
+	q->api = api;
+	q->owner = o;
+	q->id = xstrdup(s->svc.id);
+	TAILQ_INSERT_TAIL(&o->queries, q, entry);
+	query_update(q, s);
+}
+
+static void
+owner_review(struct agent *a, struct defaults_owner *o)
 {
 	struct defaults_query	*q, *next;
 	struct local_service	*s;
 
-	api->defaults_gen = api->agent->service_gen;
-	TAILQ_FOREACH_SAFE(q, &api->defaults, entry, next) {
-		s = agent_service_any(api->agent, q->id);
-		if (s == NULL || s->deleted || !is_sidecar(&s->svc)) {
+	TAILQ_FOREACH_SAFE(q, &o->queries, entry, next) {
+		s = agent_service_any(a, q->id);
+		if (s == NULL || s->deleted || !is_sidecar(&s->svc) ||
+		    strcmp(s->owner, o->name) != 0) {
 			if (s != NULL)
 				s->defaults_wanted = false;
-			query_free(api, q);
+			query_free(q);
 		} else if (s->gen != q->gen)
 			query_update(q, s);
 	}
-	RB_FOREACH(s, local_services, &api->agent->services) {
-		if (s->deleted || s->defaults_wanted || !is_sidecar(&s->svc))
+}
+
+/* Starts the queries whose turn it is.  Returns when to call again. */
+static uint64_t
+owner_run(struct agent *a, struct defaults_owner *o, uint64_t now)
+{
+	struct defaults_query	*q;
+	uint64_t		 next = AGENT_NEVER;
+
+	if (o->resume_ms < now)
+		o->resume_ms = now;
+	o->resume_ms += o->received / BYTES_PER_MS;
+	o->received = 0;
+	if (now < o->resume_ms)
+		return o->resume_ms;
+	TAILQ_FOREACH(q, &o->queries, entry) {
+		/* The analyzer misses that TAILQ_REMOVE changes the head. */
+		if (q->call != NULL)	/* NOLINT(clang-analyzer-unix.Malloc) */
 			continue;
-		q = xcalloc(1, sizeof(*q));
-		q->api = api;
-		q->id = xstrdup(s->svc.id);
-		TAILQ_INSERT_TAIL(&api->defaults, q, entry);
-		query_update(q, s);
+		if (q->next_ms == AGENT_NEVER)
+			q->next_ms = now +
+			    query_loop_delay_ms(&q->loop, &a->rng);
+		if (now < q->next_ms)
+			next = q->next_ms < next ? q->next_ms : next;
+		else if (o->open[q->loop.index != 0] < OPEN_MAX)
+			query_start(q);
 	}
+	return next;
+}
+
+static void
+review(struct agent_api *api)
+{
+	struct defaults_owner	*o, *next;
+	struct local_service	*s;
+
+	api->defaults_gen = api->agent->service_gen;
+	TAILQ_FOREACH(o, &api->defaults, entry)
+		owner_review(api->agent, o);
+	RB_FOREACH(s, local_services, &api->agent->services)
+		if (!s->deleted && !s->defaults_wanted && is_sidecar(&s->svc))
+			add_query(api, s);
+	TAILQ_FOREACH_SAFE(o, &api->defaults, entry, next)
+		if (o->nqueries == 0)
+			owner_free(api, o);
 }
 
 static bool
@@ -258,42 +422,42 @@ needs_review(const struct agent_api *api)
 uint64_t
 agent_defaults_run(struct agent_api *api, uint64_t now)
 {
-	struct defaults_query	*q;
-	uint64_t		 next = AGENT_NEVER;
+	struct defaults_owner	*o;
+	uint64_t		 at, next = AGENT_NEVER;
 
 	if (needs_review(api))
 		review(api);
-	TAILQ_FOREACH(q, &api->defaults, entry) {
+	TAILQ_FOREACH(o, &api->defaults, entry) {
 		/* The analyzer misses that TAILQ_REMOVE changes the head. */
-		if (q->call != NULL)	/* NOLINT(clang-analyzer-unix.Malloc) */
-			continue;
-		if (q->next_ms == AGENT_NEVER)
-			q->next_ms = now +
-			    query_loop_delay_ms(&q->loop, &api->agent->rng);
-		if (now >= q->next_ms)
-			query_start(q);
-		else if (q->next_ms < next)
-			next = q->next_ms;
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
+		at = owner_run(api->agent, o, now);
+		if (at < next)
+			next = at;
 	}
 	return next;
 }
 
 bool
-agent_defaults_pending(const struct agent_api *api)
+agent_defaults_pending(const struct agent_api *api, const char *owner)
 {
-	const struct defaults_query *q;
+	const struct defaults_owner	*o;
+	const struct defaults_query	*q;
 
-	TAILQ_FOREACH(q, &api->defaults, entry)
-		if (q->first)
-			return true;
+	TAILQ_FOREACH(o, &api->defaults, entry) {
+		if (owner != NULL && strcmp(o->name, owner) != 0)
+			continue;
+		TAILQ_FOREACH(q, &o->queries, entry)
+			if (q->first)
+				return true;
+	}
 	return needs_review(api);
 }
 
 void
 agent_defaults_stop(struct agent_api *api)
 {
-	struct defaults_query *q, *next;
+	struct defaults_owner *o, *next;
 
-	TAILQ_FOREACH_SAFE(q, &api->defaults, entry, next)
-		query_free(api, q);
+	TAILQ_FOREACH_SAFE(o, &api->defaults, entry, next)
+		owner_free(api, o);
 }

@@ -83,7 +83,7 @@ struct local_service *agent_sidecar_of(struct agent *, const char *service_id);
 /* Merges a service's defaults into its new registration, if they apply. */
 void agent_defaults_keep(struct agent *, struct local_service *,
     struct node_service *);
-void agent_defaults_free(struct local_service *);
+void agent_defaults_free(struct agent *, struct local_service *);
 
 /* ---- alias.c ---- */
 

@@ -198,6 +198,15 @@ agent_admits_tags(struct agent *a, const struct local_service *s,
 	    agent_admit_service(a, NULL, &next, NULL, 0, &err) == 0;
 }
 
+bool
+agent_admits_weight(struct agent *a, const char *owner, size_t n)
+{
+	size_t	max = quota_scaled(QUOTA_NODE_SERVICES, a->cat.quota_multiplier);
+
+	return !a->cat.acl.enabled ||
+	    admits(a->service_budget, "agent_services", max, owner, n);
+}
+
 int
 agent_admit_maintenance(struct agent *a, const struct acl *acl,
     const struct agent_maintenance *m, struct agent_error *err)

@@ -50,5 +50,7 @@ int agent_admit_maintenance(struct agent *, const struct acl *,
 /* Returns true if there is room for the tags that the catalog has. */
 bool agent_admits_tags(struct agent *, const struct local_service *,
     const struct strs *tags);
+/* May the owner use this much more of the quota of services? */
+bool agent_admits_weight(struct agent *, const char *owner, size_t);
 
 #endif
