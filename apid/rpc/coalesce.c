@@ -31,7 +31,7 @@ struct rpc_call {
 	struct rpc_call		*leader;	/* or NULL */
 	TAILQ_HEAD(, rpc_call)	 followers;
 	coalesce_fn		*can_share;
-	call_fn			*fn;		/* NULL: a cancelled leader */
+	call_fn			*fn;		/* NULL: cancelled */
 	void			*arg;
 };
 
@@ -68,6 +68,9 @@ deliver(enum call_status status, const char *error, const uint8_t *body,
 		free(f);
 	}
 	same_set_coalesced(c->apid, false);
+	/* Otherwise their timeouts would run one after the other. */
+	if (status == CALL_LOST || status == CALL_TIMEOUT)
+		throttle_release_lists(&c->slot);
 	finish(c, len);
 }
 
@@ -122,8 +125,14 @@ on_admit(void *arg)
 static void
 submit(struct rpc_call *c)
 {
-	if (!c->msg.is_query || c->msg.blocks ||
-	    throttle_enter(c->apid->throttle, &c->slot, c->msg.method))
+	struct throttle	*t = c->apid->throttle;
+	bool		 admitted = true;
+
+	if (c->msg.is_agent_list)
+		admitted = throttle_enter_list(t, &c->slot, &c->msg.asker);
+	else if (c->msg.is_query && !c->msg.blocks)
+		admitted = throttle_enter(t, &c->slot, c->msg.method);
+	if (admitted)
 		send_call(c);
 }
 
@@ -228,8 +237,12 @@ rpc_call_cancel(struct rpc_call *c)
 {
 	struct rpc_call	*leader = c->leader;
 
-	if (!TAILQ_EMPTY(&c->followers)) {
-		c->fn = NULL;		/* they still need the result */
+	/*
+	 * Followers still need the result.  A list keeps its turn, because the
+	 * callee builds it even if the client has hung up.
+	 */
+	if (!TAILQ_EMPTY(&c->followers) || c->slot.has_turn) {
+		c->fn = NULL;
 		return;
 	}
 	withdraw(c);

@@ -1,11 +1,13 @@
 /*
- * The throttle for large responses.
+ * The throttle for large responses and for the lists of the agent.
  *
  * At most AT_ONCE large queries are in flight, and the next one starts only
  * when clients have read enough of the earlier responses.  Clients that do not
  * read delay each query by PATIENCE_MS at most; http/response.c disconnects
  * them eventually.
  */
+#include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "apid/http/response.h"
@@ -24,6 +26,7 @@ struct throttle {
 	size_t			 nadmitted;
 	uint64_t		 admitted_ms;	/* the last admission */
 	struct ev_timer		*timer;
+	struct fair_queue	*lists;	/* each token's first is in flight */
 	/* Indexed by the low bits of the key; the tag is its high half. */
 	struct { uint32_t tag; bool large; } size[SIZES];
 };
@@ -42,7 +45,16 @@ throttle_new(struct apid *a)
 	t->apid = a;
 	TAILQ_INIT(&t->queue);
 	t->timer = ev_timer_new(a->ev, on_timer, t);
+	t->lists = fair_queue_new();
 	return t;
+}
+
+void
+throttle_free(struct throttle *t)
+{
+	fair_queue_free(t->lists);
+	ev_timer_free(t->timer);
+	free(t);
 }
 
 /* Without a recorded size, only KV listings are assumed to be large. */
@@ -87,6 +99,60 @@ throttle_enter(struct throttle *t, struct throttle_slot *s, const char *method)
 	return false;
 }
 
+bool
+throttle_enter_list(struct throttle *t, struct throttle_slot *s,
+    const struct asker *asker)
+{
+	char	*token;
+
+	if (!t->apid->http.acl || asker->admin)
+		return true;
+	/* A secret is valid in upper and lower case. */
+	token = xstrdup(str_or(asker->token, ""));
+	for (char *p = token; *p != '\0'; p++)
+		*p = (char)tolower((unsigned char)*p);
+	s->has_turn = !fair_queue_has(t->lists, token);
+	fair_queue_add(t->lists, &s->turn, token, s);
+	explicit_bzero(token, strlen(token));
+	free(token);
+	return s->has_turn;
+}
+
+/* Returns the slot that gets the turn from this one, or NULL. */
+static struct throttle_slot *
+successor(const struct throttle_slot *s)
+{
+	struct fair_item *next = s->has_turn ? fair_queue_next(&s->turn) : NULL;
+
+	if (next == NULL || next->client != s->turn.client)
+		return NULL;
+	return next->arg;
+}
+
+static void
+pass_turn(struct throttle_slot *s)
+{
+	struct throttle_slot	*next = successor(s);
+
+	fair_queue_remove(&s->turn);
+	s->has_turn = false;
+	if (next != NULL) {
+		next->has_turn = true;
+		next->admit(next->arg);
+	}
+}
+
+void
+throttle_release_lists(const struct throttle_slot *s)
+{
+	struct throttle_slot	*next;
+
+	while ((next = successor(s)) != NULL) {
+		fair_queue_remove(&next->turn);
+		next->admit(next->arg);
+	}
+}
+
 void
 throttle_resume(struct throttle *t)
 {
@@ -124,6 +190,7 @@ throttle_finish(struct throttle *t, struct throttle_slot *s, size_t len)
 		t->size[s->key % SIZES].tag = (uint32_t)(s->key >> 32);
 		t->size[s->key % SIZES].large = len >= LARGE_LEN;
 	}
+	pass_turn(s);
 	throttle_leave(t, s);
 	throttle_resume(t);
 }

@@ -166,7 +166,8 @@ call_start(struct calls *calls, const struct msg_call *m, const void *body,
 	const char	*err;
 
 	(void)calls;
-	ck_assert_str_eq(m->method, "Health.ServiceNodes");
+	if (strncmp(m->method, "Agent.", strlen("Agent.")) != 0)
+		ck_assert_str_eq(m->method, "Health.ServiceNodes");
 	ck_assert_int_eq(schema_decode_all(&service_request_schema, body, len,
 	    &c->q, &err), 0);
 	(void)snprintf(c->token, sizeof(c->token), "%s", str_or(m->token, ""));
@@ -403,13 +404,13 @@ teardown(void)
 
 	pass(60 * MINUTE_MS);
 	ck_assert_uint_eq(nopen(), 0);
+	throttle_free(apid.throttle);
 	while ((t = TAILQ_FIRST(&loop.timers)) != NULL) {
 		ck_assert(!t->pending);
 		ev_timer_free(t);
 	}
 	free(apid.cache);
 	free(apid.retry);
-	free(apid.throttle);
 	free(apid.coalescer);
 }
 

@@ -1,14 +1,15 @@
 /*
- * The throttle for large responses, with a clock that the test moves.
+ * The throttle for costly reads, with a clock that the test moves.
  */
 #include "apid/rpc/throttle.h"
 #include "tests/unit/apid_cache_unit.h"
 
 #define LARGE (1u << 20)
 #define SMALL 1000
+#define BUSY 10		/* concurrent reads of one token */
 #define QUESTION(n) ((uint64_t)(n) << 32 | (n))
 
-static unsigned	ngone;
+static unsigned	ngone, nended;
 
 static void
 on_go(void *arg)
@@ -31,7 +32,8 @@ static void
 begin(void)
 {
 	setup();
-	ngone = 0;
+	ngone = nended = 0;
+	nstarted = 0;
 }
 
 START_TEST(two_large_answers_at_a_time)
@@ -100,7 +102,126 @@ START_TEST(clients_that_do_not_read_hold_up_others_for_a_while_only)
 }
 END_TEST
 
+static void
+on_end(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	(void)status;
+	(void)error;
+	(void)body;
+	(void)len;
+	(void)arg;
+	nended++;
+}
+
+static struct rpc_call *
+call_as(const char *token, const char *method)
+{
+	struct asker	 asker = { .token = xstrdup(token) };
+	struct empty	 none = { 0 };
+	struct rpc_call	*c;
+
+	c = rpc_call_start(&apid, &asker, PROC_CATALOGD, method, &empty_schema,
+	    &none, MINUTE_MS, on_end, NULL, NULL);
+	asker_clear(&asker);
+	return c;
+}
+
+static void
+begin_busy(void)
+{
+	begin();
+	apid.http.acl = true;
+	for (unsigned i = 0; i < BUSY; i++)
+		(void)call_as("ads", "Agent.Services");
+}
+
+START_TEST(token_reads_one_list_at_a_time)
+{
+	begin_busy();
+	(void)call_as("ADS", "Agent.Checks");
+	ck_assert_uint_eq(nopen(), 1);
+	(void)call_as("web", "Agent.Services");
+	ck_assert_uint_eq(nopen(), 2);
+	answer(1, "");
+	ck_assert_str_eq(TAILQ_FIRST(&open_calls)->token, "web");
+	answer(1, "");
+	for (unsigned i = 0; i < BUSY; i++) {
+		ck_assert_uint_eq(nopen(), 1);
+		answer(1, "");
+	}
+	ck_assert_uint_eq(nended, BUSY + 2);
+	teardown();
+}
+END_TEST
+
+START_TEST(writes_and_blocking_reads_need_no_turn)
+{
+	begin_busy();
+	(void)call_as("ads", "Agent.UpdateCheck");
+	(void)call_as("ads", "Agent.Service");
+	(void)call_as("ads", "Agent.EventList");
+	ck_assert_uint_eq(nopen(), 4);
+}
+END_TEST
+
+START_TEST(lists_do_not_wait_without_acls)
+{
+	begin();
+	(void)call_as("", "Agent.Services");
+	(void)call_as("", "Agent.Services");
+	ck_assert_uint_eq(nopen(), 2);
+}
+END_TEST
+
+START_TEST(hanging_up_gains_no_turn)
+{
+	begin();
+	apid.http.acl = true;
+	for (unsigned i = 0; i < BUSY; i++)
+		rpc_call_cancel(call_as("ads", "Agent.Services"));
+	(void)call_as("ads", "Agent.Services");
+	ck_assert_uint_eq(nstarted, 1);
+	answer(1, "");
+	answer(1, "");
+	ck_assert_uint_eq(nended, 1);
+	teardown();
+}
+END_TEST
+
+START_TEST(waiting_lists_survive_a_restart)
+{
+	begin_busy();
+	retry_link(apid.retry, PROC_CATALOGD, false);
+	end_call(CALL_LOST, NULL, 0);
+	retry_link(apid.retry, PROC_CATALOGD, true);
+	pass(100);
+	for (unsigned i = 0; i < BUSY; i++) {
+		ck_assert_uint_eq(nopen(), 1);
+		answer(1, "");
+	}
+	teardown();
+}
+END_TEST
+
+START_TEST(waiting_lists_fail_together_in_an_outage)
+{
+	begin_busy();
+	retry_link(apid.retry, PROC_CATALOGD, false);
+	end_call(CALL_LOST, NULL, 0);
+	pass(11000);
+	ck_assert_uint_eq(nended, BUSY);
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("apid_throttle",
+    token_reads_one_list_at_a_time,
+    writes_and_blocking_reads_need_no_turn,
+    lists_do_not_wait_without_acls,
+    hanging_up_gains_no_turn,
+    waiting_lists_survive_a_restart,
+    waiting_lists_fail_together_in_an_outage,
     two_large_answers_at_a_time,
     who_asks_for_little_never_waits,
     next_one_waits_until_clients_have_read,
