@@ -1,7 +1,7 @@
 /*
  * Passes the claims of the mesh (agent/mesh_claims.h) on to checkd, to the
- * sidecars and to the disk.  A sidecar changes only after checkd has confirmed
- * the list of ports, so no check can reach a new listener.  The file of the
+ * sidecars and to the disk.  A sidecar gets a new listener only after checkd
+ * has confirmed the list of ports, so no check can reach it.  The file of the
  * claims also holds the reserved IDs (agent/reserved_ids.h).
  */
 #include "catalogd/agent/mesh_claims.h"

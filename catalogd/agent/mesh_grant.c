@@ -55,6 +55,11 @@ find_holder(const struct mesh_claims *all, const struct claim *claim)
 		    (!claim->privileged || (other->privileged &&
 		    other->of->life == CLAIMANT_CURRENT))))
 			return other;
+	/* Other services can have arrived since the API accepted the claim. */
+	if (!keeps_access(all, claim) && !claim->returning && !claim->sharing &&
+	    (other = claim_next_rival(all, claim,
+	    CLAIM_APPLICATION | CLAIM_CHECKED, NULL)) != NULL)
+		return other;
 	return find_overruler(all, claim);
 }
 
@@ -95,7 +100,7 @@ grant_listeners(struct agent *a)
 			claim->waiting = claim->overruled = false;
 			claim->of->version = ++all->changes;
 		}
-		claim->returning = false;
+		claim->returning = claim->sharing = false;
 		claim_changed(all, claim);
 	}
 	free(waiting);

@@ -67,6 +67,7 @@ struct claim {
 	bool			 unverified;
 	bool			 waiting;	/* proxyd may not bind it yet */
 	bool			 returning;	/* it was held before */
+	bool			 sharing;	/* see may_share() */
 	bool			 overruled;	/* it has lost what it had */
 };
 

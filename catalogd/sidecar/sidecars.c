@@ -38,6 +38,7 @@ struct entry {
 	void			*call;		/* see ask_servers() */
 	uint64_t		 ask_ms;	/* the earliest next one */
 	bool			 approved;	/* by the last of them */
+	bool			 confirmed;	/* checkd knew the claims */
 };
 TAILQ_HEAD(entries, entry);
 
@@ -192,49 +193,109 @@ entry_clear(struct entry *e)
 }
 
 static bool
-has_lost_address(const struct sidecar *old, const struct sidecar *settings)
+same_text(const char *a, const char *b)
 {
-	return (old->target != NULL && settings->target == NULL) ||
-	    (old->listen != NULL && settings->listen == NULL) ||
-	    old->upstreams.n > settings->upstreams.n;
+	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
 }
 
-/* Starts a new follower if the registration has other settings or a token. */
+static bool
+has_upstream(const struct sidecar *settings, const char *address)
+{
+	for (size_t i = 0; i < settings->upstreams.n; i++)
+		if (same_text(settings->upstreams.item[i].listen, address))
+			return true;
+	return false;
+}
+
+static bool
+has_lost_address(const struct sidecar *old, const struct sidecar *settings)
+{
+	for (size_t i = 0; i < old->upstreams.n; i++)
+		if (!has_upstream(settings, old->upstreams.item[i].listen))
+			return true;
+	return !same_text(old->service, settings->service) ||
+	    (old->target != NULL && !same_text(old->target, settings->target)) ||
+	    (old->listen != NULL && !same_text(old->listen, settings->listen));
+}
+
 static void
-entry_update(struct entry *e, const struct local_service *s)
+remove_new_listeners(const struct sidecar *old, struct sidecar *settings)
+{
+	struct sidecar_upstream_vec	*list = &settings->upstreams;
+	size_t				 n = 0;
+	bool				 same_owner;
+
+	same_owner = same_text(old->service, settings->service);
+	if (!same_owner || !same_text(old->listen, settings->listen))
+		str_set(&settings->listen, NULL);
+	for (size_t i = 0; i < list->n; i++)
+		if (same_owner && has_upstream(old, list->item[i].listen))
+			list->item[n++] = list->item[i];
+		else
+			schema_clear(&sidecar_upstream_schema, &list->item[i]);
+	list->n = n;
+}
+
+/* A follower needs a server before it reports, but this does not. */
+static void
+send_addresses(const struct entry *e)
+{
+	struct sidecar state = e->settings;	/* borrowed */
+
+	state.interim = true;
+	send_state(&state, e->all);
+}
+
+/* Replaces the follower.  It takes the settings. */
+static void
+entry_follow(struct entry *e, const struct sidecar *settings, const char *token)
+{
+	struct follower	*follower;
+
+	follower = follower_new(e->all->followers, settings, token);
+	entry_clear(e);
+	e->settings = *settings;
+	e->token = xstrdup(token);
+	e->follower = follower;
+	if (e->all->env.acl->enabled)
+		check_token(e);
+}
+
+/*
+ * Applies a change of the registration, its token or its claims.  A new listener
+ * waits until checkd guards it.  A lost address waits for nothing, because
+ * another service may have it now.
+ */
+static void
+entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 {
 	struct sidecars	*all = e->all;
-	struct follower	*follower;
 	struct sidecar	 settings;
 	const char	*token = token_of(all, s);
-	size_t		 i;
+	bool		 lost;
 
 	e->gen = s->gen;
 	e->claims = mesh_claims_version(s);
+	e->confirmed = confirmed;
 	strs_clear(&e->problems);
 	sidecar_describe(&s->svc,
 	    sidecar_any_address(all->env.conf->advertise_addr), &settings,
 	    &e->problems);
 	mesh_claims_restrict(all->env.agent, s, &settings, &e->problems);
-	for (i = 0; i < e->problems.n; i++)
+	for (size_t i = 0; confirmed && i < e->problems.n; i++)
 		log_warnx("%s: %s", settings.id, e->problems.item[i]);
-	if (e->follower != NULL && strcmp(e->token, token) == 0 &&
-	    schema_equal(&sidecar_schema, &e->settings, &settings)) {
+	/* For a new entry, proxyd can have what an earlier catalogd has sent. */
+	lost = e->follower == NULL || has_lost_address(&e->settings, &settings);
+	if (!lost && (!confirmed || (strcmp(e->token, token) == 0 &&
+	    schema_equal(&sidecar_schema, &e->settings, &settings)))) {
 		schema_clear(&sidecar_schema, &settings);
 		return;
 	}
-	/* What the sidecar has lost must stop even if the servers are down. */
-	if (e->follower != NULL &&
-	    (strcmp(e->settings.service, settings.service) != 0 ||
-	    (e->problems.n > 0 && has_lost_address(&e->settings, &settings))))
-		send_state(&settings, all);
-	follower = follower_new(all->followers, &settings, token);
-	entry_clear(e);
-	e->settings = settings;
-	e->token = xstrdup(token);
-	e->follower = follower;
-	if (all->env.acl->enabled)
-		check_token(e);
+	if (!confirmed)
+		remove_new_listeners(&e->settings, &settings);
+	entry_follow(e, &settings, token);
+	if (lost)
+		send_addresses(e);
 }
 
 static void
@@ -295,7 +356,9 @@ on_review(void *arg)
 	struct entries		 old = TAILQ_HEAD_INITIALIZER(old);
 	struct local_service	*s;
 	struct entry		*e;
+	bool			 confirmed;
 
+	mesh_claims_decide(agent);
 	all->gen = agent->gen;
 	TAILQ_CONCAT(&old, &all->entries, entry);
 	RB_FOREACH(s, local_services, &agent->services) {
@@ -303,14 +366,14 @@ on_review(void *arg)
 		    !sidecar_is_for_proxyd(&s->svc))
 			continue;
 		e = entry_keep(all, &old, s->svc.id);
-		if (mesh_claims_version(s) > all->confirmed)
-			continue;
-		if (e == NULL)
-			entry_update(entry_new(all), s);
-		else if (e->gen != s->gen ||
+		confirmed = mesh_claims_version(s) <= all->confirmed;
+		if (e == NULL && confirmed)
+			entry_update(entry_new(all), s, true);
+		else if (e != NULL && (e->gen != s->gen ||
+		    e->confirmed != confirmed ||
 		    e->claims != mesh_claims_version(s) ||
-		    strcmp(e->token, token_of(all, s)) != 0)
-			entry_update(e, s);
+		    strcmp(e->token, token_of(all, s)) != 0))
+			entry_update(e, s, confirmed);
 	}
 	if (TAILQ_EMPTY(&old))
 		return;
@@ -394,6 +457,8 @@ sidecars_send_all(struct sidecars *all)
 	TAILQ_FOREACH(e, &all->entries, entry)
 		if (follower_state(e->follower) != NULL)
 			send_state(follower_state(e->follower), all);
+		else
+			send_addresses(e);
 }
 
 /* ---- status ---- */

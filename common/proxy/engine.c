@@ -289,7 +289,7 @@ void
 engine_update(struct engine *engine, const struct sidecar *state)
 {
 	struct engine_sidecar	*sidecar;
-	struct sidecar		 old;
+	struct sidecar		 old, merged;
 
 	if (str_empty(state->id) || str_empty(state->service))
 		return;
@@ -298,6 +298,15 @@ engine_update(struct engine *engine, const struct sidecar *state)
 	    !same_text(sidecar->state.service, state->service)) {
 		sidecar_free(sidecar);
 		sidecar = NULL;
+	}
+	if (state->interim) {
+		if (sidecar == NULL)
+			return;
+		merged = sidecar->state;	/* borrowed */
+		merged.listen = state->listen;
+		merged.target = state->target;
+		merged.upstreams = state->upstreams;
+		state = &merged;
 	}
 	if (sidecar == NULL)
 		sidecar = sidecar_new(engine, state->id);

@@ -103,6 +103,8 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 	F(T, STRS, , peer_domains, "PeerDomains", 0, NULL)		\
 	F(T, LIST, intention, intentions, "Intentions", 0, NULL)	\
 	F(T, BOOL, , default_allow, "DefaultAllow", 0, NULL)		\
+	/* Only the addresses are new, and the engine keeps the rest. */ \
+	F(T, BOOL, , interim, "Interim", S_OPT, NULL)			\
 	F(T, BOOL, , revoked, "Revoked", 0, NULL)
 SCHEMA_DECLARE(sidecar, SIDECAR)
 
