@@ -66,20 +66,6 @@ gives_privilege(const struct agent *a, const struct acl *acl,
 	return false;
 }
 
-/* May the token write all services that use the address of a new listener? */
-static bool
-may_share(const struct agent *a, const struct acl *acl,
-    const struct claim *claim)
-{
-	struct claim *other = NULL;
-
-	while ((other = claim_next_rival(a->claims, claim,
-	    CLAIM_APPLICATION | CLAIM_CHECKED, other)) != NULL)
-		if (!claim_may_write(a, acl, other->of->owner))
-			return false;
-	return true;
-}
-
 /* Returns true if a rival exists, even one that waits or may return. */
 static bool
 is_contested(const struct mesh_claims *all, const struct claim *claim)
@@ -280,6 +266,7 @@ inherit(struct mesh_claims *all, struct claim *claim)
 		next = claim_next_same(all, claim, same);
 		found = true;
 		privileged |= same->privileged;
+		claim->postponed |= same->postponed;
 		if (same->of->life == CLAIMANT_RECALLED)
 			claim->privileged |= same->privileged;
 		if (same->of->life == CLAIMANT_RECALLED ||
@@ -308,7 +295,7 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 		claim->privileged = was->privileged;
 		claim->unverified = was->unverified && a->registrar == NULL;
 		claim->returning = was->returning;
-		claim->sharing = was->sharing;
+		claim->postponed = was->postponed;
 		claim->waiting &= was->waiting || !old->served;
 	} else
 		known = inherit(all, claim);
@@ -321,8 +308,6 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 		all->verify_at = 0;
 	}
 	claim->unverified &= !claim->privileged;
-	if (claim->waiting && a->registrar != NULL)
-		claim->sharing = may_share(a, a->registrar, claim);
 	if (!known && !claim->unverified)
 		claims_displace(a, claim);
 	claim_insert(all, claim);

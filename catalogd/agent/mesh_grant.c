@@ -55,8 +55,8 @@ find_holder(const struct mesh_claims *all, const struct claim *claim)
 		    (!claim->privileged || (other->privileged &&
 		    other->of->life == CLAIMANT_CURRENT))))
 			return other;
-	/* Other services can have arrived since the API accepted the claim. */
-	if (!keeps_access(all, claim) && !claim->returning && !claim->sharing &&
+	/* While it waited, the API has let other services use the port. */
+	if (claim->postponed && !claim->returning && !keeps_access(all, claim) &&
 	    (other = claim_next_rival(all, claim,
 	    CLAIM_APPLICATION | CLAIM_CHECKED, NULL)) != NULL)
 		return other;
@@ -100,7 +100,8 @@ grant_listeners(struct agent *a)
 			claim->waiting = claim->overruled = false;
 			claim->of->version = ++all->changes;
 		}
-		claim->returning = claim->sharing = false;
+		claim->returning = false;
+		claim->postponed = claim->waiting;
 		claim_changed(all, claim);
 	}
 	free(waiting);

@@ -67,7 +67,7 @@ struct claim {
 	bool			 unverified;
 	bool			 waiting;	/* proxyd may not bind it yet */
 	bool			 returning;	/* it was held before */
-	bool			 sharing;	/* see may_share() */
+	bool			 postponed;	/* it has waited for a rival */
 	bool			 overruled;	/* it has lost what it had */
 };
 

@@ -85,7 +85,7 @@ recall_line(struct mesh_claims *all, char *line)
 	}
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
 	claim->named = named;
-	claim->waiting = life == CLAIMANT_RECALLED;
+	claim->waiting = claim->postponed = life == CLAIMANT_RECALLED;
 	claim->privileged = strcmp(word[AUTHORITY], PRIVILEGED) == 0;
 	claims_add_ended(all, c);
 }
