@@ -49,7 +49,8 @@ struct table {
 	uint64_t		 copy;
 	struct upstreams	*all;
 	struct upstream_target	 target;	/* only selects the rows */
-	struct filter		*filter;	/* NULL: all rows */
+	struct filter		*filter;	/* NULL: none, or not compiled */
+	char			*error;		/* the filter is not valid */
 	struct list_reader	*reader;
 	LIST_HEAD(, upstream)	 users;
 	RB_HEAD(upstream_rows, row) rows;	/* by key */
@@ -234,12 +235,35 @@ end_batch(struct table *t)
 		feed_table(u->feed, t->unsent.table);
 }
 
+/* A table whose filter is not valid stays, so that it is compiled only once. */
+static void
+compile_filter(struct table *t)
+{
+	struct upstream	*u;
+	char		*why;
+
+	if ((t->filter = filter_new(&check_service_node_schema,
+	    t->target.filter, &why)) != NULL)
+		return;
+	xasprintf(&t->error, "the filter of the subset %s is not valid: %s",
+	    str_or(t->target.subset, ""), why);
+	free(why);
+	LIST_FOREACH(u, &t->users, entry)
+		feed_failed(u->feed, t->error);
+}
+
 /* Returns the work done.  Later changes do not prolong a batch. */
 static size_t
 run_batch(struct table *t)
 {
 	size_t work = 0;
 
+	if (t->filter == NULL && !str_empty(t->target.filter)) {
+		compile_filter(t);
+		work = TURN_WORK;
+	}
+	if (t->error != NULL)
+		return work;
 	if (t->batch == 0 || t->batch > t->ndue)
 		t->batch = t->ndue;
 	for (; t->batch > 0 && work < TURN_WORK; t->batch--)
@@ -267,7 +291,7 @@ on_turn(void *arg)
 		fair_queue_end_turn(item);
 		if (t->current)
 			work += run_batch(t);
-		if (!t->current || t->ndue == 0)
+		if (!t->current || t->ndue == 0 || t->error != NULL)
 			fair_queue_remove(item);
 	}
 }
@@ -279,6 +303,8 @@ on_rows_current(const struct query_meta *meta, void *arg)
 	struct upstreams	*all = t->all;
 
 	(void)meta;
+	if (t->error != NULL)
+		return;
 	t->current = true;
 	fair_queue_add(all->turns, &t->turn, str_or(t->target.service, ""), t);
 	if (!ev_timer_pending(all->timer))
@@ -294,7 +320,6 @@ on_rows_failed(enum call_status status, const char *error, void *arg)
 	(void)arg;
 }
 
-/* Returns NULL after reporting that the filter is not valid. */
 static struct table *
 table_new(struct upstream *u, uint64_t copy)
 {
@@ -302,22 +327,9 @@ table_new(struct upstream *u, uint64_t copy)
 		.row = on_row, .current = on_rows_current,
 		.failed = on_rows_failed
 	};
-	struct table			*t;
-	struct filter			*filter = NULL;
-	char				*why, *error;
+	struct table			*t = xcalloc(1, sizeof(*t));
 
-	if (!str_empty(u->target->filter) && (filter = filter_new(
-	    &check_service_node_schema, u->target->filter, &why)) == NULL) {
-		xasprintf(&error, "the filter of the subset %s is not valid: "
-		    "%s", str_or(u->target->subset, ""), why);
-		feed_failed(u->feed, error);
-		free(error);
-		free(why);
-		return NULL;
-	}
-	t = xcalloc(1, sizeof(*t));
 	TAILQ_INIT(&t->due);
-	t->filter = filter;
 	t->copy = copy;
 	t->all = u->all;
 	schema_copy(&upstream_target_schema, &t->target, u->target);
@@ -343,6 +355,7 @@ table_free(struct table *t)
 		send_rows(t, &t->unsent);
 	schema_clear(&upstream_target_schema, &t->target);
 	filter_free(t->filter);
+	free(t->error);
 	free(t);
 }
 
@@ -360,24 +373,30 @@ leave_table(struct upstream *u)
 }
 
 static void
-on_current(const struct query_meta *meta, void *arg)
+join_table(struct upstream *u, uint64_t copy)
 {
-	struct upstream	*u = arg;
-	struct table	*t, wanted = {
-		.copy = list_copy_id(u->reader), .target = *u->target
-	};
+	struct table *t, wanted = { .copy = copy, .target = *u->target };
 
-	(void)meta;
-	feed_confirmed(u->feed);
-	if (u->table != NULL && u->table->copy == wanted.copy)
-		return;
 	leave_table(u);
-	if ((t = RB_FIND(upstream_tables, &u->all->tables, &wanted)) == NULL &&
-	    (t = table_new(u, wanted.copy)) == NULL)
-		return;
+	if ((t = RB_FIND(upstream_tables, &u->all->tables, &wanted)) == NULL)
+		t = table_new(u, copy);
 	u->table = t;
 	LIST_INSERT_HEAD(&t->users, u, entry);
 	feed_table(u->feed, t->filled ? t->unsent.table : 0);
+}
+
+static void
+on_current(const struct query_meta *meta, void *arg)
+{
+	struct upstream *u = arg;
+
+	(void)meta;
+	if (u->table == NULL || u->table->error == NULL)
+		feed_confirmed(u->feed);
+	if (u->table == NULL || u->table->copy != list_copy_id(u->reader))
+		join_table(u, list_copy_id(u->reader));
+	if (u->table->error != NULL)
+		feed_failed(u->feed, u->table->error);
 }
 
 static void

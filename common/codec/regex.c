@@ -165,6 +165,12 @@ regex_free(struct regex *re)
 	free(re);
 }
 
+size_t
+regex_folded(const struct regex *re)
+{
+	return re->shape.folded;
+}
+
 /* Charges for work that cannot be interrupted, or returns false. */
 static bool
 spend(struct regex *re, uint64_t steps)

@@ -11,6 +11,10 @@
 #include <stdint.h>
 
 #define REGEX_PATTERN_MAX 8192	/* bytes; an event as a whole has 512 */
+/* To compile a range under (?i), the library looks up each of its characters. */
+#define REGEX_FOLDED_MAX 1200000
+#define REGEX_TOO_FOLDED "the ranges are too large to ignore case; put them " \
+    "in (?-i:)"
 
 struct regex;
 
@@ -20,6 +24,8 @@ struct regex;
  */
 struct regex *regex_new(const char *pattern, char **why);
 void regex_free(struct regex *);		/* NULL is fine */
+/* Returns the number of characters in non-ASCII ranges that ignore case. */
+size_t regex_folded(const struct regex *);
 /*
  * Anywhere in the subject, unless the pattern is anchored; `$` is the very end.
  * A pattern that has to follow too many ways at once through a subject matches

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/codec/regex.h"
 #include "common/codec/regex_re2.h"
 #include "common/base/utf8.h"
 #include "common/base/util.h"
@@ -17,9 +18,8 @@
 #define REPEAT_MAX 1000		/* Go's own, also of repetitions of repetitions */
 #define NEST_MAX 100		/* of parentheses */
 #define RUNE_MAX 0x10ffff
-/* To compile a range under (?i), the library looks up each of its characters. */
-#define FOLDED_PER_BYTE 2048
-#define PARTNERS_MAX 32		/* an estimate of the members that this adds */
+/* An estimate of the members that (?i) adds to a class for one range. */
+#define PARTNERS_MAX 32
 
 struct scan {
 	const char	*all, *p;
@@ -31,7 +31,6 @@ struct scan {
 	/* How often the innermost thing is repeated: in the atom, in a group. */
 	unsigned	 times, most[NEST_MAX + 1];
 	bool		 fold[NEST_MAX + 1];	/* (?i) holds in this group */
-	uint64_t	 foldable;	/* characters that ranges may still have */
 	struct regex_shape shape;
 };
 
@@ -331,10 +330,8 @@ scan_class(struct scan *s)
 		members += high >= 0x80 || s->fold[s->depth];
 		if (!s->fold[s->depth] || high < 0x80)
 			continue;
-		if (high - low > s->foldable)
-			return fail(s, "range is too large to ignore case; put "
-			    "its class in (?-i:)", range, s->p);
-		s->foldable -= high - low;
+		if ((s->shape.folded += high - low) > REGEX_FOLDED_MAX)
+			return fail(s, REGEX_TOO_FOLDED, range, s->p);
 		members += MIN(high - low, PARTNERS_MAX);
 	}
 	s->shape.class_members = MAX(s->shape.class_members, members);
@@ -600,7 +597,6 @@ regex_translate(const char *pattern, struct regex_shape *shape, char **why)
 
 	memset(&s, 0, sizeof(s));
 	s.all = s.p = pattern;
-	s.foldable = FOLDED_PER_BYTE * (uint64_t)strlen(pattern);
 	wb_init(&s.out, 0);
 	wb_init(&s.flags, 0);
 	if (pattern[good] != '\0')

@@ -12,6 +12,7 @@ struct regex_shape {
 	size_t	class_members;	/* the most non-ASCII members in one class */
 	size_t	repeat;		/* the largest minimum count of a repetition */
 	size_t	alternatives;	/* the number of | */
+	size_t	folded;		/* see regex_folded() */
 };
 
 /*

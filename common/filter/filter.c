@@ -39,6 +39,7 @@ struct filter {
 	struct filter_node	*root;
 	struct work		*work;		/* changes in a const filter */
 	size_t			 nodes;
+	size_t			 folded;	/* by all its expressions */
 };
 
 static const char *const op_name[] = {
@@ -237,7 +238,7 @@ coerce(struct filter_node *m, int kind, struct wbuf *why)
 }
 
 static int
-compile(struct filter_node *m, struct wbuf *why)
+compile(struct filter *f, struct filter_node *m, struct wbuf *why)
 {
 	char	*reason;
 
@@ -246,8 +247,11 @@ compile(struct filter_node *m, struct wbuf *why)
 		    "than %d bytes", REGEX_PATTERN_MAX);
 		return -1;
 	}
-	if ((m->regex = regex_new(m->value, &reason)) != NULL)
-		return 0;
+	if ((m->regex = regex_new(m->value, &reason)) != NULL) {
+		if ((f->folded += regex_folded(m->regex)) <= REGEX_FOLDED_MAX)
+			return 0;
+		reason = xstrdup(REGEX_TOO_FOLDED);
+	}
 	wb_str(why, "Failed to compile regular expression ");
 	go_quote(why, m->value);
 	wb_printf(why, ": %s", reason);
@@ -256,11 +260,11 @@ compile(struct filter_node *m, struct wbuf *why)
 }
 
 static int
-prepare_match(struct schema *s, struct filter_node *m, struct wbuf *why)
+prepare_match(struct filter *f, struct filter_node *m, struct wbuf *why)
 {
 	int	kind;
 
-	if ((kind = resolve(s, m, why)) == -1)
+	if ((kind = resolve(f->schema, m, why)) == -1)
 		return -1;
 	if ((ops_of[kind] & 1u << m->op) == 0) {
 		wb_printf(why, "Invalid match operator \"%s\" for selector ",
@@ -273,19 +277,19 @@ prepare_match(struct schema *s, struct filter_node *m, struct wbuf *why)
 	if (coerce(m, kind, why) == -1)
 		return -1;
 	return m->op == FILTER_MATCHES || m->op == FILTER_NOT_MATCHES ?
-	    compile(m, why) : 0;
+	    compile(f, m, why) : 0;
 }
 
 /* Depth is what the parser allowed. */
 static int
-prepare(struct schema *s, struct filter_node *n, struct wbuf *why)
+prepare(struct filter *f, struct filter_node *n, struct wbuf *why)
 {
 	struct filter_node	*c;
 
 	if (n->kind == FILTER_MATCH)
-		return prepare_match(s, n, why);
+		return prepare_match(f, n, why);
 	for (c = n->child; c != NULL; c = c->next)
-		if (prepare(s, c, why) == -1)
+		if (prepare(f, c, why) == -1)
 			return -1;
 	return 0;
 }
@@ -305,7 +309,7 @@ filter_new(struct schema *s, const char *text, char **why)
 		return NULL;
 	}
 	wb_init(&w, 0);
-	if (prepare(s, f->root, &w) == -1) {
+	if (prepare(f, f->root, &w) == -1) {
 		*why = wb_detach_str(&w);
 		filter_free(f);
 		return NULL;

@@ -57,6 +57,7 @@ struct world {
 	size_t			 messages;
 
 	const char		*destination;	/* of new sidecars; NULL: db */
+	const char		*filter;	/* of every target */
 	char			*notes;		/* of each instance of db */
 	bool			 narrow_deleted;
 };
@@ -208,6 +209,7 @@ on_subscribe(struct feed *feed, const struct feed_request *request, void *arg)
 {
 	struct world *w = arg;
 
+	str_set((char **)(uintptr_t)&request->target->filter, w->filter);
 	return upstreams_subscribe(w->upstreams, feed, request);
 }
 
@@ -447,6 +449,39 @@ START_TEST(small_service_overtakes_a_large_one_and_both_arrive_whole)
 }
 END_TEST
 
+static bool
+has_invalid_filter(const struct follower *f)
+{
+	struct strs	problems = { 0 };
+	bool		found = false;
+
+	follower_problems(f, &problems);
+	for (size_t i = 0; i < problems.n; i++)
+		found |= strstr(problems.item[i], "is not valid") != NULL;
+	strs_clear(&problems);
+	return found;
+}
+
+START_TEST(a_filter_is_compiled_in_its_turn_and_its_error_is_shared)
+{
+	struct world w;
+
+	setup(&w);
+	w.filter = "Nope == 1";
+	respond(&w, query_of(&w, false));
+	ck_assert(!has_invalid_filter(w.followers[0]));
+	while (!has_invalid_filter(w.followers[0]))
+		unit_loop(w.env.ev, 5);
+	ck_assert(has_invalid_filter(w.followers[2]));
+	register_sidecar(&w, 4);
+	while (!has_invalid_filter(w.followers[4]))
+		unit_loop(w.env.ev, 5);
+	ck_assert_uint_eq(w.messages, 0);
+	teardown(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
     a_change_is_one_row_for_each_copy,
+    a_filter_is_compiled_in_its_turn_and_its_error_is_shared,
     small_service_overtakes_a_large_one_and_both_arrive_whole)

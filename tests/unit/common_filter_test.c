@@ -326,6 +326,20 @@ START_TEST(elements_and_long_texts_count_as_work)
 }
 END_TEST
 
+#define WIDE	"Name matches `(?i)[ -\\x{10ffff}]`"
+
+START_TEST(expressions_share_the_limit_on_ranges)
+{
+	char	*why;
+
+	ck_assert(!exceeds(WIDE, 0, 0, 1000));
+	ck_assert_ptr_null(filter_new(&health_check_schema, WIDE " or " WIDE,
+	    &why));
+	ck_assert_ptr_nonnull(strstr(why, "too large to ignore case"));
+	free(why);
+}
+END_TEST
+
 START_TEST(takes_so_much_work_and_no_more)
 {
 	struct indexed_health_checks	 a = { 0 };
@@ -391,4 +405,5 @@ UNIT_MAIN("filter", takes_so_much_work_and_no_more,
     selects_by_the_upstreams_of_a_proxy,
     elements_and_long_texts_count_as_work,
     matches_as_consul_did, says_what_is_wrong_in_consuls_words,
-    bounds_length_and_depth, cuts_the_rows_of_an_answer_and_gives_them_back)
+    bounds_length_and_depth, cuts_the_rows_of_an_answer_and_gives_them_back,
+    expressions_share_the_limit_on_ranges)

@@ -255,14 +255,15 @@ START_TEST(a_search_stops_at_its_allowance)
 }
 END_TEST
 
-START_TEST(refuses_to_ignore_case_in_a_huge_range)
+START_TEST(refuses_to_ignore_case_in_huge_ranges)
 {
 	char	*why;
 
-	ck_assert_ptr_null(regex_new("(?i)a[ -\\x{10ffff}]", &why));
+	ck_assert_ptr_null(regex_new("(?i)[ -\\x{10ffff}][ -\\x{10ffff}]",
+	    &why));
 	ck_assert_ptr_nonnull(strstr(why, "too large to ignore case"));
 	free(why);
-	ck_assert(matches("(?i)a(?-i:[ -\\x{10ffff}])", "Ab"));
+	ck_assert(matches("(?i)[a-\\x{10ffff}](?-i:[ -\\x{10ffff}])", "Ab"));
 	ck_assert(matches("(?i)[\\x{4e00}-\\x{9fff}]", "\xe4\xb8\x80"));
 }
 END_TEST
@@ -294,4 +295,4 @@ UNIT_MAIN("regex", takes_what_go_takes, says_when_it_ran_out_of_work,
     says_where_its_groups_are, matches_anywhere_unless_anchored,
     refuses_in_the_words_of_go, bounds_length_nesting_and_work,
     a_search_takes_linear_time, a_search_stops_at_its_allowance,
-    refuses_to_ignore_case_in_a_huge_range)
+    refuses_to_ignore_case_in_huge_ranges)
