@@ -59,15 +59,19 @@ first_free_port(const struct agent *a, const bool *used, const char *owner)
 
 /* Returns a port of the range for the sidecar of that service, or 0. */
 static int64_t
-choose_port(struct agent *a, const char *id, const struct service_def *service)
+choose_port(struct agent *a, const struct service_def *sidecar,
+    const struct service_def *service)
 {
+	const char		*id = sidecar->id;
 	struct local_service	*s = agent_service_find(a, id);
 	const struct int_pair	*recorded;
 	bool			*used;
 	int64_t			 port = 0;
 
+	/* A token can have registered this ID with the port of another service. */
 	if (s != NULL && !listens_on(service, s->svc.port) &&
-	    in_range(a, s->svc.port))
+	    in_range(a, s->svc.port) && (s->source != AGENT_REMOTE ||
+	    mesh_claims_admit_port(a, sidecar, s->svc.port)))
 		return s->svc.port;
 	used = xcalloc(UINT16_MAX + 1, sizeof(*used));
 	mark_ports(a, used, service->port, &service->ports);
@@ -180,7 +184,7 @@ agent_sidecar_def(struct agent *a, const struct service_def *service,
 	if (rc == 0)
 		return 0;
 	if (sidecar->port == 0 && str_empty(sidecar->socket_path) &&
-	    (sidecar->port = choose_port(a, sidecar->id, service)) == 0) {
+	    (sidecar->port = choose_port(a, sidecar, service)) == 0) {
 		schema_clear(&service_def_schema, sidecar);
 		return def_error(err, CALL_INVALID, "Bad request: Invalid "
 		    "SidecarService: no port is free from "

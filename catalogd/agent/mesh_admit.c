@@ -394,3 +394,31 @@ mesh_claims_admit_pair(const struct agent *a, const struct service_def *service,
 	claimant_free(c);
 	return rc;
 }
+
+bool
+mesh_claims_admit_port(struct agent *a, const struct service_def *sidecar,
+    int64_t port)
+{
+	struct node_service	 svc;
+	const struct claim	*claim;
+	struct claimant		*c;
+	bool			 taken = false;
+
+	if (a->claims == NULL)
+		return true;
+	if (!a->claims->loading)
+		claims_settle(a);
+	service_def_resolve(sidecar, &svc);
+	svc.port = port;
+	c = claimant_new(agent_owner_of(&svc));
+	claimant_add_service(a, c, &svc);
+	for (size_t i = 0; i < c->claims.n; i++) {
+		claim = &c->claims.item[i];
+		taken |= claim->at.port == port &&
+		    claim_find_same(a->claims, claim) == NULL &&
+		    claim_search(a->claims, claim, TRAIT_FORMER, NULL) != NULL;
+	}
+	claimant_free(c);
+	schema_clear(&node_service_schema, &svc);
+	return !taken;
+}

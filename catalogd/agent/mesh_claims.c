@@ -199,23 +199,37 @@ retire(struct mesh_claims *all, const struct claim *claim)
 	claims_add_ended(all, c);
 }
 
+/* A listener cannot return to a port that another service has begun to use. */
+static void
+end_reservation(struct mesh_claims *all, struct claimant *c)
+{
+	struct claim *claim = &c->claims.item[0];
+
+	if ((claim->kind & CLAIM_LISTENER) != 0 && !claim->privileged &&
+	    claim_next_rival(all, claim, CLAIM_ANY, NULL) != NULL) {
+		remove_ended(all, c);
+		return;
+	}
+	c->life = CLAIMANT_FORMER;
+	claim_changed(all, claim);
+	all->unsettled = true;
+	all->changes++;
+}
+
 static void
 expire_reservations(struct mesh_claims *all, uint64_t now)
 {
-	struct claimant *c;
+	struct claimant *c, *next;
 
 	all->expire_at = AGENT_NEVER;
-	TAILQ_FOREACH(c, &all->ended, entry) {
+	TAILQ_FOREACH_SAFE(c, &all->ended, entry, next) {
 		if (c->life != CLAIMANT_RESERVED)
 			continue;
 		if (c->until == 0)
 			c->until = now + MESH_RESERVED_MS;
-		if (c->until <= now) {
-			c->life = CLAIMANT_FORMER;
-			claim_changed(all, &c->claims.item[0]);
-			all->unsettled = true;
-			all->changes++;
-		} else if (c->until < all->expire_at)
+		if (c->until <= now)
+			end_reservation(all, c);
+		else if (c->until < all->expire_at)
 			all->expire_at = c->until;
 	}
 }

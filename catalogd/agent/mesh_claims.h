@@ -73,6 +73,9 @@ int mesh_claims_admit_check(struct agent *, const struct node_service *,
 /* The same for the automatic ports that a service and its sidecar take. */
 int mesh_claims_admit_pair(const struct agent *, const struct service_def *,
     const struct service_def *sidecar, struct agent_error *);
+/* Returns false if the sidecar would take that port from another service. */
+bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
+    int64_t port);
 
 /* ---- mesh_grant.c ---- */
 

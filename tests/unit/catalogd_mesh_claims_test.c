@@ -97,6 +97,62 @@ START_TEST(an_upstream_is_reserved_for_ten_minutes)
 }
 END_TEST
 
+START_TEST(a_listener_cannot_return_to_a_port_that_is_now_in_use)
+{
+	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
+	struct agent		*a = begin(NULL);
+	struct service_def	 def;
+	struct node_service	 svc;
+	struct agent_error	 err;
+
+	from_json(&service_def_schema, UPSTREAM("ads"), &def);
+	service_def_resolve(&def, &svc);
+	mesh_claims_loaded(a);
+	restore(a, UPSTREAM("ads"), NULL);
+	agent_deregister_service(a, "ads", 0);
+	restore(a, "{\"Name\":\"db\",\"Port\":9191}", NULL);
+	(void)mesh_claims_run(a, 1);
+	ck_assert_int_eq(mesh_claims_admit(a, &svc, NULL, 0, plain, &err), 0);
+	(void)mesh_claims_run(a, 1 + MESH_RESERVED_MS);
+	ck_assert_int_eq(mesh_claims_admit(a, &svc, NULL, 0, plain, &err), -1);
+	schema_clear(&node_service_schema, &svc);
+	schema_clear(&service_def_schema, &def);
+	acl_drop(plain);
+	end(a);
+}
+END_TEST
+
+START_TEST(a_token_cannot_choose_the_automatic_port_of_a_file)
+{
+	struct agent		*a = begin(NULL);
+	struct service_def	 def;
+	struct agent_error	 err;
+
+	a->ops.token = NULL;
+	a->cat.serve_sidecars = true;
+	a->cat.sidecar_min_port = 21000;
+	a->cat.sidecar_max_port = 21255;
+	from_json(&service_def_schema,
+	    "{\"Name\":\"ads\",\"Connect\":{\"SidecarService\":{}}}", &def);
+	mesh_claims_loaded(a);
+	restore(a, FRONT("api"), NULL);
+	restore(a, "{\"Name\":\"ads-sidecar-proxy\",\"Address\":\"10.0.9.9\","
+	    "\"Port\":21000}", NULL);
+	ck_assert_int_eq(agent_file_sidecar(a, &def, 0, &err), 0);
+	ck_assert_int_eq(agent_service_find(a, "ads-sidecar-proxy")->svc.port,
+	    21001);
+
+	/* A later claim does not move a sidecar that has its port. */
+	agent_service_find(a, "ads-sidecar-proxy")->source = AGENT_REMOTE;
+	restore(a, "{\"Name\":\"db\",\"Port\":21001}", NULL);
+	ck_assert_int_eq(agent_file_sidecar(a, &def, 0, &err), 0);
+	ck_assert_int_eq(agent_service_find(a, "ads-sidecar-proxy")->svc.port,
+	    21001);
+	schema_clear(&service_def_schema, &def);
+	end(a);
+}
+END_TEST
+
 START_TEST(an_application_behind_a_wildcard_is_protected_from_checks)
 {
 	struct agent		*a = begin(NULL);
@@ -303,6 +359,8 @@ END_TEST
 
 UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_application_behind_a_wildcard_is_protected_from_checks,
+    a_listener_cannot_return_to_a_port_that_is_now_in_use,
+    a_token_cannot_choose_the_automatic_port_of_a_file,
     the_largest_owner_loses_its_reservations,
     the_token_decides_where_there_is_no_record,
     only_an_upgrade_gives_access_before_the_token_is_resolved,
