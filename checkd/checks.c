@@ -34,6 +34,7 @@ struct check {
 	struct sched_entry	 sched;		/* first: see check_of() */
 	RB_ENTRY(check)		 entry;
 	struct fair_item	 turn;		/* while it waits for a slot */
+	struct poll_item	 start;		/* then for the processor */
 	struct checks		*checks;
 	struct msg_check	 def;
 	struct threshold	 threshold;
@@ -43,7 +44,7 @@ struct check {
 	uint64_t		 nruns, in_row;
 	const char		*found;		/* by the last run */
 	int64_t			 latency_ns;
-	bool			 seen;
+	bool			 seen, has_slot;
 	bool			 reached_more;	/* than it has reported */
 };
 RB_HEAD(check_tree, check);
@@ -162,6 +163,7 @@ static void
 release_slot(struct check *c)
 {
 	c->probe = NULL;
+	c->has_slot = false;
 	budget_release(c->checks->slots, owner_of(c), 1);
 	c->checks->freed = true;
 }
@@ -169,10 +171,11 @@ release_slot(struct check *c)
 static void
 probe_end(struct check *c)
 {
-	if (c->probe == NULL)
-		return;
-	probe_cancel(c->probe);
-	release_slot(c);
+	poller_forget(&c->start);
+	if (c->probe != NULL)
+		probe_cancel(c->probe);
+	if (c->has_slot)
+		release_slot(c);
 }
 
 static void
@@ -269,6 +272,15 @@ on_result(const char *status, const char *output, void *arg)
 /* ---- runs ---- */
 
 static void
+on_start(void *arg)
+{
+	struct check	*c = arg;
+
+	c->began_ns = ev_hrtime();
+	c->probe = probe_start(c->checks->prober, &c->def, on_result, c);
+}
+
+static void
 run_due(void *arg)
 {
 	struct checks		*cs = arg;
@@ -281,8 +293,8 @@ run_due(void *arg)
 	}
 	cs->freed = false;
 	while ((c = fair_queue_admit(cs->due, cs->slots, owner_of)) != NULL) {
-		c->began_ns = ev_hrtime();
-		c->probe = probe_start(cs->prober, &c->def, on_result, c);
+		c->has_slot = true;
+		poller_queue_start(cs->prober->net.poller, &c->start);
 	}
 	if (fair_queue_first(cs->due) != NULL)
 		condition_set_budget(limit_name(cs), cs->slots);
@@ -322,6 +334,7 @@ check_new(struct checks *cs, struct msg_check *def)
 	c->def = *def;
 	memset(def, 0, sizeof(*def));
 	c->seen = true;
+	poller_item_init(&c->start, owner_of(c), on_start, c);
 	c->threshold.need_good = c->def.success_before_passing;
 	c->threshold.need_warn = c->def.failures_before_warning;
 	c->threshold.need_bad = c->def.failures_before_critical;

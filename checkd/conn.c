@@ -25,7 +25,7 @@ struct conn {
 	struct net		*net;
 	const struct msg_check	*check;		/* of this node, or NULL */
 	struct dial		*dial;
-	bool			 up;
+	bool			 begun, up;
 	int			 fd;
 	struct secure		*secure;	/* NULL without TLS */
 	struct poll_item	 item;
@@ -45,7 +45,7 @@ conn_free(struct conn *c)
 		return;
 	dial_cancel(c->dial);
 	c->dial = NULL;
-	poller_forget(c->net->poller, &c->item);
+	poller_forget(&c->item);
 	secure_free(c->secure);
 	c->secure = NULL;
 	if (c->fd != -1)
@@ -216,12 +216,25 @@ turn(struct conn *c, bool readable)
 }
 
 static void
+begin(struct conn *c)
+{
+	if (c->secure == NULL) {
+		c->up = true;
+		c->ops->up(c->arg);
+	} else if (secure_start(c->secure, c->net->trust, c->fd) == -1)
+		down(c, "tls: invalid server name, or out of memory");
+}
+
+static void
 on_io(void *arg)
 {
 	struct conn	*c = arg;
+	bool		 first = !c->begun;
 
-	c->busy = true;
-	turn(c, true);
+	c->busy = c->begun = true;
+	if (first)
+		begin(c);
+	turn(c, !first);
 	c->busy = false;
 	if (c->gone)
 		conn_free(c);
@@ -233,25 +246,14 @@ on_dial(int fd, const char *error, void *arg)
 	struct conn	*c = arg;
 
 	c->dial = NULL;
-	c->busy = true;
-	if (fd == -1)
+	if (fd == -1) {
 		down(c, error);
-	else {
-		if (c->check != NULL && c->net->connected != NULL)
-			c->net->connected(c->check, fd);
-		c->fd = fd;
-		c->item.fn = on_io;
-		c->item.arg = c;
-		if (c->secure == NULL) {
-			c->up = true;
-			c->ops->up(c->arg);
-		} else if (secure_start(c->secure, c->net->trust, fd) == -1)
-			down(c, "tls: invalid server name, or out of memory");
-		turn(c, false);
+		return;
 	}
-	c->busy = false;
-	if (c->gone)
-		conn_free(c);
+	if (c->check != NULL && c->net->connected != NULL)
+		c->net->connected(c->check, fd);
+	c->fd = fd;
+	poller_queue(c->net->poller, &c->item);
 }
 
 /* ---- for probes ---- */
@@ -303,6 +305,7 @@ conn_start(struct net *net, const struct msg_check *check,
 		c->secure = secure_new(t->host, tls);
 	c->ops = ops;
 	c->arg = arg;
+	poller_item_init(&c->item, str_or(t->owner, DIAL_NO_OWNER), on_io, c);
 	wb_init(&c->out, OUT_MAX);
 	c->dial = dial_start(net->ev, net->resolver, &net->allow,
 	    net->external, net->guard, net->slots, c->check, t, on_dial, c);
