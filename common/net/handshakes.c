@@ -15,7 +15,8 @@
 #define LONG_QUEUE	128
 
 struct handshakes {
-	TAILQ_HEAD(, handshake)	 ranks[HANDSHAKE_RANKS];
+	TAILQ_HEAD(, handshake)	 fresh;		/* the new ones, oldest first */
+	struct fair_queue	*urgent, *others;
 	struct ev		*ev;
 	struct ev_timer		*next_turn;
 	struct ev_job		*job;
@@ -25,12 +26,16 @@ struct handshakes {
 };
 
 static struct handshake *
-first_waiting(const struct handshakes *q)
+take_next(struct handshakes *q)
 {
-	for (int rank = 0; rank < HANDSHAKE_RANKS; rank++)
-		if (!TAILQ_EMPTY(&q->ranks[rank]))
-			return TAILQ_FIRST(&q->ranks[rank]);
-	return NULL;
+	struct fair_item	*turn = fair_queue_take(q->urgent);
+
+	if (turn == NULL)
+		turn = fair_queue_take(q->others);
+	if (turn == NULL)
+		return NULL;
+	handshake_cancel(turn->arg);
+	return turn->arg;
 }
 
 /* The timer lets the loop poll without sleeping. */
@@ -62,8 +67,7 @@ run_share(void *arg)
 		share_ns = SHARE_MIN_NS;
 	if (share_ns > SHARE_MAX_NS)
 		share_ns = SHARE_MAX_NS;
-	while ((h = first_waiting(q)) != NULL) {
-		handshake_cancel(h);
+	while ((h = take_next(q)) != NULL) {
 		if (h->rank == HANDSHAKE_NEW)
 			h->rank = HANDSHAKE_BEGUN;
 		h->step(h->arg);
@@ -79,8 +83,9 @@ handshakes_new(struct ev *ev)
 {
 	struct handshakes	*q = xcalloc(1, sizeof(*q));
 
-	for (int rank = 0; rank < HANDSHAKE_RANKS; rank++)
-		TAILQ_INIT(&q->ranks[rank]);
+	TAILQ_INIT(&q->fresh);
+	q->urgent = fair_queue_new();
+	q->others = fair_queue_new();
 	q->ev = ev;
 	q->next_turn = ev_timer_new(ev, on_next_turn, q);
 	q->job = ev_job_new(ev, run_share, q);
@@ -94,13 +99,15 @@ handshakes_free(struct handshakes *q)
 		return;
 	ev_timer_free(q->next_turn);
 	ev_job_free(q->job);
+	fair_queue_free(q->urgent);
+	fair_queue_free(q->others);
 	free(q);
 }
 
 bool
 handshakes_admit(struct handshakes *q)
 {
-	const struct handshake	*oldest = TAILQ_FIRST(&q->ranks[HANDSHAKE_NEW]);
+	const struct handshake	*oldest = TAILQ_FIRST(&q->fresh);
 	bool			 behind;
 
 	behind = oldest != NULL &&
@@ -130,7 +137,13 @@ handshake_wait(struct handshakes *q, struct handshake *h)
 		return;
 	h->queue = q;
 	h->since_ms = ev_now(q->ev);
-	TAILQ_INSERT_TAIL(&q->ranks[h->rank], h, entry);
+	h->turn.arg = h;
+	if (h->rank == HANDSHAKE_NEW) {
+		TAILQ_INSERT_TAIL(&q->fresh, h, entry);
+		fair_queue_append_member(q->others, h->owner, "new", &h->turn);
+	} else
+		fair_queue_append(h->rank == HANDSHAKE_URGENT ? q->urgent :
+		    q->others, h->owner, &h->turn);
 	if (q->waiting++ == 0)
 		yield(q);
 }
@@ -140,7 +153,9 @@ handshake_cancel(struct handshake *h)
 {
 	if (h->queue == NULL)
 		return;
-	TAILQ_REMOVE(&h->queue->ranks[h->rank], h, entry);
+	fair_queue_remove(&h->turn);
+	if (h->rank == HANDSHAKE_NEW)
+		TAILQ_REMOVE(&h->queue->fresh, h, entry);
 	h->queue->waiting--;
 	h->queue = NULL;
 }

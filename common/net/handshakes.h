@@ -5,7 +5,8 @@
  * new connections would delay those that are open.  The steps therefore wait
  * here.  They run at the end of a turn, after its output was sent, for as long
  * as the rest of the turn took, but for 1 to 20 ms.  Urgent handshakes go
- * first, then those that have begun, then new ones.
+ * first.  The owners of the others take turns, and an owner's handshakes that
+ * have begun go before its new ones.
  *
  * Call handshakes_admit() before any work on a new connection.  A stream then
  * needs only stream_queue_handshake(); other users call handshake_wait().
@@ -16,23 +17,26 @@
 #include <bsd/sys/queue.h>
 #include <stddef.h>
 
+#include "common/base/fair_queue.h"
 #include "common/net/ev.h"
 
 /* New connections are refused while this many handshakes wait. */
 #define HANDSHAKES_MAX	1024
 
 struct handshakes;
+struct stream;
 
 enum handshake_rank {
 	HANDSHAKE_URGENT,
 	HANDSHAKE_BEGUN,
-	HANDSHAKE_NEW,
-	HANDSHAKE_RANKS
+	HANDSHAKE_NEW
 };
 
 /* A part of its connection.  Zero it, and set the last three members. */
 struct handshake {
-	TAILQ_ENTRY(handshake)	 entry;
+	TAILQ_ENTRY(handshake)	 entry;		/* while it is new */
+	struct fair_item	 turn;
+	uint64_t		 owner;		/* optional */
 	struct handshakes	*queue;		/* NULL: it does not wait */
 	uint64_t		 since_ms;
 	void			(*step)(void *arg);
@@ -61,5 +65,9 @@ uint64_t handshakes_refused(const struct handshakes *);
 void handshake_wait(struct handshakes *, struct handshake *);
 /* Removes the handshake from its queue, if it waits. */
 void handshake_cancel(struct handshake *);
+
+/* Like stream_queue_handshake(), for a handshake that has an owner. */
+void stream_queue_handshake_for(struct stream *, struct handshakes *,
+    const char *owner);
 
 #endif

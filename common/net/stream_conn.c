@@ -311,6 +311,14 @@ stream_queue_handshake(struct stream *s, struct handshakes *queue, bool urgent)
 }
 
 void
+stream_queue_handshake_for(struct stream *s, struct handshakes *queue,
+    const char *owner)
+{
+	s->handshake.owner = hash_bytes(owner, strlen(owner), 0);
+	stream_queue_handshake(s, queue, false);
+}
+
+void
 stream_on_eof(struct stream *s, stream_fn *fn)
 {
 	s->on_eof = fn;

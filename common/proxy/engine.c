@@ -471,6 +471,8 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	TAILQ_INIT(&engine->sidecars);
 	TAILQ_INIT(&engine->handshakes);
 	engine->queue = handshakes_new(ev);
+	engine->dials = budget_new(max_conns);
+	engine->waiting_dials = fair_queue_new();
 	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
 	engine->load.max_conns = max_conns;
 	engine->callers = budget_new(max_conns);
@@ -495,6 +497,8 @@ engine_free(struct engine *engine)
 	engine_end_tables(engine);
 	relays_free(engine->relays);
 	handshakes_free(engine->queue);
+	budget_free(engine->dials);
+	fair_queue_free(engine->waiting_dials);
 	budget_free(engine->callers);
 	budget_free(engine->routes);
 	budget_free(engine->peers);

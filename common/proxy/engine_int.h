@@ -14,6 +14,7 @@
 #include <bsd/sys/queue.h>
 
 #include "common/base/addr.h"
+#include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/net/stream.h"
@@ -22,6 +23,11 @@
 #include "common/proxy/listen_table.h"
 #include "common/proxy/table.h"
 
+/*
+ * The unfinished attempts of one service to one address.  The peer cannot tell
+ * this node's services apart before the handshake, so further ones wait here.
+ */
+#define ENGINE_DIALS_MAX	128
 
 struct engine_conn {
 	TAILQ_ENTRY(engine_conn) entry, handshake_entry;
@@ -43,6 +49,11 @@ struct engine_conn {
 	struct sidecar_instance	 instance;	/* of the current attempt */
 	char			*service;	/* that the instance must be */
 	uint64_t		 secured_ms;	/* when the handshake ended */
+	char			*dial_owner;	/* in dials, or NULL */
+	struct fair_item	 dial_turn;	/* while the attempt waits */
+	struct ev_timer		*dial_timer;	/* ends that wait */
+	uint64_t		 dial_ms;	/* when the attempt began */
+	uint64_t		 timeout_ms;	/* less the wait; 0: none */
 	unsigned		 attempts;
 	bool			 connected;	/* the current attempt is */
 };
@@ -108,6 +119,8 @@ struct engine {
 	struct budget		*peers;		/* inbound ones, by address */
 	struct budget		*callers;	/* the admitted connections */
 	struct budget		*routes;	/* by caller and destination */
+	struct budget		*dials;		/* by caller and address */
+	struct fair_queue	*waiting_dials;
 	struct listen_table	 open;		/* the open listeners */
 	struct relays		*relays;
 	struct engine_load	 load;
@@ -174,6 +187,8 @@ size_t engine_conn_hold(struct stream *, const uint8_t *, size_t, void *);
 void engine_inbound(struct engine_sidecar *, int fd,
     const struct sockaddr_storage *);
 void engine_outbound(struct engine_listener *, int fd);
+/* Ends an outbound attempt, if there is one, and lets the next one begin. */
+void engine_end_dial(struct engine_conn *);
 /* Closes the inbound connections that the sidecar's state denies. */
 void engine_reauthorize(struct engine_sidecar *);
 

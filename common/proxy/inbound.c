@@ -4,6 +4,7 @@
  */
 #include "common/base/util.h"
 #include "common/model/intention.h"
+#include "common/net/handshakes.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
 
@@ -164,5 +165,5 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 	conn->net = stream_new(engine->ev, fd, &ops, conn);
 	stream_deadline(conn->net, sidecar->state.handshake_ms);
 	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);
-	stream_queue_handshake(conn->net, engine->queue, false);
+	stream_queue_handshake_for(conn->net, engine->queue, conn->owner);
 }

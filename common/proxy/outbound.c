@@ -4,9 +4,11 @@
  * can be tried after any failure before that.
  */
 #include <stdlib.h>
+#include <string.h>
 #include <strings.h>
 
 #include "common/base/util.h"
+#include "common/net/handshakes.h"
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
@@ -60,6 +62,7 @@ on_secured(struct stream *stream, void *arg)
 	struct engine_conn *conn = arg;
 
 	(void)stream;
+	engine_end_dial(conn);
 	conn->sidecar->status.outbound++;
 	conn->secured_ms = ev_now(conn->sidecar->engine->ev);
 	engine_path_passed(listener_of(conn), PATH_HANDSHAKE,
@@ -85,9 +88,9 @@ on_connected(struct stream *stream, void *arg)
 	xasprintf(&sni, "%s.default.%s.internal.%s", conn->service,
 	    str_or(conn->instance.datacenter, ""),
 	    str_or(sidecar->state.trust_domain, ""));
-	stream_deadline(stream, listener->upstream->connect_ms);
+	stream_deadline(stream, conn->timeout_ms);
 	mtls_connect(stream, sidecar->keys, sni, on_identity, conn, on_secured);
-	stream_queue_handshake(stream, sidecar->engine->queue, false);
+	stream_queue_handshake_for(stream, sidecar->engine->queue, conn->owner);
 	free(sni);
 }
 
@@ -155,6 +158,7 @@ on_failed(struct stream *stream, const char *why, void *arg)
 	struct engine_conn	*conn = arg;
 	struct engine_listener	*listener = listener_of(conn);
 
+	engine_end_dial(conn);
 	conn->sidecar->status.failures++;
 	engine_report(conn->sidecar, "cannot connect to %s at %s on %s: %s",
 	    conn->service, conn->peer, str_or(conn->instance.node, "?"),
@@ -176,14 +180,101 @@ on_failed(struct stream *stream, const char *why, void *arg)
 		dial(conn);
 }
 
-/* The connection's upstream must exist and have an instance. */
 static void
-dial(struct engine_conn *conn)
+connect_instance(struct engine_conn *conn, const struct sockaddr_storage *to)
 {
 	static const struct stream_ops	 ops = {
 		.connected = on_connected, .data = engine_conn_hold,
 		.closed = on_failed
 	};
+	struct engine			*engine = conn->sidecar->engine;
+
+	/* The destination has chosen the address, and could close a loop. */
+	if (engine_is_upstream(engine, to, NULL)) {
+		on_failed(NULL, "a local upstream listens there", conn);
+		return;
+	}
+	conn->net = stream_connect(engine->ev, (const struct sockaddr *)to,
+	    addr_len(to), NULL, 0, (unsigned)conn->timeout_ms, &ops, conn);
+}
+
+/* The attempt has either been given a slot or timed out. */
+static void
+on_wait_over(void *arg)
+{
+	struct engine_conn	*conn = arg;
+	struct sockaddr_storage	 to;
+	uint64_t		 waited_ms;
+
+	waited_ms = ev_now(conn->sidecar->engine->ev) - conn->dial_ms;
+	if (conn->timeout_ms > waited_ms)
+		conn->timeout_ms -= waited_ms;
+	else if (conn->timeout_ms != 0) {
+		on_failed(NULL, "timed out behind earlier attempts", conn);
+		return;
+	}
+	(void)addr_parse(conn->instance.address, 0, &to);
+	connect_instance(conn, &to);
+}
+
+/* Returns false if the attempt has to wait for on_wait_over(). */
+static bool
+take_slot(struct engine_conn *conn)
+{
+	struct engine *engine = conn->sidecar->engine;
+
+	xasprintf(&conn->dial_owner, "%s to %s", conn->owner, conn->peer);
+	if (budget_used_by(engine->dials, conn->dial_owner) <
+	    ENGINE_DIALS_MAX) {
+		budget_charge(engine->dials, conn->dial_owner, 1);
+		return true;
+	}
+	fair_queue_add(engine->waiting_dials, &conn->dial_turn,
+	    conn->dial_owner, conn);
+	conn->dial_ms = ev_now(engine->ev);
+	conn->dial_timer = ev_timer_new(engine->ev, on_wait_over, conn);
+	if (conn->timeout_ms != 0)
+		ev_timer_set(conn->dial_timer, conn->timeout_ms);
+	return false;
+}
+
+/* Passes a slot to the owner's oldest waiting attempt, or releases it. */
+static void
+pass_slot(struct engine *engine, const char *owner)
+{
+	struct fair_item	*turn;
+	struct engine_conn	*next;
+
+	for (turn = fair_queue_first(engine->waiting_dials); turn != NULL;
+	    turn = fair_queue_next_client(turn)) {
+		next = turn->arg;
+		if (strcmp(next->dial_owner, owner) == 0) {
+			fair_queue_remove(turn);
+			ev_timer_set(next->dial_timer, 0);
+			return;
+		}
+	}
+	budget_release(engine->dials, owner, 1);
+}
+
+void
+engine_end_dial(struct engine_conn *conn)
+{
+	if (conn->dial_owner == NULL)
+		return;
+	if (conn->dial_turn.client == NULL)
+		pass_slot(conn->sidecar->engine, conn->dial_owner);
+	fair_queue_remove(&conn->dial_turn);
+	ev_timer_free(conn->dial_timer);
+	free(conn->dial_owner);
+	conn->dial_timer = NULL;
+	conn->dial_owner = NULL;
+}
+
+/* The connection's upstream must exist and have an instance. */
+static void
+dial(struct engine_conn *conn)
+{
 	struct engine			*engine = conn->sidecar->engine;
 	struct engine_listener		*listener = listener_of(conn);
 	const struct sidecar_upstream	*upstream = listener->upstream;
@@ -206,13 +297,9 @@ dial(struct engine_conn *conn)
 		return;
 	}
 	addr_text(&to, conn->peer, sizeof(conn->peer));
-	/* The destination has chosen the address, and could close a loop. */
-	if (engine_is_upstream(engine, &to, NULL)) {
-		on_failed(NULL, "a local upstream listens there", conn);
-		return;
-	}
-	conn->net = stream_connect(engine->ev, (struct sockaddr *)&to,
-	    addr_len(&to), NULL, 0, (unsigned)upstream->connect_ms, &ops, conn);
+	conn->timeout_ms = upstream->connect_ms;
+	if (take_slot(conn))
+		connect_instance(conn, &to);
 }
 
 static void

@@ -73,6 +73,21 @@ START_TEST(urgent_goes_before_begun_and_begun_before_new)
 }
 END_TEST
 
+START_TEST(owners_take_turns)
+{
+	begin();
+	for (size_t i = 0; i < 6; i++) {
+		all[i] = (struct handshake){ .step = on_step, .arg = &all[i],
+		    .rank = i % 4 < 2 ? HANDSHAKE_NEW : HANDSHAKE_BEGUN,
+		    .owner = i / 4 };
+		handshake_wait(queue, &all[i]);
+	}
+	unit_await(ev);
+	ck_assert_str_eq(order, "243501");
+	end();
+}
+END_TEST
+
 START_TEST(a_full_queue_refuses)
 {
 	begin();
@@ -178,6 +193,7 @@ END_TEST
 
 UNIT_MAIN("common_handshakes",
     urgent_goes_before_begun_and_begun_before_new,
+    owners_take_turns,
     a_full_queue_refuses,
     a_queue_that_is_behind_refuses_sooner,
     an_open_stream_is_served_between_handshakes)

@@ -305,6 +305,39 @@ START_TEST(the_address_with_the_most_handshakes_gives_way)
 }
 END_TEST
 
+START_TEST(attempts_beyond_the_limit_wait_for_their_own_service)
+{
+	struct world	 w;
+	char		*at, *ads, *web;
+	int		 silent = listen_anywhere(&at), fd = -1;
+
+	setup(&w);
+	engine_free(w.near);
+	w.near = engine_new(w.near_ev, 1024, on_bind, NULL);
+	ads = add_route(&w, "ads", "ads", SERVICE "ads", "db", at);
+	web = add_route(&w, "web", "web", SERVICE "web", "db", at);
+	for (size_t i = 0; i < ENGINE_DIALS_MAX; i++) {
+		(void)dial(ads);
+		while ((fd = accept(silent, NULL, NULL)) == -1)
+			run_both(&w);
+	}
+	(void)dial(ads);
+	while (engine_load(w.near).conns == ENGINE_DIALS_MAX)
+		run_both(&w);
+	ck_assert_int_eq(accept(silent, NULL, NULL), -1);
+	(void)dial(web);
+	while (accept(silent, NULL, NULL) == -1)
+		run_both(&w);
+	close(fd);
+	while (accept(silent, NULL, NULL) == -1)
+		run_both(&w);
+	free(at);
+	free(ads);
+	free(web);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(one_service_leaves_room_for_another)
 {
 	struct world	 w;
@@ -685,6 +718,7 @@ END_TEST
 
 UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     at_the_limit_the_oldest_handshake_gives_way,
+    attempts_beyond_the_limit_wait_for_their_own_service,
     one_service_leaves_room_for_another, an_agent_certificate_is_refused,
     an_instance_cannot_be_the_callers_own_upstream,
     a_stalled_destination_leaves_its_caller_room_for_another,
