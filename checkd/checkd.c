@@ -14,6 +14,9 @@
 #include "checkd/ports.h"
 #include "checkd/roots.h"
 
+/* Results wait in the outbox while this much is unsent. */
+#define BACKLOG_BYTES	(256u << 10)
+
 /* Nothing beyond sockets, which every child may use. */
 static const struct sandbox_role checkd_role = {
 	.name = "checkd", .dials = true
@@ -82,6 +85,7 @@ start_external(struct checkd *k, uint64_t seed)
 	net->resolver = k->prober.net.resolver;
 	net->guard = k->prober.net.guard;
 	net->external = true;
+	k->external.outbox = k->prober.outbox;
 	k->external.scripts = k->external.docker = scripts_new();
 	k->external_checks = checks_new(net->ev, &k->external, seed,
 	    checkd_external_result, k);
@@ -94,6 +98,12 @@ stop_external(struct checkd *k)
 	scripts_free(k->external.scripts);
 	trust_free(k->external.net.trust);
 	nets_clear(&k->external.net.allow);
+}
+
+static bool
+is_congested(void *child)
+{
+	return ipc_queued(child_link(child, PROC_CATALOGD)) >= BACKLOG_BYTES;
 }
 
 static void
@@ -109,6 +119,7 @@ on_start(struct child *c, void *arg)
 	k->prober.net.poller = poller_new(ev);
 	k->prober.net.resolver = resolver_new(k->hosts);
 	k->prober.net.guard = mesh_guard_new();
+	k->prober.outbox = outbox_new(ev, is_congested, c);
 	k->prober.scripts = scripts_new();
 	k->prober.docker = scripts_new();
 	k->checks = checks_new(ev, &k->prober, rng_next(&rng), checkd_result,
@@ -158,6 +169,7 @@ on_stop(struct child *c, void *arg)
 	scripts_free(k->prober.docker);
 	resolver_free(k->prober.net.resolver);
 	trust_free(k->prober.net.trust);
+	outbox_free(k->prober.outbox);
 	poller_free(k->prober.net.poller);
 	nets_clear(&k->prober.net.allow);
 	hosts_free(k->hosts);

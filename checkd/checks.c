@@ -35,6 +35,7 @@ struct check {
 	RB_ENTRY(check)		 entry;
 	struct fair_item	 turn;		/* while it waits for a slot */
 	struct poll_item	 start;		/* then for the processor */
+	struct poll_item	 result;	/* while catalogd is behind */
 	struct checks		*checks;
 	struct msg_check	 def;
 	struct threshold	 threshold;
@@ -184,6 +185,7 @@ check_free(struct check *c)
 	struct checks	*cs = c->checks;
 
 	probe_end(c);
+	poller_forget(&c->result);
 	condition_clear(CONDITION_SCRIPT_NOT_RUN, c->def.id);
 	sched_remove(&cs->sched, &c->sched);
 	fair_queue_remove(&c->turn);
@@ -215,6 +217,14 @@ checks_free(struct checks *cs)
 /* ---- results ---- */
 
 static void
+send_result(void *arg)
+{
+	struct check	*c = arg;
+
+	c->checks->fn(&c->last, c->checks->arg);
+}
+
+static void
 report(struct check *c, const char *status, const char *output)
 {
 	struct checks	*cs = c->checks;
@@ -232,7 +242,7 @@ report(struct check *c, const char *status, const char *output)
 	str_set(&c->last.status, status);
 	str_set(&c->last.output, output);
 	c->last.latency = c->latency_ns;
-	cs->fn(&c->last, cs->arg);
+	outbox_add(cs->prober->outbox, &c->result);
 }
 
 static void
@@ -335,6 +345,7 @@ check_new(struct checks *cs, struct msg_check *def)
 	memset(def, 0, sizeof(*def));
 	c->seen = true;
 	poller_item_init(&c->start, owner_of(c), on_start, c);
+	poller_item_init(&c->result, owner_of(c), send_result, c);
 	c->threshold.need_good = c->def.success_before_passing;
 	c->threshold.need_warn = c->def.failures_before_warning;
 	c->threshold.need_bad = c->def.failures_before_critical;
@@ -360,7 +371,7 @@ checks_set(struct checks *cs, struct msg_check *def)
 	if (c != NULL && same_check(&c->def, def)) {
 		c->seen = true;
 		if (!str_empty(c->last.id))
-			cs->fn(&c->last, cs->arg);
+			outbox_add(cs->prober->outbox, &c->result);
 		return;
 	}
 	if (c != NULL)

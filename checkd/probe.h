@@ -9,6 +9,7 @@
 #include "common/privsep/ipc.h"
 #include "common/types/msg.h"
 #include "checkd/conn.h"
+#include "checkd/outbox.h"
 
 /*
  * status is NULL when there is no result (execd died); output is valid during
@@ -22,6 +23,7 @@ struct scripts;		/* all commands */
 
 struct prober {
 	struct net	 net;
+	struct outbox	*outbox;
 	struct scripts	*scripts;	/* run by execd */
 	struct scripts	*docker;	/* run by dockd */
 	char		*agent_name;	/* see conf_checkd; or NULL */

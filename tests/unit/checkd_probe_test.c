@@ -175,6 +175,15 @@ on_checks_result(const struct msg_result *r, void *arg)
 		ev_stop(w->ev);
 }
 
+static bool congested;
+
+static bool
+is_congested(void *arg)
+{
+	(void)arg;
+	return congested;
+}
+
 static void
 world_init(struct world *w)
 {
@@ -196,6 +205,7 @@ world_init(struct world *w)
 	w->prober.net.trust = trust_new(-1);
 	w->prober.net.guard = mesh_guard_new();
 	w->prober.net.poller = poller_new(w->ev);
+	w->prober.outbox = outbox_new(w->ev, is_congested, NULL);
 	w->prober.scripts = scripts_new();
 	w->checks = checks_new(w->ev, &w->prober, 1, on_checks_result, w);
 	/* probe() runs definitions that are not part of a check. */
@@ -219,6 +229,7 @@ world_clear(struct world *w)
 	resolver_free(w->prober.net.resolver);
 	trust_free(w->prober.net.trust);
 	mesh_guard_free(w->prober.net.guard);
+	outbox_free(w->prober.outbox);
 	poller_free(w->prober.net.poller);
 	nets_clear(&w->prober.net.allow);
 	hosts_free(w->hosts);
@@ -837,7 +848,31 @@ START_TEST(silent_addresses_leave_descriptors_for_other_services)
 }
 END_TEST
 
+START_TEST(a_congested_link_gets_one_result_of_a_check)
+{
+	struct world	 w;
+	struct msg_check c;
+
+	world_init(&w);
+	for (int i = 0; i < 5; i++) {
+		aim_at_name(&w, &c, "ads", "127.0.0.1");
+		c.id = xstrdup("ads");
+		checks_set(w.checks, &c);
+		schema_clear(&msg_check_schema, &c);
+		if (i == 0)
+			spin(&w, 1, UNIT_HANG_MS);
+		congested = true;
+	}
+	ck_assert_uint_eq(w.nresults, 1);
+	congested = false;
+	spin(&w, 2, UNIT_HANG_MS);
+	ck_assert_uint_eq(w.nresults, 2);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("checkd_probe",
+    a_congested_link_gets_one_result_of_a_check,
     http_status_decides,
     redirect_leads_only_to_allowed_targets,
     no_form_of_url_escapes_the_allowed_targets,
