@@ -3,7 +3,6 @@
  * threshold, report.
  */
 #include <bsd/sys/tree.h>
-#include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
@@ -81,6 +80,16 @@ check_of(struct sched_entry *e)
 	return (struct check *)(void *)e;
 }
 
+static struct check *
+check_find(struct checks *cs, const char *id)
+{
+	struct check	 key;
+
+	memset(&key, 0, sizeof(key));
+	key.def.id = (char *)(uintptr_t)id;
+	return RB_FIND(check_tree, &cs->tree, &key);
+}
+
 static const char *
 owner_of(const void *check)
 {
@@ -121,15 +130,14 @@ probes_max(void)
 
 /* catalogd keeps other services away from the local ports that a check uses. */
 static void
-on_connected(const struct msg_check *def, int fd)
+on_connected(const char *id, int fd, void *arg)
 {
-	struct check		*c;
+	struct check		*c = check_find(arg, id);
 	struct sockaddr_storage	 to;
 	socklen_t		 len = sizeof(to);
 	char			 text[ADDR_TEXT_MAX];
 
-	c = (struct check *)((uintptr_t)def - offsetof(struct check, def));
-	if (c->last.reached.n == MSG_REACHED_MAX ||
+	if (c == NULL || c->last.reached.n == MSG_REACHED_MAX ||
 	    getpeername(fd, (struct sockaddr *)&to, &len) == -1 ||
 	    strs_has(&c->last.reached, addr_text(&to, text, sizeof(text))) ||
 	    !listen_is_local(&to))
@@ -150,6 +158,7 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	cs->slots = budget_new(budget_limit_for(cs->max));
 	prober->net.slots = cs->slots;
 	prober->net.connected = on_connected;
+	prober->net.connected_arg = cs;
 	cs->due = fair_queue_new();
 	cs->prober = prober;
 	cs->fn = fn;
@@ -312,16 +321,6 @@ run_due(void *arg)
 }
 
 /* ---- the set ---- */
-
-static struct check *
-check_find(struct checks *cs, const char *id)
-{
-	struct check	 key;
-
-	memset(&key, 0, sizeof(key));
-	key.def.id = (char *)(uintptr_t)id;
-	return RB_FIND(check_tree, &cs->tree, &key);
-}
 
 /* Equal but for the state as it stands. */
 static bool

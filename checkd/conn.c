@@ -251,7 +251,8 @@ on_dial(int fd, const char *error, void *arg)
 		return;
 	}
 	if (c->check != NULL && c->net->connected != NULL)
-		c->net->connected(c->check, fd);
+		c->net->connected(str_or(c->check->id, ""), fd,
+		    c->net->connected_arg);
 	c->fd = fd;
 	poller_queue(c->net->poller, &c->item);
 }

@@ -19,7 +19,8 @@ struct net {
 	struct mesh_guard	*guard;
 	struct budget		*slots;		/* set by checks_new() */
 	/* Called for each TCP connection of a check, unless it is NULL. */
-	void			(*connected)(const struct msg_check *, int fd);
+	void			(*connected)(const char *id, int fd, void *);
+	void			*connected_arg;
 	struct nets		 allow;
 	/*
 	 * The checks come from the catalog.  They must not reach this host, and

@@ -208,8 +208,6 @@ world_init(struct world *w)
 	w->prober.outbox = outbox_new(w->ev, is_congested, NULL);
 	w->prober.scripts = scripts_new();
 	w->checks = checks_new(w->ev, &w->prober, 1, on_checks_result, w);
-	/* probe() runs definitions that are not part of a check. */
-	w->prober.net.connected = NULL;
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC |
 	    SOCK_NONBLOCK, 0, sv), 0);
 	w->checkd_end = ipc_new(w->ev, sv[0], PROC_CHECKD, PROC_EXECD,
