@@ -170,8 +170,8 @@ static void
 result(const char *id, const char *status, const char *output)
 {
 	const struct msg_result r = {
-		(char *)(uintptr_t)id, (char *)(uintptr_t)status,
-		(char *)(uintptr_t)output, 0
+		.id = (char *)(uintptr_t)id, .status = (char *)(uintptr_t)status,
+		.output = (char *)(uintptr_t)output
 	};
 
 	tasks_result(tasks, &r, now);
@@ -429,7 +429,9 @@ END_TEST
 START_TEST(failures_from_an_outage_are_dropped)
 {
 	char			 id[] = "ext/slow", critical[] = "critical";
-	const struct msg_result	 late = { id, critical, NULL, 2 * NS_PER_S };
+	const struct msg_result	 late = {
+		.id = id, .status = critical, .latency = 2 * NS_PER_S
+	};
 
 	define("down", TCP ",\"DeregisterCriticalServiceAfter\":\"1m\"");
 	define("slow", TCP);
