@@ -9,6 +9,8 @@
 #include "common/base/addr.h"
 #include "common/proxy/describe.h"
 
+#define TAGGED_MAX	16	/* tagged addresses whose ports are claimed */
+
 struct claimant *
 claimant_new(const char *owner)
 {
@@ -153,10 +155,8 @@ add_sidecar_claims(const struct agent *a, struct claimant *c,
  */
 static void
 add_registered_port(const struct agent *a, struct claimant *c,
-    const struct node_service *svc, int64_t port)
+    const char *host, int64_t port)
 {
-	const char *host = str_or(svc->address, "");
-
 	if (port <= 0 || port > UINT16_MAX ||
 	    claimant_has_port(c, c->claims.n, port))
 		return;
@@ -171,14 +171,21 @@ void
 claimant_add_service(const struct agent *a, struct claimant *c,
     const struct node_service *svc)
 {
-	size_t before;
+	const char			*host = str_or(svc->address, "");
+	const struct service_address	*tagged;
+	size_t				 before;
 
 	if (sidecar_is_outside_nomad(svc))
 		add_sidecar_claims(a, c, svc);
-	add_registered_port(a, c, svc, svc->port);
+	add_registered_port(a, c, host, svc->port);
 	before = c->claims.n;
 	for (size_t i = 0; i < svc->ports.n; i++)
-		add_registered_port(a, c, svc, svc->ports.item[i].port);
+		add_registered_port(a, c, host, svc->ports.item[i].port);
+	for (size_t i = 0; i < svc->tagged_addresses.n && i < TAGGED_MAX; i++) {
+		tagged = &svc->tagged_addresses.item[i].val;
+		add_registered_port(a, c, str_or(tagged->address, host),
+		    tagged->port);
+	}
 	c->nports += c->claims.n - before;
 }
 

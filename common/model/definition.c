@@ -9,6 +9,7 @@
 #include <strings.h>
 
 #include "common/model/definition.h"
+#include "common/model/external.h"
 #include "common/model/proxy.h"
 #include "common/model/service_ports.h"
 #include "common/base/duration.h"
@@ -279,6 +280,7 @@ check_id_reserved_for(const char *id)
 	if (strncasecmp(id, SERVICE_MAINTENANCE, n) == 0)
 		return id + n;
 	return strcasecmp(id, SERF_HEALTH) == 0 ||
+	    strcasecmp(id, EXTERNAL_NODE_HEALTH) == 0 ||
 	    strcasecmp(id, NODE_MAINTENANCE) == 0 ? "" : NULL;
 }
 

@@ -71,7 +71,7 @@ void check_def_raise(struct check_def *);
 bool check_def_empty(const struct check_def *);
 bool check_status_valid(const char *);
 /*
- * Some check IDs are reserved for gossip and for maintenance mode, in any case.
+ * Some check IDs are reserved for node health and for maintenance, in any case.
  * Returns the ID of the service that one is reserved for, which points into id;
  * "" if it is reserved for the node; or NULL if it is not reserved.
  */

@@ -11,9 +11,11 @@
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/store/store_config.h"
 #include "common/base/log.h"
+#include "common/codec/json.h"
 #include "common/codec/msgpack.h"
 #include "common/model/config_validate.h"
 #include "common/model/scope.h"
+#include "common/schema/walk.h"
 
 /* The resource that guards reading and writing, by enum config_guard. */
 static const struct {
@@ -197,6 +199,49 @@ decode_entry(const struct config_write *q, struct config_entry *e,
 	return false;
 }
 
+/* An empty name stands for the entry's own service. */
+static bool
+may_name(const struct acl *acl, const char *service, struct reply *r)
+{
+	return str_empty(service) || may(acl, ACL_SERVICE, MAY_READ, service, r);
+}
+
+static bool
+may_fail_over(const struct acl *acl, const struct entry_failover *f,
+    struct reply *r)
+{
+	struct json		*list = any_to_tree(&f->targets);
+	const struct json	*item = list != NULL ? list->child : NULL;
+	bool			 allowed = may_name(acl, f->service, r);
+
+	for (; allowed && item != NULL; item = item->next)
+		allowed = *json_text(item, "Peer") != '\0' ||
+		    may_name(acl, json_text(item, "Service"), r);
+	json_free(list);
+	return allowed;
+}
+
+/* The entry's discovery chain shows the settings of the services it names. */
+static bool
+may_read_targets(const struct acl *acl, const struct config_entry *e,
+    struct reply *r)
+{
+	const struct entry_destination *to;
+
+	for (size_t i = 0; i < e->routes.n; i++)
+		if ((to = e->routes.item[i].to) != NULL &&
+		    !may_name(acl, to->service, r))
+			return false;
+	for (size_t i = 0; i < e->splits.n; i++)
+		if (!may_name(acl, e->splits.item[i].service, r))
+			return false;
+	for (size_t i = 0; i < e->failover.n; i++)
+		if (!may_fail_over(acl, &e->failover.item[i].val, r))
+			return false;
+	return e->redirect == NULL || !str_empty(e->redirect->peer) ||
+	    may_name(acl, e->redirect->service, r);
+}
+
 static bool
 judge_write(struct server *srv, const struct acl *acl, const void *req,
     struct reply *r)
@@ -208,7 +253,8 @@ judge_write(struct server *srv, const struct acl *acl, const void *req,
 	if (!decode_entry(req, &e, r))
 		return false;
 	resource = guards[config_kind(e.kind)->guard].write;
-	allowed = config_may(srv, acl, resource, MAY_WRITE, e.kind, e.name, r);
+	allowed = config_may(srv, acl, resource, MAY_WRITE, e.kind, e.name, r) &&
+	    may_read_targets(acl, &e, r);
 	schema_clear(&config_entry_schema, &e);
 	return allowed;
 }
@@ -290,13 +336,13 @@ is_quoted_in(const char *text, const char *name)
 static void
 hide_other_chains(struct server *srv, const struct acl *acl, struct reply *r)
 {
-	static const char *const	 kinds[] = {
+	static const char *const	 parts[] = {
 		KIND_ROUTER, KIND_SPLITTER, KIND_RESOLVER
 	};
 	const struct config_entry	*e = NULL;
 
-	for (size_t i = 0; i < NELEM(kinds); i++)
-		while ((e = store_config_next(srv->store, kinds[i], e)) != NULL)
+	for (size_t i = 0; i < NELEM(parts); i++)
+		while ((e = store_config_next(srv->store, parts[i], e)) != NULL)
 			if (!may_read(acl, e) &&
 			    is_quoted_in(r->error, e->name)) {
 				str_set(&r->error, "the change conflicts with "
