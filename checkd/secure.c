@@ -18,12 +18,15 @@
 #include "common/base/addr.h"
 #include "common/base/util.h"
 
+#define STEP_READS_MAX	16	/* a record takes two */
+
 struct secure {
 	SSL		*ssl;
 	char		*name, *alias;	/* the certificate must have one */
 	enum alpn	 alpn;
 	bool		 skip_verify, up, alpn_refused;
 	int		 rc;		/* of the last step, for the library */
+	unsigned	 reads;		/* from the socket, in this step */
 };
 
 /* ---- errors ---- */
@@ -87,9 +90,32 @@ secure_error(struct secure *s, char *buf, size_t len)
 
 /* ---- steps ---- */
 
-static void
-step_begin(void)
+/*
+ * OpenSSL does not return while messages that it skips keep arriving.  This BIO
+ * callback ends the step as if the socket were empty.
+ */
+static long
+limit_reads(BIO *bio, int operation, const char *p, size_t len, int argi,
+    long argl, int result, size_t *done)
 {
+	struct secure	*s = (void *)BIO_get_callback_arg(bio);
+
+	(void)p;
+	(void)len;
+	(void)argi;
+	(void)argl;
+	(void)done;
+	if (operation != BIO_CB_READ || ++s->reads <= STEP_READS_MAX)
+		return result;
+	BIO_clear_retry_flags(bio);
+	BIO_set_retry_read(bio);
+	return -1;
+}
+
+static void
+step_begin(struct secure *s)
+{
+	s->reads = 0;
 	ERR_clear_error();
 	errno = 0;
 }
@@ -119,7 +145,7 @@ secure_handshake(struct secure *s, int *want)
 {
 	enum io	 io;
 
-	step_begin();
+	step_begin(s);
 	io = step_end(s, SSL_do_handshake(s->ssl), want);
 	s->up = s->up || io == IO_OK;
 	s->alpn_refused = ERR_GET_REASON(ERR_peek_error()) ==
@@ -132,7 +158,7 @@ secure_write(struct secure *s, const void *p, size_t len, size_t *n, int *want)
 {
 	enum io	 io;
 
-	step_begin();
+	step_begin(s);
 	io = step_end(s, SSL_write(s->ssl, p, (int)len), want);
 	if (io == IO_OK)
 		*n = (size_t)s->rc;
@@ -144,7 +170,7 @@ secure_read(struct secure *s, void *buf, size_t len, size_t *n, int *want)
 {
 	enum io	 io;
 
-	step_begin();
+	step_begin(s);
 	io = step_end(s, SSL_read(s->ssl, buf, (int)len), want);
 	if (io == IO_OK)
 		*n = (size_t)s->rc;
@@ -221,6 +247,8 @@ secure_start(struct secure *s, struct trust *trust, int fd)
 	    (s->ssl = SSL_new(ctx)) == NULL || SSL_set_fd(s->ssl, fd) != 1 ||
 	    SSL_set_app_data(s->ssl, s) != 1)
 		return -1;
+	BIO_set_callback_ex(SSL_get_rbio(s->ssl), limit_reads);
+	BIO_set_callback_arg(SSL_get_rbio(s->ssl), (char *)s);
 	SSL_set_connect_state(s->ssl);
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
 	if (name_is_address(s->name))
