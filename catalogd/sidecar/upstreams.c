@@ -264,6 +264,8 @@ run_batch(struct table *t)
 	}
 	if (t->error != NULL)
 		return work;
+	/* proxyd must not apply new rows to a sidecar that has lost them. */
+	feed_report_losses(LIST_FIRST(&t->users)->feed);
 	if (t->batch == 0 || t->batch > t->ndue)
 		t->batch = t->ndue;
 	for (; t->batch > 0 && work < TURN_WORK; t->batch--)

@@ -44,6 +44,7 @@ struct follower {
 	struct ev_job		*job;		/* calls changed() */
 	TAILQ_HEAD(, feed)	 feeds;		/* all but the roots */
 	bool			 allowed;
+	bool			 lost_table;	/* and has not reported it */
 };
 
 struct followers {
@@ -56,6 +57,7 @@ struct followers {
 	struct feed		 roots_feed;	/* runs while there are any */
 	char			*roots, *trust_domain;
 	struct strs		 peer_domains;
+	bool			 lost_table;	/* may be true of a member */
 };
 
 #define PACE(gap, may_lag)						\
@@ -115,6 +117,7 @@ on_change(void *arg)
 	struct follower	*f = arg;
 	struct sidecar	 state = f->state;
 
+	f->lost_table = false;
 	state.revoked = is_revoked(f);
 	if (state.revoked)
 		state.cert = state.key = NULL;
@@ -302,20 +305,31 @@ feed_instances(struct feed *feed, uint64_t index, const char *service,
 	sidecar_set_instances(feed->target, list, &home);
 }
 
-/* The engine must learn of the loss of a table before its next change. */
 void
 feed_table(struct feed *feed, uint64_t table)
 {
 	struct upstream_target	*target = feed->target;
-	bool			 had_table = target->table != 0;
+	struct follower		*f = feed->follower;
 
+	if (target->table != 0)
+		f->lost_table = f->group->lost_table = true;
 	target->table = table;
 	if (table != 0)
 		sidecar_instances_clear(&target->instances);
-	if (had_table)
-		on_change(feed->follower);
-	else
-		ev_job_set(feed->follower->job);
+	ev_job_set(f->job);
+}
+
+void
+feed_report_losses(struct feed *feed)
+{
+	struct follower *f;
+
+	if (!feed->group->lost_table)
+		return;
+	feed->group->lost_table = false;
+	LIST_FOREACH(f, &feed->group->members, entry)
+		if (f->lost_table)
+			on_change(f);
 }
 
 /* A token may lack access to the intentions and still call upstreams. */
@@ -644,6 +658,8 @@ follower_free(struct follower *f)
 
 	if (f == NULL)
 		return;
+	if (f->lost_table)
+		on_change(f);
 	TAILQ_FOREACH_SAFE(feed, &f->feeds, entry, next)
 		remove_feed(f, feed);
 	leave_group(f);

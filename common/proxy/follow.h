@@ -82,7 +82,7 @@ void followers_refresh(struct followers *);
 /* Copies the settings and the token.  No callback runs from within. */
 struct follower *follower_new(struct followers *, const struct sidecar *,
     const char *token);
-/* Cancels all requests.  Accepts NULL. */
+/* Reports any lost table, and cancels all requests.  Accepts NULL. */
 void follower_free(struct follower *);
 /* Revokes the sidecar while the owner knows that its token is too weak. */
 void follower_set_allowed(struct follower *, bool allowed);
@@ -106,6 +106,11 @@ void feed_instances(struct feed *, uint64_t index, const char *service,
 void feed_failed(struct feed *, const char *error);
 /* Names the table of a subscription.  With 0, it keeps the rows that it had. */
 void feed_table(struct feed *, uint64_t table);
+/*
+ * Calls changed() now for each follower in the feed's group that has lost a
+ * table.  The owner must call it before it changes the rows of any table.
+ */
+void feed_report_losses(struct feed *);
 /* Reports that a subscription is not failing. */
 void feed_confirmed(struct feed *);
 

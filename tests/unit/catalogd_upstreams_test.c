@@ -59,6 +59,10 @@ struct world {
 	const char		*destination;	/* of new sidecars; NULL: db */
 	const char		*filter;	/* of every target */
 	char			*notes;		/* of each instance of db */
+	size_t			 repeats;	/* more upstreams to the same */
+	struct feed		*feed;		/* of the last subscription */
+	struct feed		*loser;		/* of its table, at next rows */
+	size_t			 states_at_rows; /* when rows last arrived */
 	bool			 narrow_deleted;
 };
 
@@ -171,6 +175,10 @@ on_send(enum imsg_type type, struct schema *schema, const void *body, void *arg)
 	if (w->messages < NELEM(w->sizes))
 		w->sizes[w->messages] = change->rows.n;
 	w->messages++;
+	w->states_at_rows = w->states;
+	if (w->loser != NULL)
+		feed_table(w->loser, 0);
+	w->loser = NULL;
 	if (change->last) {
 		instance_table_unref(*table);
 		*table = NULL;
@@ -210,6 +218,7 @@ on_subscribe(struct feed *feed, const struct feed_request *request, void *arg)
 	struct world *w = arg;
 
 	str_set((char **)(uintptr_t)&request->target->filter, w->filter);
+	w->feed = feed;
 	return upstreams_subscribe(w->upstreams, feed, request);
 }
 
@@ -217,10 +226,13 @@ static void
 register_sidecar(struct world *w, size_t i)
 {
 	struct sidecar		 settings = { .id = text_of("p", i) };
-	struct sidecar_upstream	*upstream = VEC_ADD(&settings.upstreams);
+	struct sidecar_upstream	*upstream;
 
 	settings.service = text_of("app", i);
-	str_set(&upstream->name, str_or(w->destination, "db"));
+	while (settings.upstreams.n <= w->repeats) {
+		upstream = VEC_ADD(&settings.upstreams);
+		str_set(&upstream->name, str_or(w->destination, "db"));
+	}
 	follower_free(w->followers[i]);
 	w->followers[i] = follower_new(w->group, &settings, tokens[i % 2]);
 	schema_clear(&sidecar_schema, &settings);
@@ -481,7 +493,48 @@ START_TEST(a_filter_is_compiled_in_its_turn_and_its_error_is_shared)
 }
 END_TEST
 
+START_TEST(a_denial_is_one_state_for_each_sidecar)
+{
+	struct world w;
+
+	setup(&w);
+	w.repeats = 50;
+	register_sidecar(&w, 1);
+	converge(&w);
+	w.states = 0;
+	w.narrow_deleted = true;
+	converge(&w);
+	ck_assert_uint_eq(w.states, SIDECARS / 2);
+	teardown(&w);
+}
+END_TEST
+
+/* The loss comes between two messages of one turn, before any job can run. */
+START_TEST(the_loss_of_a_table_is_reported_before_further_rows)
+{
+	struct world	 w;
+	struct query	*wide, *narrow;
+
+	setup(&w);
+	converge(&w);
+	wide = query_of(&w, false);
+	narrow = query_of(&w, true);
+	w.instances[0].port++;
+	w.index++;
+	w.messages = w.states = 0;
+	w.loser = w.feed;
+	respond(&w, wide);
+	respond(&w, narrow);
+	while (w.messages < 2)
+		unit_loop(w.env.ev, 5);
+	ck_assert_uint_eq(w.states_at_rows, 1);
+	teardown(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
     a_change_is_one_row_for_each_copy,
+    a_denial_is_one_state_for_each_sidecar,
+    the_loss_of_a_table_is_reported_before_further_rows,
     a_filter_is_compiled_in_its_turn_and_its_error_is_shared,
     small_service_overtakes_a_large_one_and_both_arrive_whole)
