@@ -17,6 +17,13 @@
 #define NOT_ALLOWED	"it serves no connections, because its token does " \
 			"not exist or lacks service:write on %s"
 
+/*
+ * The budget for the failover targets of all upstreams from one service to one
+ * destination.  Each destination has its own, because it writes the resolver.
+ */
+#define FAILOVER_BYTES	(512 * 1024)
+#define TARGET_BYTES	256	/* for each target, besides its filter */
+
 struct feed {
 	TAILQ_ENTRY(feed)	 entry;
 	struct followers	*group;
@@ -519,6 +526,53 @@ replace_targets(struct feed *chain_feed, struct upstream_target_vec *new)
 	upstream_targets_clear(&old);
 }
 
+static size_t
+failover_bytes(const struct upstream_target_vec *targets)
+{
+	size_t bytes = 0;
+
+	for (size_t i = 1; i < targets->n; i++)
+		bytes += TARGET_BYTES +
+		    strlen(str_or(targets->item[i].filter, ""));
+	return bytes;
+}
+
+/* Returns what a follower's other upstreams use of a chain feed's budget. */
+static size_t
+budget_used(const struct follower *f, const struct feed *feed)
+{
+	const struct sidecar_upstream	*other;
+	size_t				 bytes = 0;
+
+	if (strcmp(str_or(f->state.service, ""),
+	    str_or(feed->follower->state.service, "")) != 0)
+		return 0;
+	for (size_t i = 0; i < f->state.upstreams.n; i++) {
+		other = &f->state.upstreams.item[i];
+		if (other != feed->upstream && other->targets.n > 1 &&
+		    strcmp(str_or(other->name, ""), feed->request.name) == 0)
+			bytes += failover_bytes(&other->targets);
+	}
+	return bytes;
+}
+
+/* Removes the last failover targets until the others fit the budget. */
+static void
+limit_failover(const struct feed *feed, struct upstream_target_vec *targets)
+{
+	const struct follower	*f;
+	size_t			 used = 0;
+
+	if (targets->n <= 1)
+		return;
+	LIST_FOREACH(f, &feed->group->members, entry)
+		used += budget_used(f, feed);
+	while (targets->n > 1 &&
+	    used + failover_bytes(targets) > FAILOVER_BYTES)
+		schema_clear(&upstream_target_schema,
+		    &targets->item[--targets->n]);
+}
+
 static void
 set_targets(struct feed *feed, const struct chain *chain)
 {
@@ -527,13 +581,15 @@ set_targets(struct feed *feed, const struct chain *chain)
 
 	feed->upstream->connect_ms = sidecar_resolve(feed->upstream, chain,
 	    &targets);
+	limit_failover(feed, &targets);
 	skipped = sidecar_skipped_targets(chain, &targets);
 	if (skipped > 0 && skipped != feed->skipped)
 		log_warnx("%s: the upstream %s skips %zu of its resolver's "
 		    "targets; it can use %d, with 16 KiB of filters in all, "
-		    "and none in a peer", owner_of(feed),
+		    "and none in a peer; this service's upstreams of that "
+		    "name share %d KiB for failover", owner_of(feed),
 		    str_or(feed->upstream->name, ""), skipped,
-		    UPSTREAM_TARGETS_MAX);
+		    UPSTREAM_TARGETS_MAX, FAILOVER_BYTES / 1024);
 	feed->skipped = skipped;
 	replace_targets(feed, &targets);
 }

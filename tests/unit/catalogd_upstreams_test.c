@@ -63,6 +63,8 @@ struct world {
 	struct feed		*feed;		/* of the last subscription */
 	struct feed		*loser;		/* of its table, at next rows */
 	size_t			 states_at_rows; /* when rows last arrived */
+	const char		*service;	/* of new sidecars, or NULL */
+	bool			 failover;	/* chains have 16 targets */
 	bool			 narrow_deleted;
 };
 
@@ -195,13 +197,37 @@ on_changed(const struct sidecar *state, void *arg)
 	w->states++;
 }
 
-/* The roots and the certificates never arrive, and there is no chain. */
+static void
+give_failover_chain(struct feed *feed)
+{
+	struct chain_response	 response = { .index = 1 };
+	struct chain		*chain = &response.chain;
+	struct chain_resolver	*start = xcalloc(1, sizeof(*start));
+
+	(void)VEC_ADD(&chain->nodes);
+	chain->nodes.item->key = xstrdup("");
+	chain->nodes.item->val.resolver = start;
+	(void)VEC_ADD(&chain->targets);
+	chain->targets.item->key = xstrdup("");
+	chain->targets.item->val.service = xstrdup("db");
+	chain->targets.item->val.datacenter = xstrdup("dc1");
+	start->failover = xcalloc(1, sizeof(*start->failover));
+	while (start->failover->targets.n < 15)
+		strs_add(&start->failover->targets, "");
+	feed_chain(feed, &response);
+	schema_clear(&chain_response_schema, &response);
+}
+
+/* The roots and the certificates never arrive. */
 static void *
 on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 {
-	(void)arg;
+	struct world *w = arg;
+
 	ck_assert_int_ne(request->kind, FEED_SERVICE);
-	if (request->kind == FEED_CHAIN)
+	if (request->kind == FEED_CHAIN && w->failover)
+		give_failover_chain(feed);
+	else if (request->kind == FEED_CHAIN)
 		feed_failed(feed, ERR_NO_CHAIN "db");
 	return feed;
 }
@@ -229,6 +255,8 @@ register_sidecar(struct world *w, size_t i)
 	struct sidecar_upstream	*upstream;
 
 	settings.service = text_of("app", i);
+	if (w->service != NULL)
+		str_set(&settings.service, w->service);
 	while (settings.upstreams.n <= w->repeats) {
 		upstream = VEC_ADD(&settings.upstreams);
 		str_set(&upstream->name, str_or(w->destination, "db"));
@@ -532,8 +560,43 @@ START_TEST(the_loss_of_a_table_is_reported_before_further_rows)
 }
 END_TEST
 
+/* Registers a sidecar, and returns the number of its failover targets. */
+static size_t
+failovers_of(struct world *w, size_t i, const char *from, const char *to)
+{
+	const struct sidecar	*state;
+	size_t			 n = 0;
+
+	w->service = from;
+	w->destination = to;
+	register_sidecar(w, i);
+	converge(w);
+	state = follower_state(w->followers[i]);
+	for (i = 0; i < state->upstreams.n; i++)
+		n += state->upstreams.item[i].targets.n - 1;
+	return n;
+}
+
+START_TEST(failover_has_a_budget_for_each_service_and_destination)
+{
+	struct world w;
+
+	setup(&w);
+	w.failover = true;
+	w.repeats = 99;
+	ck_assert_uint_eq(failovers_of(&w, 0, "ads", "db"), 1500);
+	ck_assert_uint_eq(failovers_of(&w, 1, "ads", "db"), 2048 - 1500);
+	w.repeats = 0;
+	ck_assert_uint_eq(failovers_of(&w, 2, "ads", "db"), 0);
+	ck_assert_uint_eq(failovers_of(&w, 3, "web", "db"), 15);
+	ck_assert_uint_eq(failovers_of(&w, 4, "ads", "cache"), 15);
+	teardown(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
     a_change_is_one_row_for_each_copy,
+    failover_has_a_budget_for_each_service_and_destination,
     a_denial_is_one_state_for_each_sidecar,
     the_loss_of_a_table_is_reported_before_further_rows,
     a_filter_is_compiled_in_its_turn_and_its_error_is_shared,
