@@ -10,7 +10,7 @@
 
 /*
  * At the first start after an upgrade, an unverified claim keeps its access, but
- * overrules nobody.
+ * overrules no other claim.
  */
 static bool
 keeps_access(const struct mesh_claims *all, const struct claim *claim)

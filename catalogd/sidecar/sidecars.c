@@ -193,16 +193,10 @@ entry_clear(struct entry *e)
 }
 
 static bool
-same_text(const char *a, const char *b)
-{
-	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
-}
-
-static bool
 has_upstream(const struct sidecar *settings, const char *address)
 {
 	for (size_t i = 0; i < settings->upstreams.n; i++)
-		if (same_text(settings->upstreams.item[i].listen, address))
+		if (str_equal(settings->upstreams.item[i].listen, address))
 			return true;
 	return false;
 }
@@ -213,9 +207,9 @@ has_lost_address(const struct sidecar *old, const struct sidecar *settings)
 	for (size_t i = 0; i < old->upstreams.n; i++)
 		if (!has_upstream(settings, old->upstreams.item[i].listen))
 			return true;
-	return !same_text(old->service, settings->service) ||
-	    (old->target != NULL && !same_text(old->target, settings->target)) ||
-	    (old->listen != NULL && !same_text(old->listen, settings->listen));
+	return !str_equal(old->service, settings->service) ||
+	    (old->target != NULL && !str_equal(old->target, settings->target)) ||
+	    (old->listen != NULL && !str_equal(old->listen, settings->listen));
 }
 
 static void
@@ -225,8 +219,8 @@ remove_new_listeners(const struct sidecar *old, struct sidecar *settings)
 	size_t				 n = 0;
 	bool				 same_owner;
 
-	same_owner = same_text(old->service, settings->service);
-	if (!same_owner || !same_text(old->listen, settings->listen))
+	same_owner = str_equal(old->service, settings->service);
+	if (!same_owner || !str_equal(old->listen, settings->listen))
 		str_set(&settings->listen, NULL);
 	for (size_t i = 0; i < list->n; i++)
 		if (same_owner && has_upstream(old, list->item[i].listen))

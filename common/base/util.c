@@ -293,3 +293,9 @@ base64_text(const void *p, size_t n)
 	*to = '\0';
 	return text;
 }
+
+bool
+str_equal(const char *a, const char *b)
+{
+	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
+}

@@ -52,6 +52,9 @@ str_or(const char *s, const char *fallback)
 	return str_empty(s) ? fallback : s;
 }
 
+/* Compares two strings.  NULL equals the empty string. */
+bool str_equal(const char *, const char *);
+
 uint64_t hash_bytes(const void *, size_t, uint64_t seed);	/* FNV-1a */
 
 #endif

@@ -190,12 +190,6 @@ condition_report_skip(struct condition_report *r, const char *check,
 	va_end(ap);
 }
 
-static bool
-same_text(const char *a, const char *b)
-{
-	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
-}
-
 /* Returns true if c concerns the whole cluster, and the report has it. */
 static bool
 is_repeated(const struct condition_report *r, const struct condition *c)
@@ -206,8 +200,8 @@ is_repeated(const struct condition_report *r, const struct condition *c)
 	    condition_rows[kind].scope != SCOPE_OF_CLUSTER)
 		return false;
 	for (i = 0; i < r->conditions.n; i++)
-		if (same_text(r->conditions.item[i].kind, c->kind) &&
-		    same_text(r->conditions.item[i].subject, c->subject))
+		if (str_equal(r->conditions.item[i].kind, c->kind) &&
+		    str_equal(r->conditions.item[i].subject, c->subject))
 			return true;
 	return false;
 }
@@ -246,7 +240,7 @@ rank_of(const struct condition *c)
 	size_t	severity = 0;
 
 	while (severity < SEVERITIES &&
-	    !same_text(severity_names[severity], c->severity))
+	    !str_equal(severity_names[severity], c->severity))
 		severity++;
 	return severity * (CONDITION_KINDS + 1) + kind_of(c);
 }

@@ -22,12 +22,6 @@
 #define LOG_LINES	20
 #define LOG_INTERVAL_MS	10000
 
-static bool
-same_text(const char *a, const char *b)
-{
-	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
-}
-
 void
 engine_report(struct engine_sidecar *sidecar, const char *fmt, ...)
 {
@@ -74,7 +68,7 @@ engine_is_upstream(const struct engine *engine,
 	while ((listener = listen_table_next(&engine->open, addr_port(to),
 	    listener)) != NULL)
 		if (listener->upstream != NULL &&
-		    !same_text(listener->sidecar->state.service, except) &&
+		    !str_equal(listener->sidecar->state.service, except) &&
 		    listen_receives(&listener->at, to))
 			return true;
 	return false;
@@ -248,8 +242,8 @@ sidecar_free(struct engine_sidecar *sidecar)
 static bool
 same_keys(const struct sidecar *a, const struct sidecar *b)
 {
-	return same_text(a->cert, b->cert) && same_text(a->key, b->key) &&
-	    same_text(a->roots, b->roots) &&
+	return str_equal(a->cert, b->cert) && str_equal(a->key, b->key) &&
+	    str_equal(a->roots, b->roots) &&
 	    strs_equal(&a->peer_domains, &b->peer_domains);
 }
 
@@ -295,7 +289,7 @@ engine_update(struct engine *engine, const struct sidecar *state)
 		return;
 	sidecar = find_sidecar(engine, state->id);
 	if (sidecar != NULL &&
-	    !same_text(sidecar->state.service, state->service)) {
+	    !str_equal(sidecar->state.service, state->service)) {
 		sidecar_free(sidecar);
 		sidecar = NULL;
 	}

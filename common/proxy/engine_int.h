@@ -24,8 +24,8 @@
 #include "common/proxy/table.h"
 
 /*
- * The unfinished attempts of one service to one address.  The peer cannot tell
- * this node's services apart before the handshake, so further ones wait here.
+ * The unfinished attempts of one service to one address.  Further ones wait
+ * here, because the peer learns the caller's name only during the handshake.
  */
 #define ENGINE_DIALS_MAX	128
 
