@@ -254,6 +254,8 @@ is_short(const struct text_node *m)
 
 	if (!on_one_line(m))
 		n += count_lines(m->line);
+	else if (m->line != NULL)
+		n += count_lines(m->line) - m->line->n;
 	if (m->kind == TEXT_LIST)
 		return n < 2 && is_short_list(m);
 	if (m->kind == TEXT_OBJECT)

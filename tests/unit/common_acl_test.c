@@ -447,6 +447,9 @@ static const struct { const char *old, *current; } translated[] = {
 	{ "service \"a\" { policy = \"read\"\n intentions = \"write\" // x\n}",
 	  "service_prefix \"a\" {\n  policy     = \"read\"\n  intentions = "
 	  "\"write\" // x\n}" },
+	{ "key \"a\" {\n policy = \"read\"\n x = 1 /* a\nb\nc */\n}",
+	  "key_prefix \"a\" {\n  policy = \"read\"\n\n"
+	  "  x = 1 /* a\n  b\n  c */\n}" },
 	{ "agent \"\" { policy = \"read\" }\nkeyring = \"read\"",
 	  "agent_prefix \"\" {\n  policy = \"read\"\n}\n\nkeyring = \"read\"" },
 	{ "KEY \"a\" {}\n\"event\" \"b\" {}", "KEY \"a\" {}\n"
