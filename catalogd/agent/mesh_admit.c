@@ -82,6 +82,24 @@ refuse_rivals(const struct request *r, const struct claim *claim,
 }
 
 /*
+ * Leases, external services and unregistered programs claim no ports.  On a
+ * network address, an upstream could receive their callers, and would make
+ * checkd refuse their external checks.  Another program's upstream counts too,
+ * because its owner can hand it to proxyd.
+ */
+static bool
+may_bind(const struct request *r, const struct claim *claim)
+{
+	const struct agent *a = r->agent;
+
+	return claim->kind != CLAIM_UPSTREAM ||
+	    listen_is_loopback(&claim->at) ||
+	    (!a->cat.serve_sidecars && !a->cat.external_checks) ||
+	    acl_writes_all(r->acl, ACL_SERVICE) ||
+	    acl_allows(r->acl, ACL_AGENT, MAY_WRITE, a->conf.node_name);
+}
+
+/*
  * A proxy would take the port of an application while that restarts.  If the
  * port is forwarded, the listener would make checkd refuse the checks of it.
  */
@@ -92,7 +110,14 @@ admit_listener(const struct request *r, const struct claim *claim)
 		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
 		    "listen on %s: " CLAIM_AGENTS_OWN "; choose another port",
 		    claim->address);
-	return refuse_rivals(r, claim, CLAIM_ANY);
+	if (refuse_rivals(r, claim, CLAIM_ANY) == -1)
+		return -1;
+	if (!may_bind(r, claim))
+		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
+		    "listen on %s: an upstream on a network address needs "
+		    "agent:write; choose a loopback address, or register the "
+		    "sidecar in a file", claim->address);
+	return 0;
 }
 
 static bool
