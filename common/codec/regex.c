@@ -35,7 +35,7 @@ struct regex {
 	uint32_t		 flags;
 	pcre2_code		*code;		/* with callouts; or NULL */
 	pcre2_code		*steady;	/* for all ways at once; or NULL */
-	pcre2_match_data	*data;
+	pcre2_match_data	*data;		/* NULL: it has no groups */
 	pcre2_match_context	*limits;
 	struct regex_shape	 shape;
 	uint64_t		 spent, allowed;	/* steps */
@@ -106,6 +106,29 @@ compile_steady(const struct regex *re, char **why)
 	return code;
 }
 
+static pcre2_match_data *
+match_data_new(uint32_t ngroups)
+{
+	pcre2_match_data *data = pcre2_match_data_create(ngroups, NULL);
+
+	if (data == NULL)
+		abort();
+	return data;
+}
+
+/* Match data keeps the memory of its largest search, so patterns share it. */
+static pcre2_match_data *
+match_data_of(const struct regex *re)
+{
+	static _Thread_local pcre2_match_data *shared;
+
+	if (re->data != NULL)
+		return re->data;
+	if (shared == NULL)
+		shared = match_data_new(1);
+	return shared;
+}
+
 static struct regex *
 make(const char *pattern, uint32_t flags, uint32_t ngroups, char **why)
 {
@@ -130,9 +153,9 @@ make(const char *pattern, uint32_t flags, uint32_t ngroups, char **why)
 		regex_free(re);
 		return NULL;
 	}
-	re->data = pcre2_match_data_create(ngroups, NULL);
-	re->limits = pcre2_match_context_create(NULL);
-	if (re->data == NULL || re->limits == NULL)
+	if (ngroups > 1)
+		re->data = match_data_new(ngroups);
+	if ((re->limits = pcre2_match_context_create(NULL)) == NULL)
 		abort();
 	pcre2_set_depth_limit(re->limits, MATCH_DEPTH);
 	pcre2_set_heap_limit(re->limits, ngroups == 1 ? QUICK_KB : GROUPS_KB);
@@ -171,6 +194,16 @@ regex_folded(const struct regex *re)
 	return re->shape.folded;
 }
 
+size_t
+regex_size(const struct regex *re)
+{
+	size_t size = 0;
+
+	(void)pcre2_pattern_info(re->code != NULL ? re->code : re->steady,
+	    PCRE2_INFO_SIZE, &size);
+	return size + strlen(re->spelt);
+}
+
 /* Charges for work that cannot be interrupted, or returns false. */
 static bool
 spend(struct regex *re, uint64_t steps)
@@ -191,7 +224,7 @@ backtrack(struct regex *re, const char *subject, size_t len, uint64_t steps,
 	re->position = 0;
 	re->stop_at = MIN(re->spent + steps, re->allowed);
 	return pcre2_match(re->code, (PCRE2_SPTR)subject, len, 0, flags,
-	    re->data, re->limits);
+	    match_data_of(re), re->limits);
 }
 
 /*
@@ -214,7 +247,7 @@ match_steadily(struct regex *re, const char *subject, size_t len)
 			return PCRE2_ERROR_MATCHLIMIT;
 		rc = pcre2_dfa_match(re->steady, (PCRE2_SPTR)subject, len, 0,
 		    PCRE2_ANCHORED | PCRE2_DFA_SHORTEST | PCRE2_NO_UTF_CHECK,
-		    re->data, re->limits, room, ways * WAY_INTS);
+		    match_data_of(re), re->limits, room, ways * WAY_INTS);
 	}
 	return rc;
 }

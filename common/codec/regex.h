@@ -26,6 +26,8 @@ struct regex *regex_new(const char *pattern, char **why);
 void regex_free(struct regex *);		/* NULL is fine */
 /* Returns the number of characters in non-ASCII ranges that ignore case. */
 size_t regex_folded(const struct regex *);
+/* Returns the bytes of the compiled pattern.  A hard search can double them. */
+size_t regex_size(const struct regex *);
 /*
  * Anywhere in the subject, unless the pattern is anchored; `$` is the very end.
  * A pattern that has to follow too many ways at once through a subject matches

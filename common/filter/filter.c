@@ -27,6 +27,9 @@
 #define DECODED_PER_COMPARISON	4	/* bytes of msgpack */
 #define STEPS_PER_COMPARISON	5	/* of a regular expression */
 
+/* The most bytes of all compiled regular expressions of one filter. */
+#define COMPILED_MAX		(512 * 1024)
+
 /* The comparisons since filter_begin(). */
 struct work {
 	size_t	done;
@@ -40,6 +43,7 @@ struct filter {
 	struct work		*work;		/* changes in a const filter */
 	size_t			 nodes;
 	size_t			 folded;	/* by all its expressions */
+	size_t			 compiled;	/* their bytes */
 };
 
 static const char *const op_name[] = {
@@ -248,9 +252,13 @@ compile(struct filter *f, struct filter_node *m, struct wbuf *why)
 		return -1;
 	}
 	if ((m->regex = regex_new(m->value, &reason)) != NULL) {
-		if ((f->folded += regex_folded(m->regex)) <= REGEX_FOLDED_MAX)
+		if ((f->folded += regex_folded(m->regex)) > REGEX_FOLDED_MAX)
+			reason = xstrdup(REGEX_TOO_FOLDED);
+		else if ((f->compiled += regex_size(m->regex)) > COMPILED_MAX)
+			reason = xstrdup("the filter's expressions are too "
+			    "large; use fewer, or lower their repeat counts");
+		else
 			return 0;
-		reason = xstrdup(REGEX_TOO_FOLDED);
 	}
 	wb_str(why, "Failed to compile regular expression ");
 	go_quote(why, m->value);

@@ -328,6 +328,23 @@ END_TEST
 
 #define WIDE	"Name matches `(?i)[ -\\x{10ffff}]`"
 
+START_TEST(expressions_share_a_limit_on_memory)
+{
+	struct wbuf	 w;
+	char		*text, *why;
+
+	ck_assert(!exceeds("Name matches `(abc){999}`", 0, 0, 1000));
+	wb_init(&w, 0);
+	for (int i = 0; i < 100; i++)
+		wb_printf(&w, "%sName matches `(abc){999}`", i ? " or " : "");
+	text = wb_detach_str(&w);
+	ck_assert_ptr_null(filter_new(&health_check_schema, text, &why));
+	ck_assert_ptr_nonnull(strstr(why, "expressions are too large"));
+	free(why);
+	free(text);
+}
+END_TEST
+
 START_TEST(expressions_share_the_limit_on_ranges)
 {
 	char	*why;
@@ -406,4 +423,5 @@ UNIT_MAIN("filter", takes_so_much_work_and_no_more,
     elements_and_long_texts_count_as_work,
     matches_as_consul_did, says_what_is_wrong_in_consuls_words,
     bounds_length_and_depth, cuts_the_rows_of_an_answer_and_gives_them_back,
+    expressions_share_a_limit_on_memory,
     expressions_share_the_limit_on_ranges)
