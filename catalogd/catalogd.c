@@ -698,6 +698,15 @@ send_to_proxyd(enum imsg_type type, struct schema *schema, const void *body,
 	    body);
 }
 
+static bool
+is_proxyd_congested(void *arg)
+{
+	struct catalogd	*c = arg;
+	struct ipc	*link = child_link(c->child, PROC_PROXYD);
+
+	return link != NULL && ipc_queued(link) > IPC_BULK_BYTES;
+}
+
 static enum rights_found
 sidecar_token(const char *secret, const struct acl **acl, void *arg)
 {
@@ -712,8 +721,8 @@ start_sidecars(struct catalogd *c)
 		.ev = c->ev, .agent = c->agent, .api = c->api,
 		.lists = c->lists, .conf = &c->conf, .acl = &c->cat.acl,
 		.call = route_call, .cancel = route_cancel, .route = c->route,
-		.send = send_to_proxyd, .wake = view_changed,
-		.token = sidecar_token, .arg = c
+		.send = send_to_proxyd, .congested = is_proxyd_congested,
+		.wake = view_changed, .token = sidecar_token, .arg = c
 	};
 
 	c->sidecars = sidecars_new(&env);

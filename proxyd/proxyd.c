@@ -57,9 +57,11 @@ on_timer(void *arg)
 {
 	struct proxyd		*p = arg;
 	struct proxy_status	 old = p->sent;
+	struct ipc		*link = child_link(p->child, PROC_CATALOGD);
 
 	ev_timer_set(p->timer, STATUS_MS);
-	if (p->version == engine_status_version(p->engine))
+	if (p->version == engine_status_version(p->engine) ||
+	    (link != NULL && ipc_queued(link) > IPC_CHUNK))
 		return;
 	p->version = engine_status_version(p->engine);
 	engine_status(p->engine, &p->sent);

@@ -24,6 +24,8 @@ struct sidecar_env {
 	/* Sends a message to proxyd, or drops it while proxyd is down. */
 	void	(*send)(enum imsg_type, struct schema *, const void *body,
 		    void *arg);
+	/* Returns true while much of what was sent still waits for proxyd. */
+	bool	(*congested)(void *arg);
 	/* Has the agent do what a call of its API has made due. */
 	void	(*wake)(void *arg);
 	/* As rights_follow(): what the servers last reported about a token. */

@@ -10,6 +10,7 @@
 #include "catalogd/agent/mesh_claims.h"
 #include "catalogd/sidecar/fetch.h"
 #include "catalogd/sidecar/sidecars.h"
+#include "catalogd/sidecar/spellings.h"
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -46,6 +47,7 @@ struct sidecars {
 	struct sidecar_env	 env;
 	struct followers	*followers;
 	struct upstreams	*upstreams;
+	struct spellings	*spellings;
 	struct entries		 entries;	/* in the order of their IDs */
 	uint64_t		 gen;		/* the agent's, last reviewed */
 	uint64_t		 confirmed;	/* see sidecars_confirm() */
@@ -76,6 +78,14 @@ send_state(const struct sidecar *state, void *arg)
 	struct sidecars *all = arg;
 
 	all->env.send(IMSG_SIDECAR, &sidecar_schema, state, all->env.arg);
+}
+
+static bool
+is_congested(void *arg)
+{
+	struct sidecars *all = arg;
+
+	return all->env.congested(all->env.arg);
 }
 
 /* Returns true if a response to ACL.Authorize allows its only request. */
@@ -188,6 +198,7 @@ entry_clear(struct entry *e)
 {
 	stop_asking(e);
 	follower_free(e->follower);
+	spellings_remove(e->all->spellings, &e->settings);
 	schema_clear(&sidecar_schema, &e->settings);
 	crt_key_free(e->token);
 }
@@ -249,6 +260,7 @@ entry_follow(struct entry *e, const struct sidecar *settings, const char *token)
 	follower = follower_new(e->all->followers, settings, token);
 	entry_clear(e);
 	e->settings = *settings;
+	spellings_add(e->all->spellings, settings);
 	e->token = xstrdup(token);
 	e->follower = follower;
 	if (e->all->env.acl->enabled)
@@ -276,6 +288,7 @@ entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 	    sidecar_any_address(all->env.conf->advertise_addr), &settings,
 	    &e->problems);
 	mesh_claims_restrict(all->env.agent, s, &settings, &e->problems);
+	spellings_restrict(all->spellings, &settings, &e->problems);
 	for (size_t i = 0; confirmed && i < e->problems.n; i++)
 		log_warnx("%s: %s", settings.id, e->problems.item[i]);
 	/* For a new entry, proxyd can have what an earlier catalogd has sent. */
@@ -381,13 +394,14 @@ sidecars_new(const struct sidecar_env *env)
 	static const struct follower_ops ops = {
 		.fetch = on_fetch, .cancel = sidecar_fetch_cancel,
 		.subscribe = on_subscribe, .unsubscribe = upstreams_unsubscribe,
-		.changed = send_state
+		.changed = send_state, .congested = is_congested
 	};
 	struct sidecars			*all = xcalloc(1, sizeof(*all));
 
 	all->env = *env;
 	all->confirmed = mesh_claims_changes(env->agent);
 	all->upstreams = upstreams_new(&all->env);
+	all->spellings = spellings_new();
 	all->followers = followers_new(env->ev, env->conf->node_name,
 	    env->conf->datacenter, &ops, all);
 	TAILQ_INIT(&all->entries);
@@ -406,6 +420,7 @@ sidecars_free(struct sidecars *all)
 	entries_free(&all->entries);
 	followers_free(all->followers);
 	upstreams_free(all->upstreams);
+	spellings_free(all->spellings);
 	ev_timer_free(all->timer);
 	ev_timer_free(all->tokens_timer);
 	schema_clear(&proxy_status_schema, &all->observed);

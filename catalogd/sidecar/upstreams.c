@@ -284,6 +284,10 @@ on_turn(void *arg)
 	size_t			 work = 0;
 
 	while ((item = fair_queue_first(all->turns)) != NULL) {
+		if (all->env->congested(all->env->arg)) {
+			ev_timer_set(all->timer, FOLLOW_CONGESTED_MS);
+			return;
+		}
 		if (work >= TURN_WORK) {
 			/* With 0, the timer would run again in this turn. */
 			ev_timer_set(all->timer, 1);

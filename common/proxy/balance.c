@@ -127,3 +127,38 @@ balance_pick(struct balance *b, const struct sidecar_instance_vec *instances,
 			choice = i;
 	return choice;
 }
+
+/* Each candidate is taken with the share of the rest that is still wanted. */
+static void
+add_sample(struct sidecar_instance_vec *sample,
+    const struct sidecar_instance_vec *all, bool local, size_t candidates,
+    size_t wanted, struct rng *rng)
+{
+	struct sidecar_instance keyless;
+
+	for (size_t i = 0; i < all->n && wanted > 0; i++) {
+		if (all->item[i].local != local ||
+		    rng_below(rng, (uint32_t)candidates--) >= wanted)
+			continue;
+		keyless = all->item[i];
+		keyless.key = (struct bytes){ 0 };
+		schema_copy(&sidecar_instance_schema, VEC_ADD(sample), &keyless);
+		wanted--;
+	}
+}
+
+struct sidecar_instance_vec
+balance_sample(const struct sidecar_instance_vec *all, struct rng *rng)
+{
+	struct sidecar_instance_vec	sample = { .set = true };
+	size_t				nlocal = 0;
+
+	for (size_t i = 0; i < all->n; i++)
+		nlocal += all->item[i].local;
+	if (nlocal > 0)
+		add_sample(&sample, all, true, nlocal,
+		    (BALANCE_SAMPLE * nlocal + all->n - 1) / all->n, rng);
+	add_sample(&sample, all, false, all->n - nlocal,
+	    BALANCE_SAMPLE - sample.n, rng);
+	return sample;
+}

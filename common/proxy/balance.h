@@ -40,4 +40,13 @@ bool balance_has_choice(struct balance *, const struct sidecar_instance_vec *,
 size_t balance_pick(struct balance *, const struct sidecar_instance_vec *,
     bool prefer_local, uint64_t now_ms, struct rng *);
 
+/*
+ * Returns a copy of at most BALANCE_SAMPLE random instances without their keys,
+ * which the caller clears.  It has a local instance if the list has one.  This
+ * bounds what an upstream holds when it cannot share a table.
+ */
+#define BALANCE_SAMPLE	64
+struct sidecar_instance_vec balance_sample(const struct sidecar_instance_vec *,
+    struct rng *);
+
 #endif

@@ -12,6 +12,7 @@
 #include "common/proxy/describe.h"
 #include "common/proxy/listen_table.h"
 #include "common/schema/walk.h"
+#include "common/types/limits.h"
 #include "common/types/names.h"
 
 #define LOOPBACK	"127.0.0.1"
@@ -72,8 +73,8 @@ add_problem(struct strs *problems, const char *what, const char *name,
 {
 	char *text;
 
-	xasprintf(&text, "%s \"%s\" is not served, because %s", what, name,
-	    why);
+	xasprintf(&text, "%s \"%.200s\" is not served, because %s", what,
+	    name, why);
 	strs_add(problems, text);
 	free(text);
 }
@@ -104,6 +105,12 @@ add_upstream(const struct json *given, struct sidecar *sidecar,
 	if (*json_text(given, "DestinationPort") != '\0') {
 		add_problem(problems, "the upstream", name, "the mesh reaches "
 		    "only the default port of a service");
+		return;
+	}
+	if (strlen(name) > LIMITS_NAME_MAX ||
+	    strlen(json_text(given, "Datacenter")) > LIMITS_NAME_MAX) {
+		add_problem(problems, "the upstream", name, "its name or "
+		    "datacenter is too long");
 		return;
 	}
 	if (sidecar->upstreams.n >= UPSTREAMS_MAX) {
@@ -257,6 +264,16 @@ start_of(const struct chain *chain)
 /* Every upstream has a copy of its failover targets' filters. */
 #define UPSTREAM_FILTER_BYTES	16384
 
+/* Each spelling of a name would need its own copy of the instances. */
+static bool
+has_other_spelling(const struct upstream_target_vec *targets, const char *name)
+{
+	for (size_t i = 0; i < targets->n; i++)
+		if (strcasecmp(targets->item[i].service, name) == 0)
+			return strcmp(targets->item[i].service, name) != 0;
+	return false;
+}
+
 /* Consul's target in a peer has no datacenter, and is left out. */
 static void
 add_target(const struct sidecar_upstream *upstream, const struct chain *chain,
@@ -270,7 +287,8 @@ add_target(const struct sidecar_upstream *upstream, const struct chain *chain,
 		if (strcmp(chain->targets.item[i].key, str_or(id, "")) == 0)
 			given = &chain->targets.item[i].val;
 	if (given == NULL || str_empty(given->service) ||
-	    str_empty(given->datacenter))
+	    str_empty(given->datacenter) ||
+	    has_other_spelling(targets, given->service))
 		return;
 	bytes = strlen(str_or(given->selection.filter, ""));
 	for (size_t i = 0; i < targets->n; i++)

@@ -98,7 +98,7 @@ find_former(const struct sidecar_upstream *upstream, const struct sidecar *old,
 /*
  * Returns the instances that the target had in the old state, or NULL.  The
  * sidecar's token may have lost access to a table that still changes, so the
- * target gets a copy of such a table.
+ * target gets a sample of such a table.
  */
 static struct instance_table *
 inherit(struct engine *engine, const struct upstream_target *target,
@@ -106,6 +106,7 @@ inherit(struct engine *engine, const struct upstream_target *target,
 {
 	const struct upstream_target	*was;
 	struct instance_table		*table;
+	struct sidecar_instance_vec	 sample;
 
 	for (size_t i = 0; former->upstream != NULL && i < former->tables->n;
 	    i++) {
@@ -115,7 +116,11 @@ inherit(struct engine *engine, const struct upstream_target *target,
 			continue;
 		if (find_table(engine, was->table) == NULL)
 			return instance_table_ref(table);
-		return instance_table_of(instance_table_list(table));
+		sample = balance_sample(instance_table_list(table),
+		    &engine->rng);
+		table = instance_table_of(&sample);
+		sidecar_instances_clear(&sample);
+		return table;
 	}
 	return NULL;
 }

@@ -4,12 +4,15 @@
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
+#include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/model/query_loop.h"
 #include "common/pki/x509.h"
+#include "common/proxy/balance.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/follow.h"
 #include "common/types/errors.h"
@@ -48,7 +51,7 @@ struct follower {
 	struct sidecar		 state;		/* without the roots */
 	struct sidecar		 reported;	/* the last one for changed() */
 	char			*token;
-	struct ev_job		*job;		/* calls changed() */
+	struct fair_item	 turn;		/* for changed() */
 	TAILQ_HEAD(, feed)	 feeds;		/* all but the roots */
 	bool			 allowed;
 	bool			 lost_table;	/* and has not reported it */
@@ -61,6 +64,9 @@ struct followers {
 	char			*node, *datacenter;
 	struct rng		 rng;
 	LIST_HEAD(, follower)	 members;
+	struct fair_queue	*changed;	/* members, by service */
+	struct ev_job		*job;		/* reports them */
+	struct ev_timer		*pause;		/* runs during congestion */
 	struct feed		 roots_feed;	/* runs while there are any */
 	char			*roots, *trust_domain;
 	struct strs		 peer_domains;
@@ -119,10 +125,9 @@ is_revoked(const struct follower *f)
  * must not wait for the CA.
  */
 static void
-on_change(void *arg)
+report(struct follower *f)
 {
-	struct follower	*f = arg;
-	struct sidecar	 state = f->state;
+	struct sidecar state = f->state;
 
 	f->lost_table = false;
 	state.revoked = is_revoked(f);
@@ -139,6 +144,37 @@ on_change(void *arg)
 	schema_clear(&sidecar_schema, &f->reported);
 	schema_copy(&sidecar_schema, &f->reported, &state);
 	f->group->ops.changed(&f->reported, f->group->arg);
+}
+
+/* The pause varies, so that the owner's other messages also get a turn. */
+static void
+report_changes(void *arg)
+{
+	struct followers	*group = arg;
+	struct fair_item	*item;
+
+	while ((item = fair_queue_first(group->changed)) != NULL) {
+		if (group->ops.congested != NULL &&
+		    group->ops.congested(group->arg)) {
+			ev_timer_set(group->pause, 1 + rng_below(&group->rng,
+			    2 * FOLLOW_CONGESTED_MS - 1));
+			return;
+		}
+		fair_queue_end_turn(item);
+		fair_queue_remove(item);
+		report(item->arg);
+	}
+}
+
+static void
+mark_changed(struct follower *f)
+{
+	struct followers *group = f->group;
+
+	fair_queue_add(group->changed, &f->turn, str_or(f->state.service, ""),
+	    f);
+	if (!ev_timer_pending(group->pause))
+		ev_job_set(group->job);
 }
 
 /* ---- requests ---- */
@@ -215,7 +251,7 @@ feed_accept(struct feed *feed, uint64_t index, uint64_t history_id)
 	feed->known = true;
 	feed->revokes = false;
 	if (feed->follower != NULL)
-		ev_job_set(feed->follower->job);
+		mark_changed(feed->follower);
 	return true;
 }
 
@@ -264,7 +300,7 @@ feed_roots(struct feed *feed, const struct ca_roots *roots)
 	str_set(&group->trust_domain, roots->domain);
 	sidecar_peer_domains(roots, &group->peer_domains);
 	LIST_FOREACH(f, &group->members, entry)
-		ev_job_set(f->job);
+		mark_changed(f);
 }
 
 void
@@ -303,13 +339,17 @@ feed_instances(struct feed *feed, uint64_t index, const char *service,
 	const struct sidecar_home home = {
 		.node = feed->group->node, .datacenter = feed->group->datacenter
 	};
+	struct sidecar_instance_vec all;
 
 	if (!feed_accept(feed, index, 0))
 		return;
-	if (feed->request.kind == FEED_QUERY)
-		str_set(&feed->target->service,
-		    str_or(service, feed->request.name));
 	sidecar_set_instances(feed->target, list, &home);
+	if (feed->request.kind != FEED_QUERY)
+		return;
+	str_set(&feed->target->service, str_or(service, feed->request.name));
+	all = feed->target->instances;
+	feed->target->instances = balance_sample(&all, &feed->group->rng);
+	sidecar_instances_clear(&all);
 }
 
 void
@@ -323,7 +363,7 @@ feed_table(struct feed *feed, uint64_t table)
 	target->table = table;
 	if (table != 0)
 		sidecar_instances_clear(&target->instances);
-	ev_job_set(f->job);
+	mark_changed(f);
 }
 
 void
@@ -336,7 +376,7 @@ feed_report_losses(struct feed *feed)
 	feed->group->lost_table = false;
 	LIST_FOREACH(f, &feed->group->members, entry)
 		if (f->lost_table)
-			on_change(f);
+			report(f);
 }
 
 /* A token may lack access to the intentions and still call upstreams. */
@@ -346,7 +386,7 @@ drop_result(struct feed *feed, const char *error)
 	struct follower *f = feed->follower;
 
 	feed->known = true;
-	ev_job_set(f->job);
+	mark_changed(f);
 	if (feed->target != NULL) {
 		sidecar_instances_clear(&feed->target->instances);
 		feed->target->instances.set = true;
@@ -388,7 +428,7 @@ mark_failed(struct feed *feed)
 	if (target == NULL || target->table != 0 || target->instances.set)
 		return;
 	target->failed = true;
-	ev_job_set(feed->follower->job);
+	mark_changed(feed->follower);
 }
 
 void
@@ -510,7 +550,7 @@ replace_targets(struct feed *chain_feed, struct upstream_target_vec *new)
 	struct upstream_target_vec	 old = upstream->targets;
 	struct feed			*feed, *next;
 
-	ev_job_set(f->job);
+	mark_changed(f);
 	if (same_targets(&old, new)) {
 		upstream_targets_clear(new);
 		return;
@@ -550,7 +590,8 @@ budget_used(const struct follower *f, const struct feed *feed)
 	for (size_t i = 0; i < f->state.upstreams.n; i++) {
 		other = &f->state.upstreams.item[i];
 		if (other != feed->upstream && other->targets.n > 1 &&
-		    strcmp(str_or(other->name, ""), feed->request.name) == 0)
+		    strcasecmp(str_or(other->name, ""),
+		    feed->request.name) == 0)
 			bytes += failover_bytes(&other->targets);
 	}
 	return bytes;
@@ -586,8 +627,9 @@ set_targets(struct feed *feed, const struct chain *chain)
 	if (skipped > 0 && skipped != feed->skipped)
 		log_warnx("%s: the upstream %s skips %zu of its resolver's "
 		    "targets; it can use %d, with 16 KiB of filters in all, "
-		    "and none in a peer; this service's upstreams of that "
-		    "name share %d KiB for failover", owner_of(feed),
+		    "one spelling of each name, and none in a peer; this "
+		    "service's upstreams of that name share %d KiB for "
+		    "failover", owner_of(feed),
 		    str_or(feed->upstream->name, ""), skipped,
 		    UPSTREAM_TARGETS_MAX, FAILOVER_BYTES / 1024);
 	feed->skipped = skipped;
@@ -632,6 +674,9 @@ followers_new(struct ev *ev, const char *node, const char *datacenter,
 	group->ev = ev;
 	group->node = xstrdup(str_or(node, ""));
 	group->datacenter = xstrdup(str_or(datacenter, ""));
+	group->changed = fair_queue_new();
+	group->job = ev_job_new(ev, report_changes, group);
+	group->pause = ev_timer_new(ev, report_changes, group);
 	rng_seed_os(&group->rng);
 	return group;
 }
@@ -639,6 +684,9 @@ followers_new(struct ev *ev, const char *node, const char *datacenter,
 void
 followers_free(struct followers *group)
 {
+	ev_timer_free(group->pause);
+	ev_job_free(group->job);
+	fair_queue_free(group->changed);
 	free(group->node);
 	free(group->datacenter);
 	free(group);
@@ -696,8 +744,7 @@ follower_new(struct followers *group, const struct sidecar *settings,
 	schema_copy(&sidecar_schema, &f->state, settings);
 	f->token = xstrdup(token);
 	f->allowed = true;
-	f->job = ev_job_new(group->ev, on_change, f);
-	ev_job_set(f->job);
+	mark_changed(f);
 	TAILQ_INIT(&f->feeds);
 	add_feed(f, FEED_LEAF, NULL, NULL);
 	if (!str_empty(settings->listen))
@@ -715,11 +762,11 @@ follower_free(struct follower *f)
 	if (f == NULL)
 		return;
 	if (f->lost_table)
-		on_change(f);
+		report(f);
 	TAILQ_FOREACH_SAFE(feed, &f->feeds, entry, next)
 		remove_feed(f, feed);
 	leave_group(f);
-	ev_job_free(f->job);
+	fair_queue_remove(&f->turn);
 	schema_clear(&sidecar_schema, &f->state);
 	schema_clear(&sidecar_schema, &f->reported);
 	crt_key_free(f->token);
@@ -732,7 +779,7 @@ follower_set_allowed(struct follower *f, bool allowed)
 	if (f->allowed == allowed)
 		return;
 	f->allowed = allowed;
-	ev_job_set(f->job);
+	mark_changed(f);
 	if (allowed)
 		log_info("%s: its token can write the service %s again",
 		    f->state.id, f->state.service);

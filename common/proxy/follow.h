@@ -69,7 +69,15 @@ struct follower_ops {
 	 * The state has no roots until both they and the certificate are known.
 	 */
 	void	(*changed)(const struct sidecar *, void *arg);
+	/*
+	 * Optional.  While it returns true, changes wait.  The services then
+	 * take turns, and each sidecar reports only its newest state.
+	 */
+	bool	(*congested)(void *arg);
 };
+
+/* The average time until congested() is called again. */
+#define FOLLOW_CONGESTED_MS	5
 
 /* Copies this agent's node and datacenter. */
 struct followers *followers_new(struct ev *, const char *node,

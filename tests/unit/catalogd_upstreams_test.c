@@ -66,6 +66,7 @@ struct world {
 	const char		*service;	/* of new sidecars, or NULL */
 	bool			 failover;	/* chains have 16 targets */
 	bool			 narrow_deleted;
+	size_t			 refusals;	/* left, of a congested link */
 };
 
 static char *
@@ -168,6 +169,7 @@ on_send(enum imsg_type type, struct schema *schema, const void *body, void *arg)
 	struct instance_table		**table;
 
 	ck_assert(type == IMSG_SIDECAR_ROWS && schema == &sidecar_rows_schema);
+	ck_assert(w->refusals == 0 || change->last);
 	ck_assert(change->table > 0 && change->table < TABLES);
 	table = &w->tables[change->table];
 	if (*table == NULL)
@@ -194,7 +196,19 @@ on_changed(const struct sidecar *state, void *arg)
 	const struct upstream_target	*t = state->upstreams.item->targets.item;
 
 	ck_assert(t == NULL || t->table == 0 || w->tables[t->table] != NULL);
+	ck_assert_uint_eq(w->refusals, 0);
 	w->states++;
+}
+
+static bool
+is_congested(void *arg)
+{
+	struct world *w = arg;
+
+	if (w->refusals == 0)
+		return false;
+	w->refusals--;
+	return true;
 }
 
 static void
@@ -284,7 +298,7 @@ setup(struct world *w)
 	static const struct follower_ops ops = {
 		.fetch = on_fetch, .cancel = on_fetch_cancel,
 		.subscribe = on_subscribe, .unsubscribe = upstreams_unsubscribe,
-		.changed = on_changed
+		.changed = on_changed, .congested = is_congested
 	};
 	const struct lists_env		 lists = {
 		.call = on_call, .cancel = on_call_cancel, .arg = w,
@@ -297,7 +311,7 @@ setup(struct world *w)
 		.conf = { .node_name = xstrdup("n1"),
 		    .datacenter = xstrdup("dc1") },
 		.env = { .ev = ev_new(), .conf = &w->conf, .send = on_send,
-		    .arg = w },
+		    .congested = is_congested, .arg = w },
 		.index = 1
 	};
 	w->env.lists = lists_new(w->env.ev, &lists, 1);
@@ -423,6 +437,33 @@ START_TEST(tables_built_from_rows_equal_the_whole_list)
 		w.narrow_deleted = round % 8 == 5;
 		converge(&w);
 	}
+	teardown(&w);
+}
+END_TEST
+
+/* on_send() and on_changed() assert that the congestion has ended. */
+START_TEST(states_and_rows_wait_for_a_congested_link)
+{
+	struct world w;
+
+	setup(&w);
+	w.refusals = 20;
+	converge(&w);
+	w.refusals = 20;
+	w.instances[0].status = "critical";
+	converge(&w);
+
+	/* Of a sidecar's states, only the last is sent. */
+	w.refusals = SIZE_MAX;
+	w.states = 0;
+	for (int i = 0; i < 5; i++) {
+		follower_set_allowed(w.followers[0], i % 2 == 1);
+		unit_loop(w.env.ev, 5);
+	}
+	w.refusals = 0;
+	while (!follower_state(w.followers[0])->revoked)
+		unit_loop(w.env.ev, 5);
+	ck_assert_uint_eq(w.states, 1);
 	teardown(&w);
 }
 END_TEST
@@ -588,6 +629,7 @@ START_TEST(failover_has_a_budget_for_each_service_and_destination)
 	ck_assert_uint_eq(failovers_of(&w, 1, "ads", "db"), 2048 - 1500);
 	w.repeats = 0;
 	ck_assert_uint_eq(failovers_of(&w, 2, "ads", "db"), 0);
+	ck_assert_uint_eq(failovers_of(&w, 2, "ads", "DB"), 0);
 	ck_assert_uint_eq(failovers_of(&w, 3, "web", "db"), 15);
 	ck_assert_uint_eq(failovers_of(&w, 4, "ads", "cache"), 15);
 	teardown(&w);
@@ -595,6 +637,7 @@ START_TEST(failover_has_a_budget_for_each_service_and_destination)
 END_TEST
 
 UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
+    states_and_rows_wait_for_a_congested_link,
     a_change_is_one_row_for_each_copy,
     failover_has_a_budget_for_each_service_and_destination,
     a_denial_is_one_state_for_each_sidecar,

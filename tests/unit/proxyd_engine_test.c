@@ -3,6 +3,7 @@
  * "web" and "api", and another one serves "db".  Each has its own event loop.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -516,6 +517,27 @@ START_TEST(a_row_reaches_only_the_sidecars_that_have_its_table)
 }
 END_TEST
 
+START_TEST(a_lost_table_is_not_copied_whole)
+{
+	const struct engine_sidecar	*sidecar;
+	struct world			 w;
+	char				 key[16];
+
+	setup(&w);
+	for (int i = 0; i < 1000; i++) {
+		(void)snprintf(key, sizeof(key), "%d", i);
+		put_row(&w, 1, key, w.db.listen, 1);
+	}
+	use_table(&w, "web", w.web, 1);
+	use_table(&w, "web", w.web, 0);
+	ck_assert(carries(&w, call(&w, w.web)));
+	TAILQ_FOREACH(sidecar, &w.near->sidecars, entry)
+		ck_assert_uint_le(instance_table_list(sidecar->tables->of[0])->n,
+		    BALANCE_SAMPLE);
+	teardown(&w);
+}
+END_TEST
+
 static uint64_t
 failures_of(const struct engine *engine)
 {
@@ -725,6 +747,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     a_caller_must_be_of_a_known_trust_domain,
     an_upstream_of_another_trust_domain_is_refused,
     a_deny_applies_before_a_new_certificate_is_there,
+    a_lost_table_is_not_copied_whole,
     a_row_reaches_only_the_sidecars_that_have_its_table,
     the_address_with_the_most_handshakes_gives_way,
     a_peer_must_prove_the_name_of_the_chosen_target,

@@ -95,6 +95,32 @@ START_TEST(picks_follow_weights_locality_and_failures)
 }
 END_TEST
 
+START_TEST(a_sample_is_bounded_and_has_a_local_instance)
+{
+	struct sidecar_instance_vec	all = { 0 }, sample;
+	struct rng			rng;
+	bool				seen[200] = { false };
+
+	rng_seed(&rng, 1);
+	for (int round = 0; round < 300; round++) {
+		if (all.n < NELEM(seen)) {
+			(void)VEC_ADD(&all);
+			all.item[round].weight = (uint64_t)round;
+			all.item[round].local = round == 5;
+		}
+		sample = balance_sample(&all, &rng);
+		ck_assert_uint_eq(sample.n,
+		    all.n < BALANCE_SAMPLE ? all.n : BALANCE_SAMPLE);
+		ck_assert(sample.item->local == (round >= 5));
+		for (size_t i = 0; i < sample.n; i++)
+			seen[sample.item[i].weight] = true;
+		sidecar_instances_clear(&sample);
+	}
+	ck_assert_ptr_null(memchr(seen, false, sizeof(seen)));
+	sidecar_instances_clear(&all);
+}
+END_TEST
+
 START_TEST(a_registration_becomes_settings)
 {
 	struct node_service	 service;
@@ -371,6 +397,13 @@ START_TEST(a_chain_gives_the_targets_and_the_timeout)
 	upstream.own_timeout = true;
 	ck_assert_uint_eq(sidecar_resolve(&upstream, &response.chain, &t), 7);
 	upstream_targets_clear(&t);
+
+	/* A second spelling of the first target's name is skipped. */
+	str_set(&response.chain.targets.item->val.service, "DB");
+	(void)sidecar_resolve(&upstream, &response.chain, &t);
+	ck_assert_str_eq(t.item->service, "db");
+	ck_assert_uint_eq(t.n, 1);
+	upstream_targets_clear(&t);
 	schema_clear(&chain_response_schema, &response);
 }
 END_TEST
@@ -475,6 +508,7 @@ END_TEST
 UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
     picks_follow_weights_locality_and_failures, a_registration_becomes_settings,
     upstreams_are_limited, only_instances_that_can_serve_are_used,
+    a_sample_is_bounded_and_has_a_local_instance,
     a_follower_survives_outages_but_not_denials,
     a_chain_gives_the_targets_and_the_timeout,
     the_filters_of_an_upstream_are_limited,

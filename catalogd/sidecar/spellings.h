@@ -1,0 +1,25 @@
+/*
+ * The limit on the spellings of an upstream's name.  The catalog ignores letter
+ * case, but permissions do not, so each spelling has its own copy of the
+ * instances.  The sidecars of one service may use only a few for each name.
+ */
+#ifndef CATALOGD_SIDECAR_SPELLINGS_H
+#define CATALOGD_SIDECAR_SPELLINGS_H
+
+#include "common/types/sidecar.h"
+
+#define SPELLINGS_MAX	4
+
+struct spellings;
+
+struct spellings *spellings_new(void);
+void spellings_free(struct spellings *);
+
+/* These record that a sidecar begins and ends to follow its upstreams. */
+void spellings_add(struct spellings *, const struct sidecar *);
+void spellings_remove(struct spellings *, const struct sidecar *);
+/* Removes the upstreams that would exceed the limit, and adds the reason. */
+void spellings_restrict(struct spellings *, struct sidecar *,
+    struct strs *problems);
+
+#endif
