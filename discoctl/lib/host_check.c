@@ -15,8 +15,14 @@
 
 #define TEST_NAME	"c0000201.addr"		/* 192.0.2.1 */
 /* The files that docs/guides/dns.md creates, and their usual names. */
-#define RESOLVER_FILES	"/etc/{systemd/resolved.conf.d,dnsmasq.d," \
-			"unbound/unbound.conf.d}/*{disco,consul}*"
+static const char *const resolver_files[] = {
+	"/etc/systemd/resolved.conf.d/*disco*",
+	"/etc/systemd/resolved.conf.d/*consul*",
+	"/etc/dnsmasq.d/*disco*",
+	"/etc/dnsmasq.d/*consul*",
+	"/etc/unbound/unbound.conf.d/*disco*",
+	"/etc/unbound/unbound.conf.d/*consul*"
+};
 
 /* Binding to port 0 tests the address, and takes nothing that is in use. */
 bool
@@ -98,8 +104,10 @@ host_resolver_is_intended(const struct json *self)
 
 	if (port != NULL && strcmp(port, ":53") == 0)
 		return true;
-	if (glob(RESOLVER_FILES, GLOB_BRACE, NULL, &files) != 0)
-		return false;
-	globfree(&files);
-	return true;
+	for (size_t i = 0; i < NELEM(resolver_files); i++)
+		if (glob(resolver_files[i], 0, NULL, &files) == 0) {
+			globfree(&files);
+			return true;
+		}
+	return false;
 }
