@@ -198,7 +198,20 @@ ep_catalog_services(struct request *r)
 	ask_dc_cached(r, "Catalog.ListServices", false, services_map);
 }
 
-static answered_fn	checks_list;
+static answered_fn	checks_list, service_health;
+
+/* ?passing, by presence or as a boolean; -1: replied. */
+static int
+passing_param(struct request *r, bool *passing)
+{
+	const char	*s = params_get(&r->params, "passing");
+
+	*passing = s != NULL;
+	if (str_empty(s) || bool_parse(s, passing) == 0)
+		return 0;
+	reply_text(r, 400, "Invalid value for ?passing");
+	return -1;
+}
 
 /* A read of the service that the path names. */
 static void
@@ -206,9 +219,14 @@ ask_service(struct request *r, const char *method, answered_fn *fn)
 {
 	struct service_request	q = { 0 };
 	struct read_options	o;
+	bool			passing;
 
 	if (!require_name(r, "service name") || read_options(r, &o) == -1)
 		return;
+	if (fn == service_health && passing_param(r, &passing) == -1) {
+		read_options_clear(&o);
+		return;
+	}
 	FILL_OPTIONS(&q, &o);
 	FILL_SOURCE(&q, &o);
 	str_set(&q.service_name, r->tail);
@@ -306,19 +324,6 @@ ep_catalog_node_services(struct request *r)
 
 /* ---- health ---- */
 
-/* ?passing, by presence or as a boolean; -1: replied. */
-static int
-passing_param(struct request *r, bool *passing)
-{
-	const char	*s = params_get(&r->params, "passing");
-
-	*passing = s != NULL;
-	if (str_empty(s) || bool_parse(s, passing) == 0)
-		return 0;
-	reply_text(r, 400, "Invalid value for ?passing");
-	return -1;
-}
-
 static bool
 all_passing(const struct check_service_node *n)
 {
@@ -358,10 +363,7 @@ service_health(struct request *r, const uint8_t *body, size_t len)
 void
 ep_health_service(struct request *r)
 {
-	bool	passing;
-
-	if (passing_param(r, &passing) == 0)
-		ask_service(r, "Health.ServiceNodes", service_health);
+	ask_service(r, "Health.ServiceNodes", service_health);
 }
 
 static bool
