@@ -941,11 +941,13 @@ START_TEST(a_token_that_floods_the_ca_leaves_room_for_another)
 	struct closed		 c;
 	struct answer		 flood[100], single;
 	size_t			 refused = 0;
+	uint64_t		 began_ms;
 
 	closed_init(&c);
 	ck_write(&c, &(struct write){ ADMIN, METHOD_connect_set,
 	    "{'Config':{'Provider':'consul','Config':{'CSRMaxPerSecond':8}}}",
 	    NULL });
+	began_ms = ev_now(c.w.ev);
 	for (size_t i = 0; i < NELEM(flood); i++)
 		begin_json(&c, sign, "deploy", CSR_OF_NODE1, &flood[i]);
 	ask_json(&c, sign, "node1", CSR_OF_NODE1, &single);
@@ -957,7 +959,9 @@ START_TEST(a_token_that_floods_the_ca_leaves_room_for_another)
 		    NULL;
 		answer_clear(&flood[i]);
 	}
-	ck_assert_uint_gt(refused, 0);
+	/* A slow machine signs more, because the rate applies for longer. */
+	ck_assert_uint_le(NELEM(flood) - refused,
+	    8 * (2 + (ev_now(c.w.ev) - began_ms) / 1000));
 	ck_assert_uint_le(refused, NELEM(flood) - 8);
 	closed_clear(&c);
 }
