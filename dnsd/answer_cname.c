@@ -119,14 +119,13 @@ chase(struct answering *a, const struct owner *o, unsigned depth)
 		    record_limit(a, a->q.qtype));
 }
 
-/* Writes the addresses of an SRV target that is a name, if they are known. */
-void
+size_t
 host_glue(struct answering *a, const struct owner *o)
 {
 	struct question		 q;
 	const struct view	*v;
 	struct tag_list		 tags;
-	size_t			 k, n, left = HOST_GLUE_MAX;
+	size_t			 k, n, work, left = HOST_GLUE_MAX;
 	bool			 wait = a->wait, fail = a->fail;
 
 	v = view_of(a, &q, o);
@@ -135,7 +134,7 @@ host_glue(struct answering *a, const struct owner *o)
 	if (q.kind == Q_FOREIGN && (v = outside(a, o, DNS_T_A)) != NULL)
 		(void)put_outside(a, ADDITIONAL, o, v);
 	if (v == NULL || v->kind == VIEW_OUTSIDE)
-		return;
+		return 0;
 	n = v->kind == VIEW_NODE ? v->n : healthy(a, v);
 	tag_list_split(&tags, &q, v);
 	for (k = 0; k < n && left > 0; k++) {
@@ -147,4 +146,8 @@ host_glue(struct answering *a, const struct owner *o)
 			left--;
 		}
 	}
+	work = k;
+	for (k = 0; tags.n > 0 && k < v->n; k++)
+		work += tags.n * (1 + (size_t)v->inst[k].tags_len);
+	return work;
 }

@@ -120,8 +120,11 @@ void put_abouts(struct answering *, const struct view *, size_t m);
 /* Writes a CNAME, and the records of the name that it leads to, if known. */
 void put_cname(struct answering *, const struct owner *, const struct inst *,
     uint32_t ttl, unsigned depth);
-/* Writes the addresses of an SRV target that is a name, if they are known. */
-void host_glue(struct answering *, const struct owner *);
+/*
+ * Writes the addresses of an SRV target that is a name, if they are known.
+ * Returns the work that this took, as instances and bytes of tags.
+ */
+size_t host_glue(struct answering *, const struct owner *);
 
 /* answer_srv.c: SRV records of m candidates. */
 void put_srvs(struct answering *, const struct view *, size_t m);

@@ -9,6 +9,7 @@
 #include "dnsd/answer_i.h"
 
 #define SRV_RECORDS_MAX	4096	/* more than fit into a message */
+#define GLUE_WORK_MAX	1000000	/* of host_glue(), for one answer */
 
 /*
  * A hash set of the targets and ports in an answer for a named port.  For the
@@ -63,7 +64,7 @@ put_target_addresses(struct answering *a, const struct view *v, size_t n)
 	struct answer_slot	*s = slots_for(a, v->nids);
 	const struct inst	*i;
 	struct owner		 target;
-	size_t			 k;
+	size_t			 k, work = 0;
 
 	for (k = 0; k < n; k++) {
 		i = &v->inst[s[k].order];
@@ -75,11 +76,11 @@ put_target_addresses(struct answering *a, const struct view *v, size_t n)
 		if (!put_addr(a, ADDITIONAL, &target, i, i->glue, v->ttl))
 			return false;
 	}
-	for (k = 0; k < n; k++) {
+	for (k = 0; k < n && work < GLUE_WORK_MAX; k++) {
 		i = &v->inst[s[k].order];
 		target = target_of(i, &s[k]);
 		if (i->glue == INST_HOST)
-			host_glue(a, &target);
+			work += host_glue(a, &target);
 	}
 	return true;
 }

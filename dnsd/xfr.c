@@ -28,6 +28,8 @@
 
 #define OPCODE_NOTIFY 0x2000
 #define PUMP_FAILED_MAX 8	/* names that cannot be asked for: try later */
+/* After this many records, further names are rebuilt only by the next commit. */
+#define REBUILT_MAX 20000
 
 /* ---- names ---- */
 
@@ -97,9 +99,10 @@ drop_records(struct xfr *x, struct xname *e)
 {
 	zone_drop(x->zone, &e->part);
 	while (e->nrows > 0)
-		zone_drop(x->zone, &e->rows[--e->nrows]);
+		zone_drop(x->zone, &e->rows[--e->nrows].part);
 	free(e->rows);
 	e->rows = NULL;
+	e->weight = 0;
 }
 
 static void
@@ -140,9 +143,43 @@ name_known(struct xfr *x, struct xname *e, const struct view *v)
 	if (v != NULL)
 		zone_add_view(x->zone, &e->part, x->conf, v, e->text, presence,
 		    x);
+	if (v != NULL && !e->warned && !zone_fits(x->conf, v)) {
+		log_warnx("dns: zone: the service %s is too large; secondaries "
+		    "get no names with its tags, and may lack instances",
+		    e->text);
+		e->warned = true;
+	}
+	x->rebuilt += e->part.n;
 	if (!e->known)
 		x->nunknown--;
 	e->known = true;
+	e->stale = false;
+}
+
+/* Returns true if the name's records are left for the next commit to rebuild. */
+static bool
+postpone(struct xfr *x, struct xname *e)
+{
+	if (e->known && (x->rebuilt > REBUILT_MAX || e->part.n > REBUILT_MAX))
+		e->stale = x->any_stale = true;
+	return e->stale;
+}
+
+/* A name whose view is missing keeps its records until the view returns. */
+static void
+rebuild_stale(struct xfr *x)
+{
+	const struct view	*v;
+	struct xname		*e;
+
+	x->any_stale = false;
+	for (size_t i = 0; i < x->nbuckets; i++)
+		for (e = x->bucket[i]; e != NULL; e = e->next) {
+			if (e->stale && names_pin(x->names, e->kind, e->text,
+			    e->len, ev_now(x->ev), &v) == FOUND_VIEW)
+				name_known(x, e, v);
+			x->any_stale |= e->stale;
+		}
 }
 
 /* Whether a service with a dot is in the zone depends on the other services. */
@@ -221,8 +258,14 @@ on_commit(void *arg)
 
 	if (!xfr_complete(x))
 		return;		/* again when the last view has come */
+	if (x->any_stale)
+		rebuild_stale(x);
 	if (x->services_changed)
 		review_dotted(x);
+	/* Much work needs a pause, even if it has changed nothing. */
+	if (x->rebuilt > REBUILT_MAX)
+		x->committed = ev_now(x->ev);
+	x->rebuilt = 0;
 	if (!zone_commit(x->zone, x->ops.wall(x->arg)))
 		return;
 	x->committed = ev_now(x->ev);
@@ -365,7 +408,8 @@ xfr_view(struct xfr *x, enum view_kind kind, const char *name,
 
 	if (e == NULL)
 		return;
-	name_known(x, e, v);
+	if (v == NULL || !postpone(x, e))
+		name_known(x, e, v);
 	changed(x);
 }
 
@@ -380,22 +424,30 @@ on_row(uint32_t row_id, const struct inst *i, void *arg)
 {
 	const struct changing	*c = arg;
 	struct xname		*e = c->name;
+	struct xrow		*row;
 	size_t			 n = (size_t)row_id + row_id / 4 + 1;
 
 	if (row_id >= e->nrows) {
 		e->rows = xreallocarray(e->rows, n, sizeof(*e->rows));
 		while (e->nrows < n)
-			e->rows[e->nrows++] = (struct zone_part){ 0 };
+			e->rows[e->nrows++] = (struct xrow){ 0 };
 	}
-	zone_drop(c->x->zone, &e->rows[row_id]);
-	if (i != NULL)
-		zone_add_instance(c->x->zone, &e->rows[row_id], c->x->conf,
-		    c->view, i, e->text, presence, c->x);
+	row = &e->rows[row_id];
+	zone_drop(c->x->zone, &row->part);
+	e->weight -= row->weight;
+	row->weight = i != NULL ? zone_weight(c->x->conf, i) : 0;
+	e->weight += row->weight;
+	if (e->weight > ZONE_WEIGHT_MAX)
+		e->stale = c->x->any_stale = true;
+	if (i != NULL && !e->stale)
+		zone_add_instance(c->x->zone, &row->part, c->x->conf, c->view,
+		    i, e->text, presence, c->x);
 }
 
 /*
  * From its first change on, each instance has its own part of the zone.  That
- * does not work with host names, whose CNAME depends on the other instances.
+ * does not work with host names, whose CNAME depends on the other instances, or
+ * for a service that does not fit.
  */
 int
 xfr_apply_rows(struct xfr *x, const char *name, struct view *v,
@@ -410,9 +462,12 @@ xfr_apply_rows(struct xfr *x, const char *name, struct view *v,
 		return -1;
 	if (e == NULL)
 		return 0;
-	if (v->nhosts > 0 || !e->known || e->empty)
-		name_known(x, e, v);
-	else if (e->rows == NULL) {
+	if (v->nhosts > 0 || !e->known || e->empty || e->stale ||
+	    (e->rows == NULL && !zone_fits(x->conf, v))) {
+		if (!postpone(x, e))
+			name_known(x, e, v);
+	} else if (e->rows == NULL) {
+		x->rebuilt += e->part.n;
 		drop_records(x, e);
 		for (i = 0; i < v->n; i++)
 			on_row(v->inst[i].row_id, &v->inst[i], &c);

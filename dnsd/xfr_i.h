@@ -12,6 +12,12 @@
 /* Serials remembered of each secondary: several may share one address. */
 #define XFR_GIVEN 16
 
+/* The records of one instance. */
+struct xrow {
+	struct zone_part part;
+	size_t		 weight;
+};
+
 struct xname {
 	struct xname	*next;
 	uint64_t	 hash;
@@ -19,9 +25,12 @@ struct xname {
 	bool		 known;		/* its view was here */
 	bool		 listed;
 	bool		 empty;		/* that view had no instance */
+	bool		 stale;		/* the next commit rebuilds it */
+	bool		 warned;	/* that it does not fit */
 	struct zone_part part;
-	struct zone_part *rows;		/* by row_id, in place of `part` */
+	struct xrow	*rows;		/* by row_id, in place of `part` */
 	size_t		 nrows;
+	size_t		 weight;	/* of those rows */
 	uint16_t	 len;
 	char		 text[];	/* folded */
 };
@@ -65,6 +74,8 @@ struct xfr {
 	struct xname		**bucket;
 	size_t			 nbuckets, nnames, nunknown;
 	bool			 services_changed; /* since the commit */
+	bool			 any_stale;
+	size_t			 rebuilt;	/* records, since the commit */
 	struct ev_timer		*pump, *commit;
 	uint64_t		 committed;	/* when, in ms; at first: the start */
 	TAILQ_HEAD(, transfer)	 transfers;

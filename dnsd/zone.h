@@ -67,6 +67,14 @@ void zone_unpin(struct zone *, struct zone_diff *);
 
 /* zone_view.c */
 /*
+ * The weight of an instance grows with its records.  A service whose instances
+ * weigh more than this gets no names for tags, and only the instances that then
+ * fit.  That also keeps a name below the 65,535 records that name servers allow.
+ */
+#define ZONE_WEIGHT_MAX 131000
+size_t zone_weight(const struct answer_conf *, const struct inst *);
+bool zone_fits(const struct answer_conf *, const struct view *);
+/*
  * Adds the records of a view under its (folded) name to the part.  The function
  * tells which other services there are, for a name that has dots.
  */
@@ -74,8 +82,8 @@ void zone_add_view(struct zone *, struct zone_part *,
     const struct answer_conf *, const struct view *, const char *name,
     presence_fn *, void *arg);
 /*
- * The same for one instance of a service.  If no instance has a host name, the
- * records of the service are those of its instances.
+ * The same for one instance of a service.  If the service fits and no instance
+ * has a host name, its records are those of its instances.
  */
 void zone_add_instance(struct zone *, struct zone_part *,
     const struct answer_conf *, const struct view *, const struct inst *,

@@ -15,12 +15,21 @@
  * them) and has no SRV, which may not stand beside it.
  */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/util.h"
 #include "dnsd/zone.h"
 
 #define DNAME 39
+
+/* An instance under one of its tags, or under the service's own name. */
+struct tagged {
+	const struct inst	*inst;
+	const uint8_t		*tag;
+	size_t			 tag_len;	/* 0: no tag */
+};
+struct tagged_list { struct tagged *item; size_t n; bool set; };
 
 struct adding {
 	struct zone		*z;
@@ -29,7 +38,8 @@ struct adding {
 	const struct view	*v;
 	presence_fn		*presence;
 	void			*arg;
-	size_t			 n;	/* healthy ones */
+	const struct tagged	*members;	/* of the current name */
+	size_t			 n;
 };
 
 /* "web.service" below the domain; 0: no name. */
@@ -72,12 +82,6 @@ add_srv(struct adding *a, const uint8_t *owner, size_t len,
 	    6 + (size_t)i->target_len);
 }
 
-static bool
-has(const struct inst *i, const char *tag)
-{
-	return tag == NULL || inst_has_tag(i, tag, strlen(tag));
-}
-
 /* The CNAME must not depend on the order of inst[], which changes alter. */
 static bool
 precedes(const struct inst *a, const struct inst *b)
@@ -93,16 +97,14 @@ precedes(const struct inst *a, const struct inst *b)
 
 static void
 add_instances(struct adding *a, const uint8_t *owner, size_t len,
-    const char *tag, bool addresses)
+    bool addresses)
 {
 	const struct inst	*i, *host = NULL;
 	bool			 any = false;
 	size_t			 k;
 
 	for (k = 0; addresses && k < a->n; k++) {
-		i = &a->v->inst[k];
-		if (!has(i, tag))
-			continue;
+		i = a->members[k].inst;
 		any = any || (i->has & (INST_V4 | INST_V6));
 		if ((i->has & INST_HOST) && (host == NULL || precedes(i, host)))
 			host = i;
@@ -113,9 +115,7 @@ add_instances(struct adding *a, const uint8_t *owner, size_t len,
 		return;
 	}
 	for (k = 0; k < a->n; k++) {
-		i = &a->v->inst[k];
-		if (!has(i, tag))
-			continue;
+		i = a->members[k].inst;
 		if (addresses)
 			add_addr(a, owner, len, i, i->has);
 		add_srv(a, owner, len, i);
@@ -156,46 +156,109 @@ add_names(struct adding *a, const char *name, const char *tag)
 		snprintf(text, sizeof(text), "%s.%s.service", tag, name);
 	if ((len = below(a->c, text, owner)) > 0 &&
 	    owner_selects(a, owner, len, name, tag))
-		add_instances(a, owner, len, tag, true);
+		add_instances(a, owner, len, true);
 	snprintf(text, sizeof(text), "_%s._%s.service", name,
 	    tag == NULL ? "tcp" : tag);
 	if ((len = below(a->c, text, owner)) > 0 &&
 	    owner_selects(a, owner, len, name, tag))
-		add_instances(a, owner, len, tag, false);
+		add_instances(a, owner, len, false);
 }
 
-/* The instance's tags that no instance before it has. */
-static void
-add_tags(struct adding *a, const char *name, size_t k)
+static int
+compare_tags(const void *left, const void *right)
 {
-	const struct inst	*i = &a->v->inst[k];
-	char			 tag[DNS_NAME_MAX + 1];
-	size_t			 off, n, b;
+	const struct tagged	*a = left, *b = right;
 
-	for (off = 0; off + 2 <= i->tags_len; off += 2 + n) {
+	if (a->tag_len != b->tag_len)
+		return a->tag_len < b->tag_len ? -1 : 1;
+	return memcmp(a->tag, b->tag, a->tag_len);
+}
+
+static void
+list_members(struct tagged_list *list, const struct inst *i, bool with_tags)
+{
+	struct tagged	*m = VEC_ADD(list);
+	size_t		 off, n;
+
+	*m = (struct tagged){ i, (const uint8_t *)"", 0 };
+	for (off = 0; with_tags && off + 2 <= i->tags_len; off += 2 + n) {
 		n = dns_get16(i->tags + off);
 		if (n == 0 || n > DNS_NAME_MAX)
 			continue;
-		memcpy(tag, i->tags + off + 2, n);
-		tag[n] = '\0';
-		for (b = 0; b < k && !has(&a->v->inst[b], tag); b++)
-			;
-		if (b == k && strlen(tag) == n)
-			add_names(a, name, tag);
+		m = VEC_ADD(list);
+		*m = (struct tagged){ i, i->tags + off + 2, n };
 	}
+}
+
+/* Adds the names of the first n instances. */
+static void
+add_members(struct adding *a, const char *name, size_t n, bool with_tags)
+{
+	struct tagged_list	 list = { 0 };
+	const struct tagged	*m;
+	char			 tag[DNS_NAME_MAX + 1];
+	size_t			 k;
+
+	for (k = 0; k < n; k++)
+		list_members(&list, &a->v->inst[k], with_tags);
+	if (list.n > 0)
+		qsort(list.item, list.n, sizeof(*list.item), compare_tags);
+	for (k = 0; k < list.n; k += a->n) {
+		a->members = m = &list.item[k];
+		a->n = 1;
+		while (k + a->n < list.n && compare_tags(m, m + a->n) == 0)
+			a->n++;
+		memcpy(tag, m->tag, m->tag_len);
+		tag[m->tag_len] = '\0';
+		add_names(a, name, m->tag_len > 0 ? tag : NULL);
+	}
+	free(list.item);
+}
+
+static size_t
+healthy_of(const struct answer_conf *c, const struct view *v)
+{
+	return c->only_passing ? v->npassing : v->nhealthy;
+}
+
+/* Every name of an instance has a copy of its TXT record. */
+static size_t
+weight_per_name(const struct answer_conf *c, const struct inst *i)
+{
+	return 1 + (c->service_txt ? i->about_len / 256u : 0);
+}
+
+size_t
+zone_weight(const struct answer_conf *c, const struct inst *i)
+{
+	size_t	off, names = 2;
+
+	for (off = 0; off + 2 <= i->tags_len; names++)
+		off += 2 + (size_t)dns_get16(i->tags + off);
+	return names * weight_per_name(c, i);
+}
+
+bool
+zone_fits(const struct answer_conf *c, const struct view *v)
+{
+	size_t	weight = 0;
+
+	for (size_t k = 0; k < v->n && weight <= ZONE_WEIGHT_MAX; k++)
+		weight += zone_weight(c, &v->inst[k]);
+	return weight <= ZONE_WEIGHT_MAX;
 }
 
 static void
 add_service(struct adding *a, const char *name)
 {
 	const struct inst	*i;
-	size_t			 k;
+	size_t			 k, n, weight = 0;
 
-	a->n = a->c->only_passing ? a->v->npassing : a->v->nhealthy;
-	add_names(a, name, NULL);
-	for (k = 0; k < a->n; k++) {
+	for (n = 0; n < healthy_of(a->c, a->v) && weight < ZONE_WEIGHT_MAX; n++)
+		weight += 2 * weight_per_name(a->c, &a->v->inst[n]);
+	add_members(a, name, n, zone_fits(a->c, a->v));
+	for (k = 0; k < n; k++) {
 		i = &a->v->inst[k];
-		add_tags(a, name, k);
 		if (!i->target_is_node && i->target_len > 0 &&
 		    (i->glue & (INST_V4 | INST_V6)))
 			zone_add(a->z, a->part, i->target, i->target_len,
