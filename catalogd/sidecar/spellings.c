@@ -20,18 +20,27 @@ struct keys {
 	char	*exact, *folded;
 };
 
+char *
+spellings_key(const char *caller, const char *name, bool fold)
+{
+	char *key;
+
+	xasprintf(&key, "%zu %s %s", strlen(str_or(caller, "")),
+	    str_or(caller, ""), str_or(name, ""));
+	for (char *p = key; fold && *p != '\0'; p++)
+		*p = (char)tolower((unsigned char)*p);
+	return key;
+}
+
 static struct keys
 keys_of(const struct sidecar *sidecar, size_t i)
 {
-	const char	*service = str_or(sidecar->service, "");
-	struct keys	 keys;
+	const char *name = sidecar->upstreams.item[i].name;
 
-	xasprintf(&keys.exact, "%zu %s %s", strlen(service), service,
-	    str_or(sidecar->upstreams.item[i].name, ""));
-	keys.folded = xstrdup(keys.exact);
-	for (char *p = keys.folded; *p != '\0'; p++)
-		*p = (char)tolower((unsigned char)*p);
-	return keys;
+	return (struct keys){
+		.exact = spellings_key(sidecar->service, name, false),
+		.folded = spellings_key(sidecar->service, name, true)
+	};
 }
 
 /* Counts an upstream, or returns false if its spelling is one too many. */

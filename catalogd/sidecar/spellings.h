@@ -12,6 +12,9 @@
 
 struct spellings;
 
+/* Returns a text that identifies the pair, and that must be freed. */
+char *spellings_key(const char *caller, const char *name, bool fold);
+
 struct spellings *spellings_new(void);
 void spellings_free(struct spellings *);
 

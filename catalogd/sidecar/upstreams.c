@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "catalogd/mirror/list.h"
+#include "catalogd/sidecar/spellings.h"
 #include "catalogd/sidecar/upstreams.h"
+#include "common/base/budget.h"
 #include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
@@ -24,6 +26,11 @@
 #define BYTE_WORK	4	/* more, for each byte of the instance */
 /* Decoded bytes and allowed comparisons that end a turn: up to 10 ms. */
 #define TURN_WORK	400000
+/*
+ * The tables with a filter that one service may cause for one destination.  An
+ * upstream whose chain fails keeps its subsets, so each could have its own.
+ */
+#define SUBSETS_MAX	32
 
 /* A row of a table.  It exists while it is due or has an address. */
 struct row {
@@ -39,6 +46,7 @@ struct upstream {
 	struct upstreams	*all;
 	struct feed		*feed;
 	const struct upstream_target *target;	/* borrowed from the feed */
+	const char		*caller;	/* the same */
 	struct list_reader	*reader;
 	struct table		*table;		/* NULL: it has no copy */
 };
@@ -50,6 +58,7 @@ struct table {
 	struct upstreams	*all;
 	struct upstream_target	 target;	/* only selects the rows */
 	struct filter		*filter;	/* NULL: none, or not compiled */
+	char			*owner;		/* in subsets, or NULL */
 	char			*error;		/* the filter is not valid */
 	struct list_reader	*reader;
 	LIST_HEAD(, upstream)	 users;
@@ -67,6 +76,7 @@ struct table {
 struct upstreams {
 	const struct sidecar_env	*env;
 	RB_HEAD(upstream_tables, table)	 tables;	/* by copy and subset */
+	struct budget			*subsets;	/* only counts */
 	uint64_t			 last_number;
 	struct fair_queue		*turns;	/* tables, by service */
 	struct ev_timer			*timer;
@@ -326,6 +336,7 @@ on_rows_failed(enum call_status status, const char *error, void *arg)
 	(void)arg;
 }
 
+/* Returns NULL if the caller has too many subsets of the service. */
 static struct table *
 table_new(struct upstream *u, uint64_t copy)
 {
@@ -333,8 +344,19 @@ table_new(struct upstream *u, uint64_t copy)
 		.row = on_row, .current = on_rows_current,
 		.failed = on_rows_failed
 	};
-	struct table			*t = xcalloc(1, sizeof(*t));
+	struct table			*t;
+	char				*owner = NULL;
 
+	if (!str_empty(u->target->filter)) {
+		owner = spellings_key(u->caller, u->target->service, true);
+		if (budget_used_by(u->all->subsets, owner) >= SUBSETS_MAX) {
+			free(owner);
+			return NULL;
+		}
+		budget_charge(u->all->subsets, owner, 1);
+	}
+	t = xcalloc(1, sizeof(*t));
+	t->owner = owner;
 	TAILQ_INIT(&t->due);
 	t->copy = copy;
 	t->all = u->all;
@@ -361,6 +383,9 @@ table_free(struct table *t)
 		send_rows(t, &t->unsent);
 	schema_clear(&upstream_target_schema, &t->target);
 	filter_free(t->filter);
+	if (t->owner != NULL)
+		budget_release(t->all->subsets, t->owner, 1);
+	free(t->owner);
 	free(t->error);
 	free(t);
 }
@@ -387,8 +412,9 @@ join_table(struct upstream *u, uint64_t copy)
 	if ((t = RB_FIND(upstream_tables, &u->all->tables, &wanted)) == NULL)
 		t = table_new(u, copy);
 	u->table = t;
-	LIST_INSERT_HEAD(&t->users, u, entry);
-	feed_table(u->feed, t->filled ? t->unsent.table : 0);
+	if (t != NULL)
+		LIST_INSERT_HEAD(&t->users, u, entry);
+	feed_table(u->feed, t != NULL && t->filled ? t->unsent.table : 0);
 }
 
 static void
@@ -401,7 +427,10 @@ on_current(const struct query_meta *meta, void *arg)
 		feed_confirmed(u->feed);
 	if (u->table == NULL || u->table->copy != list_copy_id(u->reader))
 		join_table(u, list_copy_id(u->reader));
-	if (u->table->error != NULL)
+	if (u->table == NULL)
+		feed_failed(u->feed, "this service uses too many of its "
+		    "subsets; remove some, and register the sidecar again");
+	else if (u->table->error != NULL)
 		feed_failed(u->feed, u->table->error);
 }
 
@@ -436,6 +465,7 @@ upstreams_subscribe(struct upstreams *all, struct feed *feed,
 	u->all = all;
 	u->feed = feed;
 	u->target = request->target;
+	u->caller = request->caller;
 	u->reader = list_follow(all->env->lists, &query, &ops, u);
 	return u;
 }
@@ -474,6 +504,7 @@ upstreams_new(const struct sidecar_env *env)
 	struct upstreams *all = xcalloc(1, sizeof(*all));
 
 	all->env = env;
+	all->subsets = budget_new(0);
 	all->turns = fair_queue_new();
 	all->timer = ev_timer_new(env->ev, on_turn, all);
 	return all;
@@ -484,5 +515,6 @@ upstreams_free(struct upstreams *all)
 {
 	ev_timer_free(all->timer);
 	fair_queue_free(all->turns);
+	budget_free(all->subsets);
 	free(all);
 }

@@ -39,6 +39,16 @@ end_table(struct engine *engine, struct engine_table *open)
 	free(open);
 }
 
+/* Returns the second table, which may be the first, with a sample of the first. */
+static struct instance_table *
+keep_sample(struct engine *engine, const struct instance_table *from,
+    struct instance_table *to)
+{
+	instance_table_freeze(to,
+	    balance_sample(instance_table_list(from), &engine->rng));
+	return to;
+}
+
 void
 engine_change_table(struct engine *engine, const struct sidecar_rows *change)
 {
@@ -54,8 +64,11 @@ engine_change_table(struct engine *engine, const struct sidecar_rows *change)
 	}
 	instance_table_apply(open->table, &change->rows);
 	engine->status_version++;
-	if (change->last)
-		end_table(engine, open);
+	if (!change->last)
+		return;
+	/* Each upstream could keep another table that has ended. */
+	(void)keep_sample(engine, open->table, open->table);
+	end_table(engine, open);
 }
 
 void
@@ -106,7 +119,6 @@ inherit(struct engine *engine, const struct upstream_target *target,
 {
 	const struct upstream_target	*was;
 	struct instance_table		*table;
-	struct sidecar_instance_vec	 sample;
 
 	for (size_t i = 0; former->upstream != NULL && i < former->tables->n;
 	    i++) {
@@ -116,11 +128,7 @@ inherit(struct engine *engine, const struct upstream_target *target,
 			continue;
 		if (find_table(engine, was->table) == NULL)
 			return instance_table_ref(table);
-		sample = balance_sample(instance_table_list(table),
-		    &engine->rng);
-		table = instance_table_of(&sample);
-		sidecar_instances_clear(&sample);
-		return table;
+		return keep_sample(engine, table, instance_table_new());
 	}
 	return NULL;
 }

@@ -446,7 +446,7 @@ feed_failed(struct feed *feed, const char *error)
 	    (err_is_denial(error) || err_is_query_not_found(error)))
 		drop_result(feed, error);
 	mark_failed(feed);
-	xasprintf(&problem, "cannot obtain %s %s: %s",
+	xasprintf(&problem, "cannot obtain %s %s: %.1000s",
 	    subjects[feed->request.kind], feed->request.name, error);
 	if (strcmp(problem, str_or(feed->problem, "")) != 0)
 		log_warnx("%s: %s; will retry", owner_of(feed), problem);
@@ -505,7 +505,7 @@ add_feed(struct follower *f, enum feed_kind kind,
 	feed->target = target;
 	feed->request = (struct feed_request){
 		.kind = kind, .name = f->state.service, .datacenter = "",
-		.token = f->token
+		.caller = f->state.service, .token = f->token
 	};
 	if (kind == FEED_SERVICE) {
 		feed->request.name = target->service;

@@ -39,6 +39,7 @@ struct feed_request {
 	const char	*name;
 	const char	*datacenter;	/* empty: this one */
 	const struct upstream_target *target;	/* of a FEED_SERVICE */
+	const char	*caller;	/* the follower's service, or NULL */
 	const char	*token;		/* the follower's; NULL for the roots */
 	uint64_t	 index;		/* 0: do not block */
 	uint64_t	 history_id;	/* as in QUERY_OPTIONS */

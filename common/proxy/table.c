@@ -119,16 +119,24 @@ instance_table_ref(struct instance_table *table)
 }
 
 void
-instance_table_unref(struct instance_table *table)
+instance_table_freeze(struct instance_table *table,
+    struct sidecar_instance_vec instances)
 {
 	struct slot *slot, *next;
 
-	if (table == NULL || --table->refs > 0)
-		return;
 	RB_FOREACH_SAFE(slot, instance_slots, &table->slots, next) {
 		RB_REMOVE(instance_slots, &table->slots, slot);
 		free(slot);
 	}
 	sidecar_instances_clear(&table->instances);
+	table->instances = instances;
+}
+
+void
+instance_table_unref(struct instance_table *table)
+{
+	if (table == NULL || --table->refs > 0)
+		return;
+	instance_table_freeze(table, (struct sidecar_instance_vec){ 0 });
 	free(table);
 }

@@ -23,6 +23,9 @@ void instance_table_unref(struct instance_table *);
  */
 void instance_table_apply(struct instance_table *,
     const struct sidecar_instance_vec *rows);
+/* Takes the instances in place of all others.  No row may be applied later. */
+void instance_table_freeze(struct instance_table *,
+    struct sidecar_instance_vec);
 /* The instances are in no order, and are borrowed until the next change. */
 const struct sidecar_instance_vec *instance_table_list(
     const struct instance_table *);

@@ -58,6 +58,7 @@ struct world {
 
 	const char		*destination;	/* of new sidecars; NULL: db */
 	const char		*filter;	/* of every target */
+	size_t			 next_subset;	/* if not 0, each has its own */
 	char			*notes;		/* of each instance of db */
 	size_t			 repeats;	/* more upstreams to the same */
 	struct feed		*feed;		/* of the last subscription */
@@ -255,9 +256,12 @@ on_fetch_cancel(void *request)
 static void *
 on_subscribe(struct feed *feed, const struct feed_request *request, void *arg)
 {
-	struct world *w = arg;
+	struct world	 *w = arg;
+	char		**filter = (char **)(uintptr_t)&request->target->filter;
 
-	str_set((char **)(uintptr_t)&request->target->filter, w->filter);
+	str_set(filter, w->filter);
+	if (w->next_subset > 0)
+		*filter = text_of("Service.Port != ", w->next_subset++);
 	w->feed = feed;
 	return upstreams_subscribe(w->upstreams, feed, request);
 }
@@ -543,6 +547,45 @@ has_invalid_filter(const struct follower *f)
 	return found;
 }
 
+/* Returns how many upstreams get a table, if each has its own subset. */
+static size_t
+subsets_of(struct world *w, size_t sidecar, const char *service)
+{
+	const struct sidecar		*state;
+	const struct upstream_target	*target;
+	size_t				 served, failed;
+
+	w->service = service;
+	register_sidecar(w, sidecar);
+	do {
+		unit_loop(w->env.ev, 5);
+		state = follower_state(w->followers[sidecar]);
+		served = failed = 0;
+		for (size_t i = 0; state != NULL && i <= w->repeats; i++) {
+			target = state->upstreams.item[i].targets.item;
+			served += target != NULL && target->table != 0;
+			failed += target != NULL && target->failed;
+		}
+	} while (served + failed <= w->repeats);
+	return served;
+}
+
+START_TEST(each_service_has_a_limit_on_subsets)
+{
+	struct world w;
+
+	setup(&w);
+	converge(&w);
+	w.next_subset = 1;
+	w.repeats = 39;
+	ck_assert_uint_eq(subsets_of(&w, 0, "ads"), 32);
+	ck_assert_uint_eq(subsets_of(&w, 2, "ads"), 0);
+	ck_assert_uint_eq(subsets_of(&w, 0, "web"), 32);
+	ck_assert_uint_eq(subsets_of(&w, 2, "ads"), 32);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(a_filter_is_compiled_in_its_turn_and_its_error_is_shared)
 {
 	struct world w;
@@ -638,7 +681,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
     states_and_rows_wait_for_a_congested_link,
-    a_change_is_one_row_for_each_copy,
+    a_change_is_one_row_for_each_copy, each_service_has_a_limit_on_subsets,
     failover_has_a_budget_for_each_service_and_destination,
     a_denial_is_one_state_for_each_sidecar,
     the_loss_of_a_table_is_reported_before_further_rows,

@@ -530,7 +530,11 @@ START_TEST(a_lost_table_is_not_copied_whole)
 	}
 	use_table(&w, "web", w.web, 1);
 	use_table(&w, "web", w.web, 0);
+	use_table(&w, "api", w.api, 1);
+	engine_change_table(w.near,
+	    &(struct sidecar_rows){ .table = 1, .last = true });
 	ck_assert(carries(&w, call(&w, w.web)));
+	ck_assert(carries(&w, call(&w, w.api)));
 	TAILQ_FOREACH(sidecar, &w.near->sidecars, entry)
 		ck_assert_uint_le(instance_table_list(sidecar->tables->of[0])->n,
 		    BALANCE_SAMPLE);
