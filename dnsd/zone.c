@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/siphash.h"
 #include "common/base/util.h"
 #include "dnsd/zone.h"
 
@@ -24,7 +25,7 @@ struct zone {
 	uint64_t	  serial;
 	uint64_t	  oldest;	/* whose difference is known */
 	unsigned	  pins;
-	uint64_t	  seed;
+	uint64_t	  secret[2];
 };
 
 static void
@@ -48,7 +49,7 @@ resize(struct zone *z, size_t n)
 static struct zone_rr *
 intern(struct zone *z, const uint8_t *wire, size_t len)
 {
-	uint64_t	 h = hash_bytes(wire, len, z->seed);
+	uint64_t	 h = siphash(z->secret, wire, len, false);
 	struct zone_rr	*r;
 
 	for (r = z->bucket[h & (z->nbuckets - 1)]; r != NULL; r = r->next)
@@ -273,7 +274,7 @@ zone_new(uint64_t seed)
 	TAILQ_INIT(&z->live);
 	TAILQ_INIT(&z->gone);
 	TAILQ_INIT(&z->touched);
-	z->seed = seed;
+	z->secret[0] = seed;
 	resize(z, BUCKETS_MIN);
 	return z;
 }

@@ -1,9 +1,9 @@
 /* The store of identities.  swim.c knows which members are alive. */
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/addr.h"
+#include "common/base/siphash.h"
 #include "common/base/util.h"
 #include "gossipd/swim/ident.h"
 
@@ -163,58 +163,10 @@ idents_bound(const struct idents *s)
 	return s->n;
 }
 
-static uint64_t
-rotl(uint64_t x, unsigned n)
-{
-	return x << n | x >> (64 - n);
-}
-
-static void
-sip_round(uint64_t v[4])
-{
-	v[0] += v[1];
-	v[2] += v[3];
-	v[1] = rotl(v[1], 13) ^ v[0];
-	v[3] = rotl(v[3], 16) ^ v[2];
-	v[0] = rotl(v[0], 32);
-	v[2] += v[1];
-	v[0] += v[3];
-	v[1] = rotl(v[1], 17) ^ v[2];
-	v[3] = rotl(v[3], 21) ^ v[0];
-	v[2] = rotl(v[2], 32);
-}
-
-/*
- * SipHash-1-3 of the name in lower case.  The key is secret, so a peer does not
- * know which bucket a name goes to.
- */
 static uint32_t
 name_hash(const struct idents *s, struct span name)
 {
-	uint64_t	v[4] = {
-		s->key[0] ^ 0x736f6d6570736575ull,
-		s->key[1] ^ 0x646f72616e646f6dull,
-		s->key[0] ^ 0x6c7967656e657261ull,
-		s->key[1] ^ 0x7465646279746573ull
-	}, word;
-	size_t		at, n, k;
-	int		i;
-
-	for (at = 0; at <= name.n; at += 8) {
-		n = name.n - at;
-		word = 0;
-		for (k = 0; k < n && k < 8; k++)
-			word |= (uint64_t)tolower(name.p[at + k]) << (8 * k);
-		if (n < 8)
-			word |= (uint64_t)name.n << 56;
-		v[3] ^= word;
-		sip_round(v);
-		v[0] ^= word;
-	}
-	v[2] ^= 0xff;
-	for (i = 0; i < 3; i++)
-		sip_round(v);
-	return (uint32_t)(v[0] ^ v[1] ^ v[2] ^ v[3]);
+	return (uint32_t)siphash(s->key, name.p, name.n, true);
 }
 
 void

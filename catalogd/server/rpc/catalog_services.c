@@ -12,6 +12,7 @@
 #include "catalogd/server/core/result_rows.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/catalog.h"
+#include "common/base/siphash.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/filter/filter.h"
@@ -66,7 +67,7 @@ tag_set_add(struct tag_set *t, const char *tag)
 				tag_set_add(t, old[i]);
 		free(old);
 	}
-	at = (size_t)hash_bytes(tag, strlen(tag), 0) & (t->cap - 1);
+	at = (size_t)siphash_private(tag, strlen(tag)) & (t->cap - 1);
 	for (; t->slot[at] != NULL; at = (at + 1) & (t->cap - 1))
 		if (strcmp(t->slot[at], tag) == 0)
 			return false;
