@@ -125,7 +125,7 @@ host_glue(struct answering *a, const struct owner *o)
 	struct question		 q;
 	const struct view	*v;
 	struct tag_list		 tags;
-	size_t			 k, n, work, left = HOST_GLUE_MAX;
+	size_t			 k, n, left = HOST_GLUE_MAX;
 	bool			 wait = a->wait, fail = a->fail;
 
 	v = view_of(a, &q, o);
@@ -146,8 +146,5 @@ host_glue(struct answering *a, const struct owner *o)
 			left--;
 		}
 	}
-	work = k;
-	for (k = 0; tags.n > 0 && k < v->n; k++)
-		work += tags.n * (1 + (size_t)v->inst[k].tags_len);
-	return work;
+	return k;
 }

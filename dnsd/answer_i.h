@@ -62,6 +62,7 @@ struct answering {
 	bool			 sorted;	/* by sort_nearest() */
 	bool			 by_client;	/* it decides the order */
 	size_t			 limit;
+	uint64_t		 tag_work;	/* see charge_tags() */
 };
 
 /* answer_rr.c: each is false, and has written nothing, when it does not fit;
@@ -122,7 +123,7 @@ void put_cname(struct answering *, const struct owner *, const struct inst *,
     uint32_t ttl, unsigned depth);
 /*
  * Writes the addresses of an SRV target that is a name, if they are known.
- * Returns the work that this took, as instances and bytes of tags.
+ * Returns the number of instances that it has examined.
  */
 size_t host_glue(struct answering *, const struct owner *);
 

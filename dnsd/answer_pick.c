@@ -98,6 +98,27 @@ follow_absences(const struct answering *a, const struct owner *o, unsigned n)
 	while (--n > 0 && question_widen(&q));
 }
 
+#define TAG_WORK_MAX	1000000
+/* A service chooses the targets of its records, but its callers pay for them. */
+#define TARGET_FACTOR	10
+
+/* Returns the view, or fails the query if its tags are too many to search. */
+static const struct view *
+charge_tags(struct answering *a, const struct question *q, const struct view *v)
+{
+	struct tag_list	labels;
+
+	if (v == NULL || q->tag_len == 0)
+		return v;
+	tag_list_split(&labels, q, NULL);
+	a->tag_work += (uint64_t)labels.n * (v->n + v->ntags) *
+	    (q == &a->question ? 1 : TARGET_FACTOR);
+	if (a->tag_work <= TAG_WORK_MAX)
+		return v;
+	a->fail = true;
+	return NULL;
+}
+
 static const struct view *
 lookup_service(struct answering *a, struct question *q, const struct owner *o)
 {
@@ -105,7 +126,8 @@ lookup_service(struct answering *a, struct question *q, const struct owner *o)
 
 	if (q->tag_len == 0)
 		return lookup(a, VIEW_SERVICE, q->name, q->name_len);
-	if (service_choose(q, presence, &s, NULL) != SERVICE_PRESENT)
+	if (service_choose(q, presence, &s, NULL) != SERVICE_PRESENT ||
+	    charge_tags(a, q, s.view) == NULL)
 		return NULL;
 	/* Queries with invented tags must not fill the table of views. */
 	if (s.tried > 1 && a->env->follow_absence != NULL &&
@@ -120,7 +142,8 @@ lookup_question(struct answering *a, struct question *q, const struct owner *o)
 	if (q->kind == Q_SERVICE)
 		return lookup_service(a, q, o);
 	if (q->kind == Q_CONNECT)
-		return lookup(a, VIEW_CONNECT, q->name, q->name_len);
+		return charge_tags(a, q,
+		    lookup(a, VIEW_CONNECT, q->name, q->name_len));
 	if (q->kind == Q_QUERY)
 		return lookup(a, VIEW_QUERY, q->name, q->name_len);
 	if (q->kind == Q_NODE)

@@ -9,7 +9,7 @@
 #include "dnsd/answer_i.h"
 
 #define SRV_RECORDS_MAX	4096	/* more than fit into a message */
-#define GLUE_WORK_MAX	1000000	/* of host_glue(), for one answer */
+#define GLUE_WORK_MAX	100000	/* instances examined for one answer */
 
 /*
  * A hash set of the targets and ports in an answer for a named port.  For the

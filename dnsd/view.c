@@ -357,6 +357,7 @@ number_all(struct view *v)
 
 	for (i = 0; i < v->n; i++) {
 		view_ids_add(ids, &v->inst[i]);
+		v->ntags += inst_count_tags(&v->inst[i]);
 		v->nhosts += (v->inst[i].has & INST_HOST) != 0;
 	}
 	v->nids = v->n;
@@ -526,6 +527,16 @@ inst_named_port(const struct inst *i, const uint8_t *label)
 		if (dns_name_equal(p, *p + 1u, label, *label + 1u))
 			return dns_get16(p + 1 + *p);
 	return 0;
+}
+
+size_t
+inst_count_tags(const struct inst *i)
+{
+	size_t	n = 0;
+
+	for (size_t off = 0; off < i->tags_len; n++)
+		off += 2 + (size_t)dns_get16(i->tags + off);
+	return n;
 }
 
 bool

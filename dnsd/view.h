@@ -70,6 +70,7 @@ struct view {
 					a prepared query's, judged by it */
 	size_t		 nids;		/* the IDs of inst[] are below this */
 	size_t		 nhosts;	/* instances with INST_HOST */
+	size_t		 ntags;		/* of all instances */
 	struct inst	*inst;
 	struct view_rows *rows;		/* NULL until the first change */
 	struct topology	*map;		/* VIEW_COORDS, which has no inst[] */
@@ -97,6 +98,7 @@ uint8_t *inst_init(struct inst *, const struct msg_view *,
 const char *inst_service_id(const struct inst *);
 /* Returns the number of the port whose name is that DNS label, or 0. */
 uint16_t inst_named_port(const struct inst *, const uint8_t *label);
+size_t inst_count_tags(const struct inst *);
 /* True if the instance has that tag (folded, len > 0). */
 bool inst_has_tag(const struct inst *, const char *tag, size_t len);
 /* Returns the length of its longest tag that is the first labels, or 0. */

@@ -87,6 +87,7 @@ remove_instance(struct view *v, uint32_t row_id)
 	size_t		 gap = row->position;
 
 	view_ids_remove(v->rows->ids, &v->inst[gap]);
+	v->ntags -= inst_count_tags(&v->inst[gap]);
 	v->nhosts -= (v->inst[gap].has & INST_HOST) != 0;
 	for (unsigned h = v->inst[gap].health; h <= VIEW_CRITICAL; h++)
 		gap = fill_gap(v, gap, --*group_end(v, h));
@@ -105,6 +106,7 @@ add_instance(struct view *v, const struct msg_view *m,
 	if (v->n == v->rows->cap)
 		grow(v);
 	view_ids_add(v->rows->ids, &i);
+	v->ntags += inst_count_tags(&i);
 	v->nhosts += (i.has & INST_HOST) != 0;
 	v->n++;
 	for (unsigned h = VIEW_CRITICAL; h > i.health; h--)

@@ -231,11 +231,7 @@ weight_per_name(const struct answer_conf *c, const struct inst *i)
 size_t
 zone_weight(const struct answer_conf *c, const struct inst *i)
 {
-	size_t	off, names = 2;
-
-	for (off = 0; off + 2 <= i->tags_len; names++)
-		off += 2 + (size_t)dns_get16(i->tags + off);
-	return names * weight_per_name(c, i);
+	return (2 + inst_count_tags(i)) * weight_per_name(c, i);
 }
 
 bool
