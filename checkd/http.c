@@ -233,18 +233,27 @@ own_header(const struct http_probe *p, const char *name)
 	return NULL;
 }
 
+/* A request repeats a header's name for each value. */
+#define REQUEST_HEADERS_MAX	(256 * 1024)
+#define FIELD_OVERHEAD		32
+
 /* Returns what is wrong with the headers of the definition, or NULL. */
 static const char *
 header_error(const struct strsmap *h)
 {
-	size_t	 i, k;
+	size_t	 i, k, size = 0;
 
 	for (i = 0; i < h->n; i++) {
 		if (!is_token(h->item[i].key))
 			return "net/http: invalid header field name";
-		for (k = 0; k < h->item[i].val.n; k++)
+		for (k = 0; k < h->item[i].val.n; k++) {
 			if (!is_value(h->item[i].val.item[k]))
 				return "net/http: invalid header field value";
+			size += FIELD_OVERHEAD + strlen(h->item[i].key) +
+			    strlen(str_or(h->item[i].val.item[k], ""));
+			if (size > REQUEST_HEADERS_MAX)
+				return "the request's headers exceed 256 KiB";
+		}
 	}
 	return NULL;
 }

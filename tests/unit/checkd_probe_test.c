@@ -470,6 +470,11 @@ START_TEST(http_request_is_as_configured)
 	ck_assert_ptr_nonnull(strstr(w.output, "GET /head HTTP/1.1\r\n"));
 	ck_assert_ptr_nonnull(strstr(w.output, "\r\nX-Key: two\r\n"));
 	ck_assert_ptr_null(strstr(w.output, "the body"));
+	/* The name counts for each value. */
+	for (int i = 0; i < 8000; i++)
+		strs_add(&c.header.item[0].val, "");
+	http(&w, &c, "/head");
+	ck_assert(ends_with(w.output, "headers exceed 256 KiB"));
 	/* A header cannot smuggle another. */
 	free(c.header.item[0].val.item[0]);
 	c.header.item[0].val.item[0] = xstrdup("one\r\nEvil: yes");
