@@ -13,6 +13,7 @@
 
 #include "apid/http/handshake.h"
 #include "common/base/util.h"
+#include "common/net/tls_intake.h"
 
 enum phase { ACCEPTED, SUSPENDED, STEPPING, DONE };
 
@@ -24,6 +25,7 @@ struct https_handshake {
 	struct ev_io				*io;	/* awaits input */
 	const struct https_handshake_ops	*ops;
 	void					*arg;
+	size_t					 intake;
 	enum phase				 phase;
 	int					 fd;
 };
@@ -57,7 +59,7 @@ pull(gnutls_transport_ptr_t arg, void *p, size_t len)
 	ssize_t			 n;
 
 	if (h->phase == STEPPING || h->phase == DONE) {
-		n = recv(h->fd, p, len, MSG_DONTWAIT);
+		n = tls_intake_recv(&h->intake, h->fd, p, len);
 		if (h->phase == DONE || n != -1 || errno != EAGAIN)
 			return n;
 	}
@@ -125,6 +127,13 @@ bool
 https_handshake_running(const struct https_handshake *h)
 {
 	return h != NULL && h->phase != DONE;
+}
+
+void
+https_handshake_saw_data(struct https_handshake *h)
+{
+	if (h != NULL)
+		h->intake = 0;
 }
 
 void

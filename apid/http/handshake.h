@@ -28,6 +28,8 @@ struct https_handshake *https_handshake_new(struct ev *, struct handshakes *,
     struct MHD_Connection *, const struct https_handshake_ops *, void *arg);
 /* These accept NULL.  Nothing else may watch the socket during a handshake. */
 bool https_handshake_running(const struct https_handshake *);
+/* Call this for each part of a request; see common/net/tls_intake.h. */
+void https_handshake_saw_data(struct https_handshake *);
 void https_handshake_free(struct https_handshake *);
 
 #endif

@@ -22,6 +22,7 @@
 
 #include "apid/http/caller.h"
 #include "apid/http/conn_int.h"
+#include "apid/http/handshake.h"
 #include "apid/http/header_check.h"
 #include "apid/http/peer.h"
 #include "apid/http/reply.h"
@@ -484,15 +485,17 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 	struct listener	*l = arg;
 	struct request	*r = *con_cls;
 	void		*mark = *con_cls;
-	struct conn	*c;
+	struct conn	*c = conn_of(conn);
 	size_t		 n;
 	unsigned long long length;
 
+	if (c != NULL)
+		https_handshake_saw_data(c->handshake);
 	if (is_mark(mark)) {
 		if (refuse_uncertified(l, conn))
 			return MHD_NO;
 		*con_cls = r = request_new(l, conn, url, method);
-		if ((c = conn_of(conn)) != NULL)
+		if (c != NULL)
 			c->r = r;
 		/* With ACLs, begin() decides by the token. */
 		if (((!l->apid->http.acl || is_streamed(r)) &&

@@ -13,6 +13,7 @@
 #include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/net/tls_intake.h"
 #include "common/proxy/mtls.h"
 #include "common/proxy/session_cache.h"
 
@@ -45,6 +46,7 @@ struct session {
 	struct wbuf		 out;		/* records; see push() */
 	size_t			 out_sent;	/* bytes of them */
 	size_t			 taken;		/* bytes of data in them */
+	size_t			 intake;	/* see tls_intake.h */
 	uint64_t		 peer;		/* in the cache; 0 if inbound */
 	int			 fd;
 	bool			 owes_ticket;
@@ -357,6 +359,14 @@ flush(struct session *s)
 	return 0;
 }
 
+static ssize_t
+pull(gnutls_transport_ptr_t arg, void *p, size_t len)
+{
+	struct session *s = arg;
+
+	return tls_intake_recv(&s->intake, s->fd, p, len);
+}
+
 static void
 layer_attach(void *arg, int fd)
 {
@@ -364,6 +374,8 @@ layer_attach(void *arg, int fd)
 
 	s->fd = fd;
 	gnutls_transport_set_int(s->tls, fd);
+	gnutls_transport_set_ptr2(s->tls, s, gnutls_transport_get_ptr(s->tls));
+	gnutls_transport_set_pull_function(s->tls, pull);
 }
 
 static int
@@ -374,8 +386,7 @@ layer_handshake(void *arg)
 
 	if ((status = gnutls_handshake(s->tls)) == 0 &&
 	    (status = end_handshake(s)) == 0) {
-		gnutls_transport_set_ptr2(s->tls,
-		    gnutls_transport_get_ptr(s->tls), s);
+		gnutls_transport_set_ptr(s->tls, s);
 		gnutls_transport_set_push_function(s->tls, push);
 		return 0;
 	}
@@ -396,6 +407,8 @@ layer_read(void *arg, void *p, size_t len)
 	struct session	*s = arg;
 	ssize_t		 n = gnutls_record_recv(s->tls, p, len);
 
+	if (n > 0)
+		s->intake = 0;
 	return n >= 0 ? n : layer_status(s, (int)n);
 }
 
