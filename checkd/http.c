@@ -342,6 +342,9 @@ send_request(struct http_probe *p)
 
 /* ---- the answer ---- */
 
+/* Each relative redirect can add to the URL. */
+#define REDIRECT_MAX	8192
+
 static void
 on_redirect(struct http_probe *p)
 {
@@ -364,6 +367,8 @@ on_redirect(struct http_probe *p)
 		http_fail(p, location, "stopped after 10 redirects");
 	else if (next == NULL)
 		http_fail(p, p->target.url, "failed to parse Location header");
+	else if (strlen(location) > REDIRECT_MAX || strlen(next) > REDIRECT_MAX)
+		http_fail(p, p->target.url, "the redirect's URL exceeds 8 KiB");
 	else {
 		request_clear(p);
 		request(p, next);

@@ -2,11 +2,15 @@
  * Which kind of probe a check asks for.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "checkd/outcome.h"
 #include "checkd/probe.h"
+
+/* Room in an output for the text around a body, such as a URL or an error. */
+#define OUTPUT_EXTRA	4096
 
 struct probe {
 	const struct probe_kind	*kind;
@@ -14,6 +18,7 @@ struct probe {
 	struct ev_job		*none;		/* tells that nothing ran */
 	probe_fn		*fn;
 	void			*arg;
+	size_t			 output_max;	/* including that room */
 };
 
 uint64_t
@@ -45,10 +50,14 @@ on_end(const char *status, const char *output, void *arg)
 {
 	struct probe	*p = arg;
 	probe_fn	*fn = p->fn;
+	char		*cut = NULL;
 
+	if (output != NULL && strlen(output) > p->output_max)
+		xasprintf(&cut, "%.*s ...", (int)p->output_max, output);
 	arg = p->arg;
 	probe_free(p);
-	fn(status, output, arg);
+	fn(status, cut != NULL ? cut : output, arg);
+	free(cut);
 }
 
 static void
@@ -79,6 +88,7 @@ probe_start(struct prober *pr, const struct msg_check *c, probe_fn *fn,
 		max = OUTPUT_DEFAULT;
 	if (max > OUTPUT_MAX)
 		max = OUTPUT_MAX;
+	p->output_max = (size_t)max + OUTPUT_EXTRA;
 	p->fn = fn;
 	p->arg = arg;
 	if (c->kind < NELEM(kinds) && (p->kind = kinds[c->kind]) != NULL)

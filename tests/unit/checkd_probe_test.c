@@ -56,6 +56,13 @@ respond(int fd, const char *path, const char *head)
 	else if (strcmp(path, "/loop") == 0)
 		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
 		    "Location: /loop\r\nContent-Length: 0\r\n\r\n");
+	else if (strcmp(path, "/long") == 0)
+		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
+		    "Location: /%08200d\r\nContent-Length: 0\r\n\r\n", 0);
+	else if (strcmp(path, "/wordy") == 0)
+		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
+		    "Location: http://127.0.0.1:1/%08000d\r\n"
+		    "Content-Length: 0\r\n\r\n", 0);
 	else if (strcmp(path, "/away") == 0)
 		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
 		    "Location: /head\r\nContent-Length: 0\r\n\r\n");
@@ -496,6 +503,12 @@ START_TEST(http_keeps_the_end_of_a_long_body)
 	http(&w, &c, "/big");
 	ck_assert(ends_with(w.output,
 	    "200 OK Output: 000000798\n000000799\n"));
+	/* A server cannot enlarge the output with a redirect either. */
+	c.follow_redirects = true;
+	http(&w, &c, "/long");
+	ck_assert(ends_with(w.output, "URL exceeds 8 KiB"));
+	http(&w, &c, "/wordy");
+	ck_assert_uint_eq(strlen(w.output), 20 + 4096 + strlen(" ..."));
 	schema_clear(&msg_check_schema, &c);
 	world_clear(&w);
 }
