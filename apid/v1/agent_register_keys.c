@@ -313,19 +313,19 @@ ports_are_valid(const struct json *list)
 
 /*
  * An invalid list with a single port number becomes the service's Port, because
- * version 0.5 accepted it.  Any other list stays.
+ * version 0.5 accepted it.  Any other list stays.  Takes and returns the member
+ * Port, or NULL.
  */
-static void
-port_of_ports(struct json *service, struct json *ports)
+static struct json *
+port_of_ports(struct json *port, struct json *ports)
 {
-	struct json	*port = member(service, "Port");
 	const char	*only = only_port(ports);
 	char		*number;
 
 	if (only == NULL || (port != NULL && port->type == JSON_NUMBER &&
 	    strcmp(port->str, "0") != 0 && strcmp(port->str, only) != 0) ||
 	    ports_are_valid(ports))
-		return;
+		return port;
 	number = xstrdup(only);
 	json_free(ports->child);	/* an empty list is dropped */
 	ports->child = ports->last = NULL;
@@ -336,6 +336,7 @@ port_of_ports(struct json *service, struct json *ports)
 	port->type = JSON_NUMBER;
 	json_set_str(port, number);
 	free(number);
+	return port;
 }
 
 /* In the catalog, Consul ignores unknown keys of a check's definition. */
@@ -395,13 +396,13 @@ move_thresholds(struct json *check)
 static void
 newer_below(struct json *tree, const char *in)
 {
-	struct json	*k;
+	struct json	*k, *port = member(tree, "Port");
 
 	/* A key may be there twice. */
 	for (k = tree->type == JSON_OBJECT ? tree->child : NULL; k != NULL;
 	    k = k->next)
 		if (is_key(k->key, "Ports"))
-			port_of_ports(tree, k);
+			port = port_of_ports(port, k);
 	move_thresholds(tree);
 	drop(tree, in, in != NULL && strcasecmp(in, "Definition") == 0 ?
 	    is_unknown : is_newer);

@@ -14,6 +14,7 @@
 #include "common/model/sidecar_def.h"
 #include "common/proxy/describe.h"
 #include "common/schema/walk.h"
+#include "common/types/limits.h"
 
 #define LISTENING_INTERVAL_NS	(10 * NS_PER_S)
 
@@ -183,6 +184,14 @@ agent_sidecar_def(struct agent *a, const struct service_def *service,
 		    "1 error occurred:\n\t* %s\n\n", why);
 	if (rc == 0)
 		return 0;
+	/* Each of its checks has a copy, which no quota counts. */
+	if (strlen(str_or(sidecar->token, "")) > LIMITS_NAME_MAX &&
+	    !str_equal(sidecar->token, service->token)) {
+		schema_clear(&service_def_schema, sidecar);
+		return def_error(err, CALL_INVALID, "Bad request: Invalid "
+		    "SidecarService: Token is longer than %d bytes",
+		    LIMITS_NAME_MAX);
+	}
 	if (sidecar->port == 0 && str_empty(sidecar->socket_path) &&
 	    (sidecar->port = choose_port(a, sidecar, service)) == 0) {
 		schema_clear(&service_def_schema, sidecar);

@@ -396,6 +396,18 @@ proxy_tree(const struct proxy_config *p)
 	return tree;
 }
 
+/* Returns the length of an encoded list, but at least 1, as for a lone object. */
+static size_t
+list_length(const struct bytes *list)
+{
+	struct rbuf	r;
+	size_t		n;
+
+	rb_init(&r, list->p, list->n);
+	n = mp_get_array(&r);
+	return n > 1 ? n : 1;
+}
+
 bool
 proxy_same(const struct proxy_config *a, const struct proxy_config *b)
 {
@@ -404,6 +416,10 @@ proxy_same(const struct proxy_config *a, const struct proxy_config *b)
 
 	if (schema_equal(&proxy_config_schema, a, b))
 		return true;
+	/* Translation makes an empty element hundreds of times larger. */
+	if (list_length(&a->upstreams) != list_length(&b->upstreams) ||
+	    list_length(&a->expose.paths) != list_length(&b->expose.paths))
+		return false;
 	x = proxy_tree(a);
 	y = proxy_tree(b);
 	same = x != NULL && y != NULL && tree_same(x, y);
