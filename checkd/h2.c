@@ -69,7 +69,7 @@ head_field(struct response *r, const char *name, const char *value)
 	    strspn(value, "0123456789") == 3)
 		r->code = strtol(value, NULL, 10);
 	else if (strcmp(name, "location") == 0 && r->location == NULL)
-		r->location = xstrdup(value);
+		xasprintf(&r->location, "%.*s", (int)RESPONSE_FIELD_MAX, value);
 }
 
 /* nghttp2 terminates the name and the value with a NUL. */

@@ -234,7 +234,7 @@ own_header(const struct http_probe *p, const char *name)
 }
 
 /* A request repeats a header's name for each value. */
-#define REQUEST_HEADERS_MAX	(256 * 1024)
+#define REQUEST_HEADERS_MAX	(64 * 1024)
 #define FIELD_OVERHEAD		32
 
 /* Returns what is wrong with the headers of the definition, or NULL. */
@@ -252,7 +252,7 @@ header_error(const struct strsmap *h)
 			size += FIELD_OVERHEAD + strlen(h->item[i].key) +
 			    strlen(str_or(h->item[i].val.item[k], ""));
 			if (size > REQUEST_HEADERS_MAX)
-				return "the request's headers exceed 256 KiB";
+				return "the request's headers exceed 64 KiB";
 		}
 	}
 	return NULL;

@@ -226,7 +226,7 @@ static size_t
 feed_line(struct h1 *h, const uint8_t *p, size_t n)
 {
 	const uint8_t	*nl = memchr(p, '\n', n);
-	size_t		 k = nl != NULL ? (size_t)(nl - p) + 1 : n;
+	size_t		 k = nl != NULL ? (size_t)(nl - p) + 1 : n, kept = k;
 	bool		 folded;
 
 	/* Of a body each line counts by itself. */
@@ -236,12 +236,14 @@ feed_line(struct h1 *h, const uint8_t *p, size_t n)
 		bad(h, "server response headers are too long");
 		return n;
 	}
-	if (h->line_len + k + 1 > h->line_cap) {
-		h->line_cap = h->line_len + k + 256;
+	if (h->line_len + k > RESPONSE_FIELD_MAX)
+		kept = RESPONSE_FIELD_MAX - h->line_len;
+	if (h->line_len + kept + 1 > h->line_cap) {
+		h->line_cap = h->line_len + kept + 256;
 		h->line = xrealloc(h->line, h->line_cap);
 	}
-	memcpy(h->line + h->line_len, p, k);
-	h->line_len += k;
+	memcpy(h->line + h->line_len, p, kept);
+	h->line_len += kept;
 	if (nl == NULL)
 		return k;
 	/* RFC 9112, 5.2: nothing that is looked for goes on in such a line. */

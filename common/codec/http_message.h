@@ -11,6 +11,8 @@
 
 /* The limit on the header fields of a response, in bytes. */
 #define RESPONSE_HEAD_MAX	(256u << 10)
+/* Only this much of one field is kept, because a response can stall. */
+#define RESPONSE_FIELD_MAX	(16u << 10)
 
 struct field {
 	const char	*name, *value;

@@ -112,6 +112,7 @@ START_TEST(head_is_bounded)
 	h1_feed(&h, (const uint8_t *)OK "A: ", sizeof(OK "A: ") - 1, NULL,
 	    NULL);
 	h1_feed(&h, (const uint8_t *)line, RESPONSE_HEAD_MAX / 2, NULL, NULL);
+	ck_assert_uint_le(h.line_len, RESPONSE_FIELD_MAX);
 	h1_feed(&h, (const uint8_t *)"\r\n\r\n", 4, NULL, NULL);
 	ck_assert_int_eq(h.state, H1_BODY_EOF);
 	h1_clear(&h);

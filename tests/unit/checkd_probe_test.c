@@ -481,7 +481,7 @@ START_TEST(http_request_is_as_configured)
 	for (int i = 0; i < 8000; i++)
 		strs_add(&c.header.item[0].val, "");
 	http(&w, &c, "/head");
-	ck_assert(ends_with(w.output, "headers exceed 256 KiB"));
+	ck_assert(ends_with(w.output, "headers exceed 64 KiB"));
 	/* A header cannot smuggle another. */
 	free(c.header.item[0].val.item[0]);
 	c.header.item[0].val.item[0] = xstrdup("one\r\nEvil: yes");
