@@ -391,6 +391,14 @@ response_giving(struct request *r)
 }
 
 void
+response_grown(struct request *r, size_t bytes)
+{
+	r->give_bytes += bytes;
+	if (r->is_giving && (r->apid->responses->texts += bytes) > TEXTS_MAX)
+		make_room(r->apid, r);
+}
+
+void
 response_given(struct request *r)
 {
 	if (!r->is_giving)

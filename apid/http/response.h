@@ -35,6 +35,8 @@ struct responses *responses_new(void);
 
 /* Passes the response of an answered request to the library. */
 enum MHD_Result response_queue(struct request *);
+/* Adds to give_bytes of a response with a source.  It can cut off others. */
+void response_grown(struct request *, size_t bytes);
 /* The library has sent the response or given up, so it is no longer unread. */
 void response_given(struct request *);
 /* Returns the bytes in shared responses and in large unread ones. */

@@ -23,6 +23,7 @@ struct long_list {
 	show_fn		*show;
 	struct jw	*jw;		/* holds the current piece */
 	size_t		 sent;		/* bytes of that piece */
+	size_t		 counted;	/* of a piece, in give_bytes */
 	bool		 last;		/* it ends the list */
 	bool		 gzip, gzip_ended;
 	z_stream	 z;
@@ -110,6 +111,11 @@ give(struct request *r, void *out, size_t max)
 			l->sent = 0;
 			fill_piece(r, l);
 		}
+		/* A row can be far larger than the average. */
+		if (jw_len(l->jw) > l->counted) {
+			response_grown(r, jw_len(l->jw) - l->counted);
+			l->counted = jw_len(l->jw);
+		}
 		if (!rb_ok(&l->rb))
 			return -2;
 		if (l->gzip ? l->gzip_ended : l->sent == jw_len(l->jw))
@@ -140,8 +146,8 @@ reply_long_list(struct request *r, struct jw *jw, struct schema *s,
 	if (l->gzip)
 		add_header(r, "Content-Encoding", "gzip");
 	r->give = give;
-	r->give_bytes = PIECE_BYTES + len / (l->left + 1) +
-	    (l->gzip ? GZIP_BYTES : 0);
+	l->counted = PIECE_BYTES + len / (l->left + 1);
+	r->give_bytes = l->counted + (l->gzip ? GZIP_BYTES : 0);
 	r->give_state = l;
 	r->give_free = long_list_free;
 	r->type = "application/json";
