@@ -21,7 +21,7 @@
 #include "common/base/file_batch.h"
 #include "common/base/log.h"
 
-#define FILE_BYTES_MAX	(1u << 20)	/* a definition is a few hundred */
+#define FILE_BYTES_MAX	(2u << 20)	/* JSON escapes can take six bytes */
 #define PORTS_FILE	"sidecar-ports"
 #define ADMITTED_FILE	"admitted"
 #define ADMITTED_MAX	(64u << 20)

@@ -81,6 +81,8 @@ bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
 
 /* Decides what each sidecar may use, after the claims have changed. */
 void mesh_claims_decide(struct agent *);
+/* Returns true for a sidecar of proxyd, without reading its Config again. */
+bool mesh_claims_is_served(const struct local_service *);
 /* Returns mesh_claims_changes() as of the last change for this sidecar. */
 uint64_t mesh_claims_version(const struct local_service *);
 /* Removes from the settings what the sidecar may not use, and says why. */

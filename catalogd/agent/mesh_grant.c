@@ -164,6 +164,12 @@ mesh_claims_decide(struct agent *a)
 
 /* ---- for proxyd ---- */
 
+bool
+mesh_claims_is_served(const struct local_service *s)
+{
+	return s->claimant != NULL && s->claimant->served;
+}
+
 uint64_t
 mesh_claims_version(const struct local_service *s)
 {

@@ -370,7 +370,7 @@ on_review(void *arg)
 	TAILQ_CONCAT(&old, &all->entries, entry);
 	RB_FOREACH(s, local_services, &agent->services) {
 		if (s->deleted || agent_service_withheld(s) ||
-		    !sidecar_is_for_proxyd(&s->svc))
+		    !mesh_claims_is_served(s))
 			continue;
 		e = entry_keep(all, &old, s->svc.id);
 		confirmed = mesh_claims_version(s) <= all->confirmed;

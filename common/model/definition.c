@@ -423,6 +423,9 @@ judge_limits(const struct judge *j, const struct service_def *d)
 	bool			  fits;
 
 	service_def_resolve(d, &svc);
+	/* A restart measures the stored form, whose upstreams are larger. */
+	if (j->place == DEF_API)
+		judge_size(j, &node_service_schema, &svc, svc.id, svc.service);
 	fits = limits_fit(&node_service_schema, &svc, true, why, sizeof(why));
 	for (size_t i = 0; i < n && fits; i++) {
 		service_check_resolve(&svc, checks[i], i, n, &chk);
