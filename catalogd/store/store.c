@@ -283,7 +283,10 @@ service_touch(struct service_row *svc, uint64_t index, struct changes *ch)
 	svc->touched = svc->set->index = index;
 	svc->kind->value = index;
 	changes_add(ch, WATCH_SERVICE, svc->set->name);
-	terms_touch(&svc->terms, WATCH_TERM_HEALTH, ch);
+	/* It can have thousands of checks, and thousands of tags. */
+	if (!ch->unwatched && ch->last_instance != svc)
+		terms_touch(&svc->terms, WATCH_TERM_HEALTH, ch);
+	ch->last_instance = svc;
 }
 
 /*

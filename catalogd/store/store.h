@@ -119,6 +119,8 @@ struct changes {
 	struct strs		 acl;		/* "role a (ID): deleted" */
 	struct session_vec	 ended;		/* see session_checks_fail() */
 	bool			 tombstones;	/* new ones: reap them later */
+	bool			 unwatched;	/* terms need not be reported */
+	const void		*last_instance;	/* whose terms were reported */
 	/*
 	 * Optional, and set by the caller.  Runs for each row that the entry
 	 * may change, while the store is still inconsistent.  A row whose names

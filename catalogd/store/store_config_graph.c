@@ -375,6 +375,25 @@ entry_error(const struct store *s, const struct config_entry *e)
 	return NULL;
 }
 
+static bool
+has_entry(const struct store *s, const char *kind, const char *name)
+{
+	const struct config_entry *e = store_config(s, kind, name);
+
+	return e != NULL && str_equal(e->name, name);
+}
+
+/* A service's router, splitter and resolver all lead to the same chain. */
+static bool
+repeats_chain(const struct store *s, const struct config_entry *e)
+{
+	bool resolver = config_is(e, KIND_RESOLVER);
+
+	return (resolver && has_entry(s, KIND_SPLITTER, e->name)) ||
+	    ((resolver || config_is(e, KIND_SPLITTER)) &&
+	    has_entry(s, KIND_ROUTER, e->name));
+}
+
 char *
 config_graph_error(const struct store *s, const struct config_entry *changed)
 {
@@ -393,6 +412,7 @@ config_graph_error(const struct store *s, const struct config_entry *changed)
 	for (size_t i = 0; i < NELEM(dependent); i++)
 		for (e = NULL; error == NULL &&
 		    (e = store_config_next(s, dependent[i], e)) != NULL; )
-			error = entry_error(s, e);
+			if (!repeats_chain(s, e))
+				error = entry_error(s, e);
 	return error;
 }

@@ -31,25 +31,22 @@ static void
 copy_check_row(struct store *to, struct node_row *n,
     const struct check_row *from)
 {
-	struct changes ch;
+	struct changes ch = { .unwatched = true };
 	struct health_check c;
 
 	if (from == NULL || check_find(n, from->c.check_id) != NULL)
 		return;
-	memset(&ch, 0, sizeof(ch));
 	schema_copy(&health_check_schema, &c, &from->c);
 	check_put(to, c.modify_index, n, str_empty(c.service_id) ? NULL :
 	    service_find(n, c.service_id), &c, &ch);
 	changes_clear(&ch);
 }
 
-/* Copies a service with its checks, which are removed with it. */
 static void
 copy_service(struct store *to, const struct node_row *from, const char *id)
 {
 	struct node_row *n = copy_node(to, from);
 	struct service_row *svc;
-	struct check_row *c;
 	struct node_service s;
 	struct changes ch;
 
@@ -60,8 +57,6 @@ copy_service(struct store *to, const struct node_row *from, const char *id)
 	schema_copy(&node_service_schema, &s, &svc->s);
 	service_put(to, s.modify_index, n, &s, &ch);
 	changes_clear(&ch);
-	RB_FOREACH(c, check_group, &svc->checks)
-		copy_check_row(to, n, c);
 }
 
 static void
@@ -78,6 +73,37 @@ copy_check(struct store *to, const struct node_row *from, const char *id)
 }
 
 static void
+copy_check_of_copied_service(struct store *to, const struct node_row *from,
+    const char *id)
+{
+	struct node_row *n = node_find(to, from->n.node);
+	const struct check_row *c = check_find(from, id);
+
+	if (n != NULL && c != NULL && c->service != NULL &&
+	    service_find(n, c->c.service_id) != NULL)
+		copy_check_row(to, n, c);
+}
+
+/* The removal of a service ends the sessions that depend on its checks. */
+static void
+copy_session_checks(struct store *to, const struct store *from,
+    const struct session *x)
+{
+	const struct node_row *n = node_find(from, x->node);
+	size_t i;
+
+	if (n == NULL)
+		return;
+	for (i = 0; i < x->checks.n; i++)
+		copy_check_of_copied_service(to, n, x->checks.item[i]);
+	for (i = 0; i < x->node_checks.n; i++)
+		copy_check_of_copied_service(to, n, x->node_checks.item[i]);
+	for (i = 0; i < x->service_checks.n; i++)
+		copy_check_of_copied_service(to, n,
+		    x->service_checks.item[i].id);
+}
+
+static void
 copy_session(struct store *to, const struct store *from, const char *id)
 {
 	const struct session_row *row;
@@ -86,6 +112,7 @@ copy_session(struct store *to, const struct store *from, const char *id)
 	if (str_empty(id) || session_find(to, id) != NULL ||
 	    (row = session_find(from, id)) == NULL)
 		return;
+	copy_session_checks(to, from, &row->s);
 	schema_copy(&session_schema, &x, &row->s);
 	session_restore(to, &x);
 }
@@ -147,7 +174,7 @@ copy_keys(struct copy *c, const struct txn_op *op)
 		copy_key(c, e);
 }
 
-/* Sessions are copied last, for a critical check would end them. */
+/* A session is copied after its checks, because a critical one would end it. */
 struct store *
 store_part(const struct store *s, const struct txn_op_vec *ops)
 {

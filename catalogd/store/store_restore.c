@@ -540,6 +540,7 @@ restore_record(struct restore *r)
 	uint8_t type = rb_u8(&r->rb);
 	struct acl_token token;
 
+	r->ch.unwatched = true;
 	if (restore_foreign(r, type))
 		return;
 	switch ((enum record)type) {

@@ -12,6 +12,8 @@
 #include "common/types/proxy.h"
 #include "common/base/util.h"
 
+#define FAULTS_MAX	64	/* that are reported */
+
 static void __attribute__((format(printf, 2, 3)))
 fault(struct strs *out, const char *fmt, ...)
 {
@@ -19,6 +21,8 @@ fault(struct strs *out, const char *fmt, ...)
 	va_list		 ap;
 	char		*text;
 
+	if (out->n >= FAULTS_MAX)
+		return;
 	wb_init(&w, 0);
 	va_start(ap, fmt);
 	wb_vprintf(&w, fmt, ap);

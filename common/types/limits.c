@@ -49,6 +49,8 @@ static const struct limit {
 	{ "NodeMeta",		NONE,	1024,	256 },
 	{ "ServiceMeta",	NONE,	256,	256 },
 	{ "NodeMetaFilters",	NONE,	64,	64 },
+	{ "Header",		NONE,	2048,	2048 },	/* names and values */
+	{ "ScriptArgs",		NONE,	2048,	2048 },
 	{ "IgnoreCheckIDs",	NAME,	256,	256 },
 	/* A list of rows with more empty ones would not decode. */
 	{ "EnvoyExtensions",	NONE,	32,	NONE },
@@ -113,11 +115,13 @@ static bool
 list_fits(const struct look *l, const struct schema_field *f,
     const struct any_vec *v)
 {
-	size_t	 i, size = item_size(f->kind, f->sub);
+	size_t	 i, n = v->n, size = item_size(f->kind, f->sub);
 	bool	 map = kinds[f->kind].shape == SHAPE_MAP;
 	void	*item;
 
-	if (!count_fits(l, f, v->n))
+	for (i = 0; f->kind == K_STRSMAP && i < v->n; i++)
+		n += ((const struct strs_pair *)item_at(v, i, size))->val.n;
+	if (!count_fits(l, f, n))
 		return false;
 	for (i = 0; i < v->n; i++) {
 		item = item_at(v, i, size);

@@ -12,6 +12,7 @@
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/claims.h"
 #include "catalogd/server/core/state.h"
+#include "common/types/config_entry.h"
 
 #define SLOTS	4096
 
@@ -28,6 +29,7 @@ struct claim {
 struct claims {
 	uint64_t	 proposed, applied;	/* entries with claims */
 	uint64_t	 acl_deletion;		/* the number of the last one */
+	uint64_t	 config;		/* the same */
 	struct claim	*slot;			/* NULL until the first claim */
 };
 
@@ -211,6 +213,8 @@ claims_wait(struct server_call *c)
 		return false;
 	if (waits_for_acl_deletion(c->schema))
 		p.conflict = t->acl_deletion > t->applied;
+	else if (c->acl != NULL && c->schema == &config_write_schema)
+		p.conflict = t->config > t->applied;
 	else if (c->acl != NULL) {
 		if (needs_exact_state(c))
 			p.acl = NULL;
@@ -231,6 +235,8 @@ claims_add(struct server *srv, const struct wbuf *entry,
 
 	if (is_acl_deletion(entry->p[0]))
 		srv->claims->acl_deletion = ++srv->claims->proposed;
+	if (entry->p[0] == ENTRY_CONFIG)
+		srv->claims->config = ++srv->claims->proposed;
 	if (s == NULL)
 		return;
 	srv->claims->proposed++;
@@ -255,8 +261,8 @@ claims_applied(struct server *srv, uint8_t type)
 {
 	struct claims *t = srv->claims;
 
-	if (t->applied == t->proposed ||
-	    (request_schema(type) == NULL && !is_acl_deletion(type)))
+	if (t->applied == t->proposed || (request_schema(type) == NULL &&
+	    !is_acl_deletion(type) && type != ENTRY_CONFIG))
 		return;
 	t->applied++;
 	calls_requeue_first(srv, CALL_CONFLICTING);
