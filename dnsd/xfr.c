@@ -175,8 +175,12 @@ rebuild_stale(struct xfr *x)
 	x->any_stale = false;
 	for (size_t i = 0; i < x->nbuckets; i++)
 		for (e = x->bucket[i]; e != NULL; e = e->next) {
-			if (e->stale && names_pin(x->names, e->kind, e->text,
-			    e->len, ev_now(x->ev), &v) == FOUND_VIEW)
+			if (!e->stale)
+				continue;
+			if (names_pin(x->names, e->kind, e->text, e->len,
+			    ev_now(x->ev), &v) != FOUND_VIEW)
+				v = names_current(x->names, e->kind, e->text);
+			if (v != NULL)
 				name_known(x, e, v);
 			x->any_stale |= e->stale;
 		}

@@ -670,11 +670,13 @@ agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s)
 }
 
 static void
-load_service(struct agent *a, const struct text *t, const struct clocks *k)
+load_service(struct agent_files *f, struct agent *a, const struct text *t,
+    const struct clocks *k)
 {
 	struct persisted_service	 p;
 	struct agent_error		 err;
 
+	(void)f;
 	(void)k;
 	if (persist_decode_service(t->text, t->len, &p, err.text,
 	    sizeof(err.text)) == -1) {
@@ -687,13 +689,38 @@ load_service(struct agent *a, const struct text *t, const struct clocks *k)
 	schema_clear(&persisted_service_schema, &p);
 }
 
+/*
+ * A later start would give a check without a service to the next owner of that
+ * ID.  A service whose file did not load may still return, and keeps its checks.
+ */
 static void
-load_check(struct agent *a, const struct text *t, const struct clocks *k)
+drop_orphan(struct agent_files *f, struct agent *a, const char *id,
+    const char *service_id)
+{
+	char	*path;
+
+	if (!a->cat.acl.enabled || str_empty(id) || str_empty(service_id) ||
+	    agent_service_find(a, service_id) != NULL)
+		return;
+	path = path_of(f, DIR_SERVICES, service_id);
+	if (access(path, F_OK) == -1 && errno == ENOENT) {
+		log_warnx("check %s: deregistered: the service %s is gone", id,
+		    service_id);
+		a->ops.drop_check(id, a->ops.arg);
+		a->ops.drop_state(id, a->ops.arg);
+	}
+	free(path);
+}
+
+static void
+load_check(struct agent_files *f, struct agent *a, const struct text *t,
+    const struct clocks *k)
 {
 	struct persisted_check	 p;
 	struct check_def	 none;
 	uint64_t		 left_ms = 0;
 	struct agent_error	 err;
+	char			*id, *service_id;
 
 	memset(&none, 0, sizeof(none));
 	if (persist_decode_check(t->text, t->len, &p, err.text,
@@ -706,23 +733,29 @@ load_check(struct agent *a, const struct text *t, const struct clocks *k)
 		left_ms = 1;
 	if (p.until > k->wall_s && p.until - k->wall_s < LEFT_MAX_S)
 		left_ms = (uint64_t)(p.until - k->wall_s) * 1000;
+	id = xstrdup(p.check.check_id);
+	service_id = xstrdup(p.check.service_id);
 	if (agent_restore_check(a, &p.check, p.chk_type != NULL ? p.chk_type :
-	    &none, p.token, left_ms, k->now_ms, &err) == -1)
+	    &none, p.token, left_ms, k->now_ms, &err) == -1) {
 		log_warnx("check %s: not restored: %s", t->name, err.text);
+		drop_orphan(f, a, id, service_id);
+	}
+	free(service_id);
+	free(id);
 	schema_clear(&persisted_check_schema, &p);
 }
 
 static void
-load_all(struct agent_files *f, int which, void (*fn)(struct agent *,
-    const struct text *, const struct clocks *), struct agent *a,
-    const struct clocks *k)
+load_all(struct agent_files *f, int which, void (*fn)(struct agent_files *,
+    struct agent *, const struct text *, const struct clocks *),
+    struct agent *a, const struct clocks *k)
 {
 	struct text	*v;
 	size_t		 i, n;
 
 	n = load_dir(f, which, &v);
 	for (i = 0; i < n; i++)
-		fn(a, &v[i], k);
+		fn(f, a, &v[i], k);
 	texts_free(v, n);
 }
 

@@ -805,14 +805,8 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	else if (!maint)
 		rc = check_judge(a, &named, DEF_DISK, err);
 	if (rc == 0 && !str_empty(n.chk.service_id) &&
-	    agent_service_find(a, n.chk.service_id) == NULL) {
+	    agent_service_find(a, n.chk.service_id) == NULL)
 		rc = def_error(err, CALL_FAILED, "its service does not exist");
-		/* A later start would give it to the ID's next owner. */
-		if (a->cat.acl.enabled) {
-			a->ops.drop_check(n.chk.check_id, a->ops.arg);
-			a->ops.drop_state(n.chk.check_id, a->ops.arg);
-		}
-	}
 	if (rc == -1) {
 		add_clear(&n);
 		return -1;

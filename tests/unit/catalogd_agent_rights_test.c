@@ -494,13 +494,6 @@ START_TEST(checks_do_not_pass_to_a_service_in_a_file)
 	    &failure), 0);
 	ck_assert_ptr_null(agent_check_find(a, "stored"));
 	expect(&e, "drop check stored\nforget stored\n");
-	/* Nor does one without a service wait on disk for the ID's next owner. */
-	from_json(&health_check_schema, "{\"CheckID\":\"lone\",\"Name\":\"s\","
-	    "\"ServiceID\":\"free\",\"ServiceName\":\"web\"}", &chk);
-	from_json(&check_def_schema, "{\"TTL\":\"1h\"}", &def);
-	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "secret", 0, 0,
-	    &failure), -1);
-	expect(&e, "drop check lone\nforget lone\n");
 }
 END_TEST
 
