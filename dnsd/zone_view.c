@@ -215,12 +215,6 @@ add_members(struct adding *a, const char *name, size_t n, bool with_tags)
 	free(list.item);
 }
 
-static size_t
-healthy_of(const struct answer_conf *c, const struct view *v)
-{
-	return c->only_passing ? v->npassing : v->nhealthy;
-}
-
 /* Every name of an instance has a copy of its TXT record. */
 static size_t
 weight_per_name(const struct answer_conf *c, const struct inst *i)
@@ -248,9 +242,10 @@ static void
 add_service(struct adding *a, const char *name)
 {
 	const struct inst	*i;
-	size_t			 k, n, weight = 0;
+	size_t			 k, n, usable, weight = 0;
 
-	for (n = 0; n < healthy_of(a->c, a->v) && weight < ZONE_WEIGHT_MAX; n++)
+	usable = a->c->only_passing ? a->v->npassing : a->v->nhealthy;
+	for (n = 0; n < usable && weight < ZONE_WEIGHT_MAX; n++)
 		weight += 2 * weight_per_name(a->c, &a->v->inst[n]);
 	add_members(a, name, n, zone_fits(a->c, a->v));
 	for (k = 0; k < n; k++) {

@@ -23,11 +23,12 @@ struct keys {
 char *
 spellings_key(const char *caller, const char *name, bool fold)
 {
-	char *key;
+	char *key, *p;
 
-	xasprintf(&key, "%zu %s %s", strlen(str_or(caller, "")),
-	    str_or(caller, ""), str_or(name, ""));
-	for (char *p = key; fold && *p != '\0'; p++)
+	caller = str_or(caller, "");
+	name = str_or(name, "");
+	xasprintf(&key, "%zu %s %s", strlen(caller), caller, name);
+	for (p = strchr(key, '\0') - strlen(name); fold && *p != '\0'; p++)
 		*p = (char)tolower((unsigned char)*p);
 	return key;
 }

@@ -12,13 +12,16 @@
 
 struct spellings;
 
-/* Returns a text that identifies the pair, and that must be freed. */
+/*
+ * Returns an allocated key for a calling service and a destination.  With fold,
+ * the key ignores the letter case of the destination.
+ */
 char *spellings_key(const char *caller, const char *name, bool fold);
 
 struct spellings *spellings_new(void);
 void spellings_free(struct spellings *);
 
-/* These record that a sidecar begins and ends to follow its upstreams. */
+/* Call these when a sidecar starts and stops following its upstreams. */
 void spellings_add(struct spellings *, const struct sidecar *);
 void spellings_remove(struct spellings *, const struct sidecar *);
 /* Removes the upstreams that would exceed the limit, and adds the reason. */

@@ -428,8 +428,9 @@ on_current(const struct query_meta *meta, void *arg)
 	if (u->table == NULL || u->table->copy != list_copy_id(u->reader))
 		join_table(u, list_copy_id(u->reader));
 	if (u->table == NULL)
-		feed_failed(u->feed, "this service uses too many of its "
-		    "subsets; remove some, and register the sidecar again");
+		feed_failed(u->feed, "too many of the destination's subsets "
+		    "are in use; remove upstreams or failover targets, and "
+		    "register the sidecar again");
 	else if (u->table->error != NULL)
 		feed_failed(u->feed, u->table->error);
 }

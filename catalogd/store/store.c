@@ -283,7 +283,7 @@ service_touch(struct service_row *svc, uint64_t index, struct changes *ch)
 	svc->touched = svc->set->index = index;
 	svc->kind->value = index;
 	changes_add(ch, WATCH_SERVICE, svc->set->name);
-	/* It can have thousands of checks, and thousands of tags. */
+	/* Report an instance's tags once, and not for each of its checks. */
 	if (!ch->unwatched && ch->last_instance != svc)
 		terms_touch(&svc->terms, WATCH_TERM_HEALTH, ch);
 	ch->last_instance = svc;

@@ -1,6 +1,6 @@
 /*
  * SipHash-1-3, for hash tables whose keys come from users or peers.  Without
- * the secret, nobody can choose keys that collide.
+ * the secret, a client cannot choose keys that collide.
  */
 #ifndef COMMON_BASE_SIPHASH_H
 #define COMMON_BASE_SIPHASH_H

@@ -416,7 +416,7 @@ proxy_same(const struct proxy_config *a, const struct proxy_config *b)
 
 	if (schema_equal(&proxy_config_schema, a, b))
 		return true;
-	/* Translation makes an empty element hundreds of times larger. */
+	/* Translation makes an empty element much larger. */
 	if (list_length(&a->upstreams) != list_length(&b->upstreams) ||
 	    list_length(&a->expose.paths) != list_length(&b->expose.paths))
 		return false;

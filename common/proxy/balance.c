@@ -128,7 +128,7 @@ balance_pick(struct balance *b, const struct sidecar_instance_vec *instances,
 	return choice;
 }
 
-/* Each candidate is taken with the share of the rest that is still wanted. */
+/* Adds a uniform random sample of the local instances, or of the others. */
 static void
 add_sample(struct sidecar_instance_vec *sample,
     const struct sidecar_instance_vec *all, bool local, size_t candidates,

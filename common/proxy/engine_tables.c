@@ -39,7 +39,7 @@ end_table(struct engine *engine, struct engine_table *open)
 	free(open);
 }
 
-/* Returns the second table, which may be the first, with a sample of the first. */
+/* Fills "to" with a sample of "from", and returns it.  They may be one table. */
 static struct instance_table *
 keep_sample(struct engine *engine, const struct instance_table *from,
     struct instance_table *to)

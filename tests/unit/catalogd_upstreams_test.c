@@ -580,7 +580,7 @@ START_TEST(each_service_has_a_limit_on_subsets)
 	w.repeats = 39;
 	ck_assert_uint_eq(subsets_of(&w, 0, "ads"), 32);
 	ck_assert_uint_eq(subsets_of(&w, 2, "ads"), 0);
-	ck_assert_uint_eq(subsets_of(&w, 0, "web"), 32);
+	ck_assert_uint_eq(subsets_of(&w, 0, "ADS"), 32);
 	ck_assert_uint_eq(subsets_of(&w, 2, "ads"), 32);
 	teardown(&w);
 }
