@@ -491,11 +491,10 @@ static const struct write scene[] = {
 	    "{'Service':'pay'},'Checks':[{'CheckID':'up','ServiceID':'pay'},"
 	    "{'CheckID':'disk'}]}", NULL },
 	{ ADMIN, REG, ON_EXT("'Service':{'Service':'web'}"), NULL },
-	/* The check "stale" keeps the name that its instance had at first. */
+	/* Without ACLs, "stale" stays, with its instance's first name. */
 	{ ADMIN, REG, ON_EXT("'Service':{'ID':'moved','Service':'web'},"
 	    "'Check':{'CheckID':'stale','ServiceID':'moved'}"), NULL },
-	{ ADMIN, REG, ON_EXT("'Service':{'ID':'moved','Service':'pay'}"),
-	    NULL },
+	{ NULL, REG, ON_EXT("'Service':{'ID':'moved','Service':'pay'}"), NULL },
 	{ ADMIN, REG, "{'Node':'n2','Address':'10.0.0.2','Service':"
 	    "{'Service':'pay'},'Check':{'CheckID':'up','ServiceID':'pay'}}",
 	    NULL },
@@ -585,7 +584,10 @@ static const struct write permitted[] = {
 	{ "sessions", TXN(END_SESSION), NULL }
 };
 
-/* A write that has no text to look for must succeed, through the log. */
+/*
+ * A write that has no text to look for must succeed, through the log.  One
+ * whose token is NULL runs without ACLs.
+ */
 static void
 ck_write(struct closed *c, const struct write *w)
 {
@@ -596,7 +598,11 @@ ck_write(struct closed *c, const struct write *w)
 
 	while ((p = strchr(json, '\'')) != NULL)
 		*p = '"';
-	ask_json(c, &methods[w->method], w->token, json, &a);
+	if (w->token == NULL)
+		server_set_rights(c->w.srv, NULL);
+	ask_json(c, &methods[w->method], str_or(w->token, ""), json, &a);
+	if (w->token == NULL)
+		server_set_rights(c->w.srv, c->rights);
 	free(json);
 	ck_assert_msg(w->says == NULL ? a.error == NULL : shows(&a, w->says) ||
 	    strstr(str_or(a.error, ""), w->says) != NULL, "%s: %s", w->json,
@@ -635,6 +641,79 @@ END_TEST
 START_TEST(permission_for_every_touched_row_is_enough)
 {
 	ck_writes(permitted, NELEM(permitted));
+}
+END_TEST
+
+#define WEB_AT_X	"'ID':'x','Service':'web'"
+#define KEPT_AT_X	"'Node':'ext','CheckID':'KEPT','ServiceID':'x'"
+
+static const struct write squat = { "ads", REG, ON_EXT("'Service':{'ID':'X',"
+    "'Service':'ads'},'Checks':[{'CheckID':'planted','ServiceID':'x'},"
+    "{'CheckID':'kept','ServiceID':'x'}]"), NULL };
+
+START_TEST(checks_do_not_pass_to_another_service_name)
+{
+	static const struct write renames[] = {
+		{ ADMIN, REG, ON_EXT("'Service':{" WEB_AT_X "},'Check':{"
+		    KEPT_AT_X "}"), NULL },
+		{ ADMIN, TXN(OP_SERVICE("set", "EXT", WEB_AT_X) ","
+		    OP_CHECK("set", KEPT_AT_X)), NULL },
+		{ ADMIN, TXN(OP_CHECK("set", KEPT_AT_X) ","
+		    OP_CHECK("get", "'Node':'ext','CheckID':'planted'") ","
+		    OP_SERVICE("set", "ext", WEB_AT_X)), NULL }
+	};
+	const struct store	*st;
+	struct closed		 c;
+
+	closed_init(&c);
+	st = c.w.srv->store;
+	ck_write(&c, &scene[0]);
+	for (size_t i = 0; i < NELEM(renames); i++) {
+		ck_write(&c, &squat);
+		ck_write(&c, &(struct write){ ADMIN, TXN(OP_SERVICE("set",
+		    "ext", "'ID':'x','Service':'ads','Port':1")), NULL });
+		ck_assert_ptr_nonnull(store_check(st, "ext", "planted"));
+		ck_write(&c, &renames[i]);
+		ck_assert_str_eq(store_service(st, "ext", "x")->service, "web");
+		ck_assert_msg(store_check(st, "ext", "planted") == NULL, "%s",
+		    renames[i].json);
+		ck_assert_ptr_nonnull(store_check(st, "ext", "kept"));
+		ck_write(&c, &(struct write){ ADMIN, DEREG,
+		    "{'Node':'ext','ServiceID':'x'}", NULL });
+	}
+	closed_clear(&c);
+}
+END_TEST
+
+START_TEST(a_rename_that_fails_removes_nothing)
+{
+	static const struct { int method; const char *json; } renames[] = {
+		{ REG, ON_EXT("'Service':{" WEB_AT_X "},'Check':{'CheckID':'c',"
+		    "'ServiceID':'missing'}") },
+		{ REG, "{'Node':'ext','Address':'10.0.0.9','ID':'" ID3 "',"
+		    "'Service':{" WEB_AT_X "}}" },
+		{ TXN(OP_SERVICE("cas", "ext", WEB_AT_X ",'ModifyIndex':1")) }
+	};
+	struct closed	 c;
+	struct answer	 a;
+	char		*json, *p;
+
+	closed_init(&c);
+	ck_write(&c, &(struct write){ ADMIN, REG, "{'Node':'ext','Address':"
+	    "'10.0.0.9','ID':'11111111-2222-4333-8444-555555555555','Check':"
+	    "{'CheckID':'serfHealth','Status':'passing'}}", NULL });
+	ck_write(&c, &squat);
+	for (size_t i = 0; i < NELEM(renames); i++) {
+		json = xstrdup(renames[i].json);
+		while ((p = strchr(json, '\'')) != NULL)
+			*p = '"';
+		ask_json(&c, &methods[renames[i].method], ADMIN, json, &a);
+		ck_assert_msg(store_check(c.w.srv->store, "ext", "planted") !=
+		    NULL, "%s", json);
+		answer_clear(&a);
+		free(json);
+	}
+	closed_clear(&c);
 }
 END_TEST
 
@@ -791,6 +870,23 @@ register_at_once(struct closed *c, const char *service, size_t ncalls,
 	}
 	return accepted;
 }
+
+START_TEST(a_transaction_must_delete_a_service_with_very_many_checks)
+{
+	struct closed	 c;
+
+	closed_init(&c);
+	ck_write(&c, &(struct write){ ADMIN, REG, "{'Node':'ext','Address':"
+	    "'10.0.0.9','Service':{'Service':'ads'}}", NULL });
+	ck_assert_uint_eq(register_at_once(&c, "ads", 1, 129, 0, ""), 1);
+	ck_write(&c, &(struct write){ ADMIN, TXN(OP_SERVICE("set", "ext",
+	    "'ID':'ads','Service':'web'")), "too many checks" });
+	ck_write(&c, &(struct write){ ADMIN, TXN(OP_SERVICE("delete", "ext",
+	    "'Service':'ads'") "," OP_SERVICE("set", "ext",
+	    "'ID':'ads','Service':'web'")), NULL });
+	closed_clear(&c);
+}
+END_TEST
 
 START_TEST(a_service_that_fills_a_node_leaves_room_for_others)
 {
@@ -1171,6 +1267,9 @@ END_TEST
 UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     an_event_cannot_carry_another_name_in_its_payload,
     hidden_rows_take_no_part_in_a_selection,
+    checks_do_not_pass_to_another_service_name,
+    a_rename_that_fails_removes_nothing,
+    a_transaction_must_delete_a_service_with_very_many_checks,
     a_write_is_authorized_against_earlier_uncommitted_ones,
     nameless_queries_need_a_permission_and_have_a_quota,
     named_queries_leave_room_for_those_of_sessions,

@@ -207,8 +207,12 @@ judge_check(const struct store *st, const struct acl *acl,
 	return may_put_check(st, acl, q->node, q->service, c, by_node, r);
 }
 
-bool
-authz_has_node_token(struct server *srv, const struct register_request *q)
+/*
+ * Returns true if the request also carries a token that may write its node.  A
+ * token that is not resolved yet counts at the agent's next attempt.
+ */
+static bool
+has_node_token(struct server *srv, const struct register_request *q)
 {
 	const char *secret = q->cause.node_token, *why;
 	const struct acl *acl;
@@ -228,7 +232,7 @@ judge_register(struct server *srv, const struct acl *acl, const void *req,
 {
 	const struct register_request *q = req;
 	const struct store *st = srv->store;
-	bool by_node = authz_has_node_token(srv, q);
+	bool by_node = has_node_token(srv, q);
 	size_t i;
 
 	if (q->service != NULL &&

@@ -10,7 +10,6 @@
 #include "catalogd/server/core/method.h"
 
 struct acl;
-struct register_request;
 struct reply;
 struct server;
 struct service_request;
@@ -44,11 +43,6 @@ bool authz_owns_node(const struct store *, const struct acl *,
 /* The same, but a denial sets r's error. */
 bool may_write_node(const struct store *, const struct acl *, const char *node,
     struct reply *r);
-/*
- * Returns true if the request also carries a token that may write its node.  A
- * token that is not resolved yet counts at the agent's next attempt.
- */
-bool authz_has_node_token(struct server *, const struct register_request *);
 /*
  * Returns false if the request is for the Connect proxies of a service that the
  * caller may not read.  It sets no error.

@@ -142,10 +142,47 @@ find_omitted(const struct node *n, const struct health_check *c, void *arg)
 	return false;
 }
 
+/* Returns true if the store will refuse the registration's node. */
+static bool
+node_is_refused(const struct store *store, const struct register_request *req)
+{
+	char set[] = "set";
+	struct txn_node node = { .verb = set,
+	    .node = { .id = req->id, .node = req->node } };
+	struct txn_op op = { .node = &node };
+	struct txn_op_vec ops = { .item = &op, .n = 1 };
+	struct txn_response out = { 0 };
+	bool refused;
+
+	if (!store_register_writes_node(store, req))
+		return false;
+	store_txn_errors(store, &ops, &out);
+	refused = out.errors.n > 0;
+	schema_clear(&txn_response_schema, &out);
+	return refused;
+}
+
+/* Returns true if the store will refuse a registration that has a service. */
+static bool
+is_refused(const struct store *store, const struct register_request *req)
+{
+	const struct health_check *c;
+
+	for (size_t i = 0; i < req->checks.n; i++) {
+		c = &req->checks.item[i];
+		if (str_empty(c->check_id) || strcmp(c->node, req->node) != 0 ||
+		    (!str_empty(c->service_id) &&
+		    strcasecmp(c->service_id, req->service->id) != 0 &&
+		    store_service(store, req->node, c->service_id) == NULL))
+			return true;
+	}
+	return node_is_refused(store, req);
+}
+
 /*
- * The store keeps the checks of an ID that passes to another service.  If the
- * node's agent makes that change, the former service must not leave checks
- * behind, so its removal goes into the log directly before the registration.
+ * The store keeps the checks of an ID that passes to another service.  With
+ * ACLs, the former service must not leave checks behind, so its removal goes
+ * into the log directly before a registration that will succeed.
  */
 static void
 remove_former_service(struct server *srv, const struct register_request *req,
@@ -157,11 +194,10 @@ remove_former_service(struct server *srv, const struct register_request *req,
 	struct wbuf entry;
 
 	old = store_service(srv->store, req->node, req->service->id);
-	if (old == NULL || strcmp(old->service, req->service->service) == 0 ||
-	    !authz_has_node_token(srv, req))
+	if (old == NULL || strcmp(old->service, req->service->service) == 0)
 		return;
 	store_each_instance_check(old, find_omitted, &omitted);
-	if (!omitted.found)
+	if (!omitted.found || is_refused(srv->store, req))
 		return;
 	removal.service_id = req->service->id;
 	history_stamp(srv, &removal.cause, acl);
