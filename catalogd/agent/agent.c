@@ -12,6 +12,7 @@
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/parked.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "common/base/duration.h"
 #include "common/base/log_output.h"
@@ -129,6 +130,8 @@ agent_new(const struct agent_ops *ops, struct tokens *tokens, uint64_t seed)
 	RB_INIT(&a->service_names);
 	RB_INIT(&a->deadlines);
 	RB_INIT(&a->remembered);
+	RB_INIT(&a->parked_ids);
+	RB_INIT(&a->parked_services);
 	alias_init(a);
 	a->unsynced = fair_queue_new();
 	a->service_budget = budget_new(0);
@@ -179,6 +182,7 @@ agent_free(struct agent *a)
 	agent_remember_end(a);
 	admission_restore_end(a);
 	agent_containers_free(a);
+	parked_clear(a);
 	fair_queue_free(a->unsynced);
 	budget_free(a->service_budget);
 	budget_free(a->check_budget);
@@ -512,9 +516,9 @@ agent_remember(struct agent *a, const char *id, const char *status,
 void
 agent_remember_end(struct agent *a)
 {
-	struct remembered	*r;
+	struct remembered	*r, *next;
 
-	while ((r = RB_ROOT(&a->remembered)) != NULL) {
+	RB_FOREACH_SAFE(r, remembered_states, &a->remembered, next) {
 		RB_REMOVE(remembered_states, &a->remembered, r);
 		free(r->id);
 		free(r->status);

@@ -164,6 +164,8 @@ RB_HEAD(service_names, local_service);
 RB_HEAD(check_deadlines, local_check);
 RB_HEAD(alias_targets, local_check);
 RB_HEAD(remembered_states, remembered);
+RB_HEAD(parked_ids, parked);
+RB_HEAD(parked_services, parked);
 
 /* A withheld item is listed, and must have no other effect. */
 bool agent_service_withheld(const struct local_service *);
@@ -245,6 +247,8 @@ struct agent {
 	uint64_t		 gen;
 	uint64_t		 service_gen;	/* the latest of any service */
 	struct remembered_states remembered;	/* states found on disk */
+	struct parked_ids	 parked_ids;	/* see parked.h */
+	struct parked_services	 parked_services;
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 	struct admissions	 admissions;
 	struct mesh_claims	*claims;	/* NULL: not enabled */
@@ -315,7 +319,10 @@ void agent_remember_end(struct agent *);
 /* Both take what they point to.  -1 and err: not restored. */
 int agent_restore_service(struct agent *, struct node_service *,
     const char *token, struct agent_error *err);
-/* left_ms: of a maintenance mode that ends by itself; 0: it does not. */
+/*
+ * left_ms: of a maintenance mode that ends by itself; 0: it does not.  With
+ * ACLs, a check that fails for want of its service is parked (parked.h).
+ */
 int agent_restore_check(struct agent *, struct health_check *,
     struct check_def *, const char *token, uint64_t left_ms, uint64_t now,
     struct agent_error *err);

@@ -8,24 +8,16 @@
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/namesake.h"
+#include "catalogd/agent/parked.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
 
 /* Labels can use up only this part of the node's quota of services. */
 #define QUOTA_SHARE	4
 
-/* A stored check whose service has not been reported yet. */
-struct parked {
-	struct health_check	 chk;
-	struct check_def	 def;
-	char			*token;
-	uint64_t		 until;		/* of maintenance; or 0 */
-};
-
 struct agent_containers {
 	struct container_list	 list;		/* the last one */
 	struct strs		 refusals;	/* logged for that list */
-	struct { struct parked *item; size_t n; bool set; } parked;
 	bool			 waiting;
 };
 
@@ -90,65 +82,22 @@ agent_containers_end_wait(struct agent *a)
 	return true;
 }
 
-void
-agent_containers_park(struct agent *a, const struct health_check *chk,
-    const struct check_def *def, const char *token, uint64_t until)
-{
-	struct parked	*p = VEC_ADD(&a->containers->parked);
-
-	schema_copy(&health_check_schema, &p->chk, chk);
-	schema_copy(&check_def_schema, &p->def, def);
-	p->token = xstrdup(token);
-	p->until = until;
-}
-
-static void
-parked_clear(struct agent_containers *all)
-{
-	for (size_t i = 0; i < all->parked.n; i++) {
-		schema_clear(&health_check_schema, &all->parked.item[i].chk);
-		schema_clear(&check_def_schema, &all->parked.item[i].def);
-		free(all->parked.item[i].token);
-	}
-	free(all->parked.item);
-	memset(&all->parked, 0, sizeof(all->parked));
-}
-
-static void
-unpark(struct agent *a, struct parked *p, uint64_t now)
-{
-	uint64_t	 left_ms = p->until > now ? p->until - now : 1;
-	struct agent_error err;
-
-	/* The API has registered it again meanwhile. */
-	if (agent_check_find(a, p->chk.check_id) != NULL)
-		return;
-	if (agent_service_find(a, p->chk.service_id) == NULL)
-		a->ops.drop_check(p->chk.check_id, a->ops.arg);
-	else if (agent_restore_check(a, &p->chk, &p->def, p->token,
-	    p->until == 0 ? 0 : left_ms, now, &err) == -1)
-		agent_say(a, true, "a check of a container is not restored: %s",
-		    err.text);
-}
-
 /* Restores or drops the stored checks, except those of pending containers. */
 static void
 unpark_all(struct agent *a, uint64_t now)
 {
-	struct agent_containers	*all = a->containers, old = { 0 };
-	struct parked		*p;
+	struct parked	*p, *next;
 
-	old.parked = all->parked;
-	memset(&all->parked, 0, sizeof(all->parked));
-	for (size_t i = 0; i < old.parked.n; i++) {
-		p = &old.parked.item[i];
-		if (is_pending(&all->list, p->chk.service_id))
-			agent_containers_park(a, &p->chk, &p->def, p->token,
-			    p->until);
+	for (p = parked_next(a, NULL); p != NULL; p = next) {
+		next = parked_next(a, p);
+		if (container_of(p->chk.service_id) == NULL ||
+		    is_pending(&a->containers->list, p->chk.service_id))
+			continue;
+		if (agent_service_find(a, p->chk.service_id) == NULL)
+			parked_drop(a, p);
 		else
-			unpark(a, p, now);
+			agent_unpark(a, p, now);
 	}
-	parked_clear(&old);
 }
 
 /* ---- one service ---- */
@@ -331,6 +280,5 @@ agent_containers_free(struct agent *a)
 		return;
 	schema_clear(&container_list_schema, &a->containers->list);
 	strs_clear(&a->containers->refusals);
-	parked_clear(a->containers);
 	free(a->containers);
 }

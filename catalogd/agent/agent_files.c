@@ -13,9 +13,13 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_files.h"
+#include "catalogd/agent/agent_int.h"
+#include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_persist.h"
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/parked.h"
 #include "catalogd/agent/reserved_ids.h"
+#include "catalogd/agent/state_queue.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/file_batch.h"
@@ -51,12 +55,17 @@ struct agent_files {
 	char		*dir;		/* NULL: nothing is kept */
 	struct writer	*writer;
 	struct commit	*staged;	/* being collected, or NULL */
+	struct commit	*writing;	/* the writer has it, or NULL */
 	struct commit	*written;	/* until agent_files_end_commit() */
-	bool		 outdated;	/* a file was dropped during that */
+	bool		 outdated;	/* it must be staged again */
 	writer_done_fn	*done;
 	void		*arg;
 	int		 last_error;	/* of background writes */
+	struct state_queue *states;
+	struct agent	*agent;		/* knows the owners of the states */
 };
+
+static writer_done_fn	on_change;
 
 /* ---- reading a directory ---- */
 
@@ -205,6 +214,7 @@ agent_files_open(const char *dir, struct writer *writer)
 	if (str_empty(dir))
 		return f;
 	f->writer = writer;
+	f->states = state_queue_new(writer, on_change, f);
 	/* "/" would make "//services". */
 	f->dir = xstrdup(strcmp(dir, "/") == 0 ? "" : dir);
 	for (i = 0; i < NDIRS; i++) {
@@ -229,6 +239,7 @@ agent_files_free(struct agent_files *f)
 		return;
 	if (f->dir != NULL)
 		(void)writer_wait(f->writer, 0);
+	state_queue_free(f->states);
 	free(f->dir);
 	free(f);
 }
@@ -358,6 +369,7 @@ on_commit(void *arg, int error)
 	if (error != 0)
 		log_warnx("cannot store a change to this agent in the data "
 		    "directory: %s", writer_strerror(error));
+	f->writing = NULL;
 	f->written = c;
 	f->done(f->arg, error == 0 && f->outdated ? EAGAIN : error);
 }
@@ -365,14 +377,18 @@ on_commit(void *arg, int error)
 int
 agent_files_commit(struct agent_files *f, writer_done_fn *done, void *arg)
 {
-	int	error;
+	struct commit	*c = f->staged;
+	int		 error;
 
-	if (f->staged == NULL)
+	if (c == NULL)
 		return 0;
 	f->outdated = false;
 	f->done = done;
 	f->arg = arg;
-	return (error = commit_start(f, on_commit)) == 0 ? EINPROGRESS : error;
+	if ((error = commit_start(f, on_commit)) != 0)
+		return error;
+	f->writing = c;
+	return EINPROGRESS;
 }
 
 static void
@@ -462,24 +478,14 @@ change(struct agent_files *f, enum writer_op op, char *path, const char *text)
 	change_bytes(f, op, path, text, text == NULL ? 0 : strlen(text));
 }
 
-static void
-drop(struct agent_files *f, int which, const char *id)
-{
-	if (f->dir == NULL)
-		return;
-	f->outdated |= which != DIR_STATE;
-	change(f, which == DIR_STATE ? WRITER_REMOVE_LAZY : WRITER_REMOVE,
-	    path_of(f, which, id), NULL);
-}
-
-/* Without fsync: a lost state costs a check its memory and nothing else. */
 void
 agent_files_save_state(struct agent_files *f, const char *id,
     const char *status, const char *output, int64_t expires_s)
 {
-	struct persisted_state	 p;
-	size_t			 len;
-	char			*text;
+	const struct local_check	*c;
+	struct persisted_state		 p;
+	struct owner_name		 o;
+	char				*path;
 
 	if (f->dir == NULL)
 		return;
@@ -487,27 +493,47 @@ agent_files_save_state(struct agent_files *f, const char *id,
 	p.status = (char *)(uintptr_t)status;
 	p.output = (char *)(uintptr_t)output;
 	p.expires = expires_s;
-	text = persist_encode(&persisted_state_schema, &p, &len);
-	change(f, WRITER_REPLACE_LAZY, path_of(f, DIR_STATE, id), text);
-	free(text);
+	c = f->agent == NULL ? NULL : agent_check_find(f->agent, id);
+	path = path_of(f, DIR_STATE, id);
+	state_queue_put(f->states, agent_account(&o,
+	    c == NULL ? AGENT_OWNER_NODE : c->owner), path, &p);
+	free(path);
 }
 
+/* Any service's removal can change the port that a new sidecar gets. */
 void
 agent_files_drop_service(struct agent_files *f, const char *id)
 {
-	drop(f, DIR_SERVICES, id);
+	if (f->dir == NULL)
+		return;
+	f->outdated = true;
+	change(f, WRITER_REMOVE, path_of(f, DIR_SERVICES, id), NULL);
 }
 
+/*
+ * A token decides when its maintenance modes end, so the removal of a check
+ * must not make the requests for other checks begin again.
+ */
 void
 agent_files_drop_check(struct agent_files *f, const char *id)
 {
-	drop(f, DIR_CHECKS, id);
+	if (f->dir == NULL)
+		return;
+	if (!f->outdated && f->writing != NULL)
+		f->outdated = strs_has(&f->writing->checks, id);
+	change(f, WRITER_REMOVE, path_of(f, DIR_CHECKS, id), NULL);
 }
 
 void
 agent_files_drop_state(struct agent_files *f, const char *id)
 {
-	drop(f, DIR_STATE, id);
+	char	*path;
+
+	if (f->dir == NULL)
+		return;
+	path = path_of(f, DIR_STATE, id);
+	state_queue_cancel(f->states, path);
+	change(f, WRITER_REMOVE_LAZY, path, NULL);
 }
 
 void
@@ -650,6 +676,7 @@ agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s)
 
 	if (f->dir == NULL)
 		return;
+	f->agent = a;
 	alive = was_alive(f, wall_s);
 	n = load_dir(f, DIR_STATE, &v);
 	for (i = 0; i < n; i++) {
@@ -670,13 +697,11 @@ agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s)
 }
 
 static void
-load_service(struct agent_files *f, struct agent *a, const struct text *t,
-    const struct clocks *k)
+load_service(struct agent *a, const struct text *t, const struct clocks *k)
 {
 	struct persisted_service	 p;
 	struct agent_error		 err;
 
-	(void)f;
 	(void)k;
 	if (persist_decode_service(t->text, t->len, &p, err.text,
 	    sizeof(err.text)) == -1) {
@@ -689,38 +714,13 @@ load_service(struct agent_files *f, struct agent *a, const struct text *t,
 	schema_clear(&persisted_service_schema, &p);
 }
 
-/*
- * A later start would give a check without a service to the next owner of that
- * ID.  A service whose file did not load may still return, and keeps its checks.
- */
 static void
-drop_orphan(struct agent_files *f, struct agent *a, const char *id,
-    const char *service_id)
-{
-	char	*path;
-
-	if (!a->cat.acl.enabled || str_empty(id) || str_empty(service_id) ||
-	    agent_service_find(a, service_id) != NULL)
-		return;
-	path = path_of(f, DIR_SERVICES, service_id);
-	if (access(path, F_OK) == -1 && errno == ENOENT) {
-		log_warnx("check %s: deregistered: the service %s is gone", id,
-		    service_id);
-		a->ops.drop_check(id, a->ops.arg);
-		a->ops.drop_state(id, a->ops.arg);
-	}
-	free(path);
-}
-
-static void
-load_check(struct agent_files *f, struct agent *a, const struct text *t,
-    const struct clocks *k)
+load_check(struct agent *a, const struct text *t, const struct clocks *k)
 {
 	struct persisted_check	 p;
 	struct check_def	 none;
 	uint64_t		 left_ms = 0;
 	struct agent_error	 err;
-	char			*id, *service_id;
 
 	memset(&none, 0, sizeof(none));
 	if (persist_decode_check(t->text, t->len, &p, err.text,
@@ -733,29 +733,23 @@ load_check(struct agent_files *f, struct agent *a, const struct text *t,
 		left_ms = 1;
 	if (p.until > k->wall_s && p.until - k->wall_s < LEFT_MAX_S)
 		left_ms = (uint64_t)(p.until - k->wall_s) * 1000;
-	id = xstrdup(p.check.check_id);
-	service_id = xstrdup(p.check.service_id);
 	if (agent_restore_check(a, &p.check, p.chk_type != NULL ? p.chk_type :
-	    &none, p.token, left_ms, k->now_ms, &err) == -1) {
+	    &none, p.token, left_ms, k->now_ms, &err) == -1)
 		log_warnx("check %s: not restored: %s", t->name, err.text);
-		drop_orphan(f, a, id, service_id);
-	}
-	free(service_id);
-	free(id);
 	schema_clear(&persisted_check_schema, &p);
 }
 
 static void
-load_all(struct agent_files *f, int which, void (*fn)(struct agent_files *,
-    struct agent *, const struct text *, const struct clocks *),
-    struct agent *a, const struct clocks *k)
+load_all(struct agent_files *f, int which, void (*fn)(struct agent *,
+    const struct text *, const struct clocks *), struct agent *a,
+    const struct clocks *k)
 {
 	struct text	*v;
 	size_t		 i, n;
 
 	n = load_dir(f, which, &v);
 	for (i = 0; i < n; i++)
-		fn(f, a, &v[i], k);
+		fn(a, &v[i], k);
 	texts_free(v, n);
 }
 
@@ -811,6 +805,27 @@ agent_files_services(struct agent_files *f, struct agent *a)
 		load_ports(f, a);
 }
 
+/* A parked check stays only while its service can return. */
+static void
+drop_orphans(struct agent_files *f, struct agent *a)
+{
+	struct parked	*p, *next;
+	char		*path;
+
+	for (p = parked_next(a, NULL); p != NULL; p = next) {
+		next = parked_next(a, p);
+		if (agent_containers_awaits(a, p->chk.service_id))
+			continue;
+		path = path_of(f, DIR_SERVICES, p->chk.service_id);
+		if (access(path, F_OK) == -1 && errno == ENOENT) {
+			log_warnx("check %s: deregistered: the service %s is "
+			    "gone", p->chk.check_id, p->chk.service_id);
+			parked_drop(a, p);
+		}
+		free(path);
+	}
+}
+
 void
 agent_files_checks(struct agent_files *f, struct agent *a, uint64_t now,
     int64_t wall_s)
@@ -818,4 +833,5 @@ agent_files_checks(struct agent_files *f, struct agent *a, uint64_t now,
 	struct clocks	 k = { now, wall_s };
 
 	load_all(f, DIR_CHECKS, load_check, a, &k);
+	drop_orphans(f, a);
 }

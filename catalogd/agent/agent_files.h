@@ -30,7 +30,8 @@ void agent_files_free(struct agent_files *);
 
 /*
  * What was stored: admissions, claims and states first, services after those in
- * files, then checks.
+ * files, then checks.  agent_files_states() keeps the pointer to the agent, so
+ * save no state after that agent is freed.
  */
 void agent_files_admissions(struct agent_files *, struct agent *);
 void agent_files_claims(struct agent_files *, struct agent *);

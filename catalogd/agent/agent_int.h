@@ -53,6 +53,8 @@ void agent_past_free(struct local_check *);
 /* c is the check that stands for a maintenance mode: it ends. */
 void agent_maintenance_off(struct agent *, struct local_check *c);
 
+/* Restores and frees a parked check whose service is registered. */
+void agent_unpark(struct agent *, struct parked *, uint64_t now);
 /* Drops the services and checks whose `seen` is not set. */
 void agent_drop_unseen(struct agent *, uint64_t now);
 /* These register with the token for containers.  The second takes chk. */
@@ -65,9 +67,6 @@ struct local_check *agent_add_container_check(struct agent *,
 
 /* Can a service or check with this ID belong to the awaited first list? */
 bool agent_containers_awaits(const struct agent *, const char *id);
-/* Copies a stored check, to restore it with that list.  until: or 0. */
-void agent_containers_park(struct agent *, const struct health_check *,
-    const struct check_def *, const char *token, uint64_t until);
 void agent_containers_free(struct agent *);
 
 /* ---- agent_sidecar.c ---- */

@@ -7,6 +7,7 @@
 
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/namesake.h"
+#include "catalogd/agent/parked.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "common/model/consul_version.h"
 #include "common/types/container.h"
@@ -84,7 +85,12 @@ judge_unused_id(struct agent *a, const struct acl *acl, enum id_kind kind,
     const char *id, bool of_container, struct agent_error *err)
 {
 	const char	*owner = reserved_ids_find(a->reserved_ids, kind, id);
+	const char	*stored = parked_owner(a, kind, id);
 
+	if (stored != NULL && may_write(a, acl, stored, err) == -1)
+		return def_error(err, CALL_DENIED, RESERVED "a service that "
+		    "the agent has not restored; choose another ID, or use a "
+		    "token that may write both", id);
 	if (owner != NULL && may_write(a, acl, owner, err) == -1)
 		return def_error(err, CALL_DENIED, RESERVED "its last owner "
 		    "for ten minutes after the deregistration; choose another "

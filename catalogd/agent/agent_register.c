@@ -14,6 +14,7 @@
 #include "catalogd/agent/alias.h"
 #include "catalogd/agent/mesh_claims.h"
 #include "catalogd/agent/namesake.h"
+#include "catalogd/agent/parked.h"
 #include "common/base/duration.h"
 #include "common/model/consul_version.h"
 #include "common/types/limits.h"
@@ -124,6 +125,20 @@ ttl_start(struct agent *a, struct local_check *c, bool update, uint64_t now)
 	    str_or(c->chk.output, ""), c->def.ttl, a->ops.arg);
 }
 
+/* A check from the API has already overwritten the parked one's file. */
+static void
+replace_parked(struct agent *a, const struct add *n)
+{
+	struct parked	*p = parked_find(a, n->chk.check_id);
+
+	if (p == NULL)
+		return;
+	if (n->source != AGENT_REMOTE)
+		a->ops.drop_check(p->chk.check_id, a->ops.arg);
+	parked_remove(a, p);
+	parked_free(p);
+}
+
 /* Takes what n holds. */
 static struct local_check *
 check_add(struct agent *a, struct add *n, uint64_t now)
@@ -133,6 +148,7 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 	uint64_t		 left_ms;
 	bool			 found;
 
+	replace_parked(a, n);
 	check_def_raise(&n->def);
 	agent_check_bind(a, &n->chk);
 	str_set(&n->chk.node, a->conf.node_name);
@@ -359,6 +375,29 @@ rebind_checks(struct agent *a, struct local_service *s)
 	a->registrar = registrar;
 }
 
+/* Restores or drops the parked checks of an ID that has a service again. */
+static void
+settle_parked(struct agent *a, const struct local_service *s, bool replace,
+    uint64_t now)
+{
+	const struct acl	*registrar = a->registrar;
+	struct parked		*p;
+
+	/* As in rebind_checks(), they get no privilege from the request. */
+	a->registrar = NULL;
+	while ((p = parked_of(a, s->svc.id, NULL)) != NULL) {
+		if (check_loses_service(a, &p->chk, p->token, s->svc.service,
+		    s->token)) {
+			log_left_behind(a, &p->chk, s->svc.service);
+			parked_drop(a, p);
+		} else if (replace)
+			parked_drop(a, p);
+		else
+			agent_unpark(a, p, now);
+	}
+	a->registrar = registrar;
+}
+
 /* Takes svc. */
 static struct local_service *
 service_add(struct agent *a, struct node_service *svc, const char *token,
@@ -437,9 +476,14 @@ stage_service(struct agent *a, const struct node_service *svc, char *token,
 {
 	struct local_service	 s = { .svc = *svc, .token = token };
 	struct local_check	*c;
+	struct parked		*p;
 	struct add		 n;
 	size_t			 i;
 
+	for (p = NULL; (p = parked_of(a, svc->id, p)) != NULL;)
+		if (replace || check_loses_service(a, &p->chk, p->token,
+		    svc->service, token))
+			a->ops.stage_check(p->chk.check_id, NULL, a->ops.arg);
 	for (c = NULL; (c = agent_check_of(a, svc->id, c)) != NULL;)
 		c->seen = !replace && !is_left_behind(a, c, svc, token);
 	for (i = 0; i < ndefs; i++) {
@@ -579,6 +623,9 @@ service_def_add(struct agent *a, const struct service_def *d,
 				agent_check_drop(a, c);
 	if (gen != 0 && s->gen != gen)
 		rebind_checks(a, s);
+	/* agent_containers_set() does this after the containers' own checks. */
+	if (source != AGENT_CONTAINER)
+		settle_parked(a, s, replace, now);
 	free(defs);
 	if (source == AGENT_REMOTE)
 		alias_update_stale(a, now);
@@ -774,6 +821,7 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	struct local_check	*c;
 	struct check_def	 named;
 	struct add		 n;
+	uint64_t		 until = left_ms == 0 ? 0 : now + left_ms;
 	bool			 maint;
 	int			 rc = 0;
 
@@ -788,10 +836,10 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 		add_clear(&n);
 		return 0;
 	}
-	if (agent_containers_awaits(a, n.chk.service_id) &&
+	if (!str_empty(n.chk.check_id) &&
+	    agent_containers_awaits(a, n.chk.service_id) &&
 	    agent_service_find(a, n.chk.service_id) == NULL) {
-		agent_containers_park(a, &n.chk, &n.def, token,
-		    left_ms == 0 ? 0 : now + left_ms);
+		parked_add(a, &n.chk, &n.def, token, until);
 		add_clear(&n);
 		return 0;
 	}
@@ -804,9 +852,12 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 		rc = def_error(err, CALL_INVALID, "missing check ID");
 	else if (!maint)
 		rc = check_judge(a, &named, DEF_DISK, err);
-	if (rc == 0 && !str_empty(n.chk.service_id) &&
-	    agent_service_find(a, n.chk.service_id) == NULL)
+	if (!str_empty(n.chk.check_id) && !str_empty(n.chk.service_id) &&
+	    agent_service_find(a, n.chk.service_id) == NULL) {
 		rc = def_error(err, CALL_FAILED, "its service does not exist");
+		if (a->cat.acl.enabled)
+			parked_add(a, &n.chk, &n.def, token, until);
+	}
 	if (rc == -1) {
 		add_clear(&n);
 		return -1;
@@ -827,9 +878,24 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	str_set(&n.chk.status, HEALTH_CRITICAL);
 	c = check_add(a, &n, now);
 	c->restored = true;
-	if (maint && left_ms > 0)
-		maintenance_until(a, c, now + left_ms);
+	if (maint && until > 0)
+		maintenance_until(a, c, until);
 	return 0;
+}
+
+void
+agent_unpark(struct agent *a, struct parked *p, uint64_t now)
+{
+	uint64_t		 left_ms = p->until > now ? p->until - now : 1;
+	char			*id = xstrdup(p->chk.check_id);
+	struct agent_error	 err;
+
+	parked_remove(a, p);
+	if (agent_restore_check(a, &p->chk, &p->def, p->token,
+	    p->until == 0 ? 0 : left_ms, now, &err) == -1)
+		agent_say(a, true, "check %s: not restored: %s", id, err.text);
+	parked_free(p);
+	free(id);
 }
 
 /* ---- the API ---- */

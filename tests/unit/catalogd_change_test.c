@@ -6,6 +6,9 @@
 #include <unistd.h>
 
 #include "catalogd/agent/agent_files.h"
+#include "catalogd/agent/agent_int.h"
+#include "catalogd/agent/agent_persist.h"
+#include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/types/names.h"
 #include "tests/unit/catalogd_agent_unit.h"
@@ -22,6 +25,7 @@ static struct agent_api		*api;
 static struct effects		 effects;
 static struct got		 got;
 static char			 dir[64];
+static unsigned			 commits;
 
 /* These replace the C library's fsync().  Call number failing_sync fails. */
 static unsigned	syncs, failing_sync;
@@ -80,6 +84,7 @@ stored(void *arg, int error)
 static int
 commit(void *arg)
 {
+	commits++;
 	return agent_files_commit(files, stored, arg);
 }
 
@@ -104,6 +109,7 @@ restart(struct effects *e, uint64_t now, int64_t wall_s)
 	struct conf_acl	 acl = { .persist = true };
 	struct agent	*a = agent_make(e);
 
+	a->cat.acl.enabled = true;
 	a->tokens = tokens_new(dir);
 	(void)tokens_configure(a->tokens, &acl);
 	agent_files_states(files, a, wall_s);
@@ -121,12 +127,24 @@ discard(struct agent *a, struct effects *e)
 }
 
 static void
-setup(void)
+start(void)
 {
 	struct agent_api_ops	ops = { .push = no_sync, .new_token = no_sync,
 				    .pushing = never_busy, .commit = commit,
 				    .end_commit = end_commit };
 
+	agent = restart(&effects, 0, WALL_S);
+	agent->ops.stage_service = stage_service;
+	agent->ops.stage_check = stage_check;
+	agent->ops.stage_tokens = stage_tokens;
+	agent->ops.drop_service = drop_service;
+	agent->ops.drop_check = drop_check;
+	api = agent_api_new(agent, &ops);
+}
+
+static void
+setup(void)
+{
 	log_set_level(LOG_L_ERR);
 	unit_dir_make(dir, sizeof(dir));
 	ev = ev_new();
@@ -134,14 +152,7 @@ setup(void)
 	syncs = failing_sync = 0;
 	files = agent_files_open(dir, writer);
 	ck_assert_uint_eq(syncs, 3);	/* one for each new directory */
-	agent = restart(&effects, 0, WALL_S);
-	agent->cat.acl.enabled = true;
-	agent->ops.stage_service = stage_service;
-	agent->ops.stage_check = stage_check;
-	agent->ops.stage_tokens = stage_tokens;
-	agent->ops.drop_service = drop_service;
-	agent->ops.drop_check = drop_check;
-	api = agent_api_new(agent, &ops);
+	start();
 	memset(&got, 0, sizeof(got));
 	wb_init(&got.body, 0);
 }
@@ -409,9 +420,120 @@ START_TEST(the_end_of_maintenance_outlives_a_restart)
 }
 END_TEST
 
+/* Restarts the agent with a service whose checks load, but which does not. */
+static void
+setup_with_damaged_service(void)
+{
+	char	name[PERSIST_NAME_LEN], path[128];
+
+	setup();
+	send_service("{\"Name\":\"ads\",\"ID\":\"x\","
+	    "\"Checks\":[{\"CheckID\":\"c\",\"TTL\":\"1h\"},"
+	    "{\"CheckID\":\"d\",\"TTL\":\"1h\"}]}");
+	settle();
+	persist_name("x", name);
+	(void)snprintf(path, sizeof(path), "%s/services/%s", dir, name);
+	ck_assert_int_eq(file_write_atomic(path, "{", 1, 0600), 0);
+	agent_api_free(api);
+	discard(agent, &effects);
+	start();
+	ck_assert_ptr_null(agent_check_find(agent, "c"));
+}
+
+START_TEST(checks_of_a_damaged_service_pass_to_no_other)
+{
+	struct agent_caller	other = { acl_new_manager(""), "other", "",
+				    false, NULL };
+	struct agent_register	r = { 0 };
+	struct wbuf		body;
+
+	setup_with_damaged_service();
+	from_json(&service_def_schema, "{\"Name\":\"web\",\"ID\":\"x\","
+	    "\"Check\":{\"CheckID\":\"d\",\"TTL\":\"9s\"}}", &r.service);
+	wb_init(&body, 0);
+	schema_encode(&agent_register_schema, &r, &body);
+	(void)agent_api_call(api, "Agent.RegisterService", body.p, body.len,
+	    &other, 0, got_answer, &got);
+	wb_free(&body);
+	schema_clear(&agent_register_schema, &r);
+	acl_drop(other.acl);
+	settle();
+	ck_assert_ptr_null(agent_check_find(agent, "c"));
+	ck_assert_ptr_nonnull(agent_check_find(agent, "d"));
+	assert_disk_matches();
+	teardown();
+}
+END_TEST
+
+START_TEST(checks_return_with_their_service_unless_it_replaces_them)
+{
+	for (int replace = 0; replace < 2; replace++) {
+		setup_with_damaged_service();
+		send_request("Agent.RegisterService", &agent_register_schema,
+		    "{\"ReplaceExistingChecks\":%s,\"Service\":{\"Name\":"
+		    "\"ads\",\"ID\":\"x\"}}", replace ? "true" : "false");
+		settle();
+		ck_assert((agent_check_find(agent, "c") == NULL) == replace);
+		assert_disk_matches();
+		teardown();
+	}
+}
+END_TEST
+
+START_TEST(a_flood_of_states_loses_no_other_change)
+{
+	struct effects	 e;
+	struct agent	*a;
+	char		 id[16], output[4000] = "";
+
+	setup();
+	send_service("{\"Name\":\"web\",\"Check\":{\"TTL\":\"1h\"}}");
+	settle();
+	memset(output, 'x', sizeof(output) - 1);
+	for (int i = 0; i < 400; i++) {
+		(void)snprintf(id, sizeof(id), "ads%d", i);
+		agent_files_save_state(files, id, "passing",
+		    i < 300 ? output : "", WALL_S + 9);
+	}
+	agent_files_save_state(files, "service:web", "warning", "", WALL_S + 9);
+	agent_files_drop_state(files, "ads399");
+	send_service("{\"Name\":\"db\"}");
+	settle();
+	ck_assert_int_eq(got.status, CALL_OK);
+	a = restart(&e, 0, WALL_S);
+	status_is(a, "service:web", "warning");
+	ck_assert_ptr_nonnull(agent_remembered(a, "ads398"));
+	ck_assert_ptr_null(agent_remembered(a, "ads399"));
+	discard(a, &e);
+	teardown();
+}
+END_TEST
+
+START_TEST(the_end_of_maintenance_repeats_no_other_request)
+{
+	setup();
+	send_service("{\"Name\":\"ads\"}");
+	send_request("Agent.Maintenance", &agent_maintenance_schema,
+	    "{\"ServiceID\":\"ads\",\"Enable\":true}");
+	settle();
+	commits = 0;
+	send_service("{\"Name\":\"web\"}");
+	agent_maintenance_off(agent,
+	    agent_check_find(agent, SERVICE_MAINTENANCE "ads"));
+	settle();
+	ck_assert_uint_eq(commits, 1);
+	assert_disk_matches();
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("catalogd_change",
     a_request_takes_effect_and_is_answered_after_its_write,
     a_failed_request_changes_neither_the_agent_nor_its_files,
     concurrent_requests_and_removals_keep_the_files_right,
+    checks_of_a_damaged_service_pass_to_no_other,
+    checks_return_with_their_service_unless_it_replaces_them,
+    a_flood_of_states_loses_no_other_change,
+    the_end_of_maintenance_repeats_no_other_request,
     a_restart_trusts_only_recent_check_states,
     the_end_of_maintenance_outlives_a_restart)

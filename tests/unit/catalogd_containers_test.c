@@ -161,7 +161,8 @@ START_TEST(a_restart_waits_for_the_first_list)
 	ck_assert_uint_eq(a->nservices, 1);
 	report(a, WEB);
 	status_is(a, "_service_maintenance:" ID, "critical");
-	expect(&e, "drop check _service_maintenance:container:gone\n");
+	expect(&e, "drop check _service_maintenance:container:gone\n"
+	    "forget _service_maintenance:container:gone\n");
 	end(a);
 }
 END_TEST
