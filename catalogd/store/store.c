@@ -330,6 +330,7 @@ store_new(void)
 	RB_INIT(&s->query_names);
 	RB_INIT(&s->security);
 	RB_INIT(&s->config);
+	RB_INIT(&s->config_refs);
 	TAILQ_INIT(&s->kept);
 	TAILQ_INIT(&s->leading);
 	TAILQ_INIT(&s->trailing);

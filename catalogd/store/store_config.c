@@ -82,10 +82,15 @@ row_free(struct config_row *row)
 static void
 row_swap(struct store *s, struct config_row *out, struct config_row *in)
 {
-	if (out != NULL)
+	if (out != NULL) {
 		RB_REMOVE(config_tree, &s->config, out);
-	if (in != NULL)
+		config_index_remove(s, out);
+	}
+	if (in != NULL) {
 		RB_INSERT(config_tree, &s->config, in);
+		config_index_add(s, in);
+	}
+	s->config_valid = false;
 }
 
 static struct config_row *
@@ -146,20 +151,31 @@ config_clear(struct store *s)
 /*
  * Replaces old by row, unless that breaks the rules between entries.  If they
  * were broken before, any change is allowed, so that they can be repaired.
+ *
+ * An entry that the change cannot affect is as valid as it was, so it matters
+ * only if the change causes an error.  config_valid usually saves that search
+ * too, and never changes the result.
  */
 static char *
 swap_checked(struct store *s, struct config_row *old, struct config_row *row)
 {
 	const struct config_entry	*e = row != NULL ? &row->e : &old->e;
-	char				*error, *before = NULL;
+	char				*error, *before;
+	bool				 valid = s->config_valid;
 
 	row_swap(s, old, row);
-	if ((error = config_graph_error(s, e)) == NULL)
+	if ((error = config_graph_error(s, e)) == NULL) {
+		s->config_valid = valid;
 		return NULL;
+	}
 	row_swap(s, row, old);
-	if (config_is(e, KIND_INTENTIONS) ||
-	    (before = config_graph_error(s, e)) == NULL)
+	s->config_valid = valid;
+	if (valid || config_is(e, KIND_INTENTIONS))
 		return error;
+	if ((before = config_graph_error(s, NULL)) == NULL) {
+		s->config_valid = true;
+		return error;
+	}
 	row_swap(s, old, row);
 	free(before);
 	free(error);

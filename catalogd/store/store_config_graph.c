@@ -3,6 +3,8 @@
  * must form chains that Consul can compile, and HTTP features need services
  * that speak HTTP.  Consul's log has the writes that broke these rules, so an
  * import must reject the same ones.  The errors have Consul's words.
+ *
+ * store_config_index.c must know each field by which a walk reaches a service.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -166,7 +168,7 @@ resolve(struct chain *c, struct resolver_target *t)
 	if (c->error != NULL)
 		return NULL;
 	if (!str_empty(t->subset) &&
-	    (e == NULL || !config_has_subset(e, t->subset))) {
+	    (e == NULL || !resolver_has_subset(e, t->subset))) {
 		c->error = error_format("service \"%s\" does not have a subset "
 		    "named \"%s\"", t->service, t->subset);
 		return NULL;
@@ -189,21 +191,6 @@ store_resolve(const struct store *s, struct resolver_target *t,
 		    "peer, and disco has no peers", t->service);
 	free(c.protocol);
 	return c.error;
-}
-
-const struct entry_failover *
-resolver_failover(const struct config_entry *e, const char *subset)
-{
-	const struct entry_failover *f = NULL;
-
-	for (size_t i = 0; i < e->failover.n; i++) {
-		const struct entry_failover_pair *p = &e->failover.item[i];
-
-		if (strcmp(p->key, subset) == 0 ||
-		    (f == NULL && strcmp(p->key, "*") == 0))
-			f = &p->val;
-	}
-	return f;
 }
 
 static void
@@ -394,25 +381,58 @@ repeats_chain(const struct store *s, const struct config_entry *e)
 	    has_entry(s, KIND_ROUTER, e->name));
 }
 
-char *
-config_graph_error(const struct store *s, const struct config_entry *changed)
+/* The kinds that have rules, in the order in which their errors are found. */
+static const char *const dependent[] = {
+	KIND_ROUTER, KIND_SPLITTER, KIND_RESOLVER, KIND_INGRESS, KIND_INTENTIONS
+};
+
+static char *
+table_error(const struct store *s)
 {
-	static const char *const	 dependent[] = {
-		KIND_ROUTER, KIND_SPLITTER, KIND_RESOLVER, KIND_INGRESS,
-		KIND_INTENTIONS
-	};
 	const struct config_entry	*e;
 	char				*error = NULL;
 
-	if ((e = store_config(s, changed->kind, changed->name)) != NULL)
-		error = entry_error(s, e);
-	/* No other entry depends on intentions. */
-	if (config_is(changed, KIND_INTENTIONS))
-		return error;
 	for (size_t i = 0; i < NELEM(dependent); i++)
 		for (e = NULL; error == NULL &&
 		    (e = store_config_next(s, dependent[i], e)) != NULL; )
 			if (!repeats_chain(s, e))
 				error = entry_error(s, e);
 	return error;
+}
+
+static char *
+dependents_error(const struct store *s, const char *name)
+{
+	const struct config_entry	*e;
+	char				*error = NULL;
+	size_t				 n;
+	const char			**names;
+
+	names = config_dependents(s, name, &n);
+	for (size_t i = 0; i < NELEM(dependent); i++)
+		for (size_t k = 0; k < n && error == NULL; k++) {
+			e = store_config(s, dependent[i], names[k]);
+			if (e != NULL && !repeats_chain(s, e))
+				error = entry_error(s, e);
+		}
+	free(names);
+	return error;
+}
+
+char *
+config_graph_error(const struct store *s, const struct config_entry *changed)
+{
+	const struct config_entry	*e;
+	char				*error = NULL;
+
+	if (changed == NULL)
+		return table_error(s);
+	if ((e = store_config(s, changed->kind, changed->name)) != NULL)
+		error = entry_error(s, e);
+	/* No other entry depends on intentions. */
+	if (error != NULL || config_is(changed, KIND_INTENTIONS))
+		return error;
+	if (config_is(changed, KIND_PROXY_DEFAULTS))
+		return table_error(s);
+	return dependents_error(s, str_or(changed->name, ""));
 }

@@ -11,6 +11,7 @@ struct config_row {
 	struct config_entry	 e;	/* first, so that it leads to its row */
 	RB_ENTRY(config_row)	 entry;
 	bool			 from_1_8;	/* made of records of type 12 */
+	struct config_index	*index;	/* or NULL; store_config_index.c */
 };
 
 /* ---- store_config.c ---- */
@@ -40,10 +41,24 @@ void config_dump(const struct store *, struct wbuf *);
 /* ---- store_config_graph.c ---- */
 
 /*
- * Checks the rules between entries that a change of this one can break.
- * Returns NULL, or an error that the caller frees.
+ * Checks the rules between entries that a change of this one can break, or all
+ * rules if it is NULL.  Returns NULL, or an error that the caller frees.
  */
 char *config_graph_error(const struct store *, const struct config_entry *);
+
+/* ---- store_config_index.c ---- */
+
+/* Call these when a row enters and leaves the table. */
+void config_index_add(struct store *, struct config_row *);
+void config_index_remove(struct store *, struct config_row *);
+/* The resolver must be in the table. */
+bool resolver_has_subset(const struct config_entry *, const char *subset);
+/*
+ * Returns the name, and those of all entries that refer to it directly or
+ * through others, in the order of the table.  The caller frees only the array.
+ */
+const char **config_dependents(const struct store *, const char *name,
+    size_t *n);
 
 /* ---- store_intention.c ---- */
 

@@ -254,6 +254,7 @@ RB_HEAD(security_tree, security_node);		/* by kind, then name */
 /* ---- configuration entries: store_config_i.h ---- */
 
 RB_HEAD(config_tree, config_row);		/* by kind, then name */
+RB_HEAD(config_refs, config_ref);		/* by the service referred to */
 
 struct store {
 	struct node_tree	 nodes;
@@ -276,6 +277,8 @@ struct store {
 	struct acl_tables	 acl;
 	struct security_tree	 security;
 	struct config_tree	 config;
+	struct config_refs	 config_refs;
+	bool			 config_valid;	/* known to break no rule */
 	struct kept_list	 kept;		/* that Consul's log changes */
 	/* Other records: those before the first known one, and the rest. */
 	struct kept_list	 leading, trailing;

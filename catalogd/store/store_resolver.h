@@ -19,7 +19,7 @@ struct resolver_target resolver_retarget(struct resolver_target,
     const char *service, const char *subset, const char *datacenter);
 bool resolver_same_target(const struct resolver_target *,
     const struct resolver_target *);
-/* Returns the resolver's failover for a subset, or NULL. */
+/* Returns a stored resolver's failover for a subset, or NULL. */
 const struct entry_failover *resolver_failover(const struct config_entry *,
     const char *subset);
 

@@ -9,8 +9,8 @@
  * An update of an ACL object would create it again if a deletion were applied
  * first.  One deletion can remove many objects, so it claims all of them.
  *
- * Applying a configuration entry validates all discovery chains.  With ACLs, such
- * writes therefore wait for each other, so that a batch cannot stall Raft.
+ * Applying a configuration entry can validate many discovery chains.  With
+ * ACLs, such writes wait for each other, so that a batch cannot stall Raft.
  *
  * Claims exist only on the leader, and do not change how an entry is applied.
  */
