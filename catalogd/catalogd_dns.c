@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "common/types/errors.h"
 
 #define OWN_NAMES_MS	2000	/* between two lists */
 #define VIEW_BYTES_MAX	(64u << 20)	/* of a message between daemons */
@@ -99,7 +100,7 @@ catalogd_view(const struct msg_view *v, uint64_t workers, void *arg)
 	struct catalogd	*c = arg;
 	struct msg_view	 m;
 	struct wbuf	 w;
-	char		 large[] = "too many instances for one view";
+	char		 large[] = ERR_RESPONSE_TOO_LARGE " for one view";
 	unsigned	 i;
 
 	wb_init(&w, VIEW_BYTES_MAX);

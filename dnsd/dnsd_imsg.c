@@ -334,6 +334,9 @@ take_view(struct dnsd *d, const struct msg_view *mv, const char *name,
 		on_denial(d, kind, name);
 		return;
 	}
+	if (err_is_response_too_large(mv->error) &&
+	    !names_has_view(ns, kind, name))
+		xfr_too_large(d->xfr, kind, name);
 	if (!str_empty(mv->error) && (!no_path(mv) ||
 	    names_has_view(ns, kind, name))) {
 		log_debug("dns: %s: %s", name, mv->error);

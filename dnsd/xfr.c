@@ -3,7 +3,8 @@
  *
  * Where secondaries are configured, every name on the list is watched, and
  * views become records (zone.h).  The zone is complete once each name's view
- * was here; until then transfers are SERVFAIL, and no serial is said.
+ * was here; until then transfers are SERVFAIL, and no serial is said.  A name
+ * whose view is too large to load has no records.
  *
  * The serial is the time in seconds, or one more than the last: there is one
  * new serial a second at most, so that it never runs ahead of the clock and a
@@ -134,8 +135,11 @@ presence(const struct question *q, void *arg)
 static void
 name_known(struct xfr *x, struct xname *e, const struct view *v)
 {
-	bool	empty = v == NULL || v->n == 0;
+	bool	empty;
 
+	e->too_large &= v == NULL;
+	/* Other services must not get the names of one that is too large. */
+	empty = v != NULL ? v->n == 0 : !e->too_large;
 	if (e->kind == VIEW_SERVICE && (!e->known || e->empty != empty))
 		x->services_changed = true;
 	e->empty = empty;
@@ -197,7 +201,7 @@ review_dotted(struct xfr *x)
 	for (i = 0; i < x->nbuckets; i++)
 		for (e = x->bucket[i]; e != NULL; e = e->next) {
 			if (e->kind != VIEW_SERVICE || e->empty ||
-			    strchr(e->text, '.') == NULL)
+			    e->too_large || strchr(e->text, '.') == NULL)
 				continue;
 			if (names_pin(x->names, e->kind, e->text, e->len,
 			    ev_now(x->ev), &v) != FOUND_VIEW)
@@ -318,7 +322,7 @@ on_pump(void *arg)
 					name_known(x, e, v);
 				break;
 			case FOUND_FAIL:
-				failed++;
+				failed += !e->known;
 				break;
 			case FOUND_NONE:	/* xfr_name() will say so too */
 			case FOUND_ABOVE:
@@ -412,8 +416,23 @@ xfr_view(struct xfr *x, enum view_kind kind, const char *name,
 
 	if (e == NULL)
 		return;
+	e->too_large = false;
 	if (v == NULL || !postpone(x, e))
 		name_known(x, e, v);
+	changed(x);
+}
+
+void
+xfr_too_large(struct xfr *x, enum view_kind kind, const char *name)
+{
+	struct xname	*e = get_spelled(x, kind, name);
+
+	if (e == NULL || e->too_large)
+		return;
+	log_warnx("dns: zone: the service %s is too large to load; "
+	    "secondaries get no records for it", e->text);
+	e->too_large = true;
+	name_known(x, e, NULL);
 	changed(x);
 }
 

@@ -25,6 +25,7 @@ struct xname {
 	bool		 known;		/* its view was here */
 	bool		 listed;
 	bool		 empty;		/* that view had no instance */
+	bool		 too_large;	/* known, but without a view */
 	bool		 stale;		/* the next commit rebuilds it */
 	bool		 warned;	/* that it does not fit */
 	struct zone_part part;

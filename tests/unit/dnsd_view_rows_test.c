@@ -378,7 +378,35 @@ START_TEST(a_full_view_takes_changes_but_no_more_instances)
 }
 END_TEST
 
+START_TEST(the_zone_does_not_wait_for_a_view_that_is_too_large)
+{
+	struct msg_view	 m;
+	struct view	*v;
+	struct world	 w;
+	uint64_t	 without;
+
+	world_start(&w, 1);
+	without = zone_digest(w.xfr->zone);
+	xfr_name(w.xfr, VIEW_SERVICE, "ads", true);
+	ck_assert(!xfr_complete(w.xfr));
+	xfr_too_large(w.xfr, VIEW_SERVICE, "ADS");
+	ck_assert(xfr_complete(w.xfr));
+	ck_assert_uint_eq(zone_digest(w.xfr->zone), without);
+
+	/* The service shrinks. */
+	catalog[0].health = VIEW_PASSING;
+	m = whole_message();
+	v = view_new(&m, &conf.zone);
+	xfr_view(w.xfr, VIEW_SERVICE, "ads", v);
+	ck_assert_uint_ne(zone_digest(w.xfr->zone), without);
+	view_free(v);
+	schema_clear(&msg_view_schema, &m);
+	world_end(&w);
+}
+END_TEST
+
 UNIT_MAIN("dnsd_view_rows",
+    the_zone_does_not_wait_for_a_view_that_is_too_large,
     changed_rows_give_the_same_view_as_the_whole_list,
     a_view_that_may_have_missed_a_change_takes_no_more,
     a_full_view_takes_changes_but_no_more_instances)
