@@ -18,6 +18,13 @@
 
 #define DEPTH_MAX 256	/* deeper than anything that is read */
 #define INDENT 4
+/*
+ * Indentation would make a deeply nested value a hundred times as large.  Line
+ * breaks and their spaces can take this many bytes, plus a multiple of the
+ * other text.  Ordinary documents have about as much of one as of the other.
+ */
+#define PADDING_FREE	(4u << 20)
+#define PADDING_RATIO	2
 
 /* What comes next at a level. */
 enum next { TOP, FIRST_ITEM, ITEM, FIRST_KEY, KEY, VALUE };
@@ -29,6 +36,8 @@ struct jw {
 	unsigned	 minor;		/* of the Consul that it follows */
 	unsigned	 depth;
 	unsigned	 skipped;	/* levels below the deepest */
+	uint64_t	 padding;	/* bytes of line breaks and spaces */
+	uint64_t	 drained;	/* bytes that have left `out` */
 	uint8_t		 next[DEPTH_MAX + 1];	/* enum next, by level */
 };
 
@@ -86,15 +95,25 @@ put_char(struct jw *w, char c)
 		*p = (uint8_t)c;
 }
 
+/* Writes nothing if the text has too much padding. */
+static void
+break_line(struct jw *w, size_t spaces)
+{
+	uint64_t	 text = w->drained + w->out.len - w->padding;
+	uint8_t		*p;
+
+	if (w->padding + spaces >= PADDING_FREE + PADDING_RATIO * text ||
+	    (p = wb_reserve(&w->out, 1 + spaces)) == NULL)
+		return;
+	p[0] = '\n';
+	memset(p + 1, ' ', spaces);
+	w->padding += 1 + spaces;
+}
+
 static void
 new_line(struct jw *w)
 {
-	uint8_t	*p;
-
-	if ((p = wb_reserve(&w->out, 1 + INDENT * (size_t)w->depth)) == NULL)
-		return;
-	p[0] = '\n';
-	memset(p + 1, ' ', INDENT * (size_t)w->depth);
+	break_line(w, INDENT * (size_t)w->depth);
 }
 
 /* In front of a value, or of a key. */
@@ -135,10 +154,24 @@ plain(struct jw *w, const char *s, size_t n)
 	end(w);
 }
 
+/* The padding in the text counts towards the limit, too. */
 void
 jw_copy(struct jw *w, const char *text, size_t n)
 {
-	plain(w, text, n);
+	const char	*stop = text + n, *line;
+
+	if (w->skipped > 0)
+		return;
+	begin(w);
+	while (w->pretty &&
+	    (line = memchr(text, '\n', (size_t)(stop - text))) != NULL) {
+		wb_bytes(&w->out, text, (size_t)(line - text));
+		for (text = ++line; text < stop && *text == ' '; text++)
+			;
+		break_line(w, (size_t)(text - line));
+	}
+	wb_bytes(&w->out, text, (size_t)(stop - text));
+	end(w);
 }
 
 void
@@ -481,6 +514,7 @@ jw_text(struct jw *w, size_t *len)
 void
 jw_drain(struct jw *w)
 {
+	w->drained += w->out.len;
 	wb_reset(&w->out);
 }
 
@@ -495,6 +529,7 @@ jw_take(struct jw *w, struct wbuf *to)
 {
 	if (w->out.err)
 		return -1;
+	w->drained += w->out.len;
 	*to = w->out;
 	to->max = 0;
 	wb_init(&w->out, w->out.max);

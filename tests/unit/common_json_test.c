@@ -206,6 +206,50 @@ START_TEST(keys_are_escaped_as_values_are)
 }
 END_TEST
 
+/* Returns n zeros in arrays of that depth.  The caller frees the writer. */
+static struct jw *
+nested_zeros(bool pretty, unsigned depth, size_t n)
+{
+	struct jw *w = jw_new(pretty);
+
+	for (unsigned i = 0; i < depth; i++)
+		jw_arr(w);
+	for (size_t i = 0; i < n; i++)
+		jw_int(w, 0);
+	for (unsigned i = 0; i < depth; i++)
+		jw_end_arr(w);
+	return w;
+}
+
+static bool
+differs_only_in_space(const char *pretty, const char *compact)
+{
+	for (; *pretty != '\0'; pretty++)
+		if (*pretty != ' ' && *pretty != '\n' && *pretty != *compact++)
+			return false;
+	return *compact == '\0';
+}
+
+START_TEST(indentation_cannot_multiply_the_size)
+{
+	struct jw	*pretty = nested_zeros(true, 30, 200000);
+	struct jw	*compact = nested_zeros(false, 30, 200000);
+	struct jw	*copies = jw_new(true);
+	size_t		 len, least;
+	const char	*text = jw_text(pretty, &len);
+
+	ck_assert(differs_only_in_space(text, jw_text(compact, &least)));
+	ck_assert_uint_lt(len, (5u << 20) + 3 * least);
+	jw_arr(copies);
+	for (unsigned i = 0; i < 3; i++)
+		jw_copy(copies, text, len);
+	ck_assert_uint_lt(jw_len(copies), (5u << 20) + 9 * least);
+	jw_free(pretty);
+	jw_free(compact);
+	jw_free(copies);
+}
+END_TEST
+
 START_TEST(a_lone_value_ends_its_line_when_pretty)
 {
 	struct jw	*w = jw_new(true);
@@ -534,6 +578,7 @@ UNIT_MAIN("common_json",
     each_byte_is_escaped_wherever_it_stands,
     keys_are_escaped_as_values_are,
     a_lone_value_ends_its_line_when_pretty,
+    indentation_cannot_multiply_the_size,
     too_deep_a_value_is_left_out,
     numbers_print_as_go_does,
     layout_is_that_of_consul,
