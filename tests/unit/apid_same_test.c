@@ -8,6 +8,7 @@
 #include "apid/http/reply.h"
 #include "apid/http/response.h"
 #include "apid/rpc/decode.h"
+#include "apid/rpc/long_list.h"
 #include "apid/rpc/response_cache.h"
 #include "apid/rpc/response_cache_int.h"
 #include "apid/rpc/response_rows.h"
@@ -503,7 +504,41 @@ START_TEST(equal_long_lists_are_held_once)
 }
 END_TEST
 
+START_TEST(a_long_list_is_charged_for_its_largest_row)
+{
+	const size_t		 large = 1 << 18;
+	struct indexed_nodes	 list = { 0 };
+	struct request		 r;
+	struct apid		 a;
+	struct wbuf		 body;
+	char			 out[100];
+
+	begin(&a);
+	for (size_t i = 0; i < 1000; i++)
+		(void)VEC_ADD(&list.nodes);
+	list.nodes.item[0].address = memset(xcalloc(1, large + 1), 'x', large);
+	wb_init(&body, 0);
+	schema_encode(&indexed_nodes_schema, &list, &body);
+	asks(&r, &a, "/v1/catalog/nodes", NULL, NULL);
+	reply_long_list(&r, jw_new(false), &indexed_nodes_schema, body.p,
+	    body.len, NULL);
+	(void)response_queue(&r);	/* it has no connection */
+	for (size_t i = 0; i < 2; i++)	/* the first piece is "[" */
+		ck_assert_int_gt(r.give(&r, out, sizeof(out)), 0);
+	ck_assert_uint_gt(response_unread(&a), body.len + large);
+	response_given(&r);
+	response_unref(&a, r.source);
+	ck_assert_uint_eq(response_unread(&a), 0);
+	r.give_free(r.give_state);
+	done(&r);
+	wb_free(&body);
+	schema_clear(&indexed_nodes_schema, &list);
+	done_all(&a);
+}
+END_TEST
+
 UNIT_MAIN("apid_same",
+    a_long_list_is_charged_for_its_largest_row,
     equal_long_lists_are_held_once,
     same_question_and_message_get_the_same_answer,
     any_difference_that_may_show_is_another_answer,

@@ -11,8 +11,11 @@
 
 #include "catalogd/acl/rights.h"
 #include "catalogd/route.h"
+#include "catalogd/server/core/call.h"
+#include "catalogd/server/core/claims.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/pool/pool.h"
+#include "catalogd/store/store_config.h"
 #include "common/codec/json.h"
 #include "common/schema/walk.h"
 #include "common/types/agent.h"
@@ -744,6 +747,40 @@ START_TEST(a_write_is_authorized_against_earlier_uncommitted_ones)
 }
 END_TEST
 
+START_TEST(writes_of_configuration_entries_take_turns)
+{
+	struct config_entry	 e = { .kind = S(KIND_SERVICE_DEFAULTS),
+				    .name = S("web") };
+	struct config_write	 req = { 0 };
+	struct server_call	*call;
+	struct answer		 a;
+	struct closed		 c;
+	struct wbuf		 earlier;
+
+	closed_init(&c);
+	wb_init(&earlier, 0);
+	store_entry_config(&earlier, "upsert", &e);
+	claims_add(c.w.srv, &earlier, NULL);
+	config_write_set(&req, "upsert", &e);
+	str_set(&req.datacenter, DC);
+	str_set(&req.token, "web");
+	call = begin(&c.w, "ConfigEntry.Apply", &config_write_schema, &req, &a);
+	while (!a.there && call->state != CALL_CONFLICTING)
+		world_run(&c.w, 1);
+	ck_assert_msg(!a.there, "it did not wait: %s", str_or(a.error, "done"));
+	claims_applied(c.w.srv, earlier.p[0]);
+	await(&a);
+	ck_assert_pstr_eq(a.error, NULL);
+	answer_clear(&a);
+	/* Its own claim has ended too. */
+	ck_assert_pstr_eq(error_of(&c.w, "ConfigEntry.Apply",
+	    &config_write_schema, &req), NULL);
+	schema_clear(&config_write_schema, &req);
+	wb_free(&earlier);
+	closed_clear(&c);
+}
+END_TEST
+
 START_TEST(nameless_queries_need_a_permission_and_have_a_quota)
 {
 	struct write	 w = { "", METHOD_query_apply, "{'Op':'create','Query':"
@@ -1271,6 +1308,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     a_rename_that_fails_removes_nothing,
     a_transaction_must_delete_a_service_with_very_many_checks,
     a_write_is_authorized_against_earlier_uncommitted_ones,
+    writes_of_configuration_entries_take_turns,
     nameless_queries_need_a_permission_and_have_a_quota,
     named_queries_leave_room_for_those_of_sessions,
     the_multiplier_raises_a_quota_and_refusals_are_counted,

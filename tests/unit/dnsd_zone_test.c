@@ -58,6 +58,31 @@ START_TEST(what_did_not_change_is_no_new_serial)
 }
 END_TEST
 
+/* They collide in hash_bytes() with the zone's seed. */
+START_TEST(chosen_records_do_not_share_a_bucket)
+{
+	uint8_t			 wire[17] = { 1, 'a', 0, 0, DNS_T_A, 0,
+				    DNS_C_IN, 0, 0, 0, 0, 0, 4 };
+	struct zone_part	 p = { 0 };
+	const struct zone_rr	*r;
+	size_t			 longest = 0, n;
+
+	for (uint32_t address = 0; p.n < 100; address++) {
+		memcpy(wire + 13, &address, 4);
+		if (hash_bytes(wire, sizeof(wire), 1) % 4096 == 0)
+			zone_add(z, &p, wire, 3, DNS_T_A, 0, wire + 13, 4);
+	}
+	ck_assert_mem_eq(p.rr[p.n - 1]->wire, wire, sizeof(wire));
+	for (size_t k = 0; k < p.n; k++) {
+		for (n = 0, r = p.rr[k]; r != NULL; r = r->next)
+			n++;
+		longest = n > longest ? n : longest;
+	}
+	ck_assert_uint_lt(longest, 10);
+	zone_drop(z, &p);
+}
+END_TEST
+
 START_TEST(what_two_views_have_stays_until_both_are_gone)
 {
 	struct zone_part	a = { 0 }, b = { 0 };
@@ -281,6 +306,7 @@ main(void)
 	tcase_add_loop_test(c, a_difference_brings_any_serial_to_the_last, 0,
 	    5);
 	tcase_add_test(c, a_serial_that_never_was_needs_all);
+	tcase_add_test(c, chosen_records_do_not_share_a_bucket);
 	tcase_add_test(c, records_stay_while_they_are_read);
 	tcase_add_test(c, a_service_is_there_under_each_of_its_names);
 	tcase_add_test(c, a_service_cannot_appear_under_the_names_of_another);
