@@ -80,6 +80,15 @@ send_state(const struct sidecar *state, void *arg)
 	all->env.send(IMSG_SIDECAR, &sidecar_schema, state, all->env.arg);
 }
 
+static void
+send_intentions(const struct sidecar_rows *change, void *arg)
+{
+	struct sidecars *all = arg;
+
+	all->env.send(IMSG_SIDECAR_ROWS, &sidecar_rows_schema, change,
+	    all->env.arg);
+}
+
 static bool
 is_congested(void *arg)
 {
@@ -257,7 +266,9 @@ entry_follow(struct entry *e, const struct sidecar *settings, const char *token)
 {
 	struct follower	*follower;
 
-	follower = follower_new(e->all->followers, settings, token);
+	follower = follower_replace(e->all->followers, e->follower, settings,
+	    token);
+	e->follower = NULL;
 	entry_clear(e);
 	e->settings = *settings;
 	spellings_add(e->all->spellings, settings);
@@ -394,7 +405,8 @@ sidecars_new(const struct sidecar_env *env)
 	static const struct follower_ops ops = {
 		.fetch = on_fetch, .cancel = sidecar_fetch_cancel,
 		.subscribe = on_subscribe, .unsubscribe = upstreams_unsubscribe,
-		.changed = send_state, .congested = is_congested
+		.changed = send_state, .intentions = send_intentions,
+		.congested = is_congested
 	};
 	struct sidecars			*all = xcalloc(1, sizeof(*all));
 
@@ -463,6 +475,7 @@ sidecars_send_all(struct sidecars *all)
 		return;
 	send_ids(all);
 	upstreams_send_all(all->upstreams);
+	followers_resend(all->followers);
 	TAILQ_FOREACH(e, &all->entries, entry)
 		if (follower_state(e->follower) != NULL)
 			send_state(follower_state(e->follower), all);

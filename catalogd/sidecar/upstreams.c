@@ -7,6 +7,7 @@
  */
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -27,10 +28,12 @@
 /* Decoded bytes and allowed comparisons that end a turn: up to 10 ms. */
 #define TURN_WORK	400000
 /*
- * The tables with a filter that one service may cause for one destination.  An
+ * The tables with a filter that one service may use for one destination.  An
  * upstream whose chain fails keeps its subsets, so each could have its own.
  */
 #define SUBSETS_MAX	32
+/* Refused upstreams are tried again this long after a subset was released. */
+#define RETRY_MS	100
 
 /* A row of a table.  It exists while it is due or has an address. */
 struct row {
@@ -42,13 +45,15 @@ struct row {
 
 /* Its reader only learns which copy the token gets, and receives no rows. */
 struct upstream {
-	LIST_ENTRY(upstream)	 entry;		/* in its table */
+	LIST_ENTRY(upstream)	 entry;		/* in its table, or refused */
 	struct upstreams	*all;
 	struct feed		*feed;
 	const struct upstream_target *target;	/* borrowed from the feed */
-	const char		*caller;	/* the same */
+	const char		*filter, *caller;	/* the same */
 	struct list_reader	*reader;
 	struct table		*table;		/* NULL: it has no copy */
+	char			*use;		/* in uses, or NULL */
+	bool			 refused;	/* by the limit on subsets */
 };
 
 /* One of proxyd's tables.  It exists while an upstream has its subset. */
@@ -58,7 +63,6 @@ struct table {
 	struct upstreams	*all;
 	struct upstream_target	 target;	/* only selects the rows */
 	struct filter		*filter;	/* NULL: none, or not compiled */
-	char			*owner;		/* in subsets, or NULL */
 	char			*error;		/* the filter is not valid */
 	struct list_reader	*reader;
 	LIST_HEAD(, upstream)	 users;
@@ -76,10 +80,11 @@ struct table {
 struct upstreams {
 	const struct sidecar_env	*env;
 	RB_HEAD(upstream_tables, table)	 tables;	/* by copy and subset */
-	struct budget			*subsets;	/* only counts */
-	uint64_t			 last_number;
+	/* These only count the tables of a caller, and its uses of each. */
+	struct budget			*subsets, *uses;
+	LIST_HEAD(, upstream)		 refused;
 	struct fair_queue		*turns;	/* tables, by service */
-	struct ev_timer			*timer;
+	struct ev_timer			*timer, *retry_timer;
 };
 
 static int
@@ -89,8 +94,8 @@ compare_tables(const struct table *a, const struct table *b)
 		return a->copy < b->copy ? -1 : 1;
 	if (a->target.only_passing != b->target.only_passing)
 		return a->target.only_passing ? 1 : -1;
-	return strcmp(str_or(a->target.filter, ""),
-	    str_or(b->target.filter, ""));
+	return strcmp(str_or(a->target.filter_id, ""),
+	    str_or(b->target.filter_id, ""));
 }
 
 RB_PROTOTYPE(upstream_tables, table, entry, compare_tables)
@@ -253,7 +258,7 @@ compile_filter(struct table *t)
 	char		*why;
 
 	if ((t->filter = filter_new(&check_service_node_schema,
-	    t->target.filter, &why)) != NULL)
+	    LIST_FIRST(&t->users)->filter, &why)) != NULL)
 		return;
 	xasprintf(&t->error, "the filter of the subset %s is not valid: %s",
 	    str_or(t->target.subset, ""), why);
@@ -268,7 +273,7 @@ run_batch(struct table *t)
 {
 	size_t work = 0;
 
-	if (t->filter == NULL && !str_empty(t->target.filter)) {
+	if (t->filter == NULL && t->target.filter_id != NULL) {
 		compile_filter(t);
 		work = TURN_WORK;
 	}
@@ -336,7 +341,6 @@ on_rows_failed(enum call_status status, const char *error, void *arg)
 	(void)arg;
 }
 
-/* Returns NULL if the caller has too many subsets of the service. */
 static struct table *
 table_new(struct upstream *u, uint64_t copy)
 {
@@ -344,24 +348,13 @@ table_new(struct upstream *u, uint64_t copy)
 		.row = on_row, .current = on_rows_current,
 		.failed = on_rows_failed
 	};
-	struct table			*t;
-	char				*owner = NULL;
+	struct table			*t = xcalloc(1, sizeof(*t));
 
-	if (!str_empty(u->target->filter)) {
-		owner = spellings_key(u->caller, u->target->service, true);
-		if (budget_used_by(u->all->subsets, owner) >= SUBSETS_MAX) {
-			free(owner);
-			return NULL;
-		}
-		budget_charge(u->all->subsets, owner, 1);
-	}
-	t = xcalloc(1, sizeof(*t));
-	t->owner = owner;
 	TAILQ_INIT(&t->due);
 	t->copy = copy;
 	t->all = u->all;
 	schema_copy(&upstream_target_schema, &t->target, u->target);
-	t->unsent.table = ++u->all->last_number;
+	t->unsent.table = feed_table_number(u->feed);
 	t->reader = list_follow_copy(u->reader, &ops, t);
 	RB_INSERT(upstream_tables, &u->all->tables, t);
 	return t;
@@ -383,20 +376,75 @@ table_free(struct table *t)
 		send_rows(t, &t->unsent);
 	schema_clear(&upstream_target_schema, &t->target);
 	filter_free(t->filter);
-	if (t->owner != NULL)
-		budget_release(t->all->subsets, t->owner, 1);
-	free(t->owner);
 	free(t->error);
 	free(t);
 }
 
 /* ---- upstreams ---- */
 
+/*
+ * Each caller is charged once for a table with a filter, for as long as it uses
+ * the table itself.  Returns false if it has too many subsets of the service.
+ */
+static bool
+charge_subset(struct upstream *u, uint64_t copy)
+{
+	struct upstreams	*all = u->all;
+	char			*owner;
+
+	if (u->filter == NULL || u->use != NULL)
+		return true;
+	xasprintf(&u->use, "%" PRIu64 " %d %s %s", copy,
+	    u->target->only_passing, u->target->filter_id, u->caller);
+	if (budget_used_by(all->uses, u->use) == 0) {
+		owner = spellings_key(u->caller, u->target->service, true);
+		if (budget_used_by(all->subsets, owner) < SUBSETS_MAX)
+			budget_charge(all->subsets, owner, 1);
+		else
+			str_set(&u->use, NULL);
+		free(owner);
+	}
+	if (u->use != NULL)
+		budget_charge(all->uses, u->use, 1);
+	return u->use != NULL;
+}
+
+static void
+release_subset(struct upstream *u)
+{
+	struct upstreams	*all = u->all;
+	char			*owner;
+
+	if (u->use == NULL)
+		return;
+	budget_release(all->uses, u->use, 1);
+	if (budget_used_by(all->uses, u->use) == 0) {
+		owner = spellings_key(u->caller, u->target->service, true);
+		budget_release(all->subsets, owner, 1);
+		free(owner);
+		if (!ev_timer_pending(all->retry_timer))
+			ev_timer_set(all->retry_timer, RETRY_MS);
+	}
+	str_set(&u->use, NULL);
+}
+
+static void
+set_refused(struct upstream *u, bool refused)
+{
+	if (refused && !u->refused)
+		LIST_INSERT_HEAD(&u->all->refused, u, entry);
+	else if (!refused && u->refused)
+		LIST_REMOVE(u, entry);
+	u->refused = refused;
+}
+
 static void
 leave_table(struct upstream *u)
 {
+	set_refused(u, false);
 	if (u->table == NULL)
 		return;
+	release_subset(u);
 	LIST_REMOVE(u, entry);
 	if (LIST_EMPTY(&u->table->users))
 		table_free(u->table);
@@ -409,12 +457,16 @@ join_table(struct upstream *u, uint64_t copy)
 	struct table *t, wanted = { .copy = copy, .target = *u->target };
 
 	leave_table(u);
+	if (!charge_subset(u, copy)) {
+		set_refused(u, true);
+		feed_table(u->feed, 0);
+		return;
+	}
 	if ((t = RB_FIND(upstream_tables, &u->all->tables, &wanted)) == NULL)
 		t = table_new(u, copy);
 	u->table = t;
-	if (t != NULL)
-		LIST_INSERT_HEAD(&t->users, u, entry);
-	feed_table(u->feed, t != NULL && t->filled ? t->unsent.table : 0);
+	LIST_INSERT_HEAD(&t->users, u, entry);
+	feed_table(u->feed, t->filled ? t->unsent.table : 0);
 }
 
 static void
@@ -429,12 +481,23 @@ on_current(const struct query_meta *meta, void *arg)
 		join_table(u, list_copy_id(u->reader));
 	if (u->table == NULL)
 		feed_failed(u->feed, "too many of the destination's subsets "
-		    "are in use; remove upstreams or failover targets, and "
-		    "register the sidecar again");
+		    "are in use; remove upstreams or failover targets");
 	else if (u->table->error != NULL)
 		feed_failed(u->feed, u->table->error);
 }
 
+static void
+on_retry(void *arg)
+{
+	struct upstreams	*all = arg;
+	struct upstream		*u, *next;
+
+	LIST_FOREACH_SAFE(u, &all->refused, entry, next)
+		if (charge_subset(u, list_copy_id(u->reader)))
+			on_current(NULL, u);
+}
+
+/* A refused upstream waits for on_current(), which confirms its token. */
 static void
 on_failed(enum call_status status, const char *error, void *arg)
 {
@@ -442,6 +505,7 @@ on_failed(enum call_status status, const char *error, void *arg)
 
 	(void)status;
 	error = str_or(error, "no response");
+	set_refused(u, false);
 	if (u->table != NULL && (err_is_denial(error) ||
 	    u->table->copy != list_copy_id(u->reader))) {
 		leave_table(u);
@@ -466,6 +530,7 @@ upstreams_subscribe(struct upstreams *all, struct feed *feed,
 	u->all = all;
 	u->feed = feed;
 	u->target = request->target;
+	u->filter = request->filter;
 	u->caller = request->caller;
 	u->reader = list_follow(all->env->lists, &query, &ops, u);
 	return u;
@@ -506,6 +571,8 @@ upstreams_new(const struct sidecar_env *env)
 
 	all->env = env;
 	all->subsets = budget_new(0);
+	all->uses = budget_new(0);
+	all->retry_timer = ev_timer_new(env->ev, on_retry, all);
 	all->turns = fair_queue_new();
 	all->timer = ev_timer_new(env->ev, on_turn, all);
 	return all;
@@ -516,6 +583,8 @@ upstreams_free(struct upstreams *all)
 {
 	ev_timer_free(all->timer);
 	fair_queue_free(all->turns);
+	ev_timer_free(all->retry_timer);
 	budget_free(all->subsets);
+	budget_free(all->uses);
 	free(all);
 }

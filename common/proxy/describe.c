@@ -261,7 +261,7 @@ start_of(const struct chain *chain)
 	return NULL;
 }
 
-/* Every upstream has a copy of its failover targets' filters. */
+/* Each upstream can keep other filters, if its chain fails after a change. */
 #define UPSTREAM_FILTER_BYTES	16384
 
 /* Each spelling of a name would need its own copy of the instances. */

@@ -147,7 +147,7 @@ update_listeners(struct engine_sidecar *sidecar)
 	size_t				 i;
 
 	TAILQ_CONCAT(&old, &sidecar->listeners, entry);
-	if (sidecar->keys != NULL && state->intentions.set)
+	if (sidecar->keys != NULL && sidecar->intentions != NULL)
 		add_listener(sidecar, &old, state->listen, NULL, NULL);
 	for (i = 0; sidecar->keys != NULL && i < state->upstreams.n; i++) {
 		upstream = &state->upstreams.item[i];
@@ -308,6 +308,9 @@ engine_update(struct engine *engine, const struct sidecar *state)
 	old = sidecar->state;
 	schema_copy(&sidecar_schema, &sidecar->state, state);
 	engine_assign_tables(sidecar, &old);
+	/* A number from an earlier catalogd can belong to another table now. */
+	if (state != &merged)
+		engine_assign_intentions(sidecar);
 	if (state->revoked)
 		sidecar_stop(sidecar);
 	else

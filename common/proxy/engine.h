@@ -40,11 +40,14 @@ void engine_update(struct engine *, const struct sidecar *);
 /* Removes the sidecars whose IDs are not listed, with their connections. */
 void engine_retain(struct engine *, const struct strs *ids);
 
-/* Creates or changes a table, which must exist before an upstream names it. */
+/*
+ * Creates or changes a table, which must exist before a state names it.  New
+ * intentions close the connections that they deny.
+ */
 void engine_change_table(struct engine *, const struct sidecar_rows *);
 /*
- * Ends all tables, so that their numbers can be used again.  An upstream keeps
- * the last instances of a table that has ended.
+ * Ends all tables, so that their numbers can be used again.  A sidecar keeps
+ * the last instances or intentions of a table that has ended.
  */
 void engine_end_tables(struct engine *);
 

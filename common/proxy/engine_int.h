@@ -2,7 +2,7 @@
  * The structs that the files of the proxy engine share.
  *
  *	engine.c	sidecars and their listeners
- *	engine_tables.c	the instances of their upstreams
+ *	engine_tables.c	their intentions, and the instances of upstreams
  *	conn.c		the limit on connections, and their common steps
  *	inbound.c	from a caller's proxy to the local application
  *	outbound.c	from the local application to an upstream
@@ -99,6 +99,7 @@ struct engine_sidecar {
 	struct engine		*engine;
 	struct sidecar		 state;
 	struct target_tables	*tables;	/* by upstream */
+	struct instance_table	*intentions;	/* NULL: it has no access */
 	struct mtls_keys	*keys;		/* NULL: it has no listeners */
 	struct engine_listener_list listeners;
 	struct engine_conn_list	 conns;
@@ -146,6 +147,8 @@ void engine_report(struct engine_sidecar *, const char *, ...) LOG_FMT(2, 3);
 
 /* Gives each upstream its tables after the sidecar's state has replaced old. */
 void engine_assign_tables(struct engine_sidecar *, const struct sidecar *old);
+/* Gives the sidecar the table of intentions that its state names. */
+void engine_assign_intentions(struct engine_sidecar *);
 void engine_release_tables(struct engine_sidecar *);
 
 /* Begins a new path if the listener's upstream has changed. */

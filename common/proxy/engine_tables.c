@@ -1,6 +1,6 @@
 /*
- * The tables of instances in the proxy engine: those that the owner changes by
- * number, and the one that each target of an upstream uses.
+ * The tables in the proxy engine: those that the owner changes by number, and
+ * the ones that each sidecar uses for its intentions and its upstreams.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -49,6 +49,18 @@ keep_sample(struct engine *engine, const struct instance_table *from,
 	return to;
 }
 
+static void
+change_intentions(struct engine *engine, struct instance_table *table,
+    const struct sidecar_rows *change)
+{
+	struct engine_sidecar *sidecar;
+
+	instance_table_set_intentions(table, change);
+	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
+		if (sidecar->intentions == table)
+			engine_reauthorize(sidecar);
+}
+
 void
 engine_change_table(struct engine *engine, const struct sidecar_rows *change)
 {
@@ -63,6 +75,8 @@ engine_change_table(struct engine *engine, const struct sidecar_rows *change)
 		RB_INSERT(engine_tables, &engine->tables, open);
 	}
 	instance_table_apply(open->table, &change->rows);
+	if (change->intentions.set)
+		change_intentions(engine, open->table, change);
 	engine->status_version++;
 	if (!change->last)
 		return;
@@ -218,7 +232,19 @@ engine_assign_tables(struct engine_sidecar *sidecar, const struct sidecar *old)
 }
 
 void
+engine_assign_intentions(struct engine_sidecar *sidecar)
+{
+	struct engine_table *open;
+
+	open = find_table(sidecar->engine, sidecar->state.intention_table);
+	instance_table_unref(sidecar->intentions);
+	sidecar->intentions = open != NULL ? instance_table_ref(open->table) :
+	    NULL;
+}
+
+void
 engine_release_tables(struct engine_sidecar *sidecar)
 {
+	instance_table_unref(sidecar->intentions);
 	tables_free(sidecar->tables, sidecar->state.upstreams.n);
 }

@@ -2,10 +2,12 @@
  * The follower of a sidecar; see follow.h.
  */
 #include <bsd/sys/queue.h>
+#include <bsd/sys/tree.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
+#include "common/base/budget.h"
 #include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
@@ -14,6 +16,7 @@
 #include "common/pki/x509.h"
 #include "common/proxy/balance.h"
 #include "common/proxy/describe.h"
+#include "common/proxy/filters.h"
 #include "common/proxy/follow.h"
 #include "common/types/errors.h"
 
@@ -24,13 +27,14 @@
  * The budget for the failover targets of all upstreams from one service to one
  * destination.  Each destination has its own, because it writes the resolver.
  */
-#define FAILOVER_BYTES	(512 * 1024)
-#define TARGET_BYTES	256	/* for each target, besides its filter */
+#define FAILOVER_MAX	2048
 
 struct feed {
 	TAILQ_ENTRY(feed)	 entry;
+	LIST_ENTRY(feed)	 user_entry;	/* in its source */
 	struct followers	*group;
-	struct follower		*follower;	/* NULL for the roots */
+	struct follower		*follower;	/* NULL: the feed is shared */
+	struct source		*source;	/* that it uses or is part of */
 	struct feed_request	 request;
 	struct sidecar_upstream	*upstream;	/* in the state, or NULL */
 	struct upstream_target	*target;	/* of that upstream, or NULL */
@@ -39,10 +43,41 @@ struct feed {
 	char			*problem;	/* NULL: it succeeded last */
 	struct query_loop	 loop;
 	size_t			 skipped;	/* targets of the chain */
+	size_t			 failovers;	/* charged to the budget */
 	bool			 running;
 	bool			 known;		/* by a result or a denial */
 	bool			 revokes;	/* by a denial */
 	bool			 chainless;	/* the servers give no chain */
+};
+
+/*
+ * The newest intentions of a service that any token has read.  The servers give
+ * every token either all of them or none.
+ */
+struct intention_table {
+	RB_ENTRY(intention_table) entry;
+	char			*service;
+	struct sidecar_rows	 content;
+	uint64_t		 index, history_id;
+	size_t			 refs;		/* of sources */
+	bool			 unsent;	/* the content has changed */
+	bool			 filled;	/* it was sent at least once */
+};
+
+/*
+ * A request for intentions or for a chain, with one token.  The feeds of the
+ * followers are its users, and make no requests themselves.
+ */
+struct source {
+	RB_ENTRY(source)	 entry;
+	struct feed		 feed;
+	LIST_HEAD(, feed)	 users;
+	char			*token;
+	/* The name and the datacenter, and what a chain resolves them to. */
+	struct sidecar_upstream	 resolved;
+	struct intention_table	*table;		/* NULL for a chain */
+	uint64_t		 began_index;	/* of the table, when asked */
+	bool			 permitted;	/* to use the table */
 };
 
 struct follower {
@@ -53,6 +88,7 @@ struct follower {
 	char			*token;
 	struct fair_item	 turn;		/* for changed() */
 	TAILQ_HEAD(, feed)	 feeds;		/* all but the roots */
+	struct source		*intentions;	/* NULL: it does not listen */
 	bool			 allowed;
 	bool			 lost_table;	/* and has not reported it */
 };
@@ -70,6 +106,11 @@ struct followers {
 	struct feed		 roots_feed;	/* runs while there are any */
 	char			*roots, *trust_domain;
 	struct strs		 peer_domains;
+	RB_HEAD(feed_sources, source) sources;
+	RB_HEAD(intention_tables, intention_table) tables;	/* by service */
+	struct subset_filters	 filters;
+	struct budget		*failovers;	/* only counts */
+	uint64_t		 last_table;	/* the highest number so far */
 	bool			 lost_table;	/* may be true of a member */
 };
 
@@ -95,8 +136,44 @@ static const char *const subjects[] = {
 	[FEED_QUERY] = "the result of the prepared query"
 };
 
-static void set_targets(struct feed *, const struct chain *);
-static void deny_targets(struct feed *);
+static void resolve_source(struct source *, const struct chain *);
+static void deny_source(struct source *);
+static void report(struct follower *);
+
+static int
+compare_sources(const struct source *left, const struct source *right)
+{
+	const struct feed_request	*a = &left->feed.request;
+	const struct feed_request	*b = &right->feed.request;
+	int				 order;
+
+	if (a->kind != b->kind)
+		return a->kind < b->kind ? -1 : 1;
+	if ((order = strcmp(a->name, b->name)) == 0 &&
+	    (order = strcmp(a->datacenter, b->datacenter)) == 0)
+		order = strcmp(a->token, b->token);
+	return order;
+}
+
+RB_PROTOTYPE(feed_sources, source, entry, compare_sources)
+RB_GENERATE(feed_sources, source, entry, compare_sources)
+
+static int
+compare_services(const struct intention_table *a,
+    const struct intention_table *b)
+{
+	return strcmp(a->service, b->service);
+}
+
+RB_PROTOTYPE(intention_tables, intention_table, entry, compare_services)
+RB_GENERATE(intention_tables, intention_table, entry, compare_services)
+
+/* Returns the feed that makes the requests for this one. */
+static const struct feed *
+origin_of(const struct feed *feed)
+{
+	return feed->source != NULL ? &feed->source->feed : feed;
+}
 
 static bool
 is_known(const struct follower *f, enum feed_kind kind)
@@ -105,7 +182,7 @@ is_known(const struct follower *f, enum feed_kind kind)
 
 	TAILQ_FOREACH(feed, &f->feeds, entry)
 		if (feed->request.kind == kind)
-			return feed->known;
+			return origin_of(feed)->known;
 	return true;
 }
 
@@ -115,9 +192,43 @@ is_revoked(const struct follower *f)
 	const struct feed *feed;
 
 	TAILQ_FOREACH(feed, &f->feeds, entry)
-		if (feed->revokes)
+		if (origin_of(feed)->revokes)
 			return true;
 	return !f->allowed;
+}
+
+static void
+report_losses(struct followers *group)
+{
+	struct follower *f;
+
+	if (!group->lost_table)
+		return;
+	group->lost_table = false;
+	LIST_FOREACH(f, &group->members, entry)
+		if (f->lost_table)
+			report(f);
+}
+
+static void
+send_table(struct followers *group, struct intention_table *table)
+{
+	table->unsent = false;
+	table->filled = true;
+	group->ops.intentions(&table->content, group->arg);
+}
+
+/* Returns the number of the table that the follower may use, or 0. */
+static uint64_t
+table_of(const struct follower *f)
+{
+	const struct source *source = f->intentions;
+
+	if (source == NULL || !source->permitted)
+		return 0;
+	if (!source->table->filled)
+		send_table(f->group, source->table);
+	return source->table->content.table;
 }
 
 /*
@@ -137,6 +248,7 @@ report(struct follower *f)
 		return;
 	else if (is_known(f, FEED_LEAF))
 		state.roots = f->group->roots;
+	state.intention_table = table_of(f);
 	state.trust_domain = f->group->trust_domain;
 	state.peer_domains = f->group->peer_domains;
 	if (schema_equal(&sidecar_schema, &state, &f->reported))
@@ -144,6 +256,17 @@ report(struct follower *f)
 	schema_clear(&sidecar_schema, &f->reported);
 	schema_copy(&sidecar_schema, &f->reported, &state);
 	f->group->ops.changed(&f->reported, f->group->arg);
+}
+
+/* New intentions go with the next turn of any sidecar of their service. */
+static void
+take_turn(struct follower *f)
+{
+	if (f->intentions != NULL && f->intentions->table->unsent) {
+		report_losses(f->group);
+		send_table(f->group, f->intentions->table);
+	}
+	report(f);
 }
 
 /* The pause varies, so that the owner's other messages also get a turn. */
@@ -162,7 +285,7 @@ report_changes(void *arg)
 		}
 		fair_queue_end_turn(item);
 		fair_queue_remove(item);
-		report(item->arg);
+		take_turn(item->arg);
 	}
 }
 
@@ -175,6 +298,13 @@ mark_changed(struct follower *f)
 	    f);
 	if (!ev_timer_pending(group->pause))
 		ev_job_set(group->job);
+}
+
+static void
+mark_lost(struct follower *f)
+{
+	f->lost_table = f->group->lost_table = true;
+	mark_changed(f);
 }
 
 /* ---- requests ---- */
@@ -200,6 +330,7 @@ on_due(void *arg)
 	if (request->kind == FEED_INTENTIONS) {
 		request->allow_stale = false;
 		request->consistent |= feed->loop.newest == 0;
+		feed->source->began_index = feed->source->table->index;
 	}
 	feed->running = true;
 	feed->handle = group->ops.fetch(feed, request, group->arg);
@@ -216,6 +347,8 @@ feed_cancel(struct feed *feed)
 static const char *
 owner_of(const struct feed *feed)
 {
+	if (feed->follower == NULL && feed->source != NULL)
+		feed = LIST_FIRST(&feed->source->users);
 	return feed->follower != NULL ? feed->follower->state.id : "mesh";
 }
 
@@ -268,14 +401,20 @@ set_leaf(struct sidecar *state, const struct issued_cert *leaf)
 }
 
 static void
-set_intentions(struct sidecar *state, const struct intention_vec *list)
+set_intentions(struct intention_table *table, const struct intention_vec *list,
+    bool default_allow)
 {
-	struct indexed_intentions old = { .intentions = state->intentions };
-	struct indexed_intentions given = { .intentions = *list }, copy;
+	struct sidecar_rows given = {
+		.table = table->content.table, .intentions = *list,
+		.default_allow = default_allow
+	};
 
-	schema_copy(&indexed_intentions_schema, &copy, &given);
-	schema_clear(&indexed_intentions_schema, &old);
-	state->intentions = copy.intentions;
+	given.intentions.set = true;
+	if (schema_equal(&sidecar_rows_schema, &given, &table->content))
+		return;
+	schema_clear(&sidecar_rows_schema, &table->content);
+	schema_copy(&sidecar_rows_schema, &table->content, &given);
+	table->unsent = true;
 }
 
 void
@@ -310,17 +449,33 @@ feed_leaf(struct feed *feed, uint64_t index, const struct issued_cert *leaf)
 		set_leaf(&feed->follower->state, leaf);
 }
 
+/*
+ * The result is compared with the table, so that one token's late response does
+ * not undo a deny that another has read.  Only a consistent read that began
+ * after the table's last result can take it back, as after a restore.
+ */
 void
 feed_intentions(struct feed *feed, const struct indexed_intentions *list,
     bool default_allow)
 {
-	struct sidecar *state = &feed->follower->state;
+	struct source		*source = feed->source;
+	struct intention_table	*table = source->table;
+	struct feed		*user;
 
+	if (table->index != 0) {
+		feed->loop.newest = table->index;
+		feed->loop.history_id = table->history_id;
+	}
+	feed->loop.consistent = feed->request.consistent &&
+	    source->began_index == table->index;
 	if (!feed_accept(feed, list->index, list->history_id))
 		return;
-	set_intentions(state, &list->intentions);
-	state->intentions.set = true;
-	state->default_allow = default_allow;
+	table->index = feed->loop.newest;
+	table->history_id = feed->loop.history_id;
+	set_intentions(table, &list->intentions, default_allow);
+	source->permitted = true;
+	LIST_FOREACH(user, &source->users, user_entry)
+		mark_changed(user->follower);
 }
 
 void
@@ -329,7 +484,7 @@ feed_chain(struct feed *feed, const struct chain_response *response)
 	if (!feed_accept(feed, response->index, response->history_id))
 		return;
 	feed->chainless = false;
-	set_targets(feed, &response->chain);
+	resolve_source(feed->source, &response->chain);
 }
 
 void
@@ -352,6 +507,12 @@ feed_instances(struct feed *feed, uint64_t index, const char *service,
 	sidecar_instances_clear(&all);
 }
 
+uint64_t
+feed_table_number(struct feed *feed)
+{
+	return ++feed->group->last_table;
+}
+
 void
 feed_table(struct feed *feed, uint64_t table)
 {
@@ -359,7 +520,7 @@ feed_table(struct feed *feed, uint64_t table)
 	struct follower		*f = feed->follower;
 
 	if (target->table != 0)
-		f->lost_table = f->group->lost_table = true;
+		mark_lost(f);
 	target->table = table;
 	if (table != 0)
 		sidecar_instances_clear(&target->instances);
@@ -369,35 +530,40 @@ feed_table(struct feed *feed, uint64_t table)
 void
 feed_report_losses(struct feed *feed)
 {
-	struct follower *f;
-
-	if (!feed->group->lost_table)
-		return;
-	feed->group->lost_table = false;
-	LIST_FOREACH(f, &feed->group->members, entry)
-		if (f->lost_table)
-			report(f);
+	report_losses(feed->group);
 }
 
 /* A token may lack access to the intentions and still call upstreams. */
 static void
+drop_intentions(struct source *source, const char *error)
+{
+	struct feed *user;
+
+	/* Until the first result, a sidecar can have an old token's table. */
+	LIST_FOREACH(user, &source->users, user_entry)
+		if (source->permitted || !source->feed.known)
+			mark_lost(user->follower);
+		else
+			mark_changed(user->follower);
+	source->permitted = false;
+	source->feed.revokes = err_is_acl_not_found(error);
+}
+
+static void
 drop_result(struct feed *feed, const char *error)
 {
-	struct follower *f = feed->follower;
-
-	feed->known = true;
-	mark_changed(f);
-	if (feed->target != NULL) {
+	if (feed->request.kind == FEED_INTENTIONS)
+		drop_intentions(feed->source, error);
+	else if (feed->target != NULL) {
 		sidecar_instances_clear(&feed->target->instances);
 		feed->target->instances.set = true;
 		feed_table(feed, 0);
-	} else if (feed->request.kind == FEED_INTENTIONS) {
-		set_intentions(&f->state, &(struct intention_vec){ 0 });
-		feed->revokes = err_is_acl_not_found(error);
 	} else {
-		set_leaf(&f->state, &(struct issued_cert){ 0 });
+		set_leaf(&feed->follower->state, &(struct issued_cert){ 0 });
 		feed->revokes = true;
+		mark_changed(feed->follower);
 	}
+	feed->known = true;
 }
 
 /*
@@ -409,10 +575,10 @@ static void
 chain_failed(struct feed *feed, const char *error)
 {
 	if (err_is_denial(error))
-		deny_targets(feed);
+		deny_source(feed->source);
 	else if (!feed->known &&
 	    (err_is_no_chain(error) || err_is_unimplemented(error)))
-		set_targets(feed, NULL);
+		resolve_source(feed->source, NULL);
 	else
 		return;
 	feed->known = false;
@@ -456,7 +622,7 @@ feed_failed(struct feed *feed, const char *error)
 
 /* ---- feeds ---- */
 
-/* The feed has its request, and its follower unless it is for the roots. */
+/* The feed has its request, and its follower unless it is shared. */
 static void
 feed_start(struct feed *feed, struct followers *group)
 {
@@ -485,11 +651,145 @@ feed_stop(struct feed *feed)
 static void
 feed_refresh(struct feed *feed)
 {
-	if (feed->timer == NULL)
+	if (feed->timer == NULL || origin_of(feed) != feed)
 		return;
 	feed_cancel(feed);
 	query_loop_invalidate(&feed->loop);
 	ev_timer_set(feed->timer, 0);
+}
+
+/* ---- sources ---- */
+
+static struct intention_table *
+table_ref(struct feed *feed, char *service)
+{
+	struct intention_table *table, wanted = { .service = service };
+
+	table = RB_FIND(intention_tables, &feed->group->tables, &wanted);
+	if (table == NULL) {
+		table = xcalloc(1, sizeof(*table));
+		table->service = xstrdup(service);
+		table->content.table = feed_table_number(feed);
+		RB_INSERT(intention_tables, &feed->group->tables, table);
+	}
+	table->refs++;
+	return table;
+}
+
+static void
+table_unref(struct followers *group, struct intention_table *table)
+{
+	if (table == NULL || --table->refs > 0)
+		return;
+	if (table->filled)
+		group->ops.intentions(&(struct sidecar_rows){
+			.table = table->content.table, .last = true
+		}, group->arg);
+	RB_REMOVE(intention_tables, &group->tables, table);
+	schema_clear(&sidecar_rows_schema, &table->content);
+	free(table->service);
+	free(table);
+}
+
+static void
+release_targets(struct followers *group, struct upstream_target_vec *targets)
+{
+	for (size_t i = 0; i < targets->n; i++)
+		subset_filters_unref(&group->filters, &targets->item[i]);
+	upstream_targets_clear(targets);
+}
+
+static struct source *
+source_new(struct followers *group, const struct feed_request *request)
+{
+	struct source *source = xcalloc(1, sizeof(*source));
+
+	source->token = xstrdup(request->token);
+	source->resolved.name = xstrdup(request->name);
+	source->resolved.datacenter = xstrdup(request->datacenter);
+	source->feed.source = source;
+	source->feed.request = (struct feed_request){
+		.kind = request->kind, .name = source->resolved.name,
+		.datacenter = source->resolved.datacenter,
+		.token = source->token
+	};
+	feed_start(&source->feed, group);
+	if (request->kind == FEED_INTENTIONS)
+		source->table = table_ref(&source->feed, source->resolved.name);
+	RB_INSERT(feed_sources, &group->sources, source);
+	return source;
+}
+
+static void on_resolved(void *);
+
+/* A new user ends the backoff, because the cause may have been removed. */
+static void
+join_source(struct feed *feed, struct followers *group)
+{
+	struct source *source, wanted = { .feed.request = feed->request };
+
+	if ((source = RB_FIND(feed_sources, &group->sources, &wanted)) == NULL)
+		source = source_new(group, &feed->request);
+	else if (source->feed.problem != NULL && !source->feed.running)
+		ev_timer_set(source->feed.timer, 0);
+	feed->group = group;
+	feed->source = source;
+	LIST_INSERT_HEAD(&source->users, feed, user_entry);
+	if (feed->request.kind == FEED_INTENTIONS) {
+		feed->follower->intentions = source;
+		return;
+	}
+	feed->timer = ev_timer_new(group->ev, on_resolved, feed);
+	if (source->resolved.targets.n > 0)
+		ev_timer_set(feed->timer, 0);
+}
+
+static void
+leave_source(struct feed *feed)
+{
+	struct source *source = feed->source;
+
+	ev_timer_free(feed->timer);
+	LIST_REMOVE(feed, user_entry);
+	if (!LIST_EMPTY(&source->users))
+		return;
+	RB_REMOVE(feed_sources, &feed->group->sources, source);
+	feed_stop(&source->feed);
+	table_unref(feed->group, source->table);
+	release_targets(feed->group, &source->resolved.targets);
+	schema_clear(&sidecar_upstream_schema, &source->resolved);
+	crt_key_free(source->token);
+	free(source);
+}
+
+/* ---- the feeds of a follower ---- */
+
+/*
+ * Replaces a chain feed's charge to the budget for failover.  Returns how many
+ * of the wanted targets fit.
+ */
+static size_t
+charge_failovers(struct feed *feed, size_t wanted)
+{
+	struct budget	*budget = feed->group->failovers;
+	const char	*caller = feed->request.caller;
+	char		*owner;
+	size_t		 room;
+
+	if (wanted == feed->failovers)
+		return wanted;
+	xasprintf(&owner, "%zu %s%s", strlen(caller), caller,
+	    feed->request.name);
+	for (char *p = strchr(owner, ' ') + 1 + strlen(caller); *p != '\0'; p++)
+		*p = (char)tolower((unsigned char)*p);
+	if (feed->failovers > 0)
+		budget_release(budget, owner, feed->failovers);
+	room = FAILOVER_MAX - (size_t)budget_used_by(budget, owner);
+	feed->failovers = wanted < room ? wanted : room;
+	if (feed->failovers > 0)
+		budget_charge(budget, owner, feed->failovers);
+	free(owner);
+	return feed->failovers;
 }
 
 /* The arguments must outlive the feed. */
@@ -497,32 +797,44 @@ static void
 add_feed(struct follower *f, enum feed_kind kind,
     struct sidecar_upstream *upstream, struct upstream_target *target)
 {
-	struct feed *feed = xcalloc(1, sizeof(*feed));
+	struct feed	*feed = xcalloc(1, sizeof(*feed));
+	const char	*service = str_or(f->state.service, "");
 
 	TAILQ_INSERT_TAIL(&f->feeds, feed, entry);
 	feed->follower = f;
 	feed->upstream = upstream;
 	feed->target = target;
 	feed->request = (struct feed_request){
-		.kind = kind, .name = f->state.service, .datacenter = "",
-		.caller = f->state.service, .token = f->token
+		.kind = kind, .name = service, .datacenter = "",
+		.caller = service, .token = f->token
 	};
 	if (kind == FEED_SERVICE) {
 		feed->request.name = target->service;
 		feed->request.datacenter = target->datacenter;
 		feed->request.target = target;
+		feed->request.filter = subset_filters_ref(&f->group->filters,
+		    target);
 	} else if (upstream != NULL) {
 		feed->request.name = str_or(upstream->name, "");
 		feed->request.datacenter = str_or(upstream->datacenter, "");
 	}
-	feed_start(feed, f->group);
+	if (kind == FEED_INTENTIONS || kind == FEED_CHAIN)
+		join_source(feed, f->group);
+	else
+		feed_start(feed, f->group);
 }
 
 static void
 remove_feed(struct follower *f, struct feed *feed)
 {
 	TAILQ_REMOVE(&f->feeds, feed, entry);
-	feed_stop(feed);
+	(void)charge_failovers(feed, 0);
+	if (feed->source != NULL)
+		leave_source(feed);
+	else
+		feed_stop(feed);
+	if (feed->request.filter != NULL)
+		subset_filters_unref(&f->group->filters, feed->target);
 	free(feed);
 }
 
@@ -566,85 +878,69 @@ replace_targets(struct feed *chain_feed, struct upstream_target_vec *new)
 	upstream_targets_clear(&old);
 }
 
-static size_t
-failover_bytes(const struct upstream_target_vec *targets)
-{
-	size_t bytes = 0;
-
-	for (size_t i = 1; i < targets->n; i++)
-		bytes += TARGET_BYTES +
-		    strlen(str_or(targets->item[i].filter, ""));
-	return bytes;
-}
-
-/* Returns what a follower's other upstreams use of a chain feed's budget. */
-static size_t
-budget_used(const struct follower *f, const struct feed *feed)
-{
-	const struct sidecar_upstream	*other;
-	size_t				 bytes = 0;
-
-	if (strcmp(str_or(f->state.service, ""),
-	    str_or(feed->follower->state.service, "")) != 0)
-		return 0;
-	for (size_t i = 0; i < f->state.upstreams.n; i++) {
-		other = &f->state.upstreams.item[i];
-		if (other != feed->upstream && other->targets.n > 1 &&
-		    strcasecmp(str_or(other->name, ""),
-		    feed->request.name) == 0)
-			bytes += failover_bytes(&other->targets);
-	}
-	return bytes;
-}
-
-/* Removes the last failover targets until the others fit the budget. */
+/* Gives an upstream the targets of its source, as far as the budget allows. */
 static void
-limit_failover(const struct feed *feed, struct upstream_target_vec *targets)
+on_resolved(void *arg)
 {
-	const struct follower	*f;
-	size_t			 used = 0;
+	struct feed			*feed = arg;
+	const struct sidecar_upstream	*resolved = &feed->source->resolved;
+	struct upstream_target_vec	 targets = { 0 };
+	size_t				 n, skipped;
 
-	if (targets->n <= 1)
-		return;
-	LIST_FOREACH(f, &feed->group->members, entry)
-		used += budget_used(f, feed);
-	while (targets->n > 1 &&
-	    used + failover_bytes(targets) > FAILOVER_BYTES)
-		schema_clear(&upstream_target_schema,
-		    &targets->item[--targets->n]);
-}
-
-static void
-set_targets(struct feed *feed, const struct chain *chain)
-{
-	struct upstream_target_vec	 targets;
-	size_t				 skipped;
-
-	feed->upstream->connect_ms = sidecar_resolve(feed->upstream, chain,
-	    &targets);
-	limit_failover(feed, &targets);
-	skipped = sidecar_skipped_targets(chain, &targets);
+	n = 1 + charge_failovers(feed, resolved->targets.n - 1);
+	for (size_t i = 0; i < n; i++)
+		schema_copy(&upstream_target_schema, VEC_ADD(&targets),
+		    &resolved->targets.item[i]);
+	if (!feed->upstream->own_timeout)
+		feed->upstream->connect_ms = resolved->connect_ms;
+	skipped = origin_of(feed)->skipped + resolved->targets.n - n;
 	if (skipped > 0 && skipped != feed->skipped)
 		log_warnx("%s: the upstream %s skips %zu of its resolver's "
 		    "targets; it can use %d, with 16 KiB of filters in all, "
 		    "one spelling of each name, and none in a peer; this "
-		    "service's upstreams of that name share %d KiB for "
-		    "failover", owner_of(feed),
-		    str_or(feed->upstream->name, ""), skipped,
-		    UPSTREAM_TARGETS_MAX, FAILOVER_BYTES / 1024);
+		    "service's upstreams of that name share %d failover "
+		    "targets", owner_of(feed), feed->request.name, skipped,
+		    UPSTREAM_TARGETS_MAX, FAILOVER_MAX);
 	feed->skipped = skipped;
 	replace_targets(feed, &targets);
 }
 
+/* Takes the targets, of which there must be at least one. */
+static void
+set_resolved(struct source *source, struct upstream_target_vec *targets)
+{
+	struct followers	*group = source->feed.group;
+	struct feed		*user;
+
+	for (size_t i = 0; i < targets->n; i++)
+		subset_filters_add(&group->filters, &targets->item[i]);
+	release_targets(group, &source->resolved.targets);
+	source->resolved.targets = *targets;
+	LIST_FOREACH(user, &source->users, user_entry)
+		ev_timer_set(user->timer, 0);
+}
+
+static void
+resolve_source(struct source *source, const struct chain *chain)
+{
+	struct upstream_target_vec targets;
+
+	source->resolved.connect_ms = sidecar_resolve(&source->resolved, chain,
+	    &targets);
+	source->feed.skipped = sidecar_skipped_targets(chain, &targets);
+	set_resolved(source, &targets);
+}
+
 /* Leaves one target, which has no service and no instances. */
 static void
-deny_targets(struct feed *feed)
+deny_source(struct source *source)
 {
 	struct upstream_target_vec	 targets = { 0 };
 	struct upstream_target		*none = VEC_ADD(&targets);
 
 	none->instances.set = true;
-	replace_targets(feed, &targets);
+	source->feed.skipped = 0;
+	set_resolved(source, &targets);
 }
 
 static void
@@ -674,6 +970,7 @@ followers_new(struct ev *ev, const char *node, const char *datacenter,
 	group->ev = ev;
 	group->node = xstrdup(str_or(node, ""));
 	group->datacenter = xstrdup(str_or(datacenter, ""));
+	group->failovers = budget_new(0);
 	group->changed = fair_queue_new();
 	group->job = ev_job_new(ev, report_changes, group);
 	group->pause = ev_timer_new(ev, report_changes, group);
@@ -687,6 +984,7 @@ followers_free(struct followers *group)
 	ev_timer_free(group->pause);
 	ev_job_free(group->job);
 	fair_queue_free(group->changed);
+	budget_free(group->failovers);
 	free(group->node);
 	free(group->datacenter);
 	free(group);
@@ -696,13 +994,27 @@ void
 followers_refresh(struct followers *group)
 {
 	struct follower	*f;
+	struct source	*source;
 	struct feed	*feed;
 
 	if (!LIST_EMPTY(&group->members))
 		feed_refresh(&group->roots_feed);
+	RB_FOREACH(source, feed_sources, &group->sources)
+		feed_refresh(&source->feed);
 	LIST_FOREACH(f, &group->members, entry)
 		TAILQ_FOREACH(feed, &f->feeds, entry)
 			feed_refresh(feed);
+}
+
+void
+followers_resend(struct followers *group)
+{
+	struct intention_table *table;
+
+	report_losses(group);
+	RB_FOREACH(table, intention_tables, &group->tables)
+		if (table->filled)
+			send_table(group, table);
 }
 
 static void
@@ -754,6 +1066,30 @@ follower_new(struct followers *group, const struct sidecar *settings,
 	return f;
 }
 
+/*
+ * With the same token, the new follower has the same sources, so it can wait
+ * for its turn.  With any token, that turn sends the service's new intentions.
+ */
+struct follower *
+follower_replace(struct followers *group, struct follower *former,
+    const struct sidecar *settings, const char *token)
+{
+	struct follower	*f = follower_new(group, settings, token);
+	bool		 same_token;
+
+	if (former == NULL)
+		return f;
+	same_token = strcmp(former->token, token) == 0;
+	if (!same_token || is_revoked(former))
+		report(former);
+	if (!same_token)
+		mark_lost(f);
+	else if (str_equal(former->state.service, settings->service))
+		f->allowed = former->allowed;
+	follower_free(former);
+	return f;
+}
+
 void
 follower_free(struct follower *f)
 {
@@ -796,14 +1132,16 @@ follower_state(const struct follower *f)
 void
 follower_problems(const struct follower *f, struct strs *problems)
 {
-	const struct feed	*feed;
+	const struct feed	*feed, *origin;
 	char			*text;
 
 	if (f->group->roots_feed.problem != NULL)
 		strs_add(problems, f->group->roots_feed.problem);
-	TAILQ_FOREACH(feed, &f->feeds, entry)
-		if (feed->problem != NULL && !feed->chainless)
-			strs_add(problems, feed->problem);
+	TAILQ_FOREACH(feed, &f->feeds, entry) {
+		origin = origin_of(feed);
+		if (origin->problem != NULL && !origin->chainless)
+			strs_add(problems, origin->problem);
+	}
 	if (f->allowed)
 		return;
 	xasprintf(&text, NOT_ALLOWED, f->state.service);

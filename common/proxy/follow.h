@@ -2,9 +2,13 @@
  * A follower keeps the state of one sidecar current.  It has one feed for each
  * of the service's certificate, its intentions, the discovery chain of every
  * upstream, and every target of those chains.  A group of followers shares the
- * feed of the CA's roots.  A feed repeats a blocking query by the rules of
- * common/model/query_loop.h.  The owner makes the requests: catalogd by calls,
- * and "discoctl connect proxy" by HTTP.
+ * feed of the CA's roots, and those with the same token share the requests for
+ * intentions and chains.  The intentions of a service are in one table, which a
+ * state names only if its own token has read them.
+ *
+ * A feed repeats a blocking query by the rules of common/model/query_loop.h.
+ * The owner makes the requests: catalogd by calls, and "discoctl connect proxy"
+ * by HTTP.
  *
  * While a feed fails, its last result stays in force.  If it is denied, that
  * result is dropped.  A sidecar whose token was deleted, or cannot obtain the
@@ -39,6 +43,7 @@ struct feed_request {
 	const char	*name;
 	const char	*datacenter;	/* empty: this one */
 	const struct upstream_target *target;	/* of a FEED_SERVICE */
+	const char	*filter;	/* the text for that target, or NULL */
 	const char	*caller;	/* the follower's service, or NULL */
 	const char	*token;		/* the follower's; NULL for the roots */
 	uint64_t	 index;		/* 0: do not block */
@@ -70,6 +75,8 @@ struct follower_ops {
 	 * The state has no roots until both they and the certificate are known.
 	 */
 	void	(*changed)(const struct sidecar *, void *arg);
+	/* Reports a change of a table of intentions. */
+	void	(*intentions)(const struct sidecar_rows *, void *arg);
 	/*
 	 * Optional.  While it returns true, changes wait.  The services then
 	 * take turns, and each sidecar reports only its newest state.
@@ -87,10 +94,19 @@ struct followers *followers_new(struct ev *, const char *node,
 void followers_free(struct followers *);
 /* Repeats every request, because a token or a default may have changed. */
 void followers_refresh(struct followers *);
+/* Reports every table of intentions again, for an engine that is new. */
+void followers_resend(struct followers *);
 
 /* Copies the settings and the token.  No callback runs from within. */
 struct follower *follower_new(struct followers *, const struct sidecar *,
     const char *token);
+/*
+ * The same for a sidecar that is registered again.  It frees the former
+ * follower, which may be NULL, and loses no deny or revocation that this one
+ * has yet to report.  Callbacks can run from within.
+ */
+struct follower *follower_replace(struct followers *, struct follower *former,
+    const struct sidecar *, const char *token);
 /* Reports any lost table, and cancels all requests.  Accepts NULL. */
 void follower_free(struct follower *);
 /* Revokes the sidecar while the owner knows that its token is too weak. */
@@ -113,6 +129,8 @@ void feed_chain(struct feed *, const struct chain_response *);
 void feed_instances(struct feed *, uint64_t index, const char *service,
     const struct check_service_node_vec *);
 void feed_failed(struct feed *, const char *error);
+/* Returns a number for a new table, which is unique in the feed's group. */
+uint64_t feed_table_number(struct feed *);
 /* Names the table of a subscription.  With 0, it keeps the rows that it had. */
 void feed_table(struct feed *, uint64_t table);
 /*

@@ -3,7 +3,6 @@
  * handshake, and the application is dialled only after the handshake.
  */
 #include "common/base/util.h"
-#include "common/model/intention.h"
 #include "common/net/handshakes.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
@@ -14,11 +13,10 @@ authorize(struct engine_conn *conn)
 {
 	struct engine_sidecar	*sidecar = conn->sidecar;
 	const struct sidecar	*state = &sidecar->state;
-	const struct intention	*match;
+	const struct intention	*match = NULL;
 
-	match = intention_for_source(&state->intentions, conn->caller);
-	if (match != NULL ? intention_allows(match) :
-	    state->intentions.set && state->default_allow)
+	if (sidecar->intentions != NULL &&
+	    instance_table_allows(sidecar->intentions, conn->caller, &match))
 		return true;
 	conn->denied = true;
 	sidecar->status.denied++;
@@ -30,7 +28,7 @@ authorize(struct engine_conn *conn)
 	else
 		engine_report(sidecar, "denied %s at %s access to %s %s",
 		    conn->caller, conn->peer, state->service,
-		    state->intentions.set ? "by the default policy" :
+		    sidecar->intentions != NULL ? "by the default policy" :
 		    "because the sidecar's token cannot read its intentions");
 	return false;
 }

@@ -1,5 +1,5 @@
 /*
- * A table of instances; see table.h.  The instances are in an array without
+ * A shared table; see table.h.  The instances are in an array without
  * gaps, because every connection scans them, and a tree finds them by key.
  */
 #include <bsd/sys/tree.h>
@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/model/intention.h"
 #include "common/proxy/table.h"
 
 struct slot {
@@ -18,6 +19,7 @@ struct slot {
 struct instance_table {
 	struct sidecar_instance_vec	 instances;
 	RB_HEAD(instance_slots, slot)	 slots;
+	struct sidecar_rows		 policy;	/* has no rows */
 	size_t				 refs;
 };
 
@@ -94,6 +96,25 @@ instance_table_list(const struct instance_table *table)
 	return &table->instances;
 }
 
+void
+instance_table_set_intentions(struct instance_table *table,
+    const struct sidecar_rows *change)
+{
+	schema_clear(&sidecar_rows_schema, &table->policy);
+	schema_copy(&sidecar_rows_schema, &table->policy,
+	    &(struct sidecar_rows){ .intentions = change->intentions,
+	    .default_allow = change->default_allow });
+}
+
+bool
+instance_table_allows(const struct instance_table *table, const char *caller,
+    const struct intention **match)
+{
+	*match = intention_for_source(&table->policy.intentions, caller);
+	return *match != NULL ? intention_allows(*match) :
+	    table->policy.default_allow;
+}
+
 struct instance_table *
 instance_table_new(void)
 {
@@ -138,5 +159,6 @@ instance_table_unref(struct instance_table *table)
 	if (table == NULL || --table->refs > 0)
 		return;
 	instance_table_freeze(table, (struct sidecar_instance_vec){ 0 });
+	schema_clear(&sidecar_rows_schema, &table->policy);
 	free(table);
 }

@@ -1,6 +1,7 @@
 /*
- * A table of instances: those of one upstream, which sidecars can share.  A
- * change costs time only for its own rows.  Pure.
+ * A table that sidecars can share.  It has the instances of one upstream, and a
+ * change costs time only for its own rows.  Or it has the intentions of one
+ * service.  Pure.
  */
 #ifndef COMMON_PROXY_TABLE_H
 #define COMMON_PROXY_TABLE_H
@@ -29,5 +30,15 @@ void instance_table_freeze(struct instance_table *,
 /* The instances are in no order, and are borrowed until the next change. */
 const struct sidecar_instance_vec *instance_table_list(
     const struct instance_table *);
+
+/* Replaces the intentions and the default with a copy of those in a change. */
+void instance_table_set_intentions(struct instance_table *,
+    const struct sidecar_rows *);
+/*
+ * Returns true if the caller is allowed.  *match is the intention that decides,
+ * which is borrowed until the next change, or NULL for the default.
+ */
+bool instance_table_allows(const struct instance_table *, const char *caller,
+    const struct intention **match);
 
 #endif

@@ -36,6 +36,7 @@ upstream_target_same(const struct upstream_target *a,
 	return strcmp(str_or(a->service, ""), str_or(b->service, "")) == 0 &&
 	    strcmp(str_or(a->datacenter, ""), str_or(b->datacenter, "")) == 0 &&
 	    strcmp(str_or(a->filter, ""), str_or(b->filter, "")) == 0 &&
+	    strcmp(str_or(a->filter_id, ""), str_or(b->filter_id, "")) == 0 &&
 	    a->only_passing == b->only_passing;
 }
 

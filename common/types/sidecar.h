@@ -26,13 +26,16 @@ SCHEMA_DECLARE(sidecar_instance, SIDECAR_INSTANCE)
 void sidecar_instances_clear(struct sidecar_instance_vec *);
 
 /*
- * A change of a table of instances, which the first change creates.  Table is
- * its number, which is not 0.  A row without an address removes the instance
- * with its key.  Last means that no change will follow.
+ * A change of a table that sidecars share, which the first change creates.
+ * Table is its number, which is not 0.  A row without an address removes the
+ * instance with its key.  Intentions, unless they are nil, replace those of the
+ * table, and are in order of precedence.  Last means that no change follows.
  */
 #define SIDECAR_ROWS(F, T)						\
 	F(T, UINT, , table, "Table", 0, NULL)				\
 	F(T, LIST, sidecar_instance, rows, "Rows", 0, NULL)		\
+	F(T, LIST, intention, intentions, "Intentions", 0, NULL)	\
+	F(T, BOOL, , default_allow, "DefaultAllow", 0, NULL)		\
 	F(T, BOOL, , last, "Last", 0, NULL)
 SCHEMA_DECLARE(sidecar_rows, SIDECAR_ROWS)
 
@@ -41,12 +44,14 @@ SCHEMA_DECLARE(sidecar_rows, SIDECAR_ROWS)
  * name Service.  Filter and OnlyPassing select those of a subset.  They are in
  * the table with the number Table, or else in Instances.  Neither is set until
  * they have been read, and Failed means that an attempt to do so has failed.
+ * In a sidecar's state, the filter's digest FilterID takes the place of Filter.
  */
 #define UPSTREAM_TARGET(F, T)						\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , subset, "Subset", 0, NULL)				\
 	F(T, STR, , filter, "Filter", 0, NULL)				\
+	F(T, STR, , filter_id, "FilterID", 0, NULL)			\
 	F(T, BOOL, , only_passing, "OnlyPassing", 0, NULL)		\
 	F(T, BOOL, , failed, "Failed", 0, NULL)				\
 	F(T, UINT, , table, "Table", 0, NULL)				\
@@ -81,9 +86,9 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 /*
  * ID is that of the proxy's registration, and Service is the name of the
  * service behind it.  Callers connect to Listen, which is empty if the sidecar
- * only has upstreams, and are relayed to Target.  Intentions are in order of
- * precedence, and are nil if access to them was denied.  Revoked means that the
- * sidecar's token cannot act for the service; there is no certificate then.
+ * only has upstreams, and are relayed to Target.  IntentionTable is the number
+ * of a table, or 0 if access to the intentions was denied.  Revoked means that
+ * the sidecar's token cannot act for the service; it then has no certificate.
  * A peer's certificate must be of one of the PeerDomains.
  */
 #define SIDECAR(F, T)							\
@@ -101,8 +106,7 @@ SCHEMA_DECLARE(sidecar_upstream, SIDECAR_UPSTREAM)
 	F(T, STR, , roots, "Roots", 0, NULL)				\
 	F(T, STR, , trust_domain, "TrustDomain", 0, NULL)		\
 	F(T, STRS, , peer_domains, "PeerDomains", 0, NULL)		\
-	F(T, LIST, intention, intentions, "Intentions", 0, NULL)	\
-	F(T, BOOL, , default_allow, "DefaultAllow", 0, NULL)		\
+	F(T, UINT, , intention_table, "IntentionTable", 0, NULL)	\
 	/* Only the addresses are new, and the engine keeps the rest. */ \
 	F(T, BOOL, , interim, "Interim", S_OPT, NULL)			\
 	F(T, BOOL, , revoked, "Revoked", 0, NULL)

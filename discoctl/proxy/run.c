@@ -95,8 +95,8 @@ on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 	f->request.name = f->name = xstrdup(request->name);
 	f->request.datacenter = f->datacenter = xstrdup(request->datacenter);
 	f->request.target = &f->target;
-	if (request->target != NULL)
-		str_set(&f->target.filter, request->target->filter);
+	str_set(&f->target.filter, request->filter);
+	f->request.filter = f->target.filter;
 	task_start(p->tasks, fetch_work, fetch_done, f);
 	return f;
 }
@@ -117,6 +117,14 @@ on_changed(const struct sidecar *state, void *arg)
 	struct proxy *p = arg;
 
 	engine_update(p->engine, state);
+}
+
+static void
+on_intentions(const struct sidecar_rows *change, void *arg)
+{
+	struct proxy *p = arg;
+
+	engine_change_table(p->engine, change);
 }
 
 static void
@@ -154,7 +162,6 @@ static void
 on_registration(const struct node_service *service, void *arg)
 {
 	struct proxy	*p = arg;
-	struct follower	*former = p->follower;
 	struct sidecar	 old = p->settings;
 	struct strs	 problems = { 0 }, none = { 0 };
 	size_t		 i;
@@ -164,15 +171,17 @@ on_registration(const struct node_service *service, void *arg)
 	memset(&p->settings, 0, sizeof(p->settings));
 	if (service != NULL)
 		sidecar_describe(service, "0.0.0.0", &p->settings, &problems);
-	else
+	else {
+		follower_free(p->follower);
+		p->follower = NULL;
 		engine_retain(p->engine, &none);
+	}
 	for (i = 0; i < problems.n; i++)
 		log_warnx("%s: %s", service->id, problems.item[i]);
-	if (!schema_equal(&sidecar_schema, &old, &p->settings)) {
-		p->follower = service == NULL ? NULL :
-		    follower_new(p->followers, &p->settings, "");
-		follower_free(former);
-	}
+	if (service != NULL &&
+	    !schema_equal(&sidecar_schema, &old, &p->settings))
+		p->follower = follower_replace(p->followers, p->follower,
+		    &p->settings, "");
 	strs_clear(&problems);
 	schema_clear(&sidecar_schema, &old);
 }
@@ -201,7 +210,8 @@ static void
 start_followers(struct proxy *p, struct ctl *c)
 {
 	static const struct follower_ops ops = {
-		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
+		.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed,
+		.intentions = on_intentions
 	};
 	struct answer			 self;
 	const struct json		*agent;

@@ -66,6 +66,7 @@ struct world {
 	size_t			 states_at_rows; /* when rows last arrived */
 	const char		*service;	/* of new sidecars, or NULL */
 	bool			 failover;	/* chains have 16 targets */
+	size_t			 chain_reads;	/* that do not block */
 	bool			 narrow_deleted;
 	size_t			 refusals;	/* left, of a congested link */
 };
@@ -212,12 +213,14 @@ is_congested(void *arg)
 	return true;
 }
 
+/* An upstream's datacenter is the number of its subset, if it has its own. */
 static void
-give_failover_chain(struct feed *feed)
+give_chain(const struct world *w, struct feed *feed, const char *subset)
 {
 	struct chain_response	 response = { .index = 1 };
 	struct chain		*chain = &response.chain;
 	struct chain_resolver	*start = xcalloc(1, sizeof(*start));
+	char			**filter;
 
 	(void)VEC_ADD(&chain->nodes);
 	chain->nodes.item->key = xstrdup("");
@@ -226,8 +229,13 @@ give_failover_chain(struct feed *feed)
 	chain->targets.item->key = xstrdup("");
 	chain->targets.item->val.service = xstrdup("db");
 	chain->targets.item->val.datacenter = xstrdup("dc1");
+	filter = &chain->targets.item->val.selection.filter;
+	if (*subset != '\0')
+		xasprintf(filter, "Service.Port != %s", subset);
+	else
+		str_set(filter, w->filter);
 	start->failover = xcalloc(1, sizeof(*start->failover));
-	while (start->failover->targets.n < 15)
+	while (w->failover && start->failover->targets.n < 15)
 		strs_add(&start->failover->targets, "");
 	feed_chain(feed, &response);
 	schema_clear(&chain_response_schema, &response);
@@ -240,9 +248,12 @@ on_fetch(struct feed *feed, const struct feed_request *request, void *arg)
 	struct world *w = arg;
 
 	ck_assert_int_ne(request->kind, FEED_SERVICE);
-	if (request->kind == FEED_CHAIN && w->failover)
-		give_failover_chain(feed);
-	else if (request->kind == FEED_CHAIN)
+	if (request->kind != FEED_CHAIN || request->index > 0)
+		return feed;
+	w->chain_reads++;
+	if (w->failover || w->filter != NULL || w->next_subset > 0)
+		give_chain(w, feed, request->datacenter);
+	else
 		feed_failed(feed, ERR_NO_CHAIN "db");
 	return feed;
 }
@@ -256,12 +267,8 @@ on_fetch_cancel(void *request)
 static void *
 on_subscribe(struct feed *feed, const struct feed_request *request, void *arg)
 {
-	struct world	 *w = arg;
-	char		**filter = (char **)(uintptr_t)&request->target->filter;
+	struct world *w = arg;
 
-	str_set(filter, w->filter);
-	if (w->next_subset > 0)
-		*filter = text_of("Service.Port != ", w->next_subset++);
 	w->feed = feed;
 	return upstreams_subscribe(w->upstreams, feed, request);
 }
@@ -278,6 +285,8 @@ register_sidecar(struct world *w, size_t i)
 	while (settings.upstreams.n <= w->repeats) {
 		upstream = VEC_ADD(&settings.upstreams);
 		str_set(&upstream->name, str_or(w->destination, "db"));
+		if (w->next_subset > 0)
+			upstream->datacenter = text_of("", w->next_subset++);
 	}
 	follower_free(w->followers[i]);
 	w->followers[i] = follower_new(w->group, &settings, tokens[i % 2]);
@@ -547,16 +556,14 @@ has_invalid_filter(const struct follower *f)
 	return found;
 }
 
-/* Returns how many upstreams get a table, if each has its own subset. */
+/* Returns how many upstreams have a table, once the others have failed. */
 static size_t
-subsets_of(struct world *w, size_t sidecar, const char *service)
+count_served(struct world *w, size_t sidecar)
 {
 	const struct sidecar		*state;
 	const struct upstream_target	*target;
 	size_t				 served, failed;
 
-	w->service = service;
-	register_sidecar(w, sidecar);
 	do {
 		unit_loop(w->env.ev, 5);
 		state = follower_state(w->followers[sidecar]);
@@ -564,10 +571,20 @@ subsets_of(struct world *w, size_t sidecar, const char *service)
 		for (size_t i = 0; state != NULL && i <= w->repeats; i++) {
 			target = state->upstreams.item[i].targets.item;
 			served += target != NULL && target->table != 0;
-			failed += target != NULL && target->failed;
+			failed += target != NULL && target->table == 0 &&
+			    target->failed;
 		}
 	} while (served + failed <= w->repeats);
 	return served;
+}
+
+/* Registers a sidecar whose upstreams each have their own subset. */
+static size_t
+subsets_of(struct world *w, size_t sidecar, const char *service)
+{
+	w->service = service;
+	register_sidecar(w, sidecar);
+	return count_served(w, sidecar);
 }
 
 START_TEST(each_service_has_a_limit_on_subsets)
@@ -582,6 +599,62 @@ START_TEST(each_service_has_a_limit_on_subsets)
 	ck_assert_uint_eq(subsets_of(&w, 2, "ads"), 0);
 	ck_assert_uint_eq(subsets_of(&w, 0, "ADS"), 32);
 	ck_assert_uint_eq(subsets_of(&w, 2, "ads"), 32);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(a_service_pays_only_for_the_subsets_that_it_uses)
+{
+	struct world w;
+
+	setup(&w);
+	converge(&w);
+	w.repeats = 31;
+	w.next_subset = 1;
+	ck_assert_uint_eq(subsets_of(&w, 0, "web"), 32);
+	w.next_subset = 1;
+	ck_assert_uint_eq(subsets_of(&w, 2, "ads"), 32);
+	/* ads keeps the tables that web has caused. */
+	ck_assert_uint_eq(subsets_of(&w, 0, "web"), 32);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(a_refused_subset_is_served_when_there_is_room)
+{
+	struct world	w;
+	uint64_t	end_ms;
+
+	setup(&w);
+	converge(&w);
+	w.repeats = 31;
+	w.next_subset = 1;
+	ck_assert_uint_eq(subsets_of(&w, 0, "web"), 32);
+	ck_assert_uint_eq(subsets_of(&w, 2, "web"), 0);
+	follower_free(w.followers[0]);
+	w.followers[0] = NULL;
+	end_ms = ev_now(w.env.ev) + UNIT_HANG_MS;
+	while (count_served(&w, 2) < 32)
+		ck_assert(ev_now(w.env.ev) < end_ms);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(upstreams_share_their_chain_and_carry_no_filter)
+{
+	struct world		 w;
+	const struct sidecar	*state;
+
+	setup(&w);
+	w.filter = "Service.Port != 1";
+	w.repeats = 50;
+	register_sidecar(&w, 0);
+	converge(&w);
+	register_sidecar(&w, 2);
+	converge(&w);
+	ck_assert_uint_eq(w.chain_reads, NELEM(tokens));
+	state = follower_state(w.followers[2]);
+	ck_assert_ptr_null(state->upstreams.item->targets.item->filter);
 	teardown(&w);
 }
 END_TEST
@@ -682,6 +755,9 @@ END_TEST
 UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
     states_and_rows_wait_for_a_congested_link,
     a_change_is_one_row_for_each_copy, each_service_has_a_limit_on_subsets,
+    a_service_pays_only_for_the_subsets_that_it_uses,
+    a_refused_subset_is_served_when_there_is_room,
+    upstreams_share_their_chain_and_carry_no_filter,
     failover_has_a_budget_for_each_service_and_destination,
     a_denial_is_one_state_for_each_sidecar,
     the_loss_of_a_table_is_reported_before_further_rows,

@@ -19,6 +19,7 @@
 #include "common/proxy/engine_int.h"
 #include "tests/unit/common_unit.h"
 
+#define INTENTIONS	100	/* the number of db's table */
 #define LIMIT	16	/* of db's engine */
 #define NEAR_LIMIT 64
 #define RECORDS	200
@@ -148,6 +149,24 @@ on_bind(const char *id, const char *address, void *arg)
 	ck_abort_msg("%s has lost its socket for %s", id, address);
 }
 
+/* Fills a table with intentions that deny one caller or none. */
+static void
+deny_caller(struct engine *engine, uint64_t table, const char *name)
+{
+	struct sidecar_rows	 change = {
+		.table = table, .intentions.set = true, .default_allow = true
+	};
+	struct intention	*deny;
+
+	if (name != NULL) {
+		deny = VEC_ADD(&change.intentions);
+		str_set(&deny->source_name, name);
+		str_set(&deny->action, "deny");
+	}
+	engine_change_table(engine, &change);
+	schema_clear(&sidecar_rows_schema, &change);
+}
+
 /* Nothing has a deadline, and db allows every service. */
 static void
 setup(struct world *w)
@@ -163,7 +182,8 @@ setup(struct world *w)
 	sidecar_init(w, &w->db, "db", SERVICE "db");
 	w->application = listen_anywhere(&w->db.target);
 	fd = listen_anywhere(&w->db.listen);
-	w->db.intentions.set = w->db.default_allow = true;
+	w->db.intention_table = INTENTIONS;
+	deny_caller(w->far, INTENTIONS, NULL);
 	engine_update(w->far, &w->db);
 	engine_listen(w->far, "db", w->db.listen, fd);
 	w->web = add_caller(w, "web", SERVICE "web");
@@ -433,16 +453,13 @@ END_TEST
 
 START_TEST(a_deny_applies_before_a_new_certificate_is_there)
 {
-	struct world		 w;
-	struct pair		 web, api;
-	struct intention	*deny;
+	struct world	w;
+	struct pair	web, api;
 
 	setup(&w);
 	web = call(&w, w.web);
 	api = call(&w, w.api);
-	deny = VEC_ADD(&w.db.intentions);
-	str_set(&deny->source_name, "web");
-	str_set(&deny->action, "deny");
+	deny_caller(w.far, ++w.db.intention_table, "web");
 	str_set(&w.db.roots, NULL);
 	str_set(&w.db.cert, NULL);
 	engine_update(w.far, &w.db);
@@ -450,6 +467,28 @@ START_TEST(a_deny_applies_before_a_new_certificate_is_there)
 	ck_assert_int_eq(call(&w, w.web).server, -1);
 	ck_assert(carries(&w, api));
 	ck_assert(carries(&w, call(&w, w.api)));
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(a_sidecar_follows_only_its_own_table_of_intentions)
+{
+	struct world	w;
+	struct pair	web, api;
+
+	setup(&w);
+	web = call(&w, w.web);
+	api = call(&w, w.api);
+	deny_caller(w.far, INTENTIONS, "web");
+	ck_assert_int_eq(next_byte(&w, web.client), -1);
+
+	/* The next catalogd gives the number to another service. */
+	engine_end_tables(w.far);
+	deny_caller(w.far, INTENTIONS, "api");
+	w.db.interim = true;
+	engine_update(w.far, &w.db);
+	ck_assert_int_eq(call(&w, w.web).server, -1);
+	ck_assert(carries(&w, api));
 	teardown(&w);
 }
 END_TEST
@@ -725,6 +764,7 @@ START_TEST(a_socket_is_requested_again_only_after_a_failure)
 
 	setup(&w);
 	engine = engine_new(w.far_ev, LIMIT, count_bind, &requests);
+	deny_caller(engine, INTENTIONS, NULL);
 	for (int i = 0; i < 3; i++) {
 		str_set(&w.db.id, ids[i]);
 		engine_update(engine, &w.db);
@@ -751,6 +791,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     a_caller_must_be_of_a_known_trust_domain,
     an_upstream_of_another_trust_domain_is_refused,
     a_deny_applies_before_a_new_certificate_is_there,
+    a_sidecar_follows_only_its_own_table_of_intentions,
     a_lost_table_is_not_copied_whole,
     a_row_reaches_only_the_sidecars_that_have_its_table,
     the_address_with_the_most_handshakes_gives_way,

@@ -214,6 +214,12 @@ struct owner {
 	struct feed		*feeds[FEED_QUERY + 1];
 	struct feed_request	 requests[FEED_QUERY + 1];
 	unsigned		 changes, fetches[FEED_QUERY + 1];
+	unsigned		 tables;	/* changes of their content */
+	unsigned		 changes_at_table;
+	size_t			 intentions;	/* in the last of them */
+	uint64_t		 last_table;	/* of the last state */
+	bool			 last_revoked;
+	bool			 congested;
 };
 
 static void *
@@ -239,8 +245,29 @@ on_changed(const struct sidecar *state, void *arg)
 {
 	struct owner *o = arg;
 
-	(void)state;
 	o->changes++;
+	o->last_table = state->intention_table;
+	o->last_revoked = state->revoked;
+}
+
+static void
+on_intentions(const struct sidecar_rows *change, void *arg)
+{
+	struct owner *o = arg;
+
+	if (change->last)
+		return;
+	o->tables++;
+	o->changes_at_table = o->changes;
+	o->intentions = change->intentions.n;
+}
+
+static bool
+is_congested(void *arg)
+{
+	const struct owner *o = arg;
+
+	return o->congested;
 }
 
 static struct feed *
@@ -255,7 +282,8 @@ next_request(struct owner *o, enum feed_kind kind)
 }
 
 static const struct follower_ops owner_ops = {
-	.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed
+	.fetch = on_fetch, .cancel = on_cancel, .changed = on_changed,
+	.intentions = on_intentions, .congested = is_congested
 };
 
 START_TEST(a_follower_survives_outages_but_not_denials)
@@ -300,25 +328,131 @@ START_TEST(a_follower_survives_outages_but_not_denials)
 	feed_failed(feed, ERR_NO_LEADER);
 	feed_intentions(next_request(&o, FEED_INTENTIONS), &none, true);
 	feed = next_request(&o, FEED_INTENTIONS);
-	ck_assert_uint_eq(follower_state(f)->intentions.n, 1);
+	ck_assert_uint_eq(o.intentions, 1);
 	ck_assert_uint_eq(o.changes, 2);
 
 	/* A consistent read can, as after a restore. */
 	ck_assert(o.requests[FEED_INTENTIONS].consistent);
 	feed_intentions(feed, &none, true);
 	feed = next_request(&o, FEED_INTENTIONS);
-	ck_assert_uint_eq(follower_state(f)->intentions.n, 0);
-	ck_assert(follower_state(f)->intentions.set);
+	ck_assert_uint_eq(o.intentions, 0);
+	ck_assert_uint_ne(follower_state(f)->intention_table, 0);
 
 	feed_failed(feed, ERR_PERMISSION_DENIED);
 	(void)next_request(&o, FEED_INTENTIONS);
-	ck_assert(!follower_state(f)->intentions.set);
+	ck_assert_uint_eq(follower_state(f)->intention_table, 0);
 	ck_assert(!follower_state(f)->revoked);
 
 	follower_free(f);
 	followers_free(group);
 	schema_clear(&indexed_intentions_schema, &deny);
 	schema_clear(&ca_roots_schema, &roots);
+	schema_clear(&sidecar_schema, &settings);
+	ev_free(o.ev);
+}
+END_TEST
+
+/* Responds with n intentions, and returns when the feed asks again. */
+static void
+give_intentions(struct owner *o, struct feed *feed, uint64_t index, size_t n)
+{
+	struct intention		items[2] = { 0 };
+	struct indexed_intentions	list = {
+		.intentions = { items, n, true }, .index = index
+	};
+
+	feed_intentions(feed, &list, true);
+	ck_assert(next_request(o, FEED_INTENTIONS) == feed);
+}
+
+START_TEST(sidecars_share_the_intentions_that_their_tokens_may_read)
+{
+	struct owner		 o = { .ev = ev_new() };
+	struct sidecar		 settings;
+	struct followers	*group;
+	struct follower		*f[10], *other;
+	struct feed		*first, *second;
+
+	decode(&sidecar_schema, "{'ID': 'p', 'Service': 'db', 'Listen': 'x'}",
+	    &settings);
+	group = followers_new(o.ev, "n1", "dc1", &owner_ops, &o);
+	for (size_t i = 0; i < NELEM(f); i++)
+		f[i] = follower_new(group, &settings, "one");
+	first = next_request(&o, FEED_INTENTIONS);
+	ck_assert_uint_eq(o.fetches[FEED_INTENTIONS], 1);
+	give_intentions(&o, first, 5, 0);
+	ck_assert_uint_eq(o.changes, NELEM(f));
+
+	/* Another token has to read them itself. */
+	other = follower_new(group, &settings, "two");
+	second = next_request(&o, FEED_INTENTIONS);
+	give_intentions(&o, first, 7, 1);
+	ck_assert_ptr_null(follower_state(other));
+	ck_assert_uint_eq(o.changes, NELEM(f));
+	ck_assert_uint_eq(o.tables, 2);
+
+	/* Its late response does not undo the change. */
+	give_intentions(&o, second, 6, 0);
+	give_intentions(&o, second, 7, 1);
+	ck_assert_uint_eq(o.tables, 2);
+	ck_assert_uint_eq(follower_state(other)->intention_table,
+	    follower_state(f[0])->intention_table);
+
+	/* It loses the table before that changes, although its turn is last. */
+	o.congested = true;
+	give_intentions(&o, first, 8, 2);
+	feed_failed(second, ERR_PERMISSION_DENIED);
+	o.congested = false;
+	o.changes = 0;
+	while (o.intentions != 2)
+		unit_loop(o.ev, 5);
+	ck_assert_uint_eq(o.changes_at_table, 1);
+	ck_assert_uint_eq(follower_state(other)->intention_table, 0);
+	ck_assert_uint_ne(follower_state(f[0])->intention_table, 0);
+
+	for (size_t i = 0; i < NELEM(f); i++)
+		follower_free(f[i]);
+	follower_free(other);
+	followers_free(group);
+	schema_clear(&sidecar_schema, &settings);
+	ev_free(o.ev);
+}
+END_TEST
+
+/* No server responds after a sidecar has been registered again. */
+START_TEST(a_new_registration_loses_no_unsent_deny)
+{
+	static const char *const tokens[] = { "one", "two" };
+	struct owner		 o = { .ev = ev_new() };
+	struct sidecar		 settings;
+	struct followers	*group;
+	struct follower		*f;
+	struct feed		*feed;
+
+	decode(&sidecar_schema, "{'ID': 'p', 'Service': 'db', 'Listen': 'x'}",
+	    &settings);
+	group = followers_new(o.ev, "n1", "dc1", &owner_ops, &o);
+	f = follower_new(group, &settings, tokens[0]);
+	feed = next_request(&o, FEED_INTENTIONS);
+	give_intentions(&o, feed, 5, 0);
+	for (size_t i = 0; i < NELEM(tokens); i++) {
+		o.congested = true;
+		give_intentions(&o, feed, 6 + i, 1 + i);
+		f = follower_replace(group, f, &settings, tokens[i]);
+		ck_assert_uint_eq(o.intentions, i);
+		o.congested = false;
+		while (o.intentions != 1 + i)
+			unit_loop(o.ev, 5);
+		ck_assert_uint_ne(o.last_table, 0);
+	}
+
+	o.congested = true;
+	follower_set_allowed(f, false);
+	f = follower_replace(group, f, &settings, tokens[1]);
+	ck_assert(o.last_revoked);
+
+	follower_free(f);
+	followers_free(group);
 	schema_clear(&sidecar_schema, &settings);
 	ev_free(o.ev);
 }
@@ -510,6 +644,8 @@ UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
     upstreams_are_limited, only_instances_that_can_serve_are_used,
     a_sample_is_bounded_and_has_a_local_instance,
     a_follower_survives_outages_but_not_denials,
+    sidecars_share_the_intentions_that_their_tokens_may_read,
+    a_new_registration_loses_no_unsent_deny,
     a_chain_gives_the_targets_and_the_timeout,
     the_filters_of_an_upstream_are_limited,
     a_chain_survives_errors_but_not_denials,
