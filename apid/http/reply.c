@@ -9,6 +9,7 @@
 #include "apid/http/conn_int.h"
 #include "apid/http/reply.h"
 #include "apid/http/response.h"
+#include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
 #include "common/model/consul_version.h"
@@ -299,6 +300,8 @@ reply_failure(struct request *r, enum call_status status, const char *error)
 
 /* ---- ?filter= ---- */
 
+#define FILTER_NS (250 * NS_PER_MS)	/* other requests wait meanwhile */
+
 int
 filtered_rows(struct request *r, struct schema *row, struct schema *s, void *obj,
     struct filter_cuts *cuts)
@@ -322,6 +325,7 @@ filtered_rows(struct request *r, struct schema *row, struct schema *s, void *obj
 		schema_clear(s, obj);
 		return -1;
 	}
+	filter_set_deadline(f, ev_hrtime, ev_hrtime() + FILTER_NS);
 	cuts->most = FILTER_WORK_MAX;
 	filter_rows(f, s, obj, cuts);
 	filter_free(f);

@@ -583,12 +583,18 @@ mirror_respond(const struct mirror *m, const struct mirror_match *match,
 	const struct filter	*filter = match->filter;
 	struct mirror_row	*row, **found;
 	uint64_t		 bits = required_bits(match->instances);
-	size_t			 n = 0, len = 0;
+	size_t			 n = 0, len = 0, seen = 0;
 
 	if (filter != NULL && !filter_begin(filter, m->rows.n, FILTER_WORK_MAX))
 		return -1;
 	found = xcalloc(m->rows.n + 1, sizeof(struct mirror_row *));
 	for (row = rows_first(&m->rows); row != NULL; row = row_next(row)) {
+		/* Stop decoding rows for a filter that has run out. */
+		if (filter != NULL && ++seen % 1024 == 0 &&
+		    filter_ran_out(filter)) {
+			free(found);
+			return -1;
+		}
 		if ((row->tags & bits) != bits || !row_matches(m, row, match))
 			continue;
 		found[n++] = row;

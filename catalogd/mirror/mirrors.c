@@ -26,6 +26,7 @@
 
 #define BEHIND_MS	1000	/* for a mirror to reach the checked index */
 #define TURN_NS		(10 * NS_PER_MS)	/* for responses, in one turn */
+#define FILTER_NS	(100 * NS_PER_MS)	/* a server runs slower ones */
 #define REQUEST_MAX	32768	/* bytes; a server does not park more either */
 
 enum state { SENT, PARKED, CHECKING, BEHIND, READY };
@@ -228,6 +229,8 @@ respond(struct mirror_call *c)
 		send_to_read(c);
 		return;
 	}
+	if (filter != NULL)
+		filter_set_deadline(filter, ev_hrtime, ev_hrtime() + FILTER_NS);
 	match.filter = filter;
 	c->meta.filtered = m->summary.filtered;
 	c->meta.history_id = 0;

@@ -230,6 +230,8 @@ void replica_dials_lost(struct replica *);
 bool replica_established(const struct replica *);
 /* The same, and no other server has a vote, so that nobody else could lead? */
 bool replica_alone(const struct replica *);
+/* Returns the shortest time without a leader that starts an election. */
+unsigned replica_election_ms(const struct replica *);
 /* Fills in who leads, perhaps not yet established.  False: nobody known. */
 bool replica_leader(const struct replica *, struct replica_server *);
 /*

@@ -224,3 +224,9 @@ replica_make_core(struct replica *r, const struct replica_conf *c)
 	    r->address, &po);
 	conns_set_cluster(r->peers, r->meta.cluster);
 }
+
+unsigned
+replica_election_ms(const struct replica *r)
+{
+	return r->heartbeat_ms * HEARTBEATS;
+}

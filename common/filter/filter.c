@@ -2,6 +2,8 @@
  * What a filter's selectors mean in a schema table, and whether a row matches.
  * The grammar is parse.c's.
  */
+#include <sys/param.h>
+
 #include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -27,13 +29,22 @@
 #define DECODED_PER_COMPARISON	4	/* bytes of msgpack */
 #define STEPS_PER_COMPARISON	5	/* of a regular expression */
 
+/* The comparisons between two readings of the clock. */
+#define CLOCK_COMPARISONS	4096
+/* The most steps of one search, which no deadline can interrupt: 50 ms. */
+#define SEARCH_STEPS		10000000
+
 /* The most bytes of all compiled regular expressions of one filter. */
 #define COMPILED_MAX		(512 * 1024)
 
 /* The comparisons since filter_begin(). */
 struct work {
-	size_t	done;
-	size_t	most;	/* 0: any number */
+	size_t		  done;
+	size_t		  most;		/* 0: any number */
+	uint64_t	(*now)(void);	/* NULL: there is no deadline */
+	uint64_t	  end;
+	size_t		  timed;	/* done, when now() was last called */
+	bool		  late;
 };
 
 struct filter {
@@ -124,7 +135,7 @@ resolve(struct schema *s, struct filter_node *m, struct wbuf *why)
 	bool			 map = false;
 	size_t			 i;
 
-	m->field = xcalloc(m->path.n, sizeof(*m->field));
+	m->field = xcalloc(m->path.n, sizeof(const struct schema_field *));
 	for (i = 0; i < m->path.n; i++) {
 		if (map) {
 			/* Any key; what it holds is a value or a struct. */
@@ -343,7 +354,18 @@ filter_free(struct filter *f)
 static bool
 is_exhausted(const struct work *w)
 {
-	return w->most > 0 && w->done > w->most;
+	return w->late || (w->most > 0 && w->done > w->most);
+}
+
+/* Counts one comparison.  Returns false if the work has to stop. */
+static bool
+count_one(struct work *w)
+{
+	if (++w->done - w->timed >= CLOCK_COMPARISONS && w->now != NULL) {
+		w->timed = w->done;
+		w->late = w->now() >= w->end;
+	}
+	return !is_exhausted(w);
 }
 
 /* Counts comparisons with that text, for each element of a list or map. */
@@ -439,8 +461,8 @@ matches(struct work *w, struct regex *re, const char *text)
 	bool	yes;
 
 	if (w->most > 0)
-		regex_allow(re, is_exhausted(w) ? 0 :
-		    (uint64_t)(w->most - w->done) * STEPS_PER_COMPARISON);
+		regex_allow(re, is_exhausted(w) ? 0 : MIN(SEARCH_STEPS,
+		    (uint64_t)(w->most - w->done) * STEPS_PER_COMPARISON));
 	yes = regex_match(re, text, strlen(text));
 	w->done += (regex_steps(re) - before) / STEPS_PER_COMPARISON;
 	return yes;
@@ -497,11 +519,10 @@ follow_upstreams(struct work *w, const struct filter_node *m, size_t at,
 		return false;
 	w->done += list->n / DECODED_PER_COMPARISON;
 	rb_init(&r, list->p, list->n);
-	for (size_t n = mp_get_array(&r); n > 0 && !found && !is_exhausted(w) &&
+	for (size_t n = mp_get_array(&r); n > 0 && !found && count_one(w) &&
 	    schema_decode(&proxy_upstream_schema, &r, &u) == 0; n--) {
 		found = follow(w, m, at, K_STRUCT, &proxy_upstream_schema, &u);
 		schema_clear(&proxy_upstream_schema, &u);
-		w->done++;
 	}
 	return found;
 }
@@ -523,16 +544,15 @@ follow(struct work *w, const struct filter_node *m, size_t at,
 	if (kind == K_ANY)
 		return follow_upstreams(w, m, at, p);
 	if (kind == K_LIST) {
-		for (i = 0; i < v->n && !is_exhausted(w); i++, w->done++)
+		for (i = 0; i < v->n && count_one(w); i++)
 			if (follow(w, m, at, K_STRUCT, sub,
 			    item_at(v, i, sub->size)))
 				return true;
 		return false;
 	}
-	if (kind == K_PTR) {
+	if (kind == K_PTR)
 		p = *(void *const *)p;
-		kind = K_STRUCT;
-	} else if (kinds[kind].shape == SHAPE_MAP) {
+	else if (kinds[kind].shape == SHAPE_MAP) {
 		count_search(w, v, m->path.item[at]);
 		p = map_value(kind, sub, p, m->path.item[at]);
 		if (p != NULL)
@@ -550,9 +570,8 @@ node_matches(const struct filter *f, const struct filter_node *n,
 {
 	const struct filter_node	*c;
 
-	if (is_exhausted(f->work))
+	if (!count_one(f->work))
 		return false;
-	f->work->done++;
 	switch (n->kind) {
 	case FILTER_MATCH:
 		return follow(f->work, n, 0, K_STRUCT, f->schema, row);
@@ -582,8 +601,16 @@ bool
 filter_begin(const struct filter *f, size_t rows, size_t most)
 {
 	(void)filter_ran_out(f);
-	*f->work = (struct work){ .most = most };
+	*f->work = (struct work){ .most = most, .now = f->work->now,
+	    .end = f->work->end };
 	return most == 0 || rows <= most / f->nodes;
+}
+
+void
+filter_set_deadline(struct filter *f, uint64_t (*now)(void), uint64_t end)
+{
+	f->work->now = now;
+	f->work->end = end;
 }
 
 bool

@@ -6,7 +6,7 @@
  *	    Checks.Status != passing)
  *
  * A selector is resolved against a schema table, once; a match then follows
- * offsets.  Pure: no descriptor, no clock, no log.
+ * offsets.  It has no descriptor or log, and the caller supplies the clock.
  */
 #ifndef COMMON_FILTER_FILTER_H
 #define COMMON_FILTER_FILTER_H
@@ -15,7 +15,7 @@
 
 #define FILTER_BYTES_MAX 16384	/* of the text; a URL has less */
 #define FILTER_DEPTH_MAX 100	/* of parentheses and "not" */
-#define FILTER_WORK_MAX 20000000 /* comparisons for one result: half a second */
+#define FILTER_WORK_MAX 20000000 /* comparisons for one result */
 
 struct filter;
 
@@ -37,6 +37,12 @@ bool filter_match(const struct filter *, const void *row);
  */
 bool filter_begin(const struct filter *, size_t rows, size_t most);
 bool filter_ran_out(const struct filter *);
+/*
+ * Also makes the filter run out once now() has reached end, because the time
+ * of a comparison depends on the data and the machine.  The clock is read
+ * only every few thousand comparisons, so a small task always completes.
+ */
+void filter_set_deadline(struct filter *, uint64_t (*now)(void), uint64_t end);
 
 /*
  * Puts the rows of the filter's schema that match in front, wherever in obj

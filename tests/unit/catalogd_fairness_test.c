@@ -104,6 +104,7 @@ END_TEST
 struct result {
 	struct world	*w;
 	size_t		 place;		/* in order of completion, from 1 */
+	bool		 may_fail;
 };
 
 static void
@@ -114,7 +115,7 @@ on_result(enum call_status status, const char *error, const uint8_t *body,
 
 	(void)body;
 	(void)len;
-	ck_assert_msg(status == CALL_OK, "%s", error);
+	ck_assert_msg(status == CALL_OK || r->may_fail, "%s", error);
 	r->place = ++*(size_t *)r->w->own;
 }
 
@@ -193,7 +194,43 @@ START_TEST(tokens_share_the_turns_of_their_client)
 }
 END_TEST
 
+/* No machine completes this filter within the first deadline. */
+START_TEST(slow_filters_wait_for_other_reads)
+{
+	struct dc_request	 list = { .datacenter = DC };
+	struct result		 slow[2], plain;
+	struct world		 w;
+	struct wbuf		 text;
+	char			 name[201];
+	size_t			 i, done = 0;
+
+	world_setup(&w);
+	for (i = 0; i < 500; i++) {
+		(void)snprintf(name, sizeof(name), "%0200zu", i);
+		put_node(&w, name, "10.0.0.1");
+	}
+	w.own = &done;
+	wb_init(&text, 0);
+	for (i = 0; i < 300; i++)
+		wb_printf(&text, "%sNode matches `0[a-z]`", i ? " or " : "");
+	list.filter = wb_detach_str(&text);
+	for (i = 0; i < NELEM(slow); i++) {
+		call_as(&w, 1, "Catalog.ListNodes", &dc_request_schema, &list,
+		    &slow[i]);
+		slow[i].may_fail = true;
+	}
+	free(list.filter);
+	list.filter = NULL;
+	call_as(&w, 1, "Catalog.ListNodes", &dc_request_schema, &list, &plain);
+	while (done < NELEM(slow) + 1)
+		unit_loop(w.ev, 10);
+	ck_assert_uint_lt(plain.place, slow[1].place);
+	world_clear(&w);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_fairness",
+    slow_filters_wait_for_other_reads,
     item_waits_for_at_most_one_of_each_other_client,
     prepended_item_is_next,
     tokens_share_the_turns_of_their_client,

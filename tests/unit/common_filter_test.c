@@ -326,6 +326,41 @@ START_TEST(elements_and_long_texts_count_as_work)
 }
 END_TEST
 
+static uint64_t ticks;
+
+static uint64_t
+tick(void)
+{
+	return ++ticks;
+}
+
+static bool
+misses_deadline(size_t rows, uint64_t end)
+{
+	struct health_check	 row = { 0 };
+	struct filter		*f;
+	char			*why;
+	bool			 missed;
+
+	f = filter_new(&health_check_schema, "a in Output", &why);
+	ticks = 0;
+	filter_set_deadline(f, tick, end);
+	ck_assert(filter_begin(f, rows, FILTER_WORK_MAX));
+	while (rows-- > 0)
+		(void)filter_match(f, &row);
+	missed = filter_ran_out(f);
+	filter_free(f);
+	return missed;
+}
+
+START_TEST(deadline_stops_only_long_work)
+{
+	ck_assert(!misses_deadline(1000, 0));
+	ck_assert(!misses_deadline(100000, 1000));
+	ck_assert(misses_deadline(100000, 10));
+}
+END_TEST
+
 #define WIDE	"Name matches `(?i)[ -\\x{10ffff}]`"
 
 START_TEST(expressions_share_a_limit_on_memory)
@@ -421,6 +456,7 @@ END_TEST
 UNIT_MAIN("filter", takes_so_much_work_and_no_more,
     selects_by_the_upstreams_of_a_proxy,
     elements_and_long_texts_count_as_work,
+    deadline_stops_only_long_work,
     matches_as_consul_did, says_what_is_wrong_in_consuls_words,
     bounds_length_and_depth, cuts_the_rows_of_an_answer_and_gives_them_back,
     expressions_share_a_limit_on_memory,

@@ -23,6 +23,10 @@ struct reply;
 struct reservation;
 struct server;
 
+/* After the queue of each class comes one for reads with slow filters. */
+#define QUEUE_SLOW	METHOD_CLASSES
+#define CALL_QUEUES	(QUEUE_SLOW + 1)
+
 enum call_state {
 	CALL_QUEUED,		/* waits for its turn to run */
 	CALL_HELD,		/* waits for a leader, or for a retry */
@@ -76,6 +80,7 @@ struct server_call {
 	uint64_t		 block_ms;	/* its length, once it blocks */
 	bool			 retry;		/* the timer is a retry delay */
 	bool			 expired;	/* it must not wait again */
+	bool			 slow;		/* it uses QUEUE_SLOW */
 	bool			 confirmed;	/* leadership was confirmed */
 	bool			 handed_over;	/* the leader stepped down */
 	uint64_t		 confirm;	/* from replica_confirm() */
@@ -100,10 +105,10 @@ void call_enqueue(struct server_call *);
 /* Changes the state.  A queued call runs later, never from within this. */
 void call_move(struct server_call *, enum call_state);
 /*
- * Returns the queued call of that class whose turn it is, or NULL.  The caller
- * must move it to a state, or free it.
+ * Returns the call of that queue whose turn it is, or NULL.  The caller must
+ * move it to a state, or free it.
  */
-struct server_call *call_take_next(struct server *, enum method_class);
+struct server_call *call_take_next(struct server *, size_t queue);
 /* Queues the call if it is in CALL_BLOCKED. */
 void call_wake(struct server_call *);
 /* Makes a blocking query run again and respond, even if it has no news. */

@@ -22,7 +22,7 @@ turn_soon(struct server *srv)
 static struct fair_queue *
 queue_of(const struct server_call *c)
 {
-	return c->srv->queue[method_class(c->method,
+	return c->srv->queue[c->slow ? QUEUE_SLOW : method_class(c->method,
 	    c->head.min_query_index > 0)];
 }
 
@@ -50,6 +50,9 @@ call_enqueue(struct server_call *c)
 	TAILQ_INSERT_TAIL(&c->srv->list[CALL_QUEUED], c, entry);
 	if (method_class(c->method, false) == METHOD_CLASS_WRITE)
 		fair_queue_append(queue_of(c), c->client, &c->queued);
+	else if (c->slow)	/* one turn for a token, whatever its clients */
+		fair_queue_append_member(queue_of(c), 0,
+		    str_or(c->head.token, ""), &c->queued);
 	else
 		append_read(c);
 	turn_soon(c->srv);
@@ -71,9 +74,9 @@ call_move(struct server_call *c, enum call_state to)
 }
 
 struct server_call *
-call_take_next(struct server *srv, enum method_class class)
+call_take_next(struct server *srv, size_t queue)
 {
-	struct fair_item *item = fair_queue_take(srv->queue[class]);
+	struct fair_item *item = fair_queue_take(srv->queue[queue]);
 
 	if (item == NULL)
 		return NULL;

@@ -13,6 +13,11 @@
  * takes long, the rest has the next turn, and the log and the links come in
  * between.  Each class of calls has its own time in a turn, and within a class
  * the clients take turns.
+ *
+ * A call cannot be interrupted, so a filter has a deadline.  A read that misses
+ * the first, short one starts again in a queue of its own, with a longer one.
+ * That queue rests for as long as it has run, so that other calls, which need
+ * several turns, do not wait for a slow filter in each of them.
  */
 #include <errno.h>
 #include <stdio.h>
@@ -45,6 +50,10 @@
 #define WAIT_BYTES 32768	/* of a request that waits, for ten minutes */
 #define ENTRY_USUAL 1024	/* bytes of what is written, at most */
 #define TURN_NS (10 * NS_PER_MS)	/* for each class, in one turn */
+#define LONG_TURN_NS (50 * NS_PER_MS)	/* the other classes have the next */
+#define QUICK_FILTER_NS (20 * NS_PER_MS)
+#define SLOW_FILTER_PERCENT 60	/* of the election timeout */
+#define ALONE_FILTER_NS (1000 * NS_PER_MS)	/* no election is at stake */
 #define LOST_INDEX_MS 1000	/* see block_ms() */
 #define CLIENT_API UINT64_MAX	/* all callers of this node's HTTP API */
 
@@ -270,6 +279,19 @@ call_postpone(struct server_call *c, const struct reply *r)
 	call_hold(c);
 }
 
+static uint64_t
+filter_time_ns(const struct server_call *c)
+{
+	const struct replica *replica = c->srv->replica;
+
+	if (!c->slow)
+		return QUICK_FILTER_NS;
+	if (replica_alone(replica))
+		return ALONE_FILTER_NS;
+	return (uint64_t)replica_election_ms(replica) * NS_PER_MS *
+	    SLOW_FILTER_PERCENT / 100;
+}
+
 /*
  * Compiles the call's filter, if it has one.  Returns false, with an error in
  * the reply, if it is invalid.
@@ -282,8 +304,11 @@ compile_filter(const struct server_call *c, struct reply *r)
 	if (c->how->rows == NULL || str_empty(c->head.filter))
 		return true;
 	r->filter = filter_new(c->how->rows, c->head.filter, &why);
-	if (r->filter != NULL)
+	if (r->filter != NULL) {
+		filter_set_deadline(r->filter, ev_hrtime,
+		    ev_hrtime() + filter_time_ns(c));
 		return true;
+	}
 	reply_error(r, FILTER_BLAME "%s", why);
 	free(why);
 	return false;
@@ -318,6 +343,12 @@ run_answer(struct server_call *c, const struct query_meta *meta,
 		if (meta->filtered && r->listed.item == NULL)
 			reply_mark_filtered(r);
 		drop_filter(r);
+		if (r->filter_ran_out && !c->slow) {
+			reply_clear(r);
+			c->slow = true;
+			call_move(c, CALL_QUEUED);
+			return;
+		}
 		if (r->body.err && r->error == NULL &&
 		    room_wait(c, r->body.max)) {
 			reply_clear(r);
@@ -567,40 +598,77 @@ call_run(struct server_call *c)
 		run_read(c, &r);
 }
 
-/* Runs up to n calls of a class.  Returns false if its time ran out. */
+/* Runs up to n calls of a queue.  Returns false if its time ran out. */
 static bool
-run_class(struct server *srv, enum method_class class, size_t n)
+run_queue(struct server *srv, size_t queue, size_t n)
 {
-	uint64_t end = n > 0 ? ev_hrtime() + TURN_NS : 0;
+	uint64_t start = ev_hrtime(), now = start;
 	struct server_call *c;
 
-	for (; n > 0 && (c = call_take_next(srv, class)) != NULL; n--) {
+	if (queue == QUEUE_SLOW && now < srv->slow_from_ns)
+		return true;
+	for (; n > 0 && now - start < TURN_NS &&
+	    (c = call_take_next(srv, queue)) != NULL; n--) {
 		call_run(c);
-		if (ev_hrtime() >= end)
-			return false;
+		now = ev_hrtime();
 	}
-	return true;
+	if (queue == QUEUE_SLOW)
+		srv->slow_from_ns = now + (now - start);
+	return now - start < TURN_NS;
+}
+
+/* Sets the timer for the calls that a turn has left. */
+static void
+schedule_turn(struct server *srv, bool in_time)
+{
+	uint64_t ms = in_time ? 0 : NEXT_TURN_MS, now = ev_hrtime();
+	size_t queued = 0;
+
+	for (size_t i = 0; i < CALL_QUEUES; i++)
+		queued += fair_queue_length(srv->queue[i]);
+	if (queued == 0)
+		srv->first_queue = 0;
+	if (srv->pausing)
+		ms = NEXT_TURN_MS;
+	else if (queued == 0)
+		return;
+	else if (queued == fair_queue_length(srv->queue[QUEUE_SLOW]) &&
+	    now < srv->slow_from_ns)
+		ms = (srv->slow_from_ns - now) / NS_PER_MS + NEXT_TURN_MS;
+	ev_timer_set(srv->turn, ms);
+	srv->turn_set = ms == 0 || srv->pausing;
 }
 
 static void
 calls_turn(void *arg)
 {
 	struct server *srv = arg;
-	size_t n[METHOD_CLASSES];
-	enum method_class class;
+	size_t n[CALL_QUEUES], i, first = srv->first_queue, queue;
+	uint64_t start = ev_hrtime();
 	bool in_time = true;
 
+	/*
+	 * After a long turn, this timer can fire before Raft's, which is
+	 * overdue too.  The heartbeats must be sent before more calls run.
+	 */
+	if (srv->pausing) {
+		srv->pausing = false;
+		ev_timer_set(srv->turn, NEXT_TURN_MS);
+		return;
+	}
 	srv->turn_set = false;
 	/* Calls that come in meanwhile do not prolong this turn. */
-	for (class = 0; class < METHOD_CLASSES; class++)
-		n[class] = fair_queue_length(srv->queue[class]);
-	for (class = 0; class < METHOD_CLASSES; class++)
-		if (!run_class(srv, class, n[class]))
-			in_time = false;
-	if (!TAILQ_EMPTY(&srv->list[CALL_QUEUED])) {
-		ev_timer_set(srv->turn, in_time ? 0 : NEXT_TURN_MS);
-		srv->turn_set = in_time;
+	for (i = 0; i < CALL_QUEUES; i++)
+		n[i] = fair_queue_length(srv->queue[i]);
+	for (i = 0; i < CALL_QUEUES && !srv->pausing; i++) {
+		queue = (first + i) % CALL_QUEUES;
+		if (n[queue] == 0 || run_queue(srv, queue, n[queue]))
+			continue;
+		in_time = false;
+		srv->pausing = ev_hrtime() - start >= LONG_TURN_NS;
 	}
+	srv->first_queue = srv->pausing ? (first + i) % CALL_QUEUES : 0;
+	schedule_turn(srv, in_time);
 	if (srv->replica != NULL)
 		replica_flush(srv->replica);
 }

@@ -88,6 +88,7 @@ reply_mark_filtered(struct reply *r)
 static void
 reply_too_much(struct reply *r)
 {
+	r->filter_ran_out = true;
 	reply_error(r, FILTER_TOO_MUCH);
 }
 

@@ -66,6 +66,7 @@ struct reply {
 	struct wbuf	 delta;		/* from before to this result; see
 					   common/base/delta.h */
 	struct missing	 missing;
+	bool		 filter_ran_out; /* that is the cause of the error */
 	bool		 failover;	/* read(): try other datacenters */
 	const char	*later;		/* hold the call and run it again; this
 					   static text is its timeout error */

@@ -74,9 +74,12 @@ struct server {
 
 	/* The calls in progress, by state; see call.h. */
 	struct server_calls	 list[CALL_PROPOSED + 1];
-	struct fair_queue	*queue[METHOD_CLASSES]; /* orders CALL_QUEUED */
+	struct fair_queue	*queue[CALL_QUEUES]; /* orders CALL_QUEUED */
 	struct ev_timer		*turn;		/* runs the queued calls */
-	bool			 turn_set;	/* it is due immediately */
+	bool			 turn_set;	/* new calls do not advance it */
+	bool			 pausing;	/* it will skip one turn */
+	size_t			 first_queue;	/* of the next turn */
+	uint64_t		 slow_from_ns;	/* QUEUE_SLOW rests until then */
 
 	/* The LAN gossip pool; see members.h. */
 	struct member_tree	 members;
