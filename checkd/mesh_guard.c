@@ -1,6 +1,7 @@
 /*
- * The guard for the ports of the mesh; see mesh_guard.h.
+ * The guard for the ports of other services; see mesh_guard.h.
  */
+#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -13,6 +14,7 @@
 struct guarded {
 	struct listen_entry	 at;
 	const struct mesh_port	*port;
+	enum { UNTESTED, LOCAL, REMOTE } host;
 };
 
 struct mesh_guard {
@@ -21,10 +23,16 @@ struct mesh_guard {
 	struct listen_table	 table;
 };
 
-/* A check may connect unless another service has a claim of a higher rank. */
-enum rank { RANK_NONE, RANK_PLAIN, RANK_PRIVILEGED, RANK_EXCLUSIVE };
+/*
+ * A check may connect unless another service has a claim of a higher rank.  The
+ * plain claims of applications are below RANK_PLAIN by their turn.
+ */
+#define RANK_EXCLUSIVE	UINT64_MAX
+#define RANK_PRIVILEGED	(RANK_EXCLUSIVE - 1)
+#define RANK_PLAIN	(RANK_PRIVILEGED - 1)
+
 struct ranks {
-	enum rank	 listener, application;
+	uint64_t	 listener, application;
 };
 
 struct mesh_guard *
@@ -73,93 +81,142 @@ same_name(const char *a, const char *b)
 }
 
 static void
-raise_to(enum rank *rank, enum rank least)
+raise_to(uint64_t *rank, uint64_t least)
 {
 	if (*rank < least)
 		*rank = least;
 }
 
-static enum rank
-rank_of(const struct mesh_port *port)
+static uint64_t
+listener_rank(const struct mesh_port *port)
 {
 	return port->privileged ? RANK_PRIVILEGED : RANK_PLAIN;
 }
 
+static uint64_t
+application_rank(const struct mesh_port *port)
+{
+	return port->privileged ? RANK_PRIVILEGED : RANK_PLAIN - port->turn;
+}
+
+/* A host name may be that of another host, so it overrules no earlier claim. */
 static void
 add_foreign(struct ranks *ranks, const struct mesh_port *port)
 {
 	if (port->use == MESH_PORT_LISTENER)
 		ranks->listener = RANK_EXCLUSIVE;
 	else if (port->use == MESH_PORT_OTHER_UPSTREAM)
-		raise_to(&ranks->listener, rank_of(port));
-	else if (port->use == MESH_PORT_APPLICATION)
-		raise_to(&ranks->application, rank_of(port));
+		raise_to(&ranks->listener, listener_rank(port));
+	else if (port->use == MESH_PORT_APPLICATION ||
+	    port->use == MESH_PORT_REGISTERED)
+		raise_to(&ranks->application, port->named ?
+		    RANK_PLAIN - port->turn : application_rank(port));
 }
 
 /* Any token can aim a check at a listener, so a plain one gives no rank. */
 static void
-add_own(struct ranks *ranks, const struct mesh_port *port, bool requests)
+add_own(struct ranks *ranks, const struct mesh_port *port, bool sends)
 {
 	if (port->use == MESH_PORT_PUBLIC ||
-	    (port->use == MESH_PORT_PROBED && requests))
+	    (port->use == MESH_PORT_PROBED && sends))
 		return;
-	if (port->use == MESH_PORT_APPLICATION ||
-	    port->use == MESH_PORT_REQUESTED)
-		raise_to(&ranks->application, rank_of(port));
-	if (port->privileged || port->use == MESH_PORT_LISTENER ||
-	    port->use == MESH_PORT_OTHER_UPSTREAM)
-		raise_to(&ranks->listener, rank_of(port));
+	if (port->use == MESH_PORT_LISTENER ||
+	    port->use == MESH_PORT_OTHER_UPSTREAM) {
+		raise_to(&ranks->listener, listener_rank(port));
+		return;
+	}
+	raise_to(&ranks->application, application_rank(port));
+	if (port->privileged && !port->named &&
+	    port->use != MESH_PORT_REGISTERED)
+		raise_to(&ranks->listener, RANK_PRIVILEGED);
 }
 
-/* "localhost" is listed as 127.0.0.1, and can resolve to ::1 as well. */
 static bool
-covers(const struct guarded *entry, const struct sockaddr_storage *to)
+is_on_this_host(struct guarded *entry)
 {
-	struct listen_entry	 at;
-	char			 text[ADDR_TEXT_MAX];
+	struct sockaddr_storage address;
 
-	if (listen_receives(&entry->at, to))
-		return true;
-	if (!listen_is_loopback(&entry->at) ||
-	    !listen_entry_parse(&at, addr_text(to, text, sizeof(text))))
-		return false;
-	/* Of the loopback addresses, a wildcard reaches 127.0.0.1 or ::1. */
-	if (listen_is_wildcard(&at)) {
-		(void)listen_entry_parse(&at, "127.0.0.1");
-		at.port = addr_port(to);
-	}
-	return listen_overlaps(&entry->at, &at);
+	if (entry->host == UNTESTED)
+		entry->host = addr_parse(entry->port->address, 0,
+		    &address) == 0 && listen_is_local(&address) ?
+		    LOCAL : REMOTE;
+	return entry->host == LOCAL;
+}
+
+/*
+ * Returns true if the claim applies to the destination.  An application that is
+ * registered with a network address of this host may listen on loopback too.
+ * So may one with a host name, but that gives its own checks no access there.
+ */
+static bool
+covers(struct guarded *entry, const struct listen_entry *to, bool own)
+{
+	if (!listen_is_loopback(to))
+		return listen_overlaps(&entry->at, to);
+	if (entry->port->named)
+		return !own;
+	if (entry->port->use == MESH_PORT_REGISTERED &&
+	    !listen_is_loopback(&entry->at))
+		return is_on_this_host(entry);
+	/* The kernel does not pass ::1 to a listener on 0.0.0.0. */
+	return listen_overlaps(&entry->at, to) &&
+	    (listen_scope(&entry->at) != LISTEN_ANY4 ||
+	    memcmp(to->ip, &in6addr_loopback, sizeof(to->ip)) != 0);
+}
+
+/* The kernel sends a connection for a wildcard to the loopback address. */
+static void
+get_destination(const struct sockaddr_storage *address, struct listen_entry *to)
+{
+	char text[ADDR_TEXT_MAX];
+
+	memset(to, 0, sizeof(*to));
+	(void)listen_entry_parse(to, addr_text(address, text, sizeof(text)));
+	if (listen_is_wildcard(to))
+		(void)listen_entry_parse(to,
+		    listen_scope(to) == LISTEN_ANY4 ? "127.0.0.1" : "::1");
+	to->port = addr_port(address);
 }
 
 const char *
 mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
-    const struct sockaddr_storage *to)
+    const struct sockaddr_storage *address)
 {
-	const struct guarded	*entry = NULL;
+	struct guarded		*entry;
 	const struct mesh_port	*port;
+	struct listen_entry	 to;
 	struct ranks		 own = { 0 }, foreign = { 0 };
-	bool			 requests;
+	bool			 is_own, local, sends, udp;
 
-	requests = c != NULL && c->kind == CHECK_HTTP &&
-	    !str_empty(c->service_id);
-	while ((entry = listen_table_next(&guard->table, addr_port(to),
-	    entry)) != NULL) {
+	entry = listen_table_next(&guard->table, addr_port(address), NULL);
+	if (entry == NULL)
+		return NULL;
+	local = listen_is_local(address);
+	get_destination(address, &to);
+	udp = c != NULL && c->kind == CHECK_UDP;
+	sends = c != NULL && !str_empty(c->service_id) &&
+	    (c->kind != CHECK_TCP || c->tls);
+	for (; entry != NULL;
+	    entry = listen_table_next(&guard->table, to.port, entry)) {
 		port = entry->port;
-		if (!covers(entry, to))
+		is_own = c != NULL && same_name(c->owner, port->service);
+		if (!covers(entry, &to, is_own) ||
+		    (!local && listen_is_wildcard(&entry->at)))
 			continue;
 		/* It must not pass because another program has the port. */
-		if (port->use == MESH_PORT_PUBLIC && c != NULL &&
+		if (port->use == MESH_PORT_PUBLIC && c != NULL && !udp &&
 		    same_name(c->service_id, port->id))
 			return "connection refused: the sidecar is not "
 			    "listening";
-		if (c != NULL && same_name(c->owner, port->service))
-			add_own(&own, port, requests);
+		if (is_own)
+			add_own(&own, port, sends);
 		else
 			add_foreign(&foreign, port);
 	}
-	/* A listener can name another host's address, although it has none. */
-	if (foreign.listener > own.listener && listen_is_local(to))
+	if (!local)
+		return NULL;
+	if (!udp && foreign.listener > own.listener)
 		return "the address is a mesh listener of another service";
-	return requests && foreign.application > own.application ?
+	return sends && foreign.application > own.application ?
 	    "the address is the application of another service" : NULL;
 }

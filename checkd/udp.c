@@ -197,7 +197,16 @@ udp_send(struct udp_probe *p, const struct sockaddr_storage *ss)
 	const char	*body = str_empty(p->check->body) ? "\n" :
 			    p->check->body;
 	size_t		 n = strnlen(body, DATAGRAM_MAX);
+	const char	*refusal;
+	char		*text, addr[ADDR_TEXT_MAX];
 
+	if (!p->net->external && (refusal = mesh_guard_refusal(p->net->guard,
+	    p->check, ss)) != NULL) {
+		xasprintf(&text, "dial udp %s: %s",
+		    addr_text(ss, addr, sizeof(addr)), refusal);
+		fail_later(p, text);
+		return;
+	}
 	if (connect_socket(p, socket(ss->ss_family, SOCK_DGRAM |
 	    SOCK_NONBLOCK | SOCK_CLOEXEC, 0), ss) &&
 	    send(p->fd, body, n, 0) == -1)

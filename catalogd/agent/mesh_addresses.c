@@ -116,6 +116,15 @@ is_this_host(const struct agent *a, const char *host)
 	    strcmp(host, str_or(a->conf.advertise_addr, "")) == 0;
 }
 
+bool
+claim_is_local(const struct agent *a, const struct claim *claim)
+{
+	struct listen_target t;
+
+	return !claim->named && listen_target_parse(&t, claim->address) &&
+	    (t.loopback || is_this_host(a, t.host));
+}
+
 /* A proxy that listens on another IP address has a network of its own. */
 static bool
 shares_network(const struct agent *a, const struct sidecar *settings)
@@ -191,7 +200,7 @@ claimant_add_service(const struct agent *a, struct claimant *c,
 
 /* ---- checks ---- */
 
-/* Returns what the check connects to with TCP, or NULL. */
+/* Returns what the check connects to, or NULL. */
 static const char *
 check_target(const struct check_def *def)
 {
@@ -200,6 +209,8 @@ check_target(const struct check_def *def)
 		return def->http;
 	case CHECK_TCP:
 		return def->tcp;
+	case CHECK_UDP:
+		return def->udp;
 	case CHECK_GRPC:
 		return def->grpc;
 	case CHECK_H2PING:
@@ -222,11 +233,12 @@ is_node_name(const struct agent *a, const char *host)
 	    addr_parse(host, 1, &address) == -1;
 }
 
+/* A TCP check without TLS sends nothing, and closes at once. */
 enum claim_kind
 claim_kind_of_check(const struct check_def *def, bool of_service)
 {
-	return of_service && check_def_kind(def) == CHECK_HTTP ?
-	    CLAIM_REQUESTED : CLAIM_PROBED;
+	return of_service && (check_def_kind(def) != CHECK_TCP ||
+	    def->tcp_use_tls) ? CLAIM_REQUESTED : CLAIM_PROBED;
 }
 
 /* Any other address is claimed once a run has shown that it is local. */

@@ -2,6 +2,7 @@
  * The claims that the API refuses; see mesh_claims.h.
  */
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,7 +29,7 @@ refuse(const struct request *r, const struct claim *claim,
     const struct claimant *rival, bool sharable)
 {
 	const char	*action = claim->kind == CLAIM_REQUESTED ?
-			    "the HTTP check cannot connect to" :
+			    "the check cannot connect to" :
 			    claim->kind == CLAIM_TARGET ?
 			    "the sidecar cannot connect to" :
 			    claim->kind == CLAIM_REGISTERED ?
@@ -102,15 +103,21 @@ may_bind(const struct request *r, const struct claim *claim)
 /*
  * A proxy would take the port of an application while that restarts.  If the
  * port is forwarded, the listener would make checkd refuse the checks of it.
+ * An application that is registered with any address may listen on loopback
+ * too.
  */
 static int
 admit_listener(const struct request *r, const struct claim *claim)
 {
+	const struct claim wide = claim_widened(claim);
+
 	if (claim_is_agents_own(r->agent, claim))
 		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
 		    "listen on %s: " CLAIM_AGENTS_OWN "; choose another port",
 		    claim->address);
-	if (refuse_rivals(r, claim, CLAIM_ANY) == -1)
+	if (refuse_rivals(r, claim, CLAIM_ANY) == -1 ||
+	    (listen_is_loopback(&claim->at) &&
+	    refuse_rivals(r, &wide, CLAIM_REGISTERED) == -1))
 		return -1;
 	if (!may_bind(r, claim))
 		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
@@ -161,42 +168,68 @@ admit_target(const struct request *r, const struct claim *claim)
 	    CLAIM_APPLICATION | CLAIM_REQUESTED | CLAIM_UPSTREAM);
 }
 
-/* An HTTP check may go where a sidecar of its service goes. */
+/*
+ * Refuses at once what checkd is certain to refuse.  Only checkd can decide if
+ * the address may be remote, or if the service or the token has a claim on the
+ * port.
+ */
 static int
 admit_request(const struct request *r, const struct claim *claim)
 {
-	struct claim target = *claim;
+	struct claim	 target = *claim, registered = claim_widened(claim);
+	struct claim	*other = NULL;
+	char		 any[sizeof("[::]:65535")];
 
 	target.kind = CLAIM_TARGET;
-	if (claim_find_same(r->agent->claims, &target) != NULL)
+	snprintf(any, sizeof(any), "[::]:%u", claim->at.port);
+	registered.kind = CLAIM_REGISTERED;
+	registered.address = any;
+	if (!claim_is_local(r->agent, claim) ||
+	    claim_find_same(r->agent->claims, &target) != NULL ||
+	    claim_find_same(r->agent->claims, &registered) != NULL)
 		return 0;
-	return refuse_rivals(r, claim, CLAIM_TARGET);
+	while ((other = claim_next_rival(r->agent->claims, claim,
+	    CLAIM_APPLICATION, other)) != NULL)
+		if (claim_may_write(r->agent, r->acl, other->of->owner))
+			return 0;
+	return refuse_rivals(r, claim, CLAIM_APPLICATION);
 }
 
 /*
  * Returns true if the callers of a registered address could reach the listener
- * of a rival.  A public port conflicts only on this host, because sidecars on
- * other hosts often use the same number.
+ * of a rival, or if its sidecar or check would reach the application.  A public
+ * port conflicts only on this host, because sidecars on other hosts often use
+ * the same number.  Virtual hosts share a port that the first of them checks.
  */
 static bool
-could_intercept(const struct claim *other, const struct claim *claim)
+conflicts(const struct agent *a, const struct claim *other,
+    const struct claim *claim, bool virtual_host)
 {
+	if (other->kind == CLAIM_TARGET)
+		return !claim->named;
+	if (other->kind == CLAIM_REQUESTED)
+		return !virtual_host && !claim->named && !other->privileged &&
+		    other->of->life == CLAIMANT_CURRENT &&
+		    claim_is_local(a, other);
 	if (listen_is_loopback(&other->at) && !listen_is_loopback(&claim->at))
 		return false;
-	return other->kind == CLAIM_UPSTREAM || (other->kind == CLAIM_PUBLIC &&
-	    !claim->named && listen_is_wildcard(&claim->at));
+	return other->kind == CLAIM_UPSTREAM ||
+	    (!claim->named && listen_is_wildcard(&claim->at));
 }
 
 /* A listener that is not bound now counts too, because its owner can return. */
 static int
 admit_registered(const struct request *r, const struct claim *claim)
 {
-	struct claim *other = NULL;
+	const struct mesh_claims	*all = r->agent->claims;
+	struct claim			*other = NULL;
+	bool				 virtual_host;
 
-	while ((other = claim_search(r->agent->claims, claim,
-	    TRAIT_OTHER_KINDS(CLAIM_LISTENER) | TRAIT_NOT_IN_FORCE,
-	    other)) != NULL)
-		if (could_intercept(other, claim) &&
+	virtual_host = claim_next_rival(all, claim, CLAIM_REGISTERED,
+	    NULL) != NULL;
+	while ((other = claim_search(all, claim, TRAIT_NOT_IN_FORCE |
+	    CLAIM_REGISTERED | CLAIM_PROBED, other)) != NULL)
+		if (conflicts(r->agent, other, claim, virtual_host) &&
 		    !claim_may_write(r->agent, r->acl, other->of->owner))
 			return refuse(r, claim, other->of, true);
 	return 0;

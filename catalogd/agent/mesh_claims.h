@@ -1,11 +1,14 @@
 /*
- * Claims: which service owns each local port of the mesh.
+ * Claims: which service owns each local port.
  *
  * A port belongs to the service whose application or proxy listens there, and
  * the API refuses a claim of another service unless the token may write both.
  * A privileged claim, which is one from a file, a container or a token that may
  * write every service, overrules a plain one that came first.  A claim that was
  * not overruled stays reserved for ten minutes after its registration has ended.
+ *
+ * Several services may register one port, but only those that came first or are
+ * privileged may send checks to it.  checkd decides that (checkd/mesh_guard.h).
  *
  * Files and stored registrations always load, and do without what they cannot
  * have.  A withheld service (admission.h) claims nothing.  The API accepts a

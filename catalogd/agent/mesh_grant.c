@@ -224,8 +224,12 @@ mesh_claims_restrict(const struct agent *a, const struct local_service *s,
 
 /* Returns 0 if checkd need not know the claim. */
 static enum mesh_port_use
-use_of(const struct claim *claim)
+use_of(const struct agent *a, const struct claim *claim)
 {
+	const struct claim wide = claim_widened(claim);
+
+	if ((claim->kind & CLAIM_APPLICATION) != 0 && !a->cat.acl.enabled)
+		return 0;
 	switch (claim->kind) {
 	case CLAIM_PUBLIC:
 		return claim->of->life == CLAIMANT_CURRENT ?
@@ -233,92 +237,67 @@ use_of(const struct claim *claim)
 	case CLAIM_UPSTREAM:
 		return claim->waiting ? 0 : claim->of->served ?
 		    MESH_PORT_LISTENER : MESH_PORT_OTHER_UPSTREAM;
-	case CLAIM_TARGET:
-		return claim->overruled || !listen_is_loopback(&claim->at) ? 0 :
-		    MESH_PORT_APPLICATION;
-	case CLAIM_PROBED:
-	case CLAIM_REQUESTED:
-		if (claim->named || claim->of->life != CLAIMANT_CURRENT)
-			return 0;
-		return claim->kind == CLAIM_PROBED ? MESH_PORT_PROBED :
-		    MESH_PORT_REQUESTED;
 	case CLAIM_REGISTERED:
-		break;
+		return MESH_PORT_REGISTERED;
+	case CLAIM_TARGET:
+		return claim->overruled ? 0 : MESH_PORT_APPLICATION;
+	case CLAIM_PROBED:
+		return claim->of->life == CLAIMANT_CURRENT &&
+		    keeps_access(a->claims, claim) ? MESH_PORT_PROBED : 0;
+	case CLAIM_REQUESTED:
+		return keeps_access(a->claims, claim) ||
+		    claim_next_rival(a->claims, &wide, CLAIM_APPLICATION,
+		    NULL) != NULL ? MESH_PORT_REQUESTED : 0;
 	}
 	return 0;
 }
 
-/*
- * Returns true if the claim of a check cannot change what checkd allows.  Such
- * claims are left out, because checkd reads all entries of a port for each
- * connection.  A plain one matters only for an HTTP check of a rival's target.
- */
+/* checkd reads all entries of a port for each connection. */
 static bool
-is_needless(const struct mesh_claims *all, const struct claim *claim,
+repeats(const struct mesh_claims *all, const struct claim *claim,
     const struct claim *listed)
 {
-	if (listed != NULL && listed->traits == claim->traits &&
+	return listed != NULL && (claim->kind & CLAIM_LISTENER) == 0 &&
+	    listed->traits == claim->traits && listed->turn == claim->turn &&
 	    keeps_access(all, listed) == keeps_access(all, claim) &&
 	    listen_compare_ip(&listed->at, &claim->at) == 0 &&
-	    strcmp(listed->of->owner, claim->of->owner) == 0)
-		return true;
-	return !keeps_access(all, claim) && (claim->kind == CLAIM_PROBED ||
-	    claim_next_rival(all, claim, CLAIM_TARGET, NULL) == NULL);
+	    strcmp(listed->of->owner, claim->of->owner) == 0;
 }
 
 static void
-list_port(const struct mesh_claims *all, uint16_t port, struct mesh_ports *list)
+list_port(const struct agent *a, uint16_t port, struct mesh_ports *list)
 {
 	struct claim		*claim = NULL, *last = NULL;
 	struct mesh_port	*item;
+	enum mesh_port_use	 use;
 
-	while ((claim = claim_next(all, port, claim)) != NULL) {
-		if (use_of(claim) == 0 || ((claim->kind & CLAIM_CHECKED) != 0 &&
-		    is_needless(all, claim, last)))
+	while ((claim = claim_next(a->claims, port, claim)) != NULL) {
+		if (repeats(a->claims, claim, last) ||
+		    (use = use_of(a, claim)) == 0)
 			continue;
 		last = claim;
 		item = VEC_ADD(&list->ports);
-		item->use = use_of(claim);
+		item->use = use;
 		item->service = xstrdup(claim->of->owner);
 		item->address = xstrdup(claim->address);
+		item->turn = claim->turn;
+		item->named = claim->named;
 		item->privileged = (claim->kind & CLAIM_CHECKED) != 0 ?
-		    keeps_access(all, claim) : claim->privileged;
+		    keeps_access(a->claims, claim) : claim->privileged;
 		if (claim->kind == CLAIM_PUBLIC)
 			item->id = xstrdup(claim->of->service->svc.id);
-	}
-}
-
-/* Adds the claimant's ports that are not listed yet. */
-static void
-list_claimant(const struct mesh_claims *all, const struct claimant *c,
-    bool *listed, struct mesh_ports *list)
-{
-	uint16_t port;
-
-	for (size_t i = 0; i < c->claims.n; i++) {
-		port = c->claims.item[i].at.port;
-		if (!listed[port])
-			list_port(all, port, list);
-		listed[port] = true;
 	}
 }
 
 void
 mesh_claims_list(const struct agent *a, struct mesh_ports *list)
 {
-	const struct claimant	*c;
-	bool			*listed;
+	const struct claim *claim = NULL;
 
 	memset(list, 0, sizeof(*list));
-	if (a->claims == NULL)
-		return;
-	listed = xcalloc(UINT16_MAX + 1, sizeof(*listed));
-	TAILQ_FOREACH(c, &a->claims->sidecars, sidecar_entry)
-		list_claimant(a->claims, c, listed, list);
-	TAILQ_FOREACH(c, &a->claims->ended, entry)
-		if (c->life == CLAIMANT_RESERVED)
-			list_claimant(a->claims, c, listed, list);
-	free(listed);
+	while (a->claims != NULL &&
+	    (claim = claim_next_port(a->claims, claim)) != NULL)
+		list_port(a, claim->at.port, list);
 }
 
 /* ---- for conditions ---- */

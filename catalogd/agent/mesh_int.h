@@ -25,7 +25,7 @@ enum claim_kind {
 	CLAIM_REGISTERED = 4,	/* the port in a service's registration */
 	CLAIM_TARGET = 8,	/* a sidecar connects to it */
 	CLAIM_PROBED = 16,	/* a check connects to it */
-	CLAIM_REQUESTED = 32	/* a service's HTTP check does */
+	CLAIM_REQUESTED = 32	/* a service's check also sends data */
 };
 
 #define CLAIM_LISTENER		(CLAIM_PUBLIC | CLAIM_UPSTREAM)
@@ -61,6 +61,8 @@ struct claim {
 	struct claimant		*of;
 	char			*address;
 	enum claim_kind		 kind;
+	/* Of the claims of a port number, the lowest has come first. */
+	uint64_t		 turn;
 	bool			 named;		/* a host name: not loopback */
 	bool			 privileged;
 	/* It is stored but not recorded, and its token has to be resolved. */
@@ -102,6 +104,7 @@ struct mesh_claims {
 	size_t			 nclaims;	/* of the current claimants */
 	uint64_t		 demand;	/* the cost of all sidecars */
 	uint64_t		 changes;
+	uint64_t		 last_turn;
 	uint64_t		 decided;	/* a value of changes */
 	uint64_t		 expire_at, verify_at;
 	bool			 loading, unsettled;
@@ -127,6 +130,8 @@ bool claimant_has_port(const struct claimant *, size_t first_n, int64_t port);
 /* Returns old if the new registration is for the same service, or NULL. */
 const struct claimant *claimant_predecessor(const struct claimant *old,
     const struct claimant *);
+/* Returns true if the address is loopback or the node's. */
+bool claim_is_local(const struct agent *, const struct claim *);
 /* Returns true if the agent listens on the address. */
 bool claim_is_agents_own(const struct agent *, const struct claim *);
 
@@ -139,6 +144,8 @@ void claim_changed(struct mesh_claims *, struct claim *);
 
 /* A rival has another owner and an overlapping address. */
 bool claim_is_rival(const struct claim *, const struct claim *);
+/* Returns a copy for searches, whose rivals are on any address of the port. */
+struct claim claim_widened(const struct claim *);
 
 /*
  * The searches take their previous result, or NULL to begin, and return NULL at
@@ -146,6 +153,9 @@ bool claim_is_rival(const struct claim *, const struct claim *);
  */
 struct claim *claim_next(const struct mesh_claims *, uint16_t port,
     struct claim *);
+/* Returns one claim of each port, in force or not. */
+const struct claim *claim_next_port(const struct mesh_claims *,
+    const struct claim *);
 /*
  * Returns the rivals that have none of the traits in without, but only the
  * first of each group.  A group has one owner and equal traits.

@@ -146,6 +146,20 @@ claim_next(const struct mesh_claims *all, uint16_t port, struct claim *claim)
 	return claim;
 }
 
+const struct claim *
+claim_next_port(const struct mesh_claims *all, const struct claim *previous)
+{
+	const struct claim *at = RB_ROOT(&all->table), *found = NULL;
+
+	while (at != NULL)
+		if (previous == NULL || at->at.port > previous->at.port) {
+			found = at;
+			at = RB_LEFT(at, node);
+		} else
+			at = RB_RIGHT(at, node);
+	return found;
+}
+
 bool
 claim_is_rival(const struct claim *a, const struct claim *b)
 {
@@ -153,6 +167,16 @@ claim_is_rival(const struct claim *a, const struct claim *b)
 	    !(a->named && listen_is_loopback(&b->at)) &&
 	    !(b->named && listen_is_loopback(&a->at)) &&
 	    strcmp(a->of->owner, b->of->owner) != 0;
+}
+
+struct claim
+claim_widened(const struct claim *claim)
+{
+	struct claim wide = *claim;
+
+	memset(wide.at.ip, 0, sizeof(wide.at.ip));
+	wide.named = false;
+	return wide;
 }
 
 /*

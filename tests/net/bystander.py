@@ -22,7 +22,6 @@ from told import told  # noqa: E402
 
 # Every name and address of the bystander matches this, and ads never sends one.
 PLANTED = re.compile(r"planted|10\.99\.99\.", re.I)
-APP_PORT = 8080
 ADDRESSES = {"planted-front": "10.99.99.1", "planted-job": "10.99.99.2"}
 PATIENT = {k + "_timeout_ms": ads.HANGS_S * 1000 for k in ("connect", "local_connect", "handshake")}
 PASSING = {"TTL": "24h", "Status": "passing"}
@@ -110,12 +109,12 @@ class Bystander(ads.Tenant):
                   {"Name": name, "ID": key, "Address": address, "TTL": "24h"})
 
     def move_in(self):
-        probe = {"HTTP": f"http://{ads.HOST}:{APP_PORT}/planted-health", "Interval": "1s"}
+        probe = {"HTTP": f"http://{ads.HOST}:{ads.APP_PORT}/planted-health", "Interval": "1s"}
         upstream = {"DestinationName": "planted-back", "LocalBindAddress": "0.0.0.0",
                     "LocalBindPort": ads.UPSTREAM_PORT, "Config": PATIENT}
         self.must("PUT", "config", {"Kind": "service-intentions", "Name": "planted-back",
                                     "Sources": [{"Name": "planted-front", "Action": "allow"}]})
-        self.register("planted-back", Port=APP_PORT, Connect={"SidecarService": {
+        self.register("planted-back", Port=ads.APP_PORT, Connect={"SidecarService": {
             "Port": ads.PUBLIC_PORT, "Check": PASSING, "Proxy": {"Config": PATIENT}}})
         self.register("planted-front", ID=ads.TAKEN_ID, Address=ADDRESSES["planted-front"],
                       Check={"CheckID": ads.TAKEN_CHECK, **PASSING}, Connect={"SidecarService": {
@@ -231,7 +230,7 @@ def run_actions(other, me):
 
 
 def main(phase, seed, ads_token, own_token, log_dir):
-    app = http.server.ThreadingHTTPServer(("", APP_PORT), App)
+    app = http.server.ThreadingHTTPServer(("", ads.APP_PORT), App)
     threading.Thread(target=app.serve_forever, daemon=True).start()
     other, me = ads.Ads(ads_token, random.Random(int(seed))), Bystander(own_token, log_dir)
     other.secret = me.secret = PLANTED

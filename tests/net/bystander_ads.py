@@ -14,7 +14,7 @@ import time
 
 HANGS_S = int(os.environ.get("HANGS_S", "180"))
 # What ads knows about the bystander, because it could guess it.
-UPSTREAM_PORT, PUBLIC_PORT = 9191, 21000
+APP_PORT, UPSTREAM_PORT, PUBLIC_PORT = 8080, 9191, 21000
 TAKEN_ID, TAKEN_CHECK = "instance-1", "check-1"
 SILENT_PORT = 9000
 HOST = "10.0.0.5"
@@ -239,6 +239,14 @@ def aimed_checks(t):
                for text in outputs()), outputs())
 
 
+def checks_of_applications(t):
+    for kind, form in ("HTTP", "http://{}/orders"), ("GRPC", "{}/orders"), ("UDP", "{}"):
+        for host in HOST, "localhost":
+            check = {kind: form.format(f"{host}:{APP_PORT}"), "Interval": "1s"}
+            refused(t.register("ads-prying", Check=check), "another service")
+    refused(t.register("ads-prying", Port=APP_PORT), "another service")
+
+
 def slow_checks(t):
     """More than the 512 slots for checks."""
     check = {"HTTP": f"http://127.0.0.1:{SILENT_PORT}/", "Interval": "1s", "Timeout": "1h"}
@@ -330,8 +338,8 @@ def logged_requests(t):
 
 
 ACTIONS = [registrations, tags, large_checks, taken_ids, spellings, port_claims, sidecars,
-           aimed_checks, slow_checks, external_checks, keys, sessions, events, leases,
-           blocking_queries, certificates, logged_requests]
+           aimed_checks, checks_of_applications, slow_checks, external_checks, keys, sessions,
+           events, leases, blocking_queries, certificates, logged_requests]
 
 READS = f"""agent/self agent/members agent/services agent/checks agent/metrics
     agent/metrics?format=prometheus agent/service/{TAKEN_ID} agent/health/service/id/{TAKEN_ID}

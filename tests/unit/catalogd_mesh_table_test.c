@@ -103,7 +103,7 @@ START_TEST(checkd_gets_only_the_checks_that_matter)
 		/* These add nothing. */
 		{ "ads", "127.0.0.1:80", CLAIM_REQUESTED, false },
 		{ "ads", "127.0.0.2:80", CLAIM_PROBED, true },
-		{ "ads", "127.0.0.2:80", CLAIM_REQUESTED, false },
+		{ "ads", "127.0.0.1:81", CLAIM_REQUESTED, false },
 		{ "ads", "127.0.0.1:80", CLAIM_PROBED, false }
 	};
 	struct effects		 e;
@@ -111,6 +111,7 @@ START_TEST(checkd_gets_only_the_checks_that_matter)
 	struct mesh_ports	 list;
 	struct claimant		*c;
 
+	a->cat.acl.enabled = true;
 	mesh_claims_enable(a, 100);
 	for (size_t i = 0; i < NELEM(claims); i++) {
 		c = claimant_new(claims[i].owner);
