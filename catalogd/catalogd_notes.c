@@ -15,6 +15,7 @@
 
 #include "catalogd/catalogd.h"
 #include "common/base/log.h"
+#include "common/model/owner.h"
 #include "common/privsep/condition.h"
 
 #define ALONE_MS	1000	/* so that a start or an election is no news */
@@ -114,7 +115,7 @@ make_room(struct notes_own *o, const char *owner)
 	if (budget_used_by(o->budget, owner) + 1 >= most)
 		return false;
 	condition_set_budget("gossiped_health", o->budget);
-	while (strcmp(o->item[at].owner, largest) != 0)
+	while (!budget_counts_as(o->budget, o->item[at].owner, largest))
 		at--;
 	item_clear(o, &o->item[at]);
 	memmove(&o->item[at], &o->item[at + 1],
@@ -426,7 +427,7 @@ notes_start(struct catalogd *c)
 {
 	c->notes = xcalloc(1, sizeof(*c->notes));
 	c->notes->at = UINT64_MAX;
-	c->notes->budget = budget_new(SAID_MAX);
+	c->notes->budget = owner_budget_new(SAID_MAX);
 }
 
 void

@@ -17,6 +17,7 @@
 #include "checkd/checks.h"
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
+#include "common/model/owner.h"
 #include "common/net/capacity.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/log_budget.h"
@@ -155,7 +156,7 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	cs->ev = ev;
 	/* External checks leave descriptors for those of this node. */
 	cs->max = prober->net.external ? probes_max() / 2 : probes_max();
-	cs->slots = budget_new(budget_limit_for(cs->max));
+	cs->slots = owner_budget_new(budget_limit_for(cs->max));
 	prober->net.slots = cs->slots;
 	prober->net.connected = on_connected;
 	prober->net.connected_arg = cs;

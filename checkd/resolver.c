@@ -13,6 +13,7 @@
 #include "common/base/budget.h"
 #include "common/base/fair_queue.h"
 #include "common/base/log.h"
+#include "common/model/owner.h"
 #include "common/privsep/condition.h"
 #include "common/types/msg.h"
 #include "common/base/util.h"
@@ -50,7 +51,7 @@ resolver_new(const struct hosts *hosts)
 	r->hosts = hosts;
 	r->waiting = fair_queue_new();
 	TAILQ_INIT(&r->sent);
-	r->budget = budget_new(SENT_MAX);
+	r->budget = owner_budget_new(SENT_MAX);
 	return r;
 }
 

@@ -11,6 +11,7 @@
 #include "common/base/budget.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/model/owner.h"
 #include "common/privsep/condition.h"
 #include "common/types/container.h"
 #include "dockd/frames.h"
@@ -293,7 +294,7 @@ runs_new(struct child *child, struct docker *engine,
 	all->child = child;
 	all->engine = engine;
 	all->conf = conf;
-	all->budget = budget_new(budget_limit_for(RUNS_MAX));
+	all->budget = owner_budget_new(budget_limit_for(RUNS_MAX));
 	TAILQ_INIT(&all->list);
 	return all;
 }

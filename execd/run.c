@@ -34,6 +34,7 @@
 #include "common/base/log.h"
 #include "common/base/tailbuf.h"
 #include "common/base/util.h"
+#include "common/model/owner.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 #include "execd/crowd.h"
@@ -470,8 +471,8 @@ runs_new(struct ev *ev, bool own_user)
 	rs->ev = ev;
 	rs->own_user = own_user;
 	rs->max = RUNS_MAX;
-	rs->slots = budget_new(budget_limit_for(RUNS_MAX));
-	rs->queued = budget_new(budget_limit_for(RUNS_WAITING));
+	rs->slots = owner_budget_new(budget_limit_for(RUNS_MAX));
+	rs->queued = owner_budget_new(budget_limit_for(RUNS_WAITING));
 	rs->waiting = fair_queue_new();
 	TAILQ_INIT(&rs->running);
 	rs->job = ev_job_new(ev, on_job, rs);

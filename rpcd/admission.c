@@ -78,12 +78,16 @@ admission_cost(size_t len)
 }
 
 uint64_t
-admission_token(const struct admission *a, const uint8_t *request, size_t len)
+admission_token(const struct admission *a, const struct method *m,
+    const uint8_t *request, size_t len)
 {
 	size_t		 n;
-	const uint8_t	*token = owner_find_token(request, len, &n);
+	const uint8_t	*token;
 
-	return token == NULL ? 0 : hash_bytes(token, n, a->salt);
+	if (m != NULL && m->right == METHOD_ANYBODY)
+		return 0;
+	token = owner_find_token(request, len, &n);
+	return token == NULL ? 0 : owner_hash_token(token, n, a->salt);
 }
 
 static void

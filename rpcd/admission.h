@@ -57,9 +57,13 @@ uint64_t admission_used(const struct admission *, enum method_class);
 
 /* Returns the estimated memory of a call with a request of that length. */
 size_t admission_cost(size_t len);
-/* Returns a hash of the token in an encoded request. */
-uint64_t admission_token(const struct admission *, const uint8_t *request,
-    size_t len);
+/*
+ * Returns a hash of the token in an encoded request.  A method that needs no
+ * token would keep a call with a made-up one waiting, so its calls count as
+ * having none.  The method is NULL if it is not known.
+ */
+uint64_t admission_token(const struct admission *, const struct method *,
+    const uint8_t *request, size_t len);
 /*
  * Returns true if the call is admitted.  Its cost is then charged until
  * admission_end().  A call that is larger than the budget is admitted while the

@@ -398,7 +398,7 @@ admit(struct link_call *c, const char *payer)
 		return true;
 	c->admission.address = c->payer = xstrdup(payer);
 	c->admission.class = METHOD_CLASS_WATCH;
-	return serve_admit(c->f->serve, &c->admission, c->body, c->len);
+	return serve_admit(c->f->serve, &c->admission, NULL, c->body, c->len);
 }
 
 bool

@@ -52,8 +52,8 @@ void serve_set_hand(struct serve *, serve_hand_fn *, void *arg);
  * Charges a request to the budget of the call's address and class, until
  * admission_end().  Returns false if there is no room.
  */
-bool serve_admit(struct serve *, struct admission_call *, const uint8_t *body,
-    size_t len);
+bool serve_admit(struct serve *, struct admission_call *,
+    const struct method *, const uint8_t *body, size_t len);
 /* Takes no new connections. */
 void serve_stop_listening(struct serve *);
 size_t serve_nconns(const struct serve *);

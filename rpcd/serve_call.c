@@ -45,12 +45,12 @@ serve_call_unhold(struct serve_call *sc)
 }
 
 bool
-serve_admit(struct serve *s, struct admission_call *call, const uint8_t *body,
-    size_t len)
+serve_admit(struct serve *s, struct admission_call *call,
+    const struct method *m, const uint8_t *body, size_t len)
 {
 	struct admission	*a = &s->admission;
 
-	call->token = admission_token(a, body, len);
+	call->token = admission_token(a, m, body, len);
 	call->cost = admission_cost(len);
 	if (admission_begin(a, call))
 		return true;
@@ -67,7 +67,7 @@ admit(struct serve_call *sc, const uint8_t *body, size_t len)
 
 	call->address = c->ip;
 	call->class = method_class(sc->method, query_is_blocking(body, len));
-	if (!serve_admit(c->serve, call, body, len))
+	if (!serve_admit(c->serve, call, sc->method, body, len))
 		return false;
 	c->nadmitted++;
 	return true;

@@ -10,6 +10,7 @@
 #include "catalogd/agent/mesh_int.h"
 #include "common/base/addr.h"
 #include "common/model/cidr.h"
+#include "common/model/owner.h"
 #include "common/privsep/condition.h"
 #include "common/proxy/describe.h"
 #include "common/types/limits.h"
@@ -334,7 +335,7 @@ admit_range(const struct agent *a, const struct claimant *c,
 	}
 	if (more == 0)
 		return 0;
-	range = budget_new((uint64_t)(max - min + 1));
+	range = owner_budget_new((uint64_t)(max - min + 1));
 	for (int64_t port = min; port <= max && port <= UINT16_MAX; port++)
 		if ((claim = claim_next(a->claims, (uint16_t)port,
 		    NULL)) != NULL)

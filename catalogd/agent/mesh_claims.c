@@ -6,6 +6,7 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/mesh_int.h"
+#include "common/model/owner.h"
 
 #define ENDED_MAX	1024	/* claims that are remembered after their end */
 #define VERIFY_MS	1000	/* between attempts to resolve the tokens */
@@ -168,7 +169,8 @@ evict_ended(struct mesh_claims *all)
 	while (!all->loading && budget_used(all->ended_budget) > ENDED_MAX) {
 		largest = budget_to_evict(all->ended_budget);
 		c = TAILQ_FIRST(&all->ended);
-		while (largest != NULL && strcmp(c->owner, largest) != 0)
+		while (largest != NULL &&
+		    !budget_counts_as(all->ended_budget, c->owner, largest))
 			c = TAILQ_NEXT(c, entry);
 		remove_ended(all, c);
 	}
@@ -550,9 +552,9 @@ mesh_claims_enable(struct agent *a, uint64_t limit)
 	TAILQ_INIT(&a->claims->current);
 	TAILQ_INIT(&a->claims->sidecars);
 	TAILQ_INIT(&a->claims->ended);
-	a->claims->budget = budget_new(limit);
-	a->claims->ended_budget = budget_new(ENDED_MAX);
-	a->claims->ports_budget = budget_new(0);	/* see admit_ports() */
+	a->claims->budget = owner_budget_new(limit);
+	a->claims->ended_budget = owner_budget_new(ENDED_MAX);
+	a->claims->ports_budget = owner_budget_new(0); /* see admit_ports() */
 	a->claims->loading = true;
 }
 

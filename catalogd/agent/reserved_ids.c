@@ -7,6 +7,7 @@
 
 #include "catalogd/agent/agent.h"
 #include "catalogd/agent/reserved_ids.h"
+#include "common/model/owner.h"
 
 #define ENTRY_BYTES	64	/* charged in addition to the two strings */
 
@@ -71,7 +72,8 @@ evict(struct reserved_ids *all)
 	while (budget_used(all->budget) > RESERVED_IDS_BYTES) {
 		largest = budget_largest(all->budget, NULL);
 		TAILQ_FOREACH_SAFE(r, &all->by_age, by_age, next)
-			if (strcmp(r->service, largest) == 0) {
+			if (budget_counts_as(all->budget, r->service,
+			    largest)) {
 				release(all, r);
 				break;
 			}
@@ -84,7 +86,7 @@ reserved_ids_new(void)
 	struct reserved_ids *all = xcalloc(1, sizeof(*all));
 
 	TAILQ_INIT(&all->by_age);
-	all->budget = budget_new(RESERVED_IDS_BYTES);
+	all->budget = owner_budget_new(RESERVED_IDS_BYTES);
 	return all;
 }
 

@@ -16,6 +16,8 @@
 struct budget;
 
 struct budget *budget_new(uint64_t limit);
+/* Here NAME with the suffix counts as NAME.  The suffix must be static. */
+struct budget *budget_new_merged(uint64_t limit, const char *suffix);
 void budget_free(struct budget *);
 void budget_set_limit(struct budget *, uint64_t limit);
 /* Returns the smallest limit under which a single owner can use this much. */
@@ -50,6 +52,9 @@ const char *budget_largest(const struct budget *, uint64_t *amount);
  * the oldest entry of all goes, so that many small owners lose nothing new.
  */
 const char *budget_to_evict(const struct budget *);
+/* Is the name charged to an owner that one of these two functions returned? */
+bool budget_counts_as(const struct budget *, const char *name,
+    const char *owner);
 uint64_t budget_limit(const struct budget *);
 uint64_t budget_used(const struct budget *);
 uint64_t budget_used_by(const struct budget *, const char *owner);

@@ -5,11 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/budget.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/model/owner.h"
 #include "common/model/sidecar_def.h"
 #include "common/types/rpc.h"
+
+#define UUID_CHARS	36
 
 const char *
 owner_of_service(struct owner_name *o, const char *service)
@@ -54,6 +57,28 @@ owner_of_token(struct owner_name *o, const char *accessor)
 		(void)snprintf(o->text, sizeof(o->text), "token %.*s",
 		    OWNER_SUBJECT_LEN, accessor);
 	return o->text;
+}
+
+struct budget *
+owner_budget_new(uint64_t limit)
+{
+	return budget_new_merged(limit, SIDECAR_SUFFIX);
+}
+
+uint64_t
+owner_hash_token(const void *secret, size_t len, uint64_t salt)
+{
+	const uint8_t	*p = secret;
+	uint8_t		 lower[UUID_CHARS];
+	uint64_t	 hash;
+
+	if (len != sizeof(lower))
+		return hash_bytes(secret, len, salt);
+	for (size_t i = 0; i < len; i++)
+		lower[i] = (uint8_t)tolower(p[i]);
+	hash = hash_bytes(lower, len, salt);
+	explicit_bzero(lower, len);
+	return hash;
 }
 
 const uint8_t *

@@ -10,6 +10,7 @@
 
 #include "common/types/limits.h"
 
+struct budget;
 struct health_check;
 
 /* The tokens of one login subject share this many bytes of their accessors. */
@@ -34,6 +35,14 @@ const char *owner_of_check(struct owner_name *, const struct health_check *);
  */
 const char *owner_of_token(struct owner_name *, const char *accessor);
 
+/*
+ * Returns a new budget that is charged by the plain names of services.  As
+ * above, a sidecar with the default name belongs to its service.
+ */
+struct budget *owner_budget_new(uint64_t limit);
+
+/* Hashes a secret so that its spellings in upper and lower case are equal. */
+uint64_t owner_hash_token(const void *secret, size_t len, uint64_t salt);
 /*
  * Returns the bytes of the secret in an encoded request and sets their number,
  * or returns NULL if it has none.

@@ -9,6 +9,7 @@
 
 #include "common/base/malloc_tune.h"
 #include "common/base/util.h"
+#include "common/model/owner.h"
 #include "common/net/acceptor.h"
 #include "common/net/handshakes.h"
 #include "common/net/relay.h"
@@ -472,7 +473,7 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	engine->waiting_dials = fair_queue_new();
 	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
 	engine->load.max_conns = max_conns;
-	engine->callers = budget_new(max_conns);
+	engine->callers = owner_budget_new(max_conns);
 	engine->routes = budget_new(max_conns);
 	engine->peers = budget_new(max_conns);
 	rng_seed_os(&engine->rng);

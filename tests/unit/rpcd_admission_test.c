@@ -1,6 +1,8 @@
 /*
  * Admission control: budgets by class, shares by caller, and room for servers.
  */
+#include <stdio.h>
+
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
@@ -66,6 +68,42 @@ START_TEST(made_up_tokens_leave_room_for_other_addresses)
 		(void)fill(&a, WATCH, "a", token, 1);
 	ck_assert_uint_eq(admission_used(&a, WATCH), 16384 - 512);
 	ck_assert_uint_eq(fill(&a, WATCH, "b", WEB, 100), 100);
+	admission_clear(&a);
+}
+END_TEST
+
+static uint64_t
+token_of(const struct admission *a, const char *method, const char *secret)
+{
+	struct wbuf	b;
+	uint64_t	token;
+
+	wb_init(&b, 0);
+	mp_map(&b, 1);
+	mp_str(&b, "Token");
+	mp_str(&b, secret);
+	token = admission_token(a, method_find(method), b.p, b.len);
+	wb_free(&b);
+	return token;
+}
+
+START_TEST(made_up_tokens_and_spellings_leave_room_at_the_same_address)
+{
+	struct admission	a;
+	char			secret[] = "aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa";
+
+	setup(&a, 16384);
+	for (int i = 0; i < 4096; i++) {
+		for (int bit = 0; bit < 12; bit++)
+			secret[24 + bit] = i >> bit & 1 ? 'A' : 'a';
+		(void)fill(&a, WATCH, "a", token_of(&a, "KVS.Get", secret), 4);
+	}
+	for (int i = 0; i < 4096; i++) {
+		(void)snprintf(secret, sizeof(secret), "%d", i);
+		(void)fill(&a, WATCH, "a",
+		    token_of(&a, "ConnectCA.Roots", secret), 1);
+	}
+	ck_assert_uint_eq(fill(&a, WATCH, "a", WEB, 100), 100);
 	admission_clear(&a);
 }
 END_TEST
@@ -195,6 +233,7 @@ END_TEST
 UNIT_MAIN("rpcd_admission",
     token_leaves_room_for_others_behind_the_same_agents,
     made_up_tokens_leave_room_for_other_addresses,
+    made_up_tokens_and_spellings_leave_room_at_the_same_address,
     classes_and_servers_have_room_of_their_own,
     lowered_budget_refuses_until_calls_have_ended,
     renewal_is_a_write_and_a_write_never_a_watch,
