@@ -5,6 +5,7 @@
 #include "apid/http/server.h"
 #include "apid/metrics/counters.h"
 #include "apid/routes.h"
+#include "apid/rpc/authz.h"
 #include "apid/rpc/coalesce.h"
 #include "apid/rpc/response_cache.h"
 #include "apid/rpc/retry.h"
@@ -36,6 +37,7 @@ on_drained(struct apid *a)
 
 static const struct http_hooks hooks = {
 	.dispatch = dispatch,
+	.identify = rights_identify,
 	.answered = on_answered,
 	.drained = on_drained,
 	.recycle = same_take_text,

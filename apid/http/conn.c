@@ -2,8 +2,10 @@
  * Connections that wait for a request, and requests that wait for an answer.
  *
  * An address may have limits.http_max_conns_per_client connections.  All local
- * clients share one address, so those connections are a budget that tokens own.
- * Its reserve is lent for one request at a time, as a token can be made up.
+ * clients share one address, so with ACLs a token can still have that many when
+ * others have filled it.  A connection beyond the limit is a candidate until
+ * catalogd has confirmed its token, because a token can be made up.  Only
+ * candidates are closed to make room.
  *
  * A client has REQUEST_MAX_MS to send a whole request.  A request that is not
  * answered at once is pending: the library looks for its answer each time it
@@ -18,6 +20,7 @@
  * them.
  */
 #include <netinet/in.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -31,14 +34,18 @@
 #include "common/base/budget.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/model/owner.h"
 #include "common/privsep/condition.h"
 
 #define WATCH_AFTER_MS	1000
 #define PENDING_ROUNDS	16
 #define PENDING_MAX	256	/* requests of a listener */
 #define REQUEST_MAX_MS	180000	/* from the end of one to that of the next */
-#define EXCESS_MAX	32	/* of an address, to be answered with 429 */
-#define EXCESS_MS	5000	/* for each of them to send a request */
+#define CANDIDATES_MIN	32	/* that an address can always have */
+#define CANDIDATES_PART	32	/* of all connections can be candidates */
+#define CANDIDATE_MS	5000	/* for a candidate to send a request */
+#define USER_CONNS_MIN	32	/* that a user of the Unix socket always gets */
+#define CANDIDATES	"connections beyond the limit"
 #define NO_TOKEN	"clients without a token"
 #define ALIASES		"the group of loopback addresses other than 127.0.0.1"
 #define NO_ALIASES	"the group of ordinary addresses"
@@ -193,40 +200,141 @@ charge_to(struct conn *c, const char *owner)
 		budget_charge(*budget_of(c), owner, 1);
 }
 
+/* The same for the budget of all connections. */
+static void
+set_origin(struct conn *c, const char *origin)
+{
+	if (c->origin != NULL)
+		budget_release(c->apid->server->origins, c->origin, 1);
+	str_set(&c->origin, origin);
+	if (origin != NULL)
+		budget_charge(c->apid->server->origins, origin, 1);
+}
+
+static uint64_t
+token_hash_of(const struct request *r)
+{
+	const char	*token = r->asker.token;
+
+	return token == NULL ? 0 :
+	    hash_bytes(token, strlen(token), r->apid->server->salt);
+}
+
+/* Names the token that a request claims to have. */
+static const char *
+claimed_owner(const struct request *r, char buf[CLIENT_OWNER_MAX])
+{
+	return r->asker.token == NULL ? NO_TOKEN :
+	    client_owner(r, r->asker.token, buf);
+}
+
 void
 conn_own(struct conn *c)
 {
-	const char	*token = c->r->asker.token;
-	char		 owner[CLIENT_OWNER_MAX];
+	char		 buf[CLIENT_OWNER_MAX];
 	uint64_t	 hash;
 
 	if (c->peer == NULL || c->excess != NULL || !c->apid->http.acl)
 		return;
-	hash = token == NULL ? 0 : hash_bytes(token, strlen(token), 1);
-	if (hash != c->token_hash)
-		charge_to(c, token == NULL ? NO_TOKEN :
-		    client_owner(c->r, token, owner));
+	if ((hash = token_hash_of(c->r)) != c->token_hash)
+		charge_to(c, claimed_owner(c->r, buf));
 	c->token_hash = hash;
 }
 
-bool
-conn_admit(struct conn *c)
+static void
+candidate_end(struct conn *c)
 {
-	struct budget	*b = *budget_of(c);
-	char		 buf[CLIENT_OWNER_MAX];
-	const char	*owner = NO_TOKEN;
+	if (!c->candidate)
+		return;
+	c->candidate = false;
+	TAILQ_REMOVE(&c->apid->server->candidates, c, candidate_entry);
+	c->apid->server->ncandidates--;
+	ev_timer_stop(c->excess);
+}
 
+static void
+candidate_cut(void *arg)
+{
+	struct conn	*c = arg;
+
+	if (c->r != NULL && !c->waiting && !c->r->answered) {
+		request_cancel(c->r);	/* the lookup of its token */
+		request_answered(c->r, 499);
+	}
+	candidate_end(c);
+	charge_to(c, NULL);
+	conn_cut(c);
+}
+
+/*
+ * A candidate stays for a moment, so that its request is served or answered
+ * with 429.  When there are too many, the oldest of its address goes.  With
+ * ACLs there is room for more, so that a flood leaves a client time to send.
+ */
+static void
+candidate_begin(struct conn *c)
+{
+	struct http_server	*s = c->apid->server;
+	struct conn		*old;
+
+	if (budget_used_by(*budget_of(c), CANDIDATES) >= CANDIDATES_MIN &&
+	    (!c->apid->http.acl ||
+	    s->ncandidates >= s->conns_max / CANDIDATES_PART))
+		TAILQ_FOREACH(old, &s->candidates, candidate_entry)
+			if (old->peer == c->peer) {
+				candidate_cut(old);
+				break;
+			}
+	charge_to(c, CANDIDATES);
+	c->candidate = true;
+	TAILQ_INSERT_TAIL(&s->candidates, c, candidate_entry);
+	s->ncandidates++;
+	ev_timer_set(c->excess, CANDIDATE_MS);
+}
+
+bool
+conn_is_admitted(struct conn *c)
+{
+	if (c->excess == NULL)
+		return true;
 	client_read_token(c->r);
-	if (c->r->asker.token != NULL)
-		owner = client_owner(c->r, c->r->asker.token, buf);
-	budget_set_limit(b,
-	    budget_limit_for(c->apid->http.max_conns_per_client));
-	if (!budget_admits(b, owner, 1)) {
+	if (!c->candidate && token_hash_of(c->r) == c->token_hash)
+		return true;
+	if (!c->candidate)
+		candidate_begin(c);
+	ev_timer_stop(c->excess);
+	return false;
+}
+
+/*
+ * Connections within the limit count for the token that they claim.  A caller
+ * that lies about it gains no more than those.
+ */
+bool
+conn_admit(struct conn *c, const char *accessor)
+{
+	struct budget		*b = *budget_of(c);
+	struct budget		*all = c->apid->server->origins;
+	uint64_t		 max = c->apid->http.max_conns_per_client;
+	struct owner_name	 o;
+	char			 buf[CLIENT_OWNER_MAX];
+	const char		*owner = owner_of_token(&o, accessor);
+
+	if (max > 0 && budget_used_by(b, claimed_owner(c->r, buf)) +
+	    budget_used_by(b, owner) >= max) {
+		budget_set_limit(b, budget_used(b));
 		condition_set_budget("http_connections_per_address", b);
 		return false;
 	}
+	if (!budget_admits(all, owner, 1)) {
+		condition_set_budget("http_connections", all);
+		return false;
+	}
+	if (strcmp(c->origin, ALIASES) != 0)
+		set_origin(c, owner);
+	candidate_end(c);
 	charge_to(c, owner);
-	ev_timer_stop(c->excess);
+	c->token_hash = token_hash_of(c->r);
 	return true;
 }
 
@@ -235,28 +343,13 @@ conn_request_ended(struct conn *c)
 {
 	c->r = NULL;
 	conn_await_request(c);
-	if (c->excess != NULL && c->owner != NULL) {
-		charge_to(c, NULL);
-		ev_timer_set(c->excess, EXCESS_MS);
-	}
 }
 
+/* The connection is one more than its address may have. */
 static void
-on_excess_over(void *arg)
-{
-	conn_cut(arg);
-}
-
-/*
- * The connection is one more than its address may have.  It stays for a moment,
- * so that its request is answered with 429 and not with silence; when there are
- * EXCESS_MAX of them the oldest goes.
- */
-static void
-excess_begin(struct conn *c, const struct sockaddr_storage *addr, size_t excess)
+excess_begin(struct conn *c, const struct sockaddr_storage *addr)
 {
 	struct apid	*a = c->apid;
-	struct conn	*old;
 	char		 ip[ADDR_TEXT_MAX];
 	uint64_t	 hidden;
 
@@ -265,15 +358,8 @@ excess_begin(struct conn *c, const struct sockaddr_storage *addr, size_t excess)
 		    "ones (see limits.http_max_conns_per_client)",
 		    addr_ip(addr, ip, sizeof(ip)),
 		    (unsigned long long)a->http.max_conns_per_client);
-	TAILQ_FOREACH(old, &a->server->excess, excess_entry)
-		if (excess > EXCESS_MAX && old->peer == c->peer && !old->gone &&
-		    old->owner == NULL) {
-			conn_cut(old);
-			break;
-		}
-	c->excess = ev_timer_new(a->ev, on_excess_over, c);
-	ev_timer_set(c->excess, EXCESS_MS);
-	TAILQ_INSERT_TAIL(&a->server->excess, c, excess_entry);
+	c->excess = ev_timer_new(a->ev, candidate_cut, c);
+	candidate_begin(c);
 }
 
 /* ---- the library's connections ---- */
@@ -309,12 +395,32 @@ conn_has_room(struct apid *a, const struct sockaddr *sa)
 
 	if (s->nconns >= s->conns_max)
 		return false;
-	budget_set_limit(s->origins, s->conns_max);
 	if (a->http.max_conns_per_client == 0 || !copy_address(sa, &ss) ||
 	    !is_loopback_alias(&ss) || budget_admits(s->origins, ALIASES, 1))
 		return true;
 	condition_set_budget("http_connections", s->origins);
 	return false;
+}
+
+/* Keeps one user of the Unix socket from taking the connections of TCP. */
+static void
+count_user(struct conn *c)
+{
+	struct budget	*all = c->apid->server->origins;
+	struct ucred	 cred;
+	socklen_t	 len = sizeof(cred);
+	char		 user[CLIENT_OWNER_MAX];
+
+	if (getsockopt(c->fd, SOL_SOCKET, SO_PEERCRED, &cred, &len) == -1)
+		return;
+	(void)snprintf(user, sizeof(user), "user %u", (unsigned)cred.uid);
+	if (cred.uid != 0 && c->apid->http.max_conns_per_client > 0 &&
+	    budget_used_by(all, user) >= USER_CONNS_MIN &&
+	    !budget_admits(all, user, 1)) {
+		condition_set_budget("http_connections", all);
+		conn_cut(c);
+	} else
+		set_origin(c, user);
 }
 
 /* Counts the connection for its address. */
@@ -325,16 +431,17 @@ count(struct conn *c, const struct sockaddr *sa)
 	struct sockaddr_storage	 ss;
 	size_t			 n, max = a->http.max_conns_per_client;
 
-	if (!copy_address(sa, &ss))
+	if (!copy_address(sa, &ss)) {
+		count_user(c);
 		return;
-	c->origin = is_loopback_alias(&ss) ? ALIASES : NO_ALIASES;
-	budget_charge(a->server->origins, c->origin, 1);
+	}
+	set_origin(c, is_loopback_alias(&ss) ? ALIASES : NO_ALIASES);
 	c->peer = peer_came(a->server->peers, &ss);
 	n = peers_conns(a->server->peers, &ss);
 	if (*budget_of(c) == NULL)
 		*budget_of(c) = budget_new(0);
 	if (max > 0 && n > max)
-		excess_begin(c, &ss, n - max);
+		excess_begin(c, &ss);
 	else
 		charge_to(c, NO_TOKEN);
 }
@@ -342,7 +449,6 @@ count(struct conn *c, const struct sockaddr *sa)
 static void
 uncount(struct conn *c)
 {
-	budget_release(c->apid->server->origins, c->origin, 1);
 	charge_to(c, NULL);
 	if (peer_conns(c->peer) == 1) {
 		budget_free(*budget_of(c));
@@ -403,9 +509,9 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 	} else if (c != NULL) {
 		https_handshake_free(c->handshake);
 		conn_request_came(c);
-		if (c->excess != NULL)
-			TAILQ_REMOVE(&c->apid->server->excess, c, excess_entry);
+		candidate_end(c);
 		ev_timer_free(c->excess);
+		set_origin(c, NULL);
 		if (c->peer != NULL)
 			uncount(c);
 		c->apid->server->nconns--;
@@ -468,7 +574,7 @@ will_block(const struct request *r)
 {
 	return params_get(&r->params, "index") != NULL ||
 	    params_get(&r->params, "hash") != NULL ||
-	    (r->route->flags & R_STREAMED) != 0;
+	    (r->route != NULL && (r->route->flags & R_STREAMED) != 0);
 }
 
 /*

@@ -25,7 +25,7 @@ struct conn {
 	struct request		*r;		/* current request, or NULL */
 	const char		*uri_end;	/* of the arriving request */
 	struct peer		*peer;		/* NULL on the Unix socket */
-	const char		*origin;	/* in origins, or NULL */
+	char			*origin;	/* in origins, or NULL */
 	char			*owner;		/* charged for it, or NULL */
 	uint64_t		 token_hash;	/* of the owner's token, or 0 */
 	bool			 gone;		/* conn_cut() was called */
@@ -35,7 +35,8 @@ struct conn {
 	TAILQ_ENTRY(conn)	 entry;
 
 	struct ev_timer		*excess;	/* set if over the limit */
-	TAILQ_ENTRY(conn)	 excess_entry;
+	bool			 candidate;	/* ... and not admitted */
+	TAILQ_ENTRY(conn)	 candidate_entry;
 
 	bool			 quiet;		/* idle, and not watched yet */
 	uint64_t		 quiet_ms;
@@ -52,9 +53,9 @@ struct http_server {
 	struct peers		*peers;		/* connections per address */
 	struct budget		*origins;	/* see conn_has_room() */
 	struct handshakes	*handshakes;	/* NULL before HTTPS listens */
-	TAILQ_HEAD(, conn)	 waiting, excess, quiet;
+	TAILQ_HEAD(, conn)	 waiting, candidates, quiet;
 	struct ev_timer		*waiting_timer, *quiet_timer;
-	size_t			 nconns, conns_max;
+	size_t			 nconns, conns_max, ncandidates;
 	uint64_t		 salt;		/* for digests of tokens */
 	size_t			 bodies;	/* bytes of request bodies */
 };
@@ -78,10 +79,15 @@ void conn_request_came(struct conn *);
 /* Charges a connection within the limit to the token of its request. */
 void conn_own(struct conn *);
 /*
- * Returns true if a connection beyond the limit may serve its request, because
- * another owner has more of the address's connections.
+ * Returns true if the connection may serve its request: it is within the limit,
+ * or was admitted with the same token.  Otherwise conn_admit() decides.
  */
-bool conn_admit(struct conn *);
+bool conn_is_admitted(struct conn *);
+/*
+ * Admits a connection beyond the limit, unless its token has that many at the
+ * address.  The accessor is that of the request's token, which must be valid.
+ */
+bool conn_admit(struct conn *, const char *accessor);
 /* Call this when the request has ended. */
 void conn_request_ended(struct conn *);
 /* Shuts the socket down.  The library frees the request later. */

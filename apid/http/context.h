@@ -19,10 +19,15 @@
 struct apid;
 struct request;
 
+/* Gets the accessor of a request's token, or NULL if the token is not valid. */
+typedef void identified_fn(struct request *, const char *accessor);
+
 /* How apid/http calls the layers above it.  No member may be NULL. */
 struct http_hooks {
 	/* Handles a request.  The reply may follow later. */
 	void	(*dispatch)(struct request *);
+	/* Looks up the token of a request that is not dispatched yet. */
+	void	(*identify)(struct request *, identified_fn *);
 	/* A request has its final status.  Used for metrics. */
 	void	(*answered)(struct request *);
 	/* response_unread() has decreased. */

@@ -22,6 +22,7 @@
 #include "common/base/util.h"
 #include "common/model/cloud_query.h"
 #include "common/model/consul_version.h"
+#include "common/model/owner.h"
 #include "common/privsep/log_budget.h"
 
 #define LOGGED_PATH_MAX	256
@@ -90,7 +91,7 @@ client_is_near(const struct request *r)
 static unsigned
 token_digest(uint64_t salt, const char *token)
 {
-	return (unsigned)(hash_bytes(token, strlen(token), salt) >> 32);
+	return (unsigned)(owner_hash_token(token, strlen(token), salt) >> 32);
 }
 
 const char *

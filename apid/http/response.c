@@ -318,7 +318,8 @@ owner_of(const struct request *o, const struct request *r,
 }
 
 /*
- * Cuts off the oldest responses of the owner that has the most unread bytes.
+ * Cuts off the oldest responses of the owner that has the most unread bytes, or
+ * the oldest of all if every owner is small.
  * `freed` counts the bytes of those that are ending already.
  */
 static void
@@ -329,7 +330,7 @@ cut_answers(struct apid *a, const struct request *r, size_t freed)
 	struct request		*o;
 	struct budget		*b;
 	char			 buf[CLIENT_OWNER_MAX];
-	const char		*owner;
+	const char		*owner, *largest;
 
 	if (s->texts - freed <= max)
 		return;
@@ -340,8 +341,9 @@ cut_answers(struct apid *a, const struct request *r, size_t freed)
 	condition_set_budget("http_response_memory", b);
 	while (s->texts - freed > max && budget_used(b) > 0)
 		TAILQ_FOREACH(o, &s->giving, giving_entry) {
+			largest = budget_to_evict(b);
 			if ((owner = owner_of(o, r, buf)) == NULL ||
-			    strcmp(owner, budget_largest(b, NULL)) != 0)
+			    (largest != NULL && strcmp(owner, largest) != 0))
 				continue;
 			budget_release(b, owner, share_of(o));
 			freed += leave(o);

@@ -252,7 +252,10 @@ body_owner(const struct conn *c, const struct request *r,
 	return client_owner(c->r, c->r->asker.token, buf);
 }
 
-/* Drops the oldest unfinished bodies of the owner that has sent the most. */
+/*
+ * Drops the oldest unfinished bodies of the owner that has sent the most.  If
+ * all owners are small, as made-up tokens are, it drops the oldest of all.
+ */
 static void
 make_room(struct apid *a, const struct request *r)
 {
@@ -260,7 +263,7 @@ make_room(struct apid *a, const struct request *r)
 	struct budget		*b = budget_new(BODIES_MAX);
 	struct conn		*c, *next;
 	char			 buf[CLIENT_OWNER_MAX];
-	const char		*owner;
+	const char		*owner, *largest;
 
 	TAILQ_FOREACH(c, &s->waiting, entry)
 		if ((owner = body_owner(c, r, buf)) != NULL)
@@ -268,8 +271,9 @@ make_room(struct apid *a, const struct request *r)
 	condition_set_budget("http_request_memory", b);
 	while (s->bodies > BODIES_MAX && budget_used(b) > 0)
 		TAILQ_FOREACH_SAFE(c, &s->waiting, entry, next) {
+			largest = budget_to_evict(b);
 			if ((owner = body_owner(c, r, buf)) == NULL ||
-			    strcmp(owner, budget_largest(b, NULL)) != 0)
+			    (largest != NULL && strcmp(owner, largest) != 0))
 				continue;
 			client_log(c->r, "closed the connection because "
 			    "incomplete request bodies use too much memory "
@@ -292,12 +296,9 @@ make_room(struct apid *a, const struct request *r)
 static enum MHD_Result
 take_body(struct request *r, const char *data, size_t n)
 {
-	struct conn	*c = conn_of(r->conn);
 	struct apid	*a = r->apid;
 	size_t		 had = r->body.len;
 
-	if (c != NULL && c->gone)
-		return MHD_NO;
 	if (r->begun) {
 		if (r->take != NULL && !r->answered)
 			r->take(r, data, n);
@@ -456,6 +457,18 @@ is_streamed(const struct request *r)
 	return t != NULL && (t->flags & R_STREAMED) != 0;
 }
 
+static void
+on_identified(struct request *r, const char *accessor)
+{
+	r->keep_body = false;
+	if (accessor != NULL && conn_admit(conn_of(r->conn), accessor))
+		r->apid->hooks->dispatch(r);
+	else
+		(void)refuse_excess(r);
+	if (!r->keep_body)
+		forget_body(r);
+}
+
 /*
  * Runs the handler, once the body is there or, where it is streamed, before it
  * comes.  Free the body after dispatch: the answer may take ten minutes.
@@ -467,10 +480,12 @@ begin(struct request *r)
 
 	if (c != NULL)
 		conn_request_came(c);
-	if (c == NULL || c->excess == NULL || conn_admit(c))
+	if (c == NULL || conn_is_admitted(c))
 		r->apid->hooks->dispatch(r);
-	else
-		(void)refuse_excess(r);
+	else {
+		r->keep_body = true;
+		r->apid->hooks->identify(r, on_identified);
+	}
 	if (c != NULL)
 		conn_own(c);
 	if (!r->keep_body)
@@ -489,6 +504,8 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 	size_t		 n;
 	unsigned long long length;
 
+	if (c != NULL && c->gone)
+		return MHD_NO;
 	if (c != NULL)
 		https_handshake_saw_data(c->handshake);
 	if (is_mark(mark)) {
@@ -572,7 +589,7 @@ http_server_new(void)
 	rng_seed_os(&rng);
 	s->salt = rng_next(&rng);
 	TAILQ_INIT(&s->waiting);
-	TAILQ_INIT(&s->excess);
+	TAILQ_INIT(&s->candidates);
 	TAILQ_INIT(&s->quiet);
 	return s;
 }
@@ -621,6 +638,7 @@ listener_start(struct apid *a, int fd, enum socket_kind kind)
 	/* Listeners that a reload replaces keep the limit of the first. */
 	if (a->server->conns_max == 0)
 		a->server->conns_max = capacity_connections();
+	budget_set_limit(a->server->origins, a->server->conns_max);
 	l->apid = a;
 	l->kind = kind;
 	if (kind == SOCK_HTTPS_TCP) {

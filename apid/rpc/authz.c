@@ -32,6 +32,7 @@ struct judging {
 	struct rpc_call	*call;
 	bool		 all;		/* must be allowed, or it is refused */
 	judged_fn	*then;
+	identified_fn	*identified;	/* instead of then */
 	void		*arg;
 	void		(*free_arg)(void *);
 };
@@ -135,6 +136,38 @@ ask(struct request *r, struct acl_authorize *q, bool all, judged_fn *then,
 	    j, NULL);
 	request_on_cancel(r, on_cancel, j);
 	schema_clear(&acl_authorize_schema, q);
+}
+
+static void
+on_identity(enum call_status status, const char *error, const uint8_t *body,
+    size_t len, void *arg)
+{
+	struct judging		*j = arg;
+	struct acl_authorized	 a;
+
+	(void)error;
+	request_on_cancel(j->r, NULL, NULL);
+	if (status == CALL_OK && schema_decode_all(&acl_authorized_schema, body,
+	    len, &a, NULL) == 0) {
+		j->identified(j->r, str_or(a.accessor, ""));
+		schema_clear(&acl_authorized_schema, &a);
+	} else
+		j->identified(j->r, NULL);
+	judging_free(j);
+}
+
+void
+rights_identify(struct request *r, identified_fn *fn)
+{
+	struct acl_authorize	 q = { .datacenter = r->apid->agent.datacenter };
+	struct judging		*j = xcalloc(1, sizeof(*j));
+
+	j->r = r;
+	j->identified = fn;
+	j->call = rpc_call_start(r->apid, &r->asker, PROC_CATALOGD,
+	    "Agent.Authorize", &acl_authorize_schema, &q, ASK_MS, on_identity,
+	    j, NULL);
+	request_on_cancel(r, on_cancel, j);
 }
 
 /* Of what thing a right to the resource is, on this route. */

@@ -20,6 +20,8 @@
 typedef void judged_fn(struct request *, const struct acl_authorized *,
     void *arg);
 
+/* Finds out whose token the request has.  It does not reply. */
+void rights_identify(struct request *, identified_fn *);
 /*
  * Calls then() if the caller has the permission, and replies 403 otherwise.
  * `right` is a METHOD_NEEDS() value of common/privsep/method.h.
