@@ -147,12 +147,14 @@ is_on_this_host(struct guarded *entry)
  * Returns true if the claim applies to the destination.  An application that is
  * registered with a network address of this host may listen on loopback too.
  * So may one with a host name, but that gives its own checks no access there.
+ * A registration does not close a network address, which any host can reach.
  */
 static bool
 covers(struct guarded *entry, const struct listen_entry *to, bool own)
 {
 	if (!listen_is_loopback(to))
-		return listen_overlaps(&entry->at, to);
+		return (own || entry->port->use != MESH_PORT_REGISTERED) &&
+		    listen_overlaps(&entry->at, to);
 	if (entry->port->named)
 		return !own;
 	if (entry->port->use == MESH_PORT_REGISTERED &&

@@ -193,7 +193,8 @@ admit_request(const struct request *r, const struct claim *claim)
 	    CLAIM_APPLICATION, other)) != NULL)
 		if (claim_may_write(r->agent, r->acl, other->of->owner))
 			return 0;
-	return refuse_rivals(r, claim, CLAIM_APPLICATION);
+	return refuse_rivals(r, claim, listen_is_loopback(&claim->at) ?
+	    CLAIM_APPLICATION : CLAIM_TARGET);
 }
 
 /*
@@ -203,15 +204,15 @@ admit_request(const struct request *r, const struct claim *claim)
  * the same number.  Virtual hosts share a port that the first of them checks.
  */
 static bool
-conflicts(const struct agent *a, const struct claim *other,
-    const struct claim *claim, bool virtual_host)
+conflicts(const struct claim *other, const struct claim *claim,
+    bool virtual_host)
 {
 	if (other->kind == CLAIM_TARGET)
 		return !claim->named;
 	if (other->kind == CLAIM_REQUESTED)
 		return !virtual_host && !claim->named && !other->privileged &&
 		    other->of->life == CLAIMANT_CURRENT &&
-		    claim_is_local(a, other);
+		    listen_is_loopback(&other->at);
 	if (listen_is_loopback(&other->at) && !listen_is_loopback(&claim->at))
 		return false;
 	return other->kind == CLAIM_UPSTREAM ||
@@ -230,7 +231,7 @@ admit_registered(const struct request *r, const struct claim *claim)
 	    NULL) != NULL;
 	while ((other = claim_search(all, claim, TRAIT_NOT_IN_FORCE |
 	    CLAIM_REGISTERED | CLAIM_PROBED, other)) != NULL)
-		if (conflicts(r->agent, other, claim, virtual_host) &&
+		if (conflicts(other, claim, virtual_host) &&
 		    !claim_may_write(r->agent, r->acl, other->of->owner))
 			return refuse(r, claim, other->of, true);
 	return 0;

@@ -241,7 +241,7 @@ def aimed_checks(t):
 
 def checks_of_applications(t):
     for kind, form in ("HTTP", "http://{}/orders"), ("GRPC", "{}/orders"), ("UDP", "{}"):
-        for host in HOST, "localhost":
+        for host in "127.0.0.1", "localhost":
             check = {kind: form.format(f"{host}:{APP_PORT}"), "Interval": "1s"}
             refused(t.register("ads-prying", Check=check), "another service")
     refused(t.register("ads-prying", Port=APP_PORT), "another service")
