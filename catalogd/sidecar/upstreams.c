@@ -1,9 +1,9 @@
 /*
  * The upstreams of all sidecars; see upstreams.h.
  *
- * A table only records the keys of changed rows.  It decodes and filters them
- * later, and the destination services take turns at that.  The rows that are
- * due together form a batch, which proxyd receives in one message.
+ * A table only records which rows have changed (selection.h).  It decodes and
+ * filters them later, and the destination services take turns at that.  The rows
+ * that are due together form a batch, which proxyd receives when it is complete.
  */
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
@@ -12,6 +12,7 @@
 #include <string.h>
 
 #include "catalogd/mirror/list.h"
+#include "catalogd/sidecar/selection.h"
 #include "catalogd/sidecar/spellings.h"
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/budget.h"
@@ -30,17 +31,20 @@
 /*
  * The tables with a filter that one service may use for one destination.  An
  * upstream whose chain fails keeps its subsets, so each could have its own.
+ * This bounds the compiled filters, and how often a changed row is evaluated.
  */
 #define SUBSETS_MAX	32
 /* Refused upstreams are tried again this long after a subset was released. */
 #define RETRY_MS	100
 
-/* A row of a table.  It exists while it is due or has an address. */
-struct row {
-	RB_ENTRY(row)		 entry;
-	TAILQ_ENTRY(row)	 due_entry;
-	struct sidecar_instance	 instance;	/* as last evaluated */
-	bool			 due;		/* it has changed since then */
+/* A copy of a list.  It exists while it has a table. */
+struct source {
+	RB_ENTRY(source)	 entry;
+	uint64_t		 copy;
+	struct list_reader	*reader;
+	struct instance_set	*instances;
+	LIST_HEAD(, table)	 tables;
+	bool			 current;	/* the list is complete */
 };
 
 /* Its reader only learns which copy the token gets, and receives no rows. */
@@ -59,20 +63,17 @@ struct upstream {
 /* One of proxyd's tables.  It exists while an upstream has its subset. */
 struct table {
 	RB_ENTRY(table)		 entry;
+	LIST_ENTRY(table)	 source_entry;
 	uint64_t		 copy;
 	struct upstreams	*all;
 	struct upstream_target	 target;	/* only selects the rows */
 	struct filter		*filter;	/* NULL: none, or not compiled */
 	char			*error;		/* the filter is not valid */
-	struct list_reader	*reader;
+	struct source		*source;
+	struct selection	*selection;
 	LIST_HEAD(, upstream)	 users;
-	RB_HEAD(upstream_rows, row) rows;	/* by key */
-	TAILQ_HEAD(, row)	 due;		/* the oldest first */
-	size_t			 ndue;
-	size_t			 batch;		/* rows left; 0: none begun */
 	struct fair_item	 turn;
-	struct sidecar_rows	 unsent;	/* has the table's number */
-	bool			 current;	/* the list is complete */
+	uint64_t		 number;	/* in proxyd */
 	bool			 filled;	/* the first rows were sent */
 	bool			 warned;	/* about the filter's cost */
 };
@@ -80,6 +81,7 @@ struct table {
 struct upstreams {
 	const struct sidecar_env	*env;
 	RB_HEAD(upstream_tables, table)	 tables;	/* by copy and subset */
+	RB_HEAD(upstream_sources, source) sources;	/* by copy */
 	/* These only count the tables of a caller, and its uses of each. */
 	struct budget			*subsets, *uses;
 	LIST_HEAD(, upstream)		 refused;
@@ -101,61 +103,16 @@ compare_tables(const struct table *a, const struct table *b)
 RB_PROTOTYPE(upstream_tables, table, entry, compare_tables)
 RB_GENERATE(upstream_tables, table, entry, compare_tables)
 
-/* ---- rows ---- */
-
 static int
-compare_rows(const struct row *left, const struct row *right)
+compare_sources(const struct source *a, const struct source *b)
 {
-	const struct bytes *a = &left->instance.key, *b = &right->instance.key;
-
-	if (a->n != b->n)
-		return a->n < b->n ? -1 : 1;
-	return a->n == 0 ? 0 : memcmp(a->p, b->p, a->n);
+	return (a->copy > b->copy) - (a->copy < b->copy);
 }
 
-RB_PROTOTYPE(upstream_rows, row, entry, compare_rows)
-RB_GENERATE(upstream_rows, row, entry, compare_rows)
+RB_PROTOTYPE(upstream_sources, source, entry, compare_sources)
+RB_GENERATE(upstream_sources, source, entry, compare_sources)
 
-static void
-set_due(struct table *t, struct row *row, bool due)
-{
-	if (due && !row->due) {
-		TAILQ_INSERT_TAIL(&t->due, row, due_entry);
-		t->ndue++;
-	} else if (!due && row->due) {
-		TAILQ_REMOVE(&t->due, row, due_entry);
-		t->ndue--;
-	}
-	row->due = due;
-}
-
-static void
-row_free(struct table *t, struct row *row)
-{
-	set_due(t, row, false);
-	RB_REMOVE(upstream_rows, &t->rows, row);
-	schema_clear(&sidecar_instance_schema, &row->instance);
-	free(row);
-}
-
-static void
-on_row(const struct list_row *change, void *arg)
-{
-	struct table	*t = arg;
-	struct row	*old, *row = xcalloc(1, sizeof(*row));
-
-	t->current = false;
-	bytes_set(&row->instance.key, change->key, change->key_len);
-	if ((old = RB_INSERT(upstream_rows, &t->rows, row)) != NULL) {
-		schema_clear(&sidecar_instance_schema, &row->instance);
-		free(row);
-		row = old;
-	}
-	if (change->data == NULL && row->instance.address == NULL)
-		row_free(t, row);
-	else
-		set_due(t, row, true);
-}
+/* ---- rows ---- */
 
 /* The filter may do work in proportion to the size of the row. */
 static size_t
@@ -194,7 +151,6 @@ describe(struct table *t, const struct list_row *row,
 	};
 	struct check_service_node	 entry;
 
-	bytes_set(&instance->key, row->key, row->key_len);
 	if (row->data == NULL || schema_decode_all(&check_service_node_schema,
 	    row->data, row->len, &entry, NULL) == -1)
 		return;
@@ -203,51 +159,70 @@ describe(struct table *t, const struct list_row *row,
 	schema_clear(&check_service_node_schema, &entry);
 }
 
-/* Adds a due row to the next message, and returns the work that it took. */
+/* Decides the next row of a batch, and returns the work that it took. */
 static size_t
-evaluate(struct table *t, struct row *row)
+evaluate(struct table *t, struct list_row *row)
 {
-	struct sidecar_instance	instance = { 0 };
-	struct list_row		now = {
-		.key = row->instance.key.p, .key_len = row->instance.key.n
-	};
+	struct sidecar_instance instance = { 0 };
 
-	list_read_row(t->reader, &now);
-	describe(t, &now, &instance);
-	if (instance.address != NULL || row->instance.address != NULL)
-		schema_copy(&sidecar_instance_schema, VEC_ADD(&t->unsent.rows),
-		    &instance);
-	schema_clear(&sidecar_instance_schema, &row->instance);
-	row->instance = instance;
-	set_due(t, row, false);
-	if (instance.address == NULL)
-		row_free(t, row);
-	return now.key_len + now.len + filter_work(t, now.len);
+	list_read_row(t->source->reader, row);
+	describe(t, row, &instance);
+	selection_decide(t->selection, &instance);
+	return row->key_len + row->len + filter_work(t, row->len);
 }
 
 /* ---- tables ---- */
 
-static void
-send_rows(const struct table *t, struct sidecar_rows *change)
+static bool
+is_due(const struct table *t)
 {
-	const struct sidecar_env *env = t->all->env;
-
-	env->send(IMSG_SIDECAR_ROWS, &sidecar_rows_schema, change, env->arg);
-	sidecar_instances_clear(&change->rows);
+	return t->source->current && t->error == NULL &&
+	    selection_is_due(t->selection);
 }
 
 static void
+queue_tables(struct source *source)
+{
+	struct table *t;
+
+	LIST_FOREACH(t, &source->tables, source_entry) {
+		if (!is_due(t))
+			continue;
+		fair_queue_add(t->all->turns, &t->turn,
+		    str_or(t->target.service, ""), t);
+		if (!ev_timer_pending(t->all->timer))
+			ev_timer_set(t->all->timer, 0);
+	}
+}
+
+/* Without rows, it ends the table. */
+static void
+send_rows(const struct sidecar_instance_vec *rows, void *arg)
+{
+	const struct table		*t = arg;
+	const struct sidecar_env	*env = t->all->env;
+	struct sidecar_rows		 change = {
+		.table = t->number, .last = rows == NULL
+	};
+
+	if (rows != NULL)
+		change.rows = *rows;
+	env->send(IMSG_SIDECAR_ROWS, &sidecar_rows_schema, &change, env->arg);
+}
+
+/* Returns the work done. */
+static size_t
 end_batch(struct table *t)
 {
-	struct upstream *u;
+	struct upstream	*u;
+	size_t		 work = selection_end_batch(t->selection, send_rows, t);
 
-	if (!t->filled || t->unsent.rows.n > 0)
-		send_rows(t, &t->unsent);
-	if (t->filled)
-		return;
+	if (!t->filled)
+		LIST_FOREACH(u, &t->users, entry)
+			feed_table(u->feed, t->number);
 	t->filled = true;
-	LIST_FOREACH(u, &t->users, entry)
-		feed_table(u->feed, t->unsent.table);
+	queue_tables(t->source);
+	return work;
 }
 
 /* A table whose filter is not valid stays, so that it is compiled only once. */
@@ -267,11 +242,12 @@ compile_filter(struct table *t)
 		feed_failed(u->feed, t->error);
 }
 
-/* Returns the work done.  Later changes do not prolong a batch. */
+/* Returns the work done. */
 static size_t
 run_batch(struct table *t)
 {
-	size_t work = 0;
+	struct list_row	row;
+	size_t		work = 0;
 
 	if (t->filter == NULL && t->target.filter_id != NULL) {
 		compile_filter(t);
@@ -281,13 +257,12 @@ run_batch(struct table *t)
 		return work;
 	/* proxyd must not apply new rows to a sidecar that has lost them. */
 	feed_report_losses(LIST_FIRST(&t->users)->feed);
-	if (t->batch == 0 || t->batch > t->ndue)
-		t->batch = t->ndue;
-	for (; t->batch > 0 && work < TURN_WORK; t->batch--)
-		work += evaluate(t, TAILQ_FIRST(&t->due));
-	if (t->batch == 0)
-		end_batch(t);
-	return work;
+	while (selection_next(t->selection, &row)) {
+		if (work >= TURN_WORK)
+			return work;
+		work += evaluate(t, &row);
+	}
+	return work + end_batch(t);
 }
 
 static void
@@ -310,26 +285,30 @@ on_turn(void *arg)
 		}
 		t = item->arg;
 		fair_queue_end_turn(item);
-		if (t->current)
+		if (is_due(t))
 			work += run_batch(t);
-		if (!t->current || t->ndue == 0 || t->error != NULL)
+		if (!is_due(t))
 			fair_queue_remove(item);
 	}
 }
 
 static void
+on_row(const struct list_row *change, void *arg)
+{
+	struct source *source = arg;
+
+	source->current = false;
+	instance_set_change(source->instances, change);
+}
+
+static void
 on_rows_current(const struct query_meta *meta, void *arg)
 {
-	struct table		*t = arg;
-	struct upstreams	*all = t->all;
+	struct source *source = arg;
 
 	(void)meta;
-	if (t->error != NULL)
-		return;
-	t->current = true;
-	fair_queue_add(all->turns, &t->turn, str_or(t->target.service, ""), t);
-	if (!ev_timer_pending(all->timer))
-		ev_timer_set(all->timer, 0);
+	source->current = true;
+	queue_tables(source);
 }
 
 /* Each upstream is notified for its own token. */
@@ -341,39 +320,69 @@ on_rows_failed(enum call_status status, const char *error, void *arg)
 	(void)arg;
 }
 
-static struct table *
-table_new(struct upstream *u, uint64_t copy)
+static struct source *
+source_get(struct upstream *u, uint64_t copy)
 {
 	static const struct list_ops	 ops = {
 		.row = on_row, .current = on_rows_current,
 		.failed = on_rows_failed
 	};
-	struct table			*t = xcalloc(1, sizeof(*t));
+	struct source			*source, wanted = { .copy = copy };
 
-	TAILQ_INIT(&t->due);
+	source = RB_FIND(upstream_sources, &u->all->sources, &wanted);
+	if (source != NULL)
+		return source;
+	source = xcalloc(1, sizeof(*source));
+	source->copy = copy;
+	source->instances = instance_set_new();
+	source->reader = list_follow_copy(u->reader, &ops, source);
+	RB_INSERT(upstream_sources, &u->all->sources, source);
+	return source;
+}
+
+static void
+leave_source(struct table *t)
+{
+	struct source *source = t->source;
+
+	selection_free(t->selection);
+	LIST_REMOVE(t, source_entry);
+	if (!LIST_EMPTY(&source->tables)) {
+		queue_tables(source);
+		return;
+	}
+	RB_REMOVE(upstream_sources, &t->all->sources, source);
+	list_unfollow(source->reader);
+	instance_set_free(source->instances);
+	free(source);
+}
+
+static struct table *
+table_new(struct upstream *u, uint64_t copy)
+{
+	struct table *t = xcalloc(1, sizeof(*t));
+
 	t->copy = copy;
 	t->all = u->all;
 	schema_copy(&upstream_target_schema, &t->target, u->target);
-	t->unsent.table = feed_table_number(u->feed);
-	t->reader = list_follow_copy(u->reader, &ops, t);
+	t->number = feed_table_number(u->feed);
+	t->source = source_get(u, copy);
+	t->selection = selection_new(t->source->instances,
+	    t->target.filter_id != NULL);
+	LIST_INSERT_HEAD(&t->source->tables, t, source_entry);
 	RB_INSERT(upstream_tables, &u->all->tables, t);
+	queue_tables(t->source);
 	return t;
 }
 
 static void
 table_free(struct table *t)
 {
-	struct row *row, *next;
-
-	RB_FOREACH_SAFE(row, upstream_rows, &t->rows, next)
-		row_free(t, row);
 	fair_queue_remove(&t->turn);
 	RB_REMOVE(upstream_tables, &t->all->tables, t);
-	list_unfollow(t->reader);
-	sidecar_instances_clear(&t->unsent.rows);
-	t->unsent.last = true;
+	leave_source(t);
 	if (t->filled)
-		send_rows(t, &t->unsent);
+		send_rows(NULL, t);
 	schema_clear(&upstream_target_schema, &t->target);
 	filter_free(t->filter);
 	free(t->error);
@@ -466,7 +475,7 @@ join_table(struct upstream *u, uint64_t copy)
 		t = table_new(u, copy);
 	u->table = t;
 	LIST_INSERT_HEAD(&t->users, u, entry);
-	feed_table(u->feed, t->filled ? t->unsent.table : 0);
+	feed_table(u->feed, t->filled ? t->number : 0);
 }
 
 static void
@@ -549,19 +558,11 @@ upstreams_unsubscribe(void *subscription)
 void
 upstreams_send_all(struct upstreams *all)
 {
-	struct sidecar_rows	 whole = { 0 };
-	struct table		*t;
-	struct row		*row;
+	struct table *t;
 
-	RB_FOREACH(t, upstream_tables, &all->tables) {
-		if (!t->filled)
-			continue;
-		whole.table = t->unsent.table;
-		RB_FOREACH(row, upstream_rows, &t->rows)
-			schema_copy(&sidecar_instance_schema,
-			    VEC_ADD(&whole.rows), &row->instance);
-		send_rows(t, &whole);
-	}
+	RB_FOREACH(t, upstream_tables, &all->tables)
+		if (t->filled)
+			selection_send_all(t->selection, send_rows, t);
 }
 
 struct upstreams *

@@ -20,6 +20,7 @@ struct instance_table {
 	struct sidecar_instance_vec	 instances;
 	RB_HEAD(instance_slots, slot)	 slots;
 	struct sidecar_rows		 policy;	/* has no rows */
+	size_t				 peak;		/* see trim() */
 	size_t				 refs;
 };
 
@@ -75,6 +76,19 @@ remove_row(struct instance_table *table, struct slot *slot)
 	*gap = *last;
 }
 
+/* A table that was cut to a sample must not keep the array that it had. */
+static void
+trim(struct instance_table *table)
+{
+	struct sidecar_instance_vec *list = &table->instances;
+
+	if (list->n < table->peak / 2)
+		list->item = xreallocarray(list->item, list->n + 1,
+		    sizeof(*list->item));
+	if (list->n < table->peak / 2 || list->n > table->peak)
+		table->peak = list->n;
+}
+
 void
 instance_table_apply(struct instance_table *table,
     const struct sidecar_instance_vec *rows)
@@ -87,6 +101,7 @@ instance_table_apply(struct instance_table *table,
 			remove_row(table, slot);
 		if (!str_empty(rows->item[i].address))
 			add_row(table, &rows->item[i]);
+		trim(table);
 	}
 }
 

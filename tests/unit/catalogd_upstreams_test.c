@@ -7,9 +7,11 @@
 #include <string.h>
 
 #include "catalogd/mirror/lists.h"
+#include "catalogd/sidecar/selection.h"
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
+#include "common/proxy/balance.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/table.h"
 #include "common/types/errors.h"
@@ -68,6 +70,7 @@ struct world {
 	bool			 failover;	/* chains have 16 targets */
 	size_t			 chain_reads;	/* that do not block */
 	bool			 narrow_deleted;
+	size_t			 extra;		/* more passing instances */
 	size_t			 refusals;	/* left, of a congested link */
 };
 
@@ -104,6 +107,13 @@ whole_list(const struct world *w, bool narrow,
 		entry->service.port = w->instances[i].port;
 		check = VEC_ADD(&entry->checks);
 		str_set(&check->status, w->instances[i].status);
+	}
+	for (i = 0; i < w->extra; i++) {
+		entry = VEC_ADD(&list->nodes);
+		entry->node.node = xstrdup("far");
+		entry->node.address = xstrdup("10.0.1.1");
+		entry->service.id = text_of("an-instance-with-a-long-id-", i);
+		entry->service.port = 2000 + (int64_t)i;
 	}
 }
 
@@ -149,7 +159,8 @@ respond(struct world *w, struct query *q)
 
 	q->fn = NULL;
 	whole_list(w, q->narrow, &list);
-	for (size_t i = 0; q->is_db && i < list.nodes.n; i++)
+	for (size_t i = 0; q->is_db && w->notes != NULL && i < list.nodes.n;
+	    i++)
 		str_set(&list.nodes.item[i].checks.item->notes, w->notes);
 	wb_init(&body, 0);
 	schema_encode(&indexed_check_service_nodes_schema, &list, &body);
@@ -640,6 +651,198 @@ START_TEST(a_refused_subset_is_served_when_there_is_room)
 }
 END_TEST
 
+/* Waits until a sidecar's tables have this many rows, plus a local one each. */
+static void
+await_rows(struct world *w, size_t sidecar, size_t each)
+{
+	const struct sidecar_instance_vec	*list;
+	const struct sidecar_upstream		*upstreams;
+	uint64_t				 end_ms;
+	size_t					 i = 0, local;
+
+	end_ms = ev_now(w->env.ev) + UNIT_HANG_MS;
+	while (i < count_served(w, sidecar)) {
+		ck_assert(ev_now(w->env.ev) < end_ms);
+		upstreams = follower_state(w->followers[sidecar])->upstreams.item;
+		list = instance_table_list(
+		    w->tables[upstreams[i].targets.item->table]);
+		local = 0;
+		for (size_t k = 0; k < list->n; k++)
+			local += list->item[k].local;
+		i += local > 0 && (list->n == each || list->n == each + 1);
+	}
+}
+
+START_TEST(overlapping_subsets_share_a_budget_of_rows)
+{
+	struct world w;
+
+	setup(&w);
+	w.extra = 400 - INSTANCES;
+	converge(&w);
+	w.next_subset = 1;
+	w.repeats = 3;
+	ck_assert_uint_eq(subsets_of(&w, 0, "web"), 4);
+	await_rows(&w, 0, 400);
+	w.repeats = 11;
+	ck_assert_uint_eq(subsets_of(&w, 2, "ads"), 12);
+	await_rows(&w, 2, 100);
+	w.repeats = 3;
+	await_rows(&w, 0, 100);
+	ck_assert(is_current(&w, 4));
+	follower_free(w.followers[2]);
+	w.followers[2] = NULL;
+	await_rows(&w, 0, 400);
+	teardown(&w);
+}
+END_TEST
+
+/* ---- selections ---- */
+
+#define KEYS		1000
+#define SELECTIONS	24
+
+/* A row's key is its number, and its weight is its version. */
+struct model {
+	struct instance_set	*set;
+	uint64_t		 versions[KEYS];	/* 0: removed */
+	struct selection	*selections[SELECTIONS];
+	struct instance_table	*tables[SELECTIONS];
+};
+
+static void
+apply_rows(const struct sidecar_instance_vec *rows, void *table)
+{
+	ck_assert_uint_le(rows->n, SELECTION_MESSAGE_ROWS);
+	instance_table_apply(table, rows);
+}
+
+static void
+change_row(struct instance_set *set, size_t key, bool exists)
+{
+	instance_set_change(set, &(struct list_row){
+		.key = (const uint8_t *)&key, .key_len = sizeof(key),
+		.data = exists ? (const uint8_t *)"" : NULL
+	});
+}
+
+/* The first selection has all rows, the second few, and the others most. */
+static bool
+selects(size_t selection, uint64_t version)
+{
+	return version != 0 && (selection == 0 ||
+	    (version % 20 == selection) == (selection == 1));
+}
+
+static void
+advance(struct model *m, size_t i, size_t steps)
+{
+	struct sidecar_instance	instance;
+	struct list_row		row;
+	size_t			key;
+
+	while (selection_next(m->selections[i], &row)) {
+		if (steps-- == 0)
+			return;
+		memcpy(&key, row.key, sizeof(key));
+		instance = (struct sidecar_instance){
+			.weight = m->versions[key]
+		};
+		if (selects(i, m->versions[key]))
+			instance.address = text_of("", key);
+		selection_decide(m->selections[i], &instance);
+	}
+	(void)selection_end_batch(m->selections[i], apply_rows, m->tables[i]);
+}
+
+static void
+check_model(struct model *m)
+{
+	const struct sidecar_instance_vec	*list;
+	size_t					 i, k, key, rows = 0;
+	size_t					 usable, total = 0;
+
+	for (i = 0; i < SELECTIONS; i++)
+		if (selection_is_due(m->selections[i])) {
+			advance(m, i, SIZE_MAX);
+			i = SIZE_MAX;
+		}
+	for (i = 0; i < SELECTIONS; i++) {
+		list = instance_table_list(m->tables[i]);
+		for (k = usable = 0; k < KEYS; k++)
+			usable += selects(i, m->versions[k]);
+		for (k = 0; k < list->n; k++) {
+			key = strtoul(list->item[k].address, NULL, 10);
+			ck_assert(selects(i, m->versions[key]) &&
+			    list->item[k].weight == m->versions[key]);
+		}
+		ck_assert(list->n == usable ||
+		    (i > 1 && list->n >= BALANCE_SAMPLE && list->n < usable));
+		if (i == 0)
+			rows = list->n;
+		else
+			total += list->n;
+	}
+	ck_assert(total <= SELECTION_FACTOR * rows ||
+	    total <= (size_t)SELECTIONS * BALANCE_SAMPLE);
+}
+
+START_TEST(samples_stay_full_and_correct_while_the_list_changes)
+{
+	struct model	m = { .set = instance_set_new() };
+	struct rng	rng;
+	size_t		i, key;
+
+	rng_seed(&rng, 1);
+	for (i = 0; i < SELECTIONS; i++) {
+		m.selections[i] = selection_new(m.set, i > 0);
+		m.tables[i] = instance_table_new();
+	}
+	/* The list grows and shrinks, also in the middle of batches. */
+	for (unsigned round = 0; round < 30; round++) {
+		for (i = 0; i < KEYS; i++) {
+			key = rng_below(&rng, KEYS);
+			m.versions[key] = round % 10 < 4 ?
+			    1 + rng_below(&rng, 1000) : 0;
+			change_row(m.set, key, m.versions[key] != 0);
+			advance(&m, rng_below(&rng, SELECTIONS), 5);
+		}
+		check_model(&m);
+	}
+	for (i = 0; i < SELECTIONS; i++) {
+		selection_free(m.selections[i]);
+		instance_table_unref(m.tables[i]);
+	}
+	instance_set_free(m.set);
+}
+END_TEST
+
+START_TEST(a_large_service_arrives_whole_in_several_messages)
+{
+	struct instance_set	*set = instance_set_new();
+	struct selection	*s = selection_new(set, false);
+	struct instance_table	*first = instance_table_new();
+	struct instance_table	*again = instance_table_new();
+	struct list_row		 row;
+
+	for (size_t key = 0; key < 50000; key++)
+		change_row(set, key, true);
+	while (selection_next(s, &row))
+		selection_decide(s,
+		    &(struct sidecar_instance){ .address = xstrdup("a") });
+	(void)selection_end_batch(s, apply_rows, first);
+	selection_send_all(s, apply_rows, again);
+	ck_assert_uint_eq(instance_table_list(first)->n, 50000);
+	ck_assert_uint_eq(instance_table_list(again)->n, 50000);
+	instance_table_unref(first);
+	instance_table_unref(again);
+	selection_free(s);
+	instance_set_free(set);
+}
+END_TEST
+
+/* ---- chains and failures ---- */
+
 START_TEST(upstreams_share_their_chain_and_carry_no_filter)
 {
 	struct world		 w;
@@ -757,6 +960,9 @@ UNIT_MAIN("catalogd_upstreams", tables_built_from_rows_equal_the_whole_list,
     a_change_is_one_row_for_each_copy, each_service_has_a_limit_on_subsets,
     a_service_pays_only_for_the_subsets_that_it_uses,
     a_refused_subset_is_served_when_there_is_room,
+    overlapping_subsets_share_a_budget_of_rows,
+    samples_stay_full_and_correct_while_the_list_changes,
+    a_large_service_arrives_whole_in_several_messages,
     upstreams_share_their_chain_and_carry_no_filter,
     failover_has_a_budget_for_each_service_and_destination,
     a_denial_is_one_state_for_each_sidecar,
