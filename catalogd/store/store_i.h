@@ -38,6 +38,7 @@ struct check_row {
 	struct node_row		*node;
 	struct service_row	*service;	/* NULL: the node's own */
 	struct postings		 terms;
+	bool			 borrowed;	/* see store_part() */
 	struct health_check	 c;
 };
 RB_HEAD(check_tree, check_row);
@@ -53,6 +54,7 @@ struct service_row {
 	struct postings		 terms;
 	uint64_t		 touched;	/* it, its node or a check, by
 						   that entry */
+	bool			 borrowed;	/* see store_part() */
 	struct node_service	 s;
 };
 RB_HEAD(service_tree, service_row);
@@ -86,6 +88,7 @@ struct node_row {
 	struct coord_list	 coords;
 	struct postings		 terms;
 	struct store_use	*service_use, *check_use; /* or NULL */
+	bool			 borrowed;	/* see store_part() */
 	struct node		 n;
 };
 RB_HEAD(node_tree, node_row);
@@ -261,6 +264,7 @@ struct store {
 	struct node_id_tree	 node_ids;
 	struct set_tree		 sets;
 	struct bucket_tree	 terms;
+	bool			 no_terms;	/* see store_part() */
 	struct trie		 keys, tombs;
 	struct tomb_list	 tombs_by_index;
 	struct trash_list	 trash;
@@ -370,6 +374,8 @@ bool coordinate_put(struct store *, uint64_t index, const char *node,
  */
 void terms_set_node(struct store *, struct node_row *, struct changes *);
 void terms_set_service(struct store *, struct service_row *, struct changes *);
+/* Call this for each instance of a node whose address has changed. */
+void terms_set_address(struct store *, struct service_row *, struct changes *);
 void terms_set_check(struct store *, struct check_row *);
 void terms_drop(struct store *, struct postings *, struct changes *);
 /* Reports one of the changes WATCH_TERM_* under each term of a row. */
@@ -480,7 +486,11 @@ void query_restore(struct store *, struct prepared_query *);
 void query_remove(struct store *, uint64_t index, struct query_row *,
     struct changes *);
 
-/* A store of its own with the rows that decide whether operations succeed. */
+/*
+ * Returns a store with the rows that decide whether the operations succeed.  It
+ * borrows the contents of catalog rows, so free it before the original changes.
+ * It has no secondary indexes, and the values of its keys can be truncated.
+ */
 struct store *store_part(const struct store *, const struct txn_op_vec *);
 
 /* Entries. */

@@ -1,6 +1,8 @@
 /*
- * A small store for trying a transaction in: it has copies of the rows on which
- * the success of its operations depends.
+ * A small store for trying a transaction in: it has the rows on which the
+ * success of its operations depends.  A small request can name large rows, so
+ * the copies of nodes, services and checks are shallow.  An operation replaces
+ * the contents of such a row as a whole, and never writes into them.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -21,8 +23,9 @@ copy_node(struct store *to, const struct node_row *from)
 	if ((row = node_find(to, from->n.node)) != NULL)
 		return row;
 	memset(&ch, 0, sizeof(ch));
-	schema_copy(&node_schema, &n, &from->n);
+	n = from->n;
 	row = node_put(to, n.modify_index, &n, &ch);
+	row->borrowed = true;
 	changes_clear(&ch);
 	return row;
 }
@@ -31,14 +34,15 @@ static void
 copy_check_row(struct store *to, struct node_row *n,
     const struct check_row *from)
 {
-	struct changes ch = { .unwatched = true };
+	struct changes ch = { 0 };
 	struct health_check c;
 
 	if (from == NULL || check_find(n, from->c.check_id) != NULL)
 		return;
-	schema_copy(&health_check_schema, &c, &from->c);
+	c = from->c;
 	check_put(to, c.modify_index, n, str_empty(c.service_id) ? NULL :
 	    service_find(n, c.service_id), &c, &ch);
+	check_find(n, from->c.check_id)->borrowed = true;
 	changes_clear(&ch);
 }
 
@@ -54,8 +58,8 @@ copy_service(struct store *to, const struct node_row *from, const char *id)
 	    service_find(n, id) != NULL)
 		return;
 	memset(&ch, 0, sizeof(ch));
-	schema_copy(&node_service_schema, &s, &svc->s);
-	service_put(to, s.modify_index, n, &s, &ch);
+	s = svc->s;
+	service_put(to, s.modify_index, n, &s, &ch)->borrowed = true;
 	changes_clear(&ch);
 }
 
@@ -122,14 +126,21 @@ struct copy {
 	const struct store	*from;
 };
 
+/*
+ * A stored value only decides whether a write changes the key.  One byte more
+ * than the longest value that is written is enough to tell.
+ */
 static void
-copy_key(struct copy *c, const struct dir_entry *e)
+copy_key(struct copy *c, const struct dir_entry *e, size_t written)
 {
-	struct dir_entry x;
+	const struct kv_row *row = kv_find(c->to, e->key);
+	struct dir_entry x, part = *e;
 
-	if (kv_find(c->to, e->key) != NULL)
+	if (part.value.n > written)
+		part.value.n = written + 1;
+	if (row != NULL && row->e.value.n >= part.value.n)
 		return;
-	schema_copy(&dir_entry_schema, &x, e);
+	schema_copy(&dir_entry_schema, &x, &part);
 	kv_restore(c->to, &x);
 	copy_session(c->to, c->from, e->session);
 }
@@ -171,7 +182,7 @@ copy_keys(struct copy *c, const struct txn_op *op)
 		return;
 	copy_session(c->to, c->from, op->kv->entry.session);
 	if ((e = store_key(c->from, op->kv->entry.key)) != NULL)
-		copy_key(c, e);
+		copy_key(c, e, op->kv->entry.value.n);
 }
 
 /* A session is copied after its checks, because a critical one would end it. */
@@ -182,6 +193,7 @@ store_part(const struct store *s, const struct txn_op_vec *ops)
 	size_t i;
 
 	c.to = store_new();
+	c.to->no_terms = true;
 	c.from = s;
 	for (i = 0; i < ops->n; i++)
 		copy_catalog(&c, &ops->item[i]);

@@ -15,6 +15,15 @@
 #include "common/model/service_ports.h"
 #include "common/types/names.h"
 
+/* Frees the contents of a row, unless they belong to another store. */
+static void
+row_clear(struct schema *schema, void *contents, bool *borrowed)
+{
+	if (!*borrowed)
+		schema_clear(schema, contents);
+	*borrowed = false;
+}
+
 /* ---- nodes ---- */
 
 static void
@@ -64,6 +73,21 @@ node_insert(struct store *s, struct node *src, struct changes *ch)
 }
 
 /*
+ * Reports a node's change to the watchers of its instances.  Once for each log
+ * entry is enough, because instances that the entry adds report themselves.
+ */
+static void
+node_report_instances(struct node_row *n, struct changes *ch)
+{
+	struct service_row *svc;
+
+	RB_FOREACH(svc, service_tree, &n->services) {
+		changes_add(ch, WATCH_INSTANCES, svc->set->name);
+		terms_touch(&svc->terms, WATCH_TERM_ROWS, ch);
+	}
+}
+
+/*
  * A source with indexes, from a snapshot, keeps them.  Else a new row is
  * created at `index`, and a changed one keeps its creation.
  */
@@ -74,6 +98,7 @@ node_put(struct store *s, uint64_t index, struct node *src,
 	struct service_row *svc;
 	struct node_row *n;
 	bool flips = false;	/* it becomes external, or ceases to be */
+	bool moves = false, reported = false;
 
 	n = node_find(s, src->node);
 	if (n == NULL) {
@@ -90,6 +115,9 @@ node_put(struct store *s, uint64_t index, struct node *src,
 			return n;
 		}
 		src->modify_index = index;
+		reported = index == s->applied && n->n.modify_index == index;
+		moves = strcmp(str_or(src->address, ""),
+		    str_or(n->n.address, "")) != 0;
 		changes_row(ch, (struct row_ref){ .node = &n->n });
 		if (strcmp(str_or(src->node, ""), str_or(n->n.node, "")) != 0)
 			RB_FOREACH(svc, service_tree, &n->services)
@@ -102,7 +130,7 @@ node_put(struct store *s, uint64_t index, struct node *src,
 		 * The names differ at most in case, so the tree keeps its
 		 * order.
 		 */
-		schema_clear(&node_schema, &n->n);
+		row_clear(&node_schema, &n->n, &n->borrowed);
 		n->n = *src;
 	}
 	memset(src, 0, sizeof(*src));
@@ -114,10 +142,11 @@ node_put(struct store *s, uint64_t index, struct node *src,
 	changes_add(ch, WATCH_NODES, "");
 	changes_add(ch, WATCH_NODE, n->n.node);
 	node_touch_services(s, n, index, ch);
-	RB_FOREACH(svc, service_tree, &n->services) {
-		changes_add(ch, WATCH_INSTANCES, svc->set->name);
-		terms_set_service(s, svc, ch);
-	}
+	if (!reported)
+		node_report_instances(n, ch);
+	if (moves)
+		RB_FOREACH(svc, service_tree, &n->services)
+			terms_set_address(s, svc, ch);
 	return n;
 }
 
@@ -168,7 +197,7 @@ node_remove(struct store *s, uint64_t index, struct node_row *n,
 	changes_add(ch, WATCH_NODES, "");
 	changes_add(ch, WATCH_NODE, n->n.node);
 	changes_name(ch, VIEW_NODE, n->n.node, false);
-	schema_clear(&node_schema, &n->n);
+	row_clear(&node_schema, &n->n, &n->borrowed);
 	free(n);
 }
 
@@ -298,12 +327,14 @@ service_put(struct store *s, uint64_t index, struct node_row *n,
 			came = true;
 			set_touch_checks(s, index, svc, ch);
 			set_part(s, index, svc, ch);
-			schema_clear(&node_service_schema, &svc->s);
+			row_clear(&node_service_schema, &svc->s,
+			    &svc->borrowed);
 			svc->s = *src;
 			set_join(s, svc, ch);
 			set_touch_checks(s, index, svc, ch);
 		} else {
-			schema_clear(&node_service_schema, &svc->s);
+			row_clear(&node_service_schema, &svc->s,
+			    &svc->borrowed);
 			svc->s = *src;
 		}
 	}
@@ -345,7 +376,7 @@ service_remove(struct store *s, uint64_t index, struct service_row *svc,
 	s->index.services = s->index.checks = index;
 	changes_add(ch, WATCH_SERVICES, "");
 	changes_add(ch, WATCH_NODE, n->n.node);
-	schema_clear(&node_service_schema, &svc->s);
+	row_clear(&node_service_schema, &svc->s, &svc->borrowed);
 	free(svc);
 }
 
@@ -434,9 +465,9 @@ check_put(struct store *s, uint64_t index, struct node_row *n,
 		changes_add(ch, WATCH_STATE, str_or(c->c.status, ""));
 		RB_REMOVE(check_group, group_of(c), c);
 		use_check(s, c, USE_RELEASE);
-		was = c->c.status;
+		was = c->borrowed ? xstrdup(c->c.status) : c->c.status;
 		c->c.status = NULL;
-		schema_clear(&health_check_schema, &c->c);
+		row_clear(&health_check_schema, &c->c, &c->borrowed);
 		c->c = *src;
 	}
 	memset(src, 0, sizeof(*src));
@@ -464,7 +495,7 @@ check_remove(struct store *s, uint64_t index, struct check_row *c,
 	terms_drop(s, &c->terms, ch);
 	use_check(s, c, USE_RELEASE);
 	s->nchecks--;
-	schema_clear(&health_check_schema, &c->c);
+	row_clear(&health_check_schema, &c->c, &c->borrowed);
 	free(c);
 }
 

@@ -255,6 +255,8 @@ terms_set_node(struct store *s, struct node_row *n, struct changes *ch)
 	struct postings *list = &n->terms, old = withdraw(list);
 	const struct strmap *meta = &n->n.meta;
 
+	if (s->no_terms)
+		return;
 	post(s, list, n,
 	    (struct term){ TERM_NODE_ADDRESS, NULL, n->n.address });
 	for (size_t i = 0; i < meta->n; i++)
@@ -265,14 +267,38 @@ terms_set_node(struct store *s, struct node_row *n, struct changes *ch)
 	release(s, &old);
 }
 
+/* The address is posted last, so that it is the first on the row's list. */
+static void
+post_address(struct store *s, struct service_row *svc)
+{
+	post(s, &svc->terms, svc, (struct term){ TERM_ADDRESS, NULL,
+	    str_empty(svc->s.address) ? svc->node->n.address :
+	    svc->s.address });
+}
+
+void
+terms_set_address(struct store *s, struct service_row *svc, struct changes *ch)
+{
+	struct postings old = SLIST_HEAD_INITIALIZER(old);
+	struct posting *p = SLIST_FIRST(&svc->terms);
+
+	if (s->no_terms || !str_empty(svc->s.address))
+		return;
+	SLIST_REMOVE_HEAD(&svc->terms, row_entry);
+	SLIST_INSERT_HEAD(&old, p, row_entry);
+	terms_drop(s, &old, ch);
+	post_address(s, svc);
+	changes_add(ch, WATCH_TERM_ROWS, SLIST_FIRST(&svc->terms)->bucket->name);
+}
+
 void
 terms_set_service(struct store *s, struct service_row *svc, struct changes *ch)
 {
 	struct postings *list = &svc->terms, old = withdraw(list);
 	const struct node_service *x = &svc->s;
 
-	post(s, list, svc, (struct term){ TERM_ADDRESS, NULL,
-	    str_empty(x->address) ? svc->node->n.address : x->address });
+	if (s->no_terms)
+		return;
 	for (size_t i = 0; i < x->tags.n; i++)
 		post(s, list, svc, (struct term){ TERM_TAG, x->service,
 		    x->tags.item[i] });
@@ -284,6 +310,7 @@ terms_set_service(struct store *s, struct service_row *svc, struct changes *ch)
 		    NULL });
 	if (!str_empty(x->kind))
 		post(s, list, svc, (struct term){ TERM_KIND, NULL, x->kind });
+	post_address(s, svc);
 	terms_touch(&old, WATCH_TERM_ROWS, ch);
 	terms_touch(&old, WATCH_TERM_HEALTH, ch);
 	terms_touch(list, WATCH_TERM_ROWS, ch);
@@ -296,6 +323,8 @@ terms_set_check(struct store *s, struct check_row *c)
 {
 	struct postings old = withdraw(&c->terms);
 
+	if (s->no_terms)
+		return;
 	post(s, &c->terms, c, (struct term){ TERM_STATUS, NULL, c->c.status });
 	release(s, &old);
 }

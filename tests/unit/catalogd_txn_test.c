@@ -1,6 +1,9 @@
 /*
  * Transactions: all of their operations or none, and in whose words.
  */
+#include <stdio.h>
+
+#include "catalogd/store/store_term.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 struct txn {
@@ -292,6 +295,124 @@ START_TEST(reading_refuses_to_write)
 }
 END_TEST
 
+static void
+put_tagged(struct fixture *f, const char *id)
+{
+	struct register_request r = node_request("", "n", "10.0.0.1");
+
+	strs_add(&with_service(&r, id, id)->tags, "tag");
+	with_check(&r, id, id, "passing");
+	put(f, &r);
+}
+
+static bool
+ck_shares_rows(const struct store *part, size_t i, void *arg)
+{
+	const struct term tag = { TERM_TAG, "a", "tag" };
+	const struct store *s = arg;
+
+	if (i > 0)
+		return true;
+	ck_assert_ptr_eq(store_service(part, "n", "a")->tags.item,
+	    store_service(s, "n", "a")->tags.item);
+	ck_assert_ptr_eq(store_check(part, "n", "a")->service_tags.item,
+	    store_check(s, "n", "a")->service_tags.item);
+	ck_assert_ptr_eq(store_node(part, "n")->address,
+	    store_node(s, "n")->address);
+	ck_assert_uint_eq(store_count_with(part, &tag), 0);
+	ck_assert_uint_eq(store_key(part, "k")->value.n, 1);
+	return true;
+}
+
+START_TEST(trial_does_not_copy_stored_contents)
+{
+	struct fixture f;
+	struct txn t = { 0 };
+
+	setup(&f);
+	put_tagged(&f, "a");
+	set(&f, "k", "a long value");
+	op_check(&t, "set", "n", "a", "a", "warning");
+	op_service(&t, "set", "n", "a", 0);
+	op_node(&t, "set", "n", 0);
+	op_node(&t, "delete", "n", 0);
+	op_kv(&t, "delete-cas", "k", NULL, NULL, 99);
+	store_txn_preview(f.s, &t.req.ops, ck_shares_rows, f.s);
+	ck_fails(&f, &t, "failed to delete key \"k\", index is stale");
+	ck_assert_str_eq(store_check(f.s, "n", "a")->status, "passing");
+	ck_assert_str_eq(store_service(f.s, "n", "a")->tags.item[0], "tag");
+	ck_restored(&f);
+	schema_clear(&txn_response_schema, &t.out);
+	teardown(&f);
+}
+END_TEST
+
+START_TEST(trial_knows_whether_a_write_changes_a_key)
+{
+	static const char *const values[] = { "", "a", "ab", "abcd", "abc" };
+	struct fixture f;
+	struct txn t = { 0 };
+
+	setup(&f);
+	set(&f, "k", "abc");
+	for (size_t i = 0; i < NELEM(values); i++) {
+		op_kv(&t, "get", "k", NULL, NULL, 0);
+		op_kv(&t, "set", "k", values[i], NULL, 0);
+		op_kv(&t, "check-index", "k", NULL, NULL, 1);
+		ck_assert_int_eq(commit(&f, &t), strcmp(values[i], "abc") == 0);
+	}
+	schema_clear(&txn_response_schema, &t.out);
+	teardown(&f);
+}
+END_TEST
+
+static void
+ck_reported(const struct fixture *f, enum watch_kind kind, struct term term,
+    size_t rows)
+{
+	char name[TERM_NAME_SIZE];
+
+	store_term_name(&term, name);
+	ck_assert(changed(f, kind, name));
+	ck_assert_uint_eq(store_count_with(f->s, &term), rows);
+}
+
+START_TEST(node_writes_report_instances_once)
+{
+	const struct term tag = { TERM_TAG, "s0", "tag" };
+	struct fixture f;
+	struct txn t = { 0 };
+	size_t n = 0;
+	char text[16];
+
+	setup(&f);
+	for (int i = 0; i < 20; i++) {
+		snprintf(text, sizeof(text), "s%d", i);
+		put_tagged(&f, text);
+	}
+	for (int i = 2; i <= 9; i++) {
+		op_node(&t, "set", "n", 0);
+		snprintf(text, sizeof(text), "10.0.0.%d", i);
+		str_set(&t.req.ops.item[i - 2].node->node.address, text);
+	}
+	ck_assert(commit(&f, &t));
+	for (size_t i = 0; i < f.ch.n; i++)
+		n += f.ch.item[i].kind == WATCH_INSTANCES;
+	ck_assert_uint_eq(n, 20);
+	ck_reported(&f, WATCH_TERM_ROWS, tag, 1);
+	ck_reported(&f, WATCH_TERM_HEALTH, tag, 1);
+	ck_reported(&f, WATCH_TERM_ROWS,
+	    (struct term){ TERM_ADDRESS, NULL, "10.0.0.1" }, 0);
+	ck_reported(&f, WATCH_TERM_ROWS,
+	    (struct term){ TERM_ADDRESS, NULL, "10.0.0.9" }, 20);
+	schema_clear(&txn_response_schema, &t.out);
+	teardown(&f);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_txn", sees_what_it_wrote_itself,
     failure_leaves_everything_as_it_was, keys_fail_in_the_words_of_consul,
-    rows_of_the_catalog_compare_their_index, reading_refuses_to_write)
+    rows_of_the_catalog_compare_their_index, reading_refuses_to_write,
+    trial_does_not_copy_stored_contents,
+    trial_knows_whether_a_write_changes_a_key,
+    node_writes_report_instances_once)
