@@ -541,6 +541,9 @@ replica_last_contact(const struct replica *r, uint64_t *ms)
 		return true;
 	if (heard == 0)
 		return false;
+	/* What the leader has said since then is not in the state yet. */
+	if (r->behind_ms != 0 && r->behind_ms < heard)
+		heard = r->behind_ms;
 	*ms = ev_now(r->ev) - heard;
 	return true;
 }

@@ -97,7 +97,8 @@ apply_committed(struct rcore *c)
 	if (c->applying)
 		return;
 	c->applying = true;
-	while (c->broken == NULL && c->applied < c->core.commit_index &&
+	while (c->broken == NULL && !c->paused &&
+	    c->applied < c->core.commit_index &&
 	    (s = rcore_slot(c, c->applied + 1)) != NULL) {
 		copy = *s;
 		s->tag = NULL;
@@ -113,6 +114,30 @@ apply_committed(struct rcore *c)
 		rcore_log_trim(c);
 	}
 	c->applying = false;
+	rcore_round_check(c);
+}
+
+bool
+rcore_pause(struct rcore *c)
+{
+	if (rcore_conf_alone(&c->core.configuration, c->conf.id))
+		return false;
+	c->paused = true;
+	return true;
+}
+
+void
+rcore_resume(struct rcore *c, uint64_t now)
+{
+	c->now = now;
+	c->paused = false;
+	apply_committed(c);
+}
+
+bool
+rcore_behind(const struct rcore *c)
+{
+	return c->paused && c->applied < c->core.commit_index;
 }
 
 static void
@@ -627,7 +652,8 @@ rcore_install(struct rcore *c, uint64_t now, uint64_t from, uint64_t term,
 	char address[] = "peer";
 
 	c->now = now;
-	if (c->broken != NULL || rcore_installing(c) ||
+	/* Installing drops the log, so what is committed is applied first. */
+	if (c->broken != NULL || rcore_installing(c) || rcore_behind(c) ||
 	    rcore_refusal(c, now, from, term) != NULL ||
 	    (c->core.state == RAFT_LEADER && term <= c->core.current_term))
 		return false;

@@ -137,10 +137,21 @@ int rcore_change(struct rcore *, uint64_t now, const uint8_t *conf, size_t);
 int rcore_transfer(struct rcore *, uint64_t now, uint64_t to);
 /*
  * Asks the voters whether this server still leads.  Once rcore_confirmed() has
- * reached the number returned, it did at some time after this call.
+ * reached the number returned, it did at some time after this call, and all
+ * that was committed before this call is applied.
  */
 uint64_t rcore_confirm(struct rcore *, uint64_t now);
 uint64_t rcore_confirmed(const struct rcore *);
+
+/*
+ * Applies no further entry until rcore_resume(), while the rest of Raft goes
+ * on.  ops.apply() may call it.  Returns false and does nothing for the only
+ * voter, which cannot lose an election and whose reads are not confirmed.
+ */
+bool rcore_pause(struct rcore *);
+void rcore_resume(struct rcore *, uint64_t now);
+/* Returns true if committed entries are waiting for rcore_resume(). */
+bool rcore_behind(const struct rcore *);
 
 /* Drops the applied entries up to index, so that followers need a snapshot. */
 void rcore_forget(struct rcore *, uint64_t index);

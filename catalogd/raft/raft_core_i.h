@@ -46,7 +46,8 @@ struct held_vote {
 
 struct rcore {
 	struct raft	 core;
-	bool		 started;
+	bool		 started, applying;
+	bool		 paused;	/* see rcore_pause() */
 	struct raft_tracer tracer;
 	struct rcore_conf conf;
 	struct rcore_ops ops;
@@ -59,7 +60,6 @@ struct rcore {
 	struct slots	 batch;		/* proposed, not yet submitted */
 	struct slots	 log;
 	uint64_t	 applied, applied_term;
-	bool		 applying;
 	struct wbuf	 applied_conf;	/* the last membership applied */
 	uint64_t	 applied_conf_index;
 	uint64_t	 established_at;	/* once this index is applied */
@@ -74,6 +74,7 @@ struct rcore {
 	 * A round of confirming leadership.  round_again: another is to follow.
 	 */
 	uint64_t	 round, round_done;
+	uint64_t	 round_commit;	/* the commit index when it began */
 	uint64_t	 round_sent;	/* when it was sent last */
 	bool		 round_open, round_again;
 	uint64_t	 tell_at;	/* to whom it is due; 0: none */

@@ -260,6 +260,7 @@ static void
 round_begin(struct rcore *c)
 {
 	c->round++;
+	c->round_commit = c->core.commit_index;
 	c->round_open = true;
 	c->round_again = false;
 	round_send(c);
@@ -273,7 +274,7 @@ rcore_round_check(struct rcore *c)
 	struct heard *h;
 	uint64_t id;
 
-	if (!c->round_open)
+	if (!c->round_open || c->applied < c->round_commit)
 		return;
 	for (i = 0; i < c->core.configuration.n; i++) {
 		if (c->core.configuration.servers[i].role != RAFT_VOTER)

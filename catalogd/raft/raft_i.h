@@ -25,6 +25,7 @@ struct replica {
 	unsigned	 heartbeat_ms;
 	bool		 running;	/* the core has begun */
 	bool		 booting;	/* a first entry is being written */
+	bool		 pause_ending;	/* its timer has fired once */
 
 	uint64_t	 snap_index, snap_term;	/* of the newest snapshot */
 	uint64_t	 snap_bytes;
@@ -45,6 +46,12 @@ struct replica {
 	struct log_entry *boot;		/* the first entry, if booting */
 	uint8_t		*first_conf;	/* of the log that began here */
 	uint64_t	 mem_last;	/* no disk: not yet reported */
+
+	/* Pauses between costly entries: raft_parts.c */
+	struct ev_timer	*pause;
+	uint64_t	 busy_ns;	/* applying, minus the time between */
+	uint64_t	 applied_ns;	/* when the last entry was done */
+	uint64_t	 behind_ms;	/* since when entries wait; 0: none */
 
 	/* raft_level.c */
 	struct replica_level snap_level, taking_level;

@@ -6,6 +6,7 @@
  *	disk: entries are durable -> core
  */
 #include "catalogd/raft/raft_i.h"
+#include "common/base/duration.h"
 #include "common/base/rng.h"
 
 #include <bsd/string.h>
@@ -22,6 +23,56 @@
 #define ELECTION_MS 150
 #define ELECTION_MIN_MS 300
 #define HEARTBEATS 5		/* in one election timeout */
+#define SLICES 3		/* of applying, in one heartbeat interval */
+#define PAUSE_MS 1
+
+/* ---- pauses between costly entries ---- */
+
+/*
+ * Call this after an entry was applied.  The time between entries counts
+ * against the time spent on them, so only a run of costly entries is paused.
+ */
+static void
+pause_if_busy(struct replica *r, uint64_t start_ns)
+{
+	uint64_t idle = start_ns - r->applied_ns;
+
+	r->applied_ns = ev_hrtime();
+	r->busy_ns -= idle < r->busy_ns ? idle : r->busy_ns;
+	r->busy_ns += r->applied_ns - start_ns;
+	if (r->busy_ns < (uint64_t)r->heartbeat_ms * NS_PER_MS / SLICES ||
+	    !rcore_pause(r->core))
+		return;
+	r->busy_ns = 0;
+	if (r->behind_ms == 0)
+		r->behind_ms = ev_now(r->ev);
+	ev_timer_set(r->pause, PAUSE_MS);
+}
+
+static void
+on_pause_timer(void *arg)
+{
+	struct replica *r = arg;
+
+	/* The first expiry is overdue, and can precede Raft's timer and I/O. */
+	r->pause_ending = !r->pause_ending;
+	if (r->pause_ending) {
+		ev_timer_set(r->pause, PAUSE_MS);
+		return;
+	}
+	rcore_resume(r->core, ev_now(r->ev));
+	if (!rcore_behind(r->core))
+		r->behind_ms = 0;
+	replica_settle(r);
+}
+
+/* A follower must not accept entries faster than it can apply them. */
+static bool
+is_far_behind(const struct replica *r)
+{
+	return r->behind_ms != 0 &&
+	    ev_now(r->ev) - r->behind_ms >= replica_election_ms(r);
+}
 
 /* ---- the core's effects ---- */
 
@@ -69,10 +120,12 @@ static void
 core_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 {
 	struct replica *r = arg;
+	uint64_t start_ns = ev_hrtime();
 
 	if (len == 0)
 		r->conf_index = index;	/* perhaps a membership */
 	r->ops.apply(index, p, len, tag, r->ops.arg);
+	pause_if_busy(r, start_ns);
 }
 
 static void
@@ -158,7 +211,7 @@ peer_receive(uint64_t from, const struct peer_msg *m, void *arg)
 	if (!r->running)
 		return NULL;
 	/* The entries would only pile up.  The leader sends them again. */
-	if (m->n > 0 && replica_congested(r)) {
+	if (m->n > 0 && (replica_congested(r) || is_far_behind(r))) {
 		heartbeat = *m;
 		heartbeat.n = 0;
 		m = &heartbeat;
@@ -218,6 +271,7 @@ replica_make_core(struct replica *r, const struct replica_conf *c)
 	r->heartbeat_ms = rc.heartbeat_ms;
 	r->core = rcore_new(&rc, &ops);
 	r->timeout = ev_timer_new(r->ev, replica_on_timeout, r);
+	r->pause = ev_timer_new(r->ev, on_pause_timer, r);
 	r->turn = ev_job_new(r->ev, replica_on_turn, r);
 	po.arg = r;
 	r->peers = conns_new(r->ev, r->meta.id, str_or(c->datacenter, ""),

@@ -348,6 +348,7 @@ replica_free(struct replica *r)
 	replica_snap_drop(r->received);
 	disk_close(r->disk);
 	ev_timer_free(r->timeout);
+	ev_timer_free(r->pause);
 	ev_job_free(r->turn);
 	rcore_free(r->core);
 	if (r->boot != NULL)

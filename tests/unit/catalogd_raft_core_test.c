@@ -677,6 +677,41 @@ START_TEST(leadership_is_confirmed_by_a_majority_asked_after)
 }
 END_TEST
 
+START_TEST(paused_leader_sends_heartbeats_but_confirms_no_old_state)
+{
+	struct peer_msg m = { .type = PEER_CONFIRMED };
+	struct world w;
+
+	setup(&w, 1, 3, 3);
+	elect(&w);
+	rcore_persisted(w.c, ++w.now, 2);
+	appended(&w, 2, 2);
+	ck_assert(rcore_pause(w.c));
+	ck_assert_int_eq(rcore_propose(w.c, (const uint8_t *)"x", 1, &w), 0);
+	rcore_flush(w.c, ++w.now);
+	rcore_persisted(w.c, ++w.now, 3);
+	appended(&w, 2, 3);
+	ck_assert_uint_eq(rcore_commit(w.c), 3);
+	ck_assert(rcore_behind(w.c));
+	m.term = rcore_term(w.c);
+	m.number = rcore_confirm(w.c, ++w.now);
+	rcore_receive(w.c, ++w.now, 2, &m);
+	w.nsent = 0;
+	rcore_tick(w.c, w.now += 200);
+	ck_assert_uint_gt(w.nsent, 0);
+	ck_assert_uint_eq(w.applied, 2);
+	ck_assert_uint_lt(rcore_confirmed(w.c), m.number);
+	rcore_resume(w.c, ++w.now);
+	ck_assert_ptr_eq(w.done, &w);
+	ck_assert_uint_eq(rcore_confirmed(w.c), m.number);
+	rcore_free(w.c);
+
+	setup(&w, 1, 2, 1);
+	ck_assert(!rcore_pause(w.c));
+	rcore_free(w.c);
+}
+END_TEST
+
 START_TEST(followers_are_told_at_once_what_is_committed)
 {
 	struct log_entry e = command(1);
@@ -957,6 +992,7 @@ UNIT_MAIN("catalogd_raft_core",
     non_voter_starts_no_election,
     leadership_is_not_transferred_to_a_non_voter,
     leadership_is_confirmed_by_a_majority_asked_after,
+    paused_leader_sends_heartbeats_but_confirms_no_old_state,
     followers_are_told_at_once_what_is_committed,
     who_takes_no_entries_is_sent_one_at_a_time,
     stranger_neither_raises_the_term_nor_deposes_a_leader,

@@ -284,6 +284,10 @@ node_turn(struct node *n)
 	node_disk_run(n);
 	if (n->install != NULL && n->install_at <= s->now)
 		node_install_end(n);
+	if (n->resume_at != 0 && s->now >= n->resume_at) {
+		n->resume_at = 0;
+		rcore_resume(n->c, s->now);
+	}
 	rcore_tick(n->c, s->now);
 	rcore_flush(n->c, s->now);
 	/* It says so before it is: the control. */

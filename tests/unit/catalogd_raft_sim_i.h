@@ -72,6 +72,7 @@ struct node {
 	uint64_t applied, hash, commit;
 	struct snap *install;	/* being written until install_at */
 	uint64_t install_at;
+	uint64_t resume_at;	/* applying is paused until then; 0: not */
 	uint64_t confirm_number, confirm_floor;
 	bool	 want_snapshot;
 };

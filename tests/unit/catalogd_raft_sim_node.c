@@ -240,6 +240,9 @@ op_apply(uint64_t index, const uint8_t *p, size_t len, void *tag, void *arg)
 		s->acked = index;
 		s->res->acked++;
 	}
+	if (s->conf.faults && sim_chance(s, 10) && rcore_pause(n->c))
+		n->resume_at = s->now + 1 + rng_below(&s->rng,
+		    sim_chance(s, 20) ? 3 * ELECTION_MS : 10);
 }
 
 static void
@@ -273,7 +276,7 @@ node_start(struct node *n)
 	n->up = true;
 	n->c = rcore_new(&c, &o);
 	n->applied = n->hash = n->commit = 0;
-	n->disk_busy = 0;
+	n->disk_busy = n->resume_at = 0;
 	n->epoch++;
 	e = xcalloc(n->nlog + 1, sizeof(*e));
 	for (i = 0; i < n->nlog; i++) {
