@@ -4,6 +4,14 @@
  *
  * The units are chosen so that a full quota fits into the smallest default of
  * limits.response_max_size.  The agent can therefore always read its own rows.
+ *
+ * An empty tag takes one byte in a response, but 40 in memory.  A row with many
+ * small elements therefore counts by the memory that they take, when decoded
+ * or in a server's indexes.  That can be a few times the unit, so that an
+ * ordinary row counts by its encoded size.
+ *
+ * Weights decide only whether a request is admitted.  They never affect how a
+ * log entry is applied or a stored row is loaded.
  */
 #ifndef COMMON_MODEL_WEIGHT_H
 #define COMMON_MODEL_WEIGHT_H
