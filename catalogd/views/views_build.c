@@ -10,6 +10,11 @@
 #include "common/model/service_ports.h"
 #include "common/types/names.h"
 
+SCHEMA_DEFINE(node_part, NODE_PART)
+SCHEMA_DEFINE(view_node_response, VIEW_NODE_RESPONSE)
+SCHEMA_DEFINE(reverse_row, REVERSE_ROW)
+SCHEMA_DEFINE(reverse_response, REVERSE_RESPONSE)
+
 static unsigned
 health_of(const char *status)
 {
@@ -254,11 +259,10 @@ view_query(const struct query_execute_response *a, struct msg_view *v)
 }
 
 void
-view_node(const struct indexed_node_services *a, struct msg_view *v)
+view_node(const struct node *n, struct msg_view *v)
 {
-	if (a->node_services != NULL && a->node_services->node != NULL &&
-	    !str_empty(a->node_services->node->node))
-		put_node(VEC_ADD(&v->entries), a->node_services->node);
+	if (n != NULL && !str_empty(n->node))
+		put_node(VEC_ADD(&v->entries), n);
 	finish(v);
 }
 
@@ -295,14 +299,14 @@ view_reverse(const struct indexed_nodes *a, const char *ip,
 }
 
 void
-view_reverse_service(const struct indexed_service_nodes *a, struct msg_view *v)
+view_reverse_service(const struct reverse_response *a, struct msg_view *v)
 {
-	const struct service_node	*n;
+	const struct reverse_row	*n;
 	struct view_entry		*e;
 	size_t				 i;
 
-	for (i = 0; i < a->service_nodes.n; i++) {
-		n = &a->service_nodes.item[i];
+	for (i = 0; i < a->rows.n; i++) {
+		n = &a->rows.item[i];
 		e = VEC_ADD(&v->entries);
 		str_set(&e->node, n->node);
 		str_set(&e->address, n->address);

@@ -6,6 +6,28 @@
 #include "common/types/rpc.h"
 #include "common/types/kv_session.h"
 
+/*
+ * The parts of two responses that views use.  Decoding skips the rest, whose
+ * size is up to whoever registers a service.
+ */
+#define NODE_PART(F, T)							\
+	F(T, PTR, node, node, "Node", 0, NULL)
+SCHEMA_DECLARE(node_part, NODE_PART)
+#define VIEW_NODE_RESPONSE(F, T)					\
+	F(T, STRUCT, node_part, part, "NodeServices", 0, NULL)
+SCHEMA_DECLARE(view_node_response, VIEW_NODE_RESPONSE)
+
+#define REVERSE_ROW(F, T)						\
+	F(T, STR, , node, "Node", 0, NULL)				\
+	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, STR, , service_id, "ServiceID", 0, NULL)			\
+	F(T, STR, , service_name, "ServiceName", 0, NULL)		\
+	F(T, STR, , service_address, "ServiceAddress", 0, NULL)
+SCHEMA_DECLARE(reverse_row, REVERSE_ROW)
+#define REVERSE_RESPONSE(F, T)						\
+	F(T, LIST, reverse_row, rows, "ServiceNodes", 0, NULL)
+SCHEMA_DECLARE(reverse_response, REVERSE_RESPONSE)
+
 /* Worst of the checks: 0 passing, 1 warning, 2 critical (or unknown). */
 unsigned view_health(const struct health_check_vec *);
 /* An instance, as its service and its checks are. */
@@ -31,12 +53,11 @@ bool view_same_instance(const struct view_entry *, const struct view_entry *);
  */
 void view_service(const struct indexed_check_service_nodes *,
     struct msg_view *);
-void view_node(const struct indexed_node_services *, struct msg_view *);
+void view_node(const struct node *, struct msg_view *);
 void view_reverse(const struct indexed_nodes *, const char *ip,
     struct msg_view *);
 /* For an address that no node has, but services. */
-void view_reverse_service(const struct indexed_service_nodes *,
-    struct msg_view *);
+void view_reverse_service(const struct reverse_response *, struct msg_view *);
 void view_coords(const struct indexed_nodes *,
     const struct indexed_coordinates *, struct msg_view *);
 /* With m->ordered the order of the answer is kept. */

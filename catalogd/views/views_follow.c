@@ -36,6 +36,9 @@
 #define COORDS_NODE_MS	100
 #define COORDS_ANSWER_MS 30000
 
+/* No RPC returns one node by its name without its services. */
+static char	no_services[] = "ID == \"\"";
+
 static const struct query_pace	pace = {
 	.retry_min_ms = 500, .retry_max_ms = 10000, .stale = true
 };
@@ -202,6 +205,7 @@ follow_start(struct follow *f, uint64_t now)
 		memset(&n, 0, sizeof(n));
 		n.datacenter = follow_dc(f);
 		n.node = f->view->name;
+		n.filter = no_services;
 		n.max_query_time = BLOCK_NS;
 		QUERY_LOOP_FILL(&f->loop, &n);
 		f->call = vs->ops.call("Catalog.NodeServices",
@@ -317,18 +321,18 @@ static int
 take_node(struct follow *f, const uint8_t *p, size_t len, size_t *n,
     const char **why)
 {
-	struct indexed_node_services	 a;
+	struct view_node_response	 a;
 	struct msg_view			 m;
 
-	if (schema_decode_all(&indexed_node_services_schema, p, len, &a,
+	if (schema_decode_all(&view_node_response_schema, p, len, &a,
 	    why) == -1)
 		return -1;
 	memset(&m, 0, sizeof(m));
-	if (a.node_services != NULL && a.node_services->node != NULL)
-		translate_node(f->vs, a.node_services->node);
-	view_node(&a, &m);
-	*n = a.node_services != NULL ? a.node_services->services.n : 0;
-	schema_clear(&indexed_node_services_schema, &a);
+	if (a.part.node != NULL)
+		translate_node(f->vs, a.part.node);
+	view_node(a.part.node, &m);
+	*n = m.entries.n;
+	schema_clear(&view_node_response_schema, &a);
 	view_send(f->vs, f->view, f->loop.newest, &m);
 	return 0;
 }
@@ -337,16 +341,15 @@ static int
 take_addr(struct follow *f, const uint8_t *p, size_t len, size_t *n,
     const char **why)
 {
-	struct indexed_service_nodes	 a;
-	struct msg_view			 m;
+	struct reverse_response	 a;
+	struct msg_view		 m;
 
-	if (schema_decode_all(&indexed_service_nodes_schema, p, len, &a,
-	    why) == -1)
+	if (schema_decode_all(&reverse_response_schema, p, len, &a, why) == -1)
 		return -1;
 	memset(&m, 0, sizeof(m));
 	view_reverse_service(&a, &m);
 	*n = m.entries.n;
-	schema_clear(&indexed_service_nodes_schema, &a);
+	schema_clear(&reverse_response_schema, &a);
 	view_send(f->vs, f->view, f->loop.newest, &m);
 	return 0;
 }

@@ -152,6 +152,7 @@ answer_node(struct bench *b, uint64_t asked_index, bool stale, uint64_t index,
 	    b->open[0]->body.p, b->open[0]->body.len, &r, NULL), 0);
 	ck_assert_uint_eq(r.min_query_index, asked_index);
 	ck_assert_int_eq(r.allow_stale, stale);
+	ck_assert_pstr_eq(r.filter, "ID == \"\"");
 	a.node_services = xcalloc(1, sizeof(*a.node_services));
 	a.node_services->node = xcalloc(1, sizeof(struct node));
 	a.node_services->node->node = xstrdup("n1");
@@ -345,6 +346,26 @@ START_TEST(node_is_there_or_not)
 	ck_assert(b.last.exists);
 	ck_assert_str_eq(b.last.entries.item[0].address, "10.0.0.7");
 	schema_clear(&indexed_node_services_schema, &a);
+	bench_teardown(&b);
+}
+END_TEST
+
+START_TEST(the_services_of_a_node_are_not_decoded)
+{
+	/* The value of Services would not decode. */
+	static const char	 body[] = "\x81\xac" "NodeServices\x82"
+				    "\xa4" "Node\x81\xa4" "Node\xa2" "n1"
+				    "\xa8" "Services\x01";
+	struct bench		 b;
+	struct call		 c;
+
+	bench_setup(&b);
+	views_watch(b.vs, 0, VIEW_NODE, "n1", NULL);
+	bench_run(&b);
+	c = *b.open[0];
+	bench_call_done(&b, b.open[0]);
+	c.fn(CALL_OK, NULL, (const uint8_t *)body, sizeof(body) - 1, c.arg);
+	ck_assert(b.last.exists);
 	bench_teardown(&b);
 }
 END_TEST
@@ -762,6 +783,7 @@ UNIT_MAIN("catalogd_views",
     outage_is_told_once_and_ends_with_a_view,
     garbage_is_an_outage,
     node_is_there_or_not,
+    the_services_of_a_node_are_not_decoded,
     reverse_names_ask_only_for_their_address,
     names_compare_without_case_and_unwatch_stops,
     name_of_another_datacenter_is_a_view_of_its_own,
