@@ -12,6 +12,8 @@
 #include "catalogd/agent/sync_int.h"
 #include "common/base/duration.h"
 #include "common/base/rng.h"
+#include "common/codec/msgpack.h"
+#include "common/schema/walk.h"
 #include "common/types/errors.h"
 
 #define INTERVAL_MS	60000
@@ -51,7 +53,7 @@ sync_free(struct sync *s)
 	if (s == NULL)
 		return;
 	sync_sent_clear(s);
-	schema_clear(&indexed_node_service_list_schema, &s->remote);
+	value_clear(K_BYTES, NULL, &s->services);
 	free(s->owner);
 	free(s);
 }
@@ -139,7 +141,7 @@ sync_done(struct sync *s, uint64_t now)
 {
 	s->phase = IDLE;
 	sync_sent_clear(s);
-	schema_clear(&indexed_node_service_list_schema, &s->remote);
+	value_clear(K_BYTES, NULL, &s->services);
 	if (s->full)
 		s->full_at = now + INTERVAL_MS + sync_stagger(s, INTERVAL_MS);
 	s->full = false;
@@ -162,7 +164,7 @@ sync_failed(struct sync *s, const char *error, uint64_t now)
 	s->failed |= s->phase != PUSH;
 	s->phase = IDLE;
 	sync_sent_clear(s);
-	schema_clear(&indexed_node_service_list_schema, &s->remote);
+	value_clear(K_BYTES, NULL, &s->services);
 	if (s->again)
 		s->full_at = now;
 	else if (s->full || at < s->full_at)
@@ -192,33 +194,120 @@ ask(struct sync *s, enum phase phase)
 	s->ops.call(method, &node_request_schema, &r, s->ops.arg);
 }
 
-/* The old method answers a map; the rest of us works on a list. */
-static int
-decode_services(struct sync *s, const uint8_t *p, size_t len, const char **err)
+/* Moves from the start of a map to a field's value.  False: it has none. */
+static bool
+seek_field(struct rbuf *r, const char *name)
 {
-	struct indexed_node_services	 old;
-	struct node_service		*svc;
-	struct node_services		*ns;
-	size_t				 i;
+	const uint8_t	*key;
+	size_t		 len;
 
-	if (!s->old_method)
-		return schema_decode_all(&indexed_node_service_list_schema, p,
-		    len, &s->remote, err);
-	if (schema_decode_all(&indexed_node_services_schema, p, len, &old,
-	    err) == -1)
-		return -1;
-	memset(&s->remote, 0, sizeof(s->remote));
-	if ((ns = old.node_services) != NULL) {
-		s->remote.node_services.node = ns->node;
-		ns->node = NULL;
-		for (i = 0; i < ns->services.n; i++) {
-			svc = VEC_ADD(&s->remote.node_services.services);
-			*svc = ns->services.item[i].val;
-			memset(&ns->services.item[i].val, 0, sizeof(*svc));
-		}
+	for (size_t n = mp_get_map(r); n > 0 && rb_ok(r); n--) {
+		key = mp_get_raw(r, &len);
+		if (len == strlen(name) && memcmp(key, name, len) == 0)
+			return true;
+		mp_skip(r);
 	}
-	schema_clear(&indexed_node_services_schema, &old);
-	return 0;
+	return false;
+}
+
+/*
+ * Any service's token can add rows to this node, and they can be far larger
+ * decoded than encoded.  A row that the agent does not have will be removed, so
+ * these two keep only the fields that name it and its owner.
+ */
+static void
+trim_service(struct agent *a, struct node_service *row)
+{
+	struct node_service	whole = *row;
+
+	if (agent_service_find(a, row->id) != NULL)
+		return;
+	memset(row, 0, sizeof(*row));
+	str_set(&row->id, whole.id);
+	str_set(&row->kind, whole.kind);
+	str_set(&row->service, whole.service);
+	str_set(&row->proxy.destination_service_name,
+	    whole.proxy.destination_service_name);
+	schema_clear(&node_service_schema, &whole);
+}
+
+static void
+trim_check(struct agent *a, struct health_check *row)
+{
+	struct health_check	whole = *row;
+
+	if (agent_check_find(a, row->check_id) != NULL)
+		return;
+	memset(row, 0, sizeof(*row));
+	str_set(&row->check_id, whole.check_id);
+	str_set(&row->service_id, whole.service_id);
+	str_set(&row->service_name, whole.service_name);
+	schema_clear(&health_check_schema, &whole);
+}
+
+/* These two return why the response is malformed, or NULL. */
+static const char *
+read_services(struct sync *s, struct node_service_list *to)
+{
+	struct node_service	*row;
+	struct rbuf		 r, node;
+	size_t			 n = 0;
+
+	rb_init(&r, s->services.p, s->services.n);
+	if (!seek_field(&r, "NodeServices"))
+		return r.err;
+	node = r;
+	if (seek_field(&node, "Node") && !mp_get_nil(&node)) {
+		to->node = xmalloc(sizeof(*to->node));
+		if (schema_decode(&node_schema, &node, to->node) == -1)
+			return node.err;
+	}
+	if (seek_field(&r, "Services"))
+		n = s->old_method ? mp_get_map(&r) : mp_get_array(&r);
+	for (; n > 0 && rb_ok(&r); n--) {
+		if (s->old_method)
+			mp_skip(&r);	/* the key, which repeats the ID */
+		row = VEC_ADD(&to->services);
+		if (schema_decode(&node_service_schema, &r, row) == 0)
+			trim_service(s->agent, row);
+	}
+	return r.err;
+}
+
+static const char *
+read_checks(struct sync *s, const uint8_t *p, size_t len,
+    struct health_check_vec *to)
+{
+	struct health_check	*row;
+	struct rbuf		 r;
+	size_t			 n = 0;
+
+	rb_init(&r, p, len);
+	if (seek_field(&r, "HealthChecks"))
+		n = mp_get_array(&r);
+	for (; n > 0 && rb_ok(&r); n--) {
+		row = VEC_ADD(to);
+		if (schema_decode(&health_check_schema, &r, row) == 0)
+			trim_check(s->agent, row);
+	}
+	return r.err;
+}
+
+/* The services are decoded only now, because the agent's may have changed. */
+static const char *
+compare(struct sync *s, const uint8_t *p, size_t len)
+{
+	struct node_service_list	 remote = { 0 };
+	struct health_check_vec		 checks = { 0 };
+	const char			*why;
+
+	if ((why = read_services(s, &remote)) == NULL &&
+	    (why = read_checks(s, p, len, &checks)) == NULL)
+		sync_compare(s->agent, &remote, &checks);
+	schema_clear(&node_service_list_schema, &remote);
+	value_clear(K_LIST, &health_check_schema, &checks);
+	value_clear(K_BYTES, NULL, &s->services);
+	return why;
 }
 
 /* ---- the machine ---- */
@@ -242,10 +331,17 @@ void
 sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
     uint64_t now)
 {
-	struct indexed_health_checks	 checks;
-	const char			*why = NULL;
+	struct query_meta	 meta;
+	const char		*why = NULL;
 
 	s->heard = heard(error);
+	/* This verifies the structure of a response without decoding rows. */
+	if (error == NULL && s->phase != PUSH) {
+		if (schema_decode_all(&query_meta_schema, p, len, &meta,
+		    &why) == -1)
+			error = why;
+		schema_clear(&query_meta_schema, &meta);
+	}
 	switch (s->phase) {
 	case IDLE:
 		return;
@@ -258,21 +354,16 @@ sync_answer(struct sync *s, const char *error, const uint8_t *p, size_t len,
 			ask(s, READ_SERVICES);
 			return;
 		}
-		if (error == NULL && decode_services(s, p, len, &why) == -1)
-			error = why;
-		if (error == NULL)
-			ask(s, READ_CHECKS);
-		break;
-	case READ_CHECKS:
-		if (error == NULL && schema_decode_all(
-		    &indexed_health_checks_schema, p, len, &checks,
-		    &why) == -1)
-			error = why;
 		if (error != NULL)
 			break;
-		sync_compare(s->agent, &s->remote.node_services,
-		    &checks.checks);
-		schema_clear(&indexed_health_checks_schema, &checks);
+		bytes_set(&s->services, p, len);
+		ask(s, READ_CHECKS);
+		break;
+	case READ_CHECKS:
+		if (error == NULL)
+			error = why = compare(s, p, len);
+		if (error != NULL)
+			break;
 		s->changed = s->wanted = s->failed = false;
 		s->unread = 0;
 		s->began_ms = now;

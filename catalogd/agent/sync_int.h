@@ -39,7 +39,7 @@ struct sync {
 	uint64_t	 began_ms;	/* when this run began to push */
 	uint64_t	 up_at;		/* a server came during a run: try it
 					   then, should the run fail */
-	struct indexed_node_service_list remote;
+	struct bytes	 services;	/* the response, during READ_CHECKS */
 
 	/* the write under way */
 	enum push	 push;

@@ -1,9 +1,12 @@
 /*
  * Anti-entropy: what is read, what counts as different, what is pushed, when.
  */
+#include <sys/resource.h>
+
 #include "catalogd/agent/agent_api.h"
 #include "catalogd/agent/sync.h"
 #include "common/base/duration.h"
+#include "common/codec/msgpack.h"
 #include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
@@ -1368,6 +1371,58 @@ START_TEST(failing_instance_is_withdrawn_if_servers_deny_the_report)
 }
 END_TEST
 
+/* Writes a field with 1,000 rows that would take 80 MB if all were decoded. */
+static void
+put_tagged_rows(struct wbuf *w, const char *field, const char *id_field,
+    const char *tags_field)
+{
+	char	id[16];
+
+	mp_map(w, 1);
+	mp_str(w, field);
+	mp_array(w, 1000);
+	for (int i = 0; i < 1000; i++) {
+		(void)snprintf(id, sizeof(id), "ads%d", i);
+		mp_map(w, 2);
+		mp_str(w, id_field);
+		mp_str(w, id);
+		mp_str(w, tags_field);
+		mp_array(w, 2048);
+		for (int k = 0; k < 2048; k++)
+			mp_str(w, "");
+	}
+}
+
+START_TEST(stray_rows_are_not_held_in_decoded_form)
+{
+	struct bench	 b;
+	struct wbuf	 w;
+	struct rusage	 before, after;
+
+	setup(&b);
+	wb_init(&w, 0);
+	ck_assert_int_eq(getrusage(RUSAGE_SELF, &before), 0);
+	(void)sync_run(b.s, b.now);
+	called(&b, "Catalog.NodeServiceList");
+	mp_map(&w, 1);
+	mp_str(&w, "NodeServices");
+	put_tagged_rows(&w, "Services", "ID", "Tags");
+	sync_answer(b.s, NULL, w.p, w.len, b.now);
+	called(&b, "Health.NodeChecks");
+	wb_reset(&w);
+	put_tagged_rows(&w, "HealthChecks", "CheckID", "ServiceTags");
+	sync_answer(b.s, NULL, w.p, w.len, b.now);
+	ck_assert_ptr_nonnull(agent_service_any(b.a, "ads999"));
+	ck_assert_ptr_nonnull(agent_check_any(b.a, "ads999"));
+	ck_assert_int_eq(getrusage(RUSAGE_SELF, &after), 0);
+#if !defined(DISCO_SANITIZED) && !defined(__SANITIZE_ADDRESS__)
+	ck_assert_int_lt(after.ru_maxrss - before.ru_maxrss, 32 * 1024);
+#endif
+	wb_free(&w);
+	teardown(&b);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_sync",
     failing_instance_is_withdrawn_if_servers_deny_the_report,
     fresh_node_registers_itself_first,
@@ -1408,4 +1463,5 @@ UNIT_MAIN("catalogd_sync",
     leaving_pushes_nothing_more,
     write_is_answered_when_it_is_told_or_cannot_be,
     nothing_is_asked_before_gossip_knows_this_node,
+    stray_rows_are_not_held_in_decoded_form,
     changes_are_pushed_although_the_response_is_garbage)
