@@ -13,8 +13,10 @@
 #include "catalogd/route.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/claims.h"
+#include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/pool/pool.h"
+#include "catalogd/server/rpc/quota.h"
 #include "catalogd/store/store_config.h"
 #include "common/codec/json.h"
 #include "common/schema/walk.h"
@@ -969,6 +971,29 @@ START_TEST(a_full_node_fits_into_a_response_and_takes_new_results)
 }
 END_TEST
 
+START_TEST(refused_copies_of_tags_do_not_count_against_later_checks)
+{
+	struct txn_check	 put = { .verb = S("set"), .check = {
+				    .node = S("ext"), .check_id = S("c"),
+				    .service_id = S("ads") } };
+	struct txn_op		 op = { .check = &put };
+	struct quota_copies	 copies = { .tags = QUOTA_COPIED_TAGS - 1 };
+	struct reply		 r = { 0 };
+	struct closed		 c;
+
+	closed_init(&c);
+	ck_write(&c, &(struct write){ ADMIN, REG, "{'Node':'ext','Address':"
+	    "'10.0.0.9','Service':{'Service':'ads','Tags':['a','b']}}", NULL });
+	r.acl = acl_new("nobody", NULL, 0, ACL_DEFAULT_DENY);
+	ck_assert(!quota_txn_op(c.w.srv, c.w.srv->store, &op, &copies, &r));
+	ck_assert_ptr_nonnull(strstr(r.error, "copies of the service's tags"));
+	ck_assert_uint_eq(copies.tags, QUOTA_COPIED_TAGS - 1);
+	free(r.error);
+	acl_drop(r.acl);
+	closed_clear(&c);
+}
+END_TEST
+
 START_TEST(checks_are_weighed_with_tags_that_are_still_in_the_log)
 {
 	struct node_service	 svc = { .service = S("ads") };
@@ -1313,6 +1338,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     named_queries_leave_room_for_those_of_sessions,
     the_multiplier_raises_a_quota_and_refusals_are_counted,
     a_service_that_fills_a_node_leaves_room_for_others,
+    refused_copies_of_tags_do_not_count_against_later_checks,
     checks_are_weighed_with_tags_that_are_still_in_the_log,
     a_full_node_fits_into_a_response_and_takes_new_results,
     a_service_with_large_external_checks_leaves_room_for_others,

@@ -176,18 +176,22 @@ check_has_room(const struct catalog_write *w, const struct health_check *c,
 	    store_use_check_bytes(old), store_use_check_bytes(&stored));
 }
 
+/* The copies of a refused check do not count against the checks after it. */
 static bool
 check_size_fits(const struct catalog_write *w, const struct health_check *c,
     const struct node_service *s)
 {
+	struct quota_copies sum = *w->copies;
+
 	for (size_t i = 0; s != NULL && i < s->tags.n; i++) {
-		w->copies->tags++;
-		w->copies->bytes += strlen(str_or(s->tags.item[i], ""));
+		sum.tags++;
+		sum.bytes += strlen(str_or(s->tags.item[i], ""));
 	}
-	if (w->copies->tags <= QUOTA_COPIED_TAGS &&
-	    w->copies->bytes <= QUOTA_COPIED_BYTES)
+	if (sum.tags <= QUOTA_COPIED_TAGS && sum.bytes <= QUOTA_COPIED_BYTES) {
+		*w->copies = sum;
 		return size_fits("check", &health_check_schema, c,
 		    QUOTA_CATALOG_BYTES, w->reply);
+	}
 	reply_error(w->reply, "the request is too large with the copies of the "
 	    "service's tags in each check (limit: %u tags and %u bytes); send "
 	    "fewer checks at once", QUOTA_COPIED_TAGS, QUOTA_COPIED_BYTES);
