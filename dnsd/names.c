@@ -125,7 +125,7 @@ name_set_state(struct names *ns, struct name *e, enum name_state s)
 static void
 count_raw(struct names *ns, struct view *v)
 {
-	if (!names_make_room(ns, v->raw_len)) {
+	if (!names_make_room(ns, v)) {
 		free(v->raw);		/* too much to keep on disk */
 		v->raw = NULL;
 		return;

@@ -127,7 +127,7 @@ void name_unsure(struct names *, struct name *, uint64_t now);
 void name_go_live(struct names *, struct name *, uint64_t now);
 /* Takes a name that is no longer watched out of the order of eviction. */
 void name_dequeue(struct names *, struct name *);
-/* Frees old views until a message of that size fits.  False: it does not. */
-bool names_make_room(struct names *, size_t bytes);
+/* Tries to make room for a view's message that is not yet counted. */
+bool names_make_room(struct names *, const struct view *);
 
 #endif

@@ -7,10 +7,14 @@
  * serves only if there is no new one after NAMES_STALE_MS (RFC 8767), or at
  * once while catalogd is away.
  */
+#include <stdlib.h>
+
 #include "dnsd/names_i.h"
 
 /* While views that were used once are this small a part, they are spared. */
 #define ONCE_PART	8
+/* Messages above this size are dropped by size, and the others by age. */
+#define LARGE_BYTES	(NAMES_KEPT_BYTES / 1024)
 
 /* ---- old views ---- */
 
@@ -36,14 +40,64 @@ drop_first(struct names *ns, struct name *e)
 	TAILQ_INSERT_HEAD(&ns->kept, e, entry);
 }
 
-bool
-names_make_room(struct names *ns, size_t bytes)
+/* Returns the entry with the largest message, if large and no less than v's. */
+static struct name *
+largest_saved(struct names *ns, const struct view *v)
 {
-	if (bytes > NAMES_KEPT_BYTES)
-		return false;
-	while (bytes > NAMES_KEPT_BYTES - ns->raw_bytes && ns->nkept > 0)
-		drop_kept(ns, TAILQ_FIRST(&ns->kept));
+	struct name_list	*lists[] = {
+		&ns->kept, &ns->waiting, &ns->live
+	};
+	struct name		*e, *found = NULL;
+	size_t			 most = LARGE_BYTES;
+
+	if (v->raw_len > most)
+		most = v->raw_len - 1;
+	for (size_t i = 0; i < NELEM(lists); i++)
+		TAILQ_FOREACH(e, lists[i], entry)
+			if (e->view != NULL && e->view != v &&
+			    e->view->raw != NULL && e->view->raw_len > most) {
+				found = e;
+				most = e->view->raw_len;
+			}
+	return found;
+}
+
+/* A watched view still serves, but is no longer saved. */
+static void
+drop_saved(struct names *ns, struct name *e)
+{
+	if (e->state == NAME_KEPT) {
+		drop_kept(ns, e);
+		return;
+	}
+	ns->raw_bytes -= e->view->raw_len;
+	free(e->view->raw);
+	e->view->raw = NULL;
+}
+
+static bool
+has_room(const struct names *ns, size_t bytes)
+{
 	return bytes <= NAMES_KEPT_BYTES - ns->raw_bytes;
+}
+
+bool
+names_make_room(struct names *ns, const struct view *v)
+{
+	struct name	*e;
+
+	if (has_room(ns, v->raw_len))
+		return true;
+	if ((e = largest_saved(ns, v)) != NULL) {
+		drop_saved(ns, e);
+		return true;
+	}
+	if (v->raw_len > LARGE_BYTES)
+		return false;
+	/* The spare room saves a search for each of the next small views. */
+	while (!has_room(ns, v->raw_len + LARGE_BYTES) && ns->nkept > 0)
+		drop_kept(ns, TAILQ_FIRST(&ns->kept));
+	return has_room(ns, v->raw_len);
 }
 
 /*
@@ -172,7 +226,7 @@ names_keep(struct names *ns, enum view_kind kind, const char *name,
 	size_t		 n = name_fold(name, folded);
 
 	if (n == 0 || age_ms > ns->stale_ms || ns->nkept >= kept_max(ns) ||
-	    (v->raw != NULL && v->raw_len > NAMES_KEPT_BYTES - ns->raw_bytes) ||
+	    (v->raw != NULL && !has_room(ns, v->raw_len)) ||
 	    table_get(ns, kind, folded, n) != NULL) {
 		view_free(v);
 		return;

@@ -250,6 +250,26 @@ START_TEST(a_flood_of_large_views_leaves_room_to_save_new_ones)
 }
 END_TEST
 
+START_TEST(large_views_displace_no_smaller_ones)
+{
+	size_t	len;
+
+	start(MAX);
+	query_range(0, 3);
+	names_tick(ns, now += NAMES_IDLE_MS);
+	raw_len = NAMES_KEPT_BYTES / 4;
+	query_range(100, 5);
+	ck_assert(is_kept(0) && is_kept(1) && is_kept(2));
+	/* A smaller one takes the room of a large one that is in use. */
+	raw_len -= 1;
+	query(3);
+	ck_assert_ptr_nonnull(names_last(ns, VIEW_SERVICE, "3", &len));
+	ck_assert(is_kept(0) && is_kept(1) && is_kept(2));
+	for (unsigned n = 100; n < 105; n++)
+		ck_assert_int_eq(find(n), FOUND_VIEW);
+}
+END_TEST
+
 START_TEST(missing_names_evict_nothing)
 {
 	start(MAX);
@@ -380,6 +400,7 @@ UNIT_MAIN("dnsd_eviction",
     a_flood_displaces_no_view_in_regular_use,
     a_flood_displaces_no_saved_view,
     a_flood_of_large_views_leaves_room_to_save_new_ones,
+    large_views_displace_no_smaller_ones,
     missing_names_evict_nothing,
     an_evicted_name_is_refreshed_during_a_flood,
     an_evicted_view_serves_in_an_outage_until_it_expires,
