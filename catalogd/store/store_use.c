@@ -1,6 +1,7 @@
 /*
  * The accounts of the catalog's owners.  See store_use.h.
  */
+#include <sys/param.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -48,17 +49,20 @@ store_use_node_bytes(const struct node *n)
 	return row_bytes(&node_schema, &bare);
 }
 
+/* Agents keep these checks decoded, which the weight accounts for. */
 size_t
 store_use_check_bytes(const struct health_check *c)
 {
 	struct health_check	bare = *c;
 	size_t			rest = strlen(str_or(c->output, "")) +
 				    strlen(str_or(c->status, ""));
+	size_t			encoded, decoded;
 
 	bare.output = bare.status = NULL;
 	bare.create_index = bare.modify_index = 0;
-	return row_bytes(&health_check_schema, &bare) +
-	    (rest > OUTPUT_USUAL ? rest : OUTPUT_USUAL);
+	encoded = row_bytes(&health_check_schema, &bare);
+	decoded = (weight_of_check(&bare, NULL, NULL) - 1) * WEIGHT_CHECK_BYTES;
+	return MAX(encoded, decoded) + MAX(rest, OUTPUT_USUAL);
 }
 
 static const char *

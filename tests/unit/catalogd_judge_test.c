@@ -18,6 +18,7 @@
 #include "catalogd/server/pool/pool.h"
 #include "catalogd/server/rpc/quota.h"
 #include "catalogd/store/store_config.h"
+#include "catalogd/store/store_use.h"
 #include "common/codec/json.h"
 #include "common/schema/walk.h"
 #include "common/types/agent.h"
@@ -1058,6 +1059,19 @@ START_TEST(a_service_with_large_external_checks_leaves_room_for_others)
 }
 END_TEST
 
+START_TEST(an_external_check_counts_the_memory_of_its_tags)
+{
+	struct health_check	c = { .check_id = S("c") };
+	size_t			plain = store_use_check_bytes(&c);
+
+	for (int i = 0; i < 2048; i++)
+		strs_add(&c.service_tags, "");
+	ck_assert_uint_lt(plain, 1024);
+	ck_assert_uint_gt(store_use_check_bytes(&c), 2048 * 16);
+	strs_clear(&c.service_tags);
+}
+END_TEST
+
 START_TEST(a_transaction_is_authorized_after_the_callers_earlier_writes)
 {
 	struct register_request	 req = node_request("n4", "10.0.0.4");
@@ -1342,6 +1356,7 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     checks_are_weighed_with_tags_that_are_still_in_the_log,
     a_full_node_fits_into_a_response_and_takes_new_results,
     a_service_with_large_external_checks_leaves_room_for_others,
+    an_external_check_counts_the_memory_of_its_tags,
     a_transaction_is_authorized_after_the_callers_earlier_writes,
     a_certificate_needs_permission_for_the_stored_name,
     a_token_that_floods_the_ca_leaves_room_for_another,
