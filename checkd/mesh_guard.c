@@ -14,7 +14,6 @@
 struct guarded {
 	struct listen_entry	 at;
 	const struct mesh_port	*port;
-	enum { UNTESTED, LOCAL, REMOTE } host;
 };
 
 struct mesh_guard {
@@ -23,16 +22,10 @@ struct mesh_guard {
 	struct listen_table	 table;
 };
 
-/*
- * A check may connect unless another service has a claim of a higher rank.  The
- * plain claims of applications are below RANK_PLAIN by their turn.
- */
-#define RANK_EXCLUSIVE	UINT64_MAX
-#define RANK_PRIVILEGED	(RANK_EXCLUSIVE - 1)
-#define RANK_PLAIN	(RANK_PRIVILEGED - 1)
-
+/* A check may connect unless another service has a claim of a higher rank. */
+enum rank { RANK_NONE, RANK_PLAIN, RANK_PRIVILEGED, RANK_EXCLUSIVE };
 struct ranks {
-	uint64_t	 listener, application;
+	enum rank	 listener, application;
 };
 
 struct mesh_guard *
@@ -81,85 +74,66 @@ same_name(const char *a, const char *b)
 }
 
 static void
-raise_to(uint64_t *rank, uint64_t least)
+raise_to(enum rank *rank, enum rank least)
 {
 	if (*rank < least)
 		*rank = least;
 }
 
-static uint64_t
-listener_rank(const struct mesh_port *port)
+static enum rank
+rank_of(const struct mesh_port *port)
 {
 	return port->privileged ? RANK_PRIVILEGED : RANK_PLAIN;
 }
 
-static uint64_t
-application_rank(const struct mesh_port *port)
-{
-	return port->privileged ? RANK_PRIVILEGED : RANK_PLAIN - port->turn;
-}
-
-/* A host name may be that of another host, so it overrules no earlier claim. */
+/* A file's check may be aimed at another service, so it overrules none. */
 static void
-add_foreign(struct ranks *ranks, const struct mesh_port *port)
+add_foreign(struct ranks *ranks, const struct guarded *entry)
 {
+	const struct mesh_port *port = entry->port;
+
 	if (port->use == MESH_PORT_LISTENER)
 		ranks->listener = RANK_EXCLUSIVE;
 	else if (port->use == MESH_PORT_OTHER_UPSTREAM)
-		raise_to(&ranks->listener, listener_rank(port));
+		raise_to(&ranks->listener, rank_of(port));
 	else if (port->use == MESH_PORT_APPLICATION ||
 	    port->use == MESH_PORT_REGISTERED)
-		raise_to(&ranks->application, port->named ?
-		    RANK_PLAIN - port->turn : application_rank(port));
+		raise_to(&ranks->application, rank_of(port));
+	else if (port->use == MESH_PORT_REQUESTED &&
+	    listen_is_loopback(&entry->at))
+		raise_to(&ranks->application, RANK_PLAIN);
 }
 
-/* Any token can aim a check at a listener, so a plain one gives no rank. */
+/*
+ * Any token can aim a check at a listener, or register a port as a virtual
+ * host, so these give no rank unless they are privileged.
+ */
 static void
-add_own(struct ranks *ranks, const struct mesh_port *port, bool sends)
+add_own(struct ranks *ranks, const struct guarded *entry, bool sends)
 {
+	const struct mesh_port *port = entry->port;
+
 	if (port->use == MESH_PORT_PUBLIC ||
 	    (port->use == MESH_PORT_PROBED && sends))
 		return;
 	if (port->use == MESH_PORT_LISTENER ||
 	    port->use == MESH_PORT_OTHER_UPSTREAM) {
-		raise_to(&ranks->listener, listener_rank(port));
+		raise_to(&ranks->listener, rank_of(port));
 		return;
 	}
-	raise_to(&ranks->application, application_rank(port));
-	if (port->privileged && !port->named &&
-	    port->use != MESH_PORT_REGISTERED)
+	if (port->privileged || port->use != MESH_PORT_REGISTERED ||
+	    listen_is_loopback(&entry->at))
+		raise_to(&ranks->application, rank_of(port));
+	if (port->privileged && port->use != MESH_PORT_REGISTERED)
 		raise_to(&ranks->listener, RANK_PRIVILEGED);
 }
 
+/* A registration does not close a network address, which any host can reach. */
 static bool
-is_on_this_host(struct guarded *entry)
+covers(const struct guarded *entry, const struct listen_entry *to)
 {
-	struct sockaddr_storage address;
-
-	if (entry->host == UNTESTED)
-		entry->host = addr_parse(entry->port->address, 0,
-		    &address) == 0 && listen_is_local(&address) ?
-		    LOCAL : REMOTE;
-	return entry->host == LOCAL;
-}
-
-/*
- * Returns true if the claim applies to the destination.  An application that is
- * registered with a network address of this host may listen on loopback too.
- * So may one with a host name, but that gives its own checks no access there.
- * A registration does not close a network address, which any host can reach.
- */
-static bool
-covers(struct guarded *entry, const struct listen_entry *to, bool own)
-{
-	if (!listen_is_loopback(to))
-		return (own || entry->port->use != MESH_PORT_REGISTERED) &&
-		    listen_overlaps(&entry->at, to);
-	if (entry->port->named)
-		return !own;
-	if (entry->port->use == MESH_PORT_REGISTERED &&
-	    !listen_is_loopback(&entry->at))
-		return is_on_this_host(entry);
+	if (entry->port->use == MESH_PORT_REGISTERED && !listen_is_loopback(to))
+		return false;
 	/* The kernel does not pass ::1 to a listener on 0.0.0.0. */
 	return listen_overlaps(&entry->at, to) &&
 	    (listen_scope(&entry->at) != LISTEN_ANY4 ||
@@ -184,11 +158,11 @@ const char *
 mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
     const struct sockaddr_storage *address)
 {
-	struct guarded		*entry;
+	const struct guarded	*entry;
 	const struct mesh_port	*port;
 	struct listen_entry	 to;
 	struct ranks		 own = { 0 }, foreign = { 0 };
-	bool			 is_own, local, sends, udp;
+	bool			 local, sends, udp;
 
 	entry = listen_table_next(&guard->table, addr_port(address), NULL);
 	if (entry == NULL)
@@ -201,8 +175,7 @@ mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
 	for (; entry != NULL;
 	    entry = listen_table_next(&guard->table, to.port, entry)) {
 		port = entry->port;
-		is_own = c != NULL && same_name(c->owner, port->service);
-		if (!covers(entry, &to, is_own) ||
+		if (!covers(entry, &to) ||
 		    (!local && listen_is_wildcard(&entry->at)))
 			continue;
 		/* It must not pass because another program has the port. */
@@ -210,10 +183,10 @@ mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
 		    same_name(c->service_id, port->id))
 			return "connection refused: the sidecar is not "
 			    "listening";
-		if (is_own)
-			add_own(&own, port, sends);
+		if (c != NULL && same_name(c->owner, port->service))
+			add_own(&own, entry, sends);
 		else
-			add_foreign(&foreign, port);
+			add_foreign(&foreign, entry);
 	}
 	if (!local)
 		return NULL;

@@ -116,15 +116,6 @@ is_this_host(const struct agent *a, const char *host)
 	    strcmp(host, str_or(a->conf.advertise_addr, "")) == 0;
 }
 
-bool
-claim_is_local(const struct agent *a, const struct claim *claim)
-{
-	struct listen_target t;
-
-	return !claim->named && listen_target_parse(&t, claim->address) &&
-	    (t.loopback || is_this_host(a, t.host));
-}
-
 /* A proxy that listens on another IP address has a network of its own. */
 static bool
 shares_network(const struct agent *a, const struct sidecar *settings)
@@ -239,6 +230,14 @@ claim_kind_of_check(const struct check_def *def, bool of_service)
 {
 	return of_service && (check_def_kind(def) != CHECK_TCP ||
 	    def->tcp_use_tls) ? CLAIM_REQUESTED : CLAIM_PROBED;
+}
+
+/* Every host can reach a network address, so only a sidecar closes one. */
+unsigned
+claim_request_rivals(const struct claim *claim)
+{
+	return listen_is_loopback(&claim->at) ?
+	    CLAIM_APPLICATION | CLAIM_REQUESTED : CLAIM_TARGET;
 }
 
 /* Any other address is claimed once a run has shown that it is local. */

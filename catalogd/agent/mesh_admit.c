@@ -21,6 +21,7 @@ struct request {
 	const struct acl	*acl;
 	const struct claimant	*old;		/* what it replaces; or NULL */
 	struct agent_error	*err;
+	bool			 proxy;		/* a sidecar or gateway */
 };
 
 /* ---- addresses ---- */
@@ -169,72 +170,74 @@ admit_target(const struct request *r, const struct claim *claim)
 	    CLAIM_APPLICATION | CLAIM_REQUESTED | CLAIM_UPSTREAM);
 }
 
+/* Returns the owner's claim of that kind on that address, or NULL. */
+static const struct claim *
+find_own(const struct request *r, struct claim key, enum claim_kind kind,
+    char *address)
+{
+	key.kind = kind;
+	key.address = address;
+	(void)listen_entry_parse(&key.at, address);
+	return claim_find_same(r->agent->claims, &key);
+}
+
 /*
- * Refuses at once what checkd is certain to refuse.  Only checkd can decide if
- * the address may be remote, or if the service or the token has a claim on the
- * port.
+ * checkd lets every service with such a claim send data to the address.  A
+ * sidecar or a privileged registration has that access already.
  */
 static int
 admit_request(const struct request *r, const struct claim *claim)
 {
-	struct claim	 target = *claim, registered = claim_widened(claim);
-	struct claim	*other = NULL;
-	char		 any[sizeof("[::]:65535")];
+	const struct claim	*registered;
+	char			 any[sizeof("[::]:65535")];
 
-	target.kind = CLAIM_TARGET;
 	snprintf(any, sizeof(any), "[::]:%u", claim->at.port);
-	registered.kind = CLAIM_REGISTERED;
-	registered.address = any;
-	if (!claim_is_local(r->agent, claim) ||
-	    claim_find_same(r->agent->claims, &target) != NULL ||
-	    claim_find_same(r->agent->claims, &registered) != NULL)
+	registered = find_own(r, *claim, CLAIM_REGISTERED, any);
+	if (claim->named || (registered != NULL && registered->privileged) ||
+	    find_own(r, *claim, CLAIM_TARGET, claim->address) != NULL ||
+	    find_own(r, *claim, CLAIM_UPSTREAM, claim->address) != NULL ||
+	    claim_gets_privilege(r->agent, r->acl, claim))
 		return 0;
-	while ((other = claim_next_rival(r->agent->claims, claim,
-	    CLAIM_APPLICATION, other)) != NULL)
-		if (claim_may_write(r->agent, r->acl, other->of->owner))
-			return 0;
-	return refuse_rivals(r, claim, listen_is_loopback(&claim->at) ?
-	    CLAIM_APPLICATION : CLAIM_TARGET);
+	return refuse_rivals(r, claim, claim_request_rivals(claim));
 }
 
 /*
  * Returns true if the callers of a registered address could reach the listener
- * of a rival, or if its sidecar or check would reach the application.  A public
+ * of a rival, or if the rival could reach the application on loopback.  A public
  * port conflicts only on this host, because sidecars on other hosts often use
- * the same number.  Virtual hosts share a port that the first of them checks.
+ * the same number.  The callers of a proxy do not use loopback.
  */
 static bool
-conflicts(const struct claim *other, const struct claim *claim,
-    bool virtual_host)
+conflicts(const struct request *r, const struct claim *other,
+    const struct claim *claim)
 {
-	if (other->kind == CLAIM_TARGET)
-		return !claim->named;
-	if (other->kind == CLAIM_REQUESTED)
-		return !virtual_host && !claim->named && !other->privileged &&
-		    other->of->life == CLAIMANT_CURRENT &&
-		    listen_is_loopback(&other->at);
-	if (listen_is_loopback(&other->at) && !listen_is_loopback(&claim->at))
+	if (r->proxy && (other->kind & CLAIM_LISTENER) != 0 &&
+	    listen_is_loopback(&other->at) && !listen_is_loopback(&claim->at))
 		return false;
-	return other->kind == CLAIM_UPSTREAM ||
-	    (!claim->named && listen_is_wildcard(&claim->at));
+	switch (other->kind) {
+	case CLAIM_UPSTREAM:
+		return true;
+	case CLAIM_PUBLIC:
+		return !claim->named && listen_is_wildcard(&claim->at);
+	case CLAIM_TARGET:
+		return !claim->named;
+	default:
+		return !other->privileged && listen_is_loopback(&other->at);
+	}
 }
 
 /* A listener that is not bound now counts too, because its owner can return. */
 static int
 admit_registered(const struct request *r, const struct claim *claim)
 {
-	const struct mesh_claims	*all = r->agent->claims;
-	struct claim			*other = NULL;
-	bool				 virtual_host;
+	struct claim *other = NULL;
 
-	virtual_host = claim_next_rival(all, claim, CLAIM_REGISTERED,
-	    NULL) != NULL;
-	while ((other = claim_search(all, claim, TRAIT_NOT_IN_FORCE |
-	    CLAIM_REGISTERED | CLAIM_PROBED, other)) != NULL)
-		if (conflicts(other, claim, virtual_host) &&
+	while ((other = claim_search(r->agent->claims, claim,
+	    TRAIT_NOT_IN_FORCE | CLAIM_PROBED, other)) != NULL)
+		if (conflicts(r, other, claim) &&
 		    !claim_may_write(r->agent, r->acl, other->of->owner))
 			return refuse(r, claim, other->of, true);
-	return 0;
+	return listen_is_loopback(&claim->at) ? admit_request(r, claim) : 0;
 }
 
 static int
@@ -391,7 +394,8 @@ mesh_claims_admit(struct agent *a, const struct node_service *svc,
 {
 	const struct local_service	*s = agent_service_find(a, svc->id);
 	const struct claimant		*old = s != NULL ? s->claimant : NULL;
-	const struct request		 r = { a, acl, old, err };
+	const struct request		 r = { a, acl, old, err,
+					    !str_empty(svc->kind) };
 	struct claimant			*c;
 
 	if (a->claims == NULL)
@@ -412,7 +416,7 @@ mesh_claims_admit_check(struct agent *a, const struct node_service *svc,
     const struct check_def *check, const struct acl *acl,
     struct agent_error *err)
 {
-	const struct request	 r = { a, acl, NULL, err };
+	const struct request	 r = { a, acl, NULL, err, false };
 	struct claimant		*c;
 
 	if (a->claims == NULL)

@@ -51,8 +51,8 @@ next_privileged(const struct mesh_claims *all, const struct claim *claim,
 }
 
 /* A token that may write a privileged owner of a port could act as that. */
-static bool
-gives_privilege(const struct agent *a, const struct acl *acl,
+bool
+claim_gets_privilege(const struct agent *a, const struct acl *acl,
     const struct claim *claim)
 {
 	struct claim *other = NULL;
@@ -65,39 +65,6 @@ gives_privilege(const struct agent *a, const struct acl *acl,
 		    claim_may_write(a, acl, other->of->owner))
 			return true;
 	return false;
-}
-
-/*
- * Returns the turn of a new claim.  It comes after all others of its port
- * number, because only checkd can tell which addresses are local.  But it
- * shares the turn of a rival that the token may write, if that has its address
- * or if the token may write them all.
- */
-static uint64_t
-take_turn(struct agent *a, const struct claim *claim)
-{
-	const struct claim	 wide = claim_widened(claim);
-	struct claim		*other = NULL;
-	uint64_t		 last = 0, shared = UINT64_MAX;
-
-	/* An upgrade cannot know the order of the stored registrations. */
-	if (a->claims->loading && !a->claims->recalled)
-		return 0;
-	while ((other = claim_search(a->claims, &wide, TRAIT_FORMER |
-	    TRAIT_OTHER_KINDS(CLAIM_APPLICATION | CLAIM_REQUESTED),
-	    other)) != NULL) {
-		if (a->registrar == NULL)
-			return ++a->claims->last_turn;
-		if (!claim_may_write(a, a->registrar, other->of->owner))
-			last = UINT64_MAX;
-		else if (includes(other, claim) && other->turn < shared)
-			shared = other->turn;
-		else if (other->turn > last)
-			last = other->turn;
-	}
-	if (shared != UINT64_MAX)
-		return shared;
-	return last != UINT64_MAX ? last : ++a->claims->last_turn;
 }
 
 /* Returns true if a rival exists, even one that waits or may return. */
@@ -127,7 +94,7 @@ verify(struct agent *a, struct claim *claim)
 	    RIGHTS_ASKING)
 		return false;
 	else if (found == RIGHTS_KNOWN)
-		claim->privileged = gives_privilege(a, acl, claim);
+		claim->privileged = claim_gets_privilege(a, acl, claim);
 	claim->unverified = false;
 	claim_changed(a->claims, claim);
 	a->claims->changes++;
@@ -230,7 +197,6 @@ retire(struct mesh_claims *all, const struct claim *claim)
 	c->life = has_lost(all, claim) ? CLAIMANT_FORMER : CLAIMANT_RESERVED;
 	copy = claimant_add(c, claim->address, claim->kind);
 	copy->named = claim->named;
-	copy->turn = claim->turn;
 	copy->privileged = claim->privileged && c->life == CLAIMANT_RESERVED;
 	claims_add_ended(all, c);
 }
@@ -317,9 +283,6 @@ inherit(struct mesh_claims *all, struct claim *claim)
 		found = true;
 		privileged |= same->privileged;
 		claim->postponed |= same->postponed;
-		if (same->of->life != CLAIMANT_FORMER &&
-		    same->turn < claim->turn)
-			claim->turn = same->turn;
 		if (same->of->life == CLAIMANT_RECALLED)
 			claim->privileged |= same->privileged;
 		if (same->of->life == CLAIMANT_RECALLED ||
@@ -342,11 +305,9 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 	const struct claim	*was;
 	bool			 known = true;
 
-	claim->turn = UINT64_MAX;
 	if (old != NULL &&
 	    (was = claimant_find(old, claim->address, claim->kind)) != NULL &&
 	    was->named == claim->named) {
-		claim->turn = was->turn;
 		claim->privileged = was->privileged;
 		claim->unverified = was->unverified && a->registrar == NULL;
 		claim->returning = was->returning;
@@ -357,7 +318,8 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 	if (source != AGENT_REMOTE)
 		claim->privileged = true;
 	else if (a->registrar != NULL)
-		claim->privileged |= gives_privilege(a, a->registrar, claim);
+		claim->privileged |= claim_gets_privilege(a, a->registrar,
+		    claim);
 	else if (!known && all->loading) {
 		claim->unverified = true;
 		all->verify_at = 0;
@@ -365,8 +327,6 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 	claim->unverified &= !claim->privileged;
 	if (!known && !claim->unverified)
 		claims_displace(a, claim);
-	if (claim->turn == UINT64_MAX)
-		claim->turn = take_turn(a, claim);
 	claim_insert(all, claim);
 }
 
@@ -470,13 +430,14 @@ mesh_claims_update_check(struct agent *a, struct local_check *check)
 	enter(a, c, &check->claimant, check->source);
 }
 
-/* A sidecar can have taken the port while the check's result was on its way. */
+/* Another service can have taken the port while the check's result was on its way. */
 static bool
 may_claim_reached(const struct mesh_claims *all, const struct claim *claim)
 {
 	return claim_find_same(all, claim) != NULL ||
 	    claim_next_rival(all, claim, CLAIM_LISTENER |
-	    (claim->kind == CLAIM_REQUESTED ? CLAIM_TARGET : 0), NULL) == NULL;
+	    (claim->kind == CLAIM_REQUESTED ? claim_request_rivals(claim) : 0),
+	    NULL) == NULL;
 }
 
 void

@@ -7,8 +7,9 @@
  * write every service, overrules a plain one that came first.  A claim that was
  * not overruled stays reserved for ten minutes after its registration has ended.
  *
- * Several services may register one port, but only those that came first or are
- * privileged may send checks to it.  checkd decides that (checkd/mesh_guard.h).
+ * Several services may register one port, as virtual hosts do, unless one of
+ * them uses it on loopback: as its address, or with a sidecar or a check that
+ * sends data.  checkd applies this to each connection (checkd/mesh_guard.h).
  *
  * Files and stored registrations always load, and do without what they cannot
  * have.  A withheld service (admission.h) claims nothing.  The API accepts a

@@ -226,9 +226,10 @@ mesh_claims_restrict(const struct agent *a, const struct local_service *s,
 static enum mesh_port_use
 use_of(const struct agent *a, const struct claim *claim)
 {
-	const struct claim wide = claim_widened(claim);
+	bool loopback = listen_is_loopback(&claim->at);
 
-	if ((claim->kind & CLAIM_APPLICATION) != 0 && !a->cat.acl.enabled)
+	if (claim->named ||
+	    ((claim->kind & CLAIM_APPLICATION) != 0 && !a->cat.acl.enabled))
 		return 0;
 	switch (claim->kind) {
 	case CLAIM_PUBLIC:
@@ -238,7 +239,8 @@ use_of(const struct agent *a, const struct claim *claim)
 		return claim->waiting ? 0 : claim->of->served ?
 		    MESH_PORT_LISTENER : MESH_PORT_OTHER_UPSTREAM;
 	case CLAIM_REGISTERED:
-		return MESH_PORT_REGISTERED;
+		return loopback || listen_is_wildcard(&claim->at) ?
+		    MESH_PORT_REGISTERED : 0;
 	case CLAIM_TARGET:
 		return claim->overruled ? 0 : MESH_PORT_APPLICATION;
 	case CLAIM_PROBED:
@@ -246,7 +248,8 @@ use_of(const struct agent *a, const struct claim *claim)
 		    keeps_access(a->claims, claim) ? MESH_PORT_PROBED : 0;
 	case CLAIM_REQUESTED:
 		return keeps_access(a->claims, claim) ||
-		    claim_next_rival(a->claims, &wide, CLAIM_APPLICATION,
+		    (loopback && a->cat.acl.enabled) ||
+		    claim_next_rival(a->claims, claim, CLAIM_TARGET,
 		    NULL) != NULL ? MESH_PORT_REQUESTED : 0;
 	}
 	return 0;
@@ -258,7 +261,7 @@ repeats(const struct mesh_claims *all, const struct claim *claim,
     const struct claim *listed)
 {
 	return listed != NULL && (claim->kind & CLAIM_LISTENER) == 0 &&
-	    listed->traits == claim->traits && listed->turn == claim->turn &&
+	    listed->traits == claim->traits &&
 	    keeps_access(all, listed) == keeps_access(all, claim) &&
 	    listen_compare_ip(&listed->at, &claim->at) == 0 &&
 	    strcmp(listed->of->owner, claim->of->owner) == 0;
@@ -280,8 +283,6 @@ list_port(const struct agent *a, uint16_t port, struct mesh_ports *list)
 		item->use = use;
 		item->service = xstrdup(claim->of->owner);
 		item->address = xstrdup(claim->address);
-		item->turn = claim->turn;
-		item->named = claim->named;
 		item->privileged = (claim->kind & CLAIM_CHECKED) != 0 ?
 		    keeps_access(a->claims, claim) : claim->privileged;
 		if (claim->kind == CLAIM_PUBLIC)

@@ -61,8 +61,6 @@ struct claim {
 	struct claimant		*of;
 	char			*address;
 	enum claim_kind		 kind;
-	/* Of the claims of a port number, the lowest has come first. */
-	uint64_t		 turn;
 	bool			 named;		/* a host name: not loopback */
 	bool			 privileged;
 	/* It is stored but not recorded, and its token has to be resolved. */
@@ -104,7 +102,6 @@ struct mesh_claims {
 	size_t			 nclaims;	/* of the current claimants */
 	uint64_t		 demand;	/* the cost of all sidecars */
 	uint64_t		 changes;
-	uint64_t		 last_turn;
 	uint64_t		 decided;	/* a value of changes */
 	uint64_t		 expire_at, verify_at;
 	bool			 loading, unsettled;
@@ -130,8 +127,8 @@ bool claimant_has_port(const struct claimant *, size_t first_n, int64_t port);
 /* Returns old if the new registration is for the same service, or NULL. */
 const struct claimant *claimant_predecessor(const struct claimant *old,
     const struct claimant *);
-/* Returns true if the address is loopback or the node's. */
-bool claim_is_local(const struct agent *, const struct claim *);
+/* Returns the kinds of rival that keep a check from sending to the address. */
+unsigned claim_request_rivals(const struct claim *);
 /* Returns true if the agent listens on the address. */
 bool claim_is_agents_own(const struct agent *, const struct claim *);
 
@@ -177,6 +174,9 @@ struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
 
 bool claim_may_write(const struct agent *, const struct acl *,
     const char *owner);
+/* Returns true if a new claim by this token would be privileged. */
+bool claim_gets_privilege(const struct agent *, const struct acl *,
+    const struct claim *);
 /* Takes a claimant that has one claim and is not current. */
 void claims_add_ended(struct mesh_claims *, struct claimant *);
 /* Removes the ended claims of rivals that this claim takes the port from. */

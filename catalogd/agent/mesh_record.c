@@ -1,10 +1,8 @@
 /*
  * The record of the claims, which is kept for a restart; see mesh_claims.h.
  * Each line is "LIFE AUTHORITY KIND ADDRESS OWNER".  The address of a host name
- * has the prefix "~".  The authority ends with ":TURN" unless the turn is 0.
+ * has the prefix "~".
  */
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,20 +23,16 @@ static const char *const kinds[] = {
 static void
 record_claimant(const struct claimant *c, struct strs *lines)
 {
-	const struct claim	*claim;
-	char			 turn[sizeof(":18446744073709551615")];
+	const struct claim *claim;
 
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
-		if (claim->unverified)
-			continue;
-		snprintf(turn, sizeof(turn), ":%" PRIu64, claim->turn);
-		xasprintf(VEC_ADD(lines), "%s %s%s %s %s%s %s",
-		    claim->waiting ? WAITING : lives[c->life],
-		    claim->privileged ? PRIVILEGED : "plain",
-		    claim->turn != 0 ? turn : "",
-		    kinds[__builtin_ctz(claim->kind)], claim->named ? "~" : "",
-		    claim->address, c->owner);
+		if (!claim->unverified)
+			xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
+			    claim->waiting ? WAITING : lives[c->life],
+			    claim->privileged ? PRIVILEGED : "plain",
+			    kinds[__builtin_ctz(claim->kind)],
+			    claim->named ? "~" : "", claim->address, c->owner);
 	}
 }
 
@@ -72,7 +66,7 @@ recall_line(struct mesh_claims *all, char *line)
 	enum { LIFE, AUTHORITY, KIND, ADDRESS, NWORDS };
 	struct claimant	*c;
 	struct claim	*claim;
-	char		*word[NWORDS], *turn;
+	char		*word[NWORDS];
 	int		 life, kind;
 	bool		 named;
 
@@ -92,11 +86,7 @@ recall_line(struct mesh_claims *all, char *line)
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
 	claim->named = named;
 	claim->waiting = claim->postponed = life == CLAIMANT_RECALLED;
-	turn = word[AUTHORITY];
-	claim->privileged = strcmp(strsep(&turn, ":"), PRIVILEGED) == 0;
-	claim->turn = strtoull(str_or(turn, "0"), NULL, 10);
-	if (claim->turn > all->last_turn)
-		all->last_turn = claim->turn;
+	claim->privileged = strcmp(word[AUTHORITY], PRIVILEGED) == 0;
 	claims_add_ended(all, c);
 }
 

@@ -135,16 +135,13 @@ enum mesh_port_use {
 
 /*
  * A claim of a service (catalogd/agent/mesh_claims.h), as checkd needs it.  ID
- * is that of the sidecar, for a public port.  Named means that the address is a
- * wildcard that stands for a host name.  The lowest Turn has come first.
+ * is that of the sidecar, for a public port.
  */
 #define MESH_PORT(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, UINT, , use, "Use", 0, NULL)				\
-	F(T, UINT, , turn, "Turn", 0, NULL)				\
-	F(T, BOOL, , named, "Named", 0, NULL)				\
 	F(T, BOOL, , privileged, "Privileged", 0, NULL)
 SCHEMA_DECLARE(mesh_port, MESH_PORT)
 

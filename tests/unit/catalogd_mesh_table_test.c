@@ -103,7 +103,7 @@ START_TEST(checkd_gets_only_the_checks_that_matter)
 		/* These add nothing. */
 		{ "ads", "127.0.0.1:80", CLAIM_REQUESTED, false },
 		{ "ads", "127.0.0.2:80", CLAIM_PROBED, true },
-		{ "ads", "127.0.0.1:81", CLAIM_REQUESTED, false },
+		{ "ads", "10.0.0.2:80", CLAIM_REQUESTED, false },
 		{ "ads", "127.0.0.1:80", CLAIM_PROBED, false }
 	};
 	struct effects		 e;
