@@ -183,19 +183,22 @@ find_own(const struct request *r, struct claim key, enum claim_kind kind,
 
 /*
  * checkd lets every service with such a claim send data to the address.  A
- * sidecar or a privileged registration has that access already.
+ * sidecar or a privileged claim has that access already.  Any service may check
+ * the agent itself.
  */
 static int
 admit_request(const struct request *r, const struct claim *claim)
 {
-	const struct claim	*registered;
+	const struct claim	*registered, *upstream;
 	char			 any[sizeof("[::]:65535")];
 
 	snprintf(any, sizeof(any), "[::]:%u", claim->at.port);
 	registered = find_own(r, *claim, CLAIM_REGISTERED, any);
-	if (claim->named || (registered != NULL && registered->privileged) ||
+	upstream = find_own(r, *claim, CLAIM_UPSTREAM, claim->address);
+	if (claim->named || claim_is_agents_own(r->agent, claim) ||
+	    (registered != NULL && registered->privileged) ||
+	    (upstream != NULL && upstream->privileged) ||
 	    find_own(r, *claim, CLAIM_TARGET, claim->address) != NULL ||
-	    find_own(r, *claim, CLAIM_UPSTREAM, claim->address) != NULL ||
 	    claim_gets_privilege(r->agent, r->acl, claim))
 		return 0;
 	return refuse_rivals(r, claim, claim_request_rivals(claim));

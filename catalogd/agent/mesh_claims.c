@@ -67,6 +67,23 @@ claim_gets_privilege(const struct agent *a, const struct acl *acl,
 	return false;
 }
 
+/*
+ * Takes the privilege from the rivals that have only renewed or shared one.  A
+ * token could otherwise keep a port that an administrator has handed over.
+ */
+static void
+end_privileges(struct mesh_claims *all, const struct claim *claim)
+{
+	struct claim *other;
+
+	while ((claim->kind & CLAIM_CHECKED) == 0 && (other = claim_search(all,
+	    claim, TRAIT_PLAIN | TRAIT_GRANTED, NULL)) != NULL) {
+		other->privileged = false;
+		claim_changed(all, other);
+		all->unsettled = true;
+	}
+}
+
 /* Returns true if a rival exists, even one that waits or may return. */
 static bool
 is_contested(const struct mesh_claims *all, const struct claim *claim)
@@ -89,12 +106,14 @@ verify(struct agent *a, struct claim *claim)
 
 	if (!a->cat.acl.enabled || a->ops.token == NULL ||
 	    (str_empty(secret) && !a->claims->recalled))
-		claim->privileged = true;
+		claim->privileged = claim->granted = true;
 	else if ((found = a->ops.token(str_or(secret, ""), &acl, a->ops.arg)) ==
 	    RIGHTS_ASKING)
 		return false;
-	else if (found == RIGHTS_KNOWN)
+	else if (found == RIGHTS_KNOWN) {
 		claim->privileged = claim_gets_privilege(a, acl, claim);
+		claim->granted = acl_writes_all(acl, ACL_SERVICE);
+	}
 	claim->unverified = false;
 	claim_changed(a->claims, claim);
 	a->claims->changes++;
@@ -155,13 +174,6 @@ claims_add_ended(struct mesh_claims *all, struct claimant *c)
 	evict_ended(all);
 }
 
-static bool
-is_from_api(const struct claimant *c)
-{
-	return (c->service != NULL && c->service->source == AGENT_REMOTE) ||
-	    (c->check != NULL && c->check->source == AGENT_REMOTE);
-}
-
 /*
  * Returns true if the port has gone to a privileged claim.  A file or container
  * that shares a port needs no reservation, because it returns with privilege.
@@ -171,13 +183,30 @@ has_lost(const struct mesh_claims *all, const struct claim *claim)
 {
 	struct claim *other = NULL;
 
-	if (claim->privileged && is_from_api(claim->of))
+	if (claim->privileged && claim->of->from_api)
 		return false;
 	while ((other = next_privileged(all, claim,
 	    CLAIM_APPLICATION | CLAIM_LISTENER, other)) != NULL)
 		if (!claim->privileged || includes(other, claim))
 			return true;
 	return false;
+}
+
+/* A file that leaves a shared port takes the privileges of its token along. */
+static void
+end_grant(struct mesh_claims *all, const struct claim *claim)
+{
+	char		 none[] = "";
+	struct claimant	 nobody = { .owner = none };
+	struct claim	 key = *claim, *same = NULL;
+
+	if (!claim->granted || !has_lost(all, claim))
+		return;
+	while ((same = claim_next_same(all, claim, same)) != NULL)
+		if (same->granted && same->of->life == CLAIMANT_CURRENT)
+			return;
+	key.of = &nobody;
+	end_privileges(all, &key);
 }
 
 /* Remembers a claim that is no longer in the table. */
@@ -198,6 +227,7 @@ retire(struct mesh_claims *all, const struct claim *claim)
 	copy = claimant_add(c, claim->address, claim->kind);
 	copy->named = claim->named;
 	copy->privileged = claim->privileged && c->life == CLAIMANT_RESERVED;
+	copy->granted = claim->granted && copy->privileged;
 	claims_add_ended(all, c);
 }
 
@@ -275,13 +305,14 @@ static bool
 inherit(struct mesh_claims *all, struct claim *claim)
 {
 	struct claim	*same, *next;
-	bool		 found = false, privileged = false;
+	bool		 found = false, privileged = false, granted = false;
 
 	for (same = claim_next_same(all, claim, NULL); same != NULL;
 	    same = next) {
 		next = claim_next_same(all, claim, same);
 		found = true;
 		privileged |= same->privileged;
+		granted |= same->granted;
 		claim->postponed |= same->postponed;
 		if (same->of->life == CLAIMANT_RECALLED)
 			claim->privileged |= same->privileged;
@@ -294,6 +325,7 @@ inherit(struct mesh_claims *all, struct claim *claim)
 	}
 	if (privileged && !claim->privileged)
 		claim->privileged = is_contested(all, claim);
+	claim->granted = granted && claim->privileged;
 	return found;
 }
 
@@ -303,28 +335,34 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 {
 	struct mesh_claims	*all = a->claims;
 	const struct claim	*was;
-	bool			 known = true;
+	bool			 known = true, had_grant;
 
 	if (old != NULL &&
 	    (was = claimant_find(old, claim->address, claim->kind)) != NULL &&
 	    was->named == claim->named) {
 		claim->privileged = was->privileged;
+		claim->granted = was->granted;
 		claim->unverified = was->unverified && a->registrar == NULL;
 		claim->returning = was->returning;
 		claim->postponed = was->postponed;
 		claim->waiting &= was->waiting || !old->served;
 	} else
 		known = inherit(all, claim);
+	had_grant = claim->granted;
 	if (source != AGENT_REMOTE)
-		claim->privileged = true;
-	else if (a->registrar != NULL)
+		claim->privileged = claim->granted = true;
+	else if (a->registrar != NULL) {
 		claim->privileged |= claim_gets_privilege(a, a->registrar,
 		    claim);
-	else if (!known && all->loading) {
+		claim->granted = acl_writes_all(a->registrar, ACL_SERVICE);
+	} else if (!known && all->loading) {
 		claim->unverified = true;
 		all->verify_at = 0;
 	}
 	claim->unverified &= !claim->privileged;
+	claim->granted &= claim->privileged;
+	if (claim->granted && !had_grant)
+		end_privileges(all, claim);
 	if (!known && !claim->unverified)
 		claims_displace(a, claim);
 	claim_insert(all, claim);
@@ -343,6 +381,7 @@ enter(struct agent *a, struct claimant *c, struct claimant **slot,
 		mesh_claims_release(a, slot);
 		return;
 	}
+	c->from_api = source == AGENT_REMOTE;
 	c->version = ++all->changes;
 	c->order = old != NULL ? old->order : c->version;
 	for (size_t i = 0; i < c->claims.n; i++)
@@ -371,6 +410,7 @@ mesh_claims_release(struct agent *a, struct claimant **claimant)
 		return;
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim_remove(all, &c->claims.item[i]);
+		end_grant(all, &c->claims.item[i]);
 		retire(all, &c->claims.item[i]);
 	}
 	TAILQ_REMOVE(&all->current, c, entry);

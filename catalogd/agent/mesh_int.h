@@ -48,7 +48,8 @@ enum claim_trait {
 	TRAIT_RETURNING = 1 << 12,
 	TRAIT_NAMED = 1 << 13,
 	TRAIT_SERVED = 1 << 14,
-	TRAIT_SCOPE = 1 << 15		/* times enum listen_scope */
+	TRAIT_GRANTED = 1 << 15,
+	TRAIT_SCOPE = 1 << 16		/* times enum listen_scope */
 };
 
 #define TRAIT_NOT_IN_FORCE	(TRAIT_FORMER | TRAIT_RECALLED)
@@ -63,6 +64,8 @@ struct claim {
 	enum claim_kind		 kind;
 	bool			 named;		/* a host name: not loopback */
 	bool			 privileged;
+	/* Its privilege is not just renewed or shared by a service's token. */
+	bool			 granted;
 	/* It is stored but not recorded, and its token has to be resolved. */
 	bool			 unverified;
 	bool			 waiting;	/* proxyd may not bind it yet */
@@ -91,6 +94,7 @@ struct claimant {
 	uint64_t		 cost;		/* 0: it is no sidecar */
 	uint64_t		 nports;	/* its claims for Ports */
 	uint64_t		 order, version;
+	bool			 from_api;
 	bool			 served;	/* by proxyd */
 	bool			 charged;	/* it fits into the budget */
 };

@@ -9,7 +9,8 @@
 #include "catalogd/agent/mesh_int.h"
 
 #define WAITING		"waiting"	/* the life of a claim that waits */
-#define PRIVILEGED	"privileged"
+#define GRANTED		"privileged"
+#define RENEWED		"renewed"	/* privileged, but not granted */
 
 static const char *const lives[] = {
 	[CLAIMANT_CURRENT] = "current", [CLAIMANT_RESERVED] = "reserved",
@@ -30,7 +31,8 @@ record_claimant(const struct claimant *c, struct strs *lines)
 		if (!claim->unverified)
 			xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
 			    claim->waiting ? WAITING : lives[c->life],
-			    claim->privileged ? PRIVILEGED : "plain",
+			    claim->granted ? GRANTED :
+			    claim->privileged ? RENEWED : "plain",
 			    kinds[__builtin_ctz(claim->kind)],
 			    claim->named ? "~" : "", claim->address, c->owner);
 	}
@@ -86,7 +88,9 @@ recall_line(struct mesh_claims *all, char *line)
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
 	claim->named = named;
 	claim->waiting = claim->postponed = life == CLAIMANT_RECALLED;
-	claim->privileged = strcmp(word[AUTHORITY], PRIVILEGED) == 0;
+	claim->granted = strcmp(word[AUTHORITY], GRANTED) == 0;
+	claim->privileged = claim->granted ||
+	    strcmp(word[AUTHORITY], RENEWED) == 0;
 	claims_add_ended(all, c);
 }
 

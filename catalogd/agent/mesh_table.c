@@ -55,6 +55,7 @@ traits_of(const struct claim *claim)
 
 	return claim->kind | lives[claim->of->life] |
 	    (claim->privileged ? 0 : TRAIT_PLAIN) |
+	    (claim->granted ? TRAIT_GRANTED : 0) |
 	    (claim->waiting ? TRAIT_WAITING : 0) |
 	    (claim->returning ? TRAIT_RETURNING : 0) |
 	    (claim->named ? TRAIT_NAMED : 0) |
