@@ -198,8 +198,7 @@ admit_request(const struct request *r, const struct claim *claim)
 	if (claim->named || claim_is_agents_own(r->agent, claim) ||
 	    (registered != NULL && registered->privileged) ||
 	    (upstream != NULL && upstream->privileged) ||
-	    find_own(r, *claim, CLAIM_TARGET, claim->address) != NULL ||
-	    claim_gets_privilege(r->agent, r->acl, claim))
+	    find_own(r, *claim, CLAIM_TARGET, claim->address) != NULL)
 		return 0;
 	return refuse_rivals(r, claim, claim_request_rivals(claim));
 }
@@ -225,7 +224,7 @@ conflicts(const struct request *r, const struct claim *other,
 	case CLAIM_TARGET:
 		return !claim->named;
 	default:
-		return !other->privileged && listen_is_loopback(&other->at);
+		return !other->granted && listen_is_loopback(&other->at);
 	}
 }
 

@@ -50,26 +50,22 @@ next_privileged(const struct mesh_claims *all, const struct claim *claim,
 	    TRAIT_NOT_IN_FORCE | TRAIT_WAITING | TRAIT_PLAIN, previous);
 }
 
-/* A token that may write a privileged owner of a port could act as that. */
-bool
-claim_gets_privilege(const struct agent *a, const struct acl *acl,
-    const struct claim *claim)
+/*
+ * Returns true if the owner's token may take over the privilege of this claim.
+ * A file that shares a port keeps its privilege to itself, so that removing the
+ * file hands the port over.  After a restart, each claim has its own record.
+ */
+static bool
+passes_privilege(const struct mesh_claims *all, const struct claim *claim)
 {
-	struct claim *other = NULL;
-
-	if (acl_writes_all(acl, ACL_SERVICE))
-		return true;
-	while ((other = next_privileged(a->claims, claim,
-	    CLAIM_APPLICATION | CLAIM_UPSTREAM, other)) != NULL)
-		if (includes(other, claim) &&
-		    claim_may_write(a, acl, other->of->owner))
-			return true;
-	return false;
+	return claim->privileged && (claim->of->from_api ||
+	    (claim->of->life != CLAIMANT_RECALLED && claim_search(all, claim,
+	    TRAIT_PLAIN | TRAIT_FORMER | CLAIM_CHECKED, NULL) == NULL));
 }
 
 /*
- * Takes the privilege from the rivals that have only renewed or shared one.  A
- * token could otherwise keep a port that an administrator has handed over.
+ * Takes the privilege from the rivals that have only taken one over.  A token
+ * could otherwise keep a port that an administrator has handed over.
  */
 static void
 end_privileges(struct mesh_claims *all, const struct claim *claim)
@@ -104,16 +100,16 @@ verify(struct agent *a, struct claim *claim)
 	const struct acl	*acl;
 	enum rights_found	 found;
 
-	if (!a->cat.acl.enabled || a->ops.token == NULL ||
-	    (str_empty(secret) && !a->claims->recalled))
-		claim->privileged = claim->granted = true;
-	else if ((found = a->ops.token(str_or(secret, ""), &acl, a->ops.arg)) ==
-	    RIGHTS_ASKING)
-		return false;
-	else if (found == RIGHTS_KNOWN) {
-		claim->privileged = claim_gets_privilege(a, acl, claim);
-		claim->granted = acl_writes_all(acl, ACL_SERVICE);
-	}
+	if (a->cat.acl.enabled && a->ops.token != NULL &&
+	    (!str_empty(secret) || a->claims->recalled)) {
+		found = a->ops.token(str_or(secret, ""), &acl, a->ops.arg);
+		if (found == RIGHTS_ASKING)
+			return false;
+		claim->granted = found == RIGHTS_KNOWN &&
+		    acl_writes_all(acl, ACL_SERVICE);
+	} else
+		claim->granted = true;
+	claim->privileged |= claim->granted;
 	claim->unverified = false;
 	claim_changed(a->claims, claim);
 	a->claims->changes++;
@@ -192,23 +188,6 @@ has_lost(const struct mesh_claims *all, const struct claim *claim)
 	return false;
 }
 
-/* A file that leaves a shared port takes the privileges of its token along. */
-static void
-end_grant(struct mesh_claims *all, const struct claim *claim)
-{
-	char		 none[] = "";
-	struct claimant	 nobody = { .owner = none };
-	struct claim	 key = *claim, *same = NULL;
-
-	if (!claim->granted || !has_lost(all, claim))
-		return;
-	while ((same = claim_next_same(all, claim, same)) != NULL)
-		if (same->granted && same->of->life == CLAIMANT_CURRENT)
-			return;
-	key.of = &nobody;
-	end_privileges(all, &key);
-}
-
 /* Remembers a claim that is no longer in the table. */
 static void
 retire(struct mesh_claims *all, const struct claim *claim)
@@ -223,6 +202,7 @@ retire(struct mesh_claims *all, const struct claim *claim)
 		    (!same->waiting || same->returning))
 			return;
 	c = claimant_new(claim->of->owner);
+	c->from_api = claim->of->from_api;
 	c->life = has_lost(all, claim) ? CLAIMANT_FORMER : CLAIMANT_RESERVED;
 	copy = claimant_add(c, claim->address, claim->kind);
 	copy->named = claim->named;
@@ -299,23 +279,24 @@ claims_displace(struct agent *a, const struct claim *claim)
 /*
  * Takes over what the owner has had at this address, and returns false if that
  * is nothing.  The privilege of another registration passes only on a port that
- * is shared, so that a token cannot keep it for a later conflict.
+ * is shared, so that a token cannot keep it for a later conflict.  Sets *granted
+ * if one of those claims was granted.
  */
 static bool
-inherit(struct mesh_claims *all, struct claim *claim)
+inherit(struct mesh_claims *all, struct claim *claim, bool *granted)
 {
 	struct claim	*same, *next;
-	bool		 found = false, privileged = false, granted = false;
+	bool		 found = false, privileged = false;
 
 	for (same = claim_next_same(all, claim, NULL); same != NULL;
 	    same = next) {
 		next = claim_next_same(all, claim, same);
 		found = true;
-		privileged |= same->privileged;
-		granted |= same->granted;
+		privileged |= passes_privilege(all, same);
+		*granted |= same->granted;
 		claim->postponed |= same->postponed;
 		if (same->of->life == CLAIMANT_RECALLED)
-			claim->privileged |= same->privileged;
+			claim->privileged |= passes_privilege(all, same);
 		if (same->of->life == CLAIMANT_RECALLED ||
 		    same->of->life == CLAIMANT_RESERVED)
 			claim->returning |= claim->waiting && !same->waiting;
@@ -325,7 +306,6 @@ inherit(struct mesh_claims *all, struct claim *claim)
 	}
 	if (privileged && !claim->privileged)
 		claim->privileged = is_contested(all, claim);
-	claim->granted = granted && claim->privileged;
 	return found;
 }
 
@@ -335,32 +315,30 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 {
 	struct mesh_claims	*all = a->claims;
 	const struct claim	*was;
-	bool			 known = true, had_grant;
+	bool			 known = true, had_grant = false;
 
 	if (old != NULL &&
 	    (was = claimant_find(old, claim->address, claim->kind)) != NULL &&
 	    was->named == claim->named) {
-		claim->privileged = was->privileged;
-		claim->granted = was->granted;
+		had_grant = was->granted;
+		claim->granted = had_grant && a->registrar == NULL;
+		claim->privileged = claim->granted ||
+		    passes_privilege(all, was);
 		claim->unverified = was->unverified && a->registrar == NULL;
 		claim->returning = was->returning;
 		claim->postponed = was->postponed;
 		claim->waiting &= was->waiting || !old->served;
 	} else
-		known = inherit(all, claim);
-	had_grant = claim->granted;
-	if (source != AGENT_REMOTE)
+		known = inherit(all, claim, &had_grant);
+	if (source != AGENT_REMOTE || (a->registrar != NULL &&
+	    acl_writes_all(a->registrar, ACL_SERVICE)))
 		claim->privileged = claim->granted = true;
-	else if (a->registrar != NULL) {
-		claim->privileged |= claim_gets_privilege(a, a->registrar,
-		    claim);
-		claim->granted = acl_writes_all(a->registrar, ACL_SERVICE);
-	} else if (!known && all->loading) {
+	else if (a->registrar == NULL && all->loading &&
+	    (!known || had_grant)) {
 		claim->unverified = true;
 		all->verify_at = 0;
 	}
-	claim->unverified &= !claim->privileged;
-	claim->granted &= claim->privileged;
+	claim->unverified &= !claim->granted;
 	if (claim->granted && !had_grant)
 		end_privileges(all, claim);
 	if (!known && !claim->unverified)
@@ -410,7 +388,6 @@ mesh_claims_release(struct agent *a, struct claimant **claimant)
 		return;
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim_remove(all, &c->claims.item[i]);
-		end_grant(all, &c->claims.item[i]);
 		retire(all, &c->claims.item[i]);
 	}
 	TAILQ_REMOVE(&all->current, c, entry);

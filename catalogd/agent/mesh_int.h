@@ -64,9 +64,9 @@ struct claim {
 	enum claim_kind		 kind;
 	bool			 named;		/* a host name: not loopback */
 	bool			 privileged;
-	/* Its privilege is not just renewed or shared by a service's token. */
+	/* The privilege is its own, and not taken over by a service's token. */
 	bool			 granted;
-	/* It is stored but not recorded, and its token has to be resolved. */
+	/* It is stored, and its privilege depends on an unresolved token. */
 	bool			 unverified;
 	bool			 waiting;	/* proxyd may not bind it yet */
 	bool			 returning;	/* it was held before */
@@ -178,9 +178,6 @@ struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
 
 bool claim_may_write(const struct agent *, const struct acl *,
     const char *owner);
-/* Returns true if a new claim by this token would be privileged. */
-bool claim_gets_privilege(const struct agent *, const struct acl *,
-    const struct claim *);
 /* Takes a claimant that has one claim and is not current. */
 void claims_add_ended(struct mesh_claims *, struct claimant *);
 /* Removes the ended claims of rivals that this claim takes the port from. */

@@ -9,30 +9,40 @@
 #include "catalogd/agent/mesh_int.h"
 
 #define WAITING		"waiting"	/* the life of a claim that waits */
-#define GRANTED		"privileged"
-#define RENEWED		"renewed"	/* privileged, but not granted */
 
 static const char *const lives[] = {
 	[CLAIMANT_CURRENT] = "current", [CLAIMANT_RESERVED] = "reserved",
 	[CLAIMANT_FORMER] = "former", [CLAIMANT_RECALLED] = WAITING
+};
+enum authority { PLAIN, RENEWED, ADMINISTRATOR, FILE_OR_CONTAINER };
+static const char *const authorities[] = {
+	"plain", "renewed", "privileged", "file"
 };
 /* By the bit of enum claim_kind. */
 static const char *const kinds[] = {
 	"public", "upstream", "registered", "target", "probed", "requested"
 };
 
+static enum authority
+authority_of(const struct claim *claim)
+{
+	if (!claim->granted)
+		return claim->privileged ? RENEWED : PLAIN;
+	return claim->of->from_api ? ADMINISTRATOR : FILE_OR_CONTAINER;
+}
+
+/* After an upgrade, a claim is recorded once its token has been resolved. */
 static void
-record_claimant(const struct claimant *c, struct strs *lines)
+record_claimant(const struct claimant *c, bool recalled, struct strs *lines)
 {
 	const struct claim *claim;
 
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
-		if (!claim->unverified)
+		if (!claim->unverified || recalled)
 			xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
 			    claim->waiting ? WAITING : lives[c->life],
-			    claim->granted ? GRANTED :
-			    claim->privileged ? RENEWED : "plain",
+			    authorities[authority_of(claim)],
 			    kinds[__builtin_ctz(claim->kind)],
 			    claim->named ? "~" : "", claim->address, c->owner);
 	}
@@ -46,9 +56,9 @@ mesh_claims_record(const struct agent *a, struct strs *lines)
 	if (a->claims == NULL)
 		return;
 	TAILQ_FOREACH(c, &a->claims->ended, entry)
-		record_claimant(c, lines);
+		record_claimant(c, a->claims->recalled, lines);
 	TAILQ_FOREACH(c, &a->claims->current, entry)
-		record_claimant(c, lines);
+		record_claimant(c, a->claims->recalled, lines);
 }
 
 /* Returns the index of the word, or -1. */
@@ -69,13 +79,15 @@ recall_line(struct mesh_claims *all, char *line)
 	struct claimant	*c;
 	struct claim	*claim;
 	char		*word[NWORDS];
-	int		 life, kind;
+	int		 life, kind, by;
 	bool		 named;
 
 	for (size_t i = 0; i < NWORDS; i++)
 		word[i] = strsep(&line, " ");
 	if (line == NULL ||
 	    (life = find_word(lives, NELEM(lives), word[LIFE])) == -1 ||
+	    (by = find_word(authorities, NELEM(authorities),
+	    word[AUTHORITY])) == -1 ||
 	    (kind = find_word(kinds, NELEM(kinds), word[KIND])) == -1)
 		return;
 	c = claimant_new(line);
@@ -88,9 +100,9 @@ recall_line(struct mesh_claims *all, char *line)
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
 	claim->named = named;
 	claim->waiting = claim->postponed = life == CLAIMANT_RECALLED;
-	claim->granted = strcmp(word[AUTHORITY], GRANTED) == 0;
-	claim->privileged = claim->granted ||
-	    strcmp(word[AUTHORITY], RENEWED) == 0;
+	claim->privileged = by != PLAIN;
+	claim->granted = by >= ADMINISTRATOR;
+	c->from_api = by != FILE_OR_CONTAINER;
 	claims_add_ended(all, c);
 }
 
