@@ -128,7 +128,7 @@ struct copy {
 
 /*
  * A stored value only decides whether a write changes the key.  One byte more
- * than the longest value that is written is enough to tell.
+ * than the longest value that is written is enough for that.
  */
 static void
 copy_key(struct copy *c, const struct dir_entry *e, size_t written)

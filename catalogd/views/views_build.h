@@ -8,7 +8,7 @@
 
 /*
  * The parts of two responses that views use.  Decoding skips the rest, whose
- * size is up to whoever registers a service.
+ * size depends on the registered services.
  */
 #define NODE_PART(F, T)							\
 	F(T, PTR, node, node, "Node", 0, NULL)
