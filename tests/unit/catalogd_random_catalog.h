@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/core/state.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "tests/unit/catalogd_acl_stage.h"
@@ -98,7 +99,24 @@ random_service(struct rng *rng)
 	return text;
 }
 
-/* The server rejects some of these, which must then cause no event. */
+/* Returns true if the result of random_service() gives its ID another name. */
+static inline bool
+renames_instance(struct stage *t, const char *node, const char *service)
+{
+	const struct node_service	*old;
+	char				 id[16], name[16];
+
+	ck_assert_int_eq(sscanf(service, "{'ID':'%15[^']','Service':'%15[^']'",
+	    id, name), 2);
+	old = store_service(t->w.srv->store, node, id);
+	return old != NULL && strcmp(old->service, name) != 0;
+}
+
+/*
+ * The server rejects some of these, which must then cause no event.  Each is at
+ * most one log entry, so that a test can read every state.  An instance is
+ * therefore renamed by a transaction: a registration would deregister it first.
+ */
 static inline void
 random_write(struct stage *t, struct rng *rng)
 {
@@ -136,6 +154,11 @@ random_write(struct stage *t, struct rng *rng)
 		    node, id, PICK(rng, nodes), service));
 		break;
 	default:
+		if (renames_instance(t, node, service)) {
+			write_json(t, &TXN, json_of("'Ops':[{'Service':{'Verb':"
+			    "'set','Node':'%s','Service':%s}}]", node, service));
+			break;
+		}
 		write_json(t, &REGISTER, json_of("'Node':'%s','Address':'a%u',"
 		    "'NodeMeta':{'rack':'r%u'},'Service':%s", node, n / 2,
 		    n % 2, service));
