@@ -3,7 +3,7 @@
  *
  * Where secondaries are configured, every name on the list is watched, and
  * views become records (zone.h).  The zone is complete once each name's view
- * was here; until then transfers are SERVFAIL, and no serial is said.  A name
+ * was here; until then transfers are SERVFAIL, and it has no serial.  A name
  * whose view is too large to load has no records.
  *
  * The serial is the time in seconds, or one more than the last: there is one

@@ -64,8 +64,8 @@ passes_privilege(const struct mesh_claims *all, const struct claim *claim)
 }
 
 /*
- * Takes the privilege from the rivals that have only taken one over.  A token
- * could otherwise keep a port that an administrator has handed over.
+ * Ends the privilege of each rival that has it by renewal and not by a grant.  A
+ * token could otherwise keep a port that an administrator has handed over.
  */
 static void
 end_privileges(struct mesh_claims *all, const struct claim *claim)
@@ -447,7 +447,7 @@ mesh_claims_update_check(struct agent *a, struct local_check *check)
 	enter(a, c, &check->claimant, check->source);
 }
 
-/* Another service can have taken the port while the check's result was on its way. */
+/* Another service may have taken the port since the check connected. */
 static bool
 may_claim_reached(const struct mesh_claims *all, const struct claim *claim)
 {
