@@ -189,6 +189,7 @@ $(1): $(1).o $(call helpers,$(call folder,$(1))) $(call libs,$(call folder,$(1))
 	$$(CC) $$(LDFLAGS_ALL) -o $$@ $$(filter %.o,$$^) $(call libs,$(call folder,$(1))) $(LIBS_$(call folder,$(1))) $(LIBS_common) $(LIBS_check)
 endef
 $(foreach t,$(UNIT),$(eval $(call test_rules,$(t))))
+$(BUILD)/tests/unit/catalogd_mesh_owners_test: $(BUILD)/checkd/mesh_guard.o
 $(BUILD)/tests/unit/catalogd%.o $(BUILD)/tests/fuzz/catalogd%.o: CFLAGS_tests = $(RAFT_CFLAGS)
 # Optimizing the tests' own code would take longer than it saves.
 $(BUILD)/tests/unit/%.o: CFLAGS_ALL += -O0 -U_FORTIFY_SOURCE

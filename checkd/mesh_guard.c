@@ -106,14 +106,15 @@ add_foreign(struct ranks *ranks, const struct guarded *entry)
 
 /*
  * Any token can aim a check at a listener, or register a port as a virtual
- * host, so these give no rank unless they are privileged.
+ * host, so these give no rank unless they are privileged.  A reservation only
+ * keeps other services out.
  */
 static void
 add_own(struct ranks *ranks, const struct guarded *entry, bool sends)
 {
 	const struct mesh_port *port = entry->port;
 
-	if (port->use == MESH_PORT_PUBLIC ||
+	if (port->reserved || port->use == MESH_PORT_PUBLIC ||
 	    (port->use == MESH_PORT_PROBED && sends))
 		return;
 	if (port->use == MESH_PORT_LISTENER ||

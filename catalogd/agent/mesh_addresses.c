@@ -234,10 +234,12 @@ claim_kind_of_check(const struct check_def *def, bool of_service)
 
 /* Every host can reach a network address, so only a sidecar closes one. */
 unsigned
-claim_request_rivals(const struct claim *claim)
+claim_check_rivals(const struct claim *claim)
 {
-	return listen_is_loopback(&claim->at) ?
-	    CLAIM_APPLICATION | CLAIM_REQUESTED : CLAIM_TARGET;
+	if (claim->kind == CLAIM_PROBED)
+		return CLAIM_LISTENER;
+	return CLAIM_LISTENER | (listen_is_loopback(&claim->at) ?
+	    CLAIM_APPLICATION | CLAIM_REQUESTED : CLAIM_TARGET);
 }
 
 /* Any other address is claimed once a run has shown that it is local. */

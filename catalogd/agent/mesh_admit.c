@@ -30,7 +30,7 @@ static int
 refuse(const struct request *r, const struct claim *claim,
     const struct claimant *rival, bool sharable)
 {
-	const char	*action = claim->kind == CLAIM_REQUESTED ?
+	const char	*action = (claim->kind & CLAIM_CHECKED) != 0 ?
 			    "the check cannot connect to" :
 			    claim->kind == CLAIM_TARGET ?
 			    "the sidecar cannot connect to" :
@@ -57,13 +57,13 @@ refuse(const struct request *r, const struct claim *claim,
 static bool
 is_sharable(const struct claim *claim, const struct claim *other)
 {
-	return (other->kind & CLAIM_LISTENER) == 0 ||
+	return (other->kind & CLAIM_LISTENER) == 0 || other->waiting ||
 	    other->of->life == CLAIMANT_RESERVED ||
-	    (!other->of->served && (claim->kind == CLAIM_TARGET ||
+	    (!other->of->served && ((claim->kind & CLAIM_LISTENER) == 0 ||
 	    !claim->of->served));
 }
 
-/* Refuses a claim that has a rival of one of the kinds. */
+/* Refuses a claim that has a rival of one of the kinds, even one that waits. */
 static int
 refuse_rivals(const struct request *r, const struct claim *claim,
     unsigned kinds)
@@ -71,8 +71,8 @@ refuse_rivals(const struct request *r, const struct claim *claim,
 	struct claim	*other = NULL, *next;
 	bool		 sharable;
 
-	while ((other = claim_next_rival(r->agent->claims, claim, kinds,
-	    other)) != NULL) {
+	while ((other = claim_search(r->agent->claims, claim,
+	    TRAIT_OTHER_KINDS(kinds) | TRAIT_NOT_IN_FORCE, other)) != NULL) {
 		while (other->of == r->old &&
 		    (next = claim_next_in_group(claim, other)) != NULL)
 			other = next;
@@ -98,7 +98,7 @@ may_bind(const struct request *r, const struct claim *claim)
 	return claim->kind != CLAIM_UPSTREAM ||
 	    listen_is_loopback(&claim->at) ||
 	    (!a->cat.serve_sidecars && !a->cat.external_checks) ||
-	    acl_writes_all(r->acl, ACL_SERVICE) ||
+	    claim->of->privileged ||
 	    acl_allows(r->acl, ACL_AGENT, MAY_WRITE, a->conf.node_name);
 }
 
@@ -170,37 +170,26 @@ admit_target(const struct request *r, const struct claim *claim)
 	    CLAIM_APPLICATION | CLAIM_REQUESTED | CLAIM_UPSTREAM);
 }
 
-/* Returns the owner's claim of that kind on that address, or NULL. */
-static const struct claim *
-find_own(const struct request *r, struct claim key, enum claim_kind kind,
-    char *address)
-{
-	key.kind = kind;
-	key.address = address;
-	(void)listen_entry_parse(&key.at, address);
-	return claim_find_same(r->agent->claims, &key);
-}
-
 /*
  * checkd lets every service with such a claim send data to the address.  A
- * sidecar or a privileged claim has that access already.  Any service may check
- * the agent itself.
+ * sidecar has that access already, and any service may check the agent itself.
+ * checkd decides about a public port, which another program may have, and about
+ * an address that may be on another host.
  */
 static int
-admit_request(const struct request *r, const struct claim *claim)
+admit_check(const struct request *r, const struct claim *claim)
 {
-	const struct claim	*registered, *upstream;
-	char			 any[sizeof("[::]:65535")];
+	struct claim	target = *claim;
+	unsigned	rivals = claim_check_rivals(claim) & ~CLAIM_PUBLIC;
 
-	snprintf(any, sizeof(any), "[::]:%u", claim->at.port);
-	registered = find_own(r, *claim, CLAIM_REGISTERED, any);
-	upstream = find_own(r, *claim, CLAIM_UPSTREAM, claim->address);
-	if (claim->named || claim_is_agents_own(r->agent, claim) ||
-	    (registered != NULL && registered->privileged) ||
-	    (upstream != NULL && upstream->privileged) ||
-	    find_own(r, *claim, CLAIM_TARGET, claim->address) != NULL)
+	target.kind = CLAIM_TARGET;
+	if (claim->named || claim->of->privileged ||
+	    claim_is_agents_own(r->agent, claim) ||
+	    claim_find_same(r->agent->claims, &target) != NULL)
 		return 0;
-	return refuse_rivals(r, claim, claim_request_rivals(claim));
+	if (!listen_is_loopback(&claim->at) || claim->kind == CLAIM_REGISTERED)
+		rivals &= ~CLAIM_UPSTREAM;
+	return refuse_rivals(r, claim, rivals);
 }
 
 /*
@@ -224,7 +213,7 @@ conflicts(const struct request *r, const struct claim *other,
 	case CLAIM_TARGET:
 		return !claim->named;
 	default:
-		return !other->granted && listen_is_loopback(&other->at);
+		return !other->of->privileged && listen_is_loopback(&other->at);
 	}
 }
 
@@ -239,7 +228,7 @@ admit_registered(const struct request *r, const struct claim *claim)
 		if (conflicts(r, other, claim) &&
 		    !claim_may_write(r->agent, r->acl, other->of->owner))
 			return refuse(r, claim, other->of, true);
-	return listen_is_loopback(&claim->at) ? admit_request(r, claim) : 0;
+	return listen_is_loopback(&claim->at) ? admit_check(r, claim) : 0;
 }
 
 static int
@@ -253,7 +242,7 @@ admit_address(const struct request *r, const struct claim *claim)
 		return admit_target(r, claim);
 	if (claim->kind == CLAIM_REGISTERED)
 		return admit_registered(r, claim);
-	return claim->kind == CLAIM_REQUESTED ? admit_request(r, claim) : 0;
+	return admit_check(r, claim);
 }
 
 /* One connection to such a sidecar would cause others without end. */
@@ -365,6 +354,7 @@ admit(const struct request *r, struct claimant *c)
 {
 	int rc;
 
+	c->privileged = acl_writes_all(r->acl, ACL_SERVICE);
 	rc = admit_cost(r->agent->claims, c, claimant_predecessor(r->old, c),
 	    r->err);
 	if (rc == 0)
@@ -477,6 +467,7 @@ mesh_claims_admit_port(struct agent *a, const struct service_def *sidecar,
 	service_def_resolve(sidecar, &svc);
 	svc.port = port;
 	c = claimant_new(agent_owner_of(&svc));
+	c->privileged = true;	/* any equal claim of the owner counts */
 	claimant_add_service(a, c, &svc);
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];

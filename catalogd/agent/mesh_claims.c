@@ -34,57 +34,20 @@ claim_may_write(const struct agent *a, const struct acl *acl, const char *owner)
 	    acl_allows(acl, ACL_SERVICE, MAY_WRITE, owner);
 }
 
-/* Returns true if the first claim has every address of the second. */
-static bool
-includes(const struct claim *a, const struct claim *b)
-{
-	return (!a->named || b->named) && listen_includes(&a->at, &b->at);
-}
-
-/* Like claim_next_rival(), but the rival is privileged. */
-static struct claim *
-next_privileged(const struct mesh_claims *all, const struct claim *claim,
-    unsigned kinds, struct claim *previous)
-{
-	return claim_search(all, claim, TRAIT_OTHER_KINDS(kinds) |
-	    TRAIT_NOT_IN_FORCE | TRAIT_WAITING | TRAIT_PLAIN, previous);
-}
-
 /*
- * Returns true if the owner's token may take over the privilege of this claim.
- * A file that shares a port keeps its privilege to itself, so that removing the
- * file hands the port over.  After a restart, each claim has its own record.
+ * Returns whether a registration is privileged.  old is its claimant so far, or
+ * NULL.  Only a request changes the privilege of an API registration.
  */
 static bool
-passes_privilege(const struct mesh_claims *all, const struct claim *claim)
+is_privileged(const struct agent *a, const struct claimant *c,
+    const struct claimant *old, enum agent_source source)
 {
-	return claim->privileged && (claim->of->from_api ||
-	    (claim->of->life != CLAIMANT_RECALLED && claim_search(all, claim,
-	    TRAIT_PLAIN | TRAIT_FORMER | CLAIM_CHECKED, NULL) == NULL));
-}
-
-/*
- * Ends the privilege of each rival that has it by renewal and not by a grant.  A
- * token could otherwise keep a port that an administrator has handed over.
- */
-static void
-end_privileges(struct mesh_claims *all, const struct claim *claim)
-{
-	struct claim *other;
-
-	while ((claim->kind & CLAIM_CHECKED) == 0 && (other = claim_search(all,
-	    claim, TRAIT_PLAIN | TRAIT_GRANTED, NULL)) != NULL) {
-		other->privileged = false;
-		claim_changed(all, other);
-		all->unsettled = true;
-	}
-}
-
-/* Returns true if a rival exists, even one that waits or may return. */
-static bool
-is_contested(const struct mesh_claims *all, const struct claim *claim)
-{
-	return claim_search(all, claim, 0, NULL) != NULL;
+	if (source != AGENT_REMOTE)
+		return true;
+	if (a->registrar != NULL)
+		return acl_writes_all(a->registrar, ACL_SERVICE);
+	return old != NULL ? old->privileged :
+	    claimant_was_privileged(a->claims, c);
 }
 
 /*
@@ -92,9 +55,8 @@ is_contested(const struct mesh_claims *all, const struct claim *claim)
  * but so do users of the default token, so only an upgrade presumes root.
  */
 static bool
-verify(struct agent *a, struct claim *claim)
+verify(struct agent *a, struct claimant *c)
 {
-	const struct claimant	*c = claim->of;
 	const char		*secret = c->service != NULL ?
 				    c->service->token : c->check->token;
 	const struct acl	*acl;
@@ -105,13 +67,13 @@ verify(struct agent *a, struct claim *claim)
 		found = a->ops.token(str_or(secret, ""), &acl, a->ops.arg);
 		if (found == RIGHTS_ASKING)
 			return false;
-		claim->granted = found == RIGHTS_KNOWN &&
+		c->privileged = found == RIGHTS_KNOWN &&
 		    acl_writes_all(acl, ACL_SERVICE);
 	} else
-		claim->granted = true;
-	claim->privileged |= claim->granted;
-	claim->unverified = false;
-	claim_changed(a->claims, claim);
+		c->privileged = true;
+	c->unverified = false;
+	for (size_t i = 0; i < c->claims.n; i++)
+		claim_changed(a->claims, &c->claims.item[i]);
 	a->claims->changes++;
 	return true;
 }
@@ -123,10 +85,8 @@ verify_all(struct agent *a, uint64_t now)
 
 	a->claims->verify_at = AGENT_NEVER;
 	TAILQ_FOREACH(c, &a->claims->current, entry)
-		for (size_t i = 0; i < c->claims.n; i++)
-			if (c->claims.item[i].unverified &&
-			    !verify(a, &c->claims.item[i]))
-				a->claims->verify_at = now + VERIFY_MS;
+		if (c->unverified && !verify(a, c))
+			a->claims->verify_at = now + VERIFY_MS;
 }
 
 /* ---- claims that have ended ---- */
@@ -170,20 +130,26 @@ claims_add_ended(struct mesh_claims *all, struct claimant *c)
 	evict_ended(all);
 }
 
+/* Returns true if the first claim has every address of the second. */
+static bool
+includes(const struct claim *a, const struct claim *b)
+{
+	return (!a->named || b->named) && listen_includes(&a->at, &b->at);
+}
+
 /*
- * Returns true if the port has gone to a privileged claim.  A file or container
- * that shares a port needs no reservation, because it returns with privilege.
+ * Returns true if the port has gone to a privileged claim.  A privileged claim
+ * that shares a port needs no reservation, because the other one protects it.
  */
 static bool
 has_lost(const struct mesh_claims *all, const struct claim *claim)
 {
-	struct claim *other = NULL;
+	const unsigned	 without = TRAIT_NOT_IN_FORCE | TRAIT_WAITING |
+			    TRAIT_PLAIN | CLAIM_CHECKED;
+	struct claim	*other = NULL;
 
-	if (claim->privileged && claim->of->from_api)
-		return false;
-	while ((other = next_privileged(all, claim,
-	    CLAIM_APPLICATION | CLAIM_LISTENER, other)) != NULL)
-		if (!claim->privileged || includes(other, claim))
+	while ((other = claim_search(all, claim, without, other)) != NULL)
+		if (!claim->of->privileged || includes(other, claim))
 			return true;
 	return false;
 }
@@ -192,33 +158,38 @@ has_lost(const struct mesh_claims *all, const struct claim *claim)
 static void
 retire(struct mesh_claims *all, const struct claim *claim)
 {
+	const bool	 privileged = claim->of->privileged;
 	struct claimant	*c;
-	struct claim	*copy, *same = NULL;
+	struct claim	*same = NULL;
+	bool		 lost;
 
 	if (claim->waiting || claim->overruled)
 		return;
 	while ((same = claim_next_same(all, claim, same)) != NULL)
-		if (same->of->life != CLAIMANT_RECALLED &&
+		if (same->of->privileged == privileged &&
+		    same->of->life != CLAIMANT_RECALLED &&
 		    (!same->waiting || same->returning))
 			return;
+	if ((lost = has_lost(all, claim)) && privileged)
+		return;
 	c = claimant_new(claim->of->owner);
-	c->from_api = claim->of->from_api;
-	c->life = has_lost(all, claim) ? CLAIMANT_FORMER : CLAIMANT_RESERVED;
-	copy = claimant_add(c, claim->address, claim->kind);
-	copy->named = claim->named;
-	copy->privileged = claim->privileged && c->life == CLAIMANT_RESERVED;
-	copy->granted = claim->granted && copy->privileged;
+	c->privileged = privileged;
+	c->life = lost ? CLAIMANT_FORMER : CLAIMANT_RESERVED;
+	claimant_add(c, claim->address, claim->kind)->named = claim->named;
 	claims_add_ended(all, c);
 }
 
-/* A listener cannot return to a port that another service has begun to use. */
+/*
+ * A listener cannot return to a port that another service has begun to use.  A
+ * privileged registration needs no former claim to return.
+ */
 static void
 end_reservation(struct mesh_claims *all, struct claimant *c)
 {
 	struct claim *claim = &c->claims.item[0];
 
-	if ((claim->kind & CLAIM_LISTENER) != 0 && !claim->privileged &&
-	    claim_next_rival(all, claim, CLAIM_ANY, NULL) != NULL) {
+	if (c->privileged || ((claim->kind & CLAIM_LISTENER) != 0 &&
+	    claim_next_rival(all, claim, CLAIM_ANY, NULL) != NULL)) {
 		remove_ended(all, c);
 		return;
 	}
@@ -252,7 +223,7 @@ displaces(const struct agent *a, const struct claim *claim,
 {
 	if (ended->life != CLAIMANT_RESERVED)
 		return ended->life == CLAIMANT_FORMER;
-	return (claim->kind & CLAIM_CHECKED) == 0 && (claim->privileged ||
+	return (claim->kind & CLAIM_CHECKED) == 0 && (claim->of->privileged ||
 	    (a->registrar != NULL &&
 	    claim_may_write(a, a->registrar, ended->owner)));
 }
@@ -277,26 +248,22 @@ claims_displace(struct agent *a, const struct claim *claim)
 /* ---- changes ---- */
 
 /*
- * Takes over what the owner has had at this address, and returns false if that
- * is nothing.  The privilege of another registration passes only on a port that
- * is shared, so that a token cannot keep it for a later conflict.  Sets *granted
- * if one of those claims was granted.
+ * Takes the place of the owner's equal claims that have ended.  Returns false if
+ * the owner has no equal claim with the same privilege.
  */
 static bool
-inherit(struct mesh_claims *all, struct claim *claim, bool *granted)
+resume(struct mesh_claims *all, struct claim *claim)
 {
 	struct claim	*same, *next;
-	bool		 found = false, privileged = false;
+	bool		 found = false;
 
 	for (same = claim_next_same(all, claim, NULL); same != NULL;
 	    same = next) {
 		next = claim_next_same(all, claim, same);
+		if (same->of->privileged != claim->of->privileged)
+			continue;
 		found = true;
-		privileged |= passes_privilege(all, same);
-		*granted |= same->granted;
 		claim->postponed |= same->postponed;
-		if (same->of->life == CLAIMANT_RECALLED)
-			claim->privileged |= passes_privilege(all, same);
 		if (same->of->life == CLAIMANT_RECALLED ||
 		    same->of->life == CLAIMANT_RESERVED)
 			claim->returning |= claim->waiting && !same->waiting;
@@ -304,52 +271,34 @@ inherit(struct mesh_claims *all, struct claim *claim, bool *granted)
 		    same->of->life == CLAIMANT_RESERVED)
 			remove_ended(all, same->of);
 	}
-	if (privileged && !claim->privileged)
-		claim->privileged = is_contested(all, claim);
 	return found;
 }
 
 static void
-enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
-    enum agent_source source)
+enter_claim(struct agent *a, struct claim *claim, const struct claimant *old)
 {
 	struct mesh_claims	*all = a->claims;
 	const struct claim	*was;
-	bool			 known = true, had_grant = false;
+	bool			 known = resume(all, claim);
 
-	if (old != NULL &&
-	    (was = claimant_find(old, claim->address, claim->kind)) != NULL &&
+	if ((was = claimant_find(old, claim->address, claim->kind)) != NULL &&
 	    was->named == claim->named) {
-		had_grant = was->granted;
-		claim->granted = had_grant && a->registrar == NULL;
-		claim->privileged = claim->granted ||
-		    passes_privilege(all, was);
-		claim->unverified = was->unverified && a->registrar == NULL;
 		claim->returning = was->returning;
 		claim->postponed = was->postponed;
 		claim->waiting &= was->waiting || !old->served;
-	} else
-		known = inherit(all, claim, &had_grant);
-	if (source != AGENT_REMOTE || (a->registrar != NULL &&
-	    acl_writes_all(a->registrar, ACL_SERVICE)))
-		claim->privileged = claim->granted = true;
-	else if (a->registrar == NULL && all->loading &&
-	    (!known || had_grant)) {
-		claim->unverified = true;
-		all->verify_at = 0;
 	}
-	claim->unverified &= !claim->granted;
-	if (claim->granted && !had_grant)
-		end_privileges(all, claim);
-	if (!known && !claim->unverified)
+	if (all->loading && !claim->of->privileged &&
+	    (!known || !all->recalled)) {
+		claim->of->unverified = true;
+		all->verify_at = 0;
+	} else if (!known)
 		claims_displace(a, claim);
 	claim_insert(all, claim);
 }
 
 /* Replaces the claimant of a service or check. */
 static void
-enter(struct agent *a, struct claimant *c, struct claimant **slot,
-    enum agent_source source)
+enter(struct agent *a, struct claimant *c, struct claimant **slot)
 {
 	struct mesh_claims	*all = a->claims;
 	const struct claimant	*old = claimant_predecessor(*slot, c);
@@ -359,11 +308,12 @@ enter(struct agent *a, struct claimant *c, struct claimant **slot,
 		mesh_claims_release(a, slot);
 		return;
 	}
-	c->from_api = source == AGENT_REMOTE;
+	c->unverified = old != NULL && old->unverified && !c->privileged &&
+	    a->registrar == NULL;
 	c->version = ++all->changes;
 	c->order = old != NULL ? old->order : c->version;
 	for (size_t i = 0; i < c->claims.n; i++)
-		enter_claim(a, &c->claims.item[i], old, source);
+		enter_claim(a, &c->claims.item[i], old);
 	TAILQ_INSERT_TAIL(&all->current, c, entry);
 	all->nclaims += c->claims.n;
 	budget_charge(all->ports_budget, c->owner, c->nports);
@@ -424,8 +374,28 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 	}
 	c = claimant_new(agent_owner_of(&s->svc));
 	c->service = s;
+	c->privileged = is_privileged(a, c, s->claimant, s->source);
 	claimant_add_service(a, c, &s->svc);
-	enter(a, c, &s->claimant, s->source);
+	enter(a, c, &s->claimant);
+}
+
+/* Removes the claims of a check that the API would have refused. */
+static void
+drop_contested(const struct mesh_claims *all, struct claimant *c)
+{
+	struct claim	*claim;
+	size_t		 n = 0;
+
+	for (size_t i = 0; i < c->claims.n; i++) {
+		claim = &c->claims.item[i];
+		if (claim_find_same(all, claim) != NULL ||
+		    claim_search(all, claim, TRAIT_NOT_IN_FORCE |
+		    TRAIT_OTHER_KINDS(claim_check_rivals(claim)), NULL) == NULL)
+			c->claims.item[n++] = *claim;
+		else
+			free(claim->address);
+	}
+	c->claims.n = n;
 }
 
 void
@@ -443,18 +413,13 @@ mesh_claims_update_check(struct agent *a, struct local_check *check)
 	c->check = check;
 	if (claimant_predecessor(check->reached, c) == NULL)
 		mesh_claims_release(a, &check->reached);
+	c->privileged = is_privileged(a, c, check->claimant, check->source);
 	claimant_add_check(a, c, &check->def, svc);
-	enter(a, c, &check->claimant, check->source);
-}
-
-/* Another service may have taken the port since the check connected. */
-static bool
-may_claim_reached(const struct mesh_claims *all, const struct claim *claim)
-{
-	return claim_find_same(all, claim) != NULL ||
-	    claim_next_rival(all, claim, CLAIM_LISTENER |
-	    (claim->kind == CLAIM_REQUESTED ? claim_request_rivals(claim) : 0),
-	    NULL) == NULL;
+	/* A check returns with its container, and without a request. */
+	if (check->claimant == NULL && !c->privileged && a->registrar == NULL &&
+	    !a->claims->loading)
+		drop_contested(a->claims, c);
+	enter(a, c, &check->claimant);
 }
 
 void
@@ -463,7 +428,6 @@ mesh_claims_update_reached(struct agent *a, struct local_check *check,
 {
 	const struct claimant	*old;
 	struct claimant		*c;
-	struct claim		*claim;
 	enum claim_kind		 kind;
 	bool			 more = false;
 
@@ -475,22 +439,20 @@ mesh_claims_update_reached(struct agent *a, struct local_check *check,
 	c = claimant_new(check->owner);
 	c->check = check;
 	old = claimant_predecessor(check->reached, c);
-	for (size_t i = 0; i < addresses->n; i++) {
-		const char	*address = addresses->item[i];
-
-		if (claimant_find(check->claimant, address, kind) != NULL ||
-		    (claim = claimant_add(c, address, kind)) == NULL)
-			continue;
-		if (may_claim_reached(a->claims, claim))
-			more |= claimant_find(old, address, kind) == NULL;
-		else
-			free(c->claims.item[--c->claims.n].address);
-	}
+	for (size_t i = 0; i < addresses->n; i++)
+		if (claimant_find(check->claimant, addresses->item[i],
+		    kind) == NULL)
+			claimant_add(c, addresses->item[i], kind);
+	/* Another service may have taken a port since the check connected. */
+	drop_contested(a->claims, c);
+	for (size_t i = 0; i < c->claims.n; i++)
+		more |= claimant_find(old, c->claims.item[i].address,
+		    kind) == NULL;
 	if (!more) {
 		claimant_free(c);
 		return;
 	}
-	enter(a, c, &check->reached, AGENT_REMOTE);
+	enter(a, c, &check->reached);
 	a->ops.changed(a->ops.arg);
 }
 
@@ -551,6 +513,7 @@ mesh_claims_loaded(struct agent *a)
 			remove_ended(all, c);
 		}
 	all->loading = false;
+	strs_clear(&all->recalled_ids);
 	evict_ended(all);
 	mesh_claims_decide(a);
 }
@@ -564,6 +527,7 @@ mesh_claims_free(struct agent *a)
 		return;
 	TAILQ_FOREACH_SAFE(c, &a->claims->ended, entry, next)
 		remove_ended(a->claims, c);
+	strs_clear(&a->claims->recalled_ids);
 	budget_free(a->claims->ports_budget);
 	budget_free(a->claims->ended_budget);
 	budget_free(a->claims->budget);

@@ -7,6 +7,9 @@
  * write every service, overrules a plain one that came first.  A claim that was
  * not overruled stays reserved for ten minutes after its registration has ended.
  *
+ * Privilege belongs to one registration and never passes to another.  The API
+ * judges a plain request as if its service had no privileged claims.
+ *
  * Several services may register one port, as virtual hosts do, unless one of
  * them uses it on loopback: as its address, or with a sidecar or a check that
  * sends data.  checkd applies this to each connection (checkd/mesh_guard.h).

@@ -15,7 +15,8 @@
 static bool
 keeps_access(const struct mesh_claims *all, const struct claim *claim)
 {
-	return claim->privileged || (claim->unverified && !all->recalled);
+	return claim->of->privileged ||
+	    (claim->of->unverified && !all->recalled);
 }
 
 /* Returns the claim that overrules a target or a listener, or NULL. */
@@ -52,7 +53,7 @@ find_holder(const struct mesh_claims *all, const struct claim *claim)
 	while ((other = claim_next_rival(all, claim, CLAIM_LISTENER,
 	    other)) != NULL)
 		if (other->of->served || (!claim->returning &&
-		    (!claim->privileged || (other->privileged &&
+		    (!claim->of->privileged || (other->of->privileged &&
 		    other->of->life == CLAIMANT_CURRENT))))
 			return other;
 	/* While it waited, the API has let other services use the port. */
@@ -72,8 +73,8 @@ compare_priority(const void *a, const void *b)
 
 	if (x->returning != y->returning)
 		return x->returning ? -1 : 1;
-	if (x->privileged != y->privileged)
-		return x->privileged ? -1 : 1;
+	if (x->of->privileged != y->of->privileged)
+		return x->of->privileged ? -1 : 1;
 	return (x->of->order > y->of->order) - (x->of->order < y->of->order);
 }
 
@@ -242,7 +243,7 @@ use_of(const struct agent *a, const struct claim *claim)
 		return loopback || listen_is_wildcard(&claim->at) ?
 		    MESH_PORT_REGISTERED : 0;
 	case CLAIM_TARGET:
-		return claim->overruled ? 0 : MESH_PORT_APPLICATION;
+		return MESH_PORT_APPLICATION;
 	case CLAIM_PROBED:
 		return claim->of->life == CLAIMANT_CURRENT &&
 		    keeps_access(a->claims, claim) ? MESH_PORT_PROBED : 0;
@@ -284,7 +285,8 @@ list_port(const struct agent *a, uint16_t port, struct mesh_ports *list)
 		item->service = xstrdup(claim->of->owner);
 		item->address = xstrdup(claim->address);
 		item->privileged = (claim->kind & CLAIM_CHECKED) != 0 ?
-		    keeps_access(a->claims, claim) : claim->privileged;
+		    keeps_access(a->claims, claim) : claim->of->privileged;
+		item->reserved = claim->of->life == CLAIMANT_RESERVED;
 		if (claim->kind == CLAIM_PUBLIC)
 			item->id = xstrdup(claim->of->service->svc.id);
 	}

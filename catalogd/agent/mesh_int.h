@@ -48,8 +48,7 @@ enum claim_trait {
 	TRAIT_RETURNING = 1 << 12,
 	TRAIT_NAMED = 1 << 13,
 	TRAIT_SERVED = 1 << 14,
-	TRAIT_GRANTED = 1 << 15,
-	TRAIT_SCOPE = 1 << 16		/* times enum listen_scope */
+	TRAIT_SCOPE = 1 << 15		/* times enum listen_scope */
 };
 
 #define TRAIT_NOT_IN_FORCE	(TRAIT_FORMER | TRAIT_RECALLED)
@@ -63,11 +62,6 @@ struct claim {
 	char			*address;
 	enum claim_kind		 kind;
 	bool			 named;		/* a host name: not loopback */
-	bool			 privileged;
-	/* The privilege is its own, and not taken over by a service's token. */
-	bool			 granted;
-	/* It is stored, and its privilege depends on an unresolved token. */
-	bool			 unverified;
 	bool			 waiting;	/* proxyd may not bind it yet */
 	bool			 returning;	/* it was held before */
 	bool			 postponed;	/* it has waited for a rival */
@@ -94,7 +88,9 @@ struct claimant {
 	uint64_t		 cost;		/* 0: it is no sidecar */
 	uint64_t		 nports;	/* its claims for Ports */
 	uint64_t		 order, version;
-	bool			 from_api;
+	bool			 privileged;
+	/* It is stored, and its privilege depends on an unresolved token. */
+	bool			 unverified;
 	bool			 served;	/* by proxyd */
 	bool			 charged;	/* it fits into the budget */
 };
@@ -110,6 +106,7 @@ struct mesh_claims {
 	uint64_t		 expire_at, verify_at;
 	bool			 loading, unsettled;
 	bool			 recalled;	/* the start found a record */
+	struct strs		 recalled_ids;	/* sorted; see mesh_record.c */
 };
 
 /* ---- mesh_addresses.c ---- */
@@ -131,8 +128,8 @@ bool claimant_has_port(const struct claimant *, size_t first_n, int64_t port);
 /* Returns old if the new registration is for the same service, or NULL. */
 const struct claimant *claimant_predecessor(const struct claimant *old,
     const struct claimant *);
-/* Returns the kinds of rival that keep a check from sending to the address. */
-unsigned claim_request_rivals(const struct claim *);
+/* Returns the kinds of rival that keep a check from using a local address. */
+unsigned claim_check_rivals(const struct claim *);
 /* Returns true if the agent listens on the address. */
 bool claim_is_agents_own(const struct agent *, const struct claim *);
 
@@ -171,7 +168,10 @@ struct claim *claim_next_in_group(const struct claim *, struct claim *rival);
 /* Returns the owner's equal claims, ended or not, but one of each group. */
 struct claim *claim_next_same(const struct mesh_claims *, const struct claim *,
     struct claim *);
-/* Returns an equal claim of the owner that does not wait, or NULL. */
+/*
+ * Returns an equal claim of the owner that does not wait, or NULL.  A plain claim
+ * finds only plain ones.
+ */
 struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
 
 /* ---- mesh_claims.c ---- */
@@ -188,5 +188,11 @@ void claims_charge(struct mesh_claims *, struct claimant *);
 
 /* Grants the waiting claims that have become possible. */
 void claims_settle(struct agent *);
+
+/* ---- mesh_record.c ---- */
+
+/* Returns true if this API registration was privileged before the restart. */
+bool claimant_was_privileged(const struct mesh_claims *,
+    const struct claimant *);
 
 #endif

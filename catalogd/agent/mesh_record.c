@@ -1,7 +1,8 @@
 /*
  * The record of the claims, which is kept for a restart; see mesh_claims.h.
- * Each line is "LIFE AUTHORITY KIND ADDRESS OWNER".  The address of a host name
- * has the prefix "~".
+ * A claim is the line "LIFE AUTHORITY KIND ADDRESS OWNER", and the address of a
+ * host name has the prefix "~".  A privileged registration that came through the
+ * API also has the line "id service ID" or "id check ID".
  */
 #include <stdlib.h>
 #include <string.h>
@@ -9,42 +10,43 @@
 #include "catalogd/agent/mesh_int.h"
 
 #define WAITING		"waiting"	/* the life of a claim that waits */
+#define ID_PREFIX	"id "
 
 static const char *const lives[] = {
 	[CLAIMANT_CURRENT] = "current", [CLAIMANT_RESERVED] = "reserved",
 	[CLAIMANT_FORMER] = "former", [CLAIMANT_RECALLED] = WAITING
 };
-enum authority { PLAIN, RENEWED, ADMINISTRATOR, FILE_OR_CONTAINER };
-static const char *const authorities[] = {
-	"plain", "renewed", "privileged", "file"
-};
+static const char *const authorities[] = { "plain", "privileged" };
 /* By the bit of enum claim_kind. */
 static const char *const kinds[] = {
 	"public", "upstream", "registered", "target", "probed", "requested"
 };
 
-static enum authority
-authority_of(const struct claim *claim)
+/* Returns the line for a registration's ID, which the caller frees. */
+static char *
+id_line(const struct claimant *c)
 {
-	if (!claim->granted)
-		return claim->privileged ? RENEWED : PLAIN;
-	return claim->of->from_api ? ADMINISTRATOR : FILE_OR_CONTAINER;
+	char *line;
+
+	if (c->service != NULL)
+		xasprintf(&line, ID_PREFIX "service %s", c->service->svc.id);
+	else
+		xasprintf(&line, ID_PREFIX "check %s", c->check->chk.check_id);
+	return line;
 }
 
-/* After an upgrade, a claim is recorded once its token has been resolved. */
 static void
-record_claimant(const struct claimant *c, bool recalled, struct strs *lines)
+record_claims(const struct claimant *c, struct strs *lines)
 {
 	const struct claim *claim;
 
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
-		if (!claim->unverified || recalled)
-			xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
-			    claim->waiting ? WAITING : lives[c->life],
-			    authorities[authority_of(claim)],
-			    kinds[__builtin_ctz(claim->kind)],
-			    claim->named ? "~" : "", claim->address, c->owner);
+		xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
+		    claim->waiting ? WAITING : lives[c->life],
+		    authorities[c->privileged],
+		    kinds[__builtin_ctz(claim->kind)], claim->named ? "~" : "",
+		    claim->address, c->owner);
 	}
 }
 
@@ -56,9 +58,15 @@ mesh_claims_record(const struct agent *a, struct strs *lines)
 	if (a->claims == NULL)
 		return;
 	TAILQ_FOREACH(c, &a->claims->ended, entry)
-		record_claimant(c, a->claims->recalled, lines);
-	TAILQ_FOREACH(c, &a->claims->current, entry)
-		record_claimant(c, a->claims->recalled, lines);
+		record_claims(c, lines);
+	TAILQ_FOREACH(c, &a->claims->current, entry) {
+		/* After an upgrade, the token must be resolved first. */
+		if (!c->unverified || a->claims->recalled)
+			record_claims(c, lines);
+		if (c->privileged && (c->service != NULL ? c->service->source :
+		    c->check->source) == AGENT_REMOTE)
+			*(char **)VEC_ADD(lines) = id_line(c);
+	}
 }
 
 /* Returns the index of the word, or -1. */
@@ -100,23 +108,47 @@ recall_line(struct mesh_claims *all, char *line)
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
 	claim->named = named;
 	claim->waiting = claim->postponed = life == CLAIMANT_RECALLED;
-	claim->privileged = by != PLAIN;
-	claim->granted = by >= ADMINISTRATOR;
-	c->from_api = by != FILE_OR_CONTAINER;
+	c->privileged = by != 0;
 	claims_add_ended(all, c);
+}
+
+static int
+compare_lines(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 void
 mesh_claims_recall(struct agent *a, const struct strs *lines)
 {
-	char *line;
+	struct strs	*ids;
+	char		*line;
 
 	if (a->claims == NULL)
 		return;
 	a->claims->recalled = true;
+	ids = &a->claims->recalled_ids;
 	for (size_t i = 0; i < lines->n; i++) {
 		line = xstrdup(str_or(lines->item[i], ""));
-		recall_line(a->claims, line);
+		if (strncmp(line, ID_PREFIX, strlen(ID_PREFIX)) == 0)
+			strs_add(ids, line);
+		else
+			recall_line(a->claims, line);
 		free(line);
 	}
+	if (ids->n > 0)
+		qsort(ids->item, ids->n, sizeof(char *), compare_lines);
+}
+
+bool
+claimant_was_privileged(const struct mesh_claims *all, const struct claimant *c)
+{
+	const struct strs	*ids = &all->recalled_ids;
+	char			*line = id_line(c);
+	bool			 found;
+
+	found = ids->n > 0 && bsearch(&line, ids->item, ids->n, sizeof(char *),
+	    compare_lines) != NULL;
+	free(line);
+	return found;
 }

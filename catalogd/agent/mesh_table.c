@@ -54,8 +54,7 @@ traits_of(const struct claim *claim)
 	};
 
 	return claim->kind | lives[claim->of->life] |
-	    (claim->privileged ? 0 : TRAIT_PLAIN) |
-	    (claim->granted ? TRAIT_GRANTED : 0) |
+	    (claim->of->privileged ? 0 : TRAIT_PLAIN) |
 	    (claim->waiting ? TRAIT_WAITING : 0) |
 	    (claim->returning ? TRAIT_RETURNING : 0) |
 	    (claim->named ? TRAIT_NAMED : 0) |
@@ -262,7 +261,7 @@ claim_find_same(const struct mesh_claims *all, const struct claim *claim)
 	struct claim *same = NULL;
 
 	while ((same = claim_next_same(all, claim, same)) != NULL &&
-	    same->waiting)
+	    (same->waiting || (same->of->privileged && !claim->of->privileged)))
 		continue;
 	return same;
 }

@@ -142,7 +142,8 @@ enum mesh_port_use {
 	F(T, STR, , service, "Service", 0, NULL)			\
 	F(T, STR, , address, "Address", 0, NULL)			\
 	F(T, UINT, , use, "Use", 0, NULL)				\
-	F(T, BOOL, , privileged, "Privileged", 0, NULL)
+	F(T, BOOL, , privileged, "Privileged", 0, NULL)			\
+	F(T, BOOL, , reserved, "Reserved", 0, NULL)
 SCHEMA_DECLARE(mesh_port, MESH_PORT)
 
 #define MESH_PORTS(F, T)						\

@@ -229,12 +229,14 @@ def aimed_checks(t):
         return [r["Output"] for r in t.must("GET", "health/checks/ads-aimed") if r["Output"]]
     checks = [{"HTTP": url(host), "Method": t.rng.choice(["GET", "DELETE"]), "Interval": "5s"}
               for host in LOCAL]
-    accepted(t.register("ads-aimed", Name="ads-aimed", Checks=checks))
+    for check in checks[1:]:
+        refused(t.register("ads-aimed", Name="ads-aimed", Check=check), "another service")
+    accepted(t.register("ads-aimed", Name="ads-aimed", Check=checks[0]))
     t.must("PUT", "catalog/register", {
         "Node": "ext-ads", "Address": HOST, "NodeMeta": {"external-node": "true"},
         "Service": {"Service": "ads-aimed"},
         "Check": {"Name": "a", "ServiceID": "ads-aimed", "Definition": checks[0]}})
-    until(lambda: len(outputs()) == len(checks) + 1, "the checks have run")
+    until(lambda: len(outputs()) == 2, "the checks have run")
     expect(all("listener of another service" in text or "not in check_allow_targets" in text
                for text in outputs()), outputs())
 

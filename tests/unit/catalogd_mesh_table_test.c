@@ -116,8 +116,8 @@ START_TEST(checkd_gets_only_the_checks_that_matter)
 	for (size_t i = 0; i < NELEM(claims); i++) {
 		c = claimant_new(claims[i].owner);
 		c->life = i == 0 ? CLAIMANT_RESERVED : CLAIMANT_CURRENT;
-		claimant_add(c, claims[i].address, claims[i].kind)->privileged =
-		    claims[i].privileged;
+		c->privileged = claims[i].privileged;
+		claimant_add(c, claims[i].address, claims[i].kind);
 		claims_add_ended(a->claims, c);		/* the agent frees it */
 	}
 	mesh_claims_list(a, &list);
