@@ -7,6 +7,7 @@
 
 #include "apid/http/caller.h"
 #include "common/base/util.h"
+#include "common/model/owner.h"
 
 #define SCHEME	"Bearer "
 #define SPACES	" \t\r\n\v\f"
@@ -62,6 +63,14 @@ asker_same(const struct asker *a, const struct asker *b)
 {
 	return a->admin == b->admin &&
 	    strcmp(str_or(a->token, ""), str_or(b->token, "")) == 0;
+}
+
+uint64_t
+asker_id(const struct asker *a)
+{
+	const char	*token = str_or(a->token, "");
+
+	return owner_hash_token(token, strlen(token), a->admin);
 }
 
 uint64_t

@@ -25,6 +25,8 @@ void asker_copy(struct asker *to, const struct asker *from);
 /* Also wipes the token. */
 void asker_clear(struct asker *);
 bool asker_same(const struct asker *, const struct asker *);
+/* Returns a hash that is the same for all spellings of the token. */
+uint64_t asker_id(const struct asker *);
 /* The hash of a question, made that of who asks it, too. */
 uint64_t asker_hash(const struct asker *, uint64_t question);
 

@@ -98,6 +98,8 @@ struct request {
 	size_t			 kept;		/* body bytes accounted for */
 	bool			 log_later;	/* see client_log_request() */
 	bool			 is_giving;	/* counted as unread */
+	size_t			 unread;	/* bytes, charged to ... */
+	uint64_t		 unread_id;	/* ... this asker_id() */
 	TAILQ_ENTRY(request)	 giving_entry;
 };
 

@@ -2,6 +2,8 @@
  * Answers as the HTTP library takes them.  A request has an answer of its own,
  * one that it shares with others (struct response), or one that streams.
  */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -11,6 +13,7 @@
 #include "apid/http/reply.h"
 #include "apid/http/request.h"
 #include "apid/http/response.h"
+#include "common/base/budget.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
@@ -19,6 +22,7 @@
 
 #define GIVE_BYTES	32768	/* of a streamed answer at once */
 #define BRIEF_MAX	16
+#define TOKEN_NAME_MAX	17	/* asker_id() in hexadecimal */
 #define TEXT_MIN	16384	/* smaller texts are not counted */
 #define TEXTS_MAX	(256u << 20)	/* bytes that clients have not read */
 
@@ -34,6 +38,7 @@ struct responses {
 	size_t			 texts;		/* see response_unread() */
 	uint64_t		 cuts;		/* connections closed */
 	TAILQ_HEAD(, request)	 giving;	/* unread ones, oldest first */
+	struct budget		*by_token;	/* the bytes of those */
 	LIST_HEAD(, response)	 sources;
 	struct brief		 brief;
 };
@@ -44,14 +49,46 @@ responses_new(void)
 	struct responses	*s = xcalloc(1, sizeof(*s));
 
 	TAILQ_INIT(&s->giving);
+	s->by_token = budget_new(0);
 	LIST_INIT(&s->sources);
 	return s;
+}
+
+void
+responses_free(struct responses *s)
+{
+	budget_free(s->by_token);
+	free(s);
 }
 
 size_t
 response_unread(const struct apid *a)
 {
 	return a->responses->texts;
+}
+
+/* The token needs no lookup, because a made-up one gets no large response. */
+static const char *
+token_name(uint64_t id, char buf[TOKEN_NAME_MAX])
+{
+	(void)snprintf(buf, TOKEN_NAME_MAX, "%" PRIx64, id);
+	return buf;
+}
+
+size_t
+response_unread_for(const struct apid *a, const struct asker *asker)
+{
+	const struct responses	*s = a->responses;
+	char			 buf[TOKEN_NAME_MAX];
+	uint64_t		 most, rest;
+	const char		*largest = budget_largest(s->by_token, &most);
+
+	if (!a->http.acl || largest == NULL ||
+	    strcmp(largest, token_name(asker_id(asker), buf)) == 0)
+		return s->texts;
+	/* The budget counts a shared response once for each request. */
+	rest = budget_used(s->by_token) - most;
+	return rest < s->texts ? (size_t)rest : s->texts;
 }
 
 void
@@ -382,11 +419,16 @@ static void
 response_giving(struct request *r)
 {
 	struct apid	*a = r->apid;
+	char		 buf[TOKEN_NAME_MAX];
 
 	if ((r->give != NULL && r->source == NULL) || unread_of(r) < TEXT_MIN)
 		return;
 	r->is_giving = true;
 	TAILQ_INSERT_TAIL(&a->responses->giving, r, giving_entry);
+	r->unread = unread_of(r);
+	r->unread_id = asker_id(&r->asker);
+	budget_charge(a->responses->by_token, token_name(r->unread_id, buf),
+	    r->unread);
 	a->responses->texts += own_of(r);
 	if (a->responses->texts > TEXTS_MAX)
 		make_room(a, r);
@@ -403,9 +445,13 @@ response_grown(struct request *r, size_t bytes)
 void
 response_given(struct request *r)
 {
+	char	 buf[TOKEN_NAME_MAX];
+
 	if (!r->is_giving)
 		return;
 	r->is_giving = false;
+	budget_release(r->apid->responses->by_token, token_name(r->unread_id, buf),
+	    r->unread);
 	TAILQ_REMOVE(&r->apid->responses->giving, r, giving_entry);
 	r->apid->responses->texts -= own_of(r);
 	r->apid->hooks->drained(r->apid);

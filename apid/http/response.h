@@ -32,6 +32,7 @@ struct response {
 
 /* Returns the state for apid->responses, which the caller owns. */
 struct responses *responses_new(void);
+void responses_free(struct responses *);
 
 /* Passes the response of an answered request to the library. */
 enum MHD_Result response_queue(struct request *);
@@ -41,7 +42,12 @@ void response_grown(struct request *, size_t bytes);
 void response_given(struct request *);
 /* Returns the bytes in shared responses and in large unread ones. */
 size_t response_unread(const struct apid *);
-/* Adds those bytes and their limit to the report. */
+/*
+ * Returns the part of them that a caller's large reads wait for.  With ACLs,
+ * the bytes of the token that has the most count for that token only.
+ */
+size_t response_unread_for(const struct apid *, const struct asker *);
+/* Adds all unread bytes and their limit to the report. */
 void response_report(const struct apid *, struct loop_report *);
 
 /*

@@ -536,8 +536,10 @@ on_access(void *arg, struct MHD_Connection *conn, const char *url,
 	}
 	if (r->queued)
 		return MHD_YES;
-	if (r->answered)
+	if (r->answered) {
+		forget_body(r);		/* the client may never read */
 		return response_queue(r);
+	}
 	if (r->pending)
 		;		/* dispatched before, and not answered yet */
 	else if (!r->begun)

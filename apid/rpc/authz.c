@@ -128,7 +128,8 @@ ask(struct request *r, struct acl_authorize *q, bool all, judged_fn *then,
 	j->then = then;
 	j->arg = arg;
 	j->free_arg = free_arg;
-	r->keep_body = true;		/* the handler may not have run yet */
+	/* The handler may not have run yet.  None reads the body of a GET. */
+	r->keep_body = r->method != M_GET;
 	count_call(r->apid->counters, false);
 	str_set(&q->datacenter, r->apid->agent.datacenter);
 	j->call = rpc_call_start(r->apid, &r->asker, PROC_CATALOGD,

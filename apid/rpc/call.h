@@ -5,7 +5,7 @@
  *
  *	call.c		checks permissions if the callee does not (authz.h)
  *	coalesce.c	merges identical reads
- *	throttle.c	limits the number of large reads in flight
+ *	throttle.c	limits the large reads and the writes in flight
  *	retry.c		sends it, and resends it if the callee restarts
  *	delta.c		rebuilds a result that arrived as a delta
  *	response_cache.c  reuses the JSON if the result has not changed

@@ -16,6 +16,7 @@
 #include "apid/rpc/retry.h"
 #include "apid/rpc/throttle.h"
 #include "common/base/util.h"
+#include "common/types/errors.h"
 
 #define BATCH_SLOTS 256		/* a collision only costs an extra call */
 
@@ -110,29 +111,29 @@ on_admit(void *arg)
 	struct throttle		*t = c->apid->throttle;
 	struct throttle_slot	*s, *next;
 
-	s = c->can_share == NULL ? NULL : throttle_next(t, NULL);
+	s = c->can_share != NULL && c->msg.is_query ?
+	    throttle_next(t, NULL) : NULL;
 	for (; s != NULL; s = next) {
 		next = throttle_next(t, s);
 		if (can_merge(s->arg, c)) {
-			throttle_leave(t, s);
+			throttle_leave(s);
 			follow(s->arg, c);
 		}
 	}
 	send_call(c);
 }
 
-/* A blocking query is not throttled, because it may wait for minutes. */
+static void
+on_refuse(void *arg)
+{
+	deliver(CALL_ERROR, ERR_RATE_LIMITED ": too many requests with this "
+	    "token are waiting for the servers; try again later", NULL, 0, arg);
+}
+
 static void
 submit(struct rpc_call *c)
 {
-	struct throttle	*t = c->apid->throttle;
-	bool		 admitted = true;
-
-	if (c->msg.is_agent_list)
-		admitted = throttle_enter_list(t, &c->slot, &c->msg.asker);
-	else if (c->msg.is_query && !c->msg.blocks)
-		admitted = throttle_enter(t, &c->slot, c->msg.method);
-	if (admitted)
+	if (throttle_enter(c->apid->throttle, &c->slot))
 		send_call(c);
 }
 
@@ -205,8 +206,9 @@ rpc_call_start(struct apid *a, const struct asker *asker, enum proc peer,
 	c->apid = a;
 	rpc_message_init(&c->msg, asker, peer, method, schema, obj);
 	c->timeout_ms = timeout_ms;
-	c->slot.key = c->msg.key;
+	c->slot.msg = &c->msg;
 	c->slot.admit = on_admit;
+	c->slot.refuse = on_refuse;
 	c->slot.arg = c;
 	TAILQ_INIT(&c->followers);
 	c->can_share = can_share;
@@ -237,11 +239,8 @@ rpc_call_cancel(struct rpc_call *c)
 {
 	struct rpc_call	*leader = c->leader;
 
-	/*
-	 * Followers still need the result.  A list keeps its turn, because the
-	 * callee builds it even if the client has hung up.
-	 */
-	if (!TAILQ_EMPTY(&c->followers) || c->slot.has_turn) {
+	/* Followers still need the result. */
+	if (!TAILQ_EMPTY(&c->followers) || throttle_outlasts_client(&c->slot)) {
 		c->fn = NULL;
 		return;
 	}

@@ -1,32 +1,41 @@
 /*
- * Limits on the number of costly reads in flight.
+ * The one place where costly calls wait, by owner (account.h).
  *
  * A large response needs several times its size in memory until the client has
  * read it, and it delays small ones.  Only a few such queries are sent at a
  * time.  The others wait in a queue here, where they cost almost nothing.
  *
+ * Writes delay all calls that follow them to the servers.  With ACLs, only a
+ * limited number of their bytes is therefore in flight.
+ *
  * A list of the agent costs processor time in apid and catalogd, which work in
  * order of arrival.  Each token therefore reads one such list at a time.
+ *
+ * A blocking query is not throttled, because it may wait for minutes.
  */
 #ifndef APID_RPC_THROTTLE_H
 #define APID_RPC_THROTTLE_H
 
-#include <bsd/sys/queue.h>
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-#include "apid/http/caller.h"
 #include "apid/http/context.h"
+#include "apid/rpc/account.h"
+#include "apid/rpc/message.h"
 #include "common/base/fair_queue.h"
 
-/* One call's state in the throttle.  Zero it, then set the first three. */
+/* One call's state in the throttle.  Zero it, then set the first four. */
 struct throttle_slot {
-	uint64_t		 key;		/* of the query: message.h */
+	const struct rpc_message *msg;		/* borrowed */
 	void			(*admit)(void *arg);
+	void			(*refuse)(void *arg);
 	void			*arg;
-	bool			 queued, admitted;
-	TAILQ_ENTRY(throttle_slot) entry;
+	struct throttle_lane	*lane;		/* or NULL */
+	struct account_ref	 account;
+	bool			 queued, admitted;	/* in the lane */
+	size_t			 charged;
+	uint64_t		 queued_ms;
 	bool			 has_turn;	/* its token's other lists wait */
 	struct fair_item	 turn;
 };
@@ -37,15 +46,17 @@ struct throttle *throttle_new(struct apid *);
 void throttle_free(struct throttle *);
 
 /*
- * Returns true if the query may be sent now.  Otherwise the slot is queued, and
- * admit() is called later.  The size is predicted from the last result with the
- * same key, or else from the method.
+ * Returns true if the call may be sent now.  Otherwise the slot is queued, and
+ * admit() is called later.  For a write, a timer may call refuse() instead.  The
+ * size of a result is predicted from the last one with the same key, or else
+ * from the method.
  */
-bool throttle_enter(struct throttle *, struct throttle_slot *,
-    const char *method);
-/* The same for a list of the agent, which waits only for its own token. */
-bool throttle_enter_list(struct throttle *, struct throttle_slot *,
-    const struct asker *);
+bool throttle_enter(struct throttle *, struct throttle_slot *);
+/*
+ * Returns true if the call must keep its turn when its client hangs up, because
+ * the callee does the work anyway.
+ */
+bool throttle_outlasts_client(const struct throttle_slot *);
 /* Admits all lists that wait for this slot at once. */
 void throttle_release_lists(const struct throttle_slot *);
 /*
@@ -56,10 +67,10 @@ void throttle_finish(struct throttle *, struct throttle_slot *, size_t len);
 /* Admits queued calls if possible.  Call it when clients have read data. */
 void throttle_resume(struct throttle *);
 
-/* Returns the queued slot after this one, the first for NULL, or NULL. */
+/* Returns the queued large read after this one, the first for NULL, or NULL. */
 struct throttle_slot *throttle_next(const struct throttle *,
     const struct throttle_slot *);
-/* Takes a slot out of the queue or releases it, without admitting another. */
-void throttle_leave(struct throttle *, struct throttle_slot *);
+/* Takes a slot out of its lane, without admitting another. */
+void throttle_leave(struct throttle_slot *);
 
 #endif

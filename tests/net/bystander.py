@@ -170,6 +170,9 @@ class Bystander(ads.Tenant):
 
     def keys(self):
         self.must("PUT", "kv/planted/serial", str(self.serial))
+        # The agent expects a listing to be large if it is new.
+        status, text = self.send("GET", f"kv/planted/none-{self.serial}?recurse")
+        ads.expect(status == 404, text)
         ads.expect(self.must("GET", "kv/planted/lock")[0].get("Session"), "the lock was lost")
         versions = self.must("GET", "disco/kv/history/planted/setting")
         values = [base64.b64decode(v["Value"]) for v in versions]

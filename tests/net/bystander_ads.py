@@ -318,6 +318,22 @@ def blocking_queries(t):
     raise Fault("all connections were accepted")
 
 
+def unread_responses(t):
+    """Large writes at once, then too many unread bytes, and listings that wait for them."""
+    t.held += [connect() for _ in range(16)]
+    for i, conn in enumerate(t.held):
+        t.begin(conn, "PUT", f"kv/ads/{'x' * 10}/{i}", "v" * 500000)
+    for conn in t.held:
+        accepted(t.end(conn, "a large write"))
+    for i, conn in enumerate(t.held[:7]):
+        t.begin(conn, "GET", f"kv/ads/x{'x' * i}?recurse")
+        expect(conn.sock.recv(12, socket.MSG_PEEK).endswith(b"200"), "the listing has failed")
+    t.must("DELETE", "kv/ads/x?recurse")
+    for i in range(150):
+        t.held.append(conn := connect())
+        t.begin(conn, "GET", f"kv/ads/none-{i}?recurse")
+
+
 def certificates(t):
     """More than the servers sign in a second."""
     for i in range(t.rng.randint(60, 80)):
@@ -341,7 +357,7 @@ def logged_requests(t):
 
 ACTIONS = [registrations, tags, large_checks, taken_ids, spellings, port_claims, sidecars,
            aimed_checks, checks_of_applications, slow_checks, external_checks, keys, sessions,
-           events, leases, blocking_queries, certificates, logged_requests]
+           events, leases, blocking_queries, unread_responses, certificates, logged_requests]
 
 READS = f"""agent/self agent/members agent/services agent/checks agent/metrics
     agent/metrics?format=prometheus agent/service/{TAKEN_ID} agent/health/service/id/{TAKEN_ID}

@@ -18,6 +18,7 @@
 #include "apid/rpc/retry.h"
 #include "apid/rpc/throttle.h"
 #include "common/codec/msgpack.h"
+#include "common/privsep/condition.h"
 #include "common/types/rpc.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -322,6 +323,23 @@ response_unread(const struct apid *a)
 {
 	(void)a;
 	return unread;
+}
+
+static const char *unread_by;	/* the token that has them, or NULL */
+
+size_t
+response_unread_for(const struct apid *a, const struct asker *asker)
+{
+	(void)a;
+	return unread_by == NULL || strcmp(unread_by, asker->token) == 0 ?
+	    unread : 0;
+}
+
+void
+condition_set_budget(const char *name, const struct budget *b)
+{
+	(void)name;
+	(void)b;
 }
 
 UNUSED size_t	ndirect;

@@ -102,7 +102,7 @@ done_all(struct apid *a)
 	wb_free(&a->same->asked);
 	ev_free(a->ev);
 	free(a->same);
-	free(a->responses);
+	responses_free(a->responses);
 }
 
 /* The first one's answer is kept. */
@@ -537,7 +537,42 @@ START_TEST(a_long_list_is_charged_for_its_largest_row)
 }
 END_TEST
 
+static void
+leave_unread(struct request *r, struct apid *a, const char *token, size_t len)
+{
+	asks(r, a, "/v1/kv/", NULL, NULL);
+	str_set(&r->asker.token, token);
+	while (r->answer.len < len)
+		wb_u8(&r->answer, 'x');
+	(void)response_queue(r);	/* it has no connection */
+}
+
+START_TEST(only_the_largest_token_waits_for_its_unread_bytes)
+{
+	const size_t	 len = 1 << 16;
+	struct request	 r[3];
+	struct apid	 a;
+
+	begin(&a);
+	leave_unread(&r[0], &a, "ads", 2 * len);
+	leave_unread(&r[1], &a, "ads", 2 * len);
+	leave_unread(&r[2], &a, "web", 3 * len);
+	ck_assert_uint_eq(response_unread_for(&a, &r[2].asker), 7 * len);
+	a.http.acl = true;
+	ck_assert_uint_eq(response_unread_for(&a, &r[0].asker), 7 * len);
+	ck_assert_uint_eq(response_unread_for(&a, &r[2].asker), 3 * len);
+	response_given(&r[0]);
+	ck_assert_uint_eq(response_unread_for(&a, &r[1].asker), 2 * len);
+	for (size_t i = 0; i < NELEM(r); i++) {
+		response_given(&r[i]);
+		done(&r[i]);
+	}
+	done_all(&a);
+}
+END_TEST
+
 UNIT_MAIN("apid_same",
+    only_the_largest_token_waits_for_its_unread_bytes,
     a_long_list_is_charged_for_its_largest_row,
     equal_long_lists_are_held_once,
     same_question_and_message_get_the_same_answer,

@@ -1,7 +1,8 @@
 /*
- * The throttle for costly reads, with a clock that the test moves.
+ * The throttle for costly calls, with a clock that the test moves.
  */
 #include "apid/rpc/throttle.h"
+#include "common/types/acl.h"
 #include "tests/unit/apid_cache_unit.h"
 
 #define LARGE (1u << 20)
@@ -9,7 +10,13 @@
 #define BUSY 10		/* concurrent reads of one token */
 #define QUESTION(n) ((uint64_t)(n) << 32 | (n))
 
-static unsigned	ngone, nended;
+#define BODY 400000	/* bytes of a large write */
+#define FLOOD 100	/* concurrent calls of one token */
+
+static unsigned	ngone, nended, nrefused;
+static struct rpc_message messages[4096];
+static struct throttle_slot flood[NELEM(messages) / 2];
+static size_t	nmessages;
 
 static void
 on_go(void *arg)
@@ -18,21 +25,80 @@ on_go(void *arg)
 	ngone++;
 }
 
+static void
+on_refused(void *arg)
+{
+	throttle_finish(apid.throttle, arg, 0);
+	nrefused++;
+}
+
+static bool
+enter(struct throttle_slot *t, const char *token, struct rpc_message m)
+{
+	m.peer = PROC_CATALOGD;
+	m.asker.token = (char *)(uintptr_t)token;
+	messages[nmessages] = m;
+	*t = (struct throttle_slot){ .msg = &messages[nmessages++],
+	    .admit = on_go, .refuse = on_refused, .arg = t };
+	return throttle_enter(apid.throttle, t);
+}
+
 static bool
 take(struct throttle_slot *t, unsigned question, bool unbounded)
 {
-	memset(t, 0, sizeof(*t));
-	t->key = QUESTION(question);
-	t->admit = on_go;
-	return throttle_enter(apid.throttle, t,
-	    unbounded ? "KVS.List" : "KVS.Get");
+	return enter(t, "", (struct rpc_message){ .is_query = true,
+	    .key = QUESTION(question),
+	    .method = unbounded ? "KVS.List" : "KVS.Get" });
+}
+
+static bool
+list_as(struct throttle_slot *t, const char *token)
+{
+	return enter(t, token, (struct rpc_message){ .is_query = true,
+	    .key = QUESTION(1), .method = "KVS.List" });
+}
+
+static bool
+write_as(struct throttle_slot *t, const char *token, size_t len)
+{
+	return enter(t, token, (struct rpc_message){ .method = "KVS.Apply",
+	    .body.len = len });
+}
+
+/* Ends all lookups.  A token is its own accessor, unless it is made up. */
+static void
+look_up_tokens(void)
+{
+	struct acl_authorized	 a = { 0 };
+	struct wbuf		 w;
+
+	while (nopen() > 0) {
+		a.accessor = TAILQ_FIRST(&open_calls)->token;
+		wb_init(&w, 0);
+		schema_encode(&acl_authorized_schema, &a, &w);
+		end_call(strncmp(a.accessor, "fake", 4) == 0 ? CALL_DENIED :
+		    CALL_OK, w.p, w.len);
+		wb_free(&w);
+	}
+}
+
+static size_t
+nsent(size_t n)
+{
+	size_t	 sent = 0;
+
+	for (size_t i = 0; i < n; i++)
+		sent += flood[i].admitted;
+	return sent;
 }
 
 static void
 begin(void)
 {
 	setup();
-	ngone = nended = 0;
+	ngone = nended = nrefused = 0;
+	unread = nmessages = 0;
+	unread_by = NULL;
 	nstarted = 0;
 }
 
@@ -215,7 +281,194 @@ START_TEST(waiting_lists_fail_together_in_an_outage)
 }
 END_TEST
 
+static void
+begin_writes(size_t n, size_t len)
+{
+	begin();
+	apid.http.acl = true;
+	for (size_t i = 0; i < n; i++)
+		(void)write_as(&flood[i], "ads", len);
+	look_up_tokens();
+}
+
+static void
+finish_flood(size_t n)
+{
+	for (size_t i = 0; i < n; i++)
+		throttle_finish(apid.throttle, &flood[i], 0);
+	teardown();
+}
+
+START_TEST(a_few_writes_need_no_lookup)
+{
+	begin_writes(FLOOD, SMALL);
+	ck_assert_uint_eq(nsent(FLOOD), FLOOD);
+	ck_assert_uint_eq(nstarted, 0);
+	finish_flood(FLOOD);
+}
+END_TEST
+
+START_TEST(writes_do_not_wait_without_acls)
+{
+	begin();
+	for (size_t i = 0; i < FLOOD; i++)
+		ck_assert(write_as(&flood[i], "", BODY));
+	finish_flood(FLOOD);
+}
+END_TEST
+
+START_TEST(writes_of_others_pass_a_flood)
+{
+	const size_t		 len[] = { 1, BODY, 4u << 20 };
+	struct throttle_slot	 t;
+
+	for (size_t i = 0; i < NELEM(len); i++) {
+		size_t	 n = len[i] == 1 ? NELEM(flood) : 20;
+
+		begin_writes(n, len[i]);
+		ck_assert_uint_lt(nsent(n), n / 2);
+		for (size_t k = 0; k < NELEM(len); k++) {
+			ck_assert(write_as(&t, "web", len[k]));
+			throttle_finish(apid.throttle, &t, 0);
+		}
+		for (size_t k = 0; k < n; k++) {
+			ck_assert(flood[k].admitted);
+			throttle_finish(apid.throttle, &flood[k], 0);
+		}
+		teardown();
+	}
+}
+END_TEST
+
+START_TEST(a_token_reads_and_reports_while_its_writes_wait)
+{
+	struct throttle_slot	 t;
+
+	begin_writes(FLOOD, BODY);
+	ck_assert(enter(&t, "ads", (struct rpc_message){ .method = "KVS.List",
+	    .is_query = true, .blocks = true }));
+	ck_assert(!t.admitted);
+	ck_assert(enter(&t, "ads",
+	    (struct rpc_message){ .method = "Session.Renew" }));
+	ck_assert(enter(&t, "ads",
+	    (struct rpc_message){ .method = "Agent.UpdateCheck" }));
+	ck_assert(throttle_outlasts_client(&flood[0]));
+	ck_assert(!throttle_outlasts_client(&flood[FLOOD - 1]));
+	finish_flood(FLOOD);
+}
+END_TEST
+
+START_TEST(tokens_that_are_made_up_or_of_one_login_are_one_owner)
+{
+	static char		 token[FLOOD][16];
+	const char		*prefix[] = { "fake", "same-subject-" };
+	struct throttle_slot	 t;
+
+	for (size_t k = 0; k < NELEM(prefix); k++) {
+		begin_writes(0, 0);
+		for (size_t i = 0; i < FLOOD; i++) {
+			(void)snprintf(token[i], sizeof(token[i]), "%s%zu",
+			    prefix[k], i);
+			(void)write_as(&flood[i], token[i], BODY);
+		}
+		look_up_tokens();
+		ck_assert_uint_le(nsent(FLOOD), 5);
+		(void)write_as(&t, "web", SMALL);
+		look_up_tokens();
+		ck_assert(t.admitted);
+		throttle_finish(apid.throttle, &t, 0);
+		finish_flood(FLOOD);
+	}
+}
+END_TEST
+
+START_TEST(a_full_queue_refuses_its_largest_owner)
+{
+	struct throttle_slot	 t[BUSY];
+	const size_t		 n = 400;
+
+	begin_writes(0, 0);
+	for (size_t i = 0; i < BUSY; i++)
+		(void)write_as(&t[i], "web", BODY);
+	look_up_tokens();
+	for (size_t i = 0; i < n; i++)
+		(void)write_as(&flood[i], "ads", BODY);
+	look_up_tokens();
+	ck_assert_uint_eq(nrefused, 0);
+	pass(0);
+	ck_assert_uint_gt(nrefused, n - (128u << 20) / BODY);
+	ck_assert(flood[n - 1].queued);
+	for (size_t i = 0; i < BUSY; i++) {
+		ck_assert(t[i].admitted);
+		throttle_finish(apid.throttle, &t[i], 0);
+	}
+	finish_flood(n);
+}
+END_TEST
+
+START_TEST(writes_do_not_wait_for_ever)
+{
+	begin_writes(FLOOD, BODY);
+	pass(29000);
+	ck_assert_uint_eq(nrefused, 0);
+	pass(2000);
+	ck_assert_uint_eq(nrefused, FLOOD - nsent(FLOOD));
+	finish_flood(FLOOD);
+}
+END_TEST
+
+START_TEST(large_reads_of_others_pass_a_flood)
+{
+	struct throttle_slot	 t[2];
+
+	begin_writes(0, 0);
+	for (size_t i = 0; i < FLOOD; i++)
+		(void)list_as(&flood[i], "ads");
+	look_up_tokens();
+	ck_assert(list_as(&t[0], "web"));
+	ck_assert(!list_as(&t[1], "db"));
+	look_up_tokens();
+	for (size_t i = 0; i < 3; i++)
+		throttle_finish(apid.throttle, &flood[i], LARGE);
+	ck_assert(t[1].admitted);
+	throttle_finish(apid.throttle, &t[0], LARGE);
+	throttle_finish(apid.throttle, &t[1], LARGE);
+	finish_flood(FLOOD);
+}
+END_TEST
+
+START_TEST(only_their_owner_waits_for_unread_responses)
+{
+	struct throttle_slot	 t;
+
+	begin_writes(0, 0);
+	unread = 100u << 20;
+	unread_by = "ads";
+	for (size_t i = 0; i < FLOOD; i++)
+		ck_assert(!list_as(&flood[i], "ads"));
+	look_up_tokens();
+	/* The other token does not stop the owner's slow progress either. */
+	for (size_t i = 0; i < 2; i++) {
+		ck_assert_uint_eq(nsent(FLOOD), 0);
+		ck_assert(list_as(&t, "web"));
+		throttle_finish(apid.throttle, &t, LARGE);
+		pass(500);
+	}
+	ck_assert_uint_eq(nsent(FLOOD), 1);
+	finish_flood(FLOOD);
+}
+END_TEST
+
 UNIT_MAIN("apid_throttle",
+    a_few_writes_need_no_lookup,
+    writes_do_not_wait_without_acls,
+    writes_of_others_pass_a_flood,
+    a_token_reads_and_reports_while_its_writes_wait,
+    tokens_that_are_made_up_or_of_one_login_are_one_owner,
+    a_full_queue_refuses_its_largest_owner,
+    writes_do_not_wait_for_ever,
+    large_reads_of_others_pass_a_flood,
+    only_their_owner_waits_for_unread_responses,
     token_reads_one_list_at_a_time,
     writes_and_blocking_reads_need_no_turn,
     lists_do_not_wait_without_acls,
