@@ -281,7 +281,8 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old)
 	const struct claim	*was;
 	bool			 known = resume(all, claim);
 
-	if ((was = claimant_find(old, claim->address, claim->kind)) != NULL &&
+	if (old != NULL &&
+	    (was = claimant_find(old, claim->address, claim->kind)) != NULL &&
 	    was->named == claim->named) {
 		claim->returning = was->returning;
 		claim->postponed = was->postponed;
@@ -383,19 +384,17 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 static void
 drop_contested(const struct mesh_claims *all, struct claimant *c)
 {
-	struct claim	*claim;
-	size_t		 n = 0;
+	struct claim *claim;
 
-	for (size_t i = 0; i < c->claims.n; i++) {
+	for (size_t i = c->claims.n; i-- > 0;) {
 		claim = &c->claims.item[i];
 		if (claim_find_same(all, claim) != NULL ||
 		    claim_search(all, claim, TRAIT_NOT_IN_FORCE |
 		    TRAIT_OTHER_KINDS(claim_check_rivals(claim)), NULL) == NULL)
-			c->claims.item[n++] = *claim;
-		else
-			free(claim->address);
+			continue;
+		str_set(&claim->address, NULL);
+		*claim = c->claims.item[--c->claims.n];
 	}
-	c->claims.n = n;
 }
 
 void
