@@ -300,7 +300,8 @@ replica_note_commit(struct replica *r, uint64_t commit)
 
 	if (rcore_applied(r->core) >= commit)
 		r->lagging = false;
-	else if (check_stall(r) || disk_error(r->disk) != 0)
+	else if (check_stall(r) || disk_error(r->disk) != 0 ||
+	    replica_far_behind(r))
 		r->lagging = true;
 	if (!r->lagging)
 		r->level_ms = ev_now(r->ev);
@@ -310,8 +311,9 @@ replica_note_commit(struct replica *r, uint64_t commit)
 		log_info("raft: caught up with the leader");
 		return;
 	}
-	log_warnx("raft: behind the leader because this server cannot write "
-	    "its log; forwarding stale reads");
+	log_warnx("raft: behind the leader because this server cannot %s; "
+	    "forwarding stale reads", replica_far_behind(r) ?
+	    "apply entries fast enough" : "write its log");
 	r->ops.unwritable(r->ops.arg);
 }
 

@@ -95,8 +95,8 @@ struct replica_ops {
 	 */
 	void	(*confirmed)(uint64_t number, void *arg);
 	/*
-	 * The disk holds this server up, so replica_write_error() or
-	 * replica_lagging() is set.  This call can be repeated.
+	 * replica_write_error() or replica_lagging() has been set.  This call
+	 * can be repeated.
 	 */
 	void	(*unwritable)(void *arg);
 	/* Writes the whole state, for a snapshot. */
@@ -240,8 +240,8 @@ bool replica_leader(const struct replica *, struct replica_server *);
  */
 bool replica_current(const struct replica *);
 /*
- * Returns true if there is a leader, and a failing or stalled disk keeps this
- * server from applying what that leader has committed.
+ * Returns true if there is a leader, and a failing or stalled disk or a backlog
+ * of costly entries keeps this server from applying what it has committed.
  */
 bool replica_lagging(const struct replica *);
 /* How long ago the leader was heard; 0 on the leader.  False: never any. */

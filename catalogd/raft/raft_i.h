@@ -38,7 +38,7 @@ struct replica {
 	uint64_t	 refuse_until_ms;	/* takes no leader's snapshot */
 	bool		 stalled;	/* a stall of the disk was logged */
 	uint64_t	 error_ms;	/* when disk_error() last changed */
-	bool		 lagging;	/* the disk keeps it behind the leader */
+	bool		 lagging;	/* see replica_lagging() */
 	uint64_t	 level_ms;	/* the last contact before that */
 	struct incoming	*received;	/* complete; may wait for `taking` */
 	struct log_snapshot installing;	/* index != 0: under way */
@@ -83,6 +83,8 @@ void replica_settle(struct replica *);
 void replica_on_turn(void *);
 void replica_on_timeout(void *);
 void replica_on_disk_error(void *);
+/* Returns true if committed entries have waited for an election timeout. */
+bool replica_far_behind(const struct replica *);
 /* Call this with the commit index in each message from the leader. */
 void replica_note_commit(struct replica *, uint64_t commit);
 /* Is so much waiting for the disk that no more entries are accepted? */

@@ -66,9 +66,8 @@ on_pause_timer(void *arg)
 	replica_settle(r);
 }
 
-/* A follower must not accept entries faster than it can apply them. */
-static bool
-is_far_behind(const struct replica *r)
+bool
+replica_far_behind(const struct replica *r)
 {
 	return r->behind_ms != 0 &&
 	    ev_now(r->ev) - r->behind_ms >= replica_election_ms(r);
@@ -211,7 +210,7 @@ peer_receive(uint64_t from, const struct peer_msg *m, void *arg)
 	if (!r->running)
 		return NULL;
 	/* The entries would only pile up.  The leader sends them again. */
-	if (m->n > 0 && (replica_congested(r) || is_far_behind(r))) {
+	if (m->n > 0 && (replica_congested(r) || replica_far_behind(r))) {
 		heartbeat = *m;
 		heartbeat.n = 0;
 		m = &heartbeat;
