@@ -167,13 +167,39 @@ add_registered_port(const struct agent *a, struct claimant *c,
 		add_host_claim(c, "127.0.0.1", (unsigned)port, CLAIM_REGISTERED);
 }
 
+static int
+compare_tags(const void *a, const void *b)
+{
+	const struct service_address_pair *x = a, *y = b;
+
+	return strcmp(x->key, y->key);
+}
+
+/* They count in the order of their tags, which is also how they are stored. */
+static void
+add_tagged_ports(const struct agent *a, struct claimant *c,
+    const struct node_service *svc)
+{
+	const size_t			 n = svc->tagged_addresses.n;
+	struct service_address_pair	*sorted;
+
+	if (n == 0)
+		return;
+	sorted = xcalloc(n, sizeof(*sorted));
+	memcpy(sorted, svc->tagged_addresses.item, n * sizeof(*sorted));
+	qsort(sorted, n, sizeof(*sorted), compare_tags);
+	for (size_t i = 0; i < n && i < TAGGED_MAX; i++)
+		add_registered_port(a, c, str_or(sorted[i].val.address,
+		    str_or(svc->address, "")), sorted[i].val.port);
+	free(sorted);
+}
+
 void
 claimant_add_service(const struct agent *a, struct claimant *c,
     const struct node_service *svc)
 {
-	const char			*host = str_or(svc->address, "");
-	const struct service_address	*tagged;
-	size_t				 before;
+	const char	*host = str_or(svc->address, "");
+	size_t		 before;
 
 	if (sidecar_is_outside_nomad(svc))
 		add_sidecar_claims(a, c, svc);
@@ -181,11 +207,7 @@ claimant_add_service(const struct agent *a, struct claimant *c,
 	before = c->claims.n;
 	for (size_t i = 0; i < svc->ports.n; i++)
 		add_registered_port(a, c, host, svc->ports.item[i].port);
-	for (size_t i = 0; i < svc->tagged_addresses.n && i < TAGGED_MAX; i++) {
-		tagged = &svc->tagged_addresses.item[i].val;
-		add_registered_port(a, c, str_or(tagged->address, host),
-		    tagged->port);
-	}
+	add_tagged_ports(a, c, svc);
 	c->nports += c->claims.n - before;
 }
 
@@ -230,16 +252,6 @@ claim_kind_of_check(const struct check_def *def, bool of_service)
 {
 	return of_service && (check_def_kind(def) != CHECK_TCP ||
 	    def->tcp_use_tls) ? CLAIM_REQUESTED : CLAIM_PROBED;
-}
-
-/* Every host can reach a network address, so only a sidecar closes one. */
-unsigned
-claim_check_rivals(const struct claim *claim)
-{
-	if (claim->kind == CLAIM_PROBED)
-		return CLAIM_LISTENER;
-	return CLAIM_LISTENER | (listen_is_loopback(&claim->at) ?
-	    CLAIM_APPLICATION | CLAIM_REQUESTED : CLAIM_TARGET);
 }
 
 /* Any other address is claimed once a run has shown that it is local. */

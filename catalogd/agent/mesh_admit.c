@@ -2,7 +2,6 @@
  * The claims that the API refuses; see mesh_claims.h.
  */
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -171,25 +170,36 @@ admit_target(const struct request *r, const struct claim *claim)
 }
 
 /*
- * checkd lets every service with such a claim send data to the address.  A
- * sidecar has that access already, and any service may check the agent itself.
- * checkd decides about a public port, which another program may have, and about
- * an address that may be on another host.
+ * Returns the kinds of rival that keep a check from an address.  Every host can
+ * reach a network address, so only a sidecar closes one.  checkd decides about a
+ * public port, which another program may have.
+ */
+static unsigned
+check_rivals(const struct claim *claim)
+{
+	if (!listen_is_loopback(&claim->at))
+		return claim->kind == CLAIM_REQUESTED ? CLAIM_TARGET : 0;
+	if (claim->kind == CLAIM_PROBED)
+		return CLAIM_UPSTREAM;
+	return CLAIM_APPLICATION | CLAIM_REQUESTED |
+	    (claim->kind == CLAIM_REQUESTED ? CLAIM_UPSTREAM : 0);
+}
+
+/*
+ * checkd lets every service with such a claim use the address.  A sidecar has
+ * that access already, and any service may check the agent itself.
  */
 static int
 admit_check(const struct request *r, const struct claim *claim)
 {
-	struct claim	target = *claim;
-	unsigned	rivals = claim_check_rivals(claim) & ~CLAIM_PUBLIC;
+	struct claim target = *claim;
 
 	target.kind = CLAIM_TARGET;
 	if (claim->named || claim->of->privileged ||
 	    claim_is_agents_own(r->agent, claim) ||
 	    claim_find_same(r->agent->claims, &target) != NULL)
 		return 0;
-	if (!listen_is_loopback(&claim->at) || claim->kind == CLAIM_REGISTERED)
-		rivals &= ~CLAIM_UPSTREAM;
-	return refuse_rivals(r, claim, rivals);
+	return refuse_rivals(r, claim, check_rivals(claim));
 }
 
 /*
@@ -213,7 +223,10 @@ conflicts(const struct request *r, const struct claim *other,
 	case CLAIM_TARGET:
 		return !claim->named;
 	default:
-		return !other->of->privileged && listen_is_loopback(&other->at);
+		/* A privileged check may be meant for another service. */
+		return listen_is_loopback(&other->at) &&
+		    (!other->of->privileged ||
+		    claim_is_on_own_port(r->agent->claims, other));
 	}
 }
 
@@ -243,6 +256,18 @@ admit_address(const struct request *r, const struct claim *claim)
 	if (claim->kind == CLAIM_REGISTERED)
 		return admit_registered(r, claim);
 	return admit_check(r, claim);
+}
+
+bool
+claim_is_acceptable(const struct agent *a, const struct claim *claim,
+    const struct acl *acl)
+{
+	const struct local_service	*s = claim->of->service;
+	struct agent_error		 err;
+	const struct request		 r = { a, acl, NULL, &err,
+					    s != NULL && !str_empty(s->svc.kind) };
+
+	return admit_address(&r, claim) == 0;
 }
 
 /* One connection to such a sidecar would cause others without end. */

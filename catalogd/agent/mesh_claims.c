@@ -9,7 +9,6 @@
 #include "common/model/owner.h"
 
 #define ENDED_MAX	1024	/* claims that are remembered after their end */
-#define VERIFY_MS	1000	/* between attempts to resolve the tokens */
 
 bool
 mesh_claims_use_port(const struct agent *a, uint16_t port, const char *owner)
@@ -48,45 +47,6 @@ is_privileged(const struct agent *a, const struct claimant *c,
 		return acl_writes_all(a->registrar, ACL_SERVICE);
 	return old != NULL ? old->privileged :
 	    claimant_was_privileged(a->claims, c);
-}
-
-/*
- * Returns false if the token is not resolved yet.  Root registers without one,
- * but so do users of the default token, so only an upgrade presumes root.
- */
-static bool
-verify(struct agent *a, struct claimant *c)
-{
-	const char		*secret = c->service != NULL ?
-				    c->service->token : c->check->token;
-	const struct acl	*acl;
-	enum rights_found	 found;
-
-	if (a->cat.acl.enabled && a->ops.token != NULL &&
-	    (!str_empty(secret) || a->claims->recalled)) {
-		found = a->ops.token(str_or(secret, ""), &acl, a->ops.arg);
-		if (found == RIGHTS_ASKING)
-			return false;
-		c->privileged = found == RIGHTS_KNOWN &&
-		    acl_writes_all(acl, ACL_SERVICE);
-	} else
-		c->privileged = true;
-	c->unverified = false;
-	for (size_t i = 0; i < c->claims.n; i++)
-		claim_changed(a->claims, &c->claims.item[i]);
-	a->claims->changes++;
-	return true;
-}
-
-static void
-verify_all(struct agent *a, uint64_t now)
-{
-	struct claimant *c;
-
-	a->claims->verify_at = AGENT_NEVER;
-	TAILQ_FOREACH(c, &a->claims->current, entry)
-		if (c->unverified && !verify(a, c))
-			a->claims->verify_at = now + VERIFY_MS;
 }
 
 /* ---- claims that have ended ---- */
@@ -163,7 +123,7 @@ retire(struct mesh_claims *all, const struct claim *claim)
 	struct claim	*same = NULL;
 	bool		 lost;
 
-	if (claim->waiting || claim->overruled)
+	if (claim->denied || claim->waiting || claim->overruled)
 		return;
 	while ((same = claim_next_same(all, claim, same)) != NULL)
 		if (same->of->privileged == privileged &&
@@ -264,6 +224,8 @@ resume(struct mesh_claims *all, struct claim *claim)
 			continue;
 		found = true;
 		claim->postponed |= same->postponed;
+		if (same->of->life == CLAIMANT_RECALLED)
+			claim->of->unverified |= same->of->unverified;
 		if (same->of->life == CLAIMANT_RECALLED ||
 		    same->of->life == CLAIMANT_RESERVED)
 			claim->returning |= claim->waiting && !same->waiting;
@@ -275,7 +237,8 @@ resume(struct mesh_claims *all, struct claim *claim)
 }
 
 static void
-enter_claim(struct agent *a, struct claim *claim, const struct claimant *old)
+enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
+    bool admitted)
 {
 	struct mesh_claims	*all = a->claims;
 	const struct claim	*was;
@@ -288,18 +251,23 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old)
 		claim->postponed = was->postponed;
 		claim->waiting &= was->waiting || !old->served;
 	}
-	if (all->loading && !claim->of->privileged &&
-	    (!known || !all->recalled)) {
-		claim->of->unverified = true;
+	if (admitted || claim->of->privileged) {
+		if (!known)
+			claims_displace(a, claim);
+	} else if (!known || (all->loading && !all->recalled)) {
+		claim->of->unverified |= all->loading;
+		claim->denied = all->recalled || !all->loading;
 		all->verify_at = 0;
-	} else if (!known)
-		claims_displace(a, claim);
+	}
 	claim_insert(all, claim);
 }
 
-/* Replaces the claimant of a service or check. */
+/*
+ * Replaces the claimant of a service or check.  admitted is true if its claims
+ * have passed the rules of mesh_admit.c.
+ */
 static void
-enter(struct agent *a, struct claimant *c, struct claimant **slot)
+enter(struct agent *a, struct claimant *c, struct claimant **slot, bool admitted)
 {
 	struct mesh_claims	*all = a->claims;
 	const struct claimant	*old = claimant_predecessor(*slot, c);
@@ -310,11 +278,11 @@ enter(struct agent *a, struct claimant *c, struct claimant **slot)
 		return;
 	}
 	c->unverified = old != NULL && old->unverified && !c->privileged &&
-	    a->registrar == NULL;
+	    !admitted;
 	c->version = ++all->changes;
 	c->order = old != NULL ? old->order : c->version;
 	for (size_t i = 0; i < c->claims.n; i++)
-		enter_claim(a, &c->claims.item[i], old);
+		enter_claim(a, &c->claims.item[i], old, admitted);
 	TAILQ_INSERT_TAIL(&all->current, c, entry);
 	all->nclaims += c->claims.n;
 	budget_charge(all->ports_budget, c->owner, c->nports);
@@ -377,24 +345,7 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 	c->service = s;
 	c->privileged = is_privileged(a, c, s->claimant, s->source);
 	claimant_add_service(a, c, &s->svc);
-	enter(a, c, &s->claimant);
-}
-
-/* Removes the claims of a check that the API would have refused. */
-static void
-drop_contested(const struct mesh_claims *all, struct claimant *c)
-{
-	struct claim *claim;
-
-	for (size_t i = c->claims.n; i-- > 0;) {
-		claim = &c->claims.item[i];
-		if (claim_find_same(all, claim) != NULL ||
-		    claim_search(all, claim, TRAIT_NOT_IN_FORCE |
-		    TRAIT_OTHER_KINDS(claim_check_rivals(claim)), NULL) == NULL)
-			continue;
-		str_set(&claim->address, NULL);
-		*claim = c->claims.item[--c->claims.n];
-	}
+	enter(a, c, &s->claimant, a->registrar != NULL);
 }
 
 void
@@ -414,11 +365,7 @@ mesh_claims_update_check(struct agent *a, struct local_check *check)
 		mesh_claims_release(a, &check->reached);
 	c->privileged = is_privileged(a, c, check->claimant, check->source);
 	claimant_add_check(a, c, &check->def, svc);
-	/* A check returns with its container, and without a request. */
-	if (check->claimant == NULL && !c->privileged && a->registrar == NULL &&
-	    !a->claims->loading)
-		drop_contested(a->claims, c);
-	enter(a, c, &check->claimant);
+	enter(a, c, &check->claimant, a->registrar != NULL);
 }
 
 void
@@ -427,6 +374,7 @@ mesh_claims_update_reached(struct agent *a, struct local_check *check,
 {
 	const struct claimant	*old;
 	struct claimant		*c;
+	struct claim		*claim;
 	enum claim_kind		 kind;
 	bool			 more = false;
 
@@ -438,20 +386,23 @@ mesh_claims_update_reached(struct agent *a, struct local_check *check,
 	c = claimant_new(check->owner);
 	c->check = check;
 	old = claimant_predecessor(check->reached, c);
-	for (size_t i = 0; i < addresses->n; i++)
-		if (claimant_find(check->claimant, addresses->item[i],
-		    kind) == NULL)
-			claimant_add(c, addresses->item[i], kind);
-	/* Another service may have taken a port since the check connected. */
-	drop_contested(a->claims, c);
-	for (size_t i = 0; i < c->claims.n; i++)
-		more |= claimant_find(old, c->claims.item[i].address,
-		    kind) == NULL;
+	for (size_t i = 0; i < addresses->n; i++) {
+		const char	*address = addresses->item[i];
+
+		if (claimant_find(check->claimant, address, kind) != NULL ||
+		    (claim = claimant_add(c, address, kind)) == NULL)
+			continue;
+		/* Another service may have taken the port since the run. */
+		if (claim_is_acceptable(a, claim, a->claims->nobody))
+			more |= claimant_find(old, address, kind) == NULL;
+		else
+			free(c->claims.item[--c->claims.n].address);
+	}
 	if (!more) {
 		claimant_free(c);
 		return;
 	}
-	enter(a, c, &check->reached);
+	enter(a, c, &check->reached, true);
 	a->ops.changed(a->ops.arg);
 }
 
@@ -465,7 +416,7 @@ mesh_claims_run(struct agent *a, uint64_t now)
 	if (all == NULL)
 		return AGENT_NEVER;
 	if (all->verify_at <= now)
-		verify_all(a, now);
+		claims_verify(a, now);
 	if (all->expire_at <= now)
 		expire_reservations(all, now);
 	return all->verify_at < all->expire_at ? all->verify_at :
@@ -494,6 +445,7 @@ mesh_claims_enable(struct agent *a, uint64_t limit)
 	a->claims->budget = owner_budget_new(limit);
 	a->claims->ended_budget = owner_budget_new(ENDED_MAX);
 	a->claims->ports_budget = owner_budget_new(0); /* see admit_ports() */
+	a->claims->nobody = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
 	a->claims->loading = true;
 }
 
@@ -511,6 +463,8 @@ mesh_claims_loaded(struct agent *a)
 			retire(all, &c->claims.item[0]);
 			remove_ended(all, c);
 		}
+	if (!all->recalled)
+		claims_deny_trespassers(all);
 	all->loading = false;
 	strs_clear(&all->recalled_ids);
 	evict_ended(all);
@@ -527,6 +481,7 @@ mesh_claims_free(struct agent *a)
 	TAILQ_FOREACH_SAFE(c, &a->claims->ended, entry, next)
 		remove_ended(a->claims, c);
 	strs_clear(&a->claims->recalled_ids);
+	acl_drop(a->claims->nobody);
 	budget_free(a->claims->ports_budget);
 	budget_free(a->claims->ended_budget);
 	budget_free(a->claims->budget);

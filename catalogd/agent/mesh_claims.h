@@ -15,8 +15,9 @@
  * sends data.  checkd applies this to each connection (checkd/mesh_guard.h).
  *
  * Files and stored registrations always load, and do without what they cannot
- * have.  A withheld service (admission.h) claims nothing.  The API accepts a
- * claim that its owner has already, or has had if nobody has taken the port.
+ * have (mesh_verify.c).  A withheld service (admission.h) claims nothing.  The
+ * API accepts a claim that its owner has already, or has had if nobody has taken
+ * the port.
  *
  * The functions do nothing until mesh_claims_enable() has been called.
  */

@@ -89,7 +89,8 @@ grant_listeners(struct agent *a)
 	waiting = xcalloc(all->demand + 1, sizeof(struct claim *));
 	TAILQ_FOREACH(c, &all->sidecars, sidecar_entry)
 		for (size_t i = 0; i < c->claims.n; i++)
-			if (c->claims.item[i].waiting)
+			if (c->claims.item[i].waiting &&
+			    !c->claims.item[i].denied)
 				waiting[n++] = &c->claims.item[i];
 	qsort(waiting, n, sizeof(struct claim *), compare_priority);
 	for (size_t i = 0; i < n; i++) {
@@ -138,6 +139,7 @@ overrule(struct mesh_claims *all, unsigned kinds)
 		for (size_t i = 0; i < c->claims.n; i++) {
 			claim = &c->claims.item[i];
 			if ((claim->kind & kinds) == 0 || claim->waiting ||
+			    claim->denied ||
 			    (claim->kind != CLAIM_TARGET && !c->served) ||
 			    claim->overruled ==
 			    (find_overruler(all, claim) != NULL))
@@ -177,6 +179,22 @@ mesh_claims_version(const struct local_service *s)
 	return s->claimant != NULL ? s->claimant->version : 0;
 }
 
+static bool
+is_usable(const struct claim *claim)
+{
+	return !claim->denied && !claim->waiting && !claim->overruled;
+}
+
+/* Returns the rival that makes a claim unusable, or NULL. */
+static const struct claim *
+find_rival(const struct mesh_claims *all, const struct claim *claim)
+{
+	if (claim->denied)
+		return claim_search(all, claim, TRAIT_NOT_IN_FORCE, NULL);
+	return claim->waiting ? find_holder(all, claim) :
+	    find_overruler(all, claim);
+}
+
 /* The problem names no service, because the sidecar's readers will see it. */
 static bool
 may_use(const struct agent *a, const struct claimant *c, const char *address,
@@ -186,11 +204,13 @@ may_use(const struct agent *a, const struct claimant *c, const char *address,
 
 	if (!c->charged)
 		return false;
-	if (claim == NULL || !(claim->waiting || claim->overruled))
+	if (claim == NULL || is_usable(claim))
 		return true;
 	xasprintf(VEC_ADD(problems), "cannot %s %s: %s",
 	    claim->waiting ? "listen on" : "connect to", address,
-	    claim_is_agents_own(a, claim) ? CLAIM_AGENTS_OWN : ANOTHERS);
+	    claim_is_agents_own(a, claim) ? CLAIM_AGENTS_OWN :
+	    claim->denied && find_rival(a->claims, claim) == NULL ?
+	    "its token needs agent:write for that address" : ANOTHERS);
 	return false;
 }
 
@@ -317,10 +337,9 @@ mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
 	TAILQ_FOREACH(c, &a->claims->sidecars, sidecar_entry)
 		for (size_t i = 0; i < c->claims.n; i++) {
 			claim = &c->claims.item[i];
-			if (!claim->waiting && !claim->overruled)
+			if (is_usable(claim))
 				continue;
-			rival = claim->waiting ? find_holder(a->claims, claim) :
-			    find_overruler(a->claims, claim);
+			rival = find_rival(a->claims, claim);
 			if (rival == NULL && !claim_is_agents_own(a, claim))
 				continue;
 			fn(c->service->svc.id, claim->address,

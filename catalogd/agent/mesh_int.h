@@ -5,6 +5,7 @@
  *	mesh_table.c		the table and its searches
  *	mesh_claims.c		how claims begin and end
  *	mesh_admit.c		what the API refuses
+ *	mesh_verify.c		claims that no request has brought
  *	mesh_grant.c		what sidecars and checks may use
  *	mesh_record.c		the record for a restart
  */
@@ -48,10 +49,11 @@ enum claim_trait {
 	TRAIT_RETURNING = 1 << 12,
 	TRAIT_NAMED = 1 << 13,
 	TRAIT_SERVED = 1 << 14,
-	TRAIT_SCOPE = 1 << 15		/* times enum listen_scope */
+	TRAIT_DENIED = 1 << 15,
+	TRAIT_SCOPE = 1 << 16		/* times enum listen_scope */
 };
 
-#define TRAIT_NOT_IN_FORCE	(TRAIT_FORMER | TRAIT_RECALLED)
+#define TRAIT_NOT_IN_FORCE	(TRAIT_FORMER | TRAIT_RECALLED | TRAIT_DENIED)
 #define TRAIT_OTHER_KINDS(kinds) ((TRAIT_CURRENT - 1) & ~(unsigned)(kinds))
 
 struct claim {
@@ -62,6 +64,7 @@ struct claim {
 	char			*address;
 	enum claim_kind		 kind;
 	bool			 named;		/* a host name: not loopback */
+	bool			 denied;	/* see mesh_verify.c */
 	bool			 waiting;	/* proxyd may not bind it yet */
 	bool			 returning;	/* it was held before */
 	bool			 postponed;	/* it has waited for a rival */
@@ -99,6 +102,7 @@ struct mesh_claims {
 	RB_HEAD(claim_tree, claim) table;
 	TAILQ_HEAD(, claimant)	 current, sidecars, ended;
 	struct budget		*budget, *ended_budget, *ports_budget;
+	const struct acl	*nobody;	/* has no permission */
 	size_t			 nclaims;	/* of the current claimants */
 	uint64_t		 demand;	/* the cost of all sidecars */
 	uint64_t		 changes;
@@ -128,8 +132,6 @@ bool claimant_has_port(const struct claimant *, size_t first_n, int64_t port);
 /* Returns old if the new registration is for the same service, or NULL. */
 const struct claimant *claimant_predecessor(const struct claimant *old,
     const struct claimant *);
-/* Returns the kinds of rival that keep a check from using a local address. */
-unsigned claim_check_rivals(const struct claim *);
 /* Returns true if the agent listens on the address. */
 bool claim_is_agents_own(const struct agent *, const struct claim *);
 
@@ -165,7 +167,7 @@ struct claim *claim_next_rival(const struct mesh_claims *, const struct claim *,
     unsigned kinds, struct claim *);
 /* Returns the rival that follows this one in its group, or NULL. */
 struct claim *claim_next_in_group(const struct claim *, struct claim *rival);
-/* Returns the owner's equal claims, ended or not, but one of each group. */
+/* Returns one of each group of the owner's equal claims that are not denied. */
 struct claim *claim_next_same(const struct mesh_claims *, const struct claim *,
     struct claim *);
 /*
@@ -173,6 +175,8 @@ struct claim *claim_next_same(const struct mesh_claims *, const struct claim *,
  * finds only plain ones.
  */
 struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
+/* Returns true if the owner has registered the port for this host. */
+bool claim_is_on_own_port(const struct mesh_claims *, const struct claim *);
 
 /* ---- mesh_claims.c ---- */
 
@@ -183,6 +187,19 @@ void claims_add_ended(struct mesh_claims *, struct claimant *);
 /* Removes the ended claims of rivals that this claim takes the port from. */
 void claims_displace(struct agent *, const struct claim *);
 void claims_charge(struct mesh_claims *, struct claimant *);
+
+/* ---- mesh_admit.c ---- */
+
+/* Returns true if the API would accept the claim from a token with this ACL. */
+bool claim_is_acceptable(const struct agent *, const struct claim *,
+    const struct acl *);
+
+/* ---- mesh_verify.c ---- */
+
+/* Resolves tokens and judges denied claims.  Sets verify_at. */
+void claims_verify(struct agent *, uint64_t now);
+/* Call this at the end of a start that has found no record. */
+void claims_deny_trespassers(struct mesh_claims *);
 
 /* ---- mesh_grant.c ---- */
 

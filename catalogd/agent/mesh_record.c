@@ -16,7 +16,8 @@ static const char *const lives[] = {
 	[CLAIMANT_CURRENT] = "current", [CLAIMANT_RESERVED] = "reserved",
 	[CLAIMANT_FORMER] = "former", [CLAIMANT_RECALLED] = WAITING
 };
-static const char *const authorities[] = { "plain", "privileged" };
+enum authority { PLAIN, UNVERIFIED, PRIVILEGED };
+static const char *const authorities[] = { "plain", "unverified", "privileged" };
 /* By the bit of enum claim_kind. */
 static const char *const kinds[] = {
 	"public", "upstream", "registered", "target", "probed", "requested"
@@ -42,9 +43,12 @@ record_claims(const struct claimant *c, struct strs *lines)
 
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
+		if (claim->denied)
+			continue;
 		xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
 		    claim->waiting ? WAITING : lives[c->life],
-		    authorities[c->privileged],
+		    authorities[c->privileged ? PRIVILEGED :
+		    c->unverified ? UNVERIFIED : PLAIN],
 		    kinds[__builtin_ctz(claim->kind)], claim->named ? "~" : "",
 		    claim->address, c->owner);
 	}
@@ -60,9 +64,7 @@ mesh_claims_record(const struct agent *a, struct strs *lines)
 	TAILQ_FOREACH(c, &a->claims->ended, entry)
 		record_claims(c, lines);
 	TAILQ_FOREACH(c, &a->claims->current, entry) {
-		/* After an upgrade, the token must be resolved first. */
-		if (!c->unverified || a->claims->recalled)
-			record_claims(c, lines);
+		record_claims(c, lines);
 		if (c->privileged && (c->service != NULL ? c->service->source :
 		    c->check->source) == AGENT_REMOTE)
 			*(char **)VEC_ADD(lines) = id_line(c);
@@ -108,7 +110,8 @@ recall_line(struct mesh_claims *all, char *line)
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
 	claim->named = named;
 	claim->waiting = claim->postponed = life == CLAIMANT_RECALLED;
-	c->privileged = by != 0;
+	c->privileged = by == PRIVILEGED;
+	c->unverified = by == UNVERIFIED;
 	claims_add_ended(all, c);
 }
 

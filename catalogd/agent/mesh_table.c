@@ -5,6 +5,7 @@
  * claims that agree in the first three form a group.  A search examines at most
  * two claims of a group, so an owner cannot make it slow by adding claims.
  */
+#include <stdio.h>
 #include <string.h>
 
 #include "catalogd/agent/mesh_int.h"
@@ -55,6 +56,7 @@ traits_of(const struct claim *claim)
 
 	return claim->kind | lives[claim->of->life] |
 	    (claim->of->privileged ? 0 : TRAIT_PLAIN) |
+	    (claim->denied ? TRAIT_DENIED : 0) |
 	    (claim->waiting ? TRAIT_WAITING : 0) |
 	    (claim->returning ? TRAIT_RETURNING : 0) |
 	    (claim->named ? TRAIT_NAMED : 0) |
@@ -245,7 +247,8 @@ claim_next_same(const struct mesh_claims *all, const struct claim *claim,
 	for (head = previous == NULL ? first(all, claim->at.port) :
 	    skip(all, previous, BY_TRAITS); head != NULL;
 	    head = skip(all, head, BY_TRAITS)) {
-		if (head->kind != claim->kind || head->named != claim->named)
+		if (head->kind != claim->kind || head->named != claim->named ||
+		    head->denied)
 			continue;
 		key.traits = head->traits;
 		same = seek(all, &key, BY_ADDRESS, true);
@@ -264,4 +267,20 @@ claim_find_same(const struct mesh_claims *all, const struct claim *claim)
 	    (same->waiting || (same->of->privileged && !claim->of->privileged)))
 		continue;
 	return same;
+}
+
+bool
+claim_is_on_own_port(const struct mesh_claims *all, const struct claim *claim)
+{
+	struct claim	 key = { .of = claim->of, .kind = CLAIM_REGISTERED };
+	struct claim	*own = NULL;
+	char		 any[sizeof("[::]:65535")];
+
+	snprintf(any, sizeof(any), "[::]:%u", claim->at.port);
+	key.address = any;
+	(void)listen_entry_parse(&key.at, any);
+	while ((own = claim_next_same(all, &key, own)) != NULL &&
+	    (own->traits & TRAIT_NOT_IN_FORCE) != 0)
+		continue;
+	return own != NULL;
 }

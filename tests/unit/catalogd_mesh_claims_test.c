@@ -107,10 +107,11 @@ START_TEST(a_listener_cannot_return_to_a_port_that_is_now_in_use)
 
 	from_json(&service_def_schema, UPSTREAM("ads"), &def);
 	service_def_resolve(&def, &svc);
+	found = RIGHTS_REFUSED;
+	restore(a, UPSTREAM("ads"), "secret");
+	restore(a, "{\"Name\":\"db\",\"Port\":9191}", "secret");
 	mesh_claims_loaded(a);
-	restore(a, UPSTREAM("ads"), NULL);
 	agent_deregister_service(a, "ads", 0);
-	restore(a, "{\"Name\":\"db\",\"Port\":9191}", NULL);
 	(void)mesh_claims_run(a, 1);
 	ck_assert_int_eq(mesh_claims_admit(a, &svc, NULL, 0, plain, &err), 0);
 	(void)mesh_claims_run(a, 1 + MESH_RESERVED_MS);
@@ -259,6 +260,81 @@ START_TEST(only_an_upgrade_gives_access_before_the_token_is_resolved)
 }
 END_TEST
 
+#define APPLICATION	"{\"Name\":\"api\",\"Port\":8080}"
+
+START_TEST(a_stored_claim_that_is_not_in_the_record_takes_no_port)
+{
+	struct strs	 record = { 0 };
+	struct agent	*a;
+
+	found = RIGHTS_REFUSED;
+	strs_add(&record, "current plain target 127.0.0.1:8080 api");
+	strs_add(&record, "current plain registered [::]:21000 api");
+	for (int start = 0; start < 2; start++) {
+		a = begin(&record);
+		restore(a, FRONT("ads"), "secret");
+		restore(a, FRONT("api"), "secret");
+		mesh_claims_loaded(a);
+		ck_assert(is_overruled(a, 0));
+		strs_clear(&record);
+		mesh_claims_record(a, &record);
+		agent_deregister_service(a, "api", 0);
+		ck_assert(is_overruled(a, 1));
+		(void)mesh_claims_run(a, 1 + MESH_RESERVED_MS);
+		ck_assert(!is_overruled(a, 2000 + MESH_RESERVED_MS));
+		ck_assert(mesh_claims_use_port(a, 8080, NULL));
+		end(a);
+	}
+	strs_clear(&record);
+}
+END_TEST
+
+START_TEST(an_upgrade_keeps_a_shared_port_only_for_those_that_registered_it)
+{
+	struct agent *a;
+
+	found = RIGHTS_REFUSED;
+	for (int registered = 0; registered < 2; registered++) {
+		a = begin(NULL);
+		restore(a, FRONT("ads"), "secret");
+		restore(a, APPLICATION, "secret");
+		if (registered)
+			restore(a, "{\"ID\":\"host\",\"Name\":\"ads\","
+			    "\"Port\":8080}", "secret");
+		mesh_claims_loaded(a);
+		ck_assert(is_overruled(a, 0) == !registered);
+		end(a);
+	}
+}
+END_TEST
+
+#define TAG_A	"\"a\":{\"Address\":\"127.0.0.1\",\"Port\":80}"
+#define TAG_Z	"\"z\":{\"Address\":\"192.0.2.1\",\"Port\":80}"
+#define TAGGED(tags)	"{\"Name\":\"ads\",\"TaggedAddresses\":{" tags "}}"
+
+START_TEST(the_order_of_tagged_addresses_does_not_change_the_claims)
+{
+	static const char *const	 json[] = {
+		TAGGED(TAG_A "," TAG_Z), TAGGED(TAG_Z "," TAG_A)
+	};
+	struct strs			 records[2] = { 0 };
+	struct agent			*a;
+
+	for (int i = 0; i < 2; i++) {
+		a = begin(NULL);
+		restore(a, json[i], NULL);
+		mesh_claims_loaded(a);
+		(void)mesh_claims_run(a, 0);
+		mesh_claims_record(a, &records[i]);
+		end(a);
+	}
+	ck_assert_uint_gt(records[0].n, 0);
+	ck_assert(strs_equal(&records[0], &records[1]));
+	strs_clear(&records[0]);
+	strs_clear(&records[1]);
+}
+END_TEST
+
 /* Two owners take turns, and every third service claims a wildcard. */
 static struct agent *
 begin_with_many(const struct strs *record, int n, int ports)
@@ -364,5 +440,8 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     the_largest_owner_loses_its_reservations,
     the_token_decides_where_there_is_no_record,
     only_an_upgrade_gives_access_before_the_token_is_resolved,
+    a_stored_claim_that_is_not_in_the_record_takes_no_port,
+    an_upgrade_keeps_a_shared_port_only_for_those_that_registered_it,
+    the_order_of_tagged_addresses_does_not_change_the_claims,
     claims_on_one_port_cost_no_more_than_others,
     the_largest_owner_gets_no_more_named_ports)

@@ -1,0 +1,110 @@
+/*
+ * Claims that no request has brought; see mesh_claims.h.
+ *
+ * A stored registration can load with a claim that the API never saw, for example
+ * because proxyd has been turned on, and a check can return with its container.
+ * Such a claim is denied: it has no effect until the API would accept it from the
+ * registration's token.  Without a record, as after an upgrade, that would
+ * disturb services that share a port, so only evident trespassers are denied.
+ */
+#include "catalogd/agent/mesh_int.h"
+
+#define VERIFY_MS	1000	/* between attempts */
+
+static void
+set_denied(struct mesh_claims *all, struct claim *claim, bool denied)
+{
+	claim->denied = denied;
+	claim_changed(all, claim);
+	claim->of->version = ++all->changes;
+	all->unsettled = true;
+}
+
+/* Returns true if it sends data to a port that only others have registered. */
+static bool
+trespasses(const struct mesh_claims *all, const struct claim *claim)
+{
+	return (claim->kind == CLAIM_TARGET || (claim->kind == CLAIM_REQUESTED &&
+	    listen_is_loopback(&claim->at))) &&
+	    !claim_is_on_own_port(all, claim) &&
+	    claim_next_rival(all, claim, CLAIM_REGISTERED, NULL) != NULL;
+}
+
+void
+claims_deny_trespassers(struct mesh_claims *all)
+{
+	struct claimant *c;
+
+	TAILQ_FOREACH(c, &all->current, entry)
+		for (size_t i = 0; c->unverified && i < c->claims.n; i++)
+			if (trespasses(all, &c->claims.item[i]))
+				set_denied(all, &c->claims.item[i], true);
+}
+
+static bool
+is_pending(const struct claimant *c)
+{
+	for (size_t i = 0; i < c->claims.n; i++)
+		if (c->claims.item[i].denied)
+			return true;
+	return c->unverified;
+}
+
+static void
+end_unverified(struct mesh_claims *all, struct claimant *c, bool privileged)
+{
+	c->privileged = privileged;
+	c->unverified = false;
+	for (size_t i = 0; i < c->claims.n; i++)
+		claim_changed(all, &c->claims.item[i]);
+	all->changes++;
+}
+
+/*
+ * Root registers without a token, but so do users of the default token, so only
+ * an upgrade presumes root.
+ */
+static void
+verify(struct agent *a, struct claimant *c)
+{
+	struct mesh_claims	*all = a->claims;
+	const char		*secret = str_or(c->service != NULL ?
+				    c->service->token : c->check->token, "");
+	const struct acl	*acl = NULL;
+	enum rights_found	 found = RIGHTS_REFUSED;
+	struct claim		*claim;
+	bool			 trusted;
+
+	trusted = !a->cat.acl.enabled || a->ops.token == NULL ||
+	    (c->unverified && !all->recalled && *secret == '\0');
+	if (!trusted)
+		found = a->ops.token(secret, &acl, a->ops.arg);
+	if (found != RIGHTS_KNOWN)
+		acl = all->nobody;
+	if (c->unverified && found != RIGHTS_ASKING)
+		end_unverified(all, c, trusted ||
+		    acl_writes_all(acl, ACL_SERVICE));
+	for (size_t i = 0; i < c->claims.n; i++) {
+		claim = &c->claims.item[i];
+		if (!claim->denied || !(trusted || c->privileged ||
+		    claim_is_acceptable(a, claim, acl)))
+			continue;
+		claims_displace(a, claim);
+		set_denied(all, claim, false);
+	}
+}
+
+void
+claims_verify(struct agent *a, uint64_t now)
+{
+	struct claimant *c;
+
+	a->claims->verify_at = AGENT_NEVER;
+	TAILQ_FOREACH(c, &a->claims->current, entry) {
+		if (!is_pending(c))
+			continue;
+		verify(a, c);
+		if (is_pending(c))
+			a->claims->verify_at = now + VERIFY_MS;
+	}
+}
