@@ -171,8 +171,8 @@ admit_target(const struct request *r, const struct claim *claim)
 
 /*
  * Returns the kinds of rival that keep a check from an address.  Every host can
- * reach a network address, so only a sidecar closes one.  checkd decides about a
- * public port, which another program may have.
+ * reach a network address, so only a sidecar closes one.  checkd decides about
+ * a public port, which another program may have.
  */
 static unsigned
 check_rivals(const struct claim *claim)
@@ -204,9 +204,9 @@ admit_check(const struct request *r, const struct claim *claim)
 
 /*
  * Returns true if the callers of a registered address could reach the listener
- * of a rival, or if the rival could reach the application on loopback.  A public
- * port conflicts only on this host, because sidecars on other hosts often use
- * the same number.  The callers of a proxy do not use loopback.
+ * of a rival, or if the rival could reach the application on loopback.  A
+ * public port conflicts only on this host, because sidecars on other hosts
+ * often use the same number.  The callers of a proxy do not use loopback.
  */
 static bool
 conflicts(const struct request *r, const struct claim *other,
@@ -264,8 +264,9 @@ claim_is_acceptable(const struct agent *a, const struct claim *claim,
 {
 	const struct local_service	*s = claim->of->service;
 	struct agent_error		 err;
-	const struct request		 r = { a, acl, NULL, &err,
-					    s != NULL && !str_empty(s->svc.kind) };
+	const struct request		 r = {
+		a, acl, NULL, &err, s != NULL && !str_empty(s->svc.kind)
+	};
 
 	return admit_address(&r, claim) == 0;
 }

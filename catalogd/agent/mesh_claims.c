@@ -208,8 +208,8 @@ claims_displace(struct agent *a, const struct claim *claim)
 /* ---- changes ---- */
 
 /*
- * Takes the place of the owner's equal claims that have ended.  Returns false if
- * the owner has no equal claim with the same privilege.
+ * Takes the place of the owner's equal claims that have ended.  Returns false
+ * if the owner has no equal claim with the same privilege.
  */
 static bool
 resume(struct mesh_claims *all, struct claim *claim)
@@ -267,7 +267,8 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
  * have passed the rules of mesh_admit.c.
  */
 static void
-enter(struct agent *a, struct claimant *c, struct claimant **slot, bool admitted)
+enter(struct agent *a, struct claimant *c, struct claimant **slot,
+    bool admitted)
 {
 	struct mesh_claims	*all = a->claims;
 	const struct claimant	*old = claimant_predecessor(*slot, c);

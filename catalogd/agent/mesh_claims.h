@@ -5,7 +5,8 @@
  * the API refuses a claim of another service unless the token may write both.
  * A privileged claim, which is one from a file, a container or a token that may
  * write every service, overrules a plain one that came first.  A claim that was
- * not overruled stays reserved for ten minutes after its registration has ended.
+ * not overruled stays reserved for ten minutes after its registration has
+ * ended.
  *
  * Privilege belongs to one registration and never passes to another.  The API
  * judges a plain request as if its service had no privileged claims.
@@ -16,8 +17,8 @@
  *
  * Files and stored registrations always load, and do without what they cannot
  * have (mesh_verify.c).  A withheld service (admission.h) claims nothing.  The
- * API accepts a claim that its owner has already, or has had if nobody has taken
- * the port.
+ * API accepts a claim that its owner has already, or has had if nobody has
+ * taken the port.
  *
  * The functions do nothing until mesh_claims_enable() has been called.
  */

@@ -171,8 +171,8 @@ struct claim *claim_next_in_group(const struct claim *, struct claim *rival);
 struct claim *claim_next_same(const struct mesh_claims *, const struct claim *,
     struct claim *);
 /*
- * Returns an equal claim of the owner that does not wait, or NULL.  A plain claim
- * finds only plain ones.
+ * Returns an equal claim of the owner that does not wait, or NULL.  A plain
+ * claim finds only plain ones.
  */
 struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
 /* Returns true if the owner has registered the port for this host. */

@@ -1,8 +1,8 @@
 /*
- * The record of the claims, which is kept for a restart; see mesh_claims.h.
- * A claim is the line "LIFE AUTHORITY KIND ADDRESS OWNER", and the address of a
- * host name has the prefix "~".  A privileged registration that came through the
- * API also has the line "id service ID" or "id check ID".
+ * The record of the claims, which is kept for a restart; see mesh_claims.h.  A
+ * claim is the line "LIFE AUTHORITY KIND ADDRESS OWNER", and the address of a
+ * host name has the prefix "~".  A privileged registration that came through
+ * the API also has the line "id service ID" or "id check ID".
  */
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +17,9 @@ static const char *const lives[] = {
 	[CLAIMANT_FORMER] = "former", [CLAIMANT_RECALLED] = WAITING
 };
 enum authority { PLAIN, UNVERIFIED, PRIVILEGED };
-static const char *const authorities[] = { "plain", "unverified", "privileged" };
+static const char *const authorities[] = {
+	"plain", "unverified", "privileged"
+};
 /* By the bit of enum claim_kind. */
 static const char *const kinds[] = {
 	"public", "upstream", "registered", "target", "probed", "requested"

@@ -1,11 +1,12 @@
 /*
  * Claims that no request has brought; see mesh_claims.h.
  *
- * A stored registration can load with a claim that the API never saw, for example
- * because proxyd has been turned on, and a check can return with its container.
- * Such a claim is denied: it has no effect until the API would accept it from the
- * registration's token.  Without a record, as after an upgrade, that would
- * disturb services that share a port, so only evident trespassers are denied.
+ * A stored registration can load with a claim that the API never saw, for
+ * example because proxyd has been turned on, and a check can return with its
+ * container.  Such a claim is denied: it has no effect until the API would
+ * accept it from the registration's token.  Without a record, as after an
+ * upgrade, that would disturb services that share a port, so only evident
+ * trespassers are denied.
  */
 #include "catalogd/agent/mesh_int.h"
 
@@ -24,8 +25,8 @@ set_denied(struct mesh_claims *all, struct claim *claim, bool denied)
 static bool
 trespasses(const struct mesh_claims *all, const struct claim *claim)
 {
-	return (claim->kind == CLAIM_TARGET || (claim->kind == CLAIM_REQUESTED &&
-	    listen_is_loopback(&claim->at))) &&
+	return (claim->kind == CLAIM_TARGET ||
+	    (claim->kind == CLAIM_REQUESTED && listen_is_loopback(&claim->at))) &&
 	    !claim_is_on_own_port(all, claim) &&
 	    claim_next_rival(all, claim, CLAIM_REGISTERED, NULL) != NULL;
 }

@@ -114,7 +114,8 @@ step(struct node nodes[2])
 		ck_assert_int_eq(socketpair(AF_UNIX,
 		    SOCK_STREAM | SOCK_NONBLOCK, 0, fds), 0);
 		replica_accept(nodes[!i].replica, fds[0], nodes[i].address);
-		replica_dialed(nodes[i].replica, nodes[i].dial_id, fds[1], NULL);
+		replica_dialed(nodes[i].replica, nodes[i].dial_id, fds[1],
+		    NULL);
 	}
 }
 
@@ -157,7 +158,8 @@ START_TEST(a_slow_follower_lags_until_it_has_caught_up)
 	/* The follower refuses this entry for now, and gets it later. */
 	ck_assert_int_eq(replica_propose(nodes[0].replica,
 	    (const uint8_t *)"y", 1, NULL), 0);
-	while (nodes[1].applied <= NENTRIES || replica_lagging(nodes[1].replica))
+	while (nodes[1].applied <= NENTRIES ||
+	    replica_lagging(nodes[1].replica))
 		step(nodes);
 	ck_assert(nodes[1].has_lagged);
 	ck_assert_int_eq(nodes[1].applied, NENTRIES + 1);
