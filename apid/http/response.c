@@ -25,6 +25,7 @@
 #define TOKEN_NAME_MAX	17	/* asker_id() in hexadecimal */
 #define TEXT_MIN	16384	/* smaller texts are not counted */
 #define TEXTS_MAX	(256u << 20)	/* bytes that clients have not read */
+#define SMALL_SHARE	16	/* a token with 1/16 of them need not wait */
 
 /* The last short answer to a write. */
 struct brief {
@@ -80,15 +81,11 @@ response_unread_for(const struct apid *a, const struct asker *asker)
 {
 	const struct responses	*s = a->responses;
 	char			 buf[TOKEN_NAME_MAX];
-	uint64_t		 most, rest;
-	const char		*largest = budget_largest(s->by_token, &most);
 
-	if (!a->http.acl || largest == NULL ||
-	    strcmp(largest, token_name(asker_id(asker), buf)) == 0)
-		return s->texts;
-	/* The budget counts a shared response once for each request. */
-	rest = budget_used(s->by_token) - most;
-	return rest < s->texts ? (size_t)rest : s->texts;
+	if (a->http.acl && budget_used_by(s->by_token,
+	    token_name(asker_id(asker), buf)) <= s->texts / SMALL_SHARE)
+		return 0;
+	return s->texts;
 }
 
 void

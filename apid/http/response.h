@@ -43,8 +43,8 @@ void response_given(struct request *);
 /* Returns the bytes in shared responses and in large unread ones. */
 size_t response_unread(const struct apid *);
 /*
- * Returns the part of them that a caller's large reads wait for.  With ACLs,
- * the bytes of the token that has the most count for that token only.
+ * Returns the bytes that a caller's large reads wait for.  That is all of them,
+ * or with ACLs none if the caller's token has only a small share.
  */
 size_t response_unread_for(const struct apid *, const struct asker *);
 /* Adds all unread bytes and their limit to the report. */

@@ -547,22 +547,24 @@ leave_unread(struct request *r, struct apid *a, const char *token, size_t len)
 	(void)response_queue(r);	/* it has no connection */
 }
 
-START_TEST(only_the_largest_token_waits_for_its_unread_bytes)
+START_TEST(only_tokens_with_a_large_share_wait_for_unread_bytes)
 {
 	const size_t	 len = 1 << 16;
 	struct request	 r[3];
 	struct apid	 a;
 
 	begin(&a);
-	leave_unread(&r[0], &a, "ads", 2 * len);
-	leave_unread(&r[1], &a, "ads", 2 * len);
-	leave_unread(&r[2], &a, "web", 3 * len);
-	ck_assert_uint_eq(response_unread_for(&a, &r[2].asker), 7 * len);
+	leave_unread(&r[0], &a, "ads", 9 * len);
+	leave_unread(&r[1], &a, "", 8 * len);
+	leave_unread(&r[2], &a, "web", len);
+	ck_assert_uint_eq(response_unread_for(&a, &r[2].asker), 18 * len);
 	a.http.acl = true;
-	ck_assert_uint_eq(response_unread_for(&a, &r[0].asker), 7 * len);
-	ck_assert_uint_eq(response_unread_for(&a, &r[2].asker), 3 * len);
+	ck_assert_uint_eq(response_unread_for(&a, &r[0].asker), 18 * len);
+	ck_assert_uint_eq(response_unread_for(&a, &r[1].asker), 18 * len);
+	ck_assert_uint_eq(response_unread_for(&a, &r[2].asker), 0);
 	response_given(&r[0]);
-	ck_assert_uint_eq(response_unread_for(&a, &r[1].asker), 2 * len);
+	ck_assert_uint_eq(response_unread_for(&a, &r[0].asker), 0);
+	ck_assert_uint_eq(response_unread_for(&a, &r[2].asker), 9 * len);
 	for (size_t i = 0; i < NELEM(r); i++) {
 		response_given(&r[i]);
 		done(&r[i]);
@@ -572,7 +574,7 @@ START_TEST(only_the_largest_token_waits_for_its_unread_bytes)
 END_TEST
 
 UNIT_MAIN("apid_same",
-    only_the_largest_token_waits_for_its_unread_bytes,
+    only_tokens_with_a_large_share_wait_for_unread_bytes,
     a_long_list_is_charged_for_its_largest_row,
     equal_long_lists_are_held_once,
     same_question_and_message_get_the_same_answer,
