@@ -10,6 +10,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "catalogd/store/store_bound.h"
 #include "catalogd/store/store_i.h"
 #include "catalogd/store/store_lock_delay.h"
 #include "common/codec/msgpack.h"
@@ -449,6 +450,35 @@ store_session(const struct store *s, const char *id)
 	struct session_row *row = session_find(s, id);
 
 	return row != NULL ? &row->s : NULL;
+}
+
+const struct dir_entry *
+store_find_held_key(const struct store *s, const char *session,
+    bool (*accepts)(const struct dir_entry *, const void *), const void *arg)
+{
+	const struct session_row *row = session_find(s, session);
+	const struct kv_row *k;
+
+	if (row != NULL)
+		LIST_FOREACH(k, &row->held, held_entry)
+			if (accepts(&k->e, arg))
+				return &k->e;
+	return NULL;
+}
+
+const struct prepared_query *
+store_find_bound_query(const struct store *s, const char *session,
+    bool (*accepts)(const struct prepared_query *, const void *),
+    const void *arg)
+{
+	const struct session_row *row = session_find(s, session);
+	const struct query_row *q;
+
+	if (row != NULL)
+		LIST_FOREACH(q, &row->bound, bound_entry)
+			if (accepts(&q->q, arg))
+				return &q->q;
+	return NULL;
 }
 
 void

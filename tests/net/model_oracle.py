@@ -93,6 +93,17 @@ class Change:
     def ended(self, session):
         return session in self.before["session"] and session not in self.after["session"]
 
+    def lost_support(self, session):
+        """A session ends with its node, or when one of its checks fails."""
+        keys = [(session["Node"].lower(), c.lower()) for c in session["NodeChecks"] or []]
+        return self.owns(session["Node"]) or any(
+            self.may_remove("check", k, self.before["check"][k]) for k in keys)
+
+    def ended_with_support(self, row):
+        """Destroying a session gives no permission for its keys and queries."""
+        session = row.get("Session")
+        return self.ended(session) and self.lost_support(self.before["session"][session])
+
     def lost_parent(self, table, row):
         """A sidecar and its checks are deregistered with their service."""
         own = row.get("ID" if table.endswith("service") else "ServiceID", "")
@@ -119,11 +130,8 @@ class Change:
             name = service_of(self.before, row)
             return self.owns(key[0]) or (name != "" and self.writes("service", name))
         if table == "session":
-            # A session ends with its node, or when one of its checks fails.
-            keys = [(row["Node"].lower(), c.lower()) for c in row["NodeChecks"] or []]
-            return (self.writes("session", row["Node"]) or self.owns(row["Node"]) or
-                    any(self.may_remove("check", k, self.before["check"][k]) for k in keys))
-        if table in ("key", "query") and self.ended(row.get("Session")):
+            return self.writes("session", row["Node"]) or self.lost_support(row)
+        if table in ("key", "query") and self.ended_with_support(row):
             return True
         if table == "coordinate":
             return self.owns(key[0])
@@ -171,7 +179,7 @@ class Change:
             return False
         if new is None:
             return True
-        if table == "key" and old and self.ended(old.get("Session")) and \
+        if table == "key" and old and self.ended_with_support(old) and \
                 old["Value"] == new["Value"] and not new.get("Session"):
             return True
         if table == "check" and old and new["Status"] == "critical" and self.owns(key[0]) and \

@@ -169,6 +169,10 @@ static struct {
 	HOLDER("N3", WRITES("node", "N3")),
 	HOLDER("deploy", WRITES("node_prefix", "n") WRITES("service", "web")),
 	HOLDER("sessions", WRITES("session", "n-unseen")),
+	HOLDER("locker", WRITES("session", "n-unseen") WRITES("key", "k")
+	    WRITES("query", "named")),
+	HOLDER("follower", WRITES("service", "web")
+	    "session \"ext\" { policy = \"read\" }"),
 	HOLDER("N3-sessions", WRITES("session", "N3")),
 	HOLDER("node1", WRITES("node", "node1")),
 	HOLDER("queries", WRITES("query_prefix", "")),
@@ -480,6 +484,8 @@ END_TEST
 #define ON_EXT(f)	"{'Node':'ext','SkipNodeUpdate':true," f "}"
 #define END_SESSION							\
 	"{'Session':{'Verb':'delete','Session':{'ID':'SESSION'}}}"
+#define DESTROY								\
+	METHOD_session_apply, "{'Op':'destroy','Session':{'ID':'SESSION'}}"
 #define FAILING_UP							\
 	"'Node':'n2','CheckID':'up','ServiceID':'pay','Status':'critical'"
 #define DENIED		"Permission denied"
@@ -647,6 +653,72 @@ END_TEST
 START_TEST(permission_for_every_touched_row_is_enough)
 {
 	ck_writes(permitted, NELEM(permitted));
+}
+END_TEST
+
+#define HOLDS_KEY	DENIED ": the session holds a key that the token may not"
+#define LOCK(verb)							\
+	METHOD_kvs_apply,						\
+	"{'Op':'" verb "','DirEnt':{'Key':'k','Session':'SESSION'}}"
+
+START_TEST(destroying_a_session_needs_permission_for_its_rows)
+{
+	static const struct write writes[] = {
+		{ "locker", LOCK("lock"), NULL },
+		{ "sessions", DESTROY, HOLDS_KEY },
+		{ "sessions", TXN(END_SESSION), HOLDS_KEY },
+		{ "sessions", TXN(END_SESSION ",{'KV':{'Verb':'get','DirEnt':"
+		    "{'Key':'a'}}}"), HOLDS_KEY },
+		{ "sessions", LOCK("unlock"), DENIED },
+		{ "locker", LOCK("unlock"), NULL },
+		{ "locker", METHOD_query_apply, "{'Op':'create','Query':{'Name':"
+		    "'named','Session':'SESSION','Service':{'Service':'a'}}}",
+		    NULL },
+		{ "sessions", DESTROY, DENIED },
+		{ "locker", LOCK("lock"), NULL },
+		{ "locker", DESTROY, NULL }
+	};
+
+	ck_writes(writes, NELEM(writes));
+}
+END_TEST
+
+START_TEST(a_lock_that_is_still_in_the_log_protects_its_session)
+{
+	struct kvs_request	 lock = { .datacenter = DC, .op = S("lock"),
+				    .entry.key = S("k"), .token = S("locker") };
+	struct session_request	 end = { .datacenter = DC, .op = S("destroy"),
+				    .token = S("sessions") };
+	struct answer		 first, second;
+	struct closed		 c;
+
+	closed_init(&c);
+	lock.entry.session = end.session.id = c.session;
+	begin(&c.w, "KVS.Apply", &kvs_request_schema, &lock, &first);
+	begin(&c.w, "Session.Apply", &session_request_schema, &end, &second);
+	await(&first);
+	await(&second);
+	ck_assert_ptr_null(first.error);
+	ck_assert_pstr_eq(second.error, HOLDS_KEY " write");
+	answer_clear(&first);
+	answer_clear(&second);
+	closed_clear(&c);
+}
+END_TEST
+
+#define FOLLOWS		"'Node':'ext','CheckID':'s','ServiceID':'web'," \
+			"'Type':'session','Definition':{'SessionName':'a'}"
+
+START_TEST(a_check_that_follows_a_session_needs_session_read)
+{
+	static const struct write writes[] = {
+		{ "web", REG, ON_EXT("'Check':{" FOLLOWS "}"), DENIED },
+		{ "web", TXN(OP_CHECK("set", FOLLOWS)), DENIED }
+	};
+
+	ck_writes(writes, NELEM(writes));
+	ck_writes(&(struct write){ "follower", REG,
+	    ON_EXT("'Check':{" FOLLOWS "}"), NULL }, 1);
 }
 END_TEST
 
@@ -839,8 +911,7 @@ START_TEST(named_queries_leave_room_for_those_of_sessions)
 	ck_write(&c, &(struct write){ "sessions", METHOD_query_apply,
 	    "{'Op':'create','Query':{'Session':'SESSION',"
 	    "'Service':{'Service':'a'}}}", NULL });
-	ck_write(&c, &(struct write){ "sessions", METHOD_session_apply,
-	    "{'Op':'destroy','Session':{'ID':'SESSION'}}", NULL });
+	ck_write(&c, &(struct write){ "sessions", DESTROY, NULL });
 	ck_write(&c, &(struct write){ ADMIN, METHOD_query_apply,
 	    "{'Op':'delete','Query':{'ID':'QUERY'}}", NULL });
 	ck_assert_ptr_null(refusal(&c, METHOD_query_apply, "queries", json));
@@ -1344,6 +1415,9 @@ UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     an_event_cannot_carry_another_name_in_its_payload,
     hidden_rows_take_no_part_in_a_selection,
     checks_do_not_pass_to_another_service_name,
+    destroying_a_session_needs_permission_for_its_rows,
+    a_lock_that_is_still_in_the_log_protects_its_session,
+    a_check_that_follows_a_session_needs_session_read,
     a_rename_that_fails_removes_nothing,
     a_transaction_must_delete_a_service_with_very_many_checks,
     a_write_is_authorized_against_earlier_uncommitted_ones,

@@ -52,6 +52,8 @@ request_schema(uint8_t type)
 		return &deregister_request_schema;
 	case ENTRY_TXN:
 		return &txn_request_schema;
+	case ENTRY_KV:
+		return &kvs_request_schema;
 	case ENTRY_QUERY:
 		return &query_request_schema;
 	default:
@@ -142,7 +144,10 @@ visit_node(struct pass *p, const char *name, const char *id)
 static void
 visit_op(struct pass *p, const struct txn_op *op)
 {
-	/* The permission for a key or a session does not depend on others. */
+	if (op->kv != NULL)
+		visit(p, op->kv->entry.session, p->acl);
+	if (op->session != NULL)
+		visit(p, op->session->session.id, p->acl);
 	if (op->node != NULL)
 		visit_node(p, op->node->node.node, op->node->node.id);
 	if (op->service != NULL)
@@ -157,15 +162,22 @@ visit_request(struct pass *p, const struct schema *s, const void *req)
 	const struct register_request *reg = req;
 	const struct deregister_request *dereg = req;
 	const struct query_request *query = req;
+	const struct kvs_request *kv = req;
+	const struct session_request *session = req;
 	const struct txn_request *txn = req;
 
 	if (s == &register_request_schema)
 		visit_node(p, reg->node, reg->id);
 	else if (s == &deregister_request_schema)
 		visit_node(p, dereg->node, NULL);
-	else if (s == &query_request_schema)
+	else if (s == &kvs_request_schema)
+		visit(p, kv->entry.session, p->acl);
+	else if (s == &session_request_schema)
+		visit(p, session->session.id, p->acl);
+	else if (s == &query_request_schema) {
 		visit(p, query->query.id, p->acl);
-	else if (s == &txn_request_schema)
+		visit(p, query->query.session, p->acl);
+	} else if (s == &txn_request_schema)
 		for (size_t i = 0; i < txn->ops.n; i++)
 			visit_op(p, &txn->ops.item[i]);
 }

@@ -4,7 +4,8 @@
  * The leader authorizes a write against the entries that it has applied.  An
  * entry that is still in the log could give a row another owner before the
  * write is applied.  So each entry claims the nodes and queries that it names,
- * and a write with other permissions waits until that entry has been applied.
+ * and the sessions that it binds rows to.  A write with other permissions waits
+ * until that entry has been applied.
  *
  * An update of an ACL object would create it again if a deletion were applied
  * first.  One deletion can remove many objects, so it claims all of them.

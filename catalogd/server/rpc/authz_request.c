@@ -12,6 +12,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/query_resolve.h"
+#include "catalogd/store/store_bound.h"
 #include "catalogd/store/template.h"
 #include "common/codec/msgpack.h"
 #include "common/model/definition.h"
@@ -44,18 +45,19 @@ authz_owns_node(const struct store *st, const struct acl *acl, const char *node)
 }
 
 static bool
-may_write_on_node(const struct store *st, const struct acl *acl,
-    enum acl_resource what, const char *node, struct reply *r)
+may_on_node(const struct store *st, const struct acl *acl,
+    enum acl_resource what, enum acl_access access, const char *node,
+    struct reply *r)
 {
-	return may(acl, what, MAY_WRITE, node, r) &&
-	    may(acl, what, MAY_WRITE, node_name(st, node), r);
+	return may(acl, what, access, node, r) &&
+	    may(acl, what, access, node_name(st, node), r);
 }
 
 bool
 may_write_node(const struct store *st, const struct acl *acl, const char *node,
     struct reply *r)
 {
-	return may_write_on_node(st, acl, ACL_NODE, node, r);
+	return may_on_node(st, acl, ACL_NODE, MAY_WRITE, node, r);
 }
 
 /*
@@ -174,13 +176,17 @@ may_put_check(const struct store *st, const struct acl *acl, const char *node,
 	old = store_check(st, node, id);
 	if (old != NULL && !by_node && !may_remove_check(st, acl, node, old, r))
 		return false;
+	if (reports_failure(old, c) && authz_owns_node(st, acl, node))
+		return true;
+	/* The output of such a check shows the IDs of sessions. */
+	if (check_is_for_session(c) &&
+	    !may_on_node(st, acl, ACL_SESSION, MAY_READ, node, r))
+		return false;
 	if (str_empty(c->service_id))
 		return may_write_node(st, acl, node, r);
 	if (is_reserved_check(str_or(id, ""), c->service_id) &&
 	    !may_write_node(st, acl, node, r))
 		return false;
-	if (reports_failure(old, c) && authz_owns_node(st, acl, node))
-		return true;
 	if (s == NULL || strcasecmp(service_id(s), c->service_id) != 0)
 		s = store_service(st, node, c->service_id);
 	if (s != NULL)
@@ -367,6 +373,47 @@ judge_key_list(struct server *srv, const struct acl *acl, const void *req,
 
 /* ---- sessions ---- */
 
+/* Rules apply only to a query with a name.  Others have only their ID. */
+static bool
+has_name(const struct prepared_query *q)
+{
+	return !str_empty(q->name) || template_is(q);
+}
+
+static bool
+is_foreign_key(const struct dir_entry *e, const void *acl)
+{
+	return !acl_allows(acl, ACL_KEY, MAY_WRITE, e->key);
+}
+
+static bool
+is_foreign_query(const struct prepared_query *q, const void *acl)
+{
+	return has_name(q) && !acl_allows(acl, ACL_QUERY, MAY_WRITE, q->name);
+}
+
+/*
+ * The end of a session releases or deletes its keys, and deletes its queries.
+ * Only the log names the key, because the caller may not be allowed to read it.
+ */
+static bool
+may_end_session(const struct store *st, const struct acl *acl,
+    const struct session *x, struct reply *r)
+{
+	const struct prepared_query *q;
+	const struct dir_entry *e;
+
+	if (!may(acl, ACL_SESSION, MAY_WRITE, x->node, r))
+		return false;
+	if ((e = store_find_held_key(st, x->id, is_foreign_key, acl)) != NULL) {
+		reply_error(r, ERR_PERMISSION_DENIED ": the session holds a "
+		    "key that the token may not write");
+		return lacks(ACL_KEY, MAY_WRITE, e->key, r);
+	}
+	q = store_find_bound_query(st, x->id, is_foreign_query, acl);
+	return q == NULL || lacks(ACL_QUERY, MAY_WRITE, q->name, r);
+}
+
 bool
 judge_session(struct server *srv, const struct acl *acl, const void *req,
     struct reply *r)
@@ -376,7 +423,7 @@ judge_session(struct server *srv, const struct acl *acl, const void *req,
 	struct id_error why;
 
 	if (strcmp(str_or(q->op, ""), "destroy") != 0)
-		return may_write_on_node(srv->store, acl, ACL_SESSION,
+		return may_on_node(srv->store, acl, ACL_SESSION, MAY_WRITE,
 		    q->session.node, r);
 	/* A malformed id is refused for what it is. */
 	if (str_empty(q->session.id) || store_id_error(q->session.id, &why) !=
@@ -386,7 +433,7 @@ judge_session(struct server *srv, const struct acl *acl, const void *req,
 		reply_error(r, "Unknown session \"%s\"", q->session.id);
 		return false;
 	}
-	return may(acl, ACL_SESSION, MAY_WRITE, x->node, r);
+	return may_end_session(srv->store, acl, x, r);
 }
 
 bool
@@ -521,8 +568,8 @@ judge_txn_session(const struct store *st, const struct acl *acl,
 	const struct session *row;
 
 	row = store_session(st, str_or(op->session.id, ""));
-	return may(acl, ACL_SESSION, MAY_WRITE,
-	    row != NULL ? row->node : op->session.node, r);
+	return row != NULL ? may_end_session(st, acl, row, r) :
+	    may(acl, ACL_SESSION, MAY_WRITE, op->session.node, r);
 }
 
 bool
@@ -540,18 +587,12 @@ judge_txn_op(const struct server *srv, const struct store *st,
 		return judge_txn_service(st, acl, op->service, r);
 	if (op->check != NULL)
 		return judge_txn_check(st, acl, op->check, r);
+	/* A preview lacks the keys and queries that no operation names. */
 	return op->session == NULL ||
-	    judge_txn_session(st, acl, op->session, r);
+	    judge_txn_session(srv->store, acl, op->session, r);
 }
 
 /* ---- prepared queries ---- */
-
-/* Only one with a name can be given by a rule; others go by their id alone. */
-static bool
-has_name(const struct prepared_query *q)
-{
-	return !str_empty(q->name) || template_is(q);
-}
 
 /* A query without a name belongs to its session. */
 static bool
