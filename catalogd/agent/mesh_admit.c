@@ -57,12 +57,12 @@ static bool
 is_sharable(const struct claim *claim, const struct claim *other)
 {
 	return (other->kind & CLAIM_LISTENER) == 0 || other->waiting ||
-	    other->of->life == CLAIMANT_RESERVED ||
+	    other->denied || other->of->life == CLAIMANT_RESERVED ||
 	    (!other->of->served && ((claim->kind & CLAIM_LISTENER) == 0 ||
 	    !claim->of->served));
 }
 
-/* Refuses a claim that has a rival of one of the kinds, even one that waits. */
+/* Refuses a claim that has a rival of the kinds, even one without effect. */
 static int
 refuse_rivals(const struct request *r, const struct claim *claim,
     unsigned kinds)
@@ -71,7 +71,7 @@ refuse_rivals(const struct request *r, const struct claim *claim,
 	bool		 sharable;
 
 	while ((other = claim_search(r->agent->claims, claim,
-	    TRAIT_OTHER_KINDS(kinds) | TRAIT_NOT_IN_FORCE, other)) != NULL) {
+	    TRAIT_OTHER_KINDS(kinds) | TRAIT_PAST, other)) != NULL) {
 		while (other->of == r->old &&
 		    (next = claim_next_in_group(claim, other)) != NULL)
 			other = next;
@@ -110,13 +110,17 @@ may_bind(const struct request *r, const struct claim *claim)
 static int
 admit_listener(const struct request *r, const struct claim *claim)
 {
-	const struct claim wide = claim_widened(claim);
+	const struct claim	wide = claim_widened(claim);
+	/* Until proxyd was turned on, any service could probe that port. */
+	const unsigned		rivals = claim->denied &&
+				    claim->kind == CLAIM_PUBLIC ?
+				    CLAIM_ANY & ~CLAIM_PROBED : CLAIM_ANY;
 
 	if (claim_is_agents_own(r->agent, claim))
 		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
 		    "listen on %s: " CLAIM_AGENTS_OWN "; choose another port",
 		    claim->address);
-	if (refuse_rivals(r, claim, CLAIM_ANY) == -1 ||
+	if (refuse_rivals(r, claim, rivals) == -1 ||
 	    (listen_is_loopback(&claim->at) &&
 	    refuse_rivals(r, &wide, CLAIM_REGISTERED) == -1))
 		return -1;
@@ -237,7 +241,7 @@ admit_registered(const struct request *r, const struct claim *claim)
 	struct claim *other = NULL;
 
 	while ((other = claim_search(r->agent->claims, claim,
-	    TRAIT_NOT_IN_FORCE | CLAIM_PROBED, other)) != NULL)
+	    TRAIT_PAST | CLAIM_PROBED, other)) != NULL)
 		if (conflicts(r, other, claim) &&
 		    !claim_may_write(r->agent, r->acl, other->of->owner))
 			return refuse(r, claim, other->of, true);

@@ -344,8 +344,8 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 	}
 	c = claimant_new(agent_owner_of(&s->svc));
 	c->service = s;
-	c->privileged = is_privileged(a, c, s->claimant, s->source);
 	claimant_add_service(a, c, &s->svc);
+	c->privileged = is_privileged(a, c, s->claimant, s->source);
 	enter(a, c, &s->claimant, a->registrar != NULL);
 }
 
@@ -364,8 +364,8 @@ mesh_claims_update_check(struct agent *a, struct local_check *check)
 	c->check = check;
 	if (claimant_predecessor(check->reached, c) == NULL)
 		mesh_claims_release(a, &check->reached);
-	c->privileged = is_privileged(a, c, check->claimant, check->source);
 	claimant_add_check(a, c, &check->def, svc);
+	c->privileged = is_privileged(a, c, check->claimant, check->source);
 	enter(a, c, &check->claimant, a->registrar != NULL);
 }
 
@@ -469,6 +469,7 @@ mesh_claims_loaded(struct agent *a)
 	all->loading = false;
 	strs_clear(&all->recalled_ids);
 	evict_ended(all);
+	claims_verify(a, 0);
 	mesh_claims_decide(a);
 }
 

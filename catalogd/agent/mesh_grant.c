@@ -190,7 +190,7 @@ static const struct claim *
 find_rival(const struct mesh_claims *all, const struct claim *claim)
 {
 	if (claim->denied)
-		return claim_search(all, claim, TRAIT_NOT_IN_FORCE, NULL);
+		return claim_search(all, claim, TRAIT_PAST, NULL);
 	return claim->waiting ? find_holder(all, claim) :
 	    find_overruler(all, claim);
 }

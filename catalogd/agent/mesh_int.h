@@ -53,7 +53,8 @@ enum claim_trait {
 	TRAIT_SCOPE = 1 << 16		/* times enum listen_scope */
 };
 
-#define TRAIT_NOT_IN_FORCE	(TRAIT_FORMER | TRAIT_RECALLED | TRAIT_DENIED)
+#define TRAIT_PAST		(TRAIT_FORMER | TRAIT_RECALLED)
+#define TRAIT_NOT_IN_FORCE	(TRAIT_PAST | TRAIT_DENIED)
 #define TRAIT_OTHER_KINDS(kinds) ((TRAIT_CURRENT - 1) & ~(unsigned)(kinds))
 
 struct claim {
@@ -208,7 +209,7 @@ void claims_settle(struct agent *);
 
 /* ---- mesh_record.c ---- */
 
-/* Returns true if this API registration was privileged before the restart. */
+/* Returns true if this API registration had these claims with privilege. */
 bool claimant_was_privileged(const struct mesh_claims *,
     const struct claimant *);
 

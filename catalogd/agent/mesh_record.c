@@ -145,6 +145,21 @@ mesh_claims_recall(struct agent *a, const struct strs *lines)
 		qsort(ids->item, ids->n, sizeof(char *), compare_lines);
 }
 
+static bool
+was_privileged(const struct mesh_claims *all, const struct claim *claim)
+{
+	struct claim *same = NULL;
+
+	while ((same = claim_next_same(all, claim, same)) != NULL)
+		if (same->of->life == CLAIMANT_RECALLED && same->of->privileged)
+			return true;
+	return false;
+}
+
+/*
+ * After a crash, the record can be older than a token's registration under the
+ * same ID.  A public port is new when proxyd has been turned on.
+ */
 bool
 claimant_was_privileged(const struct mesh_claims *all, const struct claimant *c)
 {
@@ -155,5 +170,8 @@ claimant_was_privileged(const struct mesh_claims *all, const struct claimant *c)
 	found = ids->n > 0 && bsearch(&line, ids->item, ids->n, sizeof(char *),
 	    compare_lines) != NULL;
 	free(line);
+	for (size_t i = 0; found && i < c->claims.n; i++)
+		found = c->claims.item[i].kind == CLAIM_PUBLIC ||
+		    was_privileged(all, &c->claims.item[i]);
 	return found;
 }

@@ -3,10 +3,13 @@
  *
  * A stored registration can load with a claim that the API never saw, for
  * example because proxyd has been turned on, and a check can return with its
- * container.  Such a claim is denied: it has no effect until the API would
- * accept it from the registration's token.  Without a record, as after an
- * upgrade, that would disturb services that share a port, so only evident
- * trespassers are denied.
+ * container.  Such a claim is denied until the API would accept it from the
+ * registration's token.  It gives no access, but the API refuses its rivals, so
+ * two denied rivals stay denied.
+ *
+ * Without a record, as after an upgrade, this would disturb every service that
+ * shares a port, so only the claims that could take another's traffic are
+ * denied.
  */
 #include "catalogd/agent/mesh_int.h"
 
@@ -21,13 +24,32 @@ set_denied(struct mesh_claims *all, struct claim *claim, bool denied)
 	all->unsettled = true;
 }
 
-/* Returns true if it sends data to a port that only others have registered. */
+/* Returns true if a rival has the port on this host, or in proxyd. */
+static bool
+is_taken(const struct mesh_claims *all, const struct claim *claim)
+{
+	struct claim *other = NULL;
+
+	while ((other = claim_search(all, claim, TRAIT_PAST | TRAIT_NAMED |
+	    CLAIM_TARGET | CLAIM_CHECKED, other)) != NULL)
+		if (other->kind == CLAIM_REGISTERED ?
+		    listen_is_wildcard(&other->at) : other->of->served)
+			return true;
+	return false;
+}
+
+/*
+ * Returns true if proxyd would listen on a port that is taken, or if the claim
+ * sends data to a port that only other services have registered.
+ */
 static bool
 trespasses(const struct mesh_claims *all, const struct claim *claim)
 {
+	if ((claim->kind & CLAIM_LISTENER) != 0)
+		return claim->of->served && is_taken(all, claim);
 	return (claim->kind == CLAIM_TARGET ||
-	    (claim->kind == CLAIM_REQUESTED && listen_is_loopback(&claim->at))) &&
-	    !claim_is_on_own_port(all, claim) &&
+	    (claim->kind == CLAIM_REQUESTED &&
+	    listen_is_loopback(&claim->at))) && !claim_is_on_own_port(all, claim) &&
 	    claim_next_rival(all, claim, CLAIM_REGISTERED, NULL) != NULL;
 }
 

@@ -14,7 +14,7 @@
 #define FRONT(name)	PROXY(name, "\"LocalServicePort\":8080")
 
 static struct effects	 e;
-static enum rights_found found;
+static enum rights_found found = RIGHTS_REFUSED;
 static const struct acl	*rights;
 
 static enum rights_found
@@ -199,10 +199,10 @@ begin_with_conflict(const struct strs *record)
 {
 	struct agent *a = begin(record);
 
+	found = RIGHTS_ASKING;
 	restore(a, FRONT("api"), NULL);
 	restore(a, FRONT("ads"), "secret");
 	mesh_claims_loaded(a);
-	found = RIGHTS_ASKING;
 	return a;
 }
 
@@ -305,6 +305,93 @@ START_TEST(an_upgrade_keeps_a_shared_port_only_for_those_that_registered_it)
 		ck_assert(is_overruled(a, 0) == !registered);
 		end(a);
 	}
+}
+END_TEST
+
+#define SERVED(name, port)	"{\"Name\":\"" name "\",\"Port\":" port ","   \
+	"\"Kind\":\"connect-proxy\",\"Proxy\":{\"DestinationServiceName\":"  \
+	"\"" name "\",\"Upstreams\":[{\"DestinationName\":\"db\","	     \
+	"\"LocalBindPort\":8080}]}}"
+
+static void
+count_any(const char *id, const char *address, const char *owner, void *arg)
+{
+	(void)id;
+	(void)owner;
+	ck_assert_str_eq(address, "127.0.0.1:8080");
+	++*(int *)arg;
+}
+
+/* Returns how many sidecars cannot listen after an upgrade and a restart. */
+static int
+conflicts_with_an_upstream(const char *other)
+{
+	struct strs	 record = { 0 };
+	struct agent	*a;
+	int		 n[2] = { 0 };
+
+	found = RIGHTS_REFUSED;
+	for (int start = 0; start < 2; start++) {
+		a = begin(start == 0 ? NULL : &record);
+		a->cat.serve_sidecars = true;
+		restore(a, SERVED("ads", "21000"), "secret");
+		restore(a, other, "secret");
+		mesh_claims_loaded(a);
+		mesh_claims_each_conflict(a, count_any, &n[start]);
+		mesh_claims_record(a, &record);
+		end(a);
+	}
+	strs_clear(&record);
+	ck_assert_int_eq(n[0], n[1]);
+	return n[0];
+}
+
+START_TEST(an_upgrade_gives_a_contested_port_to_no_listener)
+{
+	ck_assert_int_eq(conflicts_with_an_upstream(SERVED("web", "21001")), 2);
+	ck_assert_int_eq(conflicts_with_an_upstream(APPLICATION), 1);
+}
+END_TEST
+
+START_TEST(a_denied_claim_keeps_new_rivals_out)
+{
+	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
+	struct agent		*a = begin(NULL);
+	struct service_def	 def;
+	struct node_service	 svc;
+	struct agent_error	 err;
+
+	found = RIGHTS_REFUSED;
+	restore(a, FRONT("ads"), "secret");
+	restore(a, APPLICATION, "secret");
+	mesh_claims_loaded(a);
+	from_json(&service_def_schema, FRONT("api"), &def);
+	def.port = 21001;
+	service_def_resolve(&def, &svc);
+	ck_assert_int_eq(mesh_claims_admit(a, &svc, NULL, 0, plain, &err), -1);
+	schema_clear(&node_service_schema, &svc);
+	schema_clear(&service_def_schema, &def);
+	acl_drop(plain);
+	end(a);
+}
+END_TEST
+
+START_TEST(an_outdated_record_gives_no_privilege_on_another_port)
+{
+	struct strs	 record = { 0 };
+	struct agent	*a;
+
+	found = RIGHTS_REFUSED;
+	strs_add(&record, "current plain registered [::]:8080 api");
+	strs_add(&record, "current privileged registered [::]:21000 ads");
+	strs_add(&record, "id service ads");
+	a = begin(&record);
+	restore(a, APPLICATION, "secret");
+	restore(a, FRONT("ads"), "secret");
+	mesh_claims_loaded(a);
+	ck_assert(is_overruled(a, 0));
+	strs_clear(&record);
+	end(a);
 }
 END_TEST
 
@@ -442,6 +529,9 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     only_an_upgrade_gives_access_before_the_token_is_resolved,
     a_stored_claim_that_is_not_in_the_record_takes_no_port,
     an_upgrade_keeps_a_shared_port_only_for_those_that_registered_it,
+    an_upgrade_gives_a_contested_port_to_no_listener,
+    a_denied_claim_keeps_new_rivals_out,
+    an_outdated_record_gives_no_privilege_on_another_port,
     the_order_of_tagged_addresses_does_not_change_the_claims,
     claims_on_one_port_cost_no_more_than_others,
     the_largest_owner_gets_no_more_named_ports)
