@@ -64,6 +64,11 @@ compare_node(struct agent *a, const struct node *n)
 	    str_or(a->conf.advertise_addr, "")) == 0) &&
 	    strmap_equal(&n->tagged_addresses, &a->conf.tagged_addresses) &&
 	    strmap_equal(&n->meta, &a->conf.node_meta);
+	/* A service's registration may have brought the node. */
+	if (a->node_in_sync) {
+		a->node_refused = 0;
+		agent_untold_set(&a->node_untold, NULL, 0);
+	}
 }
 
 static bool

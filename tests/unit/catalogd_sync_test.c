@@ -593,6 +593,24 @@ START_TEST(refused_by_acls_waits_for_the_next_full_run)
 }
 END_TEST
 
+START_TEST(the_refusal_of_a_node_ends_when_the_catalog_has_it)
+{
+	struct bench	 b;
+	struct held	 h;
+
+	setup(&b);
+	held_node(&h, &b);
+	b.a->node_refused = 1;
+	agent_untold_set(&b.a->node_untold, "ACL not found", b.now);
+	full(&b, &h);
+	idle(&b);
+	ck_assert_uint_eq(b.a->node_refused, 0);
+	ck_assert_ptr_null(b.a->node_untold.why);
+	held_clear(&h);
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(a_refusal_is_said_once_with_the_token_that_lacks_the_right)
 {
 	struct bench	 b;
@@ -1441,6 +1459,7 @@ UNIT_MAIN("catalogd_sync",
     tags_from_the_server_need_room_for_their_copies_in_checks,
     change_during_a_push_is_pushed_again,
     refused_by_acls_waits_for_the_next_full_run,
+    the_refusal_of_a_node_ends_when_the_catalog_has_it,
     a_refusal_is_said_once_with_the_token_that_lacks_the_right,
     what_the_servers_say_is_kept_until_they_take_it,
     what_lacks_a_right_keeps_nothing_else_from_the_servers,
