@@ -11,6 +11,7 @@
 #define DISCO_PATHS	"/v1/disco/"
 #define REGISTER_PATH	"/v1/agent/service/register"
 #define DEREGISTER_PATH	"/v1/agent/service/deregister/"
+#define LOGIN_PATH	"/v1/acl/login"
 #define SELF_PATH	"/v1/acl/token/self"
 
 /* Errors of the protocol whose text does not tell the user what to do. */
@@ -52,6 +53,10 @@ response_advice(const struct hint_response *r)
 {
 	size_t	i;
 
+	if (strncmp(r->path, LOGIN_PATH, strlen(LOGIN_PATH)) == 0 &&
+	    err_is_acl_not_found(r->body))
+		return "no auth method has this name. An administrator can "
+		    "list them with \"discoctl acl auth-method list\".";
 	if (!r->token_sent && err_is_acl_not_found(r->body))
 		return strncmp(r->path, SELF_PATH, strlen(SELF_PATH)) == 0 ?
 		    "no token was given, so there is none to show. Root needs "

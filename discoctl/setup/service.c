@@ -418,6 +418,40 @@ start_proxyd(struct local_agent *a)
 	    "file sets connect.proxyd to false"));
 }
 
+static void
+warn_if_used(const struct install *in, long long port, const char *owner)
+{
+	bool used = port == (long long)in->port;
+
+	for (size_t i = 0; i < in->upstreams.n; i++)
+		used |= port == (long long)upstream_port(in->upstreams.item[i]);
+	if (used && port != 0 && strcmp(owner, in->name) != 0)
+		fprintf(stderr, "Warning: the service \"%s\" uses port %lld "
+		    "too. If they should not share it, install \"%s\" again "
+		    "with another port.\n", owner, port, in->name);
+}
+
+/* The agent accepts any port from a file, so a mistake would go unnoticed. */
+static void
+warn_of_shared_ports(const struct install *in, const struct json *services)
+{
+	const struct json *proxy, *list;
+	const char *owner;
+
+	for (const struct json *s = services->child; s != NULL; s = s->next) {
+		proxy = json_get(s, "Proxy");
+		owner = text_of(proxy, "DestinationServiceName");
+		if (*owner == '\0')
+			owner = text_of(s, "Service");
+		if (*text_of(s, "Address") == '\0')
+			warn_if_used(in, number_of(s, "Port"), owner);
+		list = json_get(proxy, "Upstreams");
+		for (const struct json *u = list == NULL ? NULL : list->child;
+		    u != NULL; u = u->next)
+			warn_if_used(in, number_of(u, "LocalBindPort"), owner);
+	}
+}
+
 /* Finds a directory that the agent does not read. */
 static bool
 agent_has_service(const struct install *in)
@@ -428,7 +462,8 @@ agent_has_service(const struct install *in)
 	if (request(in->agent.ctl, "GET", "/v1/agent/services", NULL,
 	    in->agent.what, &services) == -1)
 		return false;
-	found = json_get(services.json, in->name) != NULL;
+	if ((found = json_get(services.json, in->name) != NULL))
+		warn_of_shared_ports(in, services.json);
 	answer_free(&services);
 	return found || local_agent_fail(&in->agent, "the agent has not loaded "
 	    "%s; see its log, or name its -config-dir", in->path);

@@ -36,6 +36,8 @@ START_TEST(a_response_gets_its_cause_and_the_next_step)
 		  "do not recognize the token" },
 		{ { "/v1/kv/a", 403, "ACL not found", false, false },
 		  "acl.tokens.default" },
+		{ { "/v1/acl/login", 403, "ACL not found", false, false },
+		  "no auth method has this name" },
 		{ { "/v1/acl/token/self", 403, "ACL not found", true, false },
 		  "none to show" },
 		{ { "/v1/acl/bootstrap", 403, "Permission denied: ACL "
