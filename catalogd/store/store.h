@@ -529,8 +529,8 @@ enum txn_effect {
 /* Classifies a transaction by its verbs.  Only TXN_WRITES needs a log entry. */
 enum txn_effect store_txn_effect(const struct txn_op_vec *);
 /*
- * For TXN_FAILS: sets the response to the errors that applying the transaction
- * would give.  The caller clears it.
+ * Sets the response to the errors that applying the transaction would give, if
+ * any.  The caller clears it.
  */
 void store_txn_errors(const struct store *, const struct txn_op_vec *,
     struct txn_response *);

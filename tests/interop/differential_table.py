@@ -614,6 +614,8 @@ KV_VERBS = ("set", "cas", "lock", "unlock", "get", "get-tree", "check-index", "c
 
 def txn():
     yield from start()
+    yield "PUT", "/v1/txn", [{"KV": {"Verb": "get", "Key": "nope"}},
+                             {"KV": {"Verb": "lock", "Key": "locked", "Session": "{$s2}"}}]
     for t in TEXTS + ("[{}]", "[null]", "[[]]", "[1]", '[{"KV":null}]', '[{"KV":{}}]', '[{"Nope":{}}]', '[{"KV":{"Nope":1}}]',
                       '[{"KV":{"Verb":"get"}},{"KV":{"Verb":"get","Key":"one"}}]'):
         yield "PUT", "/v1/txn", t

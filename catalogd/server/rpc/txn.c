@@ -42,20 +42,27 @@ is_touched(const struct txn_op *ops, size_t n)
 	return false;
 }
 
-static void
-check_kv(const struct server *srv, const struct txn_op *ops, size_t n,
-    struct reply *r)
+/* Returns the index of a lock that another session holds, or ops->n. */
+static size_t
+find_held_lock(const struct server *srv, const struct txn_op_vec *ops)
 {
-	const struct txn_kv *op = ops[n].kv;
-	const char *verb = str_or(op->verb, "");
+	const struct txn_kv *op;
+	size_t i;
 
-	if (!kvs_allowed(srv, verb, &op->entry, r))
+	for (i = 0; i < ops->n; i++)
+		if ((op = ops->item[i].kv) != NULL && kvs_held_by_another(srv,
+		    str_or(op->verb, ""), &op->entry) &&
+		    !is_touched(ops->item, i))
+			break;
+	return i;
+}
+
+static void
+check_kv(const struct server *srv, const struct txn_kv *op, struct reply *r)
+{
+	if (!kvs_allowed(srv, str_or(op->verb, ""), &op->entry, r))
 		reply_error(r, "failed to lock key \"%s\" due to lock delay",
 		    str_or(op->entry.key, ""));
-	else if (kvs_held_by_another(srv, verb, &op->entry) &&
-	    !is_touched(ops, n))
-		reply_error(r, "failed to lock key \"%s\", lock is already "
-		    "held", op->entry.key);
 }
 
 static void
@@ -148,7 +155,7 @@ check_op(const struct store *st, size_t i, void *arg)
 	if (v->acl != NULL && !judge_txn_op(v->srv, st, v->acl, op, &r))
 		log_refusal(v->srv, v->acl, "Txn.Apply", &r);
 	else if (op->kv != NULL)
-		check_kv(v->srv, v->ops->item, i, &r);
+		check_kv(v->srv, op->kv, &r);
 	else if (op->node != NULL)
 		check_node(op->node, &r);
 	else if (op->service != NULL)
@@ -339,14 +346,24 @@ static bool
 reply_without_entry(struct server *srv, struct txn_op_vec *ops, struct reply *r)
 {
 	enum txn_effect effect = store_txn_effect(ops);
+	size_t held = find_held_lock(srv, ops);
 	struct txn_response out = { 0 };
+	struct txn_error *e;
 
-	if (effect == TXN_WRITES)
+	if (effect == TXN_WRITES && held == ops->n)
 		return false;
-	if (effect == TXN_FAILS)
+	if (effect == TXN_FAILS || held < ops->n)
 		store_txn_errors(srv->store, ops, &out);
 	else if (!store_txn_read(srv->store, ops, &out))
 		refuse_results(r);
+	/* An earlier operation would end the holder, and so begin its delay. */
+	if (held < ops->n && out.errors.n == 0) {
+		schema_clear(&txn_response_schema, &out);
+		e = VEC_ADD(&out.errors);
+		e->op_index = (int64_t)held;
+		xasprintf(&e->what, "failed to lock key \"%s\", lock is already "
+		    "held", ops->item[held].kv->entry.key);
+	}
 	if (r->error == NULL)
 		reply_schema(r, &txn_response_schema, &out);
 	schema_clear(&txn_response_schema, &out);
