@@ -54,7 +54,6 @@ chmod 755 "$T"
 export DISCO_CLOUD_K8S_ACCOUNT=$T/serviceaccount
 TAG=d$$
 NODES=
-MADE_HOSTS=
 FAILED=0
 COUNT=0
 START=$(date +%s)
@@ -156,8 +155,9 @@ ip_of() { echo "10.0.0.$((${1#node} + 1))"; }
 
 net_up() { # COUNT
 	local i n
-	# A host's own file is laid over this one; the barest system has none.
-	[ -e /etc/hosts ] || { : >/etc/hosts; MADE_HOSTS=yes; }
+	# A host's own file is laid over this one, which a bare system lacks.  It stays,
+	# because removing it would detach the files of the tests that still run.
+	[ -e /etc/hosts ] || : >>/etc/hosts
 	ip netns add "${TAG}sw" || exit 1
 	ip netns exec "${TAG}sw" ip link add br0 type bridge
 	ip netns exec "${TAG}sw" ip link set br0 up
@@ -199,7 +199,6 @@ cleanup() {
 		ip netns del "$TAG$n" 2>/dev/null
 		rm -rf "/etc/netns/$TAG$n"
 	done
-	[ -z "$MADE_HOSTS" ] || rm -f /etc/hosts
 	if [ -n "${KEEP:-}" ]; then echo "# kept: $T"; else rm -rf "$T"; fi
 }
 trap cleanup EXIT
