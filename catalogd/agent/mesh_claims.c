@@ -120,35 +120,38 @@ retire(struct mesh_claims *all, const struct claim *claim)
 {
 	const bool	 privileged = claim->of->privileged;
 	struct claimant	*c;
-	struct claim	*same = NULL;
+	struct claim	*copy, *same = NULL;
 	bool		 lost;
 
-	if (claim->denied || claim->waiting || claim->overruled)
+	if (!claim->denied && (claim->waiting || claim->overruled))
 		return;
 	while ((same = claim_next_same(all, claim, same)) != NULL)
 		if (same->of->privileged == privileged &&
 		    same->of->life != CLAIMANT_RECALLED &&
 		    (!same->waiting || same->returning))
 			return;
-	if ((lost = has_lost(all, claim)) && privileged)
+	if ((lost = has_lost(all, claim)) && (privileged || claim->denied))
 		return;
 	c = claimant_new(claim->of->owner);
 	c->privileged = privileged;
 	c->life = lost ? CLAIMANT_FORMER : CLAIMANT_RESERVED;
-	claimant_add(c, claim->address, claim->kind)->named = claim->named;
+	copy = claimant_add(c, claim->address, claim->kind);
+	copy->named = claim->named;
+	copy->denied = claim->denied;
 	claims_add_ended(all, c);
 }
 
 /*
  * A listener cannot return to a port that another service has begun to use.  A
- * privileged registration needs no former claim to return.
+ * privileged registration needs no former claim, and a denied one gets none.
  */
 static void
 end_reservation(struct mesh_claims *all, struct claimant *c)
 {
 	struct claim *claim = &c->claims.item[0];
 
-	if (c->privileged || ((claim->kind & CLAIM_LISTENER) != 0 &&
+	if (c->privileged || claim->denied ||
+	    ((claim->kind & CLAIM_LISTENER) != 0 &&
 	    claim_next_rival(all, claim, CLAIM_ANY, NULL) != NULL)) {
 		remove_ended(all, c);
 		return;

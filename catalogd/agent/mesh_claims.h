@@ -103,7 +103,7 @@ void mesh_claims_list(const struct agent *, struct mesh_ports *);
 /* The owner is NULL if the address is one of the agent's own. */
 typedef void mesh_claims_conflict_fn(const char *id, const char *address,
     const char *owner, void *arg);
-/* Reports the first conflict of each sidecar that has one. */
+/* Reports the first conflict of each service and check that has one. */
 void mesh_claims_each_conflict(const struct agent *, mesh_claims_conflict_fn *,
     void *arg);
 

@@ -334,7 +334,7 @@ mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
 
 	if (a->claims == NULL)
 		return;
-	TAILQ_FOREACH(c, &a->claims->sidecars, sidecar_entry)
+	TAILQ_FOREACH(c, &a->claims->current, entry)
 		for (size_t i = 0; i < c->claims.n; i++) {
 			claim = &c->claims.item[i];
 			if (is_usable(claim))
@@ -342,7 +342,8 @@ mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
 			rival = find_rival(a->claims, claim);
 			if (rival == NULL && !claim_is_agents_own(a, claim))
 				continue;
-			fn(c->service->svc.id, claim->address,
+			fn(c->service != NULL ? c->service->svc.id :
+			    c->check->chk.check_id, claim->address,
 			    rival != NULL ? rival->of->owner : NULL, arg);
 			break;
 		}

@@ -16,9 +16,9 @@ static const char *const lives[] = {
 	[CLAIMANT_CURRENT] = "current", [CLAIMANT_RESERVED] = "reserved",
 	[CLAIMANT_FORMER] = "former", [CLAIMANT_RECALLED] = WAITING
 };
-enum authority { PLAIN, UNVERIFIED, PRIVILEGED };
+enum authority { PLAIN, UNVERIFIED, PRIVILEGED, DENIED };
 static const char *const authorities[] = {
-	"plain", "unverified", "privileged"
+	"plain", "unverified", "privileged", "denied"
 };
 /* By the bit of enum claim_kind. */
 static const char *const kinds[] = {
@@ -38,6 +38,16 @@ id_line(const struct claimant *c)
 	return line;
 }
 
+static enum authority
+authority_of(const struct claim *claim)
+{
+	if (claim->denied)
+		return DENIED;
+	if (claim->of->privileged)
+		return PRIVILEGED;
+	return claim->of->unverified ? UNVERIFIED : PLAIN;
+}
+
 static void
 record_claims(const struct claimant *c, struct strs *lines)
 {
@@ -45,12 +55,12 @@ record_claims(const struct claimant *c, struct strs *lines)
 
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
-		if (claim->denied)
+		/* The next start denies a current one again. */
+		if (claim->denied && c->life == CLAIMANT_CURRENT)
 			continue;
 		xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
 		    claim->waiting ? WAITING : lives[c->life],
-		    authorities[c->privileged ? PRIVILEGED :
-		    c->unverified ? UNVERIFIED : PLAIN],
+		    authorities[authority_of(claim)],
 		    kinds[__builtin_ctz(claim->kind)], claim->named ? "~" : "",
 		    claim->address, c->owner);
 	}
@@ -112,6 +122,7 @@ recall_line(struct mesh_claims *all, char *line)
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
 	claim->named = named;
 	claim->waiting = claim->postponed = life == CLAIMANT_RECALLED;
+	claim->denied = by == DENIED;
 	c->privileged = by == PRIVILEGED;
 	c->unverified = by == UNVERIFIED;
 	claims_add_ended(all, c);

@@ -7,9 +7,9 @@
  * registration's token.  It gives no access, but the API refuses its rivals, so
  * two denied rivals stay denied.
  *
- * Without a record, as after an upgrade, this would disturb every service that
- * shares a port, so only the claims that could take another's traffic are
- * denied.
+ * Without a record, as after an upgrade, a service would then lose its port to
+ * any check that is aimed at it.  So a claim is denied only if it could take
+ * another service's traffic or reach its application.
  */
 #include "catalogd/agent/mesh_int.h"
 
@@ -40,17 +40,16 @@ is_taken(const struct mesh_claims *all, const struct claim *claim)
 
 /*
  * Returns true if proxyd would listen on a port that is taken, or if the claim
- * sends data to a port that only other services have registered.
+ * sends data on loopback to a port that another service has registered.
  */
 static bool
 trespasses(const struct mesh_claims *all, const struct claim *claim)
 {
 	if ((claim->kind & CLAIM_LISTENER) != 0)
 		return claim->of->served && is_taken(all, claim);
-	return (claim->kind == CLAIM_TARGET ||
-	    (claim->kind == CLAIM_REQUESTED &&
-	    listen_is_loopback(&claim->at))) && !claim_is_on_own_port(all, claim) &&
-	    claim_next_rival(all, claim, CLAIM_REGISTERED, NULL) != NULL;
+	return claim->kind != CLAIM_PROBED && listen_is_loopback(&claim->at) &&
+	    claim_search(all, claim, TRAIT_PAST |
+	    TRAIT_OTHER_KINDS(CLAIM_REGISTERED), NULL) != NULL;
 }
 
 void

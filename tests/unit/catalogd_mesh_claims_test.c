@@ -289,7 +289,7 @@ START_TEST(a_stored_claim_that_is_not_in_the_record_takes_no_port)
 }
 END_TEST
 
-START_TEST(an_upgrade_keeps_a_shared_port_only_for_those_that_registered_it)
+START_TEST(an_upgrade_closes_an_application_even_on_a_shared_port)
 {
 	struct agent *a;
 
@@ -302,7 +302,7 @@ START_TEST(an_upgrade_keeps_a_shared_port_only_for_those_that_registered_it)
 			restore(a, "{\"ID\":\"host\",\"Name\":\"ads\","
 			    "\"Port\":8080}", "secret");
 		mesh_claims_loaded(a);
-		ck_assert(is_overruled(a, 0) == !registered);
+		ck_assert(is_overruled(a, 0));
 		end(a);
 	}
 }
@@ -350,6 +350,38 @@ START_TEST(an_upgrade_gives_a_contested_port_to_no_listener)
 {
 	ck_assert_int_eq(conflicts_with_an_upstream(SERVED("web", "21001")), 2);
 	ck_assert_int_eq(conflicts_with_an_upstream(APPLICATION), 1);
+}
+END_TEST
+
+START_TEST(a_deployment_does_not_hand_a_contested_port_over)
+{
+	struct strs	 record = { 0 };
+	struct agent	*a = begin(NULL);
+	int		 n = 0;
+
+	a->cat.serve_sidecars = true;
+	restore(a, SERVED("ads", "21000"), "secret");
+	restore(a, SERVED("web", "21001"), "secret");
+	mesh_claims_loaded(a);
+	agent_deregister_service(a, "web", 0);
+	mesh_claims_record(a, &record);
+	end(a);
+
+	a = begin(&record);
+	a->cat.serve_sidecars = true;
+	restore(a, SERVED("ads", "21000"), "secret");
+	mesh_claims_loaded(a);
+	for (uint64_t now = 1; now < 3 * MESH_RESERVED_MS;
+	    now += MESH_RESERVED_MS) {
+		(void)mesh_claims_run(a, now);
+		mesh_claims_decide(a);
+		n = 0;
+		mesh_claims_each_conflict(a, count_any, &n);
+		ck_assert(now > MESH_RESERVED_MS || n == 1);
+	}
+	ck_assert_int_eq(n, 0);
+	strs_clear(&record);
+	end(a);
 }
 END_TEST
 
@@ -453,7 +485,7 @@ cost_of_claims(int n, int ports)
 	char		 id[20];
 
 	mesh_claims_record(a, &record);
-	ck_assert_uint_eq(record.n, n);
+	ck_assert_uint_ge(record.n, n / 3);	/* the others can be denied */
 	end(a);
 	a = begin_with_many(&record, n, ports);
 	for (int i = 0; i < n; i++) {
@@ -528,8 +560,9 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     the_token_decides_where_there_is_no_record,
     only_an_upgrade_gives_access_before_the_token_is_resolved,
     a_stored_claim_that_is_not_in_the_record_takes_no_port,
-    an_upgrade_keeps_a_shared_port_only_for_those_that_registered_it,
+    an_upgrade_closes_an_application_even_on_a_shared_port,
     an_upgrade_gives_a_contested_port_to_no_listener,
+    a_deployment_does_not_hand_a_contested_port_over,
     a_denied_claim_keeps_new_rivals_out,
     an_outdated_record_gives_no_privilege_on_another_port,
     the_order_of_tagged_addresses_does_not_change_the_claims,
