@@ -163,7 +163,9 @@ read_state(struct reader *r, struct rig *g)
 		ck_assert_msg(err_is_denial(a.error), "%s", a.error);
 	answer_clear(&a);
 	ck_assert_uint_lt(r->nallowed, STATES_MAX);
-	return r->allowed[r->nallowed++] = state;
+	if (r->nallowed == 0 || r->allowed[r->nallowed - 1] != state)
+		r->allowed[r->nallowed++] = state;
+	return state;
 }
 
 #define AWAIT(g, condition) do {					\
@@ -200,8 +202,9 @@ converge(struct reader *r, struct rig *g)
 		    "state that its token never had, or an older one",
 		    r->query.kind);
 	}
-	r->allowed[0] = state;
-	r->nallowed = 1;
+	/* If a change was undone, the reader may still be before both. */
+	r->nallowed -= at;
+	memmove(r->allowed, r->allowed + at, r->nallowed * sizeof(uint64_t));
 	r->nseen = 0;
 }
 
