@@ -468,7 +468,7 @@ mesh_claims_loaded(struct agent *a)
 			remove_ended(all, c);
 		}
 	if (!all->recalled)
-		claims_deny_trespassers(all);
+		claims_deny_trespassers(a);
 	all->loading = false;
 	strs_clear(&all->recalled_ids);
 	evict_ended(all);

@@ -8,17 +8,6 @@
 
 #define ANOTHERS	"the address belongs to another service"
 
-/*
- * At the first start after an upgrade, an unverified claim keeps its access, but
- * overrules no other claim.
- */
-static bool
-keeps_access(const struct mesh_claims *all, const struct claim *claim)
-{
-	return claim->of->privileged ||
-	    (claim->of->unverified && !all->recalled);
-}
-
 /* Returns the claim that overrules a target or a listener, or NULL. */
 static const struct claim *
 find_overruler(const struct mesh_claims *all, const struct claim *claim)
@@ -26,7 +15,7 @@ find_overruler(const struct mesh_claims *all, const struct claim *claim)
 	const unsigned	 without = TRAIT_NOT_IN_FORCE | TRAIT_PLAIN;
 	struct claim	*other;
 
-	if (keeps_access(all, claim))
+	if (claim->of->privileged)
 		return NULL;
 	if (claim->kind != CLAIM_TARGET)
 		return claim_search(all, claim, without |
@@ -57,7 +46,7 @@ find_holder(const struct mesh_claims *all, const struct claim *claim)
 		    other->of->life == CLAIMANT_CURRENT))))
 			return other;
 	/* While it waited, the API has let other services use the port. */
-	if (claim->postponed && !claim->returning && !keeps_access(all, claim) &&
+	if (claim->postponed && !claim->returning && !claim->of->privileged &&
 	    (other = claim_next_rival(all, claim,
 	    CLAIM_APPLICATION | CLAIM_CHECKED, NULL)) != NULL)
 		return other;
@@ -266,9 +255,9 @@ use_of(const struct agent *a, const struct claim *claim)
 		return MESH_PORT_APPLICATION;
 	case CLAIM_PROBED:
 		return claim->of->life == CLAIMANT_CURRENT &&
-		    keeps_access(a->claims, claim) ? MESH_PORT_PROBED : 0;
+		    claim->of->privileged ? MESH_PORT_PROBED : 0;
 	case CLAIM_REQUESTED:
-		return keeps_access(a->claims, claim) ||
+		return claim->of->privileged ||
 		    (loopback && a->cat.acl.enabled) ||
 		    claim_next_rival(a->claims, claim, CLAIM_TARGET,
 		    NULL) != NULL ? MESH_PORT_REQUESTED : 0;
@@ -278,12 +267,10 @@ use_of(const struct agent *a, const struct claim *claim)
 
 /* checkd reads all entries of a port for each connection. */
 static bool
-repeats(const struct mesh_claims *all, const struct claim *claim,
-    const struct claim *listed)
+repeats(const struct claim *claim, const struct claim *listed)
 {
 	return listed != NULL && (claim->kind & CLAIM_LISTENER) == 0 &&
 	    listed->traits == claim->traits &&
-	    keeps_access(all, listed) == keeps_access(all, claim) &&
 	    listen_compare_ip(&listed->at, &claim->at) == 0 &&
 	    strcmp(listed->of->owner, claim->of->owner) == 0;
 }
@@ -296,16 +283,14 @@ list_port(const struct agent *a, uint16_t port, struct mesh_ports *list)
 	enum mesh_port_use	 use;
 
 	while ((claim = claim_next(a->claims, port, claim)) != NULL) {
-		if (repeats(a->claims, claim, last) ||
-		    (use = use_of(a, claim)) == 0)
+		if (repeats(claim, last) || (use = use_of(a, claim)) == 0)
 			continue;
 		last = claim;
 		item = VEC_ADD(&list->ports);
 		item->use = use;
 		item->service = xstrdup(claim->of->owner);
 		item->address = xstrdup(claim->address);
-		item->privileged = (claim->kind & CLAIM_CHECKED) != 0 ?
-		    keeps_access(a->claims, claim) : claim->of->privileged;
+		item->privileged = claim->of->privileged;
 		item->reserved = claim->of->life == CLAIMANT_RESERVED;
 		if (claim->kind == CLAIM_PUBLIC)
 			item->id = xstrdup(claim->of->service->svc.id);

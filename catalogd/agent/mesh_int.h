@@ -200,7 +200,7 @@ bool claim_is_acceptable(const struct agent *, const struct claim *,
 /* Resolves tokens and judges denied claims.  Sets verify_at. */
 void claims_verify(struct agent *, uint64_t now);
 /* Call this at the end of a start that has found no record. */
-void claims_deny_trespassers(struct mesh_claims *);
+void claims_deny_trespassers(struct agent *);
 
 /* ---- mesh_grant.c ---- */
 

@@ -24,43 +24,59 @@ set_denied(struct mesh_claims *all, struct claim *claim, bool denied)
 	all->unsettled = true;
 }
 
-/* Returns true if a rival has the port on this host, or in proxyd. */
 static bool
-is_taken(const struct mesh_claims *all, const struct claim *claim)
+has_rival(const struct mesh_claims *all, const struct claim *claim,
+    unsigned kinds)
 {
-	struct claim *other = NULL;
+	return claim_search(all, claim, TRAIT_PAST | TRAIT_OTHER_KINDS(kinds),
+	    NULL) != NULL;
+}
 
-	while ((other = claim_search(all, claim, TRAIT_PAST | TRAIT_NAMED |
-	    CLAIM_TARGET | CLAIM_CHECKED, other)) != NULL)
-		if (other->kind == CLAIM_REGISTERED ?
-		    listen_is_wildcard(&other->at) : other->of->served)
+/*
+ * Sidecars on other hosts often have the same public port, and applications do
+ * not use the range of automatic ports.
+ */
+static bool
+hides_application(const struct agent *a, const struct claim *claim)
+{
+	const unsigned	 without = TRAIT_PAST | TRAIT_NAMED |
+			    TRAIT_OTHER_KINDS(CLAIM_REGISTERED);
+	struct claim	*other = NULL;
+
+	if (claim->at.port >= a->cat.sidecar_min_port &&
+	    claim->at.port <= a->cat.sidecar_max_port)
+		return false;
+	while ((other = claim_search(a->claims, claim, without, other)) != NULL)
+		if (listen_is_wildcard(&other->at))
 			return true;
 	return false;
 }
 
-/*
- * Returns true if proxyd would listen on a port that is taken, or if the claim
- * sends data on loopback to a port that another service has registered.
- */
+/* A rival that has not registered the port cannot close it to one that has. */
 static bool
-trespasses(const struct mesh_claims *all, const struct claim *claim)
+trespasses(const struct agent *a, const struct claim *claim)
 {
-	if ((claim->kind & CLAIM_LISTENER) != 0)
-		return claim->of->served && is_taken(all, claim);
+	const struct mesh_claims *all = a->claims;
+
+	if (claim->kind == CLAIM_UPSTREAM)
+		return has_rival(all, claim, CLAIM_LISTENER | CLAIM_REGISTERED);
+	if (claim->kind == CLAIM_PUBLIC)
+		return has_rival(all, claim, CLAIM_LISTENER) ||
+		    hides_application(a, claim);
 	return claim->kind != CLAIM_PROBED && listen_is_loopback(&claim->at) &&
-	    claim_search(all, claim, TRAIT_PAST |
-	    TRAIT_OTHER_KINDS(CLAIM_REGISTERED), NULL) != NULL;
+	    has_rival(all, claim, claim_is_on_own_port(all, claim) ?
+	    CLAIM_REGISTERED : CLAIM_APPLICATION);
 }
 
 void
-claims_deny_trespassers(struct mesh_claims *all)
+claims_deny_trespassers(struct agent *a)
 {
 	struct claimant *c;
 
-	TAILQ_FOREACH(c, &all->current, entry)
+	TAILQ_FOREACH(c, &a->claims->current, entry)
 		for (size_t i = 0; c->unverified && i < c->claims.n; i++)
-			if (trespasses(all, &c->claims.item[i]))
-				set_denied(all, &c->claims.item[i], true);
+			if (trespasses(a, &c->claims.item[i]))
+				set_denied(a->claims, &c->claims.item[i], true);
 }
 
 static bool

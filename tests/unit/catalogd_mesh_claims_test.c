@@ -100,11 +100,16 @@ END_TEST
 START_TEST(a_listener_cannot_return_to_a_port_that_is_now_in_use)
 {
 	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
-	struct agent		*a = begin(NULL);
+	struct strs		 record = { 0 };
+	struct agent		*a;
 	struct service_def	 def;
 	struct node_service	 svc;
 	struct agent_error	 err;
 
+	strs_add(&record, "current plain upstream 127.0.0.1:9191 ads");
+	strs_add(&record, "current plain registered [::]:9191 db");
+	a = begin(&record);
+	strs_clear(&record);
 	from_json(&service_def_schema, UPSTREAM("ads"), &def);
 	service_def_resolve(&def, &svc);
 	found = RIGHTS_REFUSED;
@@ -213,7 +218,7 @@ START_TEST(the_token_decides_where_there_is_no_record)
 
 	for (int manager = 1; manager >= 0; manager--) {
 		a = begin_with_conflict(NULL);
-		ck_assert(!is_overruled(a, 0));
+		ck_assert(is_overruled(a, 0));
 		found = RIGHTS_KNOWN;
 		rights = manager ? acl_new_manager("") :
 		    acl_new("", NULL, 0, ACL_DEFAULT_DENY);
@@ -234,7 +239,7 @@ START_TEST(the_token_decides_where_there_is_no_record)
 }
 END_TEST
 
-START_TEST(only_an_upgrade_gives_access_before_the_token_is_resolved)
+START_TEST(only_an_upgrade_presumes_root)
 {
 	struct strs	 record = { 0 };
 	struct agent	*a = begin(NULL);
@@ -334,6 +339,8 @@ conflicts_with_an_upstream(const char *other)
 	for (int start = 0; start < 2; start++) {
 		a = begin(start == 0 ? NULL : &record);
 		a->cat.serve_sidecars = true;
+		a->cat.sidecar_min_port = 21000;
+		a->cat.sidecar_max_port = 21255;
 		restore(a, SERVED("ads", "21000"), "secret");
 		restore(a, other, "secret");
 		mesh_claims_loaded(a);
@@ -350,6 +357,13 @@ START_TEST(an_upgrade_gives_a_contested_port_to_no_listener)
 {
 	ck_assert_int_eq(conflicts_with_an_upstream(SERVED("web", "21001")), 2);
 	ck_assert_int_eq(conflicts_with_an_upstream(APPLICATION), 1);
+	ck_assert_int_eq(conflicts_with_an_upstream("{\"Name\":\"web\","
+	    "\"Kind\":\"connect-proxy\",\"Port\":21001,\"Proxy\":{\"Config\":"
+	    "{\"external\":true},\"DestinationServiceName\":\"web\","
+	    "\"Upstreams\":[{\"DestinationName\":\"db\",\"LocalBindPort\":"
+	    "8080}]}}"), 2);
+	ck_assert_int_eq(conflicts_with_an_upstream("{\"Name\":\"web\","
+	    "\"Port\":21000}"), 0);
 }
 END_TEST
 
@@ -558,7 +572,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_token_cannot_choose_the_automatic_port_of_a_file,
     the_largest_owner_loses_its_reservations,
     the_token_decides_where_there_is_no_record,
-    only_an_upgrade_gives_access_before_the_token_is_resolved,
+    only_an_upgrade_presumes_root,
     a_stored_claim_that_is_not_in_the_record_takes_no_port,
     an_upgrade_closes_an_application_even_on_a_shared_port,
     an_upgrade_gives_a_contested_port_to_no_listener,
