@@ -23,8 +23,9 @@ find_overruler(const struct mesh_claims *all, const struct claim *claim)
 		    NULL);
 	other = claim_search(all, claim,
 	    without | TRAIT_OTHER_KINDS(CLAIM_APPLICATION), NULL);
-	return other != NULL ? other :
-	    claim_next_rival(all, claim, CLAIM_UPSTREAM, NULL);
+	/* Another program can listen on an upstream that is denied. */
+	return other != NULL ? other : claim_search(all, claim, TRAIT_PAST |
+	    TRAIT_WAITING | TRAIT_OTHER_KINDS(CLAIM_UPSTREAM), NULL);
 }
 
 /* ---- listeners ---- */
@@ -291,7 +292,8 @@ list_port(const struct agent *a, uint16_t port, struct mesh_ports *list)
 		item->service = xstrdup(claim->of->owner);
 		item->address = xstrdup(claim->address);
 		item->privileged = claim->of->privileged;
-		item->reserved = claim->of->life == CLAIMANT_RESERVED;
+		item->reserved = claim->denied ||
+		    claim->of->life == CLAIMANT_RESERVED;
 		if (claim->kind == CLAIM_PUBLIC)
 			item->id = xstrdup(claim->of->service->svc.id);
 	}

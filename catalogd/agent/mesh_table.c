@@ -143,7 +143,7 @@ struct claim *
 claim_next(const struct mesh_claims *all, uint16_t port, struct claim *claim)
 {
 	claim = claim == NULL ? first(all, port) : step(claim);
-	while (claim != NULL && (claim->traits & TRAIT_NOT_IN_FORCE) != 0)
+	while (claim != NULL && (claim->traits & TRAIT_PAST) != 0)
 		claim = skip(all, claim, BY_TRAITS);
 	return claim;
 }

@@ -4,7 +4,7 @@
  * A stored registration can load with a claim that the API never saw, for
  * example because proxyd has been turned on, and a check can return with its
  * container.  Such a claim is denied until the API would accept it from the
- * registration's token.  It gives no access, but the API refuses its rivals, so
+ * registration's token.  It gives no access, but still keeps its rivals out, so
  * two denied rivals stay denied.
  *
  * Without a record, as after an upgrade, a service would then lose its port to
@@ -56,7 +56,9 @@ hides_application(const struct agent *a, const struct claim *claim)
 static bool
 trespasses(const struct agent *a, const struct claim *claim)
 {
-	const struct mesh_claims *all = a->claims;
+	const struct mesh_claims	*all = a->claims;
+	/* The agent does not know every name and address of its host. */
+	const struct claim		 wide = claim_widened(claim);
 
 	if (claim->kind == CLAIM_UPSTREAM)
 		return has_rival(all, claim, CLAIM_LISTENER | CLAIM_REGISTERED);
@@ -64,8 +66,9 @@ trespasses(const struct agent *a, const struct claim *claim)
 		return has_rival(all, claim, CLAIM_LISTENER) ||
 		    hides_application(a, claim);
 	return claim->kind != CLAIM_PROBED && listen_is_loopback(&claim->at) &&
-	    has_rival(all, claim, claim_is_on_own_port(all, claim) ?
-	    CLAIM_REGISTERED : CLAIM_APPLICATION);
+	    (has_rival(all, &wide, CLAIM_REGISTERED) ||
+	    (!claim_is_on_own_port(all, claim) &&
+	    has_rival(all, claim, CLAIM_TARGET)));
 }
 
 void

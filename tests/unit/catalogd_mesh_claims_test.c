@@ -399,6 +399,49 @@ START_TEST(a_deployment_does_not_hand_a_contested_port_over)
 }
 END_TEST
 
+START_TEST(checkd_guards_a_contested_upstream_of_another_program)
+{
+	struct agent		*a = begin(NULL);
+	struct mesh_ports	 list;
+	size_t			 n = 0;
+
+	restore(a, UPSTREAM("ads"), "secret");
+	restore(a, UPSTREAM("web"), "secret");
+	mesh_claims_loaded(a);
+	mesh_claims_list(a, &list);
+	for (size_t i = 0; i < list.ports.n; i++)
+		n += list.ports.item[i].use == MESH_PORT_OTHER_UPSTREAM &&
+		    list.ports.item[i].reserved;
+	ck_assert_uint_eq(n, 2);
+	schema_clear(&mesh_ports_schema, &list);
+	end(a);
+}
+END_TEST
+
+START_TEST(an_upgrade_protects_an_application_with_a_host_name)
+{
+	struct agent	*a;
+	int		 n;
+
+	for (int sidecar = 0; sidecar < 2; sidecar++) {
+		a = begin(NULL);
+		restore(a, FRONT("ads"), "secret");
+		restore(a, "{\"ID\":\"a\",\"Name\":\"ads\",\"Port\":8080}",
+		    "secret");
+		restore(a, "{\"ID\":\"b\",\"Name\":\"api\",\"Port\":8080,"
+		    "\"Address\":\"api.test\"}", "secret");
+		if (sidecar)
+			restore(a, FRONT("api"), "secret");
+		mesh_claims_loaded(a);
+		n = 0;
+		mesh_claims_each_conflict(a, count_any, &n);
+		/* Without a sidecar, api may be on another host. */
+		ck_assert_int_eq(n, 2 * sidecar);
+		end(a);
+	}
+}
+END_TEST
+
 START_TEST(a_denied_claim_keeps_new_rivals_out)
 {
 	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
@@ -577,6 +620,8 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_upgrade_closes_an_application_even_on_a_shared_port,
     an_upgrade_gives_a_contested_port_to_no_listener,
     a_deployment_does_not_hand_a_contested_port_over,
+    checkd_guards_a_contested_upstream_of_another_program,
+    an_upgrade_protects_an_application_with_a_host_name,
     a_denied_claim_keeps_new_rivals_out,
     an_outdated_record_gives_no_privilege_on_another_port,
     the_order_of_tagged_addresses_does_not_change_the_claims,
