@@ -447,8 +447,8 @@ response_given(struct request *r)
 	if (!r->is_giving)
 		return;
 	r->is_giving = false;
-	budget_release(r->apid->responses->by_token, token_name(r->unread_id, buf),
-	    r->unread);
+	budget_release(r->apid->responses->by_token,
+	    token_name(r->unread_id, buf), r->unread);
 	TAILQ_REMOVE(&r->apid->responses->giving, r, giving_entry);
 	r->apid->responses->texts -= own_of(r);
 	r->apid->hooks->drained(r->apid);

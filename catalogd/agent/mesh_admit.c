@@ -264,12 +264,12 @@ admit_address(const struct request *r, const struct claim *claim)
 
 bool
 claim_is_acceptable(const struct agent *a, const struct claim *claim,
-    const struct acl *acl)
+    const struct acl *acl, const struct claimant *replaced)
 {
 	const struct local_service	*s = claim->of->service;
 	struct agent_error		 err;
 	const struct request		 r = {
-		a, acl, NULL, &err, s != NULL && !str_empty(s->svc.kind)
+		a, acl, replaced, &err, s != NULL && !str_empty(s->svc.kind)
 	};
 
 	return admit_address(&r, claim) == 0;
@@ -378,6 +378,17 @@ admit_range(const struct agent *a, const struct claimant *c,
 
 /* ---- requests ---- */
 
+/*
+ * A denied claim can be renewed while no rival listens on its port.  Otherwise
+ * a deployment would hand the port to that rival.
+ */
+static bool
+renews_contest(const struct mesh_claims *all, const struct claim *claim)
+{
+	return !claim->of->privileged && claim_was_denied(all, claim) &&
+	    claim_next_rival(all, claim, CLAIM_LISTENER, NULL) == NULL;
+}
+
 /* Frees the claimant. */
 static int
 admit(const struct request *r, struct claimant *c)
@@ -390,7 +401,8 @@ admit(const struct request *r, struct claimant *c)
 	if (rc == 0)
 		rc = admit_ports(r, c);
 	for (size_t i = 0; i < c->claims.n && rc == 0; i++)
-		rc = admit_address(r, &c->claims.item[i]);
+		if (!renews_contest(r->agent->claims, &c->claims.item[i]))
+			rc = admit_address(r, &c->claims.item[i]);
 	if (rc == 0)
 		rc = admit_range(r->agent, c, r->err);
 	claimant_free(c);

@@ -240,13 +240,15 @@ resume(struct mesh_claims *all, struct claim *claim)
 }
 
 static void
-enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
-    bool admitted)
+enter_claim(struct agent *a, struct claim *claim,
+    const struct claimant *replaced, const struct acl *acl)
 {
 	struct mesh_claims	*all = a->claims;
+	const struct claimant	*old;
 	const struct claim	*was;
 	bool			 known = resume(all, claim);
 
+	old = claimant_predecessor(replaced, claim->of);
 	if (old != NULL &&
 	    (was = claimant_find(old, claim->address, claim->kind)) != NULL &&
 	    was->named == claim->named) {
@@ -254,7 +256,9 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 		claim->postponed = was->postponed;
 		claim->waiting &= was->waiting || !old->served;
 	}
-	if (admitted || claim->of->privileged) {
+	/* The API also accepts the renewal of a claim that stays denied. */
+	if (claim->of->privileged || (acl != NULL &&
+	    (known || claim_is_acceptable(a, claim, acl, replaced)))) {
 		if (!known)
 			claims_displace(a, claim);
 	} else if (!known || (all->loading && !all->recalled)) {
@@ -266,12 +270,12 @@ enter_claim(struct agent *a, struct claim *claim, const struct claimant *old,
 }
 
 /*
- * Replaces the claimant of a service or check.  admitted is true if its claims
- * have passed the rules of mesh_admit.c.
+ * Replaces the claimant of a service or check.  acl is that of the request, or
+ * NULL if there is none.
  */
 static void
 enter(struct agent *a, struct claimant *c, struct claimant **slot,
-    bool admitted)
+    const struct acl *acl)
 {
 	struct mesh_claims	*all = a->claims;
 	const struct claimant	*old = claimant_predecessor(*slot, c);
@@ -282,11 +286,11 @@ enter(struct agent *a, struct claimant *c, struct claimant **slot,
 		return;
 	}
 	c->unverified = old != NULL && old->unverified && !c->privileged &&
-	    !admitted;
+	    acl == NULL;
 	c->version = ++all->changes;
 	c->order = old != NULL ? old->order : c->version;
 	for (size_t i = 0; i < c->claims.n; i++)
-		enter_claim(a, &c->claims.item[i], old, admitted);
+		enter_claim(a, &c->claims.item[i], *slot, acl);
 	TAILQ_INSERT_TAIL(&all->current, c, entry);
 	all->nclaims += c->claims.n;
 	budget_charge(all->ports_budget, c->owner, c->nports);
@@ -349,7 +353,7 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 	c->service = s;
 	claimant_add_service(a, c, &s->svc);
 	c->privileged = is_privileged(a, c, s->claimant, s->source);
-	enter(a, c, &s->claimant, a->registrar != NULL);
+	enter(a, c, &s->claimant, a->registrar);
 }
 
 void
@@ -369,7 +373,7 @@ mesh_claims_update_check(struct agent *a, struct local_check *check)
 		mesh_claims_release(a, &check->reached);
 	claimant_add_check(a, c, &check->def, svc);
 	c->privileged = is_privileged(a, c, check->claimant, check->source);
-	enter(a, c, &check->claimant, a->registrar != NULL);
+	enter(a, c, &check->claimant, a->registrar);
 }
 
 void
@@ -397,7 +401,7 @@ mesh_claims_update_reached(struct agent *a, struct local_check *check,
 		    (claim = claimant_add(c, address, kind)) == NULL)
 			continue;
 		/* Another service may have taken the port since the run. */
-		if (claim_is_acceptable(a, claim, a->claims->nobody))
+		if (claim_is_acceptable(a, claim, a->claims->nobody, NULL))
 			more |= claimant_find(old, address, kind) == NULL;
 		else
 			free(c->claims.item[--c->claims.n].address);
@@ -406,7 +410,7 @@ mesh_claims_update_reached(struct agent *a, struct local_check *check,
 		claimant_free(c);
 		return;
 	}
-	enter(a, c, &check->reached, true);
+	enter(a, c, &check->reached, a->claims->nobody);
 	a->ops.changed(a->ops.arg);
 }
 

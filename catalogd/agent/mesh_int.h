@@ -176,6 +176,8 @@ struct claim *claim_next_same(const struct mesh_claims *, const struct claim *,
  * claim finds only plain ones.
  */
 struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
+/* Returns true if the owner has an equal claim that is denied, ended or not. */
+bool claim_was_denied(const struct mesh_claims *, const struct claim *);
 /* Returns true if the owner has registered the port for this host. */
 bool claim_is_on_own_port(const struct mesh_claims *, const struct claim *);
 
@@ -191,9 +193,12 @@ void claims_charge(struct mesh_claims *, struct claimant *);
 
 /* ---- mesh_admit.c ---- */
 
-/* Returns true if the API would accept the claim from a token with this ACL. */
+/*
+ * Returns true if a token with this ACL may use the claim's address.  replaced
+ * is the claimant that the registration replaces, or NULL.
+ */
 bool claim_is_acceptable(const struct agent *, const struct claim *,
-    const struct acl *);
+    const struct acl *, const struct claimant *replaced);
 
 /* ---- mesh_verify.c ---- */
 

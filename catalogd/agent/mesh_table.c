@@ -238,9 +238,9 @@ claim_next_in_group(const struct claim *claim, struct claim *rival)
 	    claim_is_rival(claim, next) ? next : NULL;
 }
 
-struct claim *
-claim_next_same(const struct mesh_claims *all, const struct claim *claim,
-    struct claim *previous)
+static struct claim *
+next_equal(const struct mesh_claims *all, const struct claim *claim,
+    bool denied, struct claim *previous)
 {
 	struct claim key = *claim, *head, *same;
 
@@ -248,7 +248,7 @@ claim_next_same(const struct mesh_claims *all, const struct claim *claim,
 	    skip(all, previous, BY_TRAITS); head != NULL;
 	    head = skip(all, head, BY_TRAITS)) {
 		if (head->kind != claim->kind || head->named != claim->named ||
-		    head->denied)
+		    head->denied != denied)
 			continue;
 		key.traits = head->traits;
 		same = seek(all, &key, BY_ADDRESS, true);
@@ -256,6 +256,19 @@ claim_next_same(const struct mesh_claims *all, const struct claim *claim,
 			return same;
 	}
 	return NULL;
+}
+
+struct claim *
+claim_next_same(const struct mesh_claims *all, const struct claim *claim,
+    struct claim *previous)
+{
+	return next_equal(all, claim, false, previous);
+}
+
+bool
+claim_was_denied(const struct mesh_claims *all, const struct claim *claim)
+{
+	return next_equal(all, claim, true, NULL) != NULL;
 }
 
 struct claim *

@@ -52,7 +52,7 @@ hides_application(const struct agent *a, const struct claim *claim)
 	return false;
 }
 
-/* A rival that has not registered the port cannot close it to one that has. */
+/* A mere check does not close a port to the service that it is aimed at. */
 static bool
 trespasses(const struct agent *a, const struct claim *claim)
 {
@@ -67,8 +67,7 @@ trespasses(const struct agent *a, const struct claim *claim)
 		    hides_application(a, claim);
 	return claim->kind != CLAIM_PROBED && listen_is_loopback(&claim->at) &&
 	    (has_rival(all, &wide, CLAIM_REGISTERED) ||
-	    (!claim_is_on_own_port(all, claim) &&
-	    has_rival(all, claim, CLAIM_TARGET)));
+	    has_rival(all, claim, CLAIM_TARGET));
 }
 
 void
@@ -128,7 +127,7 @@ verify(struct agent *a, struct claimant *c)
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
 		if (!claim->denied || !(trusted || c->privileged ||
-		    claim_is_acceptable(a, claim, acl)))
+		    claim_is_acceptable(a, claim, acl, NULL)))
 			continue;
 		claims_displace(a, claim);
 		set_denied(all, claim, false);

@@ -399,6 +399,53 @@ START_TEST(a_deployment_does_not_hand_a_contested_port_over)
 }
 END_TEST
 
+START_TEST(a_service_returns_to_a_contested_port_without_winning_it)
+{
+	const struct acl	*web;
+	struct acl_part		 part = { .name = "web" };
+	struct agent		*a = begin(NULL);
+	struct agent_register	 r = { 0 };
+	struct agent_error	 err;
+	char			*why = NULL;
+	int			 n = 0;
+
+	part.rules = acl_rules_parse("service \"web\" { policy = \"write\" }",
+	    ACL_SYNTAX_CURRENT, &why);
+	web = acl_new("web", &part, 1, ACL_DEFAULT_DENY);
+	a->cat.serve_sidecars = true;
+	restore(a, SERVED("ads", "21000"), "secret");
+	restore(a, SERVED("web", "21001"), "secret");
+	mesh_claims_loaded(a);
+	agent_deregister_service(a, "web", 0);
+	from_json(&service_def_schema, SERVED("web", "21001"), &r.service);
+	ck_assert_int_eq(agent_register_service(a, &r, web, 0, &err), 0);
+	for (uint64_t i = 0; i < 3; i++)
+		(void)mesh_claims_run(a, 1 + i * MESH_RESERVED_MS);
+	mesh_claims_decide(a);
+	mesh_claims_each_conflict(a, count_any, &n);
+	ck_assert_int_eq(n, 2);
+	schema_clear(&service_def_schema, &r.service);
+	acl_rules_drop(part.rules);
+	acl_drop(web);
+	end(a);
+}
+END_TEST
+
+START_TEST(a_registered_port_does_not_open_the_application_of_a_sidecar)
+{
+	struct agent	*a = begin(NULL);
+	int		 n = 0;
+
+	restore(a, FRONT("api"), "secret");
+	restore(a, FRONT("ads"), "secret");
+	restore(a, "{\"ID\":\"a\",\"Name\":\"ads\",\"Port\":8080}", "secret");
+	mesh_claims_loaded(a);
+	mesh_claims_each_conflict(a, count_any, &n);
+	ck_assert_int_eq(n, 2);
+	end(a);
+}
+END_TEST
+
 START_TEST(checkd_guards_a_contested_upstream_of_another_program)
 {
 	struct agent		*a = begin(NULL);
@@ -620,6 +667,8 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_upgrade_closes_an_application_even_on_a_shared_port,
     an_upgrade_gives_a_contested_port_to_no_listener,
     a_deployment_does_not_hand_a_contested_port_over,
+    a_service_returns_to_a_contested_port_without_winning_it,
+    a_registered_port_does_not_open_the_application_of_a_sidecar,
     checkd_guards_a_contested_upstream_of_another_program,
     an_upgrade_protects_an_application_with_a_host_name,
     a_denied_claim_keeps_new_rivals_out,

@@ -361,8 +361,8 @@ reply_without_entry(struct server *srv, struct txn_op_vec *ops, struct reply *r)
 		schema_clear(&txn_response_schema, &out);
 		e = VEC_ADD(&out.errors);
 		e->op_index = (int64_t)held;
-		xasprintf(&e->what, "failed to lock key \"%s\", lock is already "
-		    "held", ops->item[held].kv->entry.key);
+		xasprintf(&e->what, "failed to lock key \"%s\", lock is "
+		    "already held", ops->item[held].kv->entry.key);
 	}
 	if (r->error == NULL)
 		reply_schema(r, &txn_response_schema, &out);
