@@ -9,7 +9,7 @@
  * ended.
  *
  * Privilege belongs to one registration and never passes to another.  The API
- * judges a plain request as if its service had no privileged claims.
+ * validates a plain request as if its service had no privileged claims.
  *
  * Several services may register one port, as virtual hosts do, unless one of
  * them uses it on loopback: as its address, or with a sidecar or a check that

@@ -202,7 +202,7 @@ bool claim_is_acceptable(const struct agent *, const struct claim *,
 
 /* ---- mesh_verify.c ---- */
 
-/* Resolves tokens and judges denied claims.  Sets verify_at. */
+/* Resolves tokens and validates denied claims.  Sets verify_at. */
 void claims_verify(struct agent *, uint64_t now);
 /* Call this at the end of a start that has found no record. */
 void claims_deny_trespassers(struct agent *);
