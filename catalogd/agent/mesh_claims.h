@@ -17,8 +17,8 @@
  *
  * Files and stored registrations always load, and do without what they cannot
  * have (mesh_verify.c).  A withheld service (admission.h) claims nothing.  The
- * API accepts a claim that its owner has already, or has had if nobody has
- * taken the port.
+ * API accepts a claim that its owner has already, or has had if no other
+ * service has taken the port.
  *
  * The functions do nothing until mesh_claims_enable() has been called.
  */

@@ -163,7 +163,7 @@ const struct claim *claim_next_port(const struct mesh_claims *,
  */
 struct claim *claim_search(const struct mesh_claims *, const struct claim *,
     unsigned without, struct claim *);
-/* The same for current or reserved rivals of the kinds that do not wait. */
+/* The same for rivals of the kinds that are in force and do not wait. */
 struct claim *claim_next_rival(const struct mesh_claims *, const struct claim *,
     unsigned kinds, struct claim *);
 /* Returns the rival that follows this one in its group, or NULL. */

@@ -79,6 +79,25 @@ is_overruled(struct agent *a, uint64_t now)
 	return n > 0;
 }
 
+/* Returns 0 if the API would accept the service from a token without rules. */
+static int
+admit_plain(struct agent *a, const char *json)
+{
+	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
+	struct service_def	 def;
+	struct node_service	 svc;
+	struct agent_error	 err;
+	int			 rc;
+
+	from_json(&service_def_schema, json, &def);
+	service_def_resolve(&def, &svc);
+	rc = mesh_claims_admit(a, &svc, NULL, 0, plain, &err);
+	schema_clear(&node_service_schema, &svc);
+	schema_clear(&service_def_schema, &def);
+	acl_drop(plain);
+	return rc;
+}
+
 START_TEST(an_upstream_is_reserved_for_ten_minutes)
 {
 	struct agent *a = begin(NULL);
@@ -99,31 +118,22 @@ END_TEST
 
 START_TEST(a_listener_cannot_return_to_a_port_that_is_now_in_use)
 {
-	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
-	struct strs		 record = { 0 };
-	struct agent		*a;
-	struct service_def	 def;
-	struct node_service	 svc;
-	struct agent_error	 err;
+	struct strs	 record = { 0 };
+	struct agent	*a;
 
 	strs_add(&record, "current plain upstream 127.0.0.1:9191 ads");
 	strs_add(&record, "current plain registered [::]:9191 db");
 	a = begin(&record);
 	strs_clear(&record);
-	from_json(&service_def_schema, UPSTREAM("ads"), &def);
-	service_def_resolve(&def, &svc);
 	found = RIGHTS_REFUSED;
 	restore(a, UPSTREAM("ads"), "secret");
 	restore(a, "{\"Name\":\"db\",\"Port\":9191}", "secret");
 	mesh_claims_loaded(a);
 	agent_deregister_service(a, "ads", 0);
 	(void)mesh_claims_run(a, 1);
-	ck_assert_int_eq(mesh_claims_admit(a, &svc, NULL, 0, plain, &err), 0);
+	ck_assert_int_eq(admit_plain(a, UPSTREAM("ads")), 0);
 	(void)mesh_claims_run(a, 1 + MESH_RESERVED_MS);
-	ck_assert_int_eq(mesh_claims_admit(a, &svc, NULL, 0, plain, &err), -1);
-	schema_clear(&node_service_schema, &svc);
-	schema_clear(&service_def_schema, &def);
-	acl_drop(plain);
+	ck_assert_int_eq(admit_plain(a, UPSTREAM("ads")), -1);
 	end(a);
 }
 END_TEST
@@ -491,23 +501,15 @@ END_TEST
 
 START_TEST(a_denied_claim_keeps_new_rivals_out)
 {
-	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
-	struct agent		*a = begin(NULL);
-	struct service_def	 def;
-	struct node_service	 svc;
-	struct agent_error	 err;
+	struct agent *a = begin(NULL);
 
 	found = RIGHTS_REFUSED;
 	restore(a, FRONT("ads"), "secret");
 	restore(a, APPLICATION, "secret");
 	mesh_claims_loaded(a);
-	from_json(&service_def_schema, FRONT("api"), &def);
-	def.port = 21001;
-	service_def_resolve(&def, &svc);
-	ck_assert_int_eq(mesh_claims_admit(a, &svc, NULL, 0, plain, &err), -1);
-	schema_clear(&node_service_schema, &svc);
-	schema_clear(&service_def_schema, &def);
-	acl_drop(plain);
+	ck_assert_int_eq(admit_plain(a, "{\"Name\":\"api\",\"Port\":21001,"
+	    "\"Kind\":\"connect-proxy\",\"Proxy\":{\"LocalServicePort\":8080,"
+	    "\"DestinationServiceName\":\"api\"}}"), -1);
 	end(a);
 }
 END_TEST
@@ -589,7 +591,8 @@ cost_of_claims(int n, int ports)
 	char		 id[20];
 
 	mesh_claims_record(a, &record);
-	ck_assert_uint_ge(record.n, n / 3);	/* the others can be denied */
+	/* On a shared port, the loopback addresses are denied. */
+	ck_assert_uint_eq(record.n, ports == n ? n : (n + 2) / 3);
 	end(a);
 	a = begin_with_many(&record, n, ports);
 	for (int i = 0; i < n; i++) {
