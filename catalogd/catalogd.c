@@ -8,8 +8,6 @@
 #include <string.h>
 
 #include "catalogd/agent/admission.h"
-#include "catalogd/agent/agent_containers.h"
-#include "catalogd/agent/mesh_claims.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
@@ -24,12 +22,11 @@
 #include "catalogd/server/stream/listener.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sign.h"
+#include "catalogd/upgrade.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
-#include "common/net/capacity.h"
-#include "common/privsep/condition.h"
 #include "common/privsep/helper.h"
 #include "common/snapshot/raft_dir.h"
 
@@ -201,55 +198,6 @@ api_sidecars(struct proxy_status *status, void *arg)
 
 /* ---- configuration ---- */
 
-static void
-take(struct schema *s, struct rbuf *r, void *obj)
-{
-	schema_clear(s, obj);
-	if (schema_decode(s, r, obj) == -1)
-		fatalx("configuration: %s: %s", s->name, r->err);
-}
-
-static void
-on_conf_item(struct child *child, enum conf_kind kind, struct rbuf *r,
-    void *arg)
-{
-	struct catalogd	*c = arg;
-
-	(void)child;
-	switch ((int)kind) {
-	case CONF_AGENT:
-		take(&conf_agent_schema, r, &c->conf);
-		break;
-	case CONF_CATALOG:
-		take(&conf_catalog_schema, r, &c->cat);
-		break;
-	case CONF_SERVICE:
-		take(&service_def_schema, r, VEC_ADD(&c->services));
-		break;
-	case CONF_CHECK:
-		take(&check_def_schema, r, VEC_ADD(&c->checks));
-		break;
-	default:
-		fatalx("unexpected configuration message of kind %d",
-		    (int)kind);
-	}
-}
-
-static void
-defs_clear(struct catalogd *c)
-{
-	size_t	 i;
-
-	for (i = 0; i < c->services.n; i++)
-		schema_clear(&service_def_schema, &c->services.item[i]);
-	free(c->services.item);
-	memset(&c->services, 0, sizeof(c->services));
-	for (i = 0; i < c->checks.n; i++)
-		schema_clear(&check_def_schema, &c->checks.item[i]);
-	free(c->checks.item);
-	memset(&c->checks, 0, sizeof(c->checks));
-}
-
 /*
  * What a new log is to begin with is read before there is any configuration, so
  * that the process which does so knows no secrets.
@@ -259,7 +207,7 @@ on_conf_begin(struct child *child, void *arg)
 {
 	struct catalogd	*c = arg;
 
-	defs_clear(c);
+	catalogd_defs_clear(c);
 	if (c->started || c->origin == NULL)
 		return;
 	if (replica_dir_has_log(child_dir(child))) {
@@ -267,56 +215,6 @@ on_conf_begin(struct child *child, void *arg)
 		c->origin = NULL;
 	} else
 		origin_read(c->origin, child_setup(child)->sandbox);
-}
-
-static void
-not_registered(const char *kind, const char *name, const char *what,
-    const char *why)
-{
-	name = str_or(name, "?");
-	log_errorx("%s %s: %snot registered: %s", kind, name, what, why);
-	condition_set(CONDITION_DEFINITION_IGNORED, name,
-	    "%s %s: %snot registered: %s", kind, name, what, why);
-}
-
-static void
-file_services(struct catalogd *c, uint64_t now)
-{
-	struct agent_error	 err;
-	size_t			 i;
-
-	condition_clear(CONDITION_DEFINITION_IGNORED, NULL);
-	for (i = 0; i < c->services.n; i++)
-		if (agent_file_service(c->agent, &c->services.item[i], now,
-		    &err) == -1)
-			not_registered("service", c->services.item[i].name, "",
-			    err.text);
-}
-
-static void
-file_sidecars(struct catalogd *c, uint64_t now)
-{
-	struct agent_error	 err;
-	size_t			 i;
-
-	for (i = 0; i < c->services.n; i++)
-		if (agent_file_sidecar(c->agent, &c->services.item[i], now,
-		    &err) == -1)
-			not_registered("service", c->services.item[i].name,
-			    "sidecar_service is ", err.text);
-}
-
-static void
-file_checks(struct catalogd *c, uint64_t now)
-{
-	struct agent_error	 err;
-	size_t			 i;
-
-	for (i = 0; i < c->checks.n; i++)
-		if (agent_file_check(c->agent, &c->checks.item[i], now,
-		    &err) == -1)
-			not_registered("check", c->checks.item[i].name, "",
-			    err.text);
 }
 
 static void
@@ -343,12 +241,10 @@ static void
 on_conf_done(struct child *child, bool first, void *arg)
 {
 	struct catalogd	*c = arg;
-	uint64_t	 now;
 
 	(void)child;
 	if (first || !c->started)
 		return;		/* on_start() */
-	now = ev_now(c->ev);
 	configure_snapshots(c);
 	route_set_rates(c->route, &c->cat.rates);
 	if (c->server != NULL)
@@ -365,14 +261,7 @@ on_conf_done(struct child *child, bool first, void *arg)
 	known_servers_review(c);
 	sidecars_refresh(c->sidecars);
 	catalogd_configure_externals(c);
-	agent_files_begin(c->agent);
-	file_services(c, now);
-	file_sidecars(c, now);
-	file_checks(c, now);
-	agent_files_end(c->agent, now);
-	agent_containers_review(c->agent, now);
-	agent_files_save_ports(c->files, c->agent);
-	defs_clear(c);
+	catalogd_defs_reload(c);
 	catalogd_wake(c);
 }
 
@@ -731,29 +620,16 @@ start_sidecars(struct catalogd *c)
 static void
 load_agent(struct catalogd *c)
 {
-	uint64_t	 now = ev_now(c->ev);
-
 	agent_configure(c->agent, &c->conf, &c->cat);
-	if (c->cat.serve_sidecars || c->cat.acl.enabled)
-		mesh_claims_enable(c->agent, capacity_listeners());
 	if (c->cat.containers)
 		c->containers = containers_new(c);
-	agent_files_admissions(c->files, c->agent);
-	agent_files_claims(c->files, c->agent);
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
-	file_services(c, now);
-	agent_files_services(c->files, c->agent);
-	file_sidecars(c, now);
-	agent_files_save_ports(c->files, c->agent);
-	file_checks(c, now);
-	agent_files_checks(c->files, c->agent, now, ev_wall_ns() / NS_PER_S);
-	mesh_claims_loaded(c->agent);
+	catalogd_defs_load(c, c->files);
 	if (c->containers == NULL) {
 		agent_remember_end(c->agent);
 		admission_restore_end(c->agent);
 	}
-	agent_aliases(c->agent, now);
-	defs_clear(c);
+	agent_aliases(c->agent, ev_now(c->ev));
 }
 
 static void
@@ -925,7 +801,7 @@ on_stop(struct child *child, void *arg)
 	catalogd_rights_stop(c);
 	agent_files_free(c->files);
 	catalogd_peers_clear(c);
-	defs_clear(c);
+	catalogd_defs_clear(c);
 	schema_clear(&conf_agent_schema, &c->conf);
 	schema_clear(&conf_catalog_schema, &c->cat);
 }
@@ -941,7 +817,7 @@ static const struct child_ops catalogd_ops = {
 	.prepare = on_prepare,
 	.link = catalogd_link,
 	.conf_begin = on_conf_begin,
-	.conf_item = on_conf_item,
+	.conf_item = catalogd_conf_item,
 	.conf_done = on_conf_done,
 	.start = on_start,
 	.msg = catalogd_msg,
@@ -963,6 +839,8 @@ main(int argc, char **argv)
 		return sign_main(argc, argv);
 	if (argc > 1 && strcmp(argv[1], ERRAND_BACKUP_ARG) == 0)
 		return sign_backup_main(argc, argv);
+	if (argc > 1 && strcmp(argv[1], PREPARE_UPGRADE_ARG) == 0)
+		return upgrade_main(argc, argv);
 	memset(&c, 0, sizeof(c));
 	RB_INIT(&c.peers);
 	RB_INIT(&c.server_peers);

@@ -143,6 +143,16 @@ void catalogd_msg(struct child *, enum proc, struct ipc *, const struct imsg *,
     void *);
 void catalogd_links_start(struct catalogd *);
 
+/* catalogd_defs.c: the configuration, and its services and checks. */
+void catalogd_conf_item(struct child *, enum conf_kind, struct rbuf *, void *);
+/*
+ * These give the agent the definitions, and then clear them.  The first also
+ * loads what is stored in the given files, but writes only to catalogd's own.
+ */
+void catalogd_defs_load(struct catalogd *, struct agent_files *);
+void catalogd_defs_reload(struct catalogd *);
+void catalogd_defs_clear(struct catalogd *);
+
 /* catalogd_agent.c: the side effects of the local agent. */
 void catalogd_log(bool warning, const char *owner, const char *text, void *arg);
 extern const struct agent_ops catalogd_agent_ops;

@@ -221,12 +221,13 @@ check_addresses(const struct catalogd *c)
 }
 
 static void
-on_conflict(const char *id, const char *address, const char *owner, void *arg)
+on_conflict(const struct mesh_conflict *conflict, void *arg)
 {
 	(void)arg;
-	condition_set(CONDITION_LISTENER_CONFLICT, id, "%s belongs to %s%s.",
-	    address, owner != NULL ? "the service " : "the agent itself",
-	    str_or(owner, ""));
+	condition_set(CONDITION_LISTENER_CONFLICT, conflict->id,
+	    "%s belongs to %s%s.", conflict->address,
+	    conflict->rival != NULL ? "the service " : "the agent itself",
+	    str_or(conflict->rival, ""));
 }
 
 /*

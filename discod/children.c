@@ -24,6 +24,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
+#include "common/privsep/helper.h"
 #include "discod/backoff.h"
 #include "discod/children.h"
 #include "discod/conditions.h"
@@ -78,6 +79,8 @@ set_state(struct kid *k, enum kid_state s)
 bool
 kid_wanted(const struct parent *p, enum proc proc)
 {
+	if (p->preparing)
+		return proc == PROC_CATALOGD;
 	switch (proc) {
 	case PROC_DISCOD:
 	case PROC_MAX:
@@ -136,7 +139,9 @@ child_env(enum proc proc)
 __attribute__((noreturn)) static void
 exec_kid(struct kid *k, const char *path, int link)
 {
-	char	*argv[] = { k->name, NULL };
+	char	 prepare[] = PREPARE_UPGRADE_ARG;
+	char	*argv[] = { k->name, k->parent->preparing ? prepare : NULL,
+		    NULL };
 	sigset_t none;
 	int	 null, err = sink_stderr(k->sink), sig;
 

@@ -41,6 +41,7 @@
 #include "discod/socket_acl.h"
 #include "discod/standby.h"
 #include "discod/start.h"
+#include "discod/upgrade.h"
 #include "discod/watchdog.h"
 
 /* Removes the sockets and files of a start that failed. */
@@ -124,7 +125,8 @@ configure(struct parent *p, int argc, char **argv)
 		config_clear(&p->cfg);
 		res = config_load(argc, argv, &p->cfg, err, sizeof(err));
 	}
-	if (res == CONFIG_RUN || res == CONFIG_SECURE || res == CONFIG_ASK)
+	if (res == CONFIG_RUN || res == CONFIG_SECURE || res == CONFIG_ASK ||
+	    res == CONFIG_PREPARE)
 		resolve_advertised(p);
 	switch (res) {
 	case CONFIG_RUN:
@@ -141,6 +143,8 @@ configure(struct parent *p, int argc, char **argv)
 		return;
 	case CONFIG_SAVE:
 		exit(save_state(p));
+	case CONFIG_PREPARE:
+		exit(upgrade_prepare(p));
 	case CONFIG_CHECKED:
 		exit(0);
 	case CONFIG_BAD:

@@ -133,6 +133,9 @@ struct parent {
 						   Raft log before gossipd has
 						   looked for other servers */
 
+	/* upgrade.c */
+	bool			 preparing;	/* only catalogd runs */
+
 	/* watchdog.c */
 	struct watchdog		*watchdog;
 

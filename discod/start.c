@@ -18,6 +18,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/privsep/agent_log.h"
+#include "common/privsep/helper.h"
 #include "discod/log_output.h"
 #include "discod/start.h"
 
@@ -28,7 +29,8 @@ start_is_service(int argc, char **argv)
 	int	i;
 
 	for (i = 1; i < argc; i++) {
-		if (strcmp(argv[i], "-n") == 0)
+		if (strcmp(argv[i], "-n") == 0 ||
+		    strcmp(argv[i], PREPARE_UPGRADE_ARG) == 0)
 			return false;
 		service |= strcmp(argv[i], "-service") == 0;
 	}

@@ -237,8 +237,7 @@ agent_files_free(struct agent_files *f)
 {
 	if (f == NULL)
 		return;
-	if (f->dir != NULL)
-		(void)writer_wait(f->writer, 0);
+	(void)agent_files_flush(f);
 	state_queue_free(f->states);
 	free(f->dir);
 	free(f);
@@ -597,6 +596,14 @@ agent_files_save_claims(struct agent_files *f, struct agent *a)
 	change(f, WRITER_REPLACE, path, text);
 	free(text);
 	schema_clear(&persisted_claims_schema, &p);
+}
+
+int
+agent_files_flush(struct agent_files *f)
+{
+	if (f->dir != NULL)
+		(void)writer_wait(f->writer, 0);
+	return f->last_error;
 }
 
 /* ---- loading ---- */

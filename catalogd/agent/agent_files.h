@@ -69,6 +69,8 @@ void agent_files_save_ports(struct agent_files *, struct agent *);
 void agent_files_save_admissions(struct agent_files *, struct agent *);
 /* Stores the owners of proxyd's listeners if they have changed. */
 void agent_files_save_claims(struct agent_files *, struct agent *);
+/* Waits for these changes.  Returns 0, or the errno value of the last one. */
+int agent_files_flush(struct agent_files *);
 void agent_files_drop_service(struct agent_files *, const char *id);
 void agent_files_drop_check(struct agent_files *, const char *id);
 void agent_files_drop_state(struct agent_files *, const char *id);

@@ -30,6 +30,14 @@ claimant_free(struct claimant *c)
 	free(c);
 }
 
+const char *
+claimant_id(const struct claimant *c)
+{
+	if (c->service != NULL)
+		return c->service->svc.id;
+	return c->check != NULL ? c->check->chk.check_id : NULL;
+}
+
 struct claim *
 claimant_add(struct claimant *c, const char *address, enum claim_kind kind)
 {
@@ -78,6 +86,18 @@ claim_is_agents_own(const struct agent *a, const struct claim *claim)
 		    listen_overlaps(&own, &claim->at))
 			return true;
 	return false;
+}
+
+bool
+claim_is_network_upstream(const struct claim *claim)
+{
+	return claim->kind == CLAIM_UPSTREAM && !listen_is_loopback(&claim->at);
+}
+
+bool
+claims_guard_network(const struct agent *a)
+{
+	return a->cat.serve_sidecars || a->cat.external_checks;
 }
 
 /* A host name may stand for any address except loopback. */

@@ -83,34 +83,40 @@ refuse_rivals(const struct request *r, const struct claim *claim,
 	return 0;
 }
 
-/*
- * Leases, external services and unregistered programs claim no ports.  On a
- * network address, an upstream could receive their callers, and would make
- * checkd refuse their external checks.  Another program's upstream counts too,
- * because its owner can hand it to proxyd.
- */
 static bool
 may_bind(const struct request *r, const struct claim *claim)
 {
 	const struct agent *a = r->agent;
 
-	return claim->kind != CLAIM_UPSTREAM ||
-	    listen_is_loopback(&claim->at) ||
-	    (!a->cat.serve_sidecars && !a->cat.external_checks) ||
-	    claim->of->privileged ||
+	return !claim_is_network_upstream(claim) ||
+	    !claims_guard_network(a) || claim->of->privileged ||
 	    acl_allows(r->acl, ACL_AGENT, MAY_WRITE, a->conf.node_name);
+}
+
+/* Returns true if the owner has the listener, even through privilege. */
+static bool
+is_held(const struct mesh_claims *all, const struct claim *claim)
+{
+	struct claim *same = NULL;
+
+	while ((same = claim_next_same(all, claim, same)) != NULL)
+		if (!same->waiting)
+			return true;
+	return false;
 }
 
 /*
  * A proxy would take the port of an application while that restarts.  If the
  * port is forwarded, the listener would make checkd refuse the checks of it.
  * An application that is registered with any address may listen on loopback
- * too.
+ * too.  Other services can add such claims beside a listener, so they must not
+ * keep its service from renewing it.
  */
 static int
 admit_listener(const struct request *r, const struct claim *claim)
 {
 	const struct claim	wide = claim_widened(claim);
+	const bool		held = is_held(r->agent->claims, claim);
 	/* Until proxyd was turned on, any service could probe that port. */
 	const unsigned		rivals = claim->denied &&
 				    claim->kind == CLAIM_PUBLIC ?
@@ -120,8 +126,10 @@ admit_listener(const struct request *r, const struct claim *claim)
 		return def_error(r->err, CALL_INVALID, "the sidecar cannot "
 		    "listen on %s: " CLAIM_AGENTS_OWN "; choose another port",
 		    claim->address);
+	if (held && claim->kind == CLAIM_PUBLIC)
+		return 0;
 	if (refuse_rivals(r, claim, rivals) == -1 ||
-	    (listen_is_loopback(&claim->at) &&
+	    (!held && listen_is_loopback(&claim->at) &&
 	    refuse_rivals(r, &wide, CLAIM_REGISTERED) == -1))
 		return -1;
 	if (!may_bind(r, claim))

@@ -431,6 +431,12 @@ mesh_claims_run(struct agent *a, uint64_t now)
 	    all->expire_at;
 }
 
+bool
+mesh_claims_had_record(const struct agent *a)
+{
+	return a->claims != NULL && a->claims->recalled;
+}
+
 size_t
 mesh_claims_count(const struct agent *a)
 {

@@ -64,6 +64,8 @@ uint64_t mesh_claims_run(struct agent *, uint64_t now);
  */
 bool mesh_claims_use_port(const struct agent *, uint16_t port,
     const char *owner);
+/* Returns true if the start has found a record of the claims. */
+bool mesh_claims_had_record(const struct agent *);
 size_t mesh_claims_count(const struct agent *);
 /* Returns a number that grows with every change of the claims. */
 uint64_t mesh_claims_changes(const struct agent *);
@@ -100,9 +102,14 @@ void mesh_claims_restrict(const struct agent *, const struct local_service *,
 /* Fills in what checkd must guard; the caller clears the list. */
 void mesh_claims_list(const struct agent *, struct mesh_ports *);
 
-/* The owner is NULL if the address is one of the agent's own. */
-typedef void mesh_claims_conflict_fn(const char *id, const char *address,
-    const char *owner, void *arg);
+/* A service or check that cannot use an address. */
+struct mesh_conflict {
+	const char	*id, *owner, *address;
+	bool		 privileged;
+	const char	*rival;		/* an owner; NULL: the agent itself */
+	const char	*rival_id;	/* NULL if it is not registered */
+};
+typedef void mesh_claims_conflict_fn(const struct mesh_conflict *, void *arg);
 /* Reports the first conflict of each service and check that has one. */
 void mesh_claims_each_conflict(const struct agent *, mesh_claims_conflict_fn *,
     void *arg);

@@ -179,10 +179,15 @@ is_usable(const struct claim *claim)
 static const struct claim *
 find_rival(const struct mesh_claims *all, const struct claim *claim)
 {
-	if (claim->denied)
-		return claim_search(all, claim, TRAIT_PAST, NULL);
-	return claim->waiting ? find_holder(all, claim) :
-	    find_overruler(all, claim);
+	const struct claim *other;
+
+	if (!claim->denied)
+		return claim->waiting ? find_holder(all, claim) :
+		    find_overruler(all, claim);
+	/* A check is the least likely cause. */
+	other = claim_search(all, claim, TRAIT_PAST | CLAIM_CHECKED, NULL);
+	return other != NULL ? other :
+	    claim_search(all, claim, TRAIT_PAST, NULL);
 }
 
 /* The problem names no service, because the sidecar's readers will see it. */
@@ -329,9 +334,11 @@ mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
 			rival = find_rival(a->claims, claim);
 			if (rival == NULL && !claim_is_agents_own(a, claim))
 				continue;
-			fn(c->service != NULL ? c->service->svc.id :
-			    c->check->chk.check_id, claim->address,
-			    rival != NULL ? rival->of->owner : NULL, arg);
+			fn(&(struct mesh_conflict){ claimant_id(c), c->owner,
+			    claim->address, c->privileged,
+			    rival != NULL ? rival->of->owner : NULL,
+			    rival != NULL ? claimant_id(rival->of) : NULL },
+			    arg);
 			break;
 		}
 }

@@ -118,6 +118,8 @@ struct mesh_claims {
 
 struct claimant *claimant_new(const char *owner);
 void claimant_free(struct claimant *);
+/* Returns the ID of the service or check, or NULL if that has ended. */
+const char *claimant_id(const struct claimant *);
 /* Returns NULL if the address is not valid. */
 struct claim *claimant_add(struct claimant *, const char *address,
     enum claim_kind);
@@ -135,6 +137,14 @@ const struct claimant *claimant_predecessor(const struct claimant *old,
     const struct claimant *);
 /* Returns true if the agent listens on the address. */
 bool claim_is_agents_own(const struct agent *, const struct claim *);
+/*
+ * Leases, external services and unregistered programs claim no ports.  On a
+ * network address, an upstream of proxyd could receive their callers, and any
+ * upstream would make checkd refuse their external checks.  So an agent with
+ * either of these guards the network: such an upstream needs agent:write.
+ */
+bool claim_is_network_upstream(const struct claim *);
+bool claims_guard_network(const struct agent *);
 
 /* ---- mesh_table.c ---- */
 

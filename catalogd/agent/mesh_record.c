@@ -16,9 +16,10 @@ static const char *const lives[] = {
 	[CLAIMANT_CURRENT] = "current", [CLAIMANT_RESERVED] = "reserved",
 	[CLAIMANT_FORMER] = "former", [CLAIMANT_RECALLED] = WAITING
 };
-enum authority { PLAIN, UNVERIFIED, PRIVILEGED, DENIED };
+/* UNGUARDED is plain, but only until the agent guards the network. */
+enum authority { PLAIN, UNVERIFIED, PRIVILEGED, DENIED, UNGUARDED };
 static const char *const authorities[] = {
-	"plain", "unverified", "privileged", "denied"
+	"plain", "unverified", "privileged", "denied", "unguarded"
 };
 /* By the bit of enum claim_kind. */
 static const char *const kinds[] = {
@@ -31,25 +32,26 @@ id_line(const struct claimant *c)
 {
 	char *line;
 
-	if (c->service != NULL)
-		xasprintf(&line, ID_PREFIX "service %s", c->service->svc.id);
-	else
-		xasprintf(&line, ID_PREFIX "check %s", c->check->chk.check_id);
+	xasprintf(&line, ID_PREFIX "%s %s",
+	    c->service != NULL ? "service" : "check", claimant_id(c));
 	return line;
 }
 
 static enum authority
-authority_of(const struct claim *claim)
+authority_of(const struct agent *a, const struct claim *claim)
 {
 	if (claim->denied)
 		return DENIED;
 	if (claim->of->privileged)
 		return PRIVILEGED;
+	if (claim_is_network_upstream(claim) && !claims_guard_network(a))
+		return UNGUARDED;
 	return claim->of->unverified ? UNVERIFIED : PLAIN;
 }
 
 static void
-record_claims(const struct claimant *c, struct strs *lines)
+record_claims(const struct agent *a, const struct claimant *c,
+    struct strs *lines)
 {
 	const struct claim *claim;
 
@@ -60,7 +62,7 @@ record_claims(const struct claimant *c, struct strs *lines)
 			continue;
 		xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
 		    claim->waiting ? WAITING : lives[c->life],
-		    authorities[authority_of(claim)],
+		    authorities[authority_of(a, claim)],
 		    kinds[__builtin_ctz(claim->kind)], claim->named ? "~" : "",
 		    claim->address, c->owner);
 	}
@@ -74,9 +76,9 @@ mesh_claims_record(const struct agent *a, struct strs *lines)
 	if (a->claims == NULL)
 		return;
 	TAILQ_FOREACH(c, &a->claims->ended, entry)
-		record_claims(c, lines);
+		record_claims(a, c, lines);
 	TAILQ_FOREACH(c, &a->claims->current, entry) {
-		record_claims(c, lines);
+		record_claims(a, c, lines);
 		if (c->privileged && (c->service != NULL ? c->service->source :
 		    c->check->source) == AGENT_REMOTE)
 			*(char **)VEC_ADD(lines) = id_line(c);
@@ -95,7 +97,7 @@ find_word(const char *const *words, size_t n, const char *word)
 
 /* Changes the line, and ignores it if it is not valid. */
 static void
-recall_line(struct mesh_claims *all, char *line)
+recall_line(struct agent *a, char *line)
 {
 	enum { LIFE, AUTHORITY, KIND, ADDRESS, NWORDS };
 	struct claimant	*c;
@@ -110,7 +112,8 @@ recall_line(struct mesh_claims *all, char *line)
 	    (life = find_word(lives, NELEM(lives), word[LIFE])) == -1 ||
 	    (by = find_word(authorities, NELEM(authorities),
 	    word[AUTHORITY])) == -1 ||
-	    (kind = find_word(kinds, NELEM(kinds), word[KIND])) == -1)
+	    (kind = find_word(kinds, NELEM(kinds), word[KIND])) == -1 ||
+	    (by == UNGUARDED && claims_guard_network(a)))
 		return;
 	c = claimant_new(line);
 	named = *word[ADDRESS] == '~';
@@ -125,7 +128,7 @@ recall_line(struct mesh_claims *all, char *line)
 	claim->denied = by == DENIED;
 	c->privileged = by == PRIVILEGED;
 	c->unverified = by == UNVERIFIED;
-	claims_add_ended(all, c);
+	claims_add_ended(a->claims, c);
 }
 
 static int
@@ -149,7 +152,7 @@ mesh_claims_recall(struct agent *a, const struct strs *lines)
 		if (strncmp(line, ID_PREFIX, strlen(ID_PREFIX)) == 0)
 			strs_add(ids, line);
 		else
-			recall_line(a->claims, line);
+			recall_line(a, line);
 		free(line);
 	}
 	if (ids->n > 0)

@@ -9,7 +9,8 @@
  *
  * Without a record, as after an upgrade, a service would then lose its port to
  * any check that is aimed at it.  So a claim is denied only if it could take
- * another service's traffic or reach its application.
+ * another service's traffic or reach its application.  catalogd/upgrade.h lets
+ * an administrator resolve such conflicts first.
  */
 #include "catalogd/agent/mesh_int.h"
 
@@ -24,12 +25,26 @@ set_denied(struct mesh_claims *all, struct claim *claim, bool denied)
 	all->unsettled = true;
 }
 
+static const char *
+token_of(const struct claimant *c)
+{
+	return str_or(c->service != NULL ? c->service->token : c->check->token,
+	    "");
+}
+
+/* A token that has registered both services may write both. */
 static bool
 has_rival(const struct mesh_claims *all, const struct claim *claim,
     unsigned kinds)
 {
-	return claim_search(all, claim, TRAIT_PAST | TRAIT_OTHER_KINDS(kinds),
-	    NULL) != NULL;
+	struct claim *other = NULL;
+
+	while ((other = claim_search(all, claim,
+	    TRAIT_PAST | TRAIT_OTHER_KINDS(kinds), other)) != NULL)
+		if (other->of->life != CLAIMANT_CURRENT ||
+		    strcmp(token_of(other->of), token_of(claim->of)) != 0)
+			return true;
+	return false;
 }
 
 /*
@@ -108,8 +123,7 @@ static void
 verify(struct agent *a, struct claimant *c)
 {
 	struct mesh_claims	*all = a->claims;
-	const char		*secret = str_or(c->service != NULL ?
-				    c->service->token : c->check->token, "");
+	const char		*secret = token_of(c);
 	const struct acl	*acl = NULL;
 	enum rights_found	 found = RIGHTS_REFUSED;
 	struct claim		*claim;

@@ -15,6 +15,9 @@
 /* Instead of ERRAND_ARG: catalogd reads the backup at this descriptor. */
 #define ERRAND_BACKUP_ARG	"-read-backup"
 #define ERRAND_BACKUP_FD	3
+/* The argument and an exit status of catalogd/upgrade.h, and of discod. */
+#define PREPARE_UPGRADE_ARG	"-prepare-upgrade"
+#define PREPARE_UPGRADE_CONFLICT 3
 
 /* Changes the struct into the answer; error: why there is none. */
 typedef void errand_fn(struct errand *);

@@ -147,7 +147,7 @@
 
 enum special {
 	SP_CONFIG, SP_FORMAT, SP_HCL, SP_DEV, SP_SERVICE, SP_CHECK, SP_SAVE,
-	SP_TICKET, SP_ENVIRONMENT, SP_HELP, SP_VERSION
+	SP_PREPARE, SP_TICKET, SP_ENVIRONMENT, SP_HELP, SP_VERSION
 };
 
 /*	name, argument with a space before it, what, help */
@@ -169,6 +169,9 @@ enum special {
 	F("service", "", SERVICE,					\
 	    "run as the system service: read /etc/disco.json and /etc/disco/") \
 	F("n", "", CHECK, "check the configuration, print it and exit")	\
+	F("prepare-upgrade", "", PREPARE,				\
+	    "check the stored registrations before a restart with this " \
+	    "version, and exit")					\
 	F("save", " file", SAVE,					\
 	    "write a snapshot of a stopped server's data to this file "	\
 	    "and exit")							\
@@ -299,6 +302,10 @@ do_special(struct flags *f, const struct arg *a, const char *cwd,
 	case SP_CHECK:
 		if (on)
 			f->what = FLAGS_CHECK;
+		break;
+	case SP_PREPARE:
+		if (on)
+			f->what = FLAGS_PREPARE;
 		break;
 	case SP_SAVE:
 		f->what = FLAGS_SAVE;

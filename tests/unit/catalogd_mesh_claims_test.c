@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "catalogd/agent/mesh_claims.h"
+#include "common/proxy/describe.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 #define PROXY(name, members) "{\"ID\":\"" name "\",\"Name\":\"" name "\","   \
@@ -46,6 +47,7 @@ end(struct agent *a)
 	agent_free(a);
 }
 
+/* With the token "secret", each service gets a token of its own. */
 static void
 restore(struct agent *a, const char *json, const char *token)
 {
@@ -55,16 +57,18 @@ restore(struct agent *a, const char *json, const char *token)
 
 	from_json(&service_def_schema, json, &def);
 	service_def_resolve(&def, &svc);
+	if (strcmp(str_or(token, ""), "secret") == 0)
+		token = def.name;
 	ck_assert_int_eq(agent_restore_service(a, &svc, token, &err), 0);
 	schema_clear(&service_def_schema, &def);
 }
 
 static void
-count(const char *id, const char *address, const char *owner, void *arg)
+count(const struct mesh_conflict *conflict, void *arg)
 {
-	ck_assert_str_eq(id, "ads");
-	ck_assert_str_eq(address, "127.0.0.1:8080");
-	ck_assert_str_eq(owner, "api");
+	ck_assert_str_eq(conflict->id, "ads");
+	ck_assert_str_eq(conflict->address, "127.0.0.1:8080");
+	ck_assert_str_eq(conflict->rival, "api");
 	++*(int *)arg;
 }
 
@@ -329,11 +333,9 @@ END_TEST
 	"\"LocalBindPort\":8080}]}}"
 
 static void
-count_any(const char *id, const char *address, const char *owner, void *arg)
+count_any(const struct mesh_conflict *conflict, void *arg)
 {
-	(void)id;
-	(void)owner;
-	ck_assert_str_eq(address, "127.0.0.1:8080");
+	ck_assert_str_eq(conflict->address, "127.0.0.1:8080");
 	++*(int *)arg;
 }
 
@@ -494,6 +496,85 @@ START_TEST(an_upgrade_protects_an_application_with_a_host_name)
 		mesh_claims_each_conflict(a, count_any, &n);
 		/* Without a sidecar, api may be on another host. */
 		ck_assert_int_eq(n, 2 * sidecar);
+		end(a);
+	}
+}
+END_TEST
+
+START_TEST(services_with_one_token_share_a_port_without_a_server)
+{
+	struct agent *a = begin(NULL);
+
+	found = RIGHTS_ASKING;
+	restore(a, FRONT("ads"), "shared");
+	restore(a, APPLICATION, "shared");
+	mesh_claims_loaded(a);
+	ck_assert(!is_overruled(a, 0));
+	end(a);
+}
+END_TEST
+
+#define ON_NETWORK	PROXY("web", "\"Upstreams\":[{\"DestinationName\":"  \
+			"\"db\",\"LocalBindAddress\":\"0.0.0.0\","	     \
+			"\"LocalBindPort\":9191}]")
+
+/* Returns true if proxyd may bind the upstream after the restart. */
+static bool
+binds_network_upstream(bool had_proxyd)
+{
+	struct strs		 record = { 0 }, problems = { 0 };
+	struct local_service	*s;
+	struct sidecar		 settings;
+	struct agent		*a = NULL;
+	bool			 binds;
+
+	found = RIGHTS_REFUSED;
+	for (int start = 0; start < 2; start++) {
+		if (a != NULL)
+			end(a);
+		a = begin(NULL);
+		a->cat.serve_sidecars = had_proxyd || start == 1;
+		if (start == 1)
+			mesh_claims_recall(a, &record);
+		restore(a, ON_NETWORK, "secret");
+		mesh_claims_loaded(a);
+		mesh_claims_record(a, &record);
+	}
+	s = agent_service_find(a, "web");
+	sidecar_describe(&s->svc, "::", &settings, &problems);
+	mesh_claims_restrict(a, s, &settings, &problems);
+	binds = settings.upstreams.n == 1;
+	schema_clear(&sidecar_schema, &settings);
+	strs_clear(&problems);
+	strs_clear(&record);
+	end(a);
+	return binds;
+}
+
+START_TEST(turning_proxyd_on_validates_upstreams_on_the_network)
+{
+	ck_assert(!binds_network_upstream(false));
+	ck_assert(binds_network_upstream(true));
+}
+END_TEST
+
+START_TEST(a_later_port_does_not_keep_a_token_from_renewing_a_listener)
+{
+	static const char *const later[] = {
+		"{\"Name\":\"ads\",\"Address\":\"192.0.2.1\",\"Port\":21000}",
+		"{\"Name\":\"ads\",\"Address\":\"192.0.2.1\",\"Port\":9191}"
+	};
+	struct agent *a;
+
+	for (size_t i = 0; i < NELEM(later); i++) {
+		a = begin(NULL);
+		a->cat.serve_sidecars = true;
+		restore(a, UPSTREAM("web"), NULL);
+		mesh_claims_loaded(a);
+		ck_assert_int_eq(admit_plain(a, later[i]), 0);
+		restore(a, later[i], "secret");
+		(void)mesh_claims_run(a, 0);
+		ck_assert_int_eq(admit_plain(a, UPSTREAM("web")), 0);
 		end(a);
 	}
 }
@@ -674,6 +755,9 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_registered_port_does_not_open_the_application_of_a_sidecar,
     checkd_guards_a_contested_upstream_of_another_program,
     an_upgrade_protects_an_application_with_a_host_name,
+    services_with_one_token_share_a_port_without_a_server,
+    turning_proxyd_on_validates_upstreams_on_the_network,
+    a_later_port_does_not_keep_a_token_from_renewing_a_listener,
     a_denied_claim_keeps_new_rivals_out,
     an_outdated_record_gives_no_privilege_on_another_port,
     the_order_of_tagged_addresses_does_not_change_the_claims,

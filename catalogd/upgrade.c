@@ -1,0 +1,93 @@
+/*
+ * The preparation of an upgrade; see upgrade.h.
+ */
+#include <stdlib.h>
+
+#include "catalogd/agent/agent_containers.h"
+#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/upgrade.h"
+#include "common/base/log.h"
+#include "common/privsep/helper.h"
+
+/* There is no connection to a server. */
+static enum rights_found
+unresolved_token(const char *secret, const struct acl **acl, void *arg)
+{
+	(void)secret;
+	(void)acl;
+	(void)arg;
+	return RIGHTS_ASKING;
+}
+
+/* The other conflicts have the same effect in every version. */
+static void
+report(const struct mesh_conflict *conflict, void *arg)
+{
+	size_t *count = arg;
+
+	if (conflict->privileged || conflict->rival == NULL)
+		return;
+	++*count;
+	log_warnx("%.200s (service %.200s) would lose %s, which %.200s "
+	    "(service %.200s) also claims", conflict->id, conflict->owner,
+	    conflict->address, str_or(conflict->rival_id, "a reservation"),
+	    conflict->rival);
+}
+
+/* The running agent owns the files, so this one gets none to write to. */
+static void
+load(struct catalogd *c, struct agent_files *stored)
+{
+	struct agent_ops ops = catalogd_agent_ops;
+
+	ops.token = unresolved_token;
+	ops.arg = c;
+	c->files = agent_files_open("", NULL);
+	c->tokens = tokens_new("");
+	c->agent = agent_new(&ops, c->tokens, 0);
+	agent_configure(c->agent, &c->conf, &c->cat);
+	if (c->cat.containers)
+		agent_containers_expect(c->agent);
+	catalogd_defs_load(c, stored);
+}
+
+static void
+on_start(struct child *child, void *arg)
+{
+	struct catalogd		*c = arg;
+	struct agent_files	*stored;
+	size_t			 conflicts = 0;
+
+	c->child = child;
+	c->ev = child_ev(child);
+	if ((stored = agent_files_open(child_dir(child),
+	    child_writer(child))) == NULL)
+		exit(1);
+	load(c, stored);
+	mesh_claims_each_conflict(c->agent, report, &conflicts);
+	if (conflicts > 0)
+		exit(PREPARE_UPGRADE_CONFLICT);
+	if (!mesh_claims_had_record(c->agent))
+		agent_files_save_claims(stored, c->agent);
+	exit(agent_files_flush(stored) == 0 ? 0 : 1);
+}
+
+int
+upgrade_main(int argc, char **argv)
+{
+	static const struct sandbox_role role = {
+		.name = "catalogd " PREPARE_UPGRADE_ARG,
+		.files = true
+	};
+	static const struct child_ops	 ops = {
+		.self = PROC_CATALOGD,
+		.conf_item = catalogd_conf_item,
+		.start = on_start,
+		.role = &role
+	};
+	static struct catalogd		 c;
+
+	(void)child_main(argc, argv, &ops, &c);
+	return 1;
+}

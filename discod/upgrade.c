@@ -1,0 +1,125 @@
+/*
+ * The preparation of an upgrade; see upgrade.h.
+ */
+#include <errno.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/base/util.h"
+#include "common/privsep/helper.h"
+#include "discod/children.h"
+#include "discod/config/data_dir.h"
+#include "discod/logfile.h"
+#include "discod/programs.h"
+#include "discod/upgrade.h"
+
+static void
+ignore_event(struct kid *k)
+{
+	(void)k;
+}
+
+static void
+ignore_message(struct kid *k, const struct imsg *m)
+{
+	(void)k;
+	(void)m;
+}
+
+static void
+on_failed(struct parent *p)
+{
+	ev_stop(p->ev);
+}
+
+static void
+on_child(int signo, void *arg)
+{
+	struct parent	*p = arg;
+	struct kid	*k = &p->kids[PROC_CATALOGD];
+	int		 status;
+
+	(void)signo;
+	if (waitpid(k->pid, &status, WNOHANG) != k->pid)
+		return;
+	if (WIFEXITED(status))
+		p->exit_status = WEXITSTATUS(status);
+	ev_stop(p->ev);
+}
+
+/* The log files belong to the running agent. */
+static void
+log_to_terminal(struct config *c)
+{
+	str_set(&c->log_dir, NULL);
+	str_set(&c->catalog.history_log, NULL);
+	c->syslog = c->log_json = false;
+	c->log_level = LOG_L_WARN;
+	log_set_level(c->log_level);
+}
+
+static void
+run_catalogd(struct parent *p)
+{
+	static const struct kid_hooks hooks = {
+		.ready = ignore_event, .message = ignore_message,
+		.link_closed = ignore_event, .gone = ignore_event,
+		.failed = on_failed
+	};
+
+	p->preparing = true;
+	p->monitor = LOG_LEVEL_NONE;
+	log_to_terminal(&p->cfg);
+	programs_check(p);
+	p->ev = ev_new();
+	(void)signal(SIGPIPE, SIG_IGN);
+	p->signals[0] = ev_signal_new(p->ev, SIGCHLD, on_child, p);
+	kids_init(p, &hooks);
+	sinks_open(p);
+	kids_start(p);
+	ev_run(p->ev);
+	sink_drain(p->kids[PROC_CATALOGD].sink);
+	sinks_flush(p);
+}
+
+/* Without ACLs, every registration is privileged. */
+static bool
+needs_preparation(const struct config *c)
+{
+	char	*path;
+	bool	 stored;
+
+	if (!c->catalog.acl.enabled || c->data_dir == NULL)
+		return false;
+	xasprintf(&path, "%s/%s", c->data_dir, dirs_name(PROC_CATALOGD));
+	stored = access(path, F_OK) == 0 || errno != ENOENT;
+	free(path);
+	return stored;
+}
+
+int
+upgrade_prepare(struct parent *p)
+{
+	if (!needs_preparation(&p->cfg)) {
+		puts("The agent needs no preparation.");
+		return 0;
+	}
+	run_catalogd(p);
+	switch (p->exit_status) {
+	case 0:
+		puts("No registrations conflict, so you can restart the agent.");
+		return 0;
+	case PREPARE_UPGRADE_CONFLICT:
+		fputs("discod: a restart would close the ports above; "
+		    "deregister the services that should not have them, or put "
+		    "those that share a port in files\n", stderr);
+		return PREPARE_UPGRADE_CONFLICT;
+	default:
+		fputs("discod: cannot prepare the upgrade, because catalogd "
+		    "has failed\n", stderr);
+		return 1;
+	}
+}
