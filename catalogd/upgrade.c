@@ -10,6 +10,8 @@
 #include "common/base/log.h"
 #include "common/privsep/helper.h"
 
+#define REPORTED_MAX	50	/* discod reads this many lines at once */
+
 /* There is no connection to a server. */
 static enum rights_found
 unresolved_token(const char *secret, const struct acl **acl, void *arg)
@@ -26,9 +28,9 @@ report(const struct mesh_conflict *conflict, void *arg)
 {
 	size_t *count = arg;
 
-	if (conflict->privileged || conflict->rival == NULL)
+	if (conflict->privileged || conflict->rival == NULL ||
+	    ++*count > REPORTED_MAX)
 		return;
-	++*count;
 	log_warnx("%.200s (service %.200s) would lose %s, which %.200s "
 	    "(service %.200s) also claims", conflict->id, conflict->owner,
 	    conflict->address, str_or(conflict->rival_id, "a reservation"),
@@ -66,6 +68,9 @@ on_start(struct child *child, void *arg)
 		exit(1);
 	load(c, stored);
 	mesh_claims_each_conflict(c->agent, report, &conflicts);
+	if (conflicts > REPORTED_MAX)
+		log_warnx("%zu more registrations would lose a port",
+		    conflicts - REPORTED_MAX);
 	if (conflicts > 0)
 		exit(PREPARE_UPGRADE_CONFLICT);
 	if (!mesh_claims_had_record(c->agent))

@@ -85,26 +85,30 @@ run_catalogd(struct parent *p)
 	sinks_flush(p);
 }
 
-/* Without ACLs, every registration is privileged. */
 static bool
-needs_preparation(const struct config *c)
+has_data(const struct config *c)
 {
 	char	*path;
-	bool	 stored;
+	bool	 found;
 
-	if (!c->catalog.acl.enabled || c->data_dir == NULL)
+	if (c->data_dir == NULL)
 		return false;
 	xasprintf(&path, "%s/%s", c->data_dir, dirs_name(PROC_CATALOGD));
-	stored = access(path, F_OK) == 0 || errno != ENOENT;
+	found = access(path, F_OK) == 0 || errno != ENOENT;
 	free(path);
-	return stored;
+	return found;
 }
 
 int
 upgrade_prepare(struct parent *p)
 {
-	if (!needs_preparation(&p->cfg)) {
-		puts("The agent needs no preparation.");
+	if (!has_data(&p->cfg)) {
+		printf("There is nothing to prepare, because %s has no data.\n",
+		    str_or(p->cfg.data_dir, "the agent"));
+		return 0;
+	}
+	if (!p->cfg.catalog.acl.enabled) {
+		puts("There is nothing to prepare, because ACLs are off.");
 		return 0;
 	}
 	run_catalogd(p);
