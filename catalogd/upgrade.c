@@ -10,7 +10,7 @@
 #include "common/base/log.h"
 #include "common/privsep/helper.h"
 
-#define REPORTED_MAX	50	/* discod reads this many lines at once */
+#define REPORTED_MAX	50	/* the log would cut a much longer list */
 
 /* There is no connection to a server. */
 static enum rights_found

@@ -14,9 +14,9 @@
 
 #include "catalogd/mirror/feed.h"
 #include "common/base/duration.h"
-#include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/model/query_loop.h"
+#include "common/privsep/log_budget.h"
 #include "common/types/errors.h"
 
 #define WAIT_MS		600000	/* of a blocking query */
@@ -250,7 +250,8 @@ fail(struct feed *f, const char *why)
 static void
 fail_for_long(struct feed *f, const char *why)
 {
-	log_warnx("change stream of %s %s: %s; using blocking queries",
+	log_owned(LOG_ACCEPTED, str_or(f->query->name, ""), ev_now(f->all->ev),
+	    LOG_L_WARN, "change stream of %s %s: %s; using blocking queries",
 	    kind_get(f->query->kind)->noun, f->query->name, why);
 	if (!f->mode.query)
 		mirror_clear(&f->mirror, f->ops->row, f->arg);

@@ -7,16 +7,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/mesh_claims.h"
 #include "catalogd/sidecar/fetch.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sidecar/spellings.h"
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/duration.h"
-#include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/pki/x509.h"
+#include "common/privsep/log_budget.h"
 #include "common/proxy/describe.h"
 #include "common/types/acl.h"
 
@@ -301,7 +302,9 @@ entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 	mesh_claims_restrict(all->env.agent, s, &settings, &e->problems);
 	spellings_restrict(all->spellings, &settings, &e->problems);
 	for (size_t i = 0; confirmed && i < e->problems.n; i++)
-		log_warnx("%s: %s", settings.id, e->problems.item[i]);
+		log_owned(LOG_ACCEPTED, agent_owner_of(&s->svc),
+		    ev_now(all->env.ev), LOG_L_WARN, "%s: %s", settings.id,
+		    e->problems.item[i]);
 	/* For a new entry, proxyd can have what an earlier catalogd has sent. */
 	lost = e->follower == NULL || has_lost_address(&e->settings, &settings);
 	if (!lost && (!confirmed || (strcmp(e->token, token) == 0 &&

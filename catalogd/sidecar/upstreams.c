@@ -17,9 +17,9 @@
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/budget.h"
 #include "common/base/fair_queue.h"
-#include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
+#include "common/privsep/log_budget.h"
 #include "common/proxy/describe.h"
 #include "common/types/errors.h"
 
@@ -133,9 +133,11 @@ is_selected(struct table *t, const struct check_service_node *entry, size_t len)
 	if (!filter_ran_out(t->filter))
 		return matches;
 	if (!t->warned)
-		log_warnx("mesh: the subset %s of %s leaves out instances, "
-		    "because its filter is too expensive",
-		    str_or(t->target.subset, ""), t->target.service);
+		log_owned(LOG_ACCEPTED, t->target.service,
+		    ev_now(t->all->env->ev), LOG_L_WARN, "mesh: the subset %s "
+		    "of %s leaves out instances, because its filter is too "
+		    "expensive", str_or(t->target.subset, ""),
+		    t->target.service);
 	t->warned = true;
 	return false;
 }

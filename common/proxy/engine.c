@@ -13,6 +13,7 @@
 #include "common/net/acceptor.h"
 #include "common/net/handshakes.h"
 #include "common/net/relay.h"
+#include "common/privsep/log_budget.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
 
@@ -42,7 +43,8 @@ engine_report(struct engine_sidecar *sidecar, const char *fmt, ...)
 	}
 	if (sidecar->log_lines >= LOG_LINES)
 		return;
-	log_warnx("%s: %s%s", sidecar->state.id, status->last_error,
+	log_owned(LOG_ACCEPTED, sidecar->state.service, now, LOG_L_WARN,
+	    "%s: %s%s", sidecar->state.id, status->last_error,
 	    ++sidecar->log_lines < LOG_LINES ? "" :
 	    " (further errors are not logged for a few seconds)");
 }
@@ -381,12 +383,11 @@ open_listener(struct engine_listener *listener)
 	listen_table_add(&engine->open, &listener->at);
 	listener->acceptor = acceptor_new(engine->ev, listener->fd, on_accept,
 	    listener);
-	if (listener->upstream != NULL)
-		log_info("%s: listening on %s for the upstream %s", state->id,
-		    listener->address, listener->upstream->name);
-	else
-		log_info("%s: listening on %s for callers of %s", state->id,
-		    listener->address, state->service);
+	log_owned(LOG_ACCEPTED, state->service, ev_now(engine->ev), LOG_L_INFO,
+	    "%s: listening on %s for %s %s", state->id, listener->address,
+	    listener->upstream != NULL ? "the upstream" : "callers of",
+	    listener->upstream != NULL ? listener->upstream->name :
+	    state->service);
 }
 
 void

@@ -4,16 +4,18 @@
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
 #include <ctype.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/budget.h"
 #include "common/base/fair_queue.h"
-#include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/model/query_loop.h"
 #include "common/pki/x509.h"
+#include "common/privsep/log_budget.h"
 #include "common/proxy/balance.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/filters.h"
@@ -344,19 +346,30 @@ feed_cancel(struct feed *feed)
 	feed->running = false;
 }
 
-static const char *
-owner_of(const struct feed *feed)
+/* A shared feed logs as its first user. */
+static LOG_FMT(3, 4) void
+feed_log(const struct feed *feed, enum log_level level, const char *fmt, ...)
 {
+	const struct follower	*f;
+	char			 text[LOG_OWNED_MAX];
+	va_list			 ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
 	if (feed->follower == NULL && feed->source != NULL)
 		feed = LIST_FIRST(&feed->source->users);
-	return feed->follower != NULL ? feed->follower->state.id : "mesh";
+	f = feed->follower;
+	log_owned(LOG_ACCEPTED, f != NULL ? f->state.service : "(mesh)",
+	    ev_now(feed->group->ev), level, "%s: %s",
+	    f != NULL ? f->state.id : "mesh", text);
 }
 
 void
 feed_confirmed(struct feed *feed)
 {
 	if (feed->problem != NULL)
-		log_info("%s: obtained %s %s", owner_of(feed),
+		feed_log(feed, LOG_L_INFO, "obtained %s %s",
 		    subjects[feed->request.kind], feed->request.name);
 	str_set(&feed->problem, NULL);
 }
@@ -615,7 +628,7 @@ feed_failed(struct feed *feed, const char *error)
 	xasprintf(&problem, "cannot obtain %s %s: %.1000s",
 	    subjects[feed->request.kind], feed->request.name, error);
 	if (strcmp(problem, str_or(feed->problem, "")) != 0)
-		log_warnx("%s: %s; will retry", owner_of(feed), problem);
+		feed_log(feed, LOG_L_WARN, "%s; will retry", problem);
 	free(feed->problem);
 	feed->problem = problem;
 }
@@ -895,11 +908,11 @@ on_resolved(void *arg)
 		feed->upstream->connect_ms = resolved->connect_ms;
 	skipped = origin_of(feed)->skipped + resolved->targets.n - n;
 	if (skipped > 0 && skipped != feed->skipped)
-		log_warnx("%s: the upstream %s skips %zu of its resolver's "
-		    "targets; it can use %d, with 16 KiB of filters in all, "
-		    "one spelling of each name, and none in a peer; this "
-		    "service's upstreams of that name share %d failover "
-		    "targets", owner_of(feed), feed->request.name, skipped,
+		feed_log(feed, LOG_L_WARN, "the upstream %s skips %zu of its "
+		    "resolver's targets; it can use %d, with 16 KiB of filters "
+		    "in all, one spelling of each name, and none in a peer; "
+		    "this service's upstreams of that name share %d failover "
+		    "targets", feed->request.name, skipped,
 		    UPSTREAM_TARGETS_MAX, FAILOVER_MAX);
 	feed->skipped = skipped;
 	replace_targets(feed, &targets);
@@ -1117,10 +1130,13 @@ follower_set_allowed(struct follower *f, bool allowed)
 	f->allowed = allowed;
 	mark_changed(f);
 	if (allowed)
-		log_info("%s: its token can write the service %s again",
+		log_owned(LOG_ACCEPTED, f->state.service, ev_now(f->group->ev),
+		    LOG_L_INFO, "%s: its token can write the service %s again",
 		    f->state.id, f->state.service);
 	else
-		log_warnx("%s: " NOT_ALLOWED, f->state.id, f->state.service);
+		log_owned(LOG_ACCEPTED, f->state.service, ev_now(f->group->ev),
+		    LOG_L_WARN, "%s: " NOT_ALLOWED, f->state.id,
+		    f->state.service);
 }
 
 const struct sidecar *

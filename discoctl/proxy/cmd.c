@@ -141,21 +141,42 @@ describe(const struct proxy_options *o, const char *datacenter,
 	return ok;
 }
 
+/* Returns the name of the instance with that ID, or NULL. */
+static const char *
+service_name(const struct json *services, const char *id)
+{
+	const struct json *found = json_get(services, id);
+
+	return found != NULL ? json_text(found, "Service") : NULL;
+}
+
+/* Any service can give its proxy the ID of another service's instance. */
+static bool
+is_sidecar_for(const struct json *item, const char *id, const char *name)
+{
+	const struct json *proxy = json_get(item, "Proxy");
+
+	return strcmp(json_text(item, "Kind"), PROXY_KIND) == 0 &&
+	    strcasecmp(json_text(proxy, "DestinationServiceID"), id) == 0 &&
+	    (name == NULL ||
+	    strcasecmp(json_text(proxy, "DestinationServiceName"), name) == 0);
+}
+
 bool
 proxy_find_sidecar(struct ctl *c, const char *service_id, char **proxy_id)
 {
 	const struct json	*item;
+	const char		*name;
 	struct answer		 answer;
 	size_t			 n = 0;
 
 	if (request(c, "GET", "/v1/agent/services", NULL,
 	    "looking up the sidecar", &answer) == -1)
 		return false;
+	name = service_name(answer.json, service_id);
 	for (item = answer.json != NULL ? answer.json->child : NULL;
 	    item != NULL; item = item->next) {
-		if (strcmp(json_text(item, "Kind"), PROXY_KIND) != 0 ||
-		    strcasecmp(json_text(json_get(item, "Proxy"),
-		    "DestinationServiceID"), service_id) != 0)
+		if (!is_sidecar_for(item, service_id, name))
 			continue;
 		str_set(proxy_id, json_text(item, "ID"));
 		n++;

@@ -10,11 +10,11 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/store/store_config.h"
-#include "common/base/log.h"
 #include "common/codec/json.h"
 #include "common/codec/msgpack.h"
 #include "common/model/config_validate.h"
 #include "common/model/scope.h"
+#include "common/privsep/log_budget.h"
 #include "common/schema/walk.h"
 
 /* The resource that guards reading and writing, by enum config_guard. */
@@ -272,13 +272,13 @@ config_entry_apply_write(struct server *srv, void *req, struct wbuf *entry,
 	struct config_entry	 e;
 	char			*warning;
 
-	(void)srv;
 	if (!decode_entry(req, &e, r))
 		return;
 	if (!config_refuse(r, config_entry_check(&e))) {
 		if ((warning = config_entry_warning(&e)) != NULL)
-			log_warnx("config entry %s/%s: %s", e.kind, e.name,
-			    warning);
+			log_owned(LOG_ACCEPTED, e.name, ev_now(srv->ev),
+			    LOG_L_WARN, "config entry %s/%s: %s", e.kind,
+			    e.name, warning);
 		free(warning);
 		store_entry_config(entry, has_cas(req) ? "upsert-cas" :
 		    "upsert", &e);
