@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd/agent/admission.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
@@ -27,6 +28,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
+#include "common/net/capacity.h"
 #include "common/privsep/helper.h"
 #include "common/snapshot/raft_dir.h"
 
@@ -621,8 +623,11 @@ static void
 load_agent(struct catalogd *c)
 {
 	agent_configure(c->agent, &c->conf, &c->cat);
+	if (c->cat.serve_sidecars || c->cat.acl.enabled)
+		mesh_claims_enable(c->agent, capacity_listeners());
 	if (c->cat.containers)
 		c->containers = containers_new(c);
+	agent_files_claims(c->files, c->agent);
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
 	catalogd_defs_load(c, c->files);
 	if (c->containers == NULL) {

@@ -10,7 +10,6 @@
 #include "catalogd/catalogd.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
-#include "common/net/capacity.h"
 #include "common/privsep/condition.h"
 
 static void
@@ -117,10 +116,7 @@ catalogd_defs_load(struct catalogd *c, struct agent_files *files)
 {
 	uint64_t	 now = ev_now(c->ev);
 
-	if (c->cat.serve_sidecars || c->cat.acl.enabled)
-		mesh_claims_enable(c->agent, capacity_listeners());
 	agent_files_admissions(files, c->agent);
-	agent_files_claims(files, c->agent);
 	file_services(c, now);
 	agent_files_services(files, c->agent);
 	file_sidecars(c, now);

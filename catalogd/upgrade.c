@@ -8,6 +8,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/upgrade.h"
 #include "common/base/log.h"
+#include "common/net/capacity.h"
 #include "common/privsep/helper.h"
 
 #define REPORTED_MAX	50	/* the log would cut a much longer list */
@@ -28,7 +29,7 @@ report(const struct mesh_conflict *conflict, void *arg)
 {
 	size_t *count = arg;
 
-	if (conflict->privileged || conflict->rival == NULL ||
+	if (conflict->privileged_listener || conflict->rival == NULL ||
 	    ++*count > REPORTED_MAX)
 		return;
 	log_warnx("%.200s (service %.200s) would lose %s, which %.200s "
@@ -37,7 +38,10 @@ report(const struct mesh_conflict *conflict, void *arg)
 	    conflict->rival);
 }
 
-/* The running agent owns the files, so this one gets none to write to. */
+/*
+ * The running agent owns the files, so this one gets none to write to.  It does
+ * not read the record, which that agent has not kept up to date.
+ */
 static void
 load(struct catalogd *c, struct agent_files *stored)
 {
@@ -49,6 +53,7 @@ load(struct catalogd *c, struct agent_files *stored)
 	c->tokens = tokens_new("");
 	c->agent = agent_new(&ops, c->tokens, 0);
 	agent_configure(c->agent, &c->conf, &c->cat);
+	mesh_claims_enable(c->agent, capacity_listeners());
 	if (c->cat.containers)
 		agent_containers_expect(c->agent);
 	catalogd_defs_load(c, stored);
@@ -66,15 +71,17 @@ on_start(struct child *child, void *arg)
 	if ((stored = agent_files_open(child_dir(child),
 	    child_writer(child))) == NULL)
 		exit(1);
+	if (agent_files_kept_claims(stored))
+		exit(PREPARE_UPGRADE_DONE);
 	load(c, stored);
 	mesh_claims_each_conflict(c->agent, report, &conflicts);
+	mesh_claims_each_guarded_check(c->agent, report, &conflicts);
 	if (conflicts > REPORTED_MAX)
 		log_warnx("%zu more registrations would lose a port",
 		    conflicts - REPORTED_MAX);
 	if (conflicts > 0)
 		exit(PREPARE_UPGRADE_CONFLICT);
-	if (!mesh_claims_had_record(c->agent))
-		agent_files_save_claims(stored, c->agent);
+	agent_files_save_claims(stored, c->agent);
 	exit(agent_files_flush(stored) == 0 ? 0 : 1);
 }
 

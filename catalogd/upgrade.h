@@ -10,8 +10,8 @@
 #define CATALOGD_UPGRADE_H
 
 /*
- * It starts as any child of discod does.  The process exits with 0, with
- * PREPARE_UPGRADE_CONFLICT, or with 1 after an error.
+ * It starts as any child of discod does.  The process exits with 0, with one
+ * of the PREPARE_UPGRADE statuses, or with 1 after an error.
  */
 int upgrade_main(int argc, char **argv);
 

@@ -116,10 +116,14 @@ upgrade_prepare(struct parent *p)
 	case 0:
 		puts("No registrations conflict, so you can restart the agent.");
 		return 0;
+	case PREPARE_UPGRADE_DONE:
+		puts("There is nothing to prepare, because the agent is upgraded.");
+		return 0;
 	case PREPARE_UPGRADE_CONFLICT:
 		fputs("discod: a restart would close the ports above; "
-		    "deregister the services that should not have them, or put "
-		    "those that share a port in files\n", stderr);
+		    "deregister what should not have them, and revoke its "
+		    "token if it returns; see -prepare-upgrade in discod(8)\n",
+		    stderr);
 		return PREPARE_UPGRADE_CONFLICT;
 	default:
 		fputs("discod: cannot prepare the upgrade, because catalogd "

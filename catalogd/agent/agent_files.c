@@ -31,6 +31,7 @@
 #define ADMITTED_MAX	(64u << 20)
 #define CLAIMS_FILE	"sidecar-claims"
 #define CLAIMS_BYTES_MAX (64u << 20)
+#define KEEPS_CLAIMS	" claims\n"	/* follows the time in "alive" */
 #define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
 #define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
@@ -542,7 +543,8 @@ agent_files_alive(struct agent_files *f, int64_t wall_s)
 
 	if (f->dir == NULL)
 		return;
-	(void)snprintf(text, sizeof(text), "%lld\n", (long long)wall_s);
+	(void)snprintf(text, sizeof(text), "%lld" KEEPS_CLAIMS,
+	    (long long)wall_s);
 	xasprintf(&path, "%s/alive", f->dir);
 	change(f, WRITER_REPLACE_LAZY, path, text);
 }
@@ -646,19 +648,36 @@ load_dir(struct agent_files *f, int which, struct text **v)
 	return n;
 }
 
+/* Returns the contents, which the caller frees, or NULL. */
+static char *
+read_alive(const struct agent_files *f)
+{
+	char	*path, *text;
+
+	xasprintf(&path, "%s/alive", f->dir);
+	text = file_read(path, 64, NULL);
+	free(path);
+	return text;
+}
+
 static bool
 was_alive(struct agent_files *f, int64_t wall_s)
 {
-	char		*path, *text;
-	long long	 then = 0;
-	size_t		 len;
+	char		*text = read_alive(f);
+	long long	 then = text != NULL ? strtoll(text, NULL, 10) : 0;
 
-	xasprintf(&path, "%s/alive", f->dir);
-	if ((text = file_read(path, 64, &len)) != NULL)
-		then = strtoll(text, NULL, 10);
 	free(text);
-	free(path);
 	return wall_s >= then && wall_s - then <= ALIVE_TRUST_S;
+}
+
+bool
+agent_files_kept_claims(const struct agent_files *f)
+{
+	char	*text = read_alive(f);
+	bool	 kept = text != NULL && strstr(text, KEEPS_CLAIMS) != NULL;
+
+	free(text);
+	return kept;
 }
 
 /* Files are written by the second: at least one is left. */

@@ -5,7 +5,8 @@
  *	checks/MD5
  *	checks/state/MD5	the last state of a check
  *	admitted		the keys of admission.h
- *	alive			when this node was last alive
+ *	alive			when this node was last alive, and whether that
+ *				agent kept a record of the claims
  *
  * States of probed checks are believed only if the node was alive a moment
  * ago: after a long sleep nobody knows.
@@ -39,6 +40,9 @@ void agent_files_states(struct agent_files *, struct agent *, int64_t wall_s);
 void agent_files_services(struct agent_files *, struct agent *);
 void agent_files_checks(struct agent_files *, struct agent *, uint64_t now,
     int64_t wall_s);
+
+/* Returns false if the last agent to run had a version before 0.6. */
+bool agent_files_kept_claims(const struct agent_files *);
 
 /*
  * These collect the files of one request, as struct agent_ops describes.  now

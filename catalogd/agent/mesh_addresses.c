@@ -146,19 +146,21 @@ shares_network(const struct agent *a, const struct sidecar *settings)
 	    is_this_host(a, t.host);
 }
 
+/* The claims stay the same when proxyd is turned on, so the API has seen them. */
 static void
 add_sidecar_claims(const struct agent *a, struct claimant *c,
     const struct node_service *svc)
 {
+	const bool	 for_proxyd = sidecar_is_for_proxyd(svc);
 	struct sidecar	 settings;
 	struct strs	 problems = { 0 };
 
-	c->served = a->cat.serve_sidecars && sidecar_is_for_proxyd(svc);
+	c->served = a->cat.serve_sidecars && for_proxyd;
 	sidecar_describe(svc, sidecar_any_address(a->conf.advertise_addr),
 	    &settings, &problems);
-	if (c->served)
-		claimant_add(c, settings.listen, CLAIM_PUBLIC);
 	if (c->served || (a->cat.acl.enabled && shares_network(a, &settings))) {
+		if (for_proxyd)
+			claimant_add(c, settings.listen, CLAIM_PUBLIC);
 		claimant_add(c, settings.target, CLAIM_TARGET);
 		for (size_t i = 0; i < settings.upstreams.n; i++)
 			claimant_add(c, settings.upstreams.item[i].listen,

@@ -57,7 +57,8 @@ static bool
 is_sharable(const struct claim *claim, const struct claim *other)
 {
 	return (other->kind & CLAIM_LISTENER) == 0 || other->waiting ||
-	    other->denied || other->of->life == CLAIMANT_RESERVED ||
+	    other->standing != STANDING_VALID ||
+	    other->of->life == CLAIMANT_RESERVED ||
 	    (!other->of->served && ((claim->kind & CLAIM_LISTENER) == 0 ||
 	    !claim->of->served));
 }
@@ -117,8 +118,8 @@ admit_listener(const struct request *r, const struct claim *claim)
 {
 	const struct claim	wide = claim_widened(claim);
 	const bool		held = is_held(r->agent->claims, claim);
-	/* Until proxyd was turned on, any service could probe that port. */
-	const unsigned		rivals = claim->denied &&
+	/* Any service can probe the public port of a stored sidecar. */
+	const unsigned		rivals = claim->standing != STANDING_VALID &&
 				    claim->kind == CLAIM_PUBLIC ?
 				    CLAIM_ANY & ~CLAIM_PROBED : CLAIM_ANY;
 
@@ -387,13 +388,14 @@ admit_range(const struct agent *a, const struct claimant *c,
 /* ---- requests ---- */
 
 /*
- * A denied claim can be renewed while no rival listens on its port.  Otherwise
- * a deployment would hand the port to that rival.
+ * A suspended claim can be renewed while no rival listens on its port.
+ * Otherwise a deployment would hand the port to that rival.
  */
 static bool
 renews_contest(const struct mesh_claims *all, const struct claim *claim)
 {
-	return !claim->of->privileged && claim_was_denied(all, claim) &&
+	return !claim->of->privileged &&
+	    claim_next_suspended(all, claim, NULL) != NULL &&
 	    claim_next_rival(all, claim, CLAIM_LISTENER, NULL) == NULL;
 }
 

@@ -119,38 +119,41 @@ static void
 retire(struct mesh_claims *all, const struct claim *claim)
 {
 	const bool	 privileged = claim->of->privileged;
+	const bool	 suspended = claim->standing == STANDING_SUSPENDED;
 	struct claimant	*c;
 	struct claim	*copy, *same = NULL;
 	bool		 lost;
 
-	if (!claim->denied && (claim->waiting || claim->overruled))
+	if (suspended ? claim_next_suspended(all, claim, NULL) != NULL :
+	    claim->standing == STANDING_REJECTED || claim->waiting ||
+	    claim->overruled)
 		return;
 	while ((same = claim_next_same(all, claim, same)) != NULL)
 		if (same->of->privileged == privileged &&
 		    same->of->life != CLAIMANT_RECALLED &&
 		    (!same->waiting || same->returning))
 			return;
-	if ((lost = has_lost(all, claim)) && (privileged || claim->denied))
+	if ((lost = has_lost(all, claim)) && (privileged || suspended))
 		return;
 	c = claimant_new(claim->of->owner);
 	c->privileged = privileged;
 	c->life = lost ? CLAIMANT_FORMER : CLAIMANT_RESERVED;
 	copy = claimant_add(c, claim->address, claim->kind);
 	copy->named = claim->named;
-	copy->denied = claim->denied;
+	copy->standing = claim->standing;
 	claims_add_ended(all, c);
 }
 
 /*
  * A listener cannot return to a port that another service has begun to use.  A
- * privileged registration needs no former claim, and a denied one gets none.
+ * privileged registration needs no former claim, and a suspended one gets none.
  */
 static void
 end_reservation(struct mesh_claims *all, struct claimant *c)
 {
 	struct claim *claim = &c->claims.item[0];
 
-	if (c->privileged || claim->denied ||
+	if (c->privileged || claim->standing != STANDING_VALID ||
 	    ((claim->kind & CLAIM_LISTENER) != 0 &&
 	    claim_next_rival(all, claim, CLAIM_ANY, NULL) != NULL)) {
 		remove_ended(all, c);
@@ -239,6 +242,24 @@ resume(struct mesh_claims *all, struct claim *claim)
 	return found;
 }
 
+/* The same for suspended claims, whatever their privilege. */
+static bool
+resume_suspended(struct mesh_claims *all, const struct claim *claim)
+{
+	struct claim	*same, *next;
+	bool		 found = false;
+
+	for (same = claim_next_suspended(all, claim, NULL); same != NULL;
+	    same = next) {
+		next = claim_next_suspended(all, claim, same);
+		found = true;
+		if (same->of->life == CLAIMANT_RESERVED ||
+		    same->of->life == CLAIMANT_FORMER)
+			remove_ended(all, same->of);
+	}
+	return found;
+}
+
 static void
 enter_claim(struct agent *a, struct claim *claim,
     const struct claimant *replaced, const struct acl *acl)
@@ -247,6 +268,7 @@ enter_claim(struct agent *a, struct claim *claim,
 	const struct claimant	*old;
 	const struct claim	*was;
 	bool			 known = resume(all, claim);
+	bool			 suspended = resume_suspended(all, claim);
 
 	old = claimant_predecessor(replaced, claim->of);
 	if (old != NULL &&
@@ -256,14 +278,16 @@ enter_claim(struct agent *a, struct claim *claim,
 		claim->postponed = was->postponed;
 		claim->waiting &= was->waiting || !old->served;
 	}
-	/* The API also accepts the renewal of a claim that stays denied. */
+	/* The API also accepts the renewal of a claim that stays suspended. */
 	if (claim->of->privileged || (acl != NULL &&
 	    (known || claim_is_acceptable(a, claim, acl, replaced)))) {
 		if (!known)
 			claims_displace(a, claim);
 	} else if (!known || (all->loading && !all->recalled)) {
 		claim->of->unverified |= all->loading;
-		claim->denied = all->recalled || !all->loading;
+		if (all->recalled || !all->loading)
+			claim->standing = suspended ? STANDING_SUSPENDED :
+			    STANDING_REJECTED;
 		all->verify_at = 0;
 	}
 	claim_insert(all, claim);
@@ -431,12 +455,6 @@ mesh_claims_run(struct agent *a, uint64_t now)
 	    all->expire_at;
 }
 
-bool
-mesh_claims_had_record(const struct agent *a)
-{
-	return a->claims != NULL && a->claims->recalled;
-}
-
 size_t
 mesh_claims_count(const struct agent *a)
 {
@@ -474,11 +492,12 @@ mesh_claims_loaded(struct agent *a)
 		return;
 	TAILQ_FOREACH_SAFE(c, &all->ended, entry, next)
 		if (c->life == CLAIMANT_RECALLED) {
+			claim_remove(all, &c->claims.item[0]);
 			retire(all, &c->claims.item[0]);
 			remove_ended(all, c);
 		}
 	if (!all->recalled)
-		claims_deny_trespassers(a);
+		claims_suspend_trespassers(a);
 	all->loading = false;
 	strs_clear(&all->recalled_ids);
 	evict_ended(all);

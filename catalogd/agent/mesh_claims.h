@@ -64,8 +64,6 @@ uint64_t mesh_claims_run(struct agent *, uint64_t now);
  */
 bool mesh_claims_use_port(const struct agent *, uint16_t port,
     const char *owner);
-/* Returns true if the start has found a record of the claims. */
-bool mesh_claims_had_record(const struct agent *);
 size_t mesh_claims_count(const struct agent *);
 /* Returns a number that grows with every change of the claims. */
 uint64_t mesh_claims_changes(const struct agent *);
@@ -105,7 +103,7 @@ void mesh_claims_list(const struct agent *, struct mesh_ports *);
 /* A service or check that cannot use an address. */
 struct mesh_conflict {
 	const char	*id, *owner, *address;
-	bool		 privileged;
+	bool		 privileged_listener;
 	const char	*rival;		/* an owner; NULL: the agent itself */
 	const char	*rival_id;	/* NULL if it is not registered */
 };
@@ -113,6 +111,9 @@ typedef void mesh_claims_conflict_fn(const struct mesh_conflict *, void *arg);
 /* Reports the first conflict of each service and check that has one. */
 void mesh_claims_each_conflict(const struct agent *, mesh_claims_conflict_fn *,
     void *arg);
+/* Reports the checks that are aimed at a listener of another service. */
+void mesh_claims_each_guarded_check(const struct agent *,
+    mesh_claims_conflict_fn *, void *arg);
 
 /* ---- mesh_record.c ---- */
 

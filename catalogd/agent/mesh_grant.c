@@ -23,7 +23,7 @@ find_overruler(const struct mesh_claims *all, const struct claim *claim)
 		    NULL);
 	other = claim_search(all, claim,
 	    without | TRAIT_OTHER_KINDS(CLAIM_APPLICATION), NULL);
-	/* Another program can listen on an upstream that is denied. */
+	/* Another program can listen on an upstream that is suspended. */
 	return other != NULL ? other : claim_search(all, claim, TRAIT_PAST |
 	    TRAIT_WAITING | TRAIT_OTHER_KINDS(CLAIM_UPSTREAM), NULL);
 }
@@ -80,7 +80,7 @@ grant_listeners(struct agent *a)
 	TAILQ_FOREACH(c, &all->sidecars, sidecar_entry)
 		for (size_t i = 0; i < c->claims.n; i++)
 			if (c->claims.item[i].waiting &&
-			    !c->claims.item[i].denied)
+			    c->claims.item[i].standing == STANDING_VALID)
 				waiting[n++] = &c->claims.item[i];
 	qsort(waiting, n, sizeof(struct claim *), compare_priority);
 	for (size_t i = 0; i < n; i++) {
@@ -129,7 +129,7 @@ overrule(struct mesh_claims *all, unsigned kinds)
 		for (size_t i = 0; i < c->claims.n; i++) {
 			claim = &c->claims.item[i];
 			if ((claim->kind & kinds) == 0 || claim->waiting ||
-			    claim->denied ||
+			    claim->standing != STANDING_VALID ||
 			    (claim->kind != CLAIM_TARGET && !c->served) ||
 			    claim->overruled ==
 			    (find_overruler(all, claim) != NULL))
@@ -172,7 +172,8 @@ mesh_claims_version(const struct local_service *s)
 static bool
 is_usable(const struct claim *claim)
 {
-	return !claim->denied && !claim->waiting && !claim->overruled;
+	return claim->standing == STANDING_VALID && !claim->waiting &&
+	    !claim->overruled;
 }
 
 /* Returns the rival that makes a claim unusable, or NULL. */
@@ -181,7 +182,7 @@ find_rival(const struct mesh_claims *all, const struct claim *claim)
 {
 	const struct claim *other;
 
-	if (!claim->denied)
+	if (claim->standing == STANDING_VALID)
 		return claim->waiting ? find_holder(all, claim) :
 		    find_overruler(all, claim);
 	/* A check is the least likely cause. */
@@ -204,7 +205,8 @@ may_use(const struct agent *a, const struct claimant *c, const char *address,
 	xasprintf(VEC_ADD(problems), "cannot %s %s: %s",
 	    claim->waiting ? "listen on" : "connect to", address,
 	    claim_is_agents_own(a, claim) ? CLAIM_AGENTS_OWN :
-	    claim->denied && find_rival(a->claims, claim) == NULL ?
+	    claim->standing != STANDING_VALID &&
+	    find_rival(a->claims, claim) == NULL ?
 	    "its token needs agent:write for that address" : ANOTHERS);
 	return false;
 }
@@ -249,8 +251,7 @@ use_of(const struct agent *a, const struct claim *claim)
 		return 0;
 	switch (claim->kind) {
 	case CLAIM_PUBLIC:
-		return claim->of->life == CLAIMANT_CURRENT ?
-		    MESH_PORT_PUBLIC : 0;
+		return claim->of->served ? MESH_PORT_PUBLIC : 0;
 	case CLAIM_UPSTREAM:
 		return claim->waiting ? 0 : claim->of->served ?
 		    MESH_PORT_LISTENER : MESH_PORT_OTHER_UPSTREAM;
@@ -297,7 +298,7 @@ list_port(const struct agent *a, uint16_t port, struct mesh_ports *list)
 		item->service = xstrdup(claim->of->owner);
 		item->address = xstrdup(claim->address);
 		item->privileged = claim->of->privileged;
-		item->reserved = claim->denied ||
+		item->reserved = claim->standing != STANDING_VALID ||
 		    claim->of->life == CLAIMANT_RESERVED;
 		if (claim->kind == CLAIM_PUBLIC)
 			item->id = xstrdup(claim->of->service->svc.id);
@@ -315,7 +316,22 @@ mesh_claims_list(const struct agent *a, struct mesh_ports *list)
 		list_port(a, claim->at.port, list);
 }
 
-/* ---- for conditions ---- */
+/* ---- conflicts ---- */
+
+static void
+report(const struct claim *claim, const struct claim *rival,
+    mesh_claims_conflict_fn *fn, void *arg)
+{
+	const struct mesh_conflict conflict = {
+		.id = claimant_id(claim->of), .owner = claim->of->owner,
+		.address = claim->address,
+		.privileged_listener = claim->of->privileged && claim->waiting,
+		.rival = rival != NULL ? rival->of->owner : NULL,
+		.rival_id = rival != NULL ? claimant_id(rival->of) : NULL
+	};
+
+	fn(&conflict, arg);
+}
 
 void
 mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
@@ -334,11 +350,42 @@ mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
 			rival = find_rival(a->claims, claim);
 			if (rival == NULL && !claim_is_agents_own(a, claim))
 				continue;
-			fn(&(struct mesh_conflict){ claimant_id(c), c->owner,
-			    claim->address, c->privileged,
-			    rival != NULL ? rival->of->owner : NULL,
-			    rival != NULL ? claimant_id(rival->of) : NULL },
-			    arg);
+			report(claim, rival, fn, arg);
 			break;
 		}
+}
+
+/* Returns the listener for whose sake checkd refuses a check, or NULL. */
+static const struct claim *
+find_guarded(const struct agent *a, const struct claim *claim)
+{
+	struct listen_target	 t;
+	struct claim		*other = NULL;
+
+	if (!is_usable(claim) || claim->named ||
+	    check_def_kind(&claim->of->check->def) == CHECK_UDP ||
+	    !listen_target_parse(&t, claim->address) || (!t.loopback &&
+	    strcmp(t.host, str_or(a->conf.advertise_addr, "")) != 0))
+		return NULL;
+	while ((other = claim_next_rival(a->claims, claim, CLAIM_LISTENER,
+	    other)) != NULL)
+		if (other->of->served ||
+		    (other->kind == CLAIM_UPSTREAM && !claim->of->privileged))
+			break;
+	return other;
+}
+
+void
+mesh_claims_each_guarded_check(const struct agent *a,
+    mesh_claims_conflict_fn *fn, void *arg)
+{
+	const struct claimant	*c;
+	const struct claim	*rival;
+
+	if (a->claims == NULL)
+		return;
+	TAILQ_FOREACH(c, &a->claims->current, entry)
+		if (c->check != NULL &&
+		    (rival = find_guarded(a, &c->claims.item[0])) != NULL)
+			report(&c->claims.item[0], rival, fn, arg);
 }

@@ -21,7 +21,7 @@
 
 /* Each is one bit, so that a search can ask for several. */
 enum claim_kind {
-	CLAIM_PUBLIC = 1,	/* proxyd accepts the sidecar's callers there */
+	CLAIM_PUBLIC = 1,	/* the sidecar accepts its callers there */
 	CLAIM_UPSTREAM = 2,
 	CLAIM_REGISTERED = 4,	/* the port in a service's registration */
 	CLAIM_TARGET = 8,	/* a sidecar connects to it */
@@ -49,23 +49,30 @@ enum claim_trait {
 	TRAIT_RETURNING = 1 << 12,
 	TRAIT_NAMED = 1 << 13,
 	TRAIT_SERVED = 1 << 14,
-	TRAIT_DENIED = 1 << 15,
+	TRAIT_SUSPENDED = 1 << 15,
 	TRAIT_SCOPE = 1 << 16		/* times enum listen_scope */
 };
 
 #define TRAIT_PAST		(TRAIT_FORMER | TRAIT_RECALLED)
-#define TRAIT_NOT_IN_FORCE	(TRAIT_PAST | TRAIT_DENIED)
+#define TRAIT_NOT_IN_FORCE	(TRAIT_PAST | TRAIT_SUSPENDED)
 #define TRAIT_OTHER_KINDS(kinds) ((TRAIT_CURRENT - 1) & ~(unsigned)(kinds))
+
+/* Only a valid claim gives access; see mesh_verify.c. */
+enum claim_standing {
+	STANDING_VALID,
+	STANDING_SUSPENDED,	/* it still keeps rivals out */
+	STANDING_REJECTED	/* it has no effect, and is not in the table */
+};
 
 struct claim {
 	RB_ENTRY(claim)		 node;
-	unsigned		 traits;	/* while it is in the table */
+	unsigned		 traits;	/* 0: it is not in the table */
 	struct listen_entry	 at;
 	struct claimant		*of;
 	char			*address;
 	enum claim_kind		 kind;
 	bool			 named;		/* a host name: not loopback */
-	bool			 denied;	/* see mesh_verify.c */
+	enum claim_standing	 standing;
 	bool			 waiting;	/* proxyd may not bind it yet */
 	bool			 returning;	/* it was held before */
 	bool			 postponed;	/* it has waited for a rival */
@@ -178,7 +185,7 @@ struct claim *claim_next_rival(const struct mesh_claims *, const struct claim *,
     unsigned kinds, struct claim *);
 /* Returns the rival that follows this one in its group, or NULL. */
 struct claim *claim_next_in_group(const struct claim *, struct claim *rival);
-/* Returns one of each group of the owner's equal claims that are not denied. */
+/* Returns one of each group of the owner's equal claims that are valid. */
 struct claim *claim_next_same(const struct mesh_claims *, const struct claim *,
     struct claim *);
 /*
@@ -186,8 +193,9 @@ struct claim *claim_next_same(const struct mesh_claims *, const struct claim *,
  * claim finds only plain ones.
  */
 struct claim *claim_find_same(const struct mesh_claims *, const struct claim *);
-/* Returns true if the owner has an equal claim that is denied, ended or not. */
-bool claim_was_denied(const struct mesh_claims *, const struct claim *);
+/* As claim_next_same(), for those that are suspended. */
+struct claim *claim_next_suspended(const struct mesh_claims *,
+    const struct claim *, struct claim *);
 /* Returns true if the owner has registered the port for this host. */
 bool claim_is_on_own_port(const struct mesh_claims *, const struct claim *);
 
@@ -212,10 +220,10 @@ bool claim_is_acceptable(const struct agent *, const struct claim *,
 
 /* ---- mesh_verify.c ---- */
 
-/* Resolves tokens and validates denied claims.  Sets verify_at. */
+/* Resolves tokens and validates the other claims again.  Sets verify_at. */
 void claims_verify(struct agent *, uint64_t now);
 /* Call this at the end of a start that has found no record. */
-void claims_deny_trespassers(struct agent *);
+void claims_suspend_trespassers(struct agent *);
 
 /* ---- mesh_grant.c ---- */
 

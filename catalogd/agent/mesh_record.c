@@ -16,10 +16,10 @@ static const char *const lives[] = {
 	[CLAIMANT_CURRENT] = "current", [CLAIMANT_RESERVED] = "reserved",
 	[CLAIMANT_FORMER] = "former", [CLAIMANT_RECALLED] = WAITING
 };
-/* UNGUARDED is plain, but only until the agent guards the network. */
-enum authority { PLAIN, UNVERIFIED, PRIVILEGED, DENIED, UNGUARDED };
+/* UNGUARDED is plain until the agent guards the network, and then suspended. */
+enum authority { PLAIN, UNVERIFIED, PRIVILEGED, SUSPENDED, UNGUARDED };
 static const char *const authorities[] = {
-	"plain", "unverified", "privileged", "denied", "unguarded"
+	"plain", "unverified", "privileged", "suspended", "unguarded"
 };
 /* By the bit of enum claim_kind. */
 static const char *const kinds[] = {
@@ -40,8 +40,8 @@ id_line(const struct claimant *c)
 static enum authority
 authority_of(const struct agent *a, const struct claim *claim)
 {
-	if (claim->denied)
-		return DENIED;
+	if (claim->standing == STANDING_SUSPENDED)
+		return SUSPENDED;
 	if (claim->of->privileged)
 		return PRIVILEGED;
 	if (claim_is_network_upstream(claim) && !claims_guard_network(a))
@@ -57,8 +57,7 @@ record_claims(const struct agent *a, const struct claimant *c,
 
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
-		/* The next start denies a current one again. */
-		if (claim->denied && c->life == CLAIMANT_CURRENT)
+		if (claim->standing == STANDING_REJECTED)
 			continue;
 		xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
 		    claim->waiting ? WAITING : lives[c->life],
@@ -112,8 +111,7 @@ recall_line(struct agent *a, char *line)
 	    (life = find_word(lives, NELEM(lives), word[LIFE])) == -1 ||
 	    (by = find_word(authorities, NELEM(authorities),
 	    word[AUTHORITY])) == -1 ||
-	    (kind = find_word(kinds, NELEM(kinds), word[KIND])) == -1 ||
-	    (by == UNGUARDED && claims_guard_network(a)))
+	    (kind = find_word(kinds, NELEM(kinds), word[KIND])) == -1)
 		return;
 	c = claimant_new(line);
 	named = *word[ADDRESS] == '~';
@@ -125,7 +123,8 @@ recall_line(struct agent *a, char *line)
 	c->life = life == CLAIMANT_CURRENT ? CLAIMANT_RECALLED : life;
 	claim->named = named;
 	claim->waiting = claim->postponed = life == CLAIMANT_RECALLED;
-	claim->denied = by == DENIED;
+	if (by == SUSPENDED || (by == UNGUARDED && claims_guard_network(a)))
+		claim->standing = STANDING_SUSPENDED;
 	c->privileged = by == PRIVILEGED;
 	c->unverified = by == UNVERIFIED;
 	claims_add_ended(a->claims, c);
@@ -172,7 +171,7 @@ was_privileged(const struct mesh_claims *all, const struct claim *claim)
 
 /*
  * After a crash, the record can be older than a token's registration under the
- * same ID.  A public port is new when proxyd has been turned on.
+ * same ID.
  */
 bool
 claimant_was_privileged(const struct mesh_claims *all, const struct claimant *c)
@@ -185,7 +184,6 @@ claimant_was_privileged(const struct mesh_claims *all, const struct claimant *c)
 	    compare_lines) != NULL;
 	free(line);
 	for (size_t i = 0; found && i < c->claims.n; i++)
-		found = c->claims.item[i].kind == CLAIM_PUBLIC ||
-		    was_privileged(all, &c->claims.item[i]);
+		found = was_privileged(all, &c->claims.item[i]);
 	return found;
 }

@@ -54,9 +54,11 @@ traits_of(const struct claim *claim)
 		[CLAIMANT_RECALLED] = TRAIT_RECALLED
 	};
 
+	if (claim->standing == STANDING_REJECTED)
+		return 0;
 	return claim->kind | lives[claim->of->life] |
 	    (claim->of->privileged ? 0 : TRAIT_PLAIN) |
-	    (claim->denied ? TRAIT_DENIED : 0) |
+	    (claim->standing == STANDING_SUSPENDED ? TRAIT_SUSPENDED : 0) |
 	    (claim->waiting ? TRAIT_WAITING : 0) |
 	    (claim->returning ? TRAIT_RETURNING : 0) |
 	    (claim->named ? TRAIT_NAMED : 0) |
@@ -67,14 +69,16 @@ traits_of(const struct claim *claim)
 void
 claim_insert(struct mesh_claims *all, struct claim *claim)
 {
-	claim->traits = traits_of(claim);
-	RB_INSERT(claim_tree, &all->table, claim);
+	if ((claim->traits = traits_of(claim)) != 0)
+		RB_INSERT(claim_tree, &all->table, claim);
 }
 
 void
 claim_remove(struct mesh_claims *all, struct claim *claim)
 {
-	RB_REMOVE(claim_tree, &all->table, claim);
+	if (claim->traits != 0)
+		RB_REMOVE(claim_tree, &all->table, claim);
+	claim->traits = 0;
 }
 
 void
@@ -240,7 +244,7 @@ claim_next_in_group(const struct claim *claim, struct claim *rival)
 
 static struct claim *
 next_equal(const struct mesh_claims *all, const struct claim *claim,
-    bool denied, struct claim *previous)
+    enum claim_standing standing, struct claim *previous)
 {
 	struct claim key = *claim, *head, *same;
 
@@ -248,7 +252,7 @@ next_equal(const struct mesh_claims *all, const struct claim *claim,
 	    skip(all, previous, BY_TRAITS); head != NULL;
 	    head = skip(all, head, BY_TRAITS)) {
 		if (head->kind != claim->kind || head->named != claim->named ||
-		    head->denied != denied)
+		    head->standing != standing)
 			continue;
 		key.traits = head->traits;
 		same = seek(all, &key, BY_ADDRESS, true);
@@ -262,13 +266,14 @@ struct claim *
 claim_next_same(const struct mesh_claims *all, const struct claim *claim,
     struct claim *previous)
 {
-	return next_equal(all, claim, false, previous);
+	return next_equal(all, claim, STANDING_VALID, previous);
 }
 
-bool
-claim_was_denied(const struct mesh_claims *all, const struct claim *claim)
+struct claim *
+claim_next_suspended(const struct mesh_claims *all, const struct claim *claim,
+    struct claim *previous)
 {
-	return next_equal(all, claim, true, NULL) != NULL;
+	return next_equal(all, claim, STANDING_SUSPENDED, previous);
 }
 
 struct claim *

@@ -1,25 +1,26 @@
 /*
  * Claims that no request has brought; see mesh_claims.h.
  *
- * A stored registration can load with a claim that the API never saw, for
- * example because proxyd has been turned on, and a check can return with its
- * container.  Such a claim is denied until the API would accept it from the
- * registration's token.  It gives no access, but still keeps its rivals out, so
- * two denied rivals stay denied.
+ * A stored registration can load with a claim that the API never saw, and a
+ * check can return with its container.  Such a claim is rejected until the API
+ * would accept it from the registration's token.  Like a refused request, it
+ * has no effect on any other service.
  *
- * Without a record, as after an upgrade, a service would then lose its port to
- * any check that is aimed at it.  So a claim is denied only if it could take
- * another service's traffic or reach its application.  catalogd/upgrade.h lets
- * an administrator resolve such conflicts first.
+ * Without a record, as after an upgrade, the agent cannot tell which of two
+ * rivals has the right to a port.  A claim is then suspended if it could take
+ * another service's traffic or reach its application.  It gives no access, but
+ * keeps its rivals out, so two suspended rivals stay so.  catalogd/upgrade.h
+ * lets an administrator resolve such conflicts first.
  */
 #include "catalogd/agent/mesh_int.h"
 
 #define VERIFY_MS	1000	/* between attempts */
 
 static void
-set_denied(struct mesh_claims *all, struct claim *claim, bool denied)
+set_standing(struct mesh_claims *all, struct claim *claim,
+    enum claim_standing standing)
 {
-	claim->denied = denied;
+	claim->standing = standing;
 	claim_changed(all, claim);
 	claim->of->version = ++all->changes;
 	all->unsettled = true;
@@ -86,21 +87,22 @@ trespasses(const struct agent *a, const struct claim *claim)
 }
 
 void
-claims_deny_trespassers(struct agent *a)
+claims_suspend_trespassers(struct agent *a)
 {
 	struct claimant *c;
 
 	TAILQ_FOREACH(c, &a->claims->current, entry)
 		for (size_t i = 0; c->unverified && i < c->claims.n; i++)
 			if (trespasses(a, &c->claims.item[i]))
-				set_denied(a->claims, &c->claims.item[i], true);
+				set_standing(a->claims, &c->claims.item[i],
+				    STANDING_SUSPENDED);
 }
 
 static bool
 is_pending(const struct claimant *c)
 {
 	for (size_t i = 0; i < c->claims.n; i++)
-		if (c->claims.item[i].denied)
+		if (c->claims.item[i].standing != STANDING_VALID)
 			return true;
 	return c->unverified;
 }
@@ -140,11 +142,12 @@ verify(struct agent *a, struct claimant *c)
 		    acl_writes_all(acl, ACL_SERVICE));
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
-		if (!claim->denied || !(trusted || c->privileged ||
+		if (claim->standing == STANDING_VALID ||
+		    !(trusted || c->privileged ||
 		    claim_is_acceptable(a, claim, acl, NULL)))
 			continue;
 		claims_displace(a, claim);
-		set_denied(all, claim, false);
+		set_standing(all, claim, STANDING_VALID);
 	}
 }
 

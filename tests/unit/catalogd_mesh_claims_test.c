@@ -12,7 +12,9 @@
 	"\"DestinationServiceName\":\"" name "\"," members "}}"
 #define UPSTREAM(name)	PROXY(name, "\"Upstreams\":[{\"DestinationName\":"   \
 			"\"db\",\"LocalBindPort\":9191}]")
-#define FRONT(name)	PROXY(name, "\"LocalServicePort\":8080")
+/* Another program serves it, so several can have the port 21000. */
+#define FRONT(name)	PROXY(name, "\"LocalServicePort\":8080,"	     \
+			"\"Config\":{\"external\":true}")
 
 static struct effects	 e;
 static enum rights_found found = RIGHTS_REFUSED;
@@ -155,7 +157,8 @@ START_TEST(a_token_cannot_choose_the_automatic_port_of_a_file)
 	from_json(&service_def_schema,
 	    "{\"Name\":\"ads\",\"Connect\":{\"SidecarService\":{}}}", &def);
 	mesh_claims_loaded(a);
-	restore(a, FRONT("api"), NULL);
+	restore(a, UPSTREAM("api"), NULL);
+	(void)mesh_claims_run(a, 0);
 	restore(a, "{\"Name\":\"ads-sidecar-proxy\",\"Address\":\"10.0.9.9\","
 	    "\"Port\":21000}", NULL);
 	ck_assert_int_eq(agent_file_sidecar(a, &def, 0, &err), 0);
@@ -544,6 +547,7 @@ binds_network_upstream(bool had_proxyd)
 	sidecar_describe(&s->svc, "::", &settings, &problems);
 	mesh_claims_restrict(a, s, &settings, &problems);
 	binds = settings.upstreams.n == 1;
+	ck_assert(mesh_claims_use_port(a, 9191, NULL));
 	schema_clear(&sidecar_schema, &settings);
 	strs_clear(&problems);
 	strs_clear(&record);
@@ -555,6 +559,19 @@ START_TEST(turning_proxyd_on_validates_upstreams_on_the_network)
 {
 	ck_assert(!binds_network_upstream(false));
 	ck_assert(binds_network_upstream(true));
+}
+END_TEST
+
+START_TEST(a_sidecar_has_its_public_port_before_proxyd_is_turned_on)
+{
+	struct agent *a = begin(NULL);
+
+	found = RIGHTS_REFUSED;
+	restore(a, UPSTREAM("web"), "secret");
+	mesh_claims_loaded(a);
+	ck_assert_int_eq(admit_plain(a, "{\"Name\":\"ads\",\"Port\":21000}"),
+	    -1);
+	end(a);
 }
 END_TEST
 
@@ -580,7 +597,7 @@ START_TEST(a_later_port_does_not_keep_a_token_from_renewing_a_listener)
 }
 END_TEST
 
-START_TEST(a_denied_claim_keeps_new_rivals_out)
+START_TEST(a_suspended_claim_keeps_new_rivals_out)
 {
 	struct agent *a = begin(NULL);
 
@@ -672,8 +689,7 @@ cost_of_claims(int n, int ports)
 	char		 id[20];
 
 	mesh_claims_record(a, &record);
-	/* On a shared port, the loopback addresses are denied. */
-	ck_assert_uint_eq(record.n, ports == n ? n : (n + 2) / 3);
+	ck_assert_uint_eq(record.n, n);
 	end(a);
 	a = begin_with_many(&record, n, ports);
 	for (int i = 0; i < n; i++) {
@@ -757,8 +773,9 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_upgrade_protects_an_application_with_a_host_name,
     services_with_one_token_share_a_port_without_a_server,
     turning_proxyd_on_validates_upstreams_on_the_network,
+    a_sidecar_has_its_public_port_before_proxyd_is_turned_on,
     a_later_port_does_not_keep_a_token_from_renewing_a_listener,
-    a_denied_claim_keeps_new_rivals_out,
+    a_suspended_claim_keeps_new_rivals_out,
     an_outdated_record_gives_no_privilege_on_another_port,
     the_order_of_tagged_addresses_does_not_change_the_claims,
     claims_on_one_port_cost_no_more_than_others,

@@ -1,7 +1,8 @@
 /*
  * Two services compete for one port, through their tokens, an administrator and
  * files.  While one is registered there, the other has access only as long as a
- * file or an administrator's registration gives it the port.
+ * file or an administrator's registration gives it the port.  A stored
+ * registration that the API never saw takes nothing from the other.
  */
 #include "catalogd/agent/mesh_claims.h"
 #include "checkd/mesh_guard.h"
@@ -15,11 +16,12 @@
 #define NSTEPS		60
 
 enum origin { ABSENT, BY_TOKEN, BY_ADMINISTRATOR, BY_FILE };
-enum shape { PORT, CHECK, SIDECAR, NSHAPES };
+enum shape { PORT, CHECK, SIDECAR, NSHAPES, INTRUDER };
 
 struct instance {
 	enum origin	 origin;
 	enum shape	 shape;
+	uint32_t	 variant;	/* of an INTRUDER */
 };
 
 static const char *const names[] = { "ads", "web" };
@@ -62,12 +64,29 @@ id_of(int who, int n)
 	return id;
 }
 
+/* Describes a sidecar that uses web's ports, or free ones, in any role. */
 static void
-define(int who, int n, enum shape shape, struct service_def *def)
+describe_intruder(uint32_t variant, char *members, size_t size)
 {
-	char members[200], json[300];
+	static const int ports[] = { 8080, 9191, 22000 + NIDS, 7000 };
 
-	if (shape == SIDECAR)
+	snprintf(members, size, "\"Port\":%d,\"Kind\":\"connect-proxy\","
+	    "\"Proxy\":{\"DestinationServiceName\":\"ads\",\"Config\":{"
+	    "\"external\":%s},\"LocalServicePort\":%d,\"Upstreams\":[{"
+	    "\"DestinationName\":\"db\",\"LocalBindPort\":%d}]}",
+	    ports[variant & 3], (variant & 64) != 0 ? "true" : "false",
+	    ports[variant >> 2 & 3], ports[variant >> 4 & 3]);
+}
+
+static void
+define(int who, int n, const struct instance *it, struct service_def *def)
+{
+	const enum shape	 shape = it->shape;
+	char			 members[250], json[350];
+
+	if (shape == INTRUDER)
+		describe_intruder(it->variant, members, sizeof(members));
+	else if (shape == SIDECAR)
 		snprintf(members, sizeof(members), "\"Port\":%d,\"Kind\":"
 		    "\"connect-proxy\",\"Proxy\":{\"DestinationServiceName\":"
 		    "\"%s\",\"LocalServicePort\":8080,\"Upstreams\":[{"
@@ -95,7 +114,7 @@ load(int who, int n)
 	struct check_def	 copy = { 0 };
 	struct agent_error	 err;
 
-	define(who, n, it->shape, &def);
+	define(who, n, it, &def);
 	if (it->origin == BY_FILE) {
 		ck_assert_int_eq(agent_file_service(a, &def, now, &err), 0);
 		schema_clear(&service_def_schema, &def);
@@ -169,7 +188,7 @@ add_instance(int who, int n, struct instance it)
 		load(who, n);
 		return;
 	}
-	define(who, n, it.shape, &r.service);
+	define(who, n, &it, &r.service);
 	if (agent_register_service(a, &r, it.origin == BY_TOKEN ? tokens[who] :
 	    manager, now, &err) == 0)
 		instances[who][n] = it;
@@ -182,7 +201,7 @@ take_step(struct rng *rng)
 	const int	 who = (int)rng_below(rng, 2);
 	const int	 n = (int)rng_below(rng, NIDS);
 	const uint32_t	 what = rng_below(rng, 16);
-	struct instance	 it = { BY_TOKEN, rng_below(rng, NSHAPES) };
+	struct instance	 it = { BY_TOKEN, rng_below(rng, NSHAPES), 0 };
 
 	if (what < 8) {
 		if (what < 2)
@@ -273,7 +292,8 @@ verify(int who, uint64_t seed, int step)
 	    names[who]);
 }
 
-START_TEST(a_token_never_gains_the_port_of_another_service)
+static void
+for_each_seed(void (*run)(struct rng *, uint64_t seed))
 {
 	const struct strs	 no_record = { 0 };
 	struct rng		 rng;
@@ -285,18 +305,80 @@ START_TEST(a_token_never_gains_the_port_of_another_service)
 		rng_seed(&rng, seed);
 		memset(instances, 0, sizeof(instances));
 		start(&no_record);
-		for (int step = 0; step < NSTEPS; step++) {
-			take_step(&rng);
-			verify(0, seed, step);
-			verify(1, seed, step);
-		}
+		run(&rng, seed);
 		agent_free(a);
 	}
 	for (int who = 0; who < 2; who++)
 		acl_drop(tokens[who]);
 	acl_drop(manager);
 }
+
+static void
+compete(struct rng *rng, uint64_t seed)
+{
+	for (int step = 0; step < NSTEPS; step++) {
+		take_step(rng);
+		verify(0, seed, step);
+		verify(1, seed, step);
+	}
+}
+
+START_TEST(a_token_never_gains_the_port_of_another_service)
+{
+	for_each_seed(compete);
+}
+END_TEST
+
+static void
+deploy_web(void)
+{
+	static const struct instance web[] = {
+		{ BY_TOKEN, SIDECAR, 0 }, { BY_TOKEN, CHECK, 0 }
+	};
+
+	for (int n = 0; n < (int)NELEM(web); n++) {
+		remove_instance(1, n);
+		add_instance(1, n, web[n]);
+		ck_assert(instances[1][n].origin == BY_TOKEN);
+	}
+}
+
+static void
+intrude(struct rng *rng, uint64_t seed)
+{
+	bool connects, listens;
+
+	deploy_web();
+	for (int step = 0; step < NSTEPS / 3; step++) {
+		const int	 n = (int)rng_below(rng, NIDS);
+		const uint32_t	 what = rng_below(rng, 6);
+
+		mesh_claims_decide(a);
+		if (what < 3) {
+			instances[0][n] = (struct instance){ BY_TOKEN, INTRUDER,
+			    rng_below(rng, 128) };
+			restart();
+		} else if (what == 3)
+			remove_instance(0, n);
+		else if (what == 4)
+			deploy_web();
+		else
+			now += MESH_RESERVED_MS;
+		(void)mesh_claims_run(a, ++now);
+		mesh_claims_decide(a);
+		effects_clear(&e);
+		ask_proxy(1, &connects, &listens);
+		ck_assert_msg(connects && listens && can_check(1) &&
+		    !can_check(0), "seed %d, step %d", (int)seed, step);
+	}
+}
+
+START_TEST(a_stored_registration_takes_nothing_from_a_recorded_one)
+{
+	for_each_seed(intrude);
+}
 END_TEST
 
 UNIT_MAIN("catalogd_mesh_owners",
-    a_token_never_gains_the_port_of_another_service)
+    a_token_never_gains_the_port_of_another_service,
+    a_stored_registration_takes_nothing_from_a_recorded_one)
