@@ -223,11 +223,24 @@ check_addresses(const struct catalogd *c)
 static void
 on_conflict(const struct mesh_conflict *conflict, void *arg)
 {
+	const struct mesh_party	*rival = &conflict->rival;
+	const char		*id = conflict->loser.id;
+
 	(void)arg;
-	condition_set(CONDITION_LISTENER_CONFLICT, conflict->id,
-	    "%s belongs to %s%s.", conflict->address,
-	    conflict->rival != NULL ? "the service " : "the agent itself",
-	    str_or(conflict->rival, ""));
+	if (rival->owner == NULL)
+		condition_set(CONDITION_LISTENER_CONFLICT, id, "%s belongs to "
+		    "the agent itself.", conflict->address);
+	else if (rival->id == NULL)
+		condition_set(CONDITION_LISTENER_CONFLICT, id, "%s is reserved "
+		    "for the service %s for ten minutes after its "
+		    "deregistration.", conflict->address, rival->owner);
+	else if (conflict->mutual)
+		condition_set(CONDITION_LISTENER_CONFLICT, id, "The service %s "
+		    "also claims %s, so neither can use it.", rival->owner,
+		    conflict->address);
+	else
+		condition_set(CONDITION_LISTENER_CONFLICT, id, "%s belongs to "
+		    "the service %s.", conflict->address, rival->owner);
 }
 
 /*

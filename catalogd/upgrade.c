@@ -27,15 +27,16 @@ unresolved_token(const char *secret, const struct acl **acl, void *arg)
 static void
 report(const struct mesh_conflict *conflict, void *arg)
 {
-	size_t *count = arg;
+	const struct mesh_party	*loser = &conflict->loser;
+	const struct mesh_party	*rival = &conflict->rival;
+	size_t			*count = arg;
 
-	if (conflict->privileged_listener || conflict->rival == NULL ||
+	if (conflict->privileged_listener || rival->id == NULL ||
 	    ++*count > REPORTED_MAX)
 		return;
-	log_warnx("%.200s (service %.200s) would lose %s, which %.200s "
-	    "(service %.200s) also claims", conflict->id, conflict->owner,
-	    conflict->address, str_or(conflict->rival_id, "a reservation"),
-	    conflict->rival);
+	log_warnx("the %s %.200s of %.200s would lose %s, which the %s %.200s "
+	    "of %.200s also claims", loser->kind, loser->id, loser->owner,
+	    conflict->address, rival->kind, rival->id, rival->owner);
 }
 
 /*

@@ -114,16 +114,17 @@ upgrade_prepare(struct parent *p)
 	run_catalogd(p);
 	switch (p->exit_status) {
 	case 0:
-		puts("No registrations conflict, so you can restart the agent.");
+		puts("No registrations conflict.  Restart the agent now.");
 		return 0;
 	case PREPARE_UPGRADE_DONE:
 		puts("There is nothing to prepare, because the agent is upgraded.");
 		return 0;
 	case PREPARE_UPGRADE_CONFLICT:
-		fputs("discod: a restart would close the ports above; "
-		    "deregister what should not have them, and revoke its "
-		    "token if it returns; see -prepare-upgrade in discod(8)\n",
-		    stderr);
+		fputs("discod: the services and checks above would stop "
+		    "working at the restart.\nGive the wrong ones another port, "
+		    "or run \"discoctl services deregister -id=ID\".\nTo let "
+		    "services share a port, see -prepare-upgrade in "
+		    "discod(8).\n", stderr);
 		return PREPARE_UPGRADE_CONFLICT;
 	default:
 		fputs("discod: cannot prepare the upgrade, because catalogd "

@@ -102,10 +102,14 @@ void mesh_claims_list(const struct agent *, struct mesh_ports *);
 
 /* A service or check that cannot use an address. */
 struct mesh_conflict {
-	const char	*id, *owner, *address;
+	struct mesh_party {
+		const char	*kind;		/* "service" or "check" */
+		const char	*id;		/* NULL: only a reservation */
+		const char	*owner;		/* NULL: the agent itself */
+	}		 loser, rival;
+	const char	*address;
+	bool		 mutual;	/* the rival cannot use it either */
 	bool		 privileged_listener;
-	const char	*rival;		/* an owner; NULL: the agent itself */
-	const char	*rival_id;	/* NULL if it is not registered */
 };
 typedef void mesh_claims_conflict_fn(const struct mesh_conflict *, void *arg);
 /* Reports the first conflict of each service and check that has one. */

@@ -318,16 +318,26 @@ mesh_claims_list(const struct agent *a, struct mesh_ports *list)
 
 /* ---- conflicts ---- */
 
+static struct mesh_party
+party_of(const struct claim *claim)
+{
+	if (claim == NULL)
+		return (struct mesh_party){ 0 };
+	return (struct mesh_party){
+		.kind = claim->of->check != NULL ? "check" : "service",
+		.id = claimant_id(claim->of), .owner = claim->of->owner
+	};
+}
+
 static void
 report(const struct claim *claim, const struct claim *rival,
     mesh_claims_conflict_fn *fn, void *arg)
 {
 	const struct mesh_conflict conflict = {
-		.id = claimant_id(claim->of), .owner = claim->of->owner,
+		.loser = party_of(claim), .rival = party_of(rival),
 		.address = claim->address,
-		.privileged_listener = claim->of->privileged && claim->waiting,
-		.rival = rival != NULL ? rival->of->owner : NULL,
-		.rival_id = rival != NULL ? claimant_id(rival->of) : NULL
+		.mutual = rival != NULL && rival->standing != STANDING_VALID,
+		.privileged_listener = claim->of->privileged && claim->waiting
 	};
 
 	fn(&conflict, arg);

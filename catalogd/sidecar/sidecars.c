@@ -33,6 +33,7 @@ struct entry {
 	struct sidecars		*all;
 	struct sidecar		 settings;
 	struct strs		 problems;	/* of the registration */
+	struct strmap		 upstreams;	/* also those that it cannot have */
 	char			*token;		/* its own or the default */
 	uint64_t		 gen;		/* of its registration */
 	uint64_t		 claims;	/* their version */
@@ -299,6 +300,10 @@ entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 	sidecar_describe(&s->svc,
 	    sidecar_any_address(all->env.conf->advertise_addr), &settings,
 	    &e->problems);
+	strmap_clear(&e->upstreams);
+	for (size_t i = 0; i < settings.upstreams.n; i++)
+		strmap_put(&e->upstreams, settings.upstreams.item[i].listen,
+		    settings.upstreams.item[i].name);
 	mesh_claims_restrict(all->env.agent, s, &settings, &e->problems);
 	spellings_restrict(all->spellings, &settings, &e->problems);
 	for (size_t i = 0; confirmed && i < e->problems.n; i++)
@@ -340,6 +345,7 @@ entries_free(struct entries *list)
 		TAILQ_REMOVE(list, e, entry);
 		entry_clear(e);
 		strs_clear(&e->problems);
+		strmap_clear(&e->upstreams);
 		free(e);
 	}
 }
@@ -571,10 +577,7 @@ entry_status(const struct entry *e, struct sidecar_status *status)
 	schema_copy(&sidecar_status_schema, status, found != NULL ? found :
 	    &key);
 	str_set(&status->service, e->settings.service);
-	for (i = 0; i < e->settings.upstreams.n; i++)
-		strmap_put(&status->upstreams,
-		    e->settings.upstreams.item[i].listen,
-		    str_or(e->settings.upstreams.item[i].name, ""));
+	strmap_copy(&status->upstreams, &e->upstreams);
 	for (i = 0; i < e->problems.n; i++)
 		strs_add(&status->problems, e->problems.item[i]);
 	follower_problems(e->follower, &status->problems);

@@ -68,9 +68,9 @@ restore(struct agent *a, const char *json, const char *token)
 static void
 count(const struct mesh_conflict *conflict, void *arg)
 {
-	ck_assert_str_eq(conflict->id, "ads");
+	ck_assert_str_eq(conflict->loser.id, "ads");
 	ck_assert_str_eq(conflict->address, "127.0.0.1:8080");
-	ck_assert_str_eq(conflict->rival, "api");
+	ck_assert_str_eq(conflict->rival.owner, "api");
 	++*(int *)arg;
 }
 
