@@ -80,10 +80,10 @@ on_start(struct child *child, void *arg)
 	if (conflicts > REPORTED_MAX)
 		log_warnx("%zu more registrations would lose a port",
 		    conflicts - REPORTED_MAX);
-	if (conflicts > 0)
-		exit(PREPARE_UPGRADE_CONFLICT);
 	agent_files_save_claims(stored, c->agent);
-	exit(agent_files_flush(stored) == 0 ? 0 : 1);
+	if (agent_files_flush(stored) != 0)
+		exit(1);
+	exit(conflicts > 0 ? PREPARE_UPGRADE_CONFLICT : 0);
 }
 
 int

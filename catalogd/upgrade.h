@@ -4,7 +4,7 @@
  * Versions before 0.6 have no record of who owns a port, so the first start
  * has to close a port that two stored registrations claim.  This program loads
  * the registrations while the old agent still runs.  It reports the conflicts,
- * or else writes the record, against which a later registration cannot win.
+ * and writes the record, against which a later registration cannot win.
  */
 #ifndef CATALOGD_UPGRADE_H
 #define CATALOGD_UPGRADE_H

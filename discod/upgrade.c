@@ -16,6 +16,8 @@
 #include "discod/programs.h"
 #include "discod/upgrade.h"
 
+#define STATUS_UNPREPARED	3	/* the package then does not restart */
+
 static void
 ignore_event(struct kid *k)
 {
@@ -125,10 +127,10 @@ upgrade_prepare(struct parent *p)
 		    "or run \"discoctl services deregister -id=ID\".\nTo let "
 		    "services share a port, see -prepare-upgrade in "
 		    "discod(8).\n", stderr);
-		return PREPARE_UPGRADE_CONFLICT;
+		return STATUS_UNPREPARED;
 	default:
 		fputs("discod: cannot prepare the upgrade, because catalogd "
 		    "has failed\n", stderr);
-		return 1;
+		return STATUS_UNPREPARED;
 	}
 }

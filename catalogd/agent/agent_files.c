@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <dirent.h>
 #include <errno.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -30,7 +31,6 @@
 #define ADMITTED_FILE	"admitted"
 #define ADMITTED_MAX	(64u << 20)
 #define CLAIMS_FILE	"sidecar-claims"
-#define CLAIMS_BYTES_MAX (64u << 20)
 #define KEEPS_CLAIMS	" claims\n"	/* follows the time in "alive" */
 #define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
@@ -809,7 +809,8 @@ agent_files_claims(struct agent_files *f, struct agent *a)
 	if (f->dir == NULL)
 		return;
 	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
-	if ((text = file_read(path, CLAIMS_BYTES_MAX, &len)) == NULL) {
+	/* Stored registrations always load, so their record has no limit. */
+	if ((text = file_read(path, SSIZE_MAX, &len)) == NULL) {
 		if (errno != ENOENT)
 			log_warn("cannot read %s", path);
 	} else if (persist_decode_claims(text, len, &p, err, sizeof(err)) == -1)

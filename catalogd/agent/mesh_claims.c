@@ -496,8 +496,7 @@ mesh_claims_loaded(struct agent *a)
 			retire(all, &c->claims.item[0]);
 			remove_ended(all, c);
 		}
-	if (!all->recalled)
-		claims_suspend_trespassers(a);
+	claims_suspend_trespassers(a);
 	all->loading = false;
 	strs_clear(&all->recalled_ids);
 	evict_ended(all);

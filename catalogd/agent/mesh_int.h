@@ -222,7 +222,7 @@ bool claim_is_acceptable(const struct agent *, const struct claim *,
 
 /* Resolves tokens and validates the other claims again.  Sets verify_at. */
 void claims_verify(struct agent *, uint64_t now);
-/* Call this at the end of a start that has found no record. */
+/* Call this at the end of a start. */
 void claims_suspend_trespassers(struct agent *);
 
 /* ---- mesh_grant.c ---- */

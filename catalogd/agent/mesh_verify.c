@@ -6,12 +6,14 @@
  * would accept it from the registration's token.  Like a refused request, it
  * has no effect on any other service.
  *
- * Without a record, as after an upgrade, the agent cannot tell which of two
- * rivals has the right to a port.  A claim is then suspended if it could take
- * another service's traffic or reach its application.  It gives no access, but
- * keeps its rivals out, so two suspended rivals stay so.  catalogd/upgrade.h
- * lets an administrator resolve such conflicts first.
+ * If neither of two rivals is in the record, as after an upgrade, the agent
+ * cannot tell which has the right to a port.  A claim is then suspended if it
+ * could take another service's traffic or reach its application.  It gives no
+ * access, but keeps its rivals out, so two suspended rivals stay so.
+ * catalogd/upgrade.h lets an administrator resolve such conflicts first.
  */
+#include <stdlib.h>
+
 #include "catalogd/agent/mesh_int.h"
 
 #define VERIFY_MS	1000	/* between attempts */
@@ -24,6 +26,13 @@ set_standing(struct mesh_claims *all, struct claim *claim,
 	claim_changed(all, claim);
 	claim->of->version = ++all->changes;
 	all->unsettled = true;
+}
+
+static void
+make_valid(struct agent *a, struct claim *claim)
+{
+	claims_displace(a, claim);
+	set_standing(a->claims, claim, STANDING_VALID);
 }
 
 static const char *
@@ -56,14 +65,15 @@ static bool
 hides_application(const struct agent *a, const struct claim *claim)
 {
 	const unsigned	 without = TRAIT_PAST | TRAIT_NAMED |
-			    TRAIT_OTHER_KINDS(CLAIM_REGISTERED);
+			    TRAIT_OTHER_KINDS(CLAIM_APPLICATION);
 	struct claim	*other = NULL;
 
 	if (claim->at.port >= a->cat.sidecar_min_port &&
 	    claim->at.port <= a->cat.sidecar_max_port)
 		return false;
 	while ((other = claim_search(a->claims, claim, without, other)) != NULL)
-		if (listen_is_wildcard(&other->at))
+		if (other->kind == CLAIM_TARGET ||
+		    listen_is_wildcard(&other->at))
 			return true;
 	return false;
 }
@@ -86,16 +96,34 @@ trespasses(const struct agent *a, const struct claim *claim)
 	    has_rival(all, claim, CLAIM_TARGET));
 }
 
+/* Returns true if the claim is not in the record, and does not lose to it. */
+static bool
+is_undecided(const struct agent *a, const struct claim *claim)
+{
+	if (!a->claims->recalled)
+		return claim->of->unverified;
+	return claim->standing == STANDING_REJECTED &&
+	    claim_is_acceptable(a, claim, a->claims->nobody, NULL);
+}
+
 void
 claims_suspend_trespassers(struct agent *a)
 {
+	struct { struct claim **item; size_t n; bool set; } undecided = { 0 };
 	struct claimant *c;
 
 	TAILQ_FOREACH(c, &a->claims->current, entry)
-		for (size_t i = 0; c->unverified && i < c->claims.n; i++)
-			if (trespasses(a, &c->claims.item[i]))
-				set_standing(a->claims, &c->claims.item[i],
-				    STANDING_SUSPENDED);
+		for (size_t i = 0; i < c->claims.n; i++)
+			if (is_undecided(a, &c->claims.item[i]))
+				*(struct claim **)VEC_ADD(&undecided) =
+				    &c->claims.item[i];
+	for (size_t i = 0; i < undecided.n; i++)
+		make_valid(a, undecided.item[i]);
+	for (size_t i = 0; i < undecided.n; i++)
+		if (trespasses(a, undecided.item[i]))
+			set_standing(a->claims, undecided.item[i],
+			    STANDING_SUSPENDED);
+	free(undecided.item);
 }
 
 static bool
@@ -142,12 +170,10 @@ verify(struct agent *a, struct claimant *c)
 		    acl_writes_all(acl, ACL_SERVICE));
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
-		if (claim->standing == STANDING_VALID ||
-		    !(trusted || c->privileged ||
+		if (claim->standing != STANDING_VALID &&
+		    (trusted || c->privileged ||
 		    claim_is_acceptable(a, claim, acl, NULL)))
-			continue;
-		claims_displace(a, claim);
-		set_standing(all, claim, STANDING_VALID);
+			make_valid(a, claim);
 	}
 }
 

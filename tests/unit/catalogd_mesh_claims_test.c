@@ -382,6 +382,38 @@ START_TEST(an_upgrade_gives_a_contested_port_to_no_listener)
 }
 END_TEST
 
+START_TEST(an_outdated_record_gives_a_contested_port_to_no_listener)
+{
+	const struct strs	 record = { 0 };
+	struct agent		*a = begin(&record);
+	int			 n = 0;
+
+	found = RIGHTS_REFUSED;
+	a->cat.serve_sidecars = true;
+	restore(a, SERVED("ads", "21000"), "secret");
+	restore(a, SERVED("web", "21001"), "secret");
+	mesh_claims_loaded(a);
+	mesh_claims_each_conflict(a, count_any, &n);
+	ck_assert_int_eq(n, 2);
+	end(a);
+}
+END_TEST
+
+START_TEST(an_upgrade_keeps_a_public_port_from_a_local_service)
+{
+	struct agent *a = begin(NULL);
+
+	found = RIGHTS_REFUSED;
+	restore(a, "{\"Name\":\"ads\",\"Kind\":\"connect-proxy\",\"Port\":8080,"
+	    "\"Address\":\"127.0.0.1\",\"Proxy\":{\"LocalServicePort\":1,"
+	    "\"DestinationServiceName\":\"ads\"}}", "secret");
+	restore(a, FRONT("api"), "secret");
+	mesh_claims_loaded(a);
+	ck_assert(is_overruled(a, 0));
+	end(a);
+}
+END_TEST
+
 START_TEST(a_deployment_does_not_hand_a_contested_port_over)
 {
 	struct strs	 record = { 0 };
@@ -766,6 +798,8 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_stored_claim_that_is_not_in_the_record_takes_no_port,
     an_upgrade_closes_an_application_even_on_a_shared_port,
     an_upgrade_gives_a_contested_port_to_no_listener,
+    an_outdated_record_gives_a_contested_port_to_no_listener,
+    an_upgrade_keeps_a_public_port_from_a_local_service,
     a_deployment_does_not_hand_a_contested_port_over,
     a_service_returns_to_a_contested_port_without_winning_it,
     a_registered_port_does_not_open_the_application_of_a_sidecar,

@@ -6,6 +6,7 @@
 
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/agent_persist.h"
+#include "catalogd/agent/mesh_claims.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "tests/unit/catalogd_agent_unit.h"
@@ -202,7 +203,40 @@ START_TEST(reads_what_consul_wrote)
 }
 END_TEST
 
+START_TEST(a_record_of_claims_can_have_any_size)
+{
+	const size_t		 size = 65u << 20;
+	struct persisted_claims	 p = { 0 };
+	char			 dir[64], *text;
+	struct ev		*ev = ev_new();
+	struct writer		*writer = writer_new(ev, 1u << 20);
+	struct agent_files	*f;
+	struct effects		 e;
+	struct agent		*a = agent_make(&e);
+	size_t			 len;
+
+	unit_dir_make(dir, sizeof(dir));
+	*(char **)VEC_ADD(&p.claims) = memset(xcalloc(size + 1, 1), 'x', size);
+	strs_add(&p.claims, "reserved plain upstream 127.0.0.1:9191 web");
+	text = persist_encode(&persisted_claims_schema, &p, &len);
+	put(dir, ".", "sidecar-claims", text);
+	f = agent_files_open(dir, writer);
+	mesh_claims_enable(a, 100);
+	agent_files_claims(f, a);
+	ck_assert(mesh_claims_use_port(a, 9191, "ads"));
+	free(text);
+	schema_clear(&persisted_claims_schema, &p);
+	effects_clear(&e);
+	agent_free(a);
+	agent_files_free(f);
+	writer_free(writer);
+	ev_free(ev);
+	unit_dir_remove(dir);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_persist",
+    a_record_of_claims_can_have_any_size,
     file_names_are_those_of_consul,
     no_flipped_bit_in_a_file_is_believed,
     stored_h2ping_check_stays_without_tls,
