@@ -31,12 +31,13 @@ report(const struct mesh_conflict *conflict, void *arg)
 	const struct mesh_party	*rival = &conflict->rival;
 	size_t			*count = arg;
 
-	if (conflict->privileged_listener || rival->id == NULL ||
+	if (conflict->privileged_listener || rival->owner == NULL ||
 	    ++*count > REPORTED_MAX)
 		return;
 	log_warnx("the %s %.200s of %.200s would lose %s, which the %s %.200s "
 	    "of %.200s also claims", loser->kind, loser->id, loser->owner,
-	    conflict->address, rival->kind, rival->id, rival->owner);
+	    conflict->address, rival->kind, str_or(rival->id, ""),
+	    rival->owner);
 }
 
 /*

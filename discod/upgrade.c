@@ -119,14 +119,16 @@ upgrade_prepare(struct parent *p)
 		puts("No registrations conflict.  Restart the agent now.");
 		return 0;
 	case PREPARE_UPGRADE_DONE:
-		puts("There is nothing to prepare, because the agent is upgraded.");
+		puts("There is nothing to prepare, because the agent is "
+		    "already upgraded.");
 		return 0;
 	case PREPARE_UPGRADE_CONFLICT:
 		fputs("discod: the services and checks above would stop "
-		    "working at the restart.\nGive the wrong ones another port, "
-		    "or run \"discoctl services deregister -id=ID\".\nTo let "
-		    "services share a port, see -prepare-upgrade in "
-		    "discod(8).\n", stderr);
+		    "working at the restart.\n"
+		    "Give the wrong ones another port, or run \"discoctl "
+		    "services deregister -id=ID\".\n"
+		    "Then try again.  To let services share a port, see "
+		    "-prepare-upgrade in discod(8).\n", stderr);
 		return STATUS_UNPREPARED;
 	default:
 		fputs("discod: cannot prepare the upgrade, because catalogd "

@@ -32,6 +32,7 @@
 #define ADMITTED_MAX	(64u << 20)
 #define CLAIMS_FILE	"sidecar-claims"
 #define KEEPS_CLAIMS	" claims\n"	/* follows the time in "alive" */
+#define PREPARED_S	300	/* see is_outdated() */
 #define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
 #define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
@@ -648,35 +649,37 @@ load_dir(struct agent_files *f, int which, struct text **v)
 	return n;
 }
 
-/* Returns the contents, which the caller frees, or NULL. */
-static char *
-read_alive(const struct agent_files *f)
+/* Returns the time in the file "alive", or 0. */
+static int64_t
+read_alive(const struct agent_files *f, bool *kept_claims)
 {
 	char	*path, *text;
+	int64_t	 then;
 
 	xasprintf(&path, "%s/alive", f->dir);
 	text = file_read(path, 64, NULL);
+	then = strtoll(str_or(text, ""), NULL, 10);
+	if (kept_claims != NULL)
+		*kept_claims = strstr(str_or(text, ""), KEEPS_CLAIMS) != NULL;
+	free(text);
 	free(path);
-	return text;
+	return then;
 }
 
 static bool
 was_alive(struct agent_files *f, int64_t wall_s)
 {
-	char		*text = read_alive(f);
-	long long	 then = text != NULL ? strtoll(text, NULL, 10) : 0;
+	int64_t	 then = read_alive(f, NULL);
 
-	free(text);
 	return wall_s >= then && wall_s - then <= ALIVE_TRUST_S;
 }
 
 bool
 agent_files_kept_claims(const struct agent_files *f)
 {
-	char	*text = read_alive(f);
-	bool	 kept = text != NULL && strstr(text, KEEPS_CLAIMS) != NULL;
+	bool	 kept;
 
-	free(text);
+	(void)read_alive(f, &kept);
 	return kept;
 }
 
@@ -799,6 +802,19 @@ load_ports(struct agent_files *f, struct agent *a)
 	free(path);
 }
 
+/*
+ * An older version lets a service register a port that the record gives to
+ * another.  The longer it has run since, the more likely that service is right.
+ */
+static bool
+is_outdated(const struct agent_files *f, const char *path)
+{
+	bool	 kept;
+	int64_t	 then = read_alive(f, &kept);
+
+	return !kept && then - written_ns(path) / NS_PER_S > PREPARED_S;
+}
+
 void
 agent_files_claims(struct agent_files *f, struct agent *a)
 {
@@ -813,6 +829,10 @@ agent_files_claims(struct agent_files *f, struct agent *a)
 	if ((text = file_read(path, SSIZE_MAX, &len)) == NULL) {
 		if (errno != ENOENT)
 			log_warn("cannot read %s", path);
+	} else if (is_outdated(f, path)) {
+		log_warnx("%s: not restored: an older version has run since it "
+		    "was written", path);
+		change(f, WRITER_REMOVE, xstrdup(path), NULL);
 	} else if (persist_decode_claims(text, len, &p, err, sizeof(err)) == -1)
 		log_warnx("%s: not restored: %s", path, err);
 	else {

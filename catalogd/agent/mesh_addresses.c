@@ -146,7 +146,7 @@ shares_network(const struct agent *a, const struct sidecar *settings)
 	    is_this_host(a, t.host);
 }
 
-/* The claims stay the same when proxyd is turned on, so the API has seen them. */
+/* With ACLs, turning proxyd on adds no claims on the node's own network. */
 static void
 add_sidecar_claims(const struct agent *a, struct claimant *c,
     const struct node_service *svc)

@@ -339,7 +339,9 @@ mesh_claims_release(struct agent *a, struct claimant **claimant)
 		return;
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim_remove(all, &c->claims.item[i]);
-		retire(all, &c->claims.item[i]);
+		/* A start reserves only what the record has. */
+		if (!all->loading)
+			retire(all, &c->claims.item[i]);
 	}
 	TAILQ_REMOVE(&all->current, c, entry);
 	all->nclaims -= c->claims.n;

@@ -109,7 +109,7 @@ struct mesh_conflict {
 	}		 loser, rival;
 	const char	*address;
 	bool		 mutual;	/* the rival cannot use it either */
-	bool		 privileged_listener;
+	bool		 privileged_listener;	/* of the loser */
 };
 typedef void mesh_claims_conflict_fn(const struct mesh_conflict *, void *arg);
 /* Reports the first conflict of each service and check that has one. */

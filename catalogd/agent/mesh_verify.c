@@ -7,7 +7,7 @@
  * has no effect on any other service.
  *
  * If neither of two rivals is in the record, as after an upgrade, the agent
- * cannot tell which has the right to a port.  A claim is then suspended if it
+ * does not know which has the right to a port.  A claim is then suspended if it
  * could take another service's traffic or reach its application.  It gives no
  * access, but keeps its rivals out, so two suspended rivals stay so.
  * catalogd/upgrade.h lets an administrator resolve such conflicts first.
@@ -78,7 +78,7 @@ hides_application(const struct agent *a, const struct claim *claim)
 	return false;
 }
 
-/* A mere check does not close a port to the service that it is aimed at. */
+/* A mere check does not close a port to the service that has registered it. */
 static bool
 trespasses(const struct agent *a, const struct claim *claim)
 {
@@ -93,7 +93,8 @@ trespasses(const struct agent *a, const struct claim *claim)
 		    hides_application(a, claim);
 	return claim->kind != CLAIM_PROBED && listen_is_loopback(&claim->at) &&
 	    (has_rival(all, &wide, CLAIM_REGISTERED) ||
-	    has_rival(all, claim, CLAIM_TARGET));
+	    has_rival(all, claim, CLAIM_TARGET |
+	    (claim_is_on_own_port(all, claim) ? 0 : CLAIM_REQUESTED)));
 }
 
 /* Returns true if the claim is not in the record, and does not lose to it. */

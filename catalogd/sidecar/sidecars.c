@@ -33,7 +33,7 @@ struct entry {
 	struct sidecars		*all;
 	struct sidecar		 settings;
 	struct strs		 problems;	/* of the registration */
-	struct strmap		 upstreams;	/* also those that it cannot have */
+	struct strmap		 upstreams;	/* also the unserved ones */
 	char			*token;		/* its own or the default */
 	uint64_t		 gen;		/* of its registration */
 	uint64_t		 claims;	/* their version */

@@ -414,6 +414,60 @@ START_TEST(an_upgrade_keeps_a_public_port_from_a_local_service)
 }
 END_TEST
 
+START_TEST(a_stored_sidecar_that_a_file_replaces_reserves_nothing)
+{
+	struct agent		*a = begin(NULL);
+	struct service_def	 def;
+	struct agent_error	 err;
+
+	found = RIGHTS_REFUSED;
+	a->ops.token = NULL;
+	from_json(&service_def_schema, "{\"Name\":\"ads\",\"Connect\":"
+	    "{\"SidecarService\":{\"Port\":1}}}",
+	    &def);
+	ck_assert_int_eq(agent_file_service(a, &def, 0, &err), 0);
+	restore(a, PROXY("ads-sidecar-proxy", "\"LocalServicePort\":8080"),
+	    "secret");
+	ck_assert(mesh_claims_use_port(a, 8080, "api"));
+	ck_assert_int_eq(agent_file_sidecar(a, &def, 0, &err), 0);
+	mesh_claims_loaded(a);
+	ck_assert(!mesh_claims_use_port(a, 8080, "api"));
+	schema_clear(&service_def_schema, &def);
+	end(a);
+}
+END_TEST
+
+START_TEST(an_upgrade_protects_a_port_that_only_a_check_names)
+{
+	struct agent		*a;
+	struct health_check	 chk;
+	struct check_def	 def;
+	struct agent_error	 err;
+
+	found = RIGHTS_REFUSED;
+	for (int registered = 0; registered < 2; registered++) {
+		int n = 0;
+
+		a = begin(NULL);
+		restore(a, FRONT("web"), "secret");
+		if (registered)
+			restore(a, "{\"ID\":\"w\",\"Name\":\"web\","
+			    "\"Port\":8080}", "secret");
+		restore(a, "{\"Name\":\"api\"}", "secret");
+		from_json(&health_check_schema, "{\"CheckID\":\"c\","
+		    "\"Name\":\"c\",\"ServiceID\":\"api\"}", &chk);
+		from_json(&check_def_schema, "{\"Interval\":\"1s\","
+		    "\"HTTP\":\"http://127.0.0.1:8080/\"}", &def);
+		ck_assert_int_eq(agent_restore_check(a, &chk, &def, "api", 0, 0,
+		    &err), 0);
+		mesh_claims_loaded(a);
+		mesh_claims_each_conflict(a, count_any, &n);
+		ck_assert_int_eq(n, registered ? 1 : 2);
+		end(a);
+	}
+}
+END_TEST
+
 START_TEST(a_deployment_does_not_hand_a_contested_port_over)
 {
 	struct strs	 record = { 0 };
@@ -800,6 +854,8 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_upgrade_gives_a_contested_port_to_no_listener,
     an_outdated_record_gives_a_contested_port_to_no_listener,
     an_upgrade_keeps_a_public_port_from_a_local_service,
+    a_stored_sidecar_that_a_file_replaces_reserves_nothing,
+    an_upgrade_protects_a_port_that_only_a_check_names,
     a_deployment_does_not_hand_a_contested_port_over,
     a_service_returns_to_a_contested_port_without_winning_it,
     a_registered_port_does_not_open_the_application_of_a_sidecar,

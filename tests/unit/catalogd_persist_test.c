@@ -203,27 +203,36 @@ START_TEST(reads_what_consul_wrote)
 }
 END_TEST
 
-START_TEST(a_record_of_claims_can_have_any_size)
+/*
+ * Returns true if a start uses a record that has so many bytes of padding.  The
+ * last agent ended that many seconds after writing it.
+ */
+static bool
+recalls_claims(size_t padding, int later_s, const char *alive_suffix)
 {
-	const size_t		 size = 65u << 20;
 	struct persisted_claims	 p = { 0 };
-	char			 dir[64], *text;
+	char			 dir[64], alive[40], *text;
 	struct ev		*ev = ev_new();
 	struct writer		*writer = writer_new(ev, 1u << 20);
 	struct agent_files	*f;
 	struct effects		 e;
 	struct agent		*a = agent_make(&e);
 	size_t			 len;
+	bool			 recalled;
 
 	unit_dir_make(dir, sizeof(dir));
-	*(char **)VEC_ADD(&p.claims) = memset(xcalloc(size + 1, 1), 'x', size);
+	*(char **)VEC_ADD(&p.claims) =
+	    memset(xcalloc(padding + 1, 1), 'x', padding);
 	strs_add(&p.claims, "reserved plain upstream 127.0.0.1:9191 web");
 	text = persist_encode(&persisted_claims_schema, &p, &len);
+	snprintf(alive, sizeof(alive), "%lld%s\n",
+	    (long long)(ev_wall_ns() / NS_PER_S) + later_s, alive_suffix);
+	put(dir, ".", "alive", alive);
 	put(dir, ".", "sidecar-claims", text);
 	f = agent_files_open(dir, writer);
 	mesh_claims_enable(a, 100);
 	agent_files_claims(f, a);
-	ck_assert(mesh_claims_use_port(a, 9191, "ads"));
+	recalled = mesh_claims_use_port(a, 9191, "ads");
 	free(text);
 	schema_clear(&persisted_claims_schema, &p);
 	effects_clear(&e);
@@ -232,11 +241,26 @@ START_TEST(a_record_of_claims_can_have_any_size)
 	writer_free(writer);
 	ev_free(ev);
 	unit_dir_remove(dir);
+	return recalled;
+}
+
+START_TEST(a_record_of_claims_can_have_any_size)
+{
+	ck_assert(recalls_claims(65u << 20, 0, ""));
+}
+END_TEST
+
+START_TEST(a_record_of_claims_expires_while_an_older_version_runs)
+{
+	ck_assert(recalls_claims(0, 200, ""));
+	ck_assert(!recalls_claims(0, 3600, ""));
+	ck_assert(recalls_claims(0, 3600, " claims"));
 }
 END_TEST
 
 UNIT_MAIN("catalogd_persist",
     a_record_of_claims_can_have_any_size,
+    a_record_of_claims_expires_while_an_older_version_runs,
     file_names_are_those_of_consul,
     no_flipped_bit_in_a_file_is_believed,
     stored_h2ping_check_stays_without_tls,
