@@ -66,6 +66,7 @@ on_start(struct child *child, void *arg)
 {
 	struct catalogd		*c = arg;
 	struct agent_files	*stored;
+	const char		*largest;
 	size_t			 conflicts = 0;
 
 	c->child = child;
@@ -81,10 +82,13 @@ on_start(struct child *child, void *arg)
 	if (conflicts > REPORTED_MAX)
 		log_warnx("%zu more registrations would lose a port",
 		    conflicts - REPORTED_MAX);
+	if ((largest = mesh_claims_over_budget(c->agent)) != NULL)
+		log_warnx("%.200s has more listeners or named ports than fit on "
+		    "this node; see proxyd(8) for the limits", largest);
 	agent_files_save_claims(stored, c->agent);
 	if (agent_files_flush(stored) != 0)
 		exit(1);
-	exit(conflicts > 0 ? PREPARE_UPGRADE_CONFLICT : 0);
+	exit(conflicts > 0 || largest != NULL ? PREPARE_UPGRADE_CONFLICT : 0);
 }
 
 int

@@ -328,18 +328,37 @@ admit_cost(const struct mesh_claims *all, const struct claimant *c,
 	    "upstreams", c->owner, budget_limit(all->budget));
 }
 
+static size_t
+named_ports_max(const struct agent *a)
+{
+	return quota_scaled(MESH_NAMED_PORTS_MAX, a->cat.quota_multiplier);
+}
+
+const char *
+mesh_claims_over_budget(const struct agent *a)
+{
+	const struct mesh_claims	*all = a->claims;
+	const struct claimant		*c;
+	uint64_t			 amount;
+
+	TAILQ_FOREACH(c, &all->sidecars, sidecar_entry)
+		if (!c->charged)
+			return c->owner;
+	return budget_used(all->ports_budget) >
+	    budget_limit_for(named_ports_max(a)) ?
+	    budget_largest(all->ports_budget, &amount) : NULL;
+}
+
 static int
 admit_ports(const struct request *r, const struct claimant *c)
 {
 	const struct claimant	*old = claimant_predecessor(r->old, c);
 	struct budget		*budget = r->agent->claims->ports_budget;
 	uint64_t		 has = old != NULL ? old->nports : 0;
-	size_t			 max;
+	size_t			 max = named_ports_max(r->agent);
 
 	if (c->nports <= has || acl_is_manager(r->acl))
 		return 0;
-	max = quota_scaled(MESH_NAMED_PORTS_MAX,
-	    r->agent->cat.quota_multiplier);
 	budget_set_limit(budget, budget_limit_for(max));
 	if (budget_admits(budget, c->owner, c->nports - has))
 		return 0;

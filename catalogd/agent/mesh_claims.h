@@ -85,6 +85,8 @@ int mesh_claims_admit_pair(const struct agent *, const struct service_def *,
 /* Returns false if the sidecar would take that port from another service. */
 bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
+/* Returns an owner that has stored more than the API would accept, or NULL. */
+const char *mesh_claims_over_budget(const struct agent *);
 
 /* ---- mesh_grant.c ---- */
 

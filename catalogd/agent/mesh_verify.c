@@ -110,21 +110,22 @@ is_undecided(const struct agent *a, const struct claim *claim)
 void
 claims_suspend_trespassers(struct agent *a)
 {
-	struct { struct claim **item; size_t n; bool set; } undecided = { 0 };
-	struct claimant *c;
+	struct claimant	*c;
+	struct claim	**undecided;
+	size_t		 n = 0;
 
+	undecided = xcalloc(a->claims->nclaims + 1, sizeof(struct claim *));
 	TAILQ_FOREACH(c, &a->claims->current, entry)
 		for (size_t i = 0; i < c->claims.n; i++)
 			if (is_undecided(a, &c->claims.item[i]))
-				*(struct claim **)VEC_ADD(&undecided) =
-				    &c->claims.item[i];
-	for (size_t i = 0; i < undecided.n; i++)
-		make_valid(a, undecided.item[i]);
-	for (size_t i = 0; i < undecided.n; i++)
-		if (trespasses(a, undecided.item[i]))
-			set_standing(a->claims, undecided.item[i],
+				undecided[n++] = &c->claims.item[i];
+	for (size_t i = 0; i < n; i++)
+		make_valid(a, undecided[i]);
+	for (size_t i = 0; i < n; i++)
+		if (trespasses(a, undecided[i]))
+			set_standing(a->claims, undecided[i],
 			    STANDING_SUSPENDED);
-	free(undecided.item);
+	free(undecided);
 }
 
 static bool

@@ -468,6 +468,26 @@ START_TEST(an_upgrade_protects_a_port_that_only_a_check_names)
 }
 END_TEST
 
+START_TEST(the_owner_of_too_many_stored_sidecars_is_named)
+{
+	struct agent	*a = begin(NULL);
+	char		 json[200];
+
+	restore(a, UPSTREAM("web"), "secret");
+	mesh_claims_loaded(a);
+	ck_assert_ptr_null(mesh_claims_over_budget(a));
+	for (int port = 1000; port < 1100; port++) {
+		snprintf(json, sizeof(json), "{\"ID\":\"%d\",\"Name\":\"ads\","
+		    "\"Kind\":\"connect-proxy\",\"Port\":%d,\"Proxy\":"
+		    "{\"DestinationServiceName\":\"ads\"}}", port, port);
+		restore(a, json, "secret");
+	}
+	mesh_claims_decide(a);
+	ck_assert_str_eq(mesh_claims_over_budget(a), "ads");
+	end(a);
+}
+END_TEST
+
 START_TEST(a_deployment_does_not_hand_a_contested_port_over)
 {
 	struct strs	 record = { 0 };
@@ -834,8 +854,12 @@ START_TEST(the_largest_owner_gets_no_more_named_ports)
 	ck_assert_int_eq(offer_ports(a, "ads", 0, plain), 0);
 	ck_assert_int_eq(offer_ports(a, "ads", n, manager), 0);
 	ck_assert_int_eq(offer_ports(a, "web", 0, plain), 0);
+	ck_assert_ptr_null(mesh_claims_over_budget(a));
 	agent_deregister_service(a, "ads0", 0);
 	ck_assert_int_eq(offer_ports(a, "ads", n, plain), 0);
+	for (int i = n; i < 2 * n; i++)
+		ck_assert_int_eq(offer_ports(a, "ads", i, NULL), 0);
+	ck_assert_str_eq(mesh_claims_over_budget(a), "ads");
 	acl_drop(manager);
 	acl_drop(plain);
 	end(a);
@@ -856,6 +880,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_upgrade_keeps_a_public_port_from_a_local_service,
     a_stored_sidecar_that_a_file_replaces_reserves_nothing,
     an_upgrade_protects_a_port_that_only_a_check_names,
+    the_owner_of_too_many_stored_sidecars_is_named,
     a_deployment_does_not_hand_a_contested_port_over,
     a_service_returns_to_a_contested_port_without_winning_it,
     a_registered_port_does_not_open_the_application_of_a_sidecar,
