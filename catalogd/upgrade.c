@@ -23,7 +23,6 @@ unresolved_token(const char *secret, const struct acl **acl, void *arg)
 	return RIGHTS_ASKING;
 }
 
-/* The other conflicts have the same effect in every version. */
 static void
 report(const struct mesh_conflict *conflict, void *arg)
 {
@@ -31,13 +30,11 @@ report(const struct mesh_conflict *conflict, void *arg)
 	const struct mesh_party	*rival = &conflict->rival;
 	size_t			*count = arg;
 
-	if (conflict->privileged_listener || rival->owner == NULL ||
-	    ++*count > REPORTED_MAX)
-		return;
-	log_warnx("the %s %.200s of %.200s would lose %s, which the %s %.200s "
-	    "of %.200s also claims", loser->kind, loser->id, loser->owner,
-	    conflict->address, rival->kind, str_or(rival->id, ""),
-	    rival->owner);
+	if (++*count <= REPORTED_MAX)
+		log_warnx("the %s %.200s of %.200s conflicts at %s with the %s "
+		    "%.200s of %.200s", loser->kind, loser->id, loser->owner,
+		    conflict->address, rival->kind, str_or(rival->id, ""),
+		    rival->owner);
 }
 
 /*
@@ -77,10 +74,9 @@ on_start(struct child *child, void *arg)
 	if (agent_files_kept_claims(stored))
 		exit(PREPARE_UPGRADE_DONE);
 	load(c, stored);
-	mesh_claims_each_conflict(c->agent, report, &conflicts);
-	mesh_claims_each_guarded_check(c->agent, report, &conflicts);
+	mesh_claims_audit(c->agent, report, &conflicts);
 	if (conflicts > REPORTED_MAX)
-		log_warnx("%zu more registrations would lose a port",
+		log_warnx("%zu more registrations conflict",
 		    conflicts - REPORTED_MAX);
 	if ((largest = mesh_claims_over_budget(c->agent)) != NULL)
 		log_warnx("%.200s has more listeners or named ports than fit on "

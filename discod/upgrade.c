@@ -123,8 +123,8 @@ upgrade_prepare(struct parent *p)
 		    "already upgraded.");
 		return 0;
 	case PREPARE_UPGRADE_CONFLICT:
-		fputs("discod: the services and checks above would stop "
-		    "working at the restart.\n"
+		fputs("discod: the services and checks above can lose their "
+		    "ports at the restart.\n"
 		    "Give the wrong ones another port, or run \"discoctl "
 		    "services deregister -id=ID\".\n"
 		    "Then try again.  To let services share a port, see "

@@ -102,6 +102,8 @@ void mesh_claims_restrict(const struct agent *, const struct local_service *,
 /* Fills in what checkd must guard; the caller clears the list. */
 void mesh_claims_list(const struct agent *, struct mesh_ports *);
 
+/* ---- mesh_conflicts.c ---- */
+
 /* A service or check that cannot use an address. */
 struct mesh_conflict {
 	struct mesh_party {
@@ -111,15 +113,16 @@ struct mesh_conflict {
 	}		 loser, rival;
 	const char	*address;
 	bool		 mutual;	/* the rival cannot use it either */
-	bool		 privileged_listener;	/* of the loser */
 };
 typedef void mesh_claims_conflict_fn(const struct mesh_conflict *, void *arg);
 /* Reports the first conflict of each service and check that has one. */
 void mesh_claims_each_conflict(const struct agent *, mesh_claims_conflict_fn *,
     void *arg);
-/* Reports the checks that are aimed at a listener of another service. */
-void mesh_claims_each_guarded_check(const struct agent *,
-    mesh_claims_conflict_fn *, void *arg);
+/*
+ * The same for registrations from before these rules.  It reports those that
+ * lose an address to a rival, and those that the API would accept in no order.
+ */
+void mesh_claims_audit(struct agent *, mesh_claims_conflict_fn *, void *arg);
 
 /* ---- mesh_record.c ---- */
 

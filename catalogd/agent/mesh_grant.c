@@ -169,16 +169,15 @@ mesh_claims_version(const struct local_service *s)
 	return s->claimant != NULL ? s->claimant->version : 0;
 }
 
-static bool
-is_usable(const struct claim *claim)
+bool
+claim_is_usable(const struct claim *claim)
 {
 	return claim->standing == STANDING_VALID && !claim->waiting &&
 	    !claim->overruled;
 }
 
-/* Returns the rival that makes a claim unusable, or NULL. */
-static const struct claim *
-find_rival(const struct mesh_claims *all, const struct claim *claim)
+const struct claim *
+claim_find_obstacle(const struct mesh_claims *all, const struct claim *claim)
 {
 	const struct claim *other;
 
@@ -200,13 +199,13 @@ may_use(const struct agent *a, const struct claimant *c, const char *address,
 
 	if (!c->charged)
 		return false;
-	if (claim == NULL || is_usable(claim))
+	if (claim == NULL || claim_is_usable(claim))
 		return true;
 	xasprintf(VEC_ADD(problems), "cannot %s %s: %s",
 	    claim->waiting ? "listen on" : "connect to", address,
 	    claim_is_agents_own(a, claim) ? CLAIM_AGENTS_OWN :
 	    claim->standing != STANDING_VALID &&
-	    find_rival(a->claims, claim) == NULL ?
+	    claim_find_obstacle(a->claims, claim) == NULL ?
 	    "its token needs agent:write for that address" : ANOTHERS);
 	return false;
 }
@@ -314,88 +313,4 @@ mesh_claims_list(const struct agent *a, struct mesh_ports *list)
 	while (a->claims != NULL &&
 	    (claim = claim_next_port(a->claims, claim)) != NULL)
 		list_port(a, claim->at.port, list);
-}
-
-/* ---- conflicts ---- */
-
-static struct mesh_party
-party_of(const struct claim *claim)
-{
-	if (claim == NULL)
-		return (struct mesh_party){ 0 };
-	return (struct mesh_party){
-		.kind = claim->of->check != NULL ? "check" : "service",
-		.id = claimant_id(claim->of), .owner = claim->of->owner
-	};
-}
-
-static void
-report(const struct claim *claim, const struct claim *rival,
-    mesh_claims_conflict_fn *fn, void *arg)
-{
-	const struct mesh_conflict conflict = {
-		.loser = party_of(claim), .rival = party_of(rival),
-		.address = claim->address,
-		.mutual = rival != NULL && rival->standing != STANDING_VALID,
-		.privileged_listener = claim->of->privileged && claim->waiting
-	};
-
-	fn(&conflict, arg);
-}
-
-void
-mesh_claims_each_conflict(const struct agent *a, mesh_claims_conflict_fn *fn,
-    void *arg)
-{
-	const struct claimant	*c;
-	const struct claim	*claim, *rival;
-
-	if (a->claims == NULL)
-		return;
-	TAILQ_FOREACH(c, &a->claims->current, entry)
-		for (size_t i = 0; i < c->claims.n; i++) {
-			claim = &c->claims.item[i];
-			if (is_usable(claim))
-				continue;
-			rival = find_rival(a->claims, claim);
-			if (rival == NULL && !claim_is_agents_own(a, claim))
-				continue;
-			report(claim, rival, fn, arg);
-			break;
-		}
-}
-
-/* Returns the listener for whose sake checkd refuses a check, or NULL. */
-static const struct claim *
-find_guarded(const struct agent *a, const struct claim *claim)
-{
-	struct listen_target	 t;
-	struct claim		*other = NULL;
-
-	if (!is_usable(claim) || claim->named ||
-	    check_def_kind(&claim->of->check->def) == CHECK_UDP ||
-	    !listen_target_parse(&t, claim->address) || (!t.loopback &&
-	    strcmp(t.host, str_or(a->conf.advertise_addr, "")) != 0))
-		return NULL;
-	while ((other = claim_next_rival(a->claims, claim, CLAIM_LISTENER,
-	    other)) != NULL)
-		if (other->of->served ||
-		    (other->kind == CLAIM_UPSTREAM && !claim->of->privileged))
-			break;
-	return other;
-}
-
-void
-mesh_claims_each_guarded_check(const struct agent *a,
-    mesh_claims_conflict_fn *fn, void *arg)
-{
-	const struct claimant	*c;
-	const struct claim	*rival;
-
-	if (a->claims == NULL)
-		return;
-	TAILQ_FOREACH(c, &a->claims->current, entry)
-		if (c->check != NULL &&
-		    (rival = find_guarded(a, &c->claims.item[0])) != NULL)
-			report(&c->claims.item[0], rival, fn, arg);
 }

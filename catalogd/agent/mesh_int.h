@@ -7,6 +7,7 @@
  *	mesh_admit.c		what the API refuses
  *	mesh_verify.c		claims that no request has brought
  *	mesh_grant.c		what sidecars and checks may use
+ *	mesh_conflicts.c	the reports of conflicts
  *	mesh_record.c		the record for a restart
  */
 #ifndef CATALOGD_AGENT_MESH_INT_H
@@ -220,6 +221,12 @@ bool claim_is_acceptable(const struct agent *, const struct claim *,
 
 /* ---- mesh_verify.c ---- */
 
+/*
+ * Returns a rival of the kinds that has another token, or NULL.  A token that
+ * has registered both services may write both.
+ */
+const struct claim *claim_find_stranger(const struct mesh_claims *,
+    const struct claim *, unsigned kinds);
 /* Resolves tokens and validates the other claims again.  Sets verify_at. */
 void claims_verify(struct agent *, uint64_t now);
 /* Call this at the end of a start. */
@@ -229,6 +236,10 @@ void claims_suspend_trespassers(struct agent *);
 
 /* Grants the waiting claims that have become possible. */
 void claims_settle(struct agent *);
+bool claim_is_usable(const struct claim *);
+/* Returns the rival that makes a claim unusable, or NULL. */
+const struct claim *claim_find_obstacle(const struct mesh_claims *,
+    const struct claim *);
 
 /* ---- mesh_record.c ---- */
 

@@ -42,9 +42,8 @@ token_of(const struct claimant *c)
 	    "");
 }
 
-/* A token that has registered both services may write both. */
-static bool
-has_rival(const struct mesh_claims *all, const struct claim *claim,
+const struct claim *
+claim_find_stranger(const struct mesh_claims *all, const struct claim *claim,
     unsigned kinds)
 {
 	struct claim *other = NULL;
@@ -53,8 +52,15 @@ has_rival(const struct mesh_claims *all, const struct claim *claim,
 	    TRAIT_PAST | TRAIT_OTHER_KINDS(kinds), other)) != NULL)
 		if (other->of->life != CLAIMANT_CURRENT ||
 		    strcmp(token_of(other->of), token_of(claim->of)) != 0)
-			return true;
-	return false;
+			break;
+	return other;
+}
+
+static bool
+has_rival(const struct mesh_claims *all, const struct claim *claim,
+    unsigned kinds)
+{
+	return claim_find_stranger(all, claim, kinds) != NULL;
 }
 
 /*

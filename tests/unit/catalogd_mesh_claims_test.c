@@ -3,6 +3,7 @@
  */
 #include <time.h>
 
+#include "catalogd/agent/admission.h"
 #include "catalogd/agent/mesh_claims.h"
 #include "common/proxy/describe.h"
 #include "tests/unit/catalogd_agent_unit.h"
@@ -488,6 +489,47 @@ START_TEST(the_owner_of_too_many_stored_sidecars_is_named)
 }
 END_TEST
 
+/* Returns the number of conflicts between a file's service and a stored one. */
+static int
+audit(const char *in_file, const char *stored)
+{
+	struct agent		*a = begin(NULL);
+	struct service_def	 def;
+	struct agent_error	 err;
+	int			 n = 0;
+
+	found = RIGHTS_ASKING;
+	a->cat.serve_sidecars = true;
+	strs_add(&a->cat.listeners, "127.0.0.1:8500");
+	admission_restore_unknown(a);
+	from_json(&service_def_schema, in_file, &def);
+	ck_assert_int_eq(agent_file_service(a, &def, 0, &err), 0);
+	restore(a, stored, "secret");
+	mesh_claims_loaded(a);
+	mesh_claims_audit(a, count_any, &n);
+	schema_clear(&service_def_schema, &def);
+	end(a);
+	return n;
+}
+
+START_TEST(an_audit_finds_what_the_api_would_accept_in_no_order)
+{
+	ck_assert_int_eq(audit("{\"Name\":\"web\",\"Check\":{\"Interval\":"
+	    "\"1s\",\"HTTP\":\"http://127.0.0.1:8080/\"}}",
+	    "{\"Name\":\"ads\",\"Kind\":\"connect-proxy\",\"Port\":8080,"
+	    "\"Proxy\":{\"DestinationServiceName\":\"ads\",\"Config\":"
+	    "{\"external\":true},\"LocalServicePort\":8080}}"), 1);
+	/* A conflict with the agent does not hide the next one. */
+	ck_assert_int_eq(audit(APPLICATION, PROXY("ads", "\"Upstreams\":["
+	    "{\"DestinationName\":\"a\",\"LocalBindPort\":8500},"
+	    "{\"DestinationName\":\"b\",\"LocalBindPort\":8080}]")), 1);
+	/* The API accepts these if the upstream comes first. */
+	ck_assert_int_eq(audit("{\"Name\":\"db\",\"Address\":\"192.0.2.1\","
+	    "\"Port\":9191}", UPSTREAM("web")), 0);
+	ck_assert_int_eq(audit(APPLICATION, "{\"Name\":\"site\",\"Port\":8080}"), 0);
+}
+END_TEST
+
 START_TEST(a_deployment_does_not_hand_a_contested_port_over)
 {
 	struct strs	 record = { 0 };
@@ -881,6 +923,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_stored_sidecar_that_a_file_replaces_reserves_nothing,
     an_upgrade_protects_a_port_that_only_a_check_names,
     the_owner_of_too_many_stored_sidecars_is_named,
+    an_audit_finds_what_the_api_would_accept_in_no_order,
     a_deployment_does_not_hand_a_contested_port_over,
     a_service_returns_to_a_contested_port_without_winning_it,
     a_registered_port_does_not_open_the_application_of_a_sidecar,
