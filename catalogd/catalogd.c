@@ -629,7 +629,7 @@ load_agent(struct catalogd *c)
 		c->containers = containers_new(c);
 	agent_files_claims(c->files, c->agent);
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
-	catalogd_defs_load(c, c->files);
+	(void)catalogd_defs_load(c, c->files);
 	if (c->containers == NULL) {
 		agent_remember_end(c->agent);
 		admission_restore_end(c->agent);

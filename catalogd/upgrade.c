@@ -41,7 +41,7 @@ report(const struct mesh_conflict *conflict, void *arg)
  * The running agent owns the files, so this one gets none to write to.  It does
  * not read the record, which that agent has not kept up to date.
  */
-static void
+static bool
 load(struct catalogd *c, struct agent_files *stored)
 {
 	struct agent_ops ops = catalogd_agent_ops;
@@ -55,7 +55,7 @@ load(struct catalogd *c, struct agent_files *stored)
 	mesh_claims_enable(c->agent, capacity_listeners());
 	if (c->cat.containers)
 		agent_containers_expect(c->agent);
-	catalogd_defs_load(c, stored);
+	return catalogd_defs_load(c, stored);
 }
 
 static void
@@ -65,6 +65,7 @@ on_start(struct child *child, void *arg)
 	struct agent_files	*stored;
 	const char		*largest;
 	size_t			 conflicts = 0;
+	bool			 complete;
 
 	c->child = child;
 	c->ev = child_ev(child);
@@ -73,18 +74,20 @@ on_start(struct child *child, void *arg)
 		exit(1);
 	if (agent_files_kept_claims(stored))
 		exit(PREPARE_UPGRADE_DONE);
-	load(c, stored);
+	/* A sidecar that does not load could hide a conflict. */
+	complete = load(c, stored);
 	mesh_claims_audit(c->agent, report, &conflicts);
 	if (conflicts > REPORTED_MAX)
 		log_warnx("%zu more registrations conflict",
 		    conflicts - REPORTED_MAX);
 	if ((largest = mesh_claims_over_budget(c->agent)) != NULL)
-		log_warnx("%.200s has more listeners or named ports than fit on "
-		    "this node; see proxyd(8) for the limits", largest);
+		log_warnx("%.200s has more listeners or named ports than fit "
+		    "on this node; see proxyd(8) for the limits", largest);
 	agent_files_save_claims(stored, c->agent);
 	if (agent_files_flush(stored) != 0)
 		exit(1);
-	exit(conflicts > 0 || largest != NULL ? PREPARE_UPGRADE_CONFLICT : 0);
+	exit(complete && conflicts == 0 && largest == NULL ? 0 :
+	    PREPARE_UPGRADE_CONFLICT);
 }
 
 int

@@ -58,6 +58,16 @@ first_free_port(const struct agent *a, const bool *used, const char *owner)
 	return 0;
 }
 
+static void
+mark_services(struct agent *a, bool *used, bool from_api)
+{
+	struct local_service	*s;
+
+	RB_FOREACH(s, local_services, &a->services)
+		if (!s->deleted && (s->source == AGENT_REMOTE) == from_api)
+			mark_ports(a, used, s->svc.port, &s->svc.ports);
+}
+
 /* Returns a port of the range for the sidecar of that service, or 0. */
 static int64_t
 choose_port(struct agent *a, const struct service_def *sidecar,
@@ -76,17 +86,20 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 		return s->svc.port;
 	used = xcalloc(UINT16_MAX + 1, sizeof(*used));
 	mark_ports(a, used, service->port, &service->ports);
-	RB_FOREACH(s, local_services, &a->services)
-		if (!s->deleted)
-			mark_ports(a, used, s->svc.port, &s->svc.ports);
+	mark_services(a, used, false);
 	for (size_t i = 0; i < a->file_ports.n; i++) {
 		recorded = &a->file_ports.item[i];
-		if (!in_range(a, recorded->val))
-			continue;
-		if (!used[recorded->val] && strcmp(recorded->key, id) == 0)
+		if (in_range(a, recorded->val) && !used[recorded->val] &&
+		    strcmp(recorded->key, id) == 0)
 			port = recorded->val;
-		used[recorded->val] = true;
 	}
+	/* A token can register that port for another host. */
+	mark_services(a, used, true);
+	if (used[port] && !mesh_claims_keep_port(a, sidecar, port))
+		port = 0;
+	for (size_t i = 0; i < a->file_ports.n; i++)
+		if (in_range(a, a->file_ports.item[i].val))
+			used[a->file_ports.item[i].val] = true;
 	if (port == 0 && a->cat.acl.enabled)
 		port = first_free_port(a, used, service->name);
 	/* A privileged registration can take a reserved port. */

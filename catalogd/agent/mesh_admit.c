@@ -490,7 +490,7 @@ mesh_claims_admit_check(struct agent *a, const struct node_service *svc,
 }
 
 static void
-add_definition(const struct agent *a, struct claimant *c,
+add_definition(struct agent *a, struct claimant *c,
     const struct service_def *def)
 {
 	const struct check_def	**checks;
@@ -501,12 +501,13 @@ add_definition(const struct agent *a, struct claimant *c,
 	claimant_add_service(a, c, &svc);
 	for (size_t i = 0; i < n; i++)
 		claimant_add_check(a, c, checks[i], &svc);
+	add_kept_checks(a, c, &svc);
 	schema_clear(&node_service_schema, &svc);
 	free(checks);
 }
 
 int
-mesh_claims_admit_pair(const struct agent *a, const struct service_def *service,
+mesh_claims_admit_pair(struct agent *a, const struct service_def *service,
     const struct service_def *sidecar, struct agent_error *err)
 {
 	struct claimant	*c;
@@ -549,4 +550,14 @@ mesh_claims_admit_port(struct agent *a, const struct service_def *sidecar,
 	claimant_free(c);
 	schema_clear(&node_service_schema, &svc);
 	return !taken;
+}
+
+/* Without a record of the claims, the file's own record of its port decides. */
+bool
+mesh_claims_keep_port(struct agent *a, const struct service_def *sidecar,
+    int64_t port)
+{
+	return a->claims != NULL &&
+	    ((a->claims->loading && !a->claims->recalled) ||
+	    mesh_claims_admit_port(a, sidecar, port));
 }

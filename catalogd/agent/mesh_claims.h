@@ -80,10 +80,13 @@ int mesh_claims_admit(struct agent *, const struct node_service *,
 int mesh_claims_admit_check(struct agent *, const struct node_service *,
     const struct check_def *, const struct acl *, struct agent_error *);
 /* The same for the automatic ports that a service and its sidecar take. */
-int mesh_claims_admit_pair(const struct agent *, const struct service_def *,
+int mesh_claims_admit_pair(struct agent *, const struct service_def *,
     const struct service_def *sidecar, struct agent_error *);
 /* Returns false if the sidecar would take that port from another service. */
 bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
+    int64_t port);
+/* Returns true if a file's sidecar keeps its port against a registration. */
+bool mesh_claims_keep_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
 /* Returns an owner that has stored more than the API would accept, or NULL. */
 const char *mesh_claims_over_budget(const struct agent *);

@@ -526,7 +526,85 @@ START_TEST(an_audit_finds_what_the_api_would_accept_in_no_order)
 	/* The API accepts these if the upstream comes first. */
 	ck_assert_int_eq(audit("{\"Name\":\"db\",\"Address\":\"192.0.2.1\","
 	    "\"Port\":9191}", UPSTREAM("web")), 0);
-	ck_assert_int_eq(audit(APPLICATION, "{\"Name\":\"site\",\"Port\":8080}"), 0);
+	ck_assert_int_eq(audit(APPLICATION,
+	    "{\"Name\":\"site\",\"Port\":8080}"), 0);
+}
+END_TEST
+
+/* Returns the port of a file's sidecar after a start with a stored service. */
+static int64_t
+port_after_start(const struct strs *record, const char *stored)
+{
+	struct agent		*a = begin(record);
+	struct int_pair		*recorded = VEC_ADD(&a->file_ports);
+	struct service_def	 def;
+	struct agent_error	 err;
+	int64_t			 port;
+
+	a->ops.token = NULL;
+	a->cat.sidecar_min_port = 21000;
+	a->cat.sidecar_max_port = 21255;
+	*recorded = (struct int_pair){ xstrdup("web-sidecar-proxy"), 21000 };
+	from_json(&service_def_schema,
+	    "{\"Name\":\"web\",\"Connect\":{\"SidecarService\":{}}}", &def);
+	restore(a, stored, "secret");
+	ck_assert_int_eq(agent_file_sidecar(a, &def, 0, &err), 0);
+	port = agent_service_find(a, "web-sidecar-proxy")->svc.port;
+	schema_clear(&service_def_schema, &def);
+	end(a);
+	return port;
+}
+
+START_TEST(a_token_cannot_move_the_sidecar_of_a_file)
+{
+	const char	*elsewhere = "{\"Name\":\"ads\",\"Port\":21000,"
+			    "\"Address\":\"192.0.2.1\"}";
+	struct strs	 record = { 0 };
+
+	ck_assert_int_eq(port_after_start(NULL, elsewhere), 21000);
+	strs_add(&record, "current plain registered 192.0.2.1:21000 ads");
+	/* The sidecar had left the port, so it must not take it back. */
+	ck_assert_int_eq(port_after_start(&record, elsewhere), 21001);
+	strs_add(&record, "current privileged public 0.0.0.0:21000 web");
+	ck_assert_int_eq(port_after_start(&record, elsewhere), 21000);
+	strs_clear(&record);
+}
+END_TEST
+
+START_TEST(the_kept_checks_of_a_pair_count_together_in_the_range)
+{
+	struct agent		*a = begin(NULL);
+	struct service_def	 defs[2];
+	struct health_check	 chk;
+	struct check_def	 def;
+	struct agent_error	 err;
+	char			 json[100];
+
+	a->cat.sidecar_min_port = 21000;
+	a->cat.sidecar_max_port = 21015;
+	for (int i = 0; i < 16; i++) {
+		if (i < 2) {
+			snprintf(json, sizeof(json), "{\"ID\":\"%d\","
+			    "\"Name\":\"ads\"}", i);
+			restore(a, json, "secret");
+			from_json(&service_def_schema, json, &defs[i]);
+			str_set(&defs[i].address, "192.0.2.1");
+		}
+		snprintf(json, sizeof(json), "{\"CheckID\":\"%d\",\"Name\":"
+		    "\"c\",\"ServiceID\":\"%d\"}", i, i % 2);
+		from_json(&health_check_schema, json, &chk);
+		snprintf(json, sizeof(json), "{\"Interval\":\"1s\","
+		    "\"TCP\":\"192.0.2.1:%d\"}", 21000 + i);
+		from_json(&check_def_schema, json, &def);
+		ck_assert_int_eq(agent_restore_check(a, &chk, &def, "ads", 0, 0,
+		    &err), 0);
+	}
+	mesh_claims_loaded(a);
+	ck_assert_int_eq(mesh_claims_admit_pair(a, &defs[0], &defs[1], &err),
+	    -1);
+	schema_clear(&service_def_schema, &defs[0]);
+	schema_clear(&service_def_schema, &defs[1]);
+	end(a);
 }
 END_TEST
 
@@ -924,6 +1002,8 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_upgrade_protects_a_port_that_only_a_check_names,
     the_owner_of_too_many_stored_sidecars_is_named,
     an_audit_finds_what_the_api_would_accept_in_no_order,
+    a_token_cannot_move_the_sidecar_of_a_file,
+    the_kept_checks_of_a_pair_count_together_in_the_range,
     a_deployment_does_not_hand_a_contested_port_over,
     a_service_returns_to_a_contested_port_without_winning_it,
     a_registered_port_does_not_open_the_application_of_a_sidecar,
