@@ -611,17 +611,39 @@ agent_files_flush(struct agent_files *f)
 
 /* ---- loading ---- */
 
+/* Returns the time in the file "alive", or 0. */
+static int64_t
+read_alive(const struct agent_files *f, bool *kept_claims)
+{
+	char	*path, *text;
+	int64_t	 then;
+
+	xasprintf(&path, "%s/alive", f->dir);
+	text = file_read(path, 64, NULL);
+	then = strtoll(str_or(text, ""), NULL, 10);
+	if (kept_claims != NULL)
+		*kept_claims = strstr(str_or(text, ""), KEEPS_CLAIMS) != NULL;
+	free(text);
+	free(path);
+	return then;
+}
+
 void
 agent_files_admissions(struct agent_files *f, struct agent *a)
 {
-	char	*path, *alive, *keys;
+	char	*path, *alive, *keys = NULL;
 	size_t	 len;
+	bool	 kept;
 
 	if (f->dir == NULL)
 		return;
 	xasprintf(&path, "%s/" ADMITTED_FILE, f->dir);
 	xasprintf(&alive, "%s/alive", f->dir);
-	if ((keys = file_read(path, ADMITTED_MAX, &len)) != NULL)
+	if (read_alive(f, &kept) > 0 && !kept) {
+		/* An older version has not kept the file up to date. */
+		change(f, WRITER_REMOVE, xstrdup(path), NULL);
+		admission_restore_unknown(a);
+	} else if ((keys = file_read(path, ADMITTED_MAX, &len)) != NULL)
 		admission_restore(a, keys, len);
 	else if (errno != ENOENT)
 		log_warn("cannot read %s", path);
@@ -647,23 +669,6 @@ load_dir(struct agent_files *f, int which, struct text **v)
 	n = read_dir(path, PERSIST_NAME_LEN - 1, v);
 	free(path);
 	return n;
-}
-
-/* Returns the time in the file "alive", or 0. */
-static int64_t
-read_alive(const struct agent_files *f, bool *kept_claims)
-{
-	char	*path, *text;
-	int64_t	 then;
-
-	xasprintf(&path, "%s/alive", f->dir);
-	text = file_read(path, 64, NULL);
-	then = strtoll(str_or(text, ""), NULL, 10);
-	if (kept_claims != NULL)
-		*kept_claims = strstr(str_or(text, ""), KEEPS_CLAIMS) != NULL;
-	free(text);
-	free(path);
-	return then;
 }
 
 static bool

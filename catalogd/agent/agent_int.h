@@ -73,7 +73,7 @@ void agent_containers_free(struct agent *);
 
 /* As sidecar_def_expand(), with a port and checks, and err set on failure. */
 int agent_sidecar_def(struct agent *, const struct service_def *service,
-    struct service_def *sidecar, struct agent_error *err);
+    enum agent_source, struct service_def *sidecar, struct agent_error *err);
 /* Returns the service that came from a service's sidecar_service, or NULL. */
 struct local_service *agent_sidecar_of(struct agent *, const char *service_id);
 

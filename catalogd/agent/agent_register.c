@@ -682,7 +682,7 @@ agent_file_sidecar(struct agent *a, const struct service_def *d, uint64_t now,
 	struct local_service	*s;
 	int			 rc;
 
-	if ((rc = agent_sidecar_def(a, d, &sidecar, err)) != 1)
+	if ((rc = agent_sidecar_def(a, d, AGENT_FILE, &sidecar, err)) != 1)
 		return rc;
 	s = agent_service_find(a, sidecar.id);
 	if (s != NULL && s->source == AGENT_FILE && s->seen && !s->svc.sidecar)
@@ -910,7 +910,8 @@ agent_register_service(struct agent *a, const struct agent_register *r,
 	int			 rc = 0, found;
 
 	if (service_def_admit(a, &r->service, acl, err) == -1 ||
-	    (found = agent_sidecar_def(a, &r->service, &sidecar, err)) == -1)
+	    (found = agent_sidecar_def(a, &r->service, AGENT_REMOTE, &sidecar,
+	    err)) == -1)
 		return -1;
 	if (found == 1)
 		rc = service_def_admit(a, &sidecar, acl, err);

@@ -71,7 +71,7 @@ mark_services(struct agent *a, bool *used, bool from_api)
 /* Returns a port of the range for the sidecar of that service, or 0. */
 static int64_t
 choose_port(struct agent *a, const struct service_def *sidecar,
-    const struct service_def *service)
+    const struct service_def *service, enum agent_source source)
 {
 	const char		*id = sidecar->id;
 	struct local_service	*s = agent_service_find(a, id);
@@ -105,6 +105,9 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 	/* A privileged registration can take a reserved port. */
 	if (port == 0)
 		port = first_free_port(a, used, NULL);
+	/* Without a sidecar, the file would leave its upstreams' ports free. */
+	if (port == 0 && source == AGENT_FILE)
+		port = mesh_claims_hoarded_port(a);
 	free(used);
 	return port;
 }
@@ -187,7 +190,8 @@ add_default_checks(const struct agent *a, struct service_def *sidecar,
 
 int
 agent_sidecar_def(struct agent *a, const struct service_def *service,
-    struct service_def *sidecar, struct agent_error *err)
+    enum agent_source source, struct service_def *sidecar,
+    struct agent_error *err)
 {
 	char	 why[SIDECAR_FAULT_MAX];
 	int	 rc = sidecar_def_expand(service, sidecar, why);
@@ -206,7 +210,7 @@ agent_sidecar_def(struct agent *a, const struct service_def *service,
 		    LIMITS_NAME_MAX);
 	}
 	if (sidecar->port == 0 && str_empty(sidecar->socket_path) &&
-	    (sidecar->port = choose_port(a, sidecar, service)) == 0) {
+	    (sidecar->port = choose_port(a, sidecar, service, source)) == 0) {
 		schema_clear(&service_def_schema, sidecar);
 		return def_error(err, CALL_INVALID, "Bad request: Invalid "
 		    "SidecarService: no port is free from "

@@ -368,42 +368,6 @@ admit_ports(const struct request *r, const struct claimant *c)
 	    "or raise limits.quota_multiplier", c->owner, max);
 }
 
-/* A service's first automatic port is never refused while one is free. */
-static int
-admit_range(const struct agent *a, const struct claimant *c,
-    struct agent_error *err)
-{
-	int64_t			 min = a->cat.sidecar_min_port;
-	int64_t			 max = a->cat.sidecar_max_port;
-	const struct claim	*claim;
-	struct budget		*range;
-	uint64_t		 more = 0;
-	bool			 fits;
-
-	for (size_t i = 0; min > 0 && i < c->claims.n; i++) {
-		claim = &c->claims.item[i];
-		more += claim->at.port >= min && claim->at.port <= max &&
-		    !claimant_has_port(c, i, claim->at.port) &&
-		    claim_next(a->claims, claim->at.port, NULL) == NULL;
-	}
-	if (more == 0)
-		return 0;
-	range = owner_budget_new((uint64_t)(max - min + 1));
-	for (int64_t port = min; port <= max && port <= UINT16_MAX; port++)
-		if ((claim = claim_next(a->claims, (uint16_t)port,
-		    NULL)) != NULL)
-			budget_charge(range, claim->of->owner, 1);
-	fits = budget_used_by(range, c->owner) + more == 1 ||
-	    budget_admits(range, c->owner, more);
-	if (!fits)
-		condition_set_budget("sidecar_ports", range);
-	budget_free(range);
-	return fits ? 0 : def_error(err, CALL_INVALID, "%.200s would have too "
-	    "many of the ports from ports.sidecar_min_port to "
-	    "ports.sidecar_max_port; widen that range, or choose other ports",
-	    c->owner);
-}
-
 /* ---- requests ---- */
 
 /*
@@ -433,7 +397,7 @@ admit(const struct request *r, struct claimant *c)
 		if (!renews_contest(r->agent->claims, &c->claims.item[i]))
 			rc = admit_address(r, &c->claims.item[i]);
 	if (rc == 0)
-		rc = admit_range(r->agent, c, r->err);
+		rc = claims_admit_range(r->agent, c, r->err);
 	claimant_free(c);
 	return rc;
 }
@@ -518,46 +482,7 @@ mesh_claims_admit_pair(struct agent *a, const struct service_def *service,
 	c = claimant_new(str_or(service->name, ""));
 	add_definition(a, c, service);
 	add_definition(a, c, sidecar);
-	rc = admit_range(a, c, err);
+	rc = claims_admit_range(a, c, err);
 	claimant_free(c);
 	return rc;
-}
-
-bool
-mesh_claims_admit_port(struct agent *a, const struct service_def *sidecar,
-    int64_t port)
-{
-	struct node_service	 svc;
-	const struct claim	*claim;
-	struct claimant		*c;
-	bool			 taken = false;
-
-	if (a->claims == NULL)
-		return true;
-	if (!a->claims->loading)
-		claims_settle(a);
-	service_def_resolve(sidecar, &svc);
-	svc.port = port;
-	c = claimant_new(agent_owner_of(&svc));
-	c->privileged = true;	/* any equal claim of the owner counts */
-	claimant_add_service(a, c, &svc);
-	for (size_t i = 0; i < c->claims.n; i++) {
-		claim = &c->claims.item[i];
-		taken |= claim->at.port == port &&
-		    claim_find_same(a->claims, claim) == NULL &&
-		    claim_search(a->claims, claim, TRAIT_FORMER, NULL) != NULL;
-	}
-	claimant_free(c);
-	schema_clear(&node_service_schema, &svc);
-	return !taken;
-}
-
-/* Without a record of the claims, the file's own record of its port decides. */
-bool
-mesh_claims_keep_port(struct agent *a, const struct service_def *sidecar,
-    int64_t port)
-{
-	return a->claims != NULL &&
-	    ((a->claims->loading && !a->claims->recalled) ||
-	    mesh_claims_admit_port(a, sidecar, port));
 }

@@ -82,14 +82,22 @@ int mesh_claims_admit_check(struct agent *, const struct node_service *,
 /* The same for the automatic ports that a service and its sidecar take. */
 int mesh_claims_admit_pair(struct agent *, const struct service_def *,
     const struct service_def *sidecar, struct agent_error *);
+/* Returns an owner that has stored more than the API would accept, or NULL. */
+const char *mesh_claims_over_budget(const struct agent *);
+
+/* ---- mesh_range.c ---- */
+
 /* Returns false if the sidecar would take that port from another service. */
 bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
 /* Returns true if a file's sidecar keeps its port against a registration. */
 bool mesh_claims_keep_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
-/* Returns an owner that has stored more than the API would accept, or NULL. */
-const char *mesh_claims_over_budget(const struct agent *);
+/*
+ * Returns an automatic port of a service that has more than half of them
+ * without privilege, or 0.
+ */
+int64_t mesh_claims_hoarded_port(const struct agent *);
 
 /* ---- mesh_grant.c ---- */
 

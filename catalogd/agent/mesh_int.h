@@ -5,6 +5,7 @@
  *	mesh_table.c		the table and its searches
  *	mesh_claims.c		how claims begin and end
  *	mesh_admit.c		what the API refuses
+ *	mesh_range.c		the range of automatic ports
  *	mesh_verify.c		claims that no request has brought
  *	mesh_grant.c		what sidecars and checks may use
  *	mesh_conflicts.c	the reports of conflicts
@@ -218,6 +219,12 @@ void claims_charge(struct mesh_claims *, struct claimant *);
  */
 bool claim_is_acceptable(const struct agent *, const struct claim *,
     const struct acl *, const struct claimant *replaced);
+
+/* ---- mesh_range.c ---- */
+
+/* Returns 0 if the claims fit into the budget, or -1 with the reason. */
+int claims_admit_range(const struct agent *, const struct claimant *,
+    struct agent_error *);
 
 /* ---- mesh_verify.c ---- */
 

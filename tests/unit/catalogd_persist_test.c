@@ -258,7 +258,36 @@ START_TEST(a_record_of_claims_expires_while_an_older_version_runs)
 }
 END_TEST
 
+START_TEST(admissions_are_unknown_after_an_older_version_has_run)
+{
+	static const char *const alive[] = { "5\n", "5 claims\n", "" };
+	char			 dir[64];
+	struct ev		*ev = ev_new();
+	struct writer		*writer = writer_new(ev, 1u << 20);
+	struct agent_files	*f;
+	struct effects		 e;
+	struct agent		*a;
+
+	unit_dir_make(dir, sizeof(dir));
+	for (size_t i = 0; i < NELEM(alive); i++) {
+		put(dir, ".", "admitted", "");
+		put(dir, ".", "alive", alive[i]);
+		f = agent_files_open(dir, writer);
+		a = agent_make(&e);
+		agent_files_admissions(f, a);
+		ck_assert(a->admissions.unknown == (i == 0));
+		effects_clear(&e);
+		agent_free(a);
+		agent_files_free(f);
+	}
+	writer_free(writer);
+	ev_free(ev);
+	unit_dir_remove(dir);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_persist",
+    admissions_are_unknown_after_an_older_version_has_run,
     a_record_of_claims_can_have_any_size,
     a_record_of_claims_expires_while_an_older_version_runs,
     file_names_are_those_of_consul,

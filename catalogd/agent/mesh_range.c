@@ -1,0 +1,131 @@
+/*
+ * The range of the sidecars' automatic ports; see mesh_claims.h.
+ */
+#include <string.h>
+
+#include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/mesh_int.h"
+#include "common/model/owner.h"
+#include "common/privsep/condition.h"
+
+/* A service's first automatic port is never refused while one is free. */
+int
+claims_admit_range(const struct agent *a, const struct claimant *c,
+    struct agent_error *err)
+{
+	int64_t			 min = a->cat.sidecar_min_port;
+	int64_t			 max = a->cat.sidecar_max_port;
+	const struct claim	*claim;
+	struct budget		*range;
+	uint64_t		 more = 0;
+	bool			 fits;
+
+	for (size_t i = 0; min > 0 && i < c->claims.n; i++) {
+		claim = &c->claims.item[i];
+		more += claim->at.port >= min && claim->at.port <= max &&
+		    !claimant_has_port(c, i, claim->at.port) &&
+		    claim_next(a->claims, claim->at.port, NULL) == NULL;
+	}
+	if (more == 0)
+		return 0;
+	range = owner_budget_new((uint64_t)(max - min + 1));
+	for (int64_t port = min; port <= max && port <= UINT16_MAX; port++)
+		if ((claim = claim_next(a->claims, (uint16_t)port,
+		    NULL)) != NULL)
+			budget_charge(range, claim->of->owner, 1);
+	fits = budget_used_by(range, c->owner) + more == 1 ||
+	    budget_admits(range, c->owner, more);
+	if (!fits)
+		condition_set_budget("sidecar_ports", range);
+	budget_free(range);
+	return fits ? 0 : def_error(err, CALL_INVALID, "%.200s would have too "
+	    "many of the ports from ports.sidecar_min_port to "
+	    "ports.sidecar_max_port; widen that range, or choose other ports",
+	    c->owner);
+}
+
+bool
+mesh_claims_admit_port(struct agent *a, const struct service_def *sidecar,
+    int64_t port)
+{
+	struct node_service	 svc;
+	const struct claim	*claim;
+	struct claimant		*c;
+	bool			 taken = false;
+
+	if (a->claims == NULL)
+		return true;
+	if (!a->claims->loading)
+		claims_settle(a);
+	service_def_resolve(sidecar, &svc);
+	svc.port = port;
+	c = claimant_new(agent_owner_of(&svc));
+	c->privileged = true;	/* any equal claim of the owner counts */
+	claimant_add_service(a, c, &svc);
+	for (size_t i = 0; i < c->claims.n; i++) {
+		claim = &c->claims.item[i];
+		taken |= claim->at.port == port &&
+		    claim_find_same(a->claims, claim) == NULL &&
+		    claim_search(a->claims, claim, TRAIT_FORMER, NULL) != NULL;
+	}
+	claimant_free(c);
+	schema_clear(&node_service_schema, &svc);
+	return !taken;
+}
+
+/* Without a record of the claims, the file's own record of its port decides. */
+bool
+mesh_claims_keep_port(struct agent *a, const struct service_def *sidecar,
+    int64_t port)
+{
+	return a->claims != NULL &&
+	    ((a->claims->loading && !a->claims->recalled) ||
+	    mesh_claims_admit_port(a, sidecar, port));
+}
+
+static bool
+is_same_owner(const struct budget *budget, const char *a, const char *b)
+{
+	return strcmp(a, b) == 0 || budget_counts_as(budget, a, b) ||
+	    budget_counts_as(budget, b, a);
+}
+
+/* Returns the owner of all claims on the port, unless one is privileged. */
+static const char *
+sole_owner(const struct agent *a, const struct budget *range, uint16_t port)
+{
+	struct claim	*claim = NULL;
+	const char	*owner = NULL;
+
+	while ((claim = claim_next(a->claims, port, claim)) != NULL) {
+		if (owner == NULL)
+			owner = claim->of->owner;
+		if (claim->of->privileged ||
+		    !is_same_owner(range, claim->of->owner, owner))
+			return NULL;
+	}
+	return owner;
+}
+
+int64_t
+mesh_claims_hoarded_port(const struct agent *a)
+{
+	const int64_t	 min = a->cat.sidecar_min_port;
+	const int64_t	 max = a->cat.sidecar_max_port;
+	struct budget	*range;
+	const char	*owner;
+	int64_t		 port = min;
+
+	if (a->claims == NULL || min <= 0 || max < min || max > UINT16_MAX)
+		return 0;
+	range = owner_budget_new((uint64_t)(max - min + 1));
+	for (; port <= max; port++) {
+		if ((owner = sole_owner(a, range, (uint16_t)port)) == NULL)
+			continue;
+		budget_charge(range, owner, 1);
+		if (budget_used_by(range, owner) > budget_limit(range) / 2)
+			break;
+	}
+	budget_free(range);
+	return port <= max ? port : 0;
+}
