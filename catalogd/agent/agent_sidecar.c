@@ -76,7 +76,7 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 	const char		*id = sidecar->id;
 	struct local_service	*s = agent_service_find(a, id);
 	const struct int_pair	*recorded;
-	bool			*used;
+	bool			*of_files, *used;
 	int64_t			 port = 0;
 
 	/* A token can have registered this ID with the port of another service. */
@@ -84,30 +84,36 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 	    in_range(a, s->svc.port) && (s->source != AGENT_REMOTE ||
 	    mesh_claims_admit_port(a, sidecar, s->svc.port)))
 		return s->svc.port;
-	used = xcalloc(UINT16_MAX + 1, sizeof(*used));
-	mark_ports(a, used, service->port, &service->ports);
-	mark_services(a, used, false);
+	of_files = xcalloc(UINT16_MAX + 1, sizeof(*of_files));
+	mark_ports(a, of_files, service->port, &service->ports);
+	mark_services(a, of_files, false);
 	for (size_t i = 0; i < a->file_ports.n; i++) {
 		recorded = &a->file_ports.item[i];
-		if (in_range(a, recorded->val) && !used[recorded->val] &&
+		if (in_range(a, recorded->val) && !of_files[recorded->val] &&
 		    strcmp(recorded->key, id) == 0)
 			port = recorded->val;
 	}
-	/* A token can register that port for another host. */
-	mark_services(a, used, true);
-	if (used[port] && !mesh_claims_keep_port(a, sidecar, port))
-		port = 0;
 	for (size_t i = 0; i < a->file_ports.n; i++)
 		if (in_range(a, a->file_ports.item[i].val))
-			used[a->file_ports.item[i].val] = true;
+			of_files[a->file_ports.item[i].val] = true;
+	used = xcalloc(UINT16_MAX + 1, sizeof(*used));
+	mark_services(a, used, true);
+	/* A token can register that port for another host. */
+	if (used[port] && !mesh_claims_keep_port(a, sidecar, port))
+		port = 0;
+	for (int64_t p = a->cat.sidecar_min_port; in_range(a, p); p++)
+		used[p] |= of_files[p];
 	if (port == 0 && a->cat.acl.enabled)
 		port = first_free_port(a, used, service->name);
+	/* Without its sidecar, a service would lose its upstreams' ports. */
+	if (port == 0)
+		port = mesh_claims_reserved_port(a, service->name, of_files);
 	/* A privileged registration can take a reserved port. */
 	if (port == 0)
 		port = first_free_port(a, used, NULL);
-	/* Without a sidecar, the file would leave its upstreams' ports free. */
 	if (port == 0 && source == AGENT_FILE)
-		port = mesh_claims_hoarded_port(a);
+		port = mesh_claims_hoarded_port(a, of_files);
+	free(of_files);
 	free(used);
 	return port;
 }

@@ -94,10 +94,13 @@ bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
 bool mesh_claims_keep_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
 /*
- * Returns an automatic port of a service that has more than half of them
- * without privilege, or 0.
+ * These find a port in a full range, or return 0.  excluded has an element for
+ * each port.  The first returns a public port that is reserved for the owner,
+ * and the second one of a service that has most of the range without privilege.
  */
-int64_t mesh_claims_hoarded_port(const struct agent *);
+int64_t mesh_claims_reserved_port(const struct agent *, const char *owner,
+    const bool *excluded);
+int64_t mesh_claims_hoarded_port(const struct agent *, const bool *excluded);
 
 /* ---- mesh_grant.c ---- */
 

@@ -1,6 +1,7 @@
 /*
  * The range of the sidecars' automatic ports; see mesh_claims.h.
  */
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
@@ -90,42 +91,73 @@ is_same_owner(const struct budget *budget, const char *a, const char *b)
 	    budget_counts_as(budget, b, a);
 }
 
-/* Returns the owner of all claims on the port, unless one is privileged. */
-static const char *
-sole_owner(const struct agent *a, const struct budget *range, uint16_t port)
+/*
+ * Fills in the owner of each port, or "" if it has several or a privileged one.
+ * Rejected claims count too, because their registrations occupy the range.
+ */
+static void
+find_sole_owners(const struct agent *a, const struct budget *range,
+    const char **owners)
 {
-	struct claim	*claim = NULL;
-	const char	*owner = NULL;
+	const struct claimant	*c;
+	const char		**owner;
 
-	while ((claim = claim_next(a->claims, port, claim)) != NULL) {
-		if (owner == NULL)
-			owner = claim->of->owner;
-		if (claim->of->privileged ||
-		    !is_same_owner(range, claim->of->owner, owner))
-			return NULL;
-	}
-	return owner;
+	TAILQ_FOREACH(c, &a->claims->current, entry)
+		for (size_t i = 0; i < c->claims.n; i++) {
+			owner = &owners[c->claims.item[i].at.port];
+			if (c->privileged || (*owner != NULL &&
+			    !is_same_owner(range, c->owner, *owner)))
+				*owner = "";
+			else
+				*owner = c->owner;
+		}
 }
 
 int64_t
-mesh_claims_hoarded_port(const struct agent *a)
+mesh_claims_hoarded_port(const struct agent *a, const bool *excluded)
 {
 	const int64_t	 min = a->cat.sidecar_min_port;
 	const int64_t	 max = a->cat.sidecar_max_port;
 	struct budget	*range;
-	const char	*owner;
+	const char	**owners;
 	int64_t		 port = min;
 
 	if (a->claims == NULL || min <= 0 || max < min || max > UINT16_MAX)
 		return 0;
 	range = owner_budget_new((uint64_t)(max - min + 1));
+	owners = xcalloc(UINT16_MAX + 1, sizeof(*owners));
+	find_sole_owners(a, range, owners);
 	for (; port <= max; port++) {
-		if ((owner = sole_owner(a, range, (uint16_t)port)) == NULL)
+		if (str_empty(owners[port]) || excluded[port])
 			continue;
-		budget_charge(range, owner, 1);
-		if (budget_used_by(range, owner) > budget_limit(range) / 2)
+		budget_charge(range, owners[port], 1);
+		if (budget_used_by(range, owners[port]) >
+		    budget_limit(range) / 2)
 			break;
 	}
+	free(owners);
 	budget_free(range);
 	return port <= max ? port : 0;
+}
+
+int64_t
+mesh_claims_reserved_port(const struct agent *a, const char *owner,
+    const bool *excluded)
+{
+	const struct claimant	*c;
+	const struct claim	*claim;
+
+	if (a->claims == NULL)
+		return 0;
+	TAILQ_FOREACH(c, &a->claims->ended, entry) {
+		claim = &c->claims.item[0];
+		if (c->life == CLAIMANT_RESERVED &&
+		    claim->kind == CLAIM_PUBLIC &&
+		    claim->standing == STANDING_VALID &&
+		    strcmp(c->owner, owner) == 0 && !excluded[claim->at.port] &&
+		    claim->at.port >= a->cat.sidecar_min_port &&
+		    claim->at.port <= a->cat.sidecar_max_port)
+			return claim->at.port;
+	}
+	return 0;
 }

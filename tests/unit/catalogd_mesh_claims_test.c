@@ -612,7 +612,8 @@ END_TEST
 static int64_t
 port_in_full_range(const char *const owners[4])
 {
-	struct agent		*a = begin(NULL);
+	const struct strs	 record = { 0 };
+	struct agent		*a = begin(&record);
 	struct local_service	*s;
 	struct service_def	 def;
 	struct agent_error	 err;
@@ -627,7 +628,6 @@ port_in_full_range(const char *const owners[4])
 		    "\"Port\":%d}", i, owners[i], 21000 + i);
 		restore(a, json, "secret");
 	}
-	mesh_claims_loaded(a);
 	from_json(&service_def_schema,
 	    "{\"Name\":\"web\",\"Connect\":{\"SidecarService\":{}}}", &def);
 	(void)agent_file_sidecar(a, &def, 0, &err);
@@ -644,6 +644,39 @@ START_TEST(a_file_takes_a_port_from_a_service_that_has_most_of_the_range)
 	    "ads", "ads-sidecar-proxy", "ads", "api" }), 21002);
 	ck_assert_int_eq(port_in_full_range((const char *const []){
 	    "ads", "ads", "api", "api" }), 0);
+}
+END_TEST
+
+START_TEST(a_sidecar_returns_to_its_port_in_a_full_range)
+{
+	const struct acl	*web;
+	struct acl_part		 part = { .name = "web" };
+	char			*why = NULL;
+	struct agent		*a = begin(NULL);
+	struct agent_register	 r = { 0 };
+	struct agent_error	 err;
+
+	part.rules = acl_rules_parse("service_prefix \"web\" "
+	    "{ policy = \"write\" }", ACL_SYNTAX_CURRENT, &why);
+	web = acl_new("web", &part, 1, ACL_DEFAULT_DENY);
+	found = RIGHTS_REFUSED;
+	a->cat.sidecar_min_port = a->cat.sidecar_max_port = 21000;
+	restore(a, UPSTREAM("web"), "secret");
+	restore(a, "{\"Name\":\"ads\",\"Port\":21000,"
+	    "\"Address\":\"192.0.2.1\"}", "secret");
+	mesh_claims_loaded(a);
+	agent_deregister_service(a, "web", 0);
+	from_json(&service_def_schema,
+	    "{\"Name\":\"web\",\"Connect\":{\"SidecarService\":{}}}",
+	    &r.service);
+	ck_assert_msg(agent_register_service(a, &r, web, 0, &err) == 0, "%s",
+	    err.text);
+	ck_assert_int_eq(agent_service_find(a, "web-sidecar-proxy")->svc.port,
+	    21000);
+	schema_clear(&service_def_schema, &r.service);
+	acl_rules_drop(part.rules);
+	acl_drop(web);
+	end(a);
 }
 END_TEST
 
@@ -1044,6 +1077,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_token_cannot_move_the_sidecar_of_a_file,
     the_kept_checks_of_a_pair_count_together_in_the_range,
     a_file_takes_a_port_from_a_service_that_has_most_of_the_range,
+    a_sidecar_returns_to_its_port_in_a_full_range,
     a_deployment_does_not_hand_a_contested_port_over,
     a_service_returns_to_a_contested_port_without_winning_it,
     a_registered_port_does_not_open_the_application_of_a_sidecar,
