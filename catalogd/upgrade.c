@@ -38,8 +38,8 @@ report(const struct mesh_conflict *conflict, void *arg)
 }
 
 /*
- * The running agent owns the files, so this one gets none to write to.  It does
- * not read the record, which that agent has not kept up to date.
+ * Loads an agent that cannot change the running agent's registrations.  It does
+ * not read the record of the claims, which the older version does not update.
  */
 static bool
 load(struct catalogd *c, struct agent_files *stored)

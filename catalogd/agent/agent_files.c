@@ -808,8 +808,8 @@ load_ports(struct agent_files *f, struct agent *a)
 }
 
 /*
- * An older version lets a service register a port that the record gives to
- * another.  The longer it has run since, the more likely that service is right.
+ * Returns true if an older version has run for PREPARED_S since the record was
+ * written.  It may have let another service use a port of the record.
  */
 static bool
 is_outdated(const struct agent_files *f, const char *path)

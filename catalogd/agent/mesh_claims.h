@@ -94,9 +94,10 @@ bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
 bool mesh_claims_keep_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
 /*
- * These find a port in a full range, or return 0.  excluded has an element for
- * each port.  The first returns a public port that is reserved for the owner,
- * and the second one of a service that has most of the range without privilege.
+ * These choose a port when the range is full, or return 0.  excluded has an
+ * element for each port.  The first returns a public port that is reserved for
+ * the owner.  The second returns a port of an unprivileged service that has
+ * more than half of the range.
  */
 int64_t mesh_claims_reserved_port(const struct agent *, const char *owner,
     const bool *excluded);
@@ -133,8 +134,9 @@ typedef void mesh_claims_conflict_fn(const struct mesh_conflict *, void *arg);
 void mesh_claims_each_conflict(const struct agent *, mesh_claims_conflict_fn *,
     void *arg);
 /*
- * The same for registrations from before these rules.  It reports those that
- * lose an address to a rival, and those that the API would accept in no order.
+ * Reports the conflicts among registrations that an older version has stored:
+ * those that lose an address to a rival, and those that the API would refuse
+ * in whichever order they came.
  */
 void mesh_claims_audit(struct agent *, mesh_claims_conflict_fn *, void *arg);
 

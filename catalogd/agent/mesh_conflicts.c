@@ -105,8 +105,9 @@ could_be_last(const struct agent *a, const struct claim *claim,
 }
 
 /*
- * Takes claims out of the table until only those remain that the API would
- * accept in no order.  The ACL makes it refuse them only for a rival.
+ * Removes each claim that the API would accept as the last one, until there is
+ * none.  What remains conflicts in any order.  The ACL has agent:write, so that
+ * a missing permission does not count as a conflict.
  */
 static void
 remove_acceptable(struct agent *a, const struct audited *all, size_t n)

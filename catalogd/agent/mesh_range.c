@@ -85,10 +85,11 @@ mesh_claims_keep_port(struct agent *a, const struct service_def *sidecar,
 }
 
 static bool
-is_same_owner(const struct budget *budget, const char *a, const char *b)
+is_same_owner(const char *a, const char *b)
 {
-	return strcmp(a, b) == 0 || budget_counts_as(budget, a, b) ||
-	    budget_counts_as(budget, b, a);
+	struct owner_name x, y;
+
+	return strcmp(owner_of_service(&x, a), owner_of_service(&y, b)) == 0;
 }
 
 /*
@@ -96,8 +97,7 @@ is_same_owner(const struct budget *budget, const char *a, const char *b)
  * Rejected claims count too, because their registrations occupy the range.
  */
 static void
-find_sole_owners(const struct agent *a, const struct budget *range,
-    const char **owners)
+find_sole_owners(const struct agent *a, const char **owners)
 {
 	const struct claimant	*c;
 	const char		**owner;
@@ -106,7 +106,7 @@ find_sole_owners(const struct agent *a, const struct budget *range,
 		for (size_t i = 0; i < c->claims.n; i++) {
 			owner = &owners[c->claims.item[i].at.port];
 			if (c->privileged || (*owner != NULL &&
-			    !is_same_owner(range, c->owner, *owner)))
+			    !is_same_owner(c->owner, *owner)))
 				*owner = "";
 			else
 				*owner = c->owner;
@@ -126,7 +126,7 @@ mesh_claims_hoarded_port(const struct agent *a, const bool *excluded)
 		return 0;
 	range = owner_budget_new((uint64_t)(max - min + 1));
 	owners = xcalloc(UINT16_MAX + 1, sizeof(*owners));
-	find_sole_owners(a, range, owners);
+	find_sole_owners(a, owners);
 	for (; port <= max; port++) {
 		if (str_empty(owners[port]) || excluded[port])
 			continue;

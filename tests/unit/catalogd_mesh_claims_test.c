@@ -489,9 +489,9 @@ START_TEST(the_owner_of_too_many_stored_sidecars_is_named)
 }
 END_TEST
 
-/* Returns the number of conflicts between a file's service and a stored one. */
+/* Returns the number of conflicts between a file and the stored services. */
 static int
-audit(const char *in_file, const char *stored)
+audit(const char *in_file, const char *stored, const char *also_stored)
 {
 	struct agent		*a = begin(NULL);
 	struct service_def	 def;
@@ -505,6 +505,8 @@ audit(const char *in_file, const char *stored)
 	from_json(&service_def_schema, in_file, &def);
 	ck_assert_int_eq(agent_file_service(a, &def, 0, &err), 0);
 	restore(a, stored, "secret");
+	if (also_stored != NULL)
+		restore(a, also_stored, "secret");
 	mesh_claims_loaded(a);
 	mesh_claims_audit(a, count_any, &n);
 	schema_clear(&service_def_schema, &def);
@@ -516,18 +518,16 @@ START_TEST(an_audit_finds_what_the_api_would_accept_in_no_order)
 {
 	ck_assert_int_eq(audit("{\"Name\":\"web\",\"Check\":{\"Interval\":"
 	    "\"1s\",\"HTTP\":\"http://127.0.0.1:8080/\"}}",
-	    "{\"Name\":\"ads\",\"Kind\":\"connect-proxy\",\"Port\":8080,"
-	    "\"Proxy\":{\"DestinationServiceName\":\"ads\",\"Config\":"
-	    "{\"external\":true},\"LocalServicePort\":8080}}"), 1);
+	    FRONT("ads"), "{\"ID\":\"a\",\"Name\":\"ads\",\"Port\":8080}"), 1);
 	/* A conflict with the agent does not hide the next one. */
 	ck_assert_int_eq(audit(APPLICATION, PROXY("ads", "\"Upstreams\":["
 	    "{\"DestinationName\":\"a\",\"LocalBindPort\":8500},"
-	    "{\"DestinationName\":\"b\",\"LocalBindPort\":8080}]")), 1);
+	    "{\"DestinationName\":\"b\",\"LocalBindPort\":8080}]"), NULL), 1);
 	/* The API accepts these if the upstream comes first. */
 	ck_assert_int_eq(audit("{\"Name\":\"db\",\"Address\":\"192.0.2.1\","
-	    "\"Port\":9191}", UPSTREAM("web")), 0);
+	    "\"Port\":9191}", UPSTREAM("web"), NULL), 0);
 	ck_assert_int_eq(audit(APPLICATION,
-	    "{\"Name\":\"site\",\"Port\":8080}"), 0);
+	    "{\"Name\":\"site\",\"Port\":8080}", NULL), 0);
 }
 END_TEST
 
