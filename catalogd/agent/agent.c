@@ -147,6 +147,7 @@ service_free(struct agent *a, struct local_service *s)
 {
 	schema_clear(&node_service_schema, &s->svc);
 	agent_defaults_free(a, s);
+	agent_portless_free(s);
 	free(s->untold.why);
 	free(s->token);
 	free(s->by);

@@ -97,6 +97,8 @@ struct local_service {
 	struct node_service	 svc;
 	struct local_defaults	*defaults;	/* NULL: none are merged */
 	struct claimant		*claimant;	/* see mesh_claims.h */
+	/* The sidecar_service of its file, if no port was free for that. */
+	struct node_service	*portless;
 	bool			 defaults_wanted;	/* it has a query */
 	char			*token;
 	enum agent_source	 source;

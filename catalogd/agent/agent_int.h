@@ -71,9 +71,13 @@ void agent_containers_free(struct agent *);
 
 /* ---- agent_sidecar.c ---- */
 
-/* As sidecar_def_expand(), with a port and checks, and err set on failure. */
+/*
+ * As sidecar_def_expand(), with a port and checks, and err set on failure.  For
+ * a file, it also updates the service's member portless.
+ */
 int agent_sidecar_def(struct agent *, const struct service_def *service,
     enum agent_source, struct service_def *sidecar, struct agent_error *err);
+void agent_portless_free(struct local_service *);
 /* Returns the service that came from a service's sidecar_service, or NULL. */
 struct local_service *agent_sidecar_of(struct agent *, const char *service_id);
 

@@ -4,6 +4,10 @@
  * A sidecar keeps its port for as long as it is registered.  One from the API
  * is stored like any service.  One from a file is not, so its port is recorded
  * in agent->file_ports, which agent_files.c stores.
+ *
+ * If no port is free, the API refuses the whole registration.  A file's service
+ * is registered without its sidecar, and claims that sidecar's other addresses.
+ * Otherwise another service could listen where the application connects.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -20,21 +24,14 @@
 
 /* ---- ports ---- */
 
-static bool
-in_range(const struct agent *a, int64_t port)
-{
-	return a->cat.sidecar_min_port > 0 && port >= a->cat.sidecar_min_port &&
-	    port <= a->cat.sidecar_max_port && port <= UINT16_MAX;
-}
-
 static void
 mark_ports(const struct agent *a, bool *used, int64_t port,
     const struct service_port_vec *named)
 {
-	if (in_range(a, port))
+	if (mesh_range_has(a, port))
 		used[port] = true;
 	for (size_t i = 0; i < named->n; i++)
-		if (in_range(a, named->item[i].port))
+		if (mesh_range_has(a, named->item[i].port))
 			used[named->item[i].port] = true;
 }
 
@@ -51,10 +48,9 @@ listens_on(const struct service_def *service, int64_t port)
 static int64_t
 first_free_port(const struct agent *a, const bool *used, const char *owner)
 {
-	for (int64_t port = a->cat.sidecar_min_port; in_range(a, port); port++)
-		if (!used[port] &&
-		    !mesh_claims_use_port(a, (uint16_t)port, owner))
-			return port;
+	for (int64_t p = a->cat.sidecar_min_port; mesh_range_has(a, p); p++)
+		if (!used[p] && !mesh_claims_use_port(a, (uint16_t)p, owner))
+			return p;
 	return 0;
 }
 
@@ -71,7 +67,7 @@ mark_services(struct agent *a, bool *used, bool from_api)
 /* Returns a port of the range for the sidecar of that service, or 0. */
 static int64_t
 choose_port(struct agent *a, const struct service_def *sidecar,
-    const struct service_def *service, enum agent_source source)
+    const struct service_def *service)
 {
 	const char		*id = sidecar->id;
 	struct local_service	*s = agent_service_find(a, id);
@@ -81,7 +77,7 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 
 	/* A token can have registered this ID with the port of another service. */
 	if (s != NULL && !listens_on(service, s->svc.port) &&
-	    in_range(a, s->svc.port) && (s->source != AGENT_REMOTE ||
+	    mesh_range_has(a, s->svc.port) && (s->source != AGENT_REMOTE ||
 	    mesh_claims_admit_port(a, sidecar, s->svc.port)))
 		return s->svc.port;
 	of_files = xcalloc(UINT16_MAX + 1, sizeof(*of_files));
@@ -89,30 +85,29 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 	mark_services(a, of_files, false);
 	for (size_t i = 0; i < a->file_ports.n; i++) {
 		recorded = &a->file_ports.item[i];
-		if (in_range(a, recorded->val) && !of_files[recorded->val] &&
-		    strcmp(recorded->key, id) == 0)
+		if (mesh_range_has(a, recorded->val) &&
+		    !of_files[recorded->val] && strcmp(recorded->key, id) == 0)
 			port = recorded->val;
 	}
 	for (size_t i = 0; i < a->file_ports.n; i++)
-		if (in_range(a, a->file_ports.item[i].val))
+		if (mesh_range_has(a, a->file_ports.item[i].val))
 			of_files[a->file_ports.item[i].val] = true;
 	used = xcalloc(UINT16_MAX + 1, sizeof(*used));
 	mark_services(a, used, true);
 	/* A token can register that port for another host. */
 	if (used[port] && !mesh_claims_keep_port(a, sidecar, port))
 		port = 0;
-	for (int64_t p = a->cat.sidecar_min_port; in_range(a, p); p++)
+	/* Any other port could be refused, because the reserved one counts. */
+	if (port == 0)
+		port = mesh_claims_reserved_port(a, sidecar, service->name,
+		    of_files);
+	for (int64_t p = a->cat.sidecar_min_port; mesh_range_has(a, p); p++)
 		used[p] |= of_files[p];
 	if (port == 0 && a->cat.acl.enabled)
 		port = first_free_port(a, used, service->name);
-	/* Without its sidecar, a service would lose its upstreams' ports. */
-	if (port == 0)
-		port = mesh_claims_reserved_port(a, service->name, of_files);
 	/* A privileged registration can take a reserved port. */
 	if (port == 0)
 		port = first_free_port(a, used, NULL);
-	if (port == 0 && source == AGENT_FILE)
-		port = mesh_claims_hoarded_port(a, of_files);
 	free(of_files);
 	free(used);
 	return port;
@@ -140,6 +135,33 @@ agent_record_ports(struct agent *a)
 	value_clear(K_INTMAP, NULL, &a->file_ports);
 	a->file_ports = ports;
 	return changed;
+}
+
+void
+agent_portless_free(struct local_service *s)
+{
+	if (s->portless != NULL)
+		schema_clear(&node_service_schema, s->portless);
+	free(s->portless);
+	s->portless = NULL;
+}
+
+/* sidecar is NULL if the file's service has none that lacks a port. */
+static void
+set_portless(struct agent *a, const struct service_def *service,
+    const struct service_def *sidecar)
+{
+	struct local_service	*s;
+
+	s = agent_service_find(a, str_or(service->id, service->name));
+	if (s == NULL || (s->portless == NULL && sidecar == NULL))
+		return;
+	agent_portless_free(s);
+	if (sidecar != NULL) {
+		s->portless = xcalloc(1, sizeof(*s->portless));
+		service_def_resolve(sidecar, s->portless);
+	}
+	mesh_claims_update(a, s);
 }
 
 /* ---- checks ---- */
@@ -202,6 +224,8 @@ agent_sidecar_def(struct agent *a, const struct service_def *service,
 	char	 why[SIDECAR_FAULT_MAX];
 	int	 rc = sidecar_def_expand(service, sidecar, why);
 
+	if (source == AGENT_FILE)
+		set_portless(a, service, NULL);
 	if (rc == -1)
 		return def_error(err, CALL_INVALID,
 		    "1 error occurred:\n\t* %s\n\n", why);
@@ -216,7 +240,10 @@ agent_sidecar_def(struct agent *a, const struct service_def *service,
 		    LIMITS_NAME_MAX);
 	}
 	if (sidecar->port == 0 && str_empty(sidecar->socket_path) &&
-	    (sidecar->port = choose_port(a, sidecar, service, source)) == 0) {
+	    (sidecar->port = choose_port(a, sidecar, service)) == 0) {
+		if (source == AGENT_FILE)
+			set_portless(a, service, sidecar);
+		mesh_claims_report_range(a);
 		schema_clear(&service_def_schema, sidecar);
 		return def_error(err, CALL_INVALID, "Bad request: Invalid "
 		    "SidecarService: no port is free from "

@@ -146,28 +146,63 @@ shares_network(const struct agent *a, const struct sidecar *settings)
 	    is_this_host(a, t.host);
 }
 
-/* With ACLs, turning proxyd on adds no claims on the node's own network. */
+/*
+ * Fills in the settings, and returns true if their addresses are claimed.  With
+ * ACLs, turning proxyd on adds no claims on the node's own network.
+ */
+static bool
+describe_sidecar(const struct agent *a, const struct node_service *svc,
+    struct sidecar *settings)
+{
+	struct strs problems = { 0 };
+
+	sidecar_describe(svc, sidecar_any_address(a->conf.advertise_addr),
+	    settings, &problems);
+	strs_clear(&problems);
+	return (a->cat.serve_sidecars && sidecar_is_for_proxyd(svc)) ||
+	    (a->cat.acl.enabled && shares_network(a, settings));
+}
+
+static void
+add_private_claims(struct claimant *c, const struct sidecar *settings)
+{
+	claimant_add(c, settings->target, CLAIM_TARGET);
+	for (size_t i = 0; i < settings->upstreams.n; i++)
+		claimant_add(c, settings->upstreams.item[i].listen,
+		    CLAIM_UPSTREAM);
+}
+
 static void
 add_sidecar_claims(const struct agent *a, struct claimant *c,
     const struct node_service *svc)
 {
-	const bool	 for_proxyd = sidecar_is_for_proxyd(svc);
-	struct sidecar	 settings;
-	struct strs	 problems = { 0 };
+	const bool	for_proxyd = sidecar_is_for_proxyd(svc);
+	struct sidecar	settings;
 
 	c->served = a->cat.serve_sidecars && for_proxyd;
-	sidecar_describe(svc, sidecar_any_address(a->conf.advertise_addr),
-	    &settings, &problems);
-	if (c->served || (a->cat.acl.enabled && shares_network(a, &settings))) {
+	if (describe_sidecar(a, svc, &settings)) {
 		if (for_proxyd)
 			claimant_add(c, settings.listen, CLAIM_PUBLIC);
-		claimant_add(c, settings.target, CLAIM_TARGET);
-		for (size_t i = 0; i < settings.upstreams.n; i++)
-			claimant_add(c, settings.upstreams.item[i].listen,
-			    CLAIM_UPSTREAM);
+		add_private_claims(c, &settings);
 		c->cost = 1 + settings.upstreams.n;
 	}
-	strs_clear(&problems);
+	schema_clear(&sidecar_schema, &settings);
+}
+
+void
+claimant_add_portless(const struct agent *a, struct claimant *c,
+    const struct node_service *sidecar)
+{
+	struct node_service	placed = *sidecar;	/* borrowed */
+	struct sidecar		settings;
+
+	/* proxyd would bind them for a service that is a sidecar itself. */
+	if (c->served)
+		return;
+	/* Without a port, the settings would not show its network. */
+	placed.port = UINT16_MAX;
+	if (describe_sidecar(a, &placed, &settings))
+		add_private_claims(c, &settings);
 	schema_clear(&sidecar_schema, &settings);
 }
 

@@ -16,7 +16,7 @@ mesh_claims_use_port(const struct agent *a, uint16_t port, const char *owner)
 	struct claim *claim = NULL;
 
 	while (a->claims != NULL &&
-	    (claim = claim_next(a->claims, port, claim)) != NULL)
+	    (claim = claim_next_owner(a->claims, port, claim)) != NULL)
 		if (claim->of->life == CLAIMANT_CURRENT ||
 		    (owner != NULL && strcmp(claim->of->owner, owner) != 0))
 			return true;
@@ -378,6 +378,8 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 	c = claimant_new(agent_owner_of(&s->svc));
 	c->service = s;
 	claimant_add_service(a, c, &s->svc);
+	if (s->portless != NULL && s->source == AGENT_FILE)
+		claimant_add_portless(a, c, s->portless);
 	c->privileged = is_privileged(a, c, s->claimant, s->source);
 	enter(a, c, &s->claimant, a->registrar);
 }
@@ -427,7 +429,8 @@ mesh_claims_update_reached(struct agent *a, struct local_check *check,
 		    (claim = claimant_add(c, address, kind)) == NULL)
 			continue;
 		/* Another service may have taken the port since the run. */
-		if (claim_is_acceptable(a, claim, a->claims->nobody, NULL))
+		if (!mesh_range_has(a, claim->at.port) &&
+		    claim_is_acceptable(a, claim, a->claims->nobody, NULL))
 			more |= claimant_find(old, address, kind) == NULL;
 		else
 			free(c->claims.item[--c->claims.n].address);

@@ -49,7 +49,8 @@ void mesh_claims_update(struct agent *, struct local_service *);
 void mesh_claims_update_check(struct agent *, struct local_check *);
 /*
  * Claims the local addresses that a check has connected to, for example through
- * a host name or a redirect.  These claims give no privilege.
+ * a host name or a redirect.  These claims give no privilege.  Automatic ports
+ * are left out, so that only a request can take one.
  */
 void mesh_claims_update_reached(struct agent *, struct local_check *,
     const struct strs *addresses);
@@ -87,6 +88,8 @@ const char *mesh_claims_over_budget(const struct agent *);
 
 /* ---- mesh_range.c ---- */
 
+/* Returns true if the port is in the range of automatic ports. */
+bool mesh_range_has(const struct agent *, int64_t port);
 /* Returns false if the sidecar would take that port from another service. */
 bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
@@ -94,14 +97,13 @@ bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
 bool mesh_claims_keep_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
 /*
- * These choose a port when the range is full, or return 0.  excluded has an
- * element for each port.  The first returns a public port that is reserved for
- * the owner.  The second returns a port of an unprivileged service that has
- * more than half of the range.
+ * Returns a public port of the range that is reserved for the owner and that
+ * the sidecar can use, or 0.  excluded has an element for each port.
  */
-int64_t mesh_claims_reserved_port(const struct agent *, const char *owner,
-    const bool *excluded);
-int64_t mesh_claims_hoarded_port(const struct agent *, const bool *excluded);
+int64_t mesh_claims_reserved_port(struct agent *,
+    const struct service_def *sidecar, const char *owner, const bool *excluded);
+/* Sets the condition that names the largest user of the range. */
+void mesh_claims_report_range(const struct agent *);
 
 /* ---- mesh_grant.c ---- */
 

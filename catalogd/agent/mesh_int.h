@@ -134,6 +134,9 @@ struct claim *claimant_add(struct claimant *, const char *address,
     enum claim_kind);
 void claimant_add_service(const struct agent *, struct claimant *,
     const struct node_service *);
+/* Adds the local service and upstreams of a sidecar that is not registered. */
+void claimant_add_portless(const struct agent *, struct claimant *,
+    const struct node_service *sidecar);
 enum claim_kind claim_kind_of_check(const struct check_def *, bool of_service);
 void claimant_add_check(const struct agent *, struct claimant *,
     const struct check_def *, const struct node_service *);
@@ -172,6 +175,9 @@ struct claim claim_widened(const struct claim *);
  * the end.  This one returns every current or reserved claim of the port.
  */
 struct claim *claim_next(const struct mesh_claims *, uint16_t port,
+    struct claim *);
+/* The same, but only the first of an owner's claims that have equal traits. */
+struct claim *claim_next_owner(const struct mesh_claims *, uint16_t port,
     struct claim *);
 /* Returns one claim of each port, in force or not. */
 const struct claim *claim_next_port(const struct mesh_claims *,

@@ -141,15 +141,29 @@ skip(const struct mesh_claims *all, struct claim *claim, enum depth depth)
 	    seek(all, claim, depth, false);
 }
 
+/* Returns this claim or the next one that is current or reserved. */
+static struct claim *
+skip_past(const struct mesh_claims *all, struct claim *claim)
+{
+	while (claim != NULL && (claim->traits & TRAIT_PAST) != 0)
+		claim = skip(all, claim, BY_TRAITS);
+	return claim;
+}
+
 /* ---- searches ---- */
 
 struct claim *
 claim_next(const struct mesh_claims *all, uint16_t port, struct claim *claim)
 {
-	claim = claim == NULL ? first(all, port) : step(claim);
-	while (claim != NULL && (claim->traits & TRAIT_PAST) != 0)
-		claim = skip(all, claim, BY_TRAITS);
-	return claim;
+	return skip_past(all, claim == NULL ? first(all, port) : step(claim));
+}
+
+struct claim *
+claim_next_owner(const struct mesh_claims *all, uint16_t port,
+    struct claim *claim)
+{
+	return skip_past(all, claim == NULL ? first(all, port) :
+	    skip(all, claim, BY_OWNER));
 }
 
 const struct claim *

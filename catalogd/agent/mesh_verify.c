@@ -74,8 +74,7 @@ hides_application(const struct agent *a, const struct claim *claim)
 			    TRAIT_OTHER_KINDS(CLAIM_APPLICATION);
 	struct claim	*other = NULL;
 
-	if (claim->at.port >= a->cat.sidecar_min_port &&
-	    claim->at.port <= a->cat.sidecar_max_port)
+	if (mesh_range_has(a, claim->at.port))
 		return false;
 	while ((other = claim_search(a->claims, claim, without, other)) != NULL)
 		if (other->kind == CLAIM_TARGET ||

@@ -608,42 +608,33 @@ START_TEST(the_kept_checks_of_a_pair_count_together_in_the_range)
 }
 END_TEST
 
-/* Returns the port of a file's sidecar if these services fill the range. */
-static int64_t
-port_in_full_range(const char *const owners[4])
+START_TEST(a_file_keeps_the_upstreams_of_a_sidecar_without_a_port)
 {
-	const struct strs	 record = { 0 };
-	struct agent		*a = begin(&record);
-	struct local_service	*s;
+	struct agent		*a = begin(NULL);
 	struct service_def	 def;
 	struct agent_error	 err;
-	char			 json[100];
-	int64_t			 port;
 
-	found = RIGHTS_ASKING;
-	a->cat.sidecar_min_port = 21000;
-	a->cat.sidecar_max_port = 21003;
-	for (int i = 0; i < 4; i++) {
-		snprintf(json, sizeof(json), "{\"ID\":\"%d\",\"Name\":\"%s\","
-		    "\"Port\":%d}", i, owners[i], 21000 + i);
-		restore(a, json, "secret");
-	}
-	from_json(&service_def_schema,
-	    "{\"Name\":\"web\",\"Connect\":{\"SidecarService\":{}}}", &def);
-	(void)agent_file_sidecar(a, &def, 0, &err);
-	s = agent_service_find(a, "web-sidecar-proxy");
-	port = s != NULL ? s->svc.port : 0;
+	found = RIGHTS_REFUSED;
+	a->cat.sidecar_min_port = a->cat.sidecar_max_port = 21000;
+	restore(a, "{\"Name\":\"api\",\"Port\":21000}", "secret");
+	mesh_claims_loaded(a);
+	from_json(&service_def_schema, "{\"Name\":\"web\",\"Connect\":{"
+	    "\"SidecarService\":{\"Proxy\":{\"Upstreams\":[{"
+	    "\"DestinationName\":\"db\",\"LocalBindPort\":9191}]}}}}", &def);
+	a->ops.token = NULL;
+	ck_assert_int_eq(agent_file_service(a, &def, 0, &err), 0);
+	ck_assert_int_eq(agent_file_sidecar(a, &def, 0, &err), -1);
+	(void)mesh_claims_run(a, 1);
+	(void)mesh_claims_run(a, 1 + MESH_RESERVED_MS);
+	ck_assert(mesh_claims_use_port(a, 9191, NULL));
+
+	/* The claim ends when the file no longer has the sidecar. */
+	schema_clear(&service_def_schema, &def);
+	from_json(&service_def_schema, "{\"Name\":\"web\"}", &def);
+	ck_assert_int_eq(agent_file_sidecar(a, &def, 0, &err), 0);
+	ck_assert(!mesh_claims_use_port(a, 9191, NULL));
 	schema_clear(&service_def_schema, &def);
 	end(a);
-	return port;
-}
-
-START_TEST(a_file_takes_a_port_from_a_service_that_has_most_of_the_range)
-{
-	ck_assert_int_eq(port_in_full_range((const char *const []){
-	    "ads", "ads-sidecar-proxy", "ads", "api" }), 21002);
-	ck_assert_int_eq(port_in_full_range((const char *const []){
-	    "ads", "ads", "api", "api" }), 0);
 }
 END_TEST
 
@@ -1076,7 +1067,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_audit_finds_what_the_api_would_accept_in_no_order,
     a_token_cannot_move_the_sidecar_of_a_file,
     the_kept_checks_of_a_pair_count_together_in_the_range,
-    a_file_takes_a_port_from_a_service_that_has_most_of_the_range,
+    a_file_keeps_the_upstreams_of_a_sidecar_without_a_port,
     a_sidecar_returns_to_its_port_in_a_full_range,
     a_deployment_does_not_hand_a_contested_port_over,
     a_service_returns_to_a_contested_port_without_winning_it,
