@@ -81,8 +81,9 @@ on_start(struct child *child, void *arg)
 		log_warnx("%zu more registrations conflict",
 		    conflicts - REPORTED_MAX);
 	if ((largest = mesh_claims_over_budget(c->agent)) != NULL)
-		log_warnx("%.200s has more listeners or named ports than fit "
-		    "on this node; see proxyd(8) for the limits", largest);
+		log_warnx("%.200s has more than its share of this node's "
+		    "listeners, named ports or automatic ports; see proxyd(8) "
+		    "for the limits", largest);
 	agent_files_save_claims(stored, c->agent);
 	if (agent_files_flush(stored) != 0)
 		exit(1);

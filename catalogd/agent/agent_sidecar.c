@@ -99,8 +99,7 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 		port = 0;
 	/* Any other port could be refused, because the reserved one counts. */
 	if (port == 0)
-		port = mesh_claims_reserved_port(a, sidecar, service->name,
-		    of_files);
+		port = mesh_claims_reserved_port(a, sidecar, of_files);
 	for (int64_t p = a->cat.sidecar_min_port; mesh_range_has(a, p); p++)
 		used[p] |= of_files[p];
 	if (port == 0 && a->cat.acl.enabled)

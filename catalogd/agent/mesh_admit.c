@@ -346,7 +346,7 @@ mesh_claims_over_budget(const struct agent *a)
 			return c->owner;
 	return budget_used(all->ports_budget) >
 	    budget_limit_for(named_ports_max(a)) ?
-	    budget_largest(all->ports_budget, &amount) : NULL;
+	    budget_largest(all->ports_budget, &amount) : claims_over_range(a);
 }
 
 static int

@@ -97,11 +97,11 @@ bool mesh_claims_admit_port(struct agent *, const struct service_def *sidecar,
 bool mesh_claims_keep_port(struct agent *, const struct service_def *sidecar,
     int64_t port);
 /*
- * Returns a public port of the range that is reserved for the owner and that
- * the sidecar can use, or 0.  excluded has an element for each port.
+ * Returns a port of the range that the sidecar's service has reserved on the
+ * same address, or 0.  excluded has an element for each port.
  */
-int64_t mesh_claims_reserved_port(struct agent *,
-    const struct service_def *sidecar, const char *owner, const bool *excluded);
+int64_t mesh_claims_reserved_port(const struct agent *,
+    const struct service_def *sidecar, const bool *excluded);
 /* Sets the condition that names the largest user of the range. */
 void mesh_claims_report_range(const struct agent *);
 

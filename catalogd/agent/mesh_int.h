@@ -231,6 +231,8 @@ bool claim_is_acceptable(const struct agent *, const struct claim *,
 /* Returns 0 if the claims fit into the budget, or -1 with the reason. */
 int claims_admit_range(const struct agent *, const struct claimant *,
     struct agent_error *);
+/* Returns an owner that has more ports than the API would give it, or NULL. */
+const char *claims_over_range(const struct agent *);
 
 /* ---- mesh_verify.c ---- */
 

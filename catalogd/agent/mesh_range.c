@@ -95,6 +95,28 @@ claims_admit_range(const struct agent *a, const struct claimant *c,
 	    c->owner);
 }
 
+/* No budget applies to files, so their service needs a plain claim as well. */
+const char *
+claims_over_range(const struct agent *a)
+{
+	const struct claimant	*c = NULL;
+	const char		*largest;
+	struct budget		*range;
+	uint64_t		 amount;
+
+	if (!mesh_range_has(a, a->cat.sidecar_min_port))
+		return NULL;
+	range = range_budget(a, NULL, NULL);
+	if ((largest = budget_largest(range, &amount)) != NULL && amount > 1 &&
+	    budget_limit_for(amount) > budget_limit(range))
+		TAILQ_FOREACH(c, &a->claims->current, entry)
+			if (!c->privileged &&
+			    budget_counts_as(range, c->owner, largest))
+				break;
+	budget_free(range);
+	return c != NULL ? c->owner : NULL;
+}
+
 void
 mesh_claims_report_range(const struct agent *a)
 {
@@ -107,20 +129,43 @@ mesh_claims_report_range(const struct agent *a)
 	budget_free(range);
 }
 
-static bool
-is_available(const struct agent *a, const struct service_def *sidecar,
+/*
+ * Returns a new claimant for the sidecar on that port.  The definition is not
+ * validated yet, so its lists of other ports are left out.
+ */
+static struct claimant *
+place(const struct agent *a, const struct service_def *sidecar, int64_t port)
+{
+	struct service_def	 bare = {	/* borrowed */
+		.id = sidecar->id, .name = sidecar->name, .kind = sidecar->kind,
+		.address = sidecar->address, .port = port,
+		.proxy = sidecar->proxy
+	};
+	struct node_service	 svc;
+	struct claimant		*c;
+
+	bare.proxy.upstreams = (struct bytes){ 0 };
+	service_def_resolve(&bare, &svc);
+	c = claimant_new(agent_owner_of(&svc));
+	c->privileged = true;	/* any equal claim of the owner counts */
+	claimant_add_service(a, c, &svc);
+	schema_clear(&node_service_schema, &svc);
+	return c;
+}
+
+bool
+mesh_claims_admit_port(struct agent *a, const struct service_def *sidecar,
     int64_t port)
 {
-	struct node_service	 svc;
 	const struct claim	*claim;
 	struct claimant		*c;
 	bool			 taken = false;
 
-	service_def_resolve(sidecar, &svc);
-	svc.port = port;
-	c = claimant_new(agent_owner_of(&svc));
-	c->privileged = true;	/* any equal claim of the owner counts */
-	claimant_add_service(a, c, &svc);
+	if (a->claims == NULL)
+		return true;
+	if (!a->claims->loading)
+		claims_settle(a);
+	c = place(a, sidecar, port);
 	for (size_t i = 0; i < c->claims.n; i++) {
 		claim = &c->claims.item[i];
 		taken |= claim->at.port == port &&
@@ -128,19 +173,7 @@ is_available(const struct agent *a, const struct service_def *sidecar,
 		    claim_search(a->claims, claim, TRAIT_FORMER, NULL) != NULL;
 	}
 	claimant_free(c);
-	schema_clear(&node_service_schema, &svc);
 	return !taken;
-}
-
-bool
-mesh_claims_admit_port(struct agent *a, const struct service_def *sidecar,
-    int64_t port)
-{
-	if (a->claims == NULL)
-		return true;
-	if (!a->claims->loading)
-		claims_settle(a);
-	return is_available(a, sidecar, port);
 }
 
 /* Without a record of the claims, the file's own record of its port decides. */
@@ -153,29 +186,38 @@ mesh_claims_keep_port(struct agent *a, const struct service_def *sidecar,
 	    mesh_claims_admit_port(a, sidecar, port));
 }
 
-int64_t
-mesh_claims_reserved_port(struct agent *a, const struct service_def *sidecar,
-    const char *owner, const bool *excluded)
+/* Returns true if the ended claim reserves a port for such a new claim. */
+static bool
+reserves(const struct claim *ended, const struct claim *wanted)
 {
-	const struct claimant	*c;
-	const struct claim	*claim;
-	uint16_t		 port;
+	return ended->of->life == CLAIMANT_RESERVED &&
+	    ended->standing == STANDING_VALID && ended->kind == wanted->kind &&
+	    listen_compare_ip(&ended->at, &wanted->at) == 0 &&
+	    strcmp(ended->of->owner, wanted->of->owner) == 0;
+}
+
+int64_t
+mesh_claims_reserved_port(const struct agent *a,
+    const struct service_def *sidecar, const bool *excluded)
+{
+	const struct claimant	*ended;
+	const struct claim	*wanted = NULL;
+	struct claimant		*c;
+	uint16_t		 port = 0;
 
 	if (a->claims == NULL)
 		return 0;
-	if (!a->claims->loading)
-		claims_settle(a);
-	TAILQ_FOREACH(c, &a->claims->ended, entry) {
-		claim = &c->claims.item[0];
-		port = claim->at.port;
-		if (c->life == CLAIMANT_RESERVED &&
-		    claim->kind == CLAIM_PUBLIC &&
-		    claim->standing == STANDING_VALID &&
-		    strcmp(c->owner, owner) == 0 &&
-		    mesh_range_has(a, port) && !excluded[port] &&
-		    !has_claim(a->claims, owner, port, TRAIT_RESERVED) &&
-		    is_available(a, sidecar, port))
-			return port;
+	c = place(a, sidecar, UINT16_MAX);
+	for (size_t i = 0; i < c->claims.n && wanted == NULL; i++)
+		if (c->claims.item[i].at.port == UINT16_MAX)
+			wanted = &c->claims.item[i];
+	TAILQ_FOREACH(ended, &a->claims->ended, entry) {
+		port = ended->claims.item[0].at.port;
+		if (wanted != NULL && mesh_range_has(a, port) &&
+		    !excluded[port] && reserves(&ended->claims.item[0], wanted) &&
+		    !has_claim(a->claims, c->owner, port, TRAIT_RESERVED))
+			break;
 	}
-	return 0;
+	claimant_free(c);
+	return ended != NULL ? port : 0;
 }

@@ -469,6 +469,25 @@ START_TEST(an_upgrade_protects_a_port_that_only_a_check_names)
 }
 END_TEST
 
+START_TEST(the_owner_of_too_many_automatic_ports_is_named)
+{
+	struct agent	*a = begin(NULL);
+	char		 json[100];
+
+	found = RIGHTS_ASKING;
+	a->cat.sidecar_min_port = 21000;
+	a->cat.sidecar_max_port = 21015;
+	for (int port = 21001; port <= 21015; port++) {
+		ck_assert_ptr_null(mesh_claims_over_budget(a));
+		snprintf(json, sizeof(json), "{\"ID\":\"%d\",\"Name\":\"ads\","
+		    "\"Address\":\"192.0.2.1\",\"Port\":%d}", port, port);
+		restore(a, json, "secret");
+	}
+	ck_assert_pstr_eq(mesh_claims_over_budget(a), "ads");
+	end(a);
+}
+END_TEST
+
 START_TEST(the_owner_of_too_many_stored_sidecars_is_named)
 {
 	struct agent	*a = begin(NULL);
@@ -1063,6 +1082,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     an_upgrade_keeps_a_public_port_from_a_local_service,
     a_stored_sidecar_that_a_file_replaces_reserves_nothing,
     an_upgrade_protects_a_port_that_only_a_check_names,
+    the_owner_of_too_many_automatic_ports_is_named,
     the_owner_of_too_many_stored_sidecars_is_named,
     an_audit_finds_what_the_api_would_accept_in_no_order,
     a_token_cannot_move_the_sidecar_of_a_file,

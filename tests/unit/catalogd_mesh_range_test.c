@@ -3,6 +3,8 @@
  * others come and go.  It never gets the whole range, and a service that has
  * just left can always return.
  */
+#include <time.h>
+
 #include "catalogd/agent/mesh_claims.h"
 #include "common/base/rng.h"
 #include "tests/unit/catalogd_agent_unit.h"
@@ -137,20 +139,73 @@ run(uint64_t seed)
 	    (int)seed, nfree);
 }
 
+static void
+begin(void)
+{
+	a = agent_make(&e);
+	a->cat.acl.enabled = true;
+	a->cat.sidecar_min_port = MIN_PORT;
+	a->cat.sidecar_max_port = MIN_PORT + NPORTS - 1;
+	mesh_claims_enable(a, 1000);
+	mesh_claims_loaded(a);
+}
+
+static void
+end(void)
+{
+	effects_clear(&e);
+	agent_free(a);
+}
+
 START_TEST(one_service_leaves_an_eighth_of_the_range)
 {
 	for (uint64_t seed = 1; seed <= NSEEDS; seed++) {
-		a = agent_make(&e);
-		a->cat.acl.enabled = true;
-		a->cat.sidecar_min_port = MIN_PORT;
-		a->cat.sidecar_max_port = MIN_PORT + NPORTS - 1;
-		mesh_claims_enable(a, 1000);
-		mesh_claims_loaded(a);
+		begin();
 		run(seed);
-		effects_clear(&e);
-		agent_free(a);
+		end();
 	}
 }
 END_TEST
 
-UNIT_MAIN("catalogd_mesh_range", one_service_leaves_an_eighth_of_the_range)
+/* Returns the CPU time to refuse a large sidecar for another service. */
+static clock_t
+cost_of_refusal(void)
+{
+	static char	json[100000];
+	clock_t		start = clock();
+	size_t		n;
+
+	n = strlcpy(json, "{\"Name\":\"ads\",\"Connect\":{\"SidecarService\":{"
+	    "\"Proxy\":{\"DestinationServiceName\":\"web\",\"Config\":{",
+	    sizeof(json));
+	for (int i = 0; i < 5000; i++)
+		n += (size_t)snprintf(json + n, sizeof(json) - n, "\"%d\":1,", i);
+	(void)strlcat(json, "\"last\":1}}}}}", sizeof(json));
+	ck_assert(!add("ads", json));
+	ck_assert_int_eq(err.status, CALL_DENIED);
+	return clock() - start;
+}
+
+START_TEST(reservations_do_not_multiply_the_cost_of_a_sidecar)
+{
+	char	json[200];
+	clock_t	alone;
+
+	begin();
+	alone = cost_of_refusal();
+	for (int i = 0; i < 1000; i++) {
+		snprintf(json, sizeof(json), "{\"Name\":\"ads\",\"Port\":%d,"
+		    "\"Kind\":\"connect-proxy\",\"Proxy\":{\"Config\":{"
+		    "\"bind_address\":\"127.1.%d.%d\"},"
+		    "\"DestinationServiceName\":\"ads\"}}", MIN_PORT, i / 250,
+		    1 + i % 250);
+		ck_assert_msg(add("ads", json), "%s", err.text);
+	}
+	agent_deregister_service(a, "ads", now);
+	ck_assert_int_lt(cost_of_refusal(), 20 * alone);
+	end();
+}
+END_TEST
+
+UNIT_MAIN("catalogd_mesh_range", one_service_leaves_an_eighth_of_the_range,
+    reservations_do_not_multiply_the_cost_of_a_sidecar)
