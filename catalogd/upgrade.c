@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "catalogd/agent/agent_containers.h"
+#include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/mesh_claims.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/upgrade.h"
@@ -84,6 +85,10 @@ on_start(struct child *child, void *arg)
 		log_warnx("%.200s has more than its share of this node's "
 		    "listeners, named ports or automatic ports; see proxyd(8) "
 		    "for the limits", largest);
+	else if ((largest = agent_over_quota(c->agent)) != NULL)
+		log_warnx("%.200s has more or larger registrations than fit on "
+		    "this node; remove some, or raise limits.quota_multiplier",
+		    largest);
 	agent_files_save_claims(stored, c->agent);
 	if (agent_files_flush(stored) != 0)
 		exit(1);

@@ -17,6 +17,7 @@ struct claim {
 	const char		*destination;	/* of a proxy; or NULL */
 	const char		*token;
 	enum agent_source	 source;
+	bool			 inherited;
 };
 
 static void
@@ -73,7 +74,7 @@ decide(struct agent *a, const struct admission *item, const struct claim *claim)
 	    &acl, a->ops.arg);
 	if (found == RIGHTS_KNOWN && allows(a, acl, claim))
 		return ADMITTED;
-	if (found != RIGHTS_ASKING)
+	if (found != RIGHTS_ASKING || claim->inherited)
 		return WITHHELD;
 	return item->state == PRESUMED || a->admissions.unknown ||
 	    strcmp(str_or(a->cat.acl.down_policy, ""), "allow") == 0 ?
@@ -93,7 +94,7 @@ update(struct agent *a, struct admission *item, const struct claim *claim)
 {
 	uint8_t	key[ADMISSION_KEY_LEN];
 
-	if (claim->source == AGENT_REMOTE) {
+	if (claim->source == AGENT_REMOTE && !claim->inherited) {
 		admission_end(a, item);
 		item->state = ADMITTED;
 		return;
@@ -135,7 +136,7 @@ void
 admission_service(struct agent *a, struct local_service *s)
 {
 	struct claim	claim = { "service", s->svc.id, s->svc.service, NULL,
-			    s->token, s->source };
+			    s->token, s->source, false };
 	bool		was_withheld = agent_service_withheld(s);
 
 	if (strcmp(str_or(s->svc.kind, ""), "connect-proxy") == 0)
@@ -176,7 +177,7 @@ admission_new_check(struct agent *a, struct local_check *c)
 {
 	const struct claim	claim = { "check", c->chk.check_id,
 				    c->chk.service_name, NULL, c->token,
-				    c->source };
+				    c->source, c->inherited };
 
 	update(a, &c->admission, &claim);
 }

@@ -7,6 +7,10 @@
  * and offered to the servers meanwhile, but its checks do not run, and it is in
  * no health response, DNS answer, gossip or proxy.
  *
+ * A stored check is inherited if it names another service than the one that has
+ * its service's ID now, and has another token.  Older versions left such checks
+ * behind.  It is withheld too, until its token is known to allow the new name.
+ *
  * An admission lasts while the ID and the name stay the same, so that an
  * instance whose token has ended is still checked.  It is saved for a restart
  * during an outage.  Pure, like agent.h.

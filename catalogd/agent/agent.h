@@ -152,6 +152,7 @@ struct local_check {
 						   run, by alias.c, or told */
 	bool			 restored;	/* from disk, and its token has
 						   not been resolved since */
+	bool			 inherited;	/* see admission.h */
 	struct claimant		*claimant;	/* see mesh_claims.h */
 	struct claimant		*reached;	/* the same, from its runs */
 	struct check_past	*past;		/* the last changes; or NULL */

@@ -198,6 +198,25 @@ agent_admits_tags(struct agent *a, const struct local_service *s,
 	    agent_admit_service(a, NULL, &next, NULL, 0, &err) == 0;
 }
 
+static const char *
+exceeds(const struct agent *a, const struct budget *b, size_t quota)
+{
+	uint64_t	 used;
+	const char	*largest = budget_largest(b, &used);
+
+	return largest != NULL &&
+	    used > quota_scaled(quota, a->cat.quota_multiplier) ? largest : NULL;
+}
+
+const char *
+agent_over_quota(const struct agent *a)
+{
+	const char *owner = exceeds(a, a->service_budget, QUOTA_NODE_SERVICES);
+
+	return owner != NULL ? owner :
+	    exceeds(a, a->check_budget, QUOTA_NODE_CHECKS);
+}
+
 bool
 agent_admits_weight(struct agent *a, const char *owner, size_t n)
 {

@@ -38,6 +38,7 @@ struct add {
 	const char		*token;
 	enum agent_source	 source;
 	bool			 found;		/* that state is a run's */
+	bool			 inherited;	/* see admission.h */
 	uint64_t		 left_ms;	/* of a TTL that goes on; 0 */
 };
 
@@ -158,6 +159,7 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 		if (c->source != n->source)
 			alias_check_changed(a, c);
 		c->source = n->source;
+		c->inherited = n->inherited;
 		c->seen = true;
 		admission_check(a, c);
 		mesh_claims_update_check(a, c);
@@ -190,6 +192,7 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 	c->def = n->def;
 	str_set(&c->token, n->token);
 	c->source = source;
+	c->inherited = n->inherited;
 	found = n->found;
 	left_ms = n->left_ms;
 	memset(n, 0, sizeof(*n));
@@ -864,8 +867,9 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	}
 	/* The service's ID can have a new owner since the agent was down. */
 	s = agent_service_find(a, n.chk.service_id);
-	if (s != NULL && s->source != AGENT_REMOTE &&
-	    check_loses_service(a, &n.chk, token, s->svc.service, s->token)) {
+	n.inherited = s != NULL &&
+	    check_loses_service(a, &n.chk, token, s->svc.service, s->token);
+	if (n.inherited && s->source != AGENT_REMOTE) {
 		log_left_behind(a, &n.chk, s->svc.service);
 		a->ops.drop_check(n.chk.check_id, a->ops.arg);
 		a->ops.drop_state(n.chk.check_id, a->ops.arg);

@@ -141,9 +141,12 @@ compare_checks(struct agent *a, struct health_check_vec *remote)
 		}
 		if (l->deleted)
 			continue;
-		if (same_name(l->chk.service_name, r->service_name))
+		/* The row of an inherited check can be older than the name. */
+		if (same_name(l->chk.service_name, r->service_name) &&
+		    !l->inherited)
 			admission_check_accepted(a, l);
-		agent_check_synced(a, l, sync_check_same(l, r));
+		agent_check_synced(a, l, sync_check_same(l, r) &&
+		    !agent_check_withheld(l));
 	}
 }
 

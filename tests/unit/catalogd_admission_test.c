@@ -2,7 +2,9 @@
  * The gate for definitions from files and containers, and the servers' limits.
  */
 #include "catalogd/agent/admission.h"
+#include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/sync_int.h"
+#include "common/model/weight.h"
 #include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
@@ -224,8 +226,59 @@ START_TEST(the_agent_has_the_limits_of_the_servers)
 }
 END_TEST
 
+START_TEST(a_stored_service_beyond_the_quota_is_named)
+{
+	const size_t		 each = 100;
+	struct agent		*a = begin();
+	struct node_service	 svc;
+	struct agent_error	 failure;
+	int			 n = 0;
+
+	for (; agent_over_quota(a) == NULL && n < 1000; n++) {
+		svc = (struct node_service){ .service = xstrdup("ads") };
+		xasprintf(&svc.id, "%d", n);
+		for (size_t i = 0; i < each; i++)
+			xasprintf(VEC_ADD(&svc.tags), "%*zu",
+			    WEIGHT_SERVICE_BYTES - 10, i);
+		ck_assert_int_eq(agent_restore_service(a, &svc, "t", &failure),
+		    0);
+	}
+	ck_assert_pstr_eq(agent_over_quota(a), "service ads");
+	ck_assert_int_gt(n, QUOTA_NODE_SERVICES / each / 2);
+	end(a);
+}
+END_TEST
+
+/* The old agent authorized the check for the service that had the ID then. */
+START_TEST(an_upgrade_presumes_nothing_about_an_inherited_check)
+{
+	struct agent		*a = begin();
+	struct node_service	 svc = { .id = xstrdup("s"),
+				    .service = xstrdup("web") };
+	struct health_check	 chk;
+	struct check_def	 def;
+	struct agent_error	 failure;
+
+	admission_restore_unknown(a);
+	ck_assert_int_eq(agent_restore_service(a, &svc, "new", &failure), 0);
+	from_json(&health_check_schema, "{\"CheckID\":\"service:s\",\"Name\":"
+	    "\"c\",\"ServiceID\":\"s\",\"ServiceName\":\"ads\"}", &chk);
+	from_json(&check_def_schema,
+	    "{\"TCP\":\"127.0.0.1:1\",\"Interval\":\"1s\"}", &def);
+	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "old", 0, 0,
+	    &failure), 0);
+	servers_say(a, RIGHTS_KNOWN, none);
+	expect(&e, "");
+	servers_say(a, RIGHTS_KNOWN, all);
+	expect(&e, STARTS);
+	end(a);
+}
+END_TEST
+
 UNIT_MAIN("catalogd_admission", a_check_runs_once_its_token_allows_it,
     a_restart_during_an_outage_keeps_the_decisions,
     an_upgrade_during_an_outage_keeps_checks_running,
     what_the_catalog_has_is_admitted, a_stored_service_needs_no_server,
-    the_agent_has_the_limits_of_the_servers)
+    the_agent_has_the_limits_of_the_servers,
+    a_stored_service_beyond_the_quota_is_named,
+    an_upgrade_presumes_nothing_about_an_inherited_check)
