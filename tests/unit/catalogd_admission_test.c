@@ -255,6 +255,8 @@ START_TEST(an_upgrade_presumes_nothing_about_an_inherited_check)
 	struct agent		*a = begin();
 	struct node_service	 svc = { .id = xstrdup("s"),
 				    .service = xstrdup("web") };
+	struct node_service_list remote = { 0 };
+	struct health_check_vec	 rows = { .n = 1 };
 	struct health_check	 chk;
 	struct check_def	 def;
 	struct agent_error	 failure;
@@ -268,6 +270,10 @@ START_TEST(an_upgrade_presumes_nothing_about_an_inherited_check)
 	ck_assert_int_eq(agent_restore_check(a, &chk, &def, "old", 0, 0,
 	    &failure), 0);
 	servers_say(a, RIGHTS_KNOWN, none);
+	/* A row proves nothing, so the servers must authorize it again. */
+	rows.item = &agent_check_find(a, "service:s")->chk;
+	sync_compare(a, &remote, &rows);
+	ck_assert(!agent_check_find(a, "service:s")->in_sync);
 	expect(&e, "");
 	servers_say(a, RIGHTS_KNOWN, all);
 	expect(&e, STARTS);
