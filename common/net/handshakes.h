@@ -66,6 +66,8 @@ void handshake_wait(struct handshakes *, struct handshake *);
 /* Removes the handshake from its queue, if it waits. */
 void handshake_cancel(struct handshake *);
 
+/* Returns the member owner for a name. */
+uint64_t handshake_owner(const char *);
 /* Like stream_queue_handshake(), for a handshake that has an owner. */
 void stream_queue_handshake_for(struct stream *, struct handshakes *,
     const char *owner);

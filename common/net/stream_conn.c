@@ -314,7 +314,7 @@ void
 stream_queue_handshake_for(struct stream *s, struct handshakes *queue,
     const char *owner)
 {
-	s->handshake.owner = hash_bytes(owner, strlen(owner), 0);
+	s->handshake.owner = handshake_owner(owner);
 	stream_queue_handshake(s, queue, false);
 }
 

@@ -130,6 +130,7 @@ engine_conn_free(struct engine_conn *conn)
 	struct engine_sidecar *sidecar = conn->sidecar;
 
 	engine_conn_end_handshake(conn);
+	handshake_cancel(&conn->attempt);
 	engine_end_dial(conn);
 	if (conn->owner != NULL) {
 		budget_release(sidecar->engine->callers, conn->owner, 1);

@@ -17,6 +17,7 @@
 #include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
+#include "common/net/handshakes.h"
 #include "common/net/stream.h"
 #include "common/proxy/balance.h"
 #include "common/proxy/engine.h"
@@ -46,6 +47,7 @@ struct engine_conn {
 
 	/* Outbound */
 	char			*listen;	/* identifies the upstream */
+	struct handshake	 attempt;	/* waits to begin the next one */
 	struct sidecar_instance	 instance;	/* of the current attempt */
 	char			*service;	/* that the instance must be */
 	uint64_t		 secured_ms;	/* when the handshake ended */

@@ -12,6 +12,7 @@ struct engine_table {
 	RB_ENTRY(engine_table)	 entry;
 	uint64_t		 id;
 	struct instance_table	*table;
+	struct instance_table	*sample;	/* for inherit(); or NULL */
 };
 
 static int
@@ -36,6 +37,7 @@ end_table(struct engine *engine, struct engine_table *open)
 {
 	RB_REMOVE(engine_tables, &engine->tables, open);
 	instance_table_unref(open->table);
+	instance_table_unref(open->sample);
 	free(open);
 }
 
@@ -75,6 +77,8 @@ engine_change_table(struct engine *engine, const struct sidecar_rows *change)
 		RB_INSERT(engine_tables, &engine->tables, open);
 	}
 	instance_table_apply(open->table, &change->rows);
+	instance_table_unref(open->sample);
+	open->sample = NULL;
 	if (change->intentions.set)
 		change_intentions(engine, open->table, change);
 	engine->status_version++;
@@ -125,7 +129,8 @@ find_former(const struct sidecar_upstream *upstream, const struct sidecar *old,
 /*
  * Returns the instances that the target had in the old state, or NULL.  The
  * sidecar's token may have lost access to a table that still changes, so the
- * target gets a sample of such a table.
+ * target gets a sample of such a table.  Upstreams share it, because taking one
+ * reads the whole table.
  */
 static struct instance_table *
 inherit(struct engine *engine, const struct upstream_target *target,
@@ -133,6 +138,7 @@ inherit(struct engine *engine, const struct upstream_target *target,
 {
 	const struct upstream_target	*was;
 	struct instance_table		*table;
+	struct engine_table		*open;
 
 	for (size_t i = 0; former->upstream != NULL && i < former->tables->n;
 	    i++) {
@@ -140,9 +146,14 @@ inherit(struct engine *engine, const struct upstream_target *target,
 		table = former->tables->of[i];
 		if (table == NULL || !upstream_target_same(was, target))
 			continue;
-		if (find_table(engine, was->table) == NULL)
+		if ((open = find_table(engine, was->table)) == NULL)
 			return instance_table_ref(table);
-		return keep_sample(engine, table, instance_table_new());
+		if (open->table != table)
+			return keep_sample(engine, table, instance_table_new());
+		if (open->sample == NULL)
+			open->sample = keep_sample(engine, table,
+			    instance_table_new());
+		return instance_table_ref(open->sample);
 	}
 	return NULL;
 }

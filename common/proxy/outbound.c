@@ -2,13 +2,16 @@
  * Outbound connections of the proxy engine.  Nothing is read from the
  * application until an instance has proved its identity, so another instance
  * can be tried after any failure before that.
+ *
+ * The choice of an instance reads the whole list, and a service decides how long
+ * its lists are.  Each attempt therefore waits for its service's turn in the
+ * queue of handshakes.
  */
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 
 #include "common/base/util.h"
-#include "common/net/handshakes.h"
 #include "common/net/relay.h"
 #include "common/proxy/engine_int.h"
 #include "common/proxy/mtls.h"
@@ -16,8 +19,6 @@
 #define ATTEMPTS_MAX	5
 /* A later reset ends a connection that was idle, and is no refusal. */
 #define REFUSAL_MS	10000
-
-static void dial(struct engine_conn *);
 
 /* Returns NULL if the upstream was removed after the connection began. */
 static struct engine_listener *
@@ -177,7 +178,7 @@ on_failed(struct stream *stream, const char *why, void *arg)
 	    !has_untried(conn, listener))
 		engine_conn_free(conn);
 	else
-		dial(conn);
+		handshake_wait(conn->sidecar->engine->queue, &conn->attempt);
 }
 
 static void
@@ -271,18 +272,16 @@ engine_end_dial(struct engine_conn *conn)
 	conn->dial_owner = NULL;
 }
 
-/* The connection's upstream must exist and have an instance. */
+/* The upstream must have an instance. */
 static void
-dial(struct engine_conn *conn)
+dial(struct engine_conn *conn, struct engine_listener *listener)
 {
 	struct engine			*engine = conn->sidecar->engine;
-	struct engine_listener		*listener = listener_of(conn);
 	const struct sidecar_upstream	*upstream = listener->upstream;
 	const struct sidecar_instance_vec *instances;
 	struct sockaddr_storage		 to;
 	size_t				 target, i;
 
-	listener->path.status.attempts++;
 	target = pick_target(listener, conn->attempts++);
 	instances = instances_of(listener, target);
 	i = balance_pick(&listener->balance, instances, upstream->prefer_local,
@@ -300,6 +299,30 @@ dial(struct engine_conn *conn)
 	conn->timeout_ms = upstream->connect_ms;
 	if (take_slot(conn))
 		connect_instance(conn, &to);
+}
+
+static void
+on_turn(void *arg)
+{
+	struct engine_conn	*conn = arg;
+	struct engine_sidecar	*sidecar = conn->sidecar;
+	struct engine_listener	*listener = listener_of(conn);
+
+	if (listener == NULL) {
+		engine_conn_free(conn);
+		return;
+	}
+	listener->path.status.attempts++;
+	if (count_instances(listener) > 0) {
+		dial(conn, listener);
+		return;
+	}
+	sidecar->status.failures++;
+	engine_report(sidecar, "the upstream %s has no healthy instance",
+	    listener->upstream->name);
+	engine_path_failed(listener, PATH_CHOICE, "", "%s",
+	    sidecar->status.last_error);
+	engine_conn_free(conn);
 }
 
 static void
@@ -327,15 +350,9 @@ engine_outbound(struct engine_listener *listener, int fd)
 	stream_pause(conn->local);
 	if (!engine_conn_admit(conn, listener->upstream->name))
 		return;
-	if (count_instances(listener) > 0) {
-		dial(conn);
-		return;
-	}
-	sidecar->status.failures++;
-	engine_report(sidecar, "the upstream %s has no healthy instance",
-	    listener->upstream->name);
-	listener->path.status.attempts++;
-	engine_path_failed(listener, PATH_CHOICE, "", "%s",
-	    sidecar->status.last_error);
-	engine_conn_free(conn);
+	conn->attempt = (struct handshake){
+		.owner = handshake_owner(conn->owner), .rank = HANDSHAKE_NEW,
+		.step = on_turn, .arg = conn
+	};
+	handshake_wait(sidecar->engine->queue, &conn->attempt);
 }

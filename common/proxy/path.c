@@ -114,19 +114,17 @@ engine_path_passed(struct engine_listener *listener, enum path_stage stage,
 static bool
 leads_to(const struct engine_listener *listener, const char *address)
 {
-	const struct sidecar_instance_vec *list;
+	struct instance_table *table;
 
 	if (listener->upstream == NULL)
 		return address == NULL || strcmp(address,
 		    str_or(listener->sidecar->state.target, "")) == 0;
 	for (size_t t = 0; t < listener->tables->n; t++) {
-		if (listener->tables->of[t] == NULL)
+		if ((table = listener->tables->of[t]) == NULL)
 			continue;
-		list = instance_table_list(listener->tables->of[t]);
-		for (size_t i = 0; i < list->n; i++)
-			if (address == NULL || strcmp(address,
-			    str_or(list->item[i].address, "")) == 0)
-				return true;
+		if (address == NULL ? instance_table_list(table)->n > 0 :
+		    instance_table_has(table, address))
+			return true;
 	}
 	return false;
 }

@@ -1,6 +1,7 @@
 /*
  * A shared table; see table.h.  The instances are in an array without
- * gaps, because every connection scans them, and a tree finds them by key.
+ * gaps, because every connection scans them, and trees find them by key and
+ * by address.
  */
 #include <bsd/sys/tree.h>
 #include <stdlib.h>
@@ -11,14 +12,16 @@
 #include "common/proxy/table.h"
 
 struct slot {
-	RB_ENTRY(slot)	 entry;
-	struct bytes	 key;	/* borrowed from the instance */
-	size_t		 at;	/* its position in the array */
+	RB_ENTRY(slot)	 entry, by_address;
+	struct bytes	 key;		/* borrowed from the instance */
+	const char	*address;	/* the same */
+	size_t		 at;		/* its position in the array */
 };
 
 struct instance_table {
 	struct sidecar_instance_vec	 instances;
 	RB_HEAD(instance_slots, slot)	 slots;
+	RB_HEAD(address_slots, slot)	 addresses;
 	struct sidecar_rows		 policy;	/* has no rows */
 	size_t				 peak;		/* see trim() */
 	size_t				 refs;
@@ -32,6 +35,16 @@ compare_slots(const struct slot *a, const struct slot *b)
 	return a->key.n > 0 ? memcmp(a->key.p, b->key.p, a->key.n) : 0;
 }
 
+static int
+compare_addresses(const struct slot *a, const struct slot *b)
+{
+	int order = strcmp(a->address, b->address);
+
+	return order != 0 ? order : compare_slots(a, b);
+}
+
+RB_GENERATE_INTERNAL(address_slots, slot, by_address, compare_addresses,
+    static __attribute__((unused)))
 RB_PROTOTYPE(instance_slots, slot, entry, compare_slots)
 RB_GENERATE(instance_slots, slot, entry, compare_slots)
 
@@ -59,7 +72,9 @@ add_row(struct instance_table *table, const struct sidecar_instance *row)
 
 	slot->at = table->instances.n;
 	slot->key = append(table, row)->key;
+	slot->address = table->instances.item[slot->at].address;
 	RB_INSERT(instance_slots, &table->slots, slot);
+	RB_INSERT(address_slots, &table->addresses, slot);
 }
 
 /* The last instance fills the gap. */
@@ -71,6 +86,7 @@ remove_row(struct instance_table *table, struct slot *slot)
 	last = &table->instances.item[--table->instances.n];
 	find_slot(table, &last->key)->at = slot->at;
 	RB_REMOVE(instance_slots, &table->slots, slot);
+	RB_REMOVE(address_slots, &table->addresses, slot);
 	free(slot);
 	schema_clear(&sidecar_instance_schema, gap);
 	*gap = *last;
@@ -109,6 +125,19 @@ const struct sidecar_instance_vec *
 instance_table_list(const struct instance_table *table)
 {
 	return &table->instances;
+}
+
+/* A table that no row can change has no slots. */
+bool
+instance_table_has(struct instance_table *table, const char *address)
+{
+	struct slot *slot = RB_NFIND(address_slots, &table->addresses,
+	    &(struct slot){ .address = address });
+
+	for (size_t i = 0; RB_EMPTY(&table->slots) && i < table->instances.n; i++)
+		if (str_equal(table->instances.item[i].address, address))
+			return true;
+	return slot != NULL && strcmp(slot->address, address) == 0;
 }
 
 void
@@ -164,6 +193,7 @@ instance_table_freeze(struct instance_table *table,
 		RB_REMOVE(instance_slots, &table->slots, slot);
 		free(slot);
 	}
+	RB_INIT(&table->addresses);
 	sidecar_instances_clear(&table->instances);
 	table->instances = instances;
 }

@@ -30,6 +30,8 @@ void instance_table_freeze(struct instance_table *,
 /* The instances are in no order, and are borrowed until the next change. */
 const struct sidecar_instance_vec *instance_table_list(
     const struct instance_table *);
+/* Returns true if an instance has the address. */
+bool instance_table_has(struct instance_table *, const char *address);
 
 /* Replaces the intentions and the default with a copy of those in a change. */
 void instance_table_set_intentions(struct instance_table *,

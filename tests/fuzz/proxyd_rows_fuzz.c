@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/util.h"
 #include "common/proxy/balance.h"
 #include "common/proxy/engine.h"
 #include "common/proxy/table.h"
@@ -41,11 +42,21 @@ has_row(const struct sidecar_instance_vec *list,
 	return false;
 }
 
+static bool
+has_address(const struct sidecar_instance_vec *list, const char *address)
+{
+	for (size_t i = 0; i < list->n; i++)
+		if (strcmp(list->item[i].address, address) == 0)
+			return true;
+	return false;
+}
+
 static void
 check_table(const struct sidecar_instance_vec *log)
 {
 	struct instance_table			*table = instance_table_new();
 	const struct sidecar_instance_vec	*list;
+	const char				*address;
 	struct balance				 balance = { 0 };
 	struct rng				 rng;
 	size_t					 i, live = 0;
@@ -53,6 +64,10 @@ check_table(const struct sidecar_instance_vec *log)
 	instance_table_apply(table, log);
 	list = instance_table_list(table);
 	for (i = 0; i < log->n; i++) {
+		address = str_or(log->item[i].address, "");
+		if (instance_table_has(table, address) !=
+		    has_address(list, address))
+			abort();
 		if (!is_live(log, i))
 			continue;
 		if (!has_row(list, &log->item[i]))

@@ -556,6 +556,55 @@ START_TEST(a_row_reaches_only_the_sidecars_that_have_its_table)
 }
 END_TEST
 
+/* The order in which a plain listener gets them is that of the attempts. */
+START_TEST(attempts_take_turns_by_service)
+{
+	struct world	 w;
+	char		*at, *ads, *shop, hello[2000];
+	int		 listener = listen_anywhere(&at), fd;
+	ssize_t		 n;
+	bool		 found = false;
+
+	setup(&w);
+	ads = add_route(&w, "ads", "ads", SERVICE "ads", "many", at);
+	shop = add_route(&w, "shop", "shop", SERVICE "shop", "single", at);
+	run_both(&w);
+	for (int i = 0; i < 30; i++)
+		(void)dial(ads);
+	(void)dial(shop);
+	for (int i = 0; i < 2; i++) {
+		while ((fd = accept(listener, NULL, NULL)) == -1)
+			run_both(&w);
+		while ((n = recv(fd, hello, sizeof(hello), MSG_DONTWAIT)) <= 0)
+			run_both(&w);
+		found |= memmem(hello, (size_t)n, "single.", 7) != NULL;
+	}
+	ck_assert(found);
+	free(ads);
+	free(shop);
+	free(at);
+	teardown(&w);
+}
+END_TEST
+
+START_TEST(upstreams_share_the_sample_of_a_lost_table)
+{
+	struct world w;
+
+	setup(&w);
+	put_row(&w, 1, "a", w.db.listen, 1);
+	for (int table = 1; table >= 0; table--) {
+		use_table(&w, "web", w.web, (uint64_t)table);
+		use_table(&w, "api", w.api, (uint64_t)table);
+	}
+	ck_assert_ptr_eq(TAILQ_FIRST(&w.near->sidecars)->tables->of[0],
+	    TAILQ_NEXT(TAILQ_FIRST(&w.near->sidecars), entry)->tables->of[0]);
+	put_row(&w, 1, "a", NULL, 0);
+	ck_assert(carries(&w, call(&w, w.web)));
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(a_lost_table_is_not_copied_whole)
 {
 	const struct engine_sidecar	*sidecar;
@@ -792,7 +841,8 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     an_upstream_of_another_trust_domain_is_refused,
     a_deny_applies_before_a_new_certificate_is_there,
     a_sidecar_follows_only_its_own_table_of_intentions,
-    a_lost_table_is_not_copied_whole,
+    a_lost_table_is_not_copied_whole, attempts_take_turns_by_service,
+    upstreams_share_the_sample_of_a_lost_table,
     a_row_reaches_only_the_sidecars_that_have_its_table,
     the_address_with_the_most_handshakes_gives_way,
     a_peer_must_prove_the_name_of_the_chosen_target,
