@@ -6,13 +6,16 @@
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/namesake.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/upgrade.h"
 #include "common/base/log.h"
 #include "common/net/capacity.h"
 #include "common/privsep/helper.h"
+#include "common/types/limits.h"
 
 #define REPORTED_MAX	50	/* the log would cut a much longer list */
+#define STORED_MAX_MB	256	/* twice what full quotas normally take */
 
 /* There is no connection to a server. */
 static enum rights_found
@@ -36,6 +39,30 @@ report(const struct mesh_conflict *conflict, void *arg)
 		    "%.200s of %.200s", loser->kind, loser->id, loser->owner,
 		    conflict->address, rival->kind, str_or(rival->id, ""),
 		    rival->owner);
+}
+
+static void
+report_namesake(const char *kind, const char *id, const char *other, void *arg)
+{
+	size_t *count = arg;
+
+	if (++*count <= REPORTED_MAX)
+		log_warnx("the ID of the %s %.200s conflicts with %.200s, which "
+		    "belongs to another service", kind, id, other);
+}
+
+/* The mesh is down until the start has read these files. */
+static bool
+is_too_large(const struct catalogd *c, struct agent_files *stored)
+{
+	const size_t mb = (size_t)(agent_files_size(stored) >> 20);
+
+	if (mb <= quota_scaled(STORED_MAX_MB, c->cat.quota_multiplier))
+		return false;
+	log_warnx("the stored services and checks have %zu MiB, which would "
+	    "delay the start; deregister those with the largest files in the "
+	    "data directory, or raise limits.quota_multiplier", mb);
+	return true;
 }
 
 /*
@@ -75,9 +102,12 @@ on_start(struct child *child, void *arg)
 		exit(1);
 	if (agent_files_kept_claims(stored))
 		exit(PREPARE_UPGRADE_DONE);
+	if (is_too_large(c, stored))
+		exit(PREPARE_UPGRADE_CONFLICT);
 	/* A sidecar that does not load could hide a conflict. */
 	complete = load(c, stored);
 	mesh_claims_audit(c->agent, report, &conflicts);
+	namesakes_audit(c->agent, report_namesake, &conflicts);
 	if (conflicts > REPORTED_MAX)
 		log_warnx("%zu more registrations conflict",
 		    conflicts - REPORTED_MAX);

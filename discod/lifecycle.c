@@ -39,6 +39,7 @@
 #define STOP_MS		5000	/* from STOP to SIGKILL */
 #define ANSWER_MS	200	/* for apid to pass on that we have left */
 #define SLOW_START_MS	10000	/* between complaints */
+#define EXTEND_START	"EXTEND_TIMEOUT_USEC=90000000"
 
 static const enum proc leave_order[] = {
 	PROC_CHECKD, PROC_CATALOGD, PROC_GOSSIPD };
@@ -210,6 +211,9 @@ on_timer(void *arg)
 			if (p->kids[i].state == KID_STARTING)
 				log_warnx("%s: not ready yet",
 				    p->kids[i].name);
+		/* Stored data must load, however long that takes. */
+		if (p->kids[PROC_CATALOGD].state == KID_STARTING)
+			notify(p->notify_path, EXTEND_START);
 		ev_timer_set(p->timer, SLOW_START_MS);
 		break;
 	case SUITE_RUNNING:

@@ -123,9 +123,9 @@ upgrade_prepare(struct parent *p)
 		    "already upgraded.");
 		return 0;
 	case PREPARE_UPGRADE_CONFLICT:
-		fputs("discod: the services and checks above can lose their "
-		    "ports at the restart.\n"
-		    "Give the wrong ones another port, or run \"discoctl "
+		fputs("discod: the problems above can interrupt services after "
+		    "the restart.\n"
+		    "Correct the wrong registrations, or run \"discoctl "
 		    "services deregister -id=ID\".\n"
 		    "Then try again.  To let services share a port, see "
 		    "-prepare-upgrade in discod(8).\n", stderr);

@@ -42,7 +42,12 @@ static const char *const subdir[NDIRS] = {
 	"services", "checks", "checks/state"
 };
 
-struct text { char *name, *text; size_t len; int64_t written_ns; };
+struct text {
+	char	*path, *text;
+	char	*name;		/* the end of the path */
+	size_t	 len;
+	int64_t	 written_ns;
+};
 struct clocks { uint64_t now_ms; int64_t wall_s; };
 
 /* The files of one request. */
@@ -97,16 +102,15 @@ compare_ages(const void *a, const void *b)
 }
 
 /*
- * Reads every file whose name has so many hexadecimal digits.  The oldest comes
+ * Lists every file whose name has so many hexadecimal digits.  The oldest comes
  * first, so that it wins a conflict that no record of claims decides.
  */
 static size_t
-read_dir(const char *dir, size_t digits, struct text **out)
+list_dir(const char *dir, size_t digits, struct text **out)
 {
 	struct text	*v = NULL;
 	struct dirent	*e;
 	size_t		 n = 0;
-	char		*path, *text;
 	DIR		*d;
 
 	*out = NULL;
@@ -119,16 +123,11 @@ read_dir(const char *dir, size_t digits, struct text **out)
 		if (!is_name(e->d_name, digits))
 			continue;
 		v = xreallocarray(v, n + 1, sizeof(*v));
-		xasprintf(&path, "%s/%s", dir, e->d_name);
-		text = file_read(path, FILE_BYTES_MAX, &v[n].len);
-		if (text == NULL)
-			log_warn("cannot read %s", path);
-		else {
-			v[n].text = text;
-			v[n].written_ns = written_ns(path);
-			v[n++].name = xstrdup(e->d_name);
-		}
-		free(path);
+		v[n] = (struct text){ 0 };
+		xasprintf(&v[n].path, "%s/%s", dir, e->d_name);
+		v[n].name = v[n].path + strlen(dir) + 1;
+		v[n].written_ns = written_ns(v[n].path);
+		n++;
 	}
 	closedir(d);
 	if (n > 0)
@@ -137,13 +136,25 @@ read_dir(const char *dir, size_t digits, struct text **out)
 	return n;
 }
 
+/* Reads a file of the list, and frees the text of the one before it. */
+static bool
+read_text(struct text *v, size_t i)
+{
+	if (i > 0)
+		str_set(&v[i - 1].text, NULL);
+	if ((v[i].text = file_read(v[i].path, FILE_BYTES_MAX,
+	    &v[i].len)) == NULL)
+		log_warn("cannot read %s", v[i].path);
+	return v[i].text != NULL;
+}
+
 static void
 texts_free(struct text *v, size_t n)
 {
 	size_t	 i;
 
 	for (i = 0; i < n; i++) {
-		free(v[i].name);
+		free(v[i].path);
 		free(v[i].text);
 	}
 	free(v);
@@ -186,11 +197,13 @@ rename_newer(const struct agent_files *f, int which, const char *dir)
 	struct json	*tree;
 	const char	*id;
 	char		*from, *to;
-	size_t		 n = read_dir(dir, SHA256_DIGITS, &v);
+	size_t		 n = list_dir(dir, SHA256_DIGITS, &v);
 	int		 rc = 0;
 
 	for (size_t i = 0; i < n && rc == 0; i++) {
-		xasprintf(&from, "%s/%s", dir, v[i].name);
+		if (!read_text(v, i))
+			continue;
+		from = v[i].path;
 		if ((id = id_in(&v[i], which, &tree)) == NULL)
 			log_warnx("%s: not restored: the file has no ID", from);
 		else {
@@ -200,7 +213,6 @@ rename_newer(const struct agent_files *f, int which, const char *dir)
 			free(to);
 		}
 		json_free(tree);
-		free(from);
 	}
 	texts_free(v, n);
 	return rc;
@@ -307,6 +319,9 @@ agent_files_stage_check(struct agent_files *f, const char *id,
 	if (c != NULL) {
 		def = c->def;		/* borrowed */
 		p.check = c->chk;
+		/* A start replaces these, and no quota counts an old copy. */
+		p.check.service_tags = (struct strs){ 0 };
+		p.check.output = NULL;
 		p.chk_type = c->kind == CHECK_NONE ? NULL : &def;
 		p.token = c->token;
 	}
@@ -666,9 +681,27 @@ load_dir(struct agent_files *f, int which, struct text **v)
 	if (f->dir == NULL)
 		return 0;
 	xasprintf(&path, "%s/%s", f->dir, subdir[which]);
-	n = read_dir(path, PERSIST_NAME_LEN - 1, v);
+	n = list_dir(path, PERSIST_NAME_LEN - 1, v);
 	free(path);
 	return n;
+}
+
+uint64_t
+agent_files_size(struct agent_files *f)
+{
+	struct stat	 st;
+	struct text	*v;
+	uint64_t	 bytes = 0;
+	size_t		 n;
+
+	for (int which = 0; which < NDIRS; which++) {
+		n = load_dir(f, which, &v);
+		for (size_t i = 0; i < n; i++)
+			if (stat(v[i].path, &st) == 0)
+				bytes += (uint64_t)st.st_size;
+		texts_free(v, n);
+	}
+	return bytes;
 }
 
 static bool
@@ -714,6 +747,8 @@ agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s)
 	alive = was_alive(f, wall_s);
 	n = load_dir(f, DIR_STATE, &v);
 	for (i = 0; i < n; i++) {
+		if (!read_text(v, i))
+			continue;
 		if (persist_decode_state(v[i].text, v[i].len, &p, err,
 		    sizeof(err)) == -1) {
 			log_warnx("check state %s: not restored: %s",
@@ -783,7 +818,8 @@ load_all(struct agent_files *f, int which, void (*fn)(struct agent *,
 
 	n = load_dir(f, which, &v);
 	for (i = 0; i < n; i++)
-		fn(a, &v[i], k);
+		if (read_text(v, i))
+			fn(a, &v[i], k);
 	texts_free(v, n);
 }
 

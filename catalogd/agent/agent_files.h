@@ -41,6 +41,8 @@ void agent_files_services(struct agent_files *, struct agent *);
 void agent_files_checks(struct agent_files *, struct agent *, uint64_t now,
     int64_t wall_s);
 
+/* Returns the bytes of the stored services, checks and states. */
+uint64_t agent_files_size(struct agent_files *);
 /* Returns false if the last agent to run had a version before 0.6. */
 bool agent_files_kept_claims(const struct agent_files *);
 

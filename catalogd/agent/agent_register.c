@@ -227,10 +227,8 @@ stage_check(struct agent *a, struct add *n, const struct node_service *svc,
 	c.chk = n->chk;
 	c.def = n->def;
 	c.kind = check_def_kind(&c.def);
-	if (svc != NULL) {
+	if (svc != NULL)
 		c.chk.service_name = svc->service;
-		c.chk.service_tags = svc->tags;
-	}
 	a->ops.stage_check(c.chk.check_id, &c, a->ops.arg);
 	add_clear(n);
 }

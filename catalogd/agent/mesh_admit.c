@@ -359,7 +359,7 @@ admit_ports(const struct request *r, const struct claimant *c)
 
 	if (c->nports <= has || acl_is_manager(r->acl))
 		return 0;
-	budget_set_limit(budget, budget_limit_for(max));
+	budget_set_quota(budget, max);
 	if (budget_admits(budget, c->owner, c->nports - has))
 		return 0;
 	condition_set_budget("named_ports", budget);

@@ -99,7 +99,20 @@ grant_listeners(struct agent *a)
 	free(waiting);
 }
 
-/* If all fit, a restart must serve them all, in whichever order they load. */
+/*
+ * If all fit, a restart must serve them all, in whichever order they load.  A
+ * token still gets no more than the API would give it on an empty node.
+ */
+static bool
+fits(const struct mesh_claims *all, const struct claimant *c)
+{
+	const uint64_t limit = budget_limit(all->budget);
+
+	return budget_admits(all->budget, c->owner, c->cost) ||
+	    (all->demand <= limit && (c->privileged || budget_limit_for(
+	    budget_used_by(all->budget, c->owner) + c->cost) <= limit));
+}
+
 void
 claims_settle(struct agent *a)
 {
@@ -111,8 +124,7 @@ claims_settle(struct agent *a)
 	grant_listeners(a);
 	all->unsettled = false;
 	TAILQ_FOREACH(c, &all->sidecars, sidecar_entry)
-		if (!c->charged && (all->demand <= budget_limit(all->budget) ||
-		    budget_admits(all->budget, c->owner, c->cost)))
+		if (!c->charged && fits(all, c))
 			claims_charge(all, c);
 }
 

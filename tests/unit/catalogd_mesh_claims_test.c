@@ -496,14 +496,15 @@ START_TEST(the_owner_of_too_many_stored_sidecars_is_named)
 	restore(a, UPSTREAM("web"), "secret");
 	mesh_claims_loaded(a);
 	ck_assert_ptr_null(mesh_claims_over_budget(a));
-	for (int port = 1000; port < 1100; port++) {
+	/* All would fit, but they would leave no reserve. */
+	for (int port = 1000; port < 1090; port++) {
 		snprintf(json, sizeof(json), "{\"ID\":\"%d\",\"Name\":\"ads\","
 		    "\"Kind\":\"connect-proxy\",\"Port\":%d,\"Proxy\":"
 		    "{\"DestinationServiceName\":\"ads\"}}", port, port);
 		restore(a, json, "secret");
 	}
 	mesh_claims_decide(a);
-	ck_assert_str_eq(mesh_claims_over_budget(a), "ads");
+	ck_assert_pstr_eq(mesh_claims_over_budget(a), "ads");
 	end(a);
 }
 END_TEST
