@@ -25,8 +25,8 @@ compare_failures(const struct balance_failure *a,
 RB_PROTOTYPE(balance_failures, balance_failure, entry, compare_failures)
 RB_GENERATE(balance_failures, balance_failure, entry, compare_failures)
 
-static void
-expire(struct balance *b, uint64_t now_ms)
+void
+balance_expire(struct balance *b, uint64_t now_ms)
 {
 	struct balance_failure *failure, *next;
 
@@ -59,7 +59,7 @@ avoided_until(struct balance *b, const struct sidecar_instance *instance)
 void
 balance_clear(struct balance *b)
 {
-	expire(b, UINT64_MAX);
+	balance_expire(b, UINT64_MAX);
 }
 
 void
@@ -114,7 +114,7 @@ balance_pick(struct balance *b, const struct sidecar_instance_vec *instances,
 {
 	size_t i, choice = NONE;
 
-	expire(b, now_ms);
+	balance_expire(b, now_ms);
 	if (prefer_local)
 		choice = pick_by_weight(b, instances, true, rng);
 	if (choice == NONE)

@@ -23,6 +23,8 @@ struct balance {
 };
 
 void balance_clear(struct balance *);
+/* Frees the addresses that are no longer avoided. */
+void balance_expire(struct balance *, uint64_t now_ms);
 /* Records that a connection to the address has failed. */
 void balance_avoid(struct balance *, const char *address, uint64_t now_ms);
 /* Returns true if one of the instances is not avoided. */

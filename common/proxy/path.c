@@ -196,6 +196,8 @@ review_sidecar(struct engine_sidecar *sidecar)
 	TAILQ_FOREACH(listener, &sidecar->listeners, entry) {
 		const struct engine_path *path = &listener->path;
 
+		/* An upstream that is no longer used would keep its failures. */
+		balance_expire(&listener->balance, ev_now(sidecar->engine->ev));
 		if (path->status.failing && has_ended(listener))
 			recover(listener);
 		if (!path->status.failing)

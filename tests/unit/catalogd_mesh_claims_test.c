@@ -1063,6 +1063,8 @@ START_TEST(the_largest_owner_gets_no_more_named_ports)
 	for (int i = n; i < 2 * n; i++)
 		ck_assert_int_eq(offer_ports(a, "ads", i, NULL), 0);
 	ck_assert_str_eq(mesh_claims_over_budget(a), "ads");
+	/* Stored ports beyond the limit still leave room for the others. */
+	ck_assert_int_eq(offer_ports(a, "web", 0, plain), 0);
 	acl_drop(manager);
 	acl_drop(plain);
 	end(a);

@@ -605,6 +605,21 @@ START_TEST(upstreams_share_the_sample_of_a_lost_table)
 }
 END_TEST
 
+START_TEST(an_unused_upstream_frees_its_failures)
+{
+	struct engine_listener	*listener;
+	struct world		 w;
+
+	setup(&w);
+	listener = TAILQ_FIRST(&TAILQ_FIRST(&w.near->sidecars)->listeners);
+	balance_avoid(&listener->balance, "192.0.2.1:1",
+	    ev_now(w.near_ev) - BALANCE_AVOID_MS);
+	engine_review_paths(w.near);
+	ck_assert(RB_EMPTY(&listener->balance.failures));
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(a_lost_table_is_not_copied_whole)
 {
 	const struct engine_sidecar	*sidecar;
@@ -843,6 +858,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     a_sidecar_follows_only_its_own_table_of_intentions,
     a_lost_table_is_not_copied_whole, attempts_take_turns_by_service,
     upstreams_share_the_sample_of_a_lost_table,
+    an_unused_upstream_frees_its_failures,
     a_row_reaches_only_the_sidecars_that_have_its_table,
     the_address_with_the_most_handshakes_gives_way,
     a_peer_must_prove_the_name_of_the_chosen_target,
