@@ -10,6 +10,8 @@
  *
  * Call handshakes_admit() before any work on a new connection.  A stream then
  * needs only stream_queue_handshake(); other users call handshake_wait().
+ *
+ * Other work whose amount a peer decides can take turns here too.
  */
 #ifndef COMMON_NET_HANDSHAKES_H
 #define COMMON_NET_HANDSHAKES_H
@@ -70,6 +72,12 @@ void handshake_cancel(struct handshake *);
 uint64_t handshake_owner(const char *);
 /* Like stream_queue_handshake(), for a handshake that has an owner. */
 void stream_queue_handshake_for(struct stream *, struct handshakes *,
+    const char *owner);
+/*
+ * Call this after any handshake.  Once a turn of the loop has become long, each
+ * further read of the stream waits in the queue.
+ */
+void stream_queue_reads(struct stream *, struct handshakes *,
     const char *owner);
 
 #endif

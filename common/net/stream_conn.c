@@ -318,6 +318,29 @@ stream_queue_handshake_for(struct stream *s, struct handshakes *queue,
 	stream_queue_handshake(s, queue, false);
 }
 
+static void
+on_read_due(void *arg)
+{
+	struct stream	*s = arg;
+
+	stream_enter(s);
+	s->has_turn = true;
+	stream_read_some(s);
+	stream_leave(s);
+}
+
+void
+stream_queue_reads(struct stream *s, struct handshakes *queue,
+    const char *owner)
+{
+	s->handshakes = queue;
+	s->queues_reads = true;
+	s->handshake = (struct handshake){
+		.owner = handshake_owner(owner), .rank = HANDSHAKE_BEGUN,
+		.step = on_read_due, .arg = s
+	};
+}
+
 void
 stream_on_eof(struct stream *s, stream_fn *fn)
 {

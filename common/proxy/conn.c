@@ -165,13 +165,21 @@ on_relay_end(void *arg)
 void
 engine_conn_relay(struct engine_conn *conn)
 {
-	conn->sidecar->engine->status_version++;
+	struct engine	*engine = conn->sidecar->engine;
+	char		*ends;
+
+	engine->status_version++;
+	/* Either service can keep the connection busy, so the pair pays. */
+	xasprintf(&ends, "%s to %s", caller_of(conn),
+	    str_or(conn->service, conn->sidecar->state.service));
+	stream_queue_reads(conn->net, engine->queue, ends);
+	stream_queue_reads(conn->local, engine->queue, ends);
+	free(ends);
 	stream_keep_alive(conn->net);
-	conn->relay = relay_join(conn->sidecar->engine->relays, conn->net,
-	    conn->local);
+	conn->relay = relay_join(engine->relays, conn->net, conn->local);
 	conn->net = conn->local = NULL;
 	relay_pass_errors(conn->relay);
-	if (relays_count(conn->sidecar->engine->relays) > LARGE_CONNS)
+	if (relays_count(engine->relays) > LARGE_CONNS)
 		relay_limit(conn->relay, SMALL_BYTES);
 	relay_on_end(conn->relay, on_relay_end, conn);
 }

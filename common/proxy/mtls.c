@@ -49,7 +49,7 @@ struct session {
 	size_t			 intake;	/* see tls_intake.h */
 	uint64_t		 peer;		/* in the cache; 0 if inbound */
 	int			 fd;
-	bool			 owes_ticket;
+	bool			 owes_ticket, has_ticket;
 	bool			 finished;	/* close_notify is made */
 	bool			 was_probe;
 	char			 error[ERROR_MAX];	/* empty: none */
@@ -235,6 +235,7 @@ on_client_hello(gnutls_session_t tls)
 	return 0;
 }
 
+/* Only the first is kept, because each would copy the peer's certificates. */
 static int
 on_ticket(gnutls_session_t tls, unsigned type, unsigned when, unsigned incoming,
     const gnutls_datum_t *message)
@@ -246,7 +247,10 @@ on_ticket(gnutls_session_t tls, unsigned type, unsigned when, unsigned incoming,
 	(void)when;
 	(void)incoming;
 	(void)message;
-	if (!is_tls13(tls) || gnutls_session_get_data2(tls, &data) < 0)
+	if (s->has_ticket || !is_tls13(tls))
+		return 0;
+	s->has_ticket = true;
+	if (gnutls_session_get_data2(tls, &data) < 0)
 		return 0;
 	session_cache_put(&s->keys->sessions, s->peer, data.data, data.size);
 	explicit_bzero(data.data, data.size);

@@ -587,6 +587,49 @@ START_TEST(attempts_take_turns_by_service)
 }
 END_TEST
 
+static size_t waiting_reads;
+
+/* Makes the turn long, and then counts what it has left to the queue. */
+static void
+on_slow_event(struct ev_io *io, int fd, int events, void *job)
+{
+	(void)fd;
+	(void)events;
+	ev_io_set(io, 0);
+	(void)usleep(20000);
+	ev_job_set(job);
+}
+
+static void
+count_waiting(void *engine)
+{
+	waiting_reads = handshakes_waiting(((struct engine *)engine)->queue);
+}
+
+START_TEST(open_connections_take_turns_when_the_loop_is_busy)
+{
+	struct world	 w;
+	struct pair	 pair;
+	struct ev_job	*job;
+	struct ev_io	*io;
+	int		 slow[2];
+
+	setup(&w);
+	ck_assert(carries(&w, pair = call(&w, w.web)));
+	ck_assert_int_eq(pipe(slow), 0);
+	job = ev_job_new(w.near_ev, count_waiting, w.near);
+	io = ev_io_new(w.near_ev, slow[0], on_slow_event, job);
+	ev_io_set(io, EV_READ);
+	run_both(&w);
+	ck_assert_int_eq(write(slow[1], "x", 1), 1);
+	ck_assert(carries(&w, pair));
+	ck_assert_uint_gt(waiting_reads, 0);
+	ev_io_free(io);
+	ev_job_free(job);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(upstreams_share_the_sample_of_a_lost_table)
 {
 	struct world w;
@@ -859,6 +902,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     a_lost_table_is_not_copied_whole, attempts_take_turns_by_service,
     upstreams_share_the_sample_of_a_lost_table,
     an_unused_upstream_frees_its_failures,
+    open_connections_take_turns_when_the_loop_is_busy,
     a_row_reaches_only_the_sidecars_that_have_its_table,
     the_address_with_the_most_handshakes_gives_way,
     a_peer_must_prove_the_name_of_the_chosen_target,
