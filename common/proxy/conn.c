@@ -91,34 +91,22 @@ caller_of(const struct engine_conn *conn)
 	return str_or(conn->caller, conn->sidecar->state.service);
 }
 
-/*
- * A destination that stalls can make its caller the largest user.  That caller's
- * other destinations may therefore use the first quarter of the reserve.
- */
-static bool
-has_room(const struct engine *engine, const char *caller, const char *route)
-{
-	return budget_admits(engine->callers, caller, 1) ||
-	    (budget_used(engine->routes) < engine->load.max_conns * 29 / 32 &&
-	    budget_admits(engine->routes, route, 1));
-}
-
 bool
 engine_conn_admit(struct engine_conn *conn, const char *destination)
 {
-	struct engine *engine = conn->sidecar->engine;
+	struct engine	*engine = conn->sidecar->engine;
+	const char	*refused;
 
-	xasprintf(&conn->route, "%s to %s", caller_of(conn),
-	    str_or(destination, ""));
-	if (has_room(engine, caller_of(conn), conn->route)) {
+	destination = str_or(destination, "");
+	refused = shares_admit(engine->shares, caller_of(conn), destination);
+	if (refused == NULL) {
 		conn->owner = xstrdup(caller_of(conn));
-		budget_charge(engine->callers, conn->owner, 1);
-		budget_charge(engine->routes, conn->route, 1);
+		conn->destination = xstrdup(destination);
 		return true;
 	}
 	engine->load.refused++;
 	engine_report(conn->sidecar, "closed a new connection: %s has used up "
-	    "its share of the proxy's %zu connections", caller_of(conn),
+	    "its share of the proxy's %zu connections", refused,
 	    engine->load.max_conns);
 	engine_conn_free(conn);
 	return false;
@@ -132,10 +120,9 @@ engine_conn_free(struct engine_conn *conn)
 	engine_conn_end_handshake(conn);
 	handshake_cancel(&conn->attempt);
 	engine_end_dial(conn);
-	if (conn->owner != NULL) {
-		budget_release(sidecar->engine->callers, conn->owner, 1);
-		budget_release(sidecar->engine->routes, conn->route, 1);
-	}
+	if (conn->owner != NULL)
+		shares_release(sidecar->engine->shares, conn->owner,
+		    conn->destination);
 	TAILQ_REMOVE(&sidecar->conns, conn, entry);
 	sidecar->status.open--;
 	sidecar->engine->load.conns--;
@@ -146,7 +133,7 @@ engine_conn_free(struct engine_conn *conn)
 	stream_free(conn->local);
 	schema_clear(&sidecar_instance_schema, &conn->instance);
 	free(conn->owner);
-	free(conn->route);
+	free(conn->destination);
 	free(conn->caller);
 	free(conn->listen);
 	free(conn->service);

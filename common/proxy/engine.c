@@ -101,7 +101,7 @@ close_listeners(struct engine_listener_list *list)
 		if (listener->fd != -1)
 			close(listener->fd);
 		balance_clear(&listener->balance);
-		engine_path_clear(&listener->path);
+		engine_path_clear(listener);
 		free(listener->problem);
 		free(listener->address);
 		free(listener);
@@ -457,7 +457,7 @@ engine_load(const struct engine *engine)
 const struct budget *
 engine_budget(const struct engine *engine)
 {
-	return engine->callers;
+	return shares_budget(engine->shares);
 }
 
 struct engine *
@@ -474,8 +474,8 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	engine->waiting_dials = fair_queue_new();
 	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
 	engine->load.max_conns = max_conns;
-	engine->callers = owner_budget_new(max_conns);
-	engine->routes = budget_new(max_conns);
+	engine->shares = shares_new(max_conns);
+	engine->retries = owner_budget_new(0);
 	engine->peers = budget_new(max_conns);
 	rng_seed_os(&engine->rng);
 	engine->bind_timer = ev_timer_new(ev, on_bind_timer, engine);
@@ -498,8 +498,8 @@ engine_free(struct engine *engine)
 	handshakes_free(engine->queue);
 	budget_free(engine->dials);
 	fair_queue_free(engine->waiting_dials);
-	budget_free(engine->callers);
-	budget_free(engine->routes);
+	shares_free(engine->shares);
+	budget_free(engine->retries);
 	budget_free(engine->peers);
 	ev_timer_free(engine->bind_timer);
 	ev_timer_free(engine->path_timer);

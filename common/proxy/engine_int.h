@@ -22,6 +22,7 @@
 #include "common/proxy/balance.h"
 #include "common/proxy/engine.h"
 #include "common/proxy/listen_table.h"
+#include "common/proxy/shares.h"
 #include "common/proxy/table.h"
 
 /*
@@ -38,7 +39,7 @@ struct engine_conn {
 	struct relay		*relay;		/* has taken both streams */
 	char			 peer[ADDR_TEXT_MAX];	/* of net */
 	char			*owner;		/* in a budget, or NULL */
-	char			*route;		/* its owner in routes */
+	char			*destination;	/* in the shares */
 
 	/* Inbound */
 	bool			 in_handshake;	/* it is in that list */
@@ -120,9 +121,9 @@ struct engine {
 	struct engine_conn_list	 handshakes;
 	struct handshakes	*queue;		/* of both directions */
 	struct budget		*peers;		/* inbound ones, by address */
-	struct budget		*callers;	/* the admitted connections */
-	struct budget		*routes;	/* by caller and destination */
+	struct shares		*shares;	/* the admitted connections */
 	struct budget		*dials;		/* by caller and address */
+	struct budget		*retries;	/* of paths, by service */
 	struct fair_queue	*waiting_dials;
 	struct listen_table	 open;		/* the open listeners */
 	struct relays		*relays;
@@ -155,7 +156,7 @@ void engine_release_tables(struct engine_sidecar *);
 
 /* Begins a new path if the listener's upstream has changed. */
 void engine_path_assign(struct engine_listener *);
-void engine_path_clear(struct engine_path *);
+void engine_path_clear(struct engine_listener *);
 /*
  * These record that a connection to an address has failed at a stage, or has
  * passed it.  They accept NULL for a listener that was removed.
@@ -180,7 +181,7 @@ void engine_conn_begin_handshake(struct engine_conn *,
 void engine_conn_end_handshake(struct engine_conn *);
 /*
  * Charges the connection to the calling service, which must be proven.  If the
- * budget refuses, it frees the connection and returns false.
+ * shares refuse, it frees the connection and returns false.
  */
 bool engine_conn_admit(struct engine_conn *, const char *destination);
 /* Starts to copy between the streams, until the connection frees itself. */

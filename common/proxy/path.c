@@ -16,6 +16,7 @@
 
 #define REVIEW_MS	2000
 #define RETRY_MS	3000	/* the timeout of the engine's own attempt */
+#define RETRIES_MAX	8	/* of a service; they use the spare descriptors */
 #define LAPSE_MS	60000
 
 static struct engine *
@@ -25,24 +26,30 @@ engine_of(const struct engine_listener *listener)
 }
 
 static void
-stop_retry(struct engine_path *path)
+stop_retry(struct engine_listener *listener)
 {
-	stream_free(path->retry);
-	path->retry = NULL;
+	if (listener->path.retry == NULL)
+		return;
+	budget_release(engine_of(listener)->retries,
+	    listener->sidecar->state.service, 1);
+	stream_free(listener->path.retry);
+	listener->path.retry = NULL;
 }
 
 static void
 recover(struct engine_listener *listener)
 {
-	stop_retry(&listener->path);
+	stop_retry(listener);
 	listener->path.status.failing = false;
 	engine_of(listener)->status_version++;
 }
 
 void
-engine_path_clear(struct engine_path *path)
+engine_path_clear(struct engine_listener *listener)
 {
-	stop_retry(path);
+	struct engine_path *path = &listener->path;
+
+	stop_retry(listener);
 	schema_clear(&sidecar_path_schema, &path->status);
 	free(path->address);
 	memset(path, 0, sizeof(*path));
@@ -61,7 +68,7 @@ engine_path_assign(struct engine_listener *listener)
 	    strcmp(str_or(status->datacenter, ""),
 	    str_or(to->datacenter, "")) == 0)
 		return;
-	engine_path_clear(&listener->path);
+	engine_path_clear(listener);
 	str_set(&status->upstream, to->name);
 	str_set(&status->datacenter, to->datacenter);
 }
@@ -80,7 +87,7 @@ engine_path_failed(struct engine_listener *listener, enum path_stage stage,
 	engine = engine_of(listener);
 	if (stage != path->stage ||
 	    strcmp(str_or(path->address, ""), address) != 0)
-		stop_retry(path);
+		stop_retry(listener);
 	path->stage = stage;
 	str_set(&path->address, address);
 	path->failed_ms = ev_now(engine->ev);
@@ -153,7 +160,7 @@ on_retry_failed(struct stream *stream, const char *why, void *arg)
 
 	(void)stream;
 	(void)why;
-	stop_retry(&listener->path);
+	stop_retry(listener);
 	listener->path.failed_ms = ev_now(engine_of(listener)->ev);
 }
 
@@ -165,14 +172,20 @@ retry(struct engine_listener *listener)
 		.closed = on_retry_failed
 	};
 	struct engine_path		*path = &listener->path;
-	struct ev			*ev = engine_of(listener)->ev;
+	struct engine			*engine = engine_of(listener);
+	const char			*service;
 	struct sockaddr_storage		 to;
 
-	path->retried_ms = ev_now(ev);
-	if (addr_parse(path->address, 0, &to) == 0 &&
-	    !engine_is_upstream(engine_of(listener), &to, NULL))
-		path->retry = stream_connect(ev, (struct sockaddr *)&to,
-		    addr_len(&to), NULL, 0, RETRY_MS, &ops, listener);
+	service = listener->sidecar->state.service;
+	if (budget_used_by(engine->retries, service) >= RETRIES_MAX)
+		return;
+	path->retried_ms = ev_now(engine->ev);
+	if (addr_parse(path->address, 0, &to) == -1 ||
+	    engine_is_upstream(engine, &to, NULL))
+		return;
+	budget_charge(engine->retries, service, 1);
+	path->retry = stream_connect(engine->ev, (struct sockaddr *)&to,
+	    addr_len(&to), NULL, 0, RETRY_MS, &ops, listener);
 }
 
 static bool

@@ -648,6 +648,34 @@ START_TEST(upstreams_share_the_sample_of_a_lost_table)
 }
 END_TEST
 
+START_TEST(a_service_retries_only_a_few_paths_at_once)
+{
+	struct engine_sidecar	*sidecar;
+	struct engine_listener	*listener;
+	struct world		 w;
+	char			 id[10];
+	int			 retries[2] = { 0 };
+
+	setup(&w);
+	for (int i = 0; i < 20; i++) {
+		(void)snprintf(id, sizeof(id), "%d", i);
+		free(add_route(&w, id, "web", SERVICE "web", "db", w.db.listen));
+	}
+	TAILQ_FOREACH(sidecar, &w.near->sidecars, entry)
+		engine_path_failed(TAILQ_FIRST(&sidecar->listeners),
+		    PATH_CONNECT, w.db.listen, "refused");
+	engine_review_paths(w.near);
+	TAILQ_FOREACH(sidecar, &w.near->sidecars, entry) {
+		listener = TAILQ_FIRST(&sidecar->listeners);
+		retries[strcmp(sidecar->state.service, "api") == 0] +=
+		    listener->path.retry != NULL;
+	}
+	ck_assert_int_eq(retries[0], 8);
+	ck_assert_int_eq(retries[1], 1);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(an_unused_upstream_frees_its_failures)
 {
 	struct engine_listener	*listener;
@@ -902,6 +930,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     a_lost_table_is_not_copied_whole, attempts_take_turns_by_service,
     upstreams_share_the_sample_of_a_lost_table,
     an_unused_upstream_frees_its_failures,
+    a_service_retries_only_a_few_paths_at_once,
     open_connections_take_turns_when_the_loop_is_busy,
     a_row_reaches_only_the_sidecars_that_have_its_table,
     the_address_with_the_most_handshakes_gives_way,
