@@ -797,7 +797,7 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 	struct verdict	 v = { a, DEF_DISK, "service", "", err, false };
 
 	node_service_judge(svc, DEF_DISK, on_fault, &v);
-	if (v.refused) {
+	if (v.refused || namesakes_admit_stored_service(a, svc, err) == -1) {
 		schema_clear(&node_service_schema, svc);
 		return -1;
 	}
@@ -851,7 +851,8 @@ agent_restore_check(struct agent *a, struct health_check *chk,
 	maint = check_def_empty(&n.def);
 	if (str_empty(n.chk.check_id))
 		rc = def_error(err, CALL_INVALID, "missing check ID");
-	else if (!maint)
+	else if ((rc = namesakes_admit_stored_check(a, &n.chk, err)) == 0 &&
+	    !maint)
 		rc = check_judge(a, &named, DEF_DISK, err);
 	if (!str_empty(n.chk.check_id) && !str_empty(n.chk.service_id) &&
 	    agent_service_find(a, n.chk.service_id) == NULL) {

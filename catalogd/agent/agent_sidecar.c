@@ -75,10 +75,11 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 	bool			*of_files, *used;
 	int64_t			 port = 0;
 
-	/* A token can have registered this ID with the port of another service. */
+	/* Another service can have registered this ID, with any port. */
 	if (s != NULL && !listens_on(service, s->svc.port) &&
 	    mesh_range_has(a, s->svc.port) && (s->source != AGENT_REMOTE ||
-	    mesh_claims_admit_port(a, sidecar, s->svc.port)))
+	    (str_equal(s->owner, sidecar->proxy.destination_service_name) &&
+	    mesh_claims_admit_port(a, sidecar, s->svc.port))))
 		return s->svc.port;
 	of_files = xcalloc(UINT16_MAX + 1, sizeof(*of_files));
 	mark_ports(a, of_files, service->port, &service->ports);

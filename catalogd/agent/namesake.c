@@ -12,6 +12,7 @@
 
 /* Each registration compares its ID with all namesakes. */
 #define SPELLINGS_MAX	16
+#define STORED_MAX	256	/* older versions had no limit */
 
 #define TOO_MANY	"too many IDs differ from \"%.200s\" only in letter " \
 			"case (limit: %d); choose another ID"
@@ -129,6 +130,35 @@ namesakes_admit_checks(struct agent *a, const struct acl *acl, char **ids,
 			return def_error(err, CALL_INVALID, TOO_MANY, last,
 			    SPELLINGS_MAX);
 	}
+	return 0;
+}
+
+int
+namesakes_admit_stored_service(struct agent *a, const struct node_service *svc,
+    struct agent_error *err)
+{
+	struct local_service	*s = NULL;
+	int			 n = 1;
+
+	while ((s = agent_service_spelled(a, svc->id, s)) != NULL)
+		if (str_equal(s->svc.service, svc->service) && ++n > STORED_MAX)
+			return def_error(err, CALL_INVALID, TOO_MANY, svc->id,
+			    STORED_MAX);
+	return 0;
+}
+
+int
+namesakes_admit_stored_check(struct agent *a, const struct health_check *chk,
+    struct agent_error *err)
+{
+	const char		*owner = agent_owner_of_id(a, chk->service_id);
+	struct local_check	*c = NULL;
+	int			 n = 1;
+
+	while ((c = agent_check_spelled(a, chk->check_id, c)) != NULL)
+		if (str_equal(c->owner, owner) && ++n > STORED_MAX)
+			return def_error(err, CALL_INVALID, TOO_MANY,
+			    chk->check_id, STORED_MAX);
 	return 0;
 }
 

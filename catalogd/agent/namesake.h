@@ -30,6 +30,11 @@ int namesakes_admit_service(struct agent *, const struct acl *, const char *id,
     struct agent_error *);
 int namesakes_admit_checks(struct agent *, const struct acl *, char **ids,
     size_t nids, struct agent_error *);
+/* The same for a stored item, with a higher limit for each service. */
+int namesakes_admit_stored_service(struct agent *, const struct node_service *,
+    struct agent_error *);
+int namesakes_admit_stored_check(struct agent *, const struct health_check *,
+    struct agent_error *);
 
 /* These deregister the namesakes that other services have through the API. */
 void namesakes_displace_services(struct agent *, const struct node_service *);

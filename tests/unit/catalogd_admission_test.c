@@ -249,6 +249,34 @@ START_TEST(a_stored_service_beyond_the_quota_is_named)
 }
 END_TEST
 
+START_TEST(only_so_many_stored_spellings_of_an_id_load)
+{
+	struct agent		*a = begin();
+	struct node_service	 svc;
+	struct health_check	 chk;
+	struct check_def	 def = { 0 };
+	struct agent_error	 failure;
+	char			 id[10] = "";
+	int			 services = 0, checks = 0;
+
+	for (int i = 0; i <= 300; i++) {
+		for (int bit = 0; bit < 9; bit++)
+			id[bit] = (i >> bit & 1) != 0 ? 'A' : 'a';
+		svc = (struct node_service){ .id = xstrdup(id),
+		    .service = xstrdup(i < 300 ? "ads" : "web") };
+		services += agent_restore_service(a, &svc, "t", &failure) == 0;
+		chk = (struct health_check){ .check_id = xstrdup(id),
+		    .service_id = xstrdup(i < 300 ? "aaaaaaaaa" : id) };
+		checks += agent_restore_check(a, &chk, &def, "t", 0, 0,
+		    &failure) == 0;
+	}
+	/* The last one belongs to another service. */
+	ck_assert_int_eq(services, 256 + 1);
+	ck_assert_int_eq(checks, 256 + 1);
+	end(a);
+}
+END_TEST
+
 /* The old agent authorized the check for the service that had the ID then. */
 START_TEST(an_upgrade_presumes_nothing_about_an_inherited_check)
 {
@@ -287,4 +315,5 @@ UNIT_MAIN("catalogd_admission", a_check_runs_once_its_token_allows_it,
     what_the_catalog_has_is_admitted, a_stored_service_needs_no_server,
     the_agent_has_the_limits_of_the_servers,
     a_stored_service_beyond_the_quota_is_named,
+    only_so_many_stored_spellings_of_an_id_load,
     an_upgrade_presumes_nothing_about_an_inherited_check)

@@ -582,6 +582,8 @@ START_TEST(a_token_cannot_move_the_sidecar_of_a_file)
 	struct strs	 record = { 0 };
 
 	ck_assert_int_eq(port_after_start(NULL, elsewhere), 21000);
+	ck_assert_int_eq(port_after_start(NULL, "{\"ID\":\"web-sidecar-proxy\","
+	    "\"Name\":\"ads\",\"Port\":21001,\"Address\":\"fd00::1\"}"), 21000);
 	strs_add(&record, "current plain registered 192.0.2.1:21000 ads");
 	/* The sidecar had left the port, so it must not take it back. */
 	ck_assert_int_eq(port_after_start(&record, elsewhere), 21001);
