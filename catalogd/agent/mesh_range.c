@@ -214,7 +214,8 @@ mesh_claims_reserved_port(const struct agent *a,
 	TAILQ_FOREACH(ended, &a->claims->ended, entry) {
 		port = ended->claims.item[0].at.port;
 		if (wanted != NULL && mesh_range_has(a, port) &&
-		    !excluded[port] && reserves(&ended->claims.item[0], wanted) &&
+		    !excluded[port] &&
+		    reserves(&ended->claims.item[0], wanted) &&
 		    !has_claim(a->claims, c->owner, port, TRAIT_RESERVED))
 			break;
 	}

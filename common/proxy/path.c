@@ -16,7 +16,7 @@
 
 #define REVIEW_MS	2000
 #define RETRY_MS	3000	/* the timeout of the engine's own attempt */
-#define RETRIES_MAX	8	/* of a service; they use the spare descriptors */
+#define RETRIES_MAX	8	/* of a service; they use spare descriptors */
 #define LAPSE_MS	60000
 
 static struct engine *

@@ -131,13 +131,17 @@ instance_table_list(const struct instance_table *table)
 bool
 instance_table_has(struct instance_table *table, const char *address)
 {
-	struct slot *slot = RB_NFIND(address_slots, &table->addresses,
-	    &(struct slot){ .address = address });
+	struct slot *slot;
 
-	for (size_t i = 0; RB_EMPTY(&table->slots) && i < table->instances.n; i++)
+	if (!RB_EMPTY(&table->slots)) {
+		slot = RB_NFIND(address_slots, &table->addresses,
+		    &(struct slot){ .address = address });
+		return slot != NULL && strcmp(slot->address, address) == 0;
+	}
+	for (size_t i = 0; i < table->instances.n; i++)
 		if (str_equal(table->instances.item[i].address, address))
 			return true;
-	return slot != NULL && strcmp(slot->address, address) == 0;
+	return false;
 }
 
 void

@@ -179,7 +179,8 @@ cost_of_refusal(void)
 	    "\"Proxy\":{\"DestinationServiceName\":\"web\",\"Config\":{",
 	    sizeof(json));
 	for (int i = 0; i < 5000; i++)
-		n += (size_t)snprintf(json + n, sizeof(json) - n, "\"%d\":1,", i);
+		n += (size_t)snprintf(json + n, sizeof(json) - n, "\"%d\":1,",
+		    i);
 	(void)strlcat(json, "\"last\":1}}}}}", sizeof(json));
 	ck_assert(!add("ads", json));
 	ck_assert_int_eq(err.status, CALL_DENIED);
