@@ -743,7 +743,9 @@ agent_check_bind(struct agent *a, struct health_check *chk)
 		return;
 	str_set(&chk->service_name, s->svc.service);
 	strs_clear(&chk->service_tags);
-	strs_copy(&chk->service_tags, &s->svc.tags);
+	/* Stored data can exceed the quota, and these copies multiply it. */
+	if (!agent_checks_exceed_quota(a, agent_owner_of(&s->svc)))
+		strs_copy(&chk->service_tags, &s->svc.tags);
 }
 
 /* ---- checkd and the clock ---- */

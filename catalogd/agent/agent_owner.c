@@ -198,6 +198,15 @@ agent_admits_tags(struct agent *a, const struct local_service *s,
 	    agent_admit_service(a, NULL, &next, NULL, 0, &err) == 0;
 }
 
+bool
+agent_checks_exceed_quota(const struct agent *a, const char *owner)
+{
+	struct owner_name o;
+
+	return budget_used_by(a->check_budget, agent_account(&o, owner)) >
+	    quota_scaled(QUOTA_NODE_CHECKS, a->cat.quota_multiplier);
+}
+
 static const char *
 exceeds(const struct agent *a, const struct budget *b, size_t quota)
 {

@@ -67,7 +67,7 @@ mark_services(struct agent *a, bool *used, bool from_api)
 /* Returns a port of the range for the sidecar of that service, or 0. */
 static int64_t
 choose_port(struct agent *a, const struct service_def *sidecar,
-    const struct service_def *service)
+    const struct service_def *service, enum agent_source source)
 {
 	const char		*id = sidecar->id;
 	struct local_service	*s = agent_service_find(a, id);
@@ -75,10 +75,11 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 	bool			*of_files, *used;
 	int64_t			 port = 0;
 
-	/* Another service can have registered this ID, with any port. */
+	/* A token's choice of a port must not get the privilege of a file. */
 	if (s != NULL && !listens_on(service, s->svc.port) &&
 	    mesh_range_has(a, s->svc.port) && (s->source != AGENT_REMOTE ||
-	    (str_equal(s->owner, sidecar->proxy.destination_service_name) &&
+	    (source == AGENT_REMOTE &&
+	    str_equal(s->owner, sidecar->proxy.destination_service_name) &&
 	    mesh_claims_admit_port(a, sidecar, s->svc.port))))
 		return s->svc.port;
 	of_files = xcalloc(UINT16_MAX + 1, sizeof(*of_files));
@@ -240,7 +241,7 @@ agent_sidecar_def(struct agent *a, const struct service_def *service,
 		    LIMITS_NAME_MAX);
 	}
 	if (sidecar->port == 0 && str_empty(sidecar->socket_path) &&
-	    (sidecar->port = choose_port(a, sidecar, service)) == 0) {
+	    (sidecar->port = choose_port(a, sidecar, service, source)) == 0) {
 		if (source == AGENT_FILE)
 			set_portless(a, service, sidecar);
 		mesh_claims_report_range(a);

@@ -7,6 +7,7 @@
 
 #include "catalogd/agent/mesh_int.h"
 #include "common/base/addr.h"
+#include "common/model/service_ports.h"
 #include "common/proxy/describe.h"
 
 #define TAGGED_MAX	16	/* tagged addresses whose ports are claimed */
@@ -262,7 +263,8 @@ claimant_add_service(const struct agent *a, struct claimant *c,
 		add_sidecar_claims(a, c, svc);
 	add_registered_port(a, c, host, svc->port);
 	before = c->claims.n;
-	for (size_t i = 0; i < svc->ports.n; i++)
+	/* Version 0.5 stored any number of them. */
+	for (size_t i = 0; i < svc->ports.n && i < SERVICE_PORTS_MAX; i++)
 		add_registered_port(a, c, host, svc->ports.item[i].port);
 	add_tagged_ports(a, c, svc);
 	c->nports += c->claims.n - before;

@@ -249,6 +249,31 @@ START_TEST(a_stored_service_beyond_the_quota_is_named)
 }
 END_TEST
 
+START_TEST(stored_checks_copy_tags_only_up_to_the_quota)
+{
+	struct agent		*a = begin();
+	struct node_service	 svc = { .id = xstrdup("s"),
+				    .service = xstrdup("ads") };
+	struct health_check	 chk;
+	struct check_def	 def = { 0 };
+	struct agent_error	 failure;
+
+	for (int i = 0; i < 400; i++)
+		xasprintf(VEC_ADD(&svc.tags), "%*d", WEIGHT_CHECK_BYTES, i);
+	ck_assert_int_eq(agent_restore_service(a, &svc, "t", &failure), 0);
+	for (int i = 0; i < QUOTA_NODE_CHECKS / 400 + 2; i++) {
+		chk = (struct health_check){ .service_id = xstrdup("s") };
+		xasprintf(&chk.check_id, "%d", i);
+		ck_assert_int_eq(agent_restore_check(a, &chk, &def, "t", 0, 0,
+		    &failure), 0);
+	}
+	ck_assert_uint_eq(agent_check_find(a, "0")->chk.service_tags.n, 400);
+	ck_assert_uint_eq(agent_check_find(a, "251")->chk.service_tags.n, 0);
+	ck_assert_pstr_eq(agent_over_quota(a), "service ads");
+	end(a);
+}
+END_TEST
+
 START_TEST(only_so_many_stored_spellings_of_an_id_load)
 {
 	struct agent		*a = begin();
@@ -316,4 +341,5 @@ UNIT_MAIN("catalogd_admission", a_check_runs_once_its_token_allows_it,
     the_agent_has_the_limits_of_the_servers,
     a_stored_service_beyond_the_quota_is_named,
     only_so_many_stored_spellings_of_an_id_load,
+    stored_checks_copy_tags_only_up_to_the_quota,
     an_upgrade_presumes_nothing_about_an_inherited_check)

@@ -167,6 +167,7 @@ START_TEST(a_token_cannot_choose_the_automatic_port_of_a_file)
 	    21001);
 
 	/* A later claim does not move a sidecar that has its port. */
+	ck_assert(agent_record_ports(a));
 	agent_service_find(a, "ads-sidecar-proxy")->source = AGENT_REMOTE;
 	restore(a, "{\"Name\":\"db\",\"Port\":21001}", NULL);
 	ck_assert_int_eq(agent_file_sidecar(a, &def, 0, &err), 0);
@@ -584,6 +585,8 @@ START_TEST(a_token_cannot_move_the_sidecar_of_a_file)
 	ck_assert_int_eq(port_after_start(NULL, elsewhere), 21000);
 	ck_assert_int_eq(port_after_start(NULL, "{\"ID\":\"web-sidecar-proxy\","
 	    "\"Name\":\"ads\",\"Port\":21001,\"Address\":\"fd00::1\"}"), 21000);
+	ck_assert_int_eq(port_after_start(NULL, "{\"ID\":\"web-sidecar-proxy\","
+	    "\"Name\":\"web\",\"Port\":21001}"), 21000);
 	strs_add(&record, "current plain registered 192.0.2.1:21000 ads");
 	/* The sidecar had left the port, so it must not take it back. */
 	ck_assert_int_eq(port_after_start(&record, elsewhere), 21001);
@@ -1045,6 +1048,23 @@ offer_ports(struct agent *a, const char *name, int id, const struct acl *acl)
 	return rc;
 }
 
+START_TEST(a_stored_service_claims_no_more_ports_than_the_api_allows)
+{
+	struct agent		*a = begin(NULL);
+	struct node_service	 svc = { .id = xstrdup("ads"),
+				    .service = xstrdup("ads") };
+	struct agent_error	 err;
+
+	for (int i = 0; i < 1000; i++) {
+		(void)VEC_ADD(&svc.ports);
+		svc.ports.item[i].port = 1000 + i;
+	}
+	ck_assert_int_eq(agent_restore_service(a, &svc, NULL, &err), 0);
+	ck_assert_uint_eq(mesh_claims_count(a), 128);
+	end(a);
+}
+END_TEST
+
 START_TEST(the_largest_owner_gets_no_more_named_ports)
 {
 	const struct acl	*plain = acl_new("", NULL, 0, ACL_DEFAULT_DENY);
@@ -1088,6 +1108,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_stored_sidecar_that_a_file_replaces_reserves_nothing,
     an_upgrade_protects_a_port_that_only_a_check_names,
     the_owner_of_too_many_automatic_ports_is_named,
+    a_stored_service_claims_no_more_ports_than_the_api_allows,
     the_owner_of_too_many_stored_sidecars_is_named,
     an_audit_finds_what_the_api_would_accept_in_no_order,
     a_token_cannot_move_the_sidecar_of_a_file,
