@@ -14,6 +14,7 @@
 #include "apid/http/handshake.h"
 #include "common/base/util.h"
 #include "common/net/tls_intake.h"
+#include "common/net/tls_peer_keys.h"
 
 enum phase { ACCEPTED, SUSPENDED, STEPPING, DONE };
 
@@ -97,7 +98,7 @@ on_message(gnutls_session_t session, unsigned type, unsigned when,
 	if (type == GNUTLS_HANDSHAKE_KEY_UPDATE)
 		(void)setsockopt(h->fd, SOL_SOCKET, SO_RCVLOWAT, &one,
 		    sizeof(one));
-	return 0;
+	return tls_peer_keys_check(session, type);
 }
 
 struct https_handshake *

@@ -67,7 +67,9 @@ handshake_failed(struct stream *s)
 {
 	s->lost = stream_failed(s);
 	s->rd_wants = EV_READ;
-	shutdown(s->fd, SHUT_WR);
+	/* The side that closes first keeps its port in TIME_WAIT. */
+	if (!s->resets)
+		shutdown(s->fd, SHUT_WR);
 	stream_deadline(s, DRAIN_MS);
 	drain(s);
 }

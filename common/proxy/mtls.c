@@ -14,6 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/tls_intake.h"
+#include "common/net/tls_peer_keys.h"
 #include "common/proxy/mtls.h"
 #include "common/proxy/session_cache.h"
 
@@ -236,26 +237,38 @@ on_client_hello(gnutls_session_t tls)
 }
 
 /* Only the first is kept, because each would copy the peer's certificates. */
-static int
-on_ticket(gnutls_session_t tls, unsigned type, unsigned when, unsigned incoming,
-    const gnutls_datum_t *message)
+static void
+keep_ticket(struct session *s)
 {
-	struct session	*s = gnutls_session_get_ptr(tls);
-	gnutls_datum_t	 data;
+	gnutls_datum_t data;
 
-	(void)type;
-	(void)when;
-	(void)incoming;
-	(void)message;
-	if (s->has_ticket || !is_tls13(tls))
-		return 0;
+	if (s->has_ticket || !is_tls13(s->tls))
+		return;
 	s->has_ticket = true;
-	if (gnutls_session_get_data2(tls, &data) < 0)
-		return 0;
+	if (gnutls_session_get_data2(s->tls, &data) < 0)
+		return;
 	session_cache_put(&s->keys->sessions, s->peer, data.data, data.size);
 	explicit_bzero(data.data, data.size);
 	gnutls_free(data.data);
-	return 0;
+}
+
+static int
+on_message(gnutls_session_t tls, unsigned type, unsigned when,
+    unsigned incoming, const gnutls_datum_t *message)
+{
+	struct session	*s = gnutls_session_get_ptr(tls);
+	int		 status;
+
+	(void)when;
+	(void)message;
+	if (!incoming)
+		return 0;
+	if (type == GNUTLS_HANDSHAKE_NEW_SESSION_TICKET && s->peer != 0)
+		keep_ticket(s);
+	if ((status = tls_peer_keys_check(tls, type)) < 0)
+		strlcpy(s->error, "the peer's certificate is invalid, or has a "
+		    "key that is too large", sizeof(s->error));
+	return status;
 }
 
 /*
@@ -497,6 +510,8 @@ session_new(struct mtls_keys *keys, unsigned flags, mtls_check_fn *check,
 	s->arg = arg;
 	gnutls_session_set_ptr(s->tls, s);
 	gnutls_session_set_verify_function(s->tls, on_certificate);
+	gnutls_handshake_set_hook_function(s->tls, GNUTLS_HANDSHAKE_ANY,
+	    GNUTLS_HOOK_POST, on_message);
 	gnutls_handshake_set_max_packet_length(s->tls, HANDSHAKE_MAX);
 	gnutls_handshake_set_timeout(s->tls, 0);	/* the stream has one */
 	return s;
@@ -538,8 +553,6 @@ offer_session(struct session *s, const struct sockaddr_storage *to,
 	if ((cached = session_cache_get(&s->keys->sessions, s->peer)) != NULL)
 		(void)gnutls_session_set_data(s->tls, cached->data,
 		    cached->len);
-	gnutls_handshake_set_hook_function(s->tls,
-	    GNUTLS_HANDSHAKE_NEW_SESSION_TICKET, GNUTLS_HOOK_POST, on_ticket);
 }
 
 void

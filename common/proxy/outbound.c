@@ -85,6 +85,8 @@ on_connected(struct stream *stream, void *arg)
 		return;
 	}
 	conn->connected = true;
+	/* Failed attempts must not use up the local ports for this address. */
+	stream_reset_on_close(stream, true);
 	/* This is the name that Envoy sends. */
 	xasprintf(&sni, "%s.default.%s.internal.%s", conn->service,
 	    str_or(conn->instance.datacenter, ""),

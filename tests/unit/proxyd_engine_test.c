@@ -676,6 +676,30 @@ START_TEST(a_service_retries_only_a_few_paths_at_once)
 }
 END_TEST
 
+/* A reset, without a FIN before it, leaves no socket in TIME_WAIT. */
+START_TEST(a_failed_handshake_ends_with_a_reset)
+{
+	struct world	 w;
+	char		*at, *ads, bytes[2000];
+	int		 listener = listen_anywhere(&at), fd;
+	ssize_t		 n;
+
+	setup(&w);
+	ads = add_route(&w, "ads", "ads", SERVICE "ads", "db", at);
+	(void)dial(ads);
+	while ((fd = accept(listener, NULL, NULL)) == -1)
+		run_both(&w);
+	ck_assert_int_eq(send(fd, "not TLS", 7, 0), 7);
+	while ((n = recv(fd, bytes, sizeof(bytes), MSG_DONTWAIT)) > 0 ||
+	    (n == -1 && errno == EAGAIN))
+		run_both(&w);
+	ck_assert(n == -1 && errno == ECONNRESET);
+	free(ads);
+	free(at);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(an_unused_upstream_frees_its_failures)
 {
 	struct engine_listener	*listener;
@@ -930,6 +954,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     a_lost_table_is_not_copied_whole, attempts_take_turns_by_service,
     upstreams_share_the_sample_of_a_lost_table,
     an_unused_upstream_frees_its_failures,
+    a_failed_handshake_ends_with_a_reset,
     a_service_retries_only_a_few_paths_at_once,
     open_connections_take_turns_when_the_loop_is_busy,
     a_row_reaches_only_the_sidecars_that_have_its_table,

@@ -4,6 +4,7 @@
  */
 #include <gnutls/gnutls.h>
 #include <openssl/pem.h>
+#include <openssl/rsa.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -45,6 +46,27 @@ struct result {
 };
 
 static time_t	 ahead_s;
+static int	 exponent_bits;	/* 0: the keys are not RSA keys */
+
+static EVP_PKEY *
+new_key(void)
+{
+	EVP_PKEY_CTX	*ctx;
+	EVP_PKEY	*key = NULL;
+	BIGNUM		*exponent;
+
+	if (exponent_bits == 0)
+		return crt_key_new();
+	ctx = EVP_PKEY_CTX_new_id(EVP_PKEY_RSA, NULL);
+	exponent = BN_new();
+	ck_assert(BN_one(exponent) && BN_set_bit(exponent, exponent_bits - 1) &&
+	    EVP_PKEY_keygen_init(ctx) > 0 &&
+	    EVP_PKEY_CTX_set1_rsa_keygen_pubexp(ctx, exponent) > 0 &&
+	    EVP_PKEY_keygen(ctx, &key) > 0);
+	BN_free(exponent);
+	EVP_PKEY_CTX_free(ctx);
+	return key;
+}
 
 static time_t
 clock_ahead(time_t *out)
@@ -114,7 +136,7 @@ setup(struct world *w, bool we_accept, int root_s, int peer_s)
 	ahead_s = 0;
 	gnutls_global_set_time_function(clock_ahead);
 	*w = (struct world){
-		.ev = ev_new(), .key = crt_key_new(), .we_accept = we_accept,
+		.ev = ev_new(), .key = new_key(), .we_accept = we_accept,
 		.allow = true, .priorities = USUAL, .sni = "peer"
 	};
 	ck_assert(PEM_write_bio_PrivateKey(bio, w->key, NULL, NULL, 0, NULL,
@@ -326,6 +348,21 @@ START_TEST(does_not_resume_without_a_key_exchange)
 }
 END_TEST
 
+START_TEST(a_key_beyond_the_limits_is_refused)
+{
+	struct world w;
+
+	for (int i = 0; i < 4; i++) {
+		exponent_bits = i < 2 ? 64 : 65;
+		setup(&w, _i, LONG_S, LONG_S);
+		w.priorities = i % 2 == 0 ? ONLY_TLS12 : USUAL;
+		ck_assert(meet(&w).secured == (i < 2));
+		teardown(&w);
+	}
+	exponent_bits = 0;
+}
+END_TEST
+
 START_TEST(a_resumed_peer_is_authorized_again)
 {
 	struct world	w;
@@ -456,7 +493,7 @@ main(void)
 		a_session_ends_when_its_certificate_or_root_expires,
 		a_session_ends_when_its_root_is_removed,
 		the_same_certificate_elsewhere_cannot_resume,
-		a_ticket_expires
+		a_ticket_expires, a_key_beyond_the_limits_is_refused
 	};
 
 	for (size_t i = 0; i < NELEM(both); i++)

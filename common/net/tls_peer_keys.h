@@ -1,0 +1,21 @@
+/*
+ * A limit on the public keys of a TLS peer.  GnuTLS verifies the peer's
+ * signature before it has verified the certificate, and accepts RSA keys of any
+ * size.  One such signature can take minutes.
+ */
+#ifndef COMMON_NET_TLS_PEER_KEYS_H
+#define COMMON_NET_TLS_PEER_KEYS_H
+
+#include <gnutls/gnutls.h>
+
+/* These are the limits of OpenSSL. */
+#define TLS_MODULUS_BITS_MAX	16384
+#define TLS_EXPONENT_BITS_MAX	64
+
+/*
+ * Call this from the hook for each incoming handshake message, and return the
+ * result.  It is a GnuTLS error if the message needs a key beyond the limits.
+ */
+int tls_peer_keys_check(gnutls_session_t, unsigned message_type);
+
+#endif
