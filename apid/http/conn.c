@@ -377,16 +377,6 @@ copy_address(const struct sockaddr *sa, struct sockaddr_storage *ss)
 	return true;
 }
 
-static bool
-is_loopback_alias(const struct sockaddr_storage *ss)
-{
-	static const uint8_t	 usual[] = { 127, 0, 0, 1 };
-	uint8_t			 ip[16];
-
-	return addr_to_bytes(ss, ip) == sizeof(usual) && ip[0] == usual[0] &&
-	    memcmp(ip, usual, sizeof(usual)) != 0;
-}
-
 bool
 conn_has_room(struct apid *a, const struct sockaddr *sa)
 {
@@ -396,7 +386,7 @@ conn_has_room(struct apid *a, const struct sockaddr *sa)
 	if (s->nconns >= s->conns_max)
 		return false;
 	if (a->http.max_conns_per_client == 0 || !copy_address(sa, &ss) ||
-	    !is_loopback_alias(&ss) || budget_admits(s->origins, ALIASES, 1))
+	    !addr_is_loopback_alias(&ss) || budget_admits(s->origins, ALIASES, 1))
 		return true;
 	condition_set_budget("http_connections", s->origins);
 	return false;
@@ -435,7 +425,7 @@ count(struct conn *c, const struct sockaddr *sa)
 		count_user(c);
 		return;
 	}
-	set_origin(c, is_loopback_alias(&ss) ? ALIASES : NO_ALIASES);
+	set_origin(c, addr_is_loopback_alias(&ss) ? ALIASES : NO_ALIASES);
 	c->peer = peer_came(a->server->peers, &ss);
 	n = peers_conns(a->server->peers, &ss);
 	if (*budget_of(c) == NULL)

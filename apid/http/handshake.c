@@ -82,7 +82,6 @@ on_message(gnutls_session_t session, unsigned type, unsigned when,
 	int			 one = 1;
 
 	(void)when;
-	(void)message;
 	if (!incoming)
 		return 0;
 	if (type == GNUTLS_HANDSHAKE_FINISHED && h->phase == STEPPING) {
@@ -98,7 +97,7 @@ on_message(gnutls_session_t session, unsigned type, unsigned when,
 	if (type == GNUTLS_HANDSHAKE_KEY_UPDATE)
 		(void)setsockopt(h->fd, SOL_SOCKET, SO_RCVLOWAT, &one,
 		    sizeof(one));
-	return tls_peer_keys_check(session, type);
+	return tls_peer_keys_check(session, type, message);
 }
 
 struct https_handshake *

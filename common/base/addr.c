@@ -256,3 +256,13 @@ addr_names_loopback(const char *host)
 		return IN6_IS_ADDR_LOOPBACK(&v6) || IN6_IS_ADDR_UNSPECIFIED(&v6);
 	return strcasecmp(host, "localhost") == 0;
 }
+
+bool
+addr_is_loopback_alias(const struct sockaddr_storage *ss)
+{
+	static const uint8_t	 usual[] = { 127, 0, 0, 1 };
+	uint8_t			 ip[16];
+
+	return addr_to_bytes(ss, ip) == sizeof(usual) && ip[0] == usual[0] &&
+	    memcmp(ip, usual, sizeof(usual)) != 0;
+}

@@ -67,4 +67,10 @@ const char *addr_text(const struct sockaddr_storage *, char *, size_t);
 bool addr_equal_ip(const struct sockaddr_storage *,
     const struct sockaddr_storage *);
 
+/*
+ * Returns true for a loopback address other than 127.0.0.1 and ::1.  Any local
+ * process can connect from millions of them.
+ */
+bool addr_is_loopback_alias(const struct sockaddr_storage *);
+
 #endif

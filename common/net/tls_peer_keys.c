@@ -50,11 +50,15 @@ is_bounded(const gnutls_datum_t *der)
 }
 
 int
-tls_peer_keys_check(gnutls_session_t session, unsigned message_type)
+tls_peer_keys_check(gnutls_session_t session, unsigned message_type,
+    const gnutls_datum_t *message)
 {
 	const gnutls_datum_t	*chain;
 	unsigned		 n = 0;
 
+	if (message_type == GNUTLS_HANDSHAKE_CERTIFICATE_PKT &&
+	    message->size > TLS_CHAIN_BYTES_MAX)
+		return GNUTLS_E_HANDSHAKE_TOO_LARGE;
 	if (message_type != GNUTLS_HANDSHAKE_CERTIFICATE_VERIFY &&
 	    message_type != GNUTLS_HANDSHAKE_SERVER_KEY_EXCHANGE)
 		return 0;

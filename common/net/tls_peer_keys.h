@@ -1,5 +1,5 @@
 /*
- * A limit on the public keys of a TLS peer.  GnuTLS verifies the peer's
+ * Limits on the certificates of a TLS peer.  GnuTLS verifies the peer's
  * signature before it has verified the certificate, and accepts RSA keys of any
  * size.  One such signature can take minutes.
  */
@@ -11,11 +11,14 @@
 /* These are the limits of OpenSSL. */
 #define TLS_MODULUS_BITS_MAX	16384
 #define TLS_EXPONENT_BITS_MAX	64
+/* The time to parse a certificate grows faster than its size. */
+#define TLS_CHAIN_BYTES_MAX	16384
 
 /*
  * Call this from the hook for each incoming handshake message, and return the
- * result.  It is a GnuTLS error if the message needs a key beyond the limits.
+ * result.  It is a GnuTLS error if the peer has exceeded a limit.
  */
-int tls_peer_keys_check(gnutls_session_t, unsigned message_type);
+int tls_peer_keys_check(gnutls_session_t, unsigned message_type,
+    const gnutls_datum_t *message);
 
 #endif

@@ -65,7 +65,8 @@ engine_conn_begin_handshake(struct engine_conn *conn,
 	struct engine	*engine = conn->sidecar->engine;
 	char		 ip[ADDR_TEXT_MAX];
 
-	conn->owner = xstrdup(addr_ip(peer, ip, sizeof(ip)));
+	conn->owner = xstrdup(addr_is_loopback_alias(peer) ? "loopback" :
+	    addr_ip(peer, ip, sizeof(ip)));
 	budget_charge(engine->peers, conn->owner, 1);
 	TAILQ_INSERT_TAIL(&engine->handshakes, conn, handshake_entry);
 	conn->in_handshake = true;

@@ -260,14 +260,13 @@ on_message(gnutls_session_t tls, unsigned type, unsigned when,
 	int		 status;
 
 	(void)when;
-	(void)message;
 	if (!incoming)
 		return 0;
 	if (type == GNUTLS_HANDSHAKE_NEW_SESSION_TICKET && s->peer != 0)
 		keep_ticket(s);
-	if ((status = tls_peer_keys_check(tls, type)) < 0)
-		strlcpy(s->error, "the peer's certificate is invalid, or has a "
-		    "key that is too large", sizeof(s->error));
+	if ((status = tls_peer_keys_check(tls, type, message)) < 0)
+		strlcpy(s->error, "the peer's certificate is invalid or too "
+		    "large", sizeof(s->error));
 	return status;
 }
 

@@ -326,6 +326,30 @@ START_TEST(the_address_with_the_most_handshakes_gives_way)
 }
 END_TEST
 
+START_TEST(loopback_aliases_count_as_one_address)
+{
+	struct world		 w;
+	struct sockaddr_storage	 from, to;
+	char			 alias[20];
+	int			 fd;
+
+	setup(&w);
+	ck_assert_int_eq(addr_parse(w.db.listen, 0, &to), 0);
+	for (size_t i = 0; i < 4; i++) {
+		(void)snprintf(alias, sizeof(alias), "127.1.0.%zu", 1 + i);
+		ck_assert_int_eq(addr_parse(alias, 0, &from), 0);
+		fd = socket(AF_INET, SOCK_STREAM, 0);
+		ck_assert(!bind(fd, (struct sockaddr *)&from, addr_len(&from)) &&
+		    !connect(fd, (struct sockaddr *)&to, addr_len(&to)));
+		while (engine_load(w.far).conns == i)
+			run_both(&w);
+	}
+	ck_assert_uint_eq(budget_used_by(w.far->peers,
+	    budget_largest(w.far->peers, NULL)), 4);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(attempts_beyond_the_limit_wait_for_their_own_service)
 {
 	struct world	 w;
@@ -955,6 +979,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     upstreams_share_the_sample_of_a_lost_table,
     an_unused_upstream_frees_its_failures,
     a_failed_handshake_ends_with_a_reset,
+    loopback_aliases_count_as_one_address,
     a_service_retries_only_a_few_paths_at_once,
     open_connections_take_turns_when_the_loop_is_busy,
     a_row_reaches_only_the_sidecars_that_have_its_table,

@@ -47,6 +47,7 @@ struct result {
 
 static time_t	 ahead_s;
 static int	 exponent_bits;	/* 0: the keys are not RSA keys */
+static int	 extra_names;	/* of 100 bytes, in each leaf */
 
 static EVP_PKEY *
 new_key(void)
@@ -85,6 +86,7 @@ issue(const struct world *w, const char *uri, const char *ca, int life_s)
 	X509		*cert = X509_new();
 	GENERAL_NAMES	*names = GENERAL_NAMES_new();
 	BIO		*bio = crt_bio();
+	char		 name[100];
 
 	ck_assert(X509_set_version(cert, 2) &&
 	    ASN1_INTEGER_set(X509_get_serialNumber(cert), 1) &&
@@ -93,6 +95,9 @@ issue(const struct world *w, const char *uri, const char *ca, int life_s)
 	    crt_set_time(X509_getm_notBefore(cert), time(NULL) - 3600) &&
 	    crt_set_time(X509_getm_notAfter(cert), time(NULL) + life_s) &&
 	    X509_set_pubkey(cert, w->key) && crt_add_basic(cert, uri == NULL));
+	memset(name, 'a', sizeof(name));
+	for (int i = 0; i < extra_names; i++)
+		ck_assert(crt_push_name(names, GEN_DNS, name, sizeof(name)));
 	if (uri != NULL)
 		ck_assert(crt_push_name(names, GEN_URI, uri, strlen(uri)) &&
 		    X509_add1_ext_i2d(cert, NID_subject_alt_name, names, 0, 0));
@@ -363,6 +368,19 @@ START_TEST(a_key_beyond_the_limits_is_refused)
 }
 END_TEST
 
+START_TEST(a_certificate_beyond_the_limit_is_refused)
+{
+	struct world w;
+
+	for (extra_names = 140; extra_names <= 170; extra_names += 30) {
+		setup(&w, _i, LONG_S, LONG_S);
+		ck_assert(meet(&w).secured == (extra_names == 140));
+		teardown(&w);
+	}
+	extra_names = 0;
+}
+END_TEST
+
 START_TEST(a_resumed_peer_is_authorized_again)
 {
 	struct world	w;
@@ -493,7 +511,8 @@ main(void)
 		a_session_ends_when_its_certificate_or_root_expires,
 		a_session_ends_when_its_root_is_removed,
 		the_same_certificate_elsewhere_cannot_resume,
-		a_ticket_expires, a_key_beyond_the_limits_is_refused
+		a_ticket_expires, a_key_beyond_the_limits_is_refused,
+		a_certificate_beyond_the_limit_is_refused
 	};
 
 	for (size_t i = 0; i < NELEM(both); i++)
