@@ -797,11 +797,12 @@ agent_restore_service(struct agent *a, struct node_service *svc,
 	struct verdict	 v = { a, DEF_DISK, "service", "", err, false };
 
 	node_service_judge(svc, DEF_DISK, on_fault, &v);
+	if (!v.refused)
+		node_service_defaults(svc);
 	if (v.refused || namesakes_admit_stored_service(a, svc, err) == -1) {
 		schema_clear(&node_service_schema, svc);
 		return -1;
 	}
-	node_service_defaults(svc);
 	if (agent_service_find(a, svc->id) != NULL ||
 	    namesake_overrules_service(a, svc)) {
 		/* Files win over what the API left behind. */

@@ -261,8 +261,11 @@ bool
 addr_is_loopback_alias(const struct sockaddr_storage *ss)
 {
 	static const uint8_t	 usual[] = { 127, 0, 0, 1 };
+	struct sockaddr_storage	 unmapped;
 	uint8_t			 ip[16];
 
-	return addr_to_bytes(ss, ip) == sizeof(usual) && ip[0] == usual[0] &&
-	    memcmp(ip, usual, sizeof(usual)) != 0;
+	/* A listener on "::" gets IPv4-mapped addresses. */
+	return addr_from_bytes(ip, addr_to_bytes(ss, ip), 0, &unmapped) == 0 &&
+	    addr_to_bytes(&unmapped, ip) == sizeof(usual) &&
+	    ip[0] == usual[0] && memcmp(ip, usual, sizeof(usual)) != 0;
 }

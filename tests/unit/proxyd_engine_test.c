@@ -2,6 +2,7 @@
  * The proxy engine with real sockets and TLS.  One engine serves the callers
  * "web" and "api", and another one serves "db".  Each has its own event loop.
  */
+#include <arpa/inet.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -346,6 +347,10 @@ START_TEST(loopback_aliases_count_as_one_address)
 	}
 	ck_assert_uint_eq(budget_used_by(w.far->peers,
 	    budget_largest(w.far->peers, NULL)), 4);
+	from = (struct sockaddr_storage){ .ss_family = AF_INET6 };
+	ck_assert_int_eq(inet_pton(AF_INET6, "::ffff:127.1.0.1",
+	    &((struct sockaddr_in6 *)&from)->sin6_addr), 1);
+	ck_assert(addr_is_loopback_alias(&from));
 	teardown(&w);
 }
 END_TEST
