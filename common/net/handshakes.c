@@ -140,6 +140,8 @@ handshake_owner(const char *name)
 void
 handshake_wait(struct handshakes *q, struct handshake *h)
 {
+	char	*name;
+
 	if (h->queue != NULL)
 		return;
 	h->queue = q;
@@ -147,8 +149,13 @@ handshake_wait(struct handshakes *q, struct handshake *h)
 	h->turn.arg = h;
 	if (h->rank == HANDSHAKE_NEW) {
 		TAILQ_INSERT_TAIL(&q->fresh, h, entry);
-		fair_queue_append_member(q->others, h->owner, "new", &h->turn);
-	} else
+		xasprintf(&name, "new %s", str_or(h->member, ""));
+		fair_queue_append_member(q->others, h->owner, name, &h->turn);
+		free(name);
+	} else if (h->rank == HANDSHAKE_BEGUN && h->member != NULL)
+		fair_queue_append_member(q->others, h->owner, h->member,
+		    &h->turn);
+	else
 		fair_queue_append(h->rank == HANDSHAKE_URGENT ? q->urgent :
 		    q->others, h->owner, &h->turn);
 	if (q->waiting++ == 0)

@@ -6,7 +6,8 @@
  * here.  They run at the end of a turn, after its output was sent, for as long
  * as the rest of the turn took, but for 1 to 20 ms.  Urgent handshakes go
  * first.  The owners of the others take turns, and an owner's handshakes that
- * have begun go before its new ones.
+ * have begun go before its new ones.  If they name members, these share the
+ * owner's turns, and a member's begun and new handshakes alternate.
  *
  * Call handshakes_admit() before any work on a new connection.  A stream then
  * needs only stream_queue_handshake(); other users call handshake_wait().
@@ -39,6 +40,7 @@ struct handshake {
 	TAILQ_ENTRY(handshake)	 entry;		/* while it is new */
 	struct fair_item	 turn;
 	uint64_t		 owner;		/* optional */
+	const char		*member;	/* optional, and borrowed */
 	struct handshakes	*queue;		/* NULL: it does not wait */
 	uint64_t		 since_ms;
 	void			(*step)(void *arg);
@@ -70,9 +72,9 @@ void handshake_cancel(struct handshake *);
 
 /* Returns the member owner for a name. */
 uint64_t handshake_owner(const char *);
-/* Like stream_queue_handshake(), for a handshake that has an owner. */
+/* Like stream_queue_handshake(), with an owner.  The member may be NULL. */
 void stream_queue_handshake_for(struct stream *, struct handshakes *,
-    const char *owner);
+    const char *owner, const char *member);
 /*
  * Call this after any handshake.  Once a turn of the loop has become long, each
  * further read of the stream waits in the queue.

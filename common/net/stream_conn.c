@@ -314,9 +314,10 @@ stream_queue_handshake(struct stream *s, struct handshakes *queue, bool urgent)
 
 void
 stream_queue_handshake_for(struct stream *s, struct handshakes *queue,
-    const char *owner)
+    const char *owner, const char *member)
 {
 	s->handshake.owner = handshake_owner(owner);
+	s->handshake.member = member;
 	stream_queue_handshake(s, queue, false);
 }
 

@@ -16,24 +16,34 @@
 
 /*
  * At the limit, the address with the most unfinished handshakes loses its
- * oldest.  Peers without a certificate therefore cannot keep others out.
+ * oldest.  Peers without a certificate therefore cannot keep others out.  All
+ * services of a node have its address, so the most called service loses first.
  */
 static bool
 make_room(struct engine *engine)
 {
-	const char		*largest;
-	struct engine_conn	*conn;
+	const char		*address, *approach;
+	struct engine_conn	*conn, *victim = NULL;
 
 	if (engine->load.conns < engine->load.max_conns)
 		return true;
 	engine->load.refused++;
-	largest = budget_largest(engine->peers, NULL);
-	TAILQ_FOREACH(conn, &engine->handshakes, handshake_entry)
-		if (strcmp(conn->owner, largest) == 0) {
-			engine_conn_free(conn);
-			return true;
+	address = budget_largest(engine->peers, NULL);
+	approach = budget_largest(engine->approaches, NULL);
+	TAILQ_FOREACH(conn, &engine->handshakes, handshake_entry) {
+		if (strcmp(conn->owner, address) != 0)
+			continue;
+		if (strcmp(conn->approach, approach) == 0) {
+			victim = conn;
+			break;
 		}
-	return false;
+		if (victim == NULL)
+			victim = conn;
+	}
+	if (victim == NULL)
+		return false;
+	engine_conn_free(victim);
+	return true;
 }
 
 struct engine_conn *
@@ -67,7 +77,10 @@ engine_conn_begin_handshake(struct engine_conn *conn,
 
 	conn->owner = xstrdup(addr_is_loopback_alias(peer) ? "loopback" :
 	    addr_ip(peer, ip, sizeof(ip)));
+	xasprintf(&conn->approach, "%s to %s", conn->owner,
+	    conn->sidecar->state.service);
 	budget_charge(engine->peers, conn->owner, 1);
+	budget_charge(engine->approaches, conn->approach, 1);
 	TAILQ_INSERT_TAIL(&engine->handshakes, conn, handshake_entry);
 	conn->in_handshake = true;
 }
@@ -81,6 +94,7 @@ engine_conn_end_handshake(struct engine_conn *conn)
 		return;
 	TAILQ_REMOVE(&engine->handshakes, conn, handshake_entry);
 	budget_release(engine->peers, conn->owner, 1);
+	budget_release(engine->approaches, conn->approach, 1);
 	str_set(&conn->owner, NULL);
 	conn->in_handshake = false;
 }
@@ -135,6 +149,7 @@ engine_conn_free(struct engine_conn *conn)
 	schema_clear(&sidecar_instance_schema, &conn->instance);
 	free(conn->owner);
 	free(conn->destination);
+	free(conn->approach);
 	free(conn->caller);
 	free(conn->listen);
 	free(conn->service);

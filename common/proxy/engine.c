@@ -477,6 +477,7 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	engine->shares = shares_new(max_conns);
 	engine->retries = owner_budget_new(0);
 	engine->peers = budget_new(max_conns);
+	engine->approaches = budget_new(max_conns);
 	rng_seed_os(&engine->rng);
 	engine->bind_timer = ev_timer_new(ev, on_bind_timer, engine);
 	engine->path_timer = ev_timer_new(ev, engine_review_paths, engine);
@@ -501,6 +502,7 @@ engine_free(struct engine *engine)
 	shares_free(engine->shares);
 	budget_free(engine->retries);
 	budget_free(engine->peers);
+	budget_free(engine->approaches);
 	ev_timer_free(engine->bind_timer);
 	ev_timer_free(engine->path_timer);
 	free(engine);

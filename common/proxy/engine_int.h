@@ -43,6 +43,7 @@ struct engine_conn {
 
 	/* Inbound */
 	bool			 in_handshake;	/* it is in that list */
+	char			*approach;	/* its owner in approaches */
 	bool			 denied;
 	char			*caller;	/* NULL until it is verified */
 
@@ -121,6 +122,7 @@ struct engine {
 	struct engine_conn_list	 handshakes;
 	struct handshakes	*queue;		/* of both directions */
 	struct budget		*peers;		/* inbound ones, by address */
+	struct budget		*approaches;	/* by address and service */
 	struct shares		*shares;	/* the admitted connections */
 	struct budget		*dials;		/* by caller and address */
 	struct budget		*retries;	/* of paths, by service */

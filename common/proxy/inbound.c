@@ -163,5 +163,6 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 	conn->net = stream_new(engine->ev, fd, &ops, conn);
 	stream_deadline(conn->net, sidecar->state.handshake_ms);
 	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);
-	stream_queue_handshake_for(conn->net, engine->queue, conn->owner);
+	stream_queue_handshake_for(conn->net, engine->queue, conn->owner,
+	    conn->approach);
 }

@@ -93,7 +93,8 @@ on_connected(struct stream *stream, void *arg)
 	    str_or(sidecar->state.trust_domain, ""));
 	stream_deadline(stream, conn->timeout_ms);
 	mtls_connect(stream, sidecar->keys, sni, on_identity, conn, on_secured);
-	stream_queue_handshake_for(stream, sidecar->engine->queue, conn->owner);
+	stream_queue_handshake_for(stream, sidecar->engine->queue, conn->owner,
+	    NULL);
 	free(sni);
 }
 

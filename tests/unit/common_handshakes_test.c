@@ -88,6 +88,23 @@ START_TEST(owners_take_turns)
 }
 END_TEST
 
+START_TEST(members_share_the_turns_of_their_owner)
+{
+	for (int rank = HANDSHAKE_BEGUN; rank <= HANDSHAKE_NEW; rank++) {
+		begin();
+		for (size_t i = 0; i < 4; i++) {
+			all[i] = (struct handshake){ .step = on_step,
+			    .arg = &all[i], .rank = (enum handshake_rank)rank,
+			    .member = i < 3 ? "ads" : "api" };
+			handshake_wait(queue, &all[i]);
+		}
+		unit_await(ev);
+		ck_assert_str_eq(order, "0312");
+		end();
+	}
+}
+END_TEST
+
 START_TEST(a_full_queue_refuses)
 {
 	begin();
@@ -233,6 +250,7 @@ END_TEST
 UNIT_MAIN("common_handshakes",
     urgent_goes_before_begun_and_begun_before_new,
     owners_take_turns,
+    members_share_the_turns_of_their_owner,
     the_reads_of_owners_take_turns,
     a_full_queue_refuses,
     a_queue_that_is_behind_refuses_sooner,

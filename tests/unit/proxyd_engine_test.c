@@ -327,6 +327,31 @@ START_TEST(the_address_with_the_most_handshakes_gives_way)
 }
 END_TEST
 
+START_TEST(the_most_called_service_of_an_address_gives_way)
+{
+	struct world	w;
+	struct sidecar	ads;
+	int		fd, silent[LIMIT];
+
+	setup(&w);
+	sidecar_init(&w, &ads, "ads", SERVICE "ads");
+	fd = listen_anywhere(&ads.listen);
+	ads.intention_table = INTENTIONS;
+	engine_update(w.far, &ads);
+	engine_listen(w.far, "ads", ads.listen, fd);
+	for (size_t i = 0; i < LIMIT; i++) {
+		silent[i] = dial(i == 0 ? w.db.listen : ads.listen);
+		while (engine_load(w.far).conns == i)
+			run_both(&w);
+	}
+	ck_assert(carries(&w, call(&w, w.web)));
+	ck_assert(is_quiet(silent[0]));
+	ck_assert_int_eq(next_byte(&w, silent[1]), -1);
+	schema_clear(&sidecar_schema, &ads);
+	teardown(&w);
+}
+END_TEST
+
 START_TEST(loopback_aliases_count_as_one_address)
 {
 	struct world		 w;
@@ -985,6 +1010,7 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     an_unused_upstream_frees_its_failures,
     a_failed_handshake_ends_with_a_reset,
     loopback_aliases_count_as_one_address,
+    the_most_called_service_of_an_address_gives_way,
     a_service_retries_only_a_few_paths_at_once,
     open_connections_take_turns_when_the_loop_is_busy,
     a_row_reaches_only_the_sidecars_that_have_its_table,
