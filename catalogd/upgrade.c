@@ -15,7 +15,7 @@
 #include "common/types/limits.h"
 
 #define REPORTED_MAX	50	/* the log would cut a much longer list */
-#define STORED_MAX_MB	256	/* twice what full quotas normally take */
+#define STORED_MAX_MB	256	/* of services, checks and their states */
 
 /* There is no connection to a server. */
 static enum rights_found

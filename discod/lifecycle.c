@@ -211,7 +211,7 @@ on_timer(void *arg)
 			if (p->kids[i].state == KID_STARTING)
 				log_warnx("%s: not ready yet",
 				    p->kids[i].name);
-		/* Stored data must load, however long that takes. */
+		/* systemd must not end a start that is loading data. */
 		if (p->kids[PROC_CATALOGD].state == KID_STARTING)
 			notify(p->notify_path, EXTEND_START);
 		ev_timer_set(p->timer, SLOW_START_MS);

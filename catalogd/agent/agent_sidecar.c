@@ -99,7 +99,7 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 	/* A token can register that port for another host. */
 	if (used[port] && !mesh_claims_keep_port(a, sidecar, port))
 		port = 0;
-	/* Any other port could be refused, because the reserved one counts. */
+	/* A second port could exceed its share, so reuse a reserved one. */
 	if (port == 0)
 		port = mesh_claims_reserved_port(a, sidecar, of_files);
 	for (int64_t p = a->cat.sidecar_min_port; mesh_range_has(a, p); p++)

@@ -263,7 +263,7 @@ claimant_add_service(const struct agent *a, struct claimant *c,
 		add_sidecar_claims(a, c, svc);
 	add_registered_port(a, c, host, svc->port);
 	before = c->claims.n;
-	/* The limit does not apply to a stored registration. */
+	/* A stored registration can have more than the API allows. */
 	for (size_t i = 0; i < svc->ports.n && i < SERVICE_PORTS_MAX; i++)
 		add_registered_port(a, c, host, svc->ports.item[i].port);
 	add_tagged_ports(a, c, svc);

@@ -6,13 +6,13 @@
  * here.  They run at the end of a turn, after its output was sent, for as long
  * as the rest of the turn took, but for 1 to 20 ms.  Urgent handshakes go
  * first.  The owners of the others take turns, and an owner's handshakes that
- * have begun go before its new ones.  If they name members, these share the
- * owner's turns, and a member's begun and new handshakes alternate.
+ * have begun go before its new ones.  An owner can be divided into members,
+ * which share its turns.  A member's begun and new handshakes alternate.
  *
  * Call handshakes_admit() before any work on a new connection.  A stream then
  * needs only stream_queue_handshake(); other users call handshake_wait().
  *
- * Other work whose amount a peer decides can take turns here too.
+ * The proxy also queues its connection attempts here, and its reads under load.
  */
 #ifndef COMMON_NET_HANDSHAKES_H
 #define COMMON_NET_HANDSHAKES_H
@@ -70,7 +70,7 @@ void handshake_wait(struct handshakes *, struct handshake *);
 /* Removes the handshake from its queue, if it waits. */
 void handshake_cancel(struct handshake *);
 
-/* Returns the member owner for a name. */
+/* Returns the number that stands for a name in the field "owner". */
 uint64_t handshake_owner(const char *);
 /* Like stream_queue_handshake(), with an owner.  The member may be NULL. */
 void stream_queue_handshake_for(struct stream *, struct handshakes *,

@@ -1,14 +1,13 @@
 /*
  * Limits on the certificates of a TLS peer.  GnuTLS verifies the peer's
  * signature before it has verified the certificate, and accepts RSA keys of any
- * size.  One such signature can take minutes.
+ * size.  One such signature can take more than a minute.
  */
 #ifndef COMMON_NET_TLS_PEER_KEYS_H
 #define COMMON_NET_TLS_PEER_KEYS_H
 
 #include <gnutls/gnutls.h>
 
-/* These are the limits of OpenSSL. */
 #define TLS_MODULUS_BITS_MAX	16384
 #define TLS_EXPONENT_BITS_MAX	64
 /* The time to parse a certificate grows faster than its size. */
