@@ -62,15 +62,6 @@ claimant_find(const struct claimant *c, const char *address,
 	return NULL;
 }
 
-bool
-claimant_has_port(const struct claimant *c, size_t first_n, int64_t port)
-{
-	for (size_t i = 0; i < first_n; i++)
-		if (c->claims.item[i].at.port == port)
-			return true;
-	return false;
-}
-
 const struct claimant *
 claimant_predecessor(const struct claimant *old, const struct claimant *c)
 {
@@ -208,6 +199,33 @@ claimant_add_portless(const struct agent *a, struct claimant *c,
 }
 
 /*
+ * Returns true if an earlier claim covers the callers of a registered address.
+ * A proxy can register one address and bind another.
+ */
+static bool
+is_covered(const struct claimant *c, const char *host, unsigned port)
+{
+	struct sockaddr_storage	 address;
+	struct listen_entry	 at;
+	char			 text[ADDR_TEXT_MAX];
+	bool			 loopback;
+
+	loopback = addr_parse(is_localhost(host) ? "127.0.0.1" : host,
+	    (uint16_t)port, &address) == 0 &&
+	    listen_entry_parse(&at, addr_text(&address, text, sizeof(text))) &&
+	    (listen_is_loopback(&at) || listen_is_wildcard(&at));
+	for (size_t i = 0; i < c->claims.n; i++) {
+		const struct claim *claim = &c->claims.item[i];
+
+		if (claim->at.port == port && (claim->kind == CLAIM_REGISTERED ||
+		    (claim->kind == CLAIM_PUBLIC &&
+		    (!loopback || listen_includes(&claim->at, &at)))))
+			return true;
+	}
+	return false;
+}
+
+/*
  * An application with the node's address may listen on any other as well.  The
  * port of another program's proxy counts too, because it can be forwarded.
  */
@@ -216,7 +234,7 @@ add_registered_port(const struct agent *a, struct claimant *c,
     const char *host, int64_t port)
 {
 	if (port <= 0 || port > UINT16_MAX ||
-	    claimant_has_port(c, c->claims.n, port))
+	    is_covered(c, host, (unsigned)port))
 		return;
 	add_host_claim(c, is_this_host(a, host) ? "::" : host, (unsigned)port,
 	    CLAIM_REGISTERED);

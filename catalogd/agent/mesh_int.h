@@ -143,7 +143,6 @@ void claimant_add_check(const struct agent *, struct claimant *,
 /* Returns NULL if there is no such claim, or if the claimant is NULL. */
 struct claim *claimant_find(const struct claimant *, const char *address,
     enum claim_kind);
-bool claimant_has_port(const struct claimant *, size_t first_n, int64_t port);
 /* Returns old if the new registration is for the same service, or NULL. */
 const struct claimant *claimant_predecessor(const struct claimant *old,
     const struct claimant *);

@@ -145,6 +145,37 @@ START_TEST(a_listener_cannot_return_to_a_port_that_is_now_in_use)
 }
 END_TEST
 
+/* Its callers' proxies would connect to the other service's application. */
+START_TEST(a_proxy_cannot_register_the_local_service_of_another)
+{
+	static const char *const members[] = {
+		"\"Config\":{\"bind_port\":22000}",
+		"\"Config\":{\"bind_address\":\"127.0.0.2\"}",
+		"\"LocalServiceAddress\":\"10.0.9.9\",\"LocalServicePort\":8080,"
+		    "\"Config\":{\"bind_port\":22000}",
+		"\"Upstreams\":[{\"DestinationName\":\"db\",\"LocalBindPort\":"
+		    "8080,\"LocalBindAddress\":\"127.0.0.2\"}],"
+		    "\"Config\":{\"bind_port\":22000}"
+	};
+	struct agent	*a = begin(NULL);
+	char		 json[400];
+
+	restore(a, FRONT("api"), NULL);
+	mesh_claims_loaded(a);
+	for (size_t i = 0; i < NELEM(members); i++)
+		for (int port = 8080; port <= 8081; port++) {
+			(void)snprintf(json, sizeof(json), "{\"Name\":\"ads\","
+			    "\"Kind\":\"connect-proxy\",\"Address\":"
+			    "\"127.0.0.1\",\"Port\":%d,\"Proxy\":{"
+			    "\"DestinationServiceName\":\"ads\",%s}}", port,
+			    members[i]);
+			ck_assert_msg((admit_plain(a, json) == 0) ==
+			    (port == 8081), "%s", json);
+		}
+	end(a);
+}
+END_TEST
+
 START_TEST(a_token_cannot_choose_the_automatic_port_of_a_file)
 {
 	struct agent		*a = begin(NULL);
@@ -1125,6 +1156,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_sidecar_has_its_public_port_before_proxyd_is_turned_on,
     a_later_port_does_not_keep_a_token_from_renewing_a_listener,
     a_suspended_claim_keeps_new_rivals_out,
+    a_proxy_cannot_register_the_local_service_of_another,
     an_outdated_record_gives_no_privilege_on_another_port,
     the_order_of_tagged_addresses_does_not_change_the_claims,
     claims_on_one_port_cost_no_more_than_others,
