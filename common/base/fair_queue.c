@@ -139,8 +139,8 @@ fair_queue_remove(struct fair_item *item)
 	}
 }
 
-static uint64_t
-id_of(const char *name)
+uint64_t
+fair_queue_id(const char *name)
 {
 	return hash_bytes(name, strlen(name), 0);
 }
@@ -158,7 +158,7 @@ fair_queue_append_member(struct fair_queue *q, uint64_t client,
 	}
 	for (char *p = name; *p != '\0'; p++)
 		*p = (char)tolower((unsigned char)*p);
-	fair_queue_append(c->members, id_of(name), item);
+	fair_queue_append(c->members, fair_queue_id(name), item);
 	q->length++;
 	explicit_bzero(name, strlen(name));	/* it may be a secret */
 	free(name);
@@ -168,7 +168,7 @@ void
 fair_queue_add(struct fair_queue *q, struct fair_item *item, const char *client,
     void *arg)
 {
-	uint64_t	 id = id_of(client);
+	uint64_t	 id = fair_queue_id(client);
 
 	item->arg = arg;
 	if (item->client != NULL && item->client->id == id)
@@ -181,7 +181,7 @@ bool
 fair_queue_has(const struct fair_queue *q, const char *client)
 {
 	struct fair_clients	 clients = q->clients;
-	struct fair_client	 key = { .id = id_of(client) };
+	struct fair_client	 key = { .id = fair_queue_id(client) };
 
 	return RB_FIND(fair_clients, &clients, &key) != NULL;
 }

@@ -27,6 +27,8 @@ struct fair_queue *fair_queue_new(void);
 void fair_queue_free(struct fair_queue *);
 size_t fair_queue_length(const struct fair_queue *);
 
+/* Returns the number that stands for a named client. */
+uint64_t fair_queue_id(const char *name);
 /* Adds an item after the other items of that client. */
 void fair_queue_append(struct fair_queue *, uint64_t client,
     struct fair_item *);

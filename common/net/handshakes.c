@@ -2,7 +2,6 @@
  * The queue of handshakes.  See handshakes.h.
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -129,12 +128,6 @@ uint64_t
 handshakes_refused(const struct handshakes *q)
 {
 	return q->refused;
-}
-
-uint64_t
-handshake_owner(const char *name)
-{
-	return hash_bytes(name, strlen(name), 0);
 }
 
 void

@@ -39,7 +39,7 @@ enum handshake_rank {
 struct handshake {
 	TAILQ_ENTRY(handshake)	 entry;		/* while it is new */
 	struct fair_item	 turn;
-	uint64_t		 owner;		/* optional */
+	uint64_t		 owner;		/* 0 or a fair_queue_id() */
 	const char		*member;	/* optional, and borrowed */
 	struct handshakes	*queue;		/* NULL: it does not wait */
 	uint64_t		 since_ms;
@@ -70,8 +70,6 @@ void handshake_wait(struct handshakes *, struct handshake *);
 /* Removes the handshake from its queue, if it waits. */
 void handshake_cancel(struct handshake *);
 
-/* Returns the number that stands for a name in the field "owner". */
-uint64_t handshake_owner(const char *);
 /* Like stream_queue_handshake(), with an owner.  The member may be NULL. */
 void stream_queue_handshake_for(struct stream *, struct handshakes *,
     const char *owner, const char *member);

@@ -316,7 +316,7 @@ void
 stream_queue_handshake_for(struct stream *s, struct handshakes *queue,
     const char *owner, const char *member)
 {
-	s->handshake.owner = handshake_owner(owner);
+	s->handshake.owner = fair_queue_id(owner);
 	s->handshake.member = member;
 	stream_queue_handshake(s, queue, false);
 }
@@ -339,7 +339,7 @@ stream_queue_reads(struct stream *s, struct handshakes *queue,
 	s->handshakes = queue;
 	s->queues_reads = true;
 	s->handshake = (struct handshake){
-		.owner = handshake_owner(owner), .rank = HANDSHAKE_BEGUN,
+		.owner = fair_queue_id(owner), .rank = HANDSHAKE_BEGUN,
 		.step = on_read_due, .arg = s
 	};
 }

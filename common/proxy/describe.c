@@ -407,6 +407,8 @@ sidecar_describe_instance(const struct check_service_node *entry,
     const struct upstream_target *target, const struct sidecar_home *home,
     struct sidecar_instance *instance)
 {
+	struct listen_entry at;
+
 	if (sidecar_instance_fault(entry, target) != NULL)
 		return;
 	instance->address = address_of(entry);
@@ -416,6 +418,10 @@ sidecar_describe_instance(const struct check_service_node *entry,
 	    str_or(target->datacenter, home->datacenter)));
 	instance->local = strcasecmp(instance->node, home->node) == 0 &&
 	    strcasecmp(instance->datacenter, home->datacenter) == 0;
+	if (!instance->local && listen_entry_parse(&at, instance->address) &&
+	    (listen_is_loopback(&at) || listen_is_wildcard(&at)))
+		instance->host = literal_address(
+		    str_or(entry->node.address, ""), at.port);
 }
 
 void

@@ -419,14 +419,15 @@ engine_bind_failed(struct engine *engine, const char *id, const char *address,
 void
 engine_status(const struct engine *engine, struct proxy_status *all)
 {
-	const struct engine_sidecar	*sidecar;
+	struct engine_ids		 ids = engine->ids;
+	struct engine_sidecar		*sidecar;
 	const struct engine_listener	*listener;
 	struct sidecar_status		*status;
 
 	*all = (struct proxy_status){
 		.denied = engine->past_denied, .failures = engine->past_failures
 	};
-	TAILQ_FOREACH(sidecar, &engine->sidecars, entry) {
+	RB_FOREACH(sidecar, engine_ids, &ids) {
 		status = VEC_ADD(&all->sidecars);
 		schema_copy(&sidecar_status_schema, status, &sidecar->status);
 		str_set(&status->id, sidecar->state.id);

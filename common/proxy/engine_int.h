@@ -70,7 +70,9 @@ struct target_tables {
 };
 
 /* The steps of a connection, in their order. */
-enum path_stage { PATH_CHOICE, PATH_CONNECT, PATH_HANDSHAKE, PATH_RESPONSE };
+enum path_stage {
+	PATH_CHOICE, PATH_ADDRESS, PATH_CONNECT, PATH_HANDSHAKE, PATH_RESPONSE
+};
 
 struct engine_path {
 	struct sidecar_path	 status;
@@ -112,10 +114,11 @@ struct engine_sidecar {
 	unsigned		 log_lines;	/* in this interval */
 	bool			 listed;	/* during engine_retain() */
 };
+TAILQ_HEAD(engine_sidecar_list, engine_sidecar);
 
 struct engine {
 	struct ev		*ev;
-	TAILQ_HEAD(, engine_sidecar) sidecars;
+	struct engine_sidecar_list sidecars;	/* path.c reorders them */
 	RB_HEAD(engine_ids, engine_sidecar) ids;
 	RB_HEAD(engine_tables, engine_table) tables;	/* by number */
 	/* Inbound connections in their handshake, the oldest first. */

@@ -157,21 +157,19 @@ has_untried(const struct engine_conn *conn, struct engine_listener *listener)
 }
 
 static void
-on_failed(struct stream *stream, const char *why, void *arg)
+fail_attempt(struct engine_conn *conn, enum path_stage stage, const char *why)
 {
-	struct engine_conn	*conn = arg;
-	struct engine_listener	*listener = listener_of(conn);
+	struct engine_listener *listener = listener_of(conn);
 
 	engine_end_dial(conn);
 	conn->sidecar->status.failures++;
 	engine_report(conn->sidecar, "cannot connect to %s at %s on %s: %s",
 	    conn->service, conn->peer, str_or(conn->instance.node, "?"),
-	    str_or(why, "closed"));
-	engine_path_failed(listener, conn->connected ? PATH_HANDSHAKE :
-	    PATH_CONNECT, conn->instance.address, "%s%s",
+	    why);
+	engine_path_failed(listener, stage, conn->instance.address, "%s%s",
 	    conn->sidecar->status.last_error,
-	    conn->connected ? " (during the TLS handshake)" : "");
-	stream_free(stream);
+	    stage == PATH_HANDSHAKE ? " (during the TLS handshake)" : "");
+	stream_free(conn->net);
 	conn->net = NULL;
 	conn->connected = false;
 	if (listener != NULL)
@@ -185,6 +183,34 @@ on_failed(struct stream *stream, const char *why, void *arg)
 }
 
 static void
+on_failed(struct stream *stream, const char *why, void *arg)
+{
+	struct engine_conn *conn = arg;
+
+	(void)stream;
+	fail_attempt(conn, conn->connected ? PATH_HANDSHAKE : PATH_CONNECT,
+	    str_or(why, "closed"));
+}
+
+/*
+ * Returns the reason not to connect to an instance, or NULL.  The destination
+ * has chosen the address, which could close a loop or lead to an application
+ * behind another sidecar.  Agents on one host share its loopback addresses.
+ */
+static const char *
+address_fault(const struct engine_conn *conn, const struct sockaddr_storage *to)
+{
+	struct sockaddr_storage host;
+
+	if (engine_is_upstream(conn->sidecar->engine, to, NULL))
+		return "a local upstream listens there";
+	if (addr_parse(str_or(conn->instance.host, ""), 0, &host) == 0 &&
+	    !listen_is_local(&host))
+		return "the address is valid only on that host";
+	return NULL;
+}
+
+static void
 connect_instance(struct engine_conn *conn, const struct sockaddr_storage *to)
 {
 	static const struct stream_ops	 ops = {
@@ -192,10 +218,10 @@ connect_instance(struct engine_conn *conn, const struct sockaddr_storage *to)
 		.closed = on_failed
 	};
 	struct engine			*engine = conn->sidecar->engine;
+	const char			*fault = address_fault(conn, to);
 
-	/* The destination has chosen the address, and could close a loop. */
-	if (engine_is_upstream(engine, to, NULL)) {
-		on_failed(NULL, "a local upstream listens there", conn);
+	if (fault != NULL) {
+		fail_attempt(conn, PATH_ADDRESS, fault);
 		return;
 	}
 	conn->net = stream_connect(engine->ev, (const struct sockaddr *)to,
@@ -214,7 +240,8 @@ on_wait_over(void *arg)
 	if (conn->timeout_ms > waited_ms)
 		conn->timeout_ms -= waited_ms;
 	else if (conn->timeout_ms != 0) {
-		on_failed(NULL, "timed out behind earlier attempts", conn);
+		fail_attempt(conn, PATH_CONNECT,
+		    "timed out behind earlier attempts");
 		return;
 	}
 	(void)addr_parse(conn->instance.address, 0, &to);
@@ -354,7 +381,7 @@ engine_outbound(struct engine_listener *listener, int fd)
 	if (!engine_conn_admit(conn, listener->upstream->name))
 		return;
 	conn->attempt = (struct handshake){
-		.owner = handshake_owner(conn->owner), .rank = HANDSHAKE_NEW,
+		.owner = fair_queue_id(conn->owner), .rank = HANDSHAKE_NEW,
 		.step = on_turn, .arg = conn
 	};
 	handshake_wait(sidecar->engine->queue, &conn->attempt);

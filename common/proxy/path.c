@@ -226,13 +226,23 @@ review_sidecar(struct engine_sidecar *sidecar)
 	return failing;
 }
 
+/* A sidecar that has begun a retry goes last, so that all get their turn. */
 void
 engine_review_paths(void *arg)
 {
-	struct engine		*engine = arg;
-	struct engine_sidecar	*sidecar;
+	struct engine			*engine = arg;
+	struct engine_sidecar_list	 served = TAILQ_HEAD_INITIALIZER(served);
+	struct engine_sidecar		*sidecar, *next;
+	uint64_t			 retries;
 
-	TAILQ_FOREACH(sidecar, &engine->sidecars, entry)
+	TAILQ_FOREACH_SAFE(sidecar, &engine->sidecars, entry, next) {
+		retries = budget_used(engine->retries);
 		if (review_sidecar(sidecar))
 			ev_timer_set(engine->path_timer, REVIEW_MS);
+		if (budget_used(engine->retries) > retries) {
+			TAILQ_REMOVE(&engine->sidecars, sidecar, entry);
+			TAILQ_INSERT_TAIL(&served, sidecar, entry);
+		}
+	}
+	TAILQ_CONCAT(&engine->sidecars, &served, entry);
 }

@@ -11,13 +11,15 @@
 
 /*
  * A proxy or a native instance.  Key identifies it within a table, and Local
- * means that it is on this node.
+ * means that it is on this node.  Host is the address of another node, and is
+ * set only if the instance has a loopback address there.
  */
 #define SIDECAR_INSTANCE(F, T)						\
 	F(T, BYTES, , key, "Key", 0, NULL)				\
 	F(T, STR, , node, "Node", 0, NULL)				\
 	F(T, STR, , datacenter, "Datacenter", 0, NULL)			\
 	F(T, STR, , address, "Address", 0, NULL)			\
+	F(T, STR, , host, "Host", 0, NULL)				\
 	F(T, UINT, , weight, "Weight", 0, NULL)				\
 	F(T, BOOL, , local, "Local", 0, NULL)
 SCHEMA_DECLARE(sidecar_instance, SIDECAR_INSTANCE)

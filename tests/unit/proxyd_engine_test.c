@@ -726,6 +726,19 @@ START_TEST(a_service_retries_only_a_few_paths_at_once)
 	}
 	ck_assert_int_eq(retries[0], 8);
 	ck_assert_int_eq(retries[1], 1);
+
+	/* Two more reviews reach the other 13, although all keep failing. */
+	for (int i = 0; i < 2; i++) {
+		TAILQ_FOREACH(sidecar, &w.near->sidecars, entry)
+			engine_path_failed(TAILQ_FIRST(&sidecar->listeners),
+			    PATH_HANDSHAKE, w.db.listen, "this ends the retry");
+		TAILQ_FOREACH(sidecar, &w.near->sidecars, entry)
+			engine_path_failed(TAILQ_FIRST(&sidecar->listeners),
+			    PATH_CONNECT, w.db.listen, "refused");
+		engine_review_paths(w.near);
+	}
+	TAILQ_FOREACH(sidecar, &w.near->sidecars, entry)
+		ck_assert(TAILQ_FIRST(&sidecar->listeners)->path.retried_ms > 0);
 	teardown(&w);
 }
 END_TEST
