@@ -19,7 +19,8 @@ struct party {
 RB_HEAD(parties, party);
 
 struct shares {
-	struct budget	*budget;
+	struct budget	*budget;	/* by caller */
+	struct budget	*called;	/* the same connections by destination */
 	struct parties	 callers, destinations;
 };
 
@@ -107,6 +108,7 @@ shares_admit(struct shares *s, const char *caller, const char *destination)
 	if (left <= limit / 16 && usage.others >= left)
 		return destination;
 	budget_charge(s->budget, caller, 1);
+	budget_charge(s->called, destination, 1);
 	charge(&s->callers, caller, destination);
 	charge(&s->destinations, destination, caller);
 	return NULL;
@@ -116,14 +118,21 @@ void
 shares_release(struct shares *s, const char *caller, const char *destination)
 {
 	budget_release(s->budget, caller, 1);
+	budget_release(s->called, destination, 1);
 	release(&s->callers, caller, destination);
 	release(&s->destinations, destination, caller);
 }
 
 const struct budget *
-shares_budget(const struct shares *s)
+shares_budget(struct shares *s)
 {
-	return s->budget;
+	const char	*destination = budget_largest(s->called, NULL);
+	uint64_t	 by_one_caller;
+
+	if (budget_largest(s->budget, &by_one_caller) == NULL)
+		return s->budget;
+	return usage_of(&s->destinations, destination, "").others >
+	    by_one_caller ? s->called : s->budget;
 }
 
 struct shares *
@@ -132,6 +141,7 @@ shares_new(uint64_t limit)
 	struct shares *s = xcalloc(1, sizeof(*s));
 
 	s->budget = owner_budget_new(limit);
+	s->called = owner_budget_new(limit);
 	return s;
 }
 
@@ -139,5 +149,6 @@ void
 shares_free(struct shares *s)
 {
 	budget_free(s->budget);
+	budget_free(s->called);
 	free(s);
 }

@@ -30,7 +30,10 @@ const char *shares_admit(struct shares *, const char *caller,
     const char *destination);
 void shares_release(struct shares *, const char *caller,
     const char *destination);
-/* Returns the connections by caller. */
-const struct budget *shares_budget(const struct shares *);
+/*
+ * Returns the connections by caller, or by destination if one of those has more
+ * than any caller, even without its own largest caller.
+ */
+const struct budget *shares_budget(struct shares *);
 
 #endif

@@ -11,6 +11,14 @@
 #include "common/model/intention.h"
 #include "common/proxy/table.h"
 
+#define VERDICTS	32
+
+/* A change of the intentions checks every open connection again. */
+struct verdict {
+	char			*caller;	/* NULL: it is unused */
+	const struct intention	*match;
+};
+
 struct slot {
 	RB_ENTRY(slot)	 entry, by_address;
 	struct bytes	 key;		/* borrowed from the instance */
@@ -23,6 +31,7 @@ struct instance_table {
 	RB_HEAD(instance_slots, slot)	 slots;
 	RB_HEAD(address_slots, slot)	 addresses;
 	struct sidecar_rows		 policy;	/* has no rows */
+	struct verdict			*verdicts;	/* a cache, or NULL */
 	size_t				 peak;		/* see trim() */
 	size_t				 refs;
 };
@@ -144,21 +153,43 @@ instance_table_has(struct instance_table *table, const char *address)
 	return false;
 }
 
+static void
+clear_policy(struct instance_table *table)
+{
+	for (size_t i = 0; table->verdicts != NULL && i < VERDICTS; i++)
+		free(table->verdicts[i].caller);
+	free(table->verdicts);
+	table->verdicts = NULL;
+	schema_clear(&sidecar_rows_schema, &table->policy);
+}
+
 void
 instance_table_set_intentions(struct instance_table *table,
     const struct sidecar_rows *change)
 {
-	schema_clear(&sidecar_rows_schema, &table->policy);
+	clear_policy(table);
 	schema_copy(&sidecar_rows_schema, &table->policy,
 	    &(struct sidecar_rows){ .intentions = change->intentions,
 	    .default_allow = change->default_allow });
 }
 
 bool
-instance_table_allows(const struct instance_table *table, const char *caller,
+instance_table_allows(struct instance_table *table, const char *caller,
     const struct intention **match)
 {
-	*match = intention_for_source(&table->policy.intentions, caller);
+	struct verdict *cached;
+
+	if (table->verdicts == NULL)
+		table->verdicts = xcalloc(VERDICTS, sizeof(*table->verdicts));
+	cached = &table->verdicts[hash_bytes(caller, strlen(caller), 0) %
+	    VERDICTS];
+	if (cached->caller == NULL || strcmp(cached->caller, caller) != 0) {
+		free(cached->caller);
+		cached->caller = xstrdup(caller);
+		cached->match = intention_for_source(&table->policy.intentions,
+		    caller);
+	}
+	*match = cached->match;
 	return *match != NULL ? intention_allows(*match) :
 	    table->policy.default_allow;
 }
@@ -208,6 +239,6 @@ instance_table_unref(struct instance_table *table)
 	if (table == NULL || --table->refs > 0)
 		return;
 	instance_table_freeze(table, (struct sidecar_instance_vec){ 0 });
-	schema_clear(&sidecar_rows_schema, &table->policy);
+	clear_policy(table);
 	free(table);
 }

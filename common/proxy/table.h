@@ -40,7 +40,7 @@ void instance_table_set_intentions(struct instance_table *,
  * Returns true if the caller is allowed.  *match is the intention that decides,
  * which is borrowed until the next change, or NULL for the default.
  */
-bool instance_table_allows(const struct instance_table *, const char *caller,
+bool instance_table_allows(struct instance_table *, const char *caller,
     const struct intention **match);
 
 #endif

@@ -99,5 +99,22 @@ START_TEST(the_refusal_names_the_destination_that_many_wait_for)
 }
 END_TEST
 
+START_TEST(the_condition_names_the_service_that_holds_the_connections)
+{
+	struct shares *s = begin();
+
+	(void)hold(s, 3, 2, 10);
+	(void)hold(s, 0, 2, LIMIT);
+	ck_assert_str_eq(budget_largest(shares_budget(s), NULL), "ads");
+	(void)hold(s, 0, 2, 0);
+	for (uint32_t caller = 4; caller < NNAMES; caller++)
+		(void)hold(s, caller, 0, LIMIT / 12);
+	ck_assert(budget_pressed(shares_budget(s)));
+	ck_assert_str_eq(budget_largest(shares_budget(s), NULL), "ads");
+	end(s);
+}
+END_TEST
+
 UNIT_MAIN("proxyd_shares", one_service_cannot_lock_out_another_pair,
+    the_condition_names_the_service_that_holds_the_connections,
     the_refusal_names_the_destination_that_many_wait_for)
