@@ -25,6 +25,7 @@
 #include "common/base/file.h"
 #include "common/base/file_batch.h"
 #include "common/base/log.h"
+#include "common/types/limits.h"
 
 #define FILE_BYTES_MAX	(2u << 20)	/* JSON escapes can take six bytes */
 #define PORTS_FILE	"sidecar-ports"
@@ -765,6 +766,21 @@ agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s)
 	texts_free(v, n);
 }
 
+/*
+ * Version 0.5 stored any text as the token of a sidecar, and each of its requests
+ * would carry that.  An empty token would stand for the default one.
+ */
+static void
+shorten_token(struct agent *a, const char *owner, const char *kind,
+    const char *id, char *token)
+{
+	if (strlen(str_or(token, "")) <= LIMITS_NAME_MAX)
+		return;
+	agent_log(a, str_or(owner, AGENT_OWNER_NODE), true, "%s %.200s: its "
+	    "token is cut to %d bytes", kind, str_or(id, ""), LIMITS_NAME_MAX);
+	token[LIMITS_NAME_MAX] = '\0';
+}
+
 static void
 load_service(struct agent *a, const struct text *t, const struct clocks *k)
 {
@@ -777,6 +793,7 @@ load_service(struct agent *a, const struct text *t, const struct clocks *k)
 		log_warnx("service %s: not restored: %s", t->name, err.text);
 		return;
 	}
+	shorten_token(a, p.service.service, "service", p.service.id, p.token);
 	if (agent_restore_service(a, &p.service, p.token, &err) == -1)
 		log_warnx("service %s: not restored: %s", t->name, err.text);
 	memset(&p.service, 0, sizeof(p.service));
@@ -797,6 +814,8 @@ load_check(struct agent *a, const struct text *t, const struct clocks *k)
 		log_warnx("check %s: not restored: %s", t->name, err.text);
 		return;
 	}
+	shorten_token(a, p.check.service_name, "check", p.check.check_id,
+	    p.token);
 	/* One that ended meanwhile ends right away, and so leaves no file. */
 	if (p.until > 0)
 		left_ms = 1;
