@@ -12,6 +12,8 @@
 #define PONG_MS		10000
 /* Answers to pings, resets and the like that a peer may leave unread. */
 #define REPLIES_MAX	8192
+/* The payload that a connection holds in order.  The rest takes turns. */
+#define ROOM		YAMUX_WINDOW
 
 struct mux {
 	struct stream		*stream;
@@ -76,6 +78,7 @@ mux_new(struct ev *ev, struct stream *stream, bool client,
 	m->dead = dead;
 	m->arg = arg;
 	m->yamux = yamux_new(client, ops, arg);
+	yamux_set_room(m->yamux, ROOM);
 	m->ping = ev_timer_new(ev, on_ping_timer, m);
 	m->end = ev_job_new(ev, on_end, m);
 	ev_timer_set(m->ping, PING_MS);
@@ -148,6 +151,8 @@ void
 mux_drained(struct mux *m)
 {
 	m->replies_seen = yamux_replies(m->yamux);
+	yamux_set_room(m->yamux, ROOM);
+	mux_flush(m);
 }
 
 void

@@ -25,7 +25,7 @@ struct mux *mux_new(struct ev *, struct stream *, bool client,
     const struct yamux_ops *, mux_dead_fn *, void *arg);
 void mux_free(struct mux *);		/* not the stream; NULL is fine */
 struct yamux *mux_yamux(struct mux *);
-/* What the stream's own callbacks hand on. */
+/* The stream's callbacks must call both, or the session stalls. */
 size_t mux_data(struct mux *, const uint8_t *, size_t);
 void mux_drained(struct mux *);
 /* After anything was done to the session from outside its callbacks. */

@@ -89,9 +89,11 @@ unsent(const struct client *c)
  * not hold for a response that is too long for the last quarter of the budget.
  *
  * Such a response also widens the budget, until most of it has been sent.
+ *
+ * A token that has no part in its client's backlog is served up to 15/16.
  */
 bool
-client_refuse_response(struct client *c, size_t len)
+client_refuse_response(struct client *c, uint64_t token, size_t len)
 {
 	struct serve	*s = c->serve;
 	size_t		 max = capacity_buffers(s->memory_max, len);
@@ -102,7 +104,9 @@ client_refuse_response(struct client *c, size_t len)
 	if (len > max / 4)
 		fits = s->memory + len <= max / 4 * 3;
 	else
-		fits = s->memory <= max / 4 * 3 || unsent(c) == 0;
+		fits = s->memory <= max / 4 * 3 || unsent(c) == 0 ||
+		    (s->memory + len <= max / 16 * 15 && c->mux != NULL &&
+		    yamux_overtakes(mux_yamux(c->mux), token));
 	if (fits) {
 		s->memory_max = max;
 		return false;

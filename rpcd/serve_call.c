@@ -119,9 +119,10 @@ serve_call_free(struct serve_call *sc)
 static void
 serve_call_write(struct serve_call *sc, const void *p, size_t n)
 {
-	if (sc->stream != NULL)
+	if (sc->stream != NULL) {
+		yamux_set_owner(sc->stream, sc->admission.token);
 		yamux_send(sc->stream, p, n);
-	else
+	} else
 		stream_write(sc->client->stream, p, n);
 }
 
@@ -293,7 +294,8 @@ on_answer(enum call_status status, const char *error, const uint8_t *body,
 	switch (status) {
 	case CALL_OK:
 		if (sc->admission.class != METHOD_CLASS_WRITE &&
-		    client_refuse_response(sc->client, len))
+		    client_refuse_response(sc->client, sc->admission.token,
+		    len))
 			serve_call_answer(sc, ERR_OVERLOADED, NULL, 0);
 		else
 			serve_call_answer(sc, NULL, body, len);

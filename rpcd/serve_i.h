@@ -116,7 +116,7 @@ void client_account(struct client *);
  * Returns true, and counts it, if the buffers have no room for the response to
  * a read.  The caller must then send an error in its place.
  */
-bool client_refuse_response(struct client *, size_t len);
+bool client_refuse_response(struct client *, uint64_t token, size_t len);
 void client_drop(struct client *);
 /* A plain connection waits for a request, for so long. */
 void client_wait(struct client *);

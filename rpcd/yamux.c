@@ -8,6 +8,7 @@
 
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/base/fair_queue.h"
 #include "rpcd/yamux.h"
 
 /*
@@ -30,8 +31,11 @@ struct yamux_stream {
 	bool			 ours;
 	bool			 fin_in, fin_out;
 	bool			 closed;	/* the handle was given up */
-	struct wbuf		 queue;		/* waits for credit */
+	struct wbuf		 queue;		/* waits for credit or room */
 	size_t			 sent;		/* bytes of queue */
+	struct fair_item	 turn;		/* while it waits for room */
+	struct fair_item	 unsent;	/* while its queue has bytes */
+	uint64_t		 owner;
 };
 RB_HEAD(stream_tree, yamux_stream);
 
@@ -44,6 +48,9 @@ struct yamux {
 	size_t			 nunacked;	/* not accepted by the peer */
 	size_t			 nlinger;
 	size_t			 pending;
+	uint64_t		 room;		/* see yamux_set_room() */
+	struct fair_queue	*turns;		/* streams, by owner */
+	struct fair_queue	*backlog;		/* the same; has no order */
 	uint64_t		 replies;
 	uint32_t		 next_id;	/* 0: spent */
 	uint32_t		 pong;		/* of the last answered ping */
@@ -125,6 +132,9 @@ yamux_new(bool client, const struct yamux_ops *ops, void *arg)
 	y->arg = arg;
 	y->client = client;
 	y->next_id = client ? 1 : 2;
+	y->room = UINT64_MAX;
+	y->turns = fair_queue_new();
+	y->backlog = fair_queue_new();
 	RB_INIT(&y->streams);
 	wb_init(&y->out, 0);
 	return y;
@@ -145,6 +155,7 @@ stream_make(struct yamux *y, uint32_t id)
 
 	s->y = y;
 	s->id = id;
+	s->turn.arg = s;
 	s->send_credit = s->recv_credit = YAMUX_WINDOW;
 	wb_init(&s->queue, 0);
 	RB_INSERT(stream_tree, &y->streams, s);
@@ -158,6 +169,8 @@ stream_drop(struct yamux_stream *s)
 	struct yamux	*y = s->y;
 
 	y->pending -= s->queue.len - s->sent;
+	fair_queue_remove(&s->turn);
+	fair_queue_remove(&s->unsent);
 	if (s->closed)
 		y->nlinger--;
 	if (s->ours && !s->acked)
@@ -179,6 +192,8 @@ yamux_free(struct yamux *y)
 		return;
 	RB_FOREACH_SAFE(s, stream_tree, &y->streams, next)
 		stream_drop(s);
+	fair_queue_free(y->turns);
+	fair_queue_free(y->backlog);
 	wb_free(&y->out);
 	free(y);
 }
@@ -252,7 +267,11 @@ stream_flush(struct yamux_stream *s)
 
 	if (n > s->send_credit)
 		n = s->send_credit;
-	if (n > 0) {
+	if (n > 0 && y->room == 0) {
+		if (s->turn.client == NULL)
+			fair_queue_append(y->turns, s->owner, &s->turn);
+	} else if (n > 0) {
+		y->room -= n < y->room ? n : y->room;
 		put_frame(y, YAMUX_DATA, 0, s->id, (uint32_t)n);
 		if (y->err == NULL)
 			wb_bytes(&y->out, s->queue.p + s->sent, n);
@@ -261,9 +280,12 @@ stream_flush(struct yamux_stream *s)
 		y->pending -= n;
 	}
 	if (s->sent < s->queue.len) {
+		if (s->unsent.client == NULL)
+			fair_queue_append(y->backlog, s->owner, &s->unsent);
 		stream_shrink(s);
 		return;
 	}
+	fair_queue_remove(&s->unsent);
 	if (s->queue.len > 0) {
 		wb_free(&s->queue);
 		wb_init(&s->queue, 0);
@@ -273,6 +295,33 @@ stream_flush(struct yamux_stream *s)
 		s->fin_out = true;
 		put_frame(y, YAMUX_UPDATE, YAMUX_FIN, s->id, 0);
 	}
+}
+
+void
+yamux_set_room(struct yamux *y, uint64_t bytes)
+{
+	struct fair_item	*turn;
+	struct yamux_stream	*s;
+
+	y->room = bytes;
+	while (y->room > 0 && (turn = fair_queue_take(y->turns)) != NULL) {
+		s = turn->arg;
+		stream_flush(s);
+		if (s->fin_in && s->fin_out)
+			stream_drop(s);
+	}
+}
+
+void
+yamux_set_owner(struct yamux_stream *s, uint64_t owner)
+{
+	s->owner = owner;
+}
+
+bool
+yamux_overtakes(const struct yamux *y, uint64_t owner)
+{
+	return y->pending > 0 && !fair_queue_has_id(y->backlog, owner);
 }
 
 struct yamux_stream *

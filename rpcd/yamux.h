@@ -71,6 +71,14 @@ void yamux_fail(struct yamux *, const char *why);
 /* What is to be written; valid until the next call. */
 const uint8_t *yamux_output(struct yamux *, size_t *len);
 void yamux_written(struct yamux *);	/* all of it was taken */
+/*
+ * Allows about this much more payload in the output; a new session has no limit.
+ * Further payload waits, and its owners then take turns with one window each.
+ */
+void yamux_set_room(struct yamux *, uint64_t bytes);
+void yamux_set_owner(struct yamux_stream *, uint64_t owner);
+/* Returns true if payload is pending, but none of this owner. */
+bool yamux_overtakes(const struct yamux *, uint64_t owner);
 
 /*
  * NULL: no ids left, the peer said go-away, or 256 wait for their ACK
@@ -98,7 +106,7 @@ void yamux_go_away(struct yamux *, uint32_t reason);
 void *yamux_ctx(const struct yamux_stream *);
 uint32_t yamux_id(const struct yamux_stream *);
 size_t yamux_nstreams(const struct yamux *);
-/* Payload queued for want of credit, over all streams. */
+/* Payload that waits for credit or room, over all streams. */
 size_t yamux_pending(const struct yamux *);
 /* Frames written only because the peer asked for an answer, over its life. */
 uint64_t yamux_replies(const struct yamux *);

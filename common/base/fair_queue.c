@@ -180,8 +180,14 @@ fair_queue_add(struct fair_queue *q, struct fair_item *item, const char *client,
 bool
 fair_queue_has(const struct fair_queue *q, const char *client)
 {
+	return fair_queue_has_id(q, fair_queue_id(client));
+}
+
+bool
+fair_queue_has_id(const struct fair_queue *q, uint64_t client)
+{
 	struct fair_clients	 clients = q->clients;
-	struct fair_client	 key = { .id = fair_queue_id(client) };
+	struct fair_client	 key = { .id = client };
 
 	return RB_FIND(fair_clients, &clients, &key) != NULL;
 }

@@ -51,6 +51,7 @@ void fair_queue_remove(struct fair_item *);
 void fair_queue_add(struct fair_queue *, struct fair_item *, const char *client,
     void *arg);
 bool fair_queue_has(const struct fair_queue *, const char *client);
+bool fair_queue_has_id(const struct fair_queue *, uint64_t client);
 /* Moves a queued item behind its client's others, and that client last. */
 void fair_queue_end_turn(struct fair_item *);
 /*

@@ -27,6 +27,7 @@ on_data(struct yamux_stream *s, const uint8_t *p, size_t n, void *arg)
 	(void)arg;
 	if (p[0] & 1)
 		yamux_consumed(s, n);
+	yamux_set_owner(s, p[0] >> 6);
 	if (p[0] & 2)
 		yamux_send(s, fill, (size_t)p[0] * 256);
 	if ((p[0] & 0x1c) == 0x14)
@@ -83,6 +84,7 @@ LLVMFuzzerTestOneInput(const uint8_t *p, size_t n)
 			k = n;
 		if (yamux_input(y, p, k) == -1 && yamux_error(y) == NULL)
 			abort();
+		yamux_set_room(y, (uint64_t)(p[0] >> 6) * 20000);
 		(void)yamux_output(y, &out);
 		yamux_written(y);
 		if (yamux_nstreams(y) > 65536 / 12 * YAMUX_BACKLOG)

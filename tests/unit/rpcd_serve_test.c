@@ -249,6 +249,13 @@ piper_bytes(struct stream *s, const uint8_t *p, size_t n, void *arg)
 }
 
 static void
+piper_drained(struct stream *s, void *arg)
+{
+	(void)s;
+	mux_drained(((struct piper *)arg)->mux);
+}
+
+static void
 piper_closed(struct stream *s, const char *why, void *arg)
 {
 	(void)s;
@@ -258,7 +265,7 @@ piper_closed(struct stream *s, const char *why, void *arg)
 
 static const struct stream_ops piper_ops = {
 	.connected = piper_connected, .data = piper_bytes,
-	.closed = piper_closed
+	.drained = piper_drained, .closed = piper_closed
 };
 
 static void
@@ -322,7 +329,7 @@ START_TEST(long_request_behind_a_short_one_is_read_on)
 {
 	static const struct stream_ops	 ops = {
 		.connected = long_connected, .data = piper_bytes,
-		.closed = piper_closed
+		.drained = piper_drained, .closed = piper_closed
 	};
 	struct piper			 x = { .w = world_new() };
 
@@ -587,8 +594,8 @@ connect_yamux(struct world *w)
 
 /* Opens a stream with a request, and waits until the stand-in has it. */
 static void
-start_call(struct world *w, int fd, uint32_t id, const char *method,
-    const char *error)
+start_call_with(struct world *w, int fd, uint32_t id, const char *method,
+    const char *error, const void *body, size_t len)
 {
 	struct yamux_frame	f = { 0, YAMUX_DATA, YAMUX_SYN, id, 0 };
 	struct wbuf		b;
@@ -599,7 +606,7 @@ start_call(struct world *w, int fd, uint32_t id, const char *method,
 	wb_init(&b, 0);
 	wb_bytes(&b, h, sizeof(h));
 	rpc_put_answer(&b, 1, method, error);
-	mp_nil(&b);
+	wb_bytes(&b, body, len);
 	f.len = (uint32_t)(b.len - sizeof(h));
 	yamux_frame_write(&f, b.p);
 	while (w->nasked == before) {
@@ -612,6 +619,13 @@ start_call(struct world *w, int fd, uint32_t id, const char *method,
 }
 
 static void
+start_call(struct world *w, int fd, uint32_t id, const char *method,
+    const char *error)
+{
+	start_call_with(w, fd, id, method, error, "\xc0", 1);
+}
+
+static void
 read_exactly(struct world *w, int fd, uint8_t *p, size_t len)
 {
 	ssize_t	n;
@@ -620,28 +634,78 @@ read_exactly(struct world *w, int fd, uint8_t *p, size_t len)
 		ck_assert_int_gt(n = unit_recv(w->ev, fd, p, len), 0);
 }
 
+/* Reads up to the next payload, and returns its stream. */
+static uint32_t
+read_payload(struct world *w, int fd, bool *refusal)
+{
+	static uint8_t		buf[YAMUX_WINDOW];
+	struct yamux_frame	f;
+
+	do {
+		read_exactly(w, fd, buf, YAMUX_HEADER);
+		yamux_frame_read(&f, buf);
+	} while (f.type != YAMUX_DATA || f.len == 0);
+	read_exactly(w, fd, buf, f.len);
+	*refusal = memmem(buf, f.len, REFUSAL, strlen(REFUSAL)) != NULL;
+	return f.id;
+}
+
 /* Makes a call whose result has that length.  Returns true if it is refused. */
 static bool
 is_refused(struct world *w, int fd, uint32_t id, const char *method, size_t len)
 {
-	static uint8_t	buf[LONG_BODY];
-	struct rbuf	r;
-	uint32_t	stream, n;
-	uint8_t		type;
+	static const uint8_t	zeros[LONG_BODY];
+	bool			refusal;
 
 	start_call(w, fd, id, method, "");
-	memset(buf, 0, len);
-	call_answer(w->catalogd_end, w->asked, buf, len);
-	do {
-		read_exactly(w, fd, buf, YAMUX_HEADER);
-		type = buf[1];
-		rb_init(&r, buf + 4, 8);
-		stream = rb_u32(&r);
-		n = type == YAMUX_DATA ? rb_u32(&r) : 0;
-		read_exactly(w, fd, buf, n);
-	} while (stream != id || n == 0);
-	return memmem(buf, n, REFUSAL, strlen(REFUSAL)) != NULL;
+	call_answer(w->catalogd_end, w->asked, zeros, len);
+	while (read_payload(w, fd, &refusal) != id)
+		;
+	return refusal;
 }
+
+static void
+start_echo(struct world *w, int fd, uint32_t id, const char *token)
+{
+	static const uint8_t	padding[100000];
+	struct wbuf		b;
+
+	wb_init(&b, 0);
+	mp_map(&b, 2);
+	mp_str(&b, "Token");
+	mp_str(&b, token);
+	mp_str(&b, "Key");
+	mp_raw(&b, padding, sizeof(padding));
+	start_call_with(w, fd, id, ECHO, "", b.p, b.len);
+	wb_free(&b);
+}
+
+START_TEST(a_token_overtakes_the_backlog_of_another)
+{
+	enum { CALLS = 400, LAST = 2 * CALLS + 1 };
+	struct world		*w = world_new();
+	struct serve_limits	 l = { .memory = 32u << 20 };
+	size_t			 before = 0, refusals = 0;
+	bool			 refusal;
+	int			 fd;
+
+	serve_set_limits(w->serve, &l);
+	fd = connect_yamux(w);
+	for (uint32_t id = 1; id < LAST; id += 2)
+		start_echo(w, fd, id, "ads");
+	start_echo(w, fd, LAST, "web");
+	while (read_payload(w, fd, &refusal) != LAST)
+		before++;
+	ck_assert(!refusal);
+	/* The kernel's buffers hold a few megabytes. */
+	ck_assert_uint_lt(before, CALLS / 2);
+	for (; before < CALLS; before++, refusals += refusal)
+		(void)read_payload(w, fd, &refusal);
+	ck_assert_uint_gt(refusals, 0);
+	close(fd);
+	world_free(w);
+}
+END_TEST
 
 START_TEST(error_text_of_a_request_is_not_kept)
 {
@@ -726,6 +790,7 @@ END_TEST
 
 UNIT_MAIN("rpcd_serve",
     error_text_of_a_request_is_not_kept,
+    a_token_overtakes_the_backlog_of_another,
     a_response_may_be_larger_than_the_buffers,
     long_reads_are_refused_before_the_buffers_are_full,
     plain_connection_serves_in_order,
