@@ -48,6 +48,7 @@ struct feed {
 	size_t			 failovers;	/* charged to the budget */
 	bool			 running;
 	bool			 known;		/* by a result or a denial */
+	bool			 denied;	/* the last request was */
 	bool			 revokes;	/* by a denial */
 	bool			 chainless;	/* the servers give no chain */
 };
@@ -311,6 +312,20 @@ mark_lost(struct follower *f)
 
 /* ---- requests ---- */
 
+/* Returns true if the owner allows one of the sidecars that use the feed. */
+static bool
+has_allowed_user(const struct feed *feed)
+{
+	const struct feed *user;
+
+	if (feed->source == NULL)
+		return feed->follower == NULL || feed->follower->allowed;
+	LIST_FOREACH(user, &feed->source->users, user_entry)
+		if (user->follower->allowed)
+			break;
+	return user != NULL;
+}
+
 /*
  * Intentions are never a stale read, because a server that is cut off from the
  * leader would not report a new deny.  Their first read is consistent, because
@@ -323,6 +338,9 @@ on_due(void *arg)
 	struct followers	*group = feed->group;
 	struct feed_request	*request = &feed->request;
 
+	/* It waits for resume_feeds(), because a token can be made up. */
+	if (feed->denied && !has_allowed_user(feed))
+		return;
 	query_loop_begin(&feed->loop);
 	request->index = request->kind != FEED_QUERY ? feed->loop.index : 0;
 	request->history_id = feed->loop.history_id;
@@ -390,6 +408,7 @@ feed_accept(struct feed *feed, uint64_t index, uint64_t history_id)
 
 	/* Without a leader, the consistent read that follows a doubt fails. */
 	verdict = query_loop_accept(&feed->loop, index, history_id, true);
+	feed->denied = false;
 	feed_repeat(feed);
 	if (verdict < QUERY_USE)
 		return false;
@@ -616,6 +635,7 @@ feed_failed(struct feed *feed, const char *error)
 	char *problem;
 
 	if (feed->timer != NULL) {
+		feed->denied = err_is_denial(error);
 		query_loop_failed(&feed->loop);
 		feed_repeat(feed);
 	}
@@ -1122,6 +1142,18 @@ follower_free(struct follower *f)
 	free(f);
 }
 
+static void
+resume_feeds(struct follower *f)
+{
+	struct feed *feed, *origin;
+
+	TAILQ_FOREACH(feed, &f->feeds, entry) {
+		origin = feed->source != NULL ? &feed->source->feed : feed;
+		if (origin->denied && !origin->running)
+			ev_timer_set(origin->timer, 0);
+	}
+}
+
 void
 follower_set_allowed(struct follower *f, bool allowed)
 {
@@ -1129,11 +1161,12 @@ follower_set_allowed(struct follower *f, bool allowed)
 		return;
 	f->allowed = allowed;
 	mark_changed(f);
-	if (allowed)
+	if (allowed) {
+		resume_feeds(f);
 		log_owned(LOG_ACCEPTED, f->state.service, ev_now(f->group->ev),
 		    LOG_L_INFO, "%s: its token can write the service %s again",
 		    f->state.id, f->state.service);
-	else
+	} else
 		log_owned(LOG_ACCEPTED, f->state.service, ev_now(f->group->ev),
 		    LOG_L_WARN, "%s: " NOT_ALLOWED, f->state.id,
 		    f->state.service);

@@ -109,7 +109,10 @@ struct follower *follower_replace(struct followers *, struct follower *former,
     const struct sidecar *, const char *token);
 /* Reports any lost table, and cancels all requests.  Accepts NULL. */
 void follower_free(struct follower *);
-/* Revokes the sidecar while the owner knows that its token is too weak. */
+/*
+ * Revokes the sidecar while the owner knows that its token is too weak.  Its
+ * denied requests are not repeated meanwhile.
+ */
 void follower_set_allowed(struct follower *, bool allowed);
 /* Returns the state if changed() has been called, and else NULL. */
 const struct sidecar *follower_state(const struct follower *);

@@ -286,6 +286,35 @@ static const struct follower_ops owner_ops = {
 	.intentions = on_intentions, .congested = is_congested
 };
 
+START_TEST(a_refused_token_causes_no_requests_until_it_is_allowed)
+{
+	struct owner		 o = { .ev = ev_new() };
+	struct sidecar		 settings;
+	struct followers	*group;
+	struct follower		*f;
+
+	decode(&sidecar_schema, "{'ID': 'p', 'Service': 'db', 'Listen': 'x',"
+	    "'Upstreams': [{'Name': 'api'}]}", &settings);
+	group = followers_new(o.ev, "n1", "dc1", &owner_ops, &o);
+	f = follower_new(group, &settings, "made up");
+	follower_set_allowed(f, false);
+	for (int kind = FEED_LEAF; kind <= FEED_CHAIN; kind++)
+		feed_failed(next_request(&o, kind), ERR_ACL_NOT_FOUND);
+	/* Two retries take longer than any first one. */
+	for (int i = 0; i < 3; i++)
+		feed_failed(next_request(&o, FEED_ROOTS), ERR_NO_LEADER);
+	for (int kind = FEED_LEAF; kind <= FEED_CHAIN; kind++)
+		ck_assert_uint_eq(o.fetches[kind], 1);
+	follower_set_allowed(f, true);
+	for (int kind = FEED_LEAF; kind <= FEED_CHAIN; kind++)
+		(void)next_request(&o, kind);
+	follower_free(f);
+	followers_free(group);
+	schema_clear(&sidecar_schema, &settings);
+	ev_free(o.ev);
+}
+END_TEST
+
 START_TEST(a_follower_survives_outages_but_not_denials)
 {
 	struct owner			 o = { .ev = ev_new() };
@@ -644,6 +673,7 @@ UNIT_MAIN("proxyd_mesh", the_first_matching_intention_decides,
     upstreams_are_limited, only_instances_that_can_serve_are_used,
     a_sample_is_bounded_and_has_a_local_instance,
     a_follower_survives_outages_but_not_denials,
+    a_refused_token_causes_no_requests_until_it_is_allowed,
     sidecars_share_the_intentions_that_their_tokens_may_read,
     a_new_registration_loses_no_unsent_deny,
     a_chain_gives_the_targets_and_the_timeout,
