@@ -17,6 +17,13 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 
+/*
+ * A review reads all tokens, and the refresh of each one causes a review.  They
+ * therefore pause for this many times as long as they have run.
+ */
+#define REST_FACTOR	15
+#define REST_MAX_MS	250
+
 static int64_t
 wall_ns(void *arg)
 {
@@ -44,12 +51,14 @@ catalogd_judge(const char *secret, const struct acl **acl, const char **why,
 	    tokens_get(c->tokens, TOKEN_DEFAULT) : secret, acl, why);
 }
 
-/* Makes the next review run no later than at_ms, a time of ev_now(). */
+/* Makes the next review run by at_ms, a time of ev_now(), or after its rest. */
 static void
 review_by(struct catalogd *c, uint64_t at_ms)
 {
 	uint64_t	now = ev_now(c->ev);
 
+	if (at_ms < c->review_rest_ms)
+		at_ms = c->review_rest_ms;
 	if (at_ms == UINT64_MAX ||
 	    (ev_timer_pending(c->review) && c->review_ms <= at_ms))
 		return;
@@ -221,6 +230,7 @@ catalogd_rights_changed(void *arg)
 {
 	struct catalogd	*c = arg;
 	struct review	 v = { c, UINT64_MAX };
+	uint64_t	 began_ns = ev_hrtime(), rest_ms;
 
 	if (c->rights == NULL)
 		return;
@@ -233,6 +243,9 @@ catalogd_rights_changed(void *arg)
 		    &v);
 		agent_aliases(c->agent, ev_now(c->ev));
 	}
+	rest_ms = (ev_hrtime() - began_ns) * REST_FACTOR / NS_PER_MS;
+	c->review_rest_ms = ev_now(c->ev) +
+	    (rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS);
 	review_by(c, v.next_ms);
 }
 
