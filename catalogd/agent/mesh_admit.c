@@ -49,7 +49,9 @@ refuse(const struct request *r, const struct claim *claim,
 	    "%s%.200s%s; choose another port%s", action, claim->address,
 	    shown ? "the service " : "another service",
 	    shown ? rival->owner : "", until,
-	    sharable ? ", or use a token that may write both services" : "");
+	    sharable ? ", or use a token that may write both services" :
+	    !rival->privileged && (claim->kind & CLAIM_CHECKED) == 0 ?
+	    ", or register the service in a file" : "");
 }
 
 /* Only the listeners of other programs may be in separate networks. */

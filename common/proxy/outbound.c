@@ -206,7 +206,8 @@ address_fault(const struct engine_conn *conn, const struct sockaddr_storage *to)
 		return "a local upstream listens there";
 	if (addr_parse(str_or(conn->instance.host, ""), 0, &host) == 0 &&
 	    !listen_is_local(&host))
-		return "the address is valid only on that host";
+		return "the address is valid only on that host; register the "
+		    "instance without it";
 	return NULL;
 }
 

@@ -418,17 +418,24 @@ start_proxyd(struct local_agent *a)
 	    "file sets connect.proxyd to false"));
 }
 
+/* Applications can share a port, but an upstream cannot. */
 static void
-warn_if_used(const struct install *in, long long port, const char *owner)
+warn_if_used(const struct install *in, long long port, const char *owner,
+    bool by_upstream)
 {
-	bool used = port == (long long)in->port;
+	bool upstream = false;
 
 	for (size_t i = 0; i < in->upstreams.n; i++)
-		used |= port == (long long)upstream_port(in->upstreams.item[i]);
-	if (used && port != 0 && strcmp(owner, in->name) != 0)
-		fprintf(stderr, "Warning: the service \"%s\" uses port %lld "
-		    "too. If they should not share it, install \"%s\" again "
-		    "with another port.\n", owner, port, in->name);
+		upstream |= port ==
+		    (long long)upstream_port(in->upstreams.item[i]);
+	if ((!upstream && port != (long long)in->port) || port == 0 ||
+	    strcmp(owner, in->name) == 0)
+		return;
+	fprintf(stderr, "Warning: the service \"%s\" uses port %lld too. %s "
+	    "\"%s\" again with another port.\n", owner, port,
+	    upstream || by_upstream ? "Only one can listen there, so a "
+	    "connection can reach the wrong service. Move the other one, or "
+	    "install" : "If they should not share it, install", in->name);
 }
 
 /* The agent accepts any port from a file, so a mistake would go unnoticed. */
@@ -444,11 +451,12 @@ warn_of_shared_ports(const struct install *in, const struct json *services)
 		if (*owner == '\0')
 			owner = text_of(s, "Service");
 		if (*text_of(s, "Address") == '\0')
-			warn_if_used(in, number_of(s, "Port"), owner);
+			warn_if_used(in, number_of(s, "Port"), owner, false);
 		list = json_get(proxy, "Upstreams");
 		for (const struct json *u = list == NULL ? NULL : list->child;
 		    u != NULL; u = u->next)
-			warn_if_used(in, number_of(u, "LocalBindPort"), owner);
+			warn_if_used(in, number_of(u, "LocalBindPort"), owner,
+			    true);
 	}
 }
 

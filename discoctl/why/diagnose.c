@@ -12,6 +12,8 @@
 #include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
+#include "common/model/intention.h"
+#include "common/model/sidecar_def.h"
 #include "common/types/container.h"
 #include "common/types/dns_name.h"
 #include "common/types/errors.h"
@@ -120,18 +122,23 @@ is_of_container(const char *id)
 	    strstr(id, "service:" CONTAINER_ID_PREFIX) == id;
 }
 
+/* A sidecar with the default name uses the token of its service. */
 static void
 hint_service_token(const struct why_facts *f, struct why *w, const char *id)
 {
+	const char	*name = f->name->name;
+	const int	 len = (int)(strlen(name) - (intention_is_sidecar(name) ?
+			    strlen(SIDECAR_SUFFIX) : 0));
+
 	if (is_of_container(id))
 		hint(w, "Run \"discoctl acl token create -service-identity "
-		    "%s\" on a server, and repeat the option for the services "
+		    "%.*s\" on a server, and repeat the option for the services "
 		    "of the other containers. Put the secret in "
 		    "containers.token on %s, and run \"discoctl reload\".",
-		    f->name->name, f->node);
+		    len, name, f->node);
 	else
-		hint(w, "Run \"discoctl acl service-token %s\" on a server, "
-		    "and register the service with that token.", f->name->name);
+		hint(w, "Run \"discoctl acl service-token %.*s\" on a server, "
+		    "and register the service with that token.", len, name);
 }
 
 /* Adds that hint if the servers rejected the token of a service. */
