@@ -34,7 +34,14 @@ report(const struct mesh_conflict *conflict, void *arg)
 	const struct mesh_party	*rival = &conflict->rival;
 	size_t			*count = arg;
 
-	if (++*count <= REPORTED_MAX)
+	if (++*count > REPORTED_MAX)
+		return;
+	if (rival->owner == NULL)
+		log_warnx("the %s %.200s of %.200s has an upstream on the "
+		    "network address %s, where it could receive the callers of "
+		    "another program", loser->kind, loser->id, loser->owner,
+		    conflict->address);
+	else
 		log_warnx("the %s %.200s of %.200s conflicts at %s with the %s "
 		    "%.200s of %.200s", loser->kind, loser->id, loser->owner,
 		    conflict->address, rival->kind, str_or(rival->id, ""),

@@ -191,13 +191,17 @@ claim_is_usable(const struct claim *claim)
 const struct claim *
 claim_find_obstacle(const struct mesh_claims *all, const struct claim *claim)
 {
-	const struct claim *other;
+	const struct claim	 wide = claim_widened(claim);
+	const struct claim	*other;
 
 	if (claim->standing == STANDING_VALID)
 		return claim->waiting ? find_holder(all, claim) :
 		    find_overruler(all, claim);
 	/* A check is the least likely cause. */
 	other = claim_search(all, claim, TRAIT_PAST | CLAIM_CHECKED, NULL);
+	if (other == NULL && claim_is_network_upstream(claim))
+		other = claim_search(all, &wide, TRAIT_PAST |
+		    TRAIT_OTHER_KINDS(CLAIM_REGISTERED), NULL);
 	return other != NULL ? other :
 	    claim_search(all, claim, TRAIT_PAST, NULL);
 }

@@ -92,7 +92,9 @@ trespasses(const struct agent *a, const struct claim *claim)
 	const struct claim		 wide = claim_widened(claim);
 
 	if (claim->kind == CLAIM_UPSTREAM)
-		return has_rival(all, claim, CLAIM_LISTENER | CLAIM_REGISTERED);
+		return has_rival(all, claim, CLAIM_LISTENER | CLAIM_REGISTERED) ||
+		    (claim_is_network_upstream(claim) && claim->of->served &&
+		    has_rival(all, &wide, CLAIM_REGISTERED));
 	if (claim->kind == CLAIM_PUBLIC)
 		return has_rival(all, claim, CLAIM_LISTENER) ||
 		    hides_application(a, claim);
