@@ -72,11 +72,16 @@ on_poll(void *arg)
 {
 	struct parent		*p = arg;
 	struct iface_vec	 ifaces = { 0 };
-	unsigned		 i;
+	const bool		 moves = config_addresses_can_change(&p->cfg);
+	const bool		 acls = p->cfg.catalog.acl.enabled;
 
-	config_ifaces_read(&ifaces);
-	for (i = 0; i < OWN_ADDRESSES; i++)
+	if (moves || acls)
+		config_ifaces_read(&ifaces);
+	for (unsigned i = 0; moves && i < OWN_ADDRESSES; i++)
 		poll_address(p, &ifaces, (enum own_address)i);
+	if (acls && p->phase == SUITE_RUNNING &&
+	    config_add_host_addresses(&p->cfg, &ifaces))
+		kids_send_conf(p);
 	config_ifaces_clear(&ifaces);
 	ev_timer_set(p->address_watch->timer, POLL_MS);
 }
@@ -85,7 +90,7 @@ void
 address_watch_start(struct parent *p)
 {
 	/* In development mode, a restart of catalogd would lose the state. */
-	if (p->cfg.agent.dev || !config_addresses_can_change(&p->cfg))
+	if (p->cfg.agent.dev)
 		return;
 	p->address_watch = xcalloc(1, sizeof(*p->address_watch));
 	p->address_watch->timer = ev_timer_new(p->ev, on_poll, p);

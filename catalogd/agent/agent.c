@@ -202,6 +202,8 @@ agent_configure(struct agent *a, const struct conf_agent *conf,
     const struct conf_catalog *cat)
 {
 	struct conf_agent	 next;
+	const bool		 readdressed = !strs_equal(&cat->host_addresses,
+				    &a->cat.host_addresses);
 
 	schema_copy(&conf_agent_schema, &next, conf);
 	/* Consul's agents always carry it. */
@@ -216,6 +218,8 @@ agent_configure(struct agent *a, const struct conf_agent *conf,
 	schema_clear(&conf_catalog_schema, &a->cat);
 	a->conf = next;
 	schema_copy(&conf_catalog_schema, &a->cat, cat);
+	if (readdressed)
+		mesh_claims_update_proxies(a);
 	alias_service_changed(a, "");
 	a->ops.changed(a->ops.arg);
 }

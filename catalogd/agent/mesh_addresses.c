@@ -128,14 +128,14 @@ is_this_host(const struct agent *a, const char *host)
 	    strcmp(host, str_or(a->conf.advertise_addr, "")) == 0;
 }
 
-/* A proxy that listens on another IP address has a network of its own. */
+/* A proxy that listens on none of the host's addresses has its own network. */
 static bool
 shares_network(const struct agent *a, const struct sidecar *settings)
 {
 	struct listen_target t;
 
 	return !listen_target_parse(&t, settings->listen) || t.loopback ||
-	    is_this_host(a, t.host);
+	    is_this_host(a, t.host) || strs_has(&a->cat.host_addresses, t.host);
 }
 
 /*
@@ -200,10 +200,12 @@ claimant_add_portless(const struct agent *a, struct claimant *c,
 
 /*
  * Returns true if an earlier claim covers the callers of a registered address.
- * A proxy can register one address and bind another.
+ * A proxy can register one address and bind another, and a tagged address can
+ * be on this host although the main one is not.
  */
 static bool
-is_covered(const struct claimant *c, const char *host, unsigned port)
+is_covered(const struct agent *a, const struct claimant *c, const char *host,
+    unsigned port)
 {
 	struct sockaddr_storage	 address;
 	struct listen_entry	 at;
@@ -217,9 +219,12 @@ is_covered(const struct claimant *c, const char *host, unsigned port)
 	for (size_t i = 0; i < c->claims.n; i++) {
 		const struct claim *claim = &c->claims.item[i];
 
-		if (claim->at.port == port && (claim->kind == CLAIM_REGISTERED ||
-		    (claim->kind == CLAIM_PUBLIC &&
-		    (!loopback || listen_includes(&claim->at, &at)))))
+		if (claim->at.port != port ||
+		    (claim->kind & (CLAIM_PUBLIC | CLAIM_REGISTERED)) == 0)
+			continue;
+		if (loopback ? !claim->named && listen_includes(&claim->at, &at) :
+		    claim->kind == CLAIM_PUBLIC || !is_this_host(a, host) ||
+		    (!claim->named && listen_is_wildcard(&claim->at)))
 			return true;
 	}
 	return false;
@@ -234,7 +239,7 @@ add_registered_port(const struct agent *a, struct claimant *c,
     const char *host, int64_t port)
 {
 	if (port <= 0 || port > UINT16_MAX ||
-	    is_covered(c, host, (unsigned)port))
+	    is_covered(a, c, host, (unsigned)port))
 		return;
 	add_host_claim(c, is_this_host(a, host) ? "::" : host, (unsigned)port,
 	    CLAIM_REGISTERED);

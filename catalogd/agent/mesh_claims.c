@@ -385,6 +385,16 @@ mesh_claims_update(struct agent *a, struct local_service *s)
 }
 
 void
+mesh_claims_update_proxies(struct agent *a)
+{
+	struct local_service *s;
+
+	RB_FOREACH(s, local_services, &a->services)
+		if (!str_empty(s->svc.kind) && !mesh_claims_is_served(s))
+			mesh_claims_update(a, s);
+}
+
+void
 mesh_claims_update_check(struct agent *a, struct local_check *check)
 {
 	const struct local_service	*s;

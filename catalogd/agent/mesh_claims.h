@@ -47,6 +47,8 @@ void mesh_claims_free(struct agent *);
  */
 void mesh_claims_update(struct agent *, struct local_service *);
 void mesh_claims_update_check(struct agent *, struct local_check *);
+/* Call this when the host's addresses have changed. */
+void mesh_claims_update_proxies(struct agent *);
 /*
  * Claims the local addresses that a check has connected to, for example through
  * a host name or a redirect.  These claims give no privilege.  Automatic ports
@@ -138,7 +140,8 @@ void mesh_claims_each_conflict(const struct agent *, mesh_claims_conflict_fn *,
 /*
  * Reports the conflicts among registrations that an older version has stored:
  * those that lose an address to a rival, and those that the API would refuse
- * in whichever order they came.
+ * in whichever order they came.  An upstream on a network address that needs
+ * agent:write is reported even if it has no rival.
  */
 void mesh_claims_audit(struct agent *, mesh_claims_conflict_fn *, void *arg);
 

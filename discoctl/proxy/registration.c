@@ -77,7 +77,50 @@ read_registration(struct ctl *c, void *arg)
 	free(path);
 }
 
-/* Returns the body for /v1/agent/service/register; the caller frees it. */
+/* The API refuses a second upstream with the same destination. */
+static bool
+repeats_upstream(const struct json *list, const struct json *upstream)
+{
+	for (const struct json *u = list->child; u != upstream; u = u->next)
+		if (strcmp(json_text(u, "DestinationName"),
+		    json_text(upstream, "DestinationName")) == 0 &&
+		    strcmp(json_text(u, "DestinationType"),
+		    json_text(upstream, "DestinationType")) == 0)
+			return true;
+	return false;
+}
+
+/* Writes only the fields that every version of the agent accepts. */
+static void
+put_upstreams(struct jw *w, const struct bytes *upstreams)
+{
+	static const char *const keys[] = {
+		"DestinationType", "DestinationName", "Datacenter",
+		"LocalBindAddress"
+	};
+	struct json		*list = any_to_tree(upstreams);
+
+	jw_arr(w);
+	for (const struct json *u = list->child; u != NULL; u = u->next) {
+		if (repeats_upstream(list, u))
+			continue;
+		jw_obj(w);
+		for (size_t i = 0; i < NELEM(keys); i++) {
+			jw_key(w, keys[i]);
+			jw_str(w, json_text(u, keys[i]));
+		}
+		jw_key(w, "LocalBindPort");
+		jw_int(w, strtoll(json_get(u, "LocalBindPort")->str, NULL, 10));
+		jw_end_obj(w);
+	}
+	jw_end_arr(w);
+	json_free(list);
+}
+
+/*
+ * Returns the body for /v1/agent/service/register; the caller frees it.  It has
+ * the local ports, so that the agent closes them to other services.
+ */
 static char *
 definition_of(const struct node_service *service)
 {
@@ -99,6 +142,12 @@ definition_of(const struct node_service *service)
 	jw_obj(w);
 	jw_key(w, "DestinationServiceName");
 	jw_str(w, service->proxy.destination_service_name);
+	jw_key(w, "LocalServiceAddress");
+	jw_str(w, service->proxy.local_service_address);
+	jw_key(w, "LocalServicePort");
+	jw_int(w, service->proxy.local_service_port);
+	jw_key(w, "Upstreams");
+	put_upstreams(w, &service->proxy.upstreams);
 	jw_key(w, "Config");
 	any_to_json(&service->proxy.config, w);
 	jw_end_obj(w);

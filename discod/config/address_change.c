@@ -6,6 +6,21 @@
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
 
+#define HOST_ADDRESSES_MAX	1024
+
+bool
+config_add_host_addresses(struct config *c, const struct iface_vec *ifaces)
+{
+	struct strs	*list = &c->catalog.host_addresses;
+	const size_t	 before = list->n;
+
+	for (size_t i = 0; i < ifaces->n && list->n < HOST_ADDRESSES_MAX; i++)
+		if (strncmp(ifaces->item[i].ip, "fe80:", 5) != 0 &&
+		    !strs_has(list, ifaces->item[i].ip))
+			strs_add(list, ifaces->item[i].ip);
+	return list->n > before;
+}
+
 const char *
 config_own_address(const struct config *c, enum own_address which)
 {

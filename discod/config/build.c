@@ -876,6 +876,7 @@ config_build(const struct values *v, struct defs *d,
 	if (p->line.n == 0)
 		addr_listeners(v, env, c, p);
 	list_tcp_listeners(c);
+	(void)config_add_host_addresses(c, &env->ifaces);
 	if (p->line.n == 0)
 		watches_address(v, env, c, p);
 }

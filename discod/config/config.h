@@ -161,6 +161,11 @@ const char *config_own_address(const struct config *, enum own_address);
 /* Returns true if one of these depends on the host's interfaces. */
 bool config_addresses_can_change(const struct config *);
 /*
+ * Adds to the host's addresses in catalogd's configuration, which tell it whose
+ * proxies share the loopback ports.  Returns true if there was a new one.
+ */
+bool config_add_host_addresses(struct config *, const struct iface_vec *);
+/*
  * Fills in only the addresses and listeners that a start with these interfaces
  * would have.  Returns false if it would fail, and then adds the reasons to
  * errors unless that is NULL.  Clear fresh in either case.

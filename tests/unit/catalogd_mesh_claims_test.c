@@ -907,6 +907,51 @@ START_TEST(turning_proxyd_on_validates_upstreams_on_the_network)
 }
 END_TEST
 
+static void
+note_rival(const struct mesh_conflict *conflict, void *arg)
+{
+	if (strcmp(conflict->loser.id, "web") == 0)
+		*(const char **)arg = str_or(conflict->rival.owner, "none");
+}
+
+/* Address translation can send the callers of any address to this host. */
+START_TEST(an_upgrade_reports_every_upstream_on_the_network)
+{
+	for (int with_db = 0; with_db < 2; with_db++) {
+		struct agent	*a = begin(NULL);
+		const char	*audited = NULL, *lost_to = NULL;
+
+		found = RIGHTS_ASKING;
+		a->cat.serve_sidecars = true;
+		restore(a, PROXY("web", "\"Upstreams\":[{\"DestinationName\":"
+		    "\"web\",\"LocalBindAddress\":\"10.0.9.2\","
+		    "\"LocalBindPort\":5432}]"), "secret");
+		if (with_db)
+			restore(a, "{\"Name\":\"db\",\"Address\":"
+			    "\"203.0.113.5\",\"Port\":5432}", "secret");
+		mesh_claims_loaded(a);
+		mesh_claims_each_conflict(a, note_rival, &lost_to);
+		ck_assert_pstr_eq(lost_to, with_db ? "db" : NULL);
+		mesh_claims_audit(a, note_rival, &audited);
+		ck_assert_pstr_eq(audited, with_db ? "db" : "none");
+		end(a);
+	}
+}
+END_TEST
+
+START_TEST(a_tagged_address_on_this_host_is_claimed_on_any_port)
+{
+	struct agent *a = begin(NULL);
+
+	restore(a, "{\"Name\":\"db\",\"Address\":\"10.0.9.3\",\"Port\":8080,"
+	    "\"TaggedAddresses\":{\"own\":{\"Address\":\"127.0.0.1\","
+	    "\"Port\":8080}}}", NULL);
+	mesh_claims_loaded(a);
+	ck_assert_int_eq(admit_plain(a, FRONT("ads")), -1);
+	end(a);
+}
+END_TEST
+
 START_TEST(a_sidecar_has_its_public_port_before_proxyd_is_turned_on)
 {
 	struct agent *a = begin(NULL);
@@ -1156,6 +1201,8 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_sidecar_has_its_public_port_before_proxyd_is_turned_on,
     a_later_port_does_not_keep_a_token_from_renewing_a_listener,
     a_suspended_claim_keeps_new_rivals_out,
+    an_upgrade_reports_every_upstream_on_the_network,
+    a_tagged_address_on_this_host_is_claimed_on_any_port,
     a_proxy_cannot_register_the_local_service_of_another,
     an_outdated_record_gives_no_privilege_on_another_port,
     the_order_of_tagged_addresses_does_not_change_the_claims,
