@@ -158,6 +158,8 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	cs->max = prober->net.external ? probes_max() / 2 : probes_max();
 	cs->slots = owner_budget_new(budget_limit_for(cs->max));
 	prober->net.slots = cs->slots;
+	prober->net.recent = owner_budget_new(0);
+	prober->net.recent_ms = ev_now(ev);
 	prober->net.connected = on_connected;
 	prober->net.connected_arg = cs;
 	cs->due = fair_queue_new();
@@ -218,6 +220,7 @@ checks_free(struct checks *cs)
 	sched_clear(&cs->sched);
 	fair_queue_free(cs->due);
 	cs->prober->net.slots = NULL;
+	budget_free(cs->prober->net.recent);
 	cs->prober->net.connected = NULL;
 	budget_free(cs->slots);
 	ev_timer_free(cs->timer);

@@ -10,6 +10,12 @@
 #include "checkd/poller.h"
 #include "checkd/secure.h"
 
+/*
+ * An orderly close keeps its source port for a minute, and the host has few.  An
+ * owner's further connections in a minute therefore end with a reset.
+ */
+#define CONN_ORDERLY_MAX	2000
+
 /* What all probes that use the network share. */
 struct net {
 	struct ev		*ev;
@@ -18,6 +24,9 @@ struct net {
 	struct poller		*poller;
 	struct mesh_guard	*guard;
 	struct budget		*slots;		/* set by checks_new() */
+	/* The owners' connections since recent_ms; valid while slots is. */
+	struct budget		*recent;
+	uint64_t		 recent_ms;
 	/* Called for each TCP connection of a check, unless it is NULL. */
 	void			(*connected)(const char *id, int fd, void *);
 	void			*connected_arg;

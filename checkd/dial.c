@@ -13,6 +13,7 @@
 #include "common/base/addr.h"
 #include "common/base/budget.h"
 #include "common/base/util.h"
+#include "common/net/stream.h"
 #include "checkd/dial.h"
 #include "checkd/outcome.h"
 
@@ -71,8 +72,12 @@ dial_cancel(struct dial *d)
 		return;
 	if (d->lookup != NULL)
 		resolver_cancel(d->lookup);
-	for (i = 0; i < d->nbegun; i++)
+	/* A connection that is not used must not keep its source port. */
+	for (i = 0; i < d->nbegun; i++) {
+		socket_reset_on_close(d->tries[i].fd, true);
 		attempt_close(&d->tries[i]);
+	}
+	socket_reset_on_close(d->fd, true);
 	if (d->fd != -1)
 		close(d->fd);
 	if (d->slots != NULL)
