@@ -37,10 +37,9 @@ report(const struct mesh_conflict *conflict, void *arg)
 	if (++*count > REPORTED_MAX)
 		return;
 	if (rival->owner == NULL)
-		log_warnx("the %s %.200s of %.200s has an upstream on the "
-		    "network address %s, where it could receive the callers of "
-		    "another program", loser->kind, loser->id, loser->owner,
-		    conflict->address);
+		log_warnx("the %s %.200s of %.200s uses the address %s, which "
+		    "now needs agent:write; check that it is intended",
+		    loser->kind, loser->id, loser->owner, conflict->address);
 	else
 		log_warnx("the %s %.200s of %.200s conflicts at %s with the %s "
 		    "%.200s of %.200s", loser->kind, loser->id, loser->owner,

@@ -162,6 +162,15 @@ is_allowed_host(const struct agent *a, const struct claim *claim)
 	return allowed;
 }
 
+bool
+claim_needs_agent_write(const struct agent *a, const struct claim *claim)
+{
+	if (claim->kind == CLAIM_TARGET)
+		return claim_is_agents_own(a, claim) ||
+		    !is_allowed_host(a, claim);
+	return claim_is_network_upstream(claim) && claims_guard_network(a);
+}
+
 /*
  * A sidecar in front of another's application would bypass its intentions, and
  * one in front of another's upstream would act as that service.

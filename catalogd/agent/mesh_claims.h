@@ -140,8 +140,8 @@ void mesh_claims_each_conflict(const struct agent *, mesh_claims_conflict_fn *,
 /*
  * Reports the conflicts among registrations that an older version has stored:
  * those that lose an address to a rival, and those that the API would refuse
- * in whichever order they came.  An upstream on a network address that needs
- * agent:write is reported even if it has no rival.
+ * in whichever order they came.  An address that needs agent:write is reported
+ * even if it has no rival.
  */
 void mesh_claims_audit(struct agent *, mesh_claims_conflict_fn *, void *arg);
 

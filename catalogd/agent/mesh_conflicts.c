@@ -107,7 +107,7 @@ could_be_last(const struct agent *a, const struct claim *claim,
 /*
  * Removes each claim that the API would accept as the last one, until there is
  * none.  What remains conflicts in any order.  The ACL has agent:write, because
- * needs_permission() reports that separately.
+ * a missing permission is reported separately.
  */
 static void
 remove_acceptable(struct agent *a, const struct audited *all, size_t n)
@@ -136,14 +136,6 @@ remove_acceptable(struct agent *a, const struct audited *all, size_t n)
 	acl_rules_drop(part.rules);
 }
 
-/* Its port can belong to a lease, or to a program that is not registered. */
-static bool
-needs_permission(const struct agent *a, const struct claim *claim)
-{
-	return claim_is_network_upstream(claim) && claims_guard_network(a) &&
-	    !claim->of->privileged;
-}
-
 void
 mesh_claims_audit(struct agent *a, mesh_claims_conflict_fn *fn, void *arg)
 {
@@ -167,8 +159,9 @@ mesh_claims_audit(struct agent *a, mesh_claims_conflict_fn *fn, void *arg)
 		    !claim->of->privileged)
 			all[i].rival = claim_find_stranger(a->claims, &wide,
 			    CLAIM_ANY);
-		if ((all[i].rival == NULL && !needs_permission(a, claim)) ||
-		    claim->of == reported)
+		if (claim->of == reported || (all[i].rival == NULL &&
+		    (claim->of->privileged ||
+		    !claim_needs_agent_write(a, claim))))
 			continue;
 		report(claim, all[i].rival, fn, arg);
 		reported = claim->of;

@@ -224,6 +224,8 @@ void claims_charge(struct mesh_claims *, struct claimant *);
  */
 bool claim_is_acceptable(const struct agent *, const struct claim *,
     const struct acl *, const struct claimant *replaced);
+/* Returns true if a token needs agent:write for the claim's address. */
+bool claim_needs_agent_write(const struct agent *, const struct claim *);
 
 /* ---- mesh_range.c ---- */
 

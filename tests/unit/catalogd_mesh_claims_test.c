@@ -939,6 +939,21 @@ START_TEST(an_upgrade_reports_every_upstream_on_the_network)
 }
 END_TEST
 
+START_TEST(an_upgrade_reports_a_sidecar_in_front_of_the_agent)
+{
+	struct agent	*a = begin(NULL);
+	const char	*audited = NULL;
+
+	found = RIGHTS_ASKING;
+	strs_add(&a->cat.listeners, "127.0.0.1:8080");
+	restore(a, FRONT("web"), "secret");
+	mesh_claims_loaded(a);
+	mesh_claims_audit(a, note_rival, &audited);
+	ck_assert_pstr_eq(audited, "none");
+	end(a);
+}
+END_TEST
+
 START_TEST(a_tagged_address_on_this_host_is_claimed_on_any_port)
 {
 	struct agent *a = begin(NULL);
@@ -1201,6 +1216,7 @@ UNIT_MAIN("catalogd_mesh_claims", an_upstream_is_reserved_for_ten_minutes,
     a_sidecar_has_its_public_port_before_proxyd_is_turned_on,
     a_later_port_does_not_keep_a_token_from_renewing_a_listener,
     a_suspended_claim_keeps_new_rivals_out,
+    an_upgrade_reports_a_sidecar_in_front_of_the_agent,
     an_upgrade_reports_every_upstream_on_the_network,
     a_tagged_address_on_this_host_is_claimed_on_any_port,
     a_proxy_cannot_register_the_local_service_of_another,
