@@ -161,7 +161,7 @@ const char *config_own_address(const struct config *, enum own_address);
 /* Returns true if one of these depends on the host's interfaces. */
 bool config_addresses_can_change(const struct config *);
 /*
- * Adds to the host's addresses in catalogd's configuration, which tell it whose
+ * Adds to the host's addresses in catalogd's configuration, which show whose
  * proxies share the loopback ports.  Returns true if there was a new one.
  */
 bool config_add_host_addresses(struct config *, const struct iface_vec *);
