@@ -30,8 +30,9 @@ def rules(groups):
 
 
 def node_op(host, meta):
+    """A sidecar connects to loopback only if the instance's node is on its own host."""
     return {"Node": {"Verb": "set", "Node": {
-        "Node": host, "Address": "192.0.2.1", "Meta": dict(meta, padding=PADDING)}}}
+        "Node": host, "Address": "127.0.0.1", "Meta": dict(meta, padding=PADDING)}}}
 
 
 def check_op(host, service, status, output=""):
