@@ -87,7 +87,7 @@ struct catalogd {
 	uint64_t		 dns_token;	/* a hash of the default token */
 	struct ev_timer		*review;	/* catalogd_rights_changed() */
 	uint64_t		 review_ms;	/* when it is due, if pending */
-	uint64_t		 review_rest_ms;	/* not earlier */
+	uint64_t		 review_rest_ms;	/* its earliest time */
 
 	struct agent		*agent;
 	struct agent_files	*files;

@@ -18,8 +18,8 @@
 #include "common/base/util.h"
 
 /*
- * A review reads all tokens, and the refresh of each one causes a review.  They
- * therefore pause for this many times as long as they have run.
+ * A review reads all tokens, and the refresh of each token causes a review.  The
+ * next review therefore waits for this multiple of the last one's duration.
  */
 #define REST_FACTOR	15
 #define REST_MAX_MS	250
@@ -51,7 +51,7 @@ catalogd_judge(const char *secret, const struct acl **acl, const char **why,
 	    tokens_get(c->tokens, TOKEN_DEFAULT) : secret, acl, why);
 }
 
-/* Makes the next review run by at_ms, a time of ev_now(), or after its rest. */
+/* Schedules a review for at_ms, a time of ev_now(), or for review_rest_ms. */
 static void
 review_by(struct catalogd *c, uint64_t at_ms)
 {

@@ -12,7 +12,7 @@
 #define PONG_MS		10000
 /* Answers to pings, resets and the like that a peer may leave unread. */
 #define REPLIES_MAX	8192
-/* The payload that a connection holds in order.  The rest takes turns. */
+/* After this much unsent payload, the owners of streams take turns. */
 #define ROOM		YAMUX_WINDOW
 
 struct mux {

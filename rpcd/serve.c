@@ -90,7 +90,8 @@ unsent(const struct client *c)
  *
  * Such a response also widens the budget, until most of it has been sent.
  *
- * A token that has no part in its client's backlog is served up to 15/16.
+ * If a client's unsent data is all for its other tokens, it is served until
+ * 15/16 of the budget are in use.
  */
 bool
 client_refuse_response(struct client *c, uint64_t token, size_t len)

@@ -50,7 +50,7 @@ struct yamux {
 	size_t			 pending;
 	uint64_t		 room;		/* see yamux_set_room() */
 	struct fair_queue	*turns;		/* streams, by owner */
-	struct fair_queue	*backlog;		/* the same; has no order */
+	struct fair_queue	*backlog;	/* streams with unsent bytes */
 	uint64_t		 replies;
 	uint32_t		 next_id;	/* 0: spent */
 	uint32_t		 pong;		/* of the last answered ping */

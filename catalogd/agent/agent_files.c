@@ -768,7 +768,8 @@ agent_files_states(struct agent_files *f, struct agent *a, int64_t wall_s)
 
 /*
  * Version 0.5 stored any text as the token of a sidecar, and each of its requests
- * would carry that.  An empty token would stand for the default one.
+ * would carry that.  It is cut and not emptied, because an empty token stands for
+ * the default one.
  */
 static void
 shorten_token(struct agent *a, const char *owner, const char *kind,

@@ -201,7 +201,9 @@ claimant_add_portless(const struct agent *a, struct claimant *c,
 /*
  * Returns true if an earlier claim covers the callers of a registered address.
  * A proxy can register one address and bind another, and a tagged address can
- * be on this host although the main one is not.
+ * be on this host although the main one is not.  A loopback address needs a claim
+ * that includes it.  The node's address needs a public port or a wildcard.  Any
+ * other address needs only a claim on the same port.
  */
 static bool
 is_covered(const struct agent *a, const struct claimant *c, const char *host,

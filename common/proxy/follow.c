@@ -48,7 +48,7 @@ struct feed {
 	size_t			 failovers;	/* charged to the budget */
 	bool			 running;
 	bool			 known;		/* by a result or a denial */
-	bool			 denied;	/* the last request was */
+	bool			 denied;	/* by the last response */
 	bool			 revokes;	/* by a denial */
 	bool			 chainless;	/* the servers give no chain */
 };
@@ -338,7 +338,7 @@ on_due(void *arg)
 	struct followers	*group = feed->group;
 	struct feed_request	*request = &feed->request;
 
-	/* It waits for resume_feeds(), because a token can be made up. */
+	/* An invented token must cause no retries; see resume_feeds(). */
 	if (feed->denied && !has_allowed_user(feed))
 		return;
 	query_loop_begin(&feed->loop);

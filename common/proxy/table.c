@@ -13,7 +13,7 @@
 
 #define VERDICTS	32
 
-/* A change of the intentions checks every open connection again. */
+/* A cached lookup, because a change checks every open connection again. */
 struct verdict {
 	char			*caller;	/* NULL: it is unused */
 	const struct intention	*match;
