@@ -10,15 +10,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
-
-#define CHAIN_MAX 16	/* certificates of a client; GnuTLS's own limit */
-/* The least strength of keys, as the priority NORMAL sets it for a session. */
-#define VERIFY_FLAGS GNUTLS_PROFILE_TO_VFLAGS(GNUTLS_PROFILE_LOW)
-
-static gnutls_typed_vdata_st client_purpose = {
-	.type = GNUTLS_DT_KEY_PURPOSE_OID,
-	.data = (unsigned char *)GNUTLS_KP_TLS_WWW_CLIENT
-};
+#include "common/pki/peer_chain.h"
 
 /* By tls_min_version, in GnuTLS's words; 1.0 and 1.1 need asking for. */
 static const struct { const char *min, *priorities; } versions[] = {
@@ -145,67 +137,16 @@ session_of(struct MHD_Connection *conn)
 	return info == NULL ? NULL : info->tls_session;
 }
 
-/* Verifies a chain against one CA, which it frees. */
-static bool
-verifies_with(gnutls_x509_crt_t ca, gnutls_x509_crt_t *chain, unsigned n)
-{
-	gnutls_x509_trust_list_t	list;
-	unsigned			status;
-	bool				ok;
-
-	if (gnutls_x509_trust_list_init(&list, 1) != 0)
-		fatalx("out of memory");
-	ok = gnutls_x509_trust_list_add_cas(list, &ca, 1, 0) == 1 &&
-	    gnutls_x509_trust_list_verify_crt2(list, chain, n, &client_purpose,
-	    1, VERIFY_FLAGS, &status, NULL) == 0 && status == 0;
-	gnutls_x509_trust_list_deinit(list, 0);
-	gnutls_x509_crt_deinit(ca);
-	return ok;
-}
-
-/* GnuTLS tries only the first of several CAs that have the same subject. */
-static bool
-verifies_with_any(gnutls_session_t session)
-{
-	const gnutls_datum_t		*der;
-	gnutls_x509_crt_t		 chain[CHAIN_MAX], ca;
-	gnutls_x509_trust_list_t	 cas;
-	gnutls_x509_trust_list_iter_t	 iter = NULL;
-	void				*cred;
-	unsigned			 i, n = 0;
-	bool				 parsed = true, ok = false;
-
-	if ((der = gnutls_certificate_get_peers(session, &n)) == NULL ||
-	    n > CHAIN_MAX ||
-	    gnutls_credentials_get(session, GNUTLS_CRD_CERTIFICATE, &cred) != 0)
-		return false;
-	for (i = 0; i < n; i++) {
-		if (gnutls_x509_crt_init(&chain[i]) != 0)
-			fatalx("out of memory");
-		parsed = parsed && gnutls_x509_crt_import(chain[i], &der[i],
-		    GNUTLS_X509_FMT_DER) == 0;
-	}
-	gnutls_certificate_get_trust_list(cred, &cas);
-	while (parsed && !ok &&
-	    gnutls_x509_trust_list_iter_get_ca(cas, &iter, &ca) == 0)
-		ok = verifies_with(ca, chain, n);
-	gnutls_x509_trust_list_iter_deinit(iter);
-	for (i = 0; i < n; i++)
-		gnutls_x509_crt_deinit(chain[i]);
-	return ok;
-}
-
 const char *
 https_client_fault(struct MHD_Connection *conn)
 {
 	gnutls_session_t	session = session_of(conn);
 	unsigned		status;
 
-	if (session == NULL || gnutls_certificate_verify_peers(session,
-	    &client_purpose, 1, &status) != GNUTLS_E_SUCCESS)
+	if (session == NULL ||
+	    peer_chain_verify(session, GNUTLS_KP_TLS_WWW_CLIENT, &status) == -1)
 		return "the client has sent no usable certificate";
-	if (status == 0 || ((status & GNUTLS_CERT_SIGNATURE_FAILURE) != 0 &&
-	    verifies_with_any(session)))
+	if (status == 0)
 		return NULL;
 	if ((status & GNUTLS_CERT_INSECURE_ALGORITHM) != 0)
 		return "the key or signature of its certificate is too weak";

@@ -15,6 +15,7 @@
 #include "common/base/util.h"
 #include "common/net/tls_intake.h"
 #include "common/net/tls_peer_keys.h"
+#include "common/pki/peer_chain.h"
 #include "common/proxy/mtls.h"
 #include "common/proxy/session_cache.h"
 
@@ -138,11 +139,9 @@ mtls_keys_unref(struct mtls_keys *keys)
 static const char *
 verify_chain(const struct session *s)
 {
-	gnutls_typed_vdata_st	 purpose = { GNUTLS_DT_KEY_PURPOSE_OID,
-				    (unsigned char *)s->peer_purpose, 0 };
-	unsigned		 status;
+	unsigned status;
 
-	if (gnutls_certificate_verify_peers(s->tls, &purpose, 1, &status) < 0)
+	if (peer_chain_verify(s->tls, s->peer_purpose, &status) == -1)
 		return "the peer sent no usable certificate";
 	if (status == 0)
 		return NULL;
