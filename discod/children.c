@@ -8,7 +8,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <pwd.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -19,6 +18,7 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/privsep/account.h"
 #include "common/privsep/child.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -509,6 +509,7 @@ on_msg(struct ipc *l, const struct imsg *m, void *arg)
 	}
 	switch ((int)m->type) {
 	case IMSG_READY:
+		k->landlock = m->id != 0;
 		if (k->state == KID_STARTING)
 			on_ready(k);
 		break;
@@ -537,7 +538,7 @@ start_kid_alone(struct kid *k)
 	set_state(k, KID_STARTING);
 	ev_timer_stop(k->timer);
 	k->started_ms = ev_hrtime() / NS_PER_MS;
-	k->left = k->killed = k->renewed = false;
+	k->left = k->killed = k->renewed = k->landlock = false;
 	node_conditions_forget(k);
 	memset(k->accused, 0, sizeof(k->accused));
 	log_info("%s: started, pid %ld", k->name, (long)k->pid);
@@ -564,7 +565,7 @@ start_late(struct kid *k)
 {
 	const char	*user = proc_user(k->proc);
 
-	if (k->parent->as_root && getpwnam(user) == NULL)
+	if (k->parent->as_root && account_find(user) == NULL)
 		log_errorx("%s: not started: no such user: %s; create it with: "
 		    "useradd --system --no-create-home --shell "
 		    "/usr/sbin/nologin %s", k->name, user, user);

@@ -5,7 +5,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,6 +14,7 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/account.h"
 #include "discod/config/data_dir.h"
 #include "discod/dirs.h"
 #include "discod/provision/owner.h"
@@ -37,12 +37,12 @@ static void
 make_again(const struct parent *p, const char *path, mode_t mode,
     const char *user)
 {
-	struct passwd	*pw = NULL;
-	int		 fd;
+	const struct passwd	*pw = NULL;
+	int			 fd;
 
 	if (path == NULL || access(path, F_OK) == 0 || errno != ENOENT)
 		return;
-	if (p->as_root && user != NULL && (pw = getpwnam(user)) == NULL)
+	if (p->as_root && user != NULL && (pw = account_find(user)) == NULL)
 		return;
 	if (path_make(path, mode) == -1 ||
 	    (fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC))
@@ -71,16 +71,16 @@ dirs_of(const struct parent *p, enum proc proc)
 static void
 make_data(struct parent *p, enum proc proc, const char *path)
 {
-	struct passwd	*pw;
-	struct stat	 st;
-	int		 fd;
+	const struct passwd	*pw;
+	struct stat		 st;
+	int			 fd;
 
 	if (path_make(path, 0700) == -1 ||
 	    (fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC))
 	    == -1 || fstat(fd, &st) == -1)
 		start_fail(p, "data_dir: cannot create or open %s: %s", path,
 		    strerror(errno));
-	if (p->as_root && (pw = getpwnam(proc_user(proc))) != NULL &&
+	if (p->as_root && (pw = account_find(proc_user(proc))) != NULL &&
 	    st.st_uid != pw->pw_uid) {
 		if (fchown(fd, pw->pw_uid, pw->pw_gid) == -1)
 			start_fail(p,

@@ -56,7 +56,7 @@ set_user(struct daemon_status *d, uid_t uid)
 
 /* What the kernel says, not what we asked for. */
 static void
-from_proc(struct daemon_status *d, pid_t pid, bool chrooted)
+from_proc(struct daemon_status *d, pid_t pid, bool chrooted, bool landlock)
 {
 	struct proc_status	st;
 	struct proc_stat	times;
@@ -67,6 +67,7 @@ from_proc(struct daemon_status *d, pid_t pid, bool chrooted)
 		set_user(d, st.uid);
 		d->memory = st.rss;
 		d->anonymous = st.anonymous;
+		st.landlock = landlock;
 		str_set(&d->sandbox, sandbox_text(&st, chrooted, buf,
 		    sizeof(buf)));
 	}
@@ -104,7 +105,7 @@ add_daemon(struct parent *p, struct parent_status *s, struct kid *k)
 	since = self ? p->started_ms : k->started_ms;
 	d->uptime = (int64_t)(now - since) * NS_PER_MS;
 	from_proc(d, pid, !self && p->as_root && p->chroots &&
-	    k->proc != PROC_EXECD);
+	    k->proc != PROC_EXECD, k->landlock);
 }
 
 static void

@@ -72,6 +72,7 @@ struct kid {
 	bool		 killed;	/* on purpose; it is about to end */
 	bool		 renewed;	/* ends to be started again, at once */
 	bool		 ready_once;
+	bool		 landlock;	/* Its READY reported Landlock. */
 	bool		 left;		/* did its part of leaving */
 };
 

@@ -79,11 +79,12 @@ sandbox_text(const struct proc_status *st, bool chrooted, char *buf,
 {
 	int	n;
 
-	n = snprintf(buf, len, "%s%s%s%s",
+	n = snprintf(buf, len, "%s%s%s%s%s",
 	    chrooted ? ",chroot" : "",
 	    st->uid != 0 && st->caps == 0 ? ",no-caps" : "",
 	    st->no_new_privs ? ",no-new-privs" : "",
-	    st->seccomp == 2 ? ",seccomp" : "");
+	    st->seccomp == 2 ? ",seccomp" : "",
+	    st->landlock ? ",landlock" : "");
 	if (n <= 0 || (size_t)n >= len) {
 		(void)snprintf(buf, len, "none");
 		return buf;

@@ -15,6 +15,7 @@ struct proc_status {
 	uint64_t	caps;			/* effective */
 	unsigned	seccomp;		/* mode: 2 is a filter */
 	bool		no_new_privs;
+	bool		landlock;		/* The caller sets this. */
 };
 
 struct proc_stat {

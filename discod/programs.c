@@ -6,7 +6,6 @@
 #include <libgen.h>
 #include <limits.h>
 #include <linux/capability.h>
-#include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -14,6 +13,7 @@
 
 #include "common/base/buf.h"
 #include "common/base/util.h"
+#include "common/privsep/account.h"
 #include "discod/children.h"
 #include "discod/programs.h"
 #include "discod/start.h"
@@ -95,8 +95,7 @@ is_root(struct parent *p)
 	return n == 0 || (n == 1 && !p->chroots);
 }
 
-/* Root gives each child a user of its own; a missing one is an error with the
- * command that makes it. */
+/* A missing account is an error only if its fixed ID is taken. */
 static void
 start_check_users(struct parent *p)
 {
@@ -113,7 +112,7 @@ start_check_users(struct parent *p)
 	for (i = 0; i < PROC_MAX; i++) {
 		user = proc_user((enum proc)i);
 		if (i == PROC_DISCOD || !kid_wanted(p, (enum proc)i) ||
-		    strs_has(&seen, user) || getpwnam(user) != NULL)
+		    strs_has(&seen, user) || account_find(user) != NULL)
 			continue;
 		strs_add(&seen, user);
 		wb_printf(&names, "%s%s", names.len > 0 ? ", " : "", user);
@@ -122,7 +121,8 @@ start_check_users(struct parent *p)
 		    user);
 	}
 	if (seen.n > 0)
-		start_fail(p, "no such user: %s; create %s with: %s",
+		start_fail(p, "no such user: %s; the fixed ID that replaces "
+		    "a missing user is taken, so create %s with: %s",
 		    wb_detach_str(&names), seen.n == 1 ? "it" : "them",
 		    wb_detach_str(&how));
 	strs_clear(&seen);

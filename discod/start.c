@@ -16,6 +16,7 @@
 
 #include "common/base/file.h"
 #include "common/base/log.h"
+#include "common/base/stamp.h"
 #include "common/base/util.h"
 #include "common/privsep/agent_log.h"
 #include "common/privsep/helper.h"
@@ -158,14 +159,15 @@ start_banner(const struct parent *p)
 	if (!c->as_consul)
 		return;
 	printf("==> Starting Consul agent...\n"
-	    "           Version: '1.8.7'\n"
+	    "           Version: '%s'\n"
 	    "           Node ID: '%s'\n"
 	    "         Node name: '%s'\n"
 	    "        Datacenter: '%s' (Segment: '%s')\n"
 	    "            Server: %s (Bootstrap: %s)\n"
 	    "      Cluster Addr: %s (LAN: %d, WAN: %d)\n\n"
 	    "==> Log data will now stream in as it occurs:\n\n",
-	    a->node_id, a->node_name, a->datacenter, a->server ? "<all>" : "",
+	    stamp_version(), a->node_id, a->node_name, a->datacenter,
+	    a->server ? "<all>" : "",
 	    a->server ? "true" : "false", a->bootstrap ? "true" : "false",
 	    a->advertise_addr, (int)a->port_lan, (int)a->port_wan);
 	fflush(stdout);

@@ -32,6 +32,7 @@ pem_read(const char *path, char *why, size_t whylen)
 		explicit_bzero(text, len);
 		free(text);
 		text = NULL;
+		errno = EINVAL;
 	}
 	return text;
 }
@@ -93,6 +94,7 @@ pem_read_dir(const char *dir, char *why, size_t whylen)
 
 	wb_init(&all, PEM_ALL_MAX);
 	if (add_dir(&all, dir, 0, why, whylen) == 0) {
+		errno = all.err ? EFBIG : ENOENT;
 		if (all.err)
 			(void)snprintf(why, whylen,
 			    "%s: the certificate files are too large", dir);

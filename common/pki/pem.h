@@ -6,11 +6,15 @@
 
 #include <stddef.h>
 
-/* The text of a file.  NULL: why says so. */
+/*
+ * Returns the text of a file, or NULL with the reason in why.  errno is then
+ * ENOENT if the file is missing.
+ */
 char *pem_read(const char *path, char *why, size_t whylen);
 /*
  * That of all files of a directory and of those below it, whatever their names;
- * hidden ones are passed over.  The caller frees both.
+ * hidden ones are passed over.  The caller frees both.  An empty directory
+ * counts as missing.
  */
 char *pem_read_dir(const char *dir, char *why, size_t whylen);
 

@@ -63,6 +63,7 @@ struct child {
 	struct msg_setup	 setup;
 	enum phase		 phase;
 	bool			 refused;	/* said so: never READY */
+	bool			 landlock;	/* Landlock confines it. */
 	enum log_level		 level;		/* as configured */
 	uint8_t			 monitored;	/* as somebody wants to see */
 	struct writer		*writer;	/* NULL: the role has no files */
@@ -354,6 +355,8 @@ drop_privileges(struct child *c)
 		str_set(&c->setup.dir, c->setup.chroot);
 	if (sandbox_confine(role, child_dir(c), err, sizeof(err)) == -1)
 		sandbox_failed(c, err);
+	else
+		c->landlock = sandbox_confines(role);
 }
 
 static void
@@ -444,7 +447,8 @@ on_conf_done(struct child *c)
 	if (sandbox_syscalls(role_of(c), err, sizeof(err)) == -1)
 		sandbox_failed(c, err);
 	c->phase = PH_READY;
-	ipc_send(c->parent, IMSG_READY, 0, NULL, 0, -1);
+	/* /proc does not show Landlock, so the message's ID reports it. */
+	ipc_send(c->parent, IMSG_READY, c->landlock, NULL, 0, -1);
 	read_links(c);
 	child_give_back(c);
 }

@@ -53,6 +53,8 @@ int sandbox_privs(struct sandbox_privs *, char *err, size_t errlen);
  */
 int sandbox_confine(const struct sandbox_role *, const char *dir, char *err,
     size_t errlen);
+/* Returns true if sandbox_confine() has an effect on this role and kernel. */
+bool sandbox_confines(const struct sandbox_role *);
 /*
  * Unlisted calls end the process; openat, clone3 and what libraries probe get
  * an error instead.  A role with exec has the opposite, for its filter is

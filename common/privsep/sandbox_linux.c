@@ -14,7 +14,6 @@
 #include <grp.h>
 #include <linux/capability.h>
 #include <linux/landlock.h>
-#include <pwd.h>
 #include <sched.h>
 #include <seccomp.h>
 #include <signal.h>
@@ -29,6 +28,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "common/privsep/account.h"
 #include "common/privsep/sandbox.h"
 #include "common/privsep/sandbox_names.h"
 #include "common/base/util.h"
@@ -185,12 +185,12 @@ struct privs {
 static int
 step_user(struct privs *w, char *err, size_t errlen)
 {
-	struct passwd	*pw;
+	const struct passwd	*pw;
 
 	if (w->p->user == NULL)
 		return 0;
 	errno = 0;
-	if ((pw = getpwnam(w->p->user)) == NULL) {
+	if ((pw = account_find(w->p->user)) == NULL) {
 		(void)fail(err, errlen, "user %s: no such user", w->p->user);
 		w->p->user = NULL;
 		return -1;
@@ -324,19 +324,29 @@ rules_of(const struct sandbox_role *role, long abi)
 	return r;
 }
 
+static long
+landlock_abi(void)
+{
+	return syscall(SYS_landlock_create_ruleset, NULL, 0,
+	    LANDLOCK_CREATE_RULESET_VERSION);
+}
+
+bool
+sandbox_confines(const struct sandbox_role *role)
+{
+	return !role->exec && landlock_abi() >= 1;
+}
+
 int
 sandbox_confine(const struct sandbox_role *role, const char *dir, char *err,
     size_t errlen)
 {
 	struct ruleset	r;
-	long		abi;
 	int		fd, rc = -1;
 
-	abi = syscall(SYS_landlock_create_ruleset, NULL, 0,
-	    LANDLOCK_CREATE_RULESET_VERSION);
-	if (abi < 1 || role->exec)
+	if (!sandbox_confines(role))
 		return 0;
-	r = rules_of(role, abi);
+	r = rules_of(role, landlock_abi());
 	fd = (int)syscall(SYS_landlock_create_ruleset, &r, sizeof(r), 0);
 	if (fd == -1)
 		return fail(err, errlen, "landlock");

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/base/image.h"
+#include "common/base/stamp.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "discoctl/cmd/cmd.h"
@@ -66,7 +67,7 @@ cmd_agent(struct ctl *c, int argc, char **argv)
 	return 1;
 }
 
-/* Runs discod -n; its standard output is dropped, its error text returned. */
+/* Runs discod; its standard output is dropped, its error text returned. */
 static int
 run_check(char **args, char **err)
 {
@@ -137,7 +138,7 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 	}
 	args = xreallocarray(NULL, (size_t)argc * 2 + 5, sizeof(*args));
 	args[n++] = discod_path();
-	args[n++] = xstrdup("-n");
+	args[n++] = xstrdup("-validate");
 	if (environment)
 		args[n++] = xstrdup("-config-env");
 	if (format != NULL)
@@ -177,17 +178,17 @@ cmd_version(struct ctl *c, int argc, char **argv)
 	if (c->cmd != NULL && options_first(c, NULL, argc, argv, &rc) == -1)
 		return rc;
 	if (json_wanted(c)) {
-		printf("{\n   \"Version\": \"1.8.7\",\n   \"Revision\": \"\",\n"
+		printf("{\n   \"Version\": \"%s\",\n   \"Revision\": \"\",\n"
 		    "   \"Prerelease\": \"\",\n   \"RPC\": {\n"
 		    "      \"Default\": 2,\n      \"Min\": 2,\n"
-		    "      \"Max\": 3\n   }\n}\n");
+		    "      \"Max\": 3\n   }\n}\n", stamp_version());
 		return 0;
 	}
 	if (strcmp(c->prog, "consul") == 0)
-		printf("Consul v1.8.7\n");
-	else
-		printf("disco v%s (compatible with Consul 1.8.7)\n",
-		    DISCO_VERSION);
+		printf("Consul v%s\n", stamp_version());
+	if (strcmp(c->prog, "consul") != 0 || stamp_is_set())
+		printf("disco v%s (compatible with Consul %s)\n",
+		    DISCO_VERSION, stamp_version());
 	printf("Protocol 2 spoken by default, understands 2 to 3 (agent will "
 	    "automatically use protocol >2 when speaking to compatible "
 	    "agents)\n\n");

@@ -18,6 +18,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/stamp.h"
 #include "common/model/consul_version.h"
 #include "common/pki/secure_phase.h"
 #include "common/privsep/control.h"
@@ -538,11 +539,13 @@ load(int argc, char **argv, const struct config *running, struct config *c,
 		f.ticket = secret_credential("ticket");
 	env.dev = f.dev;
 	env.as_consul = f.as_consul;
+	env.validate = f.validate && f.what == FLAGS_CHECK;
 	if (p.line.n == 0 && f.what == FLAGS_HELP) {
 		printf("%s", config_usage);
 		res = CONFIG_CHECKED;
 	} else if (p.line.n == 0 && f.what == FLAGS_VERSION) {
-		printf("discod " DISCO_VERSION " (speaks Consul 1.8.7)\n");
+		printf("discod " DISCO_VERSION " (speaks Consul %s)\n",
+		    stamp_version());
 		res = CONFIG_CHECKED;
 	} else if (p.line.n == 0 && f.what == FLAGS_SAVE) {
 		load_save(&f, cwd, c, &p);

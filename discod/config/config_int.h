@@ -205,6 +205,7 @@ struct flags {
 	bool		 dev;
 	bool		 as_consul;
 	bool		 environment;	/* -config-env */
+	bool		 validate;	/* -validate */
 	bool		 service;	/* started by the host */
 	enum syntax	 syntax;	/* -config-format */
 	struct strs	 sources;	/* files and directories, in order */
@@ -266,6 +267,7 @@ struct config_env {
 	bool			 dev;
 	bool			 as_consul;
 	bool			 enrolls;	/* -secure or -ticket */
+	bool			 validate;	/* -validate */
 	struct iface_vec	 ifaces;
 	const struct config	*running;		/* reload, or NULL */
 };

@@ -147,7 +147,7 @@
 
 enum special {
 	SP_CONFIG, SP_FORMAT, SP_HCL, SP_DEV, SP_SERVICE, SP_CHECK, SP_SAVE,
-	SP_PREPARE, SP_TICKET, SP_ENVIRONMENT, SP_HELP, SP_VERSION
+	SP_PREPARE, SP_TICKET, SP_ENVIRONMENT, SP_VALIDATE, SP_HELP, SP_VERSION
 };
 
 /*	name, argument with a space before it, what, help */
@@ -169,6 +169,8 @@ enum special {
 	F("service", "", SERVICE,					\
 	    "run as the system service: read /etc/disco.json and /etc/disco/") \
 	F("n", "", CHECK, "check the configuration, print it and exit")	\
+	F("validate", "", VALIDATE,					\
+	    "like -n, but only warn about missing certificate files")	\
 	F("prepare-upgrade", "", PREPARE,				\
 	    "check the stored registrations before a restart with this " \
 	    "version, and exit")					\
@@ -299,6 +301,9 @@ do_special(struct flags *f, const struct arg *a, const char *cwd,
 	case SP_SERVICE:
 		f->service = on;
 		break;
+	case SP_VALIDATE:
+		f->validate = on;
+		/* FALLTHROUGH */
 	case SP_CHECK:
 		if (on)
 			f->what = FLAGS_CHECK;

@@ -11,6 +11,7 @@
 #include <strings.h>
 
 #include "common/base/duration.h"
+#include "common/base/stamp.h"
 #include "common/base/util.h"
 #include "discod/config/config_int.h"
 
@@ -379,6 +380,7 @@ values_init(struct values *vs, bool dev)
 	for (i = 0; i < KEY_MAX; i++)
 		if (config_keys[i].def != NULL)
 			values_text(vs, i, config_keys[i].def, NULL, &none);
+	values_text(vs, KEY_VERSION, stamp_version(), NULL, &none);
 	for (i = 0; dev && i < NELEM(dev_values); i++)
 		values_text(vs, dev_values[i].key, dev_values[i].text, NULL,
 		    &none);

@@ -7,6 +7,7 @@
  * an agent with the same settings would reject this one.  Any other fault is a
  * warning.
  */
+#include <errno.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,17 +24,35 @@
 
 /* ---- files ---- */
 
+/* With -validate, this is the text of a file that does not exist yet. */
+#define ABSENT "(absent)"
+
+static const char *
+unless_absent(const char *text)
+{
+	return text != NULL && strcmp(text, ABSENT) == 0 ? NULL : text;
+}
+
 /* The text of a key's file or directory; NULL: there is none, or a problem. */
 static char *
 key_text(const struct values *v, enum key key, const struct config_env *env,
-    char *read(const char *, char *, size_t), struct problems *p)
+    struct strs *warnings, struct problems *p)
 {
 	char	*path = path_absolute(env->cwd, v_str(v, key)), *text;
 	char	 why[PATH_MAX + 128];
 
 	if (path == NULL)
 		return NULL;
-	if ((text = read(path, why, sizeof(why))) == NULL)
+	if (key == KEY_CA_PATH || key == KEY_RPC_CA_PATH ||
+	    key == KEY_HTTPS_CA_PATH)
+		text = pem_read_dir(path, why, sizeof(why));
+	else
+		text = pem_read(path, why, sizeof(why));
+	if (text == NULL && errno == ENOENT && env->validate) {
+		warning(warnings, v_where(v, key), "%s %s; the agent cannot "
+		    "start without it", config_keys[key].path, why);
+		text = xstrdup(ABSENT);
+	} else if (text == NULL)
 		problem(p, v_where(v, key), "%s %s", config_keys[key].path,
 		    why);
 	free(path);
@@ -228,9 +247,9 @@ certs_of(struct certs *c, struct sources_text *s, const struct values *v,
 	if (a != NULL && a->server)
 		s->name = identity_server_name(a->datacenter, a->domain);
 	memset(c, 0, sizeof(*c));
-	c->ca = t->ca;
-	c->cert = t->cert;
-	c->key = t->key;
+	c->ca = unless_absent(t->ca);
+	c->cert = unless_absent(t->cert);
+	c->key = unless_absent(t->key);
 	c->ca_from = s->ca;
 	c->cert_from = s->cert;
 	c->key_from = s->key;
@@ -362,7 +381,8 @@ version_name(const char *text)
 
 static void
 read_texts(struct conf_tls *t, const struct values *v,
-    const struct tls_keys *k, const struct config_env *env, struct problems *p)
+    const struct tls_keys *k, const struct config_env *env,
+    struct strs *warnings, struct problems *p)
 {
 	t->verify_incoming = k->in != KEY_MAX;
 	t->verify_outgoing = k->out != KEY_MAX;
@@ -370,24 +390,23 @@ read_texts(struct conf_tls *t, const struct values *v,
 	t->min_version = version_name(v_str(v, k->min));
 	t->ciphers = xstrdup(v_str(v, k->suites));
 	t->prefer_server = v_bool(v, KEY_TLS_PREFER);
-	t->ca = v_str(v, k->ca_file) != NULL ?
-	    key_text(v, k->ca_file, env, pem_read, p) :
-	    key_text(v, k->ca_path, env, pem_read_dir, p);
-	t->cert = key_text(v, k->cert, env, pem_read, p);
-	t->key = key_text(v, k->key, env, pem_read, p);
+	t->ca = key_text(v, v_str(v, k->ca_file) != NULL ? k->ca_file :
+	    k->ca_path, env, warnings, p);
+	t->cert = key_text(v, k->cert, env, warnings, p);
+	t->key = key_text(v, k->key, env, warnings, p);
 	check_suites(v, k->suites, p);
 }
 
 /* The same files are read, and complained about, once. */
 static void
 read_https(struct conf_tls *t, const struct values *v,
-    const struct config_env *env, struct problems *p)
+    const struct config_env *env, struct strs *warnings, struct problems *p)
 {
 	struct tls_keys	k = keys_https(v), other = keys_rpc(v);
 	struct problems	again = { 0 };
 
-	read_texts(t, v, &k, env, https_differs(v) || k.suites != other.suites ?
-	    p : &again);
+	read_texts(t, v, &k, env, https_differs(v) ? warnings : &again.line,
+	    https_differs(v) || k.suites != other.suites ? p : &again);
 	strs_clear(&again.line);
 	if (p->line.n > 0)
 		return;
@@ -447,7 +466,7 @@ tls_build(const struct values *v, const struct config_env *env,
 	struct conf_tls	*t = &c->rpc.tls;
 	size_t		 before = p->line.n;
 
-	read_texts(t, v, &k, env, p);
+	read_texts(t, v, &k, env, &c->warnings, p);
 	if (p->line.n > before)
 		return;
 	check_keys(v, &k, t, p);
@@ -475,7 +494,7 @@ tls_build(const struct values *v, const struct config_env *env,
 		str_set(&c->checkd.agent_name,
 		    str_or(v_str(v, KEY_SERVER_NAME), c->agent.node_name));
 	}
-	read_https(&c->http.tls, v, env, p);
+	read_https(&c->http.tls, v, env, &c->warnings, p);
 	if (v_num(v, KEY_PORT_HTTPS) <= 0)
 		schema_clear(&conf_tls_schema, &c->http.tls);
 	else if (c->http.tls.cert == NULL && is_issued(v))

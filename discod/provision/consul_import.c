@@ -12,7 +12,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -20,6 +19,7 @@
 #include <unistd.h>
 
 #include "common/base/log.h"
+#include "common/privsep/account.h"
 #include "common/snapshot/raft_dir.h"
 #include "common/base/util.h"
 #include "discod/config/data_dir.h"
@@ -202,7 +202,7 @@ take(const struct provision *p, int data, int mine, const char *name,
 	xasprintf(&shown, "%s/%s", p->cfg->data_dir, name);
 	c.shown = shown;
 	if (p->as_root)
-		c.pw = getpwnam(proc_user(PROC_CATALOGD));
+		c.pw = account_find(proc_user(PROC_CATALOGD));
 	if ((to = work_dir(&c, data, WORK_DIR)) != -1) {
 		if (copy_tree(&c, from, to, sub) == 0 &&
 		    (renameat(data, WORK_DIR, mine, name) == -1 ||

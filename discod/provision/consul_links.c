@@ -18,7 +18,6 @@
  */
 #include <errno.h>
 #include <fcntl.h>
-#include <pwd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -28,6 +27,7 @@
 #include "common/base/charset.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/privsep/account.h"
 #include "discod/config/data_dir.h"
 #include "discod/provision/consul_links.h"
 #include "discod/provision/owner.h"
@@ -163,7 +163,8 @@ shared_finish(const struct provision *p, int data, int mine)
 		make_link(p, data, names[i]);
 	share_tokens(p, data, mine);
 	take_file(p, data, mine, RESET);
-	if (!p->as_root || (pw = getpwnam(proc_user(PROC_CATALOGD))) == NULL)
+	if (!p->as_root ||
+	    (pw = account_find(proc_user(PROC_CATALOGD))) == NULL)
 		return;
 	for (i = 0; i < NELEM(given); i++)
 		give_dir(mine, given[i], pw);
@@ -179,7 +180,7 @@ shared_reload(const struct provision *p, int data)
 	    (mine = openat(data, dirs_name(PROC_CATALOGD), DIR_FLAGS)) == -1)
 		return;
 	take_file(p, data, mine, RESET);
-	if (p->as_root && (pw = getpwnam(proc_user(PROC_CATALOGD))) != NULL)
+	if (p->as_root && (pw = account_find(proc_user(PROC_CATALOGD))) != NULL)
 		give_dir(mine, ".", pw);
 	close(mine);
 }
