@@ -307,7 +307,11 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) tests/fault/bigsnap
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4
 	BUILD=$(BUILD) CELLS=. tests/fault/matrix
-	RELEASE=earlier tests/run $(BUILD) net/upgrade-secure lifecycle
+	RELEASE=earlier tests/run $(BUILD) net/upgrade-secure net/downgrade-secure \
+	    net/previous-responses lifecycle
+	RELEASE=219c8352 tests/run $(BUILD) net/upgrade-secure lifecycle
+	tests/of-release $(BUILD) previous
+	tests/of-release $(BUILD) earlier
 	SEED=$$(date +%s) tests/run $(BUILD) interop/acl-rules
 	SEED=$$(date +%s) N=3000 tests/run $(BUILD) interop/differential
 

@@ -97,7 +97,8 @@ replica_level_snapshot(struct replica *r, struct replica_level level)
 uint64_t
 replica_downgraded(const struct replica *r)
 {
-	return r->marking || r->meta.minimum != 0 ? 0 :
+	/* A downgrade to 0.6 or later keeps the marker of that version. */
+	return r->marking || r->meta.minimum > r->snap_level.minimum ? 0 :
 	    r->snap_level.downgraded;
 }
 

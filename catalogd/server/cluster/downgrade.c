@@ -4,7 +4,7 @@
  * If nothing is in the way, one log entry lowers the feature level and the
  * minimum, and holds the level down.  Each server then writes a Raft snapshot,
  * so that the older version never replays an entry that it does not know, and
- * removes the marker from its data directory.  Other writes continue meanwhile.
+ * lowers the marker in its data directory.  Other writes continue meanwhile.
  */
 #include <stdlib.h>
 #include <string.h>
