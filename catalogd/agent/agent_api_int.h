@@ -74,7 +74,6 @@ struct agent_api {
 	uint32_t		 dns_id;	/* the last ID for dnsd */
 	TAILQ_HEAD(, agent_wait) waits;
 	TAILQ_HEAD(leaves, leaf) leaves;	/* agent_leaf.c */
-	struct budget		*leaf_users;	/* counts them by token */
 	uint64_t		 leaves_gen;	/* counts their changes */
 	struct root_watch	 roots;
 	TAILQ_HEAD(, defaults_owner) defaults;	/* agent_defaults.c */

@@ -24,16 +24,18 @@
 #define TAKEOVER_MS	500	/* until a cancelled renewal is noticed */
 #define EARLY_MS	60000	/* to keep a certificate that is not valid yet */
 #define KEPT_MAX	256	/* besides one for each service */
+#define IDLE_MS		60000	/* without a request, after which it goes first */
 #define WATCH_MS	300000	/* how long a query for the roots blocks */
 
 static const struct query_pace watch_pace = { 1000, 2000, 10000, false };
 
 struct leaf {
-	TAILQ_ENTRY(leaf)	 entry;		/* the newest first */
+	TAILQ_ENTRY(leaf)	 entry;		/* the last used first */
 	char			*service, *secret;
 	char			*root;		/* from root_name() */
 	struct issued_cert	 issued;
-	uint64_t		 renew_ms;
+	uint64_t		 renew_ms, used_ms;
+	bool			 awaited;	/* see leaf_make_room() */
 	char			 owner[2 * DIGEST_MD5_LEN + 1];	/* of secret */
 };
 
@@ -41,7 +43,6 @@ static void
 leaf_free(struct agent_api *api, struct leaf *l)
 {
 	TAILQ_REMOVE(&api->leaves, l, entry);
-	budget_release(api->leaf_users, l->owner, 1);
 	api->leaves_gen++;
 	schema_clear(&issued_cert_schema, &l->issued);
 	free(l->service);
@@ -130,7 +131,6 @@ void
 agent_leaves_init(struct agent_api *api)
 {
 	TAILQ_INIT(&api->leaves);
-	api->leaf_users = budget_new(KEPT_MAX);
 	query_loop_init(&api->roots.loop, &watch_pace);
 }
 
@@ -140,7 +140,6 @@ agent_leaves_free(struct agent_api *api)
 	watch_reset(api);
 	while (!TAILQ_EMPTY(&api->leaves))
 		leaf_free(api, TAILQ_FIRST(&api->leaves));
-	budget_free(api->leaf_users);
 }
 
 static struct leaf *
@@ -155,23 +154,64 @@ leaf_find(struct agent_api *api, const char *service, const char *secret)
 	return NULL;
 }
 
-/* Evicts the oldest certificate of the token that has the most. */
+/* Records a use of the certificate, which may be NULL. */
 static void
-leaf_make_room(struct agent_api *api)
+leaf_touch(struct agent_api *api, struct leaf *l, uint64_t now)
 {
-	struct budget	*users = api->leaf_users;
-	const char	*largest;
+	if (l == NULL)
+		return;
+	l->used_ms = now;
+	TAILQ_REMOVE(&api->leaves, l, entry);
+	TAILQ_INSERT_HEAD(&api->leaves, l, entry);
+}
+
+/*
+ * Returns the least recently used certificate that is idle or belongs to the
+ * token that has the most.
+ */
+static struct leaf *
+leaf_to_evict(struct agent_api *api, const struct budget *users, uint64_t now)
+{
+	const char	*largest = budget_to_evict(users);
 	struct leaf	*l;
 
-	budget_set_limit(users, KEPT_MAX + api->agent->nservices);
-	if (budget_used(users) < budget_limit(users))
-		return;
-	largest = budget_largest(users, NULL);
 	TAILQ_FOREACH_REVERSE(l, &api->leaves, leaves, entry)
-		if (strcmp(l->owner, largest) == 0) {
-			leaf_free(api, l);
-			return;
-		}
+		if (!l->awaited && (largest == NULL ||
+		    l->used_ms + IDLE_MS < now ||
+		    strcmp(l->owner, largest) == 0))
+			break;
+	return l;
+}
+
+/*
+ * Makes room for one more certificate.  Those that a request waits on neither
+ * count nor go, because the request would have them signed again at once.  The
+ * limits on requests bound their number.
+ */
+static void
+leaf_make_room(struct agent_api *api, uint64_t now)
+{
+	struct budget		*users;
+	struct agent_wait	*w;
+	struct leaf		*l;
+
+	TAILQ_FOREACH(l, &api->leaves, entry)
+		l->awaited = false;
+	TAILQ_FOREACH(w, &api->waits, entry)
+		if (w->leaf.service != NULL &&
+		    (l = leaf_find(api, w->leaf.service, w->secret)) != NULL)
+			l->awaited = true;
+
+	users = budget_new(KEPT_MAX + api->agent->nservices);
+	TAILQ_FOREACH(l, &api->leaves, entry)
+		if (!l->awaited)
+			budget_charge(users, l->owner, 1);
+	while (budget_used(users) >= budget_limit(users) &&
+	    (l = leaf_to_evict(api, users, now)) != NULL) {
+		budget_release(users, l->owner, 1);
+		leaf_free(api, l);
+	}
+	budget_free(users);
 }
 
 /* Takes what was issued. */
@@ -186,7 +226,7 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 	if (l != NULL)
 		leaf_free(api, l);
 	else
-		leaf_make_room(api);
+		leaf_make_room(api, w->asked_ms);
 	l = xcalloc(1, sizeof(*l));
 	digest_md5(w->secret, strlen(w->secret), sum);
 	hex_encode(sum, sizeof(sum), l->owner);
@@ -194,10 +234,10 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 	l->secret = xstrdup(w->secret);
 	l->root = xstrdup(w->root);
 	l->issued = *issued;
+	l->used_ms = w->asked_ms;
 	l->renew_ms = w->asked_ms + (uint64_t)((gotime_ns(&issued->to) - from) /
 	    2 / NS_PER_MS);
 	TAILQ_INSERT_HEAD(&api->leaves, l, entry);
-	budget_charge(api->leaf_users, l->owner, 1);
 	api->leaves_gen++;
 	/* The root may have changed while the servers were signing. */
 	watch_reset(api);
@@ -393,7 +433,7 @@ leaf_over(struct agent_wait *w, uint64_t now)
 static void
 leaf_answer(struct agent_wait *w, uint64_t now)
 {
-	const struct leaf	*l;
+	struct leaf		*l;
 	struct api_request	 r;
 	bool			 allowed;
 	char			*error = w->error;
@@ -405,6 +445,7 @@ leaf_answer(struct agent_wait *w, uint64_t now)
 		return;
 	}
 	l = leaf_find(w->api, w->leaf.service, w->secret);
+	leaf_touch(w->api, l, now);
 	allowed = acl_allows(w->acl, ACL_SERVICE, MAY_WRITE, w->leaf.service);
 	api_resume(w, now, &r);
 	if (allowed) {
@@ -430,6 +471,7 @@ on_agent_leaf(struct api_request *r)
 	if (!acl_allows(r->acl, ACL_SERVICE, MAY_WRITE, q->service))
 		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED);
 	l = leaf_find(r->api, q->service, secret);
+	leaf_touch(r->api, l, r->now);
 	leaf_check_clock(r->api, l, r->now);
 	if (l != NULL && r->now < l->renew_ms &&
 	    (q->index == 0 || l->issued.modify_index > q->index)) {

@@ -15,6 +15,7 @@
 
 #define ANSWERS_MAX	128
 #define BYTES_MAX	(8u << 20)	/* of all, and their questions */
+#define IDLE_MS		900000		/* longer than any blocking query */
 #define TURNS		8	/* indexes of corrected answers, which are
 				   lower than those of servers */
 
@@ -26,6 +27,7 @@ struct old {
 	char			 owner[17];	/* a hash of the token */
 	uint64_t		 weight;	/* charged to it */
 	uint64_t		 at;
+	uint64_t		 used_ms;	/* of the last request */
 	bool			 led;		/* and servers had a leader since */
 	uint64_t		 until;		/* is corrected though they have */
 	uint64_t		 hash;		/* as it was corrected last */
@@ -123,7 +125,7 @@ write_key(const struct service_request *q, struct wbuf *key)
 }
 
 static struct old *
-find(struct health *h, const struct wbuf *key)
+find(struct health *h, const struct wbuf *key, uint64_t now)
 {
 	struct old	*o;
 
@@ -133,6 +135,7 @@ find(struct health *h, const struct wbuf *key)
 			break;
 	if (o == NULL)
 		return NULL;
+	o->used_ms = now;
 	TAILQ_REMOVE(&h->olds, o, entry);
 	TAILQ_INSERT_HEAD(&h->olds, o, entry);
 	return o;
@@ -151,9 +154,10 @@ weigh(struct health *h, struct old *o)
 
 /* The one with that key, which is taken. */
 static struct old *
-get(struct health *h, const struct service_request *q, struct wbuf *key)
+get(struct health *h, const struct service_request *q, struct wbuf *key,
+    uint64_t now)
 {
-	struct old	*o = find(h, key);
+	struct old	*o = find(h, key, now);
 
 	if (o != NULL) {
 		wb_free(key);
@@ -161,6 +165,7 @@ get(struct health *h, const struct service_request *q, struct wbuf *key)
 	}
 	o = xcalloc(1, sizeof(*o));
 	o->key = *key;
+	o->used_ms = now;
 	o->token = xstrdup(str_or(q->token, ""));
 	o->dc = xstrdup(str_or(q->datacenter, ""));
 	(void)snprintf(o->owner, sizeof(o->owner), "%llx",
@@ -173,9 +178,12 @@ get(struct health *h, const struct service_request *q, struct wbuf *key)
 	return o;
 }
 
-/* Evicts the least recently used entries of the token that has the most. */
+/*
+ * Evicts idle entries, and then the least recently used ones of the token that
+ * has the most.
+ */
 static void
-make_room(struct health *h)
+make_room(struct health *h, uint64_t now)
 {
 	const char	*owner;
 	struct old	*o;
@@ -183,7 +191,8 @@ make_room(struct health *h)
 	while (h->n > ANSWERS_MAX || h->bytes > BYTES_MAX) {
 		owner = budget_to_evict(h->use);
 		o = TAILQ_LAST(&h->olds, olds);
-		while (owner != NULL && strcmp(o->owner, owner) != 0)
+		while (owner != NULL && o->used_ms + IDLE_MS >= now &&
+		    strcmp(o->owner, owner) != 0)
 			o = TAILQ_PREV(o, olds, entry);
 		old_free(h, o);
 	}
@@ -227,7 +236,7 @@ health_keep(struct health *h, const struct service_request *q,
 	bool		 led = k->overlay.mode != OVERLAY_ALONE;
 
 	write_key(q, &key);
-	o = get(h, q, &key);
+	o = get(h, q, &key, k->now);
 	if (led && o->led && k->now < o->until && is_ours(h, q))
 		overtake(&k->overlay, q->service_name, o, body, len);
 	h->bytes -= o->body.len;
@@ -237,7 +246,7 @@ health_keep(struct health *h, const struct service_request *q,
 	weigh(h, o);
 	o->at = k->now;
 	o->led = led;
-	make_room(h);
+	make_room(h, k->now);
 }
 
 /* ---- revocation ---- */
@@ -542,10 +551,10 @@ begin(struct health *h, const struct service_request *q,
 	struct old	*o;
 
 	write_key(q, &key);
-	o = find(h, &key);
+	o = find(h, &key, k->now);
 	if ((o == NULL || o->body.len == 0) && is_ours(h, q) && max_ms > 0 &&
 	    k->overlay.mode == OVERLAY_ALONE && begin_with_view(q, k, a))
-		return get(h, q, &key);
+		return get(h, q, &key, k->now);
 	wb_free(&key);
 	if (o == NULL || o->body.len == 0 || k->now - o->at > max_ms ||
 	    k->unconfirmed ||
@@ -579,7 +588,7 @@ health_last(struct health *h, const struct service_request *q,
 		found = correct_old(o, &a, q, &k->overlay);
 		str_set(&a.consistency_level, CONSISTENCY_AGENTS);
 	}
-	make_room(h);
+	make_room(h, k->now);
 	schema_encode(&indexed_check_service_nodes_schema, &a, out);
 	schema_clear(&indexed_check_service_nodes_schema, &a);
 	return found;

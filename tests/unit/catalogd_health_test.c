@@ -341,6 +341,29 @@ START_TEST(only_who_takes_stale_answers_gets_an_old_one)
 }
 END_TEST
 
+START_TEST(idle_answers_go_before_those_of_the_largest_token)
+{
+	struct asking	s;
+
+	setup(&s);
+	for (int i = 0; i < 128; i++) {
+		free(s.q.token);
+		xasprintf(&s.q.token, "job-%d", i);
+		server_says(&s, "passing");
+	}
+	s.k.now += 3600000;
+	str_set(&s.q.token, "balancer");
+	for (int i = 0; i < 50; i++) {
+		free(s.q.filter);
+		xasprintf(&s.q.filter, "Service.Port != %d", i);
+		server_says(&s, "passing");
+	}
+	str_set(&s.q.filter, "Service.Port != 0");
+	ck_assert_int_eq(count(&s), 2);
+	teardown(&s);
+}
+END_TEST
+
 START_TEST(token_evicts_only_its_own_answers)
 {
 	struct asking	s;
@@ -364,6 +387,7 @@ START_TEST(token_evicts_only_its_own_answers)
 END_TEST
 
 UNIT_MAIN("catalogd_health",
+    idle_answers_go_before_those_of_the_largest_token,
     token_evicts_only_its_own_answers,
     last_answer_follows_gossip_and_says_how_old_it_is,
     agents_tell_of_theirs_and_other_datacenters_stay,

@@ -26,6 +26,7 @@ static struct effects	 e;
 static struct agent	*a;
 static struct agent_api	*api;
 static struct got	 got;
+static char		 service[16];	/* of the next request */
 
 static void *
 call(const char *method, struct schema *s, const void *body, uint64_t timeout,
@@ -84,7 +85,7 @@ answer_signed(void)
 	ck_assert_str_eq(servers.method, "ConnectCA.Sign");
 	ck_assert_msg(ca_request_read(servers.csr, &q, err, sizeof(err)) == 0,
 	    "%s", err);
-	ck_assert_str_eq(q.id.name, "web/1");
+	ck_assert_str_eq(q.id.name, service);
 	ck_assert_str_eq(q.id.datacenter, "dc1");
 	ck_assert_str_eq(q.id.trust_domain, CLUSTER CA_DOMAIN_END);
 	ck_assert_int_eq(ca_sign(&servers.ca, &q, &t, &c.cert, err,
@@ -116,6 +117,7 @@ setup(void)
 	char			 err[256];
 
 	wall_s = 1766390400;
+	strlcpy(service, "web/1", sizeof(service));
 	memset(&got, 0, sizeof(got));
 	memset(&servers, 0, sizeof(servers));
 	ck_assert_int_eq(ca_make(CLUSTER, 1, 1766390400, NULL, &servers.ca,
@@ -141,8 +143,7 @@ teardown(void)
 static struct agent_wait *
 ask(const char *secret, uint64_t index, uint64_t now)
 {
-	struct leaf_request	 q = { .service = (char *)(uintptr_t)"web/1",
-				    .index = index };
+	struct leaf_request	 q = { .service = service, .index = index };
 	struct agent_caller	 who = { acl_new_manager(""), secret, secret,
 				    false, "" };
 	struct agent_wait	*w;
@@ -345,11 +346,81 @@ START_TEST(another_caller_takes_over_a_cancelled_renewal)
 }
 END_TEST
 
+/* Requests the certificate of web/N, and returns true if it had to be signed. */
+static bool
+signs(const char *secret, int n, uint64_t now)
+{
+	(void)snprintf(service, sizeof(service), "web/%d", n);
+	if (ask(secret, 0, now) == NULL)
+		return false;
+	answer_roots();
+	answer_signed();
+	return true;
+}
+
+/* Fills the cache with the certificates of jobs that each have a token. */
+static void
+run_jobs(uint64_t now)
+{
+	char	 secret[16];
+
+	for (int i = 0; i < 270; i++) {
+		(void)snprintf(secret, sizeof(secret), "job-%d", i);
+		ck_assert(signs(secret, 0, now));
+	}
+}
+
+START_TEST(a_certificate_that_a_request_waits_on_is_never_evicted)
+{
+	struct agent_wait	*w[300];
+
+	setup();
+	for (size_t i = 0; i < NELEM(w); i++) {
+		ck_assert(signs("sidecars", (int)i, 1000));
+		w[i] = ask("sidecars", servers.index, 1000);
+	}
+	run_jobs(2000);
+	for (size_t i = 0; i < NELEM(w); i++) {
+		ck_assert(!signs("sidecars", (int)i, 3000));
+		agent_api_cancel(w[i]);
+	}
+	ck_assert(signs("job-0", 0, 3000));
+	teardown();
+}
+END_TEST
+
+START_TEST(idle_certificates_go_before_those_of_the_largest_token)
+{
+	setup();
+	run_jobs(1000);
+	for (int i = 0; i < 50; i++)
+		ck_assert(signs("poller", i, 120 * SEC));
+	for (int i = 0; i < 50; i++)
+		ck_assert(!signs("poller", i, 120 * SEC));
+	teardown();
+}
+END_TEST
+
+START_TEST(a_flood_evicts_no_certificate_that_another_token_uses)
+{
+	setup();
+	ck_assert(signs("poller", 0, 1000));
+	for (int i = 0; i < 270; i++)
+		ck_assert(signs("ads", i, 2000));
+	ck_assert(!signs("poller", 0, 3000));
+	ck_assert(signs("ads", 0, 3000));
+	teardown();
+}
+END_TEST
+
 UNIT_MAIN("catalogd_leaf", a_certificate_is_kept_for_half_of_its_life,
     a_certificate_from_the_future_is_kept_for_a_minute,
     who_has_it_waits_for_the_next, another_root_ends_the_wait,
     another_trust_domain_ends_the_wait,
     what_the_servers_refuse_is_said,
+    a_certificate_that_a_request_waits_on_is_never_evicted,
+    idle_certificates_go_before_those_of_the_largest_token,
+    a_flood_evicts_no_certificate_that_another_token_uses,
     concurrent_callers_share_a_certificate,
     concurrent_callers_with_one_token_share_an_error,
     another_caller_takes_over_a_cancelled_renewal)
