@@ -1,6 +1,8 @@
 /*
  * /v1/operator/raft and /v1/operator/autopilot: the servers among themselves.
  */
+#include "common/base/time64.h"
+
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +16,6 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/duration.h"
-#include "common/base/time64.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/types/downgrade.h"

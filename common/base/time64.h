@@ -6,6 +6,10 @@
 #ifndef COMMON_BASE_TIME64_H
 #define COMMON_BASE_TIME64_H
 
+#ifdef __GLIBC__
+#error "time64.h has no effect after a header of the C library"
+#endif
+
 #ifndef _TIME_BITS
 #define _TIME_BITS 64
 #endif

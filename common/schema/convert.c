@@ -2,7 +2,6 @@
  * Values that are no struct of ours: anything, between JSON and msgpack; and
  * instants, between their numbers and RFC 3339.
  */
-#include "common/base/duration.h"
 #include "common/base/time64.h"
 
 #include <errno.h>
@@ -11,6 +10,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "common/base/duration.h"
 #include "common/codec/msgpack.h"
 #include "common/schema/walk.h"
 
