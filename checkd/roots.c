@@ -16,22 +16,13 @@
 #include "common/base/buf.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
+#include "common/base/system_ca.h"
 #include "common/base/util.h"
 #include "checkd/roots.h"
 
 #define PEM_BEGIN	"-----BEGIN CERTIFICATE-----"
 #define PEM_END		"-----END CERTIFICATE-----"
 #define DEFAULT_DIRS	"/etc/ssl/certs:/etc/pki/tls/certs"
-
-/* The first of these that exists is the bundle. */
-static const char *const bundles[] = {
-	"/etc/ssl/certs/ca-certificates.crt",
-	"/etc/pki/tls/certs/ca-bundle.crt",
-	"/etc/ssl/ca-bundle.pem",
-	"/etc/pki/tls/cacert.pem",
-	"/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
-	"/etc/ssl/cert.pem"
-};
 
 /* A directory usually repeats the bundle, so duplicates are left out. */
 static void
@@ -80,16 +71,14 @@ static void
 add_bundle(struct wbuf *all)
 {
 	const char	*path = getenv("SSL_CERT_FILE");
-	size_t		 i;
 
 	if (!str_empty(path)) {
 		if (add_file(all, AT_FDCWD, path) == -1)
 			log_warn("cannot read SSL_CERT_FILE %s", path);
 		return;
 	}
-	for (i = 0; i < NELEM(bundles); i++)
-		if (add_file(all, AT_FDCWD, bundles[i]) == 0)
-			return;
+	if ((path = system_ca_bundle()) != NULL)
+		(void)add_file(all, AT_FDCWD, path);
 }
 
 static int

@@ -15,6 +15,7 @@
 #include <time.h>
 
 #include "common/base/file.h"
+#include "common/base/system_ca.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
 #include "discocloud/system.h"
@@ -78,6 +79,8 @@ set_pem(CURLoption option, const char *pem)
 static bool
 set_tls(const struct request *rq)
 {
+	const char	*bundle = system_ca_bundle();
+
 	if (rq->insecure) {
 		(void)curl_easy_setopt(sys.curl, CURLOPT_SSL_VERIFYPEER, 0L);
 		(void)curl_easy_setopt(sys.curl, CURLOPT_SSL_VERIFYHOST, 0L);
@@ -87,8 +90,9 @@ set_tls(const struct request *rq)
 		(void)curl_easy_setopt(sys.curl, CURLOPT_CAPATH, NULL);
 		(void)curl_easy_setopt(sys.curl, CURLOPT_CAINFO, rq->ca_file);
 	} else if (!set_text(CURLOPT_CAINFO,
-	    str_or(getenv("SSL_CERT_FILE"), NULL)))
+	    str_or(getenv("SSL_CERT_FILE"), bundle)))
 		return false;
+	(void)set_text(CURLOPT_PROXY_CAINFO, bundle);
 	return set_pem(CURLOPT_CAINFO_BLOB, rq->ca) &&
 	    set_pem(CURLOPT_SSLCERT_BLOB, rq->cert) &&
 	    set_pem(CURLOPT_SSLKEY_BLOB, rq->key);

@@ -22,6 +22,7 @@
 #include "common/privsep/child.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/helper.h"
@@ -176,7 +177,7 @@ fork_kid(struct kid *k, int *link)
 		log_warn("%s: cannot create a socket pair", k->name);
 		return -1;
 	}
-	xasprintf(&path, "%s/%s", k->parent->bin_dir, proc_name(k->proc));
+	path = program_path(k->parent->bin_dir, proc_name(k->proc));
 	if ((k->pid = fork()) == 0)
 		exec_kid(k, path, sv[1]);
 	free(path);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/base/buf.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
 #include "common/privsep/account.h"
 #include "discod/children.h"
@@ -24,7 +25,7 @@ has_programs(const char *dir)
 	char	*path;
 	bool	 ok;
 
-	xasprintf(&path, "%s/%s", dir, proc_name(PROC_GOSSIPD));
+	path = program_path(dir, proc_name(PROC_GOSSIPD));
 	ok = access(path, X_OK) == 0;
 	free(path);
 	return ok;

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
 #include "discod/config/data_dir.h"
 #include "discod/programs.h"
@@ -43,7 +44,7 @@ run_catalogd(struct parent *p, int out)
 	int		 status = -1;
 	pid_t		 pid;
 
-	xasprintf(&path, "%s/%s", p->bin_dir, proc_name(PROC_CATALOGD));
+	path = program_path(p->bin_dir, proc_name(PROC_CATALOGD));
 	xasprintf(&dir, "%s/%s", p->cfg.data_dir, dirs_name(PROC_CATALOGD));
 	if ((pid = fork()) == 0) {
 		if (out == OUT_FD ? fcntl(out, F_SETFD, 0) == -1 :

@@ -18,6 +18,7 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
 #include "execd/spawn.h"
 
@@ -48,6 +49,9 @@ find_command(const char *name, char *err, size_t errlen)
 
 	if (strchr(name, '/') != NULL)
 		return xstrdup(name);
+	if (program_is_static() &&
+	    (strcmp(name, "discoctl") == 0 || strcmp(name, "discocloud") == 0))
+		return program_path(NULL, name);
 	while ((dir = strsep(&rest, ":")) != NULL) {
 		xasprintf(&path, "%s/%s", dir, name);
 		if (access(path, X_OK) == 0 && stat(path, &st) == 0 &&
@@ -69,7 +73,9 @@ spawn_find_ours(const char *name)
 	ssize_t			 n;
 	size_t			 i;
 
-	if ((n = readlink("/proc/self/exe", self, sizeof(self) - 1)) == -1)
+	/* The static file needs the name as argv[0]; see find_command(). */
+	if (program_is_static() ||
+	    (n = readlink("/proc/self/exe", self, sizeof(self) - 1)) == -1)
 		return xstrdup(name);
 	self[n] = '\0';
 	(void)dirname(self);

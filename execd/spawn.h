@@ -19,7 +19,7 @@ struct spawn {
 
 /* Before the process is closed to others, which closes its /proc to itself. */
 void spawn_prepare(void);
-/* Returns the path of a command of disco's own.  The caller frees it. */
+/* Returns argv[0] for a program of disco's own.  The caller frees it. */
 char *spawn_find_ours(const char *name);
 /*
  * Starts a process; *fd reads its standard output and error.  -1: it could not

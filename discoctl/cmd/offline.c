@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "common/base/image.h"
+#include "common/base/program.h"
 #include "common/base/stamp.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
@@ -33,9 +34,9 @@ discod_path(void)
 	n = readlink("/proc/self/exe", self, sizeof(self) - 1);
 	if (n > 0) {
 		self[n] = '\0';
-		*(strrchr(self, '/') + 1) = '\0';
+		*strrchr(self, '/') = '\0';
 		for (i = 0; i < NELEM(places); i++) {
-			xasprintf(&path, "%s%s", self, places[i]);
+			path = program_path(self, places[i]);
 			if (access(path, X_OK) == 0)
 				return path;
 			free(path);
@@ -72,7 +73,7 @@ static int
 run_check(char **args, char **err)
 {
 	struct wbuf	 b;
-	char		 buf[4096];
+	char		 buf[4096], *path;
 	ssize_t		 n;
 	pid_t		 pid;
 	int		 fds[2], fd, status;
@@ -92,9 +93,9 @@ run_check(char **args, char **err)
 		    dup2(fds[1], STDERR_FILENO) == -1)
 			_exit(127);
 		unsetenv(IMAGE_VARIABLE);	/* only the named files count */
-		execvp(args[0], args);
-		fprintf(stderr, "cannot run %s: %s\n", args[0],
-		    strerror(errno));
+		path = discod_path();
+		execvp(path, args);
+		fprintf(stderr, "cannot run %s: %s\n", path, strerror(errno));
 		_exit(127);
 	}
 	close(fds[1]);
@@ -137,7 +138,7 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 		return 1;
 	}
 	args = xreallocarray(NULL, (size_t)argc * 2 + 5, sizeof(*args));
-	args[n++] = discod_path();
+	args[n++] = xstrdup("discod");
 	args[n++] = xstrdup("-validate");
 	if (environment)
 		args[n++] = xstrdup("-config-env");
@@ -169,14 +170,35 @@ cmd_validate(struct ctl *c, int argc, char **argv)
 	return rc;
 }
 
+static int
+print_libraries(void)
+{
+	if (!program_is_static()) {
+		fprintf(stderr, "This build uses the system's shared "
+		    "libraries; its package manager lists their versions\n");
+		return 1;
+	}
+	fputs(program_libraries(), stdout);
+	return 0;
+}
+
 int
 cmd_version(struct ctl *c, int argc, char **argv)
 {
-	int	rc;
+	bool			 libraries = false;
+	const struct opt	 opts[] = {
+		{ "libraries", OPT_FLAG, &libraries, NULL,
+		  "List the libraries in the static file, with their versions.",
+		  NULL },
+		{ 0 }
+	};
+	int			 rc;
 
 	/* As -v it is no command, and has no options. */
-	if (c->cmd != NULL && options_first(c, NULL, argc, argv, &rc) == -1)
+	if (c->cmd != NULL && options_first(c, opts, argc, argv, &rc) == -1)
 		return rc;
+	if (libraries)
+		return print_libraries();
 	if (json_wanted(c)) {
 		printf("{\n   \"Version\": \"%s\",\n   \"Revision\": \"\",\n"
 		    "   \"Prerelease\": \"\",\n   \"RPC\": {\n"

@@ -30,6 +30,7 @@
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/api_json.h"
+#include "discoctl/lib/https.h"
 #include "discoctl/lib/permission.h"
 
 #define PLAN_MAX	(1u << 20)
@@ -196,6 +197,7 @@ send_http(const struct watcher *w, const char *text)
 	curl_easy_setopt(curl, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(curl, CURLOPT_WRITEFUNCTION, drop);
 	curl_easy_setopt(curl, CURLOPT_ERRORBUFFER, why);
+	https_trust_system(curl);
 	if (h->skip_verify) {
 		curl_easy_setopt(curl, CURLOPT_SSL_VERIFYPEER, 0L);
 		curl_easy_setopt(curl, CURLOPT_SSL_VERIFYHOST, 0L);

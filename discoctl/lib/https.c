@@ -9,11 +9,13 @@
 
 #include "common/pki/pem.h"
 #include "common/base/file.h"
+#include "common/base/system_ca.h"
 #include "common/base/util.h"
 #include "discoctl/lib/https.h"
 
 #define OWN_CA	"/var/lib/disco/secure/ca.pem"	/* where a package has it */
 #define CA_MAX	65536
+#define BUNDLE_MAX (4 << 20)
 
 /* A variable that is true or false; `other` when it is neither. */
 static bool
@@ -36,6 +38,15 @@ set_text(CURL *curl, CURLoption option, const char *text)
 {
 	if (!str_empty(text))
 		curl_easy_setopt(curl, option, text);
+}
+
+void
+https_trust_system(CURL *curl)
+{
+	const char	*bundle = system_ca_bundle();
+
+	set_text(curl, CURLOPT_CAINFO, bundle);
+	set_text(curl, CURLOPT_PROXY_CAINFO, bundle);
 }
 
 #if CURL_AT_LEAST_VERSION(7, 77, 0)
@@ -67,17 +78,24 @@ set_cas(CURL *curl, char *text)
 
 /*
  * Root can read the CA of this host's secure cluster, which its agent has its
- * certificate from.  The system's CAs in their folder count as well.
+ * certificate from.  The system's CAs count as well.
  */
 static void
 trust_cluster(CURL *curl, const char *url)
 {
-	size_t	 len;
-	char	*text = strncmp(url, "https://", 8) != 0 ? NULL :
-		    file_read(OWN_CA, CA_MAX, &len);
+	const char	*bundle;
+	char		*own, *system = NULL, *both;
+	size_t		 len;
 
-	if (text != NULL)
-		set_cas(curl, text);
+	if (strncmp(url, "https://", 8) != 0 ||
+	    (own = file_read(OWN_CA, CA_MAX, &len)) == NULL)
+		return;
+	if ((bundle = system_ca_bundle()) != NULL)
+		system = file_read(bundle, BUNDLE_MAX, &len);
+	xasprintf(&both, "%s\n%s", own, str_or(system, ""));
+	set_cas(curl, both);
+	free(own);
+	free(system);
 }
 
 /*
@@ -114,6 +132,7 @@ https_setup(CURL *curl, const struct target *t, const char *url)
 	char			*host = NULL, *port = NULL, *as = NULL, *line;
 	CURLU			*u;
 
+	https_trust_system(curl);
 	set_trust(curl, t, url);
 	set_text(curl, CURLOPT_SSLCERT, t->client_cert);
 	set_text(curl, CURLOPT_SSLKEY, t->client_key);

@@ -11,6 +11,7 @@
 
 #include "common/base/file.h"
 #include "common/privsep/helper.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
 #include "discod/provision/helper_run.h"
 
@@ -21,7 +22,7 @@ run_program(const struct provision *p, enum proc proc, int in, int out,
 	const char	*user = p->as_root ? proc_user(proc) : NULL;
 	char		*path;
 
-	xasprintf(&path, "%s/%s", p->bin_dir, proc_name(proc));
+	path = program_path(p->bin_dir, proc_name(proc));
 	if (dup2(in, STDIN_FILENO) == -1 || dup2(out, STDOUT_FILENO) == -1)
 		_exit(126);
 	/* dup2() keeps close-on-exec if both descriptors are the same. */

@@ -1,0 +1,21 @@
+/*
+ * The files of disco's programs.  Each program has a file of its own, except in
+ * the static file, which holds them all (disco/disco.c).
+ */
+#ifndef COMMON_BASE_PROGRAM_H
+#define COMMON_BASE_PROGRAM_H
+
+#include <stdbool.h>
+
+/* Declares that this process runs from the static file.  Keeps the pointer. */
+void program_set_static(const char *libraries);
+bool program_is_static(void);
+/* Returns a line for each library in the static file, or NULL outside it. */
+const char *program_libraries(void);
+/*
+ * Returns the file to execute for a program that the ordinary build has in dir.
+ * The caller frees it, and must pass the program's name as argv[0].
+ */
+char *program_path(const char *dir, const char *name);
+
+#endif
