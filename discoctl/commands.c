@@ -162,7 +162,7 @@ const struct command commands[] = {
 	  "Replace the root certificate of the cluster's CA",
 	  "Creates a new root and signs it with the old one, so that no node "
 	  "is rejected. Nodes of a secure cluster renew their certificates "
-	  "automatically, and the old root is removed when no node needs it. "
+	  "automatically, and the old root is removed after six days. "
 	  "Requires operator:write.",
 	  "discoctl tls rotate\n",
 	  cmd_tls_rotate },

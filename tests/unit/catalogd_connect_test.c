@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd/ca/ca.h"
+#include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/ca/cluster_ca.h"
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/ca/node_cert.h"
@@ -682,6 +683,87 @@ START_TEST(an_old_root_stays_until_every_host_has_moved)
 }
 END_TEST
 
+/* Moves the rotations into the past. */
+static void
+let_hours_pass(struct world *w, int64_t hours)
+{
+	struct ca_change	 e = { .op = S("set-roots") };
+	struct ca_tables	 t;
+
+	store_ca(w->srv->store, &t);
+	for (size_t i = 0; i < t.roots.n; i++)
+		if (!t.roots.item[i].active)
+			t.roots.item[i].rotated.sec -= hours * 3600;
+	e.index = t.index;
+	e.roots = t.roots;
+	ca_propose(w->srv, &e);
+	while (store_ca_index(w->srv->store) == t.index)
+		world_run(w, 10);
+	world_run(w, 100);
+	schema_clear(&ca_tables_schema, &t);
+}
+
+START_TEST(no_host_keeps_an_old_root_beyond_six_days)
+{
+	struct world w;
+
+	setup_secure(&w);
+	tell_host(&w, w.conf.certs.ca);
+	rotate(&w);
+	let_hours_pass(&w, 6 * 24 - 1);
+	ck_assert_uint_eq(count_roots(&w), 2);
+	let_hours_pass(&w, 2);
+	while (count_roots(&w) > 1)
+		world_run(&w, 10);
+	world_clear(&w);
+}
+END_TEST
+
+/* Returns true if a new certificate of a service verifies with the root. */
+static bool
+new_leaf_leads_to(struct world *w, const struct ca_roots *a)
+{
+	struct sign_request	 q = { .datacenter = DC };
+	struct issued_cert	 leaf;
+	char			*names;
+	bool			 leads;
+
+	xasprintf(&names, "URI:spiffe://%s/ns/default/dc/dc1/svc/web",
+	    a->domain);
+	q.csr = certs_request(names);
+	ask(w, "ConnectCA.Sign", &sign_request_schema, &q, &issued_cert_schema,
+	    &leaf);
+	leads = is_known(leaf.cert, active(a)->cert);
+	schema_clear(&issued_cert_schema, &leaf);
+	free(q.csr);
+	free(names);
+	return leads;
+}
+
+START_TEST(no_leaf_leads_to_a_root_that_it_will_outlive)
+{
+	struct ca_roots		 old, new;
+	struct sign_answer	 agent;
+	struct world		 w;
+
+	setup(&w);
+	roots(&w, &old);
+	rotate(&w);
+	roots(&w, &new);
+	let_hours_pass(&w, 3 * 24 - 1);
+	ck_assert(new_leaf_leads_to(&w, &old));
+	let_hours_pass(&w, 2);
+	ck_assert(!new_leaf_leads_to(&w, &old));
+	ck_assert(new_leaf_leads_to(&w, &new));
+	enroll(&w, &agent);
+	ck_assert(is_known(agent.issued.cert, active(&old)->cert));
+	schema_clear(&sign_answer_schema, &agent);
+	schema_clear(&ca_roots_schema, &old);
+	schema_clear(&ca_roots_schema, &new);
+	world_clear(&w);
+}
+END_TEST
+
 /* As after a backup of another cluster, or where Connect had one of its own. */
 START_TEST(another_ca_in_the_catalog_is_signed_by_that_of_the_hosts)
 {
@@ -752,6 +834,8 @@ UNIT_MAIN("catalogd_connect", without_connect_calls_are_refused,
     a_backup_brings_the_ca, hosts_have_the_ca_of_the_catalog,
     who_has_the_old_files_believes_a_server_with_new_ones,
     an_old_root_stays_until_every_host_has_moved,
+    no_host_keeps_an_old_root_beyond_six_days,
+    no_leaf_leads_to_a_root_that_it_will_outlive,
     another_ca_in_the_catalog_is_signed_by_that_of_the_hosts,
     who_is_behind_knows_another_ca_as_well,
     a_combined_pem_does_not_publish_the_key)

@@ -8,7 +8,7 @@
  *				Hosts believe the root of the files: so that
  *				signs the other, and stays beside it
  *
- * Hosts get certificates of the active root, and an old one goes when all have.
+ * Hosts get certificates of the active root, and leader.c removes the old one.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -27,6 +27,7 @@
 #include "common/base/log.h"
 #include "common/pki/secure_phase.h"
 #include "common/pki/x509.h"
+#include "common/privsep/condition.h"
 
 #define CERT_BEGIN	"-----BEGIN CERTIFICATE-----"
 #define CERT_END	"-----END CERTIFICATE-----\n"
@@ -202,25 +203,46 @@ misses_server(const struct server *srv)
 	return false;
 }
 
-bool
-ca_is_awaited(const struct server *srv, const struct ca_now *ca)
+/* Returns a host whose certificate is not from the active root, or NULL. */
+static const struct member *
+find_outdated(const struct server *srv, const struct ca_now *ca, bool alive)
 {
 	struct member_row	*row;
-	char			*mark;
-	bool			 yes = false;
+	char			*mark = crt_marks(ca->root->cert);
 
-	if (str_empty(srv->conf.certs.ca_key))
-		return false;
-	mark = crt_marks(ca->root->cert);
 	RB_FOREACH(row, member_tree,
 	    (struct member_tree *)(uintptr_t)&srv->members)
 		if (row->m.status != MEMBER_LEFT &&
+		    (row->m.status == MEMBER_ALIVE || !alive) &&
 		    *membership_tag(&row->m, TAG_SECURE) != '\0' &&
 		    strncmp(membership_tag(&row->m, TAG_ROOTS), mark,
 		    strlen(mark)) != 0)
-			yes = true;
+			break;
 	free(mark);
-	return yes || !srv->members_known || misses_server(srv);
+	return row == NULL ? NULL : &row->m;
+}
+
+bool
+ca_is_awaited(const struct server *srv, const struct ca_now *ca)
+{
+	return !str_empty(srv->conf.certs.ca_key) && (!srv->members_known ||
+	    find_outdated(srv, ca, false) != NULL || misses_server(srv));
+}
+
+void
+ca_report_outdated(const struct server *srv, const struct ca_now *ca)
+{
+	const struct member *m = NULL;
+
+	if (!str_empty(srv->conf.certs.ca_key) && ca->root != NULL &&
+	    ca->t.roots.n > 1)
+		m = find_outdated(srv, ca, true);
+	if (m == NULL)
+		condition_clear(CONDITION_CA_ROOT_OUTDATED, "");
+	else
+		condition_set(CONDITION_CA_ROOT_OUTDATED, "", "The node %s is "
+		    "alive, but has no certificate from the active root.",
+		    m->name);
 }
 
 /* ---- for the files ---- */
@@ -266,6 +288,24 @@ is_for_hosts(const struct ca_now *ca)
 	return !ca_is_intermediate(ca) || ca_hosts_use_intermediate(ca);
 }
 
+/*
+ * The hosts of a secondary give up their intermediate only for a root that it
+ * has cross-signed.  Any other comes from a backup, and secondary.c replaces it.
+ */
+static bool
+keeps_intermediate(const struct server *srv, const struct ca_now *ca)
+{
+	struct ca	 own;
+	bool		 keeps;
+
+	if (ca_is_intermediate(ca) || !ca_own_is_delegated(srv))
+		return false;
+	(void)own_signer(srv, &own, &keeps);
+	keeps = !ca_leads_to(own.cert, ca->root);
+	ca_clear(&own);
+	return keeps;
+}
+
 bool
 server_ca_certs(const struct server *srv, struct secure_certs *c)
 {
@@ -278,8 +318,7 @@ server_ca_certs(const struct server *srv, struct secure_certs *c)
 		return false;
 	/* The leader first has hosts know it. */
 	there = ca_open(srv, &ca, &none) && is_for_hosts(&ca) &&
-	    !ca_is_strange(srv, &ca) &&
-	    (ca_is_intermediate(&ca) || !ca_own_is_delegated(srv));
+	    !ca_is_strange(srv, &ca) && !keeps_intermediate(srv, &ca);
 	if (there)
 		put_all(&ca, c);
 	free(none.error);

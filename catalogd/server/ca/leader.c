@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/server/acl/validate.h"
 #include "catalogd/server/ca/ca_int.h"
 #include "catalogd/server/ca/leader.h"
 #include "catalogd/server/ca/secondary.h"
@@ -32,6 +33,8 @@
 #define TIDY_MS		60000	/* from then on */
 #define SKEW_MAX_NS	(24 * 3600 * NS_PER_S)	/* between leaders' clocks */
 #define HOSTS_MS	5000	/* while hosts have to move */
+/* Hosts that have not moved keep an old root for at most this long. */
+#define HOSTS_MAX_NS	(6 * 24 * 3600 * NS_PER_S)
 #define APPLY_MS	10000	/* an entry that has not come by then is lost */
 #define RATE_MAX	1e9	/* per second; a higher rate is no limit */
 
@@ -262,8 +265,7 @@ make_ca(struct server *srv, const struct ca_tables *t)
 	schema_clear(&ca_change_schema, &e);
 }
 
-/* Roots that neither leaf nor host needs any more.  How long until it is to look
- * again. */
+/* Removes the old roots that are due.  Returns the ms until the next check. */
 static uint64_t
 drop_roots(struct server *srv, const struct ca_now *ca)
 {
@@ -277,14 +279,15 @@ drop_roots(struct server *srv, const struct ca_now *ca)
 				    ca_is_awaited(srv, ca);
 	int64_t			 left, next = (awaited ? HOSTS_MS : TIDY_MS) *
 				    NS_PER_MS;
+	int64_t			 keep_ns = 2 * ca->options.leaf_ns;
 	size_t			 i;
 
+	if (awaited && keep_ns < HOSTS_MAX_NS)
+		keep_ns = HOSTS_MAX_NS;
 	for (i = 0; i < ca->t.roots.n; i++) {
 		x = &ca->t.roots.item[i];
-		left = gotime_ns(&x->rotated) + 2 * ca->options.leaf_ns -
-		    now.earliest;
-		if (!x->active && x->rotated.sec != 0 && left <= 0 &&
-		    !awaited) {
+		left = gotime_ns(&x->rotated) + keep_ns - now.earliest;
+		if (!x->active && x->rotated.sec != 0 && left <= 0) {
 			log_info("connect: removing the old root %s", x->id);
 			continue;
 		}
@@ -331,6 +334,25 @@ is_new(const struct ca_tables *t)
 	    strcmp(str_or(t->config->provider, ""), "consul") == 0);
 }
 
+/* A secondary that was made the primary cannot renew its intermediate. */
+static void
+report_missing_root(const struct server *srv, const struct ca_now *ca)
+{
+	struct ca_facts	 facts;
+	char		 err[64];
+	int64_t		 days;
+
+	if (!acl_primary(srv) || !ca_is_intermediate(ca) ||
+	    ca_look(ca->signer.cert, &facts, err, sizeof(err)) == -1) {
+		condition_clear(CONDITION_CA_NO_ROOT, "");
+		return;
+	}
+	days = (facts.to_s - ev_wall_ns() / NS_PER_S) / (24 * 3600);
+	condition_set(CONDITION_CA_NO_ROOT, "", "It signs with an intermediate "
+	    "certificate from another datacenter, which has %lld days left.",
+	    days > 0 ? (long long)days : 0);
+}
+
 /* What has to be there, and what has to go. */
 static void
 look(void *arg)
@@ -365,6 +387,8 @@ look(void *arg)
 		log_warnx("connect: cannot sign certificates: %s", r.error);
 		l->told_provider = true;
 	}
+	report_missing_root(srv, &ca);
+	ca_report_outdated(srv, &ca);
 	free(r.error);
 	ca_close(&ca);
 }
@@ -389,10 +413,13 @@ ca_set_established(struct server *srv, bool established)
 	l = lead_begin(srv);
 	l->wait_ms = 0;
 	secondary_set_established(srv, established);
-	if (established)
+	if (established) {
 		look(l);
-	else
-		ev_timer_stop(l->timer);
+		return;
+	}
+	ev_timer_stop(l->timer);
+	condition_clear(CONDITION_CA_NO_ROOT, "");
+	condition_clear(CONDITION_CA_ROOT_OUTDATED, "");
 }
 
 void

@@ -5,7 +5,7 @@
  * The new root comes with a certificate of itself by the old one, which leaves
  * are shown with.  So who trusts the old one alone believes them, and old leaves
  * are good until they end.  The old root stays on the list for twice the life of a
- * leaf, and until all hosts of a secure cluster have moved; its key goes at once.
+ * leaf, or up to six days for the hosts of a secure cluster; its key goes at once.
  */
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +34,9 @@ rotate(struct server *srv, struct ca_now *ca, const struct ca_options *o,
 	char		 err[512], *cross = NULL;
 	size_t		 i;
 
-	if (ca_is_intermediate(ca) && !acl_primary(srv)) {
+	/* A secure secondary that is locked out needs the primary's root. */
+	if (ca_is_intermediate(ca) && !acl_primary(srv) &&
+	    (o->cert == NULL || !ca_hosts_use_intermediate(ca))) {
 		reply_error(r, "this datacenter uses the root of the primary "
 		    "datacenter %s; rotate it there",
 		    srv->agent.primary_datacenter);

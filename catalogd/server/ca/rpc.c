@@ -314,15 +314,37 @@ ca_put_chain(struct wbuf *w, const struct ca_now *ca)
 			ca_put_pem(w, others->item[i]);
 }
 
-/* With those that lead to whatever root its readers trust. */
+/* Returns true if a leaf of today expires before an old root is removed. */
+static bool
+old_root_outlives_leaf(const struct ca_now *ca)
+{
+	const struct ca_root	*root;
+
+	for (size_t i = 0; i < ca->t.roots.n; i++) {
+		root = &ca->t.roots.item[i];
+		if (!root->active && gotime_ns(&root->rotated) >
+		    ev_wall_ns() - ca->options.leaf_ns)
+			return true;
+	}
+	return false;
+}
+
+/*
+ * Appends the chain.  Some TLS libraries reject one that continues past their
+ * root, so no service's chain leads to an old root by the time that is removed.
+ * Agents keep the whole chain, for HTTPS clients with a copy of the old root.
+ */
 static char *
-with_chain(char *cert, const struct ca_now *ca)
+with_chain(char *cert, enum identity_role role, const struct ca_now *ca)
 {
 	struct wbuf	 w;
 
 	wb_init(&w, 0);
 	ca_put_pem(&w, cert);
-	ca_put_chain(&w, ca);
+	if (role != IDENTITY_SERVICE || old_root_outlives_leaf(ca))
+		ca_put_chain(&w, ca);
+	else if (ca_is_intermediate(ca))
+		ca_put_pem(&w, ca->signer.cert);
 	free(cert);
 	return wb_detach_str(&w);
 }
@@ -397,7 +419,7 @@ sign(const struct server *srv, const struct sign_request *req, uint64_t index,
 		reply_error(r, "%s", err);
 	else {
 		fill_issued(&q, cert, index, cluster, a);
-		a->cert = with_chain(cert, ca);
+		a->cert = with_chain(cert, q.id.role, ca);
 		log_debug("connect: signed certificate %s for %s %s", a->serial,
 		    a->agent != NULL ? "agent" : "service", q.id.name);
 	}
