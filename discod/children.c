@@ -475,7 +475,7 @@ on_refuse(struct kid *k, const struct imsg *m)
 	}
 	log_errorx("%s: %s", k->name, text);
 	/* The log is in a file: say it on the terminal too. */
-	if ((p->cfg.foreground || p->waiter != -1) && p->cfg.log_dir != NULL) {
+	if ((p->cfg.foreground || p->waiter != -1) && sinks_avoid_stderr(p)) {
 		xasprintf(&line, "discod: %s: %s\n", k->name, text);
 		sinks_print(p, line);
 		free(line);
@@ -625,7 +625,7 @@ died_at_start(struct kid *k, const char *how)
 	    "%s: exited before it was ready: %s%s%s", k->name, how,
 	    *last != '\0' ? ": " : "", last);
 	log_errorx("%s", text);
-	if (p->cfg.log_dir != NULL)
+	if (sinks_avoid_stderr(p))
 		fprintf(stderr, "discod: %s\n", text);
 	str_set(&p->failure, text);
 	p->hooks->failed(p);

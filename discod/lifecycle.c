@@ -66,7 +66,7 @@ suite_check_ready(struct parent *p)
 	log_info("disco " DISCO_VERSION ": node %s is up, all daemons ready",
 	    p->cfg.agent.node_name);
 	sinks_flush(p);
-	start_banner_ready(p);
+	sinks_announce_ready(p);
 	start_done(p, 0);
 	memory_give_back();
 	notify(p->notify_path, "READY=1\nSTATUS=all daemons ready");

@@ -2,6 +2,7 @@
  * The sinks.  See logfile.h.
  *
  *	process -> pipe -> discod's loop -> writer -> file or terminal
+ *	                                 -> writer -> standard output, as "consul"
  *	                                 -> writer -> syslog
  *	                                 -> apid, for "discoctl monitor"
  *
@@ -18,6 +19,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <syslog.h>
 #include <unistd.h>
 
@@ -37,13 +39,22 @@
 #define HISTORY_BYTES	1024	/* a few requests to open history_log */
 #define FLUSH_MS	1000	/* for each writer */
 
+struct log_file {
+	struct logs		*logs;
+	char			*path;		/* NULL: standard error */
+	struct log_output	*output;	/* NULL: the file is not used */
+};
+
 /* Each kind of output has its own writer, because each can stall alone. */
 struct logs {
 	struct writer		*file_writer;
+	struct writer		*stdout_writer;		/* or NULL */
 	struct writer		*syslog_writer;		/* or NULL */
 	struct writer		*history_writer;	/* or NULL */
 	struct log_output	*console;	/* standard error */
+	struct log_output	*stream;	/* standard output, or NULL */
 	struct log_output	*syslog;	/* or NULL */
+	struct log_file		 all;		/* has every daemon's lines */
 	unsigned		 reopening;	/* files */
 	bool			 reopen_failed;
 	char			*history_path;
@@ -53,8 +64,7 @@ struct logs {
 struct sink {
 	struct parent	*parent;
 	enum proc	 proc;		/* several have one file */
-	char		*path;		/* NULL: the terminal */
-	struct log_output *file;
+	struct log_file	 file;
 	uint64_t	 dropped;	/* lines */
 	int		 rd, wr;	/* the pipe */
 	struct ev_io	*io;
@@ -118,13 +128,16 @@ out(struct sink *s, const char *line, size_t len)
 	struct parent	*p = s->parent;
 	const char	*tag = level_of(line);
 	enum log_level	 level = tag != NULL ? rank_of(tag) : LOG_L_WARN;
+	struct log_output *outputs[] = { s->file.output, p->logs->all.output,
+			    p->logs->stream, p->logs->syslog };
 
 	monitor_line(p, level, line, len - 1);
 	if (level < p->cfg.log_level)
 		return;		/* only a monitor wants it */
-	log_output_put(s->file, level, line, len, &s->dropped);
-	if (p->logs->syslog != NULL)
-		log_output_put(p->logs->syslog, level, line, len, &s->dropped);
+	for (size_t i = 0; i < NELEM(outputs); i++)
+		if (outputs[i] != NULL)
+			log_output_put(outputs[i], level, line, len,
+			    &s->dropped);
 }
 
 /* One line that came through the pipe, without its newline. */
@@ -223,6 +236,22 @@ sinks_print(struct parent *p, const char *line)
 	    &p->kids[PROC_DISCOD].sink->dropped);
 }
 
+void
+sinks_announce_ready(struct parent *p)
+{
+	static const char	line[] = "==> Consul agent running!\n";
+
+	if (p->logs->stream != NULL && !p->cfg.log_json)
+		log_output_put(p->logs->stream, LOG_L_INFO, line, strlen(line),
+		    &p->kids[PROC_DISCOD].sink->dropped);
+}
+
+bool
+sinks_avoid_stderr(const struct parent *p)
+{
+	return p->cfg.log_dir != NULL || (p->cfg.as_consul && !p->cfg.log_json);
+}
+
 /* ---- opening and closing ---- */
 
 static int
@@ -234,27 +263,89 @@ copy_fd(struct parent *p, int fd)
 	return fd;
 }
 
+/* Takes over the descriptor. */
+static void
+file_start(struct parent *p, struct log_file *f, int fd)
+{
+	f->logs = p->logs;
+	f->output = log_output_file(p->logs->file_writer, fd);
+	if (p->cfg.log_json)
+		log_output_use_json(f->output);
+	if (f->path != NULL && p->cfg.log_rotation.seconds > 0)
+		log_output_rotate(f->output, f->path, &p->cfg.log_rotation);
+}
+
+static void
+file_clear(struct log_file *f)
+{
+	log_output_free(f->output);
+	free(f->path);
+}
+
+static void
+open_own_file(struct parent *p, struct sink *s)
+{
+	struct log_file	*f = &s->file;
+	int		 fd;
+
+	if (p->cfg.log_dir == NULL) {
+		if (!p->cfg.as_consul)
+			file_start(p, f, copy_fd(p, STDERR_FILENO));
+		return;
+	}
+	xasprintf(&f->path, "%s/%s.log", p->cfg.log_dir, proc_name(s->proc));
+	if (strcmp(f->path, str_or(p->cfg.log_all, "")) == 0)
+		return;
+	if ((fd = log_open_file(f->path, 0)) == -1)
+		start_fail(p, "cannot open the log file %s: %s", f->path,
+		    strerror(errno));
+	file_start(p, f, fd);
+}
+
+static bool
+is_stdout(const char *path)
+{
+	struct stat	named, out;
+
+	return stat(path, &named) == 0 && fstat(STDOUT_FILENO, &out) == 0 &&
+	    named.st_dev == out.st_dev && named.st_ino == out.st_ino;
+}
+
+/*
+ * Opens the outputs that Consul has.  The agent starts even if it cannot open
+ * the file, because the daemons' own files have the same lines.
+ */
+static void
+open_consul_outputs(struct parent *p)
+{
+	struct logs	*l = p->logs;
+	const char	*path = p->cfg.log_all;
+	int		 fd;
+
+	l->stdout_writer = writer_new(p->ev, WRITER_BYTES);
+	writer_not_disk(l->stdout_writer);
+	l->stream = log_output_file(l->stdout_writer, copy_fd(p, STDOUT_FILENO));
+	if (p->cfg.log_json)
+		log_output_use_json(l->stream);
+	if (path == NULL || is_stdout(path))
+		return;
+	if ((fd = log_open_file(path, O_NONBLOCK)) == -1) {
+		log_warn("log_file: cannot open %s", path);
+		return;
+	}
+	l->all.path = xstrdup(path);
+	file_start(p, &l->all, fd);
+}
+
 static struct sink *
 sink_new(struct parent *p, enum proc proc)
 {
 	struct sink	*s = xcalloc(1, sizeof(*s));
-	int		 fd, fds[2];
+	int		 fds[2];
 
 	s->parent = p;
 	s->proc = proc;
-	if (p->cfg.log_dir != NULL)
-		xasprintf(&s->path, "%s/%s.log", p->cfg.log_dir,
-		    proc_name(proc));
-	fd = s->path != NULL ? log_open_file(s->path, 0) :
-	    copy_fd(p, STDERR_FILENO);
-	if (fd == -1)
-		start_fail(p, "cannot open the log file %s: %s", s->path,
-		    strerror(errno));
-	s->file = log_output_file(p->logs->file_writer, fd);
-	if (p->cfg.log_json)
-		log_output_use_json(s->file);
-	if (s->path != NULL && p->cfg.log_rotation.seconds > 0)
-		log_output_rotate(s->file, s->path, &p->cfg.log_rotation);
+	open_own_file(p, s);
 	if (pipe2(fds, O_CLOEXEC | O_NONBLOCK) == -1)
 		start_fail(p, "cannot create a pipe for logging: %s",
 		    strerror(errno));
@@ -272,8 +363,7 @@ sink_free(struct sink *s)
 	ev_io_free(s->io);
 	close(s->rd);
 	close(s->wr);
-	log_output_free(s->file);
-	free(s->path);
+	file_clear(&s->file);
 	free(s->part);
 	free(s);
 }
@@ -283,8 +373,8 @@ static bool
 flush(struct parent *p)
 {
 	struct logs	*l = p->logs;
-	struct writer	*writers[] = { l->file_writer, l->syslog_writer,
-			    l->history_writer };
+	struct writer	*writers[] = { l->file_writer, l->stdout_writer,
+			    l->syslog_writer, l->history_writer };
 	bool		 idle = true;
 	size_t		 i;
 
@@ -354,6 +444,8 @@ sinks_open(struct parent *p)
 	exit_parent = p;
 	exit_pid = getpid();
 	(void)atexit(flush_at_exit);
+	if (p->cfg.as_consul)
+		open_consul_outputs(p);
 	history_init(p);
 }
 
@@ -372,8 +464,11 @@ sinks_close(struct parent *p)
 		p->kids[i].sink = NULL;
 	}
 	log_output_free(l->console);
+	log_output_free(l->stream);
 	log_output_free(l->syslog);
+	file_clear(&l->all);
 	writer_free(l->file_writer);
+	writer_free(l->stdout_writer);
 	writer_free(l->syslog_writer);
 	writer_free(l->history_writer);
 	free(l->history_path);
@@ -396,33 +491,35 @@ reopen_step_done(struct logs *l)
 static void
 on_reopened(void *arg, int error)
 {
-	struct sink	*s = arg;
+	struct log_file	*f = arg;
 
 	if (error != 0) {
 		log_warnx("still writing to the old log file: cannot reopen "
-		    "%s: %s", s->path, writer_strerror(error));
-		s->parent->logs->reopen_failed = true;
+		    "%s: %s", f->path, writer_strerror(error));
+		f->logs->reopen_failed = true;
 	}
-	reopen_step_done(s->parent->logs);
+	reopen_step_done(f->logs);
+}
+
+static void
+file_reopen(struct log_file *f)
+{
+	int	error;
+
+	if (f->path == NULL || f->output == NULL)
+		return;
+	f->logs->reopening++;
+	if ((error = log_output_reopen(f->output, f->path, on_reopened, f)) != 0)
+		on_reopened(f, error);
 }
 
 void
 sinks_reopen(struct parent *p)
 {
-	struct sink	*s;
-	size_t		 i;
-	int		 error;
-
 	p->logs->reopening++;
-	for (i = 0; i < p->nkids; i++) {
-		s = p->kids[i].sink;
-		if (s->path == NULL)
-			continue;
-		p->logs->reopening++;
-		error = log_output_reopen(s->file, s->path, on_reopened, s);
-		if (error != 0)
-			on_reopened(s, error);
-	}
+	for (size_t i = 0; i < p->nkids; i++)
+		file_reopen(&p->kids[i].sink->file);
+	file_reopen(&p->logs->all);
 	reopen_step_done(p->logs);
 	sink_history(p);
 }

@@ -27,6 +27,12 @@ void sinks_close(struct parent *);
 /* Queues a line, which ends in a newline, for discod's standard error. */
 void sinks_print(struct parent *, const char *line);
 
+/* Returns true if a failed start must be printed as well as logged. */
+bool sinks_avoid_stderr(const struct parent *);
+
+/* Under the name "consul", queues the line that start scripts wait for. */
+void sinks_announce_ready(struct parent *);
+
 /* Returns the descriptor for a child's standard error.  The sink owns it. */
 int sink_stderr(const struct sink *);
 

@@ -156,7 +156,7 @@ start_banner(const struct parent *p)
 	const struct config	*c = &p->cfg;
 	const struct conf_agent	*a = &c->agent;
 
-	if (!c->as_consul)
+	if (!c->as_consul || c->log_json)
 		return;
 	printf("==> Starting Consul agent...\n"
 	    "           Version: '%s'\n"
@@ -170,14 +170,5 @@ start_banner(const struct parent *p)
 	    a->server ? "<all>" : "",
 	    a->server ? "true" : "false", a->bootstrap ? "true" : "false",
 	    a->advertise_addr, (int)a->port_lan, (int)a->port_wan);
-	fflush(stdout);
-}
-
-void
-start_banner_ready(const struct parent *p)
-{
-	if (!p->cfg.as_consul)
-		return;
-	printf("==> Consul agent running!\n");
 	fflush(stdout);
 }

@@ -31,10 +31,9 @@ __attribute__((noreturn, format(printf, 2, 3)))
 void start_fail(struct parent *, const char *fmt, ...);
 
 /*
- * When discod runs under the name "consul", print the lines of Consul's agent
- * that scripts wait for.
+ * When discod runs under the name "consul", prints the lines with which
+ * Consul's agent begins.  A log in JSON has none.
  */
 void start_banner(const struct parent *);
-void start_banner_ready(const struct parent *);
 
 #endif

@@ -57,6 +57,8 @@ static void
 log_to_terminal(struct config *c)
 {
 	str_set(&c->log_dir, NULL);
+	str_set(&c->log_all, NULL);
+	c->as_consul = false;
 	str_set(&c->catalog.history_log, NULL);
 	c->syslog = c->log_json = false;
 	c->log_level = LOG_L_WARN;

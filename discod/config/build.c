@@ -197,13 +197,14 @@ build_agent(const struct build *b)
 static void
 build_log_dir(const struct build *b)
 {
-	const char *file = v_str(b->v, KEY_LOG_FILE), *dot;
+	const char *file = v_str(b->v, KEY_LOG_FILE), *dot, *name = NULL;
 	struct config *c = b->c;
 	char *slash;
 	size_t n;
 
 	if (b->env->running != NULL) {
 		c->log_dir = xstrdup(b->env->running->log_dir);
+		c->log_all = xstrdup(b->env->running->log_all);
 		return;
 	}
 	if (file == NULL) {
@@ -224,6 +225,12 @@ build_log_dir(const struct build *b)
 	dot = strrchr(slash, '.');
 	if (dot != NULL && strcmp(dot, ".log") == 0 && slash != c->log_dir) {
 		*slash = '\0';
+		name = slash + 1;
+	}
+	if (b->env->as_consul)
+		xasprintf(&c->log_all, "%s/%s", c->log_dir,
+		    str_or(name, "consul.log"));
+	else if (name != NULL)
 		warning(&c->warnings, v_where(b->v, KEY_LOG_FILE), "log_file: "
 		    "the file name is ignored; each daemon has its own log "
 		    "file in %s", c->log_dir);

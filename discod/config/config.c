@@ -740,6 +740,7 @@ config_clear(struct config *c)
 	free(c->run_dir);
 	free(c->pid_file);
 	free(c->log_dir);
+	free(c->log_all);
 	strs_clear(&c->warnings);
 	strs_clear(&c->need_restart);
 	strs_clear(&c->unread);

@@ -70,6 +70,7 @@ struct config {
 	char			*engine;	/* its address; NULL: default */
 	char			*pid_file;	/* NULL: run_dir/discod.pid */
 	char			*log_dir;	/* a file each; NULL: terminal */
+	char			*log_all;	/* the file for all lines, or NULL */
 	struct log_rotation	 log_rotation;
 	enum log_level		 log_level;
 	bool			 syslog;
