@@ -590,7 +590,8 @@ const struct command commands[] = {
 	  "[options] FILE",
 	  "Back up the servers' state to a file",
 	  "Saves a consistent copy of the servers' state and verifies it. The "
-	  "file contains secrets, so only its owner can read it.",
+	  "file contains secrets, so only its owner can read it. FILE can also "
+	  "be a pipe, a device, or - for standard output.",
 	  "discoctl snapshot save backup.snap\n",
 	  cmd_snapshot_save },
 	{ "snapshot restore", TASK_SERVERS, CMD_HTTP | CMD_DC,

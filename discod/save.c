@@ -8,11 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
 #include "common/base/program.h"
+#include "common/base/output_stream.h"
 #include "common/base/util.h"
 #include "discod/config/data_dir.h"
 #include "discod/programs.h"
@@ -65,6 +67,34 @@ run_catalogd(struct parent *p, int out)
 	return status == 0;
 }
 
+static void
+report_saved(const struct parent *p, FILE *to)
+{
+	fprintf(to, "Saved and verified a snapshot of %s to %s\n",
+	    p->cfg.data_dir, p->cfg.save);
+}
+
+/* catalogd verifies what it has written, so it gets a file in memory. */
+static int
+save_stream(struct parent *p)
+{
+	const char	*why;
+	int		 fd, out;
+
+	if ((out = output_open_binary(p->cfg.save, &why)) == -1)
+		start_fail(p, "save: cannot write %s: %s", p->cfg.save, why);
+	if ((fd = memfd_create("snapshot", MFD_CLOEXEC)) == -1)
+		start_fail(p, "save: cannot create a file in memory: %s",
+		    strerror(errno));
+	if (!run_catalogd(p, fd))
+		return 1;
+	if (output_copy(fd, out) == -1)
+		start_fail(p, "save: cannot write %s: %s", p->cfg.save,
+		    strerror(errno));
+	report_saved(p, output_is_stdout(out) ? stderr : stdout);
+	return 0;
+}
+
 int
 save_state(struct parent *p)
 {
@@ -75,6 +105,8 @@ save_state(struct parent *p)
 
 	programs_check(p);
 	not_in_use(p);
+	if (output_is_stream(file))
+		return save_stream(p);
 	xasprintf(&temp, "%s.unverified", file);
 	fd = open(temp, O_RDWR | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
 	    0600);
@@ -88,8 +120,7 @@ save_state(struct parent *p)
 		ok = false;
 	}
 	if (ok)
-		printf("Saved and verified a snapshot of %s to %s\n",
-		    p->cfg.data_dir, file);
+		report_saved(p, stdout);
 	else
 		(void)unlink(temp);
 	close(fd);

@@ -4,9 +4,11 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/base/charset.h"
 #include "common/base/file.h"
+#include "common/base/output_stream.h"
 #include "common/base/util.h"
 #include "discoctl/acl/acl.h"
 #include "discoctl/acl/cmd.h"
@@ -104,14 +106,33 @@ log_out(struct ctl *c)
 	return rc == 0 ? 0 : 1;
 }
 
+/* Returns NULL, or the reason for a failure. */
+static const char *
+write_token(const char *file, const char *secret)
+{
+	const char	*why = NULL;
+	int		 fd;
+
+	if (!output_is_stream(file))
+		return file_write_atomic(file, secret, strlen(secret),
+		    0600) == 0 ? NULL : strerror(errno);
+	if ((fd = output_open(file, &why)) == -1)
+		return why;
+	if (fd_write_all(fd, secret, strlen(secret)) == -1)
+		why = strerror(errno);
+	close(fd);
+	return why;
+}
+
 /* A token that nobody can find again is not left behind. */
 static int
 keep_token(struct ctl *c, const char *file, const char *secret)
 {
-	if (file_write_atomic(file, secret, strlen(secret), 0600) == 0)
+	const char	*why = write_token(file, secret);
+
+	if (why == NULL)
 		return 0;
-	fprintf(stderr, "Error writing token to file sink: %s\n",
-	    strerror(errno));
+	fprintf(stderr, "Error writing token to file sink: %s\n", why);
 	c->target.token = secret;
 	(void)log_out(c);
 	return 1;

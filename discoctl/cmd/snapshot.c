@@ -8,11 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/snapshot/archive.h"
 #include "common/snapshot/census.h"
+#include "common/base/output_stream.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "discoctl/cmd/cmd.h"
@@ -56,7 +58,7 @@ file_arg(struct ctl *c, const struct opt *opts, int argc, char **argv,
 static FILE *
 open_file(const char *path)
 {
-	FILE	*f = fopen(path, "re");
+	FILE	*f = strcmp(path, "-") == 0 ? stdin : fopen(path, "re");
 
 	if (f == NULL)
 		fprintf(stderr, "Error opening snapshot file: open %s: %s\n",
@@ -135,8 +137,9 @@ make_unverified(const char *name, char **path)
 	return NULL;
 }
 
+/* Writes a snapshot to the file and verifies it.  Returns the exit status. */
 static int
-save_to(struct ctl *c, FILE *f, const char *tmp, const char *name)
+download(struct ctl *c, FILE *f, uint64_t *index)
 {
 	struct archive_meta	 m;
 	struct answer		 ans;
@@ -161,33 +164,69 @@ save_to(struct ctl *c, FILE *f, const char *tmp, const char *name)
 		fprintf(stderr, "Error verifying snapshot: %s\n", why);
 		return 1;
 	}
-	if (rename(tmp, name) == -1) {
-		fprintf(stderr, "Error renaming \"%s\" to \"%s\": %s\n", tmp,
-		    name, reason());
-		archive_meta_clear(&m);
-		return 1;
-	}
-	printf("Saved and verified snapshot to index %llu\n",
-	    (unsigned long long)m.index);
+	*index = m.index;
 	archive_meta_clear(&m);
 	return 0;
 }
 
-static int
-save(struct ctl *c, const char *name)
+static void
+report_saved(FILE *to, uint64_t index)
 {
-	char	*tmp;
-	FILE	*f;
-	int	 rc = 1;
+	fprintf(to, "Saved and verified snapshot to index %llu\n",
+	    (unsigned long long)index);
+}
+
+static int
+save_file(struct ctl *c, const char *name)
+{
+	uint64_t	 index;
+	char		*tmp;
+	FILE		*f;
+	int		 rc = 1;
 
 	if ((f = make_unverified(name, &tmp)) != NULL) {
-		rc = save_to(c, f, tmp, name);
+		if ((rc = download(c, f, &index)) == 0 &&
+		    rename(tmp, name) == -1) {
+			fprintf(stderr, "Error renaming \"%s\" to \"%s\": %s\n",
+			    tmp, name, reason());
+			rc = 1;
+		}
 		fclose(f);
-		if (rc != 0)
+		if (rc == 0)
+			report_saved(stdout, index);
+		else
 			(void)unlink(tmp);
 	}
 	free(tmp);
 	return rc;
+}
+
+/* The snapshot stays in memory until it is verified, and touches no disk. */
+static int
+save_stream(struct ctl *c, const char *name)
+{
+	const char	*why = NULL;
+	uint64_t	 index;
+	FILE		*f = NULL;
+	int		 out, rc = 1;
+
+	if ((out = output_open_binary(name, &why)) != -1 &&
+	    (f = fdopen(memfd_create("snapshot", MFD_CLOEXEC), "w+")) == NULL)
+		why = reason();
+	if (f != NULL && download(c, f, &index) == 0) {
+		if ((rc = output_copy(fileno(f), out)) == 0)
+			report_saved(output_is_stdout(out) ? stderr : stdout,
+			    index);
+		else
+			why = reason();
+	}
+	if (why != NULL)
+		fprintf(stderr, "Error writing snapshot to %s: %s\n", name, why);
+	if (f != NULL)
+		fclose(f);
+	if (out != -1)
+		close(out);
+	return rc == 0 ? 0 : 1;
 }
 
 /* The text comes from the network, so it must not lead to another directory. */
@@ -277,9 +316,14 @@ cmd_snapshot_save(struct ctl *c, int argc, char **argv)
 
 	if ((given = file_arg(c, opts, argc, argv, &rc)) == NULL)
 		return rc;
+	if (*parts != '\0' && output_is_stream(given)) {
+		fprintf(stderr, "-append-filename needs the name of a regular "
+		    "file\n");
+		return 1;
+	}
 	if ((name = name_with(c, given, parts)) == NULL)
 		return 1;
-	rc = save(c, name);
+	rc = output_is_stream(name) ? save_stream(c, name) : save_file(c, name);
 	free(name);
 	return rc;
 }

@@ -315,7 +315,8 @@ do_special(struct flags *f, const struct arg *a, const char *cwd,
 	case SP_SAVE:
 		f->what = FLAGS_SAVE;
 		free(f->save);
-		f->save = path_absolute(cwd, a->text);
+		f->save = strcmp(a->text, "-") == 0 ? xstrdup(a->text) :
+		    path_absolute(cwd, a->text);
 		if (f->save == NULL)
 			problem(p, NULL, "-save: requires a path");
 		break;
