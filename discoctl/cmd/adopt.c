@@ -20,6 +20,7 @@
 #include "discoctl/cmd/adopt_plan.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/lock_proto.h"
+#include "discoctl/cmd/subprocess.h"
 #include "discoctl/lib/permission.h"
 #include "discoctl/lib/progress.h"
 
@@ -300,7 +301,8 @@ static int
 run_step(const struct adopt *a, const char *name, const char *address,
     const char *prefix, const char *args)
 {
-	char	step[2 * ADOPT_ARGS_SIZE];
+	char	step[2 * ADOPT_ARGS_SIZE], shell[] = "/bin/sh", flag[] = "-c";
+	char	*argv[] = { shell, flag, (char *)(uintptr_t)a->command, NULL };
 	int	status;
 
 	(void)snprintf(step, sizeof(step), "%s%s", prefix, args);
@@ -310,7 +312,8 @@ run_step(const struct adopt *a, const char *name, const char *address,
 	if (setenv("NODE", name, 1) == -1 ||
 	    setenv("ADDRESS", address, 1) == -1 ||
 	    setenv("STEP", step, 1) == -1 ||
-	    (status = system(a->command)) == -1) {
+	    (status = subprocess_run(&(struct subprocess){ .argv = argv,
+	    .owns_terminal = true, .what = name })) == -1) {
 		fprintf(stderr, "%s: %s\n", a->command, strerror(errno));
 		return -1;
 	}

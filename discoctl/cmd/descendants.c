@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
@@ -30,6 +31,26 @@ int
 descendants_adopt(void)
 {
 	return prctl(PR_SET_CHILD_SUBREAPER, 1);
+}
+
+void
+descendants_disown(void)
+{
+	(void)prctl(PR_SET_CHILD_SUBREAPER, 0);
+}
+
+bool
+descendants_reap(pid_t *child, int *status)
+{
+	pid_t	pid;
+	int	ended;
+
+	while ((pid = waitpid(-1, &ended, WNOHANG)) > 0)
+		if (pid == *child) {
+			*child = 0;
+			*status = ended;
+		}
+	return pid == 0;
 }
 
 /* The /proc of another PID namespace has other numbers for the processes. */
@@ -96,19 +117,21 @@ gather_children(struct processes *all, size_t count, pid_t parent)
 	return count;
 }
 
-bool
-descendants_signal(int sig)
+void
+descendants_signal(pid_t child, int sig)
 {
 	struct processes	all = { 0 };
 	size_t			count;
 
-	if (!list_processes(&all))
-		return false;
+	if (!list_processes(&all)) {
+		if (child != 0)
+			(void)kill(child, sig);
+		return;
+	}
 	count = gather_children(&all, 0, getpid());
 	for (size_t i = 0; i < count; i++) {
 		(void)kill(all.item[i].pid, sig);
 		count = gather_children(&all, count, all.item[i].pid);
 	}
 	free(all.item);
-	return true;
 }

@@ -23,9 +23,11 @@
 #include "discoctl/cmd/descendants.h"
 #include "discoctl/cmd/lock_guard.h"
 #include "discoctl/cmd/lock_proto.h"
+#include "discoctl/cmd/signals.h"
 
 #define WAIT_S		2	/* a signal is noticed so late */
 #define ABANDON_S	3	/* the time for releasing a lost lock */
+#define STATUS_SIGNAL	128	/* plus the signal's number */
 
 struct run {
 	struct lock	 lock;
@@ -34,8 +36,10 @@ struct run {
 	uint64_t	 retries;
 	char		**argv;		/* of the command */
 	sigset_t	 mask;		/* the signals that the caller blocks */
+	sigset_t	 passed_on;	/* to the command */
 };
 
+static const int		 caught[] = { SIGHUP, SIGINT, SIGTERM, SIGUSR1 };
 static volatile sig_atomic_t	 told_to_stop;
 
 static void
@@ -47,13 +51,8 @@ on_signal(int sig)
 static void
 catch_signals(void)
 {
-	struct sigaction	 sa;
-
-	memset(&sa, 0, sizeof(sa));
-	sa.sa_handler = on_signal;	/* no SA_RESTART: waiting ends */
-	sigaction(SIGINT, &sa, NULL);
-	sigaction(SIGTERM, &sa, NULL);
-	sigaction(SIGHUP, &sa, NULL);
+	for (size_t i = 0; i < NELEM(caught); i++)
+		signals_catch(caught[i], on_signal);
 }
 
 static void
@@ -123,9 +122,7 @@ exec_command(uint64_t fencing_token, void *arg)
 	char		**argv = r->argv, *line = joined(argv), *token;
 	int		 fd;
 
-	signal(SIGINT, SIG_DFL);
-	signal(SIGTERM, SIG_DFL);
-	signal(SIGHUP, SIG_DFL);
+	signals_restore();
 	sigprocmask(SIG_SETMASK, &r->mask, NULL);
 	if (!r->pass_stdin && (fd = open("/dev/null", O_RDONLY)) != -1) {
 		dup2(fd, STDIN_FILENO);
@@ -205,19 +202,24 @@ start_children(struct run *r, struct guard_result *result, pid_t *guard,
 }
 
 /*
- * Waits for the guard, and passes a request to stop on to it.  The signals must
- * be blocked.  The watcher keeps the session alive until the command has ended.
+ * Waits for the guard, and passes the signals on to it.  They must be blocked.
+ * The watcher keeps the session alive until the command has ended.
  */
 static void
-wait_guard(const sigset_t *signals, pid_t guard)
+wait_guard(struct run *r, const sigset_t *signals, pid_t guard)
 {
 	if (told_to_stop)
 		kill(guard, SIGTERM);
 	while (waitpid(guard, NULL, WNOHANG) == 0) {
-		int	 sig = sigwaitinfo(signals, NULL);
+		siginfo_t	 info;
+		int		 sig = sigwaitinfo(signals, &info);
 
-		if (sig != -1 && sig != SIGCHLD)
-			kill(guard, SIGTERM);
+		if (sig == -1 || sig == SIGCHLD ||
+		    !signal_counts(sig, info.si_code))
+			continue;
+		if (signal_is_passed_on(sig))
+			sigaddset(&r->passed_on, sig);
+		kill(guard, signal_is_passed_on(sig) ? sig : SIGTERM);
 	}
 }
 
@@ -229,15 +231,15 @@ run_guarded(struct run *r, struct guard_result *result)
 	pid_t		 guard, watcher;
 	int		 rc;
 
+	sigemptyset(&r->passed_on);
 	sigemptyset(&signals);
 	sigaddset(&signals, SIGCHLD);
-	sigaddset(&signals, SIGHUP);
-	sigaddset(&signals, SIGINT);
-	sigaddset(&signals, SIGTERM);
+	for (size_t i = 0; i < NELEM(caught); i++)
+		sigaddset(&signals, caught[i]);
 	signal(SIGCHLD, SIG_DFL);
 	sigprocmask(SIG_BLOCK, &signals, &r->mask);
 	if ((rc = start_children(r, result, &guard, &watcher)) == 0) {
-		wait_guard(&signals, guard);
+		wait_guard(r, &signals, guard);
 		kill(watcher, SIGKILL);
 		waitpid(watcher, NULL, 0);
 		/* If the guard was killed, its descendants are now ours. */
@@ -245,6 +247,9 @@ run_guarded(struct run *r, struct guard_result *result)
 			guard_kill_all();
 	}
 	sigprocmask(SIG_SETMASK, &r->mask, NULL);
+	/* A signal for the process group can end the command before we see it. */
+	if (signal_is_passed_on(told_to_stop))
+		sigaddset(&r->passed_on, told_to_stop);
 	return rc;
 }
 
@@ -257,6 +262,20 @@ say_status(int status)
 	else if (WEXITSTATUS(status) != 0)
 		fprintf(stderr, "Error running handler: exit status %d\n",
 		    WEXITSTATUS(status));
+}
+
+/* A shell reports the signal that has ended its last command as 128 + N. */
+static int
+exit_status(const struct run *r, int status)
+{
+	int	 sig = WIFSIGNALED(status) ? WTERMSIG(status) :
+		    WEXITSTATUS(status) - STATUS_SIGNAL;
+
+	if (r->child_exit_code && status != 0)
+		return 2;
+	if (sig > 0 && sigismember(&r->passed_on, sig) == 1)
+		return STATUS_SIGNAL + sig;
+	return 0;
 }
 
 /* Reports how the command has ended, and returns the exit status. */
@@ -272,7 +291,7 @@ report(const struct run *r, const struct guard_result *result)
 	if (result->cause == GUARD_EXITED || result->cause == GUARD_STOPPED) {
 		say(r, "Child terminated, releasing lock");
 		say_status(result->status);
-		return r->child_exit_code && result->status != 0 ? 2 : 0;
+		return exit_status(r, result->status);
 	}
 	say(r, "Lock lost, killing child");
 	say_status(result->status);

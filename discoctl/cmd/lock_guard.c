@@ -13,6 +13,7 @@
 #include "common/base/util.h"
 #include "discoctl/cmd/descendants.h"
 #include "discoctl/cmd/lock_guard.h"
+#include "discoctl/cmd/signals.h"
 
 #define KILL_AGAIN_MS	50	/* for processes that were created meanwhile */
 
@@ -30,29 +31,14 @@ struct guard {
 static bool
 reap(struct guard *g)
 {
-	pid_t	pid;
-	int	status;
-
-	while ((pid = waitpid(-1, &status, WNOHANG)) > 0)
-		if (pid == g->command) {
-			g->command = 0;
-			g->status = status;
-		}
-	return pid == 0;
-}
-
-static void
-signal_all(const struct guard *g, int sig)
-{
-	if (!descendants_signal(sig) && g->command != 0)
-		(void)kill(g->command, sig);
+	return descendants_reap(&g->command, &g->status);
 }
 
 static void
 kill_all(struct guard *g)
 {
 	while (reap(g)) {
-		signal_all(g, SIGKILL);
+		descendants_signal(g->command, SIGKILL);
 		(void)poll(NULL, 0, KILL_AGAIN_MS);
 	}
 }
@@ -86,16 +72,26 @@ await(const struct guard *g, int fd, uint64_t until_ms)
 	return poll(fds, NELEM(fds), -1) > 0 && fds[0].revents != 0;
 }
 
-/* Consumes the pending signals.  Returns true if SIGTERM was among them. */
+/*
+ * Consumes the pending signals, and passes on those from our parent.  Returns
+ * true if one of them stops the command, or keeps it from starting.
+ */
 static bool
 take_signals(const struct guard *g)
 {
 	struct signalfd_siginfo	info;
 	bool			stop = false;
 
-	while (read(g->signals, &info, sizeof(info)) == sizeof(info))
-		if (info.ssi_signo == SIGTERM)
+	while (read(g->signals, &info, sizeof(info)) == sizeof(info)) {
+		int	sig = (int)info.ssi_signo;
+		bool	pass = signal_is_passed_on(sig) &&
+			    (pid_t)info.ssi_pid == getppid();
+
+		if (sig == SIGTERM || (pass && !g->started))
 			stop = true;
+		else if (pass && g->command != 0)
+			(void)kill(g->command, sig);
+	}
 	return stop;
 }
 
@@ -162,7 +158,7 @@ end_command(struct guard *g)
 	/* After a suspension, little or nothing is left of the grace time. */
 	kill_ms = (now < stop_time(g) ? now : stop_time(g)) + GUARD_GRACE_MS;
 	if (now < kill_ms)
-		signal_all(g, SIGTERM);
+		descendants_signal(g->command, SIGTERM);
 	while (reap(g) && lock_now_ms() < kill_ms) {
 		(void)await(g, -1, kill_ms);
 		(void)take_signals(g);
@@ -184,7 +180,9 @@ guard_run(int fd, guard_exec_fn *exec, void *arg)
 	sigprocmask(SIG_SETMASK, &set, NULL);
 	sigemptyset(&set);
 	sigaddset(&set, SIGCHLD);
+	sigaddset(&set, SIGHUP);
 	sigaddset(&set, SIGTERM);
+	sigaddset(&set, SIGUSR1);
 	g.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
 	g.timer = timerfd_create(LOCK_CLOCK, TFD_CLOEXEC);
 	if (g.signals == -1 || g.timer == -1 || descendants_adopt() == -1)

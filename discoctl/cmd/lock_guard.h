@@ -41,7 +41,8 @@ typedef void guard_exec_fn(uint64_t fencing_token, void *arg);
  * Makes the calling process the guard.  It reads struct lock_confirmation from
  * the descriptor, and starts the command after the first one that is recent
  * enough.  Returns when the command has exited, or when the command and all its
- * descendants have been ended.  All signals remain blocked.
+ * descendants have been ended.  SIGHUP and SIGUSR1 from the parent are passed on
+ * to the command.  All signals remain blocked.
  */
 struct guard_result guard_run(int fd, guard_exec_fn *, void *arg);
 /* Kills all descendants of the calling process, and waits for them. */

@@ -28,6 +28,8 @@
 #include "common/model/watch.h"
 #include "common/base/buf.h"
 #include "discoctl/cmd/cmd.h"
+#include "discoctl/cmd/signals.h"
+#include "discoctl/cmd/subprocess.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/api_json.h"
 #include "discoctl/lib/https.h"
@@ -82,76 +84,30 @@ handler_argv(const struct watch *w)
 	return argv;
 }
 
-__attribute__((noreturn)) static void
-exec_handler(char **argv, int in, unsigned long long index)
-{
-	char	 number[24];
-
-	snprintf(number, sizeof(number), "%llu", index);
-	if (dup2(in, STDIN_FILENO) == -1 ||
-	    setenv("CONSUL_INDEX", number, 1) == -1)
-		_exit(127);
-	(void)signal(SIGPIPE, SIG_DFL);
-	(void)signal(SIGINT, SIG_DFL);
-	(void)signal(SIGTERM, SIG_DFL);
-	execvp(argv[0], argv);
-	fprintf(stderr, "Error executing handler: exec: \"%s\": %s\n", argv[0],
-	    strerror(errno));
-	_exit(127);
-}
-
-/* One that does not read to the end is as good as one that does. */
-static void
-write_all(int fd, const char *p, size_t n)
-{
-	ssize_t	 did;
-
-	while (n > 0) {
-		if ((did = write(fd, p, n)) == -1) {
-			if (errno == EINTR)
-				continue;
-			return;
-		}
-		p += did;
-		n -= (size_t)did;
-	}
-}
-
-/* 0, or -1 with the reason said. */
+/* Returns 0, or -1 after printing the reason. */
 static int
 run_command(const struct watcher *w, const char *text)
 {
-	char	**argv = handler_argv(&w->watch);
-	int	 fds[2], status = 0;
-	pid_t	 pid;
+	char	**argv = handler_argv(&w->watch), *input, number[24];
+	int	 status = -1;
 
-	fflush(NULL);
-	if (pipe(fds) == -1 || (pid = fork()) == -1) {
+	snprintf(number, sizeof(number), "%llu", w->index);
+	xasprintf(&input, "%s\n", text);
+	if (setenv("CONSUL_INDEX", number, 1) == 0)
+		status = subprocess_run(&(struct subprocess){ .argv = argv,
+		    .input = input, .what = "Error executing handler" });
+	if (status == -1)
 		fprintf(stderr, "Error executing handler: %s\n",
 		    strerror(errno));
-		free(argv);
-		return -1;
-	}
-	if (pid == 0) {
-		close(fds[1]);
-		exec_handler(argv, fds[0], w->index);
-	}
-	close(fds[0]);
-	free(argv);
-	write_all(fds[1], text, strlen(text));
-	write_all(fds[1], "\n", 1);
-	close(fds[1]);
-	while (waitpid(pid, &status, 0) == -1 && errno == EINTR)
-		continue;
-	if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
-		return 0;
-	if (WIFSIGNALED(status))
+	else if (WIFSIGNALED(status))
 		fprintf(stderr, "Error executing handler: signal: %s\n",
 		    strsignal(WTERMSIG(status)));
-	else
+	else if (status != 0)
 		fprintf(stderr, "Error executing handler: exit status %d\n",
 		    WEXITSTATUS(status));
-	return -1;
+	free(input);
+	free(argv);
+	return status == 0 ? 0 : -1;
 }
 
 /* What the other side says of it is of no use here. */
@@ -368,10 +324,8 @@ on_signal(int signo)
 static void
 catch_signals(void)
 {
-	struct sigaction	 sa = { .sa_handler = on_signal };
-
-	(void)sigaction(SIGINT, &sa, NULL);
-	(void)sigaction(SIGTERM, &sa, NULL);
+	signals_catch(SIGINT, on_signal);
+	signals_catch(SIGTERM, on_signal);
 	(void)signal(SIGPIPE, SIG_IGN);
 }
 

@@ -1,0 +1,27 @@
+/*
+ * Running a program to its end, such as the handler of a watch.
+ *
+ * Meanwhile, SIGHUP and SIGUSR1 are passed on to the program.  SIGTERM, SIGINT
+ * and SIGQUIT first end the program and its descendants, and then have their
+ * usual effect on this process.  Processes that earlier programs have left
+ * behind are not affected.
+ */
+#ifndef DISCOCTL_CMD_SUBPROCESS_H
+#define DISCOCTL_CMD_SUBPROCESS_H
+
+#include <stdbool.h>
+
+struct subprocess {
+	char *const	*argv;
+	/* Its standard input, or NULL for ours.  SIGPIPE must be ignored. */
+	const char	*input;
+	/* As with system(3), only the program reacts to SIGINT and SIGQUIT. */
+	bool		 owns_terminal;
+	/* The start of the message if the program cannot be executed. */
+	const char	*what;
+};
+
+/* Returns the status from waitpid(), or -1 with errno set. */
+int subprocess_run(const struct subprocess *);
+
+#endif
