@@ -2,6 +2,8 @@
  * The web page: a few files, part of the program, served below ui_content_path
  * when `ui` is on.  It asks the API like any other client.
  */
+#include <microhttpd.h>
+#include <stdlib.h>
 #include <string.h>
 #include <zlib.h>
 
@@ -73,6 +75,44 @@ unzip(struct wbuf *out, const char *begin, const char *end)
 	inflateEnd(&z);
 }
 
+/*
+ * A reverse proxy may have removed a prefix from the path, so a browser gets
+ * relative redirects.  Other clients get the absolute ones that Consul sends.
+ */
+static bool
+is_navigation(const struct request *r)
+{
+	return strstr(str_or(MHD_lookup_connection_value(r->conn,
+	    MHD_HEADER_KIND, "Accept"), ""), "text/html") != NULL;
+}
+
+/* Links to Consul's UI, such as "dc1/services/web", lead to the same view. */
+static void
+redirect_to_view(struct request *r, const char *name)
+{
+	struct wbuf	 w;
+	char		*page;
+
+	wb_init(&w, 0);
+	wb_str(&w, is_navigation(r) ? "./" : r->apid->http.ui_path);
+	for (const char *s = name; is_navigation(r) && *s != '\0'; s++)
+		if (*s == '/')
+			wb_str(&w, "../");
+	page = wb_detach_str(&w);
+	add_header(r, "Location", "%s#%s", page, str_or(strchr(name, '/'), "/"));
+	free(page);
+	reply_empty(r, 302);
+}
+
+/* The request's path is "/", or that of the UI without its last slash. */
+static void
+redirect_to_page(struct request *r, const char *ui)
+{
+	if (is_navigation(r))
+		ui += strrchr(r->path, '/') - r->path + 1;
+	reply_moved(r, ui);
+}
+
 static void
 serve(struct request *r, const char *name)
 {
@@ -82,11 +122,7 @@ serve(struct request *r, const char *name)
 		if (strcmp(files[i].name, name) == 0)
 			break;
 	if (i == NELEM(files)) {
-		/* Links to Consul's page, "dc1/services/web", go on working. */
-		name = strchr(name, '/');
-		add_header(r, "Location", "%s#%s", r->apid->http.ui_path,
-		    str_or(name, "/"));
-		reply_empty(r, 302);
+		redirect_to_view(r, name);
 		return;
 	}
 	add_header(r, "Content-Security-Policy", "%s", policy);
@@ -118,7 +154,7 @@ page_reply(struct request *r)
 		serve(r, r->path + n);
 	else if (n > 0 && (is_root || (strlen(r->path) == n - 1 &&
 	    strncmp(r->path, ui, n - 1) == 0)))
-		reply_moved(r, ui);
+		redirect_to_page(r, ui);
 	else if (is_root)
 		reply_text(r, 200, "Consul Agent");
 	else

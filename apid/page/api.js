@@ -88,11 +88,32 @@ export function path(...parts) {
 }
 
 /*
+ * Returns the path under which a reverse proxy offers the API, or "".  That is
+ * the nearest folder above the page where the agent responds.  The requests
+ * carry no token, because other applications may get them.
+ */
+async function findPrefix() {
+	const folders = location.pathname.split("/").slice(0, -2);
+
+	for (; folders.length > 1; folders.pop()) {
+		const candidate = folders.join("/");
+		const r = await fetch(location.origin + candidate + "/v1/agent/self",
+			{ cache: "no-store", redirect: "error" }).catch(() => null);
+
+		if (r !== null && r.status !== 404 && !r.headers.get("Content-Type")?.includes("html"))
+			return candidate;
+	}
+	return "";
+}
+
+const prefix = findPrefix();
+
+/*
  * Throws for a name that the agent would take for another one.  It removes the
  * slashes at the start of a key, and can resolve ".." and "//" in other paths.
  */
-function url(where, params) {
-	const u = new URL(where, location.origin);
+async function url(where, params) {
+	const u = new URL(location.origin + await prefix + where);
 
 	if (where.includes("%2F") && !/^\/v1\/(kv|disco\/kv\/\w+)%2F(?!%2F)/.test(where))
 		throw new ApiError(400, BAD_NAME);
@@ -137,7 +158,7 @@ async function answer(where, { params = {}, signal, accept = [] }) {
 	 * A token goes in a header, because URLs are logged.  The browser's cache would put
 	 * secrets on its disk.  A redirect would lead to another name.
 	 */
-	const r = await fetch(url(where, params), { signal, cache: "no-store", redirect: where.includes("%2F") ? "manual" : "follow",
+	const r = await fetch(await url(where, params), { signal, cache: "no-store", redirect: where.includes("%2F") ? "manual" : "follow",
 		headers: token === null ? {} : { "X-Consul-Token": token } });
 	const missing = r.status === 404 || r.type === "opaqueredirect";
 
@@ -162,7 +183,7 @@ export async function get(where, options = {}) {
  * @returns {Promise<Response>}
  */
 export async function request(method, where, { params = {}, body } = {}) {
-	const r = await fetch(url(where, params), { method, body, cache: "no-store", redirect: "error",
+	const r = await fetch(await url(where, params), { method, body, cache: "no-store", redirect: "error",
 		headers: { "X-Consul-Token": token ?? "anonymous", "X-Disco-Explain": "1" } });
 
 	if (!r.ok)

@@ -6,7 +6,8 @@ import { get, hasToken, here, known, meet, path, useToken, watchRefusals } from 
 import { el } from "./dom.js";
 import { notice } from "./widgets.js";
 
-const STORAGE_KEY = "disco-token";
+/* One proxy can offer several clusters, which must not get each other's token. */
+const STORAGE_KEY = "disco-token:" + new URL(".", location.href).pathname;
 
 const keep = document.getElementById("keep");
 const button = document.getElementById("token");

@@ -63,9 +63,24 @@ def own():
         told.told(got == 200, "writes", got)
 
 
+def below_a_path():
+    base = "http://disco.example.org:83/a/disco"
+    for link in ("/", "/ui", "/ui/dc1/nodes", "/ui/#/nodes"):
+        b.go("/", "http://stranger.example:90")
+        b.go(link, base)
+        told.within("a proxy's sub-path leads to the UI: " + link,
+                    lambda: b.js("return location.pathname") == "/a/disco/ui/" and "node1" in b.text())
+    got = b.js("""return import("/a/disco/ui/api.js").then(api =>
+                  api.request("PUT", api.path("kv", "below"), { body: "1" })).then(r => r.url)""")
+    told.told(got == base + "/v1/kv/below", "it writes below that path", got)
+    b.go("/only/ui/#/nodes", "http://disco.example.org:84")
+    told.within("the API can still be at the root", lambda: "node1" in b.text())
+
+
 try:
     strangers()
     rebound()
     own()
+    below_a_path()
 finally:
     b.quit()
