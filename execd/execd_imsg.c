@@ -117,7 +117,8 @@ on_run(struct execd *x, enum proc peer, struct ipc *ipc, const struct imsg *m)
 		order_free(o);
 		send_failure(ipc, m->id, RUN_FAILED,
 		    "too many commands are waiting");
-	}
+	} else if (peer != PROC_GOSSIPD)
+		run_set_variables(o->run, &x->conf.variables);
 	schema_clear(&msg_run_schema, &run);
 }
 

@@ -59,6 +59,7 @@ struct run {
 	char			*owner;
 	enum run_state		 state;
 	struct strs		 args;
+	const struct strs	*variables;	/* borrowed; may be NULL */
 	uint64_t		 timeout_ms;
 	bool			 timed_out, crowded, has_slot;
 	pid_t			 pid;
@@ -364,6 +365,7 @@ run_begin(struct run *r)
 	}
 	memset(&s, 0, sizeof(s));
 	s.args = &r->args;
+	s.variables = r->variables;
 	s.cpu_s = (unsigned)(r->timeout_ms / 1000) + 5;
 	s.own_user = rs->own_user;
 	s.in = -1;
@@ -443,6 +445,12 @@ void
 run_set_input(struct run *r, const void *data, size_t len)
 {
 	bytes_set(&r->data, data, len);
+}
+
+void
+run_set_variables(struct run *r, const struct strs *variables)
+{
+	r->variables = variables;
 }
 
 void

@@ -38,6 +38,8 @@ struct run *run_start(struct runs *, const struct msg_run *, run_fn *,
     void *arg);
 /* Gives a command that was just queued a copy of the data as input (input.h). */
 void run_set_input(struct run *, const void *, size_t);
+/* Adds NAME=VALUE strings to its environment.  The list must outlive the run. */
+void run_set_variables(struct run *, const struct strs *);
 /* Called for reaped processes that are not commands. */
 typedef void reaped_fn(pid_t, int status, void *arg);
 void runs_on_reaped(struct runs *, reaped_fn *, void *arg);

@@ -28,9 +28,37 @@
 #define FILES_MAX	256
 #define PROCESSES_MAX	2048	/* of all commands together */
 
-static const char *const environment[] = {
-	"PATH=" PATH, "HOME=/", "SHELL=/bin/sh", "LANG=C.UTF-8", NULL
+static const char *const default_variables[] = {
+	"PATH=" PATH, "HOME=/", "SHELL=/bin/sh", "LANG=C.UTF-8"
 };
+
+/* Returns the value of the variable that the text "NAME=..." names, or NULL. */
+static const char *
+find_variable(const struct strs *variables, const char *text)
+{
+	size_t	n = strcspn(text, "=") + 1;
+
+	for (size_t i = 0; variables != NULL && i < variables->n; i++)
+		if (strncmp(variables->item[i], text, n) == 0)
+			return variables->item[i] + n;
+	return NULL;
+}
+
+/* Returns an array that the caller frees.  Its strings are borrowed. */
+static char **
+make_environment(const struct strs *variables)
+{
+	size_t	  given = variables != NULL ? variables->n : 0, n;
+	char	**env = xcalloc(given + NELEM(default_variables) + 1,
+		    sizeof(*env));
+
+	for (n = 0; n < given; n++)
+		env[n] = variables->item[n];
+	for (size_t i = 0; i < NELEM(default_variables); i++)
+		if (find_variable(variables, default_variables[i]) == NULL)
+			env[n++] = (char *)(uintptr_t)default_variables[i];
+	return env;
+}
 
 static const char *
 reason(int error, char *buf, size_t len)
@@ -42,9 +70,10 @@ reason(int error, char *buf, size_t len)
 
 /* The file to run; NULL and err when a bare name is in no directory. */
 static char *
-find_command(const char *name, char *err, size_t errlen)
+find_command(const struct spawn *s, char *err, size_t errlen)
 {
-	char		 dirs[] = PATH, *dir, *rest = dirs, *path;
+	const char	*name = s->args->item[0];
+	char		*dirs, *dir, *rest, *path = NULL;
 	struct stat	 st;
 
 	if (strchr(name, '/') != NULL)
@@ -52,16 +81,18 @@ find_command(const char *name, char *err, size_t errlen)
 	if (program_is_static() &&
 	    (strcmp(name, "discoctl") == 0 || strcmp(name, "discocloud") == 0))
 		return program_path(NULL, name);
-	while ((dir = strsep(&rest, ":")) != NULL) {
+	dirs = rest = xstrdup(str_or(find_variable(s->variables, "PATH="), PATH));
+	while (path == NULL && (dir = strsep(&rest, ":")) != NULL) {
 		xasprintf(&path, "%s/%s", dir, name);
-		if (access(path, X_OK) == 0 && stat(path, &st) == 0 &&
-		    S_ISREG(st.st_mode))
-			return path;
-		free(path);
+		if (access(path, X_OK) == -1 || stat(path, &st) == -1 ||
+		    !S_ISREG(st.st_mode))
+			str_set(&path, NULL);
 	}
-	(void)snprintf(err, errlen,
-	    "exec: \"%s\": executable file not found in $PATH", name);
-	return NULL;
+	free(dirs);
+	if (path == NULL)
+		(void)snprintf(err, errlen,
+		    "exec: \"%s\": executable file not found in $PATH", name);
+	return path;
 }
 
 /* It is beside execd in a build tree; installed, execd is in libexec/disco. */
@@ -172,8 +203,8 @@ set_oom_score(const char *score)
 
 /* The new process.  Errors are written to `report` as an errno. */
 static void __attribute__((noreturn))
-run_child(const struct spawn *s, const char *path, char **argv, int out,
-    int report)
+run_child(const struct spawn *s, const char *path, char **argv, char **env,
+    int out, int report)
 {
 	int	 error;
 
@@ -181,7 +212,7 @@ run_child(const struct spawn *s, const char *path, char **argv, int out,
 	    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
 	    set_descriptors(s->in, out) == 0 && set_signals() == 0 &&
 	    chdir("/") == 0 && set_limits(s) == 0)
-		(void)execve(path, argv, (char **)(uintptr_t)environment);
+		(void)execve(path, argv, env);
 	error = errno;
 	(void)!write(report, &error, sizeof(error));
 	_exit(127);
@@ -204,7 +235,7 @@ static pid_t
 fork_exec(const struct spawn *s, const char *path, int out[2],
     int report[2], int *error)
 {
-	char	**argv;
+	char	**argv, **env = make_environment(s->variables);
 	size_t	 i;
 	pid_t	 pid;
 
@@ -213,10 +244,11 @@ fork_exec(const struct spawn *s, const char *path, int out[2],
 		argv[i] = s->args->item[i];
 	set_oom_score("1000");
 	if ((pid = fork()) == 0)
-		run_child(s, path, argv, out[1], report[1]);
+		run_child(s, path, argv, env, out[1], report[1]);
 	*error = pid == -1 ? errno : 0;
 	set_oom_score(oom_own);
 	free(argv);
+	free(env);
 	return pid;
 }
 
@@ -227,7 +259,7 @@ spawn(const struct spawn *s, int *fd, char *err, size_t errlen)
 	char	 text[128], *path;
 	pid_t	 pid = -1;
 
-	if ((path = find_command(s->args->item[0], err, errlen)) == NULL)
+	if ((path = find_command(s, err, errlen)) == NULL)
 		return -1;
 	if (pipe2(out, O_CLOEXEC) == -1) {
 		error = errno;

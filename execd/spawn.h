@@ -12,6 +12,7 @@
 
 struct spawn {
 	const struct strs	*args;
+	const struct strs	*variables;	/* more NAME=VALUE, or NULL */
 	unsigned		 cpu_s;		/* limit of CPU time; 0: none */
 	int			 in;		/* standard input; -1: nothing */
 	bool			 own_user;	/* limit processes, too */

@@ -345,6 +345,7 @@ SCHEMA_DECLARE(exec_command, EXEC_COMMAND)
 	F(T, LIST, exec_command, commands, "commands", 0, NULL)		\
 	F(T, UINT, , max_runs, "max_runs", 0, NULL)			\
 	F(T, BOOL, , any, "any", 0, NULL)	/* enable_script_checks */ \
+	F(T, STRS, , variables, "variables", 0, NULL) /* NAME=VALUE */	\
 	F(T, STRS, , watches, "watches", 0, NULL) /* JSON of each */	\
 	F(T, STR, , watch_api, "watch_api", 0, NULL) /* address to ask */
 SCHEMA_DECLARE(conf_exec, CONF_EXEC_)

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 #include <bsd/string.h>
 #include <ctype.h>
+#include <fnmatch.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -572,6 +573,32 @@ scripts_in_files(const struct values *v)
 	return v_bool(v, KEY_SCRIPTS) || v_bool(v, KEY_SCRIPTS_LOCAL);
 }
 
+/* Selects the variables of our environment that script checks receive. */
+static void
+build_script_variables(const struct build *b)
+{
+	const struct strs *patterns = &b->v->v[KEY_SCRIPT_ENV].list;
+
+	for (size_t i = 0; i < patterns->n; i++) {
+		char *const *var = b->env->variables;
+		bool found = false;
+
+		for (; var != NULL && *var != NULL; var++) {
+			char *name = xstrndup(*var, strcspn(*var, "="));
+
+			if (fnmatch(patterns->item[i], name, 0) == 0) {
+				found = true;
+				strs_add(&b->c->exec.variables, *var);
+			}
+			free(name);
+		}
+		if (!found)
+			warning(&b->c->warnings, v_where(b->v, KEY_SCRIPT_ENV),
+			    "script_check_environment: entry %zu matches the "
+			    "name of no environment variable", i + 1);
+	}
+}
+
 /* What the first leader begins with; afterwards the API's. */
 static void
 build_autopilot(const struct build *b)
@@ -803,6 +830,7 @@ build_checks(const struct build *b, struct defs *d)
 	for (i = 0; i < c->checks.n; i++)
 		add_command(c, &c->checks.item[i]);
 	c->exec.any = any;
+	build_script_variables(b);
 	strs_copy(&c->exec.watches, &v->v[KEY_WATCHES].list);
 	c->need_exec = any || c->exec.commands.n > 0 ||
 	    c->exec.watches.n > 0;
