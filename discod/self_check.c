@@ -74,6 +74,15 @@ check_exposure(const struct config *cfg)
 }
 
 static void
+check_template(const struct config *cfg)
+{
+	condition_clear(CONDITION_TEMPLATE_MISTAKE, NULL);
+	for (size_t i = 0; i < cfg->mistakes.n; i++)
+		condition_set(CONDITION_TEMPLATE_MISTAKE,
+		    cfg->mistakes.item[i].key, "%s.", cfg->mistakes.item[i].val);
+}
+
+static void
 check_secrets(const struct config *cfg)
 {
 	struct strs	files = { 0 };
@@ -168,6 +177,7 @@ self_check_configuration(struct parent *p)
 		condition_set(CONDITION_RESTART_NEEDED,
 		    p->cfg.need_restart.item[i], "The last reload found a new "
 		    "value, which only a restart applies.");
+	check_template(&p->cfg);
 	check_exposure(&p->cfg);
 	check_address(p);
 	note_files_read(p);

@@ -177,7 +177,8 @@ token_header(const struct target *t, char **header)
 	if (!str_empty(filed))
 		token = filed;
 	if (!str_empty(token))
-		xasprintf(header, "X-Consul-Token: %s", token);
+		xasprintf(header, "X-Consul-Token: %.*s",
+		    (int)strcspn(token, "\r\n"), token);
 	free(filed);
 	return 0;
 }

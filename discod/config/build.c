@@ -235,7 +235,6 @@ build_log_dir(const struct build *b)
 		warning(&c->warnings, v_where(b->v, KEY_LOG_FILE), "log_file: "
 		    "the file name is ignored; each daemon has its own log "
 		    "file in %s", c->log_dir);
-	}
 }
 
 /* Without these keys, rotation is left to logrotate(8). */

@@ -31,6 +31,7 @@
 #include "discod/config/config_int.h"
 #include "discod/config/environment.h"
 #include "discod/config/image_mode.h"
+#include "discod/config/template.h"
 
 #define NODE_ID_FILE	"node-id"
 #define TEMP_NAME_MAX	128
@@ -301,12 +302,16 @@ apply_sources(const struct flags *f, struct sources *s, struct values *v,
 {
 	for (size_t i = 0; i < s->n; i++) {
 		const struct source *src = &s->item[i];
+		struct strmap empty = { 0 };
 		size_t before = p->line.n;
 
 		if (f->environment)
-			environment_expand(src->tree, getenv, src->file, p);
+			environment_expand(src->tree, getenv, src->file, &empty,
+			    p);
 		if (p->line.n == before)
 			values_tree(v, d, src->tree, src->file, warnings, p);
+		template_note_empty(v, &empty);
+		strmap_clear(&empty);
 	}
 	sources_clear(s);
 }
@@ -354,11 +359,13 @@ show(const struct config *c)
 static void
 intro_token(struct config *c, struct problems *p)
 {
-	const char *token = getenv(INTRO_TOKEN);
+	const char *text = str_or(getenv(INTRO_TOKEN), "");
+	char *token = xstrndup(text, strcspn(text, "\r\n"));
 
-	if (!str_empty(token))
+	if (*token != '\0')
 		values_text(c->values, KEY_AUTO_CONFIG_TOKEN, token,
 		    INTRO_TOKEN, p);
+	free(token);
 }
 
 /* The defaults that the version key changes. */
@@ -480,6 +487,7 @@ load_rest(const struct flags *f, struct config_env *env, struct config *c,
 	if (p->line.n > 0)
 		return;
 	admins(c);
+	template_check(c, f->environment);
 	if (running != NULL)
 		c->agent.node_id = xstrdup(running->agent.node_id);
 	else
@@ -745,6 +753,7 @@ config_clear(struct config *c)
 	strs_clear(&c->need_restart);
 	strs_clear(&c->unread);
 	strs_clear(&c->with_secrets);
+	strmap_clear(&c->mistakes);
 	for (i = 0; i < (size_t)c->argc; i++)
 		free(c->argv[i]);
 	free(c->argv);

@@ -90,6 +90,7 @@ struct config {
 	struct strs		 need_restart;	/* keys that a reload skipped */
 	struct strs		 unread;	/* see sources_unread() */
 	struct strs		 with_secrets;	/* see sources_with_secrets() */
+	struct strmap		 mistakes;	/* by key; see template.h */
 
 	struct values		*values;	/* as read; config_int.h */
 	int			 argc;		/* kept for reload */

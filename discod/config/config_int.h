@@ -13,6 +13,7 @@
  *	aliases.c	names that Consul had for keys, and has since
  *	secrets.c	secrets in files and systemd credentials
  *	secret_files.c	whether other users can read secrets
+ *	template.c	placeholders and empty variables
  *	services.c	services and checks
  *	addr.c	addresses, listeners
  *	tls.c	certificates: files -> texts
@@ -61,6 +62,7 @@ struct value {
 	char		*where;		/* "a.json:3:7", "-node"; or NULL */
 	char		*str;		/* T_STR */
 	char		*file;		/* KF_SECRET: holds str; or NULL */
+	char		*empty_variable; /* its name, if str is from one */
 	int64_t		 num;		/* T_INT, T_UINT, T_PORT, T_DUR: ns */
 	double		 real;		/* T_FLOAT */
 	bool		 truth;		/* T_BOOL */
@@ -242,6 +244,13 @@ void sources_clear(struct sources *);
 void sources_insert(struct sources *, size_t at, const char *text, enum syntax,
     const char *where, struct problems *);
 void sources_drop(struct sources *, size_t at);
+
+/* ---- secret_files.c ---- */
+
+/* Returns the dotted path of a child of the node at path.  The caller frees it. */
+char *path_of_member(const char *path, const struct json *member);
+/* Returns true if such a path names a token or key. */
+bool path_is_secret(const char *);
 
 /* ---- service_mode.c ---- */
 

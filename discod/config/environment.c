@@ -17,7 +17,9 @@
 struct expansion {
 	environment_fn	*lookup;
 	const char	*file;
+	struct strmap	*empty;
 	struct problems	*problems;
+	char		*name;		/* of the last variable */
 	size_t		 added;		/* bytes of values so far */
 };
 
@@ -50,7 +52,6 @@ put_variable(struct expansion *x, const struct json *at, const char *s,
 {
 	size_t		 n = strspn(s + 2, NAME_CHARS);
 	const char	*value;
-	char		*name;
 
 	if (n == 0 || s[2 + n] != '}' || isdigit((unsigned char)s[2])) {
 		problem(x->problems, x->file, "line %u: \"${\" must be followed "
@@ -58,17 +59,26 @@ put_variable(struct expansion *x, const struct json *at, const char *s,
 		    "text itself", at->line);
 		return NULL;
 	}
-	name = xstrndup(s + 2, n);
-	value = value_of(x, at, name);
-	free(name);
-	if (value == NULL)
+	free(x->name);
+	x->name = xstrndup(s + 2, n);
+	if ((value = value_of(x, at, x->name)) == NULL)
 		return NULL;
 	wb_str(out, value);
 	return s + 2 + n + 1;
 }
 
 static void
-expand_string(struct expansion *x, struct json *j)
+note_empty(struct expansion *x, const struct json *j)
+{
+	char	*where;
+
+	xasprintf(&where, "%s:%u:%u", x->file, j->line, j->col);
+	strmap_put(x->empty, where, x->name);
+	free(where);
+}
+
+static void
+expand_string(struct expansion *x, struct json *j, const char *path)
 {
 	const char	*s = j->str;
 	struct wbuf	 out;
@@ -87,6 +97,11 @@ expand_string(struct expansion *x, struct json *j)
 		else
 			wb_u8(&out, (uint8_t)*s++);
 	}
+	while (out.len > 0 && strchr("\r\n", out.p[out.len - 1]) != NULL &&
+	    path_is_secret(path))
+		out.len--;
+	if (s != NULL && out.len == 0)
+		note_empty(x, j);
 	text = wb_detach_str(&out);
 	json_set_str(j, text);
 	j->untyped = true;
@@ -95,19 +110,24 @@ expand_string(struct expansion *x, struct json *j)
 }
 
 static void
-expand_tree(struct expansion *x, struct json *j)
+expand_tree(struct expansion *x, struct json *j, const char *path)
 {
 	if (j->type == JSON_STRING)
-		expand_string(x, j);
-	for (struct json *c = j->child; c != NULL; c = c->next)
-		expand_tree(x, c);
+		expand_string(x, j, path);
+	for (struct json *c = j->child; c != NULL; c = c->next) {
+		char	*inner = path_of_member(path, c);
+
+		expand_tree(x, c, inner);
+		free(inner);
+	}
 }
 
 void
 environment_expand(struct json *tree, environment_fn *lookup, const char *file,
-    struct problems *p)
+    struct strmap *empty, struct problems *p)
 {
-	struct expansion	x = { lookup, file, p, 0 };
+	struct expansion	x = { lookup, file, empty, p, NULL, 0 };
 
-	expand_tree(&x, tree);
+	expand_tree(&x, tree, "");
+	free(x.name);
 }

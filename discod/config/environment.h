@@ -12,9 +12,11 @@ typedef char *environment_fn(const char *name);
 /*
  * Replaces each ${NAME} in the strings of a parsed file with the variable's
  * value, and each $${ with ${.  A value is never parsed or searched again, so
- * it cannot add a key.  Errors go to the problems, under the file's name.
+ * it cannot add a key.  A token or key loses its trailing line breaks.  For a
+ * string that has become empty, the map gets its "FILE:LINE:COLUMN" and the name
+ * of the variable.  Errors go to the problems, under the file's name.
  */
 void environment_expand(struct json *tree, environment_fn *, const char *file,
-    struct problems *);
+    struct strmap *empty, struct problems *);
 
 #endif

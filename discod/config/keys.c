@@ -297,6 +297,7 @@ set_value(struct values *vs, enum key key, const struct json *n,
 	case T_STR:
 		str_set(&v->str, n->str);
 		str_set(&v->file, NULL);
+		str_set(&v->empty_variable, NULL);
 		break;
 	case T_DUR:
 		(void)duration_ok(k->path, n->str, where, &v->num, p);
@@ -393,6 +394,7 @@ value_clear(struct value *v)
 	free(v->where);
 	free(v->str);
 	free(v->file);
+	free(v->empty_variable);
 	strs_clear(&v->list);
 	strmap_clear(&v->map);
 	memset(v, 0, sizeof(*v));
@@ -415,6 +417,7 @@ value_copy(struct value *to, const struct value *from)
 	to->where = xstrdup(from->where);
 	to->str = xstrdup(from->str);
 	to->file = xstrdup(from->file);
+	to->empty_variable = xstrdup(from->empty_variable);
 	strs_copy(&to->list, &from->list);
 	strmap_copy(&to->map, &from->map);
 }

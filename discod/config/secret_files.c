@@ -26,14 +26,25 @@ is_secret_key(const char *path)
 }
 
 /* Services, checks and watches have a member named "token". */
-static bool
-is_secret(const char *path)
+bool
+path_is_secret(const char *path)
 {
 	const char *last = strrchr(path, '.');
 
 	if (last != NULL && strcasecmp(last, ".token") == 0)
 		return strcasestr(path, "meta.") == NULL;
 	return is_secret_key(path);
+}
+
+char *
+path_of_member(const char *path, const struct json *member)
+{
+	char	*inner;
+
+	xasprintf(&inner, "%s%s%s", path,
+	    *path != '\0' && member->key != NULL ? "." : "",
+	    str_or(member->key, ""));
+	return inner;
 }
 
 /* The parsers limit the depth.  "${NAME}" only refers to a secret. */
@@ -45,12 +56,10 @@ has_secret(const struct json *j, const char *path)
 
 	if (j->type == JSON_STRING)
 		return !str_empty(j->str) && strncmp(j->str, "${", 2) != 0 &&
-		    is_secret(path);
+		    path_is_secret(path);
 	for (const struct json *c = j->child; c != NULL && !found;
 	    c = c->next) {
-		xasprintf(&inner, "%s%s%s", path,
-		    *path != '\0' && c->key != NULL ? "." : "",
-		    str_or(c->key, ""));
+		inner = path_of_member(path, c);
 		found = has_secret(c, inner);
 		free(inner);
 	}

@@ -32,6 +32,7 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
 	struct problems	 p = { 0 };
+	struct strmap	 empty = { 0 };
 	struct json	*tree;
 	char		 err[256];
 	size_t		 before;
@@ -41,11 +42,12 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 		return 0;
 	value = xstrndup((const char *)data, len);
 	before = count_values(tree);
-	environment_expand(tree, lookup, "file", &p);
+	environment_expand(tree, lookup, "file", &empty, &p);
 	json_retype(tree, JSON_NUMBER);
 	if (count_values(tree) != before)
 		abort();
 	json_free(tree);
+	strmap_clear(&empty);
 	strs_clear(&p.line);
 	free(value);
 	return 0;
