@@ -230,7 +230,7 @@ send_setup(struct kid *k)
 		m.restore = p->cfg.restore;
 	m.restore_found = p->cfg.restore_found;
 	if (p->as_root) {
-		m.user = (char *)(uintptr_t)proc_user(k->proc);
+		m.user = (char *)(uintptr_t)dirs_user(p, k->proc);
 		if (k->proc != PROC_EXECD)
 			m.chroot = dir != NULL ? dir : p->empty_dir;
 		if (dir != NULL)

@@ -56,16 +56,58 @@ make_again(const struct parent *p, const char *path, mode_t mode,
 	log_warnx("recreated the missing directory %s", path);
 }
 
+const char *
+dirs_user(const struct parent *p, enum proc proc)
+{
+	return str_or(p->owners[proc], proc_user(proc));
+}
+
+void
+dirs_log_owners(const struct parent *p)
+{
+	for (enum proc i = 0; i < PROC_MAX; i++)
+		if (p->owners[i] != NULL)
+			log_warnx("data_dir: the file system does not let %s "
+			    "own %s/%s, so %s runs as its owner, %s",
+			    proc_user(i), p->cfg.data_dir, dirs_name(i),
+			    proc_name(i), p->owners[i]);
+}
+
 char *
 dirs_of(const struct parent *p, enum proc proc)
 {
 	char	*path = data_of(p, proc);
 
 	if (path != NULL)
-		make_again(p, path, 0700, proc_user(proc));
+		make_again(p, path, 0700, dirs_user(p, proc));
 	else
 		make_again(p, p->empty_dir, 0555, NULL);
 	return path;
+}
+
+/* File systems without changeable owners fail in these ways, or not at all. */
+static bool
+is_refusal(int error)
+{
+	return error == EPERM || error == EACCES || error == EINVAL ||
+	    error == EOPNOTSUPP || error == ENOSYS;
+}
+
+/* Gives the directory to the child's account, or the child to its owner. */
+static void
+match_owner(struct parent *p, enum proc proc, const struct passwd *pw, int fd,
+    const char *path)
+{
+	struct stat	st;
+
+	if ((fchown(fd, pw->pw_uid, pw->pw_gid) == -1 && !is_refusal(errno)) ||
+	    fstat(fd, &st) == -1)
+		start_fail(p, "data_dir: cannot change the owner of %s to %s: %s",
+		    path, pw->pw_name, strerror(errno));
+	if (st.st_uid == pw->pw_uid)
+		dirs_give(fd, pw->pw_uid, pw->pw_gid);
+	else
+		p->owners[proc] = account_of_owner(&st);
 }
 
 static void
@@ -81,13 +123,8 @@ make_data(struct parent *p, enum proc proc, const char *path)
 		start_fail(p, "data_dir: cannot create or open %s: %s", path,
 		    strerror(errno));
 	if (p->as_root && (pw = account_find(proc_user(proc))) != NULL &&
-	    st.st_uid != pw->pw_uid) {
-		if (fchown(fd, pw->pw_uid, pw->pw_gid) == -1)
-			start_fail(p,
-			    "data_dir: cannot change the owner of %s to %s: %s",
-			    path, pw->pw_name, strerror(errno));
-		dirs_give(fd, pw->pw_uid, pw->pw_gid);
-	}
+	    st.st_uid != pw->pw_uid)
+		match_owner(p, proc, pw, fd, path);
 	close(fd);
 	if (!p->as_root && access(path, R_OK | W_OK | X_OK) == -1)
 		start_fail(p, "data_dir: cannot use %s: %s; run discod as its "

@@ -21,6 +21,14 @@ void dirs_make_log(struct parent *);
  */
 char *dirs_of(const struct parent *, enum proc);
 
+/*
+ * Returns the user for a child.  That is its own account, unless the file system
+ * keeps another owner for its directory, as NFS and shared folders can.
+ */
+const char *dirs_user(const struct parent *, enum proc);
+/* Logs the children that do not run under their own accounts. */
+void dirs_log_owners(const struct parent *);
+
 /* Removes the pid file, and the run directory if it is temporary. */
 void dirs_remove(struct parent *);
 

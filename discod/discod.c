@@ -184,6 +184,7 @@ log_start(struct parent *p)
 		log_warnx("not running as root: all daemons run as uid %lu, "
 		    "without separate users and without chroot", (unsigned
 		    long)geteuid());
+	dirs_log_owners(p);
 	for (i = 0; i < p->nbound; i++)
 		if (p->bound[i].worker == 0 && !p->bound[i].waiting)
 			log_info("listening on %s %s (%s)",
@@ -217,6 +218,8 @@ clear(struct parent *p)
 	ev_free(p->ev);
 	config_clear(&p->cfg);
 	control_finish(p);
+	for (i = 0; i < NELEM(p->owners); i++)
+		free(p->owners[i]);
 	free(p->failure);
 	free(p->bin_dir);
 	free(p->empty_dir);

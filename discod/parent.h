@@ -149,6 +149,7 @@ struct parent {
 	char			*files_error;	/* with that stamp, or NULL */
 	int64_t			 cert_ends_s;	/* the earliest expiry */
 	struct address_move	 advertised;	/* where the host had it */
+	char			*owners[PROC_MAX]; /* see dirs_user() */
 	struct stat		 catalog_dir;	/* that catalogd was given */
 
 	/* host_files.c */

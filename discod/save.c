@@ -13,9 +13,10 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
-#include "common/base/program.h"
 #include "common/base/output_stream.h"
+#include "common/base/program.h"
 #include "common/base/util.h"
+#include "common/privsep/account.h"
 #include "discod/config/data_dir.h"
 #include "discod/programs.h"
 #include "discod/save.h"
@@ -37,17 +38,28 @@ not_in_use(struct parent *p)
 	p->data_fd = fd;	/* none starts meanwhile */
 }
 
+/* Returns the user with which catalogd ran there.  The caller frees it. */
+static char *
+reader_of(const char *dir)
+{
+	struct stat	st;
+
+	if (stat(dir, &st) == 0)
+		return account_of_owner(&st);
+	return xstrdup(proc_user(PROC_CATALOGD));
+}
+
 /* Has catalogd write to out.  True: it did, else it has said why not. */
 static bool
 run_catalogd(struct parent *p, int out)
 {
-	const char	*user = p->as_root ? proc_user(PROC_CATALOGD) : NULL;
-	char		*path, *dir;
+	char		*path, *dir, *user;
 	int		 status = -1;
 	pid_t		 pid;
 
 	path = program_path(p->bin_dir, proc_name(PROC_CATALOGD));
 	xasprintf(&dir, "%s/%s", p->cfg.data_dir, dirs_name(PROC_CATALOGD));
+	user = p->as_root ? reader_of(dir) : NULL;
 	if ((pid = fork()) == 0) {
 		if (out == OUT_FD ? fcntl(out, F_SETFD, 0) == -1 :
 		    dup2(out, OUT_FD) == -1)
@@ -64,6 +76,7 @@ run_catalogd(struct parent *p, int out)
 		    "discod: save: %s could not be run, or was killed\n", path);
 	free(path);
 	free(dir);
+	free(user);
 	return status == 0;
 }
 

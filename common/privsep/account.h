@@ -4,6 +4,8 @@
 #ifndef COMMON_PRIVSEP_ACCOUNT_H
 #define COMMON_PRIVSEP_ACCOUNT_H
 
+#include <sys/stat.h>
+
 #include <pwd.h>
 
 /*
@@ -13,5 +15,8 @@
  * something else.  The result is valid until the next lookup of a user.
  */
 const struct passwd *account_find(const char *name);
+
+/* Returns a name that account_find() maps to a file's owner; free it. */
+char *account_of_owner(const struct stat *);
 
 #endif

@@ -203,6 +203,9 @@ take(const struct provision *p, int data, int mine, const char *name,
 	c.shown = shown;
 	if (p->as_root)
 		c.pw = account_find(proc_user(PROC_CATALOGD));
+	/* If catalogd's directory could not change its owner, no file can. */
+	if (c.pw != NULL && fstat(mine, &st) == 0 && st.st_uid != c.pw->pw_uid)
+		c.pw = NULL;
 	if ((to = work_dir(&c, data, WORK_DIR)) != -1) {
 		if (copy_tree(&c, from, to, sub) == 0 &&
 		    (renameat(data, WORK_DIR, mine, name) == -1 ||
