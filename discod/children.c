@@ -33,6 +33,7 @@
 #include "discod/listen.h"
 #include "discod/log_monitor.h"
 #include "discod/logfile.h"
+#include "discod/pod_group.h"
 #include "discod/start.h"
 
 #define CHILD_FD	3
@@ -233,6 +234,8 @@ send_setup(struct kid *k)
 		m.user = (char *)(uintptr_t)dirs_user(p, k->proc);
 		if (k->proc != PROC_EXECD)
 			m.chroot = dir != NULL ? dir : p->empty_dir;
+		else
+			m.saved_gid = pod_group();
 		if (dir != NULL)
 			m.dir = (char *)(uintptr_t)"/";
 	}

@@ -83,7 +83,7 @@ start_query(struct order *o, struct msg_run *m, const struct strs *query)
 	wb_init(&input, 0);
 	for (i = 1; i < query->n; i++)
 		wb_bytes(&input, query->item[i], strlen(query->item[i]) + 1);
-	run_set_input(r, input.p, input.len);
+	run_set_query(r, input.p, input.len);
 	wb_free(&input);
 	return r;
 }

@@ -368,6 +368,7 @@ run_begin(struct run *r)
 	s.variables = r->variables;
 	s.cpu_s = (unsigned)(r->timeout_ms / 1000) + 5;
 	s.own_user = rs->own_user;
+	s.saved_group = r->data.n > 0;
 	s.in = -1;
 	if (r->data.n > 0 && (r->input = input_new(rs->ev, r->data.p, r->data.n,
 	    &s.in)) == NULL)
@@ -442,7 +443,7 @@ run_start(struct runs *rs, const struct msg_run *m, run_fn *fn, void *arg)
 }
 
 void
-run_set_input(struct run *r, const void *data, size_t len)
+run_set_query(struct run *r, const void *data, size_t len)
 {
 	bytes_set(&r->data, data, len);
 }

@@ -36,8 +36,11 @@ void runs_set_max(struct runs *, size_t);
 void runs_report(const struct runs *, struct loop_report *);
 struct run *run_start(struct runs *, const struct msg_run *, run_fn *,
     void *arg);
-/* Gives a command that was just queued a copy of the data as input (input.h). */
-void run_set_input(struct run *, const void *, size_t);
+/*
+ * Makes a command that was just queued a cloud query.  It gets a copy of the
+ * data as input (input.h), and the pod's group (discod/pod_group.h).
+ */
+void run_set_query(struct run *, const void *, size_t);
 /* Adds NAME=VALUE strings to its environment.  The list must outlive the run. */
 void run_set_variables(struct run *, const struct strs *);
 /* Called for reaped processes that are not commands. */

@@ -144,6 +144,17 @@ set_limits(const struct spawn *s)
 	return s->own_user ? limit(RLIMIT_NPROC, PROCESSES_MAX) : 0;
 }
 
+/* Without this, the exec drops the saved group ID; see discod/pod_group.h. */
+static int
+take_saved_group(void)
+{
+	gid_t	 real, effective, saved;
+
+	if (getresgid(&real, &effective, &saved) == -1)
+		return -1;
+	return setresgid(saved, saved, saved);
+}
+
 static int
 set_signals(void)
 {
@@ -208,7 +219,9 @@ run_child(const struct spawn *s, const char *path, char **argv, char **env,
 {
 	int	 error;
 
-	if (setsid() != -1 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
+	/* A change of the group would clear the parent-death signal. */
+	if ((!s->saved_group || take_saved_group() == 0) &&
+	    setsid() != -1 && prctl(PR_SET_PDEATHSIG, SIGKILL) == 0 &&
 	    prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
 	    set_descriptors(s->in, out) == 0 && set_signals() == 0 &&
 	    chdir("/") == 0 && set_limits(s) == 0)

@@ -16,6 +16,7 @@ struct spawn {
 	unsigned		 cpu_s;		/* limit of CPU time; 0: none */
 	int			 in;		/* standard input; -1: nothing */
 	bool			 own_user;	/* limit processes, too */
+	bool			 saved_group;	/* It gets our saved group ID. */
 };
 
 /* Before the process is closed to others, which closes its /proc to itself. */

@@ -12,6 +12,9 @@
 
 #define CLOUD_QUERY_KEY	"provider="
 #define CLOUD_QUERY_MAX	16384	/* bytes; a session token can have thousands */
+/* The directory of a pod's service account, and the variable that moves it. */
+#define CLOUD_ACCOUNT_DIR	"/var/run/secrets/kubernetes.io/serviceaccount"
+#define CLOUD_ACCOUNT_VARIABLE	"DISCO_CLOUD_K8S_ACCOUNT"
 
 enum cloud_provider {
 	CLOUD_AWS,

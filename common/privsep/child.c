@@ -343,6 +343,7 @@ drop_privileges(struct child *c)
 	p.prompt = !role->exec;
 	p.ping = role->exec;
 	p.groups = role->exec;
+	p.saved_gid = (unsigned)c->setup.saved_gid;
 	if (!str_empty(c->setup.user))
 		p.user = c->setup.user;
 	if (!str_empty(c->setup.chroot))

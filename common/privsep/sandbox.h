@@ -32,6 +32,8 @@ struct sandbox_privs {
 	 */
 	bool		 ping;
 	bool		 groups;	/* gets the user's other groups too */
+	/* This becomes the saved group ID, unless it is 0.  An exec drops it. */
+	unsigned	 saved_gid;
 	bool		 optional;	/* after a failure does the rest */
 	bool		 in_chroot;	/* result: chroot_dir is its root */
 };

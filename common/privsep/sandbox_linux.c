@@ -100,12 +100,14 @@ enter_chroot(const char *dir, char *err, size_t errlen)
 }
 
 static int
-become(const char *user, uid_t uid, gid_t gid, bool groups, char *err,
+become(const struct sandbox_privs *p, uid_t uid, gid_t gid, char *err,
     size_t errlen)
 {
-	if ((groups ? initgroups(user, gid) : setgroups(1, &gid)) == -1)
+	const char	*user = p->user;
+
+	if ((p->groups ? initgroups(user, gid) : setgroups(1, &gid)) == -1)
 		return fail(err, errlen, "user %s: setgroups", user);
-	if (setresgid(gid, gid, gid) == -1)
+	if (setresgid(gid, gid, p->saved_gid != 0 ? p->saved_gid : gid) == -1)
 		return fail(err, errlen, "user %s: setresgid", user);
 	if (setresuid(uid, uid, uid) == -1)
 		return fail(err, errlen, "user %s: setresuid", user);
@@ -229,7 +231,7 @@ static int
 step_become(struct privs *w, char *err, size_t errlen)
 {
 	return w->p->user == NULL ? 0 :
-	    become(w->p->user, w->uid, w->gid, w->p->groups, err, errlen);
+	    become(w->p, w->uid, w->gid, err, errlen);
 }
 
 static int

@@ -18,6 +18,7 @@
 	F(T, STR, , log_level, "log_level", 0, NULL)			\
 	F(T, BOOL, , sandbox, "sandbox", 0, NULL)			\
 	F(T, UINT, , max_files, "max_files", 0, NULL)			\
+	F(T, UINT, , saved_gid, "saved_gid", 0, NULL)			\
 	F(T, UINT, , restarts, "restarts", 0, NULL)			\
 	F(T, UINT, , worker, "worker", 0, NULL)	/* which one, from 0 */ \
 	F(T, STR, , restore, "restore", 0, NULL) /* a state for catalogd to
