@@ -46,12 +46,11 @@ identity_bearer(struct search *s, const char *api, const char *client)
 	return request_bearer(s, &rq);
 }
 
+/* Logs in with a secret, a workload identity or the managed identity. */
 static const char *
-find_bearer(struct search *s, const char *api)
+login(struct search *s, const char *api, const char *tenant, const char *client,
+    const char *secret)
 {
-	const char	*tenant = setting(s, "tenant_id", "TENANT_ID");
-	const char	*client = setting(s, "client_id", "CLIENT_ID");
-	const char	*secret = setting(s, "secret_access_key", "CLIENT_SECRET");
 	const char	*file = search_env(s, "AZURE_FEDERATED_TOKEN_FILE");
 	const char	*field = "client_secret";
 
@@ -65,6 +64,37 @@ find_bearer(struct search *s, const char *api)
 	}
 	return application_bearer(s, api, tenant, client, search_printf(s,
 	    "%s=%s", field, search_escape(s, search_secret(s, secret))));
+}
+
+/* Returns true if both are missing, or have the same text. */
+static bool
+is_same(const char *a, const char *b)
+{
+	return strcmp(str_or(a, ""), str_or(b, "")) == 0;
+}
+
+/*
+ * Consul ignores the keys and the ARM variables unless they name a tenant, a
+ * client and a secret.  So if Azure refuses what they select without that, the
+ * AZURE variables alone get a try.
+ */
+static const char *
+find_bearer(struct search *s, const char *api)
+{
+	const char	*tenant = setting(s, "tenant_id", "TENANT_ID");
+	const char	*client = setting(s, "client_id", "CLIENT_ID");
+	const char	*secret = setting(s, "secret_access_key", "CLIENT_SECRET");
+	const char	*env_tenant = search_env(s, "AZURE_TENANT_ID");
+	const char	*env_client = search_env(s, "AZURE_CLIENT_ID");
+	const char	*env_secret = search_env(s, "AZURE_CLIENT_SECRET");
+	const char	*bearer = login(s, api, tenant, client, secret);
+
+	if (bearer != NULL || (s->status != 400 && s->status != 401) ||
+	    (tenant != NULL && client != NULL && !is_same(secret, env_secret)) ||
+	    (is_same(tenant, env_tenant) && is_same(client, env_client)))
+		return bearer;
+	search_skip(s);
+	return login(s, api, env_tenant, env_client, env_secret);
 }
 
 static int

@@ -77,14 +77,19 @@ run(const struct cloud_query *query, unsigned seconds)
 	(void)signal(SIGPIPE, SIG_IGN);
 	(void)signal(SIGALRM, on_alarm);
 	(void)alarm(seconds + GRACE_S);
-	if ((rc = search_run(&s, system_open(seconds), query)) == -1)
+	rc = search_run(&s, system_open(seconds), query);
+	/* One address is enough to join, and the next attempt may fail alike. */
+	if (rc == -1 && s.addrs.n > 0) {
+		warnx("the result is incomplete: %s", s.error);
+		rc = 0;
+	} else if (rc == -1)
 		warnx("%s", s.error);
 	else if (s.addrs.n == 0)
 		warnx("nothing matches the query, or no match has an address "
 		    "of the requested type");
 	else if (s.addrs.n == SEARCH_ADDRS_MAX)
 		warnx("only the first %d addresses follow", SEARCH_ADDRS_MAX);
-	for (i = 0; rc == 0 && i < s.addrs.n; i++)
+	for (i = 0; i < s.addrs.n; i++)
 		(void)puts(s.addrs.item[i]);
 	if (fflush(stdout) == EOF)
 		err(1, "cannot write the addresses");

@@ -13,6 +13,7 @@
 #include "discocloud/search.h"
 
 #define SCOPE		"https://www.googleapis.com/auth/compute.readonly"
+#define GCLOUD_FILE	".config/gcloud/application_default_credentials.json"
 #define JWT_HEADER	"{\"alg\":\"RS256\",\"typ\":\"JWT\"}"
 #define JWT_LIFE_S	600
 #define SIGNATURE_MAX	1024	/* bytes; enough for an RSA key of 8192 bits */
@@ -102,42 +103,71 @@ jwt_claims(struct search *s, const char *account, const char *audience)
 	return text;
 }
 
-/* Exchanges a service account's key for a token (RFC 7523). */
+/* Returns the form for a service account's key (RFC 7523), or NULL. */
 static const char *
-key_file_bearer(struct search *s, const char *path)
+account_form(struct search *s, const struct json *key, const char *url)
+{
+	const char	*claims, *signature;
+
+	claims = jwt_claims(s, tree_text(key, "client_email"), url);
+	if ((signature = sign(s, claims, tree_text(key, "private_key"))) == NULL)
+		return NULL;
+	return search_printf(s, "grant_type=%s&assertion=%s.%s",
+	    search_escape(s, "urn:ietf:params:oauth:grant-type:jwt-bearer"),
+	    claims, search_secret(s, signature));
+}
+
+/* Returns the form for the file that gcloud saves for a user. */
+static const char *
+user_form(struct search *s, const struct json *key)
+{
+	return search_printf(s, "grant_type=refresh_token&client_id=%s"
+	    "&client_secret=%s&refresh_token=%s",
+	    search_escape(s, tree_text(key, "client_id")),
+	    search_escape(s, search_secret(s, tree_text(key, "client_secret"))),
+	    search_escape(s, search_secret(s, tree_text(key, "refresh_token"))));
+}
+
+/* Exchanges the text of a file with credentials for a token. */
+static const char *
+file_bearer(struct search *s, const char *path, const char *text)
 {
 	struct request		 rq = { .what = "get a token for the key file" };
 	const struct json	*key;
-	const char		*text, *claims, *signature;
 	char			 err[128];
 
-	if ((text = search_file(s, path)) == NULL)
-		return NULL;
 	key = search_keep(s, json_parse(text, strlen(text), err, sizeof(err)));
 	rq.url = search_printf(s, "%s/token",
 	    search_endpoint(s, ENDPOINT_GCE_TOKEN));
-	claims = jwt_claims(s, tree_text(key, "client_email"), rq.url);
-	if (!tree_is(key, "type", "service_account") || (signature = sign(s,
-	    claims, tree_text(key, "private_key"))) == NULL) {
-		(void)search_fail(s, "%s is not the JSON key of a service "
-		    "account", path);
-		return NULL;
-	}
-	rq.form = search_printf(s, "grant_type=%s&assertion=%s.%s",
-	    search_escape(s, "urn:ietf:params:oauth:grant-type:jwt-bearer"),
-	    claims, search_secret(s, signature));
-	return request_bearer(s, &rq);
+	if (search_override(s, ENDPOINT_GCE_TOKEN) == NULL)
+		rq.url = str_or(tree_text(key, "token_uri"), rq.url);
+	if (tree_is(key, "type", "service_account"))
+		rq.form = account_form(s, key, rq.url);
+	else if (tree_is(key, "type", "authorized_user"))
+		rq.form = user_form(s, key);
+	if (rq.form != NULL)
+		return request_bearer(s, &rq);
+	(void)search_fail(s, "%s is not the JSON key of a service account or "
+	    "of a user", path);
+	return NULL;
 }
 
 static const char *
 find_bearer(struct search *s)
 {
 	struct request	 rq;
-	const char	*file = str_or(search_key(s, "credentials_file"),
+	const char	*text, *bearer;
+	const char	*path = str_or(search_key(s, "credentials_file"),
 			    search_env(s, "GOOGLE_APPLICATION_CREDENTIALS"));
 
-	if (file != NULL)
-		return key_file_bearer(s, file);
+	if (path != NULL)
+		return (text = search_file(s, path)) == NULL ? NULL :
+		    file_bearer(s, path, text);
+	if ((text = search_home_file(s, GCLOUD_FILE, &path)) != NULL) {
+		if ((bearer = file_bearer(s, path, text)) != NULL)
+			return bearer;
+		search_skip(s);
+	}
 	rq = metadata_request(s, "get a token for the instance's service "
 	    "account", "instance/service-accounts/default/token");
 	return request_bearer(s, &rq);
@@ -163,7 +193,9 @@ on_page(struct search *s, const struct json *page, struct request *rq, void *arg
 	const char		*next = tree_text(page, "nextPageToken"), *name;
 
 	TREE_FOREACH(zone, page, "items") {
-		name = str_or(zone->key, "");
+		/* The key has the form "zones/NAME". */
+		name = strrchr(str_or(zone->key, ""), '/');
+		name = name == NULL ? "" : name + 1;
 		if (g->zones != NULL &&
 		    !regex_match(g->zones, name, strlen(name)))
 			continue;
@@ -177,23 +209,60 @@ on_page(struct search *s, const struct json *page, struct request *rq, void *arg
 	return *next != '\0';
 }
 
+/* Lists the instances.  Google filters them by this tag, unless it is NULL. */
+static int
+list_filtered(struct search *s, struct gce *g, const char *project,
+    const char *bearer, const char *tag)
+{
+	struct request	 rq = { .what = "list the instances",
+			    .headers = { bearer } };
+	const char	*label = search_key(s, "label_key");
+	const char	*filter = "(status=\"RUNNING\")";
+
+	if (tag != NULL)
+		filter = search_printf(s, "%s AND (tags.items:\"%s\")", filter,
+		    tag);
+	if (label != NULL && search_key(s, "label_value") != NULL)
+		filter = search_printf(s, "%s AND (labels.%s=\"%s\")", filter,
+		    label, search_key(s, "label_value"));
+	rq.url = g->url = search_printf(s, "%s/compute/v1/projects/%s/"
+	    "aggregated/instances?returnPartialSuccess=true&fields=%s&filter=%s",
+	    search_endpoint(s, ENDPOINT_GCE_API), search_escape(s, project),
+	    search_escape(s, FIELDS), search_escape(s, filter));
+	return request_pages(s, &rq, "", on_page, g);
+}
+
 static int
 list_instances(struct search *s, struct gce *g)
 {
 	struct request	 rq = metadata_request(s, "get the default for the key "
 			    "project_name", "project/project-id");
 	const char	*project = search_key(s, "project_name"), *bearer;
+	const char	*tag = search_key(s, "tag_value");
 
 	if ((project == NULL && (project = request_text(s, &rq)) == NULL) ||
 	    (bearer = find_bearer(s)) == NULL)
 		return -1;
-	g->url = search_printf(s, "%s/compute/v1/projects/%s/aggregated/"
-	    "instances?returnPartialSuccess=true&fields=%s",
-	    search_endpoint(s, ENDPOINT_GCE_API), search_escape(s, project),
-	    search_escape(s, FIELDS));
-	rq = (struct request){ .what = "list the instances", .url = g->url,
-	    .headers = { bearer } };
-	return request_pages(s, &rq, "", on_page, g);
+	if (list_filtered(s, g, project, bearer, tag) == 0)
+		return 0;
+	/* Google does not document filters on tags, and has refused them. */
+	return tag == NULL || s->status != 400 ? -1 :
+	    list_filtered(s, g, project, bearer, NULL);
+}
+
+/*
+ * Consul sends the pattern in a filter.  There it may be quoted, and it must
+ * match the whole name.
+ */
+static const char *
+zone_regex(struct search *s, const char *pattern)
+{
+	int	n = (int)strlen(pattern);
+	bool	quoted = n > 2 && strchr("\"'", *pattern) != NULL &&
+		    pattern[n - 1] == *pattern;
+
+	return search_printf(s, "^(?:%.*s)$", quoted ? n - 2 : n,
+	    quoted ? pattern + 1 : pattern);
 }
 
 int
@@ -204,8 +273,8 @@ gce_search(struct search *s)
 	char		*why = NULL;
 	int		 rc;
 
-	if (pattern != NULL && (g.zones = regex_new(search_printf(s,
-	    "^zones/(?:%s)$", pattern), &why)) == NULL)
+	if (pattern != NULL &&
+	    (g.zones = regex_new(zone_regex(s, pattern), &why)) == NULL)
 		rc = search_fail(s, "zone_pattern is invalid: %s", why);
 	else
 		rc = list_instances(s, &g);

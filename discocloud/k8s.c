@@ -74,9 +74,8 @@ k8s_search(struct search *s)
 	if (k8s_access(s, &rq) == -1)
 		return -1;
 	url = str_or(search_endpoint(s, ENDPOINT_K8S), rq.url);
-	rq.url = url = search_printf(s, "%.*s/api/v1/namespaces/%s/pods"
-	    "?limit=200&labelSelector=%s&fieldSelector=%s",
-	    (int)(strlen(url) - (url[strlen(url) - 1] == '/')), url,
+	rq.url = url = search_printf(s, "%s/api/v1/namespaces/%s/pods"
+	    "?limit=200&labelSelector=%s&fieldSelector=%s", search_base(s, url),
 	    search_escape(s, str_or(search_key(s, "namespace"), "default")),
 	    search_escape(s, str_or(search_key(s, "label_selector"), "")),
 	    search_escape(s, str_or(search_key(s, "field_selector"), "")));

@@ -7,8 +7,6 @@
 #include "common/base/util.h"
 #include "discocloud/k8s_access.h"
 
-#define ACCOUNT_DIR	"/var/run/secrets/kubernetes.io/serviceaccount"
-
 /* Returns the member `kind` of the entry with this name in the list `kind`s. */
 static const struct json *
 find_named(struct search *s, const struct json *config, const char *kind,
@@ -20,6 +18,21 @@ find_named(struct search *s, const struct json *config, const char *kind,
 		if (tree_is(entry, "name", name))
 			return tree_at(entry, kind);
 	return NULL;
+}
+
+/* These are the words of YAML 1.1, which kubectl follows. */
+static bool
+is_true(const struct json *parent, const char *key)
+{
+	static const char *const	words[] = {
+		"true", "True", "TRUE", "yes", "Yes", "YES", "y", "Y", "on", "On",
+		"ON"
+	};
+
+	for (size_t i = 0; i < NELEM(words); i++)
+		if (tree_is(parent, key, words[i]))
+			return true;
+	return false;
 }
 
 /* Reads a file that a kubeconfig names, relative to its own directory. */
@@ -93,7 +106,7 @@ from_kubeconfig(struct search *s, const char *path, const char *text,
 	if (*rq->url == '\0')
 		return search_fail(s, "%s: current-context does not select a "
 		    "cluster with a server", path);
-	rq->insecure = tree_is(cluster, "insecure-skip-tls-verify", "true");
+	rq->insecure = is_true(cluster, "insecure-skip-tls-verify");
 	if (read_pem(s, path, cluster, "certificate-authority", &rq->ca) == -1)
 		return -1;
 	return read_user(s, path, find_named(s, config, "user",
@@ -105,7 +118,7 @@ from_pod(struct search *s, const char *host, struct request *rq)
 {
 	const char	*dir, *token;
 
-	dir = str_or(search_env(s, "DISCO_CLOUD_K8S_ACCOUNT"), ACCOUNT_DIR);
+	dir = str_or(search_env(s, CLOUD_ACCOUNT_VARIABLE), CLOUD_ACCOUNT_DIR);
 	if ((token = search_file(s, search_printf(s, "%s/token", dir))) == NULL)
 		return -1;
 	rq->headers[0] = search_bearer(s, token);
@@ -119,21 +132,21 @@ from_pod(struct search *s, const char *host, struct request *rq)
 int
 k8s_access(struct search *s, struct request *rq)
 {
-	const char	*path = search_key(s, "kubeconfig"), *text = NULL;
+	const char	*named = search_key(s, "kubeconfig"), *path = named, *text;
 	const char	*host = search_env(s, "KUBERNETES_SERVICE_HOST");
-	const char	*home = search_env(s, "HOME");
+	struct request	 blank = *rq;
 
-	if (path != NULL || home != NULL) {
-		path = path != NULL ? path :
-		    search_printf(s, "%s/.kube/config", home);
-		text = search_file(s, path);
-	}
-	if (text != NULL)
-		return from_kubeconfig(s, path, text, rq);
+	text = named != NULL ? search_file(s, named) :
+	    search_home_file(s, ".kube/config", &path);
+	if (text != NULL && from_kubeconfig(s, path, text, rq) == 0)
+		return 0;
+	if (named != NULL && (text != NULL || host == NULL))
+		return -1;
+	if (named != NULL || text != NULL)
+		search_skip(s);
+	*rq = blank;
 	if (host != NULL)
 		return from_pod(s, host, rq);
-	if (search_key(s, "kubeconfig") != NULL)
-		return -1;
 	return search_fail(s, "there are no credentials for Kubernetes; outside "
 	    "a pod, set the key kubeconfig");
 }

@@ -64,7 +64,8 @@ on_page(struct search *s, const struct json *page, struct request *rq, void *arg
 int
 linode_search(struct search *s)
 {
-	struct request	 rq = { .what = "list the instances" };
+	struct request	 rq = { .what = "list the instances",
+			    .ca_file = search_env(s, "LINODE_CA") };
 	const char	*token = str_or(search_key(s, "api_token"),
 			    search_env(s, "LINODE_TOKEN"));
 	unsigned	 number = 1;

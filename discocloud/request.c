@@ -95,6 +95,7 @@ fetch(struct search *s, const struct request *rq, struct response *rs)
 	unsigned	 tries = 0;
 
 	wb_init(&rs->body, SEARCH_BODY_MAX);
+	s->status = 0;
 	if (strncmp(rq->url, "http://", 7) != 0 &&
 	    strncmp(rq->url, "https://", 8) != 0)
 		return search_fail(s, "cannot %s: the endpoint must begin with "
@@ -110,7 +111,9 @@ fetch(struct search *s, const struct request *rq, struct response *rs)
 			    "pages");
 		wb_reset(&rs->body);
 		rs->status = rs->retry_after_s = 0;
-		if ((why = s->io->fetch(rq, rs)) != NULL)
+		why = s->io->fetch(rq, rs);
+		s->status = rs->status;
+		if (why != NULL)
 			return request_fail(s, rq, why);
 		if (rs->status == 200)
 			return 0;

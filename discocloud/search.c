@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/addr.h"
+#include "common/base/charset.h"
 #include "common/base/util.h"
 #include "discocloud/search.h"
 
@@ -44,7 +45,10 @@ search_run(struct search *s, const struct search_io *io,
 	for (i = 0; i < q->values.n; i++)
 		if (cloud_key_is_secret(q->values.item[i].key))
 			(void)search_secret(s, q->values.item[i].val);
-	return providers[q->provider](s);
+	if (providers[q->provider](s) == 0)
+		return 0;
+	return s->skipped == NULL ? -1 :
+	    search_fail(s, "%s; before that: %s", s->error, s->skipped);
 }
 
 void
@@ -55,6 +59,7 @@ search_clear(struct search *s)
 	strs_clear(&s->strings);
 	json_free(s->trees);
 	free(s->error);
+	free(s->skipped);
 }
 
 /* Returns the length of the longest secret with which the text begins, or 0. */
@@ -96,6 +101,13 @@ search_fail(struct search *s, const char *format, ...)
 	free(s->error);
 	s->error = wb_detach_str(&line);
 	return -1;
+}
+
+void
+search_skip(struct search *s)
+{
+	if (s->skipped == NULL)
+		s->skipped = xstrdup(s->error);
 }
 
 static void
@@ -140,17 +152,36 @@ search_env(const struct search *s, const char *name)
 }
 
 const char *
-search_endpoint(struct search *s, enum endpoint e)
+search_base(struct search *s, const char *url)
 {
-	const char	*url = search_env(s, endpoints[e].ours);
-	size_t		 n;
+	size_t	n;
 
-	if (url == NULL && endpoints[e].theirs != NULL)
-		url = search_env(s, endpoints[e].theirs);
-	if ((url = str_or(url, endpoints[e].url)) == NULL)
+	if (str_empty(url))
 		return NULL;
 	n = strlen(url);
 	return search_printf(s, "%.*s", (int)(n - (url[n - 1] == '/')), url);
+}
+
+const char *
+search_override(struct search *s, enum endpoint e)
+{
+	return search_base(s, search_env(s, endpoints[e].ours));
+}
+
+const char *
+search_endpoint(struct search *s, enum endpoint e)
+{
+	const char	*url = search_override(s, e), *usual = endpoints[e].url;
+
+	if (url != NULL)
+		return url;
+	if (endpoints[e].theirs != NULL)
+		url = search_env(s, endpoints[e].theirs);
+	/* Some of these variables have only a host. */
+	if (url != NULL && usual != NULL && strstr(url, "://") == NULL)
+		url = search_printf(s, "%.*s://%s", (int)strcspn(usual, ":"),
+		    usual, url);
+	return search_base(s, str_or(url, usual));
 }
 
 const char *
@@ -208,22 +239,49 @@ search_trim(struct search *s, const char *text, size_t len)
 	return search_printf(s, "%.*s", (int)len, len == 0 ? "" : text);
 }
 
-const char *
-search_file(struct search *s, const char *path)
+/* Sets *missing to true if the file does not exist. */
+static const char *
+read_text(struct search *s, const char *path, bool *missing)
 {
 	const char	*trimmed;
 	char		*text;
 	size_t		 len;
+	unsigned	 odd;
 
 	if ((text = s->io->read_file(path, SEARCH_FILE_MAX, &len)) == NULL) {
+		*missing = errno == ENOENT || errno == ENOTDIR;
 		(void)search_fail(s, "cannot read %s: %s%s", path,
 		    strerror(errno), errno != EACCES ? "" :
 		    "; an agent runs the query as the user _discochk");
 		return NULL;
 	}
+	text = text_take(text, &len, &odd);
 	trimmed = search_trim(s, text, len);
 	free(text);
 	return trimmed;
+}
+
+const char *
+search_file(struct search *s, const char *path)
+{
+	bool	missing;
+
+	return read_text(s, path, &missing);
+}
+
+const char *
+search_home_file(struct search *s, const char *name, const char **path)
+{
+	const char	*text, *home = str_or(search_env(s, "DISCO_CLOUD_HOME"),
+			    search_env(s, "HOME"));
+	bool		 missing = false;
+
+	if (home == NULL)
+		return NULL;
+	*path = search_printf(s, "%s/%s", search_base(s, home), name);
+	if ((text = read_text(s, *path, &missing)) == NULL && !missing)
+		search_skip(s);
+	return text;
 }
 
 const struct json *

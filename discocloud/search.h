@@ -70,12 +70,18 @@ struct search {
 	const struct cloud_query	*query;
 	struct strs			 addrs;
 	char				*error;	/* one line, without secrets */
+	char				*skipped; /* See search_skip(). */
 	struct strs			 secrets, strings;
 	struct json			*trees;
 	unsigned			 requests;
+	/* This is the status of the last request, or 0 if it got no response. */
+	long				 status;
 };
 
-/* Runs the query and fills in addrs or error.  Returns 0 or -1. */
+/*
+ * Runs the query and fills in addrs.  Returns 0, or -1 with an error.  addrs then
+ * has what was found before the error.
+ */
 int search_run(struct search *, const struct search_io *,
     const struct cloud_query *);
 void search_clear(struct search *);
@@ -91,6 +97,11 @@ int srv_search(struct search *);
 
 int search_fail(struct search *, const char *, ...)
     __attribute__((format(printf, 2, 3)));
+/*
+ * Sets the error aside, because another source of credentials is tried next.  If
+ * the search fails later, its error also has the first one that was set aside.
+ */
+void search_skip(struct search *);
 /* Adds an IP address with an optional port.  It skips any other text. */
 void search_add(struct search *, const char *ip, unsigned port);
 /* The same for a host name. */
@@ -102,6 +113,10 @@ const char *search_env(const struct search *, const char *name);
 
 /* Returns a base URL without a final slash, or NULL if it has no default. */
 const char *search_endpoint(struct search *, enum endpoint);
+/* The same, but only from DISCO_CLOUD_*, which overrides any other setting. */
+const char *search_override(struct search *, enum endpoint);
+/* Returns the URL without a final slash.  NULL stays NULL. */
+const char *search_base(struct search *, const char *url);
 /* Keeps the text out of errors, and returns a copy.  NULL stays NULL. */
 const char *search_secret(struct search *, const char *);
 /* Returns the Authorization header for a token, which becomes a secret. */
@@ -112,8 +127,14 @@ const char *search_printf(struct search *, const char *, ...)
 const char *search_escape(struct search *, const char *);
 /* Returns the text without white space at its end. */
 const char *search_trim(struct search *, const char *, size_t len);
-/* Returns the contents of a file, trimmed in that way. */
+/* Returns the text of a file in UTF-8, trimmed in that way. */
 const char *search_file(struct search *, const char *path);
+/*
+ * The same for an optional file in the home directory, whose path it stores.  It
+ * skips a file that cannot be read, and says nothing about a missing one.
+ */
+const char *search_home_file(struct search *, const char *name,
+    const char **path);
 /* Takes over a tree, which may be NULL, and returns it. */
 const struct json *search_keep(struct search *, struct json *);
 

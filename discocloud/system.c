@@ -92,6 +92,9 @@ set_tls(const struct request *rq)
 	} else if (!set_text(CURLOPT_CAINFO,
 	    str_or(getenv("SSL_CERT_FILE"), bundle)))
 		return false;
+	else
+		(void)set_text(CURLOPT_CAPATH,
+		    str_or(getenv("SSL_CERT_DIR"), NULL));
 	(void)set_text(CURLOPT_PROXY_CAINFO, bundle);
 	return set_pem(CURLOPT_CAINFO_BLOB, rq->ca) &&
 	    set_pem(CURLOPT_SSLCERT_BLOB, rq->cert) &&

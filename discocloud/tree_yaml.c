@@ -16,6 +16,19 @@ struct reader {
 	bool		 done;
 };
 
+static bool
+is_null(const yaml_event_t *e)
+{
+	static const char *const	words[] = {
+		"", "~", "null", "Null", "NULL"
+	};
+
+	for (size_t i = 0; e->data.scalar.plain_implicit && i < NELEM(words); i++)
+		if (strcmp((const char *)e->data.scalar.value, words[i]) == 0)
+			return true;
+	return false;
+}
+
 /* These functions return NULL, or what is wrong. */
 
 static const char *
@@ -43,7 +56,7 @@ static const char *
 add_event(struct reader *r, const yaml_event_t *e)
 {
 	if (e->type == YAML_SCALAR_EVENT)
-		return add_node(r, JSON_STRING,
+		return add_node(r, is_null(e) ? JSON_NULL : JSON_STRING,
 		    (const char *)e->data.scalar.value);
 	if (e->type == YAML_SEQUENCE_START_EVENT)
 		return add_node(r, JSON_ARRAY, NULL);

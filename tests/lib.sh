@@ -41,17 +41,18 @@ export CONSUL PROMETHEUS
 # What mk/deps installs comes before what else the machine has of that name.
 PATH=$PWD/tests/bin:/usr/sbin:/usr/bin:/sbin:/bin:$PATH
 # No test may contact a real cloud, so every endpoint of discocloud is on loopback.
-# net/cloud-providers compares this list with discocloud/endpoint.def.
+# net/cloud-providers compares this list with discocloud/endpoint.def, and
+# unit/discocloud_endpoint checks that these variables override the clouds' own settings.
 for endpoint in AWS_CONTAINER AWS_EC2 AWS_METADATA AWS_STS AZURE_API AZURE_LOGIN AZURE_METADATA \
     DIGITALOCEAN GCE_API GCE_METADATA GCE_TOKEN K8S LINODE; do
 	export "DISCO_CLOUD_$endpoint=http://127.0.0.1:8169/$endpoint"
 done
 # The caller's own cloud credentials and URLs must not reach a test either.
 unset endpoint "${!AWS_@}" "${!ECS_@}" "${!ARM_@}" "${!AZURE_@}" "${!GOOGLE_@}" "${!KUBERNETES_@}" \
-    "${!LINODE_@}"
+    "${!LINODE_@}" "${!GCE_@}"
 T=$(mktemp -d "${TMPDIR:-/tmp}/disco-test.XXXXXX")
 chmod 755 "$T"
-export DISCO_CLOUD_K8S_ACCOUNT=$T/serviceaccount
+export DISCO_CLOUD_K8S_ACCOUNT=$T/serviceaccount DISCO_CLOUD_HOME=$T/cloud-home
 TAG=d$$
 NODES=
 FAILED=0

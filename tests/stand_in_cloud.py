@@ -12,9 +12,11 @@ DIR/state has a mode and the addresses of the machines that match, and is read f
     malformed   the response ends in the middle
     endless     there is always another page
     silent      no response comes until the mode changes
+    stalled     the same, but only after the first page
+    no-tags     as ok, but Google refuses a filter on tags
 
 Every secret contains "s3cr3t".  The stand-in writes the credential of each request for a list
-to DIR/requests.
+to DIR/requests, and Google's last filter to DIR/filter.
 """
 import base64
 import collections
@@ -136,7 +138,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             require(credential.startswith("s3cr3t-"), "token")
         with open(DIR + "/requests", "a") as f:
             print(credential, file=f)
-        while state()[0] == "silent":
+        while state()[0] == "silent" or (state()[0] == "stalled" and number > 0):
             time.sleep(0.5)
         words, errors = ERRORS[self.api]
         if self.mode in errors and (self.mode != "throttle" or throttled(self.path + self.body)):
@@ -163,15 +165,20 @@ class Handler(http.server.BaseHTTPRequestHandler):
         return aws_keys(self.rest)
 
     def aws_sts(self):
-        require(self.args["WebIdentityToken"] == "s3cr3t-file" and
-                self.args["RoleArn"] == "arn:aws:iam::1:role/disco", "web identity")
-        return ("<AssumeRoleWithWebIdentityResponse><AssumeRoleWithWebIdentityResult><Credentials>"
+        require(self.args["RoleArn"] == "arn:aws:iam::1:role/disco", "role")
+        if self.args["Action"] == "AssumeRole":
+            self.aws_signer("sts")
+            caller = re.search(r"Credential=(\w+)", self.headers["Authorization"])[1]
+            source = "via" + caller.lower() + self.args.get("ExternalId", "")
+        else:
+            require(self.args["WebIdentityToken"] == "s3cr3t-file", "web identity")
+            source = "web"
+        return ("<%(Action)sResponse><%(Action)sResult><Credentials>"
                 "<AccessKeyId>%(AccessKeyId)s</AccessKeyId><SessionToken>%(Token)s</SessionToken>"
                 "<SecretAccessKey>%(SecretAccessKey)s</SecretAccessKey></Credentials>"
-                "</AssumeRoleWithWebIdentityResult></AssumeRoleWithWebIdentityResponse>"
-                % aws_keys("web"))
+                "</%(Action)sResult></%(Action)sResponse>" % {**self.args, **aws_keys(source)})
 
-    def aws_signer(self):
+    def aws_signer(self, service="ec2"):
         """Verifies a signature of version 4, and returns the source of its keys."""
         name, scope, signed, signature = re.fullmatch(
             r"AWS4-HMAC-SHA256 Credential=(\w+)/(.*), SignedHeaders=(.*), Signature=(.*)",
@@ -186,7 +193,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         for part in scope.split("/") + [text]:
             key = hmac.digest(key, part.encode(), "sha256")
         session = None if name == "STRING" else keys["Token"]
-        if (key.hex() != signature or not scope.endswith("/eu-west-1/ec2/aws4_request") or
+        if (key.hex() != signature or not scope.endswith(f"/eu-west-1/{service}/aws4_request") or
                 self.headers["X-Amz-Security-Token"] != session):
             raise Refusal(401, ec2_error("AuthFailure", "the signature is wrong"))
         return session or keys["SecretAccessKey"]
@@ -213,6 +220,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
                 oauth_token("role")}[self.rest.removeprefix("computeMetadata/v1/")]
 
     def gce_token(self):
+        if self.args["grant_type"] == "refresh_token":
+            require(self.args["refresh_token"] == "s3cr3t/refresh" and
+                    self.args["client_secret"] == "s3cr3t-gcloud", "refresh token")
+            return oauth_token("user")
         signed, _, signature = self.args["assertion"].rpartition(".")
         with open(DIR + "/signature", "wb") as f:
             f.write(unbase64(signature))
@@ -226,6 +237,9 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def gce_api(self):
         require(self.rest == "compute/v1/projects/shop/aggregated/instances", "path")
+        with open(DIR + "/filter", "w") as f:
+            print(self.args["filter"], file=f)
+        require(self.mode != "no-tags" or "tags" not in self.args["filter"], "filter")
         number = int(self.args.get("pageToken", 0))
         found, more = self.page(number)
 
@@ -239,6 +253,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
     def azure_metadata(self):
         require(self.headers["Metadata"] == "true", "header")
+        require(self.args.get("client_id") != "unused", "identity")
         return oauth_token("role" + self.args.get("client_id", ""))
 
     def azure_login(self):

@@ -24,7 +24,7 @@ static const struct provider {
 } providers[] = {
 	[CLOUD_AWS] = { "aws", "region tag_key tag_value addr_type "
 	    "access_key_id secret_access_key session_token service endpoint",
-	    { "tag_key tag_value" }, "AWS_ ECS_CONTAINER_METADATA_" },
+	    { "tag_key tag_value" }, "AWS_ ECS_CONTAINER_METADATA_ HOME=" },
 	[CLOUD_AZURE] = { "azure", "subscription_id tenant_id client_id "
 	    "secret_access_key tag_name tag_value resource_group vm_scale_set",
 	    { "tag_name tag_value", "resource_group vm_scale_set" },
@@ -33,7 +33,8 @@ static const struct provider {
 	    { "api_token" }, "" },
 	[CLOUD_GCE] = { "gce", "project_name zone_pattern tag_value label_key "
 	    "label_value credentials_file",
-	    { "tag_value", "label_key label_value" }, "GOOGLE_" },
+	    { "tag_value", "label_key label_value" },
+	    "GOOGLE_ GCE_METADATA_HOST= HOME=" },
 	[CLOUD_K8S] = { "k8s", "kubeconfig namespace label_selector "
 	    "field_selector host_network", { "" }, "KUBERNETES_ HOME=" },
 	[CLOUD_LINODE] = { "linode", "api_token tag_name region address_type",
@@ -44,8 +45,8 @@ static const struct provider {
 
 static const char secret_keys[] =
     "access_key_id api_token secret_access_key session_token";
-static const char common_variables[] =
-    "DISCO_CLOUD_ SSL_CERT_FILE= https_proxy= HTTPS_PROXY= no_proxy= NO_PROXY=";
+static const char common_variables[] = "DISCO_CLOUD_ SSL_CERT_DIR= "
+    "SSL_CERT_FILE= https_proxy= HTTPS_PROXY= no_proxy= NO_PROXY=";
 
 /* Another value of these keys is ignored, so that the default applies. */
 static const struct {

@@ -71,6 +71,20 @@ START_TEST(yaml_has_blocks_and_flows)
 }
 END_TEST
 
+START_TEST(yaml_null_is_no_text_unless_quoted)
+{
+	static const char	 text[] = "a: null\nb: 'null'\nnull: c\n";
+	char			 err[128];
+	struct json		*tree;
+
+	tree = tree_from_yaml(text, strlen(text), err, sizeof(err));
+	ck_assert_str_eq(tree_text(tree, "a"), "");
+	ck_assert_str_eq(tree_text(tree, "b"), "null");
+	ck_assert_str_eq(tree_text(tree, "null"), "c");
+	json_free(tree);
+}
+END_TEST
+
 START_TEST(yaml_cannot_expand_or_nest_without_bound)
 {
 	assert_refused(tree_from_yaml, "a: &x b\nc: *x\n", "aliases");
@@ -84,4 +98,5 @@ UNIT_MAIN("discocloud_tree",
     xml_paths_tell_equal_names_apart,
     xml_cannot_expand_or_nest_without_bound,
     yaml_has_blocks_and_flows,
+    yaml_null_is_no_text_unless_quoted,
     yaml_cannot_expand_or_nest_without_bound)
