@@ -2,7 +2,6 @@
  * Reads a configuration entry as users write it, in JSON or HCL.  The tree is
  * first brought into the one form that the schema's decoder takes.
  */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "common/base/util.h"
 #include "common/codec/hcl.h"
 #include "common/model/config_entry.h"
+#include "common/model/config_names.h"
 #include "common/model/config_validate.h"
 #include "common/schema/walk.h"
 
@@ -18,6 +18,7 @@
 #define DECODE_ERROR	"1 error(s) decoding:\n\n* "
 
 struct reader {
+	const char	*kind;
 	struct strs	 unknown;	/* an error for each unknown key */
 	char		*error;		/* the first value that does not fit */
 };
@@ -25,22 +26,12 @@ struct reader {
 static void conform_struct(struct reader *, const struct schema *,
     struct json *, const char *path);
 
-/* Compares without regard to case and to the key's underscores. */
-static bool
-key_is(const char *key, const char *name)
-{
-	for (; *key != '\0'; key++)
-		if (*key != '_' && tolower((unsigned char)*key) !=
-		    tolower((unsigned char)*name++))
-			return false;
-	return *name == '\0';
-}
-
 static const struct schema_field *
 field_for(const struct schema *s, const char *key)
 {
 	for (size_t i = 0; i < s->nfields; i++)
-		if (s->fields[i].len > 0 && key_is(key, s->fields[i].name))
+		if (s->fields[i].len > 0 &&
+		    config_key_is(key, s->fields[i].name))
 			return &s->fields[i];
 	return NULL;
 }
@@ -76,6 +67,28 @@ list_to_object(struct json *j)
 		item->child = item->last = item->next = NULL;
 		json_free(item);
 	}
+}
+
+/* Corrects the name and the shape of a value that no schema describes. */
+static void
+conform_any(const char *kind, struct json *j)
+{
+	enum config_shape	 shape = CONFIG_SINGLE;
+	const char		*name;
+
+	if (j->key != NULL) {
+		if ((name = config_name_find(kind, j->key, &shape)) == NULL)
+			return;
+		json_set_key(j, name);
+	}
+	if (shape == CONFIG_OBJECTS && j->type == JSON_OBJECT)
+		object_to_list(j);
+	else if (shape != CONFIG_OBJECTS && j->type == JSON_ARRAY &&
+	    (j->child != NULL || shape == CONFIG_USER_MAP))
+		list_to_object(j);
+	if (shape != CONFIG_USER_MAP)
+		for (j = j->child; j != NULL; j = j->next)
+			conform_any(kind, j);
 }
 
 static void
@@ -135,6 +148,16 @@ conform_value(struct reader *rd, enum schema_kind kind,
 	}
 }
 
+/* Any other partition is refused, because its objects are not the local ones. */
+static void
+check_partition(struct reader *rd, const struct json *j, const char *path)
+{
+	if (j->type != JSON_NULL && (j->type != JSON_STRING ||
+	    strcmp(str_or(j->str, "default"), "default") != 0))
+		errors_add(&rd->unknown, "invalid config key \"%s\", partitions "
+		    "are a consul enterprise feature", path);
+}
+
 static void
 conform_struct(struct reader *rd, const struct schema *s, struct json *j,
     const char *path)
@@ -148,16 +171,19 @@ conform_struct(struct reader *rd, const struct schema *s, struct json *j,
 		f = field_for(s, c->key);
 		(void)snprintf(here, sizeof(here), "%.180s%s%.64s", path,
 		    *path != '\0' ? "." : "", f != NULL ? f->name : c->key);
-		if (f == NULL) {
+		if (config_key_is(c->key, "Partition"))
+			check_partition(rd, c, here);
+		else if (f == NULL)
 			errors_add(&rd->unknown, "invalid config key \"%s\"%s",
-			    here, key_is(c->key, "Namespace") ? ", namespaces "
-			    "are a consul enterprise feature" : "");
+			    here, config_key_is(c->key, "Namespace") ?
+			    ", namespaces are a consul enterprise feature" : "");
+		if (f == NULL)
 			continue;
-		}
 		json_set_key(c, f->name);
-		if (strcmp(f->name, "Config") == 0 && c->type == JSON_ARRAY)
-			list_to_object(c);
-		conform_value(rd, f->kind, f->sub, c, here);
+		if (f->kind == K_ANY)
+			conform_any(rd->kind, c);
+		else
+			conform_value(rd, f->kind, f->sub, c, here);
 	}
 }
 
@@ -200,9 +226,11 @@ read_opaque(const char *kind, struct json *tree, struct config_entry *e)
 	struct rbuf			 r;
 	char				*error = NULL;
 
-	for (struct json *c = tree->child; c != NULL; c = c->next)
+	for (struct json *c = tree->child; c != NULL; c = c->next) {
 		if ((f = field_for(config_kind(kind)->schema, c->key)) != NULL)
 			json_set_key(c, f->name);
+		conform_any(kind, c);
+	}
 	convert_durations(tree);
 	wb_init(&w, 0);
 	any_from_json(tree, &w);
@@ -240,6 +268,7 @@ config_entry_from_json(struct json *tree, struct config_entry *e)
 	}
 	if (config_kind_opaque(k))
 		return read_opaque(k->name, tree, e);
+	rd.kind = k->name;
 	conform_struct(&rd, k->schema, tree, "");
 	if (rd.error == NULL)
 		rd.error = errors_join(&rd.unknown);

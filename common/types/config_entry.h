@@ -67,6 +67,10 @@ SCHEMA_DECLARE(entry_upstreams, ENTRY_UPSTREAMS)
 	F(T, STR, , subset, "ServiceSubset", S_OMIT, NULL)		\
 	F(T, STR, , ns, "Namespace", S_OMIT, NULL)
 
+/* Versions before 0.7 store and return it as an unknown field. */
+#define ENTRY_PARTITION(F, T)						\
+	F(T, STR, , partition, "Partition", S_OMIT|S_OPT|S_LENIENT, NULL)
+
 #define ENTRY_HEADERS(F, T)						\
 	LATER_FIELD(F, T, ANY, request_headers, "RequestHeaders")	\
 	LATER_FIELD(F, T, ANY, response_headers, "ResponseHeaders")
@@ -78,6 +82,7 @@ SCHEMA_DECLARE(entry_match, ENTRY_MATCH)
 #define ENTRY_DESTINATION(F, T)						\
 	F(T, DUR, , timeout, "RequestTimeout", S_OMIT|S_DURTEXT, NULL)	\
 	ENTRY_SERVICE(F, T)						\
+	ENTRY_PARTITION(F, T)						\
 	F(T, STR, , prefix_rewrite, "PrefixRewrite", S_OMIT, NULL)	\
 	F(T, UINT, , retries, "NumRetries", S_OMIT, NULL)		\
 	F(T, BOOL, , retry_connect, "RetryOnConnectFailure", S_OMIT, NULL) \
@@ -96,6 +101,7 @@ SCHEMA_DECLARE(entry_route, ENTRY_ROUTE)
 #define ENTRY_SPLIT(F, T)						\
 	F(T, DOUBLE, , weight, "Weight", 0, NULL)			\
 	ENTRY_SERVICE(F, T)						\
+	ENTRY_PARTITION(F, T)						\
 	ENTRY_HEADERS(F, T)						\
 	NEWER_FIELDS(F, T)
 SCHEMA_DECLARE(entry_split, ENTRY_SPLIT)
@@ -107,6 +113,7 @@ SCHEMA_DECLARE(entry_subset, ENTRY_SUBSET)
 
 #define ENTRY_REDIRECT(F, T)						\
 	ENTRY_SERVICE(F, T)						\
+	ENTRY_PARTITION(F, T)						\
 	F(T, STR, , datacenter, "Datacenter", S_OMIT, NULL)		\
 	LATER_FIELD(F, T, STR, peer, "Peer")				\
 	LATER_FIELD(F, T, STR, group, "SamenessGroup")			\

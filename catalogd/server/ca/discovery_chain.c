@@ -233,6 +233,14 @@ parse_targets(struct compiler *c, const struct resolver_target *from,
 	return NULL;
 }
 
+/* Returns false for a target in a peer or in another partition. */
+static bool
+target_is_local(const struct json *target)
+{
+	return *json_text(target, "Peer") == '\0' && strcmp("default",
+	    str_or(json_text(target, "Partition"), "default")) == 0;
+}
+
 /* The failover of a failover target does not apply. */
 static void
 add_failovers(struct compiler *c, struct chain_resolver *node,
@@ -253,7 +261,7 @@ add_failovers(struct compiler *c, struct chain_resolver *node,
 		add_failover(c, node, from, resolver_retarget(*from, f->service,
 		    f->subset, f->datacenters.item[n]));
 	for (; item != NULL && n < FAILOVER_MAX; item = item->next, n++)
-		if (*json_text(item, "Peer") == '\0')
+		if (target_is_local(item))
 			add_failover(c, node, from, resolver_retarget(*from,
 			    json_text(item, "Service"),
 			    json_text(item, "ServiceSubset"),
