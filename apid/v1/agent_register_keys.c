@@ -11,6 +11,7 @@
 #include "apid/v1/agent_register_keys.h"
 #include "common/types/rpc.h"
 #include "common/base/util.h"
+#include "common/model/config_names.h"
 #include "common/model/service_ports.h"
 #include "common/schema/walk.h"
 
@@ -89,13 +90,26 @@ mend_duration(struct json *k)
 	}
 }
 
+/* Returns the name of the threshold that a key spells in any style, or NULL. */
+static const char *
+threshold_name(const struct json *k)
+{
+	static const char *const	 names[] = {
+		"FailuresBeforeCritical", "FailuresBeforeWarning",
+		"SuccessBeforePassing"
+	};
+
+	for (size_t i = 0; i < NELEM(names); i++)
+		if (config_key_is(k->key, names[i]))
+			return names[i];
+	return NULL;
+}
+
 static bool
 is_threshold(const struct json *k, const char *in)
 {
 	(void)in;
-	return strcasecmp(k->key, "SuccessBeforePassing") == 0 ||
-	    strcasecmp(k->key, "FailuresBeforeWarning") == 0 ||
-	    strcasecmp(k->key, "FailuresBeforeCritical") == 0;
+	return threshold_name(k) != NULL;
 }
 
 /* Consul accepts a threshold below 0, which is reached at once. */
@@ -372,7 +386,10 @@ goes_on(const char *key)
 	return false;
 }
 
-/* A catalog check may have its thresholds where an agent's check has them. */
+/*
+ * A catalog check may have its thresholds where an agent's check has them, and
+ * may spell them as a file does.
+ */
 static void
 move_thresholds(struct json *check)
 {
@@ -391,6 +408,9 @@ move_thresholds(struct json *check)
 			definition->last = copy;
 	}
 	drop(check, NULL, is_threshold);
+	for (k = definition->child; k != NULL; k = k->next)
+		if (is_threshold(k, NULL))
+			json_set_key(k, threshold_name(k));
 }
 
 static void

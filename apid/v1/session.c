@@ -13,11 +13,26 @@
 #include "apid/v1/handlers.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 #include "common/types/kv_session.h"
 #include "common/types/names.h"
 
 #define LOCK_DELAY_DEFAULT	(15 * NS_PER_S)
 #define SECONDS_BELOW		1000	/* a smaller number means seconds */
+#define UNUSED_ID		"00000000-0000-0000-0000-000000000000"
+
+/*
+ * Returns the ID to look up for the one in the path.  Servers refuse an ID that
+ * is no UUID, so it is replaced where the result must be "not found".
+ */
+static const char *
+path_id(const struct request *r)
+{
+	if (!uuid_valid(r->tail) &&
+	    consul_version_has(r->apid->agent.version, CONSUL_ANY_SESSION_ID))
+		return UNUSED_ID;
+	return r->tail;
+}
 
 /* ---- create ---- */
 
@@ -148,7 +163,7 @@ ep_session_destroy(struct request *r)
 		return;
 	str_set(&q.op, "destroy");
 	str_set(&q.cause.by, r->asker.user);
-	str_set(&q.session.id, r->tail);
+	str_set(&q.session.id, path_id(r));
 	FILL_WRITE(&q, r);
 	ask_catalogd(r, "Session.Apply", &session_request_schema, &q,
 	    done_true);
@@ -191,8 +206,8 @@ ep_session_renew(struct request *r)
 	if (!require_name(r, "session"))
 		return;
 	FILL_WRITE(&q, r);
-	str_set(&q.session_id, r->tail);
-	str_set(&q.session, r->tail);
+	str_set(&q.session_id, path_id(r));
+	str_set(&q.session, path_id(r));
 	ask_catalogd(r, "Session.Renew", &session_id_request_schema, &q,
 	    renewed);
 	schema_clear(&session_id_request_schema, &q);
@@ -231,7 +246,7 @@ void
 ep_session_info(struct request *r)
 {
 	if (require_name(r, "session"))
-		ask_id(r, "Session.Get", r->tail);
+		ask_id(r, "Session.Get", path_id(r));
 }
 
 void

@@ -19,6 +19,8 @@ enum consul_change {
 	CONSUL_QUERY_BACKEND,
 	/* Changing an unknown service or check of the agent gives 404. */
 	CONSUL_UNKNOWN_ID_404,
+	/* A session ID that is no UUID is unknown instead of invalid. */
+	CONSUL_ANY_SESSION_ID,
 	/* connect/authorize gives the same reason with and without ACLs. */
 	CONSUL_AUTHORIZE_REASON,
 	/* A discovery chain has Default, and partitions in its targets' IDs. */
@@ -31,6 +33,8 @@ enum consul_change {
 	CONSUL_BUILD_DATE,
 	/* connect.enabled is true unless it is set. */
 	CONSUL_CONNECT_DEFAULT,
+	/* /v1/agent/self has DebugConfig.GRPCTLSPort. */
+	CONSUL_GRPC_TLS_PORT,
 	/* ?merge-central-config is refused instead of being unknown. */
 	CONSUL_MERGE_PARAMETER,
 	/* Reading an unknown token or policy gives 404 instead of 403. */

@@ -84,7 +84,9 @@ enum {
 	 * msgpack: a malformed list or string counts as an unknown field.  An
 	 * older version has stored any value under this name.
 	 */
-	S_LENIENT = 4096
+	S_LENIENT = 4096,
+	/* JSON: from the version of S_SINCE(), the alias is the field's name. */
+	S_RENAMED = 8192
 };
 
 /*

@@ -154,6 +154,7 @@ schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 	const struct schema_field	*f;
 	const void			*p;
 	unsigned			 skip = S_NOJSON, flags;
+	bool				 since;
 
 	if (is_zeroed(s, obj))
 		skip |= S_OMIT;
@@ -161,7 +162,9 @@ schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 	for (f = s->fields; f < s->fields + s->nfields; f++) {
 		p = (const char *)obj + f->off;
 		flags = f->flags;
-		if (flags >= S_SINCE(9) && S_SINCE_MINOR(flags) <= jw_follows(w))
+		since = flags >= S_SINCE(9) &&
+		    S_SINCE_MINOR(flags) <= jw_follows(w);
+		if (since && !(flags & S_RENAMED))
 			flags &= ~(unsigned)(flags & S_NOJSON ? S_NOJSON : S_OMIT);
 		if ((flags & skip) ||
 		    ((flags & S_OMIT) && value_empty(f->kind, f->sub, p)))
@@ -170,7 +173,10 @@ schema_json_encode(struct schema *s, const void *obj, struct jw *w)
 			unknown_json(p, w);
 			continue;
 		}
-		jw_plain_key(w, f->name, f->len);
+		if (since && (flags & S_RENAMED))
+			jw_key(w, f->aliases);
+		else
+			jw_plain_key(w, f->name, f->len);
 		if (f->kind == K_STR)	/* most are */
 			jw_str(w, *(char *const *)p);
 		else

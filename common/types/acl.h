@@ -27,7 +27,7 @@ SCHEMA_DECLARE(acl_node_identity, ACL_NODE_IDENTITY)
 
 /* A use of one of the templates in common/acl/template.h. */
 #define ACL_VARIABLES(F, T)						\
-	F(T, STR, , name, "Name", S_OMIT, NULL)
+	F(T, STR, , name, "Name", S_OMIT|S_RENAMED|S_SINCE(17), "name")
 SCHEMA_DECLARE(acl_variables, ACL_VARIABLES)
 #define ACL_TEMPLATED(F, T)						\
 	F(T, STR, , id, "TemplateID", S_OMIT, NULL)			\

@@ -17,12 +17,17 @@
 
 #define IGNORED		"Accepted without effect."
 #define REFUSED		"Refused, because disco has no gateways."
+#define NO_PROBE	"Accepted, but disco's proxy has no readiness probe."
 #define DEFAULT_AGENT	"127.0.0.1:8502"
 /* The file's only member.  Envoy rejects it, and names it in the error. */
 #define BOOTSTRAP_KEY	"for_disco_proxy_not_envoy"
 #define BOOTSTRAP_MAX	(64 << 10)	/* bytes; it has three short strings */
 /* Nomad names its socket relative to the root of a container. */
 #define ALLOC_PREFIX	"unix://alloc/"
+
+/* These rows of options store into the variables unused and unused_flag. */
+#define IGNORED_VALUE(name, what) { name, OPT_STR, &unused, what, IGNORED, NULL }
+#define IGNORED_FLAG(name) { name, OPT_FLAG, &unused_flag, NULL, IGNORED, NULL }
 
 /* ---- Envoy's own options ---- */
 
@@ -59,17 +64,13 @@ parse_envoy_options(struct ctl *c, int argc, char **argv,
 		  "Log from this level on. The default is info.", NULL },
 		{ "log-level", OPT_STR, &level, "<level>",
 		  "The same as -l.", NULL },
-		{ "base-id", OPT_STR, &unused, "<number>", IGNORED, NULL },
-		{ "component-log-level", OPT_STR, &unused, "<levels>",
-		  IGNORED, NULL },
-		{ "concurrency", OPT_STR, &unused, "<number>", IGNORED, NULL },
-		{ "disable-hot-restart", OPT_FLAG, &unused_flag, NULL,
-		  IGNORED, NULL },
-		{ "drain-time-s", OPT_STR, &unused, "<seconds>",
-		  IGNORED, NULL },
-		{ "log-format", OPT_STR, &unused, "<format>", IGNORED, NULL },
-		{ "parent-shutdown-time-s", OPT_STR, &unused, "<seconds>",
-		  IGNORED, NULL },
+		IGNORED_VALUE("base-id", "<number>"),
+		IGNORED_VALUE("component-log-level", "<levels>"),
+		IGNORED_VALUE("concurrency", "<number>"),
+		IGNORED_FLAG("disable-hot-restart"),
+		IGNORED_VALUE("drain-time-s", "<seconds>"),
+		IGNORED_VALUE("log-format", "<format>"),
+		IGNORED_VALUE("parent-shutdown-time-s", "<seconds>"),
 		{ 0 }
 	};
 
@@ -256,6 +257,7 @@ cmd_connect_envoy(struct ctl *c, int argc, char **argv)
 {
 	const char		*gateway = NULL, *unused = NULL, *agent = NULL;
 	const char		*proxy_id = NULL, *sidecar_for = NULL;
+	const char		*partition = NULL, *ready = NULL;
 	bool			 bootstrap = false, unused_flag = false;
 	bool			 mesh_gateway = false, registers = false;
 	const struct opt	 opts[] = {
@@ -274,26 +276,35 @@ cmd_connect_envoy(struct ctl *c, int argc, char **argv)
 		{ "mesh-gateway", OPT_FLAG, &mesh_gateway, NULL, REFUSED,
 		  NULL },
 		{ "register", OPT_FLAG, &registers, NULL, REFUSED, NULL },
-		{ "address", OPT_STR, &unused, "<address>", IGNORED, NULL },
-		{ "admin-bind", OPT_STR, &unused, "<address>", IGNORED, NULL },
-		{ "grpc-ca-file", OPT_STR, &unused, "<path>", IGNORED, NULL },
-		{ "admin-access-log-path", OPT_STR, &unused, "<path>",
-		  IGNORED, NULL },
-		{ "bind-address", OPT_STR, &unused, "<address>",
-		  IGNORED, NULL },
-		{ "deregister-after-critical", OPT_STR, &unused, "<duration>",
-		  IGNORED, NULL },
-		{ "envoy-binary", OPT_STR, &unused, "<path>", IGNORED, NULL },
-		{ "envoy-version", OPT_STR, &unused, "<version>",
-		  IGNORED, NULL },
-		{ "expose-servers", OPT_FLAG, &unused_flag, NULL,
-		  IGNORED, NULL },
-		{ "ignore-envoy-compatibility", OPT_FLAG, &unused_flag, NULL,
-		  IGNORED, NULL },
-		{ "no-central-config", OPT_FLAG, &unused_flag, NULL,
-		  IGNORED, NULL },
-		{ "service", OPT_STR, &unused, "<name>", IGNORED, NULL },
-		{ "wan-address", OPT_STR, &unused, "<address>", IGNORED, NULL },
+		{ "partition", OPT_STR, &partition, "<name>",
+		  "Only \"default\" is accepted.", NULL },
+		{ "envoy-ready-bind-address", OPT_STR, &ready, "<address>",
+		  NO_PROBE, NULL },
+		{ "envoy-ready-bind-port", OPT_STR, &ready, "<port>",
+		  NO_PROBE, NULL },
+		IGNORED_VALUE("address", "<address>"),
+		IGNORED_VALUE("admin-access-log-path", "<path>"),
+		IGNORED_VALUE("admin-bind", "<address>"),
+		IGNORED_VALUE("bind-address", "<address>"),
+		IGNORED_VALUE("deregister-after-critical", "<duration>"),
+		IGNORED_FLAG("enable-config-gen-logging"),
+		IGNORED_VALUE("envoy-binary", "<path>"),
+		IGNORED_VALUE("envoy-version", "<version>"),
+		IGNORED_FLAG("expose-servers"),
+		IGNORED_VALUE("grpc-ca-file", "<path>"),
+		IGNORED_VALUE("grpc-ca-path", "<path>"),
+		IGNORED_FLAG("ignore-envoy-compatibility"),
+		IGNORED_FLAG("no-central-config"),
+		IGNORED_VALUE("node-name", "<name>"),
+		IGNORED_FLAG("omit-deprecated-tags"),
+		IGNORED_VALUE("prometheus-backend-port", "<port>"),
+		IGNORED_VALUE("prometheus-ca-file", "<path>"),
+		IGNORED_VALUE("prometheus-ca-path", "<path>"),
+		IGNORED_VALUE("prometheus-cert-file", "<path>"),
+		IGNORED_VALUE("prometheus-key-file", "<path>"),
+		IGNORED_VALUE("prometheus-scrape-path", "<path>"),
+		IGNORED_VALUE("service", "<name>"),
+		IGNORED_VALUE("wan-address", "<address>"),
 		{ 0 }
 	};
 	struct node_service	 service = { 0 };
@@ -305,6 +316,14 @@ cmd_connect_envoy(struct ctl *c, int argc, char **argv)
 		fprintf(stderr, "Cannot set up a gateway: disco has none.\n");
 		return 1;
 	}
+	if (strcmp(str_or(partition, "default"), "default") != 0) {
+		fprintf(stderr, "Cannot use the partition \"%s\": disco has "
+		    "only \"default\".\n", partition);
+		return 1;
+	}
+	if (!str_empty(ready))
+		fprintf(stderr, "Warning: disco's proxy has no readiness probe. "
+		    "Check the sidecar's port instead.\n");
 	str_set(&service.id, proxy_id);
 	if (str_empty(proxy_id) && !str_empty(sidecar_for) &&
 	    !proxy_find_sidecar(c, sidecar_for, &service.id))

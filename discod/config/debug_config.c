@@ -10,6 +10,7 @@
 #include "common/base/duration.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
+#include "common/model/consul_version.h"
 #include "discod/config/config_int.h"
 
 typedef void debug_fn(struct jw *, const struct values *,
@@ -685,6 +686,11 @@ config_debug(const struct values *v, const struct config *c)
 			show_value(n.jw, r->key, v, c, true);
 	}
 	nest_end(&n);
+	/* Over HTTPS, Nomad takes the port for its sidecars from this field. */
+	if (consul_version_has(v_str(v, KEY_VERSION), CONSUL_GRPC_TLS_PORT)) {
+		jw_key(n.jw, "GRPCTLSPort");
+		show_value(n.jw, KEY_PORT_GRPC, v, c, true);
+	}
 	jw_end_obj(n.jw);
 	return redact_document(n.jw);
 }
