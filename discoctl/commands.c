@@ -502,7 +502,8 @@ const struct command commands[] = {
 	  "Run a command while holding a lock",
 	  "Acquires the lock at the key prefix PREFIX, runs the command, and "
 	  "releases the lock when the command exits. If the lock is lost or "
-	  "cannot be confirmed for 9 seconds, the command and its descendants "
+	  "cannot be confirmed for 9 seconds, or longer with -monitor-retry, "
+	  "the command and its descendants "
 	  "receive SIGTERM, and SIGKILL 5 seconds later. DISCO_FENCING_TOKEN "
 	  "holds a number that grows with every holder.",
 	  "discoctl lock -timeout=1m locks/backup ./backup.sh\n",

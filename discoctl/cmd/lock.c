@@ -28,6 +28,8 @@
 #define WAIT_S		2	/* a signal is noticed so late */
 #define ABANDON_S	3	/* the time for releasing a lost lock */
 #define STATUS_SIGNAL	128	/* plus the signal's number */
+#define RETRIES		3	/* the default of -monitor-retry */
+#define RETRY_MS	8000	/* an agent holds a request for 7 s, then we pause */
 
 struct run {
 	struct lock	 lock;
@@ -191,7 +193,7 @@ start_children(struct run *r, struct guard_result *result, pid_t *guard,
 		return -1;
 	if ((*guard = fork()) == 0) {
 		close(fds[1]);
-		*result = guard_run(fds[0], exec_command, r);
+		*result = guard_run(fds[0], r->lock.delay_ms, exec_command, r);
 		_exit(0);
 	}
 	close(fds[0]);
@@ -298,7 +300,7 @@ report(const struct run *r, const struct guard_result *result)
 	if (result->cause == GUARD_UNCONFIRMED)
 		fprintf(stderr, "The command was ended because the servers did "
 		    "not confirm the lock for %d seconds.\n",
-		    GUARD_SILENCE_MS / 1000);
+		    (int)(GUARD_SILENCE_MS(r->lock.delay_ms) / 1000));
 	else if (result->cause == GUARD_LOST)
 		fprintf(stderr, "The command was ended because the lock was "
 		    "lost or could not be read.\n");
@@ -406,18 +408,39 @@ clean_prefix(const char *s)
 	return wb_detach_str(&b);
 }
 
+/* Returns the lock delay that leaves time for the retries, or else the longest. */
+static uint64_t
+delay_for(uint64_t retries)
+{
+	const unsigned	 most_s = GUARD_SILENCE_MS(LOCK_DELAY_MAX_MS) / 1000;
+	uint64_t	 ms = LOCK_DELAY_MS;
+
+	/* Even attempts that fail at once are a second apart. */
+	if (retries > most_s) {
+		fprintf(stderr, "Warning: -monitor-retry=%llu needs a longer "
+		    "lock delay than the servers allow. The command is ended "
+		    "if the lock is not confirmed for %u seconds.\n",
+		    (unsigned long long)retries, most_s);
+		return LOCK_DELAY_MAX_MS;
+	}
+	if (retries > RETRIES)
+		ms += (retries - RETRIES) * RETRY_MS;
+	return ms < LOCK_DELAY_MAX_MS ? ms : LOCK_DELAY_MAX_MS;
+}
+
 int
 cmd_lock(struct ctl *c, int argc, char **argv)
 {
 	struct run	 r = { .lock = { .ctl = c, .limit = 1 }, .shell = true,
-			    .retries = 3 };
+			    .retries = RETRIES };
 	int64_t		 try_ns = 0;
 	struct opt	 own[] = {
 		{ "child-exit-code", OPT_FLAG, &r.child_exit_code, NULL,
 		  "Exit with status 2 if the command fails.", NULL },
 		{ "monitor-retry", OPT_UINT, &r.retries, "<n>",
 		  "How many consecutive errors to tolerate while watching the "
-		  "lock before treating it as lost. Default: 3.", NULL },
+		  "lock before treating it as lost. A value above the default "
+		  "of 3 also lengthens the lock delay.", NULL },
 		{ "n", OPT_UINT, &r.lock.limit, "<n>",
 		  "Number of simultaneous holders. More than 1 makes a "
 		  "semaphore. Default: 1.", NULL },
@@ -463,6 +486,7 @@ cmd_lock(struct ctl *c, int argc, char **argv)
 	if (str_empty(r.lock.name))
 		r.lock.name = name;
 	r.argv = argv + a + 1;
+	r.lock.delay_ms = delay_for(r.retries);
 	/* A lock is always read from the leader. */
 	c->target.stale = 0;
 	rc = with_lock(&r);

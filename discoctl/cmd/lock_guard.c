@@ -24,7 +24,7 @@ struct guard {
 	bool		 started;
 	pid_t		 command;	/* 0 before it starts and once reaped */
 	int		 status;
-	uint64_t	 confirmed_ms;
+	uint64_t	 confirmed_ms, delay_ms;
 };
 
 /* Reaps the children that have ended.  Returns true if any are left. */
@@ -118,7 +118,7 @@ start_command(struct guard *g, uint64_t fencing_token)
 static uint64_t
 stop_time(const struct guard *g)
 {
-	return g->confirmed_ms + GUARD_SILENCE_MS;
+	return g->confirmed_ms + GUARD_SILENCE_MS(g->delay_ms);
 }
 
 /* Runs the command until it has ended or must be ended, and returns why. */
@@ -167,10 +167,10 @@ end_command(struct guard *g)
 }
 
 struct guard_result
-guard_run(int fd, guard_exec_fn *exec, void *arg)
+guard_run(int fd, uint64_t delay_ms, guard_exec_fn *exec, void *arg)
 {
 	struct guard		g = { .confirmations = fd, .exec = exec,
-				    .arg = arg };
+				    .arg = arg, .delay_ms = delay_ms };
 	enum guard_cause	cause;
 	sigset_t		set;
 

@@ -18,7 +18,7 @@
 #define GUARD_GRACE_MS	5000	/* from SIGTERM to SIGKILL */
 #define GUARD_MARGIN_MS	1000	/* from SIGKILL to the end of the lock delay */
 /* The command receives SIGTERM when the last confirmation is this old. */
-#define GUARD_SILENCE_MS (LOCK_DELAY_MS - GUARD_GRACE_MS - GUARD_MARGIN_MS)
+#define GUARD_SILENCE_MS(delay) ((delay) - GUARD_GRACE_MS - GUARD_MARGIN_MS)
 
 enum guard_cause {
 	GUARD_FAILED,		/* the guard did not finish its work */
@@ -42,9 +42,11 @@ typedef void guard_exec_fn(uint64_t fencing_token, void *arg);
  * the descriptor, and starts the command after the first one that is recent
  * enough.  Returns when the command has exited, or when the command and all its
  * descendants have been ended.  SIGHUP and SIGUSR1 from the parent are passed on
- * to the command.  All signals remain blocked.
+ * to the command.  All signals remain blocked.  delay_ms is the lock delay
+ * of the session.
  */
-struct guard_result guard_run(int fd, guard_exec_fn *, void *arg);
+struct guard_result guard_run(int fd, uint64_t delay_ms, guard_exec_fn *,
+    void *arg);
 /* Kills all descendants of the calling process, and waits for them. */
 void guard_kill_all(void);
 

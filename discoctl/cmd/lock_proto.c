@@ -168,7 +168,7 @@ lock_open(struct lock *l)
 	jw_key(jw, "TTL");
 	jw_str(jw, SESSION_TTL);
 	jw_key(jw, "LockDelay");
-	jw_uint(jw, LOCK_DELAY_MS * (uint64_t)NS_PER_MS);
+	jw_uint(jw, l->delay_ms * (uint64_t)NS_PER_MS);
 	jw_end_obj(jw);
 	rc = session_op(l, "create", jw_text(jw, &len), &a);
 	jw_free(jw);

@@ -19,7 +19,8 @@
 
 #include "discoctl/lib/ctl.h"
 
-#define LOCK_DELAY_MS	15000
+#define LOCK_DELAY_MS	15000	/* the default */
+#define LOCK_DELAY_MAX_MS 60000	/* the longest that servers enforce */
 /* The clock of lock_now_ms(), which runs on while the machine is suspended. */
 #define LOCK_CLOCK	CLOCK_BOOTTIME
 
@@ -28,6 +29,7 @@ struct lock {
 	const char	*prefix;
 	const char	*name;		/* of its session */
 	uint64_t	 limit;		/* of holders; 1: a lock */
+	uint64_t	 delay_ms;	/* the lock delay of its session */
 	char		*key;		/* PREFIX/.lock */
 	char		*session;
 	uint64_t	 renewed_ms;
