@@ -198,25 +198,22 @@ read_attributes(struct declaration *d, uint16_t port, struct strmap *meta)
 
 /* ---- checks ---- */
 
-/* Returns the setting that asks for a check.  registrator makes only one. */
+/* Returns the setting that asks for a check, or NULL. */
 static const struct label *
 wanted_check(struct declaration *d, enum label_key key)
 {
-	static const enum label_key	 order[] = {
-		LABEL_HTTP, LABEL_HTTPS, LABEL_COMMAND, LABEL_TTL, LABEL_TCP,
-		LABEL_GRPC
-	};
-	const struct label		*l = setting(d, key), *before;
-
-	if (l == NULL ||
-	    ((key == LABEL_TCP || key == LABEL_GRPC) && !flag(d, key)))
+	if ((key == LABEL_TCP || key == LABEL_GRPC) && !flag(d, key))
 		return NULL;
-	for (size_t i = 0; l->registrator && order[i] != key; i++)
-		if ((before = setting(d, order[i])) != NULL &&
-		    before->registrator &&
-		    (order[i] != LABEL_TCP || flag(d, LABEL_TCP)))
-			return NULL;
-	return l;
+	return setting(d, key);
+}
+
+/* With registrator, an HTTP check takes the place of a command. */
+static bool
+replaces_command(struct declaration *d, enum label_key key)
+{
+	const struct label	*l = setting(d, key);
+
+	return l != NULL && l->registrator;
 }
 
 static struct check_def *
@@ -318,7 +315,8 @@ add_checks(struct declaration *d, struct service_def *s,
 {
 	const struct label	*command = wanted_check(d, LABEL_COMMAND);
 
-	if (command != NULL)
+	if (command != NULL && !replaces_command(d, LABEL_HTTP) &&
+	    !replaces_command(d, LABEL_HTTPS))
 		fail(d, "%s: a container cannot ask for a command to be run; "
 		    "give it a HEALTHCHECK instead", command->name);
 	if (tcp != NULL)

@@ -361,7 +361,8 @@ START_TEST(the_settings_of_registrator_work)
 		    "[container:c:81 db-81 node:8081]" },
 		{ "", "'SERVICE_NAME=db','SERVICE_CHECK_TCP=1',"
 		    "'SERVICE_CHECK_TTL=5s'", PUBLISHED,
-		    "[container:c db node:8080 check_tcp=1 check_ttl=5s ttl]" },
+		    "[container:c db node:8080 check_tcp=1 check_ttl=5s "
+		    "10.0.0.2:8080 ttl]" },
 		{ "", "'SERVICE_NAME=db','SERVICE_IGNORE=false'", PUBLISHED,
 		    "[container:c db node:8080 ignore=false]"
 		    UNLIKE("SERVICE_IGNORE=false means false") },
