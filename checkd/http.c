@@ -342,8 +342,11 @@ send_request(struct http_probe *p)
 
 /* ---- the answer ---- */
 
-/* Each relative redirect can add to the URL. */
-#define REDIRECT_MAX	8192
+/*
+ * Each relative redirect can add to the URL.  The limit is below
+ * RESPONSE_FIELD_MAX, so that a Location that was cut is never followed.
+ */
+#define REDIRECT_MAX	(15u << 10)
 
 static void
 on_redirect(struct http_probe *p)
@@ -368,7 +371,7 @@ on_redirect(struct http_probe *p)
 	else if (next == NULL)
 		http_fail(p, p->target.url, "failed to parse Location header");
 	else if (strlen(location) > REDIRECT_MAX || strlen(next) > REDIRECT_MAX)
-		http_fail(p, p->target.url, "the redirect's URL exceeds 8 KiB");
+		http_fail(p, p->target.url, "the redirect's URL exceeds 15 KiB");
 	else {
 		request_clear(p);
 		request(p, next);

@@ -44,7 +44,7 @@ struct world {
 static void
 respond(int fd, const char *path, const char *head)
 {
-	char	 buf[9000];
+	char	 buf[21000];
 	int	 n = 0, i;
 
 	if (strcmp(path, "/ok") == 0)
@@ -58,7 +58,13 @@ respond(int fd, const char *path, const char *head)
 		    "Location: /loop\r\nContent-Length: 0\r\n\r\n");
 	else if (strcmp(path, "/long") == 0)
 		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
-		    "Location: /%08200d\r\nContent-Length: 0\r\n\r\n", 0);
+		    "Location: /%020000d\r\nContent-Length: 0\r\n\r\n", 0);
+	else if (strcmp(path, "/login") == 0)
+		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
+		    "Location: /ok?%010000d\r\nContent-Length: 0\r\n\r\n", 0);
+	else if (strncmp(path, "/ok?0", 5) == 0)
+		n = snprintf(buf, sizeof(buf), "HTTP/1.1 200 OK\r\n"
+		    "Content-Length: 7\r\n\r\nwelcome");
 	else if (strcmp(path, "/wordy") == 0)
 		n = snprintf(buf, sizeof(buf), "HTTP/1.1 302 Found\r\n"
 		    "Location: http://127.0.0.1:1/%08000d\r\n"
@@ -97,7 +103,7 @@ respond(int fd, const char *path, const char *head)
 static void __attribute__((noreturn))
 serve(int fd)
 {
-	char	 head[8192], path[256];
+	char	 head[16384], path[256];
 	ssize_t	 n;
 	int	 c;
 
@@ -506,7 +512,9 @@ START_TEST(http_keeps_the_end_of_a_long_body)
 	/* A server cannot enlarge the output with a redirect either. */
 	c.follow_redirects = true;
 	http(&w, &c, "/long");
-	ck_assert(ends_with(w.output, "URL exceeds 8 KiB"));
+	ck_assert(ends_with(w.output, "URL exceeds 15 KiB"));
+	http(&w, &c, "/login");
+	ck_assert(ends_with(w.output, "200 OK Output: welcome"));
 	http(&w, &c, "/wordy");
 	ck_assert_uint_eq(strlen(w.output), 20 + 4096 + strlen(" ..."));
 	schema_clear(&msg_check_schema, &c);
