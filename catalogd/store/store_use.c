@@ -18,8 +18,8 @@
 #define KEEP_MIN	64
 /* The names of unset fields and an agent's index add this much to a row. */
 #define ROW_OVERHEAD	256
-/* A shorter output counts as this long, so a usual result needs no room. */
-#define OUTPUT_USUAL	256
+/* A status and output count as this much, so that no result needs room. */
+#define RESULT_BYTES	256
 
 struct store_use {
 	struct budget		 *budget;
@@ -54,15 +54,14 @@ size_t
 store_use_check_bytes(const struct health_check *c)
 {
 	struct health_check	bare = *c;
-	size_t			rest = strlen(str_or(c->output, "")) +
-				    strlen(str_or(c->status, ""));
+	size_t			status = strlen(str_or(c->status, ""));
 	size_t			encoded, decoded;
 
 	bare.output = bare.status = NULL;
 	bare.create_index = bare.modify_index = 0;
 	encoded = row_bytes(&health_check_schema, &bare);
 	decoded = (weight_of_check(&bare, NULL, NULL) - 1) * WEIGHT_CHECK_BYTES;
-	return MAX(encoded, decoded) + MAX(rest, OUTPUT_USUAL);
+	return MAX(encoded, decoded) + MAX(status, RESULT_BYTES);
 }
 
 static const char *

@@ -1135,6 +1135,9 @@ START_TEST(an_external_check_counts_the_memory_of_its_tags)
 	struct health_check	c = { .check_id = S("c") };
 	size_t			plain = store_use_check_bytes(&c);
 
+	xasprintf(&c.output, "%04000d", 0);
+	ck_assert_uint_eq(store_use_check_bytes(&c), plain);
+	str_set(&c.output, NULL);
 	for (int i = 0; i < 2048; i++)
 		strs_add(&c.service_tags, "");
 	ck_assert_uint_lt(plain, 1024);
