@@ -164,6 +164,7 @@ static struct {
 } holders[] = {
 	HOLDER("web", WRITES("service", "web")),
 	HOLDER("ads", WRITES("service", "ads")),
+	HOLDER("both", WRITES("service", "ads") WRITES("service", "web")),
 	HOLDER("events", WRITES("event", "e")),
 	HOLDER("n2", WRITES("node", "n2")),
 	HOLDER("N3", WRITES("node", "N3")),
@@ -345,6 +346,10 @@ begin_json(struct closed *c, const struct known *m, const char *token,
 	req = xcalloc(1, m->request->size);
 	ck_assert_msg(schema_json_decode(m->request, j, 0, req, err,
 	    sizeof(err), NULL) == 0, "%s: %s", m->name, err);
+	/* The API has no such field, so the decoder skips it. */
+	if (json_get(j, "NodeToken") != NULL)
+		str_set(&((struct register_request *)req)->cause.node_token,
+		    json_get(j, "NodeToken")->str);
 	begin(&c->w, m->name, m->request, req, a);
 	schema_clear(m->request, req);
 	free(req);
@@ -729,16 +734,36 @@ static const struct write squat = { "ads", REG, ON_EXT("'Service':{'ID':'X',"
     "'Service':'ads'},'Checks':[{'CheckID':'planted','ServiceID':'x'},"
     "{'CheckID':'kept','ServiceID':'x'}]"), NULL };
 
-START_TEST(checks_do_not_pass_to_another_service_name)
+#define BY_AGENT	"'NodeToken':'" ADMIN "',"
+
+START_TEST(checks_do_not_pass_to_the_service_of_an_agent)
+{
+	static const char *const tokens[] = { "web", ADMIN };
+	const struct store	*st;
+	struct closed		 c;
+
+	closed_init(&c);
+	st = c.w.srv->store;
+	ck_write(&c, &scene[0]);
+	for (size_t i = 0; i < NELEM(tokens); i++) {
+		ck_write(&c, &squat);
+		ck_write(&c, &(struct write){ tokens[i], REG, ON_EXT(BY_AGENT
+		    "'Service':{" WEB_AT_X "},'Check':{" KEPT_AT_X "}"), NULL });
+		ck_assert_str_eq(store_service(st, "ext", "x")->service, "web");
+		ck_assert_ptr_null(store_check(st, "ext", "planted"));
+		ck_assert_ptr_nonnull(store_check(st, "ext", "kept"));
+		ck_write(&c, &(struct write){ ADMIN, DEREG,
+		    "{'Node':'ext','ServiceID':'x'}", NULL });
+	}
+	closed_clear(&c);
+}
+END_TEST
+
+START_TEST(a_token_for_both_names_renames_a_service_with_its_checks)
 {
 	static const struct write renames[] = {
-		{ ADMIN, REG, ON_EXT("'Service':{" WEB_AT_X "},'Check':{"
-		    KEPT_AT_X "}"), NULL },
-		{ ADMIN, TXN(OP_SERVICE("set", "EXT", WEB_AT_X) ","
-		    OP_CHECK("set", KEPT_AT_X)), NULL },
-		{ ADMIN, TXN(OP_CHECK("set", KEPT_AT_X) ","
-		    OP_CHECK("get", "'Node':'ext','CheckID':'planted'") ","
-		    OP_SERVICE("set", "ext", WEB_AT_X)), NULL }
+		{ "both", REG, ON_EXT("'Service':{" WEB_AT_X "}"), NULL },
+		{ "both", TXN(OP_SERVICE("set", "EXT", WEB_AT_X)), NULL }
 	};
 	const struct store	*st;
 	struct closed		 c;
@@ -748,14 +773,11 @@ START_TEST(checks_do_not_pass_to_another_service_name)
 	ck_write(&c, &scene[0]);
 	for (size_t i = 0; i < NELEM(renames); i++) {
 		ck_write(&c, &squat);
-		ck_write(&c, &(struct write){ ADMIN, TXN(OP_SERVICE("set",
-		    "ext", "'ID':'x','Service':'ads','Port':1")), NULL });
-		ck_assert_ptr_nonnull(store_check(st, "ext", "planted"));
+		ck_write(&c, &(struct write){ "web", renames[i].method,
+		    renames[i].json, DENIED });
 		ck_write(&c, &renames[i]);
 		ck_assert_str_eq(store_service(st, "ext", "x")->service, "web");
-		ck_assert_msg(store_check(st, "ext", "planted") == NULL, "%s",
-		    renames[i].json);
-		ck_assert_ptr_nonnull(store_check(st, "ext", "kept"));
+		ck_assert_ptr_nonnull(store_check(st, "ext", "planted"));
 		ck_write(&c, &(struct write){ ADMIN, DEREG,
 		    "{'Node':'ext','ServiceID':'x'}", NULL });
 	}
@@ -766,10 +788,10 @@ END_TEST
 START_TEST(a_rename_that_fails_removes_nothing)
 {
 	static const struct { int method; const char *json; } renames[] = {
-		{ REG, ON_EXT("'Service':{" WEB_AT_X "},'Check':{'CheckID':'c',"
-		    "'ServiceID':'missing'}") },
+		{ REG, ON_EXT(BY_AGENT "'Service':{" WEB_AT_X "},"
+		    "'Check':{'CheckID':'c','ServiceID':'missing'}") },
 		{ REG, "{'Node':'ext','Address':'10.0.0.9','ID':'" ID3 "',"
-		    "'Service':{" WEB_AT_X "}}" },
+		    BY_AGENT "'Service':{" WEB_AT_X "}}" },
 		{ TXN(OP_SERVICE("cas", "ext", WEB_AT_X ",'ModifyIndex':1")) }
 	};
 	struct closed	 c;
@@ -981,23 +1003,6 @@ register_at_once(struct closed *c, const char *service, size_t ncalls,
 	}
 	return accepted;
 }
-
-START_TEST(a_transaction_must_delete_a_service_with_very_many_checks)
-{
-	struct closed	 c;
-
-	closed_init(&c);
-	ck_write(&c, &(struct write){ ADMIN, REG, "{'Node':'ext','Address':"
-	    "'10.0.0.9','Service':{'Service':'ads'}}", NULL });
-	ck_assert_uint_eq(register_at_once(&c, "ads", 1, 129, 0, ""), 1);
-	ck_write(&c, &(struct write){ ADMIN, TXN(OP_SERVICE("set", "ext",
-	    "'ID':'ads','Service':'web'")), "too many checks" });
-	ck_write(&c, &(struct write){ ADMIN, TXN(OP_SERVICE("delete", "ext",
-	    "'Service':'ads'") "," OP_SERVICE("set", "ext",
-	    "'ID':'ads','Service':'web'")), NULL });
-	closed_clear(&c);
-}
-END_TEST
 
 START_TEST(a_service_that_fills_a_node_leaves_room_for_others)
 {
@@ -1417,12 +1422,12 @@ END_TEST
 UNIT_MAIN("catalogd_judge", only_apid_can_call_as_an_administrator,
     an_event_cannot_carry_another_name_in_its_payload,
     hidden_rows_take_no_part_in_a_selection,
-    checks_do_not_pass_to_another_service_name,
+    checks_do_not_pass_to_the_service_of_an_agent,
+    a_token_for_both_names_renames_a_service_with_its_checks,
     destroying_a_session_needs_permission_for_its_rows,
     a_lock_that_is_still_in_the_log_protects_its_session,
     a_check_that_follows_a_session_needs_session_read,
     a_rename_that_fails_removes_nothing,
-    a_transaction_must_delete_a_service_with_very_many_checks,
     a_write_is_authorized_against_earlier_uncommitted_ones,
     writes_of_configuration_entries_take_turns,
     nameless_queries_need_a_permission_and_have_a_quota,

@@ -180,9 +180,10 @@ is_refused(const struct store *store, const struct register_request *req)
 }
 
 /*
- * The store keeps the checks of an ID that passes to another service.  With
- * ACLs, the former service must not leave checks behind, so its removal goes
- * into the log directly before a registration that will succeed.
+ * The store keeps the checks of an ID that passes to another service.  When an
+ * agent takes an ID back, the former service must not leave checks behind, so
+ * its removal goes into the log directly before a registration that will
+ * succeed.  Any other caller may write both services, and renames the instance.
  */
 static void
 remove_former_service(struct server *srv, const struct register_request *req,
@@ -248,7 +249,8 @@ catalog_register_write(struct server *srv, void *arg, struct wbuf *entry,
 	for (size_t i = 0; i < req->checks.n; i++)
 		if (!level_claim_check(srv, &req->checks.item[i], r))
 			return;
-	if (r->acl != NULL && req->service != NULL)
+	if (r->acl != NULL && req->service != NULL &&
+	    !str_empty(req->cause.node_token))
 		remove_former_service(srv, req, r->acl);
 	/* Tokens are checked before, and do not go into the log. */
 	str_set(&req->token, NULL);

@@ -18,9 +18,6 @@
 #include "catalogd/server/rpc/quota.h"
 #include "common/model/definition.h"
 
-/* Bounds the operations that remove_former_checks() adds to a transaction. */
-#define FORMER_CHECKS_MAX	128
-
 static bool
 is_get(const char *verb)
 {
@@ -213,113 +210,6 @@ check_ops(struct server *srv, const struct acl *acl,
 	return errors->n == 0;
 }
 
-/* The state of remove_former_checks(). */
-struct former_checks {
-	struct txn_op_vec	*ops;
-	size_t			 most;		/* operations in all */
-	bool			 too_many;
-};
-
-static bool
-is_same_name(const char *a, const char *b)
-{
-	return strcasecmp(str_or(a, ""), str_or(b, "")) == 0;
-}
-
-/*
- * These return the part of an operation that sets or deletes such a row, or
- * NULL.  The store runs only the first part of an operation that has several.
- */
-static struct txn_service *
-service_write(const struct txn_op *op)
-{
-	return op->kv == NULL && op->node == NULL && op->service != NULL &&
-	    !is_get(op->service->verb) ? op->service : NULL;
-}
-
-static struct txn_check *
-check_write(const struct txn_op *op)
-{
-	return op->kv == NULL && op->node == NULL && op->service == NULL &&
-	    op->check != NULL && !is_get(op->check->verb) ? op->check : NULL;
-}
-
-/* Appends the deletion of a service's check, unless an operation writes it. */
-static bool
-remove_former_check(const struct node *n, const struct health_check *c,
-    void *arg)
-{
-	struct former_checks *f = arg;
-	struct txn_check *op;
-
-	if (str_empty(c->service_id))
-		return true;
-	for (size_t i = 0; i < f->ops->n; i++)
-		if ((op = check_write(&f->ops->item[i])) != NULL &&
-		    is_same_name(op->check.check_id, c->check_id) &&
-		    is_same_name(op->check.node, n->node))
-			return true;
-	if ((f->too_many = f->ops->n == f->most))
-		return false;
-	op = xcalloc(1, sizeof(*op));
-	str_set(&op->verb, "delete");
-	str_set(&op->check.node, n->node);
-	str_set(&op->check.check_id, c->check_id);
-	((struct txn_op *)VEC_ADD(f->ops))->check = op;
-	return true;
-}
-
-/*
- * Returns true if operation n gives the stored row its first other name, and no
- * operation deletes that row.
- */
-static bool
-renames_service(const struct txn_op_vec *ops, size_t n,
-    const struct node_service *row)
-{
-	const struct txn_service *op = ops->item[n].service, *other;
-
-	if (strcmp(str_or(op->service.service, ""), row->service) == 0)
-		return false;
-	for (size_t i = 0; i < ops->n; i++) {
-		if ((other = service_write(&ops->item[i])) == NULL ||
-		    !is_same_name(other->service.id, row->id) ||
-		    !is_same_name(other->node, op->node))
-			continue;
-		if (strncmp(other->verb, "delete", 6) == 0 || (i < n &&
-		    strcmp(str_or(other->service.service, ""),
-		    row->service) != 0))
-			return false;
-	}
-	return true;
-}
-
-/*
- * The store keeps the checks of an ID that passes to another service, so the
- * transaction must delete them.  A deletion has no result and cannot fail.  At
- * the end, it also leaves the indexes in errors as the caller expects them.
- */
-static bool
-remove_former_checks(const struct store *store, struct txn_op_vec *ops,
-    struct reply *r)
-{
-	struct former_checks f = { ops, ops->n + FORMER_CHECKS_MAX, false };
-	const struct txn_service *op;
-	const struct node_service *row;
-
-	for (size_t i = 0; i < ops->n && !f.too_many; i++)
-		if ((op = service_write(&ops->item[i])) != NULL &&
-		    (row = store_service(store, op->node,
-		    op->service.id)) != NULL && renames_service(ops, i, row))
-			store_each_instance_check(row, remove_former_check, &f);
-	if (f.too_many)
-		reply_error(r, "the transaction renames services that have too "
-		    "many checks (limit: %d); add an operation that deletes "
-		    "each service before the one that sets it",
-		    FORMER_CHECKS_MAX);
-	return !f.too_many;
-}
-
 static void
 refuse_results(struct reply *r)
 {
@@ -389,8 +279,7 @@ txn_apply_write(struct server *srv, void *arg, struct wbuf *entry,
 		schema_clear(&txn_response_schema, &out);
 		return;
 	}
-	if (reply_without_entry(srv, &req->ops, r) || (r->acl != NULL &&
-	    !remove_former_checks(srv->store, &req->ops, r)))
+	if (reply_without_entry(srv, &req->ops, r))
 		return;
 	for (size_t i = 0; i < req->ops.n; i++) {
 		const struct txn_check *op = req->ops.item[i].check;
