@@ -581,6 +581,7 @@ entry_status(const struct entry *e, struct sidecar_status *status)
 	for (i = 0; i < e->problems.n; i++)
 		strs_add(&status->problems, e->problems.item[i]);
 	follower_problems(e->follower, &status->problems);
+	follower_problem_services(e->follower, &status->problem_services);
 	if (state != NULL) {
 		status->cert_from = state->cert_from;
 		status->cert_to = state->cert_to;

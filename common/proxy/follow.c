@@ -1179,6 +1179,20 @@ follower_state(const struct follower *f)
 }
 
 void
+follower_problem_services(const struct follower *f, struct strmap *services)
+{
+	const struct feed *feed, *origin;
+
+	TAILQ_FOREACH(feed, &f->feeds, entry) {
+		origin = origin_of(feed);
+		if (origin->problem != NULL &&
+		    origin->request.kind == FEED_SERVICE)
+			strmap_put(services, origin->problem,
+			    origin->request.name);
+	}
+}
+
+void
 follower_problems(const struct follower *f, struct strs *problems)
 {
 	const struct feed	*feed, *origin;

@@ -118,6 +118,8 @@ void follower_set_allowed(struct follower *, bool allowed);
 const struct sidecar *follower_state(const struct follower *);
 /* Adds a sentence for each feed that is failing. */
 void follower_problems(const struct follower *, struct strs *);
+/* Maps each of those that is about the instances of a service to its name. */
+void follower_problem_services(const struct follower *, struct strmap *);
 
 /*
  * The results of a request.  All arguments are borrowed.  The roots, the

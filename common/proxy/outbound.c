@@ -40,6 +40,18 @@ on_identity(const struct identity *id, void *arg)
 	    str_or(conn->instance.datacenter, id->datacenter)) == 0;
 }
 
+/* Records which instance the path's error names, so that ACLs can hide it. */
+static void
+record_failed_instance(struct engine_conn *conn)
+{
+	struct engine_listener *listener = listener_of(conn);
+
+	if (listener == NULL)
+		return;
+	str_set(&listener->path.status.error_service, conn->service);
+	str_set(&listener->path.status.error_node, conn->instance.node);
+}
+
 /* A denial and a failure to reach the application come after the handshake. */
 static void
 on_response(const char *error, void *arg)
@@ -50,11 +62,13 @@ on_response(const char *error, void *arg)
 	if (error == NULL)
 		engine_path_passed(listener_of(conn), PATH_RESPONSE,
 		    conn->instance.address);
-	else if (now - conn->secured_ms < REFUSAL_MS)
+	else if (now - conn->secured_ms < REFUSAL_MS) {
 		engine_path_failed(listener_of(conn), PATH_RESPONSE,
 		    conn->instance.address, "%s at %s on %s ended the "
 		    "connection without a response: %s", conn->service,
 		    conn->peer, str_or(conn->instance.node, "?"), error);
+		record_failed_instance(conn);
+	}
 }
 
 static void
@@ -169,6 +183,7 @@ fail_attempt(struct engine_conn *conn, enum path_stage stage, const char *why)
 	engine_path_failed(listener, stage, conn->instance.address, "%s%s",
 	    conn->sidecar->status.last_error,
 	    stage == PATH_HANDSHAKE ? " (during the TLS handshake)" : "");
+	record_failed_instance(conn);
 	stream_free(conn->net);
 	conn->net = NULL;
 	conn->connected = false;

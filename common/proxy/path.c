@@ -94,6 +94,8 @@ engine_path_failed(struct engine_listener *listener, enum path_stage stage,
 	path->status.failures++;
 	path->status.failing = true;
 	path->status.last_error_at = gotime_of(ev_wall_ns());
+	str_set(&path->status.error_service, NULL);
+	str_set(&path->status.error_node, NULL);
 	free(path->status.last_error);
 	va_start(ap, fmt);
 	xvasprintf(&path->status.last_error, fmt, ap);

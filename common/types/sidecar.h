@@ -156,7 +156,8 @@ SCHEMA_DECLARE(mesh_ports, MESH_PORTS)
  * The connections of a sidecar to one upstream, which it accepts at Address.
  * Without Upstream, they are those to its application at Address.  Failing means
  * that the cause of LastError persists, and Empty that there is no healthy
- * instance.
+ * instance.  ErrorService and ErrorNode are those of the instance that LastError
+ * names, if any.
  */
 #define SIDECAR_PATH(F, T)						\
 	F(T, STR, , upstream, "Upstream", 0, NULL)			\
@@ -167,6 +168,8 @@ SCHEMA_DECLARE(mesh_ports, MESH_PORTS)
 	F(T, BOOL, , failing, "Failing", 0, NULL)			\
 	F(T, BOOL, , empty, "Empty", 0, NULL)				\
 	F(T, STR, , last_error, "LastError", 0, NULL)			\
+	F(T, STR, , error_service, "ErrorService", S_OPT|S_NOJSON, NULL) \
+	F(T, STR, , error_node, "ErrorNode", S_OPT|S_NOJSON, NULL)	\
 	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)
 SCHEMA_DECLARE(sidecar_path, SIDECAR_PATH)
 
@@ -174,7 +177,8 @@ SCHEMA_DECLARE(sidecar_path, SIDECAR_PATH)
  * What has been observed of a sidecar.  Inbound and Outbound count the
  * connections that were relayed, and Denied those that an intention refused or
  * closed.  LastError is the most recent denial or failure.  Problems lists what
- * keeps the sidecar, or a part of it, from working now.
+ * keeps the sidecar, or a part of it, from working now.  ProblemServices maps a
+ * problem to the service whose instances it is about.
  */
 #define SIDECAR_STATUS(F, T)						\
 	F(T, STR, , id, "ID", 0, NULL)					\
@@ -189,6 +193,8 @@ SCHEMA_DECLARE(sidecar_path, SIDECAR_PATH)
 	F(T, STR, , last_error, "LastError", 0, NULL)			\
 	F(T, TIME, , last_error_at, "LastErrorAt", 0, NULL)		\
 	F(T, STRS, , problems, "Problems", S_EMPTY, NULL)		\
+	F(T, STRMAP, , problem_services, "ProblemServices",		\
+	    S_OPT|S_NOJSON, NULL)					\
 	F(T, LIST, sidecar_path, paths, "Paths", S_EMPTY, NULL)		\
 	F(T, TIME, , cert_from, "ValidAfter", 0, NULL)			\
 	F(T, TIME, , cert_to, "ValidBefore", 0, NULL)
