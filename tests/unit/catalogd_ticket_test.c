@@ -2,6 +2,7 @@
  * Tickets on the leader: made, used as often as they say and by whom they say,
  * revoked, and no keys for anybody else.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -67,6 +68,36 @@ START_TEST(is_good_once_unless_it_says_more)
 	ck_assert_ptr_null(use(&w, hash2, "n2", "10.0.0.9:1", false));
 	ck_assert_ptr_null(use(&w, hash2, "n3", "10.0.0.9:1", false));
 	ck_assert_ptr_nonnull(use(&w, hash2, "n4", "10.0.0.9:1", false));
+	world_clear(&w);
+}
+END_TEST
+
+START_TEST(hosts_that_come_together_get_all_its_uses_and_no_more)
+{
+	struct ticket_set	 q = new_ticket(hash1);
+	struct ticket_use	 u = { .datacenter = DC, .hash = hash1 };
+	struct answer		 a[8];
+	struct world		 w;
+	char			 node[8];
+
+	start(&w);
+	q.ticket.uses = 6;
+	ck_make(&w, q, NULL);
+	for (size_t i = 0; i < NELEM(a); i++) {
+		(void)snprintf(node, sizeof(node), "n%zu", i);
+		u.node = node;
+		begin(&w, "Ticket.Use", &ticket_use_schema, &u, &a[i]);
+	}
+	for (size_t i = 0; i < NELEM(a); i++) {
+		await(&a[i]);
+		if (i < q.ticket.uses) {
+			ck_assert_pstr_eq(a[i].error, NULL);
+			ck_assert_mem_eq(a[i].body.p, "\xc3", 1);	/* true */
+		} else
+			ck_assert_ptr_nonnull(strstr(str_or(a[i].error, ""),
+			    "has been used"));
+		answer_clear(&a[i]);
+	}
 	world_clear(&w);
 }
 END_TEST
@@ -296,6 +327,7 @@ START_TEST(nobody_sees_or_writes_it_as_a_key)
 END_TEST
 
 UNIT_MAIN("catalogd_ticket", is_good_once_unless_it_says_more,
+    hosts_that_come_together_get_all_its_uses_and_no_more,
     a_host_that_repeats_its_join_is_counted_once,
     a_name_that_no_token_can_have_costs_no_ticket,
     is_for_whom_it_says, takes_an_external_node_only_by_name,

@@ -13,6 +13,7 @@
 #include "catalogd/server/core/claims.h"
 #include "catalogd/server/core/state.h"
 #include "common/types/config_entry.h"
+#include "common/types/ticket.h"
 
 #define SLOTS	4096
 
@@ -30,6 +31,7 @@ struct claims {
 	uint64_t	 proposed, applied;	/* entries with claims */
 	uint64_t	 acl_deletion;		/* the number of the last one */
 	uint64_t	 config;		/* the same */
+	uint64_t	 ticket;		/* the same */
 	struct claim	*slot;			/* NULL until the first claim */
 };
 
@@ -84,6 +86,16 @@ waits_for_acl_deletion(const struct schema *s)
 	    s == &acl_auth_method_set_schema ||
 	    s == &acl_auth_method_delete_schema ||
 	    s == &acl_logout_schema || s == &old_acl_set_schema;
+}
+
+/* A member that enrolls has no ticket, and changes only its own row. */
+static bool
+is_about_ticket(const struct server_call *c)
+{
+	const struct ticket_use *use = c->req;
+
+	return c->schema == &ticket_set_schema ||
+	    (c->schema == &ticket_use_schema && !use->member);
 }
 
 /* The store ignores the case of all these names. */
@@ -225,6 +237,8 @@ claims_wait(struct server_call *c)
 		return false;
 	if (waits_for_acl_deletion(c->schema))
 		p.conflict = t->acl_deletion > t->applied;
+	else if (is_about_ticket(c))
+		p.conflict = t->ticket > t->applied;
 	else if (c->acl != NULL && c->schema == &config_write_schema)
 		p.conflict = t->config > t->applied;
 	else if (c->acl != NULL) {
@@ -249,10 +263,13 @@ claims_add(struct server *srv, const struct wbuf *entry,
 		srv->claims->acl_deletion = ++srv->claims->proposed;
 	if (entry->p[0] == ENTRY_CONFIG)
 		srv->claims->config = ++srv->claims->proposed;
-	if (s == NULL)
+	if (s == NULL && entry->p[0] != ENTRY_SECURITY)
 		return;
 	srv->claims->proposed++;
-	if (srv->rights == NULL || !rights_enabled(srv->rights))
+	/* At the level of 0.4, a ticket is stored as a key. */
+	if (c != NULL && is_about_ticket(c))
+		srv->claims->ticket = srv->claims->proposed;
+	if (s == NULL || srv->rights == NULL || !rights_enabled(srv->rights))
 		return;
 	if (c != NULL && c->schema == s) {
 		p.acl = c->acl;
@@ -274,7 +291,8 @@ claims_applied(struct server *srv, uint8_t type)
 	struct claims *t = srv->claims;
 
 	if (t->applied == t->proposed || (request_schema(type) == NULL &&
-	    !is_acl_deletion(type) && type != ENTRY_CONFIG))
+	    !is_acl_deletion(type) && type != ENTRY_CONFIG &&
+	    type != ENTRY_SECURITY))
 		return;
 	t->applied++;
 	calls_requeue_first(srv, CALL_CONFLICTING);

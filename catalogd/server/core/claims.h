@@ -13,6 +13,9 @@
  * Applying a configuration entry can validate many discovery chains.  With
  * ACLs, such writes wait for each other, so that a batch cannot stall Raft.
  *
+ * The use of a ticket writes its new count, and takes effect only if the ticket
+ * is unchanged.  Writes of tickets therefore wait for each other too.
+ *
  * Claims exist only on the leader, and do not change how an entry is applied.
  */
 #ifndef CATALOGD_SERVER_CORE_CLAIMS_H
