@@ -31,6 +31,7 @@
 #define FOLLOW_RETRY_MS	5000	/* the same for a refresh in the background */
 #define FOLLOW_MIN_MS	500	/* between two refreshes, however short the TTL */
 #define LASTS_MIN_MS	50	/* whoever waited has to find it */
+#define MISSING_MIN_MS	100	/* the shortest time for "not found" */
 #define LINES_MAX	5	/* about one accessor's refusals in a minute */
 
 static const char not_found[] = ERR_ACL_NOT_FOUND;
@@ -239,6 +240,8 @@ remember(struct rights *r, const char *secret)
 static void
 set(struct found *f, const struct acl *acl, const char *why)
 {
+	if (!err_is_acl_not_found(f->why))
+		f->missing_ms = ev_now(f->rights->ev);
 	f->rights->private_size += acl_private_size(acl);
 	f->rights->private_size -= acl_private_size(f->acl);
 	acl_drop(f->acl);
@@ -446,6 +449,22 @@ lasts_ms(const struct rights *r)
 	    (uint64_t)(ns / NS_PER_MS);
 }
 
+/*
+ * Returns how long the entry's result is cached.  A server can lack a new token
+ * because it is behind, so "not found" lasts half as long as it has been true.
+ * A secret that stays unknown costs only about 15 additional lookups.
+ */
+static uint64_t
+result_lasts_ms(const struct found *f)
+{
+	uint64_t	most = lasts_ms(f->rights);
+	uint64_t	ms = (ev_now(f->rights->ev) - f->missing_ms) / 2;
+
+	if (ms < MISSING_MIN_MS)
+		ms = MISSING_MIN_MS;
+	return err_is_acl_not_found(f->why) && ms < most ? ms : most;
+}
+
 /* Does what servers said last go on while none answers?  A denial always does. */
 static bool
 is_extended(const struct found *f)
@@ -477,9 +496,10 @@ static void
 set_resolved(struct found *f, const struct acl *acl, const char *why,
     int64_t expires_ns)
 {
-	uint64_t	now = ev_now(f->rights->ev), ms = lasts_ms(f->rights);
+	uint64_t	now = ev_now(f->rights->ev), ms;
 
 	set(f, acl, why);
+	ms = result_lasts_ms(f);
 	f->expires_ns = expires_ns;
 	f->fresh_ms = now + ms;
 	f->refresh_ms = now + (ms < FOLLOW_MIN_MS ? FOLLOW_MIN_MS : ms - ms / 8);

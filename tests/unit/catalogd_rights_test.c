@@ -312,6 +312,28 @@ START_TEST(an_unknown_token_is_refused_by_name)
 }
 END_TEST
 
+START_TEST(a_new_token_works_soon_after_its_server_has_it)
+{
+	const struct acl	*acl;
+	struct bench		 b;
+	uint64_t		 start;
+
+	setup(&b, false, "extend-cache");
+	b.known = false;
+	start = ev_now(b.ev);
+	while (ev_now(b.ev) - start < 1000) {
+		ck_assert_str_eq(find(&b, "the-secret", &acl), "ACL not found");
+		pass(&b, 2);
+	}
+	/* The lookups are at least 100 ms apart, and become rarer. */
+	ck_assert_uint_le(b.asked, 8);
+	b.known = true;
+	pass(&b, (ev_now(b.ev) - start) / 2 + 10);
+	ck_assert(reads(&b, "the-secret", "a/b"));
+	teardown(&b);
+}
+END_TEST
+
 START_TEST(servers_without_acls_are_believed)
 {
 	const struct acl	*acl;
@@ -798,6 +820,7 @@ UNIT_MAIN("catalogd_rights",
     copied_tokens_do_not_count_once_replication_is_off,
     only_a_client_believes_that_acls_are_disabled,
     a_local_token_is_valid_only_in_its_datacenter,
+    a_new_token_works_soon_after_its_server_has_it,
     no_down_policy_revives_a_deleted_or_expired_token,
     a_server_without_a_leader_does_not_revive_a_token,
     a_background_refresh_does_not_delay_a_new_token,
