@@ -940,17 +940,19 @@ START_TEST(reload_that_changes_permissions_ends_a_blocked_call)
 }
 END_TEST
 
-START_TEST(node_removed_between_two_calls_ends_only_the_next)
+#define N1_ID	"abcdef01-0000-4000-8000-000000000001"
+#define N1	"{'Node':'n1','Address':'10.0.0.1','ID':'" N1_ID "'}"
+
+static void
+miss_removal_of_node(const struct query *node)
 {
-	static const struct query node = { OF_NODE("Catalog.NodeServices"),
-	    "'Node':'n1'", NULL, true };
 	uint64_t content, index;
 	struct watcher w;
 	struct stage t;
 
 	stage_setup(&t, "");
-	REGISTER(&t, "{'Node':'n1','Address':'10.0.0.1'}");
-	watcher_init(&t, &w, &node, 0);
+	REGISTER(&t, N1);
+	watcher_init(&t, &w, node, 0);
 	server_call_cancel(w.call);
 	answer_clear(&w.answer);
 	w.call = NULL;
@@ -961,10 +963,25 @@ START_TEST(node_removed_between_two_calls_ends_only_the_next)
 	ck_assert_uint_ne(w.known.content, content);
 	/* A client that never lowers its index must not repeat the call. */
 	ck_assert_uint_gt(w.known.index, index);
-	REGISTER(&t, "{'Node':'n1','Address':'10.0.0.1'}");
+	REGISTER(&t, N1);
 	ck_assert_uint_eq(count_woken(&t, &w, 1), 1);
 	watchers_clear(&w, 1);
 	stage_clear(&t);
+}
+
+START_TEST(node_removed_between_two_calls_ends_only_the_next)
+{
+	static const struct query nodes[] = {
+		{ OF_NODE("Catalog.NodeServices"), "'Node':'n1'", NULL, true },
+		{ OF_NODE("Catalog.NodeServices"), "'Node':'" N1_ID "'", NULL,
+		    true },
+		{ OF_NODE("Catalog.NodeServices"), "'Node':'ABCD'", NULL, true },
+		{ OF_NODE("Catalog.NodeServiceList"), "'Node':'" N1_ID "'", NULL,
+		    true }
+	};
+
+	for (size_t i = 0; i < NELEM(nodes); i++)
+		miss_removal_of_node(&nodes[i]);
 }
 END_TEST
 

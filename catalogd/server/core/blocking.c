@@ -182,12 +182,16 @@ watch_unchanged(const struct server *srv, const struct depends *d,
 uint64_t
 watch_last_fall(const struct server *srv, const struct depends *d)
 {
-	uint64_t index = srv->watches->unknown_until;
+	uint64_t index = srv->watches->unknown_until, changed;
 
-	for (size_t i = 0; i < d->n; i++)
-		if (d->on[i].kind == WATCH_NODE &&
-		    *last_change(srv, WATCH_NODE, d->on[i].name) > index)
-			index = *last_change(srv, WATCH_NODE, d->on[i].name);
+	for (size_t i = 0; i < d->n; i++) {
+		if (d->on[i].kind != WATCH_NODE &&
+		    d->on[i].kind != WATCH_NODE_ID)
+			continue;
+		changed = *last_change(srv, d->on[i].kind, d->on[i].name);
+		if (changed > index)
+			index = changed;
+	}
 	return index;
 }
 

@@ -56,8 +56,8 @@ bool watch_unchanged(const struct server *, const struct depends *,
     uint64_t index);
 /*
  * Returns the index of the last change that can have lowered the result's
- * index: a new store, or a change of the node that the query names.  It can be
- * too high, but never exceeds the store's index.
+ * index: a new store, or a change of the node or the node ID that the query
+ * names.  It can be too high, but never exceeds the store's index.
  */
 uint64_t watch_last_fall(const struct server *, const struct depends *);
 /* Starts watching, unless the call already does.  The names are copied. */
