@@ -182,7 +182,7 @@ $(foreach p,$(PROGRAMS),$(eval $(call program_rules,$(p))))
 
 # What tests of a folder share is in tests/unit/FOLDER_*.c that are no tests.
 helpers	 = $(sort $(patsubst %.c,$(BUILD)/%.o,tests/unit/common_unit.c \
-	   $(filter-out %_test.c,$(wildcard tests/unit/$(1)_*.c))))
+	   tests/unit/common_clock.c $(filter-out %_test.c,$(wildcard tests/unit/$(1)_*.c))))
 define test_rules
 $(1): $(1).o $(call helpers,$(call folder,$(1))) $(call libs,$(call folder,$(1))) $(if $(filter catalogd,$(call folder,$(1))),$(RAFT_A))
 	$$(call say,LD,$$@)
@@ -259,7 +259,7 @@ deps-all: deps-test
 	@$(DEPS) interop peers docker package || [ "$$(id -u)" -ne 0 ]
 users: deps-test
 	@mk/users
-$(UNIT:=.o) $(BUILD)/tests/unit/common_unit.o: | deps-unit
+$(UNIT:=.o) $(call helpers,common): | deps-unit
 
 JOBS	?= $(shell nproc)
 TESTS	?= core

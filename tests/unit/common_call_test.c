@@ -147,6 +147,7 @@ setup(struct t *t)
 	int	sv[2];
 
 	memset(t, 0, sizeof(*t));
+	unit_clock_start();
 	t->ev = ev_new();
 	t->calls = calls_new(t->ev);
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, sv), 0);

@@ -40,6 +40,13 @@ int unit_case_run(const char *name, TCase *);
  */
 bool unit_skip_if(bool condition, const char *reason);
 
+/*
+ * Makes the monotonic clock virtual for the rest of this test.  Time then passes
+ * only while an event loop is idle, and 20 times as fast, so a busy machine
+ * causes no timeout.  Do not use it with threads or child processes.
+ */
+void unit_clock_start(void);
+
 /* What has not come by then hangs; a busy machine is only slow. */
 #define UNIT_HANG_MS 120000
 /* Until ev_stop(), or for so long: was it stopped? */

@@ -133,6 +133,7 @@ world_init(struct world *w)
 	memset(w, 0, sizeof(*w));
 	w->p = p;
 	pool_init(g, p, false);
+	unit_clock_start();
 	g->ev = ev_new();
 	p->name = xstrdup("n0");
 	p->idents = idents_new();

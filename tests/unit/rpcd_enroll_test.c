@@ -414,6 +414,7 @@ world_run(struct world *w, const char *ca, int want)
 	log_init("test");
 	log_set_level(LOG_L_ERR);
 	w->want = want;
+	unit_clock_start();
 	w->ev = ev_new();
 	w->handshakes = handshakes_new(w->ev);
 	sin.sin_addr.s_addr = htonl(INADDR_LOOPBACK);

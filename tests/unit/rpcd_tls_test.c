@@ -183,6 +183,7 @@ world_init(struct world *w)
 	log_init("test");
 	log_set_level(LOG_L_ERR);
 	memset(w, 0, sizeof(*w));
+	unit_clock_start();
 	w->ev = ev_new();
 	w->handshakes = handshakes_new(w->ev);
 	sin->sin_family = AF_INET;

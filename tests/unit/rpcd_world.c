@@ -141,6 +141,7 @@ world_new(void)
 
 	log_init("test");
 	log_set_level(LOG_L_ERR);
+	unit_clock_start();
 	w->ev = ev_new();
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC |
 	    SOCK_NONBLOCK, 0, sv), 0);
