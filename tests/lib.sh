@@ -90,6 +90,18 @@ check() {
 	if out=$("$@" 2>&1); then pass "$what"; else fail "$what"; printf '%s\n' "$out" | sed 's/^/#   /' | head -n 20; fi
 }
 
+# back_off SECONDS: pauses between two polls of a wait that has lasted so long.  A poll
+# starts several programs, so a long wait would otherwise cost more than the daemons do.
+back_off() {
+	case $1 in
+	0) sleep 0.2 ;;
+	[1-3]) sleep 0.4 ;;
+	[4-9]) sleep 0.8 ;;
+	[12][0-9]) sleep 1.2 ;;
+	*) sleep 2 ;;
+	esac
+}
+
 # eventually DESCRIPTION COMMAND...: until it succeeds.  A busy machine is no
 # fault, so the deadline is for what hangs.  How long something takes is measured
 # in bench/.
@@ -99,14 +111,12 @@ eventually() { within $HANGS_S "$@"; }
 # within SECONDS DESCRIPTION COMMAND...: the same for what may take longer, or
 # where something else would bring it about later.
 within() {
-	local began=$SECONDS seconds=$1 what=$2 out pause=0.1
+	local began=$SECONDS seconds=$1 what=$2 out
 	shift 2
 	while :; do
 		if out=$("$@" 2>&1); then pass "$what"; return 0; fi
 		[ $((SECONDS - began)) -lt "$seconds" ] || break
-		sleep $pause
-		# Polling takes most of the processor time of a cluster test.
-		case $((SECONDS - began)) in 0 | 1) pause=0.2 ;; [2-9]) pause=0.4 ;; *) pause=0.8 ;; esac
+		back_off $((SECONDS - began))
 	done
 	fail "$what"
 	printf '%s\n' "$out" | sed 's/^/#   /' | head -n 20
@@ -116,19 +126,19 @@ within() {
 # awaited COMMAND...: what it says, as soon as it succeeds.  After a change the node
 # that is asked may not know of it, or have no leader, for a moment.
 awaited() {
-	local end=$((SECONDS + HANGS_S)) out
+	local began=$SECONDS out
 	until out=$("$@"); do
-		[ "$SECONDS" -lt "$end" ] || return 1
-		sleep 0.2
+		[ $((SECONDS - began)) -lt "$HANGS_S" ] || return 1
+		back_off $((SECONDS - began))
 	done
 	printf '%s\n' "$out"
 }
 
 # always SECONDS DESCRIPTION COMMAND...: it succeeds the whole time.
 always() {
-	local end=$(($(date +%s%N) + $1 * 1000000000)) what=$2 out
+	local end=$((${EPOCHREALTIME/[.,]/} + $1 * 1000000)) what=$2 out
 	shift 2
-	while [ "$(date +%s%N)" -lt "$end" ]; do
+	while [ "${EPOCHREALTIME/[.,]/}" -lt "$end" ]; do
 		if ! out=$("$@" 2>&1); then
 			fail "$what"
 			printf '%s\n' "$out" | sed 's/^/#   /' | head -n 20
@@ -183,9 +193,7 @@ net_up() { # COUNT
 }
 
 on() { # NODE COMMAND...
-	local n=$1
-	shift
-	ip netns exec "$(ns "$n")" "$@"
+	ip netns exec "$TAG$1" "${@:2}"
 }
 
 # mute NODE: its calls to servers are lost, while it gossips as before.
@@ -250,10 +258,10 @@ kill_wait() {
 	wait_stopped "$@"
 }
 wait_stopped() { # PID...
-	local end=$((SECONDS + HANGS_S))
+	local began=$SECONDS
 	until stopped "$@"; do
-		[ "$SECONDS" -lt "$end" ] || { fail "process $* ends"; return 1; }
-		sleep 0.02
+		[ $((SECONDS - began)) -lt "$HANGS_S" ] || { fail "process $* ends"; return 1; }
+		if [ $((SECONDS - began)) -lt 2 ]; then sleep 0.02; else sleep 0.2; fi
 	done
 }
 
@@ -282,12 +290,14 @@ server() { local n=$1; shift; agent "$n" -server -bootstrap-expect=1 "$@"; }
 client() { local n=$1; shift; agent "$n" -join node1 "$@"; }
 
 pid_of() { cat "$T/$1/run/discod.pid" 2>/dev/null; }
+# children_of PID: prints the process IDs of its children.
+children_of() { cat "/proc/$1"/task/*/children 2>/dev/null; }
 # child_pid NODE PROGRAM: prints the daemon's process ID, or nothing.  pgrep would read
 # the processes of all tests that are running.
 child_pid() {
 	local p child name
 	p=$(pid_of "$1") || return 1
-	for child in $(cat "/proc/$p"/task/*/children 2>/dev/null); do
+	for child in $(children_of "$p"); do
 		read -r name 2>/dev/null <"/proc/$child/comm" && [ "$name" = "$2" ] || continue
 		echo "$child"
 		break
@@ -301,7 +311,7 @@ stop_agent() { kill_wait "-${2:-TERM}" "$(pid_of "$1")"; }
 crash_agent() {
 	local p
 	p=$(pid_of "$1")
-	kill_wait -KILL "$p" $(pgrep -P "$p")
+	kill_wait -KILL "$p" $(children_of "$p")
 }
 
 # run_on NODE LOG COMMAND...: a real program in the background; its pid in $!.
@@ -447,9 +457,9 @@ no_flap() {
 }
 leader_of() { # VIEWER: the node that leads, or nothing
 	local a
-	a=$(http "$1" /v1/status/leader | sed 's/^"10\.0\.0\.\([0-9]*\):8300"$/\1/')
-	case $a in ''|*[!0-9]*) return 1 ;; esac
-	echo "node$((a - 1))"
+	a=$(http "$1" /v1/status/leader)
+	[[ $a =~ ^\"10\.0\.0\.([0-9]+):8300\"$ ]] || return 1
+	echo "node$((BASH_REMATCH[1] - 1))"
 }
 has_leader() { leader_of "$1" >/dev/null; }
 leads_not() { local l; l=$(leader_of "$1") && [ "$l" != "$2" ]; }	# VIEWER NODE

@@ -183,9 +183,9 @@ power_off() {
 	local nspawn init group
 	nspawn=$(cat "$T/$1/nspawn" 2>/dev/null) || return 0
 	# systemd-nspawn cleans up and exits when the machine's processes are gone.
-	init=$(pgrep -P "$nspawn") || init=$nspawn
+	init=$(children_of "$nspawn")
 	# shellcheck disable=SC2086 # process IDs are words
-	kill -9 $init 2>/dev/null
+	kill -9 ${init:-$nspawn} 2>/dev/null
 	wait_stopped "$nspawn"
 	rm "$T/$1/nspawn"
 	for group in $(cgroups_of "$1"); do
