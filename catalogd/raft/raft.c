@@ -177,19 +177,27 @@ replica_on_turn(void *arg)
 
 /* ---- a disk in trouble ---- */
 
+/* Returns how long the current write has been waiting for the disk. */
+static uint64_t
+disk_wait_ms(const struct replica *r)
+{
+	struct writer_stats st = { 0 };
+
+	if (!disk_in_memory(r->disk))
+		writer_stats(disk_writer(r->disk), &st);
+	return st.busy_ms;
+}
+
 /* Returns true while a write is stalled, and logs each change of that. */
 static bool
 check_stall(struct replica *r)
 {
-	struct writer_stats st = { 0 };
-	bool stalled;
+	uint64_t wait_ms = disk_wait_ms(r);
+	bool stalled = wait_ms >= STALL_MS;
 
-	if (!disk_in_memory(r->disk))
-		writer_stats(disk_writer(r->disk), &st);
-	stalled = st.busy_ms >= STALL_MS;
 	if (stalled && !r->stalled)
 		log_warnx("raft: the disk has stalled; a write has been "
-		    "waiting for %llu ms", (unsigned long long)st.busy_ms);
+		    "waiting for %llu ms", (unsigned long long)wait_ms);
 	else if (!stalled && r->stalled)
 		log_info("raft: the disk responds again");
 	return r->stalled = stalled;
@@ -278,6 +286,13 @@ int
 replica_disk_error(const struct replica *r)
 {
 	return disk_error(r->disk);
+}
+
+bool
+replica_can_store(const struct replica *r)
+{
+	return disk_error(r->disk) == 0 && disk_probe_error(r->disk) == 0 &&
+	    disk_wait_ms(r) < REPLICA_STORE_MS;
 }
 
 int

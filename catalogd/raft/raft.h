@@ -153,6 +153,12 @@ int replica_write_error(const struct replica *);
 int replica_disk_error(const struct replica *);
 /* Returns the static text for an error of these two functions. */
 const char *replica_strerror(int error);
+/*
+ * Returns false if the disk is full or failing, has lost the log's files, or
+ * takes more than REPLICA_STORE_MS for a write.  An idle server knows this too.
+ */
+#define REPLICA_STORE_MS 5000
+bool replica_can_store(const struct replica *);
 /* Writes the path of a removed or replaced file to buf, or returns false. */
 bool replica_lost_file(const struct replica *, char *buf, size_t len);
 /*

@@ -18,6 +18,7 @@
 
 #define RETRY_MS	500	/* after a failed write */
 #define VERIFY_MS	1000	/* after a successful one */
+#define PROBE_MS	5000	/* after a successful probe */
 
 void
 disk_run(struct disk *d, int (*work)(void *), void (*done)(void *, int),
@@ -52,6 +53,41 @@ drop_frames(struct disk *d)
 	TAILQ_FOREACH_SAFE(j, &d->frames, entry, next)
 		frame_free(d, j);
 	TAILQ_INIT(&d->frames);
+}
+
+/* ---- probes ---- */
+
+static int
+probe_work(void *arg)
+{
+	const struct disk	*d = arg;
+
+	return log_files_probe(&d->files);
+}
+
+static void
+on_probe(void *arg, int error)
+{
+	struct disk	*d = arg;
+
+	if (error != 0 && error != d->probe_error)
+		log_warnx("raft: %s cannot take new entries: %s", d->shown,
+		    strerror(error));
+	else if (error == 0 && d->probe_error != 0)
+		log_info("raft: %s can take new entries again", d->shown);
+	d->probing = false;
+	d->probe_error = error;
+	d->probe_ms = ev_now(d->ev) + (error != 0 ? RETRY_MS : PROBE_MS);
+}
+
+/* Call this after a step, which has verified that the files are in place. */
+static void
+probe_if_due(struct disk *d)
+{
+	if (d->error != 0 || d->probing || ev_now(d->ev) < d->probe_ms)
+		return;
+	d->probing = true;
+	disk_run(d, probe_work, on_probe, d);
 }
 
 /* ---- steps ---- */
@@ -191,6 +227,7 @@ on_step(void *arg, int error)
 		step_start(d);
 	if (!d->stopped) {
 		ev_timer_set(d->timer, error != 0 ? RETRY_MS : VERIFY_MS);
+		probe_if_due(d);
 		if (meta_stored)
 			d->ops.meta_stored(d->ops.arg);
 		if (changed)
@@ -370,6 +407,12 @@ int
 disk_error(const struct disk *d)
 {
 	return d->error;
+}
+
+int
+disk_probe_error(const struct disk *d)
+{
+	return d->probe_error;
 }
 
 bool

@@ -145,6 +145,11 @@ void disk_reader_free(struct disk_reader *);
 /* Returns the errno value of the log's last write, or 0 if it succeeded. */
 int disk_error(const struct disk *);
 /*
+ * Every few seconds, the writer probes whether the disk has space and can sync,
+ * even if the log is idle.  This returns the last probe's errno value, or 0.
+ */
+int disk_probe_error(const struct disk *);
+/*
  * If disk_error() is ESTALE because of a file or the directory itself, writes
  * its path to buf and returns true.
  */

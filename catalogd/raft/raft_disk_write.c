@@ -10,6 +10,7 @@
 
 #include <bsd/string.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 
 #include <dirent.h>
 #include <errno.h>
@@ -304,6 +305,28 @@ reserve_make(struct log_files *f)
 		(void)fdatasync(fd);
 	}
 	close(fd);
+}
+
+/*
+ * A disk that is full still takes writes to the blocks that a file has, so the
+ * free space is checked too.  A file system without a size reports no blocks.
+ */
+int
+log_files_probe(const struct log_files *f)
+{
+	struct statvfs	fs;
+	int		fd, error = 0;
+
+	if (fstatvfs(f->dirfd, &fs) == 0 && fs.f_blocks > 0 &&
+	    (uint64_t)fs.f_bavail * fs.f_frsize < AHEAD_MAX)
+		return ENOSPC;
+	fd = openat(f->dirfd, RESERVE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+	if (fd == -1)
+		return errno;
+	if (write_zeros(fd, 1, 0) == -1 || fdatasync(fd) == -1)
+		error = errno;
+	close(fd);
+	return error;
 }
 
 static int

@@ -5,7 +5,8 @@
  *	seconds that are added to CLOCK_REALTIME; the monotonic clock is left
  *	alone, as a machine's is when somebody sets its time
  *
- *	not 0: what was written cannot be made durable, fsync() fails with EIO
+ *	1: what was written cannot be made durable, fsync() fails with EIO
+ *	2: fsync() waits until the number changes
  */
 #define _GNU_SOURCE
 #include <sys/mman.h>
@@ -89,7 +90,9 @@ sync_by(const char *name, int fd)
 {
 	int (*real)(int) = (int (*)(int))dlsym(RTLD_NEXT, name);
 
-	if (machine != NULL && machine->bad_disk != 0) {
+	while (machine != NULL && machine->bad_disk == 2)
+		usleep(50000);
+	if (machine != NULL && machine->bad_disk == 1) {
 		errno = EIO;
 		return -1;
 	}

@@ -378,6 +378,28 @@ START_TEST(snapshot_from_elsewhere_ends_the_wait_for_space)
 }
 END_TEST
 
+START_TEST(an_idle_log_notices_a_disk_that_takes_no_writes)
+{
+	struct bench w;
+	struct disk_ops ops = { .persisted = on_persisted_nothing, .arg = &w };
+
+	setup(&w);
+	disk_begin(&w);
+	room = 0;
+	disk_start(w.d, w.ev, &ops);
+	while (disk_probe_error(w.d) != ENOSPC)
+		unit_loop(w.ev, 100);
+	/* The log itself has not failed, so writes are not rejected. */
+	ck_assert_int_eq(disk_error(w.d), 0);
+	room = SIZE_MAX;
+	while (disk_probe_error(w.d) != 0)
+		unit_loop(w.ev, 100);
+	ck_assert_uint_eq(disk_log_bytes(w.d), 0);
+	disk_end(&w);
+	teardown(&w);
+}
+END_TEST
+
 /* ---- files that are lost ---- */
 
 static void
@@ -482,6 +504,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_raft_disk",
     nothing_is_persisted_while_a_file_is_missing,
+    an_idle_log_notices_a_disk_that_takes_no_writes,
     older_copy_of_the_open_segment_is_noticed,
     snapshot_gets_on_under_a_load_that_never_pauses,
     snapshot_by_another_process_ends_well_or_leaves_nothing,

@@ -5,7 +5,8 @@
  *	leader: adds a server that joined, without a vote until it has been
  *		healthy for a while; removes one that left, and one that is
  *		dead by the autopilot's rule (rpc.md 8.5); keeps a read replica
- *		without a vote (suffrage.c)
+ *		without a vote (suffrage.c); but starts no change that the
+ *		working servers cannot commit
  *
  * Servers ask each other who they are by Status.DiscoServer: the id of their
  * log, of which cluster it is, and with which servers they would begin one.
@@ -297,6 +298,7 @@ status_disco_server_read(struct server *srv, const void *req,
 	a.leaving = srv->leaving;
 	a.read_replica = srv->agent.read_replica;
 	a.downgraded = replica_downgraded(srv->replica);
+	a.unwritable = !replica_can_store(srv->replica);
 	if (srv->leaving && has_other_leader(srv))
 		srv->membership->leave_confirmed = true;
 	reply_schema(r, &disco_server_schema, &a);
@@ -304,16 +306,30 @@ status_disco_server_read(struct server *srv, const void *req,
 
 /* ---- the leader ---- */
 
-static void
+/* Returns true if the change has begun. */
+static bool
 change(struct server *srv, struct replica_server *s, size_t n,
     const struct replica_server *who, const char *what)
 {
-	if (replica_change(srv->replica, s, n) == 0)
-		log_info("raft: server %s at %s: %s", who->node_id,
-		    who->address, what);
+	struct membership *r = srv->membership;
+
+	if (!membership_can_commit(srv, s, n)) {
+		if (r->deferred_ms != 0 &&
+		    ev_now(srv->ev) - r->deferred_ms < WARN_MS)
+			return false;
+		r->deferred_ms = ev_now(srv->ev);
+		log_warnx("raft: postponing a change for server %s at %s, "
+		    "because too few healthy servers could commit it",
+		    who->node_id, who->address);
+		return false;
+	}
+	if (replica_change(srv->replica, s, n) == -1)
+		return false;
+	log_info("raft: server %s at %s: %s", who->node_id, who->address, what);
+	return true;
 }
 
-static void
+static bool
 drop(struct server *srv, const struct replica_server *s, size_t n, size_t i,
     const char *why)
 {
@@ -321,7 +337,7 @@ drop(struct server *srv, const struct replica_server *s, size_t n, size_t i,
 
 	memcpy(left, s, n * sizeof(*s));
 	memmove(left + i, left + i + 1, (n - i - 1) * sizeof(*s));
-	change(srv, left, n - 1, &s[i], why);
+	return change(srv, left, n - 1, &s[i], why);
 }
 
 static bool
@@ -482,8 +498,10 @@ look_at_member(struct server *srv, struct replica_server *s, size_t n,
 	for (i = 0; i < n; i++)
 		if (strcmp(s[i].node_id, membership_tag(m, "id")) == 0)
 			break;
-	if (i == n) {
+	/* The response also says whether the server can store entries. */
+	if (i == n || !s[i].self)
 		membership_ask(srv, m, ASK_AGAIN_MS);
+	if (i == n) {
 		if (id->told_ms != 0 && now - id->told_ms < ASK_MEMBER_MS)
 			add(srv, s, n, m, id);
 		return;
@@ -494,13 +512,9 @@ look_at_member(struct server *srv, struct replica_server *s, size_t n,
 		change(srv, s, n, &s[i], "address updated");
 		return;
 	}
-	/*
-	 * If it answers there is nothing to ask.  The same node with a new disk
-	 * cannot answer as the old server.
-	 */
+	/* The same node with a new disk cannot answer as the old server. */
 	if (s[i].heard_ms != 0 && now - s[i].heard_ms < ASK_MEMBER_MS / 2)
 		return;
-	membership_ask(srv, m, ASK_AGAIN_MS);
 	if (id->told_ms > s[i].heard_ms && id->is.raft_id != s[i].id)
 		drop(srv, s, n, i,
 		    "removed because its Raft data was replaced");
@@ -546,6 +560,35 @@ membership_is_silent(const struct server *srv, const struct replica_server *s)
 	return ev_now(srv->ev) - since > contact_ms(srv) + ROUND_MS;
 }
 
+bool
+membership_stores(const struct server *srv, const struct replica_server *s)
+{
+	const struct ident *id = ident_find(srv, s->node_id);
+	const struct health *h = health_of(srv, s->id);
+
+	if (s->self)
+		return replica_can_store(srv->replica);
+	/* Servers before 0.7 report nothing, so only their log can tell. */
+	return (id == NULL || !id->is.unwritable) && (s->match >= h->goal ||
+	    ev_now(srv->ev) - h->goal_ms <= REPLICA_STORE_MS);
+}
+
+bool
+membership_can_commit(const struct server *srv, const struct replica_server *s,
+    size_t n)
+{
+	size_t voters = 0, working = 0;
+
+	for (size_t i = 0; i < n; i++) {
+		if (!s[i].voter)
+			continue;
+		voters++;
+		working += membership_stores(srv, &s[i]) && (s[i].self ||
+		    (s[i].heard_ms != 0 && !membership_is_silent(srv, &s[i])));
+	}
+	return working > voters / 2;
+}
+
 /* Returns true if the peer has left, by more than gossip's word with ACLs. */
 static bool
 has_left(const struct server *srv, const struct replica_server *s)
@@ -578,9 +621,14 @@ judge(struct server *srv, const struct replica_server *s)
 	bool healthy, dead;
 
 	replica_stats(srv->replica, &st);
-	healthy = s->self || (m != NULL && m->status == MEMBER_ALIVE &&
+	if (s->match >= h->goal || h->goal_ms < srv->membership->leader_ms) {
+		h->goal = st.last_index;
+		h->goal_ms = now;
+	}
+	healthy = membership_stores(srv, s) && (s->self ||
+	    (m != NULL && m->status == MEMBER_ALIVE &&
 	    s->heard_ms != 0 && now - s->heard_ms <= contact &&
-	    s->match + a->max_trailing_logs >= st.last_index);
+	    s->match + a->max_trailing_logs >= st.last_index));
 	if (healthy != h->healthy) {
 		h->healthy = healthy;
 		h->since_ms = now;
@@ -711,9 +759,9 @@ autopilot(struct server *srv, struct replica_server *s, size_t n)
 		change(srv, s, n, who, "promoted to voter");
 		break;
 	case SUFFRAGE_REMOVE:
-		if ((m = membership_find_member(srv, who)) != NULL)
+		if (drop(srv, s, n, next.peer, "removed because it failed") &&
+		    (m = membership_find_member(srv, who)) != NULL)
 			srv->env.force_leave(m->name, srv->env.arg);
-		drop(srv, s, n, next.peer, "removed because it failed");
 		break;
 	case SUFFRAGE_TRANSFER:
 		hand_over(srv, who);
@@ -751,12 +799,10 @@ leader_round(struct server *srv)
 	if (replica_in_memory(srv->replica))
 		return;
 	n = replica_servers(srv->replica, s, REPLICA_SERVERS_MAX);
-	for (i = 0; i < n; i++) {
-		if (has_left(srv, &s[i])) {
-			drop(srv, s, n, i, "removed because it left");
+	for (i = 0; i < n; i++)
+		if (has_left(srv, &s[i]) &&
+		    drop(srv, s, n, i, "removed because it left"))
 			return;
-		}
-	}
 	SERVER_MEMBERS_FOREACH(row, srv) {
 		if (!row->peer)
 			continue;

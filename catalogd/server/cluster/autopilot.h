@@ -30,6 +30,11 @@ const struct autopilot_config *membership_autopilot(const struct server *);
 bool membership_healthy(const struct server *, const struct replica_server *,
     int64_t *since_ns);
 /*
+ * Returns false if the peer reports a bad disk, or has not stored an entry in
+ * time.  Only the leader can tell.
+ */
+bool membership_stores(const struct server *, const struct replica_server *);
+/*
  * Returns true if the peer is configured as a read replica.  It may still have
  * a vote; see suffrage.h.
  */

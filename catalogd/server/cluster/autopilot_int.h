@@ -23,7 +23,9 @@
 	F(T, BOOL, , leaving, "Leaving", 0, NULL)			\
 	F(T, BOOL, , read_replica, "ReadReplica", S_OPT, NULL)	\
 	/* replica_downgraded(), since 0.6 */				\
-	F(T, UINT, , downgraded, "Downgraded", S_OPT, NULL)
+	F(T, UINT, , downgraded, "Downgraded", S_OPT, NULL)		\
+	/* !replica_can_store(), since 0.7 */				\
+	F(T, BOOL, , unwritable, "Unwritable", S_OPT, NULL)
 SCHEMA_DECLARE(disco_server, DISCO_SERVER)
 
 /* What another server has said of itself, and the call that asks it. */
@@ -43,6 +45,8 @@ struct health {
 	bool		 healthy;
 	int64_t		 since_ns;	/* wall clock */
 	uint64_t	 since_ms, dead_ms;	/* dead_ms 0: alive */
+	/* This is the index that the peer must store next, and since when. */
+	uint64_t	 goal, goal_ms;
 };
 
 struct membership {
@@ -63,6 +67,7 @@ struct membership {
 	void			(*restore)(void *);
 	void			*restore_arg;
 	uint64_t		 warned_ms;
+	uint64_t		 deferred_ms;	/* a change was last postponed */
 	/* The last logged reason why a read replica still votes, and its time. */
 	const char		*vote_reason;
 	uint64_t		 vote_reason_ms;
@@ -82,6 +87,13 @@ struct ident *membership_ident(struct server *, const char *node_id);
 void membership_ask(struct server *, const struct member *, uint64_t again_ms);
 /* Returns true if the peer has stopped responding to this leader. */
 bool membership_is_silent(const struct server *, const struct replica_server *);
+/*
+ * Returns true if the servers that respond and store entries are a majority of
+ * the voters in this configuration.  It takes effect before it is committed, so
+ * any other could neither be committed nor be taken back.
+ */
+bool membership_can_commit(const struct server *, const struct replica_server *,
+    size_t n);
 
 /* bootstrap.c: begins a log, if it is time. */
 void boot_round(struct server *);

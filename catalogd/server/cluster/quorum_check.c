@@ -22,8 +22,11 @@ report_unhealthy(const struct server *srv, const struct replica_server *s,
 	const struct member	*m = membership_find_member(srv, s);
 	const char		*what = "is behind the leader's log";
 
-	if (s->heard_ms == 0 || ev_now(srv->ev) - s->heard_ms >= SILENT_MS)
+	if (!s->self && (s->heard_ms == 0 ||
+	    ev_now(srv->ev) - s->heard_ms >= SILENT_MS))
 		what = "does not respond to the leader";
+	else if (!membership_stores(srv, s))
+		what = "does not store new entries";
 	else if (m == NULL || m->status != MEMBER_ALIVE)
 		what = "responds to the leader, but is not alive in gossip";
 	condition_set(CONDITION_SERVER_UNHEALTHY, m != NULL ? m->name :
@@ -32,22 +35,29 @@ report_unhealthy(const struct server *srv, const struct replica_server *s,
 	    tolerance == 1 ? "" : "s");
 }
 
+static bool
+is_healthy(const struct server *srv, const struct replica_server *s)
+{
+	int64_t	since_ns;
+
+	return s->self ? membership_stores(srv, s) :
+	    membership_healthy(srv, s, &since_ns);
+}
+
 static void
 check_peers(const struct server *srv)
 {
 	struct replica_server	s[REPLICA_SERVERS_MAX];
-	int64_t			since_ns;
 	size_t			i, n = replica_servers(srv->replica, s, NELEM(s));
 	int			voters = 0, healthy = 0, tolerance;
 
 	for (i = 0; i < n; i++) {
 		voters += s[i].voter;
-		healthy += s[i].voter &&
-		    (s[i].self || membership_healthy(srv, &s[i], &since_ns));
+		healthy += s[i].voter && is_healthy(srv, &s[i]);
 	}
 	tolerance = healthy > voters / 2 ? healthy - voters / 2 - 1 : 0;
 	for (i = 0; i < n; i++)
-		if (!s[i].self && !membership_healthy(srv, &s[i], &since_ns))
+		if (!is_healthy(srv, &s[i]))
 			report_unhealthy(srv, &s[i], tolerance);
 	if (n < srv->agent.bootstrap_expect)
 		condition_set(CONDITION_TOO_FEW_SERVERS, "", "The Raft "

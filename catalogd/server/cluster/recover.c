@@ -224,7 +224,10 @@ operator_raft_remove_read(struct server *srv, const void *arg,
 		    "transferring leadership; try again in a moment");
 	} else {
 		memmove(s + i, s + i + 1, (n - (size_t)i - 1) * sizeof(*s));
-		if (replica_change(srv->replica, s, n - 1) == -1)
+		if (!membership_can_commit(srv, s, n - 1))
+			reply_error(r, "too few healthy servers would remain "
+			    "to commit the change; run \"discoctl doctor\"");
+		else if (replica_change(srv->replica, s, n - 1) == -1)
 			reply_error(r, "another change of the Raft "
 			    "configuration is in progress");
 		else

@@ -190,7 +190,8 @@ healthy_server(struct server *srv, const struct replica_server *s,
 		    NS_PER_MS;
 	h->healthy = membership_healthy(srv, s, &since);
 	if (s->self) {
-		h->healthy = server_established(srv);
+		h->healthy = server_established(srv) &&
+		    membership_stores(srv, s);
 		since = srv->leader_ns;
 	}
 	h->stable_since = gotime_of(since);
