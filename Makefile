@@ -7,6 +7,7 @@
 ##   make install-consul  also install discoctl under the name consul
 ##   make uninstall       remove the programs; keep configuration, data and logs
 ##   make deb             build Debian packages; ARCH=arm64 cross-compiles
+##   make static          build one static file; ARCH=arm64 or armhf cross-compiles
 ##   make repo            build an apt repository of these packages
 ##   make image           build a container image
 ##   make html            render the manual into build/html
@@ -225,12 +226,12 @@ SCALE	 = $(BUILD)/bench/scale_clients
 $(SCALE): $(patsubst %.c,$(BUILD)/%.o,$(wildcard bench/scale_*.c)) $(call libs,rpcd)
 	$(call say,LD,$@)
 	$(CC) $(LDFLAGS_ALL) -o $@ $^ -lnghttp2 $(LIBS_rpcd) $(LIBS_common)
-tests-built: $(UNIT) $(FUZZ) $(SIM) $(JUDGE) $(BENCH)
+tests-built: $(UNIT) $(FUZZ) $(SIM) $(JUDGE) $(BENCH) $(BUILD)/disco/disco.o
 # All that these are made of, for the warnings.
 program-objects: $(foreach f,$(FOLDERS),$(call objs,$(f))) \
 	   $(foreach p,$(PROGRAMS),$(BUILD)/$(p)/$(p).o)
 objects: program-objects $(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/unit/*.c \
-	   tests/fuzz/*.c tests/sim/*.c tests/interop/*.c))
+	   tests/fuzz/*.c tests/sim/*.c tests/interop/*.c disco/*.c))
 
 fuzz:
 	$(MAKE) VARIANT=asan BUILD=build/asan $(FUZZ:$(BUILD)/%=build/asan/%)
@@ -242,7 +243,9 @@ $(call objs,catalogd) $(BUILD)/catalogd/catalogd.o \
 	$(patsubst %.c,$(BUILD)/%.o,$(wildcard tests/unit/catalogd*.c tests/fuzz/catalogd*.c)): | $(RAFT_A)
 endif
 
--include $(wildcard $(foreach d,$(FOLDERS) tests bench, \
+include mk/static.mk
+
+-include $(wildcard $(foreach d,$(FOLDERS) disco tests bench, \
 	   $(BUILD)/$(d)/*.d $(BUILD)/$(d)/*/*.d $(BUILD)/$(d)/*/*/*.d))
 
 # ---- tests ----
