@@ -2,8 +2,6 @@
  * Requests of "discoctl cluster" and "discoctl services install".  See
  * control.h.
  */
-#include <sys/wait.h>
-
 #include <errno.h>
 #include <limits.h>
 #include <stdio.h>
@@ -333,9 +331,6 @@ execute_again(const struct parent *p)
 	const struct control *c = p->control;
 	char path[PATH_MAX] = "", *suffix;
 
-	/* This worker shares the lock on the data directory. */
-	if (p->renewing > 0 && kill(p->renewing, SIGKILL) == 0)
-		(void)waitpid(p->renewing, NULL, 0);
 	(void)!readlink("/proc/self/exe", path, sizeof(path) - 1);
 	if ((suffix = strstr(path, DELETED)) != NULL)
 		*suffix = '\0';

@@ -278,7 +278,7 @@ main(int argc, char **argv)
 	kids_start(&p);
 	ev_run(p.ev);
 
-	secure_finish_storing(&p);
+	secure_finish_worker(&p);
 	founding_abort(&p);
 	log_info(LOG_STOPPED "%d", p.exit_status);
 	if (p.waiter != -1)

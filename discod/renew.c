@@ -7,6 +7,8 @@
  */
 #include <sys/wait.h>
 
+#include <poll.h>
+#include <signal.h>
 #include <unistd.h>
 
 #include "common/base/duration.h"
@@ -25,6 +27,8 @@
 #define RENEW_AGAIN_MS	60000
 /* A host that slept finds out by its clock, and timers have not moved. */
 #define LOOK_MS		300000
+#define GRACE_MS	2000	/* for the worker when discod stops */
+#define GRACE_POLL_MS	10
 
 static bool
 is_busy(const struct parent *p)
@@ -99,12 +103,28 @@ secure_store_servers(struct parent *p)
 	p->storing = p->renewing;
 }
 
-void
-secure_finish_storing(struct parent *p)
+/* Returns true if the worker has exited within GRACE_MS. */
+static bool
+worker_ends_soon(pid_t worker)
 {
-	if (p->renewing != 0 && p->renewing == p->storing)
-		(void)waitpid(p->renewing, NULL, 0);
+	for (int ms = 0; ms < GRACE_MS; ms += GRACE_POLL_MS) {
+		if (waitpid(worker, NULL, WNOHANG) != 0)
+			return true;
+		(void)poll(NULL, 0, GRACE_POLL_MS);
+	}
+	return false;
+}
+
+void
+secure_finish_worker(struct parent *p)
+{
 	schema_clear(&secure_state_schema, &p->servers);
+	if (p->renewing == 0 || worker_ends_soon(p->renewing))
+		return;
+	/* The next start repeats a renewal, but needs the list of servers. */
+	if (p->renewing != p->storing)
+		(void)kill(p->renewing, SIGKILL);
+	(void)waitpid(p->renewing, NULL, 0);
 }
 
 static void

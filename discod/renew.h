@@ -28,8 +28,11 @@ void secure_take_roots(struct parent *, const struct errand *);
 /* Stores the list of servers that catalogd has reported, if one is waiting. */
 void secure_store_servers(struct parent *);
 
-/* Waits for that worker, which holds the agent's locks.  Call it before exiting. */
-void secure_finish_storing(struct parent *);
+/*
+ * Ends the worker, which shares the agent's locks and would keep the next agent
+ * from starting.  Call it before exiting.  It can block for a few seconds.
+ */
+void secure_finish_worker(struct parent *);
 
 /* Catches up with a server that is in a later security phase. */
 void secure_follow(struct parent *, const char *ahead);
