@@ -190,7 +190,7 @@ $(1): $(1).o $(call helpers,$(call folder,$(1))) $(call libs,$(call folder,$(1))
 	$$(CC) $$(LDFLAGS_ALL) -o $$@ $$(filter %.o,$$^) $(call libs,$(call folder,$(1))) $(LIBS_$(call folder,$(1))) $(LIBS_common) $(LIBS_check)
 endef
 $(foreach t,$(UNIT),$(eval $(call test_rules,$(t))))
-$(BUILD)/tests/unit/catalogd_mesh_owners_test: $(BUILD)/checkd/mesh_guard.o
+$(BUILD)/tests/unit/catalogd_ports_test: $(BUILD)/checkd/mesh_guard.o
 $(BUILD)/tests/unit/catalogd%.o $(BUILD)/tests/fuzz/catalogd%.o: CFLAGS_tests = $(RAFT_CFLAGS)
 # Optimizing the tests' own code would take longer than it saves.
 $(BUILD)/tests/unit/%.o: CFLAGS_ALL += -O0 -U_FORTIFY_SOURCE
@@ -301,6 +301,7 @@ check-long: all $(SIM) deps-all users
 		$(SIM) -s $$(date +%s)$$i -n 80 mixed || exit 1; done
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=60 tests/net/model
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/net/bystander
+	BUILD=$(BUILD) SEED=$$(date +%s) STRICT=true tests/net/bystander
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/servers 600
 	BUILD=$(BUILD) SEED=$$(date +%s) FAULTS="all kill" tests/fault/servers 180
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=20 tests/fault/lock-contenders

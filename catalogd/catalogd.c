@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "catalogd/agent/admission.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
@@ -624,12 +624,12 @@ load_agent(struct catalogd *c)
 {
 	agent_configure(c->agent, &c->conf, &c->cat);
 	if (c->cat.serve_sidecars || c->cat.acl.enabled)
-		mesh_claims_enable(c->agent, capacity_listeners());
+		agent_ports_enable(c->agent, capacity_listeners());
 	if (c->cat.containers)
 		c->containers = containers_new(c);
 	agent_files_claims(c->files, c->agent);
 	agent_files_states(c->files, c->agent, ev_wall_ns() / NS_PER_S);
-	(void)catalogd_defs_load(c, c->files);
+	catalogd_defs_load(c, c->files);
 	if (c->containers == NULL) {
 		agent_remember_end(c->agent);
 		admission_restore_end(c->agent);

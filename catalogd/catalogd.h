@@ -149,9 +149,8 @@ void catalogd_conf_item(struct child *, enum conf_kind, struct rbuf *, void *);
 /*
  * These give the agent the definitions, and then clear them.  The first also
  * loads what is stored in the given files, but writes only to catalogd's own.
- * It returns false if the sidecar of a definition was not registered.
  */
-bool catalogd_defs_load(struct catalogd *, struct agent_files *);
+void catalogd_defs_load(struct catalogd *, struct agent_files *);
 void catalogd_defs_reload(struct catalogd *);
 void catalogd_defs_clear(struct catalogd *);
 

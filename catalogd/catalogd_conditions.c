@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/external/demand.h"
 #include "catalogd/sidecar/sidecars.h"
@@ -221,26 +221,25 @@ check_addresses(const struct catalogd *c)
 }
 
 static void
-on_conflict(const struct mesh_conflict *conflict, void *arg)
+on_conflict(const struct port_conflict *conflict, void *arg)
 {
-	const struct mesh_party	*rival = &conflict->rival;
-	const char		*id = conflict->loser.id;
+	const char *kept = conflict->inherited ? " The registration keeps it, "
+	    "because an older version has accepted it." : "";
 
 	(void)arg;
-	if (rival->owner == NULL)
-		condition_set(CONDITION_LISTENER_CONFLICT, id, "%s belongs to "
-		    "the agent itself.", conflict->address);
-	else if (rival->id == NULL)
-		condition_set(CONDITION_LISTENER_CONFLICT, id, "%s is reserved "
-		    "for the service %s for ten minutes after its "
-		    "deregistration.", conflict->address, rival->owner);
-	else if (conflict->mutual)
-		condition_set(CONDITION_LISTENER_CONFLICT, id, "The service %s "
-		    "also claims %s, so neither can use it.", rival->owner,
-		    conflict->address);
+	if (conflict->rival == NULL)
+		condition_set(CONDITION_LISTENER_CONFLICT, conflict->id, "%s "
+		    "belongs to the agent itself, or needs agent:write.%s",
+		    conflict->address, kept);
+	else if (conflict->reserved)
+		condition_set(CONDITION_LISTENER_CONFLICT, conflict->id, "%s "
+		    "is reserved for the service %s for ten minutes after its "
+		    "deregistration.%s", conflict->address, conflict->rival,
+		    kept);
 	else
-		condition_set(CONDITION_LISTENER_CONFLICT, id, "%s belongs to "
-		    "the service %s.", conflict->address, rival->owner);
+		condition_set(CONDITION_LISTENER_CONFLICT, conflict->id, "%s "
+		    "belongs to the service %s.%s", conflict->address,
+		    conflict->rival, kept);
 }
 
 /*
@@ -310,7 +309,7 @@ check_sidecars(const struct catalogd *c)
 	const struct sidecar_status	*s;
 	size_t				 i;
 
-	mesh_claims_each_conflict(c->agent, on_conflict, NULL);
+	ports_each_conflict(c->agent->ports, on_conflict, NULL);
 	if (c->sidecars == NULL)
 		check_other_proxies(c);
 	sidecars_status(c->sidecars, &status);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_containers.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/catalogd.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -85,22 +85,17 @@ file_services(struct catalogd *c, uint64_t now)
 			    err.text);
 }
 
-/* Returns false if one was not registered. */
-static bool
+static void
 file_sidecars(struct catalogd *c, uint64_t now)
 {
 	struct agent_error	 err;
 	size_t			 i;
-	bool			 complete = true;
 
 	for (i = 0; i < c->services.n; i++)
 		if (agent_file_sidecar(c->agent, &c->services.item[i], now,
-		    &err) == -1) {
+		    &err) == -1)
 			not_registered("service", c->services.item[i].name,
 			    "sidecar_service is ", err.text);
-			complete = false;
-		}
-	return complete;
 }
 
 static void
@@ -116,22 +111,20 @@ file_checks(struct catalogd *c, uint64_t now)
 			    err.text);
 }
 
-bool
+void
 catalogd_defs_load(struct catalogd *c, struct agent_files *files)
 {
 	uint64_t	 now = ev_now(c->ev);
-	bool		 complete;
 
 	agent_files_admissions(files, c->agent);
 	file_services(c, now);
 	agent_files_services(files, c->agent);
-	complete = file_sidecars(c, now);
+	file_sidecars(c, now);
 	agent_files_save_ports(c->files, c->agent);
 	file_checks(c, now);
 	agent_files_checks(files, c->agent, now, ev_wall_ns() / NS_PER_S);
-	mesh_claims_loaded(c->agent);
+	ports_loaded(c->agent->ports);
 	catalogd_defs_clear(c);
-	return complete;
 }
 
 void
@@ -141,7 +134,7 @@ catalogd_defs_reload(struct catalogd *c)
 
 	agent_files_begin(c->agent);
 	file_services(c, now);
-	(void)file_sidecars(c, now);
+	file_sidecars(c, now);
 	file_checks(c, now);
 	agent_files_end(c->agent, now);
 	agent_containers_review(c->agent, now);

@@ -1,10 +1,10 @@
 /*
- * Passes the claims of the mesh (agent/mesh_claims.h) on to checkd, to the
+ * Passes the table of ports (ports/ports.h) on to checkd, to the
  * sidecars and to the disk.  A sidecar gets a new listener only after checkd
  * has confirmed the list of ports, so no check can reach it.  The file of the
- * claims also holds the reserved IDs (agent/reserved_ids.h).
+ * ports also holds the reserved IDs (agent/reserved_ids.h).
  */
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/sidecar/sidecars.h"
@@ -31,10 +31,10 @@ announce(struct catalogd *c, bool new_link)
 	struct ipc		*checkd = child_link(c->child, PROC_CHECKD);
 	struct mesh_ports	 list;
 
-	mesh_claims_decide(c->agent);
-	mesh_claims_list(c->agent, &list);
+	ports_decide(c->agent->ports);
+	ports_list(c->agent->ports, &list);
 	sidecars_add_listeners(c->sidecars, &list);
-	m->announced = mesh_claims_changes(c->agent);
+	m->announced = ports_changes(c->agent->ports);
 	m->outdated = false;
 	m->unconfirmed = checkd != NULL && (new_link ||
 	    !schema_equal(&mesh_ports_schema, &list, &m->sent));
@@ -50,13 +50,14 @@ announce(struct catalogd *c, bool new_link)
 static uint64_t
 record_version(const struct catalogd *c)
 {
-	return mesh_claims_changes(c->agent) +
+	return ports_changes(c->agent->ports) +
 	    reserved_ids_changes(c->agent->reserved_ids);
 }
 
 static void
 record(struct catalogd *c)
 {
+	ports_decide(c->agent->ports);
 	if (c->mesh.recorded != record_version(c))
 		agent_files_save_claims(c->files, c->agent);
 	c->mesh.recorded = record_version(c);
@@ -66,11 +67,11 @@ uint64_t
 catalogd_mesh_run(struct catalogd *c, uint64_t now)
 {
 	struct catalogd_mesh	*m = &c->mesh;
-	uint64_t		 at = mesh_claims_run(c->agent, now);
+	uint64_t		 at = ports_run(c->agent->ports, now);
 	uint64_t		 pause_ms;
 
-	pause_ms = mesh_claims_count(c->agent) / CLAIMS_PER_MS;
-	m->outdated |= m->announced != mesh_claims_changes(c->agent);
+	pause_ms = ports_count(c->agent->ports) / CLAIMS_PER_MS;
+	m->outdated |= m->announced != ports_changes(c->agent->ports);
 	if (m->outdated && !m->unconfirmed) {
 		if (now >= m->announce_at) {
 			announce(c, false);

@@ -5,7 +5,7 @@
 
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/namesake.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/upgrade.h"
@@ -28,23 +28,17 @@ unresolved_token(const char *secret, const struct acl **acl, void *arg)
 }
 
 static void
-report(const struct mesh_conflict *conflict, void *arg)
+report_port(const struct port_conflict *conflict, void *arg)
 {
-	const struct mesh_party	*loser = &conflict->loser;
-	const struct mesh_party	*rival = &conflict->rival;
-	size_t			*count = arg;
+	size_t *count = arg;
 
-	if (++*count > REPORTED_MAX)
-		return;
-	if (rival->owner == NULL)
-		log_warnx("the %s %.200s of %.200s uses the address %s, which "
-		    "now needs agent:write; check that it is intended",
-		    loser->kind, loser->id, loser->owner, conflict->address);
-	else
-		log_warnx("the %s %.200s of %.200s conflicts at %s with the %s "
-		    "%.200s of %.200s", loser->kind, loser->id, loser->owner,
-		    conflict->address, rival->kind, str_or(rival->id, ""),
-		    rival->owner);
+	if (++*count <= REPORTED_MAX)
+		log_warnx("the %s %.200s %s %s, which %s%.200s",
+		    conflict->of_check ? "check" : "service", conflict->id,
+		    conflict->inherited ? "keeps" : "loses", conflict->address,
+		    conflict->rival != NULL ? "belongs to the service " :
+		    "is the agent's own or needs agent:write",
+		    str_or(conflict->rival, ""));
 }
 
 static void
@@ -71,11 +65,8 @@ is_too_large(const struct catalogd *c, struct agent_files *stored)
 	return true;
 }
 
-/*
- * Loads an agent that cannot change the running agent's registrations.  It does
- * not read the record of the claims, which the older version does not update.
- */
-static bool
+/* Loads an agent that cannot change the running agent's registrations. */
+static void
 load(struct catalogd *c, struct agent_files *stored)
 {
 	struct agent_ops ops = catalogd_agent_ops;
@@ -86,10 +77,10 @@ load(struct catalogd *c, struct agent_files *stored)
 	c->tokens = tokens_new("");
 	c->agent = agent_new(&ops, c->tokens, 0);
 	agent_configure(c->agent, &c->conf, &c->cat);
-	mesh_claims_enable(c->agent, capacity_listeners());
+	agent_ports_enable(c->agent, capacity_listeners());
 	if (c->cat.containers)
 		agent_containers_expect(c->agent);
-	return catalogd_defs_load(c, stored);
+	catalogd_defs_load(c, stored);
 }
 
 static void
@@ -98,8 +89,7 @@ on_start(struct child *child, void *arg)
 	struct catalogd		*c = arg;
 	struct agent_files	*stored;
 	const char		*largest;
-	size_t			 conflicts = 0;
-	bool			 complete;
+	size_t			 ports = 0, ids = 0;
 
 	c->child = child;
 	c->ev = child_ev(child);
@@ -110,26 +100,16 @@ on_start(struct child *child, void *arg)
 		exit(PREPARE_UPGRADE_DONE);
 	if (is_too_large(c, stored))
 		exit(PREPARE_UPGRADE_CONFLICT);
-	/* A sidecar that does not load could hide a conflict. */
-	complete = load(c, stored);
-	mesh_claims_audit(c->agent, report, &conflicts);
-	namesakes_audit(c->agent, report_namesake, &conflicts);
-	if (conflicts > REPORTED_MAX)
-		log_warnx("%zu more registrations conflict",
-		    conflicts - REPORTED_MAX);
-	if ((largest = mesh_claims_over_budget(c->agent)) != NULL)
-		log_warnx("%.200s has more than its share of this node's "
-		    "listeners, named ports or automatic ports; see proxyd(8) "
-		    "for the limits", largest);
-	else if ((largest = agent_over_quota(c->agent)) != NULL)
+	load(c, stored);
+	ports_each_conflict(c->agent->ports, report_port, &ports);
+	namesakes_audit(c->agent, report_namesake, &ids);
+	if (ports > REPORTED_MAX || ids > REPORTED_MAX)
+		log_warnx("more registrations conflict");
+	if ((largest = agent_over_quota(c->agent)) != NULL)
 		log_warnx("%.200s has more or larger registrations than fit on "
 		    "this node; remove some, or raise limits.quota_multiplier",
 		    largest);
-	agent_files_save_claims(stored, c->agent);
-	if (agent_files_flush(stored) != 0)
-		exit(1);
-	exit(complete && conflicts == 0 && largest == NULL ? 0 :
-	    PREPARE_UPGRADE_CONFLICT);
+	exit(ids == 0 && largest == NULL ? 0 : PREPARE_UPGRADE_CONFLICT);
 }
 
 int

@@ -1,10 +1,9 @@
 /*
  * catalogd as the program behind "discod -prepare-upgrade".
  *
- * Versions before 0.6 have no record of who owns a port, so the first start
- * has to close a port that two stored registrations claim.  This program loads
- * the registrations while the old agent still runs.  It reports the conflicts,
- * and writes the record, against which a later registration cannot win.
+ * This program loads the registrations while an agent before version 0.6 still
+ * runs, and reports those that the new version would treat differently.  It
+ * changes nothing, and the upgrade does not depend on it.
  */
 #ifndef CATALOGD_UPGRADE_H
 #define CATALOGD_UPGRADE_H

@@ -22,7 +22,6 @@
 #include "common/privsep/condition.h"
 #include "common/privsep/log_budget.h"
 #include "common/privsep/loop_report.h"
-#include "common/proxy/listen_table.h"
 
 /*
  * Probes at once; those due wait for their turn.  A slot stands for one
@@ -46,7 +45,6 @@ struct check {
 	const char		*found;		/* by the last run */
 	int64_t			 latency_ns;
 	bool			 seen, has_slot;
-	bool			 reached_more;	/* than it has reported */
 };
 RB_HEAD(check_tree, check);
 
@@ -129,24 +127,6 @@ probes_max(void)
 	return (r.rlim_cur < by_memory ? (size_t)r.rlim_cur : by_memory) / 2;
 }
 
-/* catalogd keeps other services away from the local ports that a check uses. */
-static void
-on_connected(const char *id, int fd, void *arg)
-{
-	struct check		*c = check_find(arg, id);
-	struct sockaddr_storage	 to;
-	socklen_t		 len = sizeof(to);
-	char			 text[ADDR_TEXT_MAX];
-
-	if (c == NULL || c->last.reached.n == MSG_REACHED_MAX ||
-	    getpeername(fd, (struct sockaddr *)&to, &len) == -1 ||
-	    strs_has(&c->last.reached, addr_text(&to, text, sizeof(text))) ||
-	    !listen_is_local(&to))
-		return;
-	strs_add(&c->last.reached, text);
-	c->reached_more = true;
-}
-
 struct checks *
 checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
     checks_result_fn *fn, void *arg)
@@ -160,8 +140,6 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 	prober->net.slots = cs->slots;
 	prober->net.recent = owner_budget_new(0);
 	prober->net.recent_ms = ev_now(ev);
-	prober->net.connected = on_connected;
-	prober->net.connected_arg = cs;
 	cs->due = fair_queue_new();
 	cs->prober = prober;
 	cs->fn = fn;
@@ -221,7 +199,6 @@ checks_free(struct checks *cs)
 	fair_queue_free(cs->due);
 	cs->prober->net.slots = NULL;
 	budget_free(cs->prober->net.recent);
-	cs->prober->net.connected = NULL;
 	budget_free(cs->slots);
 	ev_timer_free(cs->timer);
 	free(cs);
@@ -243,9 +220,8 @@ report(struct check *c, const char *status, const char *output)
 	struct checks	*cs = c->checks;
 
 	if (!str_empty(c->last.id) && strcmp(c->last.status, status) == 0 &&
-	    strcmp(str_or(c->last.output, ""), output) == 0 && !c->reached_more)
+	    strcmp(str_or(c->last.output, ""), output) == 0)
 		return;
-	c->reached_more = false;
 	if (str_empty(c->last.id) || strcmp(c->last.status, status) != 0)
 		log_owned(LOG_ACCEPTED, owner_of(c), ev_now(cs->ev), LOG_L_INFO,
 		    "check %s: %s%s%.*s", c->def.id, status,

@@ -268,9 +268,6 @@ on_dial(int fd, const char *error, void *arg)
 		down(c, error);
 		return;
 	}
-	if (c->check != NULL && c->net->connected != NULL)
-		c->net->connected(str_or(c->check->id, ""), fd,
-		    c->net->connected_arg);
 	if (c->net->slots != NULL && !may_linger(c->net, c->owner))
 		socket_reset_on_close(fd, true);
 	c->fd = fd;

@@ -27,9 +27,6 @@ struct net {
 	/* The owners' connections since recent_ms; valid while slots is. */
 	struct budget		*recent;
 	uint64_t		 recent_ms;
-	/* Called for each TCP connection of a check, unless it is NULL. */
-	void			(*connected)(const char *id, int fd, void *);
-	void			*connected_arg;
 	struct nets		 allow;
 	/*
 	 * The checks come from the catalog.  They must not reach this host, and

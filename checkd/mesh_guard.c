@@ -1,31 +1,20 @@
 /*
  * The guard for the ports of other services; see mesh_guard.h.
  */
-#include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "checkd/mesh_guard.h"
 #include "common/base/addr.h"
 #include "common/base/util.h"
-#include "common/proxy/listen_table.h"
 #include "common/model/check_kind.h"
-
-struct guarded {
-	struct listen_entry	 at;
-	const struct mesh_port	*port;
-};
+#include "common/ports/rules.h"
 
 struct mesh_guard {
-	struct mesh_ports	 list;
-	struct guarded		*entries;	/* one for each port */
-	struct listen_table	 table;
-};
-
-/* A check may connect unless another service has a claim of a higher rank. */
-enum rank { RANK_NONE, RANK_PLAIN, RANK_PRIVILEGED, RANK_EXCLUSIVE };
-struct ranks {
-	enum rank	 listener, application;
+	struct mesh_ports	  list;
+	struct port_use		 *uses;		/* They borrow from the list. */
+	const struct port_use	**found;	/* This has room for all. */
+	struct listen_table	  table;
 };
 
 struct mesh_guard *
@@ -38,7 +27,8 @@ static void
 clear(struct mesh_guard *guard)
 {
 	schema_clear(&mesh_ports_schema, &guard->list);
-	free(guard->entries);
+	free(guard->uses);
+	free(guard->found);
 	memset(guard, 0, sizeof(*guard));
 }
 
@@ -53,146 +43,74 @@ mesh_guard_free(struct mesh_guard *guard)
 void
 mesh_guard_set(struct mesh_guard *guard, struct mesh_ports *list)
 {
-	struct guarded *entry;
+	struct port_use *use;
 
 	clear(guard);
 	guard->list = *list;
 	memset(list, 0, sizeof(*list));
-	guard->entries = xcalloc(guard->list.ports.n + 1, sizeof(*entry));
+	guard->uses = xcalloc(guard->list.ports.n + 1, sizeof(*use));
+	guard->found = xcalloc(guard->list.ports.n + 1, sizeof(void *));
 	for (size_t i = 0; i < guard->list.ports.n; i++) {
-		entry = &guard->entries[i];
-		entry->port = &guard->list.ports.item[i];
-		if (listen_entry_parse(&entry->at, entry->port->address))
-			listen_table_add(&guard->table, &entry->at);
+		use = &guard->uses[i];
+		use->facts = guard->list.ports.item[i];
+		if (use->facts.role < PORT_ROLES && use->facts.owner != NULL &&
+		    listen_entry_parse(&use->at, use->facts.address))
+			listen_table_add(&guard->table, &use->at);
 	}
 }
 
-static bool
-same_name(const char *a, const char *b)
-{
-	return !str_empty(a) && !str_empty(b) && strcmp(a, b) == 0;
-}
-
+/* A check may share only the address that it names, not that of a redirect. */
 static void
-raise_to(enum rank *rank, enum rank least)
+describe_check(const struct msg_check *c, struct port_use *use)
 {
-	if (*rank < least)
-		*rank = least;
-}
+	struct listen_target named;
 
-static enum rank
-rank_of(const struct mesh_port *port)
-{
-	return port->privileged ? RANK_PRIVILEGED : RANK_PLAIN;
-}
-
-/* A file's check may be aimed at another service, so it overrules none. */
-static void
-add_foreign(struct ranks *ranks, const struct guarded *entry)
-{
-	const struct mesh_port *port = entry->port;
-
-	if (port->use == MESH_PORT_LISTENER)
-		ranks->listener = RANK_EXCLUSIVE;
-	else if (port->use == MESH_PORT_OTHER_UPSTREAM)
-		raise_to(&ranks->listener, rank_of(port));
-	else if (port->use == MESH_PORT_APPLICATION ||
-	    port->use == MESH_PORT_REGISTERED)
-		raise_to(&ranks->application, rank_of(port));
-	else if (port->use == MESH_PORT_REQUESTED &&
-	    listen_is_loopback(&entry->at))
-		raise_to(&ranks->application, RANK_PLAIN);
-}
-
-/*
- * Any token can aim a check at a listener, or register a port as a virtual
- * host, so these give no rank unless they are privileged.  A reservation only
- * keeps other services out.
- */
-static void
-add_own(struct ranks *ranks, const struct guarded *entry, bool sends)
-{
-	const struct mesh_port *port = entry->port;
-
-	if (port->reserved || port->use == MESH_PORT_PUBLIC ||
-	    (port->use == MESH_PORT_PROBED && sends))
-		return;
-	if (port->use == MESH_PORT_LISTENER ||
-	    port->use == MESH_PORT_OTHER_UPSTREAM) {
-		raise_to(&ranks->listener, rank_of(port));
-		return;
-	}
-	if (port->privileged || port->use != MESH_PORT_REGISTERED ||
-	    listen_is_loopback(&entry->at))
-		raise_to(&ranks->application, rank_of(port));
-	if (port->privileged && port->use != MESH_PORT_REGISTERED)
-		raise_to(&ranks->listener, RANK_PRIVILEGED);
-}
-
-/* A registration does not close a network address, which any host can reach. */
-static bool
-covers(const struct guarded *entry, const struct listen_entry *to)
-{
-	if (entry->port->use == MESH_PORT_REGISTERED && !listen_is_loopback(to))
-		return false;
-	/* The kernel does not pass ::1 to a listener on 0.0.0.0. */
-	return listen_overlaps(&entry->at, to) &&
-	    (listen_scope(&entry->at) != LISTEN_ANY4 ||
-	    memcmp(to->ip, &in6addr_loopback, sizeof(to->ip)) != 0);
-}
-
-/* The kernel sends a connection for a wildcard to the loopback address. */
-static void
-get_destination(const struct sockaddr_storage *address, struct listen_entry *to)
-{
-	char text[ADDR_TEXT_MAX];
-
-	memset(to, 0, sizeof(*to));
-	(void)listen_entry_parse(to, addr_text(address, text, sizeof(text)));
-	if (listen_is_wildcard(to))
-		(void)listen_entry_parse(to,
-		    listen_scope(to) == LISTEN_ANY4 ? "127.0.0.1" : "::1");
-	to->port = addr_port(address);
+	use->facts.role = port_role_of_check(c);
+	use->facts.trusted = c->trusted;
+	if (c->owner != NULL)
+		use->facts.owner = c->owner;
+	if (c->shared != 0 && listen_target_parse(&named, c->target) &&
+	    !listen_is_wildcard(&named.at) &&
+	    listen_overlaps(&named.at, &use->at))
+		use->facts.shared = c->shared;
 }
 
 const char *
 mesh_guard_refusal(const struct mesh_guard *guard, const struct msg_check *c,
     const struct sockaddr_storage *address)
 {
-	const struct guarded	*entry;
-	const struct mesh_port	*port;
-	struct listen_entry	 to;
-	struct ranks		 own = { 0 }, foreign = { 0 };
-	bool			 local, sends, udp;
+	char			 nobody[] = "", text[ADDR_TEXT_MAX];
+	struct port_use		 use = {
+		.facts = { .owner = nobody, .role = PORT_PROBE }
+	};
+	const struct port_use	*holder = NULL;
+	size_t			 n = 0;
 
-	entry = listen_table_next(&guard->table, addr_port(address), NULL);
-	if (entry == NULL)
-		return NULL;
-	local = listen_is_local(address);
-	get_destination(address, &to);
-	udp = c != NULL && c->kind == CHECK_UDP;
-	sends = c != NULL && !str_empty(c->service_id) &&
-	    (c->kind != CHECK_TCP || c->tls);
-	for (; entry != NULL;
-	    entry = listen_table_next(&guard->table, to.port, entry)) {
-		port = entry->port;
-		if (!covers(entry, &to) ||
-		    (!local && listen_is_wildcard(&entry->at)))
-			continue;
+	while ((holder = listen_table_next(&guard->table, addr_port(address),
+	    holder)) != NULL) {
 		/* It must not pass because another program has the port. */
-		if (port->use == MESH_PORT_PUBLIC && c != NULL && !udp &&
-		    same_name(c->service_id, port->id))
+		if (!str_empty(holder->facts.id) && c != NULL &&
+		    c->kind != CHECK_UDP &&
+		    str_equal(c->service_id, holder->facts.id) &&
+		    listen_receives(&holder->at, address))
 			return "connection refused: the sidecar is not "
 			    "listening";
-		if (c != NULL && same_name(c->owner, port->service))
-			add_own(&own, entry, sends);
-		else
-			add_foreign(&foreign, entry);
+		guard->found[n++] = holder;
 	}
-	if (!local)
+	if (n == 0)
 		return NULL;
-	if (!udp && foreign.listener > own.listener)
-		return "the address is a mesh listener of another service";
-	return sends && foreign.application > own.application ?
-	    "the address is the application of another service" : NULL;
+	/* The kernel sends a connection for a wildcard to loopback. */
+	(void)listen_entry_parse(&use.at,
+	    addr_text(address, text, sizeof(text)));
+	if (listen_is_wildcard(&use.at))
+		(void)listen_entry_parse(&use.at, "127.0.0.1");
+	use.at.port = addr_port(address);
+	if (c != NULL)
+		describe_check(c, &use);
+	if ((holder = port_find_winner(guard->found, n, &use)) == NULL ||
+	    !listen_is_local(address))
+		return NULL;
+	return port_is_listener(holder) ?
+	    "the address is a mesh listener of another service" :
+	    "the address is the application of another service";
 }

@@ -1,10 +1,9 @@
 /*
- * The guard that keeps checks away from the ports of other services.  A check
- * may not connect to a local port on which another service has a better claim
- * than its own.  A connection to an upstream's port would act as that
- * listener's service, and a request to an application would bypass its firewall
- * and its intentions.  catalogd sends the ports before the first check, and
- * after each change.
+ * The guard that keeps checks away from the ports of other services' sidecars.
+ * A connection to an upstream would act as that sidecar's service, and a
+ * request to an application would bypass its intentions.  The guard applies the
+ * rules to each connection's address, which covers redirects and host names.
+ * catalogd sends the ports before the first check, and after each change.
  */
 #ifndef CHECKD_MESH_GUARD_H
 #define CHECKD_MESH_GUARD_H

@@ -118,7 +118,7 @@ upgrade_prepare(struct parent *p)
 	run_catalogd(p);
 	switch (p->exit_status) {
 	case 0:
-		puts("No registrations conflict.  Restart the agent now.");
+		puts("The agent can be restarted now.");
 		return 0;
 	case PREPARE_UPGRADE_DONE:
 		puts("There is nothing to prepare, because the agent is "
@@ -128,9 +128,7 @@ upgrade_prepare(struct parent *p)
 		fputs("discod: the problems above can interrupt services after "
 		    "the restart.\n"
 		    "Correct the wrong registrations, or run \"discoctl "
-		    "services deregister -id=ID\".\n"
-		    "Then try again.  To let services share a port, see "
-		    "-prepare-upgrade in discod(8).\n", stderr);
+		    "services deregister -id=ID\".\n", stderr);
 		return STATUS_UNPREPARED;
 	default:
 		fputs("discod: cannot prepare the upgrade, because catalogd "

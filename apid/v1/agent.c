@@ -362,10 +362,20 @@ ep_agent_register_service(struct request *r)
 void
 ep_agent_deregister_service(struct request *r)
 {
-	if (*r->tail == '\0')
+	const char	*release = params_get(&r->params, "release-ports");
+	struct agent_id	 q = {
+		.release_ports = release != NULL &&
+		    strcmp(release, "false") != 0
+	};
+
+	if (*r->tail == '\0') {
 		reply_text(r, 500, "ServiceID missing");
-	else
-		ask_by_id(r, "Agent.DeregisterService", done_empty);
+		return;
+	}
+	str_set(&q.id, r->tail);
+	ask_catalogd(r, "Agent.DeregisterService", &agent_id_schema, &q,
+	    done_empty);
+	schema_clear(&agent_id_schema, &q);
 }
 
 void

@@ -6,7 +6,7 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_int.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "common/base/digest.h"
 #include "common/types/acl.h"
 
@@ -127,7 +127,7 @@ service_changed(struct agent *a, struct local_service *s, bool was_withheld)
 	if (was_withheld && s->refused != 0)
 		agent_service_touch(a, s);
 	a->service_gen = ++a->gen;
-	mesh_claims_update(a, s);
+	agent_ports_update(a, s);
 	alias_service_changed(a, s->svc.id);
 	agent_wake_by(a, 0);
 }

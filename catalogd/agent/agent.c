@@ -10,8 +10,8 @@
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/alias.h"
-#include "catalogd/agent/mesh_claims.h"
 #include "catalogd/agent/parked.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "common/base/duration.h"
@@ -176,6 +176,8 @@ agent_free(struct agent *a)
 
 	if (a == NULL)
 		return;
+	ports_free(a->ports);
+	a->ports = NULL;
 	while ((s = RB_MIN(local_services, &a->services)) != NULL)
 		agent_service_forget(a, s);
 	while ((c = RB_MIN(local_checks, &a->checks)) != NULL)
@@ -187,7 +189,6 @@ agent_free(struct agent *a)
 	fair_queue_free(a->unsynced);
 	budget_free(a->service_budget);
 	budget_free(a->check_budget);
-	mesh_claims_free(a);
 	reserved_ids_free(a->reserved_ids);
 	alias_clear(a);
 	value_clear(K_INTMAP, NULL, &a->file_ports);
@@ -195,6 +196,17 @@ agent_free(struct agent *a)
 	schema_clear(&conf_agent_schema, &a->conf);
 	schema_clear(&conf_catalog_schema, &a->cat);
 	free(a);
+}
+
+/* Which addresses are this host's decides which ports can conflict. */
+static void
+update_ports(struct agent *a)
+{
+	struct local_service *s;
+
+	RB_FOREACH(s, local_services, &a->services)
+		if (!s->deleted)
+			agent_ports_update(a, s);
 }
 
 void
@@ -219,7 +231,7 @@ agent_configure(struct agent *a, const struct conf_agent *conf,
 	a->conf = next;
 	schema_copy(&conf_catalog_schema, &a->cat, cat);
 	if (readdressed)
-		mesh_claims_update_proxies(a);
+		update_ports(a);
 	alias_service_changed(a, "");
 	a->ops.changed(a->ops.arg);
 }
@@ -449,7 +461,7 @@ agent_service_touch(struct agent *a, struct local_service *s)
 	if (a->by != NULL)
 		str_set(&s->by, a->by);
 	a->service_gen = s->gen = s->version = ++a->gen;
-	mesh_claims_update(a, s);
+	agent_ports_update(a, s);
 	alias_service_changed(a, s->svc.id);
 	a->ops.changed(a->ops.arg);
 }
@@ -659,24 +671,34 @@ probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
 	    a->cat.check_output_max_size, m);
 	str_set(&m->owner, c->owner);
 	str_set(&m->service_id, c->chk.service_id);
+	/* The labels of an image can aim a container's check anywhere. */
+	m->trusted = c->source == AGENT_FILE;
 	m->failing = c->found && strcmp(str_or(c->chk.status, ""),
 	    HEALTH_PASSING) != 0;
 }
 
 void
-agent_probe_start(struct agent *a, struct local_check *c)
+agent_probe_send(struct agent *a, const struct local_check *c, bool changed)
 {
 	struct msg_check	 m;
 
+	if (agent_check_withheld(c) || !check_kind_probed(c->kind))
+		return;
+	probe_msg(a, c, &m);
+	if (changed)
+		agent_ports_update_check(a, c, &m);
+	ports_exempt_check(a->ports, &m);
+	a->ops.check_set(&m, a->ops.arg);
+	schema_clear(&msg_check_schema, &m);
+}
+
+void
+agent_probe_start(struct agent *a, struct local_check *c)
+{
 	if (agent_check_withheld(c))
 		return;
 	alias_start(a, c);
-	if (!check_kind_probed(c->kind))
-		return;
-	mesh_claims_update_check(a, c);
-	probe_msg(a, c, &m);
-	a->ops.check_set(&m, a->ops.arg);
-	schema_clear(&msg_check_schema, &m);
+	agent_probe_send(a, c, true);
 }
 
 void
@@ -684,8 +706,7 @@ agent_probe_pause(struct agent *a, struct local_check *c)
 {
 	if (check_kind_probed(c->kind))
 		a->ops.check_remove(c->chk.check_id, a->ops.arg);
-	mesh_claims_release(a, &c->claimant);
-	mesh_claims_release(a, &c->reached);
+	ports_remove(a->ports, c->chk.check_id, true, false);
 	alias_stop(a, c);
 }
 
@@ -762,7 +783,6 @@ agent_result(struct agent *a, const struct msg_result *r, uint64_t now)
 	if (c == NULL || !check_kind_probed(c->kind) ||
 	    !check_status_valid(r->status))
 		return;
-	mesh_claims_update_reached(a, c, &r->reached);
 	agent_set_state(a, c, r->status, str_or(r->output, ""), now);
 	alias_update_stale(a, now);
 }
@@ -779,6 +799,7 @@ agent_each_probe(struct agent *a, void (*fn)(const struct msg_check *,
 		    !check_kind_probed(c->kind))
 			continue;
 		probe_msg(a, c, &m);
+		ports_exempt_check(a->ports, &m);
 		fn(&m, arg);
 		schema_clear(&msg_check_schema, &m);
 	}
@@ -912,7 +933,7 @@ agent_count(struct agent *a, struct agent_counts *n)
 void
 agent_service_forget(struct agent *a, struct local_service *s)
 {
-	mesh_claims_release(a, &s->claimant);
+	ports_remove(a->ports, s->svc.id, false, true);
 	agent_service_synced(a, s, true);
 	RB_REMOVE(local_services, &a->services, s);
 	a->nservices--;
@@ -924,8 +945,7 @@ agent_service_forget(struct agent *a, struct local_service *s)
 void
 agent_check_forget(struct agent *a, struct local_check *c)
 {
-	mesh_claims_release(a, &c->claimant);
-	mesh_claims_release(a, &c->reached);
+	ports_remove(a->ports, c->chk.check_id, true, false);
 	agent_check_synced(a, c, true);
 	unschedule(a, c);
 	if (!c->deleted)

@@ -96,7 +96,6 @@ struct local_service {
 	size_t			 weight;	/* as charged to the owner */
 	struct node_service	 svc;
 	struct local_defaults	*defaults;	/* NULL: none are merged */
-	struct claimant		*claimant;	/* see mesh_claims.h */
 	/* The sidecar_service of its file, if no port was free for that. */
 	struct node_service	*portless;
 	bool			 defaults_wanted;	/* it has a query */
@@ -153,8 +152,6 @@ struct local_check {
 	bool			 restored;	/* from disk, and its token has
 						   not been resolved since */
 	bool			 inherited;	/* see admission.h */
-	struct claimant		*claimant;	/* see mesh_claims.h */
-	struct claimant		*reached;	/* the same, from its runs */
 	struct check_past	*past;		/* the last changes; or NULL */
 	struct admission	 admission;
 };
@@ -254,7 +251,7 @@ struct agent {
 	struct parked_services	 parked_services;
 	struct intmap		 file_ports;	/* see agent_sidecar.c */
 	struct admissions	 admissions;
-	struct mesh_claims	*claims;	/* NULL: not enabled */
+	struct ports		*ports;		/* see agent_ports.h */
 	struct reserved_ids	*reserved_ids;
 	const struct acl	*registrar;	/* while the API registers */
 	struct agent_containers	*containers;	/* NULL: not followed */

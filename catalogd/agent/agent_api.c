@@ -8,9 +8,11 @@
 #include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/acl/authorize.h"
 #include "common/base/duration.h"
 #include "common/base/rng.h"
+#include "common/model/sidecar_def.h"
 #include "common/pki/x509.h"
 #include "common/base/log.h"
 #include "common/types/errors.h"
@@ -427,11 +429,35 @@ register_check(struct api_request *r)
 	return agent_register_check(r->api->agent, q, r->acl, r->now, &r->err);
 }
 
+/* The service can be gone already, because its reservations outlast it. */
+static int
+release_ports(struct api_request *r, const char *id)
+{
+	struct agent	*a = r->api->agent;
+	char		*sidecar;
+
+	if (!acl_writes_all(r->acl, ACL_SERVICE))
+		return def_error(&r->err, CALL_DENIED, ERR_PERMISSION_DENIED
+		    ": releasing ports needs service:write on every service");
+	own_by_service(r, id);
+	agent_deregister_service(a, id, r->now);
+	if (a->staging)
+		return 0;
+	sidecar = sidecar_id(id);
+	ports_release(a->ports, id);
+	ports_release(a->ports, sidecar);
+	free(sidecar);
+	a->ops.changed(a->ops.arg);
+	return 0;
+}
+
 static int
 deregister_service(struct api_request *r)
 {
 	const struct agent_id	*q = r->body;
 
+	if (q->release_ports)
+		return release_ports(r, str_or(q->id, ""));
 	if (judge_service_change(r->api->agent, r->acl, q->id, &r->err) == -1)
 		return -1;
 	own_by_service(r, q->id);

@@ -17,7 +17,7 @@
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_persist.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/parked.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "catalogd/agent/state_queue.h"
@@ -32,8 +32,9 @@
 #define ADMITTED_FILE	"admitted"
 #define ADMITTED_MAX	(64u << 20)
 #define CLAIMS_FILE	"sidecar-claims"
-#define KEEPS_CLAIMS	" claims\n"	/* follows the time in "alive" */
-#define PREPARED_S	300	/* see is_outdated() */
+/* These follow the time in "alive", from versions 0.7.0 and 0.6.0 on. */
+#define KEEPS_PORTS	" ports"
+#define KEEPS_CLAIMS	" claims\n"
 #define SHA256_DIGITS	64
 #define LEFT_MAX_S	(20LL * 365 * 86400)	/* no maintenance is longer */
 #define ALIVE_TRUST_S	(2 * ALIVE_EVERY_MS / 1000)
@@ -560,7 +561,7 @@ agent_files_alive(struct agent_files *f, int64_t wall_s)
 
 	if (f->dir == NULL)
 		return;
-	(void)snprintf(text, sizeof(text), "%lld" KEEPS_CLAIMS,
+	(void)snprintf(text, sizeof(text), "%lld" KEEPS_PORTS KEEPS_CLAIMS,
 	    (long long)wall_s);
 	xasprintf(&path, "%s/alive", f->dir);
 	change(f, WRITER_REPLACE_LAZY, path, text);
@@ -608,7 +609,7 @@ agent_files_save_claims(struct agent_files *f, struct agent *a)
 
 	if (f->dir == NULL)
 		return;
-	mesh_claims_record(a, &p.claims);
+	ports_record(a->ports, &p.ports, &p.claims);
 	reserved_ids_record(a->reserved_ids, &p);
 	text = persist_encode(&persisted_claims_schema, &p, &len);
 	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
@@ -627,9 +628,9 @@ agent_files_flush(struct agent_files *f)
 
 /* ---- loading ---- */
 
-/* Returns the time in the file "alive", or 0. */
+/* Returns the time in the file "alive", or 0.  The mark may be NULL. */
 static int64_t
-read_alive(const struct agent_files *f, bool *kept_claims)
+read_alive(const struct agent_files *f, const char *mark, bool *marked)
 {
 	char	*path, *text;
 	int64_t	 then;
@@ -637,8 +638,8 @@ read_alive(const struct agent_files *f, bool *kept_claims)
 	xasprintf(&path, "%s/alive", f->dir);
 	text = file_read(path, 64, NULL);
 	then = strtoll(str_or(text, ""), NULL, 10);
-	if (kept_claims != NULL)
-		*kept_claims = strstr(str_or(text, ""), KEEPS_CLAIMS) != NULL;
+	if (mark != NULL)
+		*marked = strstr(str_or(text, ""), mark) != NULL;
 	free(text);
 	free(path);
 	return then;
@@ -655,7 +656,7 @@ agent_files_admissions(struct agent_files *f, struct agent *a)
 		return;
 	xasprintf(&path, "%s/" ADMITTED_FILE, f->dir);
 	xasprintf(&alive, "%s/alive", f->dir);
-	if (read_alive(f, &kept) > 0 && !kept) {
+	if (read_alive(f, KEEPS_CLAIMS, &kept) > 0 && !kept) {
 		/* An older version has not kept the file up to date. */
 		change(f, WRITER_REMOVE, xstrdup(path), NULL);
 		admission_restore_unknown(a);
@@ -708,7 +709,7 @@ agent_files_size(struct agent_files *f)
 static bool
 was_alive(struct agent_files *f, int64_t wall_s)
 {
-	int64_t	 then = read_alive(f, NULL);
+	int64_t	 then = read_alive(f, NULL, NULL);
 
 	return wall_s >= then && wall_s - then <= ALIVE_TRUST_S;
 }
@@ -718,7 +719,7 @@ agent_files_kept_claims(const struct agent_files *f)
 {
 	bool	 kept;
 
-	(void)read_alive(f, &kept);
+	(void)read_alive(f, KEEPS_CLAIMS, &kept);
 	return kept;
 }
 
@@ -863,46 +864,51 @@ load_ports(struct agent_files *f, struct agent *a)
 	free(path);
 }
 
-/*
- * Returns true if an older version has run for PREPARED_S since the record was
- * written.  It may have let another service use a port of the record.
- */
-static bool
-is_outdated(const struct agent_files *f, const char *path)
+static void
+load_claims(struct agent_files *f, struct agent *a)
 {
-	bool	 kept;
-	int64_t	 then = read_alive(f, &kept);
+	struct persisted_claims	 p = { 0 };
+	size_t			 len;
+	char			*path, *text, err[256];
+	bool			 found = true;
 
-	return !kept && then - written_ns(path) / NS_PER_S > PREPARED_S;
+	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
+	/* Stored registrations always load, so their record has no limit. */
+	if ((text = file_read(path, SSIZE_MAX, &len)) == NULL) {
+		if ((found = errno != ENOENT))
+			log_warn("cannot read %s", path);
+	} else if (persist_decode_claims(text, len, &p, err,
+	    sizeof(err)) == -1) {
+		log_warnx("%s: not restored: %s", path, err);
+		memset(&p, 0, sizeof(p));
+	}
+	/* A damaged record is empty, so that no use counts as inherited. */
+	if (found)
+		ports_recall(a->ports, &p.ports, &p.claims);
+	reserved_ids_recall(a->reserved_ids, &p);
+	schema_clear(&persisted_claims_schema, &p);
+	free(text);
+	free(path);
 }
 
 void
 agent_files_claims(struct agent_files *f, struct agent *a)
 {
-	struct persisted_claims	 p;
-	size_t			 len;
-	char			*path, *text, err[256];
+	bool	 kept_claims, kept_ports;
 
-	if (f->dir == NULL)
+	/* A version before 0.6.0 has not kept the record up to date. */
+	if (f->dir == NULL ||
+	    (read_alive(f, KEEPS_CLAIMS, &kept_claims) > 0 && !kept_claims))
 		return;
-	xasprintf(&path, "%s/" CLAIMS_FILE, f->dir);
-	/* Stored registrations always load, so their record has no limit. */
-	if ((text = file_read(path, SSIZE_MAX, &len)) == NULL) {
-		if (errno != ENOENT)
-			log_warn("cannot read %s", path);
-	} else if (is_outdated(f, path)) {
-		log_warnx("%s: not restored: an older version has run since it "
-		    "was written", path);
-		change(f, WRITER_REMOVE, xstrdup(path), NULL);
-	} else if (persist_decode_claims(text, len, &p, err, sizeof(err)) == -1)
-		log_warnx("%s: not restored: %s", path, err);
-	else {
-		mesh_claims_recall(a, &p.claims);
-		reserved_ids_recall(a->reserved_ids, &p);
-		schema_clear(&persisted_claims_schema, &p);
-	}
-	free(text);
-	free(path);
+	(void)read_alive(f, KEEPS_PORTS, &kept_ports);
+	if (kept_claims && !kept_ports && a->cat.acl.enabled &&
+	    !a->cat.acl.strict)
+		log_warnx("acl.strict_isolation is off, so this version "
+		    "permits more than 0.6.0: checks can reach applications "
+		    "without a sidecar, IDs are not reserved, and upstreams "
+		    "and sessions need fewer permissions; set the key on all "
+		    "agents to keep those protections");
+	load_claims(f, a);
 }
 
 void

@@ -5,8 +5,8 @@
  *	checks/MD5
  *	checks/state/MD5	the last state of a check
  *	admitted		the keys of admission.h
- *	alive			when this node was last alive, and whether that
- *				agent kept a record of the claims
+ *	alive			when this node was last alive, and which record
+ *				of the ports that agent kept
  *
  * States of probed checks are believed only if the node was alive a moment
  * ago: after a long sleep nobody knows.

@@ -43,6 +43,8 @@ void agent_set_state(struct agent *, struct local_check *, const char *status,
 /* Service name and tags are the service's, as the servers will have it. */
 void agent_check_bind(struct agent *, struct health_check *);
 void agent_probe_start(struct agent *, struct local_check *);
+/* Sends a check to checkd.  If it has changed, this also updates its ports. */
+void agent_probe_send(struct agent *, const struct local_check *, bool changed);
 /* Stops the runs of a check, but not its deadlines. */
 void agent_probe_pause(struct agent *, struct local_check *);
 void agent_probe_stop(struct agent *, struct local_check *);

@@ -91,11 +91,13 @@ judge_unused_id(struct agent *a, const struct acl *acl, enum id_kind kind,
 		return def_error(err, CALL_DENIED, RESERVED "a service that "
 		    "the agent has not restored; choose another ID, or use a "
 		    "token that may write both", id);
-	if (owner != NULL && may_write(a, acl, owner, err) == -1)
+	if (owner != NULL && may_write(a, acl, owner, err) == 0)
+		return 0;
+	if (owner != NULL && a->cat.acl.strict)
 		return def_error(err, CALL_DENIED, RESERVED "its last owner "
 		    "for ten minutes after the deregistration; choose another "
 		    "ID, or use a token that may write both", id);
-	if (owner == NULL && of_container && a->containers != NULL &&
+	if (of_container && a->containers != NULL &&
 	    !acl_writes_all(acl, ACL_SERVICE))
 		return def_error(err, CALL_DENIED, RESERVED "containers; "
 		    "choose another ID", id);

@@ -1,7 +1,8 @@
 /*
  * Who may change this node's services and checks, and read them: the rights are
  * those of a service's name, and the node's for checks that belong to none.
- * An ID belongs to the service that has it or has reserved it (reserved_ids.h).
+ * An ID belongs to the service that has it.  With acl.strict_isolation, it also
+ * belongs to the service that has reserved it (reserved_ids.h).
  */
 #ifndef CATALOGD_AGENT_JUDGE_H
 #define CATALOGD_AGENT_JUDGE_H

@@ -6,6 +6,7 @@
 #ifndef CATALOGD_AGENT_PERSIST_H
 #define CATALOGD_AGENT_PERSIST_H
 
+#include "catalogd/ports/ports.h"
 #include "common/types/conf.h"
 #include "common/types/rpc.h"
 
@@ -27,9 +28,10 @@ SCHEMA_DECLARE(persisted_ports, PERSISTED_PORTS)
 	F(T, STR, , service, "Service", 0, NULL)
 SCHEMA_DECLARE(persisted_id, PERSISTED_ID)
 
-/* disco's own: see mesh_claims_record() and reserved_ids_record(). */
+/* disco's own: see ports_record() and reserved_ids_record(). */
 #define PERSISTED_CLAIMS(F, T)						\
 	F(T, STRS, , claims, "Claims", S_EMPTY, NULL)			\
+	F(T, STRUCT, ports_record, ports, "Ports", 0, NULL)		\
 	F(T, LIST, persisted_id, ids, "IDs", S_OMIT, NULL)
 SCHEMA_DECLARE(persisted_claims, PERSISTED_CLAIMS)
 

@@ -11,8 +11,8 @@
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/alias.h"
-#include "catalogd/agent/mesh_claims.h"
 #include "catalogd/agent/namesake.h"
 #include "catalogd/agent/parked.h"
 #include "common/base/duration.h"
@@ -162,7 +162,9 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 		c->inherited = n->inherited;
 		c->seen = true;
 		admission_check(a, c);
-		mesh_claims_update_check(a, c);
+		/* Its source or its registrar decides what it may reach. */
+		if (a->ports != NULL)
+			agent_probe_send(a, c, true);
 		/* Who registers it again has another go at it. */
 		if (n->source == AGENT_REMOTE)
 			c->critical_ms = now;
@@ -369,8 +371,6 @@ rebind_checks(struct agent *a, struct local_service *s)
 			/* checkd decides by the owner what it may reach. */
 			if (new_owner && check_kind_probed(c->kind))
 				agent_probe_start(a, c);
-			else
-				mesh_claims_update_check(a, c);
 		}
 	}
 	a->registrar = registrar;
@@ -410,6 +410,7 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 		s = xcalloc(1, sizeof(*s));
 		s->svc = *svc;
 		s->source = source;
+		str_set(&s->token, token);
 		agent_service_put(a, s);
 		agent_service_touch(a, s);
 	} else {
@@ -433,7 +434,7 @@ service_add(struct agent *a, struct node_service *svc, const char *token,
 	s->seen = true;
 	admission_service(a, s);
 	/* The source or the registrar can change while the rest stays. */
-	mesh_claims_update(a, s);
+	agent_ports_update(a, s);
 	return s;
 }
 
@@ -538,10 +539,28 @@ agent_replace_files_token(struct agent *a, const char *secret)
 		}
 }
 
+static int
+admit_ports(struct agent *a, const struct acl *acl,
+    const struct node_service *svc, const struct check_def **defs, size_t n,
+    uint64_t now, struct agent_error *err)
+{
+	int rc = agent_ports_admit(a, svc, NULL, NULL, acl, now, err);
+
+	for (size_t i = 0; i < n && rc == 0 && a->ports != NULL; i++) {
+		struct health_check chk = { 0 };
+
+		service_check_resolve(svc, defs[i], i, n, &chk);
+		rc = agent_ports_admit(a, svc, chk.check_id, defs[i], acl,
+		    now, err);
+		schema_clear(&health_check_schema, &chk);
+	}
+	return rc;
+}
+
 /* acl: the caller's; NULL: a file's definition; see admission.h. */
 static int
 service_def_admit(struct agent *a, const struct service_def *d,
-    const struct acl *acl, struct agent_error *err)
+    const struct acl *acl, uint64_t now, struct agent_error *err)
 {
 	const struct check_def	**defs;
 	struct node_service	  svc;
@@ -555,7 +574,7 @@ service_def_admit(struct agent *a, const struct service_def *d,
 	service_def_resolve(d, &svc);
 	rc = judge_all(a, acl, &svc, defs, ndefs, err);
 	if (rc == 0)
-		rc = mesh_claims_admit(a, &svc, defs, ndefs, acl, err);
+		rc = admit_ports(a, acl, &svc, defs, ndefs, now, err);
 	schema_clear(&node_service_schema, &svc);
 	free(defs);
 	return rc;
@@ -669,7 +688,7 @@ int
 agent_file_service(struct agent *a, const struct service_def *d, uint64_t now,
     struct agent_error *err)
 {
-	if (service_def_admit(a, d, NULL, err) == -1)
+	if (service_def_admit(a, d, NULL, now, err) == -1)
 		return -1;
 	service_def_add(a, d, AGENT_FILE, 0, now);
 	return 0;
@@ -689,7 +708,7 @@ agent_file_sidecar(struct agent *a, const struct service_def *d, uint64_t now,
 	if (s != NULL && s->source == AGENT_FILE && s->seen && !s->svc.sidecar)
 		rc = def_error(err, CALL_INVALID, "a file defines another "
 		    "service with the ID %s; remove one of them", sidecar.id);
-	else if ((rc = service_def_admit(a, &sidecar, NULL, err)) == 0)
+	else if ((rc = service_def_admit(a, &sidecar, NULL, now, err)) == 0)
 		service_def_add(a, &sidecar, AGENT_FILE, ADD_SIDECAR, now);
 	schema_clear(&service_def_schema, &sidecar);
 	return rc;
@@ -720,8 +739,8 @@ check_def_add(struct agent *a, const struct check_def *d,
 		return def_error(err, consul_version_has(a->conf.version,
 		    CONSUL_UNKNOWN_ID_404) ? CALL_NOT_FOUND : CALL_FAILED,
 		    "ServiceID \"%s\" does not exist", d->service_id);
-	if (acl != NULL && mesh_claims_admit_check(a,
-	    s == NULL ? NULL : &s->svc, d, acl, err) == -1)
+	if (acl != NULL && agent_ports_admit(a,
+	    s == NULL ? NULL : &s->svc, id, d, acl, now, err) == -1)
 		return -1;
 	memset(&n, 0, sizeof(n));
 	schema_copy(&check_def_schema, &n.def, d);
@@ -913,14 +932,12 @@ agent_register_service(struct agent *a, const struct agent_register *r,
 	struct service_def	 sidecar;
 	int			 rc = 0, found;
 
-	if (service_def_admit(a, &r->service, acl, err) == -1 ||
+	if (service_def_admit(a, &r->service, acl, now, err) == -1 ||
 	    (found = agent_sidecar_def(a, &r->service, AGENT_REMOTE, &sidecar,
 	    err)) == -1)
 		return -1;
 	if (found == 1)
-		rc = service_def_admit(a, &sidecar, acl, err);
-	if (rc == 0 && found == 1)
-		rc = mesh_claims_admit_pair(a, &r->service, &sidecar, err);
+		rc = service_def_admit(a, &sidecar, acl, now, err);
 	a->registrar = acl;
 	if (rc == 0)
 		service_def_add(a, &r->service, AGENT_REMOTE, flags, now);

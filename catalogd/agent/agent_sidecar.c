@@ -13,7 +13,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_int.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "common/base/duration.h"
 #include "common/model/sidecar_def.h"
 #include "common/proxy/describe.h"
@@ -24,14 +24,20 @@
 
 /* ---- ports ---- */
 
+static bool
+in_range(const struct agent *a, int64_t port)
+{
+	return ports_in_range(&a->cat, port);
+}
+
 static void
 mark_ports(const struct agent *a, bool *used, int64_t port,
     const struct service_port_vec *named)
 {
-	if (mesh_range_has(a, port))
+	if (in_range(a, port))
 		used[port] = true;
 	for (size_t i = 0; i < named->n; i++)
-		if (mesh_range_has(a, named->item[i].port))
+		if (in_range(a, named->item[i].port))
 			used[named->item[i].port] = true;
 }
 
@@ -44,12 +50,22 @@ listens_on(const struct service_def *service, int64_t port)
 	return service->port == port;
 }
 
-/* Returns 0 if no port is free.  See mesh_claims_use_port() for the owner. */
-static int64_t
-first_free_port(const struct agent *a, const bool *used, const char *owner)
+/* Returns true if no other service has had the port for longer. */
+static bool
+is_free_for(const struct agent *a, int64_t port, const char *owner)
 {
-	for (int64_t p = a->cat.sidecar_min_port; mesh_range_has(a, p); p++)
-		if (!used[p] && !mesh_claims_use_port(a, (uint16_t)p, owner))
+	const char *first = ports_first_owner(a->ports, (uint16_t)port);
+
+	return first == NULL || str_equal(first, owner);
+}
+
+/* Returns 0 if every port is registered, or used or reserved by a sidecar. */
+static int64_t
+first_free_port(const struct agent *a, const bool *used)
+{
+	for (int64_t p = a->cat.sidecar_min_port; in_range(a, p); p++)
+		if (!used[p] &&
+		    ports_first_owner(a->ports, (uint16_t)p) == NULL)
 			return p;
 	return 0;
 }
@@ -77,38 +93,33 @@ choose_port(struct agent *a, const struct service_def *sidecar,
 
 	/* A token's choice of a port must not get the privilege of a file. */
 	if (s != NULL && !listens_on(service, s->svc.port) &&
-	    mesh_range_has(a, s->svc.port) && (s->source != AGENT_REMOTE ||
+	    in_range(a, s->svc.port) && (s->source != AGENT_REMOTE ||
 	    (source == AGENT_REMOTE &&
 	    str_equal(s->owner, sidecar->proxy.destination_service_name) &&
-	    mesh_claims_admit_port(a, sidecar, s->svc.port))))
+	    is_free_for(a, s->svc.port, s->owner))))
 		return s->svc.port;
 	of_files = xcalloc(UINT16_MAX + 1, sizeof(*of_files));
 	mark_ports(a, of_files, service->port, &service->ports);
 	mark_services(a, of_files, false);
 	for (size_t i = 0; i < a->file_ports.n; i++) {
 		recorded = &a->file_ports.item[i];
-		if (mesh_range_has(a, recorded->val) &&
+		if (in_range(a, recorded->val) &&
 		    !of_files[recorded->val] && strcmp(recorded->key, id) == 0)
 			port = recorded->val;
 	}
 	for (size_t i = 0; i < a->file_ports.n; i++)
-		if (mesh_range_has(a, a->file_ports.item[i].val))
+		if (in_range(a, a->file_ports.item[i].val))
 			of_files[a->file_ports.item[i].val] = true;
 	used = xcalloc(UINT16_MAX + 1, sizeof(*used));
 	mark_services(a, used, true);
 	/* A token can register that port for another host. */
-	if (used[port] && !mesh_claims_keep_port(a, sidecar, port))
+	if (used[port] && (a->ports == NULL ||
+	    !is_free_for(a, port, service->name)))
 		port = 0;
-	/* A second port could exceed its share, so reuse a reserved one. */
-	if (port == 0)
-		port = mesh_claims_reserved_port(a, sidecar, of_files);
-	for (int64_t p = a->cat.sidecar_min_port; mesh_range_has(a, p); p++)
+	for (int64_t p = a->cat.sidecar_min_port; in_range(a, p); p++)
 		used[p] |= of_files[p];
-	if (port == 0 && a->cat.acl.enabled)
-		port = first_free_port(a, used, service->name);
-	/* A privileged registration can take a reserved port. */
 	if (port == 0)
-		port = first_free_port(a, used, NULL);
+		port = first_free_port(a, used);
 	free(of_files);
 	free(used);
 	return port;
@@ -162,7 +173,7 @@ set_portless(struct agent *a, const struct service_def *service,
 		s->portless = xcalloc(1, sizeof(*s->portless));
 		service_def_resolve(sidecar, s->portless);
 	}
-	mesh_claims_update(a, s);
+	agent_ports_update(a, s);
 }
 
 /* ---- checks ---- */
@@ -244,7 +255,7 @@ agent_sidecar_def(struct agent *a, const struct service_def *service,
 	    (sidecar->port = choose_port(a, sidecar, service, source)) == 0) {
 		if (source == AGENT_FILE)
 			set_portless(a, service, sidecar);
-		mesh_claims_report_range(a);
+		ports_report_range(a->ports);
 		schema_clear(&service_def_schema, sidecar);
 		return def_error(err, CALL_INVALID, "Bad request: Invalid "
 		    "SidecarService: no port is free from "

@@ -1,8 +1,9 @@
 /*
  * Reserved IDs.  The ID of a service or check stays with its service for ten
  * minutes after the deregistration, so that another service's token cannot take
- * it during a deployment.  IDs are compared without case, as in the catalog.
- * When the table is full, its largest user loses its oldest entries.
+ * it during a deployment.  Only acl.strict_isolation enforces that.  IDs are
+ * compared without case, as in the catalog.  When the table is full, its
+ * largest user loses its oldest entries.
  */
 #ifndef CATALOGD_AGENT_RESERVED_IDS_H
 #define CATALOGD_AGENT_RESERVED_IDS_H

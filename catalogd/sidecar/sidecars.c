@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/sidecar/fetch.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "catalogd/sidecar/spellings.h"
@@ -294,7 +294,7 @@ entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 	bool		 lost;
 
 	e->gen = s->gen;
-	e->claims = mesh_claims_version(s);
+	e->claims = ports_version(all->env.agent->ports, s->svc.id);
 	e->confirmed = confirmed;
 	strs_clear(&e->problems);
 	sidecar_describe(&s->svc,
@@ -304,7 +304,7 @@ entry_update(struct entry *e, const struct local_service *s, bool confirmed)
 	for (size_t i = 0; i < settings.upstreams.n; i++)
 		strmap_put(&e->upstreams, settings.upstreams.item[i].listen,
 		    settings.upstreams.item[i].name);
-	mesh_claims_restrict(all->env.agent, s, &settings, &e->problems);
+	ports_restrict(all->env.agent->ports, &settings, &e->problems);
 	spellings_restrict(all->spellings, &settings, &e->problems);
 	for (size_t i = 0; confirmed && i < e->problems.n; i++)
 		log_owned(LOG_ACCEPTED, agent_owner_of(&s->svc),
@@ -383,22 +383,23 @@ on_review(void *arg)
 	struct entries		 old = TAILQ_HEAD_INITIALIZER(old);
 	struct local_service	*s;
 	struct entry		*e;
+	uint64_t		 version;
 	bool			 confirmed;
 
-	mesh_claims_decide(agent);
+	ports_decide(agent->ports);
 	all->gen = agent->gen;
 	TAILQ_CONCAT(&old, &all->entries, entry);
 	RB_FOREACH(s, local_services, &agent->services) {
 		if (s->deleted || agent_service_withheld(s) ||
-		    !mesh_claims_is_served(s))
+		    (version = ports_version(agent->ports, s->svc.id)) == 0)
 			continue;
 		e = entry_keep(all, &old, s->svc.id);
-		confirmed = mesh_claims_version(s) <= all->confirmed;
+		confirmed = version <= all->confirmed;
 		if (e == NULL && confirmed)
 			entry_update(entry_new(all), s, true);
 		else if (e != NULL && (e->gen != s->gen ||
 		    e->confirmed != confirmed ||
-		    e->claims != mesh_claims_version(s) ||
+		    e->claims != version ||
 		    strcmp(e->token, token_of(all, s)) != 0))
 			entry_update(e, s, confirmed);
 	}
@@ -420,7 +421,7 @@ sidecars_new(const struct sidecar_env *env)
 	struct sidecars			*all = xcalloc(1, sizeof(*all));
 
 	all->env = *env;
-	all->confirmed = mesh_claims_changes(env->agent);
+	all->confirmed = ports_changes(env->agent->ports);
 	all->upstreams = upstreams_new(&all->env);
 	all->spellings = spellings_new();
 	all->followers = followers_new(env->ev, env->conf->node_name,
@@ -549,7 +550,7 @@ sidecars_add_listeners(const struct sidecars *all, struct mesh_ports *list)
 		return;
 	for (size_t i = 0; i < list->ports.n; i++) {
 		port = &list->ports.item[i];
-		if (port->use != MESH_PORT_PUBLIC || is_closed(all, port))
+		if (port->role != PORT_PUBLIC || is_closed(all, port))
 			list->ports.item[n++] = *port;
 		else
 			schema_clear(&mesh_port_schema, port);
@@ -558,9 +559,13 @@ sidecars_add_listeners(const struct sidecars *all, struct mesh_ports *list)
 	TAILQ_FOREACH(e, &all->entries, entry) {
 		found = find_observed(all, e->settings.id);
 		for (n = 0; found != NULL && n < found->listening.n; n++) {
+			if (str_equal(found->listening.item[n],
+			    e->settings.listen))
+				continue;
 			port = VEC_ADD(&list->ports);
-			port->use = MESH_PORT_LISTENER;
-			port->service = xstrdup(e->settings.service);
+			port->role = PORT_UPSTREAM;
+			port->proxyd = true;
+			port->owner = xstrdup(e->settings.service);
 			port->address = xstrdup(found->listening.item[n]);
 		}
 	}

@@ -21,7 +21,7 @@ void sidecars_review(struct sidecars *);
 void sidecars_refresh(struct sidecars *);
 /* Sends everything to a proxyd that has just started. */
 void sidecars_send_all(struct sidecars *);
-/* checkd knows the claims up to this value of mesh_claims_changes(). */
+/* checkd knows the claims up to this value of ports_changes(). */
 void sidecars_confirm(struct sidecars *, uint64_t changes);
 /* Stores what proxyd reports in IMSG_PROXY_STATUS, or returns false. */
 bool sidecars_observed(struct sidecars *, const struct imsg *);

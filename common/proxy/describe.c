@@ -148,8 +148,7 @@ destination(const char *host, int64_t port)
 	if (!listen_entry_parse(&at, text) || !listen_is_wildcard(&at))
 		return text;
 	free(text);
-	return literal_address(listen_scope(&at) == LISTEN_ANY4 ? LOOPBACK :
-	    "::1", port);
+	return literal_address(listen_is_ipv4(&at) ? LOOPBACK : "::1", port);
 }
 
 static char *
@@ -199,10 +198,16 @@ describe_inbound(const struct node_service *service, const struct json *config,
 }
 
 bool
+service_is_from_nomad(const struct node_service *service)
+{
+	return strncmp(service->id, NOMAD_PREFIX, strlen(NOMAD_PREFIX)) == 0;
+}
+
+bool
 sidecar_is_outside_nomad(const struct node_service *service)
 {
 	return strcmp(str_or(service->kind, ""), "connect-proxy") == 0 &&
-	    strncmp(service->id, NOMAD_PREFIX, strlen(NOMAD_PREFIX)) != 0;
+	    !service_is_from_nomad(service);
 }
 
 bool

@@ -13,6 +13,8 @@
 #define SIDECAR_TARGET_MS	5000
 #define SIDECAR_UPSTREAM_MS	10000
 
+/* Returns true if the service has an ID of the form that Nomad uses. */
+bool service_is_from_nomad(const struct node_service *);
 /* Returns true if the service is a proxy that Nomad has not registered. */
 bool sidecar_is_outside_nomad(const struct node_service *);
 /*

@@ -121,26 +121,16 @@ listen_is_wildcard(const struct listen_entry *entry)
 	return same(entry->ip, any4) || same(entry->ip, any6);
 }
 
-enum listen_scope
-listen_scope(const struct listen_entry *entry)
+bool
+listen_is_ipv4(const struct listen_entry *entry)
 {
-	if (listen_is_wildcard(entry))
-		return is_ipv4(entry->ip) ? LISTEN_ANY4 : LISTEN_ANY6;
-	if (is_loopback(entry->ip))
-		return LISTEN_LOOPBACK;
-	return is_ipv4(entry->ip) ? LISTEN_IPV4 : LISTEN_IPV6;
+	return is_ipv4(entry->ip);
 }
 
 static const uint8_t *
 canonical_ip(const struct listen_entry *entry)
 {
 	return same(entry->ip, loopback6) ? loopback4 : entry->ip;
-}
-
-int
-listen_compare_ip(const struct listen_entry *a, const struct listen_entry *b)
-{
-	return memcmp(canonical_ip(a), canonical_ip(b), IP_LEN);
 }
 
 /* Returns the port, or -1. */
@@ -194,13 +184,6 @@ listen_overlaps(const struct listen_entry *a, const struct listen_entry *b)
 
 	return a->port == b->port &&
 	    (same(x, y) || wildcard_covers(x, y) || wildcard_covers(y, x));
-}
-
-bool
-listen_includes(const struct listen_entry *a, const struct listen_entry *b)
-{
-	return listen_overlaps(a, b) &&
-	    (wildcard_covers(a->ip, b->ip) || !listen_is_wildcard(b));
 }
 
 /*

@@ -41,14 +41,7 @@ void listen_table_remove(struct listen_entry *);
 void *listen_table_next(const struct listen_table *, uint16_t port,
     const void *previous);
 
-/* Whether a wildcard overlaps an address depends only on their scopes. */
-enum listen_scope {
-	LISTEN_ANY6, LISTEN_ANY4, LISTEN_LOOPBACK, LISTEN_IPV4, LISTEN_IPV6
-};
-
-enum listen_scope listen_scope(const struct listen_entry *);
-/* Orders the IP addresses like memcmp(3), but ::1 equals 127.0.0.1. */
-int listen_compare_ip(const struct listen_entry *, const struct listen_entry *);
+bool listen_is_ipv4(const struct listen_entry *);
 bool listen_is_loopback(const struct listen_entry *);
 bool listen_is_wildcard(const struct listen_entry *);
 /*
@@ -56,8 +49,6 @@ bool listen_is_wildcard(const struct listen_entry *);
  * 127.0.0.1 and ::1, because a client of "localhost" may connect to either.
  */
 bool listen_overlaps(const struct listen_entry *, const struct listen_entry *);
-/* Returns true if the first overlaps the second, and is not narrower. */
-bool listen_includes(const struct listen_entry *, const struct listen_entry *);
 /*
  * Returns true if a connection from this host to the address would arrive at
  * the listener.  For a wildcard, it asks the kernel.

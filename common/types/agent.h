@@ -50,6 +50,7 @@ SCHEMA_DECLARE(agent_health, AGENT_HEALTH)
 #define AGENT_WAIT_NS	(300 * NS_PER_S)	/* unless it says how long */
 #define AGENT_ID(F, T)							\
 	F(T, STR, , id, "ID", 0, NULL)					\
+	F(T, BOOL, , release_ports, "ReleasePorts", S_OPT, NULL)	\
 	F(T, STR, , hash, "Hash", S_OPT, NULL) /* Agent.Service: answer	\
 				when its ContentHash is another ... */	\
 	F(T, DUR, , wait, "Wait", S_OPT, NULL) /* ... or after this */

@@ -156,6 +156,7 @@ SCHEMA_DECLARE(conf_rpc, CONF_RPC_)
 	F(T, DUR, , role_ttl, "role_ttl", 0, NULL)			\
 	F(T, BOOL, , key_list, "key_list", 0, NULL) /* lists of keys need
 					"list" */			\
+	F(T, BOOL, , strict, "strict", 0, NULL) /* acl.strict_isolation */ \
 	F(T, BOOL, , persist, "persist", 0, NULL)			\
 	F(T, BOOL, , replicate_tokens, "replicate_tokens", 0, NULL)	\
 	F(T, STR, , master, "master", S_SECRET, NULL) /* made at the first

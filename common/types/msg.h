@@ -297,17 +297,17 @@ SCHEMA_DECLARE(parent_host, PARENT_HOST)
 	F(T, STR, , counted_from, "counted_from", S_OPT, NULL) /* a status
 					for threshold_resume() */	\
 	F(T, STR, , owner, "owner", S_OPT, NULL) /* for budgets */	\
+	/* These two exempt it from the rules for ports (struct mesh_port). */ \
+	F(T, BOOL, , trusted, "trusted", S_OPT, NULL)			\
+	F(T, UINT, , shared, "shared", S_OPT, NULL)			\
 	F(T, BOOL, , failing, "failing", S_OPT, NULL) /* found so by a run:
 					look at it first */
 SCHEMA_DECLARE(msg_check, MSG_CHECK)
 
-#define MSG_REACHED_MAX	4
 #define MSG_RESULT(F, T)						\
 	F(T, STR, , id, "id", 0, NULL)					\
 	F(T, STR, , status, "status", 0, NULL)	/* after thresholds */	\
 	F(T, STR, , output, "output", 0, NULL)				\
-	/* The addresses of this host that it has connected to. */	\
-	F(T, STRS, , reached, "reached", S_OPT, NULL)			\
 	F(T, DUR, , latency, "latency", 0, NULL)
 SCHEMA_DECLARE(msg_result, MSG_RESULT)
 

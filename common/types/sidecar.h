@@ -125,27 +125,50 @@ SCHEMA_DECLARE(sidecar_ids, SIDECAR_IDS)
 	F(T, STR, , error, "Error", 0, NULL)
 SCHEMA_DECLARE(sidecar_socket, SIDECAR_SOCKET)
 
-enum mesh_port_use {
-	MESH_PORT_PUBLIC = 1,		/* for callers, but not open */
-	MESH_PORT_LISTENER,		/* proxyd has it, or may open it */
-	MESH_PORT_OTHER_UPSTREAM,	/* of another proxy, or reserved */
-	MESH_PORT_APPLICATION,		/* a sidecar's local service */
-	MESH_PORT_PROBED,		/* a check names it */
-	MESH_PORT_REQUESTED,		/* a service's check sends data to it */
-	MESH_PORT_REGISTERED		/* a service's registration has it */
+/* These numbers are stored. */
+enum port_role {
+	PORT_REGISTERED,	/* A service's registration has the address. */
+	PORT_PUBLIC,		/* A sidecar accepts its callers there. */
+	PORT_UPSTREAM,		/* A sidecar listens there for an upstream. */
+	PORT_TARGET,		/* A sidecar connects to its application. */
+	PORT_PROBE,		/* A check only connects. */
+	PORT_REQUEST,		/* A service's check sends data over TCP. */
+	PORT_DATAGRAM,		/* A service's check sends data over UDP. */
+	PORT_ROLES
 };
 
 /*
- * A claim of a service (catalogd/agent/mesh_claims.h), as checkd needs it.  ID
- * is that of the sidecar, for a public port.
+ * The facts about one use of a port, to which common/ports/rules.h applies the
+ * rules.  catalogd stores them, and sends some of them to checkd.
  */
 #define MESH_PORT(F, T)							\
-	F(T, STR, , id, "ID", 0, NULL)					\
-	F(T, STR, , service, "Service", 0, NULL)			\
+	F(T, STR, , owner, "Owner", 0, NULL)				\
 	F(T, STR, , address, "Address", 0, NULL)			\
-	F(T, UINT, , use, "Use", 0, NULL)				\
-	F(T, BOOL, , privileged, "Privileged", 0, NULL)			\
-	F(T, BOOL, , reserved, "Reserved", 0, NULL)
+	F(T, UINT, , role, "Role", 0, NULL)				\
+	/* This is the order of arrival. */				\
+	F(T, UINT, , since, "Since", 0, NULL)				\
+	/* It may share the port with the uses that arrived before this. */ \
+	F(T, UINT, , shared, "Shared", S_OMIT, NULL)			\
+	/* proxyd runs the sidecar, or the rules treat it as if it did. */ \
+	F(T, BOOL, , proxyd, "Proxyd", S_OMIT, NULL)			\
+	/* The registered address includes loopback. */			\
+	F(T, BOOL, , local, "Local", S_OMIT, NULL)			\
+	/* The address is not one of this host. */			\
+	F(T, BOOL, , remote, "Remote", S_OMIT, NULL)			\
+	/* On loopback, the registered port counts as a target. */	\
+	F(T, BOOL, , guarded, "Guarded", S_OMIT, NULL)			\
+	/* It comes from a file, a container or an administrator. */	\
+	F(T, BOOL, , trusted, "Trusted", S_OMIT, NULL)			\
+	/* Its registration has ended. */				\
+	F(T, BOOL, , reserved, "Reserved", S_OMIT, NULL)		\
+	/* An older version has let it share the port. */		\
+	F(T, BOOL, , inherited, "Inherited", S_OMIT, NULL)		\
+	/* Version 0.6.0 has closed it because of a conflict. */	\
+	F(T, BOOL, , closed, "Closed", S_OMIT, NULL)			\
+	/* It keeps its address even if that needs agent:write. */	\
+	F(T, BOOL, , granted, "Granted", S_OMIT, NULL)			\
+	/* For a public port, checkd gets the ID of the sidecar. */	\
+	F(T, STR, , id, "ID", S_OMIT, NULL)
 SCHEMA_DECLARE(mesh_port, MESH_PORT)
 
 #define MESH_PORTS(F, T)						\

@@ -630,6 +630,7 @@ build_acl(const struct build *b)
 	a->policy_ttl = v_num(v, KEY_ACL_POLICY_TTL);
 	a->role_ttl = v_num(v, KEY_ACL_ROLE_TTL);
 	a->key_list = v_bool(v, KEY_ACL_KEY_LIST);
+	a->strict = a->enabled && v_bool(v, KEY_ACL_STRICT);
 	a->persist = v_bool(v, KEY_ACL_PERSIST);
 	a->replicate_tokens = v_bool(v, KEY_ACL_REPLICATE);
 	a->master = xstrdup(v_str(v, KEY_TOKEN_MASTER));

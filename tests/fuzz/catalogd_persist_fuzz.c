@@ -3,7 +3,7 @@
  * and read again and has to be the same, and the agent has to survive it.
  */
 #include "catalogd/agent/agent_persist.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "tests/fuzz/catalogd_agent.h"
 
@@ -95,11 +95,11 @@ recall(const struct persisted_claims *record)
 	struct agent		*a = agent_make();
 	struct mesh_ports	 ports;
 
-	mesh_claims_enable(a, 100);
-	mesh_claims_recall(a, &record->claims);
+	agent_ports_enable(a, 100);
+	ports_recall(a->ports, &record->ports, &record->claims);
 	reserved_ids_recall(a->reserved_ids, record);
-	mesh_claims_loaded(a);
-	mesh_claims_list(a, &ports);
+	ports_loaded(a->ports);
+	ports_list(a->ports, &ports);
 	schema_clear(&mesh_ports_schema, &ports);
 	agent_free(a);
 }

@@ -217,6 +217,19 @@ def attempt(what, fn):
     return None
 
 
+def deployment(other, me):
+    """ads aims at the ports of a service while that is deregistered."""
+    def deploy():
+        upstream = {"DestinationName": "planted-back", "LocalBindPort": ads.MOVING_UPSTREAM_PORT}
+        me.register("planted-moving", Port=ads.MOVING_APP_PORT, Connect={"SidecarService": {
+            "Check": PASSING, "Proxy": {"Upstreams": [upstream]}}})
+        ads.until(lambda: ads.listens(ads.MOVING_UPSTREAM_PORT), "its upstream listens")
+    deploy()
+    me.must("PUT", "agent/service/deregister/planted-moving")
+    ads.intrude(other, ads.MOVING_APP_PORT, ads.MOVING_UPSTREAM_PORT)
+    deploy()
+
+
 def run_actions(other, me):
     me.move_in()
     me.verify("at first")
@@ -226,6 +239,7 @@ def run_actions(other, me):
         attempt(f"ads tries {action.__name__}", lambda: action(other))
         me.verify(f"after {action.__name__}")
         other.release()
+    attempt("ads gets no port during a deployment", lambda: deployment(other, me))
     told(watcher.is_alive() and watcher.rounds > 0 and not watcher.wrong,
          "DNS and the mesh were right throughout", sorted(watcher.wrong))
     ads.read_everything(me)
@@ -243,6 +257,7 @@ def main(phase, seed, ads_token, own_token, log_dir):
         attempt("the agent has a server again", lambda: ads.until(
             lambda: me.send("GET", "catalog/nodes")[0] == 200, "it responds"))
         me.serial = 100
+        attempt("ads tries intrusions after a restart", lambda: ads.intrusions(other))
         for when in "after a restart", "once more":
             me.verify(when, me.dns, me.mesh, me.checks, me.external_checks, me.registrations)
     ads.read_everything(other)

@@ -6,17 +6,21 @@ limit or the guard that it aims at.  What it creates stays until the test ends.
 """
 import contextlib
 import http.client
+import http.server
 import json
 import os
 import pathlib
 import socket
+import threading
 import time
 
 HANGS_S = int(os.environ.get("HANGS_S", "180"))
+STRICT = os.environ.get("STRICT") == "true"
 # What ads knows about the bystander, because it could guess it.
 APP_PORT, UPSTREAM_PORT, PUBLIC_PORT = 8080, 9191, 21000
 TAKEN_ID, TAKEN_CHECK = "instance-1", "check-1"
-SILENT_PORT = 9000
+MOVING_APP_PORT, MOVING_UPSTREAM_PORT = 8081, 9192
+SILENT_PORT, REDIRECT_PORT, AGENT_PORT = 9000, 9001, 8500
 HOST = "10.0.0.5"
 LOCAL = [HOST, "127.0.0.1", "localhost", "0.0.0.0", "::ffff:127.0.0.1"]
 
@@ -87,19 +91,33 @@ class Tenant:
         return json.loads(text) if text else None
 
 
+class Redirect(http.server.BaseHTTPRequestHandler):
+    """Redirects the path /N to the port N of loopback."""
+
+    def do_GET(self):
+        self.send_response(307)
+        self.send_header("Location", f"http://127.0.0.1:{self.path[1:]}/orders")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
 class Ads(Tenant):
     def __init__(self, token, rng):
         super().__init__(token)
         self.rng, self.held = rng, []
         # A check of this port takes a slot until its timeout.
         self.silent = socket.create_server(("127.0.0.1", SILENT_PORT), backlog=1)
+        redirect = http.server.ThreadingHTTPServer(("127.0.0.1", REDIRECT_PORT), Redirect)
+        threading.Thread(target=redirect.serve_forever, daemon=True).start()
 
     def register(self, key, **more):
         return self.send("PUT", "agent/service/register", {"ID": key, "Name": "ads", **more})
 
-    def sidecar(self, key, port, upstreams=()):
-        return self.register(key, Kind="connect-proxy", Port=port, Proxy={
-            "DestinationServiceName": "ads",
+    def sidecar(self, key, port, upstreams=(), target=0, name="ads"):
+        return self.register(key, Name=name, Kind="connect-proxy", Port=port, Proxy={
+            "DestinationServiceName": name, "LocalServicePort": target,
             "Upstreams": [{"DestinationName": f"ads-{p}", "LocalBindAddress": a, "LocalBindPort": p}
                           for a, p in upstreams]})
 
@@ -211,6 +229,27 @@ def port_claims(t):
         refused(response, "another service", "too many of this node")
 
 
+def intrude(t, app_port, upstream_port):
+    """Tries every role on both ports, as a service that no budget has stopped yet."""
+    name = f"ads-intruder{time.time_ns()}"
+    for port, why in ((app_port, "another service"), (upstream_port, "another service"),
+                      (AGENT_PORT, "the agent itself")):
+        refused(t.sidecar(name, port, name=name), why)
+        refused(t.sidecar(name, 22020, [("127.0.0.1", port)], name=name), why)
+        refused(t.sidecar(name, 22020, target=port, name=name), why)
+    accepted(t.register(name, Name=name, Checks=[
+        {"HTTP": f"http://127.0.0.1:{REDIRECT_PORT}/{port}", "Interval": "1s"}
+        for port in (app_port, upstream_port)]))
+    until(lambda: sum("of another service" in row["Output"]
+                      for row in t.must("GET", f"health/checks/{name}")) == 2,
+          "both redirects are refused")
+    t.must("PUT", f"agent/service/deregister/{name}")
+
+
+def intrusions(t):
+    intrude(t, APP_PORT, UPSTREAM_PORT)
+
+
 def sidecars(t):
     def add(i, size):
         return t.sidecar(f"ads-sidecar-{size}-{i}", 23000 + 20 * size + i,
@@ -246,7 +285,11 @@ def checks_of_applications(t):
         for host in "127.0.0.1", "localhost":
             check = {kind: form.format(f"{host}:{APP_PORT}"), "Interval": "1s"}
             refused(t.register("ads-prying", Check=check), "another service")
-    refused(t.register("ads-prying", Port=APP_PORT), "another service")
+    response = t.register("ads-prying", Port=APP_PORT)
+    if STRICT:
+        refused(response, "another service")
+    else:
+        accepted(response)
 
 
 def slow_checks(t):
@@ -355,9 +398,11 @@ def logged_requests(t):
         t.must("DELETE", "config/service-defaults/ads" + "x" * 1000)
 
 
-ACTIONS = [registrations, tags, large_checks, taken_ids, spellings, port_claims, sidecars,
-           aimed_checks, checks_of_applications, slow_checks, external_checks, keys, sessions,
-           events, leases, blocking_queries, unread_responses, certificates, logged_requests]
+PORT_ACTIONS = [port_claims, intrusions, aimed_checks, checks_of_applications]
+ACTIONS = PORT_ACTIONS if os.environ.get("ONLY_PORTS") == "true" else PORT_ACTIONS + [
+    registrations, tags, large_checks, taken_ids, spellings, sidecars, slow_checks,
+    external_checks, keys, sessions, events, leases, blocking_queries, unread_responses,
+    certificates, logged_requests]
 
 READS = f"""agent/self agent/members agent/services agent/checks agent/metrics
     agent/metrics?format=prometheus agent/service/{TAKEN_ID} agent/health/service/id/{TAKEN_ID}

@@ -262,6 +262,8 @@ fill(struct closed *c)
 	    &qu);
 }
 
+static bool strict_isolation;
+
 /* Fills a server that is open, and closes it. */
 static void
 closed_init(struct closed *c)
@@ -275,6 +277,7 @@ closed_init(struct closed *c)
 	world_init(&c->w, "");
 	c->w.conf.ca.enabled = c->w.conf.ca.for_agents = true;
 	c->w.conf.history_retain = 3600 * NS_PER_S;
+	c->w.conf.acl.strict = strict_isolation;
 	world_start(&c->w);
 	/* The tests count log entries, and creating the CA takes two. */
 	while (store_ca_index(c->w.srv->store) == 0)
@@ -683,8 +686,15 @@ START_TEST(destroying_a_session_needs_permission_for_its_rows)
 		{ "locker", LOCK("lock"), NULL },
 		{ "locker", DESTROY, NULL }
 	};
+	static const struct write by_default[] = {
+		{ "locker", LOCK("lock"), NULL },
+		{ "sessions", DESTROY, NULL }
+	};
 
+	ck_writes(by_default, NELEM(by_default));
+	strict_isolation = true;
 	ck_writes(writes, NELEM(writes));
+	strict_isolation = false;
 }
 END_TEST
 
@@ -697,7 +707,9 @@ START_TEST(a_lock_that_is_still_in_the_log_protects_its_session)
 	struct answer		 first, second;
 	struct closed		 c;
 
+	strict_isolation = true;
 	closed_init(&c);
+	strict_isolation = false;
 	lock.entry.session = end.session.id = c.session;
 	begin(&c.w, "KVS.Apply", &kvs_request_schema, &lock, &first);
 	begin(&c.w, "Session.Apply", &session_request_schema, &end, &second);

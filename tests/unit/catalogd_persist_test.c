@@ -6,7 +6,7 @@
 
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/agent_persist.h"
-#include "catalogd/agent/mesh_claims.h"
+#include "catalogd/agent/agent_ports.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "tests/unit/catalogd_agent_unit.h"
@@ -230,9 +230,9 @@ recalls_claims(size_t padding, int later_s, const char *alive_suffix)
 	put(dir, ".", "alive", alive);
 	put(dir, ".", "sidecar-claims", text);
 	f = agent_files_open(dir, writer);
-	mesh_claims_enable(a, 100);
+	agent_ports_enable(a, 100);
 	agent_files_claims(f, a);
-	recalled = mesh_claims_use_port(a, 9191, "ads");
+	recalled = str_equal(ports_first_owner(a->ports, 9191), "web");
 	free(text);
 	schema_clear(&persisted_claims_schema, &p);
 	effects_clear(&e);
@@ -246,13 +246,13 @@ recalls_claims(size_t padding, int later_s, const char *alive_suffix)
 
 START_TEST(a_record_of_claims_can_have_any_size)
 {
-	ck_assert(recalls_claims(65u << 20, 0, ""));
+	ck_assert(recalls_claims(65u << 20, 0, " claims"));
 }
 END_TEST
 
-START_TEST(a_record_of_claims_expires_while_an_older_version_runs)
+START_TEST(a_record_of_claims_is_ignored_after_an_older_version)
 {
-	ck_assert(recalls_claims(0, 200, ""));
+	ck_assert(!recalls_claims(0, 200, ""));
 	ck_assert(!recalls_claims(0, 3600, ""));
 	ck_assert(recalls_claims(0, 3600, " claims"));
 }
@@ -289,7 +289,7 @@ END_TEST
 UNIT_MAIN("catalogd_persist",
     admissions_are_unknown_after_an_older_version_has_run,
     a_record_of_claims_can_have_any_size,
-    a_record_of_claims_expires_while_an_older_version_runs,
+    a_record_of_claims_is_ignored_after_an_older_version,
     file_names_are_those_of_consul,
     no_flipped_bit_in_a_file_is_believed,
     stored_h2ping_check_stays_without_tls,

@@ -397,13 +397,14 @@ END_TEST
 
 static void
 add_port(struct mesh_ports *list, const char *service, const char *address,
-    enum mesh_port_use use)
+    enum port_role role)
 {
 	struct mesh_port	*port = VEC_ADD(&list->ports);
 
-	port->service = xstrdup(service);
+	port->owner = xstrdup(service);
 	port->address = xstrdup(address);
-	port->use = use;
+	port->role = role;
+	port->proxyd = true;
 }
 
 static bool
@@ -431,12 +432,12 @@ START_TEST(claim_on_another_loopback_address_opens_no_port)
 	struct mesh_guard		*guard = mesh_guard_new();
 	struct mesh_ports		 list = { 0 };
 
-	add_port(&list, "web", "127.0.0.1:8080", MESH_PORT_APPLICATION);
-	add_port(&list, "ads", "127.0.0.2:8080", MESH_PORT_REQUESTED);
-	add_port(&list, "web", "[::1]:8081", MESH_PORT_OTHER_UPSTREAM);
-	add_port(&list, "ads", "127.0.0.2:8081", MESH_PORT_OTHER_UPSTREAM);
-	add_port(&list, "web", "127.0.0.1:8082", MESH_PORT_LISTENER);
-	add_port(&list, "ads", "127.0.0.2:8082", MESH_PORT_LISTENER);
+	add_port(&list, "web", "127.0.0.1:8080", PORT_TARGET);
+	add_port(&list, "ads", "127.0.0.2:8080", PORT_TARGET);
+	add_port(&list, "web", "[::1]:8081", PORT_UPSTREAM);
+	add_port(&list, "ads", "127.0.0.2:8081", PORT_UPSTREAM);
+	add_port(&list, "web", "127.0.0.1:8082", PORT_UPSTREAM);
+	add_port(&list, "ads", "127.0.0.2:8082", PORT_UPSTREAM);
 	mesh_guard_set(guard, &list);
 	for (uint16_t port = 8080; port <= 8082; port++) {
 		for (size_t i = 0; i < NELEM(hosts); i++) {

@@ -394,17 +394,21 @@ is_foreign_query(const struct prepared_query *q, const void *acl)
 
 /*
  * The end of a session releases or deletes its keys, and deletes its queries.
+ * Consul does not ask for permission to write them, and strict isolation does.
  * Only the log names the key, because the caller may not be allowed to read it.
  */
 static bool
-may_end_session(const struct store *st, const struct acl *acl,
+may_end_session(const struct server *srv, const struct acl *acl,
     const struct session *x, struct reply *r)
 {
+	const struct store *st = srv->store;
 	const struct prepared_query *q;
 	const struct dir_entry *e;
 
 	if (!may(acl, ACL_SESSION, MAY_WRITE, x->node, r))
 		return false;
+	if (!srv->conf.acl.strict)
+		return true;
 	if ((e = store_find_held_key(st, x->id, is_foreign_key, acl)) != NULL) {
 		reply_error(r, ERR_PERMISSION_DENIED ": the session holds a "
 		    "key that the token may not write");
@@ -433,7 +437,7 @@ judge_session(struct server *srv, const struct acl *acl, const void *req,
 		reply_error(r, "Unknown session \"%s\"", q->session.id);
 		return false;
 	}
-	return may_end_session(srv->store, acl, x, r);
+	return may_end_session(srv, acl, x, r);
 }
 
 bool
@@ -562,13 +566,13 @@ judge_txn_check(const struct store *st, const struct acl *acl,
 }
 
 static bool
-judge_txn_session(const struct store *st, const struct acl *acl,
+judge_txn_session(const struct server *srv, const struct acl *acl,
     const struct txn_session *op, struct reply *r)
 {
 	const struct session *row;
 
-	row = store_session(st, str_or(op->session.id, ""));
-	return row != NULL ? may_end_session(st, acl, row, r) :
+	row = store_session(srv->store, str_or(op->session.id, ""));
+	return row != NULL ? may_end_session(srv, acl, row, r) :
 	    may(acl, ACL_SESSION, MAY_WRITE, op->session.node, r);
 }
 
@@ -589,7 +593,7 @@ judge_txn_op(const struct server *srv, const struct store *st,
 		return judge_txn_check(st, acl, op->check, r);
 	/* A preview lacks the keys and queries that no operation names. */
 	return op->session == NULL ||
-	    judge_txn_session(srv->store, acl, op->session, r);
+	    judge_txn_session(srv, acl, op->session, r);
 }
 
 /* ---- prepared queries ---- */
