@@ -14,19 +14,21 @@ struct aws {
 	const char	*metadata_header;
 	bool		 metadata_opened;
 	const char	*profile;	/* This is the selected one's name. */
-	const char	*config, *credentials;	/* These are the files' texts. */
+	/* These are the texts of the two files. */
+	const char	*config, *credentials;
 };
 
 /* aws_settings.c */
 
 /* Selects the profile, and reads the files.  A file that fails is skipped. */
 void aws_read_files(struct aws *);
-/* Returns the value of a key in a profile, or NULL if it is missing or empty. */
-const char *aws_profile_value(struct aws *, const char *profile, const char *key);
+/* Returns the value of a key in a profile, or NULL if it has none. */
+const char *aws_profile_value(struct aws *, const char *profile,
+    const char *key);
 /* Returns a request for the API of a service, such as "ec2". */
 struct request aws_request(struct aws *, const char *what, enum endpoint,
     const char *service);
-/* Fills in a request for the metadata service.  Returns -1 if it is disabled. */
+/* Makes a request for the metadata service.  Returns -1 if it is disabled. */
 int aws_metadata_request(struct aws *, const char *what, const char *path,
     struct request *);
 

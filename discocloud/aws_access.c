@@ -48,7 +48,8 @@ fetch_credentials(struct aws *a, const struct request *rq, const char *path)
 	    tree_text(c, "SecretAccessKey"),
 	    tree_text(c, rq->xml ? "SessionToken" : "Token")) == ABSENT)
 		return search_fail(a->s, "cannot %s: %s", rq->what,
-		    str_or(tree_text(c, "Message"), "the response has no keys"));
+		    str_or(tree_text(c, "Message"),
+		    "the response has no keys"));
 	return 0;
 }
 
@@ -141,7 +142,8 @@ environment_keys(struct aws *a)
 	return set_credentials(a, str_or(search_env(s, "AWS_ACCESS_KEY_ID"),
 	    search_env(s, "AWS_ACCESS_KEY")),
 	    str_or(search_env(s, "AWS_SECRET_ACCESS_KEY"),
-	    search_env(s, "AWS_SECRET_KEY")), search_env(s, "AWS_SESSION_TOKEN"));
+	    search_env(s, "AWS_SECRET_KEY")),
+	    search_env(s, "AWS_SESSION_TOKEN"));
 }
 
 /* ---- profiles ---- */
@@ -160,7 +162,8 @@ static int
 skip_profile(struct aws *a, const char *name)
 {
 	static const char *const	unsupported[] = {
-		"credential_process", "mfa_serial", "sso_session", "sso_start_url"
+		"credential_process", "mfa_serial", "sso_session",
+		"sso_start_url"
 	};
 
 	for (size_t i = 0; i < NELEM(unsupported); i++)
@@ -184,7 +187,8 @@ static int
 source_credentials(struct aws *a, const char *name, unsigned depth)
 {
 	const char	*profile = aws_profile_value(a, name, "source_profile");
-	const char	*source = aws_profile_value(a, name, "credential_source");
+	const char	*source = aws_profile_value(a, name,
+			    "credential_source");
 
 	if (profile != NULL && depth == PROFILES_MAX)
 		return search_fail(a->s, "the profile \"%s\" is in a loop of "
@@ -206,7 +210,8 @@ static int
 profile_credentials(struct aws *a, const char *name, unsigned depth)
 {
 	const char	*role = aws_profile_value(a, name, "role_arn");
-	const char	*session = aws_profile_value(a, name, "role_session_name");
+	const char	*session = aws_profile_value(a, name,
+			    "role_session_name");
 	const char	*id = aws_profile_value(a, name, "external_id");
 	int		 rc;
 

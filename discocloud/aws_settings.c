@@ -1,6 +1,6 @@
 /*
- * The settings of AWS in the environment and in profiles, and the endpoints that
- * follow from them.  See aws.h.
+ * The settings of AWS in the environment and in profiles, and the endpoints
+ * that follow from them.  See aws.h.
  */
 #include <ctype.h>
 #include <stdlib.h>
@@ -144,8 +144,8 @@ metadata_url(struct aws *a)
 }
 
 /*
- * The request uses version 1 if there is no session token, as in a container that
- * the token's hop limit does not reach.
+ * The request uses version 1 if there is no session token, as in a container
+ * that the token's hop limit does not reach.
  */
 int
 aws_metadata_request(struct aws *a, const char *what, const char *path,

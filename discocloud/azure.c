@@ -83,14 +83,16 @@ find_bearer(struct search *s, const char *api)
 {
 	const char	*tenant = setting(s, "tenant_id", "TENANT_ID");
 	const char	*client = setting(s, "client_id", "CLIENT_ID");
-	const char	*secret = setting(s, "secret_access_key", "CLIENT_SECRET");
+	const char	*secret = setting(s, "secret_access_key",
+			    "CLIENT_SECRET");
 	const char	*env_tenant = search_env(s, "AZURE_TENANT_ID");
 	const char	*env_client = search_env(s, "AZURE_CLIENT_ID");
 	const char	*env_secret = search_env(s, "AZURE_CLIENT_SECRET");
 	const char	*bearer = login(s, api, tenant, client, secret);
 
 	if (bearer != NULL || (s->status != 400 && s->status != 401) ||
-	    (tenant != NULL && client != NULL && !is_same(secret, env_secret)) ||
+	    (tenant != NULL && client != NULL &&
+	    !is_same(secret, env_secret)) ||
 	    (is_same(tenant, env_tenant) && is_same(client, env_client)))
 		return bearer;
 	search_skip(s);

@@ -78,7 +78,7 @@ run(const struct cloud_query *query, unsigned seconds)
 	(void)signal(SIGALRM, on_alarm);
 	(void)alarm(seconds + GRACE_S);
 	rc = search_run(&s, system_open(seconds), query);
-	/* One address is enough to join, and the next attempt may fail alike. */
+	/* One address is enough to join, and a retry may fail alike. */
 	if (rc == -1 && s.addrs.n > 0) {
 		warnx("the result is incomplete: %s", s.error);
 		rc = 0;

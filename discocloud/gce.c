@@ -110,7 +110,8 @@ account_form(struct search *s, const struct json *key, const char *url)
 	const char	*claims, *signature;
 
 	claims = jwt_claims(s, tree_text(key, "client_email"), url);
-	if ((signature = sign(s, claims, tree_text(key, "private_key"))) == NULL)
+	signature = sign(s, claims, tree_text(key, "private_key"));
+	if (signature == NULL)
 		return NULL;
 	return search_printf(s, "grant_type=%s&assertion=%s.%s",
 	    search_escape(s, "urn:ietf:params:oauth:grant-type:jwt-bearer"),
@@ -125,7 +126,8 @@ user_form(struct search *s, const struct json *key)
 	    "&client_secret=%s&refresh_token=%s",
 	    search_escape(s, tree_text(key, "client_id")),
 	    search_escape(s, search_secret(s, tree_text(key, "client_secret"))),
-	    search_escape(s, search_secret(s, tree_text(key, "refresh_token"))));
+	    search_escape(s, search_secret(s,
+	    tree_text(key, "refresh_token"))));
 }
 
 /* Exchanges the text of a file with credentials for a token. */
@@ -148,7 +150,7 @@ file_bearer(struct search *s, const char *path, const char *text)
 	if (rq.form != NULL)
 		return request_bearer(s, &rq);
 	(void)search_fail(s, "%s is not the JSON key of a service account or "
-	    "of a user", path);
+	    "of a user%s", path, key == NULL ? ": it is not valid JSON" : "");
 	return NULL;
 }
 
@@ -226,7 +228,8 @@ list_filtered(struct search *s, struct gce *g, const char *project,
 		filter = search_printf(s, "%s AND (labels.%s=\"%s\")", filter,
 		    label, search_key(s, "label_value"));
 	rq.url = g->url = search_printf(s, "%s/compute/v1/projects/%s/"
-	    "aggregated/instances?returnPartialSuccess=true&fields=%s&filter=%s",
+	    "aggregated/instances?returnPartialSuccess=true&fields=%s"
+	    "&filter=%s",
 	    search_endpoint(s, ENDPOINT_GCE_API), search_escape(s, project),
 	    search_escape(s, FIELDS), search_escape(s, filter));
 	return request_pages(s, &rq, "", on_page, g);

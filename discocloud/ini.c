@@ -35,7 +35,8 @@ static void
 cut_comment(char *line)
 {
 	for (char *p = line; *p != '\0'; p++)
-		if ((*p == '#' || *p == ';') && (p == line || is_blank(p[-1]))) {
+		if ((*p == '#' || *p == ';') &&
+		    (p == line || is_blank(p[-1]))) {
 			*p = '\0';
 			return;
 		}

@@ -25,8 +25,8 @@ static bool
 is_true(const struct json *parent, const char *key)
 {
 	static const char *const	words[] = {
-		"true", "True", "TRUE", "yes", "Yes", "YES", "y", "Y", "on", "On",
-		"ON"
+		"true", "True", "TRUE", "yes", "Yes", "YES", "y", "Y", "on",
+		"On", "ON"
 	};
 
 	for (size_t i = 0; i < NELEM(words); i++)
@@ -132,7 +132,8 @@ from_pod(struct search *s, const char *host, struct request *rq)
 int
 k8s_access(struct search *s, struct request *rq)
 {
-	const char	*named = search_key(s, "kubeconfig"), *path = named, *text;
+	const char	*named = search_key(s, "kubeconfig");
+	const char	*path = named, *text;
 	const char	*host = search_env(s, "KUBERNETES_SERVICE_HOST");
 	struct request	 blank = *rq;
 

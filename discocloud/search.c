@@ -264,9 +264,13 @@ read_text(struct search *s, const char *path, bool *missing)
 const char *
 search_file(struct search *s, const char *path)
 {
-	bool	missing;
+	bool		 missing;
+	const char	*text = read_text(s, path, &missing);
 
-	return read_text(s, path, &missing);
+	if (text == NULL || *text != '\0')
+		return text;
+	(void)search_fail(s, "%s is empty", path);
+	return NULL;
 }
 
 const char *

@@ -74,13 +74,13 @@ struct search {
 	struct strs			 secrets, strings;
 	struct json			*trees;
 	unsigned			 requests;
-	/* This is the status of the last request, or 0 if it got no response. */
+	/* This is the status of the last request, or 0 if it has none. */
 	long				 status;
 };
 
 /*
- * Runs the query and fills in addrs.  Returns 0, or -1 with an error.  addrs then
- * has what was found before the error.
+ * Runs the query and fills in addrs.  Returns 0, or -1 with an error.  addrs
+ * then has what was found before the error.
  */
 int search_run(struct search *, const struct search_io *,
     const struct cloud_query *);
@@ -98,8 +98,8 @@ int srv_search(struct search *);
 int search_fail(struct search *, const char *, ...)
     __attribute__((format(printf, 2, 3)));
 /*
- * Sets the error aside, because another source of credentials is tried next.  If
- * the search fails later, its error also has the first one that was set aside.
+ * Sets the error aside, because another source of credentials is tried next.
+ * If the search fails later, its error includes the first one set aside.
  */
 void search_skip(struct search *);
 /* Adds an IP address with an optional port.  It skips any other text. */
@@ -127,11 +127,11 @@ const char *search_printf(struct search *, const char *, ...)
 const char *search_escape(struct search *, const char *);
 /* Returns the text without white space at its end. */
 const char *search_trim(struct search *, const char *, size_t len);
-/* Returns the text of a file in UTF-8, trimmed in that way. */
+/* Returns the text of a file in UTF-8, trimmed.  An empty file is an error. */
 const char *search_file(struct search *, const char *path);
 /*
- * The same for an optional file in the home directory, whose path it stores.  It
- * skips a file that cannot be read, and says nothing about a missing one.
+ * The same for an optional file in the home directory, whose path it stores.
+ * It skips a file that cannot be read, and says nothing about a missing one.
  */
 const char *search_home_file(struct search *, const char *name,
     const char **path);

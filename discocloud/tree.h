@@ -18,8 +18,8 @@
  * The result is an object with the root element as its member.  Attributes are
  * dropped, and a document type is an error.
  *
- * In YAML, every scalar except null becomes a string.  Only the first document is
- * read, and an alias is an error.
+ * In YAML, every scalar except null becomes a string.  Only the first document
+ * is read, and an alias is an error.
  */
 struct json *tree_from_xml(const char *, size_t, char *err, size_t errlen);
 struct json *tree_from_yaml(const char *, size_t, char *err, size_t errlen);

@@ -23,7 +23,9 @@ is_null(const yaml_event_t *e)
 		"", "~", "null", "Null", "NULL"
 	};
 
-	for (size_t i = 0; e->data.scalar.plain_implicit && i < NELEM(words); i++)
+	if (!e->data.scalar.plain_implicit)
+		return false;
+	for (size_t i = 0; i < NELEM(words); i++)
 		if (strcmp((const char *)e->data.scalar.value, words[i]) == 0)
 			return true;
 	return false;

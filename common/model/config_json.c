@@ -148,14 +148,14 @@ conform_value(struct reader *rd, enum schema_kind kind,
 	}
 }
 
-/* Any other partition is refused, because its objects are not the local ones. */
+/* Another partition is refused, because its objects are not the local ones. */
 static void
 check_partition(struct reader *rd, const struct json *j, const char *path)
 {
 	if (j->type != JSON_NULL && (j->type != JSON_STRING ||
 	    strcmp(str_or(j->str, "default"), "default") != 0))
-		errors_add(&rd->unknown, "invalid config key \"%s\", partitions "
-		    "are a consul enterprise feature", path);
+		errors_add(&rd->unknown, "invalid config key \"%s\", "
+		    "partitions are a consul enterprise feature", path);
 }
 
 static void
@@ -176,7 +176,8 @@ conform_struct(struct reader *rd, const struct schema *s, struct json *j,
 		else if (f == NULL)
 			errors_add(&rd->unknown, "invalid config key \"%s\"%s",
 			    here, config_key_is(c->key, "Namespace") ?
-			    ", namespaces are a consul enterprise feature" : "");
+			    ", namespaces are a consul enterprise feature" :
+			    "");
 		if (f == NULL)
 			continue;
 		json_set_key(c, f->name);

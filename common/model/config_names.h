@@ -3,7 +3,7 @@
  * kind K_ANY, or in a kind without a schema.
  *
  * disco stores such values as they are.  Consul's clients and servers ignore a
- * field that is spelt otherwise, so the reader of entries corrects the spelling.
+ * field that is spelt otherwise, so the reader of entries corrects it.
  */
 #ifndef COMMON_MODEL_CONFIG_NAMES_H
 #define COMMON_MODEL_CONFIG_NAMES_H

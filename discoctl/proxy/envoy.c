@@ -26,7 +26,8 @@
 #define ALLOC_PREFIX	"unix://alloc/"
 
 /* These rows of options store into the variables unused and unused_flag. */
-#define IGNORED_VALUE(name, what) { name, OPT_STR, &unused, what, IGNORED, NULL }
+#define IGNORED_VALUE(name, what) \
+	{ name, OPT_STR, &unused, what, IGNORED, NULL }
 #define IGNORED_FLAG(name) { name, OPT_FLAG, &unused_flag, NULL, IGNORED, NULL }
 
 /* ---- Envoy's own options ---- */
@@ -322,8 +323,8 @@ cmd_connect_envoy(struct ctl *c, int argc, char **argv)
 		return 1;
 	}
 	if (!str_empty(ready))
-		fprintf(stderr, "Warning: disco's proxy has no readiness probe. "
-		    "Check the sidecar's port instead.\n");
+		fprintf(stderr, "Warning: disco's proxy has no readiness "
+		    "probe. Check the sidecar's port instead.\n");
 	str_set(&service.id, proxy_id);
 	if (str_empty(proxy_id) && !str_empty(sidecar_for) &&
 	    !proxy_find_sidecar(c, sidecar_for, &service.id))

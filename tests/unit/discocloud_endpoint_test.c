@@ -1,5 +1,5 @@
 /*
- * The URL that a query would contact with each setting of the clouds' own tools.
+ * The URL that a query would contact with each setting of the clouds' tools.
  * No request is sent.
  */
 #include <errno.h>
@@ -16,10 +16,10 @@
 #define STS	"AWS_WEB_IDENTITY_TOKEN_FILE", "f", "AWS_ROLE_ARN", "r"
 #define CONFIG	"AWS_CONFIG_FILE", "f"
 #define PROFILE	"[default]\nendpoint_url = https://profile.test\nservices = s\n"
-#define SERVICE	PROFILE "[services s]\nec2 =\n  endpoint_url = https://ec2.test\n"
+#define SERVICE	PROFILE "[services s]\nec2 =\n endpoint_url=https://ec2.test\n"
 #define OVERRIDE "http://127.0.0.1:1"
 
-/* The environment has names and values in turn.  All files have the same text. */
+/* The environment has names and values in turn.  All files have one text. */
 static const struct row {
 	const char	*query, *url, *file, *environment[7];
 } rows[] = {
@@ -33,7 +33,8 @@ static const struct row {
 	{ AWS, "https://profile.test/", SERVICE, { CONFIG, STS } },
 	{ EC2, "https://all.test/", SERVICE,
 	    { CONFIG, "AWS_ENDPOINT_URL", "https://all.test/" } },
-	{ EC2, "https://one.test/", NULL, { "AWS_ENDPOINT_URL", "https://all.test",
+	{ EC2, "https://one.test/", NULL,
+	    { "AWS_ENDPOINT_URL", "https://all.test",
 	    "AWS_ENDPOINT_URL_EC2", "https://one.test" } },
 	{ AWS, "https://sts.test/", "token",
 	    { STS, "AWS_ENDPOINT_URL_STS", "https://sts.test" } },
