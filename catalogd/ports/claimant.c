@@ -267,7 +267,7 @@ add_service(const struct ports_env *env, struct claimant *c,
 	c->named_ports = c->claims.n - before;
 }
 
-/* Only checkd learns where a host name or a redirect leads. */
+/* Only checkd learns the address behind a host name or a redirect. */
 static void
 add_check(const struct ports_env *env, struct claimant *c,
     const struct msg_check *check)

@@ -26,7 +26,7 @@ static const char *const roles[PORT_ROLES] = {
 
 /* ---- writing ---- */
 
-/* Version 0.6.0 decides anew about a use that has no line. */
+/* Version 0.6.0 decides again about a use that has no line. */
 static void
 write_line(const struct claim *claim, struct strs *lines)
 {
@@ -81,7 +81,7 @@ ports_record(struct ports *all, struct ports_record *record, struct strs *lines)
 
 /* ---- reading ---- */
 
-/* Takes a claimant, which stands in for its registration during the start. */
+/* Takes a claimant, which represents its registration during the start. */
 static void
 recall(struct ports *all, struct claimant *c)
 {

@@ -136,7 +136,7 @@ ports_drop(struct ports *all, struct claimant *c)
 
 /*
  * Returns the next claim on the same port, or NULL.  Begin with NULL.  It skips
- * a port that nobody owns, and checks unless they are lines of version 0.6.0.
+ * a port without an owner, and checks unless they are lines of version 0.6.0.
  */
 static struct claim *
 next_on_port(const struct ports *all, const struct claim *claim,
