@@ -80,7 +80,7 @@ main(int argc, char **argv)
 		return 0;
 	}
 	if (is_option(argv[1], "v") || is_option(argv[1], "version"))
-		return cmd_version(&ctl, 0, NULL);
+		return printed(ctl.prog, cmd_version(&ctl, 0, NULL));
 	if (is_option(argv[1], "autocomplete-install"))
 		return autocomplete(ctl.prog, true);
 	if (is_option(argv[1], "autocomplete-uninstall"))

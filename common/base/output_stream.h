@@ -19,7 +19,7 @@ int output_open(const char *name, const char **why);
 /* The same, but it also refuses a terminal. */
 int output_open_binary(const char *name, const char **why);
 
-/* Returns true if the descriptor leads where standard output does. */
+/* Returns true if the descriptor refers to the same file as standard output. */
 bool output_is_stdout(int fd);
 
 /* Copies a whole file to the stream.  Returns 0, or -1 with errno set. */
