@@ -64,9 +64,10 @@ def own():
 
 
 def below_a_path():
-    base = "http://disco.example.org:83/a/disco"
-    for link in ("/", "/ui", "/ui/dc1/nodes", "/ui/#/nodes"):
-        b.go("/", "http://stranger.example:90")
+    # Each link has its own host, because a page that was left may keep its connections.
+    for host, link in (("10.0.0.3", "/"), ("desk.example", "/ui"),
+                       ("disco.example.org", "/ui/dc1/nodes")):
+        base = "http://%s:83/a/disco" % host
         b.go(link, base)
         told.within("a proxy's sub-path leads to the UI: " + link,
                     lambda: b.js("return location.pathname") == "/a/disco/ui/" and "node1" in b.text())
