@@ -138,7 +138,7 @@ read_line(struct ports *all, char *line, size_t index, size_t n)
 	if (line == NULL ||
 	    !(waiting || facts.reserved || strcmp(life, "current") == 0))
 		return;
-	while (facts.role < PORT_ROLES && strcmp(roles[facts.role], role) != 0)
+	while (facts.role < PORT_ROLES && !str_equal(roles[facts.role], role))
 		facts.role++;
 	facts.trusted = strcmp(by, "privileged") == 0;
 	facts.closed = strcmp(by, "suspended") == 0;
