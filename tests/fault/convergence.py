@@ -16,7 +16,7 @@ import time
 
 import convergence_copies as copies
 from convergence_data import Datacenter, rules
-from convergence_hosts import ERRORS, HANGS_S, Failure, Node, awaited, background, shell
+from driver import ERRORS, HANGS_S, Failure, Node, awaited, background, shell
 
 SEED = int(os.environ["SEED"])
 ADMIN = os.environ["ADMIN"]

@@ -5,6 +5,8 @@
 #	ROUNDS=	the number of faults; the default is one of each kind
 #	FAULTS=	the kinds to draw from, such as "restore pause"
 
+. tests/fault/driver.sh
+
 # shellcheck disable=SC2034 # The scripts give it to their servers, for none_rescued.
 SERVER_CONFIG='{ "log_level": "debug" }'
 
@@ -29,19 +31,8 @@ has_failed() { # VIEWER NODE
 	like 'all(.Status == "critical")' as_admin "$1" GET "/v1/health/node/$2?filter=CheckID==serfHealth"
 }
 
-# converge CLUSTER: runs the test, and ends the script.  The driver writes one
-# command per line, with tabs between the words, and waits for an empty line.
+# converge CLUSTER: runs the test, and ends the script.
 converge() {
-	local commands replies words
-	export ADMIN BIN CLIENTS HANGS_S SEED=${SEED:-1} SERVERS T TAG
-	mkfifo "$T/commands" "$T/replies"
-	# The clean-up kills whatever runs on the switch.
-	on sw python3 -B tests/fault/convergence.py "$1" >"$T/commands" <"$T/replies" &
-	exec {commands}<"$T/commands" {replies}>"$T/replies"
-	while IFS=$'\t' read -r -u "$commands" -a words; do
-		"${words[@]}" {commands}<&- {replies}>&-
-		echo >&"$replies"
-	done
-	fail "the driver runs to its end"
-	finish
+	export ADMIN CLIENTS SERVERS
+	drive tests/fault/convergence.py "$1"
 }

@@ -12,7 +12,7 @@ import subprocess
 import time
 
 from convergence_data import ALIASED, APP_PORT, CALLERS, INSTANCE_PORT, OPEN_PORT
-from convergence_hosts import ERRORS, Connection, awaited, background
+from driver import ERRORS, Connection, awaited, background
 
 SIDECAR_PORT, UPSTREAM_PORT = 21000, 9191
 STAMP = re.compile(rb"stamp-(\d+)")

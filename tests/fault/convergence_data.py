@@ -8,7 +8,7 @@ The service "small" has only that row, and is not streamed.
 import base64
 import itertools
 
-from convergence_hosts import awaited
+from driver import awaited
 
 HOSTS = ["host-%s-%02d" % (group, i) for group in "ab" for i in range(24)]
 STAMPED, ALIASED = HOSTS[:2]

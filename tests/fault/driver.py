@@ -1,5 +1,5 @@
 """
-The convergence test's access to its hosts: sockets in their network namespaces, HTTP, DNS,
+A Python test's access to its hosts: sockets in their network namespaces, HTTP, DNS,
 and the shell functions of the script that started the test.
 """
 import ctypes
@@ -27,7 +27,7 @@ class Failure(Exception):
 
 
 def shell(*words):
-    """Runs a command in the test's script, and waits for it; see convergence.sh."""
+    """Runs a command in the test's script, and waits for it; see driver.sh."""
     print("\t".join(map(str, words)), flush=True)
     if not sys.stdin.readline():
         raise Failure("the script has ended")
