@@ -1,12 +1,15 @@
 /*
  * A machine whose clock and disk the test spoils.  Preloaded; a mapped file of
- * two numbers, $MACHINE or else /run/machine, says how:
+ * three numbers, $MACHINE or else /run/machine, says how:
  *
  *	seconds that are added to CLOCK_REALTIME; the monotonic clock is left
  *	alone, as a machine's is when somebody sets its time
  *
  *	1: what was written cannot be made durable, fsync() fails with EIO
  *	2: fsync() waits until the number changes
+ *
+ *	seconds that are added to both clocks, so that timers expire as if that
+ *	time had passed; a file that ends before this number counts as 0
  */
 #define _GNU_SOURCE
 #include <sys/mman.h>
@@ -21,7 +24,7 @@
 #include <unistd.h>
 
 struct machine {
-	int64_t	shift, bad_disk;
+	int64_t	shift, bad_disk, skipped;
 };
 static const volatile struct machine *machine;
 static int (*real_gettime)(clockid_t, struct timespec *);
@@ -54,10 +57,14 @@ clock_gettime(clockid_t id, struct timespec *ts)
 		real_gettime = (int (*)(clockid_t, struct timespec *))
 		    dlsym(RTLD_NEXT, "clock_gettime");
 	rc = real_gettime(id, ts);
-	if (rc == 0 && machine != NULL &&
-	    (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE))
-		ts->tv_sec += machine->shift;
-	return rc;
+	if (rc != 0 || machine == NULL)
+		return rc;
+	if (id == CLOCK_REALTIME || id == CLOCK_REALTIME_COARSE)
+		ts->tv_sec += machine->shift + machine->skipped;
+	if (id == CLOCK_MONOTONIC || id == CLOCK_MONOTONIC_COARSE ||
+	    id == CLOCK_MONOTONIC_RAW || id == CLOCK_BOOTTIME)
+		ts->tv_sec += machine->skipped;
+	return 0;
 }
 
 int
