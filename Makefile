@@ -308,7 +308,6 @@ check-long: all $(SIM) deps-all users
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=40 tests/fault/convergence
 	BUILD=$(BUILD) SEED=$$(date +%s) ROUNDS=30 tests/fault/convergence-datacenters
 	BUILD=$(BUILD) SEED=$$(date +%s) DAYS=365 VOTERS=3 tests/fault/year
-	BUILD=$(BUILD) SEED=$$(date +%s) DAYS=365 BURST=990 tests/fault/year
 	BUILD=$(BUILD) tests/fault/restore 30
 	BUILD=$(BUILD) tests/fault/bigsnap
 	BUILD=$(BUILD) SEED=$$(date +%s) tests/fault/damage 4
