@@ -86,25 +86,46 @@ on_page(struct search *s, const struct json *page, struct request *rq, void *arg
 	return *next != '\0';
 }
 
-int
-aws_search(struct search *s)
+static int
+list_instances(struct aws *a)
 {
-	struct aws	 a = { .s = s };
+	struct search	*s = a->s;
 	struct request	 rq;
 
-	aws_read_files(&a);
-	if (find_region(&a) == -1 || aws_find_credentials(&a) == -1)
-		return -1;
-	rq = aws_request(&a, "list the instances", ENDPOINT_AWS_EC2, "ec2");
+	rq = aws_request(a, "list the instances", ENDPOINT_AWS_EC2, "ec2");
 	rq.url = str_or(search_key(s, "endpoint"), rq.url);
 	/* It is a POST because libcurl 7.88 signs a URL's query wrongly. */
-	rq.form = a.form = search_printf(s, "Action=DescribeInstances"
+	rq.form = a->form = search_printf(s, "Action=DescribeInstances"
 	    "&Version=2016-11-15&MaxResults=500"
 	    "&Filter.1.Name=tag%%3A%s&Filter.1.Value.1=%s"
 	    "&Filter.2.Name=instance-state-name&Filter.2.Value.1=running",
 	    search_escape(s, search_key(s, "tag_key")),
 	    search_escape(s, search_key(s, "tag_value")));
-	aws_sign(&a, &rq, "ec2");
+	aws_sign(a, &rq, "ec2");
 	return request_pages(s, &rq, "DescribeInstancesResponse.reservationSet",
-	    on_page, &a);
+	    on_page, a);
+}
+
+/* The default profile may be meant for another program, such as a backup. */
+static bool
+default_profile_is_refused(const struct aws *a)
+{
+	return a->profile_used && strcmp(a->profile, "default") == 0 &&
+	    (a->s->status == 400 || a->s->status == 401 || a->s->status == 403);
+}
+
+int
+aws_search(struct search *s)
+{
+	struct aws	a = { .s = s };
+
+	aws_read_files(&a);
+	if (find_region(&a) == -1)
+		return -1;
+	if (aws_find_credentials(&a) == 0 && list_instances(&a) == 0)
+		return 0;
+	if (!default_profile_is_refused(&a))
+		return -1;
+	search_skip(s);
+	return aws_host_credentials(&a) == -1 ? -1 : list_instances(&a);
 }

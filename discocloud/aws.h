@@ -14,6 +14,7 @@ struct aws {
 	const char	*metadata_header;
 	bool		 metadata_opened;
 	const char	*profile;	/* This is the selected one's name. */
+	bool		 profile_used;	/* The keys came from it. */
 	/* These are the texts of the two files. */
 	const char	*config, *credentials;
 };
@@ -36,6 +37,8 @@ int aws_metadata_request(struct aws *, const char *what, const char *path,
 
 /* Sets id, secret and session.  Returns 0 or -1. */
 int aws_find_credentials(struct aws *);
+/* The same, but with the role of the container, or else of the instance. */
+int aws_host_credentials(struct aws *);
 /* Makes the request carry a signature with those credentials. */
 void aws_sign(struct aws *, struct request *, const char *service);
 

@@ -117,9 +117,8 @@ instance_credentials(struct aws *a)
 	return fetch_credentials(a, &rq, "");
 }
 
-/* Gets the credentials of the container's role, or else of the instance's. */
-static int
-host_credentials(struct aws *a)
+int
+aws_host_credentials(struct aws *a)
 {
 	struct search	*s = a->s;
 	const char	*uri;
@@ -197,11 +196,11 @@ source_credentials(struct aws *a, const char *name, unsigned depth)
 		return profile_keys(a, profile) == 0 ? 0 :
 		    profile_credentials(a, profile, depth + 1);
 	if (source == NULL)
-		return profile_keys(a, name) == 0 ? 0 : host_credentials(a);
+		return profile_keys(a, name) == 0 ? 0 : aws_host_credentials(a);
 	if (strcmp(source, "Ec2InstanceMetadata") == 0)
 		return instance_credentials(a);
 	if (strcmp(source, "EcsContainer") == 0)
-		return host_credentials(a);
+		return aws_host_credentials(a);
 	/* With "Environment", any keys there have been preferred already. */
 	return skip_profile(a, name);
 }
@@ -242,7 +241,9 @@ aws_find_credentials(struct aws *a)
 		    search_env(s, "AWS_WEB_IDENTITY_TOKEN_FILE"),
 		    search_env(s, "AWS_ROLE_ARN"),
 		    search_env(s, "AWS_ROLE_SESSION_NAME"));
-	if (rc == ABSENT)
+	if (rc == ABSENT) {
 		rc = profile_credentials(a, a->profile, 0);
-	return rc == ABSENT ? host_credentials(a) : rc;
+		a->profile_used = rc != ABSENT;
+	}
+	return rc == ABSENT ? aws_host_credentials(a) : rc;
 }
