@@ -12,6 +12,8 @@
 #include "common/base/output_stream.h"
 
 #define INHERITED_MAX	256	/* shells use no higher descriptors */
+#define FOREIGN		"it belongs to another user; if that is " \
+			"intended, use the name - and redirect standard output"
 
 static bool
 is_same(int fd, const struct stat *st)
@@ -50,29 +52,51 @@ output_is_stream(const char *name)
 }
 
 static bool
-is_foreign(const char *name)
+is_foreign(const struct stat *st)
+{
+	return st->st_uid != 0 && st->st_uid != geteuid() &&
+	    (S_ISLNK(st->st_mode) || S_ISFIFO(st->st_mode));
+}
+
+/*
+ * The name may have been replaced since it was examined, so only a link that
+ * was seen then is followed, and what has been opened is examined again.
+ */
+static int
+open_stream(const char *name, bool is_link, const char **why)
 {
 	struct stat	st;
+	int		fd;
 
-	return lstat(name, &st) == 0 && st.st_uid != 0 &&
-	    st.st_uid != geteuid() &&
-	    (S_ISLNK(st.st_mode) || S_ISFIFO(st.st_mode));
+	fd = open(name, O_WRONLY | O_NOCTTY | O_CLOEXEC |
+	    (is_link ? 0 : O_NOFOLLOW));
+	if (fd == -1 || fstat(fd, &st) == -1)
+		*why = strerror(errno);
+	else if (S_ISREG(st.st_mode))
+		*why = "it has become a regular file";
+	else if (is_foreign(&st))
+		*why = FOREIGN;
+	else
+		return fd;
+	if (fd != -1)
+		close(fd);
+	return -1;
 }
 
 int
 output_open(const char *name, const char **why)
 {
-	int	fd = descriptor_of(name);
+	struct stat	st = { 0 };
+	int		fd;
 
-	if (fd != -1)
-		fd = fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-	else if (is_foreign(name)) {
-		*why = "it belongs to another user; if that is intended, use "
-		    "the name - and redirect standard output";
+	if (strcmp(name, "-") != 0 && lstat(name, &st) == 0 &&
+	    is_foreign(&st)) {
+		*why = FOREIGN;
 		return -1;
-	} else
-		fd = open(name, O_WRONLY | O_NOCTTY | O_CLOEXEC);
-	if (fd == -1)
+	}
+	if ((fd = descriptor_of(name)) == -1)
+		return open_stream(name, S_ISLNK(st.st_mode), why);
+	if ((fd = fcntl(fd, F_DUPFD_CLOEXEC, STDERR_FILENO + 1)) == -1)
 		*why = strerror(errno);
 	return fd;
 }
