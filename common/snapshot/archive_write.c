@@ -62,13 +62,13 @@ put_octal(uint8_t *at, size_t len, uint64_t v)
 }
 
 static void
-put_header(struct wbuf *w, const char *name, size_t size, int64_t now_s)
+put_header(struct wbuf *w, const char *name, uint64_t size, int64_t now_s)
 {
 	uint8_t		*h = wb_reserve(w, BLOCK);
 	unsigned	 sum = 0;
 	size_t		 i;
 
-	if ((uint64_t)size > OCTAL_SIZE_MAX)
+	if (size > OCTAL_SIZE_MAX)
 		abort();	/* above ARCHIVE_STATE_MAX by far */
 	memset(h, 0, BLOCK);
 	memcpy(h, name, strlen(name));
