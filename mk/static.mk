@@ -9,9 +9,10 @@ STATIC_CC = $(STATIC_LIBS)/cc
 TOOL	 = $$($(STATIC_CC) -dumpmachine)
 
 # Debian's releases differ in the names of some archives, and in the need for zstd.
-ARCHIVES = $(wildcard $(patsubst %,$(STATIC_LIBS)/root/usr/lib/*/lib%.a,raft curl \
-	   microhttpd unbound event gnutls hogweed nettle gmp tasn1 idn2 unistring nghttp2 \
-	   ssl crypto zstd z uv uv_a yajl_s msgpackc msgpack-c pcre2-8 seccomp expat yaml bsd md))
+archives = $(wildcard $(patsubst %,$(STATIC_LIBS)/root/usr/lib/*/lib%.a,$(1)))
+ARCHIVES = $(call archives,raft curl unbound event hogweed nettle gmp tasn1 idn2 unistring \
+	   nghttp2 ssl crypto zstd z uv uv_a yajl_s msgpackc msgpack-c pcre2-8 seccomp expat \
+	   yaml bsd md)
 STATIC_LDFLAGS_amd64 = -static-pie -Wl,-z,pack-relative-relocs
 STATIC_LDFLAGS_arm64 = -static-pie
 STATIC_LDFLAGS_armhf = -static
@@ -36,7 +37,7 @@ static: static-libs
 	for p in $(PROGRAMS); do [ -L $(STATIC)/bin/$$p ] || ln -s ../disco $(STATIC)/bin/$$p; done
 
 # Programs have symbols of the same names, so each keeps only its main() global.
-$(STATIC)/%.o: $(BUILD)/lib%.a $(foreach p,$(PROGRAMS),$(BUILD)/$(p)/$(p).o)
+$(STATIC)/%.o: $(BUILD)/lib%.a $(foreach p,$(PROGRAMS),$(BUILD)/$(p)/$(p).o) mk/static.mk
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(TOOL)-ld -r -o $@.tmp $(BUILD)/$*/$*.o $<
@@ -48,7 +49,10 @@ $(STATIC)/libraries.c: $(STATIC_LIBS)/versions
 	{ echo 'const char disco_libraries[] ='; sed 's/.*/"&\\n"/' $<; echo ';'; } >$@
 
 # The symbols of common/ are hidden in turn, because libunbound has some of their names.
-$(STATIC)/all.o: $(BUILD)/disco/disco.o $(PROGRAMS:%=$(STATIC)/%.o) $(BUILD)/libcommon.a
+# So are those of GnuTLS.  It has assembly routines with the same names as OpenSSL's, and
+# the linker would silently give one library the routines of the other.
+$(STATIC)/all.o: $(BUILD)/disco/disco.o $(PROGRAMS:%=$(STATIC)/%.o) $(BUILD)/libcommon.a \
+    $(call archives,microhttpd gnutls)
 	$(call say,LD,$@)
 	$(TOOL)-ld -r -o $@.tmp $^
 	$(TOOL)-objcopy --keep-global-symbol main $@.tmp $@
