@@ -29,7 +29,7 @@
 #define PROCESSES_MAX	2048	/* of all commands together */
 
 static const char *const default_variables[] = {
-	"PATH=" PATH, "HOME=/", "SHELL=/bin/sh", "LANG=C.UTF-8"
+	("PATH=" PATH), "HOME=/", "SHELL=/bin/sh", "LANG=C.UTF-8"
 };
 
 /* Returns the value of the variable that the text "NAME=..." names, or NULL. */
