@@ -80,7 +80,7 @@ run(const struct cloud_query *query, unsigned seconds)
 	rc = search_run(&s, system_open(seconds), query);
 	/* One address is enough to join, and a retry may fail alike. */
 	if (rc == -1 && s.addrs.n > 0) {
-		warnx("the result is incomplete: %s", s.error);
+		warnx(CLOUD_INCOMPLETE "%s", s.error);
 		rc = 0;
 	} else if (rc == -1)
 		warnx("%s", s.error);

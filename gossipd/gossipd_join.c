@@ -461,6 +461,18 @@ run_failure(const struct msg_exited *m)
 	return text;
 }
 
+/* A cloud query succeeds with a part of its result, and prints the reason. */
+static void
+log_incomplete(const struct lookup *l, const struct msg_exited *m)
+{
+	char	*out = xmemdup_str((const char *)m->output.p, m->output.n);
+	char	*line = strstr(out, CLOUD_INCOMPLETE);
+
+	if (line != NULL)
+		log_warnx("%s: %.*s", l->host, (int)strcspn(line, "\n"), line);
+	free(out);
+}
+
 static void add_name(struct join *, const char *);
 
 void
@@ -484,6 +496,7 @@ join_exited(struct gossipd *g, const struct imsg *im)
 			lookup_fail(l, why);
 			free(why);
 		} else {
+			log_incomplete(l, &m);
 			j = l->join;
 			for (i = 0; i < addrs.n; i++)
 				add_name(j, addrs.item[i]);

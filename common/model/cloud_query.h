@@ -11,6 +11,8 @@
 #include "common/schema/schema.h"
 
 #define CLOUD_QUERY_KEY	"provider="
+/* discocloud begins a warning with this, and the agent logs it. */
+#define CLOUD_INCOMPLETE "the result is incomplete: "
 #define CLOUD_QUERY_MAX	16384	/* bytes; a session token can have thousands */
 /* The directory of a pod's service account, and the variable that moves it. */
 #define CLOUD_ACCOUNT_DIR	"/var/run/secrets/kubernetes.io/serviceaccount"
