@@ -4,7 +4,7 @@ The year test draws events and lets days pass between them.  tests/fault/year st
 No agent restarts unless an event asks for it, so whatever a daemon fails to renew or to free
 stays visible.  After each step of the clocks, allowed traffic must flow between all hosts that
 can reach each other, and denied traffic must not.  At the end, equal bursts of jobs run.  After
-each, the Raft logs must become quiet, and soon a burst must leave nothing more behind.
+each, the Raft logs must become quiet, and no level of memory or storage may rise every time.
 """
 import os
 import random
@@ -208,14 +208,16 @@ class Year:
         """A leak raises a level with every burst.  A cache or an allocator soon stops."""
         host = self.rng.choice(self.cluster.hosts)
         after = self.burst(host)
+        rising = None
         for _ in range(BURSTS_MAX - 1):
             before, after = after, self.burst(host)
-            risen = levels.risen(before, after)
-            if not risen:
-                shell("pass", "%d more jobs have left nothing behind" % BURST_JOBS)
+            rising = {key: text for key, text in levels.risen(before, after).items()
+                      if rising is None or key in rising}
+            if not rising:
+                shell("pass", "no level rises with every %d jobs" % BURST_JOBS)
                 return
-            self.say("; ".join(risen))
-        raise Failure("each of %d bursts has raised a level" % BURSTS_MAX)
+            self.say("; ".join(rising.values()))
+        raise Failure("these levels have risen with each of %d bursts" % BURSTS_MAX)
 
     def run(self):
         self.check()

@@ -44,7 +44,8 @@ def file_sizes(directory):
 def host_levels(host):
     """
     The Raft log grows until the next snapshot, so it is only required to be that short.  If there
-    are several servers, each also has up to 16 MiB of its log in memory, which is subtracted.
+    are several servers, each also has up to 16 MiB of its log in memory.  That is subtracted, at
+    twice the size on disk to allow for the overhead of small entries.
     """
     sizes = file_sizes(host.data)
     log_kb = sum(sizes.pop(path) for path in list(sizes) if "/catalog/raft/" in path) // 1024
@@ -58,7 +59,7 @@ def host_levels(host):
         program = read_file("/proc", pid, "comm").strip()
         kb = int(read_file("/proc", pid, "smaps_rollup").split("Anonymous:")[1].split()[0])
         if program == "catalogd" and host.is_server and len(host.dc.servers) > 1:
-            kb -= log_kb
+            kb -= 2 * log_kb
         name = "%s of %s" % (program, host)
         require((name, "descriptors") not in levels, "%s runs twice" % name)
         levels[name, "kB of memory"] = kb
@@ -84,10 +85,10 @@ def measure(cluster):
 
 
 def risen(before, after):
-    """Returns a description of each level that has risen by more than its slack."""
-    return ["%s has %d %s instead of %d" % (owner, level, unit, before.get((owner, unit), 0))
+    """Returns the levels that have risen by more than their slack, each with a description."""
+    return {(owner, unit): "%s has %d %s instead of %d" % (owner, level, unit, was)
             for (owner, unit), level in after.items()
-            if level > before.get((owner, unit), 0) + SLACK[unit]]
+            if level > (was := before.get((owner, unit), 0)) + SLACK[unit]}
 
 
 def totals(levels):
