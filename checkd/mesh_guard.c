@@ -59,7 +59,7 @@ mesh_guard_set(struct mesh_guard *guard, struct mesh_ports *list)
 	}
 }
 
-/* A check may share only the address that it names, not that of a redirect. */
+/* A check may share only the address that it names, or a host name's port. */
 static void
 describe_check(const struct msg_check *c, struct port_use *use)
 {
@@ -70,7 +70,6 @@ describe_check(const struct msg_check *c, struct port_use *use)
 	if (c->owner != NULL)
 		use->facts.owner = c->owner;
 	if (c->shared != 0 && listen_target_parse(&named, c->target) &&
-	    !listen_is_wildcard(&named.at) &&
 	    listen_overlaps(&named.at, &use->at))
 		use->facts.shared = c->shared;
 }

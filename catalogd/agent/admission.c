@@ -165,7 +165,7 @@ check_changed(struct agent *a, struct local_check *c, bool was_withheld)
 	if (was_withheld)
 		agent_probe_start(a, c);
 	else
-		agent_probe_pause(a, c);
+		agent_probe_pause(a, c, false);
 	if (was_withheld && c->refused != 0)
 		agent_check_touch(a, c);
 	alias_check_changed(a, c);

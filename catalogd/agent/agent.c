@@ -695,6 +695,8 @@ agent_probe_send(struct agent *a, const struct local_check *c, bool changed)
 void
 agent_probe_start(struct agent *a, struct local_check *c)
 {
+	if (agent_check_withheld(c) || !check_kind_probed(c->kind))
+		ports_remove(a->ports, c->chk.check_id, true, false);
 	if (agent_check_withheld(c))
 		return;
 	alias_start(a, c);
@@ -702,18 +704,19 @@ agent_probe_start(struct agent *a, struct local_check *c)
 }
 
 void
-agent_probe_pause(struct agent *a, struct local_check *c)
+agent_probe_pause(struct agent *a, struct local_check *c, bool keep_port)
 {
 	if (check_kind_probed(c->kind))
 		a->ops.check_remove(c->chk.check_id, a->ops.arg);
-	ports_remove(a->ports, c->chk.check_id, true, false);
+	if (!keep_port)
+		ports_remove(a->ports, c->chk.check_id, true, false);
 	alias_stop(a, c);
 }
 
 void
-agent_probe_stop(struct agent *a, struct local_check *c)
+agent_probe_stop(struct agent *a, struct local_check *c, bool keep_port)
 {
-	agent_probe_pause(a, c);
+	agent_probe_pause(a, c, keep_port);
 	c->ttl_at = AGENT_NEVER;
 	c->defer_at = AGENT_NEVER;
 	c->until = AGENT_NEVER;
@@ -723,7 +726,7 @@ agent_probe_stop(struct agent *a, struct local_check *c)
 void
 agent_check_drop(struct agent *a, struct local_check *c)
 {
-	agent_probe_stop(a, c);
+	agent_probe_stop(a, c, false);
 	if (c->source == AGENT_REMOTE)
 		a->ops.drop_check(c->chk.check_id, a->ops.arg);
 	a->ops.drop_state(c->chk.check_id, a->ops.arg);

@@ -45,9 +45,12 @@ void agent_check_bind(struct agent *, struct health_check *);
 void agent_probe_start(struct agent *, struct local_check *);
 /* Sends a check to checkd.  If it has changed, this also updates its ports. */
 void agent_probe_send(struct agent *, const struct local_check *, bool changed);
-/* Stops the runs of a check, but not its deadlines. */
-void agent_probe_pause(struct agent *, struct local_check *);
-void agent_probe_stop(struct agent *, struct local_check *);
+/*
+ * Stops the runs of a check, but not its deadlines.  With keep_port, its use of
+ * a port stays until agent_probe_start() replaces it.
+ */
+void agent_probe_pause(struct agent *, struct local_check *, bool keep_port);
+void agent_probe_stop(struct agent *, struct local_check *, bool keep_port);
 /* Gone here; the servers are still to be told. */
 void agent_check_drop(struct agent *, struct local_check *);
 void agent_service_drop(struct agent *, struct local_service *);

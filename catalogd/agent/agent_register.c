@@ -179,8 +179,9 @@ check_add(struct agent *a, struct add *n, uint64_t now)
 		c->chk = n->chk;
 		agent_check_put(a, c);
 	} else {
+		/* A request can renew an inherited use of a port. */
 		if (!c->deleted)
-			agent_probe_stop(a, c);
+			agent_probe_stop(a, c, a->registrar != NULL);
 		else {
 			/* Any token may take the ID of a deleted check. */
 			agent_past_free(c);

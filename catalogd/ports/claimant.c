@@ -267,7 +267,7 @@ add_service(const struct ports_env *env, struct claimant *c,
 	c->named_ports = c->claims.n - before;
 }
 
-/* Only checkd learns the address behind a host name or a redirect. */
+/* Only checkd resolves a host name, which therefore counts as a wildcard. */
 static void
 add_check(const struct ports_env *env, struct claimant *c,
     const struct msg_check *check)
@@ -275,10 +275,10 @@ add_check(const struct ports_env *env, struct claimant *c,
 	struct mesh_port	facts = { .role = port_role_of_check(check) };
 	struct listen_target	t;
 
-	if (!listen_target_parse(&t, check->target) ||
-	    listen_is_wildcard(&t.at) || !is_on_host(env, &t.at))
+	if (!listen_target_parse(&t, check->target) || !is_on_host(env, &t.at))
 		return;
-	facts.address = join_address(t.host, t.at.port);
+	facts.address = join_address(listen_is_wildcard(&t.at) ? "::" : t.host,
+	    t.at.port);
 	(void)claimant_add(c, &facts);
 	free(facts.address);
 }

@@ -241,7 +241,7 @@ report(const struct ports *all, const struct claim *claim,
 	const struct port_use	*use = &claim->use, *rival = use->winner;
 	const struct claim	*other;
 
-	if (!claim->lost && !use->facts.inherited)
+	if (claim->lost ? port_checks_host_name(use) : !use->facts.inherited)
 		return false;
 	TAILQ_FOREACH(other, &all->by_number[use->at.port]->claims, entry)
 		if (claim->lost || port_is_check(&other->use))

@@ -33,7 +33,8 @@ write_line(const struct claim *claim, struct strs *lines)
 	const struct mesh_port	*facts = &claim->use.facts;
 	const char		*port = strrchr(facts->address, ':');
 
-	if (claim->lost && !facts->closed)
+	if ((claim->lost && !facts->closed) ||
+	    port_checks_host_name(&claim->use))
 		return;
 	xasprintf(VEC_ADD(lines), "%s %s %s %s%s %s",
 	    facts->reserved ? "reserved" : "current", facts->trusted ?

@@ -35,6 +35,12 @@ port_is_check(const struct port_use *use)
 }
 
 bool
+port_checks_host_name(const struct port_use *use)
+{
+	return port_is_check(use) && listen_is_wildcard(&use->at);
+}
+
+bool
 port_is_listener(const struct port_use *use)
 {
 	return use->facts.role == PORT_PUBLIC ||

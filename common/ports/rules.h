@@ -19,6 +19,7 @@ struct port_use {
 
 enum port_role port_role_of_check(const struct msg_check *);
 bool port_is_check(const struct port_use *);
+bool port_checks_host_name(const struct port_use *);
 bool port_is_listener(const struct port_use *);
 /* Returns true for the uses that own their port, which are a sidecar's. */
 bool port_is_owned(const struct port_use *);

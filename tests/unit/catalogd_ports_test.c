@@ -20,6 +20,7 @@
 #define CHECK(kind, to)							     \
 	"\"Check\":{\"Interval\":\"1s\",\"" kind "\":\"" to "\"}"
 #define HTTP(port)	CHECK("HTTP", "http://localhost:" #port "/")
+#define BY_NAME(port)	CHECK("HTTP", "http://shop.test:" #port "/")
 /* In these, @ stands for the name of the service. */
 #define PROXY(port, members) "\"Kind\":\"connect-proxy\",\"Port\":" #port    \
 	",\"Proxy\":{\"DestinationServiceName\":\"@\"," members "}"
@@ -414,6 +415,21 @@ START_TEST(a_check_yields_to_a_later_sidecar_unless_it_is_exempt)
 }
 END_TEST
 
+START_TEST(a_token_for_both_exempts_a_check_of_a_host_name)
+{
+	begin_empty(false);
+	accepted("two web", "two1", BY_NAME(8080));
+	accepted("web", "web", WEB);
+	accepted("two web", "two2", BY_NAME(8080));
+	accepted("ads", "ads", BY_NAME(8080));
+	ck_assert(reaches("two1", 8080) && reaches("two2", 8080));
+	ck_assert(!reaches("two2", 9191) && !reaches("ads", 8080));
+	/* The name can be that of another host. */
+	ck_assert_str_eq(conflicts(), "");
+	end();
+}
+END_TEST
+
 START_TEST(a_token_for_two_names_gains_nothing_against_a_third)
 {
 	begin_empty(false);
@@ -577,6 +593,38 @@ START_TEST(what_is_inherited_stays_until_it_is_deregistered)
 	ck_assert(reaches("site", 8080) && !reaches("idle", 7000));
 	drop("site");
 	refused("belongs to", "site", "site", HTTP(8080));
+	end();
+}
+END_TEST
+
+static void
+inherit_beside_web(const char *members)
+{
+	strict = servers_are_down = false;
+	begin();
+	accepted(STORED, "web", WEB);
+	accepted(STORED, "site", members);
+	ports_loaded(a->ports);
+}
+
+START_TEST(an_inherited_check_can_change_its_definition)
+{
+	inherit_beside_web(HTTP(8080));
+	accepted("site", "site", CHECK("HTTP", "http://localhost:8080/ready"));
+	ck_assert(reaches("site", 8080));
+	ck_assert_str_eq(conflicts(), "service:site shares with web;");
+	accepted("site", "site", "\"Check\":{\"TTL\":\"1h\"}");
+	ck_assert_str_eq(conflicts(), "");
+	refused("belongs to", "site", "site", HTTP(8080));
+	end();
+}
+END_TEST
+
+START_TEST(a_check_of_a_host_name_is_inherited)
+{
+	inherit_beside_web(BY_NAME(8080));
+	ck_assert(reaches("site", 8080) && !reaches("site", 9191));
+	ck_assert_str_eq(conflicts(), "service:site shares with web;");
 	end();
 }
 END_TEST
@@ -861,6 +909,7 @@ END_TEST
 
 UNIT_MAIN("catalogd_ports", the_api_refuses_only_what_the_rules_forbid,
     a_check_yields_to_a_later_sidecar_unless_it_is_exempt,
+    a_token_for_both_exempts_a_check_of_a_host_name,
     a_token_for_two_names_gains_nothing_against_a_third,
     another_programs_proxy_gains_nothing_from_a_conflict,
     a_loser_gets_its_port_back_at_once,
@@ -869,6 +918,8 @@ UNIT_MAIN("catalogd_ports", the_api_refuses_only_what_the_rules_forbid,
     the_largest_owner_loses_its_reservations,
     a_network_upstream_needs_permission_only_if_strict,
     what_is_inherited_stays_until_it_is_deregistered,
+    an_inherited_check_can_change_its_definition,
+    a_check_of_a_host_name_is_inherited,
     what_version_0_6_has_closed_stays_closed_if_it_conflicts,
     an_outdated_record_gives_another_token_no_trust,
     only_sidecars_have_a_share_of_the_range,
