@@ -8,8 +8,11 @@
 ##   make uninstall       remove the programs; keep configuration, data and logs
 ##   make deb             build Debian packages; ARCH=arm64 cross-compiles
 ##   make static          build one static file; ARCH=arm64 or armhf cross-compiles
-##   make repo            build an apt repository of these packages
-##   make image           build a container image
+##   make dist            pack the static files; AS=1.20.6 names them consul
+##   make packages        with AS, build a deb and an RPM that replace Consul's
+##   make repo            build a repository of make deb, or with AS of make packages
+##   make image           build container images for this machine
+##   make images          build them for every processor, from the static files
 ##   make html            render the manual into build/html
 ##   make clean           remove build/
 ##
@@ -33,6 +36,8 @@
 ##   TESTS=WHAT           the tests of make check, as arguments of tests/run
 ##   BASE=COMMIT          what make check-changed compares with (default HEAD)
 ##   BUILD=DIR            build into another directory
+##   ARCH=LIST            limit make dist to some of amd64, arm64 and armhf
+##   STATIC_FILES=DIR     make dist packs DIR/ARCH/disco, and compiles nothing
 ##   RAFT_SRC=FILE        build libraft from this release archive
 
 PREFIX	?= /usr/local
@@ -139,7 +144,8 @@ CHECKS	 = $(addprefix check-,unit fuzz sim golden net interop fault lifecycle \
 
 .PHONY: all help quickstart check check-changed check-all $(CHECKS) check-long \
 	lint fuzz coverage tests-built objects program-objects install uninstall \
-	install-consul deb repo image html clean deps-build deps-unit deps-test deps-all users
+	install-consul deb dist packages repo image images html \
+	clean deps-build deps-unit deps-test deps-all users
 all: $(PROGRAMS:%=$(BUILD)/bin/%)
 
 $(BUILD)/%.o: %.c
@@ -390,13 +396,28 @@ install-consul:
 deb:
 	mk/deb $(BUILD) $(ARCH)
 
-# The same as a source for apt on other hosts.
-repo: deb
+# AS is also the usual name for the assembler, so only the command line counts.
+DIST_AS	 = $(if $(filter command,$(origin AS)),$(AS))
+unexport AS
+DIST_ARCHES = $(or $(ARCH),amd64 arm64 armhf)
+
+dist:
+	$(DEPS) dist
+	$(if $(STATIC_FILES),,for a in $(DIST_ARCHES); do $(MAKE) static ARCH=$$a || exit 1; done)
+	mk/dist $(or $(STATIC_FILES),$(BUILD)/static) $(BUILD)/dist '$(DIST_AS)' $(DIST_ARCHES)
+
+packages: $(if $(DIST_AS),dist)
+	$(DEPS) rpm
+	mk/packages $(BUILD) '$(DIST_AS)' $(DIST_ARCHES)
+
+repo: $(if $(DIST_AS),packages,deb)
 	mk/repo $(BUILD)
 
-# A container image from scratch.
 image: all
 	mk/image $(BUILD)
+
+images: dist
+	for a in $(DIST_ARCHES); do mk/image $(BUILD) '$(DIST_AS)' $$a || exit 1; done
 
 html:
 	$(DEPS) html

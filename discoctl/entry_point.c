@@ -45,7 +45,8 @@ entry_point_exec(char **argv)
 	execvp(argv[0], argv);
 	if (slash == NULL && !is_shell(argv[0]))
 		return;
-	fprintf(stderr, "cannot run %s: %s; disco's image has no shell, so it "
-	    "cannot run scripts\n", argv[0], strerror(errno));
+	fprintf(stderr, "cannot run %s: %s; the default image has no shell, "
+	    "and the image with the tag \"shell\" has sh and ash\n", argv[0],
+	    strerror(errno));
 	exit(STATUS_CANNOT_RUN);
 }

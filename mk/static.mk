@@ -2,7 +2,7 @@
 # docs/internals/architecture.md describes the result.
 
 NATIVE_ARCH := $(shell dpkg --print-architecture 2>/dev/null)
-STATIC_ARCH = $(or $(ARCH),$(NATIVE_ARCH))
+STATIC_ARCH = $(firstword $(ARCH) $(NATIVE_ARCH))
 STATIC	 = $(BUILD)/static/$(STATIC_ARCH)
 STATIC_LIBS = build/static-libs/$(STATIC_ARCH)
 STATIC_CC = $(STATIC_LIBS)/cc
