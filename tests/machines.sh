@@ -45,7 +45,7 @@ copy_objects() {
 	    proxyd dockd discoctl discocloud bin; do
 		cp -a "$BUILD/$folder" "$1/build/" || return 1
 	done
-	cp -a "$BUILD"/lib*.a build/libraft "$1/build/"
+	cp -aH "$BUILD"/lib*.a build/libraft "$1/build/"
 }
 
 # copy_tree TREE: a copy of the source tree in which the programs are built.
