@@ -62,7 +62,7 @@ probe_work(void *arg)
 {
 	const struct disk	*d = arg;
 
-	return log_files_probe(&d->files);
+	return log_files_probe(&d->files, d->probe_writes);
 }
 
 static void
@@ -80,13 +80,17 @@ on_probe(void *arg, int error)
 	d->probe_ms = ev_now(d->ev) + (error != 0 ? RETRY_MS : PROBE_MS);
 }
 
-/* Call this after a step, which has verified that the files are in place. */
+/*
+ * Call this after a step, which has verified that the files are in place.  If it
+ * has stored entries, another sync would only delay the next ones.
+ */
 static void
-probe_if_due(struct disk *d)
+probe_if_due(struct disk *d, bool stored)
 {
 	if (d->error != 0 || d->probing || ev_now(d->ev) < d->probe_ms)
 		return;
 	d->probing = true;
+	d->probe_writes = !stored;
 	disk_run(d, probe_work, on_probe, d);
 }
 
@@ -227,7 +231,7 @@ on_step(void *arg, int error)
 		step_start(d);
 	if (!d->stopped) {
 		ev_timer_set(d->timer, error != 0 ? RETRY_MS : VERIFY_MS);
-		probe_if_due(d);
+		probe_if_due(d, index != 0);
 		if (meta_stored)
 			d->ops.meta_stored(d->ops.arg);
 		if (changed)

@@ -121,6 +121,7 @@ struct disk {
 	bool		 displaced;	/* see disk_set_displaced() */
 
 	bool		 probing;	/* the writer has a probe */
+	bool		 probe_writes;	/* that probe includes a write */
 	int		 probe_error;	/* of the last one */
 	uint64_t	 probe_ms;	/* when the next one is due */
 
@@ -160,8 +161,11 @@ int log_files_step(struct log_files *, struct log_step *);
 int log_files_publish(struct log_files *, struct snapshot_job *);
 /* Removes the segments and the snapshots that this snapshot replaces. */
 int log_files_prune(struct log_files *, const struct snapshot_job *);
-/* Tests the disk with a write outside the log.  It does not set the fault. */
-int log_files_probe(const struct log_files *);
+/*
+ * Checks the free space, and can test the disk with a write outside the log.
+ * It does not set the fault.
+ */
+int log_files_probe(const struct log_files *, bool with_write);
 /* Closes the last segment, and releases its preallocated space. */
 void log_files_close_segment(struct log_files *);
 

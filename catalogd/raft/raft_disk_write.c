@@ -312,7 +312,7 @@ reserve_make(struct log_files *f)
  * free space is checked too.  A file system without a size reports no blocks.
  */
 int
-log_files_probe(const struct log_files *f)
+log_files_probe(const struct log_files *f, bool with_write)
 {
 	struct statvfs	fs;
 	int		fd, error = 0;
@@ -320,6 +320,8 @@ log_files_probe(const struct log_files *f)
 	if (fstatvfs(f->dirfd, &fs) == 0 && fs.f_blocks > 0 &&
 	    (uint64_t)fs.f_bavail * fs.f_frsize < AHEAD_MAX)
 		return ENOSPC;
+	if (!with_write)
+		return 0;
 	fd = openat(f->dirfd, RESERVE, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (fd == -1)
 		return errno;

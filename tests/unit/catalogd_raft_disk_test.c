@@ -400,6 +400,32 @@ START_TEST(an_idle_log_notices_a_disk_that_takes_no_writes)
 }
 END_TEST
 
+START_TEST(a_busy_log_is_not_delayed_by_a_test_write)
+{
+	static uint8_t data[8];
+	struct log_entry e = { .index = 1, .term = 1, .p = data, .len = 8 };
+	struct bench w;
+	struct disk_ops ops = { .persisted = on_persisted, .arg = &w };
+	char reserve[100];
+
+	setup(&w);
+	disk_begin(&w);
+	disk_append(w.d, &e, 1);
+	sync_disk(&w);
+	/* A test write would create the file again. */
+	snprintf(reserve, sizeof(reserve), "%s/reserve", w.dir);
+	ck_assert_int_eq(unlink(reserve), 0);
+	disk_start(w.d, w.ev, &ops);
+	e.index = 2;
+	disk_append(w.d, &e, 1);
+	ck_assert(writer_wait(disk_writer(w.d), UNIT_HANG_MS));
+	ck_assert_uint_eq(w.persisted, 2);
+	ck_assert_int_eq(access(reserve, F_OK), -1);
+	disk_end(&w);
+	teardown(&w);
+}
+END_TEST
+
 /* ---- files that are lost ---- */
 
 static void
@@ -505,6 +531,7 @@ END_TEST
 UNIT_MAIN("catalogd_raft_disk",
     nothing_is_persisted_while_a_file_is_missing,
     an_idle_log_notices_a_disk_that_takes_no_writes,
+    a_busy_log_is_not_delayed_by_a_test_write,
     older_copy_of_the_open_segment_is_noticed,
     snapshot_gets_on_under_a_load_that_never_pauses,
     snapshot_by_another_process_ends_well_or_leaves_nothing,
