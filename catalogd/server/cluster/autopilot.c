@@ -568,6 +568,9 @@ membership_stores(const struct server *srv, const struct replica_server *s)
 
 	if (s->self)
 		return replica_can_store(srv->replica);
+	/* An election gives a peer no more time for the older entries. */
+	if (s->match < srv->membership->leader_commit)
+		return false;
 	/* Servers before 0.7 report nothing, so only their log can tell. */
 	return (id == NULL || !id->is.unwritable) && (s->match >= h->goal ||
 	    ev_now(srv->ev) - h->goal_ms <= REPLICA_STORE_MS);
@@ -847,6 +850,7 @@ on_round(void *arg)
 		if (srv->membership->leader_term != st.term) {
 			srv->membership->leader_term = st.term;
 			srv->membership->leader_ms = ev_now(srv->ev);
+			srv->membership->leader_commit = st.commit;
 		}
 		level_review(srv);
 		autopilot_seed(srv);

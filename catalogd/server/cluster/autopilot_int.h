@@ -78,6 +78,7 @@ struct membership {
 	struct ev_timer		*restart;	/* ends a recovery, or NULL */
 	/* the last term in which this server was the leader, and its start */
 	uint64_t		 leader_term, leader_ms;
+	uint64_t		 leader_commit;	/* the commit index then */
 	bool			 leave_confirmed;
 };
 
