@@ -19,12 +19,21 @@
 /* Each reading advances the clock, so that a slice of work always ends. */
 #define TICK_NS	1000
 
+#if defined(SYS_clock_gettime64) && defined(_TIME_BITS)
+#define GETTIME	SYS_clock_gettime64
+#else
+#define GETTIME	SYS_clock_gettime
+#endif
+
 static int64_t	now_ns;		/* This is 0 while the clock is real. */
 
 void
 unit_clock_start(void)
 {
-	now_ns = (int64_t)ev_hrtime();
+	struct timespec	ts;
+
+	clock_gettime(CLOCK_MONOTONIC, &ts);
+	now_ns = (int64_t)ts.tv_sec * NS_PER_S + ts.tv_nsec;
 }
 
 int
@@ -32,7 +41,7 @@ clock_gettime(clockid_t id, struct timespec *ts)
 {
 	if (now_ns == 0 ||
 	    (id != CLOCK_MONOTONIC && id != CLOCK_MONOTONIC_COARSE))
-		return (int)syscall(SYS_clock_gettime, id, ts);
+		return (int)syscall(GETTIME, id, ts);
 	now_ns += TICK_NS;
 	ts->tv_sec = (time_t)(now_ns / NS_PER_S);
 	ts->tv_nsec = (long)(now_ns % NS_PER_S);
