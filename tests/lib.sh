@@ -193,7 +193,9 @@ net_up() { # COUNT
 }
 
 on() { # NODE COMMAND...
-	ip netns exec "$TAG$1" "${@:2}"
+	local n=$1
+	shift
+	ip netns exec "$TAG$n" "$@"
 }
 
 # mute NODE: its calls to servers are lost, while it gossips as before.
