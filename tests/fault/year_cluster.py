@@ -166,6 +166,11 @@ class Datacenter:
             require(all(member["Status"] != 1 or member["Name"] != host.name
                         for member in viewer.get("agent/members", self.cluster.admin)),
                     "%s is alive for %s" % (host, viewer))
+        # The WAN pool takes longer to notice, and a key rotation includes it.
+        for dc in self.cluster.datacenters if host.is_server else ():
+            require(all(member["Status"] != 1 or member["Name"].split(".")[0] != host.name
+                        for member in dc.get("agent/members?wan=1")),
+                    "%s is alive in the WAN pool of %s" % (host, dc))
 
     def root_and_key(self):
         """Returns the active root certificate and its key, from the files of a server."""
