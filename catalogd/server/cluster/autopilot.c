@@ -571,7 +571,7 @@ membership_stores(const struct server *srv, const struct replica_server *s)
 	/* An election gives a peer no more time for the older entries. */
 	if (s->match < srv->membership->leader_commit)
 		return false;
-	/* Servers before 0.7 report nothing, so only their log can tell. */
+	/* Servers before 0.7 report no bad disk, so check their log too. */
 	return (id == NULL || !id->is.unwritable) && (s->match >= h->goal ||
 	    ev_now(srv->ev) - h->goal_ms <= REPLICA_STORE_MS);
 }

@@ -31,7 +31,7 @@ bool membership_healthy(const struct server *, const struct replica_server *,
     int64_t *since_ns);
 /*
  * Returns false if the peer reports a bad disk, or has not stored an entry in
- * time.  Only the leader can tell.
+ * time.  Only the leader has this information.
  */
 bool membership_stores(const struct server *, const struct replica_server *);
 /*
