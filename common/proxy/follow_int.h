@@ -1,0 +1,157 @@
+/*
+ * The structs and functions that the files of the follower share; see follow.h.
+ */
+#ifndef COMMON_PROXY_FOLLOW_INT_H
+#define COMMON_PROXY_FOLLOW_INT_H
+
+#include <bsd/sys/queue.h>
+#include <bsd/sys/tree.h>
+
+#include "common/base/budget.h"
+#include "common/base/fair_queue.h"
+#include "common/base/rng.h"
+#include "common/model/query_loop.h"
+#include "common/privsep/log_budget.h"
+#include "common/proxy/filters.h"
+#include "common/proxy/follow.h"
+
+struct feed {
+	TAILQ_ENTRY(feed)	 entry;
+	LIST_ENTRY(feed)	 user_entry;	/* in its source */
+	struct followers	*group;
+	struct follower		*follower;	/* NULL: the feed is shared */
+	struct source		*source;	/* that it uses or is part of */
+	struct feed_request	 request;
+	struct sidecar_upstream	*upstream;	/* in the state, or NULL */
+	struct upstream_target	*target;	/* of that upstream, or NULL */
+	struct ev_timer		*timer;		/* NULL for a subscription */
+	void			*handle;	/* if it is running */
+	char			*problem;	/* NULL: it succeeded last */
+	struct query_loop	 loop;
+	size_t			 skipped;	/* targets of the chain */
+	size_t			 failovers;	/* charged to the budget */
+	bool			 running;
+	bool			 known;		/* by a result or a denial */
+	bool			 denied;	/* by the last response */
+	bool			 revokes;	/* by a denial */
+	bool			 chainless;	/* the servers give no chain */
+};
+
+/*
+ * The newest intentions of a service that any token has read.  The servers give
+ * every token either all of them or none.
+ */
+struct intention_table {
+	RB_ENTRY(intention_table) entry;
+	char			*service;
+	struct sidecar_rows	 content;
+	uint64_t		 index, history_id;
+	size_t			 refs;		/* of sources */
+	bool			 unsent;	/* the content has changed */
+	bool			 filled;	/* it was sent at least once */
+};
+
+/*
+ * A request for intentions or for a chain, with one token.  The feeds of the
+ * followers are its users, and make no requests themselves.
+ */
+struct source {
+	RB_ENTRY(source)	 entry;
+	struct feed		 feed;
+	LIST_HEAD(, feed)	 users;
+	char			*token;
+	/* The name and the datacenter, and what a chain resolves them to. */
+	struct sidecar_upstream	 resolved;
+	struct intention_table	*table;		/* NULL for a chain */
+	uint64_t		 began_index;	/* of the table, when asked */
+	bool			 permitted;	/* to use the table */
+};
+
+struct follower {
+	LIST_ENTRY(follower)	 entry;
+	struct followers	*group;
+	struct sidecar		 state;		/* without the roots */
+	struct sidecar		 reported;	/* the last one for changed() */
+	char			*token;
+	struct fair_item	 turn;		/* for changed() */
+	TAILQ_HEAD(, feed)	 feeds;		/* all but the roots */
+	struct source		*intentions;	/* NULL: it does not listen */
+	bool			 allowed;
+	bool			 lost_table;	/* and has not reported it */
+};
+
+struct followers {
+	struct follower_ops	 ops;
+	void			*arg;
+	struct ev		*ev;
+	char			*node, *datacenter;
+	struct rng		 rng;
+	LIST_HEAD(, follower)	 members;
+	struct fair_queue	*changed;	/* members, by service */
+	struct ev_job		*job;		/* reports them */
+	struct ev_timer		*pause;		/* runs during congestion */
+	struct feed		 roots_feed;	/* runs while there are any */
+	char			*roots, *trust_domain;
+	struct strs		 peer_domains;
+	RB_HEAD(feed_sources, source) sources;
+	RB_HEAD(intention_tables, intention_table) tables;	/* by service */
+	struct subset_filters	 filters;
+	struct budget		*failovers;	/* only counts */
+	uint64_t		 last_table;	/* the highest number so far */
+	bool			 lost_table;	/* may be true of a member */
+};
+
+RB_PROTOTYPE(feed_sources, source, entry, compare_sources)
+RB_PROTOTYPE(intention_tables, intention_table, entry, compare_services)
+
+/* ---- follow.c ---- */
+
+/* The arguments must outlive the feed. */
+void follower_add_feed(struct follower *f, enum feed_kind kind,
+    struct sidecar_upstream *upstream, struct upstream_target *target);
+void follower_remove_feed(struct follower *f, struct feed *feed);
+
+/* ---- follow_report.c ---- */
+
+void followers_report_losses(struct followers *group);
+void followers_send_table(struct followers *group,
+    struct intention_table *table);
+bool follower_is_revoked(const struct follower *f);
+void follower_report(struct follower *f);
+void followers_report_changes(void *arg);
+void follower_mark_changed(struct follower *f);
+void follower_mark_lost(struct follower *f);
+
+/* ---- follow_feed.c ---- */
+
+/* Returns the feed that makes the requests for this one. */
+const struct feed *feed_origin(const struct feed *feed);
+/* A shared feed logs as its first user. */
+LOG_FMT(3, 4) void feed_log(const struct feed *feed, enum log_level level,
+    const char *fmt, ...);
+/* The feed has its request, and its follower unless it is shared. */
+void follow_feed_start(struct feed *feed, struct followers *group);
+void follow_feed_stop(struct feed *feed);
+void follow_feed_refresh(struct feed *feed);
+
+/* ---- follow_source.c ---- */
+
+void followers_release_targets(struct followers *group,
+    struct upstream_target_vec *targets);
+void source_join(struct feed *feed, struct followers *group);
+void source_leave(struct feed *feed);
+
+/* ---- follow_targets.c ---- */
+
+/*
+ * Replaces a chain feed's charge to the budget for failover.  Returns how many
+ * of the wanted targets fit.
+ */
+size_t feed_charge_failovers(struct feed *feed, size_t wanted);
+/* Gives an upstream the targets of its source, as far as the budget allows. */
+void feed_on_resolved(void *arg);
+void source_resolve(struct source *source, const struct chain *chain);
+/* Leaves one target, which has no service and no instances. */
+void source_deny(struct source *source);
+
+#endif
