@@ -14,7 +14,7 @@
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/query_loop.h"
+#include "common/query/query_loop.h"
 #include "common/types/errors.h"
 #include "common/types/kv_session.h"
 #include "common/types/rpc.h"

@@ -33,9 +33,9 @@
 #include "catalogd/views/health.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/net/deadline.h"
-#include "common/model/config_entry.h"
+#include "common/entries/config_entry.h"
 #include "common/model/owner.h"
+#include "common/net/deadline.h"
 #include "common/types/errors.h"
 
 #define OLD_WAIT_MS	1000

@@ -14,7 +14,7 @@
 #include <stdint.h>
 
 #include "common/base/buf.h"
-#include "common/model/cloud_query.h"
+#include "common/join/cloud_query.h"
 #include "discocloud/tree.h"
 
 #define SEARCH_ADDRS_MAX	1000		/* further ones are dropped */

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/util.h"
-#include "common/model/cloud_query.h"
+#include "common/join/cloud_query.h"
 #include "discod/pod_group.h"
 
 static bool

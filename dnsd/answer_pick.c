@@ -9,7 +9,7 @@
 
 #include "common/base/rng.h"
 #include "common/model/cidr.h"
-#include "common/model/rtt.h"
+#include "common/response/rtt.h"
 #include "dnsd/answer_i.h"
 
 #define COORDS_NAME	"nodes"		/* of the only VIEW_COORDS */

@@ -7,7 +7,7 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/model/cloud_query.h"
+#include "common/join/cloud_query.h"
 #include "execd/allow.h"
 #include "execd/execd.h"
 #include "execd/spawn.h"

@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/pki/secure_phase.h"
 #include "common/base/addr.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
-#include "common/model/node_identity.h"
+#include "common/join/node_identity.h"
+#include "common/pki/secure_phase.h"
 #include "common/types/names.h"
 #include "gossipd/consul.h"
 #include "gossipd/swim/tags.h"

@@ -16,12 +16,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/model/cloud_query.h"
-#include "common/model/join_exec.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
+#include "common/join/cloud_query.h"
+#include "common/join/join_exec.h"
 #include "gossipd/gossipd.h"
 
 #define PARALLEL	8	/* attempts under way at once */

@@ -25,12 +25,12 @@
 #include <string.h>
 
 #include "common/base/addr.h"
+#include "common/base/buf.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
-#include "common/base/buf.h"
-#include "common/model/cloud_query.h"
+#include "common/join/cloud_query.h"
 #include "gossipd/founding.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/tags.h"

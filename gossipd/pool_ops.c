@@ -5,10 +5,10 @@
 #include <strings.h>
 
 #include "common/base/addr.h"
+#include "common/base/buf.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/model/node_identity.h"
-#include "common/base/buf.h"
+#include "common/join/node_identity.h"
 #include "gossipd/gossipd.h"
 #include "gossipd/swim/path.h"
 #include "gossipd/swim/tags.h"

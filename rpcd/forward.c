@@ -24,7 +24,7 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
-#include "common/model/query_wait.h"
+#include "common/query/query_wait.h"
 #include "common/types/errors.h"
 #include "rpcd/admission.h"
 #include "rpcd/forward.h"

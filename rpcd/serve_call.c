@@ -19,8 +19,8 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/model/query_wait.h"
 #include "common/privsep/condition.h"
+#include "common/query/query_wait.h"
 #include "common/types/errors.h"
 #include "rpcd/serve_i.h"
 

@@ -20,10 +20,10 @@
 #include "common/base/addr.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/model/cloud_query.h"
-#include "common/model/consul_version.h"
+#include "common/join/cloud_query.h"
 #include "common/model/owner.h"
 #include "common/privsep/log_budget.h"
+#include "common/response/consul_version.h"
 
 #define LOGGED_PATH_MAX	256
 

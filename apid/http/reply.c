@@ -12,7 +12,7 @@
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/errors.h"
 #include "common/types/rpc.h"
 

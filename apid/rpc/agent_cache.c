@@ -28,7 +28,7 @@
 #include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
-#include "common/model/query_loop.h"
+#include "common/query/query_loop.h"
 #include "common/types/errors.h"
 #include "common/types/rpc.h"
 

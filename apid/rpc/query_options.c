@@ -11,7 +11,7 @@
 #include "apid/rpc/query_options.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/rpc.h"
 
 /* ---- options ---- */

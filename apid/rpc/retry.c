@@ -22,7 +22,7 @@
 #include "apid/rpc/response_cache.h"
 #include "apid/rpc/retry.h"
 #include "common/base/util.h"
-#include "common/model/query_wait.h"
+#include "common/query/query_wait.h"
 #include "common/types/errors.h"
 
 #define DOWN_MAX_MS	5000	/* sessions of 10 s are renewed after 5 */

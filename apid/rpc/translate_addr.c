@@ -1,13 +1,13 @@
 /*
  * Addresses of nodes and services in another datacenter (translate_addr.h), as
- * common/model/translate_addr.h chooses them.
+ * common/response/translate_addr.h chooses them.
  */
 #include <string.h>
 
 #include "apid/rpc/translate_addr.h"
-#include "common/model/translate_addr.h"
 #include "common/base/util.h"
 #include "common/model/service_ports.h"
+#include "common/response/translate_addr.h"
 
 static bool
 is_translated(const struct request *r, const char *dc)

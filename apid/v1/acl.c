@@ -16,7 +16,7 @@
 #include "common/acl/acl.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/acl.h"
 #include "common/types/errors.h"
 

@@ -9,11 +9,11 @@
 #include <strings.h>
 
 #include "apid/v1/agent_register_keys.h"
-#include "common/types/rpc.h"
 #include "common/base/util.h"
-#include "common/model/config_names.h"
+#include "common/entries/config_names.h"
 #include "common/model/service_ports.h"
 #include "common/schema/walk.h"
+#include "common/types/rpc.h"
 
 /* In whatever case.  Keys are compared with many names: most differ at once. */
 static bool

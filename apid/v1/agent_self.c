@@ -17,7 +17,7 @@
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/agent.h"
 
 /* The programs contain no date, so that a build can be reproduced. */

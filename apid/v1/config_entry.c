@@ -12,8 +12,8 @@
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/config_entry.h"
-#include "common/model/config_validate.h"
+#include "common/entries/config_entry.h"
+#include "common/entries/config_validate.h"
 
 /* ---- reads ---- */
 

@@ -14,9 +14,9 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
-#include "common/model/consul_version.h"
-#include "common/model/intention.h"
+#include "common/entries/intention.h"
 #include "common/pki/identity.h"
+#include "common/response/consul_version.h"
 
 #define AUTHORIZE_BODY(F, T)						\
 	F(T, STR, , target, "Target", 0, NULL)				\

@@ -10,7 +10,7 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/chain.h"
 
 static void

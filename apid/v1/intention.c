@@ -5,15 +5,15 @@
 #include <string.h>
 
 #include "apid/http/body.h"
-#include "apid/http/reply.h"
 #include "apid/http/json_errors.h"
+#include "apid/http/reply.h"
 #include "apid/rpc/call.h"
 #include "apid/rpc/decode.h"
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/intention.h"
+#include "common/entries/intention.h"
 #include "common/types/errors.h"
 
 #define ID_LEN 36

@@ -8,7 +8,7 @@
 #include "apid/rpc/long_list.h"
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
-#include "common/model/summary.h"
+#include "common/response/summary.h"
 
 /* Like ask_dc(), but a server that can sum up the dump does so. */
 static void

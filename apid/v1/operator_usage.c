@@ -10,7 +10,7 @@
 #include "apid/rpc/query_options.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
-#include "common/model/usage.h"
+#include "common/response/usage.h"
 
 static void
 put_count(struct jw *jw, const char *key, uint64_t n)

@@ -13,7 +13,7 @@
 #include "apid/v1/handlers.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/kv_session.h"
 #include "common/types/names.h"
 

@@ -8,7 +8,7 @@
 #include "apid/http/reply.h"
 #include "apid/v1/handlers.h"
 #include "common/base/util.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 
 #define ENTERPRISE	" are a Consul Enterprise feature"
 #define NO_PEERING	"disco does not support cluster peering"

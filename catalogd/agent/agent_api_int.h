@@ -10,7 +10,7 @@
 #include "catalogd/agent/agent_api.h"
 #include "catalogd/agent/user_event.h"
 #include "common/base/duration.h"
-#include "common/model/query_loop.h"
+#include "common/query/query_loop.h"
 #include "common/types/connect.h"
 
 #define API_WAIT_MAX_NS	(600 * NS_PER_S)

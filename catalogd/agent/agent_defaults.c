@@ -19,8 +19,8 @@
 #include "catalogd/agent/agent_owner.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
-#include "common/model/query_loop.h"
 #include "common/model/weight.h"
+#include "common/query/query_loop.h"
 
 #define WAIT_MS		300000	/* how long a query blocks */
 #define TIMEOUT_MS	(WAIT_MS + 60000)

@@ -9,7 +9,7 @@
 #include "catalogd/agent/namesake.h"
 #include "catalogd/agent/parked.h"
 #include "catalogd/agent/reserved_ids.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/container.h"
 #include "common/types/errors.h"
 

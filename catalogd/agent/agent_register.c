@@ -16,7 +16,7 @@
 #include "catalogd/agent/namesake.h"
 #include "catalogd/agent/parked.h"
 #include "common/base/duration.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
 

@@ -16,7 +16,7 @@
 #include "catalogd/agent/alias.h"
 #include "common/base/duration.h"
 #include "common/base/rate_budget.h"
-#include "common/model/query_loop.h"
+#include "common/query/query_loop.h"
 #include "common/types/names.h"
 
 #define ANSWER_MS	60000	/* beyond the wait time */

@@ -14,7 +14,7 @@
 
 #include "catalogd/agent/agent_api_int.h"
 #include "common/codec/go_hash.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 
 static uint64_t
 of_strs(const struct strs *l)

@@ -10,7 +10,7 @@
 #include "catalogd/agent/namesake.h"
 #include "catalogd/agent/refusal.h"
 #include "catalogd/agent/sync_int.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "common/types/errors.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"

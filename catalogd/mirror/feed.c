@@ -15,8 +15,8 @@
 #include "catalogd/mirror/feed.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
-#include "common/model/query_loop.h"
 #include "common/privsep/log_budget.h"
+#include "common/query/query_loop.h"
 #include "common/types/errors.h"
 
 #define WAIT_MS		600000	/* of a blocking query */

@@ -9,7 +9,7 @@
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/filter/filter.h"
-#include "common/model/instance_match.h"
+#include "common/response/instance_match.h"
 
 struct mirror_row {
 	RB_ENTRY(mirror_row)	entry;

@@ -20,7 +20,7 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/filter/filter.h"
-#include "common/model/query_wait.h"
+#include "common/query/query_wait.h"
 #include "common/types/conf.h"
 #include "common/types/errors.h"
 

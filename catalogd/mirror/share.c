@@ -17,7 +17,7 @@
 
 #include "catalogd/mirror/copy.h"
 #include "common/base/util.h"
-#include "common/model/query_loop.h"
+#include "common/query/query_loop.h"
 
 #define JOIN_MS		2000	/* a new user waits this long for a grant */
 #define PROBES_MAX	4	/* see share_accept() */

@@ -7,7 +7,7 @@
 #include "catalogd/sidecar/fetch.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
-#include "common/model/intention.h"
+#include "common/entries/intention.h"
 #include "common/types/kv_session.h"
 
 /* A call times out this long after its wait should have ended. */

@@ -8,7 +8,7 @@
 #include "catalogd/store/store_config_i.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/scope.h"
+#include "common/query/scope.h"
 
 #define INDEX_NAME	"config-entries"
 

@@ -7,7 +7,7 @@
 #define CATALOGD_STORE_STORE_CONFIG_H
 
 #include "catalogd/store/store.h"
-#include "common/model/config_entry.h"
+#include "common/entries/config_entry.h"
 
 /*
  * The operations of ENTRY_CONFIG are Consul's "upsert" and "delete", each also

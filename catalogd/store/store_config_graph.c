@@ -14,7 +14,7 @@
 #include "catalogd/store/store_resolver.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/config_validate.h"
+#include "common/entries/config_validate.h"
 
 #define DEPTH_MAX	32	/* nested splitters, or redirects in a row */
 #define STEPS_MAX	8192	/* for one chain */

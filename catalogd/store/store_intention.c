@@ -10,9 +10,9 @@
 #include "catalogd/store/store_config_i.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/config_validate.h"
-#include "common/model/intention.h"
-#include "common/model/scope.h"
+#include "common/entries/config_validate.h"
+#include "common/entries/intention.h"
+#include "common/query/scope.h"
 #include "common/schema/walk.h"
 
 /* The copies of one entry's Meta and JWT in a list of intentions. */

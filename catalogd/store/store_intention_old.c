@@ -16,7 +16,7 @@
 #include "catalogd/store/store_snapshot.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/intention.h"
+#include "common/entries/intention.h"
 
 #define FORMAT_KEY	"intention-format"
 #define FORMAT_ENTRIES	"config-entry"

@@ -10,13 +10,13 @@
 #include <string.h>
 #include <strings.h>
 
+#include "catalogd/store/store_acl_hash.h"
 #include "catalogd/store/store_config_i.h"
 #include "catalogd/store/store_lock_delay.h"
 #include "catalogd/store/store_snapshot.h"
-#include "common/codec/msgpack.h"
-#include "catalogd/store/store_acl_hash.h"
 #include "common/base/util.h"
-#include "common/model/scope.h"
+#include "common/codec/msgpack.h"
+#include "common/query/scope.h"
 #include "common/types/names.h"
 
 /* From Consul 1.13, the catalog's indexes are named "peer.NAME:INDEX". */

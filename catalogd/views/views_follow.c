@@ -18,7 +18,7 @@
 
 #include "catalogd/views/views_i.h"
 #include "common/base/duration.h"
-#include "common/model/translate_addr.h"
+#include "common/response/translate_addr.h"
 #include "common/types/errors.h"
 
 #define BLOCK_NS	(600 * NS_PER_S)

@@ -13,8 +13,8 @@
 #include "catalogd/views/views.h"
 #include "catalogd/views/views_list.h"
 #include "common/base/rng.h"
-#include "common/model/query_loop.h"
 #include "common/privsep/proc.h"
+#include "common/query/query_loop.h"
 #include "common/types/conf.h"
 #include "common/types/kv_session.h"
 

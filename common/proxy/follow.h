@@ -6,7 +6,7 @@
  * intentions and chains.  The intentions of a service are in one table, which a
  * state names only if its own token has read them.
  *
- * A feed repeats a blocking query by the rules of common/model/query_loop.h.
+ * A feed repeats a blocking query by the rules of common/query/query_loop.h.
  * The owner makes the requests: catalogd by calls, and "discoctl connect proxy"
  * by HTTP.
  *

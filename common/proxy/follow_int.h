@@ -10,10 +10,10 @@
 #include "common/base/budget.h"
 #include "common/base/fair_queue.h"
 #include "common/base/rng.h"
-#include "common/model/query_loop.h"
 #include "common/privsep/log_budget.h"
 #include "common/proxy/filters.h"
 #include "common/proxy/follow.h"
+#include "common/query/query_loop.h"
 
 struct feed {
 	TAILQ_ENTRY(feed)	 entry;

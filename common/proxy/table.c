@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "common/model/intention.h"
+#include "common/entries/intention.h"
 #include "common/proxy/table.h"
 
 #define VERDICTS	32

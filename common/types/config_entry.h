@@ -1,6 +1,6 @@
 /*
  * Configuration entries, and the requests of the ConfigEntry methods.
- * common/model/config_entry.h has the kinds and their encodings.
+ * common/entries/config_entry.h has the kinds and their encodings.
  */
 #ifndef COMMON_TYPES_CONFIG_ENTRY_H
 #define COMMON_TYPES_CONFIG_ENTRY_H

@@ -11,10 +11,10 @@
 
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/config_entry.h"
-#include "common/model/consul_version.h"
+#include "common/entries/config_entry.h"
 #include "common/model/external.h"
-#include "common/model/scope.h"
+#include "common/query/scope.h"
+#include "common/response/consul_version.h"
 #include "common/snapshot/records.h"
 #include "common/types/acl.h"
 #include "common/types/lease.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "common/model/config_entry.h"
+#include "common/entries/config_entry.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
 

@@ -7,9 +7,9 @@
 #include <strings.h>
 #include <sys/random.h>
 
-#include "common/model/rtt.h"
-#include "common/codec/regex.h"
 #include "common/base/util.h"
+#include "common/codec/regex.h"
+#include "common/response/rtt.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/lib/ctl.h"
 #include "discoctl/lib/permission.h"

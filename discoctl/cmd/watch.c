@@ -19,19 +19,19 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/base/duration.h"
+#include "common/base/buf.h"
 #include "common/base/charset.h"
+#include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
-#include "common/model/query_loop.h"
 #include "common/model/watch.h"
-#include "common/base/buf.h"
+#include "common/query/query_loop.h"
 #include "discoctl/cmd/cmd.h"
 #include "discoctl/cmd/signals.h"
 #include "discoctl/cmd/subprocess.h"
-#include "discoctl/lib/ctl.h"
 #include "discoctl/lib/api_json.h"
+#include "discoctl/lib/ctl.h"
 #include "discoctl/lib/https.h"
 #include "discoctl/lib/permission.h"
 

@@ -10,9 +10,9 @@
 #include <strings.h>
 
 #include "common/base/addr.h"
-#include "common/base/util.h"
 #include "common/base/buf.h"
-#include "common/model/intention.h"
+#include "common/base/util.h"
+#include "common/entries/intention.h"
 #include "common/model/sidecar_def.h"
 #include "common/types/container.h"
 #include "common/types/dns_name.h"

@@ -15,7 +15,7 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/model/intention.h"
+#include "common/entries/intention.h"
 #include "common/proxy/describe.h"
 #include "common/types/errors.h"
 #include "common/types/names.h"

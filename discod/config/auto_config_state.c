@@ -8,12 +8,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/codec/json.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "common/base/util.h"
-#include "common/model/cloud_query.h"
+#include "common/codec/json.h"
+#include "common/join/cloud_query.h"
 #include "discod/config/config_int.h"
 
 #define KEPT_MAX	(1u << 20)

@@ -10,18 +10,18 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/model/definition.h"
-#include "common/codec/msgpack.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
-#include "common/privsep/control.h"
-#include "common/model/consul_version.h"
+#include "common/codec/msgpack.h"
 #include "common/model/check_kind.h"
+#include "common/model/definition.h"
 #include "common/model/sidecar_def.h"
 #include "common/net/capacity.h"
-#include "common/privsep/call.h"
-#include "common/snapshot/archive.h"
 #include "common/privsep/agent_log.h"
+#include "common/privsep/call.h"
+#include "common/privsep/control.h"
+#include "common/response/consul_version.h"
+#include "common/snapshot/archive.h"
 #include "discod/config/config_int.h"
 #include "discod/config/engine_address.h"
 

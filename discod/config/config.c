@@ -18,15 +18,15 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/base/stamp.h"
-#include "common/model/consul_version.h"
-#include "common/pki/secure_phase.h"
-#include "common/privsep/control.h"
 #include "common/base/addr.h"
 #include "common/base/charset.h"
 #include "common/base/file.h"
+#include "common/base/stamp.h"
 #include "common/base/util.h"
 #include "common/base/version.h"
+#include "common/pki/secure_phase.h"
+#include "common/privsep/control.h"
+#include "common/response/consul_version.h"
 #include "discod/config/config.h"
 #include "discod/config/config_int.h"
 #include "discod/config/environment.h"

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/types/auto_config.h"
 #include "common/base/duration.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
+#include "common/types/auto_config.h"
 #include "discod/config/config_int.h"
 
 typedef void debug_fn(struct jw *, const struct values *,

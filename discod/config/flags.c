@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "common/base/util.h"
+#include "common/join/cloud_query.h"
 #include "common/pki/ticket.h"
-#include "common/model/cloud_query.h"
 #include "discod/config/config_int.h"
 
 /*	name, argument with a space before it, key, help */

@@ -9,9 +9,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/model/cloud_query.h"
-#include "common/model/join_exec.h"
 #include "common/base/util.h"
+#include "common/join/cloud_query.h"
+#include "common/join/join_exec.h"
 #include "discod/config/config_int.h"
 
 static const enum key keys[] = {

@@ -10,7 +10,7 @@
 #include "common/base/duration.h"
 #include "common/base/url_redact.h"
 #include "common/base/util.h"
-#include "common/model/cloud_query.h"
+#include "common/join/cloud_query.h"
 #include "common/schema/walk.h"
 #include "discod/config/config_int.h"
 

@@ -8,19 +8,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/model/definition.h"
-#include "common/model/cidr.h"
-#include "common/privsep/call.h"
-#include "common/privsep/proc.h"
-#include "common/snapshot/archive.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
-#include "common/model/consul_version.h"
-#include "common/types/limits.h"
+#include "common/entries/config_entry.h"
+#include "common/entries/config_validate.h"
 #include "common/model/check_kind.h"
-#include "common/model/config_entry.h"
-#include "common/model/config_validate.h"
+#include "common/model/cidr.h"
+#include "common/model/definition.h"
+#include "common/privsep/call.h"
+#include "common/privsep/proc.h"
+#include "common/response/consul_version.h"
+#include "common/snapshot/archive.h"
+#include "common/types/limits.h"
 #include "discod/config/config_int.h"
 
 #define ROTATE_MIN_S	10	/* a rotation takes seconds */

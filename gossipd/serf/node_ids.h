@@ -1,5 +1,5 @@
 /*
- * Which members say that they have a node id (common/model/node_identity.h): of thousands the
+ * Which members say that they have a node id (common/join/node_identity.h): of thousands the
  * right ones are found at once.
  */
 #ifndef GOSSIPD_SERF_NODE_IDS_H

@@ -7,7 +7,7 @@
 
 #include "common/base/addr.h"
 #include "common/base/duration.h"
-#include "common/model/node_identity.h"
+#include "common/join/node_identity.h"
 #include "gossipd/swim/swim_int.h"
 #include "gossipd/swim/tags.h"
 

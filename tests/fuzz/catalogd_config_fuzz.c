@@ -8,7 +8,7 @@
 
 #include "catalogd/store/store_config.h"
 #include "common/base/util.h"
-#include "common/model/config_validate.h"
+#include "common/entries/config_validate.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "common/model/cloud_query.h"
+#include "common/join/cloud_query.h"
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "common/model/scope.h"
+#include "common/query/scope.h"
 #include "discoctl/cmd/adopt_features.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

@@ -7,7 +7,7 @@
 
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/query_wait.h"
+#include "common/query/query_wait.h"
 #include "rpcd/rpc_stream.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

@@ -6,8 +6,8 @@
 
 #include "catalogd/server/acl/replicate_config.h"
 #include "catalogd/store/store_config.h"
-#include "common/model/config_validate.h"
-#include "common/model/intention.h"
+#include "common/entries/config_validate.h"
+#include "common/entries/intention.h"
 #include "common/schema/walk.h"
 #include "tests/unit/catalogd_store_unit.h"
 

@@ -5,7 +5,7 @@
  */
 #include <zlib.h>
 
-#include "common/model/config_entry.h"
+#include "common/entries/config_entry.h"
 #include "tests/unit/catalogd_store_unit.h"
 
 #define DIR "tests/vectors/snapshot/"

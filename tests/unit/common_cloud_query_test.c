@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "common/model/cloud_query.h"
+#include "common/join/cloud_query.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(values_can_have_quotes_and_escapes)

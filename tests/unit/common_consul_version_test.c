@@ -1,7 +1,7 @@
 /*
  * Which values the "version" key accepts, and which changes they select.
  */
-#include "common/model/consul_version.h"
+#include "common/response/consul_version.h"
 #include "tests/unit/common_unit.h"
 
 START_TEST(released_versions_are_valid)

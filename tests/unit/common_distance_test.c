@@ -5,7 +5,7 @@
 #include <math.h>
 #include <string.h>
 
-#include "common/model/rtt.h"
+#include "common/response/rtt.h"
 #include "tests/unit/common_unit.h"
 
 static struct coordinate

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/model/join_exec.h"
 #include "common/base/util.h"
+#include "common/join/join_exec.h"
 #include "tests/unit/common_unit.h"
 
 static char *

@@ -2,7 +2,7 @@
  * Tests the rules for repeating a blocking query.
  */
 #include "common/base/rng.h"
-#include "common/model/query_loop.h"
+#include "common/query/query_loop.h"
 #include "common/types/rpc.h"
 #include "tests/unit/common_unit.h"
 

@@ -3,8 +3,8 @@
  */
 #include <stdlib.h>
 
-#include "common/model/translate_addr.h"
 #include "common/base/util.h"
+#include "common/response/translate_addr.h"
 #include "tests/unit/common_unit.h"
 
 static void

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "common/model/scope.h"
+#include "common/query/scope.h"
 #include "common/schema/walk.h"
 #include "common/types/kv_session.h"
 #include "tests/unit/common_unit.h"

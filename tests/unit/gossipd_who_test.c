@@ -2,10 +2,10 @@
  * Who is who in gossip: what a name or a node id is worth that turns up at
  * another address; see gossipd(8).
  */
-#include "common/model/node_identity.h"
+#include "common/join/node_identity.h"
 #include "gossipd/gossipd.h"
-#include "tests/unit/gossipd_mesh.h"
 #include "tests/unit/common_unit.h"
+#include "tests/unit/gossipd_mesh.h"
 
 static struct mesh	m;
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/util.h"
-#include "common/model/intention.h"
+#include "common/entries/intention.h"
 #include "common/proxy/balance.h"
 #include "common/proxy/describe.h"
 #include "common/proxy/follow.h"

@@ -6,8 +6,8 @@
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
-#include "common/model/query_wait.h"
 #include "common/net/capacity.h"
+#include "common/query/query_wait.h"
 #include "rpcd/admission.h"
 #include "tests/unit/common_unit.h"
 

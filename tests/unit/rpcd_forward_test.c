@@ -12,7 +12,7 @@
 #include "common/base/addr.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
-#include "common/model/query_wait.h"
+#include "common/query/query_wait.h"
 #include "common/types/errors.h"
 #include "rpcd/reach.h"
 #include "tests/unit/common_unit.h"

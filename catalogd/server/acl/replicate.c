@@ -33,8 +33,8 @@
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
-#include "common/model/query_loop.h"
 #include "common/privsep/condition.h"
+#include "common/query/query_loop.h"
 
 /* Consul's pace: one list a second, five at once after a pause ... */
 #define ROUND_MS	1000

@@ -16,7 +16,7 @@
 #include "catalogd/store/store_resolver.h"
 #include "common/base/duration.h"
 #include "common/codec/go_hash.h"
-#include "common/model/config_validate.h"
+#include "common/entries/config_validate.h"
 #include "common/schema/walk.h"
 #include "common/types/chain.h"
 #include "common/types/errors.h"

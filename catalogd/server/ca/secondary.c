@@ -20,9 +20,9 @@
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/codec/msgpack.h"
-#include "common/model/query_loop.h"
 #include "common/pki/x509.h"
 #include "common/privsep/condition.h"
+#include "common/query/query_loop.h"
 #include "common/types/errors.h"
 
 #define TIMEOUT_MS	30000	/* of a call, beyond its wait time */

@@ -21,7 +21,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/store/store_lease.h"
 #include "common/base/log.h"
-#include "common/model/node_identity.h"
+#include "common/join/node_identity.h"
 #include "common/types/names.h"
 
 #define LOST_KEEP_MS	(72 * 3600 * 1000ull)	/* Serf's reconnect timeout */

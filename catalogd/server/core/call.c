@@ -11,7 +11,7 @@
 #include "catalogd/server/core/result_cache.h"
 #include "catalogd/server/core/state.h"
 #include "common/base/duration.h"
-#include "common/model/query_wait.h"
+#include "common/query/query_wait.h"
 #include "common/types/errors.h"
 
 #define HOLD_DEFAULT_NS (7 * NS_PER_S)

@@ -7,9 +7,9 @@
 #include <bsd/sys/queue.h>
 
 #include "catalogd/server/core/datacenters.h"
-#include "common/model/rtt.h"
 #include "common/base/util.h"
 #include "common/pki/identity.h"
+#include "common/response/rtt.h"
 
 struct wan_server {
 	TAILQ_ENTRY(wan_server)	 entry;

@@ -41,9 +41,9 @@
 #include "catalogd/server/core/version_gate.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
-#include "common/model/config_entry.h"
-#include "common/model/query_wait.h"
-#include "common/model/scope.h"
+#include "common/entries/config_entry.h"
+#include "common/query/query_wait.h"
+#include "common/query/scope.h"
 #include "common/types/errors.h"
 #include "common/types/limits.h"
 

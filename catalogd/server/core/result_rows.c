@@ -16,7 +16,7 @@
 #include "catalogd/server/core/state.h"
 #include "common/base/delta.h"
 #include "common/codec/msgpack.h"
-#include "common/model/summary.h"
+#include "common/response/summary.h"
 
 #define LIST_USUAL 4096	/* bytes of a few instances */
 

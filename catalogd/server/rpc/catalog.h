@@ -8,7 +8,7 @@
 #include <stdbool.h>
 
 #include "catalogd/store/store_term.h"
-#include "common/model/instance_match.h"
+#include "common/response/instance_match.h"
 
 struct depends;
 struct instances;

@@ -12,9 +12,9 @@
 #include "catalogd/store/store_config.h"
 #include "common/codec/json.h"
 #include "common/codec/msgpack.h"
-#include "common/model/config_validate.h"
-#include "common/model/scope.h"
+#include "common/entries/config_validate.h"
 #include "common/privsep/log_budget.h"
+#include "common/query/scope.h"
 #include "common/schema/walk.h"
 
 /* The resource that guards reading and writing, by enum config_guard. */

@@ -11,7 +11,7 @@
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/store/store_config.h"
 #include "common/codec/msgpack.h"
-#include "common/model/config_validate.h"
+#include "common/entries/config_validate.h"
 
 #define UPSTREAMS_MAX	4096
 /* The copies of a service's UpstreamConfig, for all upstreams together. */

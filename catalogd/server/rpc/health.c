@@ -13,7 +13,7 @@
 #include "catalogd/server/rpc/authz_request.h"
 #include "catalogd/server/rpc/catalog.h"
 #include "catalogd/server/rpc/sort_rtt.h"
-#include "common/model/summary.h"
+#include "common/response/summary.h"
 #include "common/types/names.h"
 
 static uint64_t

@@ -12,8 +12,8 @@
 #include "catalogd/server/rpc/config_entry.h"
 #include "catalogd/store/store_config.h"
 #include "common/codec/msgpack.h"
-#include "common/model/config_validate.h"
-#include "common/model/intention.h"
+#include "common/entries/config_validate.h"
+#include "common/entries/intention.h"
 #include "common/types/errors.h"
 #include "common/types/limits.h"
 

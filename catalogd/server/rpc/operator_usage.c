@@ -11,7 +11,7 @@
 #include "catalogd/server/core/forward.h"
 #include "catalogd/server/core/method.h"
 #include "catalogd/server/core/state.h"
-#include "common/model/usage.h"
+#include "common/response/usage.h"
 
 #define INDEXED_USAGE(F, T)						\
 	F(T, MAP, service_usage, usage, "Usage", 0, NULL)		\

@@ -10,7 +10,7 @@
 #include "catalogd/server/core/reply.h"
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/rpc/sort_rtt.h"
-#include "common/model/rtt.h"
+#include "common/response/rtt.h"
 
 struct ranked {
 	double	 distance;

@@ -10,13 +10,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/server/snapshot/consul_chunks.h"
 #include "catalogd/server/snapshot/boltdb.h"
+#include "catalogd/server/snapshot/consul_chunks.h"
 #include "catalogd/store/store_config.h"
 #include "common/base/log.h"
-#include "common/codec/msgpack.h"
 #include "common/base/util.h"
-#include "common/model/scope.h"
+#include "common/codec/msgpack.h"
+#include "common/query/scope.h"
 
 enum { LOG_COMMAND = 0, LOG_MEMBERSHIP = 5 };
 #define MAY_SKIP	0x80	/* of a command's type: who does not know it may */

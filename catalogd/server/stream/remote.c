@@ -10,7 +10,7 @@
 #include "catalogd/server/core/state.h"
 #include "catalogd/server/stream/topic_i.h"
 #include "common/base/util.h"
-#include "common/model/query_loop.h"
+#include "common/query/query_loop.h"
 #include "common/types/errors.h"
 #include "common/types/msg.h"
 

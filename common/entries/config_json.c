@@ -1,0 +1,302 @@
+/*
+ * Reads a configuration entry as users write it, in JSON or HCL.  The tree is
+ * first brought into the one form that the schema's decoder takes.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/duration.h"
+#include "common/base/util.h"
+#include "common/codec/hcl.h"
+#include "common/entries/config_entry.h"
+#include "common/entries/config_names.h"
+#include "common/entries/config_validate.h"
+#include "common/schema/walk.h"
+
+#define PATH_LEN	256
+#define DECODE_ERROR	"1 error(s) decoding:\n\n* "
+
+struct reader {
+	const char	*kind;
+	struct strs	 unknown;	/* an error for each unknown key */
+	char		*error;		/* the first value that does not fit */
+};
+
+static void conform_struct(struct reader *, const struct schema *,
+    struct json *, const char *path);
+
+static const struct schema_field *
+field_for(const struct schema *s, const char *key)
+{
+	for (size_t i = 0; i < s->nfields; i++)
+		if (s->fields[i].len > 0 &&
+		    config_key_is(key, s->fields[i].name))
+			return &s->fields[i];
+	return NULL;
+}
+
+/* HCL gives one block as an object, where a list of them may be meant. */
+static void
+object_to_list(struct json *j)
+{
+	struct json *item = json_new(JSON_OBJECT, NULL, 0, NULL, 0);
+
+	item->child = j->child;
+	item->last = j->last;
+	j->type = JSON_ARRAY;
+	j->child = j->last = item;
+}
+
+/* HCL gives several blocks as a list, where one object may be meant. */
+static void
+list_to_object(struct json *j)
+{
+	struct json *item, *next, **end = &j->child;
+
+	for (item = j->child; item != NULL; item = item->next)
+		if (item->type != JSON_OBJECT)
+			return;
+	item = j->child;
+	j->type = JSON_OBJECT;
+	j->child = j->last = NULL;
+	for (; item != NULL; item = next) {
+		next = item->next;
+		for (*end = item->child; *end != NULL; end = &(*end)->next)
+			j->last = *end;
+		item->child = item->last = item->next = NULL;
+		json_free(item);
+	}
+}
+
+/* Corrects the name and the shape of a value that no schema describes. */
+static void
+conform_any(const char *kind, struct json *j)
+{
+	enum config_shape	 shape = CONFIG_SINGLE;
+	const char		*name;
+
+	if (j->key != NULL) {
+		if ((name = config_name_find(kind, j->key, &shape)) == NULL)
+			return;
+		json_set_key(j, name);
+	}
+	if (shape == CONFIG_OBJECTS && j->type == JSON_OBJECT)
+		object_to_list(j);
+	else if (shape != CONFIG_OBJECTS && j->type == JSON_ARRAY &&
+	    (j->child != NULL || shape == CONFIG_USER_MAP))
+		list_to_object(j);
+	if (shape != CONFIG_USER_MAP)
+		for (j = j->child; j != NULL; j = j->next)
+			conform_any(kind, j);
+}
+
+static void
+conform_scalar(struct reader *rd, enum schema_kind kind, struct json *j,
+    const char *path)
+{
+	char	why[PATH_LEN];
+	int64_t	ns;
+
+	if (rd->error != NULL)
+		return;
+	if (kind == K_STR && j->type == JSON_OBJECT)
+		xasprintf(&rd->error, DECODE_ERROR "'%s' expected type "
+		    "'string', got unconvertible type 'map[string]interface "
+		    "{}', value: 'map[%s]'", path, j->child ? "..." : "");
+	else if (kind == K_STR && j->type == JSON_NUMBER)
+		j->type = JSON_STRING;
+	else if ((kind == K_INT || kind == K_UINT) && j->type == JSON_STRING)
+		j->type = JSON_NUMBER;
+	else if (kind == K_DUR && j->type == JSON_STRING &&
+	    dur_parse(j->str, &ns) == -1) {
+		dur_fault(j->str, why, sizeof(why));
+		xasprintf(&rd->error, DECODE_ERROR "error decoding '%s': %s",
+		    path, why);
+	}
+}
+
+static void
+conform_value(struct reader *rd, enum schema_kind kind,
+    const struct schema *sub, struct json *j, const char *path)
+{
+	bool	is_struct = kind == K_STRUCT || kind == K_PTR;
+	char	here[PATH_LEN];
+	size_t	i = 0;
+
+	if (kind == K_LIST && j->type == JSON_OBJECT)
+		object_to_list(j);
+	else if ((is_struct || kinds[kind].shape == SHAPE_MAP) &&
+	    j->type == JSON_ARRAY)
+		list_to_object(j);
+	if (is_struct) {
+		conform_struct(rd, sub, j, path);
+		return;
+	}
+	if (kinds[kind].shape == SHAPE_VALUE) {
+		conform_scalar(rd, kind, j, path);
+		return;
+	}
+	for (struct json *c = j->child; c != NULL; c = c->next) {
+		if (c->key != NULL)
+			(void)snprintf(here, sizeof(here), "%.200s[%.40s]",
+			    path, c->key);
+		else
+			(void)snprintf(here, sizeof(here), "%.200s[%zu]", path,
+			    i++);
+		conform_value(rd, kinds[kind].elem, sub, c, here);
+	}
+}
+
+/* Another partition is refused, because its objects are not the local ones. */
+static void
+check_partition(struct reader *rd, const struct json *j, const char *path)
+{
+	if (j->type != JSON_NULL && (j->type != JSON_STRING ||
+	    strcmp(str_or(j->str, "default"), "default") != 0))
+		errors_add(&rd->unknown, "invalid config key \"%s\", "
+		    "partitions are a consul enterprise feature", path);
+}
+
+static void
+conform_struct(struct reader *rd, const struct schema *s, struct json *j,
+    const char *path)
+{
+	const struct schema_field	*f;
+	char				 here[PATH_LEN];
+
+	if (j->type != JSON_OBJECT)
+		return;
+	for (struct json *c = j->child; c != NULL; c = c->next) {
+		f = field_for(s, c->key);
+		(void)snprintf(here, sizeof(here), "%.180s%s%.64s", path,
+		    *path != '\0' ? "." : "", f != NULL ? f->name : c->key);
+		if (config_key_is(c->key, "Partition"))
+			check_partition(rd, c, here);
+		else if (f == NULL)
+			errors_add(&rd->unknown, "invalid config key \"%s\"%s",
+			    here, config_key_is(c->key, "Namespace") ?
+			    ", namespaces are a consul enterprise feature" :
+			    "");
+		if (f == NULL)
+			continue;
+		json_set_key(c, f->name);
+		if (f->kind == K_ANY)
+			conform_any(rd->kind, c);
+		else
+			conform_value(rd, f->kind, f->sub, c, here);
+	}
+}
+
+/* ---- kinds whose fields are not known ---- */
+
+static bool
+ends_with(const char *s, const char *suffix)
+{
+	size_t n = strlen(s), m = strlen(suffix);
+
+	return n >= m && strcmp(s + n - m, suffix) == 0;
+}
+
+/* Durations are stored as numbers, or Consul could not decode the entry. */
+static void
+convert_durations(struct json *j)
+{
+	char	text[32];
+	int64_t	ns;
+
+	for (j = j->child; j != NULL; j = j->next) {
+		convert_durations(j);
+		if (j->type != JSON_STRING || j->key == NULL ||
+		    !(ends_with(j->key, "Duration") ||
+		    ends_with(j->key, "Timeout") ||
+		    ends_with(j->key, "Interval")) ||
+		    dur_parse(j->str, &ns) == -1)
+			continue;
+		(void)snprintf(text, sizeof(text), "%lld", (long long)ns);
+		json_set_str(j, text);
+		j->type = JSON_NUMBER;
+	}
+}
+
+static char *
+read_opaque(const char *kind, struct json *tree, struct config_entry *e)
+{
+	const struct schema_field	*f;
+	struct wbuf			 w;
+	struct rbuf			 r;
+	char				*error = NULL;
+
+	for (struct json *c = tree->child; c != NULL; c = c->next) {
+		if ((f = field_for(config_kind(kind)->schema, c->key)) != NULL)
+			json_set_key(c, f->name);
+		conform_any(kind, c);
+	}
+	convert_durations(tree);
+	wb_init(&w, 0);
+	any_from_json(tree, &w);
+	rb_init(&r, w.p, w.len);
+	if (config_entry_decode(kind, &r, e) == -1)
+		error = xstrdup(r.err);
+	wb_free(&w);
+	return error;
+}
+
+char *
+config_entry_from_json(struct json *tree, struct config_entry *e)
+{
+	const struct config_kind	*k;
+	const struct json		*kind;
+	struct reader			 rd = { 0 };
+	char				 why[512];
+
+	memset(e, 0, sizeof(*e));
+	if (tree->type != JSON_OBJECT && tree->type != JSON_NULL) {
+		xasprintf(&rd.error, "'' expected a map, got '%s'",
+		    tree->type == JSON_ARRAY ? "slice" :
+		    json_type_name(tree->type));
+		return rd.error;
+	}
+	if ((kind = json_get(tree, "Kind")) == NULL &&
+	    (kind = json_get(tree, "kind")) == NULL)
+		return xstrdup("Payload does not contain a kind/Kind key at "
+		    "the top level");
+	if (kind->type != JSON_STRING)
+		return xstrdup("Kind value in payload is not a string");
+	if ((k = config_kind(kind->str))->name == NULL) {
+		xasprintf(&rd.error, ERR_CONFIG_KIND "%s", kind->str);
+		return rd.error;
+	}
+	if (config_kind_opaque(k))
+		return read_opaque(k->name, tree, e);
+	rd.kind = k->name;
+	conform_struct(&rd, k->schema, tree, "");
+	if (rd.error == NULL)
+		rd.error = errors_join(&rd.unknown);
+	strs_clear(&rd.unknown);
+	if (rd.error == NULL && schema_json_decode(k->schema, tree,
+	    SJ_FOLD | SJ_DURNUM, e, why, sizeof(why), NULL) == -1)
+		rd.error = xstrdup(why);
+	if (rd.error != NULL)
+		return rd.error;
+	str_set(&e->kind, k->name);
+	if (config_is(e, KIND_MESH))
+		str_set(&e->name, KIND_MESH);
+	else if (config_is(e, KIND_PROXY_DEFAULTS))
+		str_set(&e->name, PROXY_DEFAULTS_NAME);
+	return NULL;
+}
+
+char *
+config_entry_from_text(const char *text, struct config_entry *e)
+{
+	char		 why[512], *error;
+	struct json	*tree = hcl_parse(text, strlen(text), why, sizeof(why));
+
+	memset(e, 0, sizeof(*e));
+	if (tree == NULL)
+		return xstrdup(why);
+	error = config_entry_from_json(tree, e);
+	json_free(tree);
+	return error;
+}
