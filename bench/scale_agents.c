@@ -521,7 +521,7 @@ subscribe(void *arg)
 	rpc_subscribe(&w->task.rpc, &request);
 }
 
-/* Subscribes again as catalogd/mirror/feed.c does. */
+/* Subscribes again as catalogd/mirror/updater.c does. */
 static void
 on_stream_failed(struct rpc *r, const char *error)
 {

@@ -184,7 +184,7 @@ api_stats(struct agent_stats *st, bool numbers, void *arg)
 		}
 		return;
 	}
-	mirrors_metrics(c->mirrors, &st->numbers);
+	local_reads_metrics(c->reads, &st->numbers);
 	snprintf(n, sizeof(n), "%zu", c->nservers);
 	strmap_put(m, "consul.known_servers", n);
 	strmap_put(m, "consul.server", "false");
@@ -503,7 +503,7 @@ start_lists(struct catalogd *c)
 		.memory_max = memory > LISTS_MEMORY_MAX ? (size_t)memory :
 		    LISTS_MEMORY_MAX
 	};
-	struct mirrors_env	calls = {
+	struct local_reads_env	calls = {
 		.call = server_calls, .cancel = server_cancels, .arg = c,
 		.conf = &c->cat
 	};
@@ -513,8 +513,8 @@ start_lists(struct catalogd *c)
 		catalogd_review_streams(c);
 		return;
 	}
-	c->mirrors = mirrors_new(c->ev, &calls, seed());
-	route_set_mirrors(c->route, c->mirrors);
+	c->reads = local_reads_new(c->ev, &calls, seed());
+	route_set_local_reads(c->route, c->reads);
 }
 
 static void
@@ -790,8 +790,8 @@ on_stop(struct child *child, void *arg)
 	agent_api_free(c->api);
 	route_free(c->route);
 	c->route = NULL;
-	mirrors_free(c->mirrors);
-	c->mirrors = NULL;
+	local_reads_free(c->reads);
+	c->reads = NULL;
 	lists_free(c->lists);
 	c->lists = NULL;
 	gossip_free(c->gossip);

@@ -113,7 +113,7 @@ struct catalogd {
 	bool			 strange;	/* no server knows this one's */
 	struct views		*views;
 	struct lists		*lists;
-	struct mirrors		*mirrors;	/* NULL on a server */
+	struct local_reads	*reads;		/* NULL on a server */
 	struct aliases		*aliases;
 	struct sidecars		*sidecars;	/* NULL without proxyd */
 	struct catalogd_mesh	 mesh;

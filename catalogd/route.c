@@ -53,7 +53,7 @@ struct route_call {
 	const char		*error;	/* of WAY_ERROR; a constant */
 	struct server_call	*server;
 	struct gossip_call	*gossip;
-	struct mirror_call	*mirror;
+	struct local_read	*mirror;
 	struct call		*rpcd;
 	struct deadline		 end;	/* when it ends without an answer */
 	call_fn			*fn;
@@ -97,7 +97,7 @@ struct route {
 	struct tokens			*tokens;
 	const char			*node;		/* this one's name */
 	struct views			*views;
-	struct mirrors			*mirrors;	/* NULL on a server */
+	struct local_reads		*reads;		/* NULL on a server */
 	uint64_t			 old_ms;	/* how old it may be */
 	bool				 frozen;	/* route_frozen() */
 	struct rate_limits		 rates;
@@ -152,9 +152,9 @@ route_set_views(struct route *r, struct views *views, uint64_t old_ms)
 }
 
 void
-route_set_mirrors(struct route *r, struct mirrors *mirrors)
+route_set_local_reads(struct route *r, struct local_reads *reads)
 {
-	r->mirrors = mirrors;
+	r->reads = reads;
 }
 
 void
@@ -300,7 +300,7 @@ call_out(struct route *r, const struct msg_call *m, const uint8_t *body,
 		if (timeout_ms > 0)
 			deadline_set(r->ends, &c->end,
 			    ev_now(r->ev) + timeout_ms);
-	} else if (r->mirrors != NULL && (c->mirror = mirrors_call(r->mirrors,
+	} else if (r->reads != NULL && (c->mirror = local_reads_call(r->reads,
 	    m, body, len, timeout_ms, on_answer, c)) != NULL)
 		c->way = WAY_MIRROR;
 	else
@@ -446,7 +446,7 @@ route_cancel(void *call, void *route)
 		gossip_call_cancel(c->gossip);
 		break;
 	case WAY_MIRROR:
-		mirrors_cancel(c->mirror);
+		local_reads_cancel(c->mirror);
 		break;
 	case WAY_RPCD:
 		call_cancel(c->rpcd);

@@ -8,12 +8,12 @@
 
 #include "catalogd/acl/rights.h"
 #include "catalogd/agent/agent_api.h"
-#include "catalogd/mirror/mirrors.h"
+#include "catalogd/mirror/local_reads.h"
 #include "catalogd/server/pool/pool.h"
 #include "catalogd/server/server.h"
 #include "catalogd/views/views.h"
-#include "common/privsep/call.h"
 #include "common/net/ev.h"
+#include "common/privsep/call.h"
 #include "common/privsep/ipc.h"
 
 struct route;
@@ -26,8 +26,8 @@ void route_set_agent(struct route *, struct agent_api *);
 /* Who judges calls, and this agent's own tokens.  As soon. */
 void route_set_rights(struct route *, struct rights *, struct tokens *,
     const char *node);
-/* Sets the mirrors of a client.  They must outlive the route. */
-void route_set_mirrors(struct route *, struct mirrors *);
+/* Sets the local reads of a client.  They must outlive the route. */
+void route_set_local_reads(struct route *, struct local_reads *);
 /* Who knows the last answers, which may be so old. */
 void route_set_views(struct route *, struct views *, uint64_t old_ms);
 /*

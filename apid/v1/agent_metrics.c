@@ -20,7 +20,7 @@
 #include "apid/metrics/counters.h"
 #include "apid/metrics/gauges.h"
 #include "apid/metrics/metrics.h"
-#include "apid/rpc/feed.h"
+#include "apid/rpc/endless.h"
 #include "apid/rpc/gauge_poll.h"
 #include "apid/v1/handlers.h"
 #include "common/base/duration.h"
@@ -309,7 +309,7 @@ ep_agent_metrics(struct request *r)
 /* ---- /v1/agent/metrics/stream ---- */
 
 struct metrics_stream {
-	struct feed		 feed;		/* first: see feed.h */
+	struct endless		 body;		/* first: see endless.h */
 	struct ev_timer		*timer;
 	struct gauge_poll	*poll;		/* in progress, or NULL */
 };
@@ -321,7 +321,7 @@ stream_free(void *arg)
 
 	gauge_poll_cancel(s->poll);
 	ev_timer_free(s->timer);
-	feed_clear(&s->feed);
+	endless_clear(&s->body);
 	free(s);
 }
 
@@ -329,7 +329,7 @@ static void
 stream_gauges(struct gauges *g, void *arg)
 {
 	struct metrics_stream	*s = arg;
-	struct request		*r = s->feed.r;
+	struct request		*r = s->body.r;
 	struct jw		*jw;
 	const char		*text;
 	size_t			 len;
@@ -338,8 +338,8 @@ stream_gauges(struct gauges *g, void *arg)
 	complete(r->apid, g);
 	jw = json_summary(r, g);
 	text = jw_text(jw, &len);
-	wb_bytes(&s->feed.out, text, len);
-	wb_u8(&s->feed.out, '\n');
+	wb_bytes(&s->body.out, text, len);
+	wb_u8(&s->body.out, '\n');
 	jw_free(jw);
 	request_more(r);
 }
@@ -349,10 +349,10 @@ static void
 stream_tick(void *arg)
 {
 	struct metrics_stream	*s = arg;
-	struct request		*r = s->feed.r;
+	struct request		*r = s->body.r;
 
 	ev_timer_set(s->timer, METRICS_INTERVAL_MS);
-	if (s->poll == NULL && feed_backlog(&s->feed) == 0)
+	if (s->poll == NULL && endless_backlog(&s->body) == 0)
 		s->poll = gauge_poll_start(r->apid, &r->asker, stream_gauges,
 		    s);
 }
@@ -367,5 +367,5 @@ ep_agent_metrics_stream(struct request *r)
 	r->state = s;
 	r->state_free = stream_free;
 	r->type = "application/json";
-	feed_start(&s->feed, r);
+	endless_start(&s->body, r);
 }

@@ -16,7 +16,7 @@
 
 #include "apid/http/reply.h"
 #include "apid/http/request.h"
-#include "apid/rpc/feed.h"
+#include "apid/rpc/endless.h"
 #include "apid/v1/agent_monitor.h"
 #include "apid/v1/handlers.h"
 #include "common/base/log.h"
@@ -29,7 +29,7 @@
 #define HEAD_LEN 33		/* "2026-11-22T10:20:19.758Z [INFO]  " */
 
 struct monitor {
-	struct feed		 feed;		/* first: see feed.h */
+	struct endless		 body;		/* first: see endless.h */
 	LIST_ENTRY(monitor)	 entry;
 	enum log_level		 level;
 	bool			 json;
@@ -72,10 +72,10 @@ static void
 monitor_free(void *arg)
 {
 	struct monitor	*m = arg;
-	struct apid	*a = m->feed.r->apid;
+	struct apid	*a = m->body.r->apid;
 
 	LIST_REMOVE(m, entry);
-	feed_clear(&m->feed);
+	endless_clear(&m->body);
 	free(m);
 	tell_discod(a);
 }
@@ -99,10 +99,10 @@ static void
 put_line(struct monitor *m, const char *line, size_t len, enum log_level level)
 {
 	if (m->json)
-		log_json_encode(&m->feed.out, line, len, level);
+		log_json_encode(&m->body.out, line, len, level);
 	else
-		wb_bytes(&m->feed.out, line, len);
-	wb_u8(&m->feed.out, '\n');
+		wb_bytes(&m->body.out, line, len);
+	wb_u8(&m->body.out, '\n');
 }
 
 static void
@@ -128,16 +128,16 @@ monitor_line(struct apid *a, const uint8_t *line, size_t len)
 	    strlen(LOG_OUTPUT))) != NULL)
 		len = (size_t)(output - line);
 	LIST_FOREACH(m, &a->monitors->list, entry) {
-		if (level < m->level || m->feed.ended)
+		if (level < m->level || m->body.ended)
 			continue;
-		if (feed_backlog(&m->feed) > WAITING_MAX) {
+		if (endless_backlog(&m->body) > WAITING_MAX) {
 			m->dropped++;
 			continue;
 		}
 		if (m->dropped > 0)
 			put_dropped(m);
 		put_line(m, (const char *)line, len, level);
-		request_more(m->feed.r);
+		request_more(m->body.r);
 	}
 }
 
@@ -171,5 +171,5 @@ ep_agent_monitor(struct request *r)
 	r->state = m;
 	r->state_free = monitor_free;
 	tell_discod(a);
-	feed_start(&m->feed, r);
+	endless_start(&m->body, r);
 }

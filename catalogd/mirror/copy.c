@@ -1,12 +1,12 @@
 /*
- * Copies: passes on what a feed reports to the readers and waiters of its rows.
+ * Copies, which pass on what an updater reports to the readers and waiters.
  *
  * A callback may start and end readers.  A reader that starts is skipped until
  * it has been greeted, and one that ends stays linked until the job frees it.
  */
 #include <stdlib.h>
 
-#include "catalogd/mirror/copy.h"
+#include "catalogd/mirror/list_int.h"
 #include "common/base/util.h"
 #include "common/types/errors.h"
 
@@ -16,10 +16,10 @@ copy_is_shared(const struct copy *c)
 	return c == c->list->shared;
 }
 
-struct mirror *
-copy_mirror(const struct copy *c)
+struct rowset *
+copy_rowset(const struct copy *c)
 {
-	return feed_mirror(c->feed);
+	return updater_rowset(c->updater);
 }
 
 /* ---- readers ---- */
@@ -89,12 +89,12 @@ copy_greet(struct list_reader *r)
 {
 	r->fresh = false;
 	if (r->ops->row != NULL)
-		mirror_each(copy_mirror(r->copy), r->ops->row, r->arg);
+		rowset_each(copy_rowset(r->copy), r->ops->row, r->arg);
 	report_state(r);
 }
 
 void
-copy_notify(struct copy *c, const struct list_user *u, enum feed_news news)
+copy_notify(struct copy *c, const struct list_user *u, enum update_news news)
 {
 	struct list_waiter	*w, *next;
 
@@ -103,7 +103,7 @@ copy_notify(struct copy *c, const struct list_user *u, enum feed_news news)
 			w->notify(w, news);
 }
 
-/* ---- what the feed reports ---- */
+/* ---- what the updater reports ---- */
 
 static const char *
 on_token(void *arg)
@@ -152,7 +152,7 @@ on_current(const struct query_meta *meta, void *arg)
 	struct copy	*c = arg;
 	struct list	*l = c->list;
 
-	if (copy_mirror(c)->live && c->nreaders > 0)
+	if (copy_rowset(c)->live && c->nreaders > 0)
 		l->all->updates++;
 	if (copy_is_shared(c))
 		l->nprobes = 0;
@@ -175,7 +175,7 @@ on_failed(enum call_status status, const char *error, void *arg)
 		return;
 	}
 	if (err_is_denial(error))
-		feed_empty(c->feed);
+		updater_empty(c->updater);
 	c->state = COPY_FAILED;
 	c->status = status;
 	str_set(&c->error, error);
@@ -183,11 +183,11 @@ on_failed(enum call_status status, const char *error, void *arg)
 }
 
 static void
-on_news(enum feed_news news, void *arg)
+on_news(enum update_news news, void *arg)
 {
 	struct copy	*c = arg;
 
-	if ((news == FEED_FAILED || news == FEED_LEADERLESS) &&
+	if ((news == UPDATE_FAILED || news == UPDATE_LEADERLESS) &&
 	    copy_is_shared(c))
 		share_failed(c->list);
 	copy_notify(c, NULL, news);
@@ -207,7 +207,7 @@ void
 copy_review(struct copy *c)
 {
 	struct lists		*all = c->list->all;
-	struct feed_mode	 mode = {
+	struct updater_mode	 mode = {
 		.query = c->nusers > 0 && c->nreaders > 0,
 		.shared = copy_is_shared(c)
 	};
@@ -217,7 +217,7 @@ copy_review(struct copy *c)
 		    !LIST_EMPTY(&c->list->candidates);
 	else
 		mode.stream = c->owner != NULL && c->owner->streamed;
-	feed_set_mode(c->feed, mode);
+	updater_set_mode(c->updater, mode);
 	if (c->due || !copy_is_unused(c))
 		return;
 	c->due = true;
@@ -238,13 +238,14 @@ move_waiters(struct list_user *u, struct copy *from, struct copy *to)
 	}
 }
 
-static enum feed_news
-news_of_move(const struct mirror *from, const struct mirror *to)
+static enum update_news
+news_of_move(const struct rowset *from, const struct rowset *to)
 {
 	if (!to->live)
-		return FEED_RESET;
+		return UPDATE_RESET;
 	return from->index == to->index &&
-	    mirror_compare(from, to, NULL, NULL) ? FEED_RESET : FEED_CHANGED;
+	    rowset_compare(from, to, NULL, NULL) ? UPDATE_RESET :
+	    UPDATE_CHANGED;
 }
 
 void
@@ -257,7 +258,7 @@ copy_move_user(struct list_user *u, struct copy *to)
 		copy_remove_reader(r);
 		copy_add_reader(to, r);
 		if (is_listening(r) && r->ops->row != NULL)
-			(void)mirror_compare(copy_mirror(from), copy_mirror(to),
+			(void)rowset_compare(copy_rowset(from), copy_rowset(to),
 			    r->ops->row, r->arg);
 	}
 	u->copy = to;
@@ -268,8 +269,8 @@ copy_move_user(struct list_user *u, struct copy *to)
 	copy_review(to);
 	if (u->nwaiters > 0) {
 		move_waiters(u, from, to);
-		copy_notify(to, u, news_of_move(copy_mirror(from),
-		    copy_mirror(to)));
+		copy_notify(to, u, news_of_move(copy_rowset(from),
+		    copy_rowset(to)));
 	}
 	LIST_FOREACH(r, &u->readers, user_entry) {
 		report_state(r);
@@ -281,9 +282,9 @@ copy_move_user(struct list_user *u, struct copy *to)
 }
 
 struct copy *
-copy_new(struct list *l, struct list_user *owner, const struct mirror *rows)
+copy_new(struct list *l, struct list_user *owner, const struct rowset *rows)
 {
-	static const struct feed_ops ops = {
+	static const struct updater_ops ops = {
 		.token = on_token, .prepare = on_prepare, .accept = on_accept,
 		.row = on_row, .current = on_current, .failed = on_failed,
 		.news = on_news
@@ -293,7 +294,7 @@ copy_new(struct list *l, struct list_user *owner, const struct mirror *rows)
 	c->list = l;
 	c->owner = owner;
 	c->id = ++l->all->last_id;
-	c->feed = feed_new(&l->all->feeds, &l->query, rows, &ops, c);
+	c->updater = updater_new(&l->all->updaters, &l->query, rows, &ops, c);
 	TAILQ_INIT(&c->readers);
 	TAILQ_INIT(&c->quiet);
 	TAILQ_INIT(&c->waiters);
@@ -307,7 +308,7 @@ copy_free(struct copy *c)
 	if (copy_is_shared(c))
 		c->list->shared = NULL;
 	c->list->ncopies--;
-	feed_free(c->feed);
+	updater_free(c->updater);
 	free(c->error);
 	free(c);
 }

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/mirror/copy.h"
+#include "catalogd/mirror/list_int.h"
 #include "common/base/util.h"
 #include "common/privsep/loop_report.h"
 
@@ -120,7 +120,7 @@ list_review_user(struct list_user *u)
 	all->nstreamed += (size_t)wanted - (size_t)u->streamed;
 	u->streamed = wanted;
 	if (!wanted)
-		copy_notify(u->copy, u, FEED_FAILED);
+		copy_notify(u->copy, u, UPDATE_FAILED);
 	share_review(u);
 	copy_review(u->copy);
 }
@@ -197,8 +197,8 @@ static void
 keep_user(struct list_user *u)
 {
 	if (u->unused == NULL)
-		u->unused = ev_timer_new(u->list->all->feeds.ev, release_user,
-		    u);
+		u->unused = ev_timer_new(u->list->all->updaters.ev,
+		    release_user, u);
 	ev_timer_set(u->unused, UNUSED_MS);
 }
 
@@ -219,7 +219,7 @@ reader_new(struct copy *c, const struct list_ops *ops, void *arg)
 	struct list_reader	*r = xcalloc(1, sizeof(*r));
 
 	/* Nothing has kept the rows current. */
-	if (c->nreaders == 0 && !copy_mirror(c)->live)
+	if (c->nreaders == 0 && !copy_rowset(c)->live)
 		c->state = COPY_UNKNOWN;
 	r->ops = ops;
 	r->arg = arg;
@@ -278,13 +278,13 @@ reader_free(struct list_reader *r)
 void
 list_each(const struct list_reader *r, list_row_fn *fn, void *arg)
 {
-	mirror_each(copy_mirror(r->copy), fn, arg);
+	rowset_each(copy_rowset(r->copy), fn, arg);
 }
 
 void
 list_read_row(const struct list_reader *r, struct list_row *row)
 {
-	mirror_read_row(copy_mirror(r->copy), row);
+	rowset_read_row(copy_rowset(r->copy), row);
 }
 
 uint64_t
@@ -297,10 +297,10 @@ void
 list_refresh(struct list_reader *r)
 {
 	r->copy->state = COPY_UNKNOWN;
-	feed_refresh(r->copy->feed);
+	updater_refresh(r->copy->updater);
 	if (r->user != NULL)
 		share_doubt(r->user);
-	copy_notify(r->copy, NULL, FEED_FAILED);
+	copy_notify(r->copy, NULL, UPDATE_FAILED);
 }
 
 static void
@@ -350,24 +350,24 @@ lists_saw_response(struct lists *all, const struct list_query *q, size_t len)
 
 /*
  * The index of an empty list rises without an event, whenever another list of
- * its kind becomes empty.  An empty mirror therefore takes no waiters.
+ * its kind becomes empty.  An empty row set therefore takes no waiters.
  */
 bool
 waiter_attach(struct lists *all, struct list_waiter *w,
     const struct list_query *q)
 {
 	struct list_user	*u = user_find(list_find(all, q), q->token);
-	const struct mirror	*m;
+	const struct rowset	*m;
 
-	if (u == NULL || !u->streamed || !feed_is_usable(u->copy->feed))
+	if (u == NULL || !u->streamed || !updater_is_usable(u->copy->updater))
 		return false;
-	m = copy_mirror(u->copy);
+	m = copy_rowset(u->copy);
 	if (!m->live)
 		u->copy->min_index = 0;
 	else if (m->rows.n == 0 || m->index < u->copy->min_index)
 		return false;
 	activate(u);
-	feed_pull(u->copy->feed);
+	updater_pull(u->copy->updater);
 	w->user = u;
 	u->nwaiters++;
 	TAILQ_INSERT_TAIL(&u->copy->waiters, w, entry);
@@ -387,10 +387,10 @@ waiter_detach(struct list_waiter *w)
 		keep_user(u);
 }
 
-const struct mirror *
-waiter_mirror(const struct list_waiter *w)
+const struct rowset *
+waiter_rowset(const struct list_waiter *w)
 {
-	const struct mirror	*m = copy_mirror(w->user->copy);
+	const struct rowset	*m = copy_rowset(w->user->copy);
 
 	return m->live ? m : NULL;
 }
@@ -398,7 +398,7 @@ waiter_mirror(const struct list_waiter *w)
 uint64_t
 waiter_index(const struct list_waiter *w)
 {
-	return copy_mirror(w->user->copy)->index;
+	return copy_rowset(w->user->copy)->index;
 }
 
 uint64_t
@@ -407,14 +407,14 @@ waiter_permissions(const struct list_waiter *w)
 	const struct list_user	*u = w->user;
 
 	return copy_is_shared(u->copy) ? u->summary.permissions :
-	    copy_mirror(u->copy)->summary.permissions;
+	    copy_rowset(u->copy)->summary.permissions;
 }
 
 void
 waiter_set_mark(const struct list_waiter *w, bool filtered)
 {
-	if (!copy_mirror(w->user->copy)->marked)
-		mirror_mark(copy_mirror(w->user->copy), filtered);
+	if (!copy_rowset(w->user->copy)->marked)
+		rowset_mark(copy_rowset(w->user->copy), filtered);
 }
 
 void
@@ -422,7 +422,7 @@ waiter_restart(const struct list_waiter *w)
 {
 	struct list_user	*u = w->user;
 
-	feed_interrupt(u->copy->feed, GRPC_UNAVAILABLE,
+	updater_interrupt(u->copy->updater, GRPC_UNAVAILABLE,
 	    "it disagrees with a query");
 	share_doubt(u);
 }
@@ -433,7 +433,7 @@ waiter_suspend(const struct list_waiter *w, uint64_t index)
 	struct copy	*c = w->user->copy;
 
 	c->min_index = index;
-	copy_notify(c, NULL, FEED_FAILED);
+	copy_notify(c, NULL, UPDATE_FAILED);
 }
 
 /* ---- the table ---- */
@@ -460,13 +460,13 @@ lists_retry(struct lists *all)
 
 	RB_FOREACH(l, list_tree, &all->tree)
 		RB_FOREACH(u, list_users, &l->users)
-			feed_retry(u->copy->feed);
+			updater_retry(u->copy->updater);
 }
 
 struct channel *
 lists_channel(const struct lists *all)
 {
-	return all->feeds.channel;
+	return all->updaters.channel;
 }
 
 static uint64_t
@@ -478,7 +478,7 @@ count_live(struct lists *all)
 
 	RB_FOREACH(l, list_tree, &all->tree)
 		RB_FOREACH(u, list_users, &l->users)
-			n += copy_mirror(u->copy)->live;
+			n += copy_rowset(u->copy)->live;
 	return n;
 }
 
@@ -492,7 +492,7 @@ lists_metrics(struct lists *all, uint64_t responses, struct strmap *m)
 	} metrics[] = {
 		{ "stream.mirrors", count_live(all) },
 		{ "stream.mirror_responses", responses + all->updates },
-		{ "stream.mirror_failures", all->feeds.usage.failures }
+		{ "stream.mirror_failures", all->updaters.usage.failures }
 	};
 
 	for (size_t i = 0; i < NELEM(metrics); i++) {
@@ -504,7 +504,7 @@ lists_metrics(struct lists *all, uint64_t responses, struct strmap *m)
 void
 lists_report(const struct lists *all, struct loop_report *report)
 {
-	const struct feed_usage	*usage = &all->feeds.usage;
+	const struct updater_usage	*usage = &all->updaters.usage;
 
 	loop_report_limit(report, "mirrors", all->nstreamed, LISTS_STREAMED_MAX,
 	    all->refused);
@@ -517,12 +517,12 @@ lists_new(struct ev *ev, const struct lists_env *env, uint64_t seed)
 {
 	struct lists	*all = xcalloc(1, sizeof(*all));
 
-	all->feeds = (struct feeds){ .ev = ev, .call = env->call,
+	all->updaters = (struct updaters){ .ev = ev, .call = env->call,
 	    .cancel = env->cancel, .arg = env->arg,
 	    .usage.memory_max = env->memory_max };
-	rng_seed(&all->feeds.rng, seed);
-	all->feeds.channel = channel_new(ev, env->dial, env->arg,
-	    rng_next(&all->feeds.rng));
+	rng_seed(&all->updaters.rng, seed);
+	all->updaters.channel = channel_new(ev, env->dial, env->arg,
+	    rng_next(&all->updaters.rng));
 	all->datacenter = xstrdup(str_or(env->datacenter, ""));
 	all->large = env->large;
 	TAILQ_INIT(&all->due_readers);
@@ -549,7 +549,7 @@ lists_free(struct lists *all)
 		}
 	}
 	run_due(all);
-	channel_free(all->feeds.channel);
+	channel_free(all->updaters.channel);
 	ev_job_free(all->job);
 	free(all->datacenter);
 	free(all);

@@ -7,11 +7,11 @@
  *	list.c		which lists are followed, and with which tokens
  *	share.c		grants, which let several tokens read one copy
  *	copy.c		what the readers of one copy are told
- *	feed.c		streams and blocking queries, and their backoff
- *	mirror.c	the rows, from events and from responses
+ *	updater.c	streams and blocking queries, and their backoff
+ *	rowset.c	the rows, from events and from responses
  *	kind.c		what differs between the kinds of lists
  *	channel.c	HTTP/2 and gRPC
- *	mirrors.c	blocking calls that are served from the copies
+ *	local_reads.c	blocking calls that are served from the copies
  */
 #ifndef CATALOGD_MIRROR_LIST_H
 #define CATALOGD_MIRROR_LIST_H

@@ -15,7 +15,7 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/mirror/copy.h"
+#include "catalogd/mirror/list_int.h"
 #include "common/base/util.h"
 #include "common/query/query_loop.h"
 
@@ -92,7 +92,7 @@ static void
 proceed_if_granted(struct list *l)
 {
 	if (l->nlapsed == 0 && provider(l) != NULL)
-		feed_proceed(l->shared->feed);
+		updater_proceed(l->shared->updater);
 }
 
 /* Has a user that does not share the list ask for a grant after a backoff. */
@@ -103,8 +103,8 @@ ask_later(struct list_user *u)
 		u->failures++;
 	if (may_share(u))
 		ev_timer_set(u->ask, query_backoff_ms(&grant_pace, u->failures,
-		    &u->list->all->feeds.rng));
-	feed_delay(u->copy->feed, 0);
+		    &u->list->all->updaters.rng));
+	updater_delay(u->copy->updater, 0);
 }
 
 /* After the last check, the shared copy repeats its query. */
@@ -115,17 +115,17 @@ end_check(struct list_user *u)
 
 	u->check = NULL;
 	if (--l->nchecks == 0)
-		feed_delay(l->shared->feed, 0);
+		updater_delay(l->shared->updater, 0);
 }
 
 static void
 cancel_check(struct list_user *u)
 {
-	struct feeds	*feeds = &u->list->all->feeds;
+	struct updaters	*updaters = &u->list->all->updaters;
 
 	if (u->check == NULL)
 		return;
-	feeds->cancel(u->check, feeds->arg);
+	updaters->cancel(u->check, updaters->arg);
 	end_check(u);
 }
 
@@ -134,7 +134,7 @@ static void
 separate(struct list_user *u)
 {
 	struct list	*l = u->list;
-	struct copy	*own = copy_new(l, u, copy_mirror(l->shared));
+	struct copy	*own = copy_new(l, u, copy_rowset(l->shared));
 
 	cancel_check(u);
 	drop_grant(u);
@@ -164,9 +164,9 @@ on_end(enum grpc_status status, const char *why, void *arg)
 	if (!is_sharing(u))
 		ask_later(u);
 	else if (lapses) {
-		feed_interrupt(u->copy->feed, status, why);
+		updater_interrupt(u->copy->updater, status, why);
 		if (status == GRPC_ABORTED)
-			copy_notify(u->copy, u, FEED_RESET);
+			copy_notify(u->copy, u, UPDATE_RESET);
 	} else
 		separate(u);
 }
@@ -201,9 +201,9 @@ on_message(const uint8_t *p, size_t n, void *arg)
 	if (is_sharing(u))
 		proceed_if_granted(l);
 	else {
-		feed_pull(l->shared->feed);
-		if (!feed_is_usable(l->shared->feed))
-			feed_delay(u->copy->feed, 0);
+		updater_pull(l->shared->updater);
+		if (!updater_is_usable(l->shared->updater))
+			updater_delay(u->copy->updater, 0);
 		share_admit(u);
 	}
 }
@@ -224,7 +224,7 @@ ask(void *arg)
 	if (u->grant != NULL || !may_share(u))
 		return;
 	u->summary = (struct stream_summary){ 0 };
-	u->grant = channel_subscribe(u->list->all->feeds.channel, &req, &ops,
+	u->grant = channel_subscribe(u->list->all->updaters.channel, &req, &ops,
 	    u);
 }
 
@@ -235,17 +235,17 @@ share_review(struct list_user *u)
 		if (is_sharing(u))
 			separate(u);
 		drop_grant(u);
-		feed_delay(u->copy->feed, 0);
+		updater_delay(u->copy->updater, 0);
 		return;
 	}
 	if (u->ask == NULL)
-		u->ask = ev_timer_new(u->list->all->feeds.ev, ask, u);
+		u->ask = ev_timer_new(u->list->all->updaters.ev, ask, u);
 	if (u->grant != NULL || is_sharing(u) || ev_timer_pending(u->ask))
 		return;
 	ev_timer_set(u->ask, 0);
 	/* The shared copy will probably make its first query unnecessary. */
-	if (u->copy->state == COPY_UNKNOWN && copy_mirror(u->copy)->index == 0)
-		feed_delay(u->copy->feed, JOIN_MS);
+	if (u->copy->state == COPY_UNKNOWN && copy_rowset(u->copy)->index == 0)
+		updater_delay(u->copy->updater, JOIN_MS);
 }
 
 void
@@ -300,7 +300,7 @@ static void
 check(struct list_user *u)
 {
 	const struct list_query		*q = &u->list->query;
-	struct feeds			*feeds = &u->list->all->feeds;
+	struct updaters			*updaters = &u->list->all->updaters;
 	struct wbuf			 w;
 	struct list_index_request	 req = {
 		.datacenter = (char *)(uintptr_t)q->datacenter,
@@ -312,8 +312,8 @@ check(struct list_user *u)
 	wb_init(&w, 0);
 	schema_encode(&list_index_request_schema, &req, &w);
 	u->list->nchecks++;
-	u->check = feeds->call("Disco.ListIndex", w.p, w.len, CHECK_MS,
-	    on_checked, u, feeds->arg);
+	u->check = updaters->call("Disco.ListIndex", w.p, w.len, CHECK_MS,
+	    on_checked, u, updaters->arg);
 	wb_free(&w);
 }
 
@@ -337,21 +337,21 @@ all_checked(struct list *l, uint64_t index)
 				check(u);
 	}
 	if (l->nchecks > 0)
-		feed_delay(l->shared->feed, CHECK_MS);
+		updater_delay(l->shared->updater, CHECK_MS);
 	return false;
 }
 
 /* ---- the shared copy ---- */
 
 static bool
-is_as_recent(const struct mirror *shared, const struct mirror *own)
+is_as_recent(const struct rowset *shared, const struct rowset *own)
 {
 	if (own->index == 0)
 		return true;
 	/* The index of some lists also rises while their rows stay the same. */
 	return shared->summary.history == own->summary.history &&
 	    (shared->index >= own->index ||
-	    !mirror_compare(own, shared, NULL, NULL));
+	    !rowset_compare(own, shared, NULL, NULL));
 }
 
 static bool
@@ -360,8 +360,8 @@ may_join(const struct list_user *u)
 	const struct copy	*shared = u->list->shared;
 
 	return u->granted && !is_sharing(u) && shared->state == COPY_CURRENT &&
-	    copy_mirror(shared)->live &&
-	    is_as_recent(copy_mirror(shared), copy_mirror(u->copy));
+	    copy_rowset(shared)->live &&
+	    is_as_recent(copy_rowset(shared), copy_rowset(u->copy));
 }
 
 void
@@ -392,9 +392,9 @@ share_failed(struct list *l)
 	struct list_user	*u;
 
 	LIST_FOREACH(u, &l->candidates, candidate_entry)
-		feed_delay(u->copy->feed, 0);
+		updater_delay(u->copy->updater, 0);
 	if (!LIST_EMPTY(&l->candidates))
-		feed_pull(l->shared->feed);
+		updater_pull(l->shared->updater);
 }
 
 const char *
@@ -408,7 +408,7 @@ share_denied(struct list *l)
 {
 	struct list_user	*u = provider(l);
 
-	feed_refresh(l->shared->feed);
+	updater_refresh(l->shared->updater);
 	if (is_sharing(u))
 		separate(u);
 	else
@@ -439,7 +439,7 @@ share_accept(struct list *l, const struct query_meta *meta)
 		return all_checked(l, meta->index);
 	l->checked_index = 0;
 	if (l->nprobes < PROBES_MAX) {
-		feed_subscribe_in(l->shared->feed,
+		updater_subscribe_in(l->shared->updater,
 		    l->nprobes++ == 0 ? 0 : PROBE_MS);
 		return false;
 	}

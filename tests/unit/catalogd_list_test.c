@@ -461,7 +461,7 @@ on_waited(enum call_status status, const char *error, const uint8_t *body,
 }
 
 /* Starts a blocking call that waits for the next change of the service. */
-static struct mirror_call *
+static struct local_read *
 wait_for_change(struct rig *g, char *token, bool *ended)
 {
 	struct msg_call		 m = { .method = S("Health.ServiceNodes") };
@@ -470,7 +470,7 @@ wait_for_change(struct rig *g, char *token, bool *ended)
 		.token = token, .allow_stale = true
 	};
 	struct query_meta	 meta;
-	struct mirror_call	*c;
+	struct local_read	*c;
 	struct wbuf		 w;
 
 	ask(&g->t.w, m.method, &service_request_schema, &req,
@@ -479,7 +479,7 @@ wait_for_change(struct rig *g, char *token, bool *ended)
 	schema_clear(&query_meta_schema, &meta);
 	wb_init(&w, 0);
 	schema_encode(&service_request_schema, &req, &w);
-	c = mirrors_call(g->mirrors, &m, w.p, w.len, 0, on_waited, ended);
+	c = local_reads_call(g->mirrors, &m, w.p, w.len, 0, on_waited, ended);
 	wb_free(&w);
 	return c;
 }
@@ -489,7 +489,7 @@ START_TEST(revocation_wakes_only_the_calls_of_that_token)
 	struct tokens_of_test	 t;
 	struct rig		 g;
 	struct reader		 r[TOKENS];
-	struct mirror_call	*other;
+	struct local_read	*other;
 	bool			 ended[2] = { false, false };
 
 	setup_shared(&g, r, &t);
@@ -498,7 +498,7 @@ START_TEST(revocation_wakes_only_the_calls_of_that_token)
 	say(&g.t, &TOKEN_DELETE, json_of("{'TokenID':'%s'}", t.accessor[0]));
 	AWAIT(&g, ended[0] && metric(&g, "stream.mirrors") == TOKENS - 1);
 	ck_assert(!ended[1]);
-	mirrors_cancel(other);
+	local_reads_cancel(other);
 	converge_all(r, TOKENS, &g);
 	stop_shared(&g, r, &t);
 }
@@ -569,7 +569,7 @@ START_TEST(tokens_query_separately_while_streams_fail)
 END_TEST
 
 static void
-ignore_news(struct list_waiter *waiter, enum feed_news news)
+ignore_news(struct list_waiter *waiter, enum update_news news)
 {
 	(void)waiter;
 	(void)news;
@@ -594,7 +594,7 @@ START_TEST(reader_that_arrives_during_a_failing_subscription_gets_rows)
 	q.token = g.t.secret;
 	lists_saw_response(g.lists, &q, 1);
 	ck_assert(waiter_attach(g.lists, &waiter, &q));
-	AWAIT(&g, waiter_mirror(&waiter) != NULL);
+	AWAIT(&g, waiter_rowset(&waiter) != NULL);
 
 	/* The next dial stays open until the reader has arrived. */
 	dial = g.dial;

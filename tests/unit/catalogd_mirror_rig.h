@@ -7,7 +7,7 @@
 
 #include <sys/socket.h>
 
-#include "catalogd/mirror/mirrors.h"
+#include "catalogd/mirror/local_reads.h"
 #include "catalogd/server/core/dispatch.h"
 #include "catalogd/server/stream/listener.h"
 #include "catalogd/server/stream/subscription.h"
@@ -18,20 +18,20 @@
 #include "tests/unit/catalogd_random_catalog.h"
 
 struct rig {
-	struct stage	 t;
-	struct lists	*lists;
-	struct mirrors	*mirrors;
-	struct ev_timer	*dial;
-	uint32_t	 dial_id;
-	struct stream	*to_client, *to_server;
-	struct calls	*unsent;
-	unsigned	 dead;		/* servers that the next dials hit */
-	bool		 refuse;	/* dials fail */
-	bool		 down;		/* calls fail; set it with none open */
-	bool		 leaderless;	/* responses say so; set like down */
-	size_t		 dials, bytes;	/* bytes that the server streamed */
-	size_t		 queries;	/* for whole lists, at the server */
-	int64_t		 wait_ns;	/* of the last call */
+	struct stage		 t;
+	struct lists		*lists;
+	struct local_reads	*mirrors;
+	struct ev_timer		*dial;
+	uint32_t		 dial_id;
+	struct stream		*to_client, *to_server;
+	struct calls		*unsent;
+	unsigned		 dead;		/* servers that the next dials hit */
+	bool			 refuse;	/* dials fail */
+	bool			 down;		/* calls fail; set it with none open */
+	bool			 leaderless;	/* responses say so; set like down */
+	size_t			 dials, bytes;	/* bytes that the server streamed */
+	size_t			 queries;	/* for whole lists, at the server */
+	int64_t			 wait_ns;	/* of the last call */
 };
 
 /* ---- the client's surroundings ---- */
@@ -187,7 +187,7 @@ rig_init(struct rig *g, size_t large, size_t memory_max)
 		.arg = g, .datacenter = "dc1", .large = large,
 		.memory_max = memory_max
 	};
-	struct mirrors_env	calls = {
+	struct local_reads_env	calls = {
 		.call = on_call, .cancel = on_cancel, .arg = g,
 		.conf = &g->t.w.conf
 	};
@@ -197,7 +197,7 @@ rig_init(struct rig *g, size_t large, size_t memory_max)
 	g->unsent = calls_new(g->t.w.ev);
 	g->dial = ev_timer_new(g->t.w.ev, on_dial_due, g);
 	calls.lists = g->lists = lists_new(g->t.w.ev, &env, 1);
-	g->mirrors = mirrors_new(g->t.w.ev, &calls, 1);
+	g->mirrors = local_reads_new(g->t.w.ev, &calls, 1);
 	lists_set_streams(g->lists, STREAMS_ALL);
 }
 
@@ -207,7 +207,7 @@ metric(const struct rig *g, const char *name)
 	struct strmap	m = { 0 };
 	uint64_t	value;
 
-	mirrors_metrics(g->mirrors, &m);
+	local_reads_metrics(g->mirrors, &m);
 	value = strtoull(strmap_get(&m, name), NULL, 10);
 	strmap_clear(&m);
 	return value;
@@ -232,7 +232,7 @@ rig_clear(struct rig *g)
 {
 	lists_set_streams(g->lists, STREAMS_NONE);
 	ck_assert_uint_eq(memory_limit(g).used, 0);
-	mirrors_free(g->mirrors);
+	local_reads_free(g->mirrors);
 	lists_free(g->lists);
 	calls_free(g->unsent);
 	cut(g);

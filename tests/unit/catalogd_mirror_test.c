@@ -1,5 +1,5 @@
 /*
- * Blocking calls that a client serves from its mirrors.  SEED selects another
+ * Blocking calls that a client serves from its row sets.  SEED selects another
  * random sequence.
  */
 #include "catalogd/server/core/propose.h"
@@ -22,20 +22,20 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 	ev_stop(a->w->ev);
 }
 
-static struct mirror_call *
+static struct local_read *
 query(struct rig *g, const struct service_request *req, uint64_t index,
     struct answer *a)
 {
 	struct msg_call		 m = { .method = S("Health.ServiceNodes") };
 	struct service_request	 copy = *req;
-	struct mirror_call	*c;
+	struct local_read	*c;
 	struct wbuf		 w;
 
 	*a = (struct answer){ .w = &g->t.w };
 	copy.min_query_index = index;
 	wb_init(&w, 0);
 	schema_encode(&service_request_schema, &copy, &w);
-	c = mirrors_call(g->mirrors, &m, w.p, w.len, 0, on_response, a);
+	c = local_reads_call(g->mirrors, &m, w.p, w.len, 0, on_response, a);
 	wb_free(&w);
 	ck_assert(!a->there);
 	return c;
@@ -99,7 +99,7 @@ read_through(struct rig *g, const struct service_request *req)
 	return expect_current(g, req, &a);
 }
 
-/* Reads until the response comes from a mirror, and returns its index. */
+/* Reads until the response comes from a row set, and returns its index. */
 static uint64_t
 follow(struct rig *g, const struct service_request *req)
 {
@@ -270,7 +270,7 @@ START_TEST(stalled_stream_gives_no_old_result)
 }
 END_TEST
 
-START_TEST(lagging_mirror_keeps_no_query_waiting)
+START_TEST(lagging_rowset_keeps_no_query_waiting)
 {
 	struct rig		g;
 	struct service_request	req = setup_web(&g, LISTS_MEMORY_MAX);
@@ -421,7 +421,7 @@ START_TEST(waiting_query_moves_to_a_server)
 }
 END_TEST
 
-/* The server adds up to a sixteenth, and so has the mirror. */
+/* The server adds up to a sixteenth, and so has the row set. */
 START_TEST(moved_query_gets_its_jitter_only_once)
 {
 	struct rig		g;
@@ -471,8 +471,8 @@ list_call(struct rig *g, const struct list_query *q,
 	if (directly)
 		(void)server_call(g->t.w.srv, &m, w.p, w.len, on_response, a);
 	else
-		ck_assert_ptr_nonnull(mirrors_call(g->mirrors, &m, w.p, w.len,
-		    0, on_response, a));
+		ck_assert_ptr_nonnull(local_reads_call(g->mirrors, &m, w.p,
+		    w.len, 0, on_response, a));
 	wb_free(&w);
 }
 
@@ -590,7 +590,7 @@ START_TEST(call_with_other_permissions_does_not_wait)
 	version = version_after(&g, o);
 	ck_assert_uint_gt(version, ACL_VERSION_UNTRACKED);
 
-	/* The mirror gives the server's version. */
+	/* The row set gives the server's version. */
 	o.min_query_index = 1;
 	g.queries = 0;
 	ck_assert_uint_eq(version_after(&g, o), version);
@@ -677,7 +677,7 @@ END_TEST
 struct watcher {
 	struct service_request			 req;
 	struct indexed_check_service_nodes	 before;
-	struct mirror_call			*call;
+	struct local_read			*call;
 	struct answer				 answer;
 };
 
@@ -698,7 +698,7 @@ choose_conditions(struct service_request *req, struct rng *rng)
 	req->allow_stale = rng_below(rng, 2) == 0;
 }
 
-/* The second read finds the mirror live, even if the first saw it reset. */
+/* The second read finds the row set live, even if the first saw it reset. */
 static void
 watcher_start(struct watcher *w, struct rig *g, struct rng *rng)
 {
@@ -725,13 +725,13 @@ watcher_end(struct watcher *w, struct rig *g)
 	if (changed || w->answer.there)
 		(void)expect_current(g, &w->req, &w->answer);
 	else
-		mirrors_cancel(w->call);
+		local_reads_cancel(w->call);
 	schema_clear(&indexed_check_service_nodes_schema, &w->before);
 	schema_clear(&indexed_check_service_nodes_schema, &after);
 	return changed;
 }
 
-START_TEST(mirror_equals_a_read_after_random_operations)
+START_TEST(rowset_equals_a_read_after_random_operations)
 {
 	char		*policy[POLICIES], *secret[POLICIES + 2];
 	struct watcher	 watcher[NELEM(secret) * 2] = { 0 };
@@ -811,7 +811,7 @@ START_TEST(tokens_take_turns_for_responses)
 		r[i].done = &done;
 		wb_init(&w, 0);
 		schema_encode(&service_request_schema, &req, &w);
-		(void)mirrors_call(g.mirrors, &m, w.p, w.len, 0, on_ranked,
+		(void)local_reads_call(g.mirrors, &m, w.p, w.len, 0, on_ranked,
 		    &r[i]);
 		wb_free(&w);
 	}
@@ -837,7 +837,7 @@ UNIT_MAIN("catalogd_mirror",
     wait_ends_with_the_same_index,
     query_with_a_tag_sleeps_through_other_changes,
     stalled_stream_gives_no_old_result,
-    lagging_mirror_keeps_no_query_waiting,
+    lagging_rowset_keeps_no_query_waiting,
     stalled_stream_does_not_outlast_a_default_policy,
     stalled_stream_does_not_outlast_a_revocation,
     lost_stream_resumes_without_a_snapshot,
@@ -847,4 +847,4 @@ UNIT_MAIN("catalogd_mirror",
     call_with_other_permissions_does_not_wait,
     every_kind_of_list_is_served_in_both_modes,
     watcher_keeps_its_index_when_tombstones_are_reaped,
-    mirror_equals_a_read_after_random_operations)
+    rowset_equals_a_read_after_random_operations)

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/mirror/lists.h"
+#include "catalogd/mirror/list_table.h"
 #include "catalogd/sidecar/selection.h"
 #include "catalogd/sidecar/upstreams.h"
 #include "common/base/rng.h"

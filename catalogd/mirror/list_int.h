@@ -2,14 +2,14 @@
  * The state that list.c, share.c and copy.c have in common.
  *
  * A list has a user for each token that follows it.  A user reads one copy: its
- * own, or the list's shared one.  A copy is a feed and those who read it.
+ * own, or the list's shared one.  A copy is an updater and those who read it.
  */
-#ifndef CATALOGD_MIRROR_COPY_H
-#define CATALOGD_MIRROR_COPY_H
+#ifndef CATALOGD_MIRROR_LIST_INT_H
+#define CATALOGD_MIRROR_LIST_INT_H
 
 #include <bsd/sys/tree.h>
 
-#include "catalogd/mirror/lists.h"
+#include "catalogd/mirror/list_table.h"
 
 struct list_reader {
 	TAILQ_ENTRY(list_reader) entry;		/* in its copy */
@@ -31,7 +31,7 @@ struct copy {
 	TAILQ_ENTRY(copy)	 due_entry;	/* if due */
 	struct list		*list;
 	struct list_user	*owner;		/* NULL: shared, or left */
-	struct feed		*feed;
+	struct updater		*updater;
 	uint64_t		 id;
 	size_t			 nusers;
 	size_t			 nreaders;	/* that have not ended */
@@ -84,7 +84,7 @@ struct list {
 };
 
 struct lists {
-	struct feeds		 feeds;
+	struct updaters		 updaters;
 	RB_HEAD(list_tree, list) tree;
 	char			*datacenter;
 	size_t			 large;
@@ -109,19 +109,19 @@ void list_review_user(struct list_user *);
 
 /* The owner is NULL for a shared copy.  The rows to start with may be NULL. */
 struct copy *copy_new(struct list *, struct list_user *owner,
-    const struct mirror *);
+    const struct rowset *);
 void copy_free(struct copy *);
 bool copy_is_shared(const struct copy *);
 bool copy_is_unused(const struct copy *);
-struct mirror *copy_mirror(const struct copy *);
-/* Sets the feed's mode.  Call it when its users or readers have changed. */
+struct rowset *copy_rowset(const struct copy *);
+/* Sets the updater's mode.  Call it when its users or readers have changed. */
 void copy_review(struct copy *);
 void copy_add_reader(struct copy *, struct list_reader *);
 void copy_remove_reader(struct list_reader *);
 /* Gives a fresh reader the rows and the state of its copy. */
 void copy_greet(struct list_reader *);
 /* Notifies the waiters of one user, or all of them if that is NULL. */
-void copy_notify(struct copy *, const struct list_user *, enum feed_news);
+void copy_notify(struct copy *, const struct list_user *, enum update_news);
 /* Gives a user another copy, and reports the difference to its readers. */
 void copy_move_user(struct list_user *, struct copy *);
 
@@ -140,7 +140,7 @@ void share_admit_all(struct list *);
 void share_failed(struct list *);
 /* Removes the user whose token a server has rejected from the shared copy. */
 void share_denied(struct list *);
-/* These are the feed_ops of a shared copy. */
+/* These are the updater_ops of a shared copy. */
 const char *share_token(struct list *);
 bool share_prepare(struct list *);
 bool share_accept(struct list *, const struct query_meta *);

@@ -1,18 +1,18 @@
 /*
- * The rows of a mirror, and the responses that are made of them.
+ * The rows of a row set, and the responses that are made of them.
  */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/mirror/mirror.h"
+#include "catalogd/mirror/rowset.h"
 #include "common/base/util.h"
 #include "common/codec/msgpack.h"
 #include "common/filter/filter.h"
 #include "common/response/instance_match.h"
 
-struct mirror_row {
-	RB_ENTRY(mirror_row)	entry;
+struct rowset_row {
+	RB_ENTRY(rowset_row)	entry;
 	uint64_t		digest;		/* 0: not computed yet */
 	uint64_t		tags;		/* a bit for each slot */
 	size_t			key_len;
@@ -22,7 +22,7 @@ struct mirror_row {
 
 /* An input that is being applied. */
 struct change {
-	struct mirror	*mirror;
+	struct rowset	*rowset;
 	list_row_fn	*fn;
 	void		*arg;
 	uint64_t	 tags;		/* slots of the old and new rows */
@@ -30,7 +30,7 @@ struct change {
 };
 
 static int
-row_cmp(const struct mirror_row *a, const struct mirror_row *b)
+row_cmp(const struct rowset_row *a, const struct rowset_row *b)
 {
 	int	c = memcmp(a->bytes, b->bytes,
 		    a->key_len < b->key_len ? a->key_len : b->key_len);
@@ -40,7 +40,7 @@ row_cmp(const struct mirror_row *a, const struct mirror_row *b)
 	return a->key_len < b->key_len ? -1 : a->key_len > b->key_len;
 }
 
-RB_GENERATE_INTERNAL(mirror_tree, mirror_row, entry, row_cmp,
+RB_GENERATE_INTERNAL(rowset_tree, rowset_row, entry, row_cmp,
     __attribute__((unused)) static)
 
 /* ---- tags ---- */
@@ -52,7 +52,7 @@ tag_bit(const char *tag)
 
 	for (const char *p = str_or(tag, ""); *p != '\0'; p++)
 		hash = hash * 31 + (uint64_t)tolower((unsigned char)*p);
-	return (uint64_t)1 << hash % MIRROR_TAG_SLOTS;
+	return (uint64_t)1 << hash % ROWSET_TAG_SLOTS;
 }
 
 static uint64_t
@@ -78,22 +78,22 @@ required_bits(const struct service_request *req)
 /* ---- rows ---- */
 
 static size_t
-row_size(const struct mirror_row *row)
+row_size(const struct rowset_row *row)
 {
 	return sizeof(*row) + row->key_len + row->len;
 }
 
 static const uint8_t *
-row_data(const struct mirror_row *row)
+row_data(const struct rowset_row *row)
 {
 	return row->bytes + row->key_len;
 }
 
-static struct mirror_row *
+static struct rowset_row *
 row_new(enum list_kind kind, const union kind_row *decoded, const uint8_t *data,
     size_t len)
 {
-	struct mirror_row	*row;
+	struct rowset_row	*row;
 	struct wbuf		 key;
 
 	wb_init(&key, 0);
@@ -111,14 +111,14 @@ row_new(enum list_kind kind, const union kind_row *decoded, const uint8_t *data,
 }
 
 static bool
-row_equal(const struct mirror_row *a, const struct mirror_row *b)
+row_equal(const struct rowset_row *a, const struct rowset_row *b)
 {
 	return a->len == b->len &&
 	    memcmp(row_data(a), row_data(b), a->len) == 0;
 }
 
 static void
-row_report(const struct mirror_row *row, bool removed, list_row_fn *fn,
+row_report(const struct rowset_row *row, bool removed, list_row_fn *fn,
     void *arg)
 {
 	struct list_row	out = {
@@ -131,24 +131,24 @@ row_report(const struct mirror_row *row, bool removed, list_row_fn *fn,
 		fn(&out, arg);
 }
 
-static struct mirror_row *
-rows_first(const struct mirror_rows *rows)
+static struct rowset_row *
+rows_first(const struct rowset_rows *rows)
 {
-	struct mirror_tree	tree = rows->tree;
+	struct rowset_tree	tree = rows->tree;
 
-	return RB_MIN(mirror_tree, &tree);
+	return RB_MIN(rowset_tree, &tree);
 }
 
-static struct mirror_row *
-row_next(struct mirror_row *row)
+static struct rowset_row *
+row_next(struct rowset_row *row)
 {
-	return RB_NEXT(mirror_tree, NULL, row);
+	return RB_NEXT(rowset_tree, NULL, row);
 }
 
 static void
-rows_remove(struct mirror_rows *rows, struct mirror_row *row)
+rows_remove(struct rowset_rows *rows, struct rowset_row *row)
 {
-	RB_REMOVE(mirror_tree, &rows->tree, row);
+	RB_REMOVE(rowset_tree, &rows->tree, row);
 	rows->n--;
 	rows->bytes -= row_size(row);
 	rows->digest -= row->digest;
@@ -156,13 +156,13 @@ rows_remove(struct mirror_rows *rows, struct mirror_row *row)
 
 /* Takes over the row, and frees one that has the same key. */
 static void
-rows_put(struct mirror_rows *rows, struct mirror_row *row)
+rows_put(struct rowset_rows *rows, struct rowset_row *row)
 {
-	struct mirror_row	*old = RB_INSERT(mirror_tree, &rows->tree, row);
+	struct rowset_row	*old = RB_INSERT(rowset_tree, &rows->tree, row);
 
 	if (old != NULL) {
 		rows_remove(rows, old);
-		RB_INSERT(mirror_tree, &rows->tree, row);
+		RB_INSERT(rowset_tree, &rows->tree, row);
 		free(old);
 	}
 	rows->n++;
@@ -171,11 +171,11 @@ rows_put(struct mirror_rows *rows, struct mirror_row *row)
 }
 
 static void
-rows_clear(struct mirror_rows *rows, list_row_fn *fn, void *arg)
+rows_clear(struct rowset_rows *rows, list_row_fn *fn, void *arg)
 {
-	struct mirror_row	*row, *next;
+	struct rowset_row	*row, *next;
 
-	RB_FOREACH_SAFE(row, mirror_tree, &rows->tree, next) {
+	RB_FOREACH_SAFE(row, rowset_tree, &rows->tree, next) {
 		rows_remove(rows, row);
 		row_report(row, true, fn, arg);
 		free(row);
@@ -183,31 +183,31 @@ rows_clear(struct mirror_rows *rows, list_row_fn *fn, void *arg)
 }
 
 static void
-drop_input(struct mirror *m)
+drop_input(struct rowset *m)
 {
 	rows_clear(&m->input.rows, NULL, NULL);
 	memset(&m->input, 0, sizeof(m->input));
 }
 
 void
-mirror_pause(struct mirror *m)
+rowset_pause(struct rowset *m)
 {
 	drop_input(m);
 	m->live = m->marked = false;
 }
 
 void
-mirror_clear(struct mirror *m, list_row_fn *fn, void *arg)
+rowset_clear(struct rowset *m, list_row_fn *fn, void *arg)
 {
 	drop_input(m);
 	rows_clear(&m->rows, fn, arg);
-	*m = (struct mirror){ .kind = m->kind };
+	*m = (struct rowset){ .kind = m->kind };
 }
 
 void
-mirror_copy(struct mirror *m, const struct mirror *from)
+rowset_copy(struct rowset *m, const struct rowset *from)
 {
-	struct mirror_row	*row;
+	struct rowset_row	*row;
 
 	for (row = rows_first(&from->rows); row != NULL; row = row_next(row))
 		rows_put(&m->rows, memcpy(xmalloc(row_size(row)), row,
@@ -218,42 +218,42 @@ mirror_copy(struct mirror *m, const struct mirror *from)
 }
 
 void
-mirror_mark(struct mirror *m, bool filtered)
+rowset_mark(struct rowset *m, bool filtered)
 {
 	m->marked = true;
 	m->summary.filtered = filtered;
 }
 
 void
-mirror_each(const struct mirror *m, list_row_fn *fn, void *arg)
+rowset_each(const struct rowset *m, list_row_fn *fn, void *arg)
 {
-	struct mirror_row	*row;
+	struct rowset_row	*row;
 
 	for (row = rows_first(&m->rows); row != NULL; row = row_next(row))
 		row_report(row, false, fn, arg);
 }
 
 void
-mirror_read_row(struct mirror *m, struct list_row *out)
+rowset_read_row(struct rowset *m, struct list_row *out)
 {
-	struct mirror_row	*row, *wanted;
+	struct rowset_row	*row, *wanted;
 
 	wanted = xcalloc(1, sizeof(*wanted) + out->key_len);
 	wanted->key_len = out->key_len;
 	if (out->key_len > 0)
 		memcpy(wanted->bytes, out->key, out->key_len);
-	row = RB_FIND(mirror_tree, &m->rows.tree, wanted);
+	row = RB_FIND(rowset_tree, &m->rows.tree, wanted);
 	out->data = row == NULL ? NULL : row_data(row);
 	out->len = row == NULL ? 0 : row->len;
 	free(wanted);
 }
 
 bool
-mirror_compare(const struct mirror *from, const struct mirror *to,
+rowset_compare(const struct rowset *from, const struct rowset *to,
     list_row_fn *fn, void *arg)
 {
-	struct mirror_row	*a = rows_first(&from->rows);
-	struct mirror_row	*b = rows_first(&to->rows);
+	struct rowset_row	*a = rows_first(&from->rows);
+	struct rowset_row	*b = rows_first(&to->rows);
 	bool			 differ = false;
 	int			 c;
 
@@ -275,7 +275,7 @@ mirror_compare(const struct mirror *from, const struct mirror *to,
 
 /* Gives a row from a response the digest that it would have in a stream. */
 static void
-add_digest(struct mirror *m, struct mirror_row *row)
+add_digest(struct rowset *m, struct rowset_row *row)
 {
 	struct schema	*schema = kind_get(m->kind)->row;
 	union kind_row	 decoded;
@@ -293,15 +293,15 @@ add_digest(struct mirror *m, struct mirror_row *row)
 }
 
 void
-mirror_subscribe(struct mirror *m, bool resume, struct subscribe_request *req)
+rowset_subscribe(struct rowset *m, bool resume, struct subscribe_request *req)
 {
-	struct mirror_row	*row;
+	struct rowset_row	*row;
 
-	mirror_pause(m);
+	rowset_pause(m);
 	m->input.whole = !resume || m->index == 0;
 	if (m->input.whole)
 		return;
-	RB_FOREACH(row, mirror_tree, &m->rows.tree)
+	RB_FOREACH(row, rowset_tree, &m->rows.tree)
 		if (row->digest == 0)
 			add_digest(m, row);
 	req->resume = true;
@@ -313,10 +313,10 @@ mirror_subscribe(struct mirror *m, bool resume, struct subscribe_request *req)
 static bool
 take_update(const struct row_update *u, void *arg)
 {
-	struct mirror		*m = arg;
+	struct rowset		*m = arg;
 	struct schema		*schema = kind_get(m->kind)->row;
 	bool			 removed = u->op != UPDATE_REGISTER;
-	struct mirror_row	*row;
+	struct rowset_row	*row;
 	union kind_row		 decoded;
 
 	if (u->row == NULL) {
@@ -334,58 +334,58 @@ take_update(const struct row_update *u, void *arg)
 
 /* Returns the digest that the rows will have with the input. */
 static uint64_t
-next_digest(struct mirror *m)
+next_digest(struct rowset *m)
 {
-	struct mirror_row	*row, *old;
+	struct rowset_row	*row, *old;
 	uint64_t		 digest = m->rows.digest + m->input.rows.digest;
 
-	RB_FOREACH(row, mirror_tree, &m->input.rows.tree)
-		if ((old = RB_FIND(mirror_tree, &m->rows.tree, row)) != NULL)
+	RB_FOREACH(row, rowset_tree, &m->input.rows.tree)
+		if ((old = RB_FIND(rowset_tree, &m->rows.tree, row)) != NULL)
 			digest -= old->digest;
 	return digest;
 }
 
-static enum mirror_step
-end_snapshot(struct mirror *m)
+static enum rowset_step
+end_snapshot(struct rowset *m)
 {
-	const struct mirror_input	*in = &m->input;
+	const struct rowset_input	*in = &m->input;
 
 	if (in->index == 0)
-		return MIRROR_INVALID;
+		return ROWSET_INVALID;
 	if (in->whole)
-		return MIRROR_COMPLETE;
+		return ROWSET_COMPLETE;
 	/* A server of disco 0.5 resumes only if nothing has changed. */
 	if (!in->summary.has_digest)
 		return in->rows.n == 0 && in->index == m->index ?
-		    MIRROR_COMPLETE : MIRROR_INVALID;
-	return in->summary.digest == next_digest(m) ? MIRROR_COMPLETE :
-	    MIRROR_DIFFERENT;
+		    ROWSET_COMPLETE : ROWSET_INVALID;
+	return in->summary.digest == next_digest(m) ? ROWSET_COMPLETE :
+	    ROWSET_DIFFERENT;
 }
 
-enum mirror_step
-mirror_take_event(struct mirror *m, const uint8_t *p, size_t n)
+enum rowset_step
+rowset_take_event(struct rowset *m, const uint8_t *p, size_t n)
 {
 	struct subscribe_event	e;
 
 	if (subscribe_event_decode(p, n, &e, take_update, m) == -1)
-		return MIRROR_INVALID;
+		return ROWSET_INVALID;
 	m->input.index = e.index;
 	if (m->live)
 		return e.new_snapshot || e.end_of_snapshot ||
-		    e.index <= m->index ? MIRROR_INVALID : MIRROR_COMPLETE;
+		    e.index <= m->index ? ROWSET_INVALID : ROWSET_COMPLETE;
 	if (e.new_snapshot) {
 		drop_input(m);
 		m->input.whole = true;
 	} else if (e.end_of_snapshot)
 		return end_snapshot(m);
-	return MIRROR_INCOMPLETE;
+	return ROWSET_INCOMPLETE;
 }
 
 /* ---- responses of servers ---- */
 
 /* Rows are encoded again, so that equal rows have equal bytes. */
 static int
-take_rows(struct mirror *m, struct rbuf *r)
+take_rows(struct rowset *m, struct rbuf *r)
 {
 	struct schema	*schema = kind_get(m->kind)->row;
 	union kind_row	 decoded;
@@ -407,14 +407,14 @@ take_rows(struct mirror *m, struct rbuf *r)
 }
 
 int
-mirror_take_response(struct mirror *m, const uint8_t *p, size_t len,
+rowset_take_response(struct rowset *m, const uint8_t *p, size_t len,
     struct query_meta *meta)
 {
 	const uint8_t	*key;
 	struct rbuf	 r;
 	size_t		 key_len;
 
-	mirror_pause(m);
+	rowset_pause(m);
 	if (schema_decode_all(&query_meta_schema, p, len, meta, NULL) == -1)
 		return -1;
 	str_set(&meta->consistency_level, NULL);
@@ -439,7 +439,7 @@ mirror_take_response(struct mirror *m, const uint8_t *p, size_t len,
 /* ---- applying the input ---- */
 
 static void
-note_change(struct change *ch, const struct mirror_row *row, bool removed)
+note_change(struct change *ch, const struct rowset_row *row, bool removed)
 {
 	ch->any = true;
 	ch->tags |= row->tags;
@@ -447,19 +447,19 @@ note_change(struct change *ch, const struct mirror_row *row, bool removed)
 }
 
 static void
-remove_row(struct change *ch, struct mirror_row *row)
+remove_row(struct change *ch, struct rowset_row *row)
 {
-	rows_remove(&ch->mirror->rows, row);
+	rows_remove(&ch->rowset->rows, row);
 	note_change(ch, row, true);
 	free(row);
 }
 
 /* Takes over a row that has left the input. */
 static void
-apply_row(struct change *ch, struct mirror_row *row)
+apply_row(struct change *ch, struct rowset_row *row)
 {
-	struct mirror_rows	*rows = &ch->mirror->rows;
-	struct mirror_row	*old = RB_FIND(mirror_tree, &rows->tree, row);
+	struct rowset_rows	*rows = &ch->rowset->rows;
+	struct rowset_row	*old = RB_FIND(rowset_tree, &rows->tree, row);
 
 	if (row->len == 0) {
 		if (old != NULL)
@@ -475,25 +475,25 @@ apply_row(struct change *ch, struct mirror_row *row)
 }
 
 bool
-mirror_apply(struct mirror *m, bool streamed, list_row_fn *fn, void *arg)
+rowset_apply(struct rowset *m, bool streamed, list_row_fn *fn, void *arg)
 {
-	struct change		 ch = { .mirror = m, .fn = fn, .arg = arg };
-	struct mirror_input	*in = &m->input;
-	struct mirror_row	*row, *next;
+	struct change		 ch = { .rowset = m, .fn = fn, .arg = arg };
+	struct rowset_input	*in = &m->input;
+	struct rowset_row	*row, *next;
 
 	if (in->whole) {
-		RB_FOREACH_SAFE(row, mirror_tree, &m->rows.tree, next)
-			if (RB_FIND(mirror_tree, &in->rows.tree, row) == NULL)
+		RB_FOREACH_SAFE(row, rowset_tree, &m->rows.tree, next)
+			if (RB_FIND(rowset_tree, &in->rows.tree, row) == NULL)
 				remove_row(&ch, row);
 	}
-	RB_FOREACH_SAFE(row, mirror_tree, &in->rows.tree, next) {
+	RB_FOREACH_SAFE(row, rowset_tree, &in->rows.tree, next) {
 		rows_remove(&in->rows, row);
 		apply_row(&ch, row);
 	}
 	/* Only an event shows that the other tags had no change meanwhile. */
 	if (!m->live && (in->whole || in->index != m->index))
 		ch.tags = UINT64_MAX;
-	for (size_t i = 0; i < MIRROR_TAG_SLOTS; i++)
+	for (size_t i = 0; i < ROWSET_TAG_SLOTS; i++)
 		if ((ch.tags >> i & 1) != 0)
 			m->tag_change[i] = in->index;
 	if (!m->live) {
@@ -510,20 +510,20 @@ mirror_apply(struct mirror *m, bool streamed, list_row_fn *fn, void *arg)
 
 /* As on a server, a change wakes only the queries whose tags it concerns. */
 bool
-mirror_has_news(const struct mirror *m, const struct mirror_match *match,
+rowset_has_news(const struct rowset *m, const struct rowset_match *match,
     uint64_t index)
 {
 	uint64_t	bits = required_bits(match->instances);
 
-	for (size_t i = 0; i < MIRROR_TAG_SLOTS; i++)
+	for (size_t i = 0; i < ROWSET_TAG_SLOTS; i++)
 		if ((bits >> i & 1) != 0 && m->tag_change[i] <= index)
 			return false;
 	return m->index > index;
 }
 
 static bool
-row_matches(const struct mirror *m, const struct mirror_row *row,
-    const struct mirror_match *match)
+row_matches(const struct rowset *m, const struct rowset_row *row,
+    const struct rowset_match *match)
 {
 	const struct service_request	*req = match->instances;
 	struct schema			*schema = kind_get(m->kind)->row;
@@ -549,7 +549,7 @@ row_matches(const struct mirror *m, const struct mirror_row *row,
 
 /* Writes a response, up to its n rows. */
 static void
-put_head(struct wbuf *w, const struct mirror *m, const struct query_meta *meta,
+put_head(struct wbuf *w, const struct rowset *m, const struct query_meta *meta,
     size_t n)
 {
 	mp_map(w, 4 + (size_t)meta->filtered + (meta->history_id != 0) +
@@ -577,17 +577,17 @@ put_head(struct wbuf *w, const struct mirror *m, const struct query_meta *meta,
 }
 
 int
-mirror_respond(const struct mirror *m, const struct mirror_match *match,
+rowset_respond(const struct rowset *m, const struct rowset_match *match,
     const struct query_meta *meta, struct wbuf *w)
 {
 	const struct filter	*filter = match->filter;
-	struct mirror_row	*row, **found;
+	struct rowset_row	*row, **found;
 	uint64_t		 bits = required_bits(match->instances);
 	size_t			 n = 0, len = 0, seen = 0;
 
 	if (filter != NULL && !filter_begin(filter, m->rows.n, FILTER_WORK_MAX))
 		return -1;
-	found = xcalloc(m->rows.n + 1, sizeof(struct mirror_row *));
+	found = xcalloc(m->rows.n + 1, sizeof(struct rowset_row *));
 	for (row = rows_first(&m->rows); row != NULL; row = row_next(row)) {
 		/* Stop decoding rows for a filter that has run out. */
 		if (filter != NULL && ++seen % 1024 == 0 &&

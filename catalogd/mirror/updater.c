@@ -1,18 +1,19 @@
 /*
- * Feeds: when to subscribe, when to query, and what happens when either ends.
+ * Updaters: when to subscribe, when to query, and what follows if either ends.
  *
  *	query --response, and it may stream--> loading --snapshot--> live
  *	  ^                                     |   ^                  |
  *	  +------------- failure ---------------+   +-- stream is lost +
  *	  +------------------------ reset by the server ---------------+
  *
- * A feed has a stream or a query, never both.  Only queries report errors to
- * the readers, so an outage looks the same whether or not a list was streamed.
+ * An updater has a stream or a query, never both.  Only queries report errors
+ * to the readers, so an outage looks the same whether or not a list was
+ * streamed.
  */
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/mirror/feed.h"
+#include "catalogd/mirror/updater.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
 #include "common/privsep/log_budget.h"
@@ -37,47 +38,47 @@ static const struct query_pace stream_pace = {
 	.retry_min_ms = 500, .retry_max_ms = 60000
 };
 
-struct feed {
-	struct feeds		*all;
-	const struct list_query	*query;
-	const struct feed_ops	*ops;
-	void			*arg;
-	struct mirror		 mirror;
-	struct query_loop	 loop;
-	void			*call;		/* the query; NULL: none */
-	struct channel_call	*stream;	/* NULL: none is requested */
-	struct ev_timer		*timer;
-	size_t			 charged;	/* bytes in all->usage */
-	uint64_t		 called_ms;	/* start of the last request */
+struct updater {
+	struct updaters			*all;
+	const struct list_query		*query;
+	const struct updater_ops	*ops;
+	void				*arg;
+	struct rowset		 rowset;
+	struct query_loop		 loop;
+	void				*call;		/* the query; NULL: none */
+	struct channel_call		*stream;	/* NULL: none is requested */
+	struct ev_timer			*timer;
+	size_t				 charged;	/* bytes in all->usage */
+	uint64_t			 called_ms;	/* start of the last request */
 	/* The earliest times for a query, a subscription, and either. */
 	uint64_t		 query_ms, stream_ms, start_ms;
 	unsigned		 failures;	/* of streams, in a row */
 	unsigned		 redials, tries; /* that a lost stream has left */
-	struct feed_mode	 mode;
+	struct updater_mode	 mode;
 	bool			 subscribed;	/* or waiting for prepare() */
-	bool			 pulled;	/* see feed_pull() */
-	bool			 urged;		/* see feed_subscribe_in() */
+	bool			 pulled;	/* see updater_pull() */
+	bool			 urged;		/* see updater_subscribe_in() */
 	bool			 afresh;	/* it must not resume */
 };
 
 static uint64_t
-now_ms(const struct feed *f)
+now_ms(const struct updater *f)
 {
 	return ev_now(f->all->ev);
 }
 
 /* Brings the total up to date.  A list that is queried has no limit. */
 static void
-charge(struct feed *f)
+charge(struct updater *f)
 {
-	struct feed_usage	*usage = &f->all->usage;
-	size_t			 bytes = f->mirror.rows.bytes;
+	struct updater_usage	*usage = &f->all->usage;
+	size_t			 bytes = f->rowset.rows.bytes;
 
 	/* A snapshot replaces the rows, so only the larger of them counts. */
-	if (!f->mirror.input.whole)
-		bytes += f->mirror.input.rows.bytes;
-	else if (f->mirror.input.rows.bytes > bytes)
-		bytes = f->mirror.input.rows.bytes;
+	if (!f->rowset.input.whole)
+		bytes += f->rowset.input.rows.bytes;
+	else if (f->rowset.input.rows.bytes > bytes)
+		bytes = f->rowset.input.rows.bytes;
 	if (!f->subscribed && (f->mode.query || !f->mode.stream))
 		bytes = 0;
 	usage->memory += bytes - f->charged;
@@ -88,14 +89,14 @@ charge(struct feed *f)
 
 /* After an error or a doubt, a query has to succeed first. */
 static bool
-wants_stream(const struct feed *f)
+wants_stream(const struct updater *f)
 {
 	return f->mode.stream &&
 	    (f->mode.query ? f->loop.index != 0 || f->urged : f->pulled);
 }
 
 static void
-schedule(struct feed *f)
+schedule(struct updater *f)
 {
 	uint64_t	at = UINT64_MAX, now = now_ms(f);
 
@@ -114,7 +115,7 @@ schedule(struct feed *f)
 }
 
 static void
-cancel_query(struct feed *f)
+cancel_query(struct updater *f)
 {
 	if (f->call != NULL)
 		f->all->cancel(f->call, f->all->arg);
@@ -122,32 +123,32 @@ cancel_query(struct feed *f)
 }
 
 static void
-unsubscribe(struct feed *f)
+unsubscribe(struct updater *f)
 {
 	if (f->stream != NULL)
 		channel_cancel(f->stream);
 	f->stream = NULL;
 	f->subscribed = false;
-	mirror_pause(&f->mirror);
+	rowset_pause(&f->rowset);
 	charge(f);
 }
 
 /* Confirms the rows, with the index that they have. */
 static void
-confirm(struct feed *f, struct query_meta meta)
+confirm(struct updater *f, struct query_meta meta)
 {
-	meta.index = f->mirror.index;
-	meta.history_id = f->mirror.summary.history;
-	meta.filtered = f->mirror.summary.filtered;
+	meta.index = f->rowset.index;
+	meta.history_id = f->rowset.summary.history;
+	meta.filtered = f->rowset.summary.filtered;
 	f->ops->current(&meta, f->arg);
 }
 
 /* ---- blocking queries ---- */
 
 static void
-query_failed(struct feed *f, enum call_status status, const char *error)
+query_failed(struct updater *f, enum call_status status, const char *error)
 {
-	mirror_pause(&f->mirror);
+	rowset_pause(&f->rowset);
 	query_loop_failed(&f->loop);
 	f->query_ms = now_ms(f) + query_loop_delay_ms(&f->loop, &f->all->rng);
 	schedule(f);
@@ -155,20 +156,20 @@ query_failed(struct feed *f, enum call_status status, const char *error)
 }
 
 static void
-pause_queries(struct feed *f)
+pause_queries(struct updater *f)
 {
 	uint64_t	ms = query_loop_delay_ms(&f->loop, &f->all->rng);
 
 	if (f->query->external && ms < EXTERNAL_GAP_MS)
 		ms = EXTERNAL_GAP_MS;
-	f->query_ms = f->called_ms + ms + f->mirror.input.rows.n / ROWS_PER_MS;
+	f->query_ms = f->called_ms + ms + f->rowset.input.rows.n / ROWS_PER_MS;
 }
 
 static void
 on_response(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
-	struct feed		*f = arg;
+	struct updater		*f = arg;
 	struct query_meta	 meta;
 	enum query_verdict	 verdict;
 
@@ -177,12 +178,12 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 		query_failed(f, status, str_or(error, "no response"));
 		return;
 	}
-	if (mirror_take_response(&f->mirror, body, len, &meta) == -1) {
+	if (rowset_take_response(&f->rowset, body, len, &meta) == -1) {
 		query_failed(f, CALL_ERROR, "malformed response from a server");
 		return;
 	}
 	verdict = QUERY_LOOP_ACCEPT(&f->loop, &meta);
-	if (verdict == QUERY_KEEP && f->mirror.index == 0) {
+	if (verdict == QUERY_KEEP && f->rowset.index == 0) {
 		query_failed(f, CALL_ERROR, ERR_NO_LEADER);
 		return;
 	}
@@ -192,15 +193,15 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 		verdict = QUERY_DROP;
 	}
 	if (verdict >= QUERY_USE)
-		(void)mirror_apply(&f->mirror, false, f->ops->row, f->arg);
-	mirror_pause(&f->mirror);
+		(void)rowset_apply(&f->rowset, false, f->ops->row, f->arg);
+	rowset_pause(&f->rowset);
 	schedule(f);
 	if (verdict != QUERY_DROP)
 		confirm(f, meta);
 }
 
 static void
-send_query(struct feed *f)
+send_query(struct updater *f)
 {
 	const struct kind	*kind = kind_get(f->query->kind);
 	struct kind_options	 options = {
@@ -223,7 +224,7 @@ send_query(struct feed *f)
 /* ---- the end of a stream ---- */
 
 static void
-back_off(struct feed *f, const char *why)
+back_off(struct updater *f, const char *why)
 {
 	log_debug("change stream of %s %s: ended: %s",
 	    kind_get(f->query->kind)->noun, f->query->name, why);
@@ -235,7 +236,7 @@ back_off(struct feed *f, const char *why)
 }
 
 static void
-fail(struct feed *f, const char *why)
+fail(struct updater *f, const char *why)
 {
 	f->all->usage.failures++;
 	back_off(f, why);
@@ -243,25 +244,25 @@ fail(struct feed *f, const char *why)
 	f->redials = f->tries = 0;
 	f->query_ms = 0;
 	schedule(f);
-	f->ops->news(FEED_FAILED, f->arg);
+	f->ops->news(UPDATE_FAILED, f->arg);
 }
 
 /* The next attempt would end in the same way, so it comes late. */
 static void
-fail_for_long(struct feed *f, const char *why)
+fail_for_long(struct updater *f, const char *why)
 {
 	log_owned(LOG_ACCEPTED, str_or(f->query->name, ""), ev_now(f->all->ev),
 	    LOG_L_WARN, "change stream of %s %s: %s; using blocking queries",
 	    kind_get(f->query->kind)->noun, f->query->name, why);
 	if (!f->mode.query)
-		mirror_clear(&f->mirror, f->ops->row, f->arg);
+		rowset_clear(&f->rowset, f->ops->row, f->arg);
 	f->failures = LONG_FAILURES;
 	fail(f, why);
 }
 
 /* Returns false if a subscription that has failed is not worth another. */
 static bool
-try_again(struct feed *f, const char *why)
+try_again(struct updater *f, const char *why)
 {
 	bool	election = err_is_no_leader(why);
 
@@ -271,28 +272,30 @@ try_again(struct feed *f, const char *why)
 	unsubscribe(f);
 	if (!election) {
 		f->redials--;
-		feed_subscribe_in(f, 0);
+		updater_subscribe_in(f, 0);
 		return true;
 	}
 	f->tries--;
-	feed_subscribe_in(f, query_backoff_ms(&stream_pace, 1, &f->all->rng));
-	f->ops->news(FEED_LEADERLESS, f->arg);
+	updater_subscribe_in(f, query_backoff_ms(&stream_pace, 1,
+	    &f->all->rng));
+	f->ops->news(UPDATE_LEADERLESS, f->arg);
 	return true;
 }
 
 /*
  * A reset follows a restore or a change of permissions.  A query finds out
- * which.  The rows of a shared feed depend on no token, so it just subscribes
- * again, and a reset concerns only the users whose grants have ended with it.
+ * which.  The rows of a shared updater depend on no token, so it just
+ * subscribes again, and a reset concerns only the users whose grants have ended
+ * with it.
  */
 void
-feed_interrupt(struct feed *f, enum grpc_status status, const char *why)
+updater_interrupt(struct updater *f, enum grpc_status status, const char *why)
 {
 	bool	reset = status == GRPC_ABORTED && !f->mode.shared;
 
 	if (!f->subscribed)
 		return;
-	if (!f->mirror.live) {
+	if (!f->rowset.live) {
 		if (status != GRPC_UNAVAILABLE || !try_again(f, why))
 			fail(f, why);
 		return;
@@ -305,25 +308,25 @@ feed_interrupt(struct feed *f, enum grpc_status status, const char *why)
 		f->query_ms = f->stream_ms;
 	schedule(f);
 	if (reset)
-		f->ops->news(FEED_RESET, f->arg);
+		f->ops->news(UPDATE_RESET, f->arg);
 }
 
 static void
 on_end(enum grpc_status status, const char *why, void *arg)
 {
-	struct feed	*f = arg;
+	struct updater	*f = arg;
 
 	f->stream = NULL;
-	feed_interrupt(f, status, why);
+	updater_interrupt(f, status, why);
 }
 
 /* ---- events ---- */
 
 /* Returns false if the input is older than the rows, or of another history. */
 static bool
-continues_history(struct feed *f)
+continues_history(struct updater *f)
 {
-	const struct mirror	*m = &f->mirror;
+	const struct rowset	*m = &f->rowset;
 
 	f->loop.consistent = false;
 	f->loop.acl_version = m->input.summary.permissions;
@@ -333,11 +336,11 @@ continues_history(struct feed *f)
 }
 
 static void
-apply_input(struct feed *f)
+apply_input(struct updater *f)
 {
-	struct mirror	*m = &f->mirror;
-	uint64_t	 old_index = m->index;
-	enum feed_news	 news = FEED_CHANGED;
+	struct rowset		*m = &f->rowset;
+	uint64_t		 old_index = m->index;
+	enum update_news	 news = UPDATE_CHANGED;
 
 	if (!m->live && f->mode.shared && !m->input.summary.granted) {
 		fail(f, "its token has lost permissions");
@@ -351,10 +354,10 @@ apply_input(struct feed *f)
 		/* Each waiting call has its own index, and asks a server. */
 		query_loop_init(&f->loop, &query_pace);
 		(void)continues_history(f);
-		news = FEED_RESET;
+		news = UPDATE_RESET;
 	}
-	if (mirror_apply(m, true, f->ops->row, f->arg) && m->index == old_index)
-		news = FEED_RESET;
+	if (rowset_apply(m, true, f->ops->row, f->arg) && m->index == old_index)
+		news = UPDATE_RESET;
 	charge(f);
 	f->failures = 0;
 	f->redials = REDIALS;
@@ -370,28 +373,28 @@ apply_input(struct feed *f)
 static void
 on_message(const uint8_t *p, size_t n, void *arg)
 {
-	struct feed		*f = arg;
-	struct feed_usage	*usage = &f->all->usage;
-	enum mirror_step	 step = mirror_take_event(&f->mirror, p, n);
+	struct updater		*f = arg;
+	struct updater_usage	*usage = &f->all->usage;
+	enum rowset_step	 step = rowset_take_event(&f->rowset, p, n);
 
 	charge(f);
-	if (step == MIRROR_INVALID)
+	if (step == ROWSET_INVALID)
 		fail_for_long(f, "the server sent an invalid event");
 	else if (usage->memory > usage->memory_max) {
 		usage->overflows++;
 		fail_for_long(f, "the memory limit for mirrors is reached");
-	} else if (step == MIRROR_DIFFERENT) {
+	} else if (step == ROWSET_DIFFERENT) {
 		unsubscribe(f);
 		f->afresh = true;
-		feed_subscribe_in(f, 0);
-	} else if (step == MIRROR_COMPLETE)
+		updater_subscribe_in(f, 0);
+	} else if (step == ROWSET_COMPLETE)
 		apply_input(f);
 	else
 		ev_timer_set(f->timer, SILENCE_MS);
 }
 
 void
-feed_proceed(struct feed *f)
+updater_proceed(struct updater *f)
 {
 	static const struct channel_call_ops ops = {
 		.message = on_message, .end = on_end
@@ -404,13 +407,13 @@ feed_proceed(struct feed *f)
 	if (!f->subscribed || f->stream != NULL)
 		return;
 	req.token = (char *)(uintptr_t)f->ops->token(f->arg);
-	mirror_subscribe(&f->mirror, !f->afresh, &req);
+	rowset_subscribe(&f->rowset, !f->afresh, &req);
 	f->stream = channel_subscribe(f->all->channel, &req, &ops, f);
 	ev_timer_set(f->timer, SILENCE_MS);
 }
 
 static void
-subscribe(struct feed *f)
+subscribe(struct updater *f)
 {
 	cancel_query(f);
 	f->subscribed = true;
@@ -418,17 +421,17 @@ subscribe(struct feed *f)
 	f->called_ms = now_ms(f);
 	ev_timer_set(f->timer, SILENCE_MS);
 	if (f->ops->prepare(f->arg))
-		feed_proceed(f);
+		updater_proceed(f);
 }
 
 /* A quiet stream confirms its rows as often as a blocking query would. */
 static void
 on_timer(void *arg)
 {
-	struct feed	*f = arg;
+	struct updater	*f = arg;
 	uint64_t	 now = now_ms(f);
 
-	if (f->mirror.live) {
+	if (f->rowset.live) {
 		ev_timer_set(f->timer, WAIT_MS);
 		confirm(f, (struct query_meta){ .known_leader = true });
 	} else if (f->subscribed)
@@ -444,21 +447,21 @@ on_timer(void *arg)
 
 /* ---- the owner's side ---- */
 
-struct feed *
-feed_new(struct feeds *all, const struct list_query *query,
-    const struct mirror *from, const struct feed_ops *ops, void *arg)
+struct updater *
+updater_new(struct updaters *all, const struct list_query *query,
+    const struct rowset *from, const struct updater_ops *ops, void *arg)
 {
-	struct feed	*f = xcalloc(1, sizeof(*f));
+	struct updater	*f = xcalloc(1, sizeof(*f));
 
 	f->all = all;
 	f->query = query;
 	f->ops = ops;
 	f->arg = arg;
-	f->mirror.kind = query->kind;
+	f->rowset.kind = query->kind;
 	f->timer = ev_timer_new(all->ev, on_timer, f);
 	query_loop_init(&f->loop, &query_pace);
 	if (from != NULL && from->index != 0) {
-		mirror_copy(&f->mirror, from);
+		rowset_copy(&f->rowset, from);
 		(void)query_loop_accept(&f->loop, from->index,
 		    from->summary.history, true);
 		query_loop_invalidate(&f->loop);
@@ -467,19 +470,19 @@ feed_new(struct feeds *all, const struct list_query *query,
 }
 
 void
-feed_free(struct feed *f)
+updater_free(struct updater *f)
 {
 	cancel_query(f);
-	mirror_clear(&f->mirror, NULL, NULL);
+	rowset_clear(&f->rowset, NULL, NULL);
 	unsubscribe(f);
 	ev_timer_free(f->timer);
 	free(f);
 }
 
 void
-feed_set_mode(struct feed *f, struct feed_mode mode)
+updater_set_mode(struct updater *f, struct updater_mode mode)
 {
-	bool	was_idle = !f->mode.query && !f->mirror.live;
+	bool	was_idle = !f->mode.query && !f->rowset.live;
 	bool	stream_ends = f->mode.stream && !mode.stream;
 
 	f->mode = mode;
@@ -494,28 +497,28 @@ feed_set_mode(struct feed *f, struct feed_mode mode)
 	schedule(f);
 }
 
-struct mirror *
-feed_mirror(struct feed *f)
+struct rowset *
+updater_rowset(struct updater *f)
 {
-	return &f->mirror;
+	return &f->rowset;
 }
 
 void
-feed_empty(struct feed *f)
+updater_empty(struct updater *f)
 {
-	mirror_clear(&f->mirror, f->ops->row, f->arg);
+	rowset_clear(&f->rowset, f->ops->row, f->arg);
 	charge(f);
 }
 
 void
-feed_delay(struct feed *f, uint64_t ms)
+updater_delay(struct updater *f, uint64_t ms)
 {
 	f->start_ms = now_ms(f) + ms;
 	schedule(f);
 }
 
 void
-feed_refresh(struct feed *f)
+updater_refresh(struct updater *f)
 {
 	cancel_query(f);
 	unsubscribe(f);
@@ -527,13 +530,13 @@ feed_refresh(struct feed *f)
 }
 
 static bool
-backoff_ends_soon(const struct feed *f)
+backoff_ends_soon(const struct updater *f)
 {
 	return f->stream_ms <= now_ms(f) + stream_pace.retry_min_ms;
 }
 
 void
-feed_retry(struct feed *f)
+updater_retry(struct updater *f)
 {
 	if (f->loop.failures > 0)
 		f->query_ms = 0;
@@ -547,21 +550,21 @@ feed_retry(struct feed *f)
 }
 
 void
-feed_pull(struct feed *f)
+updater_pull(struct updater *f)
 {
 	f->pulled = true;
 	schedule(f);
 }
 
 bool
-feed_is_usable(const struct feed *f)
+updater_is_usable(const struct updater *f)
 {
 	return f->subscribed || (backoff_ends_soon(f) &&
 	    (!f->mode.query || wants_stream(f)));
 }
 
 void
-feed_subscribe_in(struct feed *f, uint64_t ms)
+updater_subscribe_in(struct updater *f, uint64_t ms)
 {
 	f->urged = f->pulled = true;
 	f->query_ms = f->stream_ms = now_ms(f) + ms;

@@ -2,12 +2,12 @@
  * The table of all lists, for the code that sets it up, and the waiters through
  * which blocking calls read it.  Other readers need only list.h.
  */
-#ifndef CATALOGD_MIRROR_LISTS_H
-#define CATALOGD_MIRROR_LISTS_H
+#ifndef CATALOGD_MIRROR_LIST_TABLE_H
+#define CATALOGD_MIRROR_LIST_TABLE_H
 
 #include <bsd/sys/queue.h>
 
-#include "catalogd/mirror/feed.h"
+#include "catalogd/mirror/updater.h"
 
 struct loop_report;
 
@@ -26,7 +26,7 @@ enum list_streams {
 };
 
 struct lists_env {
-	feed_call_fn	*call;
+	updater_call_fn	*call;
 	void		 (*cancel)(void *call, void *arg);
 	channel_dial_fn	*dial;
 	void		*arg;
@@ -54,7 +54,8 @@ struct list_waiter {
 	TAILQ_ENTRY(list_waiter) entry;
 	struct list_user	*user;		/* NULL: not attached */
 	/* May detach this waiter, and must do nothing else to the lists. */
-	void			(*notify)(struct list_waiter *, enum feed_news);
+	void			(*notify)(struct list_waiter *,
+	    enum update_news);
 };
 
 /* Returns true if the servers can stream this list. */
@@ -69,19 +70,19 @@ bool waiter_attach(struct lists *, struct list_waiter *,
     const struct list_query *);
 /* Does nothing if the waiter is not attached. */
 void waiter_detach(struct list_waiter *);
-/* Returns the waiter's mirror, or NULL if it is not live. */
-const struct mirror *waiter_mirror(const struct list_waiter *);
-/* Returns the index of that mirror, even if it is not live. */
+/* Returns the waiter's row set, or NULL if it is not live. */
+const struct rowset *waiter_rowset(const struct list_waiter *);
+/* Returns the index of that row set, even if it is not live. */
 uint64_t waiter_index(const struct list_waiter *);
-/* Returns the version of the permissions under which it reads that mirror. */
+/* Returns the version of the permissions under which it reads that row set. */
 uint64_t waiter_permissions(const struct list_waiter *);
 /* Records a query's filtered mark, which a stream of disco 0.5 lacks. */
 void waiter_set_mark(const struct list_waiter *, bool filtered);
-/* Subscribes again, because the stream of a live mirror is in doubt. */
+/* Subscribes again, because the stream of a live row set is in doubt. */
 void waiter_restart(const struct list_waiter *);
 /*
- * Reports that a live mirror lags behind this index.  All of its waiters get
- * FEED_FAILED, and none can attach until it has caught up or its stream ends.
+ * Reports that a live row set lags behind this index.  All of its waiters get
+ * UPDATE_FAILED, and none can attach until it has caught up or its stream ends.
  */
 void waiter_suspend(const struct list_waiter *, uint64_t index);
 

@@ -3,16 +3,16 @@
  * and serves the calls for large lists from their local copies.  Every other
  * call, and every call that meets a problem, goes to a server.
  */
-#ifndef CATALOGD_MIRROR_MIRRORS_H
-#define CATALOGD_MIRROR_MIRRORS_H
+#ifndef CATALOGD_MIRROR_LOCAL_READS_H
+#define CATALOGD_MIRROR_LOCAL_READS_H
 
-#include "catalogd/mirror/lists.h"
+#include "catalogd/mirror/list_table.h"
 
 struct conf_catalog;
-struct mirror_call;
-struct mirrors;
+struct local_read;
+struct local_reads;
 
-struct mirrors_env {
+struct local_reads_env {
 	/* Starts a call to a server, as route_call_server() does. */
 	void		*(*call)(const struct msg_call *, const uint8_t *body,
 			    size_t len, uint64_t timeout_ms, call_fn *,
@@ -23,18 +23,19 @@ struct mirrors_env {
 	const struct conf_catalog *conf;	/* borrowed */
 };
 
-struct mirrors *mirrors_new(struct ev *, const struct mirrors_env *,
+struct local_reads *local_reads_new(struct ev *, const struct local_reads_env *,
     uint64_t seed);
 /* All calls must have been cancelled.  NULL is fine. */
-void mirrors_free(struct mirrors *);
-void mirrors_metrics(const struct mirrors *, struct strmap *);
+void local_reads_free(struct local_reads *);
+void local_reads_metrics(const struct local_reads *, struct strmap *);
 
 /*
  * Takes a call whose body has its token, or returns NULL if the caller is to
  * send it itself.  The callback runs once, and never from within.
  */
-struct mirror_call *mirrors_call(struct mirrors *, const struct msg_call *,
-    const uint8_t *body, size_t len, uint64_t timeout_ms, call_fn *, void *arg);
-void mirrors_cancel(struct mirror_call *);
+struct local_read *local_reads_call(struct local_reads *,
+    const struct msg_call *, const uint8_t *body, size_t len,
+    uint64_t timeout_ms, call_fn *, void *arg);
+void local_reads_cancel(struct local_read *);
 
 #endif

@@ -3,8 +3,8 @@
  *
  * It lasts until the client disconnects or loses the permission of the route.
  */
-#ifndef APID_RPC_FEED_H
-#define APID_RPC_FEED_H
+#ifndef APID_RPC_ENDLESS_H
+#define APID_RPC_ENDLESS_H
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -14,10 +14,10 @@
 
 /*
  * The handler embeds this as the first member of r->state, and calls
- * feed_clear() from r->state_free.  To send, it appends to `out` and calls
+ * endless_clear() from r->state_free.  To send, it appends to `out` and calls
  * request_more().
  */
-struct feed {
+struct endless {
 	struct request		*r;
 	struct wbuf		 out;
 	size_t			 sent;		/* bytes of out */
@@ -27,9 +27,9 @@ struct feed {
 };
 
 /* Replies 200 and starts the body. */
-void feed_start(struct feed *, struct request *);
-void feed_clear(struct feed *);
+void endless_start(struct endless *, struct request *);
+void endless_clear(struct endless *);
 /* Returns the number of bytes that the client has not read yet. */
-size_t feed_backlog(const struct feed *);
+size_t endless_backlog(const struct endless *);
 
 #endif

@@ -1,13 +1,13 @@
 /*
- * Blocking queries that are served from mirrors.
+ * Blocking queries that are served from row sets.
  *
  *	parked --news, or end of its wait--> checking --> behind --> ready
  *	   +---- an event, if it allows a stale read --------------->
  *
  * A stream is only as current as a stale read.  Before a call responds, it
  * therefore reads the list's index with its own consistency mode and token,
- * and waits until the mirror has reached that index.  This check also gives the
- * call the headers or the error that the server would have sent.
+ * and waits until the row set has reached that index.  This check also gives
+ * the call the headers or the error that the server would have sent.
  *
  * From every state, a call can still be sent to a server.
  */
@@ -15,7 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/mirror/mirrors.h"
+#include "catalogd/mirror/local_reads.h"
 #include "common/base/fair_queue.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
@@ -24,17 +24,17 @@
 #include "common/types/conf.h"
 #include "common/types/errors.h"
 
-#define BEHIND_MS	1000	/* for a mirror to reach the checked index */
+#define BEHIND_MS	1000	/* for a row set to reach the checked index */
 #define TURN_NS		(10 * NS_PER_MS)	/* for responses, in one turn */
 #define FILTER_NS	(100 * NS_PER_MS)	/* a server runs slower ones */
 #define REQUEST_MAX	32768	/* bytes; a server does not park more either */
 
 enum state { SENT, PARKED, CHECKING, BEHIND, READY };
 
-struct mirror_call {
+struct local_read {
 	struct list_waiter	 waiter;	/* must be first */
 	struct fair_item	 queued;	/* while READY */
-	struct mirrors		*all;
+	struct local_reads	*all;
 	enum state		 state;
 	union kind_request	 req;
 	struct list_query	 query;		/* these two borrow from req */
@@ -44,7 +44,7 @@ struct mirror_call {
 	uint64_t		 timeout_end_ms; /* 0: none */
 	struct query_meta	 meta;		/* for the response */
 	uint64_t		 permissions;	/* from the check */
-	uint64_t		 seen;		/* mirror's index before it */
+	uint64_t		 seen;		/* row set's index before it */
 	bool			 checked;
 	void			*remote;	/* while SENT or CHECKING */
 	struct ev_timer		*timer;		/* while PARKED or BEHIND */
@@ -52,20 +52,20 @@ struct mirror_call {
 	void			*arg;
 };
 
-struct mirrors {
+struct local_reads {
 	struct ev		*ev;
-	struct mirrors_env	 env;
+	struct local_reads_env	 env;
 	struct rng		 rng;
 	struct fair_queue	*ready;		/* the tokens take turns */
 	struct ev_timer		*turn;
-	uint64_t		 responses;	/* made from mirrors */
+	uint64_t		 responses;	/* made from row sets */
 };
 
 /* Ends what the call does in its present state. */
 static void
-set_state(struct mirror_call *c, enum state state)
+set_state(struct local_read *c, enum state state)
 {
-	struct mirrors	*all = c->all;
+	struct local_reads	*all = c->all;
 
 	if (c->remote != NULL)
 		all->env.cancel(c->remote, all->env.arg);
@@ -85,7 +85,7 @@ set_state(struct mirror_call *c, enum state state)
 }
 
 void
-mirrors_cancel(struct mirror_call *c)
+local_reads_cancel(struct local_read *c)
 {
 	set_state(c, SENT);
 	ev_timer_free(c->timer);
@@ -94,13 +94,13 @@ mirrors_cancel(struct mirror_call *c)
 }
 
 static void
-finish(struct mirror_call *c, enum call_status status, const char *error,
+finish(struct local_read *c, enum call_status status, const char *error,
     const uint8_t *body, size_t len)
 {
 	call_fn	*fn = c->fn;
 	void	*arg = c->arg;
 
-	mirrors_cancel(c);
+	local_reads_cancel(c);
 	fn(status, error, body, len, arg);
 }
 
@@ -108,7 +108,7 @@ finish(struct mirror_call *c, enum call_status status, const char *error,
 
 /* Returns the time until then, and at least 1. */
 static uint64_t
-ms_until(const struct mirror_call *c, uint64_t end_ms)
+ms_until(const struct local_read *c, uint64_t end_ms)
 {
 	uint64_t	now = ev_now(c->all->ev);
 
@@ -116,10 +116,10 @@ ms_until(const struct mirror_call *c, uint64_t end_ms)
 }
 
 static void
-call_server(struct mirror_call *c, const char *method, struct schema *schema,
+call_server(struct local_read *c, const char *method, struct schema *schema,
     const void *req, call_fn *fn)
 {
-	struct mirrors_env	*env = &c->all->env;
+	struct local_reads_env	*env = &c->all->env;
 	struct wbuf		 w;
 	struct msg_call		 m = {
 		.method = (char *)(uintptr_t)method,
@@ -138,7 +138,7 @@ static void
 on_response(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
-	struct mirror_call	*c = arg;
+	struct local_read	*c = arg;
 
 	c->remote = NULL;
 	if (status == CALL_OK)
@@ -147,7 +147,7 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 }
 
 static void
-send_call(struct mirror_call *c)
+send_call(struct local_read *c)
 {
 	const struct kind	*kind = kind_get(c->query.kind);
 	union kind_request	 req;
@@ -159,7 +159,7 @@ send_call(struct mirror_call *c)
 
 /* Has a server wait for the rest of the call's time. */
 static void
-send_to_wait(struct mirror_call *c)
+send_to_wait(struct local_read *c)
 {
 	c->options.max_query_time = query_wait_within_ns(ms_until(c,
 	    c->wait_end_ms));
@@ -172,17 +172,17 @@ send_to_wait(struct mirror_call *c)
 
 /* Has a server respond without waiting. */
 static void
-send_to_read(struct mirror_call *c)
+send_to_read(struct local_read *c)
 {
 	c->options.min_query_index = 0;
 	send_call(c);
 }
 
-/* ---- responses from a mirror ---- */
+/* ---- responses from a row set ---- */
 
 /* Returns false if the expression is invalid.  The caller frees the filter. */
 static bool
-compile_filter(const struct mirror_call *c, struct filter **filter)
+compile_filter(const struct local_read *c, struct filter **filter)
 {
 	char	*why = NULL;
 
@@ -196,11 +196,11 @@ compile_filter(const struct mirror_call *c, struct filter **filter)
 	return *filter != NULL;
 }
 
-/* Returns the mirror if it is live, and agrees with the call's check. */
-static const struct mirror *
-confirmed_mirror(struct mirror_call *c)
+/* Returns the row set if it is live, and agrees with the call's check. */
+static const struct rowset *
+confirmed_rowset(struct local_read *c)
 {
-	const struct mirror	*m = waiter_mirror(&c->waiter);
+	const struct rowset	*m = waiter_rowset(&c->waiter);
 
 	if (m == NULL || !c->checked)
 		return m;
@@ -218,11 +218,11 @@ confirmed_mirror(struct mirror_call *c)
 }
 
 static void
-respond(struct mirror_call *c)
+respond(struct local_read *c)
 {
-	const struct mirror	*m = confirmed_mirror(c);
+	const struct rowset	*m = confirmed_rowset(c);
 	struct filter		*filter = NULL;
-	struct mirror_match	 match = { c->options.instances, NULL };
+	struct rowset_match	 match = { c->options.instances, NULL };
 	struct wbuf		 w;
 
 	if (m == NULL || !compile_filter(c, &filter)) {
@@ -239,7 +239,7 @@ respond(struct mirror_call *c)
 		c->meta.acl_version = waiter_permissions(&c->waiter);
 	}
 	wb_init(&w, CALL_BODY_MAX);
-	if (mirror_respond(m, &match, &c->meta, &w) == 0) {
+	if (rowset_respond(m, &match, &c->meta, &w) == 0) {
 		c->all->responses++;
 		finish(c, CALL_OK, NULL, w.p, w.len);
 	} else
@@ -251,8 +251,8 @@ respond(struct mirror_call *c)
 static void
 on_turn(void *arg)
 {
-	struct mirrors	*all = arg;
-	uint64_t	 end = ev_hrtime() + TURN_NS;
+	struct local_reads	*all = arg;
+	uint64_t		 end = ev_hrtime() + TURN_NS;
 
 	while (fair_queue_length(all->ready) > 0) {
 		respond(fair_queue_take(all->ready)->arg);
@@ -265,9 +265,9 @@ on_turn(void *arg)
 }
 
 static void
-respond_if_current(struct mirror_call *c)
+respond_if_current(struct local_read *c)
 {
-	const struct mirror	*m = waiter_mirror(&c->waiter);
+	const struct rowset	*m = waiter_rowset(&c->waiter);
 
 	if (m != NULL && m->index >= c->meta.index)
 		set_state(c, READY);
@@ -275,7 +275,7 @@ respond_if_current(struct mirror_call *c)
 
 /* Returns false if the list's index can rise without an event. */
 static bool
-has_exact_index(const struct list_query *q, const struct mirror *m)
+has_exact_index(const struct list_query *q, const struct rowset *m)
 {
 	if (q->kind == LIST_SERVICE)
 		return true;
@@ -284,11 +284,11 @@ has_exact_index(const struct list_query *q, const struct mirror *m)
 	return q->kind != LIST_CHECKS || strcmp(q->name, SUBSCRIBE_ANY) == 0;
 }
 
-/* Responds once the mirror has the checked index, if it is sure to get it. */
+/* Responds once the row set has the checked index, if it is sure to get it. */
 static void
-await_index(struct mirror_call *c)
+await_index(struct local_read *c)
 {
-	const struct mirror	*m = waiter_mirror(&c->waiter);
+	const struct rowset	*m = waiter_rowset(&c->waiter);
 
 	if (m != NULL && m->index < c->meta.index &&
 	    !has_exact_index(&c->query, m)) {
@@ -309,9 +309,9 @@ await_index(struct mirror_call *c)
  * With them it is not, because a prefix's index falls with its tombstones.
  */
 static bool
-may_be_restored(const struct mirror_call *c)
+may_be_restored(const struct local_read *c)
 {
-	const struct mirror	*m = waiter_mirror(&c->waiter);
+	const struct rowset	*m = waiter_rowset(&c->waiter);
 
 	return !c->options.allow_stale && c->meta.index < c->seen &&
 	    (m == NULL || c->meta.history_id == 0 ||
@@ -322,7 +322,7 @@ static void
 on_checked(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
-	struct mirror_call	*c = arg;
+	struct local_read	*c = arg;
 	struct service_index	 a;
 	struct query_meta	 meta;
 
@@ -355,7 +355,7 @@ on_checked(enum call_status status, const char *error, const uint8_t *body,
 
 /* Servers of disco 0.5 can check only a service. */
 static void
-check(struct mirror_call *c)
+check(struct local_read *c)
 {
 	const struct list_query		*q = &c->query;
 	struct list_index_request	 list = {
@@ -373,7 +373,7 @@ check(struct mirror_call *c)
 	};
 
 	set_state(c, CHECKING);
-	c->seen = waiter_mirror(&c->waiter)->index;
+	c->seen = waiter_rowset(&c->waiter)->index;
 	if (q->kind == LIST_SERVICE)
 		call_server(c, "Disco.ServiceIndex", &service_request_schema,
 		    &service, on_checked);
@@ -386,7 +386,7 @@ check(struct mirror_call *c)
 
 /* Returns false if the caller's index may be of another history. */
 static bool
-has_same_history(const struct mirror_call *c, const struct mirror *m)
+has_same_history(const struct local_read *c, const struct rowset *m)
 {
 	if (c->options.history_id > HISTORY_ID_UNKNOWN &&
 	    m->summary.history != 0)
@@ -395,7 +395,7 @@ has_same_history(const struct mirror_call *c, const struct mirror *m)
 }
 
 static bool
-has_same_permissions(const struct mirror_call *c)
+has_same_permissions(const struct local_read *c)
 {
 	return c->options.acl_version == 0 ||
 	    c->options.acl_version == waiter_permissions(&c->waiter);
@@ -403,14 +403,14 @@ has_same_permissions(const struct mirror_call *c)
 
 /* Decides about a parked call, after an event or when it arrives. */
 static void
-review(struct mirror_call *c, bool by_event)
+review(struct local_read *c, bool by_event)
 {
-	const struct mirror	*m = waiter_mirror(&c->waiter);
-	struct mirror_match	 match = { c->options.instances, NULL };
+	const struct rowset	*m = waiter_rowset(&c->waiter);
+	struct rowset_match	 match = { c->options.instances, NULL };
 
 	if (!has_same_history(c, m) || !has_same_permissions(c))
 		send_to_wait(c);
-	else if (!mirror_has_news(m, &match, c->options.min_query_index))
+	else if (!rowset_has_news(m, &match, c->options.min_query_index))
 		return;
 	else if (c->options.allow_stale && m->marked && by_event) {
 		/* A server streams only while it follows a leader. */
@@ -421,19 +421,19 @@ review(struct mirror_call *c, bool by_event)
 }
 
 static void
-on_news(struct list_waiter *waiter, enum feed_news news)
+on_news(struct list_waiter *waiter, enum update_news news)
 {
-	struct mirror_call	*c = (struct mirror_call *)waiter;
+	struct local_read	*c = (struct local_read *)waiter;
 
 	/* Nothing changes without a leader, but other modes need its error. */
-	if (news == FEED_LEADERLESS && c->state == PARKED &&
+	if (news == UPDATE_LEADERLESS && c->state == PARKED &&
 	    c->options.allow_stale &&
 	    c->options.min_query_index == waiter_index(waiter))
 		return;
-	if ((news == FEED_FAILED || news == FEED_LEADERLESS) &&
+	if ((news == UPDATE_FAILED || news == UPDATE_LEADERLESS) &&
 	    c->state == PARKED)
 		send_to_wait(c);
-	else if (news != FEED_CHANGED)
+	else if (news != UPDATE_CHANGED)
 		send_to_read(c);
 	else if (c->state == BEHIND)
 		respond_if_current(c);
@@ -444,9 +444,9 @@ on_news(struct list_waiter *waiter, enum feed_news news)
 static void
 on_timer(void *arg)
 {
-	struct mirror_call	*c = arg;
+	struct local_read	*c = arg;
 
-	if (waiter_mirror(&c->waiter) == NULL)
+	if (waiter_rowset(&c->waiter) == NULL)
 		send_to_read(c);
 	else if (c->state == PARKED)
 		check(c);
@@ -456,11 +456,11 @@ on_timer(void *arg)
 
 /* Returns false if the call has to go to a server. */
 static bool
-park(struct mirror_call *c)
+park(struct local_read *c)
 {
-	struct mirrors	*all = c->all;
-	struct filter	*filter;
-	uint64_t	 ms;
+	struct local_reads	*all = c->all;
+	struct filter		*filter;
+	uint64_t		 ms;
 
 	if (c->options.min_query_index == 0 ||
 	    !waiter_attach(all->env.lists, &c->waiter, &c->query) ||
@@ -472,16 +472,17 @@ park(struct mirror_call *c)
 	c->timer = ev_timer_new(all->ev, on_timer, c);
 	set_state(c, PARKED);
 	ev_timer_set(c->timer, ms);
-	if (waiter_mirror(&c->waiter) != NULL)
+	if (waiter_rowset(&c->waiter) != NULL)
 		review(c, false);
 	return true;
 }
 
-struct mirror_call *
-mirrors_call(struct mirrors *all, const struct msg_call *m, const uint8_t *body,
-    size_t len, uint64_t timeout_ms, call_fn *fn, void *arg)
+struct local_read *
+local_reads_call(struct local_reads *all, const struct msg_call *m,
+    const uint8_t *body, size_t len, uint64_t timeout_ms, call_fn *fn,
+    void *arg)
 {
-	struct mirror_call	*c;
+	struct local_read	*c;
 
 	if (len > REQUEST_MAX)
 		return NULL;
@@ -494,7 +495,7 @@ mirrors_call(struct mirrors *all, const struct msg_call *m, const uint8_t *body,
 	c->waiter.notify = on_news;
 	c->all = all;
 	if (!lists_can_stream(all->env.lists, &c->query)) {
-		mirrors_cancel(c);
+		local_reads_cancel(c);
 		return NULL;
 	}
 	c->flags = m->flags;
@@ -508,10 +509,10 @@ mirrors_call(struct mirrors *all, const struct msg_call *m, const uint8_t *body,
 
 /* ---- the whole ---- */
 
-struct mirrors *
-mirrors_new(struct ev *ev, const struct mirrors_env *env, uint64_t seed)
+struct local_reads *
+local_reads_new(struct ev *ev, const struct local_reads_env *env, uint64_t seed)
 {
-	struct mirrors	*all = xcalloc(1, sizeof(*all));
+	struct local_reads	*all = xcalloc(1, sizeof(*all));
 
 	all->ev = ev;
 	all->env = *env;
@@ -522,7 +523,7 @@ mirrors_new(struct ev *ev, const struct mirrors_env *env, uint64_t seed)
 }
 
 void
-mirrors_free(struct mirrors *all)
+local_reads_free(struct local_reads *all)
 {
 	if (all == NULL)
 		return;
@@ -532,7 +533,7 @@ mirrors_free(struct mirrors *all)
 }
 
 void
-mirrors_metrics(const struct mirrors *all, struct strmap *m)
+local_reads_metrics(const struct local_reads *all, struct strmap *m)
 {
 	lists_metrics(all->env.lists, all->responses, m);
 }

@@ -1,7 +1,7 @@
 /*
- * A response without an end; see feed.h.
+ * A response without an end; see endless.h.
  */
-#include "apid/rpc/feed.h"
+#include "apid/rpc/endless.h"
 
 #include <string.h>
 
@@ -9,7 +9,7 @@
 #include "apid/rpc/authz.h"
 
 size_t
-feed_backlog(const struct feed *f)
+endless_backlog(const struct endless *f)
 {
 	return f->out.len - f->sent;
 }
@@ -17,8 +17,8 @@ feed_backlog(const struct feed *f)
 static ssize_t
 give(struct request *r, void *buf, size_t max)
 {
-	struct feed	*f = r->state;
-	size_t		 n = feed_backlog(f);
+	struct endless	*f = r->state;
+	size_t		 n = endless_backlog(f);
 
 	if (f->ended)
 		return -1;
@@ -36,9 +36,9 @@ give(struct request *r, void *buf, size_t max)
 }
 
 static void
-feed_end(void *arg)
+endless_end(void *arg)
 {
-	struct feed	*f = arg;
+	struct endless	*f = arg;
 
 	f->ended = true;
 	request_more(f->r);
@@ -51,11 +51,11 @@ on_hangup(struct ev_io *io, int fd, int events, void *arg)
 	(void)fd;
 	(void)events;
 	ev_io_set(io, 0);
-	feed_end(arg);
+	endless_end(arg);
 }
 
 void
-feed_start(struct feed *f, struct request *r)
+endless_start(struct endless *f, struct request *r)
 {
 	const union MHD_ConnectionInfo	*info;
 
@@ -70,12 +70,12 @@ feed_start(struct feed *f, struct request *r)
 		ev_io_set(f->hangup, EV_HANGUP);
 	}
 	if (r->apid->http.acl)
-		f->authz = authz_watch_new(r, feed_end, f);
+		f->authz = authz_watch_new(r, endless_end, f);
 	reply_empty(r, 200);
 }
 
 void
-feed_clear(struct feed *f)
+endless_clear(struct endless *f)
 {
 	ev_io_free(f->hangup);
 	authz_watch_free(f->authz);
