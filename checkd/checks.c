@@ -7,17 +7,16 @@
 #include <string.h>
 #include <sys/resource.h>
 
+#include "common/base/limit.h"
 #include "common/model/check_kind.h"
 #include "common/base/addr.h"
 #include "common/base/duration.h"
-#include "common/base/fair_queue.h"
 #include "common/base/log.h"
 #include "common/base/log_output.h"
 #include "common/base/util.h"
 #include "checkd/checks.h"
 #include "checkd/outcome.h"
 #include "checkd/schedule.h"
-#include "common/model/owner.h"
 #include "common/net/capacity.h"
 #include "common/privsep/condition.h"
 #include "common/privsep/log_budget.h"
@@ -32,8 +31,8 @@
 struct check {
 	struct sched_entry	 sched;		/* first: see check_of() */
 	RB_ENTRY(check)		 entry;
-	struct fair_item	 turn;		/* while it waits for a slot */
-	struct poll_item	 start;		/* then for the processor */
+	struct limit_share	 slot;		/* It waits for this first, */
+	struct poll_item	 start;		/* then for the processor. */
 	struct poll_item	 result;	/* while catalogd is behind */
 	struct checks		*checks;
 	struct msg_check	 def;
@@ -44,7 +43,7 @@ struct check {
 	uint64_t		 nruns, in_row;
 	const char		*found;		/* by the last run */
 	int64_t			 latency_ns;
-	bool			 seen, has_slot;
+	bool			 seen;
 };
 RB_HEAD(check_tree, check);
 
@@ -52,9 +51,8 @@ struct checks {
 	struct ev		*ev;
 	struct prober		*prober;
 	struct check_tree	 tree;
-	size_t			 n, max;
-	struct budget		*slots;		/* of running checks */
-	struct fair_queue	*due;
+	size_t			 n;
+	struct limit		*slots;		/* of running checks */
 	bool			 freed;		/* a slot, since run_due() */
 	struct sched		 sched;
 	struct ev_timer		*timer;
@@ -90,25 +88,18 @@ check_find(struct checks *cs, const char *id)
 }
 
 static const char *
-owner_of(const void *check)
+owner_of(const struct check *c)
 {
-	const struct check	*c = check;
-
 	return str_or(c->def.owner, DIAL_NO_OWNER);
-}
-
-static const char *
-limit_name(const struct checks *cs)
-{
-	return cs->prober->net.external ? "external_checks" : "network_checks";
 }
 
 static void
 arm(struct checks *cs)
 {
 	uint64_t	 due = 0, now = ev_now(cs->ev);
-	bool		 retry = cs->freed && fair_queue_first(cs->due) != NULL;
+	bool		 retry;
 
+	retry = cs->freed && limit_waiting(cs->slots, NULL) != NULL;
 	if (cs->stopped || (!retry && !sched_next(&cs->sched, &due)))
 		ev_timer_stop(cs->timer);
 	else
@@ -135,12 +126,9 @@ checks_new(struct ev *ev, struct prober *prober, uint64_t seed,
 
 	cs->ev = ev;
 	/* External checks leave descriptors for those of this node. */
-	cs->max = prober->net.external ? probes_max() / 2 : probes_max();
-	cs->slots = owner_budget_new(budget_limit_for(cs->max));
-	prober->net.slots = cs->slots;
-	prober->net.recent = owner_budget_new(0);
-	prober->net.recent_ms = ev_now(ev);
-	cs->due = fair_queue_new();
+	prober->net.slots = cs->slots = prober->net.external ?
+	    limit_new(LIMIT_external_checks, probes_max() / 2) :
+	    limit_new(LIMIT_network_checks, probes_max());
 	cs->prober = prober;
 	cs->fn = fn;
 	cs->arg = arg;
@@ -154,8 +142,7 @@ static void
 release_slot(struct check *c)
 {
 	c->probe = NULL;
-	c->has_slot = false;
-	budget_release(c->checks->slots, owner_of(c), 1);
+	limit_release(&c->slot);
 	c->checks->freed = true;
 }
 
@@ -165,8 +152,7 @@ probe_end(struct check *c)
 	poller_forget(&c->start);
 	if (c->probe != NULL)
 		probe_cancel(c->probe);
-	if (c->has_slot)
-		release_slot(c);
+	release_slot(c);
 }
 
 static void
@@ -178,7 +164,6 @@ check_free(struct check *c)
 	poller_forget(&c->result);
 	condition_clear(CONDITION_SCRIPT_NOT_RUN, c->def.id);
 	sched_remove(&cs->sched, &c->sched);
-	fair_queue_remove(&c->turn);
 	RB_REMOVE(check_tree, &cs->tree, c);
 	cs->n--;
 	schema_clear(&msg_check_schema, &c->def);
@@ -196,10 +181,8 @@ checks_free(struct checks *cs)
 	RB_FOREACH_SAFE(c, check_tree, &cs->tree, next)
 		check_free(c);
 	sched_clear(&cs->sched);
-	fair_queue_free(cs->due);
 	cs->prober->net.slots = NULL;
-	budget_free(cs->prober->net.recent);
-	budget_free(cs->slots);
+	limit_free(cs->slots);
 	ev_timer_free(cs->timer);
 	free(cs);
 }
@@ -288,15 +271,11 @@ run_due(void *arg)
 
 	while ((e = sched_take(&cs->sched, ev_now(cs->ev))) != NULL) {
 		c = check_of(e);
-		fair_queue_add(cs->due, &c->turn, owner_of(c), c);
+		limit_wait(cs->slots, &c->slot, owner_of(c), NULL, 1);
 	}
 	cs->freed = false;
-	while ((c = fair_queue_admit(cs->due, cs->slots, owner_of)) != NULL) {
-		c->has_slot = true;
+	while ((c = limit_next(cs->slots, NULL)) != NULL)
 		poller_queue_start(cs->prober->net.poller, &c->start);
-	}
-	if (fair_queue_first(cs->due) != NULL)
-		condition_set_budget(limit_name(cs), cs->slots);
 	arm(cs);
 }
 
@@ -320,6 +299,7 @@ check_new(struct checks *cs, struct msg_check *def)
 	struct check	*c = xcalloc(1, sizeof(*c));
 
 	c->checks = cs;
+	c->slot.arg = c;
 	c->def = *def;
 	memset(def, 0, sizeof(*def));
 	c->seen = true;
@@ -440,6 +420,5 @@ checks_count(const struct checks *cs)
 void
 checks_report(const struct checks *cs, struct loop_report *report)
 {
-	loop_report_limit(report, limit_name(cs), budget_used(cs->slots),
-	    cs->max, 0);
+	loop_report_shared(report, cs->slots);
 }

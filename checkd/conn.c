@@ -14,21 +14,16 @@
 #include "checkd/conn.h"
 #include "checkd/outcome.h"
 #include "common/base/util.h"
-#include "common/base/budget.h"
 #include "common/base/buf.h"
-#include "common/model/owner.h"
-#include "common/net/stream.h"
 
 #define READ_MAX	16384
 #define READS_PER_TURN	8	/* so that a flood does not stop the rest */
 #define OUT_MAX		(1u << 20)
 #define ERROR_MAX	512
-#define TIME_WAIT_MS	60000
 
 struct conn {
 	struct net		*net;
 	const struct msg_check	*check;		/* of this node, or NULL */
-	const char		*owner;		/* borrowed, like the dial's */
 	struct dial		*dial;
 	bool			 begun, up;
 	int			 fd;
@@ -245,19 +240,6 @@ on_io(void *arg)
 		conn_free(c);
 }
 
-/* Returns true if the owner may leave another socket in TIME_WAIT. */
-static bool
-may_linger(struct net *net, const char *owner)
-{
-	if (ev_now(net->ev) - net->recent_ms >= TIME_WAIT_MS) {
-		budget_free(net->recent);
-		net->recent = owner_budget_new(0);
-		net->recent_ms = ev_now(net->ev);
-	}
-	budget_charge(net->recent, owner, 1);
-	return budget_used_by(net->recent, owner) <= CONN_ORDERLY_MAX;
-}
-
 static void
 on_dial(int fd, const char *error, void *arg)
 {
@@ -268,8 +250,6 @@ on_dial(int fd, const char *error, void *arg)
 		down(c, error);
 		return;
 	}
-	if (c->net->slots != NULL && !may_linger(c->net, c->owner))
-		socket_reset_on_close(fd, true);
 	c->fd = fd;
 	poller_queue(c->net->poller, &c->item);
 }
@@ -323,8 +303,7 @@ conn_start(struct net *net, const struct msg_check *check,
 		c->secure = secure_new(t->host, tls);
 	c->ops = ops;
 	c->arg = arg;
-	c->owner = str_or(t->owner, DIAL_NO_OWNER);
-	poller_item_init(&c->item, c->owner, on_io, c);
+	poller_item_init(&c->item, str_or(t->owner, DIAL_NO_OWNER), on_io, c);
 	wb_init(&c->out, OUT_MAX);
 	c->dial = dial_start(net->ev, net->resolver, &net->allow,
 	    net->external, net->guard, net->slots, c->check, t, on_dial, c);

@@ -10,12 +10,6 @@
 #include "checkd/poller.h"
 #include "checkd/secure.h"
 
-/*
- * An orderly close keeps its source port for a minute, and the host has few.  An
- * owner's further connections in a minute therefore end with a reset.
- */
-#define CONN_ORDERLY_MAX	2000
-
 /* What all probes that use the network share. */
 struct net {
 	struct ev		*ev;
@@ -23,10 +17,7 @@ struct net {
 	struct trust		*trust;
 	struct poller		*poller;
 	struct mesh_guard	*guard;
-	struct budget		*slots;		/* set by checks_new() */
-	/* The owners' connections since recent_ms; valid while slots is. */
-	struct budget		*recent;
-	uint64_t		 recent_ms;
+	struct limit		*slots;		/* set by checks_new() */
 	struct nets		 allow;
 	/*
 	 * The checks come from the catalog.  They must not reach this host, and

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "common/base/addr.h"
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/net/stream.h"
 #include "checkd/dial.h"
@@ -34,7 +34,7 @@ struct dial {
 	const struct nets	*allow;
 	const struct mesh_guard	*guard;
 	const struct msg_check	*check;
-	struct budget		*slots;		/* or NULL */
+	struct limit		*slots;		/* or NULL */
 	const char		*owner;
 	size_t			 nslots;	/* charged by this dial */
 	char			 host[256], zone[16];
@@ -81,7 +81,7 @@ dial_cancel(struct dial *d)
 	if (d->fd != -1)
 		close(d->fd);
 	if (d->slots != NULL)
-		budget_release(d->slots, d->owner, d->nslots);
+		limit_subtract(d->slots, d->owner, NULL, d->nslots);
 	ev_timer_free(d->timer);
 	ev_job_free(d->job);
 	free(d);
@@ -259,9 +259,9 @@ take_slot(struct dial *d)
 {
 	if (d->slots == NULL)
 		return true;
-	if (!budget_admits(d->slots, d->owner, 1))
+	if (!limit_allows(d->slots, d->owner, NULL, 1))
 		return false;
-	budget_charge(d->slots, d->owner, 1);
+	limit_add(d->slots, d->owner, NULL, 1);
 	d->nslots++;
 	return true;
 }
@@ -370,7 +370,7 @@ dial_set_zone(struct sockaddr_storage *ss, const char *zone)
 
 struct dial *
 dial_start(struct ev *ev, struct resolver *r, const struct nets *allow,
-    bool external, const struct mesh_guard *guard, struct budget *slots,
+    bool external, const struct mesh_guard *guard, struct limit *slots,
     const struct msg_check *check, const struct target *t, dial_fn *fn,
     void *arg)
 {

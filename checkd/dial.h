@@ -14,7 +14,7 @@
 /* The owner of the slots of a check that names none. */
 #define DIAL_NO_OWNER	"external checks"
 
-struct budget;
+struct limit;
 struct dial;
 
 /* fd is yours; -1: error is what the check's output says.  Never from within
@@ -28,7 +28,7 @@ typedef void dial_fn(int fd, const char *error, void *arg);
  * target's owner must outlive the dial.
  */
 struct dial *dial_start(struct ev *, struct resolver *, const struct nets *,
-    bool external, const struct mesh_guard *, struct budget *slots,
+    bool external, const struct mesh_guard *, struct limit *slots,
     const struct msg_check *, const struct target *, dial_fn *, void *arg);
 /* Is it in the list?  Of none: all are. */
 bool may_dial(const struct nets *, const struct sockaddr_storage *);

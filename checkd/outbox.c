@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "checkd/outbox.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
 
 /* A link does not report that it has drained. */
@@ -37,7 +38,7 @@ outbox_new(struct ev *ev, bool (*congested)(void *), void *arg)
 {
 	struct outbox *o = xcalloc(1, sizeof(*o));
 
-	o->waiting = fair_queue_new();
+	o->waiting = limit_turns_new(LIMIT_check_results);
 	o->retry = ev_timer_new(ev, flush, o);
 	o->congested = congested;
 	o->arg = arg;

@@ -9,6 +9,7 @@
 
 #include "checkd/poller.h"
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 
@@ -100,7 +101,7 @@ poller_new(struct ev *ev)
 		fatal("epoll");
 	p->io = ev_io_new(ev, p->fd, on_ready, p);
 	ev_io_set(p->io, EV_READ);
-	p->ready = fair_queue_new();
+	p->ready = limit_turns_new(LIMIT_check_work);
 	p->job = ev_job_new(ev, run_share, p);
 	p->next_turn = ev_timer_new(ev, wake, p);
 	return p;

@@ -1,7 +1,7 @@
 /*
  * RESOLVE and RESOLVED.  There is no time limit here: who asks has one.
  *
- * dnsd refuses lookups when it has too many, so they are a budget here, and
+ * dnsd refuses lookups when it has too many, so they have a limit here, and
  * those of the largest owner wait.  A lookup counts until dnsd has answered it,
  * even if it was cancelled.
  */
@@ -10,11 +10,8 @@
 #include <string.h>
 
 #include "common/base/addr.h"
-#include "common/base/budget.h"
-#include "common/base/fair_queue.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
-#include "common/model/owner.h"
-#include "common/privsep/condition.h"
 #include "common/types/msg.h"
 #include "common/base/util.h"
 #include "checkd/resolver.h"
@@ -24,22 +21,20 @@
 
 struct lookup {
 	TAILQ_ENTRY(lookup)	 entry;		/* once it is sent */
-	struct fair_item	 turn;		/* until then */
+	struct limit_share	 share;
 	struct resolver		*r;
-	char			*host, *owner;
+	char			*host;
 	lookup_fn		*fn;		/* NULL: cancelled */
 	void			*arg;
 	uint32_t		 id;
-	bool			 sent;
 };
 TAILQ_HEAD(lookups, lookup);
 
 struct resolver {
 	const struct hosts	*hosts;
 	struct ipc		*link;
-	struct fair_queue	*waiting;
 	struct lookups		 sent;
-	struct budget		*budget;	/* counts those */
+	struct limit		*limit;		/* counts those */
 	uint32_t		 next_id;
 };
 
@@ -49,29 +44,25 @@ resolver_new(const struct hosts *hosts)
 	struct resolver	*r = xcalloc(1, sizeof(*r));
 
 	r->hosts = hosts;
-	r->waiting = fair_queue_new();
 	TAILQ_INIT(&r->sent);
-	r->budget = owner_budget_new(SENT_MAX);
+	r->limit = limit_new(LIMIT_host_lookups, SENT_MAX);
 	return r;
 }
 
 static void
 lookup_free(struct lookup *l)
 {
-	if (l->sent) {
+	if (limit_is_held(&l->share))
 		TAILQ_REMOVE(&l->r->sent, l, entry);
-		budget_release(l->r->budget, l->owner, 1);
-	}
-	fair_queue_remove(&l->turn);
+	limit_release(&l->share);
 	free(l->host);
-	free(l->owner);
 	free(l);
 }
 
 void
 resolver_cancel(struct lookup *l)
 {
-	if (l->sent)
+	if (limit_is_held(&l->share))
 		l->fn = NULL;
 	else
 		lookup_free(l);
@@ -81,9 +72,9 @@ resolver_cancel(struct lookup *l)
 static struct lookup *
 any_lookup(const struct resolver *r)
 {
-	struct fair_item	*first = fair_queue_first(r->waiting);
+	struct lookup	*first = limit_waiting(r->limit, NULL);
 
-	return first != NULL ? first->arg : TAILQ_FIRST(&r->sent);
+	return first != NULL ? first : TAILQ_FIRST(&r->sent);
 }
 
 void
@@ -95,8 +86,7 @@ resolver_free(struct resolver *r)
 		return;
 	while ((l = any_lookup(r)) != NULL)
 		lookup_free(l);
-	fair_queue_free(r->waiting);
-	budget_free(r->budget);
+	limit_free(r->limit);
 	free(r);
 }
 
@@ -123,26 +113,16 @@ resolver_link(struct resolver *r, struct ipc *link)
 	r->link = link;
 }
 
-static const char *
-owner_of(const void *lookup)
-{
-	return ((const struct lookup *)lookup)->owner;
-}
-
 static void
 send_waiting(struct resolver *r)
 {
 	struct lookup	*l;
 
-	while ((l = fair_queue_admit(r->waiting, r->budget, owner_of)) !=
-	    NULL) {
-		l->sent = true;
+	while ((l = limit_next(r->limit, NULL)) != NULL) {
 		TAILQ_INSERT_TAIL(&r->sent, l, entry);
 		ipc_send(r->link, IMSG_RESOLVE, l->id, l->host, strlen(l->host),
 		    -1);
 	}
-	if (fair_queue_first(r->waiting) != NULL)
-		condition_set_budget("host_lookups", r->budget);
 }
 
 /* The loopback pair goes as RFC 6724 sorts it. */
@@ -186,8 +166,8 @@ resolver_ask(struct resolver *r, const char *host, const char *owner,
 	l->fn = fn;
 	l->arg = arg;
 	l->host = xstrdup(host);
-	l->owner = xstrdup(str_or(owner, "the agent"));
-	fair_queue_add(r->waiting, &l->turn, l->owner, l);
+	l->share.arg = l;
+	limit_wait(r->limit, &l->share, str_or(owner, "the agent"), NULL, 1);
 	send_waiting(r);
 	return l;
 }

@@ -8,11 +8,9 @@
 #include <bsd/sys/queue.h>
 #include <stdlib.h>
 
-#include "common/base/budget.h"
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
-#include "common/model/owner.h"
-#include "common/privsep/condition.h"
 #include "common/types/container.h"
 #include "dockd/frames.h"
 #include "dockd/inspect.h"
@@ -26,6 +24,7 @@ struct run {
 	TAILQ_ENTRY(run)	 entry;
 	struct runs		*runs;
 	struct container_run	 order;
+	struct limit_share	 share;
 	struct docker_request	*request;	/* NULL: waits for `poll` */
 	struct ev_timer		*deadline, *poll;
 	char			*exec_id;
@@ -42,20 +41,14 @@ struct runs {
 	struct docker		*engine;
 	const struct conf_dock	*conf;
 	TAILQ_HEAD(, run)	 list;
-	struct budget		*budget;	/* counts them */
+	struct limit		*limit;
 };
-
-static const char *
-owner_of(const struct run *r)
-{
-	return str_or(r->order.owner, "");
-}
 
 static void
 run_free(struct run *r)
 {
 	TAILQ_REMOVE(&r->runs->list, r, entry);
-	budget_release(r->runs->budget, owner_of(r), 1);
+	limit_release(&r->share);
 	docker_cancel(r->request);
 	ev_timer_free(r->deadline);
 	ev_timer_free(r->poll);
@@ -246,7 +239,6 @@ runs_start(struct runs *all, const struct imsg *m)
 {
 	static const struct docker_handler	 handler = { .done = on_ping };
 	struct run				*r = xcalloc(1, sizeof(*r));
-	bool					 admitted;
 
 	if (!imsg_read(m, &container_run_schema, &r->order)) {
 		free(r);
@@ -261,15 +253,13 @@ runs_start(struct runs *all, const struct imsg *m)
 	tail_init(&r->output, r->order.output_max < OUTPUT_MAX ?
 	    (size_t)r->order.output_max : OUTPUT_MAX);
 	TAILQ_INSERT_TAIL(&all->list, r, entry);
-	if (!(admitted = budget_admits(all->budget, owner_of(r), 1)))
-		condition_set_budget("docker_checks", all->budget);
-	budget_charge(all->budget, owner_of(r), 1);
 	if (!is_allowed(all->conf, &r->order.command))
 		fail(r, "the command is not in the configuration; checks from "
 		    "the API need containers.engine or DOCKER_HOST");
 	else if (is_hanging(all, &r->order.command))
 		fail(r, "an earlier run has timed out and is still running");
-	else if (!admitted)
+	else if (!limit_take(all->limit, &r->share, str_or(r->order.owner, ""),
+	    NULL, 1))
 		fail(r, "too many commands are running");
 	else
 		r->request = docker_start(all->engine, DOCKER_PING, NULL, NULL,
@@ -294,7 +284,7 @@ runs_new(struct child *child, struct docker *engine,
 	all->child = child;
 	all->engine = engine;
 	all->conf = conf;
-	all->budget = owner_budget_new(budget_limit_for(RUNS_MAX));
+	all->limit = limit_new(LIMIT_docker_checks, RUNS_MAX);
 	TAILQ_INIT(&all->list);
 	return all;
 }
@@ -306,6 +296,6 @@ runs_free(struct runs *all)
 
 	TAILQ_FOREACH_SAFE(r, &all->list, entry, next)
 		run_free(r);
-	budget_free(all->budget);
+	limit_free(all->limit);
 	free(all);
 }

@@ -28,14 +28,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/base/budget.h"
 #include "common/base/duration.h"
-#include "common/base/fair_queue.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/tailbuf.h"
 #include "common/base/util.h"
-#include "common/model/owner.h"
-#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 #include "execd/crowd.h"
 #include "execd/input.h"
@@ -55,13 +52,13 @@ enum run_state { RS_WAITING, RS_RUNNING, RS_TERMINATING, RS_KILLING, RS_LOST };
 struct run {
 	TAILQ_ENTRY(run)	 entry;
 	struct runs		*runs;
-	struct fair_item	 turn;		/* while it waits */
-	char			*owner;
+	struct limit_share	 slot;
+	struct limit_share	 queued;	/* until it has begun */
 	enum run_state		 state;
 	struct strs		 args;
 	const struct strs	*variables;	/* borrowed; may be NULL */
 	uint64_t		 timeout_ms;
-	bool			 timed_out, crowded, has_slot;
+	bool			 timed_out, crowded;
 	pid_t			 pid;
 	int			 fd;
 	struct ev_io		*io;
@@ -81,10 +78,8 @@ struct runs {
 	struct ev_timer	*watch;		/* for crowds, while any runs */
 	unsigned	 nseen;		/* processes of this host */
 	struct run_list	 running;
-	struct fair_queue *waiting;
-	struct budget	*slots;		/* counts those that run */
-	struct budget	*queued;	/* counts those that wait */
-	size_t		 max;
+	struct limit	*slots;		/* counts those that run */
+	struct limit	*queued;	/* counts those that wait */
 	bool		 own_user;
 	reaped_fn	*reaped;	/* others' processes; or NULL */
 	void		*reaped_arg;
@@ -146,35 +141,19 @@ on_output(struct ev_io *io, int fd, int events, void *arg)
 
 /* ---- the end ---- */
 
-static size_t
-count_running(const struct runs *rs)
-{
-	return (size_t)budget_used(rs->slots);
-}
-
 static void
 release_slot(struct run *r)
 {
-	if (!r->has_slot)
-		return;
-	r->has_slot = false;
-	budget_release(r->runs->slots, r->owner, 1);
-	if (fair_queue_length(r->runs->waiting) > 0)
+	limit_release(&r->slot);
+	if (limit_waiting(r->runs->slots, NULL) != NULL)
 		ev_job_set(r->runs->job);
-}
-
-static void
-stop_waiting(struct run *r)
-{
-	fair_queue_remove(&r->turn);
-	budget_release(r->runs->queued, r->owner, 1);
 }
 
 static void
 run_free(struct run *r)
 {
 	if (r->state == RS_WAITING)
-		stop_waiting(r);
+		limit_release(&r->queued);
 	else
 		TAILQ_REMOVE(&r->runs->running, r, entry);
 	release_slot(r);
@@ -186,7 +165,6 @@ run_free(struct run *r)
 		explicit_bzero(r->data.p, r->data.n);
 	free(r->data.p);
 	strs_clear(&r->args);
-	free(r->owner);
 	free(r);
 }
 
@@ -320,7 +298,7 @@ on_watch(void *arg)
 	pid_t		*session;
 	size_t		*count, n = 0;
 
-	if (count_running(rs) == 0)
+	if (limit_used(rs->slots) == 0)
 		return;
 	ev_timer_set(rs->watch, WATCH_MS);
 	if (!crowd_grew(&rs->nseen, CROWD_MAX / 2))
@@ -383,7 +361,7 @@ run_begin(struct run *r)
 		run_free(r);
 		return;
 	}
-	stop_waiting(r);
+	limit_release(&r->queued);
 	TAILQ_INSERT_TAIL(&rs->running, r, entry);
 	run_set_state(r, RS_RUNNING, "started");
 	if (!ev_timer_pending(rs->watch))
@@ -394,25 +372,14 @@ run_begin(struct run *r)
 	ev_timer_set(r->timer, r->timeout_ms);
 }
 
-static const char *
-owner_of(const void *run)
-{
-	return ((const struct run *)run)->owner;
-}
-
 static void
 on_job(void *arg)
 {
 	struct runs	*rs = arg;
 	struct run	*r;
 
-	while ((r = fair_queue_admit(rs->waiting, rs->slots,
-	    owner_of)) != NULL) {
-		r->has_slot = true;
+	while ((r = limit_next(rs->slots, NULL)) != NULL)
 		run_begin(r);
-	}
-	if (fair_queue_length(rs->waiting) > 0)
-		condition_set_budget("scripts", rs->slots);
 }
 
 struct run *
@@ -423,7 +390,7 @@ run_start(struct runs *rs, const struct msg_run *m, run_fn *fn, void *arg)
 	size_t		 keep = m->output_max == 0 ? RUN_OUTPUT :
 			    (size_t)m->output_max;
 
-	if (!budget_admits(rs->queued, owner, 1))
+	if (!limit_admits(rs->queued, owner, NULL, 1))
 		return NULL;
 	r = xcalloc(1, sizeof(*r));
 	r->runs = rs;
@@ -435,9 +402,9 @@ run_start(struct runs *rs, const struct msg_run *m, run_fn *fn, void *arg)
 	tail_init(&r->output, keep < RUN_OUTPUT_MAX ? keep : RUN_OUTPUT_MAX);
 	r->fn = fn;
 	r->arg = arg;
-	r->owner = xstrdup(owner);
-	budget_charge(rs->queued, owner, 1);
-	fair_queue_add(rs->waiting, &r->turn, owner, r);
+	r->slot.arg = r;
+	limit_hold(rs->queued, &r->queued, owner, NULL, 1);
+	limit_wait(rs->slots, &r->slot, owner, NULL, 1);
 	ev_job_set(rs->job);
 	return r;
 }
@@ -479,10 +446,8 @@ runs_new(struct ev *ev, bool own_user)
 
 	rs->ev = ev;
 	rs->own_user = own_user;
-	rs->max = RUNS_MAX;
-	rs->slots = owner_budget_new(budget_limit_for(RUNS_MAX));
-	rs->queued = owner_budget_new(budget_limit_for(RUNS_WAITING));
-	rs->waiting = fair_queue_new();
+	rs->slots = limit_new(LIMIT_scripts, RUNS_MAX);
+	rs->queued = limit_new(LIMIT_waiting_scripts, RUNS_WAITING);
 	TAILQ_INIT(&rs->running);
 	rs->job = ev_job_new(ev, on_job, rs);
 	rs->watch = ev_timer_new(ev, on_watch, rs);
@@ -493,13 +458,12 @@ runs_new(struct ev *ev, bool own_user)
 void
 runs_free(struct runs *rs)
 {
-	struct fair_item	*waiting;
-	struct run		*r;
+	struct run	*r;
 
 	if (rs == NULL)
 		return;
-	while ((waiting = fair_queue_first(rs->waiting)) != NULL)
-		run_free(waiting->arg);
+	while ((r = limit_waiting(rs->slots, NULL)) != NULL)
+		run_free(r);
 	while ((r = TAILQ_FIRST(&rs->running)) != NULL) {
 		kill_group(r, SIGKILL);
 		run_free(r);
@@ -507,28 +471,26 @@ runs_free(struct runs *rs)
 	ev_signal_free(rs->sigchld);
 	ev_job_free(rs->job);
 	ev_timer_free(rs->watch);
-	fair_queue_free(rs->waiting);
-	budget_free(rs->slots);
-	budget_free(rs->queued);
+	limit_free(rs->slots);
+	limit_free(rs->queued);
 	free(rs);
 }
 
 size_t
 runs_count(const struct runs *rs)
 {
-	return count_running(rs) + fair_queue_length(rs->waiting);
+	return (size_t)(limit_used(rs->slots) + limit_used(rs->queued));
 }
 
 void
 runs_set_max(struct runs *rs, size_t max)
 {
-	rs->max = max > 0 ? max : RUNS_MAX;
-	budget_set_limit(rs->slots, budget_limit_for(rs->max));
+	limit_resize(rs->slots, max > 0 ? max : RUNS_MAX);
 	ev_job_set(rs->job);
 }
 
 void
 runs_report(const struct runs *rs, struct loop_report *report)
 {
-	loop_report_limit(report, "scripts", count_running(rs), rs->max, 0);
+	loop_report_shared(report, rs->slots);
 }

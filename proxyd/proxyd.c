@@ -209,9 +209,6 @@ on_report(struct loop_report *report, void *arg)
 	load = engine_load(p->engine);
 	loop_report_limit(report, "proxy_connections", load.conns,
 	    load.max_conns, load.refused);
-	if (budget_pressed(engine_budget(p->engine)))
-		condition_set_budget("proxy_connections",
-		    engine_budget(p->engine));
 }
 
 static void

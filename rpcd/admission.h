@@ -3,9 +3,7 @@
  * progress.  Each class of calls has a budget of its own, so blocking queries
  * cannot use up the room of reads, and neither can use up that of writes.
  *
- * A call belongs to the caller's address.  If the budget refuses that address,
- * its smaller tokens are still admitted.  They cannot have the last part of the
- * budget, because rpcd does not know whether a token is made up.  Servers
+ * A call belongs to the caller's address, and its token is the member.  Servers
  * forward calls for many clients, and have a second budget of half the size.
  */
 #ifndef RPCD_ADMISSION_H
@@ -15,23 +13,12 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 #include "common/privsep/method.h"
 
-/* Both budgets count the same bytes. */
-struct admission_pool {
-	struct budget	*by_address;
-	struct budget	*by_token;	/* of an address */
-};
-
-struct admission_budget {
-	struct admission_pool	 common, for_servers;
-	uint64_t		 refused;	/* calls, since the start */
-};
-
 struct admission {
-	struct admission_budget	 budget[METHOD_CLASSES];
-	uint64_t		 salt;
+	struct limit	*common[METHOD_CLASSES], *for_servers[METHOD_CLASSES];
+	uint64_t	 salt;
 };
 
 /* The caller sets all but the last field, and keeps it while the call runs. */
@@ -41,7 +28,7 @@ struct admission_call {
 	size_t			 cost;		/* from admission_cost() */
 	enum method_class	 class;
 	bool			 from_server;
-	struct admission_pool	*pool;		/* NULL: it is not admitted */
+	struct limit		*pool;		/* NULL: it is not admitted */
 };
 
 /* It admits nothing before admission_set_memory().  The salt is random. */

@@ -679,20 +679,17 @@ serve_nconns(const struct serve *s)
 void
 serve_report(const struct serve *s, struct loop_report *r)
 {
-	const struct admission_budget	*b;
-	size_t				 i;
+	struct limit *const *pool = s->admission.common;
 
 	loop_report_limit(r, "rpc_connections", descriptors(s), s->clients_max,
 	    s->clients_refused);
 	loop_report_limit(r, "rpc_handshakes",
 	    handshakes_waiting(s->handshakes), HANDSHAKES_MAX,
 	    handshakes_refused(s->handshakes));
-	for (i = 0; i < METHOD_CLASSES; i++) {
-		b = &s->admission.budget[i];
-		loop_report_limit(r, serve_budget_names[i],
-		    admission_used(&s->admission, i),
-		    budget_limit(b->common.by_address), b->refused);
-	}
+	for (enum method_class i = 0; i < METHOD_CLASSES; i++)
+		loop_report_limit(r, limit_name(pool[i]),
+		    admission_used(&s->admission, i), limit_size(pool[i]),
+		    limit_refusals(pool[i]));
 	loop_report_limit(r, "rpc_buffer_memory", s->memory, s->memory_max,
 	    s->memory_exceeded);
 }

@@ -19,19 +19,12 @@
 
 #include "common/base/log.h"
 #include "common/base/util.h"
-#include "common/privsep/condition.h"
 #include "common/query/query_wait.h"
 #include "common/types/errors.h"
 #include "rpcd/serve_i.h"
 
 #define HOLD_MS		2000
 #define FINISH_MS	5000
-
-const char *const serve_budget_names[METHOD_CLASSES] = {
-	[METHOD_CLASS_WRITE] = "rpc_write_memory",
-	[METHOD_CLASS_READ] = "rpc_read_memory",
-	[METHOD_CLASS_WATCH] = "rpc_watch_memory"
-};
 
 /* ---- calls ---- */
 
@@ -52,11 +45,7 @@ serve_admit(struct serve *s, struct admission_call *call,
 
 	call->token = admission_token(a, m, body, len);
 	call->cost = admission_cost(len);
-	if (admission_begin(a, call))
-		return true;
-	condition_set_budget(serve_budget_names[call->class],
-	    a->budget[call->class].common.by_address);
-	return false;
+	return admission_begin(a, call);
 }
 
 static bool

@@ -137,8 +137,6 @@ bool client_is_server(const struct client *);
 bool client_is_own_server(const struct client *);
 
 /* serve_call.c */
-/* The names of the memory budgets, in metrics and conditions. */
-extern const char *const serve_budget_names[METHOD_CLASSES];
 struct serve_call *serve_call_new(struct client *, struct yamux_stream *);
 /* Frees it and forgets its call; the stream is not touched. */
 void serve_call_free(struct serve_call *);

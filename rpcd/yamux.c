@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/base/buf.h"
-#include "common/base/fair_queue.h"
 #include "rpcd/yamux.h"
 
 /*
@@ -133,8 +133,8 @@ yamux_new(bool client, const struct yamux_ops *ops, void *arg)
 	y->client = client;
 	y->next_id = client ? 1 : 2;
 	y->room = UINT64_MAX;
-	y->turns = fair_queue_new();
-	y->backlog = fair_queue_new();
+	y->turns = limit_turns_new(LIMIT_rpc_responses);
+	y->backlog = limit_turns_new(LIMIT_rpc_responses);
 	RB_INIT(&y->streams);
 	wb_init(&y->out, 0);
 	return y;

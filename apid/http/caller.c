@@ -1,6 +1,7 @@
 /*
  * The token of a request (caller.h): pure.
  */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
@@ -45,6 +46,7 @@ asker_copy(struct asker *to, const struct asker *from)
 	to->token = xstrdup(from->token);
 	to->admin = from->admin;
 	to->user = xstrdup(from->user);
+	memcpy(to->address, from->address, sizeof(to->address));
 }
 
 void
@@ -65,12 +67,14 @@ asker_same(const struct asker *a, const struct asker *b)
 	    strcmp(str_or(a->token, ""), str_or(b->token, "")) == 0;
 }
 
-uint64_t
-asker_id(const struct asker *a)
+const char *
+asker_member(const struct asker *a, char buf[ASKER_NAME_MAX])
 {
 	const char	*token = str_or(a->token, "");
 
-	return owner_hash_token(token, strlen(token), a->admin);
+	(void)snprintf(buf, ASKER_NAME_MAX, "%llx", (unsigned long long)
+	    owner_hash_token(token, strlen(token), a->admin));
+	return buf;
 }
 
 uint64_t

@@ -8,11 +8,14 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#define ASKER_NAME_MAX	48
+
 struct asker {
 	char	*token;		/* NULL: came without one, or with "" */
 	bool	 admin;		/* root on this node, who needs none */
 	char	*user;		/* who writes by the Unix socket, for the
 				   history: "user 1000"; or NULL */
+	char	 address[ASKER_NAME_MAX];	/* its owner in limits */
 };
 
 /*
@@ -25,8 +28,8 @@ void asker_copy(struct asker *to, const struct asker *from);
 /* Also wipes the token. */
 void asker_clear(struct asker *);
 bool asker_same(const struct asker *, const struct asker *);
-/* Returns a hash that is the same for all spellings of the token. */
-uint64_t asker_id(const struct asker *);
+/* Names the token as a member in limits, whatever its spelling.  Returns buf. */
+const char *asker_member(const struct asker *, char buf[ASKER_NAME_MAX]);
 /* The hash of a question, made that of who asks it, too. */
 uint64_t asker_hash(const struct asker *, uint64_t question);
 

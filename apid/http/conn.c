@@ -31,11 +31,10 @@
 #include "apid/http/request.h"
 #include "apid/http/server.h"
 #include "common/base/addr.h"
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/model/owner.h"
-#include "common/privsep/condition.h"
 
 #define WATCH_AFTER_MS	1000
 #define PENDING_ROUNDS	16
@@ -182,33 +181,23 @@ conn_await_request(struct conn *c)
 
 /* ---- who has too many ---- */
 
-/* Returns the budget of the connection's address. */
-static struct budget **
-budget_of(const struct conn *c)
+/* Returns the limit of the connection's address. */
+static struct limit **
+limit_of(const struct conn *c)
 {
-	return (struct budget **)peer_data(c->peer);
+	return (struct limit **)peer_data(c->peer);
 }
 
-/* NULL takes the charge back. */
 static void
 charge_to(struct conn *c, const char *owner)
 {
-	if (c->owner != NULL)
-		budget_release(*budget_of(c), c->owner, 1);
-	str_set(&c->owner, owner);
-	if (owner != NULL)
-		budget_charge(*budget_of(c), owner, 1);
+	limit_hold(*limit_of(c), &c->share, owner, NULL, 1);
 }
 
-/* The same for the budget of all connections. */
 static void
 set_origin(struct conn *c, const char *origin)
 {
-	if (c->origin != NULL)
-		budget_release(c->apid->server->origins, c->origin, 1);
-	str_set(&c->origin, origin);
-	if (origin != NULL)
-		budget_charge(c->apid->server->origins, origin, 1);
+	limit_hold(c->apid->server->origins, &c->origin, origin, NULL, 1);
 }
 
 static uint64_t
@@ -262,7 +251,7 @@ candidate_cut(void *arg)
 		request_answered(c->r, 499);
 	}
 	candidate_end(c);
-	charge_to(c, NULL);
+	limit_release(&c->share);
 	conn_cut(c);
 }
 
@@ -277,7 +266,7 @@ candidate_begin(struct conn *c)
 	struct http_server	*s = c->apid->server;
 	struct conn		*old;
 
-	if (budget_used_by(*budget_of(c), CANDIDATES) >= CANDIDATES_MIN &&
+	if (limit_used_by(*limit_of(c), CANDIDATES, NULL) >= CANDIDATES_MIN &&
 	    (!c->apid->http.acl ||
 	    s->ncandidates >= s->conns_max / CANDIDATES_PART))
 		TAILQ_FOREACH(old, &s->candidates, candidate_entry)
@@ -313,24 +302,18 @@ conn_is_admitted(struct conn *c)
 bool
 conn_admit(struct conn *c, const char *accessor)
 {
-	struct budget		*b = *budget_of(c);
-	struct budget		*all = c->apid->server->origins;
+	struct limit		*own = *limit_of(c);
 	uint64_t		 max = c->apid->http.max_conns_per_client;
 	struct owner_name	 o;
 	char			 buf[CLIENT_OWNER_MAX];
 	const char		*owner = owner_of_token(&o, accessor);
 
-	if (max > 0 && budget_used_by(b, claimed_owner(c->r, buf)) +
-	    budget_used_by(b, owner) >= max) {
-		budget_set_limit(b, budget_used(b));
-		condition_set_budget("http_connections_per_address", b);
+	limit_resize(own, max);
+	if ((max > 0 && !limit_admits(own, claimed_owner(c->r, buf), NULL,
+	    limit_used_by(own, owner, NULL) + 1)) ||
+	    !limit_admits(c->apid->server->origins, owner, NULL, 1))
 		return false;
-	}
-	if (!budget_admits(all, owner, 1)) {
-		condition_set_budget("http_connections", all);
-		return false;
-	}
-	if (strcmp(c->origin, ALIASES) != 0)
+	if (strcmp(c->origin.owner, ALIASES) != 0)
 		set_origin(c, owner);
 	candidate_end(c);
 	charge_to(c, owner);
@@ -385,18 +368,16 @@ conn_has_room(struct apid *a, const struct sockaddr *sa)
 
 	if (s->nconns >= s->conns_max)
 		return false;
-	if (a->http.max_conns_per_client == 0 || !copy_address(sa, &ss) ||
-	    !addr_is_loopback_alias(&ss) || budget_admits(s->origins, ALIASES, 1))
-		return true;
-	condition_set_budget("http_connections", s->origins);
-	return false;
+	return a->http.max_conns_per_client == 0 || !copy_address(sa, &ss) ||
+	    !addr_is_loopback_alias(&ss) ||
+	    limit_admits(s->origins, ALIASES, NULL, 1);
 }
 
 /* Keeps one user of the Unix socket from taking the connections of TCP. */
 static void
 count_user(struct conn *c)
 {
-	struct budget	*all = c->apid->server->origins;
+	struct limit	*all = c->apid->server->origins;
 	struct ucred	 cred;
 	socklen_t	 len = sizeof(cred);
 	char		 user[CLIENT_OWNER_MAX];
@@ -405,11 +386,10 @@ count_user(struct conn *c)
 		return;
 	(void)snprintf(user, sizeof(user), "user %u", (unsigned)cred.uid);
 	if (cred.uid != 0 && c->apid->http.max_conns_per_client > 0 &&
-	    budget_used_by(all, user) >= USER_CONNS_MIN &&
-	    !budget_admits(all, user, 1)) {
-		condition_set_budget("http_connections", all);
+	    limit_used_by(all, user, NULL) >= USER_CONNS_MIN &&
+	    !limit_admits(all, user, NULL, 1))
 		conn_cut(c);
-	} else
+	else
 		set_origin(c, user);
 }
 
@@ -428,8 +408,8 @@ count(struct conn *c, const struct sockaddr *sa)
 	set_origin(c, addr_is_loopback_alias(&ss) ? ALIASES : NO_ALIASES);
 	c->peer = peer_came(a->server->peers, &ss);
 	n = peers_conns(a->server->peers, &ss);
-	if (*budget_of(c) == NULL)
-		*budget_of(c) = budget_new(0);
+	if (*limit_of(c) == NULL)
+		*limit_of(c) = limit_new(LIMIT_http_connections_per_address, 0);
 	if (max > 0 && n > max)
 		excess_begin(c, &ss);
 	else
@@ -439,10 +419,10 @@ count(struct conn *c, const struct sockaddr *sa)
 static void
 uncount(struct conn *c)
 {
-	charge_to(c, NULL);
+	limit_release(&c->share);
 	if (peer_conns(c->peer) == 1) {
-		budget_free(*budget_of(c));
-		*budget_of(c) = NULL;
+		limit_free(*limit_of(c));
+		*limit_of(c) = NULL;
 	}
 	peer_left(c->apid->server->peers, c->peer);
 }
@@ -501,7 +481,7 @@ conn_notify(void *arg, struct MHD_Connection *conn, void **ctx,
 		conn_request_came(c);
 		candidate_end(c);
 		ev_timer_free(c->excess);
-		set_origin(c, NULL);
+		limit_release(&c->origin);
 		if (c->peer != NULL)
 			uncount(c);
 		c->apid->server->nconns--;

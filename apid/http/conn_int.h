@@ -25,8 +25,8 @@ struct conn {
 	struct request		*r;		/* current request, or NULL */
 	const char		*uri_end;	/* of the arriving request */
 	struct peer		*peer;		/* NULL on the Unix socket */
-	char			*origin;	/* in origins, or NULL */
-	char			*owner;		/* charged for it, or NULL */
+	struct limit_share	 origin;	/* of all connections */
+	struct limit_share	 share;		/* of those of its address */
 	uint64_t		 token_hash;	/* of the owner's token, or 0 */
 	bool			 gone;		/* conn_cut() was called */
 
@@ -51,13 +51,13 @@ struct http_server {
 						   wait for a certificate */
 	size_t			 nparked;
 	struct peers		*peers;		/* connections per address */
-	struct budget		*origins;	/* see conn_has_room() */
+	struct limit		*origins;	/* see conn_has_room() */
 	struct handshakes	*handshakes;	/* NULL before HTTPS listens */
 	TAILQ_HEAD(, conn)	 waiting, candidates, quiet;
 	struct ev_timer		*waiting_timer, *quiet_timer;
 	size_t			 nconns, conns_max, ncandidates;
 	uint64_t		 salt;		/* for digests of tokens */
-	size_t			 bodies;	/* bytes of request bodies */
+	struct limit		*bodies;	/* bytes of request bodies */
 };
 
 /* Runs the library.  Do not call this from one of its callbacks. */

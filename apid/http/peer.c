@@ -266,8 +266,10 @@ void
 client_identify(struct request *r)
 {
 	struct ucred	 peer;
+	char		 owner[CLIENT_OWNER_MAX];
 
 	client_read_token(r);
+	strlcpy(r->asker.address, client_owner(r, NULL, owner), ASKER_NAME_MAX);
 	r->asker.admin = r->apid->http.acl && r->asker.token == NULL &&
 	    client_is_admin(r);
 	r->explain = (r->route->flags & R_EXPLAIN) != 0 ||

@@ -24,6 +24,7 @@
 #include "apid/http/context.h"
 #include "apid/http/params.h"
 #include "apid/http/route.h"
+#include "common/base/limit.h"
 
 /* The default limit for request bodies.  A registration needs a few kB. */
 #define BODY_MAX_BYTES (4u << 20)
@@ -95,11 +96,10 @@ struct request {
 	bool			 pending;	/* waiting, not yet suspended */
 	unsigned		 rounds;	/* polls while it was pending */
 	bool			 suspended, held, queued;
-	size_t			 kept;		/* body bytes accounted for */
+	struct limit_share	 kept;		/* the bytes of the body */
 	bool			 log_later;	/* see client_log_request() */
 	bool			 is_giving;	/* counted as unread */
-	size_t			 unread;	/* bytes, charged to ... */
-	uint64_t		 unread_id;	/* ... this asker_id() */
+	struct limit_share	 unread;
 	TAILQ_ENTRY(request)	 giving_entry;
 };
 

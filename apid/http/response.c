@@ -2,7 +2,6 @@
  * Answers as the HTTP library takes them.  A request has an answer of its own,
  * one that it shares with others (struct response), or one that streams.
  */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,16 +12,14 @@
 #include "apid/http/reply.h"
 #include "apid/http/request.h"
 #include "apid/http/response.h"
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
-#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
 #define GIVE_BYTES	32768	/* of a streamed answer at once */
 #define BRIEF_MAX	16
-#define TOKEN_NAME_MAX	17	/* asker_id() in hexadecimal */
 #define TEXT_MIN	16384	/* smaller texts are not counted */
 #define TEXTS_MAX	(256u << 20)	/* bytes that clients have not read */
 #define SMALL_SHARE	16	/* a token with 1/16 of them need not wait */
@@ -37,9 +34,8 @@ struct brief {
 
 struct responses {
 	size_t			 texts;		/* see response_unread() */
-	uint64_t		 cuts;		/* connections closed */
 	TAILQ_HEAD(, request)	 giving;	/* unread ones, oldest first */
-	struct budget		*by_token;	/* the bytes of those */
+	struct limit		*limit;		/* the bytes of those */
 	LIST_HEAD(, response)	 sources;
 	struct brief		 brief;
 };
@@ -50,7 +46,7 @@ responses_new(void)
 	struct responses	*s = xcalloc(1, sizeof(*s));
 
 	TAILQ_INIT(&s->giving);
-	s->by_token = budget_new(0);
+	s->limit = limit_new(LIMIT_http_response_memory, TEXTS_MAX);
 	LIST_INIT(&s->sources);
 	return s;
 }
@@ -58,7 +54,7 @@ responses_new(void)
 void
 responses_free(struct responses *s)
 {
-	budget_free(s->by_token);
+	limit_free(s->limit);
 	free(s);
 }
 
@@ -68,22 +64,14 @@ response_unread(const struct apid *a)
 	return a->responses->texts;
 }
 
-/* The token needs no lookup, because a made-up one gets no large response. */
-static const char *
-token_name(uint64_t id, char buf[TOKEN_NAME_MAX])
-{
-	(void)snprintf(buf, TOKEN_NAME_MAX, "%" PRIx64, id);
-	return buf;
-}
-
 size_t
 response_unread_for(const struct apid *a, const struct asker *asker)
 {
 	const struct responses	*s = a->responses;
-	char			 buf[TOKEN_NAME_MAX];
+	char			 buf[ASKER_NAME_MAX];
 
-	if (a->http.acl && budget_used_by(s->by_token,
-	    token_name(asker_id(asker), buf)) <= s->texts / SMALL_SHARE)
+	if (a->http.acl && limit_used_by(s->limit, asker->address,
+	    asker_member(asker, buf)) <= s->texts / SMALL_SHARE)
 		return 0;
 	return s->texts;
 }
@@ -319,7 +307,7 @@ void
 response_report(const struct apid *a, struct loop_report *report)
 {
 	loop_report_limit(report, "http_response_memory", a->responses->texts,
-	    unread_max(a), a->responses->cuts);
+	    unread_max(a), limit_refusals(a->responses->limit));
 }
 
 /* Notes that the request is about to end, and returns the bytes that frees. */
@@ -340,57 +328,6 @@ share_of(const struct request *r)
 	return 1 + own_of(r) + (s == NULL ? 0 : s->len / s->refs);
 }
 
-/* Returns the owner of a response that could be cut for r, or else NULL. */
-static const char *
-owner_of(const struct request *o, const struct request *r,
-    char buf[CLIENT_OWNER_MAX])
-{
-	const struct conn	*c = conn_of(o->conn);
-
-	return o == r || c == NULL || c->gone ? NULL :
-	    client_owner(o, o->asker.token, buf);
-}
-
-/*
- * Cuts off the oldest responses of the owner that has the most unread bytes, or
- * the oldest of all if every owner is small.
- * `freed` counts the bytes of those that are ending already.
- */
-static void
-cut_answers(struct apid *a, const struct request *r, size_t freed)
-{
-	struct responses	*s = a->responses;
-	size_t			 max = unread_max(a);
-	struct request		*o;
-	struct budget		*b;
-	char			 buf[CLIENT_OWNER_MAX];
-	const char		*owner, *largest;
-
-	if (s->texts - freed <= max)
-		return;
-	b = budget_new(max);
-	TAILQ_FOREACH(o, &s->giving, giving_entry)
-		if ((owner = owner_of(o, r, buf)) != NULL)
-			budget_charge(b, owner, share_of(o));
-	condition_set_budget("http_response_memory", b);
-	while (s->texts - freed > max && budget_used(b) > 0)
-		TAILQ_FOREACH(o, &s->giving, giving_entry) {
-			largest = budget_to_evict(b);
-			if ((owner = owner_of(o, r, buf)) == NULL ||
-			    (largest != NULL && strcmp(owner, largest) != 0))
-				continue;
-			budget_release(b, owner, share_of(o));
-			freed += leave(o);
-			s->cuts++;
-			client_log(o, "%.256s: closed the connection because "
-			    "unread responses use too much memory", o->path);
-			conn_cut(conn_of(o->conn));
-			if (s->texts - freed <= max)
-				break;
-		}
-	budget_free(b);
-}
-
 /*
  * Too much memory is in answers that clients do not read.  The library completes
  * the requests of those that are cut off, which frees the texts.
@@ -398,17 +335,30 @@ cut_answers(struct apid *a, const struct request *r, size_t freed)
 static void
 make_room(struct apid *a, const struct request *r)
 {
-	const struct request	*o;
+	struct responses	*s = a->responses;
+	struct request		*o;
 	const struct conn	*c;
-	size_t			 freed = 0;
+	size_t			 freed = 0, max = unread_max(a);
 
-	TAILQ_FOREACH(o, &a->responses->giving, giving_entry)
+	TAILQ_FOREACH(o, &s->giving, giving_entry)
 		if (shared_of(o) != NULL)
 			shared_of(o)->leaving = 0;
-	TAILQ_FOREACH(o, &a->responses->giving, giving_entry)
-		if ((c = conn_of(o->conn)) != NULL && c->gone)
+	TAILQ_FOREACH(o, &s->giving, giving_entry)
+		if ((c = conn_of(o->conn)) != NULL && c->gone) {
 			freed += leave(o);
-	cut_answers(a, r, freed);
+			limit_release(&o->unread);
+		} else if (limit_is_held(&o->unread)) {
+			o->unread.pinned = o == r || c == NULL;
+			limit_adjust(&o->unread, share_of(o));
+		}
+	limit_resize(s->limit, max);
+	while (s->texts - freed > max && (o = limit_victim(s->limit)) != NULL) {
+		limit_release(&o->unread);
+		freed += leave(o);
+		client_log(o, "%.256s: closed the connection because unread "
+		    "responses use too much memory", o->path);
+		conn_cut(conn_of(o->conn));
+	}
 }
 
 /* Counts the text of r's answer until response_given(). */
@@ -416,16 +366,15 @@ static void
 response_giving(struct request *r)
 {
 	struct apid	*a = r->apid;
-	char		 buf[TOKEN_NAME_MAX];
+	char		 buf[ASKER_NAME_MAX];
 
 	if ((r->give != NULL && r->source == NULL) || unread_of(r) < TEXT_MIN)
 		return;
 	r->is_giving = true;
 	TAILQ_INSERT_TAIL(&a->responses->giving, r, giving_entry);
-	r->unread = unread_of(r);
-	r->unread_id = asker_id(&r->asker);
-	budget_charge(a->responses->by_token, token_name(r->unread_id, buf),
-	    r->unread);
+	r->unread.arg = r;
+	limit_hold(a->responses->limit, &r->unread, r->asker.address,
+	    asker_member(&r->asker, buf), unread_of(r));
 	a->responses->texts += own_of(r);
 	if (a->responses->texts > TEXTS_MAX)
 		make_room(a, r);
@@ -442,13 +391,10 @@ response_grown(struct request *r, size_t bytes)
 void
 response_given(struct request *r)
 {
-	char	 buf[TOKEN_NAME_MAX];
-
 	if (!r->is_giving)
 		return;
 	r->is_giving = false;
-	budget_release(r->apid->responses->by_token,
-	    token_name(r->unread_id, buf), r->unread);
+	limit_release(&r->unread);
 	TAILQ_REMOVE(&r->apid->responses->giving, r, giving_entry);
 	r->apid->responses->texts -= own_of(r);
 	r->apid->hooks->drained(r->apid);

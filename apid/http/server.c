@@ -32,13 +32,12 @@
 #include "apid/http/server.h"
 #include "apid/http/tls.h"
 #include "common/base/addr.h"
-#include "common/base/budget.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/base/util.h"
 #include "common/net/capacity.h"
 #include "common/net/handshakes.h"
-#include "common/privsep/condition.h"
 #include "common/privsep/loop_report.h"
 
 #define IDLE_TIMEOUT_S	120	/* of a connection between requests */
@@ -177,8 +176,7 @@ request_new(struct listener *l, struct MHD_Connection *conn, const char *url,
 static void
 forget_body(struct request *r)
 {
-	r->apid->server->bodies -= r->kept;
-	r->kept = 0;
+	limit_release(&r->kept);
 	wb_free(&r->body);
 }
 
@@ -241,51 +239,31 @@ may_cut(const struct request *r, unsigned long long length)
 	    (text != NULL && strcasecmp(text, "100-continue") == 0);
 }
 
-/* Returns the owner of a body that could be dropped for r, or else NULL. */
-static const char *
-body_owner(const struct conn *c, const struct request *r,
-    char buf[CLIENT_OWNER_MAX])
-{
-	if (c->r == NULL || c->r == r || c->r->kept == 0)
-		return NULL;
-	client_read_token(c->r);
-	return client_owner(c->r, c->r->asker.token, buf);
-}
-
-/*
- * Drops the oldest unfinished bodies of the owner that has sent the most.  If
- * all owners are small, as made-up tokens are, it drops the oldest of all.
- */
+/* Charges the body so far, and drops other unfinished ones if it must. */
 static void
-make_room(struct apid *a, const struct request *r)
+charge_body(struct request *r)
 {
-	struct http_server	*s = a->server;
-	struct budget		*b = budget_new(BODIES_MAX);
-	struct conn		*c, *next;
-	char			 buf[CLIENT_OWNER_MAX];
-	const char		*owner, *largest;
+	struct limit	*bodies = r->apid->server->bodies;
+	struct request	*victim;
+	char		 buf[CLIENT_OWNER_MAX];
 
-	TAILQ_FOREACH(c, &s->waiting, entry)
-		if ((owner = body_owner(c, r, buf)) != NULL)
-			budget_charge(b, owner, c->r->kept);
-	condition_set_budget("http_request_memory", b);
-	while (s->bodies > BODIES_MAX && budget_used(b) > 0)
-		TAILQ_FOREACH_SAFE(c, &s->waiting, entry, next) {
-			largest = budget_to_evict(b);
-			if ((owner = body_owner(c, r, buf)) == NULL ||
-			    (largest != NULL && strcmp(owner, largest) != 0))
-				continue;
-			client_log(c->r, "closed the connection because "
-			    "incomplete request bodies use too much memory "
-			    "(%zu bytes received)", c->r->kept);
-			budget_release(b, owner, c->r->kept);
-			s->bodies -= c->r->kept;
-			c->r->kept = 0;
-			conn_cut(c);
-			if (s->bodies <= BODIES_MAX)
-				break;
-		}
-	budget_free(b);
+	if (!limit_is_held(&r->kept)) {
+		client_read_token(r);
+		r->kept.arg = r;
+		limit_hold(bodies, &r->kept,
+		    client_owner(r, r->asker.token, buf), NULL, 0);
+	}
+	limit_adjust(&r->kept, r->body.len);
+	r->kept.pinned = true;
+	while (limit_used(bodies) > BODIES_MAX &&
+	    (victim = limit_victim(bodies)) != NULL) {
+		client_log(victim, "closed the connection because incomplete "
+		    "request bodies use too much memory (%zu bytes received)",
+		    victim->body.len);
+		limit_release(&victim->kept);
+		conn_cut(conn_of(victim->conn));
+	}
+	r->kept.pinned = conn_of(r->conn) == NULL;
 }
 
 /*
@@ -296,9 +274,6 @@ make_room(struct apid *a, const struct request *r)
 static enum MHD_Result
 take_body(struct request *r, const char *data, size_t n)
 {
-	struct apid	*a = r->apid;
-	size_t		 had = r->body.len;
-
 	if (r->begun) {
 		if (r->take != NULL && !r->answered)
 			r->take(r, data, n);
@@ -307,10 +282,7 @@ take_body(struct request *r, const char *data, size_t n)
 	if (r->answered)
 		return MHD_YES;		/* refused: the answer follows it */
 	wb_bytes(&r->body, data, n);
-	r->kept += r->body.len - had;
-	a->server->bodies += r->body.len - had;
-	if (a->server->bodies > BODIES_MAX)
-		make_room(a, r);
+	charge_body(r);
 	return r->body.err ? MHD_NO : MHD_YES;
 }
 
@@ -478,6 +450,7 @@ begin(struct request *r)
 {
 	struct conn	*c = conn_of(r->conn);
 
+	r->kept.pinned = true;
 	if (c != NULL)
 		conn_request_came(c);
 	if (c == NULL || conn_is_admitted(c))
@@ -586,8 +559,9 @@ http_server_new(void)
 	struct rng		 rng;
 
 	SLIST_INIT(&s->listeners);
-	s->peers = peers_new(sizeof(struct budget *));
-	s->origins = budget_new(0);
+	s->peers = peers_new(sizeof(struct limit *));
+	s->origins = limit_new(LIMIT_http_connections, 0);
+	s->bodies = limit_new(LIMIT_http_request_memory, BODIES_MAX);
 	rng_seed_os(&rng);
 	s->salt = rng_next(&rng);
 	TAILQ_INIT(&s->waiting);
@@ -640,7 +614,7 @@ listener_start(struct apid *a, int fd, enum socket_kind kind)
 	/* Listeners that a reload replaces keep the limit of the first. */
 	if (a->server->conns_max == 0)
 		a->server->conns_max = capacity_connections();
-	budget_set_limit(a->server->origins, a->server->conns_max);
+	limit_resize(a->server->origins, a->server->conns_max);
 	l->apid = a;
 	l->kind = kind;
 	if (kind == SOCK_HTTPS_TCP) {

@@ -69,9 +69,6 @@ deliver(enum call_status status, const char *error, const uint8_t *body,
 		free(f);
 	}
 	same_set_coalesced(c->apid, false);
-	/* Send the waiting reads now, so that their timeouts do not add up. */
-	if (status == CALL_LOST || status == CALL_TIMEOUT)
-		throttle_release_lists(&c->slot);
 	finish(c, len);
 }
 

@@ -6,8 +6,6 @@
 
 #include "apid/rpc/message.h"
 #include "common/base/util.h"
-#include "common/privsep/method.h"
-#include "common/types/acl.h"
 #include "common/types/rpc.h"
 
 static uint64_t
@@ -25,28 +23,6 @@ query_key(const struct rpc_message *m, const void *obj)
 	return key;
 }
 
-/* A method that can block must not be listed, because it would hold a turn. */
-static bool
-is_agent_list(const char *method, const void *obj)
-{
-	switch (method_find(method)->id) {
-	case METHOD_agent_alone:
-	case METHOD_agent_check_runs:
-	case METHOD_agent_checks:
-	case METHOD_agent_health:
-	case METHOD_agent_services:
-	case METHOD_agent_sidecars:
-	case METHOD_agent_untold:
-	case METHOD_gossip_members:
-		return true;
-	case METHOD_agent_authorize:
-		/* The members are filtered when their decisions arrive. */
-		return ((const struct acl_authorize *)obj)->asked.n > 1;
-	default:
-		return false;
-	}
-}
-
 void
 rpc_message_init(struct rpc_message *m, const struct asker *asker,
     enum proc peer, const char *method, struct schema *schema, const void *obj)
@@ -60,10 +36,8 @@ rpc_message_init(struct rpc_message *m, const struct asker *asker,
 	m->schema = schema;
 	wb_init(&m->body, 0);
 	schema_encode_lean(schema, obj, &m->body);
-	if (off == SIZE_MAX) {
-		m->is_agent_list = is_agent_list(method, obj);
+	if (off == SIZE_MAX)
 		return;
-	}
 	m->is_query = true;
 	m->blocks = *(const uint64_t *)((const char *)obj + off) > 0;
 	m->key = query_key(m, obj);

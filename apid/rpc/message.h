@@ -22,7 +22,6 @@ struct rpc_message {
 	struct wbuf	 body;
 	bool		 is_query;	/* it has Consul's query options */
 	bool		 blocks;	/* a query with an index */
-	bool		 is_agent_list;	/* reads a list of this agent */
 	/*
 	 * For a query, a hash of the method and the body; otherwise 0.  The
 	 * index and wait time of a blocking query are not part of it.

@@ -1,22 +1,19 @@
 /*
  * The throttle for costly calls.
  *
- * Large reads and writes each have a lane, in which owners take turns.  At most
+ * Large reads and writes each have a limit, in which owners take turns.  At most
  * AT_ONCE large reads are in flight, and the next one starts only when clients
  * have read enough of the earlier responses.  Clients that do not read delay
  * each read by PATIENCE_MS at most; http/response.c disconnects them
  * eventually.  Writes share a window of bytes, which keeps the queues of the
  * other daemons short, because those work in order of arrival.
  */
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "apid/http/response.h"
 #include "apid/rpc/throttle.h"
-#include "common/base/budget.h"
 #include "common/base/util.h"
-#include "common/privsep/condition.h"
 #include "common/privsep/method.h"
 
 #define AT_ONCE		2
@@ -33,161 +30,69 @@
 
 #define TICK_MS		250		/* while calls wait */
 
-struct throttle_lane {
-	struct fair_queue	*queue;
-	struct budget		*waiting;	/* bytes */
-	struct budget		*sent;		/* see weight_of() */
-};
-
 struct throttle {
 	struct apid		*apid;
-	struct accounts		*accounts;
-	struct throttle_lane	 reads, writes;
+	struct limit		*reads, *writes, *waiting;
 	uint64_t		 admitted_ms;	/* PATIENCE_MS starts here */
 	struct ev_timer		*timer;
-	struct fair_queue	*lists;	/* each token's first is in flight */
 	/* Indexed by the low bits of the key; the tag is its high half. */
 	struct { uint32_t tag; bool large; } size[SIZES];
 };
 
-/* ---- lanes ---- */
-
-static const char *
-owner_of(const struct throttle_slot *s)
-{
-	return account_owner(&s->account);
-}
-
-static size_t
-cost_of(const struct throttle_slot *s)
-{
-	return CALL_COST + s->msg->body.len;
-}
-
-/* No write fills the window alone, so smaller owners always find room. */
-static size_t
-weight_of(const struct throttle *t, const struct throttle_slot *s)
-{
-	if (s->lane == &t->reads)
-		return 1;
-	return cost_of(s) < WINDOW / 2 ? cost_of(s) : WINDOW / 2;
-}
-
-/* Charges a queued or admitted slot to its owner. */
-static void
-charge(const struct throttle *t, struct throttle_slot *s)
-{
-	s->charged = s->queued ? cost_of(s) : weight_of(t, s);
-	budget_charge(s->queued ? s->lane->waiting : s->lane->sent, owner_of(s),
-	    s->charged);
-	if (s->queued)
-		fair_queue_add(s->lane->queue, &s->turn, owner_of(s), s);
-}
-
-static void
-release(struct throttle_slot *s, const char *owner)
-{
-	budget_release(s->queued ? s->lane->waiting : s->lane->sent, owner,
-	    s->charged);
-	fair_queue_remove(&s->turn);
-}
-
-/* An owner that has all places must leave one more for the others. */
+/* If all places are taken, there is one more for a caller that has none. */
 static bool
-has_place(const struct throttle *t, const char *owner)
+may_send(const void *arg)
 {
-	const struct budget	*sent = t->reads.sent;
-	const char		*largest;
-	uint64_t		 places;
+	const struct throttle_slot	*s = arg;
+	const struct throttle		*t = s->throttle;
+	const struct limit		*l = s->turn.limit;
+	bool				 first;
 
-	if (budget_used(sent) != AT_ONCE)
-		return budget_used(sent) < AT_ONCE;
-	largest = budget_largest(sent, &places);
-	return places == AT_ONCE && strcmp(owner, largest) != 0;
-}
-
-static bool
-may_send(const struct throttle *t, const struct throttle_slot *s)
-{
-	const struct budget	*sent = s->lane->sent;
-
-	if (s->lane == &t->writes)
-		return budget_used_by(sent, owner_of(s)) == 0 ||
-		    budget_admits(sent, owner_of(s), weight_of(t, s));
-	return has_place(t, owner_of(s)) &&
+	first = limit_used_by(l, s->turn.owner, s->member) == 0;
+	if (l == t->writes)
+		return first ||
+		    limit_allows(l, s->turn.owner, s->member, s->turn.amount);
+	return limit_used(l) < (first ? AT_ONCE + 1 : AT_ONCE) &&
 	    (response_unread_for(t->apid, &s->msg->asker) < UNREAD_MAX ||
 	    ev_now(t->apid->ev) - t->admitted_ms >= PATIENCE_MS);
 }
 
-static void
-admit(struct throttle *t, struct throttle_slot *s)
+/* Returns the next slot that may be sent, or NULL. */
+static struct throttle_slot *
+admit_next(struct throttle *t, struct limit *l)
 {
-	size_t	 unread;
+	struct throttle_slot *s = limit_next(l, may_send);
 
-	s->queued = false;
-	s->admitted = true;
-	charge(t, s);
-	if (s->lane != &t->reads)
-		return;
+	if (s == NULL)
+		return NULL;
+	limit_release(&s->waiting);
 	/* A read that passes a token's unread responses does not delay it. */
-	unread = response_unread_for(t->apid, &s->msg->asker);
-	if (unread >= UNREAD_MAX || response_unread(t->apid) < UNREAD_MAX)
+	if (l == t->reads && (response_unread(t->apid) < UNREAD_MAX ||
+	    response_unread_for(t->apid, &s->msg->asker) >= UNREAD_MAX))
 		t->admitted_ms = ev_now(t->apid->ev);
-}
-
-static void
-resume_lane(struct throttle *t, struct throttle_lane *lane)
-{
-	struct fair_item	*item = fair_queue_first(lane->queue);
-	struct throttle_slot	*s;
-
-	while (item != NULL) {
-		s = item->arg;
-		if (!may_send(t, s)) {
-			item = fair_queue_next_client(item);
-			continue;
-		}
-		fair_queue_end_turn(item);
-		release(s, owner_of(s));
-		admit(t, s);
-		s->admit(s->arg);
-		item = fair_queue_first(lane->queue);
-	}
+	return s;
 }
 
 void
 throttle_resume(struct throttle *t)
 {
-	resume_lane(t, &t->reads);
-	resume_lane(t, &t->writes);
+	struct throttle_slot *s;
+
+	while ((s = admit_next(t, t->reads)) != NULL ||
+	    (s = admit_next(t, t->writes)) != NULL)
+		s->admit(s->arg);
 }
 
-static bool
-is_full(const struct throttle_lane *lane)
-{
-	return budget_used(lane->waiting) > WAITING_MAX;
-}
-
-/*
- * Returns a write that has waited too long or, if the queue is full, the oldest
- * write of the largest owner.  Its newest may be of a token that is about to be
- * confirmed.  Returns NULL if all can stay.
- */
+/* Returns a write that has waited too long or does not fit, or else NULL. */
 static struct throttle_slot *
 to_refuse(const struct throttle *t)
 {
-	const char		*largest;
-	struct fair_item	*item = fair_queue_first(t->writes.queue);
-	struct throttle_slot	*s;
+	struct throttle_slot *s = limit_oldest(t->waiting);
 
-	largest = budget_largest(t->writes.waiting, NULL);
-	for (; item != NULL; item = fair_queue_next_client(item)) {
-		s = item->arg;
-		if (ev_now(t->apid->ev) - s->queued_ms >= WAIT_MAX_MS ||
-		    (is_full(&t->writes) && strcmp(owner_of(s), largest) == 0))
-			return s;
-	}
-	return NULL;
+	if (s != NULL && ev_now(t->apid->ev) - s->queued_ms >= WAIT_MAX_MS)
+		return s;
+	return limit_used(t->waiting) > WAITING_MAX ?
+	    limit_victim(t->waiting) : NULL;
 }
 
 static void
@@ -196,35 +101,39 @@ on_timer(void *arg)
 	struct throttle		*t = arg;
 	struct throttle_slot	*s;
 
-	if (is_full(&t->writes))
-		condition_set_budget("http_waiting_memory", t->writes.waiting);
 	while ((s = to_refuse(t)) != NULL) {
 		throttle_leave(s);
 		s->refuse(s->arg);
 	}
 	throttle_resume(t);
-	if (fair_queue_length(t->reads.queue) > 0 ||
-	    fair_queue_length(t->writes.queue) > 0)
+	if (throttle_next(t, NULL) != NULL || limit_used(t->waiting) > 0)
 		ev_timer_set(t->timer, TICK_MS);
 }
 
 static bool
-enter_lane(struct throttle *t, struct throttle_slot *s,
-    struct throttle_lane *lane)
+enter(struct throttle *t, struct throttle_slot *s, struct limit *l,
+    size_t amount)
 {
-	s->lane = lane;
-	account_hold(t->accounts, &s->account, &s->msg->asker, s);
-	/* PATIENCE_MS may have passed, and calls that wait come first. */
-	resume_lane(t, lane);
-	if (!fair_queue_has(lane->queue, owner_of(s)) && may_send(t, s)) {
-		admit(t, s);
-		return true;
+	const struct asker	*asker = &s->msg->asker;
+	const char		*owner = "";
+
+	/* Without ACLs, all callers are one owner. */
+	if (t->apid->http.acl) {
+		owner = asker->address;
+		(void)asker_member(asker, s->member);
 	}
-	s->queued = true;
+	s->throttle = t;
+	s->turn.arg = s->waiting.arg = s;
+	/* PATIENCE_MS may have passed.  After this, only the new call can fit. */
+	throttle_resume(t);
+	limit_wait(l, &s->turn, owner, s->member, amount);
+	if (admit_next(t, l) != NULL)
+		return true;
 	s->queued_ms = ev_now(t->apid->ev);
-	charge(t, s);
-	account_verify(&s->account, &s->msg->asker);
-	if (is_full(&t->writes))
+	if (l == t->writes)
+		limit_hold(t->waiting, &s->waiting, owner, s->member,
+		    CALL_COST + s->msg->body.len);
+	if (limit_used(t->waiting) > WAITING_MAX)
 		ev_timer_set(t->timer, 0);
 	else if (!ev_timer_pending(t->timer))
 		ev_timer_set(t->timer, TICK_MS);
@@ -234,80 +143,15 @@ enter_lane(struct throttle *t, struct throttle_slot *s,
 struct throttle_slot *
 throttle_next(const struct throttle *t, const struct throttle_slot *s)
 {
-	struct fair_item *next = s == NULL ? fair_queue_first(t->reads.queue) :
-	    fair_queue_next(&s->turn);
-
-	return next == NULL ? NULL : next->arg;
+	return limit_waiting(t->reads, s == NULL ? NULL : &s->turn);
 }
 
 void
 throttle_leave(struct throttle_slot *s)
 {
-	if (s->lane == NULL)
-		return;
-	release(s, owner_of(s));
-	account_drop(&s->account);
-	s->lane = NULL;
-	s->queued = s->admitted = false;
+	limit_release(&s->turn);
+	limit_release(&s->waiting);
 }
-
-/* ---- lists of the agent ---- */
-
-static bool
-enter_list(struct throttle *t, struct throttle_slot *s)
-{
-	const struct asker	*asker = &s->msg->asker;
-	char			*token;
-
-	if (!t->apid->http.acl || asker->admin)
-		return true;
-	/* A secret is valid in upper and lower case. */
-	token = xstrdup(str_or(asker->token, ""));
-	for (char *p = token; *p != '\0'; p++)
-		*p = (char)tolower((unsigned char)*p);
-	s->has_turn = !fair_queue_has(t->lists, token);
-	fair_queue_add(t->lists, &s->turn, token, s);
-	explicit_bzero(token, strlen(token));
-	free(token);
-	return s->has_turn;
-}
-
-/* Returns the slot that gets the turn from this one, or NULL. */
-static struct throttle_slot *
-successor(const struct throttle_slot *s)
-{
-	struct fair_item *next = s->has_turn ? fair_queue_next(&s->turn) : NULL;
-
-	if (next == NULL || next->client != s->turn.client)
-		return NULL;
-	return next->arg;
-}
-
-static void
-pass_turn(struct throttle_slot *s)
-{
-	struct throttle_slot	*next = successor(s);
-
-	fair_queue_remove(&s->turn);
-	s->has_turn = false;
-	if (next != NULL) {
-		next->has_turn = true;
-		next->admit(next->arg);
-	}
-}
-
-void
-throttle_release_lists(const struct throttle_slot *s)
-{
-	struct throttle_slot	*next;
-
-	while ((next = successor(s)) != NULL) {
-		fair_queue_remove(&next->turn);
-		next->admit(next->arg);
-	}
-}
-
-/* ---- all calls ---- */
 
 /* Without a recorded size, only KV listings are assumed to be large. */
 static bool
@@ -340,19 +184,19 @@ is_write(const struct rpc_message *m)
 bool
 throttle_enter(struct throttle *t, struct throttle_slot *s)
 {
-	if (s->msg->is_agent_list)
-		return enter_list(t, s);
+	size_t cost = CALL_COST + s->msg->body.len;
+
+	/* No write fills the window alone, so smaller owners find room. */
 	if (t->apid->http.acl && is_write(s->msg))
-		return enter_lane(t, s, &t->writes);
-	if (is_large_read(t, s->msg))
-		return enter_lane(t, s, &t->reads);
-	return true;
+		return enter(t, s, t->writes,
+		    cost < WINDOW / 2 ? cost : WINDOW / 2);
+	return !is_large_read(t, s->msg) || enter(t, s, t->reads, 1);
 }
 
 bool
 throttle_outlasts_client(const struct throttle_slot *s)
 {
-	return s->has_turn || (s->admitted && s->charged > LARGE_REQUEST);
+	return limit_is_held(&s->turn) && s->turn.amount > LARGE_REQUEST;
 }
 
 void
@@ -365,41 +209,7 @@ throttle_finish(struct throttle *t, struct throttle_slot *s, size_t len)
 		t->size[key % SIZES].large = len >= LARGE_LEN;
 	}
 	throttle_leave(s);
-	pass_turn(s);
 	throttle_resume(t);
-}
-
-static void
-on_moved(struct apid *a, void *arg, const char *from)
-{
-	release(arg, from);
-	charge(a->throttle, arg);
-}
-
-static void
-on_confirmed(struct apid *a)
-{
-	throttle_resume(a->throttle);
-}
-
-static const struct accounts_ops accounts_ops = {
-	.moved = on_moved, .done = on_confirmed
-};
-
-static void
-lane_init(struct throttle_lane *lane, uint64_t sent_max)
-{
-	lane->queue = fair_queue_new();
-	lane->waiting = budget_new(WAITING_MAX);
-	lane->sent = budget_new(sent_max);
-}
-
-static void
-lane_clear(struct throttle_lane *lane)
-{
-	fair_queue_free(lane->queue);
-	budget_free(lane->waiting);
-	budget_free(lane->sent);
 }
 
 struct throttle *
@@ -408,21 +218,19 @@ throttle_new(struct apid *a)
 	struct throttle	*t = xcalloc(1, sizeof(*t));
 
 	t->apid = a;
-	t->accounts = accounts_new(a, &accounts_ops);
-	lane_init(&t->reads, AT_ONCE);
-	lane_init(&t->writes, WINDOW);
+	t->reads = limit_new(LIMIT_http_large_reads, AT_ONCE);
+	t->writes = limit_new(LIMIT_http_writes, WINDOW);
+	t->waiting = limit_new(LIMIT_http_waiting_memory, WAITING_MAX);
 	t->timer = ev_timer_new(a->ev, on_timer, t);
-	t->lists = fair_queue_new();
 	return t;
 }
 
 void
 throttle_free(struct throttle *t)
 {
-	fair_queue_free(t->lists);
 	ev_timer_free(t->timer);
-	lane_clear(&t->writes);
-	lane_clear(&t->reads);
-	accounts_free(t->accounts);
+	limit_free(t->waiting);
+	limit_free(t->writes);
+	limit_free(t->reads);
 	free(t);
 }

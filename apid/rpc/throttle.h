@@ -1,5 +1,5 @@
 /*
- * The one place where costly calls wait, by owner (account.h).
+ * The one place where costly calls wait, by address and claimed token.
  *
  * A large response needs several times its size in memory until the client has
  * read it, and it delays small ones.  Only a few such queries are sent at a
@@ -7,9 +7,6 @@
  *
  * Writes delay all calls that follow them to the servers.  With ACLs, only a
  * limited number of their bytes is therefore in flight.
- *
- * A list of the agent costs processor time in apid and catalogd, which work in
- * order of arrival.  Each token therefore reads one such list at a time.
  *
  * A blocking query is not throttled, because it may wait for minutes.
  */
@@ -21,9 +18,8 @@
 #include <stdint.h>
 
 #include "apid/http/context.h"
-#include "apid/rpc/account.h"
 #include "apid/rpc/message.h"
-#include "common/base/fair_queue.h"
+#include "common/base/limit.h"
 
 /* One call's state in the throttle.  Zero it, then set the first four. */
 struct throttle_slot {
@@ -31,13 +27,11 @@ struct throttle_slot {
 	void			(*admit)(void *arg);
 	void			(*refuse)(void *arg);
 	void			*arg;
-	struct throttle_lane	*lane;		/* or NULL */
-	struct account_ref	 account;
-	bool			 queued, admitted;	/* in the lane */
-	size_t			 charged;
+	struct throttle		*throttle;
+	struct limit_share	 turn;		/* in the reads or the writes */
+	struct limit_share	 waiting;	/* the bytes of a queued write */
 	uint64_t		 queued_ms;
-	bool			 has_turn;	/* its token's other lists wait */
-	struct fair_item	 turn;
+	char			 member[ASKER_NAME_MAX];
 };
 
 /* Returns the state for apid->throttle. */
@@ -57,8 +51,6 @@ bool throttle_enter(struct throttle *, struct throttle_slot *);
  * the callee does the work anyway.
  */
 bool throttle_outlasts_client(const struct throttle_slot *);
-/* Admits all lists that wait for this slot at once. */
-void throttle_release_lists(const struct throttle_slot *);
 /*
  * Ends a call, records the size of its result in bytes (0 if it has none), and
  * admits queued calls.  The slot need not have entered.
@@ -70,7 +62,7 @@ void throttle_resume(struct throttle *);
 /* Returns the queued large read after this one, the first for NULL, or NULL. */
 struct throttle_slot *throttle_next(const struct throttle *,
     const struct throttle_slot *);
-/* Takes a slot out of its lane, without admitting another. */
+/* Takes a slot out of the throttle, without admitting another. */
 void throttle_leave(struct throttle_slot *);
 
 #endif

@@ -8,7 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/base/budget.h"
 #include "common/base/fair_queue.h"
 #include "common/base/util.h"
 
@@ -223,27 +222,4 @@ struct fair_item *
 fair_queue_next_client(const struct fair_item *item)
 {
 	return first_of(TAILQ_NEXT(item->client, turn));
-}
-
-void *
-fair_queue_admit(struct fair_queue *q, struct budget *b,
-    const char *(*owner_of)(const void *))
-{
-	struct fair_item	*item;
-	const char		*owner;
-
-	for (item = fair_queue_first(q); item != NULL;
-	    item = fair_queue_next_client(item)) {
-		owner = owner_of(item->arg);
-		if (budget_admits(b, owner, 1)) {
-			fair_queue_end_turn(item);
-			fair_queue_remove(item);
-			budget_charge(b, owner, 1);
-			return item->arg;
-		}
-		/* If an owner that uses nothing is refused, so is any other. */
-		if (budget_used_by(b, owner) == 0)
-			break;
-	}
-	return NULL;
 }

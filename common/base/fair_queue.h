@@ -12,7 +12,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-struct budget;
 struct fair_queue;
 
 /* Embedded in whatever is queued, and zeroed before its first use. */
@@ -35,7 +34,7 @@ void fair_queue_append(struct fair_queue *, uint64_t client,
 /*
  * Adds an item for one of the members that share a client's turns.  The case
  * of the name is ignored.  The client's own items come first.  Do not use
- * fair_queue_admit() or fair_queue_next*() on a queue with members.
+ * fair_queue_next*() on a queue with members.
  */
 void fair_queue_append_member(struct fair_queue *, uint64_t client,
     const char *member, struct fair_item *);
@@ -54,13 +53,6 @@ bool fair_queue_has(const struct fair_queue *, const char *client);
 bool fair_queue_has_id(const struct fair_queue *, uint64_t client);
 /* Moves a queued item behind its client's others, and that client last. */
 void fair_queue_end_turn(struct fair_item *);
-/*
- * For items that wait for one unit of a budget, and whose clients are its
- * owners.  Removes the first item that the budget admits, charges its owner and
- * returns its arg.  Returns NULL if there is none.
- */
-void *fair_queue_admit(struct fair_queue *, struct budget *,
-    const char *(*owner_of)(const void *arg));
 
 /* These three change nothing, and return NULL if there is no such item. */
 struct fair_item *fair_queue_first(const struct fair_queue *);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/util.h"
 #include "common/net/handshakes.h"
 
@@ -84,8 +85,8 @@ handshakes_new(struct ev *ev)
 	struct handshakes	*q = xcalloc(1, sizeof(*q));
 
 	TAILQ_INIT(&q->fresh);
-	q->urgent = fair_queue_new();
-	q->others = fair_queue_new();
+	q->urgent = limit_turns_new(LIMIT_handshakes);
+	q->others = limit_turns_new(LIMIT_handshakes);
 	q->ev = ev;
 	q->next_turn = ev_timer_new(ev, on_next_turn, q);
 	q->job = ev_job_new(ev, run_share, q);
@@ -133,8 +134,6 @@ handshakes_refused(const struct handshakes *q)
 void
 handshake_wait(struct handshakes *q, struct handshake *h)
 {
-	char	*name;
-
 	if (h->queue != NULL)
 		return;
 	h->queue = q;
@@ -142,13 +141,8 @@ handshake_wait(struct handshakes *q, struct handshake *h)
 	h->turn.arg = h;
 	if (h->rank == HANDSHAKE_NEW) {
 		TAILQ_INSERT_TAIL(&q->fresh, h, entry);
-		xasprintf(&name, "new %s", str_or(h->member, ""));
-		fair_queue_append_member(q->others, h->owner, name, &h->turn);
-		free(name);
-	} else if (h->rank == HANDSHAKE_BEGUN && h->member != NULL)
-		fair_queue_append_member(q->others, h->owner, h->member,
-		    &h->turn);
-	else
+		fair_queue_append_member(q->others, h->owner, "new", &h->turn);
+	} else
 		fair_queue_append(h->rank == HANDSHAKE_URGENT ? q->urgent :
 		    q->others, h->owner, &h->turn);
 	if (q->waiting++ == 0)

@@ -6,13 +6,12 @@
  * here.  They run at the end of a turn, after its output was sent, for as long
  * as the rest of the turn took, but for 1 to 20 ms.  Urgent handshakes go
  * first.  The owners of the others take turns, and an owner's handshakes that
- * have begun go before its new ones.  An owner can be divided into members,
- * which share its turns.  A member's begun and new handshakes alternate.
+ * have begun go before its new ones.
  *
  * Call handshakes_admit() before any work on a new connection.  A stream then
  * needs only stream_queue_handshake(); other users call handshake_wait().
  *
- * The proxy also queues its connection attempts here, and its reads under load.
+ * The proxy also queues its connection attempts here.
  */
 #ifndef COMMON_NET_HANDSHAKES_H
 #define COMMON_NET_HANDSHAKES_H
@@ -40,7 +39,6 @@ struct handshake {
 	TAILQ_ENTRY(handshake)	 entry;		/* while it is new */
 	struct fair_item	 turn;
 	uint64_t		 owner;		/* 0 or a fair_queue_id() */
-	const char		*member;	/* optional, and borrowed */
 	struct handshakes	*queue;		/* NULL: it does not wait */
 	uint64_t		 since_ms;
 	void			(*step)(void *arg);
@@ -70,14 +68,8 @@ void handshake_wait(struct handshakes *, struct handshake *);
 /* Removes the handshake from its queue, if it waits. */
 void handshake_cancel(struct handshake *);
 
-/* Like stream_queue_handshake(), with an owner.  The member may be NULL. */
+/* Like stream_queue_handshake(), with an owner. */
 void stream_queue_handshake_for(struct stream *, struct handshakes *,
-    const char *owner, const char *member);
-/*
- * Call this after any handshake.  Once a turn of the loop has become long, each
- * further read of the stream waits in the queue.
- */
-void stream_queue_reads(struct stream *, struct handshakes *,
     const char *owner);
 
 #endif

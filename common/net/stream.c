@@ -11,7 +11,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/net/stream_int.h"
 #include "common/base/util.h"
@@ -19,7 +18,6 @@
 #define READ_MAX	65536		/* one read */
 /* one read */
 #define LAYER_READS	16		/* of a layer in one turn */
-#define LONG_TURN_MS	4		/* see stream_queue_reads() */
 /* default of stream_limit() */
 #define BUF_KEEP	4096		/* larger ones are given back */
 /* larger ones are given back */
@@ -71,7 +69,7 @@ stream_watch(struct stream *s)
 	else if (s->shaking)
 		events = s->handshake.queue != NULL ? 0 : s->rd_wants;
 	else {
-		if (stream_reading(s) && s->handshake.queue == NULL)
+		if (stream_reading(s))
 			events |= s->rd_wants;
 		if (stream_queued(s) > 0 || s->half_closing)
 			events |= s->wr_wants;
@@ -467,20 +465,6 @@ rest(struct stream *s)
 	ev_timer_set(s->rest, 1);
 }
 
-/* Returns true if the next read has been left to the queue. */
-static bool
-waits_for_turn(struct stream *s)
-{
-	const bool has_turn = s->has_turn;
-
-	s->has_turn = false;
-	if (!s->queues_reads || has_turn ||
-	    ev_hrtime() / NS_PER_MS < ev_now(s->ev) + LONG_TURN_MS)
-		return false;
-	handshake_wait(s->handshakes, &s->handshake);
-	return true;
-}
-
 /* Data that a layer holds causes no event, so it is read until it must wait. */
 void
 stream_read_some(struct stream *s)
@@ -490,8 +474,6 @@ stream_read_some(struct stream *s)
 	do {
 		if (!stream_reading(s))
 			break;
-		if (waits_for_turn(s))
-			return;
 		if (layered && ++s->reads > LAYER_READS) {
 			rest(s);
 			return;

@@ -314,34 +314,10 @@ stream_queue_handshake(struct stream *s, struct handshakes *queue, bool urgent)
 
 void
 stream_queue_handshake_for(struct stream *s, struct handshakes *queue,
-    const char *owner, const char *member)
-{
-	s->handshake.owner = fair_queue_id(owner);
-	s->handshake.member = member;
-	stream_queue_handshake(s, queue, false);
-}
-
-static void
-on_read_due(void *arg)
-{
-	struct stream	*s = arg;
-
-	stream_enter(s);
-	s->has_turn = true;
-	stream_read_some(s);
-	stream_leave(s);
-}
-
-void
-stream_queue_reads(struct stream *s, struct handshakes *queue,
     const char *owner)
 {
-	s->handshakes = queue;
-	s->queues_reads = true;
-	s->handshake = (struct handshake){
-		.owner = fair_queue_id(owner), .rank = HANDSHAKE_BEGUN,
-		.step = on_read_due, .arg = s
-	};
+	s->handshake.owner = fair_queue_id(owner);
+	stream_queue_handshake(s, queue, false);
 }
 
 void

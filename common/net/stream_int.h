@@ -31,14 +31,12 @@ struct stream {
 	const struct stream_layer	*layer;	/* NULL: the socket itself */
 	void				*layer_arg;
 	struct handshakes		*handshakes;	/* NULL: no queue */
-	struct handshake		 handshake;	/* or a later read */
+	struct handshake		 handshake;
 	stream_fn			*secured, *on_eof, *on_hangup;
 	stream_fn			*on_write_error;
 	int				 rd_wants, wr_wants;	/* events */
 	unsigned			 reads;	/* since it last waited */
 	bool				 shaking;	/* rd_wants is for it */
-	bool				 queues_reads;
-	bool				 has_turn;	/* for the next read */
 	bool				 more;	/* may be in the layer */
 	bool				 connecting, paused, redeliver;
 	bool				 shut;	/* half-close when sent */

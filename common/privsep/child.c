@@ -26,6 +26,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/limit.h"
 #include "common/privsep/child.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -478,6 +479,12 @@ send_conditions(void *arg)
 }
 
 static void
+on_pressure(const char *name, const char *evidence)
+{
+	condition_set(CONDITION_BUDGET_PRESSURE, name, "%s", evidence);
+}
+
+static void
 on_conditions_changed(void *arg)
 {
 	struct child	*c = arg;
@@ -636,6 +643,7 @@ child_main(int argc, char **argv, const struct child_ops *ops, void *arg)
 	    on_parent, c);
 	c->resend = ev_timer_new(c->ev, send_conditions, c);
 	conditions_notify(on_conditions_changed, c);
+	limits_notify(on_pressure);
 	ev_run(c->ev);
 
 	conditions_notify(NULL, NULL);

@@ -2,6 +2,7 @@
  * Collecting a process's figures.  See loop_report.h.
  */
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "common/net/writer.h"
@@ -33,6 +34,13 @@ loop_report_limit(struct loop_report *r, const char *name, uint64_t used,
 	l->used = used;
 	l->max = max;
 	l->exceeded = exceeded;
+}
+
+void
+loop_report_shared(struct loop_report *r, const struct limit *l)
+{
+	loop_report_limit(r, limit_name(l), limit_used(l), limit_size(l),
+	    limit_refusals(l));
 }
 
 static uint64_t

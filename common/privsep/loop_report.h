@@ -7,6 +7,8 @@
 #include "common/net/ev.h"
 #include "common/types/msg.h"
 
+struct limit;
+
 /*
  * Returns the figures of this process, and resets the longest turn and the
  * longest write.  It also logs the number of newly dropped log lines, which an
@@ -16,6 +18,7 @@ struct loop_report loop_report_take(struct ev *);
 /* Adds the use of a limit to a report.  The name is copied. */
 void loop_report_limit(struct loop_report *, const char *name, uint64_t used,
     uint64_t max, uint64_t exceeded);
+void loop_report_shared(struct loop_report *, const struct limit *);
 
 /*
  * The use of a limit that applies to single things, such as the size of a

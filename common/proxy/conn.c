@@ -3,7 +3,6 @@
  * in both directions.
  */
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "common/base/util.h"
@@ -22,25 +21,12 @@
 static bool
 make_room(struct engine *engine)
 {
-	const char		*address, *approach;
-	struct engine_conn	*conn, *victim = NULL;
+	struct engine_conn *victim;
 
 	if (engine->load.conns < engine->load.max_conns)
 		return true;
 	engine->load.refused++;
-	address = budget_largest(engine->peers, NULL);
-	approach = budget_largest(engine->approaches, NULL);
-	TAILQ_FOREACH(conn, &engine->handshakes, handshake_entry) {
-		if (strcmp(conn->owner, address) != 0)
-			continue;
-		if (strcmp(conn->approach, approach) == 0) {
-			victim = conn;
-			break;
-		}
-		if (victim == NULL)
-			victim = conn;
-	}
-	if (victim == NULL)
+	if ((victim = limit_victim(engine->handshakes)) == NULL)
 		return false;
 	engine_conn_free(victim);
 	return true;
@@ -61,6 +47,7 @@ engine_conn_new(struct engine_sidecar *sidecar, int fd)
 	}
 	conn = xcalloc(1, sizeof(*conn));
 	conn->sidecar = sidecar;
+	conn->share.arg = conn->dial.arg = conn;
 	TAILQ_INSERT_TAIL(&sidecar->conns, conn, entry);
 	sidecar->status.open++;
 	engine->load.conns++;
@@ -75,53 +62,25 @@ engine_conn_begin_handshake(struct engine_conn *conn,
 	struct engine	*engine = conn->sidecar->engine;
 	char		 ip[ADDR_TEXT_MAX];
 
-	conn->owner = xstrdup(addr_is_loopback_alias(peer) ? "loopback" :
-	    addr_ip(peer, ip, sizeof(ip)));
-	xasprintf(&conn->approach, "%s to %s", conn->owner,
-	    conn->sidecar->state.service);
-	budget_charge(engine->peers, conn->owner, 1);
-	budget_charge(engine->approaches, conn->approach, 1);
-	TAILQ_INSERT_TAIL(&engine->handshakes, conn, handshake_entry);
-	conn->in_handshake = true;
-}
-
-void
-engine_conn_end_handshake(struct engine_conn *conn)
-{
-	struct engine *engine = conn->sidecar->engine;
-
-	if (!conn->in_handshake)
-		return;
-	TAILQ_REMOVE(&engine->handshakes, conn, handshake_entry);
-	budget_release(engine->peers, conn->owner, 1);
-	budget_release(engine->approaches, conn->approach, 1);
-	str_set(&conn->owner, NULL);
-	conn->in_handshake = false;
-}
-
-/* The application behind a sidecar makes its outbound connections. */
-static const char *
-caller_of(const struct engine_conn *conn)
-{
-	return str_or(conn->caller, conn->sidecar->state.service);
+	limit_hold(engine->handshakes, &conn->share,
+	    addr_is_loopback_alias(peer) ? "loopback" :
+	    addr_ip(peer, ip, sizeof(ip)), conn->sidecar->state.service, 1);
 }
 
 bool
 engine_conn_admit(struct engine_conn *conn, const char *destination)
 {
 	struct engine	*engine = conn->sidecar->engine;
-	const char	*refused;
+	const char	*caller;
 
-	destination = str_or(destination, "");
-	refused = shares_admit(engine->shares, caller_of(conn), destination);
-	if (refused == NULL) {
-		conn->owner = xstrdup(caller_of(conn));
-		conn->destination = xstrdup(destination);
+	/* The application behind a sidecar makes its outbound connections. */
+	caller = str_or(conn->caller, conn->sidecar->state.service);
+	if (limit_take(engine->conns, &conn->share, caller,
+	    str_or(destination, ""), 1))
 		return true;
-	}
 	engine->load.refused++;
 	engine_report(conn->sidecar, "closed a new connection: %s has used up "
-	    "its share of the proxy's %zu connections", refused,
+	    "its share of the proxy's %zu connections", caller,
 	    engine->load.max_conns);
 	engine_conn_free(conn);
 	return false;
@@ -132,12 +91,9 @@ engine_conn_free(struct engine_conn *conn)
 {
 	struct engine_sidecar *sidecar = conn->sidecar;
 
-	engine_conn_end_handshake(conn);
 	handshake_cancel(&conn->attempt);
 	engine_end_dial(conn);
-	if (conn->owner != NULL)
-		shares_release(sidecar->engine->shares, conn->owner,
-		    conn->destination);
+	limit_release(&conn->share);
 	TAILQ_REMOVE(&sidecar->conns, conn, entry);
 	sidecar->status.open--;
 	sidecar->engine->load.conns--;
@@ -147,9 +103,6 @@ engine_conn_free(struct engine_conn *conn)
 	stream_free(conn->net);
 	stream_free(conn->local);
 	schema_clear(&sidecar_instance_schema, &conn->instance);
-	free(conn->owner);
-	free(conn->destination);
-	free(conn->approach);
 	free(conn->caller);
 	free(conn->listen);
 	free(conn->service);
@@ -168,16 +121,9 @@ on_relay_end(void *arg)
 void
 engine_conn_relay(struct engine_conn *conn)
 {
-	struct engine	*engine = conn->sidecar->engine;
-	char		*ends;
+	struct engine *engine = conn->sidecar->engine;
 
 	engine->status_version++;
-	/* Either service can keep the connection busy, so the pair pays. */
-	xasprintf(&ends, "%s to %s", caller_of(conn),
-	    str_or(conn->service, conn->sidecar->state.service));
-	stream_queue_reads(conn->net, engine->queue, ends);
-	stream_queue_reads(conn->local, engine->queue, ends);
-	free(ends);
 	stream_keep_alive(conn->net);
 	conn->relay = relay_join(engine->relays, conn->net, conn->local);
 	conn->net = conn->local = NULL;

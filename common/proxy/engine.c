@@ -9,7 +9,6 @@
 
 #include "common/base/malloc_tune.h"
 #include "common/base/util.h"
-#include "common/model/owner.h"
 #include "common/net/acceptor.h"
 #include "common/net/handshakes.h"
 #include "common/net/relay.h"
@@ -18,6 +17,7 @@
 #include "common/proxy/mtls.h"
 
 #define BIND_RETRY_MS	2000
+#define RETRIES_MAX	8	/* of failing paths, for each service */
 /* An idle connection is closed this long after the application's half-close. */
 #define HALF_CLOSED_MS	(3600 * 1000ull)
 /* A sidecar logs this many errors per interval; the counters have them all. */
@@ -455,12 +455,6 @@ engine_load(const struct engine *engine)
 	return engine->load;
 }
 
-const struct budget *
-engine_budget(const struct engine *engine)
-{
-	return shares_budget(engine->shares);
-}
-
 struct engine *
 engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 {
@@ -469,16 +463,13 @@ engine_new(struct ev *ev, size_t max_conns, engine_bind_fn *bind, void *arg)
 	memory_reuse_buffers();
 	engine->ev = ev;
 	TAILQ_INIT(&engine->sidecars);
-	TAILQ_INIT(&engine->handshakes);
 	engine->queue = handshakes_new(ev);
-	engine->dials = budget_new(max_conns);
-	engine->waiting_dials = fair_queue_new();
 	engine->relays = relays_new(ev, HALF_CLOSED_MS, true);
 	engine->load.max_conns = max_conns;
-	engine->shares = shares_new(max_conns);
-	engine->retries = owner_budget_new(0);
-	engine->peers = budget_new(max_conns);
-	engine->approaches = budget_new(max_conns);
+	engine->conns = limit_new(LIMIT_proxy_connections, max_conns);
+	engine->handshakes = limit_new(LIMIT_proxy_handshakes, max_conns);
+	engine->dials = limit_new(LIMIT_proxy_attempts, ENGINE_DIALS_MAX);
+	engine->retries = limit_new(LIMIT_proxy_retries, RETRIES_MAX);
 	rng_seed_os(&engine->rng);
 	engine->bind_timer = ev_timer_new(ev, on_bind_timer, engine);
 	engine->path_timer = ev_timer_new(ev, engine_review_paths, engine);
@@ -498,12 +489,10 @@ engine_free(struct engine *engine)
 	engine_end_tables(engine);
 	relays_free(engine->relays);
 	handshakes_free(engine->queue);
-	budget_free(engine->dials);
-	fair_queue_free(engine->waiting_dials);
-	shares_free(engine->shares);
-	budget_free(engine->retries);
-	budget_free(engine->peers);
-	budget_free(engine->approaches);
+	limit_free(engine->conns);
+	limit_free(engine->handshakes);
+	limit_free(engine->dials);
+	limit_free(engine->retries);
 	ev_timer_free(engine->bind_timer);
 	ev_timer_free(engine->path_timer);
 	free(engine);

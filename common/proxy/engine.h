@@ -9,7 +9,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "common/base/budget.h"
 #include "common/net/ev.h"
 #include "common/types/sidecar.h"
 
@@ -68,7 +67,5 @@ struct engine_load {
 	uint64_t	 refused;	/* connections closed at the limit */
 };
 struct engine_load engine_load(const struct engine *);
-/* Returns the connections after their handshakes, by calling service. */
-const struct budget *engine_budget(const struct engine *);
 
 #endif

@@ -14,7 +14,7 @@
 #include <bsd/sys/queue.h>
 
 #include "common/base/addr.h"
-#include "common/base/fair_queue.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/net/handshakes.h"
@@ -22,7 +22,6 @@
 #include "common/proxy/balance.h"
 #include "common/proxy/engine.h"
 #include "common/proxy/listen_table.h"
-#include "common/proxy/shares.h"
 #include "common/proxy/table.h"
 
 /*
@@ -32,18 +31,15 @@
 #define ENGINE_DIALS_MAX	128
 
 struct engine_conn {
-	TAILQ_ENTRY(engine_conn) entry, handshake_entry;
+	TAILQ_ENTRY(engine_conn) entry;
 	struct engine_sidecar	*sidecar;
 	struct stream		*net;		/* with TLS */
 	struct stream		*local;		/* to the application */
 	struct relay		*relay;		/* has taken both streams */
 	char			 peer[ADDR_TEXT_MAX];	/* of net */
-	char			*owner;		/* in a budget, or NULL */
-	char			*destination;	/* in the shares */
+	struct limit_share	 share;		/* in handshakes, then conns */
 
 	/* Inbound */
-	bool			 in_handshake;	/* it is in that list */
-	char			*approach;	/* its owner in approaches */
 	bool			 denied;
 	char			*caller;	/* NULL until it is verified */
 
@@ -53,9 +49,8 @@ struct engine_conn {
 	struct sidecar_instance	 instance;	/* of the current attempt */
 	char			*service;	/* that the instance must be */
 	uint64_t		 secured_ms;	/* when the handshake ended */
-	char			*dial_owner;	/* in dials, or NULL */
-	struct fair_item	 dial_turn;	/* while the attempt waits */
-	struct ev_timer		*dial_timer;	/* ends that wait */
+	struct limit_share	 dial;		/* of the current attempt */
+	struct ev_timer		*dial_timer;	/* ends its wait for that */
 	uint64_t		 dial_ms;	/* when the attempt began */
 	uint64_t		 timeout_ms;	/* less the wait; 0: none */
 	unsigned		 attempts;
@@ -121,15 +116,9 @@ struct engine {
 	struct engine_sidecar_list sidecars;	/* path.c reorders them */
 	RB_HEAD(engine_ids, engine_sidecar) ids;
 	RB_HEAD(engine_tables, engine_table) tables;	/* by number */
-	/* Inbound connections in their handshake, the oldest first. */
-	struct engine_conn_list	 handshakes;
 	struct handshakes	*queue;		/* of both directions */
-	struct budget		*peers;		/* inbound ones, by address */
-	struct budget		*approaches;	/* by address and service */
-	struct shares		*shares;	/* the admitted connections */
-	struct budget		*dials;		/* by caller and address */
-	struct budget		*retries;	/* of paths, by service */
-	struct fair_queue	*waiting_dials;
+	struct limit		*handshakes;	/* only the inbound ones */
+	struct limit		*conns, *dials, *retries;
 	struct listen_table	 open;		/* the open listeners */
 	struct relays		*relays;
 	struct engine_load	 load;
@@ -179,14 +168,12 @@ void engine_review_paths(void *engine);
 struct engine_conn *engine_conn_new(struct engine_sidecar *, int fd);
 /* Closes both streams.  The application and a proven peer see a reset. */
 void engine_conn_free(struct engine_conn *);
-/* Adds a connection to the list of handshakes. */
+/* Charges a connection to its address, until engine_conn_admit(). */
 void engine_conn_begin_handshake(struct engine_conn *,
     const struct sockaddr_storage *peer);
-/* Removes a connection from the list of handshakes, if it is there. */
-void engine_conn_end_handshake(struct engine_conn *);
 /*
  * Charges the connection to the calling service, which must be proven.  If the
- * shares refuse, it frees the connection and returns false.
+ * limit refuses, it frees the connection and returns false.
  */
 bool engine_conn_admit(struct engine_conn *, const char *destination);
 /* Starts to copy between the streams, until the connection frees itself. */

@@ -49,7 +49,7 @@ void
 follower_remove_feed(struct follower *f, struct feed *feed)
 {
 	TAILQ_REMOVE(&f->feeds, feed, entry);
-	(void)feed_charge_failovers(feed, 0);
+	limit_release(&feed->failovers);
 	if (feed->source != NULL)
 		source_leave(feed);
 	else
@@ -86,8 +86,8 @@ followers_new(struct ev *ev, const char *node, const char *datacenter,
 	group->ev = ev;
 	group->node = xstrdup(str_or(node, ""));
 	group->datacenter = xstrdup(str_or(datacenter, ""));
-	group->failovers = budget_new(0);
-	group->changed = fair_queue_new();
+	group->failovers = limit_new(LIMIT_failover_targets, FAILOVER_MAX);
+	group->changed = limit_turns_new(LIMIT_sidecar_updates);
 	group->job = ev_job_new(ev, followers_report_changes, group);
 	group->pause = ev_timer_new(ev, followers_report_changes, group);
 	rng_seed_os(&group->rng);
@@ -100,7 +100,7 @@ followers_free(struct followers *group)
 	ev_timer_free(group->pause);
 	ev_job_free(group->job);
 	fair_queue_free(group->changed);
-	budget_free(group->failovers);
+	limit_free(group->failovers);
 	free(group->node);
 	free(group->datacenter);
 	free(group);

@@ -7,13 +7,18 @@
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
 
-#include "common/base/budget.h"
-#include "common/base/fair_queue.h"
+#include "common/base/limit.h"
 #include "common/base/rng.h"
 #include "common/privsep/log_budget.h"
 #include "common/proxy/filters.h"
 #include "common/proxy/follow.h"
 #include "common/query/query_loop.h"
+
+/*
+ * The limit on the failover targets of all upstreams from one service to one
+ * destination.  Each destination has its own, because it writes the resolver.
+ */
+#define FAILOVER_MAX	2048
 
 struct feed {
 	TAILQ_ENTRY(feed)	 entry;
@@ -29,7 +34,7 @@ struct feed {
 	char			*problem;	/* NULL: it succeeded last */
 	struct query_loop	 loop;
 	size_t			 skipped;	/* targets of the chain */
-	size_t			 failovers;	/* charged to the budget */
+	struct limit_share	 failovers;
 	bool			 running;
 	bool			 known;		/* by a result or a denial */
 	bool			 denied;	/* by the last response */
@@ -96,7 +101,7 @@ struct followers {
 	RB_HEAD(feed_sources, source) sources;
 	RB_HEAD(intention_tables, intention_table) tables;	/* by service */
 	struct subset_filters	 filters;
-	struct budget		*failovers;	/* only counts */
+	struct limit		*failovers;
 	uint64_t		 last_table;	/* the highest number so far */
 	bool			 lost_table;	/* may be true of a member */
 };
@@ -143,12 +148,7 @@ void source_leave(struct feed *feed);
 
 /* ---- follow_targets.c ---- */
 
-/*
- * Replaces a chain feed's charge to the budget for failover.  Returns how many
- * of the wanted targets fit.
- */
-size_t feed_charge_failovers(struct feed *feed, size_t wanted);
-/* Gives an upstream the targets of its source, as far as the budget allows. */
+/* Gives an upstream the targets of its source, as far as the limit allows. */
 void feed_on_resolved(void *arg);
 void source_resolve(struct source *source, const struct chain *chain);
 /* Leaves one target, which has no service and no instances. */

@@ -9,34 +9,27 @@
 #include "common/proxy/describe.h"
 #include "common/proxy/follow_int.h"
 
-/*
- * The budget for the failover targets of all upstreams from one service to one
- * destination.  Each destination has its own, because it writes the resolver.
- */
-#define FAILOVER_MAX	2048
-
-size_t
-feed_charge_failovers(struct feed *feed, size_t wanted)
+/* Replaces a chain feed's share.  Returns how many of the targets fit. */
+static size_t
+charge_failovers(struct feed *feed, size_t wanted)
 {
-	struct budget	*budget = feed->group->failovers;
+	struct limit	*limit = feed->group->failovers;
 	const char	*caller = feed->request.caller;
 	char		*owner;
 	size_t		 room;
 
-	if (wanted == feed->failovers)
-		return wanted;
+	limit_release(&feed->failovers);
+	if (wanted == 0)
+		return 0;
 	xasprintf(&owner, "%zu %s%s", strlen(caller), caller,
 	    feed->request.name);
 	for (char *p = strchr(owner, ' ') + 1 + strlen(caller); *p != '\0'; p++)
 		*p = (char)tolower((unsigned char)*p);
-	if (feed->failovers > 0)
-		budget_release(budget, owner, feed->failovers);
-	room = FAILOVER_MAX - (size_t)budget_used_by(budget, owner);
-	feed->failovers = wanted < room ? wanted : room;
-	if (feed->failovers > 0)
-		budget_charge(budget, owner, feed->failovers);
+	room = FAILOVER_MAX - (size_t)limit_used_by(limit, owner, NULL);
+	limit_hold(limit, &feed->failovers, owner, NULL,
+	    wanted < room ? wanted : room);
 	free(owner);
-	return feed->failovers;
+	return (size_t)feed->failovers.amount;
 }
 
 static bool
@@ -86,7 +79,7 @@ feed_on_resolved(void *arg)
 	struct upstream_target_vec	 targets = { 0 };
 	size_t				 n, skipped;
 
-	n = 1 + feed_charge_failovers(feed, resolved->targets.n - 1);
+	n = 1 + charge_failovers(feed, resolved->targets.n - 1);
 	for (size_t i = 0; i < n; i++)
 		schema_copy(&upstream_target_schema, VEC_ADD(&targets),
 		    &resolved->targets.item[i]);

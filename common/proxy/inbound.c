@@ -102,7 +102,6 @@ on_secured(struct stream *stream, void *arg)
 	const struct sidecar		*state = &conn->sidecar->state;
 	struct sockaddr_storage		 to;
 
-	engine_conn_end_handshake(conn);
 	stream_reset_on_close(stream, true);
 	if (conn->caller == NULL) {
 		engine_conn_free(conn);
@@ -163,6 +162,5 @@ engine_inbound(struct engine_sidecar *sidecar, int fd,
 	conn->net = stream_new(engine->ev, fd, &ops, conn);
 	stream_deadline(conn->net, sidecar->state.handshake_ms);
 	mtls_accept(conn->net, sidecar->keys, on_caller, conn, on_secured);
-	stream_queue_handshake_for(conn->net, engine->queue, conn->owner,
-	    conn->approach);
+	stream_queue_handshake_for(conn->net, engine->queue, conn->share.owner);
 }

@@ -8,7 +8,6 @@
  * queue of handshakes.
  */
 #include <stdlib.h>
-#include <string.h>
 #include <strings.h>
 
 #include "common/base/util.h"
@@ -107,8 +106,8 @@ on_connected(struct stream *stream, void *arg)
 	    str_or(sidecar->state.trust_domain, ""));
 	stream_deadline(stream, conn->timeout_ms);
 	mtls_connect(stream, sidecar->keys, sni, on_identity, conn, on_secured);
-	stream_queue_handshake_for(stream, sidecar->engine->queue, conn->owner,
-	    NULL);
+	stream_queue_handshake_for(stream, sidecar->engine->queue,
+	    conn->share.owner);
 	free(sni);
 }
 
@@ -268,16 +267,15 @@ on_wait_over(void *arg)
 static bool
 take_slot(struct engine_conn *conn)
 {
-	struct engine *engine = conn->sidecar->engine;
+	struct engine	*engine = conn->sidecar->engine;
+	char		*pair;
 
-	xasprintf(&conn->dial_owner, "%s to %s", conn->owner, conn->peer);
-	if (budget_used_by(engine->dials, conn->dial_owner) <
-	    ENGINE_DIALS_MAX) {
-		budget_charge(engine->dials, conn->dial_owner, 1);
+	xasprintf(&pair, "%s to %s", conn->share.owner, conn->peer);
+	if (!limit_take(engine->dials, &conn->dial, pair, NULL, 1))
+		limit_wait(engine->dials, &conn->dial, pair, NULL, 1);
+	free(pair);
+	if (limit_is_held(&conn->dial))
 		return true;
-	}
-	fair_queue_add(engine->waiting_dials, &conn->dial_turn,
-	    conn->dial_owner, conn);
 	conn->dial_ms = ev_now(engine->ev);
 	conn->dial_timer = ev_timer_new(engine->ev, on_wait_over, conn);
 	if (conn->timeout_ms != 0)
@@ -285,37 +283,19 @@ take_slot(struct engine_conn *conn)
 	return false;
 }
 
-/* Passes a slot to the owner's oldest waiting attempt, or releases it. */
-static void
-pass_slot(struct engine *engine, const char *owner)
-{
-	struct fair_item	*turn;
-	struct engine_conn	*next;
-
-	for (turn = fair_queue_first(engine->waiting_dials); turn != NULL;
-	    turn = fair_queue_next_client(turn)) {
-		next = turn->arg;
-		if (strcmp(next->dial_owner, owner) == 0) {
-			fair_queue_remove(turn);
-			ev_timer_set(next->dial_timer, 0);
-			return;
-		}
-	}
-	budget_release(engine->dials, owner, 1);
-}
-
 void
 engine_end_dial(struct engine_conn *conn)
 {
-	if (conn->dial_owner == NULL)
+	struct limit		*dials = conn->dial.limit;
+	struct engine_conn	*next;
+
+	if (dials == NULL)
 		return;
-	if (conn->dial_turn.client == NULL)
-		pass_slot(conn->sidecar->engine, conn->dial_owner);
-	fair_queue_remove(&conn->dial_turn);
+	limit_release(&conn->dial);
 	ev_timer_free(conn->dial_timer);
-	free(conn->dial_owner);
 	conn->dial_timer = NULL;
-	conn->dial_owner = NULL;
+	if ((next = limit_next(dials, NULL)) != NULL)
+		ev_timer_set(next->dial_timer, 0);
 }
 
 /* The upstream must have an instance. */
@@ -397,8 +377,8 @@ engine_outbound(struct engine_listener *listener, int fd)
 	if (!engine_conn_admit(conn, listener->upstream->name))
 		return;
 	conn->attempt = (struct handshake){
-		.owner = fair_queue_id(conn->owner), .rank = HANDSHAKE_NEW,
-		.step = on_turn, .arg = conn
+		.owner = fair_queue_id(conn->share.owner),
+		.rank = HANDSHAKE_NEW, .step = on_turn, .arg = conn
 	};
 	handshake_wait(sidecar->engine->queue, &conn->attempt);
 }

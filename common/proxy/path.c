@@ -16,7 +16,6 @@
 
 #define REVIEW_MS	2000
 #define RETRY_MS	3000	/* the timeout of the engine's own attempt */
-#define RETRIES_MAX	8	/* of a service; they use spare descriptors */
 #define LAPSE_MS	60000
 
 static struct engine *
@@ -30,8 +29,8 @@ stop_retry(struct engine_listener *listener)
 {
 	if (listener->path.retry == NULL)
 		return;
-	budget_release(engine_of(listener)->retries,
-	    listener->sidecar->state.service, 1);
+	limit_subtract(engine_of(listener)->retries,
+	    listener->sidecar->state.service, NULL, 1);
 	stream_free(listener->path.retry);
 	listener->path.retry = NULL;
 }
@@ -179,13 +178,13 @@ retry(struct engine_listener *listener)
 	struct sockaddr_storage		 to;
 
 	service = listener->sidecar->state.service;
-	if (budget_used_by(engine->retries, service) >= RETRIES_MAX)
+	if (!limit_admits(engine->retries, service, NULL, 1))
 		return;
 	path->retried_ms = ev_now(engine->ev);
 	if (addr_parse(path->address, 0, &to) == -1 ||
 	    engine_is_upstream(engine, &to, NULL))
 		return;
-	budget_charge(engine->retries, service, 1);
+	limit_add(engine->retries, service, NULL, 1);
 	path->retry = stream_connect(engine->ev, (struct sockaddr *)&to,
 	    addr_len(&to), NULL, 0, RETRY_MS, &ops, listener);
 }
@@ -238,10 +237,10 @@ engine_review_paths(void *arg)
 	uint64_t			 retries;
 
 	TAILQ_FOREACH_SAFE(sidecar, &engine->sidecars, entry, next) {
-		retries = budget_used(engine->retries);
+		retries = limit_used(engine->retries);
 		if (review_sidecar(sidecar))
 			ev_timer_set(engine->path_timer, REVIEW_MS);
-		if (budget_used(engine->retries) > retries) {
+		if (limit_used(engine->retries) > retries) {
 			TAILQ_REMOVE(&engine->sidecars, sidecar, entry);
 			TAILQ_INSERT_TAIL(&served, sidecar, entry);
 		}

@@ -18,7 +18,6 @@
 #include "apid/rpc/retry.h"
 #include "apid/rpc/throttle.h"
 #include "common/codec/msgpack.h"
-#include "common/privsep/condition.h"
 #include "common/types/rpc.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"
@@ -333,13 +332,6 @@ response_unread_for(const struct apid *a, const struct asker *asker)
 	(void)a;
 	return unread_by == NULL || strcmp(unread_by, asker->token) == 0 ?
 	    unread : 0;
-}
-
-void
-condition_set_budget(const char *name, const struct budget *b)
-{
-	(void)name;
-	(void)b;
 }
 
 UNUSED size_t	ndirect;

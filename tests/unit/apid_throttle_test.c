@@ -2,7 +2,6 @@
  * The throttle for costly calls, with a clock that the test moves.
  */
 #include "apid/rpc/throttle.h"
-#include "common/types/acl.h"
 #include "tests/unit/apid_cache_unit.h"
 
 #define LARGE (1u << 20)
@@ -13,7 +12,7 @@
 #define BODY 400000	/* bytes of a large write */
 #define FLOOD 100	/* concurrent calls of one token */
 
-static unsigned	ngone, nended, nrefused;
+static unsigned	ngone, nrefused;
 static struct rpc_message messages[4096];
 static struct throttle_slot flood[NELEM(messages) / 2];
 static size_t	nmessages;
@@ -65,30 +64,13 @@ write_as(struct throttle_slot *t, const char *token, size_t len)
 	    .body.len = len });
 }
 
-/* Ends all lookups.  A token is its own accessor, unless it is made up. */
-static void
-look_up_tokens(void)
-{
-	struct acl_authorized	 a = { 0 };
-	struct wbuf		 w;
-
-	while (nopen() > 0) {
-		a.accessor = TAILQ_FIRST(&open_calls)->token;
-		wb_init(&w, 0);
-		schema_encode(&acl_authorized_schema, &a, &w);
-		end_call(strncmp(a.accessor, "fake", 4) == 0 ? CALL_DENIED :
-		    CALL_OK, w.p, w.len);
-		wb_free(&w);
-	}
-}
-
 static size_t
 nsent(size_t n)
 {
 	size_t	 sent = 0;
 
 	for (size_t i = 0; i < n; i++)
-		sent += flood[i].admitted;
+		sent += limit_is_held(&flood[i].turn);
 	return sent;
 }
 
@@ -96,7 +78,7 @@ static void
 begin(void)
 {
 	setup();
-	ngone = nended = nrefused = 0;
+	ngone = nrefused = 0;
 	unread = nmessages = 0;
 	unread_by = NULL;
 	nstarted = 0;
@@ -113,7 +95,7 @@ START_TEST(two_large_answers_at_a_time)
 	ck_assert(!take(&t[3], 4, true));
 	throttle_finish(apid.throttle, &t[0], LARGE);
 	ck_assert_uint_eq(ngone, 1);
-	ck_assert(t[2].admitted && t[3].queued);
+	ck_assert(limit_is_held(&t[2].turn) && t[3].turn.turn.client != NULL);
 	throttle_finish(apid.throttle, &t[3], 0);	/* cancelled */
 	throttle_finish(apid.throttle, &t[1], LARGE);
 	throttle_finish(apid.throttle, &t[2], LARGE);
@@ -169,126 +151,12 @@ START_TEST(clients_that_do_not_read_hold_up_others_for_a_while_only)
 END_TEST
 
 static void
-on_end(enum call_status status, const char *error, const uint8_t *body,
-    size_t len, void *arg)
-{
-	(void)status;
-	(void)error;
-	(void)body;
-	(void)len;
-	(void)arg;
-	nended++;
-}
-
-static struct rpc_call *
-call_as(const char *token, const char *method)
-{
-	struct asker	 asker = { .token = xstrdup(token) };
-	struct empty	 none = { 0 };
-	struct rpc_call	*c;
-
-	c = rpc_call_start(&apid, &asker, PROC_CATALOGD, method, &empty_schema,
-	    &none, MINUTE_MS, on_end, NULL, NULL);
-	asker_clear(&asker);
-	return c;
-}
-
-static void
-begin_busy(void)
-{
-	begin();
-	apid.http.acl = true;
-	for (unsigned i = 0; i < BUSY; i++)
-		(void)call_as("ads", "Agent.Services");
-}
-
-START_TEST(token_reads_one_list_at_a_time)
-{
-	begin_busy();
-	(void)call_as("ADS", "Agent.Checks");
-	ck_assert_uint_eq(nopen(), 1);
-	(void)call_as("web", "Agent.Services");
-	ck_assert_uint_eq(nopen(), 2);
-	answer(1, "");
-	ck_assert_str_eq(TAILQ_FIRST(&open_calls)->token, "web");
-	answer(1, "");
-	for (unsigned i = 0; i < BUSY; i++) {
-		ck_assert_uint_eq(nopen(), 1);
-		answer(1, "");
-	}
-	ck_assert_uint_eq(nended, BUSY + 2);
-	teardown();
-}
-END_TEST
-
-START_TEST(writes_and_blocking_reads_need_no_turn)
-{
-	begin_busy();
-	(void)call_as("ads", "Agent.UpdateCheck");
-	(void)call_as("ads", "Agent.Service");
-	(void)call_as("ads", "Agent.EventList");
-	ck_assert_uint_eq(nopen(), 4);
-}
-END_TEST
-
-START_TEST(lists_do_not_wait_without_acls)
-{
-	begin();
-	(void)call_as("", "Agent.Services");
-	(void)call_as("", "Agent.Services");
-	ck_assert_uint_eq(nopen(), 2);
-}
-END_TEST
-
-START_TEST(hanging_up_gains_no_turn)
-{
-	begin();
-	apid.http.acl = true;
-	for (unsigned i = 0; i < BUSY; i++)
-		rpc_call_cancel(call_as("ads", "Agent.Services"));
-	(void)call_as("ads", "Agent.Services");
-	ck_assert_uint_eq(nstarted, 1);
-	answer(1, "");
-	answer(1, "");
-	ck_assert_uint_eq(nended, 1);
-	teardown();
-}
-END_TEST
-
-START_TEST(waiting_lists_survive_a_restart)
-{
-	begin_busy();
-	retry_link(apid.retry, PROC_CATALOGD, false);
-	end_call(CALL_LOST, NULL, 0);
-	retry_link(apid.retry, PROC_CATALOGD, true);
-	pass(100);
-	for (unsigned i = 0; i < BUSY; i++) {
-		ck_assert_uint_eq(nopen(), 1);
-		answer(1, "");
-	}
-	teardown();
-}
-END_TEST
-
-START_TEST(waiting_lists_fail_together_in_an_outage)
-{
-	begin_busy();
-	retry_link(apid.retry, PROC_CATALOGD, false);
-	end_call(CALL_LOST, NULL, 0);
-	pass(11000);
-	ck_assert_uint_eq(nended, BUSY);
-	teardown();
-}
-END_TEST
-
-static void
 begin_writes(size_t n, size_t len)
 {
 	begin();
 	apid.http.acl = true;
 	for (size_t i = 0; i < n; i++)
 		(void)write_as(&flood[i], "ads", len);
-	look_up_tokens();
 }
 
 static void
@@ -299,7 +167,7 @@ finish_flood(size_t n)
 	teardown();
 }
 
-START_TEST(a_few_writes_need_no_lookup)
+START_TEST(a_few_writes_do_not_wait)
 {
 	begin_writes(FLOOD, SMALL);
 	ck_assert_uint_eq(nsent(FLOOD), FLOOD);
@@ -332,7 +200,7 @@ START_TEST(writes_of_others_pass_a_flood)
 			throttle_finish(apid.throttle, &t, 0);
 		}
 		for (size_t k = 0; k < n; k++) {
-			ck_assert(flood[k].admitted);
+			ck_assert(limit_is_held(&flood[k].turn));
 			throttle_finish(apid.throttle, &flood[k], 0);
 		}
 		teardown();
@@ -347,7 +215,7 @@ START_TEST(a_token_reads_and_reports_while_its_writes_wait)
 	begin_writes(FLOOD, BODY);
 	ck_assert(enter(&t, "ads", (struct rpc_message){ .method = "KVS.List",
 	    .is_query = true, .blocks = true }));
-	ck_assert(!t.admitted);
+	ck_assert(!limit_is_held(&t.turn));
 	ck_assert(enter(&t, "ads",
 	    (struct rpc_message){ .method = "Session.Renew" }));
 	ck_assert(enter(&t, "ads",
@@ -358,27 +226,23 @@ START_TEST(a_token_reads_and_reports_while_its_writes_wait)
 }
 END_TEST
 
-START_TEST(tokens_that_are_made_up_or_of_one_login_are_one_owner)
+START_TEST(made_up_tokens_share_the_window_of_their_address)
 {
 	static char		 token[FLOOD][16];
-	const char		*prefix[] = { "fake", "same-subject-" };
 	struct throttle_slot	 t;
+	struct rpc_message	 m = { .method = "KVS.Apply", .body.len = SMALL,
+				    .asker.address = "10.0.0.9" };
 
-	for (size_t k = 0; k < NELEM(prefix); k++) {
-		begin_writes(0, 0);
-		for (size_t i = 0; i < FLOOD; i++) {
-			(void)snprintf(token[i], sizeof(token[i]), "%s%zu",
-			    prefix[k], i);
-			(void)write_as(&flood[i], token[i], BODY);
-		}
-		look_up_tokens();
-		ck_assert_uint_le(nsent(FLOOD), 5);
-		(void)write_as(&t, "web", SMALL);
-		look_up_tokens();
-		ck_assert(t.admitted);
-		throttle_finish(apid.throttle, &t, 0);
-		finish_flood(FLOOD);
+	/* Each token gets one write through, but no second one. */
+	begin_writes(0, 0);
+	for (size_t i = 0; i < FLOOD; i++) {
+		(void)snprintf(token[i], sizeof(token[i]), "fake%zu", i / 2);
+		(void)write_as(&flood[i], token[i], BODY);
 	}
+	ck_assert_uint_le(nsent(FLOOD), FLOOD / 2 + 2);
+	ck_assert(enter(&t, "web", m));
+	throttle_finish(apid.throttle, &t, 0);
+	finish_flood(FLOOD);
 }
 END_TEST
 
@@ -390,16 +254,14 @@ START_TEST(a_full_queue_refuses_its_largest_owner)
 	begin_writes(0, 0);
 	for (size_t i = 0; i < BUSY; i++)
 		(void)write_as(&t[i], "web", BODY);
-	look_up_tokens();
 	for (size_t i = 0; i < n; i++)
 		(void)write_as(&flood[i], "ads", BODY);
-	look_up_tokens();
 	ck_assert_uint_eq(nrefused, 0);
 	pass(0);
 	ck_assert_uint_gt(nrefused, n - (128u << 20) / BODY);
-	ck_assert(flood[n - 1].queued);
+	ck_assert(flood[n - 1].turn.turn.client != NULL);
 	for (size_t i = 0; i < BUSY; i++) {
-		ck_assert(t[i].admitted);
+		ck_assert(limit_is_held(&t[i].turn));
 		throttle_finish(apid.throttle, &t[i], 0);
 	}
 	finish_flood(n);
@@ -424,13 +286,11 @@ START_TEST(large_reads_of_others_pass_a_flood)
 	begin_writes(0, 0);
 	for (size_t i = 0; i < FLOOD; i++)
 		(void)list_as(&flood[i], "ads");
-	look_up_tokens();
 	ck_assert(list_as(&t[0], "web"));
 	ck_assert(!list_as(&t[1], "db"));
-	look_up_tokens();
 	for (size_t i = 0; i < 3; i++)
 		throttle_finish(apid.throttle, &flood[i], LARGE);
-	ck_assert(t[1].admitted);
+	ck_assert(limit_is_held(&t[1].turn));
 	throttle_finish(apid.throttle, &t[0], LARGE);
 	throttle_finish(apid.throttle, &t[1], LARGE);
 	finish_flood(FLOOD);
@@ -446,7 +306,6 @@ START_TEST(only_their_owner_waits_for_unread_responses)
 	unread_by = "ads";
 	for (size_t i = 0; i < FLOOD; i++)
 		ck_assert(!list_as(&flood[i], "ads"));
-	look_up_tokens();
 	/* The other token does not stop the owner's slow progress either. */
 	for (size_t i = 0; i < 2; i++) {
 		ck_assert_uint_eq(nsent(FLOOD), 0);
@@ -460,21 +319,15 @@ START_TEST(only_their_owner_waits_for_unread_responses)
 END_TEST
 
 UNIT_MAIN("apid_throttle",
-    a_few_writes_need_no_lookup,
+    a_few_writes_do_not_wait,
     writes_do_not_wait_without_acls,
     writes_of_others_pass_a_flood,
     a_token_reads_and_reports_while_its_writes_wait,
-    tokens_that_are_made_up_or_of_one_login_are_one_owner,
+    made_up_tokens_share_the_window_of_their_address,
     a_full_queue_refuses_its_largest_owner,
     writes_do_not_wait_for_ever,
     large_reads_of_others_pass_a_flood,
     only_their_owner_waits_for_unread_responses,
-    token_reads_one_list_at_a_time,
-    writes_and_blocking_reads_need_no_turn,
-    lists_do_not_wait_without_acls,
-    hanging_up_gains_no_turn,
-    waiting_lists_survive_a_restart,
-    waiting_lists_fail_together_in_an_outage,
     two_large_answers_at_a_time,
     who_asks_for_little_never_waits,
     next_one_waits_until_clients_have_read,

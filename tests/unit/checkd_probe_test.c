@@ -18,8 +18,8 @@
 #include <unistd.h>
 
 #include "common/base/addr.h"
-#include "common/base/budget.h"
 #include "common/base/duration.h"
+#include "common/base/limit.h"
 #include "common/base/log.h"
 #include "common/base/util.h"
 #include "checkd/checks.h"
@@ -822,47 +822,6 @@ aim_at_name(struct world *w, struct msg_check *c, const char *owner,
 	c->timeout = 3600 * NS_PER_S;
 }
 
-/* Runs a check of the listener, and returns true if it ends with a reset. */
-static bool
-ends_with_reset(struct world *w, int listener, const char *owner)
-{
-	struct msg_check c;
-	char		 byte;
-	int		 fd;
-	bool		 reset;
-
-	aim_at_name(w, &c, owner, "127.9.0.1");
-	str_set(&w->output, NULL);
-	probe(w, &c);
-	schema_clear(&msg_check_schema, &c);
-	ck_assert_pstr_eq(w->status, "passing");
-	ck_assert_int_ne(fd = accept(listener, NULL, NULL), -1);
-	reset = read(fd, &byte, 1) == -1 && errno == ECONNRESET;
-	close(fd);
-	return reset;
-}
-
-START_TEST(a_service_cannot_use_up_the_source_ports)
-{
-	struct world	w;
-	int		fds[2];
-
-	world_init(&w);
-	listen_silently("127.9.0.1", w.port, fds);
-	close(accept(fds[0], NULL, NULL));
-	budget_charge(w.prober.net.recent, "ads", CONN_ORDERLY_MAX - 1);
-	w.prober.net.recent_ms = ev_now(w.ev);
-	ck_assert(!ends_with_reset(&w, fds[0], "ads"));
-	ck_assert(ends_with_reset(&w, fds[0], "ads-sidecar-proxy"));
-	ck_assert(!ends_with_reset(&w, fds[0], "web"));
-	w.prober.net.recent_ms -= 60000;
-	ck_assert(!ends_with_reset(&w, fds[0], "ads"));
-	world_clear(&w);
-	close(fds[0]);
-	close(fds[1]);
-}
-END_TEST
-
 START_TEST(silent_addresses_leave_descriptors_for_other_services)
 {
 	char		 names[] = "127.9.0.1 silent late\n"
@@ -906,7 +865,7 @@ START_TEST(silent_addresses_leave_descriptors_for_other_services)
 	ck_assert_str_eq(w.status, "passing");
 
 	checks_stop(w.checks);
-	ck_assert_uint_eq(budget_used(w.prober.net.slots), 0);
+	ck_assert_uint_eq(limit_used(w.prober.net.slots), 0);
 	world_clear(&w);
 	for (size_t i = 0; i < NELEM(fds); i++)
 		close(fds[i]);
@@ -956,5 +915,4 @@ UNIT_MAIN("checkd_probe",
     check_told_again_keeps_its_place_and_repeats_its_result,
     whole_set_replaces_what_was_there,
     stopped_checks_run_no_more,
-    a_service_cannot_use_up_the_source_ports,
     silent_addresses_leave_descriptors_for_other_services)

@@ -88,23 +88,6 @@ START_TEST(owners_take_turns)
 }
 END_TEST
 
-START_TEST(members_share_the_turns_of_their_owner)
-{
-	for (int rank = HANDSHAKE_BEGUN; rank <= HANDSHAKE_NEW; rank++) {
-		begin();
-		for (size_t i = 0; i < 4; i++) {
-			all[i] = (struct handshake){ .step = on_step,
-			    .arg = &all[i], .rank = (enum handshake_rank)rank,
-			    .member = i < 3 ? "ads" : "api" };
-			handshake_wait(queue, &all[i]);
-		}
-		unit_await(ev);
-		ck_assert_str_eq(order, "0312");
-		end();
-	}
-}
-END_TEST
-
 START_TEST(a_full_queue_refuses)
 {
 	begin();
@@ -208,50 +191,9 @@ START_TEST(an_open_stream_is_served_between_handshakes)
 }
 END_TEST
 
-static size_t
-slow_read(struct stream *s, const uint8_t *p, size_t n, void *arg)
-{
-	(void)s;
-	(void)arg;
-	note((char)p[0]);
-	(void)usleep(STEP_US);
-	if (strlen(order) == 8)
-		ev_stop(ev);
-	return n;
-}
-
-/* The first read makes the turn long, so at most one more precedes "b". */
-START_TEST(the_reads_of_owners_take_turns)
-{
-	static const struct stream_ops	 ops = { .data = slow_read };
-	struct stream			*streams[8];
-	int				 pairs[8][2];
-	const char			*owner;
-
-	begin();
-	for (int i = 0; i < 8; i++) {
-		owner = i < 7 ? "a" : "b";
-		ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM, 0, pairs[i]),
-		    0);
-		streams[i] = stream_new(ev, pairs[i][0], &ops, NULL);
-		stream_queue_reads(streams[i], queue, owner);
-		ck_assert_int_eq(write(pairs[i][1], owner, 1), 1);
-	}
-	unit_await(ev);
-	ck_assert_uint_le(strcspn(order, "b"), 2);
-	for (int i = 0; i < 8; i++) {
-		stream_free(streams[i]);
-		close(pairs[i][1]);
-	}
-	end();
-}
-END_TEST
-
 UNIT_MAIN("common_handshakes",
     urgent_goes_before_begun_and_begun_before_new,
     owners_take_turns,
-    members_share_the_turns_of_their_owner,
-    the_reads_of_owners_take_turns,
     a_full_queue_refuses,
     a_queue_that_is_behind_refuses_sooner,
     an_open_stream_is_served_between_handshakes)

@@ -370,8 +370,7 @@ START_TEST(loopback_aliases_count_as_one_address)
 		while (engine_load(w.far).conns == i)
 			run_both(&w);
 	}
-	ck_assert_uint_eq(budget_used_by(w.far->peers,
-	    budget_largest(w.far->peers, NULL)), 4);
+	ck_assert_uint_eq(limit_used_by(w.far->handshakes, "loopback", NULL), 4);
 	from = (struct sockaddr_storage){ .ss_family = AF_INET6 };
 	ck_assert_int_eq(inet_pton(AF_INET6, "::ffff:127.1.0.1",
 	    &((struct sockaddr_in6 *)&from)->sin6_addr), 1);
@@ -637,49 +636,6 @@ START_TEST(attempts_take_turns_by_service)
 	free(ads);
 	free(shop);
 	free(at);
-	teardown(&w);
-}
-END_TEST
-
-static size_t waiting_reads;
-
-/* Makes the turn long, and then counts what it has left to the queue. */
-static void
-on_slow_event(struct ev_io *io, int fd, int events, void *job)
-{
-	(void)fd;
-	(void)events;
-	ev_io_set(io, 0);
-	(void)usleep(20000);
-	ev_job_set(job);
-}
-
-static void
-count_waiting(void *engine)
-{
-	waiting_reads = handshakes_waiting(((struct engine *)engine)->queue);
-}
-
-START_TEST(open_connections_take_turns_when_the_loop_is_busy)
-{
-	struct world	 w;
-	struct pair	 pair;
-	struct ev_job	*job;
-	struct ev_io	*io;
-	int		 slow[2];
-
-	setup(&w);
-	ck_assert(carries(&w, pair = call(&w, w.web)));
-	ck_assert_int_eq(pipe(slow), 0);
-	job = ev_job_new(w.near_ev, count_waiting, w.near);
-	io = ev_io_new(w.near_ev, slow[0], on_slow_event, job);
-	ev_io_set(io, EV_READ);
-	run_both(&w);
-	ck_assert_int_eq(write(slow[1], "x", 1), 1);
-	ck_assert(carries(&w, pair));
-	ck_assert_uint_gt(waiting_reads, 0);
-	ev_io_free(io);
-	ev_job_free(job);
 	teardown(&w);
 }
 END_TEST
@@ -1025,7 +981,6 @@ UNIT_MAIN("proxyd_engine", a_silent_caller_is_closed_at_the_deadline,
     loopback_aliases_count_as_one_address,
     the_most_called_service_of_an_address_gives_way,
     a_service_retries_only_a_few_paths_at_once,
-    open_connections_take_turns_when_the_loop_is_busy,
     a_row_reaches_only_the_sidecars_that_have_its_table,
     the_address_with_the_most_handshakes_gives_way,
     a_peer_must_prove_the_name_of_the_chosen_target,

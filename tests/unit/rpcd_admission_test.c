@@ -52,7 +52,7 @@ START_TEST(token_leaves_room_for_others_behind_the_same_agents)
 	ck_assert_uint_lt(fill(&a, WATCH, "b", ADS, ALL), 1024);
 	ck_assert_uint_eq(fill(&a, WATCH, "a", WEB, 100), 100);
 	ck_assert_uint_eq(fill(&a, WATCH, "b", WEB, 100), 100);
-	ck_assert_uint_eq(a.budget[WATCH].refused, 3);
+	ck_assert_uint_eq(limit_refusals(a.common[WATCH]), 3);
 	admission_clear(&a);
 }
 END_TEST
