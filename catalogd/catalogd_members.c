@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/user_event.h"
+#include "catalogd/agent/api/user_event.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/server/cluster/reconcile.h"

@@ -24,7 +24,7 @@
 #include <bsd/sys/queue.h>
 #include <bsd/sys/tree.h>
 
-#include "catalogd/agent/refusal.h"
+#include "catalogd/agent/sync/refusal.h"
 #include "catalogd/rate_limit.h"
 #include "catalogd/route.h"
 #include "catalogd/server/core/dispatch.h"

@@ -7,7 +7,7 @@
 #define CATALOGD_ROUTE_H
 
 #include "catalogd/acl/rights.h"
-#include "catalogd/agent/agent_api.h"
+#include "catalogd/agent/api/api.h"
 #include "catalogd/mirror/local_reads.h"
 #include "catalogd/server/pool/pool.h"
 #include "catalogd/server/server.h"

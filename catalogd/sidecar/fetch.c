@@ -3,7 +3,7 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/agent/agent_api.h"
+#include "catalogd/agent/api/api.h"
 #include "catalogd/sidecar/fetch.h"
 #include "common/base/duration.h"
 #include "common/base/util.h"

@@ -3,7 +3,7 @@
  */
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/sync_int.h"
+#include "catalogd/agent/sync/sync_int.h"
 #include "common/model/weight.h"
 #include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"

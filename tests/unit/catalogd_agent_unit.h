@@ -11,7 +11,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent.h"
-#include "catalogd/agent/agent_api.h"
+#include "catalogd/agent/api/api.h"
 #include "common/base/duration.h"
 #include "tests/unit/common_unit.h"
 

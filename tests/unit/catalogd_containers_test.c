@@ -2,7 +2,7 @@
  * The services of containers, beside those from files and the API.
  */
 #include "catalogd/agent/agent_containers.h"
-#include "catalogd/agent/refusal.h"
+#include "catalogd/agent/sync/refusal.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static struct agent_error failure;

@@ -1,7 +1,7 @@
 /*
  * The central defaults of one service's many sidecars harm no other service.
  */
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/api/request.h"
 #include "common/base/budget.h"
 #include "common/codec/msgpack.h"
 #include "common/types/limits.h"

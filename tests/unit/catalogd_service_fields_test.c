@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/api/request.h"
 #include "catalogd/server/rpc/catalog.h"
 #include "common/model/definition.h"
 #include "common/subscribe/subscribe.h"

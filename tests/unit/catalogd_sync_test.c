@@ -3,8 +3,8 @@
  */
 #include <sys/resource.h>
 
-#include "catalogd/agent/agent_api.h"
-#include "catalogd/agent/sync.h"
+#include "catalogd/agent/api/api.h"
+#include "catalogd/agent/sync/sync.h"
 #include "common/base/duration.h"
 #include "common/codec/msgpack.h"
 #include "common/types/limits.h"

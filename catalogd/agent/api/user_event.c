@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/user_event.h"
+#include "catalogd/agent/api/user_event.h"
 #include "common/codec/msgpack.h"
 #include "common/codec/regex.h"
 

@@ -8,8 +8,8 @@
  * Pure: one call leaves through ops->call and its answer comes to
  * sync_answer(); time is an argument in milliseconds.
  */
-#ifndef CATALOGD_SYNC_H
-#define CATALOGD_SYNC_H
+#ifndef CATALOGD_AGENT_SYNC_SYNC_H
+#define CATALOGD_AGENT_SYNC_SYNC_H
 
 #include "catalogd/agent/agent.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/refusal.h"
+#include "catalogd/agent/sync/refusal.h"
 #include "common/types/errors.h"
 
 #define UNTOLD_MAX	512	/* bytes: servers may say much */

@@ -1,8 +1,8 @@
 /*
  * The methods Agent.*: bodies in, answers out.  What they do is agent.c's.
  */
-#ifndef CATALOGD_AGENT_API_H
-#define CATALOGD_AGENT_API_H
+#ifndef CATALOGD_AGENT_API_API_H
+#define CATALOGD_AGENT_API_API_H
 
 #include "catalogd/acl/rights.h"
 #include "catalogd/agent/agent.h"

@@ -14,9 +14,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/api/request.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
 #include "common/model/weight.h"

@@ -2,7 +2,7 @@
  * Agent.Alone: what this agent knows while no server leads, as far as the caller
  * may read it.
  */
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/api/request.h"
 
 int
 on_agent_alone(struct api_request *r)

@@ -2,13 +2,13 @@
  * What agent_api.c, agent_event.c, agent_leaf.c and agent_runs.c share: one call
  * under way, and those that are answered later.
  */
-#ifndef CATALOGD_AGENT_API_INT_H
-#define CATALOGD_AGENT_API_INT_H
+#ifndef CATALOGD_AGENT_API_REQUEST_H
+#define CATALOGD_AGENT_API_REQUEST_H
 
 #include <bsd/sys/queue.h>
 
-#include "catalogd/agent/agent_api.h"
-#include "catalogd/agent/user_event.h"
+#include "catalogd/agent/api/api.h"
+#include "catalogd/agent/api/user_event.h"
 #include "common/base/duration.h"
 #include "common/query/query_loop.h"
 #include "common/types/connect.h"

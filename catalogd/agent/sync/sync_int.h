@@ -2,10 +2,10 @@
  * What the files of anti-entropy share: a run reads what the servers have,
  * compares (sync_compare.c) and pushes (sync_push.c).
  */
-#ifndef CATALOGD_SYNC_INT_H
-#define CATALOGD_SYNC_INT_H
+#ifndef CATALOGD_AGENT_SYNC_SYNC_INT_H
+#define CATALOGD_AGENT_SYNC_SYNC_INT_H
 
-#include "catalogd/agent/sync.h"
+#include "catalogd/agent/sync/sync.h"
 #include "common/base/rng.h"
 
 #define RUN_MAX_MS	60000	/* then it ends, so a full run can start */

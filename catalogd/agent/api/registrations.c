@@ -5,16 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/acl/authorize.h"
 #include "catalogd/agent/agent_judge.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
-#include "catalogd/acl/authorize.h"
+#include "catalogd/agent/api/request.h"
 #include "common/base/duration.h"
+#include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/model/sidecar_def.h"
 #include "common/pki/x509.h"
-#include "common/base/log.h"
 #include "common/types/errors.h"
 
 #define NOT_ADMITTED	"This check has no effect until its token is known " \

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/refusal.h"
-#include "catalogd/agent/sync_int.h"
+#include "catalogd/agent/sync/refusal.h"
+#include "catalogd/agent/sync/sync_int.h"
 #include "common/base/duration.h"
 #include "common/base/rng.h"
 #include "common/codec/msgpack.h"

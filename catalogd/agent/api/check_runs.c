@@ -7,8 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/api/request.h"
 #include "common/base/duration.h"
 
 #define ASK_MS		3000

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/api/request.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
 #include "common/types/errors.h"

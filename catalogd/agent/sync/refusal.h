@@ -2,8 +2,8 @@
  * What the servers refuse for want of a right, and what a person can do about
  * it: each case is said once, not at every full run.
  */
-#ifndef CATALOGD_REFUSAL_H
-#define CATALOGD_REFUSAL_H
+#ifndef CATALOGD_AGENT_SYNC_REFUSAL_H
+#define CATALOGD_AGENT_SYNC_REFUSAL_H
 
 #include "catalogd/agent/agent.h"
 #include "common/acl/acl.h"

@@ -8,8 +8,8 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/namesake.h"
-#include "catalogd/agent/refusal.h"
-#include "catalogd/agent/sync_int.h"
+#include "catalogd/agent/sync/refusal.h"
+#include "catalogd/agent/sync/sync_int.h"
 #include "common/response/consul_version.h"
 #include "common/types/errors.h"
 #include "common/types/limits.h"

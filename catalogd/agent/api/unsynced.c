@@ -3,8 +3,8 @@
  * what they said instead.  sync_push.c keeps that with each item.
  */
 
-#include "catalogd/agent/agent_api_int.h"
 #include "catalogd/agent/agent_judge.h"
+#include "catalogd/agent/api/request.h"
 #include "common/base/duration.h"
 
 static void

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/coord_send.h"
-#include "catalogd/agent/refusal.h"
+#include "catalogd/agent/sync/coord_send.h"
+#include "catalogd/agent/sync/refusal.h"
 #include "common/base/rng.h"
 #include "common/types/errors.h"
 

@@ -5,7 +5,7 @@
  */
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/api/request.h"
 
 #define HIDDEN	"the details are hidden, because they can name a service or " \
 		"node that the token may not read"

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/api/request.h"
 
 #define VERDICT_MS	9000	/* dnsd gives up on the servers before that */
 

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/api/request.h"
 #include "common/base/budget.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"

@@ -12,7 +12,7 @@
  */
 #include <string.h>
 
-#include "catalogd/agent/agent_api_int.h"
+#include "catalogd/agent/api/request.h"
 #include "common/codec/go_hash.h"
 #include "common/response/consul_version.h"
 

@@ -4,8 +4,8 @@
  *
  * Pure.  Firing them, and waiting for them, is agent_event.c's.
  */
-#ifndef CATALOGD_USER_EVENT_H
-#define CATALOGD_USER_EVENT_H
+#ifndef CATALOGD_AGENT_API_USER_EVENT_H
+#define CATALOGD_AGENT_API_USER_EVENT_H
 
 #include "catalogd/agent/agent.h"
 

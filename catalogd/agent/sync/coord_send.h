@@ -6,8 +6,8 @@
  * to coord_send_got() and coord_send_done(); time is an argument in
  * milliseconds.
  */
-#ifndef CATALOGD_COORD_SEND_H
-#define CATALOGD_COORD_SEND_H
+#ifndef CATALOGD_AGENT_SYNC_COORD_SEND_H
+#define CATALOGD_AGENT_SYNC_COORD_SEND_H
 
 #include "catalogd/agent/agent.h"
 
