@@ -9,6 +9,9 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/alias.h"
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/remembered.h"
 #include "catalogd/agent/reserved_ids.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"

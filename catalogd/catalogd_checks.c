@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/probe.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/server/acl/jwks.h"
 

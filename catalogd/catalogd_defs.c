@@ -7,6 +7,8 @@
 
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/remove.h"
 #include "catalogd/catalogd.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"
@@ -136,7 +138,7 @@ catalogd_defs_reload(struct catalogd *c)
 	file_services(c, now);
 	file_sidecars(c, now);
 	file_checks(c, now);
-	agent_files_end(c->agent, now);
+	agent_drop_unseen(c->agent, now);
 	agent_containers_review(c->agent, now);
 	agent_files_save_ports(c->files, c->agent);
 	catalogd_defs_clear(c);

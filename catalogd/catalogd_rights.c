@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "catalogd/agent/admission.h"
+#include "catalogd/agent/alias.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/server/core/authz.h"
 #include "common/acl/catalog_rules.h"

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "catalogd/agent/agent_containers.h"
+#include "catalogd/agent/container_wait.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
 

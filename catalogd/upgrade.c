@@ -6,6 +6,8 @@
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/container_wait.h"
+#include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/namesake.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/upgrade.h"

@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "catalogd/agent/admission.h"
-#include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/alias_index.h"
+#include "catalogd/agent/probe.h"
+#include "catalogd/agent/touch.h"
 #include "common/base/digest.h"
 #include "common/types/acl.h"
 

@@ -1,11 +1,10 @@
 /*
- * This node's own services and checks: where they came from (a file, the
- * API, a container), what state each check is in, and whether the servers know
- * it.
+ * The tables of this node's services and checks: where each came from (a file,
+ * the API or a container), its state, and whether the servers have it.  The
+ * other modules of this folder change them, and this one calls none of those.
  *
- * Pure: time is an argument in monotonic milliseconds, effects leave through
- * struct agent_ops.  common/model/definition.c knows what a definition may say,
- * agent_api.c the methods Agent.*, agent_files.c the disk, sync.c the servers.
+ * The whole folder is pure, except agent_files.c and state_queue.c.  Time is an
+ * argument in monotonic milliseconds, and effects leave through agent_ops.
  */
 #ifndef CATALOGD_AGENT_H
 #define CATALOGD_AGENT_H
@@ -30,6 +29,7 @@
 #include "common/base/util.h"
 
 #define AGENT_NEVER		UINT64_MAX
+#define AGENT_REAP_EVERY_MS	30000
 
 #define AGENT_PAST_MAX		8	/* changes remembered of a check */
 #define AGENT_PAST_OUTPUT	256	/* bytes of output with each */
@@ -72,7 +72,7 @@ struct admissions {
 	bool	 unsaved;
 };
 
-/* What the settings of a proxy were merged from; see agent_defaults.c. */
+/* What the settings of a proxy were merged from; see defaults.h. */
 struct local_defaults {
 	struct proxy_config	 own;		/* as registered */
 	struct defaults_response central;
@@ -140,10 +140,10 @@ struct local_check {
 	uint64_t		 due_at;	/* the first of these three */
 	bool			 is_live;	/* it is in `live_checks` */
 	bool			 scheduled;	/* it is in `deadlines` */
-	bool			 alias_indexed;	/* it is in `own_aliases` */
-	bool			 alias_stale;	/* it is in `stale_aliases` */
-	int			 alias_visits;	/* see first_to_visit() */
-	struct fair_item	 alias_turn;	/* in `deferred_aliases` */
+	bool			 alias_indexed;	/* see alias_index.h */
+	bool			 alias_stale;	/* it must be evaluated */
+	int			 alias_visits;	/* see alias_to_visit() */
+	struct fair_item	 alias_turn;	/* while it is deferred */
 	enum rights_found	 alias_token;	/* as last resolved */
 	const struct acl	*alias_acl;	/* held; NULL: no restriction */
 	struct own_alias	*evaluation;	/* only during an update */
@@ -162,7 +162,6 @@ RB_HEAD(service_checks, local_check);
 RB_HEAD(live_checks, local_check);
 RB_HEAD(service_names, local_service);
 RB_HEAD(check_deadlines, local_check);
-RB_HEAD(alias_targets, local_check);
 RB_HEAD(remembered_states, remembered);
 RB_HEAD(parked_ids, parked);
 RB_HEAD(parked_services, parked);
@@ -224,15 +223,7 @@ struct agent {
 	struct live_checks	 live_checks;	/* those not deleted */
 	struct service_names	 service_names;	/* services by name */
 	struct check_deadlines	 deadlines;	/* checks by due_at */
-	/* Aliases of this node's checks, by the ID of the aliased service. */
-	struct alias_targets	 own_aliases;
-	TAILQ_HEAD(, local_check) stale_aliases;	/* to be evaluated */
-	bool			 all_aliases_stale;
-	struct rate_budget	*alias_work;
-	struct fair_queue	*deferred_aliases;	/* wait for alias_work */
-	uint64_t		 alias_resume_at;
-	/* IDs of remote aliases that were added or removed: aliases_run(). */
-	struct strs		 remote_changes;
+	struct alias_index	*aliases;
 	struct fair_queue	*unsynced;	/* of struct unsynced */
 	struct budget		*service_budget, *check_budget;
 	bool			 node_in_sync;
@@ -241,7 +232,7 @@ struct agent {
 	uint64_t		 node_gen;
 	char			*by;		/* who asked for what is being done
 						   now; NULL: nobody, or unknown */
-	bool			 staging;	/* see agent_change.c */
+	bool			 staging;	/* see api/change.c */
 	uint64_t		 wake_at;	/* no later than due */
 	uint64_t		 reap_at;
 	uint64_t		 gen;
@@ -263,23 +254,10 @@ int local_check_cmp(const struct local_check *, const struct local_check *);
 RB_PROTOTYPE(local_services, local_service, entry, local_service_cmp)
 RB_PROTOTYPE(local_checks, local_check, entry, local_check_cmp)
 
-/* The tokens stay the caller's; NULL: it has none. */
-struct agent *agent_new(const struct agent_ops *, struct tokens *,
-    uint64_t seed);
-void agent_free(struct agent *);
-/* Copies both.  What the node says of itself may change by it. */
-void agent_configure(struct agent *, const struct conf_agent *,
-    const struct conf_catalog *);
-
 /* One of the agent's own tokens, for a request that is sent at once. */
 char *agent_token(const struct agent *, enum own_token);
 /* That of a service or check, or else the default one. */
 char *agent_token_of(const struct agent *, const char *own);
-/*
- * Gives a new token to the services and checks from files that use TOKEN_FILES.
- * Call it before that token changes.
- */
-void agent_replace_files_token(struct agent *, const char *secret);
 
 /* NULL for unknown and for deleted ones. */
 struct local_service *agent_service_find(struct agent *, const char *id);
@@ -305,74 +283,6 @@ struct local_check *agent_check_of(struct agent *, const char *service_id,
 struct local_check *agent_live_check_of(struct agent *, const char *service_id,
     struct local_check *);
 
-/*
- * From disk at start, in this order: states; services in files, stored
- * services, sidecars in files; checks in files, stored checks.  An item that a
- * file defines wins over the stored one, which is dropped.  Call
- * agent_aliases() at the end.
- */
-/* left_ms: of a TTL; 0: it does not expire by itself. */
-void agent_remember(struct agent *, const char *id, const char *status,
-    const char *output, uint64_t left_ms);
-/* Forgets what nobody claimed. */
-void agent_remember_end(struct agent *);
-/* Both take what they point to.  -1 and err: not restored. */
-int agent_restore_service(struct agent *, struct node_service *,
-    const char *token, struct agent_error *err);
-/*
- * left_ms: of a maintenance mode that ends by itself; 0: it does not.  With
- * ACLs, a check that fails for want of its service is parked (parked.h).
- */
-int agent_restore_check(struct agent *, struct health_check *,
-    struct check_def *, const char *token, uint64_t left_ms, uint64_t now,
-    struct agent_error *err);
-
-/* Definitions in files: what is not named between begin and end goes. */
-void agent_files_begin(struct agent *);
-int agent_file_service(struct agent *, const struct service_def *,
-    uint64_t now, struct agent_error *err);
-/*
- * Registers the definition's sidecar_service, if it has one.  Call it after all
- * services have been added, so that the sidecar takes none of their ports.
- */
-int agent_file_sidecar(struct agent *, const struct service_def *,
-    uint64_t now, struct agent_error *err);
-int agent_file_check(struct agent *, const struct check_def *, uint64_t now,
-    struct agent_error *err);
-void agent_files_end(struct agent *, uint64_t now);
-/* Updates file_ports, and returns true if they have changed. */
-bool agent_record_ports(struct agent *);
-
-/*
- * The API.  0, or -1 with err set.  acl: what the caller may do.
- * While `staging` is set, all but agent_update_check() change nothing.  They
- * validate the request and report its files to the stage_* callbacks.
- */
-int agent_register_service(struct agent *, const struct agent_register *,
-    const struct acl *acl, uint64_t now, struct agent_error *err);
-int agent_register_check(struct agent *, const struct check_def *,
-    const struct acl *acl, uint64_t now, struct agent_error *err);
-void agent_deregister_service(struct agent *, const char *id, uint64_t now);
-void agent_deregister_check(struct agent *, const char *id, uint64_t now);
-int agent_update_check(struct agent *, const struct agent_update *,
-    uint64_t now, struct agent_error *err);
-/* token: whose owner it is; "" or NULL: the service's, or the agent's. */
-int agent_maintenance(struct agent *, const struct agent_maintenance *,
-    const char *token, uint64_t now, struct agent_error *err);
-
-/* What checkd found; an unknown id is ignored (it was just removed). */
-void agent_result(struct agent *, const struct msg_result *, uint64_t now);
-/* Evaluates the local aliases that are new, or whose permissions changed. */
-void agent_aliases(struct agent *, uint64_t now);
-/* What an alias of another node's checks shows (alias_remote.c). */
-void agent_alias_set(struct agent *, const char *id, const char *status,
-    const char *output, uint64_t now);
-/* Everything that checkd is to run. */
-void agent_each_probe(struct agent *, void (*)(const struct msg_check *,
-    void *arg), void *arg);
-/* Does what is due; when to be called next, AGENT_NEVER: no need. */
-uint64_t agent_run(struct agent *, uint64_t now);
-
 /* For Agent.Stats. */
 struct agent_counts {
 	size_t	 services, checks;
@@ -383,22 +293,40 @@ struct agent_counts {
 };
 void agent_count(struct agent *, struct agent_counts *);
 
-/* For sync.c: whether the servers have it; it changed; it is gone for good. */
+/* These record whether the servers have the item. */
 void agent_service_synced(struct agent *, struct local_service *, bool);
 void agent_check_synced(struct agent *, struct local_check *, bool);
 /* Call this after a change to ttl_at, defer_at or until. */
 void agent_check_schedule(struct agent *, struct local_check *);
-void agent_service_touch(struct agent *, struct local_service *);
-void agent_check_touch(struct agent *, struct local_check *);
-void agent_service_forget(struct agent *, struct local_service *);
-void agent_check_forget(struct agent *, struct local_check *);
-/* An item the servers hold and this node does not know: to be deregistered. */
-void agent_service_stray(struct agent *, const char *id, const char *owner);
-void agent_check_stray(struct agent *, const char *id, const char *owner);
 /* why NULL: they have taken it. */
 void agent_untold_set(struct untold *, const char *why, uint64_t now);
-/* Tags as a server changed them (EnableTagOverride). */
-void agent_service_tags(struct agent *, struct local_service *,
-    const struct strs *);
+
+/* Orders IDs so that those which differ only in case are neighbours. */
+int agent_id_cmp(const char *, const char *);
+/* Logs a line that is charged to an owner (agent_owner.h). */
+void agent_log(struct agent *, const char *owner, bool warning,
+    const char *fmt, ...) __attribute__((format(printf, 4, 5)));
+void agent_say(struct agent *, bool warning, const char *fmt, ...)
+    __attribute__((format(printf, 3, 4)));
+/* agent_run() is to be called by then. */
+void agent_wake_by(struct agent *, uint64_t at);
+
+/*
+ * These change only the tables.  The caller updates the owner (agent_owner.h)
+ * and records the change (touch.h).
+ */
+void agent_service_put(struct agent *, struct local_service *);
+/* Takes what svc holds, whose id is the same. */
+void agent_service_replace(struct agent *, struct local_service *,
+    const struct node_service *svc);
+void agent_check_put(struct agent *, struct local_check *);
+/* Takes what chk holds, whose id is the same. */
+void agent_check_replace(struct agent *, struct local_check *,
+    const struct health_check *chk);
+void agent_service_unlink(struct agent *, struct local_service *);
+void agent_check_unlink(struct agent *, struct local_check *);
+void agent_check_set_live(struct agent *, struct local_check *, bool);
+/* Returns the check with the earliest deadline, or NULL. */
+struct local_check *agent_check_first_due(struct agent *);
 
 #endif

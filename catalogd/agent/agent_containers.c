@@ -6,80 +6,25 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_containers.h"
-#include "catalogd/agent/agent_int.h"
+#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/alias.h"
+#include "catalogd/agent/check_state.h"
+#include "catalogd/agent/container_wait.h"
 #include "catalogd/agent/namesake.h"
 #include "catalogd/agent/parked.h"
+#include "catalogd/agent/remembered.h"
+#include "catalogd/agent/remove.h"
+#include "catalogd/agent/restore.h"
 #include "common/types/limits.h"
 #include "common/types/names.h"
 
 /* Labels can use up only this part of the node's quota of services. */
 #define QUOTA_SHARE	4
 
-struct agent_containers {
-	struct container_list	 list;		/* the last one */
-	struct strs		 refusals;	/* logged for that list */
-	bool			 waiting;
-};
-
 static bool
 has_prefix(const char *s, const char *prefix)
 {
 	return strncmp(str_or(s, ""), prefix, strlen(prefix)) == 0;
-}
-
-/* Returns the rest of an ID from the container's name on, or NULL. */
-static const char *
-container_of(const char *id)
-{
-	static const char *const prefixes[] = {
-		CONTAINER_ID_PREFIX, "service:" CONTAINER_ID_PREFIX,
-		SERVICE_MAINTENANCE CONTAINER_ID_PREFIX
-	};
-
-	for (size_t i = 0; i < NELEM(prefixes); i++)
-		if (has_prefix(id, prefixes[i]))
-			return id + strlen(prefixes[i]);
-	return NULL;
-}
-
-/* Does the ID belong to a container that dockd could not inspect yet? */
-static bool
-is_pending(const struct container_list *list, const char *id)
-{
-	const char	*name = container_of(id);
-	size_t		 len = name != NULL ? strcspn(name, ":") : 0;
-
-	for (size_t i = 0; name != NULL && i < list->pending.n; i++)
-		if (strncmp(list->pending.item[i], name, len) == 0 &&
-		    list->pending.item[i][len] == '\0')
-			return true;
-	return false;
-}
-
-/* ---- until the first list ---- */
-
-void
-agent_containers_expect(struct agent *a)
-{
-	a->containers = xcalloc(1, sizeof(*a->containers));
-	a->containers->waiting = true;
-}
-
-bool
-agent_containers_awaits(const struct agent *a, const char *id)
-{
-	return a->containers != NULL && container_of(id) != NULL &&
-	    (a->containers->waiting || is_pending(&a->containers->list, id));
-}
-
-bool
-agent_containers_end_wait(struct agent *a)
-{
-	if (!a->containers->waiting)
-		return false;
-	a->containers->waiting = false;
-	agent_remember_end(a);
-	return true;
 }
 
 /* Restores or drops the stored checks, except those of pending containers. */
@@ -90,8 +35,9 @@ unpark_all(struct agent *a, uint64_t now)
 
 	for (p = parked_next(a, NULL); p != NULL; p = next) {
 		next = parked_next(a, p);
-		if (container_of(p->chk.service_id) == NULL ||
-		    is_pending(&a->containers->list, p->chk.service_id))
+		if (container_in_id(p->chk.service_id) == NULL ||
+		    container_is_pending(&a->containers->list,
+		    p->chk.service_id))
 			continue;
 		if (agent_service_find(a, p->chk.service_id) == NULL)
 			parked_drop(a, p);
@@ -253,7 +199,7 @@ agent_containers_set(struct agent *a, struct container_list *list, uint64_t now)
 	settled = list->pending.n < all->list.pending.n;
 	for (size_t i = 0; i < all->list.services.n; i++) {
 		s = &all->list.services.item[i];
-		if (is_pending(list, s->def.id))
+		if (container_is_pending(list, s->def.id))
 			schema_copy(&container_service_schema,
 			    VEC_ADD(&list->services), s);
 	}
@@ -265,20 +211,10 @@ agent_containers_set(struct agent *a, struct container_list *list, uint64_t now)
 	admission_restore_end(a);
 	/* Containers that stopped while the agent was down leave no files. */
 	for (r = NULL; (r = agent_remembered_next(a, r)) != NULL;)
-		if (container_of(r->id) != NULL &&
-		    !is_pending(&all->list, r->id) &&
+		if (container_in_id(r->id) != NULL &&
+		    !container_is_pending(&all->list, r->id) &&
 		    agent_check_find(a, r->id) == NULL)
 			a->ops.drop_state(r->id, a->ops.arg);
 	alias_update_stale(a, now);
 	return settled;
-}
-
-void
-agent_containers_free(struct agent *a)
-{
-	if (a->containers == NULL)
-		return;
-	schema_clear(&container_list_schema, &a->containers->list);
-	strs_clear(&a->containers->refusals);
-	free(a->containers);
 }

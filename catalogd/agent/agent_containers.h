@@ -10,14 +10,6 @@
 #include "common/types/container.h"
 
 /*
- * Call this before anything is restored from disk.  The agent then waits for
- * the first list: it leaves the containers' entries in the catalog alone, and
- * keeps the states and the stored checks that belong to them.
- */
-void agent_containers_expect(struct agent *);
-/* Ends that wait, except for the stored checks.  False: it had ended. */
-bool agent_containers_end_wait(struct agent *);
-/*
  * Takes the list, and makes the registrations match it.  What belongs to a
  * pending container is left alone.  Returns true if a container is no longer
  * pending, so that a full sync may have entries to remove from the catalog.

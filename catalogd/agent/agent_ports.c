@@ -3,9 +3,9 @@
  */
 #include <stdlib.h>
 
-#include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/probe.h"
 
 static bool
 resolve(const char *secret, const struct acl **acl, void *arg)
@@ -54,18 +54,6 @@ agent_ports_update(struct agent *a, const struct local_service *s)
 		ports_remove(a->ports, r.id, false, s->deleted);
 	else
 		ports_set(a->ports, &r);
-}
-
-void
-agent_ports_update_check(struct agent *a, const struct local_check *c,
-    const struct msg_check *m)
-{
-	const struct port_registration r = {
-		.id = m->id, .owner = m->owner, .token = c->token, .check = m,
-		.trusted = m->trusted, .acl = a->registrar
-	};
-
-	ports_set(a->ports, &r);
 }
 
 int

@@ -13,10 +13,8 @@
 /* Call this before the first service is added. */
 void agent_ports_enable(struct agent *, uint64_t max_listeners);
 
-/* Call these after each change.  agent->registrar is the ACL of a request. */
+/* Call this after each change.  agent->registrar is the ACL of a request. */
 void agent_ports_update(struct agent *, const struct local_service *);
-void agent_ports_update_check(struct agent *, const struct local_check *,
-    const struct msg_check *);
 /*
  * Returns 0 if the API may register the service, or -1 with the reason.  With a
  * definition, it asks about that check instead, and the service may be NULL.

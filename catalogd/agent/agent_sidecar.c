@@ -12,8 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/agent_sidecar.h"
 #include "common/base/duration.h"
 #include "common/model/sidecar_def.h"
 #include "common/proxy/describe.h"

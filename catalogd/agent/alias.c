@@ -7,12 +7,12 @@
  */
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 #include <bsd/sys/queue.h>
 
-#include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
+#include "catalogd/agent/alias_index.h"
+#include "catalogd/agent/check_state.h"
 #include "common/base/rate_budget.h"
 #include "common/privsep/condition.h"
 #include "common/types/errors.h"
@@ -80,151 +80,6 @@ alias_end(struct alias_sum *s, bool exists, const char *node)
 	else
 		s->text = xstrdup(s->any ? "All checks passing." :
 		    "No checks found.");
-}
-
-bool
-alias_is_remote(const struct agent *a, const struct local_check *c)
-{
-	return c->kind == CHECK_ALIAS && !str_empty(c->def.alias_node) &&
-	    strcasecmp(c->def.alias_node, a->conf.node_name) != 0;
-}
-
-/* ---- the index ---- */
-
-static const char *
-target_of(const struct local_check *c)
-{
-	return str_or(c->def.alias_service, "");
-}
-
-static int
-target_cmp(const struct local_check *a, const struct local_check *b)
-{
-	int	c = strcmp(target_of(a), target_of(b));
-
-	return c != 0 ? c : local_check_cmp(a, b);
-}
-RB_GENERATE_INTERNAL(alias_targets, local_check, by_target, target_cmp,
-    static __attribute__((unused)))
-
-static void
-set_stale(struct agent *a, struct local_check *c, bool stale)
-{
-	if (stale && !c->alias_stale)
-		TAILQ_INSERT_TAIL(&a->stale_aliases, c, stale_entry);
-	else if (!stale && c->alias_stale)
-		TAILQ_REMOVE(&a->stale_aliases, c, stale_entry);
-	c->alias_stale = stale;
-	if (!stale)
-		c->alias_visits = 0;
-}
-
-void
-alias_init(struct agent *a)
-{
-	RB_INIT(&a->own_aliases);
-	TAILQ_INIT(&a->stale_aliases);
-	a->deferred_aliases = fair_queue_new();
-	a->alias_work = rate_budget_new();
-	rate_budget_set(a->alias_work, WORK_PER_S, WORK_BURST, 0);
-}
-
-void
-alias_clear(struct agent *a)
-{
-	fair_queue_free(a->deferred_aliases);
-	rate_budget_free(a->alias_work);
-	strs_clear(&a->remote_changes);
-}
-
-/* An alias enters the index as a stale one. */
-static void
-set_indexed(struct agent *a, struct local_check *c, bool indexed)
-{
-	fair_queue_remove(&c->alias_turn);
-	if (indexed && !c->alias_indexed)
-		RB_INSERT(alias_targets, &a->own_aliases, c);
-	else if (!indexed && c->alias_indexed)
-		RB_REMOVE(alias_targets, &a->own_aliases, c);
-	c->alias_indexed = indexed;
-	set_stale(a, c, indexed);
-}
-
-void
-alias_start(struct agent *a, struct local_check *c)
-{
-	if (alias_is_remote(a, c))
-		strs_add(&a->remote_changes, c->chk.check_id);
-	else if (c->kind == CHECK_ALIAS)
-		set_indexed(a, c, true);
-}
-
-void
-alias_stop(struct agent *a, struct local_check *c)
-{
-	if (alias_is_remote(a, c))
-		strs_add(&a->remote_changes, c->chk.check_id);
-	set_indexed(a, c, false);
-	acl_drop(c->alias_acl);
-	c->alias_acl = NULL;
-}
-
-/* Returns the alias of the same service that follows c, or NULL. */
-static struct local_check *
-next_alias(struct local_check *c)
-{
-	struct local_check	*next = RB_NEXT(alias_targets, NULL, c);
-
-	return next != NULL && strcmp(target_of(next), target_of(c)) == 0 ?
-	    next : NULL;
-}
-
-/*
- * Returns the first alias of a service, or NULL.  Between two updates, the
- * aliases of a service are visited only once at each level: at 1 to mark them,
- * and at 1 + badness() to pass a failure on.
- */
-static struct local_check *
-first_to_visit(struct agent *a, const char *service_id, int level)
-{
-	char			 first[] = "";
-	struct local_check	*c, key = {
-		.chk.check_id = first,
-		.def.alias_service = (char *)(uintptr_t)service_id
-	};
-
-	c = RB_NFIND(alias_targets, &a->own_aliases, &key);
-	if (c == NULL || strcmp(target_of(c), service_id) != 0 ||
-	    c->alias_visits >= level)
-		return NULL;
-	c->alias_visits = level;
-	return c;
-}
-
-void
-alias_service_changed(struct agent *a, const char *service_id)
-{
-	struct local_check	*c;
-
-	if (a->all_aliases_stale)
-		return;
-	/* Every alias shows the checks of the node. */
-	if (str_empty(service_id)) {
-		a->all_aliases_stale = true;
-		RB_FOREACH(c, alias_targets, &a->own_aliases)
-			set_stale(a, c, true);
-		return;
-	}
-	for (c = first_to_visit(a, service_id, 1); c != NULL; c = next_alias(c))
-		set_stale(a, c, true);
-}
-
-void
-alias_check_changed(struct agent *a, struct local_check *c)
-{
-	if (c->alias_indexed)
-		set_stale(a, c, true);
-	alias_service_changed(a, c->chk.service_id);
 }
 
 /* ---- evaluation ---- */
@@ -360,7 +215,7 @@ own_alias_look(struct agent *a, struct own_alias *al)
 	struct local_check	*svc = NULL;
 	struct alias_sum	 s;
 
-	alias_begin(&s, target_of(al->check));
+	alias_begin(&s, alias_target(al->check));
 	if (*s.service != '\0')
 		svc = agent_live_check_of(a, s.service, NULL);
 	while (node != NULL || svc != NULL) {
@@ -412,11 +267,11 @@ pass_on(struct agent *a, struct own_alias_queue *queue,
 	struct local_check	*c;
 
 	if (str_empty(id)) {
-		RB_FOREACH(c, alias_targets, &a->own_aliases)
+		RB_FOREACH(c, alias_targets, &a->aliases->targets)
 			enqueue(queue, c->evaluation, bad);
 		return;
 	}
-	for (c = first_to_visit(a, id, 1 + bad); c != NULL; c = next_alias(c))
+	for (c = alias_to_visit(a, id, 1 + bad); c != NULL; c = alias_next(c))
 		enqueue(queue, c->evaluation, bad);
 }
 
@@ -453,6 +308,25 @@ evaluate(struct agent *a, struct own_alias *all, size_t n, uint64_t now)
 
 /* ---- the budget ---- */
 
+void
+alias_init(struct agent *a)
+{
+	a->aliases = xcalloc(1, sizeof(*a->aliases));
+	TAILQ_INIT(&a->aliases->stale);
+	a->aliases->deferred = fair_queue_new();
+	a->aliases->work = rate_budget_new();
+	rate_budget_set(a->aliases->work, WORK_PER_S, WORK_BURST, 0);
+}
+
+void
+alias_clear(struct agent *a)
+{
+	fair_queue_free(a->aliases->deferred);
+	rate_budget_free(a->aliases->work);
+	strs_clear(&a->aliases->remote_changes);
+	free(a->aliases);
+}
+
 static uint64_t
 count_checks(struct agent *a, const char *service_id)
 {
@@ -471,13 +345,13 @@ charge(struct agent *a, const char *account, const struct local_check *c,
 {
 	uint64_t	work = WORK_PER_ALIAS;
 
-	if (fair_queue_has(a->deferred_aliases, account) ||
-	    !rate_budget_take(a->alias_work, account, now))
+	if (fair_queue_has(a->aliases->deferred, account) ||
+	    !rate_budget_take(a->aliases->work, account, now))
 		return false;
 	work += count_checks(a, "");
-	if (*target_of(c) != '\0')
-		work += count_checks(a, target_of(c));
-	rate_budget_charge(a->alias_work, account, work);
+	if (*alias_target(c) != '\0')
+		work += count_checks(a, alias_target(c));
+	rate_budget_charge(a->aliases->work, account, work);
 	return true;
 }
 
@@ -488,12 +362,13 @@ charge(struct agent *a, const char *account, const struct local_check *c,
 static void
 resume_deferred(struct agent *a, uint64_t now)
 {
-	const struct budget	*recent = rate_budget_recent(a->alias_work, now);
+	const struct budget	*recent = rate_budget_recent(a->aliases->work,
+	    now);
 	struct fair_item	*item, *end;
 	struct local_check	*c;
 	struct owner_name	 o;
 
-	for (item = fair_queue_first(a->deferred_aliases); item != NULL;
+	for (item = fair_queue_first(a->aliases->deferred); item != NULL;
 	    item = end) {
 		end = fair_queue_next_client(item);
 		c = item->arg;
@@ -502,10 +377,10 @@ resume_deferred(struct agent *a, uint64_t now)
 		while (item != end) {
 			c = item->arg;
 			item = fair_queue_next(item);
-			set_indexed(a, c, true);
+			alias_set_indexed(a, c, true);
 		}
 	}
-	a->alias_resume_at = now + RESUME_MS;
+	a->aliases->resume_at = now + RESUME_MS;
 }
 
 /*
@@ -520,7 +395,7 @@ admit_stale(struct agent *a, uint64_t now)
 	const char		*account;
 	size_t			 n = 0;
 
-	for (c = TAILQ_FIRST(&a->stale_aliases); c != NULL; c = next) {
+	for (c = TAILQ_FIRST(&a->aliases->stale); c != NULL; c = next) {
 		account = agent_account(&o, c->owner);
 		if (charge(a, account, c, now)) {
 			alias_service_changed(a, c->chk.service_id);
@@ -528,12 +403,13 @@ admit_stale(struct agent *a, uint64_t now)
 			n++;
 			continue;
 		}
-		if (!fair_queue_has(a->deferred_aliases, account))
+		if (!fair_queue_has(a->aliases->deferred, account))
 			condition_set_budget("alias_checks",
-			    rate_budget_recent(a->alias_work, now));
+			    rate_budget_recent(a->aliases->work, now));
 		next = TAILQ_NEXT(c, stale_entry);
-		set_indexed(a, c, false);
-		fair_queue_add(a->deferred_aliases, &c->alias_turn, account, c);
+		alias_set_indexed(a, c, false);
+		fair_queue_add(a->aliases->deferred, &c->alias_turn, account,
+		    c);
 	}
 	return n;
 }
@@ -545,21 +421,21 @@ alias_update_stale(struct agent *a, uint64_t now)
 	struct local_check	*c;
 	size_t			 n = 0, nstale;
 
-	if (now >= a->alias_resume_at)
+	if (now >= a->aliases->resume_at)
 		resume_deferred(a, now);
 	if ((nstale = admit_stale(a, now)) > 0) {
 		all = xcalloc(nstale, sizeof(*all));
-		TAILQ_FOREACH(c, &a->stale_aliases, stale_entry)
+		TAILQ_FOREACH(c, &a->aliases->stale, stale_entry)
 			n += own_alias_init(a, c, &all[n]);
 		evaluate(a, all, n, now);
 		free(all);
 	}
 	/* The new states can only have marked aliases that were evaluated. */
-	while ((c = TAILQ_FIRST(&a->stale_aliases)) != NULL)
-		set_stale(a, c, false);
-	a->all_aliases_stale = false;
-	if (fair_queue_length(a->deferred_aliases) > 0)
-		agent_wake_by(a, a->alias_resume_at);
+	while ((c = TAILQ_FIRST(&a->aliases->stale)) != NULL)
+		alias_set_stale(a, c, false);
+	a->aliases->all_stale = false;
+	if (fair_queue_length(a->aliases->deferred) > 0)
+		agent_wake_by(a, a->aliases->resume_at);
 }
 
 void
@@ -567,8 +443,8 @@ agent_aliases(struct agent *a, uint64_t now)
 {
 	struct local_check	*c;
 
-	RB_FOREACH(c, alias_targets, &a->own_aliases)
+	RB_FOREACH(c, alias_targets, &a->aliases->targets)
 		if (resolve_token(a, c))
-			set_stale(a, c, true);
+			alias_set_stale(a, c, true);
 	alias_update_stale(a, now);
 }

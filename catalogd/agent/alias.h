@@ -33,8 +33,16 @@ void alias_end(struct alias_sum *, bool exists, const char *node);
 /* Does a check with that status replace the one that a sum shows so far? */
 bool alias_prefers(const char *status, const char *so_far);
 
-/* Is it another node's checks that this one shows? */
-bool alias_is_remote(const struct agent *, const struct local_check *);
+void alias_init(struct agent *);
+/* Call it after all aliases have stopped. */
+void alias_clear(struct agent *);
+/*
+ * Evaluates the stale aliases, and those that show them.  It defers those whose
+ * owner has caused too much work, and agent_run() resumes them.
+ */
+void alias_update_stale(struct agent *, uint64_t now);
+/* Evaluates the local aliases that are new, or whose permissions changed. */
+void agent_aliases(struct agent *, uint64_t now);
 
 struct aliases;
 struct alias_ops {

@@ -14,6 +14,8 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/alias.h"
+#include "catalogd/agent/alias_index.h"
+#include "catalogd/agent/lifecycle.h"
 #include "common/base/duration.h"
 #include "common/base/rate_budget.h"
 #include "common/query/query_loop.h"
@@ -497,7 +499,7 @@ aliases_free(struct aliases *as)
 uint64_t
 aliases_run(struct aliases *as, uint64_t now)
 {
-	struct strs	*changes = &as->agent->remote_changes;
+	struct strs	*changes = &as->agent->aliases->remote_changes;
 	struct watch	*w;
 	uint64_t	 at;
 

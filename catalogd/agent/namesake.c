@@ -6,9 +6,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/namesake.h"
+#include "catalogd/agent/remove.h"
 
 /* Each registration compares its ID with all namesakes. */
 #define SPELLINGS_MAX	16

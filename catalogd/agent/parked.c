@@ -5,7 +5,6 @@
 #include <string.h>
 #include <strings.h>
 
-#include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/parked.h"
 
 static int

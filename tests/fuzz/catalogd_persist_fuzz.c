@@ -4,7 +4,9 @@
  */
 #include "catalogd/agent/agent_persist.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/reserved_ids.h"
+#include "catalogd/agent/restore.h"
 #include "tests/fuzz/catalogd_agent.h"
 
 int	LLVMFuzzerTestOneInput(const uint8_t *, size_t);

@@ -3,6 +3,11 @@
  */
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/probe.h"
+#include "catalogd/agent/remove.h"
+#include "catalogd/agent/restore.h"
 #include "catalogd/agent/sync/sync_int.h"
 #include "common/model/weight.h"
 #include "common/types/limits.h"
@@ -69,7 +74,7 @@ load_file(struct agent *a, const char *json)
 	from_json(&service_def_schema, json, &d);
 	agent_files_begin(a);
 	rc = agent_file_service(a, &d, 0, &failure);
-	agent_files_end(a, 0);
+	agent_drop_unseen(a, 0);
 	schema_clear(&service_def_schema, &d);
 	return rc;
 }

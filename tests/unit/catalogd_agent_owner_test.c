@@ -4,6 +4,8 @@
 #include <errno.h>
 
 #include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/lifecycle.h"
 #include "common/privsep/condition.h"
 #include "common/types/limits.h"
 #include "tests/unit/catalogd_agent_unit.h"

@@ -2,6 +2,12 @@
  * This node's own services and checks: what is registered, how states change,
  * what a reload does, methods.
  */
+#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/maintenance.h"
+#include "catalogd/agent/remembered.h"
+#include "catalogd/agent/remove.h"
+#include "catalogd/agent/restore.h"
 #include "common/base/duration.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
@@ -577,7 +583,7 @@ START_TEST(reload_drops_what_left_the_files_and_nothing_else)
 	agent_files_begin(a);
 	file_service(a, "{\"name\":\"one\",\"check\":{\"tcp\":\"a:1\","
 	    "\"interval\":\"1s\"}}");
-	agent_files_end(a, 2);
+	agent_drop_unseen(a, 2);
 	ck_assert_ptr_null(agent_service_find(a, "two"));
 	ck_assert_ptr_null(agent_check_find(a, "service:two"));
 	ck_assert_ptr_nonnull(agent_service_find(a, "api"));
@@ -601,7 +607,7 @@ START_TEST(reload_with_another_definition_keeps_the_state)
 	agent_files_begin(a);
 	file_service(a, "{\"name\":\"one\",\"check\":{\"tcp\":\"a:1\","
 	    "\"interval\":\"2s\"}}");
-	agent_files_end(a, 2);
+	agent_drop_unseen(a, 2);
 	status_is(a, "service:one", "passing");
 	expect(&e, "remove service:one\nset service:one passing\n");
 	agent_free(a);

@@ -11,7 +11,9 @@
 #include <string.h>
 
 #include "catalogd/agent/agent.h"
+#include "catalogd/agent/agent_register.h"
 #include "catalogd/agent/api/api.h"
+#include "catalogd/agent/lifecycle.h"
 #include "common/base/duration.h"
 #include "tests/unit/common_unit.h"
 

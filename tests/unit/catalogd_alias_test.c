@@ -3,7 +3,10 @@
  */
 #include <time.h>
 
+#include "catalogd/agent/agent_register.h"
 #include "catalogd/agent/alias.h"
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/restore.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 static struct agent_error failure;

@@ -6,8 +6,11 @@
 #include <unistd.h>
 
 #include "catalogd/agent/agent_files.h"
-#include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_persist.h"
+#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/maintenance.h"
+#include "catalogd/agent/remembered.h"
 #include "common/base/file.h"
 #include "common/base/log.h"
 #include "common/types/names.h"

@@ -2,6 +2,11 @@
  * The services of containers, beside those from files and the API.
  */
 #include "catalogd/agent/agent_containers.h"
+#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/container_wait.h"
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/remove.h"
+#include "catalogd/agent/restore.h"
 #include "catalogd/agent/sync/refusal.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
@@ -57,7 +62,7 @@ START_TEST(a_service_lasts_as_long_as_its_container)
 	expect(&e, "");
 	gen = a->gen;
 	agent_files_begin(a);
-	agent_files_end(a, 0);
+	agent_drop_unseen(a, 0);
 	report(a, WEB);
 	ck_assert_uint_eq(a->gen, gen);
 	report(a, NULL);

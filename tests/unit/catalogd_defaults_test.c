@@ -2,6 +2,7 @@
  * The central defaults of one service's many sidecars harm no other service.
  */
 #include "catalogd/agent/api/request.h"
+#include "catalogd/agent/lifecycle.h"
 #include "common/base/budget.h"
 #include "common/codec/msgpack.h"
 #include "common/types/limits.h"

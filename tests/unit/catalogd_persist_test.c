@@ -7,6 +7,8 @@
 #include "catalogd/agent/agent_files.h"
 #include "catalogd/agent/agent_persist.h"
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/remembered.h"
 #include "common/base/duration.h"
 #include "common/base/file.h"
 #include "tests/unit/catalogd_agent_unit.h"

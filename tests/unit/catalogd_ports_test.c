@@ -5,6 +5,10 @@
 #include <time.h>
 
 #include "catalogd/agent/agent_ports.h"
+#include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/lifecycle.h"
+#include "catalogd/agent/probe.h"
+#include "catalogd/agent/restore.h"
 #include "checkd/mesh_guard.h"
 #include "common/base/addr.h"
 #include "common/base/rng.h"

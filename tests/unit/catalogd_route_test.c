@@ -3,6 +3,7 @@
  */
 #include <sys/socket.h>
 
+#include "catalogd/agent/lifecycle.h"
 #include "catalogd/route.h"
 #include "tests/unit/catalogd_agent_unit.h"
 

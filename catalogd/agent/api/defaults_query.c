@@ -2,9 +2,8 @@
  * Central defaults of proxies (enable_central_service_config).
  *
  * Each registered sidecar has a blocking query of
- * ConfigEntry.ResolveServiceConfig.  The result is merged into the service, so
- * the API, the catalog and proxyd all see it.  The settings that were
- * registered are kept beside it, and only those are stored.
+ * ConfigEntry.ResolveServiceConfig, whose result is merged into the service
+ * (agent/defaults.h).
  *
  * An owner chooses both the number of its sidecars and the size of each
  * response.  Its quota therefore bounds what is kept, and its queries take turns
@@ -14,12 +13,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/agent_int.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/api/request.h"
+#include "catalogd/agent/defaults.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
-#include "common/model/weight.h"
 #include "common/query/query_loop.h"
 
 #define WAIT_MS		300000	/* how long a query blocks */
@@ -54,121 +52,6 @@ struct defaults_query {
 	bool			 blocks;	/* the call does */
 	bool			 refused;	/* the last result was */
 };
-
-/* As in Consul, only the proxy of one particular instance gets defaults. */
-static bool
-is_sidecar(const struct node_service *service)
-{
-	return strcmp(str_or(service->kind, ""), "connect-proxy") == 0 &&
-	    !str_empty(service->proxy.destination_service_id);
-}
-
-/* ---- merging ---- */
-
-/* A small response is covered by the weight of its service. */
-static size_t
-weight_of_response(const struct defaults_response *response)
-{
-	return schema_size(&defaults_response_schema, response) /
-	    WEIGHT_SERVICE_BYTES;
-}
-
-void
-agent_defaults_free(struct agent *a, struct local_service *s)
-{
-	struct owner_name o;
-
-	if (s->defaults == NULL)
-		return;
-	budget_release(a->service_budget, agent_account(&o, s->owner),
-	    weight_of_response(&s->defaults->central));
-	schema_clear(&proxy_config_schema, &s->defaults->own);
-	schema_clear(&defaults_response_schema, &s->defaults->central);
-	free(s->defaults);
-	s->defaults = NULL;
-}
-
-/*
- * Replaces the proxy settings of svc, which is to replace s, with the merged
- * ones.  Returns false and leaves it its own if the quota has no room.
- */
-static bool
-merge(struct agent *a, const struct local_service *s,
-    const struct local_defaults *d, struct node_service *svc)
-{
-	size_t	 before = s->weight, after = weight_of_response(&d->central);
-	bool	 fits, admitted;
-
-	if (s->defaults != NULL)
-		before += weight_of_response(&s->defaults->central);
-	schema_clear(&proxy_config_schema, &svc->proxy);
-	schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
-	proxy_merge(&svc->proxy, &d->central);
-	fits = schema_size(&node_service_schema, svc) <= DEF_BYTES_MAX;
-	if (!fits)
-		agent_log(a, s->owner, true, "service %s: central defaults are "
-		    "ignored, because it would be larger than %d bytes with "
-		    "them", svc->id, DEF_BYTES_MAX);
-	after += fits ? weight_of_service(svc) : s->weight;
-	admitted = agent_admits_weight(a, s->owner, weight_gain(before, after));
-	if (!fits || !admitted) {
-		schema_clear(&proxy_config_schema, &svc->proxy);
-		schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
-	}
-	return admitted;
-}
-
-void
-agent_defaults_keep(struct agent *a, struct local_service *s,
-    struct node_service *svc)
-{
-	struct local_defaults *d = s->defaults;
-
-	if (d == NULL)
-		return;
-	if (s->deleted || !is_sidecar(svc) ||
-	    strcmp(str_or(d->own.destination_service_name, ""),
-	    str_or(svc->proxy.destination_service_name, "")) != 0) {
-		agent_defaults_free(a, s);
-		return;
-	}
-	schema_clear(&proxy_config_schema, &d->own);
-	schema_copy(&proxy_config_schema, &d->own, &svc->proxy);
-	if (!merge(a, s, d, svc))
-		agent_defaults_free(a, s);
-}
-
-/* Takes the response.  Returns false if the quota has no room for it. */
-static bool
-set_defaults(struct agent *a, struct local_service *s,
-    const struct defaults_response *response)
-{
-	struct local_defaults	 d = { .central = *response };
-	struct node_service	 merged;
-	struct owner_name	 o;
-
-	schema_copy(&proxy_config_schema, &d.own,
-	    s->defaults != NULL ? &s->defaults->own : &s->svc.proxy);
-	schema_copy(&node_service_schema, &merged, &s->svc);
-	if (!merge(a, s, &d, &merged)) {
-		schema_clear(&node_service_schema, &merged);
-		schema_clear(&proxy_config_schema, &d.own);
-		schema_clear(&defaults_response_schema, &d.central);
-		return false;
-	}
-	agent_defaults_free(a, s);
-	s->defaults = xcalloc(1, sizeof(*s->defaults));
-	*s->defaults = d;
-	budget_charge(a->service_budget, agent_account(&o, s->owner),
-	    weight_of_response(response));
-	if (schema_equal(&node_service_schema, &merged, &s->svc))
-		schema_clear(&node_service_schema, &merged);
-	else {
-		agent_service_replace(a, s, &merged);
-		agent_service_touch(a, s);
-	}
-	return true;
-}
 
 /* ---- queries ---- */
 
@@ -224,7 +107,7 @@ on_response(enum call_status status, const char *error, const uint8_t *body,
 		return;
 	}
 	(void)QUERY_LOOP_ACCEPT(&q->loop, &response);
-	q->refused = !set_defaults(a, s, &response);
+	q->refused = !agent_defaults_set(a, s, &response);
 	if (q->refused && !was_refused)
 		agent_log(a, s->owner, true, "service %s: new central defaults "
 		    "are ignored, because they exceed this agent's quota of "
@@ -357,8 +240,9 @@ owner_review(struct agent *a, struct defaults_owner *o)
 
 	TAILQ_FOREACH_SAFE(q, &o->queries, entry, next) {
 		s = agent_service_any(a, q->id);
-		if (s == NULL || s->deleted || !is_sidecar(&s->svc) ||
-		    strcmp(s->owner, o->name) != 0) {
+		if (s == NULL || s->deleted ||
+		    !agent_defaults_apply_to(&s->svc) || strcmp(s->owner,
+		    o->name) != 0) {
 			if (s != NULL)
 				s->defaults_wanted = false;
 			query_free(q);
@@ -405,7 +289,8 @@ review(struct agent_api *api)
 	TAILQ_FOREACH(o, &api->defaults, entry)
 		owner_review(api->agent, o);
 	RB_FOREACH(s, local_services, &api->agent->services)
-		if (!s->deleted && !s->defaults_wanted && is_sidecar(&s->svc))
+		if (!s->deleted && !s->defaults_wanted &&
+		    agent_defaults_apply_to(&s->svc))
 			add_query(api, s);
 	TAILQ_FOREACH_SAFE(o, &api->defaults, entry, next)
 		if (o->nqueries == 0)

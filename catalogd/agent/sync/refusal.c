@@ -2,13 +2,10 @@
  * What the servers refuse for want of a right.  See refusal.h.
  */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/agent/sync/refusal.h"
 #include "common/types/errors.h"
-
-#define UNTOLD_MAX	512	/* bytes: servers may say much */
 
 /* Returns the token that the operator must correct. */
 static const char *
@@ -45,19 +42,6 @@ refusal_text(const struct refusal *r, char *buf, size_t len)
 		(void)snprintf(buf, len, ERR_PERMISSION_DENIED
 		    ": %s needs %s:write on \"%s\"", token,
 		    acl_resource_names[r->resource], str_or(r->name, ""));
-}
-
-void
-agent_untold_set(struct untold *u, const char *why, uint64_t now)
-{
-	char	*old = u->why;
-
-	if (why != NULL && old != NULL && strncmp(old, why, UNTOLD_MAX) == 0)
-		return;
-	u->why = why == NULL ? NULL : strndup(why, UNTOLD_MAX);
-	if (old == NULL)
-		u->since_ms = now;
-	free(old);
 }
 
 bool

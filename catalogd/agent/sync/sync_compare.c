@@ -6,7 +6,9 @@
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/namesake.h"
+#include "catalogd/agent/remove.h"
 #include "catalogd/agent/sync/sync_int.h"
+#include "catalogd/agent/touch.h"
 #include "common/model/proxy.h"
 #include "common/types/names.h"
 

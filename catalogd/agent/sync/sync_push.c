@@ -8,6 +8,7 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/namesake.h"
+#include "catalogd/agent/remove.h"
 #include "catalogd/agent/sync/refusal.h"
 #include "catalogd/agent/sync/sync_int.h"
 #include "common/response/consul_version.h"

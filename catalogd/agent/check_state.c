@@ -1,0 +1,148 @@
+/*
+ * The state of a check; see check_state.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/alias_index.h"
+#include "catalogd/agent/check_state.h"
+#include "catalogd/agent/touch.h"
+#include "common/base/duration.h"
+#include "common/base/log_output.h"
+#include "common/types/names.h"
+
+#define EXPIRED	"TTL expired"
+
+void
+agent_past_free(struct local_check *c)
+{
+	size_t	 i;
+
+	for (i = 0; c->past != NULL && i < c->past->n; i++) {
+		free(c->past->change[i].status);
+		free(c->past->change[i].output);
+	}
+	free(c->past);
+	c->past = NULL;
+}
+
+static void
+past_add(struct local_check *c, const char *status, const char *output,
+    uint64_t now)
+{
+	struct check_past	*p = c->past;
+
+	if (p == NULL)
+		p = c->past = xcalloc(1, sizeof(*p));
+	if (p->n == AGENT_PAST_MAX) {
+		free(p->change[0].status);
+		free(p->change[0].output);
+		memmove(&p->change[0], &p->change[1],
+		    (AGENT_PAST_MAX - 1) * sizeof(p->change[0]));
+		p->n--;
+	}
+	p->change[p->n].at_ms = now;
+	p->change[p->n].status = xstrdup(status);
+	p->change[p->n++].output = xstrndup(output, AGENT_PAST_OUTPUT);
+}
+
+static void
+set_critical(struct local_check *c, bool critical, uint64_t now)
+{
+	if (critical && !c->critical)
+		c->critical_ms = now;
+	c->critical = critical;
+}
+
+static uint64_t
+defer_ms(struct agent *a)
+{
+	uint64_t	 ms = (uint64_t)(a->cat.check_update_interval /
+			    NS_PER_MS);
+
+	return ms / 2 + (uint64_t)(rng_double(&a->rng) * (double)ms);
+}
+
+/*
+ * Status at once, output alone with delay: it changes with every probe of
+ * some checks and nobody waits for it.  The first one is waited for: it is why
+ * a check that began as critical is so.
+ */
+static bool
+set_state(struct agent *a, struct local_check *c, const char *status,
+    const char *output, uint64_t now)
+{
+	bool	 same = strcmp(str_or(c->chk.status, ""), status) == 0;
+	bool	 first = !c->found;
+
+	c->found = true;
+	set_critical(c, strcmp(status, HEALTH_CRITICAL) == 0, now);
+	if (a->cat.discard_check_output)
+		output = "";
+	if (same && strcmp(str_or(c->chk.output, ""), output) == 0)
+		return false;
+	str_set(&c->chk.output, output);
+	alias_check_changed(a, c);
+	if (same && !first && a->cat.check_update_interval > 0) {
+		/* One that is on its way has the old output: send again. */
+		if (!c->in_sync)
+			c->gen = ++a->gen;
+		else if (c->defer_at == AGENT_NEVER) {
+			c->defer_at = now + defer_ms(a);
+			agent_check_schedule(a, c);
+		}
+		return false;
+	}
+	str_set(&c->chk.status, status);
+	if (!same)
+		past_add(c, status, output, now);
+	if (!same && check_kind_probed(c->kind))
+		a->ops.save_state(c->chk.check_id, status, output, 0,
+		    a->ops.arg);
+	agent_check_touch(a, c);
+	return !same;
+}
+
+/* What checkd found is in its own log. */
+void
+agent_set_state(struct agent *a, struct local_check *c, const char *status,
+    const char *output, uint64_t now)
+{
+	if (set_state(a, c, status, output, now) && !check_kind_probed(c->kind))
+		agent_log(a, c->owner, false, "check %s: %s%s%.*s",
+		    c->chk.check_id, status, *output == '\0' ? "" : LOG_OUTPUT,
+		    check_reason_len(output), output);
+}
+
+void
+agent_ttl_expired(struct agent *a, struct local_check *c, uint64_t now)
+{
+	char	*text = NULL;
+
+	c->ttl_at = AGENT_NEVER;
+	agent_log(a, c->owner, true, "check %s: critical: TTL expired",
+	    c->chk.check_id);
+	/* One that was registered again may say so already. */
+	if (strncmp(str_or(c->chk.output, ""), EXPIRED, strlen(EXPIRED)) == 0)
+		text = xstrdup(c->chk.output);
+	else if (str_empty(c->chk.output))
+		text = xstrdup(EXPIRED);
+	else
+		xasprintf(&text, EXPIRED " (last output before timeout "
+		    "follows): %s", c->chk.output);
+	(void)set_state(a, c, HEALTH_CRITICAL, text, now);
+	a->ops.drop_state(c->chk.check_id, a->ops.arg);
+	free(text);
+}
+
+void
+agent_ttl_start(struct agent *a, struct local_check *c, bool update, uint64_t now)
+{
+	c->ttl_at = now + (uint64_t)(c->def.ttl / NS_PER_MS);
+	agent_check_schedule(a, c);
+	/* Without a state on disk it is critical after a restart anyway. */
+	if (!update && strcmp(c->chk.status, HEALTH_CRITICAL) == 0)
+		return;
+	a->ops.save_state(c->chk.check_id, c->chk.status,
+	    str_or(c->chk.output, ""), c->def.ttl, a->ops.arg);
+}

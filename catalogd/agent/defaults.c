@@ -1,0 +1,123 @@
+/*
+ * Central defaults; see defaults.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/agent_owner.h"
+#include "catalogd/agent/defaults.h"
+#include "catalogd/agent/touch.h"
+#include "common/model/proxy.h"
+#include "common/model/weight.h"
+
+bool
+agent_defaults_apply_to(const struct node_service *service)
+{
+	return strcmp(str_or(service->kind, ""), "connect-proxy") == 0 &&
+	    !str_empty(service->proxy.destination_service_id);
+}
+
+/* A small response is covered by the weight of its service. */
+static size_t
+weight_of_response(const struct defaults_response *response)
+{
+	return schema_size(&defaults_response_schema, response) /
+	    WEIGHT_SERVICE_BYTES;
+}
+
+void
+agent_defaults_free(struct agent *a, struct local_service *s)
+{
+	struct owner_name o;
+
+	if (s->defaults == NULL)
+		return;
+	budget_release(a->service_budget, agent_account(&o, s->owner),
+	    weight_of_response(&s->defaults->central));
+	schema_clear(&proxy_config_schema, &s->defaults->own);
+	schema_clear(&defaults_response_schema, &s->defaults->central);
+	free(s->defaults);
+	s->defaults = NULL;
+}
+
+/*
+ * Replaces the proxy settings of svc, which is to replace s, with the merged
+ * ones.  Returns false and leaves it its own if the quota has no room.
+ */
+static bool
+merge(struct agent *a, const struct local_service *s,
+    const struct local_defaults *d, struct node_service *svc)
+{
+	size_t	 before = s->weight, after = weight_of_response(&d->central);
+	bool	 fits, admitted;
+
+	if (s->defaults != NULL)
+		before += weight_of_response(&s->defaults->central);
+	schema_clear(&proxy_config_schema, &svc->proxy);
+	schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
+	proxy_merge(&svc->proxy, &d->central);
+	fits = schema_size(&node_service_schema, svc) <= DEF_BYTES_MAX;
+	if (!fits)
+		agent_log(a, s->owner, true, "service %s: central defaults are "
+		    "ignored, because it would be larger than %d bytes with "
+		    "them", svc->id, DEF_BYTES_MAX);
+	after += fits ? weight_of_service(svc) : s->weight;
+	admitted = agent_admits_weight(a, s->owner, weight_gain(before, after));
+	if (!fits || !admitted) {
+		schema_clear(&proxy_config_schema, &svc->proxy);
+		schema_copy(&proxy_config_schema, &svc->proxy, &d->own);
+	}
+	return admitted;
+}
+
+void
+agent_defaults_keep(struct agent *a, struct local_service *s,
+    struct node_service *svc)
+{
+	struct local_defaults *d = s->defaults;
+
+	if (d == NULL)
+		return;
+	if (s->deleted || !agent_defaults_apply_to(svc) ||
+	    strcmp(str_or(d->own.destination_service_name, ""),
+	    str_or(svc->proxy.destination_service_name, "")) != 0) {
+		agent_defaults_free(a, s);
+		return;
+	}
+	schema_clear(&proxy_config_schema, &d->own);
+	schema_copy(&proxy_config_schema, &d->own, &svc->proxy);
+	if (!merge(a, s, d, svc))
+		agent_defaults_free(a, s);
+}
+
+bool
+agent_defaults_set(struct agent *a, struct local_service *s,
+    const struct defaults_response *response)
+{
+	struct local_defaults	 d = { .central = *response };
+	struct node_service	 merged;
+	struct owner_name	 o;
+
+	schema_copy(&proxy_config_schema, &d.own,
+	    s->defaults != NULL ? &s->defaults->own : &s->svc.proxy);
+	schema_copy(&node_service_schema, &merged, &s->svc);
+	if (!merge(a, s, &d, &merged)) {
+		schema_clear(&node_service_schema, &merged);
+		schema_clear(&proxy_config_schema, &d.own);
+		schema_clear(&defaults_response_schema, &d.central);
+		return false;
+	}
+	agent_defaults_free(a, s);
+	s->defaults = xcalloc(1, sizeof(*s->defaults));
+	*s->defaults = d;
+	budget_charge(a->service_budget, agent_account(&o, s->owner),
+	    weight_of_response(response));
+	if (schema_equal(&node_service_schema, &merged, &s->svc))
+		schema_clear(&node_service_schema, &merged);
+	else {
+		agent_service_replace(a, s, &merged);
+		agent_own_service(a, s);
+		agent_service_touch(a, s);
+	}
+	return true;
+}

@@ -1,0 +1,21 @@
+/*
+ * Merges central defaults into the settings of a sidecar, so that the API, the
+ * catalog and proxyd all see them.  The settings that were registered are kept
+ * beside them, and only those are stored.
+ */
+#ifndef CATALOGD_AGENT_DEFAULTS_H
+#define CATALOGD_AGENT_DEFAULTS_H
+
+#include "catalogd/agent/agent.h"
+
+/* As in Consul, only the proxy of one particular instance gets defaults. */
+bool agent_defaults_apply_to(const struct node_service *);
+/* Takes the response.  Returns false if the quota has no room for it. */
+bool agent_defaults_set(struct agent *, struct local_service *,
+    const struct defaults_response *);
+/* Merges a service's defaults into its new registration, if they apply. */
+void agent_defaults_keep(struct agent *, struct local_service *,
+    struct node_service *);
+void agent_defaults_free(struct agent *, struct local_service *);
+
+#endif

@@ -1,0 +1,126 @@
+/*
+ * Maintenance mode; see maintenance.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/agent/add.h"
+#include "catalogd/agent/alias.h"
+#include "catalogd/agent/maintenance.h"
+#include "catalogd/agent/remove.h"
+#include "common/base/duration.h"
+#include "common/types/limits.h"
+#include "common/types/names.h"
+
+#define NODE_MAINT_DEFAULT						\
+	"Maintenance mode is enabled for this node, but no reason was "	\
+	"provided. This is a default message."
+#define SERVICE_MAINT_DEFAULT						\
+	"Maintenance mode is enabled for this service, but no reason "	\
+	"was provided. This is a default message."
+
+#define MAINT_MAX_NS	(10LL * 365 * 86400 * NS_PER_S)
+
+void
+agent_maintenance_until(struct agent *a, struct local_check *c, uint64_t until)
+{
+	c->until = until;
+	agent_check_schedule(a, c);
+}
+
+/* Maintenance is on already: only its end changes. */
+static void
+maintenance_on(struct agent *a, struct local_service *s, const char *id,
+    const struct agent_maintenance *m, const char *token, uint64_t now)
+{
+	const char		*reason = m->reason;
+	int64_t			 lasts = m->lasts;
+	uint64_t		 until = lasts <= 0 ? AGENT_NEVER :
+				    now + (uint64_t)(lasts / NS_PER_MS);
+	struct local_check	*c, extended;
+	struct new_check	 n;
+
+	if ((c = agent_check_find(a, id)) != NULL) {
+		extended = *c;
+		extended.until = until;
+		if (lasts > 0 && a->staging)
+			a->ops.stage_check(id, &extended, a->ops.arg);
+		else if (lasts > 0)
+			agent_maintenance_until(a, c, until);
+		return;
+	}
+	memset(&n, 0, sizeof(n));
+	str_set(&n.chk.check_id, id);
+	str_set(&n.chk.name, s != NULL ? "Service Maintenance Mode" :
+	    "Node Maintenance Mode");
+	str_set(&n.chk.status, HEALTH_CRITICAL);
+	if (str_empty(reason))
+		reason = s != NULL ? SERVICE_MAINT_DEFAULT :
+		    NODE_MAINT_DEFAULT;
+	str_set(&n.chk.notes, reason);
+	str_set(&n.chk.type, "maintenance");
+	if (s != NULL)
+		str_set(&n.chk.service_id, s->svc.id);
+	if (str_empty(token) && s != NULL)
+		token = s->token;
+	n.token = token;
+	n.source = AGENT_REMOTE;
+	if (a->staging) {
+		agent_stage_check(a, &n, s == NULL ? NULL : &s->svc, until);
+		return;
+	}
+	c = agent_check_add(a, &n, now);
+	if (lasts > 0)
+		agent_maintenance_until(a, c, until);
+	agent_log(a, c->owner, false, "%s %s: entered maintenance mode",
+	    s != NULL ? "service" : "node",
+	    s != NULL ? s->svc.id : a->conf.node_name);
+}
+
+void
+agent_maintenance_off(struct agent *a, struct local_check *c)
+{
+	bool	 node = strcmp(c->chk.check_id, NODE_MAINTENANCE) == 0;
+
+	agent_log(a, c->owner, false, "%s %s: left maintenance mode",
+	    node ? "node" : "service",
+	    node ? a->conf.node_name : str_or(c->chk.service_id, ""));
+	agent_check_drop(a, c);
+}
+
+int
+agent_maintenance(struct agent *a, const struct agent_maintenance *m,
+    const char *token, uint64_t now, struct agent_error *err)
+{
+	struct local_service	*s = NULL;
+	struct local_check	*c;
+	char			*id = NULL;
+
+	if (!str_empty(m->service_id) &&
+	    (s = agent_service_find(a, m->service_id)) == NULL)
+		return def_error(err, CALL_NOT_FOUND,
+		    "No service registered with ID \"%s\"", m->service_id);
+	if (m->lasts < 0 || m->lasts > MAINT_MAX_NS)
+		return def_error(err, CALL_INVALID,
+		    "Invalid maintenance duration");
+	if (s != NULL && m->enable && strlen(SERVICE_MAINTENANCE) +
+	    strlen(s->svc.id) > LIMITS_NAME_MAX)
+		return def_error(err, CALL_INVALID, "the service's ID is too "
+		    "long for maintenance mode (limit: %zu bytes)",
+		    LIMITS_NAME_MAX - strlen(SERVICE_MAINTENANCE));
+	if (s != NULL)
+		xasprintf(&id, SERVICE_MAINTENANCE "%s", s->svc.id);
+	else
+		id = xstrdup(NODE_MAINTENANCE);
+	c = agent_check_find(a, id);
+	if (m->enable)
+		maintenance_on(a, s, id, m, token, now);
+	else if (c != NULL && a->staging)
+		agent_stage_check_removal(a, c);
+	else if (c != NULL)
+		agent_maintenance_off(a, c);
+	free(id);
+	if (!a->staging)
+		alias_update_stale(a, now);
+	return 0;
+}

@@ -1,0 +1,98 @@
+/*
+ * The runs of checks; see probe.h.
+ */
+#include <string.h>
+
+#include "catalogd/agent/alias_index.h"
+#include "catalogd/agent/probe.h"
+#include "catalogd/ports/ports.h"
+#include "common/types/names.h"
+
+static void
+set_port(struct agent *a, const struct local_check *c,
+    const struct msg_check *m)
+{
+	const struct port_registration r = {
+		.id = m->id, .owner = m->owner, .token = c->token, .check = m,
+		.trusted = m->trusted, .acl = a->registrar
+	};
+
+	ports_set(a->ports, &r);
+}
+
+static void
+probe_msg(struct agent *a, const struct local_check *c, struct msg_check *m)
+{
+	check_def_msg(&c->def, c->chk.check_id, c->chk.status,
+	    a->cat.check_output_max_size, m);
+	str_set(&m->owner, c->owner);
+	str_set(&m->service_id, c->chk.service_id);
+	/* The labels of an image can aim a container's check anywhere. */
+	m->trusted = c->source == AGENT_FILE;
+	m->failing = c->found && strcmp(str_or(c->chk.status, ""),
+	    HEALTH_PASSING) != 0;
+}
+
+void
+agent_probe_send(struct agent *a, const struct local_check *c, bool changed)
+{
+	struct msg_check	 m;
+
+	if (agent_check_withheld(c) || !check_kind_probed(c->kind))
+		return;
+	probe_msg(a, c, &m);
+	if (changed)
+		set_port(a, c, &m);
+	ports_exempt_check(a->ports, &m);
+	a->ops.check_set(&m, a->ops.arg);
+	schema_clear(&msg_check_schema, &m);
+}
+
+void
+agent_probe_start(struct agent *a, struct local_check *c)
+{
+	if (agent_check_withheld(c) || !check_kind_probed(c->kind))
+		ports_remove(a->ports, c->chk.check_id, true, false);
+	if (agent_check_withheld(c))
+		return;
+	alias_start(a, c);
+	agent_probe_send(a, c, true);
+}
+
+void
+agent_probe_pause(struct agent *a, struct local_check *c, bool keep_port)
+{
+	if (check_kind_probed(c->kind))
+		a->ops.check_remove(c->chk.check_id, a->ops.arg);
+	if (!keep_port)
+		ports_remove(a->ports, c->chk.check_id, true, false);
+	alias_stop(a, c);
+}
+
+void
+agent_probe_stop(struct agent *a, struct local_check *c, bool keep_port)
+{
+	agent_probe_pause(a, c, keep_port);
+	c->ttl_at = AGENT_NEVER;
+	c->defer_at = AGENT_NEVER;
+	c->until = AGENT_NEVER;
+	agent_check_schedule(a, c);
+}
+
+void
+agent_each_probe(struct agent *a, void (*fn)(const struct msg_check *,
+    void *arg), void *arg)
+{
+	struct local_check	*c;
+	struct msg_check	 m;
+
+	RB_FOREACH(c, local_checks, &a->checks) {
+		if (c->deleted || agent_check_withheld(c) ||
+		    !check_kind_probed(c->kind))
+			continue;
+		probe_msg(a, c, &m);
+		ports_exempt_check(a->ports, &m);
+		fn(&m, arg);
+		schema_clear(&msg_check_schema, &m);
+	}
+}

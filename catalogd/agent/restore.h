@@ -1,0 +1,27 @@
+/*
+ * Restores the services and checks that the API has left on disk.
+ *
+ * The start loads in this order: states; services in files, stored services,
+ * sidecars in files; checks in files, stored checks.  An item that a file
+ * defines wins over the stored one, which is dropped.  Call agent_aliases() at
+ * the end.
+ */
+#ifndef CATALOGD_AGENT_RESTORE_H
+#define CATALOGD_AGENT_RESTORE_H
+
+#include "catalogd/agent/agent.h"
+
+/* Both take what they point to.  -1 and err: not restored. */
+int agent_restore_service(struct agent *, struct node_service *,
+    const char *token, struct agent_error *err);
+/*
+ * left_ms: of a maintenance mode that ends by itself; 0: it does not.  With
+ * ACLs, a check that fails for want of its service is parked (parked.h).
+ */
+int agent_restore_check(struct agent *, struct health_check *,
+    struct check_def *, const char *token, uint64_t left_ms, uint64_t now,
+    struct agent_error *err);
+/* Restores and frees a parked check whose service is registered. */
+void agent_unpark(struct agent *, struct parked *, uint64_t now);
+
+#endif
