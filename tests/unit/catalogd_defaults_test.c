@@ -1,6 +1,7 @@
 /*
  * The central defaults of one service's many sidecars harm no other service.
  */
+#include "catalogd/agent/api/defaults_query.h"
 #include "catalogd/agent/api/request.h"
 #include "catalogd/agent/lifecycle.h"
 #include "common/base/budget.h"

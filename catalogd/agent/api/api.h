@@ -1,5 +1,5 @@
 /*
- * The methods Agent.*: bodies in, answers out.  What they do is agent.c's.
+ * The methods Agent.*, as the rest of catalogd calls them.
  */
 #ifndef CATALOGD_AGENT_API_API_H
 #define CATALOGD_AGENT_API_API_H

@@ -12,7 +12,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/api/request.h"
+#include "catalogd/agent/api/change.h"
+#include "catalogd/agent/api/defaults_query.h"
 #include "common/net/writer.h"
 #include "common/privsep/condition.h"
 
@@ -20,14 +21,104 @@
 #define CHANGES_MAX		8192
 #define CHANGE_BYTES_MAX	(64u << 20)
 
+#define SYNCED_MS		3000	/* the longest wait for the servers */
+
+struct changes {
+	struct agent_change	*writing;	/* or NULL */
+	struct fair_queue	*queue;		/* those that wait behind it */
+	struct budget		*budget;
+};
+
+/* A caller that waits for the disk, and then for the servers. */
+struct write_wait {
+	struct agent_wait	 base;
+	struct agent_change	*change;	/* NULL: it has been applied */
+	char			*owner;		/* of the items; NULL: all */
+};
+
 struct agent_change {
 	struct fair_item	 item;
 	const struct api_change	*kind;
 	struct api_request	 request;	/* owns its body and ACL */
 	struct agent_caller	 caller;
 	char			*secret, *by;
-	struct agent_wait	*wait;		/* NULL: the caller has gone */
+	struct write_wait	*wait;		/* NULL: the caller has gone */
 };
+
+/* ---- the wait ---- */
+
+static void
+answer_empty(struct api_request *r)
+{
+	static const uint8_t	 none = 0x80;
+
+	r->fn(CALL_OK, NULL, &none, 1, r->arg);
+}
+
+/* A write does not wait for the items of other owners. */
+static bool
+settled(const struct agent_api *api, const char *owner)
+{
+	const struct agent	*a = api->agent;
+
+	if (agent_defaults_pending(api, owner))
+		return false;
+	return !api->ops.pushing(api->ops.arg) || (owner != NULL &&
+	    a->node_in_sync && !fair_queue_has(a->unsynced, owner));
+}
+
+static bool
+write_over(void *arg, uint64_t now)
+{
+	const struct write_wait	*w = arg;
+
+	return w->change == NULL &&
+	    (now >= w->base.until || settled(w->base.api, w->owner));
+}
+
+static void
+write_answer(void *arg, uint64_t now)
+{
+	struct api_request	 r;
+
+	api_resume(arg, now, &r);
+	answer_empty(&r);
+}
+
+/* A change is still made if its caller has gone. */
+static void
+write_clear(void *arg)
+{
+	struct write_wait	*w = arg;
+
+	if (w->change != NULL)
+		w->change->wait = NULL;
+	free(w->owner);
+}
+
+static const struct wait_kind write_kind = {
+	sizeof(struct write_wait), write_over, write_answer, write_clear
+};
+
+/* Clients expect to find in the catalog what they have just registered. */
+int
+api_answer_when_synced(struct api_request *r, int rc)
+{
+	struct write_wait	*w;
+
+	if (rc == -1)
+		return -1;
+	r->api->ops.push(r->api->ops.arg);
+	if (settled(r->api, r->owner))
+		answer_empty(r);
+	else {
+		w = api_wait(r, &write_kind, r->now + SYNCED_MS);
+		w->owner = xstrdup(r->owner);
+	}
+	return 0;
+}
+
+/* ---- the queue ---- */
 
 static int
 fail_to_store(struct api_request *r, const struct api_change *kind, int error)
@@ -76,7 +167,7 @@ change_free(struct agent_change *c)
 	struct agent_api	*api = c->request.api;
 
 	fair_queue_remove(&c->item);
-	budget_release(api->change_budget, caller_name(c->by),
+	budget_release(api->changes->budget, caller_name(c->by),
 	    cost_of(&c->request));
 	if (c->wait != NULL)
 		c->wait->change = NULL;
@@ -87,14 +178,6 @@ change_free(struct agent_change *c)
 	free(c->secret);
 	free(c->by);
 	free(c);
-}
-
-static bool
-never_over(struct agent_wait *w, uint64_t now)
-{
-	(void)w;
-	(void)now;
-	return false;
 }
 
 static void
@@ -112,13 +195,14 @@ enqueue(struct api_request *r, const struct api_change *kind)
 	c->request.caller = &c->caller;
 	r->body = NULL;
 	r->owner = NULL;
-	c->wait = api_wait(r, AGENT_NEVER, never_over, NULL);
+	c->wait = api_wait(r, &write_kind, AGENT_NEVER);
 	c->wait->change = c;
-	budget_charge(api->change_budget, caller_name(c->by), cost_of(r));
-	if (api->writing == NULL)
-		api->writing = c;
+	budget_charge(api->changes->budget, caller_name(c->by), cost_of(r));
+	if (api->changes->writing == NULL)
+		api->changes->writing = c;
 	else
-		fair_queue_add(api->changes, &c->item, caller_name(c->by), c);
+		fair_queue_add(api->changes->queue, &c->item,
+		    caller_name(c->by), c);
 }
 
 int
@@ -127,12 +211,12 @@ api_change(struct api_request *r, const struct api_change *kind)
 	struct agent_api	*api = r->api;
 	int			 rc = 1;
 
-	if (!budget_admits(api->change_budget, caller_name(api->agent->by),
+	if (!budget_admits(api->changes->budget, caller_name(api->agent->by),
 	    cost_of(r))) {
-		condition_set_budget("agent_writes", api->change_budget);
+		condition_set_budget("agent_writes", api->changes->budget);
 		return fail_to_store(r, kind, WRITER_EFULL);
 	}
-	if (api->writing == NULL && (rc = stage(r, kind)) == -1)
+	if (api->changes->writing == NULL && (rc = stage(r, kind)) == -1)
 		return -1;
 	if (rc == 0)
 		return api_answer_when_synced(r, kind->run(r));
@@ -145,7 +229,7 @@ static int
 conclude(struct agent_change *c, int rc, uint64_t now)
 {
 	struct agent		*a = c->request.api->agent;
-	struct agent_wait	*w = c->wait;
+	struct write_wait	*w = c->wait;
 	struct api_request	 r;
 
 	if (rc == 0) {
@@ -157,10 +241,12 @@ conclude(struct agent_change *c, int rc, uint64_t now)
 	r = c->request;
 	c->request.owner = NULL;
 	change_free(c);
-	if (w != NULL && rc == 0)
-		api_wait_until_synced(w, r.owner, now);
-	else if (w != NULL) {
-		agent_api_cancel(w);
+	if (w != NULL && rc == 0) {
+		w->owner = xstrdup(r.owner);
+		w->base.until = now + SYNCED_MS;
+		r.api->ops.push(r.api->ops.arg);
+	} else if (w != NULL) {
+		agent_api_cancel(&w->base);
 		api_error(&r);
 	}
 	free(r.owner);
@@ -171,7 +257,7 @@ conclude(struct agent_change *c, int rc, uint64_t now)
 static struct agent_change *
 next_change(struct agent_api *api)
 {
-	struct fair_item	*item = fair_queue_take(api->changes);
+	struct fair_item	*item = fair_queue_take(api->changes->queue);
 
 	return item == NULL ? NULL : item->arg;
 }
@@ -179,7 +265,7 @@ next_change(struct agent_api *api)
 void
 agent_api_stored(struct agent_api *api, int error, uint64_t now)
 {
-	struct agent_change	*c = api->writing;
+	struct agent_change	*c = api->changes->writing;
 	int			 rc;
 
 	/* After EAGAIN, the loop below stages the same request again. */
@@ -187,36 +273,33 @@ agent_api_stored(struct agent_api *api, int error, uint64_t now)
 		rc = error == 0 ? 0 :
 		    fail_to_store(&c->request, c->kind, error);
 		error = conclude(c, rc, now);
-		api->writing = next_change(api);
+		api->changes->writing = next_change(api);
 	}
 	api->ops.end_commit(error == 0, api->ops.arg);
-	while ((c = api->writing) != NULL) {
+	while ((c = api->changes->writing) != NULL) {
 		c->request.now = now;
 		if ((rc = stage(&c->request, c->kind)) == 1)
 			break;
 		(void)conclude(c, rc, now);
-		api->writing = next_change(api);
+		api->changes->writing = next_change(api);
 	}
-}
-
-void
-api_change_detach(struct agent_change *c)
-{
-	c->wait = NULL;
 }
 
 void
 api_changes_init(struct agent_api *api)
 {
-	api->changes = fair_queue_new();
-	api->change_budget = budget_new(budget_limit_for(CHANGE_BYTES_MAX));
+	api->changes = xcalloc(1, sizeof(*api->changes));
+	api->changes->queue = fair_queue_new();
+	api->changes->budget = budget_new(budget_limit_for(CHANGE_BYTES_MAX));
 }
 
 void
 api_changes_free(struct agent_api *api)
 {
-	for (; api->writing != NULL; api->writing = next_change(api))
-		change_free(api->writing);
-	fair_queue_free(api->changes);
-	budget_free(api->change_budget);
+	for (; api->changes->writing != NULL;
+	    api->changes->writing = next_change(api))
+		change_free(api->changes->writing);
+	fair_queue_free(api->changes->queue);
+	budget_free(api->changes->budget);
+	free(api->changes);
 }

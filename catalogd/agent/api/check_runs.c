@@ -14,6 +14,12 @@
 #define ASK_MS		3000
 #define YEAR1_TO_UNIX	62135596800ll	/* seconds */
 
+struct runs_wait {
+	struct agent_wait	 base;
+	char			*id;
+	uint64_t		 gen;	/* runs_gen when checkd was asked */
+};
+
 static int
 run_cmp(const void *key, const void *item)
 {
@@ -111,18 +117,20 @@ runs_answer(struct api_request *r, const char *id)
 }
 
 static bool
-runs_over(struct agent_wait *w, uint64_t now)
+runs_over(void *arg, uint64_t now)
 {
-	const char	*only = w->api->runs.only;
+	struct runs_wait	*w = arg;
+	const char		*only = w->base.api->runs.only;
 
-	return now >= w->until || (w->gen != w->api->runs_gen &&
+	return now >= w->base.until || (w->gen != w->base.api->runs_gen &&
 	    (str_empty(only) || strcmp(only, w->id) == 0));
 }
 
 static void
-runs_finish(struct agent_wait *w, uint64_t now)
+runs_finish(void *arg, uint64_t now)
 {
-	struct agent_api	*api = w->api;
+	struct runs_wait	*w = arg;
+	struct agent_api	*api = w->base.api;
 	struct agent_wait	*other;
 	struct api_request	 r;
 	char			*id;
@@ -130,27 +138,37 @@ runs_finish(struct agent_wait *w, uint64_t now)
 	if (w->gen == api->runs_gen)
 		schema_clear(&msg_check_runs_schema, &api->runs);
 	id = xstrdup(w->id);
-	api_resume(w, now, &r);
+	api_resume(&w->base, now, &r);
 	if (runs_answer(&r, id) == -1)
 		api_error(&r);
 	free(id);
 	TAILQ_FOREACH(other, &api->waits, entry)
-		if (other->over == runs_over)
+		if (other->kind->over == runs_over)
 			return;
 	schema_clear(&msg_check_runs_schema, &api->runs);
 }
+
+static void
+runs_clear(void *arg)
+{
+	free(((struct runs_wait *)arg)->id);
+}
+
+static const struct wait_kind runs_kind = {
+	sizeof(struct runs_wait), runs_over, runs_finish, runs_clear
+};
 
 int
 on_agent_check_runs(struct api_request *r)
 {
 	const struct agent_id	*q = r->body;
 	struct agent_api_ops	*ops = &r->api->ops;
-	struct agent_wait	*w;
+	struct runs_wait	*w;
 
 	if (ops->ask_runs == NULL ||
 	    !ops->ask_runs(str_or(q->id, ""), ops->arg))
 		return runs_answer(r, q->id);
-	w = api_wait(r, r->now + ASK_MS, runs_over, runs_finish);
+	w = api_wait(r, &runs_kind, r->now + ASK_MS);
 	w->id = xstrdup(str_or(q->id, ""));
 	w->gen = r->api->runs_gen;
 	return 0;

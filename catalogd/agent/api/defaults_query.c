@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "catalogd/agent/agent_owner.h"
-#include "catalogd/agent/api/request.h"
+#include "catalogd/agent/api/defaults_query.h"
 #include "catalogd/agent/defaults.h"
 #include "common/codec/msgpack.h"
 #include "common/model/proxy.h"
@@ -27,6 +27,11 @@
 #define BYTES_PER_MS	2048	/* the rate of an owner's responses */
 
 static const struct query_pace pace = { 200, 5000, 10000, false };
+
+struct defaults_queries {
+	TAILQ_HEAD(, defaults_owner) owners;
+	uint64_t		 gen;		/* service_gen, when reviewed */
+};
 
 struct defaults_owner {
 	TAILQ_ENTRY(defaults_owner) entry;
@@ -191,13 +196,13 @@ owner_get(struct agent_api *api, const char *name)
 {
 	struct defaults_owner *o;
 
-	TAILQ_FOREACH(o, &api->defaults, entry)
+	TAILQ_FOREACH(o, &api->defaults->owners, entry)
 		if (strcmp(o->name, name) == 0)
 			return o;
 	o = xcalloc(1, sizeof(*o));
 	o->name = xstrdup(name);
 	TAILQ_INIT(&o->queries);
-	TAILQ_INSERT_TAIL(&api->defaults, o, entry);
+	TAILQ_INSERT_TAIL(&api->defaults->owners, o, entry);
 	return o;
 }
 
@@ -208,7 +213,7 @@ owner_free(struct agent_api *api, struct defaults_owner *o)
 
 	TAILQ_FOREACH_SAFE(q, &o->queries, entry, next)
 		query_free(q);
-	TAILQ_REMOVE(&api->defaults, o, entry);
+	TAILQ_REMOVE(&api->defaults->owners, o, entry);
 	free(o->name);
 	free(o);
 }
@@ -285,14 +290,14 @@ review(struct agent_api *api)
 	struct defaults_owner	*o, *next;
 	struct local_service	*s;
 
-	api->defaults_gen = api->agent->service_gen;
-	TAILQ_FOREACH(o, &api->defaults, entry)
+	api->defaults->gen = api->agent->service_gen;
+	TAILQ_FOREACH(o, &api->defaults->owners, entry)
 		owner_review(api->agent, o);
 	RB_FOREACH(s, local_services, &api->agent->services)
 		if (!s->deleted && !s->defaults_wanted &&
 		    agent_defaults_apply_to(&s->svc))
 			add_query(api, s);
-	TAILQ_FOREACH_SAFE(o, &api->defaults, entry, next)
+	TAILQ_FOREACH_SAFE(o, &api->defaults->owners, entry, next)
 		if (o->nqueries == 0)
 			owner_free(api, o);
 }
@@ -301,7 +306,7 @@ static bool
 needs_review(const struct agent_api *api)
 {
 	return api->agent->cat.central_config &&
-	    api->defaults_gen != api->agent->service_gen;
+	    api->defaults->gen != api->agent->service_gen;
 }
 
 uint64_t
@@ -312,7 +317,7 @@ agent_defaults_run(struct agent_api *api, uint64_t now)
 
 	if (needs_review(api))
 		review(api);
-	TAILQ_FOREACH(o, &api->defaults, entry) {
+	TAILQ_FOREACH(o, &api->defaults->owners, entry) {
 		/* The analyzer misses that TAILQ_REMOVE changes the head. */
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc) */
 		at = owner_run(api->agent, o, now);
@@ -328,7 +333,7 @@ agent_defaults_pending(const struct agent_api *api, const char *owner)
 	const struct defaults_owner	*o;
 	const struct defaults_query	*q;
 
-	TAILQ_FOREACH(o, &api->defaults, entry) {
+	TAILQ_FOREACH(o, &api->defaults->owners, entry) {
 		if (owner != NULL && strcmp(o->name, owner) != 0)
 			continue;
 		TAILQ_FOREACH(q, &o->queries, entry)
@@ -339,10 +344,18 @@ agent_defaults_pending(const struct agent_api *api, const char *owner)
 }
 
 void
+agent_defaults_init(struct agent_api *api)
+{
+	api->defaults = xcalloc(1, sizeof(*api->defaults));
+	TAILQ_INIT(&api->defaults->owners);
+}
+
+void
 agent_defaults_stop(struct agent_api *api)
 {
 	struct defaults_owner *o, *next;
 
-	TAILQ_FOREACH_SAFE(o, &api->defaults, entry, next)
+	TAILQ_FOREACH_SAFE(o, &api->defaults->owners, entry, next)
 		owner_free(api, o);
+	free(api->defaults);
 }

@@ -7,6 +7,11 @@
 
 #define VERDICT_MS	9000	/* dnsd gives up on the servers before that */
 
+struct verdict_wait {
+	struct agent_wait	 base;
+	uint32_t		 id;	/* of the message to dnsd */
+};
+
 static int
 no_verdict(struct api_request *r)
 {
@@ -14,14 +19,8 @@ no_verdict(struct api_request *r)
 	    "dnsd does not respond; run \"discoctl status\"");
 }
 
-static bool
-verdict_late(struct agent_wait *w, uint64_t now)
-{
-	return now >= w->until;
-}
-
 static void
-verdict_give_up(struct agent_wait *w, uint64_t now)
+verdict_give_up(void *w, uint64_t now)
 {
 	struct api_request	r;
 
@@ -29,6 +28,10 @@ verdict_give_up(struct agent_wait *w, uint64_t now)
 	(void)no_verdict(&r);
 	api_error(&r);
 }
+
+static const struct wait_kind verdict_kind = {
+	sizeof(struct verdict_wait), NULL, verdict_give_up, NULL
+};
 
 static bool
 is_valid(const struct dns_name_request *q)
@@ -50,6 +53,7 @@ int
 on_agent_dns_name(struct api_request *r)
 {
 	struct agent_api	*api = r->api;
+	struct verdict_wait	*w;
 
 	if (!is_valid(r->body))
 		return def_error(&r->err, CALL_INVALID, "Specify exactly "
@@ -58,8 +62,8 @@ on_agent_dns_name(struct api_request *r)
 	if (api->ops.ask_dns == NULL ||
 	    !api->ops.ask_dns(++api->dns_id, r->body, api->ops.arg))
 		return no_verdict(r);
-	api_wait(r, r->now + VERDICT_MS, verdict_late, verdict_give_up)->gen =
-	    api->dns_id;
+	w = api_wait(r, &verdict_kind, r->now + VERDICT_MS);
+	w->id = api->dns_id;
 	return 0;
 }
 
@@ -115,7 +119,8 @@ agent_api_dns_verdict(struct agent_api *api, uint32_t id,
 	struct api_request	 r;
 
 	TAILQ_FOREACH(w, &api->waits, entry)
-		if (w->over == verdict_late && w->gen == id)
+		if (w->kind == &verdict_kind &&
+		    ((struct verdict_wait *)w)->id == id)
 			break;
 	if (w == NULL)
 		return;

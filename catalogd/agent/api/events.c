@@ -16,19 +16,34 @@
 
 /* ---- firing ---- */
 
+struct fire_wait {
+	struct agent_wait	 base;
+	struct user_event	 event;
+};
+
+static void
+fire_clear(void *arg)
+{
+	schema_clear(&user_event_schema, &((struct fire_wait *)arg)->event);
+}
+
+static const struct wait_kind fire_kind = {
+	sizeof(struct fire_wait), NULL, NULL, fire_clear
+};
+
 static void
 on_fired(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
-	struct agent_wait	*w = arg;
+	struct fire_wait	*w = arg;
 	struct user_event	 e = w->event;
 	struct api_request	 r;
 
 	(void)body;
 	(void)len;
-	w->call = NULL;
+	w->base.call = NULL;
 	memset(&w->event, 0, sizeof(w->event));
-	api_resume(w, 0, &r);
+	api_resume(&w->base, 0, &r);
 	if (status == CALL_OK)
 		api_answer(&r, &user_event_schema, &e);
 	else
@@ -36,20 +51,11 @@ on_fired(enum call_status status, const char *error, const uint8_t *body,
 	schema_clear(&user_event_schema, &e);
 }
 
-/* The servers' answer ends it. */
-static bool
-not_by_time(struct agent_wait *w, uint64_t now)
-{
-	(void)w;
-	(void)now;
-	return false;
-}
-
 static void
 fire(struct api_request *r, struct agent_event_fire *q)
 {
 	struct event_fire_request	 f;
-	struct agent_wait		*w;
+	struct fire_wait		*w;
 	struct wbuf			 payload;
 
 	q->event.id = xcalloc(1, 37);
@@ -65,10 +71,10 @@ fire(struct api_request *r, struct agent_event_fire *q)
 	f.payload.n = payload.len;
 	f.payload.set = true;
 	f.allow_stale = true;		/* any server can spread it */
-	w = api_wait(r, AGENT_NEVER, not_by_time, NULL);
+	w = api_wait(r, &fire_kind, AGENT_NEVER);
 	w->event = q->event;
 	memset(&q->event, 0, sizeof(q->event));
-	w->call = r->api->ops.call("Internal.EventFire",
+	w->base.call = r->api->ops.call("Internal.EventFire",
 	    &event_fire_request_schema, &f, FIRE_TIMEOUT_MS, on_fired, w,
 	    r->api->ops.route);
 	wb_free(&payload);
@@ -89,6 +95,12 @@ on_agent_event_fire(struct api_request *r)
 }
 
 /* ---- the list ---- */
+
+struct list_wait {
+	struct agent_wait	 base;
+	struct agent_event_list	 list;
+	uint64_t		 gen;	/* of the events, when last compared */
+};
 
 /*
  * Those of that name, or all, that may be read.  Shallow: the events stay the
@@ -130,49 +142,61 @@ list_answer(struct api_request *r, const struct agent_event_list *q, bool wait)
 }
 
 static bool
-list_over(struct agent_wait *w, uint64_t now)
+list_over(void *arg, uint64_t now)
 {
+	struct list_wait	*w = arg;
 	struct agent_events	 a;
 	bool			 same;
 
-	if (now >= w->until)
+	if (now >= w->base.until)
 		return true;
-	if (w->gen == w->api->events.gen)
+	if (w->gen == w->base.api->events.gen)
 		return false;
-	collect(&w->api->events, w->list.name, w->acl, &a);
+	collect(&w->base.api->events, w->list.name, w->base.acl, &a);
 	same = a.index == w->list.index;
 	free(a.events.item);
 	if (same)
-		w->gen = w->api->events.gen;
+		w->gen = w->base.api->events.gen;
 	return !same;
 }
 
 static void
-list_finish(struct agent_wait *w, uint64_t now)
+list_finish(void *arg, uint64_t now)
 {
+	struct list_wait	*w = arg;
 	struct agent_event_list	 q = w->list;
 	struct api_request	 r;
 
 	memset(&w->list, 0, sizeof(w->list));
-	api_resume(w, now, &r);
+	api_resume(&w->base, now, &r);
 	(void)list_answer(&r, &q, false);
 	schema_clear(&agent_event_list_schema, &q);
 }
+
+static void
+list_clear(void *arg)
+{
+	schema_clear(&agent_event_list_schema,
+	    &((struct list_wait *)arg)->list);
+}
+
+static const struct wait_kind list_kind = {
+	sizeof(struct list_wait), list_over, list_finish, list_clear
+};
 
 int
 on_agent_event_list(struct api_request *r)
 {
 	struct agent_event_list	*q = r->body;
-	struct agent_wait	*w;
+	struct list_wait	*w;
 	int64_t			 ns = API_WAIT_MAX_NS;
 
 	if (list_answer(r, q, true))
 		return 0;
 	if (q->wait > 0 && q->wait < ns)
 		ns = q->wait;
-	w = api_wait(r, r->now + (uint64_t)(ns / NS_PER_MS), list_over,
-	    list_finish);
-	api_judge_again(w, r);
+	w = api_wait(r, &list_kind, r->now + (uint64_t)(ns / NS_PER_MS));
+	api_judge_again(&w->base, r);
 	w->list = *q;
 	memset(q, 0, sizeof(*q));
 	w->gen = r->api->events.gen;

@@ -12,12 +12,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/agent/api/request.h"
+#include "catalogd/agent/api/leaves.h"
 #include "common/base/budget.h"
 #include "common/base/digest.h"
 #include "common/base/duration.h"
 #include "common/pki/identity.h"
 #include "common/pki/x509.h"
+#include "common/query/query_loop.h"
+#include "common/types/connect.h"
 #include "common/types/errors.h"
 
 #define CALL_MS		30000
@@ -39,11 +41,35 @@ struct leaf {
 	char			 owner[2 * DIGEST_MD5_LEN + 1];	/* of secret */
 };
 
+/* A call that waits for another certificate, or for the servers to sign. */
+struct leaf_wait {
+	struct agent_wait	 base;
+	TAILQ_ENTRY(leaf_wait)	 entry;
+	struct leaf_request	 leaf;
+	char			*key;
+	char			*root;		/* from root_name() */
+	uint64_t		 gen;		/* of the leaves, as seen */
+	uint64_t		 asked_ms, end_ms;
+	bool			 coalesced;	/* another call renews it */
+	char			*error;		/* of that call, or NULL */
+	enum call_status	 status;	/* of that error */
+};
+
+struct leaves {
+	TAILQ_HEAD(leaf_list, leaf) all;
+	TAILQ_HEAD(, leaf_wait)	 waits;
+	uint64_t		 gen;		/* counts changes */
+	/* The blocking query for the CA's roots, while any leaf is cached. */
+	void			*call;
+	struct query_loop	 loop;
+	uint64_t		 next_ms;	/* AGENT_NEVER: not yet set */
+};
+
 static void
 leaf_free(struct agent_api *api, struct leaf *l)
 {
-	TAILQ_REMOVE(&api->leaves, l, entry);
-	api->leaves_gen++;
+	TAILQ_REMOVE(&api->leaves->all, l, entry);
+	api->leaves->gen++;
 	schema_clear(&issued_cert_schema, &l->issued);
 	free(l->service);
 	free(l->root);
@@ -70,10 +96,10 @@ root_name(const struct ca_roots *roots)
 static void
 watch_reset(struct agent_api *api)
 {
-	if (api->roots.call != NULL)
-		api->ops.cancel(api->roots.call, api->ops.route);
-	api->roots.call = NULL;
-	query_loop_invalidate(&api->roots.loop);
+	if (api->leaves->call != NULL)
+		api->ops.cancel(api->leaves->call, api->ops.route);
+	api->leaves->call = NULL;
+	query_loop_invalidate(&api->leaves->loop);
 }
 
 static void
@@ -86,19 +112,19 @@ on_roots(enum call_status status, const char *error, const uint8_t *body,
 	char			*root;
 
 	(void)error;
-	api->roots.call = NULL;
+	api->leaves->call = NULL;
 	api->agent->ops.changed(api->agent->ops.arg);
 	if (status != CALL_OK ||
 	    schema_decode_all(&ca_roots_schema, body, len, &a, NULL) == -1) {
-		query_loop_failed(&api->roots.loop);
+		query_loop_failed(&api->leaves->loop);
 		return;
 	}
-	(void)QUERY_LOOP_ACCEPT(&api->roots.loop, &a);
+	(void)QUERY_LOOP_ACCEPT(&api->leaves->loop, &a);
 	root = root_name(&a);
-	TAILQ_FOREACH(l, &api->leaves, entry)
+	TAILQ_FOREACH(l, &api->leaves->all, entry)
 		if (!str_empty(a.active) && strcmp(l->root, root) != 0)
 			l->renew_ms = 0;
-	api->leaves_gen++;
+	api->leaves->gen++;
 	free(root);
 	schema_clear(&ca_roots_schema, &a);
 }
@@ -111,16 +137,16 @@ agent_leaves_run(struct agent_api *api, uint64_t now)
 		.max_query_time = WATCH_MS * NS_PER_MS
 	};
 
-	if (TAILQ_EMPTY(&api->leaves) || api->roots.call != NULL)
+	if (TAILQ_EMPTY(&api->leaves->all) || api->leaves->call != NULL)
 		return AGENT_NEVER;
-	if (api->roots.next_ms == AGENT_NEVER)
-		api->roots.next_ms = now +
-		    query_loop_delay_ms(&api->roots.loop, &api->agent->rng);
-	if (now < api->roots.next_ms)
-		return api->roots.next_ms;
-	api->roots.next_ms = AGENT_NEVER;
-	QUERY_LOOP_FILL(&api->roots.loop, &q);
-	api->roots.call = api->ops.call("ConnectCA.Roots", &dc_request_schema,
+	if (api->leaves->next_ms == AGENT_NEVER)
+		api->leaves->next_ms = now +
+		    query_loop_delay_ms(&api->leaves->loop, &api->agent->rng);
+	if (now < api->leaves->next_ms)
+		return api->leaves->next_ms;
+	api->leaves->next_ms = AGENT_NEVER;
+	QUERY_LOOP_FILL(&api->leaves->loop, &q);
+	api->leaves->call = api->ops.call("ConnectCA.Roots", &dc_request_schema,
 	    &q, WATCH_MS + CALL_MS, on_roots, api, api->ops.route);
 	return AGENT_NEVER;
 }
@@ -130,16 +156,19 @@ agent_leaves_run(struct agent_api *api, uint64_t now)
 void
 agent_leaves_init(struct agent_api *api)
 {
-	TAILQ_INIT(&api->leaves);
-	query_loop_init(&api->roots.loop, &watch_pace);
+	api->leaves = xcalloc(1, sizeof(*api->leaves));
+	TAILQ_INIT(&api->leaves->all);
+	TAILQ_INIT(&api->leaves->waits);
+	query_loop_init(&api->leaves->loop, &watch_pace);
 }
 
 void
 agent_leaves_free(struct agent_api *api)
 {
 	watch_reset(api);
-	while (!TAILQ_EMPTY(&api->leaves))
-		leaf_free(api, TAILQ_FIRST(&api->leaves));
+	while (!TAILQ_EMPTY(&api->leaves->all))
+		leaf_free(api, TAILQ_FIRST(&api->leaves->all));
+	free(api->leaves);
 }
 
 static struct leaf *
@@ -147,7 +176,7 @@ leaf_find(struct agent_api *api, const char *service, const char *secret)
 {
 	struct leaf	*l;
 
-	TAILQ_FOREACH(l, &api->leaves, entry)
+	TAILQ_FOREACH(l, &api->leaves->all, entry)
 		if (strcmp(l->service, service) == 0 &&
 		    strcmp(l->secret, secret) == 0)
 			return l;
@@ -161,8 +190,8 @@ leaf_touch(struct agent_api *api, struct leaf *l, uint64_t now)
 	if (l == NULL)
 		return;
 	l->used_ms = now;
-	TAILQ_REMOVE(&api->leaves, l, entry);
-	TAILQ_INSERT_HEAD(&api->leaves, l, entry);
+	TAILQ_REMOVE(&api->leaves->all, l, entry);
+	TAILQ_INSERT_HEAD(&api->leaves->all, l, entry);
 }
 
 /*
@@ -175,7 +204,7 @@ leaf_to_evict(struct agent_api *api, const struct budget *users, uint64_t now)
 	const char	*largest = budget_to_evict(users);
 	struct leaf	*l;
 
-	TAILQ_FOREACH_REVERSE(l, &api->leaves, leaves, entry)
+	TAILQ_FOREACH_REVERSE(l, &api->leaves->all, leaf_list, entry)
 		if (!l->awaited && (largest == NULL ||
 		    l->used_ms + IDLE_MS < now ||
 		    strcmp(l->owner, largest) == 0))
@@ -192,18 +221,18 @@ static void
 leaf_make_room(struct agent_api *api, uint64_t now)
 {
 	struct budget		*users;
-	struct agent_wait	*w;
+	struct leaf_wait	*w;
 	struct leaf		*l;
 
-	TAILQ_FOREACH(l, &api->leaves, entry)
+	TAILQ_FOREACH(l, &api->leaves->all, entry)
 		l->awaited = false;
-	TAILQ_FOREACH(w, &api->waits, entry)
-		if (w->leaf.service != NULL &&
-		    (l = leaf_find(api, w->leaf.service, w->secret)) != NULL)
+	TAILQ_FOREACH(w, &api->leaves->waits, entry)
+		if ((l = leaf_find(api, w->leaf.service,
+		    w->base.secret)) != NULL)
 			l->awaited = true;
 
 	users = budget_new(KEPT_MAX + api->agent->nservices);
-	TAILQ_FOREACH(l, &api->leaves, entry)
+	TAILQ_FOREACH(l, &api->leaves->all, entry)
 		if (!l->awaited)
 			budget_charge(users, l->owner, 1);
 	while (budget_used(users) >= budget_limit(users) &&
@@ -216,10 +245,11 @@ leaf_make_room(struct agent_api *api, uint64_t now)
 
 /* Takes what was issued. */
 static void
-leaf_keep(struct agent_wait *w, struct issued_cert *issued)
+leaf_keep(struct leaf_wait *w, struct issued_cert *issued)
 {
-	struct agent_api	*api = w->api;
-	struct leaf		*l = leaf_find(api, w->leaf.service, w->secret);
+	struct agent_api	*api = w->base.api;
+	struct leaf		*l = leaf_find(api, w->leaf.service,
+	    w->base.secret);
 	int64_t			 from = gotime_ns(&issued->from);
 	uint8_t			 sum[DIGEST_MD5_LEN];
 
@@ -228,17 +258,17 @@ leaf_keep(struct agent_wait *w, struct issued_cert *issued)
 	else
 		leaf_make_room(api, w->asked_ms);
 	l = xcalloc(1, sizeof(*l));
-	digest_md5(w->secret, strlen(w->secret), sum);
+	digest_md5(w->base.secret, strlen(w->base.secret), sum);
 	hex_encode(sum, sizeof(sum), l->owner);
 	l->service = xstrdup(w->leaf.service);
-	l->secret = xstrdup(w->secret);
+	l->secret = xstrdup(w->base.secret);
 	l->root = xstrdup(w->root);
 	l->issued = *issued;
 	l->used_ms = w->asked_ms;
 	l->renew_ms = w->asked_ms + (uint64_t)((gotime_ns(&issued->to) - from) /
 	    2 / NS_PER_MS);
-	TAILQ_INSERT_HEAD(&api->leaves, l, entry);
-	api->leaves_gen++;
+	TAILQ_INSERT_HEAD(&api->leaves->all, l, entry);
+	api->leaves->gen++;
 	/* The root may have changed while the servers were signing. */
 	watch_reset(api);
 	api->agent->ops.changed(api->agent->ops.arg);
@@ -252,43 +282,43 @@ leaf_check_clock(struct agent_api *api, struct leaf *l, uint64_t now)
 	    gotime_ns(&l->issued.from) > api->ops.wall_ns(api->ops.arg) &&
 	    l->renew_ms > now + EARLY_MS) {
 		l->renew_ms = now + EARLY_MS;
-		api->leaves_gen++;
+		api->leaves->gen++;
 	}
 }
 
 /* ---- a new one ---- */
 
 static bool
-same_leaf(const struct agent_wait *other, const struct agent_wait *w)
+same_leaf(const struct leaf_wait *other, const struct leaf_wait *w)
 {
-	return other != w && other->leaf.service != NULL &&
+	return other != w &&
 	    strcmp(other->leaf.service, w->leaf.service) == 0 &&
-	    strcmp(other->secret, w->secret) == 0;
+	    strcmp(other->base.secret, w->base.secret) == 0;
 }
 
 static void
-fail_one(struct agent_wait *w, enum call_status status, const char *error)
+fail_one(struct leaf_wait *w, enum call_status status, const char *error)
 {
 	struct api_request	 r;
 
-	api_resume(w, 0, &r);
+	api_resume(&w->base, 0, &r);
 	r.fn(status, error, NULL, 0, r.arg);
 }
 
 /* The coalesced calls get the error from leaf_answer(). */
 static void
-fail(struct agent_wait *w, enum call_status status, const char *error)
+fail(struct leaf_wait *w, enum call_status status, const char *error)
 {
-	struct agent		*a = w->api->agent;
-	struct agent_wait	*other;
+	struct agent		*a = w->base.api->agent;
+	struct leaf_wait	*other;
 
-	TAILQ_FOREACH(other, &w->api->waits, entry)
+	TAILQ_FOREACH(other, &w->base.api->leaves->waits, entry)
 		if (other->coalesced && same_leaf(other, w)) {
 			other->status = status;
 			str_set(&other->error, str_or(error, "no response"));
 		}
 	a->ops.changed(a->ops.arg);
-	w->call = NULL;
+	w->base.call = NULL;
 	fail_one(w, status, error);
 }
 
@@ -296,7 +326,7 @@ static void
 on_signed(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
-	struct agent_wait	*w = arg;
+	struct leaf_wait	*w = arg;
 	struct issued_cert	 issued;
 	struct api_request	 r;
 	struct leaf		*l;
@@ -310,12 +340,12 @@ on_signed(enum call_status status, const char *error, const uint8_t *body,
 		fail(w, CALL_ERROR, "malformed response to ConnectCA.Sign");
 		return;
 	}
-	w->call = NULL;
+	w->base.call = NULL;
 	issued.key = w->key;
 	w->key = NULL;
 	leaf_keep(w, &issued);
-	l = TAILQ_FIRST(&w->api->leaves);
-	api_resume(w, 0, &r);
+	l = TAILQ_FIRST(&w->base.api->leaves->all);
+	api_resume(&w->base, 0, &r);
 	api_answer(&r, &issued_cert_schema, &l->issued);
 }
 
@@ -342,10 +372,11 @@ static void
 on_domain(enum call_status status, const char *error, const uint8_t *body,
     size_t len, void *arg)
 {
-	struct agent_wait	*w = arg;
-	struct agent_api	*api = w->api;
+	struct leaf_wait	*w = arg;
+	struct agent_api	*api = w->base.api;
 	struct sign_request	 q = {
-		.datacenter = api->agent->conf.datacenter, .token = w->secret
+		.datacenter = api->agent->conf.datacenter, .token =
+		    w->base.secret
 	};
 	struct ca_roots		 a;
 
@@ -363,8 +394,9 @@ on_domain(enum call_status status, const char *error, const uint8_t *body,
 	w->key = NULL;
 	if (make_request(w->leaf.service, str_or(q.datacenter, ""),
 	    str_or(a.domain, ""), &w->key, &q.csr))
-		w->call = api->ops.call("ConnectCA.Sign", &sign_request_schema,
-		    &q, CALL_MS, on_signed, w, api->ops.route);
+		w->base.call = api->ops.call("ConnectCA.Sign",
+		    &sign_request_schema, &q, CALL_MS, on_signed, w,
+		    api->ops.route);
 	else
 		fail(w, CALL_ERROR,
 		    "cannot create a certificate signing request");
@@ -373,33 +405,33 @@ on_domain(enum call_status status, const char *error, const uint8_t *body,
 }
 
 static bool
-is_being_renewed(const struct agent_wait *w)
+is_being_renewed(const struct leaf_wait *w)
 {
-	const struct agent_wait	*other;
+	const struct leaf_wait	*other;
 
-	TAILQ_FOREACH(other, &w->api->waits, entry)
-		if (other->call != NULL && same_leaf(other, w))
+	TAILQ_FOREACH(other, &w->base.api->leaves->waits, entry)
+		if (other->base.call != NULL && same_leaf(other, w))
 			return true;
 	return false;
 }
 
 /* All callers with the same service and token share one signing request. */
 static void
-renew(struct agent_wait *w, uint64_t now)
+renew(struct leaf_wait *w, uint64_t now)
 {
-	struct agent_api	*api = w->api;
+	struct agent_api	*api = w->base.api;
 	struct dc_request	 q = {
 		.datacenter = api->agent->conf.datacenter
 	};
 
 	w->coalesced = is_being_renewed(w);
 	if (w->coalesced) {
-		w->until = now + TAKEOVER_MS;
+		w->base.until = now + TAKEOVER_MS;
 		return;
 	}
-	w->until = AGENT_NEVER;
+	w->base.until = AGENT_NEVER;
 	w->asked_ms = now;
-	w->call = api->ops.call("ConnectCA.Roots", &dc_request_schema, &q,
+	w->base.call = api->ops.call("ConnectCA.Roots", &dc_request_schema, &q,
 	    CALL_MS, on_domain, w, api->ops.route);
 }
 
@@ -407,16 +439,18 @@ renew(struct agent_wait *w, uint64_t now)
 
 /* Until there is another, or the caller's time is up. */
 static bool
-leaf_over(struct agent_wait *w, uint64_t now)
+leaf_over(void *arg, uint64_t now)
 {
+	struct leaf_wait	*w = arg;
 	const struct leaf	*l;
 
 	if (w->error != NULL)
 		return true;
 	/* This runs for every sidecar after every message to catalogd. */
-	if (w->call != NULL || (w->gen == w->api->leaves_gen && now < w->until))
+	if (w->base.call != NULL || (w->gen == w->base.api->leaves->gen &&
+	    now < w->base.until))
 		return false;
-	l = leaf_find(w->api, w->leaf.service, w->secret);
+	l = leaf_find(w->base.api, w->leaf.service, w->base.secret);
 	if (l != NULL && now < l->renew_ms && w->coalesced)
 		return true;
 	if (l != NULL && !w->coalesced &&
@@ -425,14 +459,16 @@ leaf_over(struct agent_wait *w, uint64_t now)
 	if (l == NULL || now >= l->renew_ms)
 		renew(w, now);
 	else
-		w->until = w->end_ms < l->renew_ms ? w->end_ms : l->renew_ms;
-	w->gen = w->api->leaves_gen;
+		w->base.until = w->end_ms < l->renew_ms ? w->end_ms :
+		    l->renew_ms;
+	w->gen = w->base.api->leaves->gen;
 	return false;
 }
 
 static void
-leaf_answer(struct agent_wait *w, uint64_t now)
+leaf_answer(void *arg, uint64_t now)
 {
+	struct leaf_wait	*w = arg;
 	struct leaf		*l;
 	struct api_request	 r;
 	bool			 allowed;
@@ -444,10 +480,11 @@ leaf_answer(struct agent_wait *w, uint64_t now)
 		free(error);
 		return;
 	}
-	l = leaf_find(w->api, w->leaf.service, w->secret);
-	leaf_touch(w->api, l, now);
-	allowed = acl_allows(w->acl, ACL_SERVICE, MAY_WRITE, w->leaf.service);
-	api_resume(w, now, &r);
+	l = leaf_find(w->base.api, w->leaf.service, w->base.secret);
+	leaf_touch(w->base.api, l, now);
+	allowed = acl_allows(w->base.acl, ACL_SERVICE, MAY_WRITE,
+	    w->leaf.service);
+	api_resume(&w->base, now, &r);
 	if (allowed) {
 		api_answer(&r, &issued_cert_schema, &l->issued);
 		return;
@@ -456,13 +493,29 @@ leaf_answer(struct agent_wait *w, uint64_t now)
 	api_error(&r);
 }
 
+static void
+leaf_wait_clear(void *arg)
+{
+	struct leaf_wait	*w = arg;
+
+	TAILQ_REMOVE(&w->base.api->leaves->waits, w, entry);
+	schema_clear(&leaf_request_schema, &w->leaf);
+	crt_key_free(w->key);
+	free(w->root);
+	free(w->error);
+}
+
+static const struct wait_kind leaf_kind = {
+	sizeof(struct leaf_wait), leaf_over, leaf_answer, leaf_wait_clear
+};
+
 int
 on_agent_leaf(struct api_request *r)
 {
 	const struct leaf_request	*q = r->body;
 	const char			*secret = str_or(r->caller->shown, "");
 	struct leaf			*l;
-	struct agent_wait		*w;
+	struct leaf_wait		*w;
 	int64_t				 ns = API_WAIT_MAX_NS;
 
 	if (str_empty(q->service))
@@ -480,14 +533,16 @@ on_agent_leaf(struct api_request *r)
 	}
 	if (q->wait > 0 && q->wait < ns)
 		ns = q->wait;
-	w = api_wait(r, AGENT_NEVER, leaf_over, leaf_answer);
+	w = api_wait(r, &leaf_kind, AGENT_NEVER);
+	TAILQ_INSERT_TAIL(&r->api->leaves->waits, w, entry);
 	schema_copy(&leaf_request_schema, &w->leaf, q);
-	api_judge_again(w, r);
-	str_set(&w->secret, secret);
+	api_judge_again(&w->base, r);
+	str_set(&w->base.secret, secret);
 	w->end_ms = r->now + (uint64_t)(ns / NS_PER_MS);
 	if (l == NULL || r->now >= l->renew_ms)
 		renew(w, r->now);
 	else
-		w->until = w->end_ms < l->renew_ms ? w->end_ms : l->renew_ms;
+		w->base.until = w->end_ms < l->renew_ms ? w->end_ms :
+		    l->renew_ms;
 	return 0;
 }

@@ -1,5 +1,6 @@
 /*
- * The methods Agent.*.  See agent_api.h, and common/types/agent.h for bodies.
+ * The methods that read and change this agent's services, checks and tokens.
+ * common/types/agent.h has their bodies.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,6 +11,7 @@
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/agent_register.h"
+#include "catalogd/agent/api/change.h"
 #include "catalogd/agent/api/request.h"
 #include "catalogd/agent/lifecycle.h"
 #include "catalogd/agent/maintenance.h"
@@ -17,38 +19,10 @@
 #include "common/base/log.h"
 #include "common/base/rng.h"
 #include "common/model/sidecar_def.h"
-#include "common/pki/x509.h"
 #include "common/types/errors.h"
 
 #define NOT_ADMITTED	"This check has no effect until its token is known " \
 			"to have write permission."
-#define TOLD_MS		3000	/* a write is answered then, told or not */
-#define ASKING_MS	100	/* servers say what a caller may do */
-
-void
-api_answer(struct api_request *r, struct schema *s, const void *obj)
-{
-	struct wbuf	 w;
-
-	wb_init(&w, 0);
-	schema_encode(s, obj, &w);
-	r->fn(CALL_OK, NULL, w.p, w.len, r->arg);
-	wb_free(&w);
-}
-
-static void
-answer_empty(struct api_request *r)
-{
-	static const uint8_t	 none = 0x80;
-
-	r->fn(CALL_OK, NULL, &none, 1, r->arg);
-}
-
-void
-api_error(struct api_request *r)
-{
-	r->fn(r->err.status, r->err.text, NULL, 0, r->arg);
-}
 
 /* ---- reading ---- */
 
@@ -189,13 +163,33 @@ on_agent_health(struct api_request *r)
 	return 0;
 }
 
-static bool	 hash_over(struct agent_wait *, uint64_t);
-static void	 hash_answer(struct agent_wait *, uint64_t);
+/* A call of Agent.Service that waits for another hash. */
+struct hash_wait {
+	struct agent_wait	 base;
+	char			*id, *hash;
+	uint64_t		 gen;	/* the version that had this hash */
+};
+
+static bool	 hash_over(void *, uint64_t);
+static void	 hash_answer(void *, uint64_t);
+
+static void
+hash_clear(void *arg)
+{
+	struct hash_wait	*w = arg;
+
+	free(w->id);
+	free(w->hash);
+}
+
+static const struct wait_kind hash_kind = {
+	sizeof(struct hash_wait), hash_over, hash_answer, hash_clear
+};
 
 static void
 wait_for_hash(struct api_request *r, const struct agent_id *id)
 {
-	struct agent_wait	*w;
+	struct hash_wait	*w;
 	int64_t			 ns = id->wait;
 	uint64_t		 ms;
 
@@ -206,8 +200,8 @@ wait_for_hash(struct api_request *r, const struct agent_id *id)
 	/* Up to a sixteenth longer, so that not all come back at once. */
 	ms = (uint64_t)(ns / NS_PER_MS) + 1;
 	ms += rng_below(&r->api->agent->rng, (uint32_t)(ms / 16) + 1);
-	w = api_wait(r, r->now + ms, hash_over, hash_answer);
-	api_judge_again(w, r);
+	w = api_wait(r, &hash_kind, r->now + ms);
+	api_judge_again(&w->base, r);
 	w->id = xstrdup(id->id);
 	w->hash = xstrdup(id->hash);
 }
@@ -241,20 +235,21 @@ service_answer(struct api_request *r, const struct agent_id *id)
 
 /* Its service changed or went, or time is up. */
 static bool
-hash_over(struct agent_wait *w, uint64_t now)
+hash_over(void *arg, uint64_t now)
 {
+	struct hash_wait	*w = arg;
 	struct local_service	*s;
 	struct agent_service	 out;
 	char			*hash;
 	bool			 same;
 
-	if (now >= w->until ||
-	    (s = agent_service_find(w->api->agent, w->id)) == NULL)
+	if (now >= w->base.until ||
+	    (s = agent_service_find(w->base.api->agent, w->id)) == NULL)
 		return true;
 	if (s->version == w->gen)
 		return false;
 	agent_service_of(&s->svc, &out);
-	hash = hash_text(w->api->agent, &out);
+	hash = hash_text(w->base.api->agent, &out);
 	same = strcmp(hash, w->hash) == 0;
 	free(hash);
 	schema_clear(&agent_service_schema, &out);
@@ -264,12 +259,13 @@ hash_over(struct agent_wait *w, uint64_t now)
 }
 
 static void
-hash_answer(struct agent_wait *w, uint64_t now)
+hash_answer(void *arg, uint64_t now)
 {
+	struct hash_wait	*w = arg;
 	struct agent_id		 id = { .id = xstrdup(w->id) };
 	struct api_request	 r;
 
-	api_resume(w, now, &r);
+	api_resume(&w->base, now, &r);
 	if (service_answer(&r, &id) == -1)
 		api_error(&r);
 	free(id.id);
@@ -327,63 +323,6 @@ on_agent_stats(struct api_request *r)
 }
 
 /* ---- writing ---- */
-
-/* A write does not wait for the items of other owners. */
-static bool
-settled(const struct agent_api *api, const char *owner)
-{
-	const struct agent	*a = api->agent;
-
-	if (agent_defaults_pending(api, owner))
-		return false;
-	return !api->ops.pushing(api->ops.arg) || (owner != NULL &&
-	    a->node_in_sync && !fair_queue_has(a->unsynced, owner));
-}
-
-static bool
-told(struct agent_wait *w, uint64_t now)
-{
-	return now >= w->until || settled(w->api, w->owner);
-}
-
-static void
-answer_told(struct agent_wait *w, uint64_t now)
-{
-	struct api_request	 r;
-
-	api_resume(w, now, &r);
-	answer_empty(&r);
-}
-
-/*
- * What clients count on: who has registered something finds it in the catalog,
- * or the servers could not be told just now.
- */
-int
-api_answer_when_synced(struct api_request *r, int rc)
-{
-	struct agent_api	*api = r->api;
-
-	if (rc == -1)
-		return -1;
-	api->ops.push(api->ops.arg);
-	if (settled(api, r->owner))
-		answer_empty(r);
-	else
-		api_wait(r, r->now + TOLD_MS, told, answer_told)->owner =
-		    xstrdup(r->owner);
-	return 0;
-}
-
-void
-api_wait_until_synced(struct agent_wait *w, const char *owner, uint64_t now)
-{
-	w->owner = xstrdup(owner);
-	w->until = now + TOLD_MS;
-	w->over = told;
-	w->answer = answer_told;
-	w->api->ops.push(w->api->ops.arg);
-}
 
 /*
  * The servers are told of it on behalf of whoever registered it.  A token that
@@ -581,230 +520,3 @@ DURABLE(agent_deregister_check, deregister_check,
     "cannot remove the stored check: ")
 DURABLE(agent_maintenance, set_maintenance, "failed persisting check: ")
 DURABLE(agent_token, set_token, "Failed to persist tokens - ")
-
-static const struct handler {
-	struct schema	*request;
-	int		(*fn)(struct api_request *);
-} handlers[METHODS] = {
-#define BY_AGENT(id, name, access, door, right, request, ...)		\
-	[METHOD_##id] = { request, on_##id },
-#include "common/privsep/method.def"
-};
-
-/* ---- the door ---- */
-
-struct agent_api *
-agent_api_new(struct agent *a, const struct agent_api_ops *ops)
-{
-	struct agent_api	*api = xcalloc(1, sizeof(*api));
-
-	api->agent = a;
-	api->ops = *ops;
-	TAILQ_INIT(&api->waits);
-	agent_leaves_init(api);
-	TAILQ_INIT(&api->defaults);
-	api_changes_init(api);
-	return api;
-}
-
-struct agent_wait *
-api_wait(struct api_request *r, uint64_t until,
-    bool (*over)(struct agent_wait *, uint64_t),
-    void (*answer)(struct agent_wait *, uint64_t))
-{
-	struct agent_wait	*w = xcalloc(1, sizeof(*w));
-
-	w->api = r->api;
-	w->until = until;
-	w->over = over;
-	w->answer = answer;
-	w->acl = acl_hold(r->acl);
-	w->fn = r->fn;
-	w->arg = r->arg;
-	TAILQ_INSERT_TAIL(&r->api->waits, w, entry);
-	r->wait = w;
-	return w;
-}
-
-void
-api_judge_again(struct agent_wait *w, const struct api_request *r)
-{
-	if (r->caller == NULL || r->caller->admin || r->api->ops.judge == NULL)
-		return;
-	w->reads = true;
-	w->secret = xstrdup(str_or(r->caller->secret, ""));
-}
-
-/* agent_api_run() holds the rights until it is answered. */
-void
-api_resume(struct agent_wait *w, uint64_t now, struct api_request *r)
-{
-	memset(r, 0, sizeof(*r));
-	r->api = w->api;
-	r->acl = w->acl;
-	r->now = now;
-	r->fn = w->fn;
-	r->arg = w->arg;
-	agent_api_cancel(w);
-}
-
-void
-agent_api_cancel(struct agent_wait *w)
-{
-	if (w->call != NULL)
-		w->api->ops.cancel(w->call, w->api->ops.route);
-	if (w->change != NULL)
-		api_change_detach(w->change);
-	TAILQ_REMOVE(&w->api->waits, w, entry);
-	acl_drop(w->acl);
-	free(w->secret);
-	free(w->owner);
-	free(w->id);
-	free(w->hash);
-	schema_clear(&agent_event_list_schema, &w->list);
-	schema_clear(&user_event_schema, &w->event);
-	schema_clear(&leaf_request_schema, &w->leaf);
-	crt_key_free(w->key);
-	free(w->root);
-	free(w->error);
-	free(w);
-}
-
-void
-agent_api_free(struct agent_api *api)
-{
-	struct agent_wait	*w;
-
-	if (api == NULL)
-		return;
-	while ((w = TAILQ_FIRST(&api->waits)) != NULL)
-		agent_api_cancel(w);
-	api_changes_free(api);
-	agent_leaves_free(api);
-	agent_defaults_stop(api);
-	user_events_clear(&api->events);
-	schema_clear(&msg_check_runs_schema, &api->runs);
-	free(api);
-}
-
-/* 0: answered, or to be answered later; -1: the error. */
-static int
-handle(struct api_request *r, const struct handler *h, const uint8_t *p,
-    size_t len)
-{
-	const char	*why;
-	int		 rc;
-
-	if (h->request == NULL)
-		return h->fn(r);
-	r->body = xcalloc(1, h->request->size);
-	if (schema_decode_all(h->request, p, len, r->body, &why) == 0) {
-		r->schema = h->request;
-		r->len = len;
-		rc = h->fn(r);
-		if (r->body != NULL)	/* api_change() can take it */
-			schema_clear(h->request, r->body);
-	} else
-		rc = def_error(&r->err, CALL_INVALID,
-		    "Request decode failed: %s", why);
-	free(r->body);
-	free(r->owner);
-	return rc;
-}
-
-/* The token's accessor, or what he is on this host.  The caller frees it. */
-static char *
-who_asks(const struct agent_caller *c)
-{
-	char	*by;
-
-	if (str_empty(c->secret) || str_empty(acl_accessor(c->acl)))
-		return str_empty(c->by) ? NULL : xstrdup(c->by);
-	xasprintf(&by, "token %s", acl_accessor(c->acl));
-	return by;
-}
-
-struct agent_wait *
-agent_api_call(struct agent_api *api, const char *method, const uint8_t *p,
-    size_t len, const struct agent_caller *caller, uint64_t now, call_fn *fn,
-    void *arg)
-{
-	struct api_request	 r = { .api = api, .now = now, .fn = fn,
-				    .arg = arg, .caller = caller,
-				    .acl = caller->acl };
-	const struct method	*m;
-	bool			 done;
-
-	m = method_admit(method, p, len, METHOD_FROM_HTTP | METHOD_FROM_OWN,
-	    r.err.text, sizeof(r.err.text));
-	r.err.status = CALL_ERROR;
-	if (caller->acl == NULL)
-		(void)def_error(&r.err, CALL_DENIED, ERR_PERMISSION_DENIED);
-	else if (m != NULL && m->by != METHOD_BY_AGENT)
-		(void)snprintf(r.err.text, sizeof(r.err.text),
-		    "%s is not an agent method", m->name);
-	else if (m != NULL) {
-		api->agent->by = m->read ? NULL : who_asks(caller);
-		done = handle(&r, &handlers[m->id], p, len) == 0;
-		free(api->agent->by);
-		api->agent->by = NULL;
-		if (done)
-			return r.wait;
-	}
-	api_error(&r);
-	return r.wait;
-}
-
-/* Answers, unless it is not known yet what the caller may do by now. */
-static bool
-finish(struct agent_wait *w, uint64_t now)
-{
-	struct agent_api	*api = w->api;
-	enum rights_found	 found = RIGHTS_KNOWN;
-	const struct acl	*acl = NULL;
-	struct api_request	 r;
-	const char		*why;
-
-	if (w->reads)
-		found = api->ops.judge(w->secret, &acl, &why, api->ops.arg);
-	w->asking = found == RIGHTS_ASKING;
-	if (w->asking)
-		return false;
-	if (found == RIGHTS_REFUSED) {
-		api_resume(w, now, &r);
-		(void)def_error(&r.err, CALL_DENIED, "%s", why);
-		api_error(&r);
-		return true;
-	}
-	if (acl != NULL) {
-		acl_drop(w->acl);
-		w->acl = acl_hold(acl);
-	} else
-		acl = acl_hold(w->acl);
-	w->answer(w, now);
-	acl_drop(acl);
-	return true;
-}
-
-uint64_t
-agent_api_run(struct agent_api *api, uint64_t now)
-{
-	struct agent_wait	*w;
-	uint64_t		 next = agent_leaves_run(api, now);
-	uint64_t		 defaults = agent_defaults_run(api, now);
-
-	if (defaults < next)
-		next = defaults;
-again:
-	/* An answer may lead to another being cancelled: start over. */
-	TAILQ_FOREACH(w, &api->waits, entry)
-		if (w->over(w, now) && finish(w, now))
-			goto again;
-	TAILQ_FOREACH(w, &api->waits, entry) {
-		if (w->asking && now + ASKING_MS < next)
-			next = now + ASKING_MS;
-		else if (!w->asking && w->until < next)
-			next = w->until;
-	}
-	return next;
-}

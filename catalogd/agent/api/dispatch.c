@@ -1,0 +1,177 @@
+/*
+ * Passes each call to its method, and ends the waits that are over; see api.h.
+ */
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "catalogd/agent/api/change.h"
+#include "catalogd/agent/api/defaults_query.h"
+#include "catalogd/agent/api/leaves.h"
+#include "catalogd/agent/api/request.h"
+#include "common/types/connect.h"
+#include "common/types/errors.h"
+
+#define ASKING_MS	100	/* between two looks at an unresolved token */
+
+static const struct handler {
+	struct schema	*request;
+	int		(*fn)(struct api_request *);
+} handlers[METHODS] = {
+#define BY_AGENT(id, name, access, door, right, request, ...)		\
+	[METHOD_##id] = { request, on_##id },
+#include "common/privsep/method.def"
+};
+
+struct agent_api *
+agent_api_new(struct agent *a, const struct agent_api_ops *ops)
+{
+	struct agent_api	*api = xcalloc(1, sizeof(*api));
+
+	api->agent = a;
+	api->ops = *ops;
+	TAILQ_INIT(&api->waits);
+	agent_leaves_init(api);
+	agent_defaults_init(api);
+	api_changes_init(api);
+	return api;
+}
+
+void
+agent_api_free(struct agent_api *api)
+{
+	struct agent_wait	*w;
+
+	if (api == NULL)
+		return;
+	while ((w = TAILQ_FIRST(&api->waits)) != NULL)
+		agent_api_cancel(w);
+	api_changes_free(api);
+	agent_leaves_free(api);
+	agent_defaults_stop(api);
+	user_events_clear(&api->events);
+	schema_clear(&msg_check_runs_schema, &api->runs);
+	free(api);
+}
+
+/* 0: answered, or to be answered later; -1: the error. */
+static int
+handle(struct api_request *r, const struct handler *h, const uint8_t *p,
+    size_t len)
+{
+	const char	*why;
+	int		 rc;
+
+	if (h->request == NULL)
+		return h->fn(r);
+	r->body = xcalloc(1, h->request->size);
+	if (schema_decode_all(h->request, p, len, r->body, &why) == 0) {
+		r->schema = h->request;
+		r->len = len;
+		rc = h->fn(r);
+		if (r->body != NULL)	/* api_change() can take it */
+			schema_clear(h->request, r->body);
+	} else
+		rc = def_error(&r->err, CALL_INVALID,
+		    "Request decode failed: %s", why);
+	free(r->body);
+	free(r->owner);
+	return rc;
+}
+
+/* The token's accessor, or what he is on this host.  The caller frees it. */
+static char *
+who_asks(const struct agent_caller *c)
+{
+	char	*by;
+
+	if (str_empty(c->secret) || str_empty(acl_accessor(c->acl)))
+		return str_empty(c->by) ? NULL : xstrdup(c->by);
+	xasprintf(&by, "token %s", acl_accessor(c->acl));
+	return by;
+}
+
+struct agent_wait *
+agent_api_call(struct agent_api *api, const char *method, const uint8_t *p,
+    size_t len, const struct agent_caller *caller, uint64_t now, call_fn *fn,
+    void *arg)
+{
+	struct api_request	 r = { .api = api, .now = now, .fn = fn,
+				    .arg = arg, .caller = caller,
+				    .acl = caller->acl };
+	const struct method	*m;
+	bool			 done;
+
+	m = method_admit(method, p, len, METHOD_FROM_HTTP | METHOD_FROM_OWN,
+	    r.err.text, sizeof(r.err.text));
+	r.err.status = CALL_ERROR;
+	if (caller->acl == NULL)
+		(void)def_error(&r.err, CALL_DENIED, ERR_PERMISSION_DENIED);
+	else if (m != NULL && m->by != METHOD_BY_AGENT)
+		(void)snprintf(r.err.text, sizeof(r.err.text),
+		    "%s is not an agent method", m->name);
+	else if (m != NULL) {
+		api->agent->by = m->read ? NULL : who_asks(caller);
+		done = handle(&r, &handlers[m->id], p, len) == 0;
+		free(api->agent->by);
+		api->agent->by = NULL;
+		if (done)
+			return r.wait;
+	}
+	api_error(&r);
+	return r.wait;
+}
+
+/* Answers, unless it is not known yet what the caller may do by now. */
+static bool
+finish(struct agent_wait *w, uint64_t now)
+{
+	struct agent_api	*api = w->api;
+	enum rights_found	 found = RIGHTS_KNOWN;
+	const struct acl	*acl = NULL;
+	struct api_request	 r;
+	const char		*why;
+
+	if (w->reads)
+		found = api->ops.judge(w->secret, &acl, &why, api->ops.arg);
+	w->asking = found == RIGHTS_ASKING;
+	if (w->asking)
+		return false;
+	if (found == RIGHTS_REFUSED) {
+		api_resume(w, now, &r);
+		(void)def_error(&r.err, CALL_DENIED, "%s", why);
+		api_error(&r);
+		return true;
+	}
+	if (acl != NULL) {
+		acl_drop(w->acl);
+		w->acl = acl_hold(acl);
+	} else
+		acl = acl_hold(w->acl);
+	w->kind->answer(w, now);
+	acl_drop(acl);
+	return true;
+}
+
+uint64_t
+agent_api_run(struct agent_api *api, uint64_t now)
+{
+	struct agent_wait	*w;
+	uint64_t		 next = agent_leaves_run(api, now);
+	uint64_t		 defaults = agent_defaults_run(api, now);
+
+	if (defaults < next)
+		next = defaults;
+again:
+	/* An answer may lead to another being cancelled: start over. */
+	TAILQ_FOREACH(w, &api->waits, entry)
+		if ((w->kind->over != NULL ? w->kind->over(w, now) :
+		    now >= w->until) && finish(w, now))
+			goto again;
+	TAILQ_FOREACH(w, &api->waits, entry) {
+		if (w->asking && now + ASKING_MS < next)
+			next = now + ASKING_MS;
+		else if (!w->asking && w->until < next)
+			next = w->until;
+	}
+	return next;
+}
