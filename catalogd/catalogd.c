@@ -238,7 +238,7 @@ configure_views(struct catalogd *c)
 	views_with_meta(c->views, c->cat.dns_service_txt);
 	if (c->conf.use_acl)
 		views_guard(c->views, true);
-	route_set_views(c->route, c->views,
+	link_calls_max_age(c->calls,
 	    (uint64_t)(c->cat.serve_stale / NS_PER_MS));
 }
 
@@ -572,11 +572,13 @@ start_agent(struct catalogd *c)
 	notes_start(c);
 	c->agent = agent_new(&ops, c->tokens, seed());
 	c->api = agent_api_new(c->agent, &aops);
-	route_set_agent(c->route, c->api);
 	c->sync = sync_new(c->agent, &sops, seed());
 	c->views = views_new(&vops, c->conf.datacenter,
 	    (size_t)c->cat.max_views, seed());
 	views_translate(c->views, c->conf.translate_wan);
+	c->calls = link_calls_new(&(struct link_calls_env){ c->ev, c->route,
+	    c->api, c->server, c->rights, c->tokens, c->views,
+	    c->conf.node_name });
 	configure_views(c);
 	c->aliases = aliases_new(c->agent, &lops);
 	c->coord = coord_send_new(c->agent, &cops, ev_now(c->ev), seed());
@@ -788,8 +790,7 @@ on_stop(struct child *child, void *arg)
 	if (c->rights != NULL)
 		rights_stop_asking(c->rights);
 	/* Calls from links wait in the API, and the API has calls of its own. */
-	for (int peer = 0; c->route != NULL && peer < PROC_MAX; peer++)
-		route_link_lost(c->route, (enum proc)peer);
+	link_calls_free(c->calls);
 	agent_api_free(c->api);
 	route_free(c->route);
 	c->route = NULL;

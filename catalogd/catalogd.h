@@ -12,6 +12,7 @@
 #include "catalogd/agent/api/api.h"
 #include "catalogd/agent/sync/coord_send.h"
 #include "catalogd/agent/sync/sync.h"
+#include "catalogd/link_calls.h"
 #include "catalogd/route.h"
 #include "catalogd/server/pool/pool.h"
 #include "catalogd/server/server.h"
@@ -101,6 +102,7 @@ struct catalogd {
 	struct exchanges	*exchanges;	/* of snapshots */
 	struct snap_files	*snap_files;	/* NULL: a client, or in memory */
 	struct route		*route;
+	struct link_calls	*calls;
 	struct gossip		*gossip;
 	struct coord_send	*coord;
 	struct call		*coord_ask;	/* gossipd is asked */

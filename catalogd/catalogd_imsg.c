@@ -66,7 +66,7 @@ catalogd_link(struct child *child, enum proc peer, struct ipc *l, void *arg)
 		link_up(c, peer, l);
 		return;
 	}
-	route_link_lost(c->route, peer);
+	link_calls_lost(c->calls, peer);
 	if (peer == PROC_RPCD) {
 		route_rpcd(c->route, NULL);
 		if (c->server != NULL)
@@ -118,10 +118,10 @@ catalogd_msg(struct child *child, enum proc peer, struct ipc *l,
 
 	switch ((int)m->type) {
 	case IMSG_CALL:
-		route_link_call(c->route, peer, l, m);
+		link_calls_start(c->calls, peer, l, m);
 		break;
 	case IMSG_CANCEL:
-		route_link_cancel(c->route, peer, m->id);
+		link_calls_cancel(c->calls, peer, m->id);
 		break;
 	case IMSG_ANSWER:
 		if (peer == PROC_GOSSIPD)

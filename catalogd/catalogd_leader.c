@@ -105,7 +105,7 @@ take(struct catalogd *c, bool known)
 	views_frozen(c->views, frozen);
 	if (leader_call_failed(c))
 		views_unreachable(c->views);
-	route_frozen(c->route, frozen);
+	link_calls_frozen(c->calls, frozen);
 	ev_timer_set(l->timer, next_look(c));
 }
 

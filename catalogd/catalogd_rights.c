@@ -90,8 +90,7 @@ catalogd_rights_start(struct catalogd *c)
 	c->tokens = tokens_new(str_or(child_dir(c->child), ""));
 	c->rights = rights_new(c->ev, &ops, c->tokens);
 	catalogd_rights_configure(c);
-	route_set_rights(c->route, c->rights, c->tokens,
-	    str_or(c->conf.node_name, ""));
+	route_set_rights(c->route, c->rights, c->tokens);
 	gossip_set_rights(c->gossip, c->rights);
 	exchanges_set_rights(c->exchanges, c->rights);
 	if (c->server != NULL)

@@ -1,17 +1,14 @@
 /*
- * Where a call goes: to this agent, to the store in this process, or by rpcd
- * to a server.  Calls come from apid, dnsd and gossipd, from the network (by
- * rpcd, servers only), and from anti-entropy and views here.
+ * Where a call to the servers goes: to the store in this process, or through
+ * rpcd.  The calls are catalogd's own, or come over a link (link_calls.h).
  */
 #ifndef CATALOGD_ROUTE_H
 #define CATALOGD_ROUTE_H
 
 #include "catalogd/acl/rights.h"
-#include "catalogd/agent/api/api.h"
 #include "catalogd/mirror/local_reads.h"
 #include "catalogd/server/pool/pool.h"
 #include "catalogd/server/server.h"
-#include "catalogd/views/views.h"
 #include "common/net/ev.h"
 #include "common/privsep/call.h"
 #include "common/privsep/ipc.h"
@@ -21,20 +18,10 @@ struct route_call;
 
 /* server: NULL on a client. */
 struct route *route_new(struct ev *, struct server *, struct gossip *);
-/* Who answers the methods BY_AGENT.  Before any call comes over a link. */
-void route_set_agent(struct route *, struct agent_api *);
-/* Who judges calls, and this agent's own tokens.  As soon. */
-void route_set_rights(struct route *, struct rights *, struct tokens *,
-    const char *node);
+/* Sets the ACL resolver and this agent's own tokens, before the first call. */
+void route_set_rights(struct route *, struct rights *, struct tokens *);
 /* Sets the local reads of a client.  They must outlive the route. */
 void route_set_local_reads(struct route *, struct local_reads *);
-/* Who knows the last answers, which may be so old. */
-void route_set_views(struct route *, struct views *, uint64_t old_ms);
-/*
- * The servers have no leader: what they say of a service's health is the last
- * answer, too, and nobody waits for news from them.
- */
-void route_frozen(struct route *, bool);
 /* Sets the rate limits, which are off until then. */
 void route_set_rates(struct route *, const struct conf_rates *);
 /* Adds their use to a report. */
@@ -68,11 +55,17 @@ struct route_call *route_call_server(struct route *, const struct msg_call *,
     const uint8_t *body, size_t len, uint64_t timeout_ms, call_fn *,
     void *arg);
 
-/* A CALL or CANCEL on a link, and the end of that link. */
-void route_link_call(struct route *, enum proc peer, struct ipc *,
-    const struct imsg *);
-void route_link_cancel(struct route *, enum proc peer, uint32_t id);
-void route_link_lost(struct route *, enum proc peer);
+/*
+ * Sends a call from a link.  It adds the token, which may be NULL, to a request
+ * that has none, unless the method needs no permission.
+ */
+struct route_call *route_send(struct route *, const struct msg_call *,
+    const char *token, const uint8_t *body, size_t len, uint64_t timeout_ms,
+    call_fn *, void *arg);
+/* Counts such a call.  Returns the error if a rate limit refuses it. */
+const char *route_rate_refusal(struct route *, enum proc peer,
+    const struct method *, const struct msg_call *, const uint8_t *body,
+    size_t len);
 /* An ANSWER of rpcd's. */
 void route_answer(struct route *, const struct imsg *);
 

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "catalogd/acl/rights.h"
-#include "catalogd/route.h"
+#include "catalogd/link_calls.h"
 #include "catalogd/server/core/call.h"
 #include "catalogd/server/core/claims.h"
 #include "catalogd/server/core/reply.h"
@@ -1365,6 +1365,7 @@ END_TEST
 struct link {
 	struct ev		*ev;
 	struct route		*route;
+	struct link_calls	*links;
 	struct msg_answer	 answer;
 	bool			 answered;
 };
@@ -1377,7 +1378,7 @@ on_link(struct ipc *ipc, const struct imsg *m, void *arg)
 
 	ck_assert_ptr_nonnull(m);
 	if (m->type == IMSG_CALL) {
-		route_link_call(l->route, ipc_peer(ipc), ipc, m);
+		link_calls_start(l->links, ipc_peer(ipc), ipc, m);
 		return;
 	}
 	rb_init(&r, m->body, m->len);
@@ -1401,7 +1402,10 @@ may_claim_admin(struct closed *c, enum proc peer)
 	ck_assert_int_eq(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0,
 	    fd), 0);
 	l.route = route_new(l.ev, c->w.srv, NULL);
-	route_set_rights(l.route, c->rights, c->tokens, "node1");
+	route_set_rights(l.route, c->rights, c->tokens);
+	l.links = link_calls_new(&(struct link_calls_env){ .ev = l.ev,
+	    .route = l.route, .server = c->w.srv, .rights = c->rights,
+	    .tokens = c->tokens, .node = "node1" });
 	here = ipc_new(l.ev, fd[0], PROC_CATALOGD, peer, on_link, &l);
 	there = ipc_new(l.ev, fd[1], peer, PROC_CATALOGD, on_link, &l);
 	m.method = S("Operator.RaftGetConfiguration");
@@ -1414,6 +1418,7 @@ may_claim_admin(struct closed *c, enum proc peer)
 		unit_await(l.ev);
 	allowed = l.answer.status == CALL_OK;
 	schema_clear(&msg_answer_schema, &l.answer);
+	link_calls_free(l.links);
 	route_free(l.route);
 	ipc_free(here);
 	ipc_free(there);

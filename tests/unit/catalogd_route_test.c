@@ -4,7 +4,7 @@
 #include <sys/socket.h>
 
 #include "catalogd/agent/lifecycle.h"
-#include "catalogd/route.h"
+#include "catalogd/link_calls.h"
 #include "tests/unit/catalogd_agent_unit.h"
 
 /* One end of a link, with what came out of it last. */
@@ -24,6 +24,7 @@ struct bench {
 	struct agent	*agent;
 	struct agent_api *api;
 	struct route	*r;
+	struct link_calls	*links;
 	struct ipc	*apid_here, *rpcd_here;
 	struct end	 apid, rpcd;
 	/* the answer to a call of our own */
@@ -43,10 +44,10 @@ on_here(struct ipc *l, const struct imsg *m, void *arg)
 		return;
 	switch ((int)m->type) {
 	case IMSG_CALL:
-		route_link_call(b->r, ipc_peer(l), l, m);
+		link_calls_start(b->links, ipc_peer(l), l, m);
 		break;
 	case IMSG_CANCEL:
-		route_link_cancel(b->r, ipc_peer(l), m->id);
+		link_calls_cancel(b->links, ipc_peer(l), m->id);
 		break;
 	case IMSG_ANSWER:
 		route_answer(b->r, m);
@@ -114,7 +115,8 @@ setup(struct bench *b)
 	b->agent = agent_make(&b->e);
 	b->api = agent_api_new(b->agent, &ops);
 	b->r = route_new(b->ev, NULL, NULL);
-	route_set_agent(b->r, b->api);
+	b->links = link_calls_new(&(struct link_calls_env){ .ev = b->ev,
+	    .route = b->r, .api = b->api });
 	b->apid_here = link_make(b, PROC_APID, &b->apid);
 	b->rpcd_here = link_make(b, PROC_RPCD, &b->rpcd);
 	route_rpcd(b->r, b->rpcd_here);
@@ -132,6 +134,7 @@ end_clear(struct end *e)
 static void
 teardown(struct bench *b)
 {
+	link_calls_free(b->links);
 	route_free(b->r);
 	agent_api_free(b->api);
 	agent_free(b->agent);
@@ -291,7 +294,7 @@ START_TEST(end_of_a_link_ends_its_calls)
 	setup(&b);
 	send_call(&b.apid, 5, "Health.ServiceNodes");
 	unit_await(b.ev);
-	route_link_lost(b.r, PROC_APID);
+	link_calls_lost(b.links, PROC_APID);
 	unit_await(b.ev);
 	ck_assert_int_eq(b.rpcd.type, IMSG_CANCEL);
 	/* And rpcd's end those that wait for it. */
