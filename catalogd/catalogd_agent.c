@@ -1,7 +1,7 @@
 /*
  * The side effects of the local agent: its files, its checks and its log.
  */
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "common/base/duration.h"
 #include "common/privsep/log_budget.h"
 

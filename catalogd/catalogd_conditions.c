@@ -8,7 +8,7 @@
 
 #include "catalogd/agent/agent_owner.h"
 #include "catalogd/agent/agent_ports.h"
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/external/demand.h"
 #include "catalogd/sidecar/sidecars.h"
 #include "common/base/addr.h"

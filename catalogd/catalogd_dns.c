@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "common/types/errors.h"
 
 #define OWN_NAMES_MS	2000	/* between two lists */

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/external/externals.h"
 
 static void

@@ -4,7 +4,7 @@
  */
 #include <unistd.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/server/core/history_log.h"
 #include "common/base/log.h"
 

@@ -1,8 +1,8 @@
 /*
  * catalogd's links to the other daemons, and the dispatch of their messages.
  */
-#include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
+#include "catalogd/context.h"
 #include "catalogd/external/externals.h"
 #include "catalogd/server/acl/jwks.h"
 #include "catalogd/sidecar/sidecars.h"

@@ -14,7 +14,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/server/core/dispatch.h"
 #include "common/base/duration.h"
 #include "common/base/log.h"

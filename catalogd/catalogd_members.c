@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "catalogd/agent/api/user_event.h"
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/known_servers.h"
 #include "catalogd/server/cluster/reconcile.h"
 #include "catalogd/server/core/version_gate.h"

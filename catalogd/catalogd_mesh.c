@@ -6,7 +6,7 @@
  */
 #include "catalogd/agent/agent_ports.h"
 #include "catalogd/agent/reserved_ids.h"
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/sidecar/sidecars.h"
 
 /*

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "common/base/log.h"
 #include "common/model/owner.h"
 #include "common/privsep/condition.h"

@@ -11,7 +11,7 @@
 
 #include "catalogd/agent/admission.h"
 #include "catalogd/agent/alias.h"
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/server/core/authz.h"
 #include "common/acl/catalog_rules.h"
 #include "common/base/duration.h"

@@ -13,7 +13,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/server/ca/cluster_ca.h"
 #include "common/base/addr.h"
 #include "common/base/log.h"

@@ -2,7 +2,7 @@
  * The calls of anti-entropy, and those that tell the servers this node's
  * coordinate.
  */
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "common/types/errors.h"
 
 #define SYNC_MS		60000	/* a server that does not answer is no server */

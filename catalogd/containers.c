@@ -5,8 +5,8 @@
 
 #include "catalogd/agent/agent_containers.h"
 #include "catalogd/agent/container_wait.h"
-#include "catalogd/catalogd.h"
 #include "catalogd/containers.h"
+#include "catalogd/context.h"
 
 /* After this long, containers that may be gone are removed from the catalog. */
 #define FIRST_LIST_MS	60000

@@ -3,7 +3,7 @@
  */
 #include <string.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/known_servers.h"
 #include "common/base/addr.h"
 #include "common/base/util.h"

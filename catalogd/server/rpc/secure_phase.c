@@ -3,7 +3,7 @@
  *
  * The leader authorizes a change and commits it.  Every server then moves to
  * the phase of its own log, and the clients learn it from the servers
- * (catalogd/catalogd_steps.c).
+ * (catalogd/catalogd_phase.c).
  *
  * A cluster that was created with -secure, or by version 0.4, has its phase
  * only in its servers' files at first.  The leader copies it to the log.

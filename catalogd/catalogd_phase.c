@@ -18,7 +18,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/catalogd.h"
+#include "catalogd/context.h"
 #include "catalogd/server/rpc/secure_phase.h"
 #include "common/base/addr.h"
 #include "common/base/rng.h"

@@ -1,8 +1,8 @@
 /*
  * catalogd: what its I/O files share.
  */
-#ifndef CATALOGD_CATALOGD_H
-#define CATALOGD_CATALOGD_H
+#ifndef CATALOGD_CONTEXT_H
+#define CATALOGD_CONTEXT_H
 
 #include <bsd/sys/tree.h>
 
